@@ -1,6 +1,10 @@
 package augment
 
-import "slices"
+import (
+	"slices"
+
+	"pupil/internal/kernel"
+)
 
 // finish is what happens to the values of a view last, row by row while they are in the cache: brightness, then
 // normalisation.
@@ -28,7 +32,7 @@ func (f finish) sameNormalisation(g finish) bool {
 // apply changes v [pixels, channels] in place: brighten, then normalise.
 func (f finish) apply(v []float32) {
 	if f.factor != 1 {
-		brighten(v, f.factor)
+		kernel.Brighten(v, f.factor)
 	}
 	switch len(f.mean) {
 	case 1:
@@ -37,10 +41,6 @@ func (f finish) apply(v []float32) {
 			v[i] = (x - mean) * inverse
 		}
 	case 3:
-		m0, m1, m2 := f.mean[0], f.mean[1], f.mean[2]
-		i0, i1, i2 := f.inverse[0], f.inverse[1], f.inverse[2]
-		for ; len(v) >= 3; v = v[3:] {
-			v[0], v[1], v[2] = (v[0]-m0)*i0, (v[1]-m1)*i1, (v[2]-m2)*i2
-		}
+		kernel.Normalize(v, (*[3]float32)(f.mean), (*[3]float32)(f.inverse))
 	}
 }

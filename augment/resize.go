@@ -1,6 +1,10 @@
 package augment
 
-import "math"
+import (
+	"math"
+
+	"pupil/internal/kernel"
+)
 
 // unit is x/255 for each 8-bit x: the same float32 as a division gives, and faster.
 var unit = func() (u [256]float32) {
@@ -194,7 +198,7 @@ func (t *taps) rgb(out []float32, src []uint8) {
 func (s *scratch) combine(out, src []float32, y int, rounded bool) {
 	if !rounded {
 		weights, _ := s.rows.of(y)
-		combine(out, src, weights)
+		kernel.CombineRows(out, src, weights)
 		return
 	}
 	s.sums = grow(s.sums, len(out))
@@ -208,43 +212,6 @@ func (s *scratch) combine(out, src []float32, y int, rounded bool) {
 	}
 	for i, sum := range s.sums {
 		out[i] = unit[uint8(sum>>digits)]
-	}
-}
-
-// combine writes out = sum_k weights[k] * row k of src, whose rows have out's length. It takes up to four rows at a
-// time, so that out is read and written less often; the order of the sum is that of the rows.
-func combine(out, src []float32, weights []float32) {
-	n := len(out)
-	if len(weights) == 2 {
-		a, b, wa, wb := src[:n], src[n:][:n], weights[0], weights[1]
-		for i := range out {
-			out[i] = float32(wa*a[i]) + float32(wb*b[i])
-		}
-		return
-	}
-	a := src[:n]
-	w := weights[0]
-	for i := range out {
-		out[i] = w * a[i]
-	}
-	src, weights = src[n:], weights[1:]
-	for len(weights) >= 4 {
-		a, b, c, d := src[:n], src[n:][:n], src[2*n:][:n], src[3*n:][:n]
-		wa, wb, wc, wd := weights[0], weights[1], weights[2], weights[3]
-		for i, v := range out {
-			v += float32(wa * a[i])
-			v += float32(wb * b[i])
-			v += float32(wc * c[i])
-			v += float32(wd * d[i])
-			out[i] = v
-		}
-		src, weights = src[4*n:], weights[4:]
-	}
-	for ; len(weights) > 0; src, weights = src[n:], weights[1:] {
-		a, w := src[:n], weights[0]
-		for i := range out {
-			out[i] += float32(w * a[i])
-		}
 	}
 }
 

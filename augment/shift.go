@@ -23,10 +23,14 @@ func (m movement) after(first movement, size int) movement {
 
 // shift writes src [size, size, channels], moved, to dst. Beyond a border stands the mirror image of what is before it, as with torch's padding_mode "reflect".
 func shift(dst, src []float32, size, channels int, m movement) {
-	row := size * channels
+	row, gap := size*channels, 0 // where the mirror image begins
+	if m.right > 0 {
+		gap = size - m.right
+	}
 	for y := range size {
 		from, to := src[reflect(y+m.down, size)*row:][:row], dst[y*row:][:row]
-		for x := range size {
+		copy(to[max(-m.right, 0)*channels:], from[max(m.right, 0)*channels:])
+		for x := gap; x < gap+max(m.right, -m.right); x++ {
 			copy(to[x*channels:][:channels], from[reflect(x+m.right, size)*channels:])
 		}
 	}

@@ -119,3 +119,57 @@ func momentum(p, g, v []float32, f *Momentum) {
 	}
 	momentumGeneric(p[n:], g[n:], v[n:], f)
 }
+
+func brighten(v []float32, factor float32) {
+	n := 0
+	if chosen != generic {
+		n = len(v) &^ 7
+		brightenAVX2(v[:n], factor)
+	}
+	brightenGeneric(v[n:], factor)
+}
+
+func contrast(v []float32, mean, share float32) {
+	n := 0
+	if chosen != generic {
+		n = len(v) &^ 7
+		contrastAVX2(v[:n], mean, share)
+	}
+	contrastGeneric(v[n:], mean, share)
+}
+
+func saturate(v []float32, share float32) {
+	n := 0
+	if chosen != generic {
+		n = len(v) / 24 * 24
+		saturateAVX2(v[:n], share)
+	}
+	saturateGeneric(v[n:], share)
+}
+
+func turnHue(v []float32, sixths float64) {
+	n := 0
+	if chosen != generic {
+		n = len(v) / 24 * 24
+		turnHueAVX2(v[:n], sixths)
+	}
+	turnHueGeneric(v[n:], sixths)
+}
+
+func normalize(v []float32, mean, inverse *[3]float32) {
+	n := 0
+	if chosen != generic {
+		n = len(v) / 24 * 24
+		normalizeAVX2(v[:n], mean, inverse)
+	}
+	normalizeGeneric(v[n:], mean, inverse)
+}
+
+func combineRows(out, src []float32, stride int, weights []float32) {
+	n := 0
+	if chosen != generic {
+		n = len(out) &^ 7
+		combineRowsAVX2(out[:n], src, stride, weights)
+	}
+	combineRowsGeneric(out[n:], src[n:], stride, weights)
+}

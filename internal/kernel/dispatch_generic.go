@@ -164,3 +164,17 @@ func exps(dst, src []float64) { expsGeneric(dst, src) }
 func adamW(p, g, m, v []float32, f *AdamW) { adamWGeneric(p, g, m, v, f) }
 
 func momentum(p, g, v []float32, f *Momentum) { momentumGeneric(p, g, v, f) }
+
+func brighten(v []float32, factor float32) { brightenGeneric(v, factor) }
+
+func contrast(v []float32, mean, share float32) { contrastGeneric(v, mean, share) }
+
+func saturate(v []float32, share float32) { saturateGeneric(v, share) }
+
+func turnHue(v []float32, sixths float64) { turnHueGeneric(v, sixths) }
+
+func normalize(v []float32, mean, inverse *[3]float32) { normalizeGeneric(v, mean, inverse) }
+
+func combineRows(out, src []float32, stride int, weights []float32) {
+	combineRowsGeneric(out, src, stride, weights)
+}

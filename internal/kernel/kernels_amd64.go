@@ -323,3 +323,33 @@ func adamWAVX2(p []float32, g []float32, m []float32, v []float32, f *float32)
 //
 //go:noescape
 func momentumAVX2(p []float32, g []float32, v []float32, f *float32, nesterov bool)
+
+// brightenAVX2 is brightenGeneric for a multiple of eight values.
+//
+//go:noescape
+func brightenAVX2(v []float32, factor float32)
+
+// contrastAVX2 is contrastGeneric for a multiple of eight values.
+//
+//go:noescape
+func contrastAVX2(v []float32, mean float32, share float32)
+
+// saturateAVX2 is saturateGeneric for a multiple of eight pixels.
+//
+//go:noescape
+func saturateAVX2(v []float32, share float32)
+
+// turnHueAVX2 is turnHueGeneric for a multiple of eight pixels.
+//
+//go:noescape
+func turnHueAVX2(v []float32, sixths float64)
+
+// normalizeAVX2 is normalizeGeneric for a multiple of eight pixels.
+//
+//go:noescape
+func normalizeAVX2(v []float32, mean *[3]float32, inverse *[3]float32)
+
+// combineRowsAVX2 is combineRowsGeneric for a multiple of eight values.
+//
+//go:noescape
+func combineRowsAVX2(out []float32, src []float32, stride int, weights []float32)

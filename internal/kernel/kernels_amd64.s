@@ -57406,3 +57406,426 @@ nesterov_loop:
 nesterov_end:
 	VZEROUPPER
 	RET
+
+DATA rotations<>+0(SB)/4, $0x00000000
+DATA rotations<>+4(SB)/4, $0x00000001
+DATA rotations<>+8(SB)/4, $0x00000002
+DATA rotations<>+12(SB)/4, $0x00000003
+DATA rotations<>+16(SB)/4, $0x00000004
+DATA rotations<>+20(SB)/4, $0x00000005
+DATA rotations<>+24(SB)/4, $0x00000006
+DATA rotations<>+28(SB)/4, $0x00000007
+DATA rotations<>+32(SB)/4, $0x00000000
+DATA rotations<>+36(SB)/4, $0x00000001
+DATA rotations<>+40(SB)/4, $0x00000002
+DATA rotations<>+44(SB)/4, $0x00000003
+DATA rotations<>+48(SB)/4, $0x00000004
+DATA rotations<>+52(SB)/4, $0x00000005
+DATA rotations<>+56(SB)/4, $0x00000006
+DATA rotations<>+60(SB)/4, $0x00000007
+GLOBL rotations<>(SB), RODATA|NOPTR, $64
+
+// func brightenAVX2(v []float32, factor float32)
+// Requires: AVX
+TEXT ·brightenAVX2(SB), NOSPLIT, $0-28
+	VBROADCASTSS factor+24(FP), Y0
+	MOVQ         v_base+0(FP), AX
+	MOVQ         v_len+8(FP), CX
+	SUBQ         $0x00000008, CX
+	JLT          end
+
+loop:
+	VMOVUPS (AX), Y1
+	VMULPS  Y0, Y1, Y1
+	VMINPS  table3<>+0(SB), Y1, Y1
+	VMOVUPS Y1, (AX)
+	ADDQ    $0x00000020, AX
+	SUBQ    $0x00000008, CX
+	JGE     loop
+
+end:
+	VZEROUPPER
+	RET
+
+// func contrastAVX2(v []float32, mean float32, share float32)
+// Requires: AVX
+TEXT ·contrastAVX2(SB), NOSPLIT, $0-32
+	VBROADCASTSS mean+24(FP), Y0
+	VBROADCASTSS share+28(FP), Y1
+	MOVQ         v_base+0(FP), AX
+	MOVQ         v_len+8(FP), CX
+	SUBQ         $0x00000008, CX
+	JLT          end
+
+loop:
+	VMOVUPS (AX), Y2
+	VSUBPS  Y0, Y2, Y3
+	VMULPS  Y1, Y3, Y3
+	VADDPS  Y3, Y2, Y2
+	VMAXPS  table0<>+0(SB), Y2, Y2
+	VMINPS  table3<>+0(SB), Y2, Y2
+	VMOVUPS Y2, (AX)
+	ADDQ    $0x00000020, AX
+	SUBQ    $0x00000008, CX
+	JGE     loop
+
+end:
+	VZEROUPPER
+	RET
+
+// func saturateAVX2(v []float32, share float32)
+// Requires: AVX, AVX2
+TEXT ·saturateAVX2(SB), NOSPLIT, $0-28
+	VBROADCASTSS share+24(FP), Y0
+	MOVQ         v_base+0(FP), AX
+	MOVQ         v_len+8(FP), CX
+	SUBQ         $0x00000018, CX
+	JLT          end
+
+loop:
+	VMOVUPS  (AX), Y1
+	VMOVUPS  32(AX), Y2
+	VMOVUPS  64(AX), Y3
+	VBLENDPS $0x92, Y2, Y1, Y4
+	VBLENDPS $0x24, Y3, Y4, Y4
+	VBLENDPS $0x24, Y2, Y1, Y5
+	VBLENDPS $0x49, Y3, Y5, Y5
+	VMOVUPS  rotations<>+4(SB), Y6
+	VPERMPS  Y5, Y6, Y5
+	VBLENDPS $0x49, Y2, Y1, Y1
+	VBLENDPS $0x92, Y3, Y1, Y1
+	VMOVUPS  rotations<>+8(SB), Y2
+	VPERMPS  Y1, Y2, Y1
+	VXORPS   Y2, Y2, Y2
+	VMULPS   table8<>+0(SB), Y4, Y3
+	VADDPS   Y3, Y2, Y2
+	VMULPS   table9<>+0(SB), Y5, Y3
+	VADDPS   Y3, Y2, Y2
+	VMULPS   table10<>+0(SB), Y1, Y3
+	VADDPS   Y3, Y2, Y2
+	VSUBPS   Y2, Y4, Y3
+	VMULPS   Y0, Y3, Y3
+	VADDPS   Y3, Y4, Y4
+	VMAXPS   table0<>+0(SB), Y4, Y4
+	VMINPS   table3<>+0(SB), Y4, Y4
+	VSUBPS   Y2, Y5, Y3
+	VMULPS   Y0, Y3, Y3
+	VADDPS   Y3, Y5, Y5
+	VMAXPS   table0<>+0(SB), Y5, Y5
+	VMINPS   table3<>+0(SB), Y5, Y5
+	VSUBPS   Y2, Y1, Y2
+	VMULPS   Y0, Y2, Y2
+	VADDPS   Y2, Y1, Y1
+	VMAXPS   table0<>+0(SB), Y1, Y1
+	VMINPS   table3<>+0(SB), Y1, Y1
+	VMOVUPS  rotations<>+28(SB), Y2
+	VPERMPS  Y5, Y2, Y5
+	VMOVUPS  rotations<>+24(SB), Y2
+	VPERMPS  Y1, Y2, Y1
+	VBLENDPS $0x92, Y5, Y4, Y2
+	VBLENDPS $0x24, Y1, Y2, Y2
+	VMOVUPS  Y2, (AX)
+	VBLENDPS $0x24, Y5, Y4, Y2
+	VBLENDPS $0x49, Y1, Y2, Y2
+	VMOVUPS  Y2, 32(AX)
+	VBLENDPS $0x49, Y5, Y4, Y2
+	VBLENDPS $0x92, Y1, Y2, Y2
+	VMOVUPS  Y2, 64(AX)
+	ADDQ     $0x00000060, AX
+	SUBQ     $0x00000018, CX
+	JGE      loop
+
+end:
+	VZEROUPPER
+	RET
+
+DATA table8<>+0(SB)/4, $0x3e99096c
+DATA table8<>+4(SB)/4, $0x3e99096c
+DATA table8<>+8(SB)/4, $0x3e99096c
+DATA table8<>+12(SB)/4, $0x3e99096c
+DATA table8<>+16(SB)/4, $0x3e99096c
+DATA table8<>+20(SB)/4, $0x3e99096c
+DATA table8<>+24(SB)/4, $0x3e99096c
+DATA table8<>+28(SB)/4, $0x3e99096c
+GLOBL table8<>(SB), RODATA|NOPTR, $32
+
+DATA table9<>+0(SB)/4, $0x3f1645a2
+DATA table9<>+4(SB)/4, $0x3f1645a2
+DATA table9<>+8(SB)/4, $0x3f1645a2
+DATA table9<>+12(SB)/4, $0x3f1645a2
+DATA table9<>+16(SB)/4, $0x3f1645a2
+DATA table9<>+20(SB)/4, $0x3f1645a2
+DATA table9<>+24(SB)/4, $0x3f1645a2
+DATA table9<>+28(SB)/4, $0x3f1645a2
+GLOBL table9<>(SB), RODATA|NOPTR, $32
+
+DATA table10<>+0(SB)/4, $0x3de978d5
+DATA table10<>+4(SB)/4, $0x3de978d5
+DATA table10<>+8(SB)/4, $0x3de978d5
+DATA table10<>+12(SB)/4, $0x3de978d5
+DATA table10<>+16(SB)/4, $0x3de978d5
+DATA table10<>+20(SB)/4, $0x3de978d5
+DATA table10<>+24(SB)/4, $0x3de978d5
+DATA table10<>+28(SB)/4, $0x3de978d5
+GLOBL table10<>(SB), RODATA|NOPTR, $32
+
+// func turnHueAVX2(v []float32, sixths float64)
+// Requires: AVX, AVX2
+TEXT ·turnHueAVX2(SB), NOSPLIT, $0-32
+	VBROADCASTSD sixths+24(FP), Y0
+	VMOVUPD      quad1<>+0(SB), Y1
+	VMOVUPD      quad39<>+0(SB), Y2
+	MOVQ         v_base+0(FP), AX
+	MOVQ         v_len+8(FP), CX
+	SUBQ         $0x00000018, CX
+	JLT          end
+
+loop:
+	VMOVUPS      (AX), Y3
+	VMOVUPS      32(AX), Y4
+	VMOVUPS      64(AX), Y5
+	VBLENDPS     $0x92, Y4, Y3, Y6
+	VBLENDPS     $0x24, Y5, Y6, Y6
+	VBLENDPS     $0x24, Y4, Y3, Y7
+	VBLENDPS     $0x49, Y5, Y7, Y7
+	VMOVUPS      rotations<>+4(SB), Y8
+	VPERMPS      Y7, Y8, Y7
+	VBLENDPS     $0x49, Y4, Y3, Y3
+	VBLENDPS     $0x92, Y5, Y3, Y3
+	VMOVUPS      rotations<>+8(SB), Y4
+	VPERMPS      Y3, Y4, Y3
+	VBROADCASTSS constant4<>+0(SB), Y10
+	VMAXPS       Y7, Y6, Y9
+	VMAXPS       Y3, Y9, Y9
+	VMINPS       Y7, Y6, Y5
+	VMINPS       Y3, Y5, Y5
+	VSUBPS       Y5, Y9, Y8
+	VSUBPS       Y7, Y6, Y4
+	VCMPPS       $0x15, Y9, Y7, Y11
+	VSUBPS       Y6, Y3, Y12
+	VBLENDVPS    Y11, Y12, Y4, Y4
+	VBLENDVPS    Y11, table11<>+0(SB), Y10, Y10
+	VCMPPS       $0x15, Y9, Y6, Y6
+	VSUBPS       Y3, Y7, Y3
+	VBLENDVPS    Y6, Y3, Y4, Y4
+	VBLENDVPS    Y6, table0<>+0(SB), Y10, Y10
+	VDIVPS       Y8, Y4, Y4
+	VADDPS       Y10, Y4, Y4
+	VEXTRACTF128 $0x00, Y4, X3
+	VCVTPS2PD    X3, Y3
+	VADDPD       Y0, Y3, Y3
+	VCMPPD       $0x15, Y2, Y3, Y6
+	VANDPD       Y2, Y6, Y6
+	VSUBPD       Y6, Y3, Y3
+	VCMPPD       $0x11, quad40<>+0(SB), Y3, Y6
+	VANDPD       Y2, Y6, Y6
+	VADDPD       Y6, Y3, Y3
+	VCMPPD       $0x11, quad40<>+0(SB), Y3, Y6
+	VANDPD       Y2, Y6, Y6
+	VADDPD       Y6, Y3, Y3
+	VEXTRACTF128 $0x01, Y4, X4
+	VCVTPS2PD    X4, Y4
+	VADDPD       Y0, Y4, Y4
+	VCMPPD       $0x15, Y2, Y4, Y6
+	VANDPD       Y2, Y6, Y6
+	VSUBPD       Y6, Y4, Y4
+	VCMPPD       $0x11, quad40<>+0(SB), Y4, Y6
+	VANDPD       Y2, Y6, Y6
+	VADDPD       Y6, Y4, Y4
+	VCMPPD       $0x11, quad40<>+0(SB), Y4, Y6
+	VANDPD       Y2, Y6, Y6
+	VADDPD       Y6, Y4, Y4
+	VSUBPD       quad40<>+0(SB), Y3, Y6
+	VANDPD       quad41<>+0(SB), Y6, Y6
+	VSUBPD       Y6, Y2, Y7
+	VMINPD       Y7, Y6, Y6
+	VSUBPD       Y6, Y1, Y6
+	VCVTPD2PSY   Y6, X6
+	VSUBPD       quad40<>+0(SB), Y4, Y7
+	VANDPD       quad41<>+0(SB), Y7, Y7
+	VSUBPD       Y7, Y2, Y9
+	VMINPD       Y9, Y7, Y7
+	VSUBPD       Y7, Y1, Y7
+	VCVTPD2PSY   Y7, X7
+	VINSERTF128  $0x01, X7, Y6, Y6
+	VMAXPS       table0<>+0(SB), Y6, Y6
+	VMINPS       table3<>+0(SB), Y6, Y6
+	VMULPS       Y8, Y6, Y6
+	VADDPS       Y5, Y6, Y6
+	VSUBPD       quad1<>+0(SB), Y3, Y7
+	VANDPD       quad41<>+0(SB), Y7, Y7
+	VSUBPD       Y7, Y2, Y9
+	VMINPD       Y9, Y7, Y7
+	VSUBPD       Y7, Y1, Y7
+	VCVTPD2PSY   Y7, X7
+	VSUBPD       quad1<>+0(SB), Y4, Y9
+	VANDPD       quad41<>+0(SB), Y9, Y9
+	VSUBPD       Y9, Y2, Y10
+	VMINPD       Y10, Y9, Y9
+	VSUBPD       Y9, Y1, Y9
+	VCVTPD2PSY   Y9, X9
+	VINSERTF128  $0x01, X9, Y7, Y7
+	VMAXPS       table0<>+0(SB), Y7, Y7
+	VMINPS       table3<>+0(SB), Y7, Y7
+	VMULPS       Y8, Y7, Y7
+	VADDPS       Y5, Y7, Y7
+	VSUBPD       quad42<>+0(SB), Y3, Y3
+	VANDPD       quad41<>+0(SB), Y3, Y3
+	VSUBPD       Y3, Y2, Y9
+	VMINPD       Y9, Y3, Y3
+	VSUBPD       Y3, Y1, Y3
+	VCVTPD2PSY   Y3, X3
+	VSUBPD       quad42<>+0(SB), Y4, Y4
+	VANDPD       quad41<>+0(SB), Y4, Y4
+	VSUBPD       Y4, Y2, Y9
+	VMINPD       Y9, Y4, Y4
+	VSUBPD       Y4, Y1, Y4
+	VCVTPD2PSY   Y4, X4
+	VINSERTF128  $0x01, X4, Y3, Y3
+	VMAXPS       table0<>+0(SB), Y3, Y3
+	VMINPS       table3<>+0(SB), Y3, Y3
+	VMULPS       Y8, Y3, Y3
+	VADDPS       Y5, Y3, Y3
+	VMOVUPS      rotations<>+28(SB), Y4
+	VPERMPS      Y7, Y4, Y7
+	VMOVUPS      rotations<>+24(SB), Y4
+	VPERMPS      Y3, Y4, Y3
+	VBLENDPS     $0x92, Y7, Y6, Y4
+	VBLENDPS     $0x24, Y3, Y4, Y4
+	VMOVUPS      Y4, (AX)
+	VBLENDPS     $0x24, Y7, Y6, Y4
+	VBLENDPS     $0x49, Y3, Y4, Y4
+	VMOVUPS      Y4, 32(AX)
+	VBLENDPS     $0x49, Y7, Y6, Y4
+	VBLENDPS     $0x92, Y3, Y4, Y4
+	VMOVUPS      Y4, 64(AX)
+	ADDQ         $0x00000060, AX
+	SUBQ         $0x00000018, CX
+	JGE          loop
+
+end:
+	VZEROUPPER
+	RET
+
+DATA quad39<>+0(SB)/8, $0x4018000000000000
+DATA quad39<>+8(SB)/8, $0x4018000000000000
+DATA quad39<>+16(SB)/8, $0x4018000000000000
+DATA quad39<>+24(SB)/8, $0x4018000000000000
+GLOBL quad39<>(SB), RODATA|NOPTR, $32
+
+DATA table11<>+0(SB)/4, $0x40000000
+DATA table11<>+4(SB)/4, $0x40000000
+DATA table11<>+8(SB)/4, $0x40000000
+DATA table11<>+12(SB)/4, $0x40000000
+DATA table11<>+16(SB)/4, $0x40000000
+DATA table11<>+20(SB)/4, $0x40000000
+DATA table11<>+24(SB)/4, $0x40000000
+DATA table11<>+28(SB)/4, $0x40000000
+GLOBL table11<>(SB), RODATA|NOPTR, $32
+
+DATA quad40<>+0(SB)/8, $0x0000000000000000
+DATA quad40<>+8(SB)/8, $0x0000000000000000
+DATA quad40<>+16(SB)/8, $0x0000000000000000
+DATA quad40<>+24(SB)/8, $0x0000000000000000
+GLOBL quad40<>(SB), RODATA|NOPTR, $32
+
+DATA quad41<>+0(SB)/8, $0x7fffffffffffffff
+DATA quad41<>+8(SB)/8, $0x7fffffffffffffff
+DATA quad41<>+16(SB)/8, $0x7fffffffffffffff
+DATA quad41<>+24(SB)/8, $0x7fffffffffffffff
+GLOBL quad41<>(SB), RODATA|NOPTR, $32
+
+DATA quad42<>+0(SB)/8, $0x4010000000000000
+DATA quad42<>+8(SB)/8, $0x4010000000000000
+DATA quad42<>+16(SB)/8, $0x4010000000000000
+DATA quad42<>+24(SB)/8, $0x4010000000000000
+GLOBL quad42<>(SB), RODATA|NOPTR, $32
+
+// func normalizeAVX2(v []float32, mean *[3]float32, inverse *[3]float32)
+// Requires: AVX
+TEXT ·normalizeAVX2(SB), NOSPLIT, $0-40
+	MOVQ         mean+24(FP), AX
+	VBROADCASTSS (AX), Y0
+	VBROADCASTSS 4(AX), Y1
+	VBROADCASTSS 8(AX), Y2
+	VBLENDPS     $0x92, Y1, Y0, Y3
+	VBLENDPS     $0x24, Y2, Y3, Y3
+	VBLENDPS     $0x24, Y1, Y0, Y4
+	VBLENDPS     $0x49, Y2, Y4, Y4
+	VBLENDPS     $0x49, Y1, Y0, Y0
+	VBLENDPS     $0x92, Y2, Y0, Y0
+	MOVQ         inverse+32(FP), AX
+	VBROADCASTSS (AX), Y1
+	VBROADCASTSS 4(AX), Y2
+	VBROADCASTSS 8(AX), Y5
+	VBLENDPS     $0x92, Y2, Y1, Y6
+	VBLENDPS     $0x24, Y5, Y6, Y6
+	VBLENDPS     $0x24, Y2, Y1, Y7
+	VBLENDPS     $0x49, Y5, Y7, Y7
+	VBLENDPS     $0x49, Y2, Y1, Y1
+	VBLENDPS     $0x92, Y5, Y1, Y1
+	MOVQ         v_base+0(FP), AX
+	MOVQ         v_len+8(FP), CX
+	SUBQ         $0x00000018, CX
+	JLT          end
+
+loop:
+	VMOVUPS (AX), Y2
+	VSUBPS  Y3, Y2, Y2
+	VMULPS  Y6, Y2, Y2
+	VMOVUPS Y2, (AX)
+	VMOVUPS 32(AX), Y2
+	VSUBPS  Y4, Y2, Y2
+	VMULPS  Y7, Y2, Y2
+	VMOVUPS Y2, 32(AX)
+	VMOVUPS 64(AX), Y2
+	VSUBPS  Y0, Y2, Y2
+	VMULPS  Y1, Y2, Y2
+	VMOVUPS Y2, 64(AX)
+	ADDQ    $0x00000060, AX
+	SUBQ    $0x00000018, CX
+	JGE     loop
+
+end:
+	VZEROUPPER
+	RET
+
+// func combineRowsAVX2(out []float32, src []float32, stride int, weights []float32)
+// Requires: AVX
+TEXT ·combineRowsAVX2(SB), NOSPLIT, $0-80
+	MOVQ stride+48(FP), AX
+	SHLQ $0x02, AX
+	MOVQ weights_base+56(FP), CX
+	MOVQ weights_len+64(FP), DX
+	MOVQ out_base+0(FP), BX
+	MOVQ src_base+24(FP), SI
+	MOVQ out_len+8(FP), DI
+	SUBQ $0x00000008, DI
+	JLT  end
+
+loop:
+	VBROADCASTSS (CX), Y0
+	VMULPS       (SI), Y0, Y0
+	LEAQ         (SI), R8
+	XORQ         R9, R9
+	JMP          next
+
+row:
+	VBROADCASTSS (CX)(R9*4), Y1
+	VMULPS       (R8), Y1, Y1
+	VADDPS       Y1, Y0, Y0
+
+next:
+	ADDQ    AX, R8
+	INCQ    R9
+	CMPQ    R9, DX
+	JLT     row
+	VMOVUPS Y0, (BX)
+	ADDQ    $0x00000020, BX
+	ADDQ    $0x00000020, SI
+	SUBQ    $0x00000008, DI
+	JGE     loop
+
+end:
+	VZEROUPPER
+	RET

@@ -43,6 +43,7 @@ func main() {
 	exps()
 	adamW()
 	momentum()
+	pixels()
 	Generate()
 }
 

@@ -1,0 +1,58 @@
+package kernel_test
+
+import (
+	"math"
+	"slices"
+	"testing"
+
+	"pupil/internal/kernel"
+	"pupil/internal/random"
+)
+
+// TestPixels holds that every implementation gives the same bits; package augment tests what they mean. With few levels many pixels are grey,
+// or have two equal channels.
+func TestPixels(t *testing.T) {
+	for name, change := range map[string]func(v []float32, x float32){
+		"Brighten": func(v []float32, x float32) { kernel.Brighten(v, 1+x) },
+		"Contrast": func(v []float32, x float32) { kernel.Contrast(v, 0.4, x) },
+		"Saturate": kernel.Saturate,
+		"TurnHue":  kernel.TurnHue,
+		"Normalize": func(v []float32, x float32) {
+			kernel.Normalize(v, &[3]float32{0.5, x, 0.3}, &[3]float32{4.1, 4.2, x})
+		},
+		"CombineRows": func(v []float32, x float32) {
+			rows := 3 + int(2*x)
+			kernel.CombineRows(v, values(rows*len(v), 1), values(rows, 2))
+		},
+	} {
+		sameEverywhere(t, name, func(a *arena) (all []float32) {
+			r := random.New(random.PurposeTest, 1)
+			for _, pixels := range []int{0, 1, 7, 8, 9, 1003} {
+				for _, levels := range []float64{2, 1 << 24} {
+					for _, x := range []float32{-1, -0.9, -0.5, -0.03, 0, 1e-9, 0.2, 0.5, 1} {
+						v := output[float32](a, 3*pixels)
+						for i := range v {
+							v[i] = float32(math.Round(r.Uniform(0, levels)) / levels)
+						}
+						change(v, x)
+						all = append(all, v...)
+					}
+				}
+			}
+			return all
+		})
+	}
+}
+
+// sameEverywhere holds that every implementation computes the same bits.
+func sameEverywhere(t *testing.T, what string, compute func(a *arena) []float32) {
+	t.Helper()
+	var before []float32
+	each(t, func(t *testing.T) {
+		got := slices.Clone(compute(newArena(t)))
+		if before != nil {
+			same(t, what, got, before)
+		}
+		before = got
+	})
+}
