@@ -123,12 +123,23 @@ func multiplyColumns(
 	}
 	ahead = fetchable(ahead, waste)
 	if pairsOfTiles(tiles, cols) {
-		multiplyColumnsAVX512(tiles, x, zero, offsets, starts, panel, ld, beside, cols, old, y, waste, outputs, ahead)
+		multiplyColumnsAVX512(tiles, x, offsets, starts, panel, ld, beside, cols, old, y, waste, outputs, ahead)
 		return
 	}
 	for j := 0; j < cols; j += tileCols {
-		multiplyColumnsAVX2(tiles, x, zero, offsets, starts, panel[j/tileCols*beside:], ld, min(tileCols, cols-j), from(old, j), y[j:],
+		multiplyColumnsAVX2(tiles, x, offsets, starts, panel[j/tileCols*beside:], ld, min(tileCols, cols-j), from(old, j), y[j:],
 			waste, outputs, ahead)
+	}
+}
+
+func sparseRow(row []element, x []float32, ld int, y []float32) {
+	switch chosen {
+	case avx512:
+		sparseRowAVX512(&row[0].column, len(row), x, ld, y)
+	case avx2:
+		sparseRowAVX2(&row[0].column, len(row), x, ld, y)
+	default:
+		sparseRowGeneric(row, x, ld, y)
 	}
 }
 

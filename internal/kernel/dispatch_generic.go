@@ -13,6 +13,8 @@ func implementations() []string { return []string{generic} }
 // productPanels is how many panels of the right matrix multiplyRows and multiplyColumns are given at most.
 func productPanels() int { return 1 }
 
+func sparseRow(row []element, x []float32, ld int, y []float32) { sparseRowGeneric(row, x, ld, y) }
+
 func transpose(depth int, x []float32, ld int, y []float32) {
 	transposeGeneric(depth, x, ld, y)
 }

@@ -91,29 +91,6 @@ func (g *weightRows) part(i int, ws *Workspace) {
 	}
 }
 
-// pixelTable writes where the pixels of b lie, for each tap: offsets [tap][pixel] relative to the first image of the
-// group, -1 for zeros.
-func (l *lattice) pixelTable(b block, ws *Workspace) {
-	offsets := grow(&ws.offsets, len(l.taps)*b.count)
-	n0, i0, j0 := l.pixel(b.from)
-	for t, p := range l.taps {
-		n, i, j := n0, i0, j0
-		row := offsets[t*b.count:][:b.count]
-		for m := range row {
-			h, v := i*l.step+p.row, j*l.step+p.col
-			row[m] = -1
-			if uint(h) < uint(l.inRows) && uint(v) < uint(l.inCols) {
-				row[m] = n*l.inImage + (h*l.inCols+v)*l.inWidth
-			}
-			if j++; j == l.cols {
-				if i, j = i+1, 0; i == l.rows {
-					n, i = n+1, 0
-				}
-			}
-		}
-	}
-}
-
 // transposedLeft is a left matrix of m rows by its columns: column k lies at values[offsets[k]:], or is zeros for -1.
 type transposedLeft struct {
 	values  []float32

@@ -12,7 +12,12 @@ func multiplyRowsAVX2(tiles int, taps int, depth int, x []float32, zero []float3
 // multiplyColumnsAVX2 is multiplyColumnsGeneric, and fetches lines of ahead to the second cache meanwhile.
 //
 //go:noescape
-func multiplyColumnsAVX2(tiles int, x []float32, zero []float32, offsets []int, starts []int, panel []float32, ld int, cols int, old []float32, y []float32, waste []float32, outputs []int, ahead []float32)
+func multiplyColumnsAVX2(tiles int, x []float32, offsets []int, starts []int, panel []float32, ld int, cols int, old []float32, y []float32, waste []float32, outputs []int, ahead []float32)
+
+// sparseRowAVX2 is sparseRowGeneric.
+//
+//go:noescape
+func sparseRowAVX2(row *int32, elements int, x []float32, ld int, y []float32)
 
 // winogradInputAVX2 is winogradInputGeneric.
 //
@@ -52,7 +57,12 @@ func multiplyRowsAVX512(tiles int, taps int, depth int, x []float32, zero []floa
 // multiplyColumnsAVX512 is multiplyColumnsGeneric, and fetches lines of ahead to the second cache meanwhile.
 //
 //go:noescape
-func multiplyColumnsAVX512(tiles int, x []float32, zero []float32, offsets []int, starts []int, panel []float32, ld int, beside int, cols int, old []float32, y []float32, waste []float32, outputs []int, ahead []float32)
+func multiplyColumnsAVX512(tiles int, x []float32, offsets []int, starts []int, panel []float32, ld int, beside int, cols int, old []float32, y []float32, waste []float32, outputs []int, ahead []float32)
+
+// sparseRowAVX512 is sparseRowGeneric.
+//
+//go:noescape
+func sparseRowAVX512(row *int32, elements int, x []float32, ld int, y []float32)
 
 // winogradInputAVX512 is winogradInputGeneric.
 //

@@ -93,6 +93,26 @@ whole_expected:
 	MOVQ    AX, 8(SP)
 
 whole_tap:
+	MOVQ   offsets_base+72(FP), AX
+	CMPQ   (AX), $0x00
+	JGE    whole_pixels
+	CMPQ   8(AX), $0x00
+	JGE    whole_pixels
+	CMPQ   16(AX), $0x00
+	JGE    whole_pixels
+	CMPQ   24(AX), $0x00
+	JGE    whole_pixels
+	CMPQ   32(AX), $0x00
+	JGE    whole_pixels
+	CMPQ   40(AX), $0x00
+	JGE    whole_pixels
+	MOVQ   depth+16(FP), AX
+	IMUL3Q $0x00000040, AX, AX
+	ADDQ   AX, (SP)
+	ADDQ   $0x00000030, offsets_base+72(FP)
+	JMP    whole_skipped
+
+whole_pixels:
 	MOVQ    x_base+24(FP), AX
 	MOVQ    offsets_base+72(FP), CX
 	MOVQ    (CX), DX
@@ -261,6 +281,8 @@ whole_single:
 
 whole_next:
 	MOVQ AX, (SP)
+
+whole_skipped:
 	DECQ 8(SP)
 	JNZ  whole_tap
 
@@ -863,6 +885,41 @@ half_pair_expected:
 	MOVQ    AX, 8(SP)
 
 half_pair_tap:
+	MOVQ   offsets_base+72(FP), AX
+	CMPQ   (AX), $0x00
+	JGE    half_pair_pixels
+	CMPQ   8(AX), $0x00
+	JGE    half_pair_pixels
+	CMPQ   16(AX), $0x00
+	JGE    half_pair_pixels
+	CMPQ   24(AX), $0x00
+	JGE    half_pair_pixels
+	CMPQ   32(AX), $0x00
+	JGE    half_pair_pixels
+	CMPQ   40(AX), $0x00
+	JGE    half_pair_pixels
+	MOVQ   taps+8(FP), CX
+	IMUL3Q $0x00000030, CX, CX
+	ADDQ   CX, AX
+	CMPQ   (AX), $0x00
+	JGE    half_pair_pixels
+	CMPQ   8(AX), $0x00
+	JGE    half_pair_pixels
+	CMPQ   16(AX), $0x00
+	JGE    half_pair_pixels
+	CMPQ   24(AX), $0x00
+	JGE    half_pair_pixels
+	CMPQ   32(AX), $0x00
+	JGE    half_pair_pixels
+	CMPQ   40(AX), $0x00
+	JGE    half_pair_pixels
+	MOVQ   depth+16(FP), AX
+	IMUL3Q $0x00000040, AX, AX
+	ADDQ   AX, (SP)
+	ADDQ   $0x00000030, offsets_base+72(FP)
+	JMP    half_pair_skipped
+
+half_pair_pixels:
 	MOVQ    x_base+24(FP), AX
 	MOVQ    offsets_base+72(FP), CX
 	MOVQ    taps+8(FP), DX
@@ -1096,6 +1153,8 @@ half_pair_single:
 
 half_pair_next:
 	MOVQ AX, (SP)
+
+half_pair_skipped:
 	DECQ 8(SP)
 	JNZ  half_pair_tap
 
@@ -1758,6 +1817,26 @@ half_expected:
 	MOVQ    AX, 8(SP)
 
 half_tap:
+	MOVQ   offsets_base+72(FP), AX
+	CMPQ   (AX), $0x00
+	JGE    half_pixels
+	CMPQ   8(AX), $0x00
+	JGE    half_pixels
+	CMPQ   16(AX), $0x00
+	JGE    half_pixels
+	CMPQ   24(AX), $0x00
+	JGE    half_pixels
+	CMPQ   32(AX), $0x00
+	JGE    half_pixels
+	CMPQ   40(AX), $0x00
+	JGE    half_pixels
+	MOVQ   depth+16(FP), AX
+	IMUL3Q $0x00000040, AX, AX
+	ADDQ   AX, (SP)
+	ADDQ   $0x00000030, offsets_base+72(FP)
+	JMP    half_skipped
+
+half_pixels:
 	MOVQ    x_base+24(FP), AX
 	MOVQ    offsets_base+72(FP), CX
 	MOVQ    (CX), DX
@@ -1891,6 +1970,8 @@ half_single:
 
 half_next:
 	MOVQ AX, (SP)
+
+half_skipped:
 	DECQ 8(SP)
 	JNZ  half_tap
 
@@ -2235,15 +2316,15 @@ GLOBL constant1<>(SB), RODATA|NOPTR, $4
 DATA constant2<>+0(SB)/4, $(0.16666667)
 GLOBL constant2<>(SB), RODATA|NOPTR, $4
 
-// func multiplyColumnsAVX2(tiles int, x []float32, zero []float32, offsets []int, starts []int, panel []float32, ld int, cols int, old []float32, y []float32, waste []float32, outputs []int, ahead []float32)
+// func multiplyColumnsAVX2(tiles int, x []float32, offsets []int, starts []int, panel []float32, ld int, cols int, old []float32, y []float32, waste []float32, outputs []int, ahead []float32)
 // Requires: AVX, CMOV, FMA3, MMX+
-TEXT ·multiplyColumnsAVX2(SB), NOSPLIT, $0-264
+TEXT ·multiplyColumnsAVX2(SB), NOSPLIT, $0-240
 	// From here on the length of ahead is its end.
-	MOVQ ahead_base+240(FP), AX
-	MOVQ ahead_len+248(FP), CX
+	MOVQ ahead_base+216(FP), AX
+	MOVQ ahead_len+224(FP), CX
 	LEAQ (AX)(CX*4), AX
-	MOVQ AX, ahead_len+248(FP)
-	CMPQ cols+136(FP), $0x00000008
+	MOVQ AX, ahead_len+224(FP)
+	CMPQ cols+112(FP), $0x00000008
 	JLE  half_pair_begin
 	SUBQ $0x00000001, tiles+0(FP)
 	JLT  whole_end
@@ -2262,31 +2343,31 @@ whole_tile:
 	VMOVAPS Y6, Y10
 	VMOVAPS Y6, Y11
 	MOVQ    x_base+8(FP), AX
-	MOVQ    starts_base+80(FP), CX
+	MOVQ    starts_base+56(FP), CX
 	MOVQ    (CX), CX
 	LEAQ    (AX)(CX*4), CX
-	ADDQ    $0x00000008, starts_base+80(FP)
-	MOVQ    panel_base+104(FP), AX
-	MOVQ    offsets_base+56(FP), DX
-	MOVQ    offsets_len+64(FP), BX
-	MOVQ    ld+128(FP), SI
+	ADDQ    $0x00000008, starts_base+56(FP)
+	MOVQ    panel_base+80(FP), AX
+	MOVQ    offsets_base+32(FP), DX
+	MOVQ    offsets_len+40(FP), BX
+	MOVQ    ld+104(FP), SI
 	SHLQ    $0x02, SI
 	SUBQ    $0x00000004, BX
 	JLT     whole_rest
-	MOVQ    ahead_base+240(FP), DI
+	MOVQ    ahead_base+216(FP), DI
 
 whole_depth:
 	PREFETCHT1   (DI)
 	PREFETCHT1   64(DI)
 	ADDQ         $0x00000080, DI
-	CMPQ         DI, ahead_len+248(FP)
-	CMOVQGT      ahead_len+248(FP), DI
+	CMPQ         DI, ahead_len+224(FP)
+	CMOVQGT      ahead_len+224(FP), DI
 	MOVQ         (DX), R8
 	TESTQ        R8, R8
+	JLT          whole_padding0
 	VMOVUPS      (AX), Y12
 	VMOVUPS      32(AX), Y13
 	LEAQ         (CX)(R8*4), R8
-	CMOVQLT      zero_base+32(FP), R8
 	VBROADCASTSS (R8), Y14
 	VFMADD231PS  Y12, Y14, Y0
 	VFMADD231PS  Y13, Y14, Y6
@@ -2305,13 +2386,15 @@ whole_depth:
 	VBROADCASTSS 20(R8), Y14
 	VFMADD231PS  Y12, Y14, Y5
 	VFMADD231PS  Y13, Y14, Y11
+
+whole_padding0:
 	ADDQ         SI, AX
 	MOVQ         8(DX), R8
 	TESTQ        R8, R8
+	JLT          whole_padding1
 	VMOVUPS      (AX), Y12
 	VMOVUPS      32(AX), Y13
 	LEAQ         (CX)(R8*4), R8
-	CMOVQLT      zero_base+32(FP), R8
 	VBROADCASTSS (R8), Y14
 	VFMADD231PS  Y12, Y14, Y0
 	VFMADD231PS  Y13, Y14, Y6
@@ -2330,13 +2413,15 @@ whole_depth:
 	VBROADCASTSS 20(R8), Y14
 	VFMADD231PS  Y12, Y14, Y5
 	VFMADD231PS  Y13, Y14, Y11
+
+whole_padding1:
 	ADDQ         SI, AX
 	MOVQ         16(DX), R8
 	TESTQ        R8, R8
+	JLT          whole_padding2
 	VMOVUPS      (AX), Y12
 	VMOVUPS      32(AX), Y13
 	LEAQ         (CX)(R8*4), R8
-	CMOVQLT      zero_base+32(FP), R8
 	VBROADCASTSS (R8), Y14
 	VFMADD231PS  Y12, Y14, Y0
 	VFMADD231PS  Y13, Y14, Y6
@@ -2355,13 +2440,15 @@ whole_depth:
 	VBROADCASTSS 20(R8), Y14
 	VFMADD231PS  Y12, Y14, Y5
 	VFMADD231PS  Y13, Y14, Y11
+
+whole_padding2:
 	ADDQ         SI, AX
 	MOVQ         24(DX), R8
 	TESTQ        R8, R8
+	JLT          whole_padding3
 	VMOVUPS      (AX), Y12
 	VMOVUPS      32(AX), Y13
 	LEAQ         (CX)(R8*4), R8
-	CMOVQLT      zero_base+32(FP), R8
 	VBROADCASTSS (R8), Y14
 	VFMADD231PS  Y12, Y14, Y0
 	VFMADD231PS  Y13, Y14, Y6
@@ -2380,11 +2467,13 @@ whole_depth:
 	VBROADCASTSS 20(R8), Y14
 	VFMADD231PS  Y12, Y14, Y5
 	VFMADD231PS  Y13, Y14, Y11
-	ADDQ         SI, AX
-	ADDQ         $0x00000020, DX
-	SUBQ         $0x00000004, BX
-	JGE          whole_depth
-	MOVQ         DI, ahead_base+240(FP)
+
+whole_padding3:
+	ADDQ SI, AX
+	ADDQ $0x00000020, DX
+	SUBQ $0x00000004, BX
+	JGE  whole_depth
+	MOVQ DI, ahead_base+216(FP)
 
 whole_rest:
 	ADDQ $0x00000004, BX
@@ -2393,10 +2482,10 @@ whole_rest:
 whole_single:
 	MOVQ         (DX), DI
 	TESTQ        DI, DI
+	JLT          whole_padding
 	VMOVUPS      (AX), Y12
 	VMOVUPS      32(AX), Y13
 	LEAQ         (CX)(DI*4), DI
-	CMOVQLT      zero_base+32(FP), DI
 	VBROADCASTSS (DI), Y14
 	VFMADD231PS  Y12, Y14, Y0
 	VFMADD231PS  Y13, Y14, Y6
@@ -2415,18 +2504,20 @@ whole_single:
 	VBROADCASTSS 20(DI), Y14
 	VFMADD231PS  Y12, Y14, Y5
 	VFMADD231PS  Y13, Y14, Y11
-	ADDQ         SI, AX
-	ADDQ         $0x00000008, DX
-	DECQ         BX
-	JNZ          whole_single
+
+whole_padding:
+	ADDQ SI, AX
+	ADDQ $0x00000008, DX
+	DECQ BX
+	JNZ  whole_single
 
 whole_summed:
 	// How many columns the last part has.
-	MOVQ    cols+136(FP), AX
-	MOVQ    outputs_base+216(FP), CX
+	MOVQ    cols+112(FP), AX
+	MOVQ    outputs_base+192(FP), CX
 	SUBQ    $0x00000008, AX
-	MOVQ    old_base+144(FP), DX
-	MOVQ    waste_base+192(FP), BX
+	MOVQ    old_base+120(FP), DX
+	MOVQ    waste_base+168(FP), BX
 	TESTQ   DX, DX
 	JZ      whole_added
 	CMPQ    AX, $0x00000008
@@ -2537,7 +2628,7 @@ whole_add_few:
 
 whole_add_end:
 whole_added:
-	MOVQ    y_base+168(FP), DX
+	MOVQ    y_base+144(FP), DX
 	CMPQ    AX, $0x00000008
 	JNE     whole_store_few
 	MOVQ    (CX), AX
@@ -2621,7 +2712,7 @@ whole_store_few:
 	VMASKMOVPS Y11, Y12, 32(AX)
 
 whole_store_end:
-	ADDQ $0x00000030, outputs_base+216(FP)
+	ADDQ $0x00000030, outputs_base+192(FP)
 	SUBQ $0x00000001, tiles+0(FP)
 	JGE  whole_tile
 
@@ -2648,20 +2739,20 @@ half_pair_tile:
 	VMOVAPS Y0, Y10
 	VMOVAPS Y0, Y11
 	MOVQ    x_base+8(FP), AX
-	MOVQ    starts_base+80(FP), CX
+	MOVQ    starts_base+56(FP), CX
 	MOVQ    (CX), DX
 	LEAQ    (AX)(DX*4), DX
 	MOVQ    8(CX), CX
 	LEAQ    (AX)(CX*4), CX
-	ADDQ    $0x00000010, starts_base+80(FP)
-	MOVQ    panel_base+104(FP), AX
-	MOVQ    offsets_base+56(FP), BX
-	MOVQ    offsets_len+64(FP), SI
-	MOVQ    ld+128(FP), DI
+	ADDQ    $0x00000010, starts_base+56(FP)
+	MOVQ    panel_base+80(FP), AX
+	MOVQ    offsets_base+32(FP), BX
+	MOVQ    offsets_len+40(FP), SI
+	MOVQ    ld+104(FP), DI
 	SHLQ    $0x02, DI
 	SUBQ    $0x00000004, SI
 	JLT     half_pair_rest
-	MOVQ    ahead_base+240(FP), R8
+	MOVQ    ahead_base+216(FP), R8
 
 half_pair_depth:
 	PREFETCHT1   (R8)
@@ -2669,13 +2760,13 @@ half_pair_depth:
 	PREFETCHT1   128(R8)
 	PREFETCHT1   192(R8)
 	ADDQ         $0x00000100, R8
-	CMPQ         R8, ahead_len+248(FP)
-	CMOVQGT      ahead_len+248(FP), R8
+	CMPQ         R8, ahead_len+224(FP)
+	CMOVQGT      ahead_len+224(FP), R8
 	MOVQ         (BX), R9
 	TESTQ        R9, R9
+	JLT          half_pair_padding0
 	VMOVUPS      (AX), Y12
 	LEAQ         (DX)(R9*4), R10
-	CMOVQLT      zero_base+32(FP), R10
 	VBROADCASTSS (R10), Y13
 	VFMADD231PS  Y12, Y13, Y0
 	VBROADCASTSS 4(R10), Y13
@@ -2689,7 +2780,6 @@ half_pair_depth:
 	VBROADCASTSS 20(R10), Y13
 	VFMADD231PS  Y12, Y13, Y5
 	LEAQ         (CX)(R9*4), R9
-	CMOVQLT      zero_base+32(FP), R9
 	VBROADCASTSS (R9), Y13
 	VFMADD231PS  Y12, Y13, Y6
 	VBROADCASTSS 4(R9), Y13
@@ -2702,12 +2792,14 @@ half_pair_depth:
 	VFMADD231PS  Y12, Y13, Y10
 	VBROADCASTSS 20(R9), Y13
 	VFMADD231PS  Y12, Y13, Y11
+
+half_pair_padding0:
 	ADDQ         DI, AX
 	MOVQ         8(BX), R9
 	TESTQ        R9, R9
+	JLT          half_pair_padding1
 	VMOVUPS      (AX), Y12
 	LEAQ         (DX)(R9*4), R10
-	CMOVQLT      zero_base+32(FP), R10
 	VBROADCASTSS (R10), Y13
 	VFMADD231PS  Y12, Y13, Y0
 	VBROADCASTSS 4(R10), Y13
@@ -2721,7 +2813,6 @@ half_pair_depth:
 	VBROADCASTSS 20(R10), Y13
 	VFMADD231PS  Y12, Y13, Y5
 	LEAQ         (CX)(R9*4), R9
-	CMOVQLT      zero_base+32(FP), R9
 	VBROADCASTSS (R9), Y13
 	VFMADD231PS  Y12, Y13, Y6
 	VBROADCASTSS 4(R9), Y13
@@ -2734,12 +2825,14 @@ half_pair_depth:
 	VFMADD231PS  Y12, Y13, Y10
 	VBROADCASTSS 20(R9), Y13
 	VFMADD231PS  Y12, Y13, Y11
+
+half_pair_padding1:
 	ADDQ         DI, AX
 	MOVQ         16(BX), R9
 	TESTQ        R9, R9
+	JLT          half_pair_padding2
 	VMOVUPS      (AX), Y12
 	LEAQ         (DX)(R9*4), R10
-	CMOVQLT      zero_base+32(FP), R10
 	VBROADCASTSS (R10), Y13
 	VFMADD231PS  Y12, Y13, Y0
 	VBROADCASTSS 4(R10), Y13
@@ -2753,7 +2846,6 @@ half_pair_depth:
 	VBROADCASTSS 20(R10), Y13
 	VFMADD231PS  Y12, Y13, Y5
 	LEAQ         (CX)(R9*4), R9
-	CMOVQLT      zero_base+32(FP), R9
 	VBROADCASTSS (R9), Y13
 	VFMADD231PS  Y12, Y13, Y6
 	VBROADCASTSS 4(R9), Y13
@@ -2766,12 +2858,14 @@ half_pair_depth:
 	VFMADD231PS  Y12, Y13, Y10
 	VBROADCASTSS 20(R9), Y13
 	VFMADD231PS  Y12, Y13, Y11
+
+half_pair_padding2:
 	ADDQ         DI, AX
 	MOVQ         24(BX), R9
 	TESTQ        R9, R9
+	JLT          half_pair_padding3
 	VMOVUPS      (AX), Y12
 	LEAQ         (DX)(R9*4), R10
-	CMOVQLT      zero_base+32(FP), R10
 	VBROADCASTSS (R10), Y13
 	VFMADD231PS  Y12, Y13, Y0
 	VBROADCASTSS 4(R10), Y13
@@ -2785,7 +2879,6 @@ half_pair_depth:
 	VBROADCASTSS 20(R10), Y13
 	VFMADD231PS  Y12, Y13, Y5
 	LEAQ         (CX)(R9*4), R9
-	CMOVQLT      zero_base+32(FP), R9
 	VBROADCASTSS (R9), Y13
 	VFMADD231PS  Y12, Y13, Y6
 	VBROADCASTSS 4(R9), Y13
@@ -2798,11 +2891,13 @@ half_pair_depth:
 	VFMADD231PS  Y12, Y13, Y10
 	VBROADCASTSS 20(R9), Y13
 	VFMADD231PS  Y12, Y13, Y11
-	ADDQ         DI, AX
-	ADDQ         $0x00000020, BX
-	SUBQ         $0x00000004, SI
-	JGE          half_pair_depth
-	MOVQ         R8, ahead_base+240(FP)
+
+half_pair_padding3:
+	ADDQ DI, AX
+	ADDQ $0x00000020, BX
+	SUBQ $0x00000004, SI
+	JGE  half_pair_depth
+	MOVQ R8, ahead_base+216(FP)
 
 half_pair_rest:
 	ADDQ $0x00000004, SI
@@ -2811,9 +2906,9 @@ half_pair_rest:
 half_pair_single:
 	MOVQ         (BX), R8
 	TESTQ        R8, R8
+	JLT          half_pair_padding
 	VMOVUPS      (AX), Y12
 	LEAQ         (DX)(R8*4), R9
-	CMOVQLT      zero_base+32(FP), R9
 	VBROADCASTSS (R9), Y13
 	VFMADD231PS  Y12, Y13, Y0
 	VBROADCASTSS 4(R9), Y13
@@ -2827,7 +2922,6 @@ half_pair_single:
 	VBROADCASTSS 20(R9), Y13
 	VFMADD231PS  Y12, Y13, Y5
 	LEAQ         (CX)(R8*4), R8
-	CMOVQLT      zero_base+32(FP), R8
 	VBROADCASTSS (R8), Y13
 	VFMADD231PS  Y12, Y13, Y6
 	VBROADCASTSS 4(R8), Y13
@@ -2840,17 +2934,19 @@ half_pair_single:
 	VFMADD231PS  Y12, Y13, Y10
 	VBROADCASTSS 20(R8), Y13
 	VFMADD231PS  Y12, Y13, Y11
-	ADDQ         DI, AX
-	ADDQ         $0x00000008, BX
-	DECQ         SI
-	JNZ          half_pair_single
+
+half_pair_padding:
+	ADDQ DI, AX
+	ADDQ $0x00000008, BX
+	DECQ SI
+	JNZ  half_pair_single
 
 half_pair_summed:
 	// How many columns the last part has.
-	MOVQ    cols+136(FP), AX
-	MOVQ    outputs_base+216(FP), CX
-	MOVQ    old_base+144(FP), DX
-	MOVQ    waste_base+192(FP), BX
+	MOVQ    cols+112(FP), AX
+	MOVQ    outputs_base+192(FP), CX
+	MOVQ    old_base+120(FP), DX
+	MOVQ    waste_base+168(FP), BX
 	TESTQ   DX, DX
 	JZ      half_pair_added
 	CMPQ    AX, $0x00000008
@@ -3009,7 +3105,7 @@ half_pair_add_few:
 
 half_pair_add_end:
 half_pair_added:
-	MOVQ    y_base+168(FP), DX
+	MOVQ    y_base+144(FP), DX
 	CMPQ    AX, $0x00000008
 	JNE     half_pair_store_few
 	MOVQ    (CX), AX
@@ -3141,7 +3237,7 @@ half_pair_store_few:
 	VMASKMOVPS Y11, Y12, (AX)
 
 half_pair_store_end:
-	ADDQ $0x00000060, outputs_base+216(FP)
+	ADDQ $0x00000060, outputs_base+192(FP)
 	SUBQ $0x00000002, tiles+0(FP)
 	JGE  half_pair_tile
 
@@ -3158,30 +3254,30 @@ half_tile:
 	VMOVAPS Y0, Y4
 	VMOVAPS Y0, Y5
 	MOVQ    x_base+8(FP), AX
-	MOVQ    starts_base+80(FP), CX
+	MOVQ    starts_base+56(FP), CX
 	MOVQ    (CX), CX
 	LEAQ    (AX)(CX*4), CX
-	ADDQ    $0x00000008, starts_base+80(FP)
-	MOVQ    panel_base+104(FP), AX
-	MOVQ    offsets_base+56(FP), DX
-	MOVQ    offsets_len+64(FP), BX
-	MOVQ    ld+128(FP), SI
+	ADDQ    $0x00000008, starts_base+56(FP)
+	MOVQ    panel_base+80(FP), AX
+	MOVQ    offsets_base+32(FP), DX
+	MOVQ    offsets_len+40(FP), BX
+	MOVQ    ld+104(FP), SI
 	SHLQ    $0x02, SI
 	SUBQ    $0x00000004, BX
 	JLT     half_rest
-	MOVQ    ahead_base+240(FP), DI
+	MOVQ    ahead_base+216(FP), DI
 
 half_depth:
 	PREFETCHT1   (DI)
 	PREFETCHT1   64(DI)
 	ADDQ         $0x00000080, DI
-	CMPQ         DI, ahead_len+248(FP)
-	CMOVQGT      ahead_len+248(FP), DI
+	CMPQ         DI, ahead_len+224(FP)
+	CMOVQGT      ahead_len+224(FP), DI
 	MOVQ         (DX), R8
 	TESTQ        R8, R8
+	JLT          half_padding0
 	VMOVUPS      (AX), Y6
 	LEAQ         (CX)(R8*4), R8
-	CMOVQLT      zero_base+32(FP), R8
 	VBROADCASTSS (R8), Y7
 	VFMADD231PS  Y6, Y7, Y0
 	VBROADCASTSS 4(R8), Y7
@@ -3194,12 +3290,14 @@ half_depth:
 	VFMADD231PS  Y6, Y7, Y4
 	VBROADCASTSS 20(R8), Y7
 	VFMADD231PS  Y6, Y7, Y5
+
+half_padding0:
 	ADDQ         SI, AX
 	MOVQ         8(DX), R8
 	TESTQ        R8, R8
+	JLT          half_padding1
 	VMOVUPS      (AX), Y6
 	LEAQ         (CX)(R8*4), R8
-	CMOVQLT      zero_base+32(FP), R8
 	VBROADCASTSS (R8), Y7
 	VFMADD231PS  Y6, Y7, Y0
 	VBROADCASTSS 4(R8), Y7
@@ -3212,12 +3310,14 @@ half_depth:
 	VFMADD231PS  Y6, Y7, Y4
 	VBROADCASTSS 20(R8), Y7
 	VFMADD231PS  Y6, Y7, Y5
+
+half_padding1:
 	ADDQ         SI, AX
 	MOVQ         16(DX), R8
 	TESTQ        R8, R8
+	JLT          half_padding2
 	VMOVUPS      (AX), Y6
 	LEAQ         (CX)(R8*4), R8
-	CMOVQLT      zero_base+32(FP), R8
 	VBROADCASTSS (R8), Y7
 	VFMADD231PS  Y6, Y7, Y0
 	VBROADCASTSS 4(R8), Y7
@@ -3230,12 +3330,14 @@ half_depth:
 	VFMADD231PS  Y6, Y7, Y4
 	VBROADCASTSS 20(R8), Y7
 	VFMADD231PS  Y6, Y7, Y5
+
+half_padding2:
 	ADDQ         SI, AX
 	MOVQ         24(DX), R8
 	TESTQ        R8, R8
+	JLT          half_padding3
 	VMOVUPS      (AX), Y6
 	LEAQ         (CX)(R8*4), R8
-	CMOVQLT      zero_base+32(FP), R8
 	VBROADCASTSS (R8), Y7
 	VFMADD231PS  Y6, Y7, Y0
 	VBROADCASTSS 4(R8), Y7
@@ -3248,11 +3350,13 @@ half_depth:
 	VFMADD231PS  Y6, Y7, Y4
 	VBROADCASTSS 20(R8), Y7
 	VFMADD231PS  Y6, Y7, Y5
-	ADDQ         SI, AX
-	ADDQ         $0x00000020, DX
-	SUBQ         $0x00000004, BX
-	JGE          half_depth
-	MOVQ         DI, ahead_base+240(FP)
+
+half_padding3:
+	ADDQ SI, AX
+	ADDQ $0x00000020, DX
+	SUBQ $0x00000004, BX
+	JGE  half_depth
+	MOVQ DI, ahead_base+216(FP)
 
 half_rest:
 	ADDQ $0x00000004, BX
@@ -3261,9 +3365,9 @@ half_rest:
 half_single:
 	MOVQ         (DX), DI
 	TESTQ        DI, DI
+	JLT          half_padding
 	VMOVUPS      (AX), Y6
 	LEAQ         (CX)(DI*4), DI
-	CMOVQLT      zero_base+32(FP), DI
 	VBROADCASTSS (DI), Y7
 	VFMADD231PS  Y6, Y7, Y0
 	VBROADCASTSS 4(DI), Y7
@@ -3276,17 +3380,19 @@ half_single:
 	VFMADD231PS  Y6, Y7, Y4
 	VBROADCASTSS 20(DI), Y7
 	VFMADD231PS  Y6, Y7, Y5
-	ADDQ         SI, AX
-	ADDQ         $0x00000008, DX
-	DECQ         BX
-	JNZ          half_single
+
+half_padding:
+	ADDQ SI, AX
+	ADDQ $0x00000008, DX
+	DECQ BX
+	JNZ  half_single
 
 half_summed:
 	// How many columns the last part has.
-	MOVQ    cols+136(FP), AX
-	MOVQ    outputs_base+216(FP), CX
-	MOVQ    old_base+144(FP), DX
-	MOVQ    waste_base+192(FP), BX
+	MOVQ    cols+112(FP), AX
+	MOVQ    outputs_base+192(FP), CX
+	MOVQ    old_base+120(FP), DX
+	MOVQ    waste_base+168(FP), BX
 	TESTQ   DX, DX
 	JZ      half_added
 	CMPQ    AX, $0x00000008
@@ -3373,7 +3479,7 @@ half_add_few:
 
 half_add_end:
 half_added:
-	MOVQ    y_base+168(FP), DX
+	MOVQ    y_base+144(FP), DX
 	CMPQ    AX, $0x00000008
 	JNE     half_store_few
 	MOVQ    (CX), AX
@@ -3445,12 +3551,114 @@ half_store_few:
 	VMASKMOVPS Y5, Y6, (AX)
 
 half_store_end:
-	ADDQ $0x00000030, outputs_base+216(FP)
+	ADDQ $0x00000030, outputs_base+192(FP)
 	SUBQ $0x00000001, tiles+0(FP)
 	JGE  half_tile
 
 half_end:
 	ADDQ $0x00000001, tiles+0(FP)
+	VZEROUPPER
+	RET
+
+// func sparseRowAVX2(row *int32, elements int, x []float32, ld int, y []float32)
+// Requires: AVX, FMA3
+TEXT ·sparseRowAVX2(SB), NOSPLIT, $0-72
+	MOVQ x_base+16(FP), AX
+	MOVQ y_base+48(FP), CX
+	MOVQ ld+40(FP), DX
+	SHLQ $0x02, DX
+	MOVQ y_len+56(FP), BX
+
+by8:
+	CMPQ   BX, $0x00000040
+	JLT    by8_end
+	VXORPS Y0, Y0, Y0
+	VXORPS Y1, Y1, Y1
+	VXORPS Y2, Y2, Y2
+	VXORPS Y3, Y3, Y3
+	VXORPS Y4, Y4, Y4
+	VXORPS Y5, Y5, Y5
+	VXORPS Y6, Y6, Y6
+	VXORPS Y7, Y7, Y7
+	MOVQ   row+0(FP), SI
+	MOVQ   elements+8(FP), DI
+
+by8_element:
+	MOVLQSX      (SI), R8
+	IMULQ        DX, R8
+	ADDQ         AX, R8
+	VBROADCASTSS 4(SI), Y8
+	VFMADD231PS  (R8), Y8, Y0
+	VFMADD231PS  32(R8), Y8, Y1
+	VFMADD231PS  64(R8), Y8, Y2
+	VFMADD231PS  96(R8), Y8, Y3
+	VFMADD231PS  128(R8), Y8, Y4
+	VFMADD231PS  160(R8), Y8, Y5
+	VFMADD231PS  192(R8), Y8, Y6
+	VFMADD231PS  224(R8), Y8, Y7
+	ADDQ         $0x00000008, SI
+	DECQ         DI
+	JNZ          by8_element
+	VMOVUPS      Y0, (CX)
+	VMOVUPS      Y1, 32(CX)
+	VMOVUPS      Y2, 64(CX)
+	VMOVUPS      Y3, 96(CX)
+	VMOVUPS      Y4, 128(CX)
+	VMOVUPS      Y5, 160(CX)
+	VMOVUPS      Y6, 192(CX)
+	VMOVUPS      Y7, 224(CX)
+	ADDQ         $0x00000100, AX
+	ADDQ         $0x00000100, CX
+	SUBQ         $0x00000040, BX
+	JMP          by8
+
+by8_end:
+by1:
+	CMPQ   BX, $0x00000008
+	JLT    by1_end
+	VXORPS Y0, Y0, Y0
+	MOVQ   row+0(FP), SI
+	MOVQ   elements+8(FP), DI
+
+by1_element:
+	MOVLQSX      (SI), R8
+	IMULQ        DX, R8
+	ADDQ         AX, R8
+	VBROADCASTSS 4(SI), Y1
+	VFMADD231PS  (R8), Y1, Y0
+	ADDQ         $0x00000008, SI
+	DECQ         DI
+	JNZ          by1_element
+	VMOVUPS      Y0, (CX)
+	ADDQ         $0x00000020, AX
+	ADDQ         $0x00000020, CX
+	SUBQ         $0x00000008, BX
+	JMP          by1
+
+by1_end:
+	TESTQ   BX, BX
+	JZ      end
+	MOVQ    $0x00000008, SI
+	SUBQ    BX, SI
+	LEAQ    masks<>+0(SB), BX
+	VMOVUPS (BX)(SI*4), Y0
+	VXORPS  Y1, Y1, Y1
+	MOVQ    row+0(FP), BX
+	MOVQ    elements+8(FP), SI
+
+few_element:
+	MOVLQSX      (BX), DI
+	IMULQ        DX, DI
+	ADDQ         AX, DI
+	VBROADCASTSS 4(BX), Y2
+	VMASKMOVPS   (DI), Y0, Y3
+	VFMADD231PS  Y3, Y2, Y1
+	ADDQ         $0x00000008, BX
+	DECQ         SI
+	JNZ          few_element
+	VMASKMOVPS   Y1, Y0, (CX)
+
+end:
 	VZEROUPPER
 	RET
 
@@ -20453,6 +20661,41 @@ two_expected:
 	MOVQ    AX, 8(SP)
 
 two_tap:
+	MOVQ   offsets_base+72(FP), AX
+	CMPQ   (AX), $0x00
+	JGE    two_pixels
+	CMPQ   8(AX), $0x00
+	JGE    two_pixels
+	CMPQ   16(AX), $0x00
+	JGE    two_pixels
+	CMPQ   24(AX), $0x00
+	JGE    two_pixels
+	CMPQ   32(AX), $0x00
+	JGE    two_pixels
+	CMPQ   40(AX), $0x00
+	JGE    two_pixels
+	MOVQ   taps+8(FP), CX
+	IMUL3Q $0x00000030, CX, CX
+	ADDQ   CX, AX
+	CMPQ   (AX), $0x00
+	JGE    two_pixels
+	CMPQ   8(AX), $0x00
+	JGE    two_pixels
+	CMPQ   16(AX), $0x00
+	JGE    two_pixels
+	CMPQ   24(AX), $0x00
+	JGE    two_pixels
+	CMPQ   32(AX), $0x00
+	JGE    two_pixels
+	CMPQ   40(AX), $0x00
+	JGE    two_pixels
+	MOVQ   depth+16(FP), AX
+	IMUL3Q $0x00000040, AX, AX
+	ADDQ   AX, (SP)
+	ADDQ   $0x00000030, offsets_base+72(FP)
+	JMP    two_skipped
+
+two_pixels:
 	MOVQ    x_base+24(FP), AX
 	MOVQ    offsets_base+72(FP), CX
 	MOVQ    taps+8(FP), DX
@@ -20759,6 +21002,8 @@ two_single:
 
 two_next:
 	MOVQ AX, (SP)
+
+two_skipped:
 	DECQ 8(SP)
 	JNZ  two_tap
 
@@ -21832,6 +22077,41 @@ one_half_expected:
 	MOVQ    AX, 8(SP)
 
 one_half_tap:
+	MOVQ   offsets_base+72(FP), AX
+	CMPQ   (AX), $0x00
+	JGE    one_half_pixels
+	CMPQ   8(AX), $0x00
+	JGE    one_half_pixels
+	CMPQ   16(AX), $0x00
+	JGE    one_half_pixels
+	CMPQ   24(AX), $0x00
+	JGE    one_half_pixels
+	CMPQ   32(AX), $0x00
+	JGE    one_half_pixels
+	CMPQ   40(AX), $0x00
+	JGE    one_half_pixels
+	MOVQ   taps+8(FP), CX
+	IMUL3Q $0x00000030, CX, CX
+	ADDQ   CX, AX
+	CMPQ   (AX), $0x00
+	JGE    one_half_pixels
+	CMPQ   8(AX), $0x00
+	JGE    one_half_pixels
+	CMPQ   16(AX), $0x00
+	JGE    one_half_pixels
+	CMPQ   24(AX), $0x00
+	JGE    one_half_pixels
+	CMPQ   32(AX), $0x00
+	JGE    one_half_pixels
+	CMPQ   40(AX), $0x00
+	JGE    one_half_pixels
+	MOVQ   depth+16(FP), AX
+	IMUL3Q $0x00000040, AX, AX
+	ADDQ   AX, (SP)
+	ADDQ   $0x00000030, offsets_base+72(FP)
+	JMP    one_half_skipped
+
+one_half_pixels:
 	MOVQ    x_base+24(FP), AX
 	MOVQ    offsets_base+72(FP), CX
 	MOVQ    taps+8(FP), DX
@@ -22138,6 +22418,8 @@ one_half_single:
 
 one_half_next:
 	MOVQ AX, (SP)
+
+one_half_skipped:
 	DECQ 8(SP)
 	JNZ  one_half_tap
 
@@ -23187,6 +23469,41 @@ one_expected:
 	MOVQ    AX, 8(SP)
 
 one_tap:
+	MOVQ   offsets_base+72(FP), AX
+	CMPQ   (AX), $0x00
+	JGE    one_pixels
+	CMPQ   8(AX), $0x00
+	JGE    one_pixels
+	CMPQ   16(AX), $0x00
+	JGE    one_pixels
+	CMPQ   24(AX), $0x00
+	JGE    one_pixels
+	CMPQ   32(AX), $0x00
+	JGE    one_pixels
+	CMPQ   40(AX), $0x00
+	JGE    one_pixels
+	MOVQ   taps+8(FP), CX
+	IMUL3Q $0x00000030, CX, CX
+	ADDQ   CX, AX
+	CMPQ   (AX), $0x00
+	JGE    one_pixels
+	CMPQ   8(AX), $0x00
+	JGE    one_pixels
+	CMPQ   16(AX), $0x00
+	JGE    one_pixels
+	CMPQ   24(AX), $0x00
+	JGE    one_pixels
+	CMPQ   32(AX), $0x00
+	JGE    one_pixels
+	CMPQ   40(AX), $0x00
+	JGE    one_pixels
+	MOVQ   depth+16(FP), AX
+	IMUL3Q $0x00000040, AX, AX
+	ADDQ   AX, (SP)
+	ADDQ   $0x00000030, offsets_base+72(FP)
+	JMP    one_skipped
+
+one_pixels:
 	MOVQ    x_base+24(FP), AX
 	MOVQ    offsets_base+72(FP), CX
 	MOVQ    taps+8(FP), DX
@@ -23420,6 +23737,8 @@ one_single:
 
 one_next:
 	MOVQ AX, (SP)
+
+one_skipped:
 	DECQ 8(SP)
 	JNZ  one_tap
 
@@ -24028,17 +24347,17 @@ one_end:
 	VZEROUPPER
 	RET
 
-// func multiplyColumnsAVX512(tiles int, x []float32, zero []float32, offsets []int, starts []int, panel []float32, ld int, beside int, cols int, old []float32, y []float32, waste []float32, outputs []int, ahead []float32)
+// func multiplyColumnsAVX512(tiles int, x []float32, offsets []int, starts []int, panel []float32, ld int, beside int, cols int, old []float32, y []float32, waste []float32, outputs []int, ahead []float32)
 // Requires: AVX, AVX512DQ, AVX512F, AVX512VL, BMI2, CMOV, FMA3, MMX+
-TEXT ·multiplyColumnsAVX512(SB), NOSPLIT, $0-272
+TEXT ·multiplyColumnsAVX512(SB), NOSPLIT, $0-248
 	// From here on the length of ahead is its end.
-	MOVQ ahead_base+248(FP), AX
-	MOVQ ahead_len+256(FP), CX
+	MOVQ ahead_base+224(FP), AX
+	MOVQ ahead_len+232(FP), CX
 	LEAQ (AX)(CX*4), AX
-	MOVQ AX, ahead_len+256(FP)
-	CMPQ cols+144(FP), $0x00000010
+	MOVQ AX, ahead_len+232(FP)
+	CMPQ cols+120(FP), $0x00000010
 	JLE  one_four_begin
-	CMPQ cols+144(FP), $0x00000018
+	CMPQ cols+120(FP), $0x00000018
 	JLE  one_half_begin
 	SUBQ $0x00000002, tiles+0(FP)
 	JLT  two_end
@@ -24069,22 +24388,22 @@ two_tile:
 	VMOVAPS Z12, Z22
 	VMOVAPS Z12, Z23
 	MOVQ    x_base+8(FP), AX
-	MOVQ    starts_base+80(FP), CX
+	MOVQ    starts_base+56(FP), CX
 	MOVQ    (CX), DX
 	LEAQ    (AX)(DX*4), DX
 	MOVQ    8(CX), CX
 	LEAQ    (AX)(CX*4), CX
-	ADDQ    $0x00000010, starts_base+80(FP)
-	MOVQ    panel_base+104(FP), AX
-	MOVQ    offsets_base+56(FP), BX
-	MOVQ    offsets_len+64(FP), SI
-	MOVQ    ld+128(FP), DI
+	ADDQ    $0x00000010, starts_base+56(FP)
+	MOVQ    panel_base+80(FP), AX
+	MOVQ    offsets_base+32(FP), BX
+	MOVQ    offsets_len+40(FP), SI
+	MOVQ    ld+104(FP), DI
 	SHLQ    $0x02, DI
-	MOVQ    beside+136(FP), R8
+	MOVQ    beside+112(FP), R8
 	SHLQ    $0x02, R8
 	SUBQ    $0x00000004, SI
 	JLT     two_rest
-	MOVQ    ahead_base+248(FP), R9
+	MOVQ    ahead_base+224(FP), R9
 
 two_depth:
 	PREFETCHT1   (R9)
@@ -24096,14 +24415,14 @@ two_depth:
 	PREFETCHT1   384(R9)
 	PREFETCHT1   448(R9)
 	ADDQ         $0x00000200, R9
-	CMPQ         R9, ahead_len+256(FP)
-	CMOVQGT      ahead_len+256(FP), R9
+	CMPQ         R9, ahead_len+232(FP)
+	CMOVQGT      ahead_len+232(FP), R9
 	MOVQ         (BX), R10
 	TESTQ        R10, R10
+	JLT          two_padding0
 	VMOVUPS      (AX), Z24
 	VMOVUPS      (AX)(R8*1), Z25
 	LEAQ         (DX)(R10*4), R11
-	CMOVQLT      zero_base+32(FP), R11
 	VBROADCASTSS (R11), Z26
 	VFMADD231PS  Z24, Z26, Z0
 	VFMADD231PS  Z25, Z26, Z12
@@ -24123,7 +24442,6 @@ two_depth:
 	VFMADD231PS  Z24, Z26, Z5
 	VFMADD231PS  Z25, Z26, Z17
 	LEAQ         (CX)(R10*4), R10
-	CMOVQLT      zero_base+32(FP), R10
 	VBROADCASTSS (R10), Z26
 	VFMADD231PS  Z24, Z26, Z6
 	VFMADD231PS  Z25, Z26, Z18
@@ -24142,13 +24460,15 @@ two_depth:
 	VBROADCASTSS 20(R10), Z26
 	VFMADD231PS  Z24, Z26, Z11
 	VFMADD231PS  Z25, Z26, Z23
+
+two_padding0:
 	ADDQ         DI, AX
 	MOVQ         8(BX), R10
 	TESTQ        R10, R10
+	JLT          two_padding1
 	VMOVUPS      (AX), Z24
 	VMOVUPS      (AX)(R8*1), Z25
 	LEAQ         (DX)(R10*4), R11
-	CMOVQLT      zero_base+32(FP), R11
 	VBROADCASTSS (R11), Z26
 	VFMADD231PS  Z24, Z26, Z0
 	VFMADD231PS  Z25, Z26, Z12
@@ -24168,7 +24488,6 @@ two_depth:
 	VFMADD231PS  Z24, Z26, Z5
 	VFMADD231PS  Z25, Z26, Z17
 	LEAQ         (CX)(R10*4), R10
-	CMOVQLT      zero_base+32(FP), R10
 	VBROADCASTSS (R10), Z26
 	VFMADD231PS  Z24, Z26, Z6
 	VFMADD231PS  Z25, Z26, Z18
@@ -24187,13 +24506,15 @@ two_depth:
 	VBROADCASTSS 20(R10), Z26
 	VFMADD231PS  Z24, Z26, Z11
 	VFMADD231PS  Z25, Z26, Z23
+
+two_padding1:
 	ADDQ         DI, AX
 	MOVQ         16(BX), R10
 	TESTQ        R10, R10
+	JLT          two_padding2
 	VMOVUPS      (AX), Z24
 	VMOVUPS      (AX)(R8*1), Z25
 	LEAQ         (DX)(R10*4), R11
-	CMOVQLT      zero_base+32(FP), R11
 	VBROADCASTSS (R11), Z26
 	VFMADD231PS  Z24, Z26, Z0
 	VFMADD231PS  Z25, Z26, Z12
@@ -24213,7 +24534,6 @@ two_depth:
 	VFMADD231PS  Z24, Z26, Z5
 	VFMADD231PS  Z25, Z26, Z17
 	LEAQ         (CX)(R10*4), R10
-	CMOVQLT      zero_base+32(FP), R10
 	VBROADCASTSS (R10), Z26
 	VFMADD231PS  Z24, Z26, Z6
 	VFMADD231PS  Z25, Z26, Z18
@@ -24232,13 +24552,15 @@ two_depth:
 	VBROADCASTSS 20(R10), Z26
 	VFMADD231PS  Z24, Z26, Z11
 	VFMADD231PS  Z25, Z26, Z23
+
+two_padding2:
 	ADDQ         DI, AX
 	MOVQ         24(BX), R10
 	TESTQ        R10, R10
+	JLT          two_padding3
 	VMOVUPS      (AX), Z24
 	VMOVUPS      (AX)(R8*1), Z25
 	LEAQ         (DX)(R10*4), R11
-	CMOVQLT      zero_base+32(FP), R11
 	VBROADCASTSS (R11), Z26
 	VFMADD231PS  Z24, Z26, Z0
 	VFMADD231PS  Z25, Z26, Z12
@@ -24258,7 +24580,6 @@ two_depth:
 	VFMADD231PS  Z24, Z26, Z5
 	VFMADD231PS  Z25, Z26, Z17
 	LEAQ         (CX)(R10*4), R10
-	CMOVQLT      zero_base+32(FP), R10
 	VBROADCASTSS (R10), Z26
 	VFMADD231PS  Z24, Z26, Z6
 	VFMADD231PS  Z25, Z26, Z18
@@ -24277,11 +24598,13 @@ two_depth:
 	VBROADCASTSS 20(R10), Z26
 	VFMADD231PS  Z24, Z26, Z11
 	VFMADD231PS  Z25, Z26, Z23
-	ADDQ         DI, AX
-	ADDQ         $0x00000020, BX
-	SUBQ         $0x00000004, SI
-	JGE          two_depth
-	MOVQ         R9, ahead_base+248(FP)
+
+two_padding3:
+	ADDQ DI, AX
+	ADDQ $0x00000020, BX
+	SUBQ $0x00000004, SI
+	JGE  two_depth
+	MOVQ R9, ahead_base+224(FP)
 
 two_rest:
 	ADDQ $0x00000004, SI
@@ -24290,10 +24613,10 @@ two_rest:
 two_single:
 	MOVQ         (BX), R9
 	TESTQ        R9, R9
+	JLT          two_padding
 	VMOVUPS      (AX), Z24
 	VMOVUPS      (AX)(R8*1), Z25
 	LEAQ         (DX)(R9*4), R10
-	CMOVQLT      zero_base+32(FP), R10
 	VBROADCASTSS (R10), Z26
 	VFMADD231PS  Z24, Z26, Z0
 	VFMADD231PS  Z25, Z26, Z12
@@ -24313,7 +24636,6 @@ two_single:
 	VFMADD231PS  Z24, Z26, Z5
 	VFMADD231PS  Z25, Z26, Z17
 	LEAQ         (CX)(R9*4), R9
-	CMOVQLT      zero_base+32(FP), R9
 	VBROADCASTSS (R9), Z26
 	VFMADD231PS  Z24, Z26, Z6
 	VFMADD231PS  Z25, Z26, Z18
@@ -24332,18 +24654,20 @@ two_single:
 	VBROADCASTSS 20(R9), Z26
 	VFMADD231PS  Z24, Z26, Z11
 	VFMADD231PS  Z25, Z26, Z23
-	ADDQ         DI, AX
-	ADDQ         $0x00000008, BX
-	DECQ         SI
-	JNZ          two_single
+
+two_padding:
+	ADDQ DI, AX
+	ADDQ $0x00000008, BX
+	DECQ SI
+	JNZ  two_single
 
 two_summed:
 	// How many columns the last part has.
-	MOVQ    cols+144(FP), AX
-	MOVQ    outputs_base+224(FP), CX
+	MOVQ    cols+120(FP), AX
+	MOVQ    outputs_base+200(FP), CX
 	SUBQ    $0x00000010, AX
-	MOVQ    old_base+152(FP), DX
-	MOVQ    waste_base+200(FP), BX
+	MOVQ    old_base+128(FP), DX
+	MOVQ    waste_base+176(FP), BX
 	TESTQ   DX, DX
 	JZ      two_added
 	CMPQ    AX, $0x00000010
@@ -24549,7 +24873,7 @@ two_add_few:
 
 two_add_end:
 two_added:
-	MOVQ    y_base+176(FP), DX
+	MOVQ    y_base+152(FP), DX
 	CMPQ    AX, $0x00000010
 	JNE     two_store_few
 	MOVQ    (CX), AX
@@ -24704,7 +25028,7 @@ two_store_few:
 	VMOVUPS Z23, K1, 64(AX)
 
 two_store_end:
-	ADDQ $0x00000060, outputs_base+224(FP)
+	ADDQ $0x00000060, outputs_base+200(FP)
 	SUBQ $0x00000002, tiles+0(FP)
 	JGE  two_tile
 
@@ -24727,20 +25051,20 @@ two_single_tile:
 	VMOVAPS Z6, Z10
 	VMOVAPS Z6, Z11
 	MOVQ    x_base+8(FP), AX
-	MOVQ    starts_base+80(FP), CX
+	MOVQ    starts_base+56(FP), CX
 	MOVQ    (CX), CX
 	LEAQ    (AX)(CX*4), CX
-	ADDQ    $0x00000008, starts_base+80(FP)
-	MOVQ    panel_base+104(FP), AX
-	MOVQ    offsets_base+56(FP), DX
-	MOVQ    offsets_len+64(FP), BX
-	MOVQ    ld+128(FP), SI
+	ADDQ    $0x00000008, starts_base+56(FP)
+	MOVQ    panel_base+80(FP), AX
+	MOVQ    offsets_base+32(FP), DX
+	MOVQ    offsets_len+40(FP), BX
+	MOVQ    ld+104(FP), SI
 	SHLQ    $0x02, SI
-	MOVQ    beside+136(FP), DI
+	MOVQ    beside+112(FP), DI
 	SHLQ    $0x02, DI
 	SUBQ    $0x00000004, BX
 	JLT     two_single_rest
-	MOVQ    ahead_base+248(FP), R8
+	MOVQ    ahead_base+224(FP), R8
 
 two_single_depth:
 	PREFETCHT1   (R8)
@@ -24748,14 +25072,14 @@ two_single_depth:
 	PREFETCHT1   128(R8)
 	PREFETCHT1   192(R8)
 	ADDQ         $0x00000100, R8
-	CMPQ         R8, ahead_len+256(FP)
-	CMOVQGT      ahead_len+256(FP), R8
+	CMPQ         R8, ahead_len+232(FP)
+	CMOVQGT      ahead_len+232(FP), R8
 	MOVQ         (DX), R9
 	TESTQ        R9, R9
+	JLT          two_single_padding0
 	VMOVUPS      (AX), Z12
 	VMOVUPS      (AX)(DI*1), Z13
 	LEAQ         (CX)(R9*4), R9
-	CMOVQLT      zero_base+32(FP), R9
 	VBROADCASTSS (R9), Z14
 	VFMADD231PS  Z12, Z14, Z0
 	VFMADD231PS  Z13, Z14, Z6
@@ -24774,13 +25098,15 @@ two_single_depth:
 	VBROADCASTSS 20(R9), Z14
 	VFMADD231PS  Z12, Z14, Z5
 	VFMADD231PS  Z13, Z14, Z11
+
+two_single_padding0:
 	ADDQ         SI, AX
 	MOVQ         8(DX), R9
 	TESTQ        R9, R9
+	JLT          two_single_padding1
 	VMOVUPS      (AX), Z12
 	VMOVUPS      (AX)(DI*1), Z13
 	LEAQ         (CX)(R9*4), R9
-	CMOVQLT      zero_base+32(FP), R9
 	VBROADCASTSS (R9), Z14
 	VFMADD231PS  Z12, Z14, Z0
 	VFMADD231PS  Z13, Z14, Z6
@@ -24799,13 +25125,15 @@ two_single_depth:
 	VBROADCASTSS 20(R9), Z14
 	VFMADD231PS  Z12, Z14, Z5
 	VFMADD231PS  Z13, Z14, Z11
+
+two_single_padding1:
 	ADDQ         SI, AX
 	MOVQ         16(DX), R9
 	TESTQ        R9, R9
+	JLT          two_single_padding2
 	VMOVUPS      (AX), Z12
 	VMOVUPS      (AX)(DI*1), Z13
 	LEAQ         (CX)(R9*4), R9
-	CMOVQLT      zero_base+32(FP), R9
 	VBROADCASTSS (R9), Z14
 	VFMADD231PS  Z12, Z14, Z0
 	VFMADD231PS  Z13, Z14, Z6
@@ -24824,13 +25152,15 @@ two_single_depth:
 	VBROADCASTSS 20(R9), Z14
 	VFMADD231PS  Z12, Z14, Z5
 	VFMADD231PS  Z13, Z14, Z11
+
+two_single_padding2:
 	ADDQ         SI, AX
 	MOVQ         24(DX), R9
 	TESTQ        R9, R9
+	JLT          two_single_padding3
 	VMOVUPS      (AX), Z12
 	VMOVUPS      (AX)(DI*1), Z13
 	LEAQ         (CX)(R9*4), R9
-	CMOVQLT      zero_base+32(FP), R9
 	VBROADCASTSS (R9), Z14
 	VFMADD231PS  Z12, Z14, Z0
 	VFMADD231PS  Z13, Z14, Z6
@@ -24849,11 +25179,13 @@ two_single_depth:
 	VBROADCASTSS 20(R9), Z14
 	VFMADD231PS  Z12, Z14, Z5
 	VFMADD231PS  Z13, Z14, Z11
-	ADDQ         SI, AX
-	ADDQ         $0x00000020, DX
-	SUBQ         $0x00000004, BX
-	JGE          two_single_depth
-	MOVQ         R8, ahead_base+248(FP)
+
+two_single_padding3:
+	ADDQ SI, AX
+	ADDQ $0x00000020, DX
+	SUBQ $0x00000004, BX
+	JGE  two_single_depth
+	MOVQ R8, ahead_base+224(FP)
 
 two_single_rest:
 	ADDQ $0x00000004, BX
@@ -24862,10 +25194,10 @@ two_single_rest:
 two_single_single:
 	MOVQ         (DX), R8
 	TESTQ        R8, R8
+	JLT          two_single_padding
 	VMOVUPS      (AX), Z12
 	VMOVUPS      (AX)(DI*1), Z13
 	LEAQ         (CX)(R8*4), R8
-	CMOVQLT      zero_base+32(FP), R8
 	VBROADCASTSS (R8), Z14
 	VFMADD231PS  Z12, Z14, Z0
 	VFMADD231PS  Z13, Z14, Z6
@@ -24884,18 +25216,20 @@ two_single_single:
 	VBROADCASTSS 20(R8), Z14
 	VFMADD231PS  Z12, Z14, Z5
 	VFMADD231PS  Z13, Z14, Z11
-	ADDQ         SI, AX
-	ADDQ         $0x00000008, DX
-	DECQ         BX
-	JNZ          two_single_single
+
+two_single_padding:
+	ADDQ SI, AX
+	ADDQ $0x00000008, DX
+	DECQ BX
+	JNZ  two_single_single
 
 two_single_summed:
 	// How many columns the last part has.
-	MOVQ    cols+144(FP), AX
-	MOVQ    outputs_base+224(FP), CX
+	MOVQ    cols+120(FP), AX
+	MOVQ    outputs_base+200(FP), CX
 	SUBQ    $0x00000010, AX
-	MOVQ    old_base+152(FP), DX
-	MOVQ    waste_base+200(FP), BX
+	MOVQ    old_base+128(FP), DX
+	MOVQ    waste_base+176(FP), BX
 	TESTQ   DX, DX
 	JZ      two_single_added
 	CMPQ    AX, $0x00000010
@@ -25005,7 +25339,7 @@ two_single_add_few:
 
 two_single_add_end:
 two_single_added:
-	MOVQ    y_base+176(FP), DX
+	MOVQ    y_base+152(FP), DX
 	CMPQ    AX, $0x00000010
 	JNE     two_single_store_few
 	MOVQ    (CX), AX
@@ -25088,7 +25422,7 @@ two_single_store_few:
 	VMOVUPS Z11, K1, 64(AX)
 
 two_single_store_end:
-	ADDQ $0x00000030, outputs_base+224(FP)
+	ADDQ $0x00000030, outputs_base+200(FP)
 	SUBQ $0x00000001, tiles+0(FP)
 	JGE  two_single_tile
 
@@ -25127,22 +25461,22 @@ one_half_tile:
 	VMOVAPS Y12, Y22
 	VMOVAPS Y12, Y23
 	MOVQ    x_base+8(FP), AX
-	MOVQ    starts_base+80(FP), CX
+	MOVQ    starts_base+56(FP), CX
 	MOVQ    (CX), DX
 	LEAQ    (AX)(DX*4), DX
 	MOVQ    8(CX), CX
 	LEAQ    (AX)(CX*4), CX
-	ADDQ    $0x00000010, starts_base+80(FP)
-	MOVQ    panel_base+104(FP), AX
-	MOVQ    offsets_base+56(FP), BX
-	MOVQ    offsets_len+64(FP), SI
-	MOVQ    ld+128(FP), DI
+	ADDQ    $0x00000010, starts_base+56(FP)
+	MOVQ    panel_base+80(FP), AX
+	MOVQ    offsets_base+32(FP), BX
+	MOVQ    offsets_len+40(FP), SI
+	MOVQ    ld+104(FP), DI
 	SHLQ    $0x02, DI
-	MOVQ    beside+136(FP), R8
+	MOVQ    beside+112(FP), R8
 	SHLQ    $0x02, R8
 	SUBQ    $0x00000004, SI
 	JLT     one_half_rest
-	MOVQ    ahead_base+248(FP), R9
+	MOVQ    ahead_base+224(FP), R9
 
 one_half_depth:
 	PREFETCHT1   (R9)
@@ -25154,14 +25488,14 @@ one_half_depth:
 	PREFETCHT1   384(R9)
 	PREFETCHT1   448(R9)
 	ADDQ         $0x00000200, R9
-	CMPQ         R9, ahead_len+256(FP)
-	CMOVQGT      ahead_len+256(FP), R9
+	CMPQ         R9, ahead_len+232(FP)
+	CMOVQGT      ahead_len+232(FP), R9
 	MOVQ         (BX), R10
 	TESTQ        R10, R10
+	JLT          one_half_padding0
 	VMOVUPS      (AX), Z24
 	VMOVUPS      (AX)(R8*1), Y25
 	LEAQ         (DX)(R10*4), R11
-	CMOVQLT      zero_base+32(FP), R11
 	VBROADCASTSS (R11), Z26
 	VFMADD231PS  Z24, Z26, Z0
 	VFMADD231PS  Y25, Y26, Y12
@@ -25181,7 +25515,6 @@ one_half_depth:
 	VFMADD231PS  Z24, Z26, Z5
 	VFMADD231PS  Y25, Y26, Y17
 	LEAQ         (CX)(R10*4), R10
-	CMOVQLT      zero_base+32(FP), R10
 	VBROADCASTSS (R10), Z26
 	VFMADD231PS  Z24, Z26, Z6
 	VFMADD231PS  Y25, Y26, Y18
@@ -25200,13 +25533,15 @@ one_half_depth:
 	VBROADCASTSS 20(R10), Z26
 	VFMADD231PS  Z24, Z26, Z11
 	VFMADD231PS  Y25, Y26, Y23
+
+one_half_padding0:
 	ADDQ         DI, AX
 	MOVQ         8(BX), R10
 	TESTQ        R10, R10
+	JLT          one_half_padding1
 	VMOVUPS      (AX), Z24
 	VMOVUPS      (AX)(R8*1), Y25
 	LEAQ         (DX)(R10*4), R11
-	CMOVQLT      zero_base+32(FP), R11
 	VBROADCASTSS (R11), Z26
 	VFMADD231PS  Z24, Z26, Z0
 	VFMADD231PS  Y25, Y26, Y12
@@ -25226,7 +25561,6 @@ one_half_depth:
 	VFMADD231PS  Z24, Z26, Z5
 	VFMADD231PS  Y25, Y26, Y17
 	LEAQ         (CX)(R10*4), R10
-	CMOVQLT      zero_base+32(FP), R10
 	VBROADCASTSS (R10), Z26
 	VFMADD231PS  Z24, Z26, Z6
 	VFMADD231PS  Y25, Y26, Y18
@@ -25245,13 +25579,15 @@ one_half_depth:
 	VBROADCASTSS 20(R10), Z26
 	VFMADD231PS  Z24, Z26, Z11
 	VFMADD231PS  Y25, Y26, Y23
+
+one_half_padding1:
 	ADDQ         DI, AX
 	MOVQ         16(BX), R10
 	TESTQ        R10, R10
+	JLT          one_half_padding2
 	VMOVUPS      (AX), Z24
 	VMOVUPS      (AX)(R8*1), Y25
 	LEAQ         (DX)(R10*4), R11
-	CMOVQLT      zero_base+32(FP), R11
 	VBROADCASTSS (R11), Z26
 	VFMADD231PS  Z24, Z26, Z0
 	VFMADD231PS  Y25, Y26, Y12
@@ -25271,7 +25607,6 @@ one_half_depth:
 	VFMADD231PS  Z24, Z26, Z5
 	VFMADD231PS  Y25, Y26, Y17
 	LEAQ         (CX)(R10*4), R10
-	CMOVQLT      zero_base+32(FP), R10
 	VBROADCASTSS (R10), Z26
 	VFMADD231PS  Z24, Z26, Z6
 	VFMADD231PS  Y25, Y26, Y18
@@ -25290,13 +25625,15 @@ one_half_depth:
 	VBROADCASTSS 20(R10), Z26
 	VFMADD231PS  Z24, Z26, Z11
 	VFMADD231PS  Y25, Y26, Y23
+
+one_half_padding2:
 	ADDQ         DI, AX
 	MOVQ         24(BX), R10
 	TESTQ        R10, R10
+	JLT          one_half_padding3
 	VMOVUPS      (AX), Z24
 	VMOVUPS      (AX)(R8*1), Y25
 	LEAQ         (DX)(R10*4), R11
-	CMOVQLT      zero_base+32(FP), R11
 	VBROADCASTSS (R11), Z26
 	VFMADD231PS  Z24, Z26, Z0
 	VFMADD231PS  Y25, Y26, Y12
@@ -25316,7 +25653,6 @@ one_half_depth:
 	VFMADD231PS  Z24, Z26, Z5
 	VFMADD231PS  Y25, Y26, Y17
 	LEAQ         (CX)(R10*4), R10
-	CMOVQLT      zero_base+32(FP), R10
 	VBROADCASTSS (R10), Z26
 	VFMADD231PS  Z24, Z26, Z6
 	VFMADD231PS  Y25, Y26, Y18
@@ -25335,11 +25671,13 @@ one_half_depth:
 	VBROADCASTSS 20(R10), Z26
 	VFMADD231PS  Z24, Z26, Z11
 	VFMADD231PS  Y25, Y26, Y23
-	ADDQ         DI, AX
-	ADDQ         $0x00000020, BX
-	SUBQ         $0x00000004, SI
-	JGE          one_half_depth
-	MOVQ         R9, ahead_base+248(FP)
+
+one_half_padding3:
+	ADDQ DI, AX
+	ADDQ $0x00000020, BX
+	SUBQ $0x00000004, SI
+	JGE  one_half_depth
+	MOVQ R9, ahead_base+224(FP)
 
 one_half_rest:
 	ADDQ $0x00000004, SI
@@ -25348,10 +25686,10 @@ one_half_rest:
 one_half_single:
 	MOVQ         (BX), R9
 	TESTQ        R9, R9
+	JLT          one_half_padding
 	VMOVUPS      (AX), Z24
 	VMOVUPS      (AX)(R8*1), Y25
 	LEAQ         (DX)(R9*4), R10
-	CMOVQLT      zero_base+32(FP), R10
 	VBROADCASTSS (R10), Z26
 	VFMADD231PS  Z24, Z26, Z0
 	VFMADD231PS  Y25, Y26, Y12
@@ -25371,7 +25709,6 @@ one_half_single:
 	VFMADD231PS  Z24, Z26, Z5
 	VFMADD231PS  Y25, Y26, Y17
 	LEAQ         (CX)(R9*4), R9
-	CMOVQLT      zero_base+32(FP), R9
 	VBROADCASTSS (R9), Z26
 	VFMADD231PS  Z24, Z26, Z6
 	VFMADD231PS  Y25, Y26, Y18
@@ -25390,18 +25727,20 @@ one_half_single:
 	VBROADCASTSS 20(R9), Z26
 	VFMADD231PS  Z24, Z26, Z11
 	VFMADD231PS  Y25, Y26, Y23
-	ADDQ         DI, AX
-	ADDQ         $0x00000008, BX
-	DECQ         SI
-	JNZ          one_half_single
+
+one_half_padding:
+	ADDQ DI, AX
+	ADDQ $0x00000008, BX
+	DECQ SI
+	JNZ  one_half_single
 
 one_half_summed:
 	// How many columns the last part has.
-	MOVQ    cols+144(FP), AX
-	MOVQ    outputs_base+224(FP), CX
+	MOVQ    cols+120(FP), AX
+	MOVQ    outputs_base+200(FP), CX
 	SUBQ    $0x00000010, AX
-	MOVQ    old_base+152(FP), DX
-	MOVQ    waste_base+200(FP), BX
+	MOVQ    old_base+128(FP), DX
+	MOVQ    waste_base+176(FP), BX
 	TESTQ   DX, DX
 	JZ      one_half_added
 	CMPQ    AX, $0x00000008
@@ -25607,7 +25946,7 @@ one_half_add_few:
 
 one_half_add_end:
 one_half_added:
-	MOVQ    y_base+176(FP), DX
+	MOVQ    y_base+152(FP), DX
 	CMPQ    AX, $0x00000008
 	JNE     one_half_store_few
 	MOVQ    (CX), AX
@@ -25762,7 +26101,7 @@ one_half_store_few:
 	VMOVUPS Y23, K1, 64(AX)
 
 one_half_store_end:
-	ADDQ $0x00000060, outputs_base+224(FP)
+	ADDQ $0x00000060, outputs_base+200(FP)
 	SUBQ $0x00000002, tiles+0(FP)
 	JGE  one_half_tile
 
@@ -25785,20 +26124,20 @@ one_half_single_tile:
 	VMOVAPS Y6, Y10
 	VMOVAPS Y6, Y11
 	MOVQ    x_base+8(FP), AX
-	MOVQ    starts_base+80(FP), CX
+	MOVQ    starts_base+56(FP), CX
 	MOVQ    (CX), CX
 	LEAQ    (AX)(CX*4), CX
-	ADDQ    $0x00000008, starts_base+80(FP)
-	MOVQ    panel_base+104(FP), AX
-	MOVQ    offsets_base+56(FP), DX
-	MOVQ    offsets_len+64(FP), BX
-	MOVQ    ld+128(FP), SI
+	ADDQ    $0x00000008, starts_base+56(FP)
+	MOVQ    panel_base+80(FP), AX
+	MOVQ    offsets_base+32(FP), DX
+	MOVQ    offsets_len+40(FP), BX
+	MOVQ    ld+104(FP), SI
 	SHLQ    $0x02, SI
-	MOVQ    beside+136(FP), DI
+	MOVQ    beside+112(FP), DI
 	SHLQ    $0x02, DI
 	SUBQ    $0x00000004, BX
 	JLT     one_half_single_rest
-	MOVQ    ahead_base+248(FP), R8
+	MOVQ    ahead_base+224(FP), R8
 
 one_half_single_depth:
 	PREFETCHT1   (R8)
@@ -25806,14 +26145,14 @@ one_half_single_depth:
 	PREFETCHT1   128(R8)
 	PREFETCHT1   192(R8)
 	ADDQ         $0x00000100, R8
-	CMPQ         R8, ahead_len+256(FP)
-	CMOVQGT      ahead_len+256(FP), R8
+	CMPQ         R8, ahead_len+232(FP)
+	CMOVQGT      ahead_len+232(FP), R8
 	MOVQ         (DX), R9
 	TESTQ        R9, R9
+	JLT          one_half_single_padding0
 	VMOVUPS      (AX), Z12
 	VMOVUPS      (AX)(DI*1), Y13
 	LEAQ         (CX)(R9*4), R9
-	CMOVQLT      zero_base+32(FP), R9
 	VBROADCASTSS (R9), Z14
 	VFMADD231PS  Z12, Z14, Z0
 	VFMADD231PS  Y13, Y14, Y6
@@ -25832,13 +26171,15 @@ one_half_single_depth:
 	VBROADCASTSS 20(R9), Z14
 	VFMADD231PS  Z12, Z14, Z5
 	VFMADD231PS  Y13, Y14, Y11
+
+one_half_single_padding0:
 	ADDQ         SI, AX
 	MOVQ         8(DX), R9
 	TESTQ        R9, R9
+	JLT          one_half_single_padding1
 	VMOVUPS      (AX), Z12
 	VMOVUPS      (AX)(DI*1), Y13
 	LEAQ         (CX)(R9*4), R9
-	CMOVQLT      zero_base+32(FP), R9
 	VBROADCASTSS (R9), Z14
 	VFMADD231PS  Z12, Z14, Z0
 	VFMADD231PS  Y13, Y14, Y6
@@ -25857,13 +26198,15 @@ one_half_single_depth:
 	VBROADCASTSS 20(R9), Z14
 	VFMADD231PS  Z12, Z14, Z5
 	VFMADD231PS  Y13, Y14, Y11
+
+one_half_single_padding1:
 	ADDQ         SI, AX
 	MOVQ         16(DX), R9
 	TESTQ        R9, R9
+	JLT          one_half_single_padding2
 	VMOVUPS      (AX), Z12
 	VMOVUPS      (AX)(DI*1), Y13
 	LEAQ         (CX)(R9*4), R9
-	CMOVQLT      zero_base+32(FP), R9
 	VBROADCASTSS (R9), Z14
 	VFMADD231PS  Z12, Z14, Z0
 	VFMADD231PS  Y13, Y14, Y6
@@ -25882,13 +26225,15 @@ one_half_single_depth:
 	VBROADCASTSS 20(R9), Z14
 	VFMADD231PS  Z12, Z14, Z5
 	VFMADD231PS  Y13, Y14, Y11
+
+one_half_single_padding2:
 	ADDQ         SI, AX
 	MOVQ         24(DX), R9
 	TESTQ        R9, R9
+	JLT          one_half_single_padding3
 	VMOVUPS      (AX), Z12
 	VMOVUPS      (AX)(DI*1), Y13
 	LEAQ         (CX)(R9*4), R9
-	CMOVQLT      zero_base+32(FP), R9
 	VBROADCASTSS (R9), Z14
 	VFMADD231PS  Z12, Z14, Z0
 	VFMADD231PS  Y13, Y14, Y6
@@ -25907,11 +26252,13 @@ one_half_single_depth:
 	VBROADCASTSS 20(R9), Z14
 	VFMADD231PS  Z12, Z14, Z5
 	VFMADD231PS  Y13, Y14, Y11
-	ADDQ         SI, AX
-	ADDQ         $0x00000020, DX
-	SUBQ         $0x00000004, BX
-	JGE          one_half_single_depth
-	MOVQ         R8, ahead_base+248(FP)
+
+one_half_single_padding3:
+	ADDQ SI, AX
+	ADDQ $0x00000020, DX
+	SUBQ $0x00000004, BX
+	JGE  one_half_single_depth
+	MOVQ R8, ahead_base+224(FP)
 
 one_half_single_rest:
 	ADDQ $0x00000004, BX
@@ -25920,10 +26267,10 @@ one_half_single_rest:
 one_half_single_single:
 	MOVQ         (DX), R8
 	TESTQ        R8, R8
+	JLT          one_half_single_padding
 	VMOVUPS      (AX), Z12
 	VMOVUPS      (AX)(DI*1), Y13
 	LEAQ         (CX)(R8*4), R8
-	CMOVQLT      zero_base+32(FP), R8
 	VBROADCASTSS (R8), Z14
 	VFMADD231PS  Z12, Z14, Z0
 	VFMADD231PS  Y13, Y14, Y6
@@ -25942,18 +26289,20 @@ one_half_single_single:
 	VBROADCASTSS 20(R8), Z14
 	VFMADD231PS  Z12, Z14, Z5
 	VFMADD231PS  Y13, Y14, Y11
-	ADDQ         SI, AX
-	ADDQ         $0x00000008, DX
-	DECQ         BX
-	JNZ          one_half_single_single
+
+one_half_single_padding:
+	ADDQ SI, AX
+	ADDQ $0x00000008, DX
+	DECQ BX
+	JNZ  one_half_single_single
 
 one_half_single_summed:
 	// How many columns the last part has.
-	MOVQ    cols+144(FP), AX
-	MOVQ    outputs_base+224(FP), CX
+	MOVQ    cols+120(FP), AX
+	MOVQ    outputs_base+200(FP), CX
 	SUBQ    $0x00000010, AX
-	MOVQ    old_base+152(FP), DX
-	MOVQ    waste_base+200(FP), BX
+	MOVQ    old_base+128(FP), DX
+	MOVQ    waste_base+176(FP), BX
 	TESTQ   DX, DX
 	JZ      one_half_single_added
 	CMPQ    AX, $0x00000008
@@ -26063,7 +26412,7 @@ one_half_single_add_few:
 
 one_half_single_add_end:
 one_half_single_added:
-	MOVQ    y_base+176(FP), DX
+	MOVQ    y_base+152(FP), DX
 	CMPQ    AX, $0x00000008
 	JNE     one_half_single_store_few
 	MOVQ    (CX), AX
@@ -26146,7 +26495,7 @@ one_half_single_store_few:
 	VMOVUPS Y11, K1, 64(AX)
 
 one_half_single_store_end:
-	ADDQ $0x00000030, outputs_base+224(FP)
+	ADDQ $0x00000030, outputs_base+200(FP)
 	SUBQ $0x00000001, tiles+0(FP)
 	JGE  one_half_single_tile
 
@@ -26185,7 +26534,7 @@ one_four_tile:
 	VMOVAPS Z0, Z22
 	VMOVAPS Z0, Z23
 	MOVQ    x_base+8(FP), AX
-	MOVQ    starts_base+80(FP), CX
+	MOVQ    starts_base+56(FP), CX
 	MOVQ    (CX), DX
 	LEAQ    (AX)(DX*4), DX
 	MOVQ    8(CX), BX
@@ -26194,15 +26543,15 @@ one_four_tile:
 	LEAQ    (AX)(SI*4), SI
 	MOVQ    24(CX), CX
 	LEAQ    (AX)(CX*4), CX
-	ADDQ    $0x00000020, starts_base+80(FP)
-	MOVQ    panel_base+104(FP), AX
-	MOVQ    offsets_base+56(FP), DI
-	MOVQ    offsets_len+64(FP), R8
-	MOVQ    ld+128(FP), R9
+	ADDQ    $0x00000020, starts_base+56(FP)
+	MOVQ    panel_base+80(FP), AX
+	MOVQ    offsets_base+32(FP), DI
+	MOVQ    offsets_len+40(FP), R8
+	MOVQ    ld+104(FP), R9
 	SHLQ    $0x02, R9
 	SUBQ    $0x00000004, R8
 	JLT     one_four_rest
-	MOVQ    ahead_base+248(FP), R10
+	MOVQ    ahead_base+224(FP), R10
 
 one_four_depth:
 	PREFETCHT1   (R10)
@@ -26214,13 +26563,13 @@ one_four_depth:
 	PREFETCHT1   384(R10)
 	PREFETCHT1   448(R10)
 	ADDQ         $0x00000200, R10
-	CMPQ         R10, ahead_len+256(FP)
-	CMOVQGT      ahead_len+256(FP), R10
+	CMPQ         R10, ahead_len+232(FP)
+	CMOVQGT      ahead_len+232(FP), R10
 	MOVQ         (DI), R11
 	TESTQ        R11, R11
+	JLT          one_four_padding0
 	VMOVUPS      (AX), Z24
 	LEAQ         (DX)(R11*4), R12
-	CMOVQLT      zero_base+32(FP), R12
 	VBROADCASTSS (R12), Z25
 	VFMADD231PS  Z24, Z25, Z0
 	VBROADCASTSS 4(R12), Z25
@@ -26234,7 +26583,6 @@ one_four_depth:
 	VBROADCASTSS 20(R12), Z25
 	VFMADD231PS  Z24, Z25, Z5
 	LEAQ         (BX)(R11*4), R12
-	CMOVQLT      zero_base+32(FP), R12
 	VBROADCASTSS (R12), Z25
 	VFMADD231PS  Z24, Z25, Z6
 	VBROADCASTSS 4(R12), Z25
@@ -26248,7 +26596,6 @@ one_four_depth:
 	VBROADCASTSS 20(R12), Z25
 	VFMADD231PS  Z24, Z25, Z11
 	LEAQ         (SI)(R11*4), R12
-	CMOVQLT      zero_base+32(FP), R12
 	VBROADCASTSS (R12), Z25
 	VFMADD231PS  Z24, Z25, Z12
 	VBROADCASTSS 4(R12), Z25
@@ -26262,7 +26609,6 @@ one_four_depth:
 	VBROADCASTSS 20(R12), Z25
 	VFMADD231PS  Z24, Z25, Z17
 	LEAQ         (CX)(R11*4), R11
-	CMOVQLT      zero_base+32(FP), R11
 	VBROADCASTSS (R11), Z25
 	VFMADD231PS  Z24, Z25, Z18
 	VBROADCASTSS 4(R11), Z25
@@ -26275,12 +26621,14 @@ one_four_depth:
 	VFMADD231PS  Z24, Z25, Z22
 	VBROADCASTSS 20(R11), Z25
 	VFMADD231PS  Z24, Z25, Z23
+
+one_four_padding0:
 	ADDQ         R9, AX
 	MOVQ         8(DI), R11
 	TESTQ        R11, R11
+	JLT          one_four_padding1
 	VMOVUPS      (AX), Z24
 	LEAQ         (DX)(R11*4), R12
-	CMOVQLT      zero_base+32(FP), R12
 	VBROADCASTSS (R12), Z25
 	VFMADD231PS  Z24, Z25, Z0
 	VBROADCASTSS 4(R12), Z25
@@ -26294,7 +26642,6 @@ one_four_depth:
 	VBROADCASTSS 20(R12), Z25
 	VFMADD231PS  Z24, Z25, Z5
 	LEAQ         (BX)(R11*4), R12
-	CMOVQLT      zero_base+32(FP), R12
 	VBROADCASTSS (R12), Z25
 	VFMADD231PS  Z24, Z25, Z6
 	VBROADCASTSS 4(R12), Z25
@@ -26308,7 +26655,6 @@ one_four_depth:
 	VBROADCASTSS 20(R12), Z25
 	VFMADD231PS  Z24, Z25, Z11
 	LEAQ         (SI)(R11*4), R12
-	CMOVQLT      zero_base+32(FP), R12
 	VBROADCASTSS (R12), Z25
 	VFMADD231PS  Z24, Z25, Z12
 	VBROADCASTSS 4(R12), Z25
@@ -26322,7 +26668,6 @@ one_four_depth:
 	VBROADCASTSS 20(R12), Z25
 	VFMADD231PS  Z24, Z25, Z17
 	LEAQ         (CX)(R11*4), R11
-	CMOVQLT      zero_base+32(FP), R11
 	VBROADCASTSS (R11), Z25
 	VFMADD231PS  Z24, Z25, Z18
 	VBROADCASTSS 4(R11), Z25
@@ -26335,12 +26680,14 @@ one_four_depth:
 	VFMADD231PS  Z24, Z25, Z22
 	VBROADCASTSS 20(R11), Z25
 	VFMADD231PS  Z24, Z25, Z23
+
+one_four_padding1:
 	ADDQ         R9, AX
 	MOVQ         16(DI), R11
 	TESTQ        R11, R11
+	JLT          one_four_padding2
 	VMOVUPS      (AX), Z24
 	LEAQ         (DX)(R11*4), R12
-	CMOVQLT      zero_base+32(FP), R12
 	VBROADCASTSS (R12), Z25
 	VFMADD231PS  Z24, Z25, Z0
 	VBROADCASTSS 4(R12), Z25
@@ -26354,7 +26701,6 @@ one_four_depth:
 	VBROADCASTSS 20(R12), Z25
 	VFMADD231PS  Z24, Z25, Z5
 	LEAQ         (BX)(R11*4), R12
-	CMOVQLT      zero_base+32(FP), R12
 	VBROADCASTSS (R12), Z25
 	VFMADD231PS  Z24, Z25, Z6
 	VBROADCASTSS 4(R12), Z25
@@ -26368,7 +26714,6 @@ one_four_depth:
 	VBROADCASTSS 20(R12), Z25
 	VFMADD231PS  Z24, Z25, Z11
 	LEAQ         (SI)(R11*4), R12
-	CMOVQLT      zero_base+32(FP), R12
 	VBROADCASTSS (R12), Z25
 	VFMADD231PS  Z24, Z25, Z12
 	VBROADCASTSS 4(R12), Z25
@@ -26382,7 +26727,6 @@ one_four_depth:
 	VBROADCASTSS 20(R12), Z25
 	VFMADD231PS  Z24, Z25, Z17
 	LEAQ         (CX)(R11*4), R11
-	CMOVQLT      zero_base+32(FP), R11
 	VBROADCASTSS (R11), Z25
 	VFMADD231PS  Z24, Z25, Z18
 	VBROADCASTSS 4(R11), Z25
@@ -26395,12 +26739,14 @@ one_four_depth:
 	VFMADD231PS  Z24, Z25, Z22
 	VBROADCASTSS 20(R11), Z25
 	VFMADD231PS  Z24, Z25, Z23
+
+one_four_padding2:
 	ADDQ         R9, AX
 	MOVQ         24(DI), R11
 	TESTQ        R11, R11
+	JLT          one_four_padding3
 	VMOVUPS      (AX), Z24
 	LEAQ         (DX)(R11*4), R12
-	CMOVQLT      zero_base+32(FP), R12
 	VBROADCASTSS (R12), Z25
 	VFMADD231PS  Z24, Z25, Z0
 	VBROADCASTSS 4(R12), Z25
@@ -26414,7 +26760,6 @@ one_four_depth:
 	VBROADCASTSS 20(R12), Z25
 	VFMADD231PS  Z24, Z25, Z5
 	LEAQ         (BX)(R11*4), R12
-	CMOVQLT      zero_base+32(FP), R12
 	VBROADCASTSS (R12), Z25
 	VFMADD231PS  Z24, Z25, Z6
 	VBROADCASTSS 4(R12), Z25
@@ -26428,7 +26773,6 @@ one_four_depth:
 	VBROADCASTSS 20(R12), Z25
 	VFMADD231PS  Z24, Z25, Z11
 	LEAQ         (SI)(R11*4), R12
-	CMOVQLT      zero_base+32(FP), R12
 	VBROADCASTSS (R12), Z25
 	VFMADD231PS  Z24, Z25, Z12
 	VBROADCASTSS 4(R12), Z25
@@ -26442,7 +26786,6 @@ one_four_depth:
 	VBROADCASTSS 20(R12), Z25
 	VFMADD231PS  Z24, Z25, Z17
 	LEAQ         (CX)(R11*4), R11
-	CMOVQLT      zero_base+32(FP), R11
 	VBROADCASTSS (R11), Z25
 	VFMADD231PS  Z24, Z25, Z18
 	VBROADCASTSS 4(R11), Z25
@@ -26455,11 +26798,13 @@ one_four_depth:
 	VFMADD231PS  Z24, Z25, Z22
 	VBROADCASTSS 20(R11), Z25
 	VFMADD231PS  Z24, Z25, Z23
-	ADDQ         R9, AX
-	ADDQ         $0x00000020, DI
-	SUBQ         $0x00000004, R8
-	JGE          one_four_depth
-	MOVQ         R10, ahead_base+248(FP)
+
+one_four_padding3:
+	ADDQ R9, AX
+	ADDQ $0x00000020, DI
+	SUBQ $0x00000004, R8
+	JGE  one_four_depth
+	MOVQ R10, ahead_base+224(FP)
 
 one_four_rest:
 	ADDQ $0x00000004, R8
@@ -26468,9 +26813,9 @@ one_four_rest:
 one_four_single:
 	MOVQ         (DI), R10
 	TESTQ        R10, R10
+	JLT          one_four_padding
 	VMOVUPS      (AX), Z24
 	LEAQ         (DX)(R10*4), R11
-	CMOVQLT      zero_base+32(FP), R11
 	VBROADCASTSS (R11), Z25
 	VFMADD231PS  Z24, Z25, Z0
 	VBROADCASTSS 4(R11), Z25
@@ -26484,7 +26829,6 @@ one_four_single:
 	VBROADCASTSS 20(R11), Z25
 	VFMADD231PS  Z24, Z25, Z5
 	LEAQ         (BX)(R10*4), R11
-	CMOVQLT      zero_base+32(FP), R11
 	VBROADCASTSS (R11), Z25
 	VFMADD231PS  Z24, Z25, Z6
 	VBROADCASTSS 4(R11), Z25
@@ -26498,7 +26842,6 @@ one_four_single:
 	VBROADCASTSS 20(R11), Z25
 	VFMADD231PS  Z24, Z25, Z11
 	LEAQ         (SI)(R10*4), R11
-	CMOVQLT      zero_base+32(FP), R11
 	VBROADCASTSS (R11), Z25
 	VFMADD231PS  Z24, Z25, Z12
 	VBROADCASTSS 4(R11), Z25
@@ -26512,7 +26855,6 @@ one_four_single:
 	VBROADCASTSS 20(R11), Z25
 	VFMADD231PS  Z24, Z25, Z17
 	LEAQ         (CX)(R10*4), R10
-	CMOVQLT      zero_base+32(FP), R10
 	VBROADCASTSS (R10), Z25
 	VFMADD231PS  Z24, Z25, Z18
 	VBROADCASTSS 4(R10), Z25
@@ -26525,17 +26867,19 @@ one_four_single:
 	VFMADD231PS  Z24, Z25, Z22
 	VBROADCASTSS 20(R10), Z25
 	VFMADD231PS  Z24, Z25, Z23
-	ADDQ         R9, AX
-	ADDQ         $0x00000008, DI
-	DECQ         R8
-	JNZ          one_four_single
+
+one_four_padding:
+	ADDQ R9, AX
+	ADDQ $0x00000008, DI
+	DECQ R8
+	JNZ  one_four_single
 
 one_four_summed:
 	// How many columns the last part has.
-	MOVQ    cols+144(FP), AX
-	MOVQ    outputs_base+224(FP), CX
-	MOVQ    old_base+152(FP), DX
-	MOVQ    waste_base+200(FP), BX
+	MOVQ    cols+120(FP), AX
+	MOVQ    outputs_base+200(FP), CX
+	MOVQ    old_base+128(FP), DX
+	MOVQ    waste_base+176(FP), BX
 	TESTQ   DX, DX
 	JZ      one_four_added
 	CMPQ    AX, $0x00000010
@@ -26837,7 +27181,7 @@ one_four_add_few:
 
 one_four_add_end:
 one_four_added:
-	MOVQ    y_base+176(FP), DX
+	MOVQ    y_base+152(FP), DX
 	CMPQ    AX, $0x00000010
 	JNE     one_four_store_few
 	MOVQ    (CX), AX
@@ -27088,7 +27432,7 @@ one_four_store_few:
 	VMOVUPS Z23, K1, (AX)
 
 one_four_store_end:
-	ADDQ $0x000000c0, outputs_base+224(FP)
+	ADDQ $0x000000c0, outputs_base+200(FP)
 	SUBQ $0x00000004, tiles+0(FP)
 	JGE  one_four_tile
 
@@ -27111,20 +27455,20 @@ one_tile:
 	VMOVAPS Z0, Z10
 	VMOVAPS Z0, Z11
 	MOVQ    x_base+8(FP), AX
-	MOVQ    starts_base+80(FP), CX
+	MOVQ    starts_base+56(FP), CX
 	MOVQ    (CX), DX
 	LEAQ    (AX)(DX*4), DX
 	MOVQ    8(CX), CX
 	LEAQ    (AX)(CX*4), CX
-	ADDQ    $0x00000010, starts_base+80(FP)
-	MOVQ    panel_base+104(FP), AX
-	MOVQ    offsets_base+56(FP), BX
-	MOVQ    offsets_len+64(FP), SI
-	MOVQ    ld+128(FP), DI
+	ADDQ    $0x00000010, starts_base+56(FP)
+	MOVQ    panel_base+80(FP), AX
+	MOVQ    offsets_base+32(FP), BX
+	MOVQ    offsets_len+40(FP), SI
+	MOVQ    ld+104(FP), DI
 	SHLQ    $0x02, DI
 	SUBQ    $0x00000004, SI
 	JLT     one_rest
-	MOVQ    ahead_base+248(FP), R8
+	MOVQ    ahead_base+224(FP), R8
 
 one_depth:
 	PREFETCHT1   (R8)
@@ -27132,13 +27476,13 @@ one_depth:
 	PREFETCHT1   128(R8)
 	PREFETCHT1   192(R8)
 	ADDQ         $0x00000100, R8
-	CMPQ         R8, ahead_len+256(FP)
-	CMOVQGT      ahead_len+256(FP), R8
+	CMPQ         R8, ahead_len+232(FP)
+	CMOVQGT      ahead_len+232(FP), R8
 	MOVQ         (BX), R9
 	TESTQ        R9, R9
+	JLT          one_padding0
 	VMOVUPS      (AX), Z12
 	LEAQ         (DX)(R9*4), R10
-	CMOVQLT      zero_base+32(FP), R10
 	VBROADCASTSS (R10), Z13
 	VFMADD231PS  Z12, Z13, Z0
 	VBROADCASTSS 4(R10), Z13
@@ -27152,7 +27496,6 @@ one_depth:
 	VBROADCASTSS 20(R10), Z13
 	VFMADD231PS  Z12, Z13, Z5
 	LEAQ         (CX)(R9*4), R9
-	CMOVQLT      zero_base+32(FP), R9
 	VBROADCASTSS (R9), Z13
 	VFMADD231PS  Z12, Z13, Z6
 	VBROADCASTSS 4(R9), Z13
@@ -27165,12 +27508,14 @@ one_depth:
 	VFMADD231PS  Z12, Z13, Z10
 	VBROADCASTSS 20(R9), Z13
 	VFMADD231PS  Z12, Z13, Z11
+
+one_padding0:
 	ADDQ         DI, AX
 	MOVQ         8(BX), R9
 	TESTQ        R9, R9
+	JLT          one_padding1
 	VMOVUPS      (AX), Z12
 	LEAQ         (DX)(R9*4), R10
-	CMOVQLT      zero_base+32(FP), R10
 	VBROADCASTSS (R10), Z13
 	VFMADD231PS  Z12, Z13, Z0
 	VBROADCASTSS 4(R10), Z13
@@ -27184,7 +27529,6 @@ one_depth:
 	VBROADCASTSS 20(R10), Z13
 	VFMADD231PS  Z12, Z13, Z5
 	LEAQ         (CX)(R9*4), R9
-	CMOVQLT      zero_base+32(FP), R9
 	VBROADCASTSS (R9), Z13
 	VFMADD231PS  Z12, Z13, Z6
 	VBROADCASTSS 4(R9), Z13
@@ -27197,12 +27541,14 @@ one_depth:
 	VFMADD231PS  Z12, Z13, Z10
 	VBROADCASTSS 20(R9), Z13
 	VFMADD231PS  Z12, Z13, Z11
+
+one_padding1:
 	ADDQ         DI, AX
 	MOVQ         16(BX), R9
 	TESTQ        R9, R9
+	JLT          one_padding2
 	VMOVUPS      (AX), Z12
 	LEAQ         (DX)(R9*4), R10
-	CMOVQLT      zero_base+32(FP), R10
 	VBROADCASTSS (R10), Z13
 	VFMADD231PS  Z12, Z13, Z0
 	VBROADCASTSS 4(R10), Z13
@@ -27216,7 +27562,6 @@ one_depth:
 	VBROADCASTSS 20(R10), Z13
 	VFMADD231PS  Z12, Z13, Z5
 	LEAQ         (CX)(R9*4), R9
-	CMOVQLT      zero_base+32(FP), R9
 	VBROADCASTSS (R9), Z13
 	VFMADD231PS  Z12, Z13, Z6
 	VBROADCASTSS 4(R9), Z13
@@ -27229,12 +27574,14 @@ one_depth:
 	VFMADD231PS  Z12, Z13, Z10
 	VBROADCASTSS 20(R9), Z13
 	VFMADD231PS  Z12, Z13, Z11
+
+one_padding2:
 	ADDQ         DI, AX
 	MOVQ         24(BX), R9
 	TESTQ        R9, R9
+	JLT          one_padding3
 	VMOVUPS      (AX), Z12
 	LEAQ         (DX)(R9*4), R10
-	CMOVQLT      zero_base+32(FP), R10
 	VBROADCASTSS (R10), Z13
 	VFMADD231PS  Z12, Z13, Z0
 	VBROADCASTSS 4(R10), Z13
@@ -27248,7 +27595,6 @@ one_depth:
 	VBROADCASTSS 20(R10), Z13
 	VFMADD231PS  Z12, Z13, Z5
 	LEAQ         (CX)(R9*4), R9
-	CMOVQLT      zero_base+32(FP), R9
 	VBROADCASTSS (R9), Z13
 	VFMADD231PS  Z12, Z13, Z6
 	VBROADCASTSS 4(R9), Z13
@@ -27261,11 +27607,13 @@ one_depth:
 	VFMADD231PS  Z12, Z13, Z10
 	VBROADCASTSS 20(R9), Z13
 	VFMADD231PS  Z12, Z13, Z11
-	ADDQ         DI, AX
-	ADDQ         $0x00000020, BX
-	SUBQ         $0x00000004, SI
-	JGE          one_depth
-	MOVQ         R8, ahead_base+248(FP)
+
+one_padding3:
+	ADDQ DI, AX
+	ADDQ $0x00000020, BX
+	SUBQ $0x00000004, SI
+	JGE  one_depth
+	MOVQ R8, ahead_base+224(FP)
 
 one_rest:
 	ADDQ $0x00000004, SI
@@ -27274,9 +27622,9 @@ one_rest:
 one_single:
 	MOVQ         (BX), R8
 	TESTQ        R8, R8
+	JLT          one_padding
 	VMOVUPS      (AX), Z12
 	LEAQ         (DX)(R8*4), R9
-	CMOVQLT      zero_base+32(FP), R9
 	VBROADCASTSS (R9), Z13
 	VFMADD231PS  Z12, Z13, Z0
 	VBROADCASTSS 4(R9), Z13
@@ -27290,7 +27638,6 @@ one_single:
 	VBROADCASTSS 20(R9), Z13
 	VFMADD231PS  Z12, Z13, Z5
 	LEAQ         (CX)(R8*4), R8
-	CMOVQLT      zero_base+32(FP), R8
 	VBROADCASTSS (R8), Z13
 	VFMADD231PS  Z12, Z13, Z6
 	VBROADCASTSS 4(R8), Z13
@@ -27303,17 +27650,19 @@ one_single:
 	VFMADD231PS  Z12, Z13, Z10
 	VBROADCASTSS 20(R8), Z13
 	VFMADD231PS  Z12, Z13, Z11
-	ADDQ         DI, AX
-	ADDQ         $0x00000008, BX
-	DECQ         SI
-	JNZ          one_single
+
+one_padding:
+	ADDQ DI, AX
+	ADDQ $0x00000008, BX
+	DECQ SI
+	JNZ  one_single
 
 one_summed:
 	// How many columns the last part has.
-	MOVQ    cols+144(FP), AX
-	MOVQ    outputs_base+224(FP), CX
-	MOVQ    old_base+152(FP), DX
-	MOVQ    waste_base+200(FP), BX
+	MOVQ    cols+120(FP), AX
+	MOVQ    outputs_base+200(FP), CX
+	MOVQ    old_base+128(FP), DX
+	MOVQ    waste_base+176(FP), BX
 	TESTQ   DX, DX
 	JZ      one_added
 	CMPQ    AX, $0x00000010
@@ -27471,7 +27820,7 @@ one_add_few:
 
 one_add_end:
 one_added:
-	MOVQ    y_base+176(FP), DX
+	MOVQ    y_base+152(FP), DX
 	CMPQ    AX, $0x00000010
 	JNE     one_store_few
 	MOVQ    (CX), AX
@@ -27602,7 +27951,7 @@ one_store_few:
 	VMOVUPS Z11, K1, (AX)
 
 one_store_end:
-	ADDQ $0x00000060, outputs_base+224(FP)
+	ADDQ $0x00000060, outputs_base+200(FP)
 	SUBQ $0x00000002, tiles+0(FP)
 	JGE  one_tile
 
@@ -27619,30 +27968,30 @@ one_single_tile:
 	VMOVAPS Z0, Z4
 	VMOVAPS Z0, Z5
 	MOVQ    x_base+8(FP), AX
-	MOVQ    starts_base+80(FP), CX
+	MOVQ    starts_base+56(FP), CX
 	MOVQ    (CX), CX
 	LEAQ    (AX)(CX*4), CX
-	ADDQ    $0x00000008, starts_base+80(FP)
-	MOVQ    panel_base+104(FP), AX
-	MOVQ    offsets_base+56(FP), DX
-	MOVQ    offsets_len+64(FP), BX
-	MOVQ    ld+128(FP), SI
+	ADDQ    $0x00000008, starts_base+56(FP)
+	MOVQ    panel_base+80(FP), AX
+	MOVQ    offsets_base+32(FP), DX
+	MOVQ    offsets_len+40(FP), BX
+	MOVQ    ld+104(FP), SI
 	SHLQ    $0x02, SI
 	SUBQ    $0x00000004, BX
 	JLT     one_single_rest
-	MOVQ    ahead_base+248(FP), DI
+	MOVQ    ahead_base+224(FP), DI
 
 one_single_depth:
 	PREFETCHT1   (DI)
 	PREFETCHT1   64(DI)
 	ADDQ         $0x00000080, DI
-	CMPQ         DI, ahead_len+256(FP)
-	CMOVQGT      ahead_len+256(FP), DI
+	CMPQ         DI, ahead_len+232(FP)
+	CMOVQGT      ahead_len+232(FP), DI
 	MOVQ         (DX), R8
 	TESTQ        R8, R8
+	JLT          one_single_padding0
 	VMOVUPS      (AX), Z6
 	LEAQ         (CX)(R8*4), R8
-	CMOVQLT      zero_base+32(FP), R8
 	VBROADCASTSS (R8), Z7
 	VFMADD231PS  Z6, Z7, Z0
 	VBROADCASTSS 4(R8), Z7
@@ -27655,12 +28004,14 @@ one_single_depth:
 	VFMADD231PS  Z6, Z7, Z4
 	VBROADCASTSS 20(R8), Z7
 	VFMADD231PS  Z6, Z7, Z5
+
+one_single_padding0:
 	ADDQ         SI, AX
 	MOVQ         8(DX), R8
 	TESTQ        R8, R8
+	JLT          one_single_padding1
 	VMOVUPS      (AX), Z6
 	LEAQ         (CX)(R8*4), R8
-	CMOVQLT      zero_base+32(FP), R8
 	VBROADCASTSS (R8), Z7
 	VFMADD231PS  Z6, Z7, Z0
 	VBROADCASTSS 4(R8), Z7
@@ -27673,12 +28024,14 @@ one_single_depth:
 	VFMADD231PS  Z6, Z7, Z4
 	VBROADCASTSS 20(R8), Z7
 	VFMADD231PS  Z6, Z7, Z5
+
+one_single_padding1:
 	ADDQ         SI, AX
 	MOVQ         16(DX), R8
 	TESTQ        R8, R8
+	JLT          one_single_padding2
 	VMOVUPS      (AX), Z6
 	LEAQ         (CX)(R8*4), R8
-	CMOVQLT      zero_base+32(FP), R8
 	VBROADCASTSS (R8), Z7
 	VFMADD231PS  Z6, Z7, Z0
 	VBROADCASTSS 4(R8), Z7
@@ -27691,12 +28044,14 @@ one_single_depth:
 	VFMADD231PS  Z6, Z7, Z4
 	VBROADCASTSS 20(R8), Z7
 	VFMADD231PS  Z6, Z7, Z5
+
+one_single_padding2:
 	ADDQ         SI, AX
 	MOVQ         24(DX), R8
 	TESTQ        R8, R8
+	JLT          one_single_padding3
 	VMOVUPS      (AX), Z6
 	LEAQ         (CX)(R8*4), R8
-	CMOVQLT      zero_base+32(FP), R8
 	VBROADCASTSS (R8), Z7
 	VFMADD231PS  Z6, Z7, Z0
 	VBROADCASTSS 4(R8), Z7
@@ -27709,11 +28064,13 @@ one_single_depth:
 	VFMADD231PS  Z6, Z7, Z4
 	VBROADCASTSS 20(R8), Z7
 	VFMADD231PS  Z6, Z7, Z5
-	ADDQ         SI, AX
-	ADDQ         $0x00000020, DX
-	SUBQ         $0x00000004, BX
-	JGE          one_single_depth
-	MOVQ         DI, ahead_base+248(FP)
+
+one_single_padding3:
+	ADDQ SI, AX
+	ADDQ $0x00000020, DX
+	SUBQ $0x00000004, BX
+	JGE  one_single_depth
+	MOVQ DI, ahead_base+224(FP)
 
 one_single_rest:
 	ADDQ $0x00000004, BX
@@ -27722,9 +28079,9 @@ one_single_rest:
 one_single_single:
 	MOVQ         (DX), DI
 	TESTQ        DI, DI
+	JLT          one_single_padding
 	VMOVUPS      (AX), Z6
 	LEAQ         (CX)(DI*4), DI
-	CMOVQLT      zero_base+32(FP), DI
 	VBROADCASTSS (DI), Z7
 	VFMADD231PS  Z6, Z7, Z0
 	VBROADCASTSS 4(DI), Z7
@@ -27737,17 +28094,19 @@ one_single_single:
 	VFMADD231PS  Z6, Z7, Z4
 	VBROADCASTSS 20(DI), Z7
 	VFMADD231PS  Z6, Z7, Z5
-	ADDQ         SI, AX
-	ADDQ         $0x00000008, DX
-	DECQ         BX
-	JNZ          one_single_single
+
+one_single_padding:
+	ADDQ SI, AX
+	ADDQ $0x00000008, DX
+	DECQ BX
+	JNZ  one_single_single
 
 one_single_summed:
 	// How many columns the last part has.
-	MOVQ    cols+144(FP), AX
-	MOVQ    outputs_base+224(FP), CX
-	MOVQ    old_base+152(FP), DX
-	MOVQ    waste_base+200(FP), BX
+	MOVQ    cols+120(FP), AX
+	MOVQ    outputs_base+200(FP), CX
+	MOVQ    old_base+128(FP), DX
+	MOVQ    waste_base+176(FP), BX
 	TESTQ   DX, DX
 	JZ      one_single_added
 	CMPQ    AX, $0x00000010
@@ -27833,7 +28192,7 @@ one_single_add_few:
 
 one_single_add_end:
 one_single_added:
-	MOVQ    y_base+176(FP), DX
+	MOVQ    y_base+152(FP), DX
 	CMPQ    AX, $0x00000010
 	JNE     one_single_store_few
 	MOVQ    (CX), AX
@@ -27904,12 +28263,113 @@ one_single_store_few:
 	VMOVUPS Z5, K1, (AX)
 
 one_single_store_end:
-	ADDQ $0x00000030, outputs_base+224(FP)
+	ADDQ $0x00000030, outputs_base+200(FP)
 	SUBQ $0x00000001, tiles+0(FP)
 	JGE  one_single_tile
 
 one_single_end:
 	ADDQ $0x00000001, tiles+0(FP)
+	VZEROUPPER
+	RET
+
+// func sparseRowAVX512(row *int32, elements int, x []float32, ld int, y []float32)
+// Requires: AVX, AVX512DQ, AVX512F, BMI2
+TEXT ·sparseRowAVX512(SB), NOSPLIT, $0-72
+	MOVQ x_base+16(FP), AX
+	MOVQ y_base+48(FP), CX
+	MOVQ ld+40(FP), DX
+	SHLQ $0x02, DX
+	MOVQ y_len+56(FP), BX
+
+by8:
+	CMPQ   BX, $0x00000080
+	JLT    by8_end
+	VXORPS Z0, Z0, Z0
+	VXORPS Z1, Z1, Z1
+	VXORPS Z2, Z2, Z2
+	VXORPS Z3, Z3, Z3
+	VXORPS Z4, Z4, Z4
+	VXORPS Z5, Z5, Z5
+	VXORPS Z6, Z6, Z6
+	VXORPS Z7, Z7, Z7
+	MOVQ   row+0(FP), SI
+	MOVQ   elements+8(FP), DI
+
+by8_element:
+	MOVLQSX      (SI), R8
+	IMULQ        DX, R8
+	ADDQ         AX, R8
+	VBROADCASTSS 4(SI), Z8
+	VFMADD231PS  (R8), Z8, Z0
+	VFMADD231PS  64(R8), Z8, Z1
+	VFMADD231PS  128(R8), Z8, Z2
+	VFMADD231PS  192(R8), Z8, Z3
+	VFMADD231PS  256(R8), Z8, Z4
+	VFMADD231PS  320(R8), Z8, Z5
+	VFMADD231PS  384(R8), Z8, Z6
+	VFMADD231PS  448(R8), Z8, Z7
+	ADDQ         $0x00000008, SI
+	DECQ         DI
+	JNZ          by8_element
+	VMOVUPS      Z0, (CX)
+	VMOVUPS      Z1, 64(CX)
+	VMOVUPS      Z2, 128(CX)
+	VMOVUPS      Z3, 192(CX)
+	VMOVUPS      Z4, 256(CX)
+	VMOVUPS      Z5, 320(CX)
+	VMOVUPS      Z6, 384(CX)
+	VMOVUPS      Z7, 448(CX)
+	ADDQ         $0x00000200, AX
+	ADDQ         $0x00000200, CX
+	SUBQ         $0x00000080, BX
+	JMP          by8
+
+by8_end:
+by1:
+	CMPQ   BX, $0x00000010
+	JLT    by1_end
+	VXORPS Z0, Z0, Z0
+	MOVQ   row+0(FP), SI
+	MOVQ   elements+8(FP), DI
+
+by1_element:
+	MOVLQSX      (SI), R8
+	IMULQ        DX, R8
+	ADDQ         AX, R8
+	VBROADCASTSS 4(SI), Z1
+	VFMADD231PS  (R8), Z1, Z0
+	ADDQ         $0x00000008, SI
+	DECQ         DI
+	JNZ          by1_element
+	VMOVUPS      Z0, (CX)
+	ADDQ         $0x00000040, AX
+	ADDQ         $0x00000040, CX
+	SUBQ         $0x00000010, BX
+	JMP          by1
+
+by1_end:
+	TESTQ  BX, BX
+	JZ     end
+	MOVL   $0xffffffff, SI
+	BZHIL  BX, SI, SI
+	KMOVW  SI, K1
+	VXORPS Z0, Z0, Z0
+	MOVQ   row+0(FP), BX
+	MOVQ   elements+8(FP), SI
+
+few_element:
+	MOVLQSX      (BX), DI
+	IMULQ        DX, DI
+	ADDQ         AX, DI
+	VBROADCASTSS 4(BX), Z1
+	VMOVUPS.Z    (DI), K1, Z2
+	VFMADD231PS  Z2, Z1, Z0
+	ADDQ         $0x00000008, BX
+	DECQ         SI
+	JNZ          few_element
+	VMOVUPS      Z0, K1, (CX)
+
+end:
 	VZEROUPPER
 	RET
 

@@ -58,46 +58,6 @@ func (l *lattice) blocking(rows int) (images, count int) {
 	return images, images * one
 }
 
-// table writes where the rows of b lie: offsets [tile][tap][row of tile] relative to the first image of the group, -1
-// for zeros, and outputs [tile][row of tile], -1 for rows that only fill the last pair of tiles.
-func (l *lattice) table(b block, ws *Workspace) {
-	tiles := (b.count + 2*tileRows - 1) / (2 * tileRows) * 2
-	taps := len(l.taps)
-	offsets, outputs := grow(&ws.offsets, tiles*taps*tileRows), grow(&ws.outputs, tiles*tileRows)
-	n, i, j := l.pixel(b.from)
-	for m := range tiles * tileRows {
-		row := offsets[min(m/tileRows*taps*tileRows+m%tileRows, len(offsets)):] // none without taps
-		if m >= b.count {
-			for t := range taps {
-				row[t*tileRows] = -1
-			}
-			outputs[m] = -1
-			continue
-		}
-		image := n * l.inImage
-		for t, p := range l.taps {
-			h, v := i*l.step+p.row, j*l.step+p.col
-			at := -1
-			if uint(h) < uint(l.inRows) && uint(v) < uint(l.inCols) {
-				at = image + (h*l.inCols+v)*l.inWidth
-			}
-			row[t*tileRows] = at
-		}
-		outputs[m] = n*l.outImage + i*l.outRow + j*l.outCol
-		if j++; j == l.cols {
-			if i, j = i+1, 0; i == l.rows {
-				n, i = n+1, 0
-			}
-		}
-	}
-}
-
-// pixel splits a row number of a group.
-func (l *lattice) pixel(m int) (image, row, col int) {
-	one := l.rows * l.cols
-	return m / one, m % one / l.cols, m % l.cols
-}
-
 // right is a right matrix: for tap p of the left one, value k and column c it is values[p.filter + k*ld + c], or
 // values[p.filter + c*ld + k] when it is transposed. With panels it is packed already.
 type right struct {
@@ -164,7 +124,7 @@ func (p *product) block(i int) (image int, b block) {
 func (p *product) part(i int, ws *Workspace) {
 	image, b := p.block(i)
 	if key := (tabled{p.call, b}); ws.tabled != key {
-		p.table(b, ws)
+		p.borderTable(b, ws)
 		ws.tabled = key
 	}
 	input := p.x[image*p.inImage:]

@@ -2,10 +2,11 @@ package kernel
 
 import "fmt"
 
-// winogradFilters [36, 9] and winogradOutputs [36, 16] are the factors of F(4x4, 3x3) for both dimensions at once.
+// winogradFilters [36, 9], its transpose winogradTaps, and winogradOutputs [36, 16] are the factors of F(4x4, 3x3) for both dimensions at once.
 var (
-	winogradFilters = squared(winogradForms[1].filter)
-	winogradOutputs = squared([][winogradStep]float64{
+	winogradFilters = kronecker(winogradForms[1].filter)
+	winogradTaps    = winogradFilters.transposed(9)
+	winogradOutputs = kronecker([][winogradStep]float64{
 		{1, 0, 0, 0},
 		{1, 1, 1, 1},
 		{1, -1, 1, -1},
@@ -14,21 +15,6 @@ var (
 		{0, 0, 0, 1},
 	})
 )
-
-// squared is the Kronecker product of a matrix with itself.
-func squared[R [3]float64 | [winogradStep]float64](m []R) []float32 {
-	var out []float32
-	for _, a := range m {
-		for _, b := range m {
-			for i := range len(a) {
-				for j := range len(b) {
-					out = append(out, float32(a[i]*b[j]))
-				}
-			}
-		}
-	}
-	return out
-}
 
 // WinogradTrains tells whether Winograd's algorithm can compute the three products of a convolution's training: a filter of 3 x 3, stride 1 and up to two pixels of
 // padding, the same on all sides.
@@ -80,16 +66,17 @@ func (g Conv) transformed(w []float32, turned bool, ws *Workspace) []float32 {
 		rows, cols = cols, rows
 	}
 	one := PackedLen(rows, cols)
-	taps := grow(&ws.filters, 9*one)
+	step := one + sparseColumns // powers of two would compete for the same places of the cache
+	taps := grow(&ws.filters, 9*step)
 	for t := range 9 {
 		from := t
 		if turned {
 			from = 8 - t
 		}
-		right{values: w[from*g.C*g.K:], ld: g.K, transposed: turned}.packShared(append(grow(&ws.taps, 1)[:0], tap{}), rows, 0, cols, taps[t*one:], ws)
+		right{values: w[from*g.C*g.K:], ld: g.K, transposed: turned}.packShared(append(grow(&ws.taps, 1)[:0], tap{}), rows, 0, cols, taps[t*step:], ws)
 	}
-	values := grow(&ws.points, len(winogradFilters)/9*one)
-	Gemm(false, false, len(winogradFilters)/9, one, 9, winogradFilters, 9, taps, one, false, values, one, ws)
+	values := grow(&ws.points, len(winogradFilters)*one)
+	winogradFilters.multiplyShared(one, taps, step, values, one, ws)
 	return values
 }
 
@@ -106,21 +93,21 @@ func WinogradBackwardWeightsNorm(g Conv, x []float32, in *Norm, dy, dw []float32
 	x, _ = g.normed(x, in, ws)
 	w := g.winograd()
 	values, tiles := w.reads*w.reads, w.N*w.tile
-	sums := grow(&ws.points, values*g.C*g.K)
+	step := g.C*g.K + sparseColumns
+	sums := grow(&ws.points, values*step)
 	for from := 0; from < tiles; from += winogradDepth {
 		w.block = min(winogradDepth, tiles-from)
-		w.inStep, w.outStep = w.block*g.C+tileCols, w.block*g.K
+		w.inStep, w.outStep = w.block*g.C+tileCols, w.block*g.K+tileCols
 		t := &ws.winogradGradient
 		*t = winogradGradient{
-			winograd: w, from: from, x: x, dy: dy, sums: sums,
-			in: grow(&ws.transformed, values*w.inStep), pixels: grow(&ws.filters, winogradStep*winogradStep*w.outStep), out: grow(&ws.products, values*w.outStep),
+			winograd: w, from: from, x: x, dy: dy, sums: sums, sumStep: step,
+			in: grow(&ws.transformed, values*w.inStep), out: grow(&ws.products, values*w.outStep),
 		}
 		ws.divide((*winogradTiles)(t), w.block, w.block*values*(g.C+g.K)*winogradTransform)
-		Gemm(false, false, values, w.outStep, winogradStep*winogradStep, winogradOutputs, winogradStep*winogradStep, t.pixels, w.outStep, false, t.out, w.outStep, ws)
 		ws.divide(t, values, w.block*values*g.C*g.K)
 		*t = winogradGradient{}
 	}
-	Gemm(true, false, 9, g.C*g.K, values, winogradFilters, 9, sums, g.C*g.K, false, dw, g.C*g.K, ws)
+	winogradTaps.multiplyShared(g.C*g.K, sums, step, dw, g.C*g.K, ws)
 }
 
 // winogradDepth is how many tiles are transformed before they are multiplied.
@@ -129,9 +116,10 @@ const winogradDepth = 128
 // winogradGradient are the products of some tiles, by their values.
 type winogradGradient struct {
 	winograd
-	from            int // the first tile
-	x, dy, sums     []float32
-	in, pixels, out []float32
+	from        int // the first tile
+	x, dy, sums []float32
+	in, out     []float32
+	sumStep     int // values from the sums of one value to the next
 }
 
 func (g *winogradGradient) part(i int, ws *Workspace) {
@@ -142,26 +130,39 @@ func (g *winogradGradient) part(i int, ws *Workspace) {
 	}
 	for v := from; v < to; v++ {
 		left, w := transposedLeft{g.in[v*g.inStep:], offsets, g.C}, right{values: g.out[v*g.outStep:], ld: g.K}
-		left.multiply(w, g.K, g.from > 0, g.sums[v*g.C*g.K:], g.K, ws)
+		left.multiply(w, g.K, g.from > 0, g.sums[v*g.sumStep:], g.K, ws)
 	}
 }
 
-// winogradTiles transforms the input of a winogradGradient, and arranges the gradient's pixels by their places in their tiles.
+// winogradTiles transforms the tiles of a winogradGradient, those of the input and those of the gradient.
 type winogradTiles winogradGradient
 
 func (g *winogradTiles) part(i int, ws *Workspace) {
 	from, to := share(g.block, 1, i, ws.abreast)
 	for t := from; t < to; t++ {
 		g.input(g.from+t, g.x, g.in[t*g.C:], ws)
-		n, i, j := g.place(g.from + t)
-		for r := range winogradStep {
-			for s := range winogradStep {
-				dst := g.pixels[(r*winogradStep+s)*g.outStep+t*g.K:][:g.K]
-				if i+r < g.oh && j+s < g.ow {
-					copy(dst, g.dy[((n*g.oh+i+r)*g.ow+j+s)*g.K:])
-				} else {
-					clear(dst)
-				}
+	}
+	most := max(sparseColumns/g.K, 1)
+	pixels := grow(&ws.patch, winogradStep*winogradStep*most*g.K)
+	for ; from < to; from += most {
+		tiles := min(most, to-from)
+		for t := range tiles {
+			g.gather(g.from+from+t, pixels[t*g.K:], most*g.K)
+		}
+		winogradOutputs.multiply(tiles*g.K, pixels, most*g.K, g.out[from*g.K:], g.outStep)
+	}
+}
+
+// gather copies the pixels of a tile of the gradient to places step values apart; those outside of the map are zeros.
+func (g *winogradTiles) gather(tile int, pixels []float32, step int) {
+	n, i, j := g.place(tile)
+	for r := range winogradStep {
+		for s := range winogradStep {
+			dst := pixels[(r*winogradStep+s)*step:][:g.K]
+			if i+r < g.oh && j+s < g.ow {
+				copy(dst, g.dy[((n*g.oh+i+r)*g.ow+j+s)*g.K:])
+			} else {
+				clear(dst)
 			}
 		}
 	}

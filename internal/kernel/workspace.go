@@ -57,6 +57,7 @@ type Workspace struct {
 	// Tasks, kept here so that none is allocated.
 	product           product
 	packing           packing
+	sparseProduct     sparseProduct
 	winograd          winogradTask
 	winogradGradient  winogradGradient
 	maps              maps

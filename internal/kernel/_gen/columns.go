@@ -1,6 +1,8 @@
 package main
 
 import (
+	"fmt"
+
 	. "github.com/mmcloughlin/avo/build"
 	. "github.com/mmcloughlin/avo/operand"
 	. "github.com/mmcloughlin/avo/reg"
@@ -26,7 +28,7 @@ func multiplyColumns() {
 		beside = "beside, "
 	}
 	begin("multiplyColumns",
-		"(tiles int, x, zero []float32, offsets, starts []int, panel []float32, ld, "+beside+"cols int, "+
+		"(tiles int, x []float32, offsets, starts []int, panel []float32, ld, "+beside+"cols int, "+
 			"old, y, waste []float32, outputs []int, ahead []float32)",
 		"multiplyColumns"+set+" is multiplyColumnsGeneric"+fetching("ahead"))
 	fetched("ahead")
@@ -37,7 +39,7 @@ func multiplyColumns() {
 	})
 }
 
-// sumColumns sums a tile of multiplyColumns.
+// sumColumns sums a tile of multiplyColumns. It passes over columns of zeros.
 func (t *tile) sumColumns() {
 	x, starts := pointer("x"), pointer("starts")
 	var left []Register
@@ -53,19 +55,20 @@ func (t *tile) sumColumns() {
 	if t.panels() > 1 {
 		beside = bytes("beside")
 	}
-	step := func(n int) {
+	step := func(n int, name string) {
 		offset := GP64()
 		MOVQ(Mem{Base: table, Disp: 8 * n}, offset)
 		TESTQ(offset, offset)
+		JLT(LabelRef(t.name(name)))
 		var at Register
 		t.step(func(i int) Mem {
 			if i%rows == 0 {
 				at = GP64()
 				LEAQ(Mem{Base: left[i/rows], Index: offset, Scale: 4}, at)
-				CMOVQLT(baseOf("zero"), at)
 			}
 			return Mem{Base: at, Disp: 4 * (i % rows)}
 		}, Mem{Base: panel}, beside)
+		Label(t.name(name))
 		ADDQ(ld, panel)
 	}
 	SUBQ(U32(unroll), depth)
@@ -74,7 +77,7 @@ func (t *tile) sumColumns() {
 	Label(t.name("depth"))
 	fetch("ahead", ahead, t.lines())
 	for n := range unroll {
-		step(n)
+		step(n, fmt.Sprint("padding", n))
 	}
 	ADDQ(U32(8*unroll), table)
 	SUBQ(U32(unroll), depth)
@@ -84,7 +87,7 @@ func (t *tile) sumColumns() {
 	ADDQ(U32(unroll), depth)
 	JZ(LabelRef(t.name("summed")))
 	Label(t.name("single"))
-	step(0)
+	step(0, "padding")
 	ADDQ(U32(8), table)
 	DECQ(depth)
 	JNZ(LabelRef(t.name("single")))

@@ -270,7 +270,10 @@ func pairs() string {
 
 // productLoop sums tiles of multiplyRows. Registers are short: these are places on the stack, for the panel's next row, and
 // for how many taps and values of a tap are left.
-type productLoop struct{ panel, taps, depth Mem }
+type productLoop struct {
+	panel, taps, depth Mem
+	offset             bool // values have one, so that padding adds to a sum
+}
 
 func (v productLoop) sum(t *tile) {
 	moveMemory(baseOf("panel"), v.panel)
@@ -279,6 +282,9 @@ func (v productLoop) sum(t *tile) {
 	JLE(LabelRef(t.name("summed")))
 	MOVQ(taps, v.taps)
 	Label(t.name("tap"))
+	if !v.offset {
+		v.skipPadding(t)
+	}
 	at := v.rows(t)
 	moveMemory(address("depth"), v.depth)
 	panel, beside := GP64(), v.beside(t)
@@ -308,6 +314,7 @@ func (v productLoop) sum(t *tile) {
 	JNZ(LabelRef(t.name("single")))
 	Label(t.name("next"))
 	MOVQ(panel, v.panel)
+	Label(t.name("skipped"))
 	DECQ(v.taps)
 	JNZ(LabelRef(t.name("tap")))
 	if t.tiles > 1 {
@@ -316,6 +323,24 @@ func (v productLoop) sum(t *tile) {
 		ADDQ(size, baseOf("offsets"))
 	}
 	Label(t.name("summed"))
+}
+
+// skipPadding passes over a tap that is zeros in all rows.
+func (v productLoop) skipPadding(t *tile) {
+	table := pointer("offsets")
+	for i := range t.rows() {
+		if i == rows {
+			ADDQ(v.tableBytes(), table)
+		}
+		CMPQ(Mem{Base: table, Disp: 8 * (i % rows)}, U8(0))
+		JGE(LabelRef(t.name("pixels")))
+	}
+	size := integer("depth")
+	IMUL3Q(U32(4*columns), size, size)
+	ADDQ(size, v.panel)
+	ADDQ(U32(8*rows), baseOf("offsets"))
+	JMP(LabelRef(t.name("skipped")))
+	Label(t.name("pixels"))
 }
 
 func moveMemory(from, to Mem) {

@@ -20,7 +20,7 @@ func multiplyInt8() {
 		"multiplyInt8AVX512 is multiplyRowsAVX512 for values of 8 bits, those of x without a sign. A sum of products begins with start [column], and is "+
 			"multiplied by factors [row] and scales [column] before the shift is added.")
 	fetched("ahead")
-	v := productLoop{panel: AllocLocal(8), taps: AllocLocal(8), depth: AllocLocal(8)}
+	v := productLoop{panel: AllocLocal(8), taps: AllocLocal(8), depth: AllocLocal(8), offset: true}
 	eachForm(forms(), func(t *tile) {
 		t.multiply = VPDPBUSD
 		t.expect()

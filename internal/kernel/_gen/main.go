@@ -68,6 +68,7 @@ func norms() {
 func products() {
 	multiplyRows()
 	multiplyColumns()
+	sparseRow()
 	for _, w := range winogradForms {
 		w.transformInput()
 		w.transformOutput()
