@@ -19,6 +19,9 @@ type PackedInt8 struct {
 // Int8 tells whether there is a PackedInt8 for a convolution. With few channels it would gain nothing.
 func (g Conv) Int8() bool { return g.C%4 == 0 && g.C >= 16 && g.R*g.S*g.C <= 1<<16 }
 
+// Int8Pays tells whether ConvForwardInt8 is faster than ConvForwardPacked on this CPU.
+func Int8Pays() bool { return int8Pays() }
+
 // PackInt8 arranges the filters w [R, S, C, K] of a convolution for which Int8 holds. signed tells whether its inputs may be below 0.
 func PackInt8(g Conv, w []float32, signed bool) *PackedInt8 {
 	g.check("PackInt8")
@@ -36,7 +39,7 @@ func PackInt8(g Conv, w []float32, signed bool) *PackedInt8 {
 		factor, scale := levels(math.Float32bits(largest), 127)
 		p.scales[k] = scale
 		for i := k; i < len(whole); i += g.K {
-			whole[i] = nearest(w[i] * factor)
+			whole[i] = nearest(w[i], factor)
 		}
 	}
 	p.packed = packInt8(g, whole, signed)
@@ -60,10 +63,10 @@ func levels(largest uint32, count float32) (factor, scale float32) {
 	return count / v, v / count
 }
 
-// nearest rounds to a whole number, halves to the even one. |v| is below 2^22.
-func nearest(v float32) float32 {
+// nearest rounds a product below 2^22 to a whole number, halves to the even one.
+func nearest(v, factor float32) float32 {
 	const shift = 3 << 22 // from here on float32 has whole numbers only
-	return float32(v+shift) - shift
+	return float32(float32(v*factor)+shift) - shift
 }
 
 func (w *PackedInt8) levels() float32 {
@@ -78,7 +81,7 @@ func (w *PackedInt8) levels() float32 {
 func ConvForwardInt8(g Conv, x []float32, w *PackedInt8, e Epilogue, y []float32, ws *Workspace) {
 	const function = "ConvForwardInt8"
 	g.check(function)
-	if p := w.geometry; p.R != g.R || p.S != g.S || p.C != g.C || p.K != g.K {
+	if p := w.geometry; p.R != g.R || p.S != g.S || p.C != g.C || p.K != g.K || p.Stride != g.Stride {
 		panic(fmt.Sprintf("kernel: %s: filters of %+v for the geometry %+v", function, p, g))
 	}
 	oh, ow := g.Out()
@@ -105,7 +108,7 @@ func (p *wholeNumbers) convolve(g Conv, x []float32, w *PackedInt8, e follow, y 
 		factor, scale := levels(largestBitsGeneric(x), w.levels())
 		scales[n] = scale
 		for i, v := range x {
-			whole[i] = nearest(v * factor)
+			whole[i] = nearest(v, factor)
 		}
 	}
 	sums, products := grow(&ws.sums, len(y)), grow(&ws.exact, len(y))

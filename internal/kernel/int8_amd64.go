@@ -3,108 +3,184 @@
 package kernel
 
 import (
+	"math"
 	"unsafe"
 
 	"golang.org/x/sys/cpu"
 )
 
-// packedInt8 are filters for AVX-512 with VNNI, four weights of 8 bits in the place of each float32; or, without VNNI, wholeNumbers.
-type packedInt8 struct {
-	wholeNumbers
-	panels []float32 // [K/16][R*S*C/4][16]
-	start  []int32   // [K], filled up to whole tiles: takes away what the offset of signed inputs adds
+// dotProducts are the instructions that multiply whole numbers.
+type dotProducts int
+
+const (
+	noDotProducts dotProducts = iota // plain Go: wholeNumbers
+	pairsAVX2                        // of numbers of 16 bits; what AVX2 has for 8 bits saturates
+	foursAVXVNNI                     // of numbers of 8 bits
+	foursAVX512
+)
+
+func bestDotProducts() dotProducts {
+	switch {
+	case chosen == generic:
+		return noDotProducts
+	case chosen == avx512 && cpu.X86.HasAVX512VNNI:
+		return foursAVX512
+	case cpu.X86.HasAVXVNNI:
+		return foursAVXVNNI
+	}
+	return pairsAVX2
 }
 
-func vnni() bool { return chosen == avx512 && cpu.X86.HasAVX512VNNI }
+// int8Pays leaves out AVX-512 without VNNI, which multiplies as many float32 at a time as AVX2 does whole numbers.
+func int8Pays() bool { return chosen == avx2 || bestDotProducts() == foursAVX512 }
+
+// numbers is how many lie in the place of a float32.
+func (d dotProducts) numbers() int {
+	if d == pairsAVX2 {
+		return 2
+	}
+	return 4
+}
+
+// packedInt8 are filters for dotProducts.
+type packedInt8 struct {
+	wholeNumbers
+	dot      dotProducts
+	winograd bool      // panels are those of packWinogradInt16
+	panels   []float32 // [K/16][R*S*C/numbers][16]
+	offset   uint8     // of inputs: VNNI takes them without a sign
+	start    []int32   // [K], filled up to whole tiles: takes away what the offset adds
+}
 
 func packInt8(g Conv, whole []float32, signed bool) packedInt8 {
-	if !vnni() {
+	dot := bestDotProducts()
+	if dot == noDotProducts {
 		return packedInt8{wholeNumbers: wholeNumbers{whole}}
 	}
+	p := packedInt8{dot: dot, start: make([]int32, panelsOf(g.K)*tileCols)}
+	if dot.winograd(g) && winogradExact(g, whole) {
+		p.winograd, p.panels = true, packWinogradInt16(g, whole)
+		return p
+	}
+	if signed && dot != pairsAVX2 {
+		p.offset = 128
+	}
 	depth := g.R * g.S * g.C
-	p := packedInt8{panels: make([]float32, PackedLen(depth/4, g.K)), start: make([]int32, panelsOf(g.K)*tileCols)}
-	weights := bytesOf(p.panels)
+	p.panels = make([]float32, PackedLen(depth/dot.numbers(), g.K))
 	for i := range depth {
 		for k, w := range whole[i*g.K:][:g.K] {
-			weights[4*((k/tileCols*depth/4+i/4)*tileCols+k%tileCols)+i%4] = uint8(int8(w))
-			if signed {
-				p.start[k] -= middle * int32(w)
-			}
+			dot.set(p.panels, depth, i, k, int16(w))
+			p.start[k] -= int32(p.offset) * int32(w)
 		}
 	}
 	return p
 }
 
-func packedInt8Len(g Conv) int {
-	if !vnni() {
-		return g.R * g.S * g.C * g.K
+// set writes row i, column k of a packed matrix of depth rows.
+func (d dotProducts) set(panels []float32, depth, i, k int, w int16) {
+	if d == pairsAVX2 {
+		numbersIn[int16](panels)[2*((k/tileCols*depth+i)/2*tileCols+k%tileCols)+i%2] = w
+	} else {
+		numbersIn[uint8](panels)[4*((k/tileCols*depth+i)/4*tileCols+k%tileCols)+i%4] = uint8(w)
 	}
-	return PackedLen(g.R*g.S*g.C/4, g.K) + panelsOf(g.K)*tileCols
 }
 
-// middle is what signed inputs have for 0.
-const middle = 128
+func packedInt8Len(g Conv) int {
+	dot, taps := bestDotProducts(), g.R*g.S
+	if dot == noDotProducts {
+		return taps * g.C * g.K
+	}
+	if dot.winograd(g) {
+		taps = winogradTile * winogradTile
+	}
+	return PackedLen(taps*g.C/dot.numbers(), g.K) + panelsOf(g.K)*tileCols
+}
 
-// bytesOf is the memory of v.
-func bytesOf(v []float32) []uint8 {
-	return unsafe.Slice((*uint8)(unsafe.Pointer(unsafe.SliceData(v))), 4*len(v))
+// numbersIn is the memory of v.
+func numbersIn[T uint8 | int16](v []float32) []T {
+	return unsafe.Slice((*T)(unsafe.Pointer(unsafe.SliceData(v))), 4/int(unsafe.Sizeof(T(0)))*len(v))
+}
+
+// int8Tasks are kept in a Workspace, so that none is allocated.
+type int8Tasks struct {
+	round    roundInt8
+	product  productInt8
+	winograd winogradInt16
 }
 
 func (p *packedInt8) convolve(g Conv, x []float32, w *PackedInt8, e follow, y []float32, ws *Workspace) {
-	if p.panels == nil {
+	if p.dot == noDotProducts {
 		p.wholeNumbers.convolve(g, x, w, e, y, ws)
 		return
 	}
-	grow(&ws.whole, len(x)/4)
-	grow(&ws.scales, g.N)
-	ws.roundInt8 = roundInt8{x: x, whole: ws.whole, scales: ws.scales, levels: w.levels()}
-	zero := uint8(0)
-	if w.signed {
-		ws.roundInt8.middle, zero = middle, middle
-	}
-	ws.divide(&ws.roundInt8, g.N, len(x)*elementwise)
-	ws.roundInt8 = roundInt8{}
+	t, whole, scales := &ws.int8, grow(&ws.whole, len(x)/p.dot.numbers()), grow(&ws.scales, g.N)
+	t.round = roundInt8{filters: w, x: x, whole: whole, scales: scales}
+	ws.divide(&t.round, g.N, len(x)*elementwise)
 	if e.shift == nil {
 		e.shift = ws.zero(len(w.scales))
 	}
-
-	units := g
-	units.C /= 4
-	l := units.tapped(ws)
-	ws.productInt8 = productInt8{
-		product: product{lattice: l, e: e, x: ws.whole, y: y, columns: g.K},
-		filters: w, scales: ws.scales, pixels: len(y) / g.K / g.N, zero: zero,
+	g.C /= p.dot.numbers()
+	if p.winograd {
+		tiles := g.winograd()
+		t.winograd, tiles.kernels = winogradInt16{w, scales}, &t.winograd
+		tiles.run(whole, p.panels, e, y, ws)
+	} else {
+		t.product = productInt8{
+			product: product{lattice: g.tapped(ws), e: e, x: whole, y: y, columns: g.K},
+			filters: w, scales: scales, pixels: len(y) / g.K / g.N,
+		}
+		ws.multiplyInt8(&t.product)
 	}
-	ws.multiplyInt8(&ws.productInt8)
-	ws.productInt8 = productInt8{}
+	*t = int8Tasks{}
 }
 
 // roundInt8 is the task of rounding images.
 type roundInt8 struct {
+	filters          *PackedInt8
 	x, whole, scales []float32
-	levels           float32
-	middle           uint32
 }
 
 func (r *roundInt8) part(i int, ws *Workspace) {
 	images := len(r.scales)
 	from, to := share(images, 1, i, ws.abreast)
-	size := len(r.x) / images
+	in, out := len(r.x)/images, len(r.whole)/images
 	for n := from; n < to; n++ {
-		x := r.x[n*size:][:size]
-		factor, scale := levels(largestBitsAVX512(x), r.levels)
-		r.scales[n] = scale
-		toInt8AVX512(bytesOf(r.whole[n*size/4:][:size/4]), x, factor, r.middle)
+		r.scales[n] = r.image(r.x[n*in:][:in], r.whole[n*out:][:out])
 	}
 }
 
-// productInt8 is a product of whole numbers, whose left matrix has four of them in each value.
+func (r *roundInt8) image(x, whole []float32) (scale float32) {
+	p := &r.filters.packed
+	if p.dot == foursAVX512 {
+		factor, scale := levels(largestBitsAVX512(x), r.filters.levels())
+		toInt8AVX512(numbersIn[uint8](whole), x, factor, uint32(p.offset))
+		return scale
+	}
+	factor, scale := levels(largestBitsAVX2(x), r.filters.levels())
+	n := len(x) &^ 15
+	if p.dot == pairsAVX2 {
+		toInt16AVX2(numbersIn[int16](whole), x[:n], factor)
+		toWhole(numbersIn[int16](whole)[n:], x[n:], factor, 0)
+	} else {
+		toInt8AVX2(numbersIn[uint8](whole), x[:n], factor, p.offset)
+		toWhole(numbersIn[uint8](whole)[n:], x[n:], factor, p.offset)
+	}
+	return scale
+}
+
+// toWhole writes x * factor, rounded to even, plus an offset.
+func toWhole[T uint8 | int16](dst []T, x []float32, factor float32, offset T) {
+	for i, v := range x {
+		dst[i] = T(int32(nearest(v, factor))) + offset
+	}
+}
+
+// productInt8 is a product of whole numbers, whose left matrix has several of them in each value.
 type productInt8 struct {
 	product
 	filters *PackedInt8
 	scales  []float32 // of each image
 	pixels  int       // of an image
-	zero    uint8     // what stands for 0 in the left matrix
 }
 
 // multiplyInt8 is multiply.
@@ -127,12 +203,12 @@ func (ws *Workspace) multiplyInt8(p *productInt8) {
 
 func (p *productInt8) part(i int, ws *Workspace) {
 	image, b := p.block(i)
-	tiles := (b.count + 2*tileRows - 1) / (2 * tileRows)
+	pairs := (b.count + 2*tileRows - 1) / (2 * tileRows)
 	if key := (tabled{p.call, b}); ws.tabled != key {
 		p.table(b, ws)
 		ws.tabled = key
 	}
-	factors, first := grow(&ws.factors, tiles*2*tileRows), image*p.rows*p.cols+b.from
+	factors, first := grow(&ws.factors, pairs*2*tileRows), image*p.rows*p.cols+b.from
 	clear(factors[b.count:])
 	for m := 0; m < b.count; { // of an image after the other
 		n := (first + m) / p.pixels
@@ -140,15 +216,21 @@ func (p *productInt8) part(i int, ws *Workspace) {
 			factors[m] = p.scales[n]
 		}
 	}
-	zero := grow(&ws.middles, p.depth)
-	for i := range bytesOf(zero) {
-		bytesOf(zero)[i] = p.zero
+	packed, zero, waste := &p.filters.packed, grow(&ws.middles, p.depth), ws.waste()
+	for i := range zero {
+		zero[i] = math.Float32frombits(0x01010101 * uint32(packed.offset))
+	}
+	multiply, tiles, step := multiplyInt16AVX2, (b.count+tileRows-1)/tileRows, tileCols
+	switch packed.dot {
+	case foursAVXVNNI:
+		multiply = multiplyInt8AVX2
+	case foursAVX512:
+		multiply, tiles, step = multiplyInt8AVX512, pairs, maxPanels*tileCols
 	}
 	depth, at := len(p.taps)*p.depth, p.out+image*p.outImage+p.first
-	for j := 0; j < p.n; j += maxPanels * tileCols {
-		cols := min(maxPanels*tileCols, p.n-j)
+	for j := 0; j < p.n; j += step {
 		k := p.first + j
-		multiplyInt8AVX512(tiles, len(p.taps), p.depth, p.x[image*p.inImage:], zero, ws.offsets, p.panels[j*depth:], p.filters.packed.start[k:],
-			factors, p.filters.scales[k:], p.e.shift[k:], from(p.e.old, at+j), p.y[at+j:], ws.waste(), ws.outputs, cols, uint8(p.e.act), ws.waste()[:0])
+		multiply(tiles, len(p.taps), p.depth, p.x[image*p.inImage:], zero, ws.offsets, p.panels[j*depth:], packed.start[k:],
+			factors, p.filters.scales[k:], p.e.shift[k:], from(p.e.old, at+j), p.y[at+j:], waste, ws.outputs, min(step, p.n-j), uint8(p.e.act), waste[:0])
 	}
 }

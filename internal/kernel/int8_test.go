@@ -2,10 +2,23 @@ package kernel_test
 
 import (
 	"math"
+	"slices"
 	"testing"
+
+	"golang.org/x/sys/cpu"
 
 	"pupil/internal/kernel"
 )
+
+// eachInt8 is each, and once more as on a CPU without VNNI.
+func eachInt8(t *testing.T, f func(t *testing.T)) {
+	each(t, f)
+	if has := cpu.X86; has.HasAVXVNNI || has.HasAVX512VNNI {
+		defer func() { cpu.X86 = has }()
+		cpu.X86.HasAVXVNNI, cpu.X86.HasAVX512VNNI = false, false
+		t.Run("without VNNI", func(t *testing.T) { each(t, f) })
+	}
+}
 
 // TestInt8 holds that every implementation gives the same bits, for every shape of tiles, taps and groups of images, and that these are near
 // what float32 gives.
@@ -18,11 +31,12 @@ func TestInt8(t *testing.T) {
 		{N: 2, H: 9, W: 6, C: 72, K: 24, R: 3, S: 3, Stride: 2, Pad: 1},
 		{N: 1, H: 30, W: 30, C: 32, K: 64, R: 3, S: 3, Stride: 1, Pad: 1},
 		{N: 2, H: 8, W: 8, C: 128, K: 16, R: 1, S: 1, Stride: 2},
+		{N: 3, H: 11, W: 7, C: 76, K: 43, R: 3, S: 3, Stride: 1, Pad: 1},
 	} {
 		for _, signed := range []bool{false, true} {
 			oh, ow := g.Out()
 			var before []float32
-			each(t, func(t *testing.T) {
+			eachInt8(t, func(t *testing.T) {
 				a := newArena(t)
 				next := normal(uint64(g.C), uint64(g.K))
 				positive := func() float64 { return math.Max(next(), 0) }
@@ -55,10 +69,38 @@ func TestInt8(t *testing.T) {
 	}
 }
 
+// TestInt8Extremes holds that sums are exact at the bounds of Winograd's algorithm in whole numbers: with the largest transformed values, with
+// the most channels at which its sums have room, and with more.
+func TestInt8Extremes(t *testing.T) {
+	for _, channels := range []int{112, 116} {
+		g := kernel.Conv{N: 2, H: 18, W: 18, C: channels, K: 64, R: 3, S: 3, Stride: 1}
+		x := slices.Repeat([]float32{255}, g.N*g.H*g.W*g.C)
+		for pixel := range g.H * g.W { // the first image has squares of 2 x 2
+			if (pixel/g.W/2+pixel%g.W/2)%2 == 1 {
+				clear(x[pixel*g.C:][:g.C])
+			}
+		}
+		w := slices.Repeat([]float32{127, -127}, 9*g.C*g.K/2)
+		want := make([]float32, g.N*16*16*g.K)
+		for i := range want {
+			n, row, col, sum := i/g.K/256, i/g.K/16%16, i/g.K%16, 0
+			for tap := range 9 {
+				sum += g.C * int(x[((n*g.H+row+tap/3)*g.W+col+tap%3)*g.C]*w[i%2])
+			}
+			want[i] = float32(sum)
+		}
+		eachInt8(t, func(t *testing.T) {
+			y := make([]float32, len(want))
+			kernel.ConvForwardInt8(g, x, kernel.PackInt8(g, w, false), kernel.Epilogue{}, y, new(kernel.Workspace))
+			same(t, "y", y, want)
+		})
+	}
+}
+
 // TestInt8NoNumber holds that an image with a value that is no number, or infinite, gives none, and does not touch the others.
 func TestInt8NoNumber(t *testing.T) {
 	g := kernel.Conv{N: 3, H: 4, W: 4, C: 16, K: 16, R: 1, S: 1, Stride: 1}
-	each(t, func(t *testing.T) {
+	eachInt8(t, func(t *testing.T) {
 		for _, odd := range []float64{math.NaN(), math.Inf(1)} {
 			x := values(g.N*g.H*g.W*g.C, 1)
 			x[300] = float32(odd)

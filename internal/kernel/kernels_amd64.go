@@ -94,7 +94,7 @@ func depthwiseRunAVX512(rows int, cols int, c int, count int, x []float32, x0 in
 //go:noescape
 func depthwiseSumsAVX512(rows int, cols int, c int, count int, x []float32, x0 int, xRow int, xStep int, dy []float32, dw []float32, w0 int, wRow int)
 
-// multiplyInt8AVX512 is multiplyRowsAVX512 for values of 8 bits, those of x without a sign. A sum of products begins with start [column], and is multiplied by factors [row] and scales [column] before the shift is added.
+// multiplyInt8AVX512 is multiplyRowsAVX512 for numbers of 8 bits, those of x without a sign. A sum of products begins with start [column], and is multiplied by factors [row] and scales [column] before the shift is added. Without factors it stays an int32.
 //
 //go:noescape
 func multiplyInt8AVX512(tiles int, taps int, depth int, x []float32, zero []float32, offsets []int, panel []float32, start []int32, factors []float32, scales []float32, shift []float32, old []float32, y []float32, waste []float32, outputs []int, cols int, act uint8, ahead []float32)
@@ -108,6 +108,41 @@ func largestBitsAVX512(x []float32) uint32
 //
 //go:noescape
 func toInt8AVX512(dst []uint8, x []float32, factor float32, middle uint32)
+
+// multiplyInt8AVX2 is multiplyRowsAVX2 for numbers of 8 bits, those of x without a sign, with AVX-VNNI. A sum of products begins with start [column], and is multiplied by factors [row] and scales [column] before the shift is added. Without factors it stays an int32.
+//
+//go:noescape
+func multiplyInt8AVX2(tiles int, taps int, depth int, x []float32, zero []float32, offsets []int, panel []float32, start []int32, factors []float32, scales []float32, shift []float32, old []float32, y []float32, waste []float32, outputs []int, cols int, act uint8, ahead []float32)
+
+// multiplyInt16AVX2 is multiplyRowsAVX2 for numbers of 16 bits. A sum of products begins with start [column], and is multiplied by factors [row] and scales [column] before the shift is added. Without factors it stays an int32.
+//
+//go:noescape
+func multiplyInt16AVX2(tiles int, taps int, depth int, x []float32, zero []float32, offsets []int, panel []float32, start []int32, factors []float32, scales []float32, shift []float32, old []float32, y []float32, waste []float32, outputs []int, cols int, act uint8, ahead []float32)
+
+// largestBitsAVX2 is largestBitsGeneric.
+//
+//go:noescape
+func largestBitsAVX2(x []float32) uint32
+
+// toInt16AVX2 is toWhole for a multiple of 16 values.
+//
+//go:noescape
+func toInt16AVX2(dst []int16, x []float32, factor float32)
+
+// toInt8AVX2 is toWhole for a multiple of 16 values.
+//
+//go:noescape
+func toInt8AVX2(dst []uint8, x []float32, factor float32, offset uint8)
+
+// winogradInputInt16AVX2 is winogradInputGeneric as wholeWinograd has it.
+//
+//go:noescape
+func winogradInputInt16AVX2(c int, x []float32, row int, zero []float32, pixels []int, v []float32, step int, scratch []float32)
+
+// winogradOutputInt16AVX2 is winogradOutputGeneric as wholeWinograd has it.
+//
+//go:noescape
+func winogradOutputInt16AVX2(k int, m []float32, step int, shift []float32, old []float32, y []float32, row int, act uint8, scratch []float32, scales []float32, factor float32)
 
 // transposeAVX2 is transposeGeneric.
 //

@@ -44770,6 +44770,8 @@ two_summed:
 	MOVQ         factors_base+144(FP), AX
 	MOVQ         scales_base+168(FP), CX
 	MOVQ         shift_base+192(FP), DX
+	TESTQ        AX, AX
+	JZ           two_scaled
 	VMOVUPS      (CX), Z24
 	VMOVUPS      (DX), Z25
 	VBROADCASTSS (AX), Z26
@@ -44896,6 +44898,7 @@ two_summed:
 	VADDPS       Z25, Z23, Z23
 	ADDQ         $0x00000030, factors_base+144(FP)
 
+two_scaled:
 	// How many columns the last part has.
 	MOVQ    cols+312(FP), AX
 	MOVQ    outputs_base+288(FP), CX
@@ -46278,6 +46281,8 @@ one_half_summed:
 	MOVQ         factors_base+144(FP), AX
 	MOVQ         scales_base+168(FP), CX
 	MOVQ         shift_base+192(FP), DX
+	TESTQ        AX, AX
+	JZ           one_half_scaled
 	VMOVUPS      (CX), Z24
 	VMOVUPS      (DX), Z25
 	VBROADCASTSS (AX), Z26
@@ -46404,6 +46409,7 @@ one_half_summed:
 	VADDPS       Y25, Y23, Y23
 	ADDQ         $0x00000030, factors_base+144(FP)
 
+one_half_scaled:
 	// How many columns the last part has.
 	MOVQ    cols+312(FP), AX
 	MOVQ    outputs_base+288(FP), CX
@@ -47689,6 +47695,8 @@ one_summed:
 	MOVQ         factors_base+144(FP), AX
 	MOVQ         scales_base+168(FP), CX
 	MOVQ         shift_base+192(FP), DX
+	TESTQ        AX, AX
+	JZ           one_scaled
 	VMOVUPS      (CX), Z12
 	VMOVUPS      (DX), Z13
 	VBROADCASTSS (AX), Z14
@@ -47753,6 +47761,7 @@ one_summed:
 	VADDPS       Z13, Z11, Z11
 	ADDQ         $0x00000030, factors_base+144(FP)
 
+one_scaled:
 	// How many columns the last part has.
 	MOVQ    cols+312(FP), AX
 	MOVQ    outputs_base+288(FP), CX
@@ -48463,6 +48472,12866 @@ rest:
 end:
 	VZEROUPPER
 	RET
+
+// func multiplyInt8AVX2(tiles int, taps int, depth int, x []float32, zero []float32, offsets []int, panel []float32, start []int32, factors []float32, scales []float32, shift []float32, old []float32, y []float32, waste []float32, outputs []int, cols int, act uint8, ahead []float32)
+// Requires: AVX, AVX512VL, AVX512VNNI, CMOV, MMX+
+TEXT ·multiplyInt8AVX2(SB), NOSPLIT, $24-352
+	// From here on the length of ahead is its end.
+	MOVQ ahead_base+328(FP), AX
+	MOVQ ahead_len+336(FP), CX
+	LEAQ (AX)(CX*4), AX
+	MOVQ AX, ahead_len+336(FP)
+	CMPQ cols+312(FP), $0x00000008
+	JLE  half_pair_begin
+	SUBQ $0x00000001, tiles+0(FP)
+	JLT  whole_end
+
+whole_tile:
+	MOVQ       old_base+216(FP), AX
+	MOVQ       outputs_base+288(FP), CX
+	TESTQ      AX, AX
+	JZ         whole_expected
+	MOVQ       (CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	MOVQ       8(CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	MOVQ       16(CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	MOVQ       24(CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	MOVQ       32(CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	MOVQ       40(CX), CX
+	TESTQ      CX, CX
+	LEAQ       (AX)(CX*4), CX
+	CMOVQLT    AX, CX
+	PREFETCHT1 (CX)
+
+whole_expected:
+	MOVQ    start_base+120(FP), AX
+	VMOVUPS (AX), Y0
+	VMOVAPS Y0, Y1
+	VMOVAPS Y0, Y2
+	VMOVAPS Y0, Y3
+	VMOVAPS Y0, Y4
+	VMOVAPS Y0, Y5
+	VMOVUPS 32(AX), Y6
+	VMOVAPS Y6, Y7
+	VMOVAPS Y6, Y8
+	VMOVAPS Y6, Y9
+	VMOVAPS Y6, Y10
+	VMOVAPS Y6, Y11
+	MOVQ    panel_base+96(FP), AX
+	MOVQ    AX, (SP)
+	MOVQ    taps+8(FP), AX
+	TESTQ   AX, AX
+	JLE     whole_summed
+	MOVQ    AX, 8(SP)
+
+whole_tap:
+	MOVQ    x_base+24(FP), AX
+	MOVQ    offsets_base+72(FP), CX
+	MOVQ    (CX), DX
+	TESTQ   DX, DX
+	LEAQ    (AX)(DX*4), DX
+	CMOVQLT zero_base+48(FP), DX
+	MOVQ    8(CX), BX
+	TESTQ   BX, BX
+	LEAQ    (AX)(BX*4), BX
+	CMOVQLT zero_base+48(FP), BX
+	MOVQ    16(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (AX)(SI*4), SI
+	CMOVQLT zero_base+48(FP), SI
+	MOVQ    24(CX), DI
+	TESTQ   DI, DI
+	LEAQ    (AX)(DI*4), DI
+	CMOVQLT zero_base+48(FP), DI
+	MOVQ    32(CX), R8
+	TESTQ   R8, R8
+	LEAQ    (AX)(R8*4), R8
+	CMOVQLT zero_base+48(FP), R8
+	MOVQ    40(CX), CX
+	TESTQ   CX, CX
+	LEAQ    (AX)(CX*4), CX
+	CMOVQLT zero_base+48(FP), CX
+	ADDQ    $0x00000030, offsets_base+72(FP)
+	MOVQ    depth+16(FP), AX
+	MOVQ    AX, 16(SP)
+	MOVQ    (SP), AX
+	SUBQ    $0x00000004, 16(SP)
+	JLT     whole_rest
+
+whole_depth:
+	MOVQ         ahead_base+328(FP), R9
+	PREFETCHT1   (R9)
+	PREFETCHT1   64(R9)
+	ADDQ         $0x00000080, R9
+	CMPQ         R9, ahead_len+336(FP)
+	CMOVQGT      ahead_len+336(FP), R9
+	MOVQ         R9, ahead_base+328(FP)
+	VMOVUPS      (AX), Y12
+	VMOVUPS      32(AX), Y13
+	VBROADCASTSS (DX), Y14
+	LONG $0x500dc2c4; BYTE $0xc4 // VPDPBUSD Y12, Y14, Y0
+	LONG $0x500dc2c4; BYTE $0xf5 // VPDPBUSD Y13, Y14, Y6
+	VBROADCASTSS (BX), Y14
+	LONG $0x500dc2c4; BYTE $0xcc // VPDPBUSD Y12, Y14, Y1
+	LONG $0x500dc2c4; BYTE $0xfd // VPDPBUSD Y13, Y14, Y7
+	VBROADCASTSS (SI), Y14
+	LONG $0x500dc2c4; BYTE $0xd4 // VPDPBUSD Y12, Y14, Y2
+	LONG $0x500d42c4; BYTE $0xc5 // VPDPBUSD Y13, Y14, Y8
+	VBROADCASTSS (DI), Y14
+	LONG $0x500dc2c4; BYTE $0xdc // VPDPBUSD Y12, Y14, Y3
+	LONG $0x500d42c4; BYTE $0xcd // VPDPBUSD Y13, Y14, Y9
+	VBROADCASTSS (R8), Y14
+	LONG $0x500dc2c4; BYTE $0xe4 // VPDPBUSD Y12, Y14, Y4
+	LONG $0x500d42c4; BYTE $0xd5 // VPDPBUSD Y13, Y14, Y10
+	VBROADCASTSS (CX), Y14
+	LONG $0x500dc2c4; BYTE $0xec // VPDPBUSD Y12, Y14, Y5
+	LONG $0x500d42c4; BYTE $0xdd // VPDPBUSD Y13, Y14, Y11
+	VMOVUPS      64(AX), Y12
+	VMOVUPS      96(AX), Y13
+	VBROADCASTSS 4(DX), Y14
+	LONG $0x500dc2c4; BYTE $0xc4 // VPDPBUSD Y12, Y14, Y0
+	LONG $0x500dc2c4; BYTE $0xf5 // VPDPBUSD Y13, Y14, Y6
+	VBROADCASTSS 4(BX), Y14
+	LONG $0x500dc2c4; BYTE $0xcc // VPDPBUSD Y12, Y14, Y1
+	LONG $0x500dc2c4; BYTE $0xfd // VPDPBUSD Y13, Y14, Y7
+	VBROADCASTSS 4(SI), Y14
+	LONG $0x500dc2c4; BYTE $0xd4 // VPDPBUSD Y12, Y14, Y2
+	LONG $0x500d42c4; BYTE $0xc5 // VPDPBUSD Y13, Y14, Y8
+	VBROADCASTSS 4(DI), Y14
+	LONG $0x500dc2c4; BYTE $0xdc // VPDPBUSD Y12, Y14, Y3
+	LONG $0x500d42c4; BYTE $0xcd // VPDPBUSD Y13, Y14, Y9
+	VBROADCASTSS 4(R8), Y14
+	LONG $0x500dc2c4; BYTE $0xe4 // VPDPBUSD Y12, Y14, Y4
+	LONG $0x500d42c4; BYTE $0xd5 // VPDPBUSD Y13, Y14, Y10
+	VBROADCASTSS 4(CX), Y14
+	LONG $0x500dc2c4; BYTE $0xec // VPDPBUSD Y12, Y14, Y5
+	LONG $0x500d42c4; BYTE $0xdd // VPDPBUSD Y13, Y14, Y11
+	VMOVUPS      128(AX), Y12
+	VMOVUPS      160(AX), Y13
+	VBROADCASTSS 8(DX), Y14
+	LONG $0x500dc2c4; BYTE $0xc4 // VPDPBUSD Y12, Y14, Y0
+	LONG $0x500dc2c4; BYTE $0xf5 // VPDPBUSD Y13, Y14, Y6
+	VBROADCASTSS 8(BX), Y14
+	LONG $0x500dc2c4; BYTE $0xcc // VPDPBUSD Y12, Y14, Y1
+	LONG $0x500dc2c4; BYTE $0xfd // VPDPBUSD Y13, Y14, Y7
+	VBROADCASTSS 8(SI), Y14
+	LONG $0x500dc2c4; BYTE $0xd4 // VPDPBUSD Y12, Y14, Y2
+	LONG $0x500d42c4; BYTE $0xc5 // VPDPBUSD Y13, Y14, Y8
+	VBROADCASTSS 8(DI), Y14
+	LONG $0x500dc2c4; BYTE $0xdc // VPDPBUSD Y12, Y14, Y3
+	LONG $0x500d42c4; BYTE $0xcd // VPDPBUSD Y13, Y14, Y9
+	VBROADCASTSS 8(R8), Y14
+	LONG $0x500dc2c4; BYTE $0xe4 // VPDPBUSD Y12, Y14, Y4
+	LONG $0x500d42c4; BYTE $0xd5 // VPDPBUSD Y13, Y14, Y10
+	VBROADCASTSS 8(CX), Y14
+	LONG $0x500dc2c4; BYTE $0xec // VPDPBUSD Y12, Y14, Y5
+	LONG $0x500d42c4; BYTE $0xdd // VPDPBUSD Y13, Y14, Y11
+	VMOVUPS      192(AX), Y12
+	VMOVUPS      224(AX), Y13
+	VBROADCASTSS 12(DX), Y14
+	LONG $0x500dc2c4; BYTE $0xc4 // VPDPBUSD Y12, Y14, Y0
+	LONG $0x500dc2c4; BYTE $0xf5 // VPDPBUSD Y13, Y14, Y6
+	VBROADCASTSS 12(BX), Y14
+	LONG $0x500dc2c4; BYTE $0xcc // VPDPBUSD Y12, Y14, Y1
+	LONG $0x500dc2c4; BYTE $0xfd // VPDPBUSD Y13, Y14, Y7
+	VBROADCASTSS 12(SI), Y14
+	LONG $0x500dc2c4; BYTE $0xd4 // VPDPBUSD Y12, Y14, Y2
+	LONG $0x500d42c4; BYTE $0xc5 // VPDPBUSD Y13, Y14, Y8
+	VBROADCASTSS 12(DI), Y14
+	LONG $0x500dc2c4; BYTE $0xdc // VPDPBUSD Y12, Y14, Y3
+	LONG $0x500d42c4; BYTE $0xcd // VPDPBUSD Y13, Y14, Y9
+	VBROADCASTSS 12(R8), Y14
+	LONG $0x500dc2c4; BYTE $0xe4 // VPDPBUSD Y12, Y14, Y4
+	LONG $0x500d42c4; BYTE $0xd5 // VPDPBUSD Y13, Y14, Y10
+	VBROADCASTSS 12(CX), Y14
+	LONG $0x500dc2c4; BYTE $0xec // VPDPBUSD Y12, Y14, Y5
+	LONG $0x500d42c4; BYTE $0xdd // VPDPBUSD Y13, Y14, Y11
+	ADDQ         $0x00000010, DX
+	ADDQ         $0x00000010, BX
+	ADDQ         $0x00000010, SI
+	ADDQ         $0x00000010, DI
+	ADDQ         $0x00000010, R8
+	ADDQ         $0x00000010, CX
+	ADDQ         $0x00000100, AX
+	SUBQ         $0x00000004, 16(SP)
+	JGE          whole_depth
+
+whole_rest:
+	ADDQ $0x00000004, 16(SP)
+	JZ   whole_next
+
+whole_single:
+	VMOVUPS      (AX), Y12
+	VMOVUPS      32(AX), Y13
+	VBROADCASTSS (DX), Y14
+	LONG $0x500dc2c4; BYTE $0xc4 // VPDPBUSD Y12, Y14, Y0
+	LONG $0x500dc2c4; BYTE $0xf5 // VPDPBUSD Y13, Y14, Y6
+	VBROADCASTSS (BX), Y14
+	LONG $0x500dc2c4; BYTE $0xcc // VPDPBUSD Y12, Y14, Y1
+	LONG $0x500dc2c4; BYTE $0xfd // VPDPBUSD Y13, Y14, Y7
+	VBROADCASTSS (SI), Y14
+	LONG $0x500dc2c4; BYTE $0xd4 // VPDPBUSD Y12, Y14, Y2
+	LONG $0x500d42c4; BYTE $0xc5 // VPDPBUSD Y13, Y14, Y8
+	VBROADCASTSS (DI), Y14
+	LONG $0x500dc2c4; BYTE $0xdc // VPDPBUSD Y12, Y14, Y3
+	LONG $0x500d42c4; BYTE $0xcd // VPDPBUSD Y13, Y14, Y9
+	VBROADCASTSS (R8), Y14
+	LONG $0x500dc2c4; BYTE $0xe4 // VPDPBUSD Y12, Y14, Y4
+	LONG $0x500d42c4; BYTE $0xd5 // VPDPBUSD Y13, Y14, Y10
+	VBROADCASTSS (CX), Y14
+	LONG $0x500dc2c4; BYTE $0xec // VPDPBUSD Y12, Y14, Y5
+	LONG $0x500d42c4; BYTE $0xdd // VPDPBUSD Y13, Y14, Y11
+	ADDQ         $0x00000004, DX
+	ADDQ         $0x00000004, BX
+	ADDQ         $0x00000004, SI
+	ADDQ         $0x00000004, DI
+	ADDQ         $0x00000004, R8
+	ADDQ         $0x00000004, CX
+	ADDQ         $0x00000040, AX
+	DECQ         16(SP)
+	JNZ          whole_single
+
+whole_next:
+	MOVQ AX, (SP)
+	DECQ 8(SP)
+	JNZ  whole_tap
+
+whole_summed:
+	MOVQ         factors_base+144(FP), AX
+	MOVQ         scales_base+168(FP), CX
+	MOVQ         shift_base+192(FP), DX
+	TESTQ        AX, AX
+	JZ           whole_scaled
+	VMOVUPS      (CX), Y12
+	VMOVUPS      (DX), Y13
+	VBROADCASTSS (AX), Y14
+	VMULPS       Y12, Y14, Y14
+	VCVTDQ2PS    Y0, Y0
+	VMULPS       Y14, Y0, Y0
+	VADDPS       Y13, Y0, Y0
+	VBROADCASTSS 4(AX), Y14
+	VMULPS       Y12, Y14, Y14
+	VCVTDQ2PS    Y1, Y1
+	VMULPS       Y14, Y1, Y1
+	VADDPS       Y13, Y1, Y1
+	VBROADCASTSS 8(AX), Y14
+	VMULPS       Y12, Y14, Y14
+	VCVTDQ2PS    Y2, Y2
+	VMULPS       Y14, Y2, Y2
+	VADDPS       Y13, Y2, Y2
+	VBROADCASTSS 12(AX), Y14
+	VMULPS       Y12, Y14, Y14
+	VCVTDQ2PS    Y3, Y3
+	VMULPS       Y14, Y3, Y3
+	VADDPS       Y13, Y3, Y3
+	VBROADCASTSS 16(AX), Y14
+	VMULPS       Y12, Y14, Y14
+	VCVTDQ2PS    Y4, Y4
+	VMULPS       Y14, Y4, Y4
+	VADDPS       Y13, Y4, Y4
+	VBROADCASTSS 20(AX), Y14
+	VMULPS       Y12, Y14, Y14
+	VCVTDQ2PS    Y5, Y5
+	VMULPS       Y14, Y5, Y5
+	VADDPS       Y13, Y5, Y5
+	VMOVUPS      32(CX), Y12
+	VMOVUPS      32(DX), Y13
+	VBROADCASTSS (AX), Y14
+	VMULPS       Y12, Y14, Y14
+	VCVTDQ2PS    Y6, Y6
+	VMULPS       Y14, Y6, Y6
+	VADDPS       Y13, Y6, Y6
+	VBROADCASTSS 4(AX), Y14
+	VMULPS       Y12, Y14, Y14
+	VCVTDQ2PS    Y7, Y7
+	VMULPS       Y14, Y7, Y7
+	VADDPS       Y13, Y7, Y7
+	VBROADCASTSS 8(AX), Y14
+	VMULPS       Y12, Y14, Y14
+	VCVTDQ2PS    Y8, Y8
+	VMULPS       Y14, Y8, Y8
+	VADDPS       Y13, Y8, Y8
+	VBROADCASTSS 12(AX), Y14
+	VMULPS       Y12, Y14, Y14
+	VCVTDQ2PS    Y9, Y9
+	VMULPS       Y14, Y9, Y9
+	VADDPS       Y13, Y9, Y9
+	VBROADCASTSS 16(AX), Y14
+	VMULPS       Y12, Y14, Y14
+	VCVTDQ2PS    Y10, Y10
+	VMULPS       Y14, Y10, Y10
+	VADDPS       Y13, Y10, Y10
+	VBROADCASTSS 20(AX), Y14
+	VMULPS       Y12, Y14, Y14
+	VCVTDQ2PS    Y11, Y11
+	VMULPS       Y14, Y11, Y11
+	VADDPS       Y13, Y11, Y11
+	ADDQ         $0x00000018, factors_base+144(FP)
+
+whole_scaled:
+	// How many columns the last part has.
+	MOVQ    cols+312(FP), AX
+	MOVQ    outputs_base+288(FP), CX
+	SUBQ    $0x00000008, AX
+	MOVQ    old_base+216(FP), DX
+	MOVQ    waste_base+264(FP), BX
+	TESTQ   DX, DX
+	JZ      whole_added
+	CMPQ    AX, $0x00000008
+	JNE     whole_add_few
+	MOVQ    (CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Y12
+	VADDPS  Y12, Y0, Y0
+	VMOVUPS 32(SI), Y12
+	VADDPS  Y12, Y6, Y6
+	MOVQ    8(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Y12
+	VADDPS  Y12, Y1, Y1
+	VMOVUPS 32(SI), Y12
+	VADDPS  Y12, Y7, Y7
+	MOVQ    16(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Y12
+	VADDPS  Y12, Y2, Y2
+	VMOVUPS 32(SI), Y12
+	VADDPS  Y12, Y8, Y8
+	MOVQ    24(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Y12
+	VADDPS  Y12, Y3, Y3
+	VMOVUPS 32(SI), Y12
+	VADDPS  Y12, Y9, Y9
+	MOVQ    32(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Y12
+	VADDPS  Y12, Y4, Y4
+	VMOVUPS 32(SI), Y12
+	VADDPS  Y12, Y10, Y10
+	MOVQ    40(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Y12
+	VADDPS  Y12, Y5, Y5
+	VMOVUPS 32(SI), Y12
+	VADDPS  Y12, Y11, Y11
+	JMP     whole_add_end
+
+whole_add_few:
+	MOVQ       $0x00000008, SI
+	SUBQ       AX, SI
+	LEAQ       masks<>+0(SB), DI
+	VMOVUPS    (DI)(SI*4), Y12
+	MOVQ       (CX), SI
+	TESTQ      SI, SI
+	LEAQ       (DX)(SI*4), SI
+	CMOVQLT    BX, SI
+	VMOVUPS    (SI), Y13
+	VADDPS     Y13, Y0, Y0
+	VMASKMOVPS 32(SI), Y12, Y13
+	VADDPS     Y13, Y6, Y6
+	MOVQ       8(CX), SI
+	TESTQ      SI, SI
+	LEAQ       (DX)(SI*4), SI
+	CMOVQLT    BX, SI
+	VMOVUPS    (SI), Y13
+	VADDPS     Y13, Y1, Y1
+	VMASKMOVPS 32(SI), Y12, Y13
+	VADDPS     Y13, Y7, Y7
+	MOVQ       16(CX), SI
+	TESTQ      SI, SI
+	LEAQ       (DX)(SI*4), SI
+	CMOVQLT    BX, SI
+	VMOVUPS    (SI), Y13
+	VADDPS     Y13, Y2, Y2
+	VMASKMOVPS 32(SI), Y12, Y13
+	VADDPS     Y13, Y8, Y8
+	MOVQ       24(CX), SI
+	TESTQ      SI, SI
+	LEAQ       (DX)(SI*4), SI
+	CMOVQLT    BX, SI
+	VMOVUPS    (SI), Y13
+	VADDPS     Y13, Y3, Y3
+	VMASKMOVPS 32(SI), Y12, Y13
+	VADDPS     Y13, Y9, Y9
+	MOVQ       32(CX), SI
+	TESTQ      SI, SI
+	LEAQ       (DX)(SI*4), SI
+	CMOVQLT    BX, SI
+	VMOVUPS    (SI), Y13
+	VADDPS     Y13, Y4, Y4
+	VMASKMOVPS 32(SI), Y12, Y13
+	VADDPS     Y13, Y10, Y10
+	MOVQ       40(CX), SI
+	TESTQ      SI, SI
+	LEAQ       (DX)(SI*4), SI
+	CMOVQLT    BX, SI
+	VMOVUPS    (SI), Y13
+	VADDPS     Y13, Y5, Y5
+	VMASKMOVPS 32(SI), Y12, Y12
+	VADDPS     Y12, Y11, Y11
+
+whole_add_end:
+whole_added:
+	MOVB    act+320(FP), DL
+	MOVBLZX DL, DX
+	TESTL   DX, DX
+	JZ      whole_activated
+	CMPL    DX, $0x00000001
+	JNE     whole_act2
+	VXORPS  Y12, Y12, Y12
+	VMAXPS  Y0, Y12, Y0
+	VXORPS  Y12, Y12, Y12
+	VMAXPS  Y6, Y12, Y6
+	VXORPS  Y12, Y12, Y12
+	VMAXPS  Y1, Y12, Y1
+	VXORPS  Y12, Y12, Y12
+	VMAXPS  Y7, Y12, Y7
+	VXORPS  Y12, Y12, Y12
+	VMAXPS  Y2, Y12, Y2
+	VXORPS  Y12, Y12, Y12
+	VMAXPS  Y8, Y12, Y8
+	VXORPS  Y12, Y12, Y12
+	VMAXPS  Y3, Y12, Y3
+	VXORPS  Y12, Y12, Y12
+	VMAXPS  Y9, Y12, Y9
+	VXORPS  Y12, Y12, Y12
+	VMAXPS  Y4, Y12, Y4
+	VXORPS  Y12, Y12, Y12
+	VMAXPS  Y10, Y12, Y10
+	VXORPS  Y12, Y12, Y12
+	VMAXPS  Y5, Y12, Y5
+	VXORPS  Y12, Y12, Y12
+	VMAXPS  Y11, Y12, Y11
+	JMP     whole_activated
+
+whole_act2:
+	CMPL         DX, $0x00000002
+	JNE          whole_act3
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y0, Y12, Y0
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y0, Y12, Y0
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y6, Y12, Y6
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y6, Y12, Y6
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y1, Y12, Y1
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y1, Y12, Y1
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y7, Y12, Y7
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y7, Y12, Y7
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y2, Y12, Y2
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y2, Y12, Y2
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y8, Y12, Y8
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y8, Y12, Y8
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y3, Y12, Y3
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y3, Y12, Y3
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y9, Y12, Y9
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y9, Y12, Y9
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y4, Y12, Y4
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y4, Y12, Y4
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y10, Y12, Y10
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y10, Y12, Y10
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y5, Y12, Y5
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y5, Y12, Y5
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y11, Y12, Y11
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y11, Y12, Y11
+	JMP          whole_activated
+
+whole_act3:
+	CMPL         DX, $0x00000003
+	JNE          whole_act4
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y0, Y12
+	VXORPS       Y13, Y13, Y13
+	VMAXPS       Y12, Y13, Y12
+	VBROADCASTSS constant0<>+0(SB), Y13
+	VMINPS       Y12, Y13, Y12
+	VMULPS       Y12, Y0, Y12
+	VBROADCASTSS constant2<>+0(SB), Y0
+	VMULPS       Y0, Y12, Y0
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y6, Y12
+	VXORPS       Y13, Y13, Y13
+	VMAXPS       Y12, Y13, Y12
+	VBROADCASTSS constant0<>+0(SB), Y13
+	VMINPS       Y12, Y13, Y12
+	VMULPS       Y12, Y6, Y12
+	VBROADCASTSS constant2<>+0(SB), Y6
+	VMULPS       Y6, Y12, Y6
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y1, Y12
+	VXORPS       Y13, Y13, Y13
+	VMAXPS       Y12, Y13, Y12
+	VBROADCASTSS constant0<>+0(SB), Y13
+	VMINPS       Y12, Y13, Y12
+	VMULPS       Y12, Y1, Y12
+	VBROADCASTSS constant2<>+0(SB), Y1
+	VMULPS       Y1, Y12, Y1
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y7, Y12
+	VXORPS       Y13, Y13, Y13
+	VMAXPS       Y12, Y13, Y12
+	VBROADCASTSS constant0<>+0(SB), Y13
+	VMINPS       Y12, Y13, Y12
+	VMULPS       Y12, Y7, Y12
+	VBROADCASTSS constant2<>+0(SB), Y7
+	VMULPS       Y7, Y12, Y7
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y2, Y12
+	VXORPS       Y13, Y13, Y13
+	VMAXPS       Y12, Y13, Y12
+	VBROADCASTSS constant0<>+0(SB), Y13
+	VMINPS       Y12, Y13, Y12
+	VMULPS       Y12, Y2, Y12
+	VBROADCASTSS constant2<>+0(SB), Y2
+	VMULPS       Y2, Y12, Y2
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y8, Y12
+	VXORPS       Y13, Y13, Y13
+	VMAXPS       Y12, Y13, Y12
+	VBROADCASTSS constant0<>+0(SB), Y13
+	VMINPS       Y12, Y13, Y12
+	VMULPS       Y12, Y8, Y12
+	VBROADCASTSS constant2<>+0(SB), Y8
+	VMULPS       Y8, Y12, Y8
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y3, Y12
+	VXORPS       Y13, Y13, Y13
+	VMAXPS       Y12, Y13, Y12
+	VBROADCASTSS constant0<>+0(SB), Y13
+	VMINPS       Y12, Y13, Y12
+	VMULPS       Y12, Y3, Y12
+	VBROADCASTSS constant2<>+0(SB), Y3
+	VMULPS       Y3, Y12, Y3
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y9, Y12
+	VXORPS       Y13, Y13, Y13
+	VMAXPS       Y12, Y13, Y12
+	VBROADCASTSS constant0<>+0(SB), Y13
+	VMINPS       Y12, Y13, Y12
+	VMULPS       Y12, Y9, Y12
+	VBROADCASTSS constant2<>+0(SB), Y9
+	VMULPS       Y9, Y12, Y9
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y4, Y12
+	VXORPS       Y13, Y13, Y13
+	VMAXPS       Y12, Y13, Y12
+	VBROADCASTSS constant0<>+0(SB), Y13
+	VMINPS       Y12, Y13, Y12
+	VMULPS       Y12, Y4, Y12
+	VBROADCASTSS constant2<>+0(SB), Y4
+	VMULPS       Y4, Y12, Y4
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y10, Y12
+	VXORPS       Y13, Y13, Y13
+	VMAXPS       Y12, Y13, Y12
+	VBROADCASTSS constant0<>+0(SB), Y13
+	VMINPS       Y12, Y13, Y12
+	VMULPS       Y12, Y10, Y12
+	VBROADCASTSS constant2<>+0(SB), Y10
+	VMULPS       Y10, Y12, Y10
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y5, Y12
+	VXORPS       Y13, Y13, Y13
+	VMAXPS       Y12, Y13, Y12
+	VBROADCASTSS constant0<>+0(SB), Y13
+	VMINPS       Y12, Y13, Y12
+	VMULPS       Y12, Y5, Y12
+	VBROADCASTSS constant2<>+0(SB), Y5
+	VMULPS       Y5, Y12, Y5
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y11, Y12
+	VXORPS       Y13, Y13, Y13
+	VMAXPS       Y12, Y13, Y12
+	VBROADCASTSS constant0<>+0(SB), Y13
+	VMINPS       Y12, Y13, Y12
+	VMULPS       Y12, Y11, Y12
+	VBROADCASTSS constant2<>+0(SB), Y11
+	VMULPS       Y11, Y12, Y11
+	JMP          whole_activated
+
+whole_act4:
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y0, Y0
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y0, Y12, Y0
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y0, Y12, Y0
+	VBROADCASTSS constant2<>+0(SB), Y12
+	VMULPS       Y12, Y0, Y0
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y6, Y6
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y6, Y12, Y6
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y6, Y12, Y6
+	VBROADCASTSS constant2<>+0(SB), Y12
+	VMULPS       Y12, Y6, Y6
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y1, Y1
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y1, Y12, Y1
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y1, Y12, Y1
+	VBROADCASTSS constant2<>+0(SB), Y12
+	VMULPS       Y12, Y1, Y1
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y7, Y7
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y7, Y12, Y7
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y7, Y12, Y7
+	VBROADCASTSS constant2<>+0(SB), Y12
+	VMULPS       Y12, Y7, Y7
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y2, Y2
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y2, Y12, Y2
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y2, Y12, Y2
+	VBROADCASTSS constant2<>+0(SB), Y12
+	VMULPS       Y12, Y2, Y2
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y8, Y8
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y8, Y12, Y8
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y8, Y12, Y8
+	VBROADCASTSS constant2<>+0(SB), Y12
+	VMULPS       Y12, Y8, Y8
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y3, Y3
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y3, Y12, Y3
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y3, Y12, Y3
+	VBROADCASTSS constant2<>+0(SB), Y12
+	VMULPS       Y12, Y3, Y3
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y9, Y9
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y9, Y12, Y9
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y9, Y12, Y9
+	VBROADCASTSS constant2<>+0(SB), Y12
+	VMULPS       Y12, Y9, Y9
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y4, Y4
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y4, Y12, Y4
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y4, Y12, Y4
+	VBROADCASTSS constant2<>+0(SB), Y12
+	VMULPS       Y12, Y4, Y4
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y10, Y10
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y10, Y12, Y10
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y10, Y12, Y10
+	VBROADCASTSS constant2<>+0(SB), Y12
+	VMULPS       Y12, Y10, Y10
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y5, Y5
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y5, Y12, Y5
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y5, Y12, Y5
+	VBROADCASTSS constant2<>+0(SB), Y12
+	VMULPS       Y12, Y5, Y5
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y11, Y11
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y11, Y12, Y11
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y11, Y12, Y11
+	VBROADCASTSS constant2<>+0(SB), Y12
+	VMULPS       Y12, Y11, Y11
+
+whole_activated:
+	MOVQ    y_base+240(FP), DX
+	CMPQ    AX, $0x00000008
+	JNE     whole_store_few
+	MOVQ    (CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Y0, (AX)
+	VMOVUPS Y6, 32(AX)
+	MOVQ    8(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Y1, (AX)
+	VMOVUPS Y7, 32(AX)
+	MOVQ    16(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Y2, (AX)
+	VMOVUPS Y8, 32(AX)
+	MOVQ    24(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Y3, (AX)
+	VMOVUPS Y9, 32(AX)
+	MOVQ    32(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Y4, (AX)
+	VMOVUPS Y10, 32(AX)
+	MOVQ    40(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Y5, (AX)
+	VMOVUPS Y11, 32(AX)
+	JMP     whole_store_end
+
+whole_store_few:
+	MOVQ       $0x00000008, SI
+	SUBQ       AX, SI
+	LEAQ       masks<>+0(SB), AX
+	VMOVUPS    (AX)(SI*4), Y12
+	MOVQ       (CX), AX
+	TESTQ      AX, AX
+	LEAQ       (DX)(AX*4), AX
+	CMOVQLT    BX, AX
+	VMOVUPS    Y0, (AX)
+	VMASKMOVPS Y6, Y12, 32(AX)
+	MOVQ       8(CX), AX
+	TESTQ      AX, AX
+	LEAQ       (DX)(AX*4), AX
+	CMOVQLT    BX, AX
+	VMOVUPS    Y1, (AX)
+	VMASKMOVPS Y7, Y12, 32(AX)
+	MOVQ       16(CX), AX
+	TESTQ      AX, AX
+	LEAQ       (DX)(AX*4), AX
+	CMOVQLT    BX, AX
+	VMOVUPS    Y2, (AX)
+	VMASKMOVPS Y8, Y12, 32(AX)
+	MOVQ       24(CX), AX
+	TESTQ      AX, AX
+	LEAQ       (DX)(AX*4), AX
+	CMOVQLT    BX, AX
+	VMOVUPS    Y3, (AX)
+	VMASKMOVPS Y9, Y12, 32(AX)
+	MOVQ       32(CX), AX
+	TESTQ      AX, AX
+	LEAQ       (DX)(AX*4), AX
+	CMOVQLT    BX, AX
+	VMOVUPS    Y4, (AX)
+	VMASKMOVPS Y10, Y12, 32(AX)
+	MOVQ       40(CX), AX
+	TESTQ      AX, AX
+	LEAQ       (DX)(AX*4), AX
+	CMOVQLT    BX, AX
+	VMOVUPS    Y5, (AX)
+	VMASKMOVPS Y11, Y12, 32(AX)
+
+whole_store_end:
+	ADDQ $0x00000030, outputs_base+288(FP)
+	SUBQ $0x00000001, tiles+0(FP)
+	JGE  whole_tile
+
+whole_end:
+	ADDQ $0x00000001, tiles+0(FP)
+	VZEROUPPER
+	RET
+
+half_pair_begin:
+	SUBQ $0x00000002, tiles+0(FP)
+	JLT  half_pair_end
+
+half_pair_tile:
+	MOVQ       old_base+216(FP), AX
+	MOVQ       outputs_base+288(FP), CX
+	TESTQ      AX, AX
+	JZ         half_pair_expected
+	MOVQ       (CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	MOVQ       8(CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	MOVQ       16(CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	MOVQ       24(CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	MOVQ       32(CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	MOVQ       40(CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	MOVQ       48(CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	MOVQ       56(CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	MOVQ       64(CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	MOVQ       72(CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	MOVQ       80(CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	MOVQ       88(CX), CX
+	TESTQ      CX, CX
+	LEAQ       (AX)(CX*4), CX
+	CMOVQLT    AX, CX
+	PREFETCHT1 (CX)
+
+half_pair_expected:
+	MOVQ    start_base+120(FP), AX
+	VMOVUPS (AX), Y0
+	VMOVAPS Y0, Y1
+	VMOVAPS Y0, Y2
+	VMOVAPS Y0, Y3
+	VMOVAPS Y0, Y4
+	VMOVAPS Y0, Y5
+	VMOVAPS Y0, Y6
+	VMOVAPS Y0, Y7
+	VMOVAPS Y0, Y8
+	VMOVAPS Y0, Y9
+	VMOVAPS Y0, Y10
+	VMOVAPS Y0, Y11
+	MOVQ    panel_base+96(FP), AX
+	MOVQ    AX, (SP)
+	MOVQ    taps+8(FP), AX
+	TESTQ   AX, AX
+	JLE     half_pair_summed
+	MOVQ    AX, 8(SP)
+
+half_pair_tap:
+	MOVQ    x_base+24(FP), AX
+	MOVQ    offsets_base+72(FP), CX
+	MOVQ    taps+8(FP), DX
+	IMUL3Q  $0x00000030, DX, DX
+	MOVQ    (CX), BX
+	TESTQ   BX, BX
+	LEAQ    (AX)(BX*4), BX
+	CMOVQLT zero_base+48(FP), BX
+	MOVQ    8(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (AX)(SI*4), SI
+	CMOVQLT zero_base+48(FP), SI
+	MOVQ    16(CX), DI
+	TESTQ   DI, DI
+	LEAQ    (AX)(DI*4), DI
+	CMOVQLT zero_base+48(FP), DI
+	MOVQ    24(CX), R8
+	TESTQ   R8, R8
+	LEAQ    (AX)(R8*4), R8
+	CMOVQLT zero_base+48(FP), R8
+	MOVQ    32(CX), R9
+	TESTQ   R9, R9
+	LEAQ    (AX)(R9*4), R9
+	CMOVQLT zero_base+48(FP), R9
+	MOVQ    40(CX), R10
+	TESTQ   R10, R10
+	LEAQ    (AX)(R10*4), R10
+	CMOVQLT zero_base+48(FP), R10
+	MOVQ    (CX)(DX*1), R11
+	TESTQ   R11, R11
+	LEAQ    (AX)(R11*4), R11
+	CMOVQLT zero_base+48(FP), R11
+	MOVQ    8(CX)(DX*1), R12
+	TESTQ   R12, R12
+	LEAQ    (AX)(R12*4), R12
+	CMOVQLT zero_base+48(FP), R12
+	MOVQ    16(CX)(DX*1), R13
+	TESTQ   R13, R13
+	LEAQ    (AX)(R13*4), R13
+	CMOVQLT zero_base+48(FP), R13
+	MOVQ    24(CX)(DX*1), R14
+	TESTQ   R14, R14
+	LEAQ    (AX)(R14*4), R14
+	CMOVQLT zero_base+48(FP), R14
+	MOVQ    32(CX)(DX*1), R15
+	TESTQ   R15, R15
+	LEAQ    (AX)(R15*4), R15
+	CMOVQLT zero_base+48(FP), R15
+	MOVQ    40(CX)(DX*1), CX
+	TESTQ   CX, CX
+	LEAQ    (AX)(CX*4), CX
+	CMOVQLT zero_base+48(FP), CX
+	ADDQ    $0x00000030, offsets_base+72(FP)
+	MOVQ    depth+16(FP), AX
+	MOVQ    AX, 16(SP)
+	MOVQ    (SP), AX
+	SUBQ    $0x00000004, 16(SP)
+	JLT     half_pair_rest
+
+half_pair_depth:
+	MOVQ         ahead_base+328(FP), DX
+	PREFETCHT1   (DX)
+	PREFETCHT1   64(DX)
+	PREFETCHT1   128(DX)
+	PREFETCHT1   192(DX)
+	ADDQ         $0x00000100, DX
+	CMPQ         DX, ahead_len+336(FP)
+	CMOVQGT      ahead_len+336(FP), DX
+	MOVQ         DX, ahead_base+328(FP)
+	VMOVUPS      (AX), Y12
+	VBROADCASTSS (BX), Y13
+	LONG $0x5015c2c4; BYTE $0xc4 // VPDPBUSD Y12, Y13, Y0
+	VBROADCASTSS (SI), Y13
+	LONG $0x5015c2c4; BYTE $0xcc // VPDPBUSD Y12, Y13, Y1
+	VBROADCASTSS (DI), Y13
+	LONG $0x5015c2c4; BYTE $0xd4 // VPDPBUSD Y12, Y13, Y2
+	VBROADCASTSS (R8), Y13
+	LONG $0x5015c2c4; BYTE $0xdc // VPDPBUSD Y12, Y13, Y3
+	VBROADCASTSS (R9), Y13
+	LONG $0x5015c2c4; BYTE $0xe4 // VPDPBUSD Y12, Y13, Y4
+	VBROADCASTSS (R10), Y13
+	LONG $0x5015c2c4; BYTE $0xec // VPDPBUSD Y12, Y13, Y5
+	VBROADCASTSS (R11), Y13
+	LONG $0x5015c2c4; BYTE $0xf4 // VPDPBUSD Y12, Y13, Y6
+	VBROADCASTSS (R12), Y13
+	LONG $0x5015c2c4; BYTE $0xfc // VPDPBUSD Y12, Y13, Y7
+	VBROADCASTSS (R13), Y13
+	LONG $0x501542c4; BYTE $0xc4 // VPDPBUSD Y12, Y13, Y8
+	VBROADCASTSS (R14), Y13
+	LONG $0x501542c4; BYTE $0xcc // VPDPBUSD Y12, Y13, Y9
+	VBROADCASTSS (R15), Y13
+	LONG $0x501542c4; BYTE $0xd4 // VPDPBUSD Y12, Y13, Y10
+	VBROADCASTSS (CX), Y13
+	LONG $0x501542c4; BYTE $0xdc // VPDPBUSD Y12, Y13, Y11
+	VMOVUPS      64(AX), Y12
+	VBROADCASTSS 4(BX), Y13
+	LONG $0x5015c2c4; BYTE $0xc4 // VPDPBUSD Y12, Y13, Y0
+	VBROADCASTSS 4(SI), Y13
+	LONG $0x5015c2c4; BYTE $0xcc // VPDPBUSD Y12, Y13, Y1
+	VBROADCASTSS 4(DI), Y13
+	LONG $0x5015c2c4; BYTE $0xd4 // VPDPBUSD Y12, Y13, Y2
+	VBROADCASTSS 4(R8), Y13
+	LONG $0x5015c2c4; BYTE $0xdc // VPDPBUSD Y12, Y13, Y3
+	VBROADCASTSS 4(R9), Y13
+	LONG $0x5015c2c4; BYTE $0xe4 // VPDPBUSD Y12, Y13, Y4
+	VBROADCASTSS 4(R10), Y13
+	LONG $0x5015c2c4; BYTE $0xec // VPDPBUSD Y12, Y13, Y5
+	VBROADCASTSS 4(R11), Y13
+	LONG $0x5015c2c4; BYTE $0xf4 // VPDPBUSD Y12, Y13, Y6
+	VBROADCASTSS 4(R12), Y13
+	LONG $0x5015c2c4; BYTE $0xfc // VPDPBUSD Y12, Y13, Y7
+	VBROADCASTSS 4(R13), Y13
+	LONG $0x501542c4; BYTE $0xc4 // VPDPBUSD Y12, Y13, Y8
+	VBROADCASTSS 4(R14), Y13
+	LONG $0x501542c4; BYTE $0xcc // VPDPBUSD Y12, Y13, Y9
+	VBROADCASTSS 4(R15), Y13
+	LONG $0x501542c4; BYTE $0xd4 // VPDPBUSD Y12, Y13, Y10
+	VBROADCASTSS 4(CX), Y13
+	LONG $0x501542c4; BYTE $0xdc // VPDPBUSD Y12, Y13, Y11
+	VMOVUPS      128(AX), Y12
+	VBROADCASTSS 8(BX), Y13
+	LONG $0x5015c2c4; BYTE $0xc4 // VPDPBUSD Y12, Y13, Y0
+	VBROADCASTSS 8(SI), Y13
+	LONG $0x5015c2c4; BYTE $0xcc // VPDPBUSD Y12, Y13, Y1
+	VBROADCASTSS 8(DI), Y13
+	LONG $0x5015c2c4; BYTE $0xd4 // VPDPBUSD Y12, Y13, Y2
+	VBROADCASTSS 8(R8), Y13
+	LONG $0x5015c2c4; BYTE $0xdc // VPDPBUSD Y12, Y13, Y3
+	VBROADCASTSS 8(R9), Y13
+	LONG $0x5015c2c4; BYTE $0xe4 // VPDPBUSD Y12, Y13, Y4
+	VBROADCASTSS 8(R10), Y13
+	LONG $0x5015c2c4; BYTE $0xec // VPDPBUSD Y12, Y13, Y5
+	VBROADCASTSS 8(R11), Y13
+	LONG $0x5015c2c4; BYTE $0xf4 // VPDPBUSD Y12, Y13, Y6
+	VBROADCASTSS 8(R12), Y13
+	LONG $0x5015c2c4; BYTE $0xfc // VPDPBUSD Y12, Y13, Y7
+	VBROADCASTSS 8(R13), Y13
+	LONG $0x501542c4; BYTE $0xc4 // VPDPBUSD Y12, Y13, Y8
+	VBROADCASTSS 8(R14), Y13
+	LONG $0x501542c4; BYTE $0xcc // VPDPBUSD Y12, Y13, Y9
+	VBROADCASTSS 8(R15), Y13
+	LONG $0x501542c4; BYTE $0xd4 // VPDPBUSD Y12, Y13, Y10
+	VBROADCASTSS 8(CX), Y13
+	LONG $0x501542c4; BYTE $0xdc // VPDPBUSD Y12, Y13, Y11
+	VMOVUPS      192(AX), Y12
+	VBROADCASTSS 12(BX), Y13
+	LONG $0x5015c2c4; BYTE $0xc4 // VPDPBUSD Y12, Y13, Y0
+	VBROADCASTSS 12(SI), Y13
+	LONG $0x5015c2c4; BYTE $0xcc // VPDPBUSD Y12, Y13, Y1
+	VBROADCASTSS 12(DI), Y13
+	LONG $0x5015c2c4; BYTE $0xd4 // VPDPBUSD Y12, Y13, Y2
+	VBROADCASTSS 12(R8), Y13
+	LONG $0x5015c2c4; BYTE $0xdc // VPDPBUSD Y12, Y13, Y3
+	VBROADCASTSS 12(R9), Y13
+	LONG $0x5015c2c4; BYTE $0xe4 // VPDPBUSD Y12, Y13, Y4
+	VBROADCASTSS 12(R10), Y13
+	LONG $0x5015c2c4; BYTE $0xec // VPDPBUSD Y12, Y13, Y5
+	VBROADCASTSS 12(R11), Y13
+	LONG $0x5015c2c4; BYTE $0xf4 // VPDPBUSD Y12, Y13, Y6
+	VBROADCASTSS 12(R12), Y13
+	LONG $0x5015c2c4; BYTE $0xfc // VPDPBUSD Y12, Y13, Y7
+	VBROADCASTSS 12(R13), Y13
+	LONG $0x501542c4; BYTE $0xc4 // VPDPBUSD Y12, Y13, Y8
+	VBROADCASTSS 12(R14), Y13
+	LONG $0x501542c4; BYTE $0xcc // VPDPBUSD Y12, Y13, Y9
+	VBROADCASTSS 12(R15), Y13
+	LONG $0x501542c4; BYTE $0xd4 // VPDPBUSD Y12, Y13, Y10
+	VBROADCASTSS 12(CX), Y13
+	LONG $0x501542c4; BYTE $0xdc // VPDPBUSD Y12, Y13, Y11
+	ADDQ         $0x00000010, BX
+	ADDQ         $0x00000010, SI
+	ADDQ         $0x00000010, DI
+	ADDQ         $0x00000010, R8
+	ADDQ         $0x00000010, R9
+	ADDQ         $0x00000010, R10
+	ADDQ         $0x00000010, R11
+	ADDQ         $0x00000010, R12
+	ADDQ         $0x00000010, R13
+	ADDQ         $0x00000010, R14
+	ADDQ         $0x00000010, R15
+	ADDQ         $0x00000010, CX
+	ADDQ         $0x00000100, AX
+	SUBQ         $0x00000004, 16(SP)
+	JGE          half_pair_depth
+
+half_pair_rest:
+	ADDQ $0x00000004, 16(SP)
+	JZ   half_pair_next
+
+half_pair_single:
+	VMOVUPS      (AX), Y12
+	VBROADCASTSS (BX), Y13
+	LONG $0x5015c2c4; BYTE $0xc4 // VPDPBUSD Y12, Y13, Y0
+	VBROADCASTSS (SI), Y13
+	LONG $0x5015c2c4; BYTE $0xcc // VPDPBUSD Y12, Y13, Y1
+	VBROADCASTSS (DI), Y13
+	LONG $0x5015c2c4; BYTE $0xd4 // VPDPBUSD Y12, Y13, Y2
+	VBROADCASTSS (R8), Y13
+	LONG $0x5015c2c4; BYTE $0xdc // VPDPBUSD Y12, Y13, Y3
+	VBROADCASTSS (R9), Y13
+	LONG $0x5015c2c4; BYTE $0xe4 // VPDPBUSD Y12, Y13, Y4
+	VBROADCASTSS (R10), Y13
+	LONG $0x5015c2c4; BYTE $0xec // VPDPBUSD Y12, Y13, Y5
+	VBROADCASTSS (R11), Y13
+	LONG $0x5015c2c4; BYTE $0xf4 // VPDPBUSD Y12, Y13, Y6
+	VBROADCASTSS (R12), Y13
+	LONG $0x5015c2c4; BYTE $0xfc // VPDPBUSD Y12, Y13, Y7
+	VBROADCASTSS (R13), Y13
+	LONG $0x501542c4; BYTE $0xc4 // VPDPBUSD Y12, Y13, Y8
+	VBROADCASTSS (R14), Y13
+	LONG $0x501542c4; BYTE $0xcc // VPDPBUSD Y12, Y13, Y9
+	VBROADCASTSS (R15), Y13
+	LONG $0x501542c4; BYTE $0xd4 // VPDPBUSD Y12, Y13, Y10
+	VBROADCASTSS (CX), Y13
+	LONG $0x501542c4; BYTE $0xdc // VPDPBUSD Y12, Y13, Y11
+	ADDQ         $0x00000004, BX
+	ADDQ         $0x00000004, SI
+	ADDQ         $0x00000004, DI
+	ADDQ         $0x00000004, R8
+	ADDQ         $0x00000004, R9
+	ADDQ         $0x00000004, R10
+	ADDQ         $0x00000004, R11
+	ADDQ         $0x00000004, R12
+	ADDQ         $0x00000004, R13
+	ADDQ         $0x00000004, R14
+	ADDQ         $0x00000004, R15
+	ADDQ         $0x00000004, CX
+	ADDQ         $0x00000040, AX
+	DECQ         16(SP)
+	JNZ          half_pair_single
+
+half_pair_next:
+	MOVQ AX, (SP)
+	DECQ 8(SP)
+	JNZ  half_pair_tap
+
+	// Past the table of the second tile.
+	MOVQ   taps+8(FP), AX
+	IMUL3Q $0x00000030, AX, AX
+	ADDQ   AX, offsets_base+72(FP)
+
+half_pair_summed:
+	MOVQ         factors_base+144(FP), AX
+	MOVQ         scales_base+168(FP), CX
+	MOVQ         shift_base+192(FP), DX
+	TESTQ        AX, AX
+	JZ           half_pair_scaled
+	VMOVUPS      (CX), Y12
+	VMOVUPS      (DX), Y13
+	VBROADCASTSS (AX), Y14
+	VMULPS       Y12, Y14, Y14
+	VCVTDQ2PS    Y0, Y0
+	VMULPS       Y14, Y0, Y0
+	VADDPS       Y13, Y0, Y0
+	VBROADCASTSS 4(AX), Y14
+	VMULPS       Y12, Y14, Y14
+	VCVTDQ2PS    Y1, Y1
+	VMULPS       Y14, Y1, Y1
+	VADDPS       Y13, Y1, Y1
+	VBROADCASTSS 8(AX), Y14
+	VMULPS       Y12, Y14, Y14
+	VCVTDQ2PS    Y2, Y2
+	VMULPS       Y14, Y2, Y2
+	VADDPS       Y13, Y2, Y2
+	VBROADCASTSS 12(AX), Y14
+	VMULPS       Y12, Y14, Y14
+	VCVTDQ2PS    Y3, Y3
+	VMULPS       Y14, Y3, Y3
+	VADDPS       Y13, Y3, Y3
+	VBROADCASTSS 16(AX), Y14
+	VMULPS       Y12, Y14, Y14
+	VCVTDQ2PS    Y4, Y4
+	VMULPS       Y14, Y4, Y4
+	VADDPS       Y13, Y4, Y4
+	VBROADCASTSS 20(AX), Y14
+	VMULPS       Y12, Y14, Y14
+	VCVTDQ2PS    Y5, Y5
+	VMULPS       Y14, Y5, Y5
+	VADDPS       Y13, Y5, Y5
+	VBROADCASTSS 24(AX), Y14
+	VMULPS       Y12, Y14, Y14
+	VCVTDQ2PS    Y6, Y6
+	VMULPS       Y14, Y6, Y6
+	VADDPS       Y13, Y6, Y6
+	VBROADCASTSS 28(AX), Y14
+	VMULPS       Y12, Y14, Y14
+	VCVTDQ2PS    Y7, Y7
+	VMULPS       Y14, Y7, Y7
+	VADDPS       Y13, Y7, Y7
+	VBROADCASTSS 32(AX), Y14
+	VMULPS       Y12, Y14, Y14
+	VCVTDQ2PS    Y8, Y8
+	VMULPS       Y14, Y8, Y8
+	VADDPS       Y13, Y8, Y8
+	VBROADCASTSS 36(AX), Y14
+	VMULPS       Y12, Y14, Y14
+	VCVTDQ2PS    Y9, Y9
+	VMULPS       Y14, Y9, Y9
+	VADDPS       Y13, Y9, Y9
+	VBROADCASTSS 40(AX), Y14
+	VMULPS       Y12, Y14, Y14
+	VCVTDQ2PS    Y10, Y10
+	VMULPS       Y14, Y10, Y10
+	VADDPS       Y13, Y10, Y10
+	VBROADCASTSS 44(AX), Y14
+	VMULPS       Y12, Y14, Y14
+	VCVTDQ2PS    Y11, Y11
+	VMULPS       Y14, Y11, Y11
+	VADDPS       Y13, Y11, Y11
+	ADDQ         $0x00000030, factors_base+144(FP)
+
+half_pair_scaled:
+	// How many columns the last part has.
+	MOVQ    cols+312(FP), AX
+	MOVQ    outputs_base+288(FP), CX
+	MOVQ    old_base+216(FP), DX
+	MOVQ    waste_base+264(FP), BX
+	TESTQ   DX, DX
+	JZ      half_pair_added
+	CMPQ    AX, $0x00000008
+	JNE     half_pair_add_few
+	MOVQ    (CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Y12
+	VADDPS  Y12, Y0, Y0
+	MOVQ    8(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Y12
+	VADDPS  Y12, Y1, Y1
+	MOVQ    16(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Y12
+	VADDPS  Y12, Y2, Y2
+	MOVQ    24(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Y12
+	VADDPS  Y12, Y3, Y3
+	MOVQ    32(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Y12
+	VADDPS  Y12, Y4, Y4
+	MOVQ    40(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Y12
+	VADDPS  Y12, Y5, Y5
+	MOVQ    48(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Y12
+	VADDPS  Y12, Y6, Y6
+	MOVQ    56(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Y12
+	VADDPS  Y12, Y7, Y7
+	MOVQ    64(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Y12
+	VADDPS  Y12, Y8, Y8
+	MOVQ    72(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Y12
+	VADDPS  Y12, Y9, Y9
+	MOVQ    80(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Y12
+	VADDPS  Y12, Y10, Y10
+	MOVQ    88(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Y12
+	VADDPS  Y12, Y11, Y11
+	JMP     half_pair_add_end
+
+half_pair_add_few:
+	MOVQ       $0x00000008, SI
+	SUBQ       AX, SI
+	LEAQ       masks<>+0(SB), DI
+	VMOVUPS    (DI)(SI*4), Y12
+	MOVQ       (CX), SI
+	TESTQ      SI, SI
+	LEAQ       (DX)(SI*4), SI
+	CMOVQLT    BX, SI
+	VMASKMOVPS (SI), Y12, Y13
+	VADDPS     Y13, Y0, Y0
+	MOVQ       8(CX), SI
+	TESTQ      SI, SI
+	LEAQ       (DX)(SI*4), SI
+	CMOVQLT    BX, SI
+	VMASKMOVPS (SI), Y12, Y13
+	VADDPS     Y13, Y1, Y1
+	MOVQ       16(CX), SI
+	TESTQ      SI, SI
+	LEAQ       (DX)(SI*4), SI
+	CMOVQLT    BX, SI
+	VMASKMOVPS (SI), Y12, Y13
+	VADDPS     Y13, Y2, Y2
+	MOVQ       24(CX), SI
+	TESTQ      SI, SI
+	LEAQ       (DX)(SI*4), SI
+	CMOVQLT    BX, SI
+	VMASKMOVPS (SI), Y12, Y13
+	VADDPS     Y13, Y3, Y3
+	MOVQ       32(CX), SI
+	TESTQ      SI, SI
+	LEAQ       (DX)(SI*4), SI
+	CMOVQLT    BX, SI
+	VMASKMOVPS (SI), Y12, Y13
+	VADDPS     Y13, Y4, Y4
+	MOVQ       40(CX), SI
+	TESTQ      SI, SI
+	LEAQ       (DX)(SI*4), SI
+	CMOVQLT    BX, SI
+	VMASKMOVPS (SI), Y12, Y13
+	VADDPS     Y13, Y5, Y5
+	MOVQ       48(CX), SI
+	TESTQ      SI, SI
+	LEAQ       (DX)(SI*4), SI
+	CMOVQLT    BX, SI
+	VMASKMOVPS (SI), Y12, Y13
+	VADDPS     Y13, Y6, Y6
+	MOVQ       56(CX), SI
+	TESTQ      SI, SI
+	LEAQ       (DX)(SI*4), SI
+	CMOVQLT    BX, SI
+	VMASKMOVPS (SI), Y12, Y13
+	VADDPS     Y13, Y7, Y7
+	MOVQ       64(CX), SI
+	TESTQ      SI, SI
+	LEAQ       (DX)(SI*4), SI
+	CMOVQLT    BX, SI
+	VMASKMOVPS (SI), Y12, Y13
+	VADDPS     Y13, Y8, Y8
+	MOVQ       72(CX), SI
+	TESTQ      SI, SI
+	LEAQ       (DX)(SI*4), SI
+	CMOVQLT    BX, SI
+	VMASKMOVPS (SI), Y12, Y13
+	VADDPS     Y13, Y9, Y9
+	MOVQ       80(CX), SI
+	TESTQ      SI, SI
+	LEAQ       (DX)(SI*4), SI
+	CMOVQLT    BX, SI
+	VMASKMOVPS (SI), Y12, Y13
+	VADDPS     Y13, Y10, Y10
+	MOVQ       88(CX), SI
+	TESTQ      SI, SI
+	LEAQ       (DX)(SI*4), SI
+	CMOVQLT    BX, SI
+	VMASKMOVPS (SI), Y12, Y12
+	VADDPS     Y12, Y11, Y11
+
+half_pair_add_end:
+half_pair_added:
+	MOVB    act+320(FP), DL
+	MOVBLZX DL, DX
+	TESTL   DX, DX
+	JZ      half_pair_activated
+	CMPL    DX, $0x00000001
+	JNE     half_pair_act2
+	VXORPS  Y12, Y12, Y12
+	VMAXPS  Y0, Y12, Y0
+	VXORPS  Y12, Y12, Y12
+	VMAXPS  Y1, Y12, Y1
+	VXORPS  Y12, Y12, Y12
+	VMAXPS  Y2, Y12, Y2
+	VXORPS  Y12, Y12, Y12
+	VMAXPS  Y3, Y12, Y3
+	VXORPS  Y12, Y12, Y12
+	VMAXPS  Y4, Y12, Y4
+	VXORPS  Y12, Y12, Y12
+	VMAXPS  Y5, Y12, Y5
+	VXORPS  Y12, Y12, Y12
+	VMAXPS  Y6, Y12, Y6
+	VXORPS  Y12, Y12, Y12
+	VMAXPS  Y7, Y12, Y7
+	VXORPS  Y12, Y12, Y12
+	VMAXPS  Y8, Y12, Y8
+	VXORPS  Y12, Y12, Y12
+	VMAXPS  Y9, Y12, Y9
+	VXORPS  Y12, Y12, Y12
+	VMAXPS  Y10, Y12, Y10
+	VXORPS  Y12, Y12, Y12
+	VMAXPS  Y11, Y12, Y11
+	JMP     half_pair_activated
+
+half_pair_act2:
+	CMPL         DX, $0x00000002
+	JNE          half_pair_act3
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y0, Y12, Y0
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y0, Y12, Y0
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y1, Y12, Y1
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y1, Y12, Y1
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y2, Y12, Y2
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y2, Y12, Y2
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y3, Y12, Y3
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y3, Y12, Y3
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y4, Y12, Y4
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y4, Y12, Y4
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y5, Y12, Y5
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y5, Y12, Y5
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y6, Y12, Y6
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y6, Y12, Y6
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y7, Y12, Y7
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y7, Y12, Y7
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y8, Y12, Y8
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y8, Y12, Y8
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y9, Y12, Y9
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y9, Y12, Y9
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y10, Y12, Y10
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y10, Y12, Y10
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y11, Y12, Y11
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y11, Y12, Y11
+	JMP          half_pair_activated
+
+half_pair_act3:
+	CMPL         DX, $0x00000003
+	JNE          half_pair_act4
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y0, Y12
+	VXORPS       Y13, Y13, Y13
+	VMAXPS       Y12, Y13, Y12
+	VBROADCASTSS constant0<>+0(SB), Y13
+	VMINPS       Y12, Y13, Y12
+	VMULPS       Y12, Y0, Y12
+	VBROADCASTSS constant2<>+0(SB), Y0
+	VMULPS       Y0, Y12, Y0
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y1, Y12
+	VXORPS       Y13, Y13, Y13
+	VMAXPS       Y12, Y13, Y12
+	VBROADCASTSS constant0<>+0(SB), Y13
+	VMINPS       Y12, Y13, Y12
+	VMULPS       Y12, Y1, Y12
+	VBROADCASTSS constant2<>+0(SB), Y1
+	VMULPS       Y1, Y12, Y1
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y2, Y12
+	VXORPS       Y13, Y13, Y13
+	VMAXPS       Y12, Y13, Y12
+	VBROADCASTSS constant0<>+0(SB), Y13
+	VMINPS       Y12, Y13, Y12
+	VMULPS       Y12, Y2, Y12
+	VBROADCASTSS constant2<>+0(SB), Y2
+	VMULPS       Y2, Y12, Y2
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y3, Y12
+	VXORPS       Y13, Y13, Y13
+	VMAXPS       Y12, Y13, Y12
+	VBROADCASTSS constant0<>+0(SB), Y13
+	VMINPS       Y12, Y13, Y12
+	VMULPS       Y12, Y3, Y12
+	VBROADCASTSS constant2<>+0(SB), Y3
+	VMULPS       Y3, Y12, Y3
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y4, Y12
+	VXORPS       Y13, Y13, Y13
+	VMAXPS       Y12, Y13, Y12
+	VBROADCASTSS constant0<>+0(SB), Y13
+	VMINPS       Y12, Y13, Y12
+	VMULPS       Y12, Y4, Y12
+	VBROADCASTSS constant2<>+0(SB), Y4
+	VMULPS       Y4, Y12, Y4
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y5, Y12
+	VXORPS       Y13, Y13, Y13
+	VMAXPS       Y12, Y13, Y12
+	VBROADCASTSS constant0<>+0(SB), Y13
+	VMINPS       Y12, Y13, Y12
+	VMULPS       Y12, Y5, Y12
+	VBROADCASTSS constant2<>+0(SB), Y5
+	VMULPS       Y5, Y12, Y5
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y6, Y12
+	VXORPS       Y13, Y13, Y13
+	VMAXPS       Y12, Y13, Y12
+	VBROADCASTSS constant0<>+0(SB), Y13
+	VMINPS       Y12, Y13, Y12
+	VMULPS       Y12, Y6, Y12
+	VBROADCASTSS constant2<>+0(SB), Y6
+	VMULPS       Y6, Y12, Y6
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y7, Y12
+	VXORPS       Y13, Y13, Y13
+	VMAXPS       Y12, Y13, Y12
+	VBROADCASTSS constant0<>+0(SB), Y13
+	VMINPS       Y12, Y13, Y12
+	VMULPS       Y12, Y7, Y12
+	VBROADCASTSS constant2<>+0(SB), Y7
+	VMULPS       Y7, Y12, Y7
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y8, Y12
+	VXORPS       Y13, Y13, Y13
+	VMAXPS       Y12, Y13, Y12
+	VBROADCASTSS constant0<>+0(SB), Y13
+	VMINPS       Y12, Y13, Y12
+	VMULPS       Y12, Y8, Y12
+	VBROADCASTSS constant2<>+0(SB), Y8
+	VMULPS       Y8, Y12, Y8
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y9, Y12
+	VXORPS       Y13, Y13, Y13
+	VMAXPS       Y12, Y13, Y12
+	VBROADCASTSS constant0<>+0(SB), Y13
+	VMINPS       Y12, Y13, Y12
+	VMULPS       Y12, Y9, Y12
+	VBROADCASTSS constant2<>+0(SB), Y9
+	VMULPS       Y9, Y12, Y9
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y10, Y12
+	VXORPS       Y13, Y13, Y13
+	VMAXPS       Y12, Y13, Y12
+	VBROADCASTSS constant0<>+0(SB), Y13
+	VMINPS       Y12, Y13, Y12
+	VMULPS       Y12, Y10, Y12
+	VBROADCASTSS constant2<>+0(SB), Y10
+	VMULPS       Y10, Y12, Y10
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y11, Y12
+	VXORPS       Y13, Y13, Y13
+	VMAXPS       Y12, Y13, Y12
+	VBROADCASTSS constant0<>+0(SB), Y13
+	VMINPS       Y12, Y13, Y12
+	VMULPS       Y12, Y11, Y12
+	VBROADCASTSS constant2<>+0(SB), Y11
+	VMULPS       Y11, Y12, Y11
+	JMP          half_pair_activated
+
+half_pair_act4:
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y0, Y0
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y0, Y12, Y0
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y0, Y12, Y0
+	VBROADCASTSS constant2<>+0(SB), Y12
+	VMULPS       Y12, Y0, Y0
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y1, Y1
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y1, Y12, Y1
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y1, Y12, Y1
+	VBROADCASTSS constant2<>+0(SB), Y12
+	VMULPS       Y12, Y1, Y1
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y2, Y2
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y2, Y12, Y2
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y2, Y12, Y2
+	VBROADCASTSS constant2<>+0(SB), Y12
+	VMULPS       Y12, Y2, Y2
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y3, Y3
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y3, Y12, Y3
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y3, Y12, Y3
+	VBROADCASTSS constant2<>+0(SB), Y12
+	VMULPS       Y12, Y3, Y3
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y4, Y4
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y4, Y12, Y4
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y4, Y12, Y4
+	VBROADCASTSS constant2<>+0(SB), Y12
+	VMULPS       Y12, Y4, Y4
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y5, Y5
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y5, Y12, Y5
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y5, Y12, Y5
+	VBROADCASTSS constant2<>+0(SB), Y12
+	VMULPS       Y12, Y5, Y5
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y6, Y6
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y6, Y12, Y6
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y6, Y12, Y6
+	VBROADCASTSS constant2<>+0(SB), Y12
+	VMULPS       Y12, Y6, Y6
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y7, Y7
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y7, Y12, Y7
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y7, Y12, Y7
+	VBROADCASTSS constant2<>+0(SB), Y12
+	VMULPS       Y12, Y7, Y7
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y8, Y8
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y8, Y12, Y8
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y8, Y12, Y8
+	VBROADCASTSS constant2<>+0(SB), Y12
+	VMULPS       Y12, Y8, Y8
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y9, Y9
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y9, Y12, Y9
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y9, Y12, Y9
+	VBROADCASTSS constant2<>+0(SB), Y12
+	VMULPS       Y12, Y9, Y9
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y10, Y10
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y10, Y12, Y10
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y10, Y12, Y10
+	VBROADCASTSS constant2<>+0(SB), Y12
+	VMULPS       Y12, Y10, Y10
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y11, Y11
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y11, Y12, Y11
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y11, Y12, Y11
+	VBROADCASTSS constant2<>+0(SB), Y12
+	VMULPS       Y12, Y11, Y11
+
+half_pair_activated:
+	MOVQ    y_base+240(FP), DX
+	CMPQ    AX, $0x00000008
+	JNE     half_pair_store_few
+	MOVQ    (CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Y0, (AX)
+	MOVQ    8(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Y1, (AX)
+	MOVQ    16(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Y2, (AX)
+	MOVQ    24(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Y3, (AX)
+	MOVQ    32(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Y4, (AX)
+	MOVQ    40(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Y5, (AX)
+	MOVQ    48(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Y6, (AX)
+	MOVQ    56(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Y7, (AX)
+	MOVQ    64(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Y8, (AX)
+	MOVQ    72(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Y9, (AX)
+	MOVQ    80(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Y10, (AX)
+	MOVQ    88(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Y11, (AX)
+	JMP     half_pair_store_end
+
+half_pair_store_few:
+	MOVQ       $0x00000008, SI
+	SUBQ       AX, SI
+	LEAQ       masks<>+0(SB), AX
+	VMOVUPS    (AX)(SI*4), Y12
+	MOVQ       (CX), AX
+	TESTQ      AX, AX
+	LEAQ       (DX)(AX*4), AX
+	CMOVQLT    BX, AX
+	VMASKMOVPS Y0, Y12, (AX)
+	MOVQ       8(CX), AX
+	TESTQ      AX, AX
+	LEAQ       (DX)(AX*4), AX
+	CMOVQLT    BX, AX
+	VMASKMOVPS Y1, Y12, (AX)
+	MOVQ       16(CX), AX
+	TESTQ      AX, AX
+	LEAQ       (DX)(AX*4), AX
+	CMOVQLT    BX, AX
+	VMASKMOVPS Y2, Y12, (AX)
+	MOVQ       24(CX), AX
+	TESTQ      AX, AX
+	LEAQ       (DX)(AX*4), AX
+	CMOVQLT    BX, AX
+	VMASKMOVPS Y3, Y12, (AX)
+	MOVQ       32(CX), AX
+	TESTQ      AX, AX
+	LEAQ       (DX)(AX*4), AX
+	CMOVQLT    BX, AX
+	VMASKMOVPS Y4, Y12, (AX)
+	MOVQ       40(CX), AX
+	TESTQ      AX, AX
+	LEAQ       (DX)(AX*4), AX
+	CMOVQLT    BX, AX
+	VMASKMOVPS Y5, Y12, (AX)
+	MOVQ       48(CX), AX
+	TESTQ      AX, AX
+	LEAQ       (DX)(AX*4), AX
+	CMOVQLT    BX, AX
+	VMASKMOVPS Y6, Y12, (AX)
+	MOVQ       56(CX), AX
+	TESTQ      AX, AX
+	LEAQ       (DX)(AX*4), AX
+	CMOVQLT    BX, AX
+	VMASKMOVPS Y7, Y12, (AX)
+	MOVQ       64(CX), AX
+	TESTQ      AX, AX
+	LEAQ       (DX)(AX*4), AX
+	CMOVQLT    BX, AX
+	VMASKMOVPS Y8, Y12, (AX)
+	MOVQ       72(CX), AX
+	TESTQ      AX, AX
+	LEAQ       (DX)(AX*4), AX
+	CMOVQLT    BX, AX
+	VMASKMOVPS Y9, Y12, (AX)
+	MOVQ       80(CX), AX
+	TESTQ      AX, AX
+	LEAQ       (DX)(AX*4), AX
+	CMOVQLT    BX, AX
+	VMASKMOVPS Y10, Y12, (AX)
+	MOVQ       88(CX), AX
+	TESTQ      AX, AX
+	LEAQ       (DX)(AX*4), AX
+	CMOVQLT    BX, AX
+	VMASKMOVPS Y11, Y12, (AX)
+
+half_pair_store_end:
+	ADDQ $0x00000060, outputs_base+288(FP)
+	SUBQ $0x00000002, tiles+0(FP)
+	JGE  half_pair_tile
+
+half_pair_end:
+	ADDQ $0x00000002, tiles+0(FP)
+	SUBQ $0x00000001, tiles+0(FP)
+	JLT  half_end
+
+half_tile:
+	MOVQ       old_base+216(FP), AX
+	MOVQ       outputs_base+288(FP), CX
+	TESTQ      AX, AX
+	JZ         half_expected
+	MOVQ       (CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	MOVQ       8(CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	MOVQ       16(CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	MOVQ       24(CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	MOVQ       32(CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	MOVQ       40(CX), CX
+	TESTQ      CX, CX
+	LEAQ       (AX)(CX*4), CX
+	CMOVQLT    AX, CX
+	PREFETCHT1 (CX)
+
+half_expected:
+	MOVQ    start_base+120(FP), AX
+	VMOVUPS (AX), Y0
+	VMOVAPS Y0, Y1
+	VMOVAPS Y0, Y2
+	VMOVAPS Y0, Y3
+	VMOVAPS Y0, Y4
+	VMOVAPS Y0, Y5
+	MOVQ    panel_base+96(FP), AX
+	MOVQ    AX, (SP)
+	MOVQ    taps+8(FP), AX
+	TESTQ   AX, AX
+	JLE     half_summed
+	MOVQ    AX, 8(SP)
+
+half_tap:
+	MOVQ    x_base+24(FP), AX
+	MOVQ    offsets_base+72(FP), CX
+	MOVQ    (CX), DX
+	TESTQ   DX, DX
+	LEAQ    (AX)(DX*4), DX
+	CMOVQLT zero_base+48(FP), DX
+	MOVQ    8(CX), BX
+	TESTQ   BX, BX
+	LEAQ    (AX)(BX*4), BX
+	CMOVQLT zero_base+48(FP), BX
+	MOVQ    16(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (AX)(SI*4), SI
+	CMOVQLT zero_base+48(FP), SI
+	MOVQ    24(CX), DI
+	TESTQ   DI, DI
+	LEAQ    (AX)(DI*4), DI
+	CMOVQLT zero_base+48(FP), DI
+	MOVQ    32(CX), R8
+	TESTQ   R8, R8
+	LEAQ    (AX)(R8*4), R8
+	CMOVQLT zero_base+48(FP), R8
+	MOVQ    40(CX), CX
+	TESTQ   CX, CX
+	LEAQ    (AX)(CX*4), CX
+	CMOVQLT zero_base+48(FP), CX
+	ADDQ    $0x00000030, offsets_base+72(FP)
+	MOVQ    depth+16(FP), AX
+	MOVQ    AX, 16(SP)
+	MOVQ    (SP), AX
+	SUBQ    $0x00000004, 16(SP)
+	JLT     half_rest
+
+half_depth:
+	MOVQ         ahead_base+328(FP), R9
+	PREFETCHT1   (R9)
+	PREFETCHT1   64(R9)
+	ADDQ         $0x00000080, R9
+	CMPQ         R9, ahead_len+336(FP)
+	CMOVQGT      ahead_len+336(FP), R9
+	MOVQ         R9, ahead_base+328(FP)
+	VMOVUPS      (AX), Y6
+	VBROADCASTSS (DX), Y7
+	LONG $0x5045e2c4; BYTE $0xc6 // VPDPBUSD Y6, Y7, Y0
+	VBROADCASTSS (BX), Y7
+	LONG $0x5045e2c4; BYTE $0xce // VPDPBUSD Y6, Y7, Y1
+	VBROADCASTSS (SI), Y7
+	LONG $0x5045e2c4; BYTE $0xd6 // VPDPBUSD Y6, Y7, Y2
+	VBROADCASTSS (DI), Y7
+	LONG $0x5045e2c4; BYTE $0xde // VPDPBUSD Y6, Y7, Y3
+	VBROADCASTSS (R8), Y7
+	LONG $0x5045e2c4; BYTE $0xe6 // VPDPBUSD Y6, Y7, Y4
+	VBROADCASTSS (CX), Y7
+	LONG $0x5045e2c4; BYTE $0xee // VPDPBUSD Y6, Y7, Y5
+	VMOVUPS      64(AX), Y6
+	VBROADCASTSS 4(DX), Y7
+	LONG $0x5045e2c4; BYTE $0xc6 // VPDPBUSD Y6, Y7, Y0
+	VBROADCASTSS 4(BX), Y7
+	LONG $0x5045e2c4; BYTE $0xce // VPDPBUSD Y6, Y7, Y1
+	VBROADCASTSS 4(SI), Y7
+	LONG $0x5045e2c4; BYTE $0xd6 // VPDPBUSD Y6, Y7, Y2
+	VBROADCASTSS 4(DI), Y7
+	LONG $0x5045e2c4; BYTE $0xde // VPDPBUSD Y6, Y7, Y3
+	VBROADCASTSS 4(R8), Y7
+	LONG $0x5045e2c4; BYTE $0xe6 // VPDPBUSD Y6, Y7, Y4
+	VBROADCASTSS 4(CX), Y7
+	LONG $0x5045e2c4; BYTE $0xee // VPDPBUSD Y6, Y7, Y5
+	VMOVUPS      128(AX), Y6
+	VBROADCASTSS 8(DX), Y7
+	LONG $0x5045e2c4; BYTE $0xc6 // VPDPBUSD Y6, Y7, Y0
+	VBROADCASTSS 8(BX), Y7
+	LONG $0x5045e2c4; BYTE $0xce // VPDPBUSD Y6, Y7, Y1
+	VBROADCASTSS 8(SI), Y7
+	LONG $0x5045e2c4; BYTE $0xd6 // VPDPBUSD Y6, Y7, Y2
+	VBROADCASTSS 8(DI), Y7
+	LONG $0x5045e2c4; BYTE $0xde // VPDPBUSD Y6, Y7, Y3
+	VBROADCASTSS 8(R8), Y7
+	LONG $0x5045e2c4; BYTE $0xe6 // VPDPBUSD Y6, Y7, Y4
+	VBROADCASTSS 8(CX), Y7
+	LONG $0x5045e2c4; BYTE $0xee // VPDPBUSD Y6, Y7, Y5
+	VMOVUPS      192(AX), Y6
+	VBROADCASTSS 12(DX), Y7
+	LONG $0x5045e2c4; BYTE $0xc6 // VPDPBUSD Y6, Y7, Y0
+	VBROADCASTSS 12(BX), Y7
+	LONG $0x5045e2c4; BYTE $0xce // VPDPBUSD Y6, Y7, Y1
+	VBROADCASTSS 12(SI), Y7
+	LONG $0x5045e2c4; BYTE $0xd6 // VPDPBUSD Y6, Y7, Y2
+	VBROADCASTSS 12(DI), Y7
+	LONG $0x5045e2c4; BYTE $0xde // VPDPBUSD Y6, Y7, Y3
+	VBROADCASTSS 12(R8), Y7
+	LONG $0x5045e2c4; BYTE $0xe6 // VPDPBUSD Y6, Y7, Y4
+	VBROADCASTSS 12(CX), Y7
+	LONG $0x5045e2c4; BYTE $0xee // VPDPBUSD Y6, Y7, Y5
+	ADDQ         $0x00000010, DX
+	ADDQ         $0x00000010, BX
+	ADDQ         $0x00000010, SI
+	ADDQ         $0x00000010, DI
+	ADDQ         $0x00000010, R8
+	ADDQ         $0x00000010, CX
+	ADDQ         $0x00000100, AX
+	SUBQ         $0x00000004, 16(SP)
+	JGE          half_depth
+
+half_rest:
+	ADDQ $0x00000004, 16(SP)
+	JZ   half_next
+
+half_single:
+	VMOVUPS      (AX), Y6
+	VBROADCASTSS (DX), Y7
+	LONG $0x5045e2c4; BYTE $0xc6 // VPDPBUSD Y6, Y7, Y0
+	VBROADCASTSS (BX), Y7
+	LONG $0x5045e2c4; BYTE $0xce // VPDPBUSD Y6, Y7, Y1
+	VBROADCASTSS (SI), Y7
+	LONG $0x5045e2c4; BYTE $0xd6 // VPDPBUSD Y6, Y7, Y2
+	VBROADCASTSS (DI), Y7
+	LONG $0x5045e2c4; BYTE $0xde // VPDPBUSD Y6, Y7, Y3
+	VBROADCASTSS (R8), Y7
+	LONG $0x5045e2c4; BYTE $0xe6 // VPDPBUSD Y6, Y7, Y4
+	VBROADCASTSS (CX), Y7
+	LONG $0x5045e2c4; BYTE $0xee // VPDPBUSD Y6, Y7, Y5
+	ADDQ         $0x00000004, DX
+	ADDQ         $0x00000004, BX
+	ADDQ         $0x00000004, SI
+	ADDQ         $0x00000004, DI
+	ADDQ         $0x00000004, R8
+	ADDQ         $0x00000004, CX
+	ADDQ         $0x00000040, AX
+	DECQ         16(SP)
+	JNZ          half_single
+
+half_next:
+	MOVQ AX, (SP)
+	DECQ 8(SP)
+	JNZ  half_tap
+
+half_summed:
+	MOVQ         factors_base+144(FP), AX
+	MOVQ         scales_base+168(FP), CX
+	MOVQ         shift_base+192(FP), DX
+	TESTQ        AX, AX
+	JZ           half_scaled
+	VMOVUPS      (CX), Y6
+	VMOVUPS      (DX), Y7
+	VBROADCASTSS (AX), Y8
+	VMULPS       Y6, Y8, Y8
+	VCVTDQ2PS    Y0, Y0
+	VMULPS       Y8, Y0, Y0
+	VADDPS       Y7, Y0, Y0
+	VBROADCASTSS 4(AX), Y8
+	VMULPS       Y6, Y8, Y8
+	VCVTDQ2PS    Y1, Y1
+	VMULPS       Y8, Y1, Y1
+	VADDPS       Y7, Y1, Y1
+	VBROADCASTSS 8(AX), Y8
+	VMULPS       Y6, Y8, Y8
+	VCVTDQ2PS    Y2, Y2
+	VMULPS       Y8, Y2, Y2
+	VADDPS       Y7, Y2, Y2
+	VBROADCASTSS 12(AX), Y8
+	VMULPS       Y6, Y8, Y8
+	VCVTDQ2PS    Y3, Y3
+	VMULPS       Y8, Y3, Y3
+	VADDPS       Y7, Y3, Y3
+	VBROADCASTSS 16(AX), Y8
+	VMULPS       Y6, Y8, Y8
+	VCVTDQ2PS    Y4, Y4
+	VMULPS       Y8, Y4, Y4
+	VADDPS       Y7, Y4, Y4
+	VBROADCASTSS 20(AX), Y8
+	VMULPS       Y6, Y8, Y8
+	VCVTDQ2PS    Y5, Y5
+	VMULPS       Y8, Y5, Y5
+	VADDPS       Y7, Y5, Y5
+	ADDQ         $0x00000018, factors_base+144(FP)
+
+half_scaled:
+	// How many columns the last part has.
+	MOVQ    cols+312(FP), AX
+	MOVQ    outputs_base+288(FP), CX
+	MOVQ    old_base+216(FP), DX
+	MOVQ    waste_base+264(FP), BX
+	TESTQ   DX, DX
+	JZ      half_added
+	CMPQ    AX, $0x00000008
+	JNE     half_add_few
+	MOVQ    (CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Y6
+	VADDPS  Y6, Y0, Y0
+	MOVQ    8(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Y6
+	VADDPS  Y6, Y1, Y1
+	MOVQ    16(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Y6
+	VADDPS  Y6, Y2, Y2
+	MOVQ    24(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Y6
+	VADDPS  Y6, Y3, Y3
+	MOVQ    32(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Y6
+	VADDPS  Y6, Y4, Y4
+	MOVQ    40(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Y6
+	VADDPS  Y6, Y5, Y5
+	JMP     half_add_end
+
+half_add_few:
+	MOVQ       $0x00000008, SI
+	SUBQ       AX, SI
+	LEAQ       masks<>+0(SB), DI
+	VMOVUPS    (DI)(SI*4), Y6
+	MOVQ       (CX), SI
+	TESTQ      SI, SI
+	LEAQ       (DX)(SI*4), SI
+	CMOVQLT    BX, SI
+	VMASKMOVPS (SI), Y6, Y7
+	VADDPS     Y7, Y0, Y0
+	MOVQ       8(CX), SI
+	TESTQ      SI, SI
+	LEAQ       (DX)(SI*4), SI
+	CMOVQLT    BX, SI
+	VMASKMOVPS (SI), Y6, Y7
+	VADDPS     Y7, Y1, Y1
+	MOVQ       16(CX), SI
+	TESTQ      SI, SI
+	LEAQ       (DX)(SI*4), SI
+	CMOVQLT    BX, SI
+	VMASKMOVPS (SI), Y6, Y7
+	VADDPS     Y7, Y2, Y2
+	MOVQ       24(CX), SI
+	TESTQ      SI, SI
+	LEAQ       (DX)(SI*4), SI
+	CMOVQLT    BX, SI
+	VMASKMOVPS (SI), Y6, Y7
+	VADDPS     Y7, Y3, Y3
+	MOVQ       32(CX), SI
+	TESTQ      SI, SI
+	LEAQ       (DX)(SI*4), SI
+	CMOVQLT    BX, SI
+	VMASKMOVPS (SI), Y6, Y7
+	VADDPS     Y7, Y4, Y4
+	MOVQ       40(CX), SI
+	TESTQ      SI, SI
+	LEAQ       (DX)(SI*4), SI
+	CMOVQLT    BX, SI
+	VMASKMOVPS (SI), Y6, Y6
+	VADDPS     Y6, Y5, Y5
+
+half_add_end:
+half_added:
+	MOVB    act+320(FP), DL
+	MOVBLZX DL, DX
+	TESTL   DX, DX
+	JZ      half_activated
+	CMPL    DX, $0x00000001
+	JNE     half_act2
+	VXORPS  Y6, Y6, Y6
+	VMAXPS  Y0, Y6, Y0
+	VXORPS  Y6, Y6, Y6
+	VMAXPS  Y1, Y6, Y1
+	VXORPS  Y6, Y6, Y6
+	VMAXPS  Y2, Y6, Y2
+	VXORPS  Y6, Y6, Y6
+	VMAXPS  Y3, Y6, Y3
+	VXORPS  Y6, Y6, Y6
+	VMAXPS  Y4, Y6, Y4
+	VXORPS  Y6, Y6, Y6
+	VMAXPS  Y5, Y6, Y5
+	JMP     half_activated
+
+half_act2:
+	CMPL         DX, $0x00000002
+	JNE          half_act3
+	VXORPS       Y6, Y6, Y6
+	VMAXPS       Y0, Y6, Y0
+	VBROADCASTSS constant0<>+0(SB), Y6
+	VMINPS       Y0, Y6, Y0
+	VXORPS       Y6, Y6, Y6
+	VMAXPS       Y1, Y6, Y1
+	VBROADCASTSS constant0<>+0(SB), Y6
+	VMINPS       Y1, Y6, Y1
+	VXORPS       Y6, Y6, Y6
+	VMAXPS       Y2, Y6, Y2
+	VBROADCASTSS constant0<>+0(SB), Y6
+	VMINPS       Y2, Y6, Y2
+	VXORPS       Y6, Y6, Y6
+	VMAXPS       Y3, Y6, Y3
+	VBROADCASTSS constant0<>+0(SB), Y6
+	VMINPS       Y3, Y6, Y3
+	VXORPS       Y6, Y6, Y6
+	VMAXPS       Y4, Y6, Y4
+	VBROADCASTSS constant0<>+0(SB), Y6
+	VMINPS       Y4, Y6, Y4
+	VXORPS       Y6, Y6, Y6
+	VMAXPS       Y5, Y6, Y5
+	VBROADCASTSS constant0<>+0(SB), Y6
+	VMINPS       Y5, Y6, Y5
+	JMP          half_activated
+
+half_act3:
+	CMPL         DX, $0x00000003
+	JNE          half_act4
+	VBROADCASTSS constant1<>+0(SB), Y6
+	VADDPS       Y6, Y0, Y6
+	VXORPS       Y7, Y7, Y7
+	VMAXPS       Y6, Y7, Y6
+	VBROADCASTSS constant0<>+0(SB), Y7
+	VMINPS       Y6, Y7, Y6
+	VMULPS       Y6, Y0, Y6
+	VBROADCASTSS constant2<>+0(SB), Y0
+	VMULPS       Y0, Y6, Y0
+	VBROADCASTSS constant1<>+0(SB), Y6
+	VADDPS       Y6, Y1, Y6
+	VXORPS       Y7, Y7, Y7
+	VMAXPS       Y6, Y7, Y6
+	VBROADCASTSS constant0<>+0(SB), Y7
+	VMINPS       Y6, Y7, Y6
+	VMULPS       Y6, Y1, Y6
+	VBROADCASTSS constant2<>+0(SB), Y1
+	VMULPS       Y1, Y6, Y1
+	VBROADCASTSS constant1<>+0(SB), Y6
+	VADDPS       Y6, Y2, Y6
+	VXORPS       Y7, Y7, Y7
+	VMAXPS       Y6, Y7, Y6
+	VBROADCASTSS constant0<>+0(SB), Y7
+	VMINPS       Y6, Y7, Y6
+	VMULPS       Y6, Y2, Y6
+	VBROADCASTSS constant2<>+0(SB), Y2
+	VMULPS       Y2, Y6, Y2
+	VBROADCASTSS constant1<>+0(SB), Y6
+	VADDPS       Y6, Y3, Y6
+	VXORPS       Y7, Y7, Y7
+	VMAXPS       Y6, Y7, Y6
+	VBROADCASTSS constant0<>+0(SB), Y7
+	VMINPS       Y6, Y7, Y6
+	VMULPS       Y6, Y3, Y6
+	VBROADCASTSS constant2<>+0(SB), Y3
+	VMULPS       Y3, Y6, Y3
+	VBROADCASTSS constant1<>+0(SB), Y6
+	VADDPS       Y6, Y4, Y6
+	VXORPS       Y7, Y7, Y7
+	VMAXPS       Y6, Y7, Y6
+	VBROADCASTSS constant0<>+0(SB), Y7
+	VMINPS       Y6, Y7, Y6
+	VMULPS       Y6, Y4, Y6
+	VBROADCASTSS constant2<>+0(SB), Y4
+	VMULPS       Y4, Y6, Y4
+	VBROADCASTSS constant1<>+0(SB), Y6
+	VADDPS       Y6, Y5, Y6
+	VXORPS       Y7, Y7, Y7
+	VMAXPS       Y6, Y7, Y6
+	VBROADCASTSS constant0<>+0(SB), Y7
+	VMINPS       Y6, Y7, Y6
+	VMULPS       Y6, Y5, Y6
+	VBROADCASTSS constant2<>+0(SB), Y5
+	VMULPS       Y5, Y6, Y5
+	JMP          half_activated
+
+half_act4:
+	VBROADCASTSS constant1<>+0(SB), Y6
+	VADDPS       Y6, Y0, Y0
+	VXORPS       Y6, Y6, Y6
+	VMAXPS       Y0, Y6, Y0
+	VBROADCASTSS constant0<>+0(SB), Y6
+	VMINPS       Y0, Y6, Y0
+	VBROADCASTSS constant2<>+0(SB), Y6
+	VMULPS       Y6, Y0, Y0
+	VBROADCASTSS constant1<>+0(SB), Y6
+	VADDPS       Y6, Y1, Y1
+	VXORPS       Y6, Y6, Y6
+	VMAXPS       Y1, Y6, Y1
+	VBROADCASTSS constant0<>+0(SB), Y6
+	VMINPS       Y1, Y6, Y1
+	VBROADCASTSS constant2<>+0(SB), Y6
+	VMULPS       Y6, Y1, Y1
+	VBROADCASTSS constant1<>+0(SB), Y6
+	VADDPS       Y6, Y2, Y2
+	VXORPS       Y6, Y6, Y6
+	VMAXPS       Y2, Y6, Y2
+	VBROADCASTSS constant0<>+0(SB), Y6
+	VMINPS       Y2, Y6, Y2
+	VBROADCASTSS constant2<>+0(SB), Y6
+	VMULPS       Y6, Y2, Y2
+	VBROADCASTSS constant1<>+0(SB), Y6
+	VADDPS       Y6, Y3, Y3
+	VXORPS       Y6, Y6, Y6
+	VMAXPS       Y3, Y6, Y3
+	VBROADCASTSS constant0<>+0(SB), Y6
+	VMINPS       Y3, Y6, Y3
+	VBROADCASTSS constant2<>+0(SB), Y6
+	VMULPS       Y6, Y3, Y3
+	VBROADCASTSS constant1<>+0(SB), Y6
+	VADDPS       Y6, Y4, Y4
+	VXORPS       Y6, Y6, Y6
+	VMAXPS       Y4, Y6, Y4
+	VBROADCASTSS constant0<>+0(SB), Y6
+	VMINPS       Y4, Y6, Y4
+	VBROADCASTSS constant2<>+0(SB), Y6
+	VMULPS       Y6, Y4, Y4
+	VBROADCASTSS constant1<>+0(SB), Y6
+	VADDPS       Y6, Y5, Y5
+	VXORPS       Y6, Y6, Y6
+	VMAXPS       Y5, Y6, Y5
+	VBROADCASTSS constant0<>+0(SB), Y6
+	VMINPS       Y5, Y6, Y5
+	VBROADCASTSS constant2<>+0(SB), Y6
+	VMULPS       Y6, Y5, Y5
+
+half_activated:
+	MOVQ    y_base+240(FP), DX
+	CMPQ    AX, $0x00000008
+	JNE     half_store_few
+	MOVQ    (CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Y0, (AX)
+	MOVQ    8(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Y1, (AX)
+	MOVQ    16(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Y2, (AX)
+	MOVQ    24(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Y3, (AX)
+	MOVQ    32(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Y4, (AX)
+	MOVQ    40(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Y5, (AX)
+	JMP     half_store_end
+
+half_store_few:
+	MOVQ       $0x00000008, SI
+	SUBQ       AX, SI
+	LEAQ       masks<>+0(SB), AX
+	VMOVUPS    (AX)(SI*4), Y6
+	MOVQ       (CX), AX
+	TESTQ      AX, AX
+	LEAQ       (DX)(AX*4), AX
+	CMOVQLT    BX, AX
+	VMASKMOVPS Y0, Y6, (AX)
+	MOVQ       8(CX), AX
+	TESTQ      AX, AX
+	LEAQ       (DX)(AX*4), AX
+	CMOVQLT    BX, AX
+	VMASKMOVPS Y1, Y6, (AX)
+	MOVQ       16(CX), AX
+	TESTQ      AX, AX
+	LEAQ       (DX)(AX*4), AX
+	CMOVQLT    BX, AX
+	VMASKMOVPS Y2, Y6, (AX)
+	MOVQ       24(CX), AX
+	TESTQ      AX, AX
+	LEAQ       (DX)(AX*4), AX
+	CMOVQLT    BX, AX
+	VMASKMOVPS Y3, Y6, (AX)
+	MOVQ       32(CX), AX
+	TESTQ      AX, AX
+	LEAQ       (DX)(AX*4), AX
+	CMOVQLT    BX, AX
+	VMASKMOVPS Y4, Y6, (AX)
+	MOVQ       40(CX), AX
+	TESTQ      AX, AX
+	LEAQ       (DX)(AX*4), AX
+	CMOVQLT    BX, AX
+	VMASKMOVPS Y5, Y6, (AX)
+
+half_store_end:
+	ADDQ $0x00000030, outputs_base+288(FP)
+	SUBQ $0x00000001, tiles+0(FP)
+	JGE  half_tile
+
+half_end:
+	ADDQ $0x00000001, tiles+0(FP)
+	VZEROUPPER
+	RET
+
+// func multiplyInt16AVX2(tiles int, taps int, depth int, x []float32, zero []float32, offsets []int, panel []float32, start []int32, factors []float32, scales []float32, shift []float32, old []float32, y []float32, waste []float32, outputs []int, cols int, act uint8, ahead []float32)
+// Requires: AVX, AVX2, CMOV, MMX+
+TEXT ·multiplyInt16AVX2(SB), NOSPLIT, $24-352
+	// From here on the length of ahead is its end.
+	MOVQ ahead_base+328(FP), AX
+	MOVQ ahead_len+336(FP), CX
+	LEAQ (AX)(CX*4), AX
+	MOVQ AX, ahead_len+336(FP)
+	CMPQ cols+312(FP), $0x00000008
+	JLE  half_pair_begin
+	SUBQ $0x00000001, tiles+0(FP)
+	JLT  whole_end
+
+whole_tile:
+	MOVQ       old_base+216(FP), AX
+	MOVQ       outputs_base+288(FP), CX
+	TESTQ      AX, AX
+	JZ         whole_expected
+	MOVQ       (CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	MOVQ       8(CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	MOVQ       16(CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	MOVQ       24(CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	MOVQ       32(CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	MOVQ       40(CX), CX
+	TESTQ      CX, CX
+	LEAQ       (AX)(CX*4), CX
+	CMOVQLT    AX, CX
+	PREFETCHT1 (CX)
+
+whole_expected:
+	MOVQ    start_base+120(FP), AX
+	VMOVUPS (AX), Y0
+	VMOVAPS Y0, Y1
+	VMOVAPS Y0, Y2
+	VMOVAPS Y0, Y3
+	VMOVAPS Y0, Y4
+	VMOVAPS Y0, Y5
+	VMOVUPS 32(AX), Y6
+	VMOVAPS Y6, Y7
+	VMOVAPS Y6, Y8
+	VMOVAPS Y6, Y9
+	VMOVAPS Y6, Y10
+	VMOVAPS Y6, Y11
+	MOVQ    panel_base+96(FP), AX
+	MOVQ    AX, (SP)
+	MOVQ    taps+8(FP), AX
+	TESTQ   AX, AX
+	JLE     whole_summed
+	MOVQ    AX, 8(SP)
+
+whole_tap:
+	MOVQ    x_base+24(FP), AX
+	MOVQ    offsets_base+72(FP), CX
+	MOVQ    (CX), DX
+	TESTQ   DX, DX
+	LEAQ    (AX)(DX*4), DX
+	CMOVQLT zero_base+48(FP), DX
+	MOVQ    8(CX), BX
+	TESTQ   BX, BX
+	LEAQ    (AX)(BX*4), BX
+	CMOVQLT zero_base+48(FP), BX
+	MOVQ    16(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (AX)(SI*4), SI
+	CMOVQLT zero_base+48(FP), SI
+	MOVQ    24(CX), DI
+	TESTQ   DI, DI
+	LEAQ    (AX)(DI*4), DI
+	CMOVQLT zero_base+48(FP), DI
+	MOVQ    32(CX), R8
+	TESTQ   R8, R8
+	LEAQ    (AX)(R8*4), R8
+	CMOVQLT zero_base+48(FP), R8
+	MOVQ    40(CX), CX
+	TESTQ   CX, CX
+	LEAQ    (AX)(CX*4), CX
+	CMOVQLT zero_base+48(FP), CX
+	ADDQ    $0x00000030, offsets_base+72(FP)
+	MOVQ    depth+16(FP), AX
+	MOVQ    AX, 16(SP)
+	MOVQ    (SP), AX
+	SUBQ    $0x00000004, 16(SP)
+	JLT     whole_rest
+
+whole_depth:
+	MOVQ         ahead_base+328(FP), R9
+	PREFETCHT1   (R9)
+	PREFETCHT1   64(R9)
+	ADDQ         $0x00000080, R9
+	CMPQ         R9, ahead_len+336(FP)
+	CMOVQGT      ahead_len+336(FP), R9
+	MOVQ         R9, ahead_base+328(FP)
+	VMOVUPS      (AX), Y12
+	VMOVUPS      32(AX), Y13
+	VBROADCASTSS (DX), Y14
+	VPMADDWD     Y12, Y14, Y15
+	VPADDD       Y15, Y0, Y0
+	VPMADDWD     Y13, Y14, Y14
+	VPADDD       Y14, Y6, Y6
+	VBROADCASTSS (BX), Y14
+	VPMADDWD     Y12, Y14, Y15
+	VPADDD       Y15, Y1, Y1
+	VPMADDWD     Y13, Y14, Y14
+	VPADDD       Y14, Y7, Y7
+	VBROADCASTSS (SI), Y14
+	VPMADDWD     Y12, Y14, Y15
+	VPADDD       Y15, Y2, Y2
+	VPMADDWD     Y13, Y14, Y14
+	VPADDD       Y14, Y8, Y8
+	VBROADCASTSS (DI), Y14
+	VPMADDWD     Y12, Y14, Y15
+	VPADDD       Y15, Y3, Y3
+	VPMADDWD     Y13, Y14, Y14
+	VPADDD       Y14, Y9, Y9
+	VBROADCASTSS (R8), Y14
+	VPMADDWD     Y12, Y14, Y15
+	VPADDD       Y15, Y4, Y4
+	VPMADDWD     Y13, Y14, Y14
+	VPADDD       Y14, Y10, Y10
+	VBROADCASTSS (CX), Y14
+	VPMADDWD     Y12, Y14, Y12
+	VPADDD       Y12, Y5, Y5
+	VPMADDWD     Y13, Y14, Y12
+	VPADDD       Y12, Y11, Y11
+	VMOVUPS      64(AX), Y12
+	VMOVUPS      96(AX), Y13
+	VBROADCASTSS 4(DX), Y14
+	VPMADDWD     Y12, Y14, Y15
+	VPADDD       Y15, Y0, Y0
+	VPMADDWD     Y13, Y14, Y14
+	VPADDD       Y14, Y6, Y6
+	VBROADCASTSS 4(BX), Y14
+	VPMADDWD     Y12, Y14, Y15
+	VPADDD       Y15, Y1, Y1
+	VPMADDWD     Y13, Y14, Y14
+	VPADDD       Y14, Y7, Y7
+	VBROADCASTSS 4(SI), Y14
+	VPMADDWD     Y12, Y14, Y15
+	VPADDD       Y15, Y2, Y2
+	VPMADDWD     Y13, Y14, Y14
+	VPADDD       Y14, Y8, Y8
+	VBROADCASTSS 4(DI), Y14
+	VPMADDWD     Y12, Y14, Y15
+	VPADDD       Y15, Y3, Y3
+	VPMADDWD     Y13, Y14, Y14
+	VPADDD       Y14, Y9, Y9
+	VBROADCASTSS 4(R8), Y14
+	VPMADDWD     Y12, Y14, Y15
+	VPADDD       Y15, Y4, Y4
+	VPMADDWD     Y13, Y14, Y14
+	VPADDD       Y14, Y10, Y10
+	VBROADCASTSS 4(CX), Y14
+	VPMADDWD     Y12, Y14, Y12
+	VPADDD       Y12, Y5, Y5
+	VPMADDWD     Y13, Y14, Y12
+	VPADDD       Y12, Y11, Y11
+	VMOVUPS      128(AX), Y12
+	VMOVUPS      160(AX), Y13
+	VBROADCASTSS 8(DX), Y14
+	VPMADDWD     Y12, Y14, Y15
+	VPADDD       Y15, Y0, Y0
+	VPMADDWD     Y13, Y14, Y14
+	VPADDD       Y14, Y6, Y6
+	VBROADCASTSS 8(BX), Y14
+	VPMADDWD     Y12, Y14, Y15
+	VPADDD       Y15, Y1, Y1
+	VPMADDWD     Y13, Y14, Y14
+	VPADDD       Y14, Y7, Y7
+	VBROADCASTSS 8(SI), Y14
+	VPMADDWD     Y12, Y14, Y15
+	VPADDD       Y15, Y2, Y2
+	VPMADDWD     Y13, Y14, Y14
+	VPADDD       Y14, Y8, Y8
+	VBROADCASTSS 8(DI), Y14
+	VPMADDWD     Y12, Y14, Y15
+	VPADDD       Y15, Y3, Y3
+	VPMADDWD     Y13, Y14, Y14
+	VPADDD       Y14, Y9, Y9
+	VBROADCASTSS 8(R8), Y14
+	VPMADDWD     Y12, Y14, Y15
+	VPADDD       Y15, Y4, Y4
+	VPMADDWD     Y13, Y14, Y14
+	VPADDD       Y14, Y10, Y10
+	VBROADCASTSS 8(CX), Y14
+	VPMADDWD     Y12, Y14, Y12
+	VPADDD       Y12, Y5, Y5
+	VPMADDWD     Y13, Y14, Y12
+	VPADDD       Y12, Y11, Y11
+	VMOVUPS      192(AX), Y12
+	VMOVUPS      224(AX), Y13
+	VBROADCASTSS 12(DX), Y14
+	VPMADDWD     Y12, Y14, Y15
+	VPADDD       Y15, Y0, Y0
+	VPMADDWD     Y13, Y14, Y14
+	VPADDD       Y14, Y6, Y6
+	VBROADCASTSS 12(BX), Y14
+	VPMADDWD     Y12, Y14, Y15
+	VPADDD       Y15, Y1, Y1
+	VPMADDWD     Y13, Y14, Y14
+	VPADDD       Y14, Y7, Y7
+	VBROADCASTSS 12(SI), Y14
+	VPMADDWD     Y12, Y14, Y15
+	VPADDD       Y15, Y2, Y2
+	VPMADDWD     Y13, Y14, Y14
+	VPADDD       Y14, Y8, Y8
+	VBROADCASTSS 12(DI), Y14
+	VPMADDWD     Y12, Y14, Y15
+	VPADDD       Y15, Y3, Y3
+	VPMADDWD     Y13, Y14, Y14
+	VPADDD       Y14, Y9, Y9
+	VBROADCASTSS 12(R8), Y14
+	VPMADDWD     Y12, Y14, Y15
+	VPADDD       Y15, Y4, Y4
+	VPMADDWD     Y13, Y14, Y14
+	VPADDD       Y14, Y10, Y10
+	VBROADCASTSS 12(CX), Y14
+	VPMADDWD     Y12, Y14, Y12
+	VPADDD       Y12, Y5, Y5
+	VPMADDWD     Y13, Y14, Y12
+	VPADDD       Y12, Y11, Y11
+	ADDQ         $0x00000010, DX
+	ADDQ         $0x00000010, BX
+	ADDQ         $0x00000010, SI
+	ADDQ         $0x00000010, DI
+	ADDQ         $0x00000010, R8
+	ADDQ         $0x00000010, CX
+	ADDQ         $0x00000100, AX
+	SUBQ         $0x00000004, 16(SP)
+	JGE          whole_depth
+
+whole_rest:
+	ADDQ $0x00000004, 16(SP)
+	JZ   whole_next
+
+whole_single:
+	VMOVUPS      (AX), Y12
+	VMOVUPS      32(AX), Y13
+	VBROADCASTSS (DX), Y14
+	VPMADDWD     Y12, Y14, Y15
+	VPADDD       Y15, Y0, Y0
+	VPMADDWD     Y13, Y14, Y14
+	VPADDD       Y14, Y6, Y6
+	VBROADCASTSS (BX), Y14
+	VPMADDWD     Y12, Y14, Y15
+	VPADDD       Y15, Y1, Y1
+	VPMADDWD     Y13, Y14, Y14
+	VPADDD       Y14, Y7, Y7
+	VBROADCASTSS (SI), Y14
+	VPMADDWD     Y12, Y14, Y15
+	VPADDD       Y15, Y2, Y2
+	VPMADDWD     Y13, Y14, Y14
+	VPADDD       Y14, Y8, Y8
+	VBROADCASTSS (DI), Y14
+	VPMADDWD     Y12, Y14, Y15
+	VPADDD       Y15, Y3, Y3
+	VPMADDWD     Y13, Y14, Y14
+	VPADDD       Y14, Y9, Y9
+	VBROADCASTSS (R8), Y14
+	VPMADDWD     Y12, Y14, Y15
+	VPADDD       Y15, Y4, Y4
+	VPMADDWD     Y13, Y14, Y14
+	VPADDD       Y14, Y10, Y10
+	VBROADCASTSS (CX), Y14
+	VPMADDWD     Y12, Y14, Y12
+	VPADDD       Y12, Y5, Y5
+	VPMADDWD     Y13, Y14, Y12
+	VPADDD       Y12, Y11, Y11
+	ADDQ         $0x00000004, DX
+	ADDQ         $0x00000004, BX
+	ADDQ         $0x00000004, SI
+	ADDQ         $0x00000004, DI
+	ADDQ         $0x00000004, R8
+	ADDQ         $0x00000004, CX
+	ADDQ         $0x00000040, AX
+	DECQ         16(SP)
+	JNZ          whole_single
+
+whole_next:
+	MOVQ AX, (SP)
+	DECQ 8(SP)
+	JNZ  whole_tap
+
+whole_summed:
+	MOVQ         factors_base+144(FP), AX
+	MOVQ         scales_base+168(FP), CX
+	MOVQ         shift_base+192(FP), DX
+	TESTQ        AX, AX
+	JZ           whole_scaled
+	VMOVUPS      (CX), Y12
+	VMOVUPS      (DX), Y13
+	VBROADCASTSS (AX), Y14
+	VMULPS       Y12, Y14, Y14
+	VCVTDQ2PS    Y0, Y0
+	VMULPS       Y14, Y0, Y0
+	VADDPS       Y13, Y0, Y0
+	VBROADCASTSS 4(AX), Y14
+	VMULPS       Y12, Y14, Y14
+	VCVTDQ2PS    Y1, Y1
+	VMULPS       Y14, Y1, Y1
+	VADDPS       Y13, Y1, Y1
+	VBROADCASTSS 8(AX), Y14
+	VMULPS       Y12, Y14, Y14
+	VCVTDQ2PS    Y2, Y2
+	VMULPS       Y14, Y2, Y2
+	VADDPS       Y13, Y2, Y2
+	VBROADCASTSS 12(AX), Y14
+	VMULPS       Y12, Y14, Y14
+	VCVTDQ2PS    Y3, Y3
+	VMULPS       Y14, Y3, Y3
+	VADDPS       Y13, Y3, Y3
+	VBROADCASTSS 16(AX), Y14
+	VMULPS       Y12, Y14, Y14
+	VCVTDQ2PS    Y4, Y4
+	VMULPS       Y14, Y4, Y4
+	VADDPS       Y13, Y4, Y4
+	VBROADCASTSS 20(AX), Y14
+	VMULPS       Y12, Y14, Y14
+	VCVTDQ2PS    Y5, Y5
+	VMULPS       Y14, Y5, Y5
+	VADDPS       Y13, Y5, Y5
+	VMOVUPS      32(CX), Y12
+	VMOVUPS      32(DX), Y13
+	VBROADCASTSS (AX), Y14
+	VMULPS       Y12, Y14, Y14
+	VCVTDQ2PS    Y6, Y6
+	VMULPS       Y14, Y6, Y6
+	VADDPS       Y13, Y6, Y6
+	VBROADCASTSS 4(AX), Y14
+	VMULPS       Y12, Y14, Y14
+	VCVTDQ2PS    Y7, Y7
+	VMULPS       Y14, Y7, Y7
+	VADDPS       Y13, Y7, Y7
+	VBROADCASTSS 8(AX), Y14
+	VMULPS       Y12, Y14, Y14
+	VCVTDQ2PS    Y8, Y8
+	VMULPS       Y14, Y8, Y8
+	VADDPS       Y13, Y8, Y8
+	VBROADCASTSS 12(AX), Y14
+	VMULPS       Y12, Y14, Y14
+	VCVTDQ2PS    Y9, Y9
+	VMULPS       Y14, Y9, Y9
+	VADDPS       Y13, Y9, Y9
+	VBROADCASTSS 16(AX), Y14
+	VMULPS       Y12, Y14, Y14
+	VCVTDQ2PS    Y10, Y10
+	VMULPS       Y14, Y10, Y10
+	VADDPS       Y13, Y10, Y10
+	VBROADCASTSS 20(AX), Y14
+	VMULPS       Y12, Y14, Y14
+	VCVTDQ2PS    Y11, Y11
+	VMULPS       Y14, Y11, Y11
+	VADDPS       Y13, Y11, Y11
+	ADDQ         $0x00000018, factors_base+144(FP)
+
+whole_scaled:
+	// How many columns the last part has.
+	MOVQ    cols+312(FP), AX
+	MOVQ    outputs_base+288(FP), CX
+	SUBQ    $0x00000008, AX
+	MOVQ    old_base+216(FP), DX
+	MOVQ    waste_base+264(FP), BX
+	TESTQ   DX, DX
+	JZ      whole_added
+	CMPQ    AX, $0x00000008
+	JNE     whole_add_few
+	MOVQ    (CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Y12
+	VADDPS  Y12, Y0, Y0
+	VMOVUPS 32(SI), Y12
+	VADDPS  Y12, Y6, Y6
+	MOVQ    8(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Y12
+	VADDPS  Y12, Y1, Y1
+	VMOVUPS 32(SI), Y12
+	VADDPS  Y12, Y7, Y7
+	MOVQ    16(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Y12
+	VADDPS  Y12, Y2, Y2
+	VMOVUPS 32(SI), Y12
+	VADDPS  Y12, Y8, Y8
+	MOVQ    24(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Y12
+	VADDPS  Y12, Y3, Y3
+	VMOVUPS 32(SI), Y12
+	VADDPS  Y12, Y9, Y9
+	MOVQ    32(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Y12
+	VADDPS  Y12, Y4, Y4
+	VMOVUPS 32(SI), Y12
+	VADDPS  Y12, Y10, Y10
+	MOVQ    40(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Y12
+	VADDPS  Y12, Y5, Y5
+	VMOVUPS 32(SI), Y12
+	VADDPS  Y12, Y11, Y11
+	JMP     whole_add_end
+
+whole_add_few:
+	MOVQ       $0x00000008, SI
+	SUBQ       AX, SI
+	LEAQ       masks<>+0(SB), DI
+	VMOVUPS    (DI)(SI*4), Y12
+	MOVQ       (CX), SI
+	TESTQ      SI, SI
+	LEAQ       (DX)(SI*4), SI
+	CMOVQLT    BX, SI
+	VMOVUPS    (SI), Y13
+	VADDPS     Y13, Y0, Y0
+	VMASKMOVPS 32(SI), Y12, Y13
+	VADDPS     Y13, Y6, Y6
+	MOVQ       8(CX), SI
+	TESTQ      SI, SI
+	LEAQ       (DX)(SI*4), SI
+	CMOVQLT    BX, SI
+	VMOVUPS    (SI), Y13
+	VADDPS     Y13, Y1, Y1
+	VMASKMOVPS 32(SI), Y12, Y13
+	VADDPS     Y13, Y7, Y7
+	MOVQ       16(CX), SI
+	TESTQ      SI, SI
+	LEAQ       (DX)(SI*4), SI
+	CMOVQLT    BX, SI
+	VMOVUPS    (SI), Y13
+	VADDPS     Y13, Y2, Y2
+	VMASKMOVPS 32(SI), Y12, Y13
+	VADDPS     Y13, Y8, Y8
+	MOVQ       24(CX), SI
+	TESTQ      SI, SI
+	LEAQ       (DX)(SI*4), SI
+	CMOVQLT    BX, SI
+	VMOVUPS    (SI), Y13
+	VADDPS     Y13, Y3, Y3
+	VMASKMOVPS 32(SI), Y12, Y13
+	VADDPS     Y13, Y9, Y9
+	MOVQ       32(CX), SI
+	TESTQ      SI, SI
+	LEAQ       (DX)(SI*4), SI
+	CMOVQLT    BX, SI
+	VMOVUPS    (SI), Y13
+	VADDPS     Y13, Y4, Y4
+	VMASKMOVPS 32(SI), Y12, Y13
+	VADDPS     Y13, Y10, Y10
+	MOVQ       40(CX), SI
+	TESTQ      SI, SI
+	LEAQ       (DX)(SI*4), SI
+	CMOVQLT    BX, SI
+	VMOVUPS    (SI), Y13
+	VADDPS     Y13, Y5, Y5
+	VMASKMOVPS 32(SI), Y12, Y12
+	VADDPS     Y12, Y11, Y11
+
+whole_add_end:
+whole_added:
+	MOVB    act+320(FP), DL
+	MOVBLZX DL, DX
+	TESTL   DX, DX
+	JZ      whole_activated
+	CMPL    DX, $0x00000001
+	JNE     whole_act2
+	VXORPS  Y12, Y12, Y12
+	VMAXPS  Y0, Y12, Y0
+	VXORPS  Y12, Y12, Y12
+	VMAXPS  Y6, Y12, Y6
+	VXORPS  Y12, Y12, Y12
+	VMAXPS  Y1, Y12, Y1
+	VXORPS  Y12, Y12, Y12
+	VMAXPS  Y7, Y12, Y7
+	VXORPS  Y12, Y12, Y12
+	VMAXPS  Y2, Y12, Y2
+	VXORPS  Y12, Y12, Y12
+	VMAXPS  Y8, Y12, Y8
+	VXORPS  Y12, Y12, Y12
+	VMAXPS  Y3, Y12, Y3
+	VXORPS  Y12, Y12, Y12
+	VMAXPS  Y9, Y12, Y9
+	VXORPS  Y12, Y12, Y12
+	VMAXPS  Y4, Y12, Y4
+	VXORPS  Y12, Y12, Y12
+	VMAXPS  Y10, Y12, Y10
+	VXORPS  Y12, Y12, Y12
+	VMAXPS  Y5, Y12, Y5
+	VXORPS  Y12, Y12, Y12
+	VMAXPS  Y11, Y12, Y11
+	JMP     whole_activated
+
+whole_act2:
+	CMPL         DX, $0x00000002
+	JNE          whole_act3
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y0, Y12, Y0
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y0, Y12, Y0
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y6, Y12, Y6
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y6, Y12, Y6
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y1, Y12, Y1
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y1, Y12, Y1
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y7, Y12, Y7
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y7, Y12, Y7
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y2, Y12, Y2
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y2, Y12, Y2
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y8, Y12, Y8
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y8, Y12, Y8
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y3, Y12, Y3
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y3, Y12, Y3
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y9, Y12, Y9
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y9, Y12, Y9
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y4, Y12, Y4
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y4, Y12, Y4
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y10, Y12, Y10
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y10, Y12, Y10
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y5, Y12, Y5
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y5, Y12, Y5
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y11, Y12, Y11
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y11, Y12, Y11
+	JMP          whole_activated
+
+whole_act3:
+	CMPL         DX, $0x00000003
+	JNE          whole_act4
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y0, Y12
+	VXORPS       Y13, Y13, Y13
+	VMAXPS       Y12, Y13, Y12
+	VBROADCASTSS constant0<>+0(SB), Y13
+	VMINPS       Y12, Y13, Y12
+	VMULPS       Y12, Y0, Y12
+	VBROADCASTSS constant2<>+0(SB), Y0
+	VMULPS       Y0, Y12, Y0
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y6, Y12
+	VXORPS       Y13, Y13, Y13
+	VMAXPS       Y12, Y13, Y12
+	VBROADCASTSS constant0<>+0(SB), Y13
+	VMINPS       Y12, Y13, Y12
+	VMULPS       Y12, Y6, Y12
+	VBROADCASTSS constant2<>+0(SB), Y6
+	VMULPS       Y6, Y12, Y6
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y1, Y12
+	VXORPS       Y13, Y13, Y13
+	VMAXPS       Y12, Y13, Y12
+	VBROADCASTSS constant0<>+0(SB), Y13
+	VMINPS       Y12, Y13, Y12
+	VMULPS       Y12, Y1, Y12
+	VBROADCASTSS constant2<>+0(SB), Y1
+	VMULPS       Y1, Y12, Y1
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y7, Y12
+	VXORPS       Y13, Y13, Y13
+	VMAXPS       Y12, Y13, Y12
+	VBROADCASTSS constant0<>+0(SB), Y13
+	VMINPS       Y12, Y13, Y12
+	VMULPS       Y12, Y7, Y12
+	VBROADCASTSS constant2<>+0(SB), Y7
+	VMULPS       Y7, Y12, Y7
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y2, Y12
+	VXORPS       Y13, Y13, Y13
+	VMAXPS       Y12, Y13, Y12
+	VBROADCASTSS constant0<>+0(SB), Y13
+	VMINPS       Y12, Y13, Y12
+	VMULPS       Y12, Y2, Y12
+	VBROADCASTSS constant2<>+0(SB), Y2
+	VMULPS       Y2, Y12, Y2
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y8, Y12
+	VXORPS       Y13, Y13, Y13
+	VMAXPS       Y12, Y13, Y12
+	VBROADCASTSS constant0<>+0(SB), Y13
+	VMINPS       Y12, Y13, Y12
+	VMULPS       Y12, Y8, Y12
+	VBROADCASTSS constant2<>+0(SB), Y8
+	VMULPS       Y8, Y12, Y8
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y3, Y12
+	VXORPS       Y13, Y13, Y13
+	VMAXPS       Y12, Y13, Y12
+	VBROADCASTSS constant0<>+0(SB), Y13
+	VMINPS       Y12, Y13, Y12
+	VMULPS       Y12, Y3, Y12
+	VBROADCASTSS constant2<>+0(SB), Y3
+	VMULPS       Y3, Y12, Y3
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y9, Y12
+	VXORPS       Y13, Y13, Y13
+	VMAXPS       Y12, Y13, Y12
+	VBROADCASTSS constant0<>+0(SB), Y13
+	VMINPS       Y12, Y13, Y12
+	VMULPS       Y12, Y9, Y12
+	VBROADCASTSS constant2<>+0(SB), Y9
+	VMULPS       Y9, Y12, Y9
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y4, Y12
+	VXORPS       Y13, Y13, Y13
+	VMAXPS       Y12, Y13, Y12
+	VBROADCASTSS constant0<>+0(SB), Y13
+	VMINPS       Y12, Y13, Y12
+	VMULPS       Y12, Y4, Y12
+	VBROADCASTSS constant2<>+0(SB), Y4
+	VMULPS       Y4, Y12, Y4
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y10, Y12
+	VXORPS       Y13, Y13, Y13
+	VMAXPS       Y12, Y13, Y12
+	VBROADCASTSS constant0<>+0(SB), Y13
+	VMINPS       Y12, Y13, Y12
+	VMULPS       Y12, Y10, Y12
+	VBROADCASTSS constant2<>+0(SB), Y10
+	VMULPS       Y10, Y12, Y10
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y5, Y12
+	VXORPS       Y13, Y13, Y13
+	VMAXPS       Y12, Y13, Y12
+	VBROADCASTSS constant0<>+0(SB), Y13
+	VMINPS       Y12, Y13, Y12
+	VMULPS       Y12, Y5, Y12
+	VBROADCASTSS constant2<>+0(SB), Y5
+	VMULPS       Y5, Y12, Y5
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y11, Y12
+	VXORPS       Y13, Y13, Y13
+	VMAXPS       Y12, Y13, Y12
+	VBROADCASTSS constant0<>+0(SB), Y13
+	VMINPS       Y12, Y13, Y12
+	VMULPS       Y12, Y11, Y12
+	VBROADCASTSS constant2<>+0(SB), Y11
+	VMULPS       Y11, Y12, Y11
+	JMP          whole_activated
+
+whole_act4:
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y0, Y0
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y0, Y12, Y0
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y0, Y12, Y0
+	VBROADCASTSS constant2<>+0(SB), Y12
+	VMULPS       Y12, Y0, Y0
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y6, Y6
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y6, Y12, Y6
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y6, Y12, Y6
+	VBROADCASTSS constant2<>+0(SB), Y12
+	VMULPS       Y12, Y6, Y6
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y1, Y1
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y1, Y12, Y1
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y1, Y12, Y1
+	VBROADCASTSS constant2<>+0(SB), Y12
+	VMULPS       Y12, Y1, Y1
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y7, Y7
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y7, Y12, Y7
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y7, Y12, Y7
+	VBROADCASTSS constant2<>+0(SB), Y12
+	VMULPS       Y12, Y7, Y7
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y2, Y2
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y2, Y12, Y2
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y2, Y12, Y2
+	VBROADCASTSS constant2<>+0(SB), Y12
+	VMULPS       Y12, Y2, Y2
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y8, Y8
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y8, Y12, Y8
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y8, Y12, Y8
+	VBROADCASTSS constant2<>+0(SB), Y12
+	VMULPS       Y12, Y8, Y8
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y3, Y3
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y3, Y12, Y3
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y3, Y12, Y3
+	VBROADCASTSS constant2<>+0(SB), Y12
+	VMULPS       Y12, Y3, Y3
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y9, Y9
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y9, Y12, Y9
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y9, Y12, Y9
+	VBROADCASTSS constant2<>+0(SB), Y12
+	VMULPS       Y12, Y9, Y9
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y4, Y4
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y4, Y12, Y4
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y4, Y12, Y4
+	VBROADCASTSS constant2<>+0(SB), Y12
+	VMULPS       Y12, Y4, Y4
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y10, Y10
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y10, Y12, Y10
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y10, Y12, Y10
+	VBROADCASTSS constant2<>+0(SB), Y12
+	VMULPS       Y12, Y10, Y10
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y5, Y5
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y5, Y12, Y5
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y5, Y12, Y5
+	VBROADCASTSS constant2<>+0(SB), Y12
+	VMULPS       Y12, Y5, Y5
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y11, Y11
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y11, Y12, Y11
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y11, Y12, Y11
+	VBROADCASTSS constant2<>+0(SB), Y12
+	VMULPS       Y12, Y11, Y11
+
+whole_activated:
+	MOVQ    y_base+240(FP), DX
+	CMPQ    AX, $0x00000008
+	JNE     whole_store_few
+	MOVQ    (CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Y0, (AX)
+	VMOVUPS Y6, 32(AX)
+	MOVQ    8(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Y1, (AX)
+	VMOVUPS Y7, 32(AX)
+	MOVQ    16(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Y2, (AX)
+	VMOVUPS Y8, 32(AX)
+	MOVQ    24(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Y3, (AX)
+	VMOVUPS Y9, 32(AX)
+	MOVQ    32(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Y4, (AX)
+	VMOVUPS Y10, 32(AX)
+	MOVQ    40(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Y5, (AX)
+	VMOVUPS Y11, 32(AX)
+	JMP     whole_store_end
+
+whole_store_few:
+	MOVQ       $0x00000008, SI
+	SUBQ       AX, SI
+	LEAQ       masks<>+0(SB), AX
+	VMOVUPS    (AX)(SI*4), Y12
+	MOVQ       (CX), AX
+	TESTQ      AX, AX
+	LEAQ       (DX)(AX*4), AX
+	CMOVQLT    BX, AX
+	VMOVUPS    Y0, (AX)
+	VMASKMOVPS Y6, Y12, 32(AX)
+	MOVQ       8(CX), AX
+	TESTQ      AX, AX
+	LEAQ       (DX)(AX*4), AX
+	CMOVQLT    BX, AX
+	VMOVUPS    Y1, (AX)
+	VMASKMOVPS Y7, Y12, 32(AX)
+	MOVQ       16(CX), AX
+	TESTQ      AX, AX
+	LEAQ       (DX)(AX*4), AX
+	CMOVQLT    BX, AX
+	VMOVUPS    Y2, (AX)
+	VMASKMOVPS Y8, Y12, 32(AX)
+	MOVQ       24(CX), AX
+	TESTQ      AX, AX
+	LEAQ       (DX)(AX*4), AX
+	CMOVQLT    BX, AX
+	VMOVUPS    Y3, (AX)
+	VMASKMOVPS Y9, Y12, 32(AX)
+	MOVQ       32(CX), AX
+	TESTQ      AX, AX
+	LEAQ       (DX)(AX*4), AX
+	CMOVQLT    BX, AX
+	VMOVUPS    Y4, (AX)
+	VMASKMOVPS Y10, Y12, 32(AX)
+	MOVQ       40(CX), AX
+	TESTQ      AX, AX
+	LEAQ       (DX)(AX*4), AX
+	CMOVQLT    BX, AX
+	VMOVUPS    Y5, (AX)
+	VMASKMOVPS Y11, Y12, 32(AX)
+
+whole_store_end:
+	ADDQ $0x00000030, outputs_base+288(FP)
+	SUBQ $0x00000001, tiles+0(FP)
+	JGE  whole_tile
+
+whole_end:
+	ADDQ $0x00000001, tiles+0(FP)
+	VZEROUPPER
+	RET
+
+half_pair_begin:
+	SUBQ $0x00000002, tiles+0(FP)
+	JLT  half_pair_end
+
+half_pair_tile:
+	MOVQ       old_base+216(FP), AX
+	MOVQ       outputs_base+288(FP), CX
+	TESTQ      AX, AX
+	JZ         half_pair_expected
+	MOVQ       (CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	MOVQ       8(CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	MOVQ       16(CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	MOVQ       24(CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	MOVQ       32(CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	MOVQ       40(CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	MOVQ       48(CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	MOVQ       56(CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	MOVQ       64(CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	MOVQ       72(CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	MOVQ       80(CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	MOVQ       88(CX), CX
+	TESTQ      CX, CX
+	LEAQ       (AX)(CX*4), CX
+	CMOVQLT    AX, CX
+	PREFETCHT1 (CX)
+
+half_pair_expected:
+	MOVQ    start_base+120(FP), AX
+	VMOVUPS (AX), Y0
+	VMOVAPS Y0, Y1
+	VMOVAPS Y0, Y2
+	VMOVAPS Y0, Y3
+	VMOVAPS Y0, Y4
+	VMOVAPS Y0, Y5
+	VMOVAPS Y0, Y6
+	VMOVAPS Y0, Y7
+	VMOVAPS Y0, Y8
+	VMOVAPS Y0, Y9
+	VMOVAPS Y0, Y10
+	VMOVAPS Y0, Y11
+	MOVQ    panel_base+96(FP), AX
+	MOVQ    AX, (SP)
+	MOVQ    taps+8(FP), AX
+	TESTQ   AX, AX
+	JLE     half_pair_summed
+	MOVQ    AX, 8(SP)
+
+half_pair_tap:
+	MOVQ    x_base+24(FP), AX
+	MOVQ    offsets_base+72(FP), CX
+	MOVQ    taps+8(FP), DX
+	IMUL3Q  $0x00000030, DX, DX
+	MOVQ    (CX), BX
+	TESTQ   BX, BX
+	LEAQ    (AX)(BX*4), BX
+	CMOVQLT zero_base+48(FP), BX
+	MOVQ    8(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (AX)(SI*4), SI
+	CMOVQLT zero_base+48(FP), SI
+	MOVQ    16(CX), DI
+	TESTQ   DI, DI
+	LEAQ    (AX)(DI*4), DI
+	CMOVQLT zero_base+48(FP), DI
+	MOVQ    24(CX), R8
+	TESTQ   R8, R8
+	LEAQ    (AX)(R8*4), R8
+	CMOVQLT zero_base+48(FP), R8
+	MOVQ    32(CX), R9
+	TESTQ   R9, R9
+	LEAQ    (AX)(R9*4), R9
+	CMOVQLT zero_base+48(FP), R9
+	MOVQ    40(CX), R10
+	TESTQ   R10, R10
+	LEAQ    (AX)(R10*4), R10
+	CMOVQLT zero_base+48(FP), R10
+	MOVQ    (CX)(DX*1), R11
+	TESTQ   R11, R11
+	LEAQ    (AX)(R11*4), R11
+	CMOVQLT zero_base+48(FP), R11
+	MOVQ    8(CX)(DX*1), R12
+	TESTQ   R12, R12
+	LEAQ    (AX)(R12*4), R12
+	CMOVQLT zero_base+48(FP), R12
+	MOVQ    16(CX)(DX*1), R13
+	TESTQ   R13, R13
+	LEAQ    (AX)(R13*4), R13
+	CMOVQLT zero_base+48(FP), R13
+	MOVQ    24(CX)(DX*1), R14
+	TESTQ   R14, R14
+	LEAQ    (AX)(R14*4), R14
+	CMOVQLT zero_base+48(FP), R14
+	MOVQ    32(CX)(DX*1), R15
+	TESTQ   R15, R15
+	LEAQ    (AX)(R15*4), R15
+	CMOVQLT zero_base+48(FP), R15
+	MOVQ    40(CX)(DX*1), CX
+	TESTQ   CX, CX
+	LEAQ    (AX)(CX*4), CX
+	CMOVQLT zero_base+48(FP), CX
+	ADDQ    $0x00000030, offsets_base+72(FP)
+	MOVQ    depth+16(FP), AX
+	MOVQ    AX, 16(SP)
+	MOVQ    (SP), AX
+	SUBQ    $0x00000004, 16(SP)
+	JLT     half_pair_rest
+
+half_pair_depth:
+	MOVQ         ahead_base+328(FP), DX
+	PREFETCHT1   (DX)
+	PREFETCHT1   64(DX)
+	PREFETCHT1   128(DX)
+	PREFETCHT1   192(DX)
+	ADDQ         $0x00000100, DX
+	CMPQ         DX, ahead_len+336(FP)
+	CMOVQGT      ahead_len+336(FP), DX
+	MOVQ         DX, ahead_base+328(FP)
+	VMOVUPS      (AX), Y12
+	VBROADCASTSS (BX), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y0, Y0
+	VBROADCASTSS (SI), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y1, Y1
+	VBROADCASTSS (DI), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y2, Y2
+	VBROADCASTSS (R8), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y3, Y3
+	VBROADCASTSS (R9), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y4, Y4
+	VBROADCASTSS (R10), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y5, Y5
+	VBROADCASTSS (R11), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y6, Y6
+	VBROADCASTSS (R12), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y7, Y7
+	VBROADCASTSS (R13), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y8, Y8
+	VBROADCASTSS (R14), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y9, Y9
+	VBROADCASTSS (R15), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y10, Y10
+	VBROADCASTSS (CX), Y13
+	VPMADDWD     Y12, Y13, Y12
+	VPADDD       Y12, Y11, Y11
+	VMOVUPS      64(AX), Y12
+	VBROADCASTSS 4(BX), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y0, Y0
+	VBROADCASTSS 4(SI), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y1, Y1
+	VBROADCASTSS 4(DI), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y2, Y2
+	VBROADCASTSS 4(R8), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y3, Y3
+	VBROADCASTSS 4(R9), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y4, Y4
+	VBROADCASTSS 4(R10), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y5, Y5
+	VBROADCASTSS 4(R11), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y6, Y6
+	VBROADCASTSS 4(R12), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y7, Y7
+	VBROADCASTSS 4(R13), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y8, Y8
+	VBROADCASTSS 4(R14), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y9, Y9
+	VBROADCASTSS 4(R15), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y10, Y10
+	VBROADCASTSS 4(CX), Y13
+	VPMADDWD     Y12, Y13, Y12
+	VPADDD       Y12, Y11, Y11
+	VMOVUPS      128(AX), Y12
+	VBROADCASTSS 8(BX), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y0, Y0
+	VBROADCASTSS 8(SI), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y1, Y1
+	VBROADCASTSS 8(DI), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y2, Y2
+	VBROADCASTSS 8(R8), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y3, Y3
+	VBROADCASTSS 8(R9), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y4, Y4
+	VBROADCASTSS 8(R10), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y5, Y5
+	VBROADCASTSS 8(R11), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y6, Y6
+	VBROADCASTSS 8(R12), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y7, Y7
+	VBROADCASTSS 8(R13), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y8, Y8
+	VBROADCASTSS 8(R14), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y9, Y9
+	VBROADCASTSS 8(R15), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y10, Y10
+	VBROADCASTSS 8(CX), Y13
+	VPMADDWD     Y12, Y13, Y12
+	VPADDD       Y12, Y11, Y11
+	VMOVUPS      192(AX), Y12
+	VBROADCASTSS 12(BX), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y0, Y0
+	VBROADCASTSS 12(SI), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y1, Y1
+	VBROADCASTSS 12(DI), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y2, Y2
+	VBROADCASTSS 12(R8), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y3, Y3
+	VBROADCASTSS 12(R9), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y4, Y4
+	VBROADCASTSS 12(R10), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y5, Y5
+	VBROADCASTSS 12(R11), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y6, Y6
+	VBROADCASTSS 12(R12), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y7, Y7
+	VBROADCASTSS 12(R13), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y8, Y8
+	VBROADCASTSS 12(R14), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y9, Y9
+	VBROADCASTSS 12(R15), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y10, Y10
+	VBROADCASTSS 12(CX), Y13
+	VPMADDWD     Y12, Y13, Y12
+	VPADDD       Y12, Y11, Y11
+	ADDQ         $0x00000010, BX
+	ADDQ         $0x00000010, SI
+	ADDQ         $0x00000010, DI
+	ADDQ         $0x00000010, R8
+	ADDQ         $0x00000010, R9
+	ADDQ         $0x00000010, R10
+	ADDQ         $0x00000010, R11
+	ADDQ         $0x00000010, R12
+	ADDQ         $0x00000010, R13
+	ADDQ         $0x00000010, R14
+	ADDQ         $0x00000010, R15
+	ADDQ         $0x00000010, CX
+	ADDQ         $0x00000100, AX
+	SUBQ         $0x00000004, 16(SP)
+	JGE          half_pair_depth
+
+half_pair_rest:
+	ADDQ $0x00000004, 16(SP)
+	JZ   half_pair_next
+
+half_pair_single:
+	VMOVUPS      (AX), Y12
+	VBROADCASTSS (BX), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y0, Y0
+	VBROADCASTSS (SI), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y1, Y1
+	VBROADCASTSS (DI), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y2, Y2
+	VBROADCASTSS (R8), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y3, Y3
+	VBROADCASTSS (R9), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y4, Y4
+	VBROADCASTSS (R10), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y5, Y5
+	VBROADCASTSS (R11), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y6, Y6
+	VBROADCASTSS (R12), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y7, Y7
+	VBROADCASTSS (R13), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y8, Y8
+	VBROADCASTSS (R14), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y9, Y9
+	VBROADCASTSS (R15), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y10, Y10
+	VBROADCASTSS (CX), Y13
+	VPMADDWD     Y12, Y13, Y12
+	VPADDD       Y12, Y11, Y11
+	ADDQ         $0x00000004, BX
+	ADDQ         $0x00000004, SI
+	ADDQ         $0x00000004, DI
+	ADDQ         $0x00000004, R8
+	ADDQ         $0x00000004, R9
+	ADDQ         $0x00000004, R10
+	ADDQ         $0x00000004, R11
+	ADDQ         $0x00000004, R12
+	ADDQ         $0x00000004, R13
+	ADDQ         $0x00000004, R14
+	ADDQ         $0x00000004, R15
+	ADDQ         $0x00000004, CX
+	ADDQ         $0x00000040, AX
+	DECQ         16(SP)
+	JNZ          half_pair_single
+
+half_pair_next:
+	MOVQ AX, (SP)
+	DECQ 8(SP)
+	JNZ  half_pair_tap
+
+	// Past the table of the second tile.
+	MOVQ   taps+8(FP), AX
+	IMUL3Q $0x00000030, AX, AX
+	ADDQ   AX, offsets_base+72(FP)
+
+half_pair_summed:
+	MOVQ         factors_base+144(FP), AX
+	MOVQ         scales_base+168(FP), CX
+	MOVQ         shift_base+192(FP), DX
+	TESTQ        AX, AX
+	JZ           half_pair_scaled
+	VMOVUPS      (CX), Y12
+	VMOVUPS      (DX), Y13
+	VBROADCASTSS (AX), Y14
+	VMULPS       Y12, Y14, Y14
+	VCVTDQ2PS    Y0, Y0
+	VMULPS       Y14, Y0, Y0
+	VADDPS       Y13, Y0, Y0
+	VBROADCASTSS 4(AX), Y14
+	VMULPS       Y12, Y14, Y14
+	VCVTDQ2PS    Y1, Y1
+	VMULPS       Y14, Y1, Y1
+	VADDPS       Y13, Y1, Y1
+	VBROADCASTSS 8(AX), Y14
+	VMULPS       Y12, Y14, Y14
+	VCVTDQ2PS    Y2, Y2
+	VMULPS       Y14, Y2, Y2
+	VADDPS       Y13, Y2, Y2
+	VBROADCASTSS 12(AX), Y14
+	VMULPS       Y12, Y14, Y14
+	VCVTDQ2PS    Y3, Y3
+	VMULPS       Y14, Y3, Y3
+	VADDPS       Y13, Y3, Y3
+	VBROADCASTSS 16(AX), Y14
+	VMULPS       Y12, Y14, Y14
+	VCVTDQ2PS    Y4, Y4
+	VMULPS       Y14, Y4, Y4
+	VADDPS       Y13, Y4, Y4
+	VBROADCASTSS 20(AX), Y14
+	VMULPS       Y12, Y14, Y14
+	VCVTDQ2PS    Y5, Y5
+	VMULPS       Y14, Y5, Y5
+	VADDPS       Y13, Y5, Y5
+	VBROADCASTSS 24(AX), Y14
+	VMULPS       Y12, Y14, Y14
+	VCVTDQ2PS    Y6, Y6
+	VMULPS       Y14, Y6, Y6
+	VADDPS       Y13, Y6, Y6
+	VBROADCASTSS 28(AX), Y14
+	VMULPS       Y12, Y14, Y14
+	VCVTDQ2PS    Y7, Y7
+	VMULPS       Y14, Y7, Y7
+	VADDPS       Y13, Y7, Y7
+	VBROADCASTSS 32(AX), Y14
+	VMULPS       Y12, Y14, Y14
+	VCVTDQ2PS    Y8, Y8
+	VMULPS       Y14, Y8, Y8
+	VADDPS       Y13, Y8, Y8
+	VBROADCASTSS 36(AX), Y14
+	VMULPS       Y12, Y14, Y14
+	VCVTDQ2PS    Y9, Y9
+	VMULPS       Y14, Y9, Y9
+	VADDPS       Y13, Y9, Y9
+	VBROADCASTSS 40(AX), Y14
+	VMULPS       Y12, Y14, Y14
+	VCVTDQ2PS    Y10, Y10
+	VMULPS       Y14, Y10, Y10
+	VADDPS       Y13, Y10, Y10
+	VBROADCASTSS 44(AX), Y14
+	VMULPS       Y12, Y14, Y14
+	VCVTDQ2PS    Y11, Y11
+	VMULPS       Y14, Y11, Y11
+	VADDPS       Y13, Y11, Y11
+	ADDQ         $0x00000030, factors_base+144(FP)
+
+half_pair_scaled:
+	// How many columns the last part has.
+	MOVQ    cols+312(FP), AX
+	MOVQ    outputs_base+288(FP), CX
+	MOVQ    old_base+216(FP), DX
+	MOVQ    waste_base+264(FP), BX
+	TESTQ   DX, DX
+	JZ      half_pair_added
+	CMPQ    AX, $0x00000008
+	JNE     half_pair_add_few
+	MOVQ    (CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Y12
+	VADDPS  Y12, Y0, Y0
+	MOVQ    8(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Y12
+	VADDPS  Y12, Y1, Y1
+	MOVQ    16(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Y12
+	VADDPS  Y12, Y2, Y2
+	MOVQ    24(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Y12
+	VADDPS  Y12, Y3, Y3
+	MOVQ    32(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Y12
+	VADDPS  Y12, Y4, Y4
+	MOVQ    40(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Y12
+	VADDPS  Y12, Y5, Y5
+	MOVQ    48(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Y12
+	VADDPS  Y12, Y6, Y6
+	MOVQ    56(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Y12
+	VADDPS  Y12, Y7, Y7
+	MOVQ    64(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Y12
+	VADDPS  Y12, Y8, Y8
+	MOVQ    72(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Y12
+	VADDPS  Y12, Y9, Y9
+	MOVQ    80(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Y12
+	VADDPS  Y12, Y10, Y10
+	MOVQ    88(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Y12
+	VADDPS  Y12, Y11, Y11
+	JMP     half_pair_add_end
+
+half_pair_add_few:
+	MOVQ       $0x00000008, SI
+	SUBQ       AX, SI
+	LEAQ       masks<>+0(SB), DI
+	VMOVUPS    (DI)(SI*4), Y12
+	MOVQ       (CX), SI
+	TESTQ      SI, SI
+	LEAQ       (DX)(SI*4), SI
+	CMOVQLT    BX, SI
+	VMASKMOVPS (SI), Y12, Y13
+	VADDPS     Y13, Y0, Y0
+	MOVQ       8(CX), SI
+	TESTQ      SI, SI
+	LEAQ       (DX)(SI*4), SI
+	CMOVQLT    BX, SI
+	VMASKMOVPS (SI), Y12, Y13
+	VADDPS     Y13, Y1, Y1
+	MOVQ       16(CX), SI
+	TESTQ      SI, SI
+	LEAQ       (DX)(SI*4), SI
+	CMOVQLT    BX, SI
+	VMASKMOVPS (SI), Y12, Y13
+	VADDPS     Y13, Y2, Y2
+	MOVQ       24(CX), SI
+	TESTQ      SI, SI
+	LEAQ       (DX)(SI*4), SI
+	CMOVQLT    BX, SI
+	VMASKMOVPS (SI), Y12, Y13
+	VADDPS     Y13, Y3, Y3
+	MOVQ       32(CX), SI
+	TESTQ      SI, SI
+	LEAQ       (DX)(SI*4), SI
+	CMOVQLT    BX, SI
+	VMASKMOVPS (SI), Y12, Y13
+	VADDPS     Y13, Y4, Y4
+	MOVQ       40(CX), SI
+	TESTQ      SI, SI
+	LEAQ       (DX)(SI*4), SI
+	CMOVQLT    BX, SI
+	VMASKMOVPS (SI), Y12, Y13
+	VADDPS     Y13, Y5, Y5
+	MOVQ       48(CX), SI
+	TESTQ      SI, SI
+	LEAQ       (DX)(SI*4), SI
+	CMOVQLT    BX, SI
+	VMASKMOVPS (SI), Y12, Y13
+	VADDPS     Y13, Y6, Y6
+	MOVQ       56(CX), SI
+	TESTQ      SI, SI
+	LEAQ       (DX)(SI*4), SI
+	CMOVQLT    BX, SI
+	VMASKMOVPS (SI), Y12, Y13
+	VADDPS     Y13, Y7, Y7
+	MOVQ       64(CX), SI
+	TESTQ      SI, SI
+	LEAQ       (DX)(SI*4), SI
+	CMOVQLT    BX, SI
+	VMASKMOVPS (SI), Y12, Y13
+	VADDPS     Y13, Y8, Y8
+	MOVQ       72(CX), SI
+	TESTQ      SI, SI
+	LEAQ       (DX)(SI*4), SI
+	CMOVQLT    BX, SI
+	VMASKMOVPS (SI), Y12, Y13
+	VADDPS     Y13, Y9, Y9
+	MOVQ       80(CX), SI
+	TESTQ      SI, SI
+	LEAQ       (DX)(SI*4), SI
+	CMOVQLT    BX, SI
+	VMASKMOVPS (SI), Y12, Y13
+	VADDPS     Y13, Y10, Y10
+	MOVQ       88(CX), SI
+	TESTQ      SI, SI
+	LEAQ       (DX)(SI*4), SI
+	CMOVQLT    BX, SI
+	VMASKMOVPS (SI), Y12, Y12
+	VADDPS     Y12, Y11, Y11
+
+half_pair_add_end:
+half_pair_added:
+	MOVB    act+320(FP), DL
+	MOVBLZX DL, DX
+	TESTL   DX, DX
+	JZ      half_pair_activated
+	CMPL    DX, $0x00000001
+	JNE     half_pair_act2
+	VXORPS  Y12, Y12, Y12
+	VMAXPS  Y0, Y12, Y0
+	VXORPS  Y12, Y12, Y12
+	VMAXPS  Y1, Y12, Y1
+	VXORPS  Y12, Y12, Y12
+	VMAXPS  Y2, Y12, Y2
+	VXORPS  Y12, Y12, Y12
+	VMAXPS  Y3, Y12, Y3
+	VXORPS  Y12, Y12, Y12
+	VMAXPS  Y4, Y12, Y4
+	VXORPS  Y12, Y12, Y12
+	VMAXPS  Y5, Y12, Y5
+	VXORPS  Y12, Y12, Y12
+	VMAXPS  Y6, Y12, Y6
+	VXORPS  Y12, Y12, Y12
+	VMAXPS  Y7, Y12, Y7
+	VXORPS  Y12, Y12, Y12
+	VMAXPS  Y8, Y12, Y8
+	VXORPS  Y12, Y12, Y12
+	VMAXPS  Y9, Y12, Y9
+	VXORPS  Y12, Y12, Y12
+	VMAXPS  Y10, Y12, Y10
+	VXORPS  Y12, Y12, Y12
+	VMAXPS  Y11, Y12, Y11
+	JMP     half_pair_activated
+
+half_pair_act2:
+	CMPL         DX, $0x00000002
+	JNE          half_pair_act3
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y0, Y12, Y0
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y0, Y12, Y0
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y1, Y12, Y1
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y1, Y12, Y1
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y2, Y12, Y2
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y2, Y12, Y2
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y3, Y12, Y3
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y3, Y12, Y3
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y4, Y12, Y4
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y4, Y12, Y4
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y5, Y12, Y5
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y5, Y12, Y5
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y6, Y12, Y6
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y6, Y12, Y6
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y7, Y12, Y7
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y7, Y12, Y7
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y8, Y12, Y8
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y8, Y12, Y8
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y9, Y12, Y9
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y9, Y12, Y9
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y10, Y12, Y10
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y10, Y12, Y10
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y11, Y12, Y11
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y11, Y12, Y11
+	JMP          half_pair_activated
+
+half_pair_act3:
+	CMPL         DX, $0x00000003
+	JNE          half_pair_act4
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y0, Y12
+	VXORPS       Y13, Y13, Y13
+	VMAXPS       Y12, Y13, Y12
+	VBROADCASTSS constant0<>+0(SB), Y13
+	VMINPS       Y12, Y13, Y12
+	VMULPS       Y12, Y0, Y12
+	VBROADCASTSS constant2<>+0(SB), Y0
+	VMULPS       Y0, Y12, Y0
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y1, Y12
+	VXORPS       Y13, Y13, Y13
+	VMAXPS       Y12, Y13, Y12
+	VBROADCASTSS constant0<>+0(SB), Y13
+	VMINPS       Y12, Y13, Y12
+	VMULPS       Y12, Y1, Y12
+	VBROADCASTSS constant2<>+0(SB), Y1
+	VMULPS       Y1, Y12, Y1
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y2, Y12
+	VXORPS       Y13, Y13, Y13
+	VMAXPS       Y12, Y13, Y12
+	VBROADCASTSS constant0<>+0(SB), Y13
+	VMINPS       Y12, Y13, Y12
+	VMULPS       Y12, Y2, Y12
+	VBROADCASTSS constant2<>+0(SB), Y2
+	VMULPS       Y2, Y12, Y2
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y3, Y12
+	VXORPS       Y13, Y13, Y13
+	VMAXPS       Y12, Y13, Y12
+	VBROADCASTSS constant0<>+0(SB), Y13
+	VMINPS       Y12, Y13, Y12
+	VMULPS       Y12, Y3, Y12
+	VBROADCASTSS constant2<>+0(SB), Y3
+	VMULPS       Y3, Y12, Y3
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y4, Y12
+	VXORPS       Y13, Y13, Y13
+	VMAXPS       Y12, Y13, Y12
+	VBROADCASTSS constant0<>+0(SB), Y13
+	VMINPS       Y12, Y13, Y12
+	VMULPS       Y12, Y4, Y12
+	VBROADCASTSS constant2<>+0(SB), Y4
+	VMULPS       Y4, Y12, Y4
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y5, Y12
+	VXORPS       Y13, Y13, Y13
+	VMAXPS       Y12, Y13, Y12
+	VBROADCASTSS constant0<>+0(SB), Y13
+	VMINPS       Y12, Y13, Y12
+	VMULPS       Y12, Y5, Y12
+	VBROADCASTSS constant2<>+0(SB), Y5
+	VMULPS       Y5, Y12, Y5
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y6, Y12
+	VXORPS       Y13, Y13, Y13
+	VMAXPS       Y12, Y13, Y12
+	VBROADCASTSS constant0<>+0(SB), Y13
+	VMINPS       Y12, Y13, Y12
+	VMULPS       Y12, Y6, Y12
+	VBROADCASTSS constant2<>+0(SB), Y6
+	VMULPS       Y6, Y12, Y6
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y7, Y12
+	VXORPS       Y13, Y13, Y13
+	VMAXPS       Y12, Y13, Y12
+	VBROADCASTSS constant0<>+0(SB), Y13
+	VMINPS       Y12, Y13, Y12
+	VMULPS       Y12, Y7, Y12
+	VBROADCASTSS constant2<>+0(SB), Y7
+	VMULPS       Y7, Y12, Y7
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y8, Y12
+	VXORPS       Y13, Y13, Y13
+	VMAXPS       Y12, Y13, Y12
+	VBROADCASTSS constant0<>+0(SB), Y13
+	VMINPS       Y12, Y13, Y12
+	VMULPS       Y12, Y8, Y12
+	VBROADCASTSS constant2<>+0(SB), Y8
+	VMULPS       Y8, Y12, Y8
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y9, Y12
+	VXORPS       Y13, Y13, Y13
+	VMAXPS       Y12, Y13, Y12
+	VBROADCASTSS constant0<>+0(SB), Y13
+	VMINPS       Y12, Y13, Y12
+	VMULPS       Y12, Y9, Y12
+	VBROADCASTSS constant2<>+0(SB), Y9
+	VMULPS       Y9, Y12, Y9
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y10, Y12
+	VXORPS       Y13, Y13, Y13
+	VMAXPS       Y12, Y13, Y12
+	VBROADCASTSS constant0<>+0(SB), Y13
+	VMINPS       Y12, Y13, Y12
+	VMULPS       Y12, Y10, Y12
+	VBROADCASTSS constant2<>+0(SB), Y10
+	VMULPS       Y10, Y12, Y10
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y11, Y12
+	VXORPS       Y13, Y13, Y13
+	VMAXPS       Y12, Y13, Y12
+	VBROADCASTSS constant0<>+0(SB), Y13
+	VMINPS       Y12, Y13, Y12
+	VMULPS       Y12, Y11, Y12
+	VBROADCASTSS constant2<>+0(SB), Y11
+	VMULPS       Y11, Y12, Y11
+	JMP          half_pair_activated
+
+half_pair_act4:
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y0, Y0
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y0, Y12, Y0
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y0, Y12, Y0
+	VBROADCASTSS constant2<>+0(SB), Y12
+	VMULPS       Y12, Y0, Y0
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y1, Y1
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y1, Y12, Y1
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y1, Y12, Y1
+	VBROADCASTSS constant2<>+0(SB), Y12
+	VMULPS       Y12, Y1, Y1
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y2, Y2
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y2, Y12, Y2
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y2, Y12, Y2
+	VBROADCASTSS constant2<>+0(SB), Y12
+	VMULPS       Y12, Y2, Y2
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y3, Y3
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y3, Y12, Y3
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y3, Y12, Y3
+	VBROADCASTSS constant2<>+0(SB), Y12
+	VMULPS       Y12, Y3, Y3
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y4, Y4
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y4, Y12, Y4
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y4, Y12, Y4
+	VBROADCASTSS constant2<>+0(SB), Y12
+	VMULPS       Y12, Y4, Y4
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y5, Y5
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y5, Y12, Y5
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y5, Y12, Y5
+	VBROADCASTSS constant2<>+0(SB), Y12
+	VMULPS       Y12, Y5, Y5
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y6, Y6
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y6, Y12, Y6
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y6, Y12, Y6
+	VBROADCASTSS constant2<>+0(SB), Y12
+	VMULPS       Y12, Y6, Y6
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y7, Y7
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y7, Y12, Y7
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y7, Y12, Y7
+	VBROADCASTSS constant2<>+0(SB), Y12
+	VMULPS       Y12, Y7, Y7
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y8, Y8
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y8, Y12, Y8
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y8, Y12, Y8
+	VBROADCASTSS constant2<>+0(SB), Y12
+	VMULPS       Y12, Y8, Y8
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y9, Y9
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y9, Y12, Y9
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y9, Y12, Y9
+	VBROADCASTSS constant2<>+0(SB), Y12
+	VMULPS       Y12, Y9, Y9
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y10, Y10
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y10, Y12, Y10
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y10, Y12, Y10
+	VBROADCASTSS constant2<>+0(SB), Y12
+	VMULPS       Y12, Y10, Y10
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y11, Y11
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y11, Y12, Y11
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y11, Y12, Y11
+	VBROADCASTSS constant2<>+0(SB), Y12
+	VMULPS       Y12, Y11, Y11
+
+half_pair_activated:
+	MOVQ    y_base+240(FP), DX
+	CMPQ    AX, $0x00000008
+	JNE     half_pair_store_few
+	MOVQ    (CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Y0, (AX)
+	MOVQ    8(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Y1, (AX)
+	MOVQ    16(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Y2, (AX)
+	MOVQ    24(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Y3, (AX)
+	MOVQ    32(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Y4, (AX)
+	MOVQ    40(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Y5, (AX)
+	MOVQ    48(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Y6, (AX)
+	MOVQ    56(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Y7, (AX)
+	MOVQ    64(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Y8, (AX)
+	MOVQ    72(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Y9, (AX)
+	MOVQ    80(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Y10, (AX)
+	MOVQ    88(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Y11, (AX)
+	JMP     half_pair_store_end
+
+half_pair_store_few:
+	MOVQ       $0x00000008, SI
+	SUBQ       AX, SI
+	LEAQ       masks<>+0(SB), AX
+	VMOVUPS    (AX)(SI*4), Y12
+	MOVQ       (CX), AX
+	TESTQ      AX, AX
+	LEAQ       (DX)(AX*4), AX
+	CMOVQLT    BX, AX
+	VMASKMOVPS Y0, Y12, (AX)
+	MOVQ       8(CX), AX
+	TESTQ      AX, AX
+	LEAQ       (DX)(AX*4), AX
+	CMOVQLT    BX, AX
+	VMASKMOVPS Y1, Y12, (AX)
+	MOVQ       16(CX), AX
+	TESTQ      AX, AX
+	LEAQ       (DX)(AX*4), AX
+	CMOVQLT    BX, AX
+	VMASKMOVPS Y2, Y12, (AX)
+	MOVQ       24(CX), AX
+	TESTQ      AX, AX
+	LEAQ       (DX)(AX*4), AX
+	CMOVQLT    BX, AX
+	VMASKMOVPS Y3, Y12, (AX)
+	MOVQ       32(CX), AX
+	TESTQ      AX, AX
+	LEAQ       (DX)(AX*4), AX
+	CMOVQLT    BX, AX
+	VMASKMOVPS Y4, Y12, (AX)
+	MOVQ       40(CX), AX
+	TESTQ      AX, AX
+	LEAQ       (DX)(AX*4), AX
+	CMOVQLT    BX, AX
+	VMASKMOVPS Y5, Y12, (AX)
+	MOVQ       48(CX), AX
+	TESTQ      AX, AX
+	LEAQ       (DX)(AX*4), AX
+	CMOVQLT    BX, AX
+	VMASKMOVPS Y6, Y12, (AX)
+	MOVQ       56(CX), AX
+	TESTQ      AX, AX
+	LEAQ       (DX)(AX*4), AX
+	CMOVQLT    BX, AX
+	VMASKMOVPS Y7, Y12, (AX)
+	MOVQ       64(CX), AX
+	TESTQ      AX, AX
+	LEAQ       (DX)(AX*4), AX
+	CMOVQLT    BX, AX
+	VMASKMOVPS Y8, Y12, (AX)
+	MOVQ       72(CX), AX
+	TESTQ      AX, AX
+	LEAQ       (DX)(AX*4), AX
+	CMOVQLT    BX, AX
+	VMASKMOVPS Y9, Y12, (AX)
+	MOVQ       80(CX), AX
+	TESTQ      AX, AX
+	LEAQ       (DX)(AX*4), AX
+	CMOVQLT    BX, AX
+	VMASKMOVPS Y10, Y12, (AX)
+	MOVQ       88(CX), AX
+	TESTQ      AX, AX
+	LEAQ       (DX)(AX*4), AX
+	CMOVQLT    BX, AX
+	VMASKMOVPS Y11, Y12, (AX)
+
+half_pair_store_end:
+	ADDQ $0x00000060, outputs_base+288(FP)
+	SUBQ $0x00000002, tiles+0(FP)
+	JGE  half_pair_tile
+
+half_pair_end:
+	ADDQ $0x00000002, tiles+0(FP)
+	SUBQ $0x00000001, tiles+0(FP)
+	JLT  half_end
+
+half_tile:
+	MOVQ       old_base+216(FP), AX
+	MOVQ       outputs_base+288(FP), CX
+	TESTQ      AX, AX
+	JZ         half_expected
+	MOVQ       (CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	MOVQ       8(CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	MOVQ       16(CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	MOVQ       24(CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	MOVQ       32(CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	MOVQ       40(CX), CX
+	TESTQ      CX, CX
+	LEAQ       (AX)(CX*4), CX
+	CMOVQLT    AX, CX
+	PREFETCHT1 (CX)
+
+half_expected:
+	MOVQ    start_base+120(FP), AX
+	VMOVUPS (AX), Y0
+	VMOVAPS Y0, Y1
+	VMOVAPS Y0, Y2
+	VMOVAPS Y0, Y3
+	VMOVAPS Y0, Y4
+	VMOVAPS Y0, Y5
+	MOVQ    panel_base+96(FP), AX
+	MOVQ    AX, (SP)
+	MOVQ    taps+8(FP), AX
+	TESTQ   AX, AX
+	JLE     half_summed
+	MOVQ    AX, 8(SP)
+
+half_tap:
+	MOVQ    x_base+24(FP), AX
+	MOVQ    offsets_base+72(FP), CX
+	MOVQ    (CX), DX
+	TESTQ   DX, DX
+	LEAQ    (AX)(DX*4), DX
+	CMOVQLT zero_base+48(FP), DX
+	MOVQ    8(CX), BX
+	TESTQ   BX, BX
+	LEAQ    (AX)(BX*4), BX
+	CMOVQLT zero_base+48(FP), BX
+	MOVQ    16(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (AX)(SI*4), SI
+	CMOVQLT zero_base+48(FP), SI
+	MOVQ    24(CX), DI
+	TESTQ   DI, DI
+	LEAQ    (AX)(DI*4), DI
+	CMOVQLT zero_base+48(FP), DI
+	MOVQ    32(CX), R8
+	TESTQ   R8, R8
+	LEAQ    (AX)(R8*4), R8
+	CMOVQLT zero_base+48(FP), R8
+	MOVQ    40(CX), CX
+	TESTQ   CX, CX
+	LEAQ    (AX)(CX*4), CX
+	CMOVQLT zero_base+48(FP), CX
+	ADDQ    $0x00000030, offsets_base+72(FP)
+	MOVQ    depth+16(FP), AX
+	MOVQ    AX, 16(SP)
+	MOVQ    (SP), AX
+	SUBQ    $0x00000004, 16(SP)
+	JLT     half_rest
+
+half_depth:
+	MOVQ         ahead_base+328(FP), R9
+	PREFETCHT1   (R9)
+	PREFETCHT1   64(R9)
+	ADDQ         $0x00000080, R9
+	CMPQ         R9, ahead_len+336(FP)
+	CMOVQGT      ahead_len+336(FP), R9
+	MOVQ         R9, ahead_base+328(FP)
+	VMOVUPS      (AX), Y6
+	VBROADCASTSS (DX), Y7
+	VPMADDWD     Y6, Y7, Y7
+	VPADDD       Y7, Y0, Y0
+	VBROADCASTSS (BX), Y7
+	VPMADDWD     Y6, Y7, Y7
+	VPADDD       Y7, Y1, Y1
+	VBROADCASTSS (SI), Y7
+	VPMADDWD     Y6, Y7, Y7
+	VPADDD       Y7, Y2, Y2
+	VBROADCASTSS (DI), Y7
+	VPMADDWD     Y6, Y7, Y7
+	VPADDD       Y7, Y3, Y3
+	VBROADCASTSS (R8), Y7
+	VPMADDWD     Y6, Y7, Y7
+	VPADDD       Y7, Y4, Y4
+	VBROADCASTSS (CX), Y7
+	VPMADDWD     Y6, Y7, Y6
+	VPADDD       Y6, Y5, Y5
+	VMOVUPS      64(AX), Y6
+	VBROADCASTSS 4(DX), Y7
+	VPMADDWD     Y6, Y7, Y7
+	VPADDD       Y7, Y0, Y0
+	VBROADCASTSS 4(BX), Y7
+	VPMADDWD     Y6, Y7, Y7
+	VPADDD       Y7, Y1, Y1
+	VBROADCASTSS 4(SI), Y7
+	VPMADDWD     Y6, Y7, Y7
+	VPADDD       Y7, Y2, Y2
+	VBROADCASTSS 4(DI), Y7
+	VPMADDWD     Y6, Y7, Y7
+	VPADDD       Y7, Y3, Y3
+	VBROADCASTSS 4(R8), Y7
+	VPMADDWD     Y6, Y7, Y7
+	VPADDD       Y7, Y4, Y4
+	VBROADCASTSS 4(CX), Y7
+	VPMADDWD     Y6, Y7, Y6
+	VPADDD       Y6, Y5, Y5
+	VMOVUPS      128(AX), Y6
+	VBROADCASTSS 8(DX), Y7
+	VPMADDWD     Y6, Y7, Y7
+	VPADDD       Y7, Y0, Y0
+	VBROADCASTSS 8(BX), Y7
+	VPMADDWD     Y6, Y7, Y7
+	VPADDD       Y7, Y1, Y1
+	VBROADCASTSS 8(SI), Y7
+	VPMADDWD     Y6, Y7, Y7
+	VPADDD       Y7, Y2, Y2
+	VBROADCASTSS 8(DI), Y7
+	VPMADDWD     Y6, Y7, Y7
+	VPADDD       Y7, Y3, Y3
+	VBROADCASTSS 8(R8), Y7
+	VPMADDWD     Y6, Y7, Y7
+	VPADDD       Y7, Y4, Y4
+	VBROADCASTSS 8(CX), Y7
+	VPMADDWD     Y6, Y7, Y6
+	VPADDD       Y6, Y5, Y5
+	VMOVUPS      192(AX), Y6
+	VBROADCASTSS 12(DX), Y7
+	VPMADDWD     Y6, Y7, Y7
+	VPADDD       Y7, Y0, Y0
+	VBROADCASTSS 12(BX), Y7
+	VPMADDWD     Y6, Y7, Y7
+	VPADDD       Y7, Y1, Y1
+	VBROADCASTSS 12(SI), Y7
+	VPMADDWD     Y6, Y7, Y7
+	VPADDD       Y7, Y2, Y2
+	VBROADCASTSS 12(DI), Y7
+	VPMADDWD     Y6, Y7, Y7
+	VPADDD       Y7, Y3, Y3
+	VBROADCASTSS 12(R8), Y7
+	VPMADDWD     Y6, Y7, Y7
+	VPADDD       Y7, Y4, Y4
+	VBROADCASTSS 12(CX), Y7
+	VPMADDWD     Y6, Y7, Y6
+	VPADDD       Y6, Y5, Y5
+	ADDQ         $0x00000010, DX
+	ADDQ         $0x00000010, BX
+	ADDQ         $0x00000010, SI
+	ADDQ         $0x00000010, DI
+	ADDQ         $0x00000010, R8
+	ADDQ         $0x00000010, CX
+	ADDQ         $0x00000100, AX
+	SUBQ         $0x00000004, 16(SP)
+	JGE          half_depth
+
+half_rest:
+	ADDQ $0x00000004, 16(SP)
+	JZ   half_next
+
+half_single:
+	VMOVUPS      (AX), Y6
+	VBROADCASTSS (DX), Y7
+	VPMADDWD     Y6, Y7, Y7
+	VPADDD       Y7, Y0, Y0
+	VBROADCASTSS (BX), Y7
+	VPMADDWD     Y6, Y7, Y7
+	VPADDD       Y7, Y1, Y1
+	VBROADCASTSS (SI), Y7
+	VPMADDWD     Y6, Y7, Y7
+	VPADDD       Y7, Y2, Y2
+	VBROADCASTSS (DI), Y7
+	VPMADDWD     Y6, Y7, Y7
+	VPADDD       Y7, Y3, Y3
+	VBROADCASTSS (R8), Y7
+	VPMADDWD     Y6, Y7, Y7
+	VPADDD       Y7, Y4, Y4
+	VBROADCASTSS (CX), Y7
+	VPMADDWD     Y6, Y7, Y6
+	VPADDD       Y6, Y5, Y5
+	ADDQ         $0x00000004, DX
+	ADDQ         $0x00000004, BX
+	ADDQ         $0x00000004, SI
+	ADDQ         $0x00000004, DI
+	ADDQ         $0x00000004, R8
+	ADDQ         $0x00000004, CX
+	ADDQ         $0x00000040, AX
+	DECQ         16(SP)
+	JNZ          half_single
+
+half_next:
+	MOVQ AX, (SP)
+	DECQ 8(SP)
+	JNZ  half_tap
+
+half_summed:
+	MOVQ         factors_base+144(FP), AX
+	MOVQ         scales_base+168(FP), CX
+	MOVQ         shift_base+192(FP), DX
+	TESTQ        AX, AX
+	JZ           half_scaled
+	VMOVUPS      (CX), Y6
+	VMOVUPS      (DX), Y7
+	VBROADCASTSS (AX), Y8
+	VMULPS       Y6, Y8, Y8
+	VCVTDQ2PS    Y0, Y0
+	VMULPS       Y8, Y0, Y0
+	VADDPS       Y7, Y0, Y0
+	VBROADCASTSS 4(AX), Y8
+	VMULPS       Y6, Y8, Y8
+	VCVTDQ2PS    Y1, Y1
+	VMULPS       Y8, Y1, Y1
+	VADDPS       Y7, Y1, Y1
+	VBROADCASTSS 8(AX), Y8
+	VMULPS       Y6, Y8, Y8
+	VCVTDQ2PS    Y2, Y2
+	VMULPS       Y8, Y2, Y2
+	VADDPS       Y7, Y2, Y2
+	VBROADCASTSS 12(AX), Y8
+	VMULPS       Y6, Y8, Y8
+	VCVTDQ2PS    Y3, Y3
+	VMULPS       Y8, Y3, Y3
+	VADDPS       Y7, Y3, Y3
+	VBROADCASTSS 16(AX), Y8
+	VMULPS       Y6, Y8, Y8
+	VCVTDQ2PS    Y4, Y4
+	VMULPS       Y8, Y4, Y4
+	VADDPS       Y7, Y4, Y4
+	VBROADCASTSS 20(AX), Y8
+	VMULPS       Y6, Y8, Y8
+	VCVTDQ2PS    Y5, Y5
+	VMULPS       Y8, Y5, Y5
+	VADDPS       Y7, Y5, Y5
+	ADDQ         $0x00000018, factors_base+144(FP)
+
+half_scaled:
+	// How many columns the last part has.
+	MOVQ    cols+312(FP), AX
+	MOVQ    outputs_base+288(FP), CX
+	MOVQ    old_base+216(FP), DX
+	MOVQ    waste_base+264(FP), BX
+	TESTQ   DX, DX
+	JZ      half_added
+	CMPQ    AX, $0x00000008
+	JNE     half_add_few
+	MOVQ    (CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Y6
+	VADDPS  Y6, Y0, Y0
+	MOVQ    8(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Y6
+	VADDPS  Y6, Y1, Y1
+	MOVQ    16(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Y6
+	VADDPS  Y6, Y2, Y2
+	MOVQ    24(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Y6
+	VADDPS  Y6, Y3, Y3
+	MOVQ    32(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Y6
+	VADDPS  Y6, Y4, Y4
+	MOVQ    40(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Y6
+	VADDPS  Y6, Y5, Y5
+	JMP     half_add_end
+
+half_add_few:
+	MOVQ       $0x00000008, SI
+	SUBQ       AX, SI
+	LEAQ       masks<>+0(SB), DI
+	VMOVUPS    (DI)(SI*4), Y6
+	MOVQ       (CX), SI
+	TESTQ      SI, SI
+	LEAQ       (DX)(SI*4), SI
+	CMOVQLT    BX, SI
+	VMASKMOVPS (SI), Y6, Y7
+	VADDPS     Y7, Y0, Y0
+	MOVQ       8(CX), SI
+	TESTQ      SI, SI
+	LEAQ       (DX)(SI*4), SI
+	CMOVQLT    BX, SI
+	VMASKMOVPS (SI), Y6, Y7
+	VADDPS     Y7, Y1, Y1
+	MOVQ       16(CX), SI
+	TESTQ      SI, SI
+	LEAQ       (DX)(SI*4), SI
+	CMOVQLT    BX, SI
+	VMASKMOVPS (SI), Y6, Y7
+	VADDPS     Y7, Y2, Y2
+	MOVQ       24(CX), SI
+	TESTQ      SI, SI
+	LEAQ       (DX)(SI*4), SI
+	CMOVQLT    BX, SI
+	VMASKMOVPS (SI), Y6, Y7
+	VADDPS     Y7, Y3, Y3
+	MOVQ       32(CX), SI
+	TESTQ      SI, SI
+	LEAQ       (DX)(SI*4), SI
+	CMOVQLT    BX, SI
+	VMASKMOVPS (SI), Y6, Y7
+	VADDPS     Y7, Y4, Y4
+	MOVQ       40(CX), SI
+	TESTQ      SI, SI
+	LEAQ       (DX)(SI*4), SI
+	CMOVQLT    BX, SI
+	VMASKMOVPS (SI), Y6, Y6
+	VADDPS     Y6, Y5, Y5
+
+half_add_end:
+half_added:
+	MOVB    act+320(FP), DL
+	MOVBLZX DL, DX
+	TESTL   DX, DX
+	JZ      half_activated
+	CMPL    DX, $0x00000001
+	JNE     half_act2
+	VXORPS  Y6, Y6, Y6
+	VMAXPS  Y0, Y6, Y0
+	VXORPS  Y6, Y6, Y6
+	VMAXPS  Y1, Y6, Y1
+	VXORPS  Y6, Y6, Y6
+	VMAXPS  Y2, Y6, Y2
+	VXORPS  Y6, Y6, Y6
+	VMAXPS  Y3, Y6, Y3
+	VXORPS  Y6, Y6, Y6
+	VMAXPS  Y4, Y6, Y4
+	VXORPS  Y6, Y6, Y6
+	VMAXPS  Y5, Y6, Y5
+	JMP     half_activated
+
+half_act2:
+	CMPL         DX, $0x00000002
+	JNE          half_act3
+	VXORPS       Y6, Y6, Y6
+	VMAXPS       Y0, Y6, Y0
+	VBROADCASTSS constant0<>+0(SB), Y6
+	VMINPS       Y0, Y6, Y0
+	VXORPS       Y6, Y6, Y6
+	VMAXPS       Y1, Y6, Y1
+	VBROADCASTSS constant0<>+0(SB), Y6
+	VMINPS       Y1, Y6, Y1
+	VXORPS       Y6, Y6, Y6
+	VMAXPS       Y2, Y6, Y2
+	VBROADCASTSS constant0<>+0(SB), Y6
+	VMINPS       Y2, Y6, Y2
+	VXORPS       Y6, Y6, Y6
+	VMAXPS       Y3, Y6, Y3
+	VBROADCASTSS constant0<>+0(SB), Y6
+	VMINPS       Y3, Y6, Y3
+	VXORPS       Y6, Y6, Y6
+	VMAXPS       Y4, Y6, Y4
+	VBROADCASTSS constant0<>+0(SB), Y6
+	VMINPS       Y4, Y6, Y4
+	VXORPS       Y6, Y6, Y6
+	VMAXPS       Y5, Y6, Y5
+	VBROADCASTSS constant0<>+0(SB), Y6
+	VMINPS       Y5, Y6, Y5
+	JMP          half_activated
+
+half_act3:
+	CMPL         DX, $0x00000003
+	JNE          half_act4
+	VBROADCASTSS constant1<>+0(SB), Y6
+	VADDPS       Y6, Y0, Y6
+	VXORPS       Y7, Y7, Y7
+	VMAXPS       Y6, Y7, Y6
+	VBROADCASTSS constant0<>+0(SB), Y7
+	VMINPS       Y6, Y7, Y6
+	VMULPS       Y6, Y0, Y6
+	VBROADCASTSS constant2<>+0(SB), Y0
+	VMULPS       Y0, Y6, Y0
+	VBROADCASTSS constant1<>+0(SB), Y6
+	VADDPS       Y6, Y1, Y6
+	VXORPS       Y7, Y7, Y7
+	VMAXPS       Y6, Y7, Y6
+	VBROADCASTSS constant0<>+0(SB), Y7
+	VMINPS       Y6, Y7, Y6
+	VMULPS       Y6, Y1, Y6
+	VBROADCASTSS constant2<>+0(SB), Y1
+	VMULPS       Y1, Y6, Y1
+	VBROADCASTSS constant1<>+0(SB), Y6
+	VADDPS       Y6, Y2, Y6
+	VXORPS       Y7, Y7, Y7
+	VMAXPS       Y6, Y7, Y6
+	VBROADCASTSS constant0<>+0(SB), Y7
+	VMINPS       Y6, Y7, Y6
+	VMULPS       Y6, Y2, Y6
+	VBROADCASTSS constant2<>+0(SB), Y2
+	VMULPS       Y2, Y6, Y2
+	VBROADCASTSS constant1<>+0(SB), Y6
+	VADDPS       Y6, Y3, Y6
+	VXORPS       Y7, Y7, Y7
+	VMAXPS       Y6, Y7, Y6
+	VBROADCASTSS constant0<>+0(SB), Y7
+	VMINPS       Y6, Y7, Y6
+	VMULPS       Y6, Y3, Y6
+	VBROADCASTSS constant2<>+0(SB), Y3
+	VMULPS       Y3, Y6, Y3
+	VBROADCASTSS constant1<>+0(SB), Y6
+	VADDPS       Y6, Y4, Y6
+	VXORPS       Y7, Y7, Y7
+	VMAXPS       Y6, Y7, Y6
+	VBROADCASTSS constant0<>+0(SB), Y7
+	VMINPS       Y6, Y7, Y6
+	VMULPS       Y6, Y4, Y6
+	VBROADCASTSS constant2<>+0(SB), Y4
+	VMULPS       Y4, Y6, Y4
+	VBROADCASTSS constant1<>+0(SB), Y6
+	VADDPS       Y6, Y5, Y6
+	VXORPS       Y7, Y7, Y7
+	VMAXPS       Y6, Y7, Y6
+	VBROADCASTSS constant0<>+0(SB), Y7
+	VMINPS       Y6, Y7, Y6
+	VMULPS       Y6, Y5, Y6
+	VBROADCASTSS constant2<>+0(SB), Y5
+	VMULPS       Y5, Y6, Y5
+	JMP          half_activated
+
+half_act4:
+	VBROADCASTSS constant1<>+0(SB), Y6
+	VADDPS       Y6, Y0, Y0
+	VXORPS       Y6, Y6, Y6
+	VMAXPS       Y0, Y6, Y0
+	VBROADCASTSS constant0<>+0(SB), Y6
+	VMINPS       Y0, Y6, Y0
+	VBROADCASTSS constant2<>+0(SB), Y6
+	VMULPS       Y6, Y0, Y0
+	VBROADCASTSS constant1<>+0(SB), Y6
+	VADDPS       Y6, Y1, Y1
+	VXORPS       Y6, Y6, Y6
+	VMAXPS       Y1, Y6, Y1
+	VBROADCASTSS constant0<>+0(SB), Y6
+	VMINPS       Y1, Y6, Y1
+	VBROADCASTSS constant2<>+0(SB), Y6
+	VMULPS       Y6, Y1, Y1
+	VBROADCASTSS constant1<>+0(SB), Y6
+	VADDPS       Y6, Y2, Y2
+	VXORPS       Y6, Y6, Y6
+	VMAXPS       Y2, Y6, Y2
+	VBROADCASTSS constant0<>+0(SB), Y6
+	VMINPS       Y2, Y6, Y2
+	VBROADCASTSS constant2<>+0(SB), Y6
+	VMULPS       Y6, Y2, Y2
+	VBROADCASTSS constant1<>+0(SB), Y6
+	VADDPS       Y6, Y3, Y3
+	VXORPS       Y6, Y6, Y6
+	VMAXPS       Y3, Y6, Y3
+	VBROADCASTSS constant0<>+0(SB), Y6
+	VMINPS       Y3, Y6, Y3
+	VBROADCASTSS constant2<>+0(SB), Y6
+	VMULPS       Y6, Y3, Y3
+	VBROADCASTSS constant1<>+0(SB), Y6
+	VADDPS       Y6, Y4, Y4
+	VXORPS       Y6, Y6, Y6
+	VMAXPS       Y4, Y6, Y4
+	VBROADCASTSS constant0<>+0(SB), Y6
+	VMINPS       Y4, Y6, Y4
+	VBROADCASTSS constant2<>+0(SB), Y6
+	VMULPS       Y6, Y4, Y4
+	VBROADCASTSS constant1<>+0(SB), Y6
+	VADDPS       Y6, Y5, Y5
+	VXORPS       Y6, Y6, Y6
+	VMAXPS       Y5, Y6, Y5
+	VBROADCASTSS constant0<>+0(SB), Y6
+	VMINPS       Y5, Y6, Y5
+	VBROADCASTSS constant2<>+0(SB), Y6
+	VMULPS       Y6, Y5, Y5
+
+half_activated:
+	MOVQ    y_base+240(FP), DX
+	CMPQ    AX, $0x00000008
+	JNE     half_store_few
+	MOVQ    (CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Y0, (AX)
+	MOVQ    8(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Y1, (AX)
+	MOVQ    16(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Y2, (AX)
+	MOVQ    24(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Y3, (AX)
+	MOVQ    32(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Y4, (AX)
+	MOVQ    40(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Y5, (AX)
+	JMP     half_store_end
+
+half_store_few:
+	MOVQ       $0x00000008, SI
+	SUBQ       AX, SI
+	LEAQ       masks<>+0(SB), AX
+	VMOVUPS    (AX)(SI*4), Y6
+	MOVQ       (CX), AX
+	TESTQ      AX, AX
+	LEAQ       (DX)(AX*4), AX
+	CMOVQLT    BX, AX
+	VMASKMOVPS Y0, Y6, (AX)
+	MOVQ       8(CX), AX
+	TESTQ      AX, AX
+	LEAQ       (DX)(AX*4), AX
+	CMOVQLT    BX, AX
+	VMASKMOVPS Y1, Y6, (AX)
+	MOVQ       16(CX), AX
+	TESTQ      AX, AX
+	LEAQ       (DX)(AX*4), AX
+	CMOVQLT    BX, AX
+	VMASKMOVPS Y2, Y6, (AX)
+	MOVQ       24(CX), AX
+	TESTQ      AX, AX
+	LEAQ       (DX)(AX*4), AX
+	CMOVQLT    BX, AX
+	VMASKMOVPS Y3, Y6, (AX)
+	MOVQ       32(CX), AX
+	TESTQ      AX, AX
+	LEAQ       (DX)(AX*4), AX
+	CMOVQLT    BX, AX
+	VMASKMOVPS Y4, Y6, (AX)
+	MOVQ       40(CX), AX
+	TESTQ      AX, AX
+	LEAQ       (DX)(AX*4), AX
+	CMOVQLT    BX, AX
+	VMASKMOVPS Y5, Y6, (AX)
+
+half_store_end:
+	ADDQ $0x00000030, outputs_base+288(FP)
+	SUBQ $0x00000001, tiles+0(FP)
+	JGE  half_tile
+
+half_end:
+	ADDQ $0x00000001, tiles+0(FP)
+	VZEROUPPER
+	RET
+
+// func largestBitsAVX2(x []float32) uint32
+// Requires: AVX, AVX2
+TEXT ·largestBitsAVX2(SB), NOSPLIT, $0-28
+	VXORPS Y0, Y0, Y0
+	MOVQ   x_base+0(FP), AX
+	MOVQ   x_len+8(FP), CX
+
+values_by4:
+	CMPQ    CX, $0x00000020
+	JLT     values_by4_end
+	VMOVUPS (AX), Y1
+
+	// Twice the bits: the sign leaves.
+	VPADDD  Y1, Y1, Y1
+	VPMAXUD Y1, Y0, Y0
+	VMOVUPS 32(AX), Y1
+
+	// Twice the bits: the sign leaves.
+	VPADDD  Y1, Y1, Y1
+	VPMAXUD Y1, Y0, Y0
+	VMOVUPS 64(AX), Y1
+
+	// Twice the bits: the sign leaves.
+	VPADDD  Y1, Y1, Y1
+	VPMAXUD Y1, Y0, Y0
+	VMOVUPS 96(AX), Y1
+
+	// Twice the bits: the sign leaves.
+	VPADDD  Y1, Y1, Y1
+	VPMAXUD Y1, Y0, Y0
+	ADDQ    $0x00000080, AX
+	SUBQ    $0x00000020, CX
+	JMP     values_by4
+
+values_by4_end:
+values_by1:
+	CMPQ    CX, $0x00000008
+	JLT     values_by1_end
+	VMOVUPS (AX), Y1
+
+	// Twice the bits: the sign leaves.
+	VPADDD  Y1, Y1, Y1
+	VPMAXUD Y1, Y0, Y0
+	ADDQ    $0x00000020, AX
+	SUBQ    $0x00000008, CX
+	JMP     values_by1
+
+values_by1_end:
+	TESTQ      CX, CX
+	JZ         values_end
+	MOVQ       $0x00000008, DX
+	SUBQ       CX, DX
+	LEAQ       masks<>+0(SB), CX
+	VMOVUPS    (CX)(DX*4), Y1
+	VMASKMOVPS (AX), Y1, Y1
+
+	// Twice the bits: the sign leaves.
+	VPADDD  Y1, Y1, Y1
+	VPMAXUD Y1, Y0, Y0
+
+values_end:
+	VEXTRACTI128 $0x01, Y0, X1
+	VPMAXUD      X1, X0, X0
+	VPSHUFD      $0x4e, X0, X1
+	VPMAXUD      X1, X0, X0
+	VPSHUFD      $0xb1, X0, X1
+	VPMAXUD      X1, X0, X0
+	VMOVD        X0, AX
+	SHRL         $0x01, AX
+	MOVL         AX, ret+24(FP)
+	VZEROUPPER
+	RET
+
+// func toInt16AVX2(dst []int16, x []float32, factor float32)
+// Requires: AVX, AVX2
+TEXT ·toInt16AVX2(SB), NOSPLIT, $0-52
+	VBROADCASTSS factor+48(FP), Y0
+	MOVQ         dst_base+0(FP), AX
+	MOVQ         x_base+24(FP), CX
+	MOVQ         x_len+32(FP), DX
+	SUBQ         $0x00000010, DX
+	JLT          end
+
+loop:
+	VMULPS    (CX), Y0, Y1
+	VCVTPS2DQ Y1, Y1
+	VMULPS    32(CX), Y0, Y2
+	VCVTPS2DQ Y2, Y2
+	VPACKSSDW Y2, Y1, Y1
+	VPERMQ    $0xd8, Y1, Y1
+	VMOVDQU   Y1, (AX)
+	ADDQ      $0x00000020, AX
+	ADDQ      $0x00000040, CX
+	SUBQ      $0x00000010, DX
+	JGE       loop
+
+end:
+	VZEROUPPER
+	RET
+
+// func toInt8AVX2(dst []uint8, x []float32, factor float32, offset uint8)
+// Requires: AVX, AVX2
+TEXT ·toInt8AVX2(SB), NOSPLIT, $0-53
+	VBROADCASTSS factor+48(FP), Y0
+	MOVBLZX      offset+52(FP), AX
+	VMOVD        AX, X1
+	VPBROADCASTW X1, Y1
+	MOVQ         dst_base+0(FP), AX
+	MOVQ         x_base+24(FP), CX
+	MOVQ         x_len+32(FP), DX
+	SUBQ         $0x00000010, DX
+	JLT          end
+
+loop:
+	VMULPS       (CX), Y0, Y2
+	VCVTPS2DQ    Y2, Y2
+	VMULPS       32(CX), Y0, Y3
+	VCVTPS2DQ    Y3, Y3
+	VPACKSSDW    Y3, Y2, Y2
+	VPERMQ       $0xd8, Y2, Y2
+	VPADDW       Y1, Y2, Y2
+	VEXTRACTI128 $0x01, Y2, X3
+	VPACKUSWB    X3, X2, X3
+	VMOVDQU      X3, (AX)
+	ADDQ         $0x00000010, AX
+	ADDQ         $0x00000040, CX
+	SUBQ         $0x00000010, DX
+	JGE          loop
+
+end:
+	VZEROUPPER
+	RET
+
+// func winogradInputInt16AVX2(c int, x []float32, row int, zero []float32, pixels []int, v []float32, step int, scratch []float32)
+// Requires: AVX, AVX2, CMOV
+TEXT ·winogradInputInt16AVX2(SB), NOSPLIT, $0-144
+	MOVQ         pixels_base+64(FP), AX
+	TESTQ        AX, AX
+	JNZ          edge
+	MOVQ         row+32(FP), AX
+	SHLQ         $0x02, AX
+	MOVQ         c+0(FP), CX
+	SHLQ         $0x02, CX
+	MOVQ         x_base+8(FP), DX
+	MOVQ         v_base+88(FP), BX
+	MOVQ         step+112(FP), SI
+	SHLQ         $0x02, SI
+	VBROADCASTSS constant3<>+0(SB), Y0
+	VBROADCASTSS constant4<>+0(SB), Y0
+	VBROADCASTSS constant5<>+0(SB), Y0
+	MOVQ         c+0(FP), DI
+	SUBQ         $0x00000008, DI
+	JLT          inside_tail
+
+inside_channels:
+	MOVQ    scratch_base+120(FP), R8
+	MOVQ    DX, R9
+	MOVQ    DX, R10
+	VMOVUPS (R10), Y0
+	ADDQ    AX, R10
+	VMOVUPS (R10), Y1
+	ADDQ    AX, R10
+	VMOVUPS (R10), Y2
+	ADDQ    AX, R10
+	VMOVUPS (R10), Y3
+	ADDQ    AX, R10
+	VMOVUPS (R10), Y4
+	ADDQ    AX, R10
+	VMOVUPS (R10), Y5
+	VPSLLW  $0x02, Y2, Y6
+	VPSUBW  Y6, Y4, Y6
+	VPSLLW  $0x02, Y1, Y7
+	VPSUBW  Y7, Y3, Y7
+	VPSUBW  Y2, Y4, Y4
+	VPSUBW  Y1, Y3, Y1
+	VPSUBW  Y2, Y0, Y0
+	VPSLLW  $0x02, Y0, Y0
+	VPADDW  Y4, Y0, Y0
+	VPSUBW  Y3, Y5, Y2
+	VPSLLW  $0x02, Y1, Y3
+	VPSUBW  Y3, Y2, Y2
+	VPADDW  Y1, Y1, Y1
+	VPADDW  Y7, Y6, Y3
+	VPSUBW  Y7, Y6, Y5
+	VPADDW  Y1, Y4, Y6
+	VPSUBW  Y1, Y4, Y1
+	VMOVUPS Y0, (R8)
+	VMOVUPS Y3, 192(R8)
+	VMOVUPS Y5, 384(R8)
+	VMOVUPS Y6, 576(R8)
+	VMOVUPS Y1, 768(R8)
+	VMOVUPS Y2, 960(R8)
+	ADDQ    CX, R9
+	MOVQ    R9, R10
+	VMOVUPS (R10), Y0
+	ADDQ    AX, R10
+	VMOVUPS (R10), Y1
+	ADDQ    AX, R10
+	VMOVUPS (R10), Y2
+	ADDQ    AX, R10
+	VMOVUPS (R10), Y3
+	ADDQ    AX, R10
+	VMOVUPS (R10), Y4
+	ADDQ    AX, R10
+	VMOVUPS (R10), Y5
+	VPSLLW  $0x02, Y2, Y6
+	VPSUBW  Y6, Y4, Y6
+	VPSLLW  $0x02, Y1, Y7
+	VPSUBW  Y7, Y3, Y7
+	VPSUBW  Y2, Y4, Y4
+	VPSUBW  Y1, Y3, Y1
+	VPSUBW  Y2, Y0, Y0
+	VPSLLW  $0x02, Y0, Y0
+	VPADDW  Y4, Y0, Y0
+	VPSUBW  Y3, Y5, Y2
+	VPSLLW  $0x02, Y1, Y3
+	VPSUBW  Y3, Y2, Y2
+	VPADDW  Y1, Y1, Y1
+	VPADDW  Y7, Y6, Y3
+	VPSUBW  Y7, Y6, Y5
+	VPADDW  Y1, Y4, Y6
+	VPSUBW  Y1, Y4, Y1
+	VMOVUPS Y0, 32(R8)
+	VMOVUPS Y3, 224(R8)
+	VMOVUPS Y5, 416(R8)
+	VMOVUPS Y6, 608(R8)
+	VMOVUPS Y1, 800(R8)
+	VMOVUPS Y2, 992(R8)
+	ADDQ    CX, R9
+	MOVQ    R9, R10
+	VMOVUPS (R10), Y0
+	ADDQ    AX, R10
+	VMOVUPS (R10), Y1
+	ADDQ    AX, R10
+	VMOVUPS (R10), Y2
+	ADDQ    AX, R10
+	VMOVUPS (R10), Y3
+	ADDQ    AX, R10
+	VMOVUPS (R10), Y4
+	ADDQ    AX, R10
+	VMOVUPS (R10), Y5
+	VPSLLW  $0x02, Y2, Y6
+	VPSUBW  Y6, Y4, Y6
+	VPSLLW  $0x02, Y1, Y7
+	VPSUBW  Y7, Y3, Y7
+	VPSUBW  Y2, Y4, Y4
+	VPSUBW  Y1, Y3, Y1
+	VPSUBW  Y2, Y0, Y0
+	VPSLLW  $0x02, Y0, Y0
+	VPADDW  Y4, Y0, Y0
+	VPSUBW  Y3, Y5, Y2
+	VPSLLW  $0x02, Y1, Y3
+	VPSUBW  Y3, Y2, Y2
+	VPADDW  Y1, Y1, Y1
+	VPADDW  Y7, Y6, Y3
+	VPSUBW  Y7, Y6, Y5
+	VPADDW  Y1, Y4, Y6
+	VPSUBW  Y1, Y4, Y1
+	VMOVUPS Y0, 64(R8)
+	VMOVUPS Y3, 256(R8)
+	VMOVUPS Y5, 448(R8)
+	VMOVUPS Y6, 640(R8)
+	VMOVUPS Y1, 832(R8)
+	VMOVUPS Y2, 1024(R8)
+	ADDQ    CX, R9
+	MOVQ    R9, R10
+	VMOVUPS (R10), Y0
+	ADDQ    AX, R10
+	VMOVUPS (R10), Y1
+	ADDQ    AX, R10
+	VMOVUPS (R10), Y2
+	ADDQ    AX, R10
+	VMOVUPS (R10), Y3
+	ADDQ    AX, R10
+	VMOVUPS (R10), Y4
+	ADDQ    AX, R10
+	VMOVUPS (R10), Y5
+	VPSLLW  $0x02, Y2, Y6
+	VPSUBW  Y6, Y4, Y6
+	VPSLLW  $0x02, Y1, Y7
+	VPSUBW  Y7, Y3, Y7
+	VPSUBW  Y2, Y4, Y4
+	VPSUBW  Y1, Y3, Y1
+	VPSUBW  Y2, Y0, Y0
+	VPSLLW  $0x02, Y0, Y0
+	VPADDW  Y4, Y0, Y0
+	VPSUBW  Y3, Y5, Y2
+	VPSLLW  $0x02, Y1, Y3
+	VPSUBW  Y3, Y2, Y2
+	VPADDW  Y1, Y1, Y1
+	VPADDW  Y7, Y6, Y3
+	VPSUBW  Y7, Y6, Y5
+	VPADDW  Y1, Y4, Y6
+	VPSUBW  Y1, Y4, Y1
+	VMOVUPS Y0, 96(R8)
+	VMOVUPS Y3, 288(R8)
+	VMOVUPS Y5, 480(R8)
+	VMOVUPS Y6, 672(R8)
+	VMOVUPS Y1, 864(R8)
+	VMOVUPS Y2, 1056(R8)
+	ADDQ    CX, R9
+	MOVQ    R9, R10
+	VMOVUPS (R10), Y0
+	ADDQ    AX, R10
+	VMOVUPS (R10), Y1
+	ADDQ    AX, R10
+	VMOVUPS (R10), Y2
+	ADDQ    AX, R10
+	VMOVUPS (R10), Y3
+	ADDQ    AX, R10
+	VMOVUPS (R10), Y4
+	ADDQ    AX, R10
+	VMOVUPS (R10), Y5
+	VPSLLW  $0x02, Y2, Y6
+	VPSUBW  Y6, Y4, Y6
+	VPSLLW  $0x02, Y1, Y7
+	VPSUBW  Y7, Y3, Y7
+	VPSUBW  Y2, Y4, Y4
+	VPSUBW  Y1, Y3, Y1
+	VPSUBW  Y2, Y0, Y0
+	VPSLLW  $0x02, Y0, Y0
+	VPADDW  Y4, Y0, Y0
+	VPSUBW  Y3, Y5, Y2
+	VPSLLW  $0x02, Y1, Y3
+	VPSUBW  Y3, Y2, Y2
+	VPADDW  Y1, Y1, Y1
+	VPADDW  Y7, Y6, Y3
+	VPSUBW  Y7, Y6, Y5
+	VPADDW  Y1, Y4, Y6
+	VPSUBW  Y1, Y4, Y1
+	VMOVUPS Y0, 128(R8)
+	VMOVUPS Y3, 320(R8)
+	VMOVUPS Y5, 512(R8)
+	VMOVUPS Y6, 704(R8)
+	VMOVUPS Y1, 896(R8)
+	VMOVUPS Y2, 1088(R8)
+	ADDQ    CX, R9
+	MOVQ    R9, R10
+	VMOVUPS (R10), Y0
+	ADDQ    AX, R10
+	VMOVUPS (R10), Y1
+	ADDQ    AX, R10
+	VMOVUPS (R10), Y2
+	ADDQ    AX, R10
+	VMOVUPS (R10), Y3
+	ADDQ    AX, R10
+	VMOVUPS (R10), Y4
+	ADDQ    AX, R10
+	VMOVUPS (R10), Y5
+	VPSLLW  $0x02, Y2, Y6
+	VPSUBW  Y6, Y4, Y6
+	VPSLLW  $0x02, Y1, Y7
+	VPSUBW  Y7, Y3, Y7
+	VPSUBW  Y2, Y4, Y4
+	VPSUBW  Y1, Y3, Y1
+	VPSUBW  Y2, Y0, Y0
+	VPSLLW  $0x02, Y0, Y0
+	VPADDW  Y4, Y0, Y0
+	VPSUBW  Y3, Y5, Y2
+	VPSLLW  $0x02, Y1, Y3
+	VPSUBW  Y3, Y2, Y2
+	VPADDW  Y1, Y1, Y1
+	VPADDW  Y7, Y6, Y3
+	VPSUBW  Y7, Y6, Y5
+	VPADDW  Y1, Y4, Y6
+	VPSUBW  Y1, Y4, Y1
+	VMOVUPS Y0, 160(R8)
+	VMOVUPS Y3, 352(R8)
+	VMOVUPS Y5, 544(R8)
+	VMOVUPS Y6, 736(R8)
+	VMOVUPS Y1, 928(R8)
+	VMOVUPS Y2, 1120(R8)
+	MOVQ    BX, R9
+	VMOVUPS (R8), Y0
+	VMOVUPS 32(R8), Y1
+	VMOVUPS 64(R8), Y2
+	VMOVUPS 96(R8), Y3
+	VMOVUPS 128(R8), Y4
+	VMOVUPS 160(R8), Y5
+	VPSLLW  $0x02, Y2, Y6
+	VPSUBW  Y6, Y4, Y6
+	VPSLLW  $0x02, Y1, Y7
+	VPSUBW  Y7, Y3, Y7
+	VPSUBW  Y2, Y4, Y4
+	VPSUBW  Y1, Y3, Y1
+	VPSUBW  Y2, Y0, Y0
+	VPSLLW  $0x02, Y0, Y0
+	VPADDW  Y4, Y0, Y0
+	VPSUBW  Y3, Y5, Y2
+	VPSLLW  $0x02, Y1, Y3
+	VPSUBW  Y3, Y2, Y2
+	VPADDW  Y1, Y1, Y1
+	VPADDW  Y7, Y6, Y3
+	VPSUBW  Y7, Y6, Y5
+	VPADDW  Y1, Y4, Y6
+	VPSUBW  Y1, Y4, Y1
+	VMOVUPS Y0, (R9)
+	ADDQ    SI, R9
+	VMOVUPS Y3, (R9)
+	ADDQ    SI, R9
+	VMOVUPS Y5, (R9)
+	ADDQ    SI, R9
+	VMOVUPS Y6, (R9)
+	ADDQ    SI, R9
+	VMOVUPS Y1, (R9)
+	ADDQ    SI, R9
+	VMOVUPS Y2, (R9)
+	ADDQ    SI, R9
+	VMOVUPS 192(R8), Y0
+	VMOVUPS 224(R8), Y1
+	VMOVUPS 256(R8), Y2
+	VMOVUPS 288(R8), Y3
+	VMOVUPS 320(R8), Y4
+	VMOVUPS 352(R8), Y5
+	VPSLLW  $0x02, Y2, Y6
+	VPSUBW  Y6, Y4, Y6
+	VPSLLW  $0x02, Y1, Y7
+	VPSUBW  Y7, Y3, Y7
+	VPSUBW  Y2, Y4, Y4
+	VPSUBW  Y1, Y3, Y1
+	VPSUBW  Y2, Y0, Y0
+	VPSLLW  $0x02, Y0, Y0
+	VPADDW  Y4, Y0, Y0
+	VPSUBW  Y3, Y5, Y2
+	VPSLLW  $0x02, Y1, Y3
+	VPSUBW  Y3, Y2, Y2
+	VPADDW  Y1, Y1, Y1
+	VPADDW  Y7, Y6, Y3
+	VPSUBW  Y7, Y6, Y5
+	VPADDW  Y1, Y4, Y6
+	VPSUBW  Y1, Y4, Y1
+	VMOVUPS Y0, (R9)
+	ADDQ    SI, R9
+	VMOVUPS Y3, (R9)
+	ADDQ    SI, R9
+	VMOVUPS Y5, (R9)
+	ADDQ    SI, R9
+	VMOVUPS Y6, (R9)
+	ADDQ    SI, R9
+	VMOVUPS Y1, (R9)
+	ADDQ    SI, R9
+	VMOVUPS Y2, (R9)
+	ADDQ    SI, R9
+	VMOVUPS 384(R8), Y0
+	VMOVUPS 416(R8), Y1
+	VMOVUPS 448(R8), Y2
+	VMOVUPS 480(R8), Y3
+	VMOVUPS 512(R8), Y4
+	VMOVUPS 544(R8), Y5
+	VPSLLW  $0x02, Y2, Y6
+	VPSUBW  Y6, Y4, Y6
+	VPSLLW  $0x02, Y1, Y7
+	VPSUBW  Y7, Y3, Y7
+	VPSUBW  Y2, Y4, Y4
+	VPSUBW  Y1, Y3, Y1
+	VPSUBW  Y2, Y0, Y0
+	VPSLLW  $0x02, Y0, Y0
+	VPADDW  Y4, Y0, Y0
+	VPSUBW  Y3, Y5, Y2
+	VPSLLW  $0x02, Y1, Y3
+	VPSUBW  Y3, Y2, Y2
+	VPADDW  Y1, Y1, Y1
+	VPADDW  Y7, Y6, Y3
+	VPSUBW  Y7, Y6, Y5
+	VPADDW  Y1, Y4, Y6
+	VPSUBW  Y1, Y4, Y1
+	VMOVUPS Y0, (R9)
+	ADDQ    SI, R9
+	VMOVUPS Y3, (R9)
+	ADDQ    SI, R9
+	VMOVUPS Y5, (R9)
+	ADDQ    SI, R9
+	VMOVUPS Y6, (R9)
+	ADDQ    SI, R9
+	VMOVUPS Y1, (R9)
+	ADDQ    SI, R9
+	VMOVUPS Y2, (R9)
+	ADDQ    SI, R9
+	VMOVUPS 576(R8), Y0
+	VMOVUPS 608(R8), Y1
+	VMOVUPS 640(R8), Y2
+	VMOVUPS 672(R8), Y3
+	VMOVUPS 704(R8), Y4
+	VMOVUPS 736(R8), Y5
+	VPSLLW  $0x02, Y2, Y6
+	VPSUBW  Y6, Y4, Y6
+	VPSLLW  $0x02, Y1, Y7
+	VPSUBW  Y7, Y3, Y7
+	VPSUBW  Y2, Y4, Y4
+	VPSUBW  Y1, Y3, Y1
+	VPSUBW  Y2, Y0, Y0
+	VPSLLW  $0x02, Y0, Y0
+	VPADDW  Y4, Y0, Y0
+	VPSUBW  Y3, Y5, Y2
+	VPSLLW  $0x02, Y1, Y3
+	VPSUBW  Y3, Y2, Y2
+	VPADDW  Y1, Y1, Y1
+	VPADDW  Y7, Y6, Y3
+	VPSUBW  Y7, Y6, Y5
+	VPADDW  Y1, Y4, Y6
+	VPSUBW  Y1, Y4, Y1
+	VMOVUPS Y0, (R9)
+	ADDQ    SI, R9
+	VMOVUPS Y3, (R9)
+	ADDQ    SI, R9
+	VMOVUPS Y5, (R9)
+	ADDQ    SI, R9
+	VMOVUPS Y6, (R9)
+	ADDQ    SI, R9
+	VMOVUPS Y1, (R9)
+	ADDQ    SI, R9
+	VMOVUPS Y2, (R9)
+	ADDQ    SI, R9
+	VMOVUPS 768(R8), Y0
+	VMOVUPS 800(R8), Y1
+	VMOVUPS 832(R8), Y2
+	VMOVUPS 864(R8), Y3
+	VMOVUPS 896(R8), Y4
+	VMOVUPS 928(R8), Y5
+	VPSLLW  $0x02, Y2, Y6
+	VPSUBW  Y6, Y4, Y6
+	VPSLLW  $0x02, Y1, Y7
+	VPSUBW  Y7, Y3, Y7
+	VPSUBW  Y2, Y4, Y4
+	VPSUBW  Y1, Y3, Y1
+	VPSUBW  Y2, Y0, Y0
+	VPSLLW  $0x02, Y0, Y0
+	VPADDW  Y4, Y0, Y0
+	VPSUBW  Y3, Y5, Y2
+	VPSLLW  $0x02, Y1, Y3
+	VPSUBW  Y3, Y2, Y2
+	VPADDW  Y1, Y1, Y1
+	VPADDW  Y7, Y6, Y3
+	VPSUBW  Y7, Y6, Y5
+	VPADDW  Y1, Y4, Y6
+	VPSUBW  Y1, Y4, Y1
+	VMOVUPS Y0, (R9)
+	ADDQ    SI, R9
+	VMOVUPS Y3, (R9)
+	ADDQ    SI, R9
+	VMOVUPS Y5, (R9)
+	ADDQ    SI, R9
+	VMOVUPS Y6, (R9)
+	ADDQ    SI, R9
+	VMOVUPS Y1, (R9)
+	ADDQ    SI, R9
+	VMOVUPS Y2, (R9)
+	ADDQ    SI, R9
+	VMOVUPS 960(R8), Y0
+	VMOVUPS 992(R8), Y1
+	VMOVUPS 1024(R8), Y2
+	VMOVUPS 1056(R8), Y3
+	VMOVUPS 1088(R8), Y4
+	VMOVUPS 1120(R8), Y5
+	VPSLLW  $0x02, Y2, Y6
+	VPSUBW  Y6, Y4, Y6
+	VPSLLW  $0x02, Y1, Y7
+	VPSUBW  Y7, Y3, Y7
+	VPSUBW  Y2, Y4, Y4
+	VPSUBW  Y1, Y3, Y1
+	VPSUBW  Y2, Y0, Y0
+	VPSLLW  $0x02, Y0, Y0
+	VPADDW  Y4, Y0, Y0
+	VPSUBW  Y3, Y5, Y2
+	VPSLLW  $0x02, Y1, Y3
+	VPSUBW  Y3, Y2, Y2
+	VPADDW  Y1, Y1, Y1
+	VPADDW  Y7, Y6, Y3
+	VPSUBW  Y7, Y6, Y5
+	VPADDW  Y1, Y4, Y6
+	VPSUBW  Y1, Y4, Y1
+	VMOVUPS Y0, (R9)
+	ADDQ    SI, R9
+	VMOVUPS Y3, (R9)
+	ADDQ    SI, R9
+	VMOVUPS Y5, (R9)
+	ADDQ    SI, R9
+	VMOVUPS Y6, (R9)
+	ADDQ    SI, R9
+	VMOVUPS Y1, (R9)
+	ADDQ    SI, R9
+	VMOVUPS Y2, (R9)
+	ADDQ    SI, R9
+	ADDQ    $0x00000020, DX
+	ADDQ    $0x00000020, BX
+	SUBQ    $0x00000008, DI
+	JGE     inside_channels
+
+inside_tail:
+	ADDQ       $0x00000008, DI
+	JZ         inside_end
+	MOVQ       $0x00000008, R8
+	SUBQ       DI, R8
+	LEAQ       masks<>+0(SB), DI
+	VMOVUPS    (DI)(R8*4), Y0
+	MOVQ       scratch_base+120(FP), DI
+	MOVQ       DX, R8
+	MOVQ       DX, R9
+	VMASKMOVPS (R9), Y0, Y1
+	ADDQ       AX, R9
+	VMASKMOVPS (R9), Y0, Y2
+	ADDQ       AX, R9
+	VMASKMOVPS (R9), Y0, Y3
+	ADDQ       AX, R9
+	VMASKMOVPS (R9), Y0, Y4
+	ADDQ       AX, R9
+	VMASKMOVPS (R9), Y0, Y5
+	ADDQ       AX, R9
+	VMASKMOVPS (R9), Y0, Y6
+	VPSLLW     $0x02, Y3, Y7
+	VPSUBW     Y7, Y5, Y7
+	VPSLLW     $0x02, Y2, Y8
+	VPSUBW     Y8, Y4, Y8
+	VPSUBW     Y3, Y5, Y5
+	VPSUBW     Y2, Y4, Y2
+	VPSUBW     Y3, Y1, Y1
+	VPSLLW     $0x02, Y1, Y1
+	VPADDW     Y5, Y1, Y1
+	VPSUBW     Y4, Y6, Y3
+	VPSLLW     $0x02, Y2, Y4
+	VPSUBW     Y4, Y3, Y3
+	VPADDW     Y2, Y2, Y2
+	VPADDW     Y8, Y7, Y4
+	VPSUBW     Y8, Y7, Y6
+	VPADDW     Y2, Y5, Y7
+	VPSUBW     Y2, Y5, Y2
+	VMOVUPS    Y1, (DI)
+	VMOVUPS    Y4, 192(DI)
+	VMOVUPS    Y6, 384(DI)
+	VMOVUPS    Y7, 576(DI)
+	VMOVUPS    Y2, 768(DI)
+	VMOVUPS    Y3, 960(DI)
+	ADDQ       CX, R8
+	MOVQ       R8, R9
+	VMASKMOVPS (R9), Y0, Y1
+	ADDQ       AX, R9
+	VMASKMOVPS (R9), Y0, Y2
+	ADDQ       AX, R9
+	VMASKMOVPS (R9), Y0, Y3
+	ADDQ       AX, R9
+	VMASKMOVPS (R9), Y0, Y4
+	ADDQ       AX, R9
+	VMASKMOVPS (R9), Y0, Y5
+	ADDQ       AX, R9
+	VMASKMOVPS (R9), Y0, Y6
+	VPSLLW     $0x02, Y3, Y7
+	VPSUBW     Y7, Y5, Y7
+	VPSLLW     $0x02, Y2, Y8
+	VPSUBW     Y8, Y4, Y8
+	VPSUBW     Y3, Y5, Y5
+	VPSUBW     Y2, Y4, Y2
+	VPSUBW     Y3, Y1, Y1
+	VPSLLW     $0x02, Y1, Y1
+	VPADDW     Y5, Y1, Y1
+	VPSUBW     Y4, Y6, Y3
+	VPSLLW     $0x02, Y2, Y4
+	VPSUBW     Y4, Y3, Y3
+	VPADDW     Y2, Y2, Y2
+	VPADDW     Y8, Y7, Y4
+	VPSUBW     Y8, Y7, Y6
+	VPADDW     Y2, Y5, Y7
+	VPSUBW     Y2, Y5, Y2
+	VMOVUPS    Y1, 32(DI)
+	VMOVUPS    Y4, 224(DI)
+	VMOVUPS    Y6, 416(DI)
+	VMOVUPS    Y7, 608(DI)
+	VMOVUPS    Y2, 800(DI)
+	VMOVUPS    Y3, 992(DI)
+	ADDQ       CX, R8
+	MOVQ       R8, R9
+	VMASKMOVPS (R9), Y0, Y1
+	ADDQ       AX, R9
+	VMASKMOVPS (R9), Y0, Y2
+	ADDQ       AX, R9
+	VMASKMOVPS (R9), Y0, Y3
+	ADDQ       AX, R9
+	VMASKMOVPS (R9), Y0, Y4
+	ADDQ       AX, R9
+	VMASKMOVPS (R9), Y0, Y5
+	ADDQ       AX, R9
+	VMASKMOVPS (R9), Y0, Y6
+	VPSLLW     $0x02, Y3, Y7
+	VPSUBW     Y7, Y5, Y7
+	VPSLLW     $0x02, Y2, Y8
+	VPSUBW     Y8, Y4, Y8
+	VPSUBW     Y3, Y5, Y5
+	VPSUBW     Y2, Y4, Y2
+	VPSUBW     Y3, Y1, Y1
+	VPSLLW     $0x02, Y1, Y1
+	VPADDW     Y5, Y1, Y1
+	VPSUBW     Y4, Y6, Y3
+	VPSLLW     $0x02, Y2, Y4
+	VPSUBW     Y4, Y3, Y3
+	VPADDW     Y2, Y2, Y2
+	VPADDW     Y8, Y7, Y4
+	VPSUBW     Y8, Y7, Y6
+	VPADDW     Y2, Y5, Y7
+	VPSUBW     Y2, Y5, Y2
+	VMOVUPS    Y1, 64(DI)
+	VMOVUPS    Y4, 256(DI)
+	VMOVUPS    Y6, 448(DI)
+	VMOVUPS    Y7, 640(DI)
+	VMOVUPS    Y2, 832(DI)
+	VMOVUPS    Y3, 1024(DI)
+	ADDQ       CX, R8
+	MOVQ       R8, R9
+	VMASKMOVPS (R9), Y0, Y1
+	ADDQ       AX, R9
+	VMASKMOVPS (R9), Y0, Y2
+	ADDQ       AX, R9
+	VMASKMOVPS (R9), Y0, Y3
+	ADDQ       AX, R9
+	VMASKMOVPS (R9), Y0, Y4
+	ADDQ       AX, R9
+	VMASKMOVPS (R9), Y0, Y5
+	ADDQ       AX, R9
+	VMASKMOVPS (R9), Y0, Y6
+	VPSLLW     $0x02, Y3, Y7
+	VPSUBW     Y7, Y5, Y7
+	VPSLLW     $0x02, Y2, Y8
+	VPSUBW     Y8, Y4, Y8
+	VPSUBW     Y3, Y5, Y5
+	VPSUBW     Y2, Y4, Y2
+	VPSUBW     Y3, Y1, Y1
+	VPSLLW     $0x02, Y1, Y1
+	VPADDW     Y5, Y1, Y1
+	VPSUBW     Y4, Y6, Y3
+	VPSLLW     $0x02, Y2, Y4
+	VPSUBW     Y4, Y3, Y3
+	VPADDW     Y2, Y2, Y2
+	VPADDW     Y8, Y7, Y4
+	VPSUBW     Y8, Y7, Y6
+	VPADDW     Y2, Y5, Y7
+	VPSUBW     Y2, Y5, Y2
+	VMOVUPS    Y1, 96(DI)
+	VMOVUPS    Y4, 288(DI)
+	VMOVUPS    Y6, 480(DI)
+	VMOVUPS    Y7, 672(DI)
+	VMOVUPS    Y2, 864(DI)
+	VMOVUPS    Y3, 1056(DI)
+	ADDQ       CX, R8
+	MOVQ       R8, R9
+	VMASKMOVPS (R9), Y0, Y1
+	ADDQ       AX, R9
+	VMASKMOVPS (R9), Y0, Y2
+	ADDQ       AX, R9
+	VMASKMOVPS (R9), Y0, Y3
+	ADDQ       AX, R9
+	VMASKMOVPS (R9), Y0, Y4
+	ADDQ       AX, R9
+	VMASKMOVPS (R9), Y0, Y5
+	ADDQ       AX, R9
+	VMASKMOVPS (R9), Y0, Y6
+	VPSLLW     $0x02, Y3, Y7
+	VPSUBW     Y7, Y5, Y7
+	VPSLLW     $0x02, Y2, Y8
+	VPSUBW     Y8, Y4, Y8
+	VPSUBW     Y3, Y5, Y5
+	VPSUBW     Y2, Y4, Y2
+	VPSUBW     Y3, Y1, Y1
+	VPSLLW     $0x02, Y1, Y1
+	VPADDW     Y5, Y1, Y1
+	VPSUBW     Y4, Y6, Y3
+	VPSLLW     $0x02, Y2, Y4
+	VPSUBW     Y4, Y3, Y3
+	VPADDW     Y2, Y2, Y2
+	VPADDW     Y8, Y7, Y4
+	VPSUBW     Y8, Y7, Y6
+	VPADDW     Y2, Y5, Y7
+	VPSUBW     Y2, Y5, Y2
+	VMOVUPS    Y1, 128(DI)
+	VMOVUPS    Y4, 320(DI)
+	VMOVUPS    Y6, 512(DI)
+	VMOVUPS    Y7, 704(DI)
+	VMOVUPS    Y2, 896(DI)
+	VMOVUPS    Y3, 1088(DI)
+	ADDQ       CX, R8
+	MOVQ       R8, R9
+	VMASKMOVPS (R9), Y0, Y1
+	ADDQ       AX, R9
+	VMASKMOVPS (R9), Y0, Y2
+	ADDQ       AX, R9
+	VMASKMOVPS (R9), Y0, Y3
+	ADDQ       AX, R9
+	VMASKMOVPS (R9), Y0, Y4
+	ADDQ       AX, R9
+	VMASKMOVPS (R9), Y0, Y5
+	ADDQ       AX, R9
+	VMASKMOVPS (R9), Y0, Y6
+	VPSLLW     $0x02, Y3, Y7
+	VPSUBW     Y7, Y5, Y7
+	VPSLLW     $0x02, Y2, Y8
+	VPSUBW     Y8, Y4, Y8
+	VPSUBW     Y3, Y5, Y5
+	VPSUBW     Y2, Y4, Y2
+	VPSUBW     Y3, Y1, Y1
+	VPSLLW     $0x02, Y1, Y1
+	VPADDW     Y5, Y1, Y1
+	VPSUBW     Y4, Y6, Y3
+	VPSLLW     $0x02, Y2, Y4
+	VPSUBW     Y4, Y3, Y3
+	VPADDW     Y2, Y2, Y2
+	VPADDW     Y8, Y7, Y4
+	VPSUBW     Y8, Y7, Y6
+	VPADDW     Y2, Y5, Y7
+	VPSUBW     Y2, Y5, Y2
+	VMOVUPS    Y1, 160(DI)
+	VMOVUPS    Y4, 352(DI)
+	VMOVUPS    Y6, 544(DI)
+	VMOVUPS    Y7, 736(DI)
+	VMOVUPS    Y2, 928(DI)
+	VMOVUPS    Y3, 1120(DI)
+	MOVQ       BX, AX
+	VMOVUPS    (DI), Y1
+	VMOVUPS    32(DI), Y2
+	VMOVUPS    64(DI), Y3
+	VMOVUPS    96(DI), Y4
+	VMOVUPS    128(DI), Y5
+	VMOVUPS    160(DI), Y6
+	VPSLLW     $0x02, Y3, Y7
+	VPSUBW     Y7, Y5, Y7
+	VPSLLW     $0x02, Y2, Y8
+	VPSUBW     Y8, Y4, Y8
+	VPSUBW     Y3, Y5, Y5
+	VPSUBW     Y2, Y4, Y2
+	VPSUBW     Y3, Y1, Y1
+	VPSLLW     $0x02, Y1, Y1
+	VPADDW     Y5, Y1, Y1
+	VPSUBW     Y4, Y6, Y3
+	VPSLLW     $0x02, Y2, Y4
+	VPSUBW     Y4, Y3, Y3
+	VPADDW     Y2, Y2, Y2
+	VPADDW     Y8, Y7, Y4
+	VPSUBW     Y8, Y7, Y6
+	VPADDW     Y2, Y5, Y7
+	VPSUBW     Y2, Y5, Y2
+	VMASKMOVPS Y1, Y0, (AX)
+	ADDQ       SI, AX
+	VMASKMOVPS Y4, Y0, (AX)
+	ADDQ       SI, AX
+	VMASKMOVPS Y6, Y0, (AX)
+	ADDQ       SI, AX
+	VMASKMOVPS Y7, Y0, (AX)
+	ADDQ       SI, AX
+	VMASKMOVPS Y2, Y0, (AX)
+	ADDQ       SI, AX
+	VMASKMOVPS Y3, Y0, (AX)
+	ADDQ       SI, AX
+	VMOVUPS    192(DI), Y1
+	VMOVUPS    224(DI), Y2
+	VMOVUPS    256(DI), Y3
+	VMOVUPS    288(DI), Y4
+	VMOVUPS    320(DI), Y5
+	VMOVUPS    352(DI), Y6
+	VPSLLW     $0x02, Y3, Y7
+	VPSUBW     Y7, Y5, Y7
+	VPSLLW     $0x02, Y2, Y8
+	VPSUBW     Y8, Y4, Y8
+	VPSUBW     Y3, Y5, Y5
+	VPSUBW     Y2, Y4, Y2
+	VPSUBW     Y3, Y1, Y1
+	VPSLLW     $0x02, Y1, Y1
+	VPADDW     Y5, Y1, Y1
+	VPSUBW     Y4, Y6, Y3
+	VPSLLW     $0x02, Y2, Y4
+	VPSUBW     Y4, Y3, Y3
+	VPADDW     Y2, Y2, Y2
+	VPADDW     Y8, Y7, Y4
+	VPSUBW     Y8, Y7, Y6
+	VPADDW     Y2, Y5, Y7
+	VPSUBW     Y2, Y5, Y2
+	VMASKMOVPS Y1, Y0, (AX)
+	ADDQ       SI, AX
+	VMASKMOVPS Y4, Y0, (AX)
+	ADDQ       SI, AX
+	VMASKMOVPS Y6, Y0, (AX)
+	ADDQ       SI, AX
+	VMASKMOVPS Y7, Y0, (AX)
+	ADDQ       SI, AX
+	VMASKMOVPS Y2, Y0, (AX)
+	ADDQ       SI, AX
+	VMASKMOVPS Y3, Y0, (AX)
+	ADDQ       SI, AX
+	VMOVUPS    384(DI), Y1
+	VMOVUPS    416(DI), Y2
+	VMOVUPS    448(DI), Y3
+	VMOVUPS    480(DI), Y4
+	VMOVUPS    512(DI), Y5
+	VMOVUPS    544(DI), Y6
+	VPSLLW     $0x02, Y3, Y7
+	VPSUBW     Y7, Y5, Y7
+	VPSLLW     $0x02, Y2, Y8
+	VPSUBW     Y8, Y4, Y8
+	VPSUBW     Y3, Y5, Y5
+	VPSUBW     Y2, Y4, Y2
+	VPSUBW     Y3, Y1, Y1
+	VPSLLW     $0x02, Y1, Y1
+	VPADDW     Y5, Y1, Y1
+	VPSUBW     Y4, Y6, Y3
+	VPSLLW     $0x02, Y2, Y4
+	VPSUBW     Y4, Y3, Y3
+	VPADDW     Y2, Y2, Y2
+	VPADDW     Y8, Y7, Y4
+	VPSUBW     Y8, Y7, Y6
+	VPADDW     Y2, Y5, Y7
+	VPSUBW     Y2, Y5, Y2
+	VMASKMOVPS Y1, Y0, (AX)
+	ADDQ       SI, AX
+	VMASKMOVPS Y4, Y0, (AX)
+	ADDQ       SI, AX
+	VMASKMOVPS Y6, Y0, (AX)
+	ADDQ       SI, AX
+	VMASKMOVPS Y7, Y0, (AX)
+	ADDQ       SI, AX
+	VMASKMOVPS Y2, Y0, (AX)
+	ADDQ       SI, AX
+	VMASKMOVPS Y3, Y0, (AX)
+	ADDQ       SI, AX
+	VMOVUPS    576(DI), Y1
+	VMOVUPS    608(DI), Y2
+	VMOVUPS    640(DI), Y3
+	VMOVUPS    672(DI), Y4
+	VMOVUPS    704(DI), Y5
+	VMOVUPS    736(DI), Y6
+	VPSLLW     $0x02, Y3, Y7
+	VPSUBW     Y7, Y5, Y7
+	VPSLLW     $0x02, Y2, Y8
+	VPSUBW     Y8, Y4, Y8
+	VPSUBW     Y3, Y5, Y5
+	VPSUBW     Y2, Y4, Y2
+	VPSUBW     Y3, Y1, Y1
+	VPSLLW     $0x02, Y1, Y1
+	VPADDW     Y5, Y1, Y1
+	VPSUBW     Y4, Y6, Y3
+	VPSLLW     $0x02, Y2, Y4
+	VPSUBW     Y4, Y3, Y3
+	VPADDW     Y2, Y2, Y2
+	VPADDW     Y8, Y7, Y4
+	VPSUBW     Y8, Y7, Y6
+	VPADDW     Y2, Y5, Y7
+	VPSUBW     Y2, Y5, Y2
+	VMASKMOVPS Y1, Y0, (AX)
+	ADDQ       SI, AX
+	VMASKMOVPS Y4, Y0, (AX)
+	ADDQ       SI, AX
+	VMASKMOVPS Y6, Y0, (AX)
+	ADDQ       SI, AX
+	VMASKMOVPS Y7, Y0, (AX)
+	ADDQ       SI, AX
+	VMASKMOVPS Y2, Y0, (AX)
+	ADDQ       SI, AX
+	VMASKMOVPS Y3, Y0, (AX)
+	ADDQ       SI, AX
+	VMOVUPS    768(DI), Y1
+	VMOVUPS    800(DI), Y2
+	VMOVUPS    832(DI), Y3
+	VMOVUPS    864(DI), Y4
+	VMOVUPS    896(DI), Y5
+	VMOVUPS    928(DI), Y6
+	VPSLLW     $0x02, Y3, Y7
+	VPSUBW     Y7, Y5, Y7
+	VPSLLW     $0x02, Y2, Y8
+	VPSUBW     Y8, Y4, Y8
+	VPSUBW     Y3, Y5, Y5
+	VPSUBW     Y2, Y4, Y2
+	VPSUBW     Y3, Y1, Y1
+	VPSLLW     $0x02, Y1, Y1
+	VPADDW     Y5, Y1, Y1
+	VPSUBW     Y4, Y6, Y3
+	VPSLLW     $0x02, Y2, Y4
+	VPSUBW     Y4, Y3, Y3
+	VPADDW     Y2, Y2, Y2
+	VPADDW     Y8, Y7, Y4
+	VPSUBW     Y8, Y7, Y6
+	VPADDW     Y2, Y5, Y7
+	VPSUBW     Y2, Y5, Y2
+	VMASKMOVPS Y1, Y0, (AX)
+	ADDQ       SI, AX
+	VMASKMOVPS Y4, Y0, (AX)
+	ADDQ       SI, AX
+	VMASKMOVPS Y6, Y0, (AX)
+	ADDQ       SI, AX
+	VMASKMOVPS Y7, Y0, (AX)
+	ADDQ       SI, AX
+	VMASKMOVPS Y2, Y0, (AX)
+	ADDQ       SI, AX
+	VMASKMOVPS Y3, Y0, (AX)
+	ADDQ       SI, AX
+	VMOVUPS    960(DI), Y1
+	VMOVUPS    992(DI), Y2
+	VMOVUPS    1024(DI), Y3
+	VMOVUPS    1056(DI), Y4
+	VMOVUPS    1088(DI), Y5
+	VMOVUPS    1120(DI), Y6
+	VPSLLW     $0x02, Y3, Y7
+	VPSUBW     Y7, Y5, Y7
+	VPSLLW     $0x02, Y2, Y8
+	VPSUBW     Y8, Y4, Y8
+	VPSUBW     Y3, Y5, Y5
+	VPSUBW     Y2, Y4, Y2
+	VPSUBW     Y3, Y1, Y1
+	VPSLLW     $0x02, Y1, Y1
+	VPADDW     Y5, Y1, Y1
+	VPSUBW     Y4, Y6, Y3
+	VPSLLW     $0x02, Y2, Y4
+	VPSUBW     Y4, Y3, Y3
+	VPADDW     Y2, Y2, Y2
+	VPADDW     Y8, Y7, Y4
+	VPSUBW     Y8, Y7, Y6
+	VPADDW     Y2, Y5, Y7
+	VPSUBW     Y2, Y5, Y2
+	VMASKMOVPS Y1, Y0, (AX)
+	ADDQ       SI, AX
+	VMASKMOVPS Y4, Y0, (AX)
+	ADDQ       SI, AX
+	VMASKMOVPS Y6, Y0, (AX)
+	ADDQ       SI, AX
+	VMASKMOVPS Y7, Y0, (AX)
+	ADDQ       SI, AX
+	VMASKMOVPS Y2, Y0, (AX)
+	ADDQ       SI, AX
+	VMASKMOVPS Y3, Y0, (AX)
+	ADDQ       SI, AX
+	ADDQ       $0x00000020, DX
+	ADDQ       $0x00000020, BX
+
+inside_end:
+	VZEROUPPER
+	RET
+
+edge:
+	MOVQ         zero_base+40(FP), CX
+	MOVQ         x_base+8(FP), DX
+	MOVQ         v_base+88(FP), BX
+	MOVQ         step+112(FP), SI
+	SHLQ         $0x02, SI
+	VBROADCASTSS constant3<>+0(SB), Y0
+	VBROADCASTSS constant4<>+0(SB), Y0
+	VBROADCASTSS constant5<>+0(SB), Y0
+	MOVQ         c+0(FP), DI
+	SUBQ         $0x00000008, DI
+	JLT          edge_tail
+
+edge_channels:
+	MOVQ    scratch_base+120(FP), R8
+	MOVQ    (AX), R9
+	TESTQ   R9, R9
+	LEAQ    (DX)(R9*4), R9
+	CMOVQLT CX, R9
+	VMOVUPS (R9), Y0
+	MOVQ    48(AX), R9
+	TESTQ   R9, R9
+	LEAQ    (DX)(R9*4), R9
+	CMOVQLT CX, R9
+	VMOVUPS (R9), Y1
+	MOVQ    96(AX), R9
+	TESTQ   R9, R9
+	LEAQ    (DX)(R9*4), R9
+	CMOVQLT CX, R9
+	VMOVUPS (R9), Y2
+	MOVQ    144(AX), R9
+	TESTQ   R9, R9
+	LEAQ    (DX)(R9*4), R9
+	CMOVQLT CX, R9
+	VMOVUPS (R9), Y3
+	MOVQ    192(AX), R9
+	TESTQ   R9, R9
+	LEAQ    (DX)(R9*4), R9
+	CMOVQLT CX, R9
+	VMOVUPS (R9), Y4
+	MOVQ    240(AX), R9
+	TESTQ   R9, R9
+	LEAQ    (DX)(R9*4), R9
+	CMOVQLT CX, R9
+	VMOVUPS (R9), Y5
+	VPSLLW  $0x02, Y2, Y6
+	VPSUBW  Y6, Y4, Y6
+	VPSLLW  $0x02, Y1, Y7
+	VPSUBW  Y7, Y3, Y7
+	VPSUBW  Y2, Y4, Y4
+	VPSUBW  Y1, Y3, Y1
+	VPSUBW  Y2, Y0, Y0
+	VPSLLW  $0x02, Y0, Y0
+	VPADDW  Y4, Y0, Y0
+	VPSUBW  Y3, Y5, Y2
+	VPSLLW  $0x02, Y1, Y3
+	VPSUBW  Y3, Y2, Y2
+	VPADDW  Y1, Y1, Y1
+	VPADDW  Y7, Y6, Y3
+	VPSUBW  Y7, Y6, Y5
+	VPADDW  Y1, Y4, Y6
+	VPSUBW  Y1, Y4, Y1
+	VMOVUPS Y0, (R8)
+	VMOVUPS Y3, 192(R8)
+	VMOVUPS Y5, 384(R8)
+	VMOVUPS Y6, 576(R8)
+	VMOVUPS Y1, 768(R8)
+	VMOVUPS Y2, 960(R8)
+	MOVQ    8(AX), R9
+	TESTQ   R9, R9
+	LEAQ    (DX)(R9*4), R9
+	CMOVQLT CX, R9
+	VMOVUPS (R9), Y0
+	MOVQ    56(AX), R9
+	TESTQ   R9, R9
+	LEAQ    (DX)(R9*4), R9
+	CMOVQLT CX, R9
+	VMOVUPS (R9), Y1
+	MOVQ    104(AX), R9
+	TESTQ   R9, R9
+	LEAQ    (DX)(R9*4), R9
+	CMOVQLT CX, R9
+	VMOVUPS (R9), Y2
+	MOVQ    152(AX), R9
+	TESTQ   R9, R9
+	LEAQ    (DX)(R9*4), R9
+	CMOVQLT CX, R9
+	VMOVUPS (R9), Y3
+	MOVQ    200(AX), R9
+	TESTQ   R9, R9
+	LEAQ    (DX)(R9*4), R9
+	CMOVQLT CX, R9
+	VMOVUPS (R9), Y4
+	MOVQ    248(AX), R9
+	TESTQ   R9, R9
+	LEAQ    (DX)(R9*4), R9
+	CMOVQLT CX, R9
+	VMOVUPS (R9), Y5
+	VPSLLW  $0x02, Y2, Y6
+	VPSUBW  Y6, Y4, Y6
+	VPSLLW  $0x02, Y1, Y7
+	VPSUBW  Y7, Y3, Y7
+	VPSUBW  Y2, Y4, Y4
+	VPSUBW  Y1, Y3, Y1
+	VPSUBW  Y2, Y0, Y0
+	VPSLLW  $0x02, Y0, Y0
+	VPADDW  Y4, Y0, Y0
+	VPSUBW  Y3, Y5, Y2
+	VPSLLW  $0x02, Y1, Y3
+	VPSUBW  Y3, Y2, Y2
+	VPADDW  Y1, Y1, Y1
+	VPADDW  Y7, Y6, Y3
+	VPSUBW  Y7, Y6, Y5
+	VPADDW  Y1, Y4, Y6
+	VPSUBW  Y1, Y4, Y1
+	VMOVUPS Y0, 32(R8)
+	VMOVUPS Y3, 224(R8)
+	VMOVUPS Y5, 416(R8)
+	VMOVUPS Y6, 608(R8)
+	VMOVUPS Y1, 800(R8)
+	VMOVUPS Y2, 992(R8)
+	MOVQ    16(AX), R9
+	TESTQ   R9, R9
+	LEAQ    (DX)(R9*4), R9
+	CMOVQLT CX, R9
+	VMOVUPS (R9), Y0
+	MOVQ    64(AX), R9
+	TESTQ   R9, R9
+	LEAQ    (DX)(R9*4), R9
+	CMOVQLT CX, R9
+	VMOVUPS (R9), Y1
+	MOVQ    112(AX), R9
+	TESTQ   R9, R9
+	LEAQ    (DX)(R9*4), R9
+	CMOVQLT CX, R9
+	VMOVUPS (R9), Y2
+	MOVQ    160(AX), R9
+	TESTQ   R9, R9
+	LEAQ    (DX)(R9*4), R9
+	CMOVQLT CX, R9
+	VMOVUPS (R9), Y3
+	MOVQ    208(AX), R9
+	TESTQ   R9, R9
+	LEAQ    (DX)(R9*4), R9
+	CMOVQLT CX, R9
+	VMOVUPS (R9), Y4
+	MOVQ    256(AX), R9
+	TESTQ   R9, R9
+	LEAQ    (DX)(R9*4), R9
+	CMOVQLT CX, R9
+	VMOVUPS (R9), Y5
+	VPSLLW  $0x02, Y2, Y6
+	VPSUBW  Y6, Y4, Y6
+	VPSLLW  $0x02, Y1, Y7
+	VPSUBW  Y7, Y3, Y7
+	VPSUBW  Y2, Y4, Y4
+	VPSUBW  Y1, Y3, Y1
+	VPSUBW  Y2, Y0, Y0
+	VPSLLW  $0x02, Y0, Y0
+	VPADDW  Y4, Y0, Y0
+	VPSUBW  Y3, Y5, Y2
+	VPSLLW  $0x02, Y1, Y3
+	VPSUBW  Y3, Y2, Y2
+	VPADDW  Y1, Y1, Y1
+	VPADDW  Y7, Y6, Y3
+	VPSUBW  Y7, Y6, Y5
+	VPADDW  Y1, Y4, Y6
+	VPSUBW  Y1, Y4, Y1
+	VMOVUPS Y0, 64(R8)
+	VMOVUPS Y3, 256(R8)
+	VMOVUPS Y5, 448(R8)
+	VMOVUPS Y6, 640(R8)
+	VMOVUPS Y1, 832(R8)
+	VMOVUPS Y2, 1024(R8)
+	MOVQ    24(AX), R9
+	TESTQ   R9, R9
+	LEAQ    (DX)(R9*4), R9
+	CMOVQLT CX, R9
+	VMOVUPS (R9), Y0
+	MOVQ    72(AX), R9
+	TESTQ   R9, R9
+	LEAQ    (DX)(R9*4), R9
+	CMOVQLT CX, R9
+	VMOVUPS (R9), Y1
+	MOVQ    120(AX), R9
+	TESTQ   R9, R9
+	LEAQ    (DX)(R9*4), R9
+	CMOVQLT CX, R9
+	VMOVUPS (R9), Y2
+	MOVQ    168(AX), R9
+	TESTQ   R9, R9
+	LEAQ    (DX)(R9*4), R9
+	CMOVQLT CX, R9
+	VMOVUPS (R9), Y3
+	MOVQ    216(AX), R9
+	TESTQ   R9, R9
+	LEAQ    (DX)(R9*4), R9
+	CMOVQLT CX, R9
+	VMOVUPS (R9), Y4
+	MOVQ    264(AX), R9
+	TESTQ   R9, R9
+	LEAQ    (DX)(R9*4), R9
+	CMOVQLT CX, R9
+	VMOVUPS (R9), Y5
+	VPSLLW  $0x02, Y2, Y6
+	VPSUBW  Y6, Y4, Y6
+	VPSLLW  $0x02, Y1, Y7
+	VPSUBW  Y7, Y3, Y7
+	VPSUBW  Y2, Y4, Y4
+	VPSUBW  Y1, Y3, Y1
+	VPSUBW  Y2, Y0, Y0
+	VPSLLW  $0x02, Y0, Y0
+	VPADDW  Y4, Y0, Y0
+	VPSUBW  Y3, Y5, Y2
+	VPSLLW  $0x02, Y1, Y3
+	VPSUBW  Y3, Y2, Y2
+	VPADDW  Y1, Y1, Y1
+	VPADDW  Y7, Y6, Y3
+	VPSUBW  Y7, Y6, Y5
+	VPADDW  Y1, Y4, Y6
+	VPSUBW  Y1, Y4, Y1
+	VMOVUPS Y0, 96(R8)
+	VMOVUPS Y3, 288(R8)
+	VMOVUPS Y5, 480(R8)
+	VMOVUPS Y6, 672(R8)
+	VMOVUPS Y1, 864(R8)
+	VMOVUPS Y2, 1056(R8)
+	MOVQ    32(AX), R9
+	TESTQ   R9, R9
+	LEAQ    (DX)(R9*4), R9
+	CMOVQLT CX, R9
+	VMOVUPS (R9), Y0
+	MOVQ    80(AX), R9
+	TESTQ   R9, R9
+	LEAQ    (DX)(R9*4), R9
+	CMOVQLT CX, R9
+	VMOVUPS (R9), Y1
+	MOVQ    128(AX), R9
+	TESTQ   R9, R9
+	LEAQ    (DX)(R9*4), R9
+	CMOVQLT CX, R9
+	VMOVUPS (R9), Y2
+	MOVQ    176(AX), R9
+	TESTQ   R9, R9
+	LEAQ    (DX)(R9*4), R9
+	CMOVQLT CX, R9
+	VMOVUPS (R9), Y3
+	MOVQ    224(AX), R9
+	TESTQ   R9, R9
+	LEAQ    (DX)(R9*4), R9
+	CMOVQLT CX, R9
+	VMOVUPS (R9), Y4
+	MOVQ    272(AX), R9
+	TESTQ   R9, R9
+	LEAQ    (DX)(R9*4), R9
+	CMOVQLT CX, R9
+	VMOVUPS (R9), Y5
+	VPSLLW  $0x02, Y2, Y6
+	VPSUBW  Y6, Y4, Y6
+	VPSLLW  $0x02, Y1, Y7
+	VPSUBW  Y7, Y3, Y7
+	VPSUBW  Y2, Y4, Y4
+	VPSUBW  Y1, Y3, Y1
+	VPSUBW  Y2, Y0, Y0
+	VPSLLW  $0x02, Y0, Y0
+	VPADDW  Y4, Y0, Y0
+	VPSUBW  Y3, Y5, Y2
+	VPSLLW  $0x02, Y1, Y3
+	VPSUBW  Y3, Y2, Y2
+	VPADDW  Y1, Y1, Y1
+	VPADDW  Y7, Y6, Y3
+	VPSUBW  Y7, Y6, Y5
+	VPADDW  Y1, Y4, Y6
+	VPSUBW  Y1, Y4, Y1
+	VMOVUPS Y0, 128(R8)
+	VMOVUPS Y3, 320(R8)
+	VMOVUPS Y5, 512(R8)
+	VMOVUPS Y6, 704(R8)
+	VMOVUPS Y1, 896(R8)
+	VMOVUPS Y2, 1088(R8)
+	MOVQ    40(AX), R9
+	TESTQ   R9, R9
+	LEAQ    (DX)(R9*4), R9
+	CMOVQLT CX, R9
+	VMOVUPS (R9), Y0
+	MOVQ    88(AX), R9
+	TESTQ   R9, R9
+	LEAQ    (DX)(R9*4), R9
+	CMOVQLT CX, R9
+	VMOVUPS (R9), Y1
+	MOVQ    136(AX), R9
+	TESTQ   R9, R9
+	LEAQ    (DX)(R9*4), R9
+	CMOVQLT CX, R9
+	VMOVUPS (R9), Y2
+	MOVQ    184(AX), R9
+	TESTQ   R9, R9
+	LEAQ    (DX)(R9*4), R9
+	CMOVQLT CX, R9
+	VMOVUPS (R9), Y3
+	MOVQ    232(AX), R9
+	TESTQ   R9, R9
+	LEAQ    (DX)(R9*4), R9
+	CMOVQLT CX, R9
+	VMOVUPS (R9), Y4
+	MOVQ    280(AX), R9
+	TESTQ   R9, R9
+	LEAQ    (DX)(R9*4), R9
+	CMOVQLT CX, R9
+	VMOVUPS (R9), Y5
+	ADDQ    $0x00000020, CX
+	VPSLLW  $0x02, Y2, Y6
+	VPSUBW  Y6, Y4, Y6
+	VPSLLW  $0x02, Y1, Y7
+	VPSUBW  Y7, Y3, Y7
+	VPSUBW  Y2, Y4, Y4
+	VPSUBW  Y1, Y3, Y1
+	VPSUBW  Y2, Y0, Y0
+	VPSLLW  $0x02, Y0, Y0
+	VPADDW  Y4, Y0, Y0
+	VPSUBW  Y3, Y5, Y2
+	VPSLLW  $0x02, Y1, Y3
+	VPSUBW  Y3, Y2, Y2
+	VPADDW  Y1, Y1, Y1
+	VPADDW  Y7, Y6, Y3
+	VPSUBW  Y7, Y6, Y5
+	VPADDW  Y1, Y4, Y6
+	VPSUBW  Y1, Y4, Y1
+	VMOVUPS Y0, 160(R8)
+	VMOVUPS Y3, 352(R8)
+	VMOVUPS Y5, 544(R8)
+	VMOVUPS Y6, 736(R8)
+	VMOVUPS Y1, 928(R8)
+	VMOVUPS Y2, 1120(R8)
+	MOVQ    BX, R9
+	VMOVUPS (R8), Y0
+	VMOVUPS 32(R8), Y1
+	VMOVUPS 64(R8), Y2
+	VMOVUPS 96(R8), Y3
+	VMOVUPS 128(R8), Y4
+	VMOVUPS 160(R8), Y5
+	VPSLLW  $0x02, Y2, Y6
+	VPSUBW  Y6, Y4, Y6
+	VPSLLW  $0x02, Y1, Y7
+	VPSUBW  Y7, Y3, Y7
+	VPSUBW  Y2, Y4, Y4
+	VPSUBW  Y1, Y3, Y1
+	VPSUBW  Y2, Y0, Y0
+	VPSLLW  $0x02, Y0, Y0
+	VPADDW  Y4, Y0, Y0
+	VPSUBW  Y3, Y5, Y2
+	VPSLLW  $0x02, Y1, Y3
+	VPSUBW  Y3, Y2, Y2
+	VPADDW  Y1, Y1, Y1
+	VPADDW  Y7, Y6, Y3
+	VPSUBW  Y7, Y6, Y5
+	VPADDW  Y1, Y4, Y6
+	VPSUBW  Y1, Y4, Y1
+	VMOVUPS Y0, (R9)
+	ADDQ    SI, R9
+	VMOVUPS Y3, (R9)
+	ADDQ    SI, R9
+	VMOVUPS Y5, (R9)
+	ADDQ    SI, R9
+	VMOVUPS Y6, (R9)
+	ADDQ    SI, R9
+	VMOVUPS Y1, (R9)
+	ADDQ    SI, R9
+	VMOVUPS Y2, (R9)
+	ADDQ    SI, R9
+	VMOVUPS 192(R8), Y0
+	VMOVUPS 224(R8), Y1
+	VMOVUPS 256(R8), Y2
+	VMOVUPS 288(R8), Y3
+	VMOVUPS 320(R8), Y4
+	VMOVUPS 352(R8), Y5
+	VPSLLW  $0x02, Y2, Y6
+	VPSUBW  Y6, Y4, Y6
+	VPSLLW  $0x02, Y1, Y7
+	VPSUBW  Y7, Y3, Y7
+	VPSUBW  Y2, Y4, Y4
+	VPSUBW  Y1, Y3, Y1
+	VPSUBW  Y2, Y0, Y0
+	VPSLLW  $0x02, Y0, Y0
+	VPADDW  Y4, Y0, Y0
+	VPSUBW  Y3, Y5, Y2
+	VPSLLW  $0x02, Y1, Y3
+	VPSUBW  Y3, Y2, Y2
+	VPADDW  Y1, Y1, Y1
+	VPADDW  Y7, Y6, Y3
+	VPSUBW  Y7, Y6, Y5
+	VPADDW  Y1, Y4, Y6
+	VPSUBW  Y1, Y4, Y1
+	VMOVUPS Y0, (R9)
+	ADDQ    SI, R9
+	VMOVUPS Y3, (R9)
+	ADDQ    SI, R9
+	VMOVUPS Y5, (R9)
+	ADDQ    SI, R9
+	VMOVUPS Y6, (R9)
+	ADDQ    SI, R9
+	VMOVUPS Y1, (R9)
+	ADDQ    SI, R9
+	VMOVUPS Y2, (R9)
+	ADDQ    SI, R9
+	VMOVUPS 384(R8), Y0
+	VMOVUPS 416(R8), Y1
+	VMOVUPS 448(R8), Y2
+	VMOVUPS 480(R8), Y3
+	VMOVUPS 512(R8), Y4
+	VMOVUPS 544(R8), Y5
+	VPSLLW  $0x02, Y2, Y6
+	VPSUBW  Y6, Y4, Y6
+	VPSLLW  $0x02, Y1, Y7
+	VPSUBW  Y7, Y3, Y7
+	VPSUBW  Y2, Y4, Y4
+	VPSUBW  Y1, Y3, Y1
+	VPSUBW  Y2, Y0, Y0
+	VPSLLW  $0x02, Y0, Y0
+	VPADDW  Y4, Y0, Y0
+	VPSUBW  Y3, Y5, Y2
+	VPSLLW  $0x02, Y1, Y3
+	VPSUBW  Y3, Y2, Y2
+	VPADDW  Y1, Y1, Y1
+	VPADDW  Y7, Y6, Y3
+	VPSUBW  Y7, Y6, Y5
+	VPADDW  Y1, Y4, Y6
+	VPSUBW  Y1, Y4, Y1
+	VMOVUPS Y0, (R9)
+	ADDQ    SI, R9
+	VMOVUPS Y3, (R9)
+	ADDQ    SI, R9
+	VMOVUPS Y5, (R9)
+	ADDQ    SI, R9
+	VMOVUPS Y6, (R9)
+	ADDQ    SI, R9
+	VMOVUPS Y1, (R9)
+	ADDQ    SI, R9
+	VMOVUPS Y2, (R9)
+	ADDQ    SI, R9
+	VMOVUPS 576(R8), Y0
+	VMOVUPS 608(R8), Y1
+	VMOVUPS 640(R8), Y2
+	VMOVUPS 672(R8), Y3
+	VMOVUPS 704(R8), Y4
+	VMOVUPS 736(R8), Y5
+	VPSLLW  $0x02, Y2, Y6
+	VPSUBW  Y6, Y4, Y6
+	VPSLLW  $0x02, Y1, Y7
+	VPSUBW  Y7, Y3, Y7
+	VPSUBW  Y2, Y4, Y4
+	VPSUBW  Y1, Y3, Y1
+	VPSUBW  Y2, Y0, Y0
+	VPSLLW  $0x02, Y0, Y0
+	VPADDW  Y4, Y0, Y0
+	VPSUBW  Y3, Y5, Y2
+	VPSLLW  $0x02, Y1, Y3
+	VPSUBW  Y3, Y2, Y2
+	VPADDW  Y1, Y1, Y1
+	VPADDW  Y7, Y6, Y3
+	VPSUBW  Y7, Y6, Y5
+	VPADDW  Y1, Y4, Y6
+	VPSUBW  Y1, Y4, Y1
+	VMOVUPS Y0, (R9)
+	ADDQ    SI, R9
+	VMOVUPS Y3, (R9)
+	ADDQ    SI, R9
+	VMOVUPS Y5, (R9)
+	ADDQ    SI, R9
+	VMOVUPS Y6, (R9)
+	ADDQ    SI, R9
+	VMOVUPS Y1, (R9)
+	ADDQ    SI, R9
+	VMOVUPS Y2, (R9)
+	ADDQ    SI, R9
+	VMOVUPS 768(R8), Y0
+	VMOVUPS 800(R8), Y1
+	VMOVUPS 832(R8), Y2
+	VMOVUPS 864(R8), Y3
+	VMOVUPS 896(R8), Y4
+	VMOVUPS 928(R8), Y5
+	VPSLLW  $0x02, Y2, Y6
+	VPSUBW  Y6, Y4, Y6
+	VPSLLW  $0x02, Y1, Y7
+	VPSUBW  Y7, Y3, Y7
+	VPSUBW  Y2, Y4, Y4
+	VPSUBW  Y1, Y3, Y1
+	VPSUBW  Y2, Y0, Y0
+	VPSLLW  $0x02, Y0, Y0
+	VPADDW  Y4, Y0, Y0
+	VPSUBW  Y3, Y5, Y2
+	VPSLLW  $0x02, Y1, Y3
+	VPSUBW  Y3, Y2, Y2
+	VPADDW  Y1, Y1, Y1
+	VPADDW  Y7, Y6, Y3
+	VPSUBW  Y7, Y6, Y5
+	VPADDW  Y1, Y4, Y6
+	VPSUBW  Y1, Y4, Y1
+	VMOVUPS Y0, (R9)
+	ADDQ    SI, R9
+	VMOVUPS Y3, (R9)
+	ADDQ    SI, R9
+	VMOVUPS Y5, (R9)
+	ADDQ    SI, R9
+	VMOVUPS Y6, (R9)
+	ADDQ    SI, R9
+	VMOVUPS Y1, (R9)
+	ADDQ    SI, R9
+	VMOVUPS Y2, (R9)
+	ADDQ    SI, R9
+	VMOVUPS 960(R8), Y0
+	VMOVUPS 992(R8), Y1
+	VMOVUPS 1024(R8), Y2
+	VMOVUPS 1056(R8), Y3
+	VMOVUPS 1088(R8), Y4
+	VMOVUPS 1120(R8), Y5
+	VPSLLW  $0x02, Y2, Y6
+	VPSUBW  Y6, Y4, Y6
+	VPSLLW  $0x02, Y1, Y7
+	VPSUBW  Y7, Y3, Y7
+	VPSUBW  Y2, Y4, Y4
+	VPSUBW  Y1, Y3, Y1
+	VPSUBW  Y2, Y0, Y0
+	VPSLLW  $0x02, Y0, Y0
+	VPADDW  Y4, Y0, Y0
+	VPSUBW  Y3, Y5, Y2
+	VPSLLW  $0x02, Y1, Y3
+	VPSUBW  Y3, Y2, Y2
+	VPADDW  Y1, Y1, Y1
+	VPADDW  Y7, Y6, Y3
+	VPSUBW  Y7, Y6, Y5
+	VPADDW  Y1, Y4, Y6
+	VPSUBW  Y1, Y4, Y1
+	VMOVUPS Y0, (R9)
+	ADDQ    SI, R9
+	VMOVUPS Y3, (R9)
+	ADDQ    SI, R9
+	VMOVUPS Y5, (R9)
+	ADDQ    SI, R9
+	VMOVUPS Y6, (R9)
+	ADDQ    SI, R9
+	VMOVUPS Y1, (R9)
+	ADDQ    SI, R9
+	VMOVUPS Y2, (R9)
+	ADDQ    SI, R9
+	ADDQ    $0x00000020, DX
+	ADDQ    $0x00000020, BX
+	SUBQ    $0x00000008, DI
+	JGE     edge_channels
+
+edge_tail:
+	ADDQ       $0x00000008, DI
+	JZ         edge_end
+	MOVQ       $0x00000008, R8
+	SUBQ       DI, R8
+	LEAQ       masks<>+0(SB), DI
+	VMOVUPS    (DI)(R8*4), Y0
+	MOVQ       scratch_base+120(FP), DI
+	MOVQ       (AX), R8
+	TESTQ      R8, R8
+	LEAQ       (DX)(R8*4), R8
+	CMOVQLT    CX, R8
+	VMASKMOVPS (R8), Y0, Y1
+	MOVQ       48(AX), R8
+	TESTQ      R8, R8
+	LEAQ       (DX)(R8*4), R8
+	CMOVQLT    CX, R8
+	VMASKMOVPS (R8), Y0, Y2
+	MOVQ       96(AX), R8
+	TESTQ      R8, R8
+	LEAQ       (DX)(R8*4), R8
+	CMOVQLT    CX, R8
+	VMASKMOVPS (R8), Y0, Y3
+	MOVQ       144(AX), R8
+	TESTQ      R8, R8
+	LEAQ       (DX)(R8*4), R8
+	CMOVQLT    CX, R8
+	VMASKMOVPS (R8), Y0, Y4
+	MOVQ       192(AX), R8
+	TESTQ      R8, R8
+	LEAQ       (DX)(R8*4), R8
+	CMOVQLT    CX, R8
+	VMASKMOVPS (R8), Y0, Y5
+	MOVQ       240(AX), R8
+	TESTQ      R8, R8
+	LEAQ       (DX)(R8*4), R8
+	CMOVQLT    CX, R8
+	VMASKMOVPS (R8), Y0, Y6
+	VPSLLW     $0x02, Y3, Y7
+	VPSUBW     Y7, Y5, Y7
+	VPSLLW     $0x02, Y2, Y8
+	VPSUBW     Y8, Y4, Y8
+	VPSUBW     Y3, Y5, Y5
+	VPSUBW     Y2, Y4, Y2
+	VPSUBW     Y3, Y1, Y1
+	VPSLLW     $0x02, Y1, Y1
+	VPADDW     Y5, Y1, Y1
+	VPSUBW     Y4, Y6, Y3
+	VPSLLW     $0x02, Y2, Y4
+	VPSUBW     Y4, Y3, Y3
+	VPADDW     Y2, Y2, Y2
+	VPADDW     Y8, Y7, Y4
+	VPSUBW     Y8, Y7, Y6
+	VPADDW     Y2, Y5, Y7
+	VPSUBW     Y2, Y5, Y2
+	VMOVUPS    Y1, (DI)
+	VMOVUPS    Y4, 192(DI)
+	VMOVUPS    Y6, 384(DI)
+	VMOVUPS    Y7, 576(DI)
+	VMOVUPS    Y2, 768(DI)
+	VMOVUPS    Y3, 960(DI)
+	MOVQ       8(AX), R8
+	TESTQ      R8, R8
+	LEAQ       (DX)(R8*4), R8
+	CMOVQLT    CX, R8
+	VMASKMOVPS (R8), Y0, Y1
+	MOVQ       56(AX), R8
+	TESTQ      R8, R8
+	LEAQ       (DX)(R8*4), R8
+	CMOVQLT    CX, R8
+	VMASKMOVPS (R8), Y0, Y2
+	MOVQ       104(AX), R8
+	TESTQ      R8, R8
+	LEAQ       (DX)(R8*4), R8
+	CMOVQLT    CX, R8
+	VMASKMOVPS (R8), Y0, Y3
+	MOVQ       152(AX), R8
+	TESTQ      R8, R8
+	LEAQ       (DX)(R8*4), R8
+	CMOVQLT    CX, R8
+	VMASKMOVPS (R8), Y0, Y4
+	MOVQ       200(AX), R8
+	TESTQ      R8, R8
+	LEAQ       (DX)(R8*4), R8
+	CMOVQLT    CX, R8
+	VMASKMOVPS (R8), Y0, Y5
+	MOVQ       248(AX), R8
+	TESTQ      R8, R8
+	LEAQ       (DX)(R8*4), R8
+	CMOVQLT    CX, R8
+	VMASKMOVPS (R8), Y0, Y6
+	VPSLLW     $0x02, Y3, Y7
+	VPSUBW     Y7, Y5, Y7
+	VPSLLW     $0x02, Y2, Y8
+	VPSUBW     Y8, Y4, Y8
+	VPSUBW     Y3, Y5, Y5
+	VPSUBW     Y2, Y4, Y2
+	VPSUBW     Y3, Y1, Y1
+	VPSLLW     $0x02, Y1, Y1
+	VPADDW     Y5, Y1, Y1
+	VPSUBW     Y4, Y6, Y3
+	VPSLLW     $0x02, Y2, Y4
+	VPSUBW     Y4, Y3, Y3
+	VPADDW     Y2, Y2, Y2
+	VPADDW     Y8, Y7, Y4
+	VPSUBW     Y8, Y7, Y6
+	VPADDW     Y2, Y5, Y7
+	VPSUBW     Y2, Y5, Y2
+	VMOVUPS    Y1, 32(DI)
+	VMOVUPS    Y4, 224(DI)
+	VMOVUPS    Y6, 416(DI)
+	VMOVUPS    Y7, 608(DI)
+	VMOVUPS    Y2, 800(DI)
+	VMOVUPS    Y3, 992(DI)
+	MOVQ       16(AX), R8
+	TESTQ      R8, R8
+	LEAQ       (DX)(R8*4), R8
+	CMOVQLT    CX, R8
+	VMASKMOVPS (R8), Y0, Y1
+	MOVQ       64(AX), R8
+	TESTQ      R8, R8
+	LEAQ       (DX)(R8*4), R8
+	CMOVQLT    CX, R8
+	VMASKMOVPS (R8), Y0, Y2
+	MOVQ       112(AX), R8
+	TESTQ      R8, R8
+	LEAQ       (DX)(R8*4), R8
+	CMOVQLT    CX, R8
+	VMASKMOVPS (R8), Y0, Y3
+	MOVQ       160(AX), R8
+	TESTQ      R8, R8
+	LEAQ       (DX)(R8*4), R8
+	CMOVQLT    CX, R8
+	VMASKMOVPS (R8), Y0, Y4
+	MOVQ       208(AX), R8
+	TESTQ      R8, R8
+	LEAQ       (DX)(R8*4), R8
+	CMOVQLT    CX, R8
+	VMASKMOVPS (R8), Y0, Y5
+	MOVQ       256(AX), R8
+	TESTQ      R8, R8
+	LEAQ       (DX)(R8*4), R8
+	CMOVQLT    CX, R8
+	VMASKMOVPS (R8), Y0, Y6
+	VPSLLW     $0x02, Y3, Y7
+	VPSUBW     Y7, Y5, Y7
+	VPSLLW     $0x02, Y2, Y8
+	VPSUBW     Y8, Y4, Y8
+	VPSUBW     Y3, Y5, Y5
+	VPSUBW     Y2, Y4, Y2
+	VPSUBW     Y3, Y1, Y1
+	VPSLLW     $0x02, Y1, Y1
+	VPADDW     Y5, Y1, Y1
+	VPSUBW     Y4, Y6, Y3
+	VPSLLW     $0x02, Y2, Y4
+	VPSUBW     Y4, Y3, Y3
+	VPADDW     Y2, Y2, Y2
+	VPADDW     Y8, Y7, Y4
+	VPSUBW     Y8, Y7, Y6
+	VPADDW     Y2, Y5, Y7
+	VPSUBW     Y2, Y5, Y2
+	VMOVUPS    Y1, 64(DI)
+	VMOVUPS    Y4, 256(DI)
+	VMOVUPS    Y6, 448(DI)
+	VMOVUPS    Y7, 640(DI)
+	VMOVUPS    Y2, 832(DI)
+	VMOVUPS    Y3, 1024(DI)
+	MOVQ       24(AX), R8
+	TESTQ      R8, R8
+	LEAQ       (DX)(R8*4), R8
+	CMOVQLT    CX, R8
+	VMASKMOVPS (R8), Y0, Y1
+	MOVQ       72(AX), R8
+	TESTQ      R8, R8
+	LEAQ       (DX)(R8*4), R8
+	CMOVQLT    CX, R8
+	VMASKMOVPS (R8), Y0, Y2
+	MOVQ       120(AX), R8
+	TESTQ      R8, R8
+	LEAQ       (DX)(R8*4), R8
+	CMOVQLT    CX, R8
+	VMASKMOVPS (R8), Y0, Y3
+	MOVQ       168(AX), R8
+	TESTQ      R8, R8
+	LEAQ       (DX)(R8*4), R8
+	CMOVQLT    CX, R8
+	VMASKMOVPS (R8), Y0, Y4
+	MOVQ       216(AX), R8
+	TESTQ      R8, R8
+	LEAQ       (DX)(R8*4), R8
+	CMOVQLT    CX, R8
+	VMASKMOVPS (R8), Y0, Y5
+	MOVQ       264(AX), R8
+	TESTQ      R8, R8
+	LEAQ       (DX)(R8*4), R8
+	CMOVQLT    CX, R8
+	VMASKMOVPS (R8), Y0, Y6
+	VPSLLW     $0x02, Y3, Y7
+	VPSUBW     Y7, Y5, Y7
+	VPSLLW     $0x02, Y2, Y8
+	VPSUBW     Y8, Y4, Y8
+	VPSUBW     Y3, Y5, Y5
+	VPSUBW     Y2, Y4, Y2
+	VPSUBW     Y3, Y1, Y1
+	VPSLLW     $0x02, Y1, Y1
+	VPADDW     Y5, Y1, Y1
+	VPSUBW     Y4, Y6, Y3
+	VPSLLW     $0x02, Y2, Y4
+	VPSUBW     Y4, Y3, Y3
+	VPADDW     Y2, Y2, Y2
+	VPADDW     Y8, Y7, Y4
+	VPSUBW     Y8, Y7, Y6
+	VPADDW     Y2, Y5, Y7
+	VPSUBW     Y2, Y5, Y2
+	VMOVUPS    Y1, 96(DI)
+	VMOVUPS    Y4, 288(DI)
+	VMOVUPS    Y6, 480(DI)
+	VMOVUPS    Y7, 672(DI)
+	VMOVUPS    Y2, 864(DI)
+	VMOVUPS    Y3, 1056(DI)
+	MOVQ       32(AX), R8
+	TESTQ      R8, R8
+	LEAQ       (DX)(R8*4), R8
+	CMOVQLT    CX, R8
+	VMASKMOVPS (R8), Y0, Y1
+	MOVQ       80(AX), R8
+	TESTQ      R8, R8
+	LEAQ       (DX)(R8*4), R8
+	CMOVQLT    CX, R8
+	VMASKMOVPS (R8), Y0, Y2
+	MOVQ       128(AX), R8
+	TESTQ      R8, R8
+	LEAQ       (DX)(R8*4), R8
+	CMOVQLT    CX, R8
+	VMASKMOVPS (R8), Y0, Y3
+	MOVQ       176(AX), R8
+	TESTQ      R8, R8
+	LEAQ       (DX)(R8*4), R8
+	CMOVQLT    CX, R8
+	VMASKMOVPS (R8), Y0, Y4
+	MOVQ       224(AX), R8
+	TESTQ      R8, R8
+	LEAQ       (DX)(R8*4), R8
+	CMOVQLT    CX, R8
+	VMASKMOVPS (R8), Y0, Y5
+	MOVQ       272(AX), R8
+	TESTQ      R8, R8
+	LEAQ       (DX)(R8*4), R8
+	CMOVQLT    CX, R8
+	VMASKMOVPS (R8), Y0, Y6
+	VPSLLW     $0x02, Y3, Y7
+	VPSUBW     Y7, Y5, Y7
+	VPSLLW     $0x02, Y2, Y8
+	VPSUBW     Y8, Y4, Y8
+	VPSUBW     Y3, Y5, Y5
+	VPSUBW     Y2, Y4, Y2
+	VPSUBW     Y3, Y1, Y1
+	VPSLLW     $0x02, Y1, Y1
+	VPADDW     Y5, Y1, Y1
+	VPSUBW     Y4, Y6, Y3
+	VPSLLW     $0x02, Y2, Y4
+	VPSUBW     Y4, Y3, Y3
+	VPADDW     Y2, Y2, Y2
+	VPADDW     Y8, Y7, Y4
+	VPSUBW     Y8, Y7, Y6
+	VPADDW     Y2, Y5, Y7
+	VPSUBW     Y2, Y5, Y2
+	VMOVUPS    Y1, 128(DI)
+	VMOVUPS    Y4, 320(DI)
+	VMOVUPS    Y6, 512(DI)
+	VMOVUPS    Y7, 704(DI)
+	VMOVUPS    Y2, 896(DI)
+	VMOVUPS    Y3, 1088(DI)
+	MOVQ       40(AX), R8
+	TESTQ      R8, R8
+	LEAQ       (DX)(R8*4), R8
+	CMOVQLT    CX, R8
+	VMASKMOVPS (R8), Y0, Y1
+	MOVQ       88(AX), R8
+	TESTQ      R8, R8
+	LEAQ       (DX)(R8*4), R8
+	CMOVQLT    CX, R8
+	VMASKMOVPS (R8), Y0, Y2
+	MOVQ       136(AX), R8
+	TESTQ      R8, R8
+	LEAQ       (DX)(R8*4), R8
+	CMOVQLT    CX, R8
+	VMASKMOVPS (R8), Y0, Y3
+	MOVQ       184(AX), R8
+	TESTQ      R8, R8
+	LEAQ       (DX)(R8*4), R8
+	CMOVQLT    CX, R8
+	VMASKMOVPS (R8), Y0, Y4
+	MOVQ       232(AX), R8
+	TESTQ      R8, R8
+	LEAQ       (DX)(R8*4), R8
+	CMOVQLT    CX, R8
+	VMASKMOVPS (R8), Y0, Y5
+	MOVQ       280(AX), R8
+	TESTQ      R8, R8
+	LEAQ       (DX)(R8*4), R8
+	CMOVQLT    CX, R8
+	VMASKMOVPS (R8), Y0, Y6
+	ADDQ       $0x00000020, CX
+	VPSLLW     $0x02, Y3, Y7
+	VPSUBW     Y7, Y5, Y7
+	VPSLLW     $0x02, Y2, Y8
+	VPSUBW     Y8, Y4, Y8
+	VPSUBW     Y3, Y5, Y5
+	VPSUBW     Y2, Y4, Y2
+	VPSUBW     Y3, Y1, Y1
+	VPSLLW     $0x02, Y1, Y1
+	VPADDW     Y5, Y1, Y1
+	VPSUBW     Y4, Y6, Y3
+	VPSLLW     $0x02, Y2, Y4
+	VPSUBW     Y4, Y3, Y3
+	VPADDW     Y2, Y2, Y2
+	VPADDW     Y8, Y7, Y4
+	VPSUBW     Y8, Y7, Y6
+	VPADDW     Y2, Y5, Y7
+	VPSUBW     Y2, Y5, Y2
+	VMOVUPS    Y1, 160(DI)
+	VMOVUPS    Y4, 352(DI)
+	VMOVUPS    Y6, 544(DI)
+	VMOVUPS    Y7, 736(DI)
+	VMOVUPS    Y2, 928(DI)
+	VMOVUPS    Y3, 1120(DI)
+	MOVQ       BX, AX
+	VMOVUPS    (DI), Y1
+	VMOVUPS    32(DI), Y2
+	VMOVUPS    64(DI), Y3
+	VMOVUPS    96(DI), Y4
+	VMOVUPS    128(DI), Y5
+	VMOVUPS    160(DI), Y6
+	VPSLLW     $0x02, Y3, Y7
+	VPSUBW     Y7, Y5, Y7
+	VPSLLW     $0x02, Y2, Y8
+	VPSUBW     Y8, Y4, Y8
+	VPSUBW     Y3, Y5, Y5
+	VPSUBW     Y2, Y4, Y2
+	VPSUBW     Y3, Y1, Y1
+	VPSLLW     $0x02, Y1, Y1
+	VPADDW     Y5, Y1, Y1
+	VPSUBW     Y4, Y6, Y3
+	VPSLLW     $0x02, Y2, Y4
+	VPSUBW     Y4, Y3, Y3
+	VPADDW     Y2, Y2, Y2
+	VPADDW     Y8, Y7, Y4
+	VPSUBW     Y8, Y7, Y6
+	VPADDW     Y2, Y5, Y7
+	VPSUBW     Y2, Y5, Y2
+	VMASKMOVPS Y1, Y0, (AX)
+	ADDQ       SI, AX
+	VMASKMOVPS Y4, Y0, (AX)
+	ADDQ       SI, AX
+	VMASKMOVPS Y6, Y0, (AX)
+	ADDQ       SI, AX
+	VMASKMOVPS Y7, Y0, (AX)
+	ADDQ       SI, AX
+	VMASKMOVPS Y2, Y0, (AX)
+	ADDQ       SI, AX
+	VMASKMOVPS Y3, Y0, (AX)
+	ADDQ       SI, AX
+	VMOVUPS    192(DI), Y1
+	VMOVUPS    224(DI), Y2
+	VMOVUPS    256(DI), Y3
+	VMOVUPS    288(DI), Y4
+	VMOVUPS    320(DI), Y5
+	VMOVUPS    352(DI), Y6
+	VPSLLW     $0x02, Y3, Y7
+	VPSUBW     Y7, Y5, Y7
+	VPSLLW     $0x02, Y2, Y8
+	VPSUBW     Y8, Y4, Y8
+	VPSUBW     Y3, Y5, Y5
+	VPSUBW     Y2, Y4, Y2
+	VPSUBW     Y3, Y1, Y1
+	VPSLLW     $0x02, Y1, Y1
+	VPADDW     Y5, Y1, Y1
+	VPSUBW     Y4, Y6, Y3
+	VPSLLW     $0x02, Y2, Y4
+	VPSUBW     Y4, Y3, Y3
+	VPADDW     Y2, Y2, Y2
+	VPADDW     Y8, Y7, Y4
+	VPSUBW     Y8, Y7, Y6
+	VPADDW     Y2, Y5, Y7
+	VPSUBW     Y2, Y5, Y2
+	VMASKMOVPS Y1, Y0, (AX)
+	ADDQ       SI, AX
+	VMASKMOVPS Y4, Y0, (AX)
+	ADDQ       SI, AX
+	VMASKMOVPS Y6, Y0, (AX)
+	ADDQ       SI, AX
+	VMASKMOVPS Y7, Y0, (AX)
+	ADDQ       SI, AX
+	VMASKMOVPS Y2, Y0, (AX)
+	ADDQ       SI, AX
+	VMASKMOVPS Y3, Y0, (AX)
+	ADDQ       SI, AX
+	VMOVUPS    384(DI), Y1
+	VMOVUPS    416(DI), Y2
+	VMOVUPS    448(DI), Y3
+	VMOVUPS    480(DI), Y4
+	VMOVUPS    512(DI), Y5
+	VMOVUPS    544(DI), Y6
+	VPSLLW     $0x02, Y3, Y7
+	VPSUBW     Y7, Y5, Y7
+	VPSLLW     $0x02, Y2, Y8
+	VPSUBW     Y8, Y4, Y8
+	VPSUBW     Y3, Y5, Y5
+	VPSUBW     Y2, Y4, Y2
+	VPSUBW     Y3, Y1, Y1
+	VPSLLW     $0x02, Y1, Y1
+	VPADDW     Y5, Y1, Y1
+	VPSUBW     Y4, Y6, Y3
+	VPSLLW     $0x02, Y2, Y4
+	VPSUBW     Y4, Y3, Y3
+	VPADDW     Y2, Y2, Y2
+	VPADDW     Y8, Y7, Y4
+	VPSUBW     Y8, Y7, Y6
+	VPADDW     Y2, Y5, Y7
+	VPSUBW     Y2, Y5, Y2
+	VMASKMOVPS Y1, Y0, (AX)
+	ADDQ       SI, AX
+	VMASKMOVPS Y4, Y0, (AX)
+	ADDQ       SI, AX
+	VMASKMOVPS Y6, Y0, (AX)
+	ADDQ       SI, AX
+	VMASKMOVPS Y7, Y0, (AX)
+	ADDQ       SI, AX
+	VMASKMOVPS Y2, Y0, (AX)
+	ADDQ       SI, AX
+	VMASKMOVPS Y3, Y0, (AX)
+	ADDQ       SI, AX
+	VMOVUPS    576(DI), Y1
+	VMOVUPS    608(DI), Y2
+	VMOVUPS    640(DI), Y3
+	VMOVUPS    672(DI), Y4
+	VMOVUPS    704(DI), Y5
+	VMOVUPS    736(DI), Y6
+	VPSLLW     $0x02, Y3, Y7
+	VPSUBW     Y7, Y5, Y7
+	VPSLLW     $0x02, Y2, Y8
+	VPSUBW     Y8, Y4, Y8
+	VPSUBW     Y3, Y5, Y5
+	VPSUBW     Y2, Y4, Y2
+	VPSUBW     Y3, Y1, Y1
+	VPSLLW     $0x02, Y1, Y1
+	VPADDW     Y5, Y1, Y1
+	VPSUBW     Y4, Y6, Y3
+	VPSLLW     $0x02, Y2, Y4
+	VPSUBW     Y4, Y3, Y3
+	VPADDW     Y2, Y2, Y2
+	VPADDW     Y8, Y7, Y4
+	VPSUBW     Y8, Y7, Y6
+	VPADDW     Y2, Y5, Y7
+	VPSUBW     Y2, Y5, Y2
+	VMASKMOVPS Y1, Y0, (AX)
+	ADDQ       SI, AX
+	VMASKMOVPS Y4, Y0, (AX)
+	ADDQ       SI, AX
+	VMASKMOVPS Y6, Y0, (AX)
+	ADDQ       SI, AX
+	VMASKMOVPS Y7, Y0, (AX)
+	ADDQ       SI, AX
+	VMASKMOVPS Y2, Y0, (AX)
+	ADDQ       SI, AX
+	VMASKMOVPS Y3, Y0, (AX)
+	ADDQ       SI, AX
+	VMOVUPS    768(DI), Y1
+	VMOVUPS    800(DI), Y2
+	VMOVUPS    832(DI), Y3
+	VMOVUPS    864(DI), Y4
+	VMOVUPS    896(DI), Y5
+	VMOVUPS    928(DI), Y6
+	VPSLLW     $0x02, Y3, Y7
+	VPSUBW     Y7, Y5, Y7
+	VPSLLW     $0x02, Y2, Y8
+	VPSUBW     Y8, Y4, Y8
+	VPSUBW     Y3, Y5, Y5
+	VPSUBW     Y2, Y4, Y2
+	VPSUBW     Y3, Y1, Y1
+	VPSLLW     $0x02, Y1, Y1
+	VPADDW     Y5, Y1, Y1
+	VPSUBW     Y4, Y6, Y3
+	VPSLLW     $0x02, Y2, Y4
+	VPSUBW     Y4, Y3, Y3
+	VPADDW     Y2, Y2, Y2
+	VPADDW     Y8, Y7, Y4
+	VPSUBW     Y8, Y7, Y6
+	VPADDW     Y2, Y5, Y7
+	VPSUBW     Y2, Y5, Y2
+	VMASKMOVPS Y1, Y0, (AX)
+	ADDQ       SI, AX
+	VMASKMOVPS Y4, Y0, (AX)
+	ADDQ       SI, AX
+	VMASKMOVPS Y6, Y0, (AX)
+	ADDQ       SI, AX
+	VMASKMOVPS Y7, Y0, (AX)
+	ADDQ       SI, AX
+	VMASKMOVPS Y2, Y0, (AX)
+	ADDQ       SI, AX
+	VMASKMOVPS Y3, Y0, (AX)
+	ADDQ       SI, AX
+	VMOVUPS    960(DI), Y1
+	VMOVUPS    992(DI), Y2
+	VMOVUPS    1024(DI), Y3
+	VMOVUPS    1056(DI), Y4
+	VMOVUPS    1088(DI), Y5
+	VMOVUPS    1120(DI), Y6
+	VPSLLW     $0x02, Y3, Y7
+	VPSUBW     Y7, Y5, Y7
+	VPSLLW     $0x02, Y2, Y8
+	VPSUBW     Y8, Y4, Y8
+	VPSUBW     Y3, Y5, Y5
+	VPSUBW     Y2, Y4, Y2
+	VPSUBW     Y3, Y1, Y1
+	VPSLLW     $0x02, Y1, Y1
+	VPADDW     Y5, Y1, Y1
+	VPSUBW     Y4, Y6, Y3
+	VPSLLW     $0x02, Y2, Y4
+	VPSUBW     Y4, Y3, Y3
+	VPADDW     Y2, Y2, Y2
+	VPADDW     Y8, Y7, Y4
+	VPSUBW     Y8, Y7, Y6
+	VPADDW     Y2, Y5, Y7
+	VPSUBW     Y2, Y5, Y2
+	VMASKMOVPS Y1, Y0, (AX)
+	ADDQ       SI, AX
+	VMASKMOVPS Y4, Y0, (AX)
+	ADDQ       SI, AX
+	VMASKMOVPS Y6, Y0, (AX)
+	ADDQ       SI, AX
+	VMASKMOVPS Y7, Y0, (AX)
+	ADDQ       SI, AX
+	VMASKMOVPS Y2, Y0, (AX)
+	ADDQ       SI, AX
+	VMASKMOVPS Y3, Y0, (AX)
+	ADDQ       SI, AX
+	ADDQ       $0x00000020, DX
+	ADDQ       $0x00000020, BX
+
+edge_end:
+	VZEROUPPER
+	RET
+
+// func winogradOutputInt16AVX2(k int, m []float32, step int, shift []float32, old []float32, y []float32, row int, act uint8, scratch []float32, scales []float32, factor float32)
+// Requires: AVX, AVX2, CMOV
+TEXT ·winogradOutputInt16AVX2(SB), NOSPLIT, $0-180
+	MOVB    act+120(FP), AL
+	MOVBLZX AL, AX
+	CMPL    AX, $0x00000001
+	JEQ     act1_begin
+	CMPL    AX, $0x00000002
+	JEQ     act2_begin
+	CMPL    AX, $0x00000003
+	JEQ     act3_begin
+	CMPL    AX, $0x00000004
+	JEQ     act4_begin
+	MOVQ    m_base+8(FP), AX
+	MOVQ    shift_base+40(FP), CX
+	MOVQ    old_base+64(FP), DX
+	MOVQ    y_base+88(FP), BX
+	MOVQ    k+0(FP), SI
+	SHLQ    $0x02, SI
+	MOVQ    k+0(FP), DI
+	SUBQ    $0x00000008, DI
+	JLT     act0_tail
+
+act0_channels:
+	MOVQ         scratch_base+128(FP), R8
+	MOVQ         step+32(FP), R9
+	SHLQ         $0x02, R9
+	LEAQ         (R9)(R9*2), R10
+	ADDQ         R10, R10
+	VBROADCASTSS constant3<>+0(SB), Y0
+	VBROADCASTSS constant4<>+0(SB), Y0
+	VBROADCASTSS constant6<>+0(SB), Y0
+	MOVQ         AX, R11
+	MOVQ         R11, R12
+	VMOVUPS      (R12), Y0
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y1
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y2
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y3
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y4
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y5
+	ADDQ         R10, R12
+	VPADDD       Y2, Y1, Y6
+	VPSUBD       Y2, Y1, Y1
+	VPADDD       Y4, Y3, Y2
+	VPSUBD       Y4, Y3, Y3
+	VPADDD       Y3, Y3, Y3
+	VPADDD       Y6, Y0, Y0
+	VPADDD       Y2, Y0, Y0
+	VPADDD       Y3, Y1, Y4
+	VPSLLD       $0x02, Y2, Y2
+	VPADDD       Y2, Y6, Y2
+	VPADDD       Y5, Y3, Y3
+	VPSLLD       $0x02, Y3, Y3
+	VPADDD       Y3, Y1, Y1
+	VMOVUPS      Y0, (R8)
+	VMOVUPS      Y4, 192(R8)
+	VMOVUPS      Y2, 384(R8)
+	VMOVUPS      Y1, 576(R8)
+	ADDQ         R9, R11
+	MOVQ         R11, R12
+	VMOVUPS      (R12), Y0
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y1
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y2
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y3
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y4
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y5
+	ADDQ         R10, R12
+	VPADDD       Y2, Y1, Y6
+	VPSUBD       Y2, Y1, Y1
+	VPADDD       Y4, Y3, Y2
+	VPSUBD       Y4, Y3, Y3
+	VPADDD       Y3, Y3, Y3
+	VPADDD       Y6, Y0, Y0
+	VPADDD       Y2, Y0, Y0
+	VPADDD       Y3, Y1, Y4
+	VPSLLD       $0x02, Y2, Y2
+	VPADDD       Y2, Y6, Y2
+	VPADDD       Y5, Y3, Y3
+	VPSLLD       $0x02, Y3, Y3
+	VPADDD       Y3, Y1, Y1
+	VMOVUPS      Y0, 32(R8)
+	VMOVUPS      Y4, 224(R8)
+	VMOVUPS      Y2, 416(R8)
+	VMOVUPS      Y1, 608(R8)
+	ADDQ         R9, R11
+	MOVQ         R11, R12
+	VMOVUPS      (R12), Y0
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y1
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y2
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y3
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y4
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y5
+	ADDQ         R10, R12
+	VPADDD       Y2, Y1, Y6
+	VPSUBD       Y2, Y1, Y1
+	VPADDD       Y4, Y3, Y2
+	VPSUBD       Y4, Y3, Y3
+	VPADDD       Y3, Y3, Y3
+	VPADDD       Y6, Y0, Y0
+	VPADDD       Y2, Y0, Y0
+	VPADDD       Y3, Y1, Y4
+	VPSLLD       $0x02, Y2, Y2
+	VPADDD       Y2, Y6, Y2
+	VPADDD       Y5, Y3, Y3
+	VPSLLD       $0x02, Y3, Y3
+	VPADDD       Y3, Y1, Y1
+	VMOVUPS      Y0, 64(R8)
+	VMOVUPS      Y4, 256(R8)
+	VMOVUPS      Y2, 448(R8)
+	VMOVUPS      Y1, 640(R8)
+	ADDQ         R9, R11
+	MOVQ         R11, R12
+	VMOVUPS      (R12), Y0
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y1
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y2
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y3
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y4
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y5
+	ADDQ         R10, R12
+	VPADDD       Y2, Y1, Y6
+	VPSUBD       Y2, Y1, Y1
+	VPADDD       Y4, Y3, Y2
+	VPSUBD       Y4, Y3, Y3
+	VPADDD       Y3, Y3, Y3
+	VPADDD       Y6, Y0, Y0
+	VPADDD       Y2, Y0, Y0
+	VPADDD       Y3, Y1, Y4
+	VPSLLD       $0x02, Y2, Y2
+	VPADDD       Y2, Y6, Y2
+	VPADDD       Y5, Y3, Y3
+	VPSLLD       $0x02, Y3, Y3
+	VPADDD       Y3, Y1, Y1
+	VMOVUPS      Y0, 96(R8)
+	VMOVUPS      Y4, 288(R8)
+	VMOVUPS      Y2, 480(R8)
+	VMOVUPS      Y1, 672(R8)
+	ADDQ         R9, R11
+	MOVQ         R11, R12
+	VMOVUPS      (R12), Y0
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y1
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y2
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y3
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y4
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y5
+	ADDQ         R10, R12
+	VPADDD       Y2, Y1, Y6
+	VPSUBD       Y2, Y1, Y1
+	VPADDD       Y4, Y3, Y2
+	VPSUBD       Y4, Y3, Y3
+	VPADDD       Y3, Y3, Y3
+	VPADDD       Y6, Y0, Y0
+	VPADDD       Y2, Y0, Y0
+	VPADDD       Y3, Y1, Y4
+	VPSLLD       $0x02, Y2, Y2
+	VPADDD       Y2, Y6, Y2
+	VPADDD       Y5, Y3, Y3
+	VPSLLD       $0x02, Y3, Y3
+	VPADDD       Y3, Y1, Y1
+	VMOVUPS      Y0, 128(R8)
+	VMOVUPS      Y4, 320(R8)
+	VMOVUPS      Y2, 512(R8)
+	VMOVUPS      Y1, 704(R8)
+	ADDQ         R9, R11
+	MOVQ         R11, R12
+	VMOVUPS      (R12), Y0
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y1
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y2
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y3
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y4
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y5
+	ADDQ         R10, R12
+	VPADDD       Y2, Y1, Y6
+	VPSUBD       Y2, Y1, Y1
+	VPADDD       Y4, Y3, Y2
+	VPSUBD       Y4, Y3, Y3
+	VPADDD       Y3, Y3, Y3
+	VPADDD       Y6, Y0, Y0
+	VPADDD       Y2, Y0, Y0
+	VPADDD       Y3, Y1, Y4
+	VPSLLD       $0x02, Y2, Y2
+	VPADDD       Y2, Y6, Y2
+	VPADDD       Y5, Y3, Y3
+	VPSLLD       $0x02, Y3, Y3
+	VPADDD       Y3, Y1, Y1
+	VMOVUPS      Y0, 160(R8)
+	VMOVUPS      Y4, 352(R8)
+	VMOVUPS      Y2, 544(R8)
+	VMOVUPS      Y1, 736(R8)
+	ADDQ         R9, R11
+	VBROADCASTSS constant3<>+0(SB), Y0
+	VBROADCASTSS constant4<>+0(SB), Y0
+	VBROADCASTSS constant6<>+0(SB), Y0
+	MOVQ         row+112(FP), R9
+	SHLQ         $0x02, R9
+	XORQ         R10, R10
+	VMOVUPS      (R8), Y0
+	VMOVUPS      32(R8), Y1
+	VMOVUPS      64(R8), Y2
+	VMOVUPS      96(R8), Y3
+	VMOVUPS      128(R8), Y4
+	VMOVUPS      160(R8), Y5
+	VPADDD       Y2, Y1, Y6
+	VPSUBD       Y2, Y1, Y1
+	VPADDD       Y4, Y3, Y2
+	VPSUBD       Y4, Y3, Y3
+	VPADDD       Y3, Y3, Y3
+	VPADDD       Y6, Y0, Y0
+	VPADDD       Y2, Y0, Y0
+	VPADDD       Y3, Y1, Y4
+	VPSLLD       $0x02, Y2, Y2
+	VPADDD       Y2, Y6, Y2
+	VPADDD       Y5, Y3, Y3
+	VPSLLD       $0x02, Y3, Y3
+	VPADDD       Y3, Y1, Y1
+	MOVQ         scales_base+152(FP), R11
+	VMOVUPS      (R11), Y3
+	VBROADCASTSS factor+176(FP), Y5
+	VMULPS       Y5, Y3, Y3
+	VPMULLD      table0<>+0(SB), Y0, Y0
+	VPSRAD       $0x06, Y0, Y0
+	VCVTDQ2PS    Y0, Y0
+	VMULPS       Y3, Y0, Y0
+	VPMULLD      table0<>+0(SB), Y4, Y4
+	VPSRAD       $0x06, Y4, Y4
+	VCVTDQ2PS    Y4, Y4
+	VMULPS       Y3, Y4, Y4
+	VPMULLD      table0<>+0(SB), Y2, Y2
+	VPSRAD       $0x06, Y2, Y2
+	VCVTDQ2PS    Y2, Y2
+	VMULPS       Y3, Y2, Y2
+	VPMULLD      table0<>+0(SB), Y1, Y1
+	VPSRAD       $0x06, Y1, Y1
+	VCVTDQ2PS    Y1, Y1
+	VMULPS       Y3, Y1, Y1
+	VMOVUPS      (CX), Y3
+	VADDPS       Y3, Y0, Y0
+	VADDPS       Y3, Y4, Y4
+	VADDPS       Y3, Y2, Y2
+	VADDPS       Y3, Y1, Y1
+	LEAQ         (DX)(R10*1), R11
+	TESTQ        DX, DX
+	JZ           act0_all_row0_added
+	VMOVUPS      (R11), Y3
+	VADDPS       Y3, Y0, Y0
+	ADDQ         SI, R11
+	VMOVUPS      (R11), Y3
+	VADDPS       Y3, Y4, Y4
+	ADDQ         SI, R11
+	VMOVUPS      (R11), Y3
+	VADDPS       Y3, Y2, Y2
+	ADDQ         SI, R11
+	VMOVUPS      (R11), Y3
+	VADDPS       Y3, Y1, Y1
+	ADDQ         SI, R11
+
+act0_all_row0_added:
+	LEAQ         (BX)(R10*1), R11
+	VMOVUPS      Y0, (R11)
+	ADDQ         SI, R11
+	VMOVUPS      Y4, (R11)
+	ADDQ         SI, R11
+	VMOVUPS      Y2, (R11)
+	ADDQ         SI, R11
+	VMOVUPS      Y1, (R11)
+	ADDQ         SI, R11
+	ADDQ         R9, R10
+	VMOVUPS      192(R8), Y0
+	VMOVUPS      224(R8), Y1
+	VMOVUPS      256(R8), Y2
+	VMOVUPS      288(R8), Y3
+	VMOVUPS      320(R8), Y4
+	VMOVUPS      352(R8), Y5
+	VPADDD       Y2, Y1, Y6
+	VPSUBD       Y2, Y1, Y1
+	VPADDD       Y4, Y3, Y2
+	VPSUBD       Y4, Y3, Y3
+	VPADDD       Y3, Y3, Y3
+	VPADDD       Y6, Y0, Y0
+	VPADDD       Y2, Y0, Y0
+	VPADDD       Y3, Y1, Y4
+	VPSLLD       $0x02, Y2, Y2
+	VPADDD       Y2, Y6, Y2
+	VPADDD       Y5, Y3, Y3
+	VPSLLD       $0x02, Y3, Y3
+	VPADDD       Y3, Y1, Y1
+	MOVQ         scales_base+152(FP), R11
+	VMOVUPS      (R11), Y3
+	VBROADCASTSS factor+176(FP), Y5
+	VMULPS       Y5, Y3, Y3
+	VPMULLD      table0<>+0(SB), Y0, Y0
+	VPSRAD       $0x06, Y0, Y0
+	VCVTDQ2PS    Y0, Y0
+	VMULPS       Y3, Y0, Y0
+	VPMULLD      table0<>+0(SB), Y4, Y4
+	VPSRAD       $0x06, Y4, Y4
+	VCVTDQ2PS    Y4, Y4
+	VMULPS       Y3, Y4, Y4
+	VPMULLD      table0<>+0(SB), Y2, Y2
+	VPSRAD       $0x06, Y2, Y2
+	VCVTDQ2PS    Y2, Y2
+	VMULPS       Y3, Y2, Y2
+	VPMULLD      table0<>+0(SB), Y1, Y1
+	VPSRAD       $0x06, Y1, Y1
+	VCVTDQ2PS    Y1, Y1
+	VMULPS       Y3, Y1, Y1
+	VMOVUPS      (CX), Y3
+	VADDPS       Y3, Y0, Y0
+	VADDPS       Y3, Y4, Y4
+	VADDPS       Y3, Y2, Y2
+	VADDPS       Y3, Y1, Y1
+	LEAQ         (DX)(R10*1), R11
+	TESTQ        DX, DX
+	JZ           act0_all_row1_added
+	VMOVUPS      (R11), Y3
+	VADDPS       Y3, Y0, Y0
+	ADDQ         SI, R11
+	VMOVUPS      (R11), Y3
+	VADDPS       Y3, Y4, Y4
+	ADDQ         SI, R11
+	VMOVUPS      (R11), Y3
+	VADDPS       Y3, Y2, Y2
+	ADDQ         SI, R11
+	VMOVUPS      (R11), Y3
+	VADDPS       Y3, Y1, Y1
+	ADDQ         SI, R11
+
+act0_all_row1_added:
+	LEAQ         (BX)(R10*1), R11
+	VMOVUPS      Y0, (R11)
+	ADDQ         SI, R11
+	VMOVUPS      Y4, (R11)
+	ADDQ         SI, R11
+	VMOVUPS      Y2, (R11)
+	ADDQ         SI, R11
+	VMOVUPS      Y1, (R11)
+	ADDQ         SI, R11
+	ADDQ         R9, R10
+	VMOVUPS      384(R8), Y0
+	VMOVUPS      416(R8), Y1
+	VMOVUPS      448(R8), Y2
+	VMOVUPS      480(R8), Y3
+	VMOVUPS      512(R8), Y4
+	VMOVUPS      544(R8), Y5
+	VPADDD       Y2, Y1, Y6
+	VPSUBD       Y2, Y1, Y1
+	VPADDD       Y4, Y3, Y2
+	VPSUBD       Y4, Y3, Y3
+	VPADDD       Y3, Y3, Y3
+	VPADDD       Y6, Y0, Y0
+	VPADDD       Y2, Y0, Y0
+	VPADDD       Y3, Y1, Y4
+	VPSLLD       $0x02, Y2, Y2
+	VPADDD       Y2, Y6, Y2
+	VPADDD       Y5, Y3, Y3
+	VPSLLD       $0x02, Y3, Y3
+	VPADDD       Y3, Y1, Y1
+	MOVQ         scales_base+152(FP), R11
+	VMOVUPS      (R11), Y3
+	VBROADCASTSS factor+176(FP), Y5
+	VMULPS       Y5, Y3, Y3
+	VPMULLD      table0<>+0(SB), Y0, Y0
+	VPSRAD       $0x06, Y0, Y0
+	VCVTDQ2PS    Y0, Y0
+	VMULPS       Y3, Y0, Y0
+	VPMULLD      table0<>+0(SB), Y4, Y4
+	VPSRAD       $0x06, Y4, Y4
+	VCVTDQ2PS    Y4, Y4
+	VMULPS       Y3, Y4, Y4
+	VPMULLD      table0<>+0(SB), Y2, Y2
+	VPSRAD       $0x06, Y2, Y2
+	VCVTDQ2PS    Y2, Y2
+	VMULPS       Y3, Y2, Y2
+	VPMULLD      table0<>+0(SB), Y1, Y1
+	VPSRAD       $0x06, Y1, Y1
+	VCVTDQ2PS    Y1, Y1
+	VMULPS       Y3, Y1, Y1
+	VMOVUPS      (CX), Y3
+	VADDPS       Y3, Y0, Y0
+	VADDPS       Y3, Y4, Y4
+	VADDPS       Y3, Y2, Y2
+	VADDPS       Y3, Y1, Y1
+	LEAQ         (DX)(R10*1), R11
+	TESTQ        DX, DX
+	JZ           act0_all_row2_added
+	VMOVUPS      (R11), Y3
+	VADDPS       Y3, Y0, Y0
+	ADDQ         SI, R11
+	VMOVUPS      (R11), Y3
+	VADDPS       Y3, Y4, Y4
+	ADDQ         SI, R11
+	VMOVUPS      (R11), Y3
+	VADDPS       Y3, Y2, Y2
+	ADDQ         SI, R11
+	VMOVUPS      (R11), Y3
+	VADDPS       Y3, Y1, Y1
+	ADDQ         SI, R11
+
+act0_all_row2_added:
+	LEAQ         (BX)(R10*1), R11
+	VMOVUPS      Y0, (R11)
+	ADDQ         SI, R11
+	VMOVUPS      Y4, (R11)
+	ADDQ         SI, R11
+	VMOVUPS      Y2, (R11)
+	ADDQ         SI, R11
+	VMOVUPS      Y1, (R11)
+	ADDQ         SI, R11
+	ADDQ         R9, R10
+	VMOVUPS      576(R8), Y0
+	VMOVUPS      608(R8), Y1
+	VMOVUPS      640(R8), Y2
+	VMOVUPS      672(R8), Y3
+	VMOVUPS      704(R8), Y4
+	VMOVUPS      736(R8), Y5
+	VPADDD       Y2, Y1, Y6
+	VPSUBD       Y2, Y1, Y1
+	VPADDD       Y4, Y3, Y2
+	VPSUBD       Y4, Y3, Y3
+	VPADDD       Y3, Y3, Y3
+	VPADDD       Y6, Y0, Y0
+	VPADDD       Y2, Y0, Y0
+	VPADDD       Y3, Y1, Y4
+	VPSLLD       $0x02, Y2, Y2
+	VPADDD       Y2, Y6, Y2
+	VPADDD       Y5, Y3, Y3
+	VPSLLD       $0x02, Y3, Y3
+	VPADDD       Y3, Y1, Y1
+	MOVQ         scales_base+152(FP), R8
+	VMOVUPS      (R8), Y3
+	VBROADCASTSS factor+176(FP), Y5
+	VMULPS       Y5, Y3, Y3
+	VPMULLD      table0<>+0(SB), Y0, Y0
+	VPSRAD       $0x06, Y0, Y0
+	VCVTDQ2PS    Y0, Y0
+	VMULPS       Y3, Y0, Y0
+	VPMULLD      table0<>+0(SB), Y4, Y4
+	VPSRAD       $0x06, Y4, Y4
+	VCVTDQ2PS    Y4, Y4
+	VMULPS       Y3, Y4, Y4
+	VPMULLD      table0<>+0(SB), Y2, Y2
+	VPSRAD       $0x06, Y2, Y2
+	VCVTDQ2PS    Y2, Y2
+	VMULPS       Y3, Y2, Y2
+	VPMULLD      table0<>+0(SB), Y1, Y1
+	VPSRAD       $0x06, Y1, Y1
+	VCVTDQ2PS    Y1, Y1
+	VMULPS       Y3, Y1, Y1
+	VMOVUPS      (CX), Y3
+	VADDPS       Y3, Y0, Y0
+	VADDPS       Y3, Y4, Y4
+	VADDPS       Y3, Y2, Y2
+	VADDPS       Y3, Y1, Y1
+	LEAQ         (DX)(R10*1), R8
+	TESTQ        DX, DX
+	JZ           act0_all_row3_added
+	VMOVUPS      (R8), Y3
+	VADDPS       Y3, Y0, Y0
+	ADDQ         SI, R8
+	VMOVUPS      (R8), Y3
+	VADDPS       Y3, Y4, Y4
+	ADDQ         SI, R8
+	VMOVUPS      (R8), Y3
+	VADDPS       Y3, Y2, Y2
+	ADDQ         SI, R8
+	VMOVUPS      (R8), Y3
+	VADDPS       Y3, Y1, Y1
+	ADDQ         SI, R8
+
+act0_all_row3_added:
+	LEAQ    (BX)(R10*1), R8
+	VMOVUPS Y0, (R8)
+	ADDQ    SI, R8
+	VMOVUPS Y4, (R8)
+	ADDQ    SI, R8
+	VMOVUPS Y2, (R8)
+	ADDQ    SI, R8
+	VMOVUPS Y1, (R8)
+	ADDQ    SI, R8
+	ADDQ    R9, R10
+	ADDQ    $0x00000020, AX
+	ADDQ    $0x00000020, CX
+	ADDQ    $0x00000020, BX
+	ADDQ    $0x00000020, scales_base+152(FP)
+	LEAQ    32(DX), R8
+	TESTQ   DX, DX
+	CMOVQNE R8, DX
+	SUBQ    $0x00000008, DI
+	JGE     act0_channels
+
+act0_tail:
+	ADDQ         $0x00000008, DI
+	JZ           act0_end
+	MOVQ         $0x00000008, R8
+	SUBQ         DI, R8
+	LEAQ         masks<>+0(SB), DI
+	VMOVUPS      (DI)(R8*4), Y0
+	MOVQ         scratch_base+128(FP), DI
+	MOVQ         step+32(FP), R8
+	SHLQ         $0x02, R8
+	LEAQ         (R8)(R8*2), R9
+	ADDQ         R9, R9
+	VBROADCASTSS constant3<>+0(SB), Y1
+	VBROADCASTSS constant4<>+0(SB), Y1
+	VBROADCASTSS constant6<>+0(SB), Y1
+	MOVQ         AX, R10
+	MOVQ         R10, R11
+	VMASKMOVPS   (R11), Y0, Y1
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y2
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y3
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y4
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y5
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y6
+	ADDQ         R9, R11
+	VPADDD       Y3, Y2, Y7
+	VPSUBD       Y3, Y2, Y2
+	VPADDD       Y5, Y4, Y3
+	VPSUBD       Y5, Y4, Y4
+	VPADDD       Y4, Y4, Y4
+	VPADDD       Y7, Y1, Y1
+	VPADDD       Y3, Y1, Y1
+	VPADDD       Y4, Y2, Y5
+	VPSLLD       $0x02, Y3, Y3
+	VPADDD       Y3, Y7, Y3
+	VPADDD       Y6, Y4, Y4
+	VPSLLD       $0x02, Y4, Y4
+	VPADDD       Y4, Y2, Y2
+	VMOVUPS      Y1, (DI)
+	VMOVUPS      Y5, 192(DI)
+	VMOVUPS      Y3, 384(DI)
+	VMOVUPS      Y2, 576(DI)
+	ADDQ         R8, R10
+	MOVQ         R10, R11
+	VMASKMOVPS   (R11), Y0, Y1
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y2
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y3
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y4
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y5
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y6
+	ADDQ         R9, R11
+	VPADDD       Y3, Y2, Y7
+	VPSUBD       Y3, Y2, Y2
+	VPADDD       Y5, Y4, Y3
+	VPSUBD       Y5, Y4, Y4
+	VPADDD       Y4, Y4, Y4
+	VPADDD       Y7, Y1, Y1
+	VPADDD       Y3, Y1, Y1
+	VPADDD       Y4, Y2, Y5
+	VPSLLD       $0x02, Y3, Y3
+	VPADDD       Y3, Y7, Y3
+	VPADDD       Y6, Y4, Y4
+	VPSLLD       $0x02, Y4, Y4
+	VPADDD       Y4, Y2, Y2
+	VMOVUPS      Y1, 32(DI)
+	VMOVUPS      Y5, 224(DI)
+	VMOVUPS      Y3, 416(DI)
+	VMOVUPS      Y2, 608(DI)
+	ADDQ         R8, R10
+	MOVQ         R10, R11
+	VMASKMOVPS   (R11), Y0, Y1
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y2
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y3
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y4
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y5
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y6
+	ADDQ         R9, R11
+	VPADDD       Y3, Y2, Y7
+	VPSUBD       Y3, Y2, Y2
+	VPADDD       Y5, Y4, Y3
+	VPSUBD       Y5, Y4, Y4
+	VPADDD       Y4, Y4, Y4
+	VPADDD       Y7, Y1, Y1
+	VPADDD       Y3, Y1, Y1
+	VPADDD       Y4, Y2, Y5
+	VPSLLD       $0x02, Y3, Y3
+	VPADDD       Y3, Y7, Y3
+	VPADDD       Y6, Y4, Y4
+	VPSLLD       $0x02, Y4, Y4
+	VPADDD       Y4, Y2, Y2
+	VMOVUPS      Y1, 64(DI)
+	VMOVUPS      Y5, 256(DI)
+	VMOVUPS      Y3, 448(DI)
+	VMOVUPS      Y2, 640(DI)
+	ADDQ         R8, R10
+	MOVQ         R10, R11
+	VMASKMOVPS   (R11), Y0, Y1
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y2
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y3
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y4
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y5
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y6
+	ADDQ         R9, R11
+	VPADDD       Y3, Y2, Y7
+	VPSUBD       Y3, Y2, Y2
+	VPADDD       Y5, Y4, Y3
+	VPSUBD       Y5, Y4, Y4
+	VPADDD       Y4, Y4, Y4
+	VPADDD       Y7, Y1, Y1
+	VPADDD       Y3, Y1, Y1
+	VPADDD       Y4, Y2, Y5
+	VPSLLD       $0x02, Y3, Y3
+	VPADDD       Y3, Y7, Y3
+	VPADDD       Y6, Y4, Y4
+	VPSLLD       $0x02, Y4, Y4
+	VPADDD       Y4, Y2, Y2
+	VMOVUPS      Y1, 96(DI)
+	VMOVUPS      Y5, 288(DI)
+	VMOVUPS      Y3, 480(DI)
+	VMOVUPS      Y2, 672(DI)
+	ADDQ         R8, R10
+	MOVQ         R10, R11
+	VMASKMOVPS   (R11), Y0, Y1
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y2
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y3
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y4
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y5
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y6
+	ADDQ         R9, R11
+	VPADDD       Y3, Y2, Y7
+	VPSUBD       Y3, Y2, Y2
+	VPADDD       Y5, Y4, Y3
+	VPSUBD       Y5, Y4, Y4
+	VPADDD       Y4, Y4, Y4
+	VPADDD       Y7, Y1, Y1
+	VPADDD       Y3, Y1, Y1
+	VPADDD       Y4, Y2, Y5
+	VPSLLD       $0x02, Y3, Y3
+	VPADDD       Y3, Y7, Y3
+	VPADDD       Y6, Y4, Y4
+	VPSLLD       $0x02, Y4, Y4
+	VPADDD       Y4, Y2, Y2
+	VMOVUPS      Y1, 128(DI)
+	VMOVUPS      Y5, 320(DI)
+	VMOVUPS      Y3, 512(DI)
+	VMOVUPS      Y2, 704(DI)
+	ADDQ         R8, R10
+	MOVQ         R10, R11
+	VMASKMOVPS   (R11), Y0, Y1
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y2
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y3
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y4
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y5
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y6
+	ADDQ         R9, R11
+	VPADDD       Y3, Y2, Y7
+	VPSUBD       Y3, Y2, Y2
+	VPADDD       Y5, Y4, Y3
+	VPSUBD       Y5, Y4, Y4
+	VPADDD       Y4, Y4, Y4
+	VPADDD       Y7, Y1, Y1
+	VPADDD       Y3, Y1, Y1
+	VPADDD       Y4, Y2, Y5
+	VPSLLD       $0x02, Y3, Y3
+	VPADDD       Y3, Y7, Y3
+	VPADDD       Y6, Y4, Y4
+	VPSLLD       $0x02, Y4, Y4
+	VPADDD       Y4, Y2, Y2
+	VMOVUPS      Y1, 160(DI)
+	VMOVUPS      Y5, 352(DI)
+	VMOVUPS      Y3, 544(DI)
+	VMOVUPS      Y2, 736(DI)
+	ADDQ         R8, R10
+	VBROADCASTSS constant3<>+0(SB), Y1
+	VBROADCASTSS constant4<>+0(SB), Y1
+	VBROADCASTSS constant6<>+0(SB), Y1
+	MOVQ         row+112(FP), R8
+	SHLQ         $0x02, R8
+	XORQ         R9, R9
+	VMOVUPS      (DI), Y1
+	VMOVUPS      32(DI), Y2
+	VMOVUPS      64(DI), Y3
+	VMOVUPS      96(DI), Y4
+	VMOVUPS      128(DI), Y5
+	VMOVUPS      160(DI), Y6
+	VPADDD       Y3, Y2, Y7
+	VPSUBD       Y3, Y2, Y2
+	VPADDD       Y5, Y4, Y3
+	VPSUBD       Y5, Y4, Y4
+	VPADDD       Y4, Y4, Y4
+	VPADDD       Y7, Y1, Y1
+	VPADDD       Y3, Y1, Y1
+	VPADDD       Y4, Y2, Y5
+	VPSLLD       $0x02, Y3, Y3
+	VPADDD       Y3, Y7, Y3
+	VPADDD       Y6, Y4, Y4
+	VPSLLD       $0x02, Y4, Y4
+	VPADDD       Y4, Y2, Y2
+	MOVQ         scales_base+152(FP), R10
+	VMASKMOVPS   (R10), Y0, Y4
+	VBROADCASTSS factor+176(FP), Y6
+	VMULPS       Y6, Y4, Y4
+	VPMULLD      table0<>+0(SB), Y1, Y1
+	VPSRAD       $0x06, Y1, Y1
+	VCVTDQ2PS    Y1, Y1
+	VMULPS       Y4, Y1, Y1
+	VPMULLD      table0<>+0(SB), Y5, Y5
+	VPSRAD       $0x06, Y5, Y5
+	VCVTDQ2PS    Y5, Y5
+	VMULPS       Y4, Y5, Y5
+	VPMULLD      table0<>+0(SB), Y3, Y3
+	VPSRAD       $0x06, Y3, Y3
+	VCVTDQ2PS    Y3, Y3
+	VMULPS       Y4, Y3, Y3
+	VPMULLD      table0<>+0(SB), Y2, Y2
+	VPSRAD       $0x06, Y2, Y2
+	VCVTDQ2PS    Y2, Y2
+	VMULPS       Y4, Y2, Y2
+	VMASKMOVPS   (CX), Y0, Y4
+	VADDPS       Y4, Y1, Y1
+	VADDPS       Y4, Y5, Y5
+	VADDPS       Y4, Y3, Y3
+	VADDPS       Y4, Y2, Y2
+	LEAQ         (DX)(R9*1), R10
+	TESTQ        DX, DX
+	JZ           act0_few_row0_added
+	VMASKMOVPS   (R10), Y0, Y4
+	VADDPS       Y4, Y1, Y1
+	ADDQ         SI, R10
+	VMASKMOVPS   (R10), Y0, Y4
+	VADDPS       Y4, Y5, Y5
+	ADDQ         SI, R10
+	VMASKMOVPS   (R10), Y0, Y4
+	VADDPS       Y4, Y3, Y3
+	ADDQ         SI, R10
+	VMASKMOVPS   (R10), Y0, Y4
+	VADDPS       Y4, Y2, Y2
+	ADDQ         SI, R10
+
+act0_few_row0_added:
+	LEAQ         (BX)(R9*1), R10
+	VMASKMOVPS   Y1, Y0, (R10)
+	ADDQ         SI, R10
+	VMASKMOVPS   Y5, Y0, (R10)
+	ADDQ         SI, R10
+	VMASKMOVPS   Y3, Y0, (R10)
+	ADDQ         SI, R10
+	VMASKMOVPS   Y2, Y0, (R10)
+	ADDQ         SI, R10
+	ADDQ         R8, R9
+	VMOVUPS      192(DI), Y1
+	VMOVUPS      224(DI), Y2
+	VMOVUPS      256(DI), Y3
+	VMOVUPS      288(DI), Y4
+	VMOVUPS      320(DI), Y5
+	VMOVUPS      352(DI), Y6
+	VPADDD       Y3, Y2, Y7
+	VPSUBD       Y3, Y2, Y2
+	VPADDD       Y5, Y4, Y3
+	VPSUBD       Y5, Y4, Y4
+	VPADDD       Y4, Y4, Y4
+	VPADDD       Y7, Y1, Y1
+	VPADDD       Y3, Y1, Y1
+	VPADDD       Y4, Y2, Y5
+	VPSLLD       $0x02, Y3, Y3
+	VPADDD       Y3, Y7, Y3
+	VPADDD       Y6, Y4, Y4
+	VPSLLD       $0x02, Y4, Y4
+	VPADDD       Y4, Y2, Y2
+	MOVQ         scales_base+152(FP), R10
+	VMASKMOVPS   (R10), Y0, Y4
+	VBROADCASTSS factor+176(FP), Y6
+	VMULPS       Y6, Y4, Y4
+	VPMULLD      table0<>+0(SB), Y1, Y1
+	VPSRAD       $0x06, Y1, Y1
+	VCVTDQ2PS    Y1, Y1
+	VMULPS       Y4, Y1, Y1
+	VPMULLD      table0<>+0(SB), Y5, Y5
+	VPSRAD       $0x06, Y5, Y5
+	VCVTDQ2PS    Y5, Y5
+	VMULPS       Y4, Y5, Y5
+	VPMULLD      table0<>+0(SB), Y3, Y3
+	VPSRAD       $0x06, Y3, Y3
+	VCVTDQ2PS    Y3, Y3
+	VMULPS       Y4, Y3, Y3
+	VPMULLD      table0<>+0(SB), Y2, Y2
+	VPSRAD       $0x06, Y2, Y2
+	VCVTDQ2PS    Y2, Y2
+	VMULPS       Y4, Y2, Y2
+	VMASKMOVPS   (CX), Y0, Y4
+	VADDPS       Y4, Y1, Y1
+	VADDPS       Y4, Y5, Y5
+	VADDPS       Y4, Y3, Y3
+	VADDPS       Y4, Y2, Y2
+	LEAQ         (DX)(R9*1), R10
+	TESTQ        DX, DX
+	JZ           act0_few_row1_added
+	VMASKMOVPS   (R10), Y0, Y4
+	VADDPS       Y4, Y1, Y1
+	ADDQ         SI, R10
+	VMASKMOVPS   (R10), Y0, Y4
+	VADDPS       Y4, Y5, Y5
+	ADDQ         SI, R10
+	VMASKMOVPS   (R10), Y0, Y4
+	VADDPS       Y4, Y3, Y3
+	ADDQ         SI, R10
+	VMASKMOVPS   (R10), Y0, Y4
+	VADDPS       Y4, Y2, Y2
+	ADDQ         SI, R10
+
+act0_few_row1_added:
+	LEAQ         (BX)(R9*1), R10
+	VMASKMOVPS   Y1, Y0, (R10)
+	ADDQ         SI, R10
+	VMASKMOVPS   Y5, Y0, (R10)
+	ADDQ         SI, R10
+	VMASKMOVPS   Y3, Y0, (R10)
+	ADDQ         SI, R10
+	VMASKMOVPS   Y2, Y0, (R10)
+	ADDQ         SI, R10
+	ADDQ         R8, R9
+	VMOVUPS      384(DI), Y1
+	VMOVUPS      416(DI), Y2
+	VMOVUPS      448(DI), Y3
+	VMOVUPS      480(DI), Y4
+	VMOVUPS      512(DI), Y5
+	VMOVUPS      544(DI), Y6
+	VPADDD       Y3, Y2, Y7
+	VPSUBD       Y3, Y2, Y2
+	VPADDD       Y5, Y4, Y3
+	VPSUBD       Y5, Y4, Y4
+	VPADDD       Y4, Y4, Y4
+	VPADDD       Y7, Y1, Y1
+	VPADDD       Y3, Y1, Y1
+	VPADDD       Y4, Y2, Y5
+	VPSLLD       $0x02, Y3, Y3
+	VPADDD       Y3, Y7, Y3
+	VPADDD       Y6, Y4, Y4
+	VPSLLD       $0x02, Y4, Y4
+	VPADDD       Y4, Y2, Y2
+	MOVQ         scales_base+152(FP), R10
+	VMASKMOVPS   (R10), Y0, Y4
+	VBROADCASTSS factor+176(FP), Y6
+	VMULPS       Y6, Y4, Y4
+	VPMULLD      table0<>+0(SB), Y1, Y1
+	VPSRAD       $0x06, Y1, Y1
+	VCVTDQ2PS    Y1, Y1
+	VMULPS       Y4, Y1, Y1
+	VPMULLD      table0<>+0(SB), Y5, Y5
+	VPSRAD       $0x06, Y5, Y5
+	VCVTDQ2PS    Y5, Y5
+	VMULPS       Y4, Y5, Y5
+	VPMULLD      table0<>+0(SB), Y3, Y3
+	VPSRAD       $0x06, Y3, Y3
+	VCVTDQ2PS    Y3, Y3
+	VMULPS       Y4, Y3, Y3
+	VPMULLD      table0<>+0(SB), Y2, Y2
+	VPSRAD       $0x06, Y2, Y2
+	VCVTDQ2PS    Y2, Y2
+	VMULPS       Y4, Y2, Y2
+	VMASKMOVPS   (CX), Y0, Y4
+	VADDPS       Y4, Y1, Y1
+	VADDPS       Y4, Y5, Y5
+	VADDPS       Y4, Y3, Y3
+	VADDPS       Y4, Y2, Y2
+	LEAQ         (DX)(R9*1), R10
+	TESTQ        DX, DX
+	JZ           act0_few_row2_added
+	VMASKMOVPS   (R10), Y0, Y4
+	VADDPS       Y4, Y1, Y1
+	ADDQ         SI, R10
+	VMASKMOVPS   (R10), Y0, Y4
+	VADDPS       Y4, Y5, Y5
+	ADDQ         SI, R10
+	VMASKMOVPS   (R10), Y0, Y4
+	VADDPS       Y4, Y3, Y3
+	ADDQ         SI, R10
+	VMASKMOVPS   (R10), Y0, Y4
+	VADDPS       Y4, Y2, Y2
+	ADDQ         SI, R10
+
+act0_few_row2_added:
+	LEAQ         (BX)(R9*1), R10
+	VMASKMOVPS   Y1, Y0, (R10)
+	ADDQ         SI, R10
+	VMASKMOVPS   Y5, Y0, (R10)
+	ADDQ         SI, R10
+	VMASKMOVPS   Y3, Y0, (R10)
+	ADDQ         SI, R10
+	VMASKMOVPS   Y2, Y0, (R10)
+	ADDQ         SI, R10
+	ADDQ         R8, R9
+	VMOVUPS      576(DI), Y1
+	VMOVUPS      608(DI), Y2
+	VMOVUPS      640(DI), Y3
+	VMOVUPS      672(DI), Y4
+	VMOVUPS      704(DI), Y5
+	VMOVUPS      736(DI), Y6
+	VPADDD       Y3, Y2, Y7
+	VPSUBD       Y3, Y2, Y2
+	VPADDD       Y5, Y4, Y3
+	VPSUBD       Y5, Y4, Y4
+	VPADDD       Y4, Y4, Y4
+	VPADDD       Y7, Y1, Y1
+	VPADDD       Y3, Y1, Y1
+	VPADDD       Y4, Y2, Y5
+	VPSLLD       $0x02, Y3, Y3
+	VPADDD       Y3, Y7, Y3
+	VPADDD       Y6, Y4, Y4
+	VPSLLD       $0x02, Y4, Y4
+	VPADDD       Y4, Y2, Y2
+	MOVQ         scales_base+152(FP), DI
+	VMASKMOVPS   (DI), Y0, Y4
+	VBROADCASTSS factor+176(FP), Y6
+	VMULPS       Y6, Y4, Y4
+	VPMULLD      table0<>+0(SB), Y1, Y1
+	VPSRAD       $0x06, Y1, Y1
+	VCVTDQ2PS    Y1, Y1
+	VMULPS       Y4, Y1, Y1
+	VPMULLD      table0<>+0(SB), Y5, Y5
+	VPSRAD       $0x06, Y5, Y5
+	VCVTDQ2PS    Y5, Y5
+	VMULPS       Y4, Y5, Y5
+	VPMULLD      table0<>+0(SB), Y3, Y3
+	VPSRAD       $0x06, Y3, Y3
+	VCVTDQ2PS    Y3, Y3
+	VMULPS       Y4, Y3, Y3
+	VPMULLD      table0<>+0(SB), Y2, Y2
+	VPSRAD       $0x06, Y2, Y2
+	VCVTDQ2PS    Y2, Y2
+	VMULPS       Y4, Y2, Y2
+	VMASKMOVPS   (CX), Y0, Y4
+	VADDPS       Y4, Y1, Y1
+	VADDPS       Y4, Y5, Y5
+	VADDPS       Y4, Y3, Y3
+	VADDPS       Y4, Y2, Y2
+	LEAQ         (DX)(R9*1), DI
+	TESTQ        DX, DX
+	JZ           act0_few_row3_added
+	VMASKMOVPS   (DI), Y0, Y4
+	VADDPS       Y4, Y1, Y1
+	ADDQ         SI, DI
+	VMASKMOVPS   (DI), Y0, Y4
+	VADDPS       Y4, Y5, Y5
+	ADDQ         SI, DI
+	VMASKMOVPS   (DI), Y0, Y4
+	VADDPS       Y4, Y3, Y3
+	ADDQ         SI, DI
+	VMASKMOVPS   (DI), Y0, Y4
+	VADDPS       Y4, Y2, Y2
+	ADDQ         SI, DI
+
+act0_few_row3_added:
+	LEAQ       (BX)(R9*1), DI
+	VMASKMOVPS Y1, Y0, (DI)
+	ADDQ       SI, DI
+	VMASKMOVPS Y5, Y0, (DI)
+	ADDQ       SI, DI
+	VMASKMOVPS Y3, Y0, (DI)
+	ADDQ       SI, DI
+	VMASKMOVPS Y2, Y0, (DI)
+	ADDQ       SI, DI
+	ADDQ       R8, R9
+	ADDQ       $0x00000020, AX
+	ADDQ       $0x00000020, CX
+	ADDQ       $0x00000020, BX
+	ADDQ       $0x00000020, scales_base+152(FP)
+	LEAQ       32(DX), AX
+	TESTQ      DX, DX
+	CMOVQNE    AX, DX
+
+act0_end:
+	VZEROUPPER
+	RET
+
+act1_begin:
+	MOVQ m_base+8(FP), AX
+	MOVQ shift_base+40(FP), CX
+	MOVQ old_base+64(FP), DX
+	MOVQ y_base+88(FP), BX
+	MOVQ k+0(FP), SI
+	SHLQ $0x02, SI
+	MOVQ k+0(FP), DI
+	SUBQ $0x00000008, DI
+	JLT  act1_tail
+
+act1_channels:
+	MOVQ         scratch_base+128(FP), R8
+	MOVQ         step+32(FP), R9
+	SHLQ         $0x02, R9
+	LEAQ         (R9)(R9*2), R10
+	ADDQ         R10, R10
+	VBROADCASTSS constant3<>+0(SB), Y0
+	VBROADCASTSS constant4<>+0(SB), Y0
+	VBROADCASTSS constant6<>+0(SB), Y0
+	MOVQ         AX, R11
+	MOVQ         R11, R12
+	VMOVUPS      (R12), Y0
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y1
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y2
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y3
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y4
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y5
+	ADDQ         R10, R12
+	VPADDD       Y2, Y1, Y6
+	VPSUBD       Y2, Y1, Y1
+	VPADDD       Y4, Y3, Y2
+	VPSUBD       Y4, Y3, Y3
+	VPADDD       Y3, Y3, Y3
+	VPADDD       Y6, Y0, Y0
+	VPADDD       Y2, Y0, Y0
+	VPADDD       Y3, Y1, Y4
+	VPSLLD       $0x02, Y2, Y2
+	VPADDD       Y2, Y6, Y2
+	VPADDD       Y5, Y3, Y3
+	VPSLLD       $0x02, Y3, Y3
+	VPADDD       Y3, Y1, Y1
+	VMOVUPS      Y0, (R8)
+	VMOVUPS      Y4, 192(R8)
+	VMOVUPS      Y2, 384(R8)
+	VMOVUPS      Y1, 576(R8)
+	ADDQ         R9, R11
+	MOVQ         R11, R12
+	VMOVUPS      (R12), Y0
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y1
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y2
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y3
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y4
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y5
+	ADDQ         R10, R12
+	VPADDD       Y2, Y1, Y6
+	VPSUBD       Y2, Y1, Y1
+	VPADDD       Y4, Y3, Y2
+	VPSUBD       Y4, Y3, Y3
+	VPADDD       Y3, Y3, Y3
+	VPADDD       Y6, Y0, Y0
+	VPADDD       Y2, Y0, Y0
+	VPADDD       Y3, Y1, Y4
+	VPSLLD       $0x02, Y2, Y2
+	VPADDD       Y2, Y6, Y2
+	VPADDD       Y5, Y3, Y3
+	VPSLLD       $0x02, Y3, Y3
+	VPADDD       Y3, Y1, Y1
+	VMOVUPS      Y0, 32(R8)
+	VMOVUPS      Y4, 224(R8)
+	VMOVUPS      Y2, 416(R8)
+	VMOVUPS      Y1, 608(R8)
+	ADDQ         R9, R11
+	MOVQ         R11, R12
+	VMOVUPS      (R12), Y0
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y1
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y2
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y3
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y4
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y5
+	ADDQ         R10, R12
+	VPADDD       Y2, Y1, Y6
+	VPSUBD       Y2, Y1, Y1
+	VPADDD       Y4, Y3, Y2
+	VPSUBD       Y4, Y3, Y3
+	VPADDD       Y3, Y3, Y3
+	VPADDD       Y6, Y0, Y0
+	VPADDD       Y2, Y0, Y0
+	VPADDD       Y3, Y1, Y4
+	VPSLLD       $0x02, Y2, Y2
+	VPADDD       Y2, Y6, Y2
+	VPADDD       Y5, Y3, Y3
+	VPSLLD       $0x02, Y3, Y3
+	VPADDD       Y3, Y1, Y1
+	VMOVUPS      Y0, 64(R8)
+	VMOVUPS      Y4, 256(R8)
+	VMOVUPS      Y2, 448(R8)
+	VMOVUPS      Y1, 640(R8)
+	ADDQ         R9, R11
+	MOVQ         R11, R12
+	VMOVUPS      (R12), Y0
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y1
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y2
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y3
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y4
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y5
+	ADDQ         R10, R12
+	VPADDD       Y2, Y1, Y6
+	VPSUBD       Y2, Y1, Y1
+	VPADDD       Y4, Y3, Y2
+	VPSUBD       Y4, Y3, Y3
+	VPADDD       Y3, Y3, Y3
+	VPADDD       Y6, Y0, Y0
+	VPADDD       Y2, Y0, Y0
+	VPADDD       Y3, Y1, Y4
+	VPSLLD       $0x02, Y2, Y2
+	VPADDD       Y2, Y6, Y2
+	VPADDD       Y5, Y3, Y3
+	VPSLLD       $0x02, Y3, Y3
+	VPADDD       Y3, Y1, Y1
+	VMOVUPS      Y0, 96(R8)
+	VMOVUPS      Y4, 288(R8)
+	VMOVUPS      Y2, 480(R8)
+	VMOVUPS      Y1, 672(R8)
+	ADDQ         R9, R11
+	MOVQ         R11, R12
+	VMOVUPS      (R12), Y0
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y1
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y2
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y3
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y4
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y5
+	ADDQ         R10, R12
+	VPADDD       Y2, Y1, Y6
+	VPSUBD       Y2, Y1, Y1
+	VPADDD       Y4, Y3, Y2
+	VPSUBD       Y4, Y3, Y3
+	VPADDD       Y3, Y3, Y3
+	VPADDD       Y6, Y0, Y0
+	VPADDD       Y2, Y0, Y0
+	VPADDD       Y3, Y1, Y4
+	VPSLLD       $0x02, Y2, Y2
+	VPADDD       Y2, Y6, Y2
+	VPADDD       Y5, Y3, Y3
+	VPSLLD       $0x02, Y3, Y3
+	VPADDD       Y3, Y1, Y1
+	VMOVUPS      Y0, 128(R8)
+	VMOVUPS      Y4, 320(R8)
+	VMOVUPS      Y2, 512(R8)
+	VMOVUPS      Y1, 704(R8)
+	ADDQ         R9, R11
+	MOVQ         R11, R12
+	VMOVUPS      (R12), Y0
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y1
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y2
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y3
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y4
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y5
+	ADDQ         R10, R12
+	VPADDD       Y2, Y1, Y6
+	VPSUBD       Y2, Y1, Y1
+	VPADDD       Y4, Y3, Y2
+	VPSUBD       Y4, Y3, Y3
+	VPADDD       Y3, Y3, Y3
+	VPADDD       Y6, Y0, Y0
+	VPADDD       Y2, Y0, Y0
+	VPADDD       Y3, Y1, Y4
+	VPSLLD       $0x02, Y2, Y2
+	VPADDD       Y2, Y6, Y2
+	VPADDD       Y5, Y3, Y3
+	VPSLLD       $0x02, Y3, Y3
+	VPADDD       Y3, Y1, Y1
+	VMOVUPS      Y0, 160(R8)
+	VMOVUPS      Y4, 352(R8)
+	VMOVUPS      Y2, 544(R8)
+	VMOVUPS      Y1, 736(R8)
+	ADDQ         R9, R11
+	VBROADCASTSS constant3<>+0(SB), Y0
+	VBROADCASTSS constant4<>+0(SB), Y0
+	VBROADCASTSS constant6<>+0(SB), Y0
+	MOVQ         row+112(FP), R9
+	SHLQ         $0x02, R9
+	XORQ         R10, R10
+	VMOVUPS      (R8), Y0
+	VMOVUPS      32(R8), Y1
+	VMOVUPS      64(R8), Y2
+	VMOVUPS      96(R8), Y3
+	VMOVUPS      128(R8), Y4
+	VMOVUPS      160(R8), Y5
+	VPADDD       Y2, Y1, Y6
+	VPSUBD       Y2, Y1, Y1
+	VPADDD       Y4, Y3, Y2
+	VPSUBD       Y4, Y3, Y3
+	VPADDD       Y3, Y3, Y3
+	VPADDD       Y6, Y0, Y0
+	VPADDD       Y2, Y0, Y0
+	VPADDD       Y3, Y1, Y4
+	VPSLLD       $0x02, Y2, Y2
+	VPADDD       Y2, Y6, Y2
+	VPADDD       Y5, Y3, Y3
+	VPSLLD       $0x02, Y3, Y3
+	VPADDD       Y3, Y1, Y1
+	MOVQ         scales_base+152(FP), R11
+	VMOVUPS      (R11), Y3
+	VBROADCASTSS factor+176(FP), Y5
+	VMULPS       Y5, Y3, Y3
+	VPMULLD      table0<>+0(SB), Y0, Y0
+	VPSRAD       $0x06, Y0, Y0
+	VCVTDQ2PS    Y0, Y0
+	VMULPS       Y3, Y0, Y0
+	VPMULLD      table0<>+0(SB), Y4, Y4
+	VPSRAD       $0x06, Y4, Y4
+	VCVTDQ2PS    Y4, Y4
+	VMULPS       Y3, Y4, Y4
+	VPMULLD      table0<>+0(SB), Y2, Y2
+	VPSRAD       $0x06, Y2, Y2
+	VCVTDQ2PS    Y2, Y2
+	VMULPS       Y3, Y2, Y2
+	VPMULLD      table0<>+0(SB), Y1, Y1
+	VPSRAD       $0x06, Y1, Y1
+	VCVTDQ2PS    Y1, Y1
+	VMULPS       Y3, Y1, Y1
+	VMOVUPS      (CX), Y3
+	VADDPS       Y3, Y0, Y0
+	VADDPS       Y3, Y4, Y4
+	VADDPS       Y3, Y2, Y2
+	VADDPS       Y3, Y1, Y1
+	LEAQ         (DX)(R10*1), R11
+	TESTQ        DX, DX
+	JZ           act1_all_row0_added
+	VMOVUPS      (R11), Y3
+	VADDPS       Y3, Y0, Y0
+	ADDQ         SI, R11
+	VMOVUPS      (R11), Y3
+	VADDPS       Y3, Y4, Y4
+	ADDQ         SI, R11
+	VMOVUPS      (R11), Y3
+	VADDPS       Y3, Y2, Y2
+	ADDQ         SI, R11
+	VMOVUPS      (R11), Y3
+	VADDPS       Y3, Y1, Y1
+	ADDQ         SI, R11
+
+act1_all_row0_added:
+	LEAQ         (BX)(R10*1), R11
+	VXORPS       Y3, Y3, Y3
+	VMAXPS       Y0, Y3, Y0
+	VMOVUPS      Y0, (R11)
+	ADDQ         SI, R11
+	VXORPS       Y0, Y0, Y0
+	VMAXPS       Y4, Y0, Y4
+	VMOVUPS      Y4, (R11)
+	ADDQ         SI, R11
+	VXORPS       Y0, Y0, Y0
+	VMAXPS       Y2, Y0, Y2
+	VMOVUPS      Y2, (R11)
+	ADDQ         SI, R11
+	VXORPS       Y0, Y0, Y0
+	VMAXPS       Y1, Y0, Y1
+	VMOVUPS      Y1, (R11)
+	ADDQ         SI, R11
+	ADDQ         R9, R10
+	VMOVUPS      192(R8), Y0
+	VMOVUPS      224(R8), Y1
+	VMOVUPS      256(R8), Y2
+	VMOVUPS      288(R8), Y3
+	VMOVUPS      320(R8), Y4
+	VMOVUPS      352(R8), Y5
+	VPADDD       Y2, Y1, Y6
+	VPSUBD       Y2, Y1, Y1
+	VPADDD       Y4, Y3, Y2
+	VPSUBD       Y4, Y3, Y3
+	VPADDD       Y3, Y3, Y3
+	VPADDD       Y6, Y0, Y0
+	VPADDD       Y2, Y0, Y0
+	VPADDD       Y3, Y1, Y4
+	VPSLLD       $0x02, Y2, Y2
+	VPADDD       Y2, Y6, Y2
+	VPADDD       Y5, Y3, Y3
+	VPSLLD       $0x02, Y3, Y3
+	VPADDD       Y3, Y1, Y1
+	MOVQ         scales_base+152(FP), R11
+	VMOVUPS      (R11), Y3
+	VBROADCASTSS factor+176(FP), Y5
+	VMULPS       Y5, Y3, Y3
+	VPMULLD      table0<>+0(SB), Y0, Y0
+	VPSRAD       $0x06, Y0, Y0
+	VCVTDQ2PS    Y0, Y0
+	VMULPS       Y3, Y0, Y0
+	VPMULLD      table0<>+0(SB), Y4, Y4
+	VPSRAD       $0x06, Y4, Y4
+	VCVTDQ2PS    Y4, Y4
+	VMULPS       Y3, Y4, Y4
+	VPMULLD      table0<>+0(SB), Y2, Y2
+	VPSRAD       $0x06, Y2, Y2
+	VCVTDQ2PS    Y2, Y2
+	VMULPS       Y3, Y2, Y2
+	VPMULLD      table0<>+0(SB), Y1, Y1
+	VPSRAD       $0x06, Y1, Y1
+	VCVTDQ2PS    Y1, Y1
+	VMULPS       Y3, Y1, Y1
+	VMOVUPS      (CX), Y3
+	VADDPS       Y3, Y0, Y0
+	VADDPS       Y3, Y4, Y4
+	VADDPS       Y3, Y2, Y2
+	VADDPS       Y3, Y1, Y1
+	LEAQ         (DX)(R10*1), R11
+	TESTQ        DX, DX
+	JZ           act1_all_row1_added
+	VMOVUPS      (R11), Y3
+	VADDPS       Y3, Y0, Y0
+	ADDQ         SI, R11
+	VMOVUPS      (R11), Y3
+	VADDPS       Y3, Y4, Y4
+	ADDQ         SI, R11
+	VMOVUPS      (R11), Y3
+	VADDPS       Y3, Y2, Y2
+	ADDQ         SI, R11
+	VMOVUPS      (R11), Y3
+	VADDPS       Y3, Y1, Y1
+	ADDQ         SI, R11
+
+act1_all_row1_added:
+	LEAQ         (BX)(R10*1), R11
+	VXORPS       Y3, Y3, Y3
+	VMAXPS       Y0, Y3, Y0
+	VMOVUPS      Y0, (R11)
+	ADDQ         SI, R11
+	VXORPS       Y0, Y0, Y0
+	VMAXPS       Y4, Y0, Y4
+	VMOVUPS      Y4, (R11)
+	ADDQ         SI, R11
+	VXORPS       Y0, Y0, Y0
+	VMAXPS       Y2, Y0, Y2
+	VMOVUPS      Y2, (R11)
+	ADDQ         SI, R11
+	VXORPS       Y0, Y0, Y0
+	VMAXPS       Y1, Y0, Y1
+	VMOVUPS      Y1, (R11)
+	ADDQ         SI, R11
+	ADDQ         R9, R10
+	VMOVUPS      384(R8), Y0
+	VMOVUPS      416(R8), Y1
+	VMOVUPS      448(R8), Y2
+	VMOVUPS      480(R8), Y3
+	VMOVUPS      512(R8), Y4
+	VMOVUPS      544(R8), Y5
+	VPADDD       Y2, Y1, Y6
+	VPSUBD       Y2, Y1, Y1
+	VPADDD       Y4, Y3, Y2
+	VPSUBD       Y4, Y3, Y3
+	VPADDD       Y3, Y3, Y3
+	VPADDD       Y6, Y0, Y0
+	VPADDD       Y2, Y0, Y0
+	VPADDD       Y3, Y1, Y4
+	VPSLLD       $0x02, Y2, Y2
+	VPADDD       Y2, Y6, Y2
+	VPADDD       Y5, Y3, Y3
+	VPSLLD       $0x02, Y3, Y3
+	VPADDD       Y3, Y1, Y1
+	MOVQ         scales_base+152(FP), R11
+	VMOVUPS      (R11), Y3
+	VBROADCASTSS factor+176(FP), Y5
+	VMULPS       Y5, Y3, Y3
+	VPMULLD      table0<>+0(SB), Y0, Y0
+	VPSRAD       $0x06, Y0, Y0
+	VCVTDQ2PS    Y0, Y0
+	VMULPS       Y3, Y0, Y0
+	VPMULLD      table0<>+0(SB), Y4, Y4
+	VPSRAD       $0x06, Y4, Y4
+	VCVTDQ2PS    Y4, Y4
+	VMULPS       Y3, Y4, Y4
+	VPMULLD      table0<>+0(SB), Y2, Y2
+	VPSRAD       $0x06, Y2, Y2
+	VCVTDQ2PS    Y2, Y2
+	VMULPS       Y3, Y2, Y2
+	VPMULLD      table0<>+0(SB), Y1, Y1
+	VPSRAD       $0x06, Y1, Y1
+	VCVTDQ2PS    Y1, Y1
+	VMULPS       Y3, Y1, Y1
+	VMOVUPS      (CX), Y3
+	VADDPS       Y3, Y0, Y0
+	VADDPS       Y3, Y4, Y4
+	VADDPS       Y3, Y2, Y2
+	VADDPS       Y3, Y1, Y1
+	LEAQ         (DX)(R10*1), R11
+	TESTQ        DX, DX
+	JZ           act1_all_row2_added
+	VMOVUPS      (R11), Y3
+	VADDPS       Y3, Y0, Y0
+	ADDQ         SI, R11
+	VMOVUPS      (R11), Y3
+	VADDPS       Y3, Y4, Y4
+	ADDQ         SI, R11
+	VMOVUPS      (R11), Y3
+	VADDPS       Y3, Y2, Y2
+	ADDQ         SI, R11
+	VMOVUPS      (R11), Y3
+	VADDPS       Y3, Y1, Y1
+	ADDQ         SI, R11
+
+act1_all_row2_added:
+	LEAQ         (BX)(R10*1), R11
+	VXORPS       Y3, Y3, Y3
+	VMAXPS       Y0, Y3, Y0
+	VMOVUPS      Y0, (R11)
+	ADDQ         SI, R11
+	VXORPS       Y0, Y0, Y0
+	VMAXPS       Y4, Y0, Y4
+	VMOVUPS      Y4, (R11)
+	ADDQ         SI, R11
+	VXORPS       Y0, Y0, Y0
+	VMAXPS       Y2, Y0, Y2
+	VMOVUPS      Y2, (R11)
+	ADDQ         SI, R11
+	VXORPS       Y0, Y0, Y0
+	VMAXPS       Y1, Y0, Y1
+	VMOVUPS      Y1, (R11)
+	ADDQ         SI, R11
+	ADDQ         R9, R10
+	VMOVUPS      576(R8), Y0
+	VMOVUPS      608(R8), Y1
+	VMOVUPS      640(R8), Y2
+	VMOVUPS      672(R8), Y3
+	VMOVUPS      704(R8), Y4
+	VMOVUPS      736(R8), Y5
+	VPADDD       Y2, Y1, Y6
+	VPSUBD       Y2, Y1, Y1
+	VPADDD       Y4, Y3, Y2
+	VPSUBD       Y4, Y3, Y3
+	VPADDD       Y3, Y3, Y3
+	VPADDD       Y6, Y0, Y0
+	VPADDD       Y2, Y0, Y0
+	VPADDD       Y3, Y1, Y4
+	VPSLLD       $0x02, Y2, Y2
+	VPADDD       Y2, Y6, Y2
+	VPADDD       Y5, Y3, Y3
+	VPSLLD       $0x02, Y3, Y3
+	VPADDD       Y3, Y1, Y1
+	MOVQ         scales_base+152(FP), R8
+	VMOVUPS      (R8), Y3
+	VBROADCASTSS factor+176(FP), Y5
+	VMULPS       Y5, Y3, Y3
+	VPMULLD      table0<>+0(SB), Y0, Y0
+	VPSRAD       $0x06, Y0, Y0
+	VCVTDQ2PS    Y0, Y0
+	VMULPS       Y3, Y0, Y0
+	VPMULLD      table0<>+0(SB), Y4, Y4
+	VPSRAD       $0x06, Y4, Y4
+	VCVTDQ2PS    Y4, Y4
+	VMULPS       Y3, Y4, Y4
+	VPMULLD      table0<>+0(SB), Y2, Y2
+	VPSRAD       $0x06, Y2, Y2
+	VCVTDQ2PS    Y2, Y2
+	VMULPS       Y3, Y2, Y2
+	VPMULLD      table0<>+0(SB), Y1, Y1
+	VPSRAD       $0x06, Y1, Y1
+	VCVTDQ2PS    Y1, Y1
+	VMULPS       Y3, Y1, Y1
+	VMOVUPS      (CX), Y3
+	VADDPS       Y3, Y0, Y0
+	VADDPS       Y3, Y4, Y4
+	VADDPS       Y3, Y2, Y2
+	VADDPS       Y3, Y1, Y1
+	LEAQ         (DX)(R10*1), R8
+	TESTQ        DX, DX
+	JZ           act1_all_row3_added
+	VMOVUPS      (R8), Y3
+	VADDPS       Y3, Y0, Y0
+	ADDQ         SI, R8
+	VMOVUPS      (R8), Y3
+	VADDPS       Y3, Y4, Y4
+	ADDQ         SI, R8
+	VMOVUPS      (R8), Y3
+	VADDPS       Y3, Y2, Y2
+	ADDQ         SI, R8
+	VMOVUPS      (R8), Y3
+	VADDPS       Y3, Y1, Y1
+	ADDQ         SI, R8
+
+act1_all_row3_added:
+	LEAQ    (BX)(R10*1), R8
+	VXORPS  Y3, Y3, Y3
+	VMAXPS  Y0, Y3, Y0
+	VMOVUPS Y0, (R8)
+	ADDQ    SI, R8
+	VXORPS  Y0, Y0, Y0
+	VMAXPS  Y4, Y0, Y4
+	VMOVUPS Y4, (R8)
+	ADDQ    SI, R8
+	VXORPS  Y0, Y0, Y0
+	VMAXPS  Y2, Y0, Y2
+	VMOVUPS Y2, (R8)
+	ADDQ    SI, R8
+	VXORPS  Y0, Y0, Y0
+	VMAXPS  Y1, Y0, Y1
+	VMOVUPS Y1, (R8)
+	ADDQ    SI, R8
+	ADDQ    R9, R10
+	ADDQ    $0x00000020, AX
+	ADDQ    $0x00000020, CX
+	ADDQ    $0x00000020, BX
+	ADDQ    $0x00000020, scales_base+152(FP)
+	LEAQ    32(DX), R8
+	TESTQ   DX, DX
+	CMOVQNE R8, DX
+	SUBQ    $0x00000008, DI
+	JGE     act1_channels
+
+act1_tail:
+	ADDQ         $0x00000008, DI
+	JZ           act1_end
+	MOVQ         $0x00000008, R8
+	SUBQ         DI, R8
+	LEAQ         masks<>+0(SB), DI
+	VMOVUPS      (DI)(R8*4), Y0
+	MOVQ         scratch_base+128(FP), DI
+	MOVQ         step+32(FP), R8
+	SHLQ         $0x02, R8
+	LEAQ         (R8)(R8*2), R9
+	ADDQ         R9, R9
+	VBROADCASTSS constant3<>+0(SB), Y1
+	VBROADCASTSS constant4<>+0(SB), Y1
+	VBROADCASTSS constant6<>+0(SB), Y1
+	MOVQ         AX, R10
+	MOVQ         R10, R11
+	VMASKMOVPS   (R11), Y0, Y1
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y2
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y3
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y4
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y5
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y6
+	ADDQ         R9, R11
+	VPADDD       Y3, Y2, Y7
+	VPSUBD       Y3, Y2, Y2
+	VPADDD       Y5, Y4, Y3
+	VPSUBD       Y5, Y4, Y4
+	VPADDD       Y4, Y4, Y4
+	VPADDD       Y7, Y1, Y1
+	VPADDD       Y3, Y1, Y1
+	VPADDD       Y4, Y2, Y5
+	VPSLLD       $0x02, Y3, Y3
+	VPADDD       Y3, Y7, Y3
+	VPADDD       Y6, Y4, Y4
+	VPSLLD       $0x02, Y4, Y4
+	VPADDD       Y4, Y2, Y2
+	VMOVUPS      Y1, (DI)
+	VMOVUPS      Y5, 192(DI)
+	VMOVUPS      Y3, 384(DI)
+	VMOVUPS      Y2, 576(DI)
+	ADDQ         R8, R10
+	MOVQ         R10, R11
+	VMASKMOVPS   (R11), Y0, Y1
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y2
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y3
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y4
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y5
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y6
+	ADDQ         R9, R11
+	VPADDD       Y3, Y2, Y7
+	VPSUBD       Y3, Y2, Y2
+	VPADDD       Y5, Y4, Y3
+	VPSUBD       Y5, Y4, Y4
+	VPADDD       Y4, Y4, Y4
+	VPADDD       Y7, Y1, Y1
+	VPADDD       Y3, Y1, Y1
+	VPADDD       Y4, Y2, Y5
+	VPSLLD       $0x02, Y3, Y3
+	VPADDD       Y3, Y7, Y3
+	VPADDD       Y6, Y4, Y4
+	VPSLLD       $0x02, Y4, Y4
+	VPADDD       Y4, Y2, Y2
+	VMOVUPS      Y1, 32(DI)
+	VMOVUPS      Y5, 224(DI)
+	VMOVUPS      Y3, 416(DI)
+	VMOVUPS      Y2, 608(DI)
+	ADDQ         R8, R10
+	MOVQ         R10, R11
+	VMASKMOVPS   (R11), Y0, Y1
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y2
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y3
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y4
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y5
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y6
+	ADDQ         R9, R11
+	VPADDD       Y3, Y2, Y7
+	VPSUBD       Y3, Y2, Y2
+	VPADDD       Y5, Y4, Y3
+	VPSUBD       Y5, Y4, Y4
+	VPADDD       Y4, Y4, Y4
+	VPADDD       Y7, Y1, Y1
+	VPADDD       Y3, Y1, Y1
+	VPADDD       Y4, Y2, Y5
+	VPSLLD       $0x02, Y3, Y3
+	VPADDD       Y3, Y7, Y3
+	VPADDD       Y6, Y4, Y4
+	VPSLLD       $0x02, Y4, Y4
+	VPADDD       Y4, Y2, Y2
+	VMOVUPS      Y1, 64(DI)
+	VMOVUPS      Y5, 256(DI)
+	VMOVUPS      Y3, 448(DI)
+	VMOVUPS      Y2, 640(DI)
+	ADDQ         R8, R10
+	MOVQ         R10, R11
+	VMASKMOVPS   (R11), Y0, Y1
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y2
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y3
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y4
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y5
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y6
+	ADDQ         R9, R11
+	VPADDD       Y3, Y2, Y7
+	VPSUBD       Y3, Y2, Y2
+	VPADDD       Y5, Y4, Y3
+	VPSUBD       Y5, Y4, Y4
+	VPADDD       Y4, Y4, Y4
+	VPADDD       Y7, Y1, Y1
+	VPADDD       Y3, Y1, Y1
+	VPADDD       Y4, Y2, Y5
+	VPSLLD       $0x02, Y3, Y3
+	VPADDD       Y3, Y7, Y3
+	VPADDD       Y6, Y4, Y4
+	VPSLLD       $0x02, Y4, Y4
+	VPADDD       Y4, Y2, Y2
+	VMOVUPS      Y1, 96(DI)
+	VMOVUPS      Y5, 288(DI)
+	VMOVUPS      Y3, 480(DI)
+	VMOVUPS      Y2, 672(DI)
+	ADDQ         R8, R10
+	MOVQ         R10, R11
+	VMASKMOVPS   (R11), Y0, Y1
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y2
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y3
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y4
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y5
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y6
+	ADDQ         R9, R11
+	VPADDD       Y3, Y2, Y7
+	VPSUBD       Y3, Y2, Y2
+	VPADDD       Y5, Y4, Y3
+	VPSUBD       Y5, Y4, Y4
+	VPADDD       Y4, Y4, Y4
+	VPADDD       Y7, Y1, Y1
+	VPADDD       Y3, Y1, Y1
+	VPADDD       Y4, Y2, Y5
+	VPSLLD       $0x02, Y3, Y3
+	VPADDD       Y3, Y7, Y3
+	VPADDD       Y6, Y4, Y4
+	VPSLLD       $0x02, Y4, Y4
+	VPADDD       Y4, Y2, Y2
+	VMOVUPS      Y1, 128(DI)
+	VMOVUPS      Y5, 320(DI)
+	VMOVUPS      Y3, 512(DI)
+	VMOVUPS      Y2, 704(DI)
+	ADDQ         R8, R10
+	MOVQ         R10, R11
+	VMASKMOVPS   (R11), Y0, Y1
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y2
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y3
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y4
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y5
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y6
+	ADDQ         R9, R11
+	VPADDD       Y3, Y2, Y7
+	VPSUBD       Y3, Y2, Y2
+	VPADDD       Y5, Y4, Y3
+	VPSUBD       Y5, Y4, Y4
+	VPADDD       Y4, Y4, Y4
+	VPADDD       Y7, Y1, Y1
+	VPADDD       Y3, Y1, Y1
+	VPADDD       Y4, Y2, Y5
+	VPSLLD       $0x02, Y3, Y3
+	VPADDD       Y3, Y7, Y3
+	VPADDD       Y6, Y4, Y4
+	VPSLLD       $0x02, Y4, Y4
+	VPADDD       Y4, Y2, Y2
+	VMOVUPS      Y1, 160(DI)
+	VMOVUPS      Y5, 352(DI)
+	VMOVUPS      Y3, 544(DI)
+	VMOVUPS      Y2, 736(DI)
+	ADDQ         R8, R10
+	VBROADCASTSS constant3<>+0(SB), Y1
+	VBROADCASTSS constant4<>+0(SB), Y1
+	VBROADCASTSS constant6<>+0(SB), Y1
+	MOVQ         row+112(FP), R8
+	SHLQ         $0x02, R8
+	XORQ         R9, R9
+	VMOVUPS      (DI), Y1
+	VMOVUPS      32(DI), Y2
+	VMOVUPS      64(DI), Y3
+	VMOVUPS      96(DI), Y4
+	VMOVUPS      128(DI), Y5
+	VMOVUPS      160(DI), Y6
+	VPADDD       Y3, Y2, Y7
+	VPSUBD       Y3, Y2, Y2
+	VPADDD       Y5, Y4, Y3
+	VPSUBD       Y5, Y4, Y4
+	VPADDD       Y4, Y4, Y4
+	VPADDD       Y7, Y1, Y1
+	VPADDD       Y3, Y1, Y1
+	VPADDD       Y4, Y2, Y5
+	VPSLLD       $0x02, Y3, Y3
+	VPADDD       Y3, Y7, Y3
+	VPADDD       Y6, Y4, Y4
+	VPSLLD       $0x02, Y4, Y4
+	VPADDD       Y4, Y2, Y2
+	MOVQ         scales_base+152(FP), R10
+	VMASKMOVPS   (R10), Y0, Y4
+	VBROADCASTSS factor+176(FP), Y6
+	VMULPS       Y6, Y4, Y4
+	VPMULLD      table0<>+0(SB), Y1, Y1
+	VPSRAD       $0x06, Y1, Y1
+	VCVTDQ2PS    Y1, Y1
+	VMULPS       Y4, Y1, Y1
+	VPMULLD      table0<>+0(SB), Y5, Y5
+	VPSRAD       $0x06, Y5, Y5
+	VCVTDQ2PS    Y5, Y5
+	VMULPS       Y4, Y5, Y5
+	VPMULLD      table0<>+0(SB), Y3, Y3
+	VPSRAD       $0x06, Y3, Y3
+	VCVTDQ2PS    Y3, Y3
+	VMULPS       Y4, Y3, Y3
+	VPMULLD      table0<>+0(SB), Y2, Y2
+	VPSRAD       $0x06, Y2, Y2
+	VCVTDQ2PS    Y2, Y2
+	VMULPS       Y4, Y2, Y2
+	VMASKMOVPS   (CX), Y0, Y4
+	VADDPS       Y4, Y1, Y1
+	VADDPS       Y4, Y5, Y5
+	VADDPS       Y4, Y3, Y3
+	VADDPS       Y4, Y2, Y2
+	LEAQ         (DX)(R9*1), R10
+	TESTQ        DX, DX
+	JZ           act1_few_row0_added
+	VMASKMOVPS   (R10), Y0, Y4
+	VADDPS       Y4, Y1, Y1
+	ADDQ         SI, R10
+	VMASKMOVPS   (R10), Y0, Y4
+	VADDPS       Y4, Y5, Y5
+	ADDQ         SI, R10
+	VMASKMOVPS   (R10), Y0, Y4
+	VADDPS       Y4, Y3, Y3
+	ADDQ         SI, R10
+	VMASKMOVPS   (R10), Y0, Y4
+	VADDPS       Y4, Y2, Y2
+	ADDQ         SI, R10
+
+act1_few_row0_added:
+	LEAQ         (BX)(R9*1), R10
+	VXORPS       Y4, Y4, Y4
+	VMAXPS       Y1, Y4, Y1
+	VMASKMOVPS   Y1, Y0, (R10)
+	ADDQ         SI, R10
+	VXORPS       Y1, Y1, Y1
+	VMAXPS       Y5, Y1, Y5
+	VMASKMOVPS   Y5, Y0, (R10)
+	ADDQ         SI, R10
+	VXORPS       Y1, Y1, Y1
+	VMAXPS       Y3, Y1, Y3
+	VMASKMOVPS   Y3, Y0, (R10)
+	ADDQ         SI, R10
+	VXORPS       Y1, Y1, Y1
+	VMAXPS       Y2, Y1, Y2
+	VMASKMOVPS   Y2, Y0, (R10)
+	ADDQ         SI, R10
+	ADDQ         R8, R9
+	VMOVUPS      192(DI), Y1
+	VMOVUPS      224(DI), Y2
+	VMOVUPS      256(DI), Y3
+	VMOVUPS      288(DI), Y4
+	VMOVUPS      320(DI), Y5
+	VMOVUPS      352(DI), Y6
+	VPADDD       Y3, Y2, Y7
+	VPSUBD       Y3, Y2, Y2
+	VPADDD       Y5, Y4, Y3
+	VPSUBD       Y5, Y4, Y4
+	VPADDD       Y4, Y4, Y4
+	VPADDD       Y7, Y1, Y1
+	VPADDD       Y3, Y1, Y1
+	VPADDD       Y4, Y2, Y5
+	VPSLLD       $0x02, Y3, Y3
+	VPADDD       Y3, Y7, Y3
+	VPADDD       Y6, Y4, Y4
+	VPSLLD       $0x02, Y4, Y4
+	VPADDD       Y4, Y2, Y2
+	MOVQ         scales_base+152(FP), R10
+	VMASKMOVPS   (R10), Y0, Y4
+	VBROADCASTSS factor+176(FP), Y6
+	VMULPS       Y6, Y4, Y4
+	VPMULLD      table0<>+0(SB), Y1, Y1
+	VPSRAD       $0x06, Y1, Y1
+	VCVTDQ2PS    Y1, Y1
+	VMULPS       Y4, Y1, Y1
+	VPMULLD      table0<>+0(SB), Y5, Y5
+	VPSRAD       $0x06, Y5, Y5
+	VCVTDQ2PS    Y5, Y5
+	VMULPS       Y4, Y5, Y5
+	VPMULLD      table0<>+0(SB), Y3, Y3
+	VPSRAD       $0x06, Y3, Y3
+	VCVTDQ2PS    Y3, Y3
+	VMULPS       Y4, Y3, Y3
+	VPMULLD      table0<>+0(SB), Y2, Y2
+	VPSRAD       $0x06, Y2, Y2
+	VCVTDQ2PS    Y2, Y2
+	VMULPS       Y4, Y2, Y2
+	VMASKMOVPS   (CX), Y0, Y4
+	VADDPS       Y4, Y1, Y1
+	VADDPS       Y4, Y5, Y5
+	VADDPS       Y4, Y3, Y3
+	VADDPS       Y4, Y2, Y2
+	LEAQ         (DX)(R9*1), R10
+	TESTQ        DX, DX
+	JZ           act1_few_row1_added
+	VMASKMOVPS   (R10), Y0, Y4
+	VADDPS       Y4, Y1, Y1
+	ADDQ         SI, R10
+	VMASKMOVPS   (R10), Y0, Y4
+	VADDPS       Y4, Y5, Y5
+	ADDQ         SI, R10
+	VMASKMOVPS   (R10), Y0, Y4
+	VADDPS       Y4, Y3, Y3
+	ADDQ         SI, R10
+	VMASKMOVPS   (R10), Y0, Y4
+	VADDPS       Y4, Y2, Y2
+	ADDQ         SI, R10
+
+act1_few_row1_added:
+	LEAQ         (BX)(R9*1), R10
+	VXORPS       Y4, Y4, Y4
+	VMAXPS       Y1, Y4, Y1
+	VMASKMOVPS   Y1, Y0, (R10)
+	ADDQ         SI, R10
+	VXORPS       Y1, Y1, Y1
+	VMAXPS       Y5, Y1, Y5
+	VMASKMOVPS   Y5, Y0, (R10)
+	ADDQ         SI, R10
+	VXORPS       Y1, Y1, Y1
+	VMAXPS       Y3, Y1, Y3
+	VMASKMOVPS   Y3, Y0, (R10)
+	ADDQ         SI, R10
+	VXORPS       Y1, Y1, Y1
+	VMAXPS       Y2, Y1, Y2
+	VMASKMOVPS   Y2, Y0, (R10)
+	ADDQ         SI, R10
+	ADDQ         R8, R9
+	VMOVUPS      384(DI), Y1
+	VMOVUPS      416(DI), Y2
+	VMOVUPS      448(DI), Y3
+	VMOVUPS      480(DI), Y4
+	VMOVUPS      512(DI), Y5
+	VMOVUPS      544(DI), Y6
+	VPADDD       Y3, Y2, Y7
+	VPSUBD       Y3, Y2, Y2
+	VPADDD       Y5, Y4, Y3
+	VPSUBD       Y5, Y4, Y4
+	VPADDD       Y4, Y4, Y4
+	VPADDD       Y7, Y1, Y1
+	VPADDD       Y3, Y1, Y1
+	VPADDD       Y4, Y2, Y5
+	VPSLLD       $0x02, Y3, Y3
+	VPADDD       Y3, Y7, Y3
+	VPADDD       Y6, Y4, Y4
+	VPSLLD       $0x02, Y4, Y4
+	VPADDD       Y4, Y2, Y2
+	MOVQ         scales_base+152(FP), R10
+	VMASKMOVPS   (R10), Y0, Y4
+	VBROADCASTSS factor+176(FP), Y6
+	VMULPS       Y6, Y4, Y4
+	VPMULLD      table0<>+0(SB), Y1, Y1
+	VPSRAD       $0x06, Y1, Y1
+	VCVTDQ2PS    Y1, Y1
+	VMULPS       Y4, Y1, Y1
+	VPMULLD      table0<>+0(SB), Y5, Y5
+	VPSRAD       $0x06, Y5, Y5
+	VCVTDQ2PS    Y5, Y5
+	VMULPS       Y4, Y5, Y5
+	VPMULLD      table0<>+0(SB), Y3, Y3
+	VPSRAD       $0x06, Y3, Y3
+	VCVTDQ2PS    Y3, Y3
+	VMULPS       Y4, Y3, Y3
+	VPMULLD      table0<>+0(SB), Y2, Y2
+	VPSRAD       $0x06, Y2, Y2
+	VCVTDQ2PS    Y2, Y2
+	VMULPS       Y4, Y2, Y2
+	VMASKMOVPS   (CX), Y0, Y4
+	VADDPS       Y4, Y1, Y1
+	VADDPS       Y4, Y5, Y5
+	VADDPS       Y4, Y3, Y3
+	VADDPS       Y4, Y2, Y2
+	LEAQ         (DX)(R9*1), R10
+	TESTQ        DX, DX
+	JZ           act1_few_row2_added
+	VMASKMOVPS   (R10), Y0, Y4
+	VADDPS       Y4, Y1, Y1
+	ADDQ         SI, R10
+	VMASKMOVPS   (R10), Y0, Y4
+	VADDPS       Y4, Y5, Y5
+	ADDQ         SI, R10
+	VMASKMOVPS   (R10), Y0, Y4
+	VADDPS       Y4, Y3, Y3
+	ADDQ         SI, R10
+	VMASKMOVPS   (R10), Y0, Y4
+	VADDPS       Y4, Y2, Y2
+	ADDQ         SI, R10
+
+act1_few_row2_added:
+	LEAQ         (BX)(R9*1), R10
+	VXORPS       Y4, Y4, Y4
+	VMAXPS       Y1, Y4, Y1
+	VMASKMOVPS   Y1, Y0, (R10)
+	ADDQ         SI, R10
+	VXORPS       Y1, Y1, Y1
+	VMAXPS       Y5, Y1, Y5
+	VMASKMOVPS   Y5, Y0, (R10)
+	ADDQ         SI, R10
+	VXORPS       Y1, Y1, Y1
+	VMAXPS       Y3, Y1, Y3
+	VMASKMOVPS   Y3, Y0, (R10)
+	ADDQ         SI, R10
+	VXORPS       Y1, Y1, Y1
+	VMAXPS       Y2, Y1, Y2
+	VMASKMOVPS   Y2, Y0, (R10)
+	ADDQ         SI, R10
+	ADDQ         R8, R9
+	VMOVUPS      576(DI), Y1
+	VMOVUPS      608(DI), Y2
+	VMOVUPS      640(DI), Y3
+	VMOVUPS      672(DI), Y4
+	VMOVUPS      704(DI), Y5
+	VMOVUPS      736(DI), Y6
+	VPADDD       Y3, Y2, Y7
+	VPSUBD       Y3, Y2, Y2
+	VPADDD       Y5, Y4, Y3
+	VPSUBD       Y5, Y4, Y4
+	VPADDD       Y4, Y4, Y4
+	VPADDD       Y7, Y1, Y1
+	VPADDD       Y3, Y1, Y1
+	VPADDD       Y4, Y2, Y5
+	VPSLLD       $0x02, Y3, Y3
+	VPADDD       Y3, Y7, Y3
+	VPADDD       Y6, Y4, Y4
+	VPSLLD       $0x02, Y4, Y4
+	VPADDD       Y4, Y2, Y2
+	MOVQ         scales_base+152(FP), DI
+	VMASKMOVPS   (DI), Y0, Y4
+	VBROADCASTSS factor+176(FP), Y6
+	VMULPS       Y6, Y4, Y4
+	VPMULLD      table0<>+0(SB), Y1, Y1
+	VPSRAD       $0x06, Y1, Y1
+	VCVTDQ2PS    Y1, Y1
+	VMULPS       Y4, Y1, Y1
+	VPMULLD      table0<>+0(SB), Y5, Y5
+	VPSRAD       $0x06, Y5, Y5
+	VCVTDQ2PS    Y5, Y5
+	VMULPS       Y4, Y5, Y5
+	VPMULLD      table0<>+0(SB), Y3, Y3
+	VPSRAD       $0x06, Y3, Y3
+	VCVTDQ2PS    Y3, Y3
+	VMULPS       Y4, Y3, Y3
+	VPMULLD      table0<>+0(SB), Y2, Y2
+	VPSRAD       $0x06, Y2, Y2
+	VCVTDQ2PS    Y2, Y2
+	VMULPS       Y4, Y2, Y2
+	VMASKMOVPS   (CX), Y0, Y4
+	VADDPS       Y4, Y1, Y1
+	VADDPS       Y4, Y5, Y5
+	VADDPS       Y4, Y3, Y3
+	VADDPS       Y4, Y2, Y2
+	LEAQ         (DX)(R9*1), DI
+	TESTQ        DX, DX
+	JZ           act1_few_row3_added
+	VMASKMOVPS   (DI), Y0, Y4
+	VADDPS       Y4, Y1, Y1
+	ADDQ         SI, DI
+	VMASKMOVPS   (DI), Y0, Y4
+	VADDPS       Y4, Y5, Y5
+	ADDQ         SI, DI
+	VMASKMOVPS   (DI), Y0, Y4
+	VADDPS       Y4, Y3, Y3
+	ADDQ         SI, DI
+	VMASKMOVPS   (DI), Y0, Y4
+	VADDPS       Y4, Y2, Y2
+	ADDQ         SI, DI
+
+act1_few_row3_added:
+	LEAQ       (BX)(R9*1), DI
+	VXORPS     Y4, Y4, Y4
+	VMAXPS     Y1, Y4, Y1
+	VMASKMOVPS Y1, Y0, (DI)
+	ADDQ       SI, DI
+	VXORPS     Y1, Y1, Y1
+	VMAXPS     Y5, Y1, Y5
+	VMASKMOVPS Y5, Y0, (DI)
+	ADDQ       SI, DI
+	VXORPS     Y1, Y1, Y1
+	VMAXPS     Y3, Y1, Y3
+	VMASKMOVPS Y3, Y0, (DI)
+	ADDQ       SI, DI
+	VXORPS     Y1, Y1, Y1
+	VMAXPS     Y2, Y1, Y2
+	VMASKMOVPS Y2, Y0, (DI)
+	ADDQ       SI, DI
+	ADDQ       R8, R9
+	ADDQ       $0x00000020, AX
+	ADDQ       $0x00000020, CX
+	ADDQ       $0x00000020, BX
+	ADDQ       $0x00000020, scales_base+152(FP)
+	LEAQ       32(DX), AX
+	TESTQ      DX, DX
+	CMOVQNE    AX, DX
+
+act1_end:
+	VZEROUPPER
+	RET
+
+act2_begin:
+	MOVQ m_base+8(FP), AX
+	MOVQ shift_base+40(FP), CX
+	MOVQ old_base+64(FP), DX
+	MOVQ y_base+88(FP), BX
+	MOVQ k+0(FP), SI
+	SHLQ $0x02, SI
+	MOVQ k+0(FP), DI
+	SUBQ $0x00000008, DI
+	JLT  act2_tail
+
+act2_channels:
+	MOVQ         scratch_base+128(FP), R8
+	MOVQ         step+32(FP), R9
+	SHLQ         $0x02, R9
+	LEAQ         (R9)(R9*2), R10
+	ADDQ         R10, R10
+	VBROADCASTSS constant3<>+0(SB), Y0
+	VBROADCASTSS constant4<>+0(SB), Y0
+	VBROADCASTSS constant6<>+0(SB), Y0
+	MOVQ         AX, R11
+	MOVQ         R11, R12
+	VMOVUPS      (R12), Y0
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y1
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y2
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y3
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y4
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y5
+	ADDQ         R10, R12
+	VPADDD       Y2, Y1, Y6
+	VPSUBD       Y2, Y1, Y1
+	VPADDD       Y4, Y3, Y2
+	VPSUBD       Y4, Y3, Y3
+	VPADDD       Y3, Y3, Y3
+	VPADDD       Y6, Y0, Y0
+	VPADDD       Y2, Y0, Y0
+	VPADDD       Y3, Y1, Y4
+	VPSLLD       $0x02, Y2, Y2
+	VPADDD       Y2, Y6, Y2
+	VPADDD       Y5, Y3, Y3
+	VPSLLD       $0x02, Y3, Y3
+	VPADDD       Y3, Y1, Y1
+	VMOVUPS      Y0, (R8)
+	VMOVUPS      Y4, 192(R8)
+	VMOVUPS      Y2, 384(R8)
+	VMOVUPS      Y1, 576(R8)
+	ADDQ         R9, R11
+	MOVQ         R11, R12
+	VMOVUPS      (R12), Y0
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y1
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y2
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y3
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y4
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y5
+	ADDQ         R10, R12
+	VPADDD       Y2, Y1, Y6
+	VPSUBD       Y2, Y1, Y1
+	VPADDD       Y4, Y3, Y2
+	VPSUBD       Y4, Y3, Y3
+	VPADDD       Y3, Y3, Y3
+	VPADDD       Y6, Y0, Y0
+	VPADDD       Y2, Y0, Y0
+	VPADDD       Y3, Y1, Y4
+	VPSLLD       $0x02, Y2, Y2
+	VPADDD       Y2, Y6, Y2
+	VPADDD       Y5, Y3, Y3
+	VPSLLD       $0x02, Y3, Y3
+	VPADDD       Y3, Y1, Y1
+	VMOVUPS      Y0, 32(R8)
+	VMOVUPS      Y4, 224(R8)
+	VMOVUPS      Y2, 416(R8)
+	VMOVUPS      Y1, 608(R8)
+	ADDQ         R9, R11
+	MOVQ         R11, R12
+	VMOVUPS      (R12), Y0
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y1
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y2
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y3
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y4
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y5
+	ADDQ         R10, R12
+	VPADDD       Y2, Y1, Y6
+	VPSUBD       Y2, Y1, Y1
+	VPADDD       Y4, Y3, Y2
+	VPSUBD       Y4, Y3, Y3
+	VPADDD       Y3, Y3, Y3
+	VPADDD       Y6, Y0, Y0
+	VPADDD       Y2, Y0, Y0
+	VPADDD       Y3, Y1, Y4
+	VPSLLD       $0x02, Y2, Y2
+	VPADDD       Y2, Y6, Y2
+	VPADDD       Y5, Y3, Y3
+	VPSLLD       $0x02, Y3, Y3
+	VPADDD       Y3, Y1, Y1
+	VMOVUPS      Y0, 64(R8)
+	VMOVUPS      Y4, 256(R8)
+	VMOVUPS      Y2, 448(R8)
+	VMOVUPS      Y1, 640(R8)
+	ADDQ         R9, R11
+	MOVQ         R11, R12
+	VMOVUPS      (R12), Y0
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y1
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y2
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y3
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y4
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y5
+	ADDQ         R10, R12
+	VPADDD       Y2, Y1, Y6
+	VPSUBD       Y2, Y1, Y1
+	VPADDD       Y4, Y3, Y2
+	VPSUBD       Y4, Y3, Y3
+	VPADDD       Y3, Y3, Y3
+	VPADDD       Y6, Y0, Y0
+	VPADDD       Y2, Y0, Y0
+	VPADDD       Y3, Y1, Y4
+	VPSLLD       $0x02, Y2, Y2
+	VPADDD       Y2, Y6, Y2
+	VPADDD       Y5, Y3, Y3
+	VPSLLD       $0x02, Y3, Y3
+	VPADDD       Y3, Y1, Y1
+	VMOVUPS      Y0, 96(R8)
+	VMOVUPS      Y4, 288(R8)
+	VMOVUPS      Y2, 480(R8)
+	VMOVUPS      Y1, 672(R8)
+	ADDQ         R9, R11
+	MOVQ         R11, R12
+	VMOVUPS      (R12), Y0
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y1
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y2
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y3
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y4
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y5
+	ADDQ         R10, R12
+	VPADDD       Y2, Y1, Y6
+	VPSUBD       Y2, Y1, Y1
+	VPADDD       Y4, Y3, Y2
+	VPSUBD       Y4, Y3, Y3
+	VPADDD       Y3, Y3, Y3
+	VPADDD       Y6, Y0, Y0
+	VPADDD       Y2, Y0, Y0
+	VPADDD       Y3, Y1, Y4
+	VPSLLD       $0x02, Y2, Y2
+	VPADDD       Y2, Y6, Y2
+	VPADDD       Y5, Y3, Y3
+	VPSLLD       $0x02, Y3, Y3
+	VPADDD       Y3, Y1, Y1
+	VMOVUPS      Y0, 128(R8)
+	VMOVUPS      Y4, 320(R8)
+	VMOVUPS      Y2, 512(R8)
+	VMOVUPS      Y1, 704(R8)
+	ADDQ         R9, R11
+	MOVQ         R11, R12
+	VMOVUPS      (R12), Y0
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y1
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y2
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y3
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y4
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y5
+	ADDQ         R10, R12
+	VPADDD       Y2, Y1, Y6
+	VPSUBD       Y2, Y1, Y1
+	VPADDD       Y4, Y3, Y2
+	VPSUBD       Y4, Y3, Y3
+	VPADDD       Y3, Y3, Y3
+	VPADDD       Y6, Y0, Y0
+	VPADDD       Y2, Y0, Y0
+	VPADDD       Y3, Y1, Y4
+	VPSLLD       $0x02, Y2, Y2
+	VPADDD       Y2, Y6, Y2
+	VPADDD       Y5, Y3, Y3
+	VPSLLD       $0x02, Y3, Y3
+	VPADDD       Y3, Y1, Y1
+	VMOVUPS      Y0, 160(R8)
+	VMOVUPS      Y4, 352(R8)
+	VMOVUPS      Y2, 544(R8)
+	VMOVUPS      Y1, 736(R8)
+	ADDQ         R9, R11
+	VBROADCASTSS constant3<>+0(SB), Y0
+	VBROADCASTSS constant4<>+0(SB), Y0
+	VBROADCASTSS constant6<>+0(SB), Y0
+	MOVQ         row+112(FP), R9
+	SHLQ         $0x02, R9
+	XORQ         R10, R10
+	VMOVUPS      (R8), Y0
+	VMOVUPS      32(R8), Y1
+	VMOVUPS      64(R8), Y2
+	VMOVUPS      96(R8), Y3
+	VMOVUPS      128(R8), Y4
+	VMOVUPS      160(R8), Y5
+	VPADDD       Y2, Y1, Y6
+	VPSUBD       Y2, Y1, Y1
+	VPADDD       Y4, Y3, Y2
+	VPSUBD       Y4, Y3, Y3
+	VPADDD       Y3, Y3, Y3
+	VPADDD       Y6, Y0, Y0
+	VPADDD       Y2, Y0, Y0
+	VPADDD       Y3, Y1, Y4
+	VPSLLD       $0x02, Y2, Y2
+	VPADDD       Y2, Y6, Y2
+	VPADDD       Y5, Y3, Y3
+	VPSLLD       $0x02, Y3, Y3
+	VPADDD       Y3, Y1, Y1
+	MOVQ         scales_base+152(FP), R11
+	VMOVUPS      (R11), Y3
+	VBROADCASTSS factor+176(FP), Y5
+	VMULPS       Y5, Y3, Y3
+	VPMULLD      table0<>+0(SB), Y0, Y0
+	VPSRAD       $0x06, Y0, Y0
+	VCVTDQ2PS    Y0, Y0
+	VMULPS       Y3, Y0, Y0
+	VPMULLD      table0<>+0(SB), Y4, Y4
+	VPSRAD       $0x06, Y4, Y4
+	VCVTDQ2PS    Y4, Y4
+	VMULPS       Y3, Y4, Y4
+	VPMULLD      table0<>+0(SB), Y2, Y2
+	VPSRAD       $0x06, Y2, Y2
+	VCVTDQ2PS    Y2, Y2
+	VMULPS       Y3, Y2, Y2
+	VPMULLD      table0<>+0(SB), Y1, Y1
+	VPSRAD       $0x06, Y1, Y1
+	VCVTDQ2PS    Y1, Y1
+	VMULPS       Y3, Y1, Y1
+	VMOVUPS      (CX), Y3
+	VADDPS       Y3, Y0, Y0
+	VADDPS       Y3, Y4, Y4
+	VADDPS       Y3, Y2, Y2
+	VADDPS       Y3, Y1, Y1
+	LEAQ         (DX)(R10*1), R11
+	TESTQ        DX, DX
+	JZ           act2_all_row0_added
+	VMOVUPS      (R11), Y3
+	VADDPS       Y3, Y0, Y0
+	ADDQ         SI, R11
+	VMOVUPS      (R11), Y3
+	VADDPS       Y3, Y4, Y4
+	ADDQ         SI, R11
+	VMOVUPS      (R11), Y3
+	VADDPS       Y3, Y2, Y2
+	ADDQ         SI, R11
+	VMOVUPS      (R11), Y3
+	VADDPS       Y3, Y1, Y1
+	ADDQ         SI, R11
+
+act2_all_row0_added:
+	LEAQ         (BX)(R10*1), R11
+	VXORPS       Y3, Y3, Y3
+	VMAXPS       Y0, Y3, Y0
+	VBROADCASTSS constant0<>+0(SB), Y3
+	VMINPS       Y0, Y3, Y0
+	VMOVUPS      Y0, (R11)
+	ADDQ         SI, R11
+	VXORPS       Y0, Y0, Y0
+	VMAXPS       Y4, Y0, Y4
+	VBROADCASTSS constant0<>+0(SB), Y0
+	VMINPS       Y4, Y0, Y4
+	VMOVUPS      Y4, (R11)
+	ADDQ         SI, R11
+	VXORPS       Y0, Y0, Y0
+	VMAXPS       Y2, Y0, Y2
+	VBROADCASTSS constant0<>+0(SB), Y0
+	VMINPS       Y2, Y0, Y2
+	VMOVUPS      Y2, (R11)
+	ADDQ         SI, R11
+	VXORPS       Y0, Y0, Y0
+	VMAXPS       Y1, Y0, Y1
+	VBROADCASTSS constant0<>+0(SB), Y0
+	VMINPS       Y1, Y0, Y1
+	VMOVUPS      Y1, (R11)
+	ADDQ         SI, R11
+	ADDQ         R9, R10
+	VMOVUPS      192(R8), Y0
+	VMOVUPS      224(R8), Y1
+	VMOVUPS      256(R8), Y2
+	VMOVUPS      288(R8), Y3
+	VMOVUPS      320(R8), Y4
+	VMOVUPS      352(R8), Y5
+	VPADDD       Y2, Y1, Y6
+	VPSUBD       Y2, Y1, Y1
+	VPADDD       Y4, Y3, Y2
+	VPSUBD       Y4, Y3, Y3
+	VPADDD       Y3, Y3, Y3
+	VPADDD       Y6, Y0, Y0
+	VPADDD       Y2, Y0, Y0
+	VPADDD       Y3, Y1, Y4
+	VPSLLD       $0x02, Y2, Y2
+	VPADDD       Y2, Y6, Y2
+	VPADDD       Y5, Y3, Y3
+	VPSLLD       $0x02, Y3, Y3
+	VPADDD       Y3, Y1, Y1
+	MOVQ         scales_base+152(FP), R11
+	VMOVUPS      (R11), Y3
+	VBROADCASTSS factor+176(FP), Y5
+	VMULPS       Y5, Y3, Y3
+	VPMULLD      table0<>+0(SB), Y0, Y0
+	VPSRAD       $0x06, Y0, Y0
+	VCVTDQ2PS    Y0, Y0
+	VMULPS       Y3, Y0, Y0
+	VPMULLD      table0<>+0(SB), Y4, Y4
+	VPSRAD       $0x06, Y4, Y4
+	VCVTDQ2PS    Y4, Y4
+	VMULPS       Y3, Y4, Y4
+	VPMULLD      table0<>+0(SB), Y2, Y2
+	VPSRAD       $0x06, Y2, Y2
+	VCVTDQ2PS    Y2, Y2
+	VMULPS       Y3, Y2, Y2
+	VPMULLD      table0<>+0(SB), Y1, Y1
+	VPSRAD       $0x06, Y1, Y1
+	VCVTDQ2PS    Y1, Y1
+	VMULPS       Y3, Y1, Y1
+	VMOVUPS      (CX), Y3
+	VADDPS       Y3, Y0, Y0
+	VADDPS       Y3, Y4, Y4
+	VADDPS       Y3, Y2, Y2
+	VADDPS       Y3, Y1, Y1
+	LEAQ         (DX)(R10*1), R11
+	TESTQ        DX, DX
+	JZ           act2_all_row1_added
+	VMOVUPS      (R11), Y3
+	VADDPS       Y3, Y0, Y0
+	ADDQ         SI, R11
+	VMOVUPS      (R11), Y3
+	VADDPS       Y3, Y4, Y4
+	ADDQ         SI, R11
+	VMOVUPS      (R11), Y3
+	VADDPS       Y3, Y2, Y2
+	ADDQ         SI, R11
+	VMOVUPS      (R11), Y3
+	VADDPS       Y3, Y1, Y1
+	ADDQ         SI, R11
+
+act2_all_row1_added:
+	LEAQ         (BX)(R10*1), R11
+	VXORPS       Y3, Y3, Y3
+	VMAXPS       Y0, Y3, Y0
+	VBROADCASTSS constant0<>+0(SB), Y3
+	VMINPS       Y0, Y3, Y0
+	VMOVUPS      Y0, (R11)
+	ADDQ         SI, R11
+	VXORPS       Y0, Y0, Y0
+	VMAXPS       Y4, Y0, Y4
+	VBROADCASTSS constant0<>+0(SB), Y0
+	VMINPS       Y4, Y0, Y4
+	VMOVUPS      Y4, (R11)
+	ADDQ         SI, R11
+	VXORPS       Y0, Y0, Y0
+	VMAXPS       Y2, Y0, Y2
+	VBROADCASTSS constant0<>+0(SB), Y0
+	VMINPS       Y2, Y0, Y2
+	VMOVUPS      Y2, (R11)
+	ADDQ         SI, R11
+	VXORPS       Y0, Y0, Y0
+	VMAXPS       Y1, Y0, Y1
+	VBROADCASTSS constant0<>+0(SB), Y0
+	VMINPS       Y1, Y0, Y1
+	VMOVUPS      Y1, (R11)
+	ADDQ         SI, R11
+	ADDQ         R9, R10
+	VMOVUPS      384(R8), Y0
+	VMOVUPS      416(R8), Y1
+	VMOVUPS      448(R8), Y2
+	VMOVUPS      480(R8), Y3
+	VMOVUPS      512(R8), Y4
+	VMOVUPS      544(R8), Y5
+	VPADDD       Y2, Y1, Y6
+	VPSUBD       Y2, Y1, Y1
+	VPADDD       Y4, Y3, Y2
+	VPSUBD       Y4, Y3, Y3
+	VPADDD       Y3, Y3, Y3
+	VPADDD       Y6, Y0, Y0
+	VPADDD       Y2, Y0, Y0
+	VPADDD       Y3, Y1, Y4
+	VPSLLD       $0x02, Y2, Y2
+	VPADDD       Y2, Y6, Y2
+	VPADDD       Y5, Y3, Y3
+	VPSLLD       $0x02, Y3, Y3
+	VPADDD       Y3, Y1, Y1
+	MOVQ         scales_base+152(FP), R11
+	VMOVUPS      (R11), Y3
+	VBROADCASTSS factor+176(FP), Y5
+	VMULPS       Y5, Y3, Y3
+	VPMULLD      table0<>+0(SB), Y0, Y0
+	VPSRAD       $0x06, Y0, Y0
+	VCVTDQ2PS    Y0, Y0
+	VMULPS       Y3, Y0, Y0
+	VPMULLD      table0<>+0(SB), Y4, Y4
+	VPSRAD       $0x06, Y4, Y4
+	VCVTDQ2PS    Y4, Y4
+	VMULPS       Y3, Y4, Y4
+	VPMULLD      table0<>+0(SB), Y2, Y2
+	VPSRAD       $0x06, Y2, Y2
+	VCVTDQ2PS    Y2, Y2
+	VMULPS       Y3, Y2, Y2
+	VPMULLD      table0<>+0(SB), Y1, Y1
+	VPSRAD       $0x06, Y1, Y1
+	VCVTDQ2PS    Y1, Y1
+	VMULPS       Y3, Y1, Y1
+	VMOVUPS      (CX), Y3
+	VADDPS       Y3, Y0, Y0
+	VADDPS       Y3, Y4, Y4
+	VADDPS       Y3, Y2, Y2
+	VADDPS       Y3, Y1, Y1
+	LEAQ         (DX)(R10*1), R11
+	TESTQ        DX, DX
+	JZ           act2_all_row2_added
+	VMOVUPS      (R11), Y3
+	VADDPS       Y3, Y0, Y0
+	ADDQ         SI, R11
+	VMOVUPS      (R11), Y3
+	VADDPS       Y3, Y4, Y4
+	ADDQ         SI, R11
+	VMOVUPS      (R11), Y3
+	VADDPS       Y3, Y2, Y2
+	ADDQ         SI, R11
+	VMOVUPS      (R11), Y3
+	VADDPS       Y3, Y1, Y1
+	ADDQ         SI, R11
+
+act2_all_row2_added:
+	LEAQ         (BX)(R10*1), R11
+	VXORPS       Y3, Y3, Y3
+	VMAXPS       Y0, Y3, Y0
+	VBROADCASTSS constant0<>+0(SB), Y3
+	VMINPS       Y0, Y3, Y0
+	VMOVUPS      Y0, (R11)
+	ADDQ         SI, R11
+	VXORPS       Y0, Y0, Y0
+	VMAXPS       Y4, Y0, Y4
+	VBROADCASTSS constant0<>+0(SB), Y0
+	VMINPS       Y4, Y0, Y4
+	VMOVUPS      Y4, (R11)
+	ADDQ         SI, R11
+	VXORPS       Y0, Y0, Y0
+	VMAXPS       Y2, Y0, Y2
+	VBROADCASTSS constant0<>+0(SB), Y0
+	VMINPS       Y2, Y0, Y2
+	VMOVUPS      Y2, (R11)
+	ADDQ         SI, R11
+	VXORPS       Y0, Y0, Y0
+	VMAXPS       Y1, Y0, Y1
+	VBROADCASTSS constant0<>+0(SB), Y0
+	VMINPS       Y1, Y0, Y1
+	VMOVUPS      Y1, (R11)
+	ADDQ         SI, R11
+	ADDQ         R9, R10
+	VMOVUPS      576(R8), Y0
+	VMOVUPS      608(R8), Y1
+	VMOVUPS      640(R8), Y2
+	VMOVUPS      672(R8), Y3
+	VMOVUPS      704(R8), Y4
+	VMOVUPS      736(R8), Y5
+	VPADDD       Y2, Y1, Y6
+	VPSUBD       Y2, Y1, Y1
+	VPADDD       Y4, Y3, Y2
+	VPSUBD       Y4, Y3, Y3
+	VPADDD       Y3, Y3, Y3
+	VPADDD       Y6, Y0, Y0
+	VPADDD       Y2, Y0, Y0
+	VPADDD       Y3, Y1, Y4
+	VPSLLD       $0x02, Y2, Y2
+	VPADDD       Y2, Y6, Y2
+	VPADDD       Y5, Y3, Y3
+	VPSLLD       $0x02, Y3, Y3
+	VPADDD       Y3, Y1, Y1
+	MOVQ         scales_base+152(FP), R8
+	VMOVUPS      (R8), Y3
+	VBROADCASTSS factor+176(FP), Y5
+	VMULPS       Y5, Y3, Y3
+	VPMULLD      table0<>+0(SB), Y0, Y0
+	VPSRAD       $0x06, Y0, Y0
+	VCVTDQ2PS    Y0, Y0
+	VMULPS       Y3, Y0, Y0
+	VPMULLD      table0<>+0(SB), Y4, Y4
+	VPSRAD       $0x06, Y4, Y4
+	VCVTDQ2PS    Y4, Y4
+	VMULPS       Y3, Y4, Y4
+	VPMULLD      table0<>+0(SB), Y2, Y2
+	VPSRAD       $0x06, Y2, Y2
+	VCVTDQ2PS    Y2, Y2
+	VMULPS       Y3, Y2, Y2
+	VPMULLD      table0<>+0(SB), Y1, Y1
+	VPSRAD       $0x06, Y1, Y1
+	VCVTDQ2PS    Y1, Y1
+	VMULPS       Y3, Y1, Y1
+	VMOVUPS      (CX), Y3
+	VADDPS       Y3, Y0, Y0
+	VADDPS       Y3, Y4, Y4
+	VADDPS       Y3, Y2, Y2
+	VADDPS       Y3, Y1, Y1
+	LEAQ         (DX)(R10*1), R8
+	TESTQ        DX, DX
+	JZ           act2_all_row3_added
+	VMOVUPS      (R8), Y3
+	VADDPS       Y3, Y0, Y0
+	ADDQ         SI, R8
+	VMOVUPS      (R8), Y3
+	VADDPS       Y3, Y4, Y4
+	ADDQ         SI, R8
+	VMOVUPS      (R8), Y3
+	VADDPS       Y3, Y2, Y2
+	ADDQ         SI, R8
+	VMOVUPS      (R8), Y3
+	VADDPS       Y3, Y1, Y1
+	ADDQ         SI, R8
+
+act2_all_row3_added:
+	LEAQ         (BX)(R10*1), R8
+	VXORPS       Y3, Y3, Y3
+	VMAXPS       Y0, Y3, Y0
+	VBROADCASTSS constant0<>+0(SB), Y3
+	VMINPS       Y0, Y3, Y0
+	VMOVUPS      Y0, (R8)
+	ADDQ         SI, R8
+	VXORPS       Y0, Y0, Y0
+	VMAXPS       Y4, Y0, Y4
+	VBROADCASTSS constant0<>+0(SB), Y0
+	VMINPS       Y4, Y0, Y4
+	VMOVUPS      Y4, (R8)
+	ADDQ         SI, R8
+	VXORPS       Y0, Y0, Y0
+	VMAXPS       Y2, Y0, Y2
+	VBROADCASTSS constant0<>+0(SB), Y0
+	VMINPS       Y2, Y0, Y2
+	VMOVUPS      Y2, (R8)
+	ADDQ         SI, R8
+	VXORPS       Y0, Y0, Y0
+	VMAXPS       Y1, Y0, Y1
+	VBROADCASTSS constant0<>+0(SB), Y0
+	VMINPS       Y1, Y0, Y1
+	VMOVUPS      Y1, (R8)
+	ADDQ         SI, R8
+	ADDQ         R9, R10
+	ADDQ         $0x00000020, AX
+	ADDQ         $0x00000020, CX
+	ADDQ         $0x00000020, BX
+	ADDQ         $0x00000020, scales_base+152(FP)
+	LEAQ         32(DX), R8
+	TESTQ        DX, DX
+	CMOVQNE      R8, DX
+	SUBQ         $0x00000008, DI
+	JGE          act2_channels
+
+act2_tail:
+	ADDQ         $0x00000008, DI
+	JZ           act2_end
+	MOVQ         $0x00000008, R8
+	SUBQ         DI, R8
+	LEAQ         masks<>+0(SB), DI
+	VMOVUPS      (DI)(R8*4), Y0
+	MOVQ         scratch_base+128(FP), DI
+	MOVQ         step+32(FP), R8
+	SHLQ         $0x02, R8
+	LEAQ         (R8)(R8*2), R9
+	ADDQ         R9, R9
+	VBROADCASTSS constant3<>+0(SB), Y1
+	VBROADCASTSS constant4<>+0(SB), Y1
+	VBROADCASTSS constant6<>+0(SB), Y1
+	MOVQ         AX, R10
+	MOVQ         R10, R11
+	VMASKMOVPS   (R11), Y0, Y1
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y2
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y3
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y4
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y5
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y6
+	ADDQ         R9, R11
+	VPADDD       Y3, Y2, Y7
+	VPSUBD       Y3, Y2, Y2
+	VPADDD       Y5, Y4, Y3
+	VPSUBD       Y5, Y4, Y4
+	VPADDD       Y4, Y4, Y4
+	VPADDD       Y7, Y1, Y1
+	VPADDD       Y3, Y1, Y1
+	VPADDD       Y4, Y2, Y5
+	VPSLLD       $0x02, Y3, Y3
+	VPADDD       Y3, Y7, Y3
+	VPADDD       Y6, Y4, Y4
+	VPSLLD       $0x02, Y4, Y4
+	VPADDD       Y4, Y2, Y2
+	VMOVUPS      Y1, (DI)
+	VMOVUPS      Y5, 192(DI)
+	VMOVUPS      Y3, 384(DI)
+	VMOVUPS      Y2, 576(DI)
+	ADDQ         R8, R10
+	MOVQ         R10, R11
+	VMASKMOVPS   (R11), Y0, Y1
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y2
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y3
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y4
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y5
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y6
+	ADDQ         R9, R11
+	VPADDD       Y3, Y2, Y7
+	VPSUBD       Y3, Y2, Y2
+	VPADDD       Y5, Y4, Y3
+	VPSUBD       Y5, Y4, Y4
+	VPADDD       Y4, Y4, Y4
+	VPADDD       Y7, Y1, Y1
+	VPADDD       Y3, Y1, Y1
+	VPADDD       Y4, Y2, Y5
+	VPSLLD       $0x02, Y3, Y3
+	VPADDD       Y3, Y7, Y3
+	VPADDD       Y6, Y4, Y4
+	VPSLLD       $0x02, Y4, Y4
+	VPADDD       Y4, Y2, Y2
+	VMOVUPS      Y1, 32(DI)
+	VMOVUPS      Y5, 224(DI)
+	VMOVUPS      Y3, 416(DI)
+	VMOVUPS      Y2, 608(DI)
+	ADDQ         R8, R10
+	MOVQ         R10, R11
+	VMASKMOVPS   (R11), Y0, Y1
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y2
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y3
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y4
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y5
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y6
+	ADDQ         R9, R11
+	VPADDD       Y3, Y2, Y7
+	VPSUBD       Y3, Y2, Y2
+	VPADDD       Y5, Y4, Y3
+	VPSUBD       Y5, Y4, Y4
+	VPADDD       Y4, Y4, Y4
+	VPADDD       Y7, Y1, Y1
+	VPADDD       Y3, Y1, Y1
+	VPADDD       Y4, Y2, Y5
+	VPSLLD       $0x02, Y3, Y3
+	VPADDD       Y3, Y7, Y3
+	VPADDD       Y6, Y4, Y4
+	VPSLLD       $0x02, Y4, Y4
+	VPADDD       Y4, Y2, Y2
+	VMOVUPS      Y1, 64(DI)
+	VMOVUPS      Y5, 256(DI)
+	VMOVUPS      Y3, 448(DI)
+	VMOVUPS      Y2, 640(DI)
+	ADDQ         R8, R10
+	MOVQ         R10, R11
+	VMASKMOVPS   (R11), Y0, Y1
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y2
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y3
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y4
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y5
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y6
+	ADDQ         R9, R11
+	VPADDD       Y3, Y2, Y7
+	VPSUBD       Y3, Y2, Y2
+	VPADDD       Y5, Y4, Y3
+	VPSUBD       Y5, Y4, Y4
+	VPADDD       Y4, Y4, Y4
+	VPADDD       Y7, Y1, Y1
+	VPADDD       Y3, Y1, Y1
+	VPADDD       Y4, Y2, Y5
+	VPSLLD       $0x02, Y3, Y3
+	VPADDD       Y3, Y7, Y3
+	VPADDD       Y6, Y4, Y4
+	VPSLLD       $0x02, Y4, Y4
+	VPADDD       Y4, Y2, Y2
+	VMOVUPS      Y1, 96(DI)
+	VMOVUPS      Y5, 288(DI)
+	VMOVUPS      Y3, 480(DI)
+	VMOVUPS      Y2, 672(DI)
+	ADDQ         R8, R10
+	MOVQ         R10, R11
+	VMASKMOVPS   (R11), Y0, Y1
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y2
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y3
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y4
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y5
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y6
+	ADDQ         R9, R11
+	VPADDD       Y3, Y2, Y7
+	VPSUBD       Y3, Y2, Y2
+	VPADDD       Y5, Y4, Y3
+	VPSUBD       Y5, Y4, Y4
+	VPADDD       Y4, Y4, Y4
+	VPADDD       Y7, Y1, Y1
+	VPADDD       Y3, Y1, Y1
+	VPADDD       Y4, Y2, Y5
+	VPSLLD       $0x02, Y3, Y3
+	VPADDD       Y3, Y7, Y3
+	VPADDD       Y6, Y4, Y4
+	VPSLLD       $0x02, Y4, Y4
+	VPADDD       Y4, Y2, Y2
+	VMOVUPS      Y1, 128(DI)
+	VMOVUPS      Y5, 320(DI)
+	VMOVUPS      Y3, 512(DI)
+	VMOVUPS      Y2, 704(DI)
+	ADDQ         R8, R10
+	MOVQ         R10, R11
+	VMASKMOVPS   (R11), Y0, Y1
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y2
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y3
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y4
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y5
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y6
+	ADDQ         R9, R11
+	VPADDD       Y3, Y2, Y7
+	VPSUBD       Y3, Y2, Y2
+	VPADDD       Y5, Y4, Y3
+	VPSUBD       Y5, Y4, Y4
+	VPADDD       Y4, Y4, Y4
+	VPADDD       Y7, Y1, Y1
+	VPADDD       Y3, Y1, Y1
+	VPADDD       Y4, Y2, Y5
+	VPSLLD       $0x02, Y3, Y3
+	VPADDD       Y3, Y7, Y3
+	VPADDD       Y6, Y4, Y4
+	VPSLLD       $0x02, Y4, Y4
+	VPADDD       Y4, Y2, Y2
+	VMOVUPS      Y1, 160(DI)
+	VMOVUPS      Y5, 352(DI)
+	VMOVUPS      Y3, 544(DI)
+	VMOVUPS      Y2, 736(DI)
+	ADDQ         R8, R10
+	VBROADCASTSS constant3<>+0(SB), Y1
+	VBROADCASTSS constant4<>+0(SB), Y1
+	VBROADCASTSS constant6<>+0(SB), Y1
+	MOVQ         row+112(FP), R8
+	SHLQ         $0x02, R8
+	XORQ         R9, R9
+	VMOVUPS      (DI), Y1
+	VMOVUPS      32(DI), Y2
+	VMOVUPS      64(DI), Y3
+	VMOVUPS      96(DI), Y4
+	VMOVUPS      128(DI), Y5
+	VMOVUPS      160(DI), Y6
+	VPADDD       Y3, Y2, Y7
+	VPSUBD       Y3, Y2, Y2
+	VPADDD       Y5, Y4, Y3
+	VPSUBD       Y5, Y4, Y4
+	VPADDD       Y4, Y4, Y4
+	VPADDD       Y7, Y1, Y1
+	VPADDD       Y3, Y1, Y1
+	VPADDD       Y4, Y2, Y5
+	VPSLLD       $0x02, Y3, Y3
+	VPADDD       Y3, Y7, Y3
+	VPADDD       Y6, Y4, Y4
+	VPSLLD       $0x02, Y4, Y4
+	VPADDD       Y4, Y2, Y2
+	MOVQ         scales_base+152(FP), R10
+	VMASKMOVPS   (R10), Y0, Y4
+	VBROADCASTSS factor+176(FP), Y6
+	VMULPS       Y6, Y4, Y4
+	VPMULLD      table0<>+0(SB), Y1, Y1
+	VPSRAD       $0x06, Y1, Y1
+	VCVTDQ2PS    Y1, Y1
+	VMULPS       Y4, Y1, Y1
+	VPMULLD      table0<>+0(SB), Y5, Y5
+	VPSRAD       $0x06, Y5, Y5
+	VCVTDQ2PS    Y5, Y5
+	VMULPS       Y4, Y5, Y5
+	VPMULLD      table0<>+0(SB), Y3, Y3
+	VPSRAD       $0x06, Y3, Y3
+	VCVTDQ2PS    Y3, Y3
+	VMULPS       Y4, Y3, Y3
+	VPMULLD      table0<>+0(SB), Y2, Y2
+	VPSRAD       $0x06, Y2, Y2
+	VCVTDQ2PS    Y2, Y2
+	VMULPS       Y4, Y2, Y2
+	VMASKMOVPS   (CX), Y0, Y4
+	VADDPS       Y4, Y1, Y1
+	VADDPS       Y4, Y5, Y5
+	VADDPS       Y4, Y3, Y3
+	VADDPS       Y4, Y2, Y2
+	LEAQ         (DX)(R9*1), R10
+	TESTQ        DX, DX
+	JZ           act2_few_row0_added
+	VMASKMOVPS   (R10), Y0, Y4
+	VADDPS       Y4, Y1, Y1
+	ADDQ         SI, R10
+	VMASKMOVPS   (R10), Y0, Y4
+	VADDPS       Y4, Y5, Y5
+	ADDQ         SI, R10
+	VMASKMOVPS   (R10), Y0, Y4
+	VADDPS       Y4, Y3, Y3
+	ADDQ         SI, R10
+	VMASKMOVPS   (R10), Y0, Y4
+	VADDPS       Y4, Y2, Y2
+	ADDQ         SI, R10
+
+act2_few_row0_added:
+	LEAQ         (BX)(R9*1), R10
+	VXORPS       Y4, Y4, Y4
+	VMAXPS       Y1, Y4, Y1
+	VBROADCASTSS constant0<>+0(SB), Y4
+	VMINPS       Y1, Y4, Y1
+	VMASKMOVPS   Y1, Y0, (R10)
+	ADDQ         SI, R10
+	VXORPS       Y1, Y1, Y1
+	VMAXPS       Y5, Y1, Y5
+	VBROADCASTSS constant0<>+0(SB), Y1
+	VMINPS       Y5, Y1, Y5
+	VMASKMOVPS   Y5, Y0, (R10)
+	ADDQ         SI, R10
+	VXORPS       Y1, Y1, Y1
+	VMAXPS       Y3, Y1, Y3
+	VBROADCASTSS constant0<>+0(SB), Y1
+	VMINPS       Y3, Y1, Y3
+	VMASKMOVPS   Y3, Y0, (R10)
+	ADDQ         SI, R10
+	VXORPS       Y1, Y1, Y1
+	VMAXPS       Y2, Y1, Y2
+	VBROADCASTSS constant0<>+0(SB), Y1
+	VMINPS       Y2, Y1, Y2
+	VMASKMOVPS   Y2, Y0, (R10)
+	ADDQ         SI, R10
+	ADDQ         R8, R9
+	VMOVUPS      192(DI), Y1
+	VMOVUPS      224(DI), Y2
+	VMOVUPS      256(DI), Y3
+	VMOVUPS      288(DI), Y4
+	VMOVUPS      320(DI), Y5
+	VMOVUPS      352(DI), Y6
+	VPADDD       Y3, Y2, Y7
+	VPSUBD       Y3, Y2, Y2
+	VPADDD       Y5, Y4, Y3
+	VPSUBD       Y5, Y4, Y4
+	VPADDD       Y4, Y4, Y4
+	VPADDD       Y7, Y1, Y1
+	VPADDD       Y3, Y1, Y1
+	VPADDD       Y4, Y2, Y5
+	VPSLLD       $0x02, Y3, Y3
+	VPADDD       Y3, Y7, Y3
+	VPADDD       Y6, Y4, Y4
+	VPSLLD       $0x02, Y4, Y4
+	VPADDD       Y4, Y2, Y2
+	MOVQ         scales_base+152(FP), R10
+	VMASKMOVPS   (R10), Y0, Y4
+	VBROADCASTSS factor+176(FP), Y6
+	VMULPS       Y6, Y4, Y4
+	VPMULLD      table0<>+0(SB), Y1, Y1
+	VPSRAD       $0x06, Y1, Y1
+	VCVTDQ2PS    Y1, Y1
+	VMULPS       Y4, Y1, Y1
+	VPMULLD      table0<>+0(SB), Y5, Y5
+	VPSRAD       $0x06, Y5, Y5
+	VCVTDQ2PS    Y5, Y5
+	VMULPS       Y4, Y5, Y5
+	VPMULLD      table0<>+0(SB), Y3, Y3
+	VPSRAD       $0x06, Y3, Y3
+	VCVTDQ2PS    Y3, Y3
+	VMULPS       Y4, Y3, Y3
+	VPMULLD      table0<>+0(SB), Y2, Y2
+	VPSRAD       $0x06, Y2, Y2
+	VCVTDQ2PS    Y2, Y2
+	VMULPS       Y4, Y2, Y2
+	VMASKMOVPS   (CX), Y0, Y4
+	VADDPS       Y4, Y1, Y1
+	VADDPS       Y4, Y5, Y5
+	VADDPS       Y4, Y3, Y3
+	VADDPS       Y4, Y2, Y2
+	LEAQ         (DX)(R9*1), R10
+	TESTQ        DX, DX
+	JZ           act2_few_row1_added
+	VMASKMOVPS   (R10), Y0, Y4
+	VADDPS       Y4, Y1, Y1
+	ADDQ         SI, R10
+	VMASKMOVPS   (R10), Y0, Y4
+	VADDPS       Y4, Y5, Y5
+	ADDQ         SI, R10
+	VMASKMOVPS   (R10), Y0, Y4
+	VADDPS       Y4, Y3, Y3
+	ADDQ         SI, R10
+	VMASKMOVPS   (R10), Y0, Y4
+	VADDPS       Y4, Y2, Y2
+	ADDQ         SI, R10
+
+act2_few_row1_added:
+	LEAQ         (BX)(R9*1), R10
+	VXORPS       Y4, Y4, Y4
+	VMAXPS       Y1, Y4, Y1
+	VBROADCASTSS constant0<>+0(SB), Y4
+	VMINPS       Y1, Y4, Y1
+	VMASKMOVPS   Y1, Y0, (R10)
+	ADDQ         SI, R10
+	VXORPS       Y1, Y1, Y1
+	VMAXPS       Y5, Y1, Y5
+	VBROADCASTSS constant0<>+0(SB), Y1
+	VMINPS       Y5, Y1, Y5
+	VMASKMOVPS   Y5, Y0, (R10)
+	ADDQ         SI, R10
+	VXORPS       Y1, Y1, Y1
+	VMAXPS       Y3, Y1, Y3
+	VBROADCASTSS constant0<>+0(SB), Y1
+	VMINPS       Y3, Y1, Y3
+	VMASKMOVPS   Y3, Y0, (R10)
+	ADDQ         SI, R10
+	VXORPS       Y1, Y1, Y1
+	VMAXPS       Y2, Y1, Y2
+	VBROADCASTSS constant0<>+0(SB), Y1
+	VMINPS       Y2, Y1, Y2
+	VMASKMOVPS   Y2, Y0, (R10)
+	ADDQ         SI, R10
+	ADDQ         R8, R9
+	VMOVUPS      384(DI), Y1
+	VMOVUPS      416(DI), Y2
+	VMOVUPS      448(DI), Y3
+	VMOVUPS      480(DI), Y4
+	VMOVUPS      512(DI), Y5
+	VMOVUPS      544(DI), Y6
+	VPADDD       Y3, Y2, Y7
+	VPSUBD       Y3, Y2, Y2
+	VPADDD       Y5, Y4, Y3
+	VPSUBD       Y5, Y4, Y4
+	VPADDD       Y4, Y4, Y4
+	VPADDD       Y7, Y1, Y1
+	VPADDD       Y3, Y1, Y1
+	VPADDD       Y4, Y2, Y5
+	VPSLLD       $0x02, Y3, Y3
+	VPADDD       Y3, Y7, Y3
+	VPADDD       Y6, Y4, Y4
+	VPSLLD       $0x02, Y4, Y4
+	VPADDD       Y4, Y2, Y2
+	MOVQ         scales_base+152(FP), R10
+	VMASKMOVPS   (R10), Y0, Y4
+	VBROADCASTSS factor+176(FP), Y6
+	VMULPS       Y6, Y4, Y4
+	VPMULLD      table0<>+0(SB), Y1, Y1
+	VPSRAD       $0x06, Y1, Y1
+	VCVTDQ2PS    Y1, Y1
+	VMULPS       Y4, Y1, Y1
+	VPMULLD      table0<>+0(SB), Y5, Y5
+	VPSRAD       $0x06, Y5, Y5
+	VCVTDQ2PS    Y5, Y5
+	VMULPS       Y4, Y5, Y5
+	VPMULLD      table0<>+0(SB), Y3, Y3
+	VPSRAD       $0x06, Y3, Y3
+	VCVTDQ2PS    Y3, Y3
+	VMULPS       Y4, Y3, Y3
+	VPMULLD      table0<>+0(SB), Y2, Y2
+	VPSRAD       $0x06, Y2, Y2
+	VCVTDQ2PS    Y2, Y2
+	VMULPS       Y4, Y2, Y2
+	VMASKMOVPS   (CX), Y0, Y4
+	VADDPS       Y4, Y1, Y1
+	VADDPS       Y4, Y5, Y5
+	VADDPS       Y4, Y3, Y3
+	VADDPS       Y4, Y2, Y2
+	LEAQ         (DX)(R9*1), R10
+	TESTQ        DX, DX
+	JZ           act2_few_row2_added
+	VMASKMOVPS   (R10), Y0, Y4
+	VADDPS       Y4, Y1, Y1
+	ADDQ         SI, R10
+	VMASKMOVPS   (R10), Y0, Y4
+	VADDPS       Y4, Y5, Y5
+	ADDQ         SI, R10
+	VMASKMOVPS   (R10), Y0, Y4
+	VADDPS       Y4, Y3, Y3
+	ADDQ         SI, R10
+	VMASKMOVPS   (R10), Y0, Y4
+	VADDPS       Y4, Y2, Y2
+	ADDQ         SI, R10
+
+act2_few_row2_added:
+	LEAQ         (BX)(R9*1), R10
+	VXORPS       Y4, Y4, Y4
+	VMAXPS       Y1, Y4, Y1
+	VBROADCASTSS constant0<>+0(SB), Y4
+	VMINPS       Y1, Y4, Y1
+	VMASKMOVPS   Y1, Y0, (R10)
+	ADDQ         SI, R10
+	VXORPS       Y1, Y1, Y1
+	VMAXPS       Y5, Y1, Y5
+	VBROADCASTSS constant0<>+0(SB), Y1
+	VMINPS       Y5, Y1, Y5
+	VMASKMOVPS   Y5, Y0, (R10)
+	ADDQ         SI, R10
+	VXORPS       Y1, Y1, Y1
+	VMAXPS       Y3, Y1, Y3
+	VBROADCASTSS constant0<>+0(SB), Y1
+	VMINPS       Y3, Y1, Y3
+	VMASKMOVPS   Y3, Y0, (R10)
+	ADDQ         SI, R10
+	VXORPS       Y1, Y1, Y1
+	VMAXPS       Y2, Y1, Y2
+	VBROADCASTSS constant0<>+0(SB), Y1
+	VMINPS       Y2, Y1, Y2
+	VMASKMOVPS   Y2, Y0, (R10)
+	ADDQ         SI, R10
+	ADDQ         R8, R9
+	VMOVUPS      576(DI), Y1
+	VMOVUPS      608(DI), Y2
+	VMOVUPS      640(DI), Y3
+	VMOVUPS      672(DI), Y4
+	VMOVUPS      704(DI), Y5
+	VMOVUPS      736(DI), Y6
+	VPADDD       Y3, Y2, Y7
+	VPSUBD       Y3, Y2, Y2
+	VPADDD       Y5, Y4, Y3
+	VPSUBD       Y5, Y4, Y4
+	VPADDD       Y4, Y4, Y4
+	VPADDD       Y7, Y1, Y1
+	VPADDD       Y3, Y1, Y1
+	VPADDD       Y4, Y2, Y5
+	VPSLLD       $0x02, Y3, Y3
+	VPADDD       Y3, Y7, Y3
+	VPADDD       Y6, Y4, Y4
+	VPSLLD       $0x02, Y4, Y4
+	VPADDD       Y4, Y2, Y2
+	MOVQ         scales_base+152(FP), DI
+	VMASKMOVPS   (DI), Y0, Y4
+	VBROADCASTSS factor+176(FP), Y6
+	VMULPS       Y6, Y4, Y4
+	VPMULLD      table0<>+0(SB), Y1, Y1
+	VPSRAD       $0x06, Y1, Y1
+	VCVTDQ2PS    Y1, Y1
+	VMULPS       Y4, Y1, Y1
+	VPMULLD      table0<>+0(SB), Y5, Y5
+	VPSRAD       $0x06, Y5, Y5
+	VCVTDQ2PS    Y5, Y5
+	VMULPS       Y4, Y5, Y5
+	VPMULLD      table0<>+0(SB), Y3, Y3
+	VPSRAD       $0x06, Y3, Y3
+	VCVTDQ2PS    Y3, Y3
+	VMULPS       Y4, Y3, Y3
+	VPMULLD      table0<>+0(SB), Y2, Y2
+	VPSRAD       $0x06, Y2, Y2
+	VCVTDQ2PS    Y2, Y2
+	VMULPS       Y4, Y2, Y2
+	VMASKMOVPS   (CX), Y0, Y4
+	VADDPS       Y4, Y1, Y1
+	VADDPS       Y4, Y5, Y5
+	VADDPS       Y4, Y3, Y3
+	VADDPS       Y4, Y2, Y2
+	LEAQ         (DX)(R9*1), DI
+	TESTQ        DX, DX
+	JZ           act2_few_row3_added
+	VMASKMOVPS   (DI), Y0, Y4
+	VADDPS       Y4, Y1, Y1
+	ADDQ         SI, DI
+	VMASKMOVPS   (DI), Y0, Y4
+	VADDPS       Y4, Y5, Y5
+	ADDQ         SI, DI
+	VMASKMOVPS   (DI), Y0, Y4
+	VADDPS       Y4, Y3, Y3
+	ADDQ         SI, DI
+	VMASKMOVPS   (DI), Y0, Y4
+	VADDPS       Y4, Y2, Y2
+	ADDQ         SI, DI
+
+act2_few_row3_added:
+	LEAQ         (BX)(R9*1), DI
+	VXORPS       Y4, Y4, Y4
+	VMAXPS       Y1, Y4, Y1
+	VBROADCASTSS constant0<>+0(SB), Y4
+	VMINPS       Y1, Y4, Y1
+	VMASKMOVPS   Y1, Y0, (DI)
+	ADDQ         SI, DI
+	VXORPS       Y1, Y1, Y1
+	VMAXPS       Y5, Y1, Y5
+	VBROADCASTSS constant0<>+0(SB), Y1
+	VMINPS       Y5, Y1, Y5
+	VMASKMOVPS   Y5, Y0, (DI)
+	ADDQ         SI, DI
+	VXORPS       Y1, Y1, Y1
+	VMAXPS       Y3, Y1, Y3
+	VBROADCASTSS constant0<>+0(SB), Y1
+	VMINPS       Y3, Y1, Y3
+	VMASKMOVPS   Y3, Y0, (DI)
+	ADDQ         SI, DI
+	VXORPS       Y1, Y1, Y1
+	VMAXPS       Y2, Y1, Y2
+	VBROADCASTSS constant0<>+0(SB), Y1
+	VMINPS       Y2, Y1, Y2
+	VMASKMOVPS   Y2, Y0, (DI)
+	ADDQ         SI, DI
+	ADDQ         R8, R9
+	ADDQ         $0x00000020, AX
+	ADDQ         $0x00000020, CX
+	ADDQ         $0x00000020, BX
+	ADDQ         $0x00000020, scales_base+152(FP)
+	LEAQ         32(DX), AX
+	TESTQ        DX, DX
+	CMOVQNE      AX, DX
+
+act2_end:
+	VZEROUPPER
+	RET
+
+act3_begin:
+	MOVQ m_base+8(FP), AX
+	MOVQ shift_base+40(FP), CX
+	MOVQ old_base+64(FP), DX
+	MOVQ y_base+88(FP), BX
+	MOVQ k+0(FP), SI
+	SHLQ $0x02, SI
+	MOVQ k+0(FP), DI
+	SUBQ $0x00000008, DI
+	JLT  act3_tail
+
+act3_channels:
+	MOVQ         scratch_base+128(FP), R8
+	MOVQ         step+32(FP), R9
+	SHLQ         $0x02, R9
+	LEAQ         (R9)(R9*2), R10
+	ADDQ         R10, R10
+	VBROADCASTSS constant3<>+0(SB), Y0
+	VBROADCASTSS constant4<>+0(SB), Y0
+	VBROADCASTSS constant6<>+0(SB), Y0
+	MOVQ         AX, R11
+	MOVQ         R11, R12
+	VMOVUPS      (R12), Y0
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y1
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y2
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y3
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y4
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y5
+	ADDQ         R10, R12
+	VPADDD       Y2, Y1, Y6
+	VPSUBD       Y2, Y1, Y1
+	VPADDD       Y4, Y3, Y2
+	VPSUBD       Y4, Y3, Y3
+	VPADDD       Y3, Y3, Y3
+	VPADDD       Y6, Y0, Y0
+	VPADDD       Y2, Y0, Y0
+	VPADDD       Y3, Y1, Y4
+	VPSLLD       $0x02, Y2, Y2
+	VPADDD       Y2, Y6, Y2
+	VPADDD       Y5, Y3, Y3
+	VPSLLD       $0x02, Y3, Y3
+	VPADDD       Y3, Y1, Y1
+	VMOVUPS      Y0, (R8)
+	VMOVUPS      Y4, 192(R8)
+	VMOVUPS      Y2, 384(R8)
+	VMOVUPS      Y1, 576(R8)
+	ADDQ         R9, R11
+	MOVQ         R11, R12
+	VMOVUPS      (R12), Y0
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y1
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y2
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y3
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y4
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y5
+	ADDQ         R10, R12
+	VPADDD       Y2, Y1, Y6
+	VPSUBD       Y2, Y1, Y1
+	VPADDD       Y4, Y3, Y2
+	VPSUBD       Y4, Y3, Y3
+	VPADDD       Y3, Y3, Y3
+	VPADDD       Y6, Y0, Y0
+	VPADDD       Y2, Y0, Y0
+	VPADDD       Y3, Y1, Y4
+	VPSLLD       $0x02, Y2, Y2
+	VPADDD       Y2, Y6, Y2
+	VPADDD       Y5, Y3, Y3
+	VPSLLD       $0x02, Y3, Y3
+	VPADDD       Y3, Y1, Y1
+	VMOVUPS      Y0, 32(R8)
+	VMOVUPS      Y4, 224(R8)
+	VMOVUPS      Y2, 416(R8)
+	VMOVUPS      Y1, 608(R8)
+	ADDQ         R9, R11
+	MOVQ         R11, R12
+	VMOVUPS      (R12), Y0
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y1
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y2
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y3
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y4
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y5
+	ADDQ         R10, R12
+	VPADDD       Y2, Y1, Y6
+	VPSUBD       Y2, Y1, Y1
+	VPADDD       Y4, Y3, Y2
+	VPSUBD       Y4, Y3, Y3
+	VPADDD       Y3, Y3, Y3
+	VPADDD       Y6, Y0, Y0
+	VPADDD       Y2, Y0, Y0
+	VPADDD       Y3, Y1, Y4
+	VPSLLD       $0x02, Y2, Y2
+	VPADDD       Y2, Y6, Y2
+	VPADDD       Y5, Y3, Y3
+	VPSLLD       $0x02, Y3, Y3
+	VPADDD       Y3, Y1, Y1
+	VMOVUPS      Y0, 64(R8)
+	VMOVUPS      Y4, 256(R8)
+	VMOVUPS      Y2, 448(R8)
+	VMOVUPS      Y1, 640(R8)
+	ADDQ         R9, R11
+	MOVQ         R11, R12
+	VMOVUPS      (R12), Y0
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y1
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y2
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y3
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y4
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y5
+	ADDQ         R10, R12
+	VPADDD       Y2, Y1, Y6
+	VPSUBD       Y2, Y1, Y1
+	VPADDD       Y4, Y3, Y2
+	VPSUBD       Y4, Y3, Y3
+	VPADDD       Y3, Y3, Y3
+	VPADDD       Y6, Y0, Y0
+	VPADDD       Y2, Y0, Y0
+	VPADDD       Y3, Y1, Y4
+	VPSLLD       $0x02, Y2, Y2
+	VPADDD       Y2, Y6, Y2
+	VPADDD       Y5, Y3, Y3
+	VPSLLD       $0x02, Y3, Y3
+	VPADDD       Y3, Y1, Y1
+	VMOVUPS      Y0, 96(R8)
+	VMOVUPS      Y4, 288(R8)
+	VMOVUPS      Y2, 480(R8)
+	VMOVUPS      Y1, 672(R8)
+	ADDQ         R9, R11
+	MOVQ         R11, R12
+	VMOVUPS      (R12), Y0
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y1
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y2
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y3
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y4
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y5
+	ADDQ         R10, R12
+	VPADDD       Y2, Y1, Y6
+	VPSUBD       Y2, Y1, Y1
+	VPADDD       Y4, Y3, Y2
+	VPSUBD       Y4, Y3, Y3
+	VPADDD       Y3, Y3, Y3
+	VPADDD       Y6, Y0, Y0
+	VPADDD       Y2, Y0, Y0
+	VPADDD       Y3, Y1, Y4
+	VPSLLD       $0x02, Y2, Y2
+	VPADDD       Y2, Y6, Y2
+	VPADDD       Y5, Y3, Y3
+	VPSLLD       $0x02, Y3, Y3
+	VPADDD       Y3, Y1, Y1
+	VMOVUPS      Y0, 128(R8)
+	VMOVUPS      Y4, 320(R8)
+	VMOVUPS      Y2, 512(R8)
+	VMOVUPS      Y1, 704(R8)
+	ADDQ         R9, R11
+	MOVQ         R11, R12
+	VMOVUPS      (R12), Y0
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y1
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y2
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y3
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y4
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y5
+	ADDQ         R10, R12
+	VPADDD       Y2, Y1, Y6
+	VPSUBD       Y2, Y1, Y1
+	VPADDD       Y4, Y3, Y2
+	VPSUBD       Y4, Y3, Y3
+	VPADDD       Y3, Y3, Y3
+	VPADDD       Y6, Y0, Y0
+	VPADDD       Y2, Y0, Y0
+	VPADDD       Y3, Y1, Y4
+	VPSLLD       $0x02, Y2, Y2
+	VPADDD       Y2, Y6, Y2
+	VPADDD       Y5, Y3, Y3
+	VPSLLD       $0x02, Y3, Y3
+	VPADDD       Y3, Y1, Y1
+	VMOVUPS      Y0, 160(R8)
+	VMOVUPS      Y4, 352(R8)
+	VMOVUPS      Y2, 544(R8)
+	VMOVUPS      Y1, 736(R8)
+	ADDQ         R9, R11
+	VBROADCASTSS constant3<>+0(SB), Y0
+	VBROADCASTSS constant4<>+0(SB), Y0
+	VBROADCASTSS constant6<>+0(SB), Y0
+	MOVQ         row+112(FP), R9
+	SHLQ         $0x02, R9
+	XORQ         R10, R10
+	VMOVUPS      (R8), Y0
+	VMOVUPS      32(R8), Y1
+	VMOVUPS      64(R8), Y2
+	VMOVUPS      96(R8), Y3
+	VMOVUPS      128(R8), Y4
+	VMOVUPS      160(R8), Y5
+	VPADDD       Y2, Y1, Y6
+	VPSUBD       Y2, Y1, Y1
+	VPADDD       Y4, Y3, Y2
+	VPSUBD       Y4, Y3, Y3
+	VPADDD       Y3, Y3, Y3
+	VPADDD       Y6, Y0, Y0
+	VPADDD       Y2, Y0, Y0
+	VPADDD       Y3, Y1, Y4
+	VPSLLD       $0x02, Y2, Y2
+	VPADDD       Y2, Y6, Y2
+	VPADDD       Y5, Y3, Y3
+	VPSLLD       $0x02, Y3, Y3
+	VPADDD       Y3, Y1, Y1
+	MOVQ         scales_base+152(FP), R11
+	VMOVUPS      (R11), Y3
+	VBROADCASTSS factor+176(FP), Y5
+	VMULPS       Y5, Y3, Y3
+	VPMULLD      table0<>+0(SB), Y0, Y0
+	VPSRAD       $0x06, Y0, Y0
+	VCVTDQ2PS    Y0, Y0
+	VMULPS       Y3, Y0, Y0
+	VPMULLD      table0<>+0(SB), Y4, Y4
+	VPSRAD       $0x06, Y4, Y4
+	VCVTDQ2PS    Y4, Y4
+	VMULPS       Y3, Y4, Y4
+	VPMULLD      table0<>+0(SB), Y2, Y2
+	VPSRAD       $0x06, Y2, Y2
+	VCVTDQ2PS    Y2, Y2
+	VMULPS       Y3, Y2, Y2
+	VPMULLD      table0<>+0(SB), Y1, Y1
+	VPSRAD       $0x06, Y1, Y1
+	VCVTDQ2PS    Y1, Y1
+	VMULPS       Y3, Y1, Y1
+	VMOVUPS      (CX), Y3
+	VADDPS       Y3, Y0, Y0
+	VADDPS       Y3, Y4, Y4
+	VADDPS       Y3, Y2, Y2
+	VADDPS       Y3, Y1, Y1
+	LEAQ         (DX)(R10*1), R11
+	TESTQ        DX, DX
+	JZ           act3_all_row0_added
+	VMOVUPS      (R11), Y3
+	VADDPS       Y3, Y0, Y0
+	ADDQ         SI, R11
+	VMOVUPS      (R11), Y3
+	VADDPS       Y3, Y4, Y4
+	ADDQ         SI, R11
+	VMOVUPS      (R11), Y3
+	VADDPS       Y3, Y2, Y2
+	ADDQ         SI, R11
+	VMOVUPS      (R11), Y3
+	VADDPS       Y3, Y1, Y1
+	ADDQ         SI, R11
+
+act3_all_row0_added:
+	LEAQ         (BX)(R10*1), R11
+	VBROADCASTSS constant1<>+0(SB), Y3
+	VADDPS       Y3, Y0, Y3
+	VXORPS       Y5, Y5, Y5
+	VMAXPS       Y3, Y5, Y3
+	VBROADCASTSS constant0<>+0(SB), Y5
+	VMINPS       Y3, Y5, Y3
+	VMULPS       Y3, Y0, Y3
+	VBROADCASTSS constant2<>+0(SB), Y0
+	VMULPS       Y0, Y3, Y0
+	VMOVUPS      Y0, (R11)
+	ADDQ         SI, R11
+	VBROADCASTSS constant1<>+0(SB), Y0
+	VADDPS       Y0, Y4, Y0
+	VXORPS       Y3, Y3, Y3
+	VMAXPS       Y0, Y3, Y0
+	VBROADCASTSS constant0<>+0(SB), Y3
+	VMINPS       Y0, Y3, Y0
+	VMULPS       Y0, Y4, Y0
+	VBROADCASTSS constant2<>+0(SB), Y3
+	VMULPS       Y3, Y0, Y4
+	VMOVUPS      Y4, (R11)
+	ADDQ         SI, R11
+	VBROADCASTSS constant1<>+0(SB), Y0
+	VADDPS       Y0, Y2, Y0
+	VXORPS       Y3, Y3, Y3
+	VMAXPS       Y0, Y3, Y0
+	VBROADCASTSS constant0<>+0(SB), Y3
+	VMINPS       Y0, Y3, Y0
+	VMULPS       Y0, Y2, Y0
+	VBROADCASTSS constant2<>+0(SB), Y2
+	VMULPS       Y2, Y0, Y2
+	VMOVUPS      Y2, (R11)
+	ADDQ         SI, R11
+	VBROADCASTSS constant1<>+0(SB), Y0
+	VADDPS       Y0, Y1, Y0
+	VXORPS       Y2, Y2, Y2
+	VMAXPS       Y0, Y2, Y0
+	VBROADCASTSS constant0<>+0(SB), Y2
+	VMINPS       Y0, Y2, Y0
+	VMULPS       Y0, Y1, Y0
+	VBROADCASTSS constant2<>+0(SB), Y1
+	VMULPS       Y1, Y0, Y1
+	VMOVUPS      Y1, (R11)
+	ADDQ         SI, R11
+	ADDQ         R9, R10
+	VMOVUPS      192(R8), Y0
+	VMOVUPS      224(R8), Y1
+	VMOVUPS      256(R8), Y2
+	VMOVUPS      288(R8), Y3
+	VMOVUPS      320(R8), Y4
+	VMOVUPS      352(R8), Y5
+	VPADDD       Y2, Y1, Y6
+	VPSUBD       Y2, Y1, Y1
+	VPADDD       Y4, Y3, Y2
+	VPSUBD       Y4, Y3, Y3
+	VPADDD       Y3, Y3, Y3
+	VPADDD       Y6, Y0, Y0
+	VPADDD       Y2, Y0, Y0
+	VPADDD       Y3, Y1, Y4
+	VPSLLD       $0x02, Y2, Y2
+	VPADDD       Y2, Y6, Y2
+	VPADDD       Y5, Y3, Y3
+	VPSLLD       $0x02, Y3, Y3
+	VPADDD       Y3, Y1, Y1
+	MOVQ         scales_base+152(FP), R11
+	VMOVUPS      (R11), Y3
+	VBROADCASTSS factor+176(FP), Y5
+	VMULPS       Y5, Y3, Y3
+	VPMULLD      table0<>+0(SB), Y0, Y0
+	VPSRAD       $0x06, Y0, Y0
+	VCVTDQ2PS    Y0, Y0
+	VMULPS       Y3, Y0, Y0
+	VPMULLD      table0<>+0(SB), Y4, Y4
+	VPSRAD       $0x06, Y4, Y4
+	VCVTDQ2PS    Y4, Y4
+	VMULPS       Y3, Y4, Y4
+	VPMULLD      table0<>+0(SB), Y2, Y2
+	VPSRAD       $0x06, Y2, Y2
+	VCVTDQ2PS    Y2, Y2
+	VMULPS       Y3, Y2, Y2
+	VPMULLD      table0<>+0(SB), Y1, Y1
+	VPSRAD       $0x06, Y1, Y1
+	VCVTDQ2PS    Y1, Y1
+	VMULPS       Y3, Y1, Y1
+	VMOVUPS      (CX), Y3
+	VADDPS       Y3, Y0, Y0
+	VADDPS       Y3, Y4, Y4
+	VADDPS       Y3, Y2, Y2
+	VADDPS       Y3, Y1, Y1
+	LEAQ         (DX)(R10*1), R11
+	TESTQ        DX, DX
+	JZ           act3_all_row1_added
+	VMOVUPS      (R11), Y3
+	VADDPS       Y3, Y0, Y0
+	ADDQ         SI, R11
+	VMOVUPS      (R11), Y3
+	VADDPS       Y3, Y4, Y4
+	ADDQ         SI, R11
+	VMOVUPS      (R11), Y3
+	VADDPS       Y3, Y2, Y2
+	ADDQ         SI, R11
+	VMOVUPS      (R11), Y3
+	VADDPS       Y3, Y1, Y1
+	ADDQ         SI, R11
+
+act3_all_row1_added:
+	LEAQ         (BX)(R10*1), R11
+	VBROADCASTSS constant1<>+0(SB), Y3
+	VADDPS       Y3, Y0, Y3
+	VXORPS       Y5, Y5, Y5
+	VMAXPS       Y3, Y5, Y3
+	VBROADCASTSS constant0<>+0(SB), Y5
+	VMINPS       Y3, Y5, Y3
+	VMULPS       Y3, Y0, Y3
+	VBROADCASTSS constant2<>+0(SB), Y0
+	VMULPS       Y0, Y3, Y0
+	VMOVUPS      Y0, (R11)
+	ADDQ         SI, R11
+	VBROADCASTSS constant1<>+0(SB), Y0
+	VADDPS       Y0, Y4, Y0
+	VXORPS       Y3, Y3, Y3
+	VMAXPS       Y0, Y3, Y0
+	VBROADCASTSS constant0<>+0(SB), Y3
+	VMINPS       Y0, Y3, Y0
+	VMULPS       Y0, Y4, Y0
+	VBROADCASTSS constant2<>+0(SB), Y3
+	VMULPS       Y3, Y0, Y4
+	VMOVUPS      Y4, (R11)
+	ADDQ         SI, R11
+	VBROADCASTSS constant1<>+0(SB), Y0
+	VADDPS       Y0, Y2, Y0
+	VXORPS       Y3, Y3, Y3
+	VMAXPS       Y0, Y3, Y0
+	VBROADCASTSS constant0<>+0(SB), Y3
+	VMINPS       Y0, Y3, Y0
+	VMULPS       Y0, Y2, Y0
+	VBROADCASTSS constant2<>+0(SB), Y2
+	VMULPS       Y2, Y0, Y2
+	VMOVUPS      Y2, (R11)
+	ADDQ         SI, R11
+	VBROADCASTSS constant1<>+0(SB), Y0
+	VADDPS       Y0, Y1, Y0
+	VXORPS       Y2, Y2, Y2
+	VMAXPS       Y0, Y2, Y0
+	VBROADCASTSS constant0<>+0(SB), Y2
+	VMINPS       Y0, Y2, Y0
+	VMULPS       Y0, Y1, Y0
+	VBROADCASTSS constant2<>+0(SB), Y1
+	VMULPS       Y1, Y0, Y1
+	VMOVUPS      Y1, (R11)
+	ADDQ         SI, R11
+	ADDQ         R9, R10
+	VMOVUPS      384(R8), Y0
+	VMOVUPS      416(R8), Y1
+	VMOVUPS      448(R8), Y2
+	VMOVUPS      480(R8), Y3
+	VMOVUPS      512(R8), Y4
+	VMOVUPS      544(R8), Y5
+	VPADDD       Y2, Y1, Y6
+	VPSUBD       Y2, Y1, Y1
+	VPADDD       Y4, Y3, Y2
+	VPSUBD       Y4, Y3, Y3
+	VPADDD       Y3, Y3, Y3
+	VPADDD       Y6, Y0, Y0
+	VPADDD       Y2, Y0, Y0
+	VPADDD       Y3, Y1, Y4
+	VPSLLD       $0x02, Y2, Y2
+	VPADDD       Y2, Y6, Y2
+	VPADDD       Y5, Y3, Y3
+	VPSLLD       $0x02, Y3, Y3
+	VPADDD       Y3, Y1, Y1
+	MOVQ         scales_base+152(FP), R11
+	VMOVUPS      (R11), Y3
+	VBROADCASTSS factor+176(FP), Y5
+	VMULPS       Y5, Y3, Y3
+	VPMULLD      table0<>+0(SB), Y0, Y0
+	VPSRAD       $0x06, Y0, Y0
+	VCVTDQ2PS    Y0, Y0
+	VMULPS       Y3, Y0, Y0
+	VPMULLD      table0<>+0(SB), Y4, Y4
+	VPSRAD       $0x06, Y4, Y4
+	VCVTDQ2PS    Y4, Y4
+	VMULPS       Y3, Y4, Y4
+	VPMULLD      table0<>+0(SB), Y2, Y2
+	VPSRAD       $0x06, Y2, Y2
+	VCVTDQ2PS    Y2, Y2
+	VMULPS       Y3, Y2, Y2
+	VPMULLD      table0<>+0(SB), Y1, Y1
+	VPSRAD       $0x06, Y1, Y1
+	VCVTDQ2PS    Y1, Y1
+	VMULPS       Y3, Y1, Y1
+	VMOVUPS      (CX), Y3
+	VADDPS       Y3, Y0, Y0
+	VADDPS       Y3, Y4, Y4
+	VADDPS       Y3, Y2, Y2
+	VADDPS       Y3, Y1, Y1
+	LEAQ         (DX)(R10*1), R11
+	TESTQ        DX, DX
+	JZ           act3_all_row2_added
+	VMOVUPS      (R11), Y3
+	VADDPS       Y3, Y0, Y0
+	ADDQ         SI, R11
+	VMOVUPS      (R11), Y3
+	VADDPS       Y3, Y4, Y4
+	ADDQ         SI, R11
+	VMOVUPS      (R11), Y3
+	VADDPS       Y3, Y2, Y2
+	ADDQ         SI, R11
+	VMOVUPS      (R11), Y3
+	VADDPS       Y3, Y1, Y1
+	ADDQ         SI, R11
+
+act3_all_row2_added:
+	LEAQ         (BX)(R10*1), R11
+	VBROADCASTSS constant1<>+0(SB), Y3
+	VADDPS       Y3, Y0, Y3
+	VXORPS       Y5, Y5, Y5
+	VMAXPS       Y3, Y5, Y3
+	VBROADCASTSS constant0<>+0(SB), Y5
+	VMINPS       Y3, Y5, Y3
+	VMULPS       Y3, Y0, Y3
+	VBROADCASTSS constant2<>+0(SB), Y0
+	VMULPS       Y0, Y3, Y0
+	VMOVUPS      Y0, (R11)
+	ADDQ         SI, R11
+	VBROADCASTSS constant1<>+0(SB), Y0
+	VADDPS       Y0, Y4, Y0
+	VXORPS       Y3, Y3, Y3
+	VMAXPS       Y0, Y3, Y0
+	VBROADCASTSS constant0<>+0(SB), Y3
+	VMINPS       Y0, Y3, Y0
+	VMULPS       Y0, Y4, Y0
+	VBROADCASTSS constant2<>+0(SB), Y3
+	VMULPS       Y3, Y0, Y4
+	VMOVUPS      Y4, (R11)
+	ADDQ         SI, R11
+	VBROADCASTSS constant1<>+0(SB), Y0
+	VADDPS       Y0, Y2, Y0
+	VXORPS       Y3, Y3, Y3
+	VMAXPS       Y0, Y3, Y0
+	VBROADCASTSS constant0<>+0(SB), Y3
+	VMINPS       Y0, Y3, Y0
+	VMULPS       Y0, Y2, Y0
+	VBROADCASTSS constant2<>+0(SB), Y2
+	VMULPS       Y2, Y0, Y2
+	VMOVUPS      Y2, (R11)
+	ADDQ         SI, R11
+	VBROADCASTSS constant1<>+0(SB), Y0
+	VADDPS       Y0, Y1, Y0
+	VXORPS       Y2, Y2, Y2
+	VMAXPS       Y0, Y2, Y0
+	VBROADCASTSS constant0<>+0(SB), Y2
+	VMINPS       Y0, Y2, Y0
+	VMULPS       Y0, Y1, Y0
+	VBROADCASTSS constant2<>+0(SB), Y1
+	VMULPS       Y1, Y0, Y1
+	VMOVUPS      Y1, (R11)
+	ADDQ         SI, R11
+	ADDQ         R9, R10
+	VMOVUPS      576(R8), Y0
+	VMOVUPS      608(R8), Y1
+	VMOVUPS      640(R8), Y2
+	VMOVUPS      672(R8), Y3
+	VMOVUPS      704(R8), Y4
+	VMOVUPS      736(R8), Y5
+	VPADDD       Y2, Y1, Y6
+	VPSUBD       Y2, Y1, Y1
+	VPADDD       Y4, Y3, Y2
+	VPSUBD       Y4, Y3, Y3
+	VPADDD       Y3, Y3, Y3
+	VPADDD       Y6, Y0, Y0
+	VPADDD       Y2, Y0, Y0
+	VPADDD       Y3, Y1, Y4
+	VPSLLD       $0x02, Y2, Y2
+	VPADDD       Y2, Y6, Y2
+	VPADDD       Y5, Y3, Y3
+	VPSLLD       $0x02, Y3, Y3
+	VPADDD       Y3, Y1, Y1
+	MOVQ         scales_base+152(FP), R8
+	VMOVUPS      (R8), Y3
+	VBROADCASTSS factor+176(FP), Y5
+	VMULPS       Y5, Y3, Y3
+	VPMULLD      table0<>+0(SB), Y0, Y0
+	VPSRAD       $0x06, Y0, Y0
+	VCVTDQ2PS    Y0, Y0
+	VMULPS       Y3, Y0, Y0
+	VPMULLD      table0<>+0(SB), Y4, Y4
+	VPSRAD       $0x06, Y4, Y4
+	VCVTDQ2PS    Y4, Y4
+	VMULPS       Y3, Y4, Y4
+	VPMULLD      table0<>+0(SB), Y2, Y2
+	VPSRAD       $0x06, Y2, Y2
+	VCVTDQ2PS    Y2, Y2
+	VMULPS       Y3, Y2, Y2
+	VPMULLD      table0<>+0(SB), Y1, Y1
+	VPSRAD       $0x06, Y1, Y1
+	VCVTDQ2PS    Y1, Y1
+	VMULPS       Y3, Y1, Y1
+	VMOVUPS      (CX), Y3
+	VADDPS       Y3, Y0, Y0
+	VADDPS       Y3, Y4, Y4
+	VADDPS       Y3, Y2, Y2
+	VADDPS       Y3, Y1, Y1
+	LEAQ         (DX)(R10*1), R8
+	TESTQ        DX, DX
+	JZ           act3_all_row3_added
+	VMOVUPS      (R8), Y3
+	VADDPS       Y3, Y0, Y0
+	ADDQ         SI, R8
+	VMOVUPS      (R8), Y3
+	VADDPS       Y3, Y4, Y4
+	ADDQ         SI, R8
+	VMOVUPS      (R8), Y3
+	VADDPS       Y3, Y2, Y2
+	ADDQ         SI, R8
+	VMOVUPS      (R8), Y3
+	VADDPS       Y3, Y1, Y1
+	ADDQ         SI, R8
+
+act3_all_row3_added:
+	LEAQ         (BX)(R10*1), R8
+	VBROADCASTSS constant1<>+0(SB), Y3
+	VADDPS       Y3, Y0, Y3
+	VXORPS       Y5, Y5, Y5
+	VMAXPS       Y3, Y5, Y3
+	VBROADCASTSS constant0<>+0(SB), Y5
+	VMINPS       Y3, Y5, Y3
+	VMULPS       Y3, Y0, Y3
+	VBROADCASTSS constant2<>+0(SB), Y0
+	VMULPS       Y0, Y3, Y0
+	VMOVUPS      Y0, (R8)
+	ADDQ         SI, R8
+	VBROADCASTSS constant1<>+0(SB), Y0
+	VADDPS       Y0, Y4, Y0
+	VXORPS       Y3, Y3, Y3
+	VMAXPS       Y0, Y3, Y0
+	VBROADCASTSS constant0<>+0(SB), Y3
+	VMINPS       Y0, Y3, Y0
+	VMULPS       Y0, Y4, Y0
+	VBROADCASTSS constant2<>+0(SB), Y3
+	VMULPS       Y3, Y0, Y4
+	VMOVUPS      Y4, (R8)
+	ADDQ         SI, R8
+	VBROADCASTSS constant1<>+0(SB), Y0
+	VADDPS       Y0, Y2, Y0
+	VXORPS       Y3, Y3, Y3
+	VMAXPS       Y0, Y3, Y0
+	VBROADCASTSS constant0<>+0(SB), Y3
+	VMINPS       Y0, Y3, Y0
+	VMULPS       Y0, Y2, Y0
+	VBROADCASTSS constant2<>+0(SB), Y2
+	VMULPS       Y2, Y0, Y2
+	VMOVUPS      Y2, (R8)
+	ADDQ         SI, R8
+	VBROADCASTSS constant1<>+0(SB), Y0
+	VADDPS       Y0, Y1, Y0
+	VXORPS       Y2, Y2, Y2
+	VMAXPS       Y0, Y2, Y0
+	VBROADCASTSS constant0<>+0(SB), Y2
+	VMINPS       Y0, Y2, Y0
+	VMULPS       Y0, Y1, Y0
+	VBROADCASTSS constant2<>+0(SB), Y1
+	VMULPS       Y1, Y0, Y1
+	VMOVUPS      Y1, (R8)
+	ADDQ         SI, R8
+	ADDQ         R9, R10
+	ADDQ         $0x00000020, AX
+	ADDQ         $0x00000020, CX
+	ADDQ         $0x00000020, BX
+	ADDQ         $0x00000020, scales_base+152(FP)
+	LEAQ         32(DX), R8
+	TESTQ        DX, DX
+	CMOVQNE      R8, DX
+	SUBQ         $0x00000008, DI
+	JGE          act3_channels
+
+act3_tail:
+	ADDQ         $0x00000008, DI
+	JZ           act3_end
+	MOVQ         $0x00000008, R8
+	SUBQ         DI, R8
+	LEAQ         masks<>+0(SB), DI
+	VMOVUPS      (DI)(R8*4), Y0
+	MOVQ         scratch_base+128(FP), DI
+	MOVQ         step+32(FP), R8
+	SHLQ         $0x02, R8
+	LEAQ         (R8)(R8*2), R9
+	ADDQ         R9, R9
+	VBROADCASTSS constant3<>+0(SB), Y1
+	VBROADCASTSS constant4<>+0(SB), Y1
+	VBROADCASTSS constant6<>+0(SB), Y1
+	MOVQ         AX, R10
+	MOVQ         R10, R11
+	VMASKMOVPS   (R11), Y0, Y1
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y2
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y3
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y4
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y5
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y6
+	ADDQ         R9, R11
+	VPADDD       Y3, Y2, Y7
+	VPSUBD       Y3, Y2, Y2
+	VPADDD       Y5, Y4, Y3
+	VPSUBD       Y5, Y4, Y4
+	VPADDD       Y4, Y4, Y4
+	VPADDD       Y7, Y1, Y1
+	VPADDD       Y3, Y1, Y1
+	VPADDD       Y4, Y2, Y5
+	VPSLLD       $0x02, Y3, Y3
+	VPADDD       Y3, Y7, Y3
+	VPADDD       Y6, Y4, Y4
+	VPSLLD       $0x02, Y4, Y4
+	VPADDD       Y4, Y2, Y2
+	VMOVUPS      Y1, (DI)
+	VMOVUPS      Y5, 192(DI)
+	VMOVUPS      Y3, 384(DI)
+	VMOVUPS      Y2, 576(DI)
+	ADDQ         R8, R10
+	MOVQ         R10, R11
+	VMASKMOVPS   (R11), Y0, Y1
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y2
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y3
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y4
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y5
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y6
+	ADDQ         R9, R11
+	VPADDD       Y3, Y2, Y7
+	VPSUBD       Y3, Y2, Y2
+	VPADDD       Y5, Y4, Y3
+	VPSUBD       Y5, Y4, Y4
+	VPADDD       Y4, Y4, Y4
+	VPADDD       Y7, Y1, Y1
+	VPADDD       Y3, Y1, Y1
+	VPADDD       Y4, Y2, Y5
+	VPSLLD       $0x02, Y3, Y3
+	VPADDD       Y3, Y7, Y3
+	VPADDD       Y6, Y4, Y4
+	VPSLLD       $0x02, Y4, Y4
+	VPADDD       Y4, Y2, Y2
+	VMOVUPS      Y1, 32(DI)
+	VMOVUPS      Y5, 224(DI)
+	VMOVUPS      Y3, 416(DI)
+	VMOVUPS      Y2, 608(DI)
+	ADDQ         R8, R10
+	MOVQ         R10, R11
+	VMASKMOVPS   (R11), Y0, Y1
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y2
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y3
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y4
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y5
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y6
+	ADDQ         R9, R11
+	VPADDD       Y3, Y2, Y7
+	VPSUBD       Y3, Y2, Y2
+	VPADDD       Y5, Y4, Y3
+	VPSUBD       Y5, Y4, Y4
+	VPADDD       Y4, Y4, Y4
+	VPADDD       Y7, Y1, Y1
+	VPADDD       Y3, Y1, Y1
+	VPADDD       Y4, Y2, Y5
+	VPSLLD       $0x02, Y3, Y3
+	VPADDD       Y3, Y7, Y3
+	VPADDD       Y6, Y4, Y4
+	VPSLLD       $0x02, Y4, Y4
+	VPADDD       Y4, Y2, Y2
+	VMOVUPS      Y1, 64(DI)
+	VMOVUPS      Y5, 256(DI)
+	VMOVUPS      Y3, 448(DI)
+	VMOVUPS      Y2, 640(DI)
+	ADDQ         R8, R10
+	MOVQ         R10, R11
+	VMASKMOVPS   (R11), Y0, Y1
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y2
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y3
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y4
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y5
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y6
+	ADDQ         R9, R11
+	VPADDD       Y3, Y2, Y7
+	VPSUBD       Y3, Y2, Y2
+	VPADDD       Y5, Y4, Y3
+	VPSUBD       Y5, Y4, Y4
+	VPADDD       Y4, Y4, Y4
+	VPADDD       Y7, Y1, Y1
+	VPADDD       Y3, Y1, Y1
+	VPADDD       Y4, Y2, Y5
+	VPSLLD       $0x02, Y3, Y3
+	VPADDD       Y3, Y7, Y3
+	VPADDD       Y6, Y4, Y4
+	VPSLLD       $0x02, Y4, Y4
+	VPADDD       Y4, Y2, Y2
+	VMOVUPS      Y1, 96(DI)
+	VMOVUPS      Y5, 288(DI)
+	VMOVUPS      Y3, 480(DI)
+	VMOVUPS      Y2, 672(DI)
+	ADDQ         R8, R10
+	MOVQ         R10, R11
+	VMASKMOVPS   (R11), Y0, Y1
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y2
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y3
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y4
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y5
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y6
+	ADDQ         R9, R11
+	VPADDD       Y3, Y2, Y7
+	VPSUBD       Y3, Y2, Y2
+	VPADDD       Y5, Y4, Y3
+	VPSUBD       Y5, Y4, Y4
+	VPADDD       Y4, Y4, Y4
+	VPADDD       Y7, Y1, Y1
+	VPADDD       Y3, Y1, Y1
+	VPADDD       Y4, Y2, Y5
+	VPSLLD       $0x02, Y3, Y3
+	VPADDD       Y3, Y7, Y3
+	VPADDD       Y6, Y4, Y4
+	VPSLLD       $0x02, Y4, Y4
+	VPADDD       Y4, Y2, Y2
+	VMOVUPS      Y1, 128(DI)
+	VMOVUPS      Y5, 320(DI)
+	VMOVUPS      Y3, 512(DI)
+	VMOVUPS      Y2, 704(DI)
+	ADDQ         R8, R10
+	MOVQ         R10, R11
+	VMASKMOVPS   (R11), Y0, Y1
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y2
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y3
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y4
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y5
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y6
+	ADDQ         R9, R11
+	VPADDD       Y3, Y2, Y7
+	VPSUBD       Y3, Y2, Y2
+	VPADDD       Y5, Y4, Y3
+	VPSUBD       Y5, Y4, Y4
+	VPADDD       Y4, Y4, Y4
+	VPADDD       Y7, Y1, Y1
+	VPADDD       Y3, Y1, Y1
+	VPADDD       Y4, Y2, Y5
+	VPSLLD       $0x02, Y3, Y3
+	VPADDD       Y3, Y7, Y3
+	VPADDD       Y6, Y4, Y4
+	VPSLLD       $0x02, Y4, Y4
+	VPADDD       Y4, Y2, Y2
+	VMOVUPS      Y1, 160(DI)
+	VMOVUPS      Y5, 352(DI)
+	VMOVUPS      Y3, 544(DI)
+	VMOVUPS      Y2, 736(DI)
+	ADDQ         R8, R10
+	VBROADCASTSS constant3<>+0(SB), Y1
+	VBROADCASTSS constant4<>+0(SB), Y1
+	VBROADCASTSS constant6<>+0(SB), Y1
+	MOVQ         row+112(FP), R8
+	SHLQ         $0x02, R8
+	XORQ         R9, R9
+	VMOVUPS      (DI), Y1
+	VMOVUPS      32(DI), Y2
+	VMOVUPS      64(DI), Y3
+	VMOVUPS      96(DI), Y4
+	VMOVUPS      128(DI), Y5
+	VMOVUPS      160(DI), Y6
+	VPADDD       Y3, Y2, Y7
+	VPSUBD       Y3, Y2, Y2
+	VPADDD       Y5, Y4, Y3
+	VPSUBD       Y5, Y4, Y4
+	VPADDD       Y4, Y4, Y4
+	VPADDD       Y7, Y1, Y1
+	VPADDD       Y3, Y1, Y1
+	VPADDD       Y4, Y2, Y5
+	VPSLLD       $0x02, Y3, Y3
+	VPADDD       Y3, Y7, Y3
+	VPADDD       Y6, Y4, Y4
+	VPSLLD       $0x02, Y4, Y4
+	VPADDD       Y4, Y2, Y2
+	MOVQ         scales_base+152(FP), R10
+	VMASKMOVPS   (R10), Y0, Y4
+	VBROADCASTSS factor+176(FP), Y6
+	VMULPS       Y6, Y4, Y4
+	VPMULLD      table0<>+0(SB), Y1, Y1
+	VPSRAD       $0x06, Y1, Y1
+	VCVTDQ2PS    Y1, Y1
+	VMULPS       Y4, Y1, Y1
+	VPMULLD      table0<>+0(SB), Y5, Y5
+	VPSRAD       $0x06, Y5, Y5
+	VCVTDQ2PS    Y5, Y5
+	VMULPS       Y4, Y5, Y5
+	VPMULLD      table0<>+0(SB), Y3, Y3
+	VPSRAD       $0x06, Y3, Y3
+	VCVTDQ2PS    Y3, Y3
+	VMULPS       Y4, Y3, Y3
+	VPMULLD      table0<>+0(SB), Y2, Y2
+	VPSRAD       $0x06, Y2, Y2
+	VCVTDQ2PS    Y2, Y2
+	VMULPS       Y4, Y2, Y2
+	VMASKMOVPS   (CX), Y0, Y4
+	VADDPS       Y4, Y1, Y1
+	VADDPS       Y4, Y5, Y5
+	VADDPS       Y4, Y3, Y3
+	VADDPS       Y4, Y2, Y2
+	LEAQ         (DX)(R9*1), R10
+	TESTQ        DX, DX
+	JZ           act3_few_row0_added
+	VMASKMOVPS   (R10), Y0, Y4
+	VADDPS       Y4, Y1, Y1
+	ADDQ         SI, R10
+	VMASKMOVPS   (R10), Y0, Y4
+	VADDPS       Y4, Y5, Y5
+	ADDQ         SI, R10
+	VMASKMOVPS   (R10), Y0, Y4
+	VADDPS       Y4, Y3, Y3
+	ADDQ         SI, R10
+	VMASKMOVPS   (R10), Y0, Y4
+	VADDPS       Y4, Y2, Y2
+	ADDQ         SI, R10
+
+act3_few_row0_added:
+	LEAQ         (BX)(R9*1), R10
+	VBROADCASTSS constant1<>+0(SB), Y4
+	VADDPS       Y4, Y1, Y4
+	VXORPS       Y6, Y6, Y6
+	VMAXPS       Y4, Y6, Y4
+	VBROADCASTSS constant0<>+0(SB), Y6
+	VMINPS       Y4, Y6, Y4
+	VMULPS       Y4, Y1, Y4
+	VBROADCASTSS constant2<>+0(SB), Y1
+	VMULPS       Y1, Y4, Y1
+	VMASKMOVPS   Y1, Y0, (R10)
+	ADDQ         SI, R10
+	VBROADCASTSS constant1<>+0(SB), Y1
+	VADDPS       Y1, Y5, Y1
+	VXORPS       Y4, Y4, Y4
+	VMAXPS       Y1, Y4, Y1
+	VBROADCASTSS constant0<>+0(SB), Y4
+	VMINPS       Y1, Y4, Y1
+	VMULPS       Y1, Y5, Y1
+	VBROADCASTSS constant2<>+0(SB), Y4
+	VMULPS       Y4, Y1, Y5
+	VMASKMOVPS   Y5, Y0, (R10)
+	ADDQ         SI, R10
+	VBROADCASTSS constant1<>+0(SB), Y1
+	VADDPS       Y1, Y3, Y1
+	VXORPS       Y4, Y4, Y4
+	VMAXPS       Y1, Y4, Y1
+	VBROADCASTSS constant0<>+0(SB), Y4
+	VMINPS       Y1, Y4, Y1
+	VMULPS       Y1, Y3, Y1
+	VBROADCASTSS constant2<>+0(SB), Y3
+	VMULPS       Y3, Y1, Y3
+	VMASKMOVPS   Y3, Y0, (R10)
+	ADDQ         SI, R10
+	VBROADCASTSS constant1<>+0(SB), Y1
+	VADDPS       Y1, Y2, Y1
+	VXORPS       Y3, Y3, Y3
+	VMAXPS       Y1, Y3, Y1
+	VBROADCASTSS constant0<>+0(SB), Y3
+	VMINPS       Y1, Y3, Y1
+	VMULPS       Y1, Y2, Y1
+	VBROADCASTSS constant2<>+0(SB), Y2
+	VMULPS       Y2, Y1, Y2
+	VMASKMOVPS   Y2, Y0, (R10)
+	ADDQ         SI, R10
+	ADDQ         R8, R9
+	VMOVUPS      192(DI), Y1
+	VMOVUPS      224(DI), Y2
+	VMOVUPS      256(DI), Y3
+	VMOVUPS      288(DI), Y4
+	VMOVUPS      320(DI), Y5
+	VMOVUPS      352(DI), Y6
+	VPADDD       Y3, Y2, Y7
+	VPSUBD       Y3, Y2, Y2
+	VPADDD       Y5, Y4, Y3
+	VPSUBD       Y5, Y4, Y4
+	VPADDD       Y4, Y4, Y4
+	VPADDD       Y7, Y1, Y1
+	VPADDD       Y3, Y1, Y1
+	VPADDD       Y4, Y2, Y5
+	VPSLLD       $0x02, Y3, Y3
+	VPADDD       Y3, Y7, Y3
+	VPADDD       Y6, Y4, Y4
+	VPSLLD       $0x02, Y4, Y4
+	VPADDD       Y4, Y2, Y2
+	MOVQ         scales_base+152(FP), R10
+	VMASKMOVPS   (R10), Y0, Y4
+	VBROADCASTSS factor+176(FP), Y6
+	VMULPS       Y6, Y4, Y4
+	VPMULLD      table0<>+0(SB), Y1, Y1
+	VPSRAD       $0x06, Y1, Y1
+	VCVTDQ2PS    Y1, Y1
+	VMULPS       Y4, Y1, Y1
+	VPMULLD      table0<>+0(SB), Y5, Y5
+	VPSRAD       $0x06, Y5, Y5
+	VCVTDQ2PS    Y5, Y5
+	VMULPS       Y4, Y5, Y5
+	VPMULLD      table0<>+0(SB), Y3, Y3
+	VPSRAD       $0x06, Y3, Y3
+	VCVTDQ2PS    Y3, Y3
+	VMULPS       Y4, Y3, Y3
+	VPMULLD      table0<>+0(SB), Y2, Y2
+	VPSRAD       $0x06, Y2, Y2
+	VCVTDQ2PS    Y2, Y2
+	VMULPS       Y4, Y2, Y2
+	VMASKMOVPS   (CX), Y0, Y4
+	VADDPS       Y4, Y1, Y1
+	VADDPS       Y4, Y5, Y5
+	VADDPS       Y4, Y3, Y3
+	VADDPS       Y4, Y2, Y2
+	LEAQ         (DX)(R9*1), R10
+	TESTQ        DX, DX
+	JZ           act3_few_row1_added
+	VMASKMOVPS   (R10), Y0, Y4
+	VADDPS       Y4, Y1, Y1
+	ADDQ         SI, R10
+	VMASKMOVPS   (R10), Y0, Y4
+	VADDPS       Y4, Y5, Y5
+	ADDQ         SI, R10
+	VMASKMOVPS   (R10), Y0, Y4
+	VADDPS       Y4, Y3, Y3
+	ADDQ         SI, R10
+	VMASKMOVPS   (R10), Y0, Y4
+	VADDPS       Y4, Y2, Y2
+	ADDQ         SI, R10
+
+act3_few_row1_added:
+	LEAQ         (BX)(R9*1), R10
+	VBROADCASTSS constant1<>+0(SB), Y4
+	VADDPS       Y4, Y1, Y4
+	VXORPS       Y6, Y6, Y6
+	VMAXPS       Y4, Y6, Y4
+	VBROADCASTSS constant0<>+0(SB), Y6
+	VMINPS       Y4, Y6, Y4
+	VMULPS       Y4, Y1, Y4
+	VBROADCASTSS constant2<>+0(SB), Y1
+	VMULPS       Y1, Y4, Y1
+	VMASKMOVPS   Y1, Y0, (R10)
+	ADDQ         SI, R10
+	VBROADCASTSS constant1<>+0(SB), Y1
+	VADDPS       Y1, Y5, Y1
+	VXORPS       Y4, Y4, Y4
+	VMAXPS       Y1, Y4, Y1
+	VBROADCASTSS constant0<>+0(SB), Y4
+	VMINPS       Y1, Y4, Y1
+	VMULPS       Y1, Y5, Y1
+	VBROADCASTSS constant2<>+0(SB), Y4
+	VMULPS       Y4, Y1, Y5
+	VMASKMOVPS   Y5, Y0, (R10)
+	ADDQ         SI, R10
+	VBROADCASTSS constant1<>+0(SB), Y1
+	VADDPS       Y1, Y3, Y1
+	VXORPS       Y4, Y4, Y4
+	VMAXPS       Y1, Y4, Y1
+	VBROADCASTSS constant0<>+0(SB), Y4
+	VMINPS       Y1, Y4, Y1
+	VMULPS       Y1, Y3, Y1
+	VBROADCASTSS constant2<>+0(SB), Y3
+	VMULPS       Y3, Y1, Y3
+	VMASKMOVPS   Y3, Y0, (R10)
+	ADDQ         SI, R10
+	VBROADCASTSS constant1<>+0(SB), Y1
+	VADDPS       Y1, Y2, Y1
+	VXORPS       Y3, Y3, Y3
+	VMAXPS       Y1, Y3, Y1
+	VBROADCASTSS constant0<>+0(SB), Y3
+	VMINPS       Y1, Y3, Y1
+	VMULPS       Y1, Y2, Y1
+	VBROADCASTSS constant2<>+0(SB), Y2
+	VMULPS       Y2, Y1, Y2
+	VMASKMOVPS   Y2, Y0, (R10)
+	ADDQ         SI, R10
+	ADDQ         R8, R9
+	VMOVUPS      384(DI), Y1
+	VMOVUPS      416(DI), Y2
+	VMOVUPS      448(DI), Y3
+	VMOVUPS      480(DI), Y4
+	VMOVUPS      512(DI), Y5
+	VMOVUPS      544(DI), Y6
+	VPADDD       Y3, Y2, Y7
+	VPSUBD       Y3, Y2, Y2
+	VPADDD       Y5, Y4, Y3
+	VPSUBD       Y5, Y4, Y4
+	VPADDD       Y4, Y4, Y4
+	VPADDD       Y7, Y1, Y1
+	VPADDD       Y3, Y1, Y1
+	VPADDD       Y4, Y2, Y5
+	VPSLLD       $0x02, Y3, Y3
+	VPADDD       Y3, Y7, Y3
+	VPADDD       Y6, Y4, Y4
+	VPSLLD       $0x02, Y4, Y4
+	VPADDD       Y4, Y2, Y2
+	MOVQ         scales_base+152(FP), R10
+	VMASKMOVPS   (R10), Y0, Y4
+	VBROADCASTSS factor+176(FP), Y6
+	VMULPS       Y6, Y4, Y4
+	VPMULLD      table0<>+0(SB), Y1, Y1
+	VPSRAD       $0x06, Y1, Y1
+	VCVTDQ2PS    Y1, Y1
+	VMULPS       Y4, Y1, Y1
+	VPMULLD      table0<>+0(SB), Y5, Y5
+	VPSRAD       $0x06, Y5, Y5
+	VCVTDQ2PS    Y5, Y5
+	VMULPS       Y4, Y5, Y5
+	VPMULLD      table0<>+0(SB), Y3, Y3
+	VPSRAD       $0x06, Y3, Y3
+	VCVTDQ2PS    Y3, Y3
+	VMULPS       Y4, Y3, Y3
+	VPMULLD      table0<>+0(SB), Y2, Y2
+	VPSRAD       $0x06, Y2, Y2
+	VCVTDQ2PS    Y2, Y2
+	VMULPS       Y4, Y2, Y2
+	VMASKMOVPS   (CX), Y0, Y4
+	VADDPS       Y4, Y1, Y1
+	VADDPS       Y4, Y5, Y5
+	VADDPS       Y4, Y3, Y3
+	VADDPS       Y4, Y2, Y2
+	LEAQ         (DX)(R9*1), R10
+	TESTQ        DX, DX
+	JZ           act3_few_row2_added
+	VMASKMOVPS   (R10), Y0, Y4
+	VADDPS       Y4, Y1, Y1
+	ADDQ         SI, R10
+	VMASKMOVPS   (R10), Y0, Y4
+	VADDPS       Y4, Y5, Y5
+	ADDQ         SI, R10
+	VMASKMOVPS   (R10), Y0, Y4
+	VADDPS       Y4, Y3, Y3
+	ADDQ         SI, R10
+	VMASKMOVPS   (R10), Y0, Y4
+	VADDPS       Y4, Y2, Y2
+	ADDQ         SI, R10
+
+act3_few_row2_added:
+	LEAQ         (BX)(R9*1), R10
+	VBROADCASTSS constant1<>+0(SB), Y4
+	VADDPS       Y4, Y1, Y4
+	VXORPS       Y6, Y6, Y6
+	VMAXPS       Y4, Y6, Y4
+	VBROADCASTSS constant0<>+0(SB), Y6
+	VMINPS       Y4, Y6, Y4
+	VMULPS       Y4, Y1, Y4
+	VBROADCASTSS constant2<>+0(SB), Y1
+	VMULPS       Y1, Y4, Y1
+	VMASKMOVPS   Y1, Y0, (R10)
+	ADDQ         SI, R10
+	VBROADCASTSS constant1<>+0(SB), Y1
+	VADDPS       Y1, Y5, Y1
+	VXORPS       Y4, Y4, Y4
+	VMAXPS       Y1, Y4, Y1
+	VBROADCASTSS constant0<>+0(SB), Y4
+	VMINPS       Y1, Y4, Y1
+	VMULPS       Y1, Y5, Y1
+	VBROADCASTSS constant2<>+0(SB), Y4
+	VMULPS       Y4, Y1, Y5
+	VMASKMOVPS   Y5, Y0, (R10)
+	ADDQ         SI, R10
+	VBROADCASTSS constant1<>+0(SB), Y1
+	VADDPS       Y1, Y3, Y1
+	VXORPS       Y4, Y4, Y4
+	VMAXPS       Y1, Y4, Y1
+	VBROADCASTSS constant0<>+0(SB), Y4
+	VMINPS       Y1, Y4, Y1
+	VMULPS       Y1, Y3, Y1
+	VBROADCASTSS constant2<>+0(SB), Y3
+	VMULPS       Y3, Y1, Y3
+	VMASKMOVPS   Y3, Y0, (R10)
+	ADDQ         SI, R10
+	VBROADCASTSS constant1<>+0(SB), Y1
+	VADDPS       Y1, Y2, Y1
+	VXORPS       Y3, Y3, Y3
+	VMAXPS       Y1, Y3, Y1
+	VBROADCASTSS constant0<>+0(SB), Y3
+	VMINPS       Y1, Y3, Y1
+	VMULPS       Y1, Y2, Y1
+	VBROADCASTSS constant2<>+0(SB), Y2
+	VMULPS       Y2, Y1, Y2
+	VMASKMOVPS   Y2, Y0, (R10)
+	ADDQ         SI, R10
+	ADDQ         R8, R9
+	VMOVUPS      576(DI), Y1
+	VMOVUPS      608(DI), Y2
+	VMOVUPS      640(DI), Y3
+	VMOVUPS      672(DI), Y4
+	VMOVUPS      704(DI), Y5
+	VMOVUPS      736(DI), Y6
+	VPADDD       Y3, Y2, Y7
+	VPSUBD       Y3, Y2, Y2
+	VPADDD       Y5, Y4, Y3
+	VPSUBD       Y5, Y4, Y4
+	VPADDD       Y4, Y4, Y4
+	VPADDD       Y7, Y1, Y1
+	VPADDD       Y3, Y1, Y1
+	VPADDD       Y4, Y2, Y5
+	VPSLLD       $0x02, Y3, Y3
+	VPADDD       Y3, Y7, Y3
+	VPADDD       Y6, Y4, Y4
+	VPSLLD       $0x02, Y4, Y4
+	VPADDD       Y4, Y2, Y2
+	MOVQ         scales_base+152(FP), DI
+	VMASKMOVPS   (DI), Y0, Y4
+	VBROADCASTSS factor+176(FP), Y6
+	VMULPS       Y6, Y4, Y4
+	VPMULLD      table0<>+0(SB), Y1, Y1
+	VPSRAD       $0x06, Y1, Y1
+	VCVTDQ2PS    Y1, Y1
+	VMULPS       Y4, Y1, Y1
+	VPMULLD      table0<>+0(SB), Y5, Y5
+	VPSRAD       $0x06, Y5, Y5
+	VCVTDQ2PS    Y5, Y5
+	VMULPS       Y4, Y5, Y5
+	VPMULLD      table0<>+0(SB), Y3, Y3
+	VPSRAD       $0x06, Y3, Y3
+	VCVTDQ2PS    Y3, Y3
+	VMULPS       Y4, Y3, Y3
+	VPMULLD      table0<>+0(SB), Y2, Y2
+	VPSRAD       $0x06, Y2, Y2
+	VCVTDQ2PS    Y2, Y2
+	VMULPS       Y4, Y2, Y2
+	VMASKMOVPS   (CX), Y0, Y4
+	VADDPS       Y4, Y1, Y1
+	VADDPS       Y4, Y5, Y5
+	VADDPS       Y4, Y3, Y3
+	VADDPS       Y4, Y2, Y2
+	LEAQ         (DX)(R9*1), DI
+	TESTQ        DX, DX
+	JZ           act3_few_row3_added
+	VMASKMOVPS   (DI), Y0, Y4
+	VADDPS       Y4, Y1, Y1
+	ADDQ         SI, DI
+	VMASKMOVPS   (DI), Y0, Y4
+	VADDPS       Y4, Y5, Y5
+	ADDQ         SI, DI
+	VMASKMOVPS   (DI), Y0, Y4
+	VADDPS       Y4, Y3, Y3
+	ADDQ         SI, DI
+	VMASKMOVPS   (DI), Y0, Y4
+	VADDPS       Y4, Y2, Y2
+	ADDQ         SI, DI
+
+act3_few_row3_added:
+	LEAQ         (BX)(R9*1), DI
+	VBROADCASTSS constant1<>+0(SB), Y4
+	VADDPS       Y4, Y1, Y4
+	VXORPS       Y6, Y6, Y6
+	VMAXPS       Y4, Y6, Y4
+	VBROADCASTSS constant0<>+0(SB), Y6
+	VMINPS       Y4, Y6, Y4
+	VMULPS       Y4, Y1, Y4
+	VBROADCASTSS constant2<>+0(SB), Y1
+	VMULPS       Y1, Y4, Y1
+	VMASKMOVPS   Y1, Y0, (DI)
+	ADDQ         SI, DI
+	VBROADCASTSS constant1<>+0(SB), Y1
+	VADDPS       Y1, Y5, Y1
+	VXORPS       Y4, Y4, Y4
+	VMAXPS       Y1, Y4, Y1
+	VBROADCASTSS constant0<>+0(SB), Y4
+	VMINPS       Y1, Y4, Y1
+	VMULPS       Y1, Y5, Y1
+	VBROADCASTSS constant2<>+0(SB), Y4
+	VMULPS       Y4, Y1, Y5
+	VMASKMOVPS   Y5, Y0, (DI)
+	ADDQ         SI, DI
+	VBROADCASTSS constant1<>+0(SB), Y1
+	VADDPS       Y1, Y3, Y1
+	VXORPS       Y4, Y4, Y4
+	VMAXPS       Y1, Y4, Y1
+	VBROADCASTSS constant0<>+0(SB), Y4
+	VMINPS       Y1, Y4, Y1
+	VMULPS       Y1, Y3, Y1
+	VBROADCASTSS constant2<>+0(SB), Y3
+	VMULPS       Y3, Y1, Y3
+	VMASKMOVPS   Y3, Y0, (DI)
+	ADDQ         SI, DI
+	VBROADCASTSS constant1<>+0(SB), Y1
+	VADDPS       Y1, Y2, Y1
+	VXORPS       Y3, Y3, Y3
+	VMAXPS       Y1, Y3, Y1
+	VBROADCASTSS constant0<>+0(SB), Y3
+	VMINPS       Y1, Y3, Y1
+	VMULPS       Y1, Y2, Y1
+	VBROADCASTSS constant2<>+0(SB), Y2
+	VMULPS       Y2, Y1, Y2
+	VMASKMOVPS   Y2, Y0, (DI)
+	ADDQ         SI, DI
+	ADDQ         R8, R9
+	ADDQ         $0x00000020, AX
+	ADDQ         $0x00000020, CX
+	ADDQ         $0x00000020, BX
+	ADDQ         $0x00000020, scales_base+152(FP)
+	LEAQ         32(DX), AX
+	TESTQ        DX, DX
+	CMOVQNE      AX, DX
+
+act3_end:
+	VZEROUPPER
+	RET
+
+act4_begin:
+	MOVQ m_base+8(FP), AX
+	MOVQ shift_base+40(FP), CX
+	MOVQ old_base+64(FP), DX
+	MOVQ y_base+88(FP), BX
+	MOVQ k+0(FP), SI
+	SHLQ $0x02, SI
+	MOVQ k+0(FP), DI
+	SUBQ $0x00000008, DI
+	JLT  act4_tail
+
+act4_channels:
+	MOVQ         scratch_base+128(FP), R8
+	MOVQ         step+32(FP), R9
+	SHLQ         $0x02, R9
+	LEAQ         (R9)(R9*2), R10
+	ADDQ         R10, R10
+	VBROADCASTSS constant3<>+0(SB), Y0
+	VBROADCASTSS constant4<>+0(SB), Y0
+	VBROADCASTSS constant6<>+0(SB), Y0
+	MOVQ         AX, R11
+	MOVQ         R11, R12
+	VMOVUPS      (R12), Y0
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y1
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y2
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y3
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y4
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y5
+	ADDQ         R10, R12
+	VPADDD       Y2, Y1, Y6
+	VPSUBD       Y2, Y1, Y1
+	VPADDD       Y4, Y3, Y2
+	VPSUBD       Y4, Y3, Y3
+	VPADDD       Y3, Y3, Y3
+	VPADDD       Y6, Y0, Y0
+	VPADDD       Y2, Y0, Y0
+	VPADDD       Y3, Y1, Y4
+	VPSLLD       $0x02, Y2, Y2
+	VPADDD       Y2, Y6, Y2
+	VPADDD       Y5, Y3, Y3
+	VPSLLD       $0x02, Y3, Y3
+	VPADDD       Y3, Y1, Y1
+	VMOVUPS      Y0, (R8)
+	VMOVUPS      Y4, 192(R8)
+	VMOVUPS      Y2, 384(R8)
+	VMOVUPS      Y1, 576(R8)
+	ADDQ         R9, R11
+	MOVQ         R11, R12
+	VMOVUPS      (R12), Y0
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y1
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y2
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y3
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y4
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y5
+	ADDQ         R10, R12
+	VPADDD       Y2, Y1, Y6
+	VPSUBD       Y2, Y1, Y1
+	VPADDD       Y4, Y3, Y2
+	VPSUBD       Y4, Y3, Y3
+	VPADDD       Y3, Y3, Y3
+	VPADDD       Y6, Y0, Y0
+	VPADDD       Y2, Y0, Y0
+	VPADDD       Y3, Y1, Y4
+	VPSLLD       $0x02, Y2, Y2
+	VPADDD       Y2, Y6, Y2
+	VPADDD       Y5, Y3, Y3
+	VPSLLD       $0x02, Y3, Y3
+	VPADDD       Y3, Y1, Y1
+	VMOVUPS      Y0, 32(R8)
+	VMOVUPS      Y4, 224(R8)
+	VMOVUPS      Y2, 416(R8)
+	VMOVUPS      Y1, 608(R8)
+	ADDQ         R9, R11
+	MOVQ         R11, R12
+	VMOVUPS      (R12), Y0
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y1
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y2
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y3
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y4
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y5
+	ADDQ         R10, R12
+	VPADDD       Y2, Y1, Y6
+	VPSUBD       Y2, Y1, Y1
+	VPADDD       Y4, Y3, Y2
+	VPSUBD       Y4, Y3, Y3
+	VPADDD       Y3, Y3, Y3
+	VPADDD       Y6, Y0, Y0
+	VPADDD       Y2, Y0, Y0
+	VPADDD       Y3, Y1, Y4
+	VPSLLD       $0x02, Y2, Y2
+	VPADDD       Y2, Y6, Y2
+	VPADDD       Y5, Y3, Y3
+	VPSLLD       $0x02, Y3, Y3
+	VPADDD       Y3, Y1, Y1
+	VMOVUPS      Y0, 64(R8)
+	VMOVUPS      Y4, 256(R8)
+	VMOVUPS      Y2, 448(R8)
+	VMOVUPS      Y1, 640(R8)
+	ADDQ         R9, R11
+	MOVQ         R11, R12
+	VMOVUPS      (R12), Y0
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y1
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y2
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y3
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y4
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y5
+	ADDQ         R10, R12
+	VPADDD       Y2, Y1, Y6
+	VPSUBD       Y2, Y1, Y1
+	VPADDD       Y4, Y3, Y2
+	VPSUBD       Y4, Y3, Y3
+	VPADDD       Y3, Y3, Y3
+	VPADDD       Y6, Y0, Y0
+	VPADDD       Y2, Y0, Y0
+	VPADDD       Y3, Y1, Y4
+	VPSLLD       $0x02, Y2, Y2
+	VPADDD       Y2, Y6, Y2
+	VPADDD       Y5, Y3, Y3
+	VPSLLD       $0x02, Y3, Y3
+	VPADDD       Y3, Y1, Y1
+	VMOVUPS      Y0, 96(R8)
+	VMOVUPS      Y4, 288(R8)
+	VMOVUPS      Y2, 480(R8)
+	VMOVUPS      Y1, 672(R8)
+	ADDQ         R9, R11
+	MOVQ         R11, R12
+	VMOVUPS      (R12), Y0
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y1
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y2
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y3
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y4
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y5
+	ADDQ         R10, R12
+	VPADDD       Y2, Y1, Y6
+	VPSUBD       Y2, Y1, Y1
+	VPADDD       Y4, Y3, Y2
+	VPSUBD       Y4, Y3, Y3
+	VPADDD       Y3, Y3, Y3
+	VPADDD       Y6, Y0, Y0
+	VPADDD       Y2, Y0, Y0
+	VPADDD       Y3, Y1, Y4
+	VPSLLD       $0x02, Y2, Y2
+	VPADDD       Y2, Y6, Y2
+	VPADDD       Y5, Y3, Y3
+	VPSLLD       $0x02, Y3, Y3
+	VPADDD       Y3, Y1, Y1
+	VMOVUPS      Y0, 128(R8)
+	VMOVUPS      Y4, 320(R8)
+	VMOVUPS      Y2, 512(R8)
+	VMOVUPS      Y1, 704(R8)
+	ADDQ         R9, R11
+	MOVQ         R11, R12
+	VMOVUPS      (R12), Y0
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y1
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y2
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y3
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y4
+	ADDQ         R10, R12
+	VMOVUPS      (R12), Y5
+	ADDQ         R10, R12
+	VPADDD       Y2, Y1, Y6
+	VPSUBD       Y2, Y1, Y1
+	VPADDD       Y4, Y3, Y2
+	VPSUBD       Y4, Y3, Y3
+	VPADDD       Y3, Y3, Y3
+	VPADDD       Y6, Y0, Y0
+	VPADDD       Y2, Y0, Y0
+	VPADDD       Y3, Y1, Y4
+	VPSLLD       $0x02, Y2, Y2
+	VPADDD       Y2, Y6, Y2
+	VPADDD       Y5, Y3, Y3
+	VPSLLD       $0x02, Y3, Y3
+	VPADDD       Y3, Y1, Y1
+	VMOVUPS      Y0, 160(R8)
+	VMOVUPS      Y4, 352(R8)
+	VMOVUPS      Y2, 544(R8)
+	VMOVUPS      Y1, 736(R8)
+	ADDQ         R9, R11
+	VBROADCASTSS constant3<>+0(SB), Y0
+	VBROADCASTSS constant4<>+0(SB), Y0
+	VBROADCASTSS constant6<>+0(SB), Y0
+	MOVQ         row+112(FP), R9
+	SHLQ         $0x02, R9
+	XORQ         R10, R10
+	VMOVUPS      (R8), Y0
+	VMOVUPS      32(R8), Y1
+	VMOVUPS      64(R8), Y2
+	VMOVUPS      96(R8), Y3
+	VMOVUPS      128(R8), Y4
+	VMOVUPS      160(R8), Y5
+	VPADDD       Y2, Y1, Y6
+	VPSUBD       Y2, Y1, Y1
+	VPADDD       Y4, Y3, Y2
+	VPSUBD       Y4, Y3, Y3
+	VPADDD       Y3, Y3, Y3
+	VPADDD       Y6, Y0, Y0
+	VPADDD       Y2, Y0, Y0
+	VPADDD       Y3, Y1, Y4
+	VPSLLD       $0x02, Y2, Y2
+	VPADDD       Y2, Y6, Y2
+	VPADDD       Y5, Y3, Y3
+	VPSLLD       $0x02, Y3, Y3
+	VPADDD       Y3, Y1, Y1
+	MOVQ         scales_base+152(FP), R11
+	VMOVUPS      (R11), Y3
+	VBROADCASTSS factor+176(FP), Y5
+	VMULPS       Y5, Y3, Y3
+	VPMULLD      table0<>+0(SB), Y0, Y0
+	VPSRAD       $0x06, Y0, Y0
+	VCVTDQ2PS    Y0, Y0
+	VMULPS       Y3, Y0, Y0
+	VPMULLD      table0<>+0(SB), Y4, Y4
+	VPSRAD       $0x06, Y4, Y4
+	VCVTDQ2PS    Y4, Y4
+	VMULPS       Y3, Y4, Y4
+	VPMULLD      table0<>+0(SB), Y2, Y2
+	VPSRAD       $0x06, Y2, Y2
+	VCVTDQ2PS    Y2, Y2
+	VMULPS       Y3, Y2, Y2
+	VPMULLD      table0<>+0(SB), Y1, Y1
+	VPSRAD       $0x06, Y1, Y1
+	VCVTDQ2PS    Y1, Y1
+	VMULPS       Y3, Y1, Y1
+	VMOVUPS      (CX), Y3
+	VADDPS       Y3, Y0, Y0
+	VADDPS       Y3, Y4, Y4
+	VADDPS       Y3, Y2, Y2
+	VADDPS       Y3, Y1, Y1
+	LEAQ         (DX)(R10*1), R11
+	TESTQ        DX, DX
+	JZ           act4_all_row0_added
+	VMOVUPS      (R11), Y3
+	VADDPS       Y3, Y0, Y0
+	ADDQ         SI, R11
+	VMOVUPS      (R11), Y3
+	VADDPS       Y3, Y4, Y4
+	ADDQ         SI, R11
+	VMOVUPS      (R11), Y3
+	VADDPS       Y3, Y2, Y2
+	ADDQ         SI, R11
+	VMOVUPS      (R11), Y3
+	VADDPS       Y3, Y1, Y1
+	ADDQ         SI, R11
+
+act4_all_row0_added:
+	LEAQ         (BX)(R10*1), R11
+	VBROADCASTSS constant1<>+0(SB), Y3
+	VADDPS       Y3, Y0, Y0
+	VXORPS       Y3, Y3, Y3
+	VMAXPS       Y0, Y3, Y0
+	VBROADCASTSS constant0<>+0(SB), Y3
+	VMINPS       Y0, Y3, Y0
+	VBROADCASTSS constant2<>+0(SB), Y3
+	VMULPS       Y3, Y0, Y0
+	VMOVUPS      Y0, (R11)
+	ADDQ         SI, R11
+	VBROADCASTSS constant1<>+0(SB), Y0
+	VADDPS       Y0, Y4, Y0
+	VXORPS       Y3, Y3, Y3
+	VMAXPS       Y0, Y3, Y0
+	VBROADCASTSS constant0<>+0(SB), Y3
+	VMINPS       Y0, Y3, Y0
+	VBROADCASTSS constant2<>+0(SB), Y3
+	VMULPS       Y3, Y0, Y4
+	VMOVUPS      Y4, (R11)
+	ADDQ         SI, R11
+	VBROADCASTSS constant1<>+0(SB), Y0
+	VADDPS       Y0, Y2, Y0
+	VXORPS       Y2, Y2, Y2
+	VMAXPS       Y0, Y2, Y0
+	VBROADCASTSS constant0<>+0(SB), Y2
+	VMINPS       Y0, Y2, Y0
+	VBROADCASTSS constant2<>+0(SB), Y2
+	VMULPS       Y2, Y0, Y2
+	VMOVUPS      Y2, (R11)
+	ADDQ         SI, R11
+	VBROADCASTSS constant1<>+0(SB), Y0
+	VADDPS       Y0, Y1, Y0
+	VXORPS       Y1, Y1, Y1
+	VMAXPS       Y0, Y1, Y0
+	VBROADCASTSS constant0<>+0(SB), Y1
+	VMINPS       Y0, Y1, Y0
+	VBROADCASTSS constant2<>+0(SB), Y1
+	VMULPS       Y1, Y0, Y1
+	VMOVUPS      Y1, (R11)
+	ADDQ         SI, R11
+	ADDQ         R9, R10
+	VMOVUPS      192(R8), Y0
+	VMOVUPS      224(R8), Y1
+	VMOVUPS      256(R8), Y2
+	VMOVUPS      288(R8), Y3
+	VMOVUPS      320(R8), Y4
+	VMOVUPS      352(R8), Y5
+	VPADDD       Y2, Y1, Y6
+	VPSUBD       Y2, Y1, Y1
+	VPADDD       Y4, Y3, Y2
+	VPSUBD       Y4, Y3, Y3
+	VPADDD       Y3, Y3, Y3
+	VPADDD       Y6, Y0, Y0
+	VPADDD       Y2, Y0, Y0
+	VPADDD       Y3, Y1, Y4
+	VPSLLD       $0x02, Y2, Y2
+	VPADDD       Y2, Y6, Y2
+	VPADDD       Y5, Y3, Y3
+	VPSLLD       $0x02, Y3, Y3
+	VPADDD       Y3, Y1, Y1
+	MOVQ         scales_base+152(FP), R11
+	VMOVUPS      (R11), Y3
+	VBROADCASTSS factor+176(FP), Y5
+	VMULPS       Y5, Y3, Y3
+	VPMULLD      table0<>+0(SB), Y0, Y0
+	VPSRAD       $0x06, Y0, Y0
+	VCVTDQ2PS    Y0, Y0
+	VMULPS       Y3, Y0, Y0
+	VPMULLD      table0<>+0(SB), Y4, Y4
+	VPSRAD       $0x06, Y4, Y4
+	VCVTDQ2PS    Y4, Y4
+	VMULPS       Y3, Y4, Y4
+	VPMULLD      table0<>+0(SB), Y2, Y2
+	VPSRAD       $0x06, Y2, Y2
+	VCVTDQ2PS    Y2, Y2
+	VMULPS       Y3, Y2, Y2
+	VPMULLD      table0<>+0(SB), Y1, Y1
+	VPSRAD       $0x06, Y1, Y1
+	VCVTDQ2PS    Y1, Y1
+	VMULPS       Y3, Y1, Y1
+	VMOVUPS      (CX), Y3
+	VADDPS       Y3, Y0, Y0
+	VADDPS       Y3, Y4, Y4
+	VADDPS       Y3, Y2, Y2
+	VADDPS       Y3, Y1, Y1
+	LEAQ         (DX)(R10*1), R11
+	TESTQ        DX, DX
+	JZ           act4_all_row1_added
+	VMOVUPS      (R11), Y3
+	VADDPS       Y3, Y0, Y0
+	ADDQ         SI, R11
+	VMOVUPS      (R11), Y3
+	VADDPS       Y3, Y4, Y4
+	ADDQ         SI, R11
+	VMOVUPS      (R11), Y3
+	VADDPS       Y3, Y2, Y2
+	ADDQ         SI, R11
+	VMOVUPS      (R11), Y3
+	VADDPS       Y3, Y1, Y1
+	ADDQ         SI, R11
+
+act4_all_row1_added:
+	LEAQ         (BX)(R10*1), R11
+	VBROADCASTSS constant1<>+0(SB), Y3
+	VADDPS       Y3, Y0, Y0
+	VXORPS       Y3, Y3, Y3
+	VMAXPS       Y0, Y3, Y0
+	VBROADCASTSS constant0<>+0(SB), Y3
+	VMINPS       Y0, Y3, Y0
+	VBROADCASTSS constant2<>+0(SB), Y3
+	VMULPS       Y3, Y0, Y0
+	VMOVUPS      Y0, (R11)
+	ADDQ         SI, R11
+	VBROADCASTSS constant1<>+0(SB), Y0
+	VADDPS       Y0, Y4, Y0
+	VXORPS       Y3, Y3, Y3
+	VMAXPS       Y0, Y3, Y0
+	VBROADCASTSS constant0<>+0(SB), Y3
+	VMINPS       Y0, Y3, Y0
+	VBROADCASTSS constant2<>+0(SB), Y3
+	VMULPS       Y3, Y0, Y4
+	VMOVUPS      Y4, (R11)
+	ADDQ         SI, R11
+	VBROADCASTSS constant1<>+0(SB), Y0
+	VADDPS       Y0, Y2, Y0
+	VXORPS       Y2, Y2, Y2
+	VMAXPS       Y0, Y2, Y0
+	VBROADCASTSS constant0<>+0(SB), Y2
+	VMINPS       Y0, Y2, Y0
+	VBROADCASTSS constant2<>+0(SB), Y2
+	VMULPS       Y2, Y0, Y2
+	VMOVUPS      Y2, (R11)
+	ADDQ         SI, R11
+	VBROADCASTSS constant1<>+0(SB), Y0
+	VADDPS       Y0, Y1, Y0
+	VXORPS       Y1, Y1, Y1
+	VMAXPS       Y0, Y1, Y0
+	VBROADCASTSS constant0<>+0(SB), Y1
+	VMINPS       Y0, Y1, Y0
+	VBROADCASTSS constant2<>+0(SB), Y1
+	VMULPS       Y1, Y0, Y1
+	VMOVUPS      Y1, (R11)
+	ADDQ         SI, R11
+	ADDQ         R9, R10
+	VMOVUPS      384(R8), Y0
+	VMOVUPS      416(R8), Y1
+	VMOVUPS      448(R8), Y2
+	VMOVUPS      480(R8), Y3
+	VMOVUPS      512(R8), Y4
+	VMOVUPS      544(R8), Y5
+	VPADDD       Y2, Y1, Y6
+	VPSUBD       Y2, Y1, Y1
+	VPADDD       Y4, Y3, Y2
+	VPSUBD       Y4, Y3, Y3
+	VPADDD       Y3, Y3, Y3
+	VPADDD       Y6, Y0, Y0
+	VPADDD       Y2, Y0, Y0
+	VPADDD       Y3, Y1, Y4
+	VPSLLD       $0x02, Y2, Y2
+	VPADDD       Y2, Y6, Y2
+	VPADDD       Y5, Y3, Y3
+	VPSLLD       $0x02, Y3, Y3
+	VPADDD       Y3, Y1, Y1
+	MOVQ         scales_base+152(FP), R11
+	VMOVUPS      (R11), Y3
+	VBROADCASTSS factor+176(FP), Y5
+	VMULPS       Y5, Y3, Y3
+	VPMULLD      table0<>+0(SB), Y0, Y0
+	VPSRAD       $0x06, Y0, Y0
+	VCVTDQ2PS    Y0, Y0
+	VMULPS       Y3, Y0, Y0
+	VPMULLD      table0<>+0(SB), Y4, Y4
+	VPSRAD       $0x06, Y4, Y4
+	VCVTDQ2PS    Y4, Y4
+	VMULPS       Y3, Y4, Y4
+	VPMULLD      table0<>+0(SB), Y2, Y2
+	VPSRAD       $0x06, Y2, Y2
+	VCVTDQ2PS    Y2, Y2
+	VMULPS       Y3, Y2, Y2
+	VPMULLD      table0<>+0(SB), Y1, Y1
+	VPSRAD       $0x06, Y1, Y1
+	VCVTDQ2PS    Y1, Y1
+	VMULPS       Y3, Y1, Y1
+	VMOVUPS      (CX), Y3
+	VADDPS       Y3, Y0, Y0
+	VADDPS       Y3, Y4, Y4
+	VADDPS       Y3, Y2, Y2
+	VADDPS       Y3, Y1, Y1
+	LEAQ         (DX)(R10*1), R11
+	TESTQ        DX, DX
+	JZ           act4_all_row2_added
+	VMOVUPS      (R11), Y3
+	VADDPS       Y3, Y0, Y0
+	ADDQ         SI, R11
+	VMOVUPS      (R11), Y3
+	VADDPS       Y3, Y4, Y4
+	ADDQ         SI, R11
+	VMOVUPS      (R11), Y3
+	VADDPS       Y3, Y2, Y2
+	ADDQ         SI, R11
+	VMOVUPS      (R11), Y3
+	VADDPS       Y3, Y1, Y1
+	ADDQ         SI, R11
+
+act4_all_row2_added:
+	LEAQ         (BX)(R10*1), R11
+	VBROADCASTSS constant1<>+0(SB), Y3
+	VADDPS       Y3, Y0, Y0
+	VXORPS       Y3, Y3, Y3
+	VMAXPS       Y0, Y3, Y0
+	VBROADCASTSS constant0<>+0(SB), Y3
+	VMINPS       Y0, Y3, Y0
+	VBROADCASTSS constant2<>+0(SB), Y3
+	VMULPS       Y3, Y0, Y0
+	VMOVUPS      Y0, (R11)
+	ADDQ         SI, R11
+	VBROADCASTSS constant1<>+0(SB), Y0
+	VADDPS       Y0, Y4, Y0
+	VXORPS       Y3, Y3, Y3
+	VMAXPS       Y0, Y3, Y0
+	VBROADCASTSS constant0<>+0(SB), Y3
+	VMINPS       Y0, Y3, Y0
+	VBROADCASTSS constant2<>+0(SB), Y3
+	VMULPS       Y3, Y0, Y4
+	VMOVUPS      Y4, (R11)
+	ADDQ         SI, R11
+	VBROADCASTSS constant1<>+0(SB), Y0
+	VADDPS       Y0, Y2, Y0
+	VXORPS       Y2, Y2, Y2
+	VMAXPS       Y0, Y2, Y0
+	VBROADCASTSS constant0<>+0(SB), Y2
+	VMINPS       Y0, Y2, Y0
+	VBROADCASTSS constant2<>+0(SB), Y2
+	VMULPS       Y2, Y0, Y2
+	VMOVUPS      Y2, (R11)
+	ADDQ         SI, R11
+	VBROADCASTSS constant1<>+0(SB), Y0
+	VADDPS       Y0, Y1, Y0
+	VXORPS       Y1, Y1, Y1
+	VMAXPS       Y0, Y1, Y0
+	VBROADCASTSS constant0<>+0(SB), Y1
+	VMINPS       Y0, Y1, Y0
+	VBROADCASTSS constant2<>+0(SB), Y1
+	VMULPS       Y1, Y0, Y1
+	VMOVUPS      Y1, (R11)
+	ADDQ         SI, R11
+	ADDQ         R9, R10
+	VMOVUPS      576(R8), Y0
+	VMOVUPS      608(R8), Y1
+	VMOVUPS      640(R8), Y2
+	VMOVUPS      672(R8), Y3
+	VMOVUPS      704(R8), Y4
+	VMOVUPS      736(R8), Y5
+	VPADDD       Y2, Y1, Y6
+	VPSUBD       Y2, Y1, Y1
+	VPADDD       Y4, Y3, Y2
+	VPSUBD       Y4, Y3, Y3
+	VPADDD       Y3, Y3, Y3
+	VPADDD       Y6, Y0, Y0
+	VPADDD       Y2, Y0, Y0
+	VPADDD       Y3, Y1, Y4
+	VPSLLD       $0x02, Y2, Y2
+	VPADDD       Y2, Y6, Y2
+	VPADDD       Y5, Y3, Y3
+	VPSLLD       $0x02, Y3, Y3
+	VPADDD       Y3, Y1, Y1
+	MOVQ         scales_base+152(FP), R8
+	VMOVUPS      (R8), Y3
+	VBROADCASTSS factor+176(FP), Y5
+	VMULPS       Y5, Y3, Y3
+	VPMULLD      table0<>+0(SB), Y0, Y0
+	VPSRAD       $0x06, Y0, Y0
+	VCVTDQ2PS    Y0, Y0
+	VMULPS       Y3, Y0, Y0
+	VPMULLD      table0<>+0(SB), Y4, Y4
+	VPSRAD       $0x06, Y4, Y4
+	VCVTDQ2PS    Y4, Y4
+	VMULPS       Y3, Y4, Y4
+	VPMULLD      table0<>+0(SB), Y2, Y2
+	VPSRAD       $0x06, Y2, Y2
+	VCVTDQ2PS    Y2, Y2
+	VMULPS       Y3, Y2, Y2
+	VPMULLD      table0<>+0(SB), Y1, Y1
+	VPSRAD       $0x06, Y1, Y1
+	VCVTDQ2PS    Y1, Y1
+	VMULPS       Y3, Y1, Y1
+	VMOVUPS      (CX), Y3
+	VADDPS       Y3, Y0, Y0
+	VADDPS       Y3, Y4, Y4
+	VADDPS       Y3, Y2, Y2
+	VADDPS       Y3, Y1, Y1
+	LEAQ         (DX)(R10*1), R8
+	TESTQ        DX, DX
+	JZ           act4_all_row3_added
+	VMOVUPS      (R8), Y3
+	VADDPS       Y3, Y0, Y0
+	ADDQ         SI, R8
+	VMOVUPS      (R8), Y3
+	VADDPS       Y3, Y4, Y4
+	ADDQ         SI, R8
+	VMOVUPS      (R8), Y3
+	VADDPS       Y3, Y2, Y2
+	ADDQ         SI, R8
+	VMOVUPS      (R8), Y3
+	VADDPS       Y3, Y1, Y1
+	ADDQ         SI, R8
+
+act4_all_row3_added:
+	LEAQ         (BX)(R10*1), R8
+	VBROADCASTSS constant1<>+0(SB), Y3
+	VADDPS       Y3, Y0, Y0
+	VXORPS       Y3, Y3, Y3
+	VMAXPS       Y0, Y3, Y0
+	VBROADCASTSS constant0<>+0(SB), Y3
+	VMINPS       Y0, Y3, Y0
+	VBROADCASTSS constant2<>+0(SB), Y3
+	VMULPS       Y3, Y0, Y0
+	VMOVUPS      Y0, (R8)
+	ADDQ         SI, R8
+	VBROADCASTSS constant1<>+0(SB), Y0
+	VADDPS       Y0, Y4, Y0
+	VXORPS       Y3, Y3, Y3
+	VMAXPS       Y0, Y3, Y0
+	VBROADCASTSS constant0<>+0(SB), Y3
+	VMINPS       Y0, Y3, Y0
+	VBROADCASTSS constant2<>+0(SB), Y3
+	VMULPS       Y3, Y0, Y4
+	VMOVUPS      Y4, (R8)
+	ADDQ         SI, R8
+	VBROADCASTSS constant1<>+0(SB), Y0
+	VADDPS       Y0, Y2, Y0
+	VXORPS       Y2, Y2, Y2
+	VMAXPS       Y0, Y2, Y0
+	VBROADCASTSS constant0<>+0(SB), Y2
+	VMINPS       Y0, Y2, Y0
+	VBROADCASTSS constant2<>+0(SB), Y2
+	VMULPS       Y2, Y0, Y2
+	VMOVUPS      Y2, (R8)
+	ADDQ         SI, R8
+	VBROADCASTSS constant1<>+0(SB), Y0
+	VADDPS       Y0, Y1, Y0
+	VXORPS       Y1, Y1, Y1
+	VMAXPS       Y0, Y1, Y0
+	VBROADCASTSS constant0<>+0(SB), Y1
+	VMINPS       Y0, Y1, Y0
+	VBROADCASTSS constant2<>+0(SB), Y1
+	VMULPS       Y1, Y0, Y1
+	VMOVUPS      Y1, (R8)
+	ADDQ         SI, R8
+	ADDQ         R9, R10
+	ADDQ         $0x00000020, AX
+	ADDQ         $0x00000020, CX
+	ADDQ         $0x00000020, BX
+	ADDQ         $0x00000020, scales_base+152(FP)
+	LEAQ         32(DX), R8
+	TESTQ        DX, DX
+	CMOVQNE      R8, DX
+	SUBQ         $0x00000008, DI
+	JGE          act4_channels
+
+act4_tail:
+	ADDQ         $0x00000008, DI
+	JZ           act4_end
+	MOVQ         $0x00000008, R8
+	SUBQ         DI, R8
+	LEAQ         masks<>+0(SB), DI
+	VMOVUPS      (DI)(R8*4), Y0
+	MOVQ         scratch_base+128(FP), DI
+	MOVQ         step+32(FP), R8
+	SHLQ         $0x02, R8
+	LEAQ         (R8)(R8*2), R9
+	ADDQ         R9, R9
+	VBROADCASTSS constant3<>+0(SB), Y1
+	VBROADCASTSS constant4<>+0(SB), Y1
+	VBROADCASTSS constant6<>+0(SB), Y1
+	MOVQ         AX, R10
+	MOVQ         R10, R11
+	VMASKMOVPS   (R11), Y0, Y1
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y2
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y3
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y4
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y5
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y6
+	ADDQ         R9, R11
+	VPADDD       Y3, Y2, Y7
+	VPSUBD       Y3, Y2, Y2
+	VPADDD       Y5, Y4, Y3
+	VPSUBD       Y5, Y4, Y4
+	VPADDD       Y4, Y4, Y4
+	VPADDD       Y7, Y1, Y1
+	VPADDD       Y3, Y1, Y1
+	VPADDD       Y4, Y2, Y5
+	VPSLLD       $0x02, Y3, Y3
+	VPADDD       Y3, Y7, Y3
+	VPADDD       Y6, Y4, Y4
+	VPSLLD       $0x02, Y4, Y4
+	VPADDD       Y4, Y2, Y2
+	VMOVUPS      Y1, (DI)
+	VMOVUPS      Y5, 192(DI)
+	VMOVUPS      Y3, 384(DI)
+	VMOVUPS      Y2, 576(DI)
+	ADDQ         R8, R10
+	MOVQ         R10, R11
+	VMASKMOVPS   (R11), Y0, Y1
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y2
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y3
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y4
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y5
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y6
+	ADDQ         R9, R11
+	VPADDD       Y3, Y2, Y7
+	VPSUBD       Y3, Y2, Y2
+	VPADDD       Y5, Y4, Y3
+	VPSUBD       Y5, Y4, Y4
+	VPADDD       Y4, Y4, Y4
+	VPADDD       Y7, Y1, Y1
+	VPADDD       Y3, Y1, Y1
+	VPADDD       Y4, Y2, Y5
+	VPSLLD       $0x02, Y3, Y3
+	VPADDD       Y3, Y7, Y3
+	VPADDD       Y6, Y4, Y4
+	VPSLLD       $0x02, Y4, Y4
+	VPADDD       Y4, Y2, Y2
+	VMOVUPS      Y1, 32(DI)
+	VMOVUPS      Y5, 224(DI)
+	VMOVUPS      Y3, 416(DI)
+	VMOVUPS      Y2, 608(DI)
+	ADDQ         R8, R10
+	MOVQ         R10, R11
+	VMASKMOVPS   (R11), Y0, Y1
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y2
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y3
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y4
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y5
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y6
+	ADDQ         R9, R11
+	VPADDD       Y3, Y2, Y7
+	VPSUBD       Y3, Y2, Y2
+	VPADDD       Y5, Y4, Y3
+	VPSUBD       Y5, Y4, Y4
+	VPADDD       Y4, Y4, Y4
+	VPADDD       Y7, Y1, Y1
+	VPADDD       Y3, Y1, Y1
+	VPADDD       Y4, Y2, Y5
+	VPSLLD       $0x02, Y3, Y3
+	VPADDD       Y3, Y7, Y3
+	VPADDD       Y6, Y4, Y4
+	VPSLLD       $0x02, Y4, Y4
+	VPADDD       Y4, Y2, Y2
+	VMOVUPS      Y1, 64(DI)
+	VMOVUPS      Y5, 256(DI)
+	VMOVUPS      Y3, 448(DI)
+	VMOVUPS      Y2, 640(DI)
+	ADDQ         R8, R10
+	MOVQ         R10, R11
+	VMASKMOVPS   (R11), Y0, Y1
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y2
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y3
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y4
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y5
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y6
+	ADDQ         R9, R11
+	VPADDD       Y3, Y2, Y7
+	VPSUBD       Y3, Y2, Y2
+	VPADDD       Y5, Y4, Y3
+	VPSUBD       Y5, Y4, Y4
+	VPADDD       Y4, Y4, Y4
+	VPADDD       Y7, Y1, Y1
+	VPADDD       Y3, Y1, Y1
+	VPADDD       Y4, Y2, Y5
+	VPSLLD       $0x02, Y3, Y3
+	VPADDD       Y3, Y7, Y3
+	VPADDD       Y6, Y4, Y4
+	VPSLLD       $0x02, Y4, Y4
+	VPADDD       Y4, Y2, Y2
+	VMOVUPS      Y1, 96(DI)
+	VMOVUPS      Y5, 288(DI)
+	VMOVUPS      Y3, 480(DI)
+	VMOVUPS      Y2, 672(DI)
+	ADDQ         R8, R10
+	MOVQ         R10, R11
+	VMASKMOVPS   (R11), Y0, Y1
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y2
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y3
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y4
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y5
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y6
+	ADDQ         R9, R11
+	VPADDD       Y3, Y2, Y7
+	VPSUBD       Y3, Y2, Y2
+	VPADDD       Y5, Y4, Y3
+	VPSUBD       Y5, Y4, Y4
+	VPADDD       Y4, Y4, Y4
+	VPADDD       Y7, Y1, Y1
+	VPADDD       Y3, Y1, Y1
+	VPADDD       Y4, Y2, Y5
+	VPSLLD       $0x02, Y3, Y3
+	VPADDD       Y3, Y7, Y3
+	VPADDD       Y6, Y4, Y4
+	VPSLLD       $0x02, Y4, Y4
+	VPADDD       Y4, Y2, Y2
+	VMOVUPS      Y1, 128(DI)
+	VMOVUPS      Y5, 320(DI)
+	VMOVUPS      Y3, 512(DI)
+	VMOVUPS      Y2, 704(DI)
+	ADDQ         R8, R10
+	MOVQ         R10, R11
+	VMASKMOVPS   (R11), Y0, Y1
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y2
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y3
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y4
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y5
+	ADDQ         R9, R11
+	VMASKMOVPS   (R11), Y0, Y6
+	ADDQ         R9, R11
+	VPADDD       Y3, Y2, Y7
+	VPSUBD       Y3, Y2, Y2
+	VPADDD       Y5, Y4, Y3
+	VPSUBD       Y5, Y4, Y4
+	VPADDD       Y4, Y4, Y4
+	VPADDD       Y7, Y1, Y1
+	VPADDD       Y3, Y1, Y1
+	VPADDD       Y4, Y2, Y5
+	VPSLLD       $0x02, Y3, Y3
+	VPADDD       Y3, Y7, Y3
+	VPADDD       Y6, Y4, Y4
+	VPSLLD       $0x02, Y4, Y4
+	VPADDD       Y4, Y2, Y2
+	VMOVUPS      Y1, 160(DI)
+	VMOVUPS      Y5, 352(DI)
+	VMOVUPS      Y3, 544(DI)
+	VMOVUPS      Y2, 736(DI)
+	ADDQ         R8, R10
+	VBROADCASTSS constant3<>+0(SB), Y1
+	VBROADCASTSS constant4<>+0(SB), Y1
+	VBROADCASTSS constant6<>+0(SB), Y1
+	MOVQ         row+112(FP), R8
+	SHLQ         $0x02, R8
+	XORQ         R9, R9
+	VMOVUPS      (DI), Y1
+	VMOVUPS      32(DI), Y2
+	VMOVUPS      64(DI), Y3
+	VMOVUPS      96(DI), Y4
+	VMOVUPS      128(DI), Y5
+	VMOVUPS      160(DI), Y6
+	VPADDD       Y3, Y2, Y7
+	VPSUBD       Y3, Y2, Y2
+	VPADDD       Y5, Y4, Y3
+	VPSUBD       Y5, Y4, Y4
+	VPADDD       Y4, Y4, Y4
+	VPADDD       Y7, Y1, Y1
+	VPADDD       Y3, Y1, Y1
+	VPADDD       Y4, Y2, Y5
+	VPSLLD       $0x02, Y3, Y3
+	VPADDD       Y3, Y7, Y3
+	VPADDD       Y6, Y4, Y4
+	VPSLLD       $0x02, Y4, Y4
+	VPADDD       Y4, Y2, Y2
+	MOVQ         scales_base+152(FP), R10
+	VMASKMOVPS   (R10), Y0, Y4
+	VBROADCASTSS factor+176(FP), Y6
+	VMULPS       Y6, Y4, Y4
+	VPMULLD      table0<>+0(SB), Y1, Y1
+	VPSRAD       $0x06, Y1, Y1
+	VCVTDQ2PS    Y1, Y1
+	VMULPS       Y4, Y1, Y1
+	VPMULLD      table0<>+0(SB), Y5, Y5
+	VPSRAD       $0x06, Y5, Y5
+	VCVTDQ2PS    Y5, Y5
+	VMULPS       Y4, Y5, Y5
+	VPMULLD      table0<>+0(SB), Y3, Y3
+	VPSRAD       $0x06, Y3, Y3
+	VCVTDQ2PS    Y3, Y3
+	VMULPS       Y4, Y3, Y3
+	VPMULLD      table0<>+0(SB), Y2, Y2
+	VPSRAD       $0x06, Y2, Y2
+	VCVTDQ2PS    Y2, Y2
+	VMULPS       Y4, Y2, Y2
+	VMASKMOVPS   (CX), Y0, Y4
+	VADDPS       Y4, Y1, Y1
+	VADDPS       Y4, Y5, Y5
+	VADDPS       Y4, Y3, Y3
+	VADDPS       Y4, Y2, Y2
+	LEAQ         (DX)(R9*1), R10
+	TESTQ        DX, DX
+	JZ           act4_few_row0_added
+	VMASKMOVPS   (R10), Y0, Y4
+	VADDPS       Y4, Y1, Y1
+	ADDQ         SI, R10
+	VMASKMOVPS   (R10), Y0, Y4
+	VADDPS       Y4, Y5, Y5
+	ADDQ         SI, R10
+	VMASKMOVPS   (R10), Y0, Y4
+	VADDPS       Y4, Y3, Y3
+	ADDQ         SI, R10
+	VMASKMOVPS   (R10), Y0, Y4
+	VADDPS       Y4, Y2, Y2
+	ADDQ         SI, R10
+
+act4_few_row0_added:
+	LEAQ         (BX)(R9*1), R10
+	VBROADCASTSS constant1<>+0(SB), Y4
+	VADDPS       Y4, Y1, Y1
+	VXORPS       Y4, Y4, Y4
+	VMAXPS       Y1, Y4, Y1
+	VBROADCASTSS constant0<>+0(SB), Y4
+	VMINPS       Y1, Y4, Y1
+	VBROADCASTSS constant2<>+0(SB), Y4
+	VMULPS       Y4, Y1, Y1
+	VMASKMOVPS   Y1, Y0, (R10)
+	ADDQ         SI, R10
+	VBROADCASTSS constant1<>+0(SB), Y1
+	VADDPS       Y1, Y5, Y1
+	VXORPS       Y4, Y4, Y4
+	VMAXPS       Y1, Y4, Y1
+	VBROADCASTSS constant0<>+0(SB), Y4
+	VMINPS       Y1, Y4, Y1
+	VBROADCASTSS constant2<>+0(SB), Y4
+	VMULPS       Y4, Y1, Y5
+	VMASKMOVPS   Y5, Y0, (R10)
+	ADDQ         SI, R10
+	VBROADCASTSS constant1<>+0(SB), Y1
+	VADDPS       Y1, Y3, Y1
+	VXORPS       Y3, Y3, Y3
+	VMAXPS       Y1, Y3, Y1
+	VBROADCASTSS constant0<>+0(SB), Y3
+	VMINPS       Y1, Y3, Y1
+	VBROADCASTSS constant2<>+0(SB), Y3
+	VMULPS       Y3, Y1, Y3
+	VMASKMOVPS   Y3, Y0, (R10)
+	ADDQ         SI, R10
+	VBROADCASTSS constant1<>+0(SB), Y1
+	VADDPS       Y1, Y2, Y1
+	VXORPS       Y2, Y2, Y2
+	VMAXPS       Y1, Y2, Y1
+	VBROADCASTSS constant0<>+0(SB), Y2
+	VMINPS       Y1, Y2, Y1
+	VBROADCASTSS constant2<>+0(SB), Y2
+	VMULPS       Y2, Y1, Y2
+	VMASKMOVPS   Y2, Y0, (R10)
+	ADDQ         SI, R10
+	ADDQ         R8, R9
+	VMOVUPS      192(DI), Y1
+	VMOVUPS      224(DI), Y2
+	VMOVUPS      256(DI), Y3
+	VMOVUPS      288(DI), Y4
+	VMOVUPS      320(DI), Y5
+	VMOVUPS      352(DI), Y6
+	VPADDD       Y3, Y2, Y7
+	VPSUBD       Y3, Y2, Y2
+	VPADDD       Y5, Y4, Y3
+	VPSUBD       Y5, Y4, Y4
+	VPADDD       Y4, Y4, Y4
+	VPADDD       Y7, Y1, Y1
+	VPADDD       Y3, Y1, Y1
+	VPADDD       Y4, Y2, Y5
+	VPSLLD       $0x02, Y3, Y3
+	VPADDD       Y3, Y7, Y3
+	VPADDD       Y6, Y4, Y4
+	VPSLLD       $0x02, Y4, Y4
+	VPADDD       Y4, Y2, Y2
+	MOVQ         scales_base+152(FP), R10
+	VMASKMOVPS   (R10), Y0, Y4
+	VBROADCASTSS factor+176(FP), Y6
+	VMULPS       Y6, Y4, Y4
+	VPMULLD      table0<>+0(SB), Y1, Y1
+	VPSRAD       $0x06, Y1, Y1
+	VCVTDQ2PS    Y1, Y1
+	VMULPS       Y4, Y1, Y1
+	VPMULLD      table0<>+0(SB), Y5, Y5
+	VPSRAD       $0x06, Y5, Y5
+	VCVTDQ2PS    Y5, Y5
+	VMULPS       Y4, Y5, Y5
+	VPMULLD      table0<>+0(SB), Y3, Y3
+	VPSRAD       $0x06, Y3, Y3
+	VCVTDQ2PS    Y3, Y3
+	VMULPS       Y4, Y3, Y3
+	VPMULLD      table0<>+0(SB), Y2, Y2
+	VPSRAD       $0x06, Y2, Y2
+	VCVTDQ2PS    Y2, Y2
+	VMULPS       Y4, Y2, Y2
+	VMASKMOVPS   (CX), Y0, Y4
+	VADDPS       Y4, Y1, Y1
+	VADDPS       Y4, Y5, Y5
+	VADDPS       Y4, Y3, Y3
+	VADDPS       Y4, Y2, Y2
+	LEAQ         (DX)(R9*1), R10
+	TESTQ        DX, DX
+	JZ           act4_few_row1_added
+	VMASKMOVPS   (R10), Y0, Y4
+	VADDPS       Y4, Y1, Y1
+	ADDQ         SI, R10
+	VMASKMOVPS   (R10), Y0, Y4
+	VADDPS       Y4, Y5, Y5
+	ADDQ         SI, R10
+	VMASKMOVPS   (R10), Y0, Y4
+	VADDPS       Y4, Y3, Y3
+	ADDQ         SI, R10
+	VMASKMOVPS   (R10), Y0, Y4
+	VADDPS       Y4, Y2, Y2
+	ADDQ         SI, R10
+
+act4_few_row1_added:
+	LEAQ         (BX)(R9*1), R10
+	VBROADCASTSS constant1<>+0(SB), Y4
+	VADDPS       Y4, Y1, Y1
+	VXORPS       Y4, Y4, Y4
+	VMAXPS       Y1, Y4, Y1
+	VBROADCASTSS constant0<>+0(SB), Y4
+	VMINPS       Y1, Y4, Y1
+	VBROADCASTSS constant2<>+0(SB), Y4
+	VMULPS       Y4, Y1, Y1
+	VMASKMOVPS   Y1, Y0, (R10)
+	ADDQ         SI, R10
+	VBROADCASTSS constant1<>+0(SB), Y1
+	VADDPS       Y1, Y5, Y1
+	VXORPS       Y4, Y4, Y4
+	VMAXPS       Y1, Y4, Y1
+	VBROADCASTSS constant0<>+0(SB), Y4
+	VMINPS       Y1, Y4, Y1
+	VBROADCASTSS constant2<>+0(SB), Y4
+	VMULPS       Y4, Y1, Y5
+	VMASKMOVPS   Y5, Y0, (R10)
+	ADDQ         SI, R10
+	VBROADCASTSS constant1<>+0(SB), Y1
+	VADDPS       Y1, Y3, Y1
+	VXORPS       Y3, Y3, Y3
+	VMAXPS       Y1, Y3, Y1
+	VBROADCASTSS constant0<>+0(SB), Y3
+	VMINPS       Y1, Y3, Y1
+	VBROADCASTSS constant2<>+0(SB), Y3
+	VMULPS       Y3, Y1, Y3
+	VMASKMOVPS   Y3, Y0, (R10)
+	ADDQ         SI, R10
+	VBROADCASTSS constant1<>+0(SB), Y1
+	VADDPS       Y1, Y2, Y1
+	VXORPS       Y2, Y2, Y2
+	VMAXPS       Y1, Y2, Y1
+	VBROADCASTSS constant0<>+0(SB), Y2
+	VMINPS       Y1, Y2, Y1
+	VBROADCASTSS constant2<>+0(SB), Y2
+	VMULPS       Y2, Y1, Y2
+	VMASKMOVPS   Y2, Y0, (R10)
+	ADDQ         SI, R10
+	ADDQ         R8, R9
+	VMOVUPS      384(DI), Y1
+	VMOVUPS      416(DI), Y2
+	VMOVUPS      448(DI), Y3
+	VMOVUPS      480(DI), Y4
+	VMOVUPS      512(DI), Y5
+	VMOVUPS      544(DI), Y6
+	VPADDD       Y3, Y2, Y7
+	VPSUBD       Y3, Y2, Y2
+	VPADDD       Y5, Y4, Y3
+	VPSUBD       Y5, Y4, Y4
+	VPADDD       Y4, Y4, Y4
+	VPADDD       Y7, Y1, Y1
+	VPADDD       Y3, Y1, Y1
+	VPADDD       Y4, Y2, Y5
+	VPSLLD       $0x02, Y3, Y3
+	VPADDD       Y3, Y7, Y3
+	VPADDD       Y6, Y4, Y4
+	VPSLLD       $0x02, Y4, Y4
+	VPADDD       Y4, Y2, Y2
+	MOVQ         scales_base+152(FP), R10
+	VMASKMOVPS   (R10), Y0, Y4
+	VBROADCASTSS factor+176(FP), Y6
+	VMULPS       Y6, Y4, Y4
+	VPMULLD      table0<>+0(SB), Y1, Y1
+	VPSRAD       $0x06, Y1, Y1
+	VCVTDQ2PS    Y1, Y1
+	VMULPS       Y4, Y1, Y1
+	VPMULLD      table0<>+0(SB), Y5, Y5
+	VPSRAD       $0x06, Y5, Y5
+	VCVTDQ2PS    Y5, Y5
+	VMULPS       Y4, Y5, Y5
+	VPMULLD      table0<>+0(SB), Y3, Y3
+	VPSRAD       $0x06, Y3, Y3
+	VCVTDQ2PS    Y3, Y3
+	VMULPS       Y4, Y3, Y3
+	VPMULLD      table0<>+0(SB), Y2, Y2
+	VPSRAD       $0x06, Y2, Y2
+	VCVTDQ2PS    Y2, Y2
+	VMULPS       Y4, Y2, Y2
+	VMASKMOVPS   (CX), Y0, Y4
+	VADDPS       Y4, Y1, Y1
+	VADDPS       Y4, Y5, Y5
+	VADDPS       Y4, Y3, Y3
+	VADDPS       Y4, Y2, Y2
+	LEAQ         (DX)(R9*1), R10
+	TESTQ        DX, DX
+	JZ           act4_few_row2_added
+	VMASKMOVPS   (R10), Y0, Y4
+	VADDPS       Y4, Y1, Y1
+	ADDQ         SI, R10
+	VMASKMOVPS   (R10), Y0, Y4
+	VADDPS       Y4, Y5, Y5
+	ADDQ         SI, R10
+	VMASKMOVPS   (R10), Y0, Y4
+	VADDPS       Y4, Y3, Y3
+	ADDQ         SI, R10
+	VMASKMOVPS   (R10), Y0, Y4
+	VADDPS       Y4, Y2, Y2
+	ADDQ         SI, R10
+
+act4_few_row2_added:
+	LEAQ         (BX)(R9*1), R10
+	VBROADCASTSS constant1<>+0(SB), Y4
+	VADDPS       Y4, Y1, Y1
+	VXORPS       Y4, Y4, Y4
+	VMAXPS       Y1, Y4, Y1
+	VBROADCASTSS constant0<>+0(SB), Y4
+	VMINPS       Y1, Y4, Y1
+	VBROADCASTSS constant2<>+0(SB), Y4
+	VMULPS       Y4, Y1, Y1
+	VMASKMOVPS   Y1, Y0, (R10)
+	ADDQ         SI, R10
+	VBROADCASTSS constant1<>+0(SB), Y1
+	VADDPS       Y1, Y5, Y1
+	VXORPS       Y4, Y4, Y4
+	VMAXPS       Y1, Y4, Y1
+	VBROADCASTSS constant0<>+0(SB), Y4
+	VMINPS       Y1, Y4, Y1
+	VBROADCASTSS constant2<>+0(SB), Y4
+	VMULPS       Y4, Y1, Y5
+	VMASKMOVPS   Y5, Y0, (R10)
+	ADDQ         SI, R10
+	VBROADCASTSS constant1<>+0(SB), Y1
+	VADDPS       Y1, Y3, Y1
+	VXORPS       Y3, Y3, Y3
+	VMAXPS       Y1, Y3, Y1
+	VBROADCASTSS constant0<>+0(SB), Y3
+	VMINPS       Y1, Y3, Y1
+	VBROADCASTSS constant2<>+0(SB), Y3
+	VMULPS       Y3, Y1, Y3
+	VMASKMOVPS   Y3, Y0, (R10)
+	ADDQ         SI, R10
+	VBROADCASTSS constant1<>+0(SB), Y1
+	VADDPS       Y1, Y2, Y1
+	VXORPS       Y2, Y2, Y2
+	VMAXPS       Y1, Y2, Y1
+	VBROADCASTSS constant0<>+0(SB), Y2
+	VMINPS       Y1, Y2, Y1
+	VBROADCASTSS constant2<>+0(SB), Y2
+	VMULPS       Y2, Y1, Y2
+	VMASKMOVPS   Y2, Y0, (R10)
+	ADDQ         SI, R10
+	ADDQ         R8, R9
+	VMOVUPS      576(DI), Y1
+	VMOVUPS      608(DI), Y2
+	VMOVUPS      640(DI), Y3
+	VMOVUPS      672(DI), Y4
+	VMOVUPS      704(DI), Y5
+	VMOVUPS      736(DI), Y6
+	VPADDD       Y3, Y2, Y7
+	VPSUBD       Y3, Y2, Y2
+	VPADDD       Y5, Y4, Y3
+	VPSUBD       Y5, Y4, Y4
+	VPADDD       Y4, Y4, Y4
+	VPADDD       Y7, Y1, Y1
+	VPADDD       Y3, Y1, Y1
+	VPADDD       Y4, Y2, Y5
+	VPSLLD       $0x02, Y3, Y3
+	VPADDD       Y3, Y7, Y3
+	VPADDD       Y6, Y4, Y4
+	VPSLLD       $0x02, Y4, Y4
+	VPADDD       Y4, Y2, Y2
+	MOVQ         scales_base+152(FP), DI
+	VMASKMOVPS   (DI), Y0, Y4
+	VBROADCASTSS factor+176(FP), Y6
+	VMULPS       Y6, Y4, Y4
+	VPMULLD      table0<>+0(SB), Y1, Y1
+	VPSRAD       $0x06, Y1, Y1
+	VCVTDQ2PS    Y1, Y1
+	VMULPS       Y4, Y1, Y1
+	VPMULLD      table0<>+0(SB), Y5, Y5
+	VPSRAD       $0x06, Y5, Y5
+	VCVTDQ2PS    Y5, Y5
+	VMULPS       Y4, Y5, Y5
+	VPMULLD      table0<>+0(SB), Y3, Y3
+	VPSRAD       $0x06, Y3, Y3
+	VCVTDQ2PS    Y3, Y3
+	VMULPS       Y4, Y3, Y3
+	VPMULLD      table0<>+0(SB), Y2, Y2
+	VPSRAD       $0x06, Y2, Y2
+	VCVTDQ2PS    Y2, Y2
+	VMULPS       Y4, Y2, Y2
+	VMASKMOVPS   (CX), Y0, Y4
+	VADDPS       Y4, Y1, Y1
+	VADDPS       Y4, Y5, Y5
+	VADDPS       Y4, Y3, Y3
+	VADDPS       Y4, Y2, Y2
+	LEAQ         (DX)(R9*1), DI
+	TESTQ        DX, DX
+	JZ           act4_few_row3_added
+	VMASKMOVPS   (DI), Y0, Y4
+	VADDPS       Y4, Y1, Y1
+	ADDQ         SI, DI
+	VMASKMOVPS   (DI), Y0, Y4
+	VADDPS       Y4, Y5, Y5
+	ADDQ         SI, DI
+	VMASKMOVPS   (DI), Y0, Y4
+	VADDPS       Y4, Y3, Y3
+	ADDQ         SI, DI
+	VMASKMOVPS   (DI), Y0, Y4
+	VADDPS       Y4, Y2, Y2
+	ADDQ         SI, DI
+
+act4_few_row3_added:
+	LEAQ         (BX)(R9*1), DI
+	VBROADCASTSS constant1<>+0(SB), Y4
+	VADDPS       Y4, Y1, Y1
+	VXORPS       Y4, Y4, Y4
+	VMAXPS       Y1, Y4, Y1
+	VBROADCASTSS constant0<>+0(SB), Y4
+	VMINPS       Y1, Y4, Y1
+	VBROADCASTSS constant2<>+0(SB), Y4
+	VMULPS       Y4, Y1, Y1
+	VMASKMOVPS   Y1, Y0, (DI)
+	ADDQ         SI, DI
+	VBROADCASTSS constant1<>+0(SB), Y1
+	VADDPS       Y1, Y5, Y1
+	VXORPS       Y4, Y4, Y4
+	VMAXPS       Y1, Y4, Y1
+	VBROADCASTSS constant0<>+0(SB), Y4
+	VMINPS       Y1, Y4, Y1
+	VBROADCASTSS constant2<>+0(SB), Y4
+	VMULPS       Y4, Y1, Y5
+	VMASKMOVPS   Y5, Y0, (DI)
+	ADDQ         SI, DI
+	VBROADCASTSS constant1<>+0(SB), Y1
+	VADDPS       Y1, Y3, Y1
+	VXORPS       Y3, Y3, Y3
+	VMAXPS       Y1, Y3, Y1
+	VBROADCASTSS constant0<>+0(SB), Y3
+	VMINPS       Y1, Y3, Y1
+	VBROADCASTSS constant2<>+0(SB), Y3
+	VMULPS       Y3, Y1, Y3
+	VMASKMOVPS   Y3, Y0, (DI)
+	ADDQ         SI, DI
+	VBROADCASTSS constant1<>+0(SB), Y1
+	VADDPS       Y1, Y2, Y1
+	VXORPS       Y2, Y2, Y2
+	VMAXPS       Y1, Y2, Y1
+	VBROADCASTSS constant0<>+0(SB), Y2
+	VMINPS       Y1, Y2, Y1
+	VBROADCASTSS constant2<>+0(SB), Y2
+	VMULPS       Y2, Y1, Y2
+	VMASKMOVPS   Y2, Y0, (DI)
+	ADDQ         SI, DI
+	ADDQ         R8, R9
+	ADDQ         $0x00000020, AX
+	ADDQ         $0x00000020, CX
+	ADDQ         $0x00000020, BX
+	ADDQ         $0x00000020, scales_base+152(FP)
+	LEAQ         32(DX), AX
+	TESTQ        DX, DX
+	CMOVQNE      AX, DX
+
+act4_end:
+	VZEROUPPER
+	RET
+
+DATA table0<>+0(SB)/4, $0x38e38e39
+DATA table0<>+4(SB)/4, $0x38e38e39
+DATA table0<>+8(SB)/4, $0x38e38e39
+DATA table0<>+12(SB)/4, $0x38e38e39
+DATA table0<>+16(SB)/4, $0x38e38e39
+DATA table0<>+20(SB)/4, $0x38e38e39
+DATA table0<>+24(SB)/4, $0x38e38e39
+DATA table0<>+28(SB)/4, $0x38e38e39
+GLOBL table0<>(SB), RODATA|NOPTR, $32
 
 // func transposeAVX2(depth int, x []float32, ld int, y []float32)
 // Requires: AVX
@@ -50899,22 +63768,22 @@ act1_by4:
 	JLT     act1_by4_end
 	VMOVUPS (AX), Y0
 	VMOVUPS (CX), Y1
-	VCMPPS  $0x1e, table0<>+0(SB), Y0, Y0
+	VCMPPS  $0x1e, table1<>+0(SB), Y0, Y0
 	VANDPS  Y0, Y1, Y1
 	VMOVUPS Y1, (DX)
 	VMOVUPS 32(AX), Y0
 	VMOVUPS 32(CX), Y1
-	VCMPPS  $0x1e, table0<>+0(SB), Y0, Y0
+	VCMPPS  $0x1e, table1<>+0(SB), Y0, Y0
 	VANDPS  Y0, Y1, Y1
 	VMOVUPS Y1, 32(DX)
 	VMOVUPS 64(AX), Y0
 	VMOVUPS 64(CX), Y1
-	VCMPPS  $0x1e, table0<>+0(SB), Y0, Y0
+	VCMPPS  $0x1e, table1<>+0(SB), Y0, Y0
 	VANDPS  Y0, Y1, Y1
 	VMOVUPS Y1, 64(DX)
 	VMOVUPS 96(AX), Y0
 	VMOVUPS 96(CX), Y1
-	VCMPPS  $0x1e, table0<>+0(SB), Y0, Y0
+	VCMPPS  $0x1e, table1<>+0(SB), Y0, Y0
 	VANDPS  Y0, Y1, Y1
 	VMOVUPS Y1, 96(DX)
 	ADDQ    $0x00000080, AX
@@ -50929,7 +63798,7 @@ act1_by1:
 	JLT     act1_by1_end
 	VMOVUPS (AX), Y0
 	VMOVUPS (CX), Y1
-	VCMPPS  $0x1e, table0<>+0(SB), Y0, Y0
+	VCMPPS  $0x1e, table1<>+0(SB), Y0, Y0
 	VANDPS  Y0, Y1, Y1
 	VMOVUPS Y1, (DX)
 	ADDQ    $0x00000020, AX
@@ -50947,7 +63816,7 @@ act1_by1_end:
 	VMOVUPS    (BX)(SI*4), Y0
 	VMASKMOVPS (AX), Y0, Y1
 	VMASKMOVPS (CX), Y0, Y2
-	VCMPPS     $0x1e, table0<>+0(SB), Y1, Y1
+	VCMPPS     $0x1e, table1<>+0(SB), Y1, Y1
 	VANDPS     Y1, Y2, Y2
 	VMASKMOVPS Y2, Y0, (DX)
 
@@ -50966,30 +63835,30 @@ act2_by4:
 	JLT     act2_by4_end
 	VMOVUPS (AX), Y0
 	VMOVUPS (CX), Y1
-	VCMPPS  $0x1e, table0<>+0(SB), Y0, Y2
+	VCMPPS  $0x1e, table1<>+0(SB), Y0, Y2
 	VANDPS  Y2, Y1, Y1
-	VCMPPS  $0x11, table1<>+0(SB), Y0, Y0
+	VCMPPS  $0x11, table2<>+0(SB), Y0, Y0
 	VANDPS  Y0, Y1, Y1
 	VMOVUPS Y1, (DX)
 	VMOVUPS 32(AX), Y0
 	VMOVUPS 32(CX), Y1
-	VCMPPS  $0x1e, table0<>+0(SB), Y0, Y2
+	VCMPPS  $0x1e, table1<>+0(SB), Y0, Y2
 	VANDPS  Y2, Y1, Y1
-	VCMPPS  $0x11, table1<>+0(SB), Y0, Y0
+	VCMPPS  $0x11, table2<>+0(SB), Y0, Y0
 	VANDPS  Y0, Y1, Y1
 	VMOVUPS Y1, 32(DX)
 	VMOVUPS 64(AX), Y0
 	VMOVUPS 64(CX), Y1
-	VCMPPS  $0x1e, table0<>+0(SB), Y0, Y2
+	VCMPPS  $0x1e, table1<>+0(SB), Y0, Y2
 	VANDPS  Y2, Y1, Y1
-	VCMPPS  $0x11, table1<>+0(SB), Y0, Y0
+	VCMPPS  $0x11, table2<>+0(SB), Y0, Y0
 	VANDPS  Y0, Y1, Y1
 	VMOVUPS Y1, 64(DX)
 	VMOVUPS 96(AX), Y0
 	VMOVUPS 96(CX), Y1
-	VCMPPS  $0x1e, table0<>+0(SB), Y0, Y2
+	VCMPPS  $0x1e, table1<>+0(SB), Y0, Y2
 	VANDPS  Y2, Y1, Y1
-	VCMPPS  $0x11, table1<>+0(SB), Y0, Y0
+	VCMPPS  $0x11, table2<>+0(SB), Y0, Y0
 	VANDPS  Y0, Y1, Y1
 	VMOVUPS Y1, 96(DX)
 	ADDQ    $0x00000080, AX
@@ -51004,9 +63873,9 @@ act2_by1:
 	JLT     act2_by1_end
 	VMOVUPS (AX), Y0
 	VMOVUPS (CX), Y1
-	VCMPPS  $0x1e, table0<>+0(SB), Y0, Y2
+	VCMPPS  $0x1e, table1<>+0(SB), Y0, Y2
 	VANDPS  Y2, Y1, Y1
-	VCMPPS  $0x11, table1<>+0(SB), Y0, Y0
+	VCMPPS  $0x11, table2<>+0(SB), Y0, Y0
 	VANDPS  Y0, Y1, Y1
 	VMOVUPS Y1, (DX)
 	ADDQ    $0x00000020, AX
@@ -51024,9 +63893,9 @@ act2_by1_end:
 	VMOVUPS    (BX)(SI*4), Y0
 	VMASKMOVPS (AX), Y0, Y1
 	VMASKMOVPS (CX), Y0, Y2
-	VCMPPS     $0x1e, table0<>+0(SB), Y1, Y3
+	VCMPPS     $0x1e, table1<>+0(SB), Y1, Y3
 	VANDPS     Y3, Y2, Y2
-	VCMPPS     $0x11, table1<>+0(SB), Y1, Y1
+	VCMPPS     $0x11, table2<>+0(SB), Y1, Y1
 	VANDPS     Y1, Y2, Y2
 	VMASKMOVPS Y2, Y0, (DX)
 
@@ -51049,10 +63918,10 @@ act3_by4:
 	VMULPS       Y2, Y0, Y2
 	VBROADCASTSS constant8<>+0(SB), Y3
 	VADDPS       Y3, Y2, Y2
-	VCMPPS       $0x1e, table2<>+0(SB), Y0, Y3
-	VBLENDVPS    Y3, table3<>+0(SB), Y2, Y2
+	VCMPPS       $0x1e, table3<>+0(SB), Y0, Y3
+	VBLENDVPS    Y3, table4<>+0(SB), Y2, Y2
 	VMULPS       Y2, Y1, Y1
-	VCMPPS       $0x11, table4<>+0(SB), Y0, Y0
+	VCMPPS       $0x11, table5<>+0(SB), Y0, Y0
 	VANDNPS      Y1, Y0, Y1
 	VMOVUPS      Y1, (DX)
 	VMOVUPS      32(AX), Y0
@@ -51061,10 +63930,10 @@ act3_by4:
 	VMULPS       Y2, Y0, Y2
 	VBROADCASTSS constant8<>+0(SB), Y3
 	VADDPS       Y3, Y2, Y2
-	VCMPPS       $0x1e, table2<>+0(SB), Y0, Y3
-	VBLENDVPS    Y3, table3<>+0(SB), Y2, Y2
+	VCMPPS       $0x1e, table3<>+0(SB), Y0, Y3
+	VBLENDVPS    Y3, table4<>+0(SB), Y2, Y2
 	VMULPS       Y2, Y1, Y1
-	VCMPPS       $0x11, table4<>+0(SB), Y0, Y0
+	VCMPPS       $0x11, table5<>+0(SB), Y0, Y0
 	VANDNPS      Y1, Y0, Y1
 	VMOVUPS      Y1, 32(DX)
 	VMOVUPS      64(AX), Y0
@@ -51073,10 +63942,10 @@ act3_by4:
 	VMULPS       Y2, Y0, Y2
 	VBROADCASTSS constant8<>+0(SB), Y3
 	VADDPS       Y3, Y2, Y2
-	VCMPPS       $0x1e, table2<>+0(SB), Y0, Y3
-	VBLENDVPS    Y3, table3<>+0(SB), Y2, Y2
+	VCMPPS       $0x1e, table3<>+0(SB), Y0, Y3
+	VBLENDVPS    Y3, table4<>+0(SB), Y2, Y2
 	VMULPS       Y2, Y1, Y1
-	VCMPPS       $0x11, table4<>+0(SB), Y0, Y0
+	VCMPPS       $0x11, table5<>+0(SB), Y0, Y0
 	VANDNPS      Y1, Y0, Y1
 	VMOVUPS      Y1, 64(DX)
 	VMOVUPS      96(AX), Y0
@@ -51085,10 +63954,10 @@ act3_by4:
 	VMULPS       Y2, Y0, Y2
 	VBROADCASTSS constant8<>+0(SB), Y3
 	VADDPS       Y3, Y2, Y2
-	VCMPPS       $0x1e, table2<>+0(SB), Y0, Y3
-	VBLENDVPS    Y3, table3<>+0(SB), Y2, Y2
+	VCMPPS       $0x1e, table3<>+0(SB), Y0, Y3
+	VBLENDVPS    Y3, table4<>+0(SB), Y2, Y2
 	VMULPS       Y2, Y1, Y1
-	VCMPPS       $0x11, table4<>+0(SB), Y0, Y0
+	VCMPPS       $0x11, table5<>+0(SB), Y0, Y0
 	VANDNPS      Y1, Y0, Y1
 	VMOVUPS      Y1, 96(DX)
 	ADDQ         $0x00000080, AX
@@ -51107,10 +63976,10 @@ act3_by1:
 	VMULPS       Y2, Y0, Y2
 	VBROADCASTSS constant8<>+0(SB), Y3
 	VADDPS       Y3, Y2, Y2
-	VCMPPS       $0x1e, table2<>+0(SB), Y0, Y3
-	VBLENDVPS    Y3, table3<>+0(SB), Y2, Y2
+	VCMPPS       $0x1e, table3<>+0(SB), Y0, Y3
+	VBLENDVPS    Y3, table4<>+0(SB), Y2, Y2
 	VMULPS       Y2, Y1, Y1
-	VCMPPS       $0x11, table4<>+0(SB), Y0, Y0
+	VCMPPS       $0x11, table5<>+0(SB), Y0, Y0
 	VANDNPS      Y1, Y0, Y1
 	VMOVUPS      Y1, (DX)
 	ADDQ         $0x00000020, AX
@@ -51132,10 +64001,10 @@ act3_by1_end:
 	VMULPS       Y3, Y1, Y3
 	VBROADCASTSS constant8<>+0(SB), Y4
 	VADDPS       Y4, Y3, Y3
-	VCMPPS       $0x1e, table2<>+0(SB), Y1, Y4
-	VBLENDVPS    Y4, table3<>+0(SB), Y3, Y3
+	VCMPPS       $0x1e, table3<>+0(SB), Y1, Y4
+	VBLENDVPS    Y4, table4<>+0(SB), Y3, Y3
 	VMULPS       Y3, Y2, Y2
-	VCMPPS       $0x11, table4<>+0(SB), Y1, Y1
+	VCMPPS       $0x11, table5<>+0(SB), Y1, Y1
 	VANDNPS      Y2, Y1, Y2
 	VMASKMOVPS   Y2, Y0, (DX)
 
@@ -51156,36 +64025,36 @@ act4_by4:
 	VMOVUPS      (CX), Y1
 	VBROADCASTSS constant2<>+0(SB), Y2
 	VMULPS       Y2, Y1, Y1
-	VCMPPS       $0x1e, table4<>+0(SB), Y0, Y2
+	VCMPPS       $0x1e, table5<>+0(SB), Y0, Y2
 	VANDPS       Y2, Y1, Y1
-	VCMPPS       $0x11, table2<>+0(SB), Y0, Y0
+	VCMPPS       $0x11, table3<>+0(SB), Y0, Y0
 	VANDPS       Y0, Y1, Y1
 	VMOVUPS      Y1, (DX)
 	VMOVUPS      32(AX), Y0
 	VMOVUPS      32(CX), Y1
 	VBROADCASTSS constant2<>+0(SB), Y2
 	VMULPS       Y2, Y1, Y1
-	VCMPPS       $0x1e, table4<>+0(SB), Y0, Y2
+	VCMPPS       $0x1e, table5<>+0(SB), Y0, Y2
 	VANDPS       Y2, Y1, Y1
-	VCMPPS       $0x11, table2<>+0(SB), Y0, Y0
+	VCMPPS       $0x11, table3<>+0(SB), Y0, Y0
 	VANDPS       Y0, Y1, Y1
 	VMOVUPS      Y1, 32(DX)
 	VMOVUPS      64(AX), Y0
 	VMOVUPS      64(CX), Y1
 	VBROADCASTSS constant2<>+0(SB), Y2
 	VMULPS       Y2, Y1, Y1
-	VCMPPS       $0x1e, table4<>+0(SB), Y0, Y2
+	VCMPPS       $0x1e, table5<>+0(SB), Y0, Y2
 	VANDPS       Y2, Y1, Y1
-	VCMPPS       $0x11, table2<>+0(SB), Y0, Y0
+	VCMPPS       $0x11, table3<>+0(SB), Y0, Y0
 	VANDPS       Y0, Y1, Y1
 	VMOVUPS      Y1, 64(DX)
 	VMOVUPS      96(AX), Y0
 	VMOVUPS      96(CX), Y1
 	VBROADCASTSS constant2<>+0(SB), Y2
 	VMULPS       Y2, Y1, Y1
-	VCMPPS       $0x1e, table4<>+0(SB), Y0, Y2
+	VCMPPS       $0x1e, table5<>+0(SB), Y0, Y2
 	VANDPS       Y2, Y1, Y1
-	VCMPPS       $0x11, table2<>+0(SB), Y0, Y0
+	VCMPPS       $0x11, table3<>+0(SB), Y0, Y0
 	VANDPS       Y0, Y1, Y1
 	VMOVUPS      Y1, 96(DX)
 	ADDQ         $0x00000080, AX
@@ -51202,9 +64071,9 @@ act4_by1:
 	VMOVUPS      (CX), Y1
 	VBROADCASTSS constant2<>+0(SB), Y2
 	VMULPS       Y2, Y1, Y1
-	VCMPPS       $0x1e, table4<>+0(SB), Y0, Y2
+	VCMPPS       $0x1e, table5<>+0(SB), Y0, Y2
 	VANDPS       Y2, Y1, Y1
-	VCMPPS       $0x11, table2<>+0(SB), Y0, Y0
+	VCMPPS       $0x11, table3<>+0(SB), Y0, Y0
 	VANDPS       Y0, Y1, Y1
 	VMOVUPS      Y1, (DX)
 	ADDQ         $0x00000020, AX
@@ -51224,9 +64093,9 @@ act4_by1_end:
 	VMASKMOVPS   (CX), Y0, Y2
 	VBROADCASTSS constant2<>+0(SB), Y3
 	VMULPS       Y3, Y2, Y2
-	VCMPPS       $0x1e, table4<>+0(SB), Y1, Y3
+	VCMPPS       $0x1e, table5<>+0(SB), Y1, Y3
 	VANDPS       Y3, Y2, Y2
-	VCMPPS       $0x11, table2<>+0(SB), Y1, Y1
+	VCMPPS       $0x11, table3<>+0(SB), Y1, Y1
 	VANDPS       Y1, Y2, Y2
 	VMASKMOVPS   Y2, Y0, (DX)
 
@@ -51234,25 +64103,25 @@ act4_end:
 	VZEROUPPER
 	RET
 
-DATA table0<>+0(SB)/4, $0x00000000
-DATA table0<>+4(SB)/4, $0x00000000
-DATA table0<>+8(SB)/4, $0x00000000
-DATA table0<>+12(SB)/4, $0x00000000
-DATA table0<>+16(SB)/4, $0x00000000
-DATA table0<>+20(SB)/4, $0x00000000
-DATA table0<>+24(SB)/4, $0x00000000
-DATA table0<>+28(SB)/4, $0x00000000
-GLOBL table0<>(SB), RODATA|NOPTR, $32
-
-DATA table1<>+0(SB)/4, $0x40c00000
-DATA table1<>+4(SB)/4, $0x40c00000
-DATA table1<>+8(SB)/4, $0x40c00000
-DATA table1<>+12(SB)/4, $0x40c00000
-DATA table1<>+16(SB)/4, $0x40c00000
-DATA table1<>+20(SB)/4, $0x40c00000
-DATA table1<>+24(SB)/4, $0x40c00000
-DATA table1<>+28(SB)/4, $0x40c00000
+DATA table1<>+0(SB)/4, $0x00000000
+DATA table1<>+4(SB)/4, $0x00000000
+DATA table1<>+8(SB)/4, $0x00000000
+DATA table1<>+12(SB)/4, $0x00000000
+DATA table1<>+16(SB)/4, $0x00000000
+DATA table1<>+20(SB)/4, $0x00000000
+DATA table1<>+24(SB)/4, $0x00000000
+DATA table1<>+28(SB)/4, $0x00000000
 GLOBL table1<>(SB), RODATA|NOPTR, $32
+
+DATA table2<>+0(SB)/4, $0x40c00000
+DATA table2<>+4(SB)/4, $0x40c00000
+DATA table2<>+8(SB)/4, $0x40c00000
+DATA table2<>+12(SB)/4, $0x40c00000
+DATA table2<>+16(SB)/4, $0x40c00000
+DATA table2<>+20(SB)/4, $0x40c00000
+DATA table2<>+24(SB)/4, $0x40c00000
+DATA table2<>+28(SB)/4, $0x40c00000
+GLOBL table2<>(SB), RODATA|NOPTR, $32
 
 DATA constant7<>+0(SB)/4, $(0.33333334)
 GLOBL constant7<>(SB), RODATA|NOPTR, $4
@@ -51260,35 +64129,35 @@ GLOBL constant7<>(SB), RODATA|NOPTR, $4
 DATA constant8<>+0(SB)/4, $(0.5)
 GLOBL constant8<>(SB), RODATA|NOPTR, $4
 
-DATA table2<>+0(SB)/4, $0x40400000
-DATA table2<>+4(SB)/4, $0x40400000
-DATA table2<>+8(SB)/4, $0x40400000
-DATA table2<>+12(SB)/4, $0x40400000
-DATA table2<>+16(SB)/4, $0x40400000
-DATA table2<>+20(SB)/4, $0x40400000
-DATA table2<>+24(SB)/4, $0x40400000
-DATA table2<>+28(SB)/4, $0x40400000
-GLOBL table2<>(SB), RODATA|NOPTR, $32
-
-DATA table3<>+0(SB)/4, $0x3f800000
-DATA table3<>+4(SB)/4, $0x3f800000
-DATA table3<>+8(SB)/4, $0x3f800000
-DATA table3<>+12(SB)/4, $0x3f800000
-DATA table3<>+16(SB)/4, $0x3f800000
-DATA table3<>+20(SB)/4, $0x3f800000
-DATA table3<>+24(SB)/4, $0x3f800000
-DATA table3<>+28(SB)/4, $0x3f800000
+DATA table3<>+0(SB)/4, $0x40400000
+DATA table3<>+4(SB)/4, $0x40400000
+DATA table3<>+8(SB)/4, $0x40400000
+DATA table3<>+12(SB)/4, $0x40400000
+DATA table3<>+16(SB)/4, $0x40400000
+DATA table3<>+20(SB)/4, $0x40400000
+DATA table3<>+24(SB)/4, $0x40400000
+DATA table3<>+28(SB)/4, $0x40400000
 GLOBL table3<>(SB), RODATA|NOPTR, $32
 
-DATA table4<>+0(SB)/4, $0xc0400000
-DATA table4<>+4(SB)/4, $0xc0400000
-DATA table4<>+8(SB)/4, $0xc0400000
-DATA table4<>+12(SB)/4, $0xc0400000
-DATA table4<>+16(SB)/4, $0xc0400000
-DATA table4<>+20(SB)/4, $0xc0400000
-DATA table4<>+24(SB)/4, $0xc0400000
-DATA table4<>+28(SB)/4, $0xc0400000
+DATA table4<>+0(SB)/4, $0x3f800000
+DATA table4<>+4(SB)/4, $0x3f800000
+DATA table4<>+8(SB)/4, $0x3f800000
+DATA table4<>+12(SB)/4, $0x3f800000
+DATA table4<>+16(SB)/4, $0x3f800000
+DATA table4<>+20(SB)/4, $0x3f800000
+DATA table4<>+24(SB)/4, $0x3f800000
+DATA table4<>+28(SB)/4, $0x3f800000
 GLOBL table4<>(SB), RODATA|NOPTR, $32
+
+DATA table5<>+0(SB)/4, $0xc0400000
+DATA table5<>+4(SB)/4, $0xc0400000
+DATA table5<>+8(SB)/4, $0xc0400000
+DATA table5<>+12(SB)/4, $0xc0400000
+DATA table5<>+16(SB)/4, $0xc0400000
+DATA table5<>+20(SB)/4, $0xc0400000
+DATA table5<>+24(SB)/4, $0xc0400000
+DATA table5<>+28(SB)/4, $0xc0400000
+GLOBL table5<>(SB), RODATA|NOPTR, $32
 
 // func normSumsAVX2(rows int, n int, stride int, x []float32, s *float32)
 // Requires: AVX, FMA3
@@ -52208,7 +65077,7 @@ act1_rows4_by8_channels:
 	VSUBPS       Y0, Y1, Y1
 	VMOVUPS      64(R9), Y2
 	VFMADD231PS  32(R9), Y1, Y2
-	VCMPPS       $0x1e, table0<>+0(SB), Y2, Y2
+	VCMPPS       $0x1e, table1<>+0(SB), Y2, Y2
 	VANDPS       (DX), Y2, Y2
 	VMOVUPS      Y2, (BX)
 	VMULPS       Y2, Y1, Y1
@@ -52216,7 +65085,7 @@ act1_rows4_by8_channels:
 	VSUBPS       Y0, Y3, Y3
 	VMOVUPS      64(R9), Y4
 	VFMADD231PS  32(R9), Y3, Y4
-	VCMPPS       $0x1e, table0<>+0(SB), Y4, Y4
+	VCMPPS       $0x1e, table1<>+0(SB), Y4, Y4
 	VANDPS       (DX)(AX*1), Y4, Y4
 	VMOVUPS      Y4, (BX)(AX*1)
 	VFMADD231PS  Y4, Y3, Y1
@@ -52225,7 +65094,7 @@ act1_rows4_by8_channels:
 	VSUBPS       Y0, Y3, Y3
 	VMOVUPS      64(R9), Y4
 	VFMADD231PS  32(R9), Y3, Y4
-	VCMPPS       $0x1e, table0<>+0(SB), Y4, Y4
+	VCMPPS       $0x1e, table1<>+0(SB), Y4, Y4
 	VANDPS       (DX)(AX*2), Y4, Y4
 	VMOVUPS      Y4, (BX)(AX*2)
 	VFMADD231PS  Y4, Y3, Y1
@@ -52233,7 +65102,7 @@ act1_rows4_by8_channels:
 	VSUBPS       Y0, Y3, Y3
 	VMOVUPS      64(R9), Y0
 	VFMADD231PS  32(R9), Y3, Y0
-	VCMPPS       $0x1e, table0<>+0(SB), Y0, Y0
+	VCMPPS       $0x1e, table1<>+0(SB), Y0, Y0
 	VANDPS       (DX)(R8*1), Y0, Y0
 	VMOVUPS      Y0, (BX)(R8*1)
 	VFMADD231PS  Y0, Y3, Y1
@@ -52273,7 +65142,7 @@ act1_rows4_by8_end:
 	VMOVUPS      64(R9), Y3
 	VFMADD231PS  32(R9), Y2, Y3
 	VMASKMOVPS   (DX), Y0, Y4
-	VCMPPS       $0x1e, table0<>+0(SB), Y3, Y3
+	VCMPPS       $0x1e, table1<>+0(SB), Y3, Y3
 	VANDPS       Y3, Y4, Y4
 	VMASKMOVPS   Y4, Y0, (BX)
 	VMULPS       Y4, Y2, Y2
@@ -52282,7 +65151,7 @@ act1_rows4_by8_end:
 	VMOVUPS      64(R9), Y5
 	VFMADD231PS  32(R9), Y3, Y5
 	VMASKMOVPS   (DX)(AX*1), Y0, Y6
-	VCMPPS       $0x1e, table0<>+0(SB), Y5, Y5
+	VCMPPS       $0x1e, table1<>+0(SB), Y5, Y5
 	VANDPS       Y5, Y6, Y6
 	VMASKMOVPS   Y6, Y0, (BX)(AX*1)
 	VFMADD231PS  Y6, Y3, Y2
@@ -52292,7 +65161,7 @@ act1_rows4_by8_end:
 	VMOVUPS      64(R9), Y5
 	VFMADD231PS  32(R9), Y3, Y5
 	VMASKMOVPS   (DX)(AX*2), Y0, Y6
-	VCMPPS       $0x1e, table0<>+0(SB), Y5, Y5
+	VCMPPS       $0x1e, table1<>+0(SB), Y5, Y5
 	VANDPS       Y5, Y6, Y6
 	VMASKMOVPS   Y6, Y0, (BX)(AX*2)
 	VFMADD231PS  Y6, Y3, Y2
@@ -52301,7 +65170,7 @@ act1_rows4_by8_end:
 	VMOVUPS      64(R9), Y1
 	VFMADD231PS  32(R9), Y3, Y1
 	VMASKMOVPS   (DX)(R8*1), Y0, Y5
-	VCMPPS       $0x1e, table0<>+0(SB), Y1, Y1
+	VCMPPS       $0x1e, table1<>+0(SB), Y1, Y1
 	VANDPS       Y1, Y5, Y5
 	VMASKMOVPS   Y5, Y0, (BX)(R8*1)
 	VFMADD231PS  Y5, Y3, Y2
@@ -52353,7 +65222,7 @@ act1_rows1_by8_channels:
 	VSUBPS       Y0, Y1, Y1
 	VMOVUPS      64(R8), Y0
 	VFMADD231PS  32(R8), Y1, Y0
-	VCMPPS       $0x1e, table0<>+0(SB), Y0, Y0
+	VCMPPS       $0x1e, table1<>+0(SB), Y0, Y0
 	VANDPS       (DX), Y0, Y0
 	VMOVUPS      Y0, (BX)
 	VMULPS       Y0, Y1, Y1
@@ -52391,7 +65260,7 @@ act1_rows1_by8_end:
 	VMOVUPS      64(R8), Y1
 	VFMADD231PS  32(R8), Y2, Y1
 	VMASKMOVPS   (DX), Y0, Y3
-	VCMPPS       $0x1e, table0<>+0(SB), Y1, Y1
+	VCMPPS       $0x1e, table1<>+0(SB), Y1, Y1
 	VANDPS       Y1, Y3, Y3
 	VMASKMOVPS   Y3, Y0, (BX)
 	VMULPS       Y3, Y2, Y0
@@ -52430,7 +65299,7 @@ act1_rows1_end:
 	RET
 
 act2_begin:
-	VMOVUPS table5<>+0(SB), Y0
+	VMOVUPS table6<>+0(SB), Y0
 	MOVQ    stride+16(FP), AX
 	SHLQ    $0x02, AX
 	MOVQ    x_base+24(FP), CX
@@ -52457,7 +65326,7 @@ act2_rows4_by8_channels:
 
 	// As integers: 0 < v < 6 where 2^31 - v > 2^31 - 6, which wraps around for v <= 0.
 	VPSUBD      Y3, Y0, Y3
-	VPCMPGTD    table6<>+0(SB), Y3, Y3
+	VPCMPGTD    table7<>+0(SB), Y3, Y3
 	VANDPS      (DX), Y3, Y3
 	VMOVUPS     Y3, (BX)
 	VMULPS      Y3, Y2, Y2
@@ -52468,7 +65337,7 @@ act2_rows4_by8_channels:
 
 	// As integers: 0 < v < 6 where 2^31 - v > 2^31 - 6, which wraps around for v <= 0.
 	VPSUBD      Y5, Y0, Y5
-	VPCMPGTD    table6<>+0(SB), Y5, Y5
+	VPCMPGTD    table7<>+0(SB), Y5, Y5
 	VANDPS      (DX)(AX*1), Y5, Y5
 	VMOVUPS     Y5, (BX)(AX*1)
 	VFMADD231PS Y5, Y4, Y2
@@ -52480,7 +65349,7 @@ act2_rows4_by8_channels:
 
 	// As integers: 0 < v < 6 where 2^31 - v > 2^31 - 6, which wraps around for v <= 0.
 	VPSUBD      Y5, Y0, Y5
-	VPCMPGTD    table6<>+0(SB), Y5, Y5
+	VPCMPGTD    table7<>+0(SB), Y5, Y5
 	VANDPS      (DX)(AX*2), Y5, Y5
 	VMOVUPS     Y5, (BX)(AX*2)
 	VFMADD231PS Y5, Y4, Y2
@@ -52491,7 +65360,7 @@ act2_rows4_by8_channels:
 
 	// As integers: 0 < v < 6 where 2^31 - v > 2^31 - 6, which wraps around for v <= 0.
 	VPSUBD       Y1, Y0, Y1
-	VPCMPGTD     table6<>+0(SB), Y1, Y1
+	VPCMPGTD     table7<>+0(SB), Y1, Y1
 	VANDPS       (DX)(R8*1), Y1, Y1
 	VMOVUPS      Y1, (BX)(R8*1)
 	VFMADD231PS  Y1, Y4, Y2
@@ -52531,9 +65400,9 @@ act2_rows4_by8_end:
 	VMOVUPS      64(R9), Y4
 	VFMADD231PS  32(R9), Y3, Y4
 	VMASKMOVPS   (DX), Y1, Y5
-	VCMPPS       $0x1e, table0<>+0(SB), Y4, Y6
+	VCMPPS       $0x1e, table1<>+0(SB), Y4, Y6
 	VANDPS       Y6, Y5, Y5
-	VCMPPS       $0x11, table1<>+0(SB), Y4, Y4
+	VCMPPS       $0x11, table2<>+0(SB), Y4, Y4
 	VANDPS       Y4, Y5, Y5
 	VMASKMOVPS   Y5, Y1, (BX)
 	VMULPS       Y5, Y3, Y3
@@ -52542,9 +65411,9 @@ act2_rows4_by8_end:
 	VMOVUPS      64(R9), Y6
 	VFMADD231PS  32(R9), Y4, Y6
 	VMASKMOVPS   (DX)(AX*1), Y1, Y7
-	VCMPPS       $0x1e, table0<>+0(SB), Y6, Y8
+	VCMPPS       $0x1e, table1<>+0(SB), Y6, Y8
 	VANDPS       Y8, Y7, Y7
-	VCMPPS       $0x11, table1<>+0(SB), Y6, Y6
+	VCMPPS       $0x11, table2<>+0(SB), Y6, Y6
 	VANDPS       Y6, Y7, Y7
 	VMASKMOVPS   Y7, Y1, (BX)(AX*1)
 	VFMADD231PS  Y7, Y4, Y3
@@ -52554,9 +65423,9 @@ act2_rows4_by8_end:
 	VMOVUPS      64(R9), Y6
 	VFMADD231PS  32(R9), Y4, Y6
 	VMASKMOVPS   (DX)(AX*2), Y1, Y7
-	VCMPPS       $0x1e, table0<>+0(SB), Y6, Y8
+	VCMPPS       $0x1e, table1<>+0(SB), Y6, Y8
 	VANDPS       Y8, Y7, Y7
-	VCMPPS       $0x11, table1<>+0(SB), Y6, Y6
+	VCMPPS       $0x11, table2<>+0(SB), Y6, Y6
 	VANDPS       Y6, Y7, Y7
 	VMASKMOVPS   Y7, Y1, (BX)(AX*2)
 	VFMADD231PS  Y7, Y4, Y3
@@ -52565,9 +65434,9 @@ act2_rows4_by8_end:
 	VMOVUPS      64(R9), Y2
 	VFMADD231PS  32(R9), Y4, Y2
 	VMASKMOVPS   (DX)(R8*1), Y1, Y6
-	VCMPPS       $0x1e, table0<>+0(SB), Y2, Y8
+	VCMPPS       $0x1e, table1<>+0(SB), Y2, Y8
 	VANDPS       Y8, Y6, Y6
-	VCMPPS       $0x11, table1<>+0(SB), Y2, Y2
+	VCMPPS       $0x11, table2<>+0(SB), Y2, Y2
 	VANDPS       Y2, Y6, Y6
 	VMASKMOVPS   Y6, Y1, (BX)(R8*1)
 	VFMADD231PS  Y6, Y4, Y3
@@ -52622,7 +65491,7 @@ act2_rows1_by8_channels:
 
 	// As integers: 0 < v < 6 where 2^31 - v > 2^31 - 6, which wraps around for v <= 0.
 	VPSUBD       Y1, Y0, Y1
-	VPCMPGTD     table6<>+0(SB), Y1, Y1
+	VPCMPGTD     table7<>+0(SB), Y1, Y1
 	VANDPS       (DX), Y1, Y1
 	VMOVUPS      Y1, (BX)
 	VMULPS       Y1, Y2, Y2
@@ -52660,9 +65529,9 @@ act2_rows1_by8_end:
 	VMOVUPS      64(R8), Y2
 	VFMADD231PS  32(R8), Y3, Y2
 	VMASKMOVPS   (DX), Y1, Y4
-	VCMPPS       $0x1e, table0<>+0(SB), Y2, Y5
+	VCMPPS       $0x1e, table1<>+0(SB), Y2, Y5
 	VANDPS       Y5, Y4, Y4
-	VCMPPS       $0x11, table1<>+0(SB), Y2, Y2
+	VCMPPS       $0x11, table2<>+0(SB), Y2, Y2
 	VANDPS       Y2, Y4, Y4
 	VMASKMOVPS   Y4, Y1, (BX)
 	VMULPS       Y4, Y3, Y1
@@ -52729,10 +65598,10 @@ act3_rows4_by8_channels:
 	VMULPS       Y4, Y2, Y4
 	VBROADCASTSS constant8<>+0(SB), Y5
 	VADDPS       Y5, Y4, Y4
-	VCMPPS       $0x1e, table2<>+0(SB), Y2, Y5
-	VBLENDVPS    Y5, table3<>+0(SB), Y4, Y4
+	VCMPPS       $0x1e, table3<>+0(SB), Y2, Y5
+	VBLENDVPS    Y5, table4<>+0(SB), Y4, Y4
 	VMULPS       Y4, Y3, Y3
-	VCMPPS       $0x11, table4<>+0(SB), Y2, Y2
+	VCMPPS       $0x11, table5<>+0(SB), Y2, Y2
 	VANDNPS      Y3, Y2, Y3
 	VMOVUPS      Y3, (BX)
 	VMULPS       Y3, Y1, Y1
@@ -52745,10 +65614,10 @@ act3_rows4_by8_channels:
 	VMULPS       Y6, Y4, Y6
 	VBROADCASTSS constant8<>+0(SB), Y7
 	VADDPS       Y7, Y6, Y6
-	VCMPPS       $0x1e, table2<>+0(SB), Y4, Y7
-	VBLENDVPS    Y7, table3<>+0(SB), Y6, Y6
+	VCMPPS       $0x1e, table3<>+0(SB), Y4, Y7
+	VBLENDVPS    Y7, table4<>+0(SB), Y6, Y6
 	VMULPS       Y6, Y5, Y5
-	VCMPPS       $0x11, table4<>+0(SB), Y4, Y4
+	VCMPPS       $0x11, table5<>+0(SB), Y4, Y4
 	VANDNPS      Y5, Y4, Y5
 	VMOVUPS      Y5, (BX)(AX*1)
 	VFMADD231PS  Y5, Y2, Y1
@@ -52762,10 +65631,10 @@ act3_rows4_by8_channels:
 	VMULPS       Y6, Y4, Y6
 	VBROADCASTSS constant8<>+0(SB), Y7
 	VADDPS       Y7, Y6, Y6
-	VCMPPS       $0x1e, table2<>+0(SB), Y4, Y7
-	VBLENDVPS    Y7, table3<>+0(SB), Y6, Y6
+	VCMPPS       $0x1e, table3<>+0(SB), Y4, Y7
+	VBLENDVPS    Y7, table4<>+0(SB), Y6, Y6
 	VMULPS       Y6, Y5, Y5
-	VCMPPS       $0x11, table4<>+0(SB), Y4, Y4
+	VCMPPS       $0x11, table5<>+0(SB), Y4, Y4
 	VANDNPS      Y5, Y4, Y5
 	VMOVUPS      Y5, (BX)(AX*2)
 	VFMADD231PS  Y5, Y2, Y1
@@ -52778,10 +65647,10 @@ act3_rows4_by8_channels:
 	VMULPS       Y6, Y0, Y6
 	VBROADCASTSS constant8<>+0(SB), Y7
 	VADDPS       Y7, Y6, Y6
-	VCMPPS       $0x1e, table2<>+0(SB), Y0, Y7
-	VBLENDVPS    Y7, table3<>+0(SB), Y6, Y6
+	VCMPPS       $0x1e, table3<>+0(SB), Y0, Y7
+	VBLENDVPS    Y7, table4<>+0(SB), Y6, Y6
 	VMULPS       Y6, Y4, Y4
-	VCMPPS       $0x11, table4<>+0(SB), Y0, Y0
+	VCMPPS       $0x11, table5<>+0(SB), Y0, Y0
 	VANDNPS      Y4, Y0, Y4
 	VMOVUPS      Y4, (BX)(R8*1)
 	VFMADD231PS  Y4, Y2, Y1
@@ -52825,10 +65694,10 @@ act3_rows4_by8_end:
 	VMULPS       Y5, Y3, Y5
 	VBROADCASTSS constant8<>+0(SB), Y6
 	VADDPS       Y6, Y5, Y5
-	VCMPPS       $0x1e, table2<>+0(SB), Y3, Y6
-	VBLENDVPS    Y6, table3<>+0(SB), Y5, Y5
+	VCMPPS       $0x1e, table3<>+0(SB), Y3, Y6
+	VBLENDVPS    Y6, table4<>+0(SB), Y5, Y5
 	VMULPS       Y5, Y4, Y4
-	VCMPPS       $0x11, table4<>+0(SB), Y3, Y3
+	VCMPPS       $0x11, table5<>+0(SB), Y3, Y3
 	VANDNPS      Y4, Y3, Y4
 	VMASKMOVPS   Y4, Y0, (BX)
 	VMULPS       Y4, Y2, Y2
@@ -52841,10 +65710,10 @@ act3_rows4_by8_end:
 	VMULPS       Y7, Y5, Y7
 	VBROADCASTSS constant8<>+0(SB), Y8
 	VADDPS       Y8, Y7, Y7
-	VCMPPS       $0x1e, table2<>+0(SB), Y5, Y8
-	VBLENDVPS    Y8, table3<>+0(SB), Y7, Y7
+	VCMPPS       $0x1e, table3<>+0(SB), Y5, Y8
+	VBLENDVPS    Y8, table4<>+0(SB), Y7, Y7
 	VMULPS       Y7, Y6, Y6
-	VCMPPS       $0x11, table4<>+0(SB), Y5, Y5
+	VCMPPS       $0x11, table5<>+0(SB), Y5, Y5
 	VANDNPS      Y6, Y5, Y6
 	VMASKMOVPS   Y6, Y0, (BX)(AX*1)
 	VFMADD231PS  Y6, Y3, Y2
@@ -52858,10 +65727,10 @@ act3_rows4_by8_end:
 	VMULPS       Y7, Y5, Y7
 	VBROADCASTSS constant8<>+0(SB), Y8
 	VADDPS       Y8, Y7, Y7
-	VCMPPS       $0x1e, table2<>+0(SB), Y5, Y8
-	VBLENDVPS    Y8, table3<>+0(SB), Y7, Y7
+	VCMPPS       $0x1e, table3<>+0(SB), Y5, Y8
+	VBLENDVPS    Y8, table4<>+0(SB), Y7, Y7
 	VMULPS       Y7, Y6, Y6
-	VCMPPS       $0x11, table4<>+0(SB), Y5, Y5
+	VCMPPS       $0x11, table5<>+0(SB), Y5, Y5
 	VANDNPS      Y6, Y5, Y6
 	VMASKMOVPS   Y6, Y0, (BX)(AX*2)
 	VFMADD231PS  Y6, Y3, Y2
@@ -52874,10 +65743,10 @@ act3_rows4_by8_end:
 	VMULPS       Y7, Y1, Y7
 	VBROADCASTSS constant8<>+0(SB), Y8
 	VADDPS       Y8, Y7, Y7
-	VCMPPS       $0x1e, table2<>+0(SB), Y1, Y8
-	VBLENDVPS    Y8, table3<>+0(SB), Y7, Y7
+	VCMPPS       $0x1e, table3<>+0(SB), Y1, Y8
+	VBLENDVPS    Y8, table4<>+0(SB), Y7, Y7
 	VMULPS       Y7, Y5, Y5
-	VCMPPS       $0x11, table4<>+0(SB), Y1, Y1
+	VCMPPS       $0x11, table5<>+0(SB), Y1, Y1
 	VANDNPS      Y5, Y1, Y5
 	VMASKMOVPS   Y5, Y0, (BX)(R8*1)
 	VFMADD231PS  Y5, Y3, Y2
@@ -52934,10 +65803,10 @@ act3_rows1_by8_channels:
 	VMULPS       Y3, Y0, Y3
 	VBROADCASTSS constant8<>+0(SB), Y4
 	VADDPS       Y4, Y3, Y3
-	VCMPPS       $0x1e, table2<>+0(SB), Y0, Y4
-	VBLENDVPS    Y4, table3<>+0(SB), Y3, Y3
+	VCMPPS       $0x1e, table3<>+0(SB), Y0, Y4
+	VBLENDVPS    Y4, table4<>+0(SB), Y3, Y3
 	VMULPS       Y3, Y2, Y2
-	VCMPPS       $0x11, table4<>+0(SB), Y0, Y0
+	VCMPPS       $0x11, table5<>+0(SB), Y0, Y0
 	VANDNPS      Y2, Y0, Y2
 	VMOVUPS      Y2, (BX)
 	VMULPS       Y2, Y1, Y0
@@ -52979,10 +65848,10 @@ act3_rows1_by8_end:
 	VMULPS       Y4, Y1, Y4
 	VBROADCASTSS constant8<>+0(SB), Y5
 	VADDPS       Y5, Y4, Y4
-	VCMPPS       $0x1e, table2<>+0(SB), Y1, Y5
-	VBLENDVPS    Y5, table3<>+0(SB), Y4, Y4
+	VCMPPS       $0x1e, table3<>+0(SB), Y1, Y5
+	VBLENDVPS    Y5, table4<>+0(SB), Y4, Y4
 	VMULPS       Y4, Y3, Y3
-	VCMPPS       $0x11, table4<>+0(SB), Y1, Y1
+	VCMPPS       $0x11, table5<>+0(SB), Y1, Y1
 	VANDNPS      Y3, Y1, Y3
 	VMASKMOVPS   Y3, Y0, (BX)
 	VMULPS       Y3, Y2, Y0
@@ -53047,9 +65916,9 @@ act4_rows4_by8_channels:
 	VMOVUPS      (DX), Y3
 	VBROADCASTSS constant2<>+0(SB), Y4
 	VMULPS       Y4, Y3, Y3
-	VCMPPS       $0x1e, table4<>+0(SB), Y2, Y4
+	VCMPPS       $0x1e, table5<>+0(SB), Y2, Y4
 	VANDPS       Y4, Y3, Y3
-	VCMPPS       $0x11, table2<>+0(SB), Y2, Y2
+	VCMPPS       $0x11, table3<>+0(SB), Y2, Y2
 	VANDPS       Y2, Y3, Y3
 	VMOVUPS      Y3, (BX)
 	VMULPS       Y3, Y1, Y1
@@ -53060,9 +65929,9 @@ act4_rows4_by8_channels:
 	VMOVUPS      (DX)(AX*1), Y5
 	VBROADCASTSS constant2<>+0(SB), Y6
 	VMULPS       Y6, Y5, Y5
-	VCMPPS       $0x1e, table4<>+0(SB), Y4, Y6
+	VCMPPS       $0x1e, table5<>+0(SB), Y4, Y6
 	VANDPS       Y6, Y5, Y5
-	VCMPPS       $0x11, table2<>+0(SB), Y4, Y4
+	VCMPPS       $0x11, table3<>+0(SB), Y4, Y4
 	VANDPS       Y4, Y5, Y5
 	VMOVUPS      Y5, (BX)(AX*1)
 	VFMADD231PS  Y5, Y2, Y1
@@ -53074,9 +65943,9 @@ act4_rows4_by8_channels:
 	VMOVUPS      (DX)(AX*2), Y5
 	VBROADCASTSS constant2<>+0(SB), Y6
 	VMULPS       Y6, Y5, Y5
-	VCMPPS       $0x1e, table4<>+0(SB), Y4, Y6
+	VCMPPS       $0x1e, table5<>+0(SB), Y4, Y6
 	VANDPS       Y6, Y5, Y5
-	VCMPPS       $0x11, table2<>+0(SB), Y4, Y4
+	VCMPPS       $0x11, table3<>+0(SB), Y4, Y4
 	VANDPS       Y4, Y5, Y5
 	VMOVUPS      Y5, (BX)(AX*2)
 	VFMADD231PS  Y5, Y2, Y1
@@ -53087,9 +65956,9 @@ act4_rows4_by8_channels:
 	VMOVUPS      (DX)(R8*1), Y4
 	VBROADCASTSS constant2<>+0(SB), Y6
 	VMULPS       Y6, Y4, Y4
-	VCMPPS       $0x1e, table4<>+0(SB), Y0, Y6
+	VCMPPS       $0x1e, table5<>+0(SB), Y0, Y6
 	VANDPS       Y6, Y4, Y4
-	VCMPPS       $0x11, table2<>+0(SB), Y0, Y0
+	VCMPPS       $0x11, table3<>+0(SB), Y0, Y0
 	VANDPS       Y0, Y4, Y4
 	VMOVUPS      Y4, (BX)(R8*1)
 	VFMADD231PS  Y4, Y2, Y1
@@ -53131,9 +66000,9 @@ act4_rows4_by8_end:
 	VMASKMOVPS   (DX), Y0, Y4
 	VBROADCASTSS constant2<>+0(SB), Y5
 	VMULPS       Y5, Y4, Y4
-	VCMPPS       $0x1e, table4<>+0(SB), Y3, Y5
+	VCMPPS       $0x1e, table5<>+0(SB), Y3, Y5
 	VANDPS       Y5, Y4, Y4
-	VCMPPS       $0x11, table2<>+0(SB), Y3, Y3
+	VCMPPS       $0x11, table3<>+0(SB), Y3, Y3
 	VANDPS       Y3, Y4, Y4
 	VMASKMOVPS   Y4, Y0, (BX)
 	VMULPS       Y4, Y2, Y2
@@ -53144,9 +66013,9 @@ act4_rows4_by8_end:
 	VMASKMOVPS   (DX)(AX*1), Y0, Y6
 	VBROADCASTSS constant2<>+0(SB), Y7
 	VMULPS       Y7, Y6, Y6
-	VCMPPS       $0x1e, table4<>+0(SB), Y5, Y7
+	VCMPPS       $0x1e, table5<>+0(SB), Y5, Y7
 	VANDPS       Y7, Y6, Y6
-	VCMPPS       $0x11, table2<>+0(SB), Y5, Y5
+	VCMPPS       $0x11, table3<>+0(SB), Y5, Y5
 	VANDPS       Y5, Y6, Y6
 	VMASKMOVPS   Y6, Y0, (BX)(AX*1)
 	VFMADD231PS  Y6, Y3, Y2
@@ -53158,9 +66027,9 @@ act4_rows4_by8_end:
 	VMASKMOVPS   (DX)(AX*2), Y0, Y6
 	VBROADCASTSS constant2<>+0(SB), Y7
 	VMULPS       Y7, Y6, Y6
-	VCMPPS       $0x1e, table4<>+0(SB), Y5, Y7
+	VCMPPS       $0x1e, table5<>+0(SB), Y5, Y7
 	VANDPS       Y7, Y6, Y6
-	VCMPPS       $0x11, table2<>+0(SB), Y5, Y5
+	VCMPPS       $0x11, table3<>+0(SB), Y5, Y5
 	VANDPS       Y5, Y6, Y6
 	VMASKMOVPS   Y6, Y0, (BX)(AX*2)
 	VFMADD231PS  Y6, Y3, Y2
@@ -53171,9 +66040,9 @@ act4_rows4_by8_end:
 	VMASKMOVPS   (DX)(R8*1), Y0, Y5
 	VBROADCASTSS constant2<>+0(SB), Y7
 	VMULPS       Y7, Y5, Y5
-	VCMPPS       $0x1e, table4<>+0(SB), Y1, Y7
+	VCMPPS       $0x1e, table5<>+0(SB), Y1, Y7
 	VANDPS       Y7, Y5, Y5
-	VCMPPS       $0x11, table2<>+0(SB), Y1, Y1
+	VCMPPS       $0x11, table3<>+0(SB), Y1, Y1
 	VANDPS       Y1, Y5, Y5
 	VMASKMOVPS   Y5, Y0, (BX)(R8*1)
 	VFMADD231PS  Y5, Y3, Y2
@@ -53228,9 +66097,9 @@ act4_rows1_by8_channels:
 	VMOVUPS      (DX), Y2
 	VBROADCASTSS constant2<>+0(SB), Y3
 	VMULPS       Y3, Y2, Y2
-	VCMPPS       $0x1e, table4<>+0(SB), Y0, Y3
+	VCMPPS       $0x1e, table5<>+0(SB), Y0, Y3
 	VANDPS       Y3, Y2, Y2
-	VCMPPS       $0x11, table2<>+0(SB), Y0, Y0
+	VCMPPS       $0x11, table3<>+0(SB), Y0, Y0
 	VANDPS       Y0, Y2, Y2
 	VMOVUPS      Y2, (BX)
 	VMULPS       Y2, Y1, Y0
@@ -53270,9 +66139,9 @@ act4_rows1_by8_end:
 	VMASKMOVPS   (DX), Y0, Y3
 	VBROADCASTSS constant2<>+0(SB), Y4
 	VMULPS       Y4, Y3, Y3
-	VCMPPS       $0x1e, table4<>+0(SB), Y1, Y4
+	VCMPPS       $0x1e, table5<>+0(SB), Y1, Y4
 	VANDPS       Y4, Y3, Y3
-	VCMPPS       $0x11, table2<>+0(SB), Y1, Y1
+	VCMPPS       $0x11, table3<>+0(SB), Y1, Y1
 	VANDPS       Y1, Y3, Y3
 	VMASKMOVPS   Y3, Y0, (BX)
 	VMULPS       Y3, Y2, Y0
@@ -53310,25 +66179,25 @@ act4_rows1_end:
 	VZEROUPPER
 	RET
 
-DATA table5<>+0(SB)/4, $0x80000000
-DATA table5<>+4(SB)/4, $0x80000000
-DATA table5<>+8(SB)/4, $0x80000000
-DATA table5<>+12(SB)/4, $0x80000000
-DATA table5<>+16(SB)/4, $0x80000000
-DATA table5<>+20(SB)/4, $0x80000000
-DATA table5<>+24(SB)/4, $0x80000000
-DATA table5<>+28(SB)/4, $0x80000000
-GLOBL table5<>(SB), RODATA|NOPTR, $32
-
-DATA table6<>+0(SB)/4, $0x3f400000
-DATA table6<>+4(SB)/4, $0x3f400000
-DATA table6<>+8(SB)/4, $0x3f400000
-DATA table6<>+12(SB)/4, $0x3f400000
-DATA table6<>+16(SB)/4, $0x3f400000
-DATA table6<>+20(SB)/4, $0x3f400000
-DATA table6<>+24(SB)/4, $0x3f400000
-DATA table6<>+28(SB)/4, $0x3f400000
+DATA table6<>+0(SB)/4, $0x80000000
+DATA table6<>+4(SB)/4, $0x80000000
+DATA table6<>+8(SB)/4, $0x80000000
+DATA table6<>+12(SB)/4, $0x80000000
+DATA table6<>+16(SB)/4, $0x80000000
+DATA table6<>+20(SB)/4, $0x80000000
+DATA table6<>+24(SB)/4, $0x80000000
+DATA table6<>+28(SB)/4, $0x80000000
 GLOBL table6<>(SB), RODATA|NOPTR, $32
+
+DATA table7<>+0(SB)/4, $0x3f400000
+DATA table7<>+4(SB)/4, $0x3f400000
+DATA table7<>+8(SB)/4, $0x3f400000
+DATA table7<>+12(SB)/4, $0x3f400000
+DATA table7<>+16(SB)/4, $0x3f400000
+DATA table7<>+20(SB)/4, $0x3f400000
+DATA table7<>+24(SB)/4, $0x3f400000
+DATA table7<>+28(SB)/4, $0x3f400000
+GLOBL table7<>(SB), RODATA|NOPTR, $32
 
 // func normBackwardApplyAVX2(rows int, n int, stride int, x []float32, dz []float32, s *float32, dx []float32)
 // Requires: AVX, FMA3
@@ -57328,8 +70197,8 @@ end:
 // func fromHalfAVX2(dst []float32, src []byte)
 // Requires: AVX, AVX2
 TEXT ·fromHalfAVX2(SB), NOSPLIT, $0-48
-	VBROADCASTSS table5<>+0(SB), Y0
-	VBROADCASTSS table7<>+0(SB), Y1
+	VBROADCASTSS table6<>+0(SB), Y0
+	VBROADCASTSS table8<>+0(SB), Y1
 	MOVQ         dst_base+0(FP), AX
 	MOVQ         src_base+24(FP), CX
 	MOVQ         dst_len+8(FP), DX
@@ -57356,15 +70225,15 @@ end:
 	VZEROUPPER
 	RET
 
-DATA table7<>+0(SB)/4, $0x77800000
-DATA table7<>+4(SB)/4, $0x77800000
-DATA table7<>+8(SB)/4, $0x77800000
-DATA table7<>+12(SB)/4, $0x77800000
-DATA table7<>+16(SB)/4, $0x77800000
-DATA table7<>+20(SB)/4, $0x77800000
-DATA table7<>+24(SB)/4, $0x77800000
-DATA table7<>+28(SB)/4, $0x77800000
-GLOBL table7<>(SB), RODATA|NOPTR, $32
+DATA table8<>+0(SB)/4, $0x77800000
+DATA table8<>+4(SB)/4, $0x77800000
+DATA table8<>+8(SB)/4, $0x77800000
+DATA table8<>+12(SB)/4, $0x77800000
+DATA table8<>+16(SB)/4, $0x77800000
+DATA table8<>+20(SB)/4, $0x77800000
+DATA table8<>+24(SB)/4, $0x77800000
+DATA table8<>+28(SB)/4, $0x77800000
+GLOBL table8<>(SB), RODATA|NOPTR, $32
 
 // func logsAVX2(dst []float64, src []float64, floor float64, logFloor float64)
 // Requires: AVX, AVX2
@@ -57897,7 +70766,7 @@ TEXT ·brightenAVX2(SB), NOSPLIT, $0-28
 loop:
 	VMOVUPS (AX), Y1
 	VMULPS  Y0, Y1, Y1
-	VMINPS  table3<>+0(SB), Y1, Y1
+	VMINPS  table4<>+0(SB), Y1, Y1
 	VMOVUPS Y1, (AX)
 	ADDQ    $0x00000020, AX
 	SUBQ    $0x00000008, CX
@@ -57922,8 +70791,8 @@ loop:
 	VSUBPS  Y0, Y2, Y3
 	VMULPS  Y1, Y3, Y3
 	VADDPS  Y3, Y2, Y2
-	VMAXPS  table0<>+0(SB), Y2, Y2
-	VMINPS  table3<>+0(SB), Y2, Y2
+	VMAXPS  table1<>+0(SB), Y2, Y2
+	VMINPS  table4<>+0(SB), Y2, Y2
 	VMOVUPS Y2, (AX)
 	ADDQ    $0x00000020, AX
 	SUBQ    $0x00000008, CX
@@ -57957,27 +70826,27 @@ loop:
 	VMOVUPS  rotations<>+8(SB), Y2
 	VPERMPS  Y1, Y2, Y1
 	VXORPS   Y2, Y2, Y2
-	VMULPS   table8<>+0(SB), Y4, Y3
+	VMULPS   table9<>+0(SB), Y4, Y3
 	VADDPS   Y3, Y2, Y2
-	VMULPS   table9<>+0(SB), Y5, Y3
+	VMULPS   table10<>+0(SB), Y5, Y3
 	VADDPS   Y3, Y2, Y2
-	VMULPS   table10<>+0(SB), Y1, Y3
+	VMULPS   table11<>+0(SB), Y1, Y3
 	VADDPS   Y3, Y2, Y2
 	VSUBPS   Y2, Y4, Y3
 	VMULPS   Y0, Y3, Y3
 	VADDPS   Y3, Y4, Y4
-	VMAXPS   table0<>+0(SB), Y4, Y4
-	VMINPS   table3<>+0(SB), Y4, Y4
+	VMAXPS   table1<>+0(SB), Y4, Y4
+	VMINPS   table4<>+0(SB), Y4, Y4
 	VSUBPS   Y2, Y5, Y3
 	VMULPS   Y0, Y3, Y3
 	VADDPS   Y3, Y5, Y5
-	VMAXPS   table0<>+0(SB), Y5, Y5
-	VMINPS   table3<>+0(SB), Y5, Y5
+	VMAXPS   table1<>+0(SB), Y5, Y5
+	VMINPS   table4<>+0(SB), Y5, Y5
 	VSUBPS   Y2, Y1, Y2
 	VMULPS   Y0, Y2, Y2
 	VADDPS   Y2, Y1, Y1
-	VMAXPS   table0<>+0(SB), Y1, Y1
-	VMINPS   table3<>+0(SB), Y1, Y1
+	VMAXPS   table1<>+0(SB), Y1, Y1
+	VMINPS   table4<>+0(SB), Y1, Y1
 	VMOVUPS  rotations<>+28(SB), Y2
 	VPERMPS  Y5, Y2, Y5
 	VMOVUPS  rotations<>+24(SB), Y2
@@ -57999,35 +70868,35 @@ end:
 	VZEROUPPER
 	RET
 
-DATA table8<>+0(SB)/4, $0x3e99096c
-DATA table8<>+4(SB)/4, $0x3e99096c
-DATA table8<>+8(SB)/4, $0x3e99096c
-DATA table8<>+12(SB)/4, $0x3e99096c
-DATA table8<>+16(SB)/4, $0x3e99096c
-DATA table8<>+20(SB)/4, $0x3e99096c
-DATA table8<>+24(SB)/4, $0x3e99096c
-DATA table8<>+28(SB)/4, $0x3e99096c
-GLOBL table8<>(SB), RODATA|NOPTR, $32
-
-DATA table9<>+0(SB)/4, $0x3f1645a2
-DATA table9<>+4(SB)/4, $0x3f1645a2
-DATA table9<>+8(SB)/4, $0x3f1645a2
-DATA table9<>+12(SB)/4, $0x3f1645a2
-DATA table9<>+16(SB)/4, $0x3f1645a2
-DATA table9<>+20(SB)/4, $0x3f1645a2
-DATA table9<>+24(SB)/4, $0x3f1645a2
-DATA table9<>+28(SB)/4, $0x3f1645a2
+DATA table9<>+0(SB)/4, $0x3e99096c
+DATA table9<>+4(SB)/4, $0x3e99096c
+DATA table9<>+8(SB)/4, $0x3e99096c
+DATA table9<>+12(SB)/4, $0x3e99096c
+DATA table9<>+16(SB)/4, $0x3e99096c
+DATA table9<>+20(SB)/4, $0x3e99096c
+DATA table9<>+24(SB)/4, $0x3e99096c
+DATA table9<>+28(SB)/4, $0x3e99096c
 GLOBL table9<>(SB), RODATA|NOPTR, $32
 
-DATA table10<>+0(SB)/4, $0x3de978d5
-DATA table10<>+4(SB)/4, $0x3de978d5
-DATA table10<>+8(SB)/4, $0x3de978d5
-DATA table10<>+12(SB)/4, $0x3de978d5
-DATA table10<>+16(SB)/4, $0x3de978d5
-DATA table10<>+20(SB)/4, $0x3de978d5
-DATA table10<>+24(SB)/4, $0x3de978d5
-DATA table10<>+28(SB)/4, $0x3de978d5
+DATA table10<>+0(SB)/4, $0x3f1645a2
+DATA table10<>+4(SB)/4, $0x3f1645a2
+DATA table10<>+8(SB)/4, $0x3f1645a2
+DATA table10<>+12(SB)/4, $0x3f1645a2
+DATA table10<>+16(SB)/4, $0x3f1645a2
+DATA table10<>+20(SB)/4, $0x3f1645a2
+DATA table10<>+24(SB)/4, $0x3f1645a2
+DATA table10<>+28(SB)/4, $0x3f1645a2
 GLOBL table10<>(SB), RODATA|NOPTR, $32
+
+DATA table11<>+0(SB)/4, $0x3de978d5
+DATA table11<>+4(SB)/4, $0x3de978d5
+DATA table11<>+8(SB)/4, $0x3de978d5
+DATA table11<>+12(SB)/4, $0x3de978d5
+DATA table11<>+16(SB)/4, $0x3de978d5
+DATA table11<>+20(SB)/4, $0x3de978d5
+DATA table11<>+24(SB)/4, $0x3de978d5
+DATA table11<>+28(SB)/4, $0x3de978d5
+GLOBL table11<>(SB), RODATA|NOPTR, $32
 
 // func turnHueAVX2(v []float32, sixths float64)
 // Requires: AVX, AVX2
@@ -58064,11 +70933,11 @@ loop:
 	VCMPPS       $0x15, Y9, Y7, Y11
 	VSUBPS       Y6, Y3, Y12
 	VBLENDVPS    Y11, Y12, Y4, Y4
-	VBLENDVPS    Y11, table11<>+0(SB), Y10, Y10
+	VBLENDVPS    Y11, table12<>+0(SB), Y10, Y10
 	VCMPPS       $0x15, Y9, Y6, Y6
 	VSUBPS       Y3, Y7, Y3
 	VBLENDVPS    Y6, Y3, Y4, Y4
-	VBLENDVPS    Y6, table0<>+0(SB), Y10, Y10
+	VBLENDVPS    Y6, table1<>+0(SB), Y10, Y10
 	VDIVPS       Y8, Y4, Y4
 	VADDPS       Y10, Y4, Y4
 	VEXTRACTF128 $0x00, Y4, X3
@@ -58108,8 +70977,8 @@ loop:
 	VSUBPD       Y7, Y1, Y7
 	VCVTPD2PSY   Y7, X7
 	VINSERTF128  $0x01, X7, Y6, Y6
-	VMAXPS       table0<>+0(SB), Y6, Y6
-	VMINPS       table3<>+0(SB), Y6, Y6
+	VMAXPS       table1<>+0(SB), Y6, Y6
+	VMINPS       table4<>+0(SB), Y6, Y6
 	VMULPS       Y8, Y6, Y6
 	VADDPS       Y5, Y6, Y6
 	VSUBPD       quad1<>+0(SB), Y3, Y7
@@ -58125,8 +70994,8 @@ loop:
 	VSUBPD       Y9, Y1, Y9
 	VCVTPD2PSY   Y9, X9
 	VINSERTF128  $0x01, X9, Y7, Y7
-	VMAXPS       table0<>+0(SB), Y7, Y7
-	VMINPS       table3<>+0(SB), Y7, Y7
+	VMAXPS       table1<>+0(SB), Y7, Y7
+	VMINPS       table4<>+0(SB), Y7, Y7
 	VMULPS       Y8, Y7, Y7
 	VADDPS       Y5, Y7, Y7
 	VSUBPD       quad42<>+0(SB), Y3, Y3
@@ -58142,8 +71011,8 @@ loop:
 	VSUBPD       Y4, Y1, Y4
 	VCVTPD2PSY   Y4, X4
 	VINSERTF128  $0x01, X4, Y3, Y3
-	VMAXPS       table0<>+0(SB), Y3, Y3
-	VMINPS       table3<>+0(SB), Y3, Y3
+	VMAXPS       table1<>+0(SB), Y3, Y3
+	VMINPS       table4<>+0(SB), Y3, Y3
 	VMULPS       Y8, Y3, Y3
 	VADDPS       Y5, Y3, Y3
 	VMOVUPS      rotations<>+28(SB), Y4
@@ -58173,15 +71042,15 @@ DATA quad39<>+16(SB)/8, $0x4018000000000000
 DATA quad39<>+24(SB)/8, $0x4018000000000000
 GLOBL quad39<>(SB), RODATA|NOPTR, $32
 
-DATA table11<>+0(SB)/4, $0x40000000
-DATA table11<>+4(SB)/4, $0x40000000
-DATA table11<>+8(SB)/4, $0x40000000
-DATA table11<>+12(SB)/4, $0x40000000
-DATA table11<>+16(SB)/4, $0x40000000
-DATA table11<>+20(SB)/4, $0x40000000
-DATA table11<>+24(SB)/4, $0x40000000
-DATA table11<>+28(SB)/4, $0x40000000
-GLOBL table11<>(SB), RODATA|NOPTR, $32
+DATA table12<>+0(SB)/4, $0x40000000
+DATA table12<>+4(SB)/4, $0x40000000
+DATA table12<>+8(SB)/4, $0x40000000
+DATA table12<>+12(SB)/4, $0x40000000
+DATA table12<>+16(SB)/4, $0x40000000
+DATA table12<>+20(SB)/4, $0x40000000
+DATA table12<>+24(SB)/4, $0x40000000
+DATA table12<>+28(SB)/4, $0x40000000
+GLOBL table12<>(SB), RODATA|NOPTR, $32
 
 DATA quad40<>+0(SB)/8, $0x0000000000000000
 DATA quad40<>+8(SB)/8, $0x0000000000000000

@@ -72,6 +72,23 @@ func (f *winogradForm) transform(w [3][3]float64, values []float32) {
 	}
 }
 
+// eachFilter transforms the filters w [3, 3, C, K], one after the other.
+func (f *winogradForm) eachFilter(g Conv, w []float32, keep func(c, k int, values []float32)) {
+	values := make([]float32, f.reads*f.reads)
+	for c := range g.C {
+		for k := range g.K {
+			var filter [3][3]float64
+			for r := range filter {
+				for s := range filter[r] {
+					filter[r][s] = float64(w[((r*3+s)*g.C+c)*g.K+k])
+				}
+			}
+			f.transform(filter, values)
+			keep(c, k, values)
+		}
+	}
+}
+
 // Winograd tells whether Winograd's algorithm can compute a convolution: a filter of 3 x 3 and stride 1 or 2.
 func (g Conv) Winograd() bool { return g.R == 3 && g.S == 3 && g.Stride <= 2 }
 
@@ -115,24 +132,14 @@ func PackWinograd(g Conv, w []float32) *Packed {
 	}
 	f, one := &winogradForms[g.Stride], PackedLen(g.C, g.K)
 	p := &Packed{k: g.R * g.S * g.C, n: g.K, panels: make([]float32, WinogradLen(g)), winograd: g.Stride}
-	values := make([]float32, f.reads*f.reads)
-	for c := range g.C {
-		for k := range g.K {
-			var filter [3][3]float64
-			for r := range filter {
-				for s := range filter[r] {
-					filter[r][s] = float64(w[((r*3+s)*g.C+c)*g.K+k])
-				}
-			}
-			f.transform(filter, values)
-			for _, q := range f.points {
-				for t := range q.rows * q.cols {
-					row := k/tileCols*q.rows*q.cols*g.C + t*g.C + c
-					p.panels[q.before*one+row*tileCols+k%tileCols] = values[q.first+t/q.cols*f.reads+t%q.cols]
-				}
+	f.eachFilter(g, w, func(c, k int, values []float32) {
+		for _, q := range f.points {
+			for t := range q.rows * q.cols {
+				row := k/tileCols*q.rows*q.cols*g.C + t*g.C + c
+				p.panels[q.before*one+row*tileCols+k%tileCols] = values[q.first+t/q.cols*f.reads+t%q.cols]
 			}
 		}
-	}
+	})
 	return p
 }
 
@@ -141,6 +148,7 @@ func PackWinograd(g Conv, w []float32) *Packed {
 type winograd struct {
 	Conv
 	*winogradForm
+	kernels      winogradKernels
 	oh, ow       int
 	across, tile int // tiles of a row, and of an image
 	// Values from one value of a tile to the next, and from one point to the next. One more cache line than the tiles
@@ -157,7 +165,7 @@ func (g Conv) winograd() winograd {
 	oh, ow := g.Out()
 	across := (ow + winogradStep - 1) / winogradStep
 	return winograd{
-		Conv: g, winogradForm: &winogradForms[g.Stride],
+		Conv: g, winogradForm: &winogradForms[g.Stride], kernels: winogradFloat(g.Stride),
 		oh: oh, ow: ow, across: across, tile: across * ((oh + winogradStep - 1) / winogradStep),
 	}
 }
@@ -207,18 +215,18 @@ func (w *winogradTask) part(i int, ws *Workspace) {
 }
 
 // place splits the number of a tile into its image and its first output pixel.
-func (w winograd) place(t int) (n, i, j int) {
+func (w *winograd) place(t int) (n, i, j int) {
 	at := t % w.tile
 	return t / w.tile, at / w.across * winogradStep, at % w.across * winogradStep
 }
 
 // scratch is what transforms keep meanwhile.
-func (w winograd) scratch(ws *Workspace) []float32 {
+func (w *winograd) scratch(ws *Workspace) []float32 {
 	return grow(&ws.scratch, w.reads*w.reads*tileCols)
 }
 
 // input transforms the pixels that a tile reads; those outside of the image are zeros.
-func (w winograd) input(t int, x, v []float32, ws *Workspace) {
+func (w *winograd) input(t int, x, v []float32, ws *Workspace) {
 	n, i, j := w.place(t)
 	i, j = i*w.Stride-w.Pad, j*w.Stride-w.Pad
 	image, pixels := x[n*w.H*w.W*w.C:][:w.H*w.W*w.C], []int(nil)
@@ -227,16 +235,11 @@ func (w winograd) input(t int, x, v []float32, ws *Workspace) {
 	} else {
 		pixels = w.pixels(i, j, grow(&ws.pixels, w.reads*w.reads))
 	}
-	zero := ws.zero(w.C)
-	if w.Stride == 2 {
-		winogradInput2(w.C, image, w.W*w.C, zero, pixels, v, w.inStep, w.scratch(ws))
-	} else {
-		winogradInput(w.C, image, w.W*w.C, zero, pixels, v, w.inStep, w.scratch(ws))
-	}
+	w.kernels.input(w.C, image, w.W*w.C, ws.zero(w.C), pixels, v, w.inStep, w.scratch(ws))
 }
 
 // pixels writes where the pixels of a tile lie in an image, the first of which is (i, j): -1 outside.
-func (w winograd) pixels(i, j int, offsets []int) []int {
+func (w *winograd) pixels(i, j int, offsets []int) []int {
 	for r := range w.reads {
 		row := offsets[r*w.reads:][:w.reads]
 		for s := range row {
@@ -250,7 +253,7 @@ func (w winograd) pixels(i, j int, offsets []int) []int {
 }
 
 // multiply computes, for each point, the product of its tiles with its filters, of which the next are fetched meanwhile.
-func (w winograd) multiply(count int, in, panels, out []float32, ws *Workspace) {
+func (w *winograd) multiply(count int, in, panels, out []float32, ws *Workspace) {
 	tiles := (count + tileRows - 1) / tileRows
 	outputs := grow(&ws.outputs, tiles*tileRows)
 	for t := range outputs {
@@ -258,7 +261,7 @@ func (w winograd) multiply(count int, in, panels, out []float32, ws *Workspace) 
 			outputs[t] = -1
 		}
 	}
-	zero, waste := ws.zero(max(w.C, w.K, maxPanels*tileCols)), ws.waste()
+	zero := ws.zero(max(w.C, w.K, maxPanels*tileCols))
 	one, step := PackedLen(w.C, w.K), productPanels()*tileCols
 	var rows, cols int
 	for i, p := range w.points {
@@ -271,14 +274,13 @@ func (w winograd) multiply(count int, in, panels, out []float32, ws *Workspace) 
 			cols := min(step, w.K-j)
 			at, next := p.before*one+j*taps*w.C, p.before*one+(j+panelsOf(cols)*tileCols)*taps*w.C
 			ahead := panels[next:min(next+taps*w.C*step, len(panels))]
-			multiplyRows(tiles, taps, w.C, in[p.first*w.inStep:], zero, ws.offsets, panels[at:], zero, nil,
-				out[i*w.outStep+j:], waste, outputs, cols, Identity, ahead)
+			w.kernels.multiply(tiles, taps, w.C, in[p.first*w.inStep:], zero, panels[at:], out[i*w.outStep+j:], cols, ahead, ws)
 		}
 	}
 }
 
 // table writes where the values of a point lie, [tile][value][row of tile], from its first one.
-func (w winograd) table(count, tiles int, p winogradPoint, ws *Workspace) {
+func (w *winograd) table(count, tiles int, p winogradPoint, ws *Workspace) {
 	taps := p.rows * p.cols
 	offsets := grow(&ws.offsets, tiles*taps*tileRows)
 	for i := range offsets {
@@ -291,7 +293,7 @@ func (w winograd) table(count, tiles int, p winogradPoint, ws *Workspace) {
 }
 
 // output transforms a tile of products to the pixels that lie within the map.
-func (w winograd) output(t int, m []float32, e follow, y []float32, ws *Workspace) {
+func (w *winograd) output(t int, m []float32, e follow, y []float32, ws *Workspace) {
 	n, i, j := w.place(t)
 	row, at := w.ow*w.K, ((n*w.oh+i)*w.ow+j)*w.K
 	h, v := min(winogradStep, w.oh-i), min(winogradStep, w.ow-j)*w.K
@@ -300,7 +302,7 @@ func (w winograd) output(t int, m []float32, e follow, y []float32, ws *Workspac
 		if e.old != nil {
 			old = e.old[at:]
 		}
-		w.transformBack(m, e, old, y[at:], row, ws)
+		w.kernels.output(n, w.K, m, w.outStep, e.shift, old, y[at:], row, e.act, w.scratch(ws))
 		return
 	}
 	const wide = winogradStep
@@ -313,16 +315,38 @@ func (w winograd) output(t int, m []float32, e follow, y []float32, ws *Workspac
 			copy(patch[r*wide*w.K:][:v], e.old[at+r*row:])
 		}
 	}
-	w.transformBack(m, e, old, patch, wide*w.K, ws)
+	w.kernels.output(n, w.K, m, w.outStep, e.shift, old, patch, wide*w.K, e.act, w.scratch(ws))
 	for r := range h {
 		copy(y[at+r*row:][:v], patch[r*wide*w.K:])
 	}
 }
 
-func (w winograd) transformBack(m []float32, e follow, old, y []float32, row int, ws *Workspace) {
-	if w.Stride == 2 {
-		winogradOutput2(w.K, m, w.outStep, e.shift, old, y, row, e.act, w.scratch(ws))
+// winogradKernels are winogradInput, multiplyRows with the workspace's tables, and winogradOutput, for one kind of numbers.
+type winogradKernels interface {
+	input(c int, x []float32, row int, zero []float32, pixels []int, v []float32, step int, scratch []float32)
+	multiply(tiles, taps, depth int, x, zero, panels, y []float32, cols int, ahead []float32, ws *Workspace)
+	output(image, k int, m []float32, step int, shift, old, y []float32, row int, act Activation, scratch []float32)
+}
+
+// winogradFloat are the kernels of float32 for a stride.
+type winogradFloat uint8
+
+func (stride winogradFloat) input(c int, x []float32, row int, zero []float32, pixels []int, v []float32, step int, scratch []float32) {
+	if stride == 2 {
+		winogradInput2(c, x, row, zero, pixels, v, step, scratch)
 	} else {
-		winogradOutput(w.K, m, w.outStep, e.shift, old, y, row, e.act, w.scratch(ws))
+		winogradInput(c, x, row, zero, pixels, v, step, scratch)
+	}
+}
+
+func (winogradFloat) multiply(tiles, taps, depth int, x, zero, panels, y []float32, cols int, ahead []float32, ws *Workspace) {
+	multiplyRows(tiles, taps, depth, x, zero, ws.offsets, panels, zero, nil, y, ws.waste(), ws.outputs, cols, Identity, ahead)
+}
+
+func (stride winogradFloat) output(_, k int, m []float32, step int, shift, old, y []float32, row int, act Activation, scratch []float32) {
+	if stride == 2 {
+		winogradOutput2(k, m, step, shift, old, y, row, act, scratch)
+	} else {
+		winogradOutput(k, m, step, shift, old, y, row, act, scratch)
 	}
 }

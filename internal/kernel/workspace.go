@@ -36,7 +36,7 @@ type Workspace struct {
 	scratch         []float32    // a transform's own
 	runs            []run
 	kept            [][]float32 // what parts leave for their sequels
-	whole           []float32   // whole numbers: inputs, or four of them in each
+	whole           []float32   // whole numbers: inputs, or two or four of them in each
 	sums            []int32     // of whole numbers
 	exact           []float32   // the same of some of them
 	scales          []float32   // of each image's whole numbers
@@ -70,8 +70,7 @@ type Workspace struct {
 	normSums          normSumsTask
 	moments           momentsTask
 	division          division
-	roundInt8         roundInt8
-	productInt8       productInt8
+	int8              int8Tasks
 }
 
 // tabled is a block of a call.

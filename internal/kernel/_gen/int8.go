@@ -6,23 +6,31 @@ import (
 	. "github.com/mmcloughlin/avo/reg"
 )
 
-// int8Products are the functions for values of 8 bits. Four of them lie where other products have a float32.
+// int8Products are the functions for whole numbers. Four of 8 bits, or two of 16, lie where other products have a float32.
 func int8Products() {
-	multiplyInt8()
+	wide(func() {
+		multiplyWhole("multiplyInt8", "8 bits, those of x without a sign", VPDPBUSD)
+		largestBits()
+		toInt8()
+	})
+	multiplyWhole("multiplyInt8", "8 bits, those of x without a sign, with AVX-VNNI", VPDPBUSD) // see encodeVNNI
+	multiplyWhole("multiplyInt16", "16 bits", func(v ...Op) { VPADDD(result(VPMADDWD, v[0], v[1]), v[2], v[2]) })
 	largestBits()
-	toInt8()
+	toWhole()
+	wholeWinograd.transformInput()
+	wholeWinograd.transformOutput()
 }
 
-func multiplyInt8() {
-	begin("multiplyInt8",
+func multiplyWhole(name, numbers string, multiply func(...Op)) {
+	begin(name,
 		"(tiles, taps, depth int, x, zero []float32, offsets []int, panel []float32, start []int32, factors, scales, shift, old, y, "+
 			"waste []float32, outputs []int, cols int, act uint8, ahead []float32)",
-		"multiplyInt8AVX512 is multiplyRowsAVX512 for values of 8 bits, those of x without a sign. A sum of products begins with start [column], and is "+
-			"multiplied by factors [row] and scales [column] before the shift is added.")
+		name+set+" is multiplyRows"+set+" for numbers of "+numbers+". A sum of products begins with start [column], and is "+
+			"multiplied by factors [row] and scales [column] before the shift is added. Without factors it stays an int32.")
 	fetched("ahead")
 	v := productLoop{panel: AllocLocal(8), taps: AllocLocal(8), depth: AllocLocal(8), offset: true}
 	eachForm(forms(), func(t *tile) {
-		t.multiply = VPDPBUSD
+		t.multiply = multiply
 		t.expect()
 		start := pointer("start")
 		t.begin(func(part int) VecVirtual {
@@ -39,6 +47,8 @@ func multiplyInt8() {
 // scale turns sums of whole numbers into values.
 func (t *tile) scale() {
 	factors, scales, shift := pointer("factors"), pointer("scales"), pointer("shift")
+	TESTQ(factors, factors)
+	JZ(LabelRef(t.name("scaled")))
 	t.eachPart(func(part int) {
 		scale, start := vector(), vector()
 		VMOVUPS(Mem{Base: scales, Disp: 4 * t.first(part)}, scale)
@@ -53,10 +63,11 @@ func (t *tile) scale() {
 		}
 	})
 	ADDQ(U32(4*t.rows()), baseOf("factors"))
+	Label(t.name("scaled"))
 }
 
 func largestBits() {
-	begin("largestBits", "(x []float32) uint32", "largestBitsAVX512 is largestBitsGeneric.")
+	begin("largestBits", "(x []float32) uint32", "largestBits"+set+" is largestBitsGeneric.")
 	largest := zero()
 	flat("values", []string{"x"}, "x", func(l lane, at []Mem) {
 		v := vector()
@@ -65,9 +76,12 @@ func largestBits() {
 		VPADDD(v, v, v)
 		VPMAXUD(v, largest, largest)
 	})
-	upper := YMM()
-	VEXTRACTI64X4(U8(1), largest, upper)
-	VPMAXUD(largest.AsY(), upper, upper)
+	upper := largest
+	if set == avx512 {
+		upper = YMM()
+		VEXTRACTI64X4(U8(1), largest, upper)
+		VPMAXUD(largest.AsY(), upper, upper)
+	}
 	four, other := upper.AsX(), XMM()
 	VEXTRACTI128(U8(1), upper, other)
 	for _, shuffle := range []U8{0, 0b01001110, 0b10110001} {
@@ -113,5 +127,30 @@ func toInt8() {
 	JZ(LabelRef("end"))
 	step(few(left))
 	Label("end")
+	end()
+}
+
+// toWhole emits the functions that round with AVX2.
+func toWhole() {
+	sixteen := func(x Mem, factor VecVirtual) VecVirtual {
+		low := result(VCVTPS2DQ, result(VMULPS, x, factor))
+		high := result(VCVTPS2DQ, result(VMULPS, x.Offset(4*lanes), factor))
+		return result(VPERMQ, U8(0b11011000), result(VPACKSSDW, high, low))
+	}
+	begin("toInt16", "(dst []int16, x []float32, factor float32)", "toInt16AVX2 is toWhole for a multiple of 16 values.")
+	factor := broadcast(address("factor"))
+	wholeOf("x", 16, []string{"dst", "x"}, []int{2, 4}, func(at []Mem) { VMOVDQU(sixteen(at[1], factor), at[0]) })
+	end()
+
+	begin("toInt8", "(dst []uint8, x []float32, factor float32, offset uint8)", "toInt8AVX2 is toWhole for a multiple of 16 values.")
+	factor, offset := broadcast(address("factor")), YMM()
+	VMOVD(Load(Param("offset"), GP32()), offset.AsX())
+	VPBROADCASTW(offset.AsX(), offset)
+	wholeOf("x", 16, []string{"dst", "x"}, []int{1, 4}, func(at []Mem) {
+		v, high := result(VPADDW, offset, sixteen(at[1], factor)), XMM()
+		VEXTRACTI128(U8(1), v, high)
+		VPACKUSWB(high, v.AsX(), high)
+		VMOVDQU(high, at[0])
+	})
 	end()
 }

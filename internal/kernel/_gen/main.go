@@ -3,14 +3,19 @@
 // or AVX512 for Generic.
 package main
 
-import . "github.com/mmcloughlin/avo/build"
+import (
+	"flag"
+	"log"
+
+	. "github.com/mmcloughlin/avo/build"
+)
 
 func main() {
 	ConstraintExpr("amd64,!noasm")
 	makeMasks()
 	products()
 	wide(products)
-	wide(int8Products)
+	int8Products()
 	transpose()
 	touch()
 	stream()
@@ -45,6 +50,9 @@ func main() {
 	momentum()
 	pixels()
 	Generate()
+	if err := encodeVNNI(flag.Lookup("out").Value.String()); err != nil {
+		log.Fatal(err)
+	}
 }
 
 // bands are those of depthwise convolutions behind a norm.

@@ -17,12 +17,21 @@ type winogradForm struct {
 	in, points int
 	input      func(f inputFactors, d []VecVirtual) []VecVirtual
 	output     func(f outputFactors, m []VecVirtual) [winogradOut]VecVirtual
+	whole      bool // numbers, which are scaled at the end
 }
 
 // winogradForms are F(4x4, 3x3) and what winogradForms of the package says for stride 2.
 var winogradForms = []winogradForm{
-	{"", 6, 6, inputTransform, outputTransform},
-	{"2", 9, 5, phasesTransform, outputTransform2},
+	{"", 6, 6, inputTransform, outputTransform, false},
+	{"2", 9, 5, phasesTransform, outputTransform2, false},
+}
+
+// about describes a function of the form.
+func (w winogradForm) about(function string) string {
+	if w.whole {
+		return function + w.name + set + " is " + function + "Generic as wholeWinograd has it."
+	}
+	return function + w.name + set + " is " + function + w.name + "Generic."
 }
 
 // inputFactors are the constants of inputTransform.
@@ -75,7 +84,7 @@ func phasesTransform(f inputFactors, d []VecVirtual) []VecVirtual {
 func (w winogradForm) transformInput() {
 	name := "winogradInput" + w.name
 	begin(name, "(c int, x []float32, row int, zero []float32, pixels []int, v []float32, step int, scratch []float32)",
-		name+set+" is "+name+"Generic.")
+		w.about("winogradInput"))
 	pixels := pointer("pixels")
 	TESTQ(pixels, pixels)
 	JNZ(LabelRef("edge"))
@@ -221,8 +230,11 @@ func outputTransform2(f outputFactors, m []VecVirtual) [winogradOut]VecVirtual {
 
 func (w winogradForm) transformOutput() {
 	name := "winogradOutput" + w.name
-	begin(name, "(k int, m []float32, step int, shift, old, y []float32, row int, act uint8, scratch []float32)",
-		name+set+" is "+name+"Generic.")
+	scales := ""
+	if w.whole {
+		scales = ", scales []float32, factor float32"
+	}
+	begin(name, "(k int, m []float32, step int, shift, old, y []float32, row int, act uint8, scratch []float32"+scales+")", w.about("winogradOutput"))
 	eachActivation(func(l labels, a activation) {
 		m, shift, old, y := pointer("m"), pointer("shift"), pointer("old"), pointer("y")
 		col := bytes("k")
@@ -239,6 +251,9 @@ func (w winogradForm) transformOutput() {
 			ADDQ(U32(4*lanes), m)
 			ADDQ(U32(4*lanes), shift)
 			ADDQ(U32(4*lanes), y)
+			if w.whole {
+				ADDQ(U32(4*lanes), baseOf("scales"))
+			}
 			next := GP64()
 			LEAQ(Mem{Base: old, Disp: 4 * lanes}, next)
 			TESTQ(old, old)
@@ -282,6 +297,9 @@ func (w winogradForm) row(
 	l labels, v lane, a activation, f outputFactors, d []VecVirtual, shift, old, y, at, col Register,
 ) {
 	out := w.output(f, d)
+	if w.whole {
+		scaleOutputs(v, out)
+	}
 	bias := vector()
 	v.load(Mem{Base: shift}, bias)
 	for _, o := range out {
