@@ -30,12 +30,15 @@ func DepthwiseForward(g Conv, x, w, y []float32, ws *Workspace) {
 	d.run(x, w, y, nil, ws)
 }
 
-// DepthwiseForwardThen is DepthwiseForward followed by y = act(y + shift), with shift [C] or nil, which runs over each
-// row of an output image while it is in the nearest cache.
+// DepthwiseForwardThen is DepthwiseForward followed by y = act(y + shift), with shift [C] or nil, before y
+// leaves the nearest cache.
 func DepthwiseForwardThen(g Conv, x, w, shift []float32, act Activation, y []float32, ws *Workspace) {
 	const function = "DepthwiseForwardThen"
 	g.checkDepthwise(function, "x", "w", "y", x, w, y)
 	Epilogue{Shift: shift, Act: act}.check(function, g.C, 0)
+	if g.tiled(x, w, shift, act, y, ws) {
+		return
+	}
 	d := g.depthwise()
 	if shift == nil && act == Identity {
 		d.run(x, w, y, nil, ws)

@@ -13,6 +13,11 @@ func implementations() []string { return []string{generic} }
 // productPanels is how many panels of the right matrix multiplyRows and multiplyColumns are given at most.
 func productPanels() int { return 1 }
 
+// depthwiseTiles need assembly.
+type depthwiseTiles struct{}
+
+func (Conv) tiled(_, _, _ []float32, _ Activation, _ []float32, _ *Workspace) bool { return false }
+
 func sparseRow(row []element, x []float32, ld int, y []float32) { sparseRowGeneric(row, x, ld, y) }
 
 func transpose(depth int, x []float32, ld int, y []float32) {

@@ -44,6 +44,11 @@ func winogradOutput2AVX2(k int, m []float32, step int, shift []float32, old []fl
 //go:noescape
 func depthwiseRunAVX2(rows int, cols int, c int, count int, x []float32, x0 int, xRow int, xStep int, w []float32, w0 int, wRow int, wCol int, y []float32, yStep int, accumulate bool)
 
+// depthwiseTileAVX2 computes 4 or 7 neighbouring pixels of DepthwiseForwardThen, from some rows of a filter of three columns. The first input pixel lies at x0; that column and the last one are not read where they are padding.
+//
+//go:noescape
+func depthwiseTileAVX2(pixels int, stride int, rows int, c int, x []float32, x0 int, xRow int, padLeft bool, padRight bool, w []float32, shift []float32, y []float32, act uint8)
+
 // depthwiseSumsAVX2 is depthwiseSumsGeneric, but sums the pixels first and adds that to dw.
 //
 //go:noescape
@@ -88,6 +93,11 @@ func winogradOutput2AVX512(k int, m []float32, step int, shift []float32, old []
 //
 //go:noescape
 func depthwiseRunAVX512(rows int, cols int, c int, count int, x []float32, x0 int, xRow int, xStep int, w []float32, w0 int, wRow int, wCol int, y []float32, yStep int, accumulate bool)
+
+// depthwiseTileAVX512 computes 4 or 7 neighbouring pixels of DepthwiseForwardThen, from some rows of a filter of three columns. The first input pixel lies at x0; that column and the last one are not read where they are padding.
+//
+//go:noescape
+func depthwiseTileAVX512(pixels int, stride int, rows int, c int, x []float32, x0 int, xRow int, padLeft bool, padRight bool, w []float32, shift []float32, y []float32, act uint8)
 
 // depthwiseSumsAVX512 is depthwiseSumsGeneric, but sums the pixels first and adds that to dw.
 //

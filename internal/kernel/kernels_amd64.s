@@ -411,27 +411,16 @@ whole_added:
 	JNE     whole_act2
 	VXORPS  Y12, Y12, Y12
 	VMAXPS  Y0, Y12, Y0
-	VXORPS  Y12, Y12, Y12
 	VMAXPS  Y6, Y12, Y6
-	VXORPS  Y12, Y12, Y12
 	VMAXPS  Y1, Y12, Y1
-	VXORPS  Y12, Y12, Y12
 	VMAXPS  Y7, Y12, Y7
-	VXORPS  Y12, Y12, Y12
 	VMAXPS  Y2, Y12, Y2
-	VXORPS  Y12, Y12, Y12
 	VMAXPS  Y8, Y12, Y8
-	VXORPS  Y12, Y12, Y12
 	VMAXPS  Y3, Y12, Y3
-	VXORPS  Y12, Y12, Y12
 	VMAXPS  Y9, Y12, Y9
-	VXORPS  Y12, Y12, Y12
 	VMAXPS  Y4, Y12, Y4
-	VXORPS  Y12, Y12, Y12
 	VMAXPS  Y10, Y12, Y10
-	VXORPS  Y12, Y12, Y12
 	VMAXPS  Y5, Y12, Y5
-	VXORPS  Y12, Y12, Y12
 	VMAXPS  Y11, Y12, Y11
 	JMP     whole_activated
 
@@ -439,53 +428,31 @@ whole_act2:
 	CMPL         DX, $0x00000002
 	JNE          whole_act3
 	VXORPS       Y12, Y12, Y12
+	VBROADCASTSS constant0<>+0(SB), Y13
 	VMAXPS       Y0, Y12, Y0
-	VBROADCASTSS constant0<>+0(SB), Y12
-	VMINPS       Y0, Y12, Y0
-	VXORPS       Y12, Y12, Y12
+	VMINPS       Y0, Y13, Y0
 	VMAXPS       Y6, Y12, Y6
-	VBROADCASTSS constant0<>+0(SB), Y12
-	VMINPS       Y6, Y12, Y6
-	VXORPS       Y12, Y12, Y12
+	VMINPS       Y6, Y13, Y6
 	VMAXPS       Y1, Y12, Y1
-	VBROADCASTSS constant0<>+0(SB), Y12
-	VMINPS       Y1, Y12, Y1
-	VXORPS       Y12, Y12, Y12
+	VMINPS       Y1, Y13, Y1
 	VMAXPS       Y7, Y12, Y7
-	VBROADCASTSS constant0<>+0(SB), Y12
-	VMINPS       Y7, Y12, Y7
-	VXORPS       Y12, Y12, Y12
+	VMINPS       Y7, Y13, Y7
 	VMAXPS       Y2, Y12, Y2
-	VBROADCASTSS constant0<>+0(SB), Y12
-	VMINPS       Y2, Y12, Y2
-	VXORPS       Y12, Y12, Y12
+	VMINPS       Y2, Y13, Y2
 	VMAXPS       Y8, Y12, Y8
-	VBROADCASTSS constant0<>+0(SB), Y12
-	VMINPS       Y8, Y12, Y8
-	VXORPS       Y12, Y12, Y12
+	VMINPS       Y8, Y13, Y8
 	VMAXPS       Y3, Y12, Y3
-	VBROADCASTSS constant0<>+0(SB), Y12
-	VMINPS       Y3, Y12, Y3
-	VXORPS       Y12, Y12, Y12
+	VMINPS       Y3, Y13, Y3
 	VMAXPS       Y9, Y12, Y9
-	VBROADCASTSS constant0<>+0(SB), Y12
-	VMINPS       Y9, Y12, Y9
-	VXORPS       Y12, Y12, Y12
+	VMINPS       Y9, Y13, Y9
 	VMAXPS       Y4, Y12, Y4
-	VBROADCASTSS constant0<>+0(SB), Y12
-	VMINPS       Y4, Y12, Y4
-	VXORPS       Y12, Y12, Y12
+	VMINPS       Y4, Y13, Y4
 	VMAXPS       Y10, Y12, Y10
-	VBROADCASTSS constant0<>+0(SB), Y12
-	VMINPS       Y10, Y12, Y10
-	VXORPS       Y12, Y12, Y12
+	VMINPS       Y10, Y13, Y10
 	VMAXPS       Y5, Y12, Y5
-	VBROADCASTSS constant0<>+0(SB), Y12
-	VMINPS       Y5, Y12, Y5
-	VXORPS       Y12, Y12, Y12
+	VMINPS       Y5, Y13, Y5
 	VMAXPS       Y11, Y12, Y11
-	VBROADCASTSS constant0<>+0(SB), Y12
-	VMINPS       Y11, Y12, Y11
+	VMINPS       Y11, Y13, Y11
 	JMP          whole_activated
 
 whole_act3:
@@ -1335,27 +1302,16 @@ half_pair_added:
 	JNE     half_pair_act2
 	VXORPS  Y12, Y12, Y12
 	VMAXPS  Y0, Y12, Y0
-	VXORPS  Y12, Y12, Y12
 	VMAXPS  Y1, Y12, Y1
-	VXORPS  Y12, Y12, Y12
 	VMAXPS  Y2, Y12, Y2
-	VXORPS  Y12, Y12, Y12
 	VMAXPS  Y3, Y12, Y3
-	VXORPS  Y12, Y12, Y12
 	VMAXPS  Y4, Y12, Y4
-	VXORPS  Y12, Y12, Y12
 	VMAXPS  Y5, Y12, Y5
-	VXORPS  Y12, Y12, Y12
 	VMAXPS  Y6, Y12, Y6
-	VXORPS  Y12, Y12, Y12
 	VMAXPS  Y7, Y12, Y7
-	VXORPS  Y12, Y12, Y12
 	VMAXPS  Y8, Y12, Y8
-	VXORPS  Y12, Y12, Y12
 	VMAXPS  Y9, Y12, Y9
-	VXORPS  Y12, Y12, Y12
 	VMAXPS  Y10, Y12, Y10
-	VXORPS  Y12, Y12, Y12
 	VMAXPS  Y11, Y12, Y11
 	JMP     half_pair_activated
 
@@ -1363,53 +1319,31 @@ half_pair_act2:
 	CMPL         DX, $0x00000002
 	JNE          half_pair_act3
 	VXORPS       Y12, Y12, Y12
+	VBROADCASTSS constant0<>+0(SB), Y13
 	VMAXPS       Y0, Y12, Y0
-	VBROADCASTSS constant0<>+0(SB), Y12
-	VMINPS       Y0, Y12, Y0
-	VXORPS       Y12, Y12, Y12
+	VMINPS       Y0, Y13, Y0
 	VMAXPS       Y1, Y12, Y1
-	VBROADCASTSS constant0<>+0(SB), Y12
-	VMINPS       Y1, Y12, Y1
-	VXORPS       Y12, Y12, Y12
+	VMINPS       Y1, Y13, Y1
 	VMAXPS       Y2, Y12, Y2
-	VBROADCASTSS constant0<>+0(SB), Y12
-	VMINPS       Y2, Y12, Y2
-	VXORPS       Y12, Y12, Y12
+	VMINPS       Y2, Y13, Y2
 	VMAXPS       Y3, Y12, Y3
-	VBROADCASTSS constant0<>+0(SB), Y12
-	VMINPS       Y3, Y12, Y3
-	VXORPS       Y12, Y12, Y12
+	VMINPS       Y3, Y13, Y3
 	VMAXPS       Y4, Y12, Y4
-	VBROADCASTSS constant0<>+0(SB), Y12
-	VMINPS       Y4, Y12, Y4
-	VXORPS       Y12, Y12, Y12
+	VMINPS       Y4, Y13, Y4
 	VMAXPS       Y5, Y12, Y5
-	VBROADCASTSS constant0<>+0(SB), Y12
-	VMINPS       Y5, Y12, Y5
-	VXORPS       Y12, Y12, Y12
+	VMINPS       Y5, Y13, Y5
 	VMAXPS       Y6, Y12, Y6
-	VBROADCASTSS constant0<>+0(SB), Y12
-	VMINPS       Y6, Y12, Y6
-	VXORPS       Y12, Y12, Y12
+	VMINPS       Y6, Y13, Y6
 	VMAXPS       Y7, Y12, Y7
-	VBROADCASTSS constant0<>+0(SB), Y12
-	VMINPS       Y7, Y12, Y7
-	VXORPS       Y12, Y12, Y12
+	VMINPS       Y7, Y13, Y7
 	VMAXPS       Y8, Y12, Y8
-	VBROADCASTSS constant0<>+0(SB), Y12
-	VMINPS       Y8, Y12, Y8
-	VXORPS       Y12, Y12, Y12
+	VMINPS       Y8, Y13, Y8
 	VMAXPS       Y9, Y12, Y9
-	VBROADCASTSS constant0<>+0(SB), Y12
-	VMINPS       Y9, Y12, Y9
-	VXORPS       Y12, Y12, Y12
+	VMINPS       Y9, Y13, Y9
 	VMAXPS       Y10, Y12, Y10
-	VBROADCASTSS constant0<>+0(SB), Y12
-	VMINPS       Y10, Y12, Y10
-	VXORPS       Y12, Y12, Y12
+	VMINPS       Y10, Y13, Y10
 	VMAXPS       Y11, Y12, Y11
-	VBROADCASTSS constant0<>+0(SB), Y12
-	VMINPS       Y11, Y12, Y11
+	VMINPS       Y11, Y13, Y11
 	JMP          half_pair_activated
 
 half_pair_act3:
@@ -2075,15 +2009,10 @@ half_added:
 	JNE     half_act2
 	VXORPS  Y6, Y6, Y6
 	VMAXPS  Y0, Y6, Y0
-	VXORPS  Y6, Y6, Y6
 	VMAXPS  Y1, Y6, Y1
-	VXORPS  Y6, Y6, Y6
 	VMAXPS  Y2, Y6, Y2
-	VXORPS  Y6, Y6, Y6
 	VMAXPS  Y3, Y6, Y3
-	VXORPS  Y6, Y6, Y6
 	VMAXPS  Y4, Y6, Y4
-	VXORPS  Y6, Y6, Y6
 	VMAXPS  Y5, Y6, Y5
 	JMP     half_activated
 
@@ -2091,29 +2020,19 @@ half_act2:
 	CMPL         DX, $0x00000002
 	JNE          half_act3
 	VXORPS       Y6, Y6, Y6
+	VBROADCASTSS constant0<>+0(SB), Y7
 	VMAXPS       Y0, Y6, Y0
-	VBROADCASTSS constant0<>+0(SB), Y6
-	VMINPS       Y0, Y6, Y0
-	VXORPS       Y6, Y6, Y6
+	VMINPS       Y0, Y7, Y0
 	VMAXPS       Y1, Y6, Y1
-	VBROADCASTSS constant0<>+0(SB), Y6
-	VMINPS       Y1, Y6, Y1
-	VXORPS       Y6, Y6, Y6
+	VMINPS       Y1, Y7, Y1
 	VMAXPS       Y2, Y6, Y2
-	VBROADCASTSS constant0<>+0(SB), Y6
-	VMINPS       Y2, Y6, Y2
-	VXORPS       Y6, Y6, Y6
+	VMINPS       Y2, Y7, Y2
 	VMAXPS       Y3, Y6, Y3
-	VBROADCASTSS constant0<>+0(SB), Y6
-	VMINPS       Y3, Y6, Y3
-	VXORPS       Y6, Y6, Y6
+	VMINPS       Y3, Y7, Y3
 	VMAXPS       Y4, Y6, Y4
-	VBROADCASTSS constant0<>+0(SB), Y6
-	VMINPS       Y4, Y6, Y4
-	VXORPS       Y6, Y6, Y6
+	VMINPS       Y4, Y7, Y4
 	VMAXPS       Y5, Y6, Y5
-	VBROADCASTSS constant0<>+0(SB), Y6
-	VMINPS       Y5, Y6, Y5
+	VMINPS       Y5, Y7, Y5
 	JMP          half_activated
 
 half_act3:
@@ -19397,6 +19316,1908 @@ taps_3x3_end:
 	VZEROUPPER
 	RET
 
+// func depthwiseTileAVX2(pixels int, stride int, rows int, c int, x []float32, x0 int, xRow int, padLeft bool, padRight bool, w []float32, shift []float32, y []float32, act uint8)
+// Requires: AVX, FMA3
+TEXT ·depthwiseTileAVX2(SB), NOSPLIT, $0-153
+	CMPQ pixels+0(FP), $0x00000007
+	JNE  pixels7_stride1_other
+	CMPQ stride+8(FP), $0x00000001
+	JNE  pixels7_stride1_other
+	MOVQ x_base+32(FP), AX
+	MOVQ x0+56(FP), CX
+	LEAQ (AX)(CX*4), AX
+	MOVQ w_base+80(FP), CX
+	MOVQ shift_base+104(FP), DX
+	MOVQ y_base+128(FP), BX
+	MOVQ c+24(FP), SI
+	SHLQ $0x02, SI
+	MOVQ xRow+64(FP), DI
+	SHLQ $0x02, DI
+	MOVQ c+24(FP), R8
+	SUBQ $0x00000008, R8
+	JLT  pixels7_stride1_tail
+
+pixels7_stride1_channels:
+	VXORPS Y0, Y0, Y0
+	VXORPS Y1, Y1, Y1
+	VXORPS Y2, Y2, Y2
+	VXORPS Y3, Y3, Y3
+	VXORPS Y4, Y4, Y4
+	VXORPS Y5, Y5, Y5
+	VXORPS Y6, Y6, Y6
+	MOVQ   rows+16(FP), R11
+	MOVQ   AX, R9
+	MOVQ   CX, R10
+
+pixels7_stride1_all_row:
+	VMOVUPS     (R10), Y7
+	ADDQ        SI, R10
+	VMOVUPS     (R10), Y8
+	ADDQ        SI, R10
+	VMOVUPS     (R10), Y9
+	ADDQ        SI, R10
+	MOVQ        R9, R12
+	CMPB        padLeft+72(FP), $0x00
+	JNE         pixels7_stride1_all_column0
+	VMOVUPS     (R12), Y10
+	VFMADD231PS Y10, Y7, Y0
+
+pixels7_stride1_all_column0:
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Y10
+	VFMADD231PS Y10, Y8, Y0
+	VFMADD231PS Y10, Y7, Y1
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Y10
+	VFMADD231PS Y10, Y9, Y0
+	VFMADD231PS Y10, Y8, Y1
+	VFMADD231PS Y10, Y7, Y2
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Y10
+	VFMADD231PS Y10, Y9, Y1
+	VFMADD231PS Y10, Y8, Y2
+	VFMADD231PS Y10, Y7, Y3
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Y10
+	VFMADD231PS Y10, Y9, Y2
+	VFMADD231PS Y10, Y8, Y3
+	VFMADD231PS Y10, Y7, Y4
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Y10
+	VFMADD231PS Y10, Y9, Y3
+	VFMADD231PS Y10, Y8, Y4
+	VFMADD231PS Y10, Y7, Y5
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Y10
+	VFMADD231PS Y10, Y9, Y4
+	VFMADD231PS Y10, Y8, Y5
+	VFMADD231PS Y10, Y7, Y6
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Y7
+	VFMADD231PS Y7, Y9, Y5
+	VFMADD231PS Y7, Y8, Y6
+	ADDQ        SI, R12
+	CMPB        padRight+73(FP), $0x00
+	JNE         pixels7_stride1_all_column8
+	VMOVUPS     (R12), Y7
+	VFMADD231PS Y7, Y9, Y6
+
+pixels7_stride1_all_column8:
+	ADDQ    SI, R12
+	ADDQ    DI, R9
+	DECQ    R11
+	JNZ     pixels7_stride1_all_row
+	VMOVUPS (DX), Y7
+	VADDPS  Y7, Y0, Y0
+	VADDPS  Y7, Y1, Y1
+	VADDPS  Y7, Y2, Y2
+	VADDPS  Y7, Y3, Y3
+	VADDPS  Y7, Y4, Y4
+	VADDPS  Y7, Y5, Y5
+	VADDPS  Y7, Y6, Y6
+	MOVB    act+152(FP), R9
+	MOVBLZX R9, R9
+	TESTL   R9, R9
+	JZ      pixels7_stride1_all_activated
+	CMPL    R9, $0x00000001
+	JNE     pixels7_stride1_all_act2
+	VXORPS  Y7, Y7, Y7
+	VMAXPS  Y0, Y7, Y0
+	VMAXPS  Y1, Y7, Y1
+	VMAXPS  Y2, Y7, Y2
+	VMAXPS  Y3, Y7, Y3
+	VMAXPS  Y4, Y7, Y4
+	VMAXPS  Y5, Y7, Y5
+	VMAXPS  Y6, Y7, Y6
+	JMP     pixels7_stride1_all_activated
+
+pixels7_stride1_all_act2:
+	CMPL         R9, $0x00000002
+	JNE          pixels7_stride1_all_act3
+	VXORPS       Y7, Y7, Y7
+	VBROADCASTSS constant0<>+0(SB), Y8
+	VMAXPS       Y0, Y7, Y0
+	VMINPS       Y0, Y8, Y0
+	VMAXPS       Y1, Y7, Y1
+	VMINPS       Y1, Y8, Y1
+	VMAXPS       Y2, Y7, Y2
+	VMINPS       Y2, Y8, Y2
+	VMAXPS       Y3, Y7, Y3
+	VMINPS       Y3, Y8, Y3
+	VMAXPS       Y4, Y7, Y4
+	VMINPS       Y4, Y8, Y4
+	VMAXPS       Y5, Y7, Y5
+	VMINPS       Y5, Y8, Y5
+	VMAXPS       Y6, Y7, Y6
+	VMINPS       Y6, Y8, Y6
+	JMP          pixels7_stride1_all_activated
+
+pixels7_stride1_all_act3:
+	CMPL         R9, $0x00000003
+	JNE          pixels7_stride1_all_act4
+	VBROADCASTSS constant1<>+0(SB), Y7
+	VADDPS       Y7, Y0, Y7
+	VXORPS       Y8, Y8, Y8
+	VMAXPS       Y7, Y8, Y7
+	VBROADCASTSS constant0<>+0(SB), Y8
+	VMINPS       Y7, Y8, Y7
+	VMULPS       Y7, Y0, Y7
+	VBROADCASTSS constant2<>+0(SB), Y0
+	VMULPS       Y0, Y7, Y0
+	VBROADCASTSS constant1<>+0(SB), Y7
+	VADDPS       Y7, Y1, Y7
+	VXORPS       Y8, Y8, Y8
+	VMAXPS       Y7, Y8, Y7
+	VBROADCASTSS constant0<>+0(SB), Y8
+	VMINPS       Y7, Y8, Y7
+	VMULPS       Y7, Y1, Y7
+	VBROADCASTSS constant2<>+0(SB), Y1
+	VMULPS       Y1, Y7, Y1
+	VBROADCASTSS constant1<>+0(SB), Y7
+	VADDPS       Y7, Y2, Y7
+	VXORPS       Y8, Y8, Y8
+	VMAXPS       Y7, Y8, Y7
+	VBROADCASTSS constant0<>+0(SB), Y8
+	VMINPS       Y7, Y8, Y7
+	VMULPS       Y7, Y2, Y7
+	VBROADCASTSS constant2<>+0(SB), Y2
+	VMULPS       Y2, Y7, Y2
+	VBROADCASTSS constant1<>+0(SB), Y7
+	VADDPS       Y7, Y3, Y7
+	VXORPS       Y8, Y8, Y8
+	VMAXPS       Y7, Y8, Y7
+	VBROADCASTSS constant0<>+0(SB), Y8
+	VMINPS       Y7, Y8, Y7
+	VMULPS       Y7, Y3, Y7
+	VBROADCASTSS constant2<>+0(SB), Y3
+	VMULPS       Y3, Y7, Y3
+	VBROADCASTSS constant1<>+0(SB), Y7
+	VADDPS       Y7, Y4, Y7
+	VXORPS       Y8, Y8, Y8
+	VMAXPS       Y7, Y8, Y7
+	VBROADCASTSS constant0<>+0(SB), Y8
+	VMINPS       Y7, Y8, Y7
+	VMULPS       Y7, Y4, Y7
+	VBROADCASTSS constant2<>+0(SB), Y4
+	VMULPS       Y4, Y7, Y4
+	VBROADCASTSS constant1<>+0(SB), Y7
+	VADDPS       Y7, Y5, Y7
+	VXORPS       Y8, Y8, Y8
+	VMAXPS       Y7, Y8, Y7
+	VBROADCASTSS constant0<>+0(SB), Y8
+	VMINPS       Y7, Y8, Y7
+	VMULPS       Y7, Y5, Y7
+	VBROADCASTSS constant2<>+0(SB), Y5
+	VMULPS       Y5, Y7, Y5
+	VBROADCASTSS constant1<>+0(SB), Y7
+	VADDPS       Y7, Y6, Y7
+	VXORPS       Y8, Y8, Y8
+	VMAXPS       Y7, Y8, Y7
+	VBROADCASTSS constant0<>+0(SB), Y8
+	VMINPS       Y7, Y8, Y7
+	VMULPS       Y7, Y6, Y7
+	VBROADCASTSS constant2<>+0(SB), Y6
+	VMULPS       Y6, Y7, Y6
+	JMP          pixels7_stride1_all_activated
+
+pixels7_stride1_all_act4:
+	VBROADCASTSS constant1<>+0(SB), Y7
+	VADDPS       Y7, Y0, Y0
+	VXORPS       Y7, Y7, Y7
+	VMAXPS       Y0, Y7, Y0
+	VBROADCASTSS constant0<>+0(SB), Y7
+	VMINPS       Y0, Y7, Y0
+	VBROADCASTSS constant2<>+0(SB), Y7
+	VMULPS       Y7, Y0, Y0
+	VBROADCASTSS constant1<>+0(SB), Y7
+	VADDPS       Y7, Y1, Y1
+	VXORPS       Y7, Y7, Y7
+	VMAXPS       Y1, Y7, Y1
+	VBROADCASTSS constant0<>+0(SB), Y7
+	VMINPS       Y1, Y7, Y1
+	VBROADCASTSS constant2<>+0(SB), Y7
+	VMULPS       Y7, Y1, Y1
+	VBROADCASTSS constant1<>+0(SB), Y7
+	VADDPS       Y7, Y2, Y2
+	VXORPS       Y7, Y7, Y7
+	VMAXPS       Y2, Y7, Y2
+	VBROADCASTSS constant0<>+0(SB), Y7
+	VMINPS       Y2, Y7, Y2
+	VBROADCASTSS constant2<>+0(SB), Y7
+	VMULPS       Y7, Y2, Y2
+	VBROADCASTSS constant1<>+0(SB), Y7
+	VADDPS       Y7, Y3, Y3
+	VXORPS       Y7, Y7, Y7
+	VMAXPS       Y3, Y7, Y3
+	VBROADCASTSS constant0<>+0(SB), Y7
+	VMINPS       Y3, Y7, Y3
+	VBROADCASTSS constant2<>+0(SB), Y7
+	VMULPS       Y7, Y3, Y3
+	VBROADCASTSS constant1<>+0(SB), Y7
+	VADDPS       Y7, Y4, Y4
+	VXORPS       Y7, Y7, Y7
+	VMAXPS       Y4, Y7, Y4
+	VBROADCASTSS constant0<>+0(SB), Y7
+	VMINPS       Y4, Y7, Y4
+	VBROADCASTSS constant2<>+0(SB), Y7
+	VMULPS       Y7, Y4, Y4
+	VBROADCASTSS constant1<>+0(SB), Y7
+	VADDPS       Y7, Y5, Y5
+	VXORPS       Y7, Y7, Y7
+	VMAXPS       Y5, Y7, Y5
+	VBROADCASTSS constant0<>+0(SB), Y7
+	VMINPS       Y5, Y7, Y5
+	VBROADCASTSS constant2<>+0(SB), Y7
+	VMULPS       Y7, Y5, Y5
+	VBROADCASTSS constant1<>+0(SB), Y7
+	VADDPS       Y7, Y6, Y6
+	VXORPS       Y7, Y7, Y7
+	VMAXPS       Y6, Y7, Y6
+	VBROADCASTSS constant0<>+0(SB), Y7
+	VMINPS       Y6, Y7, Y6
+	VBROADCASTSS constant2<>+0(SB), Y7
+	VMULPS       Y7, Y6, Y6
+
+pixels7_stride1_all_activated:
+	MOVQ    BX, R12
+	VMOVUPS Y0, (R12)
+	ADDQ    SI, R12
+	VMOVUPS Y1, (R12)
+	ADDQ    SI, R12
+	VMOVUPS Y2, (R12)
+	ADDQ    SI, R12
+	VMOVUPS Y3, (R12)
+	ADDQ    SI, R12
+	VMOVUPS Y4, (R12)
+	ADDQ    SI, R12
+	VMOVUPS Y5, (R12)
+	ADDQ    SI, R12
+	VMOVUPS Y6, (R12)
+	ADDQ    SI, R12
+	ADDQ    $0x00000020, AX
+	ADDQ    $0x00000020, CX
+	ADDQ    $0x00000020, DX
+	ADDQ    $0x00000020, BX
+	SUBQ    $0x00000008, R8
+	JGE     pixels7_stride1_channels
+
+pixels7_stride1_tail:
+	ADDQ    $0x00000008, R8
+	JZ      pixels7_stride1_end
+	MOVQ    $0x00000008, R9
+	SUBQ    R8, R9
+	LEAQ    masks<>+0(SB), R8
+	VMOVUPS (R8)(R9*4), Y0
+	VXORPS  Y1, Y1, Y1
+	VXORPS  Y2, Y2, Y2
+	VXORPS  Y3, Y3, Y3
+	VXORPS  Y4, Y4, Y4
+	VXORPS  Y5, Y5, Y5
+	VXORPS  Y6, Y6, Y6
+	VXORPS  Y7, Y7, Y7
+	MOVQ    rows+16(FP), R10
+	MOVQ    AX, R8
+	MOVQ    CX, R9
+
+pixels7_stride1_few_row:
+	VMASKMOVPS  (R9), Y0, Y8
+	ADDQ        SI, R9
+	VMASKMOVPS  (R9), Y0, Y9
+	ADDQ        SI, R9
+	VMASKMOVPS  (R9), Y0, Y10
+	ADDQ        SI, R9
+	MOVQ        R8, R11
+	CMPB        padLeft+72(FP), $0x00
+	JNE         pixels7_stride1_few_column0
+	VMASKMOVPS  (R11), Y0, Y11
+	VFMADD231PS Y11, Y8, Y1
+
+pixels7_stride1_few_column0:
+	ADDQ        SI, R11
+	VMASKMOVPS  (R11), Y0, Y11
+	VFMADD231PS Y11, Y9, Y1
+	VFMADD231PS Y11, Y8, Y2
+	ADDQ        SI, R11
+	VMASKMOVPS  (R11), Y0, Y11
+	VFMADD231PS Y11, Y10, Y1
+	VFMADD231PS Y11, Y9, Y2
+	VFMADD231PS Y11, Y8, Y3
+	ADDQ        SI, R11
+	VMASKMOVPS  (R11), Y0, Y11
+	VFMADD231PS Y11, Y10, Y2
+	VFMADD231PS Y11, Y9, Y3
+	VFMADD231PS Y11, Y8, Y4
+	ADDQ        SI, R11
+	VMASKMOVPS  (R11), Y0, Y11
+	VFMADD231PS Y11, Y10, Y3
+	VFMADD231PS Y11, Y9, Y4
+	VFMADD231PS Y11, Y8, Y5
+	ADDQ        SI, R11
+	VMASKMOVPS  (R11), Y0, Y11
+	VFMADD231PS Y11, Y10, Y4
+	VFMADD231PS Y11, Y9, Y5
+	VFMADD231PS Y11, Y8, Y6
+	ADDQ        SI, R11
+	VMASKMOVPS  (R11), Y0, Y11
+	VFMADD231PS Y11, Y10, Y5
+	VFMADD231PS Y11, Y9, Y6
+	VFMADD231PS Y11, Y8, Y7
+	ADDQ        SI, R11
+	VMASKMOVPS  (R11), Y0, Y8
+	VFMADD231PS Y8, Y10, Y6
+	VFMADD231PS Y8, Y9, Y7
+	ADDQ        SI, R11
+	CMPB        padRight+73(FP), $0x00
+	JNE         pixels7_stride1_few_column8
+	VMASKMOVPS  (R11), Y0, Y8
+	VFMADD231PS Y8, Y10, Y7
+
+pixels7_stride1_few_column8:
+	ADDQ       SI, R11
+	ADDQ       DI, R8
+	DECQ       R10
+	JNZ        pixels7_stride1_few_row
+	VMASKMOVPS (DX), Y0, Y8
+	VADDPS     Y8, Y1, Y1
+	VADDPS     Y8, Y2, Y2
+	VADDPS     Y8, Y3, Y3
+	VADDPS     Y8, Y4, Y4
+	VADDPS     Y8, Y5, Y5
+	VADDPS     Y8, Y6, Y6
+	VADDPS     Y8, Y7, Y7
+	MOVB       act+152(FP), DI
+	MOVBLZX    DI, DI
+	TESTL      DI, DI
+	JZ         pixels7_stride1_few_activated
+	CMPL       DI, $0x00000001
+	JNE        pixels7_stride1_few_act2
+	VXORPS     Y8, Y8, Y8
+	VMAXPS     Y1, Y8, Y1
+	VMAXPS     Y2, Y8, Y2
+	VMAXPS     Y3, Y8, Y3
+	VMAXPS     Y4, Y8, Y4
+	VMAXPS     Y5, Y8, Y5
+	VMAXPS     Y6, Y8, Y6
+	VMAXPS     Y7, Y8, Y7
+	JMP        pixels7_stride1_few_activated
+
+pixels7_stride1_few_act2:
+	CMPL         DI, $0x00000002
+	JNE          pixels7_stride1_few_act3
+	VXORPS       Y8, Y8, Y8
+	VBROADCASTSS constant0<>+0(SB), Y9
+	VMAXPS       Y1, Y8, Y1
+	VMINPS       Y1, Y9, Y1
+	VMAXPS       Y2, Y8, Y2
+	VMINPS       Y2, Y9, Y2
+	VMAXPS       Y3, Y8, Y3
+	VMINPS       Y3, Y9, Y3
+	VMAXPS       Y4, Y8, Y4
+	VMINPS       Y4, Y9, Y4
+	VMAXPS       Y5, Y8, Y5
+	VMINPS       Y5, Y9, Y5
+	VMAXPS       Y6, Y8, Y6
+	VMINPS       Y6, Y9, Y6
+	VMAXPS       Y7, Y8, Y7
+	VMINPS       Y7, Y9, Y7
+	JMP          pixels7_stride1_few_activated
+
+pixels7_stride1_few_act3:
+	CMPL         DI, $0x00000003
+	JNE          pixels7_stride1_few_act4
+	VBROADCASTSS constant1<>+0(SB), Y8
+	VADDPS       Y8, Y1, Y8
+	VXORPS       Y9, Y9, Y9
+	VMAXPS       Y8, Y9, Y8
+	VBROADCASTSS constant0<>+0(SB), Y9
+	VMINPS       Y8, Y9, Y8
+	VMULPS       Y8, Y1, Y8
+	VBROADCASTSS constant2<>+0(SB), Y1
+	VMULPS       Y1, Y8, Y1
+	VBROADCASTSS constant1<>+0(SB), Y8
+	VADDPS       Y8, Y2, Y8
+	VXORPS       Y9, Y9, Y9
+	VMAXPS       Y8, Y9, Y8
+	VBROADCASTSS constant0<>+0(SB), Y9
+	VMINPS       Y8, Y9, Y8
+	VMULPS       Y8, Y2, Y8
+	VBROADCASTSS constant2<>+0(SB), Y2
+	VMULPS       Y2, Y8, Y2
+	VBROADCASTSS constant1<>+0(SB), Y8
+	VADDPS       Y8, Y3, Y8
+	VXORPS       Y9, Y9, Y9
+	VMAXPS       Y8, Y9, Y8
+	VBROADCASTSS constant0<>+0(SB), Y9
+	VMINPS       Y8, Y9, Y8
+	VMULPS       Y8, Y3, Y8
+	VBROADCASTSS constant2<>+0(SB), Y3
+	VMULPS       Y3, Y8, Y3
+	VBROADCASTSS constant1<>+0(SB), Y8
+	VADDPS       Y8, Y4, Y8
+	VXORPS       Y9, Y9, Y9
+	VMAXPS       Y8, Y9, Y8
+	VBROADCASTSS constant0<>+0(SB), Y9
+	VMINPS       Y8, Y9, Y8
+	VMULPS       Y8, Y4, Y8
+	VBROADCASTSS constant2<>+0(SB), Y4
+	VMULPS       Y4, Y8, Y4
+	VBROADCASTSS constant1<>+0(SB), Y8
+	VADDPS       Y8, Y5, Y8
+	VXORPS       Y9, Y9, Y9
+	VMAXPS       Y8, Y9, Y8
+	VBROADCASTSS constant0<>+0(SB), Y9
+	VMINPS       Y8, Y9, Y8
+	VMULPS       Y8, Y5, Y8
+	VBROADCASTSS constant2<>+0(SB), Y5
+	VMULPS       Y5, Y8, Y5
+	VBROADCASTSS constant1<>+0(SB), Y8
+	VADDPS       Y8, Y6, Y8
+	VXORPS       Y9, Y9, Y9
+	VMAXPS       Y8, Y9, Y8
+	VBROADCASTSS constant0<>+0(SB), Y9
+	VMINPS       Y8, Y9, Y8
+	VMULPS       Y8, Y6, Y8
+	VBROADCASTSS constant2<>+0(SB), Y6
+	VMULPS       Y6, Y8, Y6
+	VBROADCASTSS constant1<>+0(SB), Y8
+	VADDPS       Y8, Y7, Y8
+	VXORPS       Y9, Y9, Y9
+	VMAXPS       Y8, Y9, Y8
+	VBROADCASTSS constant0<>+0(SB), Y9
+	VMINPS       Y8, Y9, Y8
+	VMULPS       Y8, Y7, Y8
+	VBROADCASTSS constant2<>+0(SB), Y7
+	VMULPS       Y7, Y8, Y7
+	JMP          pixels7_stride1_few_activated
+
+pixels7_stride1_few_act4:
+	VBROADCASTSS constant1<>+0(SB), Y8
+	VADDPS       Y8, Y1, Y1
+	VXORPS       Y8, Y8, Y8
+	VMAXPS       Y1, Y8, Y1
+	VBROADCASTSS constant0<>+0(SB), Y8
+	VMINPS       Y1, Y8, Y1
+	VBROADCASTSS constant2<>+0(SB), Y8
+	VMULPS       Y8, Y1, Y1
+	VBROADCASTSS constant1<>+0(SB), Y8
+	VADDPS       Y8, Y2, Y2
+	VXORPS       Y8, Y8, Y8
+	VMAXPS       Y2, Y8, Y2
+	VBROADCASTSS constant0<>+0(SB), Y8
+	VMINPS       Y2, Y8, Y2
+	VBROADCASTSS constant2<>+0(SB), Y8
+	VMULPS       Y8, Y2, Y2
+	VBROADCASTSS constant1<>+0(SB), Y8
+	VADDPS       Y8, Y3, Y3
+	VXORPS       Y8, Y8, Y8
+	VMAXPS       Y3, Y8, Y3
+	VBROADCASTSS constant0<>+0(SB), Y8
+	VMINPS       Y3, Y8, Y3
+	VBROADCASTSS constant2<>+0(SB), Y8
+	VMULPS       Y8, Y3, Y3
+	VBROADCASTSS constant1<>+0(SB), Y8
+	VADDPS       Y8, Y4, Y4
+	VXORPS       Y8, Y8, Y8
+	VMAXPS       Y4, Y8, Y4
+	VBROADCASTSS constant0<>+0(SB), Y8
+	VMINPS       Y4, Y8, Y4
+	VBROADCASTSS constant2<>+0(SB), Y8
+	VMULPS       Y8, Y4, Y4
+	VBROADCASTSS constant1<>+0(SB), Y8
+	VADDPS       Y8, Y5, Y5
+	VXORPS       Y8, Y8, Y8
+	VMAXPS       Y5, Y8, Y5
+	VBROADCASTSS constant0<>+0(SB), Y8
+	VMINPS       Y5, Y8, Y5
+	VBROADCASTSS constant2<>+0(SB), Y8
+	VMULPS       Y8, Y5, Y5
+	VBROADCASTSS constant1<>+0(SB), Y8
+	VADDPS       Y8, Y6, Y6
+	VXORPS       Y8, Y8, Y8
+	VMAXPS       Y6, Y8, Y6
+	VBROADCASTSS constant0<>+0(SB), Y8
+	VMINPS       Y6, Y8, Y6
+	VBROADCASTSS constant2<>+0(SB), Y8
+	VMULPS       Y8, Y6, Y6
+	VBROADCASTSS constant1<>+0(SB), Y8
+	VADDPS       Y8, Y7, Y7
+	VXORPS       Y8, Y8, Y8
+	VMAXPS       Y7, Y8, Y7
+	VBROADCASTSS constant0<>+0(SB), Y8
+	VMINPS       Y7, Y8, Y7
+	VBROADCASTSS constant2<>+0(SB), Y8
+	VMULPS       Y8, Y7, Y7
+
+pixels7_stride1_few_activated:
+	MOVQ       BX, R11
+	VMASKMOVPS Y1, Y0, (R11)
+	ADDQ       SI, R11
+	VMASKMOVPS Y2, Y0, (R11)
+	ADDQ       SI, R11
+	VMASKMOVPS Y3, Y0, (R11)
+	ADDQ       SI, R11
+	VMASKMOVPS Y4, Y0, (R11)
+	ADDQ       SI, R11
+	VMASKMOVPS Y5, Y0, (R11)
+	ADDQ       SI, R11
+	VMASKMOVPS Y6, Y0, (R11)
+	ADDQ       SI, R11
+	VMASKMOVPS Y7, Y0, (R11)
+	ADDQ       SI, R11
+	ADDQ       $0x00000020, AX
+	ADDQ       $0x00000020, CX
+	ADDQ       $0x00000020, DX
+	ADDQ       $0x00000020, BX
+
+pixels7_stride1_end:
+pixels7_stride1_other:
+	CMPQ pixels+0(FP), $0x00000007
+	JNE  pixels7_stride2_other
+	CMPQ stride+8(FP), $0x00000002
+	JNE  pixels7_stride2_other
+	MOVQ x_base+32(FP), AX
+	MOVQ x0+56(FP), CX
+	LEAQ (AX)(CX*4), AX
+	MOVQ w_base+80(FP), CX
+	MOVQ shift_base+104(FP), DX
+	MOVQ y_base+128(FP), BX
+	MOVQ c+24(FP), SI
+	SHLQ $0x02, SI
+	MOVQ xRow+64(FP), DI
+	SHLQ $0x02, DI
+	MOVQ c+24(FP), R8
+	SUBQ $0x00000008, R8
+	JLT  pixels7_stride2_tail
+
+pixels7_stride2_channels:
+	VXORPS Y0, Y0, Y0
+	VXORPS Y1, Y1, Y1
+	VXORPS Y2, Y2, Y2
+	VXORPS Y3, Y3, Y3
+	VXORPS Y4, Y4, Y4
+	VXORPS Y5, Y5, Y5
+	VXORPS Y6, Y6, Y6
+	MOVQ   rows+16(FP), R11
+	MOVQ   AX, R9
+	MOVQ   CX, R10
+
+pixels7_stride2_all_row:
+	VMOVUPS     (R10), Y7
+	ADDQ        SI, R10
+	VMOVUPS     (R10), Y8
+	ADDQ        SI, R10
+	VMOVUPS     (R10), Y9
+	ADDQ        SI, R10
+	MOVQ        R9, R12
+	CMPB        padLeft+72(FP), $0x00
+	JNE         pixels7_stride2_all_column0
+	VMOVUPS     (R12), Y10
+	VFMADD231PS Y10, Y7, Y0
+
+pixels7_stride2_all_column0:
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Y10
+	VFMADD231PS Y10, Y8, Y0
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Y10
+	VFMADD231PS Y10, Y9, Y0
+	VFMADD231PS Y10, Y7, Y1
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Y10
+	VFMADD231PS Y10, Y8, Y1
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Y10
+	VFMADD231PS Y10, Y9, Y1
+	VFMADD231PS Y10, Y7, Y2
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Y10
+	VFMADD231PS Y10, Y8, Y2
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Y10
+	VFMADD231PS Y10, Y9, Y2
+	VFMADD231PS Y10, Y7, Y3
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Y10
+	VFMADD231PS Y10, Y8, Y3
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Y10
+	VFMADD231PS Y10, Y9, Y3
+	VFMADD231PS Y10, Y7, Y4
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Y10
+	VFMADD231PS Y10, Y8, Y4
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Y10
+	VFMADD231PS Y10, Y9, Y4
+	VFMADD231PS Y10, Y7, Y5
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Y10
+	VFMADD231PS Y10, Y8, Y5
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Y10
+	VFMADD231PS Y10, Y9, Y5
+	VFMADD231PS Y10, Y7, Y6
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Y7
+	VFMADD231PS Y7, Y8, Y6
+	ADDQ        SI, R12
+	CMPB        padRight+73(FP), $0x00
+	JNE         pixels7_stride2_all_column14
+	VMOVUPS     (R12), Y7
+	VFMADD231PS Y7, Y9, Y6
+
+pixels7_stride2_all_column14:
+	ADDQ    SI, R12
+	ADDQ    DI, R9
+	DECQ    R11
+	JNZ     pixels7_stride2_all_row
+	VMOVUPS (DX), Y7
+	VADDPS  Y7, Y0, Y0
+	VADDPS  Y7, Y1, Y1
+	VADDPS  Y7, Y2, Y2
+	VADDPS  Y7, Y3, Y3
+	VADDPS  Y7, Y4, Y4
+	VADDPS  Y7, Y5, Y5
+	VADDPS  Y7, Y6, Y6
+	MOVB    act+152(FP), R9
+	MOVBLZX R9, R9
+	TESTL   R9, R9
+	JZ      pixels7_stride2_all_activated
+	CMPL    R9, $0x00000001
+	JNE     pixels7_stride2_all_act2
+	VXORPS  Y7, Y7, Y7
+	VMAXPS  Y0, Y7, Y0
+	VMAXPS  Y1, Y7, Y1
+	VMAXPS  Y2, Y7, Y2
+	VMAXPS  Y3, Y7, Y3
+	VMAXPS  Y4, Y7, Y4
+	VMAXPS  Y5, Y7, Y5
+	VMAXPS  Y6, Y7, Y6
+	JMP     pixels7_stride2_all_activated
+
+pixels7_stride2_all_act2:
+	CMPL         R9, $0x00000002
+	JNE          pixels7_stride2_all_act3
+	VXORPS       Y7, Y7, Y7
+	VBROADCASTSS constant0<>+0(SB), Y8
+	VMAXPS       Y0, Y7, Y0
+	VMINPS       Y0, Y8, Y0
+	VMAXPS       Y1, Y7, Y1
+	VMINPS       Y1, Y8, Y1
+	VMAXPS       Y2, Y7, Y2
+	VMINPS       Y2, Y8, Y2
+	VMAXPS       Y3, Y7, Y3
+	VMINPS       Y3, Y8, Y3
+	VMAXPS       Y4, Y7, Y4
+	VMINPS       Y4, Y8, Y4
+	VMAXPS       Y5, Y7, Y5
+	VMINPS       Y5, Y8, Y5
+	VMAXPS       Y6, Y7, Y6
+	VMINPS       Y6, Y8, Y6
+	JMP          pixels7_stride2_all_activated
+
+pixels7_stride2_all_act3:
+	CMPL         R9, $0x00000003
+	JNE          pixels7_stride2_all_act4
+	VBROADCASTSS constant1<>+0(SB), Y7
+	VADDPS       Y7, Y0, Y7
+	VXORPS       Y8, Y8, Y8
+	VMAXPS       Y7, Y8, Y7
+	VBROADCASTSS constant0<>+0(SB), Y8
+	VMINPS       Y7, Y8, Y7
+	VMULPS       Y7, Y0, Y7
+	VBROADCASTSS constant2<>+0(SB), Y0
+	VMULPS       Y0, Y7, Y0
+	VBROADCASTSS constant1<>+0(SB), Y7
+	VADDPS       Y7, Y1, Y7
+	VXORPS       Y8, Y8, Y8
+	VMAXPS       Y7, Y8, Y7
+	VBROADCASTSS constant0<>+0(SB), Y8
+	VMINPS       Y7, Y8, Y7
+	VMULPS       Y7, Y1, Y7
+	VBROADCASTSS constant2<>+0(SB), Y1
+	VMULPS       Y1, Y7, Y1
+	VBROADCASTSS constant1<>+0(SB), Y7
+	VADDPS       Y7, Y2, Y7
+	VXORPS       Y8, Y8, Y8
+	VMAXPS       Y7, Y8, Y7
+	VBROADCASTSS constant0<>+0(SB), Y8
+	VMINPS       Y7, Y8, Y7
+	VMULPS       Y7, Y2, Y7
+	VBROADCASTSS constant2<>+0(SB), Y2
+	VMULPS       Y2, Y7, Y2
+	VBROADCASTSS constant1<>+0(SB), Y7
+	VADDPS       Y7, Y3, Y7
+	VXORPS       Y8, Y8, Y8
+	VMAXPS       Y7, Y8, Y7
+	VBROADCASTSS constant0<>+0(SB), Y8
+	VMINPS       Y7, Y8, Y7
+	VMULPS       Y7, Y3, Y7
+	VBROADCASTSS constant2<>+0(SB), Y3
+	VMULPS       Y3, Y7, Y3
+	VBROADCASTSS constant1<>+0(SB), Y7
+	VADDPS       Y7, Y4, Y7
+	VXORPS       Y8, Y8, Y8
+	VMAXPS       Y7, Y8, Y7
+	VBROADCASTSS constant0<>+0(SB), Y8
+	VMINPS       Y7, Y8, Y7
+	VMULPS       Y7, Y4, Y7
+	VBROADCASTSS constant2<>+0(SB), Y4
+	VMULPS       Y4, Y7, Y4
+	VBROADCASTSS constant1<>+0(SB), Y7
+	VADDPS       Y7, Y5, Y7
+	VXORPS       Y8, Y8, Y8
+	VMAXPS       Y7, Y8, Y7
+	VBROADCASTSS constant0<>+0(SB), Y8
+	VMINPS       Y7, Y8, Y7
+	VMULPS       Y7, Y5, Y7
+	VBROADCASTSS constant2<>+0(SB), Y5
+	VMULPS       Y5, Y7, Y5
+	VBROADCASTSS constant1<>+0(SB), Y7
+	VADDPS       Y7, Y6, Y7
+	VXORPS       Y8, Y8, Y8
+	VMAXPS       Y7, Y8, Y7
+	VBROADCASTSS constant0<>+0(SB), Y8
+	VMINPS       Y7, Y8, Y7
+	VMULPS       Y7, Y6, Y7
+	VBROADCASTSS constant2<>+0(SB), Y6
+	VMULPS       Y6, Y7, Y6
+	JMP          pixels7_stride2_all_activated
+
+pixels7_stride2_all_act4:
+	VBROADCASTSS constant1<>+0(SB), Y7
+	VADDPS       Y7, Y0, Y0
+	VXORPS       Y7, Y7, Y7
+	VMAXPS       Y0, Y7, Y0
+	VBROADCASTSS constant0<>+0(SB), Y7
+	VMINPS       Y0, Y7, Y0
+	VBROADCASTSS constant2<>+0(SB), Y7
+	VMULPS       Y7, Y0, Y0
+	VBROADCASTSS constant1<>+0(SB), Y7
+	VADDPS       Y7, Y1, Y1
+	VXORPS       Y7, Y7, Y7
+	VMAXPS       Y1, Y7, Y1
+	VBROADCASTSS constant0<>+0(SB), Y7
+	VMINPS       Y1, Y7, Y1
+	VBROADCASTSS constant2<>+0(SB), Y7
+	VMULPS       Y7, Y1, Y1
+	VBROADCASTSS constant1<>+0(SB), Y7
+	VADDPS       Y7, Y2, Y2
+	VXORPS       Y7, Y7, Y7
+	VMAXPS       Y2, Y7, Y2
+	VBROADCASTSS constant0<>+0(SB), Y7
+	VMINPS       Y2, Y7, Y2
+	VBROADCASTSS constant2<>+0(SB), Y7
+	VMULPS       Y7, Y2, Y2
+	VBROADCASTSS constant1<>+0(SB), Y7
+	VADDPS       Y7, Y3, Y3
+	VXORPS       Y7, Y7, Y7
+	VMAXPS       Y3, Y7, Y3
+	VBROADCASTSS constant0<>+0(SB), Y7
+	VMINPS       Y3, Y7, Y3
+	VBROADCASTSS constant2<>+0(SB), Y7
+	VMULPS       Y7, Y3, Y3
+	VBROADCASTSS constant1<>+0(SB), Y7
+	VADDPS       Y7, Y4, Y4
+	VXORPS       Y7, Y7, Y7
+	VMAXPS       Y4, Y7, Y4
+	VBROADCASTSS constant0<>+0(SB), Y7
+	VMINPS       Y4, Y7, Y4
+	VBROADCASTSS constant2<>+0(SB), Y7
+	VMULPS       Y7, Y4, Y4
+	VBROADCASTSS constant1<>+0(SB), Y7
+	VADDPS       Y7, Y5, Y5
+	VXORPS       Y7, Y7, Y7
+	VMAXPS       Y5, Y7, Y5
+	VBROADCASTSS constant0<>+0(SB), Y7
+	VMINPS       Y5, Y7, Y5
+	VBROADCASTSS constant2<>+0(SB), Y7
+	VMULPS       Y7, Y5, Y5
+	VBROADCASTSS constant1<>+0(SB), Y7
+	VADDPS       Y7, Y6, Y6
+	VXORPS       Y7, Y7, Y7
+	VMAXPS       Y6, Y7, Y6
+	VBROADCASTSS constant0<>+0(SB), Y7
+	VMINPS       Y6, Y7, Y6
+	VBROADCASTSS constant2<>+0(SB), Y7
+	VMULPS       Y7, Y6, Y6
+
+pixels7_stride2_all_activated:
+	MOVQ    BX, R12
+	VMOVUPS Y0, (R12)
+	ADDQ    SI, R12
+	VMOVUPS Y1, (R12)
+	ADDQ    SI, R12
+	VMOVUPS Y2, (R12)
+	ADDQ    SI, R12
+	VMOVUPS Y3, (R12)
+	ADDQ    SI, R12
+	VMOVUPS Y4, (R12)
+	ADDQ    SI, R12
+	VMOVUPS Y5, (R12)
+	ADDQ    SI, R12
+	VMOVUPS Y6, (R12)
+	ADDQ    SI, R12
+	ADDQ    $0x00000020, AX
+	ADDQ    $0x00000020, CX
+	ADDQ    $0x00000020, DX
+	ADDQ    $0x00000020, BX
+	SUBQ    $0x00000008, R8
+	JGE     pixels7_stride2_channels
+
+pixels7_stride2_tail:
+	ADDQ    $0x00000008, R8
+	JZ      pixels7_stride2_end
+	MOVQ    $0x00000008, R9
+	SUBQ    R8, R9
+	LEAQ    masks<>+0(SB), R8
+	VMOVUPS (R8)(R9*4), Y0
+	VXORPS  Y1, Y1, Y1
+	VXORPS  Y2, Y2, Y2
+	VXORPS  Y3, Y3, Y3
+	VXORPS  Y4, Y4, Y4
+	VXORPS  Y5, Y5, Y5
+	VXORPS  Y6, Y6, Y6
+	VXORPS  Y7, Y7, Y7
+	MOVQ    rows+16(FP), R10
+	MOVQ    AX, R8
+	MOVQ    CX, R9
+
+pixels7_stride2_few_row:
+	VMASKMOVPS  (R9), Y0, Y8
+	ADDQ        SI, R9
+	VMASKMOVPS  (R9), Y0, Y9
+	ADDQ        SI, R9
+	VMASKMOVPS  (R9), Y0, Y10
+	ADDQ        SI, R9
+	MOVQ        R8, R11
+	CMPB        padLeft+72(FP), $0x00
+	JNE         pixels7_stride2_few_column0
+	VMASKMOVPS  (R11), Y0, Y11
+	VFMADD231PS Y11, Y8, Y1
+
+pixels7_stride2_few_column0:
+	ADDQ        SI, R11
+	VMASKMOVPS  (R11), Y0, Y11
+	VFMADD231PS Y11, Y9, Y1
+	ADDQ        SI, R11
+	VMASKMOVPS  (R11), Y0, Y11
+	VFMADD231PS Y11, Y10, Y1
+	VFMADD231PS Y11, Y8, Y2
+	ADDQ        SI, R11
+	VMASKMOVPS  (R11), Y0, Y11
+	VFMADD231PS Y11, Y9, Y2
+	ADDQ        SI, R11
+	VMASKMOVPS  (R11), Y0, Y11
+	VFMADD231PS Y11, Y10, Y2
+	VFMADD231PS Y11, Y8, Y3
+	ADDQ        SI, R11
+	VMASKMOVPS  (R11), Y0, Y11
+	VFMADD231PS Y11, Y9, Y3
+	ADDQ        SI, R11
+	VMASKMOVPS  (R11), Y0, Y11
+	VFMADD231PS Y11, Y10, Y3
+	VFMADD231PS Y11, Y8, Y4
+	ADDQ        SI, R11
+	VMASKMOVPS  (R11), Y0, Y11
+	VFMADD231PS Y11, Y9, Y4
+	ADDQ        SI, R11
+	VMASKMOVPS  (R11), Y0, Y11
+	VFMADD231PS Y11, Y10, Y4
+	VFMADD231PS Y11, Y8, Y5
+	ADDQ        SI, R11
+	VMASKMOVPS  (R11), Y0, Y11
+	VFMADD231PS Y11, Y9, Y5
+	ADDQ        SI, R11
+	VMASKMOVPS  (R11), Y0, Y11
+	VFMADD231PS Y11, Y10, Y5
+	VFMADD231PS Y11, Y8, Y6
+	ADDQ        SI, R11
+	VMASKMOVPS  (R11), Y0, Y11
+	VFMADD231PS Y11, Y9, Y6
+	ADDQ        SI, R11
+	VMASKMOVPS  (R11), Y0, Y11
+	VFMADD231PS Y11, Y10, Y6
+	VFMADD231PS Y11, Y8, Y7
+	ADDQ        SI, R11
+	VMASKMOVPS  (R11), Y0, Y8
+	VFMADD231PS Y8, Y9, Y7
+	ADDQ        SI, R11
+	CMPB        padRight+73(FP), $0x00
+	JNE         pixels7_stride2_few_column14
+	VMASKMOVPS  (R11), Y0, Y8
+	VFMADD231PS Y8, Y10, Y7
+
+pixels7_stride2_few_column14:
+	ADDQ       SI, R11
+	ADDQ       DI, R8
+	DECQ       R10
+	JNZ        pixels7_stride2_few_row
+	VMASKMOVPS (DX), Y0, Y8
+	VADDPS     Y8, Y1, Y1
+	VADDPS     Y8, Y2, Y2
+	VADDPS     Y8, Y3, Y3
+	VADDPS     Y8, Y4, Y4
+	VADDPS     Y8, Y5, Y5
+	VADDPS     Y8, Y6, Y6
+	VADDPS     Y8, Y7, Y7
+	MOVB       act+152(FP), DI
+	MOVBLZX    DI, DI
+	TESTL      DI, DI
+	JZ         pixels7_stride2_few_activated
+	CMPL       DI, $0x00000001
+	JNE        pixels7_stride2_few_act2
+	VXORPS     Y8, Y8, Y8
+	VMAXPS     Y1, Y8, Y1
+	VMAXPS     Y2, Y8, Y2
+	VMAXPS     Y3, Y8, Y3
+	VMAXPS     Y4, Y8, Y4
+	VMAXPS     Y5, Y8, Y5
+	VMAXPS     Y6, Y8, Y6
+	VMAXPS     Y7, Y8, Y7
+	JMP        pixels7_stride2_few_activated
+
+pixels7_stride2_few_act2:
+	CMPL         DI, $0x00000002
+	JNE          pixels7_stride2_few_act3
+	VXORPS       Y8, Y8, Y8
+	VBROADCASTSS constant0<>+0(SB), Y9
+	VMAXPS       Y1, Y8, Y1
+	VMINPS       Y1, Y9, Y1
+	VMAXPS       Y2, Y8, Y2
+	VMINPS       Y2, Y9, Y2
+	VMAXPS       Y3, Y8, Y3
+	VMINPS       Y3, Y9, Y3
+	VMAXPS       Y4, Y8, Y4
+	VMINPS       Y4, Y9, Y4
+	VMAXPS       Y5, Y8, Y5
+	VMINPS       Y5, Y9, Y5
+	VMAXPS       Y6, Y8, Y6
+	VMINPS       Y6, Y9, Y6
+	VMAXPS       Y7, Y8, Y7
+	VMINPS       Y7, Y9, Y7
+	JMP          pixels7_stride2_few_activated
+
+pixels7_stride2_few_act3:
+	CMPL         DI, $0x00000003
+	JNE          pixels7_stride2_few_act4
+	VBROADCASTSS constant1<>+0(SB), Y8
+	VADDPS       Y8, Y1, Y8
+	VXORPS       Y9, Y9, Y9
+	VMAXPS       Y8, Y9, Y8
+	VBROADCASTSS constant0<>+0(SB), Y9
+	VMINPS       Y8, Y9, Y8
+	VMULPS       Y8, Y1, Y8
+	VBROADCASTSS constant2<>+0(SB), Y1
+	VMULPS       Y1, Y8, Y1
+	VBROADCASTSS constant1<>+0(SB), Y8
+	VADDPS       Y8, Y2, Y8
+	VXORPS       Y9, Y9, Y9
+	VMAXPS       Y8, Y9, Y8
+	VBROADCASTSS constant0<>+0(SB), Y9
+	VMINPS       Y8, Y9, Y8
+	VMULPS       Y8, Y2, Y8
+	VBROADCASTSS constant2<>+0(SB), Y2
+	VMULPS       Y2, Y8, Y2
+	VBROADCASTSS constant1<>+0(SB), Y8
+	VADDPS       Y8, Y3, Y8
+	VXORPS       Y9, Y9, Y9
+	VMAXPS       Y8, Y9, Y8
+	VBROADCASTSS constant0<>+0(SB), Y9
+	VMINPS       Y8, Y9, Y8
+	VMULPS       Y8, Y3, Y8
+	VBROADCASTSS constant2<>+0(SB), Y3
+	VMULPS       Y3, Y8, Y3
+	VBROADCASTSS constant1<>+0(SB), Y8
+	VADDPS       Y8, Y4, Y8
+	VXORPS       Y9, Y9, Y9
+	VMAXPS       Y8, Y9, Y8
+	VBROADCASTSS constant0<>+0(SB), Y9
+	VMINPS       Y8, Y9, Y8
+	VMULPS       Y8, Y4, Y8
+	VBROADCASTSS constant2<>+0(SB), Y4
+	VMULPS       Y4, Y8, Y4
+	VBROADCASTSS constant1<>+0(SB), Y8
+	VADDPS       Y8, Y5, Y8
+	VXORPS       Y9, Y9, Y9
+	VMAXPS       Y8, Y9, Y8
+	VBROADCASTSS constant0<>+0(SB), Y9
+	VMINPS       Y8, Y9, Y8
+	VMULPS       Y8, Y5, Y8
+	VBROADCASTSS constant2<>+0(SB), Y5
+	VMULPS       Y5, Y8, Y5
+	VBROADCASTSS constant1<>+0(SB), Y8
+	VADDPS       Y8, Y6, Y8
+	VXORPS       Y9, Y9, Y9
+	VMAXPS       Y8, Y9, Y8
+	VBROADCASTSS constant0<>+0(SB), Y9
+	VMINPS       Y8, Y9, Y8
+	VMULPS       Y8, Y6, Y8
+	VBROADCASTSS constant2<>+0(SB), Y6
+	VMULPS       Y6, Y8, Y6
+	VBROADCASTSS constant1<>+0(SB), Y8
+	VADDPS       Y8, Y7, Y8
+	VXORPS       Y9, Y9, Y9
+	VMAXPS       Y8, Y9, Y8
+	VBROADCASTSS constant0<>+0(SB), Y9
+	VMINPS       Y8, Y9, Y8
+	VMULPS       Y8, Y7, Y8
+	VBROADCASTSS constant2<>+0(SB), Y7
+	VMULPS       Y7, Y8, Y7
+	JMP          pixels7_stride2_few_activated
+
+pixels7_stride2_few_act4:
+	VBROADCASTSS constant1<>+0(SB), Y8
+	VADDPS       Y8, Y1, Y1
+	VXORPS       Y8, Y8, Y8
+	VMAXPS       Y1, Y8, Y1
+	VBROADCASTSS constant0<>+0(SB), Y8
+	VMINPS       Y1, Y8, Y1
+	VBROADCASTSS constant2<>+0(SB), Y8
+	VMULPS       Y8, Y1, Y1
+	VBROADCASTSS constant1<>+0(SB), Y8
+	VADDPS       Y8, Y2, Y2
+	VXORPS       Y8, Y8, Y8
+	VMAXPS       Y2, Y8, Y2
+	VBROADCASTSS constant0<>+0(SB), Y8
+	VMINPS       Y2, Y8, Y2
+	VBROADCASTSS constant2<>+0(SB), Y8
+	VMULPS       Y8, Y2, Y2
+	VBROADCASTSS constant1<>+0(SB), Y8
+	VADDPS       Y8, Y3, Y3
+	VXORPS       Y8, Y8, Y8
+	VMAXPS       Y3, Y8, Y3
+	VBROADCASTSS constant0<>+0(SB), Y8
+	VMINPS       Y3, Y8, Y3
+	VBROADCASTSS constant2<>+0(SB), Y8
+	VMULPS       Y8, Y3, Y3
+	VBROADCASTSS constant1<>+0(SB), Y8
+	VADDPS       Y8, Y4, Y4
+	VXORPS       Y8, Y8, Y8
+	VMAXPS       Y4, Y8, Y4
+	VBROADCASTSS constant0<>+0(SB), Y8
+	VMINPS       Y4, Y8, Y4
+	VBROADCASTSS constant2<>+0(SB), Y8
+	VMULPS       Y8, Y4, Y4
+	VBROADCASTSS constant1<>+0(SB), Y8
+	VADDPS       Y8, Y5, Y5
+	VXORPS       Y8, Y8, Y8
+	VMAXPS       Y5, Y8, Y5
+	VBROADCASTSS constant0<>+0(SB), Y8
+	VMINPS       Y5, Y8, Y5
+	VBROADCASTSS constant2<>+0(SB), Y8
+	VMULPS       Y8, Y5, Y5
+	VBROADCASTSS constant1<>+0(SB), Y8
+	VADDPS       Y8, Y6, Y6
+	VXORPS       Y8, Y8, Y8
+	VMAXPS       Y6, Y8, Y6
+	VBROADCASTSS constant0<>+0(SB), Y8
+	VMINPS       Y6, Y8, Y6
+	VBROADCASTSS constant2<>+0(SB), Y8
+	VMULPS       Y8, Y6, Y6
+	VBROADCASTSS constant1<>+0(SB), Y8
+	VADDPS       Y8, Y7, Y7
+	VXORPS       Y8, Y8, Y8
+	VMAXPS       Y7, Y8, Y7
+	VBROADCASTSS constant0<>+0(SB), Y8
+	VMINPS       Y7, Y8, Y7
+	VBROADCASTSS constant2<>+0(SB), Y8
+	VMULPS       Y8, Y7, Y7
+
+pixels7_stride2_few_activated:
+	MOVQ       BX, R11
+	VMASKMOVPS Y1, Y0, (R11)
+	ADDQ       SI, R11
+	VMASKMOVPS Y2, Y0, (R11)
+	ADDQ       SI, R11
+	VMASKMOVPS Y3, Y0, (R11)
+	ADDQ       SI, R11
+	VMASKMOVPS Y4, Y0, (R11)
+	ADDQ       SI, R11
+	VMASKMOVPS Y5, Y0, (R11)
+	ADDQ       SI, R11
+	VMASKMOVPS Y6, Y0, (R11)
+	ADDQ       SI, R11
+	VMASKMOVPS Y7, Y0, (R11)
+	ADDQ       SI, R11
+	ADDQ       $0x00000020, AX
+	ADDQ       $0x00000020, CX
+	ADDQ       $0x00000020, DX
+	ADDQ       $0x00000020, BX
+
+pixels7_stride2_end:
+pixels7_stride2_other:
+	CMPQ pixels+0(FP), $0x00000004
+	JNE  pixels4_stride1_other
+	CMPQ stride+8(FP), $0x00000001
+	JNE  pixels4_stride1_other
+	MOVQ x_base+32(FP), AX
+	MOVQ x0+56(FP), CX
+	LEAQ (AX)(CX*4), AX
+	MOVQ w_base+80(FP), CX
+	MOVQ shift_base+104(FP), DX
+	MOVQ y_base+128(FP), BX
+	MOVQ c+24(FP), SI
+	SHLQ $0x02, SI
+	MOVQ xRow+64(FP), DI
+	SHLQ $0x02, DI
+	MOVQ c+24(FP), R8
+	SUBQ $0x00000008, R8
+	JLT  pixels4_stride1_tail
+
+pixels4_stride1_channels:
+	VXORPS Y0, Y0, Y0
+	VXORPS Y1, Y1, Y1
+	VXORPS Y2, Y2, Y2
+	VXORPS Y3, Y3, Y3
+	MOVQ   rows+16(FP), R11
+	MOVQ   AX, R9
+	MOVQ   CX, R10
+
+pixels4_stride1_all_row:
+	VMOVUPS     (R10), Y4
+	ADDQ        SI, R10
+	VMOVUPS     (R10), Y5
+	ADDQ        SI, R10
+	VMOVUPS     (R10), Y6
+	ADDQ        SI, R10
+	MOVQ        R9, R12
+	CMPB        padLeft+72(FP), $0x00
+	JNE         pixels4_stride1_all_column0
+	VMOVUPS     (R12), Y7
+	VFMADD231PS Y7, Y4, Y0
+
+pixels4_stride1_all_column0:
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Y7
+	VFMADD231PS Y7, Y5, Y0
+	VFMADD231PS Y7, Y4, Y1
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Y7
+	VFMADD231PS Y7, Y6, Y0
+	VFMADD231PS Y7, Y5, Y1
+	VFMADD231PS Y7, Y4, Y2
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Y7
+	VFMADD231PS Y7, Y6, Y1
+	VFMADD231PS Y7, Y5, Y2
+	VFMADD231PS Y7, Y4, Y3
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Y4
+	VFMADD231PS Y4, Y6, Y2
+	VFMADD231PS Y4, Y5, Y3
+	ADDQ        SI, R12
+	CMPB        padRight+73(FP), $0x00
+	JNE         pixels4_stride1_all_column5
+	VMOVUPS     (R12), Y4
+	VFMADD231PS Y4, Y6, Y3
+
+pixels4_stride1_all_column5:
+	ADDQ    SI, R12
+	ADDQ    DI, R9
+	DECQ    R11
+	JNZ     pixels4_stride1_all_row
+	VMOVUPS (DX), Y4
+	VADDPS  Y4, Y0, Y0
+	VADDPS  Y4, Y1, Y1
+	VADDPS  Y4, Y2, Y2
+	VADDPS  Y4, Y3, Y3
+	MOVB    act+152(FP), R9
+	MOVBLZX R9, R9
+	TESTL   R9, R9
+	JZ      pixels4_stride1_all_activated
+	CMPL    R9, $0x00000001
+	JNE     pixels4_stride1_all_act2
+	VXORPS  Y4, Y4, Y4
+	VMAXPS  Y0, Y4, Y0
+	VMAXPS  Y1, Y4, Y1
+	VMAXPS  Y2, Y4, Y2
+	VMAXPS  Y3, Y4, Y3
+	JMP     pixels4_stride1_all_activated
+
+pixels4_stride1_all_act2:
+	CMPL         R9, $0x00000002
+	JNE          pixels4_stride1_all_act3
+	VXORPS       Y4, Y4, Y4
+	VBROADCASTSS constant0<>+0(SB), Y5
+	VMAXPS       Y0, Y4, Y0
+	VMINPS       Y0, Y5, Y0
+	VMAXPS       Y1, Y4, Y1
+	VMINPS       Y1, Y5, Y1
+	VMAXPS       Y2, Y4, Y2
+	VMINPS       Y2, Y5, Y2
+	VMAXPS       Y3, Y4, Y3
+	VMINPS       Y3, Y5, Y3
+	JMP          pixels4_stride1_all_activated
+
+pixels4_stride1_all_act3:
+	CMPL         R9, $0x00000003
+	JNE          pixels4_stride1_all_act4
+	VBROADCASTSS constant1<>+0(SB), Y4
+	VADDPS       Y4, Y0, Y4
+	VXORPS       Y5, Y5, Y5
+	VMAXPS       Y4, Y5, Y4
+	VBROADCASTSS constant0<>+0(SB), Y5
+	VMINPS       Y4, Y5, Y4
+	VMULPS       Y4, Y0, Y4
+	VBROADCASTSS constant2<>+0(SB), Y0
+	VMULPS       Y0, Y4, Y0
+	VBROADCASTSS constant1<>+0(SB), Y4
+	VADDPS       Y4, Y1, Y4
+	VXORPS       Y5, Y5, Y5
+	VMAXPS       Y4, Y5, Y4
+	VBROADCASTSS constant0<>+0(SB), Y5
+	VMINPS       Y4, Y5, Y4
+	VMULPS       Y4, Y1, Y4
+	VBROADCASTSS constant2<>+0(SB), Y1
+	VMULPS       Y1, Y4, Y1
+	VBROADCASTSS constant1<>+0(SB), Y4
+	VADDPS       Y4, Y2, Y4
+	VXORPS       Y5, Y5, Y5
+	VMAXPS       Y4, Y5, Y4
+	VBROADCASTSS constant0<>+0(SB), Y5
+	VMINPS       Y4, Y5, Y4
+	VMULPS       Y4, Y2, Y4
+	VBROADCASTSS constant2<>+0(SB), Y2
+	VMULPS       Y2, Y4, Y2
+	VBROADCASTSS constant1<>+0(SB), Y4
+	VADDPS       Y4, Y3, Y4
+	VXORPS       Y5, Y5, Y5
+	VMAXPS       Y4, Y5, Y4
+	VBROADCASTSS constant0<>+0(SB), Y5
+	VMINPS       Y4, Y5, Y4
+	VMULPS       Y4, Y3, Y4
+	VBROADCASTSS constant2<>+0(SB), Y3
+	VMULPS       Y3, Y4, Y3
+	JMP          pixels4_stride1_all_activated
+
+pixels4_stride1_all_act4:
+	VBROADCASTSS constant1<>+0(SB), Y4
+	VADDPS       Y4, Y0, Y0
+	VXORPS       Y4, Y4, Y4
+	VMAXPS       Y0, Y4, Y0
+	VBROADCASTSS constant0<>+0(SB), Y4
+	VMINPS       Y0, Y4, Y0
+	VBROADCASTSS constant2<>+0(SB), Y4
+	VMULPS       Y4, Y0, Y0
+	VBROADCASTSS constant1<>+0(SB), Y4
+	VADDPS       Y4, Y1, Y1
+	VXORPS       Y4, Y4, Y4
+	VMAXPS       Y1, Y4, Y1
+	VBROADCASTSS constant0<>+0(SB), Y4
+	VMINPS       Y1, Y4, Y1
+	VBROADCASTSS constant2<>+0(SB), Y4
+	VMULPS       Y4, Y1, Y1
+	VBROADCASTSS constant1<>+0(SB), Y4
+	VADDPS       Y4, Y2, Y2
+	VXORPS       Y4, Y4, Y4
+	VMAXPS       Y2, Y4, Y2
+	VBROADCASTSS constant0<>+0(SB), Y4
+	VMINPS       Y2, Y4, Y2
+	VBROADCASTSS constant2<>+0(SB), Y4
+	VMULPS       Y4, Y2, Y2
+	VBROADCASTSS constant1<>+0(SB), Y4
+	VADDPS       Y4, Y3, Y3
+	VXORPS       Y4, Y4, Y4
+	VMAXPS       Y3, Y4, Y3
+	VBROADCASTSS constant0<>+0(SB), Y4
+	VMINPS       Y3, Y4, Y3
+	VBROADCASTSS constant2<>+0(SB), Y4
+	VMULPS       Y4, Y3, Y3
+
+pixels4_stride1_all_activated:
+	MOVQ    BX, R12
+	VMOVUPS Y0, (R12)
+	ADDQ    SI, R12
+	VMOVUPS Y1, (R12)
+	ADDQ    SI, R12
+	VMOVUPS Y2, (R12)
+	ADDQ    SI, R12
+	VMOVUPS Y3, (R12)
+	ADDQ    SI, R12
+	ADDQ    $0x00000020, AX
+	ADDQ    $0x00000020, CX
+	ADDQ    $0x00000020, DX
+	ADDQ    $0x00000020, BX
+	SUBQ    $0x00000008, R8
+	JGE     pixels4_stride1_channels
+
+pixels4_stride1_tail:
+	ADDQ    $0x00000008, R8
+	JZ      pixels4_stride1_end
+	MOVQ    $0x00000008, R9
+	SUBQ    R8, R9
+	LEAQ    masks<>+0(SB), R8
+	VMOVUPS (R8)(R9*4), Y0
+	VXORPS  Y1, Y1, Y1
+	VXORPS  Y2, Y2, Y2
+	VXORPS  Y3, Y3, Y3
+	VXORPS  Y4, Y4, Y4
+	MOVQ    rows+16(FP), R10
+	MOVQ    AX, R8
+	MOVQ    CX, R9
+
+pixels4_stride1_few_row:
+	VMASKMOVPS  (R9), Y0, Y5
+	ADDQ        SI, R9
+	VMASKMOVPS  (R9), Y0, Y6
+	ADDQ        SI, R9
+	VMASKMOVPS  (R9), Y0, Y7
+	ADDQ        SI, R9
+	MOVQ        R8, R11
+	CMPB        padLeft+72(FP), $0x00
+	JNE         pixels4_stride1_few_column0
+	VMASKMOVPS  (R11), Y0, Y8
+	VFMADD231PS Y8, Y5, Y1
+
+pixels4_stride1_few_column0:
+	ADDQ        SI, R11
+	VMASKMOVPS  (R11), Y0, Y8
+	VFMADD231PS Y8, Y6, Y1
+	VFMADD231PS Y8, Y5, Y2
+	ADDQ        SI, R11
+	VMASKMOVPS  (R11), Y0, Y8
+	VFMADD231PS Y8, Y7, Y1
+	VFMADD231PS Y8, Y6, Y2
+	VFMADD231PS Y8, Y5, Y3
+	ADDQ        SI, R11
+	VMASKMOVPS  (R11), Y0, Y8
+	VFMADD231PS Y8, Y7, Y2
+	VFMADD231PS Y8, Y6, Y3
+	VFMADD231PS Y8, Y5, Y4
+	ADDQ        SI, R11
+	VMASKMOVPS  (R11), Y0, Y5
+	VFMADD231PS Y5, Y7, Y3
+	VFMADD231PS Y5, Y6, Y4
+	ADDQ        SI, R11
+	CMPB        padRight+73(FP), $0x00
+	JNE         pixels4_stride1_few_column5
+	VMASKMOVPS  (R11), Y0, Y5
+	VFMADD231PS Y5, Y7, Y4
+
+pixels4_stride1_few_column5:
+	ADDQ       SI, R11
+	ADDQ       DI, R8
+	DECQ       R10
+	JNZ        pixels4_stride1_few_row
+	VMASKMOVPS (DX), Y0, Y5
+	VADDPS     Y5, Y1, Y1
+	VADDPS     Y5, Y2, Y2
+	VADDPS     Y5, Y3, Y3
+	VADDPS     Y5, Y4, Y4
+	MOVB       act+152(FP), DI
+	MOVBLZX    DI, DI
+	TESTL      DI, DI
+	JZ         pixels4_stride1_few_activated
+	CMPL       DI, $0x00000001
+	JNE        pixels4_stride1_few_act2
+	VXORPS     Y5, Y5, Y5
+	VMAXPS     Y1, Y5, Y1
+	VMAXPS     Y2, Y5, Y2
+	VMAXPS     Y3, Y5, Y3
+	VMAXPS     Y4, Y5, Y4
+	JMP        pixels4_stride1_few_activated
+
+pixels4_stride1_few_act2:
+	CMPL         DI, $0x00000002
+	JNE          pixels4_stride1_few_act3
+	VXORPS       Y5, Y5, Y5
+	VBROADCASTSS constant0<>+0(SB), Y6
+	VMAXPS       Y1, Y5, Y1
+	VMINPS       Y1, Y6, Y1
+	VMAXPS       Y2, Y5, Y2
+	VMINPS       Y2, Y6, Y2
+	VMAXPS       Y3, Y5, Y3
+	VMINPS       Y3, Y6, Y3
+	VMAXPS       Y4, Y5, Y4
+	VMINPS       Y4, Y6, Y4
+	JMP          pixels4_stride1_few_activated
+
+pixels4_stride1_few_act3:
+	CMPL         DI, $0x00000003
+	JNE          pixels4_stride1_few_act4
+	VBROADCASTSS constant1<>+0(SB), Y5
+	VADDPS       Y5, Y1, Y5
+	VXORPS       Y6, Y6, Y6
+	VMAXPS       Y5, Y6, Y5
+	VBROADCASTSS constant0<>+0(SB), Y6
+	VMINPS       Y5, Y6, Y5
+	VMULPS       Y5, Y1, Y5
+	VBROADCASTSS constant2<>+0(SB), Y1
+	VMULPS       Y1, Y5, Y1
+	VBROADCASTSS constant1<>+0(SB), Y5
+	VADDPS       Y5, Y2, Y5
+	VXORPS       Y6, Y6, Y6
+	VMAXPS       Y5, Y6, Y5
+	VBROADCASTSS constant0<>+0(SB), Y6
+	VMINPS       Y5, Y6, Y5
+	VMULPS       Y5, Y2, Y5
+	VBROADCASTSS constant2<>+0(SB), Y2
+	VMULPS       Y2, Y5, Y2
+	VBROADCASTSS constant1<>+0(SB), Y5
+	VADDPS       Y5, Y3, Y5
+	VXORPS       Y6, Y6, Y6
+	VMAXPS       Y5, Y6, Y5
+	VBROADCASTSS constant0<>+0(SB), Y6
+	VMINPS       Y5, Y6, Y5
+	VMULPS       Y5, Y3, Y5
+	VBROADCASTSS constant2<>+0(SB), Y3
+	VMULPS       Y3, Y5, Y3
+	VBROADCASTSS constant1<>+0(SB), Y5
+	VADDPS       Y5, Y4, Y5
+	VXORPS       Y6, Y6, Y6
+	VMAXPS       Y5, Y6, Y5
+	VBROADCASTSS constant0<>+0(SB), Y6
+	VMINPS       Y5, Y6, Y5
+	VMULPS       Y5, Y4, Y5
+	VBROADCASTSS constant2<>+0(SB), Y4
+	VMULPS       Y4, Y5, Y4
+	JMP          pixels4_stride1_few_activated
+
+pixels4_stride1_few_act4:
+	VBROADCASTSS constant1<>+0(SB), Y5
+	VADDPS       Y5, Y1, Y1
+	VXORPS       Y5, Y5, Y5
+	VMAXPS       Y1, Y5, Y1
+	VBROADCASTSS constant0<>+0(SB), Y5
+	VMINPS       Y1, Y5, Y1
+	VBROADCASTSS constant2<>+0(SB), Y5
+	VMULPS       Y5, Y1, Y1
+	VBROADCASTSS constant1<>+0(SB), Y5
+	VADDPS       Y5, Y2, Y2
+	VXORPS       Y5, Y5, Y5
+	VMAXPS       Y2, Y5, Y2
+	VBROADCASTSS constant0<>+0(SB), Y5
+	VMINPS       Y2, Y5, Y2
+	VBROADCASTSS constant2<>+0(SB), Y5
+	VMULPS       Y5, Y2, Y2
+	VBROADCASTSS constant1<>+0(SB), Y5
+	VADDPS       Y5, Y3, Y3
+	VXORPS       Y5, Y5, Y5
+	VMAXPS       Y3, Y5, Y3
+	VBROADCASTSS constant0<>+0(SB), Y5
+	VMINPS       Y3, Y5, Y3
+	VBROADCASTSS constant2<>+0(SB), Y5
+	VMULPS       Y5, Y3, Y3
+	VBROADCASTSS constant1<>+0(SB), Y5
+	VADDPS       Y5, Y4, Y4
+	VXORPS       Y5, Y5, Y5
+	VMAXPS       Y4, Y5, Y4
+	VBROADCASTSS constant0<>+0(SB), Y5
+	VMINPS       Y4, Y5, Y4
+	VBROADCASTSS constant2<>+0(SB), Y5
+	VMULPS       Y5, Y4, Y4
+
+pixels4_stride1_few_activated:
+	MOVQ       BX, R11
+	VMASKMOVPS Y1, Y0, (R11)
+	ADDQ       SI, R11
+	VMASKMOVPS Y2, Y0, (R11)
+	ADDQ       SI, R11
+	VMASKMOVPS Y3, Y0, (R11)
+	ADDQ       SI, R11
+	VMASKMOVPS Y4, Y0, (R11)
+	ADDQ       SI, R11
+	ADDQ       $0x00000020, AX
+	ADDQ       $0x00000020, CX
+	ADDQ       $0x00000020, DX
+	ADDQ       $0x00000020, BX
+
+pixels4_stride1_end:
+pixels4_stride1_other:
+	CMPQ pixels+0(FP), $0x00000004
+	JNE  pixels4_stride2_other
+	CMPQ stride+8(FP), $0x00000002
+	JNE  pixels4_stride2_other
+	MOVQ x_base+32(FP), AX
+	MOVQ x0+56(FP), CX
+	LEAQ (AX)(CX*4), AX
+	MOVQ w_base+80(FP), CX
+	MOVQ shift_base+104(FP), DX
+	MOVQ y_base+128(FP), BX
+	MOVQ c+24(FP), SI
+	SHLQ $0x02, SI
+	MOVQ xRow+64(FP), DI
+	SHLQ $0x02, DI
+	MOVQ c+24(FP), R8
+	SUBQ $0x00000008, R8
+	JLT  pixels4_stride2_tail
+
+pixels4_stride2_channels:
+	VXORPS Y0, Y0, Y0
+	VXORPS Y1, Y1, Y1
+	VXORPS Y2, Y2, Y2
+	VXORPS Y3, Y3, Y3
+	MOVQ   rows+16(FP), R11
+	MOVQ   AX, R9
+	MOVQ   CX, R10
+
+pixels4_stride2_all_row:
+	VMOVUPS     (R10), Y4
+	ADDQ        SI, R10
+	VMOVUPS     (R10), Y5
+	ADDQ        SI, R10
+	VMOVUPS     (R10), Y6
+	ADDQ        SI, R10
+	MOVQ        R9, R12
+	CMPB        padLeft+72(FP), $0x00
+	JNE         pixels4_stride2_all_column0
+	VMOVUPS     (R12), Y7
+	VFMADD231PS Y7, Y4, Y0
+
+pixels4_stride2_all_column0:
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Y7
+	VFMADD231PS Y7, Y5, Y0
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Y7
+	VFMADD231PS Y7, Y6, Y0
+	VFMADD231PS Y7, Y4, Y1
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Y7
+	VFMADD231PS Y7, Y5, Y1
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Y7
+	VFMADD231PS Y7, Y6, Y1
+	VFMADD231PS Y7, Y4, Y2
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Y7
+	VFMADD231PS Y7, Y5, Y2
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Y7
+	VFMADD231PS Y7, Y6, Y2
+	VFMADD231PS Y7, Y4, Y3
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Y4
+	VFMADD231PS Y4, Y5, Y3
+	ADDQ        SI, R12
+	CMPB        padRight+73(FP), $0x00
+	JNE         pixels4_stride2_all_column8
+	VMOVUPS     (R12), Y4
+	VFMADD231PS Y4, Y6, Y3
+
+pixels4_stride2_all_column8:
+	ADDQ    SI, R12
+	ADDQ    DI, R9
+	DECQ    R11
+	JNZ     pixels4_stride2_all_row
+	VMOVUPS (DX), Y4
+	VADDPS  Y4, Y0, Y0
+	VADDPS  Y4, Y1, Y1
+	VADDPS  Y4, Y2, Y2
+	VADDPS  Y4, Y3, Y3
+	MOVB    act+152(FP), R9
+	MOVBLZX R9, R9
+	TESTL   R9, R9
+	JZ      pixels4_stride2_all_activated
+	CMPL    R9, $0x00000001
+	JNE     pixels4_stride2_all_act2
+	VXORPS  Y4, Y4, Y4
+	VMAXPS  Y0, Y4, Y0
+	VMAXPS  Y1, Y4, Y1
+	VMAXPS  Y2, Y4, Y2
+	VMAXPS  Y3, Y4, Y3
+	JMP     pixels4_stride2_all_activated
+
+pixels4_stride2_all_act2:
+	CMPL         R9, $0x00000002
+	JNE          pixels4_stride2_all_act3
+	VXORPS       Y4, Y4, Y4
+	VBROADCASTSS constant0<>+0(SB), Y5
+	VMAXPS       Y0, Y4, Y0
+	VMINPS       Y0, Y5, Y0
+	VMAXPS       Y1, Y4, Y1
+	VMINPS       Y1, Y5, Y1
+	VMAXPS       Y2, Y4, Y2
+	VMINPS       Y2, Y5, Y2
+	VMAXPS       Y3, Y4, Y3
+	VMINPS       Y3, Y5, Y3
+	JMP          pixels4_stride2_all_activated
+
+pixels4_stride2_all_act3:
+	CMPL         R9, $0x00000003
+	JNE          pixels4_stride2_all_act4
+	VBROADCASTSS constant1<>+0(SB), Y4
+	VADDPS       Y4, Y0, Y4
+	VXORPS       Y5, Y5, Y5
+	VMAXPS       Y4, Y5, Y4
+	VBROADCASTSS constant0<>+0(SB), Y5
+	VMINPS       Y4, Y5, Y4
+	VMULPS       Y4, Y0, Y4
+	VBROADCASTSS constant2<>+0(SB), Y0
+	VMULPS       Y0, Y4, Y0
+	VBROADCASTSS constant1<>+0(SB), Y4
+	VADDPS       Y4, Y1, Y4
+	VXORPS       Y5, Y5, Y5
+	VMAXPS       Y4, Y5, Y4
+	VBROADCASTSS constant0<>+0(SB), Y5
+	VMINPS       Y4, Y5, Y4
+	VMULPS       Y4, Y1, Y4
+	VBROADCASTSS constant2<>+0(SB), Y1
+	VMULPS       Y1, Y4, Y1
+	VBROADCASTSS constant1<>+0(SB), Y4
+	VADDPS       Y4, Y2, Y4
+	VXORPS       Y5, Y5, Y5
+	VMAXPS       Y4, Y5, Y4
+	VBROADCASTSS constant0<>+0(SB), Y5
+	VMINPS       Y4, Y5, Y4
+	VMULPS       Y4, Y2, Y4
+	VBROADCASTSS constant2<>+0(SB), Y2
+	VMULPS       Y2, Y4, Y2
+	VBROADCASTSS constant1<>+0(SB), Y4
+	VADDPS       Y4, Y3, Y4
+	VXORPS       Y5, Y5, Y5
+	VMAXPS       Y4, Y5, Y4
+	VBROADCASTSS constant0<>+0(SB), Y5
+	VMINPS       Y4, Y5, Y4
+	VMULPS       Y4, Y3, Y4
+	VBROADCASTSS constant2<>+0(SB), Y3
+	VMULPS       Y3, Y4, Y3
+	JMP          pixels4_stride2_all_activated
+
+pixels4_stride2_all_act4:
+	VBROADCASTSS constant1<>+0(SB), Y4
+	VADDPS       Y4, Y0, Y0
+	VXORPS       Y4, Y4, Y4
+	VMAXPS       Y0, Y4, Y0
+	VBROADCASTSS constant0<>+0(SB), Y4
+	VMINPS       Y0, Y4, Y0
+	VBROADCASTSS constant2<>+0(SB), Y4
+	VMULPS       Y4, Y0, Y0
+	VBROADCASTSS constant1<>+0(SB), Y4
+	VADDPS       Y4, Y1, Y1
+	VXORPS       Y4, Y4, Y4
+	VMAXPS       Y1, Y4, Y1
+	VBROADCASTSS constant0<>+0(SB), Y4
+	VMINPS       Y1, Y4, Y1
+	VBROADCASTSS constant2<>+0(SB), Y4
+	VMULPS       Y4, Y1, Y1
+	VBROADCASTSS constant1<>+0(SB), Y4
+	VADDPS       Y4, Y2, Y2
+	VXORPS       Y4, Y4, Y4
+	VMAXPS       Y2, Y4, Y2
+	VBROADCASTSS constant0<>+0(SB), Y4
+	VMINPS       Y2, Y4, Y2
+	VBROADCASTSS constant2<>+0(SB), Y4
+	VMULPS       Y4, Y2, Y2
+	VBROADCASTSS constant1<>+0(SB), Y4
+	VADDPS       Y4, Y3, Y3
+	VXORPS       Y4, Y4, Y4
+	VMAXPS       Y3, Y4, Y3
+	VBROADCASTSS constant0<>+0(SB), Y4
+	VMINPS       Y3, Y4, Y3
+	VBROADCASTSS constant2<>+0(SB), Y4
+	VMULPS       Y4, Y3, Y3
+
+pixels4_stride2_all_activated:
+	MOVQ    BX, R12
+	VMOVUPS Y0, (R12)
+	ADDQ    SI, R12
+	VMOVUPS Y1, (R12)
+	ADDQ    SI, R12
+	VMOVUPS Y2, (R12)
+	ADDQ    SI, R12
+	VMOVUPS Y3, (R12)
+	ADDQ    SI, R12
+	ADDQ    $0x00000020, AX
+	ADDQ    $0x00000020, CX
+	ADDQ    $0x00000020, DX
+	ADDQ    $0x00000020, BX
+	SUBQ    $0x00000008, R8
+	JGE     pixels4_stride2_channels
+
+pixels4_stride2_tail:
+	ADDQ    $0x00000008, R8
+	JZ      pixels4_stride2_end
+	MOVQ    $0x00000008, R9
+	SUBQ    R8, R9
+	LEAQ    masks<>+0(SB), R8
+	VMOVUPS (R8)(R9*4), Y0
+	VXORPS  Y1, Y1, Y1
+	VXORPS  Y2, Y2, Y2
+	VXORPS  Y3, Y3, Y3
+	VXORPS  Y4, Y4, Y4
+	MOVQ    rows+16(FP), R10
+	MOVQ    AX, R8
+	MOVQ    CX, R9
+
+pixels4_stride2_few_row:
+	VMASKMOVPS  (R9), Y0, Y5
+	ADDQ        SI, R9
+	VMASKMOVPS  (R9), Y0, Y6
+	ADDQ        SI, R9
+	VMASKMOVPS  (R9), Y0, Y7
+	ADDQ        SI, R9
+	MOVQ        R8, R11
+	CMPB        padLeft+72(FP), $0x00
+	JNE         pixels4_stride2_few_column0
+	VMASKMOVPS  (R11), Y0, Y8
+	VFMADD231PS Y8, Y5, Y1
+
+pixels4_stride2_few_column0:
+	ADDQ        SI, R11
+	VMASKMOVPS  (R11), Y0, Y8
+	VFMADD231PS Y8, Y6, Y1
+	ADDQ        SI, R11
+	VMASKMOVPS  (R11), Y0, Y8
+	VFMADD231PS Y8, Y7, Y1
+	VFMADD231PS Y8, Y5, Y2
+	ADDQ        SI, R11
+	VMASKMOVPS  (R11), Y0, Y8
+	VFMADD231PS Y8, Y6, Y2
+	ADDQ        SI, R11
+	VMASKMOVPS  (R11), Y0, Y8
+	VFMADD231PS Y8, Y7, Y2
+	VFMADD231PS Y8, Y5, Y3
+	ADDQ        SI, R11
+	VMASKMOVPS  (R11), Y0, Y8
+	VFMADD231PS Y8, Y6, Y3
+	ADDQ        SI, R11
+	VMASKMOVPS  (R11), Y0, Y8
+	VFMADD231PS Y8, Y7, Y3
+	VFMADD231PS Y8, Y5, Y4
+	ADDQ        SI, R11
+	VMASKMOVPS  (R11), Y0, Y5
+	VFMADD231PS Y5, Y6, Y4
+	ADDQ        SI, R11
+	CMPB        padRight+73(FP), $0x00
+	JNE         pixels4_stride2_few_column8
+	VMASKMOVPS  (R11), Y0, Y5
+	VFMADD231PS Y5, Y7, Y4
+
+pixels4_stride2_few_column8:
+	ADDQ       SI, R11
+	ADDQ       DI, R8
+	DECQ       R10
+	JNZ        pixels4_stride2_few_row
+	VMASKMOVPS (DX), Y0, Y5
+	VADDPS     Y5, Y1, Y1
+	VADDPS     Y5, Y2, Y2
+	VADDPS     Y5, Y3, Y3
+	VADDPS     Y5, Y4, Y4
+	MOVB       act+152(FP), DI
+	MOVBLZX    DI, DI
+	TESTL      DI, DI
+	JZ         pixels4_stride2_few_activated
+	CMPL       DI, $0x00000001
+	JNE        pixels4_stride2_few_act2
+	VXORPS     Y5, Y5, Y5
+	VMAXPS     Y1, Y5, Y1
+	VMAXPS     Y2, Y5, Y2
+	VMAXPS     Y3, Y5, Y3
+	VMAXPS     Y4, Y5, Y4
+	JMP        pixels4_stride2_few_activated
+
+pixels4_stride2_few_act2:
+	CMPL         DI, $0x00000002
+	JNE          pixels4_stride2_few_act3
+	VXORPS       Y5, Y5, Y5
+	VBROADCASTSS constant0<>+0(SB), Y6
+	VMAXPS       Y1, Y5, Y1
+	VMINPS       Y1, Y6, Y1
+	VMAXPS       Y2, Y5, Y2
+	VMINPS       Y2, Y6, Y2
+	VMAXPS       Y3, Y5, Y3
+	VMINPS       Y3, Y6, Y3
+	VMAXPS       Y4, Y5, Y4
+	VMINPS       Y4, Y6, Y4
+	JMP          pixels4_stride2_few_activated
+
+pixels4_stride2_few_act3:
+	CMPL         DI, $0x00000003
+	JNE          pixels4_stride2_few_act4
+	VBROADCASTSS constant1<>+0(SB), Y5
+	VADDPS       Y5, Y1, Y5
+	VXORPS       Y6, Y6, Y6
+	VMAXPS       Y5, Y6, Y5
+	VBROADCASTSS constant0<>+0(SB), Y6
+	VMINPS       Y5, Y6, Y5
+	VMULPS       Y5, Y1, Y5
+	VBROADCASTSS constant2<>+0(SB), Y1
+	VMULPS       Y1, Y5, Y1
+	VBROADCASTSS constant1<>+0(SB), Y5
+	VADDPS       Y5, Y2, Y5
+	VXORPS       Y6, Y6, Y6
+	VMAXPS       Y5, Y6, Y5
+	VBROADCASTSS constant0<>+0(SB), Y6
+	VMINPS       Y5, Y6, Y5
+	VMULPS       Y5, Y2, Y5
+	VBROADCASTSS constant2<>+0(SB), Y2
+	VMULPS       Y2, Y5, Y2
+	VBROADCASTSS constant1<>+0(SB), Y5
+	VADDPS       Y5, Y3, Y5
+	VXORPS       Y6, Y6, Y6
+	VMAXPS       Y5, Y6, Y5
+	VBROADCASTSS constant0<>+0(SB), Y6
+	VMINPS       Y5, Y6, Y5
+	VMULPS       Y5, Y3, Y5
+	VBROADCASTSS constant2<>+0(SB), Y3
+	VMULPS       Y3, Y5, Y3
+	VBROADCASTSS constant1<>+0(SB), Y5
+	VADDPS       Y5, Y4, Y5
+	VXORPS       Y6, Y6, Y6
+	VMAXPS       Y5, Y6, Y5
+	VBROADCASTSS constant0<>+0(SB), Y6
+	VMINPS       Y5, Y6, Y5
+	VMULPS       Y5, Y4, Y5
+	VBROADCASTSS constant2<>+0(SB), Y4
+	VMULPS       Y4, Y5, Y4
+	JMP          pixels4_stride2_few_activated
+
+pixels4_stride2_few_act4:
+	VBROADCASTSS constant1<>+0(SB), Y5
+	VADDPS       Y5, Y1, Y1
+	VXORPS       Y5, Y5, Y5
+	VMAXPS       Y1, Y5, Y1
+	VBROADCASTSS constant0<>+0(SB), Y5
+	VMINPS       Y1, Y5, Y1
+	VBROADCASTSS constant2<>+0(SB), Y5
+	VMULPS       Y5, Y1, Y1
+	VBROADCASTSS constant1<>+0(SB), Y5
+	VADDPS       Y5, Y2, Y2
+	VXORPS       Y5, Y5, Y5
+	VMAXPS       Y2, Y5, Y2
+	VBROADCASTSS constant0<>+0(SB), Y5
+	VMINPS       Y2, Y5, Y2
+	VBROADCASTSS constant2<>+0(SB), Y5
+	VMULPS       Y5, Y2, Y2
+	VBROADCASTSS constant1<>+0(SB), Y5
+	VADDPS       Y5, Y3, Y3
+	VXORPS       Y5, Y5, Y5
+	VMAXPS       Y3, Y5, Y3
+	VBROADCASTSS constant0<>+0(SB), Y5
+	VMINPS       Y3, Y5, Y3
+	VBROADCASTSS constant2<>+0(SB), Y5
+	VMULPS       Y5, Y3, Y3
+	VBROADCASTSS constant1<>+0(SB), Y5
+	VADDPS       Y5, Y4, Y4
+	VXORPS       Y5, Y5, Y5
+	VMAXPS       Y4, Y5, Y4
+	VBROADCASTSS constant0<>+0(SB), Y5
+	VMINPS       Y4, Y5, Y4
+	VBROADCASTSS constant2<>+0(SB), Y5
+	VMULPS       Y5, Y4, Y4
+
+pixels4_stride2_few_activated:
+	MOVQ       BX, R11
+	VMASKMOVPS Y1, Y0, (R11)
+	ADDQ       SI, R11
+	VMASKMOVPS Y2, Y0, (R11)
+	ADDQ       SI, R11
+	VMASKMOVPS Y3, Y0, (R11)
+	ADDQ       SI, R11
+	VMASKMOVPS Y4, Y0, (R11)
+	ADDQ       SI, R11
+	ADDQ       $0x00000020, AX
+	ADDQ       $0x00000020, CX
+	ADDQ       $0x00000020, DX
+	ADDQ       $0x00000020, BX
+
+pixels4_stride2_end:
+pixels4_stride2_other:
+	VZEROUPPER
+	RET
+
 // func depthwiseSumsAVX2(rows int, cols int, c int, count int, x []float32, x0 int, xRow int, xStep int, dy []float32, dw []float32, w0 int, wRow int)
 // Requires: AVX, FMA3
 TEXT ·depthwiseSumsAVX2(SB), NOSPLIT, $0-144
@@ -21232,51 +23053,28 @@ two_added:
 	JNE     two_act2
 	VXORPS  Z24, Z24, Z24
 	VMAXPS  Z0, Z24, Z0
-	VXORPS  Z24, Z24, Z24
 	VMAXPS  Z12, Z24, Z12
-	VXORPS  Z24, Z24, Z24
 	VMAXPS  Z1, Z24, Z1
-	VXORPS  Z24, Z24, Z24
 	VMAXPS  Z13, Z24, Z13
-	VXORPS  Z24, Z24, Z24
 	VMAXPS  Z2, Z24, Z2
-	VXORPS  Z24, Z24, Z24
 	VMAXPS  Z14, Z24, Z14
-	VXORPS  Z24, Z24, Z24
 	VMAXPS  Z3, Z24, Z3
-	VXORPS  Z24, Z24, Z24
 	VMAXPS  Z15, Z24, Z15
-	VXORPS  Z24, Z24, Z24
 	VMAXPS  Z4, Z24, Z4
-	VXORPS  Z24, Z24, Z24
 	VMAXPS  Z16, Z24, Z16
-	VXORPS  Z24, Z24, Z24
 	VMAXPS  Z5, Z24, Z5
-	VXORPS  Z24, Z24, Z24
 	VMAXPS  Z17, Z24, Z17
-	VXORPS  Z24, Z24, Z24
 	VMAXPS  Z6, Z24, Z6
-	VXORPS  Z24, Z24, Z24
 	VMAXPS  Z18, Z24, Z18
-	VXORPS  Z24, Z24, Z24
 	VMAXPS  Z7, Z24, Z7
-	VXORPS  Z24, Z24, Z24
 	VMAXPS  Z19, Z24, Z19
-	VXORPS  Z24, Z24, Z24
 	VMAXPS  Z8, Z24, Z8
-	VXORPS  Z24, Z24, Z24
 	VMAXPS  Z20, Z24, Z20
-	VXORPS  Z24, Z24, Z24
 	VMAXPS  Z9, Z24, Z9
-	VXORPS  Z24, Z24, Z24
 	VMAXPS  Z21, Z24, Z21
-	VXORPS  Z24, Z24, Z24
 	VMAXPS  Z10, Z24, Z10
-	VXORPS  Z24, Z24, Z24
 	VMAXPS  Z22, Z24, Z22
-	VXORPS  Z24, Z24, Z24
 	VMAXPS  Z11, Z24, Z11
-	VXORPS  Z24, Z24, Z24
 	VMAXPS  Z23, Z24, Z23
 	JMP     two_activated
 
@@ -21284,101 +23082,55 @@ two_act2:
 	CMPL         DX, $0x00000002
 	JNE          two_act3
 	VXORPS       Z24, Z24, Z24
+	VBROADCASTSS constant0<>+0(SB), Z25
 	VMAXPS       Z0, Z24, Z0
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z0, Z24, Z0
-	VXORPS       Z24, Z24, Z24
+	VMINPS       Z0, Z25, Z0
 	VMAXPS       Z12, Z24, Z12
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z12, Z24, Z12
-	VXORPS       Z24, Z24, Z24
+	VMINPS       Z12, Z25, Z12
 	VMAXPS       Z1, Z24, Z1
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z1, Z24, Z1
-	VXORPS       Z24, Z24, Z24
+	VMINPS       Z1, Z25, Z1
 	VMAXPS       Z13, Z24, Z13
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z13, Z24, Z13
-	VXORPS       Z24, Z24, Z24
+	VMINPS       Z13, Z25, Z13
 	VMAXPS       Z2, Z24, Z2
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z2, Z24, Z2
-	VXORPS       Z24, Z24, Z24
+	VMINPS       Z2, Z25, Z2
 	VMAXPS       Z14, Z24, Z14
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z14, Z24, Z14
-	VXORPS       Z24, Z24, Z24
+	VMINPS       Z14, Z25, Z14
 	VMAXPS       Z3, Z24, Z3
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z3, Z24, Z3
-	VXORPS       Z24, Z24, Z24
+	VMINPS       Z3, Z25, Z3
 	VMAXPS       Z15, Z24, Z15
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z15, Z24, Z15
-	VXORPS       Z24, Z24, Z24
+	VMINPS       Z15, Z25, Z15
 	VMAXPS       Z4, Z24, Z4
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z4, Z24, Z4
-	VXORPS       Z24, Z24, Z24
+	VMINPS       Z4, Z25, Z4
 	VMAXPS       Z16, Z24, Z16
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z16, Z24, Z16
-	VXORPS       Z24, Z24, Z24
+	VMINPS       Z16, Z25, Z16
 	VMAXPS       Z5, Z24, Z5
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z5, Z24, Z5
-	VXORPS       Z24, Z24, Z24
+	VMINPS       Z5, Z25, Z5
 	VMAXPS       Z17, Z24, Z17
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z17, Z24, Z17
-	VXORPS       Z24, Z24, Z24
+	VMINPS       Z17, Z25, Z17
 	VMAXPS       Z6, Z24, Z6
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z6, Z24, Z6
-	VXORPS       Z24, Z24, Z24
+	VMINPS       Z6, Z25, Z6
 	VMAXPS       Z18, Z24, Z18
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z18, Z24, Z18
-	VXORPS       Z24, Z24, Z24
+	VMINPS       Z18, Z25, Z18
 	VMAXPS       Z7, Z24, Z7
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z7, Z24, Z7
-	VXORPS       Z24, Z24, Z24
+	VMINPS       Z7, Z25, Z7
 	VMAXPS       Z19, Z24, Z19
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z19, Z24, Z19
-	VXORPS       Z24, Z24, Z24
+	VMINPS       Z19, Z25, Z19
 	VMAXPS       Z8, Z24, Z8
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z8, Z24, Z8
-	VXORPS       Z24, Z24, Z24
+	VMINPS       Z8, Z25, Z8
 	VMAXPS       Z20, Z24, Z20
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z20, Z24, Z20
-	VXORPS       Z24, Z24, Z24
+	VMINPS       Z20, Z25, Z20
 	VMAXPS       Z9, Z24, Z9
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z9, Z24, Z9
-	VXORPS       Z24, Z24, Z24
+	VMINPS       Z9, Z25, Z9
 	VMAXPS       Z21, Z24, Z21
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z21, Z24, Z21
-	VXORPS       Z24, Z24, Z24
+	VMINPS       Z21, Z25, Z21
 	VMAXPS       Z10, Z24, Z10
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z10, Z24, Z10
-	VXORPS       Z24, Z24, Z24
+	VMINPS       Z10, Z25, Z10
 	VMAXPS       Z22, Z24, Z22
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z22, Z24, Z22
-	VXORPS       Z24, Z24, Z24
+	VMINPS       Z22, Z25, Z22
 	VMAXPS       Z11, Z24, Z11
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z11, Z24, Z11
-	VXORPS       Z24, Z24, Z24
+	VMINPS       Z11, Z25, Z11
 	VMAXPS       Z23, Z24, Z23
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z23, Z24, Z23
+	VMINPS       Z23, Z25, Z23
 	JMP          two_activated
 
 two_act3:
@@ -22648,51 +24400,28 @@ one_half_added:
 	JNE     one_half_act2
 	VXORPS  Z24, Z24, Z24
 	VMAXPS  Z0, Z24, Z0
-	VXORPS  Y24, Y24, Y24
 	VMAXPS  Y12, Y24, Y12
-	VXORPS  Z24, Z24, Z24
 	VMAXPS  Z1, Z24, Z1
-	VXORPS  Y24, Y24, Y24
 	VMAXPS  Y13, Y24, Y13
-	VXORPS  Z24, Z24, Z24
 	VMAXPS  Z2, Z24, Z2
-	VXORPS  Y24, Y24, Y24
 	VMAXPS  Y14, Y24, Y14
-	VXORPS  Z24, Z24, Z24
 	VMAXPS  Z3, Z24, Z3
-	VXORPS  Y24, Y24, Y24
 	VMAXPS  Y15, Y24, Y15
-	VXORPS  Z24, Z24, Z24
 	VMAXPS  Z4, Z24, Z4
-	VXORPS  Y24, Y24, Y24
 	VMAXPS  Y16, Y24, Y16
-	VXORPS  Z24, Z24, Z24
 	VMAXPS  Z5, Z24, Z5
-	VXORPS  Y24, Y24, Y24
 	VMAXPS  Y17, Y24, Y17
-	VXORPS  Z24, Z24, Z24
 	VMAXPS  Z6, Z24, Z6
-	VXORPS  Y24, Y24, Y24
 	VMAXPS  Y18, Y24, Y18
-	VXORPS  Z24, Z24, Z24
 	VMAXPS  Z7, Z24, Z7
-	VXORPS  Y24, Y24, Y24
 	VMAXPS  Y19, Y24, Y19
-	VXORPS  Z24, Z24, Z24
 	VMAXPS  Z8, Z24, Z8
-	VXORPS  Y24, Y24, Y24
 	VMAXPS  Y20, Y24, Y20
-	VXORPS  Z24, Z24, Z24
 	VMAXPS  Z9, Z24, Z9
-	VXORPS  Y24, Y24, Y24
 	VMAXPS  Y21, Y24, Y21
-	VXORPS  Z24, Z24, Z24
 	VMAXPS  Z10, Z24, Z10
-	VXORPS  Y24, Y24, Y24
 	VMAXPS  Y22, Y24, Y22
-	VXORPS  Z24, Z24, Z24
 	VMAXPS  Z11, Z24, Z11
-	VXORPS  Y24, Y24, Y24
 	VMAXPS  Y23, Y24, Y23
 	JMP     one_half_activated
 
@@ -22700,101 +24429,55 @@ one_half_act2:
 	CMPL         DX, $0x00000002
 	JNE          one_half_act3
 	VXORPS       Z24, Z24, Z24
+	VBROADCASTSS constant0<>+0(SB), Z25
 	VMAXPS       Z0, Z24, Z0
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z0, Z24, Z0
-	VXORPS       Y24, Y24, Y24
+	VMINPS       Z0, Z25, Z0
 	VMAXPS       Y12, Y24, Y12
-	VBROADCASTSS constant0<>+0(SB), Y24
-	VMINPS       Y12, Y24, Y12
-	VXORPS       Z24, Z24, Z24
+	VMINPS       Y12, Y25, Y12
 	VMAXPS       Z1, Z24, Z1
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z1, Z24, Z1
-	VXORPS       Y24, Y24, Y24
+	VMINPS       Z1, Z25, Z1
 	VMAXPS       Y13, Y24, Y13
-	VBROADCASTSS constant0<>+0(SB), Y24
-	VMINPS       Y13, Y24, Y13
-	VXORPS       Z24, Z24, Z24
+	VMINPS       Y13, Y25, Y13
 	VMAXPS       Z2, Z24, Z2
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z2, Z24, Z2
-	VXORPS       Y24, Y24, Y24
+	VMINPS       Z2, Z25, Z2
 	VMAXPS       Y14, Y24, Y14
-	VBROADCASTSS constant0<>+0(SB), Y24
-	VMINPS       Y14, Y24, Y14
-	VXORPS       Z24, Z24, Z24
+	VMINPS       Y14, Y25, Y14
 	VMAXPS       Z3, Z24, Z3
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z3, Z24, Z3
-	VXORPS       Y24, Y24, Y24
+	VMINPS       Z3, Z25, Z3
 	VMAXPS       Y15, Y24, Y15
-	VBROADCASTSS constant0<>+0(SB), Y24
-	VMINPS       Y15, Y24, Y15
-	VXORPS       Z24, Z24, Z24
+	VMINPS       Y15, Y25, Y15
 	VMAXPS       Z4, Z24, Z4
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z4, Z24, Z4
-	VXORPS       Y24, Y24, Y24
+	VMINPS       Z4, Z25, Z4
 	VMAXPS       Y16, Y24, Y16
-	VBROADCASTSS constant0<>+0(SB), Y24
-	VMINPS       Y16, Y24, Y16
-	VXORPS       Z24, Z24, Z24
+	VMINPS       Y16, Y25, Y16
 	VMAXPS       Z5, Z24, Z5
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z5, Z24, Z5
-	VXORPS       Y24, Y24, Y24
+	VMINPS       Z5, Z25, Z5
 	VMAXPS       Y17, Y24, Y17
-	VBROADCASTSS constant0<>+0(SB), Y24
-	VMINPS       Y17, Y24, Y17
-	VXORPS       Z24, Z24, Z24
+	VMINPS       Y17, Y25, Y17
 	VMAXPS       Z6, Z24, Z6
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z6, Z24, Z6
-	VXORPS       Y24, Y24, Y24
+	VMINPS       Z6, Z25, Z6
 	VMAXPS       Y18, Y24, Y18
-	VBROADCASTSS constant0<>+0(SB), Y24
-	VMINPS       Y18, Y24, Y18
-	VXORPS       Z24, Z24, Z24
+	VMINPS       Y18, Y25, Y18
 	VMAXPS       Z7, Z24, Z7
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z7, Z24, Z7
-	VXORPS       Y24, Y24, Y24
+	VMINPS       Z7, Z25, Z7
 	VMAXPS       Y19, Y24, Y19
-	VBROADCASTSS constant0<>+0(SB), Y24
-	VMINPS       Y19, Y24, Y19
-	VXORPS       Z24, Z24, Z24
+	VMINPS       Y19, Y25, Y19
 	VMAXPS       Z8, Z24, Z8
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z8, Z24, Z8
-	VXORPS       Y24, Y24, Y24
+	VMINPS       Z8, Z25, Z8
 	VMAXPS       Y20, Y24, Y20
-	VBROADCASTSS constant0<>+0(SB), Y24
-	VMINPS       Y20, Y24, Y20
-	VXORPS       Z24, Z24, Z24
+	VMINPS       Y20, Y25, Y20
 	VMAXPS       Z9, Z24, Z9
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z9, Z24, Z9
-	VXORPS       Y24, Y24, Y24
+	VMINPS       Z9, Z25, Z9
 	VMAXPS       Y21, Y24, Y21
-	VBROADCASTSS constant0<>+0(SB), Y24
-	VMINPS       Y21, Y24, Y21
-	VXORPS       Z24, Z24, Z24
+	VMINPS       Y21, Y25, Y21
 	VMAXPS       Z10, Z24, Z10
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z10, Z24, Z10
-	VXORPS       Y24, Y24, Y24
+	VMINPS       Z10, Z25, Z10
 	VMAXPS       Y22, Y24, Y22
-	VBROADCASTSS constant0<>+0(SB), Y24
-	VMINPS       Y22, Y24, Y22
-	VXORPS       Z24, Z24, Z24
+	VMINPS       Y22, Y25, Y22
 	VMAXPS       Z11, Z24, Z11
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z11, Z24, Z11
-	VXORPS       Y24, Y24, Y24
+	VMINPS       Z11, Z25, Z11
 	VMAXPS       Y23, Y24, Y23
-	VBROADCASTSS constant0<>+0(SB), Y24
-	VMINPS       Y23, Y24, Y23
+	VMINPS       Y23, Y25, Y23
 	JMP          one_half_activated
 
 one_half_act3:
@@ -23918,27 +25601,16 @@ one_added:
 	JNE     one_act2
 	VXORPS  Z12, Z12, Z12
 	VMAXPS  Z0, Z12, Z0
-	VXORPS  Z12, Z12, Z12
 	VMAXPS  Z1, Z12, Z1
-	VXORPS  Z12, Z12, Z12
 	VMAXPS  Z2, Z12, Z2
-	VXORPS  Z12, Z12, Z12
 	VMAXPS  Z3, Z12, Z3
-	VXORPS  Z12, Z12, Z12
 	VMAXPS  Z4, Z12, Z4
-	VXORPS  Z12, Z12, Z12
 	VMAXPS  Z5, Z12, Z5
-	VXORPS  Z12, Z12, Z12
 	VMAXPS  Z6, Z12, Z6
-	VXORPS  Z12, Z12, Z12
 	VMAXPS  Z7, Z12, Z7
-	VXORPS  Z12, Z12, Z12
 	VMAXPS  Z8, Z12, Z8
-	VXORPS  Z12, Z12, Z12
 	VMAXPS  Z9, Z12, Z9
-	VXORPS  Z12, Z12, Z12
 	VMAXPS  Z10, Z12, Z10
-	VXORPS  Z12, Z12, Z12
 	VMAXPS  Z11, Z12, Z11
 	JMP     one_activated
 
@@ -23946,53 +25618,31 @@ one_act2:
 	CMPL         DX, $0x00000002
 	JNE          one_act3
 	VXORPS       Z12, Z12, Z12
+	VBROADCASTSS constant0<>+0(SB), Z13
 	VMAXPS       Z0, Z12, Z0
-	VBROADCASTSS constant0<>+0(SB), Z12
-	VMINPS       Z0, Z12, Z0
-	VXORPS       Z12, Z12, Z12
+	VMINPS       Z0, Z13, Z0
 	VMAXPS       Z1, Z12, Z1
-	VBROADCASTSS constant0<>+0(SB), Z12
-	VMINPS       Z1, Z12, Z1
-	VXORPS       Z12, Z12, Z12
+	VMINPS       Z1, Z13, Z1
 	VMAXPS       Z2, Z12, Z2
-	VBROADCASTSS constant0<>+0(SB), Z12
-	VMINPS       Z2, Z12, Z2
-	VXORPS       Z12, Z12, Z12
+	VMINPS       Z2, Z13, Z2
 	VMAXPS       Z3, Z12, Z3
-	VBROADCASTSS constant0<>+0(SB), Z12
-	VMINPS       Z3, Z12, Z3
-	VXORPS       Z12, Z12, Z12
+	VMINPS       Z3, Z13, Z3
 	VMAXPS       Z4, Z12, Z4
-	VBROADCASTSS constant0<>+0(SB), Z12
-	VMINPS       Z4, Z12, Z4
-	VXORPS       Z12, Z12, Z12
+	VMINPS       Z4, Z13, Z4
 	VMAXPS       Z5, Z12, Z5
-	VBROADCASTSS constant0<>+0(SB), Z12
-	VMINPS       Z5, Z12, Z5
-	VXORPS       Z12, Z12, Z12
+	VMINPS       Z5, Z13, Z5
 	VMAXPS       Z6, Z12, Z6
-	VBROADCASTSS constant0<>+0(SB), Z12
-	VMINPS       Z6, Z12, Z6
-	VXORPS       Z12, Z12, Z12
+	VMINPS       Z6, Z13, Z6
 	VMAXPS       Z7, Z12, Z7
-	VBROADCASTSS constant0<>+0(SB), Z12
-	VMINPS       Z7, Z12, Z7
-	VXORPS       Z12, Z12, Z12
+	VMINPS       Z7, Z13, Z7
 	VMAXPS       Z8, Z12, Z8
-	VBROADCASTSS constant0<>+0(SB), Z12
-	VMINPS       Z8, Z12, Z8
-	VXORPS       Z12, Z12, Z12
+	VMINPS       Z8, Z13, Z8
 	VMAXPS       Z9, Z12, Z9
-	VBROADCASTSS constant0<>+0(SB), Z12
-	VMINPS       Z9, Z12, Z9
-	VXORPS       Z12, Z12, Z12
+	VMINPS       Z9, Z13, Z9
 	VMAXPS       Z10, Z12, Z10
-	VBROADCASTSS constant0<>+0(SB), Z12
-	VMINPS       Z10, Z12, Z10
-	VXORPS       Z12, Z12, Z12
+	VMINPS       Z10, Z13, Z10
 	VMAXPS       Z11, Z12, Z11
-	VBROADCASTSS constant0<>+0(SB), Z12
-	VMINPS       Z11, Z12, Z11
+	VMINPS       Z11, Z13, Z11
 	JMP          one_activated
 
 one_act3:
@@ -43197,6 +44847,1904 @@ taps_3x3_end:
 	VZEROUPPER
 	RET
 
+// func depthwiseTileAVX512(pixels int, stride int, rows int, c int, x []float32, x0 int, xRow int, padLeft bool, padRight bool, w []float32, shift []float32, y []float32, act uint8)
+// Requires: AVX, AVX512DQ, AVX512F, BMI2
+TEXT ·depthwiseTileAVX512(SB), NOSPLIT, $0-153
+	CMPQ pixels+0(FP), $0x00000007
+	JNE  pixels7_stride1_other
+	CMPQ stride+8(FP), $0x00000001
+	JNE  pixels7_stride1_other
+	MOVQ x_base+32(FP), AX
+	MOVQ x0+56(FP), CX
+	LEAQ (AX)(CX*4), AX
+	MOVQ w_base+80(FP), CX
+	MOVQ shift_base+104(FP), DX
+	MOVQ y_base+128(FP), BX
+	MOVQ c+24(FP), SI
+	SHLQ $0x02, SI
+	MOVQ xRow+64(FP), DI
+	SHLQ $0x02, DI
+	MOVQ c+24(FP), R8
+	SUBQ $0x00000010, R8
+	JLT  pixels7_stride1_tail
+
+pixels7_stride1_channels:
+	VXORPS Z0, Z0, Z0
+	VXORPS Z1, Z1, Z1
+	VXORPS Z2, Z2, Z2
+	VXORPS Z3, Z3, Z3
+	VXORPS Z4, Z4, Z4
+	VXORPS Z5, Z5, Z5
+	VXORPS Z6, Z6, Z6
+	MOVQ   rows+16(FP), R11
+	MOVQ   AX, R9
+	MOVQ   CX, R10
+
+pixels7_stride1_all_row:
+	VMOVUPS     (R10), Z7
+	ADDQ        SI, R10
+	VMOVUPS     (R10), Z8
+	ADDQ        SI, R10
+	VMOVUPS     (R10), Z9
+	ADDQ        SI, R10
+	MOVQ        R9, R12
+	CMPB        padLeft+72(FP), $0x00
+	JNE         pixels7_stride1_all_column0
+	VMOVUPS     (R12), Z10
+	VFMADD231PS Z10, Z7, Z0
+
+pixels7_stride1_all_column0:
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Z10
+	VFMADD231PS Z10, Z8, Z0
+	VFMADD231PS Z10, Z7, Z1
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Z10
+	VFMADD231PS Z10, Z9, Z0
+	VFMADD231PS Z10, Z8, Z1
+	VFMADD231PS Z10, Z7, Z2
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Z10
+	VFMADD231PS Z10, Z9, Z1
+	VFMADD231PS Z10, Z8, Z2
+	VFMADD231PS Z10, Z7, Z3
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Z10
+	VFMADD231PS Z10, Z9, Z2
+	VFMADD231PS Z10, Z8, Z3
+	VFMADD231PS Z10, Z7, Z4
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Z10
+	VFMADD231PS Z10, Z9, Z3
+	VFMADD231PS Z10, Z8, Z4
+	VFMADD231PS Z10, Z7, Z5
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Z10
+	VFMADD231PS Z10, Z9, Z4
+	VFMADD231PS Z10, Z8, Z5
+	VFMADD231PS Z10, Z7, Z6
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Z7
+	VFMADD231PS Z7, Z9, Z5
+	VFMADD231PS Z7, Z8, Z6
+	ADDQ        SI, R12
+	CMPB        padRight+73(FP), $0x00
+	JNE         pixels7_stride1_all_column8
+	VMOVUPS     (R12), Z7
+	VFMADD231PS Z7, Z9, Z6
+
+pixels7_stride1_all_column8:
+	ADDQ    SI, R12
+	ADDQ    DI, R9
+	DECQ    R11
+	JNZ     pixels7_stride1_all_row
+	VMOVUPS (DX), Z7
+	VADDPS  Z7, Z0, Z0
+	VADDPS  Z7, Z1, Z1
+	VADDPS  Z7, Z2, Z2
+	VADDPS  Z7, Z3, Z3
+	VADDPS  Z7, Z4, Z4
+	VADDPS  Z7, Z5, Z5
+	VADDPS  Z7, Z6, Z6
+	MOVB    act+152(FP), R9
+	MOVBLZX R9, R9
+	TESTL   R9, R9
+	JZ      pixels7_stride1_all_activated
+	CMPL    R9, $0x00000001
+	JNE     pixels7_stride1_all_act2
+	VXORPS  Z7, Z7, Z7
+	VMAXPS  Z0, Z7, Z0
+	VMAXPS  Z1, Z7, Z1
+	VMAXPS  Z2, Z7, Z2
+	VMAXPS  Z3, Z7, Z3
+	VMAXPS  Z4, Z7, Z4
+	VMAXPS  Z5, Z7, Z5
+	VMAXPS  Z6, Z7, Z6
+	JMP     pixels7_stride1_all_activated
+
+pixels7_stride1_all_act2:
+	CMPL         R9, $0x00000002
+	JNE          pixels7_stride1_all_act3
+	VXORPS       Z7, Z7, Z7
+	VBROADCASTSS constant0<>+0(SB), Z8
+	VMAXPS       Z0, Z7, Z0
+	VMINPS       Z0, Z8, Z0
+	VMAXPS       Z1, Z7, Z1
+	VMINPS       Z1, Z8, Z1
+	VMAXPS       Z2, Z7, Z2
+	VMINPS       Z2, Z8, Z2
+	VMAXPS       Z3, Z7, Z3
+	VMINPS       Z3, Z8, Z3
+	VMAXPS       Z4, Z7, Z4
+	VMINPS       Z4, Z8, Z4
+	VMAXPS       Z5, Z7, Z5
+	VMINPS       Z5, Z8, Z5
+	VMAXPS       Z6, Z7, Z6
+	VMINPS       Z6, Z8, Z6
+	JMP          pixels7_stride1_all_activated
+
+pixels7_stride1_all_act3:
+	CMPL         R9, $0x00000003
+	JNE          pixels7_stride1_all_act4
+	VBROADCASTSS constant1<>+0(SB), Z7
+	VADDPS       Z7, Z0, Z7
+	VXORPS       Z8, Z8, Z8
+	VMAXPS       Z7, Z8, Z7
+	VBROADCASTSS constant0<>+0(SB), Z8
+	VMINPS       Z7, Z8, Z7
+	VMULPS       Z7, Z0, Z7
+	VBROADCASTSS constant2<>+0(SB), Z0
+	VMULPS       Z0, Z7, Z0
+	VBROADCASTSS constant1<>+0(SB), Z7
+	VADDPS       Z7, Z1, Z7
+	VXORPS       Z8, Z8, Z8
+	VMAXPS       Z7, Z8, Z7
+	VBROADCASTSS constant0<>+0(SB), Z8
+	VMINPS       Z7, Z8, Z7
+	VMULPS       Z7, Z1, Z7
+	VBROADCASTSS constant2<>+0(SB), Z1
+	VMULPS       Z1, Z7, Z1
+	VBROADCASTSS constant1<>+0(SB), Z7
+	VADDPS       Z7, Z2, Z7
+	VXORPS       Z8, Z8, Z8
+	VMAXPS       Z7, Z8, Z7
+	VBROADCASTSS constant0<>+0(SB), Z8
+	VMINPS       Z7, Z8, Z7
+	VMULPS       Z7, Z2, Z7
+	VBROADCASTSS constant2<>+0(SB), Z2
+	VMULPS       Z2, Z7, Z2
+	VBROADCASTSS constant1<>+0(SB), Z7
+	VADDPS       Z7, Z3, Z7
+	VXORPS       Z8, Z8, Z8
+	VMAXPS       Z7, Z8, Z7
+	VBROADCASTSS constant0<>+0(SB), Z8
+	VMINPS       Z7, Z8, Z7
+	VMULPS       Z7, Z3, Z7
+	VBROADCASTSS constant2<>+0(SB), Z3
+	VMULPS       Z3, Z7, Z3
+	VBROADCASTSS constant1<>+0(SB), Z7
+	VADDPS       Z7, Z4, Z7
+	VXORPS       Z8, Z8, Z8
+	VMAXPS       Z7, Z8, Z7
+	VBROADCASTSS constant0<>+0(SB), Z8
+	VMINPS       Z7, Z8, Z7
+	VMULPS       Z7, Z4, Z7
+	VBROADCASTSS constant2<>+0(SB), Z4
+	VMULPS       Z4, Z7, Z4
+	VBROADCASTSS constant1<>+0(SB), Z7
+	VADDPS       Z7, Z5, Z7
+	VXORPS       Z8, Z8, Z8
+	VMAXPS       Z7, Z8, Z7
+	VBROADCASTSS constant0<>+0(SB), Z8
+	VMINPS       Z7, Z8, Z7
+	VMULPS       Z7, Z5, Z7
+	VBROADCASTSS constant2<>+0(SB), Z5
+	VMULPS       Z5, Z7, Z5
+	VBROADCASTSS constant1<>+0(SB), Z7
+	VADDPS       Z7, Z6, Z7
+	VXORPS       Z8, Z8, Z8
+	VMAXPS       Z7, Z8, Z7
+	VBROADCASTSS constant0<>+0(SB), Z8
+	VMINPS       Z7, Z8, Z7
+	VMULPS       Z7, Z6, Z7
+	VBROADCASTSS constant2<>+0(SB), Z6
+	VMULPS       Z6, Z7, Z6
+	JMP          pixels7_stride1_all_activated
+
+pixels7_stride1_all_act4:
+	VBROADCASTSS constant1<>+0(SB), Z7
+	VADDPS       Z7, Z0, Z0
+	VXORPS       Z7, Z7, Z7
+	VMAXPS       Z0, Z7, Z0
+	VBROADCASTSS constant0<>+0(SB), Z7
+	VMINPS       Z0, Z7, Z0
+	VBROADCASTSS constant2<>+0(SB), Z7
+	VMULPS       Z7, Z0, Z0
+	VBROADCASTSS constant1<>+0(SB), Z7
+	VADDPS       Z7, Z1, Z1
+	VXORPS       Z7, Z7, Z7
+	VMAXPS       Z1, Z7, Z1
+	VBROADCASTSS constant0<>+0(SB), Z7
+	VMINPS       Z1, Z7, Z1
+	VBROADCASTSS constant2<>+0(SB), Z7
+	VMULPS       Z7, Z1, Z1
+	VBROADCASTSS constant1<>+0(SB), Z7
+	VADDPS       Z7, Z2, Z2
+	VXORPS       Z7, Z7, Z7
+	VMAXPS       Z2, Z7, Z2
+	VBROADCASTSS constant0<>+0(SB), Z7
+	VMINPS       Z2, Z7, Z2
+	VBROADCASTSS constant2<>+0(SB), Z7
+	VMULPS       Z7, Z2, Z2
+	VBROADCASTSS constant1<>+0(SB), Z7
+	VADDPS       Z7, Z3, Z3
+	VXORPS       Z7, Z7, Z7
+	VMAXPS       Z3, Z7, Z3
+	VBROADCASTSS constant0<>+0(SB), Z7
+	VMINPS       Z3, Z7, Z3
+	VBROADCASTSS constant2<>+0(SB), Z7
+	VMULPS       Z7, Z3, Z3
+	VBROADCASTSS constant1<>+0(SB), Z7
+	VADDPS       Z7, Z4, Z4
+	VXORPS       Z7, Z7, Z7
+	VMAXPS       Z4, Z7, Z4
+	VBROADCASTSS constant0<>+0(SB), Z7
+	VMINPS       Z4, Z7, Z4
+	VBROADCASTSS constant2<>+0(SB), Z7
+	VMULPS       Z7, Z4, Z4
+	VBROADCASTSS constant1<>+0(SB), Z7
+	VADDPS       Z7, Z5, Z5
+	VXORPS       Z7, Z7, Z7
+	VMAXPS       Z5, Z7, Z5
+	VBROADCASTSS constant0<>+0(SB), Z7
+	VMINPS       Z5, Z7, Z5
+	VBROADCASTSS constant2<>+0(SB), Z7
+	VMULPS       Z7, Z5, Z5
+	VBROADCASTSS constant1<>+0(SB), Z7
+	VADDPS       Z7, Z6, Z6
+	VXORPS       Z7, Z7, Z7
+	VMAXPS       Z6, Z7, Z6
+	VBROADCASTSS constant0<>+0(SB), Z7
+	VMINPS       Z6, Z7, Z6
+	VBROADCASTSS constant2<>+0(SB), Z7
+	VMULPS       Z7, Z6, Z6
+
+pixels7_stride1_all_activated:
+	MOVQ    BX, R12
+	VMOVUPS Z0, (R12)
+	ADDQ    SI, R12
+	VMOVUPS Z1, (R12)
+	ADDQ    SI, R12
+	VMOVUPS Z2, (R12)
+	ADDQ    SI, R12
+	VMOVUPS Z3, (R12)
+	ADDQ    SI, R12
+	VMOVUPS Z4, (R12)
+	ADDQ    SI, R12
+	VMOVUPS Z5, (R12)
+	ADDQ    SI, R12
+	VMOVUPS Z6, (R12)
+	ADDQ    SI, R12
+	ADDQ    $0x00000040, AX
+	ADDQ    $0x00000040, CX
+	ADDQ    $0x00000040, DX
+	ADDQ    $0x00000040, BX
+	SUBQ    $0x00000010, R8
+	JGE     pixels7_stride1_channels
+
+pixels7_stride1_tail:
+	ADDQ   $0x00000010, R8
+	JZ     pixels7_stride1_end
+	MOVL   $0xffffffff, R9
+	BZHIL  R8, R9, R9
+	KMOVW  R9, K1
+	VXORPS Z0, Z0, Z0
+	VXORPS Z1, Z1, Z1
+	VXORPS Z2, Z2, Z2
+	VXORPS Z3, Z3, Z3
+	VXORPS Z4, Z4, Z4
+	VXORPS Z5, Z5, Z5
+	VXORPS Z6, Z6, Z6
+	MOVQ   rows+16(FP), R10
+	MOVQ   AX, R8
+	MOVQ   CX, R9
+
+pixels7_stride1_few_row:
+	VMOVUPS.Z   (R9), K1, Z7
+	ADDQ        SI, R9
+	VMOVUPS.Z   (R9), K1, Z8
+	ADDQ        SI, R9
+	VMOVUPS.Z   (R9), K1, Z9
+	ADDQ        SI, R9
+	MOVQ        R8, R11
+	CMPB        padLeft+72(FP), $0x00
+	JNE         pixels7_stride1_few_column0
+	VMOVUPS.Z   (R11), K1, Z10
+	VFMADD231PS Z10, Z7, Z0
+
+pixels7_stride1_few_column0:
+	ADDQ        SI, R11
+	VMOVUPS.Z   (R11), K1, Z10
+	VFMADD231PS Z10, Z8, Z0
+	VFMADD231PS Z10, Z7, Z1
+	ADDQ        SI, R11
+	VMOVUPS.Z   (R11), K1, Z10
+	VFMADD231PS Z10, Z9, Z0
+	VFMADD231PS Z10, Z8, Z1
+	VFMADD231PS Z10, Z7, Z2
+	ADDQ        SI, R11
+	VMOVUPS.Z   (R11), K1, Z10
+	VFMADD231PS Z10, Z9, Z1
+	VFMADD231PS Z10, Z8, Z2
+	VFMADD231PS Z10, Z7, Z3
+	ADDQ        SI, R11
+	VMOVUPS.Z   (R11), K1, Z10
+	VFMADD231PS Z10, Z9, Z2
+	VFMADD231PS Z10, Z8, Z3
+	VFMADD231PS Z10, Z7, Z4
+	ADDQ        SI, R11
+	VMOVUPS.Z   (R11), K1, Z10
+	VFMADD231PS Z10, Z9, Z3
+	VFMADD231PS Z10, Z8, Z4
+	VFMADD231PS Z10, Z7, Z5
+	ADDQ        SI, R11
+	VMOVUPS.Z   (R11), K1, Z10
+	VFMADD231PS Z10, Z9, Z4
+	VFMADD231PS Z10, Z8, Z5
+	VFMADD231PS Z10, Z7, Z6
+	ADDQ        SI, R11
+	VMOVUPS.Z   (R11), K1, Z7
+	VFMADD231PS Z7, Z9, Z5
+	VFMADD231PS Z7, Z8, Z6
+	ADDQ        SI, R11
+	CMPB        padRight+73(FP), $0x00
+	JNE         pixels7_stride1_few_column8
+	VMOVUPS.Z   (R11), K1, Z7
+	VFMADD231PS Z7, Z9, Z6
+
+pixels7_stride1_few_column8:
+	ADDQ      SI, R11
+	ADDQ      DI, R8
+	DECQ      R10
+	JNZ       pixels7_stride1_few_row
+	VMOVUPS.Z (DX), K1, Z7
+	VADDPS    Z7, Z0, Z0
+	VADDPS    Z7, Z1, Z1
+	VADDPS    Z7, Z2, Z2
+	VADDPS    Z7, Z3, Z3
+	VADDPS    Z7, Z4, Z4
+	VADDPS    Z7, Z5, Z5
+	VADDPS    Z7, Z6, Z6
+	MOVB      act+152(FP), DI
+	MOVBLZX   DI, DI
+	TESTL     DI, DI
+	JZ        pixels7_stride1_few_activated
+	CMPL      DI, $0x00000001
+	JNE       pixels7_stride1_few_act2
+	VXORPS    Z7, Z7, Z7
+	VMAXPS    Z0, Z7, Z0
+	VMAXPS    Z1, Z7, Z1
+	VMAXPS    Z2, Z7, Z2
+	VMAXPS    Z3, Z7, Z3
+	VMAXPS    Z4, Z7, Z4
+	VMAXPS    Z5, Z7, Z5
+	VMAXPS    Z6, Z7, Z6
+	JMP       pixels7_stride1_few_activated
+
+pixels7_stride1_few_act2:
+	CMPL         DI, $0x00000002
+	JNE          pixels7_stride1_few_act3
+	VXORPS       Z7, Z7, Z7
+	VBROADCASTSS constant0<>+0(SB), Z8
+	VMAXPS       Z0, Z7, Z0
+	VMINPS       Z0, Z8, Z0
+	VMAXPS       Z1, Z7, Z1
+	VMINPS       Z1, Z8, Z1
+	VMAXPS       Z2, Z7, Z2
+	VMINPS       Z2, Z8, Z2
+	VMAXPS       Z3, Z7, Z3
+	VMINPS       Z3, Z8, Z3
+	VMAXPS       Z4, Z7, Z4
+	VMINPS       Z4, Z8, Z4
+	VMAXPS       Z5, Z7, Z5
+	VMINPS       Z5, Z8, Z5
+	VMAXPS       Z6, Z7, Z6
+	VMINPS       Z6, Z8, Z6
+	JMP          pixels7_stride1_few_activated
+
+pixels7_stride1_few_act3:
+	CMPL         DI, $0x00000003
+	JNE          pixels7_stride1_few_act4
+	VBROADCASTSS constant1<>+0(SB), Z7
+	VADDPS       Z7, Z0, Z7
+	VXORPS       Z8, Z8, Z8
+	VMAXPS       Z7, Z8, Z7
+	VBROADCASTSS constant0<>+0(SB), Z8
+	VMINPS       Z7, Z8, Z7
+	VMULPS       Z7, Z0, Z7
+	VBROADCASTSS constant2<>+0(SB), Z0
+	VMULPS       Z0, Z7, Z0
+	VBROADCASTSS constant1<>+0(SB), Z7
+	VADDPS       Z7, Z1, Z7
+	VXORPS       Z8, Z8, Z8
+	VMAXPS       Z7, Z8, Z7
+	VBROADCASTSS constant0<>+0(SB), Z8
+	VMINPS       Z7, Z8, Z7
+	VMULPS       Z7, Z1, Z7
+	VBROADCASTSS constant2<>+0(SB), Z1
+	VMULPS       Z1, Z7, Z1
+	VBROADCASTSS constant1<>+0(SB), Z7
+	VADDPS       Z7, Z2, Z7
+	VXORPS       Z8, Z8, Z8
+	VMAXPS       Z7, Z8, Z7
+	VBROADCASTSS constant0<>+0(SB), Z8
+	VMINPS       Z7, Z8, Z7
+	VMULPS       Z7, Z2, Z7
+	VBROADCASTSS constant2<>+0(SB), Z2
+	VMULPS       Z2, Z7, Z2
+	VBROADCASTSS constant1<>+0(SB), Z7
+	VADDPS       Z7, Z3, Z7
+	VXORPS       Z8, Z8, Z8
+	VMAXPS       Z7, Z8, Z7
+	VBROADCASTSS constant0<>+0(SB), Z8
+	VMINPS       Z7, Z8, Z7
+	VMULPS       Z7, Z3, Z7
+	VBROADCASTSS constant2<>+0(SB), Z3
+	VMULPS       Z3, Z7, Z3
+	VBROADCASTSS constant1<>+0(SB), Z7
+	VADDPS       Z7, Z4, Z7
+	VXORPS       Z8, Z8, Z8
+	VMAXPS       Z7, Z8, Z7
+	VBROADCASTSS constant0<>+0(SB), Z8
+	VMINPS       Z7, Z8, Z7
+	VMULPS       Z7, Z4, Z7
+	VBROADCASTSS constant2<>+0(SB), Z4
+	VMULPS       Z4, Z7, Z4
+	VBROADCASTSS constant1<>+0(SB), Z7
+	VADDPS       Z7, Z5, Z7
+	VXORPS       Z8, Z8, Z8
+	VMAXPS       Z7, Z8, Z7
+	VBROADCASTSS constant0<>+0(SB), Z8
+	VMINPS       Z7, Z8, Z7
+	VMULPS       Z7, Z5, Z7
+	VBROADCASTSS constant2<>+0(SB), Z5
+	VMULPS       Z5, Z7, Z5
+	VBROADCASTSS constant1<>+0(SB), Z7
+	VADDPS       Z7, Z6, Z7
+	VXORPS       Z8, Z8, Z8
+	VMAXPS       Z7, Z8, Z7
+	VBROADCASTSS constant0<>+0(SB), Z8
+	VMINPS       Z7, Z8, Z7
+	VMULPS       Z7, Z6, Z7
+	VBROADCASTSS constant2<>+0(SB), Z6
+	VMULPS       Z6, Z7, Z6
+	JMP          pixels7_stride1_few_activated
+
+pixels7_stride1_few_act4:
+	VBROADCASTSS constant1<>+0(SB), Z7
+	VADDPS       Z7, Z0, Z0
+	VXORPS       Z7, Z7, Z7
+	VMAXPS       Z0, Z7, Z0
+	VBROADCASTSS constant0<>+0(SB), Z7
+	VMINPS       Z0, Z7, Z0
+	VBROADCASTSS constant2<>+0(SB), Z7
+	VMULPS       Z7, Z0, Z0
+	VBROADCASTSS constant1<>+0(SB), Z7
+	VADDPS       Z7, Z1, Z1
+	VXORPS       Z7, Z7, Z7
+	VMAXPS       Z1, Z7, Z1
+	VBROADCASTSS constant0<>+0(SB), Z7
+	VMINPS       Z1, Z7, Z1
+	VBROADCASTSS constant2<>+0(SB), Z7
+	VMULPS       Z7, Z1, Z1
+	VBROADCASTSS constant1<>+0(SB), Z7
+	VADDPS       Z7, Z2, Z2
+	VXORPS       Z7, Z7, Z7
+	VMAXPS       Z2, Z7, Z2
+	VBROADCASTSS constant0<>+0(SB), Z7
+	VMINPS       Z2, Z7, Z2
+	VBROADCASTSS constant2<>+0(SB), Z7
+	VMULPS       Z7, Z2, Z2
+	VBROADCASTSS constant1<>+0(SB), Z7
+	VADDPS       Z7, Z3, Z3
+	VXORPS       Z7, Z7, Z7
+	VMAXPS       Z3, Z7, Z3
+	VBROADCASTSS constant0<>+0(SB), Z7
+	VMINPS       Z3, Z7, Z3
+	VBROADCASTSS constant2<>+0(SB), Z7
+	VMULPS       Z7, Z3, Z3
+	VBROADCASTSS constant1<>+0(SB), Z7
+	VADDPS       Z7, Z4, Z4
+	VXORPS       Z7, Z7, Z7
+	VMAXPS       Z4, Z7, Z4
+	VBROADCASTSS constant0<>+0(SB), Z7
+	VMINPS       Z4, Z7, Z4
+	VBROADCASTSS constant2<>+0(SB), Z7
+	VMULPS       Z7, Z4, Z4
+	VBROADCASTSS constant1<>+0(SB), Z7
+	VADDPS       Z7, Z5, Z5
+	VXORPS       Z7, Z7, Z7
+	VMAXPS       Z5, Z7, Z5
+	VBROADCASTSS constant0<>+0(SB), Z7
+	VMINPS       Z5, Z7, Z5
+	VBROADCASTSS constant2<>+0(SB), Z7
+	VMULPS       Z7, Z5, Z5
+	VBROADCASTSS constant1<>+0(SB), Z7
+	VADDPS       Z7, Z6, Z6
+	VXORPS       Z7, Z7, Z7
+	VMAXPS       Z6, Z7, Z6
+	VBROADCASTSS constant0<>+0(SB), Z7
+	VMINPS       Z6, Z7, Z6
+	VBROADCASTSS constant2<>+0(SB), Z7
+	VMULPS       Z7, Z6, Z6
+
+pixels7_stride1_few_activated:
+	MOVQ    BX, R11
+	VMOVUPS Z0, K1, (R11)
+	ADDQ    SI, R11
+	VMOVUPS Z1, K1, (R11)
+	ADDQ    SI, R11
+	VMOVUPS Z2, K1, (R11)
+	ADDQ    SI, R11
+	VMOVUPS Z3, K1, (R11)
+	ADDQ    SI, R11
+	VMOVUPS Z4, K1, (R11)
+	ADDQ    SI, R11
+	VMOVUPS Z5, K1, (R11)
+	ADDQ    SI, R11
+	VMOVUPS Z6, K1, (R11)
+	ADDQ    SI, R11
+	ADDQ    $0x00000040, AX
+	ADDQ    $0x00000040, CX
+	ADDQ    $0x00000040, DX
+	ADDQ    $0x00000040, BX
+
+pixels7_stride1_end:
+pixels7_stride1_other:
+	CMPQ pixels+0(FP), $0x00000007
+	JNE  pixels7_stride2_other
+	CMPQ stride+8(FP), $0x00000002
+	JNE  pixels7_stride2_other
+	MOVQ x_base+32(FP), AX
+	MOVQ x0+56(FP), CX
+	LEAQ (AX)(CX*4), AX
+	MOVQ w_base+80(FP), CX
+	MOVQ shift_base+104(FP), DX
+	MOVQ y_base+128(FP), BX
+	MOVQ c+24(FP), SI
+	SHLQ $0x02, SI
+	MOVQ xRow+64(FP), DI
+	SHLQ $0x02, DI
+	MOVQ c+24(FP), R8
+	SUBQ $0x00000010, R8
+	JLT  pixels7_stride2_tail
+
+pixels7_stride2_channels:
+	VXORPS Z0, Z0, Z0
+	VXORPS Z1, Z1, Z1
+	VXORPS Z2, Z2, Z2
+	VXORPS Z3, Z3, Z3
+	VXORPS Z4, Z4, Z4
+	VXORPS Z5, Z5, Z5
+	VXORPS Z6, Z6, Z6
+	MOVQ   rows+16(FP), R11
+	MOVQ   AX, R9
+	MOVQ   CX, R10
+
+pixels7_stride2_all_row:
+	VMOVUPS     (R10), Z7
+	ADDQ        SI, R10
+	VMOVUPS     (R10), Z8
+	ADDQ        SI, R10
+	VMOVUPS     (R10), Z9
+	ADDQ        SI, R10
+	MOVQ        R9, R12
+	CMPB        padLeft+72(FP), $0x00
+	JNE         pixels7_stride2_all_column0
+	VMOVUPS     (R12), Z10
+	VFMADD231PS Z10, Z7, Z0
+
+pixels7_stride2_all_column0:
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Z10
+	VFMADD231PS Z10, Z8, Z0
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Z10
+	VFMADD231PS Z10, Z9, Z0
+	VFMADD231PS Z10, Z7, Z1
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Z10
+	VFMADD231PS Z10, Z8, Z1
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Z10
+	VFMADD231PS Z10, Z9, Z1
+	VFMADD231PS Z10, Z7, Z2
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Z10
+	VFMADD231PS Z10, Z8, Z2
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Z10
+	VFMADD231PS Z10, Z9, Z2
+	VFMADD231PS Z10, Z7, Z3
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Z10
+	VFMADD231PS Z10, Z8, Z3
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Z10
+	VFMADD231PS Z10, Z9, Z3
+	VFMADD231PS Z10, Z7, Z4
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Z10
+	VFMADD231PS Z10, Z8, Z4
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Z10
+	VFMADD231PS Z10, Z9, Z4
+	VFMADD231PS Z10, Z7, Z5
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Z10
+	VFMADD231PS Z10, Z8, Z5
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Z10
+	VFMADD231PS Z10, Z9, Z5
+	VFMADD231PS Z10, Z7, Z6
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Z7
+	VFMADD231PS Z7, Z8, Z6
+	ADDQ        SI, R12
+	CMPB        padRight+73(FP), $0x00
+	JNE         pixels7_stride2_all_column14
+	VMOVUPS     (R12), Z7
+	VFMADD231PS Z7, Z9, Z6
+
+pixels7_stride2_all_column14:
+	ADDQ    SI, R12
+	ADDQ    DI, R9
+	DECQ    R11
+	JNZ     pixels7_stride2_all_row
+	VMOVUPS (DX), Z7
+	VADDPS  Z7, Z0, Z0
+	VADDPS  Z7, Z1, Z1
+	VADDPS  Z7, Z2, Z2
+	VADDPS  Z7, Z3, Z3
+	VADDPS  Z7, Z4, Z4
+	VADDPS  Z7, Z5, Z5
+	VADDPS  Z7, Z6, Z6
+	MOVB    act+152(FP), R9
+	MOVBLZX R9, R9
+	TESTL   R9, R9
+	JZ      pixels7_stride2_all_activated
+	CMPL    R9, $0x00000001
+	JNE     pixels7_stride2_all_act2
+	VXORPS  Z7, Z7, Z7
+	VMAXPS  Z0, Z7, Z0
+	VMAXPS  Z1, Z7, Z1
+	VMAXPS  Z2, Z7, Z2
+	VMAXPS  Z3, Z7, Z3
+	VMAXPS  Z4, Z7, Z4
+	VMAXPS  Z5, Z7, Z5
+	VMAXPS  Z6, Z7, Z6
+	JMP     pixels7_stride2_all_activated
+
+pixels7_stride2_all_act2:
+	CMPL         R9, $0x00000002
+	JNE          pixels7_stride2_all_act3
+	VXORPS       Z7, Z7, Z7
+	VBROADCASTSS constant0<>+0(SB), Z8
+	VMAXPS       Z0, Z7, Z0
+	VMINPS       Z0, Z8, Z0
+	VMAXPS       Z1, Z7, Z1
+	VMINPS       Z1, Z8, Z1
+	VMAXPS       Z2, Z7, Z2
+	VMINPS       Z2, Z8, Z2
+	VMAXPS       Z3, Z7, Z3
+	VMINPS       Z3, Z8, Z3
+	VMAXPS       Z4, Z7, Z4
+	VMINPS       Z4, Z8, Z4
+	VMAXPS       Z5, Z7, Z5
+	VMINPS       Z5, Z8, Z5
+	VMAXPS       Z6, Z7, Z6
+	VMINPS       Z6, Z8, Z6
+	JMP          pixels7_stride2_all_activated
+
+pixels7_stride2_all_act3:
+	CMPL         R9, $0x00000003
+	JNE          pixels7_stride2_all_act4
+	VBROADCASTSS constant1<>+0(SB), Z7
+	VADDPS       Z7, Z0, Z7
+	VXORPS       Z8, Z8, Z8
+	VMAXPS       Z7, Z8, Z7
+	VBROADCASTSS constant0<>+0(SB), Z8
+	VMINPS       Z7, Z8, Z7
+	VMULPS       Z7, Z0, Z7
+	VBROADCASTSS constant2<>+0(SB), Z0
+	VMULPS       Z0, Z7, Z0
+	VBROADCASTSS constant1<>+0(SB), Z7
+	VADDPS       Z7, Z1, Z7
+	VXORPS       Z8, Z8, Z8
+	VMAXPS       Z7, Z8, Z7
+	VBROADCASTSS constant0<>+0(SB), Z8
+	VMINPS       Z7, Z8, Z7
+	VMULPS       Z7, Z1, Z7
+	VBROADCASTSS constant2<>+0(SB), Z1
+	VMULPS       Z1, Z7, Z1
+	VBROADCASTSS constant1<>+0(SB), Z7
+	VADDPS       Z7, Z2, Z7
+	VXORPS       Z8, Z8, Z8
+	VMAXPS       Z7, Z8, Z7
+	VBROADCASTSS constant0<>+0(SB), Z8
+	VMINPS       Z7, Z8, Z7
+	VMULPS       Z7, Z2, Z7
+	VBROADCASTSS constant2<>+0(SB), Z2
+	VMULPS       Z2, Z7, Z2
+	VBROADCASTSS constant1<>+0(SB), Z7
+	VADDPS       Z7, Z3, Z7
+	VXORPS       Z8, Z8, Z8
+	VMAXPS       Z7, Z8, Z7
+	VBROADCASTSS constant0<>+0(SB), Z8
+	VMINPS       Z7, Z8, Z7
+	VMULPS       Z7, Z3, Z7
+	VBROADCASTSS constant2<>+0(SB), Z3
+	VMULPS       Z3, Z7, Z3
+	VBROADCASTSS constant1<>+0(SB), Z7
+	VADDPS       Z7, Z4, Z7
+	VXORPS       Z8, Z8, Z8
+	VMAXPS       Z7, Z8, Z7
+	VBROADCASTSS constant0<>+0(SB), Z8
+	VMINPS       Z7, Z8, Z7
+	VMULPS       Z7, Z4, Z7
+	VBROADCASTSS constant2<>+0(SB), Z4
+	VMULPS       Z4, Z7, Z4
+	VBROADCASTSS constant1<>+0(SB), Z7
+	VADDPS       Z7, Z5, Z7
+	VXORPS       Z8, Z8, Z8
+	VMAXPS       Z7, Z8, Z7
+	VBROADCASTSS constant0<>+0(SB), Z8
+	VMINPS       Z7, Z8, Z7
+	VMULPS       Z7, Z5, Z7
+	VBROADCASTSS constant2<>+0(SB), Z5
+	VMULPS       Z5, Z7, Z5
+	VBROADCASTSS constant1<>+0(SB), Z7
+	VADDPS       Z7, Z6, Z7
+	VXORPS       Z8, Z8, Z8
+	VMAXPS       Z7, Z8, Z7
+	VBROADCASTSS constant0<>+0(SB), Z8
+	VMINPS       Z7, Z8, Z7
+	VMULPS       Z7, Z6, Z7
+	VBROADCASTSS constant2<>+0(SB), Z6
+	VMULPS       Z6, Z7, Z6
+	JMP          pixels7_stride2_all_activated
+
+pixels7_stride2_all_act4:
+	VBROADCASTSS constant1<>+0(SB), Z7
+	VADDPS       Z7, Z0, Z0
+	VXORPS       Z7, Z7, Z7
+	VMAXPS       Z0, Z7, Z0
+	VBROADCASTSS constant0<>+0(SB), Z7
+	VMINPS       Z0, Z7, Z0
+	VBROADCASTSS constant2<>+0(SB), Z7
+	VMULPS       Z7, Z0, Z0
+	VBROADCASTSS constant1<>+0(SB), Z7
+	VADDPS       Z7, Z1, Z1
+	VXORPS       Z7, Z7, Z7
+	VMAXPS       Z1, Z7, Z1
+	VBROADCASTSS constant0<>+0(SB), Z7
+	VMINPS       Z1, Z7, Z1
+	VBROADCASTSS constant2<>+0(SB), Z7
+	VMULPS       Z7, Z1, Z1
+	VBROADCASTSS constant1<>+0(SB), Z7
+	VADDPS       Z7, Z2, Z2
+	VXORPS       Z7, Z7, Z7
+	VMAXPS       Z2, Z7, Z2
+	VBROADCASTSS constant0<>+0(SB), Z7
+	VMINPS       Z2, Z7, Z2
+	VBROADCASTSS constant2<>+0(SB), Z7
+	VMULPS       Z7, Z2, Z2
+	VBROADCASTSS constant1<>+0(SB), Z7
+	VADDPS       Z7, Z3, Z3
+	VXORPS       Z7, Z7, Z7
+	VMAXPS       Z3, Z7, Z3
+	VBROADCASTSS constant0<>+0(SB), Z7
+	VMINPS       Z3, Z7, Z3
+	VBROADCASTSS constant2<>+0(SB), Z7
+	VMULPS       Z7, Z3, Z3
+	VBROADCASTSS constant1<>+0(SB), Z7
+	VADDPS       Z7, Z4, Z4
+	VXORPS       Z7, Z7, Z7
+	VMAXPS       Z4, Z7, Z4
+	VBROADCASTSS constant0<>+0(SB), Z7
+	VMINPS       Z4, Z7, Z4
+	VBROADCASTSS constant2<>+0(SB), Z7
+	VMULPS       Z7, Z4, Z4
+	VBROADCASTSS constant1<>+0(SB), Z7
+	VADDPS       Z7, Z5, Z5
+	VXORPS       Z7, Z7, Z7
+	VMAXPS       Z5, Z7, Z5
+	VBROADCASTSS constant0<>+0(SB), Z7
+	VMINPS       Z5, Z7, Z5
+	VBROADCASTSS constant2<>+0(SB), Z7
+	VMULPS       Z7, Z5, Z5
+	VBROADCASTSS constant1<>+0(SB), Z7
+	VADDPS       Z7, Z6, Z6
+	VXORPS       Z7, Z7, Z7
+	VMAXPS       Z6, Z7, Z6
+	VBROADCASTSS constant0<>+0(SB), Z7
+	VMINPS       Z6, Z7, Z6
+	VBROADCASTSS constant2<>+0(SB), Z7
+	VMULPS       Z7, Z6, Z6
+
+pixels7_stride2_all_activated:
+	MOVQ    BX, R12
+	VMOVUPS Z0, (R12)
+	ADDQ    SI, R12
+	VMOVUPS Z1, (R12)
+	ADDQ    SI, R12
+	VMOVUPS Z2, (R12)
+	ADDQ    SI, R12
+	VMOVUPS Z3, (R12)
+	ADDQ    SI, R12
+	VMOVUPS Z4, (R12)
+	ADDQ    SI, R12
+	VMOVUPS Z5, (R12)
+	ADDQ    SI, R12
+	VMOVUPS Z6, (R12)
+	ADDQ    SI, R12
+	ADDQ    $0x00000040, AX
+	ADDQ    $0x00000040, CX
+	ADDQ    $0x00000040, DX
+	ADDQ    $0x00000040, BX
+	SUBQ    $0x00000010, R8
+	JGE     pixels7_stride2_channels
+
+pixels7_stride2_tail:
+	ADDQ   $0x00000010, R8
+	JZ     pixels7_stride2_end
+	MOVL   $0xffffffff, R9
+	BZHIL  R8, R9, R9
+	KMOVW  R9, K1
+	VXORPS Z0, Z0, Z0
+	VXORPS Z1, Z1, Z1
+	VXORPS Z2, Z2, Z2
+	VXORPS Z3, Z3, Z3
+	VXORPS Z4, Z4, Z4
+	VXORPS Z5, Z5, Z5
+	VXORPS Z6, Z6, Z6
+	MOVQ   rows+16(FP), R10
+	MOVQ   AX, R8
+	MOVQ   CX, R9
+
+pixels7_stride2_few_row:
+	VMOVUPS.Z   (R9), K1, Z7
+	ADDQ        SI, R9
+	VMOVUPS.Z   (R9), K1, Z8
+	ADDQ        SI, R9
+	VMOVUPS.Z   (R9), K1, Z9
+	ADDQ        SI, R9
+	MOVQ        R8, R11
+	CMPB        padLeft+72(FP), $0x00
+	JNE         pixels7_stride2_few_column0
+	VMOVUPS.Z   (R11), K1, Z10
+	VFMADD231PS Z10, Z7, Z0
+
+pixels7_stride2_few_column0:
+	ADDQ        SI, R11
+	VMOVUPS.Z   (R11), K1, Z10
+	VFMADD231PS Z10, Z8, Z0
+	ADDQ        SI, R11
+	VMOVUPS.Z   (R11), K1, Z10
+	VFMADD231PS Z10, Z9, Z0
+	VFMADD231PS Z10, Z7, Z1
+	ADDQ        SI, R11
+	VMOVUPS.Z   (R11), K1, Z10
+	VFMADD231PS Z10, Z8, Z1
+	ADDQ        SI, R11
+	VMOVUPS.Z   (R11), K1, Z10
+	VFMADD231PS Z10, Z9, Z1
+	VFMADD231PS Z10, Z7, Z2
+	ADDQ        SI, R11
+	VMOVUPS.Z   (R11), K1, Z10
+	VFMADD231PS Z10, Z8, Z2
+	ADDQ        SI, R11
+	VMOVUPS.Z   (R11), K1, Z10
+	VFMADD231PS Z10, Z9, Z2
+	VFMADD231PS Z10, Z7, Z3
+	ADDQ        SI, R11
+	VMOVUPS.Z   (R11), K1, Z10
+	VFMADD231PS Z10, Z8, Z3
+	ADDQ        SI, R11
+	VMOVUPS.Z   (R11), K1, Z10
+	VFMADD231PS Z10, Z9, Z3
+	VFMADD231PS Z10, Z7, Z4
+	ADDQ        SI, R11
+	VMOVUPS.Z   (R11), K1, Z10
+	VFMADD231PS Z10, Z8, Z4
+	ADDQ        SI, R11
+	VMOVUPS.Z   (R11), K1, Z10
+	VFMADD231PS Z10, Z9, Z4
+	VFMADD231PS Z10, Z7, Z5
+	ADDQ        SI, R11
+	VMOVUPS.Z   (R11), K1, Z10
+	VFMADD231PS Z10, Z8, Z5
+	ADDQ        SI, R11
+	VMOVUPS.Z   (R11), K1, Z10
+	VFMADD231PS Z10, Z9, Z5
+	VFMADD231PS Z10, Z7, Z6
+	ADDQ        SI, R11
+	VMOVUPS.Z   (R11), K1, Z7
+	VFMADD231PS Z7, Z8, Z6
+	ADDQ        SI, R11
+	CMPB        padRight+73(FP), $0x00
+	JNE         pixels7_stride2_few_column14
+	VMOVUPS.Z   (R11), K1, Z7
+	VFMADD231PS Z7, Z9, Z6
+
+pixels7_stride2_few_column14:
+	ADDQ      SI, R11
+	ADDQ      DI, R8
+	DECQ      R10
+	JNZ       pixels7_stride2_few_row
+	VMOVUPS.Z (DX), K1, Z7
+	VADDPS    Z7, Z0, Z0
+	VADDPS    Z7, Z1, Z1
+	VADDPS    Z7, Z2, Z2
+	VADDPS    Z7, Z3, Z3
+	VADDPS    Z7, Z4, Z4
+	VADDPS    Z7, Z5, Z5
+	VADDPS    Z7, Z6, Z6
+	MOVB      act+152(FP), DI
+	MOVBLZX   DI, DI
+	TESTL     DI, DI
+	JZ        pixels7_stride2_few_activated
+	CMPL      DI, $0x00000001
+	JNE       pixels7_stride2_few_act2
+	VXORPS    Z7, Z7, Z7
+	VMAXPS    Z0, Z7, Z0
+	VMAXPS    Z1, Z7, Z1
+	VMAXPS    Z2, Z7, Z2
+	VMAXPS    Z3, Z7, Z3
+	VMAXPS    Z4, Z7, Z4
+	VMAXPS    Z5, Z7, Z5
+	VMAXPS    Z6, Z7, Z6
+	JMP       pixels7_stride2_few_activated
+
+pixels7_stride2_few_act2:
+	CMPL         DI, $0x00000002
+	JNE          pixels7_stride2_few_act3
+	VXORPS       Z7, Z7, Z7
+	VBROADCASTSS constant0<>+0(SB), Z8
+	VMAXPS       Z0, Z7, Z0
+	VMINPS       Z0, Z8, Z0
+	VMAXPS       Z1, Z7, Z1
+	VMINPS       Z1, Z8, Z1
+	VMAXPS       Z2, Z7, Z2
+	VMINPS       Z2, Z8, Z2
+	VMAXPS       Z3, Z7, Z3
+	VMINPS       Z3, Z8, Z3
+	VMAXPS       Z4, Z7, Z4
+	VMINPS       Z4, Z8, Z4
+	VMAXPS       Z5, Z7, Z5
+	VMINPS       Z5, Z8, Z5
+	VMAXPS       Z6, Z7, Z6
+	VMINPS       Z6, Z8, Z6
+	JMP          pixels7_stride2_few_activated
+
+pixels7_stride2_few_act3:
+	CMPL         DI, $0x00000003
+	JNE          pixels7_stride2_few_act4
+	VBROADCASTSS constant1<>+0(SB), Z7
+	VADDPS       Z7, Z0, Z7
+	VXORPS       Z8, Z8, Z8
+	VMAXPS       Z7, Z8, Z7
+	VBROADCASTSS constant0<>+0(SB), Z8
+	VMINPS       Z7, Z8, Z7
+	VMULPS       Z7, Z0, Z7
+	VBROADCASTSS constant2<>+0(SB), Z0
+	VMULPS       Z0, Z7, Z0
+	VBROADCASTSS constant1<>+0(SB), Z7
+	VADDPS       Z7, Z1, Z7
+	VXORPS       Z8, Z8, Z8
+	VMAXPS       Z7, Z8, Z7
+	VBROADCASTSS constant0<>+0(SB), Z8
+	VMINPS       Z7, Z8, Z7
+	VMULPS       Z7, Z1, Z7
+	VBROADCASTSS constant2<>+0(SB), Z1
+	VMULPS       Z1, Z7, Z1
+	VBROADCASTSS constant1<>+0(SB), Z7
+	VADDPS       Z7, Z2, Z7
+	VXORPS       Z8, Z8, Z8
+	VMAXPS       Z7, Z8, Z7
+	VBROADCASTSS constant0<>+0(SB), Z8
+	VMINPS       Z7, Z8, Z7
+	VMULPS       Z7, Z2, Z7
+	VBROADCASTSS constant2<>+0(SB), Z2
+	VMULPS       Z2, Z7, Z2
+	VBROADCASTSS constant1<>+0(SB), Z7
+	VADDPS       Z7, Z3, Z7
+	VXORPS       Z8, Z8, Z8
+	VMAXPS       Z7, Z8, Z7
+	VBROADCASTSS constant0<>+0(SB), Z8
+	VMINPS       Z7, Z8, Z7
+	VMULPS       Z7, Z3, Z7
+	VBROADCASTSS constant2<>+0(SB), Z3
+	VMULPS       Z3, Z7, Z3
+	VBROADCASTSS constant1<>+0(SB), Z7
+	VADDPS       Z7, Z4, Z7
+	VXORPS       Z8, Z8, Z8
+	VMAXPS       Z7, Z8, Z7
+	VBROADCASTSS constant0<>+0(SB), Z8
+	VMINPS       Z7, Z8, Z7
+	VMULPS       Z7, Z4, Z7
+	VBROADCASTSS constant2<>+0(SB), Z4
+	VMULPS       Z4, Z7, Z4
+	VBROADCASTSS constant1<>+0(SB), Z7
+	VADDPS       Z7, Z5, Z7
+	VXORPS       Z8, Z8, Z8
+	VMAXPS       Z7, Z8, Z7
+	VBROADCASTSS constant0<>+0(SB), Z8
+	VMINPS       Z7, Z8, Z7
+	VMULPS       Z7, Z5, Z7
+	VBROADCASTSS constant2<>+0(SB), Z5
+	VMULPS       Z5, Z7, Z5
+	VBROADCASTSS constant1<>+0(SB), Z7
+	VADDPS       Z7, Z6, Z7
+	VXORPS       Z8, Z8, Z8
+	VMAXPS       Z7, Z8, Z7
+	VBROADCASTSS constant0<>+0(SB), Z8
+	VMINPS       Z7, Z8, Z7
+	VMULPS       Z7, Z6, Z7
+	VBROADCASTSS constant2<>+0(SB), Z6
+	VMULPS       Z6, Z7, Z6
+	JMP          pixels7_stride2_few_activated
+
+pixels7_stride2_few_act4:
+	VBROADCASTSS constant1<>+0(SB), Z7
+	VADDPS       Z7, Z0, Z0
+	VXORPS       Z7, Z7, Z7
+	VMAXPS       Z0, Z7, Z0
+	VBROADCASTSS constant0<>+0(SB), Z7
+	VMINPS       Z0, Z7, Z0
+	VBROADCASTSS constant2<>+0(SB), Z7
+	VMULPS       Z7, Z0, Z0
+	VBROADCASTSS constant1<>+0(SB), Z7
+	VADDPS       Z7, Z1, Z1
+	VXORPS       Z7, Z7, Z7
+	VMAXPS       Z1, Z7, Z1
+	VBROADCASTSS constant0<>+0(SB), Z7
+	VMINPS       Z1, Z7, Z1
+	VBROADCASTSS constant2<>+0(SB), Z7
+	VMULPS       Z7, Z1, Z1
+	VBROADCASTSS constant1<>+0(SB), Z7
+	VADDPS       Z7, Z2, Z2
+	VXORPS       Z7, Z7, Z7
+	VMAXPS       Z2, Z7, Z2
+	VBROADCASTSS constant0<>+0(SB), Z7
+	VMINPS       Z2, Z7, Z2
+	VBROADCASTSS constant2<>+0(SB), Z7
+	VMULPS       Z7, Z2, Z2
+	VBROADCASTSS constant1<>+0(SB), Z7
+	VADDPS       Z7, Z3, Z3
+	VXORPS       Z7, Z7, Z7
+	VMAXPS       Z3, Z7, Z3
+	VBROADCASTSS constant0<>+0(SB), Z7
+	VMINPS       Z3, Z7, Z3
+	VBROADCASTSS constant2<>+0(SB), Z7
+	VMULPS       Z7, Z3, Z3
+	VBROADCASTSS constant1<>+0(SB), Z7
+	VADDPS       Z7, Z4, Z4
+	VXORPS       Z7, Z7, Z7
+	VMAXPS       Z4, Z7, Z4
+	VBROADCASTSS constant0<>+0(SB), Z7
+	VMINPS       Z4, Z7, Z4
+	VBROADCASTSS constant2<>+0(SB), Z7
+	VMULPS       Z7, Z4, Z4
+	VBROADCASTSS constant1<>+0(SB), Z7
+	VADDPS       Z7, Z5, Z5
+	VXORPS       Z7, Z7, Z7
+	VMAXPS       Z5, Z7, Z5
+	VBROADCASTSS constant0<>+0(SB), Z7
+	VMINPS       Z5, Z7, Z5
+	VBROADCASTSS constant2<>+0(SB), Z7
+	VMULPS       Z7, Z5, Z5
+	VBROADCASTSS constant1<>+0(SB), Z7
+	VADDPS       Z7, Z6, Z6
+	VXORPS       Z7, Z7, Z7
+	VMAXPS       Z6, Z7, Z6
+	VBROADCASTSS constant0<>+0(SB), Z7
+	VMINPS       Z6, Z7, Z6
+	VBROADCASTSS constant2<>+0(SB), Z7
+	VMULPS       Z7, Z6, Z6
+
+pixels7_stride2_few_activated:
+	MOVQ    BX, R11
+	VMOVUPS Z0, K1, (R11)
+	ADDQ    SI, R11
+	VMOVUPS Z1, K1, (R11)
+	ADDQ    SI, R11
+	VMOVUPS Z2, K1, (R11)
+	ADDQ    SI, R11
+	VMOVUPS Z3, K1, (R11)
+	ADDQ    SI, R11
+	VMOVUPS Z4, K1, (R11)
+	ADDQ    SI, R11
+	VMOVUPS Z5, K1, (R11)
+	ADDQ    SI, R11
+	VMOVUPS Z6, K1, (R11)
+	ADDQ    SI, R11
+	ADDQ    $0x00000040, AX
+	ADDQ    $0x00000040, CX
+	ADDQ    $0x00000040, DX
+	ADDQ    $0x00000040, BX
+
+pixels7_stride2_end:
+pixels7_stride2_other:
+	CMPQ pixels+0(FP), $0x00000004
+	JNE  pixels4_stride1_other
+	CMPQ stride+8(FP), $0x00000001
+	JNE  pixels4_stride1_other
+	MOVQ x_base+32(FP), AX
+	MOVQ x0+56(FP), CX
+	LEAQ (AX)(CX*4), AX
+	MOVQ w_base+80(FP), CX
+	MOVQ shift_base+104(FP), DX
+	MOVQ y_base+128(FP), BX
+	MOVQ c+24(FP), SI
+	SHLQ $0x02, SI
+	MOVQ xRow+64(FP), DI
+	SHLQ $0x02, DI
+	MOVQ c+24(FP), R8
+	SUBQ $0x00000010, R8
+	JLT  pixels4_stride1_tail
+
+pixels4_stride1_channels:
+	VXORPS Z0, Z0, Z0
+	VXORPS Z1, Z1, Z1
+	VXORPS Z2, Z2, Z2
+	VXORPS Z3, Z3, Z3
+	MOVQ   rows+16(FP), R11
+	MOVQ   AX, R9
+	MOVQ   CX, R10
+
+pixels4_stride1_all_row:
+	VMOVUPS     (R10), Z4
+	ADDQ        SI, R10
+	VMOVUPS     (R10), Z5
+	ADDQ        SI, R10
+	VMOVUPS     (R10), Z6
+	ADDQ        SI, R10
+	MOVQ        R9, R12
+	CMPB        padLeft+72(FP), $0x00
+	JNE         pixels4_stride1_all_column0
+	VMOVUPS     (R12), Z7
+	VFMADD231PS Z7, Z4, Z0
+
+pixels4_stride1_all_column0:
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Z7
+	VFMADD231PS Z7, Z5, Z0
+	VFMADD231PS Z7, Z4, Z1
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Z7
+	VFMADD231PS Z7, Z6, Z0
+	VFMADD231PS Z7, Z5, Z1
+	VFMADD231PS Z7, Z4, Z2
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Z7
+	VFMADD231PS Z7, Z6, Z1
+	VFMADD231PS Z7, Z5, Z2
+	VFMADD231PS Z7, Z4, Z3
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Z4
+	VFMADD231PS Z4, Z6, Z2
+	VFMADD231PS Z4, Z5, Z3
+	ADDQ        SI, R12
+	CMPB        padRight+73(FP), $0x00
+	JNE         pixels4_stride1_all_column5
+	VMOVUPS     (R12), Z4
+	VFMADD231PS Z4, Z6, Z3
+
+pixels4_stride1_all_column5:
+	ADDQ    SI, R12
+	ADDQ    DI, R9
+	DECQ    R11
+	JNZ     pixels4_stride1_all_row
+	VMOVUPS (DX), Z4
+	VADDPS  Z4, Z0, Z0
+	VADDPS  Z4, Z1, Z1
+	VADDPS  Z4, Z2, Z2
+	VADDPS  Z4, Z3, Z3
+	MOVB    act+152(FP), R9
+	MOVBLZX R9, R9
+	TESTL   R9, R9
+	JZ      pixels4_stride1_all_activated
+	CMPL    R9, $0x00000001
+	JNE     pixels4_stride1_all_act2
+	VXORPS  Z4, Z4, Z4
+	VMAXPS  Z0, Z4, Z0
+	VMAXPS  Z1, Z4, Z1
+	VMAXPS  Z2, Z4, Z2
+	VMAXPS  Z3, Z4, Z3
+	JMP     pixels4_stride1_all_activated
+
+pixels4_stride1_all_act2:
+	CMPL         R9, $0x00000002
+	JNE          pixels4_stride1_all_act3
+	VXORPS       Z4, Z4, Z4
+	VBROADCASTSS constant0<>+0(SB), Z5
+	VMAXPS       Z0, Z4, Z0
+	VMINPS       Z0, Z5, Z0
+	VMAXPS       Z1, Z4, Z1
+	VMINPS       Z1, Z5, Z1
+	VMAXPS       Z2, Z4, Z2
+	VMINPS       Z2, Z5, Z2
+	VMAXPS       Z3, Z4, Z3
+	VMINPS       Z3, Z5, Z3
+	JMP          pixels4_stride1_all_activated
+
+pixels4_stride1_all_act3:
+	CMPL         R9, $0x00000003
+	JNE          pixels4_stride1_all_act4
+	VBROADCASTSS constant1<>+0(SB), Z4
+	VADDPS       Z4, Z0, Z4
+	VXORPS       Z5, Z5, Z5
+	VMAXPS       Z4, Z5, Z4
+	VBROADCASTSS constant0<>+0(SB), Z5
+	VMINPS       Z4, Z5, Z4
+	VMULPS       Z4, Z0, Z4
+	VBROADCASTSS constant2<>+0(SB), Z0
+	VMULPS       Z0, Z4, Z0
+	VBROADCASTSS constant1<>+0(SB), Z4
+	VADDPS       Z4, Z1, Z4
+	VXORPS       Z5, Z5, Z5
+	VMAXPS       Z4, Z5, Z4
+	VBROADCASTSS constant0<>+0(SB), Z5
+	VMINPS       Z4, Z5, Z4
+	VMULPS       Z4, Z1, Z4
+	VBROADCASTSS constant2<>+0(SB), Z1
+	VMULPS       Z1, Z4, Z1
+	VBROADCASTSS constant1<>+0(SB), Z4
+	VADDPS       Z4, Z2, Z4
+	VXORPS       Z5, Z5, Z5
+	VMAXPS       Z4, Z5, Z4
+	VBROADCASTSS constant0<>+0(SB), Z5
+	VMINPS       Z4, Z5, Z4
+	VMULPS       Z4, Z2, Z4
+	VBROADCASTSS constant2<>+0(SB), Z2
+	VMULPS       Z2, Z4, Z2
+	VBROADCASTSS constant1<>+0(SB), Z4
+	VADDPS       Z4, Z3, Z4
+	VXORPS       Z5, Z5, Z5
+	VMAXPS       Z4, Z5, Z4
+	VBROADCASTSS constant0<>+0(SB), Z5
+	VMINPS       Z4, Z5, Z4
+	VMULPS       Z4, Z3, Z4
+	VBROADCASTSS constant2<>+0(SB), Z3
+	VMULPS       Z3, Z4, Z3
+	JMP          pixels4_stride1_all_activated
+
+pixels4_stride1_all_act4:
+	VBROADCASTSS constant1<>+0(SB), Z4
+	VADDPS       Z4, Z0, Z0
+	VXORPS       Z4, Z4, Z4
+	VMAXPS       Z0, Z4, Z0
+	VBROADCASTSS constant0<>+0(SB), Z4
+	VMINPS       Z0, Z4, Z0
+	VBROADCASTSS constant2<>+0(SB), Z4
+	VMULPS       Z4, Z0, Z0
+	VBROADCASTSS constant1<>+0(SB), Z4
+	VADDPS       Z4, Z1, Z1
+	VXORPS       Z4, Z4, Z4
+	VMAXPS       Z1, Z4, Z1
+	VBROADCASTSS constant0<>+0(SB), Z4
+	VMINPS       Z1, Z4, Z1
+	VBROADCASTSS constant2<>+0(SB), Z4
+	VMULPS       Z4, Z1, Z1
+	VBROADCASTSS constant1<>+0(SB), Z4
+	VADDPS       Z4, Z2, Z2
+	VXORPS       Z4, Z4, Z4
+	VMAXPS       Z2, Z4, Z2
+	VBROADCASTSS constant0<>+0(SB), Z4
+	VMINPS       Z2, Z4, Z2
+	VBROADCASTSS constant2<>+0(SB), Z4
+	VMULPS       Z4, Z2, Z2
+	VBROADCASTSS constant1<>+0(SB), Z4
+	VADDPS       Z4, Z3, Z3
+	VXORPS       Z4, Z4, Z4
+	VMAXPS       Z3, Z4, Z3
+	VBROADCASTSS constant0<>+0(SB), Z4
+	VMINPS       Z3, Z4, Z3
+	VBROADCASTSS constant2<>+0(SB), Z4
+	VMULPS       Z4, Z3, Z3
+
+pixels4_stride1_all_activated:
+	MOVQ    BX, R12
+	VMOVUPS Z0, (R12)
+	ADDQ    SI, R12
+	VMOVUPS Z1, (R12)
+	ADDQ    SI, R12
+	VMOVUPS Z2, (R12)
+	ADDQ    SI, R12
+	VMOVUPS Z3, (R12)
+	ADDQ    SI, R12
+	ADDQ    $0x00000040, AX
+	ADDQ    $0x00000040, CX
+	ADDQ    $0x00000040, DX
+	ADDQ    $0x00000040, BX
+	SUBQ    $0x00000010, R8
+	JGE     pixels4_stride1_channels
+
+pixels4_stride1_tail:
+	ADDQ   $0x00000010, R8
+	JZ     pixels4_stride1_end
+	MOVL   $0xffffffff, R9
+	BZHIL  R8, R9, R9
+	KMOVW  R9, K1
+	VXORPS Z0, Z0, Z0
+	VXORPS Z1, Z1, Z1
+	VXORPS Z2, Z2, Z2
+	VXORPS Z3, Z3, Z3
+	MOVQ   rows+16(FP), R10
+	MOVQ   AX, R8
+	MOVQ   CX, R9
+
+pixels4_stride1_few_row:
+	VMOVUPS.Z   (R9), K1, Z4
+	ADDQ        SI, R9
+	VMOVUPS.Z   (R9), K1, Z5
+	ADDQ        SI, R9
+	VMOVUPS.Z   (R9), K1, Z6
+	ADDQ        SI, R9
+	MOVQ        R8, R11
+	CMPB        padLeft+72(FP), $0x00
+	JNE         pixels4_stride1_few_column0
+	VMOVUPS.Z   (R11), K1, Z7
+	VFMADD231PS Z7, Z4, Z0
+
+pixels4_stride1_few_column0:
+	ADDQ        SI, R11
+	VMOVUPS.Z   (R11), K1, Z7
+	VFMADD231PS Z7, Z5, Z0
+	VFMADD231PS Z7, Z4, Z1
+	ADDQ        SI, R11
+	VMOVUPS.Z   (R11), K1, Z7
+	VFMADD231PS Z7, Z6, Z0
+	VFMADD231PS Z7, Z5, Z1
+	VFMADD231PS Z7, Z4, Z2
+	ADDQ        SI, R11
+	VMOVUPS.Z   (R11), K1, Z7
+	VFMADD231PS Z7, Z6, Z1
+	VFMADD231PS Z7, Z5, Z2
+	VFMADD231PS Z7, Z4, Z3
+	ADDQ        SI, R11
+	VMOVUPS.Z   (R11), K1, Z4
+	VFMADD231PS Z4, Z6, Z2
+	VFMADD231PS Z4, Z5, Z3
+	ADDQ        SI, R11
+	CMPB        padRight+73(FP), $0x00
+	JNE         pixels4_stride1_few_column5
+	VMOVUPS.Z   (R11), K1, Z4
+	VFMADD231PS Z4, Z6, Z3
+
+pixels4_stride1_few_column5:
+	ADDQ      SI, R11
+	ADDQ      DI, R8
+	DECQ      R10
+	JNZ       pixels4_stride1_few_row
+	VMOVUPS.Z (DX), K1, Z4
+	VADDPS    Z4, Z0, Z0
+	VADDPS    Z4, Z1, Z1
+	VADDPS    Z4, Z2, Z2
+	VADDPS    Z4, Z3, Z3
+	MOVB      act+152(FP), DI
+	MOVBLZX   DI, DI
+	TESTL     DI, DI
+	JZ        pixels4_stride1_few_activated
+	CMPL      DI, $0x00000001
+	JNE       pixels4_stride1_few_act2
+	VXORPS    Z4, Z4, Z4
+	VMAXPS    Z0, Z4, Z0
+	VMAXPS    Z1, Z4, Z1
+	VMAXPS    Z2, Z4, Z2
+	VMAXPS    Z3, Z4, Z3
+	JMP       pixels4_stride1_few_activated
+
+pixels4_stride1_few_act2:
+	CMPL         DI, $0x00000002
+	JNE          pixels4_stride1_few_act3
+	VXORPS       Z4, Z4, Z4
+	VBROADCASTSS constant0<>+0(SB), Z5
+	VMAXPS       Z0, Z4, Z0
+	VMINPS       Z0, Z5, Z0
+	VMAXPS       Z1, Z4, Z1
+	VMINPS       Z1, Z5, Z1
+	VMAXPS       Z2, Z4, Z2
+	VMINPS       Z2, Z5, Z2
+	VMAXPS       Z3, Z4, Z3
+	VMINPS       Z3, Z5, Z3
+	JMP          pixels4_stride1_few_activated
+
+pixels4_stride1_few_act3:
+	CMPL         DI, $0x00000003
+	JNE          pixels4_stride1_few_act4
+	VBROADCASTSS constant1<>+0(SB), Z4
+	VADDPS       Z4, Z0, Z4
+	VXORPS       Z5, Z5, Z5
+	VMAXPS       Z4, Z5, Z4
+	VBROADCASTSS constant0<>+0(SB), Z5
+	VMINPS       Z4, Z5, Z4
+	VMULPS       Z4, Z0, Z4
+	VBROADCASTSS constant2<>+0(SB), Z0
+	VMULPS       Z0, Z4, Z0
+	VBROADCASTSS constant1<>+0(SB), Z4
+	VADDPS       Z4, Z1, Z4
+	VXORPS       Z5, Z5, Z5
+	VMAXPS       Z4, Z5, Z4
+	VBROADCASTSS constant0<>+0(SB), Z5
+	VMINPS       Z4, Z5, Z4
+	VMULPS       Z4, Z1, Z4
+	VBROADCASTSS constant2<>+0(SB), Z1
+	VMULPS       Z1, Z4, Z1
+	VBROADCASTSS constant1<>+0(SB), Z4
+	VADDPS       Z4, Z2, Z4
+	VXORPS       Z5, Z5, Z5
+	VMAXPS       Z4, Z5, Z4
+	VBROADCASTSS constant0<>+0(SB), Z5
+	VMINPS       Z4, Z5, Z4
+	VMULPS       Z4, Z2, Z4
+	VBROADCASTSS constant2<>+0(SB), Z2
+	VMULPS       Z2, Z4, Z2
+	VBROADCASTSS constant1<>+0(SB), Z4
+	VADDPS       Z4, Z3, Z4
+	VXORPS       Z5, Z5, Z5
+	VMAXPS       Z4, Z5, Z4
+	VBROADCASTSS constant0<>+0(SB), Z5
+	VMINPS       Z4, Z5, Z4
+	VMULPS       Z4, Z3, Z4
+	VBROADCASTSS constant2<>+0(SB), Z3
+	VMULPS       Z3, Z4, Z3
+	JMP          pixels4_stride1_few_activated
+
+pixels4_stride1_few_act4:
+	VBROADCASTSS constant1<>+0(SB), Z4
+	VADDPS       Z4, Z0, Z0
+	VXORPS       Z4, Z4, Z4
+	VMAXPS       Z0, Z4, Z0
+	VBROADCASTSS constant0<>+0(SB), Z4
+	VMINPS       Z0, Z4, Z0
+	VBROADCASTSS constant2<>+0(SB), Z4
+	VMULPS       Z4, Z0, Z0
+	VBROADCASTSS constant1<>+0(SB), Z4
+	VADDPS       Z4, Z1, Z1
+	VXORPS       Z4, Z4, Z4
+	VMAXPS       Z1, Z4, Z1
+	VBROADCASTSS constant0<>+0(SB), Z4
+	VMINPS       Z1, Z4, Z1
+	VBROADCASTSS constant2<>+0(SB), Z4
+	VMULPS       Z4, Z1, Z1
+	VBROADCASTSS constant1<>+0(SB), Z4
+	VADDPS       Z4, Z2, Z2
+	VXORPS       Z4, Z4, Z4
+	VMAXPS       Z2, Z4, Z2
+	VBROADCASTSS constant0<>+0(SB), Z4
+	VMINPS       Z2, Z4, Z2
+	VBROADCASTSS constant2<>+0(SB), Z4
+	VMULPS       Z4, Z2, Z2
+	VBROADCASTSS constant1<>+0(SB), Z4
+	VADDPS       Z4, Z3, Z3
+	VXORPS       Z4, Z4, Z4
+	VMAXPS       Z3, Z4, Z3
+	VBROADCASTSS constant0<>+0(SB), Z4
+	VMINPS       Z3, Z4, Z3
+	VBROADCASTSS constant2<>+0(SB), Z4
+	VMULPS       Z4, Z3, Z3
+
+pixels4_stride1_few_activated:
+	MOVQ    BX, R11
+	VMOVUPS Z0, K1, (R11)
+	ADDQ    SI, R11
+	VMOVUPS Z1, K1, (R11)
+	ADDQ    SI, R11
+	VMOVUPS Z2, K1, (R11)
+	ADDQ    SI, R11
+	VMOVUPS Z3, K1, (R11)
+	ADDQ    SI, R11
+	ADDQ    $0x00000040, AX
+	ADDQ    $0x00000040, CX
+	ADDQ    $0x00000040, DX
+	ADDQ    $0x00000040, BX
+
+pixels4_stride1_end:
+pixels4_stride1_other:
+	CMPQ pixels+0(FP), $0x00000004
+	JNE  pixels4_stride2_other
+	CMPQ stride+8(FP), $0x00000002
+	JNE  pixels4_stride2_other
+	MOVQ x_base+32(FP), AX
+	MOVQ x0+56(FP), CX
+	LEAQ (AX)(CX*4), AX
+	MOVQ w_base+80(FP), CX
+	MOVQ shift_base+104(FP), DX
+	MOVQ y_base+128(FP), BX
+	MOVQ c+24(FP), SI
+	SHLQ $0x02, SI
+	MOVQ xRow+64(FP), DI
+	SHLQ $0x02, DI
+	MOVQ c+24(FP), R8
+	SUBQ $0x00000010, R8
+	JLT  pixels4_stride2_tail
+
+pixels4_stride2_channels:
+	VXORPS Z0, Z0, Z0
+	VXORPS Z1, Z1, Z1
+	VXORPS Z2, Z2, Z2
+	VXORPS Z3, Z3, Z3
+	MOVQ   rows+16(FP), R11
+	MOVQ   AX, R9
+	MOVQ   CX, R10
+
+pixels4_stride2_all_row:
+	VMOVUPS     (R10), Z4
+	ADDQ        SI, R10
+	VMOVUPS     (R10), Z5
+	ADDQ        SI, R10
+	VMOVUPS     (R10), Z6
+	ADDQ        SI, R10
+	MOVQ        R9, R12
+	CMPB        padLeft+72(FP), $0x00
+	JNE         pixels4_stride2_all_column0
+	VMOVUPS     (R12), Z7
+	VFMADD231PS Z7, Z4, Z0
+
+pixels4_stride2_all_column0:
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Z7
+	VFMADD231PS Z7, Z5, Z0
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Z7
+	VFMADD231PS Z7, Z6, Z0
+	VFMADD231PS Z7, Z4, Z1
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Z7
+	VFMADD231PS Z7, Z5, Z1
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Z7
+	VFMADD231PS Z7, Z6, Z1
+	VFMADD231PS Z7, Z4, Z2
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Z7
+	VFMADD231PS Z7, Z5, Z2
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Z7
+	VFMADD231PS Z7, Z6, Z2
+	VFMADD231PS Z7, Z4, Z3
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Z4
+	VFMADD231PS Z4, Z5, Z3
+	ADDQ        SI, R12
+	CMPB        padRight+73(FP), $0x00
+	JNE         pixels4_stride2_all_column8
+	VMOVUPS     (R12), Z4
+	VFMADD231PS Z4, Z6, Z3
+
+pixels4_stride2_all_column8:
+	ADDQ    SI, R12
+	ADDQ    DI, R9
+	DECQ    R11
+	JNZ     pixels4_stride2_all_row
+	VMOVUPS (DX), Z4
+	VADDPS  Z4, Z0, Z0
+	VADDPS  Z4, Z1, Z1
+	VADDPS  Z4, Z2, Z2
+	VADDPS  Z4, Z3, Z3
+	MOVB    act+152(FP), R9
+	MOVBLZX R9, R9
+	TESTL   R9, R9
+	JZ      pixels4_stride2_all_activated
+	CMPL    R9, $0x00000001
+	JNE     pixels4_stride2_all_act2
+	VXORPS  Z4, Z4, Z4
+	VMAXPS  Z0, Z4, Z0
+	VMAXPS  Z1, Z4, Z1
+	VMAXPS  Z2, Z4, Z2
+	VMAXPS  Z3, Z4, Z3
+	JMP     pixels4_stride2_all_activated
+
+pixels4_stride2_all_act2:
+	CMPL         R9, $0x00000002
+	JNE          pixels4_stride2_all_act3
+	VXORPS       Z4, Z4, Z4
+	VBROADCASTSS constant0<>+0(SB), Z5
+	VMAXPS       Z0, Z4, Z0
+	VMINPS       Z0, Z5, Z0
+	VMAXPS       Z1, Z4, Z1
+	VMINPS       Z1, Z5, Z1
+	VMAXPS       Z2, Z4, Z2
+	VMINPS       Z2, Z5, Z2
+	VMAXPS       Z3, Z4, Z3
+	VMINPS       Z3, Z5, Z3
+	JMP          pixels4_stride2_all_activated
+
+pixels4_stride2_all_act3:
+	CMPL         R9, $0x00000003
+	JNE          pixels4_stride2_all_act4
+	VBROADCASTSS constant1<>+0(SB), Z4
+	VADDPS       Z4, Z0, Z4
+	VXORPS       Z5, Z5, Z5
+	VMAXPS       Z4, Z5, Z4
+	VBROADCASTSS constant0<>+0(SB), Z5
+	VMINPS       Z4, Z5, Z4
+	VMULPS       Z4, Z0, Z4
+	VBROADCASTSS constant2<>+0(SB), Z0
+	VMULPS       Z0, Z4, Z0
+	VBROADCASTSS constant1<>+0(SB), Z4
+	VADDPS       Z4, Z1, Z4
+	VXORPS       Z5, Z5, Z5
+	VMAXPS       Z4, Z5, Z4
+	VBROADCASTSS constant0<>+0(SB), Z5
+	VMINPS       Z4, Z5, Z4
+	VMULPS       Z4, Z1, Z4
+	VBROADCASTSS constant2<>+0(SB), Z1
+	VMULPS       Z1, Z4, Z1
+	VBROADCASTSS constant1<>+0(SB), Z4
+	VADDPS       Z4, Z2, Z4
+	VXORPS       Z5, Z5, Z5
+	VMAXPS       Z4, Z5, Z4
+	VBROADCASTSS constant0<>+0(SB), Z5
+	VMINPS       Z4, Z5, Z4
+	VMULPS       Z4, Z2, Z4
+	VBROADCASTSS constant2<>+0(SB), Z2
+	VMULPS       Z2, Z4, Z2
+	VBROADCASTSS constant1<>+0(SB), Z4
+	VADDPS       Z4, Z3, Z4
+	VXORPS       Z5, Z5, Z5
+	VMAXPS       Z4, Z5, Z4
+	VBROADCASTSS constant0<>+0(SB), Z5
+	VMINPS       Z4, Z5, Z4
+	VMULPS       Z4, Z3, Z4
+	VBROADCASTSS constant2<>+0(SB), Z3
+	VMULPS       Z3, Z4, Z3
+	JMP          pixels4_stride2_all_activated
+
+pixels4_stride2_all_act4:
+	VBROADCASTSS constant1<>+0(SB), Z4
+	VADDPS       Z4, Z0, Z0
+	VXORPS       Z4, Z4, Z4
+	VMAXPS       Z0, Z4, Z0
+	VBROADCASTSS constant0<>+0(SB), Z4
+	VMINPS       Z0, Z4, Z0
+	VBROADCASTSS constant2<>+0(SB), Z4
+	VMULPS       Z4, Z0, Z0
+	VBROADCASTSS constant1<>+0(SB), Z4
+	VADDPS       Z4, Z1, Z1
+	VXORPS       Z4, Z4, Z4
+	VMAXPS       Z1, Z4, Z1
+	VBROADCASTSS constant0<>+0(SB), Z4
+	VMINPS       Z1, Z4, Z1
+	VBROADCASTSS constant2<>+0(SB), Z4
+	VMULPS       Z4, Z1, Z1
+	VBROADCASTSS constant1<>+0(SB), Z4
+	VADDPS       Z4, Z2, Z2
+	VXORPS       Z4, Z4, Z4
+	VMAXPS       Z2, Z4, Z2
+	VBROADCASTSS constant0<>+0(SB), Z4
+	VMINPS       Z2, Z4, Z2
+	VBROADCASTSS constant2<>+0(SB), Z4
+	VMULPS       Z4, Z2, Z2
+	VBROADCASTSS constant1<>+0(SB), Z4
+	VADDPS       Z4, Z3, Z3
+	VXORPS       Z4, Z4, Z4
+	VMAXPS       Z3, Z4, Z3
+	VBROADCASTSS constant0<>+0(SB), Z4
+	VMINPS       Z3, Z4, Z3
+	VBROADCASTSS constant2<>+0(SB), Z4
+	VMULPS       Z4, Z3, Z3
+
+pixels4_stride2_all_activated:
+	MOVQ    BX, R12
+	VMOVUPS Z0, (R12)
+	ADDQ    SI, R12
+	VMOVUPS Z1, (R12)
+	ADDQ    SI, R12
+	VMOVUPS Z2, (R12)
+	ADDQ    SI, R12
+	VMOVUPS Z3, (R12)
+	ADDQ    SI, R12
+	ADDQ    $0x00000040, AX
+	ADDQ    $0x00000040, CX
+	ADDQ    $0x00000040, DX
+	ADDQ    $0x00000040, BX
+	SUBQ    $0x00000010, R8
+	JGE     pixels4_stride2_channels
+
+pixels4_stride2_tail:
+	ADDQ   $0x00000010, R8
+	JZ     pixels4_stride2_end
+	MOVL   $0xffffffff, R9
+	BZHIL  R8, R9, R9
+	KMOVW  R9, K1
+	VXORPS Z0, Z0, Z0
+	VXORPS Z1, Z1, Z1
+	VXORPS Z2, Z2, Z2
+	VXORPS Z3, Z3, Z3
+	MOVQ   rows+16(FP), R10
+	MOVQ   AX, R8
+	MOVQ   CX, R9
+
+pixels4_stride2_few_row:
+	VMOVUPS.Z   (R9), K1, Z4
+	ADDQ        SI, R9
+	VMOVUPS.Z   (R9), K1, Z5
+	ADDQ        SI, R9
+	VMOVUPS.Z   (R9), K1, Z6
+	ADDQ        SI, R9
+	MOVQ        R8, R11
+	CMPB        padLeft+72(FP), $0x00
+	JNE         pixels4_stride2_few_column0
+	VMOVUPS.Z   (R11), K1, Z7
+	VFMADD231PS Z7, Z4, Z0
+
+pixels4_stride2_few_column0:
+	ADDQ        SI, R11
+	VMOVUPS.Z   (R11), K1, Z7
+	VFMADD231PS Z7, Z5, Z0
+	ADDQ        SI, R11
+	VMOVUPS.Z   (R11), K1, Z7
+	VFMADD231PS Z7, Z6, Z0
+	VFMADD231PS Z7, Z4, Z1
+	ADDQ        SI, R11
+	VMOVUPS.Z   (R11), K1, Z7
+	VFMADD231PS Z7, Z5, Z1
+	ADDQ        SI, R11
+	VMOVUPS.Z   (R11), K1, Z7
+	VFMADD231PS Z7, Z6, Z1
+	VFMADD231PS Z7, Z4, Z2
+	ADDQ        SI, R11
+	VMOVUPS.Z   (R11), K1, Z7
+	VFMADD231PS Z7, Z5, Z2
+	ADDQ        SI, R11
+	VMOVUPS.Z   (R11), K1, Z7
+	VFMADD231PS Z7, Z6, Z2
+	VFMADD231PS Z7, Z4, Z3
+	ADDQ        SI, R11
+	VMOVUPS.Z   (R11), K1, Z4
+	VFMADD231PS Z4, Z5, Z3
+	ADDQ        SI, R11
+	CMPB        padRight+73(FP), $0x00
+	JNE         pixels4_stride2_few_column8
+	VMOVUPS.Z   (R11), K1, Z4
+	VFMADD231PS Z4, Z6, Z3
+
+pixels4_stride2_few_column8:
+	ADDQ      SI, R11
+	ADDQ      DI, R8
+	DECQ      R10
+	JNZ       pixels4_stride2_few_row
+	VMOVUPS.Z (DX), K1, Z4
+	VADDPS    Z4, Z0, Z0
+	VADDPS    Z4, Z1, Z1
+	VADDPS    Z4, Z2, Z2
+	VADDPS    Z4, Z3, Z3
+	MOVB      act+152(FP), DI
+	MOVBLZX   DI, DI
+	TESTL     DI, DI
+	JZ        pixels4_stride2_few_activated
+	CMPL      DI, $0x00000001
+	JNE       pixels4_stride2_few_act2
+	VXORPS    Z4, Z4, Z4
+	VMAXPS    Z0, Z4, Z0
+	VMAXPS    Z1, Z4, Z1
+	VMAXPS    Z2, Z4, Z2
+	VMAXPS    Z3, Z4, Z3
+	JMP       pixels4_stride2_few_activated
+
+pixels4_stride2_few_act2:
+	CMPL         DI, $0x00000002
+	JNE          pixels4_stride2_few_act3
+	VXORPS       Z4, Z4, Z4
+	VBROADCASTSS constant0<>+0(SB), Z5
+	VMAXPS       Z0, Z4, Z0
+	VMINPS       Z0, Z5, Z0
+	VMAXPS       Z1, Z4, Z1
+	VMINPS       Z1, Z5, Z1
+	VMAXPS       Z2, Z4, Z2
+	VMINPS       Z2, Z5, Z2
+	VMAXPS       Z3, Z4, Z3
+	VMINPS       Z3, Z5, Z3
+	JMP          pixels4_stride2_few_activated
+
+pixels4_stride2_few_act3:
+	CMPL         DI, $0x00000003
+	JNE          pixels4_stride2_few_act4
+	VBROADCASTSS constant1<>+0(SB), Z4
+	VADDPS       Z4, Z0, Z4
+	VXORPS       Z5, Z5, Z5
+	VMAXPS       Z4, Z5, Z4
+	VBROADCASTSS constant0<>+0(SB), Z5
+	VMINPS       Z4, Z5, Z4
+	VMULPS       Z4, Z0, Z4
+	VBROADCASTSS constant2<>+0(SB), Z0
+	VMULPS       Z0, Z4, Z0
+	VBROADCASTSS constant1<>+0(SB), Z4
+	VADDPS       Z4, Z1, Z4
+	VXORPS       Z5, Z5, Z5
+	VMAXPS       Z4, Z5, Z4
+	VBROADCASTSS constant0<>+0(SB), Z5
+	VMINPS       Z4, Z5, Z4
+	VMULPS       Z4, Z1, Z4
+	VBROADCASTSS constant2<>+0(SB), Z1
+	VMULPS       Z1, Z4, Z1
+	VBROADCASTSS constant1<>+0(SB), Z4
+	VADDPS       Z4, Z2, Z4
+	VXORPS       Z5, Z5, Z5
+	VMAXPS       Z4, Z5, Z4
+	VBROADCASTSS constant0<>+0(SB), Z5
+	VMINPS       Z4, Z5, Z4
+	VMULPS       Z4, Z2, Z4
+	VBROADCASTSS constant2<>+0(SB), Z2
+	VMULPS       Z2, Z4, Z2
+	VBROADCASTSS constant1<>+0(SB), Z4
+	VADDPS       Z4, Z3, Z4
+	VXORPS       Z5, Z5, Z5
+	VMAXPS       Z4, Z5, Z4
+	VBROADCASTSS constant0<>+0(SB), Z5
+	VMINPS       Z4, Z5, Z4
+	VMULPS       Z4, Z3, Z4
+	VBROADCASTSS constant2<>+0(SB), Z3
+	VMULPS       Z3, Z4, Z3
+	JMP          pixels4_stride2_few_activated
+
+pixels4_stride2_few_act4:
+	VBROADCASTSS constant1<>+0(SB), Z4
+	VADDPS       Z4, Z0, Z0
+	VXORPS       Z4, Z4, Z4
+	VMAXPS       Z0, Z4, Z0
+	VBROADCASTSS constant0<>+0(SB), Z4
+	VMINPS       Z0, Z4, Z0
+	VBROADCASTSS constant2<>+0(SB), Z4
+	VMULPS       Z4, Z0, Z0
+	VBROADCASTSS constant1<>+0(SB), Z4
+	VADDPS       Z4, Z1, Z1
+	VXORPS       Z4, Z4, Z4
+	VMAXPS       Z1, Z4, Z1
+	VBROADCASTSS constant0<>+0(SB), Z4
+	VMINPS       Z1, Z4, Z1
+	VBROADCASTSS constant2<>+0(SB), Z4
+	VMULPS       Z4, Z1, Z1
+	VBROADCASTSS constant1<>+0(SB), Z4
+	VADDPS       Z4, Z2, Z2
+	VXORPS       Z4, Z4, Z4
+	VMAXPS       Z2, Z4, Z2
+	VBROADCASTSS constant0<>+0(SB), Z4
+	VMINPS       Z2, Z4, Z2
+	VBROADCASTSS constant2<>+0(SB), Z4
+	VMULPS       Z4, Z2, Z2
+	VBROADCASTSS constant1<>+0(SB), Z4
+	VADDPS       Z4, Z3, Z3
+	VXORPS       Z4, Z4, Z4
+	VMAXPS       Z3, Z4, Z3
+	VBROADCASTSS constant0<>+0(SB), Z4
+	VMINPS       Z3, Z4, Z3
+	VBROADCASTSS constant2<>+0(SB), Z4
+	VMULPS       Z4, Z3, Z3
+
+pixels4_stride2_few_activated:
+	MOVQ    BX, R11
+	VMOVUPS Z0, K1, (R11)
+	ADDQ    SI, R11
+	VMOVUPS Z1, K1, (R11)
+	ADDQ    SI, R11
+	VMOVUPS Z2, K1, (R11)
+	ADDQ    SI, R11
+	VMOVUPS Z3, K1, (R11)
+	ADDQ    SI, R11
+	ADDQ    $0x00000040, AX
+	ADDQ    $0x00000040, CX
+	ADDQ    $0x00000040, DX
+	ADDQ    $0x00000040, BX
+
+pixels4_stride2_end:
+pixels4_stride2_other:
+	VZEROUPPER
+	RET
+
 // func depthwiseSumsAVX512(rows int, cols int, c int, count int, x []float32, x0 int, xRow int, xStep int, dy []float32, dw []float32, w0 int, wRow int)
 // Requires: AVX, AVX512DQ, AVX512F, BMI2
 TEXT ·depthwiseSumsAVX512(SB), NOSPLIT, $0-144
@@ -45118,51 +48666,28 @@ two_added:
 	JNE     two_act2
 	VXORPS  Z24, Z24, Z24
 	VMAXPS  Z0, Z24, Z0
-	VXORPS  Z24, Z24, Z24
 	VMAXPS  Z12, Z24, Z12
-	VXORPS  Z24, Z24, Z24
 	VMAXPS  Z1, Z24, Z1
-	VXORPS  Z24, Z24, Z24
 	VMAXPS  Z13, Z24, Z13
-	VXORPS  Z24, Z24, Z24
 	VMAXPS  Z2, Z24, Z2
-	VXORPS  Z24, Z24, Z24
 	VMAXPS  Z14, Z24, Z14
-	VXORPS  Z24, Z24, Z24
 	VMAXPS  Z3, Z24, Z3
-	VXORPS  Z24, Z24, Z24
 	VMAXPS  Z15, Z24, Z15
-	VXORPS  Z24, Z24, Z24
 	VMAXPS  Z4, Z24, Z4
-	VXORPS  Z24, Z24, Z24
 	VMAXPS  Z16, Z24, Z16
-	VXORPS  Z24, Z24, Z24
 	VMAXPS  Z5, Z24, Z5
-	VXORPS  Z24, Z24, Z24
 	VMAXPS  Z17, Z24, Z17
-	VXORPS  Z24, Z24, Z24
 	VMAXPS  Z6, Z24, Z6
-	VXORPS  Z24, Z24, Z24
 	VMAXPS  Z18, Z24, Z18
-	VXORPS  Z24, Z24, Z24
 	VMAXPS  Z7, Z24, Z7
-	VXORPS  Z24, Z24, Z24
 	VMAXPS  Z19, Z24, Z19
-	VXORPS  Z24, Z24, Z24
 	VMAXPS  Z8, Z24, Z8
-	VXORPS  Z24, Z24, Z24
 	VMAXPS  Z20, Z24, Z20
-	VXORPS  Z24, Z24, Z24
 	VMAXPS  Z9, Z24, Z9
-	VXORPS  Z24, Z24, Z24
 	VMAXPS  Z21, Z24, Z21
-	VXORPS  Z24, Z24, Z24
 	VMAXPS  Z10, Z24, Z10
-	VXORPS  Z24, Z24, Z24
 	VMAXPS  Z22, Z24, Z22
-	VXORPS  Z24, Z24, Z24
 	VMAXPS  Z11, Z24, Z11
-	VXORPS  Z24, Z24, Z24
 	VMAXPS  Z23, Z24, Z23
 	JMP     two_activated
 
@@ -45170,101 +48695,55 @@ two_act2:
 	CMPL         DX, $0x00000002
 	JNE          two_act3
 	VXORPS       Z24, Z24, Z24
+	VBROADCASTSS constant0<>+0(SB), Z25
 	VMAXPS       Z0, Z24, Z0
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z0, Z24, Z0
-	VXORPS       Z24, Z24, Z24
+	VMINPS       Z0, Z25, Z0
 	VMAXPS       Z12, Z24, Z12
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z12, Z24, Z12
-	VXORPS       Z24, Z24, Z24
+	VMINPS       Z12, Z25, Z12
 	VMAXPS       Z1, Z24, Z1
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z1, Z24, Z1
-	VXORPS       Z24, Z24, Z24
+	VMINPS       Z1, Z25, Z1
 	VMAXPS       Z13, Z24, Z13
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z13, Z24, Z13
-	VXORPS       Z24, Z24, Z24
+	VMINPS       Z13, Z25, Z13
 	VMAXPS       Z2, Z24, Z2
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z2, Z24, Z2
-	VXORPS       Z24, Z24, Z24
+	VMINPS       Z2, Z25, Z2
 	VMAXPS       Z14, Z24, Z14
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z14, Z24, Z14
-	VXORPS       Z24, Z24, Z24
+	VMINPS       Z14, Z25, Z14
 	VMAXPS       Z3, Z24, Z3
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z3, Z24, Z3
-	VXORPS       Z24, Z24, Z24
+	VMINPS       Z3, Z25, Z3
 	VMAXPS       Z15, Z24, Z15
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z15, Z24, Z15
-	VXORPS       Z24, Z24, Z24
+	VMINPS       Z15, Z25, Z15
 	VMAXPS       Z4, Z24, Z4
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z4, Z24, Z4
-	VXORPS       Z24, Z24, Z24
+	VMINPS       Z4, Z25, Z4
 	VMAXPS       Z16, Z24, Z16
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z16, Z24, Z16
-	VXORPS       Z24, Z24, Z24
+	VMINPS       Z16, Z25, Z16
 	VMAXPS       Z5, Z24, Z5
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z5, Z24, Z5
-	VXORPS       Z24, Z24, Z24
+	VMINPS       Z5, Z25, Z5
 	VMAXPS       Z17, Z24, Z17
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z17, Z24, Z17
-	VXORPS       Z24, Z24, Z24
+	VMINPS       Z17, Z25, Z17
 	VMAXPS       Z6, Z24, Z6
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z6, Z24, Z6
-	VXORPS       Z24, Z24, Z24
+	VMINPS       Z6, Z25, Z6
 	VMAXPS       Z18, Z24, Z18
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z18, Z24, Z18
-	VXORPS       Z24, Z24, Z24
+	VMINPS       Z18, Z25, Z18
 	VMAXPS       Z7, Z24, Z7
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z7, Z24, Z7
-	VXORPS       Z24, Z24, Z24
+	VMINPS       Z7, Z25, Z7
 	VMAXPS       Z19, Z24, Z19
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z19, Z24, Z19
-	VXORPS       Z24, Z24, Z24
+	VMINPS       Z19, Z25, Z19
 	VMAXPS       Z8, Z24, Z8
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z8, Z24, Z8
-	VXORPS       Z24, Z24, Z24
+	VMINPS       Z8, Z25, Z8
 	VMAXPS       Z20, Z24, Z20
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z20, Z24, Z20
-	VXORPS       Z24, Z24, Z24
+	VMINPS       Z20, Z25, Z20
 	VMAXPS       Z9, Z24, Z9
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z9, Z24, Z9
-	VXORPS       Z24, Z24, Z24
+	VMINPS       Z9, Z25, Z9
 	VMAXPS       Z21, Z24, Z21
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z21, Z24, Z21
-	VXORPS       Z24, Z24, Z24
+	VMINPS       Z21, Z25, Z21
 	VMAXPS       Z10, Z24, Z10
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z10, Z24, Z10
-	VXORPS       Z24, Z24, Z24
+	VMINPS       Z10, Z25, Z10
 	VMAXPS       Z22, Z24, Z22
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z22, Z24, Z22
-	VXORPS       Z24, Z24, Z24
+	VMINPS       Z22, Z25, Z22
 	VMAXPS       Z11, Z24, Z11
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z11, Z24, Z11
-	VXORPS       Z24, Z24, Z24
+	VMINPS       Z11, Z25, Z11
 	VMAXPS       Z23, Z24, Z23
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z23, Z24, Z23
+	VMINPS       Z23, Z25, Z23
 	JMP          two_activated
 
 two_act3:
@@ -46629,51 +50108,28 @@ one_half_added:
 	JNE     one_half_act2
 	VXORPS  Z24, Z24, Z24
 	VMAXPS  Z0, Z24, Z0
-	VXORPS  Y24, Y24, Y24
 	VMAXPS  Y12, Y24, Y12
-	VXORPS  Z24, Z24, Z24
 	VMAXPS  Z1, Z24, Z1
-	VXORPS  Y24, Y24, Y24
 	VMAXPS  Y13, Y24, Y13
-	VXORPS  Z24, Z24, Z24
 	VMAXPS  Z2, Z24, Z2
-	VXORPS  Y24, Y24, Y24
 	VMAXPS  Y14, Y24, Y14
-	VXORPS  Z24, Z24, Z24
 	VMAXPS  Z3, Z24, Z3
-	VXORPS  Y24, Y24, Y24
 	VMAXPS  Y15, Y24, Y15
-	VXORPS  Z24, Z24, Z24
 	VMAXPS  Z4, Z24, Z4
-	VXORPS  Y24, Y24, Y24
 	VMAXPS  Y16, Y24, Y16
-	VXORPS  Z24, Z24, Z24
 	VMAXPS  Z5, Z24, Z5
-	VXORPS  Y24, Y24, Y24
 	VMAXPS  Y17, Y24, Y17
-	VXORPS  Z24, Z24, Z24
 	VMAXPS  Z6, Z24, Z6
-	VXORPS  Y24, Y24, Y24
 	VMAXPS  Y18, Y24, Y18
-	VXORPS  Z24, Z24, Z24
 	VMAXPS  Z7, Z24, Z7
-	VXORPS  Y24, Y24, Y24
 	VMAXPS  Y19, Y24, Y19
-	VXORPS  Z24, Z24, Z24
 	VMAXPS  Z8, Z24, Z8
-	VXORPS  Y24, Y24, Y24
 	VMAXPS  Y20, Y24, Y20
-	VXORPS  Z24, Z24, Z24
 	VMAXPS  Z9, Z24, Z9
-	VXORPS  Y24, Y24, Y24
 	VMAXPS  Y21, Y24, Y21
-	VXORPS  Z24, Z24, Z24
 	VMAXPS  Z10, Z24, Z10
-	VXORPS  Y24, Y24, Y24
 	VMAXPS  Y22, Y24, Y22
-	VXORPS  Z24, Z24, Z24
 	VMAXPS  Z11, Z24, Z11
-	VXORPS  Y24, Y24, Y24
 	VMAXPS  Y23, Y24, Y23
 	JMP     one_half_activated
 
@@ -46681,101 +50137,55 @@ one_half_act2:
 	CMPL         DX, $0x00000002
 	JNE          one_half_act3
 	VXORPS       Z24, Z24, Z24
+	VBROADCASTSS constant0<>+0(SB), Z25
 	VMAXPS       Z0, Z24, Z0
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z0, Z24, Z0
-	VXORPS       Y24, Y24, Y24
+	VMINPS       Z0, Z25, Z0
 	VMAXPS       Y12, Y24, Y12
-	VBROADCASTSS constant0<>+0(SB), Y24
-	VMINPS       Y12, Y24, Y12
-	VXORPS       Z24, Z24, Z24
+	VMINPS       Y12, Y25, Y12
 	VMAXPS       Z1, Z24, Z1
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z1, Z24, Z1
-	VXORPS       Y24, Y24, Y24
+	VMINPS       Z1, Z25, Z1
 	VMAXPS       Y13, Y24, Y13
-	VBROADCASTSS constant0<>+0(SB), Y24
-	VMINPS       Y13, Y24, Y13
-	VXORPS       Z24, Z24, Z24
+	VMINPS       Y13, Y25, Y13
 	VMAXPS       Z2, Z24, Z2
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z2, Z24, Z2
-	VXORPS       Y24, Y24, Y24
+	VMINPS       Z2, Z25, Z2
 	VMAXPS       Y14, Y24, Y14
-	VBROADCASTSS constant0<>+0(SB), Y24
-	VMINPS       Y14, Y24, Y14
-	VXORPS       Z24, Z24, Z24
+	VMINPS       Y14, Y25, Y14
 	VMAXPS       Z3, Z24, Z3
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z3, Z24, Z3
-	VXORPS       Y24, Y24, Y24
+	VMINPS       Z3, Z25, Z3
 	VMAXPS       Y15, Y24, Y15
-	VBROADCASTSS constant0<>+0(SB), Y24
-	VMINPS       Y15, Y24, Y15
-	VXORPS       Z24, Z24, Z24
+	VMINPS       Y15, Y25, Y15
 	VMAXPS       Z4, Z24, Z4
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z4, Z24, Z4
-	VXORPS       Y24, Y24, Y24
+	VMINPS       Z4, Z25, Z4
 	VMAXPS       Y16, Y24, Y16
-	VBROADCASTSS constant0<>+0(SB), Y24
-	VMINPS       Y16, Y24, Y16
-	VXORPS       Z24, Z24, Z24
+	VMINPS       Y16, Y25, Y16
 	VMAXPS       Z5, Z24, Z5
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z5, Z24, Z5
-	VXORPS       Y24, Y24, Y24
+	VMINPS       Z5, Z25, Z5
 	VMAXPS       Y17, Y24, Y17
-	VBROADCASTSS constant0<>+0(SB), Y24
-	VMINPS       Y17, Y24, Y17
-	VXORPS       Z24, Z24, Z24
+	VMINPS       Y17, Y25, Y17
 	VMAXPS       Z6, Z24, Z6
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z6, Z24, Z6
-	VXORPS       Y24, Y24, Y24
+	VMINPS       Z6, Z25, Z6
 	VMAXPS       Y18, Y24, Y18
-	VBROADCASTSS constant0<>+0(SB), Y24
-	VMINPS       Y18, Y24, Y18
-	VXORPS       Z24, Z24, Z24
+	VMINPS       Y18, Y25, Y18
 	VMAXPS       Z7, Z24, Z7
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z7, Z24, Z7
-	VXORPS       Y24, Y24, Y24
+	VMINPS       Z7, Z25, Z7
 	VMAXPS       Y19, Y24, Y19
-	VBROADCASTSS constant0<>+0(SB), Y24
-	VMINPS       Y19, Y24, Y19
-	VXORPS       Z24, Z24, Z24
+	VMINPS       Y19, Y25, Y19
 	VMAXPS       Z8, Z24, Z8
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z8, Z24, Z8
-	VXORPS       Y24, Y24, Y24
+	VMINPS       Z8, Z25, Z8
 	VMAXPS       Y20, Y24, Y20
-	VBROADCASTSS constant0<>+0(SB), Y24
-	VMINPS       Y20, Y24, Y20
-	VXORPS       Z24, Z24, Z24
+	VMINPS       Y20, Y25, Y20
 	VMAXPS       Z9, Z24, Z9
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z9, Z24, Z9
-	VXORPS       Y24, Y24, Y24
+	VMINPS       Z9, Z25, Z9
 	VMAXPS       Y21, Y24, Y21
-	VBROADCASTSS constant0<>+0(SB), Y24
-	VMINPS       Y21, Y24, Y21
-	VXORPS       Z24, Z24, Z24
+	VMINPS       Y21, Y25, Y21
 	VMAXPS       Z10, Z24, Z10
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z10, Z24, Z10
-	VXORPS       Y24, Y24, Y24
+	VMINPS       Z10, Z25, Z10
 	VMAXPS       Y22, Y24, Y22
-	VBROADCASTSS constant0<>+0(SB), Y24
-	VMINPS       Y22, Y24, Y22
-	VXORPS       Z24, Z24, Z24
+	VMINPS       Y22, Y25, Y22
 	VMAXPS       Z11, Z24, Z11
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z11, Z24, Z11
-	VXORPS       Y24, Y24, Y24
+	VMINPS       Z11, Z25, Z11
 	VMAXPS       Y23, Y24, Y23
-	VBROADCASTSS constant0<>+0(SB), Y24
-	VMINPS       Y23, Y24, Y23
+	VMINPS       Y23, Y25, Y23
 	JMP          one_half_activated
 
 one_half_act3:
@@ -47932,27 +51342,16 @@ one_added:
 	JNE     one_act2
 	VXORPS  Z12, Z12, Z12
 	VMAXPS  Z0, Z12, Z0
-	VXORPS  Z12, Z12, Z12
 	VMAXPS  Z1, Z12, Z1
-	VXORPS  Z12, Z12, Z12
 	VMAXPS  Z2, Z12, Z2
-	VXORPS  Z12, Z12, Z12
 	VMAXPS  Z3, Z12, Z3
-	VXORPS  Z12, Z12, Z12
 	VMAXPS  Z4, Z12, Z4
-	VXORPS  Z12, Z12, Z12
 	VMAXPS  Z5, Z12, Z5
-	VXORPS  Z12, Z12, Z12
 	VMAXPS  Z6, Z12, Z6
-	VXORPS  Z12, Z12, Z12
 	VMAXPS  Z7, Z12, Z7
-	VXORPS  Z12, Z12, Z12
 	VMAXPS  Z8, Z12, Z8
-	VXORPS  Z12, Z12, Z12
 	VMAXPS  Z9, Z12, Z9
-	VXORPS  Z12, Z12, Z12
 	VMAXPS  Z10, Z12, Z10
-	VXORPS  Z12, Z12, Z12
 	VMAXPS  Z11, Z12, Z11
 	JMP     one_activated
 
@@ -47960,53 +51359,31 @@ one_act2:
 	CMPL         DX, $0x00000002
 	JNE          one_act3
 	VXORPS       Z12, Z12, Z12
+	VBROADCASTSS constant0<>+0(SB), Z13
 	VMAXPS       Z0, Z12, Z0
-	VBROADCASTSS constant0<>+0(SB), Z12
-	VMINPS       Z0, Z12, Z0
-	VXORPS       Z12, Z12, Z12
+	VMINPS       Z0, Z13, Z0
 	VMAXPS       Z1, Z12, Z1
-	VBROADCASTSS constant0<>+0(SB), Z12
-	VMINPS       Z1, Z12, Z1
-	VXORPS       Z12, Z12, Z12
+	VMINPS       Z1, Z13, Z1
 	VMAXPS       Z2, Z12, Z2
-	VBROADCASTSS constant0<>+0(SB), Z12
-	VMINPS       Z2, Z12, Z2
-	VXORPS       Z12, Z12, Z12
+	VMINPS       Z2, Z13, Z2
 	VMAXPS       Z3, Z12, Z3
-	VBROADCASTSS constant0<>+0(SB), Z12
-	VMINPS       Z3, Z12, Z3
-	VXORPS       Z12, Z12, Z12
+	VMINPS       Z3, Z13, Z3
 	VMAXPS       Z4, Z12, Z4
-	VBROADCASTSS constant0<>+0(SB), Z12
-	VMINPS       Z4, Z12, Z4
-	VXORPS       Z12, Z12, Z12
+	VMINPS       Z4, Z13, Z4
 	VMAXPS       Z5, Z12, Z5
-	VBROADCASTSS constant0<>+0(SB), Z12
-	VMINPS       Z5, Z12, Z5
-	VXORPS       Z12, Z12, Z12
+	VMINPS       Z5, Z13, Z5
 	VMAXPS       Z6, Z12, Z6
-	VBROADCASTSS constant0<>+0(SB), Z12
-	VMINPS       Z6, Z12, Z6
-	VXORPS       Z12, Z12, Z12
+	VMINPS       Z6, Z13, Z6
 	VMAXPS       Z7, Z12, Z7
-	VBROADCASTSS constant0<>+0(SB), Z12
-	VMINPS       Z7, Z12, Z7
-	VXORPS       Z12, Z12, Z12
+	VMINPS       Z7, Z13, Z7
 	VMAXPS       Z8, Z12, Z8
-	VBROADCASTSS constant0<>+0(SB), Z12
-	VMINPS       Z8, Z12, Z8
-	VXORPS       Z12, Z12, Z12
+	VMINPS       Z8, Z13, Z8
 	VMAXPS       Z9, Z12, Z9
-	VBROADCASTSS constant0<>+0(SB), Z12
-	VMINPS       Z9, Z12, Z9
-	VXORPS       Z12, Z12, Z12
+	VMINPS       Z9, Z13, Z9
 	VMAXPS       Z10, Z12, Z10
-	VBROADCASTSS constant0<>+0(SB), Z12
-	VMINPS       Z10, Z12, Z10
-	VXORPS       Z12, Z12, Z12
+	VMINPS       Z10, Z13, Z10
 	VMAXPS       Z11, Z12, Z11
-	VBROADCASTSS constant0<>+0(SB), Z12
-	VMINPS       Z11, Z12, Z11
+	VMINPS       Z11, Z13, Z11
 	JMP          one_activated
 
 one_act3:
@@ -48912,27 +52289,16 @@ whole_added:
 	JNE     whole_act2
 	VXORPS  Y12, Y12, Y12
 	VMAXPS  Y0, Y12, Y0
-	VXORPS  Y12, Y12, Y12
 	VMAXPS  Y6, Y12, Y6
-	VXORPS  Y12, Y12, Y12
 	VMAXPS  Y1, Y12, Y1
-	VXORPS  Y12, Y12, Y12
 	VMAXPS  Y7, Y12, Y7
-	VXORPS  Y12, Y12, Y12
 	VMAXPS  Y2, Y12, Y2
-	VXORPS  Y12, Y12, Y12
 	VMAXPS  Y8, Y12, Y8
-	VXORPS  Y12, Y12, Y12
 	VMAXPS  Y3, Y12, Y3
-	VXORPS  Y12, Y12, Y12
 	VMAXPS  Y9, Y12, Y9
-	VXORPS  Y12, Y12, Y12
 	VMAXPS  Y4, Y12, Y4
-	VXORPS  Y12, Y12, Y12
 	VMAXPS  Y10, Y12, Y10
-	VXORPS  Y12, Y12, Y12
 	VMAXPS  Y5, Y12, Y5
-	VXORPS  Y12, Y12, Y12
 	VMAXPS  Y11, Y12, Y11
 	JMP     whole_activated
 
@@ -48940,53 +52306,31 @@ whole_act2:
 	CMPL         DX, $0x00000002
 	JNE          whole_act3
 	VXORPS       Y12, Y12, Y12
+	VBROADCASTSS constant0<>+0(SB), Y13
 	VMAXPS       Y0, Y12, Y0
-	VBROADCASTSS constant0<>+0(SB), Y12
-	VMINPS       Y0, Y12, Y0
-	VXORPS       Y12, Y12, Y12
+	VMINPS       Y0, Y13, Y0
 	VMAXPS       Y6, Y12, Y6
-	VBROADCASTSS constant0<>+0(SB), Y12
-	VMINPS       Y6, Y12, Y6
-	VXORPS       Y12, Y12, Y12
+	VMINPS       Y6, Y13, Y6
 	VMAXPS       Y1, Y12, Y1
-	VBROADCASTSS constant0<>+0(SB), Y12
-	VMINPS       Y1, Y12, Y1
-	VXORPS       Y12, Y12, Y12
+	VMINPS       Y1, Y13, Y1
 	VMAXPS       Y7, Y12, Y7
-	VBROADCASTSS constant0<>+0(SB), Y12
-	VMINPS       Y7, Y12, Y7
-	VXORPS       Y12, Y12, Y12
+	VMINPS       Y7, Y13, Y7
 	VMAXPS       Y2, Y12, Y2
-	VBROADCASTSS constant0<>+0(SB), Y12
-	VMINPS       Y2, Y12, Y2
-	VXORPS       Y12, Y12, Y12
+	VMINPS       Y2, Y13, Y2
 	VMAXPS       Y8, Y12, Y8
-	VBROADCASTSS constant0<>+0(SB), Y12
-	VMINPS       Y8, Y12, Y8
-	VXORPS       Y12, Y12, Y12
+	VMINPS       Y8, Y13, Y8
 	VMAXPS       Y3, Y12, Y3
-	VBROADCASTSS constant0<>+0(SB), Y12
-	VMINPS       Y3, Y12, Y3
-	VXORPS       Y12, Y12, Y12
+	VMINPS       Y3, Y13, Y3
 	VMAXPS       Y9, Y12, Y9
-	VBROADCASTSS constant0<>+0(SB), Y12
-	VMINPS       Y9, Y12, Y9
-	VXORPS       Y12, Y12, Y12
+	VMINPS       Y9, Y13, Y9
 	VMAXPS       Y4, Y12, Y4
-	VBROADCASTSS constant0<>+0(SB), Y12
-	VMINPS       Y4, Y12, Y4
-	VXORPS       Y12, Y12, Y12
+	VMINPS       Y4, Y13, Y4
 	VMAXPS       Y10, Y12, Y10
-	VBROADCASTSS constant0<>+0(SB), Y12
-	VMINPS       Y10, Y12, Y10
-	VXORPS       Y12, Y12, Y12
+	VMINPS       Y10, Y13, Y10
 	VMAXPS       Y5, Y12, Y5
-	VBROADCASTSS constant0<>+0(SB), Y12
-	VMINPS       Y5, Y12, Y5
-	VXORPS       Y12, Y12, Y12
+	VMINPS       Y5, Y13, Y5
 	VMAXPS       Y11, Y12, Y11
-	VBROADCASTSS constant0<>+0(SB), Y12
-	VMINPS       Y11, Y12, Y11
+	VMINPS       Y11, Y13, Y11
 	JMP          whole_activated
 
 whole_act3:
@@ -49869,27 +53213,16 @@ half_pair_added:
 	JNE     half_pair_act2
 	VXORPS  Y12, Y12, Y12
 	VMAXPS  Y0, Y12, Y0
-	VXORPS  Y12, Y12, Y12
 	VMAXPS  Y1, Y12, Y1
-	VXORPS  Y12, Y12, Y12
 	VMAXPS  Y2, Y12, Y2
-	VXORPS  Y12, Y12, Y12
 	VMAXPS  Y3, Y12, Y3
-	VXORPS  Y12, Y12, Y12
 	VMAXPS  Y4, Y12, Y4
-	VXORPS  Y12, Y12, Y12
 	VMAXPS  Y5, Y12, Y5
-	VXORPS  Y12, Y12, Y12
 	VMAXPS  Y6, Y12, Y6
-	VXORPS  Y12, Y12, Y12
 	VMAXPS  Y7, Y12, Y7
-	VXORPS  Y12, Y12, Y12
 	VMAXPS  Y8, Y12, Y8
-	VXORPS  Y12, Y12, Y12
 	VMAXPS  Y9, Y12, Y9
-	VXORPS  Y12, Y12, Y12
 	VMAXPS  Y10, Y12, Y10
-	VXORPS  Y12, Y12, Y12
 	VMAXPS  Y11, Y12, Y11
 	JMP     half_pair_activated
 
@@ -49897,53 +53230,31 @@ half_pair_act2:
 	CMPL         DX, $0x00000002
 	JNE          half_pair_act3
 	VXORPS       Y12, Y12, Y12
+	VBROADCASTSS constant0<>+0(SB), Y13
 	VMAXPS       Y0, Y12, Y0
-	VBROADCASTSS constant0<>+0(SB), Y12
-	VMINPS       Y0, Y12, Y0
-	VXORPS       Y12, Y12, Y12
+	VMINPS       Y0, Y13, Y0
 	VMAXPS       Y1, Y12, Y1
-	VBROADCASTSS constant0<>+0(SB), Y12
-	VMINPS       Y1, Y12, Y1
-	VXORPS       Y12, Y12, Y12
+	VMINPS       Y1, Y13, Y1
 	VMAXPS       Y2, Y12, Y2
-	VBROADCASTSS constant0<>+0(SB), Y12
-	VMINPS       Y2, Y12, Y2
-	VXORPS       Y12, Y12, Y12
+	VMINPS       Y2, Y13, Y2
 	VMAXPS       Y3, Y12, Y3
-	VBROADCASTSS constant0<>+0(SB), Y12
-	VMINPS       Y3, Y12, Y3
-	VXORPS       Y12, Y12, Y12
+	VMINPS       Y3, Y13, Y3
 	VMAXPS       Y4, Y12, Y4
-	VBROADCASTSS constant0<>+0(SB), Y12
-	VMINPS       Y4, Y12, Y4
-	VXORPS       Y12, Y12, Y12
+	VMINPS       Y4, Y13, Y4
 	VMAXPS       Y5, Y12, Y5
-	VBROADCASTSS constant0<>+0(SB), Y12
-	VMINPS       Y5, Y12, Y5
-	VXORPS       Y12, Y12, Y12
+	VMINPS       Y5, Y13, Y5
 	VMAXPS       Y6, Y12, Y6
-	VBROADCASTSS constant0<>+0(SB), Y12
-	VMINPS       Y6, Y12, Y6
-	VXORPS       Y12, Y12, Y12
+	VMINPS       Y6, Y13, Y6
 	VMAXPS       Y7, Y12, Y7
-	VBROADCASTSS constant0<>+0(SB), Y12
-	VMINPS       Y7, Y12, Y7
-	VXORPS       Y12, Y12, Y12
+	VMINPS       Y7, Y13, Y7
 	VMAXPS       Y8, Y12, Y8
-	VBROADCASTSS constant0<>+0(SB), Y12
-	VMINPS       Y8, Y12, Y8
-	VXORPS       Y12, Y12, Y12
+	VMINPS       Y8, Y13, Y8
 	VMAXPS       Y9, Y12, Y9
-	VBROADCASTSS constant0<>+0(SB), Y12
-	VMINPS       Y9, Y12, Y9
-	VXORPS       Y12, Y12, Y12
+	VMINPS       Y9, Y13, Y9
 	VMAXPS       Y10, Y12, Y10
-	VBROADCASTSS constant0<>+0(SB), Y12
-	VMINPS       Y10, Y12, Y10
-	VXORPS       Y12, Y12, Y12
+	VMINPS       Y10, Y13, Y10
 	VMAXPS       Y11, Y12, Y11
-	VBROADCASTSS constant0<>+0(SB), Y12
-	VMINPS       Y11, Y12, Y11
+	VMINPS       Y11, Y13, Y11
 	JMP          half_pair_activated
 
 half_pair_act3:
@@ -50627,15 +53938,10 @@ half_added:
 	JNE     half_act2
 	VXORPS  Y6, Y6, Y6
 	VMAXPS  Y0, Y6, Y0
-	VXORPS  Y6, Y6, Y6
 	VMAXPS  Y1, Y6, Y1
-	VXORPS  Y6, Y6, Y6
 	VMAXPS  Y2, Y6, Y2
-	VXORPS  Y6, Y6, Y6
 	VMAXPS  Y3, Y6, Y3
-	VXORPS  Y6, Y6, Y6
 	VMAXPS  Y4, Y6, Y4
-	VXORPS  Y6, Y6, Y6
 	VMAXPS  Y5, Y6, Y5
 	JMP     half_activated
 
@@ -50643,29 +53949,19 @@ half_act2:
 	CMPL         DX, $0x00000002
 	JNE          half_act3
 	VXORPS       Y6, Y6, Y6
+	VBROADCASTSS constant0<>+0(SB), Y7
 	VMAXPS       Y0, Y6, Y0
-	VBROADCASTSS constant0<>+0(SB), Y6
-	VMINPS       Y0, Y6, Y0
-	VXORPS       Y6, Y6, Y6
+	VMINPS       Y0, Y7, Y0
 	VMAXPS       Y1, Y6, Y1
-	VBROADCASTSS constant0<>+0(SB), Y6
-	VMINPS       Y1, Y6, Y1
-	VXORPS       Y6, Y6, Y6
+	VMINPS       Y1, Y7, Y1
 	VMAXPS       Y2, Y6, Y2
-	VBROADCASTSS constant0<>+0(SB), Y6
-	VMINPS       Y2, Y6, Y2
-	VXORPS       Y6, Y6, Y6
+	VMINPS       Y2, Y7, Y2
 	VMAXPS       Y3, Y6, Y3
-	VBROADCASTSS constant0<>+0(SB), Y6
-	VMINPS       Y3, Y6, Y3
-	VXORPS       Y6, Y6, Y6
+	VMINPS       Y3, Y7, Y3
 	VMAXPS       Y4, Y6, Y4
-	VBROADCASTSS constant0<>+0(SB), Y6
-	VMINPS       Y4, Y6, Y4
-	VXORPS       Y6, Y6, Y6
+	VMINPS       Y4, Y7, Y4
 	VMAXPS       Y5, Y6, Y5
-	VBROADCASTSS constant0<>+0(SB), Y6
-	VMINPS       Y5, Y6, Y5
+	VMINPS       Y5, Y7, Y5
 	JMP          half_activated
 
 half_act3:
@@ -51358,27 +54654,16 @@ whole_added:
 	JNE     whole_act2
 	VXORPS  Y12, Y12, Y12
 	VMAXPS  Y0, Y12, Y0
-	VXORPS  Y12, Y12, Y12
 	VMAXPS  Y6, Y12, Y6
-	VXORPS  Y12, Y12, Y12
 	VMAXPS  Y1, Y12, Y1
-	VXORPS  Y12, Y12, Y12
 	VMAXPS  Y7, Y12, Y7
-	VXORPS  Y12, Y12, Y12
 	VMAXPS  Y2, Y12, Y2
-	VXORPS  Y12, Y12, Y12
 	VMAXPS  Y8, Y12, Y8
-	VXORPS  Y12, Y12, Y12
 	VMAXPS  Y3, Y12, Y3
-	VXORPS  Y12, Y12, Y12
 	VMAXPS  Y9, Y12, Y9
-	VXORPS  Y12, Y12, Y12
 	VMAXPS  Y4, Y12, Y4
-	VXORPS  Y12, Y12, Y12
 	VMAXPS  Y10, Y12, Y10
-	VXORPS  Y12, Y12, Y12
 	VMAXPS  Y5, Y12, Y5
-	VXORPS  Y12, Y12, Y12
 	VMAXPS  Y11, Y12, Y11
 	JMP     whole_activated
 
@@ -51386,53 +54671,31 @@ whole_act2:
 	CMPL         DX, $0x00000002
 	JNE          whole_act3
 	VXORPS       Y12, Y12, Y12
+	VBROADCASTSS constant0<>+0(SB), Y13
 	VMAXPS       Y0, Y12, Y0
-	VBROADCASTSS constant0<>+0(SB), Y12
-	VMINPS       Y0, Y12, Y0
-	VXORPS       Y12, Y12, Y12
+	VMINPS       Y0, Y13, Y0
 	VMAXPS       Y6, Y12, Y6
-	VBROADCASTSS constant0<>+0(SB), Y12
-	VMINPS       Y6, Y12, Y6
-	VXORPS       Y12, Y12, Y12
+	VMINPS       Y6, Y13, Y6
 	VMAXPS       Y1, Y12, Y1
-	VBROADCASTSS constant0<>+0(SB), Y12
-	VMINPS       Y1, Y12, Y1
-	VXORPS       Y12, Y12, Y12
+	VMINPS       Y1, Y13, Y1
 	VMAXPS       Y7, Y12, Y7
-	VBROADCASTSS constant0<>+0(SB), Y12
-	VMINPS       Y7, Y12, Y7
-	VXORPS       Y12, Y12, Y12
+	VMINPS       Y7, Y13, Y7
 	VMAXPS       Y2, Y12, Y2
-	VBROADCASTSS constant0<>+0(SB), Y12
-	VMINPS       Y2, Y12, Y2
-	VXORPS       Y12, Y12, Y12
+	VMINPS       Y2, Y13, Y2
 	VMAXPS       Y8, Y12, Y8
-	VBROADCASTSS constant0<>+0(SB), Y12
-	VMINPS       Y8, Y12, Y8
-	VXORPS       Y12, Y12, Y12
+	VMINPS       Y8, Y13, Y8
 	VMAXPS       Y3, Y12, Y3
-	VBROADCASTSS constant0<>+0(SB), Y12
-	VMINPS       Y3, Y12, Y3
-	VXORPS       Y12, Y12, Y12
+	VMINPS       Y3, Y13, Y3
 	VMAXPS       Y9, Y12, Y9
-	VBROADCASTSS constant0<>+0(SB), Y12
-	VMINPS       Y9, Y12, Y9
-	VXORPS       Y12, Y12, Y12
+	VMINPS       Y9, Y13, Y9
 	VMAXPS       Y4, Y12, Y4
-	VBROADCASTSS constant0<>+0(SB), Y12
-	VMINPS       Y4, Y12, Y4
-	VXORPS       Y12, Y12, Y12
+	VMINPS       Y4, Y13, Y4
 	VMAXPS       Y10, Y12, Y10
-	VBROADCASTSS constant0<>+0(SB), Y12
-	VMINPS       Y10, Y12, Y10
-	VXORPS       Y12, Y12, Y12
+	VMINPS       Y10, Y13, Y10
 	VMAXPS       Y5, Y12, Y5
-	VBROADCASTSS constant0<>+0(SB), Y12
-	VMINPS       Y5, Y12, Y5
-	VXORPS       Y12, Y12, Y12
+	VMINPS       Y5, Y13, Y5
 	VMAXPS       Y11, Y12, Y11
-	VBROADCASTSS constant0<>+0(SB), Y12
-	VMINPS       Y11, Y12, Y11
+	VMINPS       Y11, Y13, Y11
 	JMP          whole_activated
 
 whole_act3:
@@ -52375,27 +55638,16 @@ half_pair_added:
 	JNE     half_pair_act2
 	VXORPS  Y12, Y12, Y12
 	VMAXPS  Y0, Y12, Y0
-	VXORPS  Y12, Y12, Y12
 	VMAXPS  Y1, Y12, Y1
-	VXORPS  Y12, Y12, Y12
 	VMAXPS  Y2, Y12, Y2
-	VXORPS  Y12, Y12, Y12
 	VMAXPS  Y3, Y12, Y3
-	VXORPS  Y12, Y12, Y12
 	VMAXPS  Y4, Y12, Y4
-	VXORPS  Y12, Y12, Y12
 	VMAXPS  Y5, Y12, Y5
-	VXORPS  Y12, Y12, Y12
 	VMAXPS  Y6, Y12, Y6
-	VXORPS  Y12, Y12, Y12
 	VMAXPS  Y7, Y12, Y7
-	VXORPS  Y12, Y12, Y12
 	VMAXPS  Y8, Y12, Y8
-	VXORPS  Y12, Y12, Y12
 	VMAXPS  Y9, Y12, Y9
-	VXORPS  Y12, Y12, Y12
 	VMAXPS  Y10, Y12, Y10
-	VXORPS  Y12, Y12, Y12
 	VMAXPS  Y11, Y12, Y11
 	JMP     half_pair_activated
 
@@ -52403,53 +55655,31 @@ half_pair_act2:
 	CMPL         DX, $0x00000002
 	JNE          half_pair_act3
 	VXORPS       Y12, Y12, Y12
+	VBROADCASTSS constant0<>+0(SB), Y13
 	VMAXPS       Y0, Y12, Y0
-	VBROADCASTSS constant0<>+0(SB), Y12
-	VMINPS       Y0, Y12, Y0
-	VXORPS       Y12, Y12, Y12
+	VMINPS       Y0, Y13, Y0
 	VMAXPS       Y1, Y12, Y1
-	VBROADCASTSS constant0<>+0(SB), Y12
-	VMINPS       Y1, Y12, Y1
-	VXORPS       Y12, Y12, Y12
+	VMINPS       Y1, Y13, Y1
 	VMAXPS       Y2, Y12, Y2
-	VBROADCASTSS constant0<>+0(SB), Y12
-	VMINPS       Y2, Y12, Y2
-	VXORPS       Y12, Y12, Y12
+	VMINPS       Y2, Y13, Y2
 	VMAXPS       Y3, Y12, Y3
-	VBROADCASTSS constant0<>+0(SB), Y12
-	VMINPS       Y3, Y12, Y3
-	VXORPS       Y12, Y12, Y12
+	VMINPS       Y3, Y13, Y3
 	VMAXPS       Y4, Y12, Y4
-	VBROADCASTSS constant0<>+0(SB), Y12
-	VMINPS       Y4, Y12, Y4
-	VXORPS       Y12, Y12, Y12
+	VMINPS       Y4, Y13, Y4
 	VMAXPS       Y5, Y12, Y5
-	VBROADCASTSS constant0<>+0(SB), Y12
-	VMINPS       Y5, Y12, Y5
-	VXORPS       Y12, Y12, Y12
+	VMINPS       Y5, Y13, Y5
 	VMAXPS       Y6, Y12, Y6
-	VBROADCASTSS constant0<>+0(SB), Y12
-	VMINPS       Y6, Y12, Y6
-	VXORPS       Y12, Y12, Y12
+	VMINPS       Y6, Y13, Y6
 	VMAXPS       Y7, Y12, Y7
-	VBROADCASTSS constant0<>+0(SB), Y12
-	VMINPS       Y7, Y12, Y7
-	VXORPS       Y12, Y12, Y12
+	VMINPS       Y7, Y13, Y7
 	VMAXPS       Y8, Y12, Y8
-	VBROADCASTSS constant0<>+0(SB), Y12
-	VMINPS       Y8, Y12, Y8
-	VXORPS       Y12, Y12, Y12
+	VMINPS       Y8, Y13, Y8
 	VMAXPS       Y9, Y12, Y9
-	VBROADCASTSS constant0<>+0(SB), Y12
-	VMINPS       Y9, Y12, Y9
-	VXORPS       Y12, Y12, Y12
+	VMINPS       Y9, Y13, Y9
 	VMAXPS       Y10, Y12, Y10
-	VBROADCASTSS constant0<>+0(SB), Y12
-	VMINPS       Y10, Y12, Y10
-	VXORPS       Y12, Y12, Y12
+	VMINPS       Y10, Y13, Y10
 	VMAXPS       Y11, Y12, Y11
-	VBROADCASTSS constant0<>+0(SB), Y12
-	VMINPS       Y11, Y12, Y11
+	VMINPS       Y11, Y13, Y11
 	JMP          half_pair_activated
 
 half_pair_act3:
@@ -53163,15 +56393,10 @@ half_added:
 	JNE     half_act2
 	VXORPS  Y6, Y6, Y6
 	VMAXPS  Y0, Y6, Y0
-	VXORPS  Y6, Y6, Y6
 	VMAXPS  Y1, Y6, Y1
-	VXORPS  Y6, Y6, Y6
 	VMAXPS  Y2, Y6, Y2
-	VXORPS  Y6, Y6, Y6
 	VMAXPS  Y3, Y6, Y3
-	VXORPS  Y6, Y6, Y6
 	VMAXPS  Y4, Y6, Y4
-	VXORPS  Y6, Y6, Y6
 	VMAXPS  Y5, Y6, Y5
 	JMP     half_activated
 
@@ -53179,29 +56404,19 @@ half_act2:
 	CMPL         DX, $0x00000002
 	JNE          half_act3
 	VXORPS       Y6, Y6, Y6
+	VBROADCASTSS constant0<>+0(SB), Y7
 	VMAXPS       Y0, Y6, Y0
-	VBROADCASTSS constant0<>+0(SB), Y6
-	VMINPS       Y0, Y6, Y0
-	VXORPS       Y6, Y6, Y6
+	VMINPS       Y0, Y7, Y0
 	VMAXPS       Y1, Y6, Y1
-	VBROADCASTSS constant0<>+0(SB), Y6
-	VMINPS       Y1, Y6, Y1
-	VXORPS       Y6, Y6, Y6
+	VMINPS       Y1, Y7, Y1
 	VMAXPS       Y2, Y6, Y2
-	VBROADCASTSS constant0<>+0(SB), Y6
-	VMINPS       Y2, Y6, Y2
-	VXORPS       Y6, Y6, Y6
+	VMINPS       Y2, Y7, Y2
 	VMAXPS       Y3, Y6, Y3
-	VBROADCASTSS constant0<>+0(SB), Y6
-	VMINPS       Y3, Y6, Y3
-	VXORPS       Y6, Y6, Y6
+	VMINPS       Y3, Y7, Y3
 	VMAXPS       Y4, Y6, Y4
-	VBROADCASTSS constant0<>+0(SB), Y6
-	VMINPS       Y4, Y6, Y4
-	VXORPS       Y6, Y6, Y6
+	VMINPS       Y4, Y7, Y4
 	VMAXPS       Y5, Y6, Y5
-	VBROADCASTSS constant0<>+0(SB), Y6
-	VMINPS       Y5, Y6, Y5
+	VMINPS       Y5, Y7, Y5
 	JMP          half_activated
 
 half_act3:

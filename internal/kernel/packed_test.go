@@ -277,3 +277,25 @@ func TestWinogradPays(t *testing.T) {
 		}
 	}
 }
+
+// TestDepthwiseTiles holds that a frozen convolution has the bits of a plain one, however tiles cover its rows.
+func TestDepthwiseTiles(t *testing.T) {
+	each(t, func(t *testing.T) {
+		var ws kernel.Workspace
+		for _, width := range []int{4, 5, 7, 8, 9, 13, 14, 16, 33, 70} {
+			for form := range 6 {
+				g := kernel.Conv{N: 2, H: 4, W: width, C: 21, K: 21, R: 3, S: 3, Stride: 1 + form/3, Pad: form % 3 % 2, PadEnd: form % 3 / 2}
+				a, next := newArena(t), normal(33, uint64(width))
+				oh, ow := g.Out()
+				x, w, shift := input[float32](a, g.N*g.H*g.W*g.C, next), input[float32](a, 9*g.C, next), input[float32](a, g.C, next)
+				y, want := output[float32](a, g.N*oh*ow*g.C), output[float32](a, g.N*oh*ow*g.C)
+				kernel.DepthwiseForward(g, x, w, want, &ws)
+				for i, v := range want {
+					want[i] = min(max(v+shift[i%g.C], 0), 6)
+				}
+				kernel.DepthwiseForwardThen(g, x, w, shift, kernel.ReLU6, y, &ws)
+				same(t, fmt.Sprintf("y of %+v", g), y, want)
+			}
+		}
+	})
+}

@@ -60,6 +60,7 @@ type Workspace struct {
 	sparseProduct     sparseProduct
 	winograd          winogradTask
 	winogradGradient  winogradGradient
+	depthwiseTiles    depthwiseTiles
 	maps              maps
 	mapsGradient      mapsGradient
 	bands             bands

@@ -225,9 +225,13 @@ func (t *tile) activate() {
 			CMPL(kind, U32(k))
 			JNE(LabelRef(name(k + 1)))
 		}
+		if k <= relu6 { // there are no registers for the constants of the others
+			activation{kind: k}.hold()
+		}
 		for i := range t.sums {
 			t.eachPart(func(part int) { activation{kind: k}.forward(t.sums[i][part]) })
 		}
+		release()
 		JMP(LabelRef(t.name("activated")))
 	}
 	Label(t.name("activated"))

@@ -82,5 +82,6 @@ func products() {
 		w.transformOutput()
 	}
 	depthwiseRun()
+	depthwiseTile()
 	depthwiseSums()
 }
