@@ -96,7 +96,7 @@ type taps struct {
 }
 
 // digits is how many binary digits the integer weights have after the point.
-const digits = 22
+const digits = kernel.ResampleBits
 
 // of returns the weights of output start+i and the first input.
 func (t *taps) of(i int) (weights []float32, first int) {
@@ -166,32 +166,7 @@ func (t *taps) grey(out []float32, src []uint8) {
 
 // rgb writes one row of three channels, rounded to 8 bits.
 func (t *taps) rgb(out []float32, src []uint8) {
-	const half = 1 << (digits - 1)
-	weights := t.integers
-	if t.stride == 2 {
-		for _, first := range t.first[:len(out)/3] {
-			from, w0, w1 := src[3*first:][:6], weights[0], weights[1]
-			weights = weights[2:]
-			out[0] = unit[uint8((w0*int32(from[0])+w1*int32(from[3])+half)>>digits)]
-			out[1] = unit[uint8((w0*int32(from[1])+w1*int32(from[4])+half)>>digits)]
-			out[2] = unit[uint8((w0*int32(from[2])+w1*int32(from[5])+half)>>digits)]
-			out = out[3:]
-		}
-		return
-	}
-	for _, first := range t.first[:len(out)/3] {
-		from := src[3*first:][:3*t.stride]
-		r, g, b := int32(half), int32(half), int32(half)
-		for _, w := range weights[:t.stride] {
-			r += w * int32(from[0])
-			g += w * int32(from[1])
-			b += w * int32(from[2])
-			from = from[3:]
-		}
-		weights = weights[t.stride:]
-		out[0], out[1], out[2] = unit[uint8(r>>digits)], unit[uint8(g>>digits)], unit[uint8(b>>digits)]
-		out = out[3:]
-	}
+	kernel.ResampleRow(out, src, t.first[:len(out)/3], t.integers, t.stride)
 }
 
 // combine writes row y of a view, of rows that begin with the first one that it needs.

@@ -21,38 +21,6 @@ func (d *decoder) named(letters string) bool {
 	return true
 }
 
-// chroma is what Cb or Cr adds to Y, for each value, with 16 binary digits after the point where two are added.
-type chroma struct{ red, blue, greenRed, greenBlue int32 }
-
-// chromas are JFIF's 1.402, 1.772, 0.71414 and 0.34414, rounded as libjpeg rounds them.
-var chromas = func() (t [256]chroma) {
-	for i := range t {
-		v := int32(i) - 128
-		t[i] = chroma{(91881*v + 1<<15) >> 16, (116130*v + 1<<15) >> 16, -46802 * v, -22554*v + 1<<15}
-	}
-	return t
-}()
-
-// colour writes one row of RGB.
-func colour(dst, luma, cb, cr []uint8) {
-	cb, cr = cb[:len(luma)], cr[:len(luma)]
-	dst = dst[:3*len(luma)]
-	for x, l := range luma {
-		y, b, r := int32(l), &chromas[cb[x]], &chromas[cr[x]]
-		out := dst[3*x:][:3]
-		out[0] = cut(y + r.red)
-		out[1] = cut(y + (b.greenBlue+r.greenRed)>>16)
-		out[2] = cut(y + b.blue)
-	}
-}
-
-func cut(v int32) uint8 {
-	if uint32(v) > 255 {
-		return uint8(^(v >> 31))
-	}
-	return uint8(v)
-}
-
 // join writes one row of three colours that are stored as they are.
 func join(dst, red, green, blue []uint8) {
 	for x := range red {

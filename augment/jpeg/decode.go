@@ -1,6 +1,10 @@
 package jpeg
 
-import "sync"
+import (
+	"sync"
+
+	"pupil/internal/kernel"
+)
 
 // Image is a decoded file: 8 bits a value, layout [Height, Width, Channels].
 type Image struct {
@@ -146,7 +150,7 @@ func (c *component) write(x, y, last int, coefficients *[64]int32) {
 		coefficients[0] = 0
 		return
 	}
-	invert(coefficients, dst, c.stride)
+	kernel.InverseDCT(coefficients, dst, c.stride)
 	clear(coefficients[:])
 }
 
@@ -169,7 +173,7 @@ func (d *decoder) image() *Image {
 		case d.plain:
 			join(dst, rows[0], rows[1], rows[2])
 		default:
-			colour(dst, rows[0], rows[1], rows[2])
+			kernel.FromYCbCr(dst, rows[0], rows[1], rows[2])
 		}
 		if len(d.components) == 4 {
 			ink(dst, rows[3], !d.plain)

@@ -1,5 +1,7 @@
 package jpeg
 
+import "pupil/internal/kernel"
+
 // DecodeReduced is Decode at a fraction of the size: factor is 2, 4 or 8, and the result has ceil(width / factor) x ceil(height /
 // factor) pixels, each the mean of factor x factor of the file's. It needs memory for these, and for 16 rows of the file: so a
 // photograph that would not fit into memory is made smaller while it is read.
@@ -44,7 +46,7 @@ func (d *decoder) reduced(factor int) (*Image, bool) {
 				copy(dst, rows)
 				continue
 			}
-			colour(dst, rows[:m.Width], rows[m.Width:2*m.Width], rows[2*m.Width:])
+			kernel.FromYCbCr(dst, rows[:m.Width], rows[m.Width:2*m.Width], rows[2*m.Width:])
 		}
 	}
 	marker, ok := d.bits.marker()

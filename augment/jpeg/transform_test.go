@@ -4,6 +4,7 @@ import (
 	"math"
 	"testing"
 
+	"pupil/internal/kernel"
 	"pupil/internal/random"
 )
 
@@ -35,7 +36,7 @@ func TestInvertAgainstDefinition(t *testing.T) {
 			b[s.IntN(64)] = int32(s.IntN(801) - 400)
 		}
 		want, dst := slow(b), make([]uint8, 8*11)
-		invert(&b, dst, 11)
+		kernel.InverseDCT(&b, dst, 11)
 		for i, w := range want {
 			if d := math.Abs(float64(dst[i/8*11+i%8]) - w); d > 1 {
 				t.Fatalf("trial %d: sample %d is %d, want %.3f", trial, i, dst[i/8*11+i%8], w)
@@ -48,7 +49,7 @@ func TestFlatIsInvert(t *testing.T) {
 	for dc := int32(-3000); dc <= 3000; dc++ {
 		a, b := make([]uint8, 64), make([]uint8, 64)
 		flat(dc, a, 8)
-		invert(&[64]int32{dc}, b, 8)
+		kernel.InverseDCT(&[64]int32{dc}, b, 8)
 		if string(a) != string(b) {
 			t.Fatalf("DC %d: %d and %d", dc, a[0], b[0])
 		}

@@ -1,6 +1,10 @@
 package jpeg
 
-import "image"
+import (
+	"image"
+
+	"pupil/internal/kernel"
+)
 
 // The chroma of half resolution is interpolated as libjpeg does it by default: each sample lies between the pixels that
 // it stands for, and a pixel takes 3/4 of the nearer and 1/4 of the farther sample, in each direction. Halves are
@@ -61,18 +65,11 @@ func across(out, near []uint8) {
 
 // both doubles a row whose other rows are doubled as well: near is the nearer and far the farther row.
 func both(out, near, far []uint8) {
-	far = far[:len(near)]
-	this := 3*uint32(near[0]) + uint32(far[0])
-	last := this
-	for i := 1; i < len(near); i++ {
-		next := 3*uint32(near[i]) + uint32(far[i])
-		out[1] = uint8((3*this + next + 7) >> 4)
-		out[0] = uint8((3*this + last + 8) >> 4)
-		out, last, this = out[2:], this, next
-	}
-	out[0] = uint8((3*this + last + 8) >> 4)
-	if len(out) > 1 {
-		out[1] = uint8((4*this + 7) >> 4)
+	last := len(near) - 1
+	out[0] = uint8((4*(3*uint32(near[0])+uint32(far[0])) + 8) >> 4)
+	kernel.DoubleChroma(out[1:], near, far)
+	if len(out) > 2*last+1 {
+		out[2*last+1] = uint8((4*(3*uint32(near[last])+uint32(far[last])) + 7) >> 4)
 	}
 }
 
@@ -97,6 +94,6 @@ func Rows(m *image.YCbCr) func(dst []uint8, y int) {
 	rows := make([]uint8, 2*d.width)
 	return func(dst []uint8, y int) {
 		y -= m.Rect.Min.Y
-		colour(dst, m.Y[y*m.YStride:][:d.width], d.row(cb, y, rows[:d.width]), d.row(cr, y, rows[d.width:]))
+		kernel.FromYCbCr(dst, m.Y[y*m.YStride:][:d.width], d.row(cb, y, rows[:d.width]), d.row(cr, y, rows[d.width:]))
 	}
 }

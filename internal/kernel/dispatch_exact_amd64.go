@@ -173,3 +173,37 @@ func combineRows(out, src []float32, stride int, weights []float32) {
 	}
 	combineRowsGeneric(out[n:], src[n:], stride, weights)
 }
+
+func resampleRow(out []float32, src []uint8, first, weights []int32, taps int) {
+	if chosen == generic || cap(src) == len(src) { // only an image's last row has no byte behind it
+		resampleRowGeneric(out, src, first, weights, taps)
+		return
+	}
+	resampleRowAVX2(out, src, first, weights, taps)
+}
+
+func inverseDCT(block *[64]int32, dst []uint8, stride int) {
+	if chosen == generic {
+		inverseDCTGeneric(block, dst, stride)
+		return
+	}
+	inverseDCTAVX2(block, dst, stride)
+}
+
+func doubleChroma(out, near, far []uint8) {
+	n := 0
+	if chosen != generic {
+		n = (len(near) - 1) &^ 15
+		doubleChromaAVX2(out, near[:n], far)
+	}
+	doubleChromaGeneric(out[2*n:], near[n:], far[n:])
+}
+
+func fromYCbCr(dst, luma, cb, cr []uint8) {
+	n := 0
+	if chosen != generic {
+		n = len(luma) &^ 7
+		fromYCbCrAVX2(dst, luma[:n], cb, cr)
+	}
+	fromYCbCrGeneric(dst[3*n:], luma[n:], cb[n:], cr[n:])
+}

@@ -185,3 +185,13 @@ func normalize(v []float32, mean, inverse *[3]float32) { normalizeGeneric(v, mea
 func combineRows(out, src []float32, stride int, weights []float32) {
 	combineRowsGeneric(out, src, stride, weights)
 }
+
+func resampleRow(out []float32, src []uint8, first, weights []int32, taps int) {
+	resampleRowGeneric(out, src, first, weights, taps)
+}
+
+func inverseDCT(block *[64]int32, dst []uint8, stride int) { inverseDCTGeneric(block, dst, stride) }
+
+func doubleChroma(out, near, far []uint8) { doubleChromaGeneric(out, near, far) }
+
+func fromYCbCr(dst, luma, cb, cr []uint8) { fromYCbCrGeneric(dst, luma, cb, cr) }

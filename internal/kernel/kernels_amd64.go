@@ -408,3 +408,23 @@ func normalizeAVX2(v []float32, mean *[3]float32, inverse *[3]float32)
 //
 //go:noescape
 func combineRowsAVX2(out []float32, src []float32, stride int, weights []float32)
+
+// resampleRowAVX2 is resampleRowGeneric. It may read one byte behind src.
+//
+//go:noescape
+func resampleRowAVX2(out []float32, src []uint8, first []int32, weights []int32, taps int)
+
+// inverseDCTAVX2 is inverseDCTGeneric.
+//
+//go:noescape
+func inverseDCTAVX2(block *[64]int32, dst []uint8, stride int)
+
+// doubleChromaAVX2 is doubleChromaGeneric for a multiple of 16 samples and the one behind them.
+//
+//go:noescape
+func doubleChromaAVX2(out []uint8, near []uint8, far []uint8)
+
+// fromYCbCrAVX2 is fromYCbCrGeneric for a multiple of eight pixels.
+//
+//go:noescape
+func fromYCbCrAVX2(dst []uint8, luma []uint8, cb []uint8, cr []uint8)

@@ -74373,3 +74373,674 @@ next:
 end:
 	VZEROUPPER
 	RET
+
+// func resampleRowAVX2(out []float32, src []uint8, first []int32, weights []int32, taps int)
+// Requires: AVX, AVX2
+TEXT ·resampleRowAVX2(SB), NOSPLIT, $0-104
+	MOVQ src_base+24(FP), AX
+	MOVQ weights_base+72(FP), CX
+	MOVQ taps+96(FP), DX
+	MOVQ out_base+0(FP), BX
+	MOVQ first_base+48(FP), SI
+	MOVQ first_len+56(FP), DI
+	SUBQ $0x00000001, DI
+	JLT  end
+
+loop:
+	MOVLQSX (SI), R8
+	LEAQ    (R8)(R8*2), R8
+	MOVQ    DX, R9
+	VMOVDQU table13<>+0(SB), X0
+
+tap:
+	VPMOVZXBD    (AX)(R8*1), X1
+	VPBROADCASTD (CX), X2
+	VPMULLD      X2, X1, X1
+	VPADDD       X1, X0, X0
+	ADDQ         $0x00000003, R8
+	ADDQ         $0x00000004, CX
+	DECQ         R9
+	JNZ          tap
+	VPSRLD       $0x16, X0, X0
+	VPAND        table14<>+0(SB), X0, X0
+	VCVTDQ2PS    X0, X0
+	VDIVPS       table15<>+0(SB), X0, X0
+	VMOVQ        X0, (BX)
+	VPEXTRD      $0x02, X0, 8(BX)
+	ADDQ         $0x0000000c, BX
+	ADDQ         $0x00000004, SI
+	SUBQ         $0x00000001, DI
+	JGE          loop
+
+end:
+	VZEROUPPER
+	RET
+
+DATA table13<>+0(SB)/4, $0x00200000
+DATA table13<>+4(SB)/4, $0x00200000
+DATA table13<>+8(SB)/4, $0x00200000
+DATA table13<>+12(SB)/4, $0x00200000
+DATA table13<>+16(SB)/4, $0x00200000
+DATA table13<>+20(SB)/4, $0x00200000
+DATA table13<>+24(SB)/4, $0x00200000
+DATA table13<>+28(SB)/4, $0x00200000
+GLOBL table13<>(SB), RODATA|NOPTR, $32
+
+DATA table14<>+0(SB)/4, $0x000000ff
+DATA table14<>+4(SB)/4, $0x000000ff
+DATA table14<>+8(SB)/4, $0x000000ff
+DATA table14<>+12(SB)/4, $0x000000ff
+DATA table14<>+16(SB)/4, $0x000000ff
+DATA table14<>+20(SB)/4, $0x000000ff
+DATA table14<>+24(SB)/4, $0x000000ff
+DATA table14<>+28(SB)/4, $0x000000ff
+GLOBL table14<>(SB), RODATA|NOPTR, $32
+
+DATA table15<>+0(SB)/4, $0x437f0000
+DATA table15<>+4(SB)/4, $0x437f0000
+DATA table15<>+8(SB)/4, $0x437f0000
+DATA table15<>+12(SB)/4, $0x437f0000
+DATA table15<>+16(SB)/4, $0x437f0000
+DATA table15<>+20(SB)/4, $0x437f0000
+DATA table15<>+24(SB)/4, $0x437f0000
+DATA table15<>+28(SB)/4, $0x437f0000
+GLOBL table15<>(SB), RODATA|NOPTR, $32
+
+// func inverseDCTAVX2(block *[64]int32, dst []uint8, stride int)
+// Requires: AVX, AVX2
+TEXT ·inverseDCTAVX2(SB), NOSPLIT, $0-40
+	MOVQ    block+0(FP), AX
+	VMOVUPS 32(AX), Y0
+	VMOVUPS 96(AX), Y1
+	VMOVUPS 160(AX), Y2
+	VMOVUPS 224(AX), Y3
+	VPADDD  Y0, Y3, Y4
+	VPMULLD table16<>+0(SB), Y4, Y4
+	VPADDD  Y1, Y2, Y5
+	VPMULLD table17<>+0(SB), Y5, Y5
+	VPADDD  Y1, Y3, Y6
+	VPADDD  Y0, Y2, Y7
+	VPADDD  Y7, Y6, Y8
+	VPMULLD table18<>+0(SB), Y8, Y8
+	VPMULLD table19<>+0(SB), Y6, Y6
+	VPSUBD  Y6, Y8, Y6
+	VPMULLD table20<>+0(SB), Y7, Y7
+	VPSUBD  Y7, Y8, Y7
+	VPMULLD table21<>+0(SB), Y0, Y0
+	VPADDD  Y4, Y0, Y0
+	VPADDD  Y7, Y0, Y0
+	VPMULLD table22<>+0(SB), Y1, Y1
+	VPADDD  Y5, Y1, Y1
+	VPADDD  Y6, Y1, Y1
+	VPMULLD table23<>+0(SB), Y2, Y2
+	VPADDD  Y5, Y2, Y2
+	VPADDD  Y7, Y2, Y2
+	VPMULLD table24<>+0(SB), Y3, Y3
+	VPADDD  Y4, Y3, Y3
+	VPADDD  Y6, Y3, Y3
+	VMOVUPS (AX), Y4
+	VMOVUPS 64(AX), Y5
+	VMOVUPS 128(AX), Y6
+	VMOVUPS 192(AX), Y7
+	VPADDD  Y7, Y5, Y8
+	VPMULLD table25<>+0(SB), Y8, Y8
+	VPMULLD table27<>+0(SB), Y7, Y7
+	VPSUBD  Y7, Y8, Y7
+	VPMULLD table28<>+0(SB), Y5, Y5
+	VPADDD  Y5, Y8, Y5
+	VPADDD  Y6, Y4, Y8
+	VPSLLD  $0x0d, Y8, Y8
+	VPADDD  table26<>+0(SB), Y8, Y8
+	VPSUBD  Y6, Y4, Y4
+	VPSLLD  $0x0d, Y4, Y4
+	VPADDD  table26<>+0(SB), Y4, Y4
+	VPADDD  Y5, Y8, Y6
+	VPADDD  Y7, Y4, Y9
+	VPSUBD  Y7, Y4, Y4
+	VPSUBD  Y5, Y8, Y5
+	VPADDD  Y0, Y6, Y7
+	VPSRAD  $0x0b, Y7, Y7
+	VPSUBD  Y0, Y6, Y0
+	VPSRAD  $0x0b, Y0, Y0
+	VPADDD  Y1, Y9, Y6
+	VPSRAD  $0x0b, Y6, Y6
+	VPSUBD  Y1, Y9, Y1
+	VPSRAD  $0x0b, Y1, Y1
+	VPADDD  Y2, Y4, Y8
+	VPSRAD  $0x0b, Y8, Y8
+	VPSUBD  Y2, Y4, Y2
+	VPSRAD  $0x0b, Y2, Y2
+	VPADDD  Y3, Y5, Y4
+	VPSRAD  $0x0b, Y4, Y4
+	VPSUBD  Y3, Y5, Y3
+	VPSRAD  $0x0b, Y3, Y3
+
+	// A column that has only its first coefficient is that times 4, also where the long way overflows.
+	VXORPS       Y5, Y5, Y5
+	VPOR         32(AX), Y5, Y5
+	VPOR         64(AX), Y5, Y5
+	VPOR         96(AX), Y5, Y5
+	VPOR         128(AX), Y5, Y5
+	VPOR         160(AX), Y5, Y5
+	VPOR         192(AX), Y5, Y5
+	VPOR         224(AX), Y5, Y5
+	VPCMPEQD     table1<>+0(SB), Y5, Y5
+	VMOVUPS      (AX), Y9
+	VPSLLD       $0x02, Y9, Y9
+	VBLENDVPS    Y5, Y9, Y7, Y7
+	VBLENDVPS    Y5, Y9, Y6, Y6
+	VBLENDVPS    Y5, Y9, Y8, Y8
+	VBLENDVPS    Y5, Y9, Y4, Y4
+	VBLENDVPS    Y5, Y9, Y3, Y3
+	VBLENDVPS    Y5, Y9, Y2, Y2
+	VBLENDVPS    Y5, Y9, Y1, Y1
+	VBLENDVPS    Y5, Y9, Y0, Y0
+	VUNPCKLPS    Y6, Y7, Y5
+	VUNPCKHPS    Y6, Y7, Y6
+	VUNPCKLPS    Y4, Y8, Y7
+	VUNPCKHPS    Y4, Y8, Y8
+	VUNPCKLPD    Y7, Y5, Y4
+	VUNPCKHPD    Y7, Y5, Y5
+	VUNPCKLPD    Y8, Y6, Y7
+	VUNPCKHPD    Y8, Y6, Y6
+	VUNPCKLPS    Y2, Y3, Y8
+	VUNPCKHPS    Y2, Y3, Y2
+	VUNPCKLPS    Y0, Y1, Y3
+	VUNPCKHPS    Y0, Y1, Y1
+	VUNPCKLPD    Y3, Y8, Y0
+	VUNPCKHPD    Y3, Y8, Y3
+	VUNPCKLPD    Y1, Y2, Y8
+	VUNPCKHPD    Y1, Y2, Y1
+	VPERM2I128   $0x20, Y0, Y4, Y2
+	VPERM2I128   $0x31, Y0, Y4, Y0
+	VPERM2I128   $0x20, Y3, Y5, Y4
+	VPERM2I128   $0x31, Y3, Y5, Y3
+	VPERM2I128   $0x20, Y8, Y7, Y5
+	VPERM2I128   $0x31, Y8, Y7, Y7
+	VPERM2I128   $0x20, Y1, Y6, Y8
+	VPERM2I128   $0x31, Y1, Y6, Y1
+	VMOVDQU      Y2, (AX)
+	VMOVDQU      Y4, 32(AX)
+	VMOVDQU      Y5, 64(AX)
+	VMOVDQU      Y8, 96(AX)
+	VMOVDQU      Y0, 128(AX)
+	VMOVDQU      Y3, 160(AX)
+	VMOVDQU      Y7, 192(AX)
+	VMOVDQU      Y1, 224(AX)
+	VMOVUPS      32(AX), Y0
+	VMOVUPS      96(AX), Y1
+	VMOVUPS      160(AX), Y2
+	VMOVUPS      224(AX), Y3
+	VPADDD       Y0, Y3, Y4
+	VPMULLD      table16<>+0(SB), Y4, Y4
+	VPADDD       Y1, Y2, Y5
+	VPMULLD      table17<>+0(SB), Y5, Y5
+	VPADDD       Y1, Y3, Y6
+	VPADDD       Y0, Y2, Y7
+	VPADDD       Y7, Y6, Y8
+	VPMULLD      table18<>+0(SB), Y8, Y8
+	VPMULLD      table19<>+0(SB), Y6, Y6
+	VPSUBD       Y6, Y8, Y6
+	VPMULLD      table20<>+0(SB), Y7, Y7
+	VPSUBD       Y7, Y8, Y7
+	VPMULLD      table21<>+0(SB), Y0, Y0
+	VPADDD       Y4, Y0, Y0
+	VPADDD       Y7, Y0, Y0
+	VPMULLD      table22<>+0(SB), Y1, Y1
+	VPADDD       Y5, Y1, Y1
+	VPADDD       Y6, Y1, Y1
+	VPMULLD      table23<>+0(SB), Y2, Y2
+	VPADDD       Y5, Y2, Y2
+	VPADDD       Y7, Y2, Y2
+	VPMULLD      table24<>+0(SB), Y3, Y3
+	VPADDD       Y4, Y3, Y3
+	VPADDD       Y6, Y3, Y3
+	VMOVUPS      (AX), Y4
+	VMOVUPS      64(AX), Y5
+	VMOVUPS      128(AX), Y6
+	VMOVUPS      192(AX), Y7
+	VPADDD       Y7, Y5, Y8
+	VPMULLD      table25<>+0(SB), Y8, Y8
+	VPMULLD      table27<>+0(SB), Y7, Y7
+	VPSUBD       Y7, Y8, Y7
+	VPMULLD      table28<>+0(SB), Y5, Y5
+	VPADDD       Y5, Y8, Y5
+	VPADDD       Y6, Y4, Y8
+	VPSLLD       $0x0d, Y8, Y8
+	VPADDD       table29<>+0(SB), Y8, Y8
+	VPSUBD       Y6, Y4, Y4
+	VPSLLD       $0x0d, Y4, Y4
+	VPADDD       table29<>+0(SB), Y4, Y4
+	VPADDD       Y5, Y8, Y6
+	VPADDD       Y7, Y4, Y9
+	VPSUBD       Y7, Y4, Y4
+	VPSUBD       Y5, Y8, Y5
+	VPADDD       Y0, Y6, Y7
+	VPSRAD       $0x12, Y7, Y7
+	VPSUBD       Y0, Y6, Y0
+	VPSRAD       $0x12, Y0, Y0
+	VPADDD       Y1, Y9, Y6
+	VPSRAD       $0x12, Y6, Y6
+	VPSUBD       Y1, Y9, Y1
+	VPSRAD       $0x12, Y1, Y1
+	VPADDD       Y2, Y4, Y8
+	VPSRAD       $0x12, Y8, Y8
+	VPSUBD       Y2, Y4, Y2
+	VPSRAD       $0x12, Y2, Y2
+	VPADDD       Y3, Y5, Y4
+	VPSRAD       $0x12, Y4, Y4
+	VPSUBD       Y3, Y5, Y3
+	VPSRAD       $0x12, Y3, Y3
+	VUNPCKLPS    Y6, Y7, Y5
+	VUNPCKHPS    Y6, Y7, Y6
+	VUNPCKLPS    Y4, Y8, Y7
+	VUNPCKHPS    Y4, Y8, Y8
+	VUNPCKLPD    Y7, Y5, Y4
+	VUNPCKHPD    Y7, Y5, Y5
+	VUNPCKLPD    Y8, Y6, Y7
+	VUNPCKHPD    Y8, Y6, Y6
+	VUNPCKLPS    Y2, Y3, Y8
+	VUNPCKHPS    Y2, Y3, Y2
+	VUNPCKLPS    Y0, Y1, Y3
+	VUNPCKHPS    Y0, Y1, Y1
+	VUNPCKLPD    Y3, Y8, Y0
+	VUNPCKHPD    Y3, Y8, Y3
+	VUNPCKLPD    Y1, Y2, Y8
+	VUNPCKHPD    Y1, Y2, Y1
+	VPERM2I128   $0x20, Y0, Y4, Y2
+	VPERM2I128   $0x31, Y0, Y4, Y0
+	VPERM2I128   $0x20, Y3, Y5, Y4
+	VPERM2I128   $0x31, Y3, Y5, Y3
+	VPERM2I128   $0x20, Y8, Y7, Y5
+	VPERM2I128   $0x31, Y8, Y7, Y7
+	VPERM2I128   $0x20, Y1, Y6, Y8
+	VPERM2I128   $0x31, Y1, Y6, Y1
+	MOVQ         dst_base+8(FP), AX
+	MOVQ         stride+32(FP), CX
+	VPACKSSDW    Y4, Y2, Y2
+	VPERMQ       $0xd8, Y2, Y2
+	VPACKSSWB    Y2, Y2, Y2
+	VPXOR        table30<>+0(SB), Y2, Y2
+	VEXTRACTI128 $0x01, Y2, X4
+	VMOVQ        X2, (AX)
+	ADDQ         CX, AX
+	VMOVQ        X4, (AX)
+	ADDQ         CX, AX
+	VPACKSSDW    Y8, Y5, Y2
+	VPERMQ       $0xd8, Y2, Y2
+	VPACKSSWB    Y2, Y2, Y2
+	VPXOR        table30<>+0(SB), Y2, Y2
+	VEXTRACTI128 $0x01, Y2, X4
+	VMOVQ        X2, (AX)
+	ADDQ         CX, AX
+	VMOVQ        X4, (AX)
+	ADDQ         CX, AX
+	VPACKSSDW    Y3, Y0, Y0
+	VPERMQ       $0xd8, Y0, Y0
+	VPACKSSWB    Y0, Y0, Y0
+	VPXOR        table30<>+0(SB), Y0, Y0
+	VEXTRACTI128 $0x01, Y0, X2
+	VMOVQ        X0, (AX)
+	ADDQ         CX, AX
+	VMOVQ        X2, (AX)
+	ADDQ         CX, AX
+	VPACKSSDW    Y1, Y7, Y0
+	VPERMQ       $0xd8, Y0, Y0
+	VPACKSSWB    Y0, Y0, Y0
+	VPXOR        table30<>+0(SB), Y0, Y0
+	VEXTRACTI128 $0x01, Y0, X1
+	VMOVQ        X0, (AX)
+	ADDQ         CX, AX
+	VMOVQ        X1, (AX)
+	ADDQ         CX, AX
+	VZEROUPPER
+	RET
+
+DATA table16<>+0(SB)/4, $0xffffe333
+DATA table16<>+4(SB)/4, $0xffffe333
+DATA table16<>+8(SB)/4, $0xffffe333
+DATA table16<>+12(SB)/4, $0xffffe333
+DATA table16<>+16(SB)/4, $0xffffe333
+DATA table16<>+20(SB)/4, $0xffffe333
+DATA table16<>+24(SB)/4, $0xffffe333
+DATA table16<>+28(SB)/4, $0xffffe333
+GLOBL table16<>(SB), RODATA|NOPTR, $32
+
+DATA table17<>+0(SB)/4, $0xffffadfd
+DATA table17<>+4(SB)/4, $0xffffadfd
+DATA table17<>+8(SB)/4, $0xffffadfd
+DATA table17<>+12(SB)/4, $0xffffadfd
+DATA table17<>+16(SB)/4, $0xffffadfd
+DATA table17<>+20(SB)/4, $0xffffadfd
+DATA table17<>+24(SB)/4, $0xffffadfd
+DATA table17<>+28(SB)/4, $0xffffadfd
+GLOBL table17<>(SB), RODATA|NOPTR, $32
+
+DATA table18<>+0(SB)/4, $0x000025a1
+DATA table18<>+4(SB)/4, $0x000025a1
+DATA table18<>+8(SB)/4, $0x000025a1
+DATA table18<>+12(SB)/4, $0x000025a1
+DATA table18<>+16(SB)/4, $0x000025a1
+DATA table18<>+20(SB)/4, $0x000025a1
+DATA table18<>+24(SB)/4, $0x000025a1
+DATA table18<>+28(SB)/4, $0x000025a1
+GLOBL table18<>(SB), RODATA|NOPTR, $32
+
+DATA table19<>+0(SB)/4, $0x00003ec5
+DATA table19<>+4(SB)/4, $0x00003ec5
+DATA table19<>+8(SB)/4, $0x00003ec5
+DATA table19<>+12(SB)/4, $0x00003ec5
+DATA table19<>+16(SB)/4, $0x00003ec5
+DATA table19<>+20(SB)/4, $0x00003ec5
+DATA table19<>+24(SB)/4, $0x00003ec5
+DATA table19<>+28(SB)/4, $0x00003ec5
+GLOBL table19<>(SB), RODATA|NOPTR, $32
+
+DATA table20<>+0(SB)/4, $0x00000c7c
+DATA table20<>+4(SB)/4, $0x00000c7c
+DATA table20<>+8(SB)/4, $0x00000c7c
+DATA table20<>+12(SB)/4, $0x00000c7c
+DATA table20<>+16(SB)/4, $0x00000c7c
+DATA table20<>+20(SB)/4, $0x00000c7c
+DATA table20<>+24(SB)/4, $0x00000c7c
+DATA table20<>+28(SB)/4, $0x00000c7c
+GLOBL table20<>(SB), RODATA|NOPTR, $32
+
+DATA table21<>+0(SB)/4, $0x0000300b
+DATA table21<>+4(SB)/4, $0x0000300b
+DATA table21<>+8(SB)/4, $0x0000300b
+DATA table21<>+12(SB)/4, $0x0000300b
+DATA table21<>+16(SB)/4, $0x0000300b
+DATA table21<>+20(SB)/4, $0x0000300b
+DATA table21<>+24(SB)/4, $0x0000300b
+DATA table21<>+28(SB)/4, $0x0000300b
+GLOBL table21<>(SB), RODATA|NOPTR, $32
+
+DATA table22<>+0(SB)/4, $0x00006254
+DATA table22<>+4(SB)/4, $0x00006254
+DATA table22<>+8(SB)/4, $0x00006254
+DATA table22<>+12(SB)/4, $0x00006254
+DATA table22<>+16(SB)/4, $0x00006254
+DATA table22<>+20(SB)/4, $0x00006254
+DATA table22<>+24(SB)/4, $0x00006254
+DATA table22<>+28(SB)/4, $0x00006254
+GLOBL table22<>(SB), RODATA|NOPTR, $32
+
+DATA table23<>+0(SB)/4, $0x000041b3
+DATA table23<>+4(SB)/4, $0x000041b3
+DATA table23<>+8(SB)/4, $0x000041b3
+DATA table23<>+12(SB)/4, $0x000041b3
+DATA table23<>+16(SB)/4, $0x000041b3
+DATA table23<>+20(SB)/4, $0x000041b3
+DATA table23<>+24(SB)/4, $0x000041b3
+DATA table23<>+28(SB)/4, $0x000041b3
+GLOBL table23<>(SB), RODATA|NOPTR, $32
+
+DATA table24<>+0(SB)/4, $0x0000098e
+DATA table24<>+4(SB)/4, $0x0000098e
+DATA table24<>+8(SB)/4, $0x0000098e
+DATA table24<>+12(SB)/4, $0x0000098e
+DATA table24<>+16(SB)/4, $0x0000098e
+DATA table24<>+20(SB)/4, $0x0000098e
+DATA table24<>+24(SB)/4, $0x0000098e
+DATA table24<>+28(SB)/4, $0x0000098e
+GLOBL table24<>(SB), RODATA|NOPTR, $32
+
+DATA table25<>+0(SB)/4, $0x00001151
+DATA table25<>+4(SB)/4, $0x00001151
+DATA table25<>+8(SB)/4, $0x00001151
+DATA table25<>+12(SB)/4, $0x00001151
+DATA table25<>+16(SB)/4, $0x00001151
+DATA table25<>+20(SB)/4, $0x00001151
+DATA table25<>+24(SB)/4, $0x00001151
+DATA table25<>+28(SB)/4, $0x00001151
+GLOBL table25<>(SB), RODATA|NOPTR, $32
+
+DATA table26<>+0(SB)/4, $0x00000400
+DATA table26<>+4(SB)/4, $0x00000400
+DATA table26<>+8(SB)/4, $0x00000400
+DATA table26<>+12(SB)/4, $0x00000400
+DATA table26<>+16(SB)/4, $0x00000400
+DATA table26<>+20(SB)/4, $0x00000400
+DATA table26<>+24(SB)/4, $0x00000400
+DATA table26<>+28(SB)/4, $0x00000400
+GLOBL table26<>(SB), RODATA|NOPTR, $32
+
+DATA table27<>+0(SB)/4, $0x00003b21
+DATA table27<>+4(SB)/4, $0x00003b21
+DATA table27<>+8(SB)/4, $0x00003b21
+DATA table27<>+12(SB)/4, $0x00003b21
+DATA table27<>+16(SB)/4, $0x00003b21
+DATA table27<>+20(SB)/4, $0x00003b21
+DATA table27<>+24(SB)/4, $0x00003b21
+DATA table27<>+28(SB)/4, $0x00003b21
+GLOBL table27<>(SB), RODATA|NOPTR, $32
+
+DATA table28<>+0(SB)/4, $0x0000187e
+DATA table28<>+4(SB)/4, $0x0000187e
+DATA table28<>+8(SB)/4, $0x0000187e
+DATA table28<>+12(SB)/4, $0x0000187e
+DATA table28<>+16(SB)/4, $0x0000187e
+DATA table28<>+20(SB)/4, $0x0000187e
+DATA table28<>+24(SB)/4, $0x0000187e
+DATA table28<>+28(SB)/4, $0x0000187e
+GLOBL table28<>(SB), RODATA|NOPTR, $32
+
+DATA table29<>+0(SB)/4, $0x00020000
+DATA table29<>+4(SB)/4, $0x00020000
+DATA table29<>+8(SB)/4, $0x00020000
+DATA table29<>+12(SB)/4, $0x00020000
+DATA table29<>+16(SB)/4, $0x00020000
+DATA table29<>+20(SB)/4, $0x00020000
+DATA table29<>+24(SB)/4, $0x00020000
+DATA table29<>+28(SB)/4, $0x00020000
+GLOBL table29<>(SB), RODATA|NOPTR, $32
+
+DATA table30<>+0(SB)/4, $0x80808080
+DATA table30<>+4(SB)/4, $0x80808080
+DATA table30<>+8(SB)/4, $0x80808080
+DATA table30<>+12(SB)/4, $0x80808080
+DATA table30<>+16(SB)/4, $0x80808080
+DATA table30<>+20(SB)/4, $0x80808080
+DATA table30<>+24(SB)/4, $0x80808080
+DATA table30<>+28(SB)/4, $0x80808080
+GLOBL table30<>(SB), RODATA|NOPTR, $32
+
+// func doubleChromaAVX2(out []uint8, near []uint8, far []uint8)
+// Requires: AVX, AVX2
+TEXT ·doubleChromaAVX2(SB), NOSPLIT, $0-72
+	MOVQ out_base+0(FP), AX
+	MOVQ near_base+24(FP), CX
+	MOVQ far_base+48(FP), DX
+	MOVQ near_len+32(FP), BX
+	SUBQ $0x00000010, BX
+	JLT  end
+
+loop:
+	VPMOVZXBW (CX), Y0
+	VPMOVZXBW (DX), Y1
+	VPMULLW   table31<>+0(SB), Y0, Y0
+	VPADDW    Y1, Y0, Y0
+	VPMOVZXBW 1(CX), Y1
+	VPMOVZXBW 1(DX), Y2
+	VPMULLW   table31<>+0(SB), Y1, Y1
+	VPADDW    Y2, Y1, Y1
+	VPMULLW   table31<>+0(SB), Y0, Y2
+	VPADDW    Y1, Y2, Y2
+	VPADDW    table32<>+0(SB), Y2, Y2
+	VPSRLW    $0x04, Y2, Y2
+	VPMULLW   table31<>+0(SB), Y1, Y1
+	VPADDW    Y0, Y1, Y0
+	VPADDW    table33<>+0(SB), Y0, Y0
+	VPSRLW    $0x04, Y0, Y0
+	VPSLLW    $0x08, Y0, Y0
+	VORPS     Y2, Y0, Y0
+	VMOVDQU   Y0, (AX)
+	ADDQ      $0x00000020, AX
+	ADDQ      $0x00000010, CX
+	ADDQ      $0x00000010, DX
+	SUBQ      $0x00000010, BX
+	JGE       loop
+
+end:
+	VZEROUPPER
+	RET
+
+DATA table31<>+0(SB)/4, $0x00030003
+DATA table31<>+4(SB)/4, $0x00030003
+DATA table31<>+8(SB)/4, $0x00030003
+DATA table31<>+12(SB)/4, $0x00030003
+DATA table31<>+16(SB)/4, $0x00030003
+DATA table31<>+20(SB)/4, $0x00030003
+DATA table31<>+24(SB)/4, $0x00030003
+DATA table31<>+28(SB)/4, $0x00030003
+GLOBL table31<>(SB), RODATA|NOPTR, $32
+
+DATA table32<>+0(SB)/4, $0x00070007
+DATA table32<>+4(SB)/4, $0x00070007
+DATA table32<>+8(SB)/4, $0x00070007
+DATA table32<>+12(SB)/4, $0x00070007
+DATA table32<>+16(SB)/4, $0x00070007
+DATA table32<>+20(SB)/4, $0x00070007
+DATA table32<>+24(SB)/4, $0x00070007
+DATA table32<>+28(SB)/4, $0x00070007
+GLOBL table32<>(SB), RODATA|NOPTR, $32
+
+DATA table33<>+0(SB)/4, $0x00080008
+DATA table33<>+4(SB)/4, $0x00080008
+DATA table33<>+8(SB)/4, $0x00080008
+DATA table33<>+12(SB)/4, $0x00080008
+DATA table33<>+16(SB)/4, $0x00080008
+DATA table33<>+20(SB)/4, $0x00080008
+DATA table33<>+24(SB)/4, $0x00080008
+DATA table33<>+28(SB)/4, $0x00080008
+GLOBL table33<>(SB), RODATA|NOPTR, $32
+
+DATA interleave<>+0(SB)/1, $0x00
+DATA interleave<>+1(SB)/1, $0x04
+DATA interleave<>+2(SB)/1, $0x08
+DATA interleave<>+3(SB)/1, $0x01
+DATA interleave<>+4(SB)/1, $0x05
+DATA interleave<>+5(SB)/1, $0x09
+DATA interleave<>+6(SB)/1, $0x02
+DATA interleave<>+7(SB)/1, $0x06
+DATA interleave<>+8(SB)/1, $0x0a
+DATA interleave<>+9(SB)/1, $0x03
+DATA interleave<>+10(SB)/1, $0x07
+DATA interleave<>+11(SB)/1, $0x0b
+DATA interleave<>+12(SB)/1, $0x04
+DATA interleave<>+13(SB)/1, $0x08
+DATA interleave<>+14(SB)/1, $0x0c
+DATA interleave<>+15(SB)/1, $0x05
+GLOBL interleave<>(SB), RODATA|NOPTR, $16
+
+// func fromYCbCrAVX2(dst []uint8, luma []uint8, cb []uint8, cr []uint8)
+// Requires: AVX, AVX2
+TEXT ·fromYCbCrAVX2(SB), NOSPLIT, $0-96
+	VBROADCASTI128 interleave<>+0(SB), Y0
+	MOVQ           dst_base+0(FP), AX
+	MOVQ           luma_base+24(FP), CX
+	MOVQ           cb_base+48(FP), DX
+	MOVQ           cr_base+72(FP), BX
+	MOVQ           luma_len+32(FP), SI
+	SUBQ           $0x00000008, SI
+	JLT            end
+
+loop:
+	VPMOVZXBD    (CX), Y1
+	VPMOVZXBD    (DX), Y2
+	VPSUBD       table34<>+0(SB), Y2, Y2
+	VPMOVZXBD    (BX), Y3
+	VPSUBD       table34<>+0(SB), Y3, Y3
+	VPMULLD      table35<>+0(SB), Y3, Y4
+	VPADDD       table36<>+0(SB), Y4, Y4
+	VPSRAD       $0x10, Y4, Y4
+	VPADDD       Y4, Y1, Y4
+	VPMULLD      table37<>+0(SB), Y2, Y5
+	VPMULLD      table38<>+0(SB), Y3, Y3
+	VPADDD       Y3, Y5, Y3
+	VPADDD       table36<>+0(SB), Y3, Y3
+	VPSRAD       $0x10, Y3, Y3
+	VPADDD       Y3, Y1, Y3
+	VPMULLD      table39<>+0(SB), Y2, Y2
+	VPADDD       table36<>+0(SB), Y2, Y2
+	VPSRAD       $0x10, Y2, Y2
+	VPADDD       Y2, Y1, Y1
+	VPACKSSDW    Y1, Y1, Y1
+	VPACKSSDW    Y3, Y4, Y2
+	VPACKUSWB    Y1, Y2, Y1
+	VPSHUFB      Y0, Y1, Y1
+	VEXTRACTI128 $0x01, Y1, X2
+	VMOVDQU      X1, (AX)
+	VMOVQ        X2, 12(AX)
+	VPEXTRD      $0x02, X2, 20(AX)
+	ADDQ         $0x00000018, AX
+	ADDQ         $0x00000008, CX
+	ADDQ         $0x00000008, DX
+	ADDQ         $0x00000008, BX
+	SUBQ         $0x00000008, SI
+	JGE          loop
+
+end:
+	VZEROUPPER
+	RET
+
+DATA table34<>+0(SB)/4, $0x00000080
+DATA table34<>+4(SB)/4, $0x00000080
+DATA table34<>+8(SB)/4, $0x00000080
+DATA table34<>+12(SB)/4, $0x00000080
+DATA table34<>+16(SB)/4, $0x00000080
+DATA table34<>+20(SB)/4, $0x00000080
+DATA table34<>+24(SB)/4, $0x00000080
+DATA table34<>+28(SB)/4, $0x00000080
+GLOBL table34<>(SB), RODATA|NOPTR, $32
+
+DATA table35<>+0(SB)/4, $0x000166e9
+DATA table35<>+4(SB)/4, $0x000166e9
+DATA table35<>+8(SB)/4, $0x000166e9
+DATA table35<>+12(SB)/4, $0x000166e9
+DATA table35<>+16(SB)/4, $0x000166e9
+DATA table35<>+20(SB)/4, $0x000166e9
+DATA table35<>+24(SB)/4, $0x000166e9
+DATA table35<>+28(SB)/4, $0x000166e9
+GLOBL table35<>(SB), RODATA|NOPTR, $32
+
+DATA table36<>+0(SB)/4, $0x00008000
+DATA table36<>+4(SB)/4, $0x00008000
+DATA table36<>+8(SB)/4, $0x00008000
+DATA table36<>+12(SB)/4, $0x00008000
+DATA table36<>+16(SB)/4, $0x00008000
+DATA table36<>+20(SB)/4, $0x00008000
+DATA table36<>+24(SB)/4, $0x00008000
+DATA table36<>+28(SB)/4, $0x00008000
+GLOBL table36<>(SB), RODATA|NOPTR, $32
+
+DATA table37<>+0(SB)/4, $0xffffa7e6
+DATA table37<>+4(SB)/4, $0xffffa7e6
+DATA table37<>+8(SB)/4, $0xffffa7e6
+DATA table37<>+12(SB)/4, $0xffffa7e6
+DATA table37<>+16(SB)/4, $0xffffa7e6
+DATA table37<>+20(SB)/4, $0xffffa7e6
+DATA table37<>+24(SB)/4, $0xffffa7e6
+DATA table37<>+28(SB)/4, $0xffffa7e6
+GLOBL table37<>(SB), RODATA|NOPTR, $32
+
+DATA table38<>+0(SB)/4, $0xffff492e
+DATA table38<>+4(SB)/4, $0xffff492e
+DATA table38<>+8(SB)/4, $0xffff492e
+DATA table38<>+12(SB)/4, $0xffff492e
+DATA table38<>+16(SB)/4, $0xffff492e
+DATA table38<>+20(SB)/4, $0xffff492e
+DATA table38<>+24(SB)/4, $0xffff492e
+DATA table38<>+28(SB)/4, $0xffff492e
+GLOBL table38<>(SB), RODATA|NOPTR, $32
+
+DATA table39<>+0(SB)/4, $0x0001c5a2
+DATA table39<>+4(SB)/4, $0x0001c5a2
+DATA table39<>+8(SB)/4, $0x0001c5a2
+DATA table39<>+12(SB)/4, $0x0001c5a2
+DATA table39<>+16(SB)/4, $0x0001c5a2
+DATA table39<>+20(SB)/4, $0x0001c5a2
+DATA table39<>+24(SB)/4, $0x0001c5a2
+DATA table39<>+28(SB)/4, $0x0001c5a2
+GLOBL table39<>(SB), RODATA|NOPTR, $32

@@ -25,6 +25,19 @@ func CombineRows(out, src, weights []float32) {
 	combineRows(out, src, len(out), weights)
 }
 
+// ResampleBits is how many binary digits the weights of ResampleRow have after the point, as in PIL.
+const ResampleBits = 22
+
+// ResampleRow changes the width of a row of pixels from 0 to 255. Pixel i of out is the sum of taps pixels of src from first[i] on, times
+// weights [len(first), taps], rounded to 8 bits and divided by 255. first is not empty, and sorted either way.
+func ResampleRow(out []float32, src []uint8, first, weights []int32, taps int) {
+	checkLen("ResampleRow", "a filter", taps, 1)
+	checkLen("ResampleRow", "out", len(out), 3*len(first))
+	checkLen("ResampleRow", "weights", len(weights), taps*len(first))
+	checkLen("ResampleRow", "src", len(src), 3*(int(max(first[0], first[len(first)-1]))+taps))
+	resampleRow(out, src, first, weights, taps)
+}
+
 // Grey is the brightness that the eye sees, with the weights of ITU-R BT.601 as torchvision has them.
 func Grey(r, g, b float32) float32 {
 	return float32(0.2989*r) + float32(0.587*g) + float32(0.114*b)

@@ -69,3 +69,20 @@ func combineRowsGeneric(out, src []float32, stride int, weights []float32) {
 		}
 	}
 }
+
+func resampleRowGeneric(out []float32, src []uint8, first, weights []int32, taps int) {
+	const half = 1 << (ResampleBits - 1)
+	unit := func(sum int32) float32 { return float32(uint8(sum>>ResampleBits)) / 255 }
+	for _, first := range first {
+		from := src[3*first:][:3*taps]
+		r, g, b := int32(half), int32(half), int32(half)
+		for _, w := range weights[:taps] {
+			r += w * int32(from[0])
+			g += w * int32(from[1])
+			b += w * int32(from[2])
+			from = from[3:]
+		}
+		out[0], out[1], out[2] = unit(r), unit(g), unit(b)
+		out, weights = out[3:], weights[taps:]
+	}
+}

@@ -44,10 +44,25 @@ func TestPixels(t *testing.T) {
 	}
 }
 
+func TestResampleRow(t *testing.T) {
+	sameEverywhere(t, "out", func(a *arena) (all []float32) {
+		r := random.New(random.PurposeTest, 2)
+		for taps := 1; taps < 9; taps++ {
+			first, length := []int32{0, 0, 3, 9, 20}, 3*(20+taps)
+			src := input[uint8](a, length+taps%2, func() float64 { return float64(r.IntN(256)) })
+			weights := input[int32](a, len(first)*taps, func() float64 { return float64(r.IntN(1 << kernel.ResampleBits / taps)) })
+			out := output[float32](a, 3*len(first))
+			kernel.ResampleRow(out, src[:length], first, weights, taps)
+			all = append(all, out...)
+		}
+		return all
+	})
+}
+
 // sameEverywhere holds that every implementation computes the same bits.
-func sameEverywhere(t *testing.T, what string, compute func(a *arena) []float32) {
+func sameEverywhere[T number](t *testing.T, what string, compute func(a *arena) []T) {
 	t.Helper()
-	var before []float32
+	var before []T
 	each(t, func(t *testing.T) {
 		got := slices.Clone(compute(newArena(t)))
 		if before != nil {

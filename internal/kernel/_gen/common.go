@@ -244,3 +244,21 @@ func resolved(c gotypes.Component) Mem {
 
 // address is where a parameter lies on the stack, to compare with.
 func address(parameter string) Mem { return resolved(Param(parameter)) }
+
+func broadcast(m Mem) VecVirtual {
+	v := vector()
+	VBROADCASTSS(m, v)
+	return v
+}
+
+// result emits an instruction into a new register.
+func result(instruction func(...Op), operands ...Op) VecVirtual {
+	v := vector()
+	instruction(append(operands, v)...)
+	return v
+}
+
+// plus, minus and times compute with lanes of int32.
+func plus(a, b Op) VecVirtual             { return result(VPADDD, b, a) }
+func minus(a, b Op) VecVirtual            { return result(VPSUBD, b, a) }
+func times(a Op, factor int32) VecVirtual { return result(VPMULLD, table(uint32(factor)), a) }

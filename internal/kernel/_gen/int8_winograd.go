@@ -9,13 +9,6 @@ import (
 // wholeWinograd is what wholeWinograd of the package says: inputs have 16 bits, products 32.
 var wholeWinograd = winogradForm{name: "Int16", in: 6, points: 6, input: wholeInputTransform, output: wholeOutputTransform, whole: true}
 
-// result emits an instruction into a new register.
-func result(instruction func(...Op), operands ...Op) VecVirtual {
-	v := vector()
-	instruction(append(operands, v)...)
-	return v
-}
-
 // wholeInputTransform is inputTransform, with shifts for its factors.
 func wholeInputTransform(_ inputFactors, d []VecVirtual) []VecVirtual {
 	plus := func(a, b VecVirtual) VecVirtual { return result(VPADDW, b, a) }
@@ -29,10 +22,9 @@ func wholeInputTransform(_ inputFactors, d []VecVirtual) []VecVirtual {
 
 // wholeOutputTransform is outputTransform with four times the last value.
 func wholeOutputTransform(_ outputFactors, m []VecVirtual) [winogradOut]VecVirtual {
-	plus := func(a, b VecVirtual) VecVirtual { return result(VPADDD, b, a) }
 	four := func(a VecVirtual) VecVirtual { return result(VPSLLD, U8(2), a) }
-	near, nearer := plus(m[1], m[2]), result(VPSUBD, m[2], m[1])
-	far, farther := plus(m[3], m[4]), result(VPSUBD, m[4], m[3])
+	near, nearer := plus(m[1], m[2]), minus(m[1], m[2])
+	far, farther := plus(m[3], m[4]), minus(m[3], m[4])
 	twice := plus(farther, farther)
 	return [winogradOut]VecVirtual{plus(plus(m[0], near), far), plus(nearer, twice), plus(near, four(far)), plus(nearer, four(plus(twice, m[5])))}
 }

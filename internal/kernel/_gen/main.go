@@ -49,6 +49,7 @@ func main() {
 	adamW()
 	momentum()
 	pixels()
+	jpeg()
 	Generate()
 	if err := encodeVNNI(flag.Lookup("out").Value.String()); err != nil {
 		log.Fatal(err)

@@ -20,12 +20,7 @@ func pixels() {
 	turnHue(rotations)
 	normalize()
 	combineRows()
-}
-
-func broadcast(m Mem) VecVirtual {
-	v := vector()
-	VBROADCASTSS(m, v)
-	return v
+	resampleRow()
 }
 
 // eachValue emits a loop that changes v, eight values at a time.
@@ -229,6 +224,35 @@ func combineRows() {
 		CMPQ(k, rows)
 		JLT(LabelRef("row"))
 		VMOVUPS(sum, at[0])
+	})
+	end()
+}
+
+func resampleRow() {
+	begin("resampleRow", "(out []float32, src []uint8, first, weights []int32, taps int)",
+		"resampleRowAVX2 is resampleRowGeneric. It may read one byte behind src.")
+	src, weights, taps := pointer("src"), pointer("weights"), integer("taps")
+	wholeOf("first", 1, []string{"out", "first"}, []int{12, 4}, func(at []Mem) {
+		sum, pixel, weight, from, left := XMM(), XMM(), XMM(), GP64(), GP64()
+		MOVLQSX(at[1], from)
+		LEAQ(Mem{Base: from, Index: from, Scale: 2}, from)
+		MOVQ(taps, left)
+		VMOVDQU(table(1<<21), sum)
+		Label("tap")
+		VPMOVZXBD(Mem{Base: src, Index: from, Scale: 1}, pixel)
+		VPBROADCASTD(Mem{Base: weights}, weight)
+		VPMULLD(weight, pixel, pixel)
+		VPADDD(pixel, sum, sum)
+		ADDQ(U32(3), from)
+		ADDQ(U32(4), weights)
+		DECQ(left)
+		JNZ(LabelRef("tap"))
+		VPSRLD(U8(22), sum, sum)
+		VPAND(table(255), sum, sum)
+		VCVTDQ2PS(sum, sum)
+		VDIVPS(eight(255), sum, sum)
+		VMOVQ(sum, at[0])
+		VPEXTRD(U8(2), sum, at[0].Offset(8))
 	})
 	end()
 }
