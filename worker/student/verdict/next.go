@@ -2,6 +2,7 @@ package verdict
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"pupil/coordinator/job"
@@ -27,6 +28,11 @@ func next(f Figures, v *wire.Verdict) []string {
 		"Fit another classifier to what this student has learned, with worker fit-head: one reaches %s.", percent(deref(f.Fitted)))
 	add(f.Taught && !s.Uses(job.FeaturesLogits) && v.Compared["teacher"] == worse,
 		"Learn the teacher's answers instead of its features: --set 'loss=[{name: kl, features: logits, teacher_temperature: 4, student_temperature: 4}]'")
+	if i := besideLabels(s); i >= 0 && v.State != wire.StateFailed { // docs/loss.md has the figures
+		const heavy = 10
+		add(f.Taught && v.Compared["teacher"] == worse && s.Loss[i].Weight < heavy, "Let the teacher count for more than the labels: --set loss.%d.weight=%d", i, heavy)
+		add(f.Taught && v.Compared["teacher"] == better, "Try a job without this teacher: it knows less than the student, and may hold it back.")
+	}
 	switch v.State {
 	case wire.StateFailed:
 		offer(wire.ActionTrain, true, "Train longer: %s", longer(s))
@@ -36,11 +42,7 @@ func next(f Figures, v *wire.Verdict) []string {
 	case wire.StateOverfitting:
 		offer(wire.ActionPictures, true, "Add pictures, most of all of the classes that are confused.")
 		offer(wire.ActionTrain, *c.Training < 0.9, "Train longer: %s", longer(s))
-		view := "student"
-		if seesTeachers(s) {
-			view = "teacher"
-		}
-		add(!varied(s), "Show each picture in more ways: --set views.%[1]s.flip=0.5 --set 'views.%[1]s.crop.scale=[0.5, 1]'", view)
+		add(!varied(s), "Show each picture in more ways: %s", moreViews(s))
 		offer(wire.ActionKnown, s.Student.Init == "", "Start from weights that have seen millions of pictures: a job of coordinator init --start-from mobilenet_v2, or student.init in this one.")
 		add(s.Teacher == nil, "Let it learn from a larger network that is good at such pictures: teacher.model in the job file.")
 	case wire.StateLearning:
@@ -55,11 +57,35 @@ func next(f Figures, v *wire.Verdict) []string {
 	return out
 }
 
+// besideLabels is the number of the term of mutual information in a job that also learns from labels, or -1.
+func besideLabels(s *job.Spec) int {
+	term := func(name string) int {
+		return slices.IndexFunc(s.Loss, func(t job.Term) bool { return t.Name == name })
+	}
+	if term(job.TermCrossEntropy) < 0 {
+		return -1
+	}
+	return term(job.TermPriorMutualInformation)
+}
+
 func deref(v *float64) float64 {
 	if v == nil {
 		return 0
 	}
 	return *v
+}
+
+// moreViews are the flags that vary what the student sees.
+func moreViews(s *job.Spec) string {
+	const small = 48 // pixels: a part of such a picture, made larger, would be blurred
+	view := "student"
+	if seesTeachers(s) {
+		view = "teacher"
+	}
+	if s.Student.Size <= small {
+		return fmt.Sprintf("--set views.%[1]s.flip=0.5 --set views.%[1]s.shift=0.0625", view)
+	}
+	return fmt.Sprintf("--set views.%[1]s.flip=0.5 --set 'views.%[1]s.crop.scale=[0.5, 1]'", view)
 }
 
 // varied says whether the student sees a picture in another way each time: by its own view, or by the teacher's where it sees that or a part of it.

@@ -140,7 +140,8 @@ func ExampleOf() {
 // What a student without views of its own is told to change is the teacher's, unless that changes already.
 func TestAdviceOnViews(t *testing.T) {
 	for _, c := range []struct{ overrides, want string }{
-		{"", "views.student.flip"},
+		{"", "views.student.crop"},
+		{"student.size=32", "views.student.shift"},
 		{"views.student.shift=0.1", ""},
 		{"teacher.model=b views.policy=same", "views.teacher.flip"},
 		{"teacher.model=b views.policy=same views.teacher.shift=0.1", ""},
@@ -155,6 +156,32 @@ func TestAdviceOnViews(t *testing.T) {
 		}}).Next, "\n")
 		if c.want == "" && strings.Contains(next, "in more ways") || !strings.Contains(next, c.want) {
 			t.Errorf("%q: %s", c.overrides, next)
+		}
+	}
+}
+
+func TestAdviceOnTeacher(t *testing.T) {
+	const file = "name: a\ndataset: {train: a}\nepochs: 10\nteacher: {model: b}\nloss: [{name: cross_entropy}, {name: prior_mutual_information}]\n"
+	for _, c := range []struct {
+		teacher         float64
+		taught          bool
+		overrides, want string
+	}{
+		{0.9, true, "", "--set loss.1.weight=10"},
+		{0.9, true, "loss.1.weight=10", ""},
+		{0.9, false, "", ""},
+		{0.8, true, "", ""},
+		{0.7, true, "", "without this teacher"},
+	} {
+		s, err := job.Decode([]byte(file), "job.yaml", strings.Fields(c.overrides))
+		if err != nil {
+			t.Fatal(err)
+		}
+		next := strings.Join(verdict.Of(verdict.Figures{Spec: s, Taught: c.taught, Classifier: wire.Classifier{
+			Images: 2000, Accuracy: share(0.8), Guessing: share(0.1), Teacher: &c.teacher,
+		}}).Next, "\n")
+		if c.want == "" && strings.Contains(next, "teacher") || !strings.Contains(next, c.want) {
+			t.Errorf("%+v: %s", c, next)
 		}
 	}
 }
