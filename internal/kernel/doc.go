@@ -1,5 +1,6 @@
 // Package kernel computes what image networks are made of: matrix products, convolutions, batch norm, activations and
-// pooling, forward and backward, and the fixed-point conversions of sums that cross lanes.
+// pooling, forward and backward; the fixed-point conversions of sums that cross lanes; and the arithmetic on pixels that
+// decodes a JPEG and makes a view of it.
 //
 // # Data
 //
@@ -20,7 +21,7 @@
 //
 // Their weights are arranged once, by [Pack], [PackConv], or [PackWinograd] where [Conv.WinogradPays], and
 // [GemmPacked], [ConvForwardPacked] and [DepthwiseForwardThen] write a layer's output once, with its shift, residual and
-// activation.
+// activation. [PackInt8] and [ConvForwardInt8] do the same in whole numbers.
 //
 // # Layers in training
 //

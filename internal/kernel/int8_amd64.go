@@ -229,8 +229,8 @@ func (p *productInt8) part(i int, ws *Workspace) {
 	}
 	depth, at := len(p.taps)*p.depth, p.out+image*p.outImage+p.first
 	for j := 0; j < p.n; j += step {
-		k := p.first + j
+		k, ahead := p.first+j, fetchable(nextPanels(p.panels, depth, j+step, min(j+2*step, p.n)), waste)
 		multiply(tiles, len(p.taps), p.depth, p.x[image*p.inImage:], zero, ws.offsets, p.panels[j*depth:], packed.start[k:],
-			factors, p.filters.scales[k:], p.e.shift[k:], from(p.e.old, at+j), p.y[at+j:], waste, ws.outputs, min(step, p.n-j), uint8(p.e.act), waste[:0])
+			factors, p.filters.scales[k:], p.e.shift[k:], from(p.e.old, at+j), p.y[at+j:], waste, ws.outputs, min(step, p.n-j), uint8(p.e.act), ahead)
 	}
 }

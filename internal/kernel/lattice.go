@@ -182,9 +182,18 @@ func (l *lattice) pass(
 			old = e.old[at:]
 		}
 		cols := min(step, n-j)
+		ahead := ws.next(tiles * depth * panelsOf(cols))
+		if len(ahead) == 0 {
+			ahead = nextPanels(panels, depth, j+step, min(j+2*step, n))
+		}
 		multiplyRows(tiles, len(l.taps), l.depth, x, zero, ws.offsets, panels[j*depth:], shift, old, y[at:], waste,
-			ws.outputs, cols, e.act, ws.next(tiles*depth*panelsOf(cols)))
+			ws.outputs, cols, e.act, ahead)
 	}
+}
+
+// nextPanels are the packed columns from..to, if there are any. A product of few rows would wait for them unless they are fetched.
+func nextPanels(panels []float32, depth, from, to int) []float32 {
+	return panels[min(from, to)*depth : to*depth]
 }
 
 // panelsOf is how many panels some columns take.
