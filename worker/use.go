@@ -50,7 +50,7 @@ func (u *use) flags(cmd *cobra.Command) {
 }
 
 // int8Help describes --int8 of all commands that compute with a student.
-const int8Help = "compute with whole numbers of 8 bits: faster on CPUs with AVX-512 and VNNI, slower on others;\nfeatures change by about 1%"
+const int8Help = "compute with whole numbers of 8 bits: faster on most CPUs of Intel and AMD, slower on others;\nfeatures change by about 1%"
 
 func (u *use) check() error {
 	switch {

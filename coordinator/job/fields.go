@@ -83,7 +83,7 @@ func networkFields() []Field {
 		},
 		{
 			Path: "teacher.int8", Type: TypeBoolean, Default: "false",
-			Meaning: "Computes convolutions with whole numbers of 8 bits: 2 to 3 times as fast on CPUs with AVX-512 and VNNI, slower on others. Features " +
+			Meaning: "Computes convolutions with whole numbers of 8 bits: [faster on most amd64 CPUs](benchmarks.md#whole-numbers), slower on others. Features " +
 				"change by about 1% of their size.",
 		},
 		{Path: "student", Type: TypeSection, Meaning: "The network to train."},

@@ -10,9 +10,8 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"golang.org/x/sys/cpu"
-
 	"pupil/coordinator/recipe"
+	"pupil/internal/kernel"
 	"pupil/storage/dataset"
 	"pupil/storage/location"
 )
@@ -25,7 +24,7 @@ type maker struct {
 }
 
 func (m *maker) make(ctx context.Context, name string) error {
-	w := recipe.Wish{Name: name, Train: dataset.SplitTrain, Minutes: m.Minutes, Workers: m.Workers, Threads: runtime.NumCPU(), Int8: cpu.X86.HasAVX512VNNI}
+	w := recipe.Wish{Name: name, Train: dataset.SplitTrain, Minutes: m.Minutes, Workers: m.Workers, Threads: runtime.NumCPU(), Int8: kernel.Int8Pays()}
 	var err error
 	if w.Teacher, err = m.open(ctx, "--teacher", m.Teacher); err != nil {
 		return err

@@ -52,7 +52,7 @@ func (r *Recipe) write() {
 	if w.Teacher != nil {
 		f.set("teacher.model", w.Teacher.Location, "the trained network to learn from")
 		if w.Int8 {
-			f.set("teacher.int8", true, "computes with whole numbers: its answers change by about 1%, and come twice as fast")
+			f.set("teacher.int8", true, "computes with whole numbers: its answers change by about 1%, and come faster")
 		}
 	}
 	r.writeStudent()

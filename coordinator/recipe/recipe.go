@@ -37,7 +37,7 @@ type Wish struct {
 	Minutes     float64 // that the run may take
 	Workers     int     // machines that share it, alike; 0: one
 	Threads     int     // of each; 0: one
-	Int8        bool    // they have AVX-512 with VNNI
+	Int8        bool    // they compute faster with whole numbers
 }
 
 // Recipe is a job for a wish.

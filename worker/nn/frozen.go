@@ -30,8 +30,8 @@ type FreezeConfig struct {
 	// faster (kernel.Conv.WinogradPays), which changes features by about 1e-6 of their size.
 	Direct bool
 
-	// Int8 computes dense convolutions with whole numbers of 8 bits, but the first. That takes a quarter of the arithmetic of float32 on CPUs with
-	// AVX-512 and VNNI, and more on others, which give the same bits.
+	// Int8 computes dense convolutions with whole numbers of 8 bits, but the first. That takes a quarter of the multiplications of float32 on CPUs with
+	// VNNI, half with AVX2 alone, and as many on others. All give the same bits.
 	Int8 bool
 }
 

@@ -5,7 +5,7 @@ dataset:
   train: train # 5000 pictures, without labels
 teacher:
   model: resnet18 # the trained network to learn from
-  int8: true # computes with whole numbers: its answers change by about 1%, and come twice as fast
+  int8: true # computes with whole numbers: its answers change by about 1%, and come faster
 student:
   architecture: resnet10 # small and fast
   width: 0.5 # share of the channels; more learns more and takes longer
