@@ -1,11 +1,10 @@
-# What a small student learns from 10,000 pictures of CIFAR-10 in 8 epochs.
+# A small student for small pictures, trained as by a job of coordinator init.
 name: cifar10
 dataset:
   train: cifar10/train
   test: cifar10/test
 teacher:
   model: cifar10-teacher
-  int8: true
 student:
   architecture: plain8
   width: 0.5
@@ -19,8 +18,8 @@ views:
     shift: 0.0625
     flip: 0.5
 loss:
-  - { name: kl, teacher_temperature: 4, student_temperature: 4, weight: 16 }
+  - { name: prior_mutual_information }
   - { name: cross_entropy, label_smoothing: 0.1 }
 optimizer: { name: muon, learning_rate: 0.04, weight_decay: 0.05 }
 checkpoint: { every: 500, keep: 1 }
-evaluate: { baselines: false, quick: true }
+evaluate: { baselines: false, bank: 500 }

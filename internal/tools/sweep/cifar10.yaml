@@ -1,27 +1,26 @@
-# Which loss and which views teach best: 10,000 pictures of CIFAR-10, 8 epochs. Groups have 8 channels of the pooled features.
+# Which loss and which views teach best: 10,000 pictures of CIFAR-10, 8 epochs.
 job: cifar10.job.yaml
 seeds: 3
-compare: kl
+folds: 10
+per_class: 1000
+compare: mutual_information
 settings:
-  kl: {}
+  mutual_information: {}
   labels: { teacher: null, views: { student: { shift: 0.0625, flip: 0.5 } }, loss: [{ name: cross_entropy, label_smoothing: 0.1 }] }
 
-  # Beside the labels, or beside KL on the logits.
+  # Other terms beside the labels. kl_pooled is what is left of the default without its mutual information.
+  kl: { loss.0: { name: kl, teacher_temperature: 4, student_temperature: 4, weight: 16 } }
+  kl_pooled: { loss.0: { name: kl, features: pooled, weight: 3 } }
   l2_pooled: { loss.0: { name: l2, features: pooled } }
-  mutual_information: { loss.0: { name: prior_mutual_information } }
-  kl_mutual_information:
-    loss:
-      - { name: kl, teacher_temperature: 4, student_temperature: 4, weight: 16 }
-      - { name: cross_entropy, label_smoothing: 0.1 }
-      - { name: prior_mutual_information }
-  kl_l2_pooled:
-    loss:
-      - { name: kl, teacher_temperature: 4, student_temperature: 4, weight: 16 }
-      - { name: cross_entropy, label_smoothing: 0.1 }
-      - { name: l2, features: pooled }
+
+  # The teacher counts ten times as much.
+  mutual_information_10: { loss.0.weight: 10 }
+  kl_pooled_10: { loss.0: { name: kl, features: pooled, weight: 30 } }
 
   # Views.
   nested: { views.policy: nested, views.student: { shift: 0.0625, flip: 0 } }
-  independent: { views.policy: independent, views.student: { shift: 0.0625, flip: 0.5 } }
-  repeat: { views.repeat: 3 } # the teacher computes in the first three epochs only
-  mix: { views.mix: 0.2 }
+  independent: { views.policy: independent, views.student: { shift: 0.125, flip: 0.5 } }
+  mix: { views.mix: 0.5 }
+
+  # The teacher computes in whole numbers, and in the first three epochs only.
+  fast_teacher: { teacher.int8: true, views.repeat: 3 }

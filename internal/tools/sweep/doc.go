@@ -6,9 +6,11 @@
 //	job: cifar10.job.yaml                       # a path from this file
 //	measure: classifier                         # or probe, knn
 //	seeds: 3
+//	folds: 10                                   # of --pictures: seed n is measured on fold n, and trains on the others,
+//	per_class: 1000                             # on at most so many of each class
 //	compare: kl                                 # a setting; the others' gains are relative to it
 //	settings:
 //	  kl: {}
 //	  nested: { views.policy: nested }          # keys as for --set
-//	  second_fold: { dataset.train: "folds/{seed}/train" }
+//	  own_teacher: { teacher.model: "teachers/{seed}" }
 package main

@@ -2,9 +2,7 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"os/signal"
 	"path/filepath"
@@ -18,9 +16,9 @@ import (
 )
 
 type flags struct {
-	job, data, teacher, results, folder, coordinator, only, page string
-	rows                                                         int
-	table                                                        bool
+	job, pictures, data, teacher, results, folder, coordinator, only, page string
+	rows                                                                   int
+	table                                                                  bool
 }
 
 func main() {
@@ -34,13 +32,14 @@ func command() *cobra.Command {
 		Short: "Train with each setting of a sweep file, and compare the accuracies",
 		Long: "Sweep runs the job of a sweep file with each of its settings and seeds, one run after the other, and keeps each result in a\n" +
 			"file beside it. What is there is not run again. Ctrl-C saves a checkpoint, from which the same command goes on.",
-		Example: "  make sweep SWEEP=internal/tools/sweep/cifar10.yaml DATA=cifar10\n" +
-			"  go run ./internal/tools/sweep internal/tools/sweep/cifar10.yaml --table",
+		Example: "  make sweep SWEEP=internal/tools/sweep/cifar10.yaml PICTURES=cifar10/train TEACHER=run/student\n" +
+			"  make sweep ARGS=--table",
 		Args: config.Args(1, "the sweep file"),
 		RunE: func(cmd *cobra.Command, args []string) error { return f.run(cmd, args[0]) },
 	}
 	to := cmd.Flags()
 	to.StringVar(&f.job, "job", "", "another base job than the file's")
+	to.StringVar(&f.pictures, "pictures", "", "folder of pictures: each seed is measured on a fold of them, and trains on the others")
 	to.StringVar(&f.data, "data", "", "folder with the datasets train and test, as coordinator init packs them (default: those of the job)")
 	to.StringVar(&f.teacher, "teacher", "", "another teacher than the job's")
 	to.StringVar(&f.results, "results", "", "file of the results, one JSON object a line (default: beside the sweep file)")
@@ -50,6 +49,7 @@ func command() *cobra.Command {
 	to.BoolVar(&f.table, "table", false, "print a table of the results, and end")
 	to.StringVar(&f.page, "page", "", "write the table into this page, and end")
 	to.IntVar(&f.rows, "rows", 0, "show only so many settings, the best ones (default: all)")
+	cmd.MarkFlagsMutuallyExclusive("pictures", "data")
 	return cmd
 }
 
@@ -65,40 +65,6 @@ func (f flags) run(cmd *cobra.Command, file string) error {
 	if f.job != "" {
 		s.Job = f.job
 	}
-	only, err := regexp.Compile(f.only)
-	if err != nil {
-		return config.Usagef("--only: %v", err)
-	}
-	var data []string
-	if f.data != "" {
-		folder, err := filepath.Abs(f.data)
-		if err != nil {
-			return err
-		}
-		data = []string{"dataset.train=" + filepath.Join(folder, "train"), "dataset.test=" + filepath.Join(folder, "test")}
-	}
-	if f.teacher != "" {
-		data = append(data, "teacher.model="+f.teacher)
-	}
-	tasks, err := s.tasks(only, data)
-	if err != nil {
-		return config.Usage(err)
-	}
-	if f.table || f.page != "" {
-		have, err := load(f.results)
-		if err != nil {
-			return err
-		}
-		if table := s.table(tasks, have, f.rows); f.page != "" {
-			return write(f.page, name, table)
-		} else {
-			_, err = fmt.Fprint(cmd.OutOrStdout(), table)
-			return err
-		}
-	}
-	if _, err := os.Stat(f.coordinator); errors.Is(err, fs.ErrNotExist) {
-		return config.Usagef("%s is not there; run make build, in the repository's folder", f.coordinator)
-	}
 	if f.folder == "" {
 		base, err := os.UserCacheDir()
 		if err != nil {
@@ -108,6 +74,61 @@ func (f flags) run(cmd *cobra.Command, file string) error {
 	}
 	ctx, stop := signal.NotifyContext(cmd.Context(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	r := runner{coordinator: f.coordinator, job: s.Job, measure: s.Measure, results: f.results, folder: f.folder, messages: cmd.ErrOrStderr()}
-	return r.all(ctx, tasks)
+	tasks, err := f.tasks(ctx, s)
+	if err != nil {
+		return config.Usage(err)
+	}
+	if !f.table && f.page == "" {
+		if !exists(f.coordinator) {
+			return config.Usagef("%s is not there; run make build, in the repository's folder", f.coordinator)
+		}
+		r := runner{coordinator: f.coordinator, job: s.Job, measure: s.Measure, results: f.results, folder: f.folder, messages: cmd.ErrOrStderr()}
+		if err := r.all(ctx, tasks); err != nil {
+			return err
+		}
+	}
+	have, err := load(f.results)
+	if err != nil {
+		return err
+	}
+	table := s.table(tasks, have, f.rows)
+	if f.page != "" {
+		return write(f.page, name, table)
+	}
+	_, err = fmt.Fprint(cmd.OutOrStdout(), table)
+	return err
+}
+
+// tasks are the runs of a sweep with the pictures and the teacher that the flags name.
+func (f flags) tasks(ctx context.Context, s *sweep) ([]task, error) {
+	only, err := regexp.Compile(f.only)
+	if err != nil {
+		return nil, fmt.Errorf("--only: %w", err)
+	}
+	if f.pictures != "" {
+		if f.data, err = s.packFolds(ctx, f.pictures, f.folder); err != nil {
+			return nil, err
+		}
+	}
+	var sets []string
+	if f.data != "" {
+		folder, err := filepath.Abs(f.data)
+		if err != nil {
+			return nil, err
+		}
+		sets = []string{"dataset.train=" + filepath.Join(folder, "train"), "dataset.test=" + filepath.Join(folder, "test")}
+	}
+	if f.teacher != "" {
+		sets = append(sets, "teacher.model="+f.teacher)
+	}
+	tasks, err := s.tasks(only, sets)
+	if err != nil {
+		return nil, err
+	}
+	for i, t := range tasks {
+		if tasks[i].Inputs, err = inputsOf(ctx, t.spec); err != nil {
+			return nil, fmt.Errorf("setting %s: %w", t.setting, err)
+		}
+	}
+	return tasks, nil
 }

@@ -9,19 +9,25 @@ import (
 	"os"
 )
 
-// result is a line of the results.
-type result struct {
-	Setting   string  `json:"setting"`
-	Seed      int     `json:"seed"`
-	JobDigest string  `json:"job_digest"` // what was trained: a changed job runs anew
-	Accuracy  float64 `json:"accuracy"`
-	Seconds   float64 `json:"seconds"` // of training, with the teacher's outputs kept by earlier runs
-	Weights   string  `json:"weights_sha256"`
-	Version   string  `json:"version"`
+// key tells runs apart: with another job, other pictures or another teacher a setting runs anew.
+type key struct {
+	JobDigest string `json:"job_digest"`
+	Inputs    string `json:"inputs"` // see inputsOf
 }
 
-// results are those of the jobs that have one, by digest.
-type results map[string]result
+// result is a line of the results.
+type result struct {
+	Setting string `json:"setting"`
+	Seed    int    `json:"seed"`
+	key
+	Accuracy float64 `json:"accuracy"`
+	Seconds  float64 `json:"seconds"` // of training, with the teacher's outputs kept by earlier runs
+	Weights  string  `json:"weights_sha256"`
+	Version  string  `json:"version"`
+}
+
+// results are those of the jobs that have one.
+type results map[key]result
 
 // load reads a file of results, one JSON object a line. A file that is not there has none; a last line without an end
 // is what a killed program left, and is cut off when the next one is appended.
@@ -40,7 +46,7 @@ func load(path string) (results, error) {
 		if err := json.Unmarshal(line, &r); err != nil || r.JobDigest == "" {
 			return nil, fmt.Errorf("%s:%d: this is no result (%w); mend or delete the line", path, number, errors.Join(err, errors.New("or it has no job_digest")))
 		}
-		all[r.JobDigest] = r
+		all[r.key] = r
 		data = rest
 	}
 }

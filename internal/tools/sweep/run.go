@@ -37,7 +37,7 @@ func (r *runner) all(ctx context.Context, tasks []task) error {
 	}
 	var missing []task
 	for _, t := range tasks {
-		if _, ok := have[t.digest]; !ok {
+		if _, ok := have[t.key]; !ok {
 			missing = append(missing, t)
 		}
 	}
@@ -103,12 +103,12 @@ const grace = 30 * time.Second
 
 // one trains a student, in a folder that is deleted when its result is there.
 func (r *runner) one(ctx context.Context, t task) (*result, error) {
-	folder := filepath.Join(r.folder, fmt.Sprintf("%s-%d-%.8s", t.setting, t.seed, t.digest))
+	folder := filepath.Join(r.folder, fmt.Sprintf("%s-%d-%.8s-%.8s", t.setting, t.seed, t.JobDigest, t.Inputs))
 	args := []string{
 		"run", r.job, "--json", "--storage", folder,
 		"--teacher-cache", filepath.Join(r.folder, "teacher"), // what it sees is the same with each setting of a seed
 	}
-	if _, err := os.Stat(filepath.Join(folder, "run.json")); err == nil {
+	if exists(filepath.Join(folder, "run.json")) {
 		args = append(args, "--resume")
 	}
 	for _, set := range t.sets {
@@ -133,6 +133,6 @@ func (r *runner) one(ctx context.Context, t task) (*result, error) {
 		return nil, fmt.Errorf("the run in %s has the outcome %q and no accuracy by %s", folder, s.Outcome, r.measure)
 	}
 	return &result{
-		Setting: t.setting, Seed: t.seed, JobDigest: t.digest, Accuracy: *accuracy, Seconds: s.Seconds, Weights: s.Weights, Version: s.Version,
+		Setting: t.setting, Seed: t.seed, key: t.key, Accuracy: *accuracy, Seconds: s.Seconds, Weights: s.Weights, Version: s.Version,
 	}, os.RemoveAll(folder)
 }

@@ -21,6 +21,8 @@ type sweep struct {
 	Job      string    `yaml:"job"`
 	Measure  measure   `yaml:"measure"`
 	Seeds    int       `yaml:"seeds"`
+	Folds    int       `yaml:"folds"`     // into which --pictures are cut
+	PerClass int       `yaml:"per_class"` // of them that a run trains on; 0: all
 	Compare  string    `yaml:"compare"`
 	Settings yaml.Node `yaml:"settings"`
 
@@ -138,7 +140,8 @@ type task struct {
 	setting string
 	seed    int
 	sets    []string // overrides of the base job
-	digest  string   // of the job
+	spec    *job.Spec
+	key
 }
 
 // tasks are all runs of the settings whose names match: all with the first seed, then with the second. more are overrides of all.
@@ -157,7 +160,7 @@ func (s *sweep) tasks(only *regexp.Regexp, more []string) ([]task, error) {
 			if err != nil {
 				return nil, fmt.Errorf("setting %s: %w", c.name, err)
 			}
-			t.digest = spec.Digest()
+			t.spec, t.JobDigest = spec, spec.Digest()
 			all = append(all, t)
 		}
 	}

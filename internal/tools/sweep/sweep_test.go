@@ -33,12 +33,12 @@ func TestFiles(t *testing.T) {
 		if err != nil {
 			t.Errorf("%s: %v", file, err)
 		}
-		jobs := map[string]task{}
+		jobs := map[key]task{}
 		for _, task := range tasks {
-			if same, ok := jobs[task.digest]; ok {
+			if same, ok := jobs[task.key]; ok {
 				t.Errorf("%s: %s is the same job as %s", file, task.setting, same.setting)
 			}
-			jobs[task.digest] = task
+			jobs[task.key] = task
 		}
 		if _, err := load(strings.TrimSuffix(file, ".yaml") + ".jsonl"); err != nil {
 			t.Error(err)
@@ -78,7 +78,7 @@ func tasksOf(t *testing.T, s *sweep) []task {
 
 func TestResultsSurviveAnyEnd(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "sweep.jsonl")
-	first, second := result{Setting: "a", Seed: 1, JobDigest: "1"}, result{Setting: "a", Seed: 2, JobDigest: "2"}
+	first, second := result{Setting: "a", Seed: 1, key: key{JobDigest: "1"}}, result{Setting: "a", Seed: 2, key: key{JobDigest: "2"}}
 	if err := errors.Join(add(path, first), add(path, second)); err != nil {
 		t.Fatal(err)
 	}
@@ -92,7 +92,7 @@ func TestResultsSurviveAnyEnd(t *testing.T) {
 		if err := add(path, second); err != nil {
 			t.Fatal(err)
 		}
-		if all, err := load(path); err != nil || all["2"] != second {
+		if all, err := load(path); err != nil || all[second.key] != second {
 			t.Fatalf("cut at %d and continued: %+v, %v", end, all, err)
 		}
 	}
@@ -107,7 +107,7 @@ func TestTable(t *testing.T) {
 	tasks := tasksOf(t, s)
 	have := results{}
 	for i, accuracy := range []float64{0.80, 0.83, 0.82, 0.84} { // a and b with seed 1, then with 2
-		have[tasks[i].digest] = result{Accuracy: accuracy, Seconds: 90}
+		have[tasks[i].key] = result{Accuracy: accuracy, Seconds: 90}
 	}
 	const want = `| setting | seeds | accuracy, % | above ` + "`a`" + ` | minutes |
 | --- | --- | --- | --- | --- |

@@ -52,7 +52,7 @@ func (s *sweep) table(tasks []task, have results, rows int) string {
 	}
 	reference := map[int]float64{}
 	for _, t := range tasks {
-		if r, ok := have[t.digest]; ok && t.setting == s.Compare {
+		if r, ok := have[t.key]; ok && t.setting == s.Compare {
 			reference[t.seed] = r.Accuracy
 		}
 	}
@@ -61,7 +61,7 @@ func (s *sweep) table(tasks []task, have results, rows int) string {
 		var accuracies, gains []float64
 		var seconds float64
 		for _, t := range tasks {
-			r, ok := have[t.digest]
+			r, ok := have[t.key]
 			if !ok || t.setting != c.name {
 				continue
 			}

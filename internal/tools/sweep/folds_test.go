@@ -1,0 +1,90 @@
+package main
+
+import (
+	"bytes"
+	"fmt"
+	"image"
+	"image/png"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"pupil/internal/random"
+	"pupil/internal/tools/testfile"
+	"pupil/storage/dataset"
+)
+
+// pictures writes two classes of six pictures of noise.
+func pictures(t *testing.T, seed uint64) string {
+	t.Helper()
+	folder, r := t.TempDir(), random.New(random.PurposeTest, seed)
+	for i := range 12 {
+		m := image.NewGray(image.Rect(0, 0, 16, 16))
+		for k := range m.Pix {
+			m.Pix[k] = uint8(r.IntN(256))
+		}
+		var file bytes.Buffer
+		if err := png.Encode(&file, m); err != nil {
+			t.Fatal(err)
+		}
+		class := filepath.Join(folder, fmt.Sprint("class", i%2))
+		if err := os.MkdirAll(class, 0o755); err != nil {
+			t.Fatal(err)
+		}
+		testfile.Write(t, filepath.Join(class, fmt.Sprint(i, ".png")), file.Bytes())
+	}
+	return folder
+}
+
+// threeFolds are the runs of one setting on a folder of pictures.
+func threeFolds(t *testing.T, pictures, folder string) []task {
+	t.Helper()
+	s := &sweep{Job: "fashion.job.yaml", Seeds: 3, Folds: 3, settings: []setting{{name: "a"}}}
+	tasks, err := flags{pictures: pictures, folder: folder}.tasks(t.Context(), s)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return tasks
+}
+
+// TestFolds: each picture is measured in one run, and trained on in the others.
+func TestFolds(t *testing.T) {
+	uses := map[string]string{}
+	for _, task := range threeFolds(t, pictures(t, 1), t.TempDir()) {
+		for use, place := range map[string]string{"t": task.spec.Dataset.Train, "m": task.spec.Dataset.Test} {
+			d, err := openDataset(t.Context(), place)
+			if err != nil {
+				t.Fatal(err)
+			}
+			for i := range d.Manifest().Count {
+				_, data, err := d.Sample(t.Context(), i)
+				if err != nil {
+					t.Fatal(err)
+				}
+				uses[dataset.Sum(data)] += fmt.Sprint(use, task.seed)
+			}
+		}
+	}
+	count := map[string]int{}
+	for _, use := range uses {
+		count[use]++
+	}
+	if got, want := fmt.Sprint(count), "map[m1t2t3:4 t1m2t3:4 t1t2m3:4]"; got != want {
+		t.Errorf("pictures by their uses: %s, want %s", got, want)
+	}
+	if _, err := (&sweep{Seeds: 3, Folds: 2}).packFolds(t.Context(), "", ""); err == nil || !strings.Contains(err.Error(), "folds: 2") {
+		t.Errorf("more seeds than folds: error %v", err)
+	}
+}
+
+func TestResultsBelongToTheirPictures(t *testing.T) {
+	folder := t.TempDir()
+	first := threeFolds(t, pictures(t, 1), folder)[0].key
+	if moved := threeFolds(t, pictures(t, 1), folder)[0].key; moved != first {
+		t.Errorf("the same pictures in another folder: %v and %v", first, moved)
+	}
+	if other := threeFolds(t, pictures(t, 2), folder)[0].key; other == first {
+		t.Errorf("other pictures would be given the result of %v", first)
+	}
+}
