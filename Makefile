@@ -149,7 +149,11 @@ BENCH ?= .
 BENCHMARK := $(GO) test -run '^$$' -timeout 0
 
 .PHONY: bench
-bench: $(BENCHSTAT) ## Go's benchmarks of kernels, networks, optimisers and loss, beside plain Go kernels (BENCH='Conv/3x3' for some)
+bench: ## the headline ratios: training steps beside PyTorch that keeps its memory (4 minutes; gets PyTorch)
+	@$(MAKE) --no-print-directory bench-torch ARGS="--keep-memory --limit 20s --only 'step(32|224|224.int8|224.epochs30).t2'"
+
+.PHONY: bench-kernels
+bench-kernels: $(BENCHSTAT) ## Go's benchmarks of kernels, networks, optimisers and loss, beside plain Go kernels (BENCH='Conv/3x3' for some)
 	mkdir -p $(BIN) && rm -f $(BIN)/plain.txt $(BIN)/assembly.txt
 	for round in 1 2 3 4 5 6; do \
 		PUPIL_KERNEL=generic $(BENCHMARK) -bench '$(BENCH)' -benchtime 20ms ./internal/kernel ./worker/nn ./worker/optim ./loss >>$(BIN)/plain.txt || exit 1; \
@@ -194,10 +198,10 @@ teacher: build ## train the example's teacher anew on the full set (about 7 minu
 	deploy/examples/make-teacher
 
 SWEEP := internal/tools/sweep/fashion.yaml
-DATA  := $(CACHE)/fashion-mnist
+DATA  := $(if $(PICTURES),,$(CACHE)/fashion-mnist)
 .PHONY: sweep
-sweep: build $(DATA) ## train with each setting of a sweep file (SWEEP=FILE), on your own pictures (DATA=a folder of `coordinator init`): hours; goes on where it was ended
-	$(GO) run ./internal/tools/sweep $(SWEEP) --data $(DATA) --folder $(CACHE)/sweep $(ARGS)
+sweep: build $(DATA) ## train with each setting of a sweep file (SWEEP=FILE), on folds of your own pictures (PICTURES=FOLDER TEACHER=MODEL): hours; goes on where it was ended
+	$(GO) run ./internal/tools/sweep $(SWEEP) $(if $(PICTURES),--pictures '$(PICTURES)',--data $(DATA)) --teacher '$(TEACHER)' --folder $(CACHE)/sweep $(ARGS)
 
 $(CACHE)/fashion-mnist: | build
 	deploy/examples/make-data full $@.part

@@ -36,11 +36,13 @@ type benchmark struct {
 	pair    pair
 	network string // of an inference: teacher or student
 
-	threads int
-	lanes   int             // of our step
-	freeze  nn.FreezeConfig // of its teacher
-	pairs   int             // of runs
-	runs    int             // steps or batches of one side in a pair
+	threads  int
+	lanes    int             // of our step
+	freeze   nn.FreezeConfig // of its teacher
+	peerInt8 bool            // PyTorch's teacher is quantised, too
+	every    int             // our teacher computes in one of so many steps, as with views.repeat; 0: in all
+	pairs    int             // of runs
+	runs     int             // steps or batches of one side in a pair
 }
 
 var small = pair{
@@ -73,6 +75,9 @@ var cases = []benchmark{
 	{name: "step224.lane.t2", kind: step, pair: large, threads: 2, lanes: 1, pairs: 5, runs: 1},
 	{name: "step32.int8.t2", kind: step, pair: small, threads: 2, lanes: 2, freeze: nn.FreezeConfig{Int8: true}, pairs: 7, runs: 1},
 	{name: "step224.int8.t2", kind: step, pair: large, threads: 2, lanes: 2, freeze: nn.FreezeConfig{Int8: true}, pairs: 5, runs: 1},
+	{name: "step224.both-int8.t2", kind: step, pair: large, threads: 2, lanes: 2, freeze: nn.FreezeConfig{Int8: true}, peerInt8: true, pairs: 5, runs: 1},
+	{name: "step224.epochs30.t2", kind: step, pair: large, threads: 2, lanes: 2, every: 30 / 5, pairs: 5, runs: 1},
+	{name: "step224.epochs100.t2", kind: step, pair: large, threads: 2, lanes: 2, every: 100 / 5, pairs: 3, runs: 1},
 	{name: "step32.plain8.t2", kind: step, pair: plain, threads: 2, lanes: 2, pairs: 7, runs: 2},
 	{name: "infer224.teacher", kind: inference, pair: large, network: teacher, threads: 1, pairs: 7, runs: 1},
 	{name: "infer224.student", kind: inference, pair: large, network: student, threads: 1, pairs: 9, runs: 3},
@@ -109,8 +114,13 @@ func (c benchmark) about() string {
 		return where + title(p.student) + ", 1 thread"
 	}
 	with := fmt.Sprintf("%s teaches %s, ", title(p.teacher), title(p.student))
-	if c.freeze.Int8 {
+	switch {
+	case c.peerInt8:
+		with += "both teachers in int8, "
+	case c.freeze.Int8:
 		with += "ours in int8, "
+	case c.every > 0:
+		with += fmt.Sprintf("ours in 1 of %d steps, ", c.every)
 	}
 	lanes := "1 lane of the whole batch"
 	if c.lanes > 1 {

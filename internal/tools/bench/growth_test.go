@@ -24,7 +24,7 @@ func TestStepsDoNotGrow(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	o, err := newOurStep(m, nn.FreezeConfig{}, 2, 2)
+	o, err := newOurStep(m, benchmark{lanes: 2, threads: 2})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -92,7 +92,7 @@ func ourWork(c benchmark, m *models) (work, error) {
 	if c.kind == inference {
 		return newOurInference(m, c.network)
 	}
-	return newOurStep(m, c.freeze, c.lanes, c.threads)
+	return newOurStep(m, c)
 }
 
 // measureTime compares times, after a check that both sides compute the same.
@@ -117,10 +117,16 @@ func (b *bench) measureTime(ctx context.Context, c benchmark, m *models, r *resu
 	if err := b.layOut(c, theirs, r); err != nil {
 		return err
 	}
+	if c.peerInt8 {
+		if err := theirs.ask(map[string]any{"do": "quantize"}, &struct{}{}); err != nil {
+			return err
+		}
+	}
+	runs := c.runs * max(c.every, 1)
 	return b.repeat(ctx, c, func(oursFirst bool) (p sample, err error) {
 		one := func() (err error) {
-			p.Ours, err = timed(func() error { return ours.run(ctx, c.runs) })
-			p.Ours = p.Ours.each(c.runs)
+			p.Ours, err = timed(func() error { return ours.run(ctx, runs) })
+			p.Ours = p.Ours.each(runs)
 			return err
 		}
 		other := func() error {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
 
 	"pupil/allreduce"
 	"pupil/loss"
@@ -39,8 +40,9 @@ type ourStep struct {
 	control *control
 }
 
-// newOurStep cuts the batch into lanes, which have so many threads together.
-func newOurStep(m *models, freeze nn.FreezeConfig, lanes, threads int) (*ourStep, error) {
+// newOurStep cuts the batch into lanes, which share the threads.
+func newOurStep(m *models, b benchmark) (*ourStep, error) {
+	lanes := b.lanes
 	if m.pair.batch%lanes != 0 {
 		return nil, fmt.Errorf("a batch of %d images cannot be cut into %d lanes", m.pair.batch, lanes)
 	}
@@ -52,9 +54,15 @@ func newOurStep(m *models, freeze nn.FreezeConfig, lanes, threads int) (*ourStep
 	if err != nil {
 		return nil, err
 	}
-	teacher, err := m.teacher.Freeze(m.teacherState, freeze)
+	teacher, err := m.teacher.Freeze(m.teacherState, b.freeze)
 	if err != nil {
 		return nil, err
+	}
+	source := newSource(m, lanes)
+	if b.every > 0 {
+		if err := source.remember(teacher, b.every); err != nil {
+			return nil, err
+		}
 	}
 	c := &control{}
 	o := &ourStep{control: c, part: train.Part{Size: 1, Reducer: ring, Saved: -1}}
@@ -62,11 +70,11 @@ func newOurStep(m *models, freeze nn.FreezeConfig, lanes, threads int) (*ourStep
 		o.part.Carried = append(o.part.Carried, i)
 	}
 	o.trainer, err = train.New(train.Config{
-		Batch: m.pair.batch, Lanes: lanes, Threads: threads, Steps: manySteps,
+		Batch: m.pair.batch, Lanes: lanes, Threads: b.threads, Steps: manySteps,
 		Epoch: func(int) int { return 0 }, Student: m.student, Teacher: teacher,
 		Loss: m.loss, Heads: []train.Head{{Teacher: nn.Logits, Student: nn.Logits}},
 		Schedule: optim.Schedule{Name: "constant", Peak: rate, Steps: manySteps},
-		Source:   newSource(m, lanes), Control: c,
+		Source:   source, Control: c,
 	}, s)
 	return o, err
 }
@@ -117,7 +125,11 @@ func (o *ourStep) check(ctx context.Context) ([]float64, error) {
 func (o *ourStep) close() { _ = o.trainer.Close() } // it saves nothing
 
 // source gives each lane the same images in every step.
-type source struct{ batches []*feed.Batch }
+type source struct {
+	batches []*feed.Batch
+	known   []*feed.Outputs // of the teacher, by lane
+	every   int             // they are missing in one of so many steps; 0: in all
+}
 
 func newSource(m *models, lanes int) *source {
 	s := &source{}
@@ -130,10 +142,33 @@ func newSource(m *models, lanes int) *source {
 	return s
 }
 
+// remember keeps the teacher's outputs in memory. A job reads them from disk, beside the images.
+func (s *source) remember(teacher *nn.Frozen, every int) error {
+	inference, err := teacher.NewInference(nn.InferenceConfig{Batch: len(s.batches[0].Labels)})
+	if err != nil {
+		return err
+	}
+	defer inference.Close()
+	for _, b := range s.batches {
+		pooled, logits, err := inference.Run(b.Teacher)
+		if err != nil {
+			return err
+		}
+		s.known = append(s.known, &feed.Outputs{Pooled: slices.Clone(pooled), Logits: slices.Clone(logits)})
+	}
+	s.every = every
+	return nil
+}
+
 func (s *source) Carry([]int) error { return nil }
 
-func (s *source) Next(_ context.Context, lane, _ int) (*feed.Batch, error) {
-	return s.batches[lane], nil
+func (s *source) Next(_ context.Context, lane, step int) (*feed.Batch, error) {
+	b := s.batches[lane]
+	b.Known = nil
+	if s.every > 0 && step%s.every != 0 {
+		b.Known = s.known[lane]
+	}
+	return b, nil
 }
 
 // control ends the loop after a number of steps, and keeps their losses.

@@ -23,15 +23,11 @@ const missing = "install it with apt-get install python3-torch python3-torchvisi
 // peer is a process that runs PyTorch's side, for one case.
 type peer struct{ *contest.Process }
 
-// keeping lets the C library keep memory that PyTorch frees, for its next tensor. Else it gives large pieces back to the
-// system, which then clears and maps every page anew.
-var keeping = []string{"MALLOC_MMAP_THRESHOLD_=8589934592", "MALLOC_TRIM_THRESHOLD_=17179869184"}
-
 // startPeer starts Python with a number of threads for everything that looks at the environment.
 func startPeer(ctx context.Context, python string, threads int, keepMemory bool) (peer, error) {
 	environment := []string{waitPolicy + "=" + policy()}
 	if keepMemory {
-		environment = append(environment, keeping...)
+		environment = append(environment, contest.KeepMemory()...)
 	}
 	for _, name := range []string{"OMP_NUM_THREADS", "OPENBLAS_NUM_THREADS", "MKL_NUM_THREADS"} {
 		environment = append(environment, name+"="+strconv.Itoa(threads))

@@ -6,81 +6,125 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"time"
 
-	"pupil/internal/system"
 	"pupil/internal/tools/contest"
+	"pupil/worker/export"
 	"pupil/worker/nn"
 	"pupil/worker/student"
 )
 
-// program computes batches and tells of each the seconds by the clock, and of the processor. Where others use the machine
-// as well the latter say more.
+// program computes batches and tells the seconds of each.
 type program interface {
-	run(batch, times int) ([][2]float64, error)
-	close() error
+	run(batch, times int) ([]float64, error)
+	Close()
 }
 
 // cases are what is timed: single images, and batches.
-var cases = [...]struct{ batch, times int }{{1, 20}, {16, 2}}
+var cases = [...]struct{ batch, times int }{{1, 10}, {16, 1}}
 
-func compare(ctx context.Context, w io.Writer, m *student.Model, file, modules string, threads, rounds int) error {
-	names := []string{"ours", "PyTorch 1.13 eager", "onnxruntime 1.30"}
-	programs := make([]program, len(names))
-	var err error
-	if programs[0], err = ours(m, threads); err != nil {
+// entrant is a program with its times: for each case, the median of each round.
+type entrant struct {
+	program
+	name    string
+	seconds [len(cases)][]float64
+}
+
+// compare times a network of one precision here, in onnxruntime and in PyTorch.
+func compare(ctx context.Context, w io.Writer, m *student.Model, precision export.Precision, modules string, threads, rounds int) error {
+	file, err := writeONNX(m, precision)
+	if err != nil {
 		return err
 	}
-	if programs[1], err = start(ctx, "/usr/bin/python3", "-c", torchScript, fmt.Sprint(threads)); err != nil {
+	defer os.Remove(file)
+	own, err := ours(m, nn.FreezeConfig{Int8: precision == export.Int8}, threads)
+	if err != nil {
 		return err
 	}
-	if programs[2], err = start(ctx, "node", "-e", nodeScript, modules, file, fmt.Sprint(threads)); err != nil {
+	defer own.Close()
+	onnx, err := start(ctx, "node", "-e", nodeScript, modules, file, string(precision), fmt.Sprint(threads))
+	if err != nil {
 		return err
 	}
-	var seconds, busy [len(cases)][3][]float64 // [case][program]
-	for round := range rounds + 1 {            // the first warms up
+	defer onnx.Close()
+	torch, err := start(ctx, "/usr/bin/python3", "-c", torchScript, m.Config.Architecture, string(precision), fmt.Sprint(threads))
+	if err != nil {
+		return err
+	}
+	defer torch.Close()
+	all := []*entrant{{program: own, name: "Pupil"}, {program: onnx, name: "onnxruntime 1.30"}, {program: torch, name: "PyTorch 1.13"}}
+	if err := takeTurns(all, rounds); err != nil {
+		return err
+	}
+	fmt.Fprintf(w, "%-20s %14s %6s %14s %6s\n", fmt.Sprintf("%s, threads: %d", precision, threads), "1 image, ms", "ratio", "16 images, ms", "ratio")
+	for _, e := range all {
+		fmt.Fprintf(w, "%-20s", e.name)
+		for i, seconds := range e.seconds {
+			var ratios []float64
+			for round, s := range seconds {
+				ratios = append(ratios, s/all[0].seconds[i][round])
+			}
+			fmt.Fprintf(w, " %14.1f %6.2f", 1e3*contest.Median(seconds), contest.Median(ratios))
+		}
+		fmt.Fprintln(w)
+	}
+	fmt.Fprintln(w)
+	return nil
+}
+
+func takeTurns(all []*entrant, rounds int) error {
+	for round := range rounds + 1 { // the first warms up
 		for i, c := range cases {
-			for p := range programs {
-				p = (p + round) % len(programs)
-				took, err := programs[p].run(c.batch, c.times)
+			for turn := range all {
+				e := all[(turn+round)%len(all)]
+				seconds, err := e.run(c.batch, c.times)
 				if err != nil {
-					return fmt.Errorf("%s: %w", names[p], err)
+					return fmt.Errorf("%s: %w", e.name, err)
 				}
-				for _, s := range took {
-					if round > 0 {
-						seconds[i][p], busy[i][p] = append(seconds[i][p], s[0]), append(busy[i][p], s[1])
-					}
+				if round > 0 {
+					e.seconds[i] = append(e.seconds[i], contest.Median(seconds))
 				}
 			}
 		}
 	}
-	fmt.Fprintf(w, "%d threads\n%-20s %12s %9s %15s %16s %19s %12s\n", threads, "", "1 image, ms", "p99, ms", "1 image, CPU ms",
-		"16: images/s", "16: CPU ms an image", "over PyTorch")
-	for p, name := range names {
-		alone, batch := seconds[0][p], seconds[1][p]
-		fmt.Fprintf(w, "%-20s %12.1f %9.1f %15.1f %16.1f %19.1f %12.2f\n", name, 1e3*contest.Percentile(alone, 0.5), 1e3*contest.Percentile(alone, 0.99),
-			1e3*contest.Percentile(busy[0][p], 0.5), 16/contest.Percentile(batch, 0.5), 1e3*contest.Percentile(busy[1][p], 0.5)/16,
-			contest.Percentile(busy[1][1], 0.5)/contest.Percentile(busy[1][p], 0.5))
+	return nil
+}
+
+// writeONNX exports the network to a temporary file.
+func writeONNX(m *student.Model, precision export.Precision) (path string, err error) {
+	c := export.Config{Model: m.Config, Fold: true, Own: true}
+	if precision == export.Int8 {
+		target, _ := export.TargetOf("onnxruntime")
+		c = target.Adapt(c)
+		c.Precision = precision
+		if c.Ranges, err = export.Calibrate(m.Network, m.State, c, [][]byte{export.Pixels(pixels(1), m.Config)}); err != nil {
+			return "", err
+		}
 	}
-	fmt.Fprintln(w)
-	var faults []error
-	for _, p := range programs {
-		faults = append(faults, p.close())
+	data, err := export.ONNX(m.Network, m.State, c)
+	if err != nil {
+		return "", err
 	}
-	return errors.Join(faults...)
+	f, err := os.CreateTemp("", "usebench-*.onnx")
+	if err != nil {
+		return "", err
+	}
+	_, err = f.Write(data)
+	return f.Name(), errors.Join(err, f.Close())
 }
 
 // own is our inference.
 type own struct{ graphs map[int]*nn.Inference }
 
-func ours(m *student.Model, threads int) (*own, error) {
-	frozen, err := m.Network.Freeze(m.State, nn.FreezeConfig{})
+func ours(m *student.Model, freeze nn.FreezeConfig, threads int) (*own, error) {
+	frozen, err := m.Network.Freeze(m.State, freeze)
 	if err != nil {
 		return nil, err
 	}
 	o := &own{map[int]*nn.Inference{}}
 	for _, c := range cases {
-		places := make(chan struct{}, min(threads, c.batch))
+		places := make(chan struct{}, threads)
 		places <- struct{}{} // of the one that calls Run
 		if o.graphs[c.batch], err = frozen.NewInference(nn.InferenceConfig{Batch: c.batch, Places: places}); err != nil {
 			return nil, err
@@ -89,23 +133,22 @@ func ours(m *student.Model, threads int) (*own, error) {
 	return o, nil
 }
 
-func (o *own) run(batch, times int) (seconds [][2]float64, err error) {
+func (o *own) run(batch, times int) (seconds []float64, err error) {
 	images := pixels(batch)
 	for range times {
-		start, before := time.Now(), system.ProcessorSeconds()
+		start := time.Now()
 		if _, _, err := o.graphs[batch].Run(images); err != nil {
 			return nil, err
 		}
-		seconds = append(seconds, [2]float64{time.Since(start).Seconds(), system.ProcessorSeconds() - before})
+		seconds = append(seconds, time.Since(start).Seconds())
 	}
 	return seconds, nil
 }
 
-func (o *own) close() error {
+func (o *own) Close() {
 	for _, g := range o.graphs {
 		g.Close()
 	}
-	return nil
 }
 
 // The peers' programs.
@@ -119,17 +162,12 @@ var (
 type peer struct{ *contest.Process }
 
 func start(ctx context.Context, argv ...string) (peer, error) {
-	p, err := contest.Start(ctx, argv)
+	p, err := contest.Start(ctx, argv, contest.KeepMemory()...)
 	return peer{p}, err
 }
 
-func (p peer) run(batch, times int) ([][2]float64, error) {
-	var answer struct{ Seconds [][2]float64 }
+func (p peer) run(batch, times int) ([]float64, error) {
+	var answer struct{ Seconds []float64 }
 	err := p.Ask("run", map[string]int{"batch": batch, "times": times}, &answer)
 	return answer.Seconds, err
-}
-
-func (p peer) close() error {
-	p.Close()
-	return nil
 }

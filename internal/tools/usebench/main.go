@@ -1,5 +1,5 @@
 // Usebench times a student in use beside others, in one run: mobilenet_v2 at 224 x 224 here, in PyTorch and in
-// onnxruntime, on the same threads; and worker serve of this network, and of a small one, under load. `make bench-student`
+// onnxruntime, in float32 and int8; and worker serve of this network, and of a small one, under load. `make bench-student`
 // runs it.
 package main
 
@@ -11,7 +11,6 @@ import (
 	"io"
 	"os"
 	"os/signal"
-	"path/filepath"
 
 	"pupil/internal/random"
 	"pupil/worker/export"
@@ -21,44 +20,37 @@ import (
 
 func main() {
 	rounds := flag.Int("rounds", 7, "rounds; each has every program once; 0: only the server")
+	network := flag.String("network", "mobilenet_v2", "architecture of the comparison, one that torchvision has")
 	modules := flag.String("modules", "", "folder with Node's modules, as .ci/node prints it")
-	requests := flag.Int("requests", 10000, "requests to the server")
+	requests := flag.Int("requests", 10000, "requests to the server; 0: only the comparison")
 	connections := flag.Int("connections", 64, "connections to the server")
-	served := flag.String("student", "", "folder of the student that is served (default: the mobilenet_v2 of the comparison, and a small one)")
+	served := flag.String("student", "", "folder of the student that is served (default: the network of the comparison, and a small one)")
 	entries := flag.Int("gallery", 0, "entries of a gallery by which the server identifies images; 0: none")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	defer stop()
-	err := run(ctx, os.Stdout, *rounds, *modules, *served, *entries, *requests, *connections)
+	err := run(ctx, os.Stdout, *rounds, *network, *modules, *served, *entries, *requests, *connections)
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "usebench:", err)
 		os.Exit(1)
 	}
 }
 
-func run(ctx context.Context, w io.Writer, rounds int, modules, served string, entries, requests, connections int) error {
-	m, err := model("mobilenet_v2", 224)
+func run(ctx context.Context, w io.Writer, rounds int, network, modules, served string, entries, requests, connections int) error {
+	m, err := model(network, 224)
 	if err != nil {
 		return err
 	}
-	folder, err := os.MkdirTemp("", "usebench-")
-	if err != nil {
-		return err
-	}
-	defer os.RemoveAll(folder)
-	data, err := export.ONNX(m.Network, m.State, export.Config{Model: m.Config, Fold: true, Own: true})
-	if err != nil {
-		return err
-	}
-	file := filepath.Join(folder, "student.onnx")
-	if err := os.WriteFile(file, data, 0o644); err != nil {
-		return err
-	}
-	fmt.Fprintf(w, "mobilenet_v2, 224 x 224 x 3, 1000 outputs; %d rounds, each program once a round; medians\n\n", rounds)
+	fmt.Fprintf(w, "%s, 224 x 224 x 3, 1000 outputs; medians of %d rounds; a ratio above 1: Pupil is faster\n\n", network, rounds)
 	for _, threads := range []int{1, 2}[:min(2, 2*rounds)] {
-		if err := compare(ctx, w, m, file, modules, threads, rounds); err != nil {
-			return err
+		for _, precision := range []export.Precision{export.Float32, export.Int8} {
+			if err := compare(ctx, w, m, precision, modules, threads, rounds); err != nil {
+				return err
+			}
 		}
+	}
+	if requests == 0 {
+		return nil
 	}
 	if served != "" {
 		if m, err = student.Open(ctx, served); err != nil {

@@ -1,4 +1,4 @@
-# Times torchvision's mobilenet_v2: a line of input says how large a batch, and how often.
+# Times a network of torchvision: a line of input says how large a batch, and how often.
 import json
 import sys
 import time
@@ -6,15 +6,23 @@ import time
 import torch
 import torchvision
 
-torch.set_num_threads(int(sys.argv[1]))
-model = torchvision.models.mobilenet_v2(weights=None).eval()
+sys.path.insert(0, "internal/tools/bench/torch")
+import networks
+
+architecture, precision, threads = sys.argv[1:]
+torch.set_num_threads(int(threads))
+model = getattr(torchvision.models, architecture)(weights=None).eval()
 with torch.no_grad():
+    if precision == "int8":
+        model = networks.quantized(model, torch.randn(1, 3, 224, 224))
+    else:
+        model.to(memory_format=torch.channels_last)
     for line in sys.stdin:
         order = json.loads(line)
-        images = torch.randn(order["batch"], 3, 224, 224)
+        images = torch.randn(order["batch"], 3, 224, 224).contiguous(memory_format=torch.channels_last)
         seconds = []
         for _ in range(order["times"]):
-            start, busy = time.perf_counter(), time.process_time()
+            start = time.perf_counter()
             model(images)
-            seconds.append([time.perf_counter() - start, time.process_time() - busy])
+            seconds.append(time.perf_counter() - start)
         print(json.dumps({"seconds": seconds}), flush=True)

@@ -4,6 +4,7 @@ import struct
 
 import numpy
 import torch
+from torch.ao.quantization import get_default_qconfig_mapping, quantize_fx
 from torchvision.models.mobilenetv2 import MobileNetV2
 from torchvision.models.resnet import BasicBlock, Bottleneck, ResNet
 
@@ -72,6 +73,14 @@ def build(config, weights):
         raise ValueError(f"there is no {name} of width {config['width']} on PyTorch's side; add it to networks.py")
     model.load_state_dict(read_safetensors(weights))
     return model
+
+
+def quantized(model, images):
+    """A frozen network in 8 bits for the engine onednn, with the ranges of some images."""
+    torch.backends.quantized.engine = "onednn"
+    observed = quantize_fx.prepare_fx(model, get_default_qconfig_mapping("onednn"), (images,))
+    observed(images)
+    return quantize_fx.convert_fx(observed)
 
 
 def read_safetensors(path):

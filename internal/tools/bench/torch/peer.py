@@ -7,6 +7,7 @@ object a line: {"error": text}, or what the command says.
   {"do": "use", "layouts": {...}}     puts networks, by name, into memory layouts; answers {}
   {"do": "check", "lanes": n}         answers {"values": [...]}, figures that must be those of the Go side
   {"do": "choose", "times": n}        takes the faster layout for each network; answers {"layouts", "seconds"}
+  {"do": "quantize"}                  makes the teacher one of 8 bits; answers {}
   {"do": "run", "times": n}           answers {"cpu", "wall"}, seconds of n runs
 """
 import json
@@ -48,6 +49,11 @@ class Peer:
     def choose(self, times):
         spent = self.work.choose(self.run_once, times)
         return {"layouts": {k: n.layout for k, n in self.run_once.networks.items()}, "seconds": spent}
+
+    def quantize(self):
+        self.run_once.teacher.quantize()
+        self.run_once.run()
+        return {}
 
     def run(self, times):
         wall, cpu = time.perf_counter(), time.process_time()

@@ -29,6 +29,10 @@ class Network:
     def freeze(self):
         self.model.eval().requires_grad_(False)
 
+    def quantize(self):
+        self.model.to(memory_format=torch.contiguous_format)
+        self.model = networks.quantized(self.model, self.images[:2])
+
 
 class Prior:
     """The prior mutual information with product joint, conditional posterior and natural update, in float64."""
