@@ -24,7 +24,7 @@
 //	GET    /v1/runs/{run}/views.png   a contact sheet of views
 //	GET    /metrics                   of this coordinator, in Prometheus' formats
 //	GET    /healthz                   200 while the process lives, for anybody
-//	GET    /readyz                    200 while there is a leader, for anybody
+//	GET    /readyz                    200 while it is a member and there is a leader, for anybody
 //
 // All but the last two need the header "Authorization: Bearer TOKEN", of a token whose role suffices: viewer for GET,
 // submitter for runs, admin for members and tokens, worker for the broker. Any coordinator answers any request: one that does not

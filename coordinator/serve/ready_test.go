@@ -1,0 +1,39 @@
+package serve_test
+
+import (
+	"net/http"
+	"slices"
+	"testing"
+
+	"pupil/coordinator/api"
+	"pupil/internal/tools/testlimit"
+)
+
+// A coordinator that was taken out still knows the leader for a moment. It has no vote, so nobody may end another one on its word.
+func TestRemovedIsNotReady(t *testing.T) {
+	c := newCluster(t, 3)
+	ctx := testlimit.For(t, "a coordinator to hear that it was taken out")
+	members, err := c.client.Members(ctx)
+	if err != nil {
+		t.Fatal(err)
+	}
+	id := members[slices.IndexFunc(members, func(m api.Member) bool { return !m.Leader })].ID
+	url := "http://" + c.nodes[slices.IndexFunc(c.nodes, func(n *coordinator) bool { return n.config.ID == id })].config.Listen
+	own := c.connect(url)
+	if _, err := own.Members(ctx); err != nil { // it knows the leader
+		t.Fatal(err)
+	}
+	if _, err := c.client.RemoveMember(ctx, id); err != nil {
+		t.Fatal(err)
+	}
+	for heard := false; !heard; {
+		d, err := own.Diagnose(ctx)
+		if err != nil {
+			t.Fatal(err)
+		}
+		heard = d.Leader == "" || len(d.Members) == 2
+	}
+	if answer, text := fetch(t, url+"/readyz", ""); answer.StatusCode != http.StatusServiceUnavailable {
+		t.Errorf("%s: %s", answer.Status, text)
+	}
+}
