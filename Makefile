@@ -149,7 +149,7 @@ BENCH ?= .
 BENCHMARK := $(GO) test -run '^$$' -timeout 0
 
 .PHONY: bench
-bench: ## the headline ratios: training steps beside PyTorch that keeps its memory (4 minutes; gets PyTorch)
+bench: ## the headline ratios: training steps beside PyTorch that keeps its memory (3 minutes; gets PyTorch)
 	@$(MAKE) --no-print-directory bench-torch ARGS="--keep-memory --limit 20s --only 'step(32|224|224.int8|224.epochs30).t2'"
 
 .PHONY: bench-kernels
