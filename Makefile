@@ -150,7 +150,11 @@ BENCHMARK := $(GO) test -run '^$$' -timeout 0
 
 .PHONY: bench
 bench: ## the headline ratios: training steps beside PyTorch that keeps its memory (3 minutes; gets PyTorch)
+ifneq ($(BENCH),.) # deprecated: make bench BENCH=REGEXP
+	@$(MAKE) --no-print-directory bench-kernels
+else
 	@$(MAKE) --no-print-directory bench-torch ARGS="--keep-memory --limit 20s --only 'step(32|224|224.int8|224.epochs30).t2'"
+endif
 
 .PHONY: bench-kernels
 bench-kernels: $(BENCHSTAT) ## Go's benchmarks of kernels, networks, optimisers and loss, beside plain Go kernels (BENCH='Conv/3x3' for some)
