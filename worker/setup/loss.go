@@ -3,6 +3,7 @@ package setup
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"pupil/coordinator/job"
 	"pupil/internal/random/elementary"
@@ -90,11 +91,7 @@ func balance(labels []int, classes int, power float64) []float64 {
 // classes in different orders.
 func (j *Job) checkClasses() error {
 	teacher, data := j.TeacherConfig.Classes, j.Data.Manifest().Classes
-	compared := false
-	for _, t := range j.Spec.Loss {
-		compared = compared || t.NeedsTeacher() && t.Features == job.FeaturesLogits
-	}
-	if !compared || !j.labelled() || len(teacher) == 0 {
+	if !j.imitates() || !j.labelled() || len(teacher) == 0 {
 		return nil
 	}
 	for i, name := range data {
@@ -152,6 +149,11 @@ func (j *Job) labelled() bool {
 		}
 	}
 	return false
+}
+
+// imitates says whether a term compares the student's logits with the teacher's.
+func (j *Job) imitates() bool {
+	return slices.ContainsFunc(j.Spec.Loss, func(t job.Term) bool { return t.NeedsTeacher() && t.Features == job.FeaturesLogits })
 }
 
 func lossConfig(t job.Term, head, groups int) loss.Config {

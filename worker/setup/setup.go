@@ -169,22 +169,20 @@ func (j *Job) outputs(m dataset.Manifest) int {
 	if n := j.Spec.Student.Outputs; n > 0 {
 		return n
 	}
-	for _, t := range j.Spec.Loss {
-		if t.Features == job.FeaturesLogits && t.NeedsTeacher() {
-			return j.TeacherConfig.Outputs
-		}
+	if j.imitates() {
+		return j.TeacherConfig.Outputs
 	}
 	return len(m.Classes)
 }
 
-// classNames are the names of the student's outputs, when they are known.
+// classNames are the names of the student's outputs, when they are known: those of the labels that it learns, else the teacher's.
 func classNames(j *Job, m dataset.Manifest, outputs int) []string {
 	switch {
 	case outputs == 0:
-	case j.Teacher != nil && len(j.TeacherConfig.Classes) == outputs:
-		return j.TeacherConfig.Classes
-	case len(m.Classes) == outputs && (j.Teacher == nil || j.labelled()):
+	case j.labelled() && len(m.Classes) == outputs:
 		return m.Classes
+	case j.imitates() && len(j.TeacherConfig.Classes) == outputs:
+		return j.TeacherConfig.Classes
 	}
 	return nil
 }

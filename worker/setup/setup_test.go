@@ -265,8 +265,9 @@ func TestNormalisationIsNoticed(t *testing.T) {
 	}
 }
 
-// Logits that are compared with the teacher's and with labels need one order of classes.
-func TestClassesInAnotherOrder(t *testing.T) {
+// swappedTeacher is the override for a teacher whose classes 1 and 2 have each other's names.
+func swappedTeacher(t *testing.T) string {
+	t.Helper()
 	folder := t.TempDir()
 	const teacher = "../../deploy/examples/fashion-teacher"
 	if err := os.CopyFS(folder, os.DirFS(teacher)); err != nil {
@@ -276,7 +277,29 @@ func TestClassesInAnotherOrder(t *testing.T) {
 	data := testfile.Read(t, name)
 	swapped := strings.NewReplacer("Trouser", "Pullover", "Pullover", "Trouser").Replace(string(data))
 	testfile.Write(t, name, []byte(swapped))
-	model := "teacher.model=" + filepath.ToSlash(folder)
+	return "teacher.model=" + filepath.ToSlash(folder)
+}
+
+// A student's outputs are named after what they learn from, also when the teacher has as many classes as the dataset.
+func TestClassNames(t *testing.T) {
+	model := swappedTeacher(t)
+	for terms, want := range map[string]string{
+		"[{name: kl}]": "Pullover",
+		"[{name: prior_mutual_information}, {name: cross_entropy}]": "Trouser",
+	} {
+		j, err := open(t, model, "loss="+terms)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := j.StudentConfig.Classes[1]; got != want {
+			t.Errorf("%s: output 1 is %q, want %q", terms, got, want)
+		}
+	}
+}
+
+// Logits that are compared with the teacher's and with labels need one order of classes.
+func TestClassesInAnotherOrder(t *testing.T) {
+	model := swappedTeacher(t)
 	for terms, want := range map[string]string{
 		"[{name: kl}, {name: cross_entropy}]":                   `class 1 is "Trouser" in the dataset and "Pullover"`,
 		"[{name: kl}]":                                          "",
