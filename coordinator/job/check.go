@@ -17,6 +17,7 @@ func (d *decoder) check(s *Spec) {
 	d.checkViews(s)
 	d.checkLoss(s)
 	d.checkMilestones(s)
+	d.checkTeacher(s.Teacher)
 	d.checkOutputs(s)
 	if d.ok("plateau.patience", "dataset.test") && s.Plateau.Patience > 0 && s.Dataset.Test == "" {
 		d.fault("plateau.patience", "is %d, but there is no dataset.test to measure with; give one, or remove plateau", s.Plateau.Patience)
@@ -130,6 +131,15 @@ const MaxLanesInt16 = 258
 func (d *decoder) checkWire(s *Spec) {
 	if d.ok("wire", "lanes") && s.Wire == WireInt16 && s.Lanes > MaxLanesInt16 {
 		d.fault("wire", "sums of %d lanes do not fit 16 bits; give %d lanes or fewer, or int32", s.Lanes, MaxLanesInt16)
+	}
+}
+
+// The smallest and the largest input of a network, in pixels.
+const minSize, maxSize = 28, 512
+
+func (d *decoder) checkTeacher(t *Teacher) {
+	if t != nil && d.ok("teacher.size") && t.Size > 0 && t.Size < minSize {
+		d.fault("teacher.size", "is %d; give %d pixels or more, or 0 for the size that the teacher was trained with", t.Size, minSize)
 	}
 }
 

@@ -86,6 +86,10 @@ func networkFields() []Field {
 			Meaning: "Computes convolutions with whole numbers of 8 bits: [faster on most amd64 CPUs](benchmarks.md#whole-numbers), slower on others. Features " +
 				"change by about 1% of their size.",
 		},
+		{
+			Path: "teacher.size", Type: TypeInteger, Unit: "pixels", Default: "0", Bounds: closed(0, maxSize),
+			Meaning: "Width and height of the teacher's input, 28 or more; its time grows with the square. 0 takes the size in its config.json, else student.size.",
+		},
 		{Path: "student", Type: TypeSection, Meaning: "The network to train."},
 		{
 			Path: "student.architecture", Type: TypeChoice, Values: Architectures(), Default: "mobilenet_v2",
@@ -106,7 +110,7 @@ func networkFields() []Field {
 				"widths must be equal.",
 		},
 		{
-			Path: "student.size", Type: TypeInteger, Unit: "pixels", Default: "224", Bounds: closed(28, 512),
+			Path: "student.size", Type: TypeInteger, Unit: "pixels", Default: "224", Bounds: closed(minSize, maxSize),
 			Meaning: "Width and height of the network's input.",
 		},
 		{

@@ -194,7 +194,7 @@ A job file says in YAML what to train. Most keys have defaults; this is a whole 
 - Unknown and duplicate keys, anchors, aliases and a second document are faults.
 - A location is a URL, or a path relative to the job file's folder.
 - ` + "`--set steps=40 --set loss.0.weight=2 --set teacher=null`" + ` overrides keys with YAML values. Steps replace the file's epochs, and the other way round.
-- The job's digest covers everything that determines the student: the contents of locations instead of their names, and all other keys but ` +
+- The student is determined by the contents of the locations and by the job's digest, which covers all other keys but ` +
 	"`name`, `checkpoint`, `evaluate`" + ` and ` + "`health`" + ` (which counts with ` + "`collapse.effective_rank`" + `). Of ` + "`views.strength`" + ` the derived numbers count.
 `
 

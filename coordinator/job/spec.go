@@ -43,6 +43,7 @@ type Teacher struct {
 	Model    string `yaml:"model" json:"model"`         // URL; Load makes one of a path
 	Winograd bool   `yaml:"winograd" json:"winograd"`   // the faster algorithm of its 3 x 3 convolutions
 	Int8     bool   `yaml:"int8" json:"int8,omitempty"` // whole numbers of 8 bits
+	Size     int    `yaml:"size" json:"size,omitempty"` // input height and width in pixels; 0: the model's, else the student's
 }
 
 // Student is the network to train.

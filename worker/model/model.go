@@ -50,6 +50,18 @@ func Open(ctx context.Context, address string, o weights.Options) (*Model, error
 	}, nil
 }
 
+// Resize makes the network take images of another size. Its weights fit all sizes, and it sees the same part of an image.
+func (m *Model) Resize(size int) error {
+	c := m.Config
+	c.Size, c.Resize = size, c.Resize*size/c.Size
+	n, err := nn.New(c.Config)
+	if err != nil {
+		return err
+	}
+	m.Network, m.Config = n, c
+	return nil
+}
+
 // configOf is the config.json of a model: the one beside the weights, if it is whole, else what was found out.
 func configOf(m *weights.Model) (nn.ModelConfig, error) {
 	if m.Written != nil {

@@ -3,6 +3,7 @@
 package setup
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -122,9 +123,14 @@ func (j *Job) openTeacher(ctx context.Context) error {
 	if t == nil {
 		return nil
 	}
-	m, err := model.Open(ctx, t.Model, weights.Options{Size: j.Spec.Student.Size})
+	m, err := model.Open(ctx, t.Model, weights.Options{Size: cmp.Or(t.Size, j.Spec.Student.Size)})
 	if err != nil {
 		return fmt.Errorf("teacher.model: %w", err)
+	}
+	if t.Size > 0 {
+		if err := m.Resize(t.Size); err != nil {
+			return fmt.Errorf("teacher.size: %w", err)
+		}
 	}
 	j.Teacher, j.TeacherState, j.TeacherConfig, j.TeacherDigest = m.Network, m.State, m.Config, m.Digest
 	for _, note := range m.Notes {

@@ -6,6 +6,7 @@ import (
 	"math"
 	"os"
 	"path/filepath"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -221,6 +222,27 @@ func TestTeacherOfAnotherSize(t *testing.T) {
 	}
 }
 
+// With teacher.size a teacher is what it would be with that size in its config.json.
+func TestTeacherSize(t *testing.T) {
+	byKey, err := open(t, "teacher.size=40")
+	if err != nil {
+		t.Fatal(err)
+	}
+	byFile, err := open(t, editedTeacher(t, `"size": 28`, `"size": 40`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := byKey.Views.Teacher().Config().Size; got != 40 || byKey.StudentConfig.Size != 28 {
+		t.Errorf("the teacher sees %d pixels, the student %d", got, byKey.StudentConfig.Size)
+	}
+	if !reflect.DeepEqual(byKey.Teacher, byFile.Teacher) || !reflect.DeepEqual(byKey.TeacherState, byFile.TeacherState) {
+		t.Error("the two teachers differ")
+	}
+	if _, err := job.LoadWith(example, []string{"teacher.size=8"}); err == nil || !strings.Contains(err.Error(), "28 pixels or more") {
+		t.Errorf("a size of 8: %v", err)
+	}
+}
+
 // TestNormalisationIsNoticed: a network that sees other values than in its training computes nonsense, so the user hears of it.
 func TestNormalisationIsNoticed(t *testing.T) {
 	for name, c := range map[string]struct{ normalize, want string }{
@@ -265,8 +287,8 @@ func TestNormalisationIsNoticed(t *testing.T) {
 	}
 }
 
-// swappedTeacher is the override for a teacher whose classes 1 and 2 have each other's names.
-func swappedTeacher(t *testing.T) string {
+// editedTeacher is the override for a copy of the teacher, with replacements in its config.json.
+func editedTeacher(t *testing.T, oldNew ...string) string {
 	t.Helper()
 	folder := t.TempDir()
 	const teacher = "../../deploy/examples/fashion-teacher"
@@ -275,14 +297,13 @@ func swappedTeacher(t *testing.T) string {
 	}
 	name := filepath.Join(folder, "config.json")
 	data := testfile.Read(t, name)
-	swapped := strings.NewReplacer("Trouser", "Pullover", "Pullover", "Trouser").Replace(string(data))
-	testfile.Write(t, name, []byte(swapped))
+	testfile.Write(t, name, []byte(strings.NewReplacer(oldNew...).Replace(string(data))))
 	return "teacher.model=" + filepath.ToSlash(folder)
 }
 
 // A student's outputs are named after what they learn from, also when the teacher has as many classes as the dataset.
 func TestClassNames(t *testing.T) {
-	model := swappedTeacher(t)
+	model := editedTeacher(t, "Trouser", "Pullover", "Pullover", "Trouser")
 	for terms, want := range map[string]string{
 		"[{name: kl}]": "Pullover",
 		"[{name: prior_mutual_information}, {name: cross_entropy}]": "Trouser",
@@ -299,7 +320,7 @@ func TestClassNames(t *testing.T) {
 
 // Logits that are compared with the teacher's and with labels need one order of classes.
 func TestClassesInAnotherOrder(t *testing.T) {
-	model := swappedTeacher(t)
+	model := editedTeacher(t, "Trouser", "Pullover", "Pullover", "Trouser")
 	for terms, want := range map[string]string{
 		"[{name: kl}, {name: cross_entropy}]":                   `class 1 is "Trouser" in the dataset and "Pullover"`,
 		"[{name: kl}]":                                          "",
