@@ -111,6 +111,12 @@ func TestSeen(t *testing.T) {
 			t.Error("a picture is held out that the student knows")
 		}
 	}
+	for split, want := range map[string]bool{w.Test: false, dataset.SplitTrain: true} {
+		second.result.Warnings = nil
+		if err := second.tellSeen(t.Context(), "--teacher", w.Start, split); err != nil || (len(second.result.Warnings) > 0) != want {
+			t.Errorf("with %s held out: warnings %q, error %v", split, second.result.Warnings, err)
+		}
+	}
 }
 
 // sums are those of a packed dataset's images.

@@ -2,6 +2,7 @@ package newjob
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -33,6 +34,9 @@ func (m *maker) make(ctx context.Context, name string) error {
 		return err
 	}
 	if err := m.pack(ctx, &w); err != nil {
+		return err
+	}
+	if err := errors.Join(m.tellSeen(ctx, "--teacher", w.Teacher, w.Test), m.tellSeen(ctx, "--start-from", w.Start, w.Test)); err != nil {
 		return err
 	}
 	r, err := recipe.Choose(w)

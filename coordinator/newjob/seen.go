@@ -3,14 +3,17 @@ package newjob
 import (
 	"context"
 	"errors"
+	"path/filepath"
+	"slices"
 
+	"pupil/coordinator/recipe"
 	"pupil/coordinator/wire"
 	"pupil/storage"
 	"pupil/storage/dataset"
 	"pupil/storage/location"
 )
 
-// seen finds the images that a student to start from was trained on, and the students before it: to hold them out would give an accuracy that is too
+// seen finds the images that a student was trained on, and the students before it: to hold them out would give an accuracy that is too
 // good. What a run's folder does not tell is not known.
 func (m *maker) seen(ctx context.Context, student string) (map[string]bool, error) {
 	const longest = 1000 // students that were started from each other; a loop ends
@@ -20,13 +23,9 @@ func (m *maker) seen(ctx context.Context, student string) (map[string]bool, erro
 		if record == nil || err != nil {
 			return sums, err
 		}
-		var trained *dataset.Dataset
-		b, err := location.Open(ctx, record.Spec.Dataset.Train)
-		if err == nil {
-			trained, err = dataset.Open(ctx, b)
-		}
+		trained, err := openDataset(ctx, record.Spec.Dataset.Train)
 		if err != nil {
-			m.warn("the pictures of %s are not in %s any more: some may be held out that the student knows", record.Job, location.Redact(record.Spec.Dataset.Train))
+			m.warn("the pictures of %s are not in %s any more: some may be held out that it has learned", record.Job, location.Redact(record.Spec.Dataset.Train))
 			return sums, ctx.Err()
 		}
 		of, err := trained.Known(ctx)
@@ -39,6 +38,42 @@ func (m *maker) seen(ctx context.Context, student string) (map[string]bool, erro
 		student = record.Spec.Student.Init
 	}
 	return sums, nil
+}
+
+// tellSeen warns of held-out pictures that a trained network, which may be nil, has learned.
+func (m *maker) tellSeen(ctx context.Context, flag string, model *recipe.Model, test string) error {
+	if model == nil || test == "" {
+		return nil
+	}
+	seen, err := m.seen(ctx, model.Location)
+	if len(seen) == 0 || err != nil {
+		return err
+	}
+	url, err := location.FromPath(filepath.Join(m.work, test))
+	if err != nil {
+		return err
+	}
+	held, err := openDataset(ctx, url)
+	if err != nil {
+		return err
+	}
+	sums, err := held.Sums(ctx)
+	if err != nil {
+		return err
+	}
+	if known := slices.DeleteFunc(sums, func(sum string) bool { return !seen[sum] }); len(known) > 0 {
+		m.warn("the network of %s was trained on %d of the %d held-out pictures, so accuracies will look better than they are; "+
+			"put new pictures into a folder test beside train", flag, len(known), held.Count())
+	}
+	return nil
+}
+
+func openDataset(ctx context.Context, url string) (*dataset.Dataset, error) {
+	b, err := location.Open(ctx, url)
+	if err != nil {
+		return nil, err
+	}
+	return dataset.Open(ctx, b)
 }
 
 // recordOf is that of the run in whose folder a student lies; nil: it lies in none.

@@ -8,9 +8,12 @@ import (
 	"pupil/storage/dataset"
 )
 
-// warn tells something that the user may want to look into.
+// warn tells something that the user may want to look into, once.
 func (m *maker) warn(format string, args ...any) {
 	text := fmt.Sprintf(format, args...)
+	if slices.Contains(m.result.Warnings, text) {
+		return
+	}
 	m.result.Warnings = append(m.result.Warnings, text)
 	m.Notice("warning: " + text)
 }
