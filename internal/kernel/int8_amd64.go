@@ -115,7 +115,7 @@ func (p *packedInt8) convolve(g Conv, x []float32, w *PackedInt8, e follow, y []
 	}
 	t, whole, scales := &ws.int8, grow(&ws.whole, len(x)/p.dot.numbers()), grow(&ws.scales, g.N)
 	t.round = roundInt8{filters: w, x: x, whole: whole, scales: scales}
-	ws.divide(&t.round, g.N, len(x)*elementwise)
+	t.round.run(ws)
 	if e.shift == nil {
 		e.shift = ws.zero(len(w.scales))
 	}
@@ -134,47 +134,6 @@ func (p *packedInt8) convolve(g Conv, x []float32, w *PackedInt8, e follow, y []
 	*t = int8Tasks{}
 }
 
-// roundInt8 is the task of rounding images.
-type roundInt8 struct {
-	filters          *PackedInt8
-	x, whole, scales []float32
-}
-
-func (r *roundInt8) part(i int, ws *Workspace) {
-	images := len(r.scales)
-	from, to := share(images, 1, i, ws.abreast)
-	in, out := len(r.x)/images, len(r.whole)/images
-	for n := from; n < to; n++ {
-		r.scales[n] = r.image(r.x[n*in:][:in], r.whole[n*out:][:out])
-	}
-}
-
-func (r *roundInt8) image(x, whole []float32) (scale float32) {
-	p := &r.filters.packed
-	if p.dot == foursAVX512 {
-		factor, scale := levels(largestBitsAVX512(x), r.filters.levels())
-		toInt8AVX512(numbersIn[uint8](whole), x, factor, uint32(p.offset))
-		return scale
-	}
-	factor, scale := levels(largestBitsAVX2(x), r.filters.levels())
-	n := len(x) &^ 15
-	if p.dot == pairsAVX2 {
-		toInt16AVX2(numbersIn[int16](whole), x[:n], factor)
-		toWhole(numbersIn[int16](whole)[n:], x[n:], factor, 0)
-	} else {
-		toInt8AVX2(numbersIn[uint8](whole), x[:n], factor, p.offset)
-		toWhole(numbersIn[uint8](whole)[n:], x[n:], factor, p.offset)
-	}
-	return scale
-}
-
-// toWhole writes x * factor, rounded to even, plus an offset.
-func toWhole[T uint8 | int16](dst []T, x []float32, factor float32, offset T) {
-	for i, v := range x {
-		dst[i] = T(int32(nearest(v, factor))) + offset
-	}
-}
-
 // productInt8 is a product of whole numbers, whose left matrix has several of them in each value.
 type productInt8 struct {
 	product
@@ -188,16 +147,13 @@ func (ws *Workspace) multiplyInt8(p *productInt8) {
 	depth := len(p.taps) * p.depth
 	const pair = 2 * tileRows
 	rows, wide := max(p.blockRows()/pair, 1)*pair, p.wide()
-	if room := cap(ws.places); room > 0 {
-		rows = min(rows, max(p.images*p.rows*p.cols/(ahead*(room+1))/pair, 4)*pair)
-	}
-	p.group, p.count = p.blocking(rows)
+	p.cut(rows, pair, ws)
 	for p.first = 0; p.first < p.columns; p.first += wide {
 		p.n = min(wide, p.columns-p.first)
 		p.panels = p.filters.packed.panels[p.first*depth:]
 		ws.calls++
 		p.call = ws.calls
-		ws.do(p, p.blocks(), p.images*p.rows*p.cols*depth*p.n)
+		ws.do(p, p.parts(), p.images*p.rows*p.cols*depth*p.n)
 	}
 }
 
@@ -228,9 +184,9 @@ func (p *productInt8) part(i int, ws *Workspace) {
 		multiply, tiles, step = multiplyInt8AVX512, pairs, maxPanels*tileCols
 	}
 	depth, at := len(p.taps)*p.depth, p.out+image*p.outImage+p.first
-	for j := 0; j < p.n; j += step {
-		k, ahead := p.first+j, fetchable(nextPanels(p.panels, depth, j+step, min(j+2*step, p.n)), waste)
+	for j, to := p.slice(i); j < to; j += step {
+		k, ahead := p.first+j, fetchable(nextPanels(p.panels, depth, j+step, min(j+2*step, to)), waste)
 		multiply(tiles, len(p.taps), p.depth, p.x[image*p.inImage:], zero, ws.offsets, p.panels[j*depth:], packed.start[k:],
-			factors, p.filters.scales[k:], p.e.shift[k:], from(p.e.old, at+j), p.y[at+j:], waste, ws.outputs, min(step, p.n-j), uint8(p.e.act), ahead)
+			factors, p.filters.scales[k:], p.e.shift[k:], from(p.e.old, at+j), p.y[at+j:], waste, ws.outputs, min(step, to-j), uint8(p.e.act), ahead)
 	}
 }

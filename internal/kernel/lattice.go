@@ -74,10 +74,9 @@ func (l *lattice) multiply(x []float32, w right, cols int, e follow, y []float32
 	if e.sums != nil {
 		rows = max(min(rows, e.rows)/tileRows, 1) * tileRows
 	}
-	if room := cap(ws.places); room > 0 && e.sums == nil { // a few blocks for each goroutine
-		rows = min(rows, max(l.images*l.rows*l.cols/(ahead*(room+1))/tileRows, 8)*tileRows)
-	}
-	group, count := l.blocking(rows)
+	p := &ws.product
+	*p = product{lattice: *l, e: e, x: x, y: y, columns: cols}
+	p.cut(rows, tileRows, ws)
 	for first := 0; first < cols; first += wide {
 		n := min(wide, cols-first)
 		panels := w.panels
@@ -88,67 +87,11 @@ func (l *lattice) multiply(x []float32, w right, cols int, e follow, y []float32
 			panels = panels[first*depth:]
 		}
 		ws.calls++
-		ws.product = product{
-			lattice: *l, e: e, x: x, panels: panels, y: y, columns: cols, first: first, n: n, group: group, count: count,
-			call: ws.calls,
-		}
-		ws.do(&ws.product, ws.product.blocks(), l.images*l.rows*l.cols*depth*n)
+		p.panels, p.first, p.n, p.call = panels, first, n, ws.calls
+		ws.do(p, p.parts(), l.images*l.rows*l.cols*depth*n)
 	}
 	ws.product = product{}
 }
-
-// product is the lattice's rows, in blocks, times some packed columns of the right matrix.
-type product struct {
-	lattice
-	e                 follow
-	x, panels, y      []float32
-	columns, first, n int // columns of the right matrix: all, and those that are packed
-	group, count      int // images of a group, and rows of a block
-	call              int // tells its tables from those of others
-}
-
-func (p *product) groups() int { return (p.images + p.group - 1) / p.group }
-
-func (p *product) blocks() int {
-	return p.groups() * ((p.group*p.rows*p.cols + p.count - 1) / p.count)
-}
-
-// block is the i-th: its first image and its rows.
-func (p *product) block(i int) (image int, b block) {
-	image, b.from = i%p.groups()*p.group, i/p.groups()*p.count
-	b.images = min(p.group, p.images-image)
-	b.count = min(p.count, b.images*p.rows*p.cols-b.from)
-	return image, b
-}
-
-func (p *product) part(i int, ws *Workspace) {
-	image, b := p.block(i)
-	if key := (tabled{p.call, b}); ws.tabled != key {
-		p.borderTable(b, ws)
-		ws.tabled = key
-	}
-	input := p.x[image*p.inImage:]
-	if p.e.in != nil {
-		input = p.e.in.block(input[:b.images*p.inImage], ws)
-	}
-	if p.plain(p.columns) {
-		next := min(image+ws.abreast*p.group, p.images)
-		last := min(next+p.group, p.images)
-		ws.ahead[0], ws.ahead[1] = p.x[next*p.inImage:last*p.inImage], p.y[next*p.outImage:last*p.outImage]
-	}
-	p.pass(b, p.first, p.n, input, p.panels, p.e, p.y, p.out+image*p.outImage, ws)
-	ws.ahead = [4][]float32{}
-}
-
-// then adds the block to the sums that follow.
-func (p *product) then(i int, _ []float32, s some) {
-	if p.e.sums != nil {
-		image, b := p.block(i)
-		p.e.sums.add(image*p.rows*p.cols+b.from, b.count, s)
-	}
-}
-
-func (p *product) width() int { return p.columns }
 
 // plain tells whether the left matrix and a product of cols columns lie in memory row by row without gaps.
 func (l *lattice) plain(cols int) bool {

@@ -22,7 +22,7 @@ type sequel interface {
 	// then follows on part i, on one after the other, with some of the channels; any goroutine may do it. kept is what the
 	// part left in ws.keep, if it did.
 	then(i int, kept []float32, s some)
-	// width is how many channels there are.
+	// width is how many channels there are; 0: this time nothing follows.
 	width() int
 }
 
@@ -56,6 +56,7 @@ func (ws *Workspace) Dismiss() {
 type helper struct {
 	Workspace
 	here atomic.Bool
+	seat int // from 1 on; the caller has 0
 }
 
 // helping is how many others are there.
@@ -97,7 +98,7 @@ func (ws *Workspace) hire() {
 		}
 	}
 	if free == nil {
-		free = new(helper)
+		free = &helper{seat: 1 + len(ws.helpers)}
 		ws.helpers = append(ws.helpers, free)
 	}
 	free.here.Store(true)
@@ -138,7 +139,7 @@ func (h *helper) help(posted *atomic.Pointer[sharedTask], places chan struct{}) 
 			if e.last {
 				break
 			}
-			e.work(&h.Workspace)
+			e.work(h.seat, &h.Workspace)
 			done, idle = e, looking{}
 		}
 		<-places // who waits has it now
@@ -158,8 +159,8 @@ type sharedTask struct {
 	last    bool   // there is no task, and nobody is needed any more
 	parts   int
 	abreast int
-	keep    [][]float32 // of parts that have no sequel yet, in turn
-	taken   atomic.Int64
+	keep    [][]float32            // of parts that have no sequel yet, in turn
+	queues  []queue                // one for each goroutine; with sequels one for all
 	failure atomic.Pointer[string] // of the first panic
 
 	finished atomic.Int64  // parts without sequels
@@ -169,6 +170,12 @@ type sharedTask struct {
 	mu       sync.Mutex
 	progress sync.Cond
 	sleeping atomic.Int64 // goroutines that wait for progress
+}
+
+// queue counts the parts that were taken of a range of neighbouring ones.
+type queue struct {
+	taken atomic.Int64
+	_     [56]byte // the rest of a line of the cache
 }
 
 // chain is the sequels for a share of the channels.
@@ -194,6 +201,9 @@ const ahead = 3
 
 func (ws *Workspace) together(t task, parts, abreast int) {
 	s, _ := t.(sequel)
+	if s != nil && s.width() == 0 {
+		s = nil
+	}
 	if len(ws.kept) < ahead*abreast {
 		ws.kept = append(ws.kept, make([][]float32, ahead*abreast-len(ws.kept))...)
 	}
@@ -208,14 +218,15 @@ func (ws *Workspace) together(t task, parts, abreast int) {
 		}
 		return
 	}
-	e := &sharedTask{task: t, sequel: s, parts: parts, abreast: abreast, keep: ws.kept[:ahead*abreast]}
+	e := &sharedTask{task: t, sequel: s, parts: parts, abreast: abreast, keep: ws.kept[:ahead*abreast], queues: make([]queue, abreast)}
 	e.progress.L = &e.mu
 	if s != nil {
+		e.queues = e.queues[:1]
 		e.computed = make([]atomic.Bool, parts)
 		e.chains = make([]chain, max(min(abreast/2, s.width()/lineWidth), 1))
 	}
 	ws.posted.Store(e)
-	e.work(ws)
+	e.work(0, ws)
 	e.await(parts)
 	if f := e.failure.Load(); f != nil {
 		ws.Dismiss()
@@ -226,20 +237,28 @@ func (ws *Workspace) together(t task, parts, abreast int) {
 // keep is memory for n values that part i leaves for its sequel.
 func (ws *Workspace) keep(i, n int) []float32 { return grow(&ws.keeping[i%len(ws.keeping)], n) }
 
-// work takes parts until there are no more. A panic ends the task for all, and becomes the caller's.
-func (e *sharedTask) work(ws *Workspace) {
+// work takes parts until there are no more: first those of its seat, whose pixels it has had in the layer before and still has in its cache,
+// then it steals. A panic ends the task for all, and becomes the caller's.
+func (e *sharedTask) work(seat int, ws *Workspace) {
 	defer func() {
 		if r := recover(); r != nil {
 			failure := fmt.Sprintf("%v, in a shared part:\n%s", r, debug.Stack())
 			e.failure.CompareAndSwap(nil, &failure)
-			e.taken.Store(int64(e.parts))
 			e.wake()
 		}
 	}()
 	ws.abreast, ws.keeping = e.abreast, e.keep
-	for {
-		i := int(e.taken.Add(1)) - 1
-		if i >= e.parts {
+	for k := range e.queues {
+		e.drain((seat+k)%len(e.queues), ws)
+	}
+}
+
+// drain does the parts that are left in a queue.
+func (e *sharedTask) drain(queue int, ws *Workspace) {
+	from, to := share(e.parts, 1, queue, len(e.queues))
+	for e.failure.Load() == nil {
+		i := from + int(e.queues[queue].taken.Add(1)) - 1
+		if i >= to {
 			return
 		}
 		if e.sequel == nil {

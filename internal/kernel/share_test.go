@@ -26,6 +26,9 @@ func TestShare(t *testing.T) {
 			{N: 7, H: 32, W: 30, C: 40, K: 40, R: 3, S: 3, Stride: 1, Pad: 1},
 			{N: 6, H: 33, W: 31, C: 56, K: 56, R: 3, S: 3, Stride: 2, Pad: 1},
 			{N: 3, H: 28, W: 28, C: 72, K: 72, R: 5, S: 5, Stride: 1, Pad: 2},
+			{N: 1, H: 7, W: 7, C: 260, K: 1030, R: 1, S: 1, Stride: 1},
+			{N: 1, H: 45, W: 45, C: 68, K: 24, R: 1, S: 1, Stride: 1},
+			{N: 1, H: 7, W: 7, C: 96, K: 104, R: 3, S: 3, Stride: 1, Pad: 1},
 		} {
 			for _, depthwise := range []bool{false, true} {
 				if depthwise && g.C != g.K {
@@ -100,6 +103,9 @@ func layerResults(g kernel.Conv, depthwise bool, next func() float64, ws *kernel
 		kernel.ConvBackwardData(g, dy, w, out("dx alone", len(x)), ws)
 		e := kernel.Epilogue{Shift: draw(g.K), Residual: dy, Act: kernel.ReLU}
 		kernel.ConvForwardPacked(g, x, kernel.PackConv(g, w), e, out("frozen", len(y)), ws)
+		if g.Int8() {
+			kernel.ConvForwardInt8(g, x, kernel.PackInt8(g, w, true), e, out("int8", len(y)), ws)
+		}
 		if g.Winograd() {
 			kernel.ConvForwardPacked(g, x, kernel.PackWinograd(g, w), e, out("Winograd", len(y)), ws)
 		}

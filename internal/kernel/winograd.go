@@ -187,10 +187,16 @@ func (w winograd) run(x, panels []float32, e follow, y []float32, ws *Workspace)
 		e.shift = ws.zero(w.K)
 	}
 	tiles := w.N * w.tile
-	goroutines := 1 + ws.call((tiles-1)/tileRows, tiles*w.reads*w.reads*w.C*w.K)
-	blocks := w.cut(goroutines)
-	ws.winograd = winogradTask{winograd: w, x: x, panels: panels, e: e, y: y}
-	ws.together(&ws.winograd, blocks, goroutines)
+	t, work := &ws.winograd, tiles*w.reads*w.reads*w.C*w.K
+	*t = winogradTask{winograd: w, x: x, panels: panels, e: e, y: y}
+	if w.C*w.K > 4*tiles*(w.C+w.K) && t.cut(1) == 1 { // reading the filters takes longest: goroutines divide them
+		t.in, t.out = t.inputs(0, tiles, ws)
+		ws.divide((*winogradPoints)(t), len(w.points), work)
+		t.outputs(0, tiles, t.out, ws)
+	} else {
+		goroutines := 1 + ws.call((tiles-1)/tileRows, work)
+		ws.together(t, t.cut(goroutines), goroutines)
+	}
 	ws.winograd = winogradTask{}
 }
 
@@ -199,19 +205,38 @@ type winogradTask struct {
 	winograd
 	x, panels, y []float32
 	e            follow
+	in, out      []float32 // of winogradPoints
 }
 
 func (w *winogradTask) part(i int, ws *Workspace) {
 	from := i * w.block
 	count := min(w.block, w.N*w.tile-from)
-	in, out := grow(&ws.transformed, w.reads*w.reads*w.inStep), grow(&ws.products, len(w.points)*w.outStep)
+	in, out := w.inputs(from, count, ws)
+	w.multiply(count, 0, len(w.points), in, w.panels, out, ws)
+	w.outputs(from, count, out, ws)
+}
+
+// inputs transforms some tiles, and makes room for their products.
+func (w *winogradTask) inputs(from, count int, ws *Workspace) (in, out []float32) {
+	in = grow(&ws.transformed, w.reads*w.reads*w.inStep)
 	for t := range count {
 		w.input(from+t, w.x, in[t*w.C:], ws)
 	}
-	w.multiply(count, in, w.panels, out, ws)
+	return in, grow(&ws.products, len(w.points)*w.outStep)
+}
+
+func (w *winogradTask) outputs(from, count int, out []float32, ws *Workspace) {
 	for t := range count {
 		w.output(from+t, out[t*w.K:], w.e, w.y, ws)
 	}
+}
+
+// winogradPoints is the products of a single block, by points.
+type winogradPoints winogradTask
+
+func (w *winogradPoints) part(i int, ws *Workspace) {
+	from, to := share(len(w.points), 1, i, ws.abreast)
+	w.multiply(w.N*w.tile, from, to, w.in, w.panels, w.out, ws)
 }
 
 // place splits the number of a tile into its image and its first output pixel.
@@ -253,7 +278,8 @@ func (w *winograd) pixels(i, j int, offsets []int) []int {
 }
 
 // multiply computes, for each point, the product of its tiles with its filters, of which the next are fetched meanwhile.
-func (w *winograd) multiply(count int, in, panels, out []float32, ws *Workspace) {
+// multiply computes the points from..to of count tiles.
+func (w *winograd) multiply(count, from, to int, in, panels, out []float32, ws *Workspace) {
 	tiles := (count + tileRows - 1) / tileRows
 	outputs := grow(&ws.outputs, tiles*tileRows)
 	for t := range outputs {
@@ -264,7 +290,8 @@ func (w *winograd) multiply(count int, in, panels, out []float32, ws *Workspace)
 	zero := ws.zero(max(w.C, w.K, maxPanels*tileCols))
 	one, step := PackedLen(w.C, w.K), productPanels()*tileCols
 	var rows, cols int
-	for i, p := range w.points {
+	for i := from; i < to; i++ {
+		p := w.points[i]
 		taps := p.rows * p.cols
 		if p.rows != rows || p.cols != cols {
 			rows, cols = p.rows, p.cols
