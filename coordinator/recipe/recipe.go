@@ -128,9 +128,12 @@ func (r *Recipe) Fit(step, teacher float64) (enough bool) {
 	perEpoch := math.Max(1, math.Floor(float64(r.wish.Pictures.Train)/float64(r.batch())))
 	budget := training * 60 * r.wish.Minutes / perEpoch // seconds of a step, times epochs
 	epochs := budget / step
+	views := float64(leastViews)
 	if r.wish.Teacher != nil && epochs > views {
-		epochs = views + (budget-views*step)/(step*(1-teacher))
-		r.file.set("views.repeat", views, "the teacher sees so many views of a picture; after these epochs its answers are known, which is faster")
+		round := step * (teacher + uses*(1-teacher)) // of a view, with all its uses
+		views = max(views, math.Floor(min(budget/round, math.Ceil(most/uses))))
+		epochs = min(uses*views, views+(budget-views*step)/(step*(1-teacher)))
+		r.file.set("views.repeat", int(views), "the teacher sees so many views of a picture; after these epochs its answers are known, which is faster")
 	}
 	epochs = math.Min(most, epochs)
 	if epochs >= 3 {
@@ -146,8 +149,11 @@ func (r *Recipe) Fit(step, teacher float64) (enough bool) {
 	return epochs >= r.net.least
 }
 
-// views are those that a teacher sees of each picture.
-const views = 10
+// The student sees the teacher's views, and learns them by heart if they come back often (docs/loss.md).
+const (
+	leastViews = 10 // of each picture
+	uses       = 3  // of a view, at most
+)
 
 // Faster goes on to the next smaller network, if there is one.
 func (r *Recipe) Faster() bool {

@@ -110,3 +110,29 @@ func TestMachines(t *testing.T) {
 		}
 	}
 }
+
+// However long a job is and however slow its teacher, it keeps to its time and shows no view more than three times.
+func TestViewsComeBackSeldom(t *testing.T) {
+	for _, teacher := range []float64{0.1, 0.5, 0.9, 0.99} {
+		for _, minutes := range []float64{3, 4, 10, 30, 600} {
+			w := wishes["teacher"]
+			w.Name, w.Train, w.Minutes = "t", "train", minutes
+			r, err := recipe.Choose(w)
+			if err != nil {
+				t.Fatal(err)
+			}
+			r.Fit(0.2, teacher)
+			file, err := r.Encode()
+			if err != nil {
+				t.Fatal(err)
+			}
+			s, err := job.Decode(file, "job.yaml", nil)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if took := r.Summary().Minutes; s.Epochs < 10 || s.Epochs > 3*float64(s.Views.Repeat) || took > minutes {
+				t.Errorf("%g minutes, %g for the teacher: %g epochs with %d views take %.1f", minutes, teacher, s.Epochs, s.Views.Repeat, took)
+			}
+		}
+	}
+}

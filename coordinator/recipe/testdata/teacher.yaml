@@ -13,7 +13,7 @@ student:
   channels: 3 # colour
 batch: 64 # pictures of a step
 lanes: 2 # parts of a step, which workers and threads share
-epochs: 166 # passes over the pictures: about 27 min at 0.2 s a step
+epochs: 141 # passes over the pictures: about 27 min at 0.2 s a step
 views:
   policy: same # the student sees what the teacher sees
   teacher:
@@ -25,7 +25,7 @@ views:
     contrast: 0.4
     saturation: 0.4
     hue: 0.05 # other colours, a little; 0 where the exact colour matters
-  repeat: 10 # the teacher sees so many views of a picture; after these epochs its answers are known, which is faster
+  repeat: 47 # the teacher sees so many views of a picture; after these epochs its answers are known, which is faster
 loss:
   - name: prior_mutual_information # learn the teacher's features
 optimizer:
@@ -33,4 +33,4 @@ optimizer:
   learning_rate: 0.04 # its highest; it rises at first, and falls to the end
   weight_decay: 0.05
 checkpoint:
-  every: 647 # steps; a run that was stopped goes on from there with --resume
+  every: 549 # steps; a run that was stopped goes on from there with --resume
