@@ -121,6 +121,11 @@ func networkFields() []Field {
 			Path: "student.init", Type: TypeLocation, Default: `""`,
 			Meaning: "Weights to start from, as in teacher.model; empty is random.",
 		},
+		{
+			Path: "student.identity_init", Type: TypeBoolean, Default: "false",
+			Meaning: "Random weights begin so that residual blocks and depthwise filters pass their input on, instead of as in torchvision. " +
+				"MobileNets then [learn much faster](loss.md#a-mobilenet-from-random-weights). The weights of init replace them.",
+		},
 	}
 }
 
@@ -145,7 +150,7 @@ func viewsFields() []Field {
 		{
 			Path: "views.repeat", Type: TypeInteger, Unit: "epochs", Default: "0", Bounds: closed(0, 1<<20), Only: taught,
 			Meaning: "After so many epochs the teacher's views come back. What it makes of them is kept on the workers' disks, so it " +
-				"computes little after that. 0: never. With policy same the student's come back, too. Not with mix.",
+				"computes little after that. 0: never. With policy same the student's come back, too, which [costs accuracy](loss.md#views) if they do so often. Not with mix.",
 		},
 	}
 }

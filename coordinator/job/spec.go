@@ -55,6 +55,8 @@ type Student struct {
 	Size         int     `yaml:"size" json:"size"`                 // input height and width in pixels
 	Channels     int     `yaml:"channels" json:"channels"`         // 1 or 3
 	Init         string  `yaml:"init" json:"init"`                 // URL of a folder with model.safetensors; "": random
+
+	IdentityInit bool `yaml:"identity_init" json:"identity_init,omitempty"` // random weights begin close to the identity
 }
 
 // Views are the two augmentations of one image. Without a teacher only the student's is used, whatever the policy.

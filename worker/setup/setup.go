@@ -304,11 +304,14 @@ func (j *Job) State(ctx context.Context) (*train.State, error) {
 var formats = map[string]allreduce.Format{job.WireInt32: allreduce.Fixed32, job.WireInt16: allreduce.Fixed16}
 
 func (j *Job) initialise(ctx context.Context, s *nn.State) error {
+	draw := j.Student.Init
+	if j.Spec.Student.IdentityInit {
+		draw = j.Student.InitIdentity
+	}
+	draw(s, j.Spec.Seed) // also for what the weights to start from do not have
 	if j.Spec.Student.Init == "" {
-		j.Student.Init(s, j.Spec.Seed)
 		return nil
 	}
-	j.Student.Init(s, j.Spec.Seed) // for what the weights do not have
 	normalize, notes, err := model.Start(ctx, j.Spec.Student.Init, j.Student, s, weights.Options{})
 	if err != nil {
 		return fmt.Errorf("student.init: %w", err)

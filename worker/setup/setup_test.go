@@ -222,6 +222,23 @@ func TestTeacherOfAnotherSize(t *testing.T) {
 	}
 }
 
+// student.identity_init chooses the first weights.
+func TestIdentityInit(t *testing.T) {
+	j, err := open(t, "student.identity_init=true", "student.init=")
+	if err != nil {
+		t.Fatal(err)
+	}
+	got, err := j.State(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	want := j.Student.NewState()
+	j.Student.InitIdentity(want, j.Spec.Seed)
+	if !slices.Equal(got.Model.Params, want.Params) {
+		t.Error("the weights are not those of InitIdentity")
+	}
+}
+
 // With teacher.size a teacher is what it would be with that size in its config.json.
 func TestTeacherSize(t *testing.T) {
 	byKey, err := open(t, "teacher.size=40")

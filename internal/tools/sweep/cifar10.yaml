@@ -17,6 +17,9 @@ settings:
   mutual_information_10: { loss.0.weight: 10 }
   kl_pooled_10: { loss.0: { name: kl, features: pooled, weight: 30 } }
 
+  # A quarter of the learning rate, with the same decay in a step.
+  slower: { optimizer.learning_rate: 0.01, optimizer.weight_decay: 0.2 }
+
   # Views.
   nested: { views.policy: nested, views.student: { shift: 0.0625, flip: 0 } }
   independent: { views.policy: independent, views.student: { shift: 0.125, flip: 0.5 } }
@@ -24,3 +27,9 @@ settings:
 
   # The teacher computes in whole numbers, and in the first three epochs only.
   fast_teacher: { teacher.int8: true, views.repeat: 3 }
+
+  # A MobileNet: each setting adds a change to the one before it.
+  mobilenet: { student.architecture: mobilenet_v2_cifar, loss.0.weight: 10 }
+  mobilenet_slower: { student.architecture: mobilenet_v2_cifar, loss.0.weight: 10, optimizer.learning_rate: 0.01, optimizer.weight_decay: 0.2 }
+  mobilenet_identity:
+    { student.architecture: mobilenet_v2_cifar, loss.0.weight: 10, optimizer.learning_rate: 0.01, optimizer.weight_decay: 0.2, student.identity_init: true }

@@ -33,6 +33,7 @@ func next(f Figures, v *wire.Verdict) []string {
 		add(f.Taught && v.Compared["teacher"] == worse && s.Loss[i].Weight < heavy, "Let the teacher count for more than the labels: --set loss.%d.weight=%d", i, heavy)
 		add(f.Taught && v.Compared["teacher"] == better, "Try a job without this teacher: it knows less than the student, and may hold it back.")
 	}
+	add(slowStart(s.Student) && *c.Accuracy < learnt, "Let the MobileNet begin with weights from which it learns faster: --set student.identity_init=true")
 	switch v.State {
 	case wire.StateFailed:
 		offer(wire.ActionTrain, true, "Train longer: %s", longer(s))
@@ -55,6 +56,11 @@ func next(f Figures, v *wire.Verdict) []string {
 	}
 	add(c.Margin > 0.05, "Hold out more pictures (dataset.test): with %d the accuracy is only good to %d points.", c.Images, Points(c.Margin))
 	return out
+}
+
+// slowStart says whether the student is a MobileNetV2 with torchvision's random weights.
+func slowStart(s job.Student) bool {
+	return strings.HasPrefix(s.Architecture, "mobilenet_v2") && s.Init == "" && !s.IdentityInit
 }
 
 // besideLabels is the number of the term of mutual information in a job that also learns from labels, or -1.

@@ -185,3 +185,16 @@ func TestAdviceOnTeacher(t *testing.T) {
 		}
 	}
 }
+
+func TestAdviceOnFirstWeights(t *testing.T) {
+	for overrides, want := range map[string]bool{"": true, "student.identity_init=true": false, "student.init=b": false, "student.architecture=plain8": false} {
+		s, err := job.Decode([]byte("name: a\ndataset: {train: a}\nepochs: 10\n"), "job.yaml", strings.Fields(overrides))
+		if err != nil {
+			t.Fatal(err)
+		}
+		next := verdict.Of(verdict.Figures{Spec: s, Classifier: wire.Classifier{Images: 500, Accuracy: share(0.6), Guessing: share(0.1)}}).Next
+		if strings.Contains(strings.Join(next, "\n"), "identity_init") != want {
+			t.Errorf("%q: %q", overrides, next)
+		}
+	}
+}
