@@ -97,14 +97,7 @@ func TestMachines(t *testing.T) {
 			t.Fatal(err)
 		}
 		r.Fit(0.18, 0)
-		file, err := r.Encode()
-		if err != nil {
-			t.Fatal(err)
-		}
-		s, err := job.Decode(file, "job.yaml", nil)
-		if err != nil {
-			t.Fatal(err)
-		}
+		s := jobOf(t, r)
 		if s.Lanes != c.lanes || int(s.Epochs) != c.epochs {
 			t.Errorf("%d machines of %d threads: %d lanes, %g epochs; want %d and %d", c.workers, c.threads, s.Lanes, s.Epochs, c.lanes, c.epochs)
 		}
@@ -122,17 +115,23 @@ func TestViewsComeBackSeldom(t *testing.T) {
 				t.Fatal(err)
 			}
 			r.Fit(0.2, teacher)
-			file, err := r.Encode()
-			if err != nil {
-				t.Fatal(err)
-			}
-			s, err := job.Decode(file, "job.yaml", nil)
-			if err != nil {
-				t.Fatal(err)
-			}
+			s := jobOf(t, r)
 			if took := r.Summary().Minutes; s.Epochs < 10 || s.Epochs > 3*float64(s.Views.Repeat) || took > minutes {
 				t.Errorf("%g minutes, %g for the teacher: %g epochs with %d views take %.1f", minutes, teacher, s.Epochs, s.Views.Repeat, took)
 			}
 		}
 	}
+}
+
+func jobOf(t *testing.T, r *recipe.Recipe) *job.Spec {
+	t.Helper()
+	file, err := r.Encode()
+	if err != nil {
+		t.Fatal(err)
+	}
+	s, err := job.Decode(file, "job.yaml", nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return s
 }
