@@ -30,32 +30,6 @@ func DepthwiseForward(g Conv, x, w, y []float32, ws *Workspace) {
 	d.run(x, w, y, nil, ws)
 }
 
-// DepthwiseForwardThen is DepthwiseForward followed by y = act(y + shift), with shift [C] or nil, before y
-// leaves the nearest cache.
-func DepthwiseForwardThen(g Conv, x, w, shift []float32, act Activation, y []float32, ws *Workspace) {
-	const function = "DepthwiseForwardThen"
-	g.checkDepthwise(function, "x", "w", "y", x, w, y)
-	Epilogue{Shift: shift, Act: act}.check(function, g.C, 0)
-	if g.tiled(x, w, shift, act, y, ws) {
-		return
-	}
-	d := g.depthwise()
-	if shift == nil && act == Identity {
-		d.run(x, w, y, nil, ws)
-		return
-	}
-	strips := grow(&ws.strips, (g.C+stripWidth-1)/stripWidth)
-	clear(strips)
-	for c := range g.C {
-		s, i := of(strips, c)
-		s.scale[i] = 1
-		if shift != nil {
-			s.shift[i] = shift[c]
-		}
-	}
-	maps{depthwise: d, x: x, w: w, y: y, strips: strips, act: act}.run(ws)
-}
-
 func (g Conv) depthwise() depthwise {
 	oh, ow := g.Out()
 	return depthwise{
@@ -194,64 +168,54 @@ func (a axis) split(n int, ws *Workspace) []run {
 
 // run computes y from x, and gathers s, which may be nil, over its pixels.
 func (d *depthwise) run(x, w, y []float32, s sums, ws *Workspace) {
-	maps{depthwise: *d, x: x, w: w, y: y, sums: s}.run(ws)
+	ws.maps = maps{depthwise: *d, x: x, w: w, y: y, sums: s}
+	ws.do(&ws.maps, d.images, d.images*d.outRows*d.outCols*d.channels*d.rows.taps*d.cols.taps)
+	ws.maps = maps{}
+}
+
+// row computes a row y of the output, which has these runs, from a span of the rows of x.
+func (d *depthwise) row(runs []run, in, tap, taps int, x, w, y []float32) {
+	c := d.channels
+	yStep, xStep := d.cols.classes()*c, d.cols.inStep()*c
+	wRow, wCol := d.rows.tapStep()*d.filterCols*c, d.cols.tapStep()*c
+	for _, r := range runs {
+		dst := y[r.out*c:]
+		if taps <= 0 || r.taps == 0 {
+			for i := range r.count {
+				clear(dst[i*yStep:][:c])
+			}
+			continue
+		}
+		for a := 0; a < taps; a += maxTaps {
+			for b := 0; b < r.taps; b += maxTaps {
+				depthwiseRun(min(maxTaps, taps-a), min(maxTaps, r.taps-b), c, r.count,
+					x, ((in+a)*d.inCols+r.in+b)*c, d.inCols*c, xStep,
+					w, (tap*d.filterCols+r.tap)*c+a*wRow+b*wCol, wRow, wCol, dst, yStep, a+b > 0)
+			}
+		}
+	}
 }
 
 // maps is a depthwise convolution, image by image.
 type maps struct {
 	depthwise
 	x, w, y []float32
-	sums    sums    // over the pixels of y; nil: none
-	strips  []strip // what is applied to y, with the activation; nil: nothing
-	act     Activation
-}
-
-func (m maps) run(ws *Workspace) {
-	ws.maps = m
-	ws.do(&ws.maps, m.images, m.images*m.outRows*m.outCols*m.channels*m.rows.taps*m.cols.taps)
-	ws.maps = maps{}
+	sums    sums // over the pixels of y; nil: none
 }
 
 // part computes image n of y.
 func (m *maps) part(n int, ws *Workspace) {
-	c, x, w, y := m.channels, m.x, m.w, m.y
-	runs := m.cols.split(m.outCols, ws)
-	yStep, xStep := m.cols.classes()*c, m.cols.inStep()*c
-	wRow, wCol := m.rows.tapStep()*m.filterCols*c, m.cols.tapStep()*c
-	image, done := x[n*m.inRows*m.inCols*c:][:m.inRows*m.inCols*c], 0
+	c, runs := m.channels, m.cols.split(m.outCols, ws)
+	image, done := m.x[n*m.inRows*m.inCols*c:][:m.inRows*m.inCols*c], 0
 	for o := range m.outRows {
 		in, tap, taps := m.rows.span(o)
 		var src []float32
 		src, done = m.ready(image, done, in+taps, ws)
-		row := y[(n*m.outRows+o)*m.outCols*c:][:m.outCols*c]
-		for _, r := range runs {
-			dst := row[r.out*c:]
-			if taps <= 0 || r.taps == 0 {
-				for i := range r.count {
-					clear(dst[i*yStep:][:c])
-				}
-				continue
-			}
-			for a := 0; a < taps; a += maxTaps {
-				for b := 0; b < r.taps; b += maxTaps {
-					depthwiseRun(min(maxTaps, taps-a), min(maxTaps, r.taps-b), c, r.count,
-						src, ((in+a)*m.inCols+r.in+b)*c, m.inCols*c, xStep,
-						w, (tap*m.filterCols+r.tap)*c+a*wRow+b*wCol, wRow, wCol, dst, yStep, a+b > 0)
-				}
-			}
+		pixel := (n*m.outRows + o) * m.outCols
+		m.row(runs, in, tap, taps, src, m.w, m.y[pixel*c:][:m.outCols*c])
+		if m.sums != nil && ws.abreast == 1 { // while the row is in the nearest cache
+			m.sums.upTo(pixel+m.outCols, all)
 		}
-		m.row((n*m.outRows+o)*m.outCols, ws.abreast == 1)
-	}
-}
-
-// row follows on a row of an image, which begins with a pixel, while it is in the nearest cache.
-func (m *maps) row(pixel int, alone bool) {
-	if m.strips != nil {
-		row := m.y[pixel*m.channels:][:m.outCols*m.channels]
-		normApply(m.outCols, m.channels, m.channels, row, m.strips, m.act, row)
-	}
-	if m.sums != nil && alone {
-		m.sums.upTo(pixel+m.outCols, all)
 	}
 }
 

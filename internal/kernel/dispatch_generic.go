@@ -13,10 +13,15 @@ func implementations() []string { return []string{generic} }
 // productPanels is how many panels of the right matrix multiplyRows and multiplyColumns are given at most.
 func productPanels() int { return 1 }
 
-// depthwiseTiles need assembly.
-type depthwiseTiles struct{}
+// Tiles of depthwise convolutions and products of a single row need assembly.
 
-func (Conv) tiled(_, _, _ []float32, _ Activation, _ []float32, _ *Workspace) bool { return false }
+func (*frozenDepthwise) tiled() bool { return false }
+
+func (*frozenDepthwise) tiles(_, _, _ int, _, _ []float32) {}
+
+func (*lattice) lastRow(_ block, _, _ int, _, _ []float32, _ follow, _ []float32, _ int, _ *Workspace) int {
+	return 0
+}
 
 func sparseRow(row []element, x []float32, ld int, y []float32) { sparseRowGeneric(row, x, ld, y) }
 

@@ -428,3 +428,8 @@ func doubleChromaAVX2(out []uint8, near []uint8, far []uint8)
 //
 //go:noescape
 func fromYCbCrAVX2(dst []uint8, luma []uint8, cb []uint8, cr []uint8)
+
+// multiplyRowAVX2 is multiplyRows of one row x, which is not empty, and four whole panels.
+//
+//go:noescape
+func multiplyRowAVX2(x []float32, panels []float32, shift []float32, old []float32, y []float32, act uint8)

@@ -75044,3 +75044,249 @@ DATA table39<>+20(SB)/4, $0x0001c5a2
 DATA table39<>+24(SB)/4, $0x0001c5a2
 DATA table39<>+28(SB)/4, $0x0001c5a2
 GLOBL table39<>(SB), RODATA|NOPTR, $32
+
+// func multiplyRowAVX2(x []float32, panels []float32, shift []float32, old []float32, y []float32, act uint8)
+// Requires: AVX, FMA3
+TEXT ·multiplyRowAVX2(SB), NOSPLIT, $0-121
+	MOVQ    shift_base+48(FP), AX
+	VMOVUPS (AX), Y0
+	VMOVUPS 32(AX), Y1
+	VMOVUPS 64(AX), Y2
+	VMOVUPS 96(AX), Y3
+	VMOVUPS 128(AX), Y4
+	VMOVUPS 160(AX), Y5
+	VMOVUPS 192(AX), Y6
+	VMOVUPS 224(AX), Y7
+	MOVQ    x_base+0(FP), AX
+	MOVQ    x_len+8(FP), CX
+	IMUL3Q  $0x00000040, CX, DX
+	MOVQ    panels_base+24(FP), BX
+	LEAQ    (BX)(DX*1), SI
+	LEAQ    (SI)(DX*1), DI
+	LEAQ    (DI)(DX*1), DX
+
+depth:
+	VBROADCASTSS (AX), Y8
+	VFMADD231PS  (BX), Y8, Y0
+	VFMADD231PS  32(BX), Y8, Y1
+	VFMADD231PS  (SI), Y8, Y2
+	VFMADD231PS  32(SI), Y8, Y3
+	VFMADD231PS  (DI), Y8, Y4
+	VFMADD231PS  32(DI), Y8, Y5
+	VFMADD231PS  (DX), Y8, Y6
+	VFMADD231PS  32(DX), Y8, Y7
+	ADDQ         $0x00000040, BX
+	ADDQ         $0x00000040, SI
+	ADDQ         $0x00000040, DI
+	ADDQ         $0x00000040, DX
+	ADDQ         $0x00000004, AX
+	DECQ         CX
+	JNZ          depth
+	MOVQ         old_base+72(FP), AX
+	TESTQ        AX, AX
+	JZ           added
+	VADDPS       (AX), Y0, Y0
+	VADDPS       32(AX), Y1, Y1
+	VADDPS       64(AX), Y2, Y2
+	VADDPS       96(AX), Y3, Y3
+	VADDPS       128(AX), Y4, Y4
+	VADDPS       160(AX), Y5, Y5
+	VADDPS       192(AX), Y6, Y6
+	VADDPS       224(AX), Y7, Y7
+
+added:
+	MOVB    act+120(FP), AL
+	MOVBLZX AL, AX
+	TESTL   AX, AX
+	JZ      row_activated
+	CMPL    AX, $0x00000001
+	JNE     row_act2
+	VXORPS  Y8, Y8, Y8
+	VMAXPS  Y0, Y8, Y0
+	VMAXPS  Y1, Y8, Y1
+	VMAXPS  Y2, Y8, Y2
+	VMAXPS  Y3, Y8, Y3
+	VMAXPS  Y4, Y8, Y4
+	VMAXPS  Y5, Y8, Y5
+	VMAXPS  Y6, Y8, Y6
+	VMAXPS  Y7, Y8, Y7
+	JMP     row_activated
+
+row_act2:
+	CMPL         AX, $0x00000002
+	JNE          row_act3
+	VXORPS       Y8, Y8, Y8
+	VBROADCASTSS constant0<>+0(SB), Y9
+	VMAXPS       Y0, Y8, Y0
+	VMINPS       Y0, Y9, Y0
+	VMAXPS       Y1, Y8, Y1
+	VMINPS       Y1, Y9, Y1
+	VMAXPS       Y2, Y8, Y2
+	VMINPS       Y2, Y9, Y2
+	VMAXPS       Y3, Y8, Y3
+	VMINPS       Y3, Y9, Y3
+	VMAXPS       Y4, Y8, Y4
+	VMINPS       Y4, Y9, Y4
+	VMAXPS       Y5, Y8, Y5
+	VMINPS       Y5, Y9, Y5
+	VMAXPS       Y6, Y8, Y6
+	VMINPS       Y6, Y9, Y6
+	VMAXPS       Y7, Y8, Y7
+	VMINPS       Y7, Y9, Y7
+	JMP          row_activated
+
+row_act3:
+	CMPL         AX, $0x00000003
+	JNE          row_act4
+	VBROADCASTSS constant1<>+0(SB), Y8
+	VADDPS       Y8, Y0, Y8
+	VXORPS       Y9, Y9, Y9
+	VMAXPS       Y8, Y9, Y8
+	VBROADCASTSS constant0<>+0(SB), Y9
+	VMINPS       Y8, Y9, Y8
+	VMULPS       Y8, Y0, Y8
+	VBROADCASTSS constant2<>+0(SB), Y0
+	VMULPS       Y0, Y8, Y0
+	VBROADCASTSS constant1<>+0(SB), Y8
+	VADDPS       Y8, Y1, Y8
+	VXORPS       Y9, Y9, Y9
+	VMAXPS       Y8, Y9, Y8
+	VBROADCASTSS constant0<>+0(SB), Y9
+	VMINPS       Y8, Y9, Y8
+	VMULPS       Y8, Y1, Y8
+	VBROADCASTSS constant2<>+0(SB), Y1
+	VMULPS       Y1, Y8, Y1
+	VBROADCASTSS constant1<>+0(SB), Y8
+	VADDPS       Y8, Y2, Y8
+	VXORPS       Y9, Y9, Y9
+	VMAXPS       Y8, Y9, Y8
+	VBROADCASTSS constant0<>+0(SB), Y9
+	VMINPS       Y8, Y9, Y8
+	VMULPS       Y8, Y2, Y8
+	VBROADCASTSS constant2<>+0(SB), Y2
+	VMULPS       Y2, Y8, Y2
+	VBROADCASTSS constant1<>+0(SB), Y8
+	VADDPS       Y8, Y3, Y8
+	VXORPS       Y9, Y9, Y9
+	VMAXPS       Y8, Y9, Y8
+	VBROADCASTSS constant0<>+0(SB), Y9
+	VMINPS       Y8, Y9, Y8
+	VMULPS       Y8, Y3, Y8
+	VBROADCASTSS constant2<>+0(SB), Y3
+	VMULPS       Y3, Y8, Y3
+	VBROADCASTSS constant1<>+0(SB), Y8
+	VADDPS       Y8, Y4, Y8
+	VXORPS       Y9, Y9, Y9
+	VMAXPS       Y8, Y9, Y8
+	VBROADCASTSS constant0<>+0(SB), Y9
+	VMINPS       Y8, Y9, Y8
+	VMULPS       Y8, Y4, Y8
+	VBROADCASTSS constant2<>+0(SB), Y4
+	VMULPS       Y4, Y8, Y4
+	VBROADCASTSS constant1<>+0(SB), Y8
+	VADDPS       Y8, Y5, Y8
+	VXORPS       Y9, Y9, Y9
+	VMAXPS       Y8, Y9, Y8
+	VBROADCASTSS constant0<>+0(SB), Y9
+	VMINPS       Y8, Y9, Y8
+	VMULPS       Y8, Y5, Y8
+	VBROADCASTSS constant2<>+0(SB), Y5
+	VMULPS       Y5, Y8, Y5
+	VBROADCASTSS constant1<>+0(SB), Y8
+	VADDPS       Y8, Y6, Y8
+	VXORPS       Y9, Y9, Y9
+	VMAXPS       Y8, Y9, Y8
+	VBROADCASTSS constant0<>+0(SB), Y9
+	VMINPS       Y8, Y9, Y8
+	VMULPS       Y8, Y6, Y8
+	VBROADCASTSS constant2<>+0(SB), Y6
+	VMULPS       Y6, Y8, Y6
+	VBROADCASTSS constant1<>+0(SB), Y8
+	VADDPS       Y8, Y7, Y8
+	VXORPS       Y9, Y9, Y9
+	VMAXPS       Y8, Y9, Y8
+	VBROADCASTSS constant0<>+0(SB), Y9
+	VMINPS       Y8, Y9, Y8
+	VMULPS       Y8, Y7, Y8
+	VBROADCASTSS constant2<>+0(SB), Y7
+	VMULPS       Y7, Y8, Y7
+	JMP          row_activated
+
+row_act4:
+	VBROADCASTSS constant1<>+0(SB), Y8
+	VADDPS       Y8, Y0, Y0
+	VXORPS       Y8, Y8, Y8
+	VMAXPS       Y0, Y8, Y0
+	VBROADCASTSS constant0<>+0(SB), Y8
+	VMINPS       Y0, Y8, Y0
+	VBROADCASTSS constant2<>+0(SB), Y8
+	VMULPS       Y8, Y0, Y0
+	VBROADCASTSS constant1<>+0(SB), Y8
+	VADDPS       Y8, Y1, Y1
+	VXORPS       Y8, Y8, Y8
+	VMAXPS       Y1, Y8, Y1
+	VBROADCASTSS constant0<>+0(SB), Y8
+	VMINPS       Y1, Y8, Y1
+	VBROADCASTSS constant2<>+0(SB), Y8
+	VMULPS       Y8, Y1, Y1
+	VBROADCASTSS constant1<>+0(SB), Y8
+	VADDPS       Y8, Y2, Y2
+	VXORPS       Y8, Y8, Y8
+	VMAXPS       Y2, Y8, Y2
+	VBROADCASTSS constant0<>+0(SB), Y8
+	VMINPS       Y2, Y8, Y2
+	VBROADCASTSS constant2<>+0(SB), Y8
+	VMULPS       Y8, Y2, Y2
+	VBROADCASTSS constant1<>+0(SB), Y8
+	VADDPS       Y8, Y3, Y3
+	VXORPS       Y8, Y8, Y8
+	VMAXPS       Y3, Y8, Y3
+	VBROADCASTSS constant0<>+0(SB), Y8
+	VMINPS       Y3, Y8, Y3
+	VBROADCASTSS constant2<>+0(SB), Y8
+	VMULPS       Y8, Y3, Y3
+	VBROADCASTSS constant1<>+0(SB), Y8
+	VADDPS       Y8, Y4, Y4
+	VXORPS       Y8, Y8, Y8
+	VMAXPS       Y4, Y8, Y4
+	VBROADCASTSS constant0<>+0(SB), Y8
+	VMINPS       Y4, Y8, Y4
+	VBROADCASTSS constant2<>+0(SB), Y8
+	VMULPS       Y8, Y4, Y4
+	VBROADCASTSS constant1<>+0(SB), Y8
+	VADDPS       Y8, Y5, Y5
+	VXORPS       Y8, Y8, Y8
+	VMAXPS       Y5, Y8, Y5
+	VBROADCASTSS constant0<>+0(SB), Y8
+	VMINPS       Y5, Y8, Y5
+	VBROADCASTSS constant2<>+0(SB), Y8
+	VMULPS       Y8, Y5, Y5
+	VBROADCASTSS constant1<>+0(SB), Y8
+	VADDPS       Y8, Y6, Y6
+	VXORPS       Y8, Y8, Y8
+	VMAXPS       Y6, Y8, Y6
+	VBROADCASTSS constant0<>+0(SB), Y8
+	VMINPS       Y6, Y8, Y6
+	VBROADCASTSS constant2<>+0(SB), Y8
+	VMULPS       Y8, Y6, Y6
+	VBROADCASTSS constant1<>+0(SB), Y8
+	VADDPS       Y8, Y7, Y7
+	VXORPS       Y8, Y8, Y8
+	VMAXPS       Y7, Y8, Y7
+	VBROADCASTSS constant0<>+0(SB), Y8
+	VMINPS       Y7, Y8, Y7
+	VBROADCASTSS constant2<>+0(SB), Y8
+	VMULPS       Y8, Y7, Y7
+
+row_activated:
+	MOVQ    y_base+96(FP), AX
+	VMOVUPS Y0, (AX)
+	VMOVUPS Y1, 32(AX)
+	VMOVUPS Y2, 64(AX)
+	VMOVUPS Y3, 96(AX)
+	VMOVUPS Y4, 128(AX)
+	VMOVUPS Y5, 160(AX)
+	VMOVUPS Y6, 192(AX)
+	VMOVUPS Y7, 224(AX)
+	VZEROUPPER
+	RET

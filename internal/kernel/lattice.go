@@ -74,6 +74,9 @@ func (l *lattice) multiply(x []float32, w right, cols int, e follow, y []float32
 	if e.sums != nil {
 		rows = max(min(rows, e.rows)/tileRows, 1) * tileRows
 	}
+	if w.panels != nil && e.sums == nil && l.pixels() <= rows { // no column is read twice
+		wide = cols
+	}
 	p := &ws.product
 	*p = product{lattice: *l, e: e, x: x, y: y, columns: cols}
 	p.cut(rows, tileRows, ws)
@@ -88,10 +91,16 @@ func (l *lattice) multiply(x []float32, w right, cols int, e follow, y []float32
 		}
 		ws.calls++
 		p.panels, p.first, p.n, p.call = panels, first, n, ws.calls
-		ws.do(p, p.parts(), l.images*l.rows*l.cols*depth*n)
+		ws.do(p, p.parts(), l.work(n))
 	}
 	ws.product = product{}
 }
+
+// pixels are the rows of the left matrix.
+func (l *lattice) pixels() int { return l.images * l.rows * l.cols }
+
+// work is how many multiplications take as long as a product with some columns. Fewer rows than a tile has wait for the right matrix.
+func (l *lattice) work(cols int) int { return max(l.pixels(), tileRows) * len(l.taps) * l.depth * cols }
 
 // plain tells whether the left matrix and a product of cols columns lie in memory row by row without gaps.
 func (l *lattice) plain(cols int) bool {
@@ -116,7 +125,12 @@ func (l *lattice) pass(
 	tiles, depth := (b.count+tileRows-1)/tileRows, len(l.taps)*l.depth
 	zero, waste := ws.zero(max(l.depth, maxPanels*tileCols)), ws.waste()
 	step := productPanels() * tileCols
+	done := l.lastRow(b, first, n, x, panels, e, y, y0, ws)
 	for j := 0; j < n; j += step {
+		tiles := tiles
+		if j < done {
+			tiles--
+		}
 		shift, old, at := zero, []float32(nil), y0+first+j
 		if e.shift != nil {
 			shift = e.shift[first+j:]

@@ -98,6 +98,29 @@ func TestGemmPacked(t *testing.T) {
 	})
 }
 
+// TestLastRow holds that a row has the same bits alone in its tile as among others.
+func TestLastRow(t *testing.T) {
+	each(t, func(t *testing.T) {
+		const m, k = 18, 700
+		var ws kernel.Workspace
+		ws.Share(make(chan struct{}, 2))
+		defer ws.Dismiss()
+		for _, n := range []int{64, 127, 530} {
+			arena, next := newArena(t), normal(35, uint64(n))
+			a, b := input[float32](arena, m*k, next), kernel.Pack(k, n, input[float32](arena, k*n, next), n)
+			for _, e := range epilogues(arena, m, n, n, next) {
+				want := make([]float32, m*n)
+				kernel.GemmPacked(m, a, k, b, e.Epilogue, want, n, &ws)
+				for _, rows := range []int{1, 7, 13} {
+					c := output[float32](arena, rows*n)
+					kernel.GemmPacked(rows, a, k, b, e.Epilogue, c, n, &ws)
+					same(t, fmt.Sprintf("%d rows of %d columns", rows, n), c, want[:rows*n])
+				}
+			}
+		}
+	})
+}
+
 func TestConvForwardPacked(t *testing.T) {
 	each(t, func(t *testing.T) {
 		var ws kernel.Workspace

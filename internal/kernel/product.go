@@ -16,10 +16,10 @@ func (p *product) groups() int { return (p.images + p.group - 1) / p.group }
 // cut chooses blocks of at most so many rows, a multiple of unit, and gives each goroutine as many. Where the right matrix is larger than the
 // other two, as in the last layers for a single image, goroutines divide its columns instead.
 func (p *product) cut(rows, unit int, ws *Workspace) {
-	m, k, n := p.images*p.rows*p.cols, len(p.taps)*p.depth, p.columns
+	m, k, n := p.pixels(), len(p.taps)*p.depth, p.columns
 	p.slices = 1
 	if p.e.sums == nil {
-		switch goroutines := 1 + ws.call(m*panelsOf(n), m*k*n); {
+		switch goroutines := 1 + ws.call(m*panelsOf(n), p.work(n)); {
 		case goroutines == 1:
 		case k*n > m*(k+n) && min(n, p.wide()) >= goroutines*sliceCols:
 			p.slices = goroutines

@@ -97,6 +97,7 @@ func layerResults(g kernel.Conv, depthwise bool, next func() float64, ws *kernel
 		kernel.DepthwiseForwardNorm(g, x, &before, w, y, &m, ws)
 		kernel.DepthwiseBackwardWeightsNorm(g, x, &before, dy, out("dw alone", taps), ws)
 		kernel.DepthwiseBackwardData(g, dy, w, out("dx alone", len(x)), ws)
+		kernel.DepthwiseForwardThen(g, x, w, draw(g.C), kernel.ReLU, out("frozen", len(y)), ws)
 	} else {
 		kernel.ConvForwardNorm(g, x, &before, w, y, &m, ws)
 		kernel.ConvBackwardWeightsNorm(g, x, &before, dy, out("dw alone", taps), ws)

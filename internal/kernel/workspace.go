@@ -53,6 +53,7 @@ type Workspace struct {
 	calls   int
 	tabled  tabled // what the tables of offsets and outputs, or the bands, are of
 	in, out band
+	nested  *Workspace
 
 	// Tasks, kept here so that none is allocated.
 	product           product
@@ -60,7 +61,8 @@ type Workspace struct {
 	sparseProduct     sparseProduct
 	winograd          winogradTask
 	winogradGradient  winogradGradient
-	depthwiseTiles    depthwiseTiles
+	depthwiseRows     depthwiseRows
+	bottleneck        bottleneckTask
 	maps              maps
 	mapsGradient      mapsGradient
 	bands             bands
@@ -72,6 +74,14 @@ type Workspace struct {
 	moments           momentsTask
 	division          division
 	int8              int8Tasks
+}
+
+// inner is a workspace for the kernels that a part of a task calls. It is not shared.
+func (ws *Workspace) inner() *Workspace {
+	if ws.nested == nil {
+		ws.nested = new(Workspace)
+	}
+	return ws.nested
 }
 
 // tabled is a block of a call.

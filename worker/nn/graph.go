@@ -135,7 +135,7 @@ func (g *graph) lay(n int) {
 	for _, f := range g.ready {
 		f()
 	}
-	g.memories, g.made, g.ready = nil, nil, nil
+	g.memories, g.ready = nil, nil
 }
 
 // whenReady calls f when there is memory, unless the graph is dry. f may keep memory of its own: bytes is how much.
@@ -182,6 +182,9 @@ func (g *graph) run(images []float32) error {
 		return fmt.Errorf("nn: images: %w", err)
 	}
 	g.next, g.fault = 0, nil
+	if g.frozen != nil {
+		return g.walk()
+	}
 	g.machine.Reset()
 	err := g.machine.RunAll()
 	switch {
@@ -195,8 +198,32 @@ func (g *graph) run(images []float32) error {
 	return nil
 }
 
+// walk executes the operations on the calling goroutine. The machine hands each run to another thread and back, which a training step
+// does not notice, but which costs a single image up to a tenth of its time.
+func (g *graph) walk() error {
+	var values []gorgonia.Value
+	for _, o := range g.made {
+		values = values[:0]
+		for _, child := range o.children {
+			values = append(values, valueOf(child))
+		}
+		if _, err := o.Do(values...); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// valueOf is the output of a node's operation, or what an input was given.
+func valueOf(n symbol) gorgonia.Value {
+	if o, ok := n.Op().(*op); ok {
+		return o.out
+	}
+	return n.Value()
+}
+
 func (g *graph) close() {
-	g.machine, g.expr, g.images, g.values = nil, nil, nil, nil
+	g.machine, g.expr, g.images, g.values, g.made = nil, nil, nil, nil, nil
 }
 
 // dense is a tensor over data, which is not copied.
@@ -218,6 +245,7 @@ func (g *graph) apply(o *op, children ...symbol) (symbol, error) {
 		return nil, fmt.Errorf("nn: %s: gorgonia would leave it out of the backward pass: "+
 			"let it be the first consumer of its input", o)
 	}
+	o.children = slices.Clone(children)
 	o.types = make([]hm.Type, len(children))
 	o.in = make([][]float32, len(children))
 	for i, c := range children {

@@ -8,12 +8,15 @@ import (
 func (g *graph) infer(layers []fused) error {
 	g.values = make([]activation, len(g.net.values))
 	g.values[g.from] = activation{node: g.images}
-	for _, f := range layers {
-		if err := g.inferLayer(f); err != nil {
-			return err
+	var err error
+	for len(layers) > 0 && err == nil {
+		if g.bottleneck(layers) {
+			err, layers = g.frozenBottleneck(layers[0], layers[1], layers[2]), layers[3:]
+		} else {
+			err, layers = g.inferLayer(layers[0]), layers[1:]
 		}
 	}
-	return nil
+	return err
 }
 
 func (g *graph) inferLayer(f fused) error {
@@ -37,6 +40,10 @@ func (g *graph) weights(l *layer) frozenLayer {
 	return g.frozen.layers[l.out]
 }
 
+func (g *graph) epilogue(f fused) kernel.Epilogue {
+	return kernel.Epilogue{Shift: g.weights(f.layer).shift, Act: f.act()}
+}
+
 // frozenConv adds activation(convolution(x) + shift + residual).
 func (g *graph) frozenConv(f fused) error {
 	x, w := g.operand(f.in[0]), g.weights(f.layer)
@@ -51,7 +58,7 @@ func (g *graph) frozenConv(f fused) error {
 	}
 	y, shape := g.output(f.makes(), over), g.shape(f.makes())
 	conv := g.convolution(f.layer)
-	e := kernel.Epilogue{Shift: w.shift, Act: f.act()}
+	e := g.epilogue(f)
 	o := g.newOp("frozen convolution", y, shape...)
 	o.run = func(in [][]float32) error {
 		e := e

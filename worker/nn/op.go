@@ -24,8 +24,9 @@ type op struct {
 	dst   *memory      // of the output; nil for a scalar
 	out   gorgonia.Value
 
-	in  [][]float32 // the children's data; nil for a scalar
-	run func(in [][]float32) error
+	children symbols
+	in       [][]float32 // the children's data; nil for a scalar
+	run      func(in [][]float32) error
 
 	wrt  []bool // children that the output's gradient flows to
 	diff func(inputs symbols, grad symbol) (symbols, error)
@@ -52,7 +53,7 @@ func typeOf(shape tensor.Shape) hm.Type {
 // InferShape returns the shape that was fixed when the operation was made.
 func (o *op) InferShape(...gorgonia.DimSizer) (tensor.Shape, error) { return o.shape, nil }
 
-// Do runs the kernel. It is called on the machine's goroutine, where a panic would end the process: it becomes an
+// Do runs the kernel. It may be called on the machine's goroutine, where a panic would end the process: it becomes an
 // error.
 func (o *op) Do(values ...gorgonia.Value) (_ gorgonia.Value, err error) {
 	defer func() {

@@ -50,6 +50,7 @@ func main() {
 	momentum()
 	pixels()
 	jpeg()
+	multiplyRow()
 	Generate()
 	if err := encodeVNNI(flag.Lookup("out").Value.String()); err != nil {
 		log.Fatal(err)
