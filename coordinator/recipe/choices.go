@@ -36,9 +36,10 @@ func networks(w Wish) []network {
 }
 
 const (
-	small = 48 // pixels: below, networks for ImageNet's pictures see next to nothing
-	least = 28 // pixels: the smallest input of a network
-	many  = 10000
+	small   = 48  // pixels: below, networks for ImageNet's pictures see next to nothing
+	least   = 28  // pixels: the smallest input of a network
+	largest = 512 // and the largest
+	many    = 10000
 )
 
 // write sets all keys but epochs.
@@ -50,10 +51,7 @@ func (r *Recipe) write() {
 		f.set("dataset.test", w.Test, fmt.Sprintf("%d more, which training never sees: accuracies are measured with them", w.Pictures.Held))
 	}
 	if w.Teacher != nil {
-		f.set("teacher.model", w.Teacher.Location, "the trained network to learn from")
-		if w.Int8 {
-			f.set("teacher.int8", true, "computes with whole numbers: its answers change by about 1%, and come faster")
-		}
+		r.writeTeacher()
 	}
 	r.writeStudent()
 	f.set("batch", r.batch(), "pictures of a step")
@@ -76,6 +74,25 @@ func ofClasses(n int) string {
 	}
 	return fmt.Sprintf(" of %d classes", n)
 }
+
+func (r *Recipe) writeTeacher() {
+	w, f := r.wish, &r.file
+	f.set("teacher.model", w.Teacher.Location, "the trained network to learn from")
+	const reduced = 128 // pixels at which a network for ImageNet is nearly as good on small pictures (docs/loss.md)
+	size, why := w.Teacher.Size, "pixels; those that it was trained with suit it best"
+	if general := w.Teacher.Outputs == 0 || w.Teacher.Outputs == 1000; general && !w.answers() && w.Pictures.Side <= reduced && size > reduced {
+		size, why = reduced, fmt.Sprintf("pixels; its own %d would take longer, and show no more of your pictures", size)
+	}
+	if size >= least && size <= largest { // without the key, a bare file of weights would see the student's size
+		f.set("teacher.size", size, why)
+	}
+	if w.Int8 {
+		f.set("teacher.int8", true, "computes with whole numbers: its answers change by about 1%, and come faster")
+	}
+}
+
+// answers tells whether the student learns the teacher's classes, for want of labels. Otherwise it learns its features.
+func (w Wish) answers() bool { return len(w.Pictures.Classes) < 2 && w.Teacher.Outputs > 1 }
 
 func (r *Recipe) writeStudent() {
 	w, f := r.wish, &r.file
@@ -132,7 +149,6 @@ func (r *Recipe) writeViews() {
 
 func (r *Recipe) writeLoss() {
 	w, f := r.wish, &r.file
-	labels := len(w.Pictures.Classes) > 1
 	next := 0
 	term := func(name, why string) string {
 		path := fmt.Sprintf("loss.%d.", next)
@@ -142,7 +158,7 @@ func (r *Recipe) writeLoss() {
 	}
 	switch {
 	case w.Teacher == nil:
-	case !labels && w.Teacher.Outputs > 1:
+	case w.answers():
 		const temperature = 4
 		path := term(job.TermKL, "learn the teacher's answers, the unlikely ones included")
 		f.set(path+"teacher_temperature", temperature, "makes the unlikely answers count")
@@ -151,7 +167,7 @@ func (r *Recipe) writeLoss() {
 	default:
 		term(job.TermPriorMutualInformation, "learn the teacher's features")
 	}
-	if labels {
+	if len(w.Pictures.Classes) > 1 {
 		path := term(job.TermCrossEntropy, "learn from the labels")
 		f.set(path+"label_smoothing", 0.1, "a label may be wrong")
 		if w.Pictures.rare() {

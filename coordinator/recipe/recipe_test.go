@@ -123,6 +123,30 @@ func TestViewsComeBackSeldom(t *testing.T) {
 	}
 }
 
+func TestTeachersSize(t *testing.T) {
+	for name, c := range map[string]struct{ side, classes, size, outputs, want int }{
+		"photographs":            {500, 5, 224, 1000, 224},
+		"small pictures":         {32, 5, 224, 1000, 128},
+		"no classifier":          {128, 0, 224, 0, 128},
+		"its answers are wanted": {32, 0, 224, 1000, 224},
+		"it knows these classes": {32, 5, 224, 5, 224},
+		"a small teacher":        {500, 5, 32, 10, 32},
+		"beyond the key's range": {500, 5, 600, 10, 0},
+	} {
+		r, err := recipe.Choose(recipe.Wish{
+			Name: "t", Train: "train",
+			Pictures: recipe.Pictures{Train: 500, Classes: alike(100, c.classes), Side: c.side, Channels: 3},
+			Teacher:  &recipe.Model{Location: "weights.pth", Size: c.size, Outputs: c.outputs},
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := jobOf(t, r).Teacher.Size; got != c.want {
+			t.Errorf("%s: teacher.size is %d, want %d", name, got, c.want)
+		}
+	}
+}
+
 func jobOf(t *testing.T, r *recipe.Recipe) *job.Spec {
 	t.Helper()
 	file, err := r.Encode()

@@ -5,6 +5,7 @@ dataset:
   train: train # 5000 pictures, without labels
 teacher:
   model: resnet18 # the trained network to learn from
+  size: 224 # pixels; those that it was trained with suit it best
   int8: true # computes with whole numbers: its answers change by about 1%, and come faster
 student:
   architecture: resnet10 # small and fast
