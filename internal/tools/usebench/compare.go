@@ -22,7 +22,7 @@ type program interface {
 }
 
 // cases are what is timed: single images, and batches.
-var cases = [...]struct{ batch, times int }{{1, 10}, {16, 1}}
+var cases = [...]struct{ batch, times int }{{1, 15}, {16, 1}}
 
 // entrant is a program with its times: for each case, the median of each round.
 type entrant struct {
@@ -73,11 +73,15 @@ func compare(ctx context.Context, w io.Writer, m *student.Model, precision expor
 	return nil
 }
 
+// pause comes before each turn. The threads of both peers spin for a while after their work, and would take a core from the next program.
+const pause = 200 * time.Millisecond
+
 func takeTurns(all []*entrant, rounds int) error {
 	for round := range rounds + 1 { // the first warms up
 		for i, c := range cases {
 			for turn := range all {
 				e := all[(turn+round)%len(all)]
+				time.Sleep(pause)
 				seconds, err := e.run(c.batch, c.times)
 				if err != nil {
 					return fmt.Errorf("%s: %w", e.name, err)
