@@ -42,8 +42,9 @@ const (
 	many    = 10000
 )
 
-// write sets all keys but epochs.
+// write begins the file anew, with all that does not depend on the job's length.
 func (r *Recipe) write() {
+	r.file = file{}
 	w, f := r.wish, &r.file
 	f.set("name", w.Name, "")
 	f.set("dataset.train", w.Train, fmt.Sprintf("%d pictures%s", w.Pictures.Train, ofClasses(len(w.Pictures.Classes))))

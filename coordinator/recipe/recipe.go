@@ -128,10 +128,15 @@ func (r *Recipe) Fit(step, teacher float64) (enough bool) {
 	perEpoch := math.Max(1, math.Floor(float64(r.wish.Pictures.Train)/float64(r.batch())))
 	budget := training * 60 * r.wish.Minutes / perEpoch // seconds of a step, times epochs
 	epochs := budget / step
-	views := float64(leastViews)
-	if r.wish.Teacher != nil && epochs > views {
+	views := epochs // in which the teacher computes
+	r.write()
+	switch {
+	case r.wish.Teacher == nil || epochs <= leastViews:
+	case epochs >= patient && r.wish.Start == nil:
+		r.file.set("views.mix", 0.5, "pairs of pictures are blended, so that a long training has new things to ask the teacher")
+	default:
 		round := step * (teacher + uses*(1-teacher)) // of a view, with all its uses
-		views = max(views, math.Floor(min(budget/round, math.Ceil(most/uses))))
+		views = max(leastViews, math.Floor(min(budget/round, math.Ceil(most/uses))))
 		epochs = min(uses*views, views+(budget-views*step)/(step*(1-teacher)))
 		r.file.set("views.repeat", int(views), "the teacher sees so many views of a picture; after these epochs its answers are known, which is faster")
 	}
@@ -153,6 +158,7 @@ func (r *Recipe) Fit(step, teacher float64) (enough bool) {
 const (
 	leastViews = 10 // of each picture
 	uses       = 3  // of a view, at most
+	patient    = 30 // epochs from which mixup gains more than the time that repeated views save
 )
 
 // Faster goes on to the next smaller network, if there is one.

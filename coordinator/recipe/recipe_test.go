@@ -116,9 +116,28 @@ func TestViewsComeBackSeldom(t *testing.T) {
 			}
 			r.Fit(0.2, teacher)
 			s := jobOf(t, r)
-			if took := r.Summary().Minutes; s.Epochs < 10 || s.Epochs > 3*float64(s.Views.Repeat) || took > minutes {
+			if took := r.Summary().Minutes; s.Epochs < 10 || s.Views.Repeat > 0 && s.Epochs > 3*float64(s.Views.Repeat) || took > minutes {
 				t.Errorf("%g minutes, %g for the teacher: %g epochs with %d views take %.1f", minutes, teacher, s.Epochs, s.Views.Repeat, took)
 			}
+		}
+	}
+}
+
+// Views are new in a short job, repeated in a longer one and blended in a long one, whatever was chosen for a speed before.
+func TestViewsByLength(t *testing.T) {
+	w := wishes["teacher"]
+	w.Name, w.Train, w.Minutes = "t", "train", 30
+	r, err := recipe.Choose(w)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, c := range []struct {
+		step, epochs, mix float64
+		repeat            int
+	}{{1, 30, 0, 10}, {0.5, 41, 0.5, 0}, {4, 5, 0, 0}} {
+		r.Fit(c.step, 0.5)
+		if s := jobOf(t, r); s.Epochs != c.epochs || s.Views.Mix != c.mix || s.Views.Repeat != c.repeat {
+			t.Errorf("%g epochs, mix %g, repeat %d; want %+v", s.Epochs, s.Views.Mix, s.Views.Repeat, c)
 		}
 	}
 }

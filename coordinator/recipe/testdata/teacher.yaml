@@ -14,7 +14,7 @@ student:
   channels: 3 # colour
 batch: 64 # pictures of a step
 lanes: 2 # parts of a step, which workers and threads share
-epochs: 141 # passes over the pictures: about 27 min at 0.2 s a step
+epochs: 103 # passes over the pictures: about 27 min at 0.2 s a step
 views:
   policy: same # the student sees what the teacher sees
   teacher:
@@ -26,7 +26,7 @@ views:
     contrast: 0.4
     saturation: 0.4
     hue: 0.05 # other colours, a little; 0 where the exact colour matters
-  repeat: 47 # the teacher sees so many views of a picture; after these epochs its answers are known, which is faster
+  mix: 0.5 # pairs of pictures are blended, so that a long training has new things to ask the teacher
 loss:
   - name: prior_mutual_information # learn the teacher's features
 optimizer:
@@ -34,4 +34,4 @@ optimizer:
   learning_rate: 0.04 # its highest; it rises at first, and falls to the end
   weight_decay: 0.05
 checkpoint:
-  every: 549 # steps; a run that was stopped goes on from there with --resume
+  every: 401 # steps; a run that was stopped goes on from there with --resume

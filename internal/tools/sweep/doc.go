@@ -13,4 +13,5 @@
 //	  kl: {}
 //	  nested: { views.policy: nested }          # keys as for --set
 //	  own_teacher: { teacher.model: "teachers/{seed}" }
+//	  tuned: { student.init: "{teacher}" }      # that of --teacher
 package main

@@ -121,6 +121,7 @@ func (f flags) tasks(ctx context.Context, s *sweep) ([]task, error) {
 	if f.teacher != "" {
 		sets = append(sets, "teacher.model="+f.teacher)
 	}
+	s.teacher = f.teacher
 	tasks, err := s.tasks(only, sets)
 	if err != nil {
 		return nil, err

@@ -4,4 +4,5 @@ seeds: 3
 compare: labels
 settings:
   taught: {}
+  longer: { epochs: 14 } # for the teacher that resnet56.job.yaml makes
   labels: { epochs: 12, teacher: null, views: { student: { shift: 0.0625, flip: 0.5 } }, loss: [{ name: cross_entropy, label_smoothing: 0.1 }] }

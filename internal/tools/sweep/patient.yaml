@@ -1,9 +1,9 @@
-# Which views teach best in a longer training: 2,000 pictures of CIFAR-10, 32 epochs.
+# Which views and which loss teach best in a longer training: 2,000 pictures of CIFAR-10, 32 epochs.
 job: cifar10.job.yaml
 seeds: 3
 folds: 10
 per_class: 200
-compare: same
+compare: mix
 settings:
   same: { epochs: 32 }
   nested: { epochs: 32, views.policy: nested, views.student: { shift: 0.0625, flip: 0 } }
@@ -13,3 +13,15 @@ settings:
   # The teacher sees two views of a picture.
   same_repeated: { epochs: 32, views.repeat: 2 }
   nested_repeated: { epochs: 32, views.repeat: 2, views.policy: nested, views.student: { shift: 0.0625, flip: 0.5 } }
+
+  # What mix has to beat: in its time, a teacher that sees fewer views leaves room for more epochs.
+  same_longer: { epochs: 48, views.repeat: 16 }
+
+  # The mutual information beside its KL term: none of it, and ten times as much. Then both with ten times the KL term.
+  mix_kl_pooled: { epochs: 32, views.mix: 0.5, loss.0: { name: kl, features: pooled, weight: 3 } }
+  mix_information: { epochs: 32, views.mix: 0.5, loss.0.weight: 10, loss.0.start.kl: 0.3 }
+  mix_kl_pooled_10: { epochs: 32, views.mix: 0.5, loss.0: { name: kl, features: pooled, weight: 30 } }
+  mix_10: { epochs: 32, views.mix: 0.5, loss.0.weight: 10 }
+
+  labels: { epochs: 32, teacher: null, views: { student: { shift: 0.0625, flip: 0.5 } }, loss: [{ name: cross_entropy, label_smoothing: 0.1 }] }
+  labels_mix: { epochs: 32, teacher: null, views: { mix: 0.5, student: { shift: 0.0625, flip: 0.5 } }, loss: [{ name: cross_entropy, label_smoothing: 0.1 }] }

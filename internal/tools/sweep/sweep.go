@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -27,6 +28,7 @@ type sweep struct {
 	Settings yaml.Node `yaml:"settings"`
 
 	settings []setting
+	teacher  string // what {teacher} stands for in them
 }
 
 // setting is a name, and what it overrides in the base job.
@@ -154,6 +156,7 @@ func (s *sweep) tasks(only *regexp.Regexp, more []string) ([]task, error) {
 			}
 			t := task{setting: c.name, seed: seed, sets: []string{"seed=" + strconv.Itoa(seed)}}
 			for _, o := range append(append([]string(nil), more...), c.overrides...) {
+				o = strings.ReplaceAll(o, "{teacher}", cmp.Or(s.teacher, "{teacher}"))
 				t.sets = append(t.sets, strings.ReplaceAll(o, "{seed}", strconv.Itoa(seed)))
 			}
 			spec, err := job.LoadWith(s.Job, t.sets)

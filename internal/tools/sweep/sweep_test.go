@@ -67,6 +67,21 @@ func two(t *testing.T) *sweep {
 	return s
 }
 
+func TestStudentStartsFromTheTeacher(t *testing.T) {
+	s, err := open("flowers-long.yaml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.teacher = "s3://models/{seed}"
+	tasks, err := s.tasks(regexp.MustCompile("teacher_tuned"), nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := tasks[1].spec.Student.Init; got != "s3://models/2" {
+		t.Errorf("student.init of the second seed is %s", got)
+	}
+}
+
 func tasksOf(t *testing.T, s *sweep) []task {
 	t.Helper()
 	all, err := s.tasks(regexp.MustCompile(""), nil)
