@@ -356,7 +356,7 @@ func runFields() []Field {
 		},
 		{
 			Path: "evaluate.baselines", Type: TypeBoolean, Default: "true",
-			Meaning: "Measures the teacher and the untrained student, too. false saves the time.",
+			Meaning: "Measures the teacher and the untrained student, too. For the verdict, one that lacks the classes gets a classifier as from worker fit-head, which often beats its linear probe. false saves the time.",
 		},
 		{
 			Path: "evaluate.quick", Type: TypeBoolean, Default: "false",

@@ -20,7 +20,7 @@ func (e *evaluation) conclude(ctx context.Context, m *Model, present *Classifier
 	if c.Own() {
 		w.Source = wire.OwnClassifier
 	}
-	f := verdict.Figures{Spec: e.job.Spec, Taught: e.teacher != nil, Missing: e.missing, Known: e.known}
+	f := verdict.Figures{Spec: e.job.Spec, Taught: e.taught, Missing: e.missing, Known: e.known}
 	test := trained.test.Pick(e.unknown(trained.test))
 	if w.Images = len(test.Labels); w.Images > 0 {
 		guesses := c.Guesses(test)
@@ -30,7 +30,7 @@ func (e *evaluation) conclude(ctx context.Context, m *Model, present *Classifier
 		if n := e.sizes(quickTeacher).test; n > 0 && n < e.test.Count() && r.Probe.Untrained != nil {
 			w.PeerImages = n
 		}
-		w.Untrained, w.Teacher = r.Probe.Untrained, cmp.Or(e.teacher, r.Probe.Teacher)
+		w.Untrained, w.Teacher = e.untrained, e.teacher
 		f.Fitted = r.Probe.Student
 		if e.Run != nil {
 			if err := e.saveThreshold(ctx, m, c, ChooseThreshold(guesses)); err != nil {

@@ -2,6 +2,7 @@ package student
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -103,6 +104,11 @@ func (e *evaluation) baselines(ctx context.Context, r *Report) error {
 			return fmt.Errorf("evaluate the teacher: %w", err)
 		}
 		r.KNN.Teacher, r.Probe.Teacher, e.teacher = &m.knn, &m.probe, m.top
+		if e.taught = m.top != nil; !e.taught {
+			if e.teacher, err = m.withHead(e.Threads); err != nil {
+				return fmt.Errorf("evaluate the teacher: %w", err)
+			}
+		}
 	}
 	start, err := j.State(ctx)
 	if err != nil {
@@ -113,6 +119,9 @@ func (e *evaluation) baselines(ctx context.Context, r *Report) error {
 		return err
 	}
 	untrained, err := e.measure(ctx, student, e.sizes(quickUntrained))
+	if err == nil {
+		e.untrained, err = untrained.withHead(e.Threads)
+	}
 	if err != nil {
 		return fmt.Errorf("evaluate the untrained student: %w", err)
 	}
@@ -131,8 +140,10 @@ type evaluation struct {
 	known   int              // held-out images that are training images, too
 	seen    map[string]bool  // sums of the training images
 	numbers map[string]int   // of the held-out images that are none, by their sums
-	teacher *float64         // accuracy of the teacher's logits
 	fitted  bool             // the classifier beside the student is one that this evaluation has fitted
+
+	teacher, untrained *float64 // accuracies that the student's is compared with
+	taught             bool     // the teacher's is that of its logits
 }
 
 // open finds out which held-out images can be judged.
@@ -259,6 +270,26 @@ func (e *evaluation) measure(ctx context.Context, model *Model, n sizes) (m meas
 		m.top = &share
 	}
 	return m, nil
+}
+
+// withHead is the accuracy of a classifier that is fitted as a student's is. The probe's fixed penalty overfits many features of few images:
+// beside it, even a student that has learned nothing would look better.
+func (m measured) withHead(threads int) (*float64, error) {
+	const enough = 1000 // images to choose the penalty by
+	config, sample := DefaultProbeConfig(), m.training
+	if len(sample.Labels) > enough {
+		sample = sample.Pick(dataset.SpreadLabels(sample.Labels, enough))
+	}
+	v, err := ChoosePenalty(sample, config, threads)
+	if errors.Is(err, errSingles) {
+		return &m.probe, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	config.C = v.C
+	accuracy, err := Probe(m.training, m.test, config, threads)
+	return &accuracy, err
 }
 
 // met are the classes of the held-out images that can be judged.

@@ -92,6 +92,17 @@ func series(first, count int, classes ...string) (pictures []string) {
 func fruitJob(t *testing.T, test bool) (*setup.Job, storage.Bucket) {
 	t.Helper()
 	folder := t.TempDir()
+	pack(t, filepath.Join(folder, "train"), []string{"apple", "banana", "grape", "lime"}, series(0, 8, "apple", "banana", "grape", "lime")...)
+	// The test images have other classes in another order: none is an apple, plums are new, a lime lies among the grapes, and one is
+	// a training image.
+	pack(t, filepath.Join(folder, "test"), []string{"lime", "plum", "grape", "banana"},
+		append(series(100, 6, "lime", "grape", "banana"), "100 plum", "101 plum", "106 grape=lime", "3 lime")...)
+	return jobIn(t, folder, test)
+}
+
+// jobIn is fruitJob for the datasets in a folder.
+func jobIn(t *testing.T, folder string, test bool) (*setup.Job, storage.Bucket) {
+	t.Helper()
 	text := "name: fruit\ndataset: {train: train, test: test}\nstudent: {architecture: resnet10_cifar, width: 0.25, size: 28}\n" +
 		"batch: 16\nlanes: 2\nsteps: 1\n"
 	if !test {
@@ -99,11 +110,6 @@ func fruitJob(t *testing.T, test bool) (*setup.Job, storage.Bucket) {
 	}
 	file := filepath.Join(folder, "job.yaml")
 	testfile.Write(t, file, []byte(text))
-	pack(t, filepath.Join(folder, "train"), []string{"apple", "banana", "grape", "lime"}, series(0, 8, "apple", "banana", "grape", "lime")...)
-	// The test images have other classes in another order: none is an apple, plums are new, a lime lies among the grapes, and one is
-	// a training image.
-	pack(t, filepath.Join(folder, "test"), []string{"lime", "plum", "grape", "banana"},
-		append(series(100, 6, "lime", "grape", "banana"), "100 plum", "101 plum", "106 grape=lime", "3 lime")...)
 	spec, err := job.LoadWith(file, nil)
 	if err != nil {
 		t.Fatal(err)
@@ -166,6 +172,26 @@ func TestEvaluateByName(t *testing.T) {
 	if err != nil || *again.Classifier.Accuracy != *c.Accuracy || *again.Classifier.Training != 1 || again.Classifier.PeerImages != 0 ||
 		*again.Probe.Untrained != *r.Probe.Untrained || again.Verdict.Mistakes != "s3://bucket/run/mistakes.png?region=a" {
 		t.Errorf("again: %+v, %v", again.Classifier, err)
+	}
+}
+
+// A student that has learned nothing is no better than it was, nor than a teacher with the same weights: all three get the same kind of classifier.
+func TestBaselinesAreFair(t *testing.T) {
+	classes, place := []string{"apple", "lime"}, t.TempDir()
+	pack(t, filepath.Join(place, "train"), classes, append(series(0, 20, classes...), series(50, 6, "apple=lime", "lime=apple")...)...) // wrong labels, to overfit
+	pack(t, filepath.Join(place, "test"), classes, series(100, 30, classes...)...)
+	j, folder := jobIn(t, place, true)
+	m, err := student.Load(t.Context(), folder)
+	if err != nil {
+		t.Fatal(err)
+	}
+	j.Teacher, j.TeacherState, j.TeacherConfig = m.Network, m.State, m.Config
+	r, err := student.Evaluate(t.Context(), j, folder, 2)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if c := r.Classifier; *c.Teacher != *c.Accuracy || *c.Untrained != *c.Accuracy || *r.Probe.Teacher >= *c.Accuracy {
+		t.Errorf("student %v, untrained %v, teacher %v, whose probe should be worse: %v", *c.Accuracy, *c.Untrained, *c.Teacher, *r.Probe.Teacher)
 	}
 }
 

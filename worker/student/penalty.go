@@ -25,6 +25,8 @@ const (
 
 var penalties = []float64{1e-5, 1e-4, 1e-3, 1e-2, 1e-1, 1, 10, 100} // C
 
+var errSingles = errors.New("cross-validation: no class has two images")
+
 // ChoosePenalty chooses a probe's C by cross-validation: the one with the lowest cross-entropy, which is a finer measure than the
 // accuracy and keeps the probabilities honest. The others of the configuration stay. Each class needs two images.
 func ChoosePenalty(train Features, c ProbeConfig, threads int) (Validated, error) {
@@ -47,7 +49,7 @@ func ChoosePenalty(train Features, c ProbeConfig, threads int) (Validated, error
 		best = v
 	}
 	if math.IsInf(best.Loss, 1) {
-		return Validated{}, errors.New("cross-validation: no class has two images")
+		return Validated{}, errSingles
 	}
 	return best, nil
 }

@@ -108,10 +108,14 @@ func varied(s *job.Spec) bool {
 // seesTeachers says whether the student has no view of its own.
 func seesTeachers(s *job.Spec) bool { return s.Teacher != nil && s.Views.Policy == job.PolicySame }
 
-// longer is the key that doubles the training.
+// longer are the keys that double the training, and its views where the student would otherwise see each twice as often.
 func longer(s *job.Spec) string {
+	keys := fmt.Sprintf("--set steps=%d", 2*s.Steps)
 	if s.Epochs > 0 {
-		return fmt.Sprintf("--set epochs=%g", 2*s.Epochs)
+		keys = fmt.Sprintf("--set epochs=%g", 2*s.Epochs)
 	}
-	return fmt.Sprintf("--set steps=%d", 2*s.Steps)
+	if seesTeachers(s) && s.Views.Repeat > 0 {
+		keys += fmt.Sprintf(" --set views.repeat=%d", 2*s.Views.Repeat)
+	}
+	return keys
 }

@@ -169,6 +169,7 @@ func TestAdviceOnTeacher(t *testing.T) {
 	}{
 		{0.9, true, "", "--set loss.1.weight=10"},
 		{0.9, true, "loss.1.weight=10", ""},
+		{0.9, true, "views.policy=same views.repeat=4", "--set epochs=20 --set views.repeat=8"},
 		{0.9, false, "", ""},
 		{0.8, true, "", ""},
 		{0.7, true, "", "without this teacher"},
