@@ -5,7 +5,6 @@ folds: 5
 compare: mutual_information
 settings:
   mutual_information: {}
-  kl_pooled: { loss.0: { name: kl, features: pooled, weight: 9 } }
   labels:
     teacher: null
     views: { mix: 0.5, student: { crop: { scale: [0.25, 1], ratio: [0.75, 1.33] }, flip: 0.5, brightness: 0.4, contrast: 0.4, saturation: 0.4, hue: 0.05 } }
