@@ -7,6 +7,5 @@ compare: mix_kl_pooled
 settings:
   mix: { epochs: 64, loss.0.weight: 1 }
   mix_kl_pooled: { epochs: 64, loss.0: { name: kl, features: pooled, weight: 3 } }
-  mix_information: { epochs: 64, loss.0.weight: 10, loss.0.start.kl: 0.3 }
   mix_kl_pooled_10: { epochs: 64, loss.0: { name: kl, features: pooled, weight: 30 } }
   mix_10: { epochs: 64, loss.0.weight: 10 }

@@ -25,3 +25,6 @@ settings:
 
   labels: { epochs: 32, teacher: null, views: { student: { shift: 0.0625, flip: 0.5 } }, loss: [{ name: cross_entropy, label_smoothing: 0.1 }] }
   labels_mix: { epochs: 32, teacher: null, views: { mix: 0.5, student: { shift: 0.0625, flip: 0.5 } }, loss: [{ name: cross_entropy, label_smoothing: 0.1 }] }
+
+  # The weights, averaged over about the last 100 steps.
+  mix_average: { epochs: 32, views.mix: 0.5, average.decay: 0.99 }
