@@ -18,8 +18,9 @@ KUBEVERSION := -X k8s.io/component-base/version.gitVersion=v1.37.2 -X k8s.io/com
 KUBERNETES  := $(CACHE)/kubernetes-v1.37.2-$(shell cksum deploy/check/cluster/go.sum | cut -d ' ' -f 1)
 
 export CGO_ENABLED ?= 0
-# One kind of compiled packages for programs and tests: neither compiles for itself what the other has.
-export GOFLAGS := $(GOFLAGS) -trimpath
+# One kind of compiled packages for programs and tests: neither compiles for itself what the other has. Both are linked without
+# debug information, so the compiler need not make it.
+export GOFLAGS := $(GOFLAGS) -trimpath -gcflags=all=-dwarf=false
 
 .PHONY: help
 help: ## list the targets

@@ -22,7 +22,8 @@ var (
 func (p program) install() (string, error) {
 	folder, err := Cached(p.name+"-"+p.version, []string{p.name}, func(into string) error {
 		cmd := exec.Command("nice", "-n", "10", "go", "install", "-ldflags", "-s -w", p.module+"@"+p.version)
-		cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOBIN="+into, "GOFLAGS=")
+		// With the Makefile's flags, packages that Pupil also uses are compiled already.
+		cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOGC=400", "GOBIN="+into, "GOFLAGS=-trimpath -gcflags=all=-dwarf=false")
 		if out, err := cmd.CombinedOutput(); err != nil {
 			return fmt.Errorf("build %s %s: %w\n%s", p.name, p.version, err, out)
 		}
