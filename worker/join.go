@@ -93,7 +93,7 @@ func (j *joining) run(cmd *cobra.Command) error {
 	if err := c.Validate(); err != nil {
 		return config.Usage(err)
 	}
-	cache, err := j.teacher.open(logger)
+	cache, repeated, err := j.teacher.open(logger)
 	if err != nil {
 		return config.Usage(err)
 	}
@@ -118,8 +118,8 @@ func (j *joining) run(cmd *cobra.Command) error {
 	}
 	defer tracer.Close()
 	t := &carry.Trainer{
-		Threads: c.Threads, Version: c.Version, Worker: c.ID, Record: j.record, TeacherCache: cache, Logger: logger, Metrics: m,
-		Tracing: tracer,
+		Threads: c.Threads, Version: c.Version, Worker: c.ID, Record: j.record, Logger: logger, Metrics: m, Tracing: tracer,
+		TeacherCache: cache, RepeatCache: repeated,
 	}
 	defer t.Close()
 	go c.TLS.Watch(ctx) // of its certificates, until the process ends

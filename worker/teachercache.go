@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"pupil/storage/diskcache"
+	"pupil/worker/teachercache"
 )
 
 // teacherCacheFlags say where a worker keeps what teachers make of their views.
@@ -16,22 +17,22 @@ type teacherCacheFlags struct{ folder, size string }
 
 func (c *teacherCacheFlags) add(f *pflag.FlagSet) {
 	f.StringVar(&c.folder, "teacher-cache", "", "folder that keeps the teacher's outputs for other runs with the same seed, data and views\nof the teacher; several workers may share it\n(default: none; for views.repeat pupil/teacher in the user's cache folder)")
-	f.StringVar(&c.size, "teacher-cache-size", "10GB", "limit of --teacher-cache, as 500MB or 20GB; what was not used for longest goes first")
+	f.StringVar(&c.size, "teacher-cache-size", "10GB", "limit of --teacher-cache, as 500MB or 20GB; outputs of other jobs go first")
 }
 
-// open returns the cache, or nil when none is asked for. A folder that cannot be made is an error.
-func (c *teacherCacheFlags) open(logger *slog.Logger) (*diskcache.Cache, error) {
+// open returns the cache that is asked for, or else only the one for views that come back. A folder that cannot be made is an error.
+func (c *teacherCacheFlags) open(logger *slog.Logger) (all, repeated *diskcache.Cache, _ error) {
 	limit, err := diskcache.ParseSize(c.size)
 	switch {
 	case err != nil:
-		return nil, fmt.Errorf("--teacher-cache-size is %q; give a size as 500MB or 20GB", c.size)
+		return nil, nil, fmt.Errorf("--teacher-cache-size is %q; give a size as 500MB or 20GB", c.size)
 	case c.folder == "":
-		return nil, nil
+		return nil, diskcache.New(teachercache.DefaultFolder(), limit, logger), nil
 	case limit == 0:
-		return nil, errors.New("--teacher-cache-size is 0; leave --teacher-cache out for no cache")
+		return nil, nil, errors.New("--teacher-cache-size is 0; leave --teacher-cache out for no cache")
 	}
 	if err := os.MkdirAll(c.folder, 0o755); err != nil {
-		return nil, fmt.Errorf("--teacher-cache: %w; give a folder that can be written", err)
+		return nil, nil, fmt.Errorf("--teacher-cache: %w; give a folder that can be written", err)
 	}
-	return diskcache.New(c.folder, limit, logger), nil
+	return diskcache.New(c.folder, limit, logger), nil, nil
 }

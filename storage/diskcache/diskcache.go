@@ -21,6 +21,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -43,6 +44,9 @@ type Cache struct {
 	folder string
 	limit  int64 // bytes
 	logger *slog.Logger
+	pinned string // prefix of names, see Pin; "": none
+
+	full atomic.Bool // of pinned pieces, when the folder was last measured
 
 	mu    sync.Mutex
 	added int64 // bytes, since the folder was last measured
@@ -58,6 +62,24 @@ func New(folder string, limit int64, logger *slog.Logger) *Cache {
 	return &Cache{folder: folder, limit: limit, logger: logger}
 }
 
+// Pin returns the same folder for a user that reads the pieces with a prefix in a cycle. They displace other pieces but not each other: once they
+// fill the folder, no more are stored. Otherwise, with too little room, each would go just before it is needed again.
+func (c *Cache) Pin(prefix string) *Cache {
+	return &Cache{folder: c.folder, limit: c.limit, logger: c.logger, pinned: prefix}
+}
+
+// Capacity is how many bytes the folder holds before pieces go. The rest of the limit is for what is added between two measurements.
+func (c *Cache) Capacity() int64 { return c.limit - c.limit/10 }
+
+// DefaultFolder is pupil/name below the user's folder of caches.
+func DefaultFolder(name string) string {
+	base, err := os.UserCacheDir()
+	if err != nil {
+		base = os.TempDir() // a service without a home
+	}
+	return filepath.Join(base, "pupil", name)
+}
+
 // FromEnvironment returns the cache that PUPIL_CACHE_DIR and PUPIL_CACHE_SIZE describe: a folder (default: pupil/blocks below
 // the user's folder of caches) and a size, as 500MB or 20GB (default 10GB); 0 gives nil, no cache.
 func FromEnvironment(getenv func(string) string, logger *slog.Logger) (*Cache, error) {
@@ -68,18 +90,10 @@ func FromEnvironment(getenv func(string) string, logger *slog.Logger) (*Cache, e
 			return nil, fmt.Errorf("PUPIL_CACHE_SIZE: %w", err)
 		}
 	}
-	folder := getenv("PUPIL_CACHE_DIR")
 	if limit == 0 {
 		return nil, nil
 	}
-	if folder == "" {
-		base, err := os.UserCacheDir()
-		if err != nil {
-			base = os.TempDir() // a service without a home
-		}
-		folder = filepath.Join(base, "pupil", "blocks")
-	}
-	return New(folder, limit, logger), nil
+	return New(cmp.Or(getenv("PUPIL_CACHE_DIR"), DefaultFolder("blocks")), limit, logger), nil
 }
 
 // ParseSize reads a size in bytes, as 500MB or 20GB.
@@ -140,14 +154,17 @@ func (c *Cache) store(ctx context.Context, data []byte, write func() error) bool
 	}
 	err := os.MkdirAll(c.folder, 0o755)
 	if err == nil && c.grow(n) {
-		c.shrink(c.limit - c.limit/10 - n)
+		c.shrink(c.Capacity()-n, c.limit)
+	}
+	if c.full.Load() {
+		return false
 	}
 	if err == nil {
 		err = write()
 	}
 	if err != nil {
 		if errors.Is(err, syscall.ENOSPC) {
-			c.shrink(c.limit / 2) // others fill the disk as well: leave it some room
+			c.shrink(c.limit/2, c.limit/2) // others fill the disk as well: leave it some room
 		}
 		c.tell(err)
 	}
@@ -200,8 +217,8 @@ func (c *Cache) tell(err error) {
 }
 
 // shrink removes the pieces that were not used for longest until at most target bytes are left, and what dead processes have
-// left behind. One user does it at a time; others read meanwhile.
-func (c *Cache) shrink(target int64) {
+// left behind. Pinned pieces go last, and down to pinnedTarget only. One user does it at a time; others read meanwhile.
+func (c *Cache) shrink(target, pinnedTarget int64) {
 	lock, err := os.OpenFile(filepath.Join(c.folder, lockName), os.O_CREATE|os.O_RDWR, 0o644)
 	if err != nil {
 		c.tell(err)
@@ -217,7 +234,7 @@ func (c *Cache) shrink(target int64) {
 		c.tell(err)
 		return
 	}
-	var pieces []fs.FileInfo
+	var pieces, pinned []fs.FileInfo
 	total := int64(0)
 	for _, e := range entries {
 		info, err := e.Info()
@@ -225,11 +242,21 @@ func (c *Cache) shrink(target int64) {
 		case err != nil:
 		case strings.HasPrefix(e.Name(), temporary) && time.Since(info.ModTime()) > abandoned:
 			_ = os.Remove(filepath.Join(c.folder, e.Name()))
-		case strings.HasSuffix(e.Name(), suffix):
+		case !strings.HasSuffix(e.Name(), suffix):
+		case c.pinned != "" && strings.HasPrefix(e.Name(), c.pinned):
+			pinned = append(pinned, info)
+			total += system.Taken(info)
+		default:
 			pieces = append(pieces, info)
 			total += system.Taken(info)
 		}
 	}
+	total = c.evict(pinned, c.evict(pieces, total, target), pinnedTarget)
+	c.full.Store(len(pinned) > 0 && total > target)
+}
+
+// evict removes the least recently used of some pieces until the folder's total is at most target, and returns that total.
+func (c *Cache) evict(pieces []fs.FileInfo, total, target int64) int64 {
 	slices.SortFunc(pieces, func(a, b fs.FileInfo) int {
 		return cmp.Or(a.ModTime().Compare(b.ModTime()), cmp.Compare(a.Name(), b.Name()))
 	})
@@ -241,4 +268,5 @@ func (c *Cache) shrink(target int64) {
 			total -= system.Taken(p)
 		}
 	}
+	return total
 }

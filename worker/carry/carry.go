@@ -35,6 +35,7 @@ type Trainer struct {
 	Tracing *tracing.Tracer // of steps; nil: none
 
 	TeacherCache *diskcache.Cache // of teachers' outputs; nil: none
+	RepeatCache  *diskcache.Cache // for jobs with views.repeat where there is no TeacherCache; nil: the default
 
 	opening *opening // of the run that was carried last; nil: none
 }

@@ -1,6 +1,7 @@
 package carry
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -195,7 +196,7 @@ func (t *Trainer) openSource(r *run, a agent.Assignment) (train.Source, error) {
 	if r.cache != nil { // an interface that holds nil is not nil
 		c.TeacherCache = r.cache
 	}
-	images, err := j.ImageCache(t.TeacherCache)
+	images, err := j.ImageCache(cmp.Or(t.TeacherCache, t.RepeatCache))
 	if err != nil {
 		return nil, err
 	}

@@ -2,6 +2,7 @@ package setup
 
 import (
 	"fmt"
+	"math"
 
 	"pupil/internal/kernel"
 	"pupil/internal/version"
@@ -23,6 +24,7 @@ func (j *Job) TeacherCache(disk *diskcache.Cache) (*teachercache.Cache, error) {
 }
 
 // ImageCache returns what keeps the teacher's outputs for views that come back, or nil when they do not. Without a cache it has one of its own.
+// If they do not fit, Notes says so.
 func (j *Job) ImageCache(disk *diskcache.Cache) (*teachercache.Images, error) {
 	if j.Teacher == nil || j.Spec.Views.Repeat == 0 {
 		return nil, nil
@@ -31,7 +33,17 @@ func (j *Job) ImageCache(disk *diskcache.Cache) (*teachercache.Images, error) {
 	if err != nil {
 		return nil, err
 	}
-	return teachercache.NewImages(disk, id, shape)
+	c, err := teachercache.NewImages(disk, id, shape)
+	if err != nil {
+		return nil, err
+	}
+	views := j.Data.Count() * j.Spec.Views.Repeat
+	if need, have := c.Room(views); need > have && j.Steps*j.Spec.Batch > views {
+		const margin = 1.2 // a cache's capacity is less than its limit
+		j.Notes = append(j.Notes, fmt.Sprintf("views.repeat: the teacher's cache has room for %d%% of its outputs, so it computes the others each time; "+
+			"to keep all, give --teacher-cache FOLDER --teacher-cache-size %.0fGB", 100*have/need, math.Ceil(margin*float64(need)/1e9)))
+	}
+	return c, nil
 }
 
 func (j *Job) taught() (teachercache.Identity, teachercache.Shape, error) {

@@ -1,6 +1,7 @@
 package setup_test
 
 import (
+	"strings"
 	"testing"
 
 	"pupil/storage/diskcache"
@@ -67,5 +68,24 @@ func TestTeacherCache(t *testing.T) {
 	}
 	if c, err := supervised.TeacherCache(disk); c != nil || err != nil {
 		t.Errorf("without a teacher: %v, %v", c, err)
+	}
+}
+
+func TestSmallImageCacheIsNoted(t *testing.T) {
+	for _, c := range []struct {
+		limit  int64
+		epochs string
+		noted  bool
+	}{{1e6, "3", true}, {1e9, "3", false}, {1e6, "2", false}} {
+		j, err := open(t, "views.repeat=2", "epochs="+c.epochs)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if _, err := j.ImageCache(diskcache.New(t.TempDir(), c.limit, nil)); err != nil {
+			t.Fatal(err)
+		}
+		if notes := strings.Join(j.Notes, "\n"); strings.Contains(notes, "--teacher-cache-size 1GB") != c.noted {
+			t.Errorf("%+v: %q", c, notes)
+		}
 	}
 }

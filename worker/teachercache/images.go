@@ -9,8 +9,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"math"
-	"os"
-	"path/filepath"
 
 	"pupil/storage/diskcache"
 	"pupil/worker/feed"
@@ -23,6 +21,7 @@ import (
 type Images struct {
 	disk   *diskcache.Cache
 	digest [sha256.Size]byte
+	prefix string // of its pieces' names
 	pooled int
 	values int // of an image: pooled features, and logits
 }
@@ -34,7 +33,7 @@ const (
 	checkBytes    = 8
 )
 
-// NewImages returns the views of an identity in a folder. Without one it is in the user's folder of caches, with diskcache's default size.
+// NewImages returns the views of an identity in a folder. Without one it is in DefaultFolder, with diskcache's default size.
 func NewImages(disk *diskcache.Cache, id Identity, shape Shape) (*Images, error) {
 	id.Batch, id.Lanes, id.Chunk = 0, 0, 0
 	text, err := json.Marshal(id)
@@ -42,19 +41,26 @@ func NewImages(disk *diskcache.Cache, id Identity, shape Shape) (*Images, error)
 		return nil, fmt.Errorf("teacher cache: %w", err)
 	}
 	if disk == nil {
-		base, err := os.UserCacheDir()
-		if err != nil {
-			base = os.TempDir() // a service without a home
-		}
-		disk = diskcache.New(filepath.Join(base, "pupil", "teacher"), diskcache.DefaultSize, nil)
+		disk = diskcache.New(DefaultFolder(), diskcache.DefaultSize, nil)
 	}
-	return &Images{disk: disk, digest: sha256.Sum256(text), pooled: shape.Pooled, values: shape.Pooled + shape.Logits}, nil
+	c := &Images{digest: sha256.Sum256(text), pooled: shape.Pooled, values: shape.Pooled + shape.Logits}
+	c.prefix = "views-" + hex.EncodeToString(c.digest[:16])
+	c.disk = disk.Pin(c.prefix)
+	return c, nil
+}
+
+// DefaultFolder is where views are kept when no folder is named.
+func DefaultFolder() string { return diskcache.DefaultFolder("teacher") }
+
+// Room is how many bytes the outputs of some views need, and how many the folder has.
+func (c *Images) Room(views int) (need, have int64) {
+	return int64(views) * int64(4*c.values+checkBytes), c.disk.Capacity()
 }
 
 // place is where a view's record stands.
 func (c *Images) place(image, epoch int) (piece string, offset int64) {
 	size := 4*c.values + checkBytes
-	return fmt.Sprintf("views-%s-%d-%d", hex.EncodeToString(c.digest[:16]), epoch, image/imagesOfPiece), int64(image % imagesOfPiece * size)
+	return fmt.Sprintf("%s-%d-%d", c.prefix, epoch, image/imagesOfPiece), int64(image % imagesOfPiece * size)
 }
 
 // Load implements feed.ImageCache.

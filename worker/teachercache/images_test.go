@@ -70,3 +70,46 @@ func TestImages(t *testing.T) {
 		}
 	}
 }
+
+// TestSmallCache: with room for half of the outputs, nearly half are found in each later round, also where another job had filled the folder.
+func TestSmallCache(t *testing.T) {
+	const images, epochs, values = 100, 4, 1000 // a view takes about a block of the disk
+	shape, outputs := teachercache.Shape{Images: 1, Pooled: values}, feed.Outputs{Pooled: make([]float32, values)}
+	for name, open := range map[string]func(*diskcache.Cache, teachercache.Identity) (feed.ImageCache, error){
+		"views": func(d *diskcache.Cache, id teachercache.Identity) (feed.ImageCache, error) {
+			return teachercache.NewImages(d, id, shape)
+		},
+		"batches": func(d *diskcache.Cache, id teachercache.Identity) (feed.ImageCache, error) {
+			return teachercache.New(d, id, shape)
+		},
+	} {
+		folder := t.TempDir()
+		round := func(seed uint64, room int64) (found int64) {
+			c, err := open(diskcache.New(folder, room*4096, nil), teachercache.Identity{Seed: seed})
+			if err != nil {
+				t.Fatal(err)
+			}
+			for i := range images * epochs {
+				if _, ok := c.Load(i%images, i/images); ok {
+					found++
+				} else {
+					c.Store(t.Context(), i%images, i/images, outputs)
+				}
+			}
+			return found
+		}
+		const half = images * epochs / 2
+		for seed := range uint64(2) {
+			round(seed, half)
+			for range 2 {
+				if found := round(seed, half); found < half*3/4 || found > half {
+					t.Errorf("%s, job %d: %d found with room for %d", name, seed, found, half)
+				}
+			}
+		}
+		round(1, half/2)
+		if found := round(1, half/2); found > half*6/10 {
+			t.Errorf("%s: %d found after the limit was lowered to %d", name, found, half/2)
+		}
+	}
+}

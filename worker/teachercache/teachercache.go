@@ -52,6 +52,7 @@ type Shape struct {
 type Cache struct {
 	disk   *diskcache.Cache
 	digest [sha256.Size]byte
+	prefix string // of its entries' names
 	shape  Shape
 
 	hits, misses atomic.Int64
@@ -65,14 +66,17 @@ func New(disk *diskcache.Cache, id Identity, shape Shape) (*Cache, error) {
 	if err != nil {
 		return nil, fmt.Errorf("teacher cache: %w", err)
 	}
-	return &Cache{disk: disk, digest: sha256.Sum256(text), shape: shape}, nil
+	c := &Cache{digest: sha256.Sum256(text), shape: shape}
+	c.prefix = "teacher-" + hex.EncodeToString(c.digest[:16])
+	c.disk = disk.Pin(c.prefix)
+	return c, nil
 }
 
 // Counts are the entries that were found, and those that were not, so far.
 func (c *Cache) Counts() (hits, misses int64) { return c.hits.Load(), c.misses.Load() }
 
 func (c *Cache) name(step, lane int) string {
-	return fmt.Sprintf("teacher-%s-%d-%d", hex.EncodeToString(c.digest[:16]), step, lane)
+	return fmt.Sprintf("%s-%d-%d", c.prefix, step, lane)
 }
 
 // Load implements feed.TeacherCache.
