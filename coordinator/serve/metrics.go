@@ -7,6 +7,7 @@ import (
 	"io"
 	"net/http"
 	"slices"
+	"strings"
 
 	"pupil/coordinator/cluster"
 	"pupil/coordinator/raftlog"
@@ -64,8 +65,9 @@ func (s *server) isReady() error {
 
 // ready answers probes. It says nothing that is secret, and asks for no token.
 func (s *server) ready(w http.ResponseWriter, _ *http.Request) {
-	if s.isReady() != nil {
-		http.Error(w, "there is no leader", http.StatusServiceUnavailable)
+	if err := s.isReady(); err != nil {
+		cause, _, _ := strings.Cut(err.Error(), ":") // the details may name files
+		http.Error(w, cause, http.StatusServiceUnavailable)
 		return
 	}
 	_, _ = io.WriteString(w, "ok\n")

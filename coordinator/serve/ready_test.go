@@ -2,6 +2,7 @@ package serve_test
 
 import (
 	"net/http"
+	"regexp"
 	"slices"
 	"testing"
 
@@ -33,7 +34,8 @@ func TestRemovedIsNotReady(t *testing.T) {
 		}
 		heard = d.Leader == "" || len(d.Members) == 2
 	}
-	if answer, text := fetch(t, url+"/readyz", ""); answer.StatusCode != http.StatusServiceUnavailable {
+	cause := regexp.MustCompile("is no member|have no leader")
+	if answer, text := fetch(t, url+"/readyz", ""); answer.StatusCode != http.StatusServiceUnavailable || !cause.MatchString(text) {
 		t.Errorf("%s: %s", answer.Status, text)
 	}
 }

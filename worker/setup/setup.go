@@ -136,6 +136,11 @@ func (j *Job) openTeacher(ctx context.Context) error {
 	for _, note := range m.Notes {
 		j.Notes = append(j.Notes, "teacher.model: "+note)
 	}
+	const imageNetClasses, enough = 1000, 96 // pixels (docs/loss.md)
+	if c := m.Config; t.Size == 0 && c.Outputs == imageNetClasses && c.Size == j.Spec.Student.Size && c.Size < enough {
+		j.Notes = append(j.Notes, fmt.Sprintf("teacher.size: is not given, and the teacher sees %d pixels, like the student; "+
+			"a network trained on ImageNet recognises little in so few, so give 128 or more", c.Size))
+	}
 	return nil
 }
 

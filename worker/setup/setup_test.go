@@ -304,6 +304,29 @@ func TestNormalisationIsNoticed(t *testing.T) {
 	}
 }
 
+// TestFewPixelsAreNoticed: a bare file of weights for ImageNet sees the student's 28 pixels unless the job says otherwise.
+func TestFewPixelsAreNoticed(t *testing.T) {
+	n, err := nn.New(nn.Config{Architecture: "resnet18", Width: 0.125, Outputs: 1000, Size: 224, Channels: 1})
+	if err != nil {
+		t.Fatal(err)
+	}
+	data, err := n.Export(n.NewState()).Encode()
+	if err != nil {
+		t.Fatal(err)
+	}
+	file := filepath.Join(t.TempDir(), "imagenet.safetensors")
+	testfile.Write(t, file, data)
+	for override, want := range map[string]bool{"teacher.size=0": true, "teacher.size=28": false, "student.size=128": false} {
+		j, err := open(t, "teacher.model="+file, override)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if notes := strings.Join(j.Notes, "\n"); strings.Contains(notes, "teacher.size: ") != want {
+			t.Errorf("with %s: %q", override, notes)
+		}
+	}
+}
+
 // editedTeacher is the override for a copy of the teacher, with replacements in its config.json.
 func editedTeacher(t *testing.T, oldNew ...string) string {
 	t.Helper()
