@@ -57,9 +57,9 @@ func pairsOfTiles(tiles, cols int) bool {
 	return chosen == avx512 && tiles > 1 && (cols > tileCols || wholeRegisters && cols > tileCols/2)
 }
 
-// wholeRegisters tells whether the CPU computes with 512 bits at once. No flag says so; the CPUs known to do it that have
-// AVX-VNNI are Intel's from Sapphire Rapids and AMD's from Zen 5 on, and Zen 4 has it not.
-var wholeRegisters = cpu.X86.HasAVXVNNI
+// wholeRegisters tells whether a CPU with AVX-512 computes with 512 bits at once. No flag says so, but these tell Zen 4, which does not, from
+// Intel's and from Zen 5.
+var wholeRegisters = cpu.X86.HasAVXVNNI || !cpu.X86.HasAVX512BF16 || !cpu.X86.HasAVX512VBMI
 
 // multiplyRows is multiplyRowsGeneric for the columns of a panel or, with AVX-512, of two.
 func multiplyRows(
@@ -91,7 +91,7 @@ func fetchable(ahead, near []float32) []float32 {
 }
 
 // crowded tells whether rows lie such powers of two apart that all compete for the same eight places of the nearest cache,
-// where those of one tile find place, and those of two do not. CPUs with whole registers have twelve places.
+// where those of one tile find place, and those of two do not. Whole registers gain more than that costs.
 func crowded(offsets []int) bool {
 	if wholeRegisters {
 		return false

@@ -15,7 +15,8 @@ type dotProducts int
 const (
 	noDotProducts dotProducts = iota // plain Go: wholeNumbers
 	pairsAVX2                        // of numbers of 16 bits; what AVX2 has for 8 bits saturates
-	foursAVXVNNI                     // of numbers of 8 bits
+	pairsAVX512
+	foursAVXVNNI // of numbers of 8 bits
 	foursAVX512
 )
 
@@ -27,16 +28,21 @@ func bestDotProducts() dotProducts {
 		return foursAVX512
 	case cpu.X86.HasAVXVNNI:
 		return foursAVXVNNI
+	case chosen == avx512:
+		return pairsAVX512
 	}
 	return pairsAVX2
 }
 
-// int8Pays leaves out AVX-512 without VNNI, which multiplies as many float32 at a time as AVX2 does whole numbers.
-func int8Pays() bool { return chosen == avx2 || bestDotProducts() == foursAVX512 }
+func int8Pays() bool { return chosen != generic }
+
+// pairs tells whether numbers have 16 bits, and wide whether registers have 512.
+func (d dotProducts) pairs() bool { return d == pairsAVX2 || d == pairsAVX512 }
+func (d dotProducts) wide() bool  { return d == pairsAVX512 || d == foursAVX512 }
 
 // numbers is how many lie in the place of a float32.
 func (d dotProducts) numbers() int {
-	if d == pairsAVX2 {
+	if d.pairs() {
 		return 2
 	}
 	return 4
@@ -62,7 +68,7 @@ func packInt8(g Conv, whole []float32, signed bool) packedInt8 {
 		p.winograd, p.panels = true, packWinogradInt16(g, whole)
 		return p
 	}
-	if signed && dot != pairsAVX2 {
+	if signed && !dot.pairs() {
 		p.offset = 128
 	}
 	depth := g.R * g.S * g.C
@@ -78,7 +84,7 @@ func packInt8(g Conv, whole []float32, signed bool) packedInt8 {
 
 // set writes row i, column k of a packed matrix of depth rows.
 func (d dotProducts) set(panels []float32, depth, i, k int, w int16) {
-	if d == pairsAVX2 {
+	if d.pairs() {
 		numbersIn[int16](panels)[2*((k/tileCols*depth+i)/2*tileCols+k%tileCols)+i%2] = w
 	} else {
 		numbersIn[uint8](panels)[4*((k/tileCols*depth+i)/4*tileCols+k%tileCols)+i%4] = uint8(w)
@@ -178,6 +184,8 @@ func (p *productInt8) part(i int, ws *Workspace) {
 	}
 	multiply, tiles, step := multiplyInt16AVX2, (b.count+tileRows-1)/tileRows, tileCols
 	switch packed.dot {
+	case pairsAVX512:
+		multiply, tiles, step = multiplyInt16AVX512, pairs, maxPanels*tileCols
 	case foursAVXVNNI:
 		multiply = multiplyInt8AVX2
 	case foursAVX512:

@@ -58,7 +58,7 @@ func (r *roundPieces) part(i int, ws *Workspace) {
 }
 
 func (p *packedInt8) largestBits(x []float32) uint32 {
-	if p.dot == foursAVX512 {
+	if p.dot.wide() {
 		return largestBitsAVX512(x)
 	}
 	return largestBitsAVX2(x)
@@ -69,7 +69,7 @@ func (p *packedInt8) round(x []float32, factor float32, whole []float32) {
 	switch n := len(x) &^ 15; p.dot {
 	case foursAVX512:
 		toInt8AVX512(numbersIn[uint8](whole), x, factor, uint32(p.offset))
-	case pairsAVX2:
+	case pairsAVX2, pairsAVX512:
 		toInt16AVX2(numbersIn[int16](whole), x[:n], factor)
 		toWhole(numbersIn[int16](whole)[n:], x[n:], factor, 0)
 	default:

@@ -19,7 +19,7 @@ var wholeWinograd = newWinogradForm(1, [][3]float64{
 // winograd tells whether Winograd's algorithm is faster, for a usual batch.
 func (d dotProducts) winograd(g Conv) bool {
 	g.N = 8
-	return d == pairsAVX2 && g.Stride == 1 && g.WinogradPays()
+	return d.pairs() && g.Stride == 1 && g.WinogradPays()
 }
 
 // winogradExact tells whether no input can give a sum of more than 26 bits with these filters.
@@ -60,10 +60,16 @@ func (*winogradInt16) input(c int, x []float32, row int, zero []float32, pixels 
 }
 
 func (w *winogradInt16) multiply(tiles, taps, depth int, x, zero, panels, y []float32, cols int, ahead []float32, ws *Workspace) {
-	waste := ws.waste()
-	for j := 0; j < cols; j += tileCols {
-		multiplyInt16AVX2(tiles, taps, depth, x, zero, ws.offsets, panels[j*taps*depth:], w.filters.packed.start, nil, nil, nil, nil,
-			y[j:], waste, ws.outputs, min(tileCols, cols-j), uint8(Identity), fetchable(ahead, waste))
+	packed, waste, paired := &w.filters.packed, ws.waste(), 0
+	ahead = fetchable(ahead, waste)
+	if packed.dot.wide() {
+		paired = tiles &^ 1
+		multiplyInt16AVX512(tiles/2, taps, depth, x, zero, ws.offsets, panels, packed.start, nil, nil, nil, nil,
+			y, waste, ws.outputs, cols, uint8(Identity), ahead)
+	}
+	for j := 0; j < cols && paired < tiles; j += tileCols {
+		multiplyInt16AVX2(tiles-paired, taps, depth, x, zero, ws.offsets[paired*taps*tileRows:], panels[j*taps*depth:], packed.start, nil, nil, nil, nil,
+			y[j:], waste, ws.outputs[paired*tileRows:], min(tileCols, cols-j), uint8(Identity), ahead)
 	}
 }
 

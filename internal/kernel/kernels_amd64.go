@@ -109,6 +109,11 @@ func depthwiseSumsAVX512(rows int, cols int, c int, count int, x []float32, x0 i
 //go:noescape
 func multiplyInt8AVX512(tiles int, taps int, depth int, x []float32, zero []float32, offsets []int, panel []float32, start []int32, factors []float32, scales []float32, shift []float32, old []float32, y []float32, waste []float32, outputs []int, cols int, act uint8, ahead []float32)
 
+// multiplyInt16AVX512 is multiplyRowsAVX512 for numbers of 16 bits. A sum of products begins with start [column], and is multiplied by factors [row] and scales [column] before the shift is added. Without factors it stays an int32.
+//
+//go:noescape
+func multiplyInt16AVX512(tiles int, taps int, depth int, x []float32, zero []float32, offsets []int, panel []float32, start []int32, factors []float32, scales []float32, shift []float32, old []float32, y []float32, waste []float32, outputs []int, cols int, act uint8, ahead []float32)
+
 // largestBitsAVX512 is largestBitsGeneric.
 //
 //go:noescape

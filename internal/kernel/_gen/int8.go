@@ -10,15 +10,21 @@ import (
 func int8Products() {
 	wide(func() {
 		multiplyWhole("multiplyInt8", "8 bits, those of x without a sign", VPDPBUSD)
+		multiplyWhole("multiplyInt16", "16 bits", multiplyPairs)
 		largestBits()
 		toInt8()
 	})
 	multiplyWhole("multiplyInt8", "8 bits, those of x without a sign, with AVX-VNNI", VPDPBUSD) // see encodeVNNI
-	multiplyWhole("multiplyInt16", "16 bits", func(v ...Op) { VPADDD(result(VPMADDWD, v[0], v[1]), v[2], v[2]) })
+	multiplyWhole("multiplyInt16", "16 bits", multiplyPairs)
 	largestBits()
 	toWhole()
 	wholeWinograd.transformInput()
 	wholeWinograd.transformOutput()
+}
+
+// multiplyPairs is VPDPWSSD for CPUs that lack it.
+func multiplyPairs(v ...Op) {
+	registers(int(v[2].(Register).Size())/4, func() { VPADDD(result(VPMADDWD, v[0], v[1]), v[2], v[2]) })
 }
 
 func multiplyWhole(name, numbers string, multiply func(...Op)) {
