@@ -70,24 +70,15 @@ func multiplyRows(
 		multiplyRowsGeneric(tiles, taps, depth, x, zero, offsets, panel, shift, old, y, waste, outputs, cols, act)
 		return
 	}
-	ahead = fetchable(ahead, waste)
 	if pairsOfTiles(tiles, cols) && !crowded(offsets) {
 		multiplyRowsAVX512(tiles/2, taps, depth, x, zero, offsets, panel, shift, old, y, waste, outputs, cols, uint8(act), ahead)
 		paired := tiles &^ 1
-		tiles, offsets, outputs, ahead = tiles-paired, offsets[paired*taps*tileRows:], outputs[paired*tileRows:], waste[:0]
+		tiles, offsets, outputs, ahead = tiles-paired, offsets[paired*taps*tileRows:], outputs[paired*tileRows:], nil
 	}
 	for j := 0; j < cols && tiles > 0; j += tileCols {
 		multiplyRowsAVX2(tiles, taps, depth, x, zero, offsets, panel[j*taps*depth:], shift[j:], from(old, j), y[j:], waste, outputs,
 			min(tileCols, cols-j), uint8(act), ahead)
 	}
-}
-
-// fetchable returns what is to be fetched, or nothing at an address that exists, or fetching would take long.
-func fetchable(ahead, near []float32) []float32 {
-	if len(ahead) == 0 {
-		return near[:0]
-	}
-	return ahead
 }
 
 // crowded tells whether rows lie such powers of two apart that all compete for the same eight places of the nearest cache,
@@ -121,7 +112,6 @@ func multiplyColumns(
 		multiplyColumnsGeneric(tiles, x, zero, offsets, starts, panel, ld, cols, old, y, waste, outputs)
 		return
 	}
-	ahead = fetchable(ahead, waste)
 	if pairsOfTiles(tiles, cols) {
 		multiplyColumnsAVX512(tiles, x, offsets, starts, panel, ld, beside, cols, old, y, waste, outputs, ahead)
 		return
@@ -292,10 +282,10 @@ func depthwiseBand(
 		return
 	}
 	if bandWidth(len(w)/9) > bandLanes {
-		depthwiseBandAVX512(blocks, rows, cols, x, table, block, step, w, y, yRow, yCol, fetchable(ahead, x), fetchable(beside, x))
+		depthwiseBandAVX512(blocks, rows, cols, x, table, block, step, w, y, yRow, yCol, ahead, beside)
 		return
 	}
-	depthwiseBandAVX2(blocks, rows, cols, x, table, block, step, w, y, yRow, yCol, fetchable(ahead, x), fetchable(beside, x))
+	depthwiseBandAVX2(blocks, rows, cols, x, table, block, step, w, y, yRow, yCol, ahead, beside)
 }
 
 func depthwiseBandSums(
@@ -307,10 +297,10 @@ func depthwiseBandSums(
 		return
 	}
 	if bandWidth(len(sums)/9) > bandLanes {
-		depthwiseBandSumsAVX512(blocks, rows, cols, x, table, block, step, dy, dyTable, dyBlock, sums, fetchable(ahead, x))
+		depthwiseBandSumsAVX512(blocks, rows, cols, x, table, block, step, dy, dyTable, dyBlock, sums, ahead)
 		return
 	}
-	depthwiseBandSumsAVX2(blocks, rows, cols, x, table, block, step, dy, dyTable, dyBlock, sums, fetchable(ahead, x))
+	depthwiseBandSumsAVX2(blocks, rows, cols, x, table, block, step, dy, dyTable, dyBlock, sums, ahead)
 }
 
 func depthwiseBandSpread(
@@ -321,10 +311,10 @@ func depthwiseBandSpread(
 		return
 	}
 	if bandWidth(len(w)/9) > bandLanes {
-		depthwiseBandSpreadAVX512(blocks, rows, cols, x, table, block, w, y, yRow, yCol, fetchable(ahead, x), fetchable(beside, x))
+		depthwiseBandSpreadAVX512(blocks, rows, cols, x, table, block, w, y, yRow, yCol, ahead, beside)
 		return
 	}
-	depthwiseBandSpreadAVX2(blocks, rows, cols, x, table, block, w, y, yRow, yCol, fetchable(ahead, x), fetchable(beside, x))
+	depthwiseBandSpreadAVX2(blocks, rows, cols, x, table, block, w, y, yRow, yCol, ahead, beside)
 }
 
 func activate(act Activation, x, y []float32) {

@@ -193,7 +193,7 @@ func (p *productInt8) part(i int, ws *Workspace) {
 	}
 	depth, at := len(p.taps)*p.depth, p.out+image*p.outImage+p.first
 	for j, to := p.slice(i); j < to; j += step {
-		k, ahead := p.first+j, fetchable(nextPanels(p.panels, depth, j+step, min(j+2*step, to)), waste)
+		k, ahead := p.first+j, nextPanels(p.panels, depth, j+step, min(j+2*step, to))
 		multiply(tiles, len(p.taps), p.depth, p.x[image*p.inImage:], zero, ws.offsets, p.panels[j*depth:], packed.start[k:],
 			factors, p.filters.scales[k:], p.e.shift[k:], from(p.e.old, at+j), p.y[at+j:], waste, ws.outputs, min(step, to-j), uint8(p.e.act), ahead)
 	}

@@ -61,7 +61,6 @@ func (*winogradInt16) input(c int, x []float32, row int, zero []float32, pixels 
 
 func (w *winogradInt16) multiply(tiles, taps, depth int, x, zero, panels, y []float32, cols int, ahead []float32, ws *Workspace) {
 	packed, waste, paired := &w.filters.packed, ws.waste(), 0
-	ahead = fetchable(ahead, waste)
 	if packed.dot.wide() {
 		paired = tiles &^ 1
 		multiplyInt16AVX512(tiles/2, taps, depth, x, zero, ws.offsets, panels, packed.start, nil, nil, nil, nil,

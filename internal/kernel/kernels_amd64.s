@@ -147,12 +147,14 @@ whole_pixels:
 	JLT     whole_rest
 
 whole_depth:
-	MOVQ         ahead_base+256(FP), R9
-	PREFETCHT1   (R9)
-	PREFETCHT1   64(R9)
-	ADDQ         $0x00000080, R9
-	CMPQ         R9, ahead_len+264(FP)
-	CMOVQGT      ahead_len+264(FP), R9
+	MOVQ       ahead_base+256(FP), R9
+	CMPQ       R9, ahead_len+264(FP)
+	JCC        fetched1
+	PREFETCHT1 (R9)
+	PREFETCHT1 64(R9)
+	ADDQ       $0x00000080, R9
+
+fetched1:
 	MOVQ         R9, ahead_base+256(FP)
 	VMOVUPS      (AX), Y12
 	VMOVUPS      32(AX), Y13
@@ -947,14 +949,16 @@ half_pair_pixels:
 	JLT     half_pair_rest
 
 half_pair_depth:
-	MOVQ         ahead_base+256(FP), DX
-	PREFETCHT1   (DX)
-	PREFETCHT1   64(DX)
-	PREFETCHT1   128(DX)
-	PREFETCHT1   192(DX)
-	ADDQ         $0x00000100, DX
-	CMPQ         DX, ahead_len+264(FP)
-	CMOVQGT      ahead_len+264(FP), DX
+	MOVQ       ahead_base+256(FP), DX
+	CMPQ       DX, ahead_len+264(FP)
+	JCC        fetched2
+	PREFETCHT1 (DX)
+	PREFETCHT1 64(DX)
+	PREFETCHT1 128(DX)
+	PREFETCHT1 192(DX)
+	ADDQ       $0x00000100, DX
+
+fetched2:
 	MOVQ         DX, ahead_base+256(FP)
 	VMOVUPS      (AX), Y12
 	VBROADCASTSS (BX), Y13
@@ -1805,12 +1809,14 @@ half_pixels:
 	JLT     half_rest
 
 half_depth:
-	MOVQ         ahead_base+256(FP), R9
-	PREFETCHT1   (R9)
-	PREFETCHT1   64(R9)
-	ADDQ         $0x00000080, R9
-	CMPQ         R9, ahead_len+264(FP)
-	CMOVQGT      ahead_len+264(FP), R9
+	MOVQ       ahead_base+256(FP), R9
+	CMPQ       R9, ahead_len+264(FP)
+	JCC        fetched3
+	PREFETCHT1 (R9)
+	PREFETCHT1 64(R9)
+	ADDQ       $0x00000080, R9
+
+fetched3:
 	MOVQ         R9, ahead_base+256(FP)
 	VMOVUPS      (AX), Y6
 	VBROADCASTSS (DX), Y7
@@ -2276,11 +2282,13 @@ whole_tile:
 	MOVQ    ahead_base+216(FP), DI
 
 whole_depth:
-	PREFETCHT1   (DI)
-	PREFETCHT1   64(DI)
-	ADDQ         $0x00000080, DI
-	CMPQ         DI, ahead_len+224(FP)
-	CMOVQGT      ahead_len+224(FP), DI
+	CMPQ       DI, ahead_len+224(FP)
+	JCC        fetched4
+	PREFETCHT1 (DI)
+	PREFETCHT1 64(DI)
+	ADDQ       $0x00000080, DI
+
+fetched4:
 	MOVQ         (DX), R8
 	TESTQ        R8, R8
 	JLT          whole_padding0
@@ -2674,13 +2682,15 @@ half_pair_tile:
 	MOVQ    ahead_base+216(FP), R8
 
 half_pair_depth:
-	PREFETCHT1   (R8)
-	PREFETCHT1   64(R8)
-	PREFETCHT1   128(R8)
-	PREFETCHT1   192(R8)
-	ADDQ         $0x00000100, R8
-	CMPQ         R8, ahead_len+224(FP)
-	CMOVQGT      ahead_len+224(FP), R8
+	CMPQ       R8, ahead_len+224(FP)
+	JCC        fetched5
+	PREFETCHT1 (R8)
+	PREFETCHT1 64(R8)
+	PREFETCHT1 128(R8)
+	PREFETCHT1 192(R8)
+	ADDQ       $0x00000100, R8
+
+fetched5:
 	MOVQ         (BX), R9
 	TESTQ        R9, R9
 	JLT          half_pair_padding0
@@ -3187,11 +3197,13 @@ half_tile:
 	MOVQ    ahead_base+216(FP), DI
 
 half_depth:
-	PREFETCHT1   (DI)
-	PREFETCHT1   64(DI)
-	ADDQ         $0x00000080, DI
-	CMPQ         DI, ahead_len+224(FP)
-	CMOVQGT      ahead_len+224(FP), DI
+	CMPQ       DI, ahead_len+224(FP)
+	JCC        fetched6
+	PREFETCHT1 (DI)
+	PREFETCHT1 64(DI)
+	ADDQ       $0x00000080, DI
+
+fetched6:
 	MOVQ         (DX), R8
 	TESTQ        R8, R8
 	JLT          half_padding0
@@ -22581,18 +22593,20 @@ two_pixels:
 	JLT     two_rest
 
 two_depth:
-	MOVQ         ahead_base+256(FP), BP
-	PREFETCHT1   (BP)
-	PREFETCHT1   64(BP)
-	PREFETCHT1   128(BP)
-	PREFETCHT1   192(BP)
-	PREFETCHT1   256(BP)
-	PREFETCHT1   320(BP)
-	PREFETCHT1   384(BP)
-	PREFETCHT1   448(BP)
-	ADDQ         $0x00000200, BP
-	CMPQ         BP, ahead_len+264(FP)
-	CMOVQGT      ahead_len+264(FP), BP
+	MOVQ       ahead_base+256(FP), BP
+	CMPQ       BP, ahead_len+264(FP)
+	JCC        fetched7
+	PREFETCHT1 (BP)
+	PREFETCHT1 64(BP)
+	PREFETCHT1 128(BP)
+	PREFETCHT1 192(BP)
+	PREFETCHT1 256(BP)
+	PREFETCHT1 320(BP)
+	PREFETCHT1 384(BP)
+	PREFETCHT1 448(BP)
+	ADDQ       $0x00000200, BP
+
+fetched7:
 	MOVQ         BP, ahead_base+256(FP)
 	VMOVUPS      (AX), Z24
 	VMOVUPS      (AX)(DX*1), Z25
@@ -23928,18 +23942,20 @@ one_half_pixels:
 	JLT     one_half_rest
 
 one_half_depth:
-	MOVQ         ahead_base+256(FP), BP
-	PREFETCHT1   (BP)
-	PREFETCHT1   64(BP)
-	PREFETCHT1   128(BP)
-	PREFETCHT1   192(BP)
-	PREFETCHT1   256(BP)
-	PREFETCHT1   320(BP)
-	PREFETCHT1   384(BP)
-	PREFETCHT1   448(BP)
-	ADDQ         $0x00000200, BP
-	CMPQ         BP, ahead_len+264(FP)
-	CMOVQGT      ahead_len+264(FP), BP
+	MOVQ       ahead_base+256(FP), BP
+	CMPQ       BP, ahead_len+264(FP)
+	JCC        fetched8
+	PREFETCHT1 (BP)
+	PREFETCHT1 64(BP)
+	PREFETCHT1 128(BP)
+	PREFETCHT1 192(BP)
+	PREFETCHT1 256(BP)
+	PREFETCHT1 320(BP)
+	PREFETCHT1 384(BP)
+	PREFETCHT1 448(BP)
+	ADDQ       $0x00000200, BP
+
+fetched8:
 	MOVQ         BP, ahead_base+256(FP)
 	VMOVUPS      (AX), Z24
 	VMOVUPS      (AX)(DX*1), Y25
@@ -25247,14 +25263,16 @@ one_pixels:
 	JLT     one_rest
 
 one_depth:
-	MOVQ         ahead_base+256(FP), DX
-	PREFETCHT1   (DX)
-	PREFETCHT1   64(DX)
-	PREFETCHT1   128(DX)
-	PREFETCHT1   192(DX)
-	ADDQ         $0x00000100, DX
-	CMPQ         DX, ahead_len+264(FP)
-	CMOVQGT      ahead_len+264(FP), DX
+	MOVQ       ahead_base+256(FP), DX
+	CMPQ       DX, ahead_len+264(FP)
+	JCC        fetched9
+	PREFETCHT1 (DX)
+	PREFETCHT1 64(DX)
+	PREFETCHT1 128(DX)
+	PREFETCHT1 192(DX)
+	ADDQ       $0x00000100, DX
+
+fetched9:
 	MOVQ         DX, ahead_base+256(FP)
 	VMOVUPS      (AX), Z12
 	VBROADCASTSS (BX), Z13
@@ -26056,17 +26074,19 @@ two_tile:
 	MOVQ    ahead_base+224(FP), R9
 
 two_depth:
-	PREFETCHT1   (R9)
-	PREFETCHT1   64(R9)
-	PREFETCHT1   128(R9)
-	PREFETCHT1   192(R9)
-	PREFETCHT1   256(R9)
-	PREFETCHT1   320(R9)
-	PREFETCHT1   384(R9)
-	PREFETCHT1   448(R9)
-	ADDQ         $0x00000200, R9
-	CMPQ         R9, ahead_len+232(FP)
-	CMOVQGT      ahead_len+232(FP), R9
+	CMPQ       R9, ahead_len+232(FP)
+	JCC        fetched10
+	PREFETCHT1 (R9)
+	PREFETCHT1 64(R9)
+	PREFETCHT1 128(R9)
+	PREFETCHT1 192(R9)
+	PREFETCHT1 256(R9)
+	PREFETCHT1 320(R9)
+	PREFETCHT1 384(R9)
+	PREFETCHT1 448(R9)
+	ADDQ       $0x00000200, R9
+
+fetched10:
 	MOVQ         (BX), R10
 	TESTQ        R10, R10
 	JLT          two_padding0
@@ -26717,13 +26737,15 @@ two_single_tile:
 	MOVQ    ahead_base+224(FP), R8
 
 two_single_depth:
-	PREFETCHT1   (R8)
-	PREFETCHT1   64(R8)
-	PREFETCHT1   128(R8)
-	PREFETCHT1   192(R8)
-	ADDQ         $0x00000100, R8
-	CMPQ         R8, ahead_len+232(FP)
-	CMOVQGT      ahead_len+232(FP), R8
+	CMPQ       R8, ahead_len+232(FP)
+	JCC        fetched11
+	PREFETCHT1 (R8)
+	PREFETCHT1 64(R8)
+	PREFETCHT1 128(R8)
+	PREFETCHT1 192(R8)
+	ADDQ       $0x00000100, R8
+
+fetched11:
 	MOVQ         (DX), R9
 	TESTQ        R9, R9
 	JLT          two_single_padding0
@@ -27129,17 +27151,19 @@ one_half_tile:
 	MOVQ    ahead_base+224(FP), R9
 
 one_half_depth:
-	PREFETCHT1   (R9)
-	PREFETCHT1   64(R9)
-	PREFETCHT1   128(R9)
-	PREFETCHT1   192(R9)
-	PREFETCHT1   256(R9)
-	PREFETCHT1   320(R9)
-	PREFETCHT1   384(R9)
-	PREFETCHT1   448(R9)
-	ADDQ         $0x00000200, R9
-	CMPQ         R9, ahead_len+232(FP)
-	CMOVQGT      ahead_len+232(FP), R9
+	CMPQ       R9, ahead_len+232(FP)
+	JCC        fetched12
+	PREFETCHT1 (R9)
+	PREFETCHT1 64(R9)
+	PREFETCHT1 128(R9)
+	PREFETCHT1 192(R9)
+	PREFETCHT1 256(R9)
+	PREFETCHT1 320(R9)
+	PREFETCHT1 384(R9)
+	PREFETCHT1 448(R9)
+	ADDQ       $0x00000200, R9
+
+fetched12:
 	MOVQ         (BX), R10
 	TESTQ        R10, R10
 	JLT          one_half_padding0
@@ -27790,13 +27814,15 @@ one_half_single_tile:
 	MOVQ    ahead_base+224(FP), R8
 
 one_half_single_depth:
-	PREFETCHT1   (R8)
-	PREFETCHT1   64(R8)
-	PREFETCHT1   128(R8)
-	PREFETCHT1   192(R8)
-	ADDQ         $0x00000100, R8
-	CMPQ         R8, ahead_len+232(FP)
-	CMOVQGT      ahead_len+232(FP), R8
+	CMPQ       R8, ahead_len+232(FP)
+	JCC        fetched13
+	PREFETCHT1 (R8)
+	PREFETCHT1 64(R8)
+	PREFETCHT1 128(R8)
+	PREFETCHT1 192(R8)
+	ADDQ       $0x00000100, R8
+
+fetched13:
 	MOVQ         (DX), R9
 	TESTQ        R9, R9
 	JLT          one_half_single_padding0
@@ -28204,17 +28230,19 @@ one_four_tile:
 	MOVQ    ahead_base+224(FP), R10
 
 one_four_depth:
-	PREFETCHT1   (R10)
-	PREFETCHT1   64(R10)
-	PREFETCHT1   128(R10)
-	PREFETCHT1   192(R10)
-	PREFETCHT1   256(R10)
-	PREFETCHT1   320(R10)
-	PREFETCHT1   384(R10)
-	PREFETCHT1   448(R10)
-	ADDQ         $0x00000200, R10
-	CMPQ         R10, ahead_len+232(FP)
-	CMOVQGT      ahead_len+232(FP), R10
+	CMPQ       R10, ahead_len+232(FP)
+	JCC        fetched14
+	PREFETCHT1 (R10)
+	PREFETCHT1 64(R10)
+	PREFETCHT1 128(R10)
+	PREFETCHT1 192(R10)
+	PREFETCHT1 256(R10)
+	PREFETCHT1 320(R10)
+	PREFETCHT1 384(R10)
+	PREFETCHT1 448(R10)
+	ADDQ       $0x00000200, R10
+
+fetched14:
 	MOVQ         (DI), R11
 	TESTQ        R11, R11
 	JLT          one_four_padding0
@@ -29121,13 +29149,15 @@ one_tile:
 	MOVQ    ahead_base+224(FP), R8
 
 one_depth:
-	PREFETCHT1   (R8)
-	PREFETCHT1   64(R8)
-	PREFETCHT1   128(R8)
-	PREFETCHT1   192(R8)
-	ADDQ         $0x00000100, R8
-	CMPQ         R8, ahead_len+232(FP)
-	CMOVQGT      ahead_len+232(FP), R8
+	CMPQ       R8, ahead_len+232(FP)
+	JCC        fetched15
+	PREFETCHT1 (R8)
+	PREFETCHT1 64(R8)
+	PREFETCHT1 128(R8)
+	PREFETCHT1 192(R8)
+	ADDQ       $0x00000100, R8
+
+fetched15:
 	MOVQ         (BX), R9
 	TESTQ        R9, R9
 	JLT          one_padding0
@@ -29632,11 +29662,13 @@ one_single_tile:
 	MOVQ    ahead_base+224(FP), DI
 
 one_single_depth:
-	PREFETCHT1   (DI)
-	PREFETCHT1   64(DI)
-	ADDQ         $0x00000080, DI
-	CMPQ         DI, ahead_len+232(FP)
-	CMOVQGT      ahead_len+232(FP), DI
+	CMPQ       DI, ahead_len+232(FP)
+	JCC        fetched16
+	PREFETCHT1 (DI)
+	PREFETCHT1 64(DI)
+	ADDQ       $0x00000080, DI
+
+fetched16:
 	MOVQ         (DX), R8
 	TESTQ        R8, R8
 	JLT          one_single_padding0
@@ -48064,18 +48096,20 @@ two_tap:
 	JLT     two_rest
 
 two_depth:
-	MOVQ         ahead_base+328(FP), BP
-	PREFETCHT1   (BP)
-	PREFETCHT1   64(BP)
-	PREFETCHT1   128(BP)
-	PREFETCHT1   192(BP)
-	PREFETCHT1   256(BP)
-	PREFETCHT1   320(BP)
-	PREFETCHT1   384(BP)
-	PREFETCHT1   448(BP)
-	ADDQ         $0x00000200, BP
-	CMPQ         BP, ahead_len+336(FP)
-	CMOVQGT      ahead_len+336(FP), BP
+	MOVQ       ahead_base+328(FP), BP
+	CMPQ       BP, ahead_len+336(FP)
+	JCC        fetched17
+	PREFETCHT1 (BP)
+	PREFETCHT1 64(BP)
+	PREFETCHT1 128(BP)
+	PREFETCHT1 192(BP)
+	PREFETCHT1 256(BP)
+	PREFETCHT1 320(BP)
+	PREFETCHT1 384(BP)
+	PREFETCHT1 448(BP)
+	ADDQ       $0x00000200, BP
+
+fetched17:
 	MOVQ         BP, ahead_base+328(FP)
 	VMOVUPS      (AX), Z24
 	VMOVUPS      (AX)(DX*1), Z25
@@ -49506,18 +49540,20 @@ one_half_tap:
 	JLT     one_half_rest
 
 one_half_depth:
-	MOVQ         ahead_base+328(FP), BP
-	PREFETCHT1   (BP)
-	PREFETCHT1   64(BP)
-	PREFETCHT1   128(BP)
-	PREFETCHT1   192(BP)
-	PREFETCHT1   256(BP)
-	PREFETCHT1   320(BP)
-	PREFETCHT1   384(BP)
-	PREFETCHT1   448(BP)
-	ADDQ         $0x00000200, BP
-	CMPQ         BP, ahead_len+336(FP)
-	CMOVQGT      ahead_len+336(FP), BP
+	MOVQ       ahead_base+328(FP), BP
+	CMPQ       BP, ahead_len+336(FP)
+	JCC        fetched18
+	PREFETCHT1 (BP)
+	PREFETCHT1 64(BP)
+	PREFETCHT1 128(BP)
+	PREFETCHT1 192(BP)
+	PREFETCHT1 256(BP)
+	PREFETCHT1 320(BP)
+	PREFETCHT1 384(BP)
+	PREFETCHT1 448(BP)
+	ADDQ       $0x00000200, BP
+
+fetched18:
 	MOVQ         BP, ahead_base+328(FP)
 	VMOVUPS      (AX), Z24
 	VMOVUPS      (AX)(DX*1), Y25
@@ -50920,14 +50956,16 @@ one_tap:
 	JLT     one_rest
 
 one_depth:
-	MOVQ         ahead_base+328(FP), DX
-	PREFETCHT1   (DX)
-	PREFETCHT1   64(DX)
-	PREFETCHT1   128(DX)
-	PREFETCHT1   192(DX)
-	ADDQ         $0x00000100, DX
-	CMPQ         DX, ahead_len+336(FP)
-	CMOVQGT      ahead_len+336(FP), DX
+	MOVQ       ahead_base+328(FP), DX
+	CMPQ       DX, ahead_len+336(FP)
+	JCC        fetched19
+	PREFETCHT1 (DX)
+	PREFETCHT1 64(DX)
+	PREFETCHT1 128(DX)
+	PREFETCHT1 192(DX)
+	ADDQ       $0x00000100, DX
+
+fetched19:
 	MOVQ         DX, ahead_base+328(FP)
 	VMOVUPS      (AX), Z12
 	VBROADCASTSS (BX), Z13
@@ -51929,18 +51967,20 @@ two_tap:
 	JLT     two_rest
 
 two_depth:
-	MOVQ         ahead_base+328(FP), BP
-	PREFETCHT1   (BP)
-	PREFETCHT1   64(BP)
-	PREFETCHT1   128(BP)
-	PREFETCHT1   192(BP)
-	PREFETCHT1   256(BP)
-	PREFETCHT1   320(BP)
-	PREFETCHT1   384(BP)
-	PREFETCHT1   448(BP)
-	ADDQ         $0x00000200, BP
-	CMPQ         BP, ahead_len+336(FP)
-	CMOVQGT      ahead_len+336(FP), BP
+	MOVQ       ahead_base+328(FP), BP
+	CMPQ       BP, ahead_len+336(FP)
+	JCC        fetched20
+	PREFETCHT1 (BP)
+	PREFETCHT1 64(BP)
+	PREFETCHT1 128(BP)
+	PREFETCHT1 192(BP)
+	PREFETCHT1 256(BP)
+	PREFETCHT1 320(BP)
+	PREFETCHT1 384(BP)
+	PREFETCHT1 448(BP)
+	ADDQ       $0x00000200, BP
+
+fetched20:
 	MOVQ         BP, ahead_base+328(FP)
 	VMOVUPS      (AX), Z24
 	VMOVUPS      (AX)(DX*1), Z25
@@ -53491,18 +53531,20 @@ one_half_tap:
 	JLT     one_half_rest
 
 one_half_depth:
-	MOVQ         ahead_base+328(FP), BP
-	PREFETCHT1   (BP)
-	PREFETCHT1   64(BP)
-	PREFETCHT1   128(BP)
-	PREFETCHT1   192(BP)
-	PREFETCHT1   256(BP)
-	PREFETCHT1   320(BP)
-	PREFETCHT1   384(BP)
-	PREFETCHT1   448(BP)
-	ADDQ         $0x00000200, BP
-	CMPQ         BP, ahead_len+336(FP)
-	CMOVQGT      ahead_len+336(FP), BP
+	MOVQ       ahead_base+328(FP), BP
+	CMPQ       BP, ahead_len+336(FP)
+	JCC        fetched21
+	PREFETCHT1 (BP)
+	PREFETCHT1 64(BP)
+	PREFETCHT1 128(BP)
+	PREFETCHT1 192(BP)
+	PREFETCHT1 256(BP)
+	PREFETCHT1 320(BP)
+	PREFETCHT1 384(BP)
+	PREFETCHT1 448(BP)
+	ADDQ       $0x00000200, BP
+
+fetched21:
 	MOVQ         BP, ahead_base+328(FP)
 	VMOVUPS      (AX), Z24
 	VMOVUPS      (AX)(DX*1), Y25
@@ -55025,14 +55067,16 @@ one_tap:
 	JLT     one_rest
 
 one_depth:
-	MOVQ         ahead_base+328(FP), DX
-	PREFETCHT1   (DX)
-	PREFETCHT1   64(DX)
-	PREFETCHT1   128(DX)
-	PREFETCHT1   192(DX)
-	ADDQ         $0x00000100, DX
-	CMPQ         DX, ahead_len+336(FP)
-	CMOVQGT      ahead_len+336(FP), DX
+	MOVQ       ahead_base+328(FP), DX
+	CMPQ       DX, ahead_len+336(FP)
+	JCC        fetched22
+	PREFETCHT1 (DX)
+	PREFETCHT1 64(DX)
+	PREFETCHT1 128(DX)
+	PREFETCHT1 192(DX)
+	ADDQ       $0x00000100, DX
+
+fetched22:
 	MOVQ         DX, ahead_base+328(FP)
 	VMOVUPS      (AX), Z12
 	VBROADCASTSS (BX), Z13
@@ -56120,12 +56164,14 @@ whole_tap:
 	JLT     whole_rest
 
 whole_depth:
-	MOVQ         ahead_base+328(FP), R9
-	PREFETCHT1   (R9)
-	PREFETCHT1   64(R9)
-	ADDQ         $0x00000080, R9
-	CMPQ         R9, ahead_len+336(FP)
-	CMOVQGT      ahead_len+336(FP), R9
+	MOVQ       ahead_base+328(FP), R9
+	CMPQ       R9, ahead_len+336(FP)
+	JCC        fetched23
+	PREFETCHT1 (R9)
+	PREFETCHT1 64(R9)
+	ADDQ       $0x00000080, R9
+
+fetched23:
 	MOVQ         R9, ahead_base+328(FP)
 	VMOVUPS      (AX), Y12
 	VMOVUPS      32(AX), Y13
@@ -56955,14 +57001,16 @@ half_pair_tap:
 	JLT     half_pair_rest
 
 half_pair_depth:
-	MOVQ         ahead_base+328(FP), DX
-	PREFETCHT1   (DX)
-	PREFETCHT1   64(DX)
-	PREFETCHT1   128(DX)
-	PREFETCHT1   192(DX)
-	ADDQ         $0x00000100, DX
-	CMPQ         DX, ahead_len+336(FP)
-	CMOVQGT      ahead_len+336(FP), DX
+	MOVQ       ahead_base+328(FP), DX
+	CMPQ       DX, ahead_len+336(FP)
+	JCC        fetched24
+	PREFETCHT1 (DX)
+	PREFETCHT1 64(DX)
+	PREFETCHT1 128(DX)
+	PREFETCHT1 192(DX)
+	ADDQ       $0x00000100, DX
+
+fetched24:
 	MOVQ         DX, ahead_base+328(FP)
 	VMOVUPS      (AX), Y12
 	VBROADCASTSS (BX), Y13
@@ -57861,12 +57909,14 @@ half_tap:
 	JLT     half_rest
 
 half_depth:
-	MOVQ         ahead_base+328(FP), R9
-	PREFETCHT1   (R9)
-	PREFETCHT1   64(R9)
-	ADDQ         $0x00000080, R9
-	CMPQ         R9, ahead_len+336(FP)
-	CMOVQGT      ahead_len+336(FP), R9
+	MOVQ       ahead_base+328(FP), R9
+	CMPQ       R9, ahead_len+336(FP)
+	JCC        fetched25
+	PREFETCHT1 (R9)
+	PREFETCHT1 64(R9)
+	ADDQ       $0x00000080, R9
+
+fetched25:
 	MOVQ         R9, ahead_base+328(FP)
 	VMOVUPS      (AX), Y6
 	VBROADCASTSS (DX), Y7
@@ -58425,12 +58475,14 @@ whole_tap:
 	JLT     whole_rest
 
 whole_depth:
-	MOVQ         ahead_base+328(FP), R9
-	PREFETCHT1   (R9)
-	PREFETCHT1   64(R9)
-	ADDQ         $0x00000080, R9
-	CMPQ         R9, ahead_len+336(FP)
-	CMOVQGT      ahead_len+336(FP), R9
+	MOVQ       ahead_base+328(FP), R9
+	CMPQ       R9, ahead_len+336(FP)
+	JCC        fetched26
+	PREFETCHT1 (R9)
+	PREFETCHT1 64(R9)
+	ADDQ       $0x00000080, R9
+
+fetched26:
 	MOVQ         R9, ahead_base+328(FP)
 	VMOVUPS      (AX), Y12
 	VMOVUPS      32(AX), Y13
@@ -59320,14 +59372,16 @@ half_pair_tap:
 	JLT     half_pair_rest
 
 half_pair_depth:
-	MOVQ         ahead_base+328(FP), DX
-	PREFETCHT1   (DX)
-	PREFETCHT1   64(DX)
-	PREFETCHT1   128(DX)
-	PREFETCHT1   192(DX)
-	ADDQ         $0x00000100, DX
-	CMPQ         DX, ahead_len+336(FP)
-	CMOVQGT      ahead_len+336(FP), DX
+	MOVQ       ahead_base+328(FP), DX
+	CMPQ       DX, ahead_len+336(FP)
+	JCC        fetched27
+	PREFETCHT1 (DX)
+	PREFETCHT1 64(DX)
+	PREFETCHT1 128(DX)
+	PREFETCHT1 192(DX)
+	ADDQ       $0x00000100, DX
+
+fetched27:
 	MOVQ         DX, ahead_base+328(FP)
 	VMOVUPS      (AX), Y12
 	VBROADCASTSS (BX), Y13
@@ -60286,12 +60340,14 @@ half_tap:
 	JLT     half_rest
 
 half_depth:
-	MOVQ         ahead_base+328(FP), R9
-	PREFETCHT1   (R9)
-	PREFETCHT1   64(R9)
-	ADDQ         $0x00000080, R9
-	CMPQ         R9, ahead_len+336(FP)
-	CMOVQGT      ahead_len+336(FP), R9
+	MOVQ       ahead_base+328(FP), R9
+	CMPQ       R9, ahead_len+336(FP)
+	JCC        fetched28
+	PREFETCHT1 (R9)
+	PREFETCHT1 64(R9)
+	ADDQ       $0x00000080, R9
+
+fetched28:
 	MOVQ         R9, ahead_base+328(FP)
 	VMOVUPS      (AX), Y6
 	VBROADCASTSS (DX), Y7
@@ -69369,7 +69425,7 @@ band_end:
 	RET
 
 // func depthwiseBandAVX2(blocks int, rows int, cols int, x []float32, table []int, block int, step int, w []float32, y []float32, yRow int, yCol int, ahead []float32, beside []float32)
-// Requires: AVX, CMOV, FMA3, MMX+
+// Requires: AVX, FMA3, MMX+
 TEXT ·depthwiseBandAVX2(SB), NOSPLIT, $8-200
 	// From here on the length of ahead is its end.
 	MOVQ ahead_base+152(FP), AX
@@ -69419,19 +69475,23 @@ row:
 	JNE  rest
 
 four:
-	MOVQ        ahead_base+152(FP), R15
-	PREFETCHT1  (R15)
-	PREFETCHT1  64(R15)
-	ADDQ        $0x00000080, R15
-	CMPQ        R15, ahead_len+160(FP)
-	CMOVQGT     ahead_len+160(FP), R15
-	MOVQ        R15, ahead_base+152(FP)
-	MOVQ        beside_base+176(FP), R15
-	PREFETCHT1  (R15)
-	PREFETCHT1  64(R15)
-	ADDQ        $0x00000080, R15
-	CMPQ        R15, beside_len+184(FP)
-	CMOVQGT     beside_len+184(FP), R15
+	MOVQ       ahead_base+152(FP), R15
+	CMPQ       R15, ahead_len+160(FP)
+	JCC        fetched29
+	PREFETCHT1 (R15)
+	PREFETCHT1 64(R15)
+	ADDQ       $0x00000080, R15
+
+fetched29:
+	MOVQ       R15, ahead_base+152(FP)
+	MOVQ       beside_base+176(FP), R15
+	CMPQ       R15, beside_len+184(FP)
+	JCC        fetched30
+	PREFETCHT1 (R15)
+	PREFETCHT1 64(R15)
+	ADDQ       $0x00000080, R15
+
+fetched30:
 	MOVQ        R15, beside_base+176(FP)
 	VXORPS      Y9, Y9, Y9
 	VXORPS      Y10, Y10, Y10
@@ -69509,18 +69569,22 @@ rest:
 	IMUL3Q $0x00000020, R15, R15
 
 pixel:
-	MOVQ        ahead_base+152(FP), BP
-	PREFETCHT1  (BP)
-	PREFETCHT1  64(BP)
-	ADDQ        $0x00000080, BP
-	CMPQ        BP, ahead_len+160(FP)
-	CMOVQGT     ahead_len+160(FP), BP
-	MOVQ        BP, ahead_base+152(FP)
-	MOVQ        beside_base+176(FP), BP
-	PREFETCHT1  (BP)
-	ADDQ        $0x00000040, BP
-	CMPQ        BP, beside_len+184(FP)
-	CMOVQGT     beside_len+184(FP), BP
+	MOVQ       ahead_base+152(FP), BP
+	CMPQ       BP, ahead_len+160(FP)
+	JCC        fetched31
+	PREFETCHT1 (BP)
+	PREFETCHT1 64(BP)
+	ADDQ       $0x00000080, BP
+
+fetched31:
+	MOVQ       BP, ahead_base+152(FP)
+	MOVQ       beside_base+176(FP), BP
+	CMPQ       BP, beside_len+184(FP)
+	JCC        fetched32
+	PREFETCHT1 (BP)
+	ADDQ       $0x00000040, BP
+
+fetched32:
 	MOVQ        BP, beside_base+176(FP)
 	VXORPS      Y9, Y9, Y9
 	VFMADD231PS (R10), Y0, Y9
@@ -69557,7 +69621,7 @@ next:
 	RET
 
 // func depthwiseBandSumsAVX2(blocks int, rows int, cols int, x []float32, table []int, block int, step int, dy []float32, dyTable []int, dyBlock int, sums []float32, ahead []float32)
-// Requires: AVX, CMOV, FMA3, MMX+
+// Requires: AVX, FMA3, MMX+
 TEXT ·depthwiseBandSumsAVX2(SB), NOSPLIT, $0-192
 	// From here on the length of ahead is its end.
 	MOVQ ahead_base+168(FP), AX
@@ -69600,12 +69664,14 @@ row:
 	JNE  rest
 
 four:
-	MOVQ        ahead_base+168(FP), R13
-	PREFETCHT1  (R13)
-	PREFETCHT1  64(R13)
-	ADDQ        $0x00000080, R13
-	CMPQ        R13, ahead_len+176(FP)
-	CMOVQGT     ahead_len+176(FP), R13
+	MOVQ       ahead_base+168(FP), R13
+	CMPQ       R13, ahead_len+176(FP)
+	JCC        fetched33
+	PREFETCHT1 (R13)
+	PREFETCHT1 64(R13)
+	ADDQ       $0x00000080, R13
+
+fetched33:
 	MOVQ        R13, ahead_base+168(FP)
 	VMOVUPS     (R11), Y9
 	VMOVUPS     32(R11), Y10
@@ -69679,12 +69745,14 @@ rest:
 	IMUL3Q $0x00000020, R13, R13
 
 pixel:
-	MOVQ        ahead_base+168(FP), R14
-	PREFETCHT1  (R14)
-	PREFETCHT1  64(R14)
-	ADDQ        $0x00000080, R14
-	CMPQ        R14, ahead_len+176(FP)
-	CMOVQGT     ahead_len+176(FP), R14
+	MOVQ       ahead_base+168(FP), R14
+	CMPQ       R14, ahead_len+176(FP)
+	JCC        fetched34
+	PREFETCHT1 (R14)
+	PREFETCHT1 64(R14)
+	ADDQ       $0x00000080, R14
+
+fetched34:
 	MOVQ        R14, ahead_base+168(FP)
 	VMOVUPS     (R11), Y9
 	VFMADD231PS (R8), Y9, Y0
@@ -69737,7 +69805,7 @@ next:
 	RET
 
 // func depthwiseBandSpreadAVX2(blocks int, rows int, cols int, x []float32, table []int, block int, w []float32, y []float32, yRow int, yCol int, ahead []float32, beside []float32)
-// Requires: AVX, CMOV, FMA3, MMX+
+// Requires: AVX, FMA3, MMX+
 TEXT ·depthwiseBandSpreadAVX2(SB), NOSPLIT, $0-192
 	// From here on the length of ahead is its end.
 	MOVQ ahead_base+144(FP), AX
@@ -69785,17 +69853,21 @@ row:
 	JLT   one_rest
 
 one_pair:
-	MOVQ        ahead_base+144(FP), R9
-	PREFETCHT1  (R9)
-	ADDQ        $0x00000040, R9
-	CMPQ        R9, ahead_len+152(FP)
-	CMOVQGT     ahead_len+152(FP), R9
-	MOVQ        R9, ahead_base+144(FP)
-	MOVQ        beside_base+168(FP), R9
-	PREFETCHT1  (R9)
-	ADDQ        $0x00000040, R9
-	CMPQ        R9, beside_len+176(FP)
-	CMOVQGT     beside_len+176(FP), R9
+	MOVQ       ahead_base+144(FP), R9
+	CMPQ       R9, ahead_len+152(FP)
+	JCC        fetched35
+	PREFETCHT1 (R9)
+	ADDQ       $0x00000040, R9
+
+fetched35:
+	MOVQ       R9, ahead_base+144(FP)
+	MOVQ       beside_base+168(FP), R9
+	CMPQ       R9, beside_len+176(FP)
+	JCC        fetched36
+	PREFETCHT1 (R9)
+	ADDQ       $0x00000040, R9
+
+fetched36:
 	MOVQ        R9, beside_base+168(FP)
 	VXORPS      Y9, Y9, Y9
 	VXORPS      Y10, Y10, Y10
@@ -69825,17 +69897,21 @@ two_begin:
 	JLT  two_rest
 
 two_pair:
-	MOVQ        ahead_base+144(FP), R9
-	PREFETCHT1  (R9)
-	ADDQ        $0x00000040, R9
-	CMPQ        R9, ahead_len+152(FP)
-	CMOVQGT     ahead_len+152(FP), R9
-	MOVQ        R9, ahead_base+144(FP)
-	MOVQ        beside_base+168(FP), R9
-	PREFETCHT1  (R9)
-	ADDQ        $0x00000040, R9
-	CMPQ        R9, beside_len+176(FP)
-	CMOVQGT     beside_len+176(FP), R9
+	MOVQ       ahead_base+144(FP), R9
+	CMPQ       R9, ahead_len+152(FP)
+	JCC        fetched37
+	PREFETCHT1 (R9)
+	ADDQ       $0x00000040, R9
+
+fetched37:
+	MOVQ       R9, ahead_base+144(FP)
+	MOVQ       beside_base+168(FP), R9
+	CMPQ       R9, beside_len+176(FP)
+	JCC        fetched38
+	PREFETCHT1 (R9)
+	ADDQ       $0x00000040, R9
+
+fetched38:
 	MOVQ        R9, beside_base+168(FP)
 	VXORPS      Y9, Y9, Y9
 	VXORPS      Y10, Y10, Y10
@@ -70178,7 +70254,7 @@ band_last:
 	RET
 
 // func depthwiseBandAVX512(blocks int, rows int, cols int, x []float32, table []int, block int, step int, w []float32, y []float32, yRow int, yCol int, ahead []float32, beside []float32)
-// Requires: AVX, AVX512DQ, AVX512F, CMOV, MMX+
+// Requires: AVX, AVX512DQ, AVX512F, MMX+
 TEXT ·depthwiseBandAVX512(SB), NOSPLIT, $8-200
 	// From here on the length of ahead is its end.
 	MOVQ ahead_base+152(FP), AX
@@ -70228,19 +70304,23 @@ row:
 	JNE  rest
 
 four:
-	MOVQ        ahead_base+152(FP), R15
-	PREFETCHT1  (R15)
-	PREFETCHT1  64(R15)
-	ADDQ        $0x00000080, R15
-	CMPQ        R15, ahead_len+160(FP)
-	CMOVQGT     ahead_len+160(FP), R15
-	MOVQ        R15, ahead_base+152(FP)
-	MOVQ        beside_base+176(FP), R15
-	PREFETCHT1  (R15)
-	PREFETCHT1  64(R15)
-	ADDQ        $0x00000080, R15
-	CMPQ        R15, beside_len+184(FP)
-	CMOVQGT     beside_len+184(FP), R15
+	MOVQ       ahead_base+152(FP), R15
+	CMPQ       R15, ahead_len+160(FP)
+	JCC        fetched39
+	PREFETCHT1 (R15)
+	PREFETCHT1 64(R15)
+	ADDQ       $0x00000080, R15
+
+fetched39:
+	MOVQ       R15, ahead_base+152(FP)
+	MOVQ       beside_base+176(FP), R15
+	CMPQ       R15, beside_len+184(FP)
+	JCC        fetched40
+	PREFETCHT1 (R15)
+	PREFETCHT1 64(R15)
+	ADDQ       $0x00000080, R15
+
+fetched40:
 	MOVQ        R15, beside_base+176(FP)
 	VXORPS      Z9, Z9, Z9
 	VXORPS      Z10, Z10, Z10
@@ -70318,18 +70398,22 @@ rest:
 	IMUL3Q $0x00000040, R15, R15
 
 pixel:
-	MOVQ        ahead_base+152(FP), BP
-	PREFETCHT1  (BP)
-	PREFETCHT1  64(BP)
-	ADDQ        $0x00000080, BP
-	CMPQ        BP, ahead_len+160(FP)
-	CMOVQGT     ahead_len+160(FP), BP
-	MOVQ        BP, ahead_base+152(FP)
-	MOVQ        beside_base+176(FP), BP
-	PREFETCHT1  (BP)
-	ADDQ        $0x00000040, BP
-	CMPQ        BP, beside_len+184(FP)
-	CMOVQGT     beside_len+184(FP), BP
+	MOVQ       ahead_base+152(FP), BP
+	CMPQ       BP, ahead_len+160(FP)
+	JCC        fetched41
+	PREFETCHT1 (BP)
+	PREFETCHT1 64(BP)
+	ADDQ       $0x00000080, BP
+
+fetched41:
+	MOVQ       BP, ahead_base+152(FP)
+	MOVQ       beside_base+176(FP), BP
+	CMPQ       BP, beside_len+184(FP)
+	JCC        fetched42
+	PREFETCHT1 (BP)
+	ADDQ       $0x00000040, BP
+
+fetched42:
 	MOVQ        BP, beside_base+176(FP)
 	VXORPS      Z9, Z9, Z9
 	VFMADD231PS (R10), Z0, Z9
@@ -70366,7 +70450,7 @@ next:
 	RET
 
 // func depthwiseBandSumsAVX512(blocks int, rows int, cols int, x []float32, table []int, block int, step int, dy []float32, dyTable []int, dyBlock int, sums []float32, ahead []float32)
-// Requires: AVX, AVX512DQ, AVX512F, CMOV, MMX+
+// Requires: AVX, AVX512DQ, AVX512F, MMX+
 TEXT ·depthwiseBandSumsAVX512(SB), NOSPLIT, $0-192
 	// From here on the length of ahead is its end.
 	MOVQ ahead_base+168(FP), AX
@@ -70409,12 +70493,14 @@ row:
 	JNE  rest
 
 four:
-	MOVQ        ahead_base+168(FP), R13
-	PREFETCHT1  (R13)
-	PREFETCHT1  64(R13)
-	ADDQ        $0x00000080, R13
-	CMPQ        R13, ahead_len+176(FP)
-	CMOVQGT     ahead_len+176(FP), R13
+	MOVQ       ahead_base+168(FP), R13
+	CMPQ       R13, ahead_len+176(FP)
+	JCC        fetched43
+	PREFETCHT1 (R13)
+	PREFETCHT1 64(R13)
+	ADDQ       $0x00000080, R13
+
+fetched43:
 	MOVQ        R13, ahead_base+168(FP)
 	VMOVUPS     (R11), Z9
 	VMOVUPS     64(R11), Z10
@@ -70488,12 +70574,14 @@ rest:
 	IMUL3Q $0x00000040, R13, R13
 
 pixel:
-	MOVQ        ahead_base+168(FP), R14
-	PREFETCHT1  (R14)
-	PREFETCHT1  64(R14)
-	ADDQ        $0x00000080, R14
-	CMPQ        R14, ahead_len+176(FP)
-	CMOVQGT     ahead_len+176(FP), R14
+	MOVQ       ahead_base+168(FP), R14
+	CMPQ       R14, ahead_len+176(FP)
+	JCC        fetched44
+	PREFETCHT1 (R14)
+	PREFETCHT1 64(R14)
+	ADDQ       $0x00000080, R14
+
+fetched44:
 	MOVQ        R14, ahead_base+168(FP)
 	VMOVUPS     (R11), Z9
 	VFMADD231PS (R8), Z9, Z0
@@ -70546,7 +70634,7 @@ next:
 	RET
 
 // func depthwiseBandSpreadAVX512(blocks int, rows int, cols int, x []float32, table []int, block int, w []float32, y []float32, yRow int, yCol int, ahead []float32, beside []float32)
-// Requires: AVX, AVX512DQ, AVX512F, CMOV, MMX+
+// Requires: AVX, AVX512DQ, AVX512F, MMX+
 TEXT ·depthwiseBandSpreadAVX512(SB), NOSPLIT, $0-192
 	// From here on the length of ahead is its end.
 	MOVQ ahead_base+144(FP), AX
@@ -70594,17 +70682,21 @@ row:
 	JLT   one_rest
 
 one_pair:
-	MOVQ        ahead_base+144(FP), R9
-	PREFETCHT1  (R9)
-	ADDQ        $0x00000040, R9
-	CMPQ        R9, ahead_len+152(FP)
-	CMOVQGT     ahead_len+152(FP), R9
-	MOVQ        R9, ahead_base+144(FP)
-	MOVQ        beside_base+168(FP), R9
-	PREFETCHT1  (R9)
-	ADDQ        $0x00000040, R9
-	CMPQ        R9, beside_len+176(FP)
-	CMOVQGT     beside_len+176(FP), R9
+	MOVQ       ahead_base+144(FP), R9
+	CMPQ       R9, ahead_len+152(FP)
+	JCC        fetched45
+	PREFETCHT1 (R9)
+	ADDQ       $0x00000040, R9
+
+fetched45:
+	MOVQ       R9, ahead_base+144(FP)
+	MOVQ       beside_base+168(FP), R9
+	CMPQ       R9, beside_len+176(FP)
+	JCC        fetched46
+	PREFETCHT1 (R9)
+	ADDQ       $0x00000040, R9
+
+fetched46:
 	MOVQ        R9, beside_base+168(FP)
 	VXORPS      Z9, Z9, Z9
 	VXORPS      Z10, Z10, Z10
@@ -70634,17 +70726,21 @@ two_begin:
 	JLT  two_rest
 
 two_pair:
-	MOVQ        ahead_base+144(FP), R9
-	PREFETCHT1  (R9)
-	ADDQ        $0x00000040, R9
-	CMPQ        R9, ahead_len+152(FP)
-	CMOVQGT     ahead_len+152(FP), R9
-	MOVQ        R9, ahead_base+144(FP)
-	MOVQ        beside_base+168(FP), R9
-	PREFETCHT1  (R9)
-	ADDQ        $0x00000040, R9
-	CMPQ        R9, beside_len+176(FP)
-	CMOVQGT     beside_len+176(FP), R9
+	MOVQ       ahead_base+144(FP), R9
+	CMPQ       R9, ahead_len+152(FP)
+	JCC        fetched47
+	PREFETCHT1 (R9)
+	ADDQ       $0x00000040, R9
+
+fetched47:
+	MOVQ       R9, ahead_base+144(FP)
+	MOVQ       beside_base+168(FP), R9
+	CMPQ       R9, beside_len+176(FP)
+	JCC        fetched48
+	PREFETCHT1 (R9)
+	ADDQ       $0x00000040, R9
+
+fetched48:
 	MOVQ        R9, beside_base+168(FP)
 	VXORPS      Z9, Z9, Z9
 	VXORPS      Z10, Z10, Z10

@@ -277,8 +277,7 @@ func (w *winograd) pixels(i, j int, offsets []int) []int {
 	return offsets
 }
 
-// multiply computes, for each point, the product of its tiles with its filters, of which the next are fetched meanwhile.
-// multiply computes the points from..to of count tiles.
+// multiply computes, for the points from..to, the product of count tiles with their filters, of which the next are fetched meanwhile.
 func (w *winograd) multiply(count, from, to int, in, panels, out []float32, ws *Workspace) {
 	tiles := (count + tileRows - 1) / tileRows
 	outputs := grow(&ws.outputs, tiles*tileRows)

@@ -72,14 +72,21 @@ func fetched(slices ...string) {
 	}
 }
 
-// fetch reads the lines of the cache that come next in a slice into the second cache; ahead is where it has come to.
+// fetches counts the copies of fetch, for their labels.
+var fetches int
+
+// fetch reads the lines of the cache that come next in a slice into the second cache; ahead is where it has come to. It stops at the
+// slice's end: on Intel's CPUs, asking for lines that are there already delays the loop's own loads.
 func fetch(name string, ahead Register, lines int) {
+	fetches++
+	done := fmt.Sprint("fetched", fetches)
+	CMPQ(ahead, lengthOf(name))
+	JCC(LabelRef(done))
 	for i := range lines {
 		PREFETCHT1(Mem{Base: ahead, Disp: 64 * i})
 	}
 	ADDQ(U32(64*lines), ahead)
-	CMPQ(ahead, lengthOf(name))
-	CMOVQGT(lengthOf(name), ahead)
+	Label(done)
 }
 
 // fetchNext is fetch where no register is left: the slice's first part is where it has come to.
