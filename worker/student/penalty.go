@@ -25,6 +25,9 @@ const (
 
 var penalties = []float64{1e-5, 1e-4, 1e-3, 1e-2, 1e-1, 1, 10, 100} // C
 
+// usualPenalty is the index of the one with which the search begins.
+const usualPenalty = 3
+
 var errSingles = errors.New("cross-validation: no class has two images")
 
 // ChoosePenalty chooses a probe's C by cross-validation: the one with the lowest cross-entropy, which is a finer measure than the
@@ -37,16 +40,22 @@ func ChoosePenalty(train Features, c ProbeConfig, threads int) (Validated, error
 		train = train.Pick(dataset.SpreadLabels(train.Labels, sampled))
 	}
 	parts := split(train.Labels)
-	best := Validated{Loss: math.Inf(1)}
-	for _, c.C = range penalties {
-		v, err := validate(train, parts, c, threads)
-		if err != nil {
-			return Validated{}, err
+	c.C = penalties[usualPenalty]
+	best, err := validate(train, parts, c, threads)
+	if err != nil {
+		return Validated{}, err
+	}
+	for _, step := range []int{1, -1} { // the loss has one minimum
+		for i := usualPenalty + step; i >= 0 && i < len(penalties) && best.C == penalties[i-step]; i += step {
+			c.C = penalties[i]
+			v, err := validate(train, parts, c, threads)
+			if err != nil {
+				return Validated{}, err
+			}
+			if v.Loss < best.Loss {
+				best = v
+			}
 		}
-		if v.Loss >= best.Loss { // the loss has one minimum
-			break
-		}
-		best = v
 	}
 	if math.IsInf(best.Loss, 1) {
 		return Validated{}, errSingles

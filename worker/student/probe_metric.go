@@ -2,10 +2,11 @@ package student
 
 import (
 	"math"
+	"slices"
 	"sync"
 
-	"gonum.org/v1/gonum/blas"
 	"gonum.org/v1/gonum/blas/blas64"
+	"gonum.org/v1/gonum/floats"
 	"gonum.org/v1/gonum/mat"
 
 	"pupil/internal/kernel"
@@ -20,6 +21,7 @@ import (
 // projection.
 type metric struct {
 	classes, width int
+	threads        int
 	root           blas64.Triangular // L [width, width]
 	intercept      float64           // intercepts are this times their variable
 }
@@ -51,7 +53,7 @@ func newMetric(features []float32, n, width, classes int, penalty float64, threa
 	close(tiles)
 	wg.Wait()
 	a := mat.NewSymDense(width, nil)
-	m := metric{classes: classes, width: width, intercept: math.Sqrt(float64(classes))}
+	m := metric{classes: classes, width: width, threads: max(1, threads), intercept: math.Sqrt(float64(classes))}
 	var c mat.Cholesky
 	for ridge := max(penalty, leastRidge); ; ridge *= 10 {
 		for i := range width {
@@ -70,15 +72,41 @@ func newMetric(features []float32, n, width, classes int, penalty float64, threa
 	return m
 }
 
-// rows are the weights' part of parameters [classes * width weights, classes intercepts].
-func (m metric) rows(x []float64) blas64.General {
-	return blas64.General{Rows: m.classes, Cols: m.width, Stride: m.width, Data: x[:m.classes*m.width]}
+// solveClasses is how many classes share a pass over L, which is larger than a core's cache. BLAS's Trsm in gonum makes a pass for each.
+const solveClasses = 16
+
+// solve calls substitute for groups of classes, with their weights among the parameters x [classes * width weights, classes intercepts].
+func (m metric) solve(x []float64, substitute func(weights [][]float64)) {
+	weights := slices.Collect(slices.Chunk(x[:m.classes*m.width], m.width))
+	var wg sync.WaitGroup
+	for share := range slices.Chunk(weights, (m.classes+m.threads-1)/m.threads) {
+		wg.Go(func() {
+			for group := range slices.Chunk(share, solveClasses) {
+				substitute(group)
+			}
+		})
+	}
+	wg.Wait()
+}
+
+// row is that of L, before its diagonal and on it.
+func (m metric) row(i int) (before []float64, diagonal float64) {
+	row := m.root.Data[i*m.root.Stride:]
+	return row[:i], row[i]
 }
 
 // parameters are those that variables stand for: W = V L^-1.
 func (m metric) parameters(variables []float64) []float64 {
 	x := append([]float64(nil), variables...)
-	blas64.Trsm(blas.Right, blas.NoTrans, 1, m.root, m.rows(x))
+	m.solve(x, func(weights [][]float64) {
+		for i := m.width - 1; i >= 0; i-- {
+			before, diagonal := m.row(i)
+			for _, w := range weights {
+				w[i] /= diagonal
+				floats.AddScaled(w[:i], -w[i], before)
+			}
+		}
+	})
 	for i := m.classes * m.width; i < len(x); i++ {
 		x[i] *= m.intercept
 	}
@@ -88,7 +116,14 @@ func (m metric) parameters(variables []float64) []float64 {
 // gradient turns the gradient by parameters into that by variables: dV = dW L^-T.
 func (m metric) gradient(to, byParameters []float64) {
 	copy(to, byParameters)
-	blas64.Trsm(blas.Right, blas.Trans, 1, m.root, m.rows(to))
+	m.solve(to, func(weights [][]float64) {
+		for i := range m.width {
+			before, diagonal := m.row(i)
+			for _, w := range weights {
+				w[i] = (w[i] - floats.Dot(before, w[:i])) / diagonal
+			}
+		}
+	})
 	for i := m.classes * m.width; i < len(to); i++ {
 		to[i] *= m.intercept
 	}
