@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"sync"
 	"syscall"
 	"time"
 
@@ -21,6 +22,8 @@ import (
 type folder struct {
 	path    string
 	mounted bool
+
+	remounting sync.Mutex // mount reads the other options and sets them again: two at a time undo each other
 }
 
 // mountPrefix begins the names of our mounts; the process follows.
@@ -98,6 +101,8 @@ func (b *folder) mend(k Kind) error {
 }
 
 func (b *folder) remount(options string) error {
+	b.remounting.Lock()
+	defer b.remounting.Unlock()
 	_, err := execute("mount", "-o", "remount,"+options, b.path)
 	return err
 }

@@ -3,6 +3,7 @@ package chaos
 import (
 	"os"
 	"path/filepath"
+	"sync"
 	"testing"
 
 	"pupil/internal/tools/testbucket"
@@ -54,6 +55,40 @@ func TestFolder(t *testing.T) {
 		}
 		if err := write("run/after"); err != nil {
 			t.Errorf("after %s: %v", k, err)
+		}
+	}
+}
+
+// TestFaultsEndTogether: the folder can be written again when all its faults are mended at the same moment.
+func TestFaultsEndTogether(t *testing.T) {
+	var kinds []Kind
+	for _, k := range []Kind{Full, Fail} {
+		if canStrikeFolder(k) {
+			kinds = append(kinds, k)
+		}
+	}
+	b, err := openFolder(t.TempDir(), len(kinds) > 0)
+	defer b.close()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for round := range 20 {
+		for _, k := range kinds {
+			if err := b.strike(t.Context(), k); err != nil {
+				t.Fatal(err)
+			}
+		}
+		var mends sync.WaitGroup
+		for _, k := range kinds {
+			mends.Go(func() {
+				if err := b.mend(k); err != nil {
+					t.Error(err)
+				}
+			})
+		}
+		mends.Wait()
+		if err := os.WriteFile(filepath.Join(b.path, "file"), make([]byte, (round+1)<<16), 0o644); err != nil {
+			t.Fatalf("round %d: %v", round, err)
 		}
 	}
 }
