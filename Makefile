@@ -19,8 +19,10 @@ KUBERNETES  := $(CACHE)/kubernetes-v1.37.2-$(shell cksum deploy/check/cluster/go
 
 export CGO_ENABLED ?= 0
 # One kind of compiled packages for programs and tests: neither compiles for itself what the other has. Both are linked without
-# debug information, so the compiler need not make it.
-export GOFLAGS := $(GOFLAGS) -trimpath -gcflags=all=-dwarf=false
+# debug information, so the compiler need not make it. Vet runs once, in make check.
+export GOFLAGS := $(GOFLAGS) -trimpath -gcflags=all=-dwarf=false -vet=off
+# Compilers and linters are faster with more memory.
+ROOMY := GOGC=400
 
 .PHONY: help
 help: ## list the targets
@@ -49,13 +51,12 @@ fuzz: ## look for inputs that break a decoder, 30 s with each fuzzer (8 minutes;
 .PHONY: check
 check: $(GOFUMPT) $(STATICCHECK) ## format, vet, staticcheck, plain-Go kernels, generated files, licences, other systems, alert rules, the Helm chart, races
 	@found=$$(git ls-files '*.go' | xargs $(GOFUMPT) -l); test -z "$$found" || { echo "not formatted: $$found; run make format"; exit 1; }
-	$(GO) vet -tags e2e ./...
-	$(STATICCHECK) -tags e2e ./...
+	$(ROOMY) $(GO) vet -tags e2e ./...
+	$(ROOMY) $(STATICCHECK) -tags e2e ./...
 	$(GO) mod tidy -diff
 	$(GO) test -tags noasm ./internal/kernel/... ./worker/nn/...
 	.ci/generated
 	$(GO) run ./internal/tools/licences --check
-	GOOS=linux GOARCH=arm64 $(GO) build ./coordinator ./worker
 	GOARCH=arm64 $(GO) test -exec "$$(.ci/arm64)" -run LikeGo ./internal/kernel
 	$(GO) test -count=1 -tags e2e -run TestPlatforms ./internal/tools/lint
 	rm -rf $(BIN)/scrapes && mkdir -p $(BIN)/scrapes
@@ -71,7 +72,7 @@ format: $(GOFUMPT) ## format the Go files
 .PHONY: chart
 chart: ## the Helm chart, the images, the compose file and the systemd units: rendered, held to rules, run (4 minutes, at the first time)
 	@command -v systemd-analyze >/dev/null || { apt-get update -q && apt-get install -y -q systemd; }
-	cd deploy/check && $(GO) mod tidy -diff && $(GO) vet ./... && $(GO) test -count=1 -timeout 15m ./...
+	cd deploy/check && $(GO) mod tidy -diff && $(ROOMY) $(GO) vet ./... && $(GO) test -count=1 -timeout 15m ./...
 	cd deploy/images && $(GO) mod tidy -diff && $(GO) vet ./... && $(GO) test -count=1 ./...
 
 # The detector does not see assembly.
@@ -84,11 +85,16 @@ race: ## the tests of everything concurrent under the race detector (installs gc
 
 .PHONY: e2e
 e2e: build ## clusters whose processes are killed, the whole demo job, the commands of the quick start, stores (MinIO and versitygw, built at the first time: 10 minutes), students in onnxruntime, pages in a browser; as root partitions, too
-	$(GO) test -count=1 -timeout 40m -tags e2e -skip 'Partitions|Upgrade|Metrics$$' -v ./internal/tools/testcluster
+	$(GO) test -count=1 -timeout 40m -tags e2e -skip 'Partitions|Upgrade|MinIO|Metrics$$' -v ./internal/tools/testcluster
 	@$(MAKE) upgrades
 	@if test "$$(id -u)" = 0; then $(MAKE) partitions; else echo "not root: partitions are left out"; fi
 	$(GO) test -count=1 -timeout 20m -tags e2e ./storage/s3 ./coordinator/chaos
 	$(GO) test -count=1 -timeout 20m -tags e2e -run 'MinIO|Versity' ./worker
+	$(GO) test -count=1 -timeout 20m -tags e2e -run MinIO ./internal/tools/testcluster
+
+.PHONY: stores
+stores: ## build MinIO and versitygw at idle priority, ahead of the tests that need them
+	$(GO) run ./internal/tools/teststore/build
 
 .PHONY: upgrades
 upgrades: ## the release's programs and this tree's in one cluster (a shallow clone lacks them)

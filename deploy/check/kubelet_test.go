@@ -2,6 +2,7 @@ package check_test
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"net"
 	"os"
@@ -11,6 +12,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"testing"
 
@@ -43,11 +45,17 @@ func (n *node) apply(r release) {
 	}
 }
 
+// tried counts ports. They lie below those that Linux gives to whoever asks for any, which may come twice or go to a connection meanwhile.
+var tried atomic.Int64
+
 // address is where a host of the cluster is on this machine.
 func (n *node) address(hostPort string) string {
 	n.t.Helper()
-	if n.ports[hostPort] == "" {
-		l, err := net.Listen("tcp", net.JoinHostPort(n.ip, "0"))
+	for n.ports[hostPort] == "" {
+		l, err := net.Listen("tcp", net.JoinHostPort(n.ip, fmt.Sprint(10_000+(int64(os.Getpid())*4099+tried.Add(1))%20_000)))
+		if errors.Is(err, syscall.EADDRINUSE) {
+			continue
+		}
 		if err != nil {
 			n.t.Fatal(err)
 		}

@@ -12,10 +12,10 @@ import (
 // The feature map is what the pooled features are the mean of, and asking for it changes nothing else.
 func TestFeatureMap(t *testing.T) {
 	for _, name := range nn.Architectures() {
-		n := mustNew(t, nn.Config{Architecture: name, Width: 0.25, Outputs: 3, Size: 70, Channels: 1, Projection: 5})
+		n := mustNew(t, nn.Config{Architecture: name, Width: 0.25, Outputs: 3, Size: 38, Channels: 1, Projection: 5})
 		s := n.NewState()
 		n.Init(s, 1)
-		images := noise(2 * 70 * 70)
+		images := noise(2 * 38 * 38)
 		plain, err := n.NewInference(s, 2)
 		if err != nil {
 			t.Fatal(err)

@@ -9,14 +9,14 @@ import (
 	"golang.org/x/tools/go/packages"
 )
 
-// TestPlatforms checks the types of both programs, and of all that they import, as macOS and Windows need them. It finds what
+// TestPlatforms checks the types of both programs, and of all that they import, as macOS, Windows and arm64 need them. It finds what
 // builds for them would, in a tenth of their time.
 func TestPlatforms(t *testing.T) {
-	for _, platform := range [][]string{{"GOOS=darwin", "GOARCH=arm64"}, {"GOOS=windows", "GOARCH=amd64"}} {
+	for _, platform := range [][]string{{"GOOS=darwin", "GOARCH=arm64"}, {"GOOS=windows", "GOARCH=amd64"}, {"GOOS=linux", "GOARCH=arm64"}} {
 		t.Run(platform[0], func(t *testing.T) {
 			t.Parallel()
 			programs, err := packages.Load(&packages.Config{
-				Mode: packages.LoadAllSyntax,
+				Mode: packages.LoadAllSyntax &^ packages.NeedTypesInfo,
 				Dir:  "../../..",
 				Env:  append(append(os.Environ(), "CGO_ENABLED=0"), platform...),
 			}, "./coordinator", "./worker")

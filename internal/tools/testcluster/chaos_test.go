@@ -35,7 +35,7 @@ faults:
   - {at: 22s, do: kill, whom: workers, for: 1s}
   - {at: 25s, do: lose, whom: worker, for: 3s}
   - {at: 30s, do: kill, whom: worker, for: 1s}
-`+bucketFaults("29s"))
+`+bucketFaults("29s"), "--fit-steps", "--set", "batch=32", "--set", "checkpoint.every=10", "--set", "checkpoint.unsaved=100000")
 	if r.Faults < 9 || r.Generations < 4 {
 		t.Errorf("%+v", r)
 	}
@@ -136,9 +136,6 @@ func strike(t *testing.T, schedule string, flags ...string) (r chaosReport) {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "faults.yaml")
 	testfile.Write(t, file, []byte(schedule))
-	if !slices.Contains(flags, "--fit-steps") {
-		flags = append([]string{"--set", "steps=400"}, flags...)
-	}
 	cmd := exec.CommandContext(t.Context(), testcluster.Build(t).Coordinator, append([]string{
 		"chaos", demo, "--schedule", file, "--json", "--folder", filepath.Join(t.TempDir(), "chaos"), "--set", "batch=64", "--set", "student.width=0.25", "--set", "dataset.test=", "--set", "checkpoint.every=20",
 	}, flags...)...)

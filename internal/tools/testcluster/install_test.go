@@ -14,6 +14,7 @@ import (
 
 // TestInstalled: the example runs from an empty folder with the programs as each way of installing them leaves them.
 func TestInstalled(t *testing.T) {
+	t.Setenv("DPKG_DEB_COMPRESSOR_LEVEL", "0") // the usual one takes a minute
 	work := t.TempDir()
 	command := func(name string, args ...string) {
 		t.Helper()

@@ -41,7 +41,7 @@ func TestMemoryIsAsInspected(t *testing.T) {
 	} {
 		job := filepath.Join(c.Folder, network.name+".yaml")
 		text := fmt.Sprintf("name: memory%d\ndataset: {train: packed}\nstudent: {architecture: %s, width: %v, size: %d}\nbatch: 8\nlanes: %d\nepochs: 2\n"+
-			"loss: [{name: cross_entropy}]\noptimizer: {name: %s, learning_rate: 0.001}\ncheckpoint: {every: 2}\n",
+			"loss: [{name: cross_entropy}]\noptimizer: {name: %s, learning_rate: 0.001}\ncheckpoint: {every: 3}\n",
 			i, network.name, network.width, network.size, network.lanes, network.optimizer)
 		testfile.Write(t, job, []byte(text))
 		var said []inspect.Report

@@ -18,10 +18,20 @@ var (
 	minio   = program{"minio", "github.com/minio/minio", "v0.0.0-20260212201848-7aac2a2c5b7c"}
 )
 
+// Build builds the stores that are missing.
+func Build() error {
+	for _, p := range []program{versity, minio} {
+		if _, err := p.install(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // install returns the path of a program, which it builds when it is missing.
 func (p program) install() (string, error) {
 	folder, err := Cached(p.name+"-"+p.version, []string{p.name}, func(into string) error {
-		cmd := exec.Command("nice", "-n", "10", "go", "install", "-ldflags", "-s -w", p.module+"@"+p.version)
+		cmd := exec.Command("nice", "-n", "19", "go", "install", "-ldflags", "-s -w", p.module+"@"+p.version)
 		// With the Makefile's flags, packages that Pupil also uses are compiled already.
 		cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOGC=400", "GOBIN="+into, "GOFLAGS=-trimpath -gcflags=all=-dwarf=false")
 		if out, err := cmd.CombinedOutput(); err != nil {

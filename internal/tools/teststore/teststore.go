@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"io/fs"
-	"net"
 	"net/http"
 	"net/url"
 	"os"
@@ -18,6 +17,8 @@ import (
 
 	client "github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/credentials"
+
+	"pupil/internal/freeport"
 )
 
 // The keys of every store that this package starts. No real one has them.
@@ -41,7 +42,7 @@ func Versity(t testing.TB) *Server {
 	if err != nil {
 		t.Fatal(err)
 	}
-	address := free(t)
+	address := freeport.Loopback(t)
 	return start(t, address, "/", nil, binary, "--quiet", "--port", address, "--access", AccessKey, "--secret", SecretKey,
 		"posix", t.TempDir())
 }
@@ -54,20 +55,9 @@ func MinIO(t testing.TB) *Server {
 	if err != nil {
 		t.Fatal(err)
 	}
-	address := free(t)
+	address := freeport.Loopback(t)
 	env := []string{"MINIO_ROOT_USER=" + AccessKey, "MINIO_ROOT_PASSWORD=" + SecretKey, "MINIO_BROWSER=off", "MINIO_UPDATE=off"}
 	return start(t, address, "/minio/health/live", env, binary, "server", "--quiet", "--address", address, t.TempDir())
-}
-
-// free returns an address on loopback that nobody listens at.
-func free(t testing.TB) string {
-	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
-	return l.Addr().String()
 }
 
 // lead starts a program in the background, and kills it when standard input ends: also when the test's process dies.
