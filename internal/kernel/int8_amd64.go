@@ -34,7 +34,8 @@ func bestDotProducts() dotProducts {
 	return pairsAVX2
 }
 
-func int8Pays() bool { return chosen != generic }
+// int8Pays leaves out AVX-512 without VNNI, which needs two instructions for twice as many products as one makes of float32.
+func int8Pays() bool { return chosen == avx2 || bestDotProducts() == foursAVX512 }
 
 // pairs tells whether numbers have 16 bits, and wide whether registers have 512.
 func (d dotProducts) pairs() bool { return d == pairsAVX2 || d == pairsAVX512 }
