@@ -7,6 +7,7 @@ import (
 	"os/signal"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"syscall"
 
@@ -18,6 +19,7 @@ import (
 type flags struct {
 	job, pictures, data, teacher, results, folder, coordinator, only, page string
 	rows                                                                   int
+	seeds                                                                  []int
 	table                                                                  bool
 }
 
@@ -46,6 +48,7 @@ func command() *cobra.Command {
 	to.StringVar(&f.folder, "folder", "", "folder for the runs (default: pupil/sweep in the user's cache folder)")
 	to.StringVar(&f.coordinator, "coordinator", "bin/coordinator", "the coordinator's executable, with worker beside it")
 	to.StringVar(&f.only, "only", "", "regular expression: settings with such names (default: all)")
+	to.IntSliceVar(&f.seeds, "seeds", nil, "only these of the file's seeds, as in 2,3 (default: all)")
 	to.BoolVar(&f.table, "table", false, "print a table of the results, and end")
 	to.StringVar(&f.page, "page", "", "write the table into this page, and end")
 	to.IntVar(&f.rows, "rows", 0, "show only so many settings, the best ones (default: all)")
@@ -105,6 +108,11 @@ func (f flags) tasks(ctx context.Context, s *sweep) ([]task, error) {
 	if err != nil {
 		return nil, fmt.Errorf("--only: %w", err)
 	}
+	for _, seed := range f.seeds {
+		if seed < 1 || seed > s.Seeds {
+			return nil, fmt.Errorf("--seeds: there is no seed %d; the sweep file has 1 to %d", seed, s.Seeds)
+		}
+	}
 	if f.pictures != "" {
 		if f.data, err = s.packFolds(ctx, f.pictures, f.folder); err != nil {
 			return nil, err
@@ -125,6 +133,9 @@ func (f flags) tasks(ctx context.Context, s *sweep) ([]task, error) {
 	tasks, err := s.tasks(only, sets)
 	if err != nil {
 		return nil, err
+	}
+	if len(f.seeds) > 0 {
+		tasks = slices.DeleteFunc(tasks, func(t task) bool { return !slices.Contains(f.seeds, t.seed) })
 	}
 	for i, t := range tasks {
 		if tasks[i].Inputs, err = inputsOf(ctx, t.spec); err != nil {

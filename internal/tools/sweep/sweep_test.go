@@ -144,3 +144,9 @@ func TestTable(t *testing.T) {
 		t.Errorf("a page without the table: error %v", err)
 	}
 }
+
+func TestSeedBeyondTheFile(t *testing.T) {
+	if _, err := (flags{seeds: []int{1, 3}}).tasks(t.Context(), two(t)); err == nil || !strings.Contains(err.Error(), "no seed 3") {
+		t.Errorf("error %v", err)
+	}
+}
