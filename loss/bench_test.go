@@ -42,7 +42,8 @@ func BenchmarkSoftmax(b *testing.B) {
 			b.SetBytes(int64(3 * 8 * n))
 			b.ReportAllocs()
 			for b.Loop() {
-				loss.Softmaxes(p, logP, f, s.classes, 0.5)
+				copy(logP, f)
+				loss.Softmaxes(p, logP, s.classes, 0.5)
 			}
 		})
 	}
@@ -60,5 +61,22 @@ func BenchmarkEvaluate(b *testing.B) {
 				}
 			})
 		}
+	}
+}
+
+// BenchmarkMap is the default loss on a lane's feature maps: 32 images, 16 positions, groups of 8 channels.
+func BenchmarkMap(b *testing.B) {
+	const samples, positions = 32, 16
+	for _, channels := range []int{256, 1280} {
+		b.Run(fmt.Sprintf("C=%d", channels), func(b *testing.B) {
+			c := loss.DefaultConfig(loss.PriorMutualInformation)
+			c.Posterior, c.FeatureGroups, c.Standardize, c.Start = loss.PosteriorMixture, channels/8, true, loss.Start{KL: 3, Hold: true}
+			l := must(loss.New([]loss.Config{c}, []loss.Head{{Teacher: channels, Student: channels, Positions: positions}}, samples, 1))
+			lane, state, batch := l.Lane(0, samples), must(l.NewState()), randomBatch(1, samples*positions, channels)
+			b.SetBytes(int64(2 * 8 * channels * samples * positions))
+			for b.Loop() {
+				state = must(lane.Evaluate(batch, state, 0.1, alone)).State
+			}
+		})
 	}
 }

@@ -112,3 +112,15 @@ func TestWidths(t *testing.T) {
 		}
 	}
 }
+
+func TestPositionsAreChecked(t *testing.T) {
+	for want, c := range map[string]struct {
+		term      string
+		positions int
+	}{"give 0 to": {loss.L2, -1}, "1073741824 positions": {loss.L2, 1 << 30}, "one label": {loss.CrossEntropy, 2}} {
+		_, err := loss.New([]loss.Config{loss.DefaultConfig(c.term)}, []loss.Head{{Teacher: 4, Student: 4, Positions: c.positions}}, 8, 1)
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%+v: error %v, want %q", c, err, want)
+		}
+	}
+}

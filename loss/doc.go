@@ -11,8 +11,8 @@
 //	r, err := lane.Evaluate(loss.Batch{...}, state, progress, reduce)
 //	state = r.State                                   // for the next step; the same bits in every lane
 //
-// A head is a pair of features, of teacher and student, that terms compare: logits, or pooled features. A job can have
-// several, and several terms on one.
+// A head is a pair of features, of teacher and student, that terms compare: logits, pooled features, or feature maps, each of
+// whose positions counts as a sample. A job can have several, and several terms on one.
 //
 // The caller's duties:
 //

@@ -31,9 +31,22 @@ func (f fixed) value(q int64) float64 { return float64(q) * f.unit }
 
 // addValue adds one sample's value, in nats, to a sum of two words: whole nats, clamped to maxWhole, and units.
 func (f fixed) addValue(sum []int64, v float64) {
-	whole := math.Floor(min(max(v, -maxWhole), maxWhole))
+	switch {
+	case v > maxWhole: // with as much of the rest as the units hold
+		sum[0] += maxWhole
+		sum[1] += f.count(min(v-maxWhole, 1))
+	case v < -maxWhole:
+		sum[0] -= maxWhole
+	default:
+		f.addBounded(sum, v)
+	}
+}
+
+// addBounded is addValue for a value within maxWhole.
+func (f fixed) addBounded(sum []int64, v float64) {
+	whole := math.Floor(v)
 	sum[0] += int64(whole)
-	sum[1] += f.count(min(max(v-whole, 0), 1))
+	sum[1] += f.count(v - whole)
 }
 
 // readValue returns the sum that addValue made.

@@ -6,16 +6,23 @@ import (
 	"pupil/internal/random"
 )
 
-// Head is a pair of features that terms compare, by its widths: logits, or pooled features, of teacher and student.
+// Head is a pair of features that terms compare, by its widths: logits, pooled features or feature maps, of teacher and student.
 type Head struct {
 	Teacher int // width of the teacher's features; 0: there are none, and only cross_entropy can use the head
 	Student int // width of the student's features
+
+	// Positions are the rows that a sample has, such as the pixels of a feature map; 0 is one. Terms treat each row as a sample of its own, so
+	// that a joint is measured on so many times the batch. cross_entropy takes one.
+	Positions int
 }
+
+// rows is the number of rows of so many samples.
+func (h Head) rows(samples int) int { return samples * max(h.Positions, 1) }
 
 // Pair is what one lane has of a head.
 type Pair struct {
-	Teacher []float64 // [n, Head.Teacher], row-major; not looked at by cross_entropy
-	Student []float64 // [n, Head.Student], row-major
+	Teacher []float64 // [n, Head.Positions, Head.Teacher], row-major; not looked at by cross_entropy
+	Student []float64 // [n, Head.Positions, Head.Student], row-major
 }
 
 // Batch is one lane's part of the global batch.
@@ -83,9 +90,16 @@ func (s source) same(t source) bool {
 		slices.Equal(s.order, t.order)
 }
 
-// group is sample n's part of feature group g in v, [n, groups * width].
+// group is row n's part of feature group g in v, [n, groups * width].
 func (s source) group(v []float64, n, g, width int) []float64 {
 	return v[(n*s.groups+g)*width:][:width]
+}
+
+// columns copies feature group g of all rows of v to dst, [n, width].
+func (s source) columns(dst, v []float64, g, width int) {
+	for n := range len(dst) / width {
+		copy(dst[n*width:], s.group(v, n, g, width))
+	}
 }
 
 // features are a source's features of one lane, and the gradient of the student's.

@@ -57,7 +57,7 @@ func (l *Lane) health() {
 		*v /= groups
 	}
 	if h.Measured {
-		h.Bias = float64(x.teacher-1) * float64(x.student-1) / float64(2*l.loss.samples)
+		h.Bias = float64(x.teacher-1) * float64(x.student-1) / (2 * l.loss.rows(x))
 	}
 	h.Labelled = int(l.sums[at.labelled])
 	h.Accuracy = float64(l.sums[at.hits]) / max(float64(h.Labelled), 1)
@@ -89,9 +89,9 @@ func (l *Lane) groupHealth(h *Health, g int) {
 // marginalHealth adds what the student's marginal says of a feature group without a joint.
 func (l *Lane) marginalHealth(h *Health, g int) {
 	x := l.loss.mainSource()
-	p, logP := l.u[:x.student], l.scaled[:x.student]
+	p, logP := l.u[:x.student], l.spare[:x.student]
 	for j := range p {
-		p[j] = l.loss.unit.value(l.sums[l.loss.layout.marginal+g*x.student+j]) / float64(l.loss.samples)
+		p[j] = l.loss.unit.value(l.sums[l.loss.layout.marginal+g*x.student+j]) / l.loss.rows(x)
 		logP[j] = floorLog(p[j])
 	}
 	h.LogClasses += elementary.Log(float64(x.student))

@@ -44,32 +44,38 @@ type Lane struct {
 	mixed    []int64   // what the mixture adds over lanes
 	result   Result
 
-	u, scaled  []float64 // scratch, [largest width]
-	scaledRows []float64 // scratch, [n, Cs]
+	u, spare []float64 // scratch, each for the rows of any feature group, and for one at least
 }
 
-// probabilities are what a softmax makes of a source's features, with their logarithms: teacher's and student's, [n, groups * width] each.
+// probabilities are what a softmax makes of a source's features, with their logarithms: teacher's and student's, [groups, n, width] each, so
+// that a feature group stays in a near cache.
 type probabilities struct{ t, logT, s, logS []float64 }
+
+// group is the part of one feature group.
+func (p probabilities) group(x source, g int) probabilities {
+	t, s := len(p.t)/x.groups, len(p.s)/x.groups
+	return probabilities{p.t[g*t:][:t], p.logT[g*t:][:t], p.s[g*s:][:s], p.logS[g*s:][:s]}
+}
 
 // Lane returns the workspace of a lane with n samples, 0 or more, which are those from number first of the global batch.
 func (l *Loss) Lane(first, n int) *Lane {
 	n = max(n, 0)
 	lane := &Lane{loss: l, first: first, n: n, sums: make([]int64, l.layout.size)}
 	for _, h := range l.heads {
-		lane.result.Gradients = append(lane.result.Gradients, make([]float64, n*h.Student))
+		lane.result.Gradients = append(lane.result.Gradients, make([]float64, h.rows(n)*h.Student))
 	}
-	widest := 0
+	scratch := 0
 	for _, x := range l.sources {
-		lane.features = append(lane.features, newFeatures(x, n, lane.result.Gradients[x.head]))
-		widest = max(widest, x.student, x.teacher)
+		lane.features = append(lane.features, newFeatures(x, lane.rows(x), lane.result.Gradients[x.head]))
+		scratch = max(scratch, max(lane.rows(x), 1)*x.student)
 	}
-	lane.u, lane.scaled = make([]float64, widest), make([]float64, widest)
+	lane.u, lane.spare = make([]float64, scratch), make([]float64, scratch)
 	for _, v := range l.softmaxes {
 		x := l.sources[v.source]
-		size := n * x.groups * x.student
+		size := lane.rows(x) * x.groups * x.student
 		p := probabilities{s: make([]float64, size), logS: make([]float64, size)}
 		if x.teacher > 0 {
-			size = n * x.groups * x.teacher
+			size = lane.rows(x) * x.groups * x.teacher
 			p.t, p.logT = make([]float64, size), make([]float64, size)
 		}
 		lane.softened = append(lane.softened, p)
@@ -79,6 +85,9 @@ func (l *Loss) Lane(first, n int) *Lane {
 	return lane
 }
 
+// rows is the number of a source's rows in this lane.
+func (l *Lane) rows(x source) int { return l.loss.heads[x.head].rows(l.n) }
+
 // addJoints makes what is there for each feature group of the main softmax.
 func (l *Lane) addJoints() {
 	x := l.loss.mainSource()
@@ -86,7 +95,6 @@ func (l *Lane) addJoints() {
 		return
 	}
 	size := x.teacher * x.student
-	l.scaledRows = make([]float64, l.n*x.student)
 	if l.loss.posterior() == PosteriorMixture {
 		l.mixed = make([]int64, x.groups*size+2)
 	}
@@ -96,7 +104,7 @@ func (l *Lane) addJoints() {
 		if l.loss.mutual == nil {
 			continue
 		}
-		m := newMutual(l.loss.mutual, product, l.n)
+		m := newMutual(l.loss.mutual, product, l.rows(x))
 		if l.mixed != nil {
 			m.sums = l.mixed[g*size:][:size]
 		}
@@ -217,7 +225,7 @@ func (l *Lane) readMoments(m []*Moments) []*Moments {
 	next := make([]*Moments, len(m))
 	for head, p := range l.loss.layout.moments {
 		if p >= 0 {
-			next[head] = m[head].followed(l.sums[p:], l.loss.unit, float64(l.loss.samples))
+			next[head] = m[head].followed(l.sums[p:], l.loss.unit, float64(l.loss.heads[head].rows(l.loss.samples)))
 		}
 	}
 	return next
@@ -233,14 +241,13 @@ func (l *Lane) check(b Batch) error {
 	var err error
 	for _, x := range l.loss.sources {
 		p := b.Heads[x.head]
-		h := l.loss.heads[x.head]
-		err = errors.Join(err, l.checkFinite("student", p.Student, h.Student, math.MaxFloat64))
+		err = errors.Join(err, l.checkFinite("student", p.Student, math.MaxFloat64))
 		if x.teacher > 0 {
 			bound := math.MaxFloat64
 			if x.standardize {
 				bound = maxMoment
 			}
-			err = errors.Join(err, l.checkFinite("teacher", p.Teacher, h.Teacher, bound))
+			err = errors.Join(err, l.checkFinite("teacher", p.Teacher, bound))
 		}
 		if err != nil {
 			break
@@ -258,13 +265,14 @@ func (l *Lane) checkShapes(b Batch) error {
 	}
 	for _, x := range l.loss.sources {
 		p, h := b.Heads[x.head], l.loss.heads[x.head]
-		if len(p.Student) != l.n*h.Student {
+		n := l.rows(x)
+		if len(p.Student) != n*h.Student {
 			return fmt.Errorf("%d student features, %d samples of %d classes need %d: %w",
-				len(p.Student), l.n, h.Student, l.n*h.Student, ErrBatch)
+				len(p.Student), l.n, h.Student, n*h.Student, ErrBatch)
 		}
-		if x.teacher > 0 && len(p.Teacher) != l.n*h.Teacher {
+		if x.teacher > 0 && len(p.Teacher) != n*h.Teacher {
 			return fmt.Errorf("%d teacher features, %d samples of %d classes need %d: %w",
-				len(p.Teacher), l.n, h.Teacher, l.n*h.Teacher, ErrBatch)
+				len(p.Teacher), l.n, h.Teacher, n*h.Teacher, ErrBatch)
 		}
 	}
 	if l.loss.labels && len(b.Labels) != l.n {
@@ -277,7 +285,7 @@ func (l *Lane) checkShapes(b Batch) error {
 }
 
 // checkFinite looks for values beyond a bound, NaN included.
-func (l *Lane) checkFinite(side string, f []float64, width int, bound float64) error {
+func (l *Lane) checkFinite(side string, f []float64, bound float64) error {
 	var err error
 	for i, v := range f {
 		if math.Abs(v) <= bound {
@@ -285,6 +293,7 @@ func (l *Lane) checkFinite(side string, f []float64, width int, bound float64) e
 		}
 		l.sums[l.loss.layout.nonFinite]++
 		if err == nil {
+			width := len(f) / l.n // of all positions
 			err = &SampleError{i / width, fmt.Sprintf("the %s's feature %d is %g", side, i%width, v), ErrNonFinite}
 		}
 	}

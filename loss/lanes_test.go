@@ -15,17 +15,21 @@ import (
 
 // scenario is a random loss, batch and state.
 type scenario struct {
-	samples  int
-	job      plain.Job
-	batch    loss.Batch
-	state    *loss.State
-	progress float64
+	samples   int
+	job       plain.Job
+	batch     loss.Batch
+	state     *loss.State
+	progress  float64
+	positions int // of the second head
 }
 
 // draw makes the scenario of a seed: every form of every term comes up, over one or two heads.
-func draw(seed uint64) scenario {
+func draw(seed uint64) scenario { return drawWith(seed, 0) }
+
+// drawWith is draw where a second head has positions.
+func drawWith(seed uint64, positions int) scenario {
 	s := random.New(random.PurposeTest, seed)
-	sc := scenario{samples: 1 + s.IntN(24), progress: s.Float64(), job: plain.Job{Seed: seed}}
+	sc := scenario{samples: 1 + s.IntN(24), progress: s.Float64(), positions: positions, job: plain.Job{Seed: seed}}
 	sc.drawHeads(s)
 	mutual := sc.drawMutual(s)
 	kl := sc.grouped(s, loss.DefaultConfig(loss.KL))
@@ -49,8 +53,9 @@ func draw(seed uint64) scenario {
 		sc.job.Terms[0].Joint, sc.job.Terms[0].Start = loss.JointProduct, loss.Start{}
 	}
 	for _, h := range sc.job.Heads {
+		rows := sc.samples * max(h.Positions, 1)
 		sc.batch.Heads = append(sc.batch.Heads, loss.Pair{
-			Teacher: normals(s, sc.samples*h.Teacher, 2), Student: normals(s, sc.samples*h.Student, 1.5),
+			Teacher: normals(s, rows*h.Teacher, 2), Student: normals(s, rows*h.Student, 1.5),
 		})
 	}
 	for range sc.samples {
@@ -72,7 +77,7 @@ func (sc *scenario) drawHeads(s *random.Stream) {
 	sc.job.Heads = []loss.Head{{Teacher: n, Student: n}}
 	if s.IntN(2) == 0 {
 		n = 2 * (2 + s.IntN(5))
-		sc.job.Heads = append(sc.job.Heads, loss.Head{Teacher: n, Student: n})
+		sc.job.Heads = append(sc.job.Heads, loss.Head{Teacher: n, Student: n, Positions: sc.positions})
 	}
 }
 
@@ -127,7 +132,7 @@ func (sc scenario) cut(s *random.Stream) []int {
 func TestAnyCutGivesTheSameBits(t *testing.T) {
 	for seed := range uint64(150) {
 		t.Run(fmt.Sprintf("seed %d", seed), func(t *testing.T) {
-			sc, s := draw(seed), random.New(random.PurposeTest, seed, 1)
+			sc, s := drawWith(seed, int(seed%4)), random.New(random.PurposeTest, seed, 1)
 			l := sc.loss()
 			state := sc.state
 			for step := range 3 {

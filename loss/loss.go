@@ -22,7 +22,7 @@ type TermValue struct {
 type Result struct {
 	Loss      float64     // sum of Weight * Value over Terms
 	Terms     []TermValue // in the order of the configuration
-	Gradients [][]float64 // by head, [n, Head.Student]: of Loss with respect to this lane's student features
+	Gradients [][]float64 // by head, shaped like Pair.Student: of Loss with respect to this lane's student features
 	State     *State      // after this step's update
 
 	// Of the prior mutual information, by feature group; nil without one.
@@ -45,8 +45,8 @@ type Loss struct {
 	joint     bool    // the product joint of the main softmax is formed
 	mutual    *Config // nil without a prior mutual information
 	layout    layout
-	unit      fixed // bound 1 a sample
-	wide      fixed // bound 32 a sample
+	unit      fixed // bound 1 a row
+	wide      fixed // bound 32 a row
 }
 
 // softmax makes probabilities of a source's features.
@@ -84,7 +84,11 @@ func New(terms []Config, heads []Head, samples int, seed uint64) (*Loss, error) 
 	if err := check(terms, heads, samples); err != nil {
 		return nil, err
 	}
-	l := &Loss{heads: heads, samples: samples, seed: seed, unit: newFixed(samples, 0), wide: newFixed(samples, 5)}
+	rows := samples
+	for _, h := range heads {
+		rows = max(rows, h.rows(samples))
+	}
+	l := &Loss{heads: heads, samples: samples, seed: seed, unit: newFixed(rows, 0), wide: newFixed(rows, 5)}
 	for _, c := range terms {
 		switch c.Name {
 		case PriorMutualInformation:
@@ -112,6 +116,11 @@ func check(terms []Config, heads []Head, samples int) error {
 	f := &faults{}
 	if samples < 1 || samples > maxGlobal {
 		f.add("a global batch of %d samples: give 1 to %d", samples, maxGlobal)
+	}
+	for i, h := range heads {
+		if most := maxGlobal / max(samples, 1); h.Positions < 0 || h.Positions > max(most, 1) {
+			f.add("head %d has %d positions: with %d samples give 0 to %d", i, h.Positions, samples, most)
+		}
 	}
 	if len(terms) == 0 {
 		f.add("no terms: give at least one")
@@ -152,6 +161,9 @@ func (c Config) checkHead(heads []Head) error {
 	case CrossEntropy:
 		if h.Student < 2 {
 			f.add("features of %d classes: a distribution needs 2 or more", h.Student)
+		}
+		if h.Positions > 1 {
+			f.add("the head has %d positions, and a sample one label: give it logits", h.Positions)
 		}
 		return errors.Join(*f...)
 	default:
@@ -221,6 +233,9 @@ func (k kind) rank() int {
 
 // mainSource is the source that Health is about.
 func (l *Loss) mainSource() source { return l.sources[l.softmaxes[l.main].source] }
+
+// rows is the number of a source's rows in the global batch, over which its terms are means.
+func (l *Loss) rows(x source) float64 { return float64(l.heads[x.head].rows(l.samples)) }
 
 // MainHead is the head that Health is about.
 func (l *Loss) MainHead() int { return l.mainSource().head }

@@ -5,7 +5,6 @@ import (
 	"math"
 
 	"pupil/internal/kernel"
-	"pupil/internal/random/elementary"
 )
 
 // smallest bounds q / exp(shift), so that s / q stays finite. It is met only where p(s) has a class of probability
@@ -22,24 +21,19 @@ const smallest = 0x1p-960
 //	d/dP_ij = (1/N) (sum_k M_ik / P_i. - M_ij / P_ij), each part unless under the floor
 //	d/dlog p(s)_j = (1/N) sum_i M_ij
 //
-// and the sample's own s_nj has -(1/N) sum_i t_ni r_ij / q_n besides (see direction). All ratios are divided by
+// and the sample's own s_nj has -(1/N) sum_i t_ni r_ij / q_n besides (see directions). All ratios are divided by
 // exp(shift), shift the largest -log p(s)_j, so that none overflows whatever the prior is.
 func (l *Lane) mixture(reduce Reduce) (float64, error) {
 	clear(l.mixed)
 	x := l.loss.mainSource()
-	main := &l.softened[l.loss.main]
 	for g, m := range l.mutuals {
-		shift := m.ratios()
-		for n := range l.n {
-			t, s := x.group(main.t, n, g, x.teacher), x.group(main.s, n, g, x.student)
-			value := m.countMixture(n, t, s, shift, l.loss.unit)
-			l.loss.unit.addValue(l.mixed[len(l.mixed)-2:], value)
-		}
+		p := l.softened[l.loss.main].group(x, g)
+		m.countMixture(p, l.u[:l.rows(x)], l.spare[:len(p.s)], l.loss.unit, l.mixed[len(l.mixed)-2:])
 	}
 	if err := reduce(l.mixed); err != nil {
 		return 0, fmt.Errorf("reduce the mixture's responsibilities: %w", err)
 	}
-	samples := float64(l.loss.samples)
+	samples := l.loss.rows(x)
 	for _, m := range l.mutuals {
 		m.mixtureGradient(l.loss.unit, samples)
 	}
@@ -61,30 +55,30 @@ func (m *mutual) ratios() (shift float64) {
 	return shift
 }
 
-// countMixture adds sample n's responsibilities and returns its value, -log q_n.
-func (m *mutual) countMixture(n int, t, s []float64, shift float64, format fixed) float64 {
-	c := m.joint.student
-	v := m.v[n*c:][:c]
-	multiply(v, t, m.aux)
-	q := 0.0
-	for j, p := range s {
-		q += float64(p * v[j])
+// countMixture adds the samples' responsibilities to the group's sums, and their values, -log q_n, to value. q [n] and spare [n, Cs] are scratch.
+func (m *mutual) countMixture(p probabilities, q, spare []float64, format fixed, value []int64) {
+	shift, teacher, c := m.ratios(), m.joint.teacher, m.joint.student
+	kernel.Multiply64(len(q), teacher, c, p.t, m.aux, m.v)
+	for n := range q {
+		sum, v := 0.0, m.v[n*c:][:c]
+		for j, s := range p.s[n*c:][:c] {
+			sum += float64(s * v[j])
+		}
+		q[n] = sum
 	}
-	m.q[n] = 0
-	if q < smallest {
-		return -logFloor
-	}
-	m.q[n] = q
-	for j, p := range s {
-		m.scratch[j] = p / q
-	}
-	for i, p := range t {
-		row, ratios := m.sums[i*c:][:c], m.aux[i*c:][:c]
-		for j, r := range ratios {
-			row[j] += int64(math.RoundToEven(p * r * m.scratch[j] * format.scale))
+	logQ := spare[:len(q)]
+	kernel.Logs(logQ, q, smallest, 0)
+	for n := range q {
+		if q[n] < smallest {
+			q[n] = math.Inf(1) // the sample has neither responsibilities nor a gradient of its own
+			format.addValue(value, -logFloor)
+		} else {
+			format.addValue(value, -(logQ[n] + shift))
 		}
 	}
-	return -(elementary.Log(q) + shift)
+	kernel.DivideRows(c, m.v, q, m.v)
+	kernel.DivideRows(c, p.s, q, spare)
+	kernel.CountProducts(len(q), teacher, c, p.t, m.aux, spare, format.scale, m.sums)
 }
 
 // mixtureGradient sets g and dlogS from the responsibilities.

@@ -3,10 +3,11 @@ package loss
 import (
 	"fmt"
 
+	"pupil/internal/kernel"
 	"pupil/internal/random/elementary"
 )
 
-// mutual evaluates the prior mutual information of one feature group. Everything but v and q is global and equal in all
+// mutual evaluates the prior mutual information of one feature group. Everything but v is global and equal in all
 // lanes.
 type mutual struct {
 	config *Config
@@ -19,8 +20,7 @@ type mutual struct {
 	aux    []float64 // [Ct, Cs], sample: P_ij / T_i; mixture: the ratios p(s|t)_ij / p(s)_j, scaled
 
 	sums []int64   // mixture: responsibilities [Ct, Cs]
-	v    []float64 // mixture: sum_i t_ni ratio_ij, [n, Cs]
-	q    []float64 // mixture: sum_j v_nj s_nj, [n], scaled; 0 if too small
+	v    []float64 // mixture: sum_i t_ni ratio_ij / q_n, [n, Cs]
 
 	gradM, gradD []float64 // [G, Cs]
 	scratch      []float64 // [Cs]
@@ -38,7 +38,7 @@ func newMutual(config *Config, product *joint, n int) *mutual {
 		m.joint, m.own = newJoint(c, c), true
 	}
 	if config.Posterior == PosteriorMixture {
-		m.v, m.q = make([]float64, n*c), make([]float64, n)
+		m.v = make([]float64, n*c)
 	}
 	return m
 }
@@ -46,7 +46,7 @@ func newMutual(config *Config, product *joint, n int) *mutual {
 // evaluateMutual sets the term's value, the mean over feature groups, and the gradients with respect to P, m and d, once
 // the sums are in.
 func (l *Lane) evaluateMutual(state *State, reduce Reduce) error {
-	samples, groups := float64(l.loss.samples), float64(len(l.mutuals))
+	samples, groups := l.loss.rows(l.loss.mainSource()), float64(len(l.mutuals))
 	value := 0.0
 	for g, m := range l.mutuals {
 		if m.own {
@@ -180,51 +180,21 @@ func (m *mutual) priorGradient(weight float64) {
 	}
 }
 
-// direction writes the gradient of the group's value with respect to sample n's s, up to a constant, which the softmax's
-// own gradient takes away: (1/N) sum_i t_i g_ij, and what does not go through P.
-func (m *mutual) direction(u []float64, n int, t, s []float64, samples float64) {
-	multiply(u, t, m.g)
-	switch m.config.Posterior {
-	case PosteriorSample: // -sum_i t_i P_ij / T_i / s_j; not a mean over samples, T is a sum
-		multiply(m.scratch, t, m.aux)
-		for j, p := range s {
-			u[j] /= samples
-			if p >= floor {
-				u[j] -= m.scratch[j] / p
-			}
-		}
-	case PosteriorMixture: // -(1/N) v_j / q
-		v, q := m.v[n*len(s):], m.q[n]
-		for j := range u {
-			if q > 0 {
-				u[j] -= v[j] / q
-			}
-			u[j] /= samples
-		}
-	default:
-		for j := range u {
-			u[j] /= samples
-		}
+// directions writes the gradient of the group's value with respect to each sample's s, up to a constant, which the softmax's
+// own gradient takes away: (1/N) sum_i t_i g_ij, and what does not go through P. u and spare are [n, Cs].
+func (m *mutual) directions(u, spare []float64, p probabilities, samples float64) {
+	teacher, student := m.joint.teacher, m.joint.student
+	kernel.Multiply64(len(u)/student, teacher, student, p.t, m.g, u)
+	for j, v := range m.v { // mixture: -(1/N) v_j / q
+		u[j] -= v
 	}
-}
-
-// multiply writes t^T m, [Cs], for m [Ct, Cs]. Sums run over the rows in order, four of them at a time.
-func multiply(u, t, m []float64) {
-	clear(u)
-	c := len(u)
-	for ; len(t) >= 4; t, m = t[4:], m[4*c:] {
-		p0, p1, p2, p3 := t[0], t[1], t[2], t[3]
-		m0, m1, m2, m3 := m[:c], m[c:][:c], m[2*c:][:c], m[3*c:][:c]
-		for j, v := range u {
-			v += float64(p0 * m0[j])
-			v += float64(p1 * m1[j])
-			v += float64(p2 * m2[j])
-			u[j] = v + float64(p3*m3[j])
-		}
-	}
-	for i, p := range t {
-		for j, v := range m[i*c:][:c] {
-			u[j] += float64(p * v)
+	divide(u, samples)
+	if m.config.Posterior == PosteriorSample { // -sum_i t_i P_ij / T_i / s_j; not a mean over samples, T is a sum
+		kernel.Multiply64(len(u)/student, teacher, student, p.t, m.aux, spare)
+		for j, s := range p.s {
+			if s >= floor {
+				u[j] -= spare[j] / s
+			}
 		}
 	}
 }

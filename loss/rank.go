@@ -14,15 +14,16 @@ const maxRankSamples = 256
 // EffectiveRank measures in how many directions the student's features of the main head vary: exp(-sum p_i log p_i),
 // where p_i are the singular values of the centred features, divided by their sum (Roy and Vetterli, "The effective
 // rank", 2007). It is between 1 and the smaller of their width and of the number of samples looked at, up to 256; 0 when
-// all samples are alike. Near 1 the student has collapsed.
+// all samples are alike. Near 1 the student has collapsed. Of a head with positions it looks at each sample's mean.
 //
 // Every lane calls it with its part of the batch, after an Evaluate of it; all get the same number. No
 // gradient depends on it, and its last bits may differ between processors.
 func (l *Lane) EffectiveRank(b Batch, reduce Reduce) (float64, error) {
 	head := l.loss.MainHead()
-	c, rows := l.loss.heads[head].Student, min(l.loss.samples, maxRankSamples)
+	h := l.loss.heads[head]
+	c, rows := h.Student, min(l.loss.samples, maxRankSamples)
 	gathered := make([]int64, rows*c) // each row comes from one lane, so that the sum keeps its bits
-	for i, v := range b.Heads[head].Student {
+	for i, v := range h.pooled(b.Heads[head].Student) {
 		if at := l.first*c + i; at < len(gathered) {
 			gathered[at] = int64(math.Float64bits(v))
 		}
@@ -35,6 +36,18 @@ func (l *Lane) EffectiveRank(b Batch, reduce Reduce) (float64, error) {
 		x.Set(i/c, i%c, math.Float64frombits(uint64(q)))
 	}
 	return effectiveRank(x), nil
+}
+
+// pooled sums the student's features of each sample over its positions, whose number does not change a rank.
+func (h Head) pooled(features []float64) []float64 {
+	if h.Positions <= 1 {
+		return features
+	}
+	sums := make([]float64, len(features)/h.Positions)
+	for i, v := range features {
+		sums[i/h.rows(h.Student)*h.Student+i%h.Student] += v
+	}
+	return sums
 }
 
 func effectiveRank(x *mat.Dense) float64 {

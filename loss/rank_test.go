@@ -64,3 +64,16 @@ func TestEffectiveRank(t *testing.T) {
 		}
 	}
 }
+
+// A map has the rank of its samples' means, however its positions differ from these.
+func TestEffectiveRankOfAMap(t *testing.T) {
+	const samples, width = 8, 3
+	var features []float64
+	for n, noise := range normals(random.New(random.PurposeTest, 2), samples, 1) {
+		features = append(features, float64(n), noise, 0, float64(n), -noise, 0)
+	}
+	l := must(loss.New([]loss.Config{loss.DefaultConfig(loss.L2)}, []loss.Head{{Teacher: width, Student: width, Positions: 2}}, samples, 1))
+	if rank := must(l.Lane(0, samples).EffectiveRank(pair(features, features), alone)); math.Abs(rank-1) > 1e-3 {
+		t.Errorf("rank %v, want 1", rank)
+	}
+}

@@ -2,7 +2,8 @@ package loss
 
 import "pupil/internal/kernel"
 
-// This file holds what is computed sample by sample: softmaxes, what a sample adds to the sums, and its gradient.
+// This file holds what is computed sample by sample: softmaxes, what a sample adds to the sums, and its gradient. Where a head has
+// positions, each is a sample here.
 
 // distributions fills features and their probabilities.
 func (l *Lane) distributions(b Batch, moments []*Moments) {
@@ -15,9 +16,14 @@ func (l *Lane) distributions(b Batch, moments []*Moments) {
 	}
 	for i, spec := range l.loss.softmaxes {
 		v, x, f := &l.softened[i], l.loss.sources[spec.source], &l.features[spec.source]
-		softmaxes(v.s, v.logS, f.student, x.student, spec.student)
-		if x.teacher > 0 {
-			softmaxes(v.t, v.logT, f.teacher, x.teacher, spec.teacher)
+		for g := range x.groups {
+			p := v.group(x, g)
+			x.columns(p.logS, f.student, g, x.student)
+			softmaxes(p.s, p.logS, x.student, spec.student)
+			if x.teacher > 0 {
+				x.columns(p.logT, f.teacher, g, x.teacher)
+				softmaxes(p.t, p.logT, x.teacher, spec.teacher)
+			}
 		}
 	}
 }
@@ -26,32 +32,24 @@ func (l *Lane) distributions(b Batch, moments []*Moments) {
 func (l *Lane) count(b Batch) {
 	at := l.loss.layout
 	x, f := l.loss.mainSource(), &l.features[l.loss.softmaxes[l.loss.main].source]
-	main := &l.softened[l.loss.main]
-	size := x.teacher * x.student
-	for n := range l.n {
-		for g := range x.groups {
-			s := x.group(main.s, n, g, x.student)
-			l.sums[at.studentCounts+g*x.student+largest(x.group(f.student, n, g, x.student))]++
-			if x.teacher > 0 {
-				l.sums[at.teacherCounts+g*x.teacher+largest(x.group(f.teacher, n, g, x.teacher))]++
-			}
-			if !l.loss.joint {
-				for j, p := range s {
-					l.sums[at.marginal+g*x.student+j] += l.loss.unit.count(p)
-				}
-				continue
-			}
-			t := x.group(main.t, n, g, x.teacher)
-			if at.logPosterior >= 0 {
-				logS := l.u[:x.student]
-				floorLogs(logS, s, x.group(main.logS, n, g, x.student))
-				addOuter(l.sums[at.logPosterior+g*size:][:size], t, logS, l.scaled, l.loss.wide)
-			}
-		}
+	rows, size := l.rows(x), x.teacher*x.student
+	countLargest(l.sums[at.studentCounts:][:x.groups*x.student], f.student, x.student)
+	if x.teacher > 0 {
+		countLargest(l.sums[at.teacherCounts:][:x.groups*x.teacher], f.teacher, x.teacher)
 	}
-	if l.loss.joint {
-		for g := range x.groups {
-			l.countJoint(x, main, g, l.sums[at.joint+g*size:][:size])
+	for g := range x.groups {
+		p := l.softened[l.loss.main].group(x, g)
+		if !l.loss.joint {
+			for i, s := range p.s {
+				l.sums[at.marginal+g*x.student+i%x.student] += l.loss.unit.count(s)
+			}
+			continue
+		}
+		kernel.CountProducts(rows, x.teacher, x.student, p.t, nil, p.s, l.loss.unit.scale, l.sums[at.joint+g*size:])
+		if at.logPosterior >= 0 {
+			logS := l.u[:len(p.s)]
+			floorLogs(logS, p.s, p.logS)
+			kernel.CountProducts(rows, x.teacher, x.student, p.t, nil, logS, l.loss.wide.scale, l.sums[at.logPosterior+g*size:])
 		}
 	}
 	for i := range l.loss.parts {
@@ -59,30 +57,12 @@ func (l *Lane) count(b Batch) {
 	}
 }
 
-// countJoint adds the counts of t_i s_j of all samples in a feature group, row by row, so that a row stays in a near cache.
-func (l *Lane) countJoint(x source, v *probabilities, g int, sums []int64) {
-	scaled := l.scaledRows[:l.n*x.student]
-	for n := range l.n {
-		for j, p := range x.group(v.s, n, g, x.student) {
-			scaled[n*x.student+j] = p * l.loss.unit.scale // exact
+// countLargest counts, for each channel, the rows of features in which it is the largest of its group of some width.
+func countLargest(counts []int64, features []float64, width int) {
+	for ; len(features) > 0; features = features[len(counts):] {
+		for at := 0; at < len(counts); at += width {
+			counts[at+largest(features[at:][:width])]++
 		}
-	}
-	for i := range x.teacher {
-		row := sums[i*x.student:][:x.student]
-		for n := range l.n {
-			kernel.AddRounded(row, x.group(v.t, n, g, x.teacher)[i], scaled[n*x.student:][:x.student])
-		}
-	}
-}
-
-// addOuter adds the counts of a_i b_j, [len(a), len(b)]. Scaled is scratch, at least as long as b.
-func addOuter(sums []int64, a, b, scaled []float64, format fixed) {
-	scaled = scaled[:len(b)]
-	for j, v := range b {
-		scaled[j] = v * format.scale // exact
-	}
-	for i, w := range a {
-		kernel.AddRounded(sums[i*len(b):][:len(b)], w, scaled)
 	}
 }
 
@@ -101,13 +81,17 @@ func (l *Lane) countValues(part int, b Batch) {
 	p, at := l.loss.parts[part], l.loss.layout
 	x, f := l.loss.sources[p.source], &l.features[p.source]
 	sum := l.sums[at.values+2*part:][:2]
-	for n := range l.n {
+	divergences := l.u[:l.rows(x)]
+	if p.kind == kindStart || p.kind == kindKL {
+		clear(divergences)
+		for g := range x.groups {
+			addDivergences(divergences, l.softened[p.softmax].group(x, g), x.student)
+		}
+	}
+	for n := range l.rows(x) {
 		switch p.kind {
 		case kindStart, kindKL:
-			v := &l.softened[p.softmax]
-			lo, hi := n*x.groups*x.student, (n+1)*x.groups*x.student
-			value := divergence(v.t[lo:hi], v.logT[lo:hi], v.logS[lo:hi]) / float64(x.groups)
-			l.loss.unit.addValue(sum, value)
+			l.loss.unit.addValue(sum, divergences[n]/float64(x.groups))
 		case kindDistance:
 			l.loss.unit.addValue(sum, distances[p.Name].of(x.group(f.teacher, n, 0, x.teacher), x.group(f.student, n, 0, x.student)))
 		case kindCross:
@@ -146,13 +130,15 @@ func (l *Lane) countHits(x source, f *features, b Batch) {
 	}
 }
 
-// divergence is KL(t || s) = sum_j t_j (log t_j - log s_j); of several groups, the sum.
-func divergence(t, logT, logS []float64) float64 {
-	v := 0.0
-	for j, p := range t {
-		v += float64(p * (logT[j] - logS[j]))
+// addDivergences adds KL(t || s) = sum_j t_j (log t_j - log s_j) of each row to its sum.
+func addDivergences(sums []float64, p probabilities, width int) {
+	for n, sum := range sums {
+		logT, logS := p.logT[n*width:][:width], p.logS[n*width:][:width]
+		for j, t := range p.t[n*width:][:width] {
+			sum += float64(t * (logT[j] - logS[j]))
+		}
+		sums[n] = sum
 	}
-	return v
 }
 
 // crossEntropy is -sum_j y_j log s_j with y = (1 - smoothing) onehot(label) + smoothing / C.
@@ -178,7 +164,7 @@ func (l *Lane) readTerms(progress float64) {
 		case kindCross:
 			t.Value = sum / max(float64(l.sums[l.loss.layout.labelled]), 1)
 		default:
-			t.Value = sum / float64(l.loss.samples)
+			t.Value = sum / l.loss.rows(l.loss.sources[p.source])
 		}
 		l.result.Terms[i] = t
 	}
@@ -208,27 +194,30 @@ func (l *Lane) gradient(b Batch) {
 
 // addGradient adds a part's gradient to that of its source.
 func (l *Lane) addGradient(p part, weight float64, b Batch) {
-	samples := float64(l.loss.samples)
 	labelled := max(float64(l.sums[l.loss.layout.labelled]), 1)
 	x, f := l.loss.sources[p.source], &l.features[p.source]
+	samples := l.loss.rows(x)
 	if p.kind == kindDistance {
 		d := distances[p.Name]
-		for n := range l.n {
+		for n := range l.rows(x) {
 			d.addGradient(x.group(f.gradient, n, 0, x.student), x.group(f.teacher, n, 0, x.teacher), x.group(f.student, n, 0, x.student), weight/samples)
 		}
 		return
 	}
 	weight /= p.StudentTemperature * float64(x.groups)
-	v, u := &l.softened[p.softmax], l.u[:x.student]
-	for n := range l.n {
-		for k := range x.groups {
-			g, s := x.group(f.gradient, n, k, x.student), x.group(v.s, n, k, x.student)
+	for k := range x.groups {
+		v := l.softened[p.softmax].group(x, k)
+		u := l.u[:len(v.s)]
+		if p.kind == kindMutual {
+			l.mutuals[k].directions(u, l.spare[:len(u)], v, samples)
+		}
+		for n := range l.rows(x) {
+			g, s := x.group(f.gradient, n, k, x.student), v.s[n*x.student:][:x.student]
 			switch p.kind {
 			case kindMutual:
-				l.mutuals[k].direction(u, n, x.group(v.t, n, k, x.teacher), s, samples)
-				addSoftmaxGradient(g, u, s, weight)
+				addSoftmaxGradient(g, u[n*x.student:], s, weight)
 			case kindStart, kindKL:
-				addDivergenceGradient(g, s, x.group(v.t, n, k, x.teacher), weight/samples)
+				addDivergenceGradient(g, s, v.t[n*x.teacher:], weight/samples)
 			case kindCross:
 				answers, count := b.answers(n)
 				for _, a := range answers[:count] {
@@ -249,6 +238,7 @@ func (c *Config) classWeight(label int) float64 {
 
 // addSoftmaxGradient adds weight * s_j (u_j - sum_k s_k u_k): the gradient of the features when that of s is u.
 func addSoftmaxGradient(g, u, s []float64, weight float64) {
+	g, u = g[:len(s)], u[:len(s)]
 	mean := 0.0
 	for j, p := range s {
 		mean += float64(p * u[j])
@@ -260,6 +250,7 @@ func addSoftmaxGradient(g, u, s []float64, weight float64) {
 
 // addDivergenceGradient adds weight * (s - t).
 func addDivergenceGradient(g, s, t []float64, weight float64) {
+	g, t = g[:len(s)], t[:len(s)]
 	for j, p := range s {
 		g[j] += float64(weight * (p - t[j]))
 	}
@@ -277,13 +268,16 @@ func addCrossEntropyGradient(g, s []float64, label int, smoothing, weight float6
 	}
 }
 
-// largest is the index of the largest value, the first of equal ones.
+// largest is the index of the largest value, the first of equal ones. It computes where it could branch: that would be the toss of a coin.
 func largest(f []float64) int {
-	best := 0
+	best, top := 0, f[0]
 	for j, v := range f {
-		if v > f[best] {
-			best = j
+		above := 0
+		if v > top {
+			above = 1
 		}
+		best += above * (j - best)
+		top = max(top, v)
 	}
 	return best
 }

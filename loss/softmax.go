@@ -19,32 +19,53 @@ func floorLog(x float64) float64 {
 	return elementary.Log(x)
 }
 
-// softmaxes writes p = softmax(f / temperature) of each run of width features, and its logarithm, for vectors of equal length and
-// finite f. A logarithm is at least lowest.
-func softmaxes(p, logP, f []float64, width int, temperature float64) {
-	for at := 0; at < len(f); at += width {
-		run := f[at:][:width]
-		top := run[0]
-		for _, v := range run[1:] {
-			top = max(top, v)
+// softmaxes turns each run of width finite features in logP into log softmax(f / temperature), which is at least lowest, and writes the
+// softmax to p, of the same length.
+func softmaxes(p, logP []float64, width int, temperature float64) {
+	var sums, logSums [64]float64 // of the runs that are done together
+	for len(logP) > 0 {
+		runs := min(len(sums), len(logP)/width)
+		some, logs := p[:runs*width], logP[:runs*width]
+		for n := range runs {
+			run := logs[n*width:][:width]
+			top := run[0]
+			for _, v := range run[1:] {
+				top = max(top, v)
+			}
+			for j, v := range run {
+				run[j] = v - top
+			}
 		}
-		for j, v := range run {
-			logP[at+j] = max((v-top)/temperature, lowest)
+		if temperature != 1 {
+			divide(logs, temperature)
 		}
-	}
-	kernel.Exps(p[:len(f)], logP[:len(f)])
-	for at := 0; at < len(f); at += width {
-		run, logs, sum := p[at:][:width], logP[at:][:width], 0.0
-		for _, e := range run {
-			sum += e
+		for j, v := range logs {
+			if v < lowest {
+				logs[j] = lowest
+			}
 		}
-		logSum := elementary.Log(sum)
-		for j := range run {
-			run[j] /= sum
-			logs[j] -= logSum
+		kernel.Exps(some, logs)
+		for n := range runs {
+			sum := 0.0
+			for _, e := range some[n*width:][:width] {
+				sum += e
+			}
+			sums[n] = sum
 		}
+		kernel.DivideRows(width, some, sums[:runs], some)
+		kernel.Logs(logSums[:runs], sums[:runs], 1, 0)
+		for n, logSum := range logSums[:runs] {
+			run := logs[n*width:][:width]
+			for j := range run {
+				run[j] -= logSum
+			}
+		}
+		p, logP = p[len(logs):], logP[len(logs):]
 	}
 }
+
+// divide divides all of x.
+func divide(x []float64, by float64) { kernel.DivideRows(len(x), x, []float64{by}, x) }
 
 // logSoftmax replaces z by log softmax(z).
 func logSoftmax(z []float64) {

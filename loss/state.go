@@ -112,10 +112,18 @@ func (m *Moments) standardize(dst, src []float64) {
 		total += m.variance(j)
 	}
 	least := max(leastDeviation*math.Sqrt(total/float64(c)), minDeviation)
-	for j, mean := range m.Mean {
-		scale := 1 / max(math.Sqrt(m.variance(j)), least)
-		for i := j; i < len(src); i += c {
-			dst[i] = (src[i] - mean) * scale
+	var room [256]float64 // the scales of the channels that are done together
+	for first := 0; first < c; first += len(room) {
+		scales := room[:min(len(room), c-first)]
+		for j := range scales {
+			scales[j] = 1 / max(math.Sqrt(m.variance(first+j)), least)
+		}
+		means := m.Mean[first:][:len(scales)]
+		for at := first; at < len(src); at += c {
+			row := dst[at:][:len(scales)]
+			for j, v := range src[at:][:len(scales)] {
+				row[j] = (v - means[j]) * scales[j]
+			}
 		}
 	}
 }
@@ -131,10 +139,12 @@ const momentWords = 4
 
 // countMoments adds a lane's features to sums, [C, momentWords].
 func (f fixed) countMoments(sums []int64, src []float64, c int) {
-	for i, v := range src {
-		at := sums[i%c*momentWords:][:momentWords]
-		f.addValue(at[:2], v)
-		f.addValue(at[2:], float64(v*v))
+	for ; len(src) > 0; src = src[c:] {
+		for j, v := range src[:c] {
+			at := sums[j*momentWords:][:momentWords]
+			f.addBounded(at[:2], v)
+			f.addBounded(at[2:], float64(v*v))
+		}
 	}
 }
 

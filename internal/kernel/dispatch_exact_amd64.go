@@ -58,13 +58,33 @@ func unpackFixed24(dst []int32, src []byte) {
 	unpackFixed24Generic(dst[n:], src[3*n:])
 }
 
-func addRounded(sums []int64, w float64, v []float64) {
+func countProducts(rows int, a []float64, lda int, weights, b []float64, ldb int, scale float64, sums []int64) {
 	n := 0
 	if chosen != generic {
-		n = len(v) &^ 3
-		addRoundedAVX2(sums[:n], w, v[:n])
+		n = len(sums) &^ 3
+		countProductsAVX2(rows, a, lda, weights, b, ldb, scale, sums[:n])
 	}
-	addRoundedGeneric(sums[n:], w, v[n:])
+	if n < len(sums) {
+		countProductsGeneric(rows, a, lda, weights[min(n, len(weights)):], b[n:], ldb, scale, sums[n:])
+	}
+}
+
+// multiply64 has assembly for a right matrix that stays in the nearest cache, which it reads down its columns.
+func multiply64(rows, m, c int, a, b, y []float64) {
+	const cached = 4096
+	if chosen == generic || rows*m*c == 0 || c%8 != 0 || m*c > cached {
+		multiply64Generic(rows, m, c, a, b, y)
+		return
+	}
+	multiply64AVX2(rows, m, c, a, b, y)
+}
+
+func divideRows(c int, x, divisors, y []float64) {
+	if chosen == generic || c*len(divisors) == 0 || c%4 != 0 {
+		divideRowsGeneric(c, x, divisors, y)
+		return
+	}
+	divideRowsAVX2(c, x, divisors, y)
 }
 
 func computeScores(scores []int32, rows []int8, v []int16) {

@@ -163,7 +163,13 @@ func addFixed24(dst []byte, src []int32) (fits bool) { return addFixed24Generic(
 
 func unpackFixed24(dst []int32, src []byte) { unpackFixed24Generic(dst, src) }
 
-func addRounded(sums []int64, w float64, v []float64) { addRoundedGeneric(sums, w, v) }
+func countProducts(rows int, a []float64, lda int, weights, b []float64, ldb int, scale float64, sums []int64) {
+	countProductsGeneric(rows, a, lda, weights, b, ldb, scale, sums)
+}
+
+func multiply64(rows, m, c int, a, b, y []float64) { multiply64Generic(rows, m, c, a, b, y) }
+
+func divideRows(c int, x, divisors, y []float64) { divideRowsGeneric(c, x, divisors, y) }
 
 func computeScores(scores []int32, rows []int8, v []int16) { computeScoresGeneric(scores, rows, v) }
 

@@ -349,10 +349,20 @@ func addFixed24AVX2(dst []byte, src []int32) (beyond uint64)
 //go:noescape
 func unpackFixed24AVX2(dst []int32, src []byte)
 
-// addRoundedAVX2 is addRoundedGeneric for a multiple of four values.
+// countProductsAVX2 is countProductsGeneric for a row or more, and a multiple of four sums.
 //
 //go:noescape
-func addRoundedAVX2(sums []int64, w float64, v []float64)
+func countProductsAVX2(rows int, a []float64, lda int, weights []float64, b []float64, ldb int, scale float64, sums []int64)
+
+// multiply64AVX2 is multiply64Generic for sizes above 0, and a multiple of eight columns.
+//
+//go:noescape
+func multiply64AVX2(rows int, m int, c int, a []float64, b []float64, y []float64)
+
+// divideRowsAVX2 is divideRowsGeneric for sizes above 0, and a multiple of four columns.
+//
+//go:noescape
+func divideRowsAVX2(c int, x []float64, divisors []float64, y []float64)
 
 // computeScoresAVX2 is computeScoresGeneric.
 //

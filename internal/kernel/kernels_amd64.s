@@ -77583,10 +77583,10 @@ end:
 	VZEROUPPER
 	RET
 
-// func addRoundedAVX2(sums []int64, w float64, v []float64)
-// Requires: AVX, AVX2
-TEXT ·addRoundedAVX2(SB), NOSPLIT, $0-56
-	VBROADCASTSD w+24(FP), Y0
+// func countProductsAVX2(rows int, a []float64, lda int, weights []float64, b []float64, ldb int, scale float64, sums []int64)
+// Requires: AVX, AVX2, FMA3
+TEXT ·countProductsAVX2(SB), NOSPLIT, $0-128
+	VBROADCASTSD scale+96(FP), Y0
 	MOVQ         $0x3df0000000000000, AX
 	VMOVQ        AX, X1
 	VPBROADCASTQ X1, Y1
@@ -77597,37 +77597,135 @@ TEXT ·addRoundedAVX2(SB), NOSPLIT, $0-56
 	VMOVQ        AX, X3
 	VPBROADCASTQ X3, Y3
 
-	// What both shifts leave in the sum of upper and lower part.
+	// What both shifts leave in the sum of upper and lower parts.
 	MOVQ         $0x4338000000000000, AX
+	IMULQ        rows+0(FP), AX
 	VMOVQ        AX, X4
 	VPBROADCASTQ X4, Y4
-	MOVQ         sums_base+0(FP), AX
-	MOVQ         v_base+32(FP), CX
-	MOVQ         v_len+40(FP), DX
-	SUBQ         $0x00000004, DX
+	MOVQ         lda+32(FP), AX
+	MOVQ         ldb+88(FP), CX
+	MOVQ         sums_base+104(FP), DX
+	MOVQ         weights_base+40(FP), BX
+	MOVQ         b_base+64(FP), SI
+	MOVQ         sums_len+112(FP), DI
+	SUBQ         $0x00000004, DI
 	JLT          end
 
 loop:
-	VMULPD (CX), Y0, Y5
+	MOVQ         $0x3ff0000000000000, R8
+	VMOVQ        R8, X5
+	VPBROADCASTQ X5, Y5
+	VXORPS       Y6, Y6, Y6
+	VXORPS       Y7, Y7, Y7
+	CMPQ         weights_len+48(FP), $0x00
+	JEQ          weighed
+	VMOVUPD      (BX), Y5
+
+weighed:
+	MOVQ a_base+8(FP), R8
+	MOVQ SI, R9
+	MOVQ rows+0(FP), R10
+
+row:
+	VBROADCASTSD (R8), Y8
+	VMULPD       Y5, Y8, Y8
+	VMULPD       (R9), Y8, Y8
+	VMULPD       Y0, Y8, Y8
 
 	// The upper part is even, so that halves of the whole are those of the lower part.
-	VMULPD  Y1, Y5, Y6
-	VADDPD  Y3, Y6, Y6
-	VSUBPD  Y3, Y6, Y7
-	VMULPD  Y2, Y7, Y7
-	VSUBPD  Y7, Y5, Y7
-	VADDPD  Y3, Y7, Y7
-	VPSLLQ  $0x20, Y6, Y6
-	VPADDQ  Y6, Y7, Y7
-	VPSUBQ  Y4, Y7, Y7
-	VPADDQ  (AX), Y7, Y7
-	VMOVDQU Y7, (AX)
-	ADDQ    $0x00000020, AX
-	ADDQ    $0x00000020, CX
-	SUBQ    $0x00000004, DX
-	JGE     loop
+	VMULPD       Y1, Y8, Y9
+	VADDPD       Y3, Y9, Y9
+	VSUBPD       Y3, Y9, Y10
+	VFNMADD213PD Y8, Y2, Y10
+	VADDPD       Y3, Y10, Y10
+	VPADDQ       Y9, Y6, Y6
+	VPADDQ       Y10, Y7, Y7
+	LEAQ         (R8)(AX*8), R8
+	LEAQ         (R9)(CX*8), R9
+	DECQ         R10
+	JNZ          row
+	VPSLLQ       $0x20, Y6, Y6
+	VPADDQ       Y6, Y7, Y7
+	VPSUBQ       Y4, Y7, Y7
+	VPADDQ       (DX), Y7, Y7
+	VMOVDQU      Y7, (DX)
+	ADDQ         $0x00000020, DX
+	ADDQ         $0x00000020, BX
+	ADDQ         $0x00000020, SI
+	SUBQ         $0x00000004, DI
+	JGE          loop
 
 end:
+	VZEROUPPER
+	RET
+
+// func multiply64AVX2(rows int, m int, c int, a []float64, b []float64, y []float64)
+// Requires: AVX
+TEXT ·multiply64AVX2(SB), NOSPLIT, $0-96
+	MOVQ a_base+24(FP), AX
+	MOVQ y_base+72(FP), CX
+	MOVQ m+8(FP), DX
+	MOVQ c+16(FP), BX
+	MOVQ rows+0(FP), SI
+
+row:
+	MOVQ b_base+48(FP), DI
+	MOVQ c+16(FP), R8
+	SHRQ $0x03, R8
+
+block:
+	VXORPS Y0, Y0, Y0
+	VXORPS Y1, Y1, Y1
+	MOVQ   AX, R9
+	MOVQ   DI, R10
+	MOVQ   m+8(FP), R11
+
+term:
+	VBROADCASTSD (R9), Y2
+	VMULPD       (R10), Y2, Y3
+	VADDPD       Y3, Y0, Y0
+	VMULPD       32(R10), Y2, Y2
+	VADDPD       Y2, Y1, Y1
+	ADDQ         $0x00000008, R9
+	LEAQ         (R10)(BX*8), R10
+	DECQ         R11
+	JNZ          term
+	VMOVUPD      Y0, (CX)
+	VMOVUPD      Y1, 32(CX)
+	ADDQ         $0x00000040, CX
+	ADDQ         $0x00000040, DI
+	DECQ         R8
+	JNZ          block
+	LEAQ         (AX)(DX*8), AX
+	DECQ         SI
+	JNZ          row
+	VZEROUPPER
+	RET
+
+// func divideRowsAVX2(c int, x []float64, divisors []float64, y []float64)
+// Requires: AVX
+TEXT ·divideRowsAVX2(SB), NOSPLIT, $0-80
+	MOVQ x_base+8(FP), AX
+	MOVQ y_base+56(FP), CX
+	MOVQ divisors_base+32(FP), DX
+	MOVQ divisors_len+40(FP), BX
+
+row:
+	MOVQ         c+0(FP), SI
+	VBROADCASTSD (DX), Y0
+	SHRQ         $0x02, SI
+
+block:
+	VMOVUPD (AX), Y1
+	VDIVPD  Y0, Y1, Y1
+	VMOVUPD Y1, (CX)
+	ADDQ    $0x00000020, AX
+	ADDQ    $0x00000020, CX
+	DECQ    SI
+	JNZ     block
+	ADDQ    $0x00000008, DX
+	DECQ    BX
+	JNZ     row
 	VZEROUPPER
 	RET
 

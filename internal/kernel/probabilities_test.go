@@ -3,39 +3,52 @@ package kernel_test
 import (
 	"math"
 	"math/big"
+	"slices"
 	"testing"
 
 	"pupil/internal/kernel"
 	"pupil/internal/random"
 )
 
-// TestAddRounded compares with exact products, rounded by math/big: of all magnitudes, and halves between integers.
-func TestAddRounded(t *testing.T) {
+// TestCountProducts compares with products that math/big has rounded: of all magnitudes, and halves between integers.
+func TestCountProducts(t *testing.T) {
 	each(t, func(t *testing.T) {
 		s := random.New(random.PurposeTest, 47)
-		for n := range 300 {
-			a := newArena(t)
-			w := math.Ldexp(1-s.Float64(), -s.IntN(20)) * float64(1-2*s.IntN(2))
-			halves := n%3 == 0
-			if halves {
-				w = 0.5
+		for round := range 300 {
+			arena, rows, m, c, halves := newArena(t), s.IntN(6), s.IntN(4), s.IntN(19), round%3 == 0
+			factor := func() float64 {
+				if halves {
+					return 0.5
+				}
+				return math.Ldexp(1-s.Float64(), -s.IntN(20)) * float64(1-2*s.IntN(2))
 			}
-			v := input[float64](a, n, func() float64 {
+			const scale = 4
+			a, b := input[float64](arena, rows*m, factor), input[float64](arena, rows*c, func() float64 {
 				x := math.Ldexp(2*s.Float64()-1, s.IntN(63))
 				if halves {
 					x = math.RoundToEven(x)
 				}
-				return x
+				return x / scale
 			})
-			if n > 2 {
-				v[0], v[1], v[2] = 0, -0x1p62/max(1, math.Abs(w)), 0x1p62
+			if len(b) > 2 {
+				b[0], b[1], b[2] = 0, -0x1p62/scale, 0x1p62/scale
 			}
-			sums := input[int64](a, n, func() float64 { return float64(int64(s.Uint32()) << 20) })
-			want := make([]int64, n)
-			for i, x := range v {
-				want[i] = sums[i] + rounded(w*x)
+			var weights []float64
+			if round%2 == 0 {
+				weights = input[float64](arena, m*c, factor)
 			}
-			kernel.AddRounded(sums, w, v)
+			sums := input[int64](arena, m*c, func() float64 { return float64(int64(s.Uint32()) << 20) })
+			want := slices.Clone(sums)
+			for k := range want {
+				for n := range rows {
+					x := a[n*m+k/c]
+					if weights != nil {
+						x *= weights[k]
+					}
+					want[k] += rounded(x * b[n*c+k%c] * scale)
+				}
+			}
+			kernel.CountProducts(rows, m, c, a, weights, b, scale, sums)
 			same(t, "sums", sums, want)
 		}
 	})
@@ -50,4 +63,28 @@ func rounded(x float64) int64 {
 		return i + 1
 	}
 	return i
+}
+
+func TestMultiply64AndDivideRows(t *testing.T) {
+	each(t, func(t *testing.T) {
+		s := random.New(random.PurposeTest, 48)
+		for range 200 {
+			arena, rows, m, c := newArena(t), s.IntN(5), s.IntN(10), []int{0, 3, 4, 8, 10, 16, 24, 136}[s.IntN(8)]
+			a, b := input[float64](arena, rows*m, s.Normal), input[float64](arena, m*c, s.Normal)
+			divisors := input[float64](arena, rows, s.Normal)
+			y, want := output[float64](arena, rows*c), make([]float64, rows*c)
+			for k := range want {
+				for i := range m {
+					want[k] += float64(a[k/c*m+i] * b[i*c+k%c])
+				}
+			}
+			kernel.Multiply64(rows, m, c, a, b, y)
+			same(t, "product", y, want)
+			for k := range want {
+				want[k] /= divisors[k/c]
+			}
+			kernel.DivideRows(c, y, divisors, y)
+			same(t, "quotients", y, want)
+		}
+	})
 }
