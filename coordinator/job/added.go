@@ -16,6 +16,7 @@ import (
 const (
 	addedMuon  = "optimizer.name=" + OptimizerMuon
 	addedPlain = "student.architecture=plain8"
+	addedMap   = "loss.*.features=" + FeaturesMap
 )
 
 // Added are the keys that came after the first release: those whose zero value JSON leaves out, so that a job without them reads as before.
@@ -27,7 +28,7 @@ func Added() []string {
 			keys = append(keys, key)
 		}
 	})
-	return append(keys, addedMuon, addedPlain)
+	return append(keys, addedMuon, addedPlain, addedMap)
 }
 
 // UsesAdded returns those of Added that are not zero in the job.
@@ -43,6 +44,9 @@ func (s *Spec) UsesAdded() []string {
 	}
 	if s.Student.Architecture == "plain8" {
 		used[addedPlain] = true
+	}
+	if s.Uses(FeaturesMap) {
+		used[addedMap] = true
 	}
 	return slices.Sorted(maps.Keys(used))
 }

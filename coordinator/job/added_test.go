@@ -10,7 +10,7 @@ import (
 // TestAddedKeys: a job says which keys it uses that came after the release.
 func TestAddedKeys(t *testing.T) {
 	added := job.Added()
-	for _, key := range []string{"views.mix", "views.student.hue", "loss.*.balance", "plateau.patience", "optimizer.name=muon"} {
+	for _, key := range []string{"views.mix", "views.student.hue", "loss.*.balance", "plateau.patience", "optimizer.name=muon", "loss.*.features=map"} {
 		if !slices.Contains(added, key) {
 			t.Errorf("%s is not among %q", key, added)
 		}
@@ -23,11 +23,11 @@ func TestAddedKeys(t *testing.T) {
 	if used := s.UsesAdded(); len(used) > 0 {
 		t.Errorf("it uses %q", used)
 	}
-	s, err = job.Decode([]byte(text), "job.yaml", []string{"views.mix=0.1", "loss.0.name=cross_entropy", "loss.0.balance=0.5", "plateau.patience=3", "optimizer.name=muon"})
+	s, err = job.Decode([]byte(text), "job.yaml", []string{"views.mix=0.1", "loss=[{name: cross_entropy, balance: 0.5}, {features: map}]", "plateau.patience=3", "optimizer.name=muon"})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got, want := s.UsesAdded(), []string{"loss.*.balance", "optimizer.name=muon", "plateau.patience", "views.mix"}; !slices.Equal(got, want) {
+	if got, want := s.UsesAdded(), []string{"loss.*.balance", "loss.*.features=map", "optimizer.name=muon", "plateau.patience", "views.mix"}; !slices.Equal(got, want) {
 		t.Errorf("it uses %q, want %q", got, want)
 	}
 }

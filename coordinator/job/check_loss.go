@@ -69,8 +69,21 @@ func (d *decoder) checkTerm(path string, t Term, s *Spec) {
 		d.fault(path+".features", "is %s, but cross_entropy compares logits with labels; remove features, or use another "+
 			"term", t.Features)
 	}
+	if d.ok(path+".features") && t.Features == FeaturesMap && t.NeedsTeacher() {
+		d.checkMap(path+".features", s)
+	}
 	if n := t.channels(s); d.ok(path+".feature_groups", path+".features") && d.ok("student.outputs") && n > 1 && t.soft() {
 		d.checkGroups(path+".feature_groups", t.FeatureGroups, n)
+	}
+}
+
+// checkMap: a student has one projection, for its pooled features or for its map.
+func (d *decoder) checkMap(path string, s *Spec) {
+	switch {
+	case d.okTerms(s, "features") && s.Uses(FeaturesPooled):
+		d.fault(path, "is map, and another term has pooled; give both the same (a map holds all that its mean does)")
+	case d.ok("student.projection") && !s.Student.Projection:
+		d.fault(path, "is map, which is compared through the student's projection; remove student.projection: false")
 	}
 }
 

@@ -106,7 +106,7 @@ func networkFields() []Field {
 		},
 		{
 			Path: "student.projection", Type: TypeBoolean, Default: "true",
-			Meaning: "Adds a linear layer that gives the student's pooled features the teacher's width for the loss. Without it their " +
+			Meaning: "Adds a linear layer that gives the student's pooled features, or its map, the teacher's width for the loss. Without it their " +
 				"widths must be equal.",
 		},
 		{

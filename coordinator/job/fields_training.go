@@ -6,7 +6,7 @@ func lossFields() []Field {
 	mutual := &Condition{"loss.*.name", []string{TermPriorMutualInformation}}
 	taught := []string{TermPriorMutualInformation, TermKL, TermL2, TermCosine}
 	soft := &Condition{"loss.*.name", taught[:2]}
-	pooled := Condition{"loss.*.features", []string{FeaturesPooled}}
+	pooled := Condition{"loss.*.features", []string{FeaturesPooled, FeaturesMap}}
 	return append([]Field{
 		{
 			Path: "loss", Type: TypeList, Default: "[{}]",
@@ -20,10 +20,10 @@ func lossFields() []Field {
 			Meaning: "All but cross_entropy need a teacher. At most one term is prior_mutual_information.",
 		},
 		{
-			Path: "loss.*.features", Type: TypeChoice, Values: []string{FeaturesLogits, FeaturesPooled},
+			Path: "loss.*.features", Type: TypeChoice, Values: []string{FeaturesLogits, FeaturesPooled, FeaturesMap},
 			Default: FeaturesLogits, Else: []Alternative{{*mutual, FeaturesPooled}},
-			Meaning: "What the term compares: the classifiers' outputs, or the means of the last feature maps. cross_entropy takes " +
-				"logits only.",
+			Meaning: "What the term compares: the classifiers' outputs, the means of the last feature maps, or these maps cell by cell " +
+				"(docs/loss.md). cross_entropy takes logits only. A job has pooled or map, not both.",
 		},
 		{
 			Path: "loss.*.weight", Type: TypeNumber, Default: "1", Bounds: atLeast(0),
@@ -52,7 +52,7 @@ func lossFields() []Field {
 		{
 			Path: "loss.*.feature_groups", Type: TypeInteger, Unit: "groups", Default: "0", Bounds: closed(0, 1<<20), Only: soft,
 			Meaning: "Cuts the channels into groups of equal width, which are compared one by one. 0 is one group for logits, and " +
-				"groups of 8 channels (or the next number that divides the width) for pooled features.",
+				"groups of 8 channels (or the next number that divides the width) for other features.",
 		},
 		{
 			Path: "loss.*.feature_order", Type: TypeChoice, Values: []string{OrderContiguous, OrderPermuted},
@@ -119,7 +119,7 @@ func priorFields(mutual *Condition, pooled Condition) []Field {
 		},
 		{
 			Path: "loss.*.prior.mean", Type: TypeNumbers, Default: "[]", Bounds: anyNumber(),
-			Meaning: "Initial m of each class, or of each channel with pooled features; empty is 0. Lower values strengthen rare classes.",
+			Meaning: "Initial m of each class, or of each channel with other features than logits; empty is 0. Lower values strengthen rare classes.",
 		},
 		{
 			Path: "loss.*.prior.deviation", Type: TypeNumber, Default: "0.1", Bounds: anyNumber(),

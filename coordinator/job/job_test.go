@@ -270,6 +270,8 @@ func TestManyFaults(t *testing.T) {
 }
 
 func TestWarnings(t *testing.T) {
+	const misaligned = "loss.0.features: is map, but the student's view is cropped, shifted, mirrored or turned differently from the teacher's, " +
+		"so their cells show different things; give views.policy: same, or nested with other colours and occlusion only"
 	for _, c := range []struct {
 		overrides []string
 		want      []string
@@ -293,6 +295,12 @@ func TestWarnings(t *testing.T) {
 				"view"},
 		},
 		{[]string{"views.teacher.rotate=20", "views.policy=nested"}, nil},
+		{[]string{"loss=[{features: map}]"}, nil},
+		{[]string{"loss=[{features: map}]", "views.teacher.flip=0.5", "views.policy=same"}, nil},
+		{[]string{"loss=[{features: map}]", "views.teacher.shift=0.1", "views.policy=nested", "views.student.hue=0.1"}, nil},
+		{[]string{"loss=[{features: map}]", "views.teacher.flip=0.5"}, []string{misaligned}},
+		{[]string{"loss=[{features: map}]", "views.teacher.shift=0.1", "views.policy=nested", "views.strength=2"}, []string{misaligned}},
+		{[]string{"loss=[{features: map}]", "views.policy=nested", "views.student.crop.scale=[0.5, 1]"}, []string{misaligned}},
 		{
 			[]string{"views.teacher={crop: {ratio: [0.5, 2]}, rotate: 20, occlude: {probability: 1}}", "views.strength=1.5"},
 			nil,

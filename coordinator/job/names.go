@@ -16,6 +16,7 @@ const (
 const (
 	FeaturesLogits = "logits"
 	FeaturesPooled = "pooled"
+	FeaturesMap    = "map"
 )
 
 // Values of views.policy.

@@ -109,7 +109,7 @@ type Normalize struct {
 // Term is one term of the loss. Keys that a term of its name does not use keep their defaults.
 type Term struct {
 	Name               string  `yaml:"name" json:"name"`                               // one of the Term names
-	Features           string  `yaml:"features" json:"features"`                       // FeaturesLogits or FeaturesPooled
+	Features           string  `yaml:"features" json:"features"`                       // FeaturesLogits, FeaturesPooled or FeaturesMap
 	Weight             float64 `yaml:"weight" json:"weight"`                           //
 	Ramp               Ramp    `yaml:"ramp" json:"ramp"`                               // a factor on Weight
 	FeatureGroups      int     `yaml:"feature_groups" json:"feature_groups"`           // with a softmax each; 0: as the features suggest
@@ -236,7 +236,7 @@ func (t Term) groups() int {
 }
 
 // GroupsOf is the number of feature groups of features of some width. Where the file leaves it open, logits are one group,
-// and pooled features are cut into groups of 8 channels, or of the next number that divides the width.
+// and other features are cut into groups of 8 channels, or of the next number that divides the width.
 func (t Term) GroupsOf(width int) int {
 	const channels = 8
 	if n := t.groups(); n > 0 {
@@ -253,7 +253,7 @@ func (t Term) GroupsOf(width int) int {
 // Learns says whether the term's weight is above 0 at some step.
 func (t Term) Learns() bool { return t.Weight > 0 && (t.Ramp.From > 0 || t.Ramp.To > 0) }
 
-// Uses says whether some term looks at these features, FeaturesLogits or FeaturesPooled.
+// Uses says whether some term looks at these features: FeaturesLogits, FeaturesPooled or FeaturesMap.
 func (s *Spec) Uses(features string) bool {
 	return slices.ContainsFunc(s.Loss, func(t Term) bool { return t.Features == features })
 }

@@ -51,9 +51,21 @@ func (s *Spec) warnTerm(warn func(string, ...any), path string, t Term) {
 	if t.soft() && t.groups() == 1 && t.FeatureOrder != OrderContiguous {
 		warn("%s.feature_order: is %s, but has an effect only when feature_groups is above 1", path, t.FeatureOrder)
 	}
+	if t.Features == FeaturesMap && !s.Views.aligned() {
+		warn("%s.features: is map, but the student's view is cropped, shifted, mirrored or turned differently from the teacher's, so their "+
+			"cells show different things; give views.policy: same, or nested with other colours and occlusion only", path)
+	}
 	if t.Name == TermPriorMutualInformation {
 		s.warnMutual(warn, path, t)
 	}
+}
+
+// aligned says whether each pixel of the student's view shows the same place as that of the teacher's.
+func (v Views) aligned() bool {
+	still := func(v View) bool {
+		return v.Crop == Crop{Scale: [2]float64{1, 1}, Ratio: [2]float64{1, 1}} && v.Shift == 0 && v.Flip == 0 && v.Rotate == 0
+	}
+	return v.Policy == PolicySame || still(v.Student) && (v.Policy == PolicyNested || still(v.Teacher))
 }
 
 // warnMutual says which settings of the mutual information fail; package loss has tests that show it.

@@ -4,7 +4,7 @@ import "context"
 
 // Outputs are what a teacher makes of its views of a batch of n images.
 type Outputs struct {
-	Pooled []float32 // [n, pooled features]
+	Pooled []float32 // [n, pooled features]; where the loss compares maps, those of each cell of a grid: [n, cells, features]
 	Logits []float32 // [n, classes]; empty when the teacher has no classifier
 }
 

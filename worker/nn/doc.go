@@ -46,8 +46,8 @@
 // with its batch norm the backward pass keeps what the convolution gave; where a later convolution needs the norm's
 // output for its weight gradient, the norm is applied again as that is read.
 //
-// A criterion sees one output or several: logits, pooled features, and a projection of them. The pooled features feed
-// the classifier, the projection and the criterion; the three gradients are summed in a fixed order.
+// A criterion sees one output or several: logits, pooled features, and a projection of them or of the last feature map. The pooled
+// features feed the classifier, the projection and the criterion; the three gradients are summed in a fixed order.
 //
 // Where it differs from torchvision: dropout in classifiers is left out (p = 0), since a student learns from soft
 // targets and a step must be a function of its inputs; inputs may have one channel; a network may have a projection.

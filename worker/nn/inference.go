@@ -66,7 +66,7 @@ func (n *Network) InferenceBytes(batch int, also ...Output) (int64, error) {
 func (n *Network) newInference(f *Frozen, freeze FreezeConfig, c InferenceConfig) (*Inference, error) {
 	for _, o := range c.Also { // those that there are anyhow may be named
 		if o > FeatureMap {
-			return nil, fmt.Errorf("nn: inference: %s is not known; there are logits, pooled, projection and feature map", o)
+			return nil, fmt.Errorf("nn: inference: %s is not known here; there are logits, pooled, projection and feature map", o)
 		}
 	}
 	if c.Batch < 1 {

@@ -54,10 +54,11 @@ type Output uint8
 
 // The outputs.
 const (
-	Logits     Output = iota // [batch, outputs]: what the classifier gives
-	Pooled                   // [batch, features]: the mean of the last feature map
-	Projection               // [batch, projection]: what the linear layer on the pooled features gives
-	FeatureMap               // [batch, height, width, features]: the last one; only an Inference gives it
+	Logits       Output = iota // [batch, outputs]: what the classifier gives
+	Pooled                     // [batch, features]: the mean of the last feature map
+	Projection                 // [batch, projection]: what the linear layer on the pooled features gives
+	FeatureMap                 // [batch, height, width, features]: the last one; only an Inference gives it
+	ProjectedMap               // [batch, Grid, Grid, projection]: the projection of the feature map's means over a grid; only a Training gives it
 )
 
 // String is the output's name.
@@ -71,6 +72,8 @@ func (o Output) String() string {
 		return "projection"
 	case FeatureMap:
 		return "feature map"
+	case ProjectedMap:
+		return "projected map"
 	default:
 		return fmt.Sprintf("output %d", uint8(o))
 	}
@@ -104,7 +107,7 @@ func (n *Network) Buffers() []Tensor {
 // Features is the width of the pooled features.
 func (n *Network) Features() int { return n.values[n.pooled].c }
 
-// Width is the number of columns of an output, of the feature map its channels, 0 if the network does not have it.
+// Width is the number of columns of an output, of a map its channels, 0 if the network does not have it.
 func (n *Network) Width(o Output) int {
 	if v := n.output(o); v >= 0 {
 		return n.values[v].c
@@ -125,7 +128,7 @@ func (n *Network) output(o Output) int {
 		return n.logits
 	case Pooled:
 		return n.pooled
-	case Projection:
+	case Projection, ProjectedMap:
 		return n.projection
 	case FeatureMap:
 		return n.featureMap

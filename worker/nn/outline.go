@@ -67,7 +67,7 @@ func (n *Network) TrainingBytes(batch int, outputs []Output) (int64, error) {
 		values[i] = n.output(o)
 	}
 	t := &Training{}
-	g, err := newGraph(n, batch, t, true, func(g *graph) error { return t.build(g, values) })
+	g, err := newGraph(n.seenAs(outputs), batch, t, true, func(g *graph) error { return t.build(g, values) })
 	if err != nil {
 		return 0, err
 	}

@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// Criterion is a loss. It is called in the forward pass with the network's outputs, [batch, width] each, in the order
+// Criterion is a loss. It is called in the forward pass with the network's outputs, [batch, width] each or a map, in the order
 // of TrainingConfig.Outputs, and fills every element of gradients, of the same shapes, with the derivative of the loss
 // that is to be descended. The slices are valid during the call. It may block, for example on a sum over all lanes. Its
 // error ends the run.
@@ -51,7 +51,7 @@ func (n *Network) NewTraining(s *State, c TrainingConfig) (*Training, error) {
 	}
 	t := &Training{state: s, config: c}
 	var err error
-	t.graph, err = newGraph(n, c.Batch, t, false, func(g *graph) error { return t.build(g, outputs) })
+	t.graph, err = newGraph(n.seenAs(c.Outputs), c.Batch, t, false, func(g *graph) error { return t.build(g, outputs) })
 	if err != nil {
 		return nil, err
 	}
@@ -94,13 +94,15 @@ func (n *Network) checkOutputs(outputs []Output) error {
 		switch {
 		case o == FeatureMap:
 			return fmt.Errorf("a criterion cannot see the feature map; name logits, pooled or projection")
-		case o > Projection:
-			return fmt.Errorf("%s is not known; there are logits, pooled and projection", o)
+		case o > ProjectedMap:
+			return fmt.Errorf("%s is not known; there are logits, pooled, projection and projected map", o)
+		case o == Projection && slices.Contains(outputs, ProjectedMap):
+			return fmt.Errorf("outputs has the projection and the projected map; the layer can give only one of them")
 		case slices.Contains(outputs[:i], o):
 			return fmt.Errorf("outputs has %s twice; the criterion can use one for several terms", o)
 		case o == Logits && n.logits < 0:
 			return fmt.Errorf("the network has no classifier (outputs is 0): it has no logits")
-		case o == Projection && n.projection < 0:
+		case (o == Projection || o == ProjectedMap) && n.projection < 0:
 			return fmt.Errorf("the network has no projection (projection is 0)")
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 
+	"pupil/coordinator/job"
 	"pupil/internal/kernel"
 	"pupil/internal/version"
 	"pupil/storage/diskcache"
@@ -51,10 +52,13 @@ func (j *Job) taught() (teachercache.Identity, teachercache.Shape, error) {
 	if err != nil {
 		return teachercache.Identity{}, teachercache.Shape{}, fmt.Errorf("teacher cache: the digest of this program, without which nothing can be kept: %w", err)
 	}
-	o, freeze := j.Order, j.TeacherFreeze()
+	o, freeze, grid := j.Order, j.TeacherFreeze(), 0
+	if j.Spec.Uses(job.FeaturesMap) {
+		grid = j.Student.Grid()
+	}
 	return teachercache.Identity{
-		Teacher: j.TeacherDigest, Direct: freeze.Direct, Int8: freeze.Int8, Dataset: j.Data.Digest(), Broken: j.Spec.Dataset.Broken,
+		Teacher: j.TeacherDigest, Direct: freeze.Direct, Int8: freeze.Int8, Grid: grid, Dataset: j.Data.Digest(), Broken: j.Spec.Dataset.Broken,
 		Channels: j.Channels(), Background: j.Views.Background(), View: j.Views.Teacher().Config(),
 		Mix: j.Spec.Views.Mix, Seed: o.Seed, Batch: o.Batch, Lanes: o.Lanes, Chunk: o.Chunk, Kernel: kernel.Class(), Executable: executable,
-	}, teachercache.Shape{Images: o.Batch / o.Lanes, Pooled: j.Teacher.Features(), Logits: j.TeacherConfig.Outputs}, nil
+	}, teachercache.Shape{Images: o.Batch / o.Lanes, Pooled: max(grid*grid, 1) * j.Teacher.Features(), Logits: j.TeacherConfig.Outputs}, nil
 }

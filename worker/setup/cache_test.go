@@ -34,6 +34,7 @@ func TestTeacherCache(t *testing.T) {
 		{"views.policy=nested", true},
 		{"optimizer.learning_rate=0.5", true},
 		{"epochs=1", true},
+		{"loss=[{features: map}]", false},
 		{"seed=2", false},
 		{"batch=256", false},
 		{"lanes=16", false},

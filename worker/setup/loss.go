@@ -13,22 +13,16 @@ import (
 	"pupil/worker/train"
 )
 
-// buildLoss makes the loss over the heads that its terms look at: logits, and pooled features.
+// buildLoss makes the loss over the heads that its terms look at: logits, and pooled features or feature maps.
 func (j *Job) buildLoss(ctx context.Context) error {
 	var heads []loss.Head
 	position := map[string]int{}
-	for _, features := range []string{job.FeaturesLogits, job.FeaturesPooled} {
+	for _, features := range []string{job.FeaturesLogits, job.FeaturesPooled, job.FeaturesMap} {
 		if !j.Spec.Uses(features) {
 			continue
 		}
-		from := train.Head{Teacher: nn.Logits, Student: nn.Logits}
-		if features == job.FeaturesPooled {
-			from = train.Head{Teacher: nn.Pooled, Student: nn.Pooled}
-			if j.StudentConfig.Projection > 0 {
-				from.Student = nn.Projection
-			}
-		}
-		h := loss.Head{Student: j.Student.Width(from.Student)}
+		from := j.head(features)
+		h := loss.Head{Student: j.Student.Width(from.Student), Positions: from.Positions(j.Student)}
 		if j.Teacher != nil {
 			h.Teacher = j.Teacher.Width(from.Teacher)
 		}
@@ -57,6 +51,19 @@ func (j *Job) buildLoss(ctx context.Context) error {
 	var err error
 	j.Loss, err = loss.New(terms, heads, j.Spec.Batch, j.Spec.Seed)
 	return err
+}
+
+// head names the outputs of both networks that some features are.
+func (j *Job) head(features string) train.Head {
+	switch {
+	case features == job.FeaturesLogits:
+		return train.Head{Teacher: nn.Logits, Student: nn.Logits}
+	case features == job.FeaturesMap:
+		return train.Head{Teacher: nn.FeatureMap, Student: nn.ProjectedMap}
+	case j.StudentConfig.Projection > 0:
+		return train.Head{Teacher: nn.Pooled, Student: nn.Projection}
+	}
+	return train.Head{Teacher: nn.Pooled, Student: nn.Pooled}
 }
 
 // balance gives each class the weight n^-power for its n images, times what makes the mean over all images 1. A class without images has 1.

@@ -165,7 +165,7 @@ func (j *Job) buildStudent() (err error) {
 	if j.Spec.Uses(job.FeaturesLogits) { // else a classifier would never learn
 		c.Outputs = j.outputs(manifest)
 	}
-	if j.Spec.Uses(job.FeaturesPooled) && s.Projection {
+	if j.Spec.Uses(job.FeaturesMap) || j.Spec.Uses(job.FeaturesPooled) && s.Projection {
 		c.Projection = j.Teacher.Features()
 	}
 	if j.Student, err = nn.New(c); err != nil {

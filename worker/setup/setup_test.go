@@ -132,6 +132,11 @@ func TestVariants(t *testing.T) {
 			[]train.Head{logits},
 			20, 0, 0,
 		},
+		"map and labels": {
+			[]string{"loss=[{features: map}, {name: cross_entropy}]"},
+			[]train.Head{logits, {Teacher: nn.FeatureMap, Student: nn.ProjectedMap}},
+			10, 128, 10,
+		},
 		"pooled and labels": {
 			[]string{"loss=[{name: l2, features: pooled}, {name: cross_entropy}]"},
 			[]train.Head{logits, projected},

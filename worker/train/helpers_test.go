@@ -104,10 +104,20 @@ func (w *world) addPooled(t testing.TB, student string, width float64) {
 	w.heads = append(w.heads, train.Head{Teacher: nn.Pooled, Student: nn.Projection})
 }
 
+// addMap is addPooled with a head of feature maps. The teacher's has twice the side of the student's.
+func (w *world) addMap(t testing.TB, student string, width float64) {
+	t.Helper()
+	w.teacher = network(t, "resnet20", 1)
+	w.teacherState = w.teacher.NewState()
+	w.teacher.Init(w.teacherState, 99)
+	w.addPooled(t, student, width)
+	w.heads[1] = train.Head{Teacher: nn.FeatureMap, Student: nn.ProjectedMap}
+}
+
 // lossHeads are the widths of the heads.
 func (w *world) lossHeads() (heads []loss.Head) {
 	for _, h := range w.heads {
-		heads = append(heads, loss.Head{Teacher: w.teacher.Width(h.Teacher), Student: w.student.Width(h.Student)})
+		heads = append(heads, loss.Head{Teacher: w.teacher.Width(h.Teacher), Student: w.student.Width(h.Student), Positions: h.Positions(w.student)})
 	}
 	return heads
 }

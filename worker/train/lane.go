@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -21,8 +20,7 @@ type lane struct {
 	size     int // images
 	warming  bool
 	training *nn.Training
-	teacher  *nn.Inference // nil: supervised
-	few      *nn.Inference // the teacher for a part of a batch; nil: it was not needed yet
+	teacher  *teacher // nil: supervised
 	loss     *loss.Lane
 	divide   func(n, each int, f func(from, to int)) // the graph's
 
@@ -58,17 +56,17 @@ func newLane(t *Trainer) (*lane, error) {
 	outputs := make([]nn.Output, len(c.Heads))
 	for i, h := range c.Heads {
 		outputs[i] = h.Student
-		p := loss.Pair{Student: make([]float64, size*c.Student.Width(h.Student))}
+		rows := size * h.Positions(c.Student)
+		p := loss.Pair{Student: make([]float64, rows*c.Student.Width(h.Student))}
 		if c.Teacher != nil {
-			p.Teacher = make([]float64, size*c.Teacher.Network().Width(h.Teacher))
+			p.Teacher = make([]float64, rows*c.Teacher.Network().Width(h.Teacher))
 		}
 		l.pairs = append(l.pairs, p)
 	}
 	l.scratch = t.exchange.newScratch()
 	var err error
 	if c.Teacher != nil {
-		inference := nn.InferenceConfig{Batch: size, Places: t.places}
-		if l.teacher, err = c.Teacher.NewInference(inference); err != nil {
+		if l.teacher, err = newTeacher(c, size, t.places); err != nil {
 			return nil, fmt.Errorf("teacher: %w", err)
 		}
 	}
@@ -99,7 +97,7 @@ func (l *lane) warm() error {
 	defer func() { l.warming = false }()
 	black := func(c nn.Config) []float32 { return make([]float32, l.size*c.Size*c.Size*c.Channels) }
 	if l.teacher != nil {
-		if _, _, err := l.teacher.Run(black(l.trainer.config.Teacher.Network().Config())); err != nil {
+		if _, err := l.teacher.ask(black(l.trainer.config.Teacher.Network().Config())); err != nil {
 			return fmt.Errorf("teacher: %w", err)
 		}
 	}
@@ -111,10 +109,8 @@ func (l *lane) close() {
 	if l.training != nil {
 		l.training.Close()
 	}
-	for _, i := range []*nn.Inference{l.teacher, l.few} {
-		if i != nil {
-			i.Close()
-		}
+	if l.teacher != nil {
+		l.teacher.close()
 	}
 }
 
@@ -164,7 +160,7 @@ func (l *lane) step(ctx context.Context) (err error) {
 
 // teach takes the teacher's outputs for the batch, which are computed unless they are known.
 func (l *lane) teach() error {
-	o, err := l.batch.Teach(l.ctx, l.ask)
+	o, err := l.batch.Teach(l.ctx, l.teacher.ask)
 	if err != nil {
 		return err
 	}
@@ -172,37 +168,6 @@ func (l *lane) teach() error {
 		widen(l.pairs[i].Teacher, pick(h.Teacher, o.Pooled, o.Logits))
 	}
 	return nil
-}
-
-// ask has the teacher compute some images of a batch. What an image gives does not depend on the others.
-func (l *lane) ask(views []float32) (o feed.Outputs, err error) {
-	view := len(l.batch.Teacher) / l.size
-	if len(views) == len(l.batch.Teacher) {
-		o.Pooled, o.Logits, err = l.teacher.Run(views)
-		return o, err
-	}
-	const part = 4 // of a batch
-	size := (l.size + part - 1) / part
-	if l.few == nil {
-		if l.few, err = l.trainer.config.Teacher.NewInference(nn.InferenceConfig{Batch: size, Places: l.trainer.places}); err != nil {
-			return o, err
-		}
-	}
-	images := len(views) / view
-	for first := 0; first < images; first += size {
-		some := views[first*view:]
-		n := min(size, images-first)
-		if n < size { // the rest is black
-			some = append(slices.Clone(some), make([]float32, (size-n)*view)...)
-		}
-		pooled, logits, err := l.few.Run(some[:size*view])
-		if err != nil {
-			return o, err
-		}
-		o.Pooled = append(o.Pooled, pooled[:len(pooled)/size*n]...)
-		o.Logits = append(o.Logits, logits[:len(logits)/size*n]...)
-	}
-	return o, nil
 }
 
 // criterion is called by the graph between forward and backward, with the heads' features.
@@ -313,8 +278,8 @@ func widen(dst []float64, src []float32) {
 }
 
 func pick(o nn.Output, pooled, logits []float32) []float32 {
-	if o == nn.Pooled {
-		return pooled
+	if o == nn.Logits {
+		return logits
 	}
-	return logits
+	return pooled
 }

@@ -17,7 +17,7 @@ import (
 func reference(t *testing.T, w *world) *train.State {
 	t.Helper()
 	s := w.state(t)
-	teacher, err := w.teacher.NewInference(w.teacherState, lane)
+	teacher, err := w.teacher.NewInference(w.teacherState, lane, nn.FeatureMap)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -64,9 +64,13 @@ func reference(t *testing.T, w *world) *train.State {
 			pass(b.Student)
 			for i, h := range w.heads {
 				p := &all.Heads[i]
-				if h.Teacher == nn.Pooled {
+				switch h.Teacher {
+				case nn.Pooled:
 					p.Teacher = append(p.Teacher, wide(pooled)...)
-				} else {
+				case nn.FeatureMap:
+					side, _, channels := w.teacher.FeatureMap()
+					p.Teacher = append(p.Teacher, halved(teacher.Output(nn.FeatureMap), side, channels)...)
+				default:
 					p.Teacher = append(p.Teacher, wide(logits)...)
 				}
 				p.Student = append(p.Student, wide(features[i])...)
@@ -98,6 +102,16 @@ func reference(t *testing.T, w *world) *train.State {
 		s.Loss = r.State
 	}
 	return s
+}
+
+// halved are the means of 2 x 2 pixels of maps.
+func halved(maps []float32, side, channels int) []float64 {
+	out := make([]float64, len(maps)/4)
+	for i, v := range maps {
+		row, col := i/channels/side, i/channels%side // rows count on from image to image
+		out[(row/2*(side/2)+col/2)*channels+i%channels] += float64(v) / 4
+	}
+	return out
 }
 
 func wide(v []float32) []float64 {
@@ -132,6 +146,7 @@ func TestAgainstPlainTrainer(t *testing.T) {
 		"mixture":                  {mixture()},
 		"kl and cross-entropy":     {loss.DefaultConfig(loss.KL), loss.DefaultConfig(loss.CrossEntropy)},
 		"pooled features":          pooledTerms(),
+		"feature maps":             pooledTerms(),
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t, 4)
@@ -139,8 +154,11 @@ func TestAgainstPlainTrainer(t *testing.T) {
 			w.optimizer = optim.Config{Name: "sgd", Momentum: 0.5, WeightDecay: 0.01}
 			w.terms = terms
 			w.student = network(t, "resnet10_cifar", 0.125)
-			if name == "pooled features" {
+			switch name {
+			case "pooled features":
 				w.addPooled(t, "resnet10_cifar", 0.125)
+			case "feature maps":
+				w.addMap(t, "resnet10_cifar", 0.125)
 			}
 			want := reference(t, w)
 			states, _ := w.cluster(t, [][]int{{0, 1, 2}}, 1, 0, nil)

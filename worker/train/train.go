@@ -171,7 +171,16 @@ type Part struct {
 }
 
 // Head names the outputs that a head of the loss compares. Heads have different student's outputs.
+// The teacher's FeatureMap goes with the student's ProjectedMap, to whose grid it is pooled; no other head can then have its Pooled features.
 type Head struct{ Teacher, Student nn.Output }
+
+// Positions is the head's loss.Head.Positions.
+func (h Head) Positions(student *nn.Network) int {
+	if h.Student != nn.ProjectedMap {
+		return 1
+	}
+	return student.Grid() * student.Grid()
+}
 
 // Outcome says how a run of the loop ended without an error.
 type Outcome int

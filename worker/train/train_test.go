@@ -25,12 +25,16 @@ func TestPlanAndThreadsDoNotMatter(t *testing.T) {
 		"mixture":     {mixture()},
 		"supervised":  {loss.DefaultConfig(loss.CrossEntropy)},
 		"pooled":      pooledTerms(),
+		"map":         pooledTerms(),
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t, 5)
 			w.terms = terms
-			if name == "pooled" {
+			switch name {
+			case "pooled":
 				w.addPooled(t, "mobilenet_v2_cifar", 0.25)
+			case "map":
+				w.addMap(t, "mobilenet_v2_cifar", 0.25)
 			}
 			w.optimizer = optim.Config{Name: "adamw", WeightDecay: 0.01, Beta1: 0.9, Beta2: 0.999, Epsilon: 1e-8}
 			want := ""
