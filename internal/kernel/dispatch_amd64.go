@@ -51,10 +51,10 @@ func productPanels() int {
 	return 1
 }
 
-// pairsOfTiles tells whether AVX-512 does some columns, for pairs of tiles. What multiplyRows has left is done as AVX2 does it,
-// which gives the same bits. For a panel alone registers of 512 bits are slower on Zen 4, where one is two halves.
-func pairsOfTiles(tiles, cols int) bool {
-	return chosen == avx512 && tiles > 1 && (cols > tileCols || wholeRegisters && cols > tileCols/2)
+// wideTiles tells whether AVX-512 does some columns of some tiles; AVX2 gives the same bits. For a panel or a tile alone registers of 512 bits
+// gain nothing on Zen 4, where one is two halves.
+func wideTiles(tiles, cols int) bool {
+	return chosen == avx512 && (tiles > 1 && cols > tileCols || wholeRegisters && cols > tileCols/2)
 }
 
 // wholeRegisters tells whether a CPU with AVX-512 computes with 512 bits at once. No flag says so, but these tell Zen 4, which does not, from
@@ -70,10 +70,9 @@ func multiplyRows(
 		multiplyRowsGeneric(tiles, taps, depth, x, zero, offsets, panel, shift, old, y, waste, outputs, cols, act)
 		return
 	}
-	if pairsOfTiles(tiles, cols) && !crowded(offsets) {
-		multiplyRowsAVX512(tiles/2, taps, depth, x, zero, offsets, panel, shift, old, y, waste, outputs, cols, uint8(act), ahead)
-		paired := tiles &^ 1
-		tiles, offsets, outputs, ahead = tiles-paired, offsets[paired*taps*tileRows:], outputs[paired*tileRows:], nil
+	if wideTiles(tiles, cols) && !crowded(offsets) {
+		multiplyRowsAVX512(tiles, taps, depth, x, zero, offsets, panel, shift, old, y, waste, outputs, cols, uint8(act), ahead)
+		return
 	}
 	for j := 0; j < cols && tiles > 0; j += tileCols {
 		multiplyRowsAVX2(tiles, taps, depth, x, zero, offsets, panel[j*taps*depth:], shift[j:], from(old, j), y[j:], waste, outputs,
@@ -112,7 +111,7 @@ func multiplyColumns(
 		multiplyColumnsGeneric(tiles, x, zero, offsets, starts, panel, ld, cols, old, y, waste, outputs)
 		return
 	}
-	if pairsOfTiles(tiles, cols) {
+	if wideTiles(tiles, cols) {
 		multiplyColumnsAVX512(tiles, x, offsets, starts, panel, ld, beside, cols, old, y, waste, outputs, ahead)
 		return
 	}

@@ -54,7 +54,7 @@ func depthwiseTileAVX2(pixels int, stride int, rows int, c int, x []float32, x0 
 //go:noescape
 func depthwiseSumsAVX2(rows int, cols int, c int, count int, x []float32, x0 int, xRow int, xStep int, dy []float32, dw []float32, w0 int, wRow int)
 
-// multiplyRowsAVX512 is multiplyRowsGeneric, and fetches lines of ahead to the second cache meanwhile. Tiles are pairs of tiles, and cols at most 32.
+// multiplyRowsAVX512 is multiplyRowsGeneric, and fetches lines of ahead to the second cache meanwhile. It takes up to 32 columns.
 //
 //go:noescape
 func multiplyRowsAVX512(tiles int, taps int, depth int, x []float32, zero []float32, offsets []int, panel []float32, shift []float32, old []float32, y []float32, waste []float32, outputs []int, cols int, act uint8, ahead []float32)

@@ -22379,7 +22379,7 @@ TEXT ·multiplyRowsAVX512(SB), NOSPLIT, $24-280
 	JLE  one_begin
 	CMPQ cols+240(FP), $0x00000018
 	JLE  one_half_begin
-	SUBQ $0x00000001, tiles+0(FP)
+	SUBQ $0x00000002, tiles+0(FP)
 	JLT  two_end
 
 two_tile:
@@ -23719,16 +23719,753 @@ two_store_few:
 
 two_store_end:
 	ADDQ $0x00000060, outputs_base+216(FP)
-	SUBQ $0x00000001, tiles+0(FP)
+	SUBQ $0x00000002, tiles+0(FP)
 	JGE  two_tile
 
 two_end:
+	ADDQ $0x00000002, tiles+0(FP)
+	SUBQ $0x00000001, tiles+0(FP)
+	JLT  two_single_end
+
+two_single_tile:
+	MOVQ       old_base+144(FP), AX
+	MOVQ       outputs_base+216(FP), CX
+	TESTQ      AX, AX
+	JZ         two_single_expected
+	MOVQ       (CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	PREFETCHT1 64(DX)
+	MOVQ       8(CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	PREFETCHT1 64(DX)
+	MOVQ       16(CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	PREFETCHT1 64(DX)
+	MOVQ       24(CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	PREFETCHT1 64(DX)
+	MOVQ       32(CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	PREFETCHT1 64(DX)
+	MOVQ       40(CX), CX
+	TESTQ      CX, CX
+	LEAQ       (AX)(CX*4), CX
+	CMOVQLT    AX, CX
+	PREFETCHT1 (CX)
+	PREFETCHT1 64(CX)
+
+two_single_expected:
+	MOVQ    shift_base+120(FP), AX
+	VMOVUPS (AX), Z0
+	VMOVAPS Z0, Z1
+	VMOVAPS Z0, Z2
+	VMOVAPS Z0, Z3
+	VMOVAPS Z0, Z4
+	VMOVAPS Z0, Z5
+	VMOVUPS 64(AX), Z6
+	VMOVAPS Z6, Z7
+	VMOVAPS Z6, Z8
+	VMOVAPS Z6, Z9
+	VMOVAPS Z6, Z10
+	VMOVAPS Z6, Z11
+	MOVQ    panel_base+96(FP), AX
+	MOVQ    AX, (SP)
+	MOVQ    taps+8(FP), AX
+	TESTQ   AX, AX
+	JLE     two_single_summed
+	MOVQ    AX, 8(SP)
+
+two_single_tap:
+	MOVQ   offsets_base+72(FP), AX
+	CMPQ   (AX), $0x00
+	JGE    two_single_pixels
+	CMPQ   8(AX), $0x00
+	JGE    two_single_pixels
+	CMPQ   16(AX), $0x00
+	JGE    two_single_pixels
+	CMPQ   24(AX), $0x00
+	JGE    two_single_pixels
+	CMPQ   32(AX), $0x00
+	JGE    two_single_pixels
+	CMPQ   40(AX), $0x00
+	JGE    two_single_pixels
+	MOVQ   depth+16(FP), AX
+	IMUL3Q $0x00000040, AX, AX
+	ADDQ   AX, (SP)
+	ADDQ   $0x00000030, offsets_base+72(FP)
+	JMP    two_single_skipped
+
+two_single_pixels:
+	MOVQ    x_base+24(FP), AX
+	MOVQ    offsets_base+72(FP), CX
+	MOVQ    (CX), DX
+	TESTQ   DX, DX
+	LEAQ    (AX)(DX*4), DX
+	CMOVQLT zero_base+48(FP), DX
+	MOVQ    8(CX), BX
+	TESTQ   BX, BX
+	LEAQ    (AX)(BX*4), BX
+	CMOVQLT zero_base+48(FP), BX
+	MOVQ    16(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (AX)(SI*4), SI
+	CMOVQLT zero_base+48(FP), SI
+	MOVQ    24(CX), DI
+	TESTQ   DI, DI
+	LEAQ    (AX)(DI*4), DI
+	CMOVQLT zero_base+48(FP), DI
+	MOVQ    32(CX), R8
+	TESTQ   R8, R8
+	LEAQ    (AX)(R8*4), R8
+	CMOVQLT zero_base+48(FP), R8
+	MOVQ    40(CX), CX
+	TESTQ   CX, CX
+	LEAQ    (AX)(CX*4), CX
+	CMOVQLT zero_base+48(FP), CX
+	ADDQ    $0x00000030, offsets_base+72(FP)
+	MOVQ    depth+16(FP), AX
+	MOVQ    AX, 16(SP)
+	MOVQ    depth+16(FP), R9
+	MOVQ    taps+8(FP), AX
+	IMULQ   AX, R9
+	IMUL3Q  $0x00000040, R9, R9
+	MOVQ    (SP), AX
+	SUBQ    $0x00000004, 16(SP)
+	JLT     two_single_rest
+
+two_single_depth:
+	MOVQ       ahead_base+256(FP), R10
+	CMPQ       R10, ahead_len+264(FP)
+	JCC        fetched8
+	PREFETCHT1 (R10)
+	PREFETCHT1 64(R10)
+	PREFETCHT1 128(R10)
+	PREFETCHT1 192(R10)
+	ADDQ       $0x00000100, R10
+
+fetched8:
+	MOVQ         R10, ahead_base+256(FP)
+	VMOVUPS      (AX), Z12
+	VMOVUPS      (AX)(R9*1), Z13
+	VBROADCASTSS (DX), Z14
+	VFMADD231PS  Z12, Z14, Z0
+	VFMADD231PS  Z13, Z14, Z6
+	VBROADCASTSS (BX), Z14
+	VFMADD231PS  Z12, Z14, Z1
+	VFMADD231PS  Z13, Z14, Z7
+	VBROADCASTSS (SI), Z14
+	VFMADD231PS  Z12, Z14, Z2
+	VFMADD231PS  Z13, Z14, Z8
+	VBROADCASTSS (DI), Z14
+	VFMADD231PS  Z12, Z14, Z3
+	VFMADD231PS  Z13, Z14, Z9
+	VBROADCASTSS (R8), Z14
+	VFMADD231PS  Z12, Z14, Z4
+	VFMADD231PS  Z13, Z14, Z10
+	VBROADCASTSS (CX), Z14
+	VFMADD231PS  Z12, Z14, Z5
+	VFMADD231PS  Z13, Z14, Z11
+	VMOVUPS      64(AX), Z12
+	VMOVUPS      64(AX)(R9*1), Z13
+	VBROADCASTSS 4(DX), Z14
+	VFMADD231PS  Z12, Z14, Z0
+	VFMADD231PS  Z13, Z14, Z6
+	VBROADCASTSS 4(BX), Z14
+	VFMADD231PS  Z12, Z14, Z1
+	VFMADD231PS  Z13, Z14, Z7
+	VBROADCASTSS 4(SI), Z14
+	VFMADD231PS  Z12, Z14, Z2
+	VFMADD231PS  Z13, Z14, Z8
+	VBROADCASTSS 4(DI), Z14
+	VFMADD231PS  Z12, Z14, Z3
+	VFMADD231PS  Z13, Z14, Z9
+	VBROADCASTSS 4(R8), Z14
+	VFMADD231PS  Z12, Z14, Z4
+	VFMADD231PS  Z13, Z14, Z10
+	VBROADCASTSS 4(CX), Z14
+	VFMADD231PS  Z12, Z14, Z5
+	VFMADD231PS  Z13, Z14, Z11
+	VMOVUPS      128(AX), Z12
+	VMOVUPS      128(AX)(R9*1), Z13
+	VBROADCASTSS 8(DX), Z14
+	VFMADD231PS  Z12, Z14, Z0
+	VFMADD231PS  Z13, Z14, Z6
+	VBROADCASTSS 8(BX), Z14
+	VFMADD231PS  Z12, Z14, Z1
+	VFMADD231PS  Z13, Z14, Z7
+	VBROADCASTSS 8(SI), Z14
+	VFMADD231PS  Z12, Z14, Z2
+	VFMADD231PS  Z13, Z14, Z8
+	VBROADCASTSS 8(DI), Z14
+	VFMADD231PS  Z12, Z14, Z3
+	VFMADD231PS  Z13, Z14, Z9
+	VBROADCASTSS 8(R8), Z14
+	VFMADD231PS  Z12, Z14, Z4
+	VFMADD231PS  Z13, Z14, Z10
+	VBROADCASTSS 8(CX), Z14
+	VFMADD231PS  Z12, Z14, Z5
+	VFMADD231PS  Z13, Z14, Z11
+	VMOVUPS      192(AX), Z12
+	VMOVUPS      192(AX)(R9*1), Z13
+	VBROADCASTSS 12(DX), Z14
+	VFMADD231PS  Z12, Z14, Z0
+	VFMADD231PS  Z13, Z14, Z6
+	VBROADCASTSS 12(BX), Z14
+	VFMADD231PS  Z12, Z14, Z1
+	VFMADD231PS  Z13, Z14, Z7
+	VBROADCASTSS 12(SI), Z14
+	VFMADD231PS  Z12, Z14, Z2
+	VFMADD231PS  Z13, Z14, Z8
+	VBROADCASTSS 12(DI), Z14
+	VFMADD231PS  Z12, Z14, Z3
+	VFMADD231PS  Z13, Z14, Z9
+	VBROADCASTSS 12(R8), Z14
+	VFMADD231PS  Z12, Z14, Z4
+	VFMADD231PS  Z13, Z14, Z10
+	VBROADCASTSS 12(CX), Z14
+	VFMADD231PS  Z12, Z14, Z5
+	VFMADD231PS  Z13, Z14, Z11
+	ADDQ         $0x00000010, DX
+	ADDQ         $0x00000010, BX
+	ADDQ         $0x00000010, SI
+	ADDQ         $0x00000010, DI
+	ADDQ         $0x00000010, R8
+	ADDQ         $0x00000010, CX
+	ADDQ         $0x00000100, AX
+	SUBQ         $0x00000004, 16(SP)
+	JGE          two_single_depth
+
+two_single_rest:
+	ADDQ $0x00000004, 16(SP)
+	JZ   two_single_next
+
+two_single_single:
+	VMOVUPS      (AX), Z12
+	VMOVUPS      (AX)(R9*1), Z13
+	VBROADCASTSS (DX), Z14
+	VFMADD231PS  Z12, Z14, Z0
+	VFMADD231PS  Z13, Z14, Z6
+	VBROADCASTSS (BX), Z14
+	VFMADD231PS  Z12, Z14, Z1
+	VFMADD231PS  Z13, Z14, Z7
+	VBROADCASTSS (SI), Z14
+	VFMADD231PS  Z12, Z14, Z2
+	VFMADD231PS  Z13, Z14, Z8
+	VBROADCASTSS (DI), Z14
+	VFMADD231PS  Z12, Z14, Z3
+	VFMADD231PS  Z13, Z14, Z9
+	VBROADCASTSS (R8), Z14
+	VFMADD231PS  Z12, Z14, Z4
+	VFMADD231PS  Z13, Z14, Z10
+	VBROADCASTSS (CX), Z14
+	VFMADD231PS  Z12, Z14, Z5
+	VFMADD231PS  Z13, Z14, Z11
+	ADDQ         $0x00000004, DX
+	ADDQ         $0x00000004, BX
+	ADDQ         $0x00000004, SI
+	ADDQ         $0x00000004, DI
+	ADDQ         $0x00000004, R8
+	ADDQ         $0x00000004, CX
+	ADDQ         $0x00000040, AX
+	DECQ         16(SP)
+	JNZ          two_single_single
+
+two_single_next:
+	MOVQ AX, (SP)
+
+two_single_skipped:
+	DECQ 8(SP)
+	JNZ  two_single_tap
+
+two_single_summed:
+	// How many columns the last part has.
+	MOVQ    cols+240(FP), AX
+	MOVQ    outputs_base+216(FP), CX
+	SUBQ    $0x00000010, AX
+	MOVQ    old_base+144(FP), DX
+	MOVQ    waste_base+192(FP), BX
+	TESTQ   DX, DX
+	JZ      two_single_added
+	CMPQ    AX, $0x00000010
+	JNE     two_single_add_few
+	MOVQ    (CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Z12
+	VADDPS  Z12, Z0, Z0
+	VMOVUPS 64(SI), Z12
+	VADDPS  Z12, Z6, Z6
+	MOVQ    8(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Z12
+	VADDPS  Z12, Z1, Z1
+	VMOVUPS 64(SI), Z12
+	VADDPS  Z12, Z7, Z7
+	MOVQ    16(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Z12
+	VADDPS  Z12, Z2, Z2
+	VMOVUPS 64(SI), Z12
+	VADDPS  Z12, Z8, Z8
+	MOVQ    24(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Z12
+	VADDPS  Z12, Z3, Z3
+	VMOVUPS 64(SI), Z12
+	VADDPS  Z12, Z9, Z9
+	MOVQ    32(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Z12
+	VADDPS  Z12, Z4, Z4
+	VMOVUPS 64(SI), Z12
+	VADDPS  Z12, Z10, Z10
+	MOVQ    40(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Z12
+	VADDPS  Z12, Z5, Z5
+	VMOVUPS 64(SI), Z12
+	VADDPS  Z12, Z11, Z11
+	JMP     two_single_add_end
+
+two_single_add_few:
+	MOVL      $0xffffffff, SI
+	BZHIL     AX, SI, SI
+	KMOVW     SI, K1
+	MOVQ      (CX), SI
+	TESTQ     SI, SI
+	LEAQ      (DX)(SI*4), SI
+	CMOVQLT   BX, SI
+	VMOVUPS   (SI), Z12
+	VADDPS    Z12, Z0, Z0
+	VMOVUPS.Z 64(SI), K1, Z12
+	VADDPS    Z12, Z6, Z6
+	MOVQ      8(CX), SI
+	TESTQ     SI, SI
+	LEAQ      (DX)(SI*4), SI
+	CMOVQLT   BX, SI
+	VMOVUPS   (SI), Z12
+	VADDPS    Z12, Z1, Z1
+	VMOVUPS.Z 64(SI), K1, Z12
+	VADDPS    Z12, Z7, Z7
+	MOVQ      16(CX), SI
+	TESTQ     SI, SI
+	LEAQ      (DX)(SI*4), SI
+	CMOVQLT   BX, SI
+	VMOVUPS   (SI), Z12
+	VADDPS    Z12, Z2, Z2
+	VMOVUPS.Z 64(SI), K1, Z12
+	VADDPS    Z12, Z8, Z8
+	MOVQ      24(CX), SI
+	TESTQ     SI, SI
+	LEAQ      (DX)(SI*4), SI
+	CMOVQLT   BX, SI
+	VMOVUPS   (SI), Z12
+	VADDPS    Z12, Z3, Z3
+	VMOVUPS.Z 64(SI), K1, Z12
+	VADDPS    Z12, Z9, Z9
+	MOVQ      32(CX), SI
+	TESTQ     SI, SI
+	LEAQ      (DX)(SI*4), SI
+	CMOVQLT   BX, SI
+	VMOVUPS   (SI), Z12
+	VADDPS    Z12, Z4, Z4
+	VMOVUPS.Z 64(SI), K1, Z12
+	VADDPS    Z12, Z10, Z10
+	MOVQ      40(CX), SI
+	TESTQ     SI, SI
+	LEAQ      (DX)(SI*4), SI
+	CMOVQLT   BX, SI
+	VMOVUPS   (SI), Z12
+	VADDPS    Z12, Z5, Z5
+	VMOVUPS.Z 64(SI), K1, Z12
+	VADDPS    Z12, Z11, Z11
+
+two_single_add_end:
+two_single_added:
+	MOVB    act+248(FP), DL
+	MOVBLZX DL, DX
+	TESTL   DX, DX
+	JZ      two_single_activated
+	CMPL    DX, $0x00000001
+	JNE     two_single_act2
+	VXORPS  Z12, Z12, Z12
+	VMAXPS  Z0, Z12, Z0
+	VMAXPS  Z6, Z12, Z6
+	VMAXPS  Z1, Z12, Z1
+	VMAXPS  Z7, Z12, Z7
+	VMAXPS  Z2, Z12, Z2
+	VMAXPS  Z8, Z12, Z8
+	VMAXPS  Z3, Z12, Z3
+	VMAXPS  Z9, Z12, Z9
+	VMAXPS  Z4, Z12, Z4
+	VMAXPS  Z10, Z12, Z10
+	VMAXPS  Z5, Z12, Z5
+	VMAXPS  Z11, Z12, Z11
+	JMP     two_single_activated
+
+two_single_act2:
+	CMPL         DX, $0x00000002
+	JNE          two_single_act3
+	VXORPS       Z12, Z12, Z12
+	VBROADCASTSS constant0<>+0(SB), Z13
+	VMAXPS       Z0, Z12, Z0
+	VMINPS       Z0, Z13, Z0
+	VMAXPS       Z6, Z12, Z6
+	VMINPS       Z6, Z13, Z6
+	VMAXPS       Z1, Z12, Z1
+	VMINPS       Z1, Z13, Z1
+	VMAXPS       Z7, Z12, Z7
+	VMINPS       Z7, Z13, Z7
+	VMAXPS       Z2, Z12, Z2
+	VMINPS       Z2, Z13, Z2
+	VMAXPS       Z8, Z12, Z8
+	VMINPS       Z8, Z13, Z8
+	VMAXPS       Z3, Z12, Z3
+	VMINPS       Z3, Z13, Z3
+	VMAXPS       Z9, Z12, Z9
+	VMINPS       Z9, Z13, Z9
+	VMAXPS       Z4, Z12, Z4
+	VMINPS       Z4, Z13, Z4
+	VMAXPS       Z10, Z12, Z10
+	VMINPS       Z10, Z13, Z10
+	VMAXPS       Z5, Z12, Z5
+	VMINPS       Z5, Z13, Z5
+	VMAXPS       Z11, Z12, Z11
+	VMINPS       Z11, Z13, Z11
+	JMP          two_single_activated
+
+two_single_act3:
+	CMPL         DX, $0x00000003
+	JNE          two_single_act4
+	VBROADCASTSS constant1<>+0(SB), Z12
+	VADDPS       Z12, Z0, Z12
+	VXORPS       Z13, Z13, Z13
+	VMAXPS       Z12, Z13, Z12
+	VBROADCASTSS constant0<>+0(SB), Z13
+	VMINPS       Z12, Z13, Z12
+	VMULPS       Z12, Z0, Z12
+	VBROADCASTSS constant2<>+0(SB), Z0
+	VMULPS       Z0, Z12, Z0
+	VBROADCASTSS constant1<>+0(SB), Z12
+	VADDPS       Z12, Z6, Z12
+	VXORPS       Z13, Z13, Z13
+	VMAXPS       Z12, Z13, Z12
+	VBROADCASTSS constant0<>+0(SB), Z13
+	VMINPS       Z12, Z13, Z12
+	VMULPS       Z12, Z6, Z12
+	VBROADCASTSS constant2<>+0(SB), Z6
+	VMULPS       Z6, Z12, Z6
+	VBROADCASTSS constant1<>+0(SB), Z12
+	VADDPS       Z12, Z1, Z12
+	VXORPS       Z13, Z13, Z13
+	VMAXPS       Z12, Z13, Z12
+	VBROADCASTSS constant0<>+0(SB), Z13
+	VMINPS       Z12, Z13, Z12
+	VMULPS       Z12, Z1, Z12
+	VBROADCASTSS constant2<>+0(SB), Z1
+	VMULPS       Z1, Z12, Z1
+	VBROADCASTSS constant1<>+0(SB), Z12
+	VADDPS       Z12, Z7, Z12
+	VXORPS       Z13, Z13, Z13
+	VMAXPS       Z12, Z13, Z12
+	VBROADCASTSS constant0<>+0(SB), Z13
+	VMINPS       Z12, Z13, Z12
+	VMULPS       Z12, Z7, Z12
+	VBROADCASTSS constant2<>+0(SB), Z7
+	VMULPS       Z7, Z12, Z7
+	VBROADCASTSS constant1<>+0(SB), Z12
+	VADDPS       Z12, Z2, Z12
+	VXORPS       Z13, Z13, Z13
+	VMAXPS       Z12, Z13, Z12
+	VBROADCASTSS constant0<>+0(SB), Z13
+	VMINPS       Z12, Z13, Z12
+	VMULPS       Z12, Z2, Z12
+	VBROADCASTSS constant2<>+0(SB), Z2
+	VMULPS       Z2, Z12, Z2
+	VBROADCASTSS constant1<>+0(SB), Z12
+	VADDPS       Z12, Z8, Z12
+	VXORPS       Z13, Z13, Z13
+	VMAXPS       Z12, Z13, Z12
+	VBROADCASTSS constant0<>+0(SB), Z13
+	VMINPS       Z12, Z13, Z12
+	VMULPS       Z12, Z8, Z12
+	VBROADCASTSS constant2<>+0(SB), Z8
+	VMULPS       Z8, Z12, Z8
+	VBROADCASTSS constant1<>+0(SB), Z12
+	VADDPS       Z12, Z3, Z12
+	VXORPS       Z13, Z13, Z13
+	VMAXPS       Z12, Z13, Z12
+	VBROADCASTSS constant0<>+0(SB), Z13
+	VMINPS       Z12, Z13, Z12
+	VMULPS       Z12, Z3, Z12
+	VBROADCASTSS constant2<>+0(SB), Z3
+	VMULPS       Z3, Z12, Z3
+	VBROADCASTSS constant1<>+0(SB), Z12
+	VADDPS       Z12, Z9, Z12
+	VXORPS       Z13, Z13, Z13
+	VMAXPS       Z12, Z13, Z12
+	VBROADCASTSS constant0<>+0(SB), Z13
+	VMINPS       Z12, Z13, Z12
+	VMULPS       Z12, Z9, Z12
+	VBROADCASTSS constant2<>+0(SB), Z9
+	VMULPS       Z9, Z12, Z9
+	VBROADCASTSS constant1<>+0(SB), Z12
+	VADDPS       Z12, Z4, Z12
+	VXORPS       Z13, Z13, Z13
+	VMAXPS       Z12, Z13, Z12
+	VBROADCASTSS constant0<>+0(SB), Z13
+	VMINPS       Z12, Z13, Z12
+	VMULPS       Z12, Z4, Z12
+	VBROADCASTSS constant2<>+0(SB), Z4
+	VMULPS       Z4, Z12, Z4
+	VBROADCASTSS constant1<>+0(SB), Z12
+	VADDPS       Z12, Z10, Z12
+	VXORPS       Z13, Z13, Z13
+	VMAXPS       Z12, Z13, Z12
+	VBROADCASTSS constant0<>+0(SB), Z13
+	VMINPS       Z12, Z13, Z12
+	VMULPS       Z12, Z10, Z12
+	VBROADCASTSS constant2<>+0(SB), Z10
+	VMULPS       Z10, Z12, Z10
+	VBROADCASTSS constant1<>+0(SB), Z12
+	VADDPS       Z12, Z5, Z12
+	VXORPS       Z13, Z13, Z13
+	VMAXPS       Z12, Z13, Z12
+	VBROADCASTSS constant0<>+0(SB), Z13
+	VMINPS       Z12, Z13, Z12
+	VMULPS       Z12, Z5, Z12
+	VBROADCASTSS constant2<>+0(SB), Z5
+	VMULPS       Z5, Z12, Z5
+	VBROADCASTSS constant1<>+0(SB), Z12
+	VADDPS       Z12, Z11, Z12
+	VXORPS       Z13, Z13, Z13
+	VMAXPS       Z12, Z13, Z12
+	VBROADCASTSS constant0<>+0(SB), Z13
+	VMINPS       Z12, Z13, Z12
+	VMULPS       Z12, Z11, Z12
+	VBROADCASTSS constant2<>+0(SB), Z11
+	VMULPS       Z11, Z12, Z11
+	JMP          two_single_activated
+
+two_single_act4:
+	VBROADCASTSS constant1<>+0(SB), Z12
+	VADDPS       Z12, Z0, Z0
+	VXORPS       Z12, Z12, Z12
+	VMAXPS       Z0, Z12, Z0
+	VBROADCASTSS constant0<>+0(SB), Z12
+	VMINPS       Z0, Z12, Z0
+	VBROADCASTSS constant2<>+0(SB), Z12
+	VMULPS       Z12, Z0, Z0
+	VBROADCASTSS constant1<>+0(SB), Z12
+	VADDPS       Z12, Z6, Z6
+	VXORPS       Z12, Z12, Z12
+	VMAXPS       Z6, Z12, Z6
+	VBROADCASTSS constant0<>+0(SB), Z12
+	VMINPS       Z6, Z12, Z6
+	VBROADCASTSS constant2<>+0(SB), Z12
+	VMULPS       Z12, Z6, Z6
+	VBROADCASTSS constant1<>+0(SB), Z12
+	VADDPS       Z12, Z1, Z1
+	VXORPS       Z12, Z12, Z12
+	VMAXPS       Z1, Z12, Z1
+	VBROADCASTSS constant0<>+0(SB), Z12
+	VMINPS       Z1, Z12, Z1
+	VBROADCASTSS constant2<>+0(SB), Z12
+	VMULPS       Z12, Z1, Z1
+	VBROADCASTSS constant1<>+0(SB), Z12
+	VADDPS       Z12, Z7, Z7
+	VXORPS       Z12, Z12, Z12
+	VMAXPS       Z7, Z12, Z7
+	VBROADCASTSS constant0<>+0(SB), Z12
+	VMINPS       Z7, Z12, Z7
+	VBROADCASTSS constant2<>+0(SB), Z12
+	VMULPS       Z12, Z7, Z7
+	VBROADCASTSS constant1<>+0(SB), Z12
+	VADDPS       Z12, Z2, Z2
+	VXORPS       Z12, Z12, Z12
+	VMAXPS       Z2, Z12, Z2
+	VBROADCASTSS constant0<>+0(SB), Z12
+	VMINPS       Z2, Z12, Z2
+	VBROADCASTSS constant2<>+0(SB), Z12
+	VMULPS       Z12, Z2, Z2
+	VBROADCASTSS constant1<>+0(SB), Z12
+	VADDPS       Z12, Z8, Z8
+	VXORPS       Z12, Z12, Z12
+	VMAXPS       Z8, Z12, Z8
+	VBROADCASTSS constant0<>+0(SB), Z12
+	VMINPS       Z8, Z12, Z8
+	VBROADCASTSS constant2<>+0(SB), Z12
+	VMULPS       Z12, Z8, Z8
+	VBROADCASTSS constant1<>+0(SB), Z12
+	VADDPS       Z12, Z3, Z3
+	VXORPS       Z12, Z12, Z12
+	VMAXPS       Z3, Z12, Z3
+	VBROADCASTSS constant0<>+0(SB), Z12
+	VMINPS       Z3, Z12, Z3
+	VBROADCASTSS constant2<>+0(SB), Z12
+	VMULPS       Z12, Z3, Z3
+	VBROADCASTSS constant1<>+0(SB), Z12
+	VADDPS       Z12, Z9, Z9
+	VXORPS       Z12, Z12, Z12
+	VMAXPS       Z9, Z12, Z9
+	VBROADCASTSS constant0<>+0(SB), Z12
+	VMINPS       Z9, Z12, Z9
+	VBROADCASTSS constant2<>+0(SB), Z12
+	VMULPS       Z12, Z9, Z9
+	VBROADCASTSS constant1<>+0(SB), Z12
+	VADDPS       Z12, Z4, Z4
+	VXORPS       Z12, Z12, Z12
+	VMAXPS       Z4, Z12, Z4
+	VBROADCASTSS constant0<>+0(SB), Z12
+	VMINPS       Z4, Z12, Z4
+	VBROADCASTSS constant2<>+0(SB), Z12
+	VMULPS       Z12, Z4, Z4
+	VBROADCASTSS constant1<>+0(SB), Z12
+	VADDPS       Z12, Z10, Z10
+	VXORPS       Z12, Z12, Z12
+	VMAXPS       Z10, Z12, Z10
+	VBROADCASTSS constant0<>+0(SB), Z12
+	VMINPS       Z10, Z12, Z10
+	VBROADCASTSS constant2<>+0(SB), Z12
+	VMULPS       Z12, Z10, Z10
+	VBROADCASTSS constant1<>+0(SB), Z12
+	VADDPS       Z12, Z5, Z5
+	VXORPS       Z12, Z12, Z12
+	VMAXPS       Z5, Z12, Z5
+	VBROADCASTSS constant0<>+0(SB), Z12
+	VMINPS       Z5, Z12, Z5
+	VBROADCASTSS constant2<>+0(SB), Z12
+	VMULPS       Z12, Z5, Z5
+	VBROADCASTSS constant1<>+0(SB), Z12
+	VADDPS       Z12, Z11, Z11
+	VXORPS       Z12, Z12, Z12
+	VMAXPS       Z11, Z12, Z11
+	VBROADCASTSS constant0<>+0(SB), Z12
+	VMINPS       Z11, Z12, Z11
+	VBROADCASTSS constant2<>+0(SB), Z12
+	VMULPS       Z12, Z11, Z11
+
+two_single_activated:
+	MOVQ    y_base+168(FP), DX
+	CMPQ    AX, $0x00000010
+	JNE     two_single_store_few
+	MOVQ    (CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z0, (AX)
+	VMOVUPS Z6, 64(AX)
+	MOVQ    8(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z1, (AX)
+	VMOVUPS Z7, 64(AX)
+	MOVQ    16(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z2, (AX)
+	VMOVUPS Z8, 64(AX)
+	MOVQ    24(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z3, (AX)
+	VMOVUPS Z9, 64(AX)
+	MOVQ    32(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z4, (AX)
+	VMOVUPS Z10, 64(AX)
+	MOVQ    40(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z5, (AX)
+	VMOVUPS Z11, 64(AX)
+	JMP     two_single_store_end
+
+two_single_store_few:
+	MOVL    $0xffffffff, SI
+	BZHIL   AX, SI, SI
+	KMOVW   SI, K1
+	MOVQ    (CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z0, (AX)
+	VMOVUPS Z6, K1, 64(AX)
+	MOVQ    8(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z1, (AX)
+	VMOVUPS Z7, K1, 64(AX)
+	MOVQ    16(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z2, (AX)
+	VMOVUPS Z8, K1, 64(AX)
+	MOVQ    24(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z3, (AX)
+	VMOVUPS Z9, K1, 64(AX)
+	MOVQ    32(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z4, (AX)
+	VMOVUPS Z10, K1, 64(AX)
+	MOVQ    40(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z5, (AX)
+	VMOVUPS Z11, K1, 64(AX)
+
+two_single_store_end:
+	ADDQ $0x00000030, outputs_base+216(FP)
+	SUBQ $0x00000001, tiles+0(FP)
+	JGE  two_single_tile
+
+two_single_end:
 	ADDQ $0x00000001, tiles+0(FP)
 	VZEROUPPER
 	RET
 
 one_half_begin:
-	SUBQ $0x00000001, tiles+0(FP)
+	SUBQ $0x00000002, tiles+0(FP)
 	JLT  one_half_end
 
 one_half_tile:
@@ -23944,7 +24681,7 @@ one_half_pixels:
 one_half_depth:
 	MOVQ       ahead_base+256(FP), BP
 	CMPQ       BP, ahead_len+264(FP)
-	JCC        fetched8
+	JCC        fetched9
 	PREFETCHT1 (BP)
 	PREFETCHT1 64(BP)
 	PREFETCHT1 128(BP)
@@ -23955,7 +24692,7 @@ one_half_depth:
 	PREFETCHT1 448(BP)
 	ADDQ       $0x00000200, BP
 
-fetched8:
+fetched9:
 	MOVQ         BP, ahead_base+256(FP)
 	VMOVUPS      (AX), Z24
 	VMOVUPS      (AX)(DX*1), Y25
@@ -25068,16 +25805,753 @@ one_half_store_few:
 
 one_half_store_end:
 	ADDQ $0x00000060, outputs_base+216(FP)
-	SUBQ $0x00000001, tiles+0(FP)
+	SUBQ $0x00000002, tiles+0(FP)
 	JGE  one_half_tile
 
 one_half_end:
+	ADDQ $0x00000002, tiles+0(FP)
+	SUBQ $0x00000001, tiles+0(FP)
+	JLT  one_half_single_end
+
+one_half_single_tile:
+	MOVQ       old_base+144(FP), AX
+	MOVQ       outputs_base+216(FP), CX
+	TESTQ      AX, AX
+	JZ         one_half_single_expected
+	MOVQ       (CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	PREFETCHT1 64(DX)
+	MOVQ       8(CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	PREFETCHT1 64(DX)
+	MOVQ       16(CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	PREFETCHT1 64(DX)
+	MOVQ       24(CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	PREFETCHT1 64(DX)
+	MOVQ       32(CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	PREFETCHT1 64(DX)
+	MOVQ       40(CX), CX
+	TESTQ      CX, CX
+	LEAQ       (AX)(CX*4), CX
+	CMOVQLT    AX, CX
+	PREFETCHT1 (CX)
+	PREFETCHT1 64(CX)
+
+one_half_single_expected:
+	MOVQ    shift_base+120(FP), AX
+	VMOVUPS (AX), Z0
+	VMOVAPS Z0, Z1
+	VMOVAPS Z0, Z2
+	VMOVAPS Z0, Z3
+	VMOVAPS Z0, Z4
+	VMOVAPS Z0, Z5
+	VMOVUPS 64(AX), Y6
+	VMOVAPS Y6, Y7
+	VMOVAPS Y6, Y8
+	VMOVAPS Y6, Y9
+	VMOVAPS Y6, Y10
+	VMOVAPS Y6, Y11
+	MOVQ    panel_base+96(FP), AX
+	MOVQ    AX, (SP)
+	MOVQ    taps+8(FP), AX
+	TESTQ   AX, AX
+	JLE     one_half_single_summed
+	MOVQ    AX, 8(SP)
+
+one_half_single_tap:
+	MOVQ   offsets_base+72(FP), AX
+	CMPQ   (AX), $0x00
+	JGE    one_half_single_pixels
+	CMPQ   8(AX), $0x00
+	JGE    one_half_single_pixels
+	CMPQ   16(AX), $0x00
+	JGE    one_half_single_pixels
+	CMPQ   24(AX), $0x00
+	JGE    one_half_single_pixels
+	CMPQ   32(AX), $0x00
+	JGE    one_half_single_pixels
+	CMPQ   40(AX), $0x00
+	JGE    one_half_single_pixels
+	MOVQ   depth+16(FP), AX
+	IMUL3Q $0x00000040, AX, AX
+	ADDQ   AX, (SP)
+	ADDQ   $0x00000030, offsets_base+72(FP)
+	JMP    one_half_single_skipped
+
+one_half_single_pixels:
+	MOVQ    x_base+24(FP), AX
+	MOVQ    offsets_base+72(FP), CX
+	MOVQ    (CX), DX
+	TESTQ   DX, DX
+	LEAQ    (AX)(DX*4), DX
+	CMOVQLT zero_base+48(FP), DX
+	MOVQ    8(CX), BX
+	TESTQ   BX, BX
+	LEAQ    (AX)(BX*4), BX
+	CMOVQLT zero_base+48(FP), BX
+	MOVQ    16(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (AX)(SI*4), SI
+	CMOVQLT zero_base+48(FP), SI
+	MOVQ    24(CX), DI
+	TESTQ   DI, DI
+	LEAQ    (AX)(DI*4), DI
+	CMOVQLT zero_base+48(FP), DI
+	MOVQ    32(CX), R8
+	TESTQ   R8, R8
+	LEAQ    (AX)(R8*4), R8
+	CMOVQLT zero_base+48(FP), R8
+	MOVQ    40(CX), CX
+	TESTQ   CX, CX
+	LEAQ    (AX)(CX*4), CX
+	CMOVQLT zero_base+48(FP), CX
+	ADDQ    $0x00000030, offsets_base+72(FP)
+	MOVQ    depth+16(FP), AX
+	MOVQ    AX, 16(SP)
+	MOVQ    depth+16(FP), R9
+	MOVQ    taps+8(FP), AX
+	IMULQ   AX, R9
+	IMUL3Q  $0x00000040, R9, R9
+	MOVQ    (SP), AX
+	SUBQ    $0x00000004, 16(SP)
+	JLT     one_half_single_rest
+
+one_half_single_depth:
+	MOVQ       ahead_base+256(FP), R10
+	CMPQ       R10, ahead_len+264(FP)
+	JCC        fetched10
+	PREFETCHT1 (R10)
+	PREFETCHT1 64(R10)
+	PREFETCHT1 128(R10)
+	PREFETCHT1 192(R10)
+	ADDQ       $0x00000100, R10
+
+fetched10:
+	MOVQ         R10, ahead_base+256(FP)
+	VMOVUPS      (AX), Z12
+	VMOVUPS      (AX)(R9*1), Y13
+	VBROADCASTSS (DX), Z14
+	VFMADD231PS  Z12, Z14, Z0
+	VFMADD231PS  Y13, Y14, Y6
+	VBROADCASTSS (BX), Z14
+	VFMADD231PS  Z12, Z14, Z1
+	VFMADD231PS  Y13, Y14, Y7
+	VBROADCASTSS (SI), Z14
+	VFMADD231PS  Z12, Z14, Z2
+	VFMADD231PS  Y13, Y14, Y8
+	VBROADCASTSS (DI), Z14
+	VFMADD231PS  Z12, Z14, Z3
+	VFMADD231PS  Y13, Y14, Y9
+	VBROADCASTSS (R8), Z14
+	VFMADD231PS  Z12, Z14, Z4
+	VFMADD231PS  Y13, Y14, Y10
+	VBROADCASTSS (CX), Z14
+	VFMADD231PS  Z12, Z14, Z5
+	VFMADD231PS  Y13, Y14, Y11
+	VMOVUPS      64(AX), Z12
+	VMOVUPS      64(AX)(R9*1), Y13
+	VBROADCASTSS 4(DX), Z14
+	VFMADD231PS  Z12, Z14, Z0
+	VFMADD231PS  Y13, Y14, Y6
+	VBROADCASTSS 4(BX), Z14
+	VFMADD231PS  Z12, Z14, Z1
+	VFMADD231PS  Y13, Y14, Y7
+	VBROADCASTSS 4(SI), Z14
+	VFMADD231PS  Z12, Z14, Z2
+	VFMADD231PS  Y13, Y14, Y8
+	VBROADCASTSS 4(DI), Z14
+	VFMADD231PS  Z12, Z14, Z3
+	VFMADD231PS  Y13, Y14, Y9
+	VBROADCASTSS 4(R8), Z14
+	VFMADD231PS  Z12, Z14, Z4
+	VFMADD231PS  Y13, Y14, Y10
+	VBROADCASTSS 4(CX), Z14
+	VFMADD231PS  Z12, Z14, Z5
+	VFMADD231PS  Y13, Y14, Y11
+	VMOVUPS      128(AX), Z12
+	VMOVUPS      128(AX)(R9*1), Y13
+	VBROADCASTSS 8(DX), Z14
+	VFMADD231PS  Z12, Z14, Z0
+	VFMADD231PS  Y13, Y14, Y6
+	VBROADCASTSS 8(BX), Z14
+	VFMADD231PS  Z12, Z14, Z1
+	VFMADD231PS  Y13, Y14, Y7
+	VBROADCASTSS 8(SI), Z14
+	VFMADD231PS  Z12, Z14, Z2
+	VFMADD231PS  Y13, Y14, Y8
+	VBROADCASTSS 8(DI), Z14
+	VFMADD231PS  Z12, Z14, Z3
+	VFMADD231PS  Y13, Y14, Y9
+	VBROADCASTSS 8(R8), Z14
+	VFMADD231PS  Z12, Z14, Z4
+	VFMADD231PS  Y13, Y14, Y10
+	VBROADCASTSS 8(CX), Z14
+	VFMADD231PS  Z12, Z14, Z5
+	VFMADD231PS  Y13, Y14, Y11
+	VMOVUPS      192(AX), Z12
+	VMOVUPS      192(AX)(R9*1), Y13
+	VBROADCASTSS 12(DX), Z14
+	VFMADD231PS  Z12, Z14, Z0
+	VFMADD231PS  Y13, Y14, Y6
+	VBROADCASTSS 12(BX), Z14
+	VFMADD231PS  Z12, Z14, Z1
+	VFMADD231PS  Y13, Y14, Y7
+	VBROADCASTSS 12(SI), Z14
+	VFMADD231PS  Z12, Z14, Z2
+	VFMADD231PS  Y13, Y14, Y8
+	VBROADCASTSS 12(DI), Z14
+	VFMADD231PS  Z12, Z14, Z3
+	VFMADD231PS  Y13, Y14, Y9
+	VBROADCASTSS 12(R8), Z14
+	VFMADD231PS  Z12, Z14, Z4
+	VFMADD231PS  Y13, Y14, Y10
+	VBROADCASTSS 12(CX), Z14
+	VFMADD231PS  Z12, Z14, Z5
+	VFMADD231PS  Y13, Y14, Y11
+	ADDQ         $0x00000010, DX
+	ADDQ         $0x00000010, BX
+	ADDQ         $0x00000010, SI
+	ADDQ         $0x00000010, DI
+	ADDQ         $0x00000010, R8
+	ADDQ         $0x00000010, CX
+	ADDQ         $0x00000100, AX
+	SUBQ         $0x00000004, 16(SP)
+	JGE          one_half_single_depth
+
+one_half_single_rest:
+	ADDQ $0x00000004, 16(SP)
+	JZ   one_half_single_next
+
+one_half_single_single:
+	VMOVUPS      (AX), Z12
+	VMOVUPS      (AX)(R9*1), Y13
+	VBROADCASTSS (DX), Z14
+	VFMADD231PS  Z12, Z14, Z0
+	VFMADD231PS  Y13, Y14, Y6
+	VBROADCASTSS (BX), Z14
+	VFMADD231PS  Z12, Z14, Z1
+	VFMADD231PS  Y13, Y14, Y7
+	VBROADCASTSS (SI), Z14
+	VFMADD231PS  Z12, Z14, Z2
+	VFMADD231PS  Y13, Y14, Y8
+	VBROADCASTSS (DI), Z14
+	VFMADD231PS  Z12, Z14, Z3
+	VFMADD231PS  Y13, Y14, Y9
+	VBROADCASTSS (R8), Z14
+	VFMADD231PS  Z12, Z14, Z4
+	VFMADD231PS  Y13, Y14, Y10
+	VBROADCASTSS (CX), Z14
+	VFMADD231PS  Z12, Z14, Z5
+	VFMADD231PS  Y13, Y14, Y11
+	ADDQ         $0x00000004, DX
+	ADDQ         $0x00000004, BX
+	ADDQ         $0x00000004, SI
+	ADDQ         $0x00000004, DI
+	ADDQ         $0x00000004, R8
+	ADDQ         $0x00000004, CX
+	ADDQ         $0x00000040, AX
+	DECQ         16(SP)
+	JNZ          one_half_single_single
+
+one_half_single_next:
+	MOVQ AX, (SP)
+
+one_half_single_skipped:
+	DECQ 8(SP)
+	JNZ  one_half_single_tap
+
+one_half_single_summed:
+	// How many columns the last part has.
+	MOVQ    cols+240(FP), AX
+	MOVQ    outputs_base+216(FP), CX
+	SUBQ    $0x00000010, AX
+	MOVQ    old_base+144(FP), DX
+	MOVQ    waste_base+192(FP), BX
+	TESTQ   DX, DX
+	JZ      one_half_single_added
+	CMPQ    AX, $0x00000008
+	JNE     one_half_single_add_few
+	MOVQ    (CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Z12
+	VADDPS  Z12, Z0, Z0
+	VMOVUPS 64(SI), Y12
+	VADDPS  Y12, Y6, Y6
+	MOVQ    8(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Z12
+	VADDPS  Z12, Z1, Z1
+	VMOVUPS 64(SI), Y12
+	VADDPS  Y12, Y7, Y7
+	MOVQ    16(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Z12
+	VADDPS  Z12, Z2, Z2
+	VMOVUPS 64(SI), Y12
+	VADDPS  Y12, Y8, Y8
+	MOVQ    24(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Z12
+	VADDPS  Z12, Z3, Z3
+	VMOVUPS 64(SI), Y12
+	VADDPS  Y12, Y9, Y9
+	MOVQ    32(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Z12
+	VADDPS  Z12, Z4, Z4
+	VMOVUPS 64(SI), Y12
+	VADDPS  Y12, Y10, Y10
+	MOVQ    40(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Z12
+	VADDPS  Z12, Z5, Z5
+	VMOVUPS 64(SI), Y12
+	VADDPS  Y12, Y11, Y11
+	JMP     one_half_single_add_end
+
+one_half_single_add_few:
+	MOVL      $0xffffffff, SI
+	BZHIL     AX, SI, SI
+	KMOVW     SI, K1
+	MOVQ      (CX), SI
+	TESTQ     SI, SI
+	LEAQ      (DX)(SI*4), SI
+	CMOVQLT   BX, SI
+	VMOVUPS   (SI), Z12
+	VADDPS    Z12, Z0, Z0
+	VMOVUPS.Z 64(SI), K1, Y12
+	VADDPS    Y12, Y6, Y6
+	MOVQ      8(CX), SI
+	TESTQ     SI, SI
+	LEAQ      (DX)(SI*4), SI
+	CMOVQLT   BX, SI
+	VMOVUPS   (SI), Z12
+	VADDPS    Z12, Z1, Z1
+	VMOVUPS.Z 64(SI), K1, Y12
+	VADDPS    Y12, Y7, Y7
+	MOVQ      16(CX), SI
+	TESTQ     SI, SI
+	LEAQ      (DX)(SI*4), SI
+	CMOVQLT   BX, SI
+	VMOVUPS   (SI), Z12
+	VADDPS    Z12, Z2, Z2
+	VMOVUPS.Z 64(SI), K1, Y12
+	VADDPS    Y12, Y8, Y8
+	MOVQ      24(CX), SI
+	TESTQ     SI, SI
+	LEAQ      (DX)(SI*4), SI
+	CMOVQLT   BX, SI
+	VMOVUPS   (SI), Z12
+	VADDPS    Z12, Z3, Z3
+	VMOVUPS.Z 64(SI), K1, Y12
+	VADDPS    Y12, Y9, Y9
+	MOVQ      32(CX), SI
+	TESTQ     SI, SI
+	LEAQ      (DX)(SI*4), SI
+	CMOVQLT   BX, SI
+	VMOVUPS   (SI), Z12
+	VADDPS    Z12, Z4, Z4
+	VMOVUPS.Z 64(SI), K1, Y12
+	VADDPS    Y12, Y10, Y10
+	MOVQ      40(CX), SI
+	TESTQ     SI, SI
+	LEAQ      (DX)(SI*4), SI
+	CMOVQLT   BX, SI
+	VMOVUPS   (SI), Z12
+	VADDPS    Z12, Z5, Z5
+	VMOVUPS.Z 64(SI), K1, Y12
+	VADDPS    Y12, Y11, Y11
+
+one_half_single_add_end:
+one_half_single_added:
+	MOVB    act+248(FP), DL
+	MOVBLZX DL, DX
+	TESTL   DX, DX
+	JZ      one_half_single_activated
+	CMPL    DX, $0x00000001
+	JNE     one_half_single_act2
+	VXORPS  Z12, Z12, Z12
+	VMAXPS  Z0, Z12, Z0
+	VMAXPS  Y6, Y12, Y6
+	VMAXPS  Z1, Z12, Z1
+	VMAXPS  Y7, Y12, Y7
+	VMAXPS  Z2, Z12, Z2
+	VMAXPS  Y8, Y12, Y8
+	VMAXPS  Z3, Z12, Z3
+	VMAXPS  Y9, Y12, Y9
+	VMAXPS  Z4, Z12, Z4
+	VMAXPS  Y10, Y12, Y10
+	VMAXPS  Z5, Z12, Z5
+	VMAXPS  Y11, Y12, Y11
+	JMP     one_half_single_activated
+
+one_half_single_act2:
+	CMPL         DX, $0x00000002
+	JNE          one_half_single_act3
+	VXORPS       Z12, Z12, Z12
+	VBROADCASTSS constant0<>+0(SB), Z13
+	VMAXPS       Z0, Z12, Z0
+	VMINPS       Z0, Z13, Z0
+	VMAXPS       Y6, Y12, Y6
+	VMINPS       Y6, Y13, Y6
+	VMAXPS       Z1, Z12, Z1
+	VMINPS       Z1, Z13, Z1
+	VMAXPS       Y7, Y12, Y7
+	VMINPS       Y7, Y13, Y7
+	VMAXPS       Z2, Z12, Z2
+	VMINPS       Z2, Z13, Z2
+	VMAXPS       Y8, Y12, Y8
+	VMINPS       Y8, Y13, Y8
+	VMAXPS       Z3, Z12, Z3
+	VMINPS       Z3, Z13, Z3
+	VMAXPS       Y9, Y12, Y9
+	VMINPS       Y9, Y13, Y9
+	VMAXPS       Z4, Z12, Z4
+	VMINPS       Z4, Z13, Z4
+	VMAXPS       Y10, Y12, Y10
+	VMINPS       Y10, Y13, Y10
+	VMAXPS       Z5, Z12, Z5
+	VMINPS       Z5, Z13, Z5
+	VMAXPS       Y11, Y12, Y11
+	VMINPS       Y11, Y13, Y11
+	JMP          one_half_single_activated
+
+one_half_single_act3:
+	CMPL         DX, $0x00000003
+	JNE          one_half_single_act4
+	VBROADCASTSS constant1<>+0(SB), Z12
+	VADDPS       Z12, Z0, Z12
+	VXORPS       Z13, Z13, Z13
+	VMAXPS       Z12, Z13, Z12
+	VBROADCASTSS constant0<>+0(SB), Z13
+	VMINPS       Z12, Z13, Z12
+	VMULPS       Z12, Z0, Z12
+	VBROADCASTSS constant2<>+0(SB), Z0
+	VMULPS       Z0, Z12, Z0
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y6, Y12
+	VXORPS       Y13, Y13, Y13
+	VMAXPS       Y12, Y13, Y12
+	VBROADCASTSS constant0<>+0(SB), Y13
+	VMINPS       Y12, Y13, Y12
+	VMULPS       Y12, Y6, Y12
+	VBROADCASTSS constant2<>+0(SB), Y6
+	VMULPS       Y6, Y12, Y6
+	VBROADCASTSS constant1<>+0(SB), Z12
+	VADDPS       Z12, Z1, Z12
+	VXORPS       Z13, Z13, Z13
+	VMAXPS       Z12, Z13, Z12
+	VBROADCASTSS constant0<>+0(SB), Z13
+	VMINPS       Z12, Z13, Z12
+	VMULPS       Z12, Z1, Z12
+	VBROADCASTSS constant2<>+0(SB), Z1
+	VMULPS       Z1, Z12, Z1
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y7, Y12
+	VXORPS       Y13, Y13, Y13
+	VMAXPS       Y12, Y13, Y12
+	VBROADCASTSS constant0<>+0(SB), Y13
+	VMINPS       Y12, Y13, Y12
+	VMULPS       Y12, Y7, Y12
+	VBROADCASTSS constant2<>+0(SB), Y7
+	VMULPS       Y7, Y12, Y7
+	VBROADCASTSS constant1<>+0(SB), Z12
+	VADDPS       Z12, Z2, Z12
+	VXORPS       Z13, Z13, Z13
+	VMAXPS       Z12, Z13, Z12
+	VBROADCASTSS constant0<>+0(SB), Z13
+	VMINPS       Z12, Z13, Z12
+	VMULPS       Z12, Z2, Z12
+	VBROADCASTSS constant2<>+0(SB), Z2
+	VMULPS       Z2, Z12, Z2
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y8, Y12
+	VXORPS       Y13, Y13, Y13
+	VMAXPS       Y12, Y13, Y12
+	VBROADCASTSS constant0<>+0(SB), Y13
+	VMINPS       Y12, Y13, Y12
+	VMULPS       Y12, Y8, Y12
+	VBROADCASTSS constant2<>+0(SB), Y8
+	VMULPS       Y8, Y12, Y8
+	VBROADCASTSS constant1<>+0(SB), Z12
+	VADDPS       Z12, Z3, Z12
+	VXORPS       Z13, Z13, Z13
+	VMAXPS       Z12, Z13, Z12
+	VBROADCASTSS constant0<>+0(SB), Z13
+	VMINPS       Z12, Z13, Z12
+	VMULPS       Z12, Z3, Z12
+	VBROADCASTSS constant2<>+0(SB), Z3
+	VMULPS       Z3, Z12, Z3
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y9, Y12
+	VXORPS       Y13, Y13, Y13
+	VMAXPS       Y12, Y13, Y12
+	VBROADCASTSS constant0<>+0(SB), Y13
+	VMINPS       Y12, Y13, Y12
+	VMULPS       Y12, Y9, Y12
+	VBROADCASTSS constant2<>+0(SB), Y9
+	VMULPS       Y9, Y12, Y9
+	VBROADCASTSS constant1<>+0(SB), Z12
+	VADDPS       Z12, Z4, Z12
+	VXORPS       Z13, Z13, Z13
+	VMAXPS       Z12, Z13, Z12
+	VBROADCASTSS constant0<>+0(SB), Z13
+	VMINPS       Z12, Z13, Z12
+	VMULPS       Z12, Z4, Z12
+	VBROADCASTSS constant2<>+0(SB), Z4
+	VMULPS       Z4, Z12, Z4
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y10, Y12
+	VXORPS       Y13, Y13, Y13
+	VMAXPS       Y12, Y13, Y12
+	VBROADCASTSS constant0<>+0(SB), Y13
+	VMINPS       Y12, Y13, Y12
+	VMULPS       Y12, Y10, Y12
+	VBROADCASTSS constant2<>+0(SB), Y10
+	VMULPS       Y10, Y12, Y10
+	VBROADCASTSS constant1<>+0(SB), Z12
+	VADDPS       Z12, Z5, Z12
+	VXORPS       Z13, Z13, Z13
+	VMAXPS       Z12, Z13, Z12
+	VBROADCASTSS constant0<>+0(SB), Z13
+	VMINPS       Z12, Z13, Z12
+	VMULPS       Z12, Z5, Z12
+	VBROADCASTSS constant2<>+0(SB), Z5
+	VMULPS       Z5, Z12, Z5
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y11, Y12
+	VXORPS       Y13, Y13, Y13
+	VMAXPS       Y12, Y13, Y12
+	VBROADCASTSS constant0<>+0(SB), Y13
+	VMINPS       Y12, Y13, Y12
+	VMULPS       Y12, Y11, Y12
+	VBROADCASTSS constant2<>+0(SB), Y11
+	VMULPS       Y11, Y12, Y11
+	JMP          one_half_single_activated
+
+one_half_single_act4:
+	VBROADCASTSS constant1<>+0(SB), Z12
+	VADDPS       Z12, Z0, Z0
+	VXORPS       Z12, Z12, Z12
+	VMAXPS       Z0, Z12, Z0
+	VBROADCASTSS constant0<>+0(SB), Z12
+	VMINPS       Z0, Z12, Z0
+	VBROADCASTSS constant2<>+0(SB), Z12
+	VMULPS       Z12, Z0, Z0
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y6, Y6
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y6, Y12, Y6
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y6, Y12, Y6
+	VBROADCASTSS constant2<>+0(SB), Y12
+	VMULPS       Y12, Y6, Y6
+	VBROADCASTSS constant1<>+0(SB), Z12
+	VADDPS       Z12, Z1, Z1
+	VXORPS       Z12, Z12, Z12
+	VMAXPS       Z1, Z12, Z1
+	VBROADCASTSS constant0<>+0(SB), Z12
+	VMINPS       Z1, Z12, Z1
+	VBROADCASTSS constant2<>+0(SB), Z12
+	VMULPS       Z12, Z1, Z1
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y7, Y7
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y7, Y12, Y7
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y7, Y12, Y7
+	VBROADCASTSS constant2<>+0(SB), Y12
+	VMULPS       Y12, Y7, Y7
+	VBROADCASTSS constant1<>+0(SB), Z12
+	VADDPS       Z12, Z2, Z2
+	VXORPS       Z12, Z12, Z12
+	VMAXPS       Z2, Z12, Z2
+	VBROADCASTSS constant0<>+0(SB), Z12
+	VMINPS       Z2, Z12, Z2
+	VBROADCASTSS constant2<>+0(SB), Z12
+	VMULPS       Z12, Z2, Z2
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y8, Y8
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y8, Y12, Y8
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y8, Y12, Y8
+	VBROADCASTSS constant2<>+0(SB), Y12
+	VMULPS       Y12, Y8, Y8
+	VBROADCASTSS constant1<>+0(SB), Z12
+	VADDPS       Z12, Z3, Z3
+	VXORPS       Z12, Z12, Z12
+	VMAXPS       Z3, Z12, Z3
+	VBROADCASTSS constant0<>+0(SB), Z12
+	VMINPS       Z3, Z12, Z3
+	VBROADCASTSS constant2<>+0(SB), Z12
+	VMULPS       Z12, Z3, Z3
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y9, Y9
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y9, Y12, Y9
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y9, Y12, Y9
+	VBROADCASTSS constant2<>+0(SB), Y12
+	VMULPS       Y12, Y9, Y9
+	VBROADCASTSS constant1<>+0(SB), Z12
+	VADDPS       Z12, Z4, Z4
+	VXORPS       Z12, Z12, Z12
+	VMAXPS       Z4, Z12, Z4
+	VBROADCASTSS constant0<>+0(SB), Z12
+	VMINPS       Z4, Z12, Z4
+	VBROADCASTSS constant2<>+0(SB), Z12
+	VMULPS       Z12, Z4, Z4
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y10, Y10
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y10, Y12, Y10
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y10, Y12, Y10
+	VBROADCASTSS constant2<>+0(SB), Y12
+	VMULPS       Y12, Y10, Y10
+	VBROADCASTSS constant1<>+0(SB), Z12
+	VADDPS       Z12, Z5, Z5
+	VXORPS       Z12, Z12, Z12
+	VMAXPS       Z5, Z12, Z5
+	VBROADCASTSS constant0<>+0(SB), Z12
+	VMINPS       Z5, Z12, Z5
+	VBROADCASTSS constant2<>+0(SB), Z12
+	VMULPS       Z12, Z5, Z5
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y11, Y11
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y11, Y12, Y11
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y11, Y12, Y11
+	VBROADCASTSS constant2<>+0(SB), Y12
+	VMULPS       Y12, Y11, Y11
+
+one_half_single_activated:
+	MOVQ    y_base+168(FP), DX
+	CMPQ    AX, $0x00000008
+	JNE     one_half_single_store_few
+	MOVQ    (CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z0, (AX)
+	VMOVUPS Y6, 64(AX)
+	MOVQ    8(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z1, (AX)
+	VMOVUPS Y7, 64(AX)
+	MOVQ    16(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z2, (AX)
+	VMOVUPS Y8, 64(AX)
+	MOVQ    24(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z3, (AX)
+	VMOVUPS Y9, 64(AX)
+	MOVQ    32(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z4, (AX)
+	VMOVUPS Y10, 64(AX)
+	MOVQ    40(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z5, (AX)
+	VMOVUPS Y11, 64(AX)
+	JMP     one_half_single_store_end
+
+one_half_single_store_few:
+	MOVL    $0xffffffff, SI
+	BZHIL   AX, SI, SI
+	KMOVW   SI, K1
+	MOVQ    (CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z0, (AX)
+	VMOVUPS Y6, K1, 64(AX)
+	MOVQ    8(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z1, (AX)
+	VMOVUPS Y7, K1, 64(AX)
+	MOVQ    16(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z2, (AX)
+	VMOVUPS Y8, K1, 64(AX)
+	MOVQ    24(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z3, (AX)
+	VMOVUPS Y9, K1, 64(AX)
+	MOVQ    32(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z4, (AX)
+	VMOVUPS Y10, K1, 64(AX)
+	MOVQ    40(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z5, (AX)
+	VMOVUPS Y11, K1, 64(AX)
+
+one_half_single_store_end:
+	ADDQ $0x00000030, outputs_base+216(FP)
+	SUBQ $0x00000001, tiles+0(FP)
+	JGE  one_half_single_tile
+
+one_half_single_end:
 	ADDQ $0x00000001, tiles+0(FP)
 	VZEROUPPER
 	RET
 
 one_begin:
-	SUBQ $0x00000001, tiles+0(FP)
+	SUBQ $0x00000002, tiles+0(FP)
 	JLT  one_end
 
 one_tile:
@@ -25265,14 +26739,14 @@ one_pixels:
 one_depth:
 	MOVQ       ahead_base+256(FP), DX
 	CMPQ       DX, ahead_len+264(FP)
-	JCC        fetched9
+	JCC        fetched11
 	PREFETCHT1 (DX)
 	PREFETCHT1 64(DX)
 	PREFETCHT1 128(DX)
 	PREFETCHT1 192(DX)
 	ADDQ       $0x00000100, DX
 
-fetched9:
+fetched11:
 	MOVQ         DX, ahead_base+256(FP)
 	VMOVUPS      (AX), Z12
 	VBROADCASTSS (BX), Z13
@@ -26007,10 +27481,537 @@ one_store_few:
 
 one_store_end:
 	ADDQ $0x00000060, outputs_base+216(FP)
-	SUBQ $0x00000001, tiles+0(FP)
+	SUBQ $0x00000002, tiles+0(FP)
 	JGE  one_tile
 
 one_end:
+	ADDQ $0x00000002, tiles+0(FP)
+	SUBQ $0x00000001, tiles+0(FP)
+	JLT  one_single_end
+
+one_single_tile:
+	MOVQ       old_base+144(FP), AX
+	MOVQ       outputs_base+216(FP), CX
+	TESTQ      AX, AX
+	JZ         one_single_expected
+	MOVQ       (CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	MOVQ       8(CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	MOVQ       16(CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	MOVQ       24(CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	MOVQ       32(CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	MOVQ       40(CX), CX
+	TESTQ      CX, CX
+	LEAQ       (AX)(CX*4), CX
+	CMOVQLT    AX, CX
+	PREFETCHT1 (CX)
+
+one_single_expected:
+	MOVQ    shift_base+120(FP), AX
+	VMOVUPS (AX), Z0
+	VMOVAPS Z0, Z1
+	VMOVAPS Z0, Z2
+	VMOVAPS Z0, Z3
+	VMOVAPS Z0, Z4
+	VMOVAPS Z0, Z5
+	MOVQ    panel_base+96(FP), AX
+	MOVQ    AX, (SP)
+	MOVQ    taps+8(FP), AX
+	TESTQ   AX, AX
+	JLE     one_single_summed
+	MOVQ    AX, 8(SP)
+
+one_single_tap:
+	MOVQ   offsets_base+72(FP), AX
+	CMPQ   (AX), $0x00
+	JGE    one_single_pixels
+	CMPQ   8(AX), $0x00
+	JGE    one_single_pixels
+	CMPQ   16(AX), $0x00
+	JGE    one_single_pixels
+	CMPQ   24(AX), $0x00
+	JGE    one_single_pixels
+	CMPQ   32(AX), $0x00
+	JGE    one_single_pixels
+	CMPQ   40(AX), $0x00
+	JGE    one_single_pixels
+	MOVQ   depth+16(FP), AX
+	IMUL3Q $0x00000040, AX, AX
+	ADDQ   AX, (SP)
+	ADDQ   $0x00000030, offsets_base+72(FP)
+	JMP    one_single_skipped
+
+one_single_pixels:
+	MOVQ    x_base+24(FP), AX
+	MOVQ    offsets_base+72(FP), CX
+	MOVQ    (CX), DX
+	TESTQ   DX, DX
+	LEAQ    (AX)(DX*4), DX
+	CMOVQLT zero_base+48(FP), DX
+	MOVQ    8(CX), BX
+	TESTQ   BX, BX
+	LEAQ    (AX)(BX*4), BX
+	CMOVQLT zero_base+48(FP), BX
+	MOVQ    16(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (AX)(SI*4), SI
+	CMOVQLT zero_base+48(FP), SI
+	MOVQ    24(CX), DI
+	TESTQ   DI, DI
+	LEAQ    (AX)(DI*4), DI
+	CMOVQLT zero_base+48(FP), DI
+	MOVQ    32(CX), R8
+	TESTQ   R8, R8
+	LEAQ    (AX)(R8*4), R8
+	CMOVQLT zero_base+48(FP), R8
+	MOVQ    40(CX), CX
+	TESTQ   CX, CX
+	LEAQ    (AX)(CX*4), CX
+	CMOVQLT zero_base+48(FP), CX
+	ADDQ    $0x00000030, offsets_base+72(FP)
+	MOVQ    depth+16(FP), AX
+	MOVQ    AX, 16(SP)
+	MOVQ    (SP), AX
+	SUBQ    $0x00000004, 16(SP)
+	JLT     one_single_rest
+
+one_single_depth:
+	MOVQ       ahead_base+256(FP), R9
+	CMPQ       R9, ahead_len+264(FP)
+	JCC        fetched12
+	PREFETCHT1 (R9)
+	PREFETCHT1 64(R9)
+	ADDQ       $0x00000080, R9
+
+fetched12:
+	MOVQ         R9, ahead_base+256(FP)
+	VMOVUPS      (AX), Z6
+	VBROADCASTSS (DX), Z7
+	VFMADD231PS  Z6, Z7, Z0
+	VBROADCASTSS (BX), Z7
+	VFMADD231PS  Z6, Z7, Z1
+	VBROADCASTSS (SI), Z7
+	VFMADD231PS  Z6, Z7, Z2
+	VBROADCASTSS (DI), Z7
+	VFMADD231PS  Z6, Z7, Z3
+	VBROADCASTSS (R8), Z7
+	VFMADD231PS  Z6, Z7, Z4
+	VBROADCASTSS (CX), Z7
+	VFMADD231PS  Z6, Z7, Z5
+	VMOVUPS      64(AX), Z6
+	VBROADCASTSS 4(DX), Z7
+	VFMADD231PS  Z6, Z7, Z0
+	VBROADCASTSS 4(BX), Z7
+	VFMADD231PS  Z6, Z7, Z1
+	VBROADCASTSS 4(SI), Z7
+	VFMADD231PS  Z6, Z7, Z2
+	VBROADCASTSS 4(DI), Z7
+	VFMADD231PS  Z6, Z7, Z3
+	VBROADCASTSS 4(R8), Z7
+	VFMADD231PS  Z6, Z7, Z4
+	VBROADCASTSS 4(CX), Z7
+	VFMADD231PS  Z6, Z7, Z5
+	VMOVUPS      128(AX), Z6
+	VBROADCASTSS 8(DX), Z7
+	VFMADD231PS  Z6, Z7, Z0
+	VBROADCASTSS 8(BX), Z7
+	VFMADD231PS  Z6, Z7, Z1
+	VBROADCASTSS 8(SI), Z7
+	VFMADD231PS  Z6, Z7, Z2
+	VBROADCASTSS 8(DI), Z7
+	VFMADD231PS  Z6, Z7, Z3
+	VBROADCASTSS 8(R8), Z7
+	VFMADD231PS  Z6, Z7, Z4
+	VBROADCASTSS 8(CX), Z7
+	VFMADD231PS  Z6, Z7, Z5
+	VMOVUPS      192(AX), Z6
+	VBROADCASTSS 12(DX), Z7
+	VFMADD231PS  Z6, Z7, Z0
+	VBROADCASTSS 12(BX), Z7
+	VFMADD231PS  Z6, Z7, Z1
+	VBROADCASTSS 12(SI), Z7
+	VFMADD231PS  Z6, Z7, Z2
+	VBROADCASTSS 12(DI), Z7
+	VFMADD231PS  Z6, Z7, Z3
+	VBROADCASTSS 12(R8), Z7
+	VFMADD231PS  Z6, Z7, Z4
+	VBROADCASTSS 12(CX), Z7
+	VFMADD231PS  Z6, Z7, Z5
+	ADDQ         $0x00000010, DX
+	ADDQ         $0x00000010, BX
+	ADDQ         $0x00000010, SI
+	ADDQ         $0x00000010, DI
+	ADDQ         $0x00000010, R8
+	ADDQ         $0x00000010, CX
+	ADDQ         $0x00000100, AX
+	SUBQ         $0x00000004, 16(SP)
+	JGE          one_single_depth
+
+one_single_rest:
+	ADDQ $0x00000004, 16(SP)
+	JZ   one_single_next
+
+one_single_single:
+	VMOVUPS      (AX), Z6
+	VBROADCASTSS (DX), Z7
+	VFMADD231PS  Z6, Z7, Z0
+	VBROADCASTSS (BX), Z7
+	VFMADD231PS  Z6, Z7, Z1
+	VBROADCASTSS (SI), Z7
+	VFMADD231PS  Z6, Z7, Z2
+	VBROADCASTSS (DI), Z7
+	VFMADD231PS  Z6, Z7, Z3
+	VBROADCASTSS (R8), Z7
+	VFMADD231PS  Z6, Z7, Z4
+	VBROADCASTSS (CX), Z7
+	VFMADD231PS  Z6, Z7, Z5
+	ADDQ         $0x00000004, DX
+	ADDQ         $0x00000004, BX
+	ADDQ         $0x00000004, SI
+	ADDQ         $0x00000004, DI
+	ADDQ         $0x00000004, R8
+	ADDQ         $0x00000004, CX
+	ADDQ         $0x00000040, AX
+	DECQ         16(SP)
+	JNZ          one_single_single
+
+one_single_next:
+	MOVQ AX, (SP)
+
+one_single_skipped:
+	DECQ 8(SP)
+	JNZ  one_single_tap
+
+one_single_summed:
+	// How many columns the last part has.
+	MOVQ    cols+240(FP), AX
+	MOVQ    outputs_base+216(FP), CX
+	MOVQ    old_base+144(FP), DX
+	MOVQ    waste_base+192(FP), BX
+	TESTQ   DX, DX
+	JZ      one_single_added
+	CMPQ    AX, $0x00000010
+	JNE     one_single_add_few
+	MOVQ    (CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Z6
+	VADDPS  Z6, Z0, Z0
+	MOVQ    8(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Z6
+	VADDPS  Z6, Z1, Z1
+	MOVQ    16(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Z6
+	VADDPS  Z6, Z2, Z2
+	MOVQ    24(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Z6
+	VADDPS  Z6, Z3, Z3
+	MOVQ    32(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Z6
+	VADDPS  Z6, Z4, Z4
+	MOVQ    40(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Z6
+	VADDPS  Z6, Z5, Z5
+	JMP     one_single_add_end
+
+one_single_add_few:
+	MOVL      $0xffffffff, SI
+	BZHIL     AX, SI, SI
+	KMOVW     SI, K1
+	MOVQ      (CX), SI
+	TESTQ     SI, SI
+	LEAQ      (DX)(SI*4), SI
+	CMOVQLT   BX, SI
+	VMOVUPS.Z (SI), K1, Z6
+	VADDPS    Z6, Z0, Z0
+	MOVQ      8(CX), SI
+	TESTQ     SI, SI
+	LEAQ      (DX)(SI*4), SI
+	CMOVQLT   BX, SI
+	VMOVUPS.Z (SI), K1, Z6
+	VADDPS    Z6, Z1, Z1
+	MOVQ      16(CX), SI
+	TESTQ     SI, SI
+	LEAQ      (DX)(SI*4), SI
+	CMOVQLT   BX, SI
+	VMOVUPS.Z (SI), K1, Z6
+	VADDPS    Z6, Z2, Z2
+	MOVQ      24(CX), SI
+	TESTQ     SI, SI
+	LEAQ      (DX)(SI*4), SI
+	CMOVQLT   BX, SI
+	VMOVUPS.Z (SI), K1, Z6
+	VADDPS    Z6, Z3, Z3
+	MOVQ      32(CX), SI
+	TESTQ     SI, SI
+	LEAQ      (DX)(SI*4), SI
+	CMOVQLT   BX, SI
+	VMOVUPS.Z (SI), K1, Z6
+	VADDPS    Z6, Z4, Z4
+	MOVQ      40(CX), SI
+	TESTQ     SI, SI
+	LEAQ      (DX)(SI*4), SI
+	CMOVQLT   BX, SI
+	VMOVUPS.Z (SI), K1, Z6
+	VADDPS    Z6, Z5, Z5
+
+one_single_add_end:
+one_single_added:
+	MOVB    act+248(FP), DL
+	MOVBLZX DL, DX
+	TESTL   DX, DX
+	JZ      one_single_activated
+	CMPL    DX, $0x00000001
+	JNE     one_single_act2
+	VXORPS  Z6, Z6, Z6
+	VMAXPS  Z0, Z6, Z0
+	VMAXPS  Z1, Z6, Z1
+	VMAXPS  Z2, Z6, Z2
+	VMAXPS  Z3, Z6, Z3
+	VMAXPS  Z4, Z6, Z4
+	VMAXPS  Z5, Z6, Z5
+	JMP     one_single_activated
+
+one_single_act2:
+	CMPL         DX, $0x00000002
+	JNE          one_single_act3
+	VXORPS       Z6, Z6, Z6
+	VBROADCASTSS constant0<>+0(SB), Z7
+	VMAXPS       Z0, Z6, Z0
+	VMINPS       Z0, Z7, Z0
+	VMAXPS       Z1, Z6, Z1
+	VMINPS       Z1, Z7, Z1
+	VMAXPS       Z2, Z6, Z2
+	VMINPS       Z2, Z7, Z2
+	VMAXPS       Z3, Z6, Z3
+	VMINPS       Z3, Z7, Z3
+	VMAXPS       Z4, Z6, Z4
+	VMINPS       Z4, Z7, Z4
+	VMAXPS       Z5, Z6, Z5
+	VMINPS       Z5, Z7, Z5
+	JMP          one_single_activated
+
+one_single_act3:
+	CMPL         DX, $0x00000003
+	JNE          one_single_act4
+	VBROADCASTSS constant1<>+0(SB), Z6
+	VADDPS       Z6, Z0, Z6
+	VXORPS       Z7, Z7, Z7
+	VMAXPS       Z6, Z7, Z6
+	VBROADCASTSS constant0<>+0(SB), Z7
+	VMINPS       Z6, Z7, Z6
+	VMULPS       Z6, Z0, Z6
+	VBROADCASTSS constant2<>+0(SB), Z0
+	VMULPS       Z0, Z6, Z0
+	VBROADCASTSS constant1<>+0(SB), Z6
+	VADDPS       Z6, Z1, Z6
+	VXORPS       Z7, Z7, Z7
+	VMAXPS       Z6, Z7, Z6
+	VBROADCASTSS constant0<>+0(SB), Z7
+	VMINPS       Z6, Z7, Z6
+	VMULPS       Z6, Z1, Z6
+	VBROADCASTSS constant2<>+0(SB), Z1
+	VMULPS       Z1, Z6, Z1
+	VBROADCASTSS constant1<>+0(SB), Z6
+	VADDPS       Z6, Z2, Z6
+	VXORPS       Z7, Z7, Z7
+	VMAXPS       Z6, Z7, Z6
+	VBROADCASTSS constant0<>+0(SB), Z7
+	VMINPS       Z6, Z7, Z6
+	VMULPS       Z6, Z2, Z6
+	VBROADCASTSS constant2<>+0(SB), Z2
+	VMULPS       Z2, Z6, Z2
+	VBROADCASTSS constant1<>+0(SB), Z6
+	VADDPS       Z6, Z3, Z6
+	VXORPS       Z7, Z7, Z7
+	VMAXPS       Z6, Z7, Z6
+	VBROADCASTSS constant0<>+0(SB), Z7
+	VMINPS       Z6, Z7, Z6
+	VMULPS       Z6, Z3, Z6
+	VBROADCASTSS constant2<>+0(SB), Z3
+	VMULPS       Z3, Z6, Z3
+	VBROADCASTSS constant1<>+0(SB), Z6
+	VADDPS       Z6, Z4, Z6
+	VXORPS       Z7, Z7, Z7
+	VMAXPS       Z6, Z7, Z6
+	VBROADCASTSS constant0<>+0(SB), Z7
+	VMINPS       Z6, Z7, Z6
+	VMULPS       Z6, Z4, Z6
+	VBROADCASTSS constant2<>+0(SB), Z4
+	VMULPS       Z4, Z6, Z4
+	VBROADCASTSS constant1<>+0(SB), Z6
+	VADDPS       Z6, Z5, Z6
+	VXORPS       Z7, Z7, Z7
+	VMAXPS       Z6, Z7, Z6
+	VBROADCASTSS constant0<>+0(SB), Z7
+	VMINPS       Z6, Z7, Z6
+	VMULPS       Z6, Z5, Z6
+	VBROADCASTSS constant2<>+0(SB), Z5
+	VMULPS       Z5, Z6, Z5
+	JMP          one_single_activated
+
+one_single_act4:
+	VBROADCASTSS constant1<>+0(SB), Z6
+	VADDPS       Z6, Z0, Z0
+	VXORPS       Z6, Z6, Z6
+	VMAXPS       Z0, Z6, Z0
+	VBROADCASTSS constant0<>+0(SB), Z6
+	VMINPS       Z0, Z6, Z0
+	VBROADCASTSS constant2<>+0(SB), Z6
+	VMULPS       Z6, Z0, Z0
+	VBROADCASTSS constant1<>+0(SB), Z6
+	VADDPS       Z6, Z1, Z1
+	VXORPS       Z6, Z6, Z6
+	VMAXPS       Z1, Z6, Z1
+	VBROADCASTSS constant0<>+0(SB), Z6
+	VMINPS       Z1, Z6, Z1
+	VBROADCASTSS constant2<>+0(SB), Z6
+	VMULPS       Z6, Z1, Z1
+	VBROADCASTSS constant1<>+0(SB), Z6
+	VADDPS       Z6, Z2, Z2
+	VXORPS       Z6, Z6, Z6
+	VMAXPS       Z2, Z6, Z2
+	VBROADCASTSS constant0<>+0(SB), Z6
+	VMINPS       Z2, Z6, Z2
+	VBROADCASTSS constant2<>+0(SB), Z6
+	VMULPS       Z6, Z2, Z2
+	VBROADCASTSS constant1<>+0(SB), Z6
+	VADDPS       Z6, Z3, Z3
+	VXORPS       Z6, Z6, Z6
+	VMAXPS       Z3, Z6, Z3
+	VBROADCASTSS constant0<>+0(SB), Z6
+	VMINPS       Z3, Z6, Z3
+	VBROADCASTSS constant2<>+0(SB), Z6
+	VMULPS       Z6, Z3, Z3
+	VBROADCASTSS constant1<>+0(SB), Z6
+	VADDPS       Z6, Z4, Z4
+	VXORPS       Z6, Z6, Z6
+	VMAXPS       Z4, Z6, Z4
+	VBROADCASTSS constant0<>+0(SB), Z6
+	VMINPS       Z4, Z6, Z4
+	VBROADCASTSS constant2<>+0(SB), Z6
+	VMULPS       Z6, Z4, Z4
+	VBROADCASTSS constant1<>+0(SB), Z6
+	VADDPS       Z6, Z5, Z5
+	VXORPS       Z6, Z6, Z6
+	VMAXPS       Z5, Z6, Z5
+	VBROADCASTSS constant0<>+0(SB), Z6
+	VMINPS       Z5, Z6, Z5
+	VBROADCASTSS constant2<>+0(SB), Z6
+	VMULPS       Z6, Z5, Z5
+
+one_single_activated:
+	MOVQ    y_base+168(FP), DX
+	CMPQ    AX, $0x00000010
+	JNE     one_single_store_few
+	MOVQ    (CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z0, (AX)
+	MOVQ    8(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z1, (AX)
+	MOVQ    16(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z2, (AX)
+	MOVQ    24(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z3, (AX)
+	MOVQ    32(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z4, (AX)
+	MOVQ    40(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z5, (AX)
+	JMP     one_single_store_end
+
+one_single_store_few:
+	MOVL    $0xffffffff, SI
+	BZHIL   AX, SI, SI
+	KMOVW   SI, K1
+	MOVQ    (CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z0, K1, (AX)
+	MOVQ    8(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z1, K1, (AX)
+	MOVQ    16(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z2, K1, (AX)
+	MOVQ    24(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z3, K1, (AX)
+	MOVQ    32(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z4, K1, (AX)
+	MOVQ    40(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z5, K1, (AX)
+
+one_single_store_end:
+	ADDQ $0x00000030, outputs_base+216(FP)
+	SUBQ $0x00000001, tiles+0(FP)
+	JGE  one_single_tile
+
+one_single_end:
 	ADDQ $0x00000001, tiles+0(FP)
 	VZEROUPPER
 	RET
@@ -26075,7 +28076,7 @@ two_tile:
 
 two_depth:
 	CMPQ       R9, ahead_len+232(FP)
-	JCC        fetched10
+	JCC        fetched13
 	PREFETCHT1 (R9)
 	PREFETCHT1 64(R9)
 	PREFETCHT1 128(R9)
@@ -26086,7 +28087,7 @@ two_depth:
 	PREFETCHT1 448(R9)
 	ADDQ       $0x00000200, R9
 
-fetched10:
+fetched13:
 	MOVQ         (BX), R10
 	TESTQ        R10, R10
 	JLT          two_padding0
@@ -26738,14 +28739,14 @@ two_single_tile:
 
 two_single_depth:
 	CMPQ       R8, ahead_len+232(FP)
-	JCC        fetched11
+	JCC        fetched14
 	PREFETCHT1 (R8)
 	PREFETCHT1 64(R8)
 	PREFETCHT1 128(R8)
 	PREFETCHT1 192(R8)
 	ADDQ       $0x00000100, R8
 
-fetched11:
+fetched14:
 	MOVQ         (DX), R9
 	TESTQ        R9, R9
 	JLT          two_single_padding0
@@ -27152,7 +29153,7 @@ one_half_tile:
 
 one_half_depth:
 	CMPQ       R9, ahead_len+232(FP)
-	JCC        fetched12
+	JCC        fetched15
 	PREFETCHT1 (R9)
 	PREFETCHT1 64(R9)
 	PREFETCHT1 128(R9)
@@ -27163,7 +29164,7 @@ one_half_depth:
 	PREFETCHT1 448(R9)
 	ADDQ       $0x00000200, R9
 
-fetched12:
+fetched15:
 	MOVQ         (BX), R10
 	TESTQ        R10, R10
 	JLT          one_half_padding0
@@ -27815,14 +29816,14 @@ one_half_single_tile:
 
 one_half_single_depth:
 	CMPQ       R8, ahead_len+232(FP)
-	JCC        fetched13
+	JCC        fetched16
 	PREFETCHT1 (R8)
 	PREFETCHT1 64(R8)
 	PREFETCHT1 128(R8)
 	PREFETCHT1 192(R8)
 	ADDQ       $0x00000100, R8
 
-fetched13:
+fetched16:
 	MOVQ         (DX), R9
 	TESTQ        R9, R9
 	JLT          one_half_single_padding0
@@ -28231,7 +30232,7 @@ one_four_tile:
 
 one_four_depth:
 	CMPQ       R10, ahead_len+232(FP)
-	JCC        fetched14
+	JCC        fetched17
 	PREFETCHT1 (R10)
 	PREFETCHT1 64(R10)
 	PREFETCHT1 128(R10)
@@ -28242,7 +30243,7 @@ one_four_depth:
 	PREFETCHT1 448(R10)
 	ADDQ       $0x00000200, R10
 
-fetched14:
+fetched17:
 	MOVQ         (DI), R11
 	TESTQ        R11, R11
 	JLT          one_four_padding0
@@ -29150,14 +31151,14 @@ one_tile:
 
 one_depth:
 	CMPQ       R8, ahead_len+232(FP)
-	JCC        fetched15
+	JCC        fetched18
 	PREFETCHT1 (R8)
 	PREFETCHT1 64(R8)
 	PREFETCHT1 128(R8)
 	PREFETCHT1 192(R8)
 	ADDQ       $0x00000100, R8
 
-fetched15:
+fetched18:
 	MOVQ         (BX), R9
 	TESTQ        R9, R9
 	JLT          one_padding0
@@ -29663,12 +31664,12 @@ one_single_tile:
 
 one_single_depth:
 	CMPQ       DI, ahead_len+232(FP)
-	JCC        fetched16
+	JCC        fetched19
 	PREFETCHT1 (DI)
 	PREFETCHT1 64(DI)
 	ADDQ       $0x00000080, DI
 
-fetched16:
+fetched19:
 	MOVQ         (DX), R8
 	TESTQ        R8, R8
 	JLT          one_single_padding0
@@ -48098,3877 +50099,6 @@ two_tap:
 two_depth:
 	MOVQ       ahead_base+328(FP), BP
 	CMPQ       BP, ahead_len+336(FP)
-	JCC        fetched17
-	PREFETCHT1 (BP)
-	PREFETCHT1 64(BP)
-	PREFETCHT1 128(BP)
-	PREFETCHT1 192(BP)
-	PREFETCHT1 256(BP)
-	PREFETCHT1 320(BP)
-	PREFETCHT1 384(BP)
-	PREFETCHT1 448(BP)
-	ADDQ       $0x00000200, BP
-
-fetched17:
-	MOVQ         BP, ahead_base+328(FP)
-	VMOVUPS      (AX), Z24
-	VMOVUPS      (AX)(DX*1), Z25
-	VBROADCASTSS (BX), Z26
-	VPDPBUSD     Z24, Z26, Z0
-	VPDPBUSD     Z25, Z26, Z12
-	VBROADCASTSS (SI), Z26
-	VPDPBUSD     Z24, Z26, Z1
-	VPDPBUSD     Z25, Z26, Z13
-	VBROADCASTSS (DI), Z26
-	VPDPBUSD     Z24, Z26, Z2
-	VPDPBUSD     Z25, Z26, Z14
-	VBROADCASTSS (R8), Z26
-	VPDPBUSD     Z24, Z26, Z3
-	VPDPBUSD     Z25, Z26, Z15
-	VBROADCASTSS (R9), Z26
-	VPDPBUSD     Z24, Z26, Z4
-	VPDPBUSD     Z25, Z26, Z16
-	VBROADCASTSS (R10), Z26
-	VPDPBUSD     Z24, Z26, Z5
-	VPDPBUSD     Z25, Z26, Z17
-	VBROADCASTSS (R11), Z26
-	VPDPBUSD     Z24, Z26, Z6
-	VPDPBUSD     Z25, Z26, Z18
-	VBROADCASTSS (R12), Z26
-	VPDPBUSD     Z24, Z26, Z7
-	VPDPBUSD     Z25, Z26, Z19
-	VBROADCASTSS (R13), Z26
-	VPDPBUSD     Z24, Z26, Z8
-	VPDPBUSD     Z25, Z26, Z20
-	VBROADCASTSS (R14), Z26
-	VPDPBUSD     Z24, Z26, Z9
-	VPDPBUSD     Z25, Z26, Z21
-	VBROADCASTSS (R15), Z26
-	VPDPBUSD     Z24, Z26, Z10
-	VPDPBUSD     Z25, Z26, Z22
-	VBROADCASTSS (CX), Z26
-	VPDPBUSD     Z24, Z26, Z11
-	VPDPBUSD     Z25, Z26, Z23
-	VMOVUPS      64(AX), Z24
-	VMOVUPS      64(AX)(DX*1), Z25
-	VBROADCASTSS 4(BX), Z26
-	VPDPBUSD     Z24, Z26, Z0
-	VPDPBUSD     Z25, Z26, Z12
-	VBROADCASTSS 4(SI), Z26
-	VPDPBUSD     Z24, Z26, Z1
-	VPDPBUSD     Z25, Z26, Z13
-	VBROADCASTSS 4(DI), Z26
-	VPDPBUSD     Z24, Z26, Z2
-	VPDPBUSD     Z25, Z26, Z14
-	VBROADCASTSS 4(R8), Z26
-	VPDPBUSD     Z24, Z26, Z3
-	VPDPBUSD     Z25, Z26, Z15
-	VBROADCASTSS 4(R9), Z26
-	VPDPBUSD     Z24, Z26, Z4
-	VPDPBUSD     Z25, Z26, Z16
-	VBROADCASTSS 4(R10), Z26
-	VPDPBUSD     Z24, Z26, Z5
-	VPDPBUSD     Z25, Z26, Z17
-	VBROADCASTSS 4(R11), Z26
-	VPDPBUSD     Z24, Z26, Z6
-	VPDPBUSD     Z25, Z26, Z18
-	VBROADCASTSS 4(R12), Z26
-	VPDPBUSD     Z24, Z26, Z7
-	VPDPBUSD     Z25, Z26, Z19
-	VBROADCASTSS 4(R13), Z26
-	VPDPBUSD     Z24, Z26, Z8
-	VPDPBUSD     Z25, Z26, Z20
-	VBROADCASTSS 4(R14), Z26
-	VPDPBUSD     Z24, Z26, Z9
-	VPDPBUSD     Z25, Z26, Z21
-	VBROADCASTSS 4(R15), Z26
-	VPDPBUSD     Z24, Z26, Z10
-	VPDPBUSD     Z25, Z26, Z22
-	VBROADCASTSS 4(CX), Z26
-	VPDPBUSD     Z24, Z26, Z11
-	VPDPBUSD     Z25, Z26, Z23
-	VMOVUPS      128(AX), Z24
-	VMOVUPS      128(AX)(DX*1), Z25
-	VBROADCASTSS 8(BX), Z26
-	VPDPBUSD     Z24, Z26, Z0
-	VPDPBUSD     Z25, Z26, Z12
-	VBROADCASTSS 8(SI), Z26
-	VPDPBUSD     Z24, Z26, Z1
-	VPDPBUSD     Z25, Z26, Z13
-	VBROADCASTSS 8(DI), Z26
-	VPDPBUSD     Z24, Z26, Z2
-	VPDPBUSD     Z25, Z26, Z14
-	VBROADCASTSS 8(R8), Z26
-	VPDPBUSD     Z24, Z26, Z3
-	VPDPBUSD     Z25, Z26, Z15
-	VBROADCASTSS 8(R9), Z26
-	VPDPBUSD     Z24, Z26, Z4
-	VPDPBUSD     Z25, Z26, Z16
-	VBROADCASTSS 8(R10), Z26
-	VPDPBUSD     Z24, Z26, Z5
-	VPDPBUSD     Z25, Z26, Z17
-	VBROADCASTSS 8(R11), Z26
-	VPDPBUSD     Z24, Z26, Z6
-	VPDPBUSD     Z25, Z26, Z18
-	VBROADCASTSS 8(R12), Z26
-	VPDPBUSD     Z24, Z26, Z7
-	VPDPBUSD     Z25, Z26, Z19
-	VBROADCASTSS 8(R13), Z26
-	VPDPBUSD     Z24, Z26, Z8
-	VPDPBUSD     Z25, Z26, Z20
-	VBROADCASTSS 8(R14), Z26
-	VPDPBUSD     Z24, Z26, Z9
-	VPDPBUSD     Z25, Z26, Z21
-	VBROADCASTSS 8(R15), Z26
-	VPDPBUSD     Z24, Z26, Z10
-	VPDPBUSD     Z25, Z26, Z22
-	VBROADCASTSS 8(CX), Z26
-	VPDPBUSD     Z24, Z26, Z11
-	VPDPBUSD     Z25, Z26, Z23
-	VMOVUPS      192(AX), Z24
-	VMOVUPS      192(AX)(DX*1), Z25
-	VBROADCASTSS 12(BX), Z26
-	VPDPBUSD     Z24, Z26, Z0
-	VPDPBUSD     Z25, Z26, Z12
-	VBROADCASTSS 12(SI), Z26
-	VPDPBUSD     Z24, Z26, Z1
-	VPDPBUSD     Z25, Z26, Z13
-	VBROADCASTSS 12(DI), Z26
-	VPDPBUSD     Z24, Z26, Z2
-	VPDPBUSD     Z25, Z26, Z14
-	VBROADCASTSS 12(R8), Z26
-	VPDPBUSD     Z24, Z26, Z3
-	VPDPBUSD     Z25, Z26, Z15
-	VBROADCASTSS 12(R9), Z26
-	VPDPBUSD     Z24, Z26, Z4
-	VPDPBUSD     Z25, Z26, Z16
-	VBROADCASTSS 12(R10), Z26
-	VPDPBUSD     Z24, Z26, Z5
-	VPDPBUSD     Z25, Z26, Z17
-	VBROADCASTSS 12(R11), Z26
-	VPDPBUSD     Z24, Z26, Z6
-	VPDPBUSD     Z25, Z26, Z18
-	VBROADCASTSS 12(R12), Z26
-	VPDPBUSD     Z24, Z26, Z7
-	VPDPBUSD     Z25, Z26, Z19
-	VBROADCASTSS 12(R13), Z26
-	VPDPBUSD     Z24, Z26, Z8
-	VPDPBUSD     Z25, Z26, Z20
-	VBROADCASTSS 12(R14), Z26
-	VPDPBUSD     Z24, Z26, Z9
-	VPDPBUSD     Z25, Z26, Z21
-	VBROADCASTSS 12(R15), Z26
-	VPDPBUSD     Z24, Z26, Z10
-	VPDPBUSD     Z25, Z26, Z22
-	VBROADCASTSS 12(CX), Z26
-	VPDPBUSD     Z24, Z26, Z11
-	VPDPBUSD     Z25, Z26, Z23
-	ADDQ         $0x00000010, BX
-	ADDQ         $0x00000010, SI
-	ADDQ         $0x00000010, DI
-	ADDQ         $0x00000010, R8
-	ADDQ         $0x00000010, R9
-	ADDQ         $0x00000010, R10
-	ADDQ         $0x00000010, R11
-	ADDQ         $0x00000010, R12
-	ADDQ         $0x00000010, R13
-	ADDQ         $0x00000010, R14
-	ADDQ         $0x00000010, R15
-	ADDQ         $0x00000010, CX
-	ADDQ         $0x00000100, AX
-	SUBQ         $0x00000004, 16(SP)
-	JGE          two_depth
-
-two_rest:
-	ADDQ $0x00000004, 16(SP)
-	JZ   two_next
-
-two_single:
-	VMOVUPS      (AX), Z24
-	VMOVUPS      (AX)(DX*1), Z25
-	VBROADCASTSS (BX), Z26
-	VPDPBUSD     Z24, Z26, Z0
-	VPDPBUSD     Z25, Z26, Z12
-	VBROADCASTSS (SI), Z26
-	VPDPBUSD     Z24, Z26, Z1
-	VPDPBUSD     Z25, Z26, Z13
-	VBROADCASTSS (DI), Z26
-	VPDPBUSD     Z24, Z26, Z2
-	VPDPBUSD     Z25, Z26, Z14
-	VBROADCASTSS (R8), Z26
-	VPDPBUSD     Z24, Z26, Z3
-	VPDPBUSD     Z25, Z26, Z15
-	VBROADCASTSS (R9), Z26
-	VPDPBUSD     Z24, Z26, Z4
-	VPDPBUSD     Z25, Z26, Z16
-	VBROADCASTSS (R10), Z26
-	VPDPBUSD     Z24, Z26, Z5
-	VPDPBUSD     Z25, Z26, Z17
-	VBROADCASTSS (R11), Z26
-	VPDPBUSD     Z24, Z26, Z6
-	VPDPBUSD     Z25, Z26, Z18
-	VBROADCASTSS (R12), Z26
-	VPDPBUSD     Z24, Z26, Z7
-	VPDPBUSD     Z25, Z26, Z19
-	VBROADCASTSS (R13), Z26
-	VPDPBUSD     Z24, Z26, Z8
-	VPDPBUSD     Z25, Z26, Z20
-	VBROADCASTSS (R14), Z26
-	VPDPBUSD     Z24, Z26, Z9
-	VPDPBUSD     Z25, Z26, Z21
-	VBROADCASTSS (R15), Z26
-	VPDPBUSD     Z24, Z26, Z10
-	VPDPBUSD     Z25, Z26, Z22
-	VBROADCASTSS (CX), Z26
-	VPDPBUSD     Z24, Z26, Z11
-	VPDPBUSD     Z25, Z26, Z23
-	ADDQ         $0x00000004, BX
-	ADDQ         $0x00000004, SI
-	ADDQ         $0x00000004, DI
-	ADDQ         $0x00000004, R8
-	ADDQ         $0x00000004, R9
-	ADDQ         $0x00000004, R10
-	ADDQ         $0x00000004, R11
-	ADDQ         $0x00000004, R12
-	ADDQ         $0x00000004, R13
-	ADDQ         $0x00000004, R14
-	ADDQ         $0x00000004, R15
-	ADDQ         $0x00000004, CX
-	ADDQ         $0x00000040, AX
-	DECQ         16(SP)
-	JNZ          two_single
-
-two_next:
-	MOVQ AX, (SP)
-	DECQ 8(SP)
-	JNZ  two_tap
-
-	// Past the table of the second tile.
-	MOVQ   taps+8(FP), AX
-	IMUL3Q $0x00000030, AX, AX
-	ADDQ   AX, offsets_base+72(FP)
-
-two_summed:
-	MOVQ         factors_base+144(FP), AX
-	MOVQ         scales_base+168(FP), CX
-	MOVQ         shift_base+192(FP), DX
-	TESTQ        AX, AX
-	JZ           two_scaled
-	VMOVUPS      (CX), Z24
-	VMOVUPS      (DX), Z25
-	VBROADCASTSS (AX), Z26
-	VMULPS       Z24, Z26, Z26
-	VCVTDQ2PS    Z0, Z0
-	VMULPS       Z26, Z0, Z0
-	VADDPS       Z25, Z0, Z0
-	VBROADCASTSS 4(AX), Z26
-	VMULPS       Z24, Z26, Z26
-	VCVTDQ2PS    Z1, Z1
-	VMULPS       Z26, Z1, Z1
-	VADDPS       Z25, Z1, Z1
-	VBROADCASTSS 8(AX), Z26
-	VMULPS       Z24, Z26, Z26
-	VCVTDQ2PS    Z2, Z2
-	VMULPS       Z26, Z2, Z2
-	VADDPS       Z25, Z2, Z2
-	VBROADCASTSS 12(AX), Z26
-	VMULPS       Z24, Z26, Z26
-	VCVTDQ2PS    Z3, Z3
-	VMULPS       Z26, Z3, Z3
-	VADDPS       Z25, Z3, Z3
-	VBROADCASTSS 16(AX), Z26
-	VMULPS       Z24, Z26, Z26
-	VCVTDQ2PS    Z4, Z4
-	VMULPS       Z26, Z4, Z4
-	VADDPS       Z25, Z4, Z4
-	VBROADCASTSS 20(AX), Z26
-	VMULPS       Z24, Z26, Z26
-	VCVTDQ2PS    Z5, Z5
-	VMULPS       Z26, Z5, Z5
-	VADDPS       Z25, Z5, Z5
-	VBROADCASTSS 24(AX), Z26
-	VMULPS       Z24, Z26, Z26
-	VCVTDQ2PS    Z6, Z6
-	VMULPS       Z26, Z6, Z6
-	VADDPS       Z25, Z6, Z6
-	VBROADCASTSS 28(AX), Z26
-	VMULPS       Z24, Z26, Z26
-	VCVTDQ2PS    Z7, Z7
-	VMULPS       Z26, Z7, Z7
-	VADDPS       Z25, Z7, Z7
-	VBROADCASTSS 32(AX), Z26
-	VMULPS       Z24, Z26, Z26
-	VCVTDQ2PS    Z8, Z8
-	VMULPS       Z26, Z8, Z8
-	VADDPS       Z25, Z8, Z8
-	VBROADCASTSS 36(AX), Z26
-	VMULPS       Z24, Z26, Z26
-	VCVTDQ2PS    Z9, Z9
-	VMULPS       Z26, Z9, Z9
-	VADDPS       Z25, Z9, Z9
-	VBROADCASTSS 40(AX), Z26
-	VMULPS       Z24, Z26, Z26
-	VCVTDQ2PS    Z10, Z10
-	VMULPS       Z26, Z10, Z10
-	VADDPS       Z25, Z10, Z10
-	VBROADCASTSS 44(AX), Z26
-	VMULPS       Z24, Z26, Z26
-	VCVTDQ2PS    Z11, Z11
-	VMULPS       Z26, Z11, Z11
-	VADDPS       Z25, Z11, Z11
-	VMOVUPS      64(CX), Z24
-	VMOVUPS      64(DX), Z25
-	VBROADCASTSS (AX), Z26
-	VMULPS       Z24, Z26, Z26
-	VCVTDQ2PS    Z12, Z12
-	VMULPS       Z26, Z12, Z12
-	VADDPS       Z25, Z12, Z12
-	VBROADCASTSS 4(AX), Z26
-	VMULPS       Z24, Z26, Z26
-	VCVTDQ2PS    Z13, Z13
-	VMULPS       Z26, Z13, Z13
-	VADDPS       Z25, Z13, Z13
-	VBROADCASTSS 8(AX), Z26
-	VMULPS       Z24, Z26, Z26
-	VCVTDQ2PS    Z14, Z14
-	VMULPS       Z26, Z14, Z14
-	VADDPS       Z25, Z14, Z14
-	VBROADCASTSS 12(AX), Z26
-	VMULPS       Z24, Z26, Z26
-	VCVTDQ2PS    Z15, Z15
-	VMULPS       Z26, Z15, Z15
-	VADDPS       Z25, Z15, Z15
-	VBROADCASTSS 16(AX), Z26
-	VMULPS       Z24, Z26, Z26
-	VCVTDQ2PS    Z16, Z16
-	VMULPS       Z26, Z16, Z16
-	VADDPS       Z25, Z16, Z16
-	VBROADCASTSS 20(AX), Z26
-	VMULPS       Z24, Z26, Z26
-	VCVTDQ2PS    Z17, Z17
-	VMULPS       Z26, Z17, Z17
-	VADDPS       Z25, Z17, Z17
-	VBROADCASTSS 24(AX), Z26
-	VMULPS       Z24, Z26, Z26
-	VCVTDQ2PS    Z18, Z18
-	VMULPS       Z26, Z18, Z18
-	VADDPS       Z25, Z18, Z18
-	VBROADCASTSS 28(AX), Z26
-	VMULPS       Z24, Z26, Z26
-	VCVTDQ2PS    Z19, Z19
-	VMULPS       Z26, Z19, Z19
-	VADDPS       Z25, Z19, Z19
-	VBROADCASTSS 32(AX), Z26
-	VMULPS       Z24, Z26, Z26
-	VCVTDQ2PS    Z20, Z20
-	VMULPS       Z26, Z20, Z20
-	VADDPS       Z25, Z20, Z20
-	VBROADCASTSS 36(AX), Z26
-	VMULPS       Z24, Z26, Z26
-	VCVTDQ2PS    Z21, Z21
-	VMULPS       Z26, Z21, Z21
-	VADDPS       Z25, Z21, Z21
-	VBROADCASTSS 40(AX), Z26
-	VMULPS       Z24, Z26, Z26
-	VCVTDQ2PS    Z22, Z22
-	VMULPS       Z26, Z22, Z22
-	VADDPS       Z25, Z22, Z22
-	VBROADCASTSS 44(AX), Z26
-	VMULPS       Z24, Z26, Z26
-	VCVTDQ2PS    Z23, Z23
-	VMULPS       Z26, Z23, Z23
-	VADDPS       Z25, Z23, Z23
-	ADDQ         $0x00000030, factors_base+144(FP)
-
-two_scaled:
-	// How many columns the last part has.
-	MOVQ    cols+312(FP), AX
-	MOVQ    outputs_base+288(FP), CX
-	SUBQ    $0x00000010, AX
-	MOVQ    old_base+216(FP), DX
-	MOVQ    waste_base+264(FP), BX
-	TESTQ   DX, DX
-	JZ      two_added
-	CMPQ    AX, $0x00000010
-	JNE     two_add_few
-	MOVQ    (CX), SI
-	TESTQ   SI, SI
-	LEAQ    (DX)(SI*4), SI
-	CMOVQLT BX, SI
-	VMOVUPS (SI), Z24
-	VADDPS  Z24, Z0, Z0
-	VMOVUPS 64(SI), Z24
-	VADDPS  Z24, Z12, Z12
-	MOVQ    8(CX), SI
-	TESTQ   SI, SI
-	LEAQ    (DX)(SI*4), SI
-	CMOVQLT BX, SI
-	VMOVUPS (SI), Z24
-	VADDPS  Z24, Z1, Z1
-	VMOVUPS 64(SI), Z24
-	VADDPS  Z24, Z13, Z13
-	MOVQ    16(CX), SI
-	TESTQ   SI, SI
-	LEAQ    (DX)(SI*4), SI
-	CMOVQLT BX, SI
-	VMOVUPS (SI), Z24
-	VADDPS  Z24, Z2, Z2
-	VMOVUPS 64(SI), Z24
-	VADDPS  Z24, Z14, Z14
-	MOVQ    24(CX), SI
-	TESTQ   SI, SI
-	LEAQ    (DX)(SI*4), SI
-	CMOVQLT BX, SI
-	VMOVUPS (SI), Z24
-	VADDPS  Z24, Z3, Z3
-	VMOVUPS 64(SI), Z24
-	VADDPS  Z24, Z15, Z15
-	MOVQ    32(CX), SI
-	TESTQ   SI, SI
-	LEAQ    (DX)(SI*4), SI
-	CMOVQLT BX, SI
-	VMOVUPS (SI), Z24
-	VADDPS  Z24, Z4, Z4
-	VMOVUPS 64(SI), Z24
-	VADDPS  Z24, Z16, Z16
-	MOVQ    40(CX), SI
-	TESTQ   SI, SI
-	LEAQ    (DX)(SI*4), SI
-	CMOVQLT BX, SI
-	VMOVUPS (SI), Z24
-	VADDPS  Z24, Z5, Z5
-	VMOVUPS 64(SI), Z24
-	VADDPS  Z24, Z17, Z17
-	MOVQ    48(CX), SI
-	TESTQ   SI, SI
-	LEAQ    (DX)(SI*4), SI
-	CMOVQLT BX, SI
-	VMOVUPS (SI), Z24
-	VADDPS  Z24, Z6, Z6
-	VMOVUPS 64(SI), Z24
-	VADDPS  Z24, Z18, Z18
-	MOVQ    56(CX), SI
-	TESTQ   SI, SI
-	LEAQ    (DX)(SI*4), SI
-	CMOVQLT BX, SI
-	VMOVUPS (SI), Z24
-	VADDPS  Z24, Z7, Z7
-	VMOVUPS 64(SI), Z24
-	VADDPS  Z24, Z19, Z19
-	MOVQ    64(CX), SI
-	TESTQ   SI, SI
-	LEAQ    (DX)(SI*4), SI
-	CMOVQLT BX, SI
-	VMOVUPS (SI), Z24
-	VADDPS  Z24, Z8, Z8
-	VMOVUPS 64(SI), Z24
-	VADDPS  Z24, Z20, Z20
-	MOVQ    72(CX), SI
-	TESTQ   SI, SI
-	LEAQ    (DX)(SI*4), SI
-	CMOVQLT BX, SI
-	VMOVUPS (SI), Z24
-	VADDPS  Z24, Z9, Z9
-	VMOVUPS 64(SI), Z24
-	VADDPS  Z24, Z21, Z21
-	MOVQ    80(CX), SI
-	TESTQ   SI, SI
-	LEAQ    (DX)(SI*4), SI
-	CMOVQLT BX, SI
-	VMOVUPS (SI), Z24
-	VADDPS  Z24, Z10, Z10
-	VMOVUPS 64(SI), Z24
-	VADDPS  Z24, Z22, Z22
-	MOVQ    88(CX), SI
-	TESTQ   SI, SI
-	LEAQ    (DX)(SI*4), SI
-	CMOVQLT BX, SI
-	VMOVUPS (SI), Z24
-	VADDPS  Z24, Z11, Z11
-	VMOVUPS 64(SI), Z24
-	VADDPS  Z24, Z23, Z23
-	JMP     two_add_end
-
-two_add_few:
-	MOVL      $0xffffffff, SI
-	BZHIL     AX, SI, SI
-	KMOVW     SI, K1
-	MOVQ      (CX), SI
-	TESTQ     SI, SI
-	LEAQ      (DX)(SI*4), SI
-	CMOVQLT   BX, SI
-	VMOVUPS   (SI), Z24
-	VADDPS    Z24, Z0, Z0
-	VMOVUPS.Z 64(SI), K1, Z24
-	VADDPS    Z24, Z12, Z12
-	MOVQ      8(CX), SI
-	TESTQ     SI, SI
-	LEAQ      (DX)(SI*4), SI
-	CMOVQLT   BX, SI
-	VMOVUPS   (SI), Z24
-	VADDPS    Z24, Z1, Z1
-	VMOVUPS.Z 64(SI), K1, Z24
-	VADDPS    Z24, Z13, Z13
-	MOVQ      16(CX), SI
-	TESTQ     SI, SI
-	LEAQ      (DX)(SI*4), SI
-	CMOVQLT   BX, SI
-	VMOVUPS   (SI), Z24
-	VADDPS    Z24, Z2, Z2
-	VMOVUPS.Z 64(SI), K1, Z24
-	VADDPS    Z24, Z14, Z14
-	MOVQ      24(CX), SI
-	TESTQ     SI, SI
-	LEAQ      (DX)(SI*4), SI
-	CMOVQLT   BX, SI
-	VMOVUPS   (SI), Z24
-	VADDPS    Z24, Z3, Z3
-	VMOVUPS.Z 64(SI), K1, Z24
-	VADDPS    Z24, Z15, Z15
-	MOVQ      32(CX), SI
-	TESTQ     SI, SI
-	LEAQ      (DX)(SI*4), SI
-	CMOVQLT   BX, SI
-	VMOVUPS   (SI), Z24
-	VADDPS    Z24, Z4, Z4
-	VMOVUPS.Z 64(SI), K1, Z24
-	VADDPS    Z24, Z16, Z16
-	MOVQ      40(CX), SI
-	TESTQ     SI, SI
-	LEAQ      (DX)(SI*4), SI
-	CMOVQLT   BX, SI
-	VMOVUPS   (SI), Z24
-	VADDPS    Z24, Z5, Z5
-	VMOVUPS.Z 64(SI), K1, Z24
-	VADDPS    Z24, Z17, Z17
-	MOVQ      48(CX), SI
-	TESTQ     SI, SI
-	LEAQ      (DX)(SI*4), SI
-	CMOVQLT   BX, SI
-	VMOVUPS   (SI), Z24
-	VADDPS    Z24, Z6, Z6
-	VMOVUPS.Z 64(SI), K1, Z24
-	VADDPS    Z24, Z18, Z18
-	MOVQ      56(CX), SI
-	TESTQ     SI, SI
-	LEAQ      (DX)(SI*4), SI
-	CMOVQLT   BX, SI
-	VMOVUPS   (SI), Z24
-	VADDPS    Z24, Z7, Z7
-	VMOVUPS.Z 64(SI), K1, Z24
-	VADDPS    Z24, Z19, Z19
-	MOVQ      64(CX), SI
-	TESTQ     SI, SI
-	LEAQ      (DX)(SI*4), SI
-	CMOVQLT   BX, SI
-	VMOVUPS   (SI), Z24
-	VADDPS    Z24, Z8, Z8
-	VMOVUPS.Z 64(SI), K1, Z24
-	VADDPS    Z24, Z20, Z20
-	MOVQ      72(CX), SI
-	TESTQ     SI, SI
-	LEAQ      (DX)(SI*4), SI
-	CMOVQLT   BX, SI
-	VMOVUPS   (SI), Z24
-	VADDPS    Z24, Z9, Z9
-	VMOVUPS.Z 64(SI), K1, Z24
-	VADDPS    Z24, Z21, Z21
-	MOVQ      80(CX), SI
-	TESTQ     SI, SI
-	LEAQ      (DX)(SI*4), SI
-	CMOVQLT   BX, SI
-	VMOVUPS   (SI), Z24
-	VADDPS    Z24, Z10, Z10
-	VMOVUPS.Z 64(SI), K1, Z24
-	VADDPS    Z24, Z22, Z22
-	MOVQ      88(CX), SI
-	TESTQ     SI, SI
-	LEAQ      (DX)(SI*4), SI
-	CMOVQLT   BX, SI
-	VMOVUPS   (SI), Z24
-	VADDPS    Z24, Z11, Z11
-	VMOVUPS.Z 64(SI), K1, Z24
-	VADDPS    Z24, Z23, Z23
-
-two_add_end:
-two_added:
-	MOVB    act+320(FP), DL
-	MOVBLZX DL, DX
-	TESTL   DX, DX
-	JZ      two_activated
-	CMPL    DX, $0x00000001
-	JNE     two_act2
-	VXORPS  Z24, Z24, Z24
-	VMAXPS  Z0, Z24, Z0
-	VMAXPS  Z12, Z24, Z12
-	VMAXPS  Z1, Z24, Z1
-	VMAXPS  Z13, Z24, Z13
-	VMAXPS  Z2, Z24, Z2
-	VMAXPS  Z14, Z24, Z14
-	VMAXPS  Z3, Z24, Z3
-	VMAXPS  Z15, Z24, Z15
-	VMAXPS  Z4, Z24, Z4
-	VMAXPS  Z16, Z24, Z16
-	VMAXPS  Z5, Z24, Z5
-	VMAXPS  Z17, Z24, Z17
-	VMAXPS  Z6, Z24, Z6
-	VMAXPS  Z18, Z24, Z18
-	VMAXPS  Z7, Z24, Z7
-	VMAXPS  Z19, Z24, Z19
-	VMAXPS  Z8, Z24, Z8
-	VMAXPS  Z20, Z24, Z20
-	VMAXPS  Z9, Z24, Z9
-	VMAXPS  Z21, Z24, Z21
-	VMAXPS  Z10, Z24, Z10
-	VMAXPS  Z22, Z24, Z22
-	VMAXPS  Z11, Z24, Z11
-	VMAXPS  Z23, Z24, Z23
-	JMP     two_activated
-
-two_act2:
-	CMPL         DX, $0x00000002
-	JNE          two_act3
-	VXORPS       Z24, Z24, Z24
-	VBROADCASTSS constant0<>+0(SB), Z25
-	VMAXPS       Z0, Z24, Z0
-	VMINPS       Z0, Z25, Z0
-	VMAXPS       Z12, Z24, Z12
-	VMINPS       Z12, Z25, Z12
-	VMAXPS       Z1, Z24, Z1
-	VMINPS       Z1, Z25, Z1
-	VMAXPS       Z13, Z24, Z13
-	VMINPS       Z13, Z25, Z13
-	VMAXPS       Z2, Z24, Z2
-	VMINPS       Z2, Z25, Z2
-	VMAXPS       Z14, Z24, Z14
-	VMINPS       Z14, Z25, Z14
-	VMAXPS       Z3, Z24, Z3
-	VMINPS       Z3, Z25, Z3
-	VMAXPS       Z15, Z24, Z15
-	VMINPS       Z15, Z25, Z15
-	VMAXPS       Z4, Z24, Z4
-	VMINPS       Z4, Z25, Z4
-	VMAXPS       Z16, Z24, Z16
-	VMINPS       Z16, Z25, Z16
-	VMAXPS       Z5, Z24, Z5
-	VMINPS       Z5, Z25, Z5
-	VMAXPS       Z17, Z24, Z17
-	VMINPS       Z17, Z25, Z17
-	VMAXPS       Z6, Z24, Z6
-	VMINPS       Z6, Z25, Z6
-	VMAXPS       Z18, Z24, Z18
-	VMINPS       Z18, Z25, Z18
-	VMAXPS       Z7, Z24, Z7
-	VMINPS       Z7, Z25, Z7
-	VMAXPS       Z19, Z24, Z19
-	VMINPS       Z19, Z25, Z19
-	VMAXPS       Z8, Z24, Z8
-	VMINPS       Z8, Z25, Z8
-	VMAXPS       Z20, Z24, Z20
-	VMINPS       Z20, Z25, Z20
-	VMAXPS       Z9, Z24, Z9
-	VMINPS       Z9, Z25, Z9
-	VMAXPS       Z21, Z24, Z21
-	VMINPS       Z21, Z25, Z21
-	VMAXPS       Z10, Z24, Z10
-	VMINPS       Z10, Z25, Z10
-	VMAXPS       Z22, Z24, Z22
-	VMINPS       Z22, Z25, Z22
-	VMAXPS       Z11, Z24, Z11
-	VMINPS       Z11, Z25, Z11
-	VMAXPS       Z23, Z24, Z23
-	VMINPS       Z23, Z25, Z23
-	JMP          two_activated
-
-two_act3:
-	CMPL         DX, $0x00000003
-	JNE          two_act4
-	VBROADCASTSS constant1<>+0(SB), Z24
-	VADDPS       Z24, Z0, Z24
-	VXORPS       Z25, Z25, Z25
-	VMAXPS       Z24, Z25, Z24
-	VBROADCASTSS constant0<>+0(SB), Z25
-	VMINPS       Z24, Z25, Z24
-	VMULPS       Z24, Z0, Z24
-	VBROADCASTSS constant2<>+0(SB), Z0
-	VMULPS       Z0, Z24, Z0
-	VBROADCASTSS constant1<>+0(SB), Z24
-	VADDPS       Z24, Z12, Z24
-	VXORPS       Z25, Z25, Z25
-	VMAXPS       Z24, Z25, Z24
-	VBROADCASTSS constant0<>+0(SB), Z25
-	VMINPS       Z24, Z25, Z24
-	VMULPS       Z24, Z12, Z24
-	VBROADCASTSS constant2<>+0(SB), Z12
-	VMULPS       Z12, Z24, Z12
-	VBROADCASTSS constant1<>+0(SB), Z24
-	VADDPS       Z24, Z1, Z24
-	VXORPS       Z25, Z25, Z25
-	VMAXPS       Z24, Z25, Z24
-	VBROADCASTSS constant0<>+0(SB), Z25
-	VMINPS       Z24, Z25, Z24
-	VMULPS       Z24, Z1, Z24
-	VBROADCASTSS constant2<>+0(SB), Z1
-	VMULPS       Z1, Z24, Z1
-	VBROADCASTSS constant1<>+0(SB), Z24
-	VADDPS       Z24, Z13, Z24
-	VXORPS       Z25, Z25, Z25
-	VMAXPS       Z24, Z25, Z24
-	VBROADCASTSS constant0<>+0(SB), Z25
-	VMINPS       Z24, Z25, Z24
-	VMULPS       Z24, Z13, Z24
-	VBROADCASTSS constant2<>+0(SB), Z13
-	VMULPS       Z13, Z24, Z13
-	VBROADCASTSS constant1<>+0(SB), Z24
-	VADDPS       Z24, Z2, Z24
-	VXORPS       Z25, Z25, Z25
-	VMAXPS       Z24, Z25, Z24
-	VBROADCASTSS constant0<>+0(SB), Z25
-	VMINPS       Z24, Z25, Z24
-	VMULPS       Z24, Z2, Z24
-	VBROADCASTSS constant2<>+0(SB), Z2
-	VMULPS       Z2, Z24, Z2
-	VBROADCASTSS constant1<>+0(SB), Z24
-	VADDPS       Z24, Z14, Z24
-	VXORPS       Z25, Z25, Z25
-	VMAXPS       Z24, Z25, Z24
-	VBROADCASTSS constant0<>+0(SB), Z25
-	VMINPS       Z24, Z25, Z24
-	VMULPS       Z24, Z14, Z24
-	VBROADCASTSS constant2<>+0(SB), Z14
-	VMULPS       Z14, Z24, Z14
-	VBROADCASTSS constant1<>+0(SB), Z24
-	VADDPS       Z24, Z3, Z24
-	VXORPS       Z25, Z25, Z25
-	VMAXPS       Z24, Z25, Z24
-	VBROADCASTSS constant0<>+0(SB), Z25
-	VMINPS       Z24, Z25, Z24
-	VMULPS       Z24, Z3, Z24
-	VBROADCASTSS constant2<>+0(SB), Z3
-	VMULPS       Z3, Z24, Z3
-	VBROADCASTSS constant1<>+0(SB), Z24
-	VADDPS       Z24, Z15, Z24
-	VXORPS       Z25, Z25, Z25
-	VMAXPS       Z24, Z25, Z24
-	VBROADCASTSS constant0<>+0(SB), Z25
-	VMINPS       Z24, Z25, Z24
-	VMULPS       Z24, Z15, Z24
-	VBROADCASTSS constant2<>+0(SB), Z15
-	VMULPS       Z15, Z24, Z15
-	VBROADCASTSS constant1<>+0(SB), Z24
-	VADDPS       Z24, Z4, Z24
-	VXORPS       Z25, Z25, Z25
-	VMAXPS       Z24, Z25, Z24
-	VBROADCASTSS constant0<>+0(SB), Z25
-	VMINPS       Z24, Z25, Z24
-	VMULPS       Z24, Z4, Z24
-	VBROADCASTSS constant2<>+0(SB), Z4
-	VMULPS       Z4, Z24, Z4
-	VBROADCASTSS constant1<>+0(SB), Z24
-	VADDPS       Z24, Z16, Z24
-	VXORPS       Z25, Z25, Z25
-	VMAXPS       Z24, Z25, Z24
-	VBROADCASTSS constant0<>+0(SB), Z25
-	VMINPS       Z24, Z25, Z24
-	VMULPS       Z24, Z16, Z24
-	VBROADCASTSS constant2<>+0(SB), Z16
-	VMULPS       Z16, Z24, Z16
-	VBROADCASTSS constant1<>+0(SB), Z24
-	VADDPS       Z24, Z5, Z24
-	VXORPS       Z25, Z25, Z25
-	VMAXPS       Z24, Z25, Z24
-	VBROADCASTSS constant0<>+0(SB), Z25
-	VMINPS       Z24, Z25, Z24
-	VMULPS       Z24, Z5, Z24
-	VBROADCASTSS constant2<>+0(SB), Z5
-	VMULPS       Z5, Z24, Z5
-	VBROADCASTSS constant1<>+0(SB), Z24
-	VADDPS       Z24, Z17, Z24
-	VXORPS       Z25, Z25, Z25
-	VMAXPS       Z24, Z25, Z24
-	VBROADCASTSS constant0<>+0(SB), Z25
-	VMINPS       Z24, Z25, Z24
-	VMULPS       Z24, Z17, Z24
-	VBROADCASTSS constant2<>+0(SB), Z17
-	VMULPS       Z17, Z24, Z17
-	VBROADCASTSS constant1<>+0(SB), Z24
-	VADDPS       Z24, Z6, Z24
-	VXORPS       Z25, Z25, Z25
-	VMAXPS       Z24, Z25, Z24
-	VBROADCASTSS constant0<>+0(SB), Z25
-	VMINPS       Z24, Z25, Z24
-	VMULPS       Z24, Z6, Z24
-	VBROADCASTSS constant2<>+0(SB), Z6
-	VMULPS       Z6, Z24, Z6
-	VBROADCASTSS constant1<>+0(SB), Z24
-	VADDPS       Z24, Z18, Z24
-	VXORPS       Z25, Z25, Z25
-	VMAXPS       Z24, Z25, Z24
-	VBROADCASTSS constant0<>+0(SB), Z25
-	VMINPS       Z24, Z25, Z24
-	VMULPS       Z24, Z18, Z24
-	VBROADCASTSS constant2<>+0(SB), Z18
-	VMULPS       Z18, Z24, Z18
-	VBROADCASTSS constant1<>+0(SB), Z24
-	VADDPS       Z24, Z7, Z24
-	VXORPS       Z25, Z25, Z25
-	VMAXPS       Z24, Z25, Z24
-	VBROADCASTSS constant0<>+0(SB), Z25
-	VMINPS       Z24, Z25, Z24
-	VMULPS       Z24, Z7, Z24
-	VBROADCASTSS constant2<>+0(SB), Z7
-	VMULPS       Z7, Z24, Z7
-	VBROADCASTSS constant1<>+0(SB), Z24
-	VADDPS       Z24, Z19, Z24
-	VXORPS       Z25, Z25, Z25
-	VMAXPS       Z24, Z25, Z24
-	VBROADCASTSS constant0<>+0(SB), Z25
-	VMINPS       Z24, Z25, Z24
-	VMULPS       Z24, Z19, Z24
-	VBROADCASTSS constant2<>+0(SB), Z19
-	VMULPS       Z19, Z24, Z19
-	VBROADCASTSS constant1<>+0(SB), Z24
-	VADDPS       Z24, Z8, Z24
-	VXORPS       Z25, Z25, Z25
-	VMAXPS       Z24, Z25, Z24
-	VBROADCASTSS constant0<>+0(SB), Z25
-	VMINPS       Z24, Z25, Z24
-	VMULPS       Z24, Z8, Z24
-	VBROADCASTSS constant2<>+0(SB), Z8
-	VMULPS       Z8, Z24, Z8
-	VBROADCASTSS constant1<>+0(SB), Z24
-	VADDPS       Z24, Z20, Z24
-	VXORPS       Z25, Z25, Z25
-	VMAXPS       Z24, Z25, Z24
-	VBROADCASTSS constant0<>+0(SB), Z25
-	VMINPS       Z24, Z25, Z24
-	VMULPS       Z24, Z20, Z24
-	VBROADCASTSS constant2<>+0(SB), Z20
-	VMULPS       Z20, Z24, Z20
-	VBROADCASTSS constant1<>+0(SB), Z24
-	VADDPS       Z24, Z9, Z24
-	VXORPS       Z25, Z25, Z25
-	VMAXPS       Z24, Z25, Z24
-	VBROADCASTSS constant0<>+0(SB), Z25
-	VMINPS       Z24, Z25, Z24
-	VMULPS       Z24, Z9, Z24
-	VBROADCASTSS constant2<>+0(SB), Z9
-	VMULPS       Z9, Z24, Z9
-	VBROADCASTSS constant1<>+0(SB), Z24
-	VADDPS       Z24, Z21, Z24
-	VXORPS       Z25, Z25, Z25
-	VMAXPS       Z24, Z25, Z24
-	VBROADCASTSS constant0<>+0(SB), Z25
-	VMINPS       Z24, Z25, Z24
-	VMULPS       Z24, Z21, Z24
-	VBROADCASTSS constant2<>+0(SB), Z21
-	VMULPS       Z21, Z24, Z21
-	VBROADCASTSS constant1<>+0(SB), Z24
-	VADDPS       Z24, Z10, Z24
-	VXORPS       Z25, Z25, Z25
-	VMAXPS       Z24, Z25, Z24
-	VBROADCASTSS constant0<>+0(SB), Z25
-	VMINPS       Z24, Z25, Z24
-	VMULPS       Z24, Z10, Z24
-	VBROADCASTSS constant2<>+0(SB), Z10
-	VMULPS       Z10, Z24, Z10
-	VBROADCASTSS constant1<>+0(SB), Z24
-	VADDPS       Z24, Z22, Z24
-	VXORPS       Z25, Z25, Z25
-	VMAXPS       Z24, Z25, Z24
-	VBROADCASTSS constant0<>+0(SB), Z25
-	VMINPS       Z24, Z25, Z24
-	VMULPS       Z24, Z22, Z24
-	VBROADCASTSS constant2<>+0(SB), Z22
-	VMULPS       Z22, Z24, Z22
-	VBROADCASTSS constant1<>+0(SB), Z24
-	VADDPS       Z24, Z11, Z24
-	VXORPS       Z25, Z25, Z25
-	VMAXPS       Z24, Z25, Z24
-	VBROADCASTSS constant0<>+0(SB), Z25
-	VMINPS       Z24, Z25, Z24
-	VMULPS       Z24, Z11, Z24
-	VBROADCASTSS constant2<>+0(SB), Z11
-	VMULPS       Z11, Z24, Z11
-	VBROADCASTSS constant1<>+0(SB), Z24
-	VADDPS       Z24, Z23, Z24
-	VXORPS       Z25, Z25, Z25
-	VMAXPS       Z24, Z25, Z24
-	VBROADCASTSS constant0<>+0(SB), Z25
-	VMINPS       Z24, Z25, Z24
-	VMULPS       Z24, Z23, Z24
-	VBROADCASTSS constant2<>+0(SB), Z23
-	VMULPS       Z23, Z24, Z23
-	JMP          two_activated
-
-two_act4:
-	VBROADCASTSS constant1<>+0(SB), Z24
-	VADDPS       Z24, Z0, Z0
-	VXORPS       Z24, Z24, Z24
-	VMAXPS       Z0, Z24, Z0
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z0, Z24, Z0
-	VBROADCASTSS constant2<>+0(SB), Z24
-	VMULPS       Z24, Z0, Z0
-	VBROADCASTSS constant1<>+0(SB), Z24
-	VADDPS       Z24, Z12, Z12
-	VXORPS       Z24, Z24, Z24
-	VMAXPS       Z12, Z24, Z12
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z12, Z24, Z12
-	VBROADCASTSS constant2<>+0(SB), Z24
-	VMULPS       Z24, Z12, Z12
-	VBROADCASTSS constant1<>+0(SB), Z24
-	VADDPS       Z24, Z1, Z1
-	VXORPS       Z24, Z24, Z24
-	VMAXPS       Z1, Z24, Z1
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z1, Z24, Z1
-	VBROADCASTSS constant2<>+0(SB), Z24
-	VMULPS       Z24, Z1, Z1
-	VBROADCASTSS constant1<>+0(SB), Z24
-	VADDPS       Z24, Z13, Z13
-	VXORPS       Z24, Z24, Z24
-	VMAXPS       Z13, Z24, Z13
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z13, Z24, Z13
-	VBROADCASTSS constant2<>+0(SB), Z24
-	VMULPS       Z24, Z13, Z13
-	VBROADCASTSS constant1<>+0(SB), Z24
-	VADDPS       Z24, Z2, Z2
-	VXORPS       Z24, Z24, Z24
-	VMAXPS       Z2, Z24, Z2
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z2, Z24, Z2
-	VBROADCASTSS constant2<>+0(SB), Z24
-	VMULPS       Z24, Z2, Z2
-	VBROADCASTSS constant1<>+0(SB), Z24
-	VADDPS       Z24, Z14, Z14
-	VXORPS       Z24, Z24, Z24
-	VMAXPS       Z14, Z24, Z14
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z14, Z24, Z14
-	VBROADCASTSS constant2<>+0(SB), Z24
-	VMULPS       Z24, Z14, Z14
-	VBROADCASTSS constant1<>+0(SB), Z24
-	VADDPS       Z24, Z3, Z3
-	VXORPS       Z24, Z24, Z24
-	VMAXPS       Z3, Z24, Z3
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z3, Z24, Z3
-	VBROADCASTSS constant2<>+0(SB), Z24
-	VMULPS       Z24, Z3, Z3
-	VBROADCASTSS constant1<>+0(SB), Z24
-	VADDPS       Z24, Z15, Z15
-	VXORPS       Z24, Z24, Z24
-	VMAXPS       Z15, Z24, Z15
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z15, Z24, Z15
-	VBROADCASTSS constant2<>+0(SB), Z24
-	VMULPS       Z24, Z15, Z15
-	VBROADCASTSS constant1<>+0(SB), Z24
-	VADDPS       Z24, Z4, Z4
-	VXORPS       Z24, Z24, Z24
-	VMAXPS       Z4, Z24, Z4
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z4, Z24, Z4
-	VBROADCASTSS constant2<>+0(SB), Z24
-	VMULPS       Z24, Z4, Z4
-	VBROADCASTSS constant1<>+0(SB), Z24
-	VADDPS       Z24, Z16, Z16
-	VXORPS       Z24, Z24, Z24
-	VMAXPS       Z16, Z24, Z16
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z16, Z24, Z16
-	VBROADCASTSS constant2<>+0(SB), Z24
-	VMULPS       Z24, Z16, Z16
-	VBROADCASTSS constant1<>+0(SB), Z24
-	VADDPS       Z24, Z5, Z5
-	VXORPS       Z24, Z24, Z24
-	VMAXPS       Z5, Z24, Z5
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z5, Z24, Z5
-	VBROADCASTSS constant2<>+0(SB), Z24
-	VMULPS       Z24, Z5, Z5
-	VBROADCASTSS constant1<>+0(SB), Z24
-	VADDPS       Z24, Z17, Z17
-	VXORPS       Z24, Z24, Z24
-	VMAXPS       Z17, Z24, Z17
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z17, Z24, Z17
-	VBROADCASTSS constant2<>+0(SB), Z24
-	VMULPS       Z24, Z17, Z17
-	VBROADCASTSS constant1<>+0(SB), Z24
-	VADDPS       Z24, Z6, Z6
-	VXORPS       Z24, Z24, Z24
-	VMAXPS       Z6, Z24, Z6
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z6, Z24, Z6
-	VBROADCASTSS constant2<>+0(SB), Z24
-	VMULPS       Z24, Z6, Z6
-	VBROADCASTSS constant1<>+0(SB), Z24
-	VADDPS       Z24, Z18, Z18
-	VXORPS       Z24, Z24, Z24
-	VMAXPS       Z18, Z24, Z18
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z18, Z24, Z18
-	VBROADCASTSS constant2<>+0(SB), Z24
-	VMULPS       Z24, Z18, Z18
-	VBROADCASTSS constant1<>+0(SB), Z24
-	VADDPS       Z24, Z7, Z7
-	VXORPS       Z24, Z24, Z24
-	VMAXPS       Z7, Z24, Z7
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z7, Z24, Z7
-	VBROADCASTSS constant2<>+0(SB), Z24
-	VMULPS       Z24, Z7, Z7
-	VBROADCASTSS constant1<>+0(SB), Z24
-	VADDPS       Z24, Z19, Z19
-	VXORPS       Z24, Z24, Z24
-	VMAXPS       Z19, Z24, Z19
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z19, Z24, Z19
-	VBROADCASTSS constant2<>+0(SB), Z24
-	VMULPS       Z24, Z19, Z19
-	VBROADCASTSS constant1<>+0(SB), Z24
-	VADDPS       Z24, Z8, Z8
-	VXORPS       Z24, Z24, Z24
-	VMAXPS       Z8, Z24, Z8
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z8, Z24, Z8
-	VBROADCASTSS constant2<>+0(SB), Z24
-	VMULPS       Z24, Z8, Z8
-	VBROADCASTSS constant1<>+0(SB), Z24
-	VADDPS       Z24, Z20, Z20
-	VXORPS       Z24, Z24, Z24
-	VMAXPS       Z20, Z24, Z20
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z20, Z24, Z20
-	VBROADCASTSS constant2<>+0(SB), Z24
-	VMULPS       Z24, Z20, Z20
-	VBROADCASTSS constant1<>+0(SB), Z24
-	VADDPS       Z24, Z9, Z9
-	VXORPS       Z24, Z24, Z24
-	VMAXPS       Z9, Z24, Z9
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z9, Z24, Z9
-	VBROADCASTSS constant2<>+0(SB), Z24
-	VMULPS       Z24, Z9, Z9
-	VBROADCASTSS constant1<>+0(SB), Z24
-	VADDPS       Z24, Z21, Z21
-	VXORPS       Z24, Z24, Z24
-	VMAXPS       Z21, Z24, Z21
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z21, Z24, Z21
-	VBROADCASTSS constant2<>+0(SB), Z24
-	VMULPS       Z24, Z21, Z21
-	VBROADCASTSS constant1<>+0(SB), Z24
-	VADDPS       Z24, Z10, Z10
-	VXORPS       Z24, Z24, Z24
-	VMAXPS       Z10, Z24, Z10
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z10, Z24, Z10
-	VBROADCASTSS constant2<>+0(SB), Z24
-	VMULPS       Z24, Z10, Z10
-	VBROADCASTSS constant1<>+0(SB), Z24
-	VADDPS       Z24, Z22, Z22
-	VXORPS       Z24, Z24, Z24
-	VMAXPS       Z22, Z24, Z22
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z22, Z24, Z22
-	VBROADCASTSS constant2<>+0(SB), Z24
-	VMULPS       Z24, Z22, Z22
-	VBROADCASTSS constant1<>+0(SB), Z24
-	VADDPS       Z24, Z11, Z11
-	VXORPS       Z24, Z24, Z24
-	VMAXPS       Z11, Z24, Z11
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z11, Z24, Z11
-	VBROADCASTSS constant2<>+0(SB), Z24
-	VMULPS       Z24, Z11, Z11
-	VBROADCASTSS constant1<>+0(SB), Z24
-	VADDPS       Z24, Z23, Z23
-	VXORPS       Z24, Z24, Z24
-	VMAXPS       Z23, Z24, Z23
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z23, Z24, Z23
-	VBROADCASTSS constant2<>+0(SB), Z24
-	VMULPS       Z24, Z23, Z23
-
-two_activated:
-	MOVQ    y_base+240(FP), DX
-	CMPQ    AX, $0x00000010
-	JNE     two_store_few
-	MOVQ    (CX), AX
-	TESTQ   AX, AX
-	LEAQ    (DX)(AX*4), AX
-	CMOVQLT BX, AX
-	VMOVUPS Z0, (AX)
-	VMOVUPS Z12, 64(AX)
-	MOVQ    8(CX), AX
-	TESTQ   AX, AX
-	LEAQ    (DX)(AX*4), AX
-	CMOVQLT BX, AX
-	VMOVUPS Z1, (AX)
-	VMOVUPS Z13, 64(AX)
-	MOVQ    16(CX), AX
-	TESTQ   AX, AX
-	LEAQ    (DX)(AX*4), AX
-	CMOVQLT BX, AX
-	VMOVUPS Z2, (AX)
-	VMOVUPS Z14, 64(AX)
-	MOVQ    24(CX), AX
-	TESTQ   AX, AX
-	LEAQ    (DX)(AX*4), AX
-	CMOVQLT BX, AX
-	VMOVUPS Z3, (AX)
-	VMOVUPS Z15, 64(AX)
-	MOVQ    32(CX), AX
-	TESTQ   AX, AX
-	LEAQ    (DX)(AX*4), AX
-	CMOVQLT BX, AX
-	VMOVUPS Z4, (AX)
-	VMOVUPS Z16, 64(AX)
-	MOVQ    40(CX), AX
-	TESTQ   AX, AX
-	LEAQ    (DX)(AX*4), AX
-	CMOVQLT BX, AX
-	VMOVUPS Z5, (AX)
-	VMOVUPS Z17, 64(AX)
-	MOVQ    48(CX), AX
-	TESTQ   AX, AX
-	LEAQ    (DX)(AX*4), AX
-	CMOVQLT BX, AX
-	VMOVUPS Z6, (AX)
-	VMOVUPS Z18, 64(AX)
-	MOVQ    56(CX), AX
-	TESTQ   AX, AX
-	LEAQ    (DX)(AX*4), AX
-	CMOVQLT BX, AX
-	VMOVUPS Z7, (AX)
-	VMOVUPS Z19, 64(AX)
-	MOVQ    64(CX), AX
-	TESTQ   AX, AX
-	LEAQ    (DX)(AX*4), AX
-	CMOVQLT BX, AX
-	VMOVUPS Z8, (AX)
-	VMOVUPS Z20, 64(AX)
-	MOVQ    72(CX), AX
-	TESTQ   AX, AX
-	LEAQ    (DX)(AX*4), AX
-	CMOVQLT BX, AX
-	VMOVUPS Z9, (AX)
-	VMOVUPS Z21, 64(AX)
-	MOVQ    80(CX), AX
-	TESTQ   AX, AX
-	LEAQ    (DX)(AX*4), AX
-	CMOVQLT BX, AX
-	VMOVUPS Z10, (AX)
-	VMOVUPS Z22, 64(AX)
-	MOVQ    88(CX), AX
-	TESTQ   AX, AX
-	LEAQ    (DX)(AX*4), AX
-	CMOVQLT BX, AX
-	VMOVUPS Z11, (AX)
-	VMOVUPS Z23, 64(AX)
-	JMP     two_store_end
-
-two_store_few:
-	MOVL    $0xffffffff, SI
-	BZHIL   AX, SI, SI
-	KMOVW   SI, K1
-	MOVQ    (CX), AX
-	TESTQ   AX, AX
-	LEAQ    (DX)(AX*4), AX
-	CMOVQLT BX, AX
-	VMOVUPS Z0, (AX)
-	VMOVUPS Z12, K1, 64(AX)
-	MOVQ    8(CX), AX
-	TESTQ   AX, AX
-	LEAQ    (DX)(AX*4), AX
-	CMOVQLT BX, AX
-	VMOVUPS Z1, (AX)
-	VMOVUPS Z13, K1, 64(AX)
-	MOVQ    16(CX), AX
-	TESTQ   AX, AX
-	LEAQ    (DX)(AX*4), AX
-	CMOVQLT BX, AX
-	VMOVUPS Z2, (AX)
-	VMOVUPS Z14, K1, 64(AX)
-	MOVQ    24(CX), AX
-	TESTQ   AX, AX
-	LEAQ    (DX)(AX*4), AX
-	CMOVQLT BX, AX
-	VMOVUPS Z3, (AX)
-	VMOVUPS Z15, K1, 64(AX)
-	MOVQ    32(CX), AX
-	TESTQ   AX, AX
-	LEAQ    (DX)(AX*4), AX
-	CMOVQLT BX, AX
-	VMOVUPS Z4, (AX)
-	VMOVUPS Z16, K1, 64(AX)
-	MOVQ    40(CX), AX
-	TESTQ   AX, AX
-	LEAQ    (DX)(AX*4), AX
-	CMOVQLT BX, AX
-	VMOVUPS Z5, (AX)
-	VMOVUPS Z17, K1, 64(AX)
-	MOVQ    48(CX), AX
-	TESTQ   AX, AX
-	LEAQ    (DX)(AX*4), AX
-	CMOVQLT BX, AX
-	VMOVUPS Z6, (AX)
-	VMOVUPS Z18, K1, 64(AX)
-	MOVQ    56(CX), AX
-	TESTQ   AX, AX
-	LEAQ    (DX)(AX*4), AX
-	CMOVQLT BX, AX
-	VMOVUPS Z7, (AX)
-	VMOVUPS Z19, K1, 64(AX)
-	MOVQ    64(CX), AX
-	TESTQ   AX, AX
-	LEAQ    (DX)(AX*4), AX
-	CMOVQLT BX, AX
-	VMOVUPS Z8, (AX)
-	VMOVUPS Z20, K1, 64(AX)
-	MOVQ    72(CX), AX
-	TESTQ   AX, AX
-	LEAQ    (DX)(AX*4), AX
-	CMOVQLT BX, AX
-	VMOVUPS Z9, (AX)
-	VMOVUPS Z21, K1, 64(AX)
-	MOVQ    80(CX), AX
-	TESTQ   AX, AX
-	LEAQ    (DX)(AX*4), AX
-	CMOVQLT BX, AX
-	VMOVUPS Z10, (AX)
-	VMOVUPS Z22, K1, 64(AX)
-	MOVQ    88(CX), AX
-	TESTQ   AX, AX
-	LEAQ    (DX)(AX*4), AX
-	CMOVQLT BX, AX
-	VMOVUPS Z11, (AX)
-	VMOVUPS Z23, K1, 64(AX)
-
-two_store_end:
-	ADDQ $0x00000060, outputs_base+288(FP)
-	SUBQ $0x00000001, tiles+0(FP)
-	JGE  two_tile
-
-two_end:
-	ADDQ $0x00000001, tiles+0(FP)
-	VZEROUPPER
-	RET
-
-one_half_begin:
-	SUBQ $0x00000001, tiles+0(FP)
-	JLT  one_half_end
-
-one_half_tile:
-	MOVQ       old_base+216(FP), AX
-	MOVQ       outputs_base+288(FP), CX
-	TESTQ      AX, AX
-	JZ         one_half_expected
-	MOVQ       (CX), DX
-	TESTQ      DX, DX
-	LEAQ       (AX)(DX*4), DX
-	CMOVQLT    AX, DX
-	PREFETCHT1 (DX)
-	PREFETCHT1 64(DX)
-	MOVQ       8(CX), DX
-	TESTQ      DX, DX
-	LEAQ       (AX)(DX*4), DX
-	CMOVQLT    AX, DX
-	PREFETCHT1 (DX)
-	PREFETCHT1 64(DX)
-	MOVQ       16(CX), DX
-	TESTQ      DX, DX
-	LEAQ       (AX)(DX*4), DX
-	CMOVQLT    AX, DX
-	PREFETCHT1 (DX)
-	PREFETCHT1 64(DX)
-	MOVQ       24(CX), DX
-	TESTQ      DX, DX
-	LEAQ       (AX)(DX*4), DX
-	CMOVQLT    AX, DX
-	PREFETCHT1 (DX)
-	PREFETCHT1 64(DX)
-	MOVQ       32(CX), DX
-	TESTQ      DX, DX
-	LEAQ       (AX)(DX*4), DX
-	CMOVQLT    AX, DX
-	PREFETCHT1 (DX)
-	PREFETCHT1 64(DX)
-	MOVQ       40(CX), DX
-	TESTQ      DX, DX
-	LEAQ       (AX)(DX*4), DX
-	CMOVQLT    AX, DX
-	PREFETCHT1 (DX)
-	PREFETCHT1 64(DX)
-	MOVQ       48(CX), DX
-	TESTQ      DX, DX
-	LEAQ       (AX)(DX*4), DX
-	CMOVQLT    AX, DX
-	PREFETCHT1 (DX)
-	PREFETCHT1 64(DX)
-	MOVQ       56(CX), DX
-	TESTQ      DX, DX
-	LEAQ       (AX)(DX*4), DX
-	CMOVQLT    AX, DX
-	PREFETCHT1 (DX)
-	PREFETCHT1 64(DX)
-	MOVQ       64(CX), DX
-	TESTQ      DX, DX
-	LEAQ       (AX)(DX*4), DX
-	CMOVQLT    AX, DX
-	PREFETCHT1 (DX)
-	PREFETCHT1 64(DX)
-	MOVQ       72(CX), DX
-	TESTQ      DX, DX
-	LEAQ       (AX)(DX*4), DX
-	CMOVQLT    AX, DX
-	PREFETCHT1 (DX)
-	PREFETCHT1 64(DX)
-	MOVQ       80(CX), DX
-	TESTQ      DX, DX
-	LEAQ       (AX)(DX*4), DX
-	CMOVQLT    AX, DX
-	PREFETCHT1 (DX)
-	PREFETCHT1 64(DX)
-	MOVQ       88(CX), CX
-	TESTQ      CX, CX
-	LEAQ       (AX)(CX*4), CX
-	CMOVQLT    AX, CX
-	PREFETCHT1 (CX)
-	PREFETCHT1 64(CX)
-
-one_half_expected:
-	MOVQ    start_base+120(FP), AX
-	VMOVUPS (AX), Z0
-	VMOVAPS Z0, Z1
-	VMOVAPS Z0, Z2
-	VMOVAPS Z0, Z3
-	VMOVAPS Z0, Z4
-	VMOVAPS Z0, Z5
-	VMOVAPS Z0, Z6
-	VMOVAPS Z0, Z7
-	VMOVAPS Z0, Z8
-	VMOVAPS Z0, Z9
-	VMOVAPS Z0, Z10
-	VMOVAPS Z0, Z11
-	VMOVUPS 64(AX), Y12
-	VMOVAPS Y12, Y13
-	VMOVAPS Y12, Y14
-	VMOVAPS Y12, Y15
-	VMOVAPS Y12, Y16
-	VMOVAPS Y12, Y17
-	VMOVAPS Y12, Y18
-	VMOVAPS Y12, Y19
-	VMOVAPS Y12, Y20
-	VMOVAPS Y12, Y21
-	VMOVAPS Y12, Y22
-	VMOVAPS Y12, Y23
-	MOVQ    panel_base+96(FP), AX
-	MOVQ    AX, (SP)
-	MOVQ    taps+8(FP), AX
-	TESTQ   AX, AX
-	JLE     one_half_summed
-	MOVQ    AX, 8(SP)
-
-one_half_tap:
-	MOVQ    x_base+24(FP), AX
-	MOVQ    offsets_base+72(FP), CX
-	MOVQ    taps+8(FP), DX
-	IMUL3Q  $0x00000030, DX, DX
-	MOVQ    (CX), BX
-	TESTQ   BX, BX
-	LEAQ    (AX)(BX*4), BX
-	CMOVQLT zero_base+48(FP), BX
-	MOVQ    8(CX), SI
-	TESTQ   SI, SI
-	LEAQ    (AX)(SI*4), SI
-	CMOVQLT zero_base+48(FP), SI
-	MOVQ    16(CX), DI
-	TESTQ   DI, DI
-	LEAQ    (AX)(DI*4), DI
-	CMOVQLT zero_base+48(FP), DI
-	MOVQ    24(CX), R8
-	TESTQ   R8, R8
-	LEAQ    (AX)(R8*4), R8
-	CMOVQLT zero_base+48(FP), R8
-	MOVQ    32(CX), R9
-	TESTQ   R9, R9
-	LEAQ    (AX)(R9*4), R9
-	CMOVQLT zero_base+48(FP), R9
-	MOVQ    40(CX), R10
-	TESTQ   R10, R10
-	LEAQ    (AX)(R10*4), R10
-	CMOVQLT zero_base+48(FP), R10
-	MOVQ    (CX)(DX*1), R11
-	TESTQ   R11, R11
-	LEAQ    (AX)(R11*4), R11
-	CMOVQLT zero_base+48(FP), R11
-	MOVQ    8(CX)(DX*1), R12
-	TESTQ   R12, R12
-	LEAQ    (AX)(R12*4), R12
-	CMOVQLT zero_base+48(FP), R12
-	MOVQ    16(CX)(DX*1), R13
-	TESTQ   R13, R13
-	LEAQ    (AX)(R13*4), R13
-	CMOVQLT zero_base+48(FP), R13
-	MOVQ    24(CX)(DX*1), R14
-	TESTQ   R14, R14
-	LEAQ    (AX)(R14*4), R14
-	CMOVQLT zero_base+48(FP), R14
-	MOVQ    32(CX)(DX*1), R15
-	TESTQ   R15, R15
-	LEAQ    (AX)(R15*4), R15
-	CMOVQLT zero_base+48(FP), R15
-	MOVQ    40(CX)(DX*1), CX
-	TESTQ   CX, CX
-	LEAQ    (AX)(CX*4), CX
-	CMOVQLT zero_base+48(FP), CX
-	ADDQ    $0x00000030, offsets_base+72(FP)
-	MOVQ    depth+16(FP), AX
-	MOVQ    AX, 16(SP)
-	MOVQ    depth+16(FP), DX
-	MOVQ    taps+8(FP), AX
-	IMULQ   AX, DX
-	IMUL3Q  $0x00000040, DX, DX
-	MOVQ    (SP), AX
-	SUBQ    $0x00000004, 16(SP)
-	JLT     one_half_rest
-
-one_half_depth:
-	MOVQ       ahead_base+328(FP), BP
-	CMPQ       BP, ahead_len+336(FP)
-	JCC        fetched18
-	PREFETCHT1 (BP)
-	PREFETCHT1 64(BP)
-	PREFETCHT1 128(BP)
-	PREFETCHT1 192(BP)
-	PREFETCHT1 256(BP)
-	PREFETCHT1 320(BP)
-	PREFETCHT1 384(BP)
-	PREFETCHT1 448(BP)
-	ADDQ       $0x00000200, BP
-
-fetched18:
-	MOVQ         BP, ahead_base+328(FP)
-	VMOVUPS      (AX), Z24
-	VMOVUPS      (AX)(DX*1), Y25
-	VBROADCASTSS (BX), Z26
-	VPDPBUSD     Z24, Z26, Z0
-	VPDPBUSD     Y25, Y26, Y12
-	VBROADCASTSS (SI), Z26
-	VPDPBUSD     Z24, Z26, Z1
-	VPDPBUSD     Y25, Y26, Y13
-	VBROADCASTSS (DI), Z26
-	VPDPBUSD     Z24, Z26, Z2
-	VPDPBUSD     Y25, Y26, Y14
-	VBROADCASTSS (R8), Z26
-	VPDPBUSD     Z24, Z26, Z3
-	VPDPBUSD     Y25, Y26, Y15
-	VBROADCASTSS (R9), Z26
-	VPDPBUSD     Z24, Z26, Z4
-	VPDPBUSD     Y25, Y26, Y16
-	VBROADCASTSS (R10), Z26
-	VPDPBUSD     Z24, Z26, Z5
-	VPDPBUSD     Y25, Y26, Y17
-	VBROADCASTSS (R11), Z26
-	VPDPBUSD     Z24, Z26, Z6
-	VPDPBUSD     Y25, Y26, Y18
-	VBROADCASTSS (R12), Z26
-	VPDPBUSD     Z24, Z26, Z7
-	VPDPBUSD     Y25, Y26, Y19
-	VBROADCASTSS (R13), Z26
-	VPDPBUSD     Z24, Z26, Z8
-	VPDPBUSD     Y25, Y26, Y20
-	VBROADCASTSS (R14), Z26
-	VPDPBUSD     Z24, Z26, Z9
-	VPDPBUSD     Y25, Y26, Y21
-	VBROADCASTSS (R15), Z26
-	VPDPBUSD     Z24, Z26, Z10
-	VPDPBUSD     Y25, Y26, Y22
-	VBROADCASTSS (CX), Z26
-	VPDPBUSD     Z24, Z26, Z11
-	VPDPBUSD     Y25, Y26, Y23
-	VMOVUPS      64(AX), Z24
-	VMOVUPS      64(AX)(DX*1), Y25
-	VBROADCASTSS 4(BX), Z26
-	VPDPBUSD     Z24, Z26, Z0
-	VPDPBUSD     Y25, Y26, Y12
-	VBROADCASTSS 4(SI), Z26
-	VPDPBUSD     Z24, Z26, Z1
-	VPDPBUSD     Y25, Y26, Y13
-	VBROADCASTSS 4(DI), Z26
-	VPDPBUSD     Z24, Z26, Z2
-	VPDPBUSD     Y25, Y26, Y14
-	VBROADCASTSS 4(R8), Z26
-	VPDPBUSD     Z24, Z26, Z3
-	VPDPBUSD     Y25, Y26, Y15
-	VBROADCASTSS 4(R9), Z26
-	VPDPBUSD     Z24, Z26, Z4
-	VPDPBUSD     Y25, Y26, Y16
-	VBROADCASTSS 4(R10), Z26
-	VPDPBUSD     Z24, Z26, Z5
-	VPDPBUSD     Y25, Y26, Y17
-	VBROADCASTSS 4(R11), Z26
-	VPDPBUSD     Z24, Z26, Z6
-	VPDPBUSD     Y25, Y26, Y18
-	VBROADCASTSS 4(R12), Z26
-	VPDPBUSD     Z24, Z26, Z7
-	VPDPBUSD     Y25, Y26, Y19
-	VBROADCASTSS 4(R13), Z26
-	VPDPBUSD     Z24, Z26, Z8
-	VPDPBUSD     Y25, Y26, Y20
-	VBROADCASTSS 4(R14), Z26
-	VPDPBUSD     Z24, Z26, Z9
-	VPDPBUSD     Y25, Y26, Y21
-	VBROADCASTSS 4(R15), Z26
-	VPDPBUSD     Z24, Z26, Z10
-	VPDPBUSD     Y25, Y26, Y22
-	VBROADCASTSS 4(CX), Z26
-	VPDPBUSD     Z24, Z26, Z11
-	VPDPBUSD     Y25, Y26, Y23
-	VMOVUPS      128(AX), Z24
-	VMOVUPS      128(AX)(DX*1), Y25
-	VBROADCASTSS 8(BX), Z26
-	VPDPBUSD     Z24, Z26, Z0
-	VPDPBUSD     Y25, Y26, Y12
-	VBROADCASTSS 8(SI), Z26
-	VPDPBUSD     Z24, Z26, Z1
-	VPDPBUSD     Y25, Y26, Y13
-	VBROADCASTSS 8(DI), Z26
-	VPDPBUSD     Z24, Z26, Z2
-	VPDPBUSD     Y25, Y26, Y14
-	VBROADCASTSS 8(R8), Z26
-	VPDPBUSD     Z24, Z26, Z3
-	VPDPBUSD     Y25, Y26, Y15
-	VBROADCASTSS 8(R9), Z26
-	VPDPBUSD     Z24, Z26, Z4
-	VPDPBUSD     Y25, Y26, Y16
-	VBROADCASTSS 8(R10), Z26
-	VPDPBUSD     Z24, Z26, Z5
-	VPDPBUSD     Y25, Y26, Y17
-	VBROADCASTSS 8(R11), Z26
-	VPDPBUSD     Z24, Z26, Z6
-	VPDPBUSD     Y25, Y26, Y18
-	VBROADCASTSS 8(R12), Z26
-	VPDPBUSD     Z24, Z26, Z7
-	VPDPBUSD     Y25, Y26, Y19
-	VBROADCASTSS 8(R13), Z26
-	VPDPBUSD     Z24, Z26, Z8
-	VPDPBUSD     Y25, Y26, Y20
-	VBROADCASTSS 8(R14), Z26
-	VPDPBUSD     Z24, Z26, Z9
-	VPDPBUSD     Y25, Y26, Y21
-	VBROADCASTSS 8(R15), Z26
-	VPDPBUSD     Z24, Z26, Z10
-	VPDPBUSD     Y25, Y26, Y22
-	VBROADCASTSS 8(CX), Z26
-	VPDPBUSD     Z24, Z26, Z11
-	VPDPBUSD     Y25, Y26, Y23
-	VMOVUPS      192(AX), Z24
-	VMOVUPS      192(AX)(DX*1), Y25
-	VBROADCASTSS 12(BX), Z26
-	VPDPBUSD     Z24, Z26, Z0
-	VPDPBUSD     Y25, Y26, Y12
-	VBROADCASTSS 12(SI), Z26
-	VPDPBUSD     Z24, Z26, Z1
-	VPDPBUSD     Y25, Y26, Y13
-	VBROADCASTSS 12(DI), Z26
-	VPDPBUSD     Z24, Z26, Z2
-	VPDPBUSD     Y25, Y26, Y14
-	VBROADCASTSS 12(R8), Z26
-	VPDPBUSD     Z24, Z26, Z3
-	VPDPBUSD     Y25, Y26, Y15
-	VBROADCASTSS 12(R9), Z26
-	VPDPBUSD     Z24, Z26, Z4
-	VPDPBUSD     Y25, Y26, Y16
-	VBROADCASTSS 12(R10), Z26
-	VPDPBUSD     Z24, Z26, Z5
-	VPDPBUSD     Y25, Y26, Y17
-	VBROADCASTSS 12(R11), Z26
-	VPDPBUSD     Z24, Z26, Z6
-	VPDPBUSD     Y25, Y26, Y18
-	VBROADCASTSS 12(R12), Z26
-	VPDPBUSD     Z24, Z26, Z7
-	VPDPBUSD     Y25, Y26, Y19
-	VBROADCASTSS 12(R13), Z26
-	VPDPBUSD     Z24, Z26, Z8
-	VPDPBUSD     Y25, Y26, Y20
-	VBROADCASTSS 12(R14), Z26
-	VPDPBUSD     Z24, Z26, Z9
-	VPDPBUSD     Y25, Y26, Y21
-	VBROADCASTSS 12(R15), Z26
-	VPDPBUSD     Z24, Z26, Z10
-	VPDPBUSD     Y25, Y26, Y22
-	VBROADCASTSS 12(CX), Z26
-	VPDPBUSD     Z24, Z26, Z11
-	VPDPBUSD     Y25, Y26, Y23
-	ADDQ         $0x00000010, BX
-	ADDQ         $0x00000010, SI
-	ADDQ         $0x00000010, DI
-	ADDQ         $0x00000010, R8
-	ADDQ         $0x00000010, R9
-	ADDQ         $0x00000010, R10
-	ADDQ         $0x00000010, R11
-	ADDQ         $0x00000010, R12
-	ADDQ         $0x00000010, R13
-	ADDQ         $0x00000010, R14
-	ADDQ         $0x00000010, R15
-	ADDQ         $0x00000010, CX
-	ADDQ         $0x00000100, AX
-	SUBQ         $0x00000004, 16(SP)
-	JGE          one_half_depth
-
-one_half_rest:
-	ADDQ $0x00000004, 16(SP)
-	JZ   one_half_next
-
-one_half_single:
-	VMOVUPS      (AX), Z24
-	VMOVUPS      (AX)(DX*1), Y25
-	VBROADCASTSS (BX), Z26
-	VPDPBUSD     Z24, Z26, Z0
-	VPDPBUSD     Y25, Y26, Y12
-	VBROADCASTSS (SI), Z26
-	VPDPBUSD     Z24, Z26, Z1
-	VPDPBUSD     Y25, Y26, Y13
-	VBROADCASTSS (DI), Z26
-	VPDPBUSD     Z24, Z26, Z2
-	VPDPBUSD     Y25, Y26, Y14
-	VBROADCASTSS (R8), Z26
-	VPDPBUSD     Z24, Z26, Z3
-	VPDPBUSD     Y25, Y26, Y15
-	VBROADCASTSS (R9), Z26
-	VPDPBUSD     Z24, Z26, Z4
-	VPDPBUSD     Y25, Y26, Y16
-	VBROADCASTSS (R10), Z26
-	VPDPBUSD     Z24, Z26, Z5
-	VPDPBUSD     Y25, Y26, Y17
-	VBROADCASTSS (R11), Z26
-	VPDPBUSD     Z24, Z26, Z6
-	VPDPBUSD     Y25, Y26, Y18
-	VBROADCASTSS (R12), Z26
-	VPDPBUSD     Z24, Z26, Z7
-	VPDPBUSD     Y25, Y26, Y19
-	VBROADCASTSS (R13), Z26
-	VPDPBUSD     Z24, Z26, Z8
-	VPDPBUSD     Y25, Y26, Y20
-	VBROADCASTSS (R14), Z26
-	VPDPBUSD     Z24, Z26, Z9
-	VPDPBUSD     Y25, Y26, Y21
-	VBROADCASTSS (R15), Z26
-	VPDPBUSD     Z24, Z26, Z10
-	VPDPBUSD     Y25, Y26, Y22
-	VBROADCASTSS (CX), Z26
-	VPDPBUSD     Z24, Z26, Z11
-	VPDPBUSD     Y25, Y26, Y23
-	ADDQ         $0x00000004, BX
-	ADDQ         $0x00000004, SI
-	ADDQ         $0x00000004, DI
-	ADDQ         $0x00000004, R8
-	ADDQ         $0x00000004, R9
-	ADDQ         $0x00000004, R10
-	ADDQ         $0x00000004, R11
-	ADDQ         $0x00000004, R12
-	ADDQ         $0x00000004, R13
-	ADDQ         $0x00000004, R14
-	ADDQ         $0x00000004, R15
-	ADDQ         $0x00000004, CX
-	ADDQ         $0x00000040, AX
-	DECQ         16(SP)
-	JNZ          one_half_single
-
-one_half_next:
-	MOVQ AX, (SP)
-	DECQ 8(SP)
-	JNZ  one_half_tap
-
-	// Past the table of the second tile.
-	MOVQ   taps+8(FP), AX
-	IMUL3Q $0x00000030, AX, AX
-	ADDQ   AX, offsets_base+72(FP)
-
-one_half_summed:
-	MOVQ         factors_base+144(FP), AX
-	MOVQ         scales_base+168(FP), CX
-	MOVQ         shift_base+192(FP), DX
-	TESTQ        AX, AX
-	JZ           one_half_scaled
-	VMOVUPS      (CX), Z24
-	VMOVUPS      (DX), Z25
-	VBROADCASTSS (AX), Z26
-	VMULPS       Z24, Z26, Z26
-	VCVTDQ2PS    Z0, Z0
-	VMULPS       Z26, Z0, Z0
-	VADDPS       Z25, Z0, Z0
-	VBROADCASTSS 4(AX), Z26
-	VMULPS       Z24, Z26, Z26
-	VCVTDQ2PS    Z1, Z1
-	VMULPS       Z26, Z1, Z1
-	VADDPS       Z25, Z1, Z1
-	VBROADCASTSS 8(AX), Z26
-	VMULPS       Z24, Z26, Z26
-	VCVTDQ2PS    Z2, Z2
-	VMULPS       Z26, Z2, Z2
-	VADDPS       Z25, Z2, Z2
-	VBROADCASTSS 12(AX), Z26
-	VMULPS       Z24, Z26, Z26
-	VCVTDQ2PS    Z3, Z3
-	VMULPS       Z26, Z3, Z3
-	VADDPS       Z25, Z3, Z3
-	VBROADCASTSS 16(AX), Z26
-	VMULPS       Z24, Z26, Z26
-	VCVTDQ2PS    Z4, Z4
-	VMULPS       Z26, Z4, Z4
-	VADDPS       Z25, Z4, Z4
-	VBROADCASTSS 20(AX), Z26
-	VMULPS       Z24, Z26, Z26
-	VCVTDQ2PS    Z5, Z5
-	VMULPS       Z26, Z5, Z5
-	VADDPS       Z25, Z5, Z5
-	VBROADCASTSS 24(AX), Z26
-	VMULPS       Z24, Z26, Z26
-	VCVTDQ2PS    Z6, Z6
-	VMULPS       Z26, Z6, Z6
-	VADDPS       Z25, Z6, Z6
-	VBROADCASTSS 28(AX), Z26
-	VMULPS       Z24, Z26, Z26
-	VCVTDQ2PS    Z7, Z7
-	VMULPS       Z26, Z7, Z7
-	VADDPS       Z25, Z7, Z7
-	VBROADCASTSS 32(AX), Z26
-	VMULPS       Z24, Z26, Z26
-	VCVTDQ2PS    Z8, Z8
-	VMULPS       Z26, Z8, Z8
-	VADDPS       Z25, Z8, Z8
-	VBROADCASTSS 36(AX), Z26
-	VMULPS       Z24, Z26, Z26
-	VCVTDQ2PS    Z9, Z9
-	VMULPS       Z26, Z9, Z9
-	VADDPS       Z25, Z9, Z9
-	VBROADCASTSS 40(AX), Z26
-	VMULPS       Z24, Z26, Z26
-	VCVTDQ2PS    Z10, Z10
-	VMULPS       Z26, Z10, Z10
-	VADDPS       Z25, Z10, Z10
-	VBROADCASTSS 44(AX), Z26
-	VMULPS       Z24, Z26, Z26
-	VCVTDQ2PS    Z11, Z11
-	VMULPS       Z26, Z11, Z11
-	VADDPS       Z25, Z11, Z11
-	VMOVUPS      64(CX), Y24
-	VMOVUPS      64(DX), Y25
-	VBROADCASTSS (AX), Y26
-	VMULPS       Y24, Y26, Y26
-	VCVTDQ2PS    Y12, Y12
-	VMULPS       Y26, Y12, Y12
-	VADDPS       Y25, Y12, Y12
-	VBROADCASTSS 4(AX), Y26
-	VMULPS       Y24, Y26, Y26
-	VCVTDQ2PS    Y13, Y13
-	VMULPS       Y26, Y13, Y13
-	VADDPS       Y25, Y13, Y13
-	VBROADCASTSS 8(AX), Y26
-	VMULPS       Y24, Y26, Y26
-	VCVTDQ2PS    Y14, Y14
-	VMULPS       Y26, Y14, Y14
-	VADDPS       Y25, Y14, Y14
-	VBROADCASTSS 12(AX), Y26
-	VMULPS       Y24, Y26, Y26
-	VCVTDQ2PS    Y15, Y15
-	VMULPS       Y26, Y15, Y15
-	VADDPS       Y25, Y15, Y15
-	VBROADCASTSS 16(AX), Y26
-	VMULPS       Y24, Y26, Y26
-	VCVTDQ2PS    Y16, Y16
-	VMULPS       Y26, Y16, Y16
-	VADDPS       Y25, Y16, Y16
-	VBROADCASTSS 20(AX), Y26
-	VMULPS       Y24, Y26, Y26
-	VCVTDQ2PS    Y17, Y17
-	VMULPS       Y26, Y17, Y17
-	VADDPS       Y25, Y17, Y17
-	VBROADCASTSS 24(AX), Y26
-	VMULPS       Y24, Y26, Y26
-	VCVTDQ2PS    Y18, Y18
-	VMULPS       Y26, Y18, Y18
-	VADDPS       Y25, Y18, Y18
-	VBROADCASTSS 28(AX), Y26
-	VMULPS       Y24, Y26, Y26
-	VCVTDQ2PS    Y19, Y19
-	VMULPS       Y26, Y19, Y19
-	VADDPS       Y25, Y19, Y19
-	VBROADCASTSS 32(AX), Y26
-	VMULPS       Y24, Y26, Y26
-	VCVTDQ2PS    Y20, Y20
-	VMULPS       Y26, Y20, Y20
-	VADDPS       Y25, Y20, Y20
-	VBROADCASTSS 36(AX), Y26
-	VMULPS       Y24, Y26, Y26
-	VCVTDQ2PS    Y21, Y21
-	VMULPS       Y26, Y21, Y21
-	VADDPS       Y25, Y21, Y21
-	VBROADCASTSS 40(AX), Y26
-	VMULPS       Y24, Y26, Y26
-	VCVTDQ2PS    Y22, Y22
-	VMULPS       Y26, Y22, Y22
-	VADDPS       Y25, Y22, Y22
-	VBROADCASTSS 44(AX), Y26
-	VMULPS       Y24, Y26, Y26
-	VCVTDQ2PS    Y23, Y23
-	VMULPS       Y26, Y23, Y23
-	VADDPS       Y25, Y23, Y23
-	ADDQ         $0x00000030, factors_base+144(FP)
-
-one_half_scaled:
-	// How many columns the last part has.
-	MOVQ    cols+312(FP), AX
-	MOVQ    outputs_base+288(FP), CX
-	SUBQ    $0x00000010, AX
-	MOVQ    old_base+216(FP), DX
-	MOVQ    waste_base+264(FP), BX
-	TESTQ   DX, DX
-	JZ      one_half_added
-	CMPQ    AX, $0x00000008
-	JNE     one_half_add_few
-	MOVQ    (CX), SI
-	TESTQ   SI, SI
-	LEAQ    (DX)(SI*4), SI
-	CMOVQLT BX, SI
-	VMOVUPS (SI), Z24
-	VADDPS  Z24, Z0, Z0
-	VMOVUPS 64(SI), Y24
-	VADDPS  Y24, Y12, Y12
-	MOVQ    8(CX), SI
-	TESTQ   SI, SI
-	LEAQ    (DX)(SI*4), SI
-	CMOVQLT BX, SI
-	VMOVUPS (SI), Z24
-	VADDPS  Z24, Z1, Z1
-	VMOVUPS 64(SI), Y24
-	VADDPS  Y24, Y13, Y13
-	MOVQ    16(CX), SI
-	TESTQ   SI, SI
-	LEAQ    (DX)(SI*4), SI
-	CMOVQLT BX, SI
-	VMOVUPS (SI), Z24
-	VADDPS  Z24, Z2, Z2
-	VMOVUPS 64(SI), Y24
-	VADDPS  Y24, Y14, Y14
-	MOVQ    24(CX), SI
-	TESTQ   SI, SI
-	LEAQ    (DX)(SI*4), SI
-	CMOVQLT BX, SI
-	VMOVUPS (SI), Z24
-	VADDPS  Z24, Z3, Z3
-	VMOVUPS 64(SI), Y24
-	VADDPS  Y24, Y15, Y15
-	MOVQ    32(CX), SI
-	TESTQ   SI, SI
-	LEAQ    (DX)(SI*4), SI
-	CMOVQLT BX, SI
-	VMOVUPS (SI), Z24
-	VADDPS  Z24, Z4, Z4
-	VMOVUPS 64(SI), Y24
-	VADDPS  Y24, Y16, Y16
-	MOVQ    40(CX), SI
-	TESTQ   SI, SI
-	LEAQ    (DX)(SI*4), SI
-	CMOVQLT BX, SI
-	VMOVUPS (SI), Z24
-	VADDPS  Z24, Z5, Z5
-	VMOVUPS 64(SI), Y24
-	VADDPS  Y24, Y17, Y17
-	MOVQ    48(CX), SI
-	TESTQ   SI, SI
-	LEAQ    (DX)(SI*4), SI
-	CMOVQLT BX, SI
-	VMOVUPS (SI), Z24
-	VADDPS  Z24, Z6, Z6
-	VMOVUPS 64(SI), Y24
-	VADDPS  Y24, Y18, Y18
-	MOVQ    56(CX), SI
-	TESTQ   SI, SI
-	LEAQ    (DX)(SI*4), SI
-	CMOVQLT BX, SI
-	VMOVUPS (SI), Z24
-	VADDPS  Z24, Z7, Z7
-	VMOVUPS 64(SI), Y24
-	VADDPS  Y24, Y19, Y19
-	MOVQ    64(CX), SI
-	TESTQ   SI, SI
-	LEAQ    (DX)(SI*4), SI
-	CMOVQLT BX, SI
-	VMOVUPS (SI), Z24
-	VADDPS  Z24, Z8, Z8
-	VMOVUPS 64(SI), Y24
-	VADDPS  Y24, Y20, Y20
-	MOVQ    72(CX), SI
-	TESTQ   SI, SI
-	LEAQ    (DX)(SI*4), SI
-	CMOVQLT BX, SI
-	VMOVUPS (SI), Z24
-	VADDPS  Z24, Z9, Z9
-	VMOVUPS 64(SI), Y24
-	VADDPS  Y24, Y21, Y21
-	MOVQ    80(CX), SI
-	TESTQ   SI, SI
-	LEAQ    (DX)(SI*4), SI
-	CMOVQLT BX, SI
-	VMOVUPS (SI), Z24
-	VADDPS  Z24, Z10, Z10
-	VMOVUPS 64(SI), Y24
-	VADDPS  Y24, Y22, Y22
-	MOVQ    88(CX), SI
-	TESTQ   SI, SI
-	LEAQ    (DX)(SI*4), SI
-	CMOVQLT BX, SI
-	VMOVUPS (SI), Z24
-	VADDPS  Z24, Z11, Z11
-	VMOVUPS 64(SI), Y24
-	VADDPS  Y24, Y23, Y23
-	JMP     one_half_add_end
-
-one_half_add_few:
-	MOVL      $0xffffffff, SI
-	BZHIL     AX, SI, SI
-	KMOVW     SI, K1
-	MOVQ      (CX), SI
-	TESTQ     SI, SI
-	LEAQ      (DX)(SI*4), SI
-	CMOVQLT   BX, SI
-	VMOVUPS   (SI), Z24
-	VADDPS    Z24, Z0, Z0
-	VMOVUPS.Z 64(SI), K1, Y24
-	VADDPS    Y24, Y12, Y12
-	MOVQ      8(CX), SI
-	TESTQ     SI, SI
-	LEAQ      (DX)(SI*4), SI
-	CMOVQLT   BX, SI
-	VMOVUPS   (SI), Z24
-	VADDPS    Z24, Z1, Z1
-	VMOVUPS.Z 64(SI), K1, Y24
-	VADDPS    Y24, Y13, Y13
-	MOVQ      16(CX), SI
-	TESTQ     SI, SI
-	LEAQ      (DX)(SI*4), SI
-	CMOVQLT   BX, SI
-	VMOVUPS   (SI), Z24
-	VADDPS    Z24, Z2, Z2
-	VMOVUPS.Z 64(SI), K1, Y24
-	VADDPS    Y24, Y14, Y14
-	MOVQ      24(CX), SI
-	TESTQ     SI, SI
-	LEAQ      (DX)(SI*4), SI
-	CMOVQLT   BX, SI
-	VMOVUPS   (SI), Z24
-	VADDPS    Z24, Z3, Z3
-	VMOVUPS.Z 64(SI), K1, Y24
-	VADDPS    Y24, Y15, Y15
-	MOVQ      32(CX), SI
-	TESTQ     SI, SI
-	LEAQ      (DX)(SI*4), SI
-	CMOVQLT   BX, SI
-	VMOVUPS   (SI), Z24
-	VADDPS    Z24, Z4, Z4
-	VMOVUPS.Z 64(SI), K1, Y24
-	VADDPS    Y24, Y16, Y16
-	MOVQ      40(CX), SI
-	TESTQ     SI, SI
-	LEAQ      (DX)(SI*4), SI
-	CMOVQLT   BX, SI
-	VMOVUPS   (SI), Z24
-	VADDPS    Z24, Z5, Z5
-	VMOVUPS.Z 64(SI), K1, Y24
-	VADDPS    Y24, Y17, Y17
-	MOVQ      48(CX), SI
-	TESTQ     SI, SI
-	LEAQ      (DX)(SI*4), SI
-	CMOVQLT   BX, SI
-	VMOVUPS   (SI), Z24
-	VADDPS    Z24, Z6, Z6
-	VMOVUPS.Z 64(SI), K1, Y24
-	VADDPS    Y24, Y18, Y18
-	MOVQ      56(CX), SI
-	TESTQ     SI, SI
-	LEAQ      (DX)(SI*4), SI
-	CMOVQLT   BX, SI
-	VMOVUPS   (SI), Z24
-	VADDPS    Z24, Z7, Z7
-	VMOVUPS.Z 64(SI), K1, Y24
-	VADDPS    Y24, Y19, Y19
-	MOVQ      64(CX), SI
-	TESTQ     SI, SI
-	LEAQ      (DX)(SI*4), SI
-	CMOVQLT   BX, SI
-	VMOVUPS   (SI), Z24
-	VADDPS    Z24, Z8, Z8
-	VMOVUPS.Z 64(SI), K1, Y24
-	VADDPS    Y24, Y20, Y20
-	MOVQ      72(CX), SI
-	TESTQ     SI, SI
-	LEAQ      (DX)(SI*4), SI
-	CMOVQLT   BX, SI
-	VMOVUPS   (SI), Z24
-	VADDPS    Z24, Z9, Z9
-	VMOVUPS.Z 64(SI), K1, Y24
-	VADDPS    Y24, Y21, Y21
-	MOVQ      80(CX), SI
-	TESTQ     SI, SI
-	LEAQ      (DX)(SI*4), SI
-	CMOVQLT   BX, SI
-	VMOVUPS   (SI), Z24
-	VADDPS    Z24, Z10, Z10
-	VMOVUPS.Z 64(SI), K1, Y24
-	VADDPS    Y24, Y22, Y22
-	MOVQ      88(CX), SI
-	TESTQ     SI, SI
-	LEAQ      (DX)(SI*4), SI
-	CMOVQLT   BX, SI
-	VMOVUPS   (SI), Z24
-	VADDPS    Z24, Z11, Z11
-	VMOVUPS.Z 64(SI), K1, Y24
-	VADDPS    Y24, Y23, Y23
-
-one_half_add_end:
-one_half_added:
-	MOVB    act+320(FP), DL
-	MOVBLZX DL, DX
-	TESTL   DX, DX
-	JZ      one_half_activated
-	CMPL    DX, $0x00000001
-	JNE     one_half_act2
-	VXORPS  Z24, Z24, Z24
-	VMAXPS  Z0, Z24, Z0
-	VMAXPS  Y12, Y24, Y12
-	VMAXPS  Z1, Z24, Z1
-	VMAXPS  Y13, Y24, Y13
-	VMAXPS  Z2, Z24, Z2
-	VMAXPS  Y14, Y24, Y14
-	VMAXPS  Z3, Z24, Z3
-	VMAXPS  Y15, Y24, Y15
-	VMAXPS  Z4, Z24, Z4
-	VMAXPS  Y16, Y24, Y16
-	VMAXPS  Z5, Z24, Z5
-	VMAXPS  Y17, Y24, Y17
-	VMAXPS  Z6, Z24, Z6
-	VMAXPS  Y18, Y24, Y18
-	VMAXPS  Z7, Z24, Z7
-	VMAXPS  Y19, Y24, Y19
-	VMAXPS  Z8, Z24, Z8
-	VMAXPS  Y20, Y24, Y20
-	VMAXPS  Z9, Z24, Z9
-	VMAXPS  Y21, Y24, Y21
-	VMAXPS  Z10, Z24, Z10
-	VMAXPS  Y22, Y24, Y22
-	VMAXPS  Z11, Z24, Z11
-	VMAXPS  Y23, Y24, Y23
-	JMP     one_half_activated
-
-one_half_act2:
-	CMPL         DX, $0x00000002
-	JNE          one_half_act3
-	VXORPS       Z24, Z24, Z24
-	VBROADCASTSS constant0<>+0(SB), Z25
-	VMAXPS       Z0, Z24, Z0
-	VMINPS       Z0, Z25, Z0
-	VMAXPS       Y12, Y24, Y12
-	VMINPS       Y12, Y25, Y12
-	VMAXPS       Z1, Z24, Z1
-	VMINPS       Z1, Z25, Z1
-	VMAXPS       Y13, Y24, Y13
-	VMINPS       Y13, Y25, Y13
-	VMAXPS       Z2, Z24, Z2
-	VMINPS       Z2, Z25, Z2
-	VMAXPS       Y14, Y24, Y14
-	VMINPS       Y14, Y25, Y14
-	VMAXPS       Z3, Z24, Z3
-	VMINPS       Z3, Z25, Z3
-	VMAXPS       Y15, Y24, Y15
-	VMINPS       Y15, Y25, Y15
-	VMAXPS       Z4, Z24, Z4
-	VMINPS       Z4, Z25, Z4
-	VMAXPS       Y16, Y24, Y16
-	VMINPS       Y16, Y25, Y16
-	VMAXPS       Z5, Z24, Z5
-	VMINPS       Z5, Z25, Z5
-	VMAXPS       Y17, Y24, Y17
-	VMINPS       Y17, Y25, Y17
-	VMAXPS       Z6, Z24, Z6
-	VMINPS       Z6, Z25, Z6
-	VMAXPS       Y18, Y24, Y18
-	VMINPS       Y18, Y25, Y18
-	VMAXPS       Z7, Z24, Z7
-	VMINPS       Z7, Z25, Z7
-	VMAXPS       Y19, Y24, Y19
-	VMINPS       Y19, Y25, Y19
-	VMAXPS       Z8, Z24, Z8
-	VMINPS       Z8, Z25, Z8
-	VMAXPS       Y20, Y24, Y20
-	VMINPS       Y20, Y25, Y20
-	VMAXPS       Z9, Z24, Z9
-	VMINPS       Z9, Z25, Z9
-	VMAXPS       Y21, Y24, Y21
-	VMINPS       Y21, Y25, Y21
-	VMAXPS       Z10, Z24, Z10
-	VMINPS       Z10, Z25, Z10
-	VMAXPS       Y22, Y24, Y22
-	VMINPS       Y22, Y25, Y22
-	VMAXPS       Z11, Z24, Z11
-	VMINPS       Z11, Z25, Z11
-	VMAXPS       Y23, Y24, Y23
-	VMINPS       Y23, Y25, Y23
-	JMP          one_half_activated
-
-one_half_act3:
-	CMPL         DX, $0x00000003
-	JNE          one_half_act4
-	VBROADCASTSS constant1<>+0(SB), Z24
-	VADDPS       Z24, Z0, Z24
-	VXORPS       Z25, Z25, Z25
-	VMAXPS       Z24, Z25, Z24
-	VBROADCASTSS constant0<>+0(SB), Z25
-	VMINPS       Z24, Z25, Z24
-	VMULPS       Z24, Z0, Z24
-	VBROADCASTSS constant2<>+0(SB), Z0
-	VMULPS       Z0, Z24, Z0
-	VBROADCASTSS constant1<>+0(SB), Y24
-	VADDPS       Y24, Y12, Y24
-	VXORPS       Y25, Y25, Y25
-	VMAXPS       Y24, Y25, Y24
-	VBROADCASTSS constant0<>+0(SB), Y25
-	VMINPS       Y24, Y25, Y24
-	VMULPS       Y24, Y12, Y24
-	VBROADCASTSS constant2<>+0(SB), Y12
-	VMULPS       Y12, Y24, Y12
-	VBROADCASTSS constant1<>+0(SB), Z24
-	VADDPS       Z24, Z1, Z24
-	VXORPS       Z25, Z25, Z25
-	VMAXPS       Z24, Z25, Z24
-	VBROADCASTSS constant0<>+0(SB), Z25
-	VMINPS       Z24, Z25, Z24
-	VMULPS       Z24, Z1, Z24
-	VBROADCASTSS constant2<>+0(SB), Z1
-	VMULPS       Z1, Z24, Z1
-	VBROADCASTSS constant1<>+0(SB), Y24
-	VADDPS       Y24, Y13, Y24
-	VXORPS       Y25, Y25, Y25
-	VMAXPS       Y24, Y25, Y24
-	VBROADCASTSS constant0<>+0(SB), Y25
-	VMINPS       Y24, Y25, Y24
-	VMULPS       Y24, Y13, Y24
-	VBROADCASTSS constant2<>+0(SB), Y13
-	VMULPS       Y13, Y24, Y13
-	VBROADCASTSS constant1<>+0(SB), Z24
-	VADDPS       Z24, Z2, Z24
-	VXORPS       Z25, Z25, Z25
-	VMAXPS       Z24, Z25, Z24
-	VBROADCASTSS constant0<>+0(SB), Z25
-	VMINPS       Z24, Z25, Z24
-	VMULPS       Z24, Z2, Z24
-	VBROADCASTSS constant2<>+0(SB), Z2
-	VMULPS       Z2, Z24, Z2
-	VBROADCASTSS constant1<>+0(SB), Y24
-	VADDPS       Y24, Y14, Y24
-	VXORPS       Y25, Y25, Y25
-	VMAXPS       Y24, Y25, Y24
-	VBROADCASTSS constant0<>+0(SB), Y25
-	VMINPS       Y24, Y25, Y24
-	VMULPS       Y24, Y14, Y24
-	VBROADCASTSS constant2<>+0(SB), Y14
-	VMULPS       Y14, Y24, Y14
-	VBROADCASTSS constant1<>+0(SB), Z24
-	VADDPS       Z24, Z3, Z24
-	VXORPS       Z25, Z25, Z25
-	VMAXPS       Z24, Z25, Z24
-	VBROADCASTSS constant0<>+0(SB), Z25
-	VMINPS       Z24, Z25, Z24
-	VMULPS       Z24, Z3, Z24
-	VBROADCASTSS constant2<>+0(SB), Z3
-	VMULPS       Z3, Z24, Z3
-	VBROADCASTSS constant1<>+0(SB), Y24
-	VADDPS       Y24, Y15, Y24
-	VXORPS       Y25, Y25, Y25
-	VMAXPS       Y24, Y25, Y24
-	VBROADCASTSS constant0<>+0(SB), Y25
-	VMINPS       Y24, Y25, Y24
-	VMULPS       Y24, Y15, Y24
-	VBROADCASTSS constant2<>+0(SB), Y15
-	VMULPS       Y15, Y24, Y15
-	VBROADCASTSS constant1<>+0(SB), Z24
-	VADDPS       Z24, Z4, Z24
-	VXORPS       Z25, Z25, Z25
-	VMAXPS       Z24, Z25, Z24
-	VBROADCASTSS constant0<>+0(SB), Z25
-	VMINPS       Z24, Z25, Z24
-	VMULPS       Z24, Z4, Z24
-	VBROADCASTSS constant2<>+0(SB), Z4
-	VMULPS       Z4, Z24, Z4
-	VBROADCASTSS constant1<>+0(SB), Y24
-	VADDPS       Y24, Y16, Y24
-	VXORPS       Y25, Y25, Y25
-	VMAXPS       Y24, Y25, Y24
-	VBROADCASTSS constant0<>+0(SB), Y25
-	VMINPS       Y24, Y25, Y24
-	VMULPS       Y24, Y16, Y24
-	VBROADCASTSS constant2<>+0(SB), Y16
-	VMULPS       Y16, Y24, Y16
-	VBROADCASTSS constant1<>+0(SB), Z24
-	VADDPS       Z24, Z5, Z24
-	VXORPS       Z25, Z25, Z25
-	VMAXPS       Z24, Z25, Z24
-	VBROADCASTSS constant0<>+0(SB), Z25
-	VMINPS       Z24, Z25, Z24
-	VMULPS       Z24, Z5, Z24
-	VBROADCASTSS constant2<>+0(SB), Z5
-	VMULPS       Z5, Z24, Z5
-	VBROADCASTSS constant1<>+0(SB), Y24
-	VADDPS       Y24, Y17, Y24
-	VXORPS       Y25, Y25, Y25
-	VMAXPS       Y24, Y25, Y24
-	VBROADCASTSS constant0<>+0(SB), Y25
-	VMINPS       Y24, Y25, Y24
-	VMULPS       Y24, Y17, Y24
-	VBROADCASTSS constant2<>+0(SB), Y17
-	VMULPS       Y17, Y24, Y17
-	VBROADCASTSS constant1<>+0(SB), Z24
-	VADDPS       Z24, Z6, Z24
-	VXORPS       Z25, Z25, Z25
-	VMAXPS       Z24, Z25, Z24
-	VBROADCASTSS constant0<>+0(SB), Z25
-	VMINPS       Z24, Z25, Z24
-	VMULPS       Z24, Z6, Z24
-	VBROADCASTSS constant2<>+0(SB), Z6
-	VMULPS       Z6, Z24, Z6
-	VBROADCASTSS constant1<>+0(SB), Y24
-	VADDPS       Y24, Y18, Y24
-	VXORPS       Y25, Y25, Y25
-	VMAXPS       Y24, Y25, Y24
-	VBROADCASTSS constant0<>+0(SB), Y25
-	VMINPS       Y24, Y25, Y24
-	VMULPS       Y24, Y18, Y24
-	VBROADCASTSS constant2<>+0(SB), Y18
-	VMULPS       Y18, Y24, Y18
-	VBROADCASTSS constant1<>+0(SB), Z24
-	VADDPS       Z24, Z7, Z24
-	VXORPS       Z25, Z25, Z25
-	VMAXPS       Z24, Z25, Z24
-	VBROADCASTSS constant0<>+0(SB), Z25
-	VMINPS       Z24, Z25, Z24
-	VMULPS       Z24, Z7, Z24
-	VBROADCASTSS constant2<>+0(SB), Z7
-	VMULPS       Z7, Z24, Z7
-	VBROADCASTSS constant1<>+0(SB), Y24
-	VADDPS       Y24, Y19, Y24
-	VXORPS       Y25, Y25, Y25
-	VMAXPS       Y24, Y25, Y24
-	VBROADCASTSS constant0<>+0(SB), Y25
-	VMINPS       Y24, Y25, Y24
-	VMULPS       Y24, Y19, Y24
-	VBROADCASTSS constant2<>+0(SB), Y19
-	VMULPS       Y19, Y24, Y19
-	VBROADCASTSS constant1<>+0(SB), Z24
-	VADDPS       Z24, Z8, Z24
-	VXORPS       Z25, Z25, Z25
-	VMAXPS       Z24, Z25, Z24
-	VBROADCASTSS constant0<>+0(SB), Z25
-	VMINPS       Z24, Z25, Z24
-	VMULPS       Z24, Z8, Z24
-	VBROADCASTSS constant2<>+0(SB), Z8
-	VMULPS       Z8, Z24, Z8
-	VBROADCASTSS constant1<>+0(SB), Y24
-	VADDPS       Y24, Y20, Y24
-	VXORPS       Y25, Y25, Y25
-	VMAXPS       Y24, Y25, Y24
-	VBROADCASTSS constant0<>+0(SB), Y25
-	VMINPS       Y24, Y25, Y24
-	VMULPS       Y24, Y20, Y24
-	VBROADCASTSS constant2<>+0(SB), Y20
-	VMULPS       Y20, Y24, Y20
-	VBROADCASTSS constant1<>+0(SB), Z24
-	VADDPS       Z24, Z9, Z24
-	VXORPS       Z25, Z25, Z25
-	VMAXPS       Z24, Z25, Z24
-	VBROADCASTSS constant0<>+0(SB), Z25
-	VMINPS       Z24, Z25, Z24
-	VMULPS       Z24, Z9, Z24
-	VBROADCASTSS constant2<>+0(SB), Z9
-	VMULPS       Z9, Z24, Z9
-	VBROADCASTSS constant1<>+0(SB), Y24
-	VADDPS       Y24, Y21, Y24
-	VXORPS       Y25, Y25, Y25
-	VMAXPS       Y24, Y25, Y24
-	VBROADCASTSS constant0<>+0(SB), Y25
-	VMINPS       Y24, Y25, Y24
-	VMULPS       Y24, Y21, Y24
-	VBROADCASTSS constant2<>+0(SB), Y21
-	VMULPS       Y21, Y24, Y21
-	VBROADCASTSS constant1<>+0(SB), Z24
-	VADDPS       Z24, Z10, Z24
-	VXORPS       Z25, Z25, Z25
-	VMAXPS       Z24, Z25, Z24
-	VBROADCASTSS constant0<>+0(SB), Z25
-	VMINPS       Z24, Z25, Z24
-	VMULPS       Z24, Z10, Z24
-	VBROADCASTSS constant2<>+0(SB), Z10
-	VMULPS       Z10, Z24, Z10
-	VBROADCASTSS constant1<>+0(SB), Y24
-	VADDPS       Y24, Y22, Y24
-	VXORPS       Y25, Y25, Y25
-	VMAXPS       Y24, Y25, Y24
-	VBROADCASTSS constant0<>+0(SB), Y25
-	VMINPS       Y24, Y25, Y24
-	VMULPS       Y24, Y22, Y24
-	VBROADCASTSS constant2<>+0(SB), Y22
-	VMULPS       Y22, Y24, Y22
-	VBROADCASTSS constant1<>+0(SB), Z24
-	VADDPS       Z24, Z11, Z24
-	VXORPS       Z25, Z25, Z25
-	VMAXPS       Z24, Z25, Z24
-	VBROADCASTSS constant0<>+0(SB), Z25
-	VMINPS       Z24, Z25, Z24
-	VMULPS       Z24, Z11, Z24
-	VBROADCASTSS constant2<>+0(SB), Z11
-	VMULPS       Z11, Z24, Z11
-	VBROADCASTSS constant1<>+0(SB), Y24
-	VADDPS       Y24, Y23, Y24
-	VXORPS       Y25, Y25, Y25
-	VMAXPS       Y24, Y25, Y24
-	VBROADCASTSS constant0<>+0(SB), Y25
-	VMINPS       Y24, Y25, Y24
-	VMULPS       Y24, Y23, Y24
-	VBROADCASTSS constant2<>+0(SB), Y23
-	VMULPS       Y23, Y24, Y23
-	JMP          one_half_activated
-
-one_half_act4:
-	VBROADCASTSS constant1<>+0(SB), Z24
-	VADDPS       Z24, Z0, Z0
-	VXORPS       Z24, Z24, Z24
-	VMAXPS       Z0, Z24, Z0
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z0, Z24, Z0
-	VBROADCASTSS constant2<>+0(SB), Z24
-	VMULPS       Z24, Z0, Z0
-	VBROADCASTSS constant1<>+0(SB), Y24
-	VADDPS       Y24, Y12, Y12
-	VXORPS       Y24, Y24, Y24
-	VMAXPS       Y12, Y24, Y12
-	VBROADCASTSS constant0<>+0(SB), Y24
-	VMINPS       Y12, Y24, Y12
-	VBROADCASTSS constant2<>+0(SB), Y24
-	VMULPS       Y24, Y12, Y12
-	VBROADCASTSS constant1<>+0(SB), Z24
-	VADDPS       Z24, Z1, Z1
-	VXORPS       Z24, Z24, Z24
-	VMAXPS       Z1, Z24, Z1
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z1, Z24, Z1
-	VBROADCASTSS constant2<>+0(SB), Z24
-	VMULPS       Z24, Z1, Z1
-	VBROADCASTSS constant1<>+0(SB), Y24
-	VADDPS       Y24, Y13, Y13
-	VXORPS       Y24, Y24, Y24
-	VMAXPS       Y13, Y24, Y13
-	VBROADCASTSS constant0<>+0(SB), Y24
-	VMINPS       Y13, Y24, Y13
-	VBROADCASTSS constant2<>+0(SB), Y24
-	VMULPS       Y24, Y13, Y13
-	VBROADCASTSS constant1<>+0(SB), Z24
-	VADDPS       Z24, Z2, Z2
-	VXORPS       Z24, Z24, Z24
-	VMAXPS       Z2, Z24, Z2
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z2, Z24, Z2
-	VBROADCASTSS constant2<>+0(SB), Z24
-	VMULPS       Z24, Z2, Z2
-	VBROADCASTSS constant1<>+0(SB), Y24
-	VADDPS       Y24, Y14, Y14
-	VXORPS       Y24, Y24, Y24
-	VMAXPS       Y14, Y24, Y14
-	VBROADCASTSS constant0<>+0(SB), Y24
-	VMINPS       Y14, Y24, Y14
-	VBROADCASTSS constant2<>+0(SB), Y24
-	VMULPS       Y24, Y14, Y14
-	VBROADCASTSS constant1<>+0(SB), Z24
-	VADDPS       Z24, Z3, Z3
-	VXORPS       Z24, Z24, Z24
-	VMAXPS       Z3, Z24, Z3
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z3, Z24, Z3
-	VBROADCASTSS constant2<>+0(SB), Z24
-	VMULPS       Z24, Z3, Z3
-	VBROADCASTSS constant1<>+0(SB), Y24
-	VADDPS       Y24, Y15, Y15
-	VXORPS       Y24, Y24, Y24
-	VMAXPS       Y15, Y24, Y15
-	VBROADCASTSS constant0<>+0(SB), Y24
-	VMINPS       Y15, Y24, Y15
-	VBROADCASTSS constant2<>+0(SB), Y24
-	VMULPS       Y24, Y15, Y15
-	VBROADCASTSS constant1<>+0(SB), Z24
-	VADDPS       Z24, Z4, Z4
-	VXORPS       Z24, Z24, Z24
-	VMAXPS       Z4, Z24, Z4
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z4, Z24, Z4
-	VBROADCASTSS constant2<>+0(SB), Z24
-	VMULPS       Z24, Z4, Z4
-	VBROADCASTSS constant1<>+0(SB), Y24
-	VADDPS       Y24, Y16, Y16
-	VXORPS       Y24, Y24, Y24
-	VMAXPS       Y16, Y24, Y16
-	VBROADCASTSS constant0<>+0(SB), Y24
-	VMINPS       Y16, Y24, Y16
-	VBROADCASTSS constant2<>+0(SB), Y24
-	VMULPS       Y24, Y16, Y16
-	VBROADCASTSS constant1<>+0(SB), Z24
-	VADDPS       Z24, Z5, Z5
-	VXORPS       Z24, Z24, Z24
-	VMAXPS       Z5, Z24, Z5
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z5, Z24, Z5
-	VBROADCASTSS constant2<>+0(SB), Z24
-	VMULPS       Z24, Z5, Z5
-	VBROADCASTSS constant1<>+0(SB), Y24
-	VADDPS       Y24, Y17, Y17
-	VXORPS       Y24, Y24, Y24
-	VMAXPS       Y17, Y24, Y17
-	VBROADCASTSS constant0<>+0(SB), Y24
-	VMINPS       Y17, Y24, Y17
-	VBROADCASTSS constant2<>+0(SB), Y24
-	VMULPS       Y24, Y17, Y17
-	VBROADCASTSS constant1<>+0(SB), Z24
-	VADDPS       Z24, Z6, Z6
-	VXORPS       Z24, Z24, Z24
-	VMAXPS       Z6, Z24, Z6
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z6, Z24, Z6
-	VBROADCASTSS constant2<>+0(SB), Z24
-	VMULPS       Z24, Z6, Z6
-	VBROADCASTSS constant1<>+0(SB), Y24
-	VADDPS       Y24, Y18, Y18
-	VXORPS       Y24, Y24, Y24
-	VMAXPS       Y18, Y24, Y18
-	VBROADCASTSS constant0<>+0(SB), Y24
-	VMINPS       Y18, Y24, Y18
-	VBROADCASTSS constant2<>+0(SB), Y24
-	VMULPS       Y24, Y18, Y18
-	VBROADCASTSS constant1<>+0(SB), Z24
-	VADDPS       Z24, Z7, Z7
-	VXORPS       Z24, Z24, Z24
-	VMAXPS       Z7, Z24, Z7
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z7, Z24, Z7
-	VBROADCASTSS constant2<>+0(SB), Z24
-	VMULPS       Z24, Z7, Z7
-	VBROADCASTSS constant1<>+0(SB), Y24
-	VADDPS       Y24, Y19, Y19
-	VXORPS       Y24, Y24, Y24
-	VMAXPS       Y19, Y24, Y19
-	VBROADCASTSS constant0<>+0(SB), Y24
-	VMINPS       Y19, Y24, Y19
-	VBROADCASTSS constant2<>+0(SB), Y24
-	VMULPS       Y24, Y19, Y19
-	VBROADCASTSS constant1<>+0(SB), Z24
-	VADDPS       Z24, Z8, Z8
-	VXORPS       Z24, Z24, Z24
-	VMAXPS       Z8, Z24, Z8
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z8, Z24, Z8
-	VBROADCASTSS constant2<>+0(SB), Z24
-	VMULPS       Z24, Z8, Z8
-	VBROADCASTSS constant1<>+0(SB), Y24
-	VADDPS       Y24, Y20, Y20
-	VXORPS       Y24, Y24, Y24
-	VMAXPS       Y20, Y24, Y20
-	VBROADCASTSS constant0<>+0(SB), Y24
-	VMINPS       Y20, Y24, Y20
-	VBROADCASTSS constant2<>+0(SB), Y24
-	VMULPS       Y24, Y20, Y20
-	VBROADCASTSS constant1<>+0(SB), Z24
-	VADDPS       Z24, Z9, Z9
-	VXORPS       Z24, Z24, Z24
-	VMAXPS       Z9, Z24, Z9
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z9, Z24, Z9
-	VBROADCASTSS constant2<>+0(SB), Z24
-	VMULPS       Z24, Z9, Z9
-	VBROADCASTSS constant1<>+0(SB), Y24
-	VADDPS       Y24, Y21, Y21
-	VXORPS       Y24, Y24, Y24
-	VMAXPS       Y21, Y24, Y21
-	VBROADCASTSS constant0<>+0(SB), Y24
-	VMINPS       Y21, Y24, Y21
-	VBROADCASTSS constant2<>+0(SB), Y24
-	VMULPS       Y24, Y21, Y21
-	VBROADCASTSS constant1<>+0(SB), Z24
-	VADDPS       Z24, Z10, Z10
-	VXORPS       Z24, Z24, Z24
-	VMAXPS       Z10, Z24, Z10
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z10, Z24, Z10
-	VBROADCASTSS constant2<>+0(SB), Z24
-	VMULPS       Z24, Z10, Z10
-	VBROADCASTSS constant1<>+0(SB), Y24
-	VADDPS       Y24, Y22, Y22
-	VXORPS       Y24, Y24, Y24
-	VMAXPS       Y22, Y24, Y22
-	VBROADCASTSS constant0<>+0(SB), Y24
-	VMINPS       Y22, Y24, Y22
-	VBROADCASTSS constant2<>+0(SB), Y24
-	VMULPS       Y24, Y22, Y22
-	VBROADCASTSS constant1<>+0(SB), Z24
-	VADDPS       Z24, Z11, Z11
-	VXORPS       Z24, Z24, Z24
-	VMAXPS       Z11, Z24, Z11
-	VBROADCASTSS constant0<>+0(SB), Z24
-	VMINPS       Z11, Z24, Z11
-	VBROADCASTSS constant2<>+0(SB), Z24
-	VMULPS       Z24, Z11, Z11
-	VBROADCASTSS constant1<>+0(SB), Y24
-	VADDPS       Y24, Y23, Y23
-	VXORPS       Y24, Y24, Y24
-	VMAXPS       Y23, Y24, Y23
-	VBROADCASTSS constant0<>+0(SB), Y24
-	VMINPS       Y23, Y24, Y23
-	VBROADCASTSS constant2<>+0(SB), Y24
-	VMULPS       Y24, Y23, Y23
-
-one_half_activated:
-	MOVQ    y_base+240(FP), DX
-	CMPQ    AX, $0x00000008
-	JNE     one_half_store_few
-	MOVQ    (CX), AX
-	TESTQ   AX, AX
-	LEAQ    (DX)(AX*4), AX
-	CMOVQLT BX, AX
-	VMOVUPS Z0, (AX)
-	VMOVUPS Y12, 64(AX)
-	MOVQ    8(CX), AX
-	TESTQ   AX, AX
-	LEAQ    (DX)(AX*4), AX
-	CMOVQLT BX, AX
-	VMOVUPS Z1, (AX)
-	VMOVUPS Y13, 64(AX)
-	MOVQ    16(CX), AX
-	TESTQ   AX, AX
-	LEAQ    (DX)(AX*4), AX
-	CMOVQLT BX, AX
-	VMOVUPS Z2, (AX)
-	VMOVUPS Y14, 64(AX)
-	MOVQ    24(CX), AX
-	TESTQ   AX, AX
-	LEAQ    (DX)(AX*4), AX
-	CMOVQLT BX, AX
-	VMOVUPS Z3, (AX)
-	VMOVUPS Y15, 64(AX)
-	MOVQ    32(CX), AX
-	TESTQ   AX, AX
-	LEAQ    (DX)(AX*4), AX
-	CMOVQLT BX, AX
-	VMOVUPS Z4, (AX)
-	VMOVUPS Y16, 64(AX)
-	MOVQ    40(CX), AX
-	TESTQ   AX, AX
-	LEAQ    (DX)(AX*4), AX
-	CMOVQLT BX, AX
-	VMOVUPS Z5, (AX)
-	VMOVUPS Y17, 64(AX)
-	MOVQ    48(CX), AX
-	TESTQ   AX, AX
-	LEAQ    (DX)(AX*4), AX
-	CMOVQLT BX, AX
-	VMOVUPS Z6, (AX)
-	VMOVUPS Y18, 64(AX)
-	MOVQ    56(CX), AX
-	TESTQ   AX, AX
-	LEAQ    (DX)(AX*4), AX
-	CMOVQLT BX, AX
-	VMOVUPS Z7, (AX)
-	VMOVUPS Y19, 64(AX)
-	MOVQ    64(CX), AX
-	TESTQ   AX, AX
-	LEAQ    (DX)(AX*4), AX
-	CMOVQLT BX, AX
-	VMOVUPS Z8, (AX)
-	VMOVUPS Y20, 64(AX)
-	MOVQ    72(CX), AX
-	TESTQ   AX, AX
-	LEAQ    (DX)(AX*4), AX
-	CMOVQLT BX, AX
-	VMOVUPS Z9, (AX)
-	VMOVUPS Y21, 64(AX)
-	MOVQ    80(CX), AX
-	TESTQ   AX, AX
-	LEAQ    (DX)(AX*4), AX
-	CMOVQLT BX, AX
-	VMOVUPS Z10, (AX)
-	VMOVUPS Y22, 64(AX)
-	MOVQ    88(CX), AX
-	TESTQ   AX, AX
-	LEAQ    (DX)(AX*4), AX
-	CMOVQLT BX, AX
-	VMOVUPS Z11, (AX)
-	VMOVUPS Y23, 64(AX)
-	JMP     one_half_store_end
-
-one_half_store_few:
-	MOVL    $0xffffffff, SI
-	BZHIL   AX, SI, SI
-	KMOVW   SI, K1
-	MOVQ    (CX), AX
-	TESTQ   AX, AX
-	LEAQ    (DX)(AX*4), AX
-	CMOVQLT BX, AX
-	VMOVUPS Z0, (AX)
-	VMOVUPS Y12, K1, 64(AX)
-	MOVQ    8(CX), AX
-	TESTQ   AX, AX
-	LEAQ    (DX)(AX*4), AX
-	CMOVQLT BX, AX
-	VMOVUPS Z1, (AX)
-	VMOVUPS Y13, K1, 64(AX)
-	MOVQ    16(CX), AX
-	TESTQ   AX, AX
-	LEAQ    (DX)(AX*4), AX
-	CMOVQLT BX, AX
-	VMOVUPS Z2, (AX)
-	VMOVUPS Y14, K1, 64(AX)
-	MOVQ    24(CX), AX
-	TESTQ   AX, AX
-	LEAQ    (DX)(AX*4), AX
-	CMOVQLT BX, AX
-	VMOVUPS Z3, (AX)
-	VMOVUPS Y15, K1, 64(AX)
-	MOVQ    32(CX), AX
-	TESTQ   AX, AX
-	LEAQ    (DX)(AX*4), AX
-	CMOVQLT BX, AX
-	VMOVUPS Z4, (AX)
-	VMOVUPS Y16, K1, 64(AX)
-	MOVQ    40(CX), AX
-	TESTQ   AX, AX
-	LEAQ    (DX)(AX*4), AX
-	CMOVQLT BX, AX
-	VMOVUPS Z5, (AX)
-	VMOVUPS Y17, K1, 64(AX)
-	MOVQ    48(CX), AX
-	TESTQ   AX, AX
-	LEAQ    (DX)(AX*4), AX
-	CMOVQLT BX, AX
-	VMOVUPS Z6, (AX)
-	VMOVUPS Y18, K1, 64(AX)
-	MOVQ    56(CX), AX
-	TESTQ   AX, AX
-	LEAQ    (DX)(AX*4), AX
-	CMOVQLT BX, AX
-	VMOVUPS Z7, (AX)
-	VMOVUPS Y19, K1, 64(AX)
-	MOVQ    64(CX), AX
-	TESTQ   AX, AX
-	LEAQ    (DX)(AX*4), AX
-	CMOVQLT BX, AX
-	VMOVUPS Z8, (AX)
-	VMOVUPS Y20, K1, 64(AX)
-	MOVQ    72(CX), AX
-	TESTQ   AX, AX
-	LEAQ    (DX)(AX*4), AX
-	CMOVQLT BX, AX
-	VMOVUPS Z9, (AX)
-	VMOVUPS Y21, K1, 64(AX)
-	MOVQ    80(CX), AX
-	TESTQ   AX, AX
-	LEAQ    (DX)(AX*4), AX
-	CMOVQLT BX, AX
-	VMOVUPS Z10, (AX)
-	VMOVUPS Y22, K1, 64(AX)
-	MOVQ    88(CX), AX
-	TESTQ   AX, AX
-	LEAQ    (DX)(AX*4), AX
-	CMOVQLT BX, AX
-	VMOVUPS Z11, (AX)
-	VMOVUPS Y23, K1, 64(AX)
-
-one_half_store_end:
-	ADDQ $0x00000060, outputs_base+288(FP)
-	SUBQ $0x00000001, tiles+0(FP)
-	JGE  one_half_tile
-
-one_half_end:
-	ADDQ $0x00000001, tiles+0(FP)
-	VZEROUPPER
-	RET
-
-one_begin:
-	SUBQ $0x00000001, tiles+0(FP)
-	JLT  one_end
-
-one_tile:
-	MOVQ       old_base+216(FP), AX
-	MOVQ       outputs_base+288(FP), CX
-	TESTQ      AX, AX
-	JZ         one_expected
-	MOVQ       (CX), DX
-	TESTQ      DX, DX
-	LEAQ       (AX)(DX*4), DX
-	CMOVQLT    AX, DX
-	PREFETCHT1 (DX)
-	MOVQ       8(CX), DX
-	TESTQ      DX, DX
-	LEAQ       (AX)(DX*4), DX
-	CMOVQLT    AX, DX
-	PREFETCHT1 (DX)
-	MOVQ       16(CX), DX
-	TESTQ      DX, DX
-	LEAQ       (AX)(DX*4), DX
-	CMOVQLT    AX, DX
-	PREFETCHT1 (DX)
-	MOVQ       24(CX), DX
-	TESTQ      DX, DX
-	LEAQ       (AX)(DX*4), DX
-	CMOVQLT    AX, DX
-	PREFETCHT1 (DX)
-	MOVQ       32(CX), DX
-	TESTQ      DX, DX
-	LEAQ       (AX)(DX*4), DX
-	CMOVQLT    AX, DX
-	PREFETCHT1 (DX)
-	MOVQ       40(CX), DX
-	TESTQ      DX, DX
-	LEAQ       (AX)(DX*4), DX
-	CMOVQLT    AX, DX
-	PREFETCHT1 (DX)
-	MOVQ       48(CX), DX
-	TESTQ      DX, DX
-	LEAQ       (AX)(DX*4), DX
-	CMOVQLT    AX, DX
-	PREFETCHT1 (DX)
-	MOVQ       56(CX), DX
-	TESTQ      DX, DX
-	LEAQ       (AX)(DX*4), DX
-	CMOVQLT    AX, DX
-	PREFETCHT1 (DX)
-	MOVQ       64(CX), DX
-	TESTQ      DX, DX
-	LEAQ       (AX)(DX*4), DX
-	CMOVQLT    AX, DX
-	PREFETCHT1 (DX)
-	MOVQ       72(CX), DX
-	TESTQ      DX, DX
-	LEAQ       (AX)(DX*4), DX
-	CMOVQLT    AX, DX
-	PREFETCHT1 (DX)
-	MOVQ       80(CX), DX
-	TESTQ      DX, DX
-	LEAQ       (AX)(DX*4), DX
-	CMOVQLT    AX, DX
-	PREFETCHT1 (DX)
-	MOVQ       88(CX), CX
-	TESTQ      CX, CX
-	LEAQ       (AX)(CX*4), CX
-	CMOVQLT    AX, CX
-	PREFETCHT1 (CX)
-
-one_expected:
-	MOVQ    start_base+120(FP), AX
-	VMOVUPS (AX), Z0
-	VMOVAPS Z0, Z1
-	VMOVAPS Z0, Z2
-	VMOVAPS Z0, Z3
-	VMOVAPS Z0, Z4
-	VMOVAPS Z0, Z5
-	VMOVAPS Z0, Z6
-	VMOVAPS Z0, Z7
-	VMOVAPS Z0, Z8
-	VMOVAPS Z0, Z9
-	VMOVAPS Z0, Z10
-	VMOVAPS Z0, Z11
-	MOVQ    panel_base+96(FP), AX
-	MOVQ    AX, (SP)
-	MOVQ    taps+8(FP), AX
-	TESTQ   AX, AX
-	JLE     one_summed
-	MOVQ    AX, 8(SP)
-
-one_tap:
-	MOVQ    x_base+24(FP), AX
-	MOVQ    offsets_base+72(FP), CX
-	MOVQ    taps+8(FP), DX
-	IMUL3Q  $0x00000030, DX, DX
-	MOVQ    (CX), BX
-	TESTQ   BX, BX
-	LEAQ    (AX)(BX*4), BX
-	CMOVQLT zero_base+48(FP), BX
-	MOVQ    8(CX), SI
-	TESTQ   SI, SI
-	LEAQ    (AX)(SI*4), SI
-	CMOVQLT zero_base+48(FP), SI
-	MOVQ    16(CX), DI
-	TESTQ   DI, DI
-	LEAQ    (AX)(DI*4), DI
-	CMOVQLT zero_base+48(FP), DI
-	MOVQ    24(CX), R8
-	TESTQ   R8, R8
-	LEAQ    (AX)(R8*4), R8
-	CMOVQLT zero_base+48(FP), R8
-	MOVQ    32(CX), R9
-	TESTQ   R9, R9
-	LEAQ    (AX)(R9*4), R9
-	CMOVQLT zero_base+48(FP), R9
-	MOVQ    40(CX), R10
-	TESTQ   R10, R10
-	LEAQ    (AX)(R10*4), R10
-	CMOVQLT zero_base+48(FP), R10
-	MOVQ    (CX)(DX*1), R11
-	TESTQ   R11, R11
-	LEAQ    (AX)(R11*4), R11
-	CMOVQLT zero_base+48(FP), R11
-	MOVQ    8(CX)(DX*1), R12
-	TESTQ   R12, R12
-	LEAQ    (AX)(R12*4), R12
-	CMOVQLT zero_base+48(FP), R12
-	MOVQ    16(CX)(DX*1), R13
-	TESTQ   R13, R13
-	LEAQ    (AX)(R13*4), R13
-	CMOVQLT zero_base+48(FP), R13
-	MOVQ    24(CX)(DX*1), R14
-	TESTQ   R14, R14
-	LEAQ    (AX)(R14*4), R14
-	CMOVQLT zero_base+48(FP), R14
-	MOVQ    32(CX)(DX*1), R15
-	TESTQ   R15, R15
-	LEAQ    (AX)(R15*4), R15
-	CMOVQLT zero_base+48(FP), R15
-	MOVQ    40(CX)(DX*1), CX
-	TESTQ   CX, CX
-	LEAQ    (AX)(CX*4), CX
-	CMOVQLT zero_base+48(FP), CX
-	ADDQ    $0x00000030, offsets_base+72(FP)
-	MOVQ    depth+16(FP), AX
-	MOVQ    AX, 16(SP)
-	MOVQ    (SP), AX
-	SUBQ    $0x00000004, 16(SP)
-	JLT     one_rest
-
-one_depth:
-	MOVQ       ahead_base+328(FP), DX
-	CMPQ       DX, ahead_len+336(FP)
-	JCC        fetched19
-	PREFETCHT1 (DX)
-	PREFETCHT1 64(DX)
-	PREFETCHT1 128(DX)
-	PREFETCHT1 192(DX)
-	ADDQ       $0x00000100, DX
-
-fetched19:
-	MOVQ         DX, ahead_base+328(FP)
-	VMOVUPS      (AX), Z12
-	VBROADCASTSS (BX), Z13
-	VPDPBUSD     Z12, Z13, Z0
-	VBROADCASTSS (SI), Z13
-	VPDPBUSD     Z12, Z13, Z1
-	VBROADCASTSS (DI), Z13
-	VPDPBUSD     Z12, Z13, Z2
-	VBROADCASTSS (R8), Z13
-	VPDPBUSD     Z12, Z13, Z3
-	VBROADCASTSS (R9), Z13
-	VPDPBUSD     Z12, Z13, Z4
-	VBROADCASTSS (R10), Z13
-	VPDPBUSD     Z12, Z13, Z5
-	VBROADCASTSS (R11), Z13
-	VPDPBUSD     Z12, Z13, Z6
-	VBROADCASTSS (R12), Z13
-	VPDPBUSD     Z12, Z13, Z7
-	VBROADCASTSS (R13), Z13
-	VPDPBUSD     Z12, Z13, Z8
-	VBROADCASTSS (R14), Z13
-	VPDPBUSD     Z12, Z13, Z9
-	VBROADCASTSS (R15), Z13
-	VPDPBUSD     Z12, Z13, Z10
-	VBROADCASTSS (CX), Z13
-	VPDPBUSD     Z12, Z13, Z11
-	VMOVUPS      64(AX), Z12
-	VBROADCASTSS 4(BX), Z13
-	VPDPBUSD     Z12, Z13, Z0
-	VBROADCASTSS 4(SI), Z13
-	VPDPBUSD     Z12, Z13, Z1
-	VBROADCASTSS 4(DI), Z13
-	VPDPBUSD     Z12, Z13, Z2
-	VBROADCASTSS 4(R8), Z13
-	VPDPBUSD     Z12, Z13, Z3
-	VBROADCASTSS 4(R9), Z13
-	VPDPBUSD     Z12, Z13, Z4
-	VBROADCASTSS 4(R10), Z13
-	VPDPBUSD     Z12, Z13, Z5
-	VBROADCASTSS 4(R11), Z13
-	VPDPBUSD     Z12, Z13, Z6
-	VBROADCASTSS 4(R12), Z13
-	VPDPBUSD     Z12, Z13, Z7
-	VBROADCASTSS 4(R13), Z13
-	VPDPBUSD     Z12, Z13, Z8
-	VBROADCASTSS 4(R14), Z13
-	VPDPBUSD     Z12, Z13, Z9
-	VBROADCASTSS 4(R15), Z13
-	VPDPBUSD     Z12, Z13, Z10
-	VBROADCASTSS 4(CX), Z13
-	VPDPBUSD     Z12, Z13, Z11
-	VMOVUPS      128(AX), Z12
-	VBROADCASTSS 8(BX), Z13
-	VPDPBUSD     Z12, Z13, Z0
-	VBROADCASTSS 8(SI), Z13
-	VPDPBUSD     Z12, Z13, Z1
-	VBROADCASTSS 8(DI), Z13
-	VPDPBUSD     Z12, Z13, Z2
-	VBROADCASTSS 8(R8), Z13
-	VPDPBUSD     Z12, Z13, Z3
-	VBROADCASTSS 8(R9), Z13
-	VPDPBUSD     Z12, Z13, Z4
-	VBROADCASTSS 8(R10), Z13
-	VPDPBUSD     Z12, Z13, Z5
-	VBROADCASTSS 8(R11), Z13
-	VPDPBUSD     Z12, Z13, Z6
-	VBROADCASTSS 8(R12), Z13
-	VPDPBUSD     Z12, Z13, Z7
-	VBROADCASTSS 8(R13), Z13
-	VPDPBUSD     Z12, Z13, Z8
-	VBROADCASTSS 8(R14), Z13
-	VPDPBUSD     Z12, Z13, Z9
-	VBROADCASTSS 8(R15), Z13
-	VPDPBUSD     Z12, Z13, Z10
-	VBROADCASTSS 8(CX), Z13
-	VPDPBUSD     Z12, Z13, Z11
-	VMOVUPS      192(AX), Z12
-	VBROADCASTSS 12(BX), Z13
-	VPDPBUSD     Z12, Z13, Z0
-	VBROADCASTSS 12(SI), Z13
-	VPDPBUSD     Z12, Z13, Z1
-	VBROADCASTSS 12(DI), Z13
-	VPDPBUSD     Z12, Z13, Z2
-	VBROADCASTSS 12(R8), Z13
-	VPDPBUSD     Z12, Z13, Z3
-	VBROADCASTSS 12(R9), Z13
-	VPDPBUSD     Z12, Z13, Z4
-	VBROADCASTSS 12(R10), Z13
-	VPDPBUSD     Z12, Z13, Z5
-	VBROADCASTSS 12(R11), Z13
-	VPDPBUSD     Z12, Z13, Z6
-	VBROADCASTSS 12(R12), Z13
-	VPDPBUSD     Z12, Z13, Z7
-	VBROADCASTSS 12(R13), Z13
-	VPDPBUSD     Z12, Z13, Z8
-	VBROADCASTSS 12(R14), Z13
-	VPDPBUSD     Z12, Z13, Z9
-	VBROADCASTSS 12(R15), Z13
-	VPDPBUSD     Z12, Z13, Z10
-	VBROADCASTSS 12(CX), Z13
-	VPDPBUSD     Z12, Z13, Z11
-	ADDQ         $0x00000010, BX
-	ADDQ         $0x00000010, SI
-	ADDQ         $0x00000010, DI
-	ADDQ         $0x00000010, R8
-	ADDQ         $0x00000010, R9
-	ADDQ         $0x00000010, R10
-	ADDQ         $0x00000010, R11
-	ADDQ         $0x00000010, R12
-	ADDQ         $0x00000010, R13
-	ADDQ         $0x00000010, R14
-	ADDQ         $0x00000010, R15
-	ADDQ         $0x00000010, CX
-	ADDQ         $0x00000100, AX
-	SUBQ         $0x00000004, 16(SP)
-	JGE          one_depth
-
-one_rest:
-	ADDQ $0x00000004, 16(SP)
-	JZ   one_next
-
-one_single:
-	VMOVUPS      (AX), Z12
-	VBROADCASTSS (BX), Z13
-	VPDPBUSD     Z12, Z13, Z0
-	VBROADCASTSS (SI), Z13
-	VPDPBUSD     Z12, Z13, Z1
-	VBROADCASTSS (DI), Z13
-	VPDPBUSD     Z12, Z13, Z2
-	VBROADCASTSS (R8), Z13
-	VPDPBUSD     Z12, Z13, Z3
-	VBROADCASTSS (R9), Z13
-	VPDPBUSD     Z12, Z13, Z4
-	VBROADCASTSS (R10), Z13
-	VPDPBUSD     Z12, Z13, Z5
-	VBROADCASTSS (R11), Z13
-	VPDPBUSD     Z12, Z13, Z6
-	VBROADCASTSS (R12), Z13
-	VPDPBUSD     Z12, Z13, Z7
-	VBROADCASTSS (R13), Z13
-	VPDPBUSD     Z12, Z13, Z8
-	VBROADCASTSS (R14), Z13
-	VPDPBUSD     Z12, Z13, Z9
-	VBROADCASTSS (R15), Z13
-	VPDPBUSD     Z12, Z13, Z10
-	VBROADCASTSS (CX), Z13
-	VPDPBUSD     Z12, Z13, Z11
-	ADDQ         $0x00000004, BX
-	ADDQ         $0x00000004, SI
-	ADDQ         $0x00000004, DI
-	ADDQ         $0x00000004, R8
-	ADDQ         $0x00000004, R9
-	ADDQ         $0x00000004, R10
-	ADDQ         $0x00000004, R11
-	ADDQ         $0x00000004, R12
-	ADDQ         $0x00000004, R13
-	ADDQ         $0x00000004, R14
-	ADDQ         $0x00000004, R15
-	ADDQ         $0x00000004, CX
-	ADDQ         $0x00000040, AX
-	DECQ         16(SP)
-	JNZ          one_single
-
-one_next:
-	MOVQ AX, (SP)
-	DECQ 8(SP)
-	JNZ  one_tap
-
-	// Past the table of the second tile.
-	MOVQ   taps+8(FP), AX
-	IMUL3Q $0x00000030, AX, AX
-	ADDQ   AX, offsets_base+72(FP)
-
-one_summed:
-	MOVQ         factors_base+144(FP), AX
-	MOVQ         scales_base+168(FP), CX
-	MOVQ         shift_base+192(FP), DX
-	TESTQ        AX, AX
-	JZ           one_scaled
-	VMOVUPS      (CX), Z12
-	VMOVUPS      (DX), Z13
-	VBROADCASTSS (AX), Z14
-	VMULPS       Z12, Z14, Z14
-	VCVTDQ2PS    Z0, Z0
-	VMULPS       Z14, Z0, Z0
-	VADDPS       Z13, Z0, Z0
-	VBROADCASTSS 4(AX), Z14
-	VMULPS       Z12, Z14, Z14
-	VCVTDQ2PS    Z1, Z1
-	VMULPS       Z14, Z1, Z1
-	VADDPS       Z13, Z1, Z1
-	VBROADCASTSS 8(AX), Z14
-	VMULPS       Z12, Z14, Z14
-	VCVTDQ2PS    Z2, Z2
-	VMULPS       Z14, Z2, Z2
-	VADDPS       Z13, Z2, Z2
-	VBROADCASTSS 12(AX), Z14
-	VMULPS       Z12, Z14, Z14
-	VCVTDQ2PS    Z3, Z3
-	VMULPS       Z14, Z3, Z3
-	VADDPS       Z13, Z3, Z3
-	VBROADCASTSS 16(AX), Z14
-	VMULPS       Z12, Z14, Z14
-	VCVTDQ2PS    Z4, Z4
-	VMULPS       Z14, Z4, Z4
-	VADDPS       Z13, Z4, Z4
-	VBROADCASTSS 20(AX), Z14
-	VMULPS       Z12, Z14, Z14
-	VCVTDQ2PS    Z5, Z5
-	VMULPS       Z14, Z5, Z5
-	VADDPS       Z13, Z5, Z5
-	VBROADCASTSS 24(AX), Z14
-	VMULPS       Z12, Z14, Z14
-	VCVTDQ2PS    Z6, Z6
-	VMULPS       Z14, Z6, Z6
-	VADDPS       Z13, Z6, Z6
-	VBROADCASTSS 28(AX), Z14
-	VMULPS       Z12, Z14, Z14
-	VCVTDQ2PS    Z7, Z7
-	VMULPS       Z14, Z7, Z7
-	VADDPS       Z13, Z7, Z7
-	VBROADCASTSS 32(AX), Z14
-	VMULPS       Z12, Z14, Z14
-	VCVTDQ2PS    Z8, Z8
-	VMULPS       Z14, Z8, Z8
-	VADDPS       Z13, Z8, Z8
-	VBROADCASTSS 36(AX), Z14
-	VMULPS       Z12, Z14, Z14
-	VCVTDQ2PS    Z9, Z9
-	VMULPS       Z14, Z9, Z9
-	VADDPS       Z13, Z9, Z9
-	VBROADCASTSS 40(AX), Z14
-	VMULPS       Z12, Z14, Z14
-	VCVTDQ2PS    Z10, Z10
-	VMULPS       Z14, Z10, Z10
-	VADDPS       Z13, Z10, Z10
-	VBROADCASTSS 44(AX), Z14
-	VMULPS       Z12, Z14, Z14
-	VCVTDQ2PS    Z11, Z11
-	VMULPS       Z14, Z11, Z11
-	VADDPS       Z13, Z11, Z11
-	ADDQ         $0x00000030, factors_base+144(FP)
-
-one_scaled:
-	// How many columns the last part has.
-	MOVQ    cols+312(FP), AX
-	MOVQ    outputs_base+288(FP), CX
-	MOVQ    old_base+216(FP), DX
-	MOVQ    waste_base+264(FP), BX
-	TESTQ   DX, DX
-	JZ      one_added
-	CMPQ    AX, $0x00000010
-	JNE     one_add_few
-	MOVQ    (CX), SI
-	TESTQ   SI, SI
-	LEAQ    (DX)(SI*4), SI
-	CMOVQLT BX, SI
-	VMOVUPS (SI), Z12
-	VADDPS  Z12, Z0, Z0
-	MOVQ    8(CX), SI
-	TESTQ   SI, SI
-	LEAQ    (DX)(SI*4), SI
-	CMOVQLT BX, SI
-	VMOVUPS (SI), Z12
-	VADDPS  Z12, Z1, Z1
-	MOVQ    16(CX), SI
-	TESTQ   SI, SI
-	LEAQ    (DX)(SI*4), SI
-	CMOVQLT BX, SI
-	VMOVUPS (SI), Z12
-	VADDPS  Z12, Z2, Z2
-	MOVQ    24(CX), SI
-	TESTQ   SI, SI
-	LEAQ    (DX)(SI*4), SI
-	CMOVQLT BX, SI
-	VMOVUPS (SI), Z12
-	VADDPS  Z12, Z3, Z3
-	MOVQ    32(CX), SI
-	TESTQ   SI, SI
-	LEAQ    (DX)(SI*4), SI
-	CMOVQLT BX, SI
-	VMOVUPS (SI), Z12
-	VADDPS  Z12, Z4, Z4
-	MOVQ    40(CX), SI
-	TESTQ   SI, SI
-	LEAQ    (DX)(SI*4), SI
-	CMOVQLT BX, SI
-	VMOVUPS (SI), Z12
-	VADDPS  Z12, Z5, Z5
-	MOVQ    48(CX), SI
-	TESTQ   SI, SI
-	LEAQ    (DX)(SI*4), SI
-	CMOVQLT BX, SI
-	VMOVUPS (SI), Z12
-	VADDPS  Z12, Z6, Z6
-	MOVQ    56(CX), SI
-	TESTQ   SI, SI
-	LEAQ    (DX)(SI*4), SI
-	CMOVQLT BX, SI
-	VMOVUPS (SI), Z12
-	VADDPS  Z12, Z7, Z7
-	MOVQ    64(CX), SI
-	TESTQ   SI, SI
-	LEAQ    (DX)(SI*4), SI
-	CMOVQLT BX, SI
-	VMOVUPS (SI), Z12
-	VADDPS  Z12, Z8, Z8
-	MOVQ    72(CX), SI
-	TESTQ   SI, SI
-	LEAQ    (DX)(SI*4), SI
-	CMOVQLT BX, SI
-	VMOVUPS (SI), Z12
-	VADDPS  Z12, Z9, Z9
-	MOVQ    80(CX), SI
-	TESTQ   SI, SI
-	LEAQ    (DX)(SI*4), SI
-	CMOVQLT BX, SI
-	VMOVUPS (SI), Z12
-	VADDPS  Z12, Z10, Z10
-	MOVQ    88(CX), SI
-	TESTQ   SI, SI
-	LEAQ    (DX)(SI*4), SI
-	CMOVQLT BX, SI
-	VMOVUPS (SI), Z12
-	VADDPS  Z12, Z11, Z11
-	JMP     one_add_end
-
-one_add_few:
-	MOVL      $0xffffffff, SI
-	BZHIL     AX, SI, SI
-	KMOVW     SI, K1
-	MOVQ      (CX), SI
-	TESTQ     SI, SI
-	LEAQ      (DX)(SI*4), SI
-	CMOVQLT   BX, SI
-	VMOVUPS.Z (SI), K1, Z12
-	VADDPS    Z12, Z0, Z0
-	MOVQ      8(CX), SI
-	TESTQ     SI, SI
-	LEAQ      (DX)(SI*4), SI
-	CMOVQLT   BX, SI
-	VMOVUPS.Z (SI), K1, Z12
-	VADDPS    Z12, Z1, Z1
-	MOVQ      16(CX), SI
-	TESTQ     SI, SI
-	LEAQ      (DX)(SI*4), SI
-	CMOVQLT   BX, SI
-	VMOVUPS.Z (SI), K1, Z12
-	VADDPS    Z12, Z2, Z2
-	MOVQ      24(CX), SI
-	TESTQ     SI, SI
-	LEAQ      (DX)(SI*4), SI
-	CMOVQLT   BX, SI
-	VMOVUPS.Z (SI), K1, Z12
-	VADDPS    Z12, Z3, Z3
-	MOVQ      32(CX), SI
-	TESTQ     SI, SI
-	LEAQ      (DX)(SI*4), SI
-	CMOVQLT   BX, SI
-	VMOVUPS.Z (SI), K1, Z12
-	VADDPS    Z12, Z4, Z4
-	MOVQ      40(CX), SI
-	TESTQ     SI, SI
-	LEAQ      (DX)(SI*4), SI
-	CMOVQLT   BX, SI
-	VMOVUPS.Z (SI), K1, Z12
-	VADDPS    Z12, Z5, Z5
-	MOVQ      48(CX), SI
-	TESTQ     SI, SI
-	LEAQ      (DX)(SI*4), SI
-	CMOVQLT   BX, SI
-	VMOVUPS.Z (SI), K1, Z12
-	VADDPS    Z12, Z6, Z6
-	MOVQ      56(CX), SI
-	TESTQ     SI, SI
-	LEAQ      (DX)(SI*4), SI
-	CMOVQLT   BX, SI
-	VMOVUPS.Z (SI), K1, Z12
-	VADDPS    Z12, Z7, Z7
-	MOVQ      64(CX), SI
-	TESTQ     SI, SI
-	LEAQ      (DX)(SI*4), SI
-	CMOVQLT   BX, SI
-	VMOVUPS.Z (SI), K1, Z12
-	VADDPS    Z12, Z8, Z8
-	MOVQ      72(CX), SI
-	TESTQ     SI, SI
-	LEAQ      (DX)(SI*4), SI
-	CMOVQLT   BX, SI
-	VMOVUPS.Z (SI), K1, Z12
-	VADDPS    Z12, Z9, Z9
-	MOVQ      80(CX), SI
-	TESTQ     SI, SI
-	LEAQ      (DX)(SI*4), SI
-	CMOVQLT   BX, SI
-	VMOVUPS.Z (SI), K1, Z12
-	VADDPS    Z12, Z10, Z10
-	MOVQ      88(CX), SI
-	TESTQ     SI, SI
-	LEAQ      (DX)(SI*4), SI
-	CMOVQLT   BX, SI
-	VMOVUPS.Z (SI), K1, Z12
-	VADDPS    Z12, Z11, Z11
-
-one_add_end:
-one_added:
-	MOVB    act+320(FP), DL
-	MOVBLZX DL, DX
-	TESTL   DX, DX
-	JZ      one_activated
-	CMPL    DX, $0x00000001
-	JNE     one_act2
-	VXORPS  Z12, Z12, Z12
-	VMAXPS  Z0, Z12, Z0
-	VMAXPS  Z1, Z12, Z1
-	VMAXPS  Z2, Z12, Z2
-	VMAXPS  Z3, Z12, Z3
-	VMAXPS  Z4, Z12, Z4
-	VMAXPS  Z5, Z12, Z5
-	VMAXPS  Z6, Z12, Z6
-	VMAXPS  Z7, Z12, Z7
-	VMAXPS  Z8, Z12, Z8
-	VMAXPS  Z9, Z12, Z9
-	VMAXPS  Z10, Z12, Z10
-	VMAXPS  Z11, Z12, Z11
-	JMP     one_activated
-
-one_act2:
-	CMPL         DX, $0x00000002
-	JNE          one_act3
-	VXORPS       Z12, Z12, Z12
-	VBROADCASTSS constant0<>+0(SB), Z13
-	VMAXPS       Z0, Z12, Z0
-	VMINPS       Z0, Z13, Z0
-	VMAXPS       Z1, Z12, Z1
-	VMINPS       Z1, Z13, Z1
-	VMAXPS       Z2, Z12, Z2
-	VMINPS       Z2, Z13, Z2
-	VMAXPS       Z3, Z12, Z3
-	VMINPS       Z3, Z13, Z3
-	VMAXPS       Z4, Z12, Z4
-	VMINPS       Z4, Z13, Z4
-	VMAXPS       Z5, Z12, Z5
-	VMINPS       Z5, Z13, Z5
-	VMAXPS       Z6, Z12, Z6
-	VMINPS       Z6, Z13, Z6
-	VMAXPS       Z7, Z12, Z7
-	VMINPS       Z7, Z13, Z7
-	VMAXPS       Z8, Z12, Z8
-	VMINPS       Z8, Z13, Z8
-	VMAXPS       Z9, Z12, Z9
-	VMINPS       Z9, Z13, Z9
-	VMAXPS       Z10, Z12, Z10
-	VMINPS       Z10, Z13, Z10
-	VMAXPS       Z11, Z12, Z11
-	VMINPS       Z11, Z13, Z11
-	JMP          one_activated
-
-one_act3:
-	CMPL         DX, $0x00000003
-	JNE          one_act4
-	VBROADCASTSS constant1<>+0(SB), Z12
-	VADDPS       Z12, Z0, Z12
-	VXORPS       Z13, Z13, Z13
-	VMAXPS       Z12, Z13, Z12
-	VBROADCASTSS constant0<>+0(SB), Z13
-	VMINPS       Z12, Z13, Z12
-	VMULPS       Z12, Z0, Z12
-	VBROADCASTSS constant2<>+0(SB), Z0
-	VMULPS       Z0, Z12, Z0
-	VBROADCASTSS constant1<>+0(SB), Z12
-	VADDPS       Z12, Z1, Z12
-	VXORPS       Z13, Z13, Z13
-	VMAXPS       Z12, Z13, Z12
-	VBROADCASTSS constant0<>+0(SB), Z13
-	VMINPS       Z12, Z13, Z12
-	VMULPS       Z12, Z1, Z12
-	VBROADCASTSS constant2<>+0(SB), Z1
-	VMULPS       Z1, Z12, Z1
-	VBROADCASTSS constant1<>+0(SB), Z12
-	VADDPS       Z12, Z2, Z12
-	VXORPS       Z13, Z13, Z13
-	VMAXPS       Z12, Z13, Z12
-	VBROADCASTSS constant0<>+0(SB), Z13
-	VMINPS       Z12, Z13, Z12
-	VMULPS       Z12, Z2, Z12
-	VBROADCASTSS constant2<>+0(SB), Z2
-	VMULPS       Z2, Z12, Z2
-	VBROADCASTSS constant1<>+0(SB), Z12
-	VADDPS       Z12, Z3, Z12
-	VXORPS       Z13, Z13, Z13
-	VMAXPS       Z12, Z13, Z12
-	VBROADCASTSS constant0<>+0(SB), Z13
-	VMINPS       Z12, Z13, Z12
-	VMULPS       Z12, Z3, Z12
-	VBROADCASTSS constant2<>+0(SB), Z3
-	VMULPS       Z3, Z12, Z3
-	VBROADCASTSS constant1<>+0(SB), Z12
-	VADDPS       Z12, Z4, Z12
-	VXORPS       Z13, Z13, Z13
-	VMAXPS       Z12, Z13, Z12
-	VBROADCASTSS constant0<>+0(SB), Z13
-	VMINPS       Z12, Z13, Z12
-	VMULPS       Z12, Z4, Z12
-	VBROADCASTSS constant2<>+0(SB), Z4
-	VMULPS       Z4, Z12, Z4
-	VBROADCASTSS constant1<>+0(SB), Z12
-	VADDPS       Z12, Z5, Z12
-	VXORPS       Z13, Z13, Z13
-	VMAXPS       Z12, Z13, Z12
-	VBROADCASTSS constant0<>+0(SB), Z13
-	VMINPS       Z12, Z13, Z12
-	VMULPS       Z12, Z5, Z12
-	VBROADCASTSS constant2<>+0(SB), Z5
-	VMULPS       Z5, Z12, Z5
-	VBROADCASTSS constant1<>+0(SB), Z12
-	VADDPS       Z12, Z6, Z12
-	VXORPS       Z13, Z13, Z13
-	VMAXPS       Z12, Z13, Z12
-	VBROADCASTSS constant0<>+0(SB), Z13
-	VMINPS       Z12, Z13, Z12
-	VMULPS       Z12, Z6, Z12
-	VBROADCASTSS constant2<>+0(SB), Z6
-	VMULPS       Z6, Z12, Z6
-	VBROADCASTSS constant1<>+0(SB), Z12
-	VADDPS       Z12, Z7, Z12
-	VXORPS       Z13, Z13, Z13
-	VMAXPS       Z12, Z13, Z12
-	VBROADCASTSS constant0<>+0(SB), Z13
-	VMINPS       Z12, Z13, Z12
-	VMULPS       Z12, Z7, Z12
-	VBROADCASTSS constant2<>+0(SB), Z7
-	VMULPS       Z7, Z12, Z7
-	VBROADCASTSS constant1<>+0(SB), Z12
-	VADDPS       Z12, Z8, Z12
-	VXORPS       Z13, Z13, Z13
-	VMAXPS       Z12, Z13, Z12
-	VBROADCASTSS constant0<>+0(SB), Z13
-	VMINPS       Z12, Z13, Z12
-	VMULPS       Z12, Z8, Z12
-	VBROADCASTSS constant2<>+0(SB), Z8
-	VMULPS       Z8, Z12, Z8
-	VBROADCASTSS constant1<>+0(SB), Z12
-	VADDPS       Z12, Z9, Z12
-	VXORPS       Z13, Z13, Z13
-	VMAXPS       Z12, Z13, Z12
-	VBROADCASTSS constant0<>+0(SB), Z13
-	VMINPS       Z12, Z13, Z12
-	VMULPS       Z12, Z9, Z12
-	VBROADCASTSS constant2<>+0(SB), Z9
-	VMULPS       Z9, Z12, Z9
-	VBROADCASTSS constant1<>+0(SB), Z12
-	VADDPS       Z12, Z10, Z12
-	VXORPS       Z13, Z13, Z13
-	VMAXPS       Z12, Z13, Z12
-	VBROADCASTSS constant0<>+0(SB), Z13
-	VMINPS       Z12, Z13, Z12
-	VMULPS       Z12, Z10, Z12
-	VBROADCASTSS constant2<>+0(SB), Z10
-	VMULPS       Z10, Z12, Z10
-	VBROADCASTSS constant1<>+0(SB), Z12
-	VADDPS       Z12, Z11, Z12
-	VXORPS       Z13, Z13, Z13
-	VMAXPS       Z12, Z13, Z12
-	VBROADCASTSS constant0<>+0(SB), Z13
-	VMINPS       Z12, Z13, Z12
-	VMULPS       Z12, Z11, Z12
-	VBROADCASTSS constant2<>+0(SB), Z11
-	VMULPS       Z11, Z12, Z11
-	JMP          one_activated
-
-one_act4:
-	VBROADCASTSS constant1<>+0(SB), Z12
-	VADDPS       Z12, Z0, Z0
-	VXORPS       Z12, Z12, Z12
-	VMAXPS       Z0, Z12, Z0
-	VBROADCASTSS constant0<>+0(SB), Z12
-	VMINPS       Z0, Z12, Z0
-	VBROADCASTSS constant2<>+0(SB), Z12
-	VMULPS       Z12, Z0, Z0
-	VBROADCASTSS constant1<>+0(SB), Z12
-	VADDPS       Z12, Z1, Z1
-	VXORPS       Z12, Z12, Z12
-	VMAXPS       Z1, Z12, Z1
-	VBROADCASTSS constant0<>+0(SB), Z12
-	VMINPS       Z1, Z12, Z1
-	VBROADCASTSS constant2<>+0(SB), Z12
-	VMULPS       Z12, Z1, Z1
-	VBROADCASTSS constant1<>+0(SB), Z12
-	VADDPS       Z12, Z2, Z2
-	VXORPS       Z12, Z12, Z12
-	VMAXPS       Z2, Z12, Z2
-	VBROADCASTSS constant0<>+0(SB), Z12
-	VMINPS       Z2, Z12, Z2
-	VBROADCASTSS constant2<>+0(SB), Z12
-	VMULPS       Z12, Z2, Z2
-	VBROADCASTSS constant1<>+0(SB), Z12
-	VADDPS       Z12, Z3, Z3
-	VXORPS       Z12, Z12, Z12
-	VMAXPS       Z3, Z12, Z3
-	VBROADCASTSS constant0<>+0(SB), Z12
-	VMINPS       Z3, Z12, Z3
-	VBROADCASTSS constant2<>+0(SB), Z12
-	VMULPS       Z12, Z3, Z3
-	VBROADCASTSS constant1<>+0(SB), Z12
-	VADDPS       Z12, Z4, Z4
-	VXORPS       Z12, Z12, Z12
-	VMAXPS       Z4, Z12, Z4
-	VBROADCASTSS constant0<>+0(SB), Z12
-	VMINPS       Z4, Z12, Z4
-	VBROADCASTSS constant2<>+0(SB), Z12
-	VMULPS       Z12, Z4, Z4
-	VBROADCASTSS constant1<>+0(SB), Z12
-	VADDPS       Z12, Z5, Z5
-	VXORPS       Z12, Z12, Z12
-	VMAXPS       Z5, Z12, Z5
-	VBROADCASTSS constant0<>+0(SB), Z12
-	VMINPS       Z5, Z12, Z5
-	VBROADCASTSS constant2<>+0(SB), Z12
-	VMULPS       Z12, Z5, Z5
-	VBROADCASTSS constant1<>+0(SB), Z12
-	VADDPS       Z12, Z6, Z6
-	VXORPS       Z12, Z12, Z12
-	VMAXPS       Z6, Z12, Z6
-	VBROADCASTSS constant0<>+0(SB), Z12
-	VMINPS       Z6, Z12, Z6
-	VBROADCASTSS constant2<>+0(SB), Z12
-	VMULPS       Z12, Z6, Z6
-	VBROADCASTSS constant1<>+0(SB), Z12
-	VADDPS       Z12, Z7, Z7
-	VXORPS       Z12, Z12, Z12
-	VMAXPS       Z7, Z12, Z7
-	VBROADCASTSS constant0<>+0(SB), Z12
-	VMINPS       Z7, Z12, Z7
-	VBROADCASTSS constant2<>+0(SB), Z12
-	VMULPS       Z12, Z7, Z7
-	VBROADCASTSS constant1<>+0(SB), Z12
-	VADDPS       Z12, Z8, Z8
-	VXORPS       Z12, Z12, Z12
-	VMAXPS       Z8, Z12, Z8
-	VBROADCASTSS constant0<>+0(SB), Z12
-	VMINPS       Z8, Z12, Z8
-	VBROADCASTSS constant2<>+0(SB), Z12
-	VMULPS       Z12, Z8, Z8
-	VBROADCASTSS constant1<>+0(SB), Z12
-	VADDPS       Z12, Z9, Z9
-	VXORPS       Z12, Z12, Z12
-	VMAXPS       Z9, Z12, Z9
-	VBROADCASTSS constant0<>+0(SB), Z12
-	VMINPS       Z9, Z12, Z9
-	VBROADCASTSS constant2<>+0(SB), Z12
-	VMULPS       Z12, Z9, Z9
-	VBROADCASTSS constant1<>+0(SB), Z12
-	VADDPS       Z12, Z10, Z10
-	VXORPS       Z12, Z12, Z12
-	VMAXPS       Z10, Z12, Z10
-	VBROADCASTSS constant0<>+0(SB), Z12
-	VMINPS       Z10, Z12, Z10
-	VBROADCASTSS constant2<>+0(SB), Z12
-	VMULPS       Z12, Z10, Z10
-	VBROADCASTSS constant1<>+0(SB), Z12
-	VADDPS       Z12, Z11, Z11
-	VXORPS       Z12, Z12, Z12
-	VMAXPS       Z11, Z12, Z11
-	VBROADCASTSS constant0<>+0(SB), Z12
-	VMINPS       Z11, Z12, Z11
-	VBROADCASTSS constant2<>+0(SB), Z12
-	VMULPS       Z12, Z11, Z11
-
-one_activated:
-	MOVQ    y_base+240(FP), DX
-	CMPQ    AX, $0x00000010
-	JNE     one_store_few
-	MOVQ    (CX), AX
-	TESTQ   AX, AX
-	LEAQ    (DX)(AX*4), AX
-	CMOVQLT BX, AX
-	VMOVUPS Z0, (AX)
-	MOVQ    8(CX), AX
-	TESTQ   AX, AX
-	LEAQ    (DX)(AX*4), AX
-	CMOVQLT BX, AX
-	VMOVUPS Z1, (AX)
-	MOVQ    16(CX), AX
-	TESTQ   AX, AX
-	LEAQ    (DX)(AX*4), AX
-	CMOVQLT BX, AX
-	VMOVUPS Z2, (AX)
-	MOVQ    24(CX), AX
-	TESTQ   AX, AX
-	LEAQ    (DX)(AX*4), AX
-	CMOVQLT BX, AX
-	VMOVUPS Z3, (AX)
-	MOVQ    32(CX), AX
-	TESTQ   AX, AX
-	LEAQ    (DX)(AX*4), AX
-	CMOVQLT BX, AX
-	VMOVUPS Z4, (AX)
-	MOVQ    40(CX), AX
-	TESTQ   AX, AX
-	LEAQ    (DX)(AX*4), AX
-	CMOVQLT BX, AX
-	VMOVUPS Z5, (AX)
-	MOVQ    48(CX), AX
-	TESTQ   AX, AX
-	LEAQ    (DX)(AX*4), AX
-	CMOVQLT BX, AX
-	VMOVUPS Z6, (AX)
-	MOVQ    56(CX), AX
-	TESTQ   AX, AX
-	LEAQ    (DX)(AX*4), AX
-	CMOVQLT BX, AX
-	VMOVUPS Z7, (AX)
-	MOVQ    64(CX), AX
-	TESTQ   AX, AX
-	LEAQ    (DX)(AX*4), AX
-	CMOVQLT BX, AX
-	VMOVUPS Z8, (AX)
-	MOVQ    72(CX), AX
-	TESTQ   AX, AX
-	LEAQ    (DX)(AX*4), AX
-	CMOVQLT BX, AX
-	VMOVUPS Z9, (AX)
-	MOVQ    80(CX), AX
-	TESTQ   AX, AX
-	LEAQ    (DX)(AX*4), AX
-	CMOVQLT BX, AX
-	VMOVUPS Z10, (AX)
-	MOVQ    88(CX), AX
-	TESTQ   AX, AX
-	LEAQ    (DX)(AX*4), AX
-	CMOVQLT BX, AX
-	VMOVUPS Z11, (AX)
-	JMP     one_store_end
-
-one_store_few:
-	MOVL    $0xffffffff, SI
-	BZHIL   AX, SI, SI
-	KMOVW   SI, K1
-	MOVQ    (CX), AX
-	TESTQ   AX, AX
-	LEAQ    (DX)(AX*4), AX
-	CMOVQLT BX, AX
-	VMOVUPS Z0, K1, (AX)
-	MOVQ    8(CX), AX
-	TESTQ   AX, AX
-	LEAQ    (DX)(AX*4), AX
-	CMOVQLT BX, AX
-	VMOVUPS Z1, K1, (AX)
-	MOVQ    16(CX), AX
-	TESTQ   AX, AX
-	LEAQ    (DX)(AX*4), AX
-	CMOVQLT BX, AX
-	VMOVUPS Z2, K1, (AX)
-	MOVQ    24(CX), AX
-	TESTQ   AX, AX
-	LEAQ    (DX)(AX*4), AX
-	CMOVQLT BX, AX
-	VMOVUPS Z3, K1, (AX)
-	MOVQ    32(CX), AX
-	TESTQ   AX, AX
-	LEAQ    (DX)(AX*4), AX
-	CMOVQLT BX, AX
-	VMOVUPS Z4, K1, (AX)
-	MOVQ    40(CX), AX
-	TESTQ   AX, AX
-	LEAQ    (DX)(AX*4), AX
-	CMOVQLT BX, AX
-	VMOVUPS Z5, K1, (AX)
-	MOVQ    48(CX), AX
-	TESTQ   AX, AX
-	LEAQ    (DX)(AX*4), AX
-	CMOVQLT BX, AX
-	VMOVUPS Z6, K1, (AX)
-	MOVQ    56(CX), AX
-	TESTQ   AX, AX
-	LEAQ    (DX)(AX*4), AX
-	CMOVQLT BX, AX
-	VMOVUPS Z7, K1, (AX)
-	MOVQ    64(CX), AX
-	TESTQ   AX, AX
-	LEAQ    (DX)(AX*4), AX
-	CMOVQLT BX, AX
-	VMOVUPS Z8, K1, (AX)
-	MOVQ    72(CX), AX
-	TESTQ   AX, AX
-	LEAQ    (DX)(AX*4), AX
-	CMOVQLT BX, AX
-	VMOVUPS Z9, K1, (AX)
-	MOVQ    80(CX), AX
-	TESTQ   AX, AX
-	LEAQ    (DX)(AX*4), AX
-	CMOVQLT BX, AX
-	VMOVUPS Z10, K1, (AX)
-	MOVQ    88(CX), AX
-	TESTQ   AX, AX
-	LEAQ    (DX)(AX*4), AX
-	CMOVQLT BX, AX
-	VMOVUPS Z11, K1, (AX)
-
-one_store_end:
-	ADDQ $0x00000060, outputs_base+288(FP)
-	SUBQ $0x00000001, tiles+0(FP)
-	JGE  one_tile
-
-one_end:
-	ADDQ $0x00000001, tiles+0(FP)
-	VZEROUPPER
-	RET
-
-// func multiplyInt16AVX512(tiles int, taps int, depth int, x []float32, zero []float32, offsets []int, panel []float32, start []int32, factors []float32, scales []float32, shift []float32, old []float32, y []float32, waste []float32, outputs []int, cols int, act uint8, ahead []float32)
-// Requires: AVX, AVX2, AVX512BW, AVX512DQ, AVX512F, AVX512VL, BMI2, CMOV, MMX+
-TEXT ·multiplyInt16AVX512(SB), NOSPLIT, $24-352
-	// From here on the length of ahead is its end.
-	MOVQ ahead_base+328(FP), AX
-	MOVQ ahead_len+336(FP), CX
-	LEAQ (AX)(CX*4), AX
-	MOVQ AX, ahead_len+336(FP)
-	CMPQ cols+312(FP), $0x00000010
-	JLE  one_begin
-	CMPQ cols+312(FP), $0x00000018
-	JLE  one_half_begin
-	SUBQ $0x00000001, tiles+0(FP)
-	JLT  two_end
-
-two_tile:
-	MOVQ       old_base+216(FP), AX
-	MOVQ       outputs_base+288(FP), CX
-	TESTQ      AX, AX
-	JZ         two_expected
-	MOVQ       (CX), DX
-	TESTQ      DX, DX
-	LEAQ       (AX)(DX*4), DX
-	CMOVQLT    AX, DX
-	PREFETCHT1 (DX)
-	PREFETCHT1 64(DX)
-	MOVQ       8(CX), DX
-	TESTQ      DX, DX
-	LEAQ       (AX)(DX*4), DX
-	CMOVQLT    AX, DX
-	PREFETCHT1 (DX)
-	PREFETCHT1 64(DX)
-	MOVQ       16(CX), DX
-	TESTQ      DX, DX
-	LEAQ       (AX)(DX*4), DX
-	CMOVQLT    AX, DX
-	PREFETCHT1 (DX)
-	PREFETCHT1 64(DX)
-	MOVQ       24(CX), DX
-	TESTQ      DX, DX
-	LEAQ       (AX)(DX*4), DX
-	CMOVQLT    AX, DX
-	PREFETCHT1 (DX)
-	PREFETCHT1 64(DX)
-	MOVQ       32(CX), DX
-	TESTQ      DX, DX
-	LEAQ       (AX)(DX*4), DX
-	CMOVQLT    AX, DX
-	PREFETCHT1 (DX)
-	PREFETCHT1 64(DX)
-	MOVQ       40(CX), DX
-	TESTQ      DX, DX
-	LEAQ       (AX)(DX*4), DX
-	CMOVQLT    AX, DX
-	PREFETCHT1 (DX)
-	PREFETCHT1 64(DX)
-	MOVQ       48(CX), DX
-	TESTQ      DX, DX
-	LEAQ       (AX)(DX*4), DX
-	CMOVQLT    AX, DX
-	PREFETCHT1 (DX)
-	PREFETCHT1 64(DX)
-	MOVQ       56(CX), DX
-	TESTQ      DX, DX
-	LEAQ       (AX)(DX*4), DX
-	CMOVQLT    AX, DX
-	PREFETCHT1 (DX)
-	PREFETCHT1 64(DX)
-	MOVQ       64(CX), DX
-	TESTQ      DX, DX
-	LEAQ       (AX)(DX*4), DX
-	CMOVQLT    AX, DX
-	PREFETCHT1 (DX)
-	PREFETCHT1 64(DX)
-	MOVQ       72(CX), DX
-	TESTQ      DX, DX
-	LEAQ       (AX)(DX*4), DX
-	CMOVQLT    AX, DX
-	PREFETCHT1 (DX)
-	PREFETCHT1 64(DX)
-	MOVQ       80(CX), DX
-	TESTQ      DX, DX
-	LEAQ       (AX)(DX*4), DX
-	CMOVQLT    AX, DX
-	PREFETCHT1 (DX)
-	PREFETCHT1 64(DX)
-	MOVQ       88(CX), CX
-	TESTQ      CX, CX
-	LEAQ       (AX)(CX*4), CX
-	CMOVQLT    AX, CX
-	PREFETCHT1 (CX)
-	PREFETCHT1 64(CX)
-
-two_expected:
-	MOVQ    start_base+120(FP), AX
-	VMOVUPS (AX), Z0
-	VMOVAPS Z0, Z1
-	VMOVAPS Z0, Z2
-	VMOVAPS Z0, Z3
-	VMOVAPS Z0, Z4
-	VMOVAPS Z0, Z5
-	VMOVAPS Z0, Z6
-	VMOVAPS Z0, Z7
-	VMOVAPS Z0, Z8
-	VMOVAPS Z0, Z9
-	VMOVAPS Z0, Z10
-	VMOVAPS Z0, Z11
-	VMOVUPS 64(AX), Z12
-	VMOVAPS Z12, Z13
-	VMOVAPS Z12, Z14
-	VMOVAPS Z12, Z15
-	VMOVAPS Z12, Z16
-	VMOVAPS Z12, Z17
-	VMOVAPS Z12, Z18
-	VMOVAPS Z12, Z19
-	VMOVAPS Z12, Z20
-	VMOVAPS Z12, Z21
-	VMOVAPS Z12, Z22
-	VMOVAPS Z12, Z23
-	MOVQ    panel_base+96(FP), AX
-	MOVQ    AX, (SP)
-	MOVQ    taps+8(FP), AX
-	TESTQ   AX, AX
-	JLE     two_summed
-	MOVQ    AX, 8(SP)
-
-two_tap:
-	MOVQ    x_base+24(FP), AX
-	MOVQ    offsets_base+72(FP), CX
-	MOVQ    taps+8(FP), DX
-	IMUL3Q  $0x00000030, DX, DX
-	MOVQ    (CX), BX
-	TESTQ   BX, BX
-	LEAQ    (AX)(BX*4), BX
-	CMOVQLT zero_base+48(FP), BX
-	MOVQ    8(CX), SI
-	TESTQ   SI, SI
-	LEAQ    (AX)(SI*4), SI
-	CMOVQLT zero_base+48(FP), SI
-	MOVQ    16(CX), DI
-	TESTQ   DI, DI
-	LEAQ    (AX)(DI*4), DI
-	CMOVQLT zero_base+48(FP), DI
-	MOVQ    24(CX), R8
-	TESTQ   R8, R8
-	LEAQ    (AX)(R8*4), R8
-	CMOVQLT zero_base+48(FP), R8
-	MOVQ    32(CX), R9
-	TESTQ   R9, R9
-	LEAQ    (AX)(R9*4), R9
-	CMOVQLT zero_base+48(FP), R9
-	MOVQ    40(CX), R10
-	TESTQ   R10, R10
-	LEAQ    (AX)(R10*4), R10
-	CMOVQLT zero_base+48(FP), R10
-	MOVQ    (CX)(DX*1), R11
-	TESTQ   R11, R11
-	LEAQ    (AX)(R11*4), R11
-	CMOVQLT zero_base+48(FP), R11
-	MOVQ    8(CX)(DX*1), R12
-	TESTQ   R12, R12
-	LEAQ    (AX)(R12*4), R12
-	CMOVQLT zero_base+48(FP), R12
-	MOVQ    16(CX)(DX*1), R13
-	TESTQ   R13, R13
-	LEAQ    (AX)(R13*4), R13
-	CMOVQLT zero_base+48(FP), R13
-	MOVQ    24(CX)(DX*1), R14
-	TESTQ   R14, R14
-	LEAQ    (AX)(R14*4), R14
-	CMOVQLT zero_base+48(FP), R14
-	MOVQ    32(CX)(DX*1), R15
-	TESTQ   R15, R15
-	LEAQ    (AX)(R15*4), R15
-	CMOVQLT zero_base+48(FP), R15
-	MOVQ    40(CX)(DX*1), CX
-	TESTQ   CX, CX
-	LEAQ    (AX)(CX*4), CX
-	CMOVQLT zero_base+48(FP), CX
-	ADDQ    $0x00000030, offsets_base+72(FP)
-	MOVQ    depth+16(FP), AX
-	MOVQ    AX, 16(SP)
-	MOVQ    depth+16(FP), DX
-	MOVQ    taps+8(FP), AX
-	IMULQ   AX, DX
-	IMUL3Q  $0x00000040, DX, DX
-	MOVQ    (SP), AX
-	SUBQ    $0x00000004, 16(SP)
-	JLT     two_rest
-
-two_depth:
-	MOVQ       ahead_base+328(FP), BP
-	CMPQ       BP, ahead_len+336(FP)
 	JCC        fetched20
 	PREFETCHT1 (BP)
 	PREFETCHT1 64(BP)
@@ -51985,251 +50115,155 @@ fetched20:
 	VMOVUPS      (AX), Z24
 	VMOVUPS      (AX)(DX*1), Z25
 	VBROADCASTSS (BX), Z26
-	VPMADDWD     Z24, Z26, Z27
-	VPADDD       Z27, Z0, Z0
-	VPMADDWD     Z25, Z26, Z26
-	VPADDD       Z26, Z12, Z12
+	VPDPBUSD     Z24, Z26, Z0
+	VPDPBUSD     Z25, Z26, Z12
 	VBROADCASTSS (SI), Z26
-	VPMADDWD     Z24, Z26, Z27
-	VPADDD       Z27, Z1, Z1
-	VPMADDWD     Z25, Z26, Z26
-	VPADDD       Z26, Z13, Z13
+	VPDPBUSD     Z24, Z26, Z1
+	VPDPBUSD     Z25, Z26, Z13
 	VBROADCASTSS (DI), Z26
-	VPMADDWD     Z24, Z26, Z27
-	VPADDD       Z27, Z2, Z2
-	VPMADDWD     Z25, Z26, Z26
-	VPADDD       Z26, Z14, Z14
+	VPDPBUSD     Z24, Z26, Z2
+	VPDPBUSD     Z25, Z26, Z14
 	VBROADCASTSS (R8), Z26
-	VPMADDWD     Z24, Z26, Z27
-	VPADDD       Z27, Z3, Z3
-	VPMADDWD     Z25, Z26, Z26
-	VPADDD       Z26, Z15, Z15
+	VPDPBUSD     Z24, Z26, Z3
+	VPDPBUSD     Z25, Z26, Z15
 	VBROADCASTSS (R9), Z26
-	VPMADDWD     Z24, Z26, Z27
-	VPADDD       Z27, Z4, Z4
-	VPMADDWD     Z25, Z26, Z26
-	VPADDD       Z26, Z16, Z16
+	VPDPBUSD     Z24, Z26, Z4
+	VPDPBUSD     Z25, Z26, Z16
 	VBROADCASTSS (R10), Z26
-	VPMADDWD     Z24, Z26, Z27
-	VPADDD       Z27, Z5, Z5
-	VPMADDWD     Z25, Z26, Z26
-	VPADDD       Z26, Z17, Z17
+	VPDPBUSD     Z24, Z26, Z5
+	VPDPBUSD     Z25, Z26, Z17
 	VBROADCASTSS (R11), Z26
-	VPMADDWD     Z24, Z26, Z27
-	VPADDD       Z27, Z6, Z6
-	VPMADDWD     Z25, Z26, Z26
-	VPADDD       Z26, Z18, Z18
+	VPDPBUSD     Z24, Z26, Z6
+	VPDPBUSD     Z25, Z26, Z18
 	VBROADCASTSS (R12), Z26
-	VPMADDWD     Z24, Z26, Z27
-	VPADDD       Z27, Z7, Z7
-	VPMADDWD     Z25, Z26, Z26
-	VPADDD       Z26, Z19, Z19
+	VPDPBUSD     Z24, Z26, Z7
+	VPDPBUSD     Z25, Z26, Z19
 	VBROADCASTSS (R13), Z26
-	VPMADDWD     Z24, Z26, Z27
-	VPADDD       Z27, Z8, Z8
-	VPMADDWD     Z25, Z26, Z26
-	VPADDD       Z26, Z20, Z20
+	VPDPBUSD     Z24, Z26, Z8
+	VPDPBUSD     Z25, Z26, Z20
 	VBROADCASTSS (R14), Z26
-	VPMADDWD     Z24, Z26, Z27
-	VPADDD       Z27, Z9, Z9
-	VPMADDWD     Z25, Z26, Z26
-	VPADDD       Z26, Z21, Z21
+	VPDPBUSD     Z24, Z26, Z9
+	VPDPBUSD     Z25, Z26, Z21
 	VBROADCASTSS (R15), Z26
-	VPMADDWD     Z24, Z26, Z27
-	VPADDD       Z27, Z10, Z10
-	VPMADDWD     Z25, Z26, Z26
-	VPADDD       Z26, Z22, Z22
+	VPDPBUSD     Z24, Z26, Z10
+	VPDPBUSD     Z25, Z26, Z22
 	VBROADCASTSS (CX), Z26
-	VPMADDWD     Z24, Z26, Z24
-	VPADDD       Z24, Z11, Z11
-	VPMADDWD     Z25, Z26, Z24
-	VPADDD       Z24, Z23, Z23
+	VPDPBUSD     Z24, Z26, Z11
+	VPDPBUSD     Z25, Z26, Z23
 	VMOVUPS      64(AX), Z24
 	VMOVUPS      64(AX)(DX*1), Z25
 	VBROADCASTSS 4(BX), Z26
-	VPMADDWD     Z24, Z26, Z27
-	VPADDD       Z27, Z0, Z0
-	VPMADDWD     Z25, Z26, Z26
-	VPADDD       Z26, Z12, Z12
+	VPDPBUSD     Z24, Z26, Z0
+	VPDPBUSD     Z25, Z26, Z12
 	VBROADCASTSS 4(SI), Z26
-	VPMADDWD     Z24, Z26, Z27
-	VPADDD       Z27, Z1, Z1
-	VPMADDWD     Z25, Z26, Z26
-	VPADDD       Z26, Z13, Z13
+	VPDPBUSD     Z24, Z26, Z1
+	VPDPBUSD     Z25, Z26, Z13
 	VBROADCASTSS 4(DI), Z26
-	VPMADDWD     Z24, Z26, Z27
-	VPADDD       Z27, Z2, Z2
-	VPMADDWD     Z25, Z26, Z26
-	VPADDD       Z26, Z14, Z14
+	VPDPBUSD     Z24, Z26, Z2
+	VPDPBUSD     Z25, Z26, Z14
 	VBROADCASTSS 4(R8), Z26
-	VPMADDWD     Z24, Z26, Z27
-	VPADDD       Z27, Z3, Z3
-	VPMADDWD     Z25, Z26, Z26
-	VPADDD       Z26, Z15, Z15
+	VPDPBUSD     Z24, Z26, Z3
+	VPDPBUSD     Z25, Z26, Z15
 	VBROADCASTSS 4(R9), Z26
-	VPMADDWD     Z24, Z26, Z27
-	VPADDD       Z27, Z4, Z4
-	VPMADDWD     Z25, Z26, Z26
-	VPADDD       Z26, Z16, Z16
+	VPDPBUSD     Z24, Z26, Z4
+	VPDPBUSD     Z25, Z26, Z16
 	VBROADCASTSS 4(R10), Z26
-	VPMADDWD     Z24, Z26, Z27
-	VPADDD       Z27, Z5, Z5
-	VPMADDWD     Z25, Z26, Z26
-	VPADDD       Z26, Z17, Z17
+	VPDPBUSD     Z24, Z26, Z5
+	VPDPBUSD     Z25, Z26, Z17
 	VBROADCASTSS 4(R11), Z26
-	VPMADDWD     Z24, Z26, Z27
-	VPADDD       Z27, Z6, Z6
-	VPMADDWD     Z25, Z26, Z26
-	VPADDD       Z26, Z18, Z18
+	VPDPBUSD     Z24, Z26, Z6
+	VPDPBUSD     Z25, Z26, Z18
 	VBROADCASTSS 4(R12), Z26
-	VPMADDWD     Z24, Z26, Z27
-	VPADDD       Z27, Z7, Z7
-	VPMADDWD     Z25, Z26, Z26
-	VPADDD       Z26, Z19, Z19
+	VPDPBUSD     Z24, Z26, Z7
+	VPDPBUSD     Z25, Z26, Z19
 	VBROADCASTSS 4(R13), Z26
-	VPMADDWD     Z24, Z26, Z27
-	VPADDD       Z27, Z8, Z8
-	VPMADDWD     Z25, Z26, Z26
-	VPADDD       Z26, Z20, Z20
+	VPDPBUSD     Z24, Z26, Z8
+	VPDPBUSD     Z25, Z26, Z20
 	VBROADCASTSS 4(R14), Z26
-	VPMADDWD     Z24, Z26, Z27
-	VPADDD       Z27, Z9, Z9
-	VPMADDWD     Z25, Z26, Z26
-	VPADDD       Z26, Z21, Z21
+	VPDPBUSD     Z24, Z26, Z9
+	VPDPBUSD     Z25, Z26, Z21
 	VBROADCASTSS 4(R15), Z26
-	VPMADDWD     Z24, Z26, Z27
-	VPADDD       Z27, Z10, Z10
-	VPMADDWD     Z25, Z26, Z26
-	VPADDD       Z26, Z22, Z22
+	VPDPBUSD     Z24, Z26, Z10
+	VPDPBUSD     Z25, Z26, Z22
 	VBROADCASTSS 4(CX), Z26
-	VPMADDWD     Z24, Z26, Z24
-	VPADDD       Z24, Z11, Z11
-	VPMADDWD     Z25, Z26, Z24
-	VPADDD       Z24, Z23, Z23
+	VPDPBUSD     Z24, Z26, Z11
+	VPDPBUSD     Z25, Z26, Z23
 	VMOVUPS      128(AX), Z24
 	VMOVUPS      128(AX)(DX*1), Z25
 	VBROADCASTSS 8(BX), Z26
-	VPMADDWD     Z24, Z26, Z27
-	VPADDD       Z27, Z0, Z0
-	VPMADDWD     Z25, Z26, Z26
-	VPADDD       Z26, Z12, Z12
+	VPDPBUSD     Z24, Z26, Z0
+	VPDPBUSD     Z25, Z26, Z12
 	VBROADCASTSS 8(SI), Z26
-	VPMADDWD     Z24, Z26, Z27
-	VPADDD       Z27, Z1, Z1
-	VPMADDWD     Z25, Z26, Z26
-	VPADDD       Z26, Z13, Z13
+	VPDPBUSD     Z24, Z26, Z1
+	VPDPBUSD     Z25, Z26, Z13
 	VBROADCASTSS 8(DI), Z26
-	VPMADDWD     Z24, Z26, Z27
-	VPADDD       Z27, Z2, Z2
-	VPMADDWD     Z25, Z26, Z26
-	VPADDD       Z26, Z14, Z14
+	VPDPBUSD     Z24, Z26, Z2
+	VPDPBUSD     Z25, Z26, Z14
 	VBROADCASTSS 8(R8), Z26
-	VPMADDWD     Z24, Z26, Z27
-	VPADDD       Z27, Z3, Z3
-	VPMADDWD     Z25, Z26, Z26
-	VPADDD       Z26, Z15, Z15
+	VPDPBUSD     Z24, Z26, Z3
+	VPDPBUSD     Z25, Z26, Z15
 	VBROADCASTSS 8(R9), Z26
-	VPMADDWD     Z24, Z26, Z27
-	VPADDD       Z27, Z4, Z4
-	VPMADDWD     Z25, Z26, Z26
-	VPADDD       Z26, Z16, Z16
+	VPDPBUSD     Z24, Z26, Z4
+	VPDPBUSD     Z25, Z26, Z16
 	VBROADCASTSS 8(R10), Z26
-	VPMADDWD     Z24, Z26, Z27
-	VPADDD       Z27, Z5, Z5
-	VPMADDWD     Z25, Z26, Z26
-	VPADDD       Z26, Z17, Z17
+	VPDPBUSD     Z24, Z26, Z5
+	VPDPBUSD     Z25, Z26, Z17
 	VBROADCASTSS 8(R11), Z26
-	VPMADDWD     Z24, Z26, Z27
-	VPADDD       Z27, Z6, Z6
-	VPMADDWD     Z25, Z26, Z26
-	VPADDD       Z26, Z18, Z18
+	VPDPBUSD     Z24, Z26, Z6
+	VPDPBUSD     Z25, Z26, Z18
 	VBROADCASTSS 8(R12), Z26
-	VPMADDWD     Z24, Z26, Z27
-	VPADDD       Z27, Z7, Z7
-	VPMADDWD     Z25, Z26, Z26
-	VPADDD       Z26, Z19, Z19
+	VPDPBUSD     Z24, Z26, Z7
+	VPDPBUSD     Z25, Z26, Z19
 	VBROADCASTSS 8(R13), Z26
-	VPMADDWD     Z24, Z26, Z27
-	VPADDD       Z27, Z8, Z8
-	VPMADDWD     Z25, Z26, Z26
-	VPADDD       Z26, Z20, Z20
+	VPDPBUSD     Z24, Z26, Z8
+	VPDPBUSD     Z25, Z26, Z20
 	VBROADCASTSS 8(R14), Z26
-	VPMADDWD     Z24, Z26, Z27
-	VPADDD       Z27, Z9, Z9
-	VPMADDWD     Z25, Z26, Z26
-	VPADDD       Z26, Z21, Z21
+	VPDPBUSD     Z24, Z26, Z9
+	VPDPBUSD     Z25, Z26, Z21
 	VBROADCASTSS 8(R15), Z26
-	VPMADDWD     Z24, Z26, Z27
-	VPADDD       Z27, Z10, Z10
-	VPMADDWD     Z25, Z26, Z26
-	VPADDD       Z26, Z22, Z22
+	VPDPBUSD     Z24, Z26, Z10
+	VPDPBUSD     Z25, Z26, Z22
 	VBROADCASTSS 8(CX), Z26
-	VPMADDWD     Z24, Z26, Z24
-	VPADDD       Z24, Z11, Z11
-	VPMADDWD     Z25, Z26, Z24
-	VPADDD       Z24, Z23, Z23
+	VPDPBUSD     Z24, Z26, Z11
+	VPDPBUSD     Z25, Z26, Z23
 	VMOVUPS      192(AX), Z24
 	VMOVUPS      192(AX)(DX*1), Z25
 	VBROADCASTSS 12(BX), Z26
-	VPMADDWD     Z24, Z26, Z27
-	VPADDD       Z27, Z0, Z0
-	VPMADDWD     Z25, Z26, Z26
-	VPADDD       Z26, Z12, Z12
+	VPDPBUSD     Z24, Z26, Z0
+	VPDPBUSD     Z25, Z26, Z12
 	VBROADCASTSS 12(SI), Z26
-	VPMADDWD     Z24, Z26, Z27
-	VPADDD       Z27, Z1, Z1
-	VPMADDWD     Z25, Z26, Z26
-	VPADDD       Z26, Z13, Z13
+	VPDPBUSD     Z24, Z26, Z1
+	VPDPBUSD     Z25, Z26, Z13
 	VBROADCASTSS 12(DI), Z26
-	VPMADDWD     Z24, Z26, Z27
-	VPADDD       Z27, Z2, Z2
-	VPMADDWD     Z25, Z26, Z26
-	VPADDD       Z26, Z14, Z14
+	VPDPBUSD     Z24, Z26, Z2
+	VPDPBUSD     Z25, Z26, Z14
 	VBROADCASTSS 12(R8), Z26
-	VPMADDWD     Z24, Z26, Z27
-	VPADDD       Z27, Z3, Z3
-	VPMADDWD     Z25, Z26, Z26
-	VPADDD       Z26, Z15, Z15
+	VPDPBUSD     Z24, Z26, Z3
+	VPDPBUSD     Z25, Z26, Z15
 	VBROADCASTSS 12(R9), Z26
-	VPMADDWD     Z24, Z26, Z27
-	VPADDD       Z27, Z4, Z4
-	VPMADDWD     Z25, Z26, Z26
-	VPADDD       Z26, Z16, Z16
+	VPDPBUSD     Z24, Z26, Z4
+	VPDPBUSD     Z25, Z26, Z16
 	VBROADCASTSS 12(R10), Z26
-	VPMADDWD     Z24, Z26, Z27
-	VPADDD       Z27, Z5, Z5
-	VPMADDWD     Z25, Z26, Z26
-	VPADDD       Z26, Z17, Z17
+	VPDPBUSD     Z24, Z26, Z5
+	VPDPBUSD     Z25, Z26, Z17
 	VBROADCASTSS 12(R11), Z26
-	VPMADDWD     Z24, Z26, Z27
-	VPADDD       Z27, Z6, Z6
-	VPMADDWD     Z25, Z26, Z26
-	VPADDD       Z26, Z18, Z18
+	VPDPBUSD     Z24, Z26, Z6
+	VPDPBUSD     Z25, Z26, Z18
 	VBROADCASTSS 12(R12), Z26
-	VPMADDWD     Z24, Z26, Z27
-	VPADDD       Z27, Z7, Z7
-	VPMADDWD     Z25, Z26, Z26
-	VPADDD       Z26, Z19, Z19
+	VPDPBUSD     Z24, Z26, Z7
+	VPDPBUSD     Z25, Z26, Z19
 	VBROADCASTSS 12(R13), Z26
-	VPMADDWD     Z24, Z26, Z27
-	VPADDD       Z27, Z8, Z8
-	VPMADDWD     Z25, Z26, Z26
-	VPADDD       Z26, Z20, Z20
+	VPDPBUSD     Z24, Z26, Z8
+	VPDPBUSD     Z25, Z26, Z20
 	VBROADCASTSS 12(R14), Z26
-	VPMADDWD     Z24, Z26, Z27
-	VPADDD       Z27, Z9, Z9
-	VPMADDWD     Z25, Z26, Z26
-	VPADDD       Z26, Z21, Z21
+	VPDPBUSD     Z24, Z26, Z9
+	VPDPBUSD     Z25, Z26, Z21
 	VBROADCASTSS 12(R15), Z26
-	VPMADDWD     Z24, Z26, Z27
-	VPADDD       Z27, Z10, Z10
-	VPMADDWD     Z25, Z26, Z26
-	VPADDD       Z26, Z22, Z22
+	VPDPBUSD     Z24, Z26, Z10
+	VPDPBUSD     Z25, Z26, Z22
 	VBROADCASTSS 12(CX), Z26
-	VPMADDWD     Z24, Z26, Z24
-	VPADDD       Z24, Z11, Z11
-	VPMADDWD     Z25, Z26, Z24
-	VPADDD       Z24, Z23, Z23
+	VPDPBUSD     Z24, Z26, Z11
+	VPDPBUSD     Z25, Z26, Z23
 	ADDQ         $0x00000010, BX
 	ADDQ         $0x00000010, SI
 	ADDQ         $0x00000010, DI
@@ -52254,65 +50288,41 @@ two_single:
 	VMOVUPS      (AX), Z24
 	VMOVUPS      (AX)(DX*1), Z25
 	VBROADCASTSS (BX), Z26
-	VPMADDWD     Z24, Z26, Z27
-	VPADDD       Z27, Z0, Z0
-	VPMADDWD     Z25, Z26, Z26
-	VPADDD       Z26, Z12, Z12
+	VPDPBUSD     Z24, Z26, Z0
+	VPDPBUSD     Z25, Z26, Z12
 	VBROADCASTSS (SI), Z26
-	VPMADDWD     Z24, Z26, Z27
-	VPADDD       Z27, Z1, Z1
-	VPMADDWD     Z25, Z26, Z26
-	VPADDD       Z26, Z13, Z13
+	VPDPBUSD     Z24, Z26, Z1
+	VPDPBUSD     Z25, Z26, Z13
 	VBROADCASTSS (DI), Z26
-	VPMADDWD     Z24, Z26, Z27
-	VPADDD       Z27, Z2, Z2
-	VPMADDWD     Z25, Z26, Z26
-	VPADDD       Z26, Z14, Z14
+	VPDPBUSD     Z24, Z26, Z2
+	VPDPBUSD     Z25, Z26, Z14
 	VBROADCASTSS (R8), Z26
-	VPMADDWD     Z24, Z26, Z27
-	VPADDD       Z27, Z3, Z3
-	VPMADDWD     Z25, Z26, Z26
-	VPADDD       Z26, Z15, Z15
+	VPDPBUSD     Z24, Z26, Z3
+	VPDPBUSD     Z25, Z26, Z15
 	VBROADCASTSS (R9), Z26
-	VPMADDWD     Z24, Z26, Z27
-	VPADDD       Z27, Z4, Z4
-	VPMADDWD     Z25, Z26, Z26
-	VPADDD       Z26, Z16, Z16
+	VPDPBUSD     Z24, Z26, Z4
+	VPDPBUSD     Z25, Z26, Z16
 	VBROADCASTSS (R10), Z26
-	VPMADDWD     Z24, Z26, Z27
-	VPADDD       Z27, Z5, Z5
-	VPMADDWD     Z25, Z26, Z26
-	VPADDD       Z26, Z17, Z17
+	VPDPBUSD     Z24, Z26, Z5
+	VPDPBUSD     Z25, Z26, Z17
 	VBROADCASTSS (R11), Z26
-	VPMADDWD     Z24, Z26, Z27
-	VPADDD       Z27, Z6, Z6
-	VPMADDWD     Z25, Z26, Z26
-	VPADDD       Z26, Z18, Z18
+	VPDPBUSD     Z24, Z26, Z6
+	VPDPBUSD     Z25, Z26, Z18
 	VBROADCASTSS (R12), Z26
-	VPMADDWD     Z24, Z26, Z27
-	VPADDD       Z27, Z7, Z7
-	VPMADDWD     Z25, Z26, Z26
-	VPADDD       Z26, Z19, Z19
+	VPDPBUSD     Z24, Z26, Z7
+	VPDPBUSD     Z25, Z26, Z19
 	VBROADCASTSS (R13), Z26
-	VPMADDWD     Z24, Z26, Z27
-	VPADDD       Z27, Z8, Z8
-	VPMADDWD     Z25, Z26, Z26
-	VPADDD       Z26, Z20, Z20
+	VPDPBUSD     Z24, Z26, Z8
+	VPDPBUSD     Z25, Z26, Z20
 	VBROADCASTSS (R14), Z26
-	VPMADDWD     Z24, Z26, Z27
-	VPADDD       Z27, Z9, Z9
-	VPMADDWD     Z25, Z26, Z26
-	VPADDD       Z26, Z21, Z21
+	VPDPBUSD     Z24, Z26, Z9
+	VPDPBUSD     Z25, Z26, Z21
 	VBROADCASTSS (R15), Z26
-	VPMADDWD     Z24, Z26, Z27
-	VPADDD       Z27, Z10, Z10
-	VPMADDWD     Z25, Z26, Z26
-	VPADDD       Z26, Z22, Z22
+	VPDPBUSD     Z24, Z26, Z10
+	VPDPBUSD     Z25, Z26, Z22
 	VBROADCASTSS (CX), Z26
-	VPMADDWD     Z24, Z26, Z24
-	VPADDD       Z24, Z11, Z11
-	VPMADDWD     Z25, Z26, Z24
-	VPADDD       Z24, Z23, Z23
+	VPDPBUSD     Z24, Z26, Z11
+	VPDPBUSD     Z25, Z26, Z23
 	ADDQ         $0x00000004, BX
 	ADDQ         $0x00000004, SI
 	ADDQ         $0x00000004, DI
@@ -53549,6 +51559,3997 @@ fetched21:
 	VMOVUPS      (AX), Z24
 	VMOVUPS      (AX)(DX*1), Y25
 	VBROADCASTSS (BX), Z26
+	VPDPBUSD     Z24, Z26, Z0
+	VPDPBUSD     Y25, Y26, Y12
+	VBROADCASTSS (SI), Z26
+	VPDPBUSD     Z24, Z26, Z1
+	VPDPBUSD     Y25, Y26, Y13
+	VBROADCASTSS (DI), Z26
+	VPDPBUSD     Z24, Z26, Z2
+	VPDPBUSD     Y25, Y26, Y14
+	VBROADCASTSS (R8), Z26
+	VPDPBUSD     Z24, Z26, Z3
+	VPDPBUSD     Y25, Y26, Y15
+	VBROADCASTSS (R9), Z26
+	VPDPBUSD     Z24, Z26, Z4
+	VPDPBUSD     Y25, Y26, Y16
+	VBROADCASTSS (R10), Z26
+	VPDPBUSD     Z24, Z26, Z5
+	VPDPBUSD     Y25, Y26, Y17
+	VBROADCASTSS (R11), Z26
+	VPDPBUSD     Z24, Z26, Z6
+	VPDPBUSD     Y25, Y26, Y18
+	VBROADCASTSS (R12), Z26
+	VPDPBUSD     Z24, Z26, Z7
+	VPDPBUSD     Y25, Y26, Y19
+	VBROADCASTSS (R13), Z26
+	VPDPBUSD     Z24, Z26, Z8
+	VPDPBUSD     Y25, Y26, Y20
+	VBROADCASTSS (R14), Z26
+	VPDPBUSD     Z24, Z26, Z9
+	VPDPBUSD     Y25, Y26, Y21
+	VBROADCASTSS (R15), Z26
+	VPDPBUSD     Z24, Z26, Z10
+	VPDPBUSD     Y25, Y26, Y22
+	VBROADCASTSS (CX), Z26
+	VPDPBUSD     Z24, Z26, Z11
+	VPDPBUSD     Y25, Y26, Y23
+	VMOVUPS      64(AX), Z24
+	VMOVUPS      64(AX)(DX*1), Y25
+	VBROADCASTSS 4(BX), Z26
+	VPDPBUSD     Z24, Z26, Z0
+	VPDPBUSD     Y25, Y26, Y12
+	VBROADCASTSS 4(SI), Z26
+	VPDPBUSD     Z24, Z26, Z1
+	VPDPBUSD     Y25, Y26, Y13
+	VBROADCASTSS 4(DI), Z26
+	VPDPBUSD     Z24, Z26, Z2
+	VPDPBUSD     Y25, Y26, Y14
+	VBROADCASTSS 4(R8), Z26
+	VPDPBUSD     Z24, Z26, Z3
+	VPDPBUSD     Y25, Y26, Y15
+	VBROADCASTSS 4(R9), Z26
+	VPDPBUSD     Z24, Z26, Z4
+	VPDPBUSD     Y25, Y26, Y16
+	VBROADCASTSS 4(R10), Z26
+	VPDPBUSD     Z24, Z26, Z5
+	VPDPBUSD     Y25, Y26, Y17
+	VBROADCASTSS 4(R11), Z26
+	VPDPBUSD     Z24, Z26, Z6
+	VPDPBUSD     Y25, Y26, Y18
+	VBROADCASTSS 4(R12), Z26
+	VPDPBUSD     Z24, Z26, Z7
+	VPDPBUSD     Y25, Y26, Y19
+	VBROADCASTSS 4(R13), Z26
+	VPDPBUSD     Z24, Z26, Z8
+	VPDPBUSD     Y25, Y26, Y20
+	VBROADCASTSS 4(R14), Z26
+	VPDPBUSD     Z24, Z26, Z9
+	VPDPBUSD     Y25, Y26, Y21
+	VBROADCASTSS 4(R15), Z26
+	VPDPBUSD     Z24, Z26, Z10
+	VPDPBUSD     Y25, Y26, Y22
+	VBROADCASTSS 4(CX), Z26
+	VPDPBUSD     Z24, Z26, Z11
+	VPDPBUSD     Y25, Y26, Y23
+	VMOVUPS      128(AX), Z24
+	VMOVUPS      128(AX)(DX*1), Y25
+	VBROADCASTSS 8(BX), Z26
+	VPDPBUSD     Z24, Z26, Z0
+	VPDPBUSD     Y25, Y26, Y12
+	VBROADCASTSS 8(SI), Z26
+	VPDPBUSD     Z24, Z26, Z1
+	VPDPBUSD     Y25, Y26, Y13
+	VBROADCASTSS 8(DI), Z26
+	VPDPBUSD     Z24, Z26, Z2
+	VPDPBUSD     Y25, Y26, Y14
+	VBROADCASTSS 8(R8), Z26
+	VPDPBUSD     Z24, Z26, Z3
+	VPDPBUSD     Y25, Y26, Y15
+	VBROADCASTSS 8(R9), Z26
+	VPDPBUSD     Z24, Z26, Z4
+	VPDPBUSD     Y25, Y26, Y16
+	VBROADCASTSS 8(R10), Z26
+	VPDPBUSD     Z24, Z26, Z5
+	VPDPBUSD     Y25, Y26, Y17
+	VBROADCASTSS 8(R11), Z26
+	VPDPBUSD     Z24, Z26, Z6
+	VPDPBUSD     Y25, Y26, Y18
+	VBROADCASTSS 8(R12), Z26
+	VPDPBUSD     Z24, Z26, Z7
+	VPDPBUSD     Y25, Y26, Y19
+	VBROADCASTSS 8(R13), Z26
+	VPDPBUSD     Z24, Z26, Z8
+	VPDPBUSD     Y25, Y26, Y20
+	VBROADCASTSS 8(R14), Z26
+	VPDPBUSD     Z24, Z26, Z9
+	VPDPBUSD     Y25, Y26, Y21
+	VBROADCASTSS 8(R15), Z26
+	VPDPBUSD     Z24, Z26, Z10
+	VPDPBUSD     Y25, Y26, Y22
+	VBROADCASTSS 8(CX), Z26
+	VPDPBUSD     Z24, Z26, Z11
+	VPDPBUSD     Y25, Y26, Y23
+	VMOVUPS      192(AX), Z24
+	VMOVUPS      192(AX)(DX*1), Y25
+	VBROADCASTSS 12(BX), Z26
+	VPDPBUSD     Z24, Z26, Z0
+	VPDPBUSD     Y25, Y26, Y12
+	VBROADCASTSS 12(SI), Z26
+	VPDPBUSD     Z24, Z26, Z1
+	VPDPBUSD     Y25, Y26, Y13
+	VBROADCASTSS 12(DI), Z26
+	VPDPBUSD     Z24, Z26, Z2
+	VPDPBUSD     Y25, Y26, Y14
+	VBROADCASTSS 12(R8), Z26
+	VPDPBUSD     Z24, Z26, Z3
+	VPDPBUSD     Y25, Y26, Y15
+	VBROADCASTSS 12(R9), Z26
+	VPDPBUSD     Z24, Z26, Z4
+	VPDPBUSD     Y25, Y26, Y16
+	VBROADCASTSS 12(R10), Z26
+	VPDPBUSD     Z24, Z26, Z5
+	VPDPBUSD     Y25, Y26, Y17
+	VBROADCASTSS 12(R11), Z26
+	VPDPBUSD     Z24, Z26, Z6
+	VPDPBUSD     Y25, Y26, Y18
+	VBROADCASTSS 12(R12), Z26
+	VPDPBUSD     Z24, Z26, Z7
+	VPDPBUSD     Y25, Y26, Y19
+	VBROADCASTSS 12(R13), Z26
+	VPDPBUSD     Z24, Z26, Z8
+	VPDPBUSD     Y25, Y26, Y20
+	VBROADCASTSS 12(R14), Z26
+	VPDPBUSD     Z24, Z26, Z9
+	VPDPBUSD     Y25, Y26, Y21
+	VBROADCASTSS 12(R15), Z26
+	VPDPBUSD     Z24, Z26, Z10
+	VPDPBUSD     Y25, Y26, Y22
+	VBROADCASTSS 12(CX), Z26
+	VPDPBUSD     Z24, Z26, Z11
+	VPDPBUSD     Y25, Y26, Y23
+	ADDQ         $0x00000010, BX
+	ADDQ         $0x00000010, SI
+	ADDQ         $0x00000010, DI
+	ADDQ         $0x00000010, R8
+	ADDQ         $0x00000010, R9
+	ADDQ         $0x00000010, R10
+	ADDQ         $0x00000010, R11
+	ADDQ         $0x00000010, R12
+	ADDQ         $0x00000010, R13
+	ADDQ         $0x00000010, R14
+	ADDQ         $0x00000010, R15
+	ADDQ         $0x00000010, CX
+	ADDQ         $0x00000100, AX
+	SUBQ         $0x00000004, 16(SP)
+	JGE          one_half_depth
+
+one_half_rest:
+	ADDQ $0x00000004, 16(SP)
+	JZ   one_half_next
+
+one_half_single:
+	VMOVUPS      (AX), Z24
+	VMOVUPS      (AX)(DX*1), Y25
+	VBROADCASTSS (BX), Z26
+	VPDPBUSD     Z24, Z26, Z0
+	VPDPBUSD     Y25, Y26, Y12
+	VBROADCASTSS (SI), Z26
+	VPDPBUSD     Z24, Z26, Z1
+	VPDPBUSD     Y25, Y26, Y13
+	VBROADCASTSS (DI), Z26
+	VPDPBUSD     Z24, Z26, Z2
+	VPDPBUSD     Y25, Y26, Y14
+	VBROADCASTSS (R8), Z26
+	VPDPBUSD     Z24, Z26, Z3
+	VPDPBUSD     Y25, Y26, Y15
+	VBROADCASTSS (R9), Z26
+	VPDPBUSD     Z24, Z26, Z4
+	VPDPBUSD     Y25, Y26, Y16
+	VBROADCASTSS (R10), Z26
+	VPDPBUSD     Z24, Z26, Z5
+	VPDPBUSD     Y25, Y26, Y17
+	VBROADCASTSS (R11), Z26
+	VPDPBUSD     Z24, Z26, Z6
+	VPDPBUSD     Y25, Y26, Y18
+	VBROADCASTSS (R12), Z26
+	VPDPBUSD     Z24, Z26, Z7
+	VPDPBUSD     Y25, Y26, Y19
+	VBROADCASTSS (R13), Z26
+	VPDPBUSD     Z24, Z26, Z8
+	VPDPBUSD     Y25, Y26, Y20
+	VBROADCASTSS (R14), Z26
+	VPDPBUSD     Z24, Z26, Z9
+	VPDPBUSD     Y25, Y26, Y21
+	VBROADCASTSS (R15), Z26
+	VPDPBUSD     Z24, Z26, Z10
+	VPDPBUSD     Y25, Y26, Y22
+	VBROADCASTSS (CX), Z26
+	VPDPBUSD     Z24, Z26, Z11
+	VPDPBUSD     Y25, Y26, Y23
+	ADDQ         $0x00000004, BX
+	ADDQ         $0x00000004, SI
+	ADDQ         $0x00000004, DI
+	ADDQ         $0x00000004, R8
+	ADDQ         $0x00000004, R9
+	ADDQ         $0x00000004, R10
+	ADDQ         $0x00000004, R11
+	ADDQ         $0x00000004, R12
+	ADDQ         $0x00000004, R13
+	ADDQ         $0x00000004, R14
+	ADDQ         $0x00000004, R15
+	ADDQ         $0x00000004, CX
+	ADDQ         $0x00000040, AX
+	DECQ         16(SP)
+	JNZ          one_half_single
+
+one_half_next:
+	MOVQ AX, (SP)
+	DECQ 8(SP)
+	JNZ  one_half_tap
+
+	// Past the table of the second tile.
+	MOVQ   taps+8(FP), AX
+	IMUL3Q $0x00000030, AX, AX
+	ADDQ   AX, offsets_base+72(FP)
+
+one_half_summed:
+	MOVQ         factors_base+144(FP), AX
+	MOVQ         scales_base+168(FP), CX
+	MOVQ         shift_base+192(FP), DX
+	TESTQ        AX, AX
+	JZ           one_half_scaled
+	VMOVUPS      (CX), Z24
+	VMOVUPS      (DX), Z25
+	VBROADCASTSS (AX), Z26
+	VMULPS       Z24, Z26, Z26
+	VCVTDQ2PS    Z0, Z0
+	VMULPS       Z26, Z0, Z0
+	VADDPS       Z25, Z0, Z0
+	VBROADCASTSS 4(AX), Z26
+	VMULPS       Z24, Z26, Z26
+	VCVTDQ2PS    Z1, Z1
+	VMULPS       Z26, Z1, Z1
+	VADDPS       Z25, Z1, Z1
+	VBROADCASTSS 8(AX), Z26
+	VMULPS       Z24, Z26, Z26
+	VCVTDQ2PS    Z2, Z2
+	VMULPS       Z26, Z2, Z2
+	VADDPS       Z25, Z2, Z2
+	VBROADCASTSS 12(AX), Z26
+	VMULPS       Z24, Z26, Z26
+	VCVTDQ2PS    Z3, Z3
+	VMULPS       Z26, Z3, Z3
+	VADDPS       Z25, Z3, Z3
+	VBROADCASTSS 16(AX), Z26
+	VMULPS       Z24, Z26, Z26
+	VCVTDQ2PS    Z4, Z4
+	VMULPS       Z26, Z4, Z4
+	VADDPS       Z25, Z4, Z4
+	VBROADCASTSS 20(AX), Z26
+	VMULPS       Z24, Z26, Z26
+	VCVTDQ2PS    Z5, Z5
+	VMULPS       Z26, Z5, Z5
+	VADDPS       Z25, Z5, Z5
+	VBROADCASTSS 24(AX), Z26
+	VMULPS       Z24, Z26, Z26
+	VCVTDQ2PS    Z6, Z6
+	VMULPS       Z26, Z6, Z6
+	VADDPS       Z25, Z6, Z6
+	VBROADCASTSS 28(AX), Z26
+	VMULPS       Z24, Z26, Z26
+	VCVTDQ2PS    Z7, Z7
+	VMULPS       Z26, Z7, Z7
+	VADDPS       Z25, Z7, Z7
+	VBROADCASTSS 32(AX), Z26
+	VMULPS       Z24, Z26, Z26
+	VCVTDQ2PS    Z8, Z8
+	VMULPS       Z26, Z8, Z8
+	VADDPS       Z25, Z8, Z8
+	VBROADCASTSS 36(AX), Z26
+	VMULPS       Z24, Z26, Z26
+	VCVTDQ2PS    Z9, Z9
+	VMULPS       Z26, Z9, Z9
+	VADDPS       Z25, Z9, Z9
+	VBROADCASTSS 40(AX), Z26
+	VMULPS       Z24, Z26, Z26
+	VCVTDQ2PS    Z10, Z10
+	VMULPS       Z26, Z10, Z10
+	VADDPS       Z25, Z10, Z10
+	VBROADCASTSS 44(AX), Z26
+	VMULPS       Z24, Z26, Z26
+	VCVTDQ2PS    Z11, Z11
+	VMULPS       Z26, Z11, Z11
+	VADDPS       Z25, Z11, Z11
+	VMOVUPS      64(CX), Y24
+	VMOVUPS      64(DX), Y25
+	VBROADCASTSS (AX), Y26
+	VMULPS       Y24, Y26, Y26
+	VCVTDQ2PS    Y12, Y12
+	VMULPS       Y26, Y12, Y12
+	VADDPS       Y25, Y12, Y12
+	VBROADCASTSS 4(AX), Y26
+	VMULPS       Y24, Y26, Y26
+	VCVTDQ2PS    Y13, Y13
+	VMULPS       Y26, Y13, Y13
+	VADDPS       Y25, Y13, Y13
+	VBROADCASTSS 8(AX), Y26
+	VMULPS       Y24, Y26, Y26
+	VCVTDQ2PS    Y14, Y14
+	VMULPS       Y26, Y14, Y14
+	VADDPS       Y25, Y14, Y14
+	VBROADCASTSS 12(AX), Y26
+	VMULPS       Y24, Y26, Y26
+	VCVTDQ2PS    Y15, Y15
+	VMULPS       Y26, Y15, Y15
+	VADDPS       Y25, Y15, Y15
+	VBROADCASTSS 16(AX), Y26
+	VMULPS       Y24, Y26, Y26
+	VCVTDQ2PS    Y16, Y16
+	VMULPS       Y26, Y16, Y16
+	VADDPS       Y25, Y16, Y16
+	VBROADCASTSS 20(AX), Y26
+	VMULPS       Y24, Y26, Y26
+	VCVTDQ2PS    Y17, Y17
+	VMULPS       Y26, Y17, Y17
+	VADDPS       Y25, Y17, Y17
+	VBROADCASTSS 24(AX), Y26
+	VMULPS       Y24, Y26, Y26
+	VCVTDQ2PS    Y18, Y18
+	VMULPS       Y26, Y18, Y18
+	VADDPS       Y25, Y18, Y18
+	VBROADCASTSS 28(AX), Y26
+	VMULPS       Y24, Y26, Y26
+	VCVTDQ2PS    Y19, Y19
+	VMULPS       Y26, Y19, Y19
+	VADDPS       Y25, Y19, Y19
+	VBROADCASTSS 32(AX), Y26
+	VMULPS       Y24, Y26, Y26
+	VCVTDQ2PS    Y20, Y20
+	VMULPS       Y26, Y20, Y20
+	VADDPS       Y25, Y20, Y20
+	VBROADCASTSS 36(AX), Y26
+	VMULPS       Y24, Y26, Y26
+	VCVTDQ2PS    Y21, Y21
+	VMULPS       Y26, Y21, Y21
+	VADDPS       Y25, Y21, Y21
+	VBROADCASTSS 40(AX), Y26
+	VMULPS       Y24, Y26, Y26
+	VCVTDQ2PS    Y22, Y22
+	VMULPS       Y26, Y22, Y22
+	VADDPS       Y25, Y22, Y22
+	VBROADCASTSS 44(AX), Y26
+	VMULPS       Y24, Y26, Y26
+	VCVTDQ2PS    Y23, Y23
+	VMULPS       Y26, Y23, Y23
+	VADDPS       Y25, Y23, Y23
+	ADDQ         $0x00000030, factors_base+144(FP)
+
+one_half_scaled:
+	// How many columns the last part has.
+	MOVQ    cols+312(FP), AX
+	MOVQ    outputs_base+288(FP), CX
+	SUBQ    $0x00000010, AX
+	MOVQ    old_base+216(FP), DX
+	MOVQ    waste_base+264(FP), BX
+	TESTQ   DX, DX
+	JZ      one_half_added
+	CMPQ    AX, $0x00000008
+	JNE     one_half_add_few
+	MOVQ    (CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Z24
+	VADDPS  Z24, Z0, Z0
+	VMOVUPS 64(SI), Y24
+	VADDPS  Y24, Y12, Y12
+	MOVQ    8(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Z24
+	VADDPS  Z24, Z1, Z1
+	VMOVUPS 64(SI), Y24
+	VADDPS  Y24, Y13, Y13
+	MOVQ    16(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Z24
+	VADDPS  Z24, Z2, Z2
+	VMOVUPS 64(SI), Y24
+	VADDPS  Y24, Y14, Y14
+	MOVQ    24(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Z24
+	VADDPS  Z24, Z3, Z3
+	VMOVUPS 64(SI), Y24
+	VADDPS  Y24, Y15, Y15
+	MOVQ    32(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Z24
+	VADDPS  Z24, Z4, Z4
+	VMOVUPS 64(SI), Y24
+	VADDPS  Y24, Y16, Y16
+	MOVQ    40(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Z24
+	VADDPS  Z24, Z5, Z5
+	VMOVUPS 64(SI), Y24
+	VADDPS  Y24, Y17, Y17
+	MOVQ    48(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Z24
+	VADDPS  Z24, Z6, Z6
+	VMOVUPS 64(SI), Y24
+	VADDPS  Y24, Y18, Y18
+	MOVQ    56(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Z24
+	VADDPS  Z24, Z7, Z7
+	VMOVUPS 64(SI), Y24
+	VADDPS  Y24, Y19, Y19
+	MOVQ    64(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Z24
+	VADDPS  Z24, Z8, Z8
+	VMOVUPS 64(SI), Y24
+	VADDPS  Y24, Y20, Y20
+	MOVQ    72(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Z24
+	VADDPS  Z24, Z9, Z9
+	VMOVUPS 64(SI), Y24
+	VADDPS  Y24, Y21, Y21
+	MOVQ    80(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Z24
+	VADDPS  Z24, Z10, Z10
+	VMOVUPS 64(SI), Y24
+	VADDPS  Y24, Y22, Y22
+	MOVQ    88(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Z24
+	VADDPS  Z24, Z11, Z11
+	VMOVUPS 64(SI), Y24
+	VADDPS  Y24, Y23, Y23
+	JMP     one_half_add_end
+
+one_half_add_few:
+	MOVL      $0xffffffff, SI
+	BZHIL     AX, SI, SI
+	KMOVW     SI, K1
+	MOVQ      (CX), SI
+	TESTQ     SI, SI
+	LEAQ      (DX)(SI*4), SI
+	CMOVQLT   BX, SI
+	VMOVUPS   (SI), Z24
+	VADDPS    Z24, Z0, Z0
+	VMOVUPS.Z 64(SI), K1, Y24
+	VADDPS    Y24, Y12, Y12
+	MOVQ      8(CX), SI
+	TESTQ     SI, SI
+	LEAQ      (DX)(SI*4), SI
+	CMOVQLT   BX, SI
+	VMOVUPS   (SI), Z24
+	VADDPS    Z24, Z1, Z1
+	VMOVUPS.Z 64(SI), K1, Y24
+	VADDPS    Y24, Y13, Y13
+	MOVQ      16(CX), SI
+	TESTQ     SI, SI
+	LEAQ      (DX)(SI*4), SI
+	CMOVQLT   BX, SI
+	VMOVUPS   (SI), Z24
+	VADDPS    Z24, Z2, Z2
+	VMOVUPS.Z 64(SI), K1, Y24
+	VADDPS    Y24, Y14, Y14
+	MOVQ      24(CX), SI
+	TESTQ     SI, SI
+	LEAQ      (DX)(SI*4), SI
+	CMOVQLT   BX, SI
+	VMOVUPS   (SI), Z24
+	VADDPS    Z24, Z3, Z3
+	VMOVUPS.Z 64(SI), K1, Y24
+	VADDPS    Y24, Y15, Y15
+	MOVQ      32(CX), SI
+	TESTQ     SI, SI
+	LEAQ      (DX)(SI*4), SI
+	CMOVQLT   BX, SI
+	VMOVUPS   (SI), Z24
+	VADDPS    Z24, Z4, Z4
+	VMOVUPS.Z 64(SI), K1, Y24
+	VADDPS    Y24, Y16, Y16
+	MOVQ      40(CX), SI
+	TESTQ     SI, SI
+	LEAQ      (DX)(SI*4), SI
+	CMOVQLT   BX, SI
+	VMOVUPS   (SI), Z24
+	VADDPS    Z24, Z5, Z5
+	VMOVUPS.Z 64(SI), K1, Y24
+	VADDPS    Y24, Y17, Y17
+	MOVQ      48(CX), SI
+	TESTQ     SI, SI
+	LEAQ      (DX)(SI*4), SI
+	CMOVQLT   BX, SI
+	VMOVUPS   (SI), Z24
+	VADDPS    Z24, Z6, Z6
+	VMOVUPS.Z 64(SI), K1, Y24
+	VADDPS    Y24, Y18, Y18
+	MOVQ      56(CX), SI
+	TESTQ     SI, SI
+	LEAQ      (DX)(SI*4), SI
+	CMOVQLT   BX, SI
+	VMOVUPS   (SI), Z24
+	VADDPS    Z24, Z7, Z7
+	VMOVUPS.Z 64(SI), K1, Y24
+	VADDPS    Y24, Y19, Y19
+	MOVQ      64(CX), SI
+	TESTQ     SI, SI
+	LEAQ      (DX)(SI*4), SI
+	CMOVQLT   BX, SI
+	VMOVUPS   (SI), Z24
+	VADDPS    Z24, Z8, Z8
+	VMOVUPS.Z 64(SI), K1, Y24
+	VADDPS    Y24, Y20, Y20
+	MOVQ      72(CX), SI
+	TESTQ     SI, SI
+	LEAQ      (DX)(SI*4), SI
+	CMOVQLT   BX, SI
+	VMOVUPS   (SI), Z24
+	VADDPS    Z24, Z9, Z9
+	VMOVUPS.Z 64(SI), K1, Y24
+	VADDPS    Y24, Y21, Y21
+	MOVQ      80(CX), SI
+	TESTQ     SI, SI
+	LEAQ      (DX)(SI*4), SI
+	CMOVQLT   BX, SI
+	VMOVUPS   (SI), Z24
+	VADDPS    Z24, Z10, Z10
+	VMOVUPS.Z 64(SI), K1, Y24
+	VADDPS    Y24, Y22, Y22
+	MOVQ      88(CX), SI
+	TESTQ     SI, SI
+	LEAQ      (DX)(SI*4), SI
+	CMOVQLT   BX, SI
+	VMOVUPS   (SI), Z24
+	VADDPS    Z24, Z11, Z11
+	VMOVUPS.Z 64(SI), K1, Y24
+	VADDPS    Y24, Y23, Y23
+
+one_half_add_end:
+one_half_added:
+	MOVB    act+320(FP), DL
+	MOVBLZX DL, DX
+	TESTL   DX, DX
+	JZ      one_half_activated
+	CMPL    DX, $0x00000001
+	JNE     one_half_act2
+	VXORPS  Z24, Z24, Z24
+	VMAXPS  Z0, Z24, Z0
+	VMAXPS  Y12, Y24, Y12
+	VMAXPS  Z1, Z24, Z1
+	VMAXPS  Y13, Y24, Y13
+	VMAXPS  Z2, Z24, Z2
+	VMAXPS  Y14, Y24, Y14
+	VMAXPS  Z3, Z24, Z3
+	VMAXPS  Y15, Y24, Y15
+	VMAXPS  Z4, Z24, Z4
+	VMAXPS  Y16, Y24, Y16
+	VMAXPS  Z5, Z24, Z5
+	VMAXPS  Y17, Y24, Y17
+	VMAXPS  Z6, Z24, Z6
+	VMAXPS  Y18, Y24, Y18
+	VMAXPS  Z7, Z24, Z7
+	VMAXPS  Y19, Y24, Y19
+	VMAXPS  Z8, Z24, Z8
+	VMAXPS  Y20, Y24, Y20
+	VMAXPS  Z9, Z24, Z9
+	VMAXPS  Y21, Y24, Y21
+	VMAXPS  Z10, Z24, Z10
+	VMAXPS  Y22, Y24, Y22
+	VMAXPS  Z11, Z24, Z11
+	VMAXPS  Y23, Y24, Y23
+	JMP     one_half_activated
+
+one_half_act2:
+	CMPL         DX, $0x00000002
+	JNE          one_half_act3
+	VXORPS       Z24, Z24, Z24
+	VBROADCASTSS constant0<>+0(SB), Z25
+	VMAXPS       Z0, Z24, Z0
+	VMINPS       Z0, Z25, Z0
+	VMAXPS       Y12, Y24, Y12
+	VMINPS       Y12, Y25, Y12
+	VMAXPS       Z1, Z24, Z1
+	VMINPS       Z1, Z25, Z1
+	VMAXPS       Y13, Y24, Y13
+	VMINPS       Y13, Y25, Y13
+	VMAXPS       Z2, Z24, Z2
+	VMINPS       Z2, Z25, Z2
+	VMAXPS       Y14, Y24, Y14
+	VMINPS       Y14, Y25, Y14
+	VMAXPS       Z3, Z24, Z3
+	VMINPS       Z3, Z25, Z3
+	VMAXPS       Y15, Y24, Y15
+	VMINPS       Y15, Y25, Y15
+	VMAXPS       Z4, Z24, Z4
+	VMINPS       Z4, Z25, Z4
+	VMAXPS       Y16, Y24, Y16
+	VMINPS       Y16, Y25, Y16
+	VMAXPS       Z5, Z24, Z5
+	VMINPS       Z5, Z25, Z5
+	VMAXPS       Y17, Y24, Y17
+	VMINPS       Y17, Y25, Y17
+	VMAXPS       Z6, Z24, Z6
+	VMINPS       Z6, Z25, Z6
+	VMAXPS       Y18, Y24, Y18
+	VMINPS       Y18, Y25, Y18
+	VMAXPS       Z7, Z24, Z7
+	VMINPS       Z7, Z25, Z7
+	VMAXPS       Y19, Y24, Y19
+	VMINPS       Y19, Y25, Y19
+	VMAXPS       Z8, Z24, Z8
+	VMINPS       Z8, Z25, Z8
+	VMAXPS       Y20, Y24, Y20
+	VMINPS       Y20, Y25, Y20
+	VMAXPS       Z9, Z24, Z9
+	VMINPS       Z9, Z25, Z9
+	VMAXPS       Y21, Y24, Y21
+	VMINPS       Y21, Y25, Y21
+	VMAXPS       Z10, Z24, Z10
+	VMINPS       Z10, Z25, Z10
+	VMAXPS       Y22, Y24, Y22
+	VMINPS       Y22, Y25, Y22
+	VMAXPS       Z11, Z24, Z11
+	VMINPS       Z11, Z25, Z11
+	VMAXPS       Y23, Y24, Y23
+	VMINPS       Y23, Y25, Y23
+	JMP          one_half_activated
+
+one_half_act3:
+	CMPL         DX, $0x00000003
+	JNE          one_half_act4
+	VBROADCASTSS constant1<>+0(SB), Z24
+	VADDPS       Z24, Z0, Z24
+	VXORPS       Z25, Z25, Z25
+	VMAXPS       Z24, Z25, Z24
+	VBROADCASTSS constant0<>+0(SB), Z25
+	VMINPS       Z24, Z25, Z24
+	VMULPS       Z24, Z0, Z24
+	VBROADCASTSS constant2<>+0(SB), Z0
+	VMULPS       Z0, Z24, Z0
+	VBROADCASTSS constant1<>+0(SB), Y24
+	VADDPS       Y24, Y12, Y24
+	VXORPS       Y25, Y25, Y25
+	VMAXPS       Y24, Y25, Y24
+	VBROADCASTSS constant0<>+0(SB), Y25
+	VMINPS       Y24, Y25, Y24
+	VMULPS       Y24, Y12, Y24
+	VBROADCASTSS constant2<>+0(SB), Y12
+	VMULPS       Y12, Y24, Y12
+	VBROADCASTSS constant1<>+0(SB), Z24
+	VADDPS       Z24, Z1, Z24
+	VXORPS       Z25, Z25, Z25
+	VMAXPS       Z24, Z25, Z24
+	VBROADCASTSS constant0<>+0(SB), Z25
+	VMINPS       Z24, Z25, Z24
+	VMULPS       Z24, Z1, Z24
+	VBROADCASTSS constant2<>+0(SB), Z1
+	VMULPS       Z1, Z24, Z1
+	VBROADCASTSS constant1<>+0(SB), Y24
+	VADDPS       Y24, Y13, Y24
+	VXORPS       Y25, Y25, Y25
+	VMAXPS       Y24, Y25, Y24
+	VBROADCASTSS constant0<>+0(SB), Y25
+	VMINPS       Y24, Y25, Y24
+	VMULPS       Y24, Y13, Y24
+	VBROADCASTSS constant2<>+0(SB), Y13
+	VMULPS       Y13, Y24, Y13
+	VBROADCASTSS constant1<>+0(SB), Z24
+	VADDPS       Z24, Z2, Z24
+	VXORPS       Z25, Z25, Z25
+	VMAXPS       Z24, Z25, Z24
+	VBROADCASTSS constant0<>+0(SB), Z25
+	VMINPS       Z24, Z25, Z24
+	VMULPS       Z24, Z2, Z24
+	VBROADCASTSS constant2<>+0(SB), Z2
+	VMULPS       Z2, Z24, Z2
+	VBROADCASTSS constant1<>+0(SB), Y24
+	VADDPS       Y24, Y14, Y24
+	VXORPS       Y25, Y25, Y25
+	VMAXPS       Y24, Y25, Y24
+	VBROADCASTSS constant0<>+0(SB), Y25
+	VMINPS       Y24, Y25, Y24
+	VMULPS       Y24, Y14, Y24
+	VBROADCASTSS constant2<>+0(SB), Y14
+	VMULPS       Y14, Y24, Y14
+	VBROADCASTSS constant1<>+0(SB), Z24
+	VADDPS       Z24, Z3, Z24
+	VXORPS       Z25, Z25, Z25
+	VMAXPS       Z24, Z25, Z24
+	VBROADCASTSS constant0<>+0(SB), Z25
+	VMINPS       Z24, Z25, Z24
+	VMULPS       Z24, Z3, Z24
+	VBROADCASTSS constant2<>+0(SB), Z3
+	VMULPS       Z3, Z24, Z3
+	VBROADCASTSS constant1<>+0(SB), Y24
+	VADDPS       Y24, Y15, Y24
+	VXORPS       Y25, Y25, Y25
+	VMAXPS       Y24, Y25, Y24
+	VBROADCASTSS constant0<>+0(SB), Y25
+	VMINPS       Y24, Y25, Y24
+	VMULPS       Y24, Y15, Y24
+	VBROADCASTSS constant2<>+0(SB), Y15
+	VMULPS       Y15, Y24, Y15
+	VBROADCASTSS constant1<>+0(SB), Z24
+	VADDPS       Z24, Z4, Z24
+	VXORPS       Z25, Z25, Z25
+	VMAXPS       Z24, Z25, Z24
+	VBROADCASTSS constant0<>+0(SB), Z25
+	VMINPS       Z24, Z25, Z24
+	VMULPS       Z24, Z4, Z24
+	VBROADCASTSS constant2<>+0(SB), Z4
+	VMULPS       Z4, Z24, Z4
+	VBROADCASTSS constant1<>+0(SB), Y24
+	VADDPS       Y24, Y16, Y24
+	VXORPS       Y25, Y25, Y25
+	VMAXPS       Y24, Y25, Y24
+	VBROADCASTSS constant0<>+0(SB), Y25
+	VMINPS       Y24, Y25, Y24
+	VMULPS       Y24, Y16, Y24
+	VBROADCASTSS constant2<>+0(SB), Y16
+	VMULPS       Y16, Y24, Y16
+	VBROADCASTSS constant1<>+0(SB), Z24
+	VADDPS       Z24, Z5, Z24
+	VXORPS       Z25, Z25, Z25
+	VMAXPS       Z24, Z25, Z24
+	VBROADCASTSS constant0<>+0(SB), Z25
+	VMINPS       Z24, Z25, Z24
+	VMULPS       Z24, Z5, Z24
+	VBROADCASTSS constant2<>+0(SB), Z5
+	VMULPS       Z5, Z24, Z5
+	VBROADCASTSS constant1<>+0(SB), Y24
+	VADDPS       Y24, Y17, Y24
+	VXORPS       Y25, Y25, Y25
+	VMAXPS       Y24, Y25, Y24
+	VBROADCASTSS constant0<>+0(SB), Y25
+	VMINPS       Y24, Y25, Y24
+	VMULPS       Y24, Y17, Y24
+	VBROADCASTSS constant2<>+0(SB), Y17
+	VMULPS       Y17, Y24, Y17
+	VBROADCASTSS constant1<>+0(SB), Z24
+	VADDPS       Z24, Z6, Z24
+	VXORPS       Z25, Z25, Z25
+	VMAXPS       Z24, Z25, Z24
+	VBROADCASTSS constant0<>+0(SB), Z25
+	VMINPS       Z24, Z25, Z24
+	VMULPS       Z24, Z6, Z24
+	VBROADCASTSS constant2<>+0(SB), Z6
+	VMULPS       Z6, Z24, Z6
+	VBROADCASTSS constant1<>+0(SB), Y24
+	VADDPS       Y24, Y18, Y24
+	VXORPS       Y25, Y25, Y25
+	VMAXPS       Y24, Y25, Y24
+	VBROADCASTSS constant0<>+0(SB), Y25
+	VMINPS       Y24, Y25, Y24
+	VMULPS       Y24, Y18, Y24
+	VBROADCASTSS constant2<>+0(SB), Y18
+	VMULPS       Y18, Y24, Y18
+	VBROADCASTSS constant1<>+0(SB), Z24
+	VADDPS       Z24, Z7, Z24
+	VXORPS       Z25, Z25, Z25
+	VMAXPS       Z24, Z25, Z24
+	VBROADCASTSS constant0<>+0(SB), Z25
+	VMINPS       Z24, Z25, Z24
+	VMULPS       Z24, Z7, Z24
+	VBROADCASTSS constant2<>+0(SB), Z7
+	VMULPS       Z7, Z24, Z7
+	VBROADCASTSS constant1<>+0(SB), Y24
+	VADDPS       Y24, Y19, Y24
+	VXORPS       Y25, Y25, Y25
+	VMAXPS       Y24, Y25, Y24
+	VBROADCASTSS constant0<>+0(SB), Y25
+	VMINPS       Y24, Y25, Y24
+	VMULPS       Y24, Y19, Y24
+	VBROADCASTSS constant2<>+0(SB), Y19
+	VMULPS       Y19, Y24, Y19
+	VBROADCASTSS constant1<>+0(SB), Z24
+	VADDPS       Z24, Z8, Z24
+	VXORPS       Z25, Z25, Z25
+	VMAXPS       Z24, Z25, Z24
+	VBROADCASTSS constant0<>+0(SB), Z25
+	VMINPS       Z24, Z25, Z24
+	VMULPS       Z24, Z8, Z24
+	VBROADCASTSS constant2<>+0(SB), Z8
+	VMULPS       Z8, Z24, Z8
+	VBROADCASTSS constant1<>+0(SB), Y24
+	VADDPS       Y24, Y20, Y24
+	VXORPS       Y25, Y25, Y25
+	VMAXPS       Y24, Y25, Y24
+	VBROADCASTSS constant0<>+0(SB), Y25
+	VMINPS       Y24, Y25, Y24
+	VMULPS       Y24, Y20, Y24
+	VBROADCASTSS constant2<>+0(SB), Y20
+	VMULPS       Y20, Y24, Y20
+	VBROADCASTSS constant1<>+0(SB), Z24
+	VADDPS       Z24, Z9, Z24
+	VXORPS       Z25, Z25, Z25
+	VMAXPS       Z24, Z25, Z24
+	VBROADCASTSS constant0<>+0(SB), Z25
+	VMINPS       Z24, Z25, Z24
+	VMULPS       Z24, Z9, Z24
+	VBROADCASTSS constant2<>+0(SB), Z9
+	VMULPS       Z9, Z24, Z9
+	VBROADCASTSS constant1<>+0(SB), Y24
+	VADDPS       Y24, Y21, Y24
+	VXORPS       Y25, Y25, Y25
+	VMAXPS       Y24, Y25, Y24
+	VBROADCASTSS constant0<>+0(SB), Y25
+	VMINPS       Y24, Y25, Y24
+	VMULPS       Y24, Y21, Y24
+	VBROADCASTSS constant2<>+0(SB), Y21
+	VMULPS       Y21, Y24, Y21
+	VBROADCASTSS constant1<>+0(SB), Z24
+	VADDPS       Z24, Z10, Z24
+	VXORPS       Z25, Z25, Z25
+	VMAXPS       Z24, Z25, Z24
+	VBROADCASTSS constant0<>+0(SB), Z25
+	VMINPS       Z24, Z25, Z24
+	VMULPS       Z24, Z10, Z24
+	VBROADCASTSS constant2<>+0(SB), Z10
+	VMULPS       Z10, Z24, Z10
+	VBROADCASTSS constant1<>+0(SB), Y24
+	VADDPS       Y24, Y22, Y24
+	VXORPS       Y25, Y25, Y25
+	VMAXPS       Y24, Y25, Y24
+	VBROADCASTSS constant0<>+0(SB), Y25
+	VMINPS       Y24, Y25, Y24
+	VMULPS       Y24, Y22, Y24
+	VBROADCASTSS constant2<>+0(SB), Y22
+	VMULPS       Y22, Y24, Y22
+	VBROADCASTSS constant1<>+0(SB), Z24
+	VADDPS       Z24, Z11, Z24
+	VXORPS       Z25, Z25, Z25
+	VMAXPS       Z24, Z25, Z24
+	VBROADCASTSS constant0<>+0(SB), Z25
+	VMINPS       Z24, Z25, Z24
+	VMULPS       Z24, Z11, Z24
+	VBROADCASTSS constant2<>+0(SB), Z11
+	VMULPS       Z11, Z24, Z11
+	VBROADCASTSS constant1<>+0(SB), Y24
+	VADDPS       Y24, Y23, Y24
+	VXORPS       Y25, Y25, Y25
+	VMAXPS       Y24, Y25, Y24
+	VBROADCASTSS constant0<>+0(SB), Y25
+	VMINPS       Y24, Y25, Y24
+	VMULPS       Y24, Y23, Y24
+	VBROADCASTSS constant2<>+0(SB), Y23
+	VMULPS       Y23, Y24, Y23
+	JMP          one_half_activated
+
+one_half_act4:
+	VBROADCASTSS constant1<>+0(SB), Z24
+	VADDPS       Z24, Z0, Z0
+	VXORPS       Z24, Z24, Z24
+	VMAXPS       Z0, Z24, Z0
+	VBROADCASTSS constant0<>+0(SB), Z24
+	VMINPS       Z0, Z24, Z0
+	VBROADCASTSS constant2<>+0(SB), Z24
+	VMULPS       Z24, Z0, Z0
+	VBROADCASTSS constant1<>+0(SB), Y24
+	VADDPS       Y24, Y12, Y12
+	VXORPS       Y24, Y24, Y24
+	VMAXPS       Y12, Y24, Y12
+	VBROADCASTSS constant0<>+0(SB), Y24
+	VMINPS       Y12, Y24, Y12
+	VBROADCASTSS constant2<>+0(SB), Y24
+	VMULPS       Y24, Y12, Y12
+	VBROADCASTSS constant1<>+0(SB), Z24
+	VADDPS       Z24, Z1, Z1
+	VXORPS       Z24, Z24, Z24
+	VMAXPS       Z1, Z24, Z1
+	VBROADCASTSS constant0<>+0(SB), Z24
+	VMINPS       Z1, Z24, Z1
+	VBROADCASTSS constant2<>+0(SB), Z24
+	VMULPS       Z24, Z1, Z1
+	VBROADCASTSS constant1<>+0(SB), Y24
+	VADDPS       Y24, Y13, Y13
+	VXORPS       Y24, Y24, Y24
+	VMAXPS       Y13, Y24, Y13
+	VBROADCASTSS constant0<>+0(SB), Y24
+	VMINPS       Y13, Y24, Y13
+	VBROADCASTSS constant2<>+0(SB), Y24
+	VMULPS       Y24, Y13, Y13
+	VBROADCASTSS constant1<>+0(SB), Z24
+	VADDPS       Z24, Z2, Z2
+	VXORPS       Z24, Z24, Z24
+	VMAXPS       Z2, Z24, Z2
+	VBROADCASTSS constant0<>+0(SB), Z24
+	VMINPS       Z2, Z24, Z2
+	VBROADCASTSS constant2<>+0(SB), Z24
+	VMULPS       Z24, Z2, Z2
+	VBROADCASTSS constant1<>+0(SB), Y24
+	VADDPS       Y24, Y14, Y14
+	VXORPS       Y24, Y24, Y24
+	VMAXPS       Y14, Y24, Y14
+	VBROADCASTSS constant0<>+0(SB), Y24
+	VMINPS       Y14, Y24, Y14
+	VBROADCASTSS constant2<>+0(SB), Y24
+	VMULPS       Y24, Y14, Y14
+	VBROADCASTSS constant1<>+0(SB), Z24
+	VADDPS       Z24, Z3, Z3
+	VXORPS       Z24, Z24, Z24
+	VMAXPS       Z3, Z24, Z3
+	VBROADCASTSS constant0<>+0(SB), Z24
+	VMINPS       Z3, Z24, Z3
+	VBROADCASTSS constant2<>+0(SB), Z24
+	VMULPS       Z24, Z3, Z3
+	VBROADCASTSS constant1<>+0(SB), Y24
+	VADDPS       Y24, Y15, Y15
+	VXORPS       Y24, Y24, Y24
+	VMAXPS       Y15, Y24, Y15
+	VBROADCASTSS constant0<>+0(SB), Y24
+	VMINPS       Y15, Y24, Y15
+	VBROADCASTSS constant2<>+0(SB), Y24
+	VMULPS       Y24, Y15, Y15
+	VBROADCASTSS constant1<>+0(SB), Z24
+	VADDPS       Z24, Z4, Z4
+	VXORPS       Z24, Z24, Z24
+	VMAXPS       Z4, Z24, Z4
+	VBROADCASTSS constant0<>+0(SB), Z24
+	VMINPS       Z4, Z24, Z4
+	VBROADCASTSS constant2<>+0(SB), Z24
+	VMULPS       Z24, Z4, Z4
+	VBROADCASTSS constant1<>+0(SB), Y24
+	VADDPS       Y24, Y16, Y16
+	VXORPS       Y24, Y24, Y24
+	VMAXPS       Y16, Y24, Y16
+	VBROADCASTSS constant0<>+0(SB), Y24
+	VMINPS       Y16, Y24, Y16
+	VBROADCASTSS constant2<>+0(SB), Y24
+	VMULPS       Y24, Y16, Y16
+	VBROADCASTSS constant1<>+0(SB), Z24
+	VADDPS       Z24, Z5, Z5
+	VXORPS       Z24, Z24, Z24
+	VMAXPS       Z5, Z24, Z5
+	VBROADCASTSS constant0<>+0(SB), Z24
+	VMINPS       Z5, Z24, Z5
+	VBROADCASTSS constant2<>+0(SB), Z24
+	VMULPS       Z24, Z5, Z5
+	VBROADCASTSS constant1<>+0(SB), Y24
+	VADDPS       Y24, Y17, Y17
+	VXORPS       Y24, Y24, Y24
+	VMAXPS       Y17, Y24, Y17
+	VBROADCASTSS constant0<>+0(SB), Y24
+	VMINPS       Y17, Y24, Y17
+	VBROADCASTSS constant2<>+0(SB), Y24
+	VMULPS       Y24, Y17, Y17
+	VBROADCASTSS constant1<>+0(SB), Z24
+	VADDPS       Z24, Z6, Z6
+	VXORPS       Z24, Z24, Z24
+	VMAXPS       Z6, Z24, Z6
+	VBROADCASTSS constant0<>+0(SB), Z24
+	VMINPS       Z6, Z24, Z6
+	VBROADCASTSS constant2<>+0(SB), Z24
+	VMULPS       Z24, Z6, Z6
+	VBROADCASTSS constant1<>+0(SB), Y24
+	VADDPS       Y24, Y18, Y18
+	VXORPS       Y24, Y24, Y24
+	VMAXPS       Y18, Y24, Y18
+	VBROADCASTSS constant0<>+0(SB), Y24
+	VMINPS       Y18, Y24, Y18
+	VBROADCASTSS constant2<>+0(SB), Y24
+	VMULPS       Y24, Y18, Y18
+	VBROADCASTSS constant1<>+0(SB), Z24
+	VADDPS       Z24, Z7, Z7
+	VXORPS       Z24, Z24, Z24
+	VMAXPS       Z7, Z24, Z7
+	VBROADCASTSS constant0<>+0(SB), Z24
+	VMINPS       Z7, Z24, Z7
+	VBROADCASTSS constant2<>+0(SB), Z24
+	VMULPS       Z24, Z7, Z7
+	VBROADCASTSS constant1<>+0(SB), Y24
+	VADDPS       Y24, Y19, Y19
+	VXORPS       Y24, Y24, Y24
+	VMAXPS       Y19, Y24, Y19
+	VBROADCASTSS constant0<>+0(SB), Y24
+	VMINPS       Y19, Y24, Y19
+	VBROADCASTSS constant2<>+0(SB), Y24
+	VMULPS       Y24, Y19, Y19
+	VBROADCASTSS constant1<>+0(SB), Z24
+	VADDPS       Z24, Z8, Z8
+	VXORPS       Z24, Z24, Z24
+	VMAXPS       Z8, Z24, Z8
+	VBROADCASTSS constant0<>+0(SB), Z24
+	VMINPS       Z8, Z24, Z8
+	VBROADCASTSS constant2<>+0(SB), Z24
+	VMULPS       Z24, Z8, Z8
+	VBROADCASTSS constant1<>+0(SB), Y24
+	VADDPS       Y24, Y20, Y20
+	VXORPS       Y24, Y24, Y24
+	VMAXPS       Y20, Y24, Y20
+	VBROADCASTSS constant0<>+0(SB), Y24
+	VMINPS       Y20, Y24, Y20
+	VBROADCASTSS constant2<>+0(SB), Y24
+	VMULPS       Y24, Y20, Y20
+	VBROADCASTSS constant1<>+0(SB), Z24
+	VADDPS       Z24, Z9, Z9
+	VXORPS       Z24, Z24, Z24
+	VMAXPS       Z9, Z24, Z9
+	VBROADCASTSS constant0<>+0(SB), Z24
+	VMINPS       Z9, Z24, Z9
+	VBROADCASTSS constant2<>+0(SB), Z24
+	VMULPS       Z24, Z9, Z9
+	VBROADCASTSS constant1<>+0(SB), Y24
+	VADDPS       Y24, Y21, Y21
+	VXORPS       Y24, Y24, Y24
+	VMAXPS       Y21, Y24, Y21
+	VBROADCASTSS constant0<>+0(SB), Y24
+	VMINPS       Y21, Y24, Y21
+	VBROADCASTSS constant2<>+0(SB), Y24
+	VMULPS       Y24, Y21, Y21
+	VBROADCASTSS constant1<>+0(SB), Z24
+	VADDPS       Z24, Z10, Z10
+	VXORPS       Z24, Z24, Z24
+	VMAXPS       Z10, Z24, Z10
+	VBROADCASTSS constant0<>+0(SB), Z24
+	VMINPS       Z10, Z24, Z10
+	VBROADCASTSS constant2<>+0(SB), Z24
+	VMULPS       Z24, Z10, Z10
+	VBROADCASTSS constant1<>+0(SB), Y24
+	VADDPS       Y24, Y22, Y22
+	VXORPS       Y24, Y24, Y24
+	VMAXPS       Y22, Y24, Y22
+	VBROADCASTSS constant0<>+0(SB), Y24
+	VMINPS       Y22, Y24, Y22
+	VBROADCASTSS constant2<>+0(SB), Y24
+	VMULPS       Y24, Y22, Y22
+	VBROADCASTSS constant1<>+0(SB), Z24
+	VADDPS       Z24, Z11, Z11
+	VXORPS       Z24, Z24, Z24
+	VMAXPS       Z11, Z24, Z11
+	VBROADCASTSS constant0<>+0(SB), Z24
+	VMINPS       Z11, Z24, Z11
+	VBROADCASTSS constant2<>+0(SB), Z24
+	VMULPS       Z24, Z11, Z11
+	VBROADCASTSS constant1<>+0(SB), Y24
+	VADDPS       Y24, Y23, Y23
+	VXORPS       Y24, Y24, Y24
+	VMAXPS       Y23, Y24, Y23
+	VBROADCASTSS constant0<>+0(SB), Y24
+	VMINPS       Y23, Y24, Y23
+	VBROADCASTSS constant2<>+0(SB), Y24
+	VMULPS       Y24, Y23, Y23
+
+one_half_activated:
+	MOVQ    y_base+240(FP), DX
+	CMPQ    AX, $0x00000008
+	JNE     one_half_store_few
+	MOVQ    (CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z0, (AX)
+	VMOVUPS Y12, 64(AX)
+	MOVQ    8(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z1, (AX)
+	VMOVUPS Y13, 64(AX)
+	MOVQ    16(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z2, (AX)
+	VMOVUPS Y14, 64(AX)
+	MOVQ    24(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z3, (AX)
+	VMOVUPS Y15, 64(AX)
+	MOVQ    32(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z4, (AX)
+	VMOVUPS Y16, 64(AX)
+	MOVQ    40(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z5, (AX)
+	VMOVUPS Y17, 64(AX)
+	MOVQ    48(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z6, (AX)
+	VMOVUPS Y18, 64(AX)
+	MOVQ    56(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z7, (AX)
+	VMOVUPS Y19, 64(AX)
+	MOVQ    64(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z8, (AX)
+	VMOVUPS Y20, 64(AX)
+	MOVQ    72(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z9, (AX)
+	VMOVUPS Y21, 64(AX)
+	MOVQ    80(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z10, (AX)
+	VMOVUPS Y22, 64(AX)
+	MOVQ    88(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z11, (AX)
+	VMOVUPS Y23, 64(AX)
+	JMP     one_half_store_end
+
+one_half_store_few:
+	MOVL    $0xffffffff, SI
+	BZHIL   AX, SI, SI
+	KMOVW   SI, K1
+	MOVQ    (CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z0, (AX)
+	VMOVUPS Y12, K1, 64(AX)
+	MOVQ    8(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z1, (AX)
+	VMOVUPS Y13, K1, 64(AX)
+	MOVQ    16(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z2, (AX)
+	VMOVUPS Y14, K1, 64(AX)
+	MOVQ    24(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z3, (AX)
+	VMOVUPS Y15, K1, 64(AX)
+	MOVQ    32(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z4, (AX)
+	VMOVUPS Y16, K1, 64(AX)
+	MOVQ    40(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z5, (AX)
+	VMOVUPS Y17, K1, 64(AX)
+	MOVQ    48(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z6, (AX)
+	VMOVUPS Y18, K1, 64(AX)
+	MOVQ    56(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z7, (AX)
+	VMOVUPS Y19, K1, 64(AX)
+	MOVQ    64(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z8, (AX)
+	VMOVUPS Y20, K1, 64(AX)
+	MOVQ    72(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z9, (AX)
+	VMOVUPS Y21, K1, 64(AX)
+	MOVQ    80(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z10, (AX)
+	VMOVUPS Y22, K1, 64(AX)
+	MOVQ    88(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z11, (AX)
+	VMOVUPS Y23, K1, 64(AX)
+
+one_half_store_end:
+	ADDQ $0x00000060, outputs_base+288(FP)
+	SUBQ $0x00000001, tiles+0(FP)
+	JGE  one_half_tile
+
+one_half_end:
+	ADDQ $0x00000001, tiles+0(FP)
+	VZEROUPPER
+	RET
+
+one_begin:
+	SUBQ $0x00000001, tiles+0(FP)
+	JLT  one_end
+
+one_tile:
+	MOVQ       old_base+216(FP), AX
+	MOVQ       outputs_base+288(FP), CX
+	TESTQ      AX, AX
+	JZ         one_expected
+	MOVQ       (CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	MOVQ       8(CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	MOVQ       16(CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	MOVQ       24(CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	MOVQ       32(CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	MOVQ       40(CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	MOVQ       48(CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	MOVQ       56(CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	MOVQ       64(CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	MOVQ       72(CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	MOVQ       80(CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	MOVQ       88(CX), CX
+	TESTQ      CX, CX
+	LEAQ       (AX)(CX*4), CX
+	CMOVQLT    AX, CX
+	PREFETCHT1 (CX)
+
+one_expected:
+	MOVQ    start_base+120(FP), AX
+	VMOVUPS (AX), Z0
+	VMOVAPS Z0, Z1
+	VMOVAPS Z0, Z2
+	VMOVAPS Z0, Z3
+	VMOVAPS Z0, Z4
+	VMOVAPS Z0, Z5
+	VMOVAPS Z0, Z6
+	VMOVAPS Z0, Z7
+	VMOVAPS Z0, Z8
+	VMOVAPS Z0, Z9
+	VMOVAPS Z0, Z10
+	VMOVAPS Z0, Z11
+	MOVQ    panel_base+96(FP), AX
+	MOVQ    AX, (SP)
+	MOVQ    taps+8(FP), AX
+	TESTQ   AX, AX
+	JLE     one_summed
+	MOVQ    AX, 8(SP)
+
+one_tap:
+	MOVQ    x_base+24(FP), AX
+	MOVQ    offsets_base+72(FP), CX
+	MOVQ    taps+8(FP), DX
+	IMUL3Q  $0x00000030, DX, DX
+	MOVQ    (CX), BX
+	TESTQ   BX, BX
+	LEAQ    (AX)(BX*4), BX
+	CMOVQLT zero_base+48(FP), BX
+	MOVQ    8(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (AX)(SI*4), SI
+	CMOVQLT zero_base+48(FP), SI
+	MOVQ    16(CX), DI
+	TESTQ   DI, DI
+	LEAQ    (AX)(DI*4), DI
+	CMOVQLT zero_base+48(FP), DI
+	MOVQ    24(CX), R8
+	TESTQ   R8, R8
+	LEAQ    (AX)(R8*4), R8
+	CMOVQLT zero_base+48(FP), R8
+	MOVQ    32(CX), R9
+	TESTQ   R9, R9
+	LEAQ    (AX)(R9*4), R9
+	CMOVQLT zero_base+48(FP), R9
+	MOVQ    40(CX), R10
+	TESTQ   R10, R10
+	LEAQ    (AX)(R10*4), R10
+	CMOVQLT zero_base+48(FP), R10
+	MOVQ    (CX)(DX*1), R11
+	TESTQ   R11, R11
+	LEAQ    (AX)(R11*4), R11
+	CMOVQLT zero_base+48(FP), R11
+	MOVQ    8(CX)(DX*1), R12
+	TESTQ   R12, R12
+	LEAQ    (AX)(R12*4), R12
+	CMOVQLT zero_base+48(FP), R12
+	MOVQ    16(CX)(DX*1), R13
+	TESTQ   R13, R13
+	LEAQ    (AX)(R13*4), R13
+	CMOVQLT zero_base+48(FP), R13
+	MOVQ    24(CX)(DX*1), R14
+	TESTQ   R14, R14
+	LEAQ    (AX)(R14*4), R14
+	CMOVQLT zero_base+48(FP), R14
+	MOVQ    32(CX)(DX*1), R15
+	TESTQ   R15, R15
+	LEAQ    (AX)(R15*4), R15
+	CMOVQLT zero_base+48(FP), R15
+	MOVQ    40(CX)(DX*1), CX
+	TESTQ   CX, CX
+	LEAQ    (AX)(CX*4), CX
+	CMOVQLT zero_base+48(FP), CX
+	ADDQ    $0x00000030, offsets_base+72(FP)
+	MOVQ    depth+16(FP), AX
+	MOVQ    AX, 16(SP)
+	MOVQ    (SP), AX
+	SUBQ    $0x00000004, 16(SP)
+	JLT     one_rest
+
+one_depth:
+	MOVQ       ahead_base+328(FP), DX
+	CMPQ       DX, ahead_len+336(FP)
+	JCC        fetched22
+	PREFETCHT1 (DX)
+	PREFETCHT1 64(DX)
+	PREFETCHT1 128(DX)
+	PREFETCHT1 192(DX)
+	ADDQ       $0x00000100, DX
+
+fetched22:
+	MOVQ         DX, ahead_base+328(FP)
+	VMOVUPS      (AX), Z12
+	VBROADCASTSS (BX), Z13
+	VPDPBUSD     Z12, Z13, Z0
+	VBROADCASTSS (SI), Z13
+	VPDPBUSD     Z12, Z13, Z1
+	VBROADCASTSS (DI), Z13
+	VPDPBUSD     Z12, Z13, Z2
+	VBROADCASTSS (R8), Z13
+	VPDPBUSD     Z12, Z13, Z3
+	VBROADCASTSS (R9), Z13
+	VPDPBUSD     Z12, Z13, Z4
+	VBROADCASTSS (R10), Z13
+	VPDPBUSD     Z12, Z13, Z5
+	VBROADCASTSS (R11), Z13
+	VPDPBUSD     Z12, Z13, Z6
+	VBROADCASTSS (R12), Z13
+	VPDPBUSD     Z12, Z13, Z7
+	VBROADCASTSS (R13), Z13
+	VPDPBUSD     Z12, Z13, Z8
+	VBROADCASTSS (R14), Z13
+	VPDPBUSD     Z12, Z13, Z9
+	VBROADCASTSS (R15), Z13
+	VPDPBUSD     Z12, Z13, Z10
+	VBROADCASTSS (CX), Z13
+	VPDPBUSD     Z12, Z13, Z11
+	VMOVUPS      64(AX), Z12
+	VBROADCASTSS 4(BX), Z13
+	VPDPBUSD     Z12, Z13, Z0
+	VBROADCASTSS 4(SI), Z13
+	VPDPBUSD     Z12, Z13, Z1
+	VBROADCASTSS 4(DI), Z13
+	VPDPBUSD     Z12, Z13, Z2
+	VBROADCASTSS 4(R8), Z13
+	VPDPBUSD     Z12, Z13, Z3
+	VBROADCASTSS 4(R9), Z13
+	VPDPBUSD     Z12, Z13, Z4
+	VBROADCASTSS 4(R10), Z13
+	VPDPBUSD     Z12, Z13, Z5
+	VBROADCASTSS 4(R11), Z13
+	VPDPBUSD     Z12, Z13, Z6
+	VBROADCASTSS 4(R12), Z13
+	VPDPBUSD     Z12, Z13, Z7
+	VBROADCASTSS 4(R13), Z13
+	VPDPBUSD     Z12, Z13, Z8
+	VBROADCASTSS 4(R14), Z13
+	VPDPBUSD     Z12, Z13, Z9
+	VBROADCASTSS 4(R15), Z13
+	VPDPBUSD     Z12, Z13, Z10
+	VBROADCASTSS 4(CX), Z13
+	VPDPBUSD     Z12, Z13, Z11
+	VMOVUPS      128(AX), Z12
+	VBROADCASTSS 8(BX), Z13
+	VPDPBUSD     Z12, Z13, Z0
+	VBROADCASTSS 8(SI), Z13
+	VPDPBUSD     Z12, Z13, Z1
+	VBROADCASTSS 8(DI), Z13
+	VPDPBUSD     Z12, Z13, Z2
+	VBROADCASTSS 8(R8), Z13
+	VPDPBUSD     Z12, Z13, Z3
+	VBROADCASTSS 8(R9), Z13
+	VPDPBUSD     Z12, Z13, Z4
+	VBROADCASTSS 8(R10), Z13
+	VPDPBUSD     Z12, Z13, Z5
+	VBROADCASTSS 8(R11), Z13
+	VPDPBUSD     Z12, Z13, Z6
+	VBROADCASTSS 8(R12), Z13
+	VPDPBUSD     Z12, Z13, Z7
+	VBROADCASTSS 8(R13), Z13
+	VPDPBUSD     Z12, Z13, Z8
+	VBROADCASTSS 8(R14), Z13
+	VPDPBUSD     Z12, Z13, Z9
+	VBROADCASTSS 8(R15), Z13
+	VPDPBUSD     Z12, Z13, Z10
+	VBROADCASTSS 8(CX), Z13
+	VPDPBUSD     Z12, Z13, Z11
+	VMOVUPS      192(AX), Z12
+	VBROADCASTSS 12(BX), Z13
+	VPDPBUSD     Z12, Z13, Z0
+	VBROADCASTSS 12(SI), Z13
+	VPDPBUSD     Z12, Z13, Z1
+	VBROADCASTSS 12(DI), Z13
+	VPDPBUSD     Z12, Z13, Z2
+	VBROADCASTSS 12(R8), Z13
+	VPDPBUSD     Z12, Z13, Z3
+	VBROADCASTSS 12(R9), Z13
+	VPDPBUSD     Z12, Z13, Z4
+	VBROADCASTSS 12(R10), Z13
+	VPDPBUSD     Z12, Z13, Z5
+	VBROADCASTSS 12(R11), Z13
+	VPDPBUSD     Z12, Z13, Z6
+	VBROADCASTSS 12(R12), Z13
+	VPDPBUSD     Z12, Z13, Z7
+	VBROADCASTSS 12(R13), Z13
+	VPDPBUSD     Z12, Z13, Z8
+	VBROADCASTSS 12(R14), Z13
+	VPDPBUSD     Z12, Z13, Z9
+	VBROADCASTSS 12(R15), Z13
+	VPDPBUSD     Z12, Z13, Z10
+	VBROADCASTSS 12(CX), Z13
+	VPDPBUSD     Z12, Z13, Z11
+	ADDQ         $0x00000010, BX
+	ADDQ         $0x00000010, SI
+	ADDQ         $0x00000010, DI
+	ADDQ         $0x00000010, R8
+	ADDQ         $0x00000010, R9
+	ADDQ         $0x00000010, R10
+	ADDQ         $0x00000010, R11
+	ADDQ         $0x00000010, R12
+	ADDQ         $0x00000010, R13
+	ADDQ         $0x00000010, R14
+	ADDQ         $0x00000010, R15
+	ADDQ         $0x00000010, CX
+	ADDQ         $0x00000100, AX
+	SUBQ         $0x00000004, 16(SP)
+	JGE          one_depth
+
+one_rest:
+	ADDQ $0x00000004, 16(SP)
+	JZ   one_next
+
+one_single:
+	VMOVUPS      (AX), Z12
+	VBROADCASTSS (BX), Z13
+	VPDPBUSD     Z12, Z13, Z0
+	VBROADCASTSS (SI), Z13
+	VPDPBUSD     Z12, Z13, Z1
+	VBROADCASTSS (DI), Z13
+	VPDPBUSD     Z12, Z13, Z2
+	VBROADCASTSS (R8), Z13
+	VPDPBUSD     Z12, Z13, Z3
+	VBROADCASTSS (R9), Z13
+	VPDPBUSD     Z12, Z13, Z4
+	VBROADCASTSS (R10), Z13
+	VPDPBUSD     Z12, Z13, Z5
+	VBROADCASTSS (R11), Z13
+	VPDPBUSD     Z12, Z13, Z6
+	VBROADCASTSS (R12), Z13
+	VPDPBUSD     Z12, Z13, Z7
+	VBROADCASTSS (R13), Z13
+	VPDPBUSD     Z12, Z13, Z8
+	VBROADCASTSS (R14), Z13
+	VPDPBUSD     Z12, Z13, Z9
+	VBROADCASTSS (R15), Z13
+	VPDPBUSD     Z12, Z13, Z10
+	VBROADCASTSS (CX), Z13
+	VPDPBUSD     Z12, Z13, Z11
+	ADDQ         $0x00000004, BX
+	ADDQ         $0x00000004, SI
+	ADDQ         $0x00000004, DI
+	ADDQ         $0x00000004, R8
+	ADDQ         $0x00000004, R9
+	ADDQ         $0x00000004, R10
+	ADDQ         $0x00000004, R11
+	ADDQ         $0x00000004, R12
+	ADDQ         $0x00000004, R13
+	ADDQ         $0x00000004, R14
+	ADDQ         $0x00000004, R15
+	ADDQ         $0x00000004, CX
+	ADDQ         $0x00000040, AX
+	DECQ         16(SP)
+	JNZ          one_single
+
+one_next:
+	MOVQ AX, (SP)
+	DECQ 8(SP)
+	JNZ  one_tap
+
+	// Past the table of the second tile.
+	MOVQ   taps+8(FP), AX
+	IMUL3Q $0x00000030, AX, AX
+	ADDQ   AX, offsets_base+72(FP)
+
+one_summed:
+	MOVQ         factors_base+144(FP), AX
+	MOVQ         scales_base+168(FP), CX
+	MOVQ         shift_base+192(FP), DX
+	TESTQ        AX, AX
+	JZ           one_scaled
+	VMOVUPS      (CX), Z12
+	VMOVUPS      (DX), Z13
+	VBROADCASTSS (AX), Z14
+	VMULPS       Z12, Z14, Z14
+	VCVTDQ2PS    Z0, Z0
+	VMULPS       Z14, Z0, Z0
+	VADDPS       Z13, Z0, Z0
+	VBROADCASTSS 4(AX), Z14
+	VMULPS       Z12, Z14, Z14
+	VCVTDQ2PS    Z1, Z1
+	VMULPS       Z14, Z1, Z1
+	VADDPS       Z13, Z1, Z1
+	VBROADCASTSS 8(AX), Z14
+	VMULPS       Z12, Z14, Z14
+	VCVTDQ2PS    Z2, Z2
+	VMULPS       Z14, Z2, Z2
+	VADDPS       Z13, Z2, Z2
+	VBROADCASTSS 12(AX), Z14
+	VMULPS       Z12, Z14, Z14
+	VCVTDQ2PS    Z3, Z3
+	VMULPS       Z14, Z3, Z3
+	VADDPS       Z13, Z3, Z3
+	VBROADCASTSS 16(AX), Z14
+	VMULPS       Z12, Z14, Z14
+	VCVTDQ2PS    Z4, Z4
+	VMULPS       Z14, Z4, Z4
+	VADDPS       Z13, Z4, Z4
+	VBROADCASTSS 20(AX), Z14
+	VMULPS       Z12, Z14, Z14
+	VCVTDQ2PS    Z5, Z5
+	VMULPS       Z14, Z5, Z5
+	VADDPS       Z13, Z5, Z5
+	VBROADCASTSS 24(AX), Z14
+	VMULPS       Z12, Z14, Z14
+	VCVTDQ2PS    Z6, Z6
+	VMULPS       Z14, Z6, Z6
+	VADDPS       Z13, Z6, Z6
+	VBROADCASTSS 28(AX), Z14
+	VMULPS       Z12, Z14, Z14
+	VCVTDQ2PS    Z7, Z7
+	VMULPS       Z14, Z7, Z7
+	VADDPS       Z13, Z7, Z7
+	VBROADCASTSS 32(AX), Z14
+	VMULPS       Z12, Z14, Z14
+	VCVTDQ2PS    Z8, Z8
+	VMULPS       Z14, Z8, Z8
+	VADDPS       Z13, Z8, Z8
+	VBROADCASTSS 36(AX), Z14
+	VMULPS       Z12, Z14, Z14
+	VCVTDQ2PS    Z9, Z9
+	VMULPS       Z14, Z9, Z9
+	VADDPS       Z13, Z9, Z9
+	VBROADCASTSS 40(AX), Z14
+	VMULPS       Z12, Z14, Z14
+	VCVTDQ2PS    Z10, Z10
+	VMULPS       Z14, Z10, Z10
+	VADDPS       Z13, Z10, Z10
+	VBROADCASTSS 44(AX), Z14
+	VMULPS       Z12, Z14, Z14
+	VCVTDQ2PS    Z11, Z11
+	VMULPS       Z14, Z11, Z11
+	VADDPS       Z13, Z11, Z11
+	ADDQ         $0x00000030, factors_base+144(FP)
+
+one_scaled:
+	// How many columns the last part has.
+	MOVQ    cols+312(FP), AX
+	MOVQ    outputs_base+288(FP), CX
+	MOVQ    old_base+216(FP), DX
+	MOVQ    waste_base+264(FP), BX
+	TESTQ   DX, DX
+	JZ      one_added
+	CMPQ    AX, $0x00000010
+	JNE     one_add_few
+	MOVQ    (CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Z12
+	VADDPS  Z12, Z0, Z0
+	MOVQ    8(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Z12
+	VADDPS  Z12, Z1, Z1
+	MOVQ    16(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Z12
+	VADDPS  Z12, Z2, Z2
+	MOVQ    24(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Z12
+	VADDPS  Z12, Z3, Z3
+	MOVQ    32(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Z12
+	VADDPS  Z12, Z4, Z4
+	MOVQ    40(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Z12
+	VADDPS  Z12, Z5, Z5
+	MOVQ    48(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Z12
+	VADDPS  Z12, Z6, Z6
+	MOVQ    56(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Z12
+	VADDPS  Z12, Z7, Z7
+	MOVQ    64(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Z12
+	VADDPS  Z12, Z8, Z8
+	MOVQ    72(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Z12
+	VADDPS  Z12, Z9, Z9
+	MOVQ    80(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Z12
+	VADDPS  Z12, Z10, Z10
+	MOVQ    88(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Z12
+	VADDPS  Z12, Z11, Z11
+	JMP     one_add_end
+
+one_add_few:
+	MOVL      $0xffffffff, SI
+	BZHIL     AX, SI, SI
+	KMOVW     SI, K1
+	MOVQ      (CX), SI
+	TESTQ     SI, SI
+	LEAQ      (DX)(SI*4), SI
+	CMOVQLT   BX, SI
+	VMOVUPS.Z (SI), K1, Z12
+	VADDPS    Z12, Z0, Z0
+	MOVQ      8(CX), SI
+	TESTQ     SI, SI
+	LEAQ      (DX)(SI*4), SI
+	CMOVQLT   BX, SI
+	VMOVUPS.Z (SI), K1, Z12
+	VADDPS    Z12, Z1, Z1
+	MOVQ      16(CX), SI
+	TESTQ     SI, SI
+	LEAQ      (DX)(SI*4), SI
+	CMOVQLT   BX, SI
+	VMOVUPS.Z (SI), K1, Z12
+	VADDPS    Z12, Z2, Z2
+	MOVQ      24(CX), SI
+	TESTQ     SI, SI
+	LEAQ      (DX)(SI*4), SI
+	CMOVQLT   BX, SI
+	VMOVUPS.Z (SI), K1, Z12
+	VADDPS    Z12, Z3, Z3
+	MOVQ      32(CX), SI
+	TESTQ     SI, SI
+	LEAQ      (DX)(SI*4), SI
+	CMOVQLT   BX, SI
+	VMOVUPS.Z (SI), K1, Z12
+	VADDPS    Z12, Z4, Z4
+	MOVQ      40(CX), SI
+	TESTQ     SI, SI
+	LEAQ      (DX)(SI*4), SI
+	CMOVQLT   BX, SI
+	VMOVUPS.Z (SI), K1, Z12
+	VADDPS    Z12, Z5, Z5
+	MOVQ      48(CX), SI
+	TESTQ     SI, SI
+	LEAQ      (DX)(SI*4), SI
+	CMOVQLT   BX, SI
+	VMOVUPS.Z (SI), K1, Z12
+	VADDPS    Z12, Z6, Z6
+	MOVQ      56(CX), SI
+	TESTQ     SI, SI
+	LEAQ      (DX)(SI*4), SI
+	CMOVQLT   BX, SI
+	VMOVUPS.Z (SI), K1, Z12
+	VADDPS    Z12, Z7, Z7
+	MOVQ      64(CX), SI
+	TESTQ     SI, SI
+	LEAQ      (DX)(SI*4), SI
+	CMOVQLT   BX, SI
+	VMOVUPS.Z (SI), K1, Z12
+	VADDPS    Z12, Z8, Z8
+	MOVQ      72(CX), SI
+	TESTQ     SI, SI
+	LEAQ      (DX)(SI*4), SI
+	CMOVQLT   BX, SI
+	VMOVUPS.Z (SI), K1, Z12
+	VADDPS    Z12, Z9, Z9
+	MOVQ      80(CX), SI
+	TESTQ     SI, SI
+	LEAQ      (DX)(SI*4), SI
+	CMOVQLT   BX, SI
+	VMOVUPS.Z (SI), K1, Z12
+	VADDPS    Z12, Z10, Z10
+	MOVQ      88(CX), SI
+	TESTQ     SI, SI
+	LEAQ      (DX)(SI*4), SI
+	CMOVQLT   BX, SI
+	VMOVUPS.Z (SI), K1, Z12
+	VADDPS    Z12, Z11, Z11
+
+one_add_end:
+one_added:
+	MOVB    act+320(FP), DL
+	MOVBLZX DL, DX
+	TESTL   DX, DX
+	JZ      one_activated
+	CMPL    DX, $0x00000001
+	JNE     one_act2
+	VXORPS  Z12, Z12, Z12
+	VMAXPS  Z0, Z12, Z0
+	VMAXPS  Z1, Z12, Z1
+	VMAXPS  Z2, Z12, Z2
+	VMAXPS  Z3, Z12, Z3
+	VMAXPS  Z4, Z12, Z4
+	VMAXPS  Z5, Z12, Z5
+	VMAXPS  Z6, Z12, Z6
+	VMAXPS  Z7, Z12, Z7
+	VMAXPS  Z8, Z12, Z8
+	VMAXPS  Z9, Z12, Z9
+	VMAXPS  Z10, Z12, Z10
+	VMAXPS  Z11, Z12, Z11
+	JMP     one_activated
+
+one_act2:
+	CMPL         DX, $0x00000002
+	JNE          one_act3
+	VXORPS       Z12, Z12, Z12
+	VBROADCASTSS constant0<>+0(SB), Z13
+	VMAXPS       Z0, Z12, Z0
+	VMINPS       Z0, Z13, Z0
+	VMAXPS       Z1, Z12, Z1
+	VMINPS       Z1, Z13, Z1
+	VMAXPS       Z2, Z12, Z2
+	VMINPS       Z2, Z13, Z2
+	VMAXPS       Z3, Z12, Z3
+	VMINPS       Z3, Z13, Z3
+	VMAXPS       Z4, Z12, Z4
+	VMINPS       Z4, Z13, Z4
+	VMAXPS       Z5, Z12, Z5
+	VMINPS       Z5, Z13, Z5
+	VMAXPS       Z6, Z12, Z6
+	VMINPS       Z6, Z13, Z6
+	VMAXPS       Z7, Z12, Z7
+	VMINPS       Z7, Z13, Z7
+	VMAXPS       Z8, Z12, Z8
+	VMINPS       Z8, Z13, Z8
+	VMAXPS       Z9, Z12, Z9
+	VMINPS       Z9, Z13, Z9
+	VMAXPS       Z10, Z12, Z10
+	VMINPS       Z10, Z13, Z10
+	VMAXPS       Z11, Z12, Z11
+	VMINPS       Z11, Z13, Z11
+	JMP          one_activated
+
+one_act3:
+	CMPL         DX, $0x00000003
+	JNE          one_act4
+	VBROADCASTSS constant1<>+0(SB), Z12
+	VADDPS       Z12, Z0, Z12
+	VXORPS       Z13, Z13, Z13
+	VMAXPS       Z12, Z13, Z12
+	VBROADCASTSS constant0<>+0(SB), Z13
+	VMINPS       Z12, Z13, Z12
+	VMULPS       Z12, Z0, Z12
+	VBROADCASTSS constant2<>+0(SB), Z0
+	VMULPS       Z0, Z12, Z0
+	VBROADCASTSS constant1<>+0(SB), Z12
+	VADDPS       Z12, Z1, Z12
+	VXORPS       Z13, Z13, Z13
+	VMAXPS       Z12, Z13, Z12
+	VBROADCASTSS constant0<>+0(SB), Z13
+	VMINPS       Z12, Z13, Z12
+	VMULPS       Z12, Z1, Z12
+	VBROADCASTSS constant2<>+0(SB), Z1
+	VMULPS       Z1, Z12, Z1
+	VBROADCASTSS constant1<>+0(SB), Z12
+	VADDPS       Z12, Z2, Z12
+	VXORPS       Z13, Z13, Z13
+	VMAXPS       Z12, Z13, Z12
+	VBROADCASTSS constant0<>+0(SB), Z13
+	VMINPS       Z12, Z13, Z12
+	VMULPS       Z12, Z2, Z12
+	VBROADCASTSS constant2<>+0(SB), Z2
+	VMULPS       Z2, Z12, Z2
+	VBROADCASTSS constant1<>+0(SB), Z12
+	VADDPS       Z12, Z3, Z12
+	VXORPS       Z13, Z13, Z13
+	VMAXPS       Z12, Z13, Z12
+	VBROADCASTSS constant0<>+0(SB), Z13
+	VMINPS       Z12, Z13, Z12
+	VMULPS       Z12, Z3, Z12
+	VBROADCASTSS constant2<>+0(SB), Z3
+	VMULPS       Z3, Z12, Z3
+	VBROADCASTSS constant1<>+0(SB), Z12
+	VADDPS       Z12, Z4, Z12
+	VXORPS       Z13, Z13, Z13
+	VMAXPS       Z12, Z13, Z12
+	VBROADCASTSS constant0<>+0(SB), Z13
+	VMINPS       Z12, Z13, Z12
+	VMULPS       Z12, Z4, Z12
+	VBROADCASTSS constant2<>+0(SB), Z4
+	VMULPS       Z4, Z12, Z4
+	VBROADCASTSS constant1<>+0(SB), Z12
+	VADDPS       Z12, Z5, Z12
+	VXORPS       Z13, Z13, Z13
+	VMAXPS       Z12, Z13, Z12
+	VBROADCASTSS constant0<>+0(SB), Z13
+	VMINPS       Z12, Z13, Z12
+	VMULPS       Z12, Z5, Z12
+	VBROADCASTSS constant2<>+0(SB), Z5
+	VMULPS       Z5, Z12, Z5
+	VBROADCASTSS constant1<>+0(SB), Z12
+	VADDPS       Z12, Z6, Z12
+	VXORPS       Z13, Z13, Z13
+	VMAXPS       Z12, Z13, Z12
+	VBROADCASTSS constant0<>+0(SB), Z13
+	VMINPS       Z12, Z13, Z12
+	VMULPS       Z12, Z6, Z12
+	VBROADCASTSS constant2<>+0(SB), Z6
+	VMULPS       Z6, Z12, Z6
+	VBROADCASTSS constant1<>+0(SB), Z12
+	VADDPS       Z12, Z7, Z12
+	VXORPS       Z13, Z13, Z13
+	VMAXPS       Z12, Z13, Z12
+	VBROADCASTSS constant0<>+0(SB), Z13
+	VMINPS       Z12, Z13, Z12
+	VMULPS       Z12, Z7, Z12
+	VBROADCASTSS constant2<>+0(SB), Z7
+	VMULPS       Z7, Z12, Z7
+	VBROADCASTSS constant1<>+0(SB), Z12
+	VADDPS       Z12, Z8, Z12
+	VXORPS       Z13, Z13, Z13
+	VMAXPS       Z12, Z13, Z12
+	VBROADCASTSS constant0<>+0(SB), Z13
+	VMINPS       Z12, Z13, Z12
+	VMULPS       Z12, Z8, Z12
+	VBROADCASTSS constant2<>+0(SB), Z8
+	VMULPS       Z8, Z12, Z8
+	VBROADCASTSS constant1<>+0(SB), Z12
+	VADDPS       Z12, Z9, Z12
+	VXORPS       Z13, Z13, Z13
+	VMAXPS       Z12, Z13, Z12
+	VBROADCASTSS constant0<>+0(SB), Z13
+	VMINPS       Z12, Z13, Z12
+	VMULPS       Z12, Z9, Z12
+	VBROADCASTSS constant2<>+0(SB), Z9
+	VMULPS       Z9, Z12, Z9
+	VBROADCASTSS constant1<>+0(SB), Z12
+	VADDPS       Z12, Z10, Z12
+	VXORPS       Z13, Z13, Z13
+	VMAXPS       Z12, Z13, Z12
+	VBROADCASTSS constant0<>+0(SB), Z13
+	VMINPS       Z12, Z13, Z12
+	VMULPS       Z12, Z10, Z12
+	VBROADCASTSS constant2<>+0(SB), Z10
+	VMULPS       Z10, Z12, Z10
+	VBROADCASTSS constant1<>+0(SB), Z12
+	VADDPS       Z12, Z11, Z12
+	VXORPS       Z13, Z13, Z13
+	VMAXPS       Z12, Z13, Z12
+	VBROADCASTSS constant0<>+0(SB), Z13
+	VMINPS       Z12, Z13, Z12
+	VMULPS       Z12, Z11, Z12
+	VBROADCASTSS constant2<>+0(SB), Z11
+	VMULPS       Z11, Z12, Z11
+	JMP          one_activated
+
+one_act4:
+	VBROADCASTSS constant1<>+0(SB), Z12
+	VADDPS       Z12, Z0, Z0
+	VXORPS       Z12, Z12, Z12
+	VMAXPS       Z0, Z12, Z0
+	VBROADCASTSS constant0<>+0(SB), Z12
+	VMINPS       Z0, Z12, Z0
+	VBROADCASTSS constant2<>+0(SB), Z12
+	VMULPS       Z12, Z0, Z0
+	VBROADCASTSS constant1<>+0(SB), Z12
+	VADDPS       Z12, Z1, Z1
+	VXORPS       Z12, Z12, Z12
+	VMAXPS       Z1, Z12, Z1
+	VBROADCASTSS constant0<>+0(SB), Z12
+	VMINPS       Z1, Z12, Z1
+	VBROADCASTSS constant2<>+0(SB), Z12
+	VMULPS       Z12, Z1, Z1
+	VBROADCASTSS constant1<>+0(SB), Z12
+	VADDPS       Z12, Z2, Z2
+	VXORPS       Z12, Z12, Z12
+	VMAXPS       Z2, Z12, Z2
+	VBROADCASTSS constant0<>+0(SB), Z12
+	VMINPS       Z2, Z12, Z2
+	VBROADCASTSS constant2<>+0(SB), Z12
+	VMULPS       Z12, Z2, Z2
+	VBROADCASTSS constant1<>+0(SB), Z12
+	VADDPS       Z12, Z3, Z3
+	VXORPS       Z12, Z12, Z12
+	VMAXPS       Z3, Z12, Z3
+	VBROADCASTSS constant0<>+0(SB), Z12
+	VMINPS       Z3, Z12, Z3
+	VBROADCASTSS constant2<>+0(SB), Z12
+	VMULPS       Z12, Z3, Z3
+	VBROADCASTSS constant1<>+0(SB), Z12
+	VADDPS       Z12, Z4, Z4
+	VXORPS       Z12, Z12, Z12
+	VMAXPS       Z4, Z12, Z4
+	VBROADCASTSS constant0<>+0(SB), Z12
+	VMINPS       Z4, Z12, Z4
+	VBROADCASTSS constant2<>+0(SB), Z12
+	VMULPS       Z12, Z4, Z4
+	VBROADCASTSS constant1<>+0(SB), Z12
+	VADDPS       Z12, Z5, Z5
+	VXORPS       Z12, Z12, Z12
+	VMAXPS       Z5, Z12, Z5
+	VBROADCASTSS constant0<>+0(SB), Z12
+	VMINPS       Z5, Z12, Z5
+	VBROADCASTSS constant2<>+0(SB), Z12
+	VMULPS       Z12, Z5, Z5
+	VBROADCASTSS constant1<>+0(SB), Z12
+	VADDPS       Z12, Z6, Z6
+	VXORPS       Z12, Z12, Z12
+	VMAXPS       Z6, Z12, Z6
+	VBROADCASTSS constant0<>+0(SB), Z12
+	VMINPS       Z6, Z12, Z6
+	VBROADCASTSS constant2<>+0(SB), Z12
+	VMULPS       Z12, Z6, Z6
+	VBROADCASTSS constant1<>+0(SB), Z12
+	VADDPS       Z12, Z7, Z7
+	VXORPS       Z12, Z12, Z12
+	VMAXPS       Z7, Z12, Z7
+	VBROADCASTSS constant0<>+0(SB), Z12
+	VMINPS       Z7, Z12, Z7
+	VBROADCASTSS constant2<>+0(SB), Z12
+	VMULPS       Z12, Z7, Z7
+	VBROADCASTSS constant1<>+0(SB), Z12
+	VADDPS       Z12, Z8, Z8
+	VXORPS       Z12, Z12, Z12
+	VMAXPS       Z8, Z12, Z8
+	VBROADCASTSS constant0<>+0(SB), Z12
+	VMINPS       Z8, Z12, Z8
+	VBROADCASTSS constant2<>+0(SB), Z12
+	VMULPS       Z12, Z8, Z8
+	VBROADCASTSS constant1<>+0(SB), Z12
+	VADDPS       Z12, Z9, Z9
+	VXORPS       Z12, Z12, Z12
+	VMAXPS       Z9, Z12, Z9
+	VBROADCASTSS constant0<>+0(SB), Z12
+	VMINPS       Z9, Z12, Z9
+	VBROADCASTSS constant2<>+0(SB), Z12
+	VMULPS       Z12, Z9, Z9
+	VBROADCASTSS constant1<>+0(SB), Z12
+	VADDPS       Z12, Z10, Z10
+	VXORPS       Z12, Z12, Z12
+	VMAXPS       Z10, Z12, Z10
+	VBROADCASTSS constant0<>+0(SB), Z12
+	VMINPS       Z10, Z12, Z10
+	VBROADCASTSS constant2<>+0(SB), Z12
+	VMULPS       Z12, Z10, Z10
+	VBROADCASTSS constant1<>+0(SB), Z12
+	VADDPS       Z12, Z11, Z11
+	VXORPS       Z12, Z12, Z12
+	VMAXPS       Z11, Z12, Z11
+	VBROADCASTSS constant0<>+0(SB), Z12
+	VMINPS       Z11, Z12, Z11
+	VBROADCASTSS constant2<>+0(SB), Z12
+	VMULPS       Z12, Z11, Z11
+
+one_activated:
+	MOVQ    y_base+240(FP), DX
+	CMPQ    AX, $0x00000010
+	JNE     one_store_few
+	MOVQ    (CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z0, (AX)
+	MOVQ    8(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z1, (AX)
+	MOVQ    16(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z2, (AX)
+	MOVQ    24(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z3, (AX)
+	MOVQ    32(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z4, (AX)
+	MOVQ    40(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z5, (AX)
+	MOVQ    48(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z6, (AX)
+	MOVQ    56(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z7, (AX)
+	MOVQ    64(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z8, (AX)
+	MOVQ    72(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z9, (AX)
+	MOVQ    80(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z10, (AX)
+	MOVQ    88(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z11, (AX)
+	JMP     one_store_end
+
+one_store_few:
+	MOVL    $0xffffffff, SI
+	BZHIL   AX, SI, SI
+	KMOVW   SI, K1
+	MOVQ    (CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z0, K1, (AX)
+	MOVQ    8(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z1, K1, (AX)
+	MOVQ    16(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z2, K1, (AX)
+	MOVQ    24(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z3, K1, (AX)
+	MOVQ    32(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z4, K1, (AX)
+	MOVQ    40(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z5, K1, (AX)
+	MOVQ    48(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z6, K1, (AX)
+	MOVQ    56(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z7, K1, (AX)
+	MOVQ    64(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z8, K1, (AX)
+	MOVQ    72(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z9, K1, (AX)
+	MOVQ    80(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z10, K1, (AX)
+	MOVQ    88(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z11, K1, (AX)
+
+one_store_end:
+	ADDQ $0x00000060, outputs_base+288(FP)
+	SUBQ $0x00000001, tiles+0(FP)
+	JGE  one_tile
+
+one_end:
+	ADDQ $0x00000001, tiles+0(FP)
+	VZEROUPPER
+	RET
+
+// func multiplyInt16AVX512(tiles int, taps int, depth int, x []float32, zero []float32, offsets []int, panel []float32, start []int32, factors []float32, scales []float32, shift []float32, old []float32, y []float32, waste []float32, outputs []int, cols int, act uint8, ahead []float32)
+// Requires: AVX, AVX2, AVX512BW, AVX512DQ, AVX512F, AVX512VL, BMI2, CMOV, MMX+
+TEXT ·multiplyInt16AVX512(SB), NOSPLIT, $24-352
+	// From here on the length of ahead is its end.
+	MOVQ ahead_base+328(FP), AX
+	MOVQ ahead_len+336(FP), CX
+	LEAQ (AX)(CX*4), AX
+	MOVQ AX, ahead_len+336(FP)
+	CMPQ cols+312(FP), $0x00000010
+	JLE  one_begin
+	CMPQ cols+312(FP), $0x00000018
+	JLE  one_half_begin
+	SUBQ $0x00000001, tiles+0(FP)
+	JLT  two_end
+
+two_tile:
+	MOVQ       old_base+216(FP), AX
+	MOVQ       outputs_base+288(FP), CX
+	TESTQ      AX, AX
+	JZ         two_expected
+	MOVQ       (CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	PREFETCHT1 64(DX)
+	MOVQ       8(CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	PREFETCHT1 64(DX)
+	MOVQ       16(CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	PREFETCHT1 64(DX)
+	MOVQ       24(CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	PREFETCHT1 64(DX)
+	MOVQ       32(CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	PREFETCHT1 64(DX)
+	MOVQ       40(CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	PREFETCHT1 64(DX)
+	MOVQ       48(CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	PREFETCHT1 64(DX)
+	MOVQ       56(CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	PREFETCHT1 64(DX)
+	MOVQ       64(CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	PREFETCHT1 64(DX)
+	MOVQ       72(CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	PREFETCHT1 64(DX)
+	MOVQ       80(CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	PREFETCHT1 64(DX)
+	MOVQ       88(CX), CX
+	TESTQ      CX, CX
+	LEAQ       (AX)(CX*4), CX
+	CMOVQLT    AX, CX
+	PREFETCHT1 (CX)
+	PREFETCHT1 64(CX)
+
+two_expected:
+	MOVQ    start_base+120(FP), AX
+	VMOVUPS (AX), Z0
+	VMOVAPS Z0, Z1
+	VMOVAPS Z0, Z2
+	VMOVAPS Z0, Z3
+	VMOVAPS Z0, Z4
+	VMOVAPS Z0, Z5
+	VMOVAPS Z0, Z6
+	VMOVAPS Z0, Z7
+	VMOVAPS Z0, Z8
+	VMOVAPS Z0, Z9
+	VMOVAPS Z0, Z10
+	VMOVAPS Z0, Z11
+	VMOVUPS 64(AX), Z12
+	VMOVAPS Z12, Z13
+	VMOVAPS Z12, Z14
+	VMOVAPS Z12, Z15
+	VMOVAPS Z12, Z16
+	VMOVAPS Z12, Z17
+	VMOVAPS Z12, Z18
+	VMOVAPS Z12, Z19
+	VMOVAPS Z12, Z20
+	VMOVAPS Z12, Z21
+	VMOVAPS Z12, Z22
+	VMOVAPS Z12, Z23
+	MOVQ    panel_base+96(FP), AX
+	MOVQ    AX, (SP)
+	MOVQ    taps+8(FP), AX
+	TESTQ   AX, AX
+	JLE     two_summed
+	MOVQ    AX, 8(SP)
+
+two_tap:
+	MOVQ    x_base+24(FP), AX
+	MOVQ    offsets_base+72(FP), CX
+	MOVQ    taps+8(FP), DX
+	IMUL3Q  $0x00000030, DX, DX
+	MOVQ    (CX), BX
+	TESTQ   BX, BX
+	LEAQ    (AX)(BX*4), BX
+	CMOVQLT zero_base+48(FP), BX
+	MOVQ    8(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (AX)(SI*4), SI
+	CMOVQLT zero_base+48(FP), SI
+	MOVQ    16(CX), DI
+	TESTQ   DI, DI
+	LEAQ    (AX)(DI*4), DI
+	CMOVQLT zero_base+48(FP), DI
+	MOVQ    24(CX), R8
+	TESTQ   R8, R8
+	LEAQ    (AX)(R8*4), R8
+	CMOVQLT zero_base+48(FP), R8
+	MOVQ    32(CX), R9
+	TESTQ   R9, R9
+	LEAQ    (AX)(R9*4), R9
+	CMOVQLT zero_base+48(FP), R9
+	MOVQ    40(CX), R10
+	TESTQ   R10, R10
+	LEAQ    (AX)(R10*4), R10
+	CMOVQLT zero_base+48(FP), R10
+	MOVQ    (CX)(DX*1), R11
+	TESTQ   R11, R11
+	LEAQ    (AX)(R11*4), R11
+	CMOVQLT zero_base+48(FP), R11
+	MOVQ    8(CX)(DX*1), R12
+	TESTQ   R12, R12
+	LEAQ    (AX)(R12*4), R12
+	CMOVQLT zero_base+48(FP), R12
+	MOVQ    16(CX)(DX*1), R13
+	TESTQ   R13, R13
+	LEAQ    (AX)(R13*4), R13
+	CMOVQLT zero_base+48(FP), R13
+	MOVQ    24(CX)(DX*1), R14
+	TESTQ   R14, R14
+	LEAQ    (AX)(R14*4), R14
+	CMOVQLT zero_base+48(FP), R14
+	MOVQ    32(CX)(DX*1), R15
+	TESTQ   R15, R15
+	LEAQ    (AX)(R15*4), R15
+	CMOVQLT zero_base+48(FP), R15
+	MOVQ    40(CX)(DX*1), CX
+	TESTQ   CX, CX
+	LEAQ    (AX)(CX*4), CX
+	CMOVQLT zero_base+48(FP), CX
+	ADDQ    $0x00000030, offsets_base+72(FP)
+	MOVQ    depth+16(FP), AX
+	MOVQ    AX, 16(SP)
+	MOVQ    depth+16(FP), DX
+	MOVQ    taps+8(FP), AX
+	IMULQ   AX, DX
+	IMUL3Q  $0x00000040, DX, DX
+	MOVQ    (SP), AX
+	SUBQ    $0x00000004, 16(SP)
+	JLT     two_rest
+
+two_depth:
+	MOVQ       ahead_base+328(FP), BP
+	CMPQ       BP, ahead_len+336(FP)
+	JCC        fetched23
+	PREFETCHT1 (BP)
+	PREFETCHT1 64(BP)
+	PREFETCHT1 128(BP)
+	PREFETCHT1 192(BP)
+	PREFETCHT1 256(BP)
+	PREFETCHT1 320(BP)
+	PREFETCHT1 384(BP)
+	PREFETCHT1 448(BP)
+	ADDQ       $0x00000200, BP
+
+fetched23:
+	MOVQ         BP, ahead_base+328(FP)
+	VMOVUPS      (AX), Z24
+	VMOVUPS      (AX)(DX*1), Z25
+	VBROADCASTSS (BX), Z26
+	VPMADDWD     Z24, Z26, Z27
+	VPADDD       Z27, Z0, Z0
+	VPMADDWD     Z25, Z26, Z26
+	VPADDD       Z26, Z12, Z12
+	VBROADCASTSS (SI), Z26
+	VPMADDWD     Z24, Z26, Z27
+	VPADDD       Z27, Z1, Z1
+	VPMADDWD     Z25, Z26, Z26
+	VPADDD       Z26, Z13, Z13
+	VBROADCASTSS (DI), Z26
+	VPMADDWD     Z24, Z26, Z27
+	VPADDD       Z27, Z2, Z2
+	VPMADDWD     Z25, Z26, Z26
+	VPADDD       Z26, Z14, Z14
+	VBROADCASTSS (R8), Z26
+	VPMADDWD     Z24, Z26, Z27
+	VPADDD       Z27, Z3, Z3
+	VPMADDWD     Z25, Z26, Z26
+	VPADDD       Z26, Z15, Z15
+	VBROADCASTSS (R9), Z26
+	VPMADDWD     Z24, Z26, Z27
+	VPADDD       Z27, Z4, Z4
+	VPMADDWD     Z25, Z26, Z26
+	VPADDD       Z26, Z16, Z16
+	VBROADCASTSS (R10), Z26
+	VPMADDWD     Z24, Z26, Z27
+	VPADDD       Z27, Z5, Z5
+	VPMADDWD     Z25, Z26, Z26
+	VPADDD       Z26, Z17, Z17
+	VBROADCASTSS (R11), Z26
+	VPMADDWD     Z24, Z26, Z27
+	VPADDD       Z27, Z6, Z6
+	VPMADDWD     Z25, Z26, Z26
+	VPADDD       Z26, Z18, Z18
+	VBROADCASTSS (R12), Z26
+	VPMADDWD     Z24, Z26, Z27
+	VPADDD       Z27, Z7, Z7
+	VPMADDWD     Z25, Z26, Z26
+	VPADDD       Z26, Z19, Z19
+	VBROADCASTSS (R13), Z26
+	VPMADDWD     Z24, Z26, Z27
+	VPADDD       Z27, Z8, Z8
+	VPMADDWD     Z25, Z26, Z26
+	VPADDD       Z26, Z20, Z20
+	VBROADCASTSS (R14), Z26
+	VPMADDWD     Z24, Z26, Z27
+	VPADDD       Z27, Z9, Z9
+	VPMADDWD     Z25, Z26, Z26
+	VPADDD       Z26, Z21, Z21
+	VBROADCASTSS (R15), Z26
+	VPMADDWD     Z24, Z26, Z27
+	VPADDD       Z27, Z10, Z10
+	VPMADDWD     Z25, Z26, Z26
+	VPADDD       Z26, Z22, Z22
+	VBROADCASTSS (CX), Z26
+	VPMADDWD     Z24, Z26, Z24
+	VPADDD       Z24, Z11, Z11
+	VPMADDWD     Z25, Z26, Z24
+	VPADDD       Z24, Z23, Z23
+	VMOVUPS      64(AX), Z24
+	VMOVUPS      64(AX)(DX*1), Z25
+	VBROADCASTSS 4(BX), Z26
+	VPMADDWD     Z24, Z26, Z27
+	VPADDD       Z27, Z0, Z0
+	VPMADDWD     Z25, Z26, Z26
+	VPADDD       Z26, Z12, Z12
+	VBROADCASTSS 4(SI), Z26
+	VPMADDWD     Z24, Z26, Z27
+	VPADDD       Z27, Z1, Z1
+	VPMADDWD     Z25, Z26, Z26
+	VPADDD       Z26, Z13, Z13
+	VBROADCASTSS 4(DI), Z26
+	VPMADDWD     Z24, Z26, Z27
+	VPADDD       Z27, Z2, Z2
+	VPMADDWD     Z25, Z26, Z26
+	VPADDD       Z26, Z14, Z14
+	VBROADCASTSS 4(R8), Z26
+	VPMADDWD     Z24, Z26, Z27
+	VPADDD       Z27, Z3, Z3
+	VPMADDWD     Z25, Z26, Z26
+	VPADDD       Z26, Z15, Z15
+	VBROADCASTSS 4(R9), Z26
+	VPMADDWD     Z24, Z26, Z27
+	VPADDD       Z27, Z4, Z4
+	VPMADDWD     Z25, Z26, Z26
+	VPADDD       Z26, Z16, Z16
+	VBROADCASTSS 4(R10), Z26
+	VPMADDWD     Z24, Z26, Z27
+	VPADDD       Z27, Z5, Z5
+	VPMADDWD     Z25, Z26, Z26
+	VPADDD       Z26, Z17, Z17
+	VBROADCASTSS 4(R11), Z26
+	VPMADDWD     Z24, Z26, Z27
+	VPADDD       Z27, Z6, Z6
+	VPMADDWD     Z25, Z26, Z26
+	VPADDD       Z26, Z18, Z18
+	VBROADCASTSS 4(R12), Z26
+	VPMADDWD     Z24, Z26, Z27
+	VPADDD       Z27, Z7, Z7
+	VPMADDWD     Z25, Z26, Z26
+	VPADDD       Z26, Z19, Z19
+	VBROADCASTSS 4(R13), Z26
+	VPMADDWD     Z24, Z26, Z27
+	VPADDD       Z27, Z8, Z8
+	VPMADDWD     Z25, Z26, Z26
+	VPADDD       Z26, Z20, Z20
+	VBROADCASTSS 4(R14), Z26
+	VPMADDWD     Z24, Z26, Z27
+	VPADDD       Z27, Z9, Z9
+	VPMADDWD     Z25, Z26, Z26
+	VPADDD       Z26, Z21, Z21
+	VBROADCASTSS 4(R15), Z26
+	VPMADDWD     Z24, Z26, Z27
+	VPADDD       Z27, Z10, Z10
+	VPMADDWD     Z25, Z26, Z26
+	VPADDD       Z26, Z22, Z22
+	VBROADCASTSS 4(CX), Z26
+	VPMADDWD     Z24, Z26, Z24
+	VPADDD       Z24, Z11, Z11
+	VPMADDWD     Z25, Z26, Z24
+	VPADDD       Z24, Z23, Z23
+	VMOVUPS      128(AX), Z24
+	VMOVUPS      128(AX)(DX*1), Z25
+	VBROADCASTSS 8(BX), Z26
+	VPMADDWD     Z24, Z26, Z27
+	VPADDD       Z27, Z0, Z0
+	VPMADDWD     Z25, Z26, Z26
+	VPADDD       Z26, Z12, Z12
+	VBROADCASTSS 8(SI), Z26
+	VPMADDWD     Z24, Z26, Z27
+	VPADDD       Z27, Z1, Z1
+	VPMADDWD     Z25, Z26, Z26
+	VPADDD       Z26, Z13, Z13
+	VBROADCASTSS 8(DI), Z26
+	VPMADDWD     Z24, Z26, Z27
+	VPADDD       Z27, Z2, Z2
+	VPMADDWD     Z25, Z26, Z26
+	VPADDD       Z26, Z14, Z14
+	VBROADCASTSS 8(R8), Z26
+	VPMADDWD     Z24, Z26, Z27
+	VPADDD       Z27, Z3, Z3
+	VPMADDWD     Z25, Z26, Z26
+	VPADDD       Z26, Z15, Z15
+	VBROADCASTSS 8(R9), Z26
+	VPMADDWD     Z24, Z26, Z27
+	VPADDD       Z27, Z4, Z4
+	VPMADDWD     Z25, Z26, Z26
+	VPADDD       Z26, Z16, Z16
+	VBROADCASTSS 8(R10), Z26
+	VPMADDWD     Z24, Z26, Z27
+	VPADDD       Z27, Z5, Z5
+	VPMADDWD     Z25, Z26, Z26
+	VPADDD       Z26, Z17, Z17
+	VBROADCASTSS 8(R11), Z26
+	VPMADDWD     Z24, Z26, Z27
+	VPADDD       Z27, Z6, Z6
+	VPMADDWD     Z25, Z26, Z26
+	VPADDD       Z26, Z18, Z18
+	VBROADCASTSS 8(R12), Z26
+	VPMADDWD     Z24, Z26, Z27
+	VPADDD       Z27, Z7, Z7
+	VPMADDWD     Z25, Z26, Z26
+	VPADDD       Z26, Z19, Z19
+	VBROADCASTSS 8(R13), Z26
+	VPMADDWD     Z24, Z26, Z27
+	VPADDD       Z27, Z8, Z8
+	VPMADDWD     Z25, Z26, Z26
+	VPADDD       Z26, Z20, Z20
+	VBROADCASTSS 8(R14), Z26
+	VPMADDWD     Z24, Z26, Z27
+	VPADDD       Z27, Z9, Z9
+	VPMADDWD     Z25, Z26, Z26
+	VPADDD       Z26, Z21, Z21
+	VBROADCASTSS 8(R15), Z26
+	VPMADDWD     Z24, Z26, Z27
+	VPADDD       Z27, Z10, Z10
+	VPMADDWD     Z25, Z26, Z26
+	VPADDD       Z26, Z22, Z22
+	VBROADCASTSS 8(CX), Z26
+	VPMADDWD     Z24, Z26, Z24
+	VPADDD       Z24, Z11, Z11
+	VPMADDWD     Z25, Z26, Z24
+	VPADDD       Z24, Z23, Z23
+	VMOVUPS      192(AX), Z24
+	VMOVUPS      192(AX)(DX*1), Z25
+	VBROADCASTSS 12(BX), Z26
+	VPMADDWD     Z24, Z26, Z27
+	VPADDD       Z27, Z0, Z0
+	VPMADDWD     Z25, Z26, Z26
+	VPADDD       Z26, Z12, Z12
+	VBROADCASTSS 12(SI), Z26
+	VPMADDWD     Z24, Z26, Z27
+	VPADDD       Z27, Z1, Z1
+	VPMADDWD     Z25, Z26, Z26
+	VPADDD       Z26, Z13, Z13
+	VBROADCASTSS 12(DI), Z26
+	VPMADDWD     Z24, Z26, Z27
+	VPADDD       Z27, Z2, Z2
+	VPMADDWD     Z25, Z26, Z26
+	VPADDD       Z26, Z14, Z14
+	VBROADCASTSS 12(R8), Z26
+	VPMADDWD     Z24, Z26, Z27
+	VPADDD       Z27, Z3, Z3
+	VPMADDWD     Z25, Z26, Z26
+	VPADDD       Z26, Z15, Z15
+	VBROADCASTSS 12(R9), Z26
+	VPMADDWD     Z24, Z26, Z27
+	VPADDD       Z27, Z4, Z4
+	VPMADDWD     Z25, Z26, Z26
+	VPADDD       Z26, Z16, Z16
+	VBROADCASTSS 12(R10), Z26
+	VPMADDWD     Z24, Z26, Z27
+	VPADDD       Z27, Z5, Z5
+	VPMADDWD     Z25, Z26, Z26
+	VPADDD       Z26, Z17, Z17
+	VBROADCASTSS 12(R11), Z26
+	VPMADDWD     Z24, Z26, Z27
+	VPADDD       Z27, Z6, Z6
+	VPMADDWD     Z25, Z26, Z26
+	VPADDD       Z26, Z18, Z18
+	VBROADCASTSS 12(R12), Z26
+	VPMADDWD     Z24, Z26, Z27
+	VPADDD       Z27, Z7, Z7
+	VPMADDWD     Z25, Z26, Z26
+	VPADDD       Z26, Z19, Z19
+	VBROADCASTSS 12(R13), Z26
+	VPMADDWD     Z24, Z26, Z27
+	VPADDD       Z27, Z8, Z8
+	VPMADDWD     Z25, Z26, Z26
+	VPADDD       Z26, Z20, Z20
+	VBROADCASTSS 12(R14), Z26
+	VPMADDWD     Z24, Z26, Z27
+	VPADDD       Z27, Z9, Z9
+	VPMADDWD     Z25, Z26, Z26
+	VPADDD       Z26, Z21, Z21
+	VBROADCASTSS 12(R15), Z26
+	VPMADDWD     Z24, Z26, Z27
+	VPADDD       Z27, Z10, Z10
+	VPMADDWD     Z25, Z26, Z26
+	VPADDD       Z26, Z22, Z22
+	VBROADCASTSS 12(CX), Z26
+	VPMADDWD     Z24, Z26, Z24
+	VPADDD       Z24, Z11, Z11
+	VPMADDWD     Z25, Z26, Z24
+	VPADDD       Z24, Z23, Z23
+	ADDQ         $0x00000010, BX
+	ADDQ         $0x00000010, SI
+	ADDQ         $0x00000010, DI
+	ADDQ         $0x00000010, R8
+	ADDQ         $0x00000010, R9
+	ADDQ         $0x00000010, R10
+	ADDQ         $0x00000010, R11
+	ADDQ         $0x00000010, R12
+	ADDQ         $0x00000010, R13
+	ADDQ         $0x00000010, R14
+	ADDQ         $0x00000010, R15
+	ADDQ         $0x00000010, CX
+	ADDQ         $0x00000100, AX
+	SUBQ         $0x00000004, 16(SP)
+	JGE          two_depth
+
+two_rest:
+	ADDQ $0x00000004, 16(SP)
+	JZ   two_next
+
+two_single:
+	VMOVUPS      (AX), Z24
+	VMOVUPS      (AX)(DX*1), Z25
+	VBROADCASTSS (BX), Z26
+	VPMADDWD     Z24, Z26, Z27
+	VPADDD       Z27, Z0, Z0
+	VPMADDWD     Z25, Z26, Z26
+	VPADDD       Z26, Z12, Z12
+	VBROADCASTSS (SI), Z26
+	VPMADDWD     Z24, Z26, Z27
+	VPADDD       Z27, Z1, Z1
+	VPMADDWD     Z25, Z26, Z26
+	VPADDD       Z26, Z13, Z13
+	VBROADCASTSS (DI), Z26
+	VPMADDWD     Z24, Z26, Z27
+	VPADDD       Z27, Z2, Z2
+	VPMADDWD     Z25, Z26, Z26
+	VPADDD       Z26, Z14, Z14
+	VBROADCASTSS (R8), Z26
+	VPMADDWD     Z24, Z26, Z27
+	VPADDD       Z27, Z3, Z3
+	VPMADDWD     Z25, Z26, Z26
+	VPADDD       Z26, Z15, Z15
+	VBROADCASTSS (R9), Z26
+	VPMADDWD     Z24, Z26, Z27
+	VPADDD       Z27, Z4, Z4
+	VPMADDWD     Z25, Z26, Z26
+	VPADDD       Z26, Z16, Z16
+	VBROADCASTSS (R10), Z26
+	VPMADDWD     Z24, Z26, Z27
+	VPADDD       Z27, Z5, Z5
+	VPMADDWD     Z25, Z26, Z26
+	VPADDD       Z26, Z17, Z17
+	VBROADCASTSS (R11), Z26
+	VPMADDWD     Z24, Z26, Z27
+	VPADDD       Z27, Z6, Z6
+	VPMADDWD     Z25, Z26, Z26
+	VPADDD       Z26, Z18, Z18
+	VBROADCASTSS (R12), Z26
+	VPMADDWD     Z24, Z26, Z27
+	VPADDD       Z27, Z7, Z7
+	VPMADDWD     Z25, Z26, Z26
+	VPADDD       Z26, Z19, Z19
+	VBROADCASTSS (R13), Z26
+	VPMADDWD     Z24, Z26, Z27
+	VPADDD       Z27, Z8, Z8
+	VPMADDWD     Z25, Z26, Z26
+	VPADDD       Z26, Z20, Z20
+	VBROADCASTSS (R14), Z26
+	VPMADDWD     Z24, Z26, Z27
+	VPADDD       Z27, Z9, Z9
+	VPMADDWD     Z25, Z26, Z26
+	VPADDD       Z26, Z21, Z21
+	VBROADCASTSS (R15), Z26
+	VPMADDWD     Z24, Z26, Z27
+	VPADDD       Z27, Z10, Z10
+	VPMADDWD     Z25, Z26, Z26
+	VPADDD       Z26, Z22, Z22
+	VBROADCASTSS (CX), Z26
+	VPMADDWD     Z24, Z26, Z24
+	VPADDD       Z24, Z11, Z11
+	VPMADDWD     Z25, Z26, Z24
+	VPADDD       Z24, Z23, Z23
+	ADDQ         $0x00000004, BX
+	ADDQ         $0x00000004, SI
+	ADDQ         $0x00000004, DI
+	ADDQ         $0x00000004, R8
+	ADDQ         $0x00000004, R9
+	ADDQ         $0x00000004, R10
+	ADDQ         $0x00000004, R11
+	ADDQ         $0x00000004, R12
+	ADDQ         $0x00000004, R13
+	ADDQ         $0x00000004, R14
+	ADDQ         $0x00000004, R15
+	ADDQ         $0x00000004, CX
+	ADDQ         $0x00000040, AX
+	DECQ         16(SP)
+	JNZ          two_single
+
+two_next:
+	MOVQ AX, (SP)
+	DECQ 8(SP)
+	JNZ  two_tap
+
+	// Past the table of the second tile.
+	MOVQ   taps+8(FP), AX
+	IMUL3Q $0x00000030, AX, AX
+	ADDQ   AX, offsets_base+72(FP)
+
+two_summed:
+	MOVQ         factors_base+144(FP), AX
+	MOVQ         scales_base+168(FP), CX
+	MOVQ         shift_base+192(FP), DX
+	TESTQ        AX, AX
+	JZ           two_scaled
+	VMOVUPS      (CX), Z24
+	VMOVUPS      (DX), Z25
+	VBROADCASTSS (AX), Z26
+	VMULPS       Z24, Z26, Z26
+	VCVTDQ2PS    Z0, Z0
+	VMULPS       Z26, Z0, Z0
+	VADDPS       Z25, Z0, Z0
+	VBROADCASTSS 4(AX), Z26
+	VMULPS       Z24, Z26, Z26
+	VCVTDQ2PS    Z1, Z1
+	VMULPS       Z26, Z1, Z1
+	VADDPS       Z25, Z1, Z1
+	VBROADCASTSS 8(AX), Z26
+	VMULPS       Z24, Z26, Z26
+	VCVTDQ2PS    Z2, Z2
+	VMULPS       Z26, Z2, Z2
+	VADDPS       Z25, Z2, Z2
+	VBROADCASTSS 12(AX), Z26
+	VMULPS       Z24, Z26, Z26
+	VCVTDQ2PS    Z3, Z3
+	VMULPS       Z26, Z3, Z3
+	VADDPS       Z25, Z3, Z3
+	VBROADCASTSS 16(AX), Z26
+	VMULPS       Z24, Z26, Z26
+	VCVTDQ2PS    Z4, Z4
+	VMULPS       Z26, Z4, Z4
+	VADDPS       Z25, Z4, Z4
+	VBROADCASTSS 20(AX), Z26
+	VMULPS       Z24, Z26, Z26
+	VCVTDQ2PS    Z5, Z5
+	VMULPS       Z26, Z5, Z5
+	VADDPS       Z25, Z5, Z5
+	VBROADCASTSS 24(AX), Z26
+	VMULPS       Z24, Z26, Z26
+	VCVTDQ2PS    Z6, Z6
+	VMULPS       Z26, Z6, Z6
+	VADDPS       Z25, Z6, Z6
+	VBROADCASTSS 28(AX), Z26
+	VMULPS       Z24, Z26, Z26
+	VCVTDQ2PS    Z7, Z7
+	VMULPS       Z26, Z7, Z7
+	VADDPS       Z25, Z7, Z7
+	VBROADCASTSS 32(AX), Z26
+	VMULPS       Z24, Z26, Z26
+	VCVTDQ2PS    Z8, Z8
+	VMULPS       Z26, Z8, Z8
+	VADDPS       Z25, Z8, Z8
+	VBROADCASTSS 36(AX), Z26
+	VMULPS       Z24, Z26, Z26
+	VCVTDQ2PS    Z9, Z9
+	VMULPS       Z26, Z9, Z9
+	VADDPS       Z25, Z9, Z9
+	VBROADCASTSS 40(AX), Z26
+	VMULPS       Z24, Z26, Z26
+	VCVTDQ2PS    Z10, Z10
+	VMULPS       Z26, Z10, Z10
+	VADDPS       Z25, Z10, Z10
+	VBROADCASTSS 44(AX), Z26
+	VMULPS       Z24, Z26, Z26
+	VCVTDQ2PS    Z11, Z11
+	VMULPS       Z26, Z11, Z11
+	VADDPS       Z25, Z11, Z11
+	VMOVUPS      64(CX), Z24
+	VMOVUPS      64(DX), Z25
+	VBROADCASTSS (AX), Z26
+	VMULPS       Z24, Z26, Z26
+	VCVTDQ2PS    Z12, Z12
+	VMULPS       Z26, Z12, Z12
+	VADDPS       Z25, Z12, Z12
+	VBROADCASTSS 4(AX), Z26
+	VMULPS       Z24, Z26, Z26
+	VCVTDQ2PS    Z13, Z13
+	VMULPS       Z26, Z13, Z13
+	VADDPS       Z25, Z13, Z13
+	VBROADCASTSS 8(AX), Z26
+	VMULPS       Z24, Z26, Z26
+	VCVTDQ2PS    Z14, Z14
+	VMULPS       Z26, Z14, Z14
+	VADDPS       Z25, Z14, Z14
+	VBROADCASTSS 12(AX), Z26
+	VMULPS       Z24, Z26, Z26
+	VCVTDQ2PS    Z15, Z15
+	VMULPS       Z26, Z15, Z15
+	VADDPS       Z25, Z15, Z15
+	VBROADCASTSS 16(AX), Z26
+	VMULPS       Z24, Z26, Z26
+	VCVTDQ2PS    Z16, Z16
+	VMULPS       Z26, Z16, Z16
+	VADDPS       Z25, Z16, Z16
+	VBROADCASTSS 20(AX), Z26
+	VMULPS       Z24, Z26, Z26
+	VCVTDQ2PS    Z17, Z17
+	VMULPS       Z26, Z17, Z17
+	VADDPS       Z25, Z17, Z17
+	VBROADCASTSS 24(AX), Z26
+	VMULPS       Z24, Z26, Z26
+	VCVTDQ2PS    Z18, Z18
+	VMULPS       Z26, Z18, Z18
+	VADDPS       Z25, Z18, Z18
+	VBROADCASTSS 28(AX), Z26
+	VMULPS       Z24, Z26, Z26
+	VCVTDQ2PS    Z19, Z19
+	VMULPS       Z26, Z19, Z19
+	VADDPS       Z25, Z19, Z19
+	VBROADCASTSS 32(AX), Z26
+	VMULPS       Z24, Z26, Z26
+	VCVTDQ2PS    Z20, Z20
+	VMULPS       Z26, Z20, Z20
+	VADDPS       Z25, Z20, Z20
+	VBROADCASTSS 36(AX), Z26
+	VMULPS       Z24, Z26, Z26
+	VCVTDQ2PS    Z21, Z21
+	VMULPS       Z26, Z21, Z21
+	VADDPS       Z25, Z21, Z21
+	VBROADCASTSS 40(AX), Z26
+	VMULPS       Z24, Z26, Z26
+	VCVTDQ2PS    Z22, Z22
+	VMULPS       Z26, Z22, Z22
+	VADDPS       Z25, Z22, Z22
+	VBROADCASTSS 44(AX), Z26
+	VMULPS       Z24, Z26, Z26
+	VCVTDQ2PS    Z23, Z23
+	VMULPS       Z26, Z23, Z23
+	VADDPS       Z25, Z23, Z23
+	ADDQ         $0x00000030, factors_base+144(FP)
+
+two_scaled:
+	// How many columns the last part has.
+	MOVQ    cols+312(FP), AX
+	MOVQ    outputs_base+288(FP), CX
+	SUBQ    $0x00000010, AX
+	MOVQ    old_base+216(FP), DX
+	MOVQ    waste_base+264(FP), BX
+	TESTQ   DX, DX
+	JZ      two_added
+	CMPQ    AX, $0x00000010
+	JNE     two_add_few
+	MOVQ    (CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Z24
+	VADDPS  Z24, Z0, Z0
+	VMOVUPS 64(SI), Z24
+	VADDPS  Z24, Z12, Z12
+	MOVQ    8(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Z24
+	VADDPS  Z24, Z1, Z1
+	VMOVUPS 64(SI), Z24
+	VADDPS  Z24, Z13, Z13
+	MOVQ    16(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Z24
+	VADDPS  Z24, Z2, Z2
+	VMOVUPS 64(SI), Z24
+	VADDPS  Z24, Z14, Z14
+	MOVQ    24(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Z24
+	VADDPS  Z24, Z3, Z3
+	VMOVUPS 64(SI), Z24
+	VADDPS  Z24, Z15, Z15
+	MOVQ    32(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Z24
+	VADDPS  Z24, Z4, Z4
+	VMOVUPS 64(SI), Z24
+	VADDPS  Z24, Z16, Z16
+	MOVQ    40(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Z24
+	VADDPS  Z24, Z5, Z5
+	VMOVUPS 64(SI), Z24
+	VADDPS  Z24, Z17, Z17
+	MOVQ    48(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Z24
+	VADDPS  Z24, Z6, Z6
+	VMOVUPS 64(SI), Z24
+	VADDPS  Z24, Z18, Z18
+	MOVQ    56(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Z24
+	VADDPS  Z24, Z7, Z7
+	VMOVUPS 64(SI), Z24
+	VADDPS  Z24, Z19, Z19
+	MOVQ    64(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Z24
+	VADDPS  Z24, Z8, Z8
+	VMOVUPS 64(SI), Z24
+	VADDPS  Z24, Z20, Z20
+	MOVQ    72(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Z24
+	VADDPS  Z24, Z9, Z9
+	VMOVUPS 64(SI), Z24
+	VADDPS  Z24, Z21, Z21
+	MOVQ    80(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Z24
+	VADDPS  Z24, Z10, Z10
+	VMOVUPS 64(SI), Z24
+	VADDPS  Z24, Z22, Z22
+	MOVQ    88(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Z24
+	VADDPS  Z24, Z11, Z11
+	VMOVUPS 64(SI), Z24
+	VADDPS  Z24, Z23, Z23
+	JMP     two_add_end
+
+two_add_few:
+	MOVL      $0xffffffff, SI
+	BZHIL     AX, SI, SI
+	KMOVW     SI, K1
+	MOVQ      (CX), SI
+	TESTQ     SI, SI
+	LEAQ      (DX)(SI*4), SI
+	CMOVQLT   BX, SI
+	VMOVUPS   (SI), Z24
+	VADDPS    Z24, Z0, Z0
+	VMOVUPS.Z 64(SI), K1, Z24
+	VADDPS    Z24, Z12, Z12
+	MOVQ      8(CX), SI
+	TESTQ     SI, SI
+	LEAQ      (DX)(SI*4), SI
+	CMOVQLT   BX, SI
+	VMOVUPS   (SI), Z24
+	VADDPS    Z24, Z1, Z1
+	VMOVUPS.Z 64(SI), K1, Z24
+	VADDPS    Z24, Z13, Z13
+	MOVQ      16(CX), SI
+	TESTQ     SI, SI
+	LEAQ      (DX)(SI*4), SI
+	CMOVQLT   BX, SI
+	VMOVUPS   (SI), Z24
+	VADDPS    Z24, Z2, Z2
+	VMOVUPS.Z 64(SI), K1, Z24
+	VADDPS    Z24, Z14, Z14
+	MOVQ      24(CX), SI
+	TESTQ     SI, SI
+	LEAQ      (DX)(SI*4), SI
+	CMOVQLT   BX, SI
+	VMOVUPS   (SI), Z24
+	VADDPS    Z24, Z3, Z3
+	VMOVUPS.Z 64(SI), K1, Z24
+	VADDPS    Z24, Z15, Z15
+	MOVQ      32(CX), SI
+	TESTQ     SI, SI
+	LEAQ      (DX)(SI*4), SI
+	CMOVQLT   BX, SI
+	VMOVUPS   (SI), Z24
+	VADDPS    Z24, Z4, Z4
+	VMOVUPS.Z 64(SI), K1, Z24
+	VADDPS    Z24, Z16, Z16
+	MOVQ      40(CX), SI
+	TESTQ     SI, SI
+	LEAQ      (DX)(SI*4), SI
+	CMOVQLT   BX, SI
+	VMOVUPS   (SI), Z24
+	VADDPS    Z24, Z5, Z5
+	VMOVUPS.Z 64(SI), K1, Z24
+	VADDPS    Z24, Z17, Z17
+	MOVQ      48(CX), SI
+	TESTQ     SI, SI
+	LEAQ      (DX)(SI*4), SI
+	CMOVQLT   BX, SI
+	VMOVUPS   (SI), Z24
+	VADDPS    Z24, Z6, Z6
+	VMOVUPS.Z 64(SI), K1, Z24
+	VADDPS    Z24, Z18, Z18
+	MOVQ      56(CX), SI
+	TESTQ     SI, SI
+	LEAQ      (DX)(SI*4), SI
+	CMOVQLT   BX, SI
+	VMOVUPS   (SI), Z24
+	VADDPS    Z24, Z7, Z7
+	VMOVUPS.Z 64(SI), K1, Z24
+	VADDPS    Z24, Z19, Z19
+	MOVQ      64(CX), SI
+	TESTQ     SI, SI
+	LEAQ      (DX)(SI*4), SI
+	CMOVQLT   BX, SI
+	VMOVUPS   (SI), Z24
+	VADDPS    Z24, Z8, Z8
+	VMOVUPS.Z 64(SI), K1, Z24
+	VADDPS    Z24, Z20, Z20
+	MOVQ      72(CX), SI
+	TESTQ     SI, SI
+	LEAQ      (DX)(SI*4), SI
+	CMOVQLT   BX, SI
+	VMOVUPS   (SI), Z24
+	VADDPS    Z24, Z9, Z9
+	VMOVUPS.Z 64(SI), K1, Z24
+	VADDPS    Z24, Z21, Z21
+	MOVQ      80(CX), SI
+	TESTQ     SI, SI
+	LEAQ      (DX)(SI*4), SI
+	CMOVQLT   BX, SI
+	VMOVUPS   (SI), Z24
+	VADDPS    Z24, Z10, Z10
+	VMOVUPS.Z 64(SI), K1, Z24
+	VADDPS    Z24, Z22, Z22
+	MOVQ      88(CX), SI
+	TESTQ     SI, SI
+	LEAQ      (DX)(SI*4), SI
+	CMOVQLT   BX, SI
+	VMOVUPS   (SI), Z24
+	VADDPS    Z24, Z11, Z11
+	VMOVUPS.Z 64(SI), K1, Z24
+	VADDPS    Z24, Z23, Z23
+
+two_add_end:
+two_added:
+	MOVB    act+320(FP), DL
+	MOVBLZX DL, DX
+	TESTL   DX, DX
+	JZ      two_activated
+	CMPL    DX, $0x00000001
+	JNE     two_act2
+	VXORPS  Z24, Z24, Z24
+	VMAXPS  Z0, Z24, Z0
+	VMAXPS  Z12, Z24, Z12
+	VMAXPS  Z1, Z24, Z1
+	VMAXPS  Z13, Z24, Z13
+	VMAXPS  Z2, Z24, Z2
+	VMAXPS  Z14, Z24, Z14
+	VMAXPS  Z3, Z24, Z3
+	VMAXPS  Z15, Z24, Z15
+	VMAXPS  Z4, Z24, Z4
+	VMAXPS  Z16, Z24, Z16
+	VMAXPS  Z5, Z24, Z5
+	VMAXPS  Z17, Z24, Z17
+	VMAXPS  Z6, Z24, Z6
+	VMAXPS  Z18, Z24, Z18
+	VMAXPS  Z7, Z24, Z7
+	VMAXPS  Z19, Z24, Z19
+	VMAXPS  Z8, Z24, Z8
+	VMAXPS  Z20, Z24, Z20
+	VMAXPS  Z9, Z24, Z9
+	VMAXPS  Z21, Z24, Z21
+	VMAXPS  Z10, Z24, Z10
+	VMAXPS  Z22, Z24, Z22
+	VMAXPS  Z11, Z24, Z11
+	VMAXPS  Z23, Z24, Z23
+	JMP     two_activated
+
+two_act2:
+	CMPL         DX, $0x00000002
+	JNE          two_act3
+	VXORPS       Z24, Z24, Z24
+	VBROADCASTSS constant0<>+0(SB), Z25
+	VMAXPS       Z0, Z24, Z0
+	VMINPS       Z0, Z25, Z0
+	VMAXPS       Z12, Z24, Z12
+	VMINPS       Z12, Z25, Z12
+	VMAXPS       Z1, Z24, Z1
+	VMINPS       Z1, Z25, Z1
+	VMAXPS       Z13, Z24, Z13
+	VMINPS       Z13, Z25, Z13
+	VMAXPS       Z2, Z24, Z2
+	VMINPS       Z2, Z25, Z2
+	VMAXPS       Z14, Z24, Z14
+	VMINPS       Z14, Z25, Z14
+	VMAXPS       Z3, Z24, Z3
+	VMINPS       Z3, Z25, Z3
+	VMAXPS       Z15, Z24, Z15
+	VMINPS       Z15, Z25, Z15
+	VMAXPS       Z4, Z24, Z4
+	VMINPS       Z4, Z25, Z4
+	VMAXPS       Z16, Z24, Z16
+	VMINPS       Z16, Z25, Z16
+	VMAXPS       Z5, Z24, Z5
+	VMINPS       Z5, Z25, Z5
+	VMAXPS       Z17, Z24, Z17
+	VMINPS       Z17, Z25, Z17
+	VMAXPS       Z6, Z24, Z6
+	VMINPS       Z6, Z25, Z6
+	VMAXPS       Z18, Z24, Z18
+	VMINPS       Z18, Z25, Z18
+	VMAXPS       Z7, Z24, Z7
+	VMINPS       Z7, Z25, Z7
+	VMAXPS       Z19, Z24, Z19
+	VMINPS       Z19, Z25, Z19
+	VMAXPS       Z8, Z24, Z8
+	VMINPS       Z8, Z25, Z8
+	VMAXPS       Z20, Z24, Z20
+	VMINPS       Z20, Z25, Z20
+	VMAXPS       Z9, Z24, Z9
+	VMINPS       Z9, Z25, Z9
+	VMAXPS       Z21, Z24, Z21
+	VMINPS       Z21, Z25, Z21
+	VMAXPS       Z10, Z24, Z10
+	VMINPS       Z10, Z25, Z10
+	VMAXPS       Z22, Z24, Z22
+	VMINPS       Z22, Z25, Z22
+	VMAXPS       Z11, Z24, Z11
+	VMINPS       Z11, Z25, Z11
+	VMAXPS       Z23, Z24, Z23
+	VMINPS       Z23, Z25, Z23
+	JMP          two_activated
+
+two_act3:
+	CMPL         DX, $0x00000003
+	JNE          two_act4
+	VBROADCASTSS constant1<>+0(SB), Z24
+	VADDPS       Z24, Z0, Z24
+	VXORPS       Z25, Z25, Z25
+	VMAXPS       Z24, Z25, Z24
+	VBROADCASTSS constant0<>+0(SB), Z25
+	VMINPS       Z24, Z25, Z24
+	VMULPS       Z24, Z0, Z24
+	VBROADCASTSS constant2<>+0(SB), Z0
+	VMULPS       Z0, Z24, Z0
+	VBROADCASTSS constant1<>+0(SB), Z24
+	VADDPS       Z24, Z12, Z24
+	VXORPS       Z25, Z25, Z25
+	VMAXPS       Z24, Z25, Z24
+	VBROADCASTSS constant0<>+0(SB), Z25
+	VMINPS       Z24, Z25, Z24
+	VMULPS       Z24, Z12, Z24
+	VBROADCASTSS constant2<>+0(SB), Z12
+	VMULPS       Z12, Z24, Z12
+	VBROADCASTSS constant1<>+0(SB), Z24
+	VADDPS       Z24, Z1, Z24
+	VXORPS       Z25, Z25, Z25
+	VMAXPS       Z24, Z25, Z24
+	VBROADCASTSS constant0<>+0(SB), Z25
+	VMINPS       Z24, Z25, Z24
+	VMULPS       Z24, Z1, Z24
+	VBROADCASTSS constant2<>+0(SB), Z1
+	VMULPS       Z1, Z24, Z1
+	VBROADCASTSS constant1<>+0(SB), Z24
+	VADDPS       Z24, Z13, Z24
+	VXORPS       Z25, Z25, Z25
+	VMAXPS       Z24, Z25, Z24
+	VBROADCASTSS constant0<>+0(SB), Z25
+	VMINPS       Z24, Z25, Z24
+	VMULPS       Z24, Z13, Z24
+	VBROADCASTSS constant2<>+0(SB), Z13
+	VMULPS       Z13, Z24, Z13
+	VBROADCASTSS constant1<>+0(SB), Z24
+	VADDPS       Z24, Z2, Z24
+	VXORPS       Z25, Z25, Z25
+	VMAXPS       Z24, Z25, Z24
+	VBROADCASTSS constant0<>+0(SB), Z25
+	VMINPS       Z24, Z25, Z24
+	VMULPS       Z24, Z2, Z24
+	VBROADCASTSS constant2<>+0(SB), Z2
+	VMULPS       Z2, Z24, Z2
+	VBROADCASTSS constant1<>+0(SB), Z24
+	VADDPS       Z24, Z14, Z24
+	VXORPS       Z25, Z25, Z25
+	VMAXPS       Z24, Z25, Z24
+	VBROADCASTSS constant0<>+0(SB), Z25
+	VMINPS       Z24, Z25, Z24
+	VMULPS       Z24, Z14, Z24
+	VBROADCASTSS constant2<>+0(SB), Z14
+	VMULPS       Z14, Z24, Z14
+	VBROADCASTSS constant1<>+0(SB), Z24
+	VADDPS       Z24, Z3, Z24
+	VXORPS       Z25, Z25, Z25
+	VMAXPS       Z24, Z25, Z24
+	VBROADCASTSS constant0<>+0(SB), Z25
+	VMINPS       Z24, Z25, Z24
+	VMULPS       Z24, Z3, Z24
+	VBROADCASTSS constant2<>+0(SB), Z3
+	VMULPS       Z3, Z24, Z3
+	VBROADCASTSS constant1<>+0(SB), Z24
+	VADDPS       Z24, Z15, Z24
+	VXORPS       Z25, Z25, Z25
+	VMAXPS       Z24, Z25, Z24
+	VBROADCASTSS constant0<>+0(SB), Z25
+	VMINPS       Z24, Z25, Z24
+	VMULPS       Z24, Z15, Z24
+	VBROADCASTSS constant2<>+0(SB), Z15
+	VMULPS       Z15, Z24, Z15
+	VBROADCASTSS constant1<>+0(SB), Z24
+	VADDPS       Z24, Z4, Z24
+	VXORPS       Z25, Z25, Z25
+	VMAXPS       Z24, Z25, Z24
+	VBROADCASTSS constant0<>+0(SB), Z25
+	VMINPS       Z24, Z25, Z24
+	VMULPS       Z24, Z4, Z24
+	VBROADCASTSS constant2<>+0(SB), Z4
+	VMULPS       Z4, Z24, Z4
+	VBROADCASTSS constant1<>+0(SB), Z24
+	VADDPS       Z24, Z16, Z24
+	VXORPS       Z25, Z25, Z25
+	VMAXPS       Z24, Z25, Z24
+	VBROADCASTSS constant0<>+0(SB), Z25
+	VMINPS       Z24, Z25, Z24
+	VMULPS       Z24, Z16, Z24
+	VBROADCASTSS constant2<>+0(SB), Z16
+	VMULPS       Z16, Z24, Z16
+	VBROADCASTSS constant1<>+0(SB), Z24
+	VADDPS       Z24, Z5, Z24
+	VXORPS       Z25, Z25, Z25
+	VMAXPS       Z24, Z25, Z24
+	VBROADCASTSS constant0<>+0(SB), Z25
+	VMINPS       Z24, Z25, Z24
+	VMULPS       Z24, Z5, Z24
+	VBROADCASTSS constant2<>+0(SB), Z5
+	VMULPS       Z5, Z24, Z5
+	VBROADCASTSS constant1<>+0(SB), Z24
+	VADDPS       Z24, Z17, Z24
+	VXORPS       Z25, Z25, Z25
+	VMAXPS       Z24, Z25, Z24
+	VBROADCASTSS constant0<>+0(SB), Z25
+	VMINPS       Z24, Z25, Z24
+	VMULPS       Z24, Z17, Z24
+	VBROADCASTSS constant2<>+0(SB), Z17
+	VMULPS       Z17, Z24, Z17
+	VBROADCASTSS constant1<>+0(SB), Z24
+	VADDPS       Z24, Z6, Z24
+	VXORPS       Z25, Z25, Z25
+	VMAXPS       Z24, Z25, Z24
+	VBROADCASTSS constant0<>+0(SB), Z25
+	VMINPS       Z24, Z25, Z24
+	VMULPS       Z24, Z6, Z24
+	VBROADCASTSS constant2<>+0(SB), Z6
+	VMULPS       Z6, Z24, Z6
+	VBROADCASTSS constant1<>+0(SB), Z24
+	VADDPS       Z24, Z18, Z24
+	VXORPS       Z25, Z25, Z25
+	VMAXPS       Z24, Z25, Z24
+	VBROADCASTSS constant0<>+0(SB), Z25
+	VMINPS       Z24, Z25, Z24
+	VMULPS       Z24, Z18, Z24
+	VBROADCASTSS constant2<>+0(SB), Z18
+	VMULPS       Z18, Z24, Z18
+	VBROADCASTSS constant1<>+0(SB), Z24
+	VADDPS       Z24, Z7, Z24
+	VXORPS       Z25, Z25, Z25
+	VMAXPS       Z24, Z25, Z24
+	VBROADCASTSS constant0<>+0(SB), Z25
+	VMINPS       Z24, Z25, Z24
+	VMULPS       Z24, Z7, Z24
+	VBROADCASTSS constant2<>+0(SB), Z7
+	VMULPS       Z7, Z24, Z7
+	VBROADCASTSS constant1<>+0(SB), Z24
+	VADDPS       Z24, Z19, Z24
+	VXORPS       Z25, Z25, Z25
+	VMAXPS       Z24, Z25, Z24
+	VBROADCASTSS constant0<>+0(SB), Z25
+	VMINPS       Z24, Z25, Z24
+	VMULPS       Z24, Z19, Z24
+	VBROADCASTSS constant2<>+0(SB), Z19
+	VMULPS       Z19, Z24, Z19
+	VBROADCASTSS constant1<>+0(SB), Z24
+	VADDPS       Z24, Z8, Z24
+	VXORPS       Z25, Z25, Z25
+	VMAXPS       Z24, Z25, Z24
+	VBROADCASTSS constant0<>+0(SB), Z25
+	VMINPS       Z24, Z25, Z24
+	VMULPS       Z24, Z8, Z24
+	VBROADCASTSS constant2<>+0(SB), Z8
+	VMULPS       Z8, Z24, Z8
+	VBROADCASTSS constant1<>+0(SB), Z24
+	VADDPS       Z24, Z20, Z24
+	VXORPS       Z25, Z25, Z25
+	VMAXPS       Z24, Z25, Z24
+	VBROADCASTSS constant0<>+0(SB), Z25
+	VMINPS       Z24, Z25, Z24
+	VMULPS       Z24, Z20, Z24
+	VBROADCASTSS constant2<>+0(SB), Z20
+	VMULPS       Z20, Z24, Z20
+	VBROADCASTSS constant1<>+0(SB), Z24
+	VADDPS       Z24, Z9, Z24
+	VXORPS       Z25, Z25, Z25
+	VMAXPS       Z24, Z25, Z24
+	VBROADCASTSS constant0<>+0(SB), Z25
+	VMINPS       Z24, Z25, Z24
+	VMULPS       Z24, Z9, Z24
+	VBROADCASTSS constant2<>+0(SB), Z9
+	VMULPS       Z9, Z24, Z9
+	VBROADCASTSS constant1<>+0(SB), Z24
+	VADDPS       Z24, Z21, Z24
+	VXORPS       Z25, Z25, Z25
+	VMAXPS       Z24, Z25, Z24
+	VBROADCASTSS constant0<>+0(SB), Z25
+	VMINPS       Z24, Z25, Z24
+	VMULPS       Z24, Z21, Z24
+	VBROADCASTSS constant2<>+0(SB), Z21
+	VMULPS       Z21, Z24, Z21
+	VBROADCASTSS constant1<>+0(SB), Z24
+	VADDPS       Z24, Z10, Z24
+	VXORPS       Z25, Z25, Z25
+	VMAXPS       Z24, Z25, Z24
+	VBROADCASTSS constant0<>+0(SB), Z25
+	VMINPS       Z24, Z25, Z24
+	VMULPS       Z24, Z10, Z24
+	VBROADCASTSS constant2<>+0(SB), Z10
+	VMULPS       Z10, Z24, Z10
+	VBROADCASTSS constant1<>+0(SB), Z24
+	VADDPS       Z24, Z22, Z24
+	VXORPS       Z25, Z25, Z25
+	VMAXPS       Z24, Z25, Z24
+	VBROADCASTSS constant0<>+0(SB), Z25
+	VMINPS       Z24, Z25, Z24
+	VMULPS       Z24, Z22, Z24
+	VBROADCASTSS constant2<>+0(SB), Z22
+	VMULPS       Z22, Z24, Z22
+	VBROADCASTSS constant1<>+0(SB), Z24
+	VADDPS       Z24, Z11, Z24
+	VXORPS       Z25, Z25, Z25
+	VMAXPS       Z24, Z25, Z24
+	VBROADCASTSS constant0<>+0(SB), Z25
+	VMINPS       Z24, Z25, Z24
+	VMULPS       Z24, Z11, Z24
+	VBROADCASTSS constant2<>+0(SB), Z11
+	VMULPS       Z11, Z24, Z11
+	VBROADCASTSS constant1<>+0(SB), Z24
+	VADDPS       Z24, Z23, Z24
+	VXORPS       Z25, Z25, Z25
+	VMAXPS       Z24, Z25, Z24
+	VBROADCASTSS constant0<>+0(SB), Z25
+	VMINPS       Z24, Z25, Z24
+	VMULPS       Z24, Z23, Z24
+	VBROADCASTSS constant2<>+0(SB), Z23
+	VMULPS       Z23, Z24, Z23
+	JMP          two_activated
+
+two_act4:
+	VBROADCASTSS constant1<>+0(SB), Z24
+	VADDPS       Z24, Z0, Z0
+	VXORPS       Z24, Z24, Z24
+	VMAXPS       Z0, Z24, Z0
+	VBROADCASTSS constant0<>+0(SB), Z24
+	VMINPS       Z0, Z24, Z0
+	VBROADCASTSS constant2<>+0(SB), Z24
+	VMULPS       Z24, Z0, Z0
+	VBROADCASTSS constant1<>+0(SB), Z24
+	VADDPS       Z24, Z12, Z12
+	VXORPS       Z24, Z24, Z24
+	VMAXPS       Z12, Z24, Z12
+	VBROADCASTSS constant0<>+0(SB), Z24
+	VMINPS       Z12, Z24, Z12
+	VBROADCASTSS constant2<>+0(SB), Z24
+	VMULPS       Z24, Z12, Z12
+	VBROADCASTSS constant1<>+0(SB), Z24
+	VADDPS       Z24, Z1, Z1
+	VXORPS       Z24, Z24, Z24
+	VMAXPS       Z1, Z24, Z1
+	VBROADCASTSS constant0<>+0(SB), Z24
+	VMINPS       Z1, Z24, Z1
+	VBROADCASTSS constant2<>+0(SB), Z24
+	VMULPS       Z24, Z1, Z1
+	VBROADCASTSS constant1<>+0(SB), Z24
+	VADDPS       Z24, Z13, Z13
+	VXORPS       Z24, Z24, Z24
+	VMAXPS       Z13, Z24, Z13
+	VBROADCASTSS constant0<>+0(SB), Z24
+	VMINPS       Z13, Z24, Z13
+	VBROADCASTSS constant2<>+0(SB), Z24
+	VMULPS       Z24, Z13, Z13
+	VBROADCASTSS constant1<>+0(SB), Z24
+	VADDPS       Z24, Z2, Z2
+	VXORPS       Z24, Z24, Z24
+	VMAXPS       Z2, Z24, Z2
+	VBROADCASTSS constant0<>+0(SB), Z24
+	VMINPS       Z2, Z24, Z2
+	VBROADCASTSS constant2<>+0(SB), Z24
+	VMULPS       Z24, Z2, Z2
+	VBROADCASTSS constant1<>+0(SB), Z24
+	VADDPS       Z24, Z14, Z14
+	VXORPS       Z24, Z24, Z24
+	VMAXPS       Z14, Z24, Z14
+	VBROADCASTSS constant0<>+0(SB), Z24
+	VMINPS       Z14, Z24, Z14
+	VBROADCASTSS constant2<>+0(SB), Z24
+	VMULPS       Z24, Z14, Z14
+	VBROADCASTSS constant1<>+0(SB), Z24
+	VADDPS       Z24, Z3, Z3
+	VXORPS       Z24, Z24, Z24
+	VMAXPS       Z3, Z24, Z3
+	VBROADCASTSS constant0<>+0(SB), Z24
+	VMINPS       Z3, Z24, Z3
+	VBROADCASTSS constant2<>+0(SB), Z24
+	VMULPS       Z24, Z3, Z3
+	VBROADCASTSS constant1<>+0(SB), Z24
+	VADDPS       Z24, Z15, Z15
+	VXORPS       Z24, Z24, Z24
+	VMAXPS       Z15, Z24, Z15
+	VBROADCASTSS constant0<>+0(SB), Z24
+	VMINPS       Z15, Z24, Z15
+	VBROADCASTSS constant2<>+0(SB), Z24
+	VMULPS       Z24, Z15, Z15
+	VBROADCASTSS constant1<>+0(SB), Z24
+	VADDPS       Z24, Z4, Z4
+	VXORPS       Z24, Z24, Z24
+	VMAXPS       Z4, Z24, Z4
+	VBROADCASTSS constant0<>+0(SB), Z24
+	VMINPS       Z4, Z24, Z4
+	VBROADCASTSS constant2<>+0(SB), Z24
+	VMULPS       Z24, Z4, Z4
+	VBROADCASTSS constant1<>+0(SB), Z24
+	VADDPS       Z24, Z16, Z16
+	VXORPS       Z24, Z24, Z24
+	VMAXPS       Z16, Z24, Z16
+	VBROADCASTSS constant0<>+0(SB), Z24
+	VMINPS       Z16, Z24, Z16
+	VBROADCASTSS constant2<>+0(SB), Z24
+	VMULPS       Z24, Z16, Z16
+	VBROADCASTSS constant1<>+0(SB), Z24
+	VADDPS       Z24, Z5, Z5
+	VXORPS       Z24, Z24, Z24
+	VMAXPS       Z5, Z24, Z5
+	VBROADCASTSS constant0<>+0(SB), Z24
+	VMINPS       Z5, Z24, Z5
+	VBROADCASTSS constant2<>+0(SB), Z24
+	VMULPS       Z24, Z5, Z5
+	VBROADCASTSS constant1<>+0(SB), Z24
+	VADDPS       Z24, Z17, Z17
+	VXORPS       Z24, Z24, Z24
+	VMAXPS       Z17, Z24, Z17
+	VBROADCASTSS constant0<>+0(SB), Z24
+	VMINPS       Z17, Z24, Z17
+	VBROADCASTSS constant2<>+0(SB), Z24
+	VMULPS       Z24, Z17, Z17
+	VBROADCASTSS constant1<>+0(SB), Z24
+	VADDPS       Z24, Z6, Z6
+	VXORPS       Z24, Z24, Z24
+	VMAXPS       Z6, Z24, Z6
+	VBROADCASTSS constant0<>+0(SB), Z24
+	VMINPS       Z6, Z24, Z6
+	VBROADCASTSS constant2<>+0(SB), Z24
+	VMULPS       Z24, Z6, Z6
+	VBROADCASTSS constant1<>+0(SB), Z24
+	VADDPS       Z24, Z18, Z18
+	VXORPS       Z24, Z24, Z24
+	VMAXPS       Z18, Z24, Z18
+	VBROADCASTSS constant0<>+0(SB), Z24
+	VMINPS       Z18, Z24, Z18
+	VBROADCASTSS constant2<>+0(SB), Z24
+	VMULPS       Z24, Z18, Z18
+	VBROADCASTSS constant1<>+0(SB), Z24
+	VADDPS       Z24, Z7, Z7
+	VXORPS       Z24, Z24, Z24
+	VMAXPS       Z7, Z24, Z7
+	VBROADCASTSS constant0<>+0(SB), Z24
+	VMINPS       Z7, Z24, Z7
+	VBROADCASTSS constant2<>+0(SB), Z24
+	VMULPS       Z24, Z7, Z7
+	VBROADCASTSS constant1<>+0(SB), Z24
+	VADDPS       Z24, Z19, Z19
+	VXORPS       Z24, Z24, Z24
+	VMAXPS       Z19, Z24, Z19
+	VBROADCASTSS constant0<>+0(SB), Z24
+	VMINPS       Z19, Z24, Z19
+	VBROADCASTSS constant2<>+0(SB), Z24
+	VMULPS       Z24, Z19, Z19
+	VBROADCASTSS constant1<>+0(SB), Z24
+	VADDPS       Z24, Z8, Z8
+	VXORPS       Z24, Z24, Z24
+	VMAXPS       Z8, Z24, Z8
+	VBROADCASTSS constant0<>+0(SB), Z24
+	VMINPS       Z8, Z24, Z8
+	VBROADCASTSS constant2<>+0(SB), Z24
+	VMULPS       Z24, Z8, Z8
+	VBROADCASTSS constant1<>+0(SB), Z24
+	VADDPS       Z24, Z20, Z20
+	VXORPS       Z24, Z24, Z24
+	VMAXPS       Z20, Z24, Z20
+	VBROADCASTSS constant0<>+0(SB), Z24
+	VMINPS       Z20, Z24, Z20
+	VBROADCASTSS constant2<>+0(SB), Z24
+	VMULPS       Z24, Z20, Z20
+	VBROADCASTSS constant1<>+0(SB), Z24
+	VADDPS       Z24, Z9, Z9
+	VXORPS       Z24, Z24, Z24
+	VMAXPS       Z9, Z24, Z9
+	VBROADCASTSS constant0<>+0(SB), Z24
+	VMINPS       Z9, Z24, Z9
+	VBROADCASTSS constant2<>+0(SB), Z24
+	VMULPS       Z24, Z9, Z9
+	VBROADCASTSS constant1<>+0(SB), Z24
+	VADDPS       Z24, Z21, Z21
+	VXORPS       Z24, Z24, Z24
+	VMAXPS       Z21, Z24, Z21
+	VBROADCASTSS constant0<>+0(SB), Z24
+	VMINPS       Z21, Z24, Z21
+	VBROADCASTSS constant2<>+0(SB), Z24
+	VMULPS       Z24, Z21, Z21
+	VBROADCASTSS constant1<>+0(SB), Z24
+	VADDPS       Z24, Z10, Z10
+	VXORPS       Z24, Z24, Z24
+	VMAXPS       Z10, Z24, Z10
+	VBROADCASTSS constant0<>+0(SB), Z24
+	VMINPS       Z10, Z24, Z10
+	VBROADCASTSS constant2<>+0(SB), Z24
+	VMULPS       Z24, Z10, Z10
+	VBROADCASTSS constant1<>+0(SB), Z24
+	VADDPS       Z24, Z22, Z22
+	VXORPS       Z24, Z24, Z24
+	VMAXPS       Z22, Z24, Z22
+	VBROADCASTSS constant0<>+0(SB), Z24
+	VMINPS       Z22, Z24, Z22
+	VBROADCASTSS constant2<>+0(SB), Z24
+	VMULPS       Z24, Z22, Z22
+	VBROADCASTSS constant1<>+0(SB), Z24
+	VADDPS       Z24, Z11, Z11
+	VXORPS       Z24, Z24, Z24
+	VMAXPS       Z11, Z24, Z11
+	VBROADCASTSS constant0<>+0(SB), Z24
+	VMINPS       Z11, Z24, Z11
+	VBROADCASTSS constant2<>+0(SB), Z24
+	VMULPS       Z24, Z11, Z11
+	VBROADCASTSS constant1<>+0(SB), Z24
+	VADDPS       Z24, Z23, Z23
+	VXORPS       Z24, Z24, Z24
+	VMAXPS       Z23, Z24, Z23
+	VBROADCASTSS constant0<>+0(SB), Z24
+	VMINPS       Z23, Z24, Z23
+	VBROADCASTSS constant2<>+0(SB), Z24
+	VMULPS       Z24, Z23, Z23
+
+two_activated:
+	MOVQ    y_base+240(FP), DX
+	CMPQ    AX, $0x00000010
+	JNE     two_store_few
+	MOVQ    (CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z0, (AX)
+	VMOVUPS Z12, 64(AX)
+	MOVQ    8(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z1, (AX)
+	VMOVUPS Z13, 64(AX)
+	MOVQ    16(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z2, (AX)
+	VMOVUPS Z14, 64(AX)
+	MOVQ    24(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z3, (AX)
+	VMOVUPS Z15, 64(AX)
+	MOVQ    32(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z4, (AX)
+	VMOVUPS Z16, 64(AX)
+	MOVQ    40(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z5, (AX)
+	VMOVUPS Z17, 64(AX)
+	MOVQ    48(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z6, (AX)
+	VMOVUPS Z18, 64(AX)
+	MOVQ    56(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z7, (AX)
+	VMOVUPS Z19, 64(AX)
+	MOVQ    64(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z8, (AX)
+	VMOVUPS Z20, 64(AX)
+	MOVQ    72(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z9, (AX)
+	VMOVUPS Z21, 64(AX)
+	MOVQ    80(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z10, (AX)
+	VMOVUPS Z22, 64(AX)
+	MOVQ    88(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z11, (AX)
+	VMOVUPS Z23, 64(AX)
+	JMP     two_store_end
+
+two_store_few:
+	MOVL    $0xffffffff, SI
+	BZHIL   AX, SI, SI
+	KMOVW   SI, K1
+	MOVQ    (CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z0, (AX)
+	VMOVUPS Z12, K1, 64(AX)
+	MOVQ    8(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z1, (AX)
+	VMOVUPS Z13, K1, 64(AX)
+	MOVQ    16(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z2, (AX)
+	VMOVUPS Z14, K1, 64(AX)
+	MOVQ    24(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z3, (AX)
+	VMOVUPS Z15, K1, 64(AX)
+	MOVQ    32(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z4, (AX)
+	VMOVUPS Z16, K1, 64(AX)
+	MOVQ    40(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z5, (AX)
+	VMOVUPS Z17, K1, 64(AX)
+	MOVQ    48(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z6, (AX)
+	VMOVUPS Z18, K1, 64(AX)
+	MOVQ    56(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z7, (AX)
+	VMOVUPS Z19, K1, 64(AX)
+	MOVQ    64(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z8, (AX)
+	VMOVUPS Z20, K1, 64(AX)
+	MOVQ    72(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z9, (AX)
+	VMOVUPS Z21, K1, 64(AX)
+	MOVQ    80(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z10, (AX)
+	VMOVUPS Z22, K1, 64(AX)
+	MOVQ    88(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Z11, (AX)
+	VMOVUPS Z23, K1, 64(AX)
+
+two_store_end:
+	ADDQ $0x00000060, outputs_base+288(FP)
+	SUBQ $0x00000001, tiles+0(FP)
+	JGE  two_tile
+
+two_end:
+	ADDQ $0x00000001, tiles+0(FP)
+	VZEROUPPER
+	RET
+
+one_half_begin:
+	SUBQ $0x00000001, tiles+0(FP)
+	JLT  one_half_end
+
+one_half_tile:
+	MOVQ       old_base+216(FP), AX
+	MOVQ       outputs_base+288(FP), CX
+	TESTQ      AX, AX
+	JZ         one_half_expected
+	MOVQ       (CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	PREFETCHT1 64(DX)
+	MOVQ       8(CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	PREFETCHT1 64(DX)
+	MOVQ       16(CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	PREFETCHT1 64(DX)
+	MOVQ       24(CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	PREFETCHT1 64(DX)
+	MOVQ       32(CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	PREFETCHT1 64(DX)
+	MOVQ       40(CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	PREFETCHT1 64(DX)
+	MOVQ       48(CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	PREFETCHT1 64(DX)
+	MOVQ       56(CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	PREFETCHT1 64(DX)
+	MOVQ       64(CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	PREFETCHT1 64(DX)
+	MOVQ       72(CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	PREFETCHT1 64(DX)
+	MOVQ       80(CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	PREFETCHT1 64(DX)
+	MOVQ       88(CX), CX
+	TESTQ      CX, CX
+	LEAQ       (AX)(CX*4), CX
+	CMOVQLT    AX, CX
+	PREFETCHT1 (CX)
+	PREFETCHT1 64(CX)
+
+one_half_expected:
+	MOVQ    start_base+120(FP), AX
+	VMOVUPS (AX), Z0
+	VMOVAPS Z0, Z1
+	VMOVAPS Z0, Z2
+	VMOVAPS Z0, Z3
+	VMOVAPS Z0, Z4
+	VMOVAPS Z0, Z5
+	VMOVAPS Z0, Z6
+	VMOVAPS Z0, Z7
+	VMOVAPS Z0, Z8
+	VMOVAPS Z0, Z9
+	VMOVAPS Z0, Z10
+	VMOVAPS Z0, Z11
+	VMOVUPS 64(AX), Y12
+	VMOVAPS Y12, Y13
+	VMOVAPS Y12, Y14
+	VMOVAPS Y12, Y15
+	VMOVAPS Y12, Y16
+	VMOVAPS Y12, Y17
+	VMOVAPS Y12, Y18
+	VMOVAPS Y12, Y19
+	VMOVAPS Y12, Y20
+	VMOVAPS Y12, Y21
+	VMOVAPS Y12, Y22
+	VMOVAPS Y12, Y23
+	MOVQ    panel_base+96(FP), AX
+	MOVQ    AX, (SP)
+	MOVQ    taps+8(FP), AX
+	TESTQ   AX, AX
+	JLE     one_half_summed
+	MOVQ    AX, 8(SP)
+
+one_half_tap:
+	MOVQ    x_base+24(FP), AX
+	MOVQ    offsets_base+72(FP), CX
+	MOVQ    taps+8(FP), DX
+	IMUL3Q  $0x00000030, DX, DX
+	MOVQ    (CX), BX
+	TESTQ   BX, BX
+	LEAQ    (AX)(BX*4), BX
+	CMOVQLT zero_base+48(FP), BX
+	MOVQ    8(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (AX)(SI*4), SI
+	CMOVQLT zero_base+48(FP), SI
+	MOVQ    16(CX), DI
+	TESTQ   DI, DI
+	LEAQ    (AX)(DI*4), DI
+	CMOVQLT zero_base+48(FP), DI
+	MOVQ    24(CX), R8
+	TESTQ   R8, R8
+	LEAQ    (AX)(R8*4), R8
+	CMOVQLT zero_base+48(FP), R8
+	MOVQ    32(CX), R9
+	TESTQ   R9, R9
+	LEAQ    (AX)(R9*4), R9
+	CMOVQLT zero_base+48(FP), R9
+	MOVQ    40(CX), R10
+	TESTQ   R10, R10
+	LEAQ    (AX)(R10*4), R10
+	CMOVQLT zero_base+48(FP), R10
+	MOVQ    (CX)(DX*1), R11
+	TESTQ   R11, R11
+	LEAQ    (AX)(R11*4), R11
+	CMOVQLT zero_base+48(FP), R11
+	MOVQ    8(CX)(DX*1), R12
+	TESTQ   R12, R12
+	LEAQ    (AX)(R12*4), R12
+	CMOVQLT zero_base+48(FP), R12
+	MOVQ    16(CX)(DX*1), R13
+	TESTQ   R13, R13
+	LEAQ    (AX)(R13*4), R13
+	CMOVQLT zero_base+48(FP), R13
+	MOVQ    24(CX)(DX*1), R14
+	TESTQ   R14, R14
+	LEAQ    (AX)(R14*4), R14
+	CMOVQLT zero_base+48(FP), R14
+	MOVQ    32(CX)(DX*1), R15
+	TESTQ   R15, R15
+	LEAQ    (AX)(R15*4), R15
+	CMOVQLT zero_base+48(FP), R15
+	MOVQ    40(CX)(DX*1), CX
+	TESTQ   CX, CX
+	LEAQ    (AX)(CX*4), CX
+	CMOVQLT zero_base+48(FP), CX
+	ADDQ    $0x00000030, offsets_base+72(FP)
+	MOVQ    depth+16(FP), AX
+	MOVQ    AX, 16(SP)
+	MOVQ    depth+16(FP), DX
+	MOVQ    taps+8(FP), AX
+	IMULQ   AX, DX
+	IMUL3Q  $0x00000040, DX, DX
+	MOVQ    (SP), AX
+	SUBQ    $0x00000004, 16(SP)
+	JLT     one_half_rest
+
+one_half_depth:
+	MOVQ       ahead_base+328(FP), BP
+	CMPQ       BP, ahead_len+336(FP)
+	JCC        fetched24
+	PREFETCHT1 (BP)
+	PREFETCHT1 64(BP)
+	PREFETCHT1 128(BP)
+	PREFETCHT1 192(BP)
+	PREFETCHT1 256(BP)
+	PREFETCHT1 320(BP)
+	PREFETCHT1 384(BP)
+	PREFETCHT1 448(BP)
+	ADDQ       $0x00000200, BP
+
+fetched24:
+	MOVQ         BP, ahead_base+328(FP)
+	VMOVUPS      (AX), Z24
+	VMOVUPS      (AX)(DX*1), Y25
+	VBROADCASTSS (BX), Z26
 	VPMADDWD     Z24, Z26, Z27
 	VPADDD       Z27, Z0, Z0
 	VPMADDWD     Y25, Y26, Y26
@@ -55069,14 +57070,14 @@ one_tap:
 one_depth:
 	MOVQ       ahead_base+328(FP), DX
 	CMPQ       DX, ahead_len+336(FP)
-	JCC        fetched22
+	JCC        fetched25
 	PREFETCHT1 (DX)
 	PREFETCHT1 64(DX)
 	PREFETCHT1 128(DX)
 	PREFETCHT1 192(DX)
 	ADDQ       $0x00000100, DX
 
-fetched22:
+fetched25:
 	MOVQ         DX, ahead_base+328(FP)
 	VMOVUPS      (AX), Z12
 	VBROADCASTSS (BX), Z13
@@ -56166,2317 +58167,6 @@ whole_tap:
 whole_depth:
 	MOVQ       ahead_base+328(FP), R9
 	CMPQ       R9, ahead_len+336(FP)
-	JCC        fetched23
-	PREFETCHT1 (R9)
-	PREFETCHT1 64(R9)
-	ADDQ       $0x00000080, R9
-
-fetched23:
-	MOVQ         R9, ahead_base+328(FP)
-	VMOVUPS      (AX), Y12
-	VMOVUPS      32(AX), Y13
-	VBROADCASTSS (DX), Y14
-	LONG $0x500dc2c4; BYTE $0xc4 // VPDPBUSD Y12, Y14, Y0
-	LONG $0x500dc2c4; BYTE $0xf5 // VPDPBUSD Y13, Y14, Y6
-	VBROADCASTSS (BX), Y14
-	LONG $0x500dc2c4; BYTE $0xcc // VPDPBUSD Y12, Y14, Y1
-	LONG $0x500dc2c4; BYTE $0xfd // VPDPBUSD Y13, Y14, Y7
-	VBROADCASTSS (SI), Y14
-	LONG $0x500dc2c4; BYTE $0xd4 // VPDPBUSD Y12, Y14, Y2
-	LONG $0x500d42c4; BYTE $0xc5 // VPDPBUSD Y13, Y14, Y8
-	VBROADCASTSS (DI), Y14
-	LONG $0x500dc2c4; BYTE $0xdc // VPDPBUSD Y12, Y14, Y3
-	LONG $0x500d42c4; BYTE $0xcd // VPDPBUSD Y13, Y14, Y9
-	VBROADCASTSS (R8), Y14
-	LONG $0x500dc2c4; BYTE $0xe4 // VPDPBUSD Y12, Y14, Y4
-	LONG $0x500d42c4; BYTE $0xd5 // VPDPBUSD Y13, Y14, Y10
-	VBROADCASTSS (CX), Y14
-	LONG $0x500dc2c4; BYTE $0xec // VPDPBUSD Y12, Y14, Y5
-	LONG $0x500d42c4; BYTE $0xdd // VPDPBUSD Y13, Y14, Y11
-	VMOVUPS      64(AX), Y12
-	VMOVUPS      96(AX), Y13
-	VBROADCASTSS 4(DX), Y14
-	LONG $0x500dc2c4; BYTE $0xc4 // VPDPBUSD Y12, Y14, Y0
-	LONG $0x500dc2c4; BYTE $0xf5 // VPDPBUSD Y13, Y14, Y6
-	VBROADCASTSS 4(BX), Y14
-	LONG $0x500dc2c4; BYTE $0xcc // VPDPBUSD Y12, Y14, Y1
-	LONG $0x500dc2c4; BYTE $0xfd // VPDPBUSD Y13, Y14, Y7
-	VBROADCASTSS 4(SI), Y14
-	LONG $0x500dc2c4; BYTE $0xd4 // VPDPBUSD Y12, Y14, Y2
-	LONG $0x500d42c4; BYTE $0xc5 // VPDPBUSD Y13, Y14, Y8
-	VBROADCASTSS 4(DI), Y14
-	LONG $0x500dc2c4; BYTE $0xdc // VPDPBUSD Y12, Y14, Y3
-	LONG $0x500d42c4; BYTE $0xcd // VPDPBUSD Y13, Y14, Y9
-	VBROADCASTSS 4(R8), Y14
-	LONG $0x500dc2c4; BYTE $0xe4 // VPDPBUSD Y12, Y14, Y4
-	LONG $0x500d42c4; BYTE $0xd5 // VPDPBUSD Y13, Y14, Y10
-	VBROADCASTSS 4(CX), Y14
-	LONG $0x500dc2c4; BYTE $0xec // VPDPBUSD Y12, Y14, Y5
-	LONG $0x500d42c4; BYTE $0xdd // VPDPBUSD Y13, Y14, Y11
-	VMOVUPS      128(AX), Y12
-	VMOVUPS      160(AX), Y13
-	VBROADCASTSS 8(DX), Y14
-	LONG $0x500dc2c4; BYTE $0xc4 // VPDPBUSD Y12, Y14, Y0
-	LONG $0x500dc2c4; BYTE $0xf5 // VPDPBUSD Y13, Y14, Y6
-	VBROADCASTSS 8(BX), Y14
-	LONG $0x500dc2c4; BYTE $0xcc // VPDPBUSD Y12, Y14, Y1
-	LONG $0x500dc2c4; BYTE $0xfd // VPDPBUSD Y13, Y14, Y7
-	VBROADCASTSS 8(SI), Y14
-	LONG $0x500dc2c4; BYTE $0xd4 // VPDPBUSD Y12, Y14, Y2
-	LONG $0x500d42c4; BYTE $0xc5 // VPDPBUSD Y13, Y14, Y8
-	VBROADCASTSS 8(DI), Y14
-	LONG $0x500dc2c4; BYTE $0xdc // VPDPBUSD Y12, Y14, Y3
-	LONG $0x500d42c4; BYTE $0xcd // VPDPBUSD Y13, Y14, Y9
-	VBROADCASTSS 8(R8), Y14
-	LONG $0x500dc2c4; BYTE $0xe4 // VPDPBUSD Y12, Y14, Y4
-	LONG $0x500d42c4; BYTE $0xd5 // VPDPBUSD Y13, Y14, Y10
-	VBROADCASTSS 8(CX), Y14
-	LONG $0x500dc2c4; BYTE $0xec // VPDPBUSD Y12, Y14, Y5
-	LONG $0x500d42c4; BYTE $0xdd // VPDPBUSD Y13, Y14, Y11
-	VMOVUPS      192(AX), Y12
-	VMOVUPS      224(AX), Y13
-	VBROADCASTSS 12(DX), Y14
-	LONG $0x500dc2c4; BYTE $0xc4 // VPDPBUSD Y12, Y14, Y0
-	LONG $0x500dc2c4; BYTE $0xf5 // VPDPBUSD Y13, Y14, Y6
-	VBROADCASTSS 12(BX), Y14
-	LONG $0x500dc2c4; BYTE $0xcc // VPDPBUSD Y12, Y14, Y1
-	LONG $0x500dc2c4; BYTE $0xfd // VPDPBUSD Y13, Y14, Y7
-	VBROADCASTSS 12(SI), Y14
-	LONG $0x500dc2c4; BYTE $0xd4 // VPDPBUSD Y12, Y14, Y2
-	LONG $0x500d42c4; BYTE $0xc5 // VPDPBUSD Y13, Y14, Y8
-	VBROADCASTSS 12(DI), Y14
-	LONG $0x500dc2c4; BYTE $0xdc // VPDPBUSD Y12, Y14, Y3
-	LONG $0x500d42c4; BYTE $0xcd // VPDPBUSD Y13, Y14, Y9
-	VBROADCASTSS 12(R8), Y14
-	LONG $0x500dc2c4; BYTE $0xe4 // VPDPBUSD Y12, Y14, Y4
-	LONG $0x500d42c4; BYTE $0xd5 // VPDPBUSD Y13, Y14, Y10
-	VBROADCASTSS 12(CX), Y14
-	LONG $0x500dc2c4; BYTE $0xec // VPDPBUSD Y12, Y14, Y5
-	LONG $0x500d42c4; BYTE $0xdd // VPDPBUSD Y13, Y14, Y11
-	ADDQ         $0x00000010, DX
-	ADDQ         $0x00000010, BX
-	ADDQ         $0x00000010, SI
-	ADDQ         $0x00000010, DI
-	ADDQ         $0x00000010, R8
-	ADDQ         $0x00000010, CX
-	ADDQ         $0x00000100, AX
-	SUBQ         $0x00000004, 16(SP)
-	JGE          whole_depth
-
-whole_rest:
-	ADDQ $0x00000004, 16(SP)
-	JZ   whole_next
-
-whole_single:
-	VMOVUPS      (AX), Y12
-	VMOVUPS      32(AX), Y13
-	VBROADCASTSS (DX), Y14
-	LONG $0x500dc2c4; BYTE $0xc4 // VPDPBUSD Y12, Y14, Y0
-	LONG $0x500dc2c4; BYTE $0xf5 // VPDPBUSD Y13, Y14, Y6
-	VBROADCASTSS (BX), Y14
-	LONG $0x500dc2c4; BYTE $0xcc // VPDPBUSD Y12, Y14, Y1
-	LONG $0x500dc2c4; BYTE $0xfd // VPDPBUSD Y13, Y14, Y7
-	VBROADCASTSS (SI), Y14
-	LONG $0x500dc2c4; BYTE $0xd4 // VPDPBUSD Y12, Y14, Y2
-	LONG $0x500d42c4; BYTE $0xc5 // VPDPBUSD Y13, Y14, Y8
-	VBROADCASTSS (DI), Y14
-	LONG $0x500dc2c4; BYTE $0xdc // VPDPBUSD Y12, Y14, Y3
-	LONG $0x500d42c4; BYTE $0xcd // VPDPBUSD Y13, Y14, Y9
-	VBROADCASTSS (R8), Y14
-	LONG $0x500dc2c4; BYTE $0xe4 // VPDPBUSD Y12, Y14, Y4
-	LONG $0x500d42c4; BYTE $0xd5 // VPDPBUSD Y13, Y14, Y10
-	VBROADCASTSS (CX), Y14
-	LONG $0x500dc2c4; BYTE $0xec // VPDPBUSD Y12, Y14, Y5
-	LONG $0x500d42c4; BYTE $0xdd // VPDPBUSD Y13, Y14, Y11
-	ADDQ         $0x00000004, DX
-	ADDQ         $0x00000004, BX
-	ADDQ         $0x00000004, SI
-	ADDQ         $0x00000004, DI
-	ADDQ         $0x00000004, R8
-	ADDQ         $0x00000004, CX
-	ADDQ         $0x00000040, AX
-	DECQ         16(SP)
-	JNZ          whole_single
-
-whole_next:
-	MOVQ AX, (SP)
-	DECQ 8(SP)
-	JNZ  whole_tap
-
-whole_summed:
-	MOVQ         factors_base+144(FP), AX
-	MOVQ         scales_base+168(FP), CX
-	MOVQ         shift_base+192(FP), DX
-	TESTQ        AX, AX
-	JZ           whole_scaled
-	VMOVUPS      (CX), Y12
-	VMOVUPS      (DX), Y13
-	VBROADCASTSS (AX), Y14
-	VMULPS       Y12, Y14, Y14
-	VCVTDQ2PS    Y0, Y0
-	VMULPS       Y14, Y0, Y0
-	VADDPS       Y13, Y0, Y0
-	VBROADCASTSS 4(AX), Y14
-	VMULPS       Y12, Y14, Y14
-	VCVTDQ2PS    Y1, Y1
-	VMULPS       Y14, Y1, Y1
-	VADDPS       Y13, Y1, Y1
-	VBROADCASTSS 8(AX), Y14
-	VMULPS       Y12, Y14, Y14
-	VCVTDQ2PS    Y2, Y2
-	VMULPS       Y14, Y2, Y2
-	VADDPS       Y13, Y2, Y2
-	VBROADCASTSS 12(AX), Y14
-	VMULPS       Y12, Y14, Y14
-	VCVTDQ2PS    Y3, Y3
-	VMULPS       Y14, Y3, Y3
-	VADDPS       Y13, Y3, Y3
-	VBROADCASTSS 16(AX), Y14
-	VMULPS       Y12, Y14, Y14
-	VCVTDQ2PS    Y4, Y4
-	VMULPS       Y14, Y4, Y4
-	VADDPS       Y13, Y4, Y4
-	VBROADCASTSS 20(AX), Y14
-	VMULPS       Y12, Y14, Y14
-	VCVTDQ2PS    Y5, Y5
-	VMULPS       Y14, Y5, Y5
-	VADDPS       Y13, Y5, Y5
-	VMOVUPS      32(CX), Y12
-	VMOVUPS      32(DX), Y13
-	VBROADCASTSS (AX), Y14
-	VMULPS       Y12, Y14, Y14
-	VCVTDQ2PS    Y6, Y6
-	VMULPS       Y14, Y6, Y6
-	VADDPS       Y13, Y6, Y6
-	VBROADCASTSS 4(AX), Y14
-	VMULPS       Y12, Y14, Y14
-	VCVTDQ2PS    Y7, Y7
-	VMULPS       Y14, Y7, Y7
-	VADDPS       Y13, Y7, Y7
-	VBROADCASTSS 8(AX), Y14
-	VMULPS       Y12, Y14, Y14
-	VCVTDQ2PS    Y8, Y8
-	VMULPS       Y14, Y8, Y8
-	VADDPS       Y13, Y8, Y8
-	VBROADCASTSS 12(AX), Y14
-	VMULPS       Y12, Y14, Y14
-	VCVTDQ2PS    Y9, Y9
-	VMULPS       Y14, Y9, Y9
-	VADDPS       Y13, Y9, Y9
-	VBROADCASTSS 16(AX), Y14
-	VMULPS       Y12, Y14, Y14
-	VCVTDQ2PS    Y10, Y10
-	VMULPS       Y14, Y10, Y10
-	VADDPS       Y13, Y10, Y10
-	VBROADCASTSS 20(AX), Y14
-	VMULPS       Y12, Y14, Y14
-	VCVTDQ2PS    Y11, Y11
-	VMULPS       Y14, Y11, Y11
-	VADDPS       Y13, Y11, Y11
-	ADDQ         $0x00000018, factors_base+144(FP)
-
-whole_scaled:
-	// How many columns the last part has.
-	MOVQ    cols+312(FP), AX
-	MOVQ    outputs_base+288(FP), CX
-	SUBQ    $0x00000008, AX
-	MOVQ    old_base+216(FP), DX
-	MOVQ    waste_base+264(FP), BX
-	TESTQ   DX, DX
-	JZ      whole_added
-	CMPQ    AX, $0x00000008
-	JNE     whole_add_few
-	MOVQ    (CX), SI
-	TESTQ   SI, SI
-	LEAQ    (DX)(SI*4), SI
-	CMOVQLT BX, SI
-	VMOVUPS (SI), Y12
-	VADDPS  Y12, Y0, Y0
-	VMOVUPS 32(SI), Y12
-	VADDPS  Y12, Y6, Y6
-	MOVQ    8(CX), SI
-	TESTQ   SI, SI
-	LEAQ    (DX)(SI*4), SI
-	CMOVQLT BX, SI
-	VMOVUPS (SI), Y12
-	VADDPS  Y12, Y1, Y1
-	VMOVUPS 32(SI), Y12
-	VADDPS  Y12, Y7, Y7
-	MOVQ    16(CX), SI
-	TESTQ   SI, SI
-	LEAQ    (DX)(SI*4), SI
-	CMOVQLT BX, SI
-	VMOVUPS (SI), Y12
-	VADDPS  Y12, Y2, Y2
-	VMOVUPS 32(SI), Y12
-	VADDPS  Y12, Y8, Y8
-	MOVQ    24(CX), SI
-	TESTQ   SI, SI
-	LEAQ    (DX)(SI*4), SI
-	CMOVQLT BX, SI
-	VMOVUPS (SI), Y12
-	VADDPS  Y12, Y3, Y3
-	VMOVUPS 32(SI), Y12
-	VADDPS  Y12, Y9, Y9
-	MOVQ    32(CX), SI
-	TESTQ   SI, SI
-	LEAQ    (DX)(SI*4), SI
-	CMOVQLT BX, SI
-	VMOVUPS (SI), Y12
-	VADDPS  Y12, Y4, Y4
-	VMOVUPS 32(SI), Y12
-	VADDPS  Y12, Y10, Y10
-	MOVQ    40(CX), SI
-	TESTQ   SI, SI
-	LEAQ    (DX)(SI*4), SI
-	CMOVQLT BX, SI
-	VMOVUPS (SI), Y12
-	VADDPS  Y12, Y5, Y5
-	VMOVUPS 32(SI), Y12
-	VADDPS  Y12, Y11, Y11
-	JMP     whole_add_end
-
-whole_add_few:
-	MOVQ       $0x00000008, SI
-	SUBQ       AX, SI
-	LEAQ       masks<>+0(SB), DI
-	VMOVUPS    (DI)(SI*4), Y12
-	MOVQ       (CX), SI
-	TESTQ      SI, SI
-	LEAQ       (DX)(SI*4), SI
-	CMOVQLT    BX, SI
-	VMOVUPS    (SI), Y13
-	VADDPS     Y13, Y0, Y0
-	VMASKMOVPS 32(SI), Y12, Y13
-	VADDPS     Y13, Y6, Y6
-	MOVQ       8(CX), SI
-	TESTQ      SI, SI
-	LEAQ       (DX)(SI*4), SI
-	CMOVQLT    BX, SI
-	VMOVUPS    (SI), Y13
-	VADDPS     Y13, Y1, Y1
-	VMASKMOVPS 32(SI), Y12, Y13
-	VADDPS     Y13, Y7, Y7
-	MOVQ       16(CX), SI
-	TESTQ      SI, SI
-	LEAQ       (DX)(SI*4), SI
-	CMOVQLT    BX, SI
-	VMOVUPS    (SI), Y13
-	VADDPS     Y13, Y2, Y2
-	VMASKMOVPS 32(SI), Y12, Y13
-	VADDPS     Y13, Y8, Y8
-	MOVQ       24(CX), SI
-	TESTQ      SI, SI
-	LEAQ       (DX)(SI*4), SI
-	CMOVQLT    BX, SI
-	VMOVUPS    (SI), Y13
-	VADDPS     Y13, Y3, Y3
-	VMASKMOVPS 32(SI), Y12, Y13
-	VADDPS     Y13, Y9, Y9
-	MOVQ       32(CX), SI
-	TESTQ      SI, SI
-	LEAQ       (DX)(SI*4), SI
-	CMOVQLT    BX, SI
-	VMOVUPS    (SI), Y13
-	VADDPS     Y13, Y4, Y4
-	VMASKMOVPS 32(SI), Y12, Y13
-	VADDPS     Y13, Y10, Y10
-	MOVQ       40(CX), SI
-	TESTQ      SI, SI
-	LEAQ       (DX)(SI*4), SI
-	CMOVQLT    BX, SI
-	VMOVUPS    (SI), Y13
-	VADDPS     Y13, Y5, Y5
-	VMASKMOVPS 32(SI), Y12, Y12
-	VADDPS     Y12, Y11, Y11
-
-whole_add_end:
-whole_added:
-	MOVB    act+320(FP), DL
-	MOVBLZX DL, DX
-	TESTL   DX, DX
-	JZ      whole_activated
-	CMPL    DX, $0x00000001
-	JNE     whole_act2
-	VXORPS  Y12, Y12, Y12
-	VMAXPS  Y0, Y12, Y0
-	VMAXPS  Y6, Y12, Y6
-	VMAXPS  Y1, Y12, Y1
-	VMAXPS  Y7, Y12, Y7
-	VMAXPS  Y2, Y12, Y2
-	VMAXPS  Y8, Y12, Y8
-	VMAXPS  Y3, Y12, Y3
-	VMAXPS  Y9, Y12, Y9
-	VMAXPS  Y4, Y12, Y4
-	VMAXPS  Y10, Y12, Y10
-	VMAXPS  Y5, Y12, Y5
-	VMAXPS  Y11, Y12, Y11
-	JMP     whole_activated
-
-whole_act2:
-	CMPL         DX, $0x00000002
-	JNE          whole_act3
-	VXORPS       Y12, Y12, Y12
-	VBROADCASTSS constant0<>+0(SB), Y13
-	VMAXPS       Y0, Y12, Y0
-	VMINPS       Y0, Y13, Y0
-	VMAXPS       Y6, Y12, Y6
-	VMINPS       Y6, Y13, Y6
-	VMAXPS       Y1, Y12, Y1
-	VMINPS       Y1, Y13, Y1
-	VMAXPS       Y7, Y12, Y7
-	VMINPS       Y7, Y13, Y7
-	VMAXPS       Y2, Y12, Y2
-	VMINPS       Y2, Y13, Y2
-	VMAXPS       Y8, Y12, Y8
-	VMINPS       Y8, Y13, Y8
-	VMAXPS       Y3, Y12, Y3
-	VMINPS       Y3, Y13, Y3
-	VMAXPS       Y9, Y12, Y9
-	VMINPS       Y9, Y13, Y9
-	VMAXPS       Y4, Y12, Y4
-	VMINPS       Y4, Y13, Y4
-	VMAXPS       Y10, Y12, Y10
-	VMINPS       Y10, Y13, Y10
-	VMAXPS       Y5, Y12, Y5
-	VMINPS       Y5, Y13, Y5
-	VMAXPS       Y11, Y12, Y11
-	VMINPS       Y11, Y13, Y11
-	JMP          whole_activated
-
-whole_act3:
-	CMPL         DX, $0x00000003
-	JNE          whole_act4
-	VBROADCASTSS constant1<>+0(SB), Y12
-	VADDPS       Y12, Y0, Y12
-	VXORPS       Y13, Y13, Y13
-	VMAXPS       Y12, Y13, Y12
-	VBROADCASTSS constant0<>+0(SB), Y13
-	VMINPS       Y12, Y13, Y12
-	VMULPS       Y12, Y0, Y12
-	VBROADCASTSS constant2<>+0(SB), Y0
-	VMULPS       Y0, Y12, Y0
-	VBROADCASTSS constant1<>+0(SB), Y12
-	VADDPS       Y12, Y6, Y12
-	VXORPS       Y13, Y13, Y13
-	VMAXPS       Y12, Y13, Y12
-	VBROADCASTSS constant0<>+0(SB), Y13
-	VMINPS       Y12, Y13, Y12
-	VMULPS       Y12, Y6, Y12
-	VBROADCASTSS constant2<>+0(SB), Y6
-	VMULPS       Y6, Y12, Y6
-	VBROADCASTSS constant1<>+0(SB), Y12
-	VADDPS       Y12, Y1, Y12
-	VXORPS       Y13, Y13, Y13
-	VMAXPS       Y12, Y13, Y12
-	VBROADCASTSS constant0<>+0(SB), Y13
-	VMINPS       Y12, Y13, Y12
-	VMULPS       Y12, Y1, Y12
-	VBROADCASTSS constant2<>+0(SB), Y1
-	VMULPS       Y1, Y12, Y1
-	VBROADCASTSS constant1<>+0(SB), Y12
-	VADDPS       Y12, Y7, Y12
-	VXORPS       Y13, Y13, Y13
-	VMAXPS       Y12, Y13, Y12
-	VBROADCASTSS constant0<>+0(SB), Y13
-	VMINPS       Y12, Y13, Y12
-	VMULPS       Y12, Y7, Y12
-	VBROADCASTSS constant2<>+0(SB), Y7
-	VMULPS       Y7, Y12, Y7
-	VBROADCASTSS constant1<>+0(SB), Y12
-	VADDPS       Y12, Y2, Y12
-	VXORPS       Y13, Y13, Y13
-	VMAXPS       Y12, Y13, Y12
-	VBROADCASTSS constant0<>+0(SB), Y13
-	VMINPS       Y12, Y13, Y12
-	VMULPS       Y12, Y2, Y12
-	VBROADCASTSS constant2<>+0(SB), Y2
-	VMULPS       Y2, Y12, Y2
-	VBROADCASTSS constant1<>+0(SB), Y12
-	VADDPS       Y12, Y8, Y12
-	VXORPS       Y13, Y13, Y13
-	VMAXPS       Y12, Y13, Y12
-	VBROADCASTSS constant0<>+0(SB), Y13
-	VMINPS       Y12, Y13, Y12
-	VMULPS       Y12, Y8, Y12
-	VBROADCASTSS constant2<>+0(SB), Y8
-	VMULPS       Y8, Y12, Y8
-	VBROADCASTSS constant1<>+0(SB), Y12
-	VADDPS       Y12, Y3, Y12
-	VXORPS       Y13, Y13, Y13
-	VMAXPS       Y12, Y13, Y12
-	VBROADCASTSS constant0<>+0(SB), Y13
-	VMINPS       Y12, Y13, Y12
-	VMULPS       Y12, Y3, Y12
-	VBROADCASTSS constant2<>+0(SB), Y3
-	VMULPS       Y3, Y12, Y3
-	VBROADCASTSS constant1<>+0(SB), Y12
-	VADDPS       Y12, Y9, Y12
-	VXORPS       Y13, Y13, Y13
-	VMAXPS       Y12, Y13, Y12
-	VBROADCASTSS constant0<>+0(SB), Y13
-	VMINPS       Y12, Y13, Y12
-	VMULPS       Y12, Y9, Y12
-	VBROADCASTSS constant2<>+0(SB), Y9
-	VMULPS       Y9, Y12, Y9
-	VBROADCASTSS constant1<>+0(SB), Y12
-	VADDPS       Y12, Y4, Y12
-	VXORPS       Y13, Y13, Y13
-	VMAXPS       Y12, Y13, Y12
-	VBROADCASTSS constant0<>+0(SB), Y13
-	VMINPS       Y12, Y13, Y12
-	VMULPS       Y12, Y4, Y12
-	VBROADCASTSS constant2<>+0(SB), Y4
-	VMULPS       Y4, Y12, Y4
-	VBROADCASTSS constant1<>+0(SB), Y12
-	VADDPS       Y12, Y10, Y12
-	VXORPS       Y13, Y13, Y13
-	VMAXPS       Y12, Y13, Y12
-	VBROADCASTSS constant0<>+0(SB), Y13
-	VMINPS       Y12, Y13, Y12
-	VMULPS       Y12, Y10, Y12
-	VBROADCASTSS constant2<>+0(SB), Y10
-	VMULPS       Y10, Y12, Y10
-	VBROADCASTSS constant1<>+0(SB), Y12
-	VADDPS       Y12, Y5, Y12
-	VXORPS       Y13, Y13, Y13
-	VMAXPS       Y12, Y13, Y12
-	VBROADCASTSS constant0<>+0(SB), Y13
-	VMINPS       Y12, Y13, Y12
-	VMULPS       Y12, Y5, Y12
-	VBROADCASTSS constant2<>+0(SB), Y5
-	VMULPS       Y5, Y12, Y5
-	VBROADCASTSS constant1<>+0(SB), Y12
-	VADDPS       Y12, Y11, Y12
-	VXORPS       Y13, Y13, Y13
-	VMAXPS       Y12, Y13, Y12
-	VBROADCASTSS constant0<>+0(SB), Y13
-	VMINPS       Y12, Y13, Y12
-	VMULPS       Y12, Y11, Y12
-	VBROADCASTSS constant2<>+0(SB), Y11
-	VMULPS       Y11, Y12, Y11
-	JMP          whole_activated
-
-whole_act4:
-	VBROADCASTSS constant1<>+0(SB), Y12
-	VADDPS       Y12, Y0, Y0
-	VXORPS       Y12, Y12, Y12
-	VMAXPS       Y0, Y12, Y0
-	VBROADCASTSS constant0<>+0(SB), Y12
-	VMINPS       Y0, Y12, Y0
-	VBROADCASTSS constant2<>+0(SB), Y12
-	VMULPS       Y12, Y0, Y0
-	VBROADCASTSS constant1<>+0(SB), Y12
-	VADDPS       Y12, Y6, Y6
-	VXORPS       Y12, Y12, Y12
-	VMAXPS       Y6, Y12, Y6
-	VBROADCASTSS constant0<>+0(SB), Y12
-	VMINPS       Y6, Y12, Y6
-	VBROADCASTSS constant2<>+0(SB), Y12
-	VMULPS       Y12, Y6, Y6
-	VBROADCASTSS constant1<>+0(SB), Y12
-	VADDPS       Y12, Y1, Y1
-	VXORPS       Y12, Y12, Y12
-	VMAXPS       Y1, Y12, Y1
-	VBROADCASTSS constant0<>+0(SB), Y12
-	VMINPS       Y1, Y12, Y1
-	VBROADCASTSS constant2<>+0(SB), Y12
-	VMULPS       Y12, Y1, Y1
-	VBROADCASTSS constant1<>+0(SB), Y12
-	VADDPS       Y12, Y7, Y7
-	VXORPS       Y12, Y12, Y12
-	VMAXPS       Y7, Y12, Y7
-	VBROADCASTSS constant0<>+0(SB), Y12
-	VMINPS       Y7, Y12, Y7
-	VBROADCASTSS constant2<>+0(SB), Y12
-	VMULPS       Y12, Y7, Y7
-	VBROADCASTSS constant1<>+0(SB), Y12
-	VADDPS       Y12, Y2, Y2
-	VXORPS       Y12, Y12, Y12
-	VMAXPS       Y2, Y12, Y2
-	VBROADCASTSS constant0<>+0(SB), Y12
-	VMINPS       Y2, Y12, Y2
-	VBROADCASTSS constant2<>+0(SB), Y12
-	VMULPS       Y12, Y2, Y2
-	VBROADCASTSS constant1<>+0(SB), Y12
-	VADDPS       Y12, Y8, Y8
-	VXORPS       Y12, Y12, Y12
-	VMAXPS       Y8, Y12, Y8
-	VBROADCASTSS constant0<>+0(SB), Y12
-	VMINPS       Y8, Y12, Y8
-	VBROADCASTSS constant2<>+0(SB), Y12
-	VMULPS       Y12, Y8, Y8
-	VBROADCASTSS constant1<>+0(SB), Y12
-	VADDPS       Y12, Y3, Y3
-	VXORPS       Y12, Y12, Y12
-	VMAXPS       Y3, Y12, Y3
-	VBROADCASTSS constant0<>+0(SB), Y12
-	VMINPS       Y3, Y12, Y3
-	VBROADCASTSS constant2<>+0(SB), Y12
-	VMULPS       Y12, Y3, Y3
-	VBROADCASTSS constant1<>+0(SB), Y12
-	VADDPS       Y12, Y9, Y9
-	VXORPS       Y12, Y12, Y12
-	VMAXPS       Y9, Y12, Y9
-	VBROADCASTSS constant0<>+0(SB), Y12
-	VMINPS       Y9, Y12, Y9
-	VBROADCASTSS constant2<>+0(SB), Y12
-	VMULPS       Y12, Y9, Y9
-	VBROADCASTSS constant1<>+0(SB), Y12
-	VADDPS       Y12, Y4, Y4
-	VXORPS       Y12, Y12, Y12
-	VMAXPS       Y4, Y12, Y4
-	VBROADCASTSS constant0<>+0(SB), Y12
-	VMINPS       Y4, Y12, Y4
-	VBROADCASTSS constant2<>+0(SB), Y12
-	VMULPS       Y12, Y4, Y4
-	VBROADCASTSS constant1<>+0(SB), Y12
-	VADDPS       Y12, Y10, Y10
-	VXORPS       Y12, Y12, Y12
-	VMAXPS       Y10, Y12, Y10
-	VBROADCASTSS constant0<>+0(SB), Y12
-	VMINPS       Y10, Y12, Y10
-	VBROADCASTSS constant2<>+0(SB), Y12
-	VMULPS       Y12, Y10, Y10
-	VBROADCASTSS constant1<>+0(SB), Y12
-	VADDPS       Y12, Y5, Y5
-	VXORPS       Y12, Y12, Y12
-	VMAXPS       Y5, Y12, Y5
-	VBROADCASTSS constant0<>+0(SB), Y12
-	VMINPS       Y5, Y12, Y5
-	VBROADCASTSS constant2<>+0(SB), Y12
-	VMULPS       Y12, Y5, Y5
-	VBROADCASTSS constant1<>+0(SB), Y12
-	VADDPS       Y12, Y11, Y11
-	VXORPS       Y12, Y12, Y12
-	VMAXPS       Y11, Y12, Y11
-	VBROADCASTSS constant0<>+0(SB), Y12
-	VMINPS       Y11, Y12, Y11
-	VBROADCASTSS constant2<>+0(SB), Y12
-	VMULPS       Y12, Y11, Y11
-
-whole_activated:
-	MOVQ    y_base+240(FP), DX
-	CMPQ    AX, $0x00000008
-	JNE     whole_store_few
-	MOVQ    (CX), AX
-	TESTQ   AX, AX
-	LEAQ    (DX)(AX*4), AX
-	CMOVQLT BX, AX
-	VMOVUPS Y0, (AX)
-	VMOVUPS Y6, 32(AX)
-	MOVQ    8(CX), AX
-	TESTQ   AX, AX
-	LEAQ    (DX)(AX*4), AX
-	CMOVQLT BX, AX
-	VMOVUPS Y1, (AX)
-	VMOVUPS Y7, 32(AX)
-	MOVQ    16(CX), AX
-	TESTQ   AX, AX
-	LEAQ    (DX)(AX*4), AX
-	CMOVQLT BX, AX
-	VMOVUPS Y2, (AX)
-	VMOVUPS Y8, 32(AX)
-	MOVQ    24(CX), AX
-	TESTQ   AX, AX
-	LEAQ    (DX)(AX*4), AX
-	CMOVQLT BX, AX
-	VMOVUPS Y3, (AX)
-	VMOVUPS Y9, 32(AX)
-	MOVQ    32(CX), AX
-	TESTQ   AX, AX
-	LEAQ    (DX)(AX*4), AX
-	CMOVQLT BX, AX
-	VMOVUPS Y4, (AX)
-	VMOVUPS Y10, 32(AX)
-	MOVQ    40(CX), AX
-	TESTQ   AX, AX
-	LEAQ    (DX)(AX*4), AX
-	CMOVQLT BX, AX
-	VMOVUPS Y5, (AX)
-	VMOVUPS Y11, 32(AX)
-	JMP     whole_store_end
-
-whole_store_few:
-	MOVQ       $0x00000008, SI
-	SUBQ       AX, SI
-	LEAQ       masks<>+0(SB), AX
-	VMOVUPS    (AX)(SI*4), Y12
-	MOVQ       (CX), AX
-	TESTQ      AX, AX
-	LEAQ       (DX)(AX*4), AX
-	CMOVQLT    BX, AX
-	VMOVUPS    Y0, (AX)
-	VMASKMOVPS Y6, Y12, 32(AX)
-	MOVQ       8(CX), AX
-	TESTQ      AX, AX
-	LEAQ       (DX)(AX*4), AX
-	CMOVQLT    BX, AX
-	VMOVUPS    Y1, (AX)
-	VMASKMOVPS Y7, Y12, 32(AX)
-	MOVQ       16(CX), AX
-	TESTQ      AX, AX
-	LEAQ       (DX)(AX*4), AX
-	CMOVQLT    BX, AX
-	VMOVUPS    Y2, (AX)
-	VMASKMOVPS Y8, Y12, 32(AX)
-	MOVQ       24(CX), AX
-	TESTQ      AX, AX
-	LEAQ       (DX)(AX*4), AX
-	CMOVQLT    BX, AX
-	VMOVUPS    Y3, (AX)
-	VMASKMOVPS Y9, Y12, 32(AX)
-	MOVQ       32(CX), AX
-	TESTQ      AX, AX
-	LEAQ       (DX)(AX*4), AX
-	CMOVQLT    BX, AX
-	VMOVUPS    Y4, (AX)
-	VMASKMOVPS Y10, Y12, 32(AX)
-	MOVQ       40(CX), AX
-	TESTQ      AX, AX
-	LEAQ       (DX)(AX*4), AX
-	CMOVQLT    BX, AX
-	VMOVUPS    Y5, (AX)
-	VMASKMOVPS Y11, Y12, 32(AX)
-
-whole_store_end:
-	ADDQ $0x00000030, outputs_base+288(FP)
-	SUBQ $0x00000001, tiles+0(FP)
-	JGE  whole_tile
-
-whole_end:
-	ADDQ $0x00000001, tiles+0(FP)
-	VZEROUPPER
-	RET
-
-half_pair_begin:
-	SUBQ $0x00000002, tiles+0(FP)
-	JLT  half_pair_end
-
-half_pair_tile:
-	MOVQ       old_base+216(FP), AX
-	MOVQ       outputs_base+288(FP), CX
-	TESTQ      AX, AX
-	JZ         half_pair_expected
-	MOVQ       (CX), DX
-	TESTQ      DX, DX
-	LEAQ       (AX)(DX*4), DX
-	CMOVQLT    AX, DX
-	PREFETCHT1 (DX)
-	MOVQ       8(CX), DX
-	TESTQ      DX, DX
-	LEAQ       (AX)(DX*4), DX
-	CMOVQLT    AX, DX
-	PREFETCHT1 (DX)
-	MOVQ       16(CX), DX
-	TESTQ      DX, DX
-	LEAQ       (AX)(DX*4), DX
-	CMOVQLT    AX, DX
-	PREFETCHT1 (DX)
-	MOVQ       24(CX), DX
-	TESTQ      DX, DX
-	LEAQ       (AX)(DX*4), DX
-	CMOVQLT    AX, DX
-	PREFETCHT1 (DX)
-	MOVQ       32(CX), DX
-	TESTQ      DX, DX
-	LEAQ       (AX)(DX*4), DX
-	CMOVQLT    AX, DX
-	PREFETCHT1 (DX)
-	MOVQ       40(CX), DX
-	TESTQ      DX, DX
-	LEAQ       (AX)(DX*4), DX
-	CMOVQLT    AX, DX
-	PREFETCHT1 (DX)
-	MOVQ       48(CX), DX
-	TESTQ      DX, DX
-	LEAQ       (AX)(DX*4), DX
-	CMOVQLT    AX, DX
-	PREFETCHT1 (DX)
-	MOVQ       56(CX), DX
-	TESTQ      DX, DX
-	LEAQ       (AX)(DX*4), DX
-	CMOVQLT    AX, DX
-	PREFETCHT1 (DX)
-	MOVQ       64(CX), DX
-	TESTQ      DX, DX
-	LEAQ       (AX)(DX*4), DX
-	CMOVQLT    AX, DX
-	PREFETCHT1 (DX)
-	MOVQ       72(CX), DX
-	TESTQ      DX, DX
-	LEAQ       (AX)(DX*4), DX
-	CMOVQLT    AX, DX
-	PREFETCHT1 (DX)
-	MOVQ       80(CX), DX
-	TESTQ      DX, DX
-	LEAQ       (AX)(DX*4), DX
-	CMOVQLT    AX, DX
-	PREFETCHT1 (DX)
-	MOVQ       88(CX), CX
-	TESTQ      CX, CX
-	LEAQ       (AX)(CX*4), CX
-	CMOVQLT    AX, CX
-	PREFETCHT1 (CX)
-
-half_pair_expected:
-	MOVQ    start_base+120(FP), AX
-	VMOVUPS (AX), Y0
-	VMOVAPS Y0, Y1
-	VMOVAPS Y0, Y2
-	VMOVAPS Y0, Y3
-	VMOVAPS Y0, Y4
-	VMOVAPS Y0, Y5
-	VMOVAPS Y0, Y6
-	VMOVAPS Y0, Y7
-	VMOVAPS Y0, Y8
-	VMOVAPS Y0, Y9
-	VMOVAPS Y0, Y10
-	VMOVAPS Y0, Y11
-	MOVQ    panel_base+96(FP), AX
-	MOVQ    AX, (SP)
-	MOVQ    taps+8(FP), AX
-	TESTQ   AX, AX
-	JLE     half_pair_summed
-	MOVQ    AX, 8(SP)
-
-half_pair_tap:
-	MOVQ    x_base+24(FP), AX
-	MOVQ    offsets_base+72(FP), CX
-	MOVQ    taps+8(FP), DX
-	IMUL3Q  $0x00000030, DX, DX
-	MOVQ    (CX), BX
-	TESTQ   BX, BX
-	LEAQ    (AX)(BX*4), BX
-	CMOVQLT zero_base+48(FP), BX
-	MOVQ    8(CX), SI
-	TESTQ   SI, SI
-	LEAQ    (AX)(SI*4), SI
-	CMOVQLT zero_base+48(FP), SI
-	MOVQ    16(CX), DI
-	TESTQ   DI, DI
-	LEAQ    (AX)(DI*4), DI
-	CMOVQLT zero_base+48(FP), DI
-	MOVQ    24(CX), R8
-	TESTQ   R8, R8
-	LEAQ    (AX)(R8*4), R8
-	CMOVQLT zero_base+48(FP), R8
-	MOVQ    32(CX), R9
-	TESTQ   R9, R9
-	LEAQ    (AX)(R9*4), R9
-	CMOVQLT zero_base+48(FP), R9
-	MOVQ    40(CX), R10
-	TESTQ   R10, R10
-	LEAQ    (AX)(R10*4), R10
-	CMOVQLT zero_base+48(FP), R10
-	MOVQ    (CX)(DX*1), R11
-	TESTQ   R11, R11
-	LEAQ    (AX)(R11*4), R11
-	CMOVQLT zero_base+48(FP), R11
-	MOVQ    8(CX)(DX*1), R12
-	TESTQ   R12, R12
-	LEAQ    (AX)(R12*4), R12
-	CMOVQLT zero_base+48(FP), R12
-	MOVQ    16(CX)(DX*1), R13
-	TESTQ   R13, R13
-	LEAQ    (AX)(R13*4), R13
-	CMOVQLT zero_base+48(FP), R13
-	MOVQ    24(CX)(DX*1), R14
-	TESTQ   R14, R14
-	LEAQ    (AX)(R14*4), R14
-	CMOVQLT zero_base+48(FP), R14
-	MOVQ    32(CX)(DX*1), R15
-	TESTQ   R15, R15
-	LEAQ    (AX)(R15*4), R15
-	CMOVQLT zero_base+48(FP), R15
-	MOVQ    40(CX)(DX*1), CX
-	TESTQ   CX, CX
-	LEAQ    (AX)(CX*4), CX
-	CMOVQLT zero_base+48(FP), CX
-	ADDQ    $0x00000030, offsets_base+72(FP)
-	MOVQ    depth+16(FP), AX
-	MOVQ    AX, 16(SP)
-	MOVQ    (SP), AX
-	SUBQ    $0x00000004, 16(SP)
-	JLT     half_pair_rest
-
-half_pair_depth:
-	MOVQ       ahead_base+328(FP), DX
-	CMPQ       DX, ahead_len+336(FP)
-	JCC        fetched24
-	PREFETCHT1 (DX)
-	PREFETCHT1 64(DX)
-	PREFETCHT1 128(DX)
-	PREFETCHT1 192(DX)
-	ADDQ       $0x00000100, DX
-
-fetched24:
-	MOVQ         DX, ahead_base+328(FP)
-	VMOVUPS      (AX), Y12
-	VBROADCASTSS (BX), Y13
-	LONG $0x5015c2c4; BYTE $0xc4 // VPDPBUSD Y12, Y13, Y0
-	VBROADCASTSS (SI), Y13
-	LONG $0x5015c2c4; BYTE $0xcc // VPDPBUSD Y12, Y13, Y1
-	VBROADCASTSS (DI), Y13
-	LONG $0x5015c2c4; BYTE $0xd4 // VPDPBUSD Y12, Y13, Y2
-	VBROADCASTSS (R8), Y13
-	LONG $0x5015c2c4; BYTE $0xdc // VPDPBUSD Y12, Y13, Y3
-	VBROADCASTSS (R9), Y13
-	LONG $0x5015c2c4; BYTE $0xe4 // VPDPBUSD Y12, Y13, Y4
-	VBROADCASTSS (R10), Y13
-	LONG $0x5015c2c4; BYTE $0xec // VPDPBUSD Y12, Y13, Y5
-	VBROADCASTSS (R11), Y13
-	LONG $0x5015c2c4; BYTE $0xf4 // VPDPBUSD Y12, Y13, Y6
-	VBROADCASTSS (R12), Y13
-	LONG $0x5015c2c4; BYTE $0xfc // VPDPBUSD Y12, Y13, Y7
-	VBROADCASTSS (R13), Y13
-	LONG $0x501542c4; BYTE $0xc4 // VPDPBUSD Y12, Y13, Y8
-	VBROADCASTSS (R14), Y13
-	LONG $0x501542c4; BYTE $0xcc // VPDPBUSD Y12, Y13, Y9
-	VBROADCASTSS (R15), Y13
-	LONG $0x501542c4; BYTE $0xd4 // VPDPBUSD Y12, Y13, Y10
-	VBROADCASTSS (CX), Y13
-	LONG $0x501542c4; BYTE $0xdc // VPDPBUSD Y12, Y13, Y11
-	VMOVUPS      64(AX), Y12
-	VBROADCASTSS 4(BX), Y13
-	LONG $0x5015c2c4; BYTE $0xc4 // VPDPBUSD Y12, Y13, Y0
-	VBROADCASTSS 4(SI), Y13
-	LONG $0x5015c2c4; BYTE $0xcc // VPDPBUSD Y12, Y13, Y1
-	VBROADCASTSS 4(DI), Y13
-	LONG $0x5015c2c4; BYTE $0xd4 // VPDPBUSD Y12, Y13, Y2
-	VBROADCASTSS 4(R8), Y13
-	LONG $0x5015c2c4; BYTE $0xdc // VPDPBUSD Y12, Y13, Y3
-	VBROADCASTSS 4(R9), Y13
-	LONG $0x5015c2c4; BYTE $0xe4 // VPDPBUSD Y12, Y13, Y4
-	VBROADCASTSS 4(R10), Y13
-	LONG $0x5015c2c4; BYTE $0xec // VPDPBUSD Y12, Y13, Y5
-	VBROADCASTSS 4(R11), Y13
-	LONG $0x5015c2c4; BYTE $0xf4 // VPDPBUSD Y12, Y13, Y6
-	VBROADCASTSS 4(R12), Y13
-	LONG $0x5015c2c4; BYTE $0xfc // VPDPBUSD Y12, Y13, Y7
-	VBROADCASTSS 4(R13), Y13
-	LONG $0x501542c4; BYTE $0xc4 // VPDPBUSD Y12, Y13, Y8
-	VBROADCASTSS 4(R14), Y13
-	LONG $0x501542c4; BYTE $0xcc // VPDPBUSD Y12, Y13, Y9
-	VBROADCASTSS 4(R15), Y13
-	LONG $0x501542c4; BYTE $0xd4 // VPDPBUSD Y12, Y13, Y10
-	VBROADCASTSS 4(CX), Y13
-	LONG $0x501542c4; BYTE $0xdc // VPDPBUSD Y12, Y13, Y11
-	VMOVUPS      128(AX), Y12
-	VBROADCASTSS 8(BX), Y13
-	LONG $0x5015c2c4; BYTE $0xc4 // VPDPBUSD Y12, Y13, Y0
-	VBROADCASTSS 8(SI), Y13
-	LONG $0x5015c2c4; BYTE $0xcc // VPDPBUSD Y12, Y13, Y1
-	VBROADCASTSS 8(DI), Y13
-	LONG $0x5015c2c4; BYTE $0xd4 // VPDPBUSD Y12, Y13, Y2
-	VBROADCASTSS 8(R8), Y13
-	LONG $0x5015c2c4; BYTE $0xdc // VPDPBUSD Y12, Y13, Y3
-	VBROADCASTSS 8(R9), Y13
-	LONG $0x5015c2c4; BYTE $0xe4 // VPDPBUSD Y12, Y13, Y4
-	VBROADCASTSS 8(R10), Y13
-	LONG $0x5015c2c4; BYTE $0xec // VPDPBUSD Y12, Y13, Y5
-	VBROADCASTSS 8(R11), Y13
-	LONG $0x5015c2c4; BYTE $0xf4 // VPDPBUSD Y12, Y13, Y6
-	VBROADCASTSS 8(R12), Y13
-	LONG $0x5015c2c4; BYTE $0xfc // VPDPBUSD Y12, Y13, Y7
-	VBROADCASTSS 8(R13), Y13
-	LONG $0x501542c4; BYTE $0xc4 // VPDPBUSD Y12, Y13, Y8
-	VBROADCASTSS 8(R14), Y13
-	LONG $0x501542c4; BYTE $0xcc // VPDPBUSD Y12, Y13, Y9
-	VBROADCASTSS 8(R15), Y13
-	LONG $0x501542c4; BYTE $0xd4 // VPDPBUSD Y12, Y13, Y10
-	VBROADCASTSS 8(CX), Y13
-	LONG $0x501542c4; BYTE $0xdc // VPDPBUSD Y12, Y13, Y11
-	VMOVUPS      192(AX), Y12
-	VBROADCASTSS 12(BX), Y13
-	LONG $0x5015c2c4; BYTE $0xc4 // VPDPBUSD Y12, Y13, Y0
-	VBROADCASTSS 12(SI), Y13
-	LONG $0x5015c2c4; BYTE $0xcc // VPDPBUSD Y12, Y13, Y1
-	VBROADCASTSS 12(DI), Y13
-	LONG $0x5015c2c4; BYTE $0xd4 // VPDPBUSD Y12, Y13, Y2
-	VBROADCASTSS 12(R8), Y13
-	LONG $0x5015c2c4; BYTE $0xdc // VPDPBUSD Y12, Y13, Y3
-	VBROADCASTSS 12(R9), Y13
-	LONG $0x5015c2c4; BYTE $0xe4 // VPDPBUSD Y12, Y13, Y4
-	VBROADCASTSS 12(R10), Y13
-	LONG $0x5015c2c4; BYTE $0xec // VPDPBUSD Y12, Y13, Y5
-	VBROADCASTSS 12(R11), Y13
-	LONG $0x5015c2c4; BYTE $0xf4 // VPDPBUSD Y12, Y13, Y6
-	VBROADCASTSS 12(R12), Y13
-	LONG $0x5015c2c4; BYTE $0xfc // VPDPBUSD Y12, Y13, Y7
-	VBROADCASTSS 12(R13), Y13
-	LONG $0x501542c4; BYTE $0xc4 // VPDPBUSD Y12, Y13, Y8
-	VBROADCASTSS 12(R14), Y13
-	LONG $0x501542c4; BYTE $0xcc // VPDPBUSD Y12, Y13, Y9
-	VBROADCASTSS 12(R15), Y13
-	LONG $0x501542c4; BYTE $0xd4 // VPDPBUSD Y12, Y13, Y10
-	VBROADCASTSS 12(CX), Y13
-	LONG $0x501542c4; BYTE $0xdc // VPDPBUSD Y12, Y13, Y11
-	ADDQ         $0x00000010, BX
-	ADDQ         $0x00000010, SI
-	ADDQ         $0x00000010, DI
-	ADDQ         $0x00000010, R8
-	ADDQ         $0x00000010, R9
-	ADDQ         $0x00000010, R10
-	ADDQ         $0x00000010, R11
-	ADDQ         $0x00000010, R12
-	ADDQ         $0x00000010, R13
-	ADDQ         $0x00000010, R14
-	ADDQ         $0x00000010, R15
-	ADDQ         $0x00000010, CX
-	ADDQ         $0x00000100, AX
-	SUBQ         $0x00000004, 16(SP)
-	JGE          half_pair_depth
-
-half_pair_rest:
-	ADDQ $0x00000004, 16(SP)
-	JZ   half_pair_next
-
-half_pair_single:
-	VMOVUPS      (AX), Y12
-	VBROADCASTSS (BX), Y13
-	LONG $0x5015c2c4; BYTE $0xc4 // VPDPBUSD Y12, Y13, Y0
-	VBROADCASTSS (SI), Y13
-	LONG $0x5015c2c4; BYTE $0xcc // VPDPBUSD Y12, Y13, Y1
-	VBROADCASTSS (DI), Y13
-	LONG $0x5015c2c4; BYTE $0xd4 // VPDPBUSD Y12, Y13, Y2
-	VBROADCASTSS (R8), Y13
-	LONG $0x5015c2c4; BYTE $0xdc // VPDPBUSD Y12, Y13, Y3
-	VBROADCASTSS (R9), Y13
-	LONG $0x5015c2c4; BYTE $0xe4 // VPDPBUSD Y12, Y13, Y4
-	VBROADCASTSS (R10), Y13
-	LONG $0x5015c2c4; BYTE $0xec // VPDPBUSD Y12, Y13, Y5
-	VBROADCASTSS (R11), Y13
-	LONG $0x5015c2c4; BYTE $0xf4 // VPDPBUSD Y12, Y13, Y6
-	VBROADCASTSS (R12), Y13
-	LONG $0x5015c2c4; BYTE $0xfc // VPDPBUSD Y12, Y13, Y7
-	VBROADCASTSS (R13), Y13
-	LONG $0x501542c4; BYTE $0xc4 // VPDPBUSD Y12, Y13, Y8
-	VBROADCASTSS (R14), Y13
-	LONG $0x501542c4; BYTE $0xcc // VPDPBUSD Y12, Y13, Y9
-	VBROADCASTSS (R15), Y13
-	LONG $0x501542c4; BYTE $0xd4 // VPDPBUSD Y12, Y13, Y10
-	VBROADCASTSS (CX), Y13
-	LONG $0x501542c4; BYTE $0xdc // VPDPBUSD Y12, Y13, Y11
-	ADDQ         $0x00000004, BX
-	ADDQ         $0x00000004, SI
-	ADDQ         $0x00000004, DI
-	ADDQ         $0x00000004, R8
-	ADDQ         $0x00000004, R9
-	ADDQ         $0x00000004, R10
-	ADDQ         $0x00000004, R11
-	ADDQ         $0x00000004, R12
-	ADDQ         $0x00000004, R13
-	ADDQ         $0x00000004, R14
-	ADDQ         $0x00000004, R15
-	ADDQ         $0x00000004, CX
-	ADDQ         $0x00000040, AX
-	DECQ         16(SP)
-	JNZ          half_pair_single
-
-half_pair_next:
-	MOVQ AX, (SP)
-	DECQ 8(SP)
-	JNZ  half_pair_tap
-
-	// Past the table of the second tile.
-	MOVQ   taps+8(FP), AX
-	IMUL3Q $0x00000030, AX, AX
-	ADDQ   AX, offsets_base+72(FP)
-
-half_pair_summed:
-	MOVQ         factors_base+144(FP), AX
-	MOVQ         scales_base+168(FP), CX
-	MOVQ         shift_base+192(FP), DX
-	TESTQ        AX, AX
-	JZ           half_pair_scaled
-	VMOVUPS      (CX), Y12
-	VMOVUPS      (DX), Y13
-	VBROADCASTSS (AX), Y14
-	VMULPS       Y12, Y14, Y14
-	VCVTDQ2PS    Y0, Y0
-	VMULPS       Y14, Y0, Y0
-	VADDPS       Y13, Y0, Y0
-	VBROADCASTSS 4(AX), Y14
-	VMULPS       Y12, Y14, Y14
-	VCVTDQ2PS    Y1, Y1
-	VMULPS       Y14, Y1, Y1
-	VADDPS       Y13, Y1, Y1
-	VBROADCASTSS 8(AX), Y14
-	VMULPS       Y12, Y14, Y14
-	VCVTDQ2PS    Y2, Y2
-	VMULPS       Y14, Y2, Y2
-	VADDPS       Y13, Y2, Y2
-	VBROADCASTSS 12(AX), Y14
-	VMULPS       Y12, Y14, Y14
-	VCVTDQ2PS    Y3, Y3
-	VMULPS       Y14, Y3, Y3
-	VADDPS       Y13, Y3, Y3
-	VBROADCASTSS 16(AX), Y14
-	VMULPS       Y12, Y14, Y14
-	VCVTDQ2PS    Y4, Y4
-	VMULPS       Y14, Y4, Y4
-	VADDPS       Y13, Y4, Y4
-	VBROADCASTSS 20(AX), Y14
-	VMULPS       Y12, Y14, Y14
-	VCVTDQ2PS    Y5, Y5
-	VMULPS       Y14, Y5, Y5
-	VADDPS       Y13, Y5, Y5
-	VBROADCASTSS 24(AX), Y14
-	VMULPS       Y12, Y14, Y14
-	VCVTDQ2PS    Y6, Y6
-	VMULPS       Y14, Y6, Y6
-	VADDPS       Y13, Y6, Y6
-	VBROADCASTSS 28(AX), Y14
-	VMULPS       Y12, Y14, Y14
-	VCVTDQ2PS    Y7, Y7
-	VMULPS       Y14, Y7, Y7
-	VADDPS       Y13, Y7, Y7
-	VBROADCASTSS 32(AX), Y14
-	VMULPS       Y12, Y14, Y14
-	VCVTDQ2PS    Y8, Y8
-	VMULPS       Y14, Y8, Y8
-	VADDPS       Y13, Y8, Y8
-	VBROADCASTSS 36(AX), Y14
-	VMULPS       Y12, Y14, Y14
-	VCVTDQ2PS    Y9, Y9
-	VMULPS       Y14, Y9, Y9
-	VADDPS       Y13, Y9, Y9
-	VBROADCASTSS 40(AX), Y14
-	VMULPS       Y12, Y14, Y14
-	VCVTDQ2PS    Y10, Y10
-	VMULPS       Y14, Y10, Y10
-	VADDPS       Y13, Y10, Y10
-	VBROADCASTSS 44(AX), Y14
-	VMULPS       Y12, Y14, Y14
-	VCVTDQ2PS    Y11, Y11
-	VMULPS       Y14, Y11, Y11
-	VADDPS       Y13, Y11, Y11
-	ADDQ         $0x00000030, factors_base+144(FP)
-
-half_pair_scaled:
-	// How many columns the last part has.
-	MOVQ    cols+312(FP), AX
-	MOVQ    outputs_base+288(FP), CX
-	MOVQ    old_base+216(FP), DX
-	MOVQ    waste_base+264(FP), BX
-	TESTQ   DX, DX
-	JZ      half_pair_added
-	CMPQ    AX, $0x00000008
-	JNE     half_pair_add_few
-	MOVQ    (CX), SI
-	TESTQ   SI, SI
-	LEAQ    (DX)(SI*4), SI
-	CMOVQLT BX, SI
-	VMOVUPS (SI), Y12
-	VADDPS  Y12, Y0, Y0
-	MOVQ    8(CX), SI
-	TESTQ   SI, SI
-	LEAQ    (DX)(SI*4), SI
-	CMOVQLT BX, SI
-	VMOVUPS (SI), Y12
-	VADDPS  Y12, Y1, Y1
-	MOVQ    16(CX), SI
-	TESTQ   SI, SI
-	LEAQ    (DX)(SI*4), SI
-	CMOVQLT BX, SI
-	VMOVUPS (SI), Y12
-	VADDPS  Y12, Y2, Y2
-	MOVQ    24(CX), SI
-	TESTQ   SI, SI
-	LEAQ    (DX)(SI*4), SI
-	CMOVQLT BX, SI
-	VMOVUPS (SI), Y12
-	VADDPS  Y12, Y3, Y3
-	MOVQ    32(CX), SI
-	TESTQ   SI, SI
-	LEAQ    (DX)(SI*4), SI
-	CMOVQLT BX, SI
-	VMOVUPS (SI), Y12
-	VADDPS  Y12, Y4, Y4
-	MOVQ    40(CX), SI
-	TESTQ   SI, SI
-	LEAQ    (DX)(SI*4), SI
-	CMOVQLT BX, SI
-	VMOVUPS (SI), Y12
-	VADDPS  Y12, Y5, Y5
-	MOVQ    48(CX), SI
-	TESTQ   SI, SI
-	LEAQ    (DX)(SI*4), SI
-	CMOVQLT BX, SI
-	VMOVUPS (SI), Y12
-	VADDPS  Y12, Y6, Y6
-	MOVQ    56(CX), SI
-	TESTQ   SI, SI
-	LEAQ    (DX)(SI*4), SI
-	CMOVQLT BX, SI
-	VMOVUPS (SI), Y12
-	VADDPS  Y12, Y7, Y7
-	MOVQ    64(CX), SI
-	TESTQ   SI, SI
-	LEAQ    (DX)(SI*4), SI
-	CMOVQLT BX, SI
-	VMOVUPS (SI), Y12
-	VADDPS  Y12, Y8, Y8
-	MOVQ    72(CX), SI
-	TESTQ   SI, SI
-	LEAQ    (DX)(SI*4), SI
-	CMOVQLT BX, SI
-	VMOVUPS (SI), Y12
-	VADDPS  Y12, Y9, Y9
-	MOVQ    80(CX), SI
-	TESTQ   SI, SI
-	LEAQ    (DX)(SI*4), SI
-	CMOVQLT BX, SI
-	VMOVUPS (SI), Y12
-	VADDPS  Y12, Y10, Y10
-	MOVQ    88(CX), SI
-	TESTQ   SI, SI
-	LEAQ    (DX)(SI*4), SI
-	CMOVQLT BX, SI
-	VMOVUPS (SI), Y12
-	VADDPS  Y12, Y11, Y11
-	JMP     half_pair_add_end
-
-half_pair_add_few:
-	MOVQ       $0x00000008, SI
-	SUBQ       AX, SI
-	LEAQ       masks<>+0(SB), DI
-	VMOVUPS    (DI)(SI*4), Y12
-	MOVQ       (CX), SI
-	TESTQ      SI, SI
-	LEAQ       (DX)(SI*4), SI
-	CMOVQLT    BX, SI
-	VMASKMOVPS (SI), Y12, Y13
-	VADDPS     Y13, Y0, Y0
-	MOVQ       8(CX), SI
-	TESTQ      SI, SI
-	LEAQ       (DX)(SI*4), SI
-	CMOVQLT    BX, SI
-	VMASKMOVPS (SI), Y12, Y13
-	VADDPS     Y13, Y1, Y1
-	MOVQ       16(CX), SI
-	TESTQ      SI, SI
-	LEAQ       (DX)(SI*4), SI
-	CMOVQLT    BX, SI
-	VMASKMOVPS (SI), Y12, Y13
-	VADDPS     Y13, Y2, Y2
-	MOVQ       24(CX), SI
-	TESTQ      SI, SI
-	LEAQ       (DX)(SI*4), SI
-	CMOVQLT    BX, SI
-	VMASKMOVPS (SI), Y12, Y13
-	VADDPS     Y13, Y3, Y3
-	MOVQ       32(CX), SI
-	TESTQ      SI, SI
-	LEAQ       (DX)(SI*4), SI
-	CMOVQLT    BX, SI
-	VMASKMOVPS (SI), Y12, Y13
-	VADDPS     Y13, Y4, Y4
-	MOVQ       40(CX), SI
-	TESTQ      SI, SI
-	LEAQ       (DX)(SI*4), SI
-	CMOVQLT    BX, SI
-	VMASKMOVPS (SI), Y12, Y13
-	VADDPS     Y13, Y5, Y5
-	MOVQ       48(CX), SI
-	TESTQ      SI, SI
-	LEAQ       (DX)(SI*4), SI
-	CMOVQLT    BX, SI
-	VMASKMOVPS (SI), Y12, Y13
-	VADDPS     Y13, Y6, Y6
-	MOVQ       56(CX), SI
-	TESTQ      SI, SI
-	LEAQ       (DX)(SI*4), SI
-	CMOVQLT    BX, SI
-	VMASKMOVPS (SI), Y12, Y13
-	VADDPS     Y13, Y7, Y7
-	MOVQ       64(CX), SI
-	TESTQ      SI, SI
-	LEAQ       (DX)(SI*4), SI
-	CMOVQLT    BX, SI
-	VMASKMOVPS (SI), Y12, Y13
-	VADDPS     Y13, Y8, Y8
-	MOVQ       72(CX), SI
-	TESTQ      SI, SI
-	LEAQ       (DX)(SI*4), SI
-	CMOVQLT    BX, SI
-	VMASKMOVPS (SI), Y12, Y13
-	VADDPS     Y13, Y9, Y9
-	MOVQ       80(CX), SI
-	TESTQ      SI, SI
-	LEAQ       (DX)(SI*4), SI
-	CMOVQLT    BX, SI
-	VMASKMOVPS (SI), Y12, Y13
-	VADDPS     Y13, Y10, Y10
-	MOVQ       88(CX), SI
-	TESTQ      SI, SI
-	LEAQ       (DX)(SI*4), SI
-	CMOVQLT    BX, SI
-	VMASKMOVPS (SI), Y12, Y12
-	VADDPS     Y12, Y11, Y11
-
-half_pair_add_end:
-half_pair_added:
-	MOVB    act+320(FP), DL
-	MOVBLZX DL, DX
-	TESTL   DX, DX
-	JZ      half_pair_activated
-	CMPL    DX, $0x00000001
-	JNE     half_pair_act2
-	VXORPS  Y12, Y12, Y12
-	VMAXPS  Y0, Y12, Y0
-	VMAXPS  Y1, Y12, Y1
-	VMAXPS  Y2, Y12, Y2
-	VMAXPS  Y3, Y12, Y3
-	VMAXPS  Y4, Y12, Y4
-	VMAXPS  Y5, Y12, Y5
-	VMAXPS  Y6, Y12, Y6
-	VMAXPS  Y7, Y12, Y7
-	VMAXPS  Y8, Y12, Y8
-	VMAXPS  Y9, Y12, Y9
-	VMAXPS  Y10, Y12, Y10
-	VMAXPS  Y11, Y12, Y11
-	JMP     half_pair_activated
-
-half_pair_act2:
-	CMPL         DX, $0x00000002
-	JNE          half_pair_act3
-	VXORPS       Y12, Y12, Y12
-	VBROADCASTSS constant0<>+0(SB), Y13
-	VMAXPS       Y0, Y12, Y0
-	VMINPS       Y0, Y13, Y0
-	VMAXPS       Y1, Y12, Y1
-	VMINPS       Y1, Y13, Y1
-	VMAXPS       Y2, Y12, Y2
-	VMINPS       Y2, Y13, Y2
-	VMAXPS       Y3, Y12, Y3
-	VMINPS       Y3, Y13, Y3
-	VMAXPS       Y4, Y12, Y4
-	VMINPS       Y4, Y13, Y4
-	VMAXPS       Y5, Y12, Y5
-	VMINPS       Y5, Y13, Y5
-	VMAXPS       Y6, Y12, Y6
-	VMINPS       Y6, Y13, Y6
-	VMAXPS       Y7, Y12, Y7
-	VMINPS       Y7, Y13, Y7
-	VMAXPS       Y8, Y12, Y8
-	VMINPS       Y8, Y13, Y8
-	VMAXPS       Y9, Y12, Y9
-	VMINPS       Y9, Y13, Y9
-	VMAXPS       Y10, Y12, Y10
-	VMINPS       Y10, Y13, Y10
-	VMAXPS       Y11, Y12, Y11
-	VMINPS       Y11, Y13, Y11
-	JMP          half_pair_activated
-
-half_pair_act3:
-	CMPL         DX, $0x00000003
-	JNE          half_pair_act4
-	VBROADCASTSS constant1<>+0(SB), Y12
-	VADDPS       Y12, Y0, Y12
-	VXORPS       Y13, Y13, Y13
-	VMAXPS       Y12, Y13, Y12
-	VBROADCASTSS constant0<>+0(SB), Y13
-	VMINPS       Y12, Y13, Y12
-	VMULPS       Y12, Y0, Y12
-	VBROADCASTSS constant2<>+0(SB), Y0
-	VMULPS       Y0, Y12, Y0
-	VBROADCASTSS constant1<>+0(SB), Y12
-	VADDPS       Y12, Y1, Y12
-	VXORPS       Y13, Y13, Y13
-	VMAXPS       Y12, Y13, Y12
-	VBROADCASTSS constant0<>+0(SB), Y13
-	VMINPS       Y12, Y13, Y12
-	VMULPS       Y12, Y1, Y12
-	VBROADCASTSS constant2<>+0(SB), Y1
-	VMULPS       Y1, Y12, Y1
-	VBROADCASTSS constant1<>+0(SB), Y12
-	VADDPS       Y12, Y2, Y12
-	VXORPS       Y13, Y13, Y13
-	VMAXPS       Y12, Y13, Y12
-	VBROADCASTSS constant0<>+0(SB), Y13
-	VMINPS       Y12, Y13, Y12
-	VMULPS       Y12, Y2, Y12
-	VBROADCASTSS constant2<>+0(SB), Y2
-	VMULPS       Y2, Y12, Y2
-	VBROADCASTSS constant1<>+0(SB), Y12
-	VADDPS       Y12, Y3, Y12
-	VXORPS       Y13, Y13, Y13
-	VMAXPS       Y12, Y13, Y12
-	VBROADCASTSS constant0<>+0(SB), Y13
-	VMINPS       Y12, Y13, Y12
-	VMULPS       Y12, Y3, Y12
-	VBROADCASTSS constant2<>+0(SB), Y3
-	VMULPS       Y3, Y12, Y3
-	VBROADCASTSS constant1<>+0(SB), Y12
-	VADDPS       Y12, Y4, Y12
-	VXORPS       Y13, Y13, Y13
-	VMAXPS       Y12, Y13, Y12
-	VBROADCASTSS constant0<>+0(SB), Y13
-	VMINPS       Y12, Y13, Y12
-	VMULPS       Y12, Y4, Y12
-	VBROADCASTSS constant2<>+0(SB), Y4
-	VMULPS       Y4, Y12, Y4
-	VBROADCASTSS constant1<>+0(SB), Y12
-	VADDPS       Y12, Y5, Y12
-	VXORPS       Y13, Y13, Y13
-	VMAXPS       Y12, Y13, Y12
-	VBROADCASTSS constant0<>+0(SB), Y13
-	VMINPS       Y12, Y13, Y12
-	VMULPS       Y12, Y5, Y12
-	VBROADCASTSS constant2<>+0(SB), Y5
-	VMULPS       Y5, Y12, Y5
-	VBROADCASTSS constant1<>+0(SB), Y12
-	VADDPS       Y12, Y6, Y12
-	VXORPS       Y13, Y13, Y13
-	VMAXPS       Y12, Y13, Y12
-	VBROADCASTSS constant0<>+0(SB), Y13
-	VMINPS       Y12, Y13, Y12
-	VMULPS       Y12, Y6, Y12
-	VBROADCASTSS constant2<>+0(SB), Y6
-	VMULPS       Y6, Y12, Y6
-	VBROADCASTSS constant1<>+0(SB), Y12
-	VADDPS       Y12, Y7, Y12
-	VXORPS       Y13, Y13, Y13
-	VMAXPS       Y12, Y13, Y12
-	VBROADCASTSS constant0<>+0(SB), Y13
-	VMINPS       Y12, Y13, Y12
-	VMULPS       Y12, Y7, Y12
-	VBROADCASTSS constant2<>+0(SB), Y7
-	VMULPS       Y7, Y12, Y7
-	VBROADCASTSS constant1<>+0(SB), Y12
-	VADDPS       Y12, Y8, Y12
-	VXORPS       Y13, Y13, Y13
-	VMAXPS       Y12, Y13, Y12
-	VBROADCASTSS constant0<>+0(SB), Y13
-	VMINPS       Y12, Y13, Y12
-	VMULPS       Y12, Y8, Y12
-	VBROADCASTSS constant2<>+0(SB), Y8
-	VMULPS       Y8, Y12, Y8
-	VBROADCASTSS constant1<>+0(SB), Y12
-	VADDPS       Y12, Y9, Y12
-	VXORPS       Y13, Y13, Y13
-	VMAXPS       Y12, Y13, Y12
-	VBROADCASTSS constant0<>+0(SB), Y13
-	VMINPS       Y12, Y13, Y12
-	VMULPS       Y12, Y9, Y12
-	VBROADCASTSS constant2<>+0(SB), Y9
-	VMULPS       Y9, Y12, Y9
-	VBROADCASTSS constant1<>+0(SB), Y12
-	VADDPS       Y12, Y10, Y12
-	VXORPS       Y13, Y13, Y13
-	VMAXPS       Y12, Y13, Y12
-	VBROADCASTSS constant0<>+0(SB), Y13
-	VMINPS       Y12, Y13, Y12
-	VMULPS       Y12, Y10, Y12
-	VBROADCASTSS constant2<>+0(SB), Y10
-	VMULPS       Y10, Y12, Y10
-	VBROADCASTSS constant1<>+0(SB), Y12
-	VADDPS       Y12, Y11, Y12
-	VXORPS       Y13, Y13, Y13
-	VMAXPS       Y12, Y13, Y12
-	VBROADCASTSS constant0<>+0(SB), Y13
-	VMINPS       Y12, Y13, Y12
-	VMULPS       Y12, Y11, Y12
-	VBROADCASTSS constant2<>+0(SB), Y11
-	VMULPS       Y11, Y12, Y11
-	JMP          half_pair_activated
-
-half_pair_act4:
-	VBROADCASTSS constant1<>+0(SB), Y12
-	VADDPS       Y12, Y0, Y0
-	VXORPS       Y12, Y12, Y12
-	VMAXPS       Y0, Y12, Y0
-	VBROADCASTSS constant0<>+0(SB), Y12
-	VMINPS       Y0, Y12, Y0
-	VBROADCASTSS constant2<>+0(SB), Y12
-	VMULPS       Y12, Y0, Y0
-	VBROADCASTSS constant1<>+0(SB), Y12
-	VADDPS       Y12, Y1, Y1
-	VXORPS       Y12, Y12, Y12
-	VMAXPS       Y1, Y12, Y1
-	VBROADCASTSS constant0<>+0(SB), Y12
-	VMINPS       Y1, Y12, Y1
-	VBROADCASTSS constant2<>+0(SB), Y12
-	VMULPS       Y12, Y1, Y1
-	VBROADCASTSS constant1<>+0(SB), Y12
-	VADDPS       Y12, Y2, Y2
-	VXORPS       Y12, Y12, Y12
-	VMAXPS       Y2, Y12, Y2
-	VBROADCASTSS constant0<>+0(SB), Y12
-	VMINPS       Y2, Y12, Y2
-	VBROADCASTSS constant2<>+0(SB), Y12
-	VMULPS       Y12, Y2, Y2
-	VBROADCASTSS constant1<>+0(SB), Y12
-	VADDPS       Y12, Y3, Y3
-	VXORPS       Y12, Y12, Y12
-	VMAXPS       Y3, Y12, Y3
-	VBROADCASTSS constant0<>+0(SB), Y12
-	VMINPS       Y3, Y12, Y3
-	VBROADCASTSS constant2<>+0(SB), Y12
-	VMULPS       Y12, Y3, Y3
-	VBROADCASTSS constant1<>+0(SB), Y12
-	VADDPS       Y12, Y4, Y4
-	VXORPS       Y12, Y12, Y12
-	VMAXPS       Y4, Y12, Y4
-	VBROADCASTSS constant0<>+0(SB), Y12
-	VMINPS       Y4, Y12, Y4
-	VBROADCASTSS constant2<>+0(SB), Y12
-	VMULPS       Y12, Y4, Y4
-	VBROADCASTSS constant1<>+0(SB), Y12
-	VADDPS       Y12, Y5, Y5
-	VXORPS       Y12, Y12, Y12
-	VMAXPS       Y5, Y12, Y5
-	VBROADCASTSS constant0<>+0(SB), Y12
-	VMINPS       Y5, Y12, Y5
-	VBROADCASTSS constant2<>+0(SB), Y12
-	VMULPS       Y12, Y5, Y5
-	VBROADCASTSS constant1<>+0(SB), Y12
-	VADDPS       Y12, Y6, Y6
-	VXORPS       Y12, Y12, Y12
-	VMAXPS       Y6, Y12, Y6
-	VBROADCASTSS constant0<>+0(SB), Y12
-	VMINPS       Y6, Y12, Y6
-	VBROADCASTSS constant2<>+0(SB), Y12
-	VMULPS       Y12, Y6, Y6
-	VBROADCASTSS constant1<>+0(SB), Y12
-	VADDPS       Y12, Y7, Y7
-	VXORPS       Y12, Y12, Y12
-	VMAXPS       Y7, Y12, Y7
-	VBROADCASTSS constant0<>+0(SB), Y12
-	VMINPS       Y7, Y12, Y7
-	VBROADCASTSS constant2<>+0(SB), Y12
-	VMULPS       Y12, Y7, Y7
-	VBROADCASTSS constant1<>+0(SB), Y12
-	VADDPS       Y12, Y8, Y8
-	VXORPS       Y12, Y12, Y12
-	VMAXPS       Y8, Y12, Y8
-	VBROADCASTSS constant0<>+0(SB), Y12
-	VMINPS       Y8, Y12, Y8
-	VBROADCASTSS constant2<>+0(SB), Y12
-	VMULPS       Y12, Y8, Y8
-	VBROADCASTSS constant1<>+0(SB), Y12
-	VADDPS       Y12, Y9, Y9
-	VXORPS       Y12, Y12, Y12
-	VMAXPS       Y9, Y12, Y9
-	VBROADCASTSS constant0<>+0(SB), Y12
-	VMINPS       Y9, Y12, Y9
-	VBROADCASTSS constant2<>+0(SB), Y12
-	VMULPS       Y12, Y9, Y9
-	VBROADCASTSS constant1<>+0(SB), Y12
-	VADDPS       Y12, Y10, Y10
-	VXORPS       Y12, Y12, Y12
-	VMAXPS       Y10, Y12, Y10
-	VBROADCASTSS constant0<>+0(SB), Y12
-	VMINPS       Y10, Y12, Y10
-	VBROADCASTSS constant2<>+0(SB), Y12
-	VMULPS       Y12, Y10, Y10
-	VBROADCASTSS constant1<>+0(SB), Y12
-	VADDPS       Y12, Y11, Y11
-	VXORPS       Y12, Y12, Y12
-	VMAXPS       Y11, Y12, Y11
-	VBROADCASTSS constant0<>+0(SB), Y12
-	VMINPS       Y11, Y12, Y11
-	VBROADCASTSS constant2<>+0(SB), Y12
-	VMULPS       Y12, Y11, Y11
-
-half_pair_activated:
-	MOVQ    y_base+240(FP), DX
-	CMPQ    AX, $0x00000008
-	JNE     half_pair_store_few
-	MOVQ    (CX), AX
-	TESTQ   AX, AX
-	LEAQ    (DX)(AX*4), AX
-	CMOVQLT BX, AX
-	VMOVUPS Y0, (AX)
-	MOVQ    8(CX), AX
-	TESTQ   AX, AX
-	LEAQ    (DX)(AX*4), AX
-	CMOVQLT BX, AX
-	VMOVUPS Y1, (AX)
-	MOVQ    16(CX), AX
-	TESTQ   AX, AX
-	LEAQ    (DX)(AX*4), AX
-	CMOVQLT BX, AX
-	VMOVUPS Y2, (AX)
-	MOVQ    24(CX), AX
-	TESTQ   AX, AX
-	LEAQ    (DX)(AX*4), AX
-	CMOVQLT BX, AX
-	VMOVUPS Y3, (AX)
-	MOVQ    32(CX), AX
-	TESTQ   AX, AX
-	LEAQ    (DX)(AX*4), AX
-	CMOVQLT BX, AX
-	VMOVUPS Y4, (AX)
-	MOVQ    40(CX), AX
-	TESTQ   AX, AX
-	LEAQ    (DX)(AX*4), AX
-	CMOVQLT BX, AX
-	VMOVUPS Y5, (AX)
-	MOVQ    48(CX), AX
-	TESTQ   AX, AX
-	LEAQ    (DX)(AX*4), AX
-	CMOVQLT BX, AX
-	VMOVUPS Y6, (AX)
-	MOVQ    56(CX), AX
-	TESTQ   AX, AX
-	LEAQ    (DX)(AX*4), AX
-	CMOVQLT BX, AX
-	VMOVUPS Y7, (AX)
-	MOVQ    64(CX), AX
-	TESTQ   AX, AX
-	LEAQ    (DX)(AX*4), AX
-	CMOVQLT BX, AX
-	VMOVUPS Y8, (AX)
-	MOVQ    72(CX), AX
-	TESTQ   AX, AX
-	LEAQ    (DX)(AX*4), AX
-	CMOVQLT BX, AX
-	VMOVUPS Y9, (AX)
-	MOVQ    80(CX), AX
-	TESTQ   AX, AX
-	LEAQ    (DX)(AX*4), AX
-	CMOVQLT BX, AX
-	VMOVUPS Y10, (AX)
-	MOVQ    88(CX), AX
-	TESTQ   AX, AX
-	LEAQ    (DX)(AX*4), AX
-	CMOVQLT BX, AX
-	VMOVUPS Y11, (AX)
-	JMP     half_pair_store_end
-
-half_pair_store_few:
-	MOVQ       $0x00000008, SI
-	SUBQ       AX, SI
-	LEAQ       masks<>+0(SB), AX
-	VMOVUPS    (AX)(SI*4), Y12
-	MOVQ       (CX), AX
-	TESTQ      AX, AX
-	LEAQ       (DX)(AX*4), AX
-	CMOVQLT    BX, AX
-	VMASKMOVPS Y0, Y12, (AX)
-	MOVQ       8(CX), AX
-	TESTQ      AX, AX
-	LEAQ       (DX)(AX*4), AX
-	CMOVQLT    BX, AX
-	VMASKMOVPS Y1, Y12, (AX)
-	MOVQ       16(CX), AX
-	TESTQ      AX, AX
-	LEAQ       (DX)(AX*4), AX
-	CMOVQLT    BX, AX
-	VMASKMOVPS Y2, Y12, (AX)
-	MOVQ       24(CX), AX
-	TESTQ      AX, AX
-	LEAQ       (DX)(AX*4), AX
-	CMOVQLT    BX, AX
-	VMASKMOVPS Y3, Y12, (AX)
-	MOVQ       32(CX), AX
-	TESTQ      AX, AX
-	LEAQ       (DX)(AX*4), AX
-	CMOVQLT    BX, AX
-	VMASKMOVPS Y4, Y12, (AX)
-	MOVQ       40(CX), AX
-	TESTQ      AX, AX
-	LEAQ       (DX)(AX*4), AX
-	CMOVQLT    BX, AX
-	VMASKMOVPS Y5, Y12, (AX)
-	MOVQ       48(CX), AX
-	TESTQ      AX, AX
-	LEAQ       (DX)(AX*4), AX
-	CMOVQLT    BX, AX
-	VMASKMOVPS Y6, Y12, (AX)
-	MOVQ       56(CX), AX
-	TESTQ      AX, AX
-	LEAQ       (DX)(AX*4), AX
-	CMOVQLT    BX, AX
-	VMASKMOVPS Y7, Y12, (AX)
-	MOVQ       64(CX), AX
-	TESTQ      AX, AX
-	LEAQ       (DX)(AX*4), AX
-	CMOVQLT    BX, AX
-	VMASKMOVPS Y8, Y12, (AX)
-	MOVQ       72(CX), AX
-	TESTQ      AX, AX
-	LEAQ       (DX)(AX*4), AX
-	CMOVQLT    BX, AX
-	VMASKMOVPS Y9, Y12, (AX)
-	MOVQ       80(CX), AX
-	TESTQ      AX, AX
-	LEAQ       (DX)(AX*4), AX
-	CMOVQLT    BX, AX
-	VMASKMOVPS Y10, Y12, (AX)
-	MOVQ       88(CX), AX
-	TESTQ      AX, AX
-	LEAQ       (DX)(AX*4), AX
-	CMOVQLT    BX, AX
-	VMASKMOVPS Y11, Y12, (AX)
-
-half_pair_store_end:
-	ADDQ $0x00000060, outputs_base+288(FP)
-	SUBQ $0x00000002, tiles+0(FP)
-	JGE  half_pair_tile
-
-half_pair_end:
-	ADDQ $0x00000002, tiles+0(FP)
-	SUBQ $0x00000001, tiles+0(FP)
-	JLT  half_end
-
-half_tile:
-	MOVQ       old_base+216(FP), AX
-	MOVQ       outputs_base+288(FP), CX
-	TESTQ      AX, AX
-	JZ         half_expected
-	MOVQ       (CX), DX
-	TESTQ      DX, DX
-	LEAQ       (AX)(DX*4), DX
-	CMOVQLT    AX, DX
-	PREFETCHT1 (DX)
-	MOVQ       8(CX), DX
-	TESTQ      DX, DX
-	LEAQ       (AX)(DX*4), DX
-	CMOVQLT    AX, DX
-	PREFETCHT1 (DX)
-	MOVQ       16(CX), DX
-	TESTQ      DX, DX
-	LEAQ       (AX)(DX*4), DX
-	CMOVQLT    AX, DX
-	PREFETCHT1 (DX)
-	MOVQ       24(CX), DX
-	TESTQ      DX, DX
-	LEAQ       (AX)(DX*4), DX
-	CMOVQLT    AX, DX
-	PREFETCHT1 (DX)
-	MOVQ       32(CX), DX
-	TESTQ      DX, DX
-	LEAQ       (AX)(DX*4), DX
-	CMOVQLT    AX, DX
-	PREFETCHT1 (DX)
-	MOVQ       40(CX), CX
-	TESTQ      CX, CX
-	LEAQ       (AX)(CX*4), CX
-	CMOVQLT    AX, CX
-	PREFETCHT1 (CX)
-
-half_expected:
-	MOVQ    start_base+120(FP), AX
-	VMOVUPS (AX), Y0
-	VMOVAPS Y0, Y1
-	VMOVAPS Y0, Y2
-	VMOVAPS Y0, Y3
-	VMOVAPS Y0, Y4
-	VMOVAPS Y0, Y5
-	MOVQ    panel_base+96(FP), AX
-	MOVQ    AX, (SP)
-	MOVQ    taps+8(FP), AX
-	TESTQ   AX, AX
-	JLE     half_summed
-	MOVQ    AX, 8(SP)
-
-half_tap:
-	MOVQ    x_base+24(FP), AX
-	MOVQ    offsets_base+72(FP), CX
-	MOVQ    (CX), DX
-	TESTQ   DX, DX
-	LEAQ    (AX)(DX*4), DX
-	CMOVQLT zero_base+48(FP), DX
-	MOVQ    8(CX), BX
-	TESTQ   BX, BX
-	LEAQ    (AX)(BX*4), BX
-	CMOVQLT zero_base+48(FP), BX
-	MOVQ    16(CX), SI
-	TESTQ   SI, SI
-	LEAQ    (AX)(SI*4), SI
-	CMOVQLT zero_base+48(FP), SI
-	MOVQ    24(CX), DI
-	TESTQ   DI, DI
-	LEAQ    (AX)(DI*4), DI
-	CMOVQLT zero_base+48(FP), DI
-	MOVQ    32(CX), R8
-	TESTQ   R8, R8
-	LEAQ    (AX)(R8*4), R8
-	CMOVQLT zero_base+48(FP), R8
-	MOVQ    40(CX), CX
-	TESTQ   CX, CX
-	LEAQ    (AX)(CX*4), CX
-	CMOVQLT zero_base+48(FP), CX
-	ADDQ    $0x00000030, offsets_base+72(FP)
-	MOVQ    depth+16(FP), AX
-	MOVQ    AX, 16(SP)
-	MOVQ    (SP), AX
-	SUBQ    $0x00000004, 16(SP)
-	JLT     half_rest
-
-half_depth:
-	MOVQ       ahead_base+328(FP), R9
-	CMPQ       R9, ahead_len+336(FP)
-	JCC        fetched25
-	PREFETCHT1 (R9)
-	PREFETCHT1 64(R9)
-	ADDQ       $0x00000080, R9
-
-fetched25:
-	MOVQ         R9, ahead_base+328(FP)
-	VMOVUPS      (AX), Y6
-	VBROADCASTSS (DX), Y7
-	LONG $0x5045e2c4; BYTE $0xc6 // VPDPBUSD Y6, Y7, Y0
-	VBROADCASTSS (BX), Y7
-	LONG $0x5045e2c4; BYTE $0xce // VPDPBUSD Y6, Y7, Y1
-	VBROADCASTSS (SI), Y7
-	LONG $0x5045e2c4; BYTE $0xd6 // VPDPBUSD Y6, Y7, Y2
-	VBROADCASTSS (DI), Y7
-	LONG $0x5045e2c4; BYTE $0xde // VPDPBUSD Y6, Y7, Y3
-	VBROADCASTSS (R8), Y7
-	LONG $0x5045e2c4; BYTE $0xe6 // VPDPBUSD Y6, Y7, Y4
-	VBROADCASTSS (CX), Y7
-	LONG $0x5045e2c4; BYTE $0xee // VPDPBUSD Y6, Y7, Y5
-	VMOVUPS      64(AX), Y6
-	VBROADCASTSS 4(DX), Y7
-	LONG $0x5045e2c4; BYTE $0xc6 // VPDPBUSD Y6, Y7, Y0
-	VBROADCASTSS 4(BX), Y7
-	LONG $0x5045e2c4; BYTE $0xce // VPDPBUSD Y6, Y7, Y1
-	VBROADCASTSS 4(SI), Y7
-	LONG $0x5045e2c4; BYTE $0xd6 // VPDPBUSD Y6, Y7, Y2
-	VBROADCASTSS 4(DI), Y7
-	LONG $0x5045e2c4; BYTE $0xde // VPDPBUSD Y6, Y7, Y3
-	VBROADCASTSS 4(R8), Y7
-	LONG $0x5045e2c4; BYTE $0xe6 // VPDPBUSD Y6, Y7, Y4
-	VBROADCASTSS 4(CX), Y7
-	LONG $0x5045e2c4; BYTE $0xee // VPDPBUSD Y6, Y7, Y5
-	VMOVUPS      128(AX), Y6
-	VBROADCASTSS 8(DX), Y7
-	LONG $0x5045e2c4; BYTE $0xc6 // VPDPBUSD Y6, Y7, Y0
-	VBROADCASTSS 8(BX), Y7
-	LONG $0x5045e2c4; BYTE $0xce // VPDPBUSD Y6, Y7, Y1
-	VBROADCASTSS 8(SI), Y7
-	LONG $0x5045e2c4; BYTE $0xd6 // VPDPBUSD Y6, Y7, Y2
-	VBROADCASTSS 8(DI), Y7
-	LONG $0x5045e2c4; BYTE $0xde // VPDPBUSD Y6, Y7, Y3
-	VBROADCASTSS 8(R8), Y7
-	LONG $0x5045e2c4; BYTE $0xe6 // VPDPBUSD Y6, Y7, Y4
-	VBROADCASTSS 8(CX), Y7
-	LONG $0x5045e2c4; BYTE $0xee // VPDPBUSD Y6, Y7, Y5
-	VMOVUPS      192(AX), Y6
-	VBROADCASTSS 12(DX), Y7
-	LONG $0x5045e2c4; BYTE $0xc6 // VPDPBUSD Y6, Y7, Y0
-	VBROADCASTSS 12(BX), Y7
-	LONG $0x5045e2c4; BYTE $0xce // VPDPBUSD Y6, Y7, Y1
-	VBROADCASTSS 12(SI), Y7
-	LONG $0x5045e2c4; BYTE $0xd6 // VPDPBUSD Y6, Y7, Y2
-	VBROADCASTSS 12(DI), Y7
-	LONG $0x5045e2c4; BYTE $0xde // VPDPBUSD Y6, Y7, Y3
-	VBROADCASTSS 12(R8), Y7
-	LONG $0x5045e2c4; BYTE $0xe6 // VPDPBUSD Y6, Y7, Y4
-	VBROADCASTSS 12(CX), Y7
-	LONG $0x5045e2c4; BYTE $0xee // VPDPBUSD Y6, Y7, Y5
-	ADDQ         $0x00000010, DX
-	ADDQ         $0x00000010, BX
-	ADDQ         $0x00000010, SI
-	ADDQ         $0x00000010, DI
-	ADDQ         $0x00000010, R8
-	ADDQ         $0x00000010, CX
-	ADDQ         $0x00000100, AX
-	SUBQ         $0x00000004, 16(SP)
-	JGE          half_depth
-
-half_rest:
-	ADDQ $0x00000004, 16(SP)
-	JZ   half_next
-
-half_single:
-	VMOVUPS      (AX), Y6
-	VBROADCASTSS (DX), Y7
-	LONG $0x5045e2c4; BYTE $0xc6 // VPDPBUSD Y6, Y7, Y0
-	VBROADCASTSS (BX), Y7
-	LONG $0x5045e2c4; BYTE $0xce // VPDPBUSD Y6, Y7, Y1
-	VBROADCASTSS (SI), Y7
-	LONG $0x5045e2c4; BYTE $0xd6 // VPDPBUSD Y6, Y7, Y2
-	VBROADCASTSS (DI), Y7
-	LONG $0x5045e2c4; BYTE $0xde // VPDPBUSD Y6, Y7, Y3
-	VBROADCASTSS (R8), Y7
-	LONG $0x5045e2c4; BYTE $0xe6 // VPDPBUSD Y6, Y7, Y4
-	VBROADCASTSS (CX), Y7
-	LONG $0x5045e2c4; BYTE $0xee // VPDPBUSD Y6, Y7, Y5
-	ADDQ         $0x00000004, DX
-	ADDQ         $0x00000004, BX
-	ADDQ         $0x00000004, SI
-	ADDQ         $0x00000004, DI
-	ADDQ         $0x00000004, R8
-	ADDQ         $0x00000004, CX
-	ADDQ         $0x00000040, AX
-	DECQ         16(SP)
-	JNZ          half_single
-
-half_next:
-	MOVQ AX, (SP)
-	DECQ 8(SP)
-	JNZ  half_tap
-
-half_summed:
-	MOVQ         factors_base+144(FP), AX
-	MOVQ         scales_base+168(FP), CX
-	MOVQ         shift_base+192(FP), DX
-	TESTQ        AX, AX
-	JZ           half_scaled
-	VMOVUPS      (CX), Y6
-	VMOVUPS      (DX), Y7
-	VBROADCASTSS (AX), Y8
-	VMULPS       Y6, Y8, Y8
-	VCVTDQ2PS    Y0, Y0
-	VMULPS       Y8, Y0, Y0
-	VADDPS       Y7, Y0, Y0
-	VBROADCASTSS 4(AX), Y8
-	VMULPS       Y6, Y8, Y8
-	VCVTDQ2PS    Y1, Y1
-	VMULPS       Y8, Y1, Y1
-	VADDPS       Y7, Y1, Y1
-	VBROADCASTSS 8(AX), Y8
-	VMULPS       Y6, Y8, Y8
-	VCVTDQ2PS    Y2, Y2
-	VMULPS       Y8, Y2, Y2
-	VADDPS       Y7, Y2, Y2
-	VBROADCASTSS 12(AX), Y8
-	VMULPS       Y6, Y8, Y8
-	VCVTDQ2PS    Y3, Y3
-	VMULPS       Y8, Y3, Y3
-	VADDPS       Y7, Y3, Y3
-	VBROADCASTSS 16(AX), Y8
-	VMULPS       Y6, Y8, Y8
-	VCVTDQ2PS    Y4, Y4
-	VMULPS       Y8, Y4, Y4
-	VADDPS       Y7, Y4, Y4
-	VBROADCASTSS 20(AX), Y8
-	VMULPS       Y6, Y8, Y8
-	VCVTDQ2PS    Y5, Y5
-	VMULPS       Y8, Y5, Y5
-	VADDPS       Y7, Y5, Y5
-	ADDQ         $0x00000018, factors_base+144(FP)
-
-half_scaled:
-	// How many columns the last part has.
-	MOVQ    cols+312(FP), AX
-	MOVQ    outputs_base+288(FP), CX
-	MOVQ    old_base+216(FP), DX
-	MOVQ    waste_base+264(FP), BX
-	TESTQ   DX, DX
-	JZ      half_added
-	CMPQ    AX, $0x00000008
-	JNE     half_add_few
-	MOVQ    (CX), SI
-	TESTQ   SI, SI
-	LEAQ    (DX)(SI*4), SI
-	CMOVQLT BX, SI
-	VMOVUPS (SI), Y6
-	VADDPS  Y6, Y0, Y0
-	MOVQ    8(CX), SI
-	TESTQ   SI, SI
-	LEAQ    (DX)(SI*4), SI
-	CMOVQLT BX, SI
-	VMOVUPS (SI), Y6
-	VADDPS  Y6, Y1, Y1
-	MOVQ    16(CX), SI
-	TESTQ   SI, SI
-	LEAQ    (DX)(SI*4), SI
-	CMOVQLT BX, SI
-	VMOVUPS (SI), Y6
-	VADDPS  Y6, Y2, Y2
-	MOVQ    24(CX), SI
-	TESTQ   SI, SI
-	LEAQ    (DX)(SI*4), SI
-	CMOVQLT BX, SI
-	VMOVUPS (SI), Y6
-	VADDPS  Y6, Y3, Y3
-	MOVQ    32(CX), SI
-	TESTQ   SI, SI
-	LEAQ    (DX)(SI*4), SI
-	CMOVQLT BX, SI
-	VMOVUPS (SI), Y6
-	VADDPS  Y6, Y4, Y4
-	MOVQ    40(CX), SI
-	TESTQ   SI, SI
-	LEAQ    (DX)(SI*4), SI
-	CMOVQLT BX, SI
-	VMOVUPS (SI), Y6
-	VADDPS  Y6, Y5, Y5
-	JMP     half_add_end
-
-half_add_few:
-	MOVQ       $0x00000008, SI
-	SUBQ       AX, SI
-	LEAQ       masks<>+0(SB), DI
-	VMOVUPS    (DI)(SI*4), Y6
-	MOVQ       (CX), SI
-	TESTQ      SI, SI
-	LEAQ       (DX)(SI*4), SI
-	CMOVQLT    BX, SI
-	VMASKMOVPS (SI), Y6, Y7
-	VADDPS     Y7, Y0, Y0
-	MOVQ       8(CX), SI
-	TESTQ      SI, SI
-	LEAQ       (DX)(SI*4), SI
-	CMOVQLT    BX, SI
-	VMASKMOVPS (SI), Y6, Y7
-	VADDPS     Y7, Y1, Y1
-	MOVQ       16(CX), SI
-	TESTQ      SI, SI
-	LEAQ       (DX)(SI*4), SI
-	CMOVQLT    BX, SI
-	VMASKMOVPS (SI), Y6, Y7
-	VADDPS     Y7, Y2, Y2
-	MOVQ       24(CX), SI
-	TESTQ      SI, SI
-	LEAQ       (DX)(SI*4), SI
-	CMOVQLT    BX, SI
-	VMASKMOVPS (SI), Y6, Y7
-	VADDPS     Y7, Y3, Y3
-	MOVQ       32(CX), SI
-	TESTQ      SI, SI
-	LEAQ       (DX)(SI*4), SI
-	CMOVQLT    BX, SI
-	VMASKMOVPS (SI), Y6, Y7
-	VADDPS     Y7, Y4, Y4
-	MOVQ       40(CX), SI
-	TESTQ      SI, SI
-	LEAQ       (DX)(SI*4), SI
-	CMOVQLT    BX, SI
-	VMASKMOVPS (SI), Y6, Y6
-	VADDPS     Y6, Y5, Y5
-
-half_add_end:
-half_added:
-	MOVB    act+320(FP), DL
-	MOVBLZX DL, DX
-	TESTL   DX, DX
-	JZ      half_activated
-	CMPL    DX, $0x00000001
-	JNE     half_act2
-	VXORPS  Y6, Y6, Y6
-	VMAXPS  Y0, Y6, Y0
-	VMAXPS  Y1, Y6, Y1
-	VMAXPS  Y2, Y6, Y2
-	VMAXPS  Y3, Y6, Y3
-	VMAXPS  Y4, Y6, Y4
-	VMAXPS  Y5, Y6, Y5
-	JMP     half_activated
-
-half_act2:
-	CMPL         DX, $0x00000002
-	JNE          half_act3
-	VXORPS       Y6, Y6, Y6
-	VBROADCASTSS constant0<>+0(SB), Y7
-	VMAXPS       Y0, Y6, Y0
-	VMINPS       Y0, Y7, Y0
-	VMAXPS       Y1, Y6, Y1
-	VMINPS       Y1, Y7, Y1
-	VMAXPS       Y2, Y6, Y2
-	VMINPS       Y2, Y7, Y2
-	VMAXPS       Y3, Y6, Y3
-	VMINPS       Y3, Y7, Y3
-	VMAXPS       Y4, Y6, Y4
-	VMINPS       Y4, Y7, Y4
-	VMAXPS       Y5, Y6, Y5
-	VMINPS       Y5, Y7, Y5
-	JMP          half_activated
-
-half_act3:
-	CMPL         DX, $0x00000003
-	JNE          half_act4
-	VBROADCASTSS constant1<>+0(SB), Y6
-	VADDPS       Y6, Y0, Y6
-	VXORPS       Y7, Y7, Y7
-	VMAXPS       Y6, Y7, Y6
-	VBROADCASTSS constant0<>+0(SB), Y7
-	VMINPS       Y6, Y7, Y6
-	VMULPS       Y6, Y0, Y6
-	VBROADCASTSS constant2<>+0(SB), Y0
-	VMULPS       Y0, Y6, Y0
-	VBROADCASTSS constant1<>+0(SB), Y6
-	VADDPS       Y6, Y1, Y6
-	VXORPS       Y7, Y7, Y7
-	VMAXPS       Y6, Y7, Y6
-	VBROADCASTSS constant0<>+0(SB), Y7
-	VMINPS       Y6, Y7, Y6
-	VMULPS       Y6, Y1, Y6
-	VBROADCASTSS constant2<>+0(SB), Y1
-	VMULPS       Y1, Y6, Y1
-	VBROADCASTSS constant1<>+0(SB), Y6
-	VADDPS       Y6, Y2, Y6
-	VXORPS       Y7, Y7, Y7
-	VMAXPS       Y6, Y7, Y6
-	VBROADCASTSS constant0<>+0(SB), Y7
-	VMINPS       Y6, Y7, Y6
-	VMULPS       Y6, Y2, Y6
-	VBROADCASTSS constant2<>+0(SB), Y2
-	VMULPS       Y2, Y6, Y2
-	VBROADCASTSS constant1<>+0(SB), Y6
-	VADDPS       Y6, Y3, Y6
-	VXORPS       Y7, Y7, Y7
-	VMAXPS       Y6, Y7, Y6
-	VBROADCASTSS constant0<>+0(SB), Y7
-	VMINPS       Y6, Y7, Y6
-	VMULPS       Y6, Y3, Y6
-	VBROADCASTSS constant2<>+0(SB), Y3
-	VMULPS       Y3, Y6, Y3
-	VBROADCASTSS constant1<>+0(SB), Y6
-	VADDPS       Y6, Y4, Y6
-	VXORPS       Y7, Y7, Y7
-	VMAXPS       Y6, Y7, Y6
-	VBROADCASTSS constant0<>+0(SB), Y7
-	VMINPS       Y6, Y7, Y6
-	VMULPS       Y6, Y4, Y6
-	VBROADCASTSS constant2<>+0(SB), Y4
-	VMULPS       Y4, Y6, Y4
-	VBROADCASTSS constant1<>+0(SB), Y6
-	VADDPS       Y6, Y5, Y6
-	VXORPS       Y7, Y7, Y7
-	VMAXPS       Y6, Y7, Y6
-	VBROADCASTSS constant0<>+0(SB), Y7
-	VMINPS       Y6, Y7, Y6
-	VMULPS       Y6, Y5, Y6
-	VBROADCASTSS constant2<>+0(SB), Y5
-	VMULPS       Y5, Y6, Y5
-	JMP          half_activated
-
-half_act4:
-	VBROADCASTSS constant1<>+0(SB), Y6
-	VADDPS       Y6, Y0, Y0
-	VXORPS       Y6, Y6, Y6
-	VMAXPS       Y0, Y6, Y0
-	VBROADCASTSS constant0<>+0(SB), Y6
-	VMINPS       Y0, Y6, Y0
-	VBROADCASTSS constant2<>+0(SB), Y6
-	VMULPS       Y6, Y0, Y0
-	VBROADCASTSS constant1<>+0(SB), Y6
-	VADDPS       Y6, Y1, Y1
-	VXORPS       Y6, Y6, Y6
-	VMAXPS       Y1, Y6, Y1
-	VBROADCASTSS constant0<>+0(SB), Y6
-	VMINPS       Y1, Y6, Y1
-	VBROADCASTSS constant2<>+0(SB), Y6
-	VMULPS       Y6, Y1, Y1
-	VBROADCASTSS constant1<>+0(SB), Y6
-	VADDPS       Y6, Y2, Y2
-	VXORPS       Y6, Y6, Y6
-	VMAXPS       Y2, Y6, Y2
-	VBROADCASTSS constant0<>+0(SB), Y6
-	VMINPS       Y2, Y6, Y2
-	VBROADCASTSS constant2<>+0(SB), Y6
-	VMULPS       Y6, Y2, Y2
-	VBROADCASTSS constant1<>+0(SB), Y6
-	VADDPS       Y6, Y3, Y3
-	VXORPS       Y6, Y6, Y6
-	VMAXPS       Y3, Y6, Y3
-	VBROADCASTSS constant0<>+0(SB), Y6
-	VMINPS       Y3, Y6, Y3
-	VBROADCASTSS constant2<>+0(SB), Y6
-	VMULPS       Y6, Y3, Y3
-	VBROADCASTSS constant1<>+0(SB), Y6
-	VADDPS       Y6, Y4, Y4
-	VXORPS       Y6, Y6, Y6
-	VMAXPS       Y4, Y6, Y4
-	VBROADCASTSS constant0<>+0(SB), Y6
-	VMINPS       Y4, Y6, Y4
-	VBROADCASTSS constant2<>+0(SB), Y6
-	VMULPS       Y6, Y4, Y4
-	VBROADCASTSS constant1<>+0(SB), Y6
-	VADDPS       Y6, Y5, Y5
-	VXORPS       Y6, Y6, Y6
-	VMAXPS       Y5, Y6, Y5
-	VBROADCASTSS constant0<>+0(SB), Y6
-	VMINPS       Y5, Y6, Y5
-	VBROADCASTSS constant2<>+0(SB), Y6
-	VMULPS       Y6, Y5, Y5
-
-half_activated:
-	MOVQ    y_base+240(FP), DX
-	CMPQ    AX, $0x00000008
-	JNE     half_store_few
-	MOVQ    (CX), AX
-	TESTQ   AX, AX
-	LEAQ    (DX)(AX*4), AX
-	CMOVQLT BX, AX
-	VMOVUPS Y0, (AX)
-	MOVQ    8(CX), AX
-	TESTQ   AX, AX
-	LEAQ    (DX)(AX*4), AX
-	CMOVQLT BX, AX
-	VMOVUPS Y1, (AX)
-	MOVQ    16(CX), AX
-	TESTQ   AX, AX
-	LEAQ    (DX)(AX*4), AX
-	CMOVQLT BX, AX
-	VMOVUPS Y2, (AX)
-	MOVQ    24(CX), AX
-	TESTQ   AX, AX
-	LEAQ    (DX)(AX*4), AX
-	CMOVQLT BX, AX
-	VMOVUPS Y3, (AX)
-	MOVQ    32(CX), AX
-	TESTQ   AX, AX
-	LEAQ    (DX)(AX*4), AX
-	CMOVQLT BX, AX
-	VMOVUPS Y4, (AX)
-	MOVQ    40(CX), AX
-	TESTQ   AX, AX
-	LEAQ    (DX)(AX*4), AX
-	CMOVQLT BX, AX
-	VMOVUPS Y5, (AX)
-	JMP     half_store_end
-
-half_store_few:
-	MOVQ       $0x00000008, SI
-	SUBQ       AX, SI
-	LEAQ       masks<>+0(SB), AX
-	VMOVUPS    (AX)(SI*4), Y6
-	MOVQ       (CX), AX
-	TESTQ      AX, AX
-	LEAQ       (DX)(AX*4), AX
-	CMOVQLT    BX, AX
-	VMASKMOVPS Y0, Y6, (AX)
-	MOVQ       8(CX), AX
-	TESTQ      AX, AX
-	LEAQ       (DX)(AX*4), AX
-	CMOVQLT    BX, AX
-	VMASKMOVPS Y1, Y6, (AX)
-	MOVQ       16(CX), AX
-	TESTQ      AX, AX
-	LEAQ       (DX)(AX*4), AX
-	CMOVQLT    BX, AX
-	VMASKMOVPS Y2, Y6, (AX)
-	MOVQ       24(CX), AX
-	TESTQ      AX, AX
-	LEAQ       (DX)(AX*4), AX
-	CMOVQLT    BX, AX
-	VMASKMOVPS Y3, Y6, (AX)
-	MOVQ       32(CX), AX
-	TESTQ      AX, AX
-	LEAQ       (DX)(AX*4), AX
-	CMOVQLT    BX, AX
-	VMASKMOVPS Y4, Y6, (AX)
-	MOVQ       40(CX), AX
-	TESTQ      AX, AX
-	LEAQ       (DX)(AX*4), AX
-	CMOVQLT    BX, AX
-	VMASKMOVPS Y5, Y6, (AX)
-
-half_store_end:
-	ADDQ $0x00000030, outputs_base+288(FP)
-	SUBQ $0x00000001, tiles+0(FP)
-	JGE  half_tile
-
-half_end:
-	ADDQ $0x00000001, tiles+0(FP)
-	VZEROUPPER
-	RET
-
-// func multiplyInt16AVX2(tiles int, taps int, depth int, x []float32, zero []float32, offsets []int, panel []float32, start []int32, factors []float32, scales []float32, shift []float32, old []float32, y []float32, waste []float32, outputs []int, cols int, act uint8, ahead []float32)
-// Requires: AVX, AVX2, CMOV, MMX+
-TEXT ·multiplyInt16AVX2(SB), NOSPLIT, $24-352
-	// From here on the length of ahead is its end.
-	MOVQ ahead_base+328(FP), AX
-	MOVQ ahead_len+336(FP), CX
-	LEAQ (AX)(CX*4), AX
-	MOVQ AX, ahead_len+336(FP)
-	CMPQ cols+312(FP), $0x00000008
-	JLE  half_pair_begin
-	SUBQ $0x00000001, tiles+0(FP)
-	JLT  whole_end
-
-whole_tile:
-	MOVQ       old_base+216(FP), AX
-	MOVQ       outputs_base+288(FP), CX
-	TESTQ      AX, AX
-	JZ         whole_expected
-	MOVQ       (CX), DX
-	TESTQ      DX, DX
-	LEAQ       (AX)(DX*4), DX
-	CMOVQLT    AX, DX
-	PREFETCHT1 (DX)
-	MOVQ       8(CX), DX
-	TESTQ      DX, DX
-	LEAQ       (AX)(DX*4), DX
-	CMOVQLT    AX, DX
-	PREFETCHT1 (DX)
-	MOVQ       16(CX), DX
-	TESTQ      DX, DX
-	LEAQ       (AX)(DX*4), DX
-	CMOVQLT    AX, DX
-	PREFETCHT1 (DX)
-	MOVQ       24(CX), DX
-	TESTQ      DX, DX
-	LEAQ       (AX)(DX*4), DX
-	CMOVQLT    AX, DX
-	PREFETCHT1 (DX)
-	MOVQ       32(CX), DX
-	TESTQ      DX, DX
-	LEAQ       (AX)(DX*4), DX
-	CMOVQLT    AX, DX
-	PREFETCHT1 (DX)
-	MOVQ       40(CX), CX
-	TESTQ      CX, CX
-	LEAQ       (AX)(CX*4), CX
-	CMOVQLT    AX, CX
-	PREFETCHT1 (CX)
-
-whole_expected:
-	MOVQ    start_base+120(FP), AX
-	VMOVUPS (AX), Y0
-	VMOVAPS Y0, Y1
-	VMOVAPS Y0, Y2
-	VMOVAPS Y0, Y3
-	VMOVAPS Y0, Y4
-	VMOVAPS Y0, Y5
-	VMOVUPS 32(AX), Y6
-	VMOVAPS Y6, Y7
-	VMOVAPS Y6, Y8
-	VMOVAPS Y6, Y9
-	VMOVAPS Y6, Y10
-	VMOVAPS Y6, Y11
-	MOVQ    panel_base+96(FP), AX
-	MOVQ    AX, (SP)
-	MOVQ    taps+8(FP), AX
-	TESTQ   AX, AX
-	JLE     whole_summed
-	MOVQ    AX, 8(SP)
-
-whole_tap:
-	MOVQ    x_base+24(FP), AX
-	MOVQ    offsets_base+72(FP), CX
-	MOVQ    (CX), DX
-	TESTQ   DX, DX
-	LEAQ    (AX)(DX*4), DX
-	CMOVQLT zero_base+48(FP), DX
-	MOVQ    8(CX), BX
-	TESTQ   BX, BX
-	LEAQ    (AX)(BX*4), BX
-	CMOVQLT zero_base+48(FP), BX
-	MOVQ    16(CX), SI
-	TESTQ   SI, SI
-	LEAQ    (AX)(SI*4), SI
-	CMOVQLT zero_base+48(FP), SI
-	MOVQ    24(CX), DI
-	TESTQ   DI, DI
-	LEAQ    (AX)(DI*4), DI
-	CMOVQLT zero_base+48(FP), DI
-	MOVQ    32(CX), R8
-	TESTQ   R8, R8
-	LEAQ    (AX)(R8*4), R8
-	CMOVQLT zero_base+48(FP), R8
-	MOVQ    40(CX), CX
-	TESTQ   CX, CX
-	LEAQ    (AX)(CX*4), CX
-	CMOVQLT zero_base+48(FP), CX
-	ADDQ    $0x00000030, offsets_base+72(FP)
-	MOVQ    depth+16(FP), AX
-	MOVQ    AX, 16(SP)
-	MOVQ    (SP), AX
-	SUBQ    $0x00000004, 16(SP)
-	JLT     whole_rest
-
-whole_depth:
-	MOVQ       ahead_base+328(FP), R9
-	CMPQ       R9, ahead_len+336(FP)
 	JCC        fetched26
 	PREFETCHT1 (R9)
 	PREFETCHT1 64(R9)
@@ -58487,131 +58177,83 @@ fetched26:
 	VMOVUPS      (AX), Y12
 	VMOVUPS      32(AX), Y13
 	VBROADCASTSS (DX), Y14
-	VPMADDWD     Y12, Y14, Y15
-	VPADDD       Y15, Y0, Y0
-	VPMADDWD     Y13, Y14, Y14
-	VPADDD       Y14, Y6, Y6
+	LONG $0x500dc2c4; BYTE $0xc4 // VPDPBUSD Y12, Y14, Y0
+	LONG $0x500dc2c4; BYTE $0xf5 // VPDPBUSD Y13, Y14, Y6
 	VBROADCASTSS (BX), Y14
-	VPMADDWD     Y12, Y14, Y15
-	VPADDD       Y15, Y1, Y1
-	VPMADDWD     Y13, Y14, Y14
-	VPADDD       Y14, Y7, Y7
+	LONG $0x500dc2c4; BYTE $0xcc // VPDPBUSD Y12, Y14, Y1
+	LONG $0x500dc2c4; BYTE $0xfd // VPDPBUSD Y13, Y14, Y7
 	VBROADCASTSS (SI), Y14
-	VPMADDWD     Y12, Y14, Y15
-	VPADDD       Y15, Y2, Y2
-	VPMADDWD     Y13, Y14, Y14
-	VPADDD       Y14, Y8, Y8
+	LONG $0x500dc2c4; BYTE $0xd4 // VPDPBUSD Y12, Y14, Y2
+	LONG $0x500d42c4; BYTE $0xc5 // VPDPBUSD Y13, Y14, Y8
 	VBROADCASTSS (DI), Y14
-	VPMADDWD     Y12, Y14, Y15
-	VPADDD       Y15, Y3, Y3
-	VPMADDWD     Y13, Y14, Y14
-	VPADDD       Y14, Y9, Y9
+	LONG $0x500dc2c4; BYTE $0xdc // VPDPBUSD Y12, Y14, Y3
+	LONG $0x500d42c4; BYTE $0xcd // VPDPBUSD Y13, Y14, Y9
 	VBROADCASTSS (R8), Y14
-	VPMADDWD     Y12, Y14, Y15
-	VPADDD       Y15, Y4, Y4
-	VPMADDWD     Y13, Y14, Y14
-	VPADDD       Y14, Y10, Y10
+	LONG $0x500dc2c4; BYTE $0xe4 // VPDPBUSD Y12, Y14, Y4
+	LONG $0x500d42c4; BYTE $0xd5 // VPDPBUSD Y13, Y14, Y10
 	VBROADCASTSS (CX), Y14
-	VPMADDWD     Y12, Y14, Y12
-	VPADDD       Y12, Y5, Y5
-	VPMADDWD     Y13, Y14, Y12
-	VPADDD       Y12, Y11, Y11
+	LONG $0x500dc2c4; BYTE $0xec // VPDPBUSD Y12, Y14, Y5
+	LONG $0x500d42c4; BYTE $0xdd // VPDPBUSD Y13, Y14, Y11
 	VMOVUPS      64(AX), Y12
 	VMOVUPS      96(AX), Y13
 	VBROADCASTSS 4(DX), Y14
-	VPMADDWD     Y12, Y14, Y15
-	VPADDD       Y15, Y0, Y0
-	VPMADDWD     Y13, Y14, Y14
-	VPADDD       Y14, Y6, Y6
+	LONG $0x500dc2c4; BYTE $0xc4 // VPDPBUSD Y12, Y14, Y0
+	LONG $0x500dc2c4; BYTE $0xf5 // VPDPBUSD Y13, Y14, Y6
 	VBROADCASTSS 4(BX), Y14
-	VPMADDWD     Y12, Y14, Y15
-	VPADDD       Y15, Y1, Y1
-	VPMADDWD     Y13, Y14, Y14
-	VPADDD       Y14, Y7, Y7
+	LONG $0x500dc2c4; BYTE $0xcc // VPDPBUSD Y12, Y14, Y1
+	LONG $0x500dc2c4; BYTE $0xfd // VPDPBUSD Y13, Y14, Y7
 	VBROADCASTSS 4(SI), Y14
-	VPMADDWD     Y12, Y14, Y15
-	VPADDD       Y15, Y2, Y2
-	VPMADDWD     Y13, Y14, Y14
-	VPADDD       Y14, Y8, Y8
+	LONG $0x500dc2c4; BYTE $0xd4 // VPDPBUSD Y12, Y14, Y2
+	LONG $0x500d42c4; BYTE $0xc5 // VPDPBUSD Y13, Y14, Y8
 	VBROADCASTSS 4(DI), Y14
-	VPMADDWD     Y12, Y14, Y15
-	VPADDD       Y15, Y3, Y3
-	VPMADDWD     Y13, Y14, Y14
-	VPADDD       Y14, Y9, Y9
+	LONG $0x500dc2c4; BYTE $0xdc // VPDPBUSD Y12, Y14, Y3
+	LONG $0x500d42c4; BYTE $0xcd // VPDPBUSD Y13, Y14, Y9
 	VBROADCASTSS 4(R8), Y14
-	VPMADDWD     Y12, Y14, Y15
-	VPADDD       Y15, Y4, Y4
-	VPMADDWD     Y13, Y14, Y14
-	VPADDD       Y14, Y10, Y10
+	LONG $0x500dc2c4; BYTE $0xe4 // VPDPBUSD Y12, Y14, Y4
+	LONG $0x500d42c4; BYTE $0xd5 // VPDPBUSD Y13, Y14, Y10
 	VBROADCASTSS 4(CX), Y14
-	VPMADDWD     Y12, Y14, Y12
-	VPADDD       Y12, Y5, Y5
-	VPMADDWD     Y13, Y14, Y12
-	VPADDD       Y12, Y11, Y11
+	LONG $0x500dc2c4; BYTE $0xec // VPDPBUSD Y12, Y14, Y5
+	LONG $0x500d42c4; BYTE $0xdd // VPDPBUSD Y13, Y14, Y11
 	VMOVUPS      128(AX), Y12
 	VMOVUPS      160(AX), Y13
 	VBROADCASTSS 8(DX), Y14
-	VPMADDWD     Y12, Y14, Y15
-	VPADDD       Y15, Y0, Y0
-	VPMADDWD     Y13, Y14, Y14
-	VPADDD       Y14, Y6, Y6
+	LONG $0x500dc2c4; BYTE $0xc4 // VPDPBUSD Y12, Y14, Y0
+	LONG $0x500dc2c4; BYTE $0xf5 // VPDPBUSD Y13, Y14, Y6
 	VBROADCASTSS 8(BX), Y14
-	VPMADDWD     Y12, Y14, Y15
-	VPADDD       Y15, Y1, Y1
-	VPMADDWD     Y13, Y14, Y14
-	VPADDD       Y14, Y7, Y7
+	LONG $0x500dc2c4; BYTE $0xcc // VPDPBUSD Y12, Y14, Y1
+	LONG $0x500dc2c4; BYTE $0xfd // VPDPBUSD Y13, Y14, Y7
 	VBROADCASTSS 8(SI), Y14
-	VPMADDWD     Y12, Y14, Y15
-	VPADDD       Y15, Y2, Y2
-	VPMADDWD     Y13, Y14, Y14
-	VPADDD       Y14, Y8, Y8
+	LONG $0x500dc2c4; BYTE $0xd4 // VPDPBUSD Y12, Y14, Y2
+	LONG $0x500d42c4; BYTE $0xc5 // VPDPBUSD Y13, Y14, Y8
 	VBROADCASTSS 8(DI), Y14
-	VPMADDWD     Y12, Y14, Y15
-	VPADDD       Y15, Y3, Y3
-	VPMADDWD     Y13, Y14, Y14
-	VPADDD       Y14, Y9, Y9
+	LONG $0x500dc2c4; BYTE $0xdc // VPDPBUSD Y12, Y14, Y3
+	LONG $0x500d42c4; BYTE $0xcd // VPDPBUSD Y13, Y14, Y9
 	VBROADCASTSS 8(R8), Y14
-	VPMADDWD     Y12, Y14, Y15
-	VPADDD       Y15, Y4, Y4
-	VPMADDWD     Y13, Y14, Y14
-	VPADDD       Y14, Y10, Y10
+	LONG $0x500dc2c4; BYTE $0xe4 // VPDPBUSD Y12, Y14, Y4
+	LONG $0x500d42c4; BYTE $0xd5 // VPDPBUSD Y13, Y14, Y10
 	VBROADCASTSS 8(CX), Y14
-	VPMADDWD     Y12, Y14, Y12
-	VPADDD       Y12, Y5, Y5
-	VPMADDWD     Y13, Y14, Y12
-	VPADDD       Y12, Y11, Y11
+	LONG $0x500dc2c4; BYTE $0xec // VPDPBUSD Y12, Y14, Y5
+	LONG $0x500d42c4; BYTE $0xdd // VPDPBUSD Y13, Y14, Y11
 	VMOVUPS      192(AX), Y12
 	VMOVUPS      224(AX), Y13
 	VBROADCASTSS 12(DX), Y14
-	VPMADDWD     Y12, Y14, Y15
-	VPADDD       Y15, Y0, Y0
-	VPMADDWD     Y13, Y14, Y14
-	VPADDD       Y14, Y6, Y6
+	LONG $0x500dc2c4; BYTE $0xc4 // VPDPBUSD Y12, Y14, Y0
+	LONG $0x500dc2c4; BYTE $0xf5 // VPDPBUSD Y13, Y14, Y6
 	VBROADCASTSS 12(BX), Y14
-	VPMADDWD     Y12, Y14, Y15
-	VPADDD       Y15, Y1, Y1
-	VPMADDWD     Y13, Y14, Y14
-	VPADDD       Y14, Y7, Y7
+	LONG $0x500dc2c4; BYTE $0xcc // VPDPBUSD Y12, Y14, Y1
+	LONG $0x500dc2c4; BYTE $0xfd // VPDPBUSD Y13, Y14, Y7
 	VBROADCASTSS 12(SI), Y14
-	VPMADDWD     Y12, Y14, Y15
-	VPADDD       Y15, Y2, Y2
-	VPMADDWD     Y13, Y14, Y14
-	VPADDD       Y14, Y8, Y8
+	LONG $0x500dc2c4; BYTE $0xd4 // VPDPBUSD Y12, Y14, Y2
+	LONG $0x500d42c4; BYTE $0xc5 // VPDPBUSD Y13, Y14, Y8
 	VBROADCASTSS 12(DI), Y14
-	VPMADDWD     Y12, Y14, Y15
-	VPADDD       Y15, Y3, Y3
-	VPMADDWD     Y13, Y14, Y14
-	VPADDD       Y14, Y9, Y9
+	LONG $0x500dc2c4; BYTE $0xdc // VPDPBUSD Y12, Y14, Y3
+	LONG $0x500d42c4; BYTE $0xcd // VPDPBUSD Y13, Y14, Y9
 	VBROADCASTSS 12(R8), Y14
-	VPMADDWD     Y12, Y14, Y15
-	VPADDD       Y15, Y4, Y4
-	VPMADDWD     Y13, Y14, Y14
-	VPADDD       Y14, Y10, Y10
+	LONG $0x500dc2c4; BYTE $0xe4 // VPDPBUSD Y12, Y14, Y4
+	LONG $0x500d42c4; BYTE $0xd5 // VPDPBUSD Y13, Y14, Y10
 	VBROADCASTSS 12(CX), Y14
-	VPMADDWD     Y12, Y14, Y12
-	VPADDD       Y12, Y5, Y5
-	VPMADDWD     Y13, Y14, Y12
-	VPADDD       Y12, Y11, Y11
+	LONG $0x500dc2c4; BYTE $0xec // VPDPBUSD Y12, Y14, Y5
+	LONG $0x500d42c4; BYTE $0xdd // VPDPBUSD Y13, Y14, Y11
 	ADDQ         $0x00000010, DX
 	ADDQ         $0x00000010, BX
 	ADDQ         $0x00000010, SI
@@ -58630,35 +58272,23 @@ whole_single:
 	VMOVUPS      (AX), Y12
 	VMOVUPS      32(AX), Y13
 	VBROADCASTSS (DX), Y14
-	VPMADDWD     Y12, Y14, Y15
-	VPADDD       Y15, Y0, Y0
-	VPMADDWD     Y13, Y14, Y14
-	VPADDD       Y14, Y6, Y6
+	LONG $0x500dc2c4; BYTE $0xc4 // VPDPBUSD Y12, Y14, Y0
+	LONG $0x500dc2c4; BYTE $0xf5 // VPDPBUSD Y13, Y14, Y6
 	VBROADCASTSS (BX), Y14
-	VPMADDWD     Y12, Y14, Y15
-	VPADDD       Y15, Y1, Y1
-	VPMADDWD     Y13, Y14, Y14
-	VPADDD       Y14, Y7, Y7
+	LONG $0x500dc2c4; BYTE $0xcc // VPDPBUSD Y12, Y14, Y1
+	LONG $0x500dc2c4; BYTE $0xfd // VPDPBUSD Y13, Y14, Y7
 	VBROADCASTSS (SI), Y14
-	VPMADDWD     Y12, Y14, Y15
-	VPADDD       Y15, Y2, Y2
-	VPMADDWD     Y13, Y14, Y14
-	VPADDD       Y14, Y8, Y8
+	LONG $0x500dc2c4; BYTE $0xd4 // VPDPBUSD Y12, Y14, Y2
+	LONG $0x500d42c4; BYTE $0xc5 // VPDPBUSD Y13, Y14, Y8
 	VBROADCASTSS (DI), Y14
-	VPMADDWD     Y12, Y14, Y15
-	VPADDD       Y15, Y3, Y3
-	VPMADDWD     Y13, Y14, Y14
-	VPADDD       Y14, Y9, Y9
+	LONG $0x500dc2c4; BYTE $0xdc // VPDPBUSD Y12, Y14, Y3
+	LONG $0x500d42c4; BYTE $0xcd // VPDPBUSD Y13, Y14, Y9
 	VBROADCASTSS (R8), Y14
-	VPMADDWD     Y12, Y14, Y15
-	VPADDD       Y15, Y4, Y4
-	VPMADDWD     Y13, Y14, Y14
-	VPADDD       Y14, Y10, Y10
+	LONG $0x500dc2c4; BYTE $0xe4 // VPDPBUSD Y12, Y14, Y4
+	LONG $0x500d42c4; BYTE $0xd5 // VPDPBUSD Y13, Y14, Y10
 	VBROADCASTSS (CX), Y14
-	VPMADDWD     Y12, Y14, Y12
-	VPADDD       Y12, Y5, Y5
-	VPMADDWD     Y13, Y14, Y12
-	VPADDD       Y12, Y11, Y11
+	LONG $0x500dc2c4; BYTE $0xec // VPDPBUSD Y12, Y14, Y5
+	LONG $0x500d42c4; BYTE $0xdd // VPDPBUSD Y13, Y14, Y11
 	ADDQ         $0x00000004, DX
 	ADDQ         $0x00000004, BX
 	ADDQ         $0x00000004, SI
@@ -59385,152 +59015,104 @@ fetched27:
 	MOVQ         DX, ahead_base+328(FP)
 	VMOVUPS      (AX), Y12
 	VBROADCASTSS (BX), Y13
-	VPMADDWD     Y12, Y13, Y13
-	VPADDD       Y13, Y0, Y0
+	LONG $0x5015c2c4; BYTE $0xc4 // VPDPBUSD Y12, Y13, Y0
 	VBROADCASTSS (SI), Y13
-	VPMADDWD     Y12, Y13, Y13
-	VPADDD       Y13, Y1, Y1
+	LONG $0x5015c2c4; BYTE $0xcc // VPDPBUSD Y12, Y13, Y1
 	VBROADCASTSS (DI), Y13
-	VPMADDWD     Y12, Y13, Y13
-	VPADDD       Y13, Y2, Y2
+	LONG $0x5015c2c4; BYTE $0xd4 // VPDPBUSD Y12, Y13, Y2
 	VBROADCASTSS (R8), Y13
-	VPMADDWD     Y12, Y13, Y13
-	VPADDD       Y13, Y3, Y3
+	LONG $0x5015c2c4; BYTE $0xdc // VPDPBUSD Y12, Y13, Y3
 	VBROADCASTSS (R9), Y13
-	VPMADDWD     Y12, Y13, Y13
-	VPADDD       Y13, Y4, Y4
+	LONG $0x5015c2c4; BYTE $0xe4 // VPDPBUSD Y12, Y13, Y4
 	VBROADCASTSS (R10), Y13
-	VPMADDWD     Y12, Y13, Y13
-	VPADDD       Y13, Y5, Y5
+	LONG $0x5015c2c4; BYTE $0xec // VPDPBUSD Y12, Y13, Y5
 	VBROADCASTSS (R11), Y13
-	VPMADDWD     Y12, Y13, Y13
-	VPADDD       Y13, Y6, Y6
+	LONG $0x5015c2c4; BYTE $0xf4 // VPDPBUSD Y12, Y13, Y6
 	VBROADCASTSS (R12), Y13
-	VPMADDWD     Y12, Y13, Y13
-	VPADDD       Y13, Y7, Y7
+	LONG $0x5015c2c4; BYTE $0xfc // VPDPBUSD Y12, Y13, Y7
 	VBROADCASTSS (R13), Y13
-	VPMADDWD     Y12, Y13, Y13
-	VPADDD       Y13, Y8, Y8
+	LONG $0x501542c4; BYTE $0xc4 // VPDPBUSD Y12, Y13, Y8
 	VBROADCASTSS (R14), Y13
-	VPMADDWD     Y12, Y13, Y13
-	VPADDD       Y13, Y9, Y9
+	LONG $0x501542c4; BYTE $0xcc // VPDPBUSD Y12, Y13, Y9
 	VBROADCASTSS (R15), Y13
-	VPMADDWD     Y12, Y13, Y13
-	VPADDD       Y13, Y10, Y10
+	LONG $0x501542c4; BYTE $0xd4 // VPDPBUSD Y12, Y13, Y10
 	VBROADCASTSS (CX), Y13
-	VPMADDWD     Y12, Y13, Y12
-	VPADDD       Y12, Y11, Y11
+	LONG $0x501542c4; BYTE $0xdc // VPDPBUSD Y12, Y13, Y11
 	VMOVUPS      64(AX), Y12
 	VBROADCASTSS 4(BX), Y13
-	VPMADDWD     Y12, Y13, Y13
-	VPADDD       Y13, Y0, Y0
+	LONG $0x5015c2c4; BYTE $0xc4 // VPDPBUSD Y12, Y13, Y0
 	VBROADCASTSS 4(SI), Y13
-	VPMADDWD     Y12, Y13, Y13
-	VPADDD       Y13, Y1, Y1
+	LONG $0x5015c2c4; BYTE $0xcc // VPDPBUSD Y12, Y13, Y1
 	VBROADCASTSS 4(DI), Y13
-	VPMADDWD     Y12, Y13, Y13
-	VPADDD       Y13, Y2, Y2
+	LONG $0x5015c2c4; BYTE $0xd4 // VPDPBUSD Y12, Y13, Y2
 	VBROADCASTSS 4(R8), Y13
-	VPMADDWD     Y12, Y13, Y13
-	VPADDD       Y13, Y3, Y3
+	LONG $0x5015c2c4; BYTE $0xdc // VPDPBUSD Y12, Y13, Y3
 	VBROADCASTSS 4(R9), Y13
-	VPMADDWD     Y12, Y13, Y13
-	VPADDD       Y13, Y4, Y4
+	LONG $0x5015c2c4; BYTE $0xe4 // VPDPBUSD Y12, Y13, Y4
 	VBROADCASTSS 4(R10), Y13
-	VPMADDWD     Y12, Y13, Y13
-	VPADDD       Y13, Y5, Y5
+	LONG $0x5015c2c4; BYTE $0xec // VPDPBUSD Y12, Y13, Y5
 	VBROADCASTSS 4(R11), Y13
-	VPMADDWD     Y12, Y13, Y13
-	VPADDD       Y13, Y6, Y6
+	LONG $0x5015c2c4; BYTE $0xf4 // VPDPBUSD Y12, Y13, Y6
 	VBROADCASTSS 4(R12), Y13
-	VPMADDWD     Y12, Y13, Y13
-	VPADDD       Y13, Y7, Y7
+	LONG $0x5015c2c4; BYTE $0xfc // VPDPBUSD Y12, Y13, Y7
 	VBROADCASTSS 4(R13), Y13
-	VPMADDWD     Y12, Y13, Y13
-	VPADDD       Y13, Y8, Y8
+	LONG $0x501542c4; BYTE $0xc4 // VPDPBUSD Y12, Y13, Y8
 	VBROADCASTSS 4(R14), Y13
-	VPMADDWD     Y12, Y13, Y13
-	VPADDD       Y13, Y9, Y9
+	LONG $0x501542c4; BYTE $0xcc // VPDPBUSD Y12, Y13, Y9
 	VBROADCASTSS 4(R15), Y13
-	VPMADDWD     Y12, Y13, Y13
-	VPADDD       Y13, Y10, Y10
+	LONG $0x501542c4; BYTE $0xd4 // VPDPBUSD Y12, Y13, Y10
 	VBROADCASTSS 4(CX), Y13
-	VPMADDWD     Y12, Y13, Y12
-	VPADDD       Y12, Y11, Y11
+	LONG $0x501542c4; BYTE $0xdc // VPDPBUSD Y12, Y13, Y11
 	VMOVUPS      128(AX), Y12
 	VBROADCASTSS 8(BX), Y13
-	VPMADDWD     Y12, Y13, Y13
-	VPADDD       Y13, Y0, Y0
+	LONG $0x5015c2c4; BYTE $0xc4 // VPDPBUSD Y12, Y13, Y0
 	VBROADCASTSS 8(SI), Y13
-	VPMADDWD     Y12, Y13, Y13
-	VPADDD       Y13, Y1, Y1
+	LONG $0x5015c2c4; BYTE $0xcc // VPDPBUSD Y12, Y13, Y1
 	VBROADCASTSS 8(DI), Y13
-	VPMADDWD     Y12, Y13, Y13
-	VPADDD       Y13, Y2, Y2
+	LONG $0x5015c2c4; BYTE $0xd4 // VPDPBUSD Y12, Y13, Y2
 	VBROADCASTSS 8(R8), Y13
-	VPMADDWD     Y12, Y13, Y13
-	VPADDD       Y13, Y3, Y3
+	LONG $0x5015c2c4; BYTE $0xdc // VPDPBUSD Y12, Y13, Y3
 	VBROADCASTSS 8(R9), Y13
-	VPMADDWD     Y12, Y13, Y13
-	VPADDD       Y13, Y4, Y4
+	LONG $0x5015c2c4; BYTE $0xe4 // VPDPBUSD Y12, Y13, Y4
 	VBROADCASTSS 8(R10), Y13
-	VPMADDWD     Y12, Y13, Y13
-	VPADDD       Y13, Y5, Y5
+	LONG $0x5015c2c4; BYTE $0xec // VPDPBUSD Y12, Y13, Y5
 	VBROADCASTSS 8(R11), Y13
-	VPMADDWD     Y12, Y13, Y13
-	VPADDD       Y13, Y6, Y6
+	LONG $0x5015c2c4; BYTE $0xf4 // VPDPBUSD Y12, Y13, Y6
 	VBROADCASTSS 8(R12), Y13
-	VPMADDWD     Y12, Y13, Y13
-	VPADDD       Y13, Y7, Y7
+	LONG $0x5015c2c4; BYTE $0xfc // VPDPBUSD Y12, Y13, Y7
 	VBROADCASTSS 8(R13), Y13
-	VPMADDWD     Y12, Y13, Y13
-	VPADDD       Y13, Y8, Y8
+	LONG $0x501542c4; BYTE $0xc4 // VPDPBUSD Y12, Y13, Y8
 	VBROADCASTSS 8(R14), Y13
-	VPMADDWD     Y12, Y13, Y13
-	VPADDD       Y13, Y9, Y9
+	LONG $0x501542c4; BYTE $0xcc // VPDPBUSD Y12, Y13, Y9
 	VBROADCASTSS 8(R15), Y13
-	VPMADDWD     Y12, Y13, Y13
-	VPADDD       Y13, Y10, Y10
+	LONG $0x501542c4; BYTE $0xd4 // VPDPBUSD Y12, Y13, Y10
 	VBROADCASTSS 8(CX), Y13
-	VPMADDWD     Y12, Y13, Y12
-	VPADDD       Y12, Y11, Y11
+	LONG $0x501542c4; BYTE $0xdc // VPDPBUSD Y12, Y13, Y11
 	VMOVUPS      192(AX), Y12
 	VBROADCASTSS 12(BX), Y13
-	VPMADDWD     Y12, Y13, Y13
-	VPADDD       Y13, Y0, Y0
+	LONG $0x5015c2c4; BYTE $0xc4 // VPDPBUSD Y12, Y13, Y0
 	VBROADCASTSS 12(SI), Y13
-	VPMADDWD     Y12, Y13, Y13
-	VPADDD       Y13, Y1, Y1
+	LONG $0x5015c2c4; BYTE $0xcc // VPDPBUSD Y12, Y13, Y1
 	VBROADCASTSS 12(DI), Y13
-	VPMADDWD     Y12, Y13, Y13
-	VPADDD       Y13, Y2, Y2
+	LONG $0x5015c2c4; BYTE $0xd4 // VPDPBUSD Y12, Y13, Y2
 	VBROADCASTSS 12(R8), Y13
-	VPMADDWD     Y12, Y13, Y13
-	VPADDD       Y13, Y3, Y3
+	LONG $0x5015c2c4; BYTE $0xdc // VPDPBUSD Y12, Y13, Y3
 	VBROADCASTSS 12(R9), Y13
-	VPMADDWD     Y12, Y13, Y13
-	VPADDD       Y13, Y4, Y4
+	LONG $0x5015c2c4; BYTE $0xe4 // VPDPBUSD Y12, Y13, Y4
 	VBROADCASTSS 12(R10), Y13
-	VPMADDWD     Y12, Y13, Y13
-	VPADDD       Y13, Y5, Y5
+	LONG $0x5015c2c4; BYTE $0xec // VPDPBUSD Y12, Y13, Y5
 	VBROADCASTSS 12(R11), Y13
-	VPMADDWD     Y12, Y13, Y13
-	VPADDD       Y13, Y6, Y6
+	LONG $0x5015c2c4; BYTE $0xf4 // VPDPBUSD Y12, Y13, Y6
 	VBROADCASTSS 12(R12), Y13
-	VPMADDWD     Y12, Y13, Y13
-	VPADDD       Y13, Y7, Y7
+	LONG $0x5015c2c4; BYTE $0xfc // VPDPBUSD Y12, Y13, Y7
 	VBROADCASTSS 12(R13), Y13
-	VPMADDWD     Y12, Y13, Y13
-	VPADDD       Y13, Y8, Y8
+	LONG $0x501542c4; BYTE $0xc4 // VPDPBUSD Y12, Y13, Y8
 	VBROADCASTSS 12(R14), Y13
-	VPMADDWD     Y12, Y13, Y13
-	VPADDD       Y13, Y9, Y9
+	LONG $0x501542c4; BYTE $0xcc // VPDPBUSD Y12, Y13, Y9
 	VBROADCASTSS 12(R15), Y13
-	VPMADDWD     Y12, Y13, Y13
-	VPADDD       Y13, Y10, Y10
+	LONG $0x501542c4; BYTE $0xd4 // VPDPBUSD Y12, Y13, Y10
 	VBROADCASTSS 12(CX), Y13
-	VPMADDWD     Y12, Y13, Y12
-	VPADDD       Y12, Y11, Y11
+	LONG $0x501542c4; BYTE $0xdc // VPDPBUSD Y12, Y13, Y11
 	ADDQ         $0x00000010, BX
 	ADDQ         $0x00000010, SI
 	ADDQ         $0x00000010, DI
@@ -59554,41 +59136,29 @@ half_pair_rest:
 half_pair_single:
 	VMOVUPS      (AX), Y12
 	VBROADCASTSS (BX), Y13
-	VPMADDWD     Y12, Y13, Y13
-	VPADDD       Y13, Y0, Y0
+	LONG $0x5015c2c4; BYTE $0xc4 // VPDPBUSD Y12, Y13, Y0
 	VBROADCASTSS (SI), Y13
-	VPMADDWD     Y12, Y13, Y13
-	VPADDD       Y13, Y1, Y1
+	LONG $0x5015c2c4; BYTE $0xcc // VPDPBUSD Y12, Y13, Y1
 	VBROADCASTSS (DI), Y13
-	VPMADDWD     Y12, Y13, Y13
-	VPADDD       Y13, Y2, Y2
+	LONG $0x5015c2c4; BYTE $0xd4 // VPDPBUSD Y12, Y13, Y2
 	VBROADCASTSS (R8), Y13
-	VPMADDWD     Y12, Y13, Y13
-	VPADDD       Y13, Y3, Y3
+	LONG $0x5015c2c4; BYTE $0xdc // VPDPBUSD Y12, Y13, Y3
 	VBROADCASTSS (R9), Y13
-	VPMADDWD     Y12, Y13, Y13
-	VPADDD       Y13, Y4, Y4
+	LONG $0x5015c2c4; BYTE $0xe4 // VPDPBUSD Y12, Y13, Y4
 	VBROADCASTSS (R10), Y13
-	VPMADDWD     Y12, Y13, Y13
-	VPADDD       Y13, Y5, Y5
+	LONG $0x5015c2c4; BYTE $0xec // VPDPBUSD Y12, Y13, Y5
 	VBROADCASTSS (R11), Y13
-	VPMADDWD     Y12, Y13, Y13
-	VPADDD       Y13, Y6, Y6
+	LONG $0x5015c2c4; BYTE $0xf4 // VPDPBUSD Y12, Y13, Y6
 	VBROADCASTSS (R12), Y13
-	VPMADDWD     Y12, Y13, Y13
-	VPADDD       Y13, Y7, Y7
+	LONG $0x5015c2c4; BYTE $0xfc // VPDPBUSD Y12, Y13, Y7
 	VBROADCASTSS (R13), Y13
-	VPMADDWD     Y12, Y13, Y13
-	VPADDD       Y13, Y8, Y8
+	LONG $0x501542c4; BYTE $0xc4 // VPDPBUSD Y12, Y13, Y8
 	VBROADCASTSS (R14), Y13
-	VPMADDWD     Y12, Y13, Y13
-	VPADDD       Y13, Y9, Y9
+	LONG $0x501542c4; BYTE $0xcc // VPDPBUSD Y12, Y13, Y9
 	VBROADCASTSS (R15), Y13
-	VPMADDWD     Y12, Y13, Y13
-	VPADDD       Y13, Y10, Y10
+	LONG $0x501542c4; BYTE $0xd4 // VPDPBUSD Y12, Y13, Y10
 	VBROADCASTSS (CX), Y13
-	VPMADDWD     Y12, Y13, Y12
-	VPADDD       Y12, Y11, Y11
+	LONG $0x501542c4; BYTE $0xdc // VPDPBUSD Y12, Y13, Y11
 	ADDQ         $0x00000004, BX
 	ADDQ         $0x00000004, SI
 	ADDQ         $0x00000004, DI
@@ -60348,6 +59918,2437 @@ half_depth:
 	ADDQ       $0x00000080, R9
 
 fetched28:
+	MOVQ         R9, ahead_base+328(FP)
+	VMOVUPS      (AX), Y6
+	VBROADCASTSS (DX), Y7
+	LONG $0x5045e2c4; BYTE $0xc6 // VPDPBUSD Y6, Y7, Y0
+	VBROADCASTSS (BX), Y7
+	LONG $0x5045e2c4; BYTE $0xce // VPDPBUSD Y6, Y7, Y1
+	VBROADCASTSS (SI), Y7
+	LONG $0x5045e2c4; BYTE $0xd6 // VPDPBUSD Y6, Y7, Y2
+	VBROADCASTSS (DI), Y7
+	LONG $0x5045e2c4; BYTE $0xde // VPDPBUSD Y6, Y7, Y3
+	VBROADCASTSS (R8), Y7
+	LONG $0x5045e2c4; BYTE $0xe6 // VPDPBUSD Y6, Y7, Y4
+	VBROADCASTSS (CX), Y7
+	LONG $0x5045e2c4; BYTE $0xee // VPDPBUSD Y6, Y7, Y5
+	VMOVUPS      64(AX), Y6
+	VBROADCASTSS 4(DX), Y7
+	LONG $0x5045e2c4; BYTE $0xc6 // VPDPBUSD Y6, Y7, Y0
+	VBROADCASTSS 4(BX), Y7
+	LONG $0x5045e2c4; BYTE $0xce // VPDPBUSD Y6, Y7, Y1
+	VBROADCASTSS 4(SI), Y7
+	LONG $0x5045e2c4; BYTE $0xd6 // VPDPBUSD Y6, Y7, Y2
+	VBROADCASTSS 4(DI), Y7
+	LONG $0x5045e2c4; BYTE $0xde // VPDPBUSD Y6, Y7, Y3
+	VBROADCASTSS 4(R8), Y7
+	LONG $0x5045e2c4; BYTE $0xe6 // VPDPBUSD Y6, Y7, Y4
+	VBROADCASTSS 4(CX), Y7
+	LONG $0x5045e2c4; BYTE $0xee // VPDPBUSD Y6, Y7, Y5
+	VMOVUPS      128(AX), Y6
+	VBROADCASTSS 8(DX), Y7
+	LONG $0x5045e2c4; BYTE $0xc6 // VPDPBUSD Y6, Y7, Y0
+	VBROADCASTSS 8(BX), Y7
+	LONG $0x5045e2c4; BYTE $0xce // VPDPBUSD Y6, Y7, Y1
+	VBROADCASTSS 8(SI), Y7
+	LONG $0x5045e2c4; BYTE $0xd6 // VPDPBUSD Y6, Y7, Y2
+	VBROADCASTSS 8(DI), Y7
+	LONG $0x5045e2c4; BYTE $0xde // VPDPBUSD Y6, Y7, Y3
+	VBROADCASTSS 8(R8), Y7
+	LONG $0x5045e2c4; BYTE $0xe6 // VPDPBUSD Y6, Y7, Y4
+	VBROADCASTSS 8(CX), Y7
+	LONG $0x5045e2c4; BYTE $0xee // VPDPBUSD Y6, Y7, Y5
+	VMOVUPS      192(AX), Y6
+	VBROADCASTSS 12(DX), Y7
+	LONG $0x5045e2c4; BYTE $0xc6 // VPDPBUSD Y6, Y7, Y0
+	VBROADCASTSS 12(BX), Y7
+	LONG $0x5045e2c4; BYTE $0xce // VPDPBUSD Y6, Y7, Y1
+	VBROADCASTSS 12(SI), Y7
+	LONG $0x5045e2c4; BYTE $0xd6 // VPDPBUSD Y6, Y7, Y2
+	VBROADCASTSS 12(DI), Y7
+	LONG $0x5045e2c4; BYTE $0xde // VPDPBUSD Y6, Y7, Y3
+	VBROADCASTSS 12(R8), Y7
+	LONG $0x5045e2c4; BYTE $0xe6 // VPDPBUSD Y6, Y7, Y4
+	VBROADCASTSS 12(CX), Y7
+	LONG $0x5045e2c4; BYTE $0xee // VPDPBUSD Y6, Y7, Y5
+	ADDQ         $0x00000010, DX
+	ADDQ         $0x00000010, BX
+	ADDQ         $0x00000010, SI
+	ADDQ         $0x00000010, DI
+	ADDQ         $0x00000010, R8
+	ADDQ         $0x00000010, CX
+	ADDQ         $0x00000100, AX
+	SUBQ         $0x00000004, 16(SP)
+	JGE          half_depth
+
+half_rest:
+	ADDQ $0x00000004, 16(SP)
+	JZ   half_next
+
+half_single:
+	VMOVUPS      (AX), Y6
+	VBROADCASTSS (DX), Y7
+	LONG $0x5045e2c4; BYTE $0xc6 // VPDPBUSD Y6, Y7, Y0
+	VBROADCASTSS (BX), Y7
+	LONG $0x5045e2c4; BYTE $0xce // VPDPBUSD Y6, Y7, Y1
+	VBROADCASTSS (SI), Y7
+	LONG $0x5045e2c4; BYTE $0xd6 // VPDPBUSD Y6, Y7, Y2
+	VBROADCASTSS (DI), Y7
+	LONG $0x5045e2c4; BYTE $0xde // VPDPBUSD Y6, Y7, Y3
+	VBROADCASTSS (R8), Y7
+	LONG $0x5045e2c4; BYTE $0xe6 // VPDPBUSD Y6, Y7, Y4
+	VBROADCASTSS (CX), Y7
+	LONG $0x5045e2c4; BYTE $0xee // VPDPBUSD Y6, Y7, Y5
+	ADDQ         $0x00000004, DX
+	ADDQ         $0x00000004, BX
+	ADDQ         $0x00000004, SI
+	ADDQ         $0x00000004, DI
+	ADDQ         $0x00000004, R8
+	ADDQ         $0x00000004, CX
+	ADDQ         $0x00000040, AX
+	DECQ         16(SP)
+	JNZ          half_single
+
+half_next:
+	MOVQ AX, (SP)
+	DECQ 8(SP)
+	JNZ  half_tap
+
+half_summed:
+	MOVQ         factors_base+144(FP), AX
+	MOVQ         scales_base+168(FP), CX
+	MOVQ         shift_base+192(FP), DX
+	TESTQ        AX, AX
+	JZ           half_scaled
+	VMOVUPS      (CX), Y6
+	VMOVUPS      (DX), Y7
+	VBROADCASTSS (AX), Y8
+	VMULPS       Y6, Y8, Y8
+	VCVTDQ2PS    Y0, Y0
+	VMULPS       Y8, Y0, Y0
+	VADDPS       Y7, Y0, Y0
+	VBROADCASTSS 4(AX), Y8
+	VMULPS       Y6, Y8, Y8
+	VCVTDQ2PS    Y1, Y1
+	VMULPS       Y8, Y1, Y1
+	VADDPS       Y7, Y1, Y1
+	VBROADCASTSS 8(AX), Y8
+	VMULPS       Y6, Y8, Y8
+	VCVTDQ2PS    Y2, Y2
+	VMULPS       Y8, Y2, Y2
+	VADDPS       Y7, Y2, Y2
+	VBROADCASTSS 12(AX), Y8
+	VMULPS       Y6, Y8, Y8
+	VCVTDQ2PS    Y3, Y3
+	VMULPS       Y8, Y3, Y3
+	VADDPS       Y7, Y3, Y3
+	VBROADCASTSS 16(AX), Y8
+	VMULPS       Y6, Y8, Y8
+	VCVTDQ2PS    Y4, Y4
+	VMULPS       Y8, Y4, Y4
+	VADDPS       Y7, Y4, Y4
+	VBROADCASTSS 20(AX), Y8
+	VMULPS       Y6, Y8, Y8
+	VCVTDQ2PS    Y5, Y5
+	VMULPS       Y8, Y5, Y5
+	VADDPS       Y7, Y5, Y5
+	ADDQ         $0x00000018, factors_base+144(FP)
+
+half_scaled:
+	// How many columns the last part has.
+	MOVQ    cols+312(FP), AX
+	MOVQ    outputs_base+288(FP), CX
+	MOVQ    old_base+216(FP), DX
+	MOVQ    waste_base+264(FP), BX
+	TESTQ   DX, DX
+	JZ      half_added
+	CMPQ    AX, $0x00000008
+	JNE     half_add_few
+	MOVQ    (CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Y6
+	VADDPS  Y6, Y0, Y0
+	MOVQ    8(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Y6
+	VADDPS  Y6, Y1, Y1
+	MOVQ    16(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Y6
+	VADDPS  Y6, Y2, Y2
+	MOVQ    24(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Y6
+	VADDPS  Y6, Y3, Y3
+	MOVQ    32(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Y6
+	VADDPS  Y6, Y4, Y4
+	MOVQ    40(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Y6
+	VADDPS  Y6, Y5, Y5
+	JMP     half_add_end
+
+half_add_few:
+	MOVQ       $0x00000008, SI
+	SUBQ       AX, SI
+	LEAQ       masks<>+0(SB), DI
+	VMOVUPS    (DI)(SI*4), Y6
+	MOVQ       (CX), SI
+	TESTQ      SI, SI
+	LEAQ       (DX)(SI*4), SI
+	CMOVQLT    BX, SI
+	VMASKMOVPS (SI), Y6, Y7
+	VADDPS     Y7, Y0, Y0
+	MOVQ       8(CX), SI
+	TESTQ      SI, SI
+	LEAQ       (DX)(SI*4), SI
+	CMOVQLT    BX, SI
+	VMASKMOVPS (SI), Y6, Y7
+	VADDPS     Y7, Y1, Y1
+	MOVQ       16(CX), SI
+	TESTQ      SI, SI
+	LEAQ       (DX)(SI*4), SI
+	CMOVQLT    BX, SI
+	VMASKMOVPS (SI), Y6, Y7
+	VADDPS     Y7, Y2, Y2
+	MOVQ       24(CX), SI
+	TESTQ      SI, SI
+	LEAQ       (DX)(SI*4), SI
+	CMOVQLT    BX, SI
+	VMASKMOVPS (SI), Y6, Y7
+	VADDPS     Y7, Y3, Y3
+	MOVQ       32(CX), SI
+	TESTQ      SI, SI
+	LEAQ       (DX)(SI*4), SI
+	CMOVQLT    BX, SI
+	VMASKMOVPS (SI), Y6, Y7
+	VADDPS     Y7, Y4, Y4
+	MOVQ       40(CX), SI
+	TESTQ      SI, SI
+	LEAQ       (DX)(SI*4), SI
+	CMOVQLT    BX, SI
+	VMASKMOVPS (SI), Y6, Y6
+	VADDPS     Y6, Y5, Y5
+
+half_add_end:
+half_added:
+	MOVB    act+320(FP), DL
+	MOVBLZX DL, DX
+	TESTL   DX, DX
+	JZ      half_activated
+	CMPL    DX, $0x00000001
+	JNE     half_act2
+	VXORPS  Y6, Y6, Y6
+	VMAXPS  Y0, Y6, Y0
+	VMAXPS  Y1, Y6, Y1
+	VMAXPS  Y2, Y6, Y2
+	VMAXPS  Y3, Y6, Y3
+	VMAXPS  Y4, Y6, Y4
+	VMAXPS  Y5, Y6, Y5
+	JMP     half_activated
+
+half_act2:
+	CMPL         DX, $0x00000002
+	JNE          half_act3
+	VXORPS       Y6, Y6, Y6
+	VBROADCASTSS constant0<>+0(SB), Y7
+	VMAXPS       Y0, Y6, Y0
+	VMINPS       Y0, Y7, Y0
+	VMAXPS       Y1, Y6, Y1
+	VMINPS       Y1, Y7, Y1
+	VMAXPS       Y2, Y6, Y2
+	VMINPS       Y2, Y7, Y2
+	VMAXPS       Y3, Y6, Y3
+	VMINPS       Y3, Y7, Y3
+	VMAXPS       Y4, Y6, Y4
+	VMINPS       Y4, Y7, Y4
+	VMAXPS       Y5, Y6, Y5
+	VMINPS       Y5, Y7, Y5
+	JMP          half_activated
+
+half_act3:
+	CMPL         DX, $0x00000003
+	JNE          half_act4
+	VBROADCASTSS constant1<>+0(SB), Y6
+	VADDPS       Y6, Y0, Y6
+	VXORPS       Y7, Y7, Y7
+	VMAXPS       Y6, Y7, Y6
+	VBROADCASTSS constant0<>+0(SB), Y7
+	VMINPS       Y6, Y7, Y6
+	VMULPS       Y6, Y0, Y6
+	VBROADCASTSS constant2<>+0(SB), Y0
+	VMULPS       Y0, Y6, Y0
+	VBROADCASTSS constant1<>+0(SB), Y6
+	VADDPS       Y6, Y1, Y6
+	VXORPS       Y7, Y7, Y7
+	VMAXPS       Y6, Y7, Y6
+	VBROADCASTSS constant0<>+0(SB), Y7
+	VMINPS       Y6, Y7, Y6
+	VMULPS       Y6, Y1, Y6
+	VBROADCASTSS constant2<>+0(SB), Y1
+	VMULPS       Y1, Y6, Y1
+	VBROADCASTSS constant1<>+0(SB), Y6
+	VADDPS       Y6, Y2, Y6
+	VXORPS       Y7, Y7, Y7
+	VMAXPS       Y6, Y7, Y6
+	VBROADCASTSS constant0<>+0(SB), Y7
+	VMINPS       Y6, Y7, Y6
+	VMULPS       Y6, Y2, Y6
+	VBROADCASTSS constant2<>+0(SB), Y2
+	VMULPS       Y2, Y6, Y2
+	VBROADCASTSS constant1<>+0(SB), Y6
+	VADDPS       Y6, Y3, Y6
+	VXORPS       Y7, Y7, Y7
+	VMAXPS       Y6, Y7, Y6
+	VBROADCASTSS constant0<>+0(SB), Y7
+	VMINPS       Y6, Y7, Y6
+	VMULPS       Y6, Y3, Y6
+	VBROADCASTSS constant2<>+0(SB), Y3
+	VMULPS       Y3, Y6, Y3
+	VBROADCASTSS constant1<>+0(SB), Y6
+	VADDPS       Y6, Y4, Y6
+	VXORPS       Y7, Y7, Y7
+	VMAXPS       Y6, Y7, Y6
+	VBROADCASTSS constant0<>+0(SB), Y7
+	VMINPS       Y6, Y7, Y6
+	VMULPS       Y6, Y4, Y6
+	VBROADCASTSS constant2<>+0(SB), Y4
+	VMULPS       Y4, Y6, Y4
+	VBROADCASTSS constant1<>+0(SB), Y6
+	VADDPS       Y6, Y5, Y6
+	VXORPS       Y7, Y7, Y7
+	VMAXPS       Y6, Y7, Y6
+	VBROADCASTSS constant0<>+0(SB), Y7
+	VMINPS       Y6, Y7, Y6
+	VMULPS       Y6, Y5, Y6
+	VBROADCASTSS constant2<>+0(SB), Y5
+	VMULPS       Y5, Y6, Y5
+	JMP          half_activated
+
+half_act4:
+	VBROADCASTSS constant1<>+0(SB), Y6
+	VADDPS       Y6, Y0, Y0
+	VXORPS       Y6, Y6, Y6
+	VMAXPS       Y0, Y6, Y0
+	VBROADCASTSS constant0<>+0(SB), Y6
+	VMINPS       Y0, Y6, Y0
+	VBROADCASTSS constant2<>+0(SB), Y6
+	VMULPS       Y6, Y0, Y0
+	VBROADCASTSS constant1<>+0(SB), Y6
+	VADDPS       Y6, Y1, Y1
+	VXORPS       Y6, Y6, Y6
+	VMAXPS       Y1, Y6, Y1
+	VBROADCASTSS constant0<>+0(SB), Y6
+	VMINPS       Y1, Y6, Y1
+	VBROADCASTSS constant2<>+0(SB), Y6
+	VMULPS       Y6, Y1, Y1
+	VBROADCASTSS constant1<>+0(SB), Y6
+	VADDPS       Y6, Y2, Y2
+	VXORPS       Y6, Y6, Y6
+	VMAXPS       Y2, Y6, Y2
+	VBROADCASTSS constant0<>+0(SB), Y6
+	VMINPS       Y2, Y6, Y2
+	VBROADCASTSS constant2<>+0(SB), Y6
+	VMULPS       Y6, Y2, Y2
+	VBROADCASTSS constant1<>+0(SB), Y6
+	VADDPS       Y6, Y3, Y3
+	VXORPS       Y6, Y6, Y6
+	VMAXPS       Y3, Y6, Y3
+	VBROADCASTSS constant0<>+0(SB), Y6
+	VMINPS       Y3, Y6, Y3
+	VBROADCASTSS constant2<>+0(SB), Y6
+	VMULPS       Y6, Y3, Y3
+	VBROADCASTSS constant1<>+0(SB), Y6
+	VADDPS       Y6, Y4, Y4
+	VXORPS       Y6, Y6, Y6
+	VMAXPS       Y4, Y6, Y4
+	VBROADCASTSS constant0<>+0(SB), Y6
+	VMINPS       Y4, Y6, Y4
+	VBROADCASTSS constant2<>+0(SB), Y6
+	VMULPS       Y6, Y4, Y4
+	VBROADCASTSS constant1<>+0(SB), Y6
+	VADDPS       Y6, Y5, Y5
+	VXORPS       Y6, Y6, Y6
+	VMAXPS       Y5, Y6, Y5
+	VBROADCASTSS constant0<>+0(SB), Y6
+	VMINPS       Y5, Y6, Y5
+	VBROADCASTSS constant2<>+0(SB), Y6
+	VMULPS       Y6, Y5, Y5
+
+half_activated:
+	MOVQ    y_base+240(FP), DX
+	CMPQ    AX, $0x00000008
+	JNE     half_store_few
+	MOVQ    (CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Y0, (AX)
+	MOVQ    8(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Y1, (AX)
+	MOVQ    16(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Y2, (AX)
+	MOVQ    24(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Y3, (AX)
+	MOVQ    32(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Y4, (AX)
+	MOVQ    40(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Y5, (AX)
+	JMP     half_store_end
+
+half_store_few:
+	MOVQ       $0x00000008, SI
+	SUBQ       AX, SI
+	LEAQ       masks<>+0(SB), AX
+	VMOVUPS    (AX)(SI*4), Y6
+	MOVQ       (CX), AX
+	TESTQ      AX, AX
+	LEAQ       (DX)(AX*4), AX
+	CMOVQLT    BX, AX
+	VMASKMOVPS Y0, Y6, (AX)
+	MOVQ       8(CX), AX
+	TESTQ      AX, AX
+	LEAQ       (DX)(AX*4), AX
+	CMOVQLT    BX, AX
+	VMASKMOVPS Y1, Y6, (AX)
+	MOVQ       16(CX), AX
+	TESTQ      AX, AX
+	LEAQ       (DX)(AX*4), AX
+	CMOVQLT    BX, AX
+	VMASKMOVPS Y2, Y6, (AX)
+	MOVQ       24(CX), AX
+	TESTQ      AX, AX
+	LEAQ       (DX)(AX*4), AX
+	CMOVQLT    BX, AX
+	VMASKMOVPS Y3, Y6, (AX)
+	MOVQ       32(CX), AX
+	TESTQ      AX, AX
+	LEAQ       (DX)(AX*4), AX
+	CMOVQLT    BX, AX
+	VMASKMOVPS Y4, Y6, (AX)
+	MOVQ       40(CX), AX
+	TESTQ      AX, AX
+	LEAQ       (DX)(AX*4), AX
+	CMOVQLT    BX, AX
+	VMASKMOVPS Y5, Y6, (AX)
+
+half_store_end:
+	ADDQ $0x00000030, outputs_base+288(FP)
+	SUBQ $0x00000001, tiles+0(FP)
+	JGE  half_tile
+
+half_end:
+	ADDQ $0x00000001, tiles+0(FP)
+	VZEROUPPER
+	RET
+
+// func multiplyInt16AVX2(tiles int, taps int, depth int, x []float32, zero []float32, offsets []int, panel []float32, start []int32, factors []float32, scales []float32, shift []float32, old []float32, y []float32, waste []float32, outputs []int, cols int, act uint8, ahead []float32)
+// Requires: AVX, AVX2, CMOV, MMX+
+TEXT ·multiplyInt16AVX2(SB), NOSPLIT, $24-352
+	// From here on the length of ahead is its end.
+	MOVQ ahead_base+328(FP), AX
+	MOVQ ahead_len+336(FP), CX
+	LEAQ (AX)(CX*4), AX
+	MOVQ AX, ahead_len+336(FP)
+	CMPQ cols+312(FP), $0x00000008
+	JLE  half_pair_begin
+	SUBQ $0x00000001, tiles+0(FP)
+	JLT  whole_end
+
+whole_tile:
+	MOVQ       old_base+216(FP), AX
+	MOVQ       outputs_base+288(FP), CX
+	TESTQ      AX, AX
+	JZ         whole_expected
+	MOVQ       (CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	MOVQ       8(CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	MOVQ       16(CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	MOVQ       24(CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	MOVQ       32(CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	MOVQ       40(CX), CX
+	TESTQ      CX, CX
+	LEAQ       (AX)(CX*4), CX
+	CMOVQLT    AX, CX
+	PREFETCHT1 (CX)
+
+whole_expected:
+	MOVQ    start_base+120(FP), AX
+	VMOVUPS (AX), Y0
+	VMOVAPS Y0, Y1
+	VMOVAPS Y0, Y2
+	VMOVAPS Y0, Y3
+	VMOVAPS Y0, Y4
+	VMOVAPS Y0, Y5
+	VMOVUPS 32(AX), Y6
+	VMOVAPS Y6, Y7
+	VMOVAPS Y6, Y8
+	VMOVAPS Y6, Y9
+	VMOVAPS Y6, Y10
+	VMOVAPS Y6, Y11
+	MOVQ    panel_base+96(FP), AX
+	MOVQ    AX, (SP)
+	MOVQ    taps+8(FP), AX
+	TESTQ   AX, AX
+	JLE     whole_summed
+	MOVQ    AX, 8(SP)
+
+whole_tap:
+	MOVQ    x_base+24(FP), AX
+	MOVQ    offsets_base+72(FP), CX
+	MOVQ    (CX), DX
+	TESTQ   DX, DX
+	LEAQ    (AX)(DX*4), DX
+	CMOVQLT zero_base+48(FP), DX
+	MOVQ    8(CX), BX
+	TESTQ   BX, BX
+	LEAQ    (AX)(BX*4), BX
+	CMOVQLT zero_base+48(FP), BX
+	MOVQ    16(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (AX)(SI*4), SI
+	CMOVQLT zero_base+48(FP), SI
+	MOVQ    24(CX), DI
+	TESTQ   DI, DI
+	LEAQ    (AX)(DI*4), DI
+	CMOVQLT zero_base+48(FP), DI
+	MOVQ    32(CX), R8
+	TESTQ   R8, R8
+	LEAQ    (AX)(R8*4), R8
+	CMOVQLT zero_base+48(FP), R8
+	MOVQ    40(CX), CX
+	TESTQ   CX, CX
+	LEAQ    (AX)(CX*4), CX
+	CMOVQLT zero_base+48(FP), CX
+	ADDQ    $0x00000030, offsets_base+72(FP)
+	MOVQ    depth+16(FP), AX
+	MOVQ    AX, 16(SP)
+	MOVQ    (SP), AX
+	SUBQ    $0x00000004, 16(SP)
+	JLT     whole_rest
+
+whole_depth:
+	MOVQ       ahead_base+328(FP), R9
+	CMPQ       R9, ahead_len+336(FP)
+	JCC        fetched29
+	PREFETCHT1 (R9)
+	PREFETCHT1 64(R9)
+	ADDQ       $0x00000080, R9
+
+fetched29:
+	MOVQ         R9, ahead_base+328(FP)
+	VMOVUPS      (AX), Y12
+	VMOVUPS      32(AX), Y13
+	VBROADCASTSS (DX), Y14
+	VPMADDWD     Y12, Y14, Y15
+	VPADDD       Y15, Y0, Y0
+	VPMADDWD     Y13, Y14, Y14
+	VPADDD       Y14, Y6, Y6
+	VBROADCASTSS (BX), Y14
+	VPMADDWD     Y12, Y14, Y15
+	VPADDD       Y15, Y1, Y1
+	VPMADDWD     Y13, Y14, Y14
+	VPADDD       Y14, Y7, Y7
+	VBROADCASTSS (SI), Y14
+	VPMADDWD     Y12, Y14, Y15
+	VPADDD       Y15, Y2, Y2
+	VPMADDWD     Y13, Y14, Y14
+	VPADDD       Y14, Y8, Y8
+	VBROADCASTSS (DI), Y14
+	VPMADDWD     Y12, Y14, Y15
+	VPADDD       Y15, Y3, Y3
+	VPMADDWD     Y13, Y14, Y14
+	VPADDD       Y14, Y9, Y9
+	VBROADCASTSS (R8), Y14
+	VPMADDWD     Y12, Y14, Y15
+	VPADDD       Y15, Y4, Y4
+	VPMADDWD     Y13, Y14, Y14
+	VPADDD       Y14, Y10, Y10
+	VBROADCASTSS (CX), Y14
+	VPMADDWD     Y12, Y14, Y12
+	VPADDD       Y12, Y5, Y5
+	VPMADDWD     Y13, Y14, Y12
+	VPADDD       Y12, Y11, Y11
+	VMOVUPS      64(AX), Y12
+	VMOVUPS      96(AX), Y13
+	VBROADCASTSS 4(DX), Y14
+	VPMADDWD     Y12, Y14, Y15
+	VPADDD       Y15, Y0, Y0
+	VPMADDWD     Y13, Y14, Y14
+	VPADDD       Y14, Y6, Y6
+	VBROADCASTSS 4(BX), Y14
+	VPMADDWD     Y12, Y14, Y15
+	VPADDD       Y15, Y1, Y1
+	VPMADDWD     Y13, Y14, Y14
+	VPADDD       Y14, Y7, Y7
+	VBROADCASTSS 4(SI), Y14
+	VPMADDWD     Y12, Y14, Y15
+	VPADDD       Y15, Y2, Y2
+	VPMADDWD     Y13, Y14, Y14
+	VPADDD       Y14, Y8, Y8
+	VBROADCASTSS 4(DI), Y14
+	VPMADDWD     Y12, Y14, Y15
+	VPADDD       Y15, Y3, Y3
+	VPMADDWD     Y13, Y14, Y14
+	VPADDD       Y14, Y9, Y9
+	VBROADCASTSS 4(R8), Y14
+	VPMADDWD     Y12, Y14, Y15
+	VPADDD       Y15, Y4, Y4
+	VPMADDWD     Y13, Y14, Y14
+	VPADDD       Y14, Y10, Y10
+	VBROADCASTSS 4(CX), Y14
+	VPMADDWD     Y12, Y14, Y12
+	VPADDD       Y12, Y5, Y5
+	VPMADDWD     Y13, Y14, Y12
+	VPADDD       Y12, Y11, Y11
+	VMOVUPS      128(AX), Y12
+	VMOVUPS      160(AX), Y13
+	VBROADCASTSS 8(DX), Y14
+	VPMADDWD     Y12, Y14, Y15
+	VPADDD       Y15, Y0, Y0
+	VPMADDWD     Y13, Y14, Y14
+	VPADDD       Y14, Y6, Y6
+	VBROADCASTSS 8(BX), Y14
+	VPMADDWD     Y12, Y14, Y15
+	VPADDD       Y15, Y1, Y1
+	VPMADDWD     Y13, Y14, Y14
+	VPADDD       Y14, Y7, Y7
+	VBROADCASTSS 8(SI), Y14
+	VPMADDWD     Y12, Y14, Y15
+	VPADDD       Y15, Y2, Y2
+	VPMADDWD     Y13, Y14, Y14
+	VPADDD       Y14, Y8, Y8
+	VBROADCASTSS 8(DI), Y14
+	VPMADDWD     Y12, Y14, Y15
+	VPADDD       Y15, Y3, Y3
+	VPMADDWD     Y13, Y14, Y14
+	VPADDD       Y14, Y9, Y9
+	VBROADCASTSS 8(R8), Y14
+	VPMADDWD     Y12, Y14, Y15
+	VPADDD       Y15, Y4, Y4
+	VPMADDWD     Y13, Y14, Y14
+	VPADDD       Y14, Y10, Y10
+	VBROADCASTSS 8(CX), Y14
+	VPMADDWD     Y12, Y14, Y12
+	VPADDD       Y12, Y5, Y5
+	VPMADDWD     Y13, Y14, Y12
+	VPADDD       Y12, Y11, Y11
+	VMOVUPS      192(AX), Y12
+	VMOVUPS      224(AX), Y13
+	VBROADCASTSS 12(DX), Y14
+	VPMADDWD     Y12, Y14, Y15
+	VPADDD       Y15, Y0, Y0
+	VPMADDWD     Y13, Y14, Y14
+	VPADDD       Y14, Y6, Y6
+	VBROADCASTSS 12(BX), Y14
+	VPMADDWD     Y12, Y14, Y15
+	VPADDD       Y15, Y1, Y1
+	VPMADDWD     Y13, Y14, Y14
+	VPADDD       Y14, Y7, Y7
+	VBROADCASTSS 12(SI), Y14
+	VPMADDWD     Y12, Y14, Y15
+	VPADDD       Y15, Y2, Y2
+	VPMADDWD     Y13, Y14, Y14
+	VPADDD       Y14, Y8, Y8
+	VBROADCASTSS 12(DI), Y14
+	VPMADDWD     Y12, Y14, Y15
+	VPADDD       Y15, Y3, Y3
+	VPMADDWD     Y13, Y14, Y14
+	VPADDD       Y14, Y9, Y9
+	VBROADCASTSS 12(R8), Y14
+	VPMADDWD     Y12, Y14, Y15
+	VPADDD       Y15, Y4, Y4
+	VPMADDWD     Y13, Y14, Y14
+	VPADDD       Y14, Y10, Y10
+	VBROADCASTSS 12(CX), Y14
+	VPMADDWD     Y12, Y14, Y12
+	VPADDD       Y12, Y5, Y5
+	VPMADDWD     Y13, Y14, Y12
+	VPADDD       Y12, Y11, Y11
+	ADDQ         $0x00000010, DX
+	ADDQ         $0x00000010, BX
+	ADDQ         $0x00000010, SI
+	ADDQ         $0x00000010, DI
+	ADDQ         $0x00000010, R8
+	ADDQ         $0x00000010, CX
+	ADDQ         $0x00000100, AX
+	SUBQ         $0x00000004, 16(SP)
+	JGE          whole_depth
+
+whole_rest:
+	ADDQ $0x00000004, 16(SP)
+	JZ   whole_next
+
+whole_single:
+	VMOVUPS      (AX), Y12
+	VMOVUPS      32(AX), Y13
+	VBROADCASTSS (DX), Y14
+	VPMADDWD     Y12, Y14, Y15
+	VPADDD       Y15, Y0, Y0
+	VPMADDWD     Y13, Y14, Y14
+	VPADDD       Y14, Y6, Y6
+	VBROADCASTSS (BX), Y14
+	VPMADDWD     Y12, Y14, Y15
+	VPADDD       Y15, Y1, Y1
+	VPMADDWD     Y13, Y14, Y14
+	VPADDD       Y14, Y7, Y7
+	VBROADCASTSS (SI), Y14
+	VPMADDWD     Y12, Y14, Y15
+	VPADDD       Y15, Y2, Y2
+	VPMADDWD     Y13, Y14, Y14
+	VPADDD       Y14, Y8, Y8
+	VBROADCASTSS (DI), Y14
+	VPMADDWD     Y12, Y14, Y15
+	VPADDD       Y15, Y3, Y3
+	VPMADDWD     Y13, Y14, Y14
+	VPADDD       Y14, Y9, Y9
+	VBROADCASTSS (R8), Y14
+	VPMADDWD     Y12, Y14, Y15
+	VPADDD       Y15, Y4, Y4
+	VPMADDWD     Y13, Y14, Y14
+	VPADDD       Y14, Y10, Y10
+	VBROADCASTSS (CX), Y14
+	VPMADDWD     Y12, Y14, Y12
+	VPADDD       Y12, Y5, Y5
+	VPMADDWD     Y13, Y14, Y12
+	VPADDD       Y12, Y11, Y11
+	ADDQ         $0x00000004, DX
+	ADDQ         $0x00000004, BX
+	ADDQ         $0x00000004, SI
+	ADDQ         $0x00000004, DI
+	ADDQ         $0x00000004, R8
+	ADDQ         $0x00000004, CX
+	ADDQ         $0x00000040, AX
+	DECQ         16(SP)
+	JNZ          whole_single
+
+whole_next:
+	MOVQ AX, (SP)
+	DECQ 8(SP)
+	JNZ  whole_tap
+
+whole_summed:
+	MOVQ         factors_base+144(FP), AX
+	MOVQ         scales_base+168(FP), CX
+	MOVQ         shift_base+192(FP), DX
+	TESTQ        AX, AX
+	JZ           whole_scaled
+	VMOVUPS      (CX), Y12
+	VMOVUPS      (DX), Y13
+	VBROADCASTSS (AX), Y14
+	VMULPS       Y12, Y14, Y14
+	VCVTDQ2PS    Y0, Y0
+	VMULPS       Y14, Y0, Y0
+	VADDPS       Y13, Y0, Y0
+	VBROADCASTSS 4(AX), Y14
+	VMULPS       Y12, Y14, Y14
+	VCVTDQ2PS    Y1, Y1
+	VMULPS       Y14, Y1, Y1
+	VADDPS       Y13, Y1, Y1
+	VBROADCASTSS 8(AX), Y14
+	VMULPS       Y12, Y14, Y14
+	VCVTDQ2PS    Y2, Y2
+	VMULPS       Y14, Y2, Y2
+	VADDPS       Y13, Y2, Y2
+	VBROADCASTSS 12(AX), Y14
+	VMULPS       Y12, Y14, Y14
+	VCVTDQ2PS    Y3, Y3
+	VMULPS       Y14, Y3, Y3
+	VADDPS       Y13, Y3, Y3
+	VBROADCASTSS 16(AX), Y14
+	VMULPS       Y12, Y14, Y14
+	VCVTDQ2PS    Y4, Y4
+	VMULPS       Y14, Y4, Y4
+	VADDPS       Y13, Y4, Y4
+	VBROADCASTSS 20(AX), Y14
+	VMULPS       Y12, Y14, Y14
+	VCVTDQ2PS    Y5, Y5
+	VMULPS       Y14, Y5, Y5
+	VADDPS       Y13, Y5, Y5
+	VMOVUPS      32(CX), Y12
+	VMOVUPS      32(DX), Y13
+	VBROADCASTSS (AX), Y14
+	VMULPS       Y12, Y14, Y14
+	VCVTDQ2PS    Y6, Y6
+	VMULPS       Y14, Y6, Y6
+	VADDPS       Y13, Y6, Y6
+	VBROADCASTSS 4(AX), Y14
+	VMULPS       Y12, Y14, Y14
+	VCVTDQ2PS    Y7, Y7
+	VMULPS       Y14, Y7, Y7
+	VADDPS       Y13, Y7, Y7
+	VBROADCASTSS 8(AX), Y14
+	VMULPS       Y12, Y14, Y14
+	VCVTDQ2PS    Y8, Y8
+	VMULPS       Y14, Y8, Y8
+	VADDPS       Y13, Y8, Y8
+	VBROADCASTSS 12(AX), Y14
+	VMULPS       Y12, Y14, Y14
+	VCVTDQ2PS    Y9, Y9
+	VMULPS       Y14, Y9, Y9
+	VADDPS       Y13, Y9, Y9
+	VBROADCASTSS 16(AX), Y14
+	VMULPS       Y12, Y14, Y14
+	VCVTDQ2PS    Y10, Y10
+	VMULPS       Y14, Y10, Y10
+	VADDPS       Y13, Y10, Y10
+	VBROADCASTSS 20(AX), Y14
+	VMULPS       Y12, Y14, Y14
+	VCVTDQ2PS    Y11, Y11
+	VMULPS       Y14, Y11, Y11
+	VADDPS       Y13, Y11, Y11
+	ADDQ         $0x00000018, factors_base+144(FP)
+
+whole_scaled:
+	// How many columns the last part has.
+	MOVQ    cols+312(FP), AX
+	MOVQ    outputs_base+288(FP), CX
+	SUBQ    $0x00000008, AX
+	MOVQ    old_base+216(FP), DX
+	MOVQ    waste_base+264(FP), BX
+	TESTQ   DX, DX
+	JZ      whole_added
+	CMPQ    AX, $0x00000008
+	JNE     whole_add_few
+	MOVQ    (CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Y12
+	VADDPS  Y12, Y0, Y0
+	VMOVUPS 32(SI), Y12
+	VADDPS  Y12, Y6, Y6
+	MOVQ    8(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Y12
+	VADDPS  Y12, Y1, Y1
+	VMOVUPS 32(SI), Y12
+	VADDPS  Y12, Y7, Y7
+	MOVQ    16(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Y12
+	VADDPS  Y12, Y2, Y2
+	VMOVUPS 32(SI), Y12
+	VADDPS  Y12, Y8, Y8
+	MOVQ    24(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Y12
+	VADDPS  Y12, Y3, Y3
+	VMOVUPS 32(SI), Y12
+	VADDPS  Y12, Y9, Y9
+	MOVQ    32(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Y12
+	VADDPS  Y12, Y4, Y4
+	VMOVUPS 32(SI), Y12
+	VADDPS  Y12, Y10, Y10
+	MOVQ    40(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Y12
+	VADDPS  Y12, Y5, Y5
+	VMOVUPS 32(SI), Y12
+	VADDPS  Y12, Y11, Y11
+	JMP     whole_add_end
+
+whole_add_few:
+	MOVQ       $0x00000008, SI
+	SUBQ       AX, SI
+	LEAQ       masks<>+0(SB), DI
+	VMOVUPS    (DI)(SI*4), Y12
+	MOVQ       (CX), SI
+	TESTQ      SI, SI
+	LEAQ       (DX)(SI*4), SI
+	CMOVQLT    BX, SI
+	VMOVUPS    (SI), Y13
+	VADDPS     Y13, Y0, Y0
+	VMASKMOVPS 32(SI), Y12, Y13
+	VADDPS     Y13, Y6, Y6
+	MOVQ       8(CX), SI
+	TESTQ      SI, SI
+	LEAQ       (DX)(SI*4), SI
+	CMOVQLT    BX, SI
+	VMOVUPS    (SI), Y13
+	VADDPS     Y13, Y1, Y1
+	VMASKMOVPS 32(SI), Y12, Y13
+	VADDPS     Y13, Y7, Y7
+	MOVQ       16(CX), SI
+	TESTQ      SI, SI
+	LEAQ       (DX)(SI*4), SI
+	CMOVQLT    BX, SI
+	VMOVUPS    (SI), Y13
+	VADDPS     Y13, Y2, Y2
+	VMASKMOVPS 32(SI), Y12, Y13
+	VADDPS     Y13, Y8, Y8
+	MOVQ       24(CX), SI
+	TESTQ      SI, SI
+	LEAQ       (DX)(SI*4), SI
+	CMOVQLT    BX, SI
+	VMOVUPS    (SI), Y13
+	VADDPS     Y13, Y3, Y3
+	VMASKMOVPS 32(SI), Y12, Y13
+	VADDPS     Y13, Y9, Y9
+	MOVQ       32(CX), SI
+	TESTQ      SI, SI
+	LEAQ       (DX)(SI*4), SI
+	CMOVQLT    BX, SI
+	VMOVUPS    (SI), Y13
+	VADDPS     Y13, Y4, Y4
+	VMASKMOVPS 32(SI), Y12, Y13
+	VADDPS     Y13, Y10, Y10
+	MOVQ       40(CX), SI
+	TESTQ      SI, SI
+	LEAQ       (DX)(SI*4), SI
+	CMOVQLT    BX, SI
+	VMOVUPS    (SI), Y13
+	VADDPS     Y13, Y5, Y5
+	VMASKMOVPS 32(SI), Y12, Y12
+	VADDPS     Y12, Y11, Y11
+
+whole_add_end:
+whole_added:
+	MOVB    act+320(FP), DL
+	MOVBLZX DL, DX
+	TESTL   DX, DX
+	JZ      whole_activated
+	CMPL    DX, $0x00000001
+	JNE     whole_act2
+	VXORPS  Y12, Y12, Y12
+	VMAXPS  Y0, Y12, Y0
+	VMAXPS  Y6, Y12, Y6
+	VMAXPS  Y1, Y12, Y1
+	VMAXPS  Y7, Y12, Y7
+	VMAXPS  Y2, Y12, Y2
+	VMAXPS  Y8, Y12, Y8
+	VMAXPS  Y3, Y12, Y3
+	VMAXPS  Y9, Y12, Y9
+	VMAXPS  Y4, Y12, Y4
+	VMAXPS  Y10, Y12, Y10
+	VMAXPS  Y5, Y12, Y5
+	VMAXPS  Y11, Y12, Y11
+	JMP     whole_activated
+
+whole_act2:
+	CMPL         DX, $0x00000002
+	JNE          whole_act3
+	VXORPS       Y12, Y12, Y12
+	VBROADCASTSS constant0<>+0(SB), Y13
+	VMAXPS       Y0, Y12, Y0
+	VMINPS       Y0, Y13, Y0
+	VMAXPS       Y6, Y12, Y6
+	VMINPS       Y6, Y13, Y6
+	VMAXPS       Y1, Y12, Y1
+	VMINPS       Y1, Y13, Y1
+	VMAXPS       Y7, Y12, Y7
+	VMINPS       Y7, Y13, Y7
+	VMAXPS       Y2, Y12, Y2
+	VMINPS       Y2, Y13, Y2
+	VMAXPS       Y8, Y12, Y8
+	VMINPS       Y8, Y13, Y8
+	VMAXPS       Y3, Y12, Y3
+	VMINPS       Y3, Y13, Y3
+	VMAXPS       Y9, Y12, Y9
+	VMINPS       Y9, Y13, Y9
+	VMAXPS       Y4, Y12, Y4
+	VMINPS       Y4, Y13, Y4
+	VMAXPS       Y10, Y12, Y10
+	VMINPS       Y10, Y13, Y10
+	VMAXPS       Y5, Y12, Y5
+	VMINPS       Y5, Y13, Y5
+	VMAXPS       Y11, Y12, Y11
+	VMINPS       Y11, Y13, Y11
+	JMP          whole_activated
+
+whole_act3:
+	CMPL         DX, $0x00000003
+	JNE          whole_act4
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y0, Y12
+	VXORPS       Y13, Y13, Y13
+	VMAXPS       Y12, Y13, Y12
+	VBROADCASTSS constant0<>+0(SB), Y13
+	VMINPS       Y12, Y13, Y12
+	VMULPS       Y12, Y0, Y12
+	VBROADCASTSS constant2<>+0(SB), Y0
+	VMULPS       Y0, Y12, Y0
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y6, Y12
+	VXORPS       Y13, Y13, Y13
+	VMAXPS       Y12, Y13, Y12
+	VBROADCASTSS constant0<>+0(SB), Y13
+	VMINPS       Y12, Y13, Y12
+	VMULPS       Y12, Y6, Y12
+	VBROADCASTSS constant2<>+0(SB), Y6
+	VMULPS       Y6, Y12, Y6
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y1, Y12
+	VXORPS       Y13, Y13, Y13
+	VMAXPS       Y12, Y13, Y12
+	VBROADCASTSS constant0<>+0(SB), Y13
+	VMINPS       Y12, Y13, Y12
+	VMULPS       Y12, Y1, Y12
+	VBROADCASTSS constant2<>+0(SB), Y1
+	VMULPS       Y1, Y12, Y1
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y7, Y12
+	VXORPS       Y13, Y13, Y13
+	VMAXPS       Y12, Y13, Y12
+	VBROADCASTSS constant0<>+0(SB), Y13
+	VMINPS       Y12, Y13, Y12
+	VMULPS       Y12, Y7, Y12
+	VBROADCASTSS constant2<>+0(SB), Y7
+	VMULPS       Y7, Y12, Y7
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y2, Y12
+	VXORPS       Y13, Y13, Y13
+	VMAXPS       Y12, Y13, Y12
+	VBROADCASTSS constant0<>+0(SB), Y13
+	VMINPS       Y12, Y13, Y12
+	VMULPS       Y12, Y2, Y12
+	VBROADCASTSS constant2<>+0(SB), Y2
+	VMULPS       Y2, Y12, Y2
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y8, Y12
+	VXORPS       Y13, Y13, Y13
+	VMAXPS       Y12, Y13, Y12
+	VBROADCASTSS constant0<>+0(SB), Y13
+	VMINPS       Y12, Y13, Y12
+	VMULPS       Y12, Y8, Y12
+	VBROADCASTSS constant2<>+0(SB), Y8
+	VMULPS       Y8, Y12, Y8
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y3, Y12
+	VXORPS       Y13, Y13, Y13
+	VMAXPS       Y12, Y13, Y12
+	VBROADCASTSS constant0<>+0(SB), Y13
+	VMINPS       Y12, Y13, Y12
+	VMULPS       Y12, Y3, Y12
+	VBROADCASTSS constant2<>+0(SB), Y3
+	VMULPS       Y3, Y12, Y3
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y9, Y12
+	VXORPS       Y13, Y13, Y13
+	VMAXPS       Y12, Y13, Y12
+	VBROADCASTSS constant0<>+0(SB), Y13
+	VMINPS       Y12, Y13, Y12
+	VMULPS       Y12, Y9, Y12
+	VBROADCASTSS constant2<>+0(SB), Y9
+	VMULPS       Y9, Y12, Y9
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y4, Y12
+	VXORPS       Y13, Y13, Y13
+	VMAXPS       Y12, Y13, Y12
+	VBROADCASTSS constant0<>+0(SB), Y13
+	VMINPS       Y12, Y13, Y12
+	VMULPS       Y12, Y4, Y12
+	VBROADCASTSS constant2<>+0(SB), Y4
+	VMULPS       Y4, Y12, Y4
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y10, Y12
+	VXORPS       Y13, Y13, Y13
+	VMAXPS       Y12, Y13, Y12
+	VBROADCASTSS constant0<>+0(SB), Y13
+	VMINPS       Y12, Y13, Y12
+	VMULPS       Y12, Y10, Y12
+	VBROADCASTSS constant2<>+0(SB), Y10
+	VMULPS       Y10, Y12, Y10
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y5, Y12
+	VXORPS       Y13, Y13, Y13
+	VMAXPS       Y12, Y13, Y12
+	VBROADCASTSS constant0<>+0(SB), Y13
+	VMINPS       Y12, Y13, Y12
+	VMULPS       Y12, Y5, Y12
+	VBROADCASTSS constant2<>+0(SB), Y5
+	VMULPS       Y5, Y12, Y5
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y11, Y12
+	VXORPS       Y13, Y13, Y13
+	VMAXPS       Y12, Y13, Y12
+	VBROADCASTSS constant0<>+0(SB), Y13
+	VMINPS       Y12, Y13, Y12
+	VMULPS       Y12, Y11, Y12
+	VBROADCASTSS constant2<>+0(SB), Y11
+	VMULPS       Y11, Y12, Y11
+	JMP          whole_activated
+
+whole_act4:
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y0, Y0
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y0, Y12, Y0
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y0, Y12, Y0
+	VBROADCASTSS constant2<>+0(SB), Y12
+	VMULPS       Y12, Y0, Y0
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y6, Y6
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y6, Y12, Y6
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y6, Y12, Y6
+	VBROADCASTSS constant2<>+0(SB), Y12
+	VMULPS       Y12, Y6, Y6
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y1, Y1
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y1, Y12, Y1
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y1, Y12, Y1
+	VBROADCASTSS constant2<>+0(SB), Y12
+	VMULPS       Y12, Y1, Y1
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y7, Y7
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y7, Y12, Y7
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y7, Y12, Y7
+	VBROADCASTSS constant2<>+0(SB), Y12
+	VMULPS       Y12, Y7, Y7
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y2, Y2
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y2, Y12, Y2
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y2, Y12, Y2
+	VBROADCASTSS constant2<>+0(SB), Y12
+	VMULPS       Y12, Y2, Y2
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y8, Y8
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y8, Y12, Y8
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y8, Y12, Y8
+	VBROADCASTSS constant2<>+0(SB), Y12
+	VMULPS       Y12, Y8, Y8
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y3, Y3
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y3, Y12, Y3
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y3, Y12, Y3
+	VBROADCASTSS constant2<>+0(SB), Y12
+	VMULPS       Y12, Y3, Y3
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y9, Y9
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y9, Y12, Y9
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y9, Y12, Y9
+	VBROADCASTSS constant2<>+0(SB), Y12
+	VMULPS       Y12, Y9, Y9
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y4, Y4
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y4, Y12, Y4
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y4, Y12, Y4
+	VBROADCASTSS constant2<>+0(SB), Y12
+	VMULPS       Y12, Y4, Y4
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y10, Y10
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y10, Y12, Y10
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y10, Y12, Y10
+	VBROADCASTSS constant2<>+0(SB), Y12
+	VMULPS       Y12, Y10, Y10
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y5, Y5
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y5, Y12, Y5
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y5, Y12, Y5
+	VBROADCASTSS constant2<>+0(SB), Y12
+	VMULPS       Y12, Y5, Y5
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y11, Y11
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y11, Y12, Y11
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y11, Y12, Y11
+	VBROADCASTSS constant2<>+0(SB), Y12
+	VMULPS       Y12, Y11, Y11
+
+whole_activated:
+	MOVQ    y_base+240(FP), DX
+	CMPQ    AX, $0x00000008
+	JNE     whole_store_few
+	MOVQ    (CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Y0, (AX)
+	VMOVUPS Y6, 32(AX)
+	MOVQ    8(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Y1, (AX)
+	VMOVUPS Y7, 32(AX)
+	MOVQ    16(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Y2, (AX)
+	VMOVUPS Y8, 32(AX)
+	MOVQ    24(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Y3, (AX)
+	VMOVUPS Y9, 32(AX)
+	MOVQ    32(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Y4, (AX)
+	VMOVUPS Y10, 32(AX)
+	MOVQ    40(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Y5, (AX)
+	VMOVUPS Y11, 32(AX)
+	JMP     whole_store_end
+
+whole_store_few:
+	MOVQ       $0x00000008, SI
+	SUBQ       AX, SI
+	LEAQ       masks<>+0(SB), AX
+	VMOVUPS    (AX)(SI*4), Y12
+	MOVQ       (CX), AX
+	TESTQ      AX, AX
+	LEAQ       (DX)(AX*4), AX
+	CMOVQLT    BX, AX
+	VMOVUPS    Y0, (AX)
+	VMASKMOVPS Y6, Y12, 32(AX)
+	MOVQ       8(CX), AX
+	TESTQ      AX, AX
+	LEAQ       (DX)(AX*4), AX
+	CMOVQLT    BX, AX
+	VMOVUPS    Y1, (AX)
+	VMASKMOVPS Y7, Y12, 32(AX)
+	MOVQ       16(CX), AX
+	TESTQ      AX, AX
+	LEAQ       (DX)(AX*4), AX
+	CMOVQLT    BX, AX
+	VMOVUPS    Y2, (AX)
+	VMASKMOVPS Y8, Y12, 32(AX)
+	MOVQ       24(CX), AX
+	TESTQ      AX, AX
+	LEAQ       (DX)(AX*4), AX
+	CMOVQLT    BX, AX
+	VMOVUPS    Y3, (AX)
+	VMASKMOVPS Y9, Y12, 32(AX)
+	MOVQ       32(CX), AX
+	TESTQ      AX, AX
+	LEAQ       (DX)(AX*4), AX
+	CMOVQLT    BX, AX
+	VMOVUPS    Y4, (AX)
+	VMASKMOVPS Y10, Y12, 32(AX)
+	MOVQ       40(CX), AX
+	TESTQ      AX, AX
+	LEAQ       (DX)(AX*4), AX
+	CMOVQLT    BX, AX
+	VMOVUPS    Y5, (AX)
+	VMASKMOVPS Y11, Y12, 32(AX)
+
+whole_store_end:
+	ADDQ $0x00000030, outputs_base+288(FP)
+	SUBQ $0x00000001, tiles+0(FP)
+	JGE  whole_tile
+
+whole_end:
+	ADDQ $0x00000001, tiles+0(FP)
+	VZEROUPPER
+	RET
+
+half_pair_begin:
+	SUBQ $0x00000002, tiles+0(FP)
+	JLT  half_pair_end
+
+half_pair_tile:
+	MOVQ       old_base+216(FP), AX
+	MOVQ       outputs_base+288(FP), CX
+	TESTQ      AX, AX
+	JZ         half_pair_expected
+	MOVQ       (CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	MOVQ       8(CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	MOVQ       16(CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	MOVQ       24(CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	MOVQ       32(CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	MOVQ       40(CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	MOVQ       48(CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	MOVQ       56(CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	MOVQ       64(CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	MOVQ       72(CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	MOVQ       80(CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	MOVQ       88(CX), CX
+	TESTQ      CX, CX
+	LEAQ       (AX)(CX*4), CX
+	CMOVQLT    AX, CX
+	PREFETCHT1 (CX)
+
+half_pair_expected:
+	MOVQ    start_base+120(FP), AX
+	VMOVUPS (AX), Y0
+	VMOVAPS Y0, Y1
+	VMOVAPS Y0, Y2
+	VMOVAPS Y0, Y3
+	VMOVAPS Y0, Y4
+	VMOVAPS Y0, Y5
+	VMOVAPS Y0, Y6
+	VMOVAPS Y0, Y7
+	VMOVAPS Y0, Y8
+	VMOVAPS Y0, Y9
+	VMOVAPS Y0, Y10
+	VMOVAPS Y0, Y11
+	MOVQ    panel_base+96(FP), AX
+	MOVQ    AX, (SP)
+	MOVQ    taps+8(FP), AX
+	TESTQ   AX, AX
+	JLE     half_pair_summed
+	MOVQ    AX, 8(SP)
+
+half_pair_tap:
+	MOVQ    x_base+24(FP), AX
+	MOVQ    offsets_base+72(FP), CX
+	MOVQ    taps+8(FP), DX
+	IMUL3Q  $0x00000030, DX, DX
+	MOVQ    (CX), BX
+	TESTQ   BX, BX
+	LEAQ    (AX)(BX*4), BX
+	CMOVQLT zero_base+48(FP), BX
+	MOVQ    8(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (AX)(SI*4), SI
+	CMOVQLT zero_base+48(FP), SI
+	MOVQ    16(CX), DI
+	TESTQ   DI, DI
+	LEAQ    (AX)(DI*4), DI
+	CMOVQLT zero_base+48(FP), DI
+	MOVQ    24(CX), R8
+	TESTQ   R8, R8
+	LEAQ    (AX)(R8*4), R8
+	CMOVQLT zero_base+48(FP), R8
+	MOVQ    32(CX), R9
+	TESTQ   R9, R9
+	LEAQ    (AX)(R9*4), R9
+	CMOVQLT zero_base+48(FP), R9
+	MOVQ    40(CX), R10
+	TESTQ   R10, R10
+	LEAQ    (AX)(R10*4), R10
+	CMOVQLT zero_base+48(FP), R10
+	MOVQ    (CX)(DX*1), R11
+	TESTQ   R11, R11
+	LEAQ    (AX)(R11*4), R11
+	CMOVQLT zero_base+48(FP), R11
+	MOVQ    8(CX)(DX*1), R12
+	TESTQ   R12, R12
+	LEAQ    (AX)(R12*4), R12
+	CMOVQLT zero_base+48(FP), R12
+	MOVQ    16(CX)(DX*1), R13
+	TESTQ   R13, R13
+	LEAQ    (AX)(R13*4), R13
+	CMOVQLT zero_base+48(FP), R13
+	MOVQ    24(CX)(DX*1), R14
+	TESTQ   R14, R14
+	LEAQ    (AX)(R14*4), R14
+	CMOVQLT zero_base+48(FP), R14
+	MOVQ    32(CX)(DX*1), R15
+	TESTQ   R15, R15
+	LEAQ    (AX)(R15*4), R15
+	CMOVQLT zero_base+48(FP), R15
+	MOVQ    40(CX)(DX*1), CX
+	TESTQ   CX, CX
+	LEAQ    (AX)(CX*4), CX
+	CMOVQLT zero_base+48(FP), CX
+	ADDQ    $0x00000030, offsets_base+72(FP)
+	MOVQ    depth+16(FP), AX
+	MOVQ    AX, 16(SP)
+	MOVQ    (SP), AX
+	SUBQ    $0x00000004, 16(SP)
+	JLT     half_pair_rest
+
+half_pair_depth:
+	MOVQ       ahead_base+328(FP), DX
+	CMPQ       DX, ahead_len+336(FP)
+	JCC        fetched30
+	PREFETCHT1 (DX)
+	PREFETCHT1 64(DX)
+	PREFETCHT1 128(DX)
+	PREFETCHT1 192(DX)
+	ADDQ       $0x00000100, DX
+
+fetched30:
+	MOVQ         DX, ahead_base+328(FP)
+	VMOVUPS      (AX), Y12
+	VBROADCASTSS (BX), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y0, Y0
+	VBROADCASTSS (SI), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y1, Y1
+	VBROADCASTSS (DI), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y2, Y2
+	VBROADCASTSS (R8), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y3, Y3
+	VBROADCASTSS (R9), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y4, Y4
+	VBROADCASTSS (R10), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y5, Y5
+	VBROADCASTSS (R11), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y6, Y6
+	VBROADCASTSS (R12), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y7, Y7
+	VBROADCASTSS (R13), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y8, Y8
+	VBROADCASTSS (R14), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y9, Y9
+	VBROADCASTSS (R15), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y10, Y10
+	VBROADCASTSS (CX), Y13
+	VPMADDWD     Y12, Y13, Y12
+	VPADDD       Y12, Y11, Y11
+	VMOVUPS      64(AX), Y12
+	VBROADCASTSS 4(BX), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y0, Y0
+	VBROADCASTSS 4(SI), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y1, Y1
+	VBROADCASTSS 4(DI), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y2, Y2
+	VBROADCASTSS 4(R8), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y3, Y3
+	VBROADCASTSS 4(R9), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y4, Y4
+	VBROADCASTSS 4(R10), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y5, Y5
+	VBROADCASTSS 4(R11), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y6, Y6
+	VBROADCASTSS 4(R12), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y7, Y7
+	VBROADCASTSS 4(R13), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y8, Y8
+	VBROADCASTSS 4(R14), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y9, Y9
+	VBROADCASTSS 4(R15), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y10, Y10
+	VBROADCASTSS 4(CX), Y13
+	VPMADDWD     Y12, Y13, Y12
+	VPADDD       Y12, Y11, Y11
+	VMOVUPS      128(AX), Y12
+	VBROADCASTSS 8(BX), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y0, Y0
+	VBROADCASTSS 8(SI), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y1, Y1
+	VBROADCASTSS 8(DI), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y2, Y2
+	VBROADCASTSS 8(R8), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y3, Y3
+	VBROADCASTSS 8(R9), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y4, Y4
+	VBROADCASTSS 8(R10), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y5, Y5
+	VBROADCASTSS 8(R11), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y6, Y6
+	VBROADCASTSS 8(R12), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y7, Y7
+	VBROADCASTSS 8(R13), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y8, Y8
+	VBROADCASTSS 8(R14), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y9, Y9
+	VBROADCASTSS 8(R15), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y10, Y10
+	VBROADCASTSS 8(CX), Y13
+	VPMADDWD     Y12, Y13, Y12
+	VPADDD       Y12, Y11, Y11
+	VMOVUPS      192(AX), Y12
+	VBROADCASTSS 12(BX), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y0, Y0
+	VBROADCASTSS 12(SI), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y1, Y1
+	VBROADCASTSS 12(DI), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y2, Y2
+	VBROADCASTSS 12(R8), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y3, Y3
+	VBROADCASTSS 12(R9), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y4, Y4
+	VBROADCASTSS 12(R10), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y5, Y5
+	VBROADCASTSS 12(R11), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y6, Y6
+	VBROADCASTSS 12(R12), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y7, Y7
+	VBROADCASTSS 12(R13), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y8, Y8
+	VBROADCASTSS 12(R14), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y9, Y9
+	VBROADCASTSS 12(R15), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y10, Y10
+	VBROADCASTSS 12(CX), Y13
+	VPMADDWD     Y12, Y13, Y12
+	VPADDD       Y12, Y11, Y11
+	ADDQ         $0x00000010, BX
+	ADDQ         $0x00000010, SI
+	ADDQ         $0x00000010, DI
+	ADDQ         $0x00000010, R8
+	ADDQ         $0x00000010, R9
+	ADDQ         $0x00000010, R10
+	ADDQ         $0x00000010, R11
+	ADDQ         $0x00000010, R12
+	ADDQ         $0x00000010, R13
+	ADDQ         $0x00000010, R14
+	ADDQ         $0x00000010, R15
+	ADDQ         $0x00000010, CX
+	ADDQ         $0x00000100, AX
+	SUBQ         $0x00000004, 16(SP)
+	JGE          half_pair_depth
+
+half_pair_rest:
+	ADDQ $0x00000004, 16(SP)
+	JZ   half_pair_next
+
+half_pair_single:
+	VMOVUPS      (AX), Y12
+	VBROADCASTSS (BX), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y0, Y0
+	VBROADCASTSS (SI), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y1, Y1
+	VBROADCASTSS (DI), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y2, Y2
+	VBROADCASTSS (R8), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y3, Y3
+	VBROADCASTSS (R9), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y4, Y4
+	VBROADCASTSS (R10), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y5, Y5
+	VBROADCASTSS (R11), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y6, Y6
+	VBROADCASTSS (R12), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y7, Y7
+	VBROADCASTSS (R13), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y8, Y8
+	VBROADCASTSS (R14), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y9, Y9
+	VBROADCASTSS (R15), Y13
+	VPMADDWD     Y12, Y13, Y13
+	VPADDD       Y13, Y10, Y10
+	VBROADCASTSS (CX), Y13
+	VPMADDWD     Y12, Y13, Y12
+	VPADDD       Y12, Y11, Y11
+	ADDQ         $0x00000004, BX
+	ADDQ         $0x00000004, SI
+	ADDQ         $0x00000004, DI
+	ADDQ         $0x00000004, R8
+	ADDQ         $0x00000004, R9
+	ADDQ         $0x00000004, R10
+	ADDQ         $0x00000004, R11
+	ADDQ         $0x00000004, R12
+	ADDQ         $0x00000004, R13
+	ADDQ         $0x00000004, R14
+	ADDQ         $0x00000004, R15
+	ADDQ         $0x00000004, CX
+	ADDQ         $0x00000040, AX
+	DECQ         16(SP)
+	JNZ          half_pair_single
+
+half_pair_next:
+	MOVQ AX, (SP)
+	DECQ 8(SP)
+	JNZ  half_pair_tap
+
+	// Past the table of the second tile.
+	MOVQ   taps+8(FP), AX
+	IMUL3Q $0x00000030, AX, AX
+	ADDQ   AX, offsets_base+72(FP)
+
+half_pair_summed:
+	MOVQ         factors_base+144(FP), AX
+	MOVQ         scales_base+168(FP), CX
+	MOVQ         shift_base+192(FP), DX
+	TESTQ        AX, AX
+	JZ           half_pair_scaled
+	VMOVUPS      (CX), Y12
+	VMOVUPS      (DX), Y13
+	VBROADCASTSS (AX), Y14
+	VMULPS       Y12, Y14, Y14
+	VCVTDQ2PS    Y0, Y0
+	VMULPS       Y14, Y0, Y0
+	VADDPS       Y13, Y0, Y0
+	VBROADCASTSS 4(AX), Y14
+	VMULPS       Y12, Y14, Y14
+	VCVTDQ2PS    Y1, Y1
+	VMULPS       Y14, Y1, Y1
+	VADDPS       Y13, Y1, Y1
+	VBROADCASTSS 8(AX), Y14
+	VMULPS       Y12, Y14, Y14
+	VCVTDQ2PS    Y2, Y2
+	VMULPS       Y14, Y2, Y2
+	VADDPS       Y13, Y2, Y2
+	VBROADCASTSS 12(AX), Y14
+	VMULPS       Y12, Y14, Y14
+	VCVTDQ2PS    Y3, Y3
+	VMULPS       Y14, Y3, Y3
+	VADDPS       Y13, Y3, Y3
+	VBROADCASTSS 16(AX), Y14
+	VMULPS       Y12, Y14, Y14
+	VCVTDQ2PS    Y4, Y4
+	VMULPS       Y14, Y4, Y4
+	VADDPS       Y13, Y4, Y4
+	VBROADCASTSS 20(AX), Y14
+	VMULPS       Y12, Y14, Y14
+	VCVTDQ2PS    Y5, Y5
+	VMULPS       Y14, Y5, Y5
+	VADDPS       Y13, Y5, Y5
+	VBROADCASTSS 24(AX), Y14
+	VMULPS       Y12, Y14, Y14
+	VCVTDQ2PS    Y6, Y6
+	VMULPS       Y14, Y6, Y6
+	VADDPS       Y13, Y6, Y6
+	VBROADCASTSS 28(AX), Y14
+	VMULPS       Y12, Y14, Y14
+	VCVTDQ2PS    Y7, Y7
+	VMULPS       Y14, Y7, Y7
+	VADDPS       Y13, Y7, Y7
+	VBROADCASTSS 32(AX), Y14
+	VMULPS       Y12, Y14, Y14
+	VCVTDQ2PS    Y8, Y8
+	VMULPS       Y14, Y8, Y8
+	VADDPS       Y13, Y8, Y8
+	VBROADCASTSS 36(AX), Y14
+	VMULPS       Y12, Y14, Y14
+	VCVTDQ2PS    Y9, Y9
+	VMULPS       Y14, Y9, Y9
+	VADDPS       Y13, Y9, Y9
+	VBROADCASTSS 40(AX), Y14
+	VMULPS       Y12, Y14, Y14
+	VCVTDQ2PS    Y10, Y10
+	VMULPS       Y14, Y10, Y10
+	VADDPS       Y13, Y10, Y10
+	VBROADCASTSS 44(AX), Y14
+	VMULPS       Y12, Y14, Y14
+	VCVTDQ2PS    Y11, Y11
+	VMULPS       Y14, Y11, Y11
+	VADDPS       Y13, Y11, Y11
+	ADDQ         $0x00000030, factors_base+144(FP)
+
+half_pair_scaled:
+	// How many columns the last part has.
+	MOVQ    cols+312(FP), AX
+	MOVQ    outputs_base+288(FP), CX
+	MOVQ    old_base+216(FP), DX
+	MOVQ    waste_base+264(FP), BX
+	TESTQ   DX, DX
+	JZ      half_pair_added
+	CMPQ    AX, $0x00000008
+	JNE     half_pair_add_few
+	MOVQ    (CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Y12
+	VADDPS  Y12, Y0, Y0
+	MOVQ    8(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Y12
+	VADDPS  Y12, Y1, Y1
+	MOVQ    16(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Y12
+	VADDPS  Y12, Y2, Y2
+	MOVQ    24(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Y12
+	VADDPS  Y12, Y3, Y3
+	MOVQ    32(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Y12
+	VADDPS  Y12, Y4, Y4
+	MOVQ    40(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Y12
+	VADDPS  Y12, Y5, Y5
+	MOVQ    48(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Y12
+	VADDPS  Y12, Y6, Y6
+	MOVQ    56(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Y12
+	VADDPS  Y12, Y7, Y7
+	MOVQ    64(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Y12
+	VADDPS  Y12, Y8, Y8
+	MOVQ    72(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Y12
+	VADDPS  Y12, Y9, Y9
+	MOVQ    80(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Y12
+	VADDPS  Y12, Y10, Y10
+	MOVQ    88(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (DX)(SI*4), SI
+	CMOVQLT BX, SI
+	VMOVUPS (SI), Y12
+	VADDPS  Y12, Y11, Y11
+	JMP     half_pair_add_end
+
+half_pair_add_few:
+	MOVQ       $0x00000008, SI
+	SUBQ       AX, SI
+	LEAQ       masks<>+0(SB), DI
+	VMOVUPS    (DI)(SI*4), Y12
+	MOVQ       (CX), SI
+	TESTQ      SI, SI
+	LEAQ       (DX)(SI*4), SI
+	CMOVQLT    BX, SI
+	VMASKMOVPS (SI), Y12, Y13
+	VADDPS     Y13, Y0, Y0
+	MOVQ       8(CX), SI
+	TESTQ      SI, SI
+	LEAQ       (DX)(SI*4), SI
+	CMOVQLT    BX, SI
+	VMASKMOVPS (SI), Y12, Y13
+	VADDPS     Y13, Y1, Y1
+	MOVQ       16(CX), SI
+	TESTQ      SI, SI
+	LEAQ       (DX)(SI*4), SI
+	CMOVQLT    BX, SI
+	VMASKMOVPS (SI), Y12, Y13
+	VADDPS     Y13, Y2, Y2
+	MOVQ       24(CX), SI
+	TESTQ      SI, SI
+	LEAQ       (DX)(SI*4), SI
+	CMOVQLT    BX, SI
+	VMASKMOVPS (SI), Y12, Y13
+	VADDPS     Y13, Y3, Y3
+	MOVQ       32(CX), SI
+	TESTQ      SI, SI
+	LEAQ       (DX)(SI*4), SI
+	CMOVQLT    BX, SI
+	VMASKMOVPS (SI), Y12, Y13
+	VADDPS     Y13, Y4, Y4
+	MOVQ       40(CX), SI
+	TESTQ      SI, SI
+	LEAQ       (DX)(SI*4), SI
+	CMOVQLT    BX, SI
+	VMASKMOVPS (SI), Y12, Y13
+	VADDPS     Y13, Y5, Y5
+	MOVQ       48(CX), SI
+	TESTQ      SI, SI
+	LEAQ       (DX)(SI*4), SI
+	CMOVQLT    BX, SI
+	VMASKMOVPS (SI), Y12, Y13
+	VADDPS     Y13, Y6, Y6
+	MOVQ       56(CX), SI
+	TESTQ      SI, SI
+	LEAQ       (DX)(SI*4), SI
+	CMOVQLT    BX, SI
+	VMASKMOVPS (SI), Y12, Y13
+	VADDPS     Y13, Y7, Y7
+	MOVQ       64(CX), SI
+	TESTQ      SI, SI
+	LEAQ       (DX)(SI*4), SI
+	CMOVQLT    BX, SI
+	VMASKMOVPS (SI), Y12, Y13
+	VADDPS     Y13, Y8, Y8
+	MOVQ       72(CX), SI
+	TESTQ      SI, SI
+	LEAQ       (DX)(SI*4), SI
+	CMOVQLT    BX, SI
+	VMASKMOVPS (SI), Y12, Y13
+	VADDPS     Y13, Y9, Y9
+	MOVQ       80(CX), SI
+	TESTQ      SI, SI
+	LEAQ       (DX)(SI*4), SI
+	CMOVQLT    BX, SI
+	VMASKMOVPS (SI), Y12, Y13
+	VADDPS     Y13, Y10, Y10
+	MOVQ       88(CX), SI
+	TESTQ      SI, SI
+	LEAQ       (DX)(SI*4), SI
+	CMOVQLT    BX, SI
+	VMASKMOVPS (SI), Y12, Y12
+	VADDPS     Y12, Y11, Y11
+
+half_pair_add_end:
+half_pair_added:
+	MOVB    act+320(FP), DL
+	MOVBLZX DL, DX
+	TESTL   DX, DX
+	JZ      half_pair_activated
+	CMPL    DX, $0x00000001
+	JNE     half_pair_act2
+	VXORPS  Y12, Y12, Y12
+	VMAXPS  Y0, Y12, Y0
+	VMAXPS  Y1, Y12, Y1
+	VMAXPS  Y2, Y12, Y2
+	VMAXPS  Y3, Y12, Y3
+	VMAXPS  Y4, Y12, Y4
+	VMAXPS  Y5, Y12, Y5
+	VMAXPS  Y6, Y12, Y6
+	VMAXPS  Y7, Y12, Y7
+	VMAXPS  Y8, Y12, Y8
+	VMAXPS  Y9, Y12, Y9
+	VMAXPS  Y10, Y12, Y10
+	VMAXPS  Y11, Y12, Y11
+	JMP     half_pair_activated
+
+half_pair_act2:
+	CMPL         DX, $0x00000002
+	JNE          half_pair_act3
+	VXORPS       Y12, Y12, Y12
+	VBROADCASTSS constant0<>+0(SB), Y13
+	VMAXPS       Y0, Y12, Y0
+	VMINPS       Y0, Y13, Y0
+	VMAXPS       Y1, Y12, Y1
+	VMINPS       Y1, Y13, Y1
+	VMAXPS       Y2, Y12, Y2
+	VMINPS       Y2, Y13, Y2
+	VMAXPS       Y3, Y12, Y3
+	VMINPS       Y3, Y13, Y3
+	VMAXPS       Y4, Y12, Y4
+	VMINPS       Y4, Y13, Y4
+	VMAXPS       Y5, Y12, Y5
+	VMINPS       Y5, Y13, Y5
+	VMAXPS       Y6, Y12, Y6
+	VMINPS       Y6, Y13, Y6
+	VMAXPS       Y7, Y12, Y7
+	VMINPS       Y7, Y13, Y7
+	VMAXPS       Y8, Y12, Y8
+	VMINPS       Y8, Y13, Y8
+	VMAXPS       Y9, Y12, Y9
+	VMINPS       Y9, Y13, Y9
+	VMAXPS       Y10, Y12, Y10
+	VMINPS       Y10, Y13, Y10
+	VMAXPS       Y11, Y12, Y11
+	VMINPS       Y11, Y13, Y11
+	JMP          half_pair_activated
+
+half_pair_act3:
+	CMPL         DX, $0x00000003
+	JNE          half_pair_act4
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y0, Y12
+	VXORPS       Y13, Y13, Y13
+	VMAXPS       Y12, Y13, Y12
+	VBROADCASTSS constant0<>+0(SB), Y13
+	VMINPS       Y12, Y13, Y12
+	VMULPS       Y12, Y0, Y12
+	VBROADCASTSS constant2<>+0(SB), Y0
+	VMULPS       Y0, Y12, Y0
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y1, Y12
+	VXORPS       Y13, Y13, Y13
+	VMAXPS       Y12, Y13, Y12
+	VBROADCASTSS constant0<>+0(SB), Y13
+	VMINPS       Y12, Y13, Y12
+	VMULPS       Y12, Y1, Y12
+	VBROADCASTSS constant2<>+0(SB), Y1
+	VMULPS       Y1, Y12, Y1
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y2, Y12
+	VXORPS       Y13, Y13, Y13
+	VMAXPS       Y12, Y13, Y12
+	VBROADCASTSS constant0<>+0(SB), Y13
+	VMINPS       Y12, Y13, Y12
+	VMULPS       Y12, Y2, Y12
+	VBROADCASTSS constant2<>+0(SB), Y2
+	VMULPS       Y2, Y12, Y2
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y3, Y12
+	VXORPS       Y13, Y13, Y13
+	VMAXPS       Y12, Y13, Y12
+	VBROADCASTSS constant0<>+0(SB), Y13
+	VMINPS       Y12, Y13, Y12
+	VMULPS       Y12, Y3, Y12
+	VBROADCASTSS constant2<>+0(SB), Y3
+	VMULPS       Y3, Y12, Y3
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y4, Y12
+	VXORPS       Y13, Y13, Y13
+	VMAXPS       Y12, Y13, Y12
+	VBROADCASTSS constant0<>+0(SB), Y13
+	VMINPS       Y12, Y13, Y12
+	VMULPS       Y12, Y4, Y12
+	VBROADCASTSS constant2<>+0(SB), Y4
+	VMULPS       Y4, Y12, Y4
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y5, Y12
+	VXORPS       Y13, Y13, Y13
+	VMAXPS       Y12, Y13, Y12
+	VBROADCASTSS constant0<>+0(SB), Y13
+	VMINPS       Y12, Y13, Y12
+	VMULPS       Y12, Y5, Y12
+	VBROADCASTSS constant2<>+0(SB), Y5
+	VMULPS       Y5, Y12, Y5
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y6, Y12
+	VXORPS       Y13, Y13, Y13
+	VMAXPS       Y12, Y13, Y12
+	VBROADCASTSS constant0<>+0(SB), Y13
+	VMINPS       Y12, Y13, Y12
+	VMULPS       Y12, Y6, Y12
+	VBROADCASTSS constant2<>+0(SB), Y6
+	VMULPS       Y6, Y12, Y6
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y7, Y12
+	VXORPS       Y13, Y13, Y13
+	VMAXPS       Y12, Y13, Y12
+	VBROADCASTSS constant0<>+0(SB), Y13
+	VMINPS       Y12, Y13, Y12
+	VMULPS       Y12, Y7, Y12
+	VBROADCASTSS constant2<>+0(SB), Y7
+	VMULPS       Y7, Y12, Y7
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y8, Y12
+	VXORPS       Y13, Y13, Y13
+	VMAXPS       Y12, Y13, Y12
+	VBROADCASTSS constant0<>+0(SB), Y13
+	VMINPS       Y12, Y13, Y12
+	VMULPS       Y12, Y8, Y12
+	VBROADCASTSS constant2<>+0(SB), Y8
+	VMULPS       Y8, Y12, Y8
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y9, Y12
+	VXORPS       Y13, Y13, Y13
+	VMAXPS       Y12, Y13, Y12
+	VBROADCASTSS constant0<>+0(SB), Y13
+	VMINPS       Y12, Y13, Y12
+	VMULPS       Y12, Y9, Y12
+	VBROADCASTSS constant2<>+0(SB), Y9
+	VMULPS       Y9, Y12, Y9
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y10, Y12
+	VXORPS       Y13, Y13, Y13
+	VMAXPS       Y12, Y13, Y12
+	VBROADCASTSS constant0<>+0(SB), Y13
+	VMINPS       Y12, Y13, Y12
+	VMULPS       Y12, Y10, Y12
+	VBROADCASTSS constant2<>+0(SB), Y10
+	VMULPS       Y10, Y12, Y10
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y11, Y12
+	VXORPS       Y13, Y13, Y13
+	VMAXPS       Y12, Y13, Y12
+	VBROADCASTSS constant0<>+0(SB), Y13
+	VMINPS       Y12, Y13, Y12
+	VMULPS       Y12, Y11, Y12
+	VBROADCASTSS constant2<>+0(SB), Y11
+	VMULPS       Y11, Y12, Y11
+	JMP          half_pair_activated
+
+half_pair_act4:
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y0, Y0
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y0, Y12, Y0
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y0, Y12, Y0
+	VBROADCASTSS constant2<>+0(SB), Y12
+	VMULPS       Y12, Y0, Y0
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y1, Y1
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y1, Y12, Y1
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y1, Y12, Y1
+	VBROADCASTSS constant2<>+0(SB), Y12
+	VMULPS       Y12, Y1, Y1
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y2, Y2
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y2, Y12, Y2
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y2, Y12, Y2
+	VBROADCASTSS constant2<>+0(SB), Y12
+	VMULPS       Y12, Y2, Y2
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y3, Y3
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y3, Y12, Y3
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y3, Y12, Y3
+	VBROADCASTSS constant2<>+0(SB), Y12
+	VMULPS       Y12, Y3, Y3
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y4, Y4
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y4, Y12, Y4
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y4, Y12, Y4
+	VBROADCASTSS constant2<>+0(SB), Y12
+	VMULPS       Y12, Y4, Y4
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y5, Y5
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y5, Y12, Y5
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y5, Y12, Y5
+	VBROADCASTSS constant2<>+0(SB), Y12
+	VMULPS       Y12, Y5, Y5
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y6, Y6
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y6, Y12, Y6
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y6, Y12, Y6
+	VBROADCASTSS constant2<>+0(SB), Y12
+	VMULPS       Y12, Y6, Y6
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y7, Y7
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y7, Y12, Y7
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y7, Y12, Y7
+	VBROADCASTSS constant2<>+0(SB), Y12
+	VMULPS       Y12, Y7, Y7
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y8, Y8
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y8, Y12, Y8
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y8, Y12, Y8
+	VBROADCASTSS constant2<>+0(SB), Y12
+	VMULPS       Y12, Y8, Y8
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y9, Y9
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y9, Y12, Y9
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y9, Y12, Y9
+	VBROADCASTSS constant2<>+0(SB), Y12
+	VMULPS       Y12, Y9, Y9
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y10, Y10
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y10, Y12, Y10
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y10, Y12, Y10
+	VBROADCASTSS constant2<>+0(SB), Y12
+	VMULPS       Y12, Y10, Y10
+	VBROADCASTSS constant1<>+0(SB), Y12
+	VADDPS       Y12, Y11, Y11
+	VXORPS       Y12, Y12, Y12
+	VMAXPS       Y11, Y12, Y11
+	VBROADCASTSS constant0<>+0(SB), Y12
+	VMINPS       Y11, Y12, Y11
+	VBROADCASTSS constant2<>+0(SB), Y12
+	VMULPS       Y12, Y11, Y11
+
+half_pair_activated:
+	MOVQ    y_base+240(FP), DX
+	CMPQ    AX, $0x00000008
+	JNE     half_pair_store_few
+	MOVQ    (CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Y0, (AX)
+	MOVQ    8(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Y1, (AX)
+	MOVQ    16(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Y2, (AX)
+	MOVQ    24(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Y3, (AX)
+	MOVQ    32(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Y4, (AX)
+	MOVQ    40(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Y5, (AX)
+	MOVQ    48(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Y6, (AX)
+	MOVQ    56(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Y7, (AX)
+	MOVQ    64(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Y8, (AX)
+	MOVQ    72(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Y9, (AX)
+	MOVQ    80(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Y10, (AX)
+	MOVQ    88(CX), AX
+	TESTQ   AX, AX
+	LEAQ    (DX)(AX*4), AX
+	CMOVQLT BX, AX
+	VMOVUPS Y11, (AX)
+	JMP     half_pair_store_end
+
+half_pair_store_few:
+	MOVQ       $0x00000008, SI
+	SUBQ       AX, SI
+	LEAQ       masks<>+0(SB), AX
+	VMOVUPS    (AX)(SI*4), Y12
+	MOVQ       (CX), AX
+	TESTQ      AX, AX
+	LEAQ       (DX)(AX*4), AX
+	CMOVQLT    BX, AX
+	VMASKMOVPS Y0, Y12, (AX)
+	MOVQ       8(CX), AX
+	TESTQ      AX, AX
+	LEAQ       (DX)(AX*4), AX
+	CMOVQLT    BX, AX
+	VMASKMOVPS Y1, Y12, (AX)
+	MOVQ       16(CX), AX
+	TESTQ      AX, AX
+	LEAQ       (DX)(AX*4), AX
+	CMOVQLT    BX, AX
+	VMASKMOVPS Y2, Y12, (AX)
+	MOVQ       24(CX), AX
+	TESTQ      AX, AX
+	LEAQ       (DX)(AX*4), AX
+	CMOVQLT    BX, AX
+	VMASKMOVPS Y3, Y12, (AX)
+	MOVQ       32(CX), AX
+	TESTQ      AX, AX
+	LEAQ       (DX)(AX*4), AX
+	CMOVQLT    BX, AX
+	VMASKMOVPS Y4, Y12, (AX)
+	MOVQ       40(CX), AX
+	TESTQ      AX, AX
+	LEAQ       (DX)(AX*4), AX
+	CMOVQLT    BX, AX
+	VMASKMOVPS Y5, Y12, (AX)
+	MOVQ       48(CX), AX
+	TESTQ      AX, AX
+	LEAQ       (DX)(AX*4), AX
+	CMOVQLT    BX, AX
+	VMASKMOVPS Y6, Y12, (AX)
+	MOVQ       56(CX), AX
+	TESTQ      AX, AX
+	LEAQ       (DX)(AX*4), AX
+	CMOVQLT    BX, AX
+	VMASKMOVPS Y7, Y12, (AX)
+	MOVQ       64(CX), AX
+	TESTQ      AX, AX
+	LEAQ       (DX)(AX*4), AX
+	CMOVQLT    BX, AX
+	VMASKMOVPS Y8, Y12, (AX)
+	MOVQ       72(CX), AX
+	TESTQ      AX, AX
+	LEAQ       (DX)(AX*4), AX
+	CMOVQLT    BX, AX
+	VMASKMOVPS Y9, Y12, (AX)
+	MOVQ       80(CX), AX
+	TESTQ      AX, AX
+	LEAQ       (DX)(AX*4), AX
+	CMOVQLT    BX, AX
+	VMASKMOVPS Y10, Y12, (AX)
+	MOVQ       88(CX), AX
+	TESTQ      AX, AX
+	LEAQ       (DX)(AX*4), AX
+	CMOVQLT    BX, AX
+	VMASKMOVPS Y11, Y12, (AX)
+
+half_pair_store_end:
+	ADDQ $0x00000060, outputs_base+288(FP)
+	SUBQ $0x00000002, tiles+0(FP)
+	JGE  half_pair_tile
+
+half_pair_end:
+	ADDQ $0x00000002, tiles+0(FP)
+	SUBQ $0x00000001, tiles+0(FP)
+	JLT  half_end
+
+half_tile:
+	MOVQ       old_base+216(FP), AX
+	MOVQ       outputs_base+288(FP), CX
+	TESTQ      AX, AX
+	JZ         half_expected
+	MOVQ       (CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	MOVQ       8(CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	MOVQ       16(CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	MOVQ       24(CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	MOVQ       32(CX), DX
+	TESTQ      DX, DX
+	LEAQ       (AX)(DX*4), DX
+	CMOVQLT    AX, DX
+	PREFETCHT1 (DX)
+	MOVQ       40(CX), CX
+	TESTQ      CX, CX
+	LEAQ       (AX)(CX*4), CX
+	CMOVQLT    AX, CX
+	PREFETCHT1 (CX)
+
+half_expected:
+	MOVQ    start_base+120(FP), AX
+	VMOVUPS (AX), Y0
+	VMOVAPS Y0, Y1
+	VMOVAPS Y0, Y2
+	VMOVAPS Y0, Y3
+	VMOVAPS Y0, Y4
+	VMOVAPS Y0, Y5
+	MOVQ    panel_base+96(FP), AX
+	MOVQ    AX, (SP)
+	MOVQ    taps+8(FP), AX
+	TESTQ   AX, AX
+	JLE     half_summed
+	MOVQ    AX, 8(SP)
+
+half_tap:
+	MOVQ    x_base+24(FP), AX
+	MOVQ    offsets_base+72(FP), CX
+	MOVQ    (CX), DX
+	TESTQ   DX, DX
+	LEAQ    (AX)(DX*4), DX
+	CMOVQLT zero_base+48(FP), DX
+	MOVQ    8(CX), BX
+	TESTQ   BX, BX
+	LEAQ    (AX)(BX*4), BX
+	CMOVQLT zero_base+48(FP), BX
+	MOVQ    16(CX), SI
+	TESTQ   SI, SI
+	LEAQ    (AX)(SI*4), SI
+	CMOVQLT zero_base+48(FP), SI
+	MOVQ    24(CX), DI
+	TESTQ   DI, DI
+	LEAQ    (AX)(DI*4), DI
+	CMOVQLT zero_base+48(FP), DI
+	MOVQ    32(CX), R8
+	TESTQ   R8, R8
+	LEAQ    (AX)(R8*4), R8
+	CMOVQLT zero_base+48(FP), R8
+	MOVQ    40(CX), CX
+	TESTQ   CX, CX
+	LEAQ    (AX)(CX*4), CX
+	CMOVQLT zero_base+48(FP), CX
+	ADDQ    $0x00000030, offsets_base+72(FP)
+	MOVQ    depth+16(FP), AX
+	MOVQ    AX, 16(SP)
+	MOVQ    (SP), AX
+	SUBQ    $0x00000004, 16(SP)
+	JLT     half_rest
+
+half_depth:
+	MOVQ       ahead_base+328(FP), R9
+	CMPQ       R9, ahead_len+336(FP)
+	JCC        fetched31
+	PREFETCHT1 (R9)
+	PREFETCHT1 64(R9)
+	ADDQ       $0x00000080, R9
+
+fetched31:
 	MOVQ         R9, ahead_base+328(FP)
 	VMOVUPS      (AX), Y6
 	VBROADCASTSS (DX), Y7
@@ -69477,21 +71478,21 @@ row:
 four:
 	MOVQ       ahead_base+152(FP), R15
 	CMPQ       R15, ahead_len+160(FP)
-	JCC        fetched29
+	JCC        fetched32
 	PREFETCHT1 (R15)
 	PREFETCHT1 64(R15)
 	ADDQ       $0x00000080, R15
 
-fetched29:
+fetched32:
 	MOVQ       R15, ahead_base+152(FP)
 	MOVQ       beside_base+176(FP), R15
 	CMPQ       R15, beside_len+184(FP)
-	JCC        fetched30
+	JCC        fetched33
 	PREFETCHT1 (R15)
 	PREFETCHT1 64(R15)
 	ADDQ       $0x00000080, R15
 
-fetched30:
+fetched33:
 	MOVQ        R15, beside_base+176(FP)
 	VXORPS      Y9, Y9, Y9
 	VXORPS      Y10, Y10, Y10
@@ -69571,20 +71572,20 @@ rest:
 pixel:
 	MOVQ       ahead_base+152(FP), BP
 	CMPQ       BP, ahead_len+160(FP)
-	JCC        fetched31
+	JCC        fetched34
 	PREFETCHT1 (BP)
 	PREFETCHT1 64(BP)
 	ADDQ       $0x00000080, BP
 
-fetched31:
+fetched34:
 	MOVQ       BP, ahead_base+152(FP)
 	MOVQ       beside_base+176(FP), BP
 	CMPQ       BP, beside_len+184(FP)
-	JCC        fetched32
+	JCC        fetched35
 	PREFETCHT1 (BP)
 	ADDQ       $0x00000040, BP
 
-fetched32:
+fetched35:
 	MOVQ        BP, beside_base+176(FP)
 	VXORPS      Y9, Y9, Y9
 	VFMADD231PS (R10), Y0, Y9
@@ -69666,12 +71667,12 @@ row:
 four:
 	MOVQ       ahead_base+168(FP), R13
 	CMPQ       R13, ahead_len+176(FP)
-	JCC        fetched33
+	JCC        fetched36
 	PREFETCHT1 (R13)
 	PREFETCHT1 64(R13)
 	ADDQ       $0x00000080, R13
 
-fetched33:
+fetched36:
 	MOVQ        R13, ahead_base+168(FP)
 	VMOVUPS     (R11), Y9
 	VMOVUPS     32(R11), Y10
@@ -69747,12 +71748,12 @@ rest:
 pixel:
 	MOVQ       ahead_base+168(FP), R14
 	CMPQ       R14, ahead_len+176(FP)
-	JCC        fetched34
+	JCC        fetched37
 	PREFETCHT1 (R14)
 	PREFETCHT1 64(R14)
 	ADDQ       $0x00000080, R14
 
-fetched34:
+fetched37:
 	MOVQ        R14, ahead_base+168(FP)
 	VMOVUPS     (R11), Y9
 	VFMADD231PS (R8), Y9, Y0
@@ -69855,19 +71856,19 @@ row:
 one_pair:
 	MOVQ       ahead_base+144(FP), R9
 	CMPQ       R9, ahead_len+152(FP)
-	JCC        fetched35
+	JCC        fetched38
 	PREFETCHT1 (R9)
 	ADDQ       $0x00000040, R9
 
-fetched35:
+fetched38:
 	MOVQ       R9, ahead_base+144(FP)
 	MOVQ       beside_base+168(FP), R9
 	CMPQ       R9, beside_len+176(FP)
-	JCC        fetched36
+	JCC        fetched39
 	PREFETCHT1 (R9)
 	ADDQ       $0x00000040, R9
 
-fetched36:
+fetched39:
 	MOVQ        R9, beside_base+168(FP)
 	VXORPS      Y9, Y9, Y9
 	VXORPS      Y10, Y10, Y10
@@ -69899,19 +71900,19 @@ two_begin:
 two_pair:
 	MOVQ       ahead_base+144(FP), R9
 	CMPQ       R9, ahead_len+152(FP)
-	JCC        fetched37
+	JCC        fetched40
 	PREFETCHT1 (R9)
 	ADDQ       $0x00000040, R9
 
-fetched37:
+fetched40:
 	MOVQ       R9, ahead_base+144(FP)
 	MOVQ       beside_base+168(FP), R9
 	CMPQ       R9, beside_len+176(FP)
-	JCC        fetched38
+	JCC        fetched41
 	PREFETCHT1 (R9)
 	ADDQ       $0x00000040, R9
 
-fetched38:
+fetched41:
 	MOVQ        R9, beside_base+168(FP)
 	VXORPS      Y9, Y9, Y9
 	VXORPS      Y10, Y10, Y10
@@ -70306,21 +72307,21 @@ row:
 four:
 	MOVQ       ahead_base+152(FP), R15
 	CMPQ       R15, ahead_len+160(FP)
-	JCC        fetched39
+	JCC        fetched42
 	PREFETCHT1 (R15)
 	PREFETCHT1 64(R15)
 	ADDQ       $0x00000080, R15
 
-fetched39:
+fetched42:
 	MOVQ       R15, ahead_base+152(FP)
 	MOVQ       beside_base+176(FP), R15
 	CMPQ       R15, beside_len+184(FP)
-	JCC        fetched40
+	JCC        fetched43
 	PREFETCHT1 (R15)
 	PREFETCHT1 64(R15)
 	ADDQ       $0x00000080, R15
 
-fetched40:
+fetched43:
 	MOVQ        R15, beside_base+176(FP)
 	VXORPS      Z9, Z9, Z9
 	VXORPS      Z10, Z10, Z10
@@ -70400,20 +72401,20 @@ rest:
 pixel:
 	MOVQ       ahead_base+152(FP), BP
 	CMPQ       BP, ahead_len+160(FP)
-	JCC        fetched41
+	JCC        fetched44
 	PREFETCHT1 (BP)
 	PREFETCHT1 64(BP)
 	ADDQ       $0x00000080, BP
 
-fetched41:
+fetched44:
 	MOVQ       BP, ahead_base+152(FP)
 	MOVQ       beside_base+176(FP), BP
 	CMPQ       BP, beside_len+184(FP)
-	JCC        fetched42
+	JCC        fetched45
 	PREFETCHT1 (BP)
 	ADDQ       $0x00000040, BP
 
-fetched42:
+fetched45:
 	MOVQ        BP, beside_base+176(FP)
 	VXORPS      Z9, Z9, Z9
 	VFMADD231PS (R10), Z0, Z9
@@ -70495,12 +72496,12 @@ row:
 four:
 	MOVQ       ahead_base+168(FP), R13
 	CMPQ       R13, ahead_len+176(FP)
-	JCC        fetched43
+	JCC        fetched46
 	PREFETCHT1 (R13)
 	PREFETCHT1 64(R13)
 	ADDQ       $0x00000080, R13
 
-fetched43:
+fetched46:
 	MOVQ        R13, ahead_base+168(FP)
 	VMOVUPS     (R11), Z9
 	VMOVUPS     64(R11), Z10
@@ -70576,12 +72577,12 @@ rest:
 pixel:
 	MOVQ       ahead_base+168(FP), R14
 	CMPQ       R14, ahead_len+176(FP)
-	JCC        fetched44
+	JCC        fetched47
 	PREFETCHT1 (R14)
 	PREFETCHT1 64(R14)
 	ADDQ       $0x00000080, R14
 
-fetched44:
+fetched47:
 	MOVQ        R14, ahead_base+168(FP)
 	VMOVUPS     (R11), Z9
 	VFMADD231PS (R8), Z9, Z0
@@ -70684,19 +72685,19 @@ row:
 one_pair:
 	MOVQ       ahead_base+144(FP), R9
 	CMPQ       R9, ahead_len+152(FP)
-	JCC        fetched45
+	JCC        fetched48
 	PREFETCHT1 (R9)
 	ADDQ       $0x00000040, R9
 
-fetched45:
+fetched48:
 	MOVQ       R9, ahead_base+144(FP)
 	MOVQ       beside_base+168(FP), R9
 	CMPQ       R9, beside_len+176(FP)
-	JCC        fetched46
+	JCC        fetched49
 	PREFETCHT1 (R9)
 	ADDQ       $0x00000040, R9
 
-fetched46:
+fetched49:
 	MOVQ        R9, beside_base+168(FP)
 	VXORPS      Z9, Z9, Z9
 	VXORPS      Z10, Z10, Z10
@@ -70728,19 +72729,19 @@ two_begin:
 two_pair:
 	MOVQ       ahead_base+144(FP), R9
 	CMPQ       R9, ahead_len+152(FP)
-	JCC        fetched47
+	JCC        fetched50
 	PREFETCHT1 (R9)
 	ADDQ       $0x00000040, R9
 
-fetched47:
+fetched50:
 	MOVQ       R9, ahead_base+144(FP)
 	MOVQ       beside_base+168(FP), R9
 	CMPQ       R9, beside_len+176(FP)
-	JCC        fetched48
+	JCC        fetched51
 	PREFETCHT1 (R9)
 	ADDQ       $0x00000040, R9
 
-fetched48:
+fetched51:
 	MOVQ        R9, beside_base+168(FP)
 	VXORPS      Z9, Z9, Z9
 	VXORPS      Z10, Z10, Z10

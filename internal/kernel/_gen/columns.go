@@ -8,14 +8,10 @@ import (
 	. "github.com/mmcloughlin/avo/reg"
 )
 
-// columnForms are forms for any number of tiles. A panel alone is multiplied with four: each step has to read less beside the
-// values of their rows.
+// columnForms multiply a panel alone with four tiles: each step has to read less beside the values of their rows.
 func columnForms() [][]*tile {
-	all := forms()
+	all := anyForms()
 	if set == avx512 {
-		for i, form := range all {
-			all[i] = append(form, &tile{labels: form[0].labels + "_single", tiles: 1, parts: form[0].parts})
-		}
 		last := len(all) - 1
 		all[last] = append([]*tile{{labels: "one_four", tiles: 4, parts: []int{16}}}, all[last]...)
 	}

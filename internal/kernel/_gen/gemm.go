@@ -46,6 +46,17 @@ func forms() [][]*tile {
 	}
 }
 
+// anyForms are forms for any number of tiles.
+func anyForms() [][]*tile {
+	all := forms()
+	if set == avx512 {
+		for i, form := range all {
+			all[i] = append(form, &tile{labels: form[0].labels + "_single", tiles: 1, parts: form[0].parts})
+		}
+	}
+	return all
+}
+
 // eachForm emits tiles, and the choice among them by the number of columns and of tiles, which in units of the last form's
 // divides.
 func eachForm(all [][]*tile, emit func(t *tile)) {
@@ -248,10 +259,10 @@ func multiplyRows() {
 	begin("multiplyRows",
 		"(tiles, taps, depth int, x, zero []float32, offsets []int, panel, shift, old, y, waste []float32, "+
 			"outputs []int, cols int, act uint8, ahead []float32)",
-		"multiplyRows"+set+" is multiplyRowsGeneric"+fetching("ahead")+pairs())
+		"multiplyRows"+set+" is multiplyRowsGeneric"+fetching("ahead")+wider())
 	fetched("ahead")
 	v := productLoop{panel: AllocLocal(8), taps: AllocLocal(8), depth: AllocLocal(8)}
-	eachForm(forms(), func(t *tile) {
+	eachForm(anyForms(), func(t *tile) {
 		t.expect()
 		shift := pointer("shift")
 		t.begin(func(part int) VecVirtual {
@@ -264,10 +275,10 @@ func multiplyRows() {
 	})
 }
 
-// pairs says what is different with AVX-512.
-func pairs() string {
+// wider says what is different with AVX-512.
+func wider() string {
 	if set == avx512 {
-		return " Tiles are pairs of tiles, and cols at most 32."
+		return " It takes up to 32 columns."
 	}
 	return ""
 }
