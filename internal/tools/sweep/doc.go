@@ -14,4 +14,5 @@
 //	  nested: { views.policy: nested }          # keys as for --set
 //	  own_teacher: { teacher.model: "teachers/{seed}" }
 //	  tuned: { student.init: "{teacher}" }      # that of --teacher
+//	  second: { taught_by: tuned }              # its teacher is the student of a setting above: of its own seed, or without folds of seed 1
 package main

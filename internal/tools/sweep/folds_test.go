@@ -88,3 +88,45 @@ func TestResultsBelongToTheirPictures(t *testing.T) {
 		t.Errorf("other pictures would be given the result of %v", first)
 	}
 }
+
+// A path is taken from the current folder, not from the job's.
+func TestTeacherFromHere(t *testing.T) {
+	job, err := filepath.Abs("fashion.job.yaml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	f := flags{pictures: pictures(t, 1), folder: t.TempDir(), teacher: "fashion-teacher"}
+	t.Chdir("../../../deploy/examples")
+	if _, err := f.tasks(t.Context(), &sweep{Job: job, Seeds: 1, Folds: 2, settings: []setting{{name: "a"}}}); err != nil {
+		t.Error(err)
+	}
+}
+
+// A teacher from another setting has learnt on its student's own fold, and its job is part of the student's key.
+func TestTaughtBySetting(t *testing.T) {
+	f := flags{pictures: pictures(t, 1), folder: t.TempDir(), only: "second"}
+	tasks := func(epochs, teacher string) ([]task, error) {
+		return f.tasks(t.Context(), &sweep{Job: "fashion.job.yaml", Seeds: 2, Folds: 2, settings: []setting{
+			{name: "first", overrides: []string{"epochs=" + epochs}}, {name: "second", teacher: teacher},
+		}})
+	}
+	short, err := tasks("1", "first")
+	if err != nil {
+		t.Fatal(err)
+	}
+	long, err := tasks("2", "first")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for i, s := range short {
+		if s.teacher.spec.Dataset.Train != s.spec.Dataset.Train || !s.teacher.teaches || s.teaches {
+			t.Errorf("seed %d is taught by %+v", s.seed, s.teacher)
+		}
+		if s.key == long[i].key {
+			t.Errorf("seed %d would be given the result of another teacher", s.seed)
+		}
+	}
+	if _, err := tasks("1", "second"); err == nil || !strings.Contains(err.Error(), "no setting before it") {
+		t.Errorf("its own teacher: error %v", err)
+	}
+}

@@ -5,25 +5,31 @@ import (
 	"crypto/sha256"
 	"fmt"
 
-	"pupil/coordinator/job"
 	"pupil/storage/dataset"
 	"pupil/storage/location"
 	"pupil/storage/weights"
 	"pupil/worker/model"
 )
 
-// inputsOf is a digest of the pictures and weights that a job reads. The job's own digest leaves them out.
-func inputsOf(ctx context.Context, spec *job.Spec) (string, error) {
+// readInputs sets Inputs to a digest of the pictures and weights that the run reads. The job's own digest leaves them out.
+func (t *task) readInputs(ctx context.Context) error {
+	spec := t.spec
 	sum := sha256.New()
 	for _, place := range []string{spec.Dataset.Train, spec.Dataset.Test} {
 		d, err := openDataset(ctx, place)
 		if err != nil {
-			return "", fmt.Errorf("%s: %w; name the pictures with --pictures or --data", location.Redact(place), err)
+			return fmt.Errorf("%s: %w; name the pictures with --pictures or --data", location.Redact(place), err)
 		}
 		fmt.Fprintln(sum, d.Digest())
 	}
 	models := []string{spec.Student.Init}
-	if spec.Teacher != nil {
+	switch {
+	case t.teacher != nil: // its weights are not there yet, but follow from its key
+		if err := t.teacher.readInputs(ctx); err != nil {
+			return err
+		}
+		fmt.Fprintln(sum, t.teacher.JobDigest, t.teacher.Inputs)
+	case spec.Teacher != nil:
 		models = append(models, spec.Teacher.Model)
 	}
 	for _, place := range models {
@@ -32,11 +38,12 @@ func inputsOf(ctx context.Context, spec *job.Spec) (string, error) {
 		}
 		m, err := model.Open(ctx, place, weights.Options{})
 		if err != nil {
-			return "", err
+			return err
 		}
 		fmt.Fprintln(sum, m.Digest)
 	}
-	return fmt.Sprintf("%.8x", sum.Sum(nil)), nil
+	t.Inputs = fmt.Sprintf("%.8x", sum.Sum(nil))
+	return nil
 }
 
 func openDataset(ctx context.Context, place string) (*dataset.Dataset, error) {

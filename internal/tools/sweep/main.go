@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"pupil/internal/config"
+	"pupil/storage/weights"
 )
 
 type flags struct {
@@ -127,6 +128,11 @@ func (f flags) tasks(ctx context.Context, s *sweep) ([]task, error) {
 		sets = []string{"dataset.train=" + filepath.Join(folder, "train"), "dataset.test=" + filepath.Join(folder, "test")}
 	}
 	if f.teacher != "" {
+		if !weights.Name(f.teacher) && !strings.Contains(f.teacher, "://") { // the job would look for it in its own folder
+			if f.teacher, err = filepath.Abs(f.teacher); err != nil {
+				return nil, err
+			}
+		}
 		sets = append(sets, "teacher.model="+f.teacher)
 	}
 	s.teacher = f.teacher
@@ -138,7 +144,7 @@ func (f flags) tasks(ctx context.Context, s *sweep) ([]task, error) {
 		tasks = slices.DeleteFunc(tasks, func(t task) bool { return !slices.Contains(f.seeds, t.seed) })
 	}
 	for i, t := range tasks {
-		if tasks[i].Inputs, err = inputsOf(ctx, t.spec); err != nil {
+		if err := tasks[i].readInputs(ctx); err != nil {
 			return nil, fmt.Errorf("setting %s: %w", t.setting, err)
 		}
 	}

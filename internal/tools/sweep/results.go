@@ -12,7 +12,7 @@ import (
 // key tells runs apart: with another job, other pictures or another teacher a setting runs anew.
 type key struct {
 	JobDigest string `json:"job_digest"`
-	Inputs    string `json:"inputs"` // see inputsOf
+	Inputs    string `json:"inputs"` // see readInputs
 }
 
 // result is a line of the results.

@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -101,9 +102,40 @@ func (s *summary) accuracy(m measure) *float64 {
 // grace is how long a run that is interrupted may take to save a checkpoint and end.
 const grace = 30 * time.Second
 
+// name is that of a task's folders.
+func (t task) name() string {
+	return fmt.Sprintf("%s-%d-%.8s-%.8s", t.setting, t.seed, t.JobDigest, t.Inputs)
+}
+
+// student is where that of a task which teaches others is kept.
+func (r *runner) student(t task) string { return filepath.Join(r.folder, "students", t.name()) }
+
+// teacher returns the overrides that give a task its teacher, which is trained first unless it is there.
+func (r *runner) teacher(ctx context.Context, t task) ([]string, error) {
+	if t.teacher == nil {
+		return nil, nil
+	}
+	if !exists(r.student(*t.teacher)) {
+		r.say("  first its teacher: %s, seed %d", t.teacher.setting, t.teacher.seed)
+		result, err := r.one(ctx, *t.teacher)
+		if err != nil {
+			return nil, err
+		}
+		if err := add(r.results, *result); err != nil {
+			return nil, fmt.Errorf("keep a result: %w", err)
+		}
+	}
+	place, err := filepath.Abs(r.student(*t.teacher))
+	return []string{"teacher.model=" + place}, err
+}
+
 // one trains a student, in a folder that is deleted when its result is there.
 func (r *runner) one(ctx context.Context, t task) (*result, error) {
-	folder := filepath.Join(r.folder, fmt.Sprintf("%s-%d-%.8s-%.8s", t.setting, t.seed, t.JobDigest, t.Inputs))
+	teacher, err := r.teacher(ctx, t)
+	if err != nil {
+		return nil, err
+	}
+	folder := filepath.Join(r.folder, t.name())
 	args := []string{
 		"run", r.job, "--json", "--storage", folder,
 		"--teacher-cache", filepath.Join(r.folder, "teacher"), // what it sees is the same with each setting of a seed
@@ -111,7 +143,7 @@ func (r *runner) one(ctx context.Context, t task) (*result, error) {
 	if exists(filepath.Join(folder, "run.json")) {
 		args = append(args, "--resume")
 	}
-	for _, set := range t.sets {
+	for _, set := range slices.Concat(t.sets, teacher) {
 		args = append(args, "--set", set)
 	}
 	cmd := exec.CommandContext(ctx, r.coordinator, args...)
@@ -131,6 +163,11 @@ func (r *runner) one(ctx context.Context, t task) (*result, error) {
 	accuracy := s.accuracy(r.measure)
 	if s.Outcome != "finished" || accuracy == nil {
 		return nil, fmt.Errorf("the run in %s has the outcome %q and no accuracy by %s", folder, s.Outcome, r.measure)
+	}
+	if kept := r.student(t); t.teaches && !exists(kept) {
+		if err := errors.Join(os.MkdirAll(filepath.Dir(kept), 0o755), os.Rename(filepath.Join(folder, "student"), kept)); err != nil {
+			return nil, fmt.Errorf("keep a teacher: %w", err)
+		}
 	}
 	return &result{
 		Setting: t.setting, Seed: t.seed, key: t.key, Accuracy: *accuracy, Seconds: s.Seconds, Weights: s.Weights, Version: s.Version,

@@ -2,19 +2,15 @@ package main
 
 import (
 	"bytes"
-	"cmp"
 	"errors"
 	"fmt"
 	"io"
 	"os"
 	"path/filepath"
 	"regexp"
-	"strconv"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
-
-	"pupil/coordinator/job"
 )
 
 // sweep is a sweep file.
@@ -35,7 +31,11 @@ type sweep struct {
 type setting struct {
 	name      string
 	overrides []string // as for `coordinator run --set`
+	teacher   string   // the setting whose student teaches it; "": none
 }
+
+// taughtBy is the one key of a setting that is no key of a job.
+const taughtBy = "taught_by"
 
 // measure is an accuracy that a run ends with.
 type measure string
@@ -101,7 +101,11 @@ func settings(n *yaml.Node) ([]setting, error) {
 			if err != nil {
 				return nil, fmt.Errorf("line %d: %w", changes.Content[k].Line, err)
 			}
-			s.overrides = append(s.overrides, changes.Content[k].Value+"="+value)
+			if key := changes.Content[k].Value; key == taughtBy {
+				s.teacher = value
+			} else {
+				s.overrides = append(s.overrides, key+"="+value)
+			}
 		}
 		all = append(all, s)
 	}
@@ -135,40 +139,4 @@ func (s *sweep) find(name string) *setting {
 		}
 	}
 	return nil
-}
-
-// task is a run: a setting with a seed.
-type task struct {
-	setting string
-	seed    int
-	sets    []string // overrides of the base job
-	spec    *job.Spec
-	key
-}
-
-// tasks are all runs of the settings whose names match: all with the first seed, then with the second. more are overrides of all.
-func (s *sweep) tasks(only *regexp.Regexp, more []string) ([]task, error) {
-	var all []task
-	for seed := 1; seed <= s.Seeds; seed++ {
-		for _, c := range s.settings {
-			if !only.MatchString(c.name) {
-				continue
-			}
-			t := task{setting: c.name, seed: seed, sets: []string{"seed=" + strconv.Itoa(seed)}}
-			for _, o := range append(append([]string(nil), more...), c.overrides...) {
-				o = strings.ReplaceAll(o, "{teacher}", cmp.Or(s.teacher, "{teacher}"))
-				t.sets = append(t.sets, strings.ReplaceAll(o, "{seed}", strconv.Itoa(seed)))
-			}
-			spec, err := job.LoadWith(s.Job, t.sets)
-			if err != nil {
-				return nil, fmt.Errorf("setting %s: %w", c.name, err)
-			}
-			t.spec, t.JobDigest = spec, spec.Digest()
-			all = append(all, t)
-		}
-	}
-	if len(all) == 0 {
-		return nil, fmt.Errorf("--only %s: no setting has such a name", only)
-	}
-	return all, nil
 }

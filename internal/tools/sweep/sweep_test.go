@@ -35,6 +35,9 @@ func TestFiles(t *testing.T) {
 		}
 		jobs := map[key]task{}
 		for _, task := range tasks {
+			if task.teacher != nil {
+				task.Inputs = task.teacher.JobDigest
+			}
 			if same, ok := jobs[task.key]; ok {
 				t.Errorf("%s: %s is the same job as %s", file, task.setting, same.setting)
 			}
