@@ -2,10 +2,12 @@ package inspect_test
 
 import (
 	"bytes"
+	"runtime"
 	"strings"
 	"testing"
 
 	"pupil/internal/tools/testfile"
+	"pupil/loss"
 	"pupil/worker/inspect"
 	"pupil/worker/nn"
 )
@@ -137,5 +139,35 @@ func TestErrors(t *testing.T) {
 	}
 	if _, err := inspect.Of(mustNew(t, small), inspect.Config{Batch: -1}); err == nil {
 		t.Error("a batch of -1 is inferred")
+	}
+}
+
+// What the loss takes for a wide map is as much as a small student's activations, and counts among them.
+func TestMemoryOfAMap(t *testing.T) {
+	const batch, width = 16, 1024
+	n := mustNew(t, nn.Config{Architecture: "plain8", Width: 0.5, Size: 32, Channels: 3, Projection: width})
+	outputs := []nn.Output{nn.ProjectedMap}
+	r, err := inspect.Of(n, inspect.Config{Batch: batch, Outputs: outputs, Optimizer: "sgd"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	graph, err := n.TrainingBytes(batch, outputs)
+	if err != nil {
+		t.Fatal(err)
+	}
+	c := loss.DefaultConfig(loss.PriorMutualInformation)
+	c.Posterior, c.FeatureGroups, c.Standardize = loss.PosteriorMixture, width/8, true
+	l, err := loss.New([]loss.Config{c}, []loss.Head{{Teacher: width, Student: width, Positions: 16}}, batch, 1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	l.Lane(0, batch)
+	runtime.ReadMemStats(&after)
+	const inputs = (4 + 2*8) * batch * 16 * width // the teacher's cells, and both sides as float64
+	taken, said := int64(after.TotalAlloc-before.TotalAlloc)+inputs, r.Training.Activations-graph
+	if said < taken*9/10 || said > taken*11/10 {
+		t.Errorf("the loss takes %d bytes, and %d are said", taken, said)
 	}
 }

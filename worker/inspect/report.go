@@ -2,6 +2,7 @@ package inspect
 
 import (
 	"fmt"
+	"slices"
 
 	"pupil/worker/nn"
 	"pupil/worker/optim"
@@ -115,6 +116,10 @@ func (r *Report) train(n *nn.Network, c Config) error {
 	activations, err := n.TrainingBytes(c.Batch, c.Outputs)
 	if err != nil {
 		return err
+	}
+	if slices.Contains(c.Outputs, nn.ProjectedMap) { // of other outputs the loss keeps too little to count
+		const copies = 19 // the teacher's cells, and nine float64: features, probabilities and gradients
+		activations += floats(copies * c.Batch * n.Grid() * n.Grid() * n.Width(nn.ProjectedMap))
 	}
 	moments, err := optimizerMoments(c.Optimizer)
 	if err != nil {
