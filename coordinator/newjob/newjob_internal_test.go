@@ -75,6 +75,26 @@ func TestPack(t *testing.T) {
 	}
 }
 
+// A teacher is an expert if it has the pictures' classes, in any order.
+func TestExpert(t *testing.T) {
+	root := t.TempDir()
+	for i := range 10 {
+		picture(t, filepath.Join(root, []string{"Bag", "Coat"}[i%2], fmt.Sprint(i, ".png")), color.RGBA{200, uint8(20 * i), 0, 255})
+	}
+	m, _ := pack(t, root)
+	teacher, err := m.open(t.Context(), "--teacher", "../../deploy/examples/fashion-teacher")
+	if err != nil || teacher.Features != 128 {
+		t.Fatalf("the teacher is %+v, error %v", teacher, err)
+	}
+	for classes, want := range map[string]bool{"Coat Bag": true, "Coat Bag Dress": false, "": false} {
+		teacher.Classes, m.work = strings.Fields(classes), t.TempDir()
+		w := recipe.Wish{Teacher: teacher}
+		if err := m.pack(t.Context(), &w); err != nil || w.Expert != want {
+			t.Errorf("with the classes %q: expert %t, error %v", classes, w.Expert, err)
+		}
+	}
+}
+
 // TestSeen: pictures that a student was trained on are not held out when a job starts from it, also when their class is another one.
 func TestSeen(t *testing.T) {
 	root := t.TempDir()

@@ -14,6 +14,7 @@ import (
 	"pupil/coordinator/recipe"
 	"pupil/internal/kernel"
 	"pupil/storage/dataset"
+	"pupil/storage/diskcache"
 	"pupil/storage/location"
 )
 
@@ -26,6 +27,7 @@ type maker struct {
 
 func (m *maker) make(ctx context.Context, name string) error {
 	w := recipe.Wish{Name: name, Train: dataset.SplitTrain, Minutes: m.Minutes, Workers: m.Workers, Threads: runtime.NumCPU(), Int8: kernel.Int8Pays()}
+	w.Cache = diskcache.New("", diskcache.DefaultSize, nil).Capacity()
 	var err error
 	if w.Teacher, err = m.open(ctx, "--teacher", m.Teacher); err != nil {
 		return err
@@ -81,6 +83,7 @@ func (m *maker) pack(ctx context.Context, w *recipe.Wish) error {
 			return err
 		}
 		defer all.Close()
+		w.Expert = len(all.Classes) > 1
 	}
 	survey, err := m.look(ctx, all)
 	if err != nil {

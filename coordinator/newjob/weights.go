@@ -37,6 +37,11 @@ func (m *maker) open(ctx context.Context, flag, address string) (*recipe.Model, 
 	model := &recipe.Model{
 		Location: address, Architecture: c.Architecture, Width: c.Width, Size: c.Size, Channels: c.Channels, Classes: c.Classes, Outputs: c.Outputs,
 	}
+	for _, t := range found.Tensors {
+		if strings.HasSuffix(t.Name, ".running_var") && len(t.Shape) == 1 { // no norm is wider than the last one
+			model.Features = max(model.Features, t.Shape[0])
+		}
+	}
 	if c.Normalize != nil {
 		model.Mean, model.Std = c.Normalize.Mean, c.Normalize.Std
 	}

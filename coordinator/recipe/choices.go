@@ -165,6 +165,10 @@ func (r *Recipe) writeLoss() {
 		f.set(path+"teacher_temperature", temperature, "makes the unlikely answers count")
 		f.set(path+"student_temperature", temperature, "")
 		f.set(path+"weight", temperature*temperature, "makes up for the temperature")
+	case w.Expert:
+		path := term(job.TermPriorMutualInformation, "learn the teacher's features")
+		f.set(path+"features", job.FeaturesMap, "place by place, not only of the whole picture")
+		f.set(path+"weight", 10, "the teacher knows your classes, so it counts more than the labels; 1 if it is not good at them")
 	default:
 		term(job.TermPriorMutualInformation, "learn the teacher's features")
 	}

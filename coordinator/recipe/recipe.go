@@ -22,6 +22,7 @@ type Model struct {
 	Width        float64
 	Size         int // of its pictures
 	Channels     int
+	Features     int       // channels of its last map
 	Outputs      int       // 0: it has no classifier
 	Classes      []string  // their names; empty: not known
 	Mean, Std    []float64 // of its normalisation; empty: not known
@@ -33,11 +34,13 @@ type Wish struct {
 	Train, Test string // where the packed pictures are, as the job file names them; Test "": nowhere
 	Pictures    Pictures
 	Teacher     *Model  // nil: none
+	Expert      bool    // the teacher was trained on the pictures' classes
 	Start       *Model  // nil: random weights
 	Minutes     float64 // that the run may take
 	Workers     int     // machines that share it, alike; 0: one
 	Threads     int     // of each; 0: one
 	Int8        bool    // they compute faster with whole numbers
+	Cache       int64   // bytes that the teacher's outputs may take on their disks; 0: any number
 }
 
 // Recipe is a job for a wish.
@@ -136,7 +139,11 @@ func (r *Recipe) Fit(step, teacher float64) (enough bool) {
 		r.file.set("views.mix", 0.5, "pairs of pictures are blended, so that a long training has new things to ask the teacher")
 	default:
 		round := step * (teacher + uses*(1-teacher)) // of a view, with all its uses
-		views = max(leastViews, math.Floor(min(budget/round, math.Ceil(most/uses))))
+		repeat := max(leastViews, math.Floor(min(budget/round, math.Ceil(most/uses))))
+		if !r.wish.cached(repeat) {
+			break
+		}
+		views = repeat
 		epochs = min(uses*views, views+(budget-views*step)/(step*(1-teacher)))
 		r.file.set("views.repeat", int(views), "the teacher sees so many views of a picture; after these epochs its answers are known, which is faster")
 	}
@@ -152,6 +159,16 @@ func (r *Recipe) Fit(step, teacher float64) (enough bool) {
 	const checkpoints = 20
 	r.file.set("checkpoint.every", min(max(int(epochs*perEpoch)/checkpoints, 50), 1000), "steps; a run that was stopped goes on from there with --resume")
 	return epochs >= r.net.least
+}
+
+// cached tells whether the teacher's outputs for so many views of each picture fit on the disk. What does not would be computed again.
+func (w Wish) cached(views float64) bool {
+	values := w.Teacher.Features
+	if w.Expert {
+		const cells = 4 * 4 // of a map, at most
+		values *= cells
+	}
+	return w.Cache == 0 || views*float64(w.Pictures.Train)*4*float64(values+w.Teacher.Outputs) <= float64(w.Cache)
 }
 
 // The student sees the teacher's views, and learns them by heart if they come back often (docs/loss.md).

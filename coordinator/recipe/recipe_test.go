@@ -35,6 +35,11 @@ var wishes = map[string]recipe.Wish{
 		Teacher:  &recipe.Model{Location: "resnet18", Architecture: "resnet18", Width: 1, Size: 224, Channels: 3, Classes: []string{"cat", "dog"}},
 		Int8:     true,
 	},
+	"expert": {
+		Pictures: recipe.Pictures{Train: 48000, Held: 2000, Classes: alike(4800, 10), Side: 32, Channels: 3},
+		Teacher:  &recipe.Model{Location: "teacher", Architecture: "resnet18_cifar", Width: 1, Size: 32, Channels: 3, Features: 512, Outputs: 10},
+		Expert:   true,
+	},
 }
 
 func alike(n, classes int) []int {
@@ -138,6 +143,27 @@ func TestViewsByLength(t *testing.T) {
 		r.Fit(c.step, 0.5)
 		if s := jobOf(t, r); s.Epochs != c.epochs || s.Views.Mix != c.mix || s.Views.Repeat != c.repeat {
 			t.Errorf("%g epochs, mix %g, repeat %d; want %+v", s.Epochs, s.Views.Mix, s.Views.Repeat, c)
+		}
+	}
+}
+
+// Views come back only if the teacher's outputs fit into its cache; a map is 16 times as large as its mean.
+func TestViewsFitTheCache(t *testing.T) {
+	for _, c := range []struct {
+		expert bool
+		cache  int64
+		epochs float64
+		repeat int
+	}{{true, 16e9, 18, 10}, {true, 15e9, 14, 0}, {false, 1.1e9, 18, 10}, {false, 1e9, 14, 0}} {
+		w := wishes["expert"]
+		w.Name, w.Train, w.Minutes, w.Expert, w.Cache = "t", "train", 40, c.expert, c.cache
+		r, err := recipe.Choose(w)
+		if err != nil {
+			t.Fatal(err)
+		}
+		r.Fit(0.2, 0.5)
+		if s := jobOf(t, r); s.Epochs != c.epochs || s.Views.Repeat != c.repeat {
+			t.Errorf("%g epochs, repeat %d; want %+v", s.Epochs, s.Views.Repeat, c)
 		}
 	}
 }

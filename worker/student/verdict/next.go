@@ -29,8 +29,10 @@ func next(f Figures, v *wire.Verdict) []string {
 	add(f.Taught && !s.Uses(job.FeaturesLogits) && v.Compared["teacher"] == worse,
 		"Learn the teacher's answers instead of its features: --set 'loss=[{name: kl, features: logits, teacher_temperature: 4, student_temperature: 4}]'")
 	if i := besideLabels(s); i >= 0 && v.State != wire.StateFailed { // docs/loss.md has the figures
-		const heavy = 10
-		add(f.Taught && v.Compared["teacher"] == worse && s.Loss[i].Weight < heavy, "Let the teacher count for more than the labels: --set loss.%d.weight=%d", i, heavy)
+		keys := closer(s, i)
+		add(f.Taught && v.Compared["teacher"] == worse && keys != "", "Let the student follow its teacher more closely:%s", keys)
+		add(f.Taught && v.Compared["teacher"] == alike && s.Loss[i].Weight >= heavy,
+			"The student has caught up with its teacher, and may get further if the labels count as much: --set loss.%d.weight=1", i)
 		add(f.Taught && v.Compared["teacher"] == better, "Try a job without this teacher: it knows less than the student, and may hold it back.")
 	}
 	add(slowStart(s.Student) && *c.Accuracy < learnt, "Let the MobileNet begin with weights from which it learns faster: --set student.identity_init=true")
@@ -72,6 +74,21 @@ func besideLabels(s *job.Spec) int {
 		return -1
 	}
 	return term(job.TermPriorMutualInformation)
+}
+
+// heavy is the weight at which a student ends about as good as its teacher, whether that is good or bad.
+const heavy = 10
+
+// closer are the keys that make term i count for more than the labels, and compare maps where the job allows it; "": it does both.
+func closer(s *job.Spec, i int) (keys string) {
+	if s.Loss[i].Weight < heavy {
+		keys = fmt.Sprintf(" --set loss.%d.weight=%d", i, heavy)
+	}
+	others := job.Spec{Loss: slices.Delete(slices.Clone(s.Loss), i, i+1)}
+	if s.Loss[i].Features == job.FeaturesPooled && !others.Uses(job.FeaturesPooled) && seesTeachers(s) && s.Student.Projection {
+		keys += fmt.Sprintf(" --set loss.%d.features=%s", i, job.FeaturesMap)
+	}
+	return keys
 }
 
 func deref(v *float64) float64 {

@@ -169,9 +169,14 @@ func TestAdviceOnTeacher(t *testing.T) {
 	}{
 		{0.9, true, "", "--set loss.1.weight=10"},
 		{0.9, true, "loss.1.weight=10", ""},
+		{0.9, true, "views.policy=same", "closely: --set loss.1.weight=10 --set loss.1.features=map"},
+		{0.9, true, "views.policy=same loss.1.weight=10", "closely: --set loss.1.features=map"},
+		{0.9, true, "views.policy=same loss.1.weight=10 loss.1.features=map", ""},
+		{0.9, true, "views.policy=same loss.1.weight=10 student.projection=false", ""},
 		{0.9, true, "views.policy=same views.repeat=4", "--set epochs=20 --set views.repeat=8"},
 		{0.9, false, "", ""},
 		{0.8, true, "", ""},
+		{0.8, true, "loss.1.weight=10", "as much: --set loss.1.weight=1"},
 		{0.7, true, "", "without this teacher"},
 	} {
 		s, err := job.Decode([]byte(file), "job.yaml", strings.Fields(c.overrides))
