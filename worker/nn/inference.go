@@ -1,6 +1,7 @@
 package nn
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -31,8 +32,11 @@ type segment struct {
 // InferenceConfig is what an Inference needs beside the frozen network.
 type InferenceConfig struct {
 	Batch  int           // images of a run
-	Places chan struct{} // bounds how many goroutines compute, as in TrainingConfig; nil: one does. There is a part of the batch for each
+	Places chan struct{} // bounds how many goroutines compute, as in TrainingConfig; nil: one does
 	Also   []Output      // what is wanted beside logits, pooled features and projection: the FeatureMap
+
+	// Threads is how many of the places a run can count on; 0: all. There is a part of the batch for each, and each part reads the weights anew.
+	Threads int
 }
 
 // NewInference builds a graph with the weights and running statistics that s has now. It computes logits, pooled
@@ -79,7 +83,7 @@ func (n *Network) newInference(f *Frozen, freeze FreezeConfig, c InferenceConfig
 		i.outputs[v] = i.take(c.Batch * n.values[v].size())
 	}
 	var err error
-	if threads := min(cap(c.Places), c.Batch); threads > 1 {
+	if threads := min(cap(c.Places), cmp.Or(c.Threads, c.Batch), c.Batch); threads > 1 {
 		i.last, err = i.divide(values, c.Batch, threads, freeze)
 	} else {
 		i.last, err = i.segments(n.stages(values, c.Batch, freeze), i.outputs, &i.ws)

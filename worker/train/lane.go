@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"runtime"
 	"strings"
 	"time"
 
@@ -65,21 +66,31 @@ func newLane(t *Trainer) (*lane, error) {
 	}
 	l.scratch = t.exchange.newScratch()
 	var err error
-	if c.Teacher != nil {
-		if l.teacher, err = newTeacher(c, size, t.places); err != nil {
-			return nil, fmt.Errorf("teacher: %w", err)
-		}
-	}
 	l.training, err = c.Student.NewTraining(t.state.Model, nn.TrainingConfig{
 		Batch: size, Outputs: outputs, Loss: l.criterion,
 		Gradients: l.gradients, Statistics: l.statistics, OnGradient: l.onGradient, Places: t.places,
 	})
 	if err != nil {
-		l.close()
 		return nil, fmt.Errorf("student: %w", err)
 	}
 	l.divide = l.training.Divide
 	return l, nil
+}
+
+// among gives the lane a teacher that suits its share of the threads, as one of so many lanes.
+func (l *lane) among(lanes int) (err error) {
+	c := l.trainer.config
+	threads := (c.Threads + lanes - 1) / lanes
+	if c.Teacher == nil || l.teacher != nil && l.teacher.config.Threads == threads {
+		return nil
+	}
+	if l.teacher != nil {
+		l.teacher.close()
+	}
+	if l.teacher, err = newTeacher(c, nn.InferenceConfig{Batch: l.size, Places: l.trainer.places, Threads: threads}); err != nil {
+		return fmt.Errorf("teacher: %w", err)
+	}
+	return nil
 }
 
 // become makes it a lane of the job.
@@ -138,6 +149,7 @@ func (l *lane) step(ctx context.Context) (err error) {
 		return err
 	}
 	defer l.release()
+	runtime.Gosched() // lanes that begin with this one get their places before its helpers do, which would keep them waiting
 	l.begun = time.Now()
 	if l.teacher != nil {
 		if err := l.teach(); err != nil {

@@ -146,6 +146,9 @@ func (t *Trainer) Prepare(ctx context.Context, lanes int) error {
 			return err
 		}
 		t.spare = append(t.spare, l)
+		if err := l.among(lanes); err != nil {
+			return err
+		}
 		if err := l.warm(); err != nil {
 			return err
 		}
@@ -184,6 +187,14 @@ func (t *Trainer) carry(lanes []int) error {
 		last := len(t.spare) - 1
 		t.lanes[n], t.spare = t.spare[last], t.spare[:last]
 		t.lanes[n].become(n)
+	}
+	for n, l := range t.lanes {
+		if t.pending != nil && slices.Contains(t.pending.started, n) {
+			continue // it may be computing, and keeps its teacher for this generation
+		}
+		if err := l.among(len(lanes)); err != nil {
+			return fmt.Errorf("lane %d: %w", n, err)
+		}
 	}
 	if len(lanes) == 0 && t.idle == nil {
 		t.idle = t.config.Loss.Lane(0, 0)

@@ -20,15 +20,15 @@ type teacher struct {
 	cells []float32
 }
 
-func newTeacher(c Config, batch int, places chan struct{}) (t *teacher, err error) {
+func newTeacher(c Config, config nn.InferenceConfig) (t *teacher, err error) {
 	n := c.Teacher.Network()
 	in := n.Config()
-	t = &teacher{frozen: c.Teacher, config: nn.InferenceConfig{Batch: batch, Places: places}, view: in.Size * in.Size * in.Channels}
+	t = &teacher{frozen: c.Teacher, config: config, view: in.Size * in.Size * in.Channels}
 	if slices.ContainsFunc(c.Heads, func(h Head) bool { return h.Teacher == nn.FeatureMap }) {
 		side, _, channels := n.FeatureMap()
 		grid := c.Student.Grid()
 		t.config.Also = []nn.Output{nn.FeatureMap}
-		t.pool, t.cells = &kernel.AdaptivePool{In: side, Out: grid, C: channels}, make([]float32, batch*grid*grid*channels)
+		t.pool, t.cells = &kernel.AdaptivePool{In: side, Out: grid, C: channels}, make([]float32, config.Batch*grid*grid*channels)
 	}
 	if t.all, err = c.Teacher.NewInference(t.config); err != nil {
 		return nil, err

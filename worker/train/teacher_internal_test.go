@@ -8,10 +8,11 @@ import (
 	"pupil/worker/nn"
 )
 
-// What the teacher makes of an image, its map included, is the same in a whole batch and among the few that a cache lacks.
-func TestTeacherOfFewImages(t *testing.T) {
-	const batch, size = 8, 40
-	n, err := nn.New(nn.Config{Architecture: "resnet10_cifar", Width: 0.125, Outputs: 3, Size: size, Channels: 1})
+const teacherSize = 40
+
+func frozenTeacher(t *testing.T) *nn.Frozen {
+	t.Helper()
+	n, err := nn.New(nn.Config{Architecture: "resnet10_cifar", Width: 0.125, Outputs: 3, Size: teacherSize, Channels: 1})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -21,12 +22,39 @@ func TestTeacherOfFewImages(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	return frozen
+}
+
+// A lane's teacher cuts its batch into parts only for the threads that other lanes leave it: with one it is the teacher of a single thread.
+func TestTeacherSuitsTheThreads(t *testing.T) {
+	frozen := frozenTeacher(t)
+	l := &lane{size: 8, trainer: &Trainer{config: Config{Teacher: frozen, Threads: 4}, places: make(chan struct{}, 4)}}
+	defer l.close()
+	alone, err := frozen.Network().InferenceBytes(l.size)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, c := range []struct{ lanes, threads int }{{1, 4}, {4, 1}, {3, 2}, {8, 1}} {
+		if err := l.among(c.lanes); err != nil {
+			t.Fatal(err)
+		}
+		if got := l.teacher.config.Threads; got != c.threads || (l.teacher.all.Bytes() == alone) != (got == 1) {
+			t.Errorf("among %d lanes: %d threads and %d bytes, where one thread takes %d", c.lanes, got, l.teacher.all.Bytes(), alone)
+		}
+	}
+}
+
+// What the teacher makes of an image, its map included, is the same in a whole batch and among the few that a cache lacks.
+func TestTeacherOfFewImages(t *testing.T) {
+	const batch, size = 8, teacherSize
+	frozen := frozenTeacher(t)
+	n := frozen.Network()
 	views, s := make([]float32, batch*size*size), random.New(random.PurposeTest, 1)
 	for i := range views {
 		views[i] = float32(s.Normal())
 	}
 	for _, h := range []Head{{nn.Pooled, nn.Projection}, {nn.FeatureMap, nn.ProjectedMap}} {
-		teacher, err := newTeacher(Config{Student: n, Teacher: frozen, Heads: []Head{h}}, batch, nil)
+		teacher, err := newTeacher(Config{Student: n, Teacher: frozen, Heads: []Head{h}}, nn.InferenceConfig{Batch: batch})
 		if err != nil {
 			t.Fatal(err)
 		}
