@@ -1,4 +1,5 @@
 # Times a network of torchvision: a line of input says how large a batch, and how often.
+import functools
 import json
 import sys
 import time
@@ -11,14 +12,21 @@ import networks
 
 architecture, precision, threads = sys.argv[1:]
 torch.set_num_threads(int(threads))
-model = getattr(torchvision.models, architecture)(weights=None).eval()
-with torch.no_grad():
+
+
+@functools.cache
+def network(batch):
+    """One for each batch: onednn rearranges quantised weights for the first shape that it sees, and on some CPUs fails at the next."""
+    model = getattr(torchvision.models, architecture)(weights=None).eval()
     if precision == "int8":
-        model = networks.quantized(model, torch.randn(1, 3, 224, 224))
-    else:
-        model.to(memory_format=torch.channels_last)
+        return networks.quantized(model, torch.randn(1, 3, 224, 224))
+    return model.to(memory_format=torch.channels_last)
+
+
+with torch.no_grad():
     for line in sys.stdin:
         order = json.loads(line)
+        model = network(order["batch"])
         images = torch.randn(order["batch"], 3, 224, 224).contiguous(memory_format=torch.channels_last)
         seconds = []
         for _ in range(order["times"]):
