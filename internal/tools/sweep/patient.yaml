@@ -9,6 +9,8 @@ settings:
   nested: { epochs: 32, views.policy: nested, views.student: { shift: 0.0625, flip: 0 } }
   independent: { epochs: 32, views.policy: independent, views.student: { shift: 0.125, flip: 0.5 } }
   mix: { epochs: 32, views.mix: 0.5 }
+  nested_mix: { epochs: 32, views.mix: 0.5, views.policy: nested, views.student: { shift: 0.0625, flip: 0 } }
+  independent_mix: { epochs: 32, views.mix: 0.5, views.policy: independent, views.student: { shift: 0.125, flip: 0.5 } }
 
   # The teacher sees two views of a picture.
   same_repeated: { epochs: 32, views.repeat: 2 }
@@ -22,6 +24,10 @@ settings:
   mix_information: { epochs: 32, views.mix: 0.5, loss.0.weight: 10, loss.0.start.kl: 0.3 }
   mix_kl_pooled_10: { epochs: 32, views.mix: 0.5, loss.0: { name: kl, features: pooled, weight: 30 } }
   mix_10: { epochs: 32, views.mix: 0.5, loss.0.weight: 10 }
+
+  # A quarter more arithmetic than mix, spent on width or on pixels.
+  mix_wide: { epochs: 32, views.mix: 0.5, student.width: 0.625, student.size: 28 }
+  mix_large: { epochs: 32, views.mix: 0.5, student.width: 0.375, student.size: 48 }
 
   labels: { epochs: 32, teacher: null, views: { student: { shift: 0.0625, flip: 0.5 } }, loss: [{ name: cross_entropy, label_smoothing: 0.1 }] }
   labels_mix: { epochs: 32, teacher: null, views: { mix: 0.5, student: { shift: 0.0625, flip: 0.5 } }, loss: [{ name: cross_entropy, label_smoothing: 0.1 }] }
