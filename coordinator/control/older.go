@@ -2,13 +2,13 @@ package control
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
 	"pupil/coordinator/cluster"
+	"pupil/internal/released"
 )
 
-// leaveOut keeps workers away from a run whose job has keys that their builds do not know: they could not read its plan.
+// leaveOut keeps workers away from a run whose job has keys or values that their builds do not know: they could not carry it.
 func (s *Service) leaveOut() {
 	st := s.state
 	for i := range st.Runs {
@@ -21,8 +21,7 @@ func (s *Service) leaveOut() {
 			continue
 		}
 		for _, w := range st.Workers {
-			known := strings.Fields(w.JobKeys)
-			unknown := slices.DeleteFunc(slices.Clone(used), func(key string) bool { return slices.Contains(known, key) })
+			unknown := released.Unknown(used, w.Build, strings.Fields(w.JobKeys))
 			if len(unknown) == 0 || w.Run != "" || w.UnfitFor(r.Run) {
 				continue
 			}

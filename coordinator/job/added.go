@@ -9,50 +9,50 @@ import (
 	"slices"
 	"strings"
 
+	"pupil/internal/released"
 	"pupil/internal/version"
 )
 
-// Values that came later stand among the keys.
-const (
-	addedMuon  = "optimizer.name=" + OptimizerMuon
-	addedPlain = "student.architecture=plain8"
-	addedMap   = "loss.*.features=" + FeaturesMap
-)
-
-// Added are the keys that came after the first release: those whose zero value JSON leaves out, so that a job without them reads as before.
-// Lists have the element "*"; a new value of an older key stands after "=". A worker that does not know one that a job uses cannot read the job.
+// Added are the keys and values of Fields that the first release does not have, sorted. Lists have the element "*"; a value stands after its key
+// and "=". A worker that does not know one that a job uses cannot run the job. JSON must leave such a key out while it is zero, so that a job
+// without it reads as before.
 func Added() []string {
 	var keys []string
-	visit(reflect.ValueOf(Spec{}), "", false, true, func(key string, _ reflect.Value, added bool) {
-		if added {
-			keys = append(keys, key)
+	for _, f := range Fields() {
+		if f.Type != TypeSection && f.Type != TypeList {
+			keys = append(keys, f.Path)
 		}
-	})
-	return append(keys, addedMuon, addedPlain, addedMap)
+		for _, value := range f.Values {
+			keys = append(keys, f.Path+"="+value)
+		}
+	}
+	return added(keys)
 }
 
-// UsesAdded returns those of Added that are not zero in the job.
+// UsesAdded returns those of Added that the job has, and that are not zero.
 func (s *Spec) UsesAdded() []string {
-	used := map[string]bool{}
-	visit(reflect.ValueOf(*s), "", false, false, func(key string, v reflect.Value, added bool) {
-		if added && !v.IsZero() {
-			used[key] = true
+	var keys []string
+	byPath, _ := index()
+	visit(reflect.ValueOf(*s), "", false, func(key string, v reflect.Value) {
+		if v.IsZero() {
+			return
+		}
+		keys = append(keys, key)
+		if len(byPath[key].Values) > 0 {
+			keys = append(keys, fmt.Sprintf("%s=%v", key, v))
 		}
 	})
-	if s.Optimizer.Name == OptimizerMuon {
-		used[addedMuon] = true
-	}
-	if s.Student.Architecture == "plain8" {
-		used[addedPlain] = true
-	}
-	if s.Uses(FeaturesMap) {
-		used[addedMap] = true
-	}
-	return slices.Sorted(maps.Keys(used))
+	return added(keys)
+}
+
+// added returns those of some keys and values that the first release does not have, sorted, each once.
+func added(keys []string) []string {
+	slices.Sort(keys)
+	return released.Unknown(slices.Compact(keys), "", nil)
 }
 
 // visit calls f with each value that is no section. all: also with those of sections and lists that are not there.
-func visit(v reflect.Value, path string, added, all bool, f func(key string, v reflect.Value, added bool)) {
+func visit(v reflect.Value, path string, all bool, f func(key string, v reflect.Value)) {
 	switch {
 	case v.Kind() == reflect.Pointer && v.IsNil() && all:
 		v = reflect.Zero(v.Type().Elem())
@@ -63,17 +63,17 @@ func visit(v reflect.Value, path string, added, all bool, f func(key string, v r
 			v = reflect.MakeSlice(v.Type(), 1, 1)
 		}
 		for i := range v.Len() {
-			visit(v.Index(i), below(path, "*"), added, all, f)
+			visit(v.Index(i), below(path, "*"), all, f)
 		}
 		return
 	}
 	if v.Kind() != reflect.Struct {
-		f(path, v, added)
+		f(path, v)
 		return
 	}
 	for i := range v.NumField() {
-		name, options, _ := strings.Cut(v.Type().Field(i).Tag.Get("json"), ",")
-		visit(v.Field(i), below(path, name), added || options != "", all, f)
+		name, _, _ := strings.Cut(v.Type().Field(i).Tag.Get("json"), ",")
+		visit(v.Field(i), below(path, name), all, f)
 	}
 }
 
@@ -90,7 +90,7 @@ func (s *Spec) UnmarshalJSON(data []byte) error {
 		return err
 	}
 	known := map[string]bool{}
-	visit(reflect.ValueOf(Spec{}), "", false, true, func(key string, _ reflect.Value, _ bool) {
+	visit(reflect.ValueOf(Spec{}), "", true, func(key string, _ reflect.Value) {
 		for key = strings.ToLower(key); key != "" && !known[key]; key = key[:max(0, strings.LastIndexByte(key, '.'))] {
 			known[key] = true
 		}

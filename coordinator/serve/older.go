@@ -5,12 +5,12 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
-	"slices"
 	"strings"
 	"time"
 
 	"pupil/coordinator/api"
 	"pupil/coordinator/job"
+	"pupil/internal/released"
 )
 
 // jobKeys tells another coordinator which of the keys that came after the first release this build knows.
@@ -49,7 +49,7 @@ func (s *server) readable(ctx context.Context, spec *job.Spec) error {
 			err = json.NewDecoder(answer.Body).Decode(&known)
 		}
 		_ = answer.Body.Close()
-		unknown := slices.DeleteFunc(slices.Clone(used), func(key string) bool { return slices.Contains(known, key) })
+		unknown := released.Unknown(used, "", known)
 		if err == nil && len(unknown) > 0 {
 			return refuse(api.Refused, fmt.Sprintf("the build of coordinator %s does not know %s of the job; upgrade it first", m.ID, strings.Join(unknown, ", ")))
 		}

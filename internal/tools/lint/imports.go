@@ -10,15 +10,15 @@ import (
 // layers are the packages of the tree from the ground up. A package imports packages of lower layers, and of its own
 // entry. The first entry that fits counts. Tests may import what they like, but for what other rules say.
 var layers = [][]string{
-	{"internal/version", "internal/charset", "internal/plain", "internal/system", "internal/sleep"},
-	{"internal/random/...", "internal/metrics", "internal/tracing", "internal/diagnose", "internal/config/nearest", "internal/natsserver", "internal/hostport", "internal/freeport", "internal/netns", "internal/certificate", "internal/schema"},
+	{"internal/version", "internal/charset", "internal/plain", "internal/system", "internal/sleep", "internal/released"},
+	{"internal/random/...", "internal/metrics", "internal/tracing", "internal/diagnose", "internal/config/nearest", "internal/natsserver", "internal/hostport", "internal/freeport", "internal/netns", "internal/certificate", "internal/schema", "internal/disk"},
 	{"internal/kernel/...", "internal/config", "coordinator/job", "storage"},
 	{
 		"coordinator/wire", "coordinator/recipe", "coordinator/authority", "coordinator/peer/...", "storage/dir", "storage/diskcache", "storage/mem", "storage/s3",
 		"storage/safetensors", "storage/pretrained", "storage/archive", "storage/labels", "storage/pickle", "storage/storagetest",
 	},
 	{
-		"storage/location", "storage/checkpoint", "storage/torchfile", "storage/tfjs",
+		"internal/fileset", "storage/location", "storage/checkpoint", "storage/torchfile", "storage/tfjs",
 		"allreduce/...", "augment/...", "loss/...", "worker/nn/...", "worker/optim", "coordinator/cluster",
 	},
 	{"internal/heif"},
