@@ -97,10 +97,10 @@ stores: ## build MinIO and versitygw at idle priority, ahead of the tests that n
 	$(GO) run ./internal/tools/teststore/build
 
 .PHONY: upgrades
-upgrades: ## the release's programs and this tree's in one cluster (a shallow clone lacks them)
-	@if git cat-file -e "$$(sed -n 's/^const Released = "\(.*\)"/\1/p' internal/tools/testcluster/previous.go)^{commit}"; then \
+upgrades: ## each release's programs and this tree's in one cluster (a shallow clone lacks them); with PUPIL_SOAK=1 in all orders, and back
+	@if git cat-file -e "$$(grep -om1 '[0-9a-f]\{40\}' internal/tools/testcluster/previous.go)^{commit}"; then \
 		$(GO) test -count=1 -timeout 20m -tags e2e -run Upgrade -v ./internal/tools/testcluster; \
-		else echo "this clone lacks the release's commit (git fetch --unshallow): upgrades are left out"; fi
+		else echo "this clone lacks the releases' commits (git fetch --unshallow): upgrades are left out"; fi
 
 .PHONY: e2e-k8s
 e2e-k8s: $(KUBERNETES)/whole ## the Helm chart on a real API server, from the release to an upgrade and back (a minute; built at the first time)

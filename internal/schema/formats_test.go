@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"path/filepath"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 
@@ -27,7 +28,7 @@ import (
 	"pupil/worker/student/gallery"
 )
 
-// released has what the release's programs have stored, see internal/tools/testcluster.
+// released has what the releases' programs have stored, see internal/tools/testcluster.
 const released = "../tools/testcluster/testdata/released/"
 
 // format is one of those that builds read of each other.
@@ -37,63 +38,66 @@ type format struct {
 	read      func(t *testing.T, data []byte) (any, error)
 }
 
-var formats = []format{
-	{"dataset/manifest.json", true, func(t *testing.T, data []byte) (any, error) {
-		d, err := dataset.Open(t.Context(), bucket(t, map[string][]byte{"manifest.json": data}))
-		if err != nil {
-			return nil, err
-		}
-		return d.Manifest(), nil
-	}},
-	{"dataset/shard-00000.json", true, func(t *testing.T, data []byte) (any, error) {
-		manifest := bytes.Replace(read(t, "dataset/manifest.json"), sum(read(t, "dataset/shard-00000.json")), sum(data), 1)
-		d, err := dataset.Open(t.Context(), bucket(t, map[string][]byte{"manifest.json": manifest, "shard-00000.json": data}))
-		if err != nil {
-			return nil, err
-		}
-		return d.Sums(t.Context())
-	}},
-	{"run/checkpoints/00000004/manifest.json", true, func(t *testing.T, data []byte) (any, error) {
-		var e struct{ Manifest json.RawMessage }
-		testfile.JSON(t, data, &e)
-		data = fmt.Appendf(nil, "{\"sha256\":\"%s\",\"manifest\":%s}\n", sum(e.Manifest), e.Manifest)
-		b := bucket(t, map[string][]byte{"checkpoints/00000004/manifest.json": data})
-		found, err := checkpoint.List(t.Context(), b)
-		if err != nil || len(found) != 1 || found[0].Manifest == nil {
-			return nil, fmt.Errorf("%+v, %w", found, err)
-		}
-		found[0].Manifest.Meta = nil // the trainer's own, as it was written
-		return found[0].Manifest, nil
-	}},
-	{"run/run.json", false, func(_ *testing.T, data []byte) (any, error) { return wire.DecodeRecord(data) }},
-	{"run/student/config.json", true, func(_ *testing.T, data []byte) (any, error) { return nn.DecodeModelConfig(data) }},
-	{"teacher/config.json", true, func(t *testing.T, data []byte) (any, error) {
-		url := t.TempDir()
-		for name, content := range map[string][]byte{"config.json": data, "model.safetensors": read(t, "teacher/model.safetensors")} {
-			testfile.Write(t, filepath.Join(url, name), content)
-		}
-		m, err := weights.Open(t.Context(), url, weights.Options{})
-		if err != nil {
-			return nil, err
-		}
-		return m.Config, nil
-	}},
-	{"history.json", false, func(_ *testing.T, data []byte) (any, error) {
-		var f struct{ Series *history.Series }
-		err := json.Unmarshal(data, &f)
-		again, _ := json.Marshal(f.Series) // NaN is unlike itself
-		return string(again), err
-	}},
-	{"run/student/head.safetensors", false, func(_ *testing.T, data []byte) (any, error) { return student.DecodeHead(data) }},
-	{"people.gallery", false, func(_ *testing.T, data []byte) (any, error) { return gallery.Decode(data) }},
-	{"../../../../../coordinator/cluster/testdata/snapshot.json", true, func(_ *testing.T, data []byte) (any, error) { return cluster.Decode(data) }},
+// formatsOf are the files of a release.
+func formatsOf(release string) []format {
+	return []format{
+		{release + "/dataset/manifest.json", true, func(t *testing.T, data []byte) (any, error) {
+			d, err := dataset.Open(t.Context(), bucket(t, map[string][]byte{"manifest.json": data}))
+			if err != nil {
+				return nil, err
+			}
+			return d.Manifest(), nil
+		}},
+		{release + "/dataset/shard-00000.json", true, func(t *testing.T, data []byte) (any, error) {
+			manifest := bytes.Replace(read(t, release+"/dataset/manifest.json"), sum(read(t, release+"/dataset/shard-00000.json")), sum(data), 1)
+			d, err := dataset.Open(t.Context(), bucket(t, map[string][]byte{"manifest.json": manifest, "shard-00000.json": data}))
+			if err != nil {
+				return nil, err
+			}
+			return d.Sums(t.Context())
+		}},
+		{release + "/run/checkpoints/00000004/manifest.json", true, func(t *testing.T, data []byte) (any, error) {
+			var e struct{ Manifest json.RawMessage }
+			testfile.JSON(t, data, &e)
+			data = fmt.Appendf(nil, "{\"sha256\":\"%s\",\"manifest\":%s}\n", sum(e.Manifest), e.Manifest)
+			b := bucket(t, map[string][]byte{"checkpoints/00000004/manifest.json": data})
+			found, err := checkpoint.List(t.Context(), b)
+			if err != nil || len(found) != 1 || found[0].Manifest == nil {
+				return nil, fmt.Errorf("%+v, %w", found, err)
+			}
+			found[0].Manifest.Meta = nil // the trainer's own, as it was written
+			return found[0].Manifest, nil
+		}},
+		{release + "/run/run.json", false, func(_ *testing.T, data []byte) (any, error) { return wire.DecodeRecord(data) }},
+		{release + "/run/student/config.json", true, func(_ *testing.T, data []byte) (any, error) { return nn.DecodeModelConfig(data) }},
+		{release + "/teacher/config.json", true, func(t *testing.T, data []byte) (any, error) {
+			url := t.TempDir()
+			for name, content := range map[string][]byte{"config.json": data, "model.safetensors": read(t, release+"/teacher/model.safetensors")} {
+				testfile.Write(t, filepath.Join(url, name), content)
+			}
+			m, err := weights.Open(t.Context(), url, weights.Options{})
+			if err != nil {
+				return nil, err
+			}
+			return m.Config, nil
+		}},
+		{release + "/history.json", false, func(_ *testing.T, data []byte) (any, error) {
+			var f struct{ Series *history.Series }
+			err := json.Unmarshal(data, &f)
+			again, _ := json.Marshal(f.Series) // NaN is unlike itself
+			return string(again), err
+		}},
+		{release + "/run/student/head.safetensors", false, func(_ *testing.T, data []byte) (any, error) { return student.DecodeHead(data) }},
+		{release + "/people.gallery", false, func(_ *testing.T, data []byte) (any, error) { return gallery.Decode(data) }},
+	}
 }
 
-// TestFormats: of each file and message this build reads what the release has written, leaves out the fields that a newer build has added, and
+// TestFormats: of each file and message this build reads what the releases have written, leaves out the fields that a newer build has added, and
 // refuses a newer version as that.
 func TestFormats(t *testing.T) {
-	all := formats
-	for line := range bytes.Lines(read(t, "messages.jsonl")) {
+	all := append(slices.Concat(formatsOf("890fa17"), formatsOf("b87f006")),
+		format{"../../../../../coordinator/cluster/testdata/snapshot.json", true, func(_ *testing.T, data []byte) (any, error) { return cluster.Decode(data) }})
+	for line := range bytes.Lines(read(t, "890fa17/messages.jsonl")) {
 		all = append(all, format{string(line), true, func(_ *testing.T, data []byte) (any, error) { return wire.Decode(data) }})
 	}
 	for _, f := range all {
@@ -119,7 +123,7 @@ func TestFormats(t *testing.T) {
 			})
 			_, err = f.read(t, newer)
 			if err == nil || !strings.Contains(err.Error(), "version 99 is "+schema.ErrNewer.Error()) ||
-				bytes.Contains(data, []byte(`"code_version"`)) && !strings.Contains(err.Error(), "use build 890fa17") {
+				bytes.Contains(data, []byte(`"code_version"`)) && !strings.Contains(err.Error(), "use build "+f.file[:7]) {
 				t.Errorf("of version 99: %v", err)
 			}
 		})
@@ -128,7 +132,7 @@ func TestFormats(t *testing.T) {
 
 // TestJobKeys: a job with a key that this build does not know is another job, unless the key is zero.
 func TestJobKeys(t *testing.T) {
-	record := change(t, read(t, "run/run.json"), func(v map[string]any, path string) {
+	record := change(t, read(t, "890fa17/run/run.json"), func(v map[string]any, path string) {
 		if path == ".spec.views" {
 			v["blur"] = 0.5
 		}
@@ -141,7 +145,7 @@ func TestJobKeys(t *testing.T) {
 
 // TestTypedConfig: in a config.json without provenance, which a person has typed, an unknown field is a mistake.
 func TestTypedConfig(t *testing.T) {
-	typed := change(t, read(t, "teacher/config.json"), func(v map[string]any, _ string) { delete(v, "provenance") })
+	typed := change(t, read(t, "890fa17/teacher/config.json"), func(v map[string]any, _ string) { delete(v, "provenance") })
 	if _, err := nn.DecodeModelConfig(typed); err != nil {
 		t.Fatal(err)
 	}

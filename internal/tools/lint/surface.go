@@ -25,7 +25,7 @@ func (t *Tree) Surface() []string {
 		}
 		ast.Inspect(f.AST, func(n ast.Node) bool {
 			if l, ok := n.(*ast.BasicLit); ok {
-				if m := route.FindStringSubmatch(l.Value); m != nil {
+				if m := route.FindStringSubmatch(l.Value); m != nil && f.Package != "coordinator/studio" { // whose routes only its own page uses
 					lines["route "+m[1]] = true
 				}
 				if m := variable.FindStringSubmatch(l.Value); m != nil {

@@ -1,7 +1,6 @@
 package testcluster
 
 import (
-	"cmp"
 	"fmt"
 	"os"
 	"os/exec"
@@ -13,14 +12,27 @@ import (
 	"pupil/internal/tools/teststore"
 )
 
-// Released is the newest release: later builds keep what docs/guarantees.md promises its users.
-const Released = "890fa1763eea3983013130b96aa671acd848fa3c"
+// Released are the commits of the releases, the oldest first: later builds keep what docs/guarantees.md promises their users.
+var Released = []string{
+	"890fa1763eea3983013130b96aa671acd848fa3c",
+	"b87f0068880a064b14627a025aa562c1683a0e32",
+}
 
-// Previous returns the binaries of Released, or of the commit that PUPIL_PREVIOUS names, built from what is committed there. They stay in
-// the cache.
-func Previous(t testing.TB) Binaries {
+// EachPrevious runs a subtest with the binaries of each release, or of the commit that PUPIL_PREVIOUS names.
+func EachPrevious(t *testing.T, test func(t *testing.T, previous Binaries)) {
 	t.Helper()
-	name := cmp.Or(os.Getenv("PUPIL_PREVIOUS"), Released)
+	commits := Released
+	if other := os.Getenv("PUPIL_PREVIOUS"); other != "" {
+		commits = []string{other}
+	}
+	for _, commit := range commits {
+		t.Run(fmt.Sprintf("%.7s", commit), func(t *testing.T) { test(t, Previous(t, commit)) })
+	}
+}
+
+// Previous returns the binaries of a commit, built from what is committed there. They stay in the cache.
+func Previous(t testing.TB, name string) Binaries {
+	t.Helper()
 	commit, err := git("rev-parse", "--verify", "--quiet", name+"^{commit}")
 	if err != nil {
 		t.Fatalf("this clone does not have the commit %.12s, whose programs the test runs: get it with git fetch --unshallow, or from where the clone is from; "+

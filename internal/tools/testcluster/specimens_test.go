@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"image"
 	"io"
+	"maps"
 	"math"
 	"os"
 	"os/exec"
@@ -18,15 +19,41 @@ import (
 
 	"pupil/coordinator/cluster"
 	"pupil/coordinator/history"
+	"pupil/coordinator/studio"
 	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testlimit"
 	"pupil/storage/location"
 )
 
-// specimens has a file of each format that users store, written by the programs of testcluster.Released, and in answers what these said
-// of them. Without the folder, -update writes it anew.
+// specimens has a folder for each of testcluster.Released: a file of each format that users store, written by that release's programs, and in
+// answers what these said of them. Where answers is missing, -update adds all but the folder "more", which has what takes long to make.
 const specimens = "testdata/released"
+
+// releases are what is special about each one's specimens.
+var releases = map[string]struct {
+	job       string              // keys of the job, beside those that all have
+	questions map[string][]string // beside those about all
+}{
+	"890fa17": {job: "student: { architecture: resnet10_cifar, width: 0.015625, size: 28, channels: 1 }\noptimizer: { name: adamw, learning_rate: 0.01 }\n" +
+		"teacher: { model: teacher }\nwire: int16\naverage: { decay: 0.9 }\ncheckpoint: { every: 4, keep: 2 }\n"},
+	"b87f006": {
+		job: "student: { architecture: resnet20, width: 0.125, size: 28, channels: 1 }\noptimizer: { name: muon }\n" +
+			"teacher: { model: more/teacher, int8: true, size: 28 }\nviews: { policy: same, repeat: 2, teacher: { shift: 0.0625, contrast: 0.4 } }\n" +
+			"loss: [{ name: prior_mutual_information, features: map }, { name: cross_entropy, balance: 0.5 }]\n" +
+			"schedule: { name: constant }\nplateau: { patience: 10, every: 2 }\nevaluate: { quick: true }\n" +
+			"checkpoint: { every: 4, keep: 2, keep_best: 1, metric: held_out_accuracy }\n",
+		questions: map[string][]string{
+			"init.json":     {"coordinator", "validate", "more/made/job.yaml", "--set", "teacher.model=more/teacher", "--json"},
+			"decoded.json":  {"worker", "extract", "more/teacher", "more/decoded"},
+			"head.json":     {"worker", "classify", "more/student", "more/made/test", "--json"},
+			"own.json":      {"worker", "classify", "more/student", "more/made/test", "--head", "own", "--json"},
+			"prepared.json": {"worker", "classify", "more/prepared.safetensors", "more/made/test", "--json"},
+			"small.json":    {"worker", "identify", "more/student", "more/made/test", "--gallery", "more/small.gallery", "--json"},
+			"large.json":    {"worker", "identify", "more/student", "more/decoded", "--gallery", "more/large.gallery", "--json"},
+		},
+	},
+}
 
 // questions are commands about the specimens, by the file of their answer.
 var questions = map[string][]string{
@@ -39,24 +66,67 @@ var questions = map[string][]string{
 	"identities.json": {"worker", "identify", "run/student", "dataset", "--gallery", "people.gallery", "--json"},
 }
 
-// TestSpecimens: this build reads all that the release has stored, says the same of it, and goes on with it.
-func TestSpecimens(t *testing.T) {
-	t.Setenv("PUPIL_KERNEL", "generic") // they give the same bits on all machines
-	if _, err := os.Stat(specimens); *update && errors.Is(err, os.ErrNotExist) {
-		writeSpecimens(t)
+// answersOf returns the answers to all questions about a release's specimens.
+func answersOf(t *testing.T, b testcluster.Binaries, folder, release string) map[string][]byte {
+	t.Helper()
+	answers := map[string][]byte{}
+	for _, some := range []map[string][]string{questions, releases[release].questions} {
+		for name, question := range some {
+			answers[name] = in(t, b, folder, question...)
+		}
 	}
+	return answers
+}
+
+// copyOf returns a copy of a release's specimens.
+func copyOf(t *testing.T, release string) string {
+	t.Helper()
 	folder := filepath.Join(t.TempDir(), "released")
-	if err := os.CopyFS(folder, os.DirFS(specimens)); err != nil {
+	if err := os.CopyFS(folder, os.DirFS(filepath.Join(specimens, release))); err != nil {
 		t.Fatal(err)
 	}
+	return folder
+}
+
+// TestSpecimens: this build reads all that the releases have stored, says the same of it, and goes on with it.
+func TestSpecimens(t *testing.T) {
+	t.Setenv("PUPIL_KERNEL", "generic") // they give the same bits on all machines
 	b := testcluster.Build(t)
-	in(t, b, folder, "coordinator", "data", "verify", "dataset")
-	for name, question := range questions {
-		sameAnswer(t, name, in(t, b, folder, question...))
+	for _, commit := range testcluster.Released {
+		release := commit[:7]
+		t.Run(release, func(t *testing.T) {
+			if _, err := os.Stat(filepath.Join(specimens, release, "answers")); *update && errors.Is(err, os.ErrNotExist) {
+				writeSpecimens(t, release)
+			}
+			folder := copyOf(t, release)
+			in(t, b, folder, "coordinator", "data", "verify", "dataset")
+			for name, answer := range answersOf(t, b, folder, release) {
+				sameAnswer(t, folder, name, answer)
+			}
+			t.Run("resume", func(t *testing.T) { resumes(t, b, folder) })
+			t.Run("coordinator", func(t *testing.T) { takesOver(t, b, folder) })
+			t.Run("history", func(t *testing.T) { curves(t, folder) })
+		})
 	}
-	t.Run("resume", func(t *testing.T) { resumes(t, b, folder) })
-	t.Run("coordinator", func(t *testing.T) { takesOver(t, b, folder) })
-	t.Run("history", func(t *testing.T) { curves(t, folder) })
+}
+
+// TestSpecimenOfStudio: a studio's folder shows its pictures, choices and student.
+func TestSpecimenOfStudio(t *testing.T) {
+	p, err := studio.OpenProject(filepath.Join(copyOf(t, "b87f006"), "more", "studio"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer p.Close()
+	if classes, err := p.Classes(); err != nil || len(classes) != 3 {
+		t.Errorf("the classes are %v, error %v", classes, err)
+	}
+	if c, err := p.Choices(); err != nil || c.Shown != 1 || c.Overrides["steps"] != "20" {
+		t.Errorf("the choices are %+v, error %v", c, err)
+	}
+	r, err := p.Result(1)
+	if err != nil || r.Train != 29 || len(r.Classes) != 3 || r.Accuracy == nil || r.Verdict == nil || len(r.Settings) == 0 {
+		t.Errorf("the result is %+v, error %v", r, err)
+	}
 }
 
 // resumes goes on from the release's checkpoint, to the weights that the release has reached.
@@ -88,8 +158,8 @@ func takesOver(t *testing.T, b testcluster.Binaries, folder string) {
 	}
 	archive(t, c.Folder, "-xzf", filepath.Join(folder, "coordinator.tar.gz"))
 	c.StartNode(0)
-	sameAnswer(t, "runs.json", jsonOf(t, c, "list"))
-	sameAnswer(t, "tokens.json", jsonOf(t, c, "tokens", "list"))
+	sameAnswer(t, folder, "runs.json", jsonOf(t, c, "list"))
+	sameAnswer(t, folder, "tokens.json", jsonOf(t, c, "tokens", "list"))
 }
 
 // curves reads those of the release's run.
@@ -125,19 +195,18 @@ func curves(t *testing.T, folder string) {
 }
 
 // writeSpecimens lets the release's programs make the specimens from drawings.
-func writeSpecimens(t *testing.T) {
-	b := testcluster.Previous(t)
-	folder := filepath.Join(t.TempDir(), "released")
-	if err := os.Mkdir(folder, 0o755); err != nil {
+func writeSpecimens(t *testing.T, release string) {
+	b := testcluster.Previous(t, release)
+	if err := os.MkdirAll(filepath.Join(specimens, release), 0o755); err != nil {
 		t.Fatal(err)
 	}
+	folder := copyOf(t, release)
 	draw(t, filepath.Join(folder, "pictures"))
-	const job = "name: %s\ndataset: { train: dataset, test: dataset }\nstudent: { architecture: resnet10_cifar, width: %g, size: 28, channels: 1 }\n" +
-		"batch: 12\nlanes: 2\nsteps: %d\noptimizer: { name: adamw, learning_rate: 0.01 }\ncollapse: { used_classes: 0 }\n"
+	const job = "name: %s\ndataset: { train: dataset, test: dataset }\nbatch: 12\nlanes: 2\nsteps: %d\ncollapse: { used_classes: 0 }\n"
 	for name, text := range map[string]string{
-		"teacher.yaml": fmt.Sprintf(job+"loss: [{ name: cross_entropy }]\n", "teacher", 0.03125, 40),
-		"job.yaml": fmt.Sprintf(job+"teacher: { model: teacher }\nwire: int16\naverage: { decay: 0.9 }\ncheckpoint: { every: 4, keep: 2 }\n",
-			"specimen", 0.015625, 8),
+		"teacher.yaml": fmt.Sprintf(job, "teacher", 40) + "student: { architecture: resnet10_cifar, width: 0.03125, size: 28, channels: 1 }\n" +
+			"optimizer: { name: adamw, learning_rate: 0.01 }\nloss: [{ name: cross_entropy }]\n",
+		"job.yaml": fmt.Sprintf(job, "specimen", 8) + releases[release].job,
 	} {
 		testfile.Write(t, filepath.Join(folder, name), []byte(text))
 	}
@@ -169,16 +238,14 @@ func writeSpecimens(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	for name, question := range questions {
-		answers[name] = in(t, b, folder, question...)
-	}
-	if err := os.Mkdir(filepath.Join(folder, "answers"), 0o755); err != nil {
+	maps.Copy(answers, answersOf(t, b, folder, release))
+	if err := os.RemoveAll(filepath.Join(folder, "more")); err != nil { // it is there already
 		t.Fatal(err)
 	}
 	for name, answer := range answers {
 		testfile.Write(t, filepath.Join(folder, "answers", name), answer)
 	}
-	if err := os.CopyFS(specimens, os.DirFS(folder)); err != nil {
+	if err := os.CopyFS(filepath.Join(specimens, release), os.DirFS(folder)); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -245,9 +312,9 @@ func archive(t *testing.T, folder string, args ...string) {
 }
 
 // sameAnswer wants all that the release has answered.
-func sameAnswer(t *testing.T, name string, now []byte) {
+func sameAnswer(t *testing.T, folder, name string, now []byte) {
 	t.Helper()
-	then := testfile.Read(t, filepath.Join(specimens, "answers", name))
+	then := testfile.Read(t, filepath.Join(folder, "answers", name))
 	same(t, name, then, now)
 }
 

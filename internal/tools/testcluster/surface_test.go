@@ -20,7 +20,7 @@ import (
 	"pupil/internal/tools/testfile"
 )
 
-// surface has what users of the release rely on. With the next release -update adds what has come since; it takes nothing away.
+// surface has what users of the releases rely on. With the next release -update adds what has come since; it takes nothing away.
 const surface = "testdata/surface.txt"
 
 // TestSurface: nothing has gone that people's commands, programs and dashboards use.
@@ -35,6 +35,9 @@ func TestSurface(t *testing.T) {
 	}
 	for _, f := range job.Fields() {
 		now["job "+f.Path+": "+string(f.Type)] = true
+		for _, value := range f.Values {
+			now["job "+f.Path+"="+value] = true
+		}
 	}
 	data, err := os.ReadFile(surface)
 	if err != nil && !*update {
@@ -101,6 +104,7 @@ func metricNames() (lines []string) {
 	go func() {
 		metrics.NewWorker("").Registry.Describe(described)
 		metrics.NewCoordinator(metrics.Vocabulary{}, func() metrics.Cluster { return metrics.Cluster{} }).Registry.Describe(described)
+		metrics.Certificates(nil).Describe(described)
 		close(described)
 	}()
 	parts := regexp.MustCompile(`fqName: "(pupil_\w+)".*variableLabels: (\{.*\})\}`)

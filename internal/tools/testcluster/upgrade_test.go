@@ -105,10 +105,12 @@ func (u *upgrade) goesOn(when string) {
 	}
 }
 
-// TestRollingUpgrade replaces the release's programs by this tree's in every order, and back, while a run goes on. Its checkpoints are those
-// of a run that nothing disturbs.
-func TestRollingUpgrade(t *testing.T) {
-	before, next := testcluster.Previous(t), testcluster.Build(t)
+// TestRollingUpgrade replaces each release's programs by this tree's while a run goes on, so that workers of both meet coordinators of both; with
+// PUPIL_SOAK set also in the other orders, and back. The run's checkpoints are those of a run that nothing disturbs.
+func TestRollingUpgrade(t *testing.T) { testcluster.EachPrevious(t, rollingUpgrade) }
+
+func rollingUpgrade(t *testing.T, before testcluster.Binaries) {
+	next := testcluster.Build(t)
 	oldVersion, oldNumerics := before.Version(t)
 	newVersion, newNumerics := next.Version(t)
 	if oldVersion == newVersion {
@@ -118,21 +120,27 @@ func TestRollingUpgrade(t *testing.T) {
 		t.Fatalf("%s has numerics %d and %s has %d: no run can go on with the other's workers; release this tree, and name it in testcluster.Released",
 			oldVersion, oldNumerics, newVersion, newNumerics)
 	}
-	for name, replace := range map[string]func(u *upgrade){
-		"coordinators first, and back": func(u *upgrade) {
+	orders := map[string]func(u *upgrade){"mixed": func(u *upgrade) {
+		u.worker("w0", next)
+		u.coordinators(next)
+		u.worker("w1", next)
+	}}
+	if os.Getenv("PUPIL_SOAK") != "" {
+		orders["coordinators first, and back"] = func(u *upgrade) {
 			u.coordinators(next)
 			u.worker("w0", next)
 			u.worker("w1", next)
 			u.worker("w0", before)
 			u.coordinators(before)
 			u.worker("w1", before)
-		},
-		"workers first": func(u *upgrade) {
+		}
+		orders["workers first"] = func(u *upgrade) {
 			u.worker("w0", next)
 			u.worker("w1", next)
 			u.coordinators(next)
-		},
-	} {
+		}
+	}
+	for name, replace := range orders {
 		t.Run(name, func(t *testing.T) {
 			u := startUpgrade(t, before)
 			replace(u)
@@ -186,9 +194,9 @@ func asUndisturbed(t *testing.T, run string, step int) {
 	}
 }
 
-// TestUpgradeWithNewJobKey: a job with a key that the release does not know waits until all coordinators do, and goes to workers that do.
+// TestUpgradeWithNewJobKey: a job with a key that the first release does not know waits until all coordinators do, and goes to workers that do.
 func TestUpgradeWithNewJobKey(t *testing.T) {
-	before, next := testcluster.Previous(t), testcluster.Build(t)
+	before, next := testcluster.Previous(t, testcluster.Released[0]), testcluster.Build(t)
 	c := testcluster.StartClusterOf(t, before, 3)
 	c.StartWorker("old")
 	until(t, c, func(s status) bool { return len(s.Workers) == 1 })
@@ -207,6 +215,33 @@ func TestUpgradeWithNewJobKey(t *testing.T) {
 	s := until(t, c, func(s status) bool { return s.Runs[0].Phase != "waiting" && s.Runs[0].Phase != "running" })
 	events, _, _ := c.Do("events")
 	if s.Runs[0].Phase != "finished" || !strings.Contains(events, "left out: its build, 890fa17, does not know views.mix of the job") {
+		t.Errorf("the run is %s: %s\n%s", s.Runs[0].Phase, s.Runs[0].Reason, events)
+	}
+}
+
+// TestUpgradeWithNewJobValue: a job with values that b87f006 knows and does not announce is taken while a coordinator of it is there, and goes to
+// its worker, not to one of the release before.
+func TestUpgradeWithNewJobValue(t *testing.T) {
+	first, second, next := testcluster.Previous(t, testcluster.Released[0]), testcluster.Previous(t, testcluster.Released[1]), testcluster.Build(t)
+	c := testcluster.StartClusterOf(t, next, 3)
+	var s status
+	c.JSON(&s, "status")
+	follower := slices.IndexFunc(c.Nodes, func(n *testcluster.Process) bool { return n.Name != s.Leader })
+	terminate(t, c.Nodes[follower])
+	c.Use(second)
+	c.StartNode(follower)
+	c.Use(first)
+	c.StartWorker("first")
+	c.Use(next)
+	until(t, c, func(s status) bool { return len(s.Workers) == 1 })
+	var run struct{ Phase string }
+	c.JSON(&run, "submit", demo, "--run", "one", "--set", "steps=2", "--set", "batch=16", "--set", "dataset.test=", "--set", "student.width=0.25",
+		"--set", "student.architecture=resnet20")
+	c.Use(second)
+	c.StartWorker("second")
+	s = until(t, c, func(s status) bool { return s.Runs[0].Phase != "waiting" && s.Runs[0].Phase != "running" })
+	events, _, _ := c.Do("events")
+	if s.Runs[0].Phase != "finished" || !strings.Contains(events, "its build, 890fa17, does not know student.architecture=resnet20 of the job") {
 		t.Errorf("the run is %s: %s\n%s", s.Runs[0].Phase, s.Runs[0].Reason, events)
 	}
 }
