@@ -15,6 +15,7 @@ import (
 
 	"pupil/internal/certificate"
 	"pupil/internal/config"
+	"pupil/internal/disk"
 )
 
 // The authority's files in a folder.
@@ -221,38 +222,23 @@ func (f *certsFlags) issue(cmd *cobra.Command, a *certificate.Authority, fresh *
 	return err
 }
 
-// write puts a pair into the folder. Each file appears whole, the key first: a process that reads in between finds two that
-// do not fit and waits for the second.
+// write puts a pair into the folder, both files or none.
 func (f *certsFlags) write(name string, p certificate.Pair) error {
-	if err := os.MkdirAll(f.folder, 0o700); err != nil {
+	if err := disk.MkdirAll(f.folder, 0o700); err != nil {
 		return err
 	}
-	for _, x := range []struct {
-		end  string
-		data []byte
-	}{{".key", p.Key}, {".pem", p.Certificate}} {
-		if x.data == nil {
-			continue
+	return disk.Together(func(b *disk.Batch) error {
+		put := b.Create
+		if f.replace {
+			put = b.Write
 		}
-		part, err := os.CreateTemp(f.folder, name+x.end+".*") // mode 0600
-		if err != nil {
-			return err
-		}
-		_, err = part.Write(x.data)
-		if err = errors.Join(err, part.Sync(), part.Close()); err == nil {
-			file := filepath.Join(f.folder, name+x.end)
-			if f.replace {
-				err = os.Rename(part.Name(), file)
-			} else if err = os.Link(part.Name(), file); err == nil { // which overwrites nothing
-				err = os.Remove(part.Name())
+		if p.Key != nil {
+			if err := put(filepath.Join(f.folder, name+".key"), 0o600, disk.Bytes(p.Key)); err != nil {
+				return err
 			}
 		}
-		if err != nil {
-			_ = os.Remove(part.Name()) // the first error says more
-			return err
-		}
-	}
-	return nil
+		return put(filepath.Join(f.folder, name+".pem"), 0o600, disk.Bytes(p.Certificate))
+	})
 }
 
 // shownCertificate is a line of certs show.

@@ -21,6 +21,7 @@ import (
 	"pupil/coordinator/job"
 	"pupil/coordinator/local"
 	"pupil/internal/config"
+	"pupil/internal/disk"
 )
 
 type chaosFlags struct {
@@ -227,16 +228,7 @@ func (f chaosFlags) job(file string, c *chaos.Config) (err error) {
 
 // writeReport puts a report into a file, which is always whole.
 func writeReport(file string, r *chaos.Report) error {
-	part, err := os.CreateTemp(filepath.Dir(file), filepath.Base(file)+".*")
-	if err != nil {
-		return fmt.Errorf("--report: %w", err)
-	}
-	err = printJSON(part, r)
-	if err = errors.Join(err, part.Close()); err == nil {
-		err = os.Rename(part.Name(), file)
-	}
-	if err != nil {
-		_ = os.Remove(part.Name()) // the first error says more
+	if err := disk.Write(file, 0o600, func(w io.Writer) error { return printJSON(w, r) }); err != nil {
 		return fmt.Errorf("--report: %w", err)
 	}
 	return nil

@@ -9,6 +9,7 @@ import (
 	"pupil/coordinator/local"
 	"pupil/coordinator/wire"
 	"pupil/internal/config"
+	"pupil/internal/fileset"
 	"pupil/storage"
 	"pupil/storage/checkpoint"
 )
@@ -49,13 +50,18 @@ func exportCheckpoint() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if err := checkpoint.Export(cmd.Context(), b, step, to); err != nil {
+			err = fileset.Write(cmd.Context(), to, func(to storage.Bucket) error {
+				if err := checkpoint.Export(cmd.Context(), b, step, to); err != nil {
+					return err
+				}
+				_, err := local.ExportStudent(cmd.Context(), b, step, storage.Prefix(to, wire.StudentFolder))
+				if errors.Is(err, local.ErrUndescribed) {
+					fmt.Fprintf(cmd.ErrOrStderr(), "the checkpoint is of an older version: there is no config.json, and the weights do not say what made them\n")
+					return nil
+				}
 				return err
-			}
-			_, err = local.ExportStudent(cmd.Context(), b, step, storage.Prefix(to, wire.StudentFolder))
-			if errors.Is(err, local.ErrUndescribed) {
-				fmt.Fprintf(cmd.ErrOrStderr(), "the checkpoint is of an older version: there is no config.json, and the weights do not say what made them\n")
-			} else if err != nil {
+			})
+			if err != nil {
 				return err
 			}
 			fmt.Fprintf(cmd.OutOrStdout(), "step %d is in %s\n", step, to.URL())

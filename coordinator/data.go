@@ -6,13 +6,13 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"pupil/internal/charset"
 	"pupil/internal/config"
+	"pupil/internal/disk"
 	"pupil/storage"
 	"pupil/storage/dataset"
 	"pupil/storage/labels"
@@ -218,7 +218,7 @@ func writeRefused(file string, refused []dataset.Refusal) error {
 			return err
 		}
 	}
-	return os.WriteFile(file, []byte(b.String()), 0o644)
+	return disk.Write(file, 0o644, disk.Bytes([]byte(b.String())))
 }
 
 // openPlace opens a path or a URL.

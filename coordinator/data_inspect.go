@@ -1,12 +1,10 @@
 package main
 
 import (
-	"bytes"
 	"context"
 	"fmt"
 	"io"
 	"maps"
-	"os"
 	"slices"
 	"strings"
 
@@ -16,6 +14,7 @@ import (
 	"pupil/augment"
 	"pupil/augment/sheet"
 	"pupil/internal/config"
+	"pupil/internal/disk"
 	"pupil/storage/dataset"
 )
 
@@ -179,9 +178,5 @@ func drawSheet(ctx context.Context, d *dataset.Dataset, file string, images int)
 			cells = append(cells, sheet.Cell{Name: sample.Name, Image: img})
 		}
 	}
-	var b bytes.Buffer
-	if err := sheet.WriteGrid(&b, cells); err != nil {
-		return err
-	}
-	return os.WriteFile(file, b.Bytes(), 0o644)
+	return disk.Write(file, 0o644, func(w io.Writer) error { return sheet.WriteGrid(w, cells) })
 }

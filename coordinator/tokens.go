@@ -58,18 +58,21 @@ func tokensAddCommand() *cobra.Command {
 				if file, err = os.OpenFile(out, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o600); err != nil {
 					return config.Usagef("--out: %w", err)
 				}
-				defer file.Close() // for the error's way out
+				defer file.Close() // where no coordinator is asked
 			}
 			return f.use(func(c *api.Client) error {
 				t, err := c.AddToken(cmd.Context(), in)
 				switch {
 				case err != nil && file != nil:
-					return errors.Join(err, os.Remove(out))
+					return errors.Join(err, file.Close(), os.Remove(out)) // Windows removes no open file
 				case err != nil:
 					return err
 				case file != nil:
 					_, err := fmt.Fprintln(file, t.Secret)
-					return errors.Join(err, file.Sync())
+					if err = errors.Join(err, file.Sync(), file.Close()); err != nil {
+						return errors.Join(fmt.Errorf("--out: %w; the token %s was made and is lost: remove it, and add it again", err, in.Name), os.Remove(out))
+					}
+					return nil
 				case f.json:
 					return printJSON(cmd.OutOrStdout(), t)
 				}

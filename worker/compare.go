@@ -11,6 +11,7 @@ import (
 
 	"pupil/coordinator/job"
 	"pupil/internal/config"
+	"pupil/internal/disk"
 	"pupil/storage"
 	"pupil/worker/setup"
 	"pupil/worker/student"
@@ -115,7 +116,7 @@ func (j *judgement) judge(cmd *cobra.Command, r report.Report, all []contender, 
 		r.Networks = append(r.Networks, *n)
 	}
 	if j.html != "" {
-		if err := writeWhole(j.html, func(w io.Writer) error { return r.HTML(w) }); err != nil {
+		if err := disk.Write(j.html, 0o644, func(w io.Writer) error { return r.HTML(w) }); err != nil {
 			return err
 		}
 	}

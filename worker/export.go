@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"pupil/internal/config"
+	"pupil/internal/fileset"
 	"pupil/internal/version"
 	"pupil/storage"
 	"pupil/storage/location"
@@ -190,11 +191,17 @@ func (e *exporting) run(cmd *cobra.Command, from string) error {
 			return err
 		}
 	}
-	for _, f := range files {
-		if err := storage.WriteAll(cmd.Context(), b, f.Name, f.Data); err != nil {
-			return err
+	err = fileset.Write(cmd.Context(), b, func(b storage.Bucket) error {
+		for _, f := range files {
+			if err := storage.WriteAll(cmd.Context(), b, f.Name, f.Data); err != nil {
+				return err
+			}
+			s.Bytes += len(f.Data)
 		}
-		s.Bytes += len(f.Data)
+		return nil
+	})
+	if err != nil {
+		return err
 	}
 	if target != nil && target.Labels != "" && len(files) > 1 {
 		s.Bytes = len(files[0].Data)

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"pupil/internal/config"
+	"pupil/internal/disk"
 	"pupil/storage/location"
 	"pupil/worker/nn"
 	"pupil/worker/student"
@@ -101,11 +102,13 @@ func (e *extraction) run(cmd *cobra.Command, from string, args []string) error {
 		return write(cmd.OutOrStdout(), nil)
 	case format == table.NPY:
 		summary.Names = e.names
-		err = writeWhole(e.names, func(names io.Writer) error {
-			return writeWhole(e.out, func(w io.Writer) error { return write(w, names) })
+		err = disk.Together(func(b *disk.Batch) error {
+			return b.Write(e.names, 0o644, func(names io.Writer) error {
+				return b.Write(e.out, 0o644, func(w io.Writer) error { return write(w, names) })
+			})
 		})
 	default:
-		err = writeWhole(e.out, func(w io.Writer) error { return write(w, nil) })
+		err = disk.Write(e.out, 0o644, func(w io.Writer) error { return write(w, nil) })
 	}
 	if err != nil {
 		return err

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -12,7 +11,7 @@ import (
 	"pupil/augment/sheet"
 	"pupil/coordinator/job"
 	"pupil/internal/config"
-	"pupil/internal/system"
+	"pupil/internal/disk"
 	"pupil/worker/setup"
 )
 
@@ -47,7 +46,7 @@ func viewsCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if err := writeWhole(out, func(w io.Writer) error { return sheet.Write(w, rows) }); err != nil {
+			if err := disk.Write(out, 0o644, func(w io.Writer) error { return sheet.Write(w, rows) }); err != nil {
 				return err
 			}
 			fmt.Fprintf(cmd.OutOrStdout(), "%s: %d images of %s, %d views each\n", out, len(rows), spec.Dataset.Train, views)
@@ -79,20 +78,4 @@ func checkSheet(out string, images, views int) error {
 func isFolder(path string) bool {
 	info, err := os.Stat(path)
 	return err == nil && info.IsDir()
-}
-
-// writeWhole writes a file that has its name only when it is whole.
-func writeWhole(name string, write func(w io.Writer) error) error {
-	f, err := os.CreateTemp(filepath.Dir(name), ".part-*")
-	if err != nil {
-		return err
-	}
-	err = errors.Join(write(f), f.Chmod(0o644), f.Close())
-	if err == nil {
-		err = system.Rename(f.Name(), name)
-	}
-	if err != nil {
-		return errors.Join(err, os.Remove(f.Name()))
-	}
-	return nil
 }

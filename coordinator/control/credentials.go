@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 
 	"pupil/internal/charset"
+	"pupil/internal/disk"
 )
 
 // Credentials are the passwords of a broker's users.
@@ -119,16 +120,7 @@ func loadSecret(file string, create bool, draw func() ([]byte, error)) ([]byte, 
 	if data, err = draw(); err != nil {
 		return nil, err
 	}
-	part, err := os.CreateTemp(filepath.Dir(file), filepath.Base(file)+".*") // mode 0600
-	if err != nil {
-		return nil, err
-	}
-	defer os.Remove(part.Name())
-	_, err = part.Write(append(data, '\n'))
-	if err = errors.Join(err, part.Sync(), part.Close()); err != nil {
-		return nil, err
-	}
-	if err := os.Link(part.Name(), file); err != nil && !errors.Is(err, os.ErrExist) {
+	if err := disk.Create(file, 0o600, disk.Bytes(append(data, '\n'))); err != nil && !errors.Is(err, os.ErrExist) {
 		return nil, err
 	}
 	data, err = os.ReadFile(file)

@@ -19,6 +19,7 @@ import (
 	"pupil/coordinator/job"
 	"pupil/coordinator/raftlog"
 	"pupil/coordinator/wire"
+	"pupil/internal/disk"
 	"pupil/internal/system"
 	"pupil/storage"
 	"pupil/storage/checkpoint"
@@ -194,7 +195,7 @@ func (r *run) empty(ctx context.Context, logger *slog.Logger) (bool, error) {
 
 func (r *run) create(ctx context.Context, c Config, now time.Time) error {
 	// A log that is there is of a run whose storage was emptied, or that has saved nothing.
-	if err := os.RemoveAll(filepath.Join(r.folder, raftFolder)); err != nil {
+	if err := disk.Discard(filepath.Join(r.folder, raftFolder)); err != nil {
 		return err
 	}
 	return r.put(ctx, wire.RecordName, wire.Record{

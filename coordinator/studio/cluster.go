@@ -13,6 +13,7 @@ import (
 	"pupil/coordinator/job"
 	"pupil/coordinator/local"
 	"pupil/coordinator/wire"
+	"pupil/internal/disk"
 	"pupil/internal/system"
 	"pupil/storage"
 	"pupil/storage/checkpoint"
@@ -187,7 +188,7 @@ func (s *Studio) follow(ctx context.Context, run string, display local.Display, 
 
 // fetch brings a run's checkpoints and its student here.
 func fetch(ctx context.Context, run storage.Bucket, folder string) error {
-	if err := os.RemoveAll(folder); err != nil { // what an interrupted copy has left
+	if err := disk.RemoveAll(folder); err != nil { // what an interrupted copy has left
 		return err
 	}
 	to, err := openFolder(ctx, folder)

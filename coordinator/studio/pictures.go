@@ -14,7 +14,7 @@ import (
 	"strings"
 
 	"pupil/augment/filetype"
-	"pupil/internal/system"
+	"pupil/internal/disk"
 )
 
 // Class is a folder of pictures.
@@ -128,7 +128,7 @@ func (p *Project) AddClass(typed string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return name, os.MkdirAll(p.path(picturesFolder, name), 0o755)
+	return name, disk.MkdirAll(p.path(picturesFolder, name), 0o755)
 }
 
 // RenameClass gives a class another name. Where there is one of that name, the two become one.
@@ -151,7 +151,7 @@ func (p *Project) RenameClass(class, typed string) (string, error) {
 	there, err := os.Stat(to)
 	if errors.Is(err, fs.ErrNotExist) || err == nil && os.SameFile(old, there) { // the same letters, small and large
 		defer p.mu.Unlock()
-		return name, os.Rename(from, to)
+		return name, disk.Rename(from, to)
 	}
 	p.mu.Unlock()
 	names, err := p.Pictures(class)
@@ -180,10 +180,10 @@ func (p *Project) RemoveClass(class string) error {
 		return nil
 	}
 	kept := p.path(removedFolder)
-	if err := os.MkdirAll(kept, 0o755); err != nil {
+	if err := disk.MkdirAll(kept, 0o755); err != nil {
 		return err
 	}
-	return missing(os.Rename(folder, filepath.Join(kept, free(kept, class))))
+	return missing(disk.Rename(folder, filepath.Join(kept, free(kept, class))))
 }
 
 // Move puts pictures into another class, or for "" takes them out: they are kept among those that were removed. It returns their new names.
@@ -206,11 +206,11 @@ func (p *Project) Move(pictures []Picture, class string) ([]string, error) {
 			names[i] = picture.Name
 			continue
 		}
-		if err := os.MkdirAll(to, 0o755); err != nil {
+		if err := disk.MkdirAll(to, 0o755); err != nil {
 			return nil, err
 		}
 		names[i] = free(to, pictureName(picture.Name))
-		if err := system.Rename(from, filepath.Join(to, names[i])); err != nil {
+		if err := disk.Rename(from, filepath.Join(to, names[i])); err != nil {
 			return nil, missing(err)
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"sync"
 
+	"pupil/internal/disk"
 	"pupil/internal/system"
 )
 
@@ -69,6 +70,7 @@ func OpenProject(folder string) (*Project, error) {
 	} else if err != nil {
 		return nil, errors.Join(fmt.Errorf("%s: %w", folder, err), p.lock.Close())
 	}
+	p.tidy()
 	return p, nil
 }
 
@@ -121,23 +123,5 @@ func writeJSON(path string, v any) error {
 	if err != nil {
 		return err
 	}
-	return replace(path, append(data, '\n'))
-}
-
-// replace writes a file beside its place, and moves it there.
-func replace(path string, data []byte) error {
-	f, err := os.CreateTemp(filepath.Dir(path), ".new-")
-	if err != nil {
-		return err
-	}
-	_, err = f.Write(data)
-	if err = errors.Join(err, f.Sync(), f.Close()); err == nil {
-		if err = os.Chmod(f.Name(), 0o644); err == nil {
-			err = system.Rename(f.Name(), path)
-		}
-	}
-	if err != nil {
-		return errors.Join(err, os.Remove(f.Name()))
-	}
-	return nil
+	return disk.Write(path, 0o644, disk.Bytes(append(data, '\n')))
 }

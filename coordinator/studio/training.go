@@ -18,6 +18,7 @@ import (
 	"pupil/coordinator/local"
 	"pupil/coordinator/newjob"
 	"pupil/coordinator/wire"
+	"pupil/internal/disk"
 	"pupil/storage/location"
 	"pupil/storage/pretrained"
 )
@@ -104,12 +105,12 @@ func (s *Studio) Train(further bool) error {
 	for _, n := range all {
 		number = max(number, n+1)
 		if !p.finished(n) { // it failed, and nobody can use what it has left
-			if err := os.RemoveAll(p.training(n)); err != nil {
+			if err := disk.RemoveAll(p.training(n)); err != nil {
 				return err
 			}
 		}
 	}
-	if err := os.Mkdir(p.training(number), 0o755); err != nil {
+	if err := disk.Mkdir(p.training(number), 0o755); err != nil {
 		return err
 	}
 	if err := writeJSON(p.training(number, wishFile), w); err != nil {
@@ -253,7 +254,7 @@ func (s *Studio) carryHere(ctx context.Context, c local.Config, stop <-chan stru
 func (s *Studio) prepare(ctx context.Context, number int, w *wish) error {
 	p := s.project
 	folder := p.training(number, jobFolder)
-	if err := os.RemoveAll(folder); err != nil { // a job that was made, when the program was killed before it could say so
+	if err := disk.RemoveAll(folder); err != nil { // a job that was made, when the program was killed before it could say so
 		return err
 	}
 	c := newjob.Config{
@@ -399,8 +400,9 @@ func (p *Project) remove(number int) error {
 	if number == shown || !p.finished(number) {
 		return fmt.Errorf("%w: training %d is in use", ErrBusy, number)
 	}
-	if err := os.RemoveAll(p.training(number)); !errors.Is(err, fs.ErrNotExist) {
+	// Without this file the training is not finished: what a failure leaves of it is not shown, and goes when the next one begins.
+	if err := disk.Remove(p.training(number, answersFile)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	return nil
+	return disk.RemoveAll(p.training(number))
 }

@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"pupil/internal/system"
+	"pupil/internal/disk"
 	"pupil/storage/dataset"
 )
 
@@ -40,34 +40,40 @@ const (
 	aboutFile   = "about.json"
 )
 
-// waiting are the folders of archives that are not unpacked yet. What a killed program has left over is removed.
-func (p *Project) waiting() ([]string, error) {
+// tidy removes what a killed program has left over. Later on such folders may be in use.
+func (p *Project) tidy() {
+	left, _ := p.uploads(looseEnding)
+	for _, path := range left {
+		_ = disk.RemoveAll(path) // it is in nobody's way, and is tried again at the next start
+	}
+}
+
+// waiting are the folders of archives that are not unpacked yet.
+func (p *Project) waiting() ([]string, error) { return p.uploads(wholeEnding) }
+
+func (p *Project) uploads(ending string) (paths []string, err error) {
 	entries, err := os.ReadDir(p.path(uploadsFolder))
-	var out []string
 	for _, e := range entries {
-		switch path := p.path(uploadsFolder, e.Name()); filepath.Ext(path) {
-		case wholeEnding:
-			out = append(out, path)
-		case looseEnding:
-			err = errors.Join(err, os.RemoveAll(path))
+		if filepath.Ext(e.Name()) == ending {
+			paths = append(paths, p.path(uploadsFolder, e.Name()))
 		}
 	}
-	return out, err
+	return paths, err
 }
 
 // collect gives an archive that is here as a whole its folder.
 func (p *Project) collect(u Upload, part string) error {
 	folder := part + looseEnding
-	if err := os.MkdirAll(folder, 0o755); err != nil {
+	if err := disk.MkdirAll(folder, 0o755); err != nil {
 		return err
 	}
 	if err := writeJSON(filepath.Join(folder, aboutFile), u); err != nil {
 		return err
 	}
-	if err := system.Rename(part, filepath.Join(folder, archiveName(u))); err != nil {
+	if err := disk.Rename(part, filepath.Join(folder, archiveName(u))); err != nil {
 		return err
 	}
-	return os.Rename(folder, part+wholeEnding)
+	return disk.Rename(folder, part+wholeEnding)
 }
 
 // archiveName is one by which folders in the archive can be named.
@@ -97,7 +103,10 @@ func (p *Project) unpack(ctx context.Context, folder string, tell func(Unpacking
 	}
 	tell(now)
 	loose := strings.TrimSuffix(folder, wholeEnding) + looseEnding
-	return errors.Join(os.Rename(folder, loose), os.RemoveAll(loose))
+	if err := disk.Rename(folder, loose); err != nil {
+		return err
+	}
+	return disk.RemoveAll(loose)
 }
 
 func (p *Project) takeOut(ctx context.Context, archive string, u Upload, now *Unpacking, tell func(Unpacking)) error {
@@ -165,24 +174,18 @@ func (p *Project) add(ctx context.Context, class string, m dataset.Image) (added
 	if err != nil {
 		return false, err
 	}
-	f, err := os.CreateTemp(p.path(uploadsFolder), "picture-")
-	if err != nil {
-		return false, err
-	}
-	_, err = f.Write(data)
-	if err = errors.Join(err, f.Chmod(0o644), f.Close()); err == nil {
-		if err = readable(f.Name()); err != nil {
-			err = notTaken{err}
-		}
-	}
-	if err != nil {
-		return false, errors.Join(err, os.Remove(f.Name()))
+	if err := legible(data); err != nil {
+		return false, notTaken{err}
 	}
 	mark, err := markOf(bytes.NewReader(data), int64(len(data)))
 	if err != nil {
 		return false, err
 	}
-	_, known, err := p.keep(f.Name(), Upload{Planned: Planned{Class: class, Name: pictureName(m.Name)}, Size: int64(len(data)), Mark: mark})
+	file, err := disk.Temporary(p.path(uploadsFolder, "picture-"), 0o644, false, disk.Bytes(data)) // to flush each of thousands takes minutes
+	if err != nil {
+		return false, err
+	}
+	_, known, err := p.keep(file, Upload{Planned: Planned{Class: class, Name: pictureName(m.Name)}, Size: int64(len(data)), Mark: mark})
 	if err != nil {
 		return false, fmt.Errorf("%s: %w", m.Origin, err)
 	}

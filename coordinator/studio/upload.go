@@ -16,8 +16,8 @@ import (
 
 	"pupil/augment"
 	"pupil/augment/filetype"
+	"pupil/internal/disk"
 	"pupil/internal/heif"
-	"pupil/internal/system"
 )
 
 // Limits are those of what can be brought, in bytes.
@@ -108,7 +108,7 @@ func (p *Project) Arrived(u Upload) (Arrival, error) {
 		return Arrival{}, err
 	}
 	if info.Size() > u.Size { // a disk has failed
-		return Arrival{}, os.Remove(p.part(u))
+		return Arrival{}, disk.Remove(p.part(u))
 	}
 	return Arrival{Have: info.Size()}, nil
 }
@@ -126,7 +126,7 @@ func (p *Project) Receive(u Upload, offset int64, body io.Reader) (Arrival, erro
 		return Arrival{}, fmt.Errorf("%w: another part of it is under way", ErrOffset)
 	}
 	defer p.release(part)
-	f, err := os.OpenFile(part, os.O_CREATE|os.O_RDWR, 0o644)
+	f, err := disk.OpenFile(part, os.O_CREATE|os.O_RDWR, 0o644)
 	if err != nil {
 		return Arrival{}, err
 	}
@@ -143,10 +143,12 @@ func (p *Project) Receive(u Upload, offset int64, body io.Reader) (Arrival, erro
 		var mark string
 		if mark, err = markOf(f, u.Size); err == nil && mark != u.Mark {
 			err = refuse("the file has changed while it was sent; bring it again")
+		} else if err == nil {
+			err = f.Sync()
 		}
 	}
 	if err = errors.Join(err, f.Close()); errors.Is(err, ErrNotTaken) {
-		return Arrival{}, errors.Join(err, os.Remove(part))
+		return Arrival{}, errors.Join(err, disk.Remove(part))
 	}
 	if err != nil || have < u.Size {
 		return Arrival{Have: have}, err
@@ -181,7 +183,7 @@ func (p *Project) settle(u Upload, part string) (Arrival, error) {
 		err = readable(part)
 	}
 	if err != nil {
-		return Arrival{}, errors.Join(refuse("%w", err), os.Remove(part))
+		return Arrival{}, errors.Join(refuse("%w", err), disk.Remove(part))
 	}
 	here.Name, here.Known, err = p.keep(part, u)
 	return here, err
@@ -200,7 +202,7 @@ func (u Upload) convert(file string) (Upload, error) {
 	if u.Mark, err = markOf(bytes.NewReader(data), u.Size); err != nil {
 		return u, err
 	}
-	return u, os.WriteFile(file, data, 0o644)
+	return u, disk.Write(file, 0o644, disk.Bytes(data))
 }
 
 // readable says what is wrong with a file that shall be a picture, as far as its beginning tells.
@@ -228,14 +230,14 @@ func (p *Project) keep(file string, u Upload) (name string, known bool, err erro
 	folder := p.path(picturesFolder, u.Class)
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if err := os.MkdirAll(folder, 0o755); err != nil {
+	if err := disk.MkdirAll(folder, 0o755); err != nil {
 		return "", false, err
 	}
 	if name, known, err = place(folder, u.Name, u.Size, u.Mark); err != nil {
 		return "", false, err
 	}
 	if known {
-		return name, true, os.Remove(file)
+		return name, true, disk.Remove(file)
 	}
-	return name, false, system.Rename(file, filepath.Join(folder, name))
+	return name, false, disk.Rename(file, filepath.Join(folder, name))
 }

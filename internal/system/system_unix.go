@@ -16,7 +16,7 @@ const ProgramEnding = ""
 // Open opens a file to read it. Others can replace and remove it meanwhile.
 func Open(path string) (*os.File, error) { return os.Open(path) }
 
-// Rename gives a file or folder another name in the same folder, and replaces a file that has it.
+// Rename gives a file or folder another name, and replaces a file that has it.
 func Rename(from, to string) error { return os.Rename(from, to) }
 
 // SyncFolder flushes a folder's entries to the disk.

@@ -29,9 +29,12 @@ func Open(path string) (*os.File, error) {
 	return os.NewFile(uintptr(h), path), nil
 }
 
-// Rename gives a file or folder another name in the same folder, and replaces a file that has it. Scanners for viruses open new files for
+// Rename gives a file or folder another name, and replaces a file that has it. Scanners for viruses open new files for
 // a moment, in which nobody can rename them.
 func Rename(from, to string) error {
+	if filepath.Dir(from) != filepath.Dir(to) {
+		return os.Rename(from, to)
+	}
 	folder, err := os.OpenRoot(filepath.Dir(to)) // whose Rename also replaces files that are open
 	if err != nil {
 		return err

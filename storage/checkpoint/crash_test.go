@@ -5,12 +5,14 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"pupil/internal/tools/testbucket"
+	"pupil/internal/tools/testdisk"
 	"pupil/storage"
 	"pupil/storage/checkpoint"
 	"pupil/storage/mem"
@@ -229,4 +231,24 @@ func Example() {
 	// Output:
 	// 100 <nil>
 	// checkpoint is damaged: get mem:/checkpoints/00000200/params-a06ccadd01057a4c.safetensors: object not found
+}
+
+// TestFaultsInRetain: what is to stay does, a checkpoint that goes is whole or has no manifest, and the next time the rest goes.
+func TestFaultsInRetain(t *testing.T) {
+	testdisk.Each(t, func(t *testing.T, x *testdisk.Trial) {
+		b := x.Bucket()
+		save(t, b, 1, 1)
+		save(t, b, 2, 2)
+		x.Do(func() error { return checkpoint.Retain(t.Context(), b, 1) })
+		check(t, b, 2, 2)
+		if slices.Contains(testdisk.Files(x.Folder), "checkpoints/00000001/manifest.json") {
+			check(t, b, 1, 1)
+		}
+		if _, err := checkpoint.Prune(t.Context(), b, checkpoint.Retention{Last: 1, Grace: time.Minute}, time.Now().Add(time.Hour), false); err != nil {
+			t.Fatal(err)
+		}
+		if left := testdisk.Files(filepath.Join(x.Folder, "checkpoints", "00000001")); len(left) > 0 {
+			t.Errorf("%q is left", left)
+		}
+	})
 }

@@ -19,6 +19,7 @@ import (
 	"strings"
 	"syscall"
 
+	"pupil/internal/disk"
 	"pupil/internal/system"
 	"pupil/storage"
 )
@@ -133,11 +134,11 @@ func (b *Bucket) Delete(ctx context.Context, key string) error {
 	if missing(err) || err == nil && info.IsDir() {
 		return nil
 	}
-	if err := os.Remove(path); err != nil && !missing(err) {
+	if err := disk.Remove(path); err != nil && !missing(err) {
 		return b.wrap("delete", key, err)
 	}
 	folder := filepath.Dir(path)
-	if err := system.SyncFolder(folder); err != nil && !missing(err) {
+	if err := disk.SyncFolder(folder); err != nil && !missing(err) {
 		return b.wrap("delete", key, err)
 	}
 	for folder != b.root && os.Remove(folder) == nil { // os.Remove keeps a folder that is not empty
@@ -156,7 +157,7 @@ func (b *Bucket) path(ctx context.Context, key string) (string, error) {
 	}
 	for element := range strings.SplitSeq(key, "/") {
 		if temporary(element) {
-			return "", fmt.Errorf("%w %q: names that begin with %q are reserved", storage.ErrKey, key, temporaryPrefix)
+			return "", fmt.Errorf("%w %q: names that begin with %q are reserved", storage.ErrKey, key, disk.TemporaryPrefix)
 		}
 	}
 	name := filepath.FromSlash(key)

@@ -3,7 +3,6 @@ package dir
 import (
 	"bytes"
 	"context"
-	"crypto/rand"
 	"errors"
 	"fmt"
 	"io"
@@ -14,12 +13,10 @@ import (
 	"syscall"
 	"time"
 
+	"pupil/internal/disk"
 	"pupil/internal/system"
 	"pupil/storage"
 )
-
-// temporaryPrefix begins the names of files that are not objects yet.
-const temporaryPrefix = ".pupil-tmp-"
 
 // abandoned is how long a temporary file must have been still before it counts as left behind by a dead process.
 const abandoned = time.Hour
@@ -27,7 +24,7 @@ const abandoned = time.Hour
 // attempts bounds how often a Put makes its folder again, when a Delete elsewhere keeps removing it as empty.
 const attempts = 16
 
-func temporary(name string) bool { return strings.HasPrefix(name, temporaryPrefix) }
+func temporary(name string) bool { return strings.HasPrefix(name, disk.TemporaryPrefix) }
 
 // Put implements storage.Bucket. A body whose size is not the announced one leaves nothing behind.
 func (b *Bucket) Put(ctx context.Context, key string, body io.Reader, size int64) error {
@@ -35,17 +32,14 @@ func (b *Bucket) Put(ctx context.Context, key string, body io.Reader, size int64
 	if err != nil {
 		return b.wrap("put", key, err)
 	}
-	f, err := create(filepath.Dir(path))
+	file, err := write(ctx, filepath.Dir(path), body, size)
 	if err != nil {
 		return b.wrap("put", key, err)
 	}
-	if err := fill(ctx, f, body, size); err != nil {
-		return b.wrap("put", key, errors.Join(err, os.Remove(f.Name())))
+	if err := replace(file, path); err != nil {
+		return b.wrap("put", key, errors.Join(err, disk.Remove(file)))
 	}
-	if err := replace(f.Name(), path); err != nil {
-		return b.wrap("put", key, errors.Join(err, os.Remove(f.Name())))
-	}
-	if err := system.SyncFolder(filepath.Dir(path)); err != nil {
+	if err := disk.SyncFolder(filepath.Dir(path)); err != nil {
 		return b.wrap("put", key, err)
 	}
 	return nil
@@ -64,24 +58,20 @@ func (b *Bucket) createObject(ctx context.Context, key string, data []byte) erro
 	if err != nil {
 		return err
 	}
-	f, err := create(filepath.Dir(path))
+	file, err := write(ctx, filepath.Dir(path), bytes.NewReader(data), int64(len(data)))
 	if err != nil {
 		return err
 	}
-	err = fill(ctx, f, bytes.NewReader(data), int64(len(data)))
-	if err == nil {
-		err = link(f.Name(), path, data)
-	}
-	if err = errors.Join(err, os.Remove(f.Name())); err != nil {
+	if err := errors.Join(link(file, path, data), disk.Remove(file)); err != nil {
 		return err
 	}
-	return system.SyncFolder(filepath.Dir(path))
+	return disk.SyncFolder(filepath.Dir(path))
 }
 
 // link gives a temporary file its place, unless there is a file with other bytes: that is ErrExists.
 func link(temporary, path string, data []byte) error {
 	for {
-		err := os.Link(temporary, path)
+		err := disk.Link(temporary, path)
 		if !errors.Is(err, fs.ErrExist) {
 			return err
 		}
@@ -111,31 +101,33 @@ func agrees(path string, data []byte) error {
 	return errors.Join(err, f.Close())
 }
 
-// create makes a temporary file in a folder, and the folder when it is missing. While the file is there, no Delete can
+// write makes a temporary file in a folder, and the folder when it is missing. While the file is there, no Delete can
 // remove the folder.
-func create(folder string) (f *os.File, err error) {
+func write(ctx context.Context, folder string, body io.Reader, size int64) (file string, err error) {
+	begun := false
 	for range attempts {
 		if err = makeFolder(folder); err != nil {
-			return nil, err
+			return "", err
 		}
-		f, err = os.OpenFile(filepath.Join(folder, temporaryPrefix+rand.Text()), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
-		if err == nil {
-			return f, nil
-		}
-		if !errors.Is(err, fs.ErrNotExist) {
+		file, err = disk.Temporary(filepath.Join(folder, disk.TemporaryPrefix), 0o644, true, func(w io.Writer) error {
+			begun = true
+			_, err := storage.CopyBody(ctx, w, body, size)
+			return err
+		})
+		if begun || !errors.Is(err, fs.ErrNotExist) {
 			break
 		}
 	}
-	return nil, err
+	return file, err
 }
 
 // makeFolder makes a folder and its parents, and flushes each parent that got a new entry.
 func makeFolder(path string) error {
 	for range attempts {
-		err := os.Mkdir(path, 0o755)
+		err := disk.Mkdir(path, 0o755)
 		switch {
 		case err == nil:
-			return system.SyncFolder(filepath.Dir(path))
+			return disk.SyncFolder(filepath.Dir(path))
 		case errors.Is(err, fs.ErrExist):
 			info, err := os.Stat(path)
 			if missing(err) {
@@ -158,23 +150,14 @@ func makeFolder(path string) error {
 	return fmt.Errorf("make folder %s: it is removed as often as it is made", path)
 }
 
-// fill writes, flushes and closes the temporary file.
-func fill(ctx context.Context, f *os.File, body io.Reader, size int64) error {
-	_, err := storage.CopyBody(ctx, f, body, size)
-	if err == nil {
-		err = f.Sync()
-	}
-	return errors.Join(err, f.Close())
-}
-
 // replace renames the temporary file to its place, which may be an empty folder that a Delete did not get to remove.
 func replace(from, to string) error {
-	err := system.Rename(from, to)
+	err := disk.Rename(from, to)
 	if !errors.Is(err, fs.ErrExist) && !errors.Is(err, syscall.EISDIR) {
 		return err
 	}
 	if syscall.Rmdir(to) != nil { // it removes nothing but an empty folder
 		return fmt.Errorf("%s holds objects, and no key may be a path prefix of another", to)
 	}
-	return system.Rename(from, to)
+	return disk.Rename(from, to)
 }

@@ -25,6 +25,7 @@ import (
 	"syscall"
 	"time"
 
+	"pupil/internal/disk"
 	"pupil/internal/system"
 )
 
@@ -137,7 +138,7 @@ func (c *Cache) Add(ctx context.Context, name string, data []byte) {
 // that is full, can leave a part of data. It tells whether all was stored.
 func (c *Cache) Write(ctx context.Context, name string, offset int64, data []byte) bool {
 	return c.store(ctx, data, func() error {
-		f, err := os.OpenFile(c.path(name), os.O_CREATE|os.O_WRONLY, 0o644)
+		f, err := disk.OpenFile(c.path(name), os.O_CREATE|os.O_WRONLY, 0o644)
 		if err != nil {
 			return err
 		}
@@ -152,7 +153,7 @@ func (c *Cache) store(ctx context.Context, data []byte, write func() error) bool
 	if n > c.limit || ctx.Err() != nil {
 		return false
 	}
-	err := os.MkdirAll(c.folder, 0o755)
+	err := disk.MkdirAll(c.folder, 0o755)
 	if err == nil && c.grow(n) {
 		c.shrink(c.Capacity()-n, c.limit)
 	}
@@ -172,16 +173,12 @@ func (c *Cache) store(ctx context.Context, data []byte, write func() error) bool
 }
 
 func (c *Cache) add(name string, data []byte) error {
-	f, err := os.CreateTemp(c.folder, temporary)
+	file, err := disk.Temporary(filepath.Join(c.folder, temporary), 0o600, false, disk.Bytes(data))
 	if err != nil {
 		return err
 	}
-	_, err = f.Write(data)
-	if err = errors.Join(err, f.Close()); err == nil {
-		err = system.Rename(f.Name(), c.path(name))
-	}
-	if err != nil {
-		return errors.Join(err, os.Remove(f.Name()))
+	if err := disk.Rename(file, c.path(name)); err != nil {
+		return errors.Join(err, disk.Remove(file))
 	}
 	return nil
 }
@@ -264,7 +261,7 @@ func (c *Cache) evict(pieces []fs.FileInfo, total, target int64) int64 {
 		if total <= target {
 			break
 		}
-		if err := os.Remove(filepath.Join(c.folder, p.Name())); err == nil || errors.Is(err, fs.ErrNotExist) {
+		if err := disk.Remove(filepath.Join(c.folder, p.Name())); err == nil || errors.Is(err, fs.ErrNotExist) {
 			total -= system.Taken(p)
 		}
 	}

@@ -7,11 +7,13 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
 	"time"
 
+	"pupil/internal/tools/testdisk"
 	"pupil/internal/tools/testfile"
 	"pupil/storage/diskcache"
 )
@@ -220,4 +222,20 @@ func TestFullDisk(t *testing.T) {
 	if n := strings.Count(log.String(), "cannot be written"); n != 1 {
 		t.Errorf("the user was told %d times: %s", n, log.String())
 	}
+}
+
+// TestFaults: a piece that is added while another makes room is there whole or not at all.
+func TestFaults(t *testing.T) {
+	testdisk.Each(t, func(t *testing.T, x *testdisk.Trial) {
+		c := diskcache.New(x.Folder, 10, nil)
+		c.Add(t.Context(), "old", []byte("12345678"))
+		_ = x.Try(func() error { // a cache tells of no failure
+			c.Add(t.Context(), "new", []byte("abcdefgh"))
+			return nil
+		})
+		_, names := size(t, x.Folder)
+		if x.Fault() == "" && !slices.Equal(names, []string{"new"}) || slices.ContainsFunc(names, func(name string) bool { return !has(c, name, 8) }) {
+			t.Errorf("the pieces are %q, or one is not whole", names)
+		}
+	})
 }

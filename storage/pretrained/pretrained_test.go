@@ -17,6 +17,7 @@ import (
 	"testing"
 	"time"
 
+	"pupil/internal/tools/testdisk"
 	"pupil/internal/tools/testfile"
 	"pupil/storage/pretrained"
 )
@@ -180,4 +181,23 @@ func TestCaches(t *testing.T) {
 func Example() {
 	fmt.Println(pretrained.Known("resnet18"), pretrained.Known("resnet19"))
 	// Output: true false
+}
+
+// TestFaults: a file has its name only when it is whole, and the next attempt completes it.
+func TestFaults(t *testing.T) {
+	small := []byte("weights")
+	file := fmt.Sprintf("net-%.8x.pth", sha256.Sum256(small))
+	h := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write(small) }))
+	defer h.Close()
+	testdisk.Each(t, func(t *testing.T, x *testdisk.Trial) {
+		x.Set(testdisk.State{file + ".part": "we"})
+		s := &pretrained.Store{Folder: x.Folder, Address: h.URL}
+		x.Do(func() error {
+			_, err := s.Find(t.Context(), file, nil)
+			return err
+		})
+		if path, err := s.Find(t.Context(), file, nil); err != nil || !bytes.Equal(testfile.Read(t, path), small) {
+			t.Errorf("the file is not whole, error %v", err)
+		}
+	})
 }

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"pupil/internal/disk"
 	"pupil/internal/sleep"
 	"pupil/internal/system"
 )
@@ -42,7 +43,7 @@ func (s *Store) Find(ctx context.Context, file string, progress Progress) (strin
 			return path, nil
 		}
 	}
-	if err := os.MkdirAll(s.Folder, 0o755); err != nil {
+	if err := disk.MkdirAll(s.Folder, 0o755); err != nil {
 		return "", err
 	}
 	path := filepath.Join(s.Folder, file)
@@ -57,7 +58,10 @@ func (s *Store) Find(ctx context.Context, file string, progress Progress) (strin
 	if err := s.fetch(ctx, file, path+".part", progress); err != nil {
 		return "", fmt.Errorf("fetch %s: %w (%s can name a mirror; the file may also be put into %s by hand)", s.url(file), err, Mirror, s.Folder)
 	}
-	return path, system.Rename(path+".part", path)
+	if err := disk.Rename(path+".part", path); err != nil {
+		return "", err
+	}
+	return path, nil
 }
 
 func (s *Store) url(file string) string { return strings.TrimSuffix(s.Address, "/") + "/" + file }
@@ -84,11 +88,11 @@ func lock(ctx context.Context, path string) (unlock func(), err error) {
 
 // fetch completes a part of the file, and checks it.
 func (s *Store) fetch(ctx context.Context, file, part string, progress Progress) error {
-	f, err := os.OpenFile(part, os.O_CREATE|os.O_RDWR, 0o644)
+	f, err := disk.OpenFile(part, os.O_CREATE|os.O_RDWR, 0o644)
 	if err != nil {
 		return err
 	}
-	defer f.Close()
+	defer f.File.Close() // Sync tells what is not written
 	for failed := 0; ; {
 		before, err := f.Seek(0, io.SeekEnd)
 		if err != nil {
@@ -111,14 +115,14 @@ func (s *Store) fetch(ctx context.Context, file, part string, progress Progress)
 			}
 		}
 	}
-	if err := check(f, file); err != nil {
-		return errors.Join(err, os.Remove(part))
+	if err := check(f.File, file); err != nil {
+		return errors.Join(err, disk.Remove(part))
 	}
 	return f.Sync()
 }
 
 // attempt asks for what follows the first have bytes. again: another attempt can help.
-func (s *Store) attempt(ctx context.Context, file string, f *os.File, have int64, progress Progress) (again bool, err error) {
+func (s *Store) attempt(ctx context.Context, file string, f disk.File, have int64, progress Progress) (again bool, err error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	silent := time.AfterFunc(patience, func() { cancel(fmt.Errorf("nothing came for %v", patience)) })
@@ -167,7 +171,7 @@ func (s *Store) attempt(ctx context.Context, file string, f *os.File, have int64
 
 // counter writes to a file, and tells how far it is.
 type counter struct {
-	file        *os.File
+	file        disk.File
 	done, total int64
 	progress    Progress
 	seen        func()

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 
+	"pupil/internal/tools/testbucket"
+	"pupil/internal/tools/testdisk"
 	"pupil/storage"
 	"pupil/storage/mem"
 	"pupil/storage/safetensors"
@@ -228,4 +230,16 @@ func FuzzDecodeHead(f *testing.F) {
 func ExampleTop() {
 	fmt.Println(student.Top([]string{"cat", "dog", "fish"}, []float64{0.2, 0.7, 0.1}, 2))
 	// Output: [{dog 0.7} {cat 0.2}]
+}
+
+func TestFaultsInSavingAHead(t *testing.T) {
+	h := &student.Head{Classes: []string{"a", "b"}, Width: 1, Weights: []float32{1, 2}, Bias: []float32{0, 0}, Student: "digest"}
+	b := mem.New()
+	if err := h.Save(t.Context(), b, "head"); err != nil {
+		t.Fatal(err)
+	}
+	after := testdisk.State{"head": string(testbucket.Read(t, b, "head"))}
+	testdisk.Each(t, func(t *testing.T, x *testdisk.Trial) {
+		x.Replaces(testdisk.State{"head": "old"}, after, func() error { return h.Save(t.Context(), x.Bucket(), "head") })
+	})
 }

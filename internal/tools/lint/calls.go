@@ -43,7 +43,7 @@ var randomFiles = []exception{
 	{"coordinator/submit.go", "names of runs, which others choose in the same second"},
 	{"internal/certificate/authority.go", "private keys and serial numbers"},
 	{"internal/certificate/revoke.go", "signatures"},
-	{"storage/dir/put.go", "names of temporary files, which writers on other machines must not share"},
+	{"internal/disk/whole.go", "names of temporary files, which writers on other machines must not share"},
 	{"storage/s3/claim.go", "names of claims, which writers on other machines must not share"},
 	{"worker/agent/agent.go", "a worker's name, which no other has"},
 }

@@ -165,7 +165,10 @@ func (r *runner) one(ctx context.Context, t task) (*result, error) {
 		return nil, fmt.Errorf("the run in %s has the outcome %q and no accuracy by %s", folder, s.Outcome, r.measure)
 	}
 	if kept := r.student(t); t.teaches && !exists(kept) {
-		if err := errors.Join(os.MkdirAll(filepath.Dir(kept), 0o755), os.Rename(filepath.Join(folder, "student"), kept)); err != nil {
+		if err := os.MkdirAll(filepath.Dir(kept), 0o755); err != nil {
+			return nil, fmt.Errorf("keep a teacher: %w", err)
+		}
+		if err := os.Rename(filepath.Join(folder, "student"), kept); err != nil {
 			return nil, fmt.Errorf("keep a teacher: %w", err)
 		}
 	}

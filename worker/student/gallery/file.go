@@ -203,11 +203,14 @@ func (g *Gallery) changed(ctx context.Context, b storage.Bucket, key string, cha
 func locked(ctx context.Context, b storage.Bucket, key, who string, do func() error) (err error) {
 	lock := key + ".lock"
 	if err := storage.Create(ctx, b, lock, []byte(who)); err != nil {
+		holder, _ := storage.ReadAll(context.WithoutCancel(ctx), b, lock, 1<<10)
 		// A lock that vanishes while it is looked at was somebody's, too.
 		if !errors.Is(err, storage.ErrExists) && !errors.Is(err, storage.ErrNotFound) && !errors.Is(err, fs.ErrNotExist) {
+			if string(holder) == who { // it was made all the same, and would keep everybody out
+				return errors.Join(err, b.Delete(context.WithoutCancel(ctx), lock))
+			}
 			return err
 		}
-		holder, _ := storage.ReadAll(ctx, b, lock, 1<<10)
 		return fmt.Errorf("%w (%q); try again, or remove %s/%s when that has died", ErrLocked, holder, b.URL(), lock)
 	}
 	defer func() { err = errors.Join(err, b.Delete(context.WithoutCancel(ctx), lock)) }()
