@@ -18,7 +18,9 @@ func Recover(dir string, only Peer, logger *slog.Logger) (err error) {
 		return err
 	}
 	if _, err := os.Stat(filepath.Join(dir, "wal")); err != nil {
-		return fmt.Errorf("%s is no folder of a coordinator: %w", dir, err)
+		if _, copied := os.Stat(filepath.Join(dir, "wal"+wholeEnding)); copied != nil {
+			return fmt.Errorf("%s is no folder of a coordinator: %w", dir, err)
+		}
 	}
 	l := &Log{fsm: newFSM(), id: raft.ServerID(only.ID)}
 	defer func() {
@@ -31,17 +33,21 @@ func Recover(dir string, only Peer, logger *slog.Logger) (err error) {
 		return err
 	}
 	l.defers("lock", unlock)
-	hc := newLogger(logger)
 	logs, snapshots, err := l.stores(dir, logger)
 	if err != nil {
 		return err
 	}
+	return l.goOnAlone(only, logs, snapshots, logger)
+}
+
+// goOnAlone writes a snapshot in which the group has one member, and then empties the log.
+func (l *Log) goOnAlone(only Peer, logs *store, snapshots raft.SnapshotStore, logger *slog.Logger) error {
 	if err := checkHistory(snapshots, logs, true); err != nil {
 		return err
 	}
 	_, transport := raft.NewInmemTransport(raft.ServerAddress(only.Address))
 	l.defers("transport", transport.Close)
-	c := l.config(Options{Group: &Group{ID: only.ID}}, hc, nil)
+	c := l.config(Options{Group: &Group{ID: only.ID}}, newLogger(logger), nil)
 	before, err := raft.GetConfiguration(c, newFSM(), logs, logs, snapshots, transport)
 	if err != nil {
 		return err

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
+	"path/filepath"
 	"runtime"
 	"sync"
 	"sync/atomic"
@@ -16,6 +17,8 @@ import (
 	"github.com/hashicorp/raft-wal/metadb"
 	"github.com/hashicorp/raft-wal/segment"
 	"github.com/hashicorp/raft-wal/types"
+
+	"pupil/internal/disk"
 )
 
 // store keeps raft's entries and its few numbers in a write-ahead log (raft-wal), and mends what that leaves behind at a full disk:
@@ -57,38 +60,54 @@ func systemFiles() types.VFS {
 	return fs.New()
 }
 
-// open opens the log, and copies one that cannot be continued.
+// The endings of a copy of the log. One that is whole is the log, whatever its place has.
+const partEnding, wholeEnding = ".part", ".whole"
+
+// open opens the log, and copies one that cannot be continued. If that fails the log is still open, for reading and for raft's numbers.
 func (s *store) open() error {
-	whole := s.folder + ".whole" // a copy that was finished, but not moved to its place
-	if _, err := os.Stat(whole); err == nil {
-		if err := replace(whole, s.folder); err != nil {
-			return err
-		}
-	}
-	if err := os.MkdirAll(s.folder, 0o750); err != nil {
-		return err
-	}
-	sealed, err := s.openFolder(s.folder)
+	sealed, err := s.openNewest()
 	if err != nil || !sealed {
 		return err
 	}
-	part := s.folder + ".part"
-	if err := s.copyTo(part); err != nil { // the log stays open for reading
-		return errors.Join(fmt.Errorf("copy the log into %s: %w", part, err), os.RemoveAll(part))
+	part := s.folder + partEnding
+	if err := s.copyTo(part); err != nil {
+		return errors.Join(fmt.Errorf("copy the log into %s: %w", part, err), disk.RemoveAll(part))
 	}
-	if err := errors.Join(s.Close(), os.Rename(part, whole), replace(whole, s.folder)); err != nil {
-		return err
+	if err = s.Close(); err == nil {
+		err = disk.Rename(part, s.folder+wholeEnding)
 	}
-	_, err = s.openFolder(s.folder)
-	return err
+	_, reopened := s.openNewest()
+	return errors.Join(err, reopened)
 }
 
-// replace moves a folder to the place of another one.
+// openNewest opens the log, after it has moved a whole copy to its place. A copy that cannot be moved is opened where it is.
+func (s *store) openNewest() (sealed bool, err error) {
+	whole := s.folder + wholeEnding
+	if _, err = os.Stat(whole); err == nil {
+		if err := replace(whole, s.folder); err != nil {
+			_, opened := s.openFolder(whole)
+			return false, errors.Join(fmt.Errorf("move the log from %s to its place: %w", whole, err), opened)
+		}
+	} else if !errors.Is(err, os.ErrNotExist) {
+		return false, err
+	} else if err := os.MkdirAll(s.folder, 0o750); err != nil {
+		return false, err
+	}
+	if sealed, err = s.openFolder(s.folder); err != nil {
+		return false, err
+	}
+	return sealed, disk.SyncFolder(filepath.Dir(s.folder))
+}
+
+// replace moves a folder to the place of another one beside it.
 func replace(from, to string) error {
-	if err := os.RemoveAll(to); err != nil {
+	if err := disk.SyncFolder(filepath.Dir(from)); err != nil { // else a power cut could undo the name of the only one that is left
 		return err
 	}
-	return os.Rename(from, to)
+	if err := disk.RemoveAll(to); err != nil {
+		return err
+	}
+	return disk.Rename(from, to)
 }
 
 // openFolder says whether the log there can only be read.
@@ -122,7 +141,10 @@ func (f *tailFiler) RecoverTail(info types.SegmentInfo) (types.SegmentWriter, er
 
 // copyTo makes a log with the same entries and numbers.
 func (s *store) copyTo(folder string) (err error) {
-	if err := errors.Join(os.RemoveAll(folder), os.Mkdir(folder, 0o750)); err != nil {
+	if err := disk.RemoveAll(folder); err != nil {
+		return err
+	}
+	if err := disk.Mkdir(folder, 0o750); err != nil {
 		return err
 	}
 	to := &store{files: s.files, segment: s.segment, details: s.details}

@@ -11,18 +11,18 @@ import (
 	"github.com/hashicorp/raft-wal/types"
 )
 
-// disk is a file system with so many bytes left for what is written to the log's files; -1: enough.
-type disk struct {
+// fullDisk is a file system with so many bytes left for what is written to the log's files; -1: enough.
+type fullDisk struct {
 	types.VFS
 	left int
 }
 
 type diskFile struct {
 	types.WritableFile
-	disk *disk
+	disk *fullDisk
 }
 
-func (d *disk) Create(dir, name string, size uint64) (types.WritableFile, error) {
+func (d *fullDisk) Create(dir, name string, size uint64) (types.WritableFile, error) {
 	if d.left == 0 {
 		return nil, syscall.ENOSPC
 	}
@@ -30,7 +30,7 @@ func (d *disk) Create(dir, name string, size uint64) (types.WritableFile, error)
 	return diskFile{f, d}, err
 }
 
-func (d *disk) OpenWriter(dir, name string) (types.WritableFile, error) {
+func (d *fullDisk) OpenWriter(dir, name string) (types.WritableFile, error) {
 	f, err := d.VFS.OpenWriter(dir, name)
 	return diskFile{f, d}, err
 }
@@ -77,7 +77,7 @@ func holds(t *testing.T, s *store, last uint64) {
 func TestFullDisk(t *testing.T) {
 	const segment, first = 4 << 10, 1
 	for room := 2 << 10; room < 6<<10; room += 61 {
-		d := &disk{systemFiles(), -1}
+		d := &fullDisk{systemFiles(), -1}
 		folder := filepath.Join(t.TempDir(), "wal")
 		start := func() *store {
 			t.Helper()
