@@ -23,7 +23,7 @@ func (m *Machine) collect(code byte) error {
 	switch code {
 	case 'l':
 		m.push(&List{})
-	case 'd':
+	case 'd', 0x91:
 		m.push(&Dict{})
 	}
 	into, err := m.top()
@@ -34,7 +34,7 @@ func (m *Machine) collect(code byte) error {
 	case *List:
 		into.Items = append(into.Items, values...)
 	case *Dict:
-		if code == 0x90 { // a set
+		if code == 0x90 || code == 0x91 { // a set
 			into.Keys, into.Values = append(into.Keys, values...), append(into.Values, values...)
 			return nil
 		}
@@ -103,13 +103,40 @@ func (m *Machine) construct(code byte) error {
 		m.push(values[0])
 		return nil
 	}
-	f, ok := values[0].(Global)
-	args, also := values[1].(Tuple)
+	return m.call(values[0], values[1])
+}
+
+// instance makes an object of a class of Python 2's old kind. Its arguments follow a mark, and with OBJ the class does before them.
+func (m *Machine) instance(code byte) error {
+	values, err := m.popMark()
+	if err != nil {
+		return err
+	}
+	if code == 'i' {
+		if err := m.construct('c'); err != nil {
+			return err
+		}
+		class, _ := m.pop() // which was just made
+		return m.call(class, Tuple(values))
+	}
+	if len(values) == 0 {
+		return errors.New("the pickle makes an object without a class")
+	}
+	return m.call(values[0], Tuple(values[1:]))
+}
+
+// call gives the result of a function, or of a class' constructor.
+func (m *Machine) call(function, arguments any) error {
+	f, ok := function.(Global)
+	args, also := arguments.(Tuple)
 	if !ok || !also {
 		m.push(&Object{}) // a call of what a call has made
 		return nil
 	}
 	if b, ok := encoded(f, args); ok {
+		if m.spare -= len(args[0].(string)); m.spare < 0 {
+			return errors.New("the pickle makes more bytes than it has")
+		}
 		m.push(b)
 		return nil
 	}
@@ -124,7 +151,7 @@ func (m *Machine) construct(code byte) error {
 
 // encoded are bytes as Python 3 writes them in protocol 2: by a call that encodes a text in Latin-1.
 func encoded(f Global, args Tuple) (string, bool) {
-	if f.String() != "_codecs.encode" || len(args) != 2 || args[1] != any("latin1") {
+	if f != (Global{"_codecs", "encode"}) || len(args) != 2 || args[1] != any("latin1") {
 		return "", false
 	}
 	text, ok := args[0].(string)
@@ -145,7 +172,7 @@ func (m *Machine) resolve() error {
 		return errors.New("the pickle has a persistent id that is no tuple")
 	}
 	if m.Persistent == nil {
-		return errors.New("the pickle refers to something outside of it")
+		return errOutside
 	}
 	v, err = m.Persistent(id)
 	m.push(v)

@@ -1,15 +1,18 @@
 package pickle
 
 import (
+	"bytes"
 	"encoding/binary"
 	"errors"
 	"fmt"
 	"math"
-	"strings"
 )
 
 // maxSteps bounds the values that a pickle can make. The largest checkpoints have some 100,000.
-const maxSteps = 4 << 20
+const maxSteps = 2 << 20
+
+// maxLine bounds an argument that is a line of text, in bytes.
+const maxLine = 1 << 16
 
 // The values of a pickle beside nil, bool, int64, float64 and string. Bytes are strings, too.
 type (
@@ -55,13 +58,17 @@ type Machine struct {
 
 	stack []any
 	memo  map[uint32]any
+	spare int // bytes that may still be made of texts: all could be made of one
 }
 
-var errCut = errors.New("the pickle is cut off")
+var (
+	errCut     = errors.New("the pickle is cut off")
+	errOutside = errors.New("the pickle refers to something outside of it")
+)
 
 // Read reads a pickle and returns its value; Data is then what follows.
 func (m *Machine) Read() (any, error) {
-	m.stack, m.memo = nil, map[uint32]any{}
+	m.stack, m.memo, m.spare = nil, map[uint32]any{}, len(m.Data)
 	for range maxSteps {
 		code, err := m.take(1)
 		if err != nil {
@@ -110,12 +117,12 @@ func (m *Machine) counted(size int) ([]byte, error) {
 }
 
 func (m *Machine) line() (string, error) {
-	text, _, ok := strings.Cut(string(m.Data[:min(len(m.Data), 1024)]), "\n")
+	text, _, ok := bytes.Cut(m.Data[:min(len(m.Data), maxLine)], []byte("\n"))
 	if !ok {
 		return "", errCut
 	}
 	m.Data = m.Data[len(text)+1:]
-	return text, nil
+	return string(text), nil
 }
 
 func (m *Machine) push(v any) { m.stack = append(m.stack, v) }
@@ -189,10 +196,23 @@ func (m *Machine) step(code byte) error {
 		return m.remember(code)
 	case 't', 0x85, 0x86, 0x87: // TUPLE, TUPLE1, TUPLE2, TUPLE3
 		return m.tuple(code)
-	case 'a', 'e', 0x90, 's', 'u', 'l', 'd': // APPEND, APPENDS, ADDITEMS, SETITEM, SETITEMS, LIST, DICT
+	case 'a', 'e', 0x90, 's', 'u', 'l', 'd', 0x91: // APPEND, APPENDS, ADDITEMS, SETITEM, SETITEMS, LIST, DICT, FROZENSET
 		return m.collect(code)
 	case 'c', 0x93, 'R', 0x81, 0x92, 'b', 'Q': // GLOBAL, STACK_GLOBAL, REDUCE, NEWOBJ, NEWOBJ_EX, BUILD, BINPERSID
 		return m.construct(code)
+	case 'i', 'o': // INST, OBJ
+		return m.instance(code)
+	case 'I', 'L', 'F', 'S', 'V', 'g', 'p': // INT, LONG, FLOAT, STRING, UNICODE, GET, PUT
+		return m.written(code)
+	case 0x82, 0x83, 0x84: // EXT1, EXT2, EXT4: a class by its number in the writer's registry
+		n, err := m.number(1 << (code - 0x82))
+		m.push(Global{"copyreg", fmt.Sprint("extension", n)})
+		return err
+	case 0x98: // READONLY_BUFFER
+		_, err := m.top()
+		return err
+	case 0x97, 'P': // NEXT_BUFFER, PERSID
+		return errOutside
 	default:
 		return fmt.Errorf("the pickle has the instruction %#x, which is not known", code)
 	}
@@ -252,20 +272,25 @@ func (m *Machine) remember(code byte) error {
 	if err != nil {
 		return err
 	}
-	if code == 'h' || code == 'j' {
-		v, ok := m.memo[uint32(at)]
-		if !ok {
-			return fmt.Errorf("the pickle asks for value %d, which it has not made", at)
-		}
-		m.push(v)
-		return nil
-	}
 	if code == 0x94 {
 		at = uint64(len(m.memo))
 	}
-	v, err := m.top()
-	m.memo[uint32(at)] = v
-	return err
+	return m.memorise(uint32(at), code == 'h' || code == 'j')
+}
+
+// memorise puts the newest value into the memo, or gets one from there.
+func (m *Machine) memorise(at uint32, get bool) error {
+	if !get {
+		v, err := m.top()
+		m.memo[at] = v
+		return err
+	}
+	v, ok := m.memo[at]
+	if !ok {
+		return fmt.Errorf("the pickle asks for value %d, which it has not made", at)
+	}
+	m.push(v)
+	return nil
 }
 
 func (m *Machine) tuple(code byte) error {

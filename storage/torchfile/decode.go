@@ -15,14 +15,19 @@ import (
 // ErrFormat says that a file holds no weights that this package reads. Every error of Decode wraps it.
 var ErrFormat = errors.New("no weights of PyTorch")
 
-// magic begins the older format: a pickle of protocol 2 that holds the number 0x1950a86a20f9469cfc6c.
+// magic begins the older format: a pickle of protocol 2 or later that holds the number 0x1950a86a20f9469cfc6c.
 const magic = "\x8a\x0a\x6c\xfc\x9c\x46\xf9\x20\x6a\xa8\x50\x19."
 
 // Is tells whether a file begins as one of torch.save does: a zip archive, or a pickle with the magic number. The first 32
 // bytes are enough.
 func Is(data []byte) bool {
-	return bytes.HasPrefix(data, []byte("PK\x03\x04")) ||
-		len(data) > 2 && data[0] == 0x80 && bytes.HasPrefix(data[2:], []byte(magic))
+	if len(data) < 11 || data[0] != 0x80 {
+		return bytes.HasPrefix(data, []byte("PK\x03\x04"))
+	}
+	if data[2] == 0x95 { // from protocol 4 on a frame begins, with a length of 8 bytes
+		return bytes.HasPrefix(data[11:], []byte(magic))
+	}
+	return bytes.HasPrefix(data[2:], []byte(magic))
 }
 
 // Decode returns the weights of a whole file, in its order. The tensors' data alias the argument, which must not change while
@@ -122,8 +127,8 @@ func legacy(data []byte) (any, error) {
 		}
 		values[i] = v
 	}
-	if values[1] != any(int64(1001)) {
-		return nil, fmt.Errorf("protocol %v, and only 1001 is known", values[1])
+	if protocol, _ := values[1].(int64); protocol != 1001 {
+		return nil, fmt.Errorf("protocol %d, and only 1001 is known", protocol)
 	}
 	keys, ok := values[4].(*pickle.List)
 	if !ok {
@@ -134,7 +139,7 @@ func legacy(data []byte) (any, error) {
 		key, ok := k.(string)
 		known := areas[key]
 		if !ok || len(known) == 0 {
-			return nil, fmt.Errorf("storage %.80v belongs to no tensor, or comes twice", k)
+			return nil, fmt.Errorf("storage %.80s belongs to no tensor, or comes twice", key)
 		}
 		size := dtypes[known[0].class].Size()
 		if size == 0 {

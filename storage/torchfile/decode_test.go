@@ -149,3 +149,13 @@ func FuzzDecode(f *testing.F) {
 		}
 	})
 }
+
+// From protocol 4 on, the older format has a frame around its magic number.
+func TestFramedMagic(t *testing.T) {
+	const number = "\x8a\x0a\x6c\xfc\x9c\x46\xf9\x20\x6a\xa8\x50\x19."
+	_, rest, _ := strings.Cut(string(read(t, "state-legacy.pth")), number)
+	file := []byte("\x80\x04\x95\x0d\x00\x00\x00\x00\x00\x00\x00" + number + rest)
+	if _, err := torchfile.Decode(file); err != nil || !torchfile.Is(file[:32]) {
+		t.Errorf("not read: %v", err)
+	}
+}
