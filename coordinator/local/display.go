@@ -153,5 +153,7 @@ func (b *bar) Close() {
 	if live != nil {
 		live.Abort(false)
 	}
+	// Notices are written only with a refresh. A bar that goes away makes a last one.
+	b.out.New(0, mpb.NopStyle()).Abort(true)
 	b.out.Wait()
 }
