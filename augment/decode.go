@@ -132,7 +132,7 @@ func (f format) read(data []byte, channels int, under background, most int, by D
 			}
 		}
 	}
-	decoded, err := f.decode(bytes.NewReader(data))
+	decoded, err := f.decode(bytes.NewBuffer(data))
 	if err != nil {
 		return nil, false, inWords(err)
 	}
@@ -148,7 +148,7 @@ func (f format) read(data []byte, channels int, under background, most int, by D
 
 // size returns an image's, also that of a JPEG which only package augment/jpeg reads.
 func (f format) size(data []byte) (image.Config, error) {
-	c, err := f.config(bytes.NewReader(data))
+	c, err := f.config(bytes.NewBuffer(data))
 	var rare jpeg.UnsupportedError
 	if errors.As(err, &rare) {
 		if width, height, ok := fast.Size(data); ok {
@@ -158,9 +158,9 @@ func (f format) size(data []byte) (image.Config, error) {
 	return c, err
 }
 
-// checkScans refuses a JPEG of so many scans that nobody meant a picture. Within the data of a scan no marker can stand.
+// checkScans refuses a JPEG of so many scans that nobody meant a picture.
 func checkScans(data []byte) error {
-	if n := bytes.Count(data, []byte("\xff\xda")); n > fast.MaxScans {
+	if n, _ := outline(data); n > fast.MaxScans {
 		return fmt.Errorf("it has %d scans, where programs write some ten; save it again", n)
 	}
 	return nil

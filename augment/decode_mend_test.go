@@ -3,6 +3,8 @@ package augment_test
 import (
 	"bytes"
 	"encoding/binary"
+	"path/filepath"
+	"slices"
 	"testing"
 
 	"pupil/augment"
@@ -68,5 +70,35 @@ func TestAnimatedWebP(t *testing.T) {
 		if _, width, height, err := augment.Describe(file); err != nil || width != want.Width || height != want.Height {
 			t.Errorf("%s: %d x %d, %v", name, width, height, err)
 		}
+	}
+}
+
+// TestAppended: what follows the end of a file, as the video of a motion photo does, changes nothing, whatever it looks like.
+func TestAppended(t *testing.T) {
+	tail := bytes.Repeat([]byte("\xff\xda\x00\x02video\xff\xd8"), 300)
+	files := map[string][]byte{"ppm": []byte("P6 1 1 255\nabc"), "plain pgm": []byte("P2 1 1 255 7\n")}
+	for _, pattern := range []string{"*.jpg", "*.png", "*.gif", "*.webp", "*.bmp", "*.tiff"} {
+		names, _ := filepath.Glob(filepath.Join("testdata", pattern))
+		for _, name := range names {
+			files[name] = testfile.Read(t, name)
+		}
+	}
+	for name, file := range files {
+		for _, by := range []augment.Decoding{augment.Interpolated, augment.Repeated} {
+			want, _, err := by.Decode(file, 3, [3]uint8{}, 0)
+			if err != nil && by == augment.Repeated { // which reads fewer kinds
+				continue
+			}
+			got, _, other := by.Decode(slices.Concat(file, tail), 3, [3]uint8{}, 0)
+			if err != nil || other != nil || !bytes.Equal(got.Pix, want.Pix) {
+				t.Errorf("%s: other pixels; %v, %v", name, err, other)
+			}
+		}
+	}
+	// Neither do bytes in a segment count as scans.
+	file := fixture(t, "progressive.jpg")
+	comment := binary.BigEndian.AppendUint16([]byte("\xff\xfe"), uint16(2+len(tail)))
+	if _, err := augment.Decode(slices.Concat(file[:2], comment, tail, file[2:]), 3); err != nil {
+		t.Error(err)
 	}
 }

@@ -11,12 +11,12 @@ import (
 // mendJPEG gives a JPEG that was refused what it may lack: the marker at its end, and Adobe's, without which the colours of four
 // components are not known (they are then CMYK, inverted, as libjpeg's users take them). nil when it lacks neither.
 func mendJPEG(data []byte) []byte {
-	ends := bytes.HasSuffix(bytes.TrimRight(data, "\x00"), []byte{0xff, 0xd9})
+	scans, ends := outline(data)
 	marked := !fourComponents(data)
-	if ends && marked {
+	if ends && marked || scans == 0 {
 		return nil
 	}
-	out := bytes.Clone(data[:2])
+	out := append(make([]byte, 0, len(data)+32), data[:2]...)
 	if !marked {
 		out = append(out, adobe(0)...)
 	}
@@ -25,6 +25,30 @@ func mendJPEG(data []byte) []byte {
 		out = append(out, 0xff, 0xd9)
 	}
 	return out
+}
+
+// outline counts the scans of a JPEG, and says whether it has the marker at its end. What segments hold, such as a thumbnail, and what
+// follows the end, such as the video of a motion photo, does not count. Bytes between segments are passed over, as decoders do (T.81, B.1.1).
+func outline(data []byte) (scans int, ends bool) {
+	for {
+		at := bytes.IndexByte(data, 0xff)
+		if at < 0 || at+1 == len(data) {
+			return scans, false
+		}
+		marker := data[at+1]
+		switch data = data[at+1:]; {
+		case marker == 0xd9:
+			return scans, true
+		case marker <= 1 || marker == 0xff || marker >= 0xd0 && marker <= 0xd8: // data of a scan, a fill byte, or a marker without a segment
+		case len(data) < 3:
+			return scans, false
+		default:
+			if marker == 0xda {
+				scans++
+			}
+			data = data[min(1+int(binary.BigEndian.Uint16(data[1:])), len(data)):]
+		}
+	}
 }
 
 // adobe is the segment APP14, which says how the colours were transformed: 0 not at all, 1 to YCbCr.

@@ -10,6 +10,8 @@ import (
 	"math/bits"
 
 	xbmp "golang.org/x/image/bmp"
+
+	"pupil/internal/bounded"
 )
 
 // Kinds of compression of the header BITMAPINFOHEADER.
@@ -53,7 +55,7 @@ func unusual(data []byte) (h header, ok bool) {
 
 // DecodeConfig returns the size of an image.
 func DecodeConfig(r io.Reader) (image.Config, error) {
-	data, err := io.ReadAll(r)
+	data, err := bounded.Rest(r)
 	if err != nil {
 		return image.Config{}, err
 	}
@@ -66,7 +68,7 @@ func DecodeConfig(r io.Reader) (image.Config, error) {
 
 // Decode reads an image, whose size the caller has checked.
 func Decode(r io.Reader) (image.Image, error) {
-	data, err := io.ReadAll(r)
+	data, err := bounded.Rest(r)
 	if err != nil {
 		return nil, err
 	}

@@ -14,6 +14,7 @@ import (
 	"golang.org/x/image/math/fixed"
 
 	"pupil/augment"
+	"pupil/internal/plural"
 )
 
 // MaxRows and MaxColumns bound a sheet: it is at most 7600 x 15700 pixels.
@@ -98,8 +99,8 @@ func check(rows []Row) error {
 			return fmt.Errorf("image %d, %s, has no pixels", i, r.Name)
 		}
 		if len(r.Teacher) != len(first.Teacher) || len(r.Student) != len(first.Student) {
-			return fmt.Errorf("image %d, %s, has %d views of the teacher and %d of the student, the first has %d and %d",
-				i, r.Name, len(r.Teacher), len(r.Student), len(first.Teacher), len(first.Student))
+			return fmt.Errorf("image %d, %s, has %s of the teacher and %d of the student, the first has %d and %d",
+				i, r.Name, plural.Count(len(r.Teacher), "view"), len(r.Student), len(first.Teacher), len(first.Student))
 		}
 	}
 	return nil

@@ -6,13 +6,16 @@ import (
 	"fmt"
 	"image"
 	"io"
+	"math"
 
 	xtiff "golang.org/x/image/tiff"
+
+	"pupil/internal/bounded"
 )
 
 // DecodeConfig returns the size of an image.
 func DecodeConfig(r io.Reader) (image.Config, error) {
-	data, err := io.ReadAll(r)
+	data, err := bounded.Rest(r)
 	if err != nil {
 		return image.Config{}, err
 	}
@@ -26,9 +29,18 @@ func DecodeConfig(r io.Reader) (image.Config, error) {
 	return c, rare(err)
 }
 
+// Size returns the size of an image from its header alone, wherever that lies; 0 x 0 when it cannot be told so.
+func Size(r io.ReaderAt) (width, height int) {
+	c, err := xtiff.DecodeConfig(io.NewSectionReader(r, 0, math.MaxInt64))
+	if err != nil {
+		return 0, 0
+	}
+	return c.Width, c.Height
+}
+
 // Decode reads the first image of a file, whose size the caller has checked.
 func Decode(r io.Reader) (image.Image, error) {
-	data, err := io.ReadAll(r)
+	data, err := bounded.Rest(r)
 	if err != nil {
 		return nil, err
 	}

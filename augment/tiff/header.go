@@ -4,6 +4,8 @@ import (
 	"encoding/binary"
 	"fmt"
 	"io"
+
+	"pupil/internal/plural"
 )
 
 // Values of the tags Compression and PhotometricInterpretation.
@@ -21,6 +23,9 @@ const (
 	cmyk        = 5
 	ycbcr       = 6
 )
+
+// maxBlocks is how many strips or tiles are looked at: the largest image has fewer, in tiles of 16 x 16 pixels and with four planes.
+const maxBlocks = 1 << 22
 
 // decoder is the first image of a file.
 type decoder struct {
@@ -56,7 +61,7 @@ func open(data []byte) (*decoder, error) {
 	if at+2 > uint64(len(data)) {
 		return nil, io.ErrUnexpectedEOF
 	}
-	tags := map[uint16][]uint32{}
+	tags := map[uint16][]byte{} // entries, whose values are read only when they are wanted: all may point to the whole file
 	entries := data[at+2:]
 	for range d.order.Uint16(data[at:]) {
 		if len(entries) < 12 {
@@ -65,8 +70,8 @@ func open(data []byte) (*decoder, error) {
 		tag := d.order.Uint16(entries)
 		if tag == 347 {
 			d.tables, _ = d.field(entries, 1)
-		} else if values, ok := d.values(entries); ok {
-			tags[tag] = values
+		} else if _, size := d.numbers(entries); size > 0 {
+			tags[tag] = entries
 		}
 		entries = entries[12:]
 	}
@@ -87,14 +92,23 @@ func (d *decoder) field(entry []byte, size uint64) ([]byte, bool) {
 	return d.data[at : at+n], true
 }
 
-// values returns an entry of whole numbers.
-func (d *decoder) values(entry []byte) ([]uint32, bool) {
-	size := map[uint16]uint64{1: 1, 3: 2, 4: 4}[d.order.Uint16(entry[2:])]
-	if size == 0 {
-		return nil, false
+// numbers returns the bytes of an entry of whole numbers, and how many each has: 0 for any other entry.
+func (d *decoder) numbers(entry []byte) (raw []byte, size int) {
+	if entry == nil {
+		return nil, 0
 	}
-	raw, ok := d.field(entry, size)
-	out := make([]uint32, len(raw)/int(size))
+	size = map[uint16]int{1: 1, 3: 2, 4: 4}[d.order.Uint16(entry[2:])]
+	raw, ok := d.field(entry, uint64(size))
+	if !ok {
+		return nil, 0
+	}
+	return raw, size
+}
+
+// values returns up to most numbers of an entry.
+func (d *decoder) values(entry []byte, most int) []uint32 {
+	raw, size := d.numbers(entry)
+	out := make([]uint32, min(len(raw)/max(size, 1), most))
 	for i := range out {
 		switch size {
 		case 1:
@@ -105,12 +119,13 @@ func (d *decoder) values(entry []byte) ([]uint32, bool) {
 			out[i] = d.order.Uint32(raw[4*i:])
 		}
 	}
-	return out, ok
+	return out
 }
 
-func (d *decoder) set(tags map[uint16][]uint32) {
+func (d *decoder) set(tags map[uint16][]byte) {
+	all := func(tag uint16) []uint32 { return d.values(tags[tag], maxBlocks) }
 	first := func(tag uint16, other uint32) uint32 {
-		if v := tags[tag]; len(v) > 0 {
+		if v := d.values(tags[tag], 1); len(v) > 0 {
 			return v[0]
 		}
 		return other
@@ -118,14 +133,14 @@ func (d *decoder) set(tags map[uint16][]uint32) {
 	const most = 1 << 20 // what a side, or a number of samples, may be
 	number := func(tag uint16, other uint32) int { return int(min(first(tag, other), most)) }
 	d.width, d.height = number(256, 0), number(257, 0)
-	d.bits, d.samples = number(258, 1), number(277, uint32(max(len(tags[258]), 1)))
+	d.bits, d.samples = number(258, 1), number(277, uint32(max(len(all(258)), 1)))
 	d.compression, d.photometric = first(259, plain), first(262, blackIsZero)
 	d.planar = first(284, 1) == 2 && d.samples > 1
 	d.predictor, d.extra = first(317, 1), first(338, 0)
 	d.twoWays, d.fillOrder = first(292, 0)&1 != 0, first(266, 1)
-	d.blockWidth, d.blockHeight, d.offsets, d.counts = d.width, min(number(278, most), d.height), tags[273], tags[279]
-	if d.tiled = len(tags[322]) > 0; d.tiled {
-		d.blockWidth, d.blockHeight, d.offsets, d.counts = number(322, 0), number(323, 0), tags[324], tags[325]
+	d.blockWidth, d.blockHeight, d.offsets, d.counts = d.width, min(number(278, most), d.height), all(273), all(279)
+	if d.tiled = len(all(322)) > 0; d.tiled {
+		d.blockWidth, d.blockHeight, d.offsets, d.counts = number(322, 0), number(323, 0), all(324), all(325)
 	}
 	switch d.photometric {
 	case whiteIsZero, blackIsZero:
@@ -149,7 +164,7 @@ func (d *decoder) check() error {
 	case d.bits != 8 && (d.bits != 16 || d.compression == jpegs):
 		return fmt.Errorf("tiff: it has %d bits a sample, and 8 or 16 are read; save it as PNG", d.bits)
 	case d.samples < d.kept || d.samples > 16:
-		return fmt.Errorf("tiff: it has %d samples a pixel where its colours need %d", d.samples, d.kept)
+		return fmt.Errorf("tiff: it has %s a pixel where its colours need %d", plural.Count(d.samples, "sample"), d.kept)
 	case d.photometric > rgb && d.photometric != cmyk && (d.photometric != ycbcr || d.compression != jpegs):
 		return fmt.Errorf("tiff: its colours are of the kind %d, which is not read; save it as PNG", d.photometric)
 	case d.predictor > 2:

@@ -1,22 +1,22 @@
 package studio
 
 import (
+	"bytes"
 	"context"
 	"embed"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"net/http"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"pupil/coordinator/api"
 	"pupil/coordinator/dash"
 	"pupil/coordinator/wire"
 	"pupil/internal/heif"
+	"pupil/internal/picture"
 	"pupil/storage/dataset"
 )
 
@@ -416,7 +416,7 @@ func (s *Studio) download(w http.ResponseWriter, r *http.Request) error {
 }
 
 // try asks the student in use about the picture in a request.
-func (s *Studio) try(w http.ResponseWriter, r *http.Request) (any, error) {
+func (s *Studio) try(_ http.ResponseWriter, r *http.Request) (any, error) {
 	n, err := s.project.shown()
 	if err != nil {
 		return nil, err
@@ -424,11 +424,11 @@ func (s *Studio) try(w http.ResponseWriter, r *http.Request) (any, error) {
 	if n == 0 {
 		return nil, fmt.Errorf("%w: there is no student yet", ErrMissing)
 	}
-	data, err := io.ReadAll(http.MaxBytesReader(w, r.Body, limits.Picture))
+	data, err := picture.Shown.Read(r.Body, r.ContentLength)
 	if err != nil {
-		return nil, refuse("a picture has at most %d MB: %w", int(limits.Picture/1e6), err)
+		return nil, notTaken{err}
 	}
-	if data, err = heif.JPEG(r.Context(), data); err != nil {
+	if data, err = heif.Convert(r.Context(), data); err != nil {
 		return nil, notTaken{err}
 	}
 	if err := legible(data); err != nil {
@@ -442,7 +442,7 @@ func (s *Studio) try(w http.ResponseWriter, r *http.Request) (any, error) {
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), time.Minute)
 	defer cancel()
-	answers, err := s.classify(ctx, strings.NewReader(string(data)), s.project.training(n, runFolder, wire.StudentFolder), "--top", "5", "-")
+	answers, err := s.classify(ctx, bytes.NewReader(data), s.project.training(n, runFolder, wire.StudentFolder), "--top", "5", "-")
 	if err != nil {
 		return nil, err
 	}

@@ -11,7 +11,9 @@ import (
 
 	"pupil/augment"
 	"pupil/augment/sheet"
+	"pupil/internal/bounded"
 	"pupil/internal/heif"
+	"pupil/internal/picture"
 )
 
 const (
@@ -49,11 +51,14 @@ func (t *thumbnails) of(ctx context.Context, file string) (data []byte, tag stri
 	t.once.Do(func() { t.slots = make(chan struct{}, runtime.NumCPU()) })
 	t.slots <- struct{}{}
 	defer func() { <-t.slots }()
-	encoded, err := os.ReadFile(file)
+	encoded, err := picture.ReadFile(file, picture.Packed)
+	if bounded.Refused(err) {
+		return nil, "", notTaken{err}
+	}
 	if err != nil {
 		return nil, "", missing(err)
 	}
-	if encoded, err = heif.JPEG(ctx, encoded); err != nil {
+	if encoded, err = heif.Convert(ctx, encoded); err != nil {
 		return nil, "", refuse("%w", err)
 	}
 	img, err := augment.DecodeAtLeast(encoded, 3, thumbnailSide)

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"pupil/internal/disk"
+	"pupil/internal/plain"
 	"pupil/storage/dataset"
 )
 
@@ -99,7 +100,7 @@ func (p *Project) unpack(ctx context.Context, folder string, tell func(Unpacking
 	}
 	now.Over = true
 	if err != nil {
-		now.Error = strings.ReplaceAll(err.Error(), folder+string(filepath.Separator), "")
+		now.Error = plain.Short(strings.ReplaceAll(err.Error(), folder+string(filepath.Separator), ""))
 	}
 	tell(now)
 	loose := strings.TrimSuffix(folder, wholeEnding) + looseEnding
@@ -133,7 +134,7 @@ func (p *Project) takeSplit(ctx context.Context, place, folder string, u Upload,
 	defer func() { err = errors.Join(err, s.Close()) }()
 	leave := func(origin, reason string) {
 		if len(now.LeftOut) < mostTold {
-			now.LeftOut = append(now.LeftOut, LeftOut{strings.TrimPrefix(origin, folder+string(filepath.Separator)), reason})
+			now.LeftOut = append(now.LeftOut, LeftOut{plain.Short(strings.TrimPrefix(origin, folder+string(filepath.Separator))), plain.Short(reason)})
 		}
 	}
 	now.Total += len(s.Images)

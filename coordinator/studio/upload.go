@@ -18,6 +18,7 @@ import (
 	"pupil/augment/filetype"
 	"pupil/internal/disk"
 	"pupil/internal/heif"
+	"pupil/internal/picture"
 )
 
 // Limits are those of what can be brought, in bytes.
@@ -179,9 +180,6 @@ func (p *Project) settle(u Upload, part string) (Arrival, error) {
 	}
 	here := Arrival{Have: u.Size, Done: true}
 	u, err := u.convert(part)
-	if err == nil {
-		err = readable(part)
-	}
 	if err != nil {
 		return Arrival{}, errors.Join(refuse("%w", err), disk.Remove(part))
 	}
@@ -189,32 +187,29 @@ func (p *Project) settle(u Upload, part string) (Arrival, error) {
 	return here, err
 }
 
-// convert makes a JPEG of a HEIC or AVIF picture in its file, and returns what is there then.
+// convert refuses a file that is no picture, makes a JPEG or PNG of a HEIC or AVIF picture in its file, and returns what is there then.
 func (u Upload) convert(file string) (Upload, error) {
-	data, err := os.ReadFile(file)
-	if err != nil || !filetype.Phone(data) {
+	data, err := picture.ReadFile(file, picture.Packed)
+	if err != nil {
 		return u, err
 	}
-	if data, err = heif.JPEG(context.Background(), data); err != nil || filetype.Phone(data) {
+	if !filetype.Phone(data) {
+		return u, legible(data)
+	}
+	if data, err = heif.Convert(context.Background(), data); err != nil {
 		return u, err
 	}
-	u.Name, u.Size = u.Name+".jpg", int64(len(data))
+	if err := legible(data); err != nil {
+		return u, err
+	}
+	u.Name, u.Size = u.Name+heif.Ending(data), int64(len(data))
 	if u.Mark, err = markOf(bytes.NewReader(data), u.Size); err != nil {
 		return u, err
 	}
 	return u, disk.Write(file, 0o644, disk.Bytes(data))
 }
 
-// readable says what is wrong with a file that shall be a picture, as far as its beginning tells.
-func readable(file string) error {
-	data, err := os.ReadFile(file)
-	if err != nil {
-		return err
-	}
-	return legible(data)
-}
-
-// legible is readable for a file's content.
+// legible says what is wrong with a file that shall be a picture, as far as its beginning tells.
 func legible(data []byte) error {
 	if _, _, _, err := augment.Describe(data); err != nil {
 		if what := filetype.Foreign(data[:min(len(data), filetype.HeadSize)]); what != "" {

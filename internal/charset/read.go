@@ -98,7 +98,7 @@ func guess(data []byte, among []candidate) (Text, error) {
 func torn(data []byte) Text {
 	t := Text{Content: UTF8(data), Encoding: western}
 	for line := range bytes.Lines(data) {
-		for _, cell := range bytes.FieldsFunc(line, between) {
+		for cell := range bytes.FieldsFuncSeq(line, between) {
 			if !utf8.Valid(cell) {
 				t.Reading = string(UTF8(cell))
 				return t

@@ -13,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"pupil/internal/plain"
 	"pupil/internal/system"
 	"pupil/internal/version"
 )
@@ -95,7 +96,7 @@ func Execute(ctx context.Context, root *cobra.Command, ready func() error) int {
 	if errors.As(err, &exit) {
 		return int(exit)
 	}
-	fmt.Fprintf(root.ErrOrStderr(), "%s: %s\n", root.Name(), paths(err.Error()))
+	fmt.Fprintf(root.ErrOrStderr(), "%s: %s\n", root.Name(), plain.Short(paths(err.Error())))
 	if errors.As(err, new(usageError)) {
 		return ExitUsage
 	}

@@ -1,5 +1,6 @@
-// Package heif turns HEIC and AVIF pictures, as phones and browsers save them, into JPEG, with a program of this machine. No module reads them in
-// plain Go as it should: what there is for AVIF gives empty pictures for some damaged files, and has no limit on memory.
+// Package heif turns HEIC and AVIF pictures, as phones and browsers save them, into JPEG, or into PNG where they have an alpha channel, with a program
+// of this machine. No module reads them in plain Go as it should: what there is for AVIF gives empty pictures for some damaged files, and has
+// no limit on memory.
 package heif
 
 import (
@@ -14,6 +15,7 @@ import (
 	"slices"
 	"time"
 
+	"pupil/augment"
 	"pupil/augment/filetype"
 )
 
@@ -23,26 +25,34 @@ var ErrPicture = errors.New("the picture cannot be converted")
 // slowest is the longest that a program may take for one picture: those of phones take a second.
 const slowest = 2 * time.Minute
 
-// input and output are the names of the files, in a folder of their own.
+// The names of the files, in a folder of their own.
 const (
 	input  = "in.heic"
-	output = "out.jpg"
+	asJPEG = "out.jpg"
+	asPNG  = "out.png"
 )
 
-// converter is a program with its arguments, by which it writes the picture of input into output.
+const pngMagic = "\x89PNG\r\n\x1a\n"
+
+// converter is a program with its arguments, by which it writes the picture of input as JPEG or as PNG.
 type converter struct {
-	program string
-	args    []string
+	program   string
+	jpeg, png []string
 
 	// The pixels stand upright, and the EXIF data that are copied may say all the same that they are turned.
 	upright bool
 }
 
 var converters = []converter{
-	{"sips", []string{"-s", "format", "jpeg", "-s", "formatOptions", "95", input, "--out", output}, false}, // macOS
-	{"heif-dec", []string{"-q", "95", input, output}, true},                                                // libheif
-	{"heif-convert", []string{"-q", "95", input, output}, true},                                            // libheif before 1.19
-	{"magick", []string{input + "[0]", "-quality", "95", output}, true},                                    // ImageMagick 7
+	{ // macOS
+		"sips",
+		[]string{"-s", "format", "jpeg", "-s", "formatOptions", "95", input, "--out", asJPEG},
+		[]string{"-s", "format", "png", input, "--out", asPNG},
+		false,
+	},
+	{"heif-dec", []string{"-q", "95", input, asJPEG}, []string{input, asPNG}, true},                     // libheif
+	{"heif-convert", []string{"-q", "95", input, asJPEG}, []string{input, asPNG}, true},                 // libheif before 1.19
+	{"magick", []string{input + "[0]", "-quality", "95", asJPEG}, []string{input + "[0]", asPNG}, true}, // ImageMagick 7
 }
 
 // find returns the first converter that this machine has.
@@ -55,7 +65,7 @@ func find() (c converter, path string) {
 	return converter{}, ""
 }
 
-// Program is the name of the program that JPEG uses; "" where there is none.
+// Program is the name of the program that Convert uses; "" where there is none.
 func Program() string {
 	c, _ := find()
 	return c.program
@@ -64,15 +74,32 @@ func Program() string {
 // Named says whether a file is HEIC or AVIF by its name, and can be read here.
 func Named(name string) bool { return filetype.PhoneName(name) && Program() != "" }
 
-// JPEG returns a HEIC or AVIF picture as JPEG. It returns other data as they are, and all where there is no program. Errors that are about
-// this picture alone wrap ErrPicture.
-func JPEG(ctx context.Context, data []byte) (_ []byte, err error) {
+// Ending is that of a file with what Convert has made.
+func Ending(converted []byte) string {
+	if bytes.HasPrefix(converted, []byte(pngMagic)) {
+		return ".png"
+	}
+	return ".jpg"
+}
+
+// Convert returns a HEIC or AVIF picture as JPEG, and one with an alpha channel as PNG. It returns other data as they are, and all where there
+// is no program. Errors that are about this picture alone wrap ErrPicture.
+func Convert(ctx context.Context, data []byte) (_ []byte, err error) {
 	if !filetype.Phone(data) {
 		return data, nil
 	}
 	c, program := find()
 	if program == "" {
 		return data, nil
+	}
+	args, output, most := c.jpeg, asJPEG, augment.MaxPhoto
+	p := describe(data)
+	if p.alpha {
+		args, output, most = c.png, asPNG, augment.MaxPixels
+	}
+	if p.width*p.height > uint64(most) {
+		return nil, fmt.Errorf("%w: %w: %d x %d pixels; at most %d million are taken: make it smaller",
+			ErrPicture, augment.ErrTooLarge, p.width, p.height, most/1_000_000)
 	}
 	folder, err := os.MkdirTemp("", "pupil-heif-")
 	if err != nil {
@@ -84,30 +111,33 @@ func JPEG(ctx context.Context, data []byte) (_ []byte, err error) {
 	}
 	within, cancel := context.WithTimeout(ctx, slowest)
 	defer cancel()
-	cmd := exec.CommandContext(within, program, c.args...)
+	cmd := exec.CommandContext(within, program, args...)
 	cmd.Dir, cmd.WaitDelay = folder, time.Second
 	said, failure := cmd.CombinedOutput()
 	if ctx.Err() != nil {
 		return nil, context.Cause(ctx)
 	}
-	jpeg, err := result(folder)
+	made, err := result(folder, output)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %s says %q (%w)", ErrPicture, c.program, lastLine(said), errors.Join(failure, err))
 	}
-	if c.upright {
-		jpeg = withoutEXIF(jpeg)
+	switch {
+	case !c.upright:
+		return made, nil
+	case p.alpha:
+		return pngWithoutEXIF(made), nil
 	}
-	return jpeg, nil
+	return withoutEXIF(made), nil
 }
 
 // result reads what was written. A file with several pictures gives out-1.jpg, out-2.jpg, ..., of which the first counts.
-func result(folder string) ([]byte, error) {
+func result(folder, output string) ([]byte, error) {
 	data, err := os.ReadFile(filepath.Join(folder, output))
 	if errors.Is(err, os.ErrNotExist) {
-		data, err = os.ReadFile(filepath.Join(folder, "out-1.jpg"))
+		data, err = os.ReadFile(filepath.Join(folder, "out-1"+filepath.Ext(output)))
 	}
-	if err == nil && !bytes.HasPrefix(data, []byte("\xff\xd8")) {
-		err = errors.New("it wrote no JPEG")
+	if err == nil && !bytes.HasPrefix(data, []byte(map[string]string{asJPEG: "\xff\xd8", asPNG: pngMagic}[output])) {
+		err = errors.New("it wrote no picture")
 	}
 	return data, err
 }
@@ -134,4 +164,20 @@ func withoutEXIF(jpeg []byte) []byte {
 		}
 	}
 	return jpeg
+}
+
+// pngWithoutEXIF takes the chunk eXIf out of a PNG. A chunk is its length, type, data and checksum.
+func pngWithoutEXIF(png []byte) []byte {
+	for at := len(pngMagic); at+12 <= len(png); {
+		length := uint64(binary.BigEndian.Uint32(png[at:]))
+		if length > uint64(len(png)-at-12) {
+			break
+		}
+		end := at + 12 + int(length)
+		if string(png[at+4:at+8]) == "eXIf" {
+			return slices.Delete(png, at, end)
+		}
+		at = end
+	}
+	return png
 }

@@ -57,3 +57,16 @@ func clean(p []byte) []byte {
 	}
 	return out
 }
+
+// Short takes the middle out of each line of a message that is longer than anybody reads: it quotes a name or a cell of any length, and begins
+// with where the fault is and ends with what to do.
+func Short(message string) string {
+	const kept = 400 // bytes at each end
+	lines := strings.Split(message, "\n")
+	for i, line := range lines {
+		if len(line) > 5*kept/2 {
+			lines[i] = strings.ToValidUTF8(line[:kept]+" [...] "+line[len(line)-kept:], "")
+		}
+	}
+	return strings.Join(lines, "\n")
+}

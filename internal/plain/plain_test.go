@@ -2,7 +2,9 @@ package plain_test
 
 import (
 	"bytes"
+	"strings"
 	"testing"
+	"unicode/utf8"
 
 	"pupil/internal/plain"
 )
@@ -24,5 +26,12 @@ func TestWriter(t *testing.T) {
 func TestLine(t *testing.T) {
 	if got := plain.Line("one\ntwo\t\x1b[2J\r\n"); got != "one; two\ufffd\ufffd[2J" {
 		t.Errorf("got %q", got)
+	}
+}
+
+func TestShort(t *testing.T) {
+	got := plain.Short("where: " + strings.Repeat("é", 90_000) + "; what to do\nshort")
+	if len(got) > 820 || !utf8.ValidString(got) || !strings.HasPrefix(got, "where: é") || !strings.HasSuffix(got, "é; what to do\nshort") {
+		t.Errorf("got %d bytes: %.900s", len(got), got)
 	}
 }

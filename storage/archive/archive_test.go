@@ -167,20 +167,25 @@ func FuzzUnpack(f *testing.F) {
 	for _, data := range packed(f, "pictures") {
 		f.Add(data)
 	}
-	f.Fuzz(func(_ *testing.T, data []byte) {
+	f.Fuzz(func(t *testing.T, data []byte) {
 		if r, err := archive.Unpack(bytes.NewReader(data)); err == nil {
-			_, _ = io.Copy(io.Discard, io.LimitReader(r, 1<<20))
+			content, _ := io.ReadAll(io.LimitReader(r, 1<<20))
+			if !archive.Compressed(data) && !bytes.Equal(content, data[:min(len(data), 1<<20)]) {
+				t.Error("a file that is not compressed has changed")
+			}
 		}
 	})
 }
 
 func FuzzZip(f *testing.F) {
 	f.Add(zipped(f))
-	f.Fuzz(func(_ *testing.T, data []byte) {
+	f.Fuzz(func(t *testing.T, data []byte) {
 		files, _ := archive.Zip(bytes.NewReader(data), int64(len(data)))
 		for _, file := range files {
 			if r, err := file.Open(sections(data)); err == nil {
-				_, _ = io.Copy(io.Discard, io.LimitReader(r, 1<<20))
+				if n, _ := io.Copy(io.Discard, io.LimitReader(r, 1<<20)); n > file.Size {
+					t.Errorf("%s gives %d bytes, and is said to have %d", file.Name, n, file.Size)
+				}
 			}
 		}
 	})

@@ -11,6 +11,8 @@ import (
 
 	"github.com/klauspost/compress/zstd"
 	"github.com/ulikunitz/xz"
+
+	"pupil/internal/bounded"
 )
 
 // window is the largest dictionary of a compressed file: xz -9 has 64 MB. It bounds the memory that a file can claim.
@@ -37,19 +39,50 @@ func Compressed(head []byte) bool {
 	return false
 }
 
-// Unpack returns the content of a file that is compressed with gzip, bzip2, xz or zstd, and of any other the file as it is.
+// Unpack returns the content of a file that is compressed with gzip, bzip2, xz or zstd, and of any other the file as it is. Reading
+// fails once the content has grown by more than pictures do.
 func Unpack(r io.Reader) (io.Reader, error) {
-	in := bufio.NewReader(r)
+	packed := &counter{Reader: r}
+	in := bufio.NewReader(packed)
 	head, err := in.Peek(6)
 	if err != nil && !errors.Is(err, io.EOF) {
 		return nil, err
 	}
 	for _, f := range formats {
 		if bytes.HasPrefix(head, []byte(f.magic)) {
-			return f.open(in)
+			content, err := f.open(in)
+			if err != nil {
+				return nil, err
+			}
+			return &growing{counter{Reader: content}, packed}, nil
 		}
 	}
 	return in, nil
+}
+
+// counter counts what was read.
+type counter struct {
+	io.Reader
+	n int64
+}
+
+func (c *counter) Read(p []byte) (int, error) {
+	n, err := c.Reader.Read(p)
+	c.n += int64(n)
+	return n, err
+}
+
+// growing is the content of a compressed file.
+type growing struct {
+	content counter
+	packed  *counter
+}
+
+func (g *growing) Read(p []byte) (int, error) {
+	if err := bounded.Growth(g.packed.n, g.content.n); err != nil {
+		return 0, err
+	}
+	return g.content.Read(p)
 }
 
 // openZstd decodes in the goroutine that reads, so that there is nothing to close.

@@ -2,6 +2,7 @@ package archive
 
 import (
 	"archive/zip"
+	"bufio"
 	"bytes"
 	"compress/bzip2"
 	"compress/flate"
@@ -13,8 +14,7 @@ import (
 	"path"
 	"strings"
 
-	"github.com/ulikunitz/xz"
-
+	"pupil/internal/bounded"
 	"pupil/internal/charset"
 )
 
@@ -43,6 +43,9 @@ func Zip(r io.ReaderAt, size int64) ([]File, error) {
 	}
 	raw := make([]string, len(z.File))
 	for i, f := range z.File {
+		if err := bounded.Name(f.Name); err != nil {
+			return nil, err
+		}
 		raw[i] = f.Name
 	}
 	texts, taken := charset.Names(raw, true)
@@ -88,27 +91,31 @@ func (f File) Open(section func(offset, length int64) (io.ReadCloser, error)) (i
 	case methodZstd:
 		content, err = openZstd(packed)
 	case methodXZ:
-		content, err = xz.NewReader(packed)
+		content, err = openXZ(bufio.NewReader(packed))
 	default:
 		err = fmt.Errorf("it is compressed by the method %d of zip archives; unpack the archive first", f.entry.Method)
 	}
 	if err != nil {
 		return nil, errors.Join(err, packed.Close())
 	}
-	return &checked{content, packed, crc32.NewIEEE(), f.Sum}, nil
+	return &checked{content, packed, crc32.NewIEEE(), f.Sum, f.Size}, nil
 }
 
-// checked is a content whose sum is compared at its end.
+// checked is a content whose sum is compared at its end, and that is no longer than the archive says.
 type checked struct {
 	io.Reader
 	io.Closer
 	hash hash.Hash32
 	want uint32
+	left int64 // bytes
 }
 
 func (c *checked) Read(p []byte) (int, error) {
 	n, err := c.Reader.Read(p)
 	c.hash.Write(p[:n])
+	if c.left -= int64(n); c.left < 0 {
+		return 0, errors.New("it is longer than the archive says: the archive is damaged")
+	}
 	if errors.Is(err, io.EOF) && c.hash.Sum32() != c.want {
 		return n, errors.New("its sum is not that of the archive: the archive is damaged")
 	}

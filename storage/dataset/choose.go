@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+
+	"pupil/internal/plural"
 )
 
 // Choose returns up to perClass images of each class, all for 0, after skip others. It mixes the classes, so that every shard, and so every lane, has
@@ -19,7 +21,8 @@ func (s *Source) Choose(skip, perClass int) ([]Image, error) {
 	counts := make([]int, len(s.Classes)+1) // images by label + 1
 	for _, m := range s.Images {
 		if m.Label < -1 || m.Label >= len(s.Classes) {
-			return nil, fmt.Errorf("%s has the label %d, but there are %d classes", m.Origin, m.Label, len(s.Classes))
+			return nil, fmt.Errorf("%s has the label %d, but there %s %s", m.Origin, m.Label,
+				plural.Word(len(s.Classes), "is", "are"), plural.Count(len(s.Classes), "class"))
 		}
 		place := counts[m.Label+1] - skip
 		if counts[m.Label+1]++; place >= 0 && (perClass == 0 || place < perClass) {
@@ -60,8 +63,13 @@ func (s *Source) suffices(counts []int, skip, perClass int) error {
 			name = "class " + strconv.Quote(s.Classes[i-1])
 		}
 		if perClass > 0 && n < skip+perClass {
-			errs = append(errs, fmt.Errorf("%s has %d images, fewer than the %d that are asked for after %d skipped", name, n, perClass, skip))
+			errs = append(errs, fmt.Errorf("%s has %s, fewer than the %d that are asked for after %d skipped",
+				name, plural.Count(n, "image"), perClass, skip))
 		}
+	}
+	const most = 3 // classes that are named
+	if len(errs) > most+1 {
+		errs = append(errs[:most], fmt.Errorf("and so have %d more classes", len(errs)-most))
 	}
 	return errors.Join(errs...)
 }

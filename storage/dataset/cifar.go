@@ -13,6 +13,7 @@ import (
 	"strconv"
 	"strings"
 
+	"pupil/internal/bounded"
 	"pupil/internal/charset"
 	"pupil/storage/archive"
 )
@@ -42,13 +43,14 @@ const cifarSide = 32
 // second is the finer one.
 func binaryBatch(data []byte) (*batch, error) {
 	const pixels = 3 * cifarSide * cifarSide
-	b := &batch{pixels: string(data), side: cifarSide, first: 1, image: pixels + 1, plane: cifarSide * cifarSide, row: cifarSide, column: 1}
+	b := &batch{side: cifarSide, first: 1, image: pixels + 1, plane: cifarSide * cifarSide, row: cifarSide, column: 1}
 	if len(data)%b.image != 0 {
 		b.first, b.image, b.fine = 2, pixels+2, true
 	}
 	if len(data) == 0 || len(data)%b.image != 0 {
 		return nil, fmt.Errorf("%d bytes, which no batch of CIFAR has; fetch it again", len(data))
 	}
+	b.pixels = string(data)
 	for i := b.first - 1; i < len(data); i += b.image {
 		b.labels = append(b.labels, int(data[i]))
 	}
@@ -85,7 +87,7 @@ func fromCIFAR(ctx context.Context, t tree, name string, classes []string) (*Sou
 	for _, file := range files {
 		data, err := readUnpacked(ctx, t, file)
 		if err != nil {
-			return nil, err
+			return nil, fmt.Errorf("%s: %w", file, err)
 		}
 		read := binaryBatch
 		if pickled(data) {
@@ -112,40 +114,56 @@ func fromCIFAR(ctx context.Context, t tree, name string, classes []string) (*Sou
 	return s, err
 }
 
-// readUnpacked reads a whole file, and unpacks it where it is compressed.
-func readUnpacked(ctx context.Context, t tree, name string) (_ []byte, err error) {
-	in, err := t.open(ctx, name, 0, -1)
+// readUnpacked reads a whole file, and unpacks it where it is compressed: first only to learn its size.
+func readUnpacked(ctx context.Context, t tree, name string) (data []byte, err error) {
+	unpack := func(use func(content io.Reader) error) error {
+		in, err := t.open(ctx, name, 0, -1)
+		if err != nil {
+			return err
+		}
+		content, err := archive.Unpack(in)
+		if err == nil {
+			err = use(whileAlive{ctx, content})
+		}
+		return errors.Join(err, in.Close())
+	}
+	size, err := t.size(ctx, name)
 	if err != nil {
 		return nil, err
 	}
-	defer func() { err = errors.Join(err, in.Close()) }()
-	content, err := archive.Unpack(in)
+	head, err := readHead(ctx, t, &leaf{path: name, size: size})
+	if err == nil && size <= setLimit.Bytes && archive.Compressed(head) {
+		err = unpack(func(content io.Reader) (err error) {
+			size, err = io.Copy(io.Discard, io.LimitReader(content, 2*setLimit.Bytes))
+			return err
+		})
+	}
 	if err != nil {
 		return nil, err
 	}
-	data, err := io.ReadAll(io.LimitReader(whileAlive{ctx, content}, maxImage+1))
-	if err == nil && len(data) > maxImage {
-		err = fmt.Errorf("%s has more than %d bytes", t.origin(name), maxImage)
-	}
+	err = unpack(func(content io.Reader) (err error) {
+		data, err = setLimit.Read(content, size)
+		return err
+	})
 	return data, err
 }
 
 // cifarClasses reads the names of the classes, n or more; without a file that has them, their numbers name them.
 func cifarClasses(ctx context.Context, t tree, folder string, n int, fine bool) ([]string, error) {
 	for _, file := range []string{"batches.meta.txt", "fine_label_names.txt"} {
-		if data, err := t.read(ctx, folder+file); err == nil {
-			if names := strings.Fields(string(charset.UTF8(data))); len(names) >= n {
-				return names, nil
-			}
+		if data, err := t.read(ctx, folder+file, namesLimit); bounded.Refused(err) {
+			return nil, fmt.Errorf("%s: %w", file, reason(err))
+		} else if names := strings.Fields(string(charset.UTF8(data))); len(names) >= n {
+			return names, nil
 		}
 	}
 	for _, file := range []string{"batches.meta", "meta"} {
 		if size, err := t.size(ctx, folder+file); err != nil || size == 0 {
 			continue
 		}
-		data, err := t.read(ctx, folder+file)
+		data, err := t.read(ctx, folder+file, namesLimit)
 		if err != nil {
-			return nil, err
+			return nil, fmt.Errorf("%s: %w", file, reason(err))
 		}
 		names, err := pickledNames(data, fine)
 		if err != nil {

@@ -12,8 +12,10 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"pupil/augment/filetype"
+	"pupil/internal/bounded"
 	"pupil/internal/charset"
 	"pupil/internal/heif"
+	"pupil/internal/picture"
 )
 
 // isImage tells whether a file's name is that of an image that is read here.
@@ -86,12 +88,23 @@ func List(ctx context.Context, place string) (*Listing, error) {
 	out := &Listing{Refused: refused, Others: map[string]int{}}
 	for _, l := range leaves {
 		if l.picture {
-			out.Pictures = append(out.Pictures, File{l.path, converted(func(ctx context.Context) ([]byte, error) { return t.read(ctx, l.path) })})
+			out.Pictures = append(out.Pictures, File{l.path, converted(shown(t, l.path))})
 		} else {
 			out.Others[filetype.Ending(l.path)]++
 		}
 	}
 	return out, nil
+}
+
+// shown reads a picture for a student. Its refusal does not speak of packing.
+func shown(t tree, name string) func(context.Context) ([]byte, error) {
+	return func(ctx context.Context) ([]byte, error) {
+		data, err := t.read(ctx, name, picture.Shown)
+		if bounded.Refused(err) {
+			err = reason(err)
+		}
+		return data, err
+	}
 }
 
 // Unread tells of the files that are no images: a line with their endings, and one for each kind of which something is to be done.
@@ -102,6 +115,7 @@ func Unread(others map[string]int) []string {
 	if len(others) == 0 {
 		return nil
 	}
+	const most = 12 // endings that are named
 	var endings, advice []string
 	for _, ending := range slices.Sorted(maps.Keys(others)) {
 		name := ending
@@ -112,6 +126,9 @@ func Unread(others map[string]int) []string {
 		if what := filetype.Advice(ending); what != "" && !slices.Contains(advice, what) {
 			advice = append(advice, what)
 		}
+	}
+	if len(endings) > most {
+		endings = append(endings[:most], "and others")
 	}
 	return append([]string{"files that are not read as pictures: " + strings.Join(endings, ", ")}, advice...)
 }

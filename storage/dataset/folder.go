@@ -8,6 +8,7 @@ import (
 
 	"pupil/augment/filetype"
 	"pupil/internal/charset"
+	"pupil/internal/picture"
 )
 
 // oldNames is a note about names of files or classes that are not UTF-8.
@@ -41,7 +42,7 @@ func fromFolder(ctx context.Context, t tree, place string, leaves []leaf, refuse
 	raw := paths
 	paths, taken := charset.Names(paths, false)
 	s.Notes = append(s.Notes, oldNames(taken)...)
-	table, err := o.table(ctx, t, place, leaves, paths)
+	table, err := o.table(ctx, t, place, leaves, paths, s)
 	if err != nil {
 		return nil, err
 	}
@@ -63,7 +64,7 @@ func fromFolder(ctx context.Context, t tree, place string, leaves []leaf, refuse
 		}
 		s.Images = append(s.Images, Image{
 			Name: names[i], Label: labels[i], Origin: t.origin(p), Stamp: stamps[i],
-			read: func(ctx context.Context) ([]byte, error) { return t.read(ctx, raw[i]) },
+			read: func(ctx context.Context) ([]byte, error) { return t.read(ctx, raw[i], picture.Packed) },
 		})
 	}
 	return s, nil

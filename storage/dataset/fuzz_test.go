@@ -100,7 +100,7 @@ func TestIndexRefuses(t *testing.T) {
 	}
 	for want, data := range map[string][]byte{
 		"version 0":          []byte(`{}`),
-		"1 images":           []byte(`{"version":2,"entries":[{"name":"a","offset":0,"size":512,"label":0}]}`),
+		"1 image,":           []byte(`{"version":2,"entries":[{"name":"a","offset":0,"size":512,"label":0}]}`),
 		"offset 511":         index(`{"name":"b","offset":511,"size":1,"label":0}`),
 		"offset 1025":        index(`{"name":"b","offset":1025,"size":0,"label":0}`),
 		"offset -1":          index(`{"name":"b","offset":-1,"size":1,"label":0}`),

@@ -7,9 +7,11 @@ import (
 
 	"pupil/augment/filetype"
 	"pupil/internal/heif"
+	"pupil/internal/plural"
 )
 
 // convert makes JPEGs of a source's HEIC and AVIF pictures when they are read, where this machine can: IMG_1.HEIC is packed as IMG_1.HEIC.jpg.
+// One with an alpha channel becomes a PNG, under the same name: that is given before any picture is read.
 func (s *Source) convert() {
 	program := heif.Program()
 	if program == "" {
@@ -36,18 +38,19 @@ func (s *Source) convert() {
 		}
 	}
 	if count > 0 {
-		s.Notes = append(s.Notes, fmt.Sprintf("%d HEIC or AVIF pictures are converted to JPEG by %s", count, program))
+		s.Notes = append(s.Notes, fmt.Sprintf("%s %s converted to JPEG by %s, or to PNG where there is an alpha channel",
+			plural.Count(count, "HEIC or AVIF picture"), plural.Word(count, "is", "are"), program))
 	}
 }
 
-// converted reads HEIC and AVIF pictures as JPEG.
+// converted reads HEIC and AVIF pictures as JPEG or PNG.
 func converted(read func(context.Context) ([]byte, error)) func(context.Context) ([]byte, error) {
 	return func(ctx context.Context) ([]byte, error) {
 		data, err := read(ctx)
 		if err != nil {
 			return nil, err
 		}
-		if data, err = heif.JPEG(ctx, data); errors.Is(err, heif.ErrPicture) {
+		if data, err = heif.Convert(ctx, data); errors.Is(err, heif.ErrPicture) {
 			err = fmt.Errorf("%w: %w", ErrImage, err)
 		}
 		return data, err

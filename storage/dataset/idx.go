@@ -3,7 +3,7 @@ package dataset
 import (
 	"bufio"
 	"bytes"
-	"compress/gzip"
+	"cmp"
 	"context"
 	"encoding/binary"
 	"errors"
@@ -16,6 +16,11 @@ import (
 	"path"
 	"strconv"
 	"strings"
+
+	"pupil/internal/bounded"
+	"pupil/internal/plural"
+	"pupil/storage/archive"
+	"pupil/storage/location"
 )
 
 // maxIDXSide bounds the width and the height of images in IDX files.
@@ -50,21 +55,19 @@ func ReadIDX(images, labels io.Reader) (*IDX, error) {
 		return nil, fmt.Errorf("read IDX labels: %w", err)
 	}
 	if int(header[0]) != x.Count {
-		return nil, fmt.Errorf("read IDX: %d images, but %d labels: the files do not belong together", x.Count, header[0])
+		return nil, fmt.Errorf("read IDX: %s, but %s: the files do not belong together",
+			plural.Count(x.Count, "image"), plural.Count(header[0], "label"))
 	}
 	return x, nil
 }
 
 // openIDX unpacks a file if need be, and reads its magic number and dimensions.
 func openIDX(r io.Reader, magic uint32, dimensions int) (io.Reader, []uint32, error) {
-	in := bufio.NewReader(r)
-	if start, err := in.Peek(2); err == nil && bytes.Equal(start, []byte{0x1f, 0x8b}) {
-		unpacked, err := gzip.NewReader(in)
-		if err != nil {
-			return nil, nil, err
-		}
-		in = bufio.NewReader(unpacked)
+	content, err := archive.Unpack(r)
+	if err != nil {
+		return nil, nil, err
 	}
+	in := bufio.NewReader(content)
 	header := make([]byte, 4+4*dimensions)
 	if _, err := io.ReadFull(in, header); err != nil {
 		return nil, nil, fmt.Errorf("header: %w", cut(err))
@@ -163,7 +166,7 @@ func fromIDX(ctx context.Context, t tree, name, labels string, classes []string)
 	if labels != "" || beside != "" {
 		data, err := readLabels(ctx, t, beside, labels)
 		if err != nil {
-			return nil, err
+			return nil, fmt.Errorf("labels %s: %w", location.Redact(cmp.Or(labels, beside)), reason(err))
 		}
 		labelReader = bytes.NewReader(data)
 	} else if len(classes) > 0 {
@@ -189,7 +192,7 @@ func fromIDX(ctx context.Context, t tree, name, labels string, classes []string)
 // readLabels reads the file of a tree, or the one at a place of its own.
 func readLabels(ctx context.Context, t tree, name, place string) ([]byte, error) {
 	if name != "" {
-		return t.read(ctx, name)
+		return t.read(ctx, name, tableLimit)
 	}
 	l, err := openTree(ctx, place)
 	if err != nil {
@@ -202,7 +205,7 @@ func readLabels(ctx context.Context, t tree, name, place string) ([]byte, error)
 	if err != nil {
 		return nil, err
 	}
-	return l.read(ctx, base)
+	return l.read(ctx, base, tableLimit)
 }
 
 // idxLabels are what the files of MNIST's kind call the labels of images: train-images-idx3-ubyte, train-images.idx3-ubyte, images.idx.
@@ -233,16 +236,25 @@ func labelsBeside(ctx context.Context, t tree, name string) string {
 	return ""
 }
 
+// An example takes some hundred bytes beside its pixels, so that many tiny ones would need a hundred times their file's size.
+const (
+	manyExamples = 200_000
+	fewPixels    = 64
+)
+
 // fromExamples makes a source of so many examples. They stay in memory: a byte a pixel.
 func fromExamples(place string, count int, all iter.Seq2[Example, error]) (*Source, error) {
 	s := &Source{Place: place, ordered: true}
 	digits := max(5, len(strconv.Itoa(max(count-1, 0))))
-	largest := -1
+	largest, pixels := -1, 0
 	for e, err := range all {
 		if err != nil {
 			return nil, err
 		}
 		number := len(s.Images)
+		if pixels += len(e.Image.Pix); number >= manyExamples && pixels < number*fewPixels {
+			return nil, fmt.Errorf("%w: it has more than %d images of fewer than %d pixels; is it the right file?", bounded.ErrTooLarge, manyExamples, fewPixels)
+		}
 		largest = max(largest, e.Label)
 		s.Images = append(s.Images, Image{
 			Name: fmt.Sprintf("%0*d.png", digits, number), Label: e.Label, Origin: fmt.Sprintf("%s: example %d", path.Base(place), number),

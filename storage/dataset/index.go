@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 
+	"pupil/internal/plural"
 	"pupil/internal/schema"
 	"pupil/storage"
 )
@@ -46,7 +47,7 @@ func decodeIndex(data []byte, shard ShardInfo, classes int) ([]entry, error) {
 		return nil, err
 	}
 	if len(x.Entries) != shard.Count {
-		return nil, fmt.Errorf("%d images, the manifest says %d", len(x.Entries), shard.Count)
+		return nil, fmt.Errorf("%s, the manifest says %d", plural.Count(len(x.Entries), "image"), shard.Count)
 	}
 	end := int64(0)
 	for i, e := range x.Entries {
@@ -58,7 +59,8 @@ func decodeIndex(data []byte, shard ShardInfo, classes int) ([]entry, error) {
 		case e.Size < 0 || e.Size > shard.Size-e.Offset:
 			return nil, fmt.Errorf("image %s: %d bytes at %d do not fit the shard's %d", e.Name, e.Size, e.Offset, shard.Size)
 		case e.Label < -1 || e.Label >= classes:
-			return nil, fmt.Errorf("image %s: label %d, but there are %d classes", e.Name, e.Label, classes)
+			return nil, fmt.Errorf("image %s: label %d, but there %s %s", e.Name, e.Label,
+				plural.Word(classes, "is", "are"), plural.Count(classes, "class"))
 		}
 		if sum, err := hex.DecodeString(e.Sum); err != nil || len(sum) != sumBytes {
 			return nil, fmt.Errorf("image %s: the sum %q is none", e.Name, e.Sum)

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"pupil/internal/plural"
 	"pupil/internal/schema"
 	"pupil/storage"
 )
@@ -96,7 +97,7 @@ func decodeManifest(data []byte) (Manifest, error) {
 
 func checkStatistics(m Manifest) error {
 	if len(m.Mean) != m.Channels || len(m.Std) != m.Channels {
-		return fmt.Errorf("%d values of mean and %d of std for %d channels", len(m.Mean), len(m.Std), m.Channels)
+		return fmt.Errorf("%s of mean and %d of std for %s", plural.Count(len(m.Mean), "value"), len(m.Std), plural.Count(m.Channels, "channel"))
 	}
 	for c := range m.Channels {
 		if !(m.Mean[c] >= 0 && m.Mean[c] <= 1) || !(m.Std[c] > 0 && m.Std[c] <= 1) {
@@ -142,7 +143,7 @@ func checkShards(m Manifest) error {
 		count += s.Count
 	}
 	if count != m.Count || count == 0 {
-		return fmt.Errorf("count is %d, the shards hold %d images", m.Count, count)
+		return fmt.Errorf("count is %d, the shards hold %s", m.Count, plural.Count(count, "image"))
 	}
 	return nil
 }

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 
+	"pupil/internal/plural"
 	"pupil/internal/random"
 )
 
@@ -49,18 +50,18 @@ func (o Order) Validate() error {
 		errs = append(errs, fmt.Errorf("chunk is %d, want 1 or more", o.Chunk))
 	}
 	if o.Count < max(o.Batch, 1) {
-		errs = append(errs, fmt.Errorf("%d images are fewer than a batch of %d", o.Count, o.Batch))
+		errs = append(errs, fmt.Errorf("%s %s fewer than a batch of %d", plural.Count(o.Count, "image"), plural.Word(o.Count, "is", "are"), o.Batch))
 	}
 	sum := 0
 	for i, n := range o.ShardCounts {
 		if n < 0 || n > o.Count-sum {
-			errs = append(errs, fmt.Errorf("shard %d has %d images, more than count leaves", i, n))
+			errs = append(errs, fmt.Errorf("shard %d has %s, more than count leaves", i, plural.Count(n, "image")))
 			return errors.Join(errs...)
 		}
 		sum += n
 	}
 	if sum != o.Count {
-		errs = append(errs, fmt.Errorf("the shards have %d images, count is %d", sum, o.Count))
+		errs = append(errs, fmt.Errorf("the shards have %s, count is %d", plural.Count(sum, "image"), o.Count))
 	}
 	return errors.Join(errs...)
 }

@@ -6,6 +6,7 @@ import (
 	"math"
 	"strings"
 
+	"pupil/internal/plural"
 	"pupil/storage/pickle"
 )
 
@@ -58,7 +59,8 @@ func (b *batch) lay(v any) error {
 	}
 	n := len(b.labels)
 	if a.kind != "u1" || n == 0 || len(a.data)%n != 0 || len(a.shape) > 1 && a.shape[0] != n {
-		return fmt.Errorf("%d bytes of type %s and shape %v for %d labels; it must be bytes, as many for each", len(a.data), a.kind, a.shape, n)
+		return fmt.Errorf("%d bytes of type %s and shape %v for %s; it must be bytes, as many for each",
+			len(a.data), a.kind, a.shape, plural.Count(n, "label"))
 	}
 	for b.side = 1; 3*b.side*b.side < len(a.data)/n; {
 		b.side++
@@ -186,10 +188,13 @@ const maxClasses = 1 << 20
 func integers(v any) ([]int, error) {
 	var out []int
 	if l, ok := v.(*pickle.List); ok {
-		for _, v := range l.Items {
+		for i, v := range l.Items {
 			n, ok := v.(int64)
-			if !ok || n < 0 || n >= maxClasses {
-				return nil, fmt.Errorf("%v, which is no number of a class", v)
+			if !ok { // and is not shown: a few bytes of a pickle can be a value of any size
+				return nil, fmt.Errorf("element %d is no number of a class", i)
+			}
+			if n < 0 || n >= maxClasses {
+				return nil, fmt.Errorf("%d, which is no number of a class", n)
 			}
 			out = append(out, int(n))
 		}

@@ -13,6 +13,7 @@ import (
 	"strconv"
 	"strings"
 
+	"pupil/internal/bounded"
 	"pupil/internal/charset"
 	"pupil/storage/archive"
 )
@@ -22,7 +23,7 @@ import (
 var pixelTable = regexp.MustCompile(`(?i)^"?(label|class|emotion)"?([,;\t])"?(pixels?_?[01]?|1x1)"?\s*([,;\t\r\n]|$)`)
 
 // maxPixelRow bounds a row of such a table, in bytes.
-const maxPixelRow = 1 << 24
+const maxPixelRow = 4 << 20
 
 // fromPixels makes a source of a table of pixels: square grey images that are named by their number, in the order of the rows.
 func fromPixels(ctx context.Context, t tree, name string, classes []string) (_ *Source, err error) {
@@ -64,7 +65,9 @@ func pixelRows(table io.Reader) iter.Seq2[Example, error] {
 				}
 			}
 		}
-		if err := lines.Err(); err != nil {
+		if err := lines.Err(); errors.Is(err, bufio.ErrTooLong) {
+			yield(Example{}, fmt.Errorf("%w: a row has more than %d MB; save such images as files", bounded.ErrTooLarge, maxPixelRow>>20))
+		} else if err != nil {
 			yield(Example{}, err)
 		}
 	}

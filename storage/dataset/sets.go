@@ -15,6 +15,7 @@ import (
 	"strings"
 
 	"pupil/augment/filetype"
+	"pupil/internal/bounded"
 	"pupil/storage/archive"
 )
 
@@ -75,21 +76,21 @@ func setsOf(ctx context.Context, t tree, name string) map[string]member {
 	if err != nil {
 		return nil
 	}
-	files, left := map[string]member{}, int64(maxImage)
+	files, left := map[string]member{}, setLimit.Bytes
 	var leaves []leaf
 	for entries := tar.NewReader(whileAlive{ctx, content}); ; {
 		h, err := entries.Next()
 		if errors.Is(err, io.EOF) && len(rawSets(leaves)) > 0 {
 			return files
 		}
-		if err != nil || isImage(h.Name) || IsTar(h.Name) || h.Size > left {
+		if err != nil || isImage(h.Name) || IsTar(h.Name) || h.Size > left || bounded.Name(h.Name) != nil {
 			return nil
 		}
 		base := strings.ToLower(path.Base(h.Name))
 		if h.Typeflag != tar.TypeReg || filetype.Within(path.Clean(h.Name)) || !setFile.MatchString(base) {
 			continue
 		}
-		data, err := io.ReadAll(entries)
+		data, err := setLimit.Read(entries, h.Size)
 		if err != nil {
 			return nil
 		}

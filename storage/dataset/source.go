@@ -13,8 +13,8 @@ import (
 	"slices"
 
 	"pupil/augment/filetype"
+	"pupil/internal/bounded"
 	"pupil/internal/charset"
-	"pupil/storage"
 	"pupil/storage/archive"
 	"pupil/storage/labels"
 	"pupil/storage/location"
@@ -74,8 +74,28 @@ var ErrImage = errors.New("cannot pack image")
 // errUnreadable marks an error of reading one image that says nothing about the others.
 var errUnreadable = fmt.Errorf("%w: it cannot be read", ErrImage)
 
-// maxImage bounds the encoded images that are packed, in bytes.
-const maxImage = 1 << 29
+// unreadable makes an error of reading one image an errUnreadable.
+func unreadable(err error) error { return readError{err} }
+
+type readError struct{ reason error }
+
+func (e readError) Error() string   { return fmt.Sprintf("%v: %v", errUnreadable, e.reason) }
+func (e readError) Unwrap() []error { return []error{errUnreadable, e.reason} }
+
+// reason is an error of reading a file that is no image, without the words about images.
+func reason(err error) error {
+	if e, ok := errors.AsType[readError](err); ok {
+		return e.reason
+	}
+	return err
+}
+
+// The limits of files that are no pictures, and are read as a whole.
+var (
+	tableLimit = bounded.Limit{Bytes: labels.MaxBytes, Kind: "a table of labels", Advice: "keep only the columns of images and classes"}
+	namesLimit = bounded.Limit{Bytes: 4 << 20, Kind: "a list of names", Advice: "remove it, and name the classes with --classes"}
+	setLimit   = bounded.Limit{Bytes: 512 << 20, Kind: "a batch of CIFAR", Advice: "save its images as files"}
+)
 
 // SourceOptions say what a place does not tell by itself.
 type SourceOptions struct {
@@ -180,12 +200,4 @@ func contentHead(ctx context.Context, t tree, name string) (_ []byte, err error)
 		err = nil
 	}
 	return head[:n], err
-}
-
-// readImage makes an image that is too large, or has gone, one that cannot be read.
-func readImage(data []byte, err error) ([]byte, error) {
-	if errors.Is(err, storage.ErrSize) || errors.Is(err, storage.ErrNotFound) {
-		return nil, fmt.Errorf("%w: %w", errUnreadable, err)
-	}
-	return data, err
 }

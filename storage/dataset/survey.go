@@ -43,6 +43,7 @@ func (s *Source) Survey(ctx context.Context, progress func(done, total int)) (*S
 	sides := make([]int, len(s.Images)) // 0: not known
 	var mu sync.Mutex
 	done := 0
+	var first error // what is wrong with the first image
 	group, within := errgroup.WithContext(ctx)
 	group.SetLimit(runtime.NumCPU())
 	for i, m := range s.Images {
@@ -54,12 +55,16 @@ func (s *Source) Survey(ctx context.Context, progress func(done, total int)) (*S
 			switch {
 			case err == nil:
 				v.sums[i] = sha256.Sum256(data)
-				if _, width, height, err := augment.Describe(data); err == nil {
+				var width, height int
+				if _, width, height, err = augment.Describe(data); err == nil {
 					sides[i] = min(width, height)
 					v.looks[i], _ = lookAt(data) // what cannot be decoded is like no other
 				}
 			case !errors.Is(err, ErrImage):
 				return fmt.Errorf("look at %s: %w", m.Origin, err)
+			}
+			if i == 0 {
+				first = reason(err)
 			}
 			mu.Lock()
 			defer mu.Unlock()
@@ -74,7 +79,11 @@ func (s *Source) Survey(ctx context.Context, progress func(done, total int)) (*S
 	}
 	sides = slices.DeleteFunc(sides, func(side int) bool { return side == 0 })
 	if len(sides) == 0 {
-		return nil, fmt.Errorf("%w: none of the %d images in %s can be read", ErrImage, len(s.Images), s.Place)
+		err := fmt.Errorf("%w: no image in %s can be read", ErrImage, s.Place)
+		if first != nil {
+			err = fmt.Errorf("%w; %s: %w", err, s.Images[0].Name, first)
+		}
+		return nil, err
 	}
 	slices.Sort(sides)
 	v.Side = sides[len(sides)/2]

@@ -12,7 +12,9 @@ import (
 	"strings"
 
 	"pupil/augment/filetype"
+	"pupil/internal/bounded"
 	"pupil/internal/charset"
+	"pupil/internal/plural"
 	"pupil/storage/labels"
 	"pupil/storage/location"
 )
@@ -24,8 +26,8 @@ type classTable struct {
 	leaf string // of the images' tree; "" when it lies elsewhere
 }
 
-// table reads the table that the options name, or finds one. It returns nil when there is none.
-func (o SourceOptions) table(ctx context.Context, t tree, place string, leaves []leaf, paths []string) (*classTable, error) {
+// table reads the table that the options name, or finds one. It returns nil when there is none, and notes in s those that are too large.
+func (o SourceOptions) table(ctx context.Context, t tree, place string, leaves []leaf, paths []string, s *Source) (*classTable, error) {
 	if o.Labels != "" {
 		return o.namedTable(ctx, paths)
 	}
@@ -37,11 +39,11 @@ func (o SourceOptions) table(ctx context.Context, t tree, place string, leaves [
 	if len(folders) > 1 {
 		return nil, nil // they are the classes
 	}
-	best, unread := o.bestTable(ctx, t, tablesIn(leaves), paths)
+	best, unread := o.bestTable(ctx, t, tablesIn(leaves), paths, s)
 	if best == nil {
 		if l, names := tablesBeside(ctx, place); l != nil {
 			var other error
-			if best, other = o.bestTable(ctx, l, names, paths); best != nil {
+			if best, other = o.bestTable(ctx, l, names, paths, s); best != nil {
 				best.leaf = ""
 			}
 			unread = cmp.Or(unread, other)
@@ -73,9 +75,12 @@ func (o SourceOptions) namedTable(ctx context.Context, paths []string) (*classTa
 }
 
 // bestTable finds the table that names most images. unread is about one that would have been taken if its text could be read.
-func (o SourceOptions) bestTable(ctx context.Context, t tree, names, paths []string) (best *classTable, unread error) {
+func (o SourceOptions) bestTable(ctx context.Context, t tree, names, paths []string, s *Source) (best *classTable, unread error) {
 	for _, name := range names {
 		found, err := readTable(ctx, t, name, paths, o.Columns)
+		if bounded.Refused(err) {
+			s.Notes = append(s.Notes, fmt.Sprintf("%s is not read as a table of classes: %v", t.origin(name), err))
+		}
 		if errors.Is(err, charset.ErrEncoding) {
 			any := o.Columns
 			any.Encoding = "x-user-defined" // in which all bytes are something
@@ -91,16 +96,9 @@ func (o SourceOptions) bestTable(ctx context.Context, t tree, names, paths []str
 }
 
 func readTable(ctx context.Context, t tree, name string, paths []string, c labels.Columns) (*labels.Table, error) {
-	size, err := t.size(ctx, name)
+	data, err := t.read(ctx, name, tableLimit)
 	if err != nil {
-		return nil, err
-	}
-	if size > labels.MaxBytes {
-		return nil, fmt.Errorf("it has %d MB; a table of labels has at most %d", size>>20, labels.MaxBytes>>20)
-	}
-	data, err := t.read(ctx, name)
-	if err != nil {
-		return nil, err
+		return nil, reason(err)
 	}
 	found, err := labels.Read(data, paths, c)
 	if errors.Is(err, charset.ErrEncoding) {
@@ -196,12 +194,13 @@ func (m *classTable) apply(s *Source, paths, classes []string) (names []string, 
 			delete(s.Others, ending)
 		}
 	}
-	s.Notes = append(s.Notes, fmt.Sprintf("the classes are those of %s, which names %d of %d images", m.file, m.Named, len(paths)))
+	s.Notes = append(s.Notes, fmt.Sprintf("the classes are those of %s, which names %d of %s", m.file, m.Named, plural.Count(len(paths), "image")))
 	if m.Encoding != "" {
 		s.Notes = append(s.Notes, fmt.Sprintf("%s is not UTF-8, and is read as %s; if that is wrong, %s", m.file, m.Encoding, saveText))
 	}
 	if m.Missing > 0 {
-		s.Notes = append(s.Notes, fmt.Sprintf("%d rows of %s name no image that is there", m.Missing, m.file))
+		s.Notes = append(s.Notes, fmt.Sprintf("%s of %s %s no image that is there",
+			plural.Count(m.Missing, "row"), m.file, plural.Word(m.Missing, "names", "name")))
 	}
 	return names, images, nil
 }

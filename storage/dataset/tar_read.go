@@ -6,10 +6,13 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"path"
 	"strings"
 
 	"pupil/augment/filetype"
+	"pupil/internal/bounded"
+	"pupil/internal/picture"
 )
 
 // record is an image of a tar file and the class that stands beside it.
@@ -23,16 +26,19 @@ type record struct {
 }
 
 func (r record) read(ctx context.Context, t tree) (_ []byte, err error) {
-	if r.size > maxImage {
-		return nil, fmt.Errorf("%w: it has more than %d bytes", errUnreadable, maxImage)
-	}
 	in, err := t.open(ctx, r.tar, r.offset, r.size)
 	if err != nil {
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, in.Close()) }()
-	data := make([]byte, r.size)
-	if _, err := io.ReadFull(in, data); err != nil {
+	data, err := picture.Packed.Read(in, r.size)
+	if err == nil && int64(len(data)) < r.size {
+		err = io.ErrUnexpectedEOF
+	}
+	switch {
+	case bounded.Refused(err):
+		return nil, unreadable(err)
+	case err != nil:
 		return nil, fmt.Errorf("read %s: %w", t.origin(r.tar), err)
 	}
 	return data, nil
@@ -78,6 +84,9 @@ func (d *directory) read(ctx context.Context, r io.Reader, folder string) error 
 		if err != nil {
 			return fmt.Errorf("it is no tar file, or is cut off: %w", err)
 		}
+		if err := bounded.Name(h.Name); err != nil {
+			return err
+		}
 		entry := path.Clean(strings.TrimPrefix(h.Name, "/"))
 		if h.Typeflag != tar.TypeReg || filetype.Within(strings.TrimPrefix(entry, "../")) {
 			continue
@@ -106,15 +115,15 @@ func (d *directory) take(ctx context.Context, content io.Reader, h *tar.Header, 
 	if folder == "" && strings.EqualFold(path.Ext(entry), ".tar") {
 		return d.read(ctx, content, path.Base(tarStem(entry)))
 	}
-	picture := isImage(name)
-	if !picture && filetype.Opaque(name) {
+	image := isImage(name)
+	if !image && filetype.Opaque(name) {
 		head, err := io.ReadAll(io.LimitReader(content, filetype.HeadSize))
 		if err != nil {
 			return err
 		}
-		picture = isContent(head)
+		image = isContent(head)
 	}
-	if !picture {
+	if !image {
 		d.others[filetype.Ending(name)]++
 		return nil
 	}
@@ -134,4 +143,17 @@ func (c *counter) Read(p []byte) (int, error) {
 	n, err := c.r.Read(p)
 	c.n += int64(n)
 	return n, err
+}
+
+// Seek lets tar.Reader step over the content of entries in a file of this machine. When it fails, that reads through them.
+func (c *counter) Seek(offset int64, whence int) (int64, error) {
+	file, ok := c.r.(*os.File)
+	if !ok {
+		return 0, errors.ErrUnsupported
+	}
+	at, err := file.Seek(offset, whence)
+	if err == nil {
+		c.n = at
+	}
+	return at, err
 }

@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"pupil/augment/filetype"
+	"pupil/internal/bounded"
 	"pupil/internal/system"
 	"pupil/storage/archive"
 	"pupil/storage/location"
@@ -27,8 +28,8 @@ type tree interface {
 	size(ctx context.Context, name string) (int64, error)
 	// open reads a file from offset: length bytes, or all for -1.
 	open(ctx context.Context, name string, offset, length int64) (io.ReadCloser, error)
-	// read returns a whole file; errUnreadable is about this one alone.
-	read(ctx context.Context, name string) ([]byte, error)
+	// read returns a whole file that is within a limit; errUnreadable is about this one alone.
+	read(ctx context.Context, name string, l bounded.Limit) ([]byte, error)
 	// origin names a file for people.
 	origin(name string) string
 }

@@ -12,7 +12,9 @@ import (
 	"strings"
 
 	"pupil/augment/filetype"
+	"pupil/internal/bounded"
 	"pupil/internal/charset"
+	"pupil/internal/picture"
 	"pupil/storage/archive"
 )
 
@@ -58,6 +60,9 @@ func openZip(ctx context.Context, t tree, name, below string) (*archiveTree, err
 	if err != nil {
 		return nil, err
 	}
+	if err := bounded.Growth(size, wanted(files)); err != nil {
+		return nil, err
+	}
 	w.listed, w.piece = true, nil
 	members, named := map[string]member{}, teachable(files)
 	for _, f := range files {
@@ -72,6 +77,17 @@ func openZip(ctx context.Context, t tree, name, below string) (*archiveTree, err
 		a.names = files[0].Names
 	}
 	return a, nil
+}
+
+// wanted is how many bytes of a zip archive may be read: those of its tar files, and of its pictures but for those that are refused by their
+// size.
+func wanted(files []archive.File) (size int64) {
+	for _, f := range files {
+		if IsTar(f.Name) || f.Size <= picture.Packed.Bytes && (isImage(f.Name) || filetype.Opaque(f.Name)) {
+			size = min(size+f.Size, 1<<62-1)
+		}
+	}
+	return size
 }
 
 // teachable gives the files of an archive their names as a tree has them. A project that Teachable Machine saves has no folders: its pictures are
@@ -141,10 +157,10 @@ func (z *archiveTree) open(ctx context.Context, name string, offset, length int6
 	}
 	content, err := f.open(ctx)
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", errUnreadable, err)
+		return nil, unreadable(err)
 	}
 	if _, err := io.CopyN(io.Discard, content, offset); err != nil {
-		return nil, errors.Join(fmt.Errorf("%w: %w", errUnreadable, err), content.Close())
+		return nil, errors.Join(unreadable(err), content.Close())
 	}
 	if length < 0 {
 		return content, nil
@@ -155,20 +171,18 @@ func (z *archiveTree) open(ctx context.Context, name string, offset, length int6
 	}{io.LimitReader(content, length), content}, nil
 }
 
-func (z *archiveTree) read(ctx context.Context, name string) (_ []byte, err error) {
+func (z *archiveTree) read(ctx context.Context, name string, l bounded.Limit) (_ []byte, err error) {
 	in, err := z.open(ctx, name, 0, -1)
 	if err != nil {
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, in.Close()) }()
-	data, err := io.ReadAll(io.LimitReader(in, maxImage+1))
+	data, err := l.Read(in, z.files[z.root+name].size)
 	switch {
 	case ctx.Err() != nil:
 		return nil, ctx.Err()
 	case err != nil:
-		return nil, fmt.Errorf("%w: %w", errUnreadable, err)
-	case len(data) > maxImage:
-		return nil, fmt.Errorf("%w: it has more than %d bytes", errUnreadable, maxImage)
+		return nil, unreadable(err)
 	}
 	return data, nil
 }

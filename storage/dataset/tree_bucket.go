@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"pupil/augment/filetype"
+	"pupil/internal/bounded"
 	"pupil/storage"
 )
 
@@ -18,6 +19,8 @@ type objects struct {
 	bucket storage.Bucket
 	base   string // may be empty
 	file   string // set by single when the tree is one object
+
+	sizes map[string]int64 // set by list
 }
 
 func (o *objects) single(ctx context.Context) (string, bool, error) {
@@ -56,8 +59,23 @@ func (o *objects) open(ctx context.Context, name string, offset, length int64) (
 	return o.bucket.Get(ctx, o.key(name), offset, length)
 }
 
-func (o *objects) read(ctx context.Context, name string) ([]byte, error) {
-	return readImage(storage.ReadAll(ctx, o.bucket, o.key(name), maxImage))
+func (o *objects) read(ctx context.Context, name string, l bounded.Limit) (data []byte, err error) {
+	size, listed := o.sizes[name]
+	if !listed {
+		size, err = o.size(ctx, name)
+	}
+	var in io.ReadCloser
+	if err == nil {
+		in, err = o.open(ctx, name, 0, -1)
+	}
+	if err == nil {
+		data, err = l.Read(in, size)
+		err = errors.Join(err, in.Close())
+	}
+	if bounded.Refused(err) || errors.Is(err, storage.ErrNotFound) {
+		return nil, unreadable(err)
+	}
+	return data, err
 }
 
 func (o *objects) list(ctx context.Context) ([]leaf, []Refusal, error) {
@@ -70,9 +88,11 @@ func (o *objects) list(ctx context.Context) ([]leaf, []Refusal, error) {
 		return nil, nil, err
 	}
 	var out []leaf
+	o.sizes = make(map[string]int64, len(found))
 	for _, x := range found {
 		name := strings.TrimPrefix(x.Key, prefix)
 		if !filetype.Within(name) {
+			o.sizes[name] = x.Size
 			out = append(out, leaf{path: name, size: x.Size, stamp: fmt.Sprint(x.Size, x.Modified.UnixNano())})
 		}
 	}

@@ -12,6 +12,8 @@ import (
 	"slices"
 
 	"pupil/augment/filetype"
+	"pupil/internal/bounded"
+	"pupil/internal/picture"
 )
 
 // folder is a tree on this machine. Symbolic links are followed, but not into a folder that they lie in.
@@ -55,18 +57,10 @@ func (f *folder) open(_ context.Context, name string, offset, length int64) (io.
 	}{io.NewSectionReader(file, offset, length), file}, nil
 }
 
-func (f *folder) read(_ context.Context, name string) ([]byte, error) {
-	file, err := os.Open(f.origin(name))
+func (f *folder) read(_ context.Context, name string, l bounded.Limit) ([]byte, error) {
+	data, err := picture.ReadFile(f.origin(name), l)
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", errUnreadable, bare(err))
-	}
-	defer file.Close()
-	data, err := io.ReadAll(io.LimitReader(file, maxImage+1))
-	switch {
-	case err != nil:
-		return nil, fmt.Errorf("%w: %w", errUnreadable, bare(err))
-	case len(data) > maxImage:
-		return nil, fmt.Errorf("%w: it has more than %d bytes", errUnreadable, maxImage)
+		return nil, unreadable(bare(err))
 	}
 	return data, nil
 }

@@ -1,6 +1,7 @@
 package dataset
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -8,6 +9,7 @@ import (
 	"os"
 
 	"pupil/augment/filetype"
+	"pupil/internal/bounded"
 	"pupil/internal/system"
 	"pupil/storage/archive"
 )
@@ -17,14 +19,9 @@ import (
 type unpacked struct {
 	tree
 	files map[string]*system.Scratch
-}
 
-// A compressed file may have grown by this factor when it is more than free bytes: pictures hardly shrink, and a forged file of a few
-// megabytes must not fill a disk.
-const (
-	growth = 50
-	free   = 1 << 30
-)
+	packed, grown int64 // bytes of all these files where they lie, and here
+}
 
 // unpack makes a temporary file of one that is compressed, or that lies in a zip archive.
 func (u *unpacked) unpack(ctx context.Context, name string) (err error) {
@@ -35,8 +32,7 @@ func (u *unpacked) unpack(ctx context.Context, name string) (err error) {
 	if _, zipped := u.tree.(*archiveTree); !zipped && !archive.Compressed(head) {
 		return nil
 	}
-	size, err := u.size(ctx, name)
-	if err != nil {
+	if err := u.count(ctx, name); err != nil {
 		return err
 	}
 	in, err := u.tree.open(ctx, name, 0, -1)
@@ -56,15 +52,23 @@ func (u *unpacked) unpack(ctx context.Context, name string) (err error) {
 		u.files = map[string]*system.Scratch{}
 	}
 	u.files[name] = file
-	most := max(free, growth*size)
-	n, err := io.Copy(file, io.LimitReader(whileAlive{ctx, content}, most+1))
-	switch {
-	case err != nil:
+	n, err := io.Copy(file, whileAlive{ctx, content})
+	if err != nil && !bounded.Refused(err) {
 		return fmt.Errorf("unpack it into %s (TMPDIR names another place): %w", os.TempDir(), err)
-	case n > most:
-		return fmt.Errorf("its %d bytes unpack to more than %d, which pictures do not; unpack it first if that is right", size, most)
 	}
-	return nil
+	u.grown += n
+	return cmp.Or(err, bounded.Growth(u.packed, u.grown))
+}
+
+// count adds a file to those that are packed. Of all in a zip archive, that counts once.
+func (u *unpacked) count(ctx context.Context, name string) (err error) {
+	if z, zipped := u.tree.(*archiveTree); zipped {
+		u.packed, err = z.within.size(ctx, z.name)
+		return err
+	}
+	size, err := u.size(ctx, name)
+	u.packed += size
+	return err
 }
 
 // whileAlive ends a long copy with its context.

@@ -10,6 +10,7 @@ import (
 	"errors"
 	"fmt"
 
+	"pupil/internal/plural"
 	"pupil/storage"
 )
 
@@ -138,7 +139,8 @@ func (w *Writer) usable(ctx context.Context) error {
 // entryName returns the name of an image's entry.
 func (w *Writer) entryName(name string, label int) (string, error) {
 	if label < -1 || label >= len(w.manifest.Classes) {
-		return "", fmt.Errorf("label %d, but there are %d classes", label, len(w.manifest.Classes))
+		return "", fmt.Errorf("label %d, but there %s %s", label,
+			plural.Word(len(w.manifest.Classes), "is", "are"), plural.Count(len(w.manifest.Classes), "class"))
 	}
 	if label >= 0 {
 		name = w.manifest.Classes[label] + "/" + name

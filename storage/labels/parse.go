@@ -6,14 +6,50 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"iter"
 	"strings"
+
+	"pupil/internal/bounded"
 )
 
 // MaxBytes is the largest table that is read: a row for each of a million pictures has half of it.
 const MaxBytes = 1 << 27
 
-// parse splits a table in UTF-8 into rows and cells, whatever separates them. Empty rows are left out.
-func parse(data []byte) ([][]string, error) {
+// What else a table may have at most. One with a column for each of ImageNet's 21,841 classes has rows of 220 kB.
+const (
+	maxRow   = 1 << 20 // bytes
+	maxRows  = 5_000_000
+	maxCells = 50_000_000
+)
+
+// measure refuses a text, in any encoding, of too many lines or with one that is too long.
+func measure(data []byte) error {
+	end := []byte("\n")
+	if !bytes.Contains(data, end) {
+		end = []byte("\r")
+	}
+	lines := 0
+	for line := range bytes.SplitSeq(bytes.TrimSuffix(data, end), end) {
+		if lines++; len(line) > maxRow {
+			return longRow(lines)
+		}
+		if lines > maxRows {
+			return fmt.Errorf("%w: it has more than %d million lines; keep only the rows of these images", bounded.ErrTooLarge, maxRows/1_000_000)
+		}
+	}
+	return nil
+}
+
+func longRow(line int) error {
+	return fmt.Errorf("%w: the row in line %d has more than %d MB; write a row for each image, and close all quotes", bounded.ErrTooLarge, line, maxRow>>20)
+}
+
+// rows gives the cells of a table's rows that are not empty. They are split anew each time, since cells take many times the memory of their
+// text; a row is valid until the next one.
+type rows = iter.Seq[[]string]
+
+// parse finds the rows of a table in UTF-8, whatever separates their cells.
+func parse(data []byte) (rows, error) {
 	if bytes.IndexByte(data, 0) >= 0 {
 		return nil, errors.New(`it is no text; a spreadsheet saves one as "CSV UTF-8"`)
 	}
@@ -22,29 +58,44 @@ func parse(data []byte) ([][]string, error) {
 	}
 	comma := delimiter(data)
 	if comma == 0 {
-		return list(string(data)), nil
+		return list(data), nil
+	}
+	if bytes.Count(data, []byte{byte(comma)}) > maxCells {
+		return nil, fmt.Errorf("%w: it has more than %d million cells; keep only the columns of images and classes", bounded.ErrTooLarge, maxCells/1_000_000)
 	}
 	if line, rest, _ := bytes.Cut(data, []byte("\n")); bytes.HasPrefix(bytes.ToLower(line), []byte("sep=")) { // for Excel
 		data = rest
 	}
-	r := csv.NewReader(bytes.NewReader(data))
-	r.Comma, r.LazyQuotes, r.FieldsPerRecord, r.TrimLeadingSpace = comma, true, -1, true
-	var rows [][]string
+	if err := split(data, comma, func([]string) bool { return true }); err != nil {
+		return nil, err
+	}
+	return func(yield func([]string) bool) { _ = split(data, comma, yield) }, nil // it has not failed above
+}
+
+// split gives the rows of a CSV file to yield until that is false.
+func split(data []byte, comma rune, yield func([]string) bool) error {
+	in := &io.LimitedReader{R: bytes.NewReader(data)}
+	r := csv.NewReader(in)
+	r.Comma, r.LazyQuotes, r.FieldsPerRecord, r.TrimLeadingSpace, r.ReuseRecord = comma, true, -1, true, true
 	for {
+		in.N = 4 * maxRow // a quote that is not closed makes one row of all lines; in UTF-8 a line may have three times its bytes
+		begin := r.InputOffset()
 		row, err := r.Read()
-		if errors.Is(err, io.EOF) {
-			return rows, nil
-		}
-		if err != nil {
-			return nil, fmt.Errorf("it is no table: %w", err)
+		switch {
+		case in.N == 0:
+			return longRow(1 + bytes.Count(data[:begin], []byte("\n")))
+		case errors.Is(err, io.EOF):
+			return nil
+		case err != nil:
+			return fmt.Errorf("it is no table: %w", err)
 		}
 		full := false
 		for i := range row {
 			row[i] = strings.TrimSpace(row[i])
 			full = full || row[i] != ""
 		}
-		if full {
-			rows = append(rows, row)
+		if full && !yield(row) {
+			return nil
 		}
 	}
 }
@@ -84,15 +135,17 @@ func outside(line []byte, d byte) int {
 }
 
 // list reads lines of a name and, after the last space, a class: names may have spaces.
-func list(text string) [][]string {
-	var rows [][]string
-	for line := range strings.Lines(text) {
-		line = strings.TrimSpace(line)
-		if i := strings.LastIndexAny(line, " \t"); i > 0 {
-			rows = append(rows, []string{strings.TrimSpace(line[:i]), line[i+1:]})
-		} else if line != "" {
-			rows = append(rows, []string{line})
+func list(text []byte) rows {
+	return func(yield func([]string) bool) {
+		for raw := range bytes.Lines(text) {
+			line := string(bytes.TrimSpace(raw))
+			row := []string{line}
+			if i := strings.LastIndexAny(line, " \t"); i > 0 {
+				row = []string{strings.TrimSpace(line[:i]), line[i+1:]}
+			}
+			if line != "" && !yield(row) {
+				return
+			}
 		}
 	}
-	return rows
 }

@@ -3,6 +3,7 @@ package labels
 import (
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -28,6 +29,9 @@ type Table struct {
 // Read reads a table about pictures, which are named by their paths: a cell may have the whole of one, its last element, or these without
 // the ending.
 func Read(data []byte, pictures []string, c Columns) (*Table, error) {
+	if err := measure(data); err != nil {
+		return nil, err
+	}
 	text, err := charset.Read(data, c.Encoding)
 	if err != nil {
 		return nil, err
@@ -37,12 +41,12 @@ func Read(data []byte, pictures []string, c Columns) (*Table, error) {
 		return nil, err
 	}
 	s := &sheet{rows: rows, index: newIndex(pictures)}
-	if len(rows) == 0 {
+	if s.first() == nil {
 		return nil, errors.New("it is empty")
 	}
 	if err := s.findImages(c.Image); err != nil {
-		s.index.numbered(pictures)
-		if s.findImages(c.Image) != nil {
+		names := len(s.index)
+		if s.index.numbered(pictures); len(s.index) == names || s.findImages(c.Image) != nil {
 			return nil, err
 		}
 	}
@@ -61,26 +65,28 @@ func Read(data []byte, pictures []string, c Columns) (*Table, error) {
 
 // sheet is a table whose columns are being found.
 type sheet struct {
-	rows   [][]string
+	rows   rows
 	index  index
-	above  [][]string // rows above the pictures
-	header []string   // the last of these; nil: there is none
-	image  int        // column
+	above  rows     // those above the pictures
+	header []string // the last of these; nil: there is none
+	image  int      // column
 	label  func(row []string) string
 }
 
 // findImages finds the column whose cells name pictures, and the header: the last row above the first of these.
 func (s *sheet) findImages(wanted string) error {
 	if wanted != "" {
-		for i, row := range s.rows {
+		i := 0
+		for row := range s.rows {
 			if s.image = column(row, wanted); s.image >= 0 {
 				return s.begin(i)
 			}
+			i++
 		}
-		return fmt.Errorf("it has no column %q; its first row is %q", wanted, s.first())
+		return fmt.Errorf("it has no column %q; its first row is %q", wanted, shown(s.first()))
 	}
 	hits := map[int]int{}
-	for _, row := range s.rows {
+	for row := range s.rows {
 		for i, cell := range row {
 			if s.index.find(cell) >= 0 {
 				if hits[i]++; strings.Contains(cell, ".") { // a number may be the name of a picture by chance, its file's hardly
@@ -96,30 +102,56 @@ func (s *sheet) findImages(wanted string) error {
 		}
 	}
 	if s.image < 0 {
-		return fmt.Errorf("no column of it names the images; its first row is %q", s.first())
+		return fmt.Errorf("no column of it names the images; its first row is %q", shown(s.first()))
 	}
 	return s.begin(0)
 }
 
 // begin cuts off what stands above the pictures.
 func (s *sheet) begin(from int) error {
-	for i, row := range s.rows[from:] {
-		if at := s.index.find(cell(row, s.image)); at >= 0 || at == several {
-			if i+from > 0 {
-				s.above, s.header = s.rows[:i+from], s.rows[i+from-1]
-			}
-			s.rows = s.rows[i+from:]
+	n := 0 // rows above
+	var last []string
+	for row := range s.rows {
+		if at := s.index.find(cell(row, s.image)); n >= from && (at >= 0 || at == several) {
+			s.header, s.above, s.rows = last, part(s.rows, 0, n), part(s.rows, n, math.MaxInt)
 			return nil
 		}
+		n, last = n+1, append(last[:0], row...)
 	}
-	return fmt.Errorf("its column %d names none of the images; its first row is %q", s.image+1, s.first())
+	return fmt.Errorf("its column %d names none of the images; its first row is %q", s.image+1, shown(s.first()))
+}
+
+// part are the rows whose numbers are in [from, to).
+func part(all rows, from, to int) rows {
+	return func(yield func([]string) bool) {
+		n := 0
+		for row := range all {
+			if n >= to || n >= from && !yield(row) {
+				return
+			}
+			n++
+		}
+	}
 }
 
 func (s *sheet) first() []string {
-	if len(s.rows) == 0 {
-		return nil
+	for row := range s.rows {
+		return row
 	}
-	return s.rows[0]
+	return nil
+}
+
+// shown is as much of a row as a message has room for.
+func shown(row []string) []string {
+	const cells = 12
+	var out []string
+	for _, c := range row[:min(len(row), cells)] {
+		out = append(out, fmt.Sprintf("%.40s", c))
+	}
+	if len(row) > cells {
+		out = append(out, "...")
+	}
+	return out
 }
 
 func cell(row []string, i int) string {
@@ -147,7 +179,7 @@ var labelNames = strings.Fields("label class category target label_name class_na
 // findLabels finds the column of the classes.
 func (s *sheet) findLabels(wanted string) error {
 	width := 0
-	for _, row := range s.rows {
+	for row := range s.rows {
 		width = max(width, len(row))
 	}
 	take := func(i int) error {
@@ -163,18 +195,14 @@ func (s *sheet) findLabels(wanted string) error {
 		if i := column(names, wanted); i >= 0 {
 			return take(i)
 		}
-		return fmt.Errorf("it has no column %q; its first row is %q", wanted, names)
+		return fmt.Errorf("it has no column %q; its first row is %q", wanted, shown(names))
 	case width < 2:
 		return errors.New("it has one column alone, and no classes")
 	case width == 2:
 		return take(1 - min(s.image, 1))
 	}
-	for _, name := range labelNames {
-		for _, row := range s.above { // a row of units may follow
-			if i := slices.IndexFunc(row, func(c string) bool { return strings.EqualFold(c, name) }); i >= 0 && i != s.image {
-				return take(i)
-			}
-		}
+	if i := s.namedColumn(); i >= 0 {
+		return take(i)
 	}
 	if s.header != nil && s.oneOf(width) {
 		s.label = func(row []string) string {
@@ -185,14 +213,28 @@ func (s *sheet) findLabels(wanted string) error {
 	if s.header == nil && s.image == 0 { // a name, a class, and more, as a box
 		return take(1)
 	}
-	return fmt.Errorf("its columns are %q, and none is called label or class; name two: that of the images and that of the classes", names)
+	return fmt.Errorf("its columns are %q, and none is called label or class; name two: that of the images and that of the classes", shown(names))
+}
+
+// namedColumn is the column that has the surest of labelNames in a row above the pictures, since a row of units may follow; -1 for none.
+func (s *sheet) namedColumn() int {
+	found, names := -1, labelNames
+	for row := range s.above {
+		for rank, name := range names {
+			if i := slices.IndexFunc(row, func(c string) bool { return strings.EqualFold(c, name) }); i >= 0 && i != s.image {
+				found, names = i, names[:rank]
+				break
+			}
+		}
+	}
+	return found
 }
 
 func isOne(c string) bool { return c == "1" || c == "1.0" || c == "1,0" }
 
 // oneOf tells whether each row has a 1 in the column of its class, and 0 in the others.
 func (s *sheet) oneOf(width int) bool {
-	for _, row := range s.rows {
+	for row := range s.rows {
 		ones := 0
 		for i, c := range row {
 			switch {
@@ -213,7 +255,7 @@ func (s *sheet) oneOf(width int) bool {
 // table gives the pictures their classes.
 func (s *sheet) table(pictures int) (*Table, error) {
 	t := &Table{Classes: make([]string, pictures)}
-	for _, row := range s.rows {
+	for row := range s.rows {
 		name, class := cell(row, s.image), whole(s.label(row))
 		i := s.index.find(name)
 		switch {
@@ -226,7 +268,7 @@ func (s *sheet) table(pictures int) (*Table, error) {
 		case t.Classes[i] != "" && t.Classes[i] != class:
 			return nil, fmt.Errorf("it has two classes for %q: %q and %q", name, t.Classes[i], class)
 		case t.Classes[i] == "":
-			t.Classes[i] = class
+			t.Classes[i] = strings.Clone(class) // which would keep its row
 			t.Named++
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"pupil/augment"
+	"pupil/internal/bounded"
 	"pupil/internal/heif"
 	"pupil/storage/dataset"
 	"pupil/worker/student/images"
@@ -131,7 +132,7 @@ func (m *Model) do(ctx context.Context, r *Runner, w *work, values []float32, sk
 				used++
 				continue
 			}
-		} else if !errors.Is(err, images.ErrBytes) && !errors.Is(err, heif.ErrPicture) {
+		} else if !bounded.Refused(err) && !errors.Is(err, heif.ErrPicture) {
 			return fmt.Errorf("read %s: %w", item.Name, err)
 		}
 		to.Broken = fmt.Errorf("%w: %s: %w", ErrBroken, item.Name, err)

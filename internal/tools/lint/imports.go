@@ -10,7 +10,7 @@ import (
 // layers are the packages of the tree from the ground up. A package imports packages of lower layers, and of its own
 // entry. The first entry that fits counts. Tests may import what they like, but for what other rules say.
 var layers = [][]string{
-	{"internal/version", "internal/charset", "internal/plain", "internal/system", "internal/sleep", "internal/released"},
+	{"internal/version", "internal/bounded", "internal/plural", "internal/charset", "internal/plain", "internal/system", "internal/sleep", "internal/released"},
 	{"internal/random/...", "internal/metrics", "internal/tracing", "internal/diagnose", "internal/config/nearest", "internal/natsserver", "internal/hostport", "internal/freeport", "internal/netns", "internal/certificate", "internal/schema", "internal/disk"},
 	{"internal/kernel/...", "internal/config", "coordinator/job", "storage"},
 	{
@@ -21,7 +21,7 @@ var layers = [][]string{
 		"internal/fileset", "storage/location", "storage/checkpoint", "storage/torchfile", "storage/tfjs",
 		"allreduce/...", "augment/...", "loss/...", "worker/nn/...", "worker/optim", "coordinator/cluster",
 	},
-	{"internal/heif"},
+	{"internal/heif", "internal/picture"},
 	{"storage/dataset", "storage/weights"},
 	{"worker/feed", "worker/inspect", "worker/model", "coordinator/audit", "coordinator/preflight"},
 	{"worker/train", "worker/teachercache", "worker/export", "worker/agent", "coordinator/raftlog", "coordinator/api", "coordinator/history"},

@@ -14,12 +14,9 @@ import (
 	"testing"
 
 	"pupil/internal/random"
-	"pupil/internal/tools/testbucket"
 	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testfile"
 	"pupil/worker/export"
-	"pupil/worker/nn"
-	"pupil/worker/student"
 )
 
 // script runs one of .ci and returns what it prints.
@@ -45,42 +42,6 @@ func worker(t *testing.T, args ...string) string {
 		t.Fatalf("worker %s: %v\n%s", strings.Join(args, " "), err, messages.String())
 	}
 	return string(out)
-}
-
-// untrained is the folder of a network whose weights and running statistics are random.
-func untrained(t *testing.T, architecture string, size int) (string, *student.Model) {
-	t.Helper()
-	c := nn.ModelConfig{
-		Config:    nn.Config{Architecture: architecture, Width: 1, Outputs: 10, Size: size, Channels: 3},
-		Normalize: &nn.Normalize{Mean: []float64{0.485, 0.456, 0.406}, Std: []float64{0.229, 0.224, 0.225}},
-		Classes:   strings.Split("a b c d e f g h i j", " "),
-	}
-	n, err := nn.New(c.Config)
-	if err != nil {
-		t.Fatal(err)
-	}
-	s := n.NewState()
-	n.Init(s, 7)
-	r := random.New(random.PurposeTest, 7)
-	for _, b := range n.Buffers() {
-		for i := range s.Buffers[b.Offset:][:b.Len] {
-			if strings.HasSuffix(b.Name, "running_var") {
-				s.Buffers[b.Offset+i] = float32(r.Uniform(0.5, 1))
-			} else {
-				s.Buffers[b.Offset+i] = float32(0.1 * r.Normal())
-			}
-		}
-	}
-	folder := t.TempDir()
-	b := testbucket.Folder(t, folder)
-	if err := nn.SaveFolder(t.Context(), b, n, s, c, nil); err != nil {
-		t.Fatal(err)
-	}
-	m, err := student.Open(t.Context(), folder)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return folder, m
 }
 
 // TestStudentInONNXRuntime writes networks as ONNX and computes them in onnxruntime: the same features, logits and

@@ -5,6 +5,7 @@ package testcluster_test
 import (
 	"bytes"
 	"crypto/sha256"
+	"errors"
 	"fmt"
 	"image"
 	"image/color"
@@ -17,6 +18,7 @@ import (
 
 	"pupil/augment"
 	"pupil/coordinator/studio"
+	"pupil/internal/heif"
 	"pupil/internal/tools/testbucket"
 	"pupil/internal/tools/testfile"
 	"pupil/storage/dataset"
@@ -91,6 +93,39 @@ func TestPhonePictures(t *testing.T) {
 	folder, _ := untrained(t, "resnet20", 32)
 	if lines := strings.Split(strings.TrimSpace(worker(t, "classify", folder, photos, "--broken", "skip")), "\n"); len(lines) < 5 {
 		t.Errorf("classified %q", lines)
+	}
+}
+
+// TestTransparentPhonePictures: the background shows through them as through a PNG. One of too many pixels is not converted.
+func TestTransparentPhonePictures(t *testing.T) {
+	encoder, root := script(t, "heif"), t.TempDir()
+	m := image.NewNRGBA(image.Rect(0, 0, 128, 64))
+	for i := range 64 * 64 {
+		m.SetNRGBA(i%64, i/64, color.NRGBA{220, 40, 40, 255})
+	}
+	original := filepath.Join(root, "original.png")
+	testfile.Write(t, original, testfile.PNG(t, m))
+	for _, name := range []string{"a.heic", "a.avif"} {
+		file := filepath.Join(root, name)
+		if out, err := exec.CommandContext(t.Context(), encoder, "-q", "90", original, "-o", file).CombinedOutput(); err != nil {
+			t.Fatalf("%v\n%s", err, out)
+		}
+		data := testfile.Read(t, file)
+		converted, err := heif.Convert(t.Context(), append(bytes.Clone(data), "\x00\x00\x00\x0dmpvdvideo"...))
+		if err != nil {
+			t.Fatal(err)
+		}
+		got, err := augment.DecodeOver(converted, 3, [3]uint8{0, 200, 0})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if left, right := got.Pix[(32*128+20)*3:][:3], got.Pix[(32*128+100)*3:][:3]; left[0] < 190 || left[1] > 70 || right[0] > 5 || right[1] < 195 {
+			t.Errorf("%s: %v on the left and %v on the right, want red and the green background", name, left, right)
+		}
+		copy(data[bytes.Index(data, []byte("ispe"))+8:], "\x00\x00\x80\x00\x00\x00\x80\x00")
+		if _, err := heif.Convert(t.Context(), data); !errors.Is(err, augment.ErrTooLarge) {
+			t.Errorf("%s of 32768 x 32768 pixels: %v", name, err)
+		}
 	}
 }
 

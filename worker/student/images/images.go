@@ -9,18 +9,20 @@ import (
 	"slices"
 
 	"pupil/augment"
+	"pupil/internal/bounded"
 	"pupil/internal/heif"
+	"pupil/internal/picture"
 	"pupil/storage/dataset"
 )
 
 // MaxBytes is the largest encoded image.
-const MaxBytes = 256 << 20
+const MaxBytes = picture.MaxBytes
 
 // ErrNone says that there are no images where the user looks for some. Test for it with errors.Is.
 var ErrNone = errors.New("there are no images")
 
 // ErrBytes says that an encoded image is larger than MaxBytes. Test for it with errors.Is.
-var ErrBytes = errors.New("the file is too large")
+var ErrBytes = bounded.ErrTooLarge
 
 // Item is one encoded image.
 type Item struct {
@@ -32,14 +34,14 @@ type Item struct {
 	read func(ctx context.Context) ([]byte, error)
 }
 
-// Read returns the encoded bytes, which the caller must not change: of a HEIC or AVIF those of a JPEG. It may be called from any
-// goroutine. ErrBytes and heif.ErrPicture are about this image alone.
+// Read returns the encoded bytes, which the caller must not change: of a HEIC or AVIF those of a JPEG or PNG. It may be called from any
+// goroutine. ErrBytes, bounded.ErrHead and heif.ErrPicture are about this image alone.
 func (i Item) Read(ctx context.Context) ([]byte, error) {
 	data, err := i.read(ctx)
 	if err != nil {
 		return nil, err
 	}
-	return heif.JPEG(ctx, data)
+	return heif.Convert(ctx, data)
 }
 
 // Of is an image that is in memory.
@@ -247,13 +249,4 @@ func list(items []Item) func(context.Context) iter.Seq2[Item, error] {
 			}
 		}
 	}
-}
-
-// readAll reads an encoded image.
-func readAll(r io.Reader) ([]byte, error) {
-	data, err := io.ReadAll(io.LimitReader(r, MaxBytes+1))
-	if err == nil && len(data) > MaxBytes {
-		return nil, fmt.Errorf("%w: it has more than %d MB", ErrBytes, MaxBytes>>20)
-	}
-	return data, err
 }

@@ -15,6 +15,7 @@ import (
 
 	"pupil/augment/filetype"
 	"pupil/internal/heif"
+	"pupil/internal/picture"
 	"pupil/storage"
 	"pupil/storage/archive"
 	"pupil/storage/dataset"
@@ -57,14 +58,7 @@ func hasMeta(arg string) bool { return strings.ContainsAny(arg, "*?[") }
 
 // file is an image of the file system.
 func file(name, path string, label int) Item {
-	return Item{Name: name, Label: label, read: func(context.Context) ([]byte, error) {
-		f, err := os.Open(path)
-		if err != nil {
-			return nil, err
-		}
-		defer f.Close()
-		return readAll(f)
-	}}
+	return Item{Name: name, Label: label, read: func(context.Context) ([]byte, error) { return picture.ReadFile(path, picture.Shown) }}
 }
 
 // openGlob takes the files that match, and of a folder that matches its images.
@@ -163,7 +157,7 @@ func openBucket(ctx context.Context, address string, b storage.Bucket) (part, er
 		return part{}, fmt.Errorf("images: %w", err)
 	}
 	return sorted(address, path.Base(below(address)), found, func(f dataset.File, label int) Item {
-		return object(b, below(address)+"/"+f.Path, f.Path, label)
+		return Item{Name: below(address) + "/" + f.Path, Label: label, read: f.Read}
 	})
 }
 
@@ -203,7 +197,7 @@ func openMatches(ctx context.Context, address string, b storage.Bucket, pattern 
 			return part{}, fmt.Errorf("%s: %w", address, err)
 		}
 		if ok {
-			items = append(items, object(b, b.URL()+"/"+o.Key, o.Key, -1))
+			items = append(items, object(b, b.URL()+"/"+o.Key, o.Key, o.Size))
 		}
 	}
 	if len(items) == 0 {
@@ -212,15 +206,15 @@ func openMatches(ctx context.Context, address string, b storage.Bucket, pattern 
 	return part{name: address, folder: path.Base(b.URL()), count: len(items), all: list(items)}, nil
 }
 
-// object is an image of a bucket.
-func object(b storage.Bucket, name, key string, label int) Item {
-	return Item{Name: name, Label: label, read: func(ctx context.Context) ([]byte, error) {
+// object is an image of a bucket, without a label. size is -1 where it is not known.
+func object(b storage.Bucket, name, key string, size int64) Item {
+	return Item{Name: name, Label: -1, read: func(ctx context.Context) ([]byte, error) {
 		r, err := b.Get(ctx, key, 0, -1)
 		if err != nil {
 			return nil, err
 		}
 		defer r.Close()
-		return readAll(r)
+		return picture.Shown.Read(r, size)
 	}}
 }
 

@@ -10,6 +10,8 @@ import (
 	"io"
 	"iter"
 
+	"pupil/internal/bounded"
+	"pupil/internal/picture"
 	"pupil/storage/archive"
 )
 
@@ -28,7 +30,7 @@ func openStdin(stdin io.Reader) (part, error) {
 	}
 	return part{name: name, count: 1, all: func(context.Context) iter.Seq2[Item, error] {
 		return func(yield func(Item, error) bool) {
-			data, err := readAll(r)
+			data, err := picture.Shown.Read(r, -1)
 			yield(Of("-", -1, data), err)
 		}
 	}}, nil
@@ -80,12 +82,15 @@ func entries(ctx context.Context, f io.Reader, take func(Item) bool) (n int, err
 		if h.Typeflag != tar.TypeReg || !IsImage(h.Name) {
 			continue
 		}
-		data, err := readAll(t)
-		if err != nil {
+		if err := bounded.Name(h.Name); err != nil {
+			return n, err
+		}
+		data, err := picture.Shown.Read(t, h.Size)
+		if err != nil && !errors.Is(err, bounded.ErrHead) { // the next image lies behind all of one that is too large
 			return n, fmt.Errorf("%s: %w", h.Name, err)
 		}
 		n++
-		if !take(Of(h.Name, -1, data)) {
+		if !take(Item{Name: h.Name, Label: -1, read: func(context.Context) ([]byte, error) { return data, err }}) {
 			return n, nil
 		}
 	}

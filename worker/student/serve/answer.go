@@ -10,6 +10,7 @@ import (
 	"path"
 
 	"pupil/augment"
+	"pupil/internal/plural"
 	"pupil/worker/student"
 	"pupil/worker/student/gallery"
 )
@@ -80,8 +81,8 @@ func (s *Server) answering(prepare func(r *http.Request, served *served) (result
 }
 
 func (s *Server) busy() error {
-	return &failure{http.StatusTooManyRequests, "busy", fmt.Sprintf("%d requests are being answered, or as many bytes have come as these may have, "+
-		"which is the limit; try again later", s.config.Requests)}
+	return &failure{http.StatusTooManyRequests, "busy", fmt.Sprintf("%s %s being answered, or as many bytes have come as these may have, "+
+		"which is the limit; try again later", plural.Count(s.config.Requests, "request"), plural.Word(s.config.Requests, "is", "are"))}
 }
 
 // ask has images computed within the timeout. What is wrong with one is the error of its answer.

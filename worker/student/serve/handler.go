@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus/promhttp"
+
+	"pupil/internal/plain"
 )
 
 //go:embed openapi.json
@@ -216,7 +218,7 @@ func fail(w http.ResponseWriter, err error) {
 	if f.code == http.StatusTooManyRequests {
 		w.Header().Set("Retry-After", "1")
 	}
-	write(w, f.code, map[string]*failure{"error": f})
+	write(w, f.code, map[string]*failure{"error": {f.code, f.Code, plain.Short(f.Message)}})
 }
 
 func write(w http.ResponseWriter, code int, body any) {

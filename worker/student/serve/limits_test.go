@@ -11,6 +11,7 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"runtime"
 	"strings"
 	"sync"
 	"testing"
@@ -405,5 +406,27 @@ func TestStalledBody(t *testing.T) {
 	r := start(t, func(c *serve.Config) { c.Timeout = 200 * time.Millisecond })
 	if a := r.send("GET /healthz HTTP/1.1\r\nContent-Length: 100", 0); a.StatusCode != http.StatusOK {
 		t.Errorf("%s", a.Status)
+	}
+}
+
+// A body within the limit takes a few times its size, however many images it names, and its refusal is short.
+func TestJSONOfEmptyImages(t *testing.T) {
+	r := start(t, func(c *serve.Config) { c.MaxBody = 4 << 20 })
+	for want, body := range map[int]string{
+		http.StatusRequestEntityTooLarge: `{"images":[` + strings.Repeat("{},", 1<<20) + `{}]}`,
+		http.StatusBadRequest:            `{"` + strings.Repeat("k", 1<<20) + `":1}`,
+	} {
+		var before, after runtime.MemStats
+		runtime.ReadMemStats(&before)
+		response, err := http.DefaultClient.Do(r.request(http.MethodPost, "/v1/features", "application/json", strings.NewReader(body)))
+		if err != nil {
+			t.Fatal(err)
+		}
+		n, _ := io.Copy(io.Discard, response.Body)
+		response.Body.Close()
+		runtime.ReadMemStats(&after)
+		if took := (after.TotalAlloc - before.TotalAlloc) >> 20; response.StatusCode != want || n > 1000 || took > 40 {
+			t.Errorf("status %d with %d bytes, after %d MB; want %d", response.StatusCode, n, took, want)
+		}
 	}
 }

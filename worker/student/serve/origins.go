@@ -11,6 +11,13 @@ import (
 // anyOrigin lets pages of all origins ask.
 const anyOrigin = "*"
 
+// The headers beyond those that the fetch standard lets every page send and read: all that the server looks at, with those of W3C's
+// trace context, which the tracing of a page adds to each request; and all that it sets.
+const (
+	accepted = "Authorization, Content-Type, " + requestID + ", Traceparent, Tracestate, Baggage"
+	exposed  = requestID + ", Retry-After, WWW-Authenticate, Allow"
+)
+
 // checkOrigin says what is wrong with an origin, which browsers send as scheme://host:port, without a path.
 func checkOrigin(origin string) error {
 	u, err := url.Parse(origin)
@@ -33,10 +40,11 @@ func (s *Server) shared(next http.Handler) http.Handler {
 		allowed := origin != "" && (slices.Contains(s.config.Origins, origin) || slices.Contains(s.config.Origins, anyOrigin))
 		if allowed {
 			h.Set("Access-Control-Allow-Origin", origin)
+			h.Set("Access-Control-Expose-Headers", exposed)
 		}
 		if allowed && r.Method == http.MethodOptions && r.Header.Get("Access-Control-Request-Method") != "" {
 			h.Set("Access-Control-Allow-Methods", "GET, POST")
-			h.Set("Access-Control-Allow-Headers", "Authorization, Content-Type")
+			h.Set("Access-Control-Allow-Headers", accepted)
 			h.Set("Access-Control-Max-Age", "3600") // seconds
 			w.WriteHeader(http.StatusNoContent)
 			return

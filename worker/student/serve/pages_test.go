@@ -5,6 +5,7 @@ import (
 	"encoding/base64"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 	"testing"
 
@@ -83,8 +84,14 @@ func TestPagesOfOtherOrigins(t *testing.T) {
 			if got := response.Header.Get("Access-Control-Allow-Origin"); got != tt.want || response.StatusCode != wantCode {
 				t.Errorf("%s, %s: origin %q, code %d; want %q, %d", name, method, got, response.StatusCode, tt.want, wantCode)
 			}
-			if method == http.MethodOptions && tt.want != "" && !strings.Contains(response.Header.Get("Access-Control-Allow-Headers"), "Authorization") {
-				t.Errorf("%s: a token may not be sent", name)
+			list, headers := "Access-Control-Expose-Headers", []string{"X-Request-ID", "Retry-After", "WWW-Authenticate", "Allow"}
+			if method == http.MethodOptions {
+				list, headers = "Access-Control-Allow-Headers", []string{"Authorization", "Content-Type", "X-Request-ID", "Traceparent"}
+			}
+			for _, header := range headers {
+				if got := response.Header.Get(list); slices.Contains(strings.Split(got, ", "), header) != (tt.want != "") {
+					t.Errorf("%s: %s is %q; look for %s", name, list, got, header)
+				}
 			}
 		}
 	}

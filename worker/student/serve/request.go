@@ -1,6 +1,7 @@
 package serve
 
 import (
+	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -10,6 +11,8 @@ import (
 	"net"
 	"net/http"
 	"strings"
+
+	"pupil/internal/plural"
 )
 
 // picture is an encoded image of a request.
@@ -76,8 +79,8 @@ func (s *Server) readError(err error) error {
 // add appends an image within the limit.
 func (s *Server) add(images []picture, name string, data []byte) ([]picture, error) {
 	if len(images) == s.config.Images {
-		return nil, &failure{http.StatusRequestEntityTooLarge, "too_many_images", fmt.Sprintf("a request has at most %d images",
-			s.config.Images)}
+		return nil, &failure{http.StatusRequestEntityTooLarge, "too_many_images", fmt.Sprintf("a request has at most %s",
+			plural.Count(s.config.Images, "image"))}
 	}
 	if name == "" {
 		name = fmt.Sprintf("image %d", len(images)+1)
@@ -111,10 +114,7 @@ func (s *Server) form(r *multipart.Reader) (images []picture, err error) {
 // json takes {"images": [{"name": "cat.jpg", "data": BASE64}]}.
 func (s *Server) json(r io.Reader) (images []picture, err error) {
 	var body struct {
-		Images []struct {
-			Name string  `json:"name"`
-			Data encoded `json:"data"`
-		} `json:"images"`
+		Images json.RawMessage `json:"images"` // one by one, since an empty one takes many times the memory of its text
 	}
 	d := json.NewDecoder(r)
 	d.DisallowUnknownFields()
@@ -124,8 +124,20 @@ func (s *Server) json(r io.Reader) (images []picture, err error) {
 	if _, err := d.Token(); err != io.EOF {
 		return nil, bad("there is more than one JSON value")
 	}
-	for _, i := range body.Images {
-		if images, err = s.add(images, i.Name, i.Data); err != nil {
+	d = json.NewDecoder(bytes.NewReader(body.Images))
+	d.DisallowUnknownFields()
+	if first, _ := d.Token(); first != nil && first != json.Delim('[') {
+		return nil, bad(`images is no list; send {"images": [{"name": "cat.jpg", "data": BASE64}]}`)
+	}
+	for d.More() {
+		var image struct {
+			Name string  `json:"name"`
+			Data encoded `json:"data"`
+		}
+		if err := d.Decode(&image); err != nil {
+			return nil, err
+		}
+		if images, err = s.add(images, image.Name, image.Data); err != nil {
 			return nil, err
 		}
 	}

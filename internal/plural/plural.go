@@ -1,0 +1,29 @@
+// Package plural puts counts into English.
+package plural
+
+import (
+	"fmt"
+	"strings"
+)
+
+// Count is a number with its noun, which is given in the singular and has a regular plural: "1 class", "2 classes", "0 identities".
+func Count[N ~int | ~int64 | ~uint32 | ~uint64](n N, noun string) string {
+	switch {
+	case n == 1:
+	case strings.HasSuffix(noun, "s"):
+		noun += "es"
+	case strings.HasSuffix(noun, "ty"), strings.HasSuffix(noun, "ry"):
+		noun = strings.TrimSuffix(noun, "y") + "ies"
+	default:
+		noun += "s"
+	}
+	return fmt.Sprint(n, " ", noun)
+}
+
+// Word is the form of a word that goes with a number.
+func Word[N ~int | ~int64 | ~float64](n N, one, more string) string {
+	if n == 1 {
+		return one
+	}
+	return more
+}
