@@ -173,8 +173,8 @@ func printAudit(w io.Writer, r *audit.Report) {
 	}
 	row("left out by short last batches", left)
 	if r.Fed != nil {
-		row("fed as recorded", fmt.Sprintf("%s: %d records, %d of steps begun again, %d without a commit, %d images replaced", yes[r.Fed.Agrees],
-			r.Fed.Records, r.Fed.Again, r.Fed.Beyond, r.Fed.Replaced))
+		row("fed as recorded", fmt.Sprintf("%s: %s, %d of steps begun again, %d without a commit, %s replaced", yes[r.Fed.Agrees],
+			count(r.Fed.Records, "record"), r.Fed.Again, r.Fed.Beyond, count(r.Fed.Replaced, "image")))
 	}
 	t.Render()
 	for _, g := range r.Gaps {
@@ -193,7 +193,7 @@ func printAudit(w io.Writer, r *audit.Report) {
 		return
 	}
 	if r.Fed.Missing > 0 {
-		fmt.Fprintf(w, "not recorded: %d times a step's lane\n", r.Fed.Missing)
+		fmt.Fprintf(w, "not recorded: %s a step's lane\n", count(r.Fed.Missing, "time"))
 	}
 	for _, d := range r.Fed.Differ {
 		fmt.Fprintln(w, "fed otherwise: "+d)

@@ -2,7 +2,6 @@ package main
 
 import (
 	"errors"
-	"fmt"
 	"io"
 	"os"
 	"time"
@@ -13,6 +12,7 @@ import (
 	"pupil/coordinator/api"
 	"pupil/coordinator/control"
 	"pupil/internal/config"
+	"pupil/internal/plural"
 )
 
 // clientFlags say how a command reaches a cluster.
@@ -119,11 +119,4 @@ func newTable(w io.Writer, header ...any) table.Writer {
 }
 
 // count is a number with its noun, as in 1 shard, 2 shards.
-func count(n int, noun string) string { return plural(n, noun, noun+"s") }
-
-func plural(n int, one, more string) string {
-	if n == 1 {
-		return "1 " + one
-	}
-	return fmt.Sprintf("%d %s", n, more)
-}
+func count(n int, noun string) string { return plural.Count(n, noun) }

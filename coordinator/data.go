@@ -13,6 +13,7 @@ import (
 	"pupil/internal/charset"
 	"pupil/internal/config"
 	"pupil/internal/disk"
+	"pupil/internal/plain"
 	"pupil/storage"
 	"pupil/storage/dataset"
 	"pupil/storage/labels"
@@ -144,7 +145,7 @@ func labelColumns(columns []string) (c labels.Columns, err error) {
 	case 2:
 		return labels.Columns{Image: columns[0], Label: columns[1]}, nil
 	}
-	return c, config.Usagef("--label-columns has %s; give two, as in image,label", plural(len(columns), "name", "names"))
+	return c, config.Usagef("--label-columns has %s; give two, as in image,label", count(len(columns), "name"))
 }
 
 // imported is a dataset that was packed, as --json tells it.
@@ -162,7 +163,7 @@ func (d *imported) print(w io.Writer, asJSON bool) error {
 		return printJSON(w, d)
 	}
 	fmt.Fprintf(w, "%s: %s of %s in %s, %s\n", location.Redact(d.dest), count(d.Count, "image"),
-		plural(len(d.Classes), "class", "classes"), count(len(d.Shards), "shard"), size(d.Bytes()))
+		count(len(d.Classes), "class"), count(len(d.Shards), "shard"), size(d.Bytes()))
 	if len(d.Refused) > 0 {
 		fmt.Fprintf(w, "left out: %s\n", count(len(d.Refused), "image"))
 	}
@@ -198,7 +199,7 @@ func importSource(cmd *cobra.Command, source, dest string, f importFlags) (done 
 	})
 	bar.Close()
 	for _, r := range done.Refused {
-		fmt.Fprintf(cmd.ErrOrStderr(), "left out: %s: %s\n", r.Origin, r.Reason)
+		fmt.Fprintf(cmd.ErrOrStderr(), "left out: %s\n", plain.Short(r.Origin+": "+r.Reason))
 	}
 	if errors.Is(err, dataset.ErrImage) {
 		err = fmt.Errorf("%w\nmend or remove it and call again, or leave such images out with --keep-going", err)

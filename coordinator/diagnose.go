@@ -53,7 +53,7 @@ func diagnoseCommand() *cobra.Command {
 				if f.json {
 					return printJSON(cmd.OutOrStdout(), map[string]any{"file": out, "entries": d.entries, "problems": append([]string{}, d.problems...)})
 				}
-				fmt.Fprintf(cmd.OutOrStdout(), "%s has %d files\n", out, len(d.entries))
+				fmt.Fprintf(cmd.OutOrStdout(), "%s has %s\n", out, count(len(d.entries), "file"))
 				for _, p := range d.problems {
 					fmt.Fprintln(cmd.ErrOrStderr(), p)
 				}

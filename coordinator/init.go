@@ -14,6 +14,8 @@ import (
 	"pupil/coordinator/local"
 	"pupil/coordinator/newjob"
 	"pupil/internal/config"
+	"pupil/internal/plain"
+	"pupil/internal/plural"
 	"pupil/internal/version"
 )
 
@@ -100,12 +102,12 @@ func printMade(w io.Writer, r *newjob.Result, c newjob.Config) error {
 		few  = 5000 // pictures to learn from
 	)
 	for _, l := range r.LeftOut[:min(most, len(r.LeftOut))] {
-		fmt.Fprintf(w, "left out: %s: %s\n", l.Picture, l.Reason)
+		fmt.Fprintf(w, "left out: %s\n", plain.Short(l.Picture+": "+l.Reason))
 	}
 	if n := len(r.LeftOut); n > most {
-		fmt.Fprintf(w, "left out: %d more pictures; --json lists all\n", n-most)
+		fmt.Fprintf(w, "left out: %s; --json lists all\n", count(n-most, "more picture"))
 	}
-	fmt.Fprintf(w, "%s to train on, of %s", count(r.Train, "picture"), plural(len(r.Classes), "class", "classes"))
+	fmt.Fprintf(w, "%s to train on, of %s", count(r.Train, "picture"), count(len(r.Classes), "class"))
 	if r.HeldOut > 0 {
 		fmt.Fprintf(w, "; %d held out to measure accuracies with", r.HeldOut)
 	}
@@ -113,8 +115,8 @@ func printMade(w io.Writer, r *newjob.Result, c newjob.Config) error {
 	if c.Workers > 1 {
 		where, next = fmt.Sprintf("on %d such machines", c.Workers), "coordinator submit %s"
 	}
-	fmt.Fprintf(w, "\n%s on %d x %d pixels, %g epochs: about %s %s\n", r.Architecture, r.Size, r.Size, r.Epochs,
-		count(int(math.Ceil(r.Minutes)), "minute"), where)
+	fmt.Fprintf(w, "\n%s on %d x %d pixels, %g %s: about %s %s\n", r.Architecture, r.Size, r.Size, r.Epochs,
+		plural.Word(r.Epochs, "epoch", "epochs"), count(int(math.Ceil(r.Minutes)), "minute"), where)
 	if r.Train < few && c.Start == "" && c.Teacher == "" {
 		fmt.Fprintln(w, "With so few pictures the student gets better with --start-from mobilenet_v2, which fetches 14 MB once.")
 	}

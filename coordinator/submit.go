@@ -71,7 +71,7 @@ func submit(cmd *cobra.Command, file string, f submitFlags) error {
 			f.workers, f.maxWorkers)
 	}
 	if most := max(f.minWorkers, f.workers); f.maxWorkers > 0 && f.maxWorkers < most {
-		return config.Usagef("--max-workers is %d; it must be at least the %d workers that the run asks for", f.maxWorkers, most)
+		return config.Usagef("--max-workers is %d; it must be at least the %s that the run asks for", f.maxWorkers, count(most, "worker"))
 	}
 	if f.resume && f.run == "" {
 		return config.Usagef("--resume needs the name of the run: --run NAME; coordinator list shows the names")

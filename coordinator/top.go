@@ -181,7 +181,7 @@ func keep(all []float64, v float64) []float64 {
 // picture is the cluster as text.
 func (t *top) picture(s *api.Status, events []*api.Event, width int) []byte {
 	var b bytes.Buffer
-	fmt.Fprintf(&b, "coordinator %s leads, %d workers, %s\n", s.Leader, len(s.Workers), s.Time.Local().Format("15:04:05"))
+	fmt.Fprintf(&b, "coordinator %s leads, %s, %s\n", s.Leader, count(len(s.Workers), "worker"), s.Time.Local().Format("15:04:05"))
 	for _, id := range s.Silent {
 		fmt.Fprintf(&b, "coordinator %s does not answer\n", id)
 	}

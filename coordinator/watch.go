@@ -80,7 +80,7 @@ func watchAll(cmd *cobra.Command, c *api.Client) error {
 	}
 	err := c.Watch(ctx, func(s *api.Status) error {
 		tell("leader", "coordinator "+s.Leader+" leads")
-		tell("workers", fmt.Sprintf("%d workers", len(s.Workers)))
+		tell("workers", count(len(s.Workers), "worker"))
 		for i := range s.Runs {
 			r := &s.Runs[i]
 			text := fmt.Sprintf("%s is %s", r.Run, r.Phase)

@@ -11,6 +11,7 @@ import (
 
 	"pupil/internal/config"
 	"pupil/internal/plain"
+	"pupil/internal/plural"
 	"pupil/storage"
 	"pupil/worker/student"
 )
@@ -113,7 +114,7 @@ func (c *classification) run(cmd *cobra.Command, from string, args []string) err
 		return err
 	}
 	if known > 0 {
-		fmt.Fprintf(cmd.ErrOrStderr(), "right: %d of %d images whose class is known, %.1f%%\n", right, known,
+		fmt.Fprintf(cmd.ErrOrStderr(), "right: %d of %s whose class is known, %.1f%%\n", right, plural.Count(known, "image"),
 			100*float64(right)/float64(known))
 		t, err := m.Training(cmd.Context())
 		if err != nil && !errors.Is(err, student.ErrNoTraining) {
@@ -124,7 +125,7 @@ func (c *classification) run(cmd *cobra.Command, from string, args []string) err
 		}
 	}
 	if skipped > 0 {
-		fmt.Fprintf(cmd.ErrOrStderr(), "%d images left out, which cannot be decoded\n", skipped)
+		fmt.Fprintf(cmd.ErrOrStderr(), "%s left out, which cannot be decoded\n", plural.Count(skipped, "image"))
 	}
 	return nil
 }

@@ -100,7 +100,7 @@ func TestClassifyRefuses(t *testing.T) {
 	one := album(t, map[string][]byte{"a/1.png": square(t, 1)})
 	for want, run := range map[string]func() error{
 		"put each class into a folder": func() error { return fails(fitHeadCommand(), teacher, flat) },
-		"the images have 1 classes":    func() error { return fails(fitHeadCommand(), teacher, one) },
+		"the images have 1 class,":     func() error { return fails(fitHeadCommand(), teacher, one) },
 		"1.png has no class":           func() error { return fails(fitHeadCommand(), teacher, pictures, filepath.Join(flat, "1.png")) },
 		"--holdout is 1":               func() error { return fails(fitHeadCommand(), teacher, pictures, "--holdout", "1") },
 		"C is 0":                       func() error { return fails(fitHeadCommand(), teacher, pictures, "--c", "0") },

@@ -12,6 +12,7 @@ import (
 	"pupil/coordinator/job"
 	"pupil/internal/config"
 	"pupil/internal/disk"
+	"pupil/internal/plural"
 	"pupil/storage"
 	"pupil/worker/setup"
 	"pupil/worker/student"
@@ -100,7 +101,7 @@ func (j *judgement) compare(cmd *cobra.Command, from string) error {
 func (j *judgement) judge(cmd *cobra.Command, r report.Report, all []contender, train, test *images.Set) error {
 	r.Classes = train.Classes
 	if len(r.Classes) < 2 {
-		return config.Usagef("the training images have %d classes; a comparison needs two or more", len(r.Classes))
+		return config.Usagef("the training images have %s; a comparison needs two or more", plural.Count(len(r.Classes), "class"))
 	}
 	for _, class := range test.Classes {
 		if !slices.Contains(train.Classes, class) {

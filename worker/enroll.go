@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"pupil/internal/config"
+	"pupil/internal/plural"
 	"pupil/storage"
 	"pupil/worker/student"
 	"pupil/worker/student/gallery"
@@ -120,7 +121,7 @@ func (e *enrolment) run(cmd *cobra.Command, from string, args []string) error {
 		return write()
 	}); err != nil {
 		if s.Added > 0 {
-			return fmt.Errorf("%w; %d images before are in the gallery", err, s.Added)
+			return fmt.Errorf("%w; %s before %s in the gallery", err, plural.Count(s.Added, "image"), plural.Word(s.Added, "is", "are"))
 		}
 		return err
 	}
@@ -233,8 +234,8 @@ func (s *enrolled) print(cmd *cobra.Command, asJSON bool) error {
 	if s.Present > 0 {
 		present = fmt.Sprintf(", %d were there already", s.Present)
 	}
-	fmt.Fprintf(out, "%s: %d images added%s%s; %d of %d identities in all\n", s.Gallery, s.Added, present,
-		skippedText(s.Skipped), s.Entries, s.Identities)
+	fmt.Fprintf(out, "%s: %s added%s%s; %d of %s in all\n", s.Gallery, plural.Count(s.Added, "image"), present,
+		skippedText(s.Skipped), s.Entries, plural.Count(s.Identities, "identity"))
 	t := s.Threshold
 	if t == nil {
 		_, err := fmt.Fprintln(out, "no threshold for unknown images yet: that takes images of two identities or more")
@@ -243,7 +244,7 @@ func (s *enrolled) print(cmd *cobra.Command, asJSON bool) error {
 	fmt.Fprintf(out, "threshold: cosine %.4f, which at most %.2g%% of images of others reach (%d compared)\n", t.Cosine,
 		100*t.FalseAccept, t.Unknown+t.Strangers)
 	if t.Known > 0 {
-		fmt.Fprintf(out, "with it %.1f%% of %d images with others of their own identity are recognised\n", 100*t.Accepted, t.Known)
+		fmt.Fprintf(out, "with it %.1f%% of %s with others of their own identity are recognised\n", 100*t.Accepted, plural.Count(t.Known, "image"))
 	}
 	if s.Seen != nil && *s.Seen > 0 {
 		fmt.Fprintf(out, "the student was trained on %d of the images that were given: of new ones it recognises fewer\n", *s.Seen)

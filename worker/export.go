@@ -15,6 +15,7 @@ import (
 
 	"pupil/internal/config"
 	"pupil/internal/fileset"
+	"pupil/internal/plural"
 	"pupil/internal/version"
 	"pupil/storage"
 	"pupil/storage/location"
@@ -210,7 +211,7 @@ func (e *exporting) run(cmd *cobra.Command, from string) error {
 	if e.json {
 		return json.NewEncoder(cmd.OutOrStdout()).Encode(s)
 	}
-	fmt.Fprintf(cmd.OutOrStdout(), "%s: %.2f MB, %d features, classifier: %s\n", e.out, float64(s.Bytes)/1e6, s.Features, s.Classifier)
+	fmt.Fprintf(cmd.OutOrStdout(), "%s: %.2f MB, %s, classifier: %s\n", e.out, float64(s.Bytes)/1e6, plural.Count(s.Features, "feature"), s.Classifier)
 	if s.Shorter != nil {
 		fmt.Fprintln(cmd.OutOrStdout(), s.Shorter)
 	}

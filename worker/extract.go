@@ -13,6 +13,7 @@ import (
 
 	"pupil/internal/config"
 	"pupil/internal/disk"
+	"pupil/internal/plural"
 	"pupil/storage/location"
 	"pupil/worker/nn"
 	"pupil/worker/student"
@@ -116,7 +117,8 @@ func (e *extraction) run(cmd *cobra.Command, from string, args []string) error {
 	if e.json {
 		return json.NewEncoder(cmd.OutOrStdout()).Encode(summary)
 	}
-	fmt.Fprintf(cmd.OutOrStdout(), "%s: %d images, %d features each%s\n", e.out, summary.Images, width, skippedText(summary.Skipped))
+	fmt.Fprintf(cmd.OutOrStdout(), "%s: %s, %s each%s\n",
+		e.out, plural.Count(summary.Images, "image"), plural.Count(width, "feature"), skippedText(summary.Skipped))
 	return nil
 }
 
@@ -125,7 +127,7 @@ func skippedText(n int) string {
 	if n == 0 {
 		return ""
 	}
-	return fmt.Sprintf("; %d images left out, which cannot be decoded", n)
+	return fmt.Sprintf("; %s left out, which cannot be decoded", plural.Count(n, "image"))
 }
 
 // check validates the flags, and fills in what follows from others.

@@ -6,6 +6,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"pupil/internal/config"
+	"pupil/internal/plural"
 	"pupil/storage"
 	"pupil/worker/student"
 )
@@ -69,8 +70,8 @@ func (f *fitting) run(cmd *cobra.Command, from string, args []string) error {
 		return err
 	}
 	if len(set.Classes) < 2 {
-		return config.Usagef("the images have %d classes, and a head needs two or more; put each class into a folder of its own",
-			len(set.Classes))
+		return config.Usagef("the images have %s, and a head needs two or more; put each class into a folder of its own",
+			plural.Count(len(set.Classes), "class"))
 	}
 	features, skipped, err := f.collect(cmd, m, set)
 	if err != nil {

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"text/tabwriter"
 
+	"pupil/internal/plural"
 	"pupil/worker/student"
 	"pupil/worker/student/verdict"
 )
@@ -93,12 +94,12 @@ func (s *fitted) print(w io.Writer) error {
 func (s *fitted) sentences() (out []string) {
 	add := func(format string, args ...any) { out = append(out, fmt.Sprintf(format, args...)) }
 	if s.Accuracy != nil {
-		from, then := "images held out", "then fitted"
+		from, then := " held out", "then fitted"
 		if s.From == student.HeldFromRun {
-			from, then = "images that the student's run has held out", "fitted"
+			from, then = " that the student's run has held out", "fitted"
 		}
-		add("accuracy %.1f%% of %d %s, good to %d points; %s to all %d", 100**s.Accuracy, s.HeldOut, from,
-			verdict.Points(verdict.Margin(*s.Accuracy, s.HeldOut)), then, s.Images)
+		add("accuracy %.1f%% of %s%s, ± %s; %s to all %d", 100**s.Accuracy, plural.Count(s.HeldOut, "image"), from,
+			plural.Count(verdict.Points(verdict.Margin(*s.Accuracy, s.HeldOut)), "point"), then, s.Images)
 	}
 	switch {
 	case s.Seen == nil && s.Accuracy != nil:
@@ -119,6 +120,6 @@ func (s *fitted) sentences() (out []string) {
 	if s.Present != nil {
 		add("the classifier that was there reaches %.1f%% of the same images, and this one %.1f%%", 100**s.Present, 100**s.New)
 	}
-	add("%s: %d classes%s", s.File, len(s.Classes), skippedText(s.Skipped))
+	add("%s: %s%s", s.File, plural.Count(len(s.Classes), "class"), skippedText(s.Skipped))
 	return out
 }

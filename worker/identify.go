@@ -9,6 +9,7 @@ import (
 
 	"pupil/internal/config"
 	"pupil/internal/plain"
+	"pupil/internal/plural"
 	"pupil/worker/student"
 	"pupil/worker/student/gallery"
 )
@@ -93,10 +94,11 @@ func (i *identification) run(cmd *cobra.Command, from string, args []string) err
 		return err
 	}
 	if labelled > 0 {
-		fmt.Fprintf(cmd.ErrOrStderr(), "right: %d of %d images whose identity is known, %d taken for unknown\n", right, labelled, unknown)
+		fmt.Fprintf(cmd.ErrOrStderr(), "right: %d of %s whose identity is known, %d taken for unknown\n",
+			right, plural.Count(labelled, "image"), unknown)
 	}
 	if skipped > 0 {
-		fmt.Fprintf(cmd.ErrOrStderr(), "%d images left out, which cannot be decoded\n", skipped)
+		fmt.Fprintf(cmd.ErrOrStderr(), "%s left out, which cannot be decoded\n", plural.Count(skipped, "image"))
 	}
 	return nil
 }

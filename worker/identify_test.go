@@ -20,7 +20,7 @@ func TestEnrollAndIdentify(t *testing.T) {
 
 	// One identity is not enough for a threshold.
 	text, _, err := perform(enrollCommand(), nil, teacher, near, "--name", "near", "--gallery", file)
-	if err != nil || !strings.Contains(text, "8 images added; 8 of 1 identities in all\nno threshold") {
+	if err != nil || !strings.Contains(text, "8 images added; 8 of 1 identity in all\nno threshold") {
 		t.Fatalf("%q, %v", text, err)
 	}
 	if err := fails(identifyCommand(), teacher, near, "--gallery", file); err == nil || !strings.Contains(err.Error(), "no threshold") {

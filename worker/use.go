@@ -16,6 +16,7 @@ import (
 	"pupil/augment"
 	"pupil/coordinator/job"
 	"pupil/internal/config"
+	"pupil/internal/plural"
 	"pupil/storage"
 	"pupil/storage/dataset"
 	"pupil/storage/location"
@@ -211,7 +212,7 @@ func newMeter(w io.Writer, total int) *meter {
 		return m
 	}
 	m.bars = mpb.New(mpb.WithOutput(f))
-	count := decor.Any(func(decor.Statistics) string { return fmt.Sprintf("%d images ", m.done.Load()) })
+	count := decor.Any(func(decor.Statistics) string { return plural.Count(m.done.Load(), "image") + " " })
 	if total > 0 {
 		m.bar = m.bars.AddBar(int64(total), mpb.BarRemoveOnComplete(), mpb.PrependDecorators(count),
 			mpb.AppendDecorators(decor.AverageETA(decor.ET_STYLE_GO)))

@@ -128,7 +128,7 @@ func TestExtractBroken(t *testing.T) {
 		t.Errorf("a failure leaves %v, %v", left, err)
 	}
 	text, messages, err := perform(extractCommand(), nil, teacher, folder, "--out", out, "--broken", "skip")
-	if err != nil || !strings.Contains(text, "1 images, 128 features each; 2 images left out") || strings.Count(messages, "left out: ") != 2 {
+	if err != nil || !strings.Contains(text, "1 image, 128 features each; 2 images left out") || strings.Count(messages, "left out: ") != 2 {
 		t.Errorf("%q, %q, %v", text, messages, err)
 	}
 }

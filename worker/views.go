@@ -12,6 +12,7 @@ import (
 	"pupil/coordinator/job"
 	"pupil/internal/config"
 	"pupil/internal/disk"
+	"pupil/internal/plural"
 	"pupil/worker/setup"
 )
 
@@ -49,7 +50,8 @@ func viewsCommand() *cobra.Command {
 			if err := disk.Write(out, 0o644, func(w io.Writer) error { return sheet.Write(w, rows) }); err != nil {
 				return err
 			}
-			fmt.Fprintf(cmd.OutOrStdout(), "%s: %d images of %s, %d views each\n", out, len(rows), spec.Dataset.Train, views)
+			fmt.Fprintf(cmd.OutOrStdout(), "%s: %s of %s, %s each\n",
+				out, plural.Count(len(rows), "image"), spec.Dataset.Train, plural.Count(views, "view"))
 			return nil
 		},
 	}

@@ -15,6 +15,7 @@ import (
 	"slices"
 
 	"pupil/coordinator/job"
+	"pupil/internal/plural"
 	"pupil/storage/dataset"
 	"pupil/storage/location"
 )
@@ -120,7 +121,8 @@ func order(ctx context.Context, spec *job.Spec) (dataset.Order, error) {
 // follow looks for gaps in the ledger.
 func (r *Report) follow(l Ledger) {
 	if l.Committed > r.Total {
-		r.Gaps = append(r.Gaps, fmt.Sprintf("%d steps are committed, the job has %d", l.Committed, r.Total))
+		r.Gaps = append(r.Gaps, fmt.Sprintf("%s %s committed, the job has %d", plural.Count(l.Committed, "step"),
+			plural.Word(l.Committed, "is", "are"), r.Total))
 	}
 	at, generation := 0, uint64(0)
 	for _, s := range l.Spans {

@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"pupil/internal/plural"
 	"pupil/internal/sleep"
 )
 
@@ -40,7 +41,7 @@ func (p *progress) line(step, made, faults int, took time.Duration) string {
 		text += fmt.Sprintf(" of %d", total)
 	}
 	if p.planned > 0 {
-		text += fmt.Sprintf(", %d of %d faults", faults, p.planned)
+		text += fmt.Sprintf(", %d of %s", faults, plural.Count(p.planned, "fault"))
 	}
 	if total > 0 && made > 0 {
 		left := time.Duration(float64(total-step) * took.Seconds() / float64(made) * float64(time.Second))

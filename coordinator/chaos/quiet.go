@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"pupil/coordinator/job"
+	"pupil/internal/plural"
 )
 
 // Quiet is a run without faults, as far as others are compared with it.
@@ -62,10 +63,10 @@ func (q Quiet) took() time.Duration {
 // quietRun makes the quiet run, unless there is one.
 func (c Config) quietRun(ctx context.Context) (Quiet, error) {
 	if c.Quiet != nil {
-		c.Say(fmt.Sprintf("quiet run: that of %s, %d steps", c.Quiet.From, c.Quiet.Steps))
+		c.Say(fmt.Sprintf("quiet run: that of %s, %s", c.Quiet.From, plural.Count(c.Quiet.Steps, "step")))
 		return *c.Quiet, nil
 	}
-	c.Say(fmt.Sprintf("quiet run: %d workers, 1 coordinator, no faults", c.Workers))
+	c.Say(fmt.Sprintf("quiet run: %s, 1 coordinator, no faults", plural.Count(c.Workers, "worker")))
 	o, err := c.undisturbed(ctx, "quiet")
 	if err != nil {
 		return Quiet{}, err

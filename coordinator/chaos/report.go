@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"pupil/coordinator/cluster"
+	"pupil/internal/plural"
 )
 
 // ErrDiffers says that the run with faults is not what the quiet one is.
@@ -224,7 +225,7 @@ func (r *Report) judge() error {
 		errs = append(errs, fmt.Errorf("samples: %d lost, %d repeated", r.SamplesLost, r.SamplesRepeated))
 	}
 	if r.StepsLost > 0 && !r.AllWorkersGone { // without any worker left the newest checkpoint is all there is
-		errs = append(errs, fmt.Errorf("%d committed steps were made again", r.StepsLost))
+		errs = append(errs, fmt.Errorf("%s %s made again", plural.Count(r.StepsLost, "committed step"), plural.Word(r.StepsLost, "was", "were")))
 	}
 	if len(errs) == 0 {
 		return nil

@@ -16,6 +16,7 @@ import (
 	"pupil/coordinator/cluster"
 	"pupil/coordinator/job"
 	"pupil/coordinator/wire"
+	"pupil/internal/plural"
 	"pupil/internal/random"
 	"pupil/storage/location"
 )
@@ -90,7 +91,8 @@ func (c Config) Validate() error {
 			continue
 		}
 		if name == "coordinator" && n >= c.Coordinators {
-			errs = append(errs, fmt.Errorf("faults[%d] strikes %s; there are only %d coordinators", i, f.Whom, c.Coordinators))
+			errs = append(errs, fmt.Errorf("faults[%d] strikes %s; there %s only %s", i, f.Whom,
+				plural.Word(c.Coordinators, "is", "are"), plural.Count(c.Coordinators, "coordinator")))
 		}
 	}
 	return errors.Join(append(errs, c.Schedule.Validate())...)
@@ -141,8 +143,8 @@ func Run(ctx context.Context, c Config) (*Report, error) {
 		c.Say(fmt.Sprintf("the job took about %s in quiet and the schedule takes %s: what is due when the job has ended is not made; "+
 			"give the job more steps, or let --fit-steps choose, without --quiet", took, end))
 	}
-	c.Say(fmt.Sprintf("run with faults: %d workers, %d coordinators, %d faults over %s", c.Workers, c.Coordinators,
-		len(c.Schedule.Faults), end))
+	c.Say(fmt.Sprintf("run with faults: %s, %s, %s over %s", plural.Count(c.Workers, "worker"), plural.Count(c.Coordinators, "coordinator"),
+		plural.Count(len(c.Schedule.Faults), "fault"), end))
 	struck, err := once(ctx, c, "struck", c.Coordinators, c.Schedule, func(so *outcome) {
 		if c.Keep != nil {
 			c.Keep(report(c, quiet, so))
@@ -221,8 +223,8 @@ func (c *Config) fit(ctx context.Context) error {
 		return errors.New("no two steps were seen one after the other; try again")
 	}
 	steps := fitted(c.Schedule.End(), step)
-	c.Say(fmt.Sprintf("a step takes %.0f ms, and the schedule %s: %d steps, with a reserve of %.0f%%", 1000*step,
-		c.Schedule.End().Round(time.Second), steps, 100*reserve))
+	c.Say(fmt.Sprintf("a step takes %.0f ms, and the schedule %s: %s, with a reserve of %.0f%%", 1000*step,
+		c.Schedule.End().Round(time.Second), plural.Count(steps, "step"), 100*reserve))
 	c.Spec, err = c.Refit(steps)
 	return err
 }
@@ -290,7 +292,7 @@ func (s *site) train(ctx context.Context, c Config, schedule Schedule, keep func
 		return sofar(), err
 	}
 	if n := len(schedule.Faults) - len(in.list()); n > 0 {
-		c.Say(fmt.Sprintf("the job has ended before %d of %d faults were due: they were not made", n, len(schedule.Faults)))
+		c.Say(fmt.Sprintf("the job has ended before %d of %s were due: they were not made", n, plural.Count(len(schedule.Faults), "fault")))
 	}
 	o := sofar()
 	o.Detail, err = s.client.Run(context.WithoutCancel(ctx), runName)

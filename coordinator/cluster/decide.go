@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"pupil/internal/plural"
 )
 
 // Config holds the times that decisions depend on.
@@ -122,7 +124,7 @@ func decideWaiting(s *State, r *Run, p *pool, now time.Time, c Config) (Decision
 	}
 	if len(ids) < want {
 		until := s.waitsSince(r).Add(c.JoinTimeout)
-		why := fmt.Sprintf("%d of %d workers are free", len(ids), want)
+		why := ofWorkers(len(ids), want, "is free", "are free")
 		switch {
 		case now.Before(until):
 			return Decision{Kind: DoWait, Run: r.Run, Until: until}, why
@@ -138,7 +140,7 @@ func decideWaiting(s *State, r *Run, p *pool, now time.Time, c Config) (Decision
 		return r.conclude(Failed, fmt.Sprintf("worker %s (build %s) computes with numerics %d and %s (build %s) with %d, "+
 			"which do not give the same bits; upgrade one of them", a.ID, a.Build, a.Numerics, b.ID, b.Build, b.Numerics))
 	}
-	return s.replan(r, ids, r.spread, count(len(ids), "worker")+" to carry it")
+	return s.replan(r, ids, r.spread, plural.Count(len(ids), "worker")+" to carry it")
 }
 
 // decideRunning decides about a run that workers carry.
@@ -169,7 +171,7 @@ func decideRunning(s *State, r *Run, p *pool, now time.Time, c Config) (Decision
 		until := r.Since.Add(c.StopTimeout)
 		if now.Before(until) {
 			return Decision{Kind: DoWait, Run: r.Run, Until: until},
-				fmt.Sprintf("%d of %d workers have stopped", len(r.Endings), len(r.Plan.Members))
+				ofWorkers(len(r.Endings), len(r.Plan.Members), "has stopped", "have stopped")
 		}
 		return r.conclude(Failed, fmt.Sprintf("it did not stop within %s", c.StopTimeout))
 	case r.Yielding != "":
@@ -240,7 +242,7 @@ func decideMembers(s *State, r *Run, p *pool, now time.Time, c Config) (Decision
 // replan gives the run's lanes to workers anew, or lets it wait when there are too few.
 func (s *State) replan(r *Run, ids []string, lanes func(int, []string, []Member) []Member, why string) (Decision, string) {
 	if len(ids) < r.MinWorkers {
-		why = fmt.Sprintf("%s; %d of %d workers are left", why, len(ids), r.MinWorkers)
+		why = why + "; " + ofWorkers(len(ids), r.MinWorkers, "is left", "are left")
 		return Decision{Kind: DoSuspend, Run: r.Run, Command: Suspended{Run: r.Run, Generation: r.generation(), Reason: why}}, why
 	}
 	var previous []Member
@@ -282,11 +284,9 @@ func (r *Run) conclude(p Phase, reason string) (Decision, string) {
 	return Decision{Kind: kind, Run: r.Run, Command: end}, reason
 }
 
-func count(n int, what string) string {
-	if n == 1 {
-		return "1 " + what
-	}
-	return fmt.Sprintf("%d %ss", n, what)
+// ofWorkers says how many of some workers are in a state: "0 of 1 worker is free".
+func ofWorkers(n, of int, one, more string) string {
+	return fmt.Sprintf("%d of %s %s", n, plural.Count(of, "worker"), plural.Word(of, one, more))
 }
 
 func describe(l Loss) string { return fmt.Sprintf("worker %s %s", l.Worker, l.Reason) }

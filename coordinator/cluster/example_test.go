@@ -33,11 +33,11 @@ func Example() {
 	happens(cluster.Lost{Worker: "w0", Session: "5e55", Reason: "its connection closed"})
 	happens(cluster.Join{Worker: "w1", Session: "0dd5", Host: "other", PID: 2, Threads: 2, Kernel: "avx2"})
 	// Output:
-	// wait: 0 of 1 workers are free
+	// wait: 0 of 1 worker is free
 	// plan: 1 worker to carry it
 	// nothing: the workers carry the run
-	// suspend: worker w0 was lost: its connection closed; 0 of 1 workers are left
-	// wait: 0 of 1 workers are free
+	// suspend: worker w0 was lost: its connection closed; 0 of 1 worker is left
+	// wait: 0 of 1 worker is free
 	// plan: 1 worker to carry it
 	// nothing: the workers carry the run
 }

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"pupil/internal/plural"
 )
 
 // maxReasons is the number of runs for which a worker is told why they do not take it.
@@ -43,7 +45,7 @@ func (s *State) Idle(now time.Time, c Config) (runs, workers map[string]string) 
 		case seen == 0:
 			workers[w.ID] = NoRun
 		case seen > maxReasons:
-			workers[w.ID] += fmt.Sprintf("; %d more runs do not take it either", seen-maxReasons)
+			workers[w.ID] += fmt.Sprintf("; %s %s not take it either", plural.Count(seen-maxReasons, "more run"), plural.Word(seen-maxReasons, "does", "do"))
 		}
 	}
 	return runs, workers

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"pupil/coordinator/wire"
+	"pupil/internal/plural"
 )
 
 // Submit adds a run. It waits for its turn.
@@ -40,7 +41,8 @@ func (c Submission) check() error {
 	case c.MinWorkers < 1:
 		return refuse(ErrRefused, "run %s asks for %d workers; it needs at least 1", c.Run, c.MinWorkers)
 	case c.MaxWorkers < 0 || c.MaxWorkers > 0 && c.MaxWorkers < max(c.MinWorkers, c.Workers):
-		return refuse(ErrRefused, "run %s takes %d workers at most; it asks for %d and needs %d", c.Run, c.MaxWorkers, c.Workers, c.MinWorkers)
+		return refuse(ErrRefused, "run %s takes %s at most; it asks for %d and needs %d",
+			c.Run, plural.Count(c.MaxWorkers, "worker"), c.Workers, c.MinWorkers)
 	case c.Workers < 0:
 		return refuse(ErrRefused, "run %s waits for %d workers", c.Run, c.Workers)
 	case c.Restore < -1:
@@ -134,7 +136,7 @@ func (c Planned) apply(s *State, at time.Time) error {
 		return refuse(ErrRefused, "%v", err)
 	}
 	text := fmt.Sprintf("generation %d: %s on %s", c.Plan.Generation,
-		count(r.Spec.Lanes, "lane"), count(len(c.Plan.Members), "worker"))
+		plural.Count(r.Spec.Lanes, "lane"), plural.Count(len(c.Plan.Members), "worker"))
 	if r.Plan != nil && r.Begun {
 		text += fmt.Sprintf(", %d of them moved", moved(r.Plan.Members, c.Plan.Members))
 	}

@@ -241,7 +241,7 @@ func TestSignal(t *testing.T) {
 	w.end(errors.New("interrupted by a signal"))
 	want(t, w.result(t), "interrupted by a signal")
 	st := s.until("the run to wait", func(st control.Status) bool { return st.Phase == cluster.Waiting })
-	want(t, errors.New(st.Reason), "worker w0 left; 0 of 1 workers are left")
+	want(t, errors.New(st.Reason), "worker w0 left; 0 of 1 worker is left")
 }
 
 func TestRefusedWorkers(t *testing.T) {

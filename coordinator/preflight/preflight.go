@@ -9,6 +9,7 @@ import (
 
 	"pupil/augment"
 	"pupil/coordinator/job"
+	"pupil/internal/plural"
 	"pupil/internal/system"
 	"pupil/storage"
 	"pupil/storage/dataset"
@@ -45,7 +46,7 @@ func Check(ctx context.Context, s *job.Spec, stores bool) *Findings {
 	}
 	m := train.Manifest()
 	if m.Count < s.Batch {
-		f.fault("batch: is %d, but dataset.train holds %d images; give %d or fewer", s.Batch, m.Count, m.Count)
+		f.fault("batch: is %d, but dataset.train holds %s; give %d or fewer", s.Batch, plural.Count(m.Count, "image"), m.Count)
 	}
 	f.labels(s, m)
 	if test != nil {
@@ -88,8 +89,8 @@ func (f *Findings) open(ctx context.Context, key, url string) *dataset.Dataset {
 			return nil
 		}
 		if s, err := dataset.OpenSourceWith(ctx, url, dataset.SourceOptions{}); err == nil && len(s.Images) > 0 {
-			f.fault("%s: the %d images in %s are not packed; pack them with `coordinator data import %s PLACE`, and give that place here",
-				key, len(s.Images), place, place)
+			f.fault("%s: the %s in %s %s not packed; pack them with `coordinator data import %s PLACE`, and give that place here",
+				key, plural.Count(len(s.Images), "image"), place, plural.Word(len(s.Images), "is", "are"), place)
 			return nil
 		}
 	}
@@ -112,7 +113,7 @@ func (f *Findings) labels(s *job.Spec, m dataset.Manifest) {
 	case n == 1:
 		f.warn("dataset.train: has one class, %q; a classifier of it learns nothing", m.Classes[0])
 	case s.Student.Outputs > 0 && s.Student.Outputs < n:
-		f.fault("student.outputs: is %d, but dataset.train has %d classes; leave it out", s.Student.Outputs, n)
+		f.fault("student.outputs: is %d, but dataset.train has %s; leave it out", s.Student.Outputs, plural.Count(n, "class"))
 	}
 }
 

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"math"
 	"strings"
+
+	"pupil/internal/plural"
 )
 
 // Classifier is how good the classifier is that a run leaves: what `worker classify` uses.
@@ -30,11 +32,7 @@ func (c *Classifier) Text() string {
 	if c == nil || c.Accuracy == nil {
 		return ""
 	}
-	points := math.Ceil(100*c.Margin - 1e-9)
-	if points == 1 {
-		return fmt.Sprintf("%.1f%%, good to 1 point", 100**c.Accuracy)
-	}
-	return fmt.Sprintf("%.1f%%, good to %.0f points", 100**c.Accuracy, points)
+	return fmt.Sprintf("%.1f%% ± %s", 100**c.Accuracy, plural.Count(int(math.Ceil(100*c.Margin-1e-9)), "point"))
 }
 
 // The sources of a Classifier.

@@ -11,6 +11,8 @@ import (
 	"os"
 	"sync"
 	"time"
+
+	"pupil/internal/plural"
 )
 
 // Files are the paths of PEM files. A process that only dials may have the authority alone.
@@ -294,8 +296,8 @@ func (s *Source) Ending(now time.Time) string {
 	case left <= 0:
 		return fmt.Sprintf("the certificate has expired on %s: nobody connects with it any more; issue a new one (coordinator certs issue --replace)", day(end))
 	case left < warnTime:
-		return fmt.Sprintf("the certificate expires on %s, in %d days; issue a new one (coordinator certs issue --replace)", day(end),
-			int(left/(24*time.Hour)))
+		return fmt.Sprintf("the certificate expires on %s, in %s; issue a new one (coordinator certs issue --replace)", day(end),
+			plural.Count(int(left/(24*time.Hour)), "day"))
 	}
 	return ""
 }

@@ -12,6 +12,8 @@ import (
 	"slices"
 	"strconv"
 	"unicode/utf8"
+
+	"pupil/internal/plural"
 )
 
 // Decode reads a whole file. The tensors' data alias the argument, which must not change while they are used.
@@ -150,7 +152,7 @@ func (p parser) entry(name string) (entry, error) {
 		return e, errors.New("dtype, shape and data_offsets are required")
 	}
 	if len(offsets) != 2 {
-		return e, fmt.Errorf("data_offsets has %d numbers, it must have 2", len(offsets))
+		return e, fmt.Errorf("data_offsets has %s, it must have 2", plural.Count(len(offsets), "number"))
 	}
 	e.begin, e.end = offsets[0], offsets[1]
 	return e, nil

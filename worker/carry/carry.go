@@ -13,6 +13,7 @@ import (
 	"pupil/allreduce"
 	"pupil/coordinator/wire"
 	"pupil/internal/metrics"
+	"pupil/internal/plural"
 	"pupil/internal/sleep"
 	"pupil/internal/tracing"
 	"pupil/storage"
@@ -75,8 +76,8 @@ func (t *Trainer) train(ctx context.Context, a agent.Assignment, s agent.Session
 		return agent.Outcome{Kind: wire.Yielded, Step: r.state.Step}, nil
 	}
 	if outcome == train.Finished && r.state.Step < r.job.Steps && a.Rank == 0 {
-		s.Notice(fmt.Sprintf("ends after step %d of %d: the last %d measurements of the held-out images had no new best (plateau.patience)",
-			r.state.Step, r.job.Steps, r.state.Learning.Since))
+		s.Notice(fmt.Sprintf("ends after step %d of %d: the last %s of the held-out images had no new best (plateau.patience)",
+			r.state.Step, r.job.Steps, plural.Count(r.state.Learning.Since, "measurement")))
 	}
 	if c := r.cache; c != nil {
 		found, computed := c.Counts()

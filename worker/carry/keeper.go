@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"pupil/coordinator/wire"
+	"pupil/internal/plural"
 	"pupil/storage"
 	"pupil/storage/checkpoint"
 	"pupil/storage/safetensors"
@@ -259,7 +260,7 @@ func (k *Keeper) work() {
 		case err != nil && failed == 0:
 			k.c.Notice(wire.Unsaved(e.snapshot.Step, err))
 		case err == nil && failed > 0:
-			k.c.Notice(fmt.Sprintf("the storage takes checkpoints again, that of step %d after %d failures", e.snapshot.Step, failed))
+			k.c.Notice(fmt.Sprintf("the storage takes checkpoints again, that of step %d after %s", e.snapshot.Step, plural.Count(failed, "failure")))
 		}
 		if err == nil || k.ctx.Err() != nil {
 			continue

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"text/tabwriter"
 
+	"pupil/internal/plural"
 	"pupil/worker/nn"
 )
 
@@ -18,7 +19,7 @@ func (r *Report) Print(w io.Writer) error {
 	c := r.Config
 	fmt.Fprintf(&b, "%s, width %v, images of %d x %d x %d\n\n", c.Architecture, c.Width, c.Size, c.Size, c.Channels)
 	r.table(&b)
-	fmt.Fprintf(&b, "\nmemory with %d images a lane, without the kernels' scratch:\n", r.Batch)
+	fmt.Fprintf(&b, "\nmemory with %s a lane, without the kernels' scratch:\n", plural.Count(r.Batch, "image"))
 	r.memory(&b)
 	_, err := io.WriteString(w, b.String())
 	return err

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"pupil/coordinator/job"
+	"pupil/internal/plural"
 	"pupil/internal/random/elementary"
 	"pupil/loss"
 	"pupil/storage/dataset"
@@ -118,8 +119,8 @@ func (j *Job) checkClasses() error {
 func (j *Job) checkTerm(t job.Term, h loss.Head, m dataset.Manifest) error {
 	if t.Name == job.TermCrossEntropy {
 		if len(m.Classes) == 0 || len(m.Classes) > h.Student {
-			return fmt.Errorf("cross_entropy needs a label for each image and an output for each class; the dataset has %d "+
-				"classes, the student %d outputs", len(m.Classes), h.Student)
+			return fmt.Errorf("cross_entropy needs a label for each image and an output for each class; the dataset has %s, "+
+				"the student %s", plural.Count(len(m.Classes), "class"), plural.Count(h.Student, "output"))
 		}
 		return nil
 	}

@@ -12,6 +12,7 @@ import (
 	"pupil/allreduce"
 	"pupil/augment"
 	"pupil/coordinator/job"
+	"pupil/internal/plural"
 	"pupil/loss"
 	"pupil/storage/dataset"
 	"pupil/storage/diskcache"
@@ -82,8 +83,8 @@ func (j *Job) openData(ctx context.Context) (err error) {
 		j.Order.ShardCounts = append(j.Order.ShardCounts, shard.Count)
 	}
 	if m.Count < s.Batch {
-		return fmt.Errorf("dataset.train: %s holds %d images, fewer than a batch of %d; make batch smaller",
-			s.Dataset.Train, m.Count, s.Batch)
+		return fmt.Errorf("dataset.train: %s holds %s, fewer than a batch of %d; make batch smaller",
+			s.Dataset.Train, plural.Count(m.Count, "image"), s.Batch)
 	}
 	j.Steps, err = s.TotalSteps(m.Count)
 	return err

@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"pupil/internal/kernel"
+	"pupil/internal/plural"
 )
 
 // KNN is the accuracy of weighted k-nearest-neighbour classification, as DINO measures features (Caron et al. 2021,
@@ -42,7 +43,7 @@ func Neighbours(train, test Features, ks []int, temperature float64, threads int
 	}
 	for _, k := range ks {
 		if k < 1 || k > len(train.Labels) {
-			return nil, fmt.Errorf("k-NN: %d neighbours of %d training images", k, len(train.Labels))
+			return nil, fmt.Errorf("k-NN: %s of %s", plural.Count(k, "neighbour"), plural.Count(len(train.Labels), "training image"))
 		}
 	}
 	if len(test.Labels) == 0 || len(ks) == 0 {

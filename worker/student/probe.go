@@ -7,6 +7,8 @@ import (
 	"slices"
 
 	"gonum.org/v1/gonum/optimize"
+
+	"pupil/internal/plural"
 )
 
 // ProbeConfig says how a linear probe is fitted.
@@ -79,7 +81,7 @@ func FitProbe(train Features, c ProbeConfig, threads int) (*LinearProbe, error) 
 	at := o.evaluate(result.X)
 	p.Loss, p.Iterations, p.Converged = at.loss, result.MajorIterations, at.steepest() <= c.Tolerance
 	if math.IsNaN(p.Loss) || math.IsInf(p.Loss, 0) {
-		return nil, fmt.Errorf("linear probe: the loss is %v after %d iterations", p.Loss, p.Iterations)
+		return nil, fmt.Errorf("linear probe: the loss is %v after %s", p.Loss, plural.Count(p.Iterations, "iteration"))
 	}
 	weights := len(p.Classes) * train.Width
 	p.Weights, p.Intercepts = slices.Clone(at.x[:weights]), slices.Clone(at.x[weights:])

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+
+	"pupil/internal/plural"
 )
 
 // What Run returns when a replica's weights are not those of the others, as after a flipped bit in its memory. Both end
@@ -61,8 +63,8 @@ func (t *Trainer) compare(digests []int64, rank int) error {
 			ErrDiverged, len(digests), len(votes))
 	}
 	if digests[rank] != most {
-		return fmt.Errorf("%w: the weights of this worker are not those of %d others; it is filled anew from them",
-			ErrDiverged, votes[most])
+		return fmt.Errorf("%w: the weights of this worker are not those of %s; it is filled anew from them",
+			ErrDiverged, plural.Count(votes[most], "other"))
 	}
 	return fmt.Errorf("%w: the weights of %d of %d workers", ErrOtherDiverged, odd, len(digests))
 }

@@ -71,3 +71,5 @@ export function ranges(lanes) {
   }
   return parts.join(", ");
 }
+
+export const count = (n, one, more = one + "s") => `${whole(n)} ${n === 1 ? one : more}`;

@@ -1,6 +1,6 @@
 // The results of an audit, and of a chaos run whose report the user gives the page.
 
-import { fill, get, make, number, percent, say, whole } from "/dash/dom.js";
+import { count, fill, get, make, number, percent, say, whole } from "/dash/dom.js";
 
 const fact = (name, text, className) => [make("dt", { text: name }), make("dd", { text, className: className ?? "" })];
 const verdict = (name, good, yes = "yes", no = "NO") => fact(name, good ? yes : no, good ? "good" : "bad");
@@ -11,7 +11,7 @@ export function audit(r) {
     verdict("each sample exactly once an epoch", r.exactly_once),
     verdict("steps without a gap", r.gapless),
     fact("committed steps", `${whole(r.committed_steps)} of ${whole(r.total_steps)}, ${whole(r.steps_per_epoch)} an epoch`),
-    fact("uses of samples", `${whole(r.uses)} of ${whole(r.samples)} samples in ${whole(r.epochs)} whole epochs`),
+    fact("uses of samples", `${whole(r.uses)} of ${count(r.samples, "sample")} in ${whole(r.epochs)} whole epochs`),
     fact("missing, repeated", `${whole(r.missing?.length ?? 0)}, ${whole(r.repeated?.length ?? 0)}${r.truncated ? " and more" : ""}`),
     fact("left out by short last batches", whole(left)),
     ...(r.gaps ?? []).map((g) => fact("gap", g, "bad")),
@@ -27,9 +27,9 @@ export function chaos(r) {
   fill(get("chaos-result"), [
     verdict("same weights as without faults", r.hash_equal),
     verdict("each sample exactly once", r.exactly_once),
-    fact("outcome", `${r.outcome} after ${whole(r.steps)} steps, ${whole(r.generations)} generations`),
-    fact("faults", `${whole(r.faults)} of ${whole(r.planned)} planned, on ${r.workers} workers and ${r.coordinators} coordinators`),
-    fact("lost", `${whole(r.steps_lost)} steps, ${whole(r.samples_lost)} samples`, r.steps_lost + r.samples_lost ? "bad" : "good"),
+    fact("outcome", `${r.outcome} after ${count(r.steps, "step")}, ${count(r.generations, "generation")}`),
+    fact("faults", `${whole(r.faults)} of ${whole(r.planned)} planned, on ${count(r.workers, "worker")} and ${count(r.coordinators, "coordinator")}`),
+    fact("lost", `${count(r.steps_lost, "step")}, ${count(r.samples_lost, "sample")}`, r.steps_lost + r.samples_lost ? "bad" : "good"),
     fact("recovery", `p50 ${ms(r.recovery_ms.p50)}, p99 ${ms(r.recovery_ms.p99)}, most ${ms(r.recovery_ms.max)}`),
     fact("goodput", percent(r.goodput)),
     r.goodput_between ? fact("at the pace between faults", percent(r.goodput_between)) : [],

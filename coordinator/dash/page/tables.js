@@ -1,6 +1,6 @@
 // Jobs, the head of a run, workers and lanes, checkpoints, events.
 
-import { bytes, duration, fill, get, make, milliseconds, moment, number, percent, ranges, say, whole } from "/dash/dom.js";
+import { bytes, count, duration, fill, get, make, milliseconds, moment, number, percent, ranges, say, whole } from "/dash/dom.js";
 
 const palette = ["one", "two", "three", "four", "five", "six"];
 const steps = (r) => (r.total ? `${whole(r.step)} of ${whole(r.total)}` : whole(r.step));
@@ -75,7 +75,7 @@ export function workers(status, r) {
 
 function row(w, now, longest, r) {
   const mine = longest > 0, cells = [
-    make("th", { scope: "row", text: w.id, title: `process ${w.pid}, ${w.threads} threads, ${w.kernel} kernels` }),
+    make("th", { scope: "row", text: w.id, title: `process ${w.pid}, ${count(w.threads, "thread")}, ${w.kernel} kernels` }),
     make("td", { text: w.host }), make("td", { className: "n", text: w.rank < 0 ? "" : w.rank }),
     make("td", { text: ranges(w.lanes) }), make("td", { text: mine || !w.run ? w.activity : `${w.activity}, ${w.run}` }),
     make("td", { className: "n", text: whole(w.step) }), make("td", {}, mine ? bar(w, longest) : ""),

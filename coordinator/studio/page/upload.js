@@ -158,7 +158,7 @@ class Report {
     this.bar.firstChild.style.width = (100 * this.done) / Math.max(1, this.total) + "%";
     this.bar.setAttribute("aria-valuemax", this.total);
     this.bar.setAttribute("aria-valuenow", this.done);
-    say(this.text, `${whole(this.done)} of ${whole(this.total)} files are here. Keep this page open until all are.`);
+    say(this.text, `${whole(this.done)} of ${whole(this.total)} ${this.total === 1 ? "file is" : "files are"} here. Keep this page open until all are.`);
   }
 
   end() {
@@ -191,7 +191,7 @@ export function remind() {
   const missing = Number(localStorage.getItem(unfinished));
   localStorage.removeItem(unfinished);
   if (missing > 0) {
-    get("uploads").prepend(make("p", { className: "note", text: `An upload was broken off, and ${whole(missing)} files are missing. Drop the same folder again: only those are sent.` }));
+    get("uploads").prepend(make("p", { className: "note", text: `An upload was broken off, and ${whole(missing)} ${missing === 1 ? "file is" : "files are"} missing. Drop the same folder again: only those are sent.` }));
   }
 }
 

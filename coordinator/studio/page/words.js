@@ -1,6 +1,6 @@
 // How the studio writes numbers: as the verdict has them.
 
-import { whole } from "/dash/dom.js";
+import { count } from "/dash/dom.js";
 
 // percent rounds halves to even numbers, as Go does.
 export function percent(share) {
@@ -8,4 +8,4 @@ export function percent(share) {
   return (up - v === 0.5 && up % 2 ? up - 1 : up) + "%";
 }
 
-export const count = (n, one, more = one + "s") => `${whole(n)} ${n === 1 ? one : more}`;
+export { count };

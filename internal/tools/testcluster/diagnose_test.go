@@ -125,7 +125,7 @@ func TestDiagnose(t *testing.T) {
 	}
 
 	out, messages, code := c.Do("top")
-	if code != 0 || !strings.Contains(out, s.Leader+" leads, 1 workers") || !strings.Contains(out, "without lanes: w0") ||
+	if code != 0 || !strings.Contains(out, s.Leader+" leads, 1 worker,") || !strings.Contains(out, "without lanes: w0") ||
 		!strings.Contains(out, "joined from") || strings.Contains(out, "\x1b") {
 		t.Errorf("coordinator top: exit code %d, %q, %s", code, out, messages)
 	}

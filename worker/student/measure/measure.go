@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"slices"
 
+	"pupil/internal/plural"
 	"pupil/worker/student"
 )
 
@@ -71,7 +72,7 @@ func Of(train, test student.Features, c Config) (*Measures, error) {
 	for _, set := range [][]int{train.Labels, test.Labels} {
 		for i, l := range set {
 			if l < 0 || l >= len(c.Classes) {
-				return nil, fmt.Errorf("image %d has the label %d of %d classes", i, l, len(c.Classes))
+				return nil, fmt.Errorf("image %d has the label %d of %s", i, l, plural.Count(len(c.Classes), "class"))
 			}
 		}
 	}

@@ -14,6 +14,7 @@ import (
 	"strings"
 	"text/tabwriter"
 
+	"pupil/internal/plural"
 	"pupil/worker/nn"
 	"pupil/worker/student/measure"
 )
@@ -170,7 +171,7 @@ func (r *Report) rate() string {
 // Text writes the table.
 func (r *Report) Text(w io.Writer) error {
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
-	fmt.Fprintf(t, "%d test images of %d classes, %d to learn from", r.Test, len(r.Classes), r.Train)
+	fmt.Fprintf(t, "%s of %s, %d to learn from", plural.Count(r.Test, "test image"), plural.Count(len(r.Classes), "class"), r.Train)
 	for _, n := range r.Networks {
 		fmt.Fprint(t, "\t"+n.Role)
 	}
@@ -187,7 +188,7 @@ func (r *Report) Text(w io.Writer) error {
 //go:embed report.html
 var page string
 
-var parsed = template.Must(template.New("report").Parse(page))
+var parsed = template.Must(template.New("report").Funcs(template.FuncMap{"count": plural.Count[int]}).Parse(page))
 
 // HTML writes the page: the table, plots as SVG, and the confusion matrices.
 func (r *Report) HTML(w io.Writer) error {
@@ -241,7 +242,7 @@ func (r *Report) confusions() (out []matrix) {
 				}
 				shown.Cells = append(shown.Cells, cell{
 					count, template.CSS(fmt.Sprintf("background:hsl(%d 70%% %.0f%%)", hue, 98-45*share)),
-					fmt.Sprintf("%d of %d images of %s taken for %s", count, total, r.Classes[i], r.Classes[j]),
+					fmt.Sprintf("%d of %s of %s taken for %s", count, plural.Count(total, "image"), r.Classes[i], r.Classes[j]),
 				})
 			}
 			m.Rows = append(m.Rows, shown)

@@ -15,6 +15,8 @@ import (
 	"io"
 	"strconv"
 	"strings"
+
+	"pupil/internal/plural"
 )
 
 // Format is a kind of file.
@@ -98,7 +100,7 @@ func (t *Writer) Rows() int { return t.rows }
 // Row appends a row.
 func (t *Writer) Row(r Row) error {
 	if len(r.Values) != t.width {
-		return fmt.Errorf("%s has %d values; the table has %d columns", r.Name, len(r.Values), t.width)
+		return fmt.Errorf("%s has %s; the table has %s", r.Name, plural.Count(len(r.Values), "value"), plural.Count(t.width, "column"))
 	}
 	t.rows++
 	switch t.format {

@@ -7,6 +7,7 @@ import (
 
 	"pupil/coordinator/job"
 	"pupil/coordinator/wire"
+	"pupil/internal/plural"
 )
 
 // next is what to try, the most promising first.
@@ -56,7 +57,8 @@ func next(f Figures, v *wire.Verdict) []string {
 		offer(wire.ActionPictures, *c.Accuracy < learnt, "Add pictures, most of all of the classes that are confused.")
 		add(*c.Accuracy < learnt && s.Student.Width < 1, "Take a larger student: --set student.width=%g", min(1, 2*s.Student.Width))
 	}
-	add(c.Margin > 0.05, "Hold out more pictures (dataset.test): with %d the accuracy is only good to %d points.", c.Images, Points(c.Margin))
+	add(c.Margin > 0.05, "Hold out more pictures (dataset.test): with %d the accuracy has a margin of ± %s.", c.Images,
+		plural.Count(Points(c.Margin), "point"))
 	return out
 }
 

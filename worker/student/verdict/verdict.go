@@ -3,11 +3,13 @@ package verdict
 import (
 	"fmt"
 	"math"
+	"strconv"
 	"strings"
 
 	"pupil/coordinator/job"
 	"pupil/coordinator/wire"
 	"pupil/internal/plain"
+	"pupil/internal/plural"
 )
 
 // Figures are what a verdict is made of.
@@ -78,8 +80,8 @@ func Of(f Figures) *wire.Verdict {
 		}
 	}
 	v.State = state(c, v.Compared)
-	v.Findings = append(v.Findings, fmt.Sprintf("Of %s that it was not trained on, the student classifies %s correctly (good to %s).",
-		count(c.Images, "picture"), percent(*c.Accuracy), count(Points(c.Margin), "point")))
+	v.Findings = append(v.Findings, fmt.Sprintf("Of %s that it was not trained on, the student classifies %s correctly (± %s).",
+		plural.Count(c.Images, "picture"), percent(*c.Accuracy), plural.Count(Points(c.Margin), "point")))
 	v.Findings = append(v.Findings, peers(c, v.Compared)...)
 	v.Findings = append(v.Findings, progress(c, v)...)
 	v.Findings = append(v.Findings, left(f)...)
@@ -162,8 +164,8 @@ func left(f Figures) (out []string) {
 		out = append(out, fmt.Sprintf("The held-out pictures of %s do not count, because no training picture has that class: check the names of the folders.", list(names)))
 	}
 	if f.Known > 0 {
-		out = append(out, fmt.Sprintf("%s of the held-out pictures %s among the training pictures, too, and %s not count.", capital(count(f.Known, "")),
-			plural(f.Known, "is", "are"), plural(f.Known, "does", "do")))
+		out = append(out, fmt.Sprintf("%s of the held-out pictures %s among the training pictures, too, and %s not count.", strconv.Itoa(f.Known),
+			plural.Word(f.Known, "is", "are"), plural.Word(f.Known, "does", "do")))
 	}
 	return out
 }
@@ -186,19 +188,6 @@ func confusions(v *wire.Verdict) (out []string) {
 func Points(share float64) int { return int(math.Ceil(100*share - 1e-9)) }
 
 func percent(share float64) string { return fmt.Sprintf("%.0f%%", 100*share) }
-
-func plural(n int, one, more string) string {
-	if n == 1 {
-		return one
-	}
-	return more
-}
-
-func count(n int, what string) string {
-	return strings.TrimSpace(fmt.Sprintf("%d %s", n, plural(n, what, what+strings.Repeat("s", min(1, len(what))))))
-}
-
-func capital(s string) string { return strings.ToUpper(s[:1]) + s[1:] }
 
 // list joins parts as a sentence does.
 func list(parts []string) string {

@@ -51,7 +51,7 @@ func TestStates(t *testing.T) {
 		"still learning":  {share(0.6), share(0.65), share(0.3), nil, 500, wire.StateLearning, "only 65% correctly", "--set epochs=20"},
 		"behind teacher":  {share(0.6), share(0.65), share(0.3), share(0.9), 500, wire.StateLearning, "worse than its teacher (90%)", "--set epochs=20"},
 		"like teacher":    {share(0.9), share(0.92), share(0.3), share(0.91), 500, wire.StateSettled, "about as good as its teacher (91%)", "Add pictures"},
-		"few test images": {share(0.9), share(0.99), share(0.8), nil, 20, wire.StateSettled, "good to 14 points", "Hold out more pictures"},
+		"few test images": {share(0.9), share(0.99), share(0.8), nil, 20, wire.StateSettled, "± 14 points", "Hold out more pictures"},
 	} {
 		f := verdict.Figures{Spec: spec(t), Classifier: wire.Classifier{
 			Images: c.images, Accuracy: c.accuracy, Training: c.training, Untrained: c.untrained, Teacher: c.teacher,
@@ -133,7 +133,7 @@ func ExampleOf() {
 	fmt.Println(v.Findings[1])
 	// Output:
 	// overfitting
-	// Of 2000 pictures that it was not trained on, the student classifies 60% correctly (good to 3 points).
+	// Of 2000 pictures that it was not trained on, the student classifies 60% correctly (± 3 points).
 	// That is better than guessing (20%).
 }
 
