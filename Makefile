@@ -176,29 +176,23 @@ bench-storage: $(BENCHSTAT) ## import, streaming and checkpoints on MinIO (strea
 	mkdir -p $(BIN) && $(BENCHMARK) -bench '$(BENCH)' -benchtime 3x -count 6 ./storage ./worker/train >$(BIN)/storage.txt
 	$(BENCHSTAT) -col /by $(BIN)/storage.txt
 
-# Without libopenblas0, PyTorch's matrix products would be those of the slow reference BLAS.
-TORCH := python3-torch python3-torchvision libopenblas0
-
 .PHONY: test-torch
 test-torch: ## a network of PyTorch's, opened from its file, computes the same here (gets PyTorch)
-	@dpkg -s $(TORCH) >/dev/null 2>&1 || { apt-get update -q && apt-get install -y -q $(TORCH); }
 	$(GO) test -count=1 -tags torch -run Converted -v ./worker/nn
 
 .PHONY: bench-torch
 bench-torch: ## steps and inference against PyTorch's, in one run (10 minutes; gets PyTorch; ARGS='--only REGEXP')
-	@dpkg -s $(TORCH) >/dev/null 2>&1 || { apt-get update -q && apt-get install -y -q $(TORCH); }
 	$(GO) run -ldflags '$(LDFLAGS)' ./internal/tools/bench $(ARGS)
 
 .PHONY: bench-ring
 bench-ring: ## the all-reduce against gloo's, in one run (15 minutes; gets PyTorch, needs root; ARGS='--only REGEXP')
-	@dpkg -s python3-torch iproute2 >/dev/null 2>&1 || { apt-get update -q && apt-get install -y -q python3-torch iproute2; }
+	@.ci/apt iproute2
 	$(GO) build -ldflags '$(LDFLAGS)' -o $(CACHE)/ringbench ./internal/tools/ringbench
 	$(CACHE)/ringbench $(ARGS)
 
 .PHONY: bench-student
-bench-student: ## a student in use beside PyTorch and onnxruntime, and worker serve under load (5 minutes; gets them; ARGS='--rounds 3')
-	@dpkg -s $(TORCH) >/dev/null 2>&1 || { apt-get update -q && apt-get install -y -q $(TORCH); }
-	$(GO) run -ldflags '$(LDFLAGS)' ./internal/tools/usebench --modules "$$(.ci/node)" $(ARGS)
+bench-student: ## a student in use beside onnxruntime, LiteRT and PyTorch, and worker serve under load (5 minutes; gets them; ARGS='--rounds 3')
+	$(GO) run -ldflags '$(LDFLAGS)' ./internal/tools/usebench $(ARGS)
 
 .PHONY: data
 data: build ## pack the Fashion-MNIST subset anew from the full set

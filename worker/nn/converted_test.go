@@ -32,8 +32,7 @@ y.numpy().tofile("logits")
 // TestConverted opens a file as PyTorch writes it, and compares what both networks compute.
 func TestConverted(t *testing.T) {
 	folder := t.TempDir()
-	command := exec.Command("/usr/bin/python3", "-c", makeNetwork) // Debian's Python, which has its torch
-	command.Dir = folder
+	command := exec.Command("sh", "-c", `python=$(../../.ci/peers) && cd "$0" && "$python" -c "$1"`, folder, makeNetwork)
 	if out, err := command.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}

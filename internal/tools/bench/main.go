@@ -23,6 +23,7 @@ type flags struct {
 	pairs              int
 	limit              time.Duration
 	list, keepMemory   bool
+	compile            bool
 }
 
 func main() {
@@ -54,7 +55,8 @@ func command() *cobra.Command {
 	to.IntVar(&f.pairs, "pairs", 0, "pairs of runs of each case (default: see --list)")
 	to.DurationVar(&f.limit, "limit", 30*time.Second, "no pair of a case begins later than this after its first one")
 	to.StringVar(&f.json, "json", "", "file for the results and all pairs as JSON")
-	to.StringVar(&f.python, "python", "/usr/bin/python3", "the Python that has torch and torchvision")
+	to.StringVar(&f.python, "python", "", "a Python that has torch and torchvision (default: that of .ci/peers)")
+	to.BoolVar(&f.compile, "compile", false, "give PyTorch's networks to torch.compile, which needs g++ and takes minutes for each case")
 	to.BoolVar(&f.keepMemory, "keep-memory", false,
 		"let PyTorch's process keep the memory that it frees (glibc's MALLOC_ settings): faster where page faults are slow")
 	to.BoolVar(&f.list, "list", false, "list the cases, and end")
@@ -79,13 +81,17 @@ func (f flags) run(cmd *cobra.Command) error {
 	}
 	ctx, stop := signal.NotifyContext(cmd.Context(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
+	python, err := contest.Python(ctx, f.python)
+	if err != nil {
+		return config.Usage(err)
+	}
 	folder, err := os.MkdirTemp("", "pupil-bench-")
 	if err != nil {
 		return err
 	}
 	defer os.RemoveAll(folder)
 	b := &bench{
-		python: f.python, folder: folder, pairs: f.pairs, limit: f.limit, keepMemory: f.keepMemory,
+		python: python, folder: folder, pairs: f.pairs, limit: f.limit, keepMemory: f.keepMemory, compile: f.compile,
 		out: cmd.OutOrStdout(), messages: cmd.ErrOrStderr(),
 		models: map[string]*models{}, layouts: map[string]map[string]string{},
 	}

@@ -20,6 +20,7 @@ type bench struct {
 	pairs         int    // 0: each case's own
 	limit         time.Duration
 	keepMemory    bool // of PyTorch's side
+	compile       bool // PyTorch's networks
 	out, messages io.Writer
 	models        map[string]*models           // by the pair's name
 	layouts       map[string]map[string]string // of PyTorch's networks in a step, likewise
@@ -30,9 +31,6 @@ type bench struct {
 func (b *bench) ready() error {
 	if _, err := os.Stat(peerScript); errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("%s is not there; start this in the repository's folder", peerScript)
-	}
-	if _, err := os.Stat(b.python); errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("%s is not there; %s", b.python, missing)
 	}
 	return nil
 }
@@ -119,6 +117,11 @@ func (b *bench) measureTime(ctx context.Context, c benchmark, m *models, r *resu
 	}
 	if c.peerInt8 {
 		if err := theirs.ask(map[string]any{"do": "quantize"}, &struct{}{}); err != nil {
+			return err
+		}
+	}
+	if b.compile {
+		if err := theirs.ask(map[string]any{"do": "compile"}, &struct{}{}); err != nil {
 			return err
 		}
 	}

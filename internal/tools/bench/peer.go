@@ -17,8 +17,7 @@ import (
 const peerScript = "internal/tools/bench/torch/peer.py"
 
 // missing says what to do when Python lacks a package.
-const missing = "install it with apt-get install python3-torch python3-torchvision libopenblas0 (make bench-torch " +
-	"does), or name a Python that has torch and torchvision with --python"
+const missing = "name a Python that has torch and torchvision with --python, or leave that out for the one of .ci/peers"
 
 // peer is a process that runs PyTorch's side, for one case.
 type peer struct{ *contest.Process }

@@ -29,10 +29,24 @@ const longest = 1 << 20
 // ErrMissing says that the program lacks a package of its language.
 var ErrMissing = errors.New("a package is missing")
 
+// Python returns the Python that is named, or else that of .ci/peers, which installs what is missing.
+func Python(ctx context.Context, named string) (string, error) {
+	if named != "" {
+		return exec.LookPath(named)
+	}
+	cmd := exec.CommandContext(ctx, ".ci/peers")
+	cmd.Stderr = os.Stderr
+	out, err := cmd.Output()
+	if err != nil {
+		return "", fmt.Errorf(".ci/peers, which is in the repository's folder: %w", err)
+	}
+	return strings.TrimSpace(string(out)), nil
+}
+
 // Start starts a program with further variables in its environment. It ends with ctx.
 func Start(ctx context.Context, argv []string, environment ...string) (*Process, error) {
 	p := &Process{cmd: exec.CommandContext(ctx, argv[0], argv[1:]...)}
-	p.cmd.Env = append(append(os.Environ(), environment...), "PYTHONDONTWRITEBYTECODE=1")
+	p.cmd.Env = append(os.Environ(), environment...)
 	p.cmd.Stderr = &p.errors
 	var err error
 	if p.in, err = p.cmd.StdinPipe(); err != nil {

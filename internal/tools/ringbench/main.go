@@ -51,7 +51,7 @@ func command() *cobra.Command {
 	to.DurationVar(&f.limit, "limit", 20*time.Second, "a case's pairs take no longer than this")
 	to.DurationVar(&f.within, "within", 14*time.Minute, "about how long all cases may take; there is one pair of each at least")
 	to.StringVar(&f.json, "json", "", "file for the results and all pairs as JSON")
-	to.StringVar(&f.python, "python", "/usr/bin/python3", "the Python that has torch")
+	to.StringVar(&f.python, "python", "", "a Python that has torch (default: that of .ci/peers)")
 	to.BoolVar(&f.list, "list", false, "list the cases, and end")
 	cmd.AddCommand(rankCommand())
 	return cmd
@@ -77,6 +77,10 @@ func (f flags) run(cmd *cobra.Command) error {
 	}
 	ctx, stop := signal.NotifyContext(cmd.Context(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
 	defer stop()
+	python, err := contest.Python(ctx, f.python)
+	if err != nil {
+		return config.Usage(err)
+	}
 	self, err := os.Executable()
 	if err != nil {
 		return err
@@ -87,7 +91,7 @@ func (f flags) run(cmd *cobra.Command) error {
 	}
 	defer os.RemoveAll(folder)
 	b := &bench{
-		program: []string{self, rankName}, peer: []string{f.python, peerScript}, folder: folder,
+		program: []string{self, rankName}, peer: []string{python, peerScript}, folder: folder,
 		pairs: f.pairs, limit: f.limit, until: time.Now().Add(f.within), messages: cmd.ErrOrStderr(),
 	}
 	if err := b.ready(); err != nil {

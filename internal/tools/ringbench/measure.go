@@ -18,8 +18,7 @@ import (
 const peerScript = "internal/tools/ringbench/torch/gloo.py"
 
 // missing says what to do when Python lacks a package.
-const missing = "install it with apt-get install python3-torch (make bench-ring does), or name a Python that has torch " +
-	"with --python"
+const missing = "name a Python that has torch with --python, or leave that out for the one of .ci/peers"
 
 // bench is one start of the program.
 type bench struct {
@@ -36,13 +35,8 @@ type bench struct {
 
 // ready says what is missing before anything is measured.
 func (b *bench) ready() error {
-	for _, name := range b.peer {
-		if _, err := os.Stat(name); errors.Is(err, fs.ErrNotExist) {
-			if name == peerScript {
-				return fmt.Errorf("%s is not there; start this in the repository's folder", name)
-			}
-			return fmt.Errorf("%s is not there; %s", name, missing)
-		}
+	if _, err := os.Stat(peerScript); errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf("%s is not there; start this in the repository's folder", peerScript)
 	}
 	return nil
 }

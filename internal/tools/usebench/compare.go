@@ -3,10 +3,10 @@ package main
 import (
 	"context"
 	_ "embed"
-	"errors"
 	"fmt"
 	"io"
 	"os"
+	"path/filepath"
 	"time"
 
 	"pupil/internal/tools/contest"
@@ -31,29 +31,35 @@ type entrant struct {
 	seconds [len(cases)][]float64
 }
 
-// compare times a network of one precision here, in onnxruntime and in PyTorch.
-func compare(ctx context.Context, w io.Writer, m *student.Model, precision export.Precision, modules string, threads, rounds int) error {
-	file, err := writeONNX(m, precision)
+// compare times a network of one precision here and in the peers.
+func compare(ctx context.Context, w io.Writer, m *student.Model, precision export.Precision, python string, threads, rounds int) error {
+	folder, err := os.MkdirTemp("", "usebench-")
 	if err != nil {
 		return err
 	}
-	defer os.Remove(file)
+	defer os.RemoveAll(folder)
+	if err := write(folder, m, precision); err != nil {
+		return err
+	}
 	own, err := ours(m, nn.FreezeConfig{Int8: precision == export.Int8}, threads)
 	if err != nil {
 		return err
 	}
 	defer own.Close()
-	onnx, err := start(ctx, "node", "-e", nodeScript, modules, file, string(precision), fmt.Sprint(threads))
-	if err != nil {
-		return err
+	all := []*entrant{{program: own, name: "Pupil"}}
+	for _, name := range []string{"onnxruntime", "LiteRT", "PyTorch"} {
+		argv := []string{python, "-c", peerScript, name, folder, m.Config.Architecture, string(precision), fmt.Sprint(threads)}
+		p, err := contest.Start(ctx, argv, contest.KeepMemory()...)
+		if err != nil {
+			return err
+		}
+		defer p.Close()
+		var about struct{ Version string }
+		if err := p.Ask("start", nil, &about); err != nil {
+			return fmt.Errorf("%s: %w", name, err)
+		}
+		all = append(all, &entrant{program: peer{p}, name: name + " " + about.Version})
 	}
-	defer onnx.Close()
-	torch, err := start(ctx, "/usr/bin/python3", "-c", torchScript, m.Config.Architecture, string(precision), fmt.Sprint(threads))
-	if err != nil {
-		return err
-	}
-	defer torch.Close()
-	all := []*entrant{{program: own, name: "Pupil"}, {program: onnx, name: "onnxruntime 1.30"}, {program: torch, name: "PyTorch 1.13"}}
 	if err := takeTurns(all, rounds); err != nil {
 		return err
 	}
@@ -73,7 +79,7 @@ func compare(ctx context.Context, w io.Writer, m *student.Model, precision expor
 	return nil
 }
 
-// pause comes before each turn. The threads of both peers spin for a while after their work, and would take a core from the next program.
+// pause comes before each turn. The threads of peers spin for a while after their work, and would take a core from the next program.
 const pause = 200 * time.Millisecond
 
 func takeTurns(all []*entrant, rounds int) error {
@@ -95,27 +101,29 @@ func takeTurns(all []*entrant, rounds int) error {
 	return nil
 }
 
-// writeONNX exports the network to a temporary file.
-func writeONNX(m *student.Model, precision export.Precision) (path string, err error) {
-	c := export.Config{Model: m.Config, Fold: true, Own: true}
-	if precision == export.Int8 {
-		target, _ := export.TargetOf("onnxruntime")
-		c = target.Adapt(c)
-		c.Precision = precision
-		if c.Ranges, err = export.Calibrate(m.Network, m.State, c, [][]byte{export.Pixels(pixels(1), m.Config)}); err != nil {
-			return "", err
+// write exports the network as model.onnx and model.tflite.
+func write(folder string, m *student.Model, precision export.Precision) (err error) {
+	for name, encode := range map[string]func(*nn.Network, *nn.State, export.Config) ([]byte, error){
+		"onnxruntime": export.ONNX, "tflite": export.TFLite,
+	} {
+		target, _ := export.TargetOf(name)
+		c := export.Config{Model: m.Config, Fold: true, Own: true}
+		if precision == export.Int8 {
+			c = target.Adapt(c)
+			c.Precision = precision
+			if c.Ranges, err = export.Calibrate(m.Network, m.State, c, [][]byte{export.Pixels(pixels(1), m.Config)}); err != nil {
+				return err
+			}
+		}
+		data, err := encode(m.Network, m.State, c)
+		if err != nil {
+			return err
+		}
+		if err := os.WriteFile(filepath.Join(folder, "model"+target.Ending), data, 0o600); err != nil {
+			return err
 		}
 	}
-	data, err := export.ONNX(m.Network, m.State, c)
-	if err != nil {
-		return "", err
-	}
-	f, err := os.CreateTemp("", "usebench-*.onnx")
-	if err != nil {
-		return "", err
-	}
-	_, err = f.Write(data)
-	return f.Name(), errors.Join(err, f.Close())
+	return nil
 }
 
 // own is our inference.
@@ -155,20 +163,10 @@ func (o *own) Close() {
 	}
 }
 
-// The peers' programs.
-var (
-	//go:embed peer_torch.py
-	torchScript string
-	//go:embed peer_onnx.js
-	nodeScript string
-)
+//go:embed peer.py
+var peerScript string
 
 type peer struct{ *contest.Process }
-
-func start(ctx context.Context, argv ...string) (peer, error) {
-	p, err := contest.Start(ctx, argv, contest.KeepMemory()...)
-	return peer{p}, err
-}
 
 func (p peer) run(batch, times int) ([]float64, error) {
 	var answer struct{ Seconds []float64 }

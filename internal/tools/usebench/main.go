@@ -1,5 +1,5 @@
-// Usebench times a student in use beside others, in one run: mobilenet_v2 at 224 x 224 here, in PyTorch and in
-// onnxruntime, in float32 and int8; and worker serve of this network, and of a small one, under load. `make bench-student`
+// Usebench times a student in use beside others, in one run: mobilenet_v2 at 224 x 224 here, in onnxruntime,
+// LiteRT and PyTorch, in float32 and int8; and worker serve of this network, and of a small one, under load. `make bench-student`
 // runs it.
 package main
 
@@ -13,6 +13,7 @@ import (
 	"os/signal"
 
 	"pupil/internal/random"
+	"pupil/internal/tools/contest"
 	"pupil/worker/export"
 	"pupil/worker/nn"
 	"pupil/worker/student"
@@ -21,7 +22,7 @@ import (
 func main() {
 	rounds := flag.Int("rounds", 7, "rounds; each has every program once; 0: only the server")
 	network := flag.String("network", "mobilenet_v2", "architecture of the comparison, one that torchvision has")
-	modules := flag.String("modules", "", "folder with Node's modules, as .ci/node prints it")
+	python := flag.String("python", "", "a Python that has the peers (default: that of .ci/peers)")
 	requests := flag.Int("requests", 10000, "requests to the server; 0: only the comparison")
 	connections := flag.Int("connections", 64, "connections to the server")
 	served := flag.String("student", "", "folder of the student that is served (default: the network of the comparison, and a small one)")
@@ -29,22 +30,27 @@ func main() {
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	defer stop()
-	err := run(ctx, os.Stdout, *rounds, *network, *modules, *served, *entries, *requests, *connections)
+	err := run(ctx, os.Stdout, *rounds, *network, *python, *served, *entries, *requests, *connections)
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "usebench:", err)
 		os.Exit(1)
 	}
 }
 
-func run(ctx context.Context, w io.Writer, rounds int, network, modules, served string, entries, requests, connections int) error {
+func run(ctx context.Context, w io.Writer, rounds int, network, python, served string, entries, requests, connections int) error {
 	m, err := model(network, 224)
 	if err != nil {
 		return err
 	}
+	if rounds > 0 {
+		if python, err = contest.Python(ctx, python); err != nil {
+			return err
+		}
+	}
 	fmt.Fprintf(w, "%s, 224 x 224 x 3, 1000 outputs; medians of %d rounds; a ratio above 1: Pupil is faster\n\n", network, rounds)
 	for _, threads := range []int{1, 2}[:min(2, 2*rounds)] {
 		for _, precision := range []export.Precision{export.Float32, export.Int8} {
-			if err := compare(ctx, w, m, precision, modules, threads, rounds); err != nil {
+			if err := compare(ctx, w, m, precision, python, threads, rounds); err != nil {
 				return err
 			}
 		}

@@ -5,6 +5,7 @@ import struct
 import numpy
 import torch
 from torch.ao.quantization import get_default_qconfig_mapping, quantize_fx
+from torch.fx.experimental.optimization import fuse
 from torchvision.models.mobilenetv2 import MobileNetV2
 from torchvision.models.resnet import BasicBlock, Bottleneck, ResNet
 
@@ -73,6 +74,11 @@ def build(config, weights):
         raise ValueError(f"there is no {name} of width {config['width']} on PyTorch's side; add it to networks.py")
     model.load_state_dict(read_safetensors(weights))
     return model
+
+
+def frozen(model):
+    """A network for inference, whose batch norms are folded into its convolutions, as ours are."""
+    return fuse(model.eval()).requires_grad_(False)
 
 
 def quantized(model, images):

@@ -1,4 +1,3 @@
-#!/usr/bin/python3
 """PyTorch's side of the benchmark. It reads commands from standard input and answers each on standard output, one JSON
 object a line: {"error": text}, or what the command says.
 
@@ -8,6 +7,7 @@ object a line: {"error": text}, or what the command says.
   {"do": "check", "lanes": n}         answers {"values": [...]}, figures that must be those of the Go side
   {"do": "choose", "times": n}        takes the faster layout for each network; answers {"layouts", "seconds"}
   {"do": "quantize"}                  makes the teacher one of 8 bits; answers {}
+  {"do": "compile"}                   gives the networks to torch.compile; answers {}
   {"do": "run", "times": n}           answers {"cpu", "wall"}, seconds of n runs
 """
 import json
@@ -25,7 +25,7 @@ class Peer:
 
         import work
 
-        self.torch, self.work, threads = torch, work, spec["threads"]
+        self.work, threads = work, spec["threads"]
         torch.set_num_threads(threads)
         torch.set_num_interop_threads(1)
         if torch.get_num_threads() != threads:
@@ -55,11 +55,22 @@ class Peer:
         self.run_once.run()
         return {}
 
+    def compile(self):
+        from torch._inductor import config
+
+        config.freezing = True  # constants of frozen networks are folded, and laid out for oneDNN
+        for network in self.run_once.networks.values():
+            network.compile()
+        for _ in range(2):
+            self.run_once.run()
+        return {}
+
     def run(self, times):
         wall, cpu = time.perf_counter(), time.process_time()
         for _ in range(times):
             self.run_once.run()
         return {"cpu": time.process_time() - cpu, "wall": time.perf_counter() - wall}
+
 
 def main():
     answers = os.fdopen(os.dup(1), "w")

@@ -1,4 +1,4 @@
-"""What is measured: a step of distillation and inference, in PyTorch's eager mode."""
+"""What is measured: a step of distillation and inference."""
 import os
 import time
 
@@ -19,19 +19,28 @@ class Network:
     def __init__(self, config, folder, name):
         self.model = networks.build(config, os.path.join(folder, name + ".safetensors"))
         self.images = networks.read_images(os.path.join(folder, name + ".images"), config["size"])
+        self.moments, self.int8 = {}, False  # the optimiser's, by parameter
         self.use("contiguous")
 
     def use(self, layout):
         self.layout = layout
         self.model.to(memory_format=LAYOUTS[layout])
         self.images = self.images.contiguous(memory_format=LAYOUTS[layout])
+        for parameter, state in self.moments.items():  # the fused update takes them to lie as their parameter does
+            for key in ("exp_avg", "exp_avg_sq"):
+                state[key] = torch.empty_like(parameter).copy_(state[key])
 
     def freeze(self):
-        self.model.eval().requires_grad_(False)
+        self.model = networks.frozen(self.model)
+
+    def compile(self):
+        if not self.int8:  # torch.compile does not take quantised modules
+            self.model.compile()
 
     def quantize(self):
         self.model.to(memory_format=torch.contiguous_format)
         self.model = networks.quantized(self.model, self.images[:2])
+        self.int8 = True
 
 
 class Prior:
@@ -82,7 +91,8 @@ class Step:
         for p in self.student.model.parameters():
             (decay if p.dim() > 1 else rest).append(p)
         groups = [{"params": decay, "weight_decay": o["weight_decay"]}, {"params": rest, "weight_decay": 0.0}]
-        self.optimizer = torch.optim.AdamW(groups, lr=o["rate"], betas=(o["beta1"], o["beta2"]), eps=o["epsilon"])
+        self.optimizer = torch.optim.AdamW(groups, lr=o["rate"], betas=(o["beta1"], o["beta2"]), eps=o["epsilon"], fused=True)
+        self.student.moments = self.optimizer.state
 
     def teach(self):
         with torch.no_grad():

@@ -1,4 +1,3 @@
-#!/usr/bin/python3
 """PyTorch's side of the ring's benchmark: one rank of torch.distributed over gloo. It reads commands from standard input
 and answers each on standard output, one JSON object a line: {"error": text}, or what the command says.
 
