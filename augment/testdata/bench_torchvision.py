@@ -2,9 +2,9 @@
 
 Both sides read photo.jpg (224 x 224, 4:2:0, from memory) and make a teacher's view (crop, flip, normalise) and a
 student's (crop, flip, rotation, brightness, normalise, erasing), on one thread. They take turns, so that what else the
-machine does meets both. Needs go, python3-pil and python3-torchvision.
+machine does meets both. Needs go.
 
-    python3 bench_torchvision.py [pairs [images]]
+    $(../../.ci/peers) bench_torchvision.py [pairs [images]]
 """
 
 import io

@@ -1,6 +1,6 @@
 """Makes the files of this folder: images, and what PIL and torchvision make of them.
 
-Needs python3-pil, python3-torchvision and libjpeg-turbo-progs.
+Run it with the Python of .ci/peers. It needs Debian's libjpeg-turbo-progs.
 
 images.json   by file name: width, height, channels, the pixels that PIL sees (RGB or L, EXIF orientation
               applied, in base64), and the colour under transparent ones

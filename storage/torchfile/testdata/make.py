@@ -1,4 +1,4 @@
-"""Writes the files of this folder with PyTorch: python3 make.py (Debian's python3-torch has what it needs)."""
+"""Writes the files of this folder with PyTorch: $(../../../.ci/peers) make.py"""
 import collections
 import json
 
@@ -58,7 +58,8 @@ for suffix, zipped in (("zip", True), ("legacy", False)):
 torch.save(state(), "protocol4.pth", pickle_protocol=4)
 torch.save([1, 2], "list.pth")
 torch.save({"state_dict": state(), "state_dict_ema": net.state_dict()}, "averaged.pth")
-torch.jit.save(torch.jit.script(Doubled()), "program.pt")
+if hasattr(torch.jit, "save"):  # PyTorch 2.16 writes no TorchScript; the file is of 1.13
+    torch.jit.save(torch.jit.script(Doubled()), "program.pt")
 with open("values.json", "w") as f:
     json.dump({"state": values(state()), "net": values(net.state_dict())}, f)
     f.write("\n")

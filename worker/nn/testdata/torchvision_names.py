@@ -1,9 +1,8 @@
-#!/usr/bin/python3
 """Writes torchvision_names.txt: the names and shapes of torchvision's networks, in the order of their state_dict. A line is
 the network's name, or a tensor's name and its sizes. num_batches_tracked, which has no size, is left out: one follows each
 running_var.
 
-Run it with torchvision 0.14 (Debian's python3-torchvision): ./torchvision_names.py > torchvision_names.txt
+Run it here:  $(../../../.ci/peers) torchvision_names.py > torchvision_names.txt
 """
 import torchvision
 

@@ -1,7 +1,6 @@
-#!/usr/bin/python3
 """What PyTorch computes, in float64: optimisers, clipping, averages of weights, schedules.
 
-Needs python3-torch (1.13). Prints reference.json:  python3 make_reference.py > reference.json
+Prints reference.json:  $(../../../.ci/peers) make_reference.py > reference.json
 
 tensors     lengths of the parameters; decay says which of them decay
 initial     the parameters before the first update, gradients those of each step; all are float32 numbers
