@@ -3,22 +3,24 @@ package teststore
 import (
 	"errors"
 	"fmt"
+	"log/slog"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 
 	"pupil/internal/system"
 )
 
-// program is a store that can be built by go install.
-type program struct{ name, module, version string }
+// program is a store that can be built by go install. conda-forge may have a build of it.
+type program struct{ name, module, version, conda string }
 
 var (
-	versity = program{"versitygw", "github.com/versity/versitygw/cmd/versitygw", "v1.8.0"}
-	minio   = program{"minio", "github.com/minio/minio", "v0.0.0-20260212201848-7aac2a2c5b7c"}
+	versity = program{"versitygw", "github.com/versity/versitygw/cmd/versitygw", "v1.8.0", ""}
+	minio   = program{"minio", "github.com/minio/minio", "v0.0.0-20260212201848-7aac2a2c5b7c", "minio-server=2025.01.20.14.49.07"}
 )
 
-// Build builds the stores that are missing.
+// Build installs the stores that are missing.
 func Build() error {
 	for _, p := range []program{versity, minio} {
 		if _, err := p.install(); err != nil {
@@ -28,8 +30,32 @@ func Build() error {
 	return nil
 }
 
-// install returns the path of a program, which it builds when it is missing.
+// install returns the path of a program. One that is missing comes from conda-forge where micromamba can get it, and is built otherwise.
 func (p program) install() (string, error) {
+	if _, err := exec.LookPath("micromamba"); err != nil || p.conda == "" {
+		return p.build()
+	}
+	path, err := p.fetch()
+	if err != nil {
+		slog.Warn("the store is built from its source instead", "err", err)
+		return p.build()
+	}
+	return path, nil
+}
+
+func (p program) fetch() (string, error) {
+	folder, err := Cached(strings.ReplaceAll(p.conda, "=", "-"), []string{p.name}, func(into string) error {
+		prefix := filepath.Join(into, "prefix")
+		cmd := exec.Command("micromamba", "create", "--quiet", "--yes", "--prefix", prefix, "--override-channels", "--channel", "conda-forge", p.conda)
+		if out, err := cmd.CombinedOutput(); err != nil {
+			return fmt.Errorf("get %s from conda-forge: %w\n%s", p.conda, err, out)
+		}
+		return os.Rename(filepath.Join(prefix, "bin", p.name), filepath.Join(into, p.name)) // it needs no library
+	})
+	return filepath.Join(folder, p.name), err
+}
+
+func (p program) build() (string, error) {
 	folder, err := Cached(p.name+"-"+p.version, []string{p.name}, func(into string) error {
 		cmd := exec.Command("nice", "-n", "19", "go", "install", "-ldflags", "-s -w", p.module+"@"+p.version)
 		// With the Makefile's flags, packages that Pupil also uses are compiled already.

@@ -47,8 +47,8 @@ func Versity(t testing.TB) *Server {
 		"posix", t.TempDir())
 }
 
-// MinIO starts a MinIO server over an empty folder. It ends with the test. Its first use on a machine builds it, which takes
-// some minutes.
+// MinIO starts a MinIO server over an empty folder. It ends with the test. Its first use on a machine without micromamba builds
+// it, which takes some minutes.
 func MinIO(t testing.TB) *Server {
 	t.Helper()
 	binary, err := minio.install()

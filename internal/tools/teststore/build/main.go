@@ -1,4 +1,4 @@
-// Command build builds the stores ahead of the tests that need them, which then find them in the cache.
+// Command build installs the stores ahead of the tests that need them, which then find them in the cache.
 package main
 
 import (
