@@ -11,6 +11,10 @@ import (
 // TestShare holds that results do not depend on how many goroutines share the work, bit for bit: of every function that
 // lets others take part, for shapes that are worth it.
 func TestShare(t *testing.T) {
+	values, next := make([]float32, 100_003), normal(60, 0) // a prime number of them, so that no rows repeat
+	for i := range values {
+		values[i] = float32(next())
+	}
 	each(t, func(t *testing.T) {
 		const most = 6 // goroutines
 		places := make(chan struct{}, most-1)
@@ -30,18 +34,22 @@ func TestShare(t *testing.T) {
 			{N: 1, H: 45, W: 45, C: 68, K: 24, R: 1, S: 1, Stride: 1},
 			{N: 1, H: 7, W: 7, C: 96, K: 104, R: 3, S: 3, Stride: 1, Pad: 1},
 		} {
+			counts := []int{2, 3, most}
+			if kernel.Name() == "generic" { // it takes many times as long: the shapes take turns
+				counts = counts[i%3:][:1]
+			}
 			for _, depthwise := range []bool{false, true} {
 				if depthwise && g.C != g.K {
 					continue
 				}
 				t.Run(fmt.Sprintf("%+v/%v", g, depthwise), func(t *testing.T) {
-					want := layerResults(g, depthwise, normal(60, uint64(i)), &alone)
-					for _, workers := range []int{2, 3, most} {
+					want := layerResults(g, depthwise, values, &alone)
+					for _, workers := range counts {
 						shared.Dismiss()
 						for range most - workers {
 							places <- struct{}{}
 						}
-						got := layerResults(g, depthwise, normal(60, uint64(i)), &shared)
+						got := layerResults(g, depthwise, values, &shared)
 						for name, v := range want {
 							same(t, fmt.Sprintf("%s with %d goroutines", name, workers), got[name], v)
 						}
@@ -59,12 +67,15 @@ func TestShare(t *testing.T) {
 	})
 }
 
-// layerResults is what the functions of a layer compute: a convolution between two norms, in training and frozen.
-func layerResults(g kernel.Conv, depthwise bool, next func() float64, ws *kernel.Workspace) map[string][]float32 {
+// layerResults is what the functions of a layer compute: a convolution between two norms, in training and frozen. Its
+// inputs go round some values.
+func layerResults(g kernel.Conv, depthwise bool, values []float32, ws *kernel.Workspace) map[string][]float32 {
+	at := 0
 	draw := func(n int) []float32 {
 		v := make([]float32, n)
-		for i := range v {
-			v[i] = float32(next())
+		for rest := v; len(rest) > 0; {
+			copied := copy(rest, values[at:])
+			rest, at = rest[copied:], (at+copied)%len(values)
 		}
 		return v
 	}

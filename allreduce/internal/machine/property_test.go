@@ -2,6 +2,8 @@ package machine_test
 
 import (
 	"flag"
+	"math/rand/v2"
+	"os"
 	"testing"
 	"time"
 
@@ -65,14 +67,20 @@ func (s *sim) end() (at time.Duration, bounded bool) {
 	return 0, false
 }
 
+// TestSchedules runs every fifth schedule, from a random one on, and with PUPIL_SOAK=1 all of them.
 func TestSchedules(t *testing.T) {
+	every := 5
+	if os.Getenv("PUPIL_SOAK") != "" {
+		every = 1
+	}
+	first := rand.IntN(every)
 	for k, f := range families {
 		t.Run(f.name, func(t *testing.T) {
 			t.Parallel()
 			failed := 0
 			var total counts
 			for i := range f.schedules {
-				if *seed >= 0 && i != *seed || *seed < 0 && i%every != 0 {
+				if *seed >= 0 && i != *seed || *seed < 0 && i%every != first {
 					continue
 				}
 				rng := random.New(random.PurposeTest, uint64(k), uint64(i))
@@ -99,7 +107,7 @@ func TestSchedules(t *testing.T) {
 			if *seed < 0 && total.narrow == 0 {
 				t.Error("no sum was sent in 24 bits")
 			}
-			t.Logf("seeds 0 to %d by %d: %d schedules ended with errors; %+v", f.schedules-1, every, failed, total)
+			t.Logf("seeds %d to %d by %d: %d schedules ended with errors; %+v", first, f.schedules-1, every, failed, total)
 		})
 	}
 }

@@ -23,6 +23,7 @@ import (
 // TestStudentInBrowser: a page that is opened as a file gives the classes and probabilities of worker classify, for each kind of network, and
 // asks nobody.
 func TestStudentInBrowser(t *testing.T) {
+	t.Parallel()
 	picture, broken := filepath.Join(t.TempDir(), "picture.png"), filepath.Join(t.TempDir(), "broken.png")
 	r, m := random.New(random.PurposeTest, 21), image.NewNRGBA(image.Rect(0, 0, 300, 211))
 	for i := range 300 * 211 {
@@ -101,6 +102,7 @@ func TestStudentInBrowser(t *testing.T) {
 
 // TestBrowserKernels: the program that computes networks in the browser is what its text says.
 func TestBrowserKernels(t *testing.T) {
+	t.Parallel()
 	folder := filepath.Join(testcluster.Root(), "worker/export/browser")
 	made := filepath.Join(t.TempDir(), "kernels.wasm")
 	out, err := exec.CommandContext(t.Context(), "node", filepath.Join(script(t, "node"), "node_modules/wabt/bin/wat2wasm"), filepath.Join(folder, "kernels.wat"), "-o", made).CombinedOutput()

@@ -30,6 +30,7 @@ func coordinator(t *testing.T, folder string, args ...string) (stdout, stderr st
 }
 
 func TestCerts(t *testing.T) {
+	t.Parallel()
 	folder := t.TempDir()
 	for _, x := range []struct {
 		code    int

@@ -43,6 +43,7 @@ func until(t *testing.T, c *testcluster.Cluster, ok func(status) bool) status {
 
 // TestClusterUse: what is asked in a wrong way gets an answer that says so.
 func TestClusterUse(t *testing.T) {
+	t.Parallel()
 	c := testcluster.StartCluster(t, 1)
 	for _, x := range []struct {
 		args    []string

@@ -17,6 +17,7 @@ import (
 
 // TestDemo runs the whole job of `make demo` and looks at all that it promises.
 func TestDemo(t *testing.T) {
+	t.Parallel()
 	folder := filepath.Join(t.TempDir(), "run")
 	s := testcluster.Run(t, demo, "--workers", "2", "--storage", folder)
 	if s.Folder != folder || s.Outcome != "finished" || s.Steps == 0 || s.ImagesPerSecond <= 0 {

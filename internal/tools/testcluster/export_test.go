@@ -47,6 +47,7 @@ func worker(t *testing.T, args ...string) string {
 // TestStudentInONNXRuntime writes networks as ONNX and computes them in onnxruntime: the same features, logits and
 // probabilities, for any batch, with batch norms folded or not, with the network's classifier, a head or none.
 func TestStudentInONNXRuntime(t *testing.T) {
+	t.Parallel()
 	modules := script(t, "node")
 	const tolerance = 1e-4 // of the largest value
 	for _, c := range []struct {
@@ -88,6 +89,7 @@ func TestStudentInONNXRuntime(t *testing.T) {
 
 // TestTargetsInONNXRuntime: files for programs with onnxruntime take pixels, and give one output, in float16 almost the same one.
 func TestTargetsInONNXRuntime(t *testing.T) {
+	t.Parallel()
 	modules := script(t, "node")
 	const size = 64
 	for _, architecture := range []string{"mobilenet_v3_small"} {

@@ -45,6 +45,7 @@ func turned(t *testing.T) []byte {
 
 // TestPhonePictures: a folder of HEIC and AVIF pictures is imported and classified through Debian's heif-convert, whatever they are called.
 func TestPhonePictures(t *testing.T) {
+	t.Parallel()
 	encoder, root := script(t, "heif"), t.TempDir()
 	photos, original := filepath.Join(root, "photos"), filepath.Join(root, "original.jpg")
 	testfile.Write(t, original, turned(t))

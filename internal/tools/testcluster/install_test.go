@@ -14,12 +14,13 @@ import (
 
 // TestInstalled: the example runs from an empty folder with the programs as each way of installing them leaves them.
 func TestInstalled(t *testing.T) {
-	t.Setenv("DPKG_DEB_COMPRESSOR_LEVEL", "0") // the usual one takes a minute
+	t.Parallel()
 	work := t.TempDir()
 	command := func(name string, args ...string) {
 		t.Helper()
 		cmd := exec.CommandContext(t.Context(), name, args...)
 		cmd.Dir = testcluster.Root()
+		cmd.Env = append(cmd.Environ(), "DPKG_DEB_COMPRESSOR_LEVEL=0") // the usual one takes a minute
 		if out, err := cmd.CombinedOutput(); err != nil {
 			t.Fatalf("%s %v: %v\n%s", name, args, err, out)
 		}

@@ -27,6 +27,7 @@ import (
 // Proof 1: the weights, m and d do not depend on the number of workers, nor on their threads. With 3 workers the 8 lanes
 // are shared unevenly; with 9 one has none.
 func TestSameWeightsForAnyCluster(t *testing.T) {
+	t.Parallel()
 	const steps = 12
 	var want string
 	for _, c := range []struct{ workers, threads int }{{1, 1}, {1, 2}, {2, 1}, {2, 2}, {3, 1}, {9, 1}} {
@@ -85,6 +86,7 @@ var pooled = []string{
 // Proof 2: stopped by Ctrl-C and resumed with another number of workers, a run gives the same weights: here with a loss of several terms,
 // moments of the teacher, projection, average and effective rank.
 func TestResumeGivesTheSameWeights(t *testing.T) {
+	t.Parallel()
 	const steps = 12
 	want := testcluster.Run(t, demo, short(t, steps, append(pooled, "--workers", "1")...)...)
 	if rank := want.Health["effective_rank"]; rank < 1 || rank > 64 {
@@ -166,6 +168,7 @@ func workerPID(t *testing.T, job *testcluster.Job, text string) int {
 
 // TestInterruptedEvaluation stops the evaluation that follows the training; --resume makes it, and trains no more.
 func TestInterruptedEvaluation(t *testing.T) {
+	t.Parallel()
 	args := append(short(t, 3, "--workers", "2"), "--set", "dataset.test=fashion-mnist/test", "--set", "evaluate.bank=1000", "--set", "evaluate.baselines=false")
 	job := testcluster.Start(t, demo, args...)
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
@@ -189,6 +192,7 @@ func TestInterruptedEvaluation(t *testing.T) {
 
 // TestReaderGone ends the reader of a run's messages, as Ctrl-C ends a tee, and hangs up: the run saves and ends as always.
 func TestReaderGone(t *testing.T) {
+	t.Parallel()
 	messages, out, err := os.Pipe()
 	if err != nil {
 		t.Fatal(err)

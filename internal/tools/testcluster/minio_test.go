@@ -8,4 +8,4 @@ import (
 	"pupil/internal/tools/teststore"
 )
 
-func TestDemoOnMinIO(t *testing.T) { jobOnStore(t, teststore.MinIO(t), 30) }
+func TestDemoOnMinIO(t *testing.T) { jobOnStore(t, teststore.MinIO(t)) }

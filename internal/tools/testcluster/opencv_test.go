@@ -27,8 +27,9 @@ net.setInput(cv2.dnn.blobFromImage(cv2.imread(sys.argv[2]), 1, (size, size), swa
 print(json.dumps(net.forward().flatten().tolist()))
 `
 
-// TestStudentInOpenCV: networks of each kind give in Debian's OpenCV what they give here, from a picture's file on, and in a current one.
+// TestStudentInOpenCV: networks of each kind give in OpenCV 4.6 what they give here, from a picture's file on, and in a current one.
 func TestStudentInOpenCV(t *testing.T) {
+	t.Parallel()
 	python := script(t, "opencv")
 	const tolerance = 1e-4 // of the largest value
 	var picture string

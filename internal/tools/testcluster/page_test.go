@@ -17,6 +17,7 @@ import (
 // TestPageOfALocalRun reads what the page of coordinator run reads: with the token that is printed, and not without. The
 // curves are there again after a stop and --resume.
 func TestPageOfALocalRun(t *testing.T) {
+	t.Parallel()
 	settings := short(t, 100_000, "--page", "127.0.0.1:0")
 	j := testcluster.Start(t, demo, settings...)
 	base, token := pageOf(t, j)

@@ -18,8 +18,9 @@ import (
 )
 
 // TestQuickstart runs the commands of docs/quickstart.md as a reader would, and looks at the last thing that they print: two
-// equal hashes. Only the build is that of the tests, and the ports are free ones.
+// equal hashes. Only the build is that of the tests, the ports are free ones, and the jobs are smaller.
 func TestQuickstart(t *testing.T) {
+	t.Parallel()
 	page, err := os.ReadFile(filepath.Join(testcluster.Root(), "docs", "quickstart.md"))
 	if err != nil {
 		t.Fatal(err)
@@ -31,6 +32,7 @@ func TestQuickstart(t *testing.T) {
 	}
 	commands := strings.Replace(script.String(), "make build\n", "", 1)
 	commands = strings.ReplaceAll(commands, "--minutes 1", "--minutes 0.1") // it is not about accuracies
+	commands = strings.Replace(commands, "/*.tar", "/*0.tar", 1)            // a sixth of the pictures
 	listen := freeport.Loopback(t)
 	commands = strings.ReplaceAll(commands, "127.0.0.1:7070", listen)
 

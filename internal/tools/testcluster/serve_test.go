@@ -52,6 +52,7 @@ func served(t *testing.T, args ...string) (url string, stop func()) {
 
 // TestStudentOnAPage drops an image on the page of worker serve in Debian's Chromium.
 func TestStudentOnAPage(t *testing.T) {
+	t.Parallel()
 	modules, browser := script(t, "node"), script(t, "browser")
 	root := testcluster.Root()
 	test := filepath.Join(root, "deploy/examples/fashion-mnist/test")

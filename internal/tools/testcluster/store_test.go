@@ -27,7 +27,8 @@ import (
 
 // jobOnStore runs a job of two workers whose images, teacher and run lie on a store: it is killed, and goes on on what could
 // be another machine, with the log of the first gone. The weights are those of a run in a folder, and no key is shown.
-func jobOnStore(t *testing.T, server *teststore.Server, steps int) {
+func jobOnStore(t *testing.T, server *teststore.Server) {
+	const steps = 12
 	teststore.SetEnvironment(t)
 	want := quiet(t, shortened(steps)...)
 
@@ -203,4 +204,4 @@ func files(t *testing.T, folder string) map[string][]byte {
 	return out
 }
 
-func TestJobOnVersity(t *testing.T) { jobOnStore(t, teststore.Versity(t), 12) }
+func TestJobOnVersity(t *testing.T) { jobOnStore(t, teststore.Versity(t)) }

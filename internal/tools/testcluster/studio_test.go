@@ -33,6 +33,7 @@ import (
 // during the upload, and the program killed during the training. The accuracy is that which the commands get. With SHOTS=FOLDER it takes
 // pictures of the page.
 func TestStudio(t *testing.T) {
+	t.Parallel()
 	const each = 30
 	classes := []string{`across <i>"&amp;"`, "down"}
 	pictures, project := filepath.Join(t.TempDir(), "stripes"), filepath.Join(t.TempDir(), "my project")

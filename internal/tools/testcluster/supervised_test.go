@@ -17,6 +17,7 @@ const labelled = "deploy/examples/fashion-teacher.yaml"
 // clipping and an average of the weights: as one worker, and as two that are stopped and go on as three. The same weights. What
 // they have trained is then a teacher.
 func TestSupervised(t *testing.T) {
+	t.Parallel()
 	const steps = 30
 	for name, settings := range map[string][]string{
 		"lars": {

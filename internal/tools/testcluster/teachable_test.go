@@ -21,6 +21,7 @@ import (
 // TestTeachableMachineAsInTensorFlow: an image model as Teachable Machine exports it gives the probabilities that TensorFlow.js
 // computes of the same pixels, and so does its ONNX file in onnxruntime.
 func TestTeachableMachineAsInTensorFlow(t *testing.T) {
+	t.Parallel()
 	const size, tolerance = 96, 1e-5
 	modules, folder := script(t, "node"), t.TempDir()
 	var images []string

@@ -16,6 +16,7 @@ import (
 // TestTeacherCache: the weights are the same bits without a cache, with one that fills, and with a full one of which
 // some entries are damaged. A job with other terms, another student and other views of the student finds the same outputs.
 func TestTeacherCache(t *testing.T) {
+	t.Parallel()
 	const steps, lanes = 6, 8
 	folder := filepath.Join(t.TempDir(), "made when", "needed")
 	run := func(more ...string) *testcluster.Summary {

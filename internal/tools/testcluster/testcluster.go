@@ -1,5 +1,7 @@
 // Package testcluster runs the real binaries for tests: it builds them once for a test process and starts jobs with
 // them, as a user would.
+//
+// Its tests that strike processes or measure them run one at a time. The others call t.Parallel.
 package testcluster
 
 import (

@@ -18,6 +18,7 @@ import (
 
 // TestStudentInTFLite: networks of each kind give in LiteRT what they give here, from a picture's pixels on.
 func TestStudentInTFLite(t *testing.T) {
+	t.Parallel()
 	const size, tolerance = 64, 1e-4 // of the largest value
 	var picture string
 	var files, names []string
@@ -47,6 +48,7 @@ func TestStudentInTFLite(t *testing.T) {
 
 // TestShortNumbers: with shorter numbers LiteRT and ONNX Runtime give what the export has measured with, of each kind of network.
 func TestShortNumbers(t *testing.T) {
+	t.Parallel()
 	const size = 64
 	var picture string
 	var files, names []string

@@ -13,6 +13,7 @@ import (
 // TestWorkerToken lets a coordinator that is alone draw the token of workers: a worker joins with it, and it opens nothing else.
 // Coordinators who must all have the same, or whose token it is, say so.
 func TestWorkerToken(t *testing.T) {
+	t.Parallel()
 	folder := t.TempDir()
 	file := filepath.Join(folder, "new", "worker.token")
 	c := testcluster.StartCluster(t, 1, "--worker-token-file", file)
