@@ -48,17 +48,24 @@ fuzz: ## look for inputs that break a decoder, 30 s with each fuzzer (8 minutes;
 	@git grep -n '^func Fuzz' -- '*_test.go' | sed 's/^\(.*\)\/[^/]*:func \(Fuzz[A-Za-z0-9]*\).*/\1 \2/' | while read -r package name; do \
 		echo "$$package $$name"; $(GO) test -run '^$$' -fuzz "^$$name\$$" -fuzztime $(FUZZTIME) "./$$package" || exit 1; done
 
-.PHONY: check
-check: $(GOFUMPT) $(STATICCHECK) ## format, vet, staticcheck, plain-Go kernels, generated files, licences, other systems, alert rules, the Helm chart, races
+.PHONY: lint
+lint: $(GOFUMPT) $(STATICCHECK) ## the checks that only read: format, vet, staticcheck, shellcheck, ruff, generated files, licences, other systems
 	@found=$$(git ls-files '*.go' | xargs $(GOFUMPT) -l); test -z "$$found" || { echo "not formatted: $$found; run make format"; exit 1; }
+	.ci/scripts
 	$(ROOMY) $(GO) vet -tags e2e ./...
 	$(ROOMY) $(STATICCHECK) -tags e2e ./...
 	$(GO) mod tidy -diff
-	$(GO) test -tags noasm ./internal/kernel/... ./worker/nn/...
 	.ci/generated
 	$(GO) run ./internal/tools/licences --check
+	$(ROOMY) $(GO) test -count=1 -timeout 1h -tags e2e -run TestPlatforms ./internal/tools/lint
+
+NOASM := -tags noasm ./internal/kernel/... ./worker/nn/...
+
+# make race runs TestShare with the plain Go kernels.
+.PHONY: check
+check: lint ## make lint, plain-Go kernels, alert rules, the Helm chart, races
+	$(GO) test -skip '^TestShare$$' $(NOASM)
 	GOARCH=arm64 $(GO) test -exec "$$(.ci/arm64)" -run LikeGo ./internal/kernel
-	$(GO) test -count=1 -tags e2e -run TestPlatforms ./internal/tools/lint
 	rm -rf $(BIN)/scrapes && mkdir -p $(BIN)/scrapes
 	PUPIL_SCRAPES=$(CURDIR)/$(BIN)/scrapes $(GO) test -count=1 -tags e2e -run 'Metrics$$' ./internal/tools/testcluster
 	cd deploy/prometheus/_check && $(GO) run . ../pupil-alerts.yaml ../../grafana/pupil.json ../../../$(BIN)/scrapes
@@ -69,32 +76,53 @@ check: $(GOFUMPT) $(STATICCHECK) ## format, vet, staticcheck, plain-Go kernels, 
 format: $(GOFUMPT) ## format the Go files
 	git ls-files '*.go' | xargs $(GOFUMPT) -w
 
+# The client of Kubernetes is large, and hardly runs: it compiles faster without inlining.
+CHART := -gcflags='k8s.io/...=-l -dwarf=false' ./...
+
 .PHONY: chart
 chart: ## the Helm chart, the images, the compose file and the systemd units: rendered, held to rules, run (4 minutes, at the first time)
-	@command -v systemd-analyze >/dev/null || { apt-get update -q && apt-get install -y -q systemd; }
-	cd deploy/check && $(GO) mod tidy -diff && $(ROOMY) $(GO) vet ./... && $(GO) test -count=1 -timeout 15m ./...
+	@command -v systemd-analyze >/dev/null || .ci/apt systemd
+	cd deploy/check && $(GO) mod tidy -diff && $(ROOMY) $(GO) vet $(CHART) && $(GO) test -count=1 -timeout 15m $(CHART)
 	cd deploy/images && $(GO) mod tidy -diff && $(GO) vet ./... && $(GO) test -count=1 ./...
+
+# The race detector has nothing to find in packages of one goroutine, nor in tests that differ from others only in their numbers.
+SEQUENTIAL := machine|scaling|audit|authority|cluster|job|recipe|view|archive|labels|location|pickle|safetensors|tfjs|torchfile|weights|plain|table|verdict
+NUMERIC    := ^Test(Learning|OverClustering|LargeIsStored|LargeIsDamaged|Wire16|AverageAndClip|Plateau|PlanDoesNotMatterInAnyKernel)$$
+RACE        = -race -tags e2e $$($(GO) list ./allreduce/... ./storage/... ./worker/feed ./worker/train ./worker/student/... ./worker/agent \
+	./coordinator/... ./loss/... | grep -Ev '/($(SEQUENTIAL))$$')
+GCC        := command -v gcc >/dev/null || .ci/apt gcc libc6-dev
 
 # The detector does not see assembly.
 .PHONY: race
-race: ## the tests of everything concurrent under the race detector (installs gcc where it is missing)
-	@command -v gcc >/dev/null || { apt-get update -q && apt-get install -y -q gcc libc6-dev; }
-	CGO_ENABLED=1 $(GO) test -race -timeout 15m -tags e2e -skip MinIO ./allreduce/... ./storage/... ./worker/feed ./worker/train \
-		./worker/student/... ./worker/agent ./coordinator/... ./loss/...
+race: ## the tests of everything concurrent under the race detector, with S3 on versitygw (installs gcc where it is missing)
+	@$(GCC)
+	CGO_ENABLED=1 $(GO) test -timeout 15m -skip 'MinIO|$(NUMERIC)' $(RACE)
 	CGO_ENABLED=1 $(GO) test -race -tags noasm -run 'Share|Divide' ./internal/kernel
 
+# What is skipped runs in make test, check, upgrades or partitions.
 .PHONY: e2e
-e2e: build ## clusters whose processes are killed, the whole demo job, the commands of the quick start, stores (MinIO and versitygw, built at the first time: 10 minutes), students in onnxruntime, pages in a browser; as root partitions, too
-	$(GO) test -count=1 -timeout 40m -tags e2e -skip 'Partitions|Upgrade|MinIO|Metrics$$' -v ./internal/tools/testcluster
+e2e: build ## clusters whose processes are killed, the whole demo job, the commands of the quick start, stores (MinIO and versitygw), students in onnxruntime, pages in a browser; as root partitions, too
+	$(GO) test -count=1 -timeout 40m -tags e2e -skip 'Partitions|Upgrade|Metrics$$|^Test(Job|Specimens|Surface)$$' -v ./internal/tools/testcluster
 	@$(MAKE) upgrades
 	@if test "$$(id -u)" = 0; then $(MAKE) partitions; else echo "not root: partitions are left out"; fi
-	$(GO) test -count=1 -timeout 20m -tags e2e ./storage/s3 ./coordinator/chaos
-	$(GO) test -count=1 -timeout 20m -tags e2e -run 'MinIO|Versity' ./worker
-	$(GO) test -count=1 -timeout 20m -tags e2e -run MinIO ./internal/tools/testcluster
+	$(GO) test -count=1 -timeout 20m -tags e2e -run 'MinIO|Versity' ./storage/s3 ./worker
 
 .PHONY: stores
-stores: ## build MinIO and versitygw at idle priority, ahead of the tests that need them
+stores: ## install MinIO and versitygw ahead of the tests that need them (built in 10 minutes; in 2 where micromamba can get MinIO)
 	$(GO) run ./internal/tools/teststore/build
+
+COMPILE := $(ROOMY) $(GO) list -export -deps -test >/dev/null
+
+.PHONY: ahead
+ahead: ## install and compile what make e2e and make check need, without running a test
+	for script in node browser opencv heif arm64; do .ci/$$script || exit 1; done
+	$(MAKE) stores
+	$(COMPILE) $(NOASM)
+	GOARCH=arm64 $(COMPILE) ./internal/kernel
+	cd deploy/prometheus/_check && $(COMPILE) .
+	cd deploy/check && $(ROOMY) $(GO) vet $(CHART)
+	@$(GCC)
+	CGO_ENABLED=1 $(COMPILE) $(RACE)
 
 .PHONY: upgrades
 upgrades: ## each release's programs and this tree's in one cluster (a shallow clone lacks them); with PUPIL_SOAK=1 in all orders, and back
@@ -113,7 +141,7 @@ pictures: ## take the pictures of docs/monitoring.md anew, of a run in a browser
 
 .PHONY: partitions
 partitions: build ## hosts of a cluster are cut off and parted, in network namespaces (2 minutes; needs root, gets iproute2 and nftables)
-	@dpkg -s iproute2 nftables >/dev/null 2>&1 || { apt-get update -q && apt-get install -y -q iproute2 nftables; }
+	@.ci/apt iproute2 nftables
 	@if ip netns add pupil-probe; then ip netns del pupil-probe; $(GO) test -count=1 -timeout 20m -tags e2e -run Partitions -v ./internal/tools/testcluster; \
 		else echo "no network namespaces can be made here (in a container?): partitions are left out"; fi
 
@@ -147,9 +175,11 @@ licences: ## list the licences of all that is linked into the programs, in docs/
 
 # A few faults may find nobody to strike, so a few more than 200 are drawn.
 .PHONY: soak
-soak: build ## 200 random faults, one every 10 s, and the quiet run: 80 minutes (report: bin/soak.json; ARGS='--random SEED')
+soak: build ## 200 random faults, one every 10 s, and the quiet run: 80 minutes (report: bin/soak.json; ARGS='--random SEED'); then all of the ring's schedules and all upgrades
 	$(BIN)/coordinator chaos deploy/examples/fashion.yaml --workers 3 --coordinators 3 --count 203 --every 10s --fit-steps --report $(SOAK) \
 		--set student.width=0.25 --set dataset.test= --set checkpoint.every=100 --set collapse.used_classes=0 $(ARGS)
+	PUPIL_SOAK=1 $(GO) test -run Schedules ./allreduce/internal/machine
+	@PUPIL_SOAK=1 $(MAKE) upgrades
 
 # Which of Go's benchmarks run, as for go test -bench.
 BENCH ?= .
