@@ -19,6 +19,9 @@ type Config struct {
 	// smooth pictures show them a difference.
 	Rounded bool
 
+	Bicubic bool // the resize is PIL's bicubic one, not its bilinear one. It implies Rounded
+	Cut     Cut  // how Resize comes to a square
+
 	Crop       Crop
 	Shift      float64 // share of the view's side, 0..0.5: up to so much, in whole pixels, it is moved each way; mirror images fill the gap
 	Flip       float64 // probability of a horizontal flip; 0..1
@@ -32,6 +35,16 @@ type Config struct {
 	// (x - Mean) / Std for x in [0, 1], a value for each channel; both nil leave x as it is.
 	Mean, Std []float64
 }
+
+// Cut is a library's way from an image to the centred square.
+type Cut string
+
+// The cuts. A shift of one pixel changes a ResNet's features by several percent, so the difference of the first two counts.
+const (
+	CutEven   Cut = ""       // an odd margin is halved to the even number, as in torchvision and timm
+	CutFloor  Cut = "floor"  // its half is rounded down, as in transformers
+	CutSquash Cut = "squash" // both sides are resized to Resize, whatever their ratio
+)
 
 // Crop is a random part of the image that is resized to the view (torchvision's RandomResizedCrop).
 type Crop struct {
@@ -62,6 +75,7 @@ func (c Config) Validate() error {
 	fault(c.Channels == 1 || c.Channels == 3, "channels is %d; it must be 1 or 3", c.Channels)
 	fault(c.Resize == 0 || c.Resize >= c.Size && c.Resize <= maxSize,
 		"resize is %d; it must be 0, or at least the size %d and at most %d pixels", c.Resize, c.Size, maxSize)
+	fault(c.Cut == CutEven || c.Resize > 0 && (c.Cut == CutFloor || c.Cut == CutSquash), "cut is %q; it can be floor or squash, and needs resize", c.Cut)
 	crop := c.Crop.withDefaults()
 	fault(c.Resize == 0 || crop.whole() && c.Shift == 0 && c.Flip == 0, "resize is %d, and there is a random crop, shift or flip; leave one out",
 		c.Resize)

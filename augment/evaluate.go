@@ -1,20 +1,22 @@
 package augment
 
-import "math"
-
 // resizeAndCut changes the shorter side of img to shorter and writes the centred square of that to dst [size, size,
-// img.Channels], as torchvision's Resize and CenterCrop do it: the longer side is rounded down, a margin that cannot
-// be halved goes to the even half. Pixels are those of resize; what is cut off counts where the filter reaches it. Only
+// img.Channels], as torchvision's Resize and CenterCrop do it: the longer side is rounded down, and cut says
+// where the square is. Pixels are those of resize; what is cut off counts where the filter reaches it. Only
 // what the square needs is computed, however long the longer side is.
-func resizeAndCut(dst []float32, size int, img *Image, shorter int, last finish, s *scratch) {
+func resizeAndCut(dst []float32, size int, img *Image, shorter int, cut Cut, last finish, s *scratch) {
 	width, height := shorter, shorter
-	if img.Width < img.Height {
+	switch {
+	case cut == CutSquash:
+	case img.Width < img.Height:
 		height = shorter * img.Height / img.Width
-	} else {
+	default:
 		width = shorter * img.Width / img.Height
 	}
-	left := int(math.RoundToEven(float64(width-size) / 2))
-	top := int(math.RoundToEven(float64(height-size) / 2))
+	left, top := roundToInt(float64(width-size)/2), roundToInt(float64(height-size)/2)
+	if cut == CutFloor {
+		left, top = (width-size)/2, (height-size)/2
+	}
 	s.columns.window(img.Width, width, left, size, false)
 	s.rows.window(img.Height, height, top, size, false)
 	c := img.Channels

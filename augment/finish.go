@@ -16,7 +16,7 @@ type finish struct {
 
 // newFinish is the normalisation of a configuration: (x - mean) / std as a multiplication by 1/std.
 func newFinish(c Config) finish {
-	f := finish{rounded: c.Rounded, factor: 1}
+	f := finish{rounded: c.Rounded || c.Bicubic, factor: 1}
 	for i := range c.Mean {
 		f.mean = append(f.mean, float32(c.Mean[i]))
 		f.inverse = append(f.inverse, float32(1/c.Std[i]))

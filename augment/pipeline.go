@@ -65,7 +65,7 @@ func New(c Config) (*Pipeline, error) {
 	c.Crop = c.Crop.withDefaults()
 	c.Mean, c.Std = slices.Clone(c.Mean), slices.Clone(c.Std)
 	p := &Pipeline{config: c, finish: newFinish(c)}
-	p.scratch.New = func() any { return new(scratch) }
+	p.scratch.New = func() any { return &scratch{columns: taps{cubic: c.Bicubic}, rows: taps{cubic: c.Bicubic}} }
 	return p, nil
 }
 
@@ -164,7 +164,7 @@ func (p *Pipeline) render(dst []float32, img *Image, d draws) {
 func (p *Pipeline) shrink(dst []float32, img *Image, d draws, last finish, s *scratch) {
 	c := &p.config
 	if c.Resize > 0 {
-		resizeAndCut(dst, c.Size, img, c.Resize, last, s)
+		resizeAndCut(dst, c.Size, img, c.Resize, c.Cut, last, s)
 		return
 	}
 	if d.shift == (movement{}) {

@@ -85,6 +85,7 @@ func mirrored(out []float32, src []uint8, channels int) {
 // taps are the weights of a change from one length to another: output i is the sum of weights[i*stride+k] times input
 // first[i]+k for k < stride. Every output has stride weights, which makes the loops simple: at the borders some are 0.
 type taps struct {
+	cubic    bool // Keys' cubic with a = -1/2, not the triangle
 	from, to int
 	start, n int  // there are taps of n outputs from number start on
 	mirror   bool // the outputs are in reverse
@@ -115,19 +116,23 @@ func (t *taps) window(from, to, start, n int, mirror bool) {
 	t.from, t.to, t.start, t.n, t.mirror = from, to, start, n, mirror
 	scale := float64(from) / float64(to)
 	width := max(scale, 1)
-	t.stride = min(int(math.Ceil(2*width)), from) // an enlargement's triangles are 2 wide
+	reach, filter := width, triangle
+	if t.cubic {
+		reach, filter = 2*width, cubic
+	}
+	t.stride = min(int(math.Ceil(2*reach)), from) // an enlargement's triangles are 2 wide
 	t.first, t.exact = grow(t.first, n), grow(t.exact, t.stride)
 	t.weights, t.integers = grow(t.weights, n*t.stride), grow(t.integers, n*t.stride)
 	for i := range n {
 		centre := float64((float64(start+i) + 0.5) * scale)
-		first := max(int(centre-width+0.5), 0)
-		last := min(int(centre+width+0.5), from) // one past the end
+		first := max(int(centre-reach+0.5), 0)
+		last := min(int(centre+reach+0.5), from) // one past the end
 		first = max(0, min(first, from-t.stride))
 		sum := 0.0
 		for k := range t.exact {
 			w := 0.0
 			if first+k < last {
-				w = max(0, 1-math.Abs((float64(first+k)-centre+0.5)/width))
+				w = filter(math.Abs((float64(first+k) - centre + 0.5) / width))
 			}
 			t.exact[k] = w
 			sum += w
@@ -139,10 +144,25 @@ func (t *taps) window(from, to, start, n int, mirror bool) {
 		t.first[at] = int32(first)
 		for k, w := range t.exact {
 			t.weights[at*t.stride+k] = float32(w / sum)
-			t.integers[at*t.stride+k] = int32(float64(w/sum*(1<<digits)) + 0.5)
+			t.integers[at*t.stride+k] = int32(float64(w/sum*(1<<digits)) + math.Copysign(0.5, w))
 		}
 	}
 }
+
+func triangle(x float64) float64 { return max(0, 1-x) }
+
+func cubic(x float64) float64 {
+	switch {
+	case x < 1:
+		return float64((float64(1.5*x)-2.5)*x*x) + 1
+	case x < 2:
+		return (float64((float64((x-5)*x)+8)*x) - 4) * -0.5
+	}
+	return 0
+}
+
+// level is a sum of pixels times integer weights, as a value from 0 to 1. The cubic filter overshoots at edges.
+func level(sum int32) float32 { return unit[max(0, min(255, sum>>digits))] }
 
 // grey writes one row of one channel, rounded to 8 bits.
 func (t *taps) grey(out []float32, src []uint8) {
@@ -151,7 +171,7 @@ func (t *taps) grey(out []float32, src []uint8) {
 	if t.stride == 2 {
 		for i := range out {
 			w, from := weights[2*i:][:2], src[t.first[i]:][:2]
-			out[i] = unit[uint8((w[0]*int32(from[0])+w[1]*int32(from[1])+half)>>digits)]
+			out[i] = level(w[0]*int32(from[0]) + w[1]*int32(from[1]) + half)
 		}
 		return
 	}
@@ -160,7 +180,7 @@ func (t *taps) grey(out []float32, src []uint8) {
 		for k, w := range weights[i*t.stride:][:t.stride] {
 			sum += w * int32(from[k])
 		}
-		out[i] = unit[uint8(sum>>digits)]
+		out[i] = level(sum)
 	}
 }
 
@@ -186,7 +206,7 @@ func (s *scratch) combine(out, src []float32, y int, rounded bool) {
 		}
 	}
 	for i, sum := range s.sums {
-		out[i] = unit[uint8(sum>>digits)]
+		out[i] = level(sum)
 	}
 }
 

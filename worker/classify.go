@@ -155,7 +155,9 @@ func openClassifier(cmd *cobra.Command, m *student.Model, head string) (*student
 			return nil, err
 		}
 	}
+	notes := len(m.Notes)
 	h, err := student.LoadHead(cmd.Context(), b, key, m)
+	tellNotes(cmd, m.Notes[notes:])
 	if errors.Is(err, storage.ErrNotFound) && head == "" {
 		h, err = nil, nil
 	}

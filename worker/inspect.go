@@ -1,9 +1,12 @@
 package main
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
+	"math"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 
@@ -17,6 +20,8 @@ import (
 	"pupil/worker/nn"
 	"pupil/worker/optim"
 	"pupil/worker/setup"
+	"pupil/worker/student"
+	"pupil/worker/student/images"
 )
 
 // inspection is what the command was asked.
@@ -25,6 +30,7 @@ type inspection struct {
 	batch     int       // 0: not given
 	optimizer string    // "": not given
 	overrides []string
+	int8      bool
 }
 
 // designFlags describe an architecture; a folder and a job have their own.
@@ -77,6 +83,7 @@ func inspectCommand() *cobra.Command {
 	f.StringVar(&i.optimizer, "optimizer", "",
 		"optimiser: "+strings.Join(optim.Names(), ", ")+" (default adamw, of a job its own)")
 	f.StringArrayVar(&i.overrides, "set", nil, "override a key of the job, as in --set lanes=2 (repeatable)")
+	f.BoolVar(&i.int8, "int8", false, "measure on some of a job's pictures how much teacher.quantized changes the teacher's features")
 	f.BoolVar(&asJSON, "json", false, "print JSON: a list of networks")
 	return cmd
 }
@@ -93,6 +100,9 @@ func (i *inspection) reports(cmd *cobra.Command, what string) ([]*inspect.Report
 	}
 	if len(i.overrides) > 0 && !isJob {
 		return nil, config.Usagef("--set overrides a key of a job file, and %s is none", what)
+	}
+	if i.int8 && !isJob {
+		return nil, config.Usagef("--int8 measures a job's teacher on the job's pictures, and %s is no job file", what)
 	}
 	switch {
 	case isJob:
@@ -146,10 +156,52 @@ func (i *inspection) ofJob(cmd *cobra.Command, what string) ([]*inspect.Report, 
 		c.Outputs = append(c.Outputs, h.Student)
 	}
 	reports, err := i.report(nil, j.Student, c)
+	if err == nil && j.Teacher == nil && i.int8 {
+		return nil, config.Usagef("--int8 measures a job's teacher, and %s has none", what)
+	}
 	if err != nil || j.Teacher == nil {
 		return reports, err
 	}
-	return i.report(reports, j.Teacher, inspect.Config{Role: "teacher", Batch: c.Batch, Lanes: c.Lanes, Freeze: j.TeacherFreeze()})
+	reports, err = i.report(reports, j.Teacher, inspect.Config{Role: "teacher", Batch: c.Batch, Lanes: c.Lanes, Freeze: j.TeacherFreeze()})
+	if err == nil && i.int8 {
+		reports[1].Change, err = quantizedChange(cmd.Context(), j)
+	}
+	return reports, err
+}
+
+// quantizedChange compares the teacher's features in float32 and quantized, on a sample of the training images.
+func quantizedChange(ctx context.Context, j *setup.Job) (*inspect.Change, error) {
+	const sample = 16
+	var both [2]student.Features
+	for i := range both {
+		m, err := student.NewModel(j.Teacher, j.TeacherState, j.TeacherConfig)
+		if err != nil {
+			return nil, err
+		}
+		m.Int8, both[i].Width = i == 1, j.Teacher.Features()
+		c := student.StreamConfig{Batch: 4, Threads: runtime.NumCPU(), SkipBroken: true}
+		if err := m.Stream(ctx, images.FromDataset(j.Data, sample), c, func(r student.Result) error {
+			if r.Broken == nil {
+				both[i].Add(r)
+			}
+			return nil
+		}); err != nil {
+			return nil, err
+		}
+	}
+	changes := make([]float64, len(both[0].Labels))
+	if len(changes) == 0 {
+		return nil, fmt.Errorf("none of %d images of dataset.train can be decoded; coordinator data verify says why", sample)
+	}
+	for i := range changes {
+		var difference, length float64
+		for k, v := range both[0].Row(i) {
+			difference, length = math.Hypot(difference, float64(both[1].Row(i)[k]-v)), math.Hypot(length, float64(v))
+		}
+		changes[i] = difference / max(length, math.SmallestNonzeroFloat32)
+	}
+	slices.Sort(changes)
+	return &inspect.Change{Pictures: len(changes), Median: changes[len(changes)/2], Worst: slices.Max(changes)}, nil
 }
 
 // report adds a network's report to others. Flags that were given win over c.

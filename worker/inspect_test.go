@@ -85,3 +85,19 @@ func TestInspectRefuses(t *testing.T) {
 		}
 	}
 }
+
+// TestInspectInt8: the change is measured, and small for the example's teacher.
+func TestInspectInt8(t *testing.T) {
+	out, err := inspectWith("../deploy/examples/fashion.yaml", "--int8", "--json")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var reports []inspect.Report
+	testfile.JSON(t, []byte(out), &reports)
+	if c := reports[1].Change; c == nil || c.Pictures != 16 || !(c.Median > 0 && c.Median <= c.Worst && c.Worst < 0.03) {
+		t.Errorf("the teacher's change is %+v", c)
+	}
+	if _, err := inspectWith("resnet18", "--int8"); err == nil {
+		t.Error("a network without pictures was measured")
+	}
+}

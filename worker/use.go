@@ -51,7 +51,7 @@ func (u *use) flags(cmd *cobra.Command) {
 }
 
 // int8Help describes --int8 of all commands that compute with a student.
-const int8Help = "compute with whole numbers of 8 bits: faster on most CPUs of Intel and AMD, slower on others;\nfeatures change by about 1%"
+const int8Help = "compute in int8 and int16: faster on most CPUs of Intel and AMD, slower on others;\nthe features of ImageNet's ResNets change by about 2%"
 
 func (u *use) check() error {
 	switch {
@@ -123,10 +123,14 @@ func openStudent(cmd *cobra.Command, address string) (*student.Model, error) {
 	if err != nil {
 		return nil, err
 	}
-	for _, note := range m.Notes {
+	tellNotes(cmd, m.Notes)
+	return m, nil
+}
+
+func tellNotes(cmd *cobra.Command, notes []string) {
+	for _, note := range notes {
 		fmt.Fprintln(cmd.ErrOrStderr(), "note: "+note)
 	}
-	return m, nil
 }
 
 // fetched tells of a download, a line for each tenth of it.
@@ -164,8 +168,20 @@ func openObject(cmd *cobra.Command, name string) (storage.Bucket, string, error)
 
 // loadGallery reads a gallery. One that is not there or of no use is wrong use.
 func loadGallery(cmd *cobra.Command, b storage.Bucket, key string, m *student.Model) (*gallery.Gallery, error) {
-	g, err := gallery.Load(cmd.Context(), b, key, m.Digest)
-	return g, unusable(err)
+	g, err := gallery.Read(cmd.Context(), b, key)
+	if err != nil {
+		return nil, unusable(err)
+	}
+	notes := len(m.Notes)
+	if err := m.Match(cmd.Context(), g.Student); err != nil {
+		return nil, config.Usagef("%s/%s: %w; enroll anew", b.URL(), key, err)
+	}
+	tellNotes(cmd, m.Notes[notes:])
+	if g.Student != m.Digest {
+		_, err = gallery.Load(cmd.Context(), b, key, m.Digest) // which says whose it is
+		return nil, unusable(err)
+	}
+	return g, nil
 }
 
 // unusable makes the error of a gallery that is not there or of no use one of wrong use.

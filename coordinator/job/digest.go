@@ -7,6 +7,8 @@ import (
 	"encoding/json"
 	"fmt"
 	"math"
+
+	"pupil/internal/plural"
 )
 
 // Digest names the result of the job: the SHA-256, in hexadecimal, of its canonical JSON (keys sorted, all defaults in
@@ -63,7 +65,7 @@ func (s *Spec) TotalSteps(samples int) (int, error) {
 	}
 	perEpoch := samples / s.Batch
 	if perEpoch < 1 {
-		return 0, fmt.Errorf("total steps: the dataset has %d images, fewer than a batch of %d; make batch smaller", samples,
+		return 0, fmt.Errorf("total steps: the dataset has %s, fewer than a batch of %d; make batch smaller", plural.Count(samples, "image"),
 			s.Batch)
 	}
 	steps := math.Round(s.Epochs * float64(perEpoch))

@@ -82,9 +82,14 @@ func networkFields() []Field {
 				"their size, and so does the student.",
 		},
 		{
+			Path: "teacher.quantized", Type: TypeBoolean, Default: "false",
+			Meaning: "Computes convolutions in int8 and int16: [faster on most amd64 CPUs](benchmarks.md#quantized-inference), slower on others. " +
+				"`worker inspect JOB --int8` measures how much that changes the teacher's features on the job's pictures.",
+		},
+		{
 			Path: "teacher.int8", Type: TypeBoolean, Default: "false",
-			Meaning: "Computes convolutions with whole numbers of 8 bits: [faster on most amd64 CPUs](benchmarks.md#whole-numbers), slower on others. Features " +
-				"change by about 1% of their size.",
+			Meaning: "Deprecated: use teacher.quantized, which takes precedence. Rounds all convolutions to int8, which changes features " +
+				"[far more](benchmarks.md#quantized-inference). It stays so that jobs that began with it resume to the same weights.",
 		},
 		{
 			Path: "teacher.size", Type: TypeInteger, Unit: "pixels", Default: "0", Bounds: closed(0, maxSize),

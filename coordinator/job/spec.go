@@ -42,8 +42,10 @@ type Dataset struct {
 type Teacher struct {
 	Model    string `yaml:"model" json:"model"`         // URL; Load makes one of a path
 	Winograd bool   `yaml:"winograd" json:"winograd"`   // the faster algorithm of its 3 x 3 convolutions
-	Int8     bool   `yaml:"int8" json:"int8,omitempty"` // whole numbers of 8 bits
+	Int8     bool   `yaml:"int8" json:"int8,omitempty"` // the coarser forerunner of Quantized
 	Size     int    `yaml:"size" json:"size,omitempty"` // input height and width in pixels; 0: the model's, else the student's
+
+	Quantized bool `yaml:"quantized" json:"quantized,omitempty"` // it computes in int8 and int16
 }
 
 // Student is the network to train.

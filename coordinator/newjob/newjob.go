@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"pupil/coordinator/recipe"
-	"pupil/internal/system"
+	"pupil/internal/disk"
 )
 
 // File is the name of the job file in the folder that Make makes.
@@ -98,7 +98,10 @@ func move(from, to string) error {
 	if err := os.Remove(to); err != nil && !errors.Is(err, os.ErrNotExist) { // which removes no folder that has something in it
 		return err
 	}
-	return system.Rename(from, to)
+	if err := disk.Rename(from, to); err != nil {
+		return err
+	}
+	return disk.SyncFolder(filepath.Dir(to))
 }
 
 // free says what is in the way of making the folder.

@@ -82,7 +82,7 @@ func TestExpert(t *testing.T) {
 		picture(t, filepath.Join(root, []string{"Bag", "Coat"}[i%2], fmt.Sprint(i, ".png")), color.RGBA{200, uint8(20 * i), 0, 255})
 	}
 	m, _ := pack(t, root)
-	teacher, err := m.open(t.Context(), "--teacher", "../../deploy/examples/fashion-teacher")
+	teacher, err := m.open(t.Context(), "--teacher", "../../deploy/examples/fashion-teacher", "teacher")
 	if err != nil || teacher.Features != 128 {
 		t.Fatalf("the teacher is %+v, error %v", teacher, err)
 	}

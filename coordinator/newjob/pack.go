@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"runtime"
 	"slices"
@@ -12,6 +11,7 @@ import (
 	"unicode/utf8"
 
 	"pupil/coordinator/recipe"
+	"pupil/internal/disk"
 	"pupil/internal/kernel"
 	"pupil/storage/dataset"
 	"pupil/storage/diskcache"
@@ -26,13 +26,13 @@ type maker struct {
 }
 
 func (m *maker) make(ctx context.Context, name string) error {
-	w := recipe.Wish{Name: name, Train: dataset.SplitTrain, Minutes: m.Minutes, Workers: m.Workers, Threads: runtime.NumCPU(), Int8: kernel.Int8Pays()}
+	w := recipe.Wish{Name: name, Train: dataset.SplitTrain, Minutes: m.Minutes, Workers: m.Workers, Threads: runtime.NumCPU()}
 	w.Cache = diskcache.New("", diskcache.DefaultSize, nil).Capacity()
 	var err error
-	if w.Teacher, err = m.open(ctx, "--teacher", m.Teacher); err != nil {
+	if w.Teacher, err = m.open(ctx, "--teacher", m.Teacher, "teacher"); err != nil {
 		return err
 	}
-	if w.Start, err = m.open(ctx, "--start-from", m.Start); err != nil {
+	if w.Start, err = m.open(ctx, "--start-from", m.Start, "start"); err != nil {
 		return err
 	}
 	if err := m.pack(ctx, &w); err != nil {
@@ -44,6 +44,11 @@ func (m *maker) make(ctx context.Context, name string) error {
 	r, err := recipe.Choose(w)
 	if err != nil {
 		return usage{err}
+	}
+	if w.Teacher != nil && kernel.QuantizingPays() {
+		if r, err = m.quantize(ctx, w, r); err != nil {
+			return err
+		}
 	}
 	if err := m.fit(ctx, r); err != nil {
 		return err
@@ -57,7 +62,7 @@ func (m *maker) write(r *recipe.Recipe) error {
 	if err != nil {
 		return err
 	}
-	return os.WriteFile(filepath.Join(m.work, File), data, 0o644)
+	return disk.Write(filepath.Join(m.work, File), 0o644, disk.Bytes(data))
 }
 
 // enough is the shorter side of a packed picture, in pixels: a quarter of it, cut out at random, nearly fills the largest network of a recipe.
@@ -157,7 +162,7 @@ func (m *maker) look(ctx context.Context, s *dataset.Source) (*dataset.Survey, e
 // holdOut keeps some pictures for measuring, none that the weights to start from know.
 func (m *maker) holdOut(ctx context.Context, s *dataset.Source, survey *dataset.Survey, start *recipe.Model) (train, held *dataset.Source, err error) {
 	if start != nil {
-		if survey.Seen, err = m.seen(ctx, start.Location); err != nil {
+		if survey.Seen, err = m.seen(ctx, m.place(start)); err != nil {
 			return nil, nil, err
 		}
 	}
@@ -180,7 +185,7 @@ func byClass(s *dataset.Source) []int {
 	return counts
 }
 
-// usualShare is the share of the pictures that are held out: a tenth, but 200 pictures at least, since with fewer an accuracy is only good to
+// usualShare is the share of the pictures that are held out: a tenth, but 200 pictures at least, since with fewer an accuracy is uncertain by
 // more than three points, as long as that is not more than a fifth; and not more than 2,000, which give one point.
 func usualShare(pictures int) float64 {
 	const least, most = 200, 2000

@@ -45,7 +45,7 @@ func (m *maker) tellSeen(ctx context.Context, flag string, model *recipe.Model, 
 	if model == nil || test == "" {
 		return nil
 	}
-	seen, err := m.seen(ctx, model.Location)
+	seen, err := m.seen(ctx, m.place(model))
 	if len(seen) == 0 || err != nil {
 		return err
 	}

@@ -1,20 +1,28 @@
 package newjob
 
 import (
+	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
+	"os"
+	"os/exec"
+	"path"
 	"path/filepath"
 	"strings"
 
+	"pupil/coordinator/local"
 	"pupil/coordinator/recipe"
+	"pupil/coordinator/wire"
+	"pupil/internal/disk"
 	"pupil/storage"
 	"pupil/storage/pretrained"
 	"pupil/storage/weights"
 )
 
-// open finds out what a trained network is that a flag names; nil: it names none.
-func (m *maker) open(ctx context.Context, flag, address string) (*recipe.Model, error) {
+// open finds out what a trained network is that a flag names; nil: it names none. Files of this machine are copied into a folder of the job's.
+func (m *maker) open(ctx context.Context, flag, address, folder string) (*recipe.Model, error) {
 	if address == "" {
 		return nil, nil
 	}
@@ -45,10 +53,86 @@ func (m *maker) open(ctx context.Context, flag, address string) (*recipe.Model, 
 	if c.Normalize != nil {
 		model.Mean, model.Std = c.Normalize.Mean, c.Normalize.Std
 	}
-	if !weights.Name(address) && !strings.Contains(address, "://") { // the job file lies elsewhere
-		if model.Location, err = filepath.Abs(address); err != nil {
-			return nil, err
+	if !weights.Name(address) && !strings.Contains(address, "://") {
+		if model.Location, err = m.keep(ctx, found, address, folder); err != nil {
+			return nil, fmt.Errorf("%s: copy the weights into the job's folder: %w", flag, err)
 		}
 	}
 	return model, nil
+}
+
+// keep copies a model into the job's folder, so that this can be moved, and returns its path in there. A run's student takes the run's record along, which
+// says what pictures it has seen.
+func (m *maker) keep(ctx context.Context, found *weights.Model, address, folder string) (string, error) {
+	info, err := os.Stat(address)
+	if err != nil {
+		return "", err
+	}
+	from, copies := address, map[string]string{} // by their places
+	if !info.IsDir() {
+		from = filepath.Dir(address)
+	} else if record, err := recordOf(ctx, address); err != nil {
+		return "", err
+	} else if record != nil {
+		copies[path.Join(folder, wire.RecordName)] = filepath.Join(address, "..", wire.RecordName)
+		folder = path.Join(folder, wire.StudentFolder)
+	}
+	for _, name := range found.Files {
+		copies[path.Join(folder, name)] = filepath.Join(from, name)
+	}
+	for to, source := range copies {
+		data, err := os.ReadFile(source)
+		if to = filepath.Join(m.work, to); err == nil {
+			err = os.MkdirAll(filepath.Dir(to), 0o755)
+		}
+		if err == nil {
+			err = disk.Write(to, 0o644, disk.Bytes(data))
+		}
+		if err != nil {
+			return "", err
+		}
+	}
+	if !info.IsDir() {
+		return path.Join(folder, found.File), nil
+	}
+	return folder, nil
+}
+
+// place is where a model is while the job's folder is being made.
+func (m *maker) place(model *recipe.Model) string {
+	if filepath.IsAbs(model.Location) || weights.Name(model.Location) || strings.Contains(model.Location, "://") {
+		return model.Location
+	}
+	return filepath.Join(m.work, model.Location)
+}
+
+// quantize returns the recipe with a quantized teacher, unless that changes its features too much on the user's pictures.
+func (m *maker) quantize(ctx context.Context, w recipe.Wish, r *recipe.Recipe) (*recipe.Recipe, error) {
+	const most = 0.03
+	worker, err := local.WorkerBinary(m.WorkerBinary)
+	if err == nil {
+		err = m.write(r)
+	}
+	if err != nil {
+		return nil, err
+	}
+	cmd := exec.CommandContext(ctx, worker, "inspect", filepath.Join(m.work, File), "--int8", "--json")
+	var said strings.Builder
+	cmd.Env, cmd.Stderr = local.WorkerEnvironment(), &said
+	var networks [2]struct {
+		Change struct{ Median float64 } `json:"int8_change"`
+	}
+	out, err := cmd.Output()
+	if err == nil {
+		err = json.Unmarshal(out, &networks)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("measure what int8 does to the teacher: %s", cmp.Or(strings.TrimSpace(said.String()), err.Error()))
+	}
+	if w.Change = networks[1].Change.Median; w.Change > most {
+		m.Notice(fmt.Sprintf("the teacher computes in float32: on your pictures int8 would change its features by %.1f%%", 100*w.Change))
+		return r, nil
+	}
+	w.Int8 = true
+	return recipe.Choose(w)
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"pupil/coordinator/job"
+	"pupil/internal/plural"
 )
 
 // networks lists the students for a wish, the best one first, and each next one faster.
@@ -73,7 +74,7 @@ func ofClasses(n int) string {
 	if n == 0 {
 		return ", without labels"
 	}
-	return fmt.Sprintf(" of %d classes", n)
+	return " of " + plural.Count(n, "class")
 }
 
 func (r *Recipe) writeTeacher() {
@@ -88,7 +89,11 @@ func (r *Recipe) writeTeacher() {
 		f.set("teacher.size", size, why)
 	}
 	if w.Int8 {
-		f.set("teacher.int8", true, "computes with whole numbers: its answers change by about 1%, and come faster")
+		why = "computes in int8 and int16, which is faster"
+		if w.Change > 0 {
+			why += fmt.Sprintf("; on your pictures its features change by %.1f%%", 100*w.Change)
+		}
+		f.set("teacher.quantized", true, why)
 	}
 }
 

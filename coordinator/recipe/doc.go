@@ -1,7 +1,7 @@
 // Package recipe chooses how to train on somebody's pictures, and says why: its result is a job file whose values have their reasons beside them. It
 // looks at nothing but what it is told, so that the same wish gives the same file.
 //
-// The values come from trials, each with one seed, top-1 on held-out pictures. CIFAR-10 as JPEG, 48,000 pictures, good to 0.5 points:
+// The values come from trials, each with one seed, top-1 on held-out pictures. CIFAR-10 as JPEG, 48,000 pictures, ± 0.5 points:
 //
 //	mobilenet_v2_cifar of half width    8 epochs    78.6    with AdamW, rate 0.005    81.2    with Muon, rate 0.04
 //	resnet20 of width 1.5               8 epochs    85.2
@@ -10,7 +10,7 @@
 //	                                    8 epochs    87.7    shifted
 //	plain8                              4 epochs    87.8    shifted, in as long    18 epochs    90.6
 //
-// 10,000 of them, with Muon, good to 0.6 points:
+// 10,000 of them, with Muon, ± 0.6 points:
 //
 //	resnet20 of width 1.5     8 epochs    77.1    taught by a network that knows 87.7%    79.3    and with AdamW    71.8
 //	plain8                    8 epochs    82.0
@@ -23,12 +23,12 @@
 // init makes no teacher: the time is better spent on the student (a mobilenet_v2_cifar with AdamW: 68.6 in 20 epochs, 65.8 with a teacher that was trained first, in as
 // long).
 //
-// 2,763 photographs of flowers, starting from a MobileNetV2 of 0.35 width that knows ImageNet, with AdamW (good to 1.6 points):
+// 2,763 photographs of flowers, starting from a MobileNetV2 of 0.35 width that knows ImageNet, with AdamW (± 1.6 points):
 //
 //	crops from 0.6 of the picture on    74.5    from 0.25 on, and other colours    76.2    (128 pixels, 30 epochs)
 //	40 epochs on 160 pixels             77.7    with mixup                         75.8    taught by the first student    77.8
 //
-// With half of them, 40 epochs and 96 pixels, good to 1.1 points:
+// With half of them, 40 epochs and 96 pixels, ± 1.1 points:
 //
 //	mobilenet_v2 of half width    65.2    with AdamW    67.7    with Muon
 //	resnet10 of half width        72.2    with Muon     73.6    on 128 pixels

@@ -3,6 +3,8 @@ package recipe
 import (
 	"fmt"
 	"math"
+
+	"pupil/internal/plural"
 )
 
 // Pictures is what is known of somebody's pictures.
@@ -39,7 +41,8 @@ type Wish struct {
 	Minutes     float64 // that the run may take
 	Workers     int     // machines that share it, alike; 0: one
 	Threads     int     // of each; 0: one
-	Int8        bool    // they compute faster with whole numbers
+	Int8        bool    // the teacher is quantized: that is faster on them, and changes its features little
+	Change      float64 // how little, as a share of their length; 0: not known
 	Cache       int64   // bytes that the teacher's outputs may take on their disks; 0: any number
 }
 
@@ -63,7 +66,7 @@ type network struct {
 // Choose makes the recipe, but for how long the job trains: Fit says that.
 func Choose(w Wish) (*Recipe, error) {
 	if w.Pictures.Train < 2 {
-		return nil, fmt.Errorf("there are %d pictures to train on; it takes 2 at least, and some hundreds to learn much", w.Pictures.Train)
+		return nil, fmt.Errorf("%s to train on: it takes 2 at least, and some hundreds to learn much", plural.Count(w.Pictures.Train, "picture"))
 	}
 	if len(w.Pictures.Classes) < 2 && w.Teacher == nil {
 		return nil, fmt.Errorf("the pictures have %s, so there is nothing to learn from them alone; put those of each class into a folder "+

@@ -13,7 +13,7 @@ type Classifier struct {
 	Source   string   `json:"source"`   // OwnClassifier or HeadClassifier
 	Images   int      `json:"images"`   // held-out images that it was judged by, none of which it was trained on
 	Accuracy *float64 `json:"accuracy"` // share of them that it classifies correctly; null: there are none
-	Margin   float64  `json:"margin"`   // the accuracy is good to so much: half its 95% interval
+	Margin   float64  `json:"margin"`   // of the accuracy: half its 95% interval
 
 	// Training is the share of the training images that it classifies correctly; of a head by cross-validation, so that only the features
 	// have seen them. null: not known.

@@ -21,7 +21,7 @@
 //
 // Their weights are arranged once, by [Pack], [PackConv], or [PackWinograd] where [Conv.WinogradPays], and
 // [GemmPacked], [ConvForwardPacked] and [DepthwiseForwardThen] write a layer's output once, with its shift, residual and
-// activation. [PackInt8] and [ConvForwardInt8] do the same in whole numbers. [BottleneckForward] does three layers at once.
+// activation. [Quantize] and [ConvForwardQuantized] do the same in integers. [BottleneckForward] does three layers at once.
 //
 // # Layers in training
 //

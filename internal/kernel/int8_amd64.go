@@ -16,17 +16,20 @@ const (
 	noDotProducts dotProducts = iota // plain Go: wholeNumbers
 	pairsAVX2                        // of numbers of 16 bits; what AVX2 has for 8 bits saturates
 	pairsAVX512
+	pairsVNNI512
 	foursAVXVNNI // of numbers of 8 bits
 	foursAVX512
 )
 
-func bestDotProducts() dotProducts {
+func bestDotProducts(f Format) dotProducts {
 	switch {
 	case chosen == generic:
 		return noDotProducts
+	case chosen == avx512 && cpu.X86.HasAVX512VNNI && f == Int16:
+		return pairsVNNI512
 	case chosen == avx512 && cpu.X86.HasAVX512VNNI:
 		return foursAVX512
-	case cpu.X86.HasAVXVNNI:
+	case cpu.X86.HasAVXVNNI && f != Int16:
 		return foursAVXVNNI
 	case chosen == avx512:
 		return pairsAVX512
@@ -35,11 +38,11 @@ func bestDotProducts() dotProducts {
 }
 
 // int8Pays leaves out AVX-512 without VNNI, which needs two instructions for twice as many products as one makes of float32.
-func int8Pays() bool { return chosen == avx2 || bestDotProducts() == foursAVX512 }
+func int8Pays() bool { return chosen == avx2 || bestDotProducts(Int8) == foursAVX512 }
 
 // pairs tells whether numbers have 16 bits, and wide whether registers have 512.
-func (d dotProducts) pairs() bool { return d == pairsAVX2 || d == pairsAVX512 }
-func (d dotProducts) wide() bool  { return d == pairsAVX512 || d == foursAVX512 }
+func (d dotProducts) pairs() bool { return d == pairsAVX2 || d == pairsAVX512 || d == pairsVNNI512 }
+func (d dotProducts) wide() bool  { return d == pairsAVX512 || d == pairsVNNI512 || d == foursAVX512 }
 
 // numbers is how many lie in the place of a float32.
 func (d dotProducts) numbers() int {
@@ -59,8 +62,8 @@ type packedInt8 struct {
 	start    []int32   // [K], filled up to whole tiles: takes away what the offset adds
 }
 
-func packInt8(g Conv, whole []float32, signed bool) packedInt8 {
-	dot := bestDotProducts()
+func packInt8(g Conv, whole []float32, f Format, signed bool) packedInt8 {
+	dot := bestDotProducts(f)
 	if dot == noDotProducts {
 		return packedInt8{wholeNumbers: wholeNumbers{whole}}
 	}
@@ -92,8 +95,8 @@ func (d dotProducts) set(panels []float32, depth, i, k int, w int16) {
 	}
 }
 
-func packedInt8Len(g Conv) int {
-	dot, taps := bestDotProducts(), g.R*g.S
+func packedInt8Len(g Conv, f Format) int {
+	dot, taps := bestDotProducts(f), g.R*g.S
 	if dot == noDotProducts {
 		return taps * g.C * g.K
 	}
@@ -115,7 +118,7 @@ type int8Tasks struct {
 	winograd winogradInt16
 }
 
-func (p *packedInt8) convolve(g Conv, x []float32, w *PackedInt8, e follow, y []float32, ws *Workspace) {
+func (p *packedInt8) convolve(g Conv, x []float32, w *Quantized, e follow, y []float32, ws *Workspace) {
 	if p.dot == noDotProducts {
 		p.wholeNumbers.convolve(g, x, w, e, y, ws)
 		return
@@ -144,7 +147,7 @@ func (p *packedInt8) convolve(g Conv, x []float32, w *PackedInt8, e follow, y []
 // productInt8 is a product of whole numbers, whose left matrix has several of them in each value.
 type productInt8 struct {
 	product
-	filters *PackedInt8
+	filters *Quantized
 	scales  []float32 // of each image
 	pixels  int       // of an image
 }
@@ -187,6 +190,8 @@ func (p *productInt8) part(i int, ws *Workspace) {
 	switch packed.dot {
 	case pairsAVX512:
 		multiply, tiles, step = multiplyInt16AVX512, pairs, maxPanels*tileCols
+	case pairsVNNI512:
+		multiply, tiles, step = multiplyInt16VNNIAVX512, pairs, maxPanels*tileCols
 	case foursAVXVNNI:
 		multiply = multiplyInt8AVX2
 	case foursAVX512:

@@ -5,9 +5,11 @@ package kernel
 // packedInt8 are filters for plain Go.
 type packedInt8 struct{ wholeNumbers }
 
-func packInt8(_ Conv, whole []float32, _ bool) packedInt8 { return packedInt8{wholeNumbers{whole}} }
+func packInt8(_ Conv, whole []float32, _ Format, _ bool) packedInt8 {
+	return packedInt8{wholeNumbers{whole}}
+}
 
-func packedInt8Len(g Conv) int { return g.R * g.S * g.C * g.K }
+func packedInt8Len(g Conv, _ Format) int { return g.R * g.S * g.C * g.K }
 
 func int8Pays() bool { return false }
 

@@ -6,7 +6,7 @@ import "sync/atomic"
 
 // roundInt8 is the task of rounding images.
 type roundInt8 struct {
-	filters          *PackedInt8
+	filters          *Quantized
 	x, whole, scales []float32
 	largest          atomic.Uint32 // bits, of a single image
 }
@@ -25,7 +25,7 @@ func (r *roundInt8) run(ws *Workspace) {
 	}
 	ws.divide((*measurePieces)(r), len(r.x)/pieceValues, work)
 	ws.divide((*roundPieces)(r), len(r.x)/pieceValues, work)
-	_, r.scales[0] = levels(r.largest.Load(), r.filters.levels())
+	_, r.scales[0] = levels(r.largest.Load(), r.filters.levels)
 }
 
 // pieceValues is the unit of such pieces: a line of the cache when they are bytes.
@@ -36,7 +36,7 @@ func (r *roundInt8) part(i int, ws *Workspace) {
 	in, out := len(r.x)/images, len(r.whole)/images
 	for n, to := share(images, 1, i, ws.abreast); n < to; n++ {
 		x := r.x[n*in:][:in]
-		factor, scale := levels(p.largestBits(x), r.filters.levels())
+		factor, scale := levels(p.largestBits(x), r.filters.levels)
 		p.round(x, factor, r.whole[n*out:][:out])
 		r.scales[n] = scale
 	}
@@ -53,7 +53,7 @@ func (r *measurePieces) part(i int, ws *Workspace) {
 func (r *roundPieces) part(i int, ws *Workspace) {
 	p := &r.filters.packed
 	from, to := share(len(r.x), pieceValues, i, ws.abreast)
-	factor, _ := levels(r.largest.Load(), r.filters.levels())
+	factor, _ := levels(r.largest.Load(), r.filters.levels)
 	p.round(r.x[from:to], factor, r.whole[from/p.dot.numbers():to/p.dot.numbers()])
 }
 
@@ -69,7 +69,7 @@ func (p *packedInt8) round(x []float32, factor float32, whole []float32) {
 	switch n := len(x) &^ 15; p.dot {
 	case foursAVX512:
 		toInt8AVX512(numbersIn[uint8](whole), x, factor, uint32(p.offset))
-	case pairsAVX2, pairsAVX512:
+	case pairsAVX2, pairsAVX512, pairsVNNI512:
 		toInt16AVX2(numbersIn[int16](whole), x[:n], factor)
 		toWhole(numbersIn[int16](whole)[n:], x[n:], factor, 0)
 	default:

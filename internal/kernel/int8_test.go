@@ -33,7 +33,11 @@ func TestInt8(t *testing.T) {
 		{N: 2, H: 8, W: 8, C: 128, K: 16, R: 1, S: 1, Stride: 2},
 		{N: 3, H: 11, W: 7, C: 76, K: 43, R: 3, S: 3, Stride: 1, Pad: 1},
 	} {
-		for _, signed := range []bool{false, true} {
+		for i := range 6 {
+			format, signed := []kernel.Format{kernel.Int8Nearest, kernel.Int8, kernel.Int16}[i/2], i%2 == 1
+			if !g.Quantizes(format) {
+				continue
+			}
 			oh, ow := g.Out()
 			var before []float32
 			eachInt8(t, func(t *testing.T) {
@@ -50,15 +54,15 @@ func TestInt8(t *testing.T) {
 				residual, y, want := input[float32](a, g.N*oh*ow*g.K, next), output[float32](a, g.N*oh*ow*g.K), make([]float32, g.N*oh*ow*g.K)
 				var ws kernel.Workspace
 				e := kernel.Epilogue{Shift: shift, Residual: residual, Act: kernel.ReLU}
-				kernel.ConvForwardInt8(g, x, kernel.PackInt8(g, w, signed), e, y, &ws)
+				kernel.ConvForwardQuantized(g, x, kernel.Quantize(g, w, format, signed), e, y, &ws)
 				kernel.ConvForwardPacked(g, x, kernel.PackConv(g, w), e, want, &ws)
 				var off, size float64
 				for i, v := range want {
 					off += math.Pow(float64(y[i]-v), 2)
 					size += float64(v) * float64(v)
 				}
-				if off = math.Sqrt(off / size); off > 0.02 {
-					t.Errorf("%+v, signed %t: %.1f%% off", g, signed, 100*off)
+				if off = math.Sqrt(off / size); off > 0.02 || format == kernel.Int16 && off > 0.002 {
+					t.Errorf("%+v, format %d, signed %t: %.1f%% off", g, format, signed, 100*off)
 				}
 				if before != nil {
 					same(t, "y", y, before)
@@ -91,7 +95,7 @@ func TestInt8Extremes(t *testing.T) {
 		}
 		eachInt8(t, func(t *testing.T) {
 			y := make([]float32, len(want))
-			kernel.ConvForwardInt8(g, x, kernel.PackInt8(g, w, false), kernel.Epilogue{}, y, new(kernel.Workspace))
+			kernel.ConvForwardQuantized(g, x, kernel.Quantize(g, w, kernel.Int8, false), kernel.Epilogue{}, y, new(kernel.Workspace))
 			same(t, "y", y, want)
 		})
 	}
@@ -106,7 +110,7 @@ func TestInt8NoNumber(t *testing.T) {
 			x[300] = float32(odd)
 			y := make([]float32, g.N*g.H*g.W*g.K)
 			var ws kernel.Workspace
-			kernel.ConvForwardInt8(g, x, kernel.PackInt8(g, values(g.C*g.K, 2), true), kernel.Epilogue{}, y, &ws)
+			kernel.ConvForwardQuantized(g, x, kernel.Quantize(g, values(g.C*g.K, 2), kernel.Int16, true), kernel.Epilogue{}, y, &ws)
 			for i, v := range y {
 				if image := i / (g.H * g.W * g.K); math.IsNaN(float64(v)) != (image == 1) {
 					t.Fatalf("with %v in image 1, image %d gives %v", odd, image, v)
@@ -114,4 +118,33 @@ func TestInt8NoNumber(t *testing.T) {
 			}
 		}
 	})
+}
+
+// TestInt16Extremes holds that sums fit 32 bits when all inputs and weights are the largest.
+func TestInt16Extremes(t *testing.T) {
+	for _, channels := range []int{16, 20, 1000, 4096} {
+		g := kernel.Conv{N: 1, H: 2, W: 2, C: channels, K: 2, R: 1, S: 1, Stride: 1}
+		eachInt8(t, func(t *testing.T) {
+			y, w := make([]float32, 8), kernel.Quantize(g, slices.Repeat([]float32{1, -1}, g.C), kernel.Int16, false)
+			kernel.ConvForwardQuantized(g, slices.Repeat([]float32{1}, 4*g.C), w, kernel.Epilogue{}, y, new(kernel.Workspace))
+			if want := float64(channels); math.Abs(float64(y[0])/want-1) > 1e-6 || y[1] != -y[0] {
+				t.Errorf("%d products of 1 and ±1 give %v", channels, y[:2])
+			}
+		})
+	}
+}
+
+// TestInt8KeepsWindowSums holds that rounding errors cancel on an even surface, where those of the nearest weights add up.
+func TestInt8KeepsWindowSums(t *testing.T) {
+	g := kernel.Conv{N: 1, H: 3, W: 3, C: 16, K: 1, R: 3, S: 3, Stride: 1}
+	w := slices.Repeat([]float32{0.4}, 9*g.C)
+	w[0] = 127
+	const exact = 127 + 143*0.4
+	for format, bounds := range map[kernel.Format][2]float64{kernel.Int8Nearest: {57, 58}, kernel.Int8: {0, 16 * 0.5}} {
+		y := make([]float32, 1)
+		kernel.ConvForwardQuantized(g, slices.Repeat([]float32{1}, len(w)), kernel.Quantize(g, w, format, false), kernel.Epilogue{}, y, new(kernel.Workspace))
+		if off := math.Abs(float64(y[0]) - exact); off < bounds[0] || off > bounds[1] {
+			t.Errorf("format %d is %.1f off; want %v", format, off, bounds)
+		}
+	}
 }

@@ -51,7 +51,7 @@ func packWinogradInt16(g Conv, whole []float32) []float32 {
 
 // winogradInt16 are the winogradKernels of whole numbers.
 type winogradInt16 struct {
-	filters *PackedInt8
+	filters *Quantized
 	scales  []float32 // of each image
 }
 

@@ -114,6 +114,11 @@ func multiplyInt8AVX512(tiles int, taps int, depth int, x []float32, zero []floa
 //go:noescape
 func multiplyInt16AVX512(tiles int, taps int, depth int, x []float32, zero []float32, offsets []int, panel []float32, start []int32, factors []float32, scales []float32, shift []float32, old []float32, y []float32, waste []float32, outputs []int, cols int, act uint8, ahead []float32)
 
+// multiplyInt16VNNIAVX512 is multiplyRowsAVX512 for numbers of 16 bits, with VNNI. A sum of products begins with start [column], and is multiplied by factors [row] and scales [column] before the shift is added. Without factors it stays an int32.
+//
+//go:noescape
+func multiplyInt16VNNIAVX512(tiles int, taps int, depth int, x []float32, zero []float32, offsets []int, panel []float32, start []int32, factors []float32, scales []float32, shift []float32, old []float32, y []float32, waste []float32, outputs []int, cols int, act uint8, ahead []float32)
+
 // largestBitsAVX512 is largestBitsGeneric.
 //
 //go:noescape

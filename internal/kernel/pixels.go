@@ -29,7 +29,7 @@ func CombineRows(out, src, weights []float32) {
 const ResampleBits = 22
 
 // ResampleRow changes the width of a row of pixels from 0 to 255. Pixel i of out is the sum of taps pixels of src from first[i] on, times
-// weights [len(first), taps], rounded to 8 bits and divided by 255. first is not empty, and sorted either way.
+// weights [len(first), taps], rounded, clipped to 0..255 and divided by 255. first is not empty, and sorted either way.
 func ResampleRow(out []float32, src []uint8, first, weights []int32, taps int) {
 	checkLen("ResampleRow", "a filter", taps, 1)
 	checkLen("ResampleRow", "out", len(out), 3*len(first))

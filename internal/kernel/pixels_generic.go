@@ -72,7 +72,7 @@ func combineRowsGeneric(out, src []float32, stride int, weights []float32) {
 
 func resampleRowGeneric(out []float32, src []uint8, first, weights []int32, taps int) {
 	const half = 1 << (ResampleBits - 1)
-	unit := func(sum int32) float32 { return float32(uint8(sum>>ResampleBits)) / 255 }
+	unit := func(sum int32) float32 { return float32(max(0, min(255, sum>>ResampleBits))) / 255 }
 	for _, first := range first {
 		from := src[3*first:][:3*taps]
 		r, g, b := int32(half), int32(half), int32(half)

@@ -50,7 +50,7 @@ func TestResampleRow(t *testing.T) {
 		for taps := 1; taps < 9; taps++ {
 			first, length := []int32{0, 0, 3, 9, 20}, 3*(20+taps)
 			src := input[uint8](a, length+taps%2, func() float64 { return float64(r.IntN(256)) })
-			weights := input[int32](a, len(first)*taps, func() float64 { return float64(r.IntN(1 << kernel.ResampleBits / taps)) })
+			weights := input[int32](a, len(first)*taps, func() float64 { return float64((r.IntN(3<<kernel.ResampleBits) - 1<<kernel.ResampleBits) / taps) })
 			out := output[float32](a, 3*len(first))
 			kernel.ResampleRow(out, src[:length], first, weights, taps)
 			all = append(all, out...)

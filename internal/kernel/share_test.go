@@ -115,8 +115,11 @@ func layerResults(g kernel.Conv, depthwise bool, values []float32, ws *kernel.Wo
 		kernel.ConvBackwardData(g, dy, w, out("dx alone", len(x)), ws)
 		e := kernel.Epilogue{Shift: draw(g.K), Residual: dy, Act: kernel.ReLU}
 		kernel.ConvForwardPacked(g, x, kernel.PackConv(g, w), e, out("frozen", len(y)), ws)
-		if g.Int8() {
-			kernel.ConvForwardInt8(g, x, kernel.PackInt8(g, w, true), e, out("int8", len(y)), ws)
+		if g.Quantizes(kernel.Int16) {
+			kernel.ConvForwardQuantized(g, x, kernel.Quantize(g, w, kernel.Int16, true), e, out("int16", len(y)), ws)
+		}
+		if g.Quantizes(kernel.Int8) {
+			kernel.ConvForwardQuantized(g, x, kernel.Quantize(g, w, kernel.Int8, true), e, out("int8", len(y)), ws)
 		}
 		if g.Winograd() {
 			kernel.ConvForwardPacked(g, x, kernel.PackWinograd(g, w), e, out("Winograd", len(y)), ws)

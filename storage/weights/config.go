@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"strings"
 
 	"pupil/internal/schema"
 )
@@ -23,6 +22,9 @@ type Config struct {
 	Resize       int        `json:"resize,omitempty"`
 	Rounded      bool       `json:"rounded,omitempty"`
 	Classes      []string   `json:"classes,omitempty"`
+
+	Interpolation string `json:"interpolation,omitempty"`
+	Crop          string `json:"crop,omitempty"`
 }
 
 // Normalize is (x - mean) / std for pixels x in [0, 1], a value for each channel.
@@ -56,68 +58,22 @@ func imageNet() *Normalize {
 // own are the fields of a config.json of Pupil's without which it does not describe a network.
 var own = []string{"architecture", "width", "size", "channels"}
 
-// describe completes what the weights tell by what is written beside them. Pupil's config.json wins wherever it says something;
-// of those of timm and transformers the normalisation, the size and the classes are taken. whole: nothing had to be added.
-func (c *Config) describe(data []byte) (whole bool, err error) {
+// overlay lets a config.json of Pupil's win wherever it says something. whole: it says all that is needed.
+func (c *Config) overlay(data []byte) (whole bool, err error) {
 	var fields map[string]json.RawMessage
 	if err := json.Unmarshal(data, &fields); err != nil {
 		return false, err
 	}
-	if fields["pretrained_cfg"] != nil || fields["num_classes"] != nil || fields["model_type"] != nil || fields["architectures"] != nil {
-		return false, c.hub(data)
-	}
-	missing := slices.ContainsFunc(own, func(key string) bool { return fields[key] == nil })
 	both := struct {
 		*Config
 		Provenance json.RawMessage `json:"provenance"`
 	}{Config: c}
-	return !missing, schema.Config(data, &both)
+	return !slices.ContainsFunc(own, func(key string) bool { return fields[key] == nil }), schema.Config(data, &both)
 }
 
-// hub reads a config.json as timm and transformers write it for Hugging Face.
-func (c *Config) hub(data []byte) error {
-	type pretrained struct {
-		InputSize []int     `json:"input_size"` // channels, height, width
-		Crop      float64   `json:"crop_pct"`
-		Mean      []float64 `json:"mean"`
-		Std       []float64 `json:"std"`
-	}
-	var h struct {
-		pretrained
-		Pretrained pretrained        `json:"pretrained_cfg"`
-		Labels     []string          `json:"label_names"`
-		ByID       map[string]string `json:"id2label"`
-	}
-	if err := json.Unmarshal(data, &h); err != nil {
-		return err
-	}
-	p := h.Pretrained
-	if p.InputSize == nil && p.Mean == nil {
-		p = h.pretrained // of older versions of timm
-	}
-	if len(p.InputSize) == 3 {
-		c.Size = p.InputSize[1]
-	}
-	if p.Crop > 0 && p.Crop < 1 {
-		c.Resize = int(math.Floor(float64(c.Size) / p.Crop))
-	}
-	if len(p.Mean) > 0 {
-		c.Normalize = &Normalize{Mean: p.Mean, Std: p.Std}
-	} else if c.Channels == 3 && c.Normalize == nil { // transformers keeps it in preprocessor_config.json
-		c.Normalize = imageNet()
-	}
-	for i := range len(h.ByID) {
-		h.Labels = append(h.Labels, h.ByID[fmt.Sprint(i)])
-	}
-	if len(h.Labels) == c.Outputs && !slices.Contains(h.Labels, "") && !numbered(h.Labels) {
-		c.Classes = h.Labels
-	}
-	return nil
-}
-
-// numbered tells names apart that transformers makes up: LABEL_0.
-func numbered(labels []string) bool {
-	return len(labels) > 0 && strings.HasPrefix(labels[0], "LABEL_")
+// resized is the preparation for another size, which shows the same part of an image.
+func (c *Config) resized(size int) {
+	c.Size, c.Resize = size, c.Resize*size/c.Size
 }
 
 // doubt says that the normalisation beside the weights is most likely wrong: the network would see nearly constant images.

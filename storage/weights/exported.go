@@ -10,6 +10,7 @@ import (
 	"io"
 	"path"
 
+	"pupil/internal/plural"
 	"pupil/storage"
 	"pupil/storage/archive"
 	"pupil/storage/tfjs"
@@ -34,9 +35,9 @@ type export struct {
 
 // exported is the export that a file is, or that lies in it; nil: it is none.
 func (m *Model) exported(ctx context.Context, data []byte) *export {
-	if tfjs.Is(data) {
+	if tfjs.Is(unmarked(data)) {
 		e := &export{model: data, left: maxExport, open: func(name string, limit int64) ([]byte, error) {
-			return storage.ReadAll(ctx, m.Folder, name, limit)
+			return m.readFile(ctx, name, limit)
 		}}
 		e.add(m.File, data)
 		return e
@@ -66,7 +67,7 @@ func (m *Model) exported(ctx context.Context, data []byte) *export {
 		}
 		return unpack(f, data, limit)
 	}}
-	if e.model, err = e.read(exportFile); err != nil || !tfjs.Is(e.model) {
+	if e.model, err = e.read(exportFile); err != nil || !tfjs.Is(unmarked(e.model)) {
 		return nil
 	}
 	return e
@@ -108,7 +109,7 @@ func (e *export) add(name string, data []byte) {
 
 // openExport takes the weights and what else the files say.
 func (m *Model) openExport(e *export, o Options) error {
-	network, err := tfjs.Decode(e.model, e.read)
+	network, err := tfjs.Decode(unmarked(e.model), e.read)
 	if err != nil {
 		return err
 	}
@@ -133,12 +134,12 @@ func (m *Model) openExport(e *export, o Options) error {
 	var metadata struct {
 		Labels []string `json:"labels"`
 	}
-	if err := json.Unmarshal(data, &metadata); err != nil {
+	if err := json.Unmarshal(unmarked(data), &metadata); err != nil {
 		return fmt.Errorf("%s: %w", metadataFile, err)
 	}
 	if len(metadata.Labels) != m.Config.Outputs {
-		return fmt.Errorf("%s has %d labels, and the network %d classes: they belong to different models", metadataFile, len(metadata.Labels),
-			m.Config.Outputs)
+		return fmt.Errorf("%s has %s, and the network %s: they belong to different models", metadataFile, plural.Count(len(metadata.Labels), "label"),
+			plural.Count(m.Config.Outputs, "class"))
 	}
 	m.Config.Classes = metadata.Labels
 	m.Config.Normalize = divided(m.Config.Channels, 127) // as Teachable Machine's own library does
@@ -146,10 +147,6 @@ func (m *Model) openExport(e *export, o Options) error {
 }
 
 // divided is the normalisation of pixels from 0 to 255 that are divided by a number, less 1.
-func divided(channels int, by float64) *Normalize {
-	n := &Normalize{}
-	for range channels {
-		n.Mean, n.Std = append(n.Mean, by/255), append(n.Std, by/255)
-	}
-	return n
+func divided(count int, by float64) *Normalize {
+	return normalization(count, channels{by}, channels{by}, 0, 255)
 }

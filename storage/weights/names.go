@@ -46,6 +46,7 @@ type library int
 
 const (
 	other library = iota
+	timmV2
 	timmV3
 	transformersResNet
 	transformersMobile
@@ -57,6 +58,7 @@ var within = regexp.MustCompile(`^(conv1|bn1|layer\d|features|fc|linear|classifi
 // rename takes a file's tensors in their order, with torchvision's names. Where all of the network's begin alike, what does not
 // belong to it is left out: another network, or the state of a loss.
 func (m *Model) rename(tensors []safetensors.Tensor) library {
+	tensors = m.unnumber(tensors)
 	out := make([]safetensors.Tensor, 0, len(tensors))
 	prefix, left := prefixOf(tensors), 0
 	for _, t := range tensors {
@@ -87,6 +89,7 @@ func (m *Model) rename(tensors []safetensors.Tensor) library {
 		from = timmV3
 		renameTimmV3(out)
 	case all["conv_stem.weight"] && all["bn2.weight"]:
+		from = timmV2
 		stages := timmStages(out)
 		each(out, func(name string) string { return timmBlock(apply(timmMobile, name), stages) })
 	case all["conv1.weight"]:
@@ -95,6 +98,32 @@ func (m *Model) rename(tensors []safetensors.Tensor) library {
 	head(out)
 	m.Tensors = out
 	return from
+}
+
+// unnumber names the parts of a ResNet that was put into an nn.Sequential, as fastai does it. Layers behind its last stage are left out, since
+// weights do not show how they pool.
+func (m *Model) unnumber(tensors []safetensors.Tensor) []safetensors.Tensor {
+	all := names(tensors)
+	for _, t := range tensors {
+		prefix, ok := strings.CutSuffix(t.Name, "4.0.conv1.weight")
+		if !ok || !all[prefix+"0.weight"] || !all[prefix+"1.running_var"] {
+			continue
+		}
+		var out []safetensors.Tensor
+		parts := map[string]string{"0": "conv1.", "1": "bn1.", "4": "layer1.", "5": "layer2.", "6": "layer3.", "7": "layer4."}
+		for _, t := range tensors {
+			name, ok := strings.CutPrefix(t.Name, prefix)
+			if number, rest, _ := strings.Cut(name, "."); ok && parts[number] != "" {
+				t.Name = parts[number] + rest
+				out = append(out, t)
+			}
+		}
+		if len(out) < len(tensors) {
+			m.Notes = append(m.Notes, fmt.Sprintf("%s has a ResNet inside an nn.Sequential; its features are used, and the layers behind it are left out", m.File))
+		}
+		return out
+	}
+	return tensors
 }
 
 func names(tensors []safetensors.Tensor) map[string]bool {

@@ -42,6 +42,10 @@ type Options struct {
 	Size     int                 // of the images, where nothing tells it; 0: 224, or 32 of networks for small images
 	Progress pretrained.Progress // of a download; nil: nobody is told
 	Bare     bool                // only the tensors are wanted: a network that is not known is no error
+
+	// Earlier prepares images as the builds up to b87f006 did, for the heads and galleries that they made: always bilinear, without the defaults of the
+	// weights' library, and without what lies beside a file that is named.
+	Earlier bool
 }
 
 // Model is a trained network as it was found.
@@ -50,9 +54,11 @@ type Model struct {
 	Written []byte               // config.json if it is Pupil's and complete, as it was written; else nil
 	Tensors []safetensors.Tensor // its weights by torchvision's names, in the file's order
 	Digest  string               // of the bytes; see Open
+	Revised string               // digest of the bytes and the preparation, if that is not the earlier one (see Options); else ""
 	Notes   []string             // what was assumed, and what is most likely wrong: whole sentences for the user
 	Folder  storage.Bucket       // where it lies
 	File    string               // the file of the weights in it
+	Files   []string             // all that was read of the folder
 	Torch   bool                 // it is a file of PyTorch's, whatever it is called
 	Epsilon float32              // that the batch norms were trained with, see TensorsFor
 
@@ -90,24 +96,31 @@ func Open(ctx context.Context, address string, o Options) (*Model, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", where, err)
 	}
-	if err := m.describe(m.rename(f.Tensors), b.or(f.Metadata), o); err != nil {
+	if err := m.revise(m.rename(f.Tensors), b, f.Metadata, data, o); err != nil {
 		return nil, fmt.Errorf("%s: %w", where, err)
 	}
-	m.Digest = b.digest(m, data)
 	return m, nil
 }
 
 // read returns what lies beside the weights, and the weights.
 func (m *Model) read(ctx context.Context) (b beside, data []byte, err error) {
-	if m.folder {
+	if m.folder || slices.Contains(candidates, m.File) && m.File != exportFile { // as a hub's client returns it
 		for name, text := range map[string]*[]byte{ConfigFile: &b.config, preprocessorFile: &b.preprocessor} {
-			if *text, err = storage.ReadAll(ctx, m.Folder, name, maxConfig); err != nil && !errors.Is(err, storage.ErrNotFound) {
+			if *text, err = m.readFile(ctx, name, maxConfig); err != nil && !errors.Is(err, storage.ErrNotFound) {
 				return b, nil, err
 			}
 		}
 	}
-	data, err = storage.ReadAll(ctx, m.Folder, m.File, maxWeights)
+	data, err = m.readFile(ctx, m.File, maxWeights)
 	return b, data, err
+}
+
+func (m *Model) readFile(ctx context.Context, name string, limit int64) ([]byte, error) {
+	data, err := storage.ReadAll(ctx, m.Folder, name, limit)
+	if err == nil {
+		m.Files = append(m.Files, name)
+	}
+	return data, err
 }
 
 // Locate finds what a user has named, as Open does, and fetches it if it is the name of published weights, but does not read it:

@@ -10,7 +10,6 @@ import (
 	"maps"
 	"slices"
 
-	"pupil/storage"
 	"pupil/storage/safetensors"
 	"pupil/storage/torchfile"
 )
@@ -21,7 +20,8 @@ func (m *Model) decode(ctx context.Context, data []byte, b *beside) (*safetensor
 	var index struct {
 		Files map[string]string `json:"weight_map"`
 	}
-	if !bytes.HasPrefix(bytes.TrimLeft(data[:min(len(data), 512)], " \t\r\n"), []byte("{")) || json.Unmarshal(data, &index) != nil || len(index.Files) == 0 {
+	text := unmarked(data)
+	if !bytes.HasPrefix(bytes.TrimLeft(text[:min(len(text), 512)], " \t\r\n"), []byte("{")) || json.Unmarshal(text, &index) != nil || len(index.Files) == 0 {
 		m.Torch = torchfile.Is(data)
 		return Decode(data)
 	}
@@ -30,7 +30,7 @@ func (m *Model) decode(ctx context.Context, data []byte, b *beside) (*safetensor
 		if !fs.ValidPath(name) {
 			return nil, fmt.Errorf("%w: it says that tensors lie in %.80q, which is not beside it", ErrFormat, name)
 		}
-		part, err := storage.ReadAll(ctx, m.Folder, name, left)
+		part, err := m.readFile(ctx, name, left)
 		if err != nil {
 			return nil, fmt.Errorf("the tensors in %s: %w", name, err)
 		}

@@ -36,6 +36,8 @@ type pageModel struct {
 	Threshold float64     `json:"threshold"` // see Config
 	Input     [3]int      `json:"input"`
 	Resize    int         `json:"resize"` // of a picture's shorter side; 0: its largest square is taken
+	Crop      string      `json:"crop,omitempty"`
+	Bicubic   bool        `json:"bicubic,omitempty"`
 	Precision Precision   `json:"precision"`
 	Layers    []pageLayer `json:"layers"`
 	Kernels   []byte      `json:"kernels"`
@@ -54,6 +56,7 @@ func web(n *nn.Network, s *nn.State, c Config) ([]File, error) {
 	}
 	m := pageModel{
 		Student: c.Student, Classes: c.classes(), Threshold: c.Threshold, Input: p.shapes[0], Resize: c.Model.Resize, Precision: c.Precision, Kernels: kernels,
+		Crop: c.Model.Crop, Bicubic: c.Model.Interpolation == "bicubic",
 	}
 	var filters, shifts []float32
 	for i, l := range p.layers {

@@ -1,6 +1,7 @@
 package export
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -8,6 +9,7 @@ import (
 	"math"
 	"slices"
 	"strconv"
+	"strings"
 
 	"pupil/storage/safetensors"
 	"pupil/worker/nn"
@@ -69,6 +71,7 @@ func (c *Config) outputs() []nn.Output {
 
 // metadata are what a program must know to prepare images and to read the outputs.
 func (c *Config) metadata() map[string]string {
+	filter := cmp.Or(c.Model.Interpolation, "bilinear")
 	m := map[string]string{
 		"pupil.student": c.Student, "pupil.architecture": c.Model.Architecture,
 		"pupil.width":     strconv.FormatFloat(c.Model.Width, 'g', -1, 64),
@@ -77,7 +80,7 @@ func (c *Config) metadata() map[string]string {
 		"image.layout":    "NCHW",
 		"image.colours":   "RGB",
 		"image.range":     "0..1",
-		"image.fit":       "the largest centred square, resized to size with a bilinear filter that antialiases",
+		"image.fit":       "the largest centred square, resized to size with a " + filter + " filter that antialiases",
 		"image.normalize": "(x - mean) / std",
 	}
 	if c.Model.Channels == 1 {
@@ -90,7 +93,11 @@ func (c *Config) metadata() map[string]string {
 		m["image.range"], m["image.normalize"] = "0..255", "x"
 	}
 	if c.Model.Resize > 0 {
-		m["image.fit"] = "the shorter side resized to resize with a bilinear filter that antialiases, then the centred square of size"
+		sides := "the shorter side"
+		if c.Model.Crop == "squash" {
+			sides = "both sides"
+		}
+		m["image.fit"] = sides + " resized to resize with a " + filter + " filter that antialiases, then the centred square of size"
 		m["image.resize"] = strconv.Itoa(c.Model.Resize)
 	}
 	mean, std := c.normalisation()
@@ -104,7 +111,7 @@ func (c *Config) metadata() map[string]string {
 		maps.Copy(m, map[string]string{
 			"photoprism.layout": "NCHW", "photoprism.color_order": "RGB", "photoprism.mean": "[0,0,0]", "photoprism.std_dev": "[1,1,1]",
 			"photoprism.resize_mode": "center-crop", "photoprism.resize_short_edge": strconv.Itoa(max(c.Model.Resize, c.Model.Size)),
-			"photoprism.interpolation": "linear", "photoprism.logits": "false",
+			"photoprism.interpolation": strings.Replace(filter, "bilinear", "linear", 1), "photoprism.logits": "false",
 		})
 	}
 	if p := c.Model.Provenance; p != nil {

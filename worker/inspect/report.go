@@ -33,6 +33,14 @@ type Report struct {
 	Training  *Training `json:"training,omitempty"` // nil: the network is not trained
 	Inference Inference `json:"inference"`
 	Peak      Peak      `json:"peak"`
+	Change    *Change   `json:"int8_change,omitempty"` // nil: it was not measured
+}
+
+// Change is how far quantized features are from those in float32: the length of the difference, as a share of theirs.
+type Change struct {
+	Pictures int     `json:"pictures"`
+	Median   float64 `json:"median"`
+	Worst    float64 `json:"worst"`
 }
 
 // program is what a worker takes without a network, and looseness the memory beside what is in use, in percent: see garbage in worker/join.go.

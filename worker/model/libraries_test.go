@@ -162,13 +162,13 @@ func TestPreprocessor(t *testing.T) {
 	const resnet = `{"architectures": ["ResNetForImageClassification"], "model_type": "resnet"}`
 	for _, x := range []struct{ config, text, want, note string }{
 		{resnet, `{"size": {"shortest_edge": 224}, "crop_pct": 0.875, "do_normalize": true, "image_mean": [0.4, 0.5, 0.6], "image_std": [0.1, 0.2, 0.3]}`, "224 256 &{[0.4 0.5 0.6] [0.1 0.2 0.3]}", ""},
-		{resnet, `{"size": {"shortest_edge": 256}, "crop_size": {"height": 192, "width": 192}, "image_mean": 0.5, "image_std": 0.25}`, "192 256 &{[0.5 0.5 0.5] [0.25 0.25 0.25]}", ""},
-		{resnet, `{"size": 96, "do_rescale": false, "image_mean": [51, 102, 153], "image_std": [51, 51, 51]}`, "96 0 &{[0.2 0.4 0.6] [0.2 0.2 0.2]}", ""},
-		{resnet, `{"size": 96, "rescale_factor": 0.00784313725490196, "rescale_offset": true, "do_normalize": false}`, "96 0 &{[0.5 0.5 0.5] [0.5 0.5 0.5]}", ""},
-		{resnet, `{"size": 96, "do_normalize": false}`, "96 0 &{[0 0 0] [1 1 1]}", ""},
-		{resnet, `{"size": 96, "image_mean": [51, 102, 153], "image_std": [51, 51, 51]}`, "96 0 &{[51 102 153] [51 51 51]}", "nearly constant images"},
-		{`{"size": 80, "normalize": {"mean": [0, 0, 0], "std": [2, 2, 2]}}`, `{"size": 96, "image_mean": 0.5, "image_std": 0.5}`, "80 0 &{[0 0 0] [2 2 2]}", ""},
-		{"", `{"size": 96, "image_mean": 0.5, "image_std": 0.5}`, "96 0 &{[0.5 0.5 0.5] [0.5 0.5 0.5]}", ""},
+		{resnet, `{"image_processor_type": "MobileNetV2ImageProcessor", "size": {"shortest_edge": 256}, "crop_size": {"height": 192, "width": 192}, "image_mean": 0.5, "image_std": 0.25}`, "192 256 &{[0.5 0.5 0.5] [0.25 0.25 0.25]}", ""},
+		{resnet, `{"size": 96, "do_rescale": false, "image_mean": [51, 102, 153], "image_std": [51, 51, 51]}`, "96 109 &{[0.2 0.4 0.6] [0.2 0.2 0.2]}", ""},
+		{resnet, `{"size": 96, "rescale_factor": 0.00784313725490196, "rescale_offset": true, "do_normalize": false}`, "96 109 &{[0.5 0.5 0.5] [0.5 0.5 0.5]}", ""},
+		{resnet, `{"size": 96, "do_normalize": false}`, "96 109 &{[0 0 0] [1 1 1]}", ""},
+		{resnet, `{"size": 96, "image_mean": [51, 102, 153], "image_std": [51, 51, 51]}`, "96 109 &{[51 102 153] [51 51 51]}", "nearly constant images"},
+		{`{"size": 80, "normalize": {"mean": [0, 0, 0], "std": [2, 2, 2]}}`, `{"size": 96, "image_mean": 0.5, "image_std": 0.5}`, "80 80 &{[0 0 0] [2 2 2]}", ""},
+		{"", `{"size": 96, "image_mean": 0.5, "image_std": 0.5}`, "96 96 &{[0.5 0.5 0.5] [0.5 0.5 0.5]}", ""},
 	} {
 		folder := t.TempDir()
 		write(t, filepath.Join(folder, "model.safetensors"), f)

@@ -17,6 +17,7 @@ type Model struct {
 	State   *nn.State
 	Config  nn.ModelConfig
 	Digest  string         // of its bytes, see weights.Open
+	Revised string         // see weights.Model
 	Notes   []string       // for the user: what was assumed, and what is most likely wrong
 	Folder  storage.Bucket // where it lies
 	File    string         // the file of the weights in it
@@ -46,7 +47,7 @@ func Open(ctx context.Context, address string, o weights.Options) (*Model, error
 		return nil, fmt.Errorf("%s%s%s: %w", where, found.File, kind, err)
 	}
 	return &Model{
-		Network: n, State: s, Config: c, Digest: found.Digest, Notes: found.Notes, Folder: found.Folder, File: found.File,
+		Network: n, State: s, Config: c, Digest: found.Digest, Revised: found.Revised, Notes: found.Notes, Folder: found.Folder, File: found.File,
 	}, nil
 }
 
@@ -73,7 +74,7 @@ func configOf(m *weights.Model) (nn.ModelConfig, error) {
 			Architecture: c.Architecture, Width: c.Width, Outputs: c.Outputs, Size: c.Size, Channels: c.Channels, Projection: c.Projection,
 			Hidden: c.Hidden,
 		},
-		Resize: c.Resize, Rounded: c.Rounded, Classes: c.Classes,
+		Resize: c.Resize, Rounded: c.Rounded, Interpolation: c.Interpolation, Crop: c.Crop, Classes: c.Classes,
 	}
 	if c.Normalize != nil {
 		out.Normalize = &nn.Normalize{Mean: c.Normalize.Mean, Std: c.Normalize.Std}

@@ -153,9 +153,9 @@ func TestNamesOfOthers(t *testing.T) {
 func TestConfigsOfOthers(t *testing.T) {
 	_, _, f := network(t, nn.Config{Architecture: "resnet10", Width: 0.125, Outputs: 2, Size: 64, Channels: 3})
 	for text, want := range map[string]string{
-		`{"size": 96, "classes": ["a", "b"]}`: "96 0 [a b] <nil>",
+		`{"size": 96, "classes": ["a", "b"]}`: "96 0 [a b] &{[0.485 0.456 0.406] [0.229 0.224 0.225]}",
 		`{"architecture": "resnet10", "num_classes": 2, "pretrained_cfg": {"input_size": [3, 80, 80], "crop_pct": 0.875, "mean": [0.5, 0.5, 0.5], "std": [1, 1, 1]}}`: "80 91 [] &{[0.5 0.5 0.5] [1 1 1]}",
-		`{"architectures": ["ResNetForImageClassification"], "model_type": "resnet", "id2label": {"1": "b", "0": "a"}}`:                                               "224 0 [a b] &{[0.485 0.456 0.406] [0.229 0.224 0.225]}",
+		`{"architectures": ["ResNetForImageClassification"], "model_type": "resnet", "id2label": {"1": "b", "0": "a"}}`:                                               "384 384 [a b] &{[0.5 0.5 0.5] [0.5 0.5 0.5]}",
 	} {
 		folder := t.TempDir()
 		write(t, filepath.Join(folder, "model.safetensors"), f)

@@ -250,7 +250,7 @@ func TestOtherNetworksOfTensorFlow(t *testing.T) {
 		{"model.json", `,"group1-shard2of2.bin"`, ``, "end within", nil},
 		{"model.json", `,"group1-shard2of2.bin"`, `,"group1-shard2of2.bin","metadata.json"`, "left behind", nil},
 		{"model.json", `"modelTopology":{`, `"modelTopology":{"node":[],`, "graph model", nil},
-		{"metadata.json", `"cup",`, ``, "1 labels, and the network 2 classes", nil},
+		{"metadata.json", `"cup",`, ``, "1 label, and the network 2 classes", nil},
 	} {
 		files := teachable(t, n, s, false)
 		if !bytes.Contains(files[x.file], []byte(x.old)) {

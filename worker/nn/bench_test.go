@@ -46,9 +46,9 @@ func BenchmarkInference(b *testing.B) {
 		{nn.Config{Architecture: "mobilenet_v2", Width: 1, Outputs: 1000, Size: 224, Channels: 3}, 16},
 		{nn.Config{Architecture: "mobilenet_v3_large", Width: 1, Outputs: 1000, Size: 224, Channels: 3}, 16},
 	} {
-		for _, f := range []nn.FreezeConfig{{}, {Int8: true}} {
+		for _, f := range []nn.FreezeConfig{{}, {Quantized: true}} {
 			precision := "float32"
-			if f.Int8 {
+			if f.Quantized {
 				precision = "int8"
 			}
 			name := fmt.Sprintf("%s-%v/%dx%dx%d/batch%d/%s", c.Architecture, c.Width, c.Size, c.Size, c.Channels, c.batch, precision)

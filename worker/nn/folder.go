@@ -33,6 +33,9 @@ type ModelConfig struct {
 	Rounded   bool       `json:"rounded,omitempty"`   // see augment.Config
 	Classes   []string   `json:"classes,omitempty"`   // names of the outputs, in order; empty: not known
 
+	Interpolation string `json:"interpolation,omitempty"` // of the resize: "bicubic", or "" for bilinear
+	Crop          string `json:"crop,omitempty"`          // how the square is cut after Resize: "", "floor" or "squash"; see augment.Cut
+
 	Provenance *Provenance `json:"provenance,omitempty"` // where the weights come from; nil: not known
 }
 
@@ -67,6 +70,12 @@ func (c ModelConfig) Validate() error {
 	if c.Resize != 0 && (c.Resize < c.Size || c.Resize > 2*MaxSize) {
 		faults = append(faults, fmt.Errorf("resize is %d; it must be 0, or at least the size %d and at most %d", c.Resize,
 			c.Size, 2*MaxSize))
+	}
+	if c.Interpolation != "" && c.Interpolation != "bilinear" && c.Interpolation != "bicubic" {
+		faults = append(faults, fmt.Errorf("interpolation is %.40q; it must be bilinear or bicubic", c.Interpolation))
+	}
+	if c.Crop != "" && (c.Crop != "floor" && c.Crop != "squash" || c.Resize == 0) {
+		faults = append(faults, fmt.Errorf("crop is %.40q; it can be floor or squash, and needs resize", c.Crop))
 	}
 	if n := len(c.Classes); n > 0 && n != c.Outputs {
 		faults = append(faults, fmt.Errorf("classes has %d names; outputs is %d", n, c.Outputs))

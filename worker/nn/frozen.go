@@ -19,7 +19,7 @@ type Frozen struct {
 // frozenLayer is what is kept of a layer's parameters.
 type frozenLayer struct {
 	packed  *kernel.Packed // of a dense convolution or a linear layer
-	int8    *kernel.PackedInt8
+	int8    *kernel.Quantized
 	filters []float32 // of a depthwise convolution
 	shift   []float32
 }
@@ -30,8 +30,12 @@ type FreezeConfig struct {
 	// faster (kernel.Conv.WinogradPays), which changes features by about 1e-6 of their size.
 	Direct bool
 
-	// Int8 computes dense convolutions with whole numbers of 8 bits, but the first. That takes a quarter of the multiplications of float32 on CPUs with
-	// VNNI, half with AVX2 alone, and as many on others. All give the same bits.
+	// Quantized computes dense convolutions in integers, with the same bits on all CPUs: those of 1 x 1 in int16, larger ones in int8. Larger ones
+	// of the first stage stay in float32, since all later layers amplify their errors.
+	Quantized bool
+
+	// Int8 rounds all dense convolutions but the first to the nearest int8, which can change features by a quarter of their size. It is for jobs
+	// that began with it. Quantized takes precedence.
 	Int8 bool
 }
 
@@ -75,8 +79,8 @@ func (n *Network) frozenLen(l *layer, c FreezeConfig) int {
 	switch {
 	case l.kind == convNorm && l.depthwise:
 		return n.params[l.weight].Len + g.K
-	case l.kind == convNorm && c.int8(l):
-		return kernel.PackedInt8Len(g) + g.K
+	case l.kind == convNorm && n.format(l, c) != 0:
+		return kernel.QuantizedLen(g, n.format(l, c)) + g.K
 	case l.kind == convNorm && c.winograd(l):
 		return kernel.WinogradLen(g) + g.K
 	case l.kind == convNorm:
@@ -97,7 +101,21 @@ func (c FreezeConfig) winograd(l *layer) bool {
 	return !c.Direct && !l.depthwise && g.WinogradPays()
 }
 
-func (c FreezeConfig) int8(l *layer) bool { return c.Int8 && !l.depthwise && l.geometry.Int8() }
+// format is that of a dense convolution; 0: float32.
+func (n *Network) format(l *layer, c FreezeConfig) (f kernel.Format) {
+	switch g := l.geometry; {
+	case c.Quantized && g.R == 1:
+		f = kernel.Int16
+	case c.Quantized && g.K > n.layers[0].geometry.K:
+		f = kernel.Int8
+	case c.Int8 && !c.Quantized:
+		f = kernel.Int8Nearest
+	}
+	if !l.geometry.Quantizes(f) {
+		return 0
+	}
+	return f
+}
 
 // signed tells whether a value may be below 0.
 func (n *Network) signed(value int) bool {
@@ -131,8 +149,8 @@ func (n *Network) fold(l *layer, s *State, c FreezeConfig) frozenLayer {
 	switch {
 	case l.depthwise:
 		return frozenLayer{filters: w, shift: shift}
-	case c.int8(l):
-		return frozenLayer{int8: kernel.PackInt8(l.geometry, w, n.signed(l.in[0])), shift: shift}
+	case n.format(l, c) != 0:
+		return frozenLayer{int8: kernel.Quantize(l.geometry, w, n.format(l, c), n.signed(l.in[0])), shift: shift}
 	case c.winograd(l):
 		return frozenLayer{packed: kernel.PackWinograd(l.geometry, w), shift: shift}
 	default:

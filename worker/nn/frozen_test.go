@@ -232,7 +232,7 @@ func TestInt8OfTrainedWeights(t *testing.T) {
 		const batch = 5
 		images := pictures(batch, n.Config().Size, n.Config().Channels)
 		c := nn.InferenceConfig{Batch: batch}
-		whole := infer(t, freeze(t, n, s, nn.FreezeConfig{Int8: true}), c, images)
+		whole := infer(t, freeze(t, n, s, nn.FreezeConfig{Quantized: true}), c, images)
 		float := infer(t, freeze(t, n, s, nn.FreezeConfig{}), c, images)
 		for _, o := range []nn.Output{nn.Pooled, nn.Logits} {
 			relative := off(whole.Output(o), float.Output(o))
@@ -241,7 +241,7 @@ func TestInt8OfTrainedWeights(t *testing.T) {
 				t.Errorf("%s: relative error %.2g", o, relative)
 			}
 		}
-		last := infer(t, freeze(t, n, s, nn.FreezeConfig{Int8: true}), nn.InferenceConfig{Batch: 1}, images[len(images)*(batch-1)/batch:])
+		last := infer(t, freeze(t, n, s, nn.FreezeConfig{Quantized: true}), nn.InferenceConfig{Batch: 1}, images[len(images)*(batch-1)/batch:])
 		if got, want := last.Output(nn.Pooled), whole.Output(nn.Pooled); !slices.Equal(got, want[len(want)-len(got):]) {
 			t.Error("an image's features depend on the images beside it")
 		}

@@ -66,7 +66,7 @@ func (g *graph) frozenConv(f fused) error {
 			e.Residual = in[1]
 		}
 		if w.int8 != nil {
-			kernel.ConvForwardInt8(conv.Conv, in[0], w.int8, e, y.data, g.ws)
+			kernel.ConvForwardQuantized(conv.Conv, in[0], w.int8, e, y.data, g.ws)
 		} else {
 			kernel.ConvForwardPacked(conv.Conv, in[0], w.packed, e, y.data, g.ws)
 		}

@@ -57,7 +57,7 @@ func (j *Job) taught() (teachercache.Identity, teachercache.Shape, error) {
 		grid = j.Student.Grid()
 	}
 	return teachercache.Identity{
-		Teacher: j.TeacherDigest, Direct: freeze.Direct, Int8: freeze.Int8, Grid: grid, Dataset: j.Data.Digest(), Broken: j.Spec.Dataset.Broken,
+		Teacher: j.TeacherDigest, Direct: freeze.Direct, Int8: freeze.Int8, Quantized: freeze.Quantized, Grid: grid, Dataset: j.Data.Digest(), Broken: j.Spec.Dataset.Broken,
 		Channels: j.Channels(), Background: j.Views.Background(), View: j.Views.Teacher().Config(),
 		Mix: j.Spec.Views.Mix, Seed: o.Seed, Batch: o.Batch, Lanes: o.Lanes, Chunk: o.Chunk, Kernel: kernel.Class(), Executable: executable,
 	}, teachercache.Shape{Images: o.Batch / o.Lanes, Pooled: max(grid*grid, 1) * j.Teacher.Features(), Logits: j.TeacherConfig.Outputs}, nil

@@ -137,6 +137,9 @@ func (j *Job) openTeacher(ctx context.Context) error {
 	for _, note := range m.Notes {
 		j.Notes = append(j.Notes, "teacher.model: "+note)
 	}
+	if t.Int8 && !t.Quantized {
+		j.Notes = append(j.Notes, "teacher.int8: can change the teacher's features by a quarter of their size; in new jobs use teacher.quantized")
+	}
 	const imageNetClasses, enough = 1000, 96 // pixels (docs/loss.md)
 	if c := m.Config; t.Size == 0 && c.Outputs == imageNetClasses && c.Size == j.Spec.Student.Size && c.Size < enough {
 		j.Notes = append(j.Notes, fmt.Sprintf("teacher.size: is not given, and the teacher sees %d pixels, like the student; "+
@@ -156,7 +159,10 @@ func (j *Job) FreezeTeacher() (*nn.Frozen, error) {
 // TeacherFreeze says how the job wants its teacher prepared.
 func (j *Job) TeacherFreeze() nn.FreezeConfig {
 	t := j.Spec.Teacher
-	return nn.FreezeConfig{Direct: t != nil && !t.Winograd, Int8: t != nil && t.Int8}
+	if t == nil {
+		return nn.FreezeConfig{}
+	}
+	return nn.FreezeConfig{Direct: !t.Winograd, Quantized: t.Quantized, Int8: t.Int8 && !t.Quantized}
 }
 
 func (j *Job) buildStudent() (err error) {
@@ -277,7 +283,7 @@ func (j *Job) Channels() int { return max(j.Spec.Student.Channels, j.TeacherConf
 // Plain is the pipeline without augmentation for a network, as its config says: the largest centred square, or resized and
 // then cut; normalised.
 func Plain(c nn.ModelConfig) (*augment.Pipeline, error) {
-	p := augment.Config{Size: c.Size, Channels: c.Channels, Resize: c.Resize, Rounded: c.Rounded}
+	p := augment.Config{Size: c.Size, Channels: c.Channels, Resize: c.Resize, Rounded: c.Rounded, Bicubic: c.Interpolation == "bicubic", Cut: augment.Cut(c.Crop)}
 	if c.Normalize != nil {
 		p.Mean, p.Std = c.Normalize.Mean, c.Normalize.Std
 	}

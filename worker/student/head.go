@@ -185,7 +185,7 @@ func (h *Head) Save(ctx context.Context, b storage.Bucket, key string) error {
 	return safetensors.Put(ctx, b, key, &safetensors.File{Metadata: metadata, Tensors: tensors})
 }
 
-// LoadHead reads a head and checks that it is one of the model. A missing one gives storage.ErrNotFound.
+// LoadHead reads a head and checks that it is one of the model, see Model.Match. A missing one gives storage.ErrNotFound.
 func LoadHead(ctx context.Context, b storage.Bucket, key string, m *Model) (*Head, error) {
 	data, err := storage.ReadAll(ctx, b, key, maxHeadBytes)
 	if err != nil {
@@ -194,6 +194,9 @@ func LoadHead(ctx context.Context, b storage.Bucket, key string, m *Model) (*Hea
 	h, err := DecodeHead(data)
 	if err != nil {
 		return nil, fmt.Errorf("%s/%s: %w", b.URL(), key, err)
+	}
+	if err := m.Match(ctx, h.Student); err != nil {
+		return nil, fmt.Errorf("%w: %s/%s: %w; fit it again with worker fit-head", ErrHead, b.URL(), key, err)
 	}
 	if h.Student != m.Digest || h.Width != m.Network.Features() {
 		return nil, fmt.Errorf("%w: %s/%s belongs to another student (SHA-256 %.12s..., this one has %.12s...); "+

@@ -15,23 +15,25 @@ import (
 	"pupil/worker/setup"
 )
 
-// Model is a trained network, ready to be used. It is immutable and safe for concurrent use.
+// Model is a trained network, ready to be used. After Match it is immutable and safe for concurrent use.
 type Model struct {
 	Network *nn.Network
 	State   *nn.State
 	Config  nn.ModelConfig
-	Digest  string         // of the model's bytes, see weights.Open
+	Digest  string         // of the model's bytes and how its pictures are prepared, see weights.Model
 	Folder  storage.Bucket // where it lies
 	Notes   []string       // for the user: what was assumed, and what is most likely wrong
 
 	// MaxPixels lets images be larger than augment.Decode takes them; see augment.DecodeWithin. It is set before the model is used.
 	MaxPixels int
 
-	// Int8 computes with whole numbers of 8 bits; see nn.FreezeConfig. It is set before the model is used.
+	// Int8 computes in int8 and int16; see nn.FreezeConfig.Quantized. It is set before the model is used.
 	Int8 bool
 
 	view   *augment.Pipeline
 	frozen func() (*nn.Frozen, error) // made when it is first needed
+
+	revision *revision // nil: all builds prepare its pictures alike
 }
 
 // ErrModel says that a folder holds no model that can be used. Test for it with errors.Is.
@@ -58,6 +60,11 @@ func OpenWith(ctx context.Context, address string, o weights.Options) (*Model, e
 		return nil, err
 	}
 	m.Digest, m.Notes = opened.Digest, opened.Notes
+	if opened.Revised != "" && o.Earlier {
+		m.revision = &revision{other: opened.Revised}
+	} else if opened.Revised != "" {
+		m.Digest, m.revision = opened.Revised, &revision{other: opened.Digest, address: address, options: o}
+	}
 	if m.Config.Normalize == nil {
 		m.Notes = append(m.Notes, "nothing says how the images of "+address+" were normalised, so its network is given values from 0 to 1; if it was trained "+
 			"otherwise, write their mean and std into "+nn.ConfigFile+`, for ImageNet's "normalize": {"mean": [0.485, 0.456, 0.406], "std": [0.229, `+
@@ -110,7 +117,10 @@ func NewModel(n *nn.Network, s *nn.State, c nn.ModelConfig) (*Model, error) {
 		return nil, err
 	}
 	m := &Model{Network: n, State: s, Config: c, view: view}
-	m.frozen = sync.OnceValues(func() (*nn.Frozen, error) { return n.Freeze(s, nn.FreezeConfig{Int8: m.Int8}) })
+	m.frozen = sync.OnceValues(func() (*nn.Frozen, error) {
+		m.revision.settle()
+		return m.Network.Freeze(m.State, nn.FreezeConfig{Quantized: m.Int8})
+	})
 	return m, nil
 }
 

@@ -28,6 +28,7 @@ type Identity struct {
 	Teacher    string         // digest of its weights and config
 	Direct     bool           // nn.FreezeConfig
 	Int8       bool           // likewise
+	Quantized  bool           // likewise
 	Grid       int            // side of the grid over which its feature map is pooled; 0: over all of it
 	Dataset    string         // digest
 	Broken     string         // what is done with an image that cannot be decoded

@@ -6,7 +6,7 @@ dataset:
 teacher:
   model: resnet18 # the trained network to learn from
   size: 224 # pixels; those that it was trained with suit it best
-  int8: true # computes with whole numbers: its answers change by about 1%, and come faster
+  quantized: true # computes in int8 and int16, which is faster
 student:
   architecture: resnet10 # small and fast
   width: 0.5 # share of the channels; more learns more and takes longer

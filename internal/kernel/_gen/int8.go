@@ -11,6 +11,7 @@ func int8Products() {
 	wide(func() {
 		multiplyWhole("multiplyInt8", "8 bits, those of x without a sign", VPDPBUSD)
 		multiplyWhole("multiplyInt16", "16 bits", multiplyPairs)
+		multiplyWhole("multiplyInt16VNNI", "16 bits, with VNNI", VPDPWSSD)
 		largestBits()
 		toInt8()
 	})

@@ -73,9 +73,9 @@ var cases = []benchmark{
 	{name: "step224.t2", kind: step, pair: large, threads: 2, lanes: 2, pairs: 5, runs: 1},
 	{name: "step32.lane.t2", kind: step, pair: small, threads: 2, lanes: 1, pairs: 7, runs: 1},
 	{name: "step224.lane.t2", kind: step, pair: large, threads: 2, lanes: 1, pairs: 5, runs: 1},
-	{name: "step32.int8.t2", kind: step, pair: small, threads: 2, lanes: 2, freeze: nn.FreezeConfig{Int8: true}, pairs: 7, runs: 1},
-	{name: "step224.int8.t2", kind: step, pair: large, threads: 2, lanes: 2, freeze: nn.FreezeConfig{Int8: true}, pairs: 5, runs: 1},
-	{name: "step224.both-int8.t2", kind: step, pair: large, threads: 2, lanes: 2, freeze: nn.FreezeConfig{Int8: true}, peerInt8: true, pairs: 5, runs: 1},
+	{name: "step32.int8.t2", kind: step, pair: small, threads: 2, lanes: 2, freeze: nn.FreezeConfig{Quantized: true}, pairs: 7, runs: 1},
+	{name: "step224.int8.t2", kind: step, pair: large, threads: 2, lanes: 2, freeze: nn.FreezeConfig{Quantized: true}, pairs: 5, runs: 1},
+	{name: "step224.both-int8.t2", kind: step, pair: large, threads: 2, lanes: 2, freeze: nn.FreezeConfig{Quantized: true}, peerInt8: true, pairs: 5, runs: 1},
 	{name: "step224.epochs30.t2", kind: step, pair: large, threads: 2, lanes: 2, every: 30 / 5, pairs: 5, runs: 1},
 	{name: "step224.epochs100.t2", kind: step, pair: large, threads: 2, lanes: 2, every: 100 / 5, pairs: 3, runs: 1},
 	{name: "step32.plain8.t2", kind: step, pair: plain, threads: 2, lanes: 2, pairs: 7, runs: 2},
@@ -117,7 +117,7 @@ func (c benchmark) about() string {
 	switch {
 	case c.peerInt8:
 		with += "both teachers in int8, "
-	case c.freeze.Int8:
+	case c.freeze.Quantized:
 		with += "ours in int8, "
 	case c.every > 0:
 		with += fmt.Sprintf("ours in 1 of %d steps, ", c.every)

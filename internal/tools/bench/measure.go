@@ -176,7 +176,7 @@ var tolerances = map[kind][2]float64{step: {2e-3, 3e-2}, inference: {1e-3, 1e-3}
 
 // tolerance is larger where our teacher rounds to 8 bits: an untrained one's answers hardly differ, so that rounding is much of what the loss sees.
 func (c benchmark) tolerance() [2]float64 {
-	if c.freeze.Int8 {
+	if c.freeze.Quantized {
 		return [2]float64{0.2, 0.6}
 	}
 	return tolerances[c.kind]

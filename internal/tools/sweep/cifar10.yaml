@@ -32,7 +32,7 @@ settings:
   independent: { views.policy: independent, views.student: { shift: 0.125, flip: 0.5 } }
   mix: { views.mix: 0.5 }
 
-  # The teacher computes in whole numbers, and in the first three epochs only.
+  # The teacher computes in int8, and in the first three epochs only.
   fast_teacher: { teacher.int8: true, views.repeat: 3 }
 
   # A MobileNet: each setting adds a change to the one before it.

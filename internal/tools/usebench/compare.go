@@ -41,7 +41,7 @@ func compare(ctx context.Context, w io.Writer, m *student.Model, precision expor
 	if err := write(folder, m, precision); err != nil {
 		return err
 	}
-	own, err := ours(m, nn.FreezeConfig{Int8: precision == export.Int8}, threads)
+	own, err := ours(m, nn.FreezeConfig{Quantized: precision == export.Int8}, threads)
 	if err != nil {
 		return err
 	}

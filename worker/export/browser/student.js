@@ -169,7 +169,7 @@ function floats(halves) {
 
 // pixelsOf is an image as the network was trained with: the largest centred square, or with `resize` the centred square of the image whose shorter side was
 // changed to that.
-function pixelsOf(image, { input: [size, , channels], resize }) {
+function pixelsOf(image, { input: [size, , channels], resize, crop, bicubic }) {
   const width = image.videoWidth || image.naturalWidth || image.width, height = image.videoHeight || image.naturalHeight || image.height;
   const canvas = document.createElement("canvas");
   const part = Math.min(1, 4096 / Math.max(width, height)); // what a phone's canvas can hold
@@ -185,13 +185,13 @@ function pixelsOf(image, { input: [size, , channels], resize }) {
   }
   const shorter = Math.min(canvas.width, canvas.height);
   const [columns, rows] = [canvas.width, canvas.height].map((length) => {
-    if (!resize) return taps(shorter, size, 0, size, Math.floor((length - shorter) / 2));
-    const changed = Math.floor((resize * length) / shorter), cut = (changed - size) / 2;
-    return taps(length, changed, cut % 2 === 0.5 ? Math.floor(cut) : Math.round(cut), size, 0); // halves go to the even number
+    if (!resize) return taps(shorter, size, 0, size, Math.floor((length - shorter) / 2), bicubic);
+    const changed = crop === "squash" ? resize : Math.floor((resize * length) / shorter), cut = (changed - size) / 2;
+    return taps(length, changed, crop === "floor" || cut % 2 === 0.5 ? Math.floor(cut) : Math.round(cut), size, 0, bicubic); // else halves go to the even number
   });
   const whole = 2 ** 22; // columns are summed in integers and rounded to 8 bits, as PIL does it
   for (const column of columns) column.weights = column.weights.map((w) => Math.floor(w * whole + 0.5));
-  const start = rows[0].first, last = rows[size - 1], narrow = new Float32Array((last.first + last.weights.length - start) * size * 3);
+  const start = rows[0].first, last = rows[size - 1], narrow = new Uint8ClampedArray((last.first + last.weights.length - start) * size * 3);
   for (let y = 0, at = 0; at < narrow.length; y++) {
     const line = (start + y) * canvas.width * 4;
     for (const { first, weights } of columns) {
@@ -212,17 +212,19 @@ function pixelsOf(image, { input: [size, , channels], resize }) {
     const line = (first - start + i) * size * 3;
     for (let x = 0; x < size * 3; x++) pixels[y * size * 3 + x] += w * narrow[line + x];
   }));
+  if (bicubic) pixels.set(Uint8ClampedArray.from(pixels)); // it overshoots at edges
   return channels === 3 ? pixels : pixels.filter((_, i) => i % 3 === 0);
 }
 
-// taps are the pixels, with their weights, of `count` ones from number `start` on, of a length `from` that is changed to `to`: bilinear, widened where the image
-// becomes smaller. Pixels are counted from `offset` on.
-function taps(from, to, start, count, offset) {
-  const scale = from / to, width = Math.max(scale, 1);
+// taps are the pixels, with their weights, of `count` ones from number `start` on, of a length `from` that is changed to `to`: bilinear or bicubic, widened where
+// the image becomes smaller. Pixels are counted from `offset` on.
+function taps(from, to, start, count, offset, bicubic) {
+  const scale = from / to, width = Math.max(scale, 1), reach = bicubic ? 2 * width : width;
+  const filter = (x) => (!bicubic ? Math.max(0, 1 - x) : x < 1 ? (1.5 * x - 2.5) * x * x + 1 : x < 2 ? -0.5 * (((x - 5) * x + 8) * x - 4) : 0);
   return Array.from({ length: count }, (_, i) => {
-    const centre = (start + i + 0.5) * scale, first = Math.max(Math.floor(centre - width + 0.5), 0);
+    const centre = (start + i + 0.5) * scale, first = Math.max(Math.floor(centre - reach + 0.5), 0);
     const weights = [];
-    for (let j = first; j < Math.min(Math.floor(centre + width + 0.5), from); j++) weights.push(Math.max(0, 1 - Math.abs(j - centre + 0.5) / width));
+    for (let j = first; j < Math.min(Math.floor(centre + reach + 0.5), from); j++) weights.push(filter(Math.abs(j - centre + 0.5) / width));
     const sum = weights.reduce((a, b) => a + b);
     return { first: offset + first, weights: weights.map((w) => w / sum) };
   });

@@ -1,0 +1,163 @@
+package model_test
+
+import (
+	"crypto/sha256"
+	"encoding/json"
+	"fmt"
+	"math"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"pupil/augment"
+	"pupil/internal/tools/testfile"
+	"pupil/storage/safetensors"
+	"pupil/storage/weights"
+	"pupil/worker/model"
+	"pupil/worker/nn"
+	"pupil/worker/setup"
+)
+
+// folderOf writes weights with files beside them.
+func folderOf(t *testing.T, f *safetensors.File, files ...string) string {
+	t.Helper()
+	folder := t.TempDir()
+	write(t, filepath.Join(folder, "model.safetensors"), f)
+	for file := range slices.Chunk(files, 2) {
+		testfile.Write(t, filepath.Join(folder, file[0]), []byte(file[1]))
+	}
+	return folder
+}
+
+// views are the pictures of testdata as a model's network gets them.
+func views(t *testing.T, c nn.ModelConfig) (all []float32) {
+	t.Helper()
+	view, err := setup.Plain(c)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for i := range 3 {
+		picture, _, err := augment.Interpolated.Decode(testfile.Read(t, fmt.Sprintf("testdata/%d.jpg", i)), 3, view.Background(), augment.MaxPixels)
+		if err != nil {
+			t.Fatal(err)
+		}
+		values := make([]float32, view.Len())
+		view.Apply(values, picture, augment.Key{})
+		all = append(all, values...)
+	}
+	return all
+}
+
+// TestPixelsOfLibraries holds the pixels to those of timm and transformers, to the bit, also where their files leave keys out.
+func TestPixelsOfLibraries(t *testing.T) {
+	var cases []struct {
+		Files  map[string]json.RawMessage
+		Pixels string
+	}
+	testfile.JSON(t, testfile.Read(t, "testdata/preparations.json"), &cases)
+	_, _, f := network(t, nn.Config{Architecture: "resnet10", Width: 0.125, Outputs: 2, Size: 64, Channels: 3})
+	for _, c := range cases {
+		for name, text := range c.Files {
+			m, err := model.Open(t.Context(), folderOf(t, f, name, "\ufeff"+string(text)), weights.Options{})
+			if err != nil {
+				t.Fatalf("%s: %v", text, err)
+			}
+			m.Config.Normalize = nil
+			var pixels []byte
+			for _, v := range views(t, m.Config) {
+				pixels = append(pixels, byte(math.Round(255*float64(v))))
+			}
+			if fmt.Sprintf("%x", sha256.Sum256(pixels)) != c.Pixels {
+				t.Errorf("%s: other pixels than the library's, with %+v", text, m.Config)
+			}
+		}
+	}
+}
+
+// TestKeysThatCannotBeFollowed: each is refused by its name.
+func TestKeysThatCannotBeFollowed(t *testing.T) {
+	_, _, f := network(t, nn.Config{Architecture: "resnet18", Width: 0.125, Outputs: 2, Size: 64, Channels: 3})
+	for file, cases := range map[string]map[string]string{
+		"config.json": {
+			"resnetblur18":              `{"architecture": "resnetblur18", "num_classes": 2}`,
+			"global_pool":               `{"architecture": "resnet18", "num_classes": 2, "global_pool": "max"}`,
+			"model_args.output_stride":  `{"architecture": "resnet18", "model_args": {"drop_rate": 0.1, "output_stride": 8}}`,
+			"model_args.act_layer":      `{"model_type": "timm_wrapper", "architecture": "resnet18", "model_args": {"act_layer": "silu"}}`,
+			"model_args.block_args":     `{"architecture": "resnet18", "model_args": {"block_args": {"attn_layer": "se"}}}`,
+			"crop_mode":                 `{"architecture": "resnet18", "pretrained_cfg": {"crop_mode": "border"}}`,
+			"crop_pct":                  `{"architecture": "resnet18", "pretrained_cfg": {"crop_pct": 1.1}}`,
+			"interpolation":             `{"architecture": "resnet18", "interpolation": "lanczos", "input_size": [3, 64, 64]}`,
+			"input_size":                `{"architecture": "resnet18", "pretrained_cfg": {"input_size": [3, 64, 32]}}`,
+			"downsample_in_first_stage": `{"model_type": "resnet", "downsample_in_first_stage": true}`,
+			"downsample_in_bottleneck":  `{"model_type": "resnet", "downsample_in_bottleneck": true}`,
+			"hidden_act":                `{"model_type": "resnet", "hidden_act": "gelu"}`,
+		},
+		"preprocessor_config.json": {
+			"resample":              `{"resample": 0}`,
+			"do_resize":             `{"do_resize": false}`,
+			"do_center_crop":        `{"size": {"shortest_edge": 64}, "do_center_crop": false}`,
+			"not square":            `{"size": {"height": 64, "width": 32}}`,
+			"do_flip_channel_order": `{"do_flip_channel_order": true}`,
+		},
+	} {
+		for key, text := range cases {
+			_, err := model.Open(t.Context(), folderOf(t, f, file, text), weights.Options{})
+			if err == nil || !strings.Contains(err.Error(), key) || !strings.Contains(err.Error(), file) {
+				t.Errorf("%s: %v", text, err)
+			}
+		}
+	}
+}
+
+// TestPreparationNowAndEarlier: what is taken where files are silent, and what the builds up to b87f006 took.
+func TestPreparationNowAndEarlier(t *testing.T) {
+	_, _, f := network(t, nn.Config{Architecture: "resnet10", Width: 0.125, Outputs: 1000, Size: 64, Channels: 3})
+	_, _, mobile := network(t, nn.Config{Architecture: "mobilenet_v2", Width: 0.25, Outputs: 1000, Size: 64, Channels: 3})
+	const timmConfig = `{"architecture": "resnet10", "pretrained_cfg": {"input_size": [3, 80, 80], "crop_pct": 0.95, "mean": [0, 0, 0], "std": [1, 1, 1]}}`
+	hub := folderOf(t, f, "config.json", timmConfig)
+	for name, x := range map[string]struct{ place, now, earlier string }{
+		"a file":               {write(t, filepath.Join(t.TempDir(), "a.pth"), f), "224 256   0.485", ""},
+		"torchvision's second": {write(t, filepath.Join(t.TempDir(), "resnet50-11ad3fa6.pth"), f), "224 232   0.485", "224 256   0.485"},
+		"a file of timm's":     {write(t, filepath.Join(t.TempDir(), "a.pth"), timm(mobile)), "224 256 bicubic  0.485", "224 256   0.485"},
+		"timm's folder":        {hub, "80 84 bicubic  0", "80 84   0"},
+		"the file in it":       {filepath.Join(hub, "model.safetensors"), "80 84 bicubic  0", "224 256   0.485"},
+		"the size alone":       {folderOf(t, f, "config.json", `{"size": 112}`), "112 128   0.485", "112 0   none"},
+		"no preprocessor":      {folderOf(t, transformersMobile(mobile), "config.json", `{"model_type": "mobilenet_v2"}`), "224 256  floor 0.5", "224 0   0.485"},
+	} {
+		var digests []string
+		for i, want := range []string{x.now, x.earlier} {
+			m, err := model.Open(t.Context(), x.place, weights.Options{Earlier: i == 1})
+			if err != nil {
+				t.Fatalf("%s: %v", name, err)
+			}
+			c, mean := m.Config, "none"
+			if c.Normalize != nil {
+				mean = fmt.Sprint(c.Normalize.Mean[0])
+			}
+			if got := fmt.Sprintf("%d %d %s %s %s", c.Size, c.Resize, c.Interpolation, c.Crop, mean); want != "" && got != want || (m.Revised == "") != (x.earlier == "") {
+				t.Errorf("%s, earlier %t: %q, revised %q; want %q", name, i == 1, got, m.Revised, want)
+			}
+			digests = append(digests, m.Digest+m.Revised)
+		}
+		if digests[0] != digests[1] {
+			t.Errorf("%s: the digests depend on the preparation that is asked for: %q", name, digests)
+		}
+	}
+}
+
+// TestResNetInASequential: fastai numbers the parts of a ResNet, and puts a head of its own behind it.
+func TestResNetInASequential(t *testing.T) {
+	_, s, f := network(t, nn.Config{Architecture: "resnet18", Width: 0.125, Size: 64, Channels: 3})
+	for _, prefix := range []string{"", "0.", "model.0."} {
+		numbered := renamed(f, "^conv1", prefix+"0", "^bn1", prefix+"1", "^layer1", prefix+"4", "^layer2", prefix+"5", "^layer3", prefix+"6", "^layer4", prefix+"7")
+		numbered.Tensors = append(numbered.Tensors, safetensors.FromFloat32("9.4.weight", []int{2, 128}, make([]float32, 256)))
+		m, err := model.Open(t.Context(), folderOf(t, numbered), weights.Options{})
+		if err != nil {
+			t.Fatalf("%q: %v", prefix, err)
+		}
+		if !slices.Equal(m.State.Params, s.Params) || !strings.Contains(m.Notes[0], "left out") {
+			t.Errorf("%q: other weights, or the notes %q", prefix, m.Notes)
+		}
+	}
+}
