@@ -2,7 +2,6 @@ package machine_test
 
 import (
 	"flag"
-	"math/rand/v2"
 	"os"
 	"testing"
 	"time"
@@ -67,13 +66,13 @@ func (s *sim) end() (at time.Duration, bounded bool) {
 	return 0, false
 }
 
-// TestSchedules runs every fifth schedule, from a random one on, and with PUPIL_SOAK=1 all of them.
+// TestSchedules runs every fifth schedule, from another one on in each process, and with PUPIL_SOAK=1 all of them.
 func TestSchedules(t *testing.T) {
 	every := 5
 	if os.Getenv("PUPIL_SOAK") != "" {
 		every = 1
 	}
-	first := rand.IntN(every)
+	first := os.Getpid() % every
 	for k, f := range families {
 		t.Run(f.name, func(t *testing.T) {
 			t.Parallel()

@@ -3,7 +3,6 @@ package teststore
 import (
 	"errors"
 	"fmt"
-	"log/slog"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -32,13 +31,16 @@ func Build() error {
 
 // install returns the path of a program. One that is missing comes from conda-forge where micromamba can get it, and is built otherwise.
 func (p program) install() (string, error) {
-	if _, err := exec.LookPath("micromamba"); err != nil || p.conda == "" {
+	if p.conda == "" {
 		return p.build()
 	}
-	path, err := p.fetch()
+	path, notFetched := p.fetch()
+	if notFetched == nil {
+		return path, nil
+	}
+	path, err := p.build()
 	if err != nil {
-		slog.Warn("the store is built from its source instead", "err", err)
-		return p.build()
+		return "", errors.Join(notFetched, err)
 	}
 	return path, nil
 }
