@@ -3,7 +3,12 @@
 package lint
 
 import (
+	"bytes"
+	"go/ast"
+	"go/parser"
+	"go/token"
 	"os"
+	"slices"
 	"testing"
 
 	"golang.org/x/tools/go/packages"
@@ -16,9 +21,10 @@ func TestPlatforms(t *testing.T) {
 		t.Run(platform[0], func(t *testing.T) {
 			t.Parallel()
 			programs, err := packages.Load(&packages.Config{
-				Mode: packages.LoadAllSyntax &^ packages.NeedTypesInfo,
-				Dir:  "../../..",
-				Env:  append(append(os.Environ(), "CGO_ENABLED=0"), platform...),
+				Mode:      packages.LoadAllSyntax &^ packages.NeedTypesInfo,
+				Dir:       "../../..",
+				ParseFile: parseWithoutFonts,
+				Env:       append(append(os.Environ(), "CGO_ENABLED=0"), platform...),
 			}, "./coordinator", "./worker")
 			if err != nil || len(programs) != 2 {
 				t.Fatalf("loaded %d of 2 programs: %v", len(programs), err)
@@ -30,4 +36,12 @@ func TestPlatforms(t *testing.T) {
 			})
 		})
 	}
+}
+
+// parseWithoutFonts leaves out the bytes of the plots' fonts, which are two fifths of all source and the same on every system.
+func parseWithoutFonts(files *token.FileSet, name string, source []byte) (*ast.File, error) {
+	if before, _, found := bytes.Cut(source, []byte("\nvar TTF = []byte{\n")); found {
+		source = slices.Concat(before, []byte("\nvar TTF []byte"))
+	}
+	return parser.ParseFile(files, name, source, parser.SkipObjectResolution)
 }
