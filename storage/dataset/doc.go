@@ -13,12 +13,6 @@
 // [Order] is the other half: a pure function from (seed, epoch, step, lane) to the samples of that lane in that step,
 // the ledger by which each sample is used at most once in an epoch whoever carries the lanes.
 //
-// # Sources
-//
-// [OpenSourceWith] makes a [Source] of what people have: folders, archives, tar files, tables of labels, and the files of MNIST and CIFAR. [Splits]
-// finds the parts for training and tests, and [List] lists pictures without asking for classes. [Source.Survey] looks at all images before
-// somebody trains on them: how large they are, and which are there twice.
-//
-// Inside, a place is a tree of files (tree.go), which recognise sorts into pictures and others. Then there is a function for each kind of
-// source: fromFolder, fromTars, fromIDX, fromCIFAR and fromPixels.
+// [OpenSourceWith] makes a [Source] of what people have: folders, archives, tar files, tables of labels, and the files of MNIST and CIFAR.
+// Package internal/source finds them. [Source.Survey] looks at all images before somebody trains on them: how large they are, and which are there twice.
 package dataset

@@ -1,23 +1,15 @@
 package dataset
 
 import (
-	"bytes"
-	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
-	"fmt"
 	"io"
-	"path"
 	"slices"
 
-	"pupil/augment/filetype"
-	"pupil/internal/bounded"
-	"pupil/internal/charset"
-	"pupil/storage/archive"
+	"pupil/internal/source"
 	"pupil/storage/labels"
-	"pupil/storage/location"
 )
 
 // Source is a list of images with their classes, which Import packs. OpenSource makes one.
@@ -68,41 +60,15 @@ func Sum(data []byte) string { return firstDigits(sha256.Sum256(data)) }
 
 func firstDigits(sum [32]byte) string { return hex.EncodeToString(sum[:8]) }
 
-// ErrImage says that an image cannot be packed, and nothing about the others. Test for it with errors.Is.
-var ErrImage = errors.New("cannot pack image")
-
-// errUnreadable marks an error of reading one image that says nothing about the others.
-var errUnreadable = fmt.Errorf("%w: it cannot be read", ErrImage)
-
-// unreadable makes an error of reading one image an errUnreadable.
-func unreadable(err error) error { return readError{err} }
-
-type readError struct{ reason error }
-
-func (e readError) Error() string   { return fmt.Sprintf("%v: %v", errUnreadable, e.reason) }
-func (e readError) Unwrap() []error { return []error{errUnreadable, e.reason} }
-
-// reason is an error of reading a file that is no image, without the words about images.
-func reason(err error) error {
-	if e, ok := errors.AsType[readError](err); ok {
-		return e.reason
-	}
-	return err
-}
-
-// The limits of files that are no pictures, and are read as a whole.
-var (
-	tableLimit = bounded.Limit{Bytes: labels.MaxBytes, Kind: "a table of labels", Advice: "keep only the columns of images and classes"}
-	namesLimit = bounded.Limit{Bytes: 4 << 20, Kind: "a list of names", Advice: "remove it, and name the classes with --classes"}
-	setLimit   = bounded.Limit{Bytes: 512 << 20, Kind: "a batch of CIFAR", Advice: "save its images as files"}
-)
-
 // SourceOptions say what a place does not tell by itself.
 type SourceOptions struct {
 	Labels  string         // path or URL of a table of the images' classes, or of IDX labels; "" looks for them beside the images
 	Columns labels.Columns // of the table
 	Classes []string       // names by label; nil for those of the source
 }
+
+// ErrImage says that an image cannot be packed, and nothing about the others. Test for it with errors.Is.
+var ErrImage = source.ErrImage
 
 // OpenSource is OpenSourceWith with less to choose.
 func OpenSource(ctx context.Context, place, labels string, classes []string) (*Source, error) {
@@ -112,92 +78,30 @@ func OpenSource(ctx context.Context, place, labels string, classes []string) (*S
 // OpenSourceWith finds out what lies at a path or URL: a folder of images or a zip archive of one, tar files (one, or a folder of them), or files of
 // a set such as MNIST, of which the images are named.
 func OpenSourceWith(ctx context.Context, place string, o SourceOptions) (*Source, error) {
-	s, err := openSource(ctx, place, o)
+	found, err := source.Open(ctx, place, source.Options{Labels: o.Labels, Columns: o.Columns, Classes: o.Classes})
 	if err != nil {
-		return nil, fmt.Errorf("import %s: %w", location.Redact(place), err)
+		return nil, err
 	}
-	s.convert()
-	return s, nil
+	images := mapped(found.Images, func(m source.Image) Image {
+		return Image{Name: m.Name, Label: m.Label, Origin: m.Origin, Stamp: m.Stamp, read: m.Read}
+	})
+	found.Images = nil // found stays in memory until it is closed
+	return &Source{
+		Place: found.Place, Classes: found.Classes, Images: images, Refused: mapped(found.Refused, refusal), Others: found.Others, Notes: found.Notes,
+		ordered: found.Ordered, temporary: []io.Closer{found},
+	}, nil
 }
 
-func openSource(ctx context.Context, place string, o SourceOptions) (*Source, error) {
-	t, err := openTree(ctx, place)
-	if err != nil {
-		return nil, err
+func refusal(r source.Refusal) Refusal { return Refusal(r) }
+
+// mapped converts each element of a slice.
+func mapped[A, B any](in []A, convert func(A) B) []B {
+	out := slices.Grow([]B(nil), len(in))
+	for _, a := range in {
+		out = append(out, convert(a))
 	}
-	base, single, err := t.single(ctx)
-	if err != nil {
-		return nil, err
-	}
-	if single {
-		return fromFile(ctx, t, base, o)
-	}
-	leaves, refused, err := t.list(ctx)
-	if err != nil {
-		return nil, err
-	}
-	if err := recognise(ctx, t, leaves); err != nil {
-		return nil, err
-	}
-	images := slices.ContainsFunc(leaves, func(l leaf) bool { return l.picture })
-	var tars []string
-	for _, l := range leaves {
-		if IsTar(l.path) {
-			tars = append(tars, l.path)
-		}
-	}
-	if !images && len(tars) > 0 {
-		slices.Sort(tars)
-		return fromTars(ctx, t, tars, o)
-	}
-	if !images {
-		if s, ok, err := fromSet(ctx, t, leaves, o); ok {
-			return s, err
-		}
-	}
-	return fromFolder(ctx, t, place, leaves, refused, o)
+	return out
 }
 
-// fromFile makes a source of one file: its first bytes tell what it is, and its name where they do not.
-func fromFile(ctx context.Context, t tree, name string, o SourceOptions) (*Source, error) {
-	head, err := contentHead(ctx, t, name)
-	if err != nil {
-		return nil, err
-	}
-	what := filetype.Foreign(head)
-	switch {
-	case IsTar(name) || len(head) > 262 && string(head[257:262]) == "ustar":
-		return fromTars(ctx, t, []string{name}, o)
-	case cifarBatch.MatchString(path.Base(name)) || pickled(head):
-		return fromCIFAR(ctx, t, name, o.Classes)
-	case pixelTable.Match(charset.Unmark(head)):
-		return fromPixels(ctx, t, name, o.Classes)
-	case filetype.Recognise(head):
-		return nil, errors.New("it is one image; name the folder that it lies in")
-	case what != "":
-		return nil, errors.New(what)
-	case !bytes.HasPrefix(head, []byte{0, 0}):
-		what = cmp.Or(filetype.Advice(filetype.Ending(name)), "name the folder of the images, and a table of their classes with --labels")
-		return nil, errors.New("it is neither images nor an archive of them; " + what)
-	}
-	return fromIDX(ctx, t, name, o.Labels, o.Classes)
-}
-
-// contentHead returns the first bytes of a file, unpacked where it is compressed.
-func contentHead(ctx context.Context, t tree, name string) (_ []byte, err error) {
-	in, err := t.open(ctx, name, 0, -1)
-	if err != nil {
-		return nil, err
-	}
-	defer func() { err = errors.Join(err, in.Close()) }()
-	content, err := archive.Unpack(in)
-	if err != nil {
-		return nil, err
-	}
-	head := make([]byte, filetype.HeadSize)
-	n, err := io.ReadFull(content, head)
-	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
-		err = nil
-	}
-	return head[:n], err
-}
+// Unread tells of the files that are no images: a line with their endings, and one for each kind of which something is to be done.
+func (s *Source) Unread() []string { return Unread(s.Others) }

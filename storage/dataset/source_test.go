@@ -3,18 +3,71 @@ package dataset_test
 import (
 	"bytes"
 	"context"
+	"encoding/binary"
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
-	"testing/fstest"
 
 	"pupil/internal/tools/testfile"
 	"pupil/storage/dataset"
 )
 
+func open(t testing.TB, place string) *dataset.Source {
+	t.Helper()
+	s, err := dataset.OpenSourceWith(t.Context(), place, dataset.SourceOptions{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return s
+}
+
+// imageNames are those of images below their classes.
+func imageNames(s *dataset.Source, images []dataset.Image) []string {
+	all := make([]string, len(images))
+	for i, m := range images {
+		if all[i] = m.Name; m.Label >= 0 {
+			all[i] = s.Classes[m.Label] + "/" + m.Name
+		}
+	}
+	return all
+}
+
+func read(t testing.TB, m dataset.Image) []byte {
+	t.Helper()
+	data, err := m.Read(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	return data
+}
+
+// idx makes an IDX file from its numbers and bytes.
+func idx(data []byte, numbers ...uint32) []byte {
+	var out []byte
+	for _, n := range numbers {
+		out = binary.BigEndian.AppendUint32(out, n)
+	}
+	return append(out, data...)
+}
+
+// idxFiles writes a pair of IDX files of n images of 2 x 1 pixels; image i has the pixels i and 200, and the label i%3.
+func idxFiles(t testing.TB, n int) (images, labels string) {
+	t.Helper()
+	folder := t.TempDir()
+	var pixels, labelled []byte
+	for i := range n {
+		pixels = append(pixels, byte(i), 200)
+		labelled = append(labelled, byte(i%3))
+	}
+	images, labels = filepath.Join(folder, "images.gz"), filepath.Join(folder, "labels")
+	testfile.Write(t, images, testfile.Gzip(t, idx(pixels, 0x803, uint32(n), 1, 2)))
+	testfile.Write(t, labels, idx(labelled, 0x801, uint32(n)))
+	return images, labels
+}
+
+// examples reads all examples of a pair of files.
 // choice says which images of a place are wanted.
 type choice struct {
 	labels         string
@@ -85,68 +138,124 @@ func TestChoose(t *testing.T) {
 	}
 }
 
-func ExampleOpenSourceWith() {
-	folder, err := os.MkdirTemp("", "pictures-")
-	if err != nil {
-		fmt.Println(err)
+// TestHoldOut: a share of each class is held out, images with the same bytes stay together, and names do not matter.
+func TestHoldOut(t *testing.T) {
+	ctx := context.Background()
+	root, renamed := t.TempDir(), t.TempDir()
+	for i := range 40 {
+		data := grey(t, 30+i%3, uint8(i))
+		testfile.Write(t, filepath.Join(root, "cat", fmt.Sprint(i, ".png")), data)
+		testfile.Write(t, filepath.Join(renamed, "cat", fmt.Sprint(100-i, ".png")), data)
 	}
-	defer os.RemoveAll(folder)
-	for _, class := range []string{"cat", "dog"} {
-		if err := os.CopyFS(filepath.Join(folder, class), fstest.MapFS{"1.pgm": {Data: []byte("P2 1 1 255 7")}}); err != nil {
-			fmt.Println(err)
+	for i := range 10 {
+		data := grey(t, 31, uint8(100+i%5)) // each twice
+		testfile.Write(t, filepath.Join(root, "dog", fmt.Sprint(i, ".png")), data)
+		testfile.Write(t, filepath.Join(renamed, "dog", fmt.Sprint(100-i, ".png")), data)
+	}
+	testfile.Write(t, filepath.Join(root, "fox", "only.png"), grey(t, 31, 200))
+	testfile.Write(t, filepath.Join(root, "fox", "broken.png"), []byte("no image"))
+	testfile.Write(t, filepath.Join(root, "fox", "cat.png"), grey(t, 30, 0)) // that of a cat
+	testfile.Write(t, filepath.Join(renamed, "fox", "only.png"), grey(t, 31, 200))
+
+	s := open(t, root)
+	var last int
+	v, err := s.Survey(ctx, func(done, total int) { last = done*1000 + total })
+	if err != nil {
+		t.Fatal(err)
+	}
+	if v.Side != 2 || last != 53053 {
+		t.Errorf("shorter side %d, progress ended with %d", v.Side, last)
+	}
+	torn := 0
+	for _, twins := range v.Twins {
+		if twins.Torn {
+			torn++
+			if !slices.ContainsFunc(twins.Origins, func(o string) bool { return strings.HasSuffix(o, "fox/cat.png") }) {
+				t.Errorf("another pair is torn: %q", twins.Origins)
+			}
 		}
 	}
-	s, err := dataset.OpenSourceWith(context.Background(), folder, dataset.SourceOptions{})
-	if err != nil {
-		fmt.Println(err)
+	if len(v.Twins) != 6 || torn != 1 {
+		t.Errorf("%d groups of twins, %d of them torn; want 6 and 1", len(v.Twins), torn)
 	}
-	for _, m := range s.Images {
-		data, err := m.Read(context.Background())
-		fmt.Println(s.Classes[m.Label], m.Name, len(data), err)
+
+	train, held := s.HoldOut(v, 0.1)
+	if len(train.Images)+len(held.Images) != len(s.Images) {
+		t.Fatalf("%d and %d images of %d", len(train.Images), len(held.Images), len(s.Images))
 	}
-	// Output:
-	// cat 1.pgm 12 <nil>
-	// dog 1.pgm 12 <nil>
+	byClass := map[string]int{}
+	for _, m := range held.Images {
+		byClass[s.Classes[m.Label]]++
+	}
+	// The cat that lies among the foxes, too, is held out in both places.
+	if byClass["cat"] != 4 || byClass["dog"] != 2 || byClass["fox"] != 1 {
+		t.Errorf("held out of each class: %v", byClass)
+	}
+
+	if a, b := heldOut(t, root, "cat"), heldOut(t, renamed, "cat"); !slices.Equal(a, b) {
+		t.Error("with other names other images are held out")
+	}
+
+	v.Seen = map[string]bool{}
+	for _, m := range held.Images {
+		data, err := m.Read(ctx)
+		if err != nil {
+			t.Fatal(err)
+		}
+		v.Seen[dataset.Sum(data)] = true
+	}
+	_, others := s.HoldOut(v, 0.1)
+	if len(others.Images) < 4 || slices.ContainsFunc(others.Images, func(m dataset.Image) bool {
+		return slices.ContainsFunc(held.Images, func(h dataset.Image) bool { return h.Origin == m.Origin })
+	}) {
+		t.Errorf("%d images are held out, some of them seen before", len(others.Images))
+	}
 }
 
-func TestFolderWithoutClasses(t *testing.T) {
-	root := t.TempDir()
-	refused := func(what, want string, classes ...string) {
-		t.Helper()
-		if _, err := choose(t.Context(), root, choice{classes: classes}); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%s: %v, want %q", what, err, want)
+// heldOut returns what is held out of a class of a folder, sorted.
+func heldOut(t *testing.T, root, class string) []string {
+	t.Helper()
+	ctx := context.Background()
+	s := open(t, root)
+	v, err := s.Survey(ctx, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, held := s.HoldOut(v, 0.2)
+	var out []string
+	for _, m := range held.Images {
+		if s.Classes[m.Label] == class {
+			out = append(out, string(read(t, m)))
 		}
 	}
-	refused("an empty folder", "no images")
-	for i := range 3 {
-		testfile.Write(t, filepath.Join(root, fmt.Sprintf("%d.png", i)), grey(t, 1, 1))
-	}
-	if got, s := found(t, root); len(s.Classes) != 0 || !slices.Equal(got, []string{"0.png", "1.png", "2.png"}) {
-		t.Errorf("images %q of classes %q", got, s.Classes)
-	}
-	refused("classes without folders", "do not lie in folders", "cat", "dog")
-	testfile.Write(t, filepath.Join(root, "folder", "x.png"), grey(t, 1, 1))
-	refused("images in folders and outside", "move one")
+	slices.Sort(out)
+	return out
 }
 
-func TestSourceErrors(t *testing.T) {
+// TestFront: what passes on to internal/source arrives whole.
+func TestFront(t *testing.T) {
 	root := t.TempDir()
-	testfile.Write(t, filepath.Join(root, "x.txt"), []byte("nothing of any kind that is known"))
-	testfile.Write(t, filepath.Join(root, "y", "x.tar.gz"), []byte("x"))
-	testfile.Write(t, filepath.Join(root, "z", "x.doc"), []byte("x"))
-	testfile.Write(t, filepath.Join(root, "x.png"), grey(t, 1, 1))
-	for name, tt := range map[string]struct{ place, labels, want string }{
-		"nothing there": {root + "/none", "", "no such file"},
-		"no images":     {root + "/z", "", "no images"},
-		"no IDX":        {root + "/x.txt", "", "neither images nor an archive"},
-		"no tar file":   {root + "/y/x.tar.gz", "", "no tar file"},
-		"one image":     {root + "/x.png", "", "name the folder"},
-		"labels":        {root, root + "/x.txt", "no column of it names the images"},
-		"a key":         {"s3://key:hunter2@bucket/x", "", "do not belong into a URL"},
-	} {
-		_, err := dataset.OpenSourceWith(t.Context(), tt.place, dataset.SourceOptions{Labels: tt.labels})
-		if err == nil || !strings.Contains(err.Error(), tt.want) || strings.Contains(err.Error(), "hunter2") {
-			t.Errorf("%s: %v, want an error with %q", name, err, tt.want)
+	for _, name := range []string{"train/cat/1.png", "test/cat/2.png", "train/notes.txt"} {
+		testfile.Write(t, filepath.Join(root, name), grey(t, 1, 1))
+	}
+	if splits, err := dataset.Splits(t.Context(), root); err != nil || len(splits) != 2 || splits[1].Name != dataset.SplitTest {
+		t.Errorf("splits %v, %v", splits, err)
+	}
+	if l, err := dataset.List(t.Context(), root); err != nil || len(l.Pictures) != 2 || l.Pictures[0].Path != "test/cat/2.png" || l.Others[".txt"] != 1 {
+		t.Errorf("listed %+v, %v", l, err)
+	}
+	x, err := dataset.ReadIDX(bytes.NewReader(idx([]byte{1, 2}, 0x803, 1, 1, 2)), bytes.NewReader(idx([]byte{7}, 0x801, 1)))
+	if err != nil || x.Count != 1 || x.Height != 1 || x.Width != 2 {
+		t.Fatalf("IDX %+v, %v", x, err)
+	}
+	var got []string
+	for e, err := range x.All() {
+		if err != nil {
+			t.Fatal(err)
 		}
+		got = append(got, fmt.Sprint(e.Image.Pix, e.Label))
+	}
+	if !slices.Equal(got, []string{"[1 2] 7"}) {
+		t.Errorf("examples %q", got)
 	}
 }

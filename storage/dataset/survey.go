@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"pupil/augment"
+	"pupil/internal/source"
 )
 
 // Survey is what the images of a source are like, before they are packed.
@@ -64,7 +65,7 @@ func (s *Source) Survey(ctx context.Context, progress func(done, total int)) (*S
 				return fmt.Errorf("look at %s: %w", m.Origin, err)
 			}
 			if i == 0 {
-				first = reason(err)
+				first = source.Reason(err)
 			}
 			mu.Lock()
 			defer mu.Unlock()

@@ -1,4 +1,4 @@
-package dataset
+package source
 
 import (
 	"cmp"
@@ -26,24 +26,33 @@ type classTable struct {
 	leaf string // of the images' tree; "" when it lies elsewhere
 }
 
-// table reads the table that the options name, or finds one. It returns nil when there is none, and notes in s those that are too large.
-func (o SourceOptions) table(ctx context.Context, t tree, place string, leaves []leaf, paths []string, s *Source) (*classTable, error) {
+// fromTable makes a source of the images of a folder whose classes stand in a table.
+func fromTable(ctx context.Context, c *contents, o Options) (*Source, error) {
+	table, err := o.table(ctx, c)
+	if table == nil || err != nil {
+		return nil, err
+	}
+	return c.source, table.apply(c, o.Classes)
+}
+
+// table reads the table that the options name, or finds one. It returns nil when there is none, and notes those that are too large.
+func (o Options) table(ctx context.Context, c *contents) (*classTable, error) {
 	if o.Labels != "" {
-		return o.namedTable(ctx, paths)
+		return o.namedTable(ctx, c.paths)
 	}
 	folders := map[string]bool{}
-	for _, p := range paths {
+	for _, p := range c.paths {
 		folder, _, _ := strings.Cut(path.Dir(p), "/")
 		folders[folder] = true
 	}
 	if len(folders) > 1 {
 		return nil, nil // they are the classes
 	}
-	best, unread := o.bestTable(ctx, t, tablesIn(leaves), paths, s)
+	best, unread := o.bestTable(ctx, c.tree, tablesIn(c.leaves), c.paths, c.source)
 	if best == nil {
-		if l, names := tablesBeside(ctx, place); l != nil {
+		if l, names := tablesBeside(ctx, c.place); l != nil {
 			var other error
-			if best, other = o.bestTable(ctx, l, names, paths, s); best != nil {
+			if best, other = o.bestTable(ctx, l, names, c.paths, c.source); best != nil {
 				best.leaf = ""
 			}
 			unread = cmp.Or(unread, other)
@@ -55,15 +64,8 @@ func (o SourceOptions) table(ctx context.Context, t tree, place string, leaves [
 	return best, ctx.Err()
 }
 
-func (o SourceOptions) namedTable(ctx context.Context, paths []string) (*classTable, error) {
-	t, err := openTree(ctx, o.Labels)
-	if err != nil {
-		return nil, err
-	}
-	name, single, err := t.single(ctx)
-	if err == nil && !single {
-		err = fmt.Errorf(`%s is no table of labels; a spreadsheet saves one as "CSV UTF-8"`, o.Labels)
-	}
+func (o Options) namedTable(ctx context.Context, paths []string) (*classTable, error) {
+	t, name, err := openFile(ctx, o.Labels, `table of labels; a spreadsheet saves one as "CSV UTF-8"`)
 	if err != nil {
 		return nil, err
 	}
@@ -75,7 +77,7 @@ func (o SourceOptions) namedTable(ctx context.Context, paths []string) (*classTa
 }
 
 // bestTable finds the table that names most images. unread is about one that would have been taken if its text could be read.
-func (o SourceOptions) bestTable(ctx context.Context, t tree, names, paths []string, s *Source) (best *classTable, unread error) {
+func (o Options) bestTable(ctx context.Context, t tree, names, paths []string, s *Source) (best *classTable, unread error) {
 	for _, name := range names {
 		found, err := readTable(ctx, t, name, paths, o.Columns)
 		if bounded.Refused(err) {
@@ -98,7 +100,7 @@ func (o SourceOptions) bestTable(ctx context.Context, t tree, names, paths []str
 func readTable(ctx context.Context, t tree, name string, paths []string, c labels.Columns) (*labels.Table, error) {
 	data, err := t.read(ctx, name, tableLimit)
 	if err != nil {
-		return nil, reason(err)
+		return nil, Reason(err)
 	}
 	found, err := labels.Read(data, paths, c)
 	if errors.Is(err, charset.ErrEncoding) {
@@ -167,13 +169,12 @@ func tablesBeside(ctx context.Context, place string) (tree, []string) {
 }
 
 // apply gives the images of a folder the classes of a table.
-func (m *classTable) apply(s *Source, paths, classes []string) (names []string, images []int, err error) {
+func (m *classTable) apply(c *contents, classes []string) error {
 	if len(classes) == 0 {
 		classes = tableClasses(m.Classes)
 	}
-	number := numbers(classes)
-	for i, p := range paths {
-		names = append(names, readable(p))
+	s, number := c.source, numbers(classes)
+	for i, p := range c.paths {
 		class := m.Classes[i]
 		label, ok := number[ClassName(class)]
 		if n, err := strconv.Atoi(class); !ok && err == nil && n >= 0 && n < len(classes) {
@@ -181,11 +182,12 @@ func (m *classTable) apply(s *Source, paths, classes []string) (names []string, 
 		}
 		switch {
 		case class == "":
-			label = -1
+			s.Refused = append(s.Refused, Refusal{c.tree.origin(p), m.file + " has no class for it"})
 		case !ok:
-			return nil, nil, fmt.Errorf("%s: the class %q of %s is not among the %d that are named", m.file, class, p, len(classes))
+			return fmt.Errorf("%s: the class %q of %s is not among the %d that are named", m.file, class, p, len(classes))
+		default:
+			c.add(i, readable(p), label)
 		}
-		images = append(images, label)
 	}
 	s.Classes = classes
 	if m.leaf != "" {
@@ -194,7 +196,7 @@ func (m *classTable) apply(s *Source, paths, classes []string) (names []string, 
 			delete(s.Others, ending)
 		}
 	}
-	s.Notes = append(s.Notes, fmt.Sprintf("the classes are those of %s, which names %d of %s", m.file, m.Named, plural.Count(len(paths), "image")))
+	s.Notes = append(s.Notes, fmt.Sprintf("the classes are those of %s, which names %d of %s", m.file, m.Named, plural.Count(len(c.paths), "image")))
 	if m.Encoding != "" {
 		s.Notes = append(s.Notes, fmt.Sprintf("%s is not UTF-8, and is read as %s; if that is wrong, %s", m.file, m.Encoding, saveText))
 	}
@@ -202,7 +204,8 @@ func (m *classTable) apply(s *Source, paths, classes []string) (names []string, 
 		s.Notes = append(s.Notes, fmt.Sprintf("%s of %s %s no image that is there",
 			plural.Count(m.Missing, "row"), m.file, plural.Word(m.Missing, "names", "name")))
 	}
-	return names, images, nil
+	s.Notes = append(s.Notes, Lookalikes(classes)...)
+	return nil
 }
 
 // tableClasses are the classes of a table: numbers by their size, else names in their order.
@@ -226,5 +229,3 @@ func tableClasses(of []string) []string {
 	})
 	return slices.Compact(classes)
 }
-
-var errTarLabels = errors.New("the labels of tar files stand in them, as NAME.cls beside NAME.jpg; unpack them to take a table")

@@ -1,7 +1,8 @@
-package dataset_test
+package source_test
 
 import (
 	"bytes"
+	"crypto/sha256"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -11,8 +12,8 @@ import (
 	"testing"
 
 	"pupil/internal/random"
+	"pupil/internal/source"
 	"pupil/internal/tools/testfile"
-	"pupil/storage/dataset"
 )
 
 // The files of CIFAR's version for Python are pickles of protocol 2 that Python 2 wrote. These functions write the same instructions.
@@ -94,15 +95,15 @@ func versions(fine bool) (binaryFiles, pickles entries) {
 // contents are the classes and images of a place's splits.
 func contents(t *testing.T, place string) (all [2]string) {
 	t.Helper()
-	splits, err := dataset.Splits(t.Context(), place)
-	if err != nil || len(splits) != 2 || splits[0].Name != dataset.SplitTrain || splits[1].Name != dataset.SplitTest {
+	splits, err := source.Splits(t.Context(), place)
+	if err != nil || len(splits) != 2 || splits[0].Name != source.SplitTrain || splits[1].Name != source.SplitTest {
 		t.Fatalf("%s: %v, %v", place, splits, err)
 	}
 	for i, split := range splits {
 		s := open(t, split.Place)
 		all[i] = fmt.Sprintln(s.Classes)
 		for k, name := range imageNames(s, s.Images) {
-			all[i] += fmt.Sprintln(name, dataset.Sum(read(t, s.Images[k])))
+			all[i] += fmt.Sprintln(name, sha256.Sum256(read(t, s.Images[k])))
 		}
 	}
 	return all
@@ -162,7 +163,7 @@ func TestPickledBatchRefuses(t *testing.T) {
 	} {
 		place := filepath.Join(t.TempDir(), "data_batch_1")
 		testfile.Write(t, place, []byte(data))
-		if _, err := dataset.OpenSourceWith(t.Context(), place, dataset.SourceOptions{}); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := source.Open(t.Context(), place, source.Options{}); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)
 		}
 	}
@@ -183,15 +184,14 @@ func FuzzPickledBatch(f *testing.F) {
 		}
 		place := filepath.Join(t.TempDir(), "train")
 		testfile.Write(t, place, data)
-		s, err := dataset.OpenSourceWith(t.Context(), place, dataset.SourceOptions{})
+		s, err := source.Open(t.Context(), place, source.Options{})
 		if err != nil {
 			return
 		}
-		images, err := s.Choose(0, 0)
-		if err != nil {
-			t.Errorf("what was opened cannot be chosen: %v", err)
-		}
-		for _, m := range images {
+		for _, m := range s.Images {
+			if m.Label < 0 || m.Label >= len(s.Classes) {
+				t.Errorf("%s has the label %d of %d classes", m.Origin, m.Label, len(s.Classes))
+			}
 			read(t, m)
 		}
 	})

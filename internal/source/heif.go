@@ -1,4 +1,4 @@
-package dataset
+package source
 
 import (
 	"context"
@@ -28,7 +28,7 @@ func (s *Source) convert() {
 	count := 0
 	for i := range s.Images {
 		m := &s.Images[i]
-		m.read = converted(m.read)
+		m.Read = converted(m.Read)
 		if !filetype.PhoneName(m.Name) {
 			continue
 		}

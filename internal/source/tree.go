@@ -1,4 +1,4 @@
-package dataset
+package source
 
 import (
 	"context"
@@ -40,9 +40,8 @@ type leaf struct {
 	size  int64
 	stamp string // changes when the content does
 
-	picture bool // set by recognise
-	pickled bool // so, too: Python wrote it
-	pixels  bool // so, too: a table of them
+	picture bool // marked by listFiles
+	set     bool // so, too: it stands for a set of images
 }
 
 // openTree opens a path or a URL. A zip archive is a tree, and so is a folder in one: photos.zip/train. So is a tar file that holds sets
@@ -76,6 +75,18 @@ func openTree(ctx context.Context, place string) (tree, error) {
 		return nil, fmt.Errorf("%s is no folder; name it alone, or unpack it", t.origin(name))
 	}
 	return t, nil
+}
+
+// openFile opens a place that must be one file; what says of which kind.
+func openFile(ctx context.Context, place, what string) (t tree, name string, err error) {
+	if t, err = openTree(ctx, place); err != nil {
+		return nil, "", err
+	}
+	name, single, err := t.single(ctx)
+	if err == nil && !single {
+		err = fmt.Errorf("%s is no %s", place, what)
+	}
+	return t, name, err
 }
 
 var archiveFolder = regexp.MustCompile(`(?i)\.(zip|tar(\.(gz|bz2|xz|zst|zstd))?|tgz|tbz2?|txz|tzst)/`)

@@ -1,4 +1,4 @@
-package dataset_test
+package source_test
 
 import (
 	"bytes"
@@ -8,8 +8,18 @@ import (
 	"testing"
 
 	"pupil/augment"
-	"pupil/storage/dataset"
+	"pupil/internal/source"
+	"pupil/internal/tools/testfile"
 )
+
+// grey returns a PNG whose pixels all have one value, with a size of its own.
+func grey(t testing.TB, width int, value uint8) []byte {
+	m := image.NewGray(image.Rect(0, 0, width, 2))
+	for i := range m.Pix {
+		m.Pix[i] = value
+	}
+	return testfile.PNG(t, m)
+}
 
 func photograph(t testing.TB) []byte {
 	t.Helper()
@@ -24,9 +34,9 @@ func photograph(t testing.TB) []byte {
 	return b.Bytes()
 }
 
-func open(t testing.TB, place string) *dataset.Source {
+func open(t testing.TB, place string) *source.Source {
 	t.Helper()
-	s, err := dataset.OpenSourceWith(t.Context(), place, dataset.SourceOptions{})
+	s, err := source.Open(t.Context(), place, source.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -34,7 +44,7 @@ func open(t testing.TB, place string) *dataset.Source {
 }
 
 // imageNames are those of images below their classes.
-func imageNames(s *dataset.Source, images []dataset.Image) []string {
+func imageNames(s *source.Source, images []source.Image) []string {
 	all := make([]string, len(images))
 	for i, m := range images {
 		if all[i] = m.Name; m.Label >= 0 {
@@ -44,7 +54,7 @@ func imageNames(s *dataset.Source, images []dataset.Image) []string {
 	return all
 }
 
-func read(t testing.TB, m dataset.Image) []byte {
+func read(t testing.TB, m source.Image) []byte {
 	t.Helper()
 	data, err := m.Read(t.Context())
 	if err != nil {
@@ -54,7 +64,7 @@ func read(t testing.TB, m dataset.Image) []byte {
 }
 
 // found returns the names of a place's images, sorted. Each has one of its own, and can be decoded.
-func found(t testing.TB, place string) ([]string, *dataset.Source) {
+func found(t testing.TB, place string) ([]string, *source.Source) {
 	t.Helper()
 	s := open(t, place)
 	for _, m := range s.Images {

@@ -1,4 +1,4 @@
-package dataset_test
+package source_test
 
 import (
 	"maps"
@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"pupil/internal/source"
 	"pupil/internal/tools/testfile"
-	"pupil/storage/dataset"
 )
 
 // TestPicturesByContent: what a file is called does not decide whether it is a picture, but for what is known to be something else.
@@ -33,7 +33,7 @@ func TestPicturesByContent(t *testing.T) {
 	if want := map[string]int{".heic": 2, ".txt": 1, "": 2}; !maps.Equal(s.Others, want) {
 		t.Errorf("others %v, want %v", s.Others, want)
 	}
-	lines := s.Unread()
+	lines := source.Unread(s.Others)
 	if len(lines) != 2 || !strings.Contains(lines[0], "2 without an ending, 2 .heic, 1 .txt") ||
 		!strings.Contains(lines[1], "HEIC pictures are not read here; install the package libheif-examples") {
 		t.Errorf("told %q", lines)
@@ -64,7 +64,7 @@ func TestClassesByName(t *testing.T) {
 	if !slices.Equal(got, want) {
 		t.Errorf("images %q, want %q", got, want)
 	}
-	if _, err := dataset.OpenSourceWith(t.Context(), root, dataset.SourceOptions{Classes: []string{"dog", "Dog", "cafe\u0301", "caf\u00e8", "100%", "c++ x"}}); err != nil {
+	if _, err := source.Open(t.Context(), root, source.Options{Classes: []string{"dog", "Dog", "cafe\u0301", "caf\u00e8", "100%", "c++ x"}}); err != nil {
 		t.Errorf("classes that are named in another form: %v", err)
 	}
 }

@@ -1,4 +1,4 @@
-package dataset_test
+package source_test
 
 import (
 	"bytes"
@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	"pupil/augment"
+	"pupil/internal/source"
 	"pupil/internal/tools/testfile"
-	"pupil/storage/dataset"
 	"pupil/storage/labels"
 )
 
@@ -55,19 +55,19 @@ func TestEncodingsOfTables(t *testing.T) {
 		testfile.Write(t, filepath.Join(root, n+".png"), grey(t, 3, 1))
 	}
 	testfile.Write(t, filepath.Join(root, "readme.txt"), []byte("\xe7\xfa\xe5\xec \xeb\xec\xe1\n"))
-	if s, err := dataset.OpenSourceWith(t.Context(), root, dataset.SourceOptions{}); err != nil || len(s.Classes) != 0 {
+	if s, err := source.Open(t.Context(), root, source.Options{}); err != nil || len(s.Classes) != 0 {
 		t.Errorf("a note in an unknown encoding: %v", err)
 	}
 	testfile.Write(t, filepath.Join(root, "labels.csv"), []byte("1,\xe7\xfa\xe5\xec\n2,\xeb\xec\xe1\n3,\xe7\xfa\xe5\xec\n4,\xeb\xec\xe1\n"))
-	if _, err := dataset.OpenSourceWith(t.Context(), root, dataset.SourceOptions{}); err == nil || !strings.Contains(err.Error(), "CSV UTF-8") {
+	if _, err := source.Open(t.Context(), root, source.Options{}); err == nil || !strings.Contains(err.Error(), "CSV UTF-8") {
 		t.Errorf("a table in an unknown encoding: %v", err)
 	}
-	s, err := dataset.OpenSourceWith(t.Context(), root, dataset.SourceOptions{Columns: labels.Columns{Encoding: "windows-1255"}})
+	s, err := source.Open(t.Context(), root, source.Options{Columns: labels.Columns{Encoding: "windows-1255"}})
 	if err != nil || !slices.Equal(s.Classes, []string{"חתול", "כלב"}) {
 		t.Errorf("its encoding is named: %+v, %v", s, err)
 	}
 	testfile.Write(t, filepath.Join(root, "labels.csv"), []byte("1,\xa3\xf3d\x9f\n2,Gda\xf1sk\n3,\xa3\xf3d\x9f\n4,Gda\xf1sk\n"))
-	s, err = dataset.OpenSourceWith(t.Context(), root, dataset.SourceOptions{})
+	s, err = source.Open(t.Context(), root, source.Options{})
 	if err != nil || !slices.Equal(s.Classes, []string{"Gdańsk", "Łódź"}) || !strings.Contains(strings.Join(s.Notes, "\n"), `windows-1250 ("Łódź")`) {
 		t.Errorf("a table from Poland: %+v, %v", s, err)
 	}
@@ -81,8 +81,8 @@ func TestNamedTable(t *testing.T) {
 	}
 	table := filepath.Join(root, "table.csv")
 	testfile.Write(t, table, []byte("who;file\n1;x/1.png\n0;y/2.png\n1;z/9.png\n"))
-	o := dataset.SourceOptions{Labels: table, Classes: []string{"anna", "bert"}, Columns: labels.Columns{Label: "who"}}
-	s, err := dataset.OpenSourceWith(t.Context(), filepath.Join(root, "photos"), o)
+	o := source.Options{Labels: table, Classes: []string{"anna", "bert"}, Columns: labels.Columns{Label: "who"}}
+	s, err := source.Open(t.Context(), filepath.Join(root, "photos"), o)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -135,8 +135,8 @@ func TestFoldersOfSets(t *testing.T) {
 		mnist: {"0/00000.png 0/00003.png 1/00001.png 1/00004.png 2/00002.png 2/00005.png", "0/00000.png 0/00003.png 1/00001.png 1/00004.png 2/00002.png 2/00005.png"},
 		cifar: {"airplane/00000.png automobile/00001.png", "airplane/00000.png"},
 	} {
-		splits, err := dataset.Splits(t.Context(), folder)
-		if err != nil || len(splits) != 2 || splits[0].Name != dataset.SplitTrain || splits[1].Name != dataset.SplitTest {
+		splits, err := source.Splits(t.Context(), folder)
+		if err != nil || len(splits) != 2 || splits[0].Name != source.SplitTrain || splits[1].Name != source.SplitTest {
 			t.Fatalf("%s: %v, %v", folder, splits, err)
 		}
 		for i, split := range splits {
@@ -151,12 +151,12 @@ func TestFoldersOfSets(t *testing.T) {
 	}
 	for labels, images := range map[int]int{1: 4000, 2: 5000} {
 		testfile.Write(t, filepath.Join(cifar, "test.bin"), make([]byte, images*(3072+labels)))
-		if s, err := dataset.OpenSourceWith(t.Context(), filepath.Join(cifar, "test.bin"), dataset.SourceOptions{}); err != nil || len(s.Images) != images {
+		if s, err := source.Open(t.Context(), filepath.Join(cifar, "test.bin"), source.Options{}); err != nil || len(s.Images) != images {
 			t.Errorf("%d labels an image: %v", labels, err)
 		}
 	}
 	testfile.Write(t, filepath.Join(cifar, "test_batch.bin"), make([]byte, 3000))
-	if _, err := dataset.OpenSourceWith(t.Context(), filepath.Join(cifar, "test_batch.bin"), dataset.SourceOptions{}); err == nil || !strings.Contains(err.Error(), "fetch it again") {
+	if _, err := source.Open(t.Context(), filepath.Join(cifar, "test_batch.bin"), source.Options{}); err == nil || !strings.Contains(err.Error(), "fetch it again") {
 		t.Errorf("half a batch: %v", err)
 	}
 }

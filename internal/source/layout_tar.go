@@ -1,10 +1,9 @@
-package dataset
+package source
 
 import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"path"
 	"regexp"
 	"slices"
@@ -16,7 +15,7 @@ import (
 
 // IsTar tells whether a file's name is that of a tar file, compressed or not.
 func IsTar(file string) bool {
-	base := strings.ToLower(path.Base(file))
+	base := lowerBase(file)
 	return !strings.HasPrefix(base, ".") && tarStem(base) != base
 }
 
@@ -25,15 +24,38 @@ var tarEnding = regexp.MustCompile(`(?i)\.(tar(\.(gz|bz2|xz|zst|zstd))?|tgz|tbz2
 // tarStem is a tar file's name without its ending.
 func tarStem(file string) string { return tarEnding.ReplaceAllString(file, "") }
 
-// fromTars makes a source of tar files: their images with the classes that stand beside them (see sample), else with the folders in the
+func isTarFile(name string, head []byte) bool {
+	return IsTar(name) || len(head) > 262 && string(head[257:262]) == "ustar"
+}
+
+func fromTar(ctx context.Context, t tree, name string, o Options) (*Source, error) {
+	return fromTars(ctx, t, []string{name}, o)
+}
+
+// fromTarFolder makes a source of a folder that has no images but tar files.
+func fromTarFolder(ctx context.Context, c *contents, o Options) (*Source, error) {
+	var tars []string
+	for _, l := range c.leaves {
+		if IsTar(l.path) {
+			tars = append(tars, l.path)
+		}
+	}
+	if len(tars) == 0 {
+		return nil, nil
+	}
+	slices.Sort(tars)
+	return fromTars(ctx, c.tree, tars, o)
+}
+
+// fromTars makes a source of tar files: their images with the classes that stand beside them (WebDataset), else with the folders in the
 // tar files as classes, as in a folder of images, else with the tar files themselves, as ImageNet has them.
-func fromTars(ctx context.Context, t tree, tars []string, o SourceOptions) (_ *Source, err error) {
+func fromTars(ctx context.Context, t tree, tars []string, o Options) (_ *Source, err error) {
 	if o.Labels != "" {
-		return nil, errTarLabels
+		return nil, errors.New("the labels of tar files stand in them, as NAME.cls beside NAME.jpg; unpack them to take a table")
 	}
 	classes := o.Classes
-	u := &unpacked{tree: t}
-	s := &Source{Place: t.origin(""), Others: map[string]int{}, temporary: []io.Closer{u}}
+	s := &Source{Place: t.origin(""), Others: map[string]int{}, unpacked: unpacked{tree: t}}
+	u := &s.unpacked
 	defer func() {
 		if err != nil {
 			err = errors.Join(err, u.Close())
@@ -48,7 +70,7 @@ func fromTars(ctx context.Context, t tree, tars []string, o SourceOptions) (_ *S
 		records = append(records, found...)
 	}
 	if len(records) == 0 {
-		return nil, errors.New(strings.Join(append([]string{"there are no images in the tar files"}, s.Unread()...), "; "))
+		return nil, errors.New(strings.Join(append([]string{"there are no images in the tar files"}, Unread(s.Others)...), "; "))
 	}
 	several := len(tars) > 1 // then names need only be unique in one tar file
 	names, paths, labels := make([]string, len(records)), make([]string, len(records)), make([]int, len(records))
@@ -85,7 +107,7 @@ func fromTars(ctx context.Context, t tree, tars []string, o SourceOptions) (_ *S
 		}
 		s.Images = append(s.Images, Image{
 			Name: name, Label: labels[i], Origin: t.origin(r.tar) + ": " + r.name, Stamp: r.stamp,
-			read: func(ctx context.Context) ([]byte, error) { return r.read(ctx, u) },
+			Read: func(ctx context.Context) ([]byte, error) { return r.read(ctx, u) },
 		})
 	}
 	return s, nil
@@ -132,44 +154,4 @@ func classesAreTars(tars, paths []string) bool {
 	const gaps = 100 // for each that is there, of a set that was fetched in part
 	slices.Sort(prefixes)
 	return len(slices.Compact(prefixes)) > 1 || slices.Max(found)-slices.Min(found) > gaps*len(tars)
-}
-
-// classify gives each record the label that its .cls names: a number, or, when not all are numbers, a name.
-func classify(records []record, labels []int, classes []string) ([]string, error) {
-	allNumbers := true
-	largest := -1
-	for i, r := range records {
-		if !r.classed {
-			return nil, fmt.Errorf("%s: %s has no .cls beside it, and others have", r.tar, r.name)
-		}
-		n, err := strconv.Atoi(r.class)
-		const most = 1 << 20
-		if allNumbers = allNumbers && err == nil && n >= 0 && n < most; allNumbers {
-			labels[i], largest = n, max(largest, n)
-		}
-	}
-	if allNumbers {
-		if len(classes) == 0 {
-			for i := range largest + 1 {
-				classes = append(classes, strconv.Itoa(i))
-			}
-		}
-		return classes, nil
-	}
-	if len(classes) == 0 {
-		for _, r := range records {
-			classes = append(classes, ClassName(r.class))
-		}
-		slices.Sort(classes)
-		classes = slices.Compact(classes)
-	}
-	number := numbers(classes)
-	for i, r := range records {
-		label, ok := number[ClassName(r.class)]
-		if !ok {
-			return nil, fmt.Errorf("%s: the class %q of %s is not among the %d that are named", r.tar, r.class, r.name, len(classes))
-		}
-		labels[i] = label
-	}
-	return classes, nil
 }

@@ -1,4 +1,4 @@
-package dataset
+package source
 
 import (
 	"context"
@@ -42,11 +42,8 @@ func Splits(ctx context.Context, place string) ([]Split, error) {
 	if _, single, err := t.single(ctx); single || err != nil {
 		return nil, err
 	}
-	leaves, _, err := t.list(ctx)
+	leaves, _, err := listFiles(ctx, t)
 	if err != nil {
-		return nil, fmt.Errorf("look into %s: %w", location.Redact(place), err)
-	}
-	if err := recognise(ctx, t, leaves); err != nil {
 		return nil, fmt.Errorf("look into %s: %w", location.Redact(place), err)
 	}
 	if !slices.ContainsFunc(leaves, func(l leaf) bool { return l.picture || IsTar(l.path) }) {

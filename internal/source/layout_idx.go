@@ -1,4 +1,4 @@
-package dataset
+package source
 
 import (
 	"bufio"
@@ -14,9 +14,11 @@ import (
 	"io"
 	"iter"
 	"path"
+	"regexp"
 	"strconv"
 	"strings"
 
+	"pupil/augment/filetype"
 	"pupil/internal/bounded"
 	"pupil/internal/plural"
 	"pupil/storage/archive"
@@ -150,15 +152,26 @@ func cut(err error) error {
 	return err
 }
 
+var idxFiles = regexp.MustCompile(`idx[13]`)
+
+// isIDX takes what begins with two zeros and is nothing else that is known, so that ReadIDX says what is wrong with it.
+func isIDX(_ string, head []byte) bool {
+	return bytes.HasPrefix(head, []byte{0, 0}) && !filetype.Recognise(head) && filetype.Foreign(head) == ""
+}
+
+func isIDXSet(name string, _ []byte) bool {
+	return strings.Contains(lowerBase(name), "images") && strings.Contains(lowerBase(name), "idx")
+}
+
 // fromIDX makes a source of a pair of IDX files (see IDX), plain or compressed with gzip: PNG images that are named by their
-// number in the file, in its order. labels is "" for images without labels; without classes the labels' numbers name them.
-func fromIDX(ctx context.Context, t tree, name, labels string, classes []string) (_ *Source, err error) {
+// number in the file, in its order. Without classes the labels' numbers name them.
+func fromIDX(ctx context.Context, t tree, name string, o Options) (_ *Source, err error) {
 	in, err := t.open(ctx, name, 0, -1)
 	if err != nil {
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, in.Close()) }()
-	beside := ""
+	labels, beside := o.Labels, ""
 	if labels == "" {
 		beside = labelsBeside(ctx, t, name)
 	}
@@ -166,22 +179,19 @@ func fromIDX(ctx context.Context, t tree, name, labels string, classes []string)
 	if labels != "" || beside != "" {
 		data, err := readLabels(ctx, t, beside, labels)
 		if err != nil {
-			return nil, fmt.Errorf("labels %s: %w", location.Redact(cmp.Or(labels, beside)), reason(err))
+			return nil, fmt.Errorf("labels %s: %w", location.Redact(cmp.Or(labels, beside)), Reason(err))
 		}
 		labelReader = bytes.NewReader(data)
-	} else if len(classes) > 0 {
+	} else if len(o.Classes) > 0 {
 		return nil, errors.New("classes are named, but there is no file of labels")
 	}
 	x, err := ReadIDX(in, labelReader)
 	if err != nil {
 		return nil, err
 	}
-	s, err := fromExamples(t.origin(name), x.Count, x.All())
+	s, err := fromExamples(t.origin(name), x.Count, x.All(), o.Classes)
 	if err != nil {
 		return nil, err
-	}
-	if len(classes) > 0 {
-		s.Classes = classes
 	}
 	if labelReader == nil {
 		s.Notes = append(s.Notes, "there is no file of labels beside it, so the images have none; --labels names one")
@@ -190,22 +200,13 @@ func fromIDX(ctx context.Context, t tree, name, labels string, classes []string)
 }
 
 // readLabels reads the file of a tree, or the one at a place of its own.
-func readLabels(ctx context.Context, t tree, name, place string) ([]byte, error) {
-	if name != "" {
-		return t.read(ctx, name, tableLimit)
+func readLabels(ctx context.Context, t tree, name, place string) (_ []byte, err error) {
+	if name == "" {
+		if t, name, err = openFile(ctx, place, "file of labels"); err != nil {
+			return nil, err
+		}
 	}
-	l, err := openTree(ctx, place)
-	if err != nil {
-		return nil, err
-	}
-	base, single, err := l.single(ctx)
-	if err == nil && !single {
-		err = fmt.Errorf("%s is no file of labels", place)
-	}
-	if err != nil {
-		return nil, err
-	}
-	return l.read(ctx, base, tableLimit)
+	return t.read(ctx, name, tableLimit)
 }
 
 // idxLabels are what the files of MNIST's kind call the labels of images: train-images-idx3-ubyte, train-images.idx3-ubyte, images.idx.
@@ -243,8 +244,8 @@ const (
 )
 
 // fromExamples makes a source of so many examples. They stay in memory: a byte a pixel.
-func fromExamples(place string, count int, all iter.Seq2[Example, error]) (*Source, error) {
-	s := &Source{Place: place, ordered: true}
+func fromExamples(place string, count int, all iter.Seq2[Example, error], classes []string) (*Source, error) {
+	s := &Source{Place: place, Classes: classes, Ordered: true}
 	digits := max(5, len(strconv.Itoa(max(count-1, 0))))
 	largest, pixels := -1, 0
 	for e, err := range all {
@@ -259,11 +260,11 @@ func fromExamples(place string, count int, all iter.Seq2[Example, error]) (*Sour
 		s.Images = append(s.Images, Image{
 			Name: fmt.Sprintf("%0*d.png", digits, number), Label: e.Label, Origin: fmt.Sprintf("%s: example %d", path.Base(place), number),
 			Stamp: fmt.Sprintf("%08x", crc32.ChecksumIEEE(e.Image.Pix)),
-			read:  func(context.Context) ([]byte, error) { return encodePNG(e.Image) },
+			Read:  func(context.Context) ([]byte, error) { return encodePNG(e.Image) },
 		})
 	}
-	for i := range largest + 1 {
-		s.Classes = append(s.Classes, strconv.Itoa(i))
+	if len(classes) == 0 {
+		s.Classes = numberedClasses(largest + 1)
 	}
 	return s, nil
 }

@@ -1,8 +1,7 @@
-package dataset
+package source
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"hash/crc32"
 	"image"
@@ -10,7 +9,6 @@ import (
 	"path"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 
 	"pupil/internal/bounded"
@@ -18,11 +16,20 @@ import (
 	"pupil/storage/archive"
 )
 
-// The names of CIFAR's files in the binary version, and in the one for Python.
+// The names of CIFAR's files in the binary version, in the one for Python, and of both with the names of their classes.
 var (
 	cifarBatch  = regexp.MustCompile(`^(data_batch_[1-9]|test_batch|train|test)\.bin$`)
 	cifarPickle = regexp.MustCompile(`^(data_batch_[1-9]|test_batch|train|test)$`)
+	cifarFiles  = regexp.MustCompile(`^(data_batch_[1-9]|test_batch|train|test)(\.bin)?$|^(batches\.)?meta(\.txt)?$|^fine_label_names\.txt$`)
 )
+
+func isCIFAR(name string, head []byte) bool {
+	return cifarBatch.MatchString(path.Base(name)) || pickled(head)
+}
+
+func isCIFARSet(name string, head []byte) bool {
+	return cifarBatch.MatchString(lowerBase(name)) || pickled(head) && cifarPickle.MatchString(lowerBase(name))
+}
 
 // batch is a file of CIFAR's kind: images of one size, and their classes.
 type batch struct {
@@ -70,7 +77,7 @@ func (b *batch) draw(i int) image.Image {
 }
 
 // fromCIFAR makes a source of a file of CIFAR, and of the other batches beside it.
-func fromCIFAR(ctx context.Context, t tree, name string, classes []string) (*Source, error) {
+func fromCIFAR(ctx context.Context, t tree, name string, o Options) (*Source, error) {
 	folder, base := path.Split(name)
 	files := []string{name}
 	if strings.HasPrefix(base, "data_batch_") {
@@ -82,7 +89,7 @@ func fromCIFAR(ctx context.Context, t tree, name string, classes []string) (*Sou
 			}
 		}
 	}
-	s := &Source{Place: t.origin(name), Classes: classes, ordered: true}
+	s := &Source{Place: t.origin(name), Classes: o.Classes, Ordered: true}
 	largest, fine := -1, false
 	for _, file := range files {
 		data, err := readUnpacked(ctx, t, file)
@@ -101,7 +108,7 @@ func fromCIFAR(ctx context.Context, t tree, name string, classes []string) (*Sou
 		for i, label := range b.labels {
 			s.Images = append(s.Images, Image{
 				Name: fmt.Sprintf("%05d.png", len(s.Images)), Label: label, Origin: fmt.Sprintf("%s: image %d", t.origin(file), len(s.Images)),
-				Stamp: stamp, read: func(context.Context) ([]byte, error) { return encodePNG(b.draw(i)) },
+				Stamp: stamp, Read: func(context.Context) ([]byte, error) { return encodePNG(b.draw(i)) },
 			})
 		}
 		largest, fine = max(largest, slices.Max(b.labels)), b.fine
@@ -116,33 +123,22 @@ func fromCIFAR(ctx context.Context, t tree, name string, classes []string) (*Sou
 
 // readUnpacked reads a whole file, and unpacks it where it is compressed: first only to learn its size.
 func readUnpacked(ctx context.Context, t tree, name string) (data []byte, err error) {
-	unpack := func(use func(content io.Reader) error) error {
-		in, err := t.open(ctx, name, 0, -1)
-		if err != nil {
-			return err
-		}
-		content, err := archive.Unpack(in)
-		if err == nil {
-			err = use(whileAlive{ctx, content})
-		}
-		return errors.Join(err, in.Close())
-	}
 	size, err := t.size(ctx, name)
 	if err != nil {
 		return nil, err
 	}
 	head, err := readHead(ctx, t, &leaf{path: name, size: size})
 	if err == nil && size <= setLimit.Bytes && archive.Compressed(head) {
-		err = unpack(func(content io.Reader) (err error) {
-			size, err = io.Copy(io.Discard, io.LimitReader(content, 2*setLimit.Bytes))
+		err = withContent(ctx, t, name, func(content io.Reader) (err error) {
+			size, err = io.Copy(io.Discard, io.LimitReader(whileAlive{ctx, content}, 2*setLimit.Bytes))
 			return err
 		})
 	}
 	if err != nil {
 		return nil, err
 	}
-	err = unpack(func(content io.Reader) (err error) {
-		data, err = setLimit.Read(content, size)
+	err = withContent(ctx, t, name, func(content io.Reader) (err error) {
+		data, err = setLimit.Read(whileAlive{ctx, content}, size)
 		return err
 	})
 	return data, err
@@ -152,7 +148,7 @@ func readUnpacked(ctx context.Context, t tree, name string) (data []byte, err er
 func cifarClasses(ctx context.Context, t tree, folder string, n int, fine bool) ([]string, error) {
 	for _, file := range []string{"batches.meta.txt", "fine_label_names.txt"} {
 		if data, err := t.read(ctx, folder+file, namesLimit); bounded.Refused(err) {
-			return nil, fmt.Errorf("%s: %w", file, reason(err))
+			return nil, fmt.Errorf("%s: %w", file, Reason(err))
 		} else if names := strings.Fields(string(charset.UTF8(data))); len(names) >= n {
 			return names, nil
 		}
@@ -163,7 +159,7 @@ func cifarClasses(ctx context.Context, t tree, folder string, n int, fine bool) 
 		}
 		data, err := t.read(ctx, folder+file, namesLimit)
 		if err != nil {
-			return nil, fmt.Errorf("%s: %w", file, reason(err))
+			return nil, fmt.Errorf("%s: %w", file, Reason(err))
 		}
 		names, err := pickledNames(data, fine)
 		if err != nil {
@@ -173,9 +169,5 @@ func cifarClasses(ctx context.Context, t tree, folder string, n int, fine bool) 
 			return names, nil
 		}
 	}
-	names := make([]string, n)
-	for i := range names {
-		names[i] = strconv.Itoa(i)
-	}
-	return names, nil
+	return numberedClasses(n), nil
 }

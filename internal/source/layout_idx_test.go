@@ -1,4 +1,4 @@
-package dataset_test
+package source_test
 
 import (
 	"bytes"
@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
+	"pupil/internal/source"
 	"pupil/internal/tools/testfile"
-	"pupil/storage/dataset"
 )
 
 // idx makes an IDX file from its numbers and bytes.
@@ -38,12 +38,12 @@ func idxFiles(t testing.TB, n int) (images, labels string) {
 }
 
 // examples reads all examples of a pair of files.
-func examples(images, labels io.Reader) ([]dataset.Example, error) {
-	x, err := dataset.ReadIDX(images, labels)
+func examples(images, labels io.Reader) ([]source.Example, error) {
+	x, err := source.ReadIDX(images, labels)
 	if err != nil {
 		return nil, err
 	}
-	var out []dataset.Example
+	var out []source.Example
 	for e, err := range x.All() {
 		if err != nil {
 			return out, err
@@ -72,7 +72,7 @@ func TestReadIDX(t *testing.T) {
 	if err != nil || len(got) != 2 || got[0].Label != -1 {
 		t.Errorf("without labels: %+v, %v", got, err)
 	}
-	x, err := dataset.ReadIDX(bytes.NewReader(images), nil)
+	x, err := source.ReadIDX(bytes.NewReader(images), nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -116,7 +116,7 @@ func FuzzReadIDX(f *testing.F) {
 	f.Add(testfile.Gzip(f, idx([]byte{1, 2}, 0x803, 1, 2, 1)), idx([]byte{0}, 0x801, 1))
 	f.Add(idx(nil, 0x803, 1<<31-1, 4096, 4096), idx(nil, 0x801, 1<<31-1))
 	f.Fuzz(func(t *testing.T, images, labels []byte) {
-		x, err := dataset.ReadIDX(bytes.NewReader(images), bytes.NewReader(labels))
+		x, err := source.ReadIDX(bytes.NewReader(images), bytes.NewReader(labels))
 		if err != nil {
 			return
 		}

@@ -1,4 +1,4 @@
-package dataset
+package source
 
 import (
 	"cmp"
@@ -64,10 +64,18 @@ func openZip(ctx context.Context, t tree, name, below string) (*archiveTree, err
 		return nil, err
 	}
 	w.listed, w.piece = true, nil
-	members, named := map[string]member{}, teachable(files)
-	for _, f := range files {
+	members, paths := map[string]member{}, make([]string, len(files))
+	for i, f := range files {
+		paths[i] = f.Name
+	}
+	for _, l := range layouts() {
+		if l.rename != nil {
+			l.rename(paths)
+		}
+	}
+	for i, f := range files {
 		if !filetype.Within(f.Name) {
-			members[named(f.Name)] = member{f.Size, fmt.Sprint(f.Size, f.Sum), func(ctx context.Context) (io.ReadCloser, error) {
+			members[paths[i]] = member{f.Size, fmt.Sprint(f.Size, f.Sum), func(ctx context.Context) (io.ReadCloser, error) {
 				return f.Open(func(offset, length int64) (io.ReadCloser, error) { return t.open(ctx, name, offset, length) })
 			}}
 		}
@@ -88,22 +96,6 @@ func wanted(files []archive.File) (size int64) {
 		}
 	}
 	return size
-}
-
-// teachable gives the files of an archive their names as a tree has them. A project that Teachable Machine saves has no folders: its pictures are
-// called CLASS-!-NUMBER.jpg, beside a manifest.json.
-func teachable(files []archive.File) func(name string) string {
-	const manifest, between = "manifest.json", "-!-"
-	if !slices.ContainsFunc(files, func(f archive.File) bool { return f.Name == manifest }) {
-		return func(name string) string { return name }
-	}
-	return func(name string) string {
-		at := strings.LastIndex(name, between)
-		if at <= 0 || !isImage(name) {
-			return name
-		}
-		return strings.ReplaceAll(name[:at], "/", "-") + "/" + name[at+len(between):]
-	}
 }
 
 // CommonRoot is the folder in which an archive has folders of classes, since archives are made of a folder as a rule: "photos/" of

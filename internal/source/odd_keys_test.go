@@ -1,6 +1,6 @@
 //go:build e2e
 
-package dataset_test
+package source_test
 
 import (
 	"path/filepath"

@@ -1,4 +1,4 @@
-package dataset
+package source
 
 import (
 	"bufio"
@@ -15,31 +15,23 @@ import (
 
 	"pupil/internal/bounded"
 	"pupil/internal/charset"
-	"pupil/storage/archive"
 )
 
 // pixelTable is how a CSV file begins that has an image in each row, as MNIST and its kin are often passed on: a label, and then the pixels, in a
 // column each, or in one with spaces between them.
 var pixelTable = regexp.MustCompile(`(?i)^"?(label|class|emotion)"?([,;\t])"?(pixels?_?[01]?|1x1)"?\s*([,;\t\r\n]|$)`)
 
+func isPixels(_ string, head []byte) bool { return pixelTable.Match(charset.Unmark(head)) }
+
 // maxPixelRow bounds a row of such a table, in bytes.
 const maxPixelRow = 4 << 20
 
 // fromPixels makes a source of a table of pixels: square grey images that are named by their number, in the order of the rows.
-func fromPixels(ctx context.Context, t tree, name string, classes []string) (_ *Source, err error) {
-	in, err := t.open(ctx, name, 0, -1)
-	if err != nil {
-		return nil, err
-	}
-	defer func() { err = errors.Join(err, in.Close()) }()
-	content, err := archive.Unpack(in)
-	if err != nil {
-		return nil, err
-	}
-	s, err := fromExamples(t.origin(name), 0, pixelRows(content))
-	if err == nil && len(classes) > 0 {
-		s.Classes = classes
-	}
+func fromPixels(ctx context.Context, t tree, name string, o Options) (s *Source, err error) {
+	err = withContent(ctx, t, name, func(content io.Reader) (err error) {
+		s, err = fromExamples(t.origin(name), 0, pixelRows(content), o.Classes)
+		return err
+	})
 	return s, err
 }
 

@@ -1,4 +1,4 @@
-package dataset_test
+package source_test
 
 import (
 	"archive/tar"
@@ -15,8 +15,8 @@ import (
 	"github.com/klauspost/compress/zstd"
 	"github.com/ulikunitz/xz"
 
+	"pupil/internal/source"
 	"pupil/internal/tools/testfile"
-	"pupil/storage/dataset"
 )
 
 // entries are the files of an archive, in their order: name, content, name, content.
@@ -102,7 +102,7 @@ func TestSplitsInZip(t *testing.T) {
 	a := string(grey(t, 3, 1))
 	place := filepath.Join(t.TempDir(), "set.zip")
 	testfile.Write(t, place, zipped(t, entries{"set/train/cat/1.png", a, "set/train/dog/2.png", a, "set/test/cat/3.png", a}))
-	splits, err := dataset.Splits(t.Context(), place)
+	splits, err := source.Splits(t.Context(), place)
 	if err != nil || len(splits) != 2 {
 		t.Fatalf("splits %v, %v", splits, err)
 	}
@@ -217,7 +217,7 @@ func TestTarFiles(t *testing.T) {
 				place = filepath.Join(root, file_) // the file itself
 			}
 		}
-		got, err := choose(t.Context(), place, choice{classes: tt.classes})
+		got, err := opened(t.Context(), place, tt.classes)
 		if strings.Contains(tt.want[0], "/") || strings.HasPrefix(tt.want[0], "0.png") {
 			if err != nil || !slices.Equal(got, tt.want) {
 				t.Errorf("%s: images %q, %v; want %q", name, got, err, tt.want)

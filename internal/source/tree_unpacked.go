@@ -1,4 +1,4 @@
-package dataset
+package source
 
 import (
 	"cmp"
@@ -24,7 +24,7 @@ type unpacked struct {
 }
 
 // unpack makes a temporary file of one that is compressed, or that lies in a zip archive.
-func (u *unpacked) unpack(ctx context.Context, name string) (err error) {
+func (u *unpacked) unpack(ctx context.Context, name string) error {
 	head, err := readHead(ctx, u.tree, &leaf{path: name, size: filetype.HeadSize})
 	if err != nil {
 		return err
@@ -35,15 +35,11 @@ func (u *unpacked) unpack(ctx context.Context, name string) (err error) {
 	if err := u.count(ctx, name); err != nil {
 		return err
 	}
-	in, err := u.tree.open(ctx, name, 0, -1)
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, in.Close()) }()
-	content, err := archive.Unpack(in)
-	if err != nil {
-		return err
-	}
+	return withContent(ctx, u.tree, name, func(content io.Reader) error { return u.keep(ctx, name, content) })
+}
+
+// keep copies the content of a file into a temporary one.
+func (u *unpacked) keep(ctx context.Context, name string, content io.Reader) error {
 	file, err := system.NewScratch("pupil-unpacked-*.tar")
 	if err != nil {
 		return err

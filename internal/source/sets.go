@@ -1,4 +1,4 @@
-package dataset
+package source
 
 import (
 	"archive/tar"
@@ -10,7 +10,6 @@ import (
 	"hash/crc32"
 	"io"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -20,6 +19,11 @@ import (
 )
 
 // Sets of images that lie in a few files of a format of their own, as MNIST's (IDX) and CIFAR's.
+
+// isSet tells whether a file stands for a set of any layout.
+func isSet(name string, head []byte) bool {
+	return slices.ContainsFunc(layouts(), func(l layout) bool { return l.isSet != nil && l.isSet(name, head) })
+}
 
 // rawSets finds the files that stand for such sets in a folder, by split: of IDX the images, of CIFAR the first batch, and tables of
 // pixels. Kaggle's MNIST has each file twice, once in a folder of its own; those count that have their labels beside them.
@@ -32,37 +36,31 @@ func rawSets(leaves []leaf) map[string]string {
 		return slices.ContainsFunc(labelFiles(name), func(file string) bool { return files[file] })
 	}
 	for _, l := range leaves {
-		base := strings.ToLower(path.Base(l.path))
-		idx := strings.Contains(base, "images") && strings.Contains(base, "idx")
-		if !idx && !cifarBatch.MatchString(base) && !(l.pickled && cifarPickle.MatchString(base)) && !l.pixels {
+		if !l.set {
 			continue
 		}
-		split := SplitTrain
+		base, split := lowerBase(l.path), SplitTrain
 		if strings.Contains(base, "t10k") || strings.Contains(base, "test") {
 			split = SplitTest
 		}
-		if other, taken := sets[split]; !taken || idx && !labelled(other) && labelled(l.path) { // the plain file comes before its .gz, and the first batch before the others
+		if other, taken := sets[split]; !taken || isIDXSet(l.path, nil) && !labelled(other) && labelled(l.path) { // the plain file comes before its .gz, and the first batch before the others
 			sets[split] = l.path
 		}
 	}
 	return sets
 }
 
-// fromSet makes a source of a folder that has no images but one such set. ok says whether there is any.
-func fromSet(ctx context.Context, t tree, leaves []leaf, o SourceOptions) (s *Source, ok bool, err error) {
-	sets := rawSets(leaves)
+// fromSet makes a source of a folder that has no images but one such set.
+func fromSet(ctx context.Context, c *contents, o Options) (*Source, error) {
+	sets := rawSets(c.leaves)
 	if len(sets) == 0 {
-		return nil, false, nil
+		return nil, nil
 	}
 	if len(sets) > 1 {
-		return nil, true, errors.New("it holds images to train on and to test with; name one: " + sets[SplitTrain] + " or " + sets[SplitTest])
+		return nil, errors.New("it holds images to train on and to test with; name one: " + sets[SplitTrain] + " or " + sets[SplitTest])
 	}
-	s, err = fromFile(ctx, t, cmp.Or(sets[SplitTrain], sets[SplitTest]), o)
-	return s, true, err
+	return fromFile(ctx, c.tree, cmp.Or(sets[SplitTrain], sets[SplitTest]), o)
 }
-
-// setFile are the names of files that make up sets of images in files of their own, as MNIST's and CIFAR's, in lower case.
-var setFile = regexp.MustCompile(`idx[13]|^(data_batch_[1-9]|test_batch|train|test)(\.bin)?$|^(batches\.)?meta(\.txt)?$|^fine_label_names\.txt$`)
 
 // setsOf reads the files of such sets from a tar file, compressed or not: all that it holds of them, 512 MB at most. There are none in one
 // with a picture, which is read up to there, and in one that cannot be read: fromTars says why.
@@ -76,18 +74,17 @@ func setsOf(ctx context.Context, t tree, name string) map[string]member {
 	if err != nil {
 		return nil
 	}
-	files, left := map[string]member{}, setLimit.Bytes
-	var leaves []leaf
+	files, left, all, found := map[string]member{}, setLimit.Bytes, layouts(), false
 	for entries := tar.NewReader(whileAlive{ctx, content}); ; {
 		h, err := entries.Next()
-		if errors.Is(err, io.EOF) && len(rawSets(leaves)) > 0 {
+		if errors.Is(err, io.EOF) && found {
 			return files
 		}
 		if err != nil || isImage(h.Name) || IsTar(h.Name) || h.Size > left || bounded.Name(h.Name) != nil {
 			return nil
 		}
-		base := strings.ToLower(path.Base(h.Name))
-		if h.Typeflag != tar.TypeReg || filetype.Within(path.Clean(h.Name)) || !setFile.MatchString(base) {
+		at := slices.IndexFunc(all, func(l layout) bool { return l.setFiles != nil && l.setFiles.MatchString(lowerBase(h.Name)) })
+		if h.Typeflag != tar.TypeReg || filetype.Within(path.Clean(h.Name)) || at < 0 {
 			continue
 		}
 		data, err := setLimit.Read(entries, h.Size)
@@ -96,10 +93,13 @@ func setsOf(ctx context.Context, t tree, name string) map[string]member {
 		}
 		left -= h.Size
 		name := path.Clean("/" + h.Name)[1:]
-		leaves = append(leaves, leaf{path: name, pickled: pickled(data)})
+		found = found || all[at].isSet(name, data)
 		files[name] = member{
 			h.Size, fmt.Sprintf("%08x", crc32.ChecksumIEEE(data)),
 			func(context.Context) (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(data)), nil },
 		}
 	}
 }
+
+// lowerBase is the last element of a path, in lower case.
+func lowerBase(name string) string { return strings.ToLower(path.Base(name)) }

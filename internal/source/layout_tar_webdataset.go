@@ -1,8 +1,10 @@
-package dataset
+package source
 
 import (
 	"encoding/json"
+	"fmt"
 	"iter"
+	"maps"
 	"path"
 	"slices"
 	"strconv"
@@ -150,9 +152,43 @@ func cuts(name string) iter.Seq[string] {
 
 // repeated tells classes from captions, which are all different.
 func repeated(classes map[string]string) bool {
-	different := map[string]bool{}
-	for _, class := range classes {
-		different[class] = true
+	return 2*len(slices.Compact(slices.Sorted(maps.Values(classes)))) <= len(classes)
+}
+
+// classify gives each record the label that its .cls names: a number, or, when not all are numbers, a name.
+func classify(records []record, labels []int, classes []string) ([]string, error) {
+	allNumbers := true
+	largest := -1
+	for i, r := range records {
+		if !r.classed {
+			return nil, fmt.Errorf("%s: %s has no .cls beside it, and others have", r.tar, r.name)
+		}
+		n, err := strconv.Atoi(r.class)
+		const most = 1 << 20
+		if allNumbers = allNumbers && err == nil && n >= 0 && n < most; allNumbers {
+			labels[i], largest = n, max(largest, n)
+		}
 	}
-	return 2*len(different) <= len(classes)
+	if allNumbers {
+		if len(classes) == 0 {
+			classes = numberedClasses(largest + 1)
+		}
+		return classes, nil
+	}
+	if len(classes) == 0 {
+		for _, r := range records {
+			classes = append(classes, ClassName(r.class))
+		}
+		slices.Sort(classes)
+		classes = slices.Compact(classes)
+	}
+	number := numbers(classes)
+	for i, r := range records {
+		label, ok := number[ClassName(r.class)]
+		if !ok {
+			return nil, fmt.Errorf("%s: the class %q of %s is not among the %d that are named", r.tar, r.class, r.name, len(classes))
+		}
+		labels[i] = label
+	}
+	return classes, nil
 }

@@ -1,4 +1,4 @@
-package dataset_test
+package source_test
 
 import (
 	"fmt"
@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	"pupil/augment"
+	"pupil/internal/source"
 	"pupil/internal/tools/testfile"
-	"pupil/storage/dataset"
 )
 
 // TestPixelTables: MNIST and its kin as tables, in the ways that they are passed on.
@@ -23,7 +23,7 @@ func TestPixelTables(t *testing.T) {
 		testfile.Write(t, filepath.Join(root, "train.csv"), []byte(table))
 		testfile.Write(t, filepath.Join(root, "submission.csv"), []byte("ImageId,Label\n1,0\n"))
 		for _, place := range []string{root, filepath.Join(root, "train.csv")} {
-			s, err := dataset.OpenSourceWith(t.Context(), place, dataset.SourceOptions{})
+			s, err := source.Open(t.Context(), place, source.Options{})
 			if err != nil || len(s.Images) != 2 || !slices.Equal(s.Classes, []string{"0", "1", "2"}) || s.Images[1].Label != 2 {
 				t.Errorf("%s: %+v, %v", name, s, err)
 				continue
@@ -42,7 +42,7 @@ func TestPixelTables(t *testing.T) {
 	} {
 		place := filepath.Join(t.TempDir(), "train.csv")
 		testfile.Write(t, place, []byte("label,pixel0\n"+row+"\n"))
-		if _, err := dataset.OpenSourceWith(t.Context(), place, dataset.SourceOptions{}); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := source.Open(t.Context(), place, source.Options{}); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %q", row, err, want)
 		}
 	}
@@ -55,7 +55,7 @@ func FuzzPixels(f *testing.F) {
 	f.Fuzz(func(t *testing.T, rows string) {
 		place := filepath.Join(t.TempDir(), "train.csv")
 		testfile.Write(t, place, []byte("label,pixels\n"+rows))
-		s, err := dataset.OpenSourceWith(t.Context(), place, dataset.SourceOptions{})
+		s, err := source.Open(t.Context(), place, source.Options{})
 		if err != nil {
 			return
 		}

@@ -1,18 +1,27 @@
-package dataset
+package source
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"path"
 	"slices"
 	"strings"
-	"unicode"
-	"unicode/utf8"
-
-	"golang.org/x/text/unicode/norm"
-
-	"pupil/internal/charset"
 )
+
+// fromClassFolders makes a source of the images of ROOT/CLASS/... with the class as label, or, when no image lies in a folder of its own,
+// of those of ROOT without labels. Classes are sorted by name unless they are given.
+func fromClassFolders(_ context.Context, c *contents, o Options) (*Source, error) {
+	names, labels, classes, err := labelled(c.paths, c.raw, o.Classes)
+	if err != nil {
+		return nil, err
+	}
+	for i, name := range names {
+		c.add(i, name, labels[i])
+	}
+	c.source.Classes, c.source.Notes = classes, append(c.source.Notes, Lookalikes(classes)...)
+	return c.source, nil
+}
 
 // labelled gives images that lie in folders of classes their labels and names. paths are below the source's root, in UTF-8, and raw as they are
 // there.
@@ -67,27 +76,6 @@ func classNames(paths []string) []string {
 	return slices.Compact(names)
 }
 
-// numbers are the labels of classes by their names.
-func numbers(classes []string) map[string]int {
-	number := make(map[string]int, len(classes))
-	for label, name := range classes {
-		number[ClassName(name)] = label
-	}
-	return number
-}
-
-// ClassName is the form of a class's name in which equal names are equal bytes: UTF-8 in Unicode's normal form C. A Mac writes an accent
-// as a character of its own, and disks of old systems have one byte for an accented letter.
-func ClassName(name string) string { return norm.NFC.String(readable(name)) }
-
-// readable is a name in UTF-8: itself, or what it is in Windows' western code page, a superset of Latin-1.
-func readable(name string) string {
-	if utf8.ValidString(name) {
-		return name
-	}
-	return string(charset.UTF8([]byte(name)))
-}
-
 // spellings are the names that images have by now, and the paths that these come from.
 type spellings map[string]string
 
@@ -103,21 +91,4 @@ func (s spellings) take(label int, name, from string) string {
 		}
 		name = fmt.Sprintf("%s-%d%s", stem, n, ending)
 	}
-}
-
-// Lookalikes tells of classes whose names people take for the same.
-func Lookalikes(classes []string) []string {
-	var notes []string
-	first := map[string]string{}
-	for _, name := range classes {
-		key := strings.Join(strings.FieldsFunc(strings.ToLower(norm.NFKC.String(name)), func(r rune) bool {
-			return unicode.IsSpace(r) || r == '_' || r == '-' || !unicode.IsPrint(r)
-		}), " ")
-		if other, ok := first[key]; ok && key != "" {
-			notes = append(notes, fmt.Sprintf("the classes %q and %q look the same, and are two; give them one name if they are one", other, name))
-			continue
-		}
-		first[key] = name
-	}
-	return notes
 }

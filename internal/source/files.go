@@ -1,0 +1,208 @@
+package source
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+
+	"golang.org/x/sync/errgroup"
+
+	"pupil/augment/filetype"
+	"pupil/internal/bounded"
+	"pupil/internal/charset"
+	"pupil/internal/heif"
+	"pupil/internal/picture"
+	"pupil/storage/archive"
+)
+
+// isImage tells whether a file's name is that of an image that is read here.
+func isImage(file string) bool { return filetype.Picture(file) || heif.Named(file) }
+
+// isContent tells the same of a file's first bytes.
+func isContent(head []byte) bool {
+	return filetype.Recognise(head) || filetype.Phone(head) && heif.Program() != ""
+}
+
+// listFiles lists a tree, and marks the files that are pictures or stand for sets: by their names, else by their first bytes.
+func listFiles(ctx context.Context, t tree) ([]leaf, []Refusal, error) {
+	leaves, refused, err := t.list(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
+	const requests = 16 // at a time
+	group, within := errgroup.WithContext(ctx)
+	group.SetLimit(requests)
+	for i := range leaves {
+		l := &leaves[i]
+		if l.picture = isImage(l.path); l.picture || !filetype.Opaque(l.path) && filetype.Ending(l.path) != ".csv" || l.size == 0 {
+			l.set = !l.picture && isSet(l.path, nil)
+			continue
+		}
+		group.Go(func() error {
+			head, err := readHead(within, t, l)
+			l.picture, l.set = isContent(head), isSet(l.path, head)
+			return err
+		})
+	}
+	return leaves, refused, errors.Join(group.Wait(), ctx.Err())
+}
+
+// readHead returns the first bytes of a file; none of one that cannot be opened, which is then no picture.
+func readHead(ctx context.Context, t tree, l *leaf) (_ []byte, err error) {
+	in, err := t.open(ctx, l.path, 0, min(l.size, filetype.HeadSize))
+	if err != nil {
+		return nil, ctx.Err()
+	}
+	defer func() { err = errors.Join(err, in.Close()) }()
+	head, err := io.ReadAll(in)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", t.origin(l.path), err)
+	}
+	return head, nil
+}
+
+// withContent passes a file to use, unpacked where it is compressed.
+func withContent(ctx context.Context, t tree, name string, use func(content io.Reader) error) error {
+	in, err := t.open(ctx, name, 0, -1)
+	if err != nil {
+		return err
+	}
+	content, err := archive.Unpack(in)
+	if err == nil {
+		err = use(content)
+	}
+	return errors.Join(err, in.Close())
+}
+
+// contentHead returns the first bytes of a file, unpacked where it is compressed.
+func contentHead(ctx context.Context, t tree, name string) ([]byte, error) {
+	head := make([]byte, filetype.HeadSize)
+	err := withContent(ctx, t, name, func(content io.Reader) error {
+		n, err := io.ReadFull(content, head)
+		if head = head[:n]; errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
+			return nil
+		}
+		return err
+	})
+	return head, err
+}
+
+// contents are what lies in a folder, before its layout is known.
+type contents struct {
+	tree   tree
+	place  string
+	leaves []leaf   // all files
+	paths  []string // of the pictures, in UTF-8
+	raw    []string // the same as the tree has them
+	stamps []string // of the pictures
+	source *Source  // of the pictures, as yet without images and classes
+}
+
+func readContents(ctx context.Context, t tree, place string) (*contents, error) {
+	leaves, refused, err := listFiles(ctx, t)
+	if err != nil {
+		return nil, err
+	}
+	s := &Source{Place: t.origin(""), Refused: refused, Others: map[string]int{}}
+	c := &contents{tree: t, place: place, leaves: leaves, source: s}
+	for _, l := range leaves {
+		if l.picture {
+			c.raw, c.stamps = append(c.raw, l.path), append(c.stamps, l.stamp)
+		} else {
+			s.Others[filetype.Ending(l.path)]++
+		}
+	}
+	if z, ok := t.(*archiveTree); ok {
+		s.Notes = append(s.Notes, fmt.Sprintf("%s is a zip archive, and is read as a folder", z.within.origin(z.name)))
+		s.Notes = append(s.Notes, oldNames(z.names)...)
+	}
+	var taken charset.Text
+	c.paths, taken = charset.Names(c.raw, false)
+	s.Notes = append(s.Notes, oldNames(taken)...)
+	return c, nil
+}
+
+// add makes picture i an image of the source.
+func (c *contents) add(i int, name string, label int) {
+	t, raw := c.tree, c.raw[i] // so that the image does not keep all contents in memory
+	c.source.Images = append(c.source.Images, Image{
+		Name: name, Label: label, Origin: t.origin(c.paths[i]), Stamp: c.stamps[i],
+		Read: func(ctx context.Context) ([]byte, error) { return t.read(ctx, raw, picture.Packed) },
+	})
+}
+
+// oldNames is a note about names of files or classes that are not UTF-8.
+func oldNames(taken charset.Text) []string {
+	if taken.Encoding == "" {
+		return nil
+	}
+	return []string{fmt.Sprintf("names that are not UTF-8 are read as %s; write them in UTF-8 if that is wrong", taken)}
+}
+
+// File is a picture of a folder, a bucket or an archive.
+type File struct {
+	Path string // below the place, with slashes
+	Read func(ctx context.Context) ([]byte, error)
+}
+
+// Listing is what lies below a place.
+type Listing struct {
+	Pictures []File         // sorted by the elements of their paths
+	Refused  []Refusal      // what cannot be followed or listed
+	Others   map[string]int // how many files are no pictures, by ending
+}
+
+// List finds the pictures below a path or URL, whatever they are called.
+func List(ctx context.Context, place string) (*Listing, error) {
+	t, err := openTree(ctx, place)
+	if err != nil {
+		return nil, err
+	}
+	c, err := readContents(ctx, t, place)
+	if err != nil {
+		return nil, err
+	}
+	out := &Listing{Refused: c.source.Refused, Others: c.source.Others}
+	for _, name := range c.raw {
+		out.Pictures = append(out.Pictures, File{name, converted(shown(t, name))})
+	}
+	return out, nil
+}
+
+// shown reads a picture for a student. Its refusal does not speak of packing.
+func shown(t tree, name string) func(context.Context) ([]byte, error) {
+	return func(ctx context.Context) ([]byte, error) {
+		data, err := t.read(ctx, name, picture.Shown)
+		if bounded.Refused(err) {
+			err = Reason(err)
+		}
+		return data, err
+	}
+}
+
+// Unread puts numbers of files that are not read, by ending, into words.
+func Unread(others map[string]int) []string {
+	if len(others) == 0 {
+		return nil
+	}
+	const most = 12 // endings that are named
+	var endings, advice []string
+	for _, ending := range slices.Sorted(maps.Keys(others)) {
+		name := ending
+		if name == "" {
+			name = "without an ending"
+		}
+		endings = append(endings, fmt.Sprintf("%d %s", others[ending], name))
+		if what := filetype.Advice(ending); what != "" && !slices.Contains(advice, what) {
+			advice = append(advice, what)
+		}
+	}
+	if len(endings) > most {
+		endings = append(endings[:most], "and others")
+	}
+	return append([]string{"files that are not read as pictures: " + strings.Join(endings, ", ")}, advice...)
+}
