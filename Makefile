@@ -59,7 +59,7 @@ lint: $(GOFUMPT) $(STATICCHECK) ## the checks that only read: format, vet, stati
 	$(GO) run ./internal/tools/licences --check
 	$(ROOMY) $(GO) test -count=1 -timeout 1h -tags e2e -run TestPlatforms ./internal/tools/lint
 
-NOASM := -tags noasm ./internal/kernel/... ./worker/nn/...
+NOASM := -tags noasm ./internal/kernel/... ./internal/net/... ./worker/nn/...
 
 # make race runs TestShare with the plain Go kernels.
 .PHONY: check
@@ -105,7 +105,7 @@ e2e: build ## clusters whose processes are killed, the whole demo job, the comma
 	$(GO) test -count=1 -timeout 40m -tags e2e -skip 'Partitions|Upgrade|Metrics$$|^Test(Job|Specimens|Surface)$$' -v ./internal/tools/testcluster
 	@$(MAKE) upgrades
 	@if test "$$(id -u)" = 0; then $(MAKE) partitions; else echo "not root: partitions are left out"; fi
-	$(GO) test -count=1 -timeout 20m -tags e2e -run 'MinIO|Versity' ./storage/s3 ./worker
+	$(GO) test -count=1 -timeout 20m -tags e2e -run 'MinIO|Versity|Hub' ./storage/s3 ./worker ./worker/model
 
 .PHONY: stores
 stores: ## install MinIO and versitygw ahead of the tests that need them (built in 10 minutes; in 2 where micromamba can get MinIO)

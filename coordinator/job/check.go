@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"net/url"
 	"strings"
+
+	"pupil/internal/net/arch"
 )
 
 // check finds what no key shows alone.
@@ -18,6 +20,7 @@ func (d *decoder) check(s *Spec) {
 	d.checkLoss(s)
 	d.checkMilestones(s)
 	d.checkTeacher(s.Teacher)
+	d.checkStudent(s.Student)
 	d.checkOutputs(s)
 	if d.ok("plateau.patience", "dataset.test") && s.Plateau.Patience > 0 && s.Dataset.Test == "" {
 		d.fault("plateau.patience", "is %d, but there is no dataset.test to measure with; give one, or remove plateau", s.Plateau.Patience)
@@ -140,6 +143,16 @@ const minSize, maxSize = 28, 512
 func (d *decoder) checkTeacher(t *Teacher) {
 	if t != nil && d.ok("teacher.size") && t.Size > 0 && t.Size < minSize {
 		d.fault("teacher.size", "is %d; give %d pixels or more, or 0 for the size that the teacher was trained with", t.Size, minSize)
+	}
+}
+
+// checkStudent builds the student's graph, which knows the widths that its architecture can have.
+func (d *decoder) checkStudent(s Student) {
+	if !d.ok("student.architecture", "student.width", "student.size", "student.channels") {
+		return
+	}
+	if _, err := arch.New(arch.Config{Architecture: s.Architecture, Width: s.Width, Size: s.Size, Channels: s.Channels}); err != nil {
+		d.fault("student.width", "does not suit %v", err)
 	}
 }
 

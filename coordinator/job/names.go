@@ -1,5 +1,7 @@
 package job
 
+import "pupil/internal/net/arch"
+
 // Values of dataset.broken.
 const (
 	BrokenFail = "fail"
@@ -83,14 +85,7 @@ const (
 
 // Architectures lists the names that student.architecture may have, sorted. A name ending in _cifar is the variant for
 // small images: its stem keeps their resolution; _tf pads as TensorFlow does.
-func Architectures() []string {
-	return []string{
-		"mobilenet_v2", "mobilenet_v2_cifar", "mobilenet_v2_tf", "mobilenet_v3_large", "mobilenet_v3_large_tf", "mobilenet_v3_small",
-		"mobilenet_v3_small_tf", "plain8",
-		"resnet10", "resnet101", "resnet101_cifar", "resnet10_cifar", "resnet110", "resnet18", "resnet18_cifar", "resnet20", "resnet32",
-		"resnet34", "resnet34_cifar", "resnet44", "resnet50", "resnet50_cifar", "resnet56",
-	}
-}
+func Architectures() []string { return arch.Names() }
 
 // Pretrained lists the names that teacher.model and student.init may have beside locations, sorted: networks whose weights
 // torchvision publishes.

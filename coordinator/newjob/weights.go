@@ -16,6 +16,8 @@ import (
 	"pupil/coordinator/recipe"
 	"pupil/coordinator/wire"
 	"pupil/internal/disk"
+	"pupil/internal/net/arch"
+	"pupil/internal/net/graph"
 	"pupil/storage"
 	"pupil/storage/pretrained"
 	"pupil/storage/weights"
@@ -45,11 +47,11 @@ func (m *maker) open(ctx context.Context, flag, address, folder string) (*recipe
 	model := &recipe.Model{
 		Location: address, Architecture: c.Architecture, Width: c.Width, Size: c.Size, Channels: c.Channels, Classes: c.Classes, Outputs: c.Outputs,
 	}
-	for _, t := range found.Tensors {
-		if strings.HasSuffix(t.Name, ".running_var") && len(t.Shape) == 1 { // no norm is wider than the last one
-			model.Features = max(model.Features, t.Shape[0])
-		}
+	g, err := arch.New(arch.Config{Architecture: c.Architecture, Width: c.Width, Size: c.Size, Channels: c.Channels})
+	if err != nil {
+		return nil, usage{fmt.Errorf("%s: %w", flag, err)}
 	}
+	model.Features = g.Shape(graph.Pooled).C
 	if c.Normalize != nil {
 		model.Mean, model.Std = c.Normalize.Mean, c.Normalize.Std
 	}

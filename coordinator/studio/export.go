@@ -8,12 +8,12 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
 	"pupil/coordinator/wire"
+	"pupil/internal/net/target"
 )
 
 // Export is a form in which a student is taken along.
@@ -59,17 +59,15 @@ net.set_tensor(net.get_input_details()[0]["index"], pixels)  # uint8 [1, SIZE, S
 net.invoke(); print(net.get_tensor(net.get_output_details()[0]["index"]))  # the classes are in labelmap.txt`},
 }
 
-var targetLine = regexp.MustCompile(`(?m)^  --for (\S+) +(?:(\.\S+) +)?(.+)$`)
-
 // first are the targets that people without a program of their own can use.
 var first = []string{"browser", "tflite"}
 
-// exportsOf are the forms that the worker can write: those that the help of worker export lists, and those that there are always.
-func exportsOf(help string) []Export {
+// exports are the forms that the worker can write for a student with pictures of this size.
+func exports(size int) []Export {
 	var out []Export
-	for _, m := range targetLine.FindAllStringSubmatch(help, -1) {
-		e := known[m[1]]
-		e.ID, e.Name, e.What, e.file, e.target = m[1], cmp.Or(e.Name, m[1]), m[3], cmp.Or(e.file, "student")+m[2], m[1]
+	for _, t := range target.All {
+		e := known[t.Name]
+		e.ID, e.Name, e.What, e.file, e.target = t.Name, cmp.Or(e.Name, t.Name), t.About, cmp.Or(e.file, "student")+t.Ending, t.Name
 		out = append(out, e)
 	}
 	rank := func(e Export) int {
@@ -79,30 +77,17 @@ func exportsOf(help string) []Export {
 		return len(first)
 	}
 	slices.SortStableFunc(out, func(a, b Export) int { return rank(a) - rank(b) })
-	return append(out, always...)
-}
-
-// exports are the forms in which a student with pictures of this size is taken along.
-func (s *Studio) exports(ctx context.Context, size int) ([]Export, error) {
-	help, err := s.worker(ctx, nil, "export", "--help")
-	if err != nil {
-		return nil, err
-	}
-	out := exportsOf(string(help))
+	out = append(out, always...)
 	for i := range out {
 		out[i].Use = strings.ReplaceAll(out[i].Use, "SIZE", strconv.Itoa(size))
 	}
-	return out, nil
+	return out
 }
 
 // export writes a student in one of the forms, and returns the file with its name. Several files become a zip archive.
 func (s *Studio) export(ctx context.Context, number int, id string) (name string, data []byte, err error) {
 	student := s.project.training(number, runFolder, wire.StudentFolder)
-	all, err := s.exports(ctx, 0)
-	if err != nil {
-		return "", nil, err
-	}
-	for _, e := range all {
+	for _, e := range exports(0) {
 		if e.ID != id {
 			continue
 		}

@@ -1,13 +1,17 @@
 package studio
 
-import "testing"
+import (
+	"strings"
+	"testing"
 
-// TestExportsOf: what worker export offers is on the page, also what the page has never heard of.
-func TestExportsOf(t *testing.T) {
-	const help = "Usage:\n  --for opencv   .onnx    OpenCV's dnn module\n  --for new-one  .bin     a program of tomorrow\n  --for browser           a page\n\n      --for string   program\n"
-	got := exportsOf(help)
-	if len(got) != 3+len(always) || got[0].ID != "browser" || got[0].file != "student" || got[0].What != "a page" || got[1].Name != "OpenCV" || got[1].Use == "" ||
-		got[2].Name != "new-one" || got[2].What != "a program of tomorrow" || got[2].file != "student.bin" || got[2].target != "new-one" {
+	"pupil/internal/net/target"
+)
+
+// TestExports: each target of worker export is on the page, the browser first, with the student's size in its lines.
+func TestExports(t *testing.T) {
+	got := exports(96)
+	if len(got) != len(target.All)+len(always) || got[0].ID != "browser" || got[0].file != "student" || got[1].file != "model.tflite" ||
+		got[1].target != "tflite" || !strings.Contains(got[1].Use, "[1, 96, 96, 3]") {
 		t.Errorf("%+v", got)
 	}
 }

@@ -325,11 +325,10 @@ func (s *Studio) student(_ http.ResponseWriter, r *http.Request) (any, error) {
 	if err := readJSON(s.project.training(n, runFolder, wire.StudentFolder, "config.json"), &config); err != nil {
 		return nil, err
 	}
-	exports, err := s.exports(r.Context(), config.Size)
 	return struct {
 		*Result
 		Exports []Export `json:"exports"`
-	}{result, exports}, err
+	}{result, exports(config.Size)}, nil
 }
 
 func (s *Studio) show(w http.ResponseWriter, r *http.Request) (any, error) {

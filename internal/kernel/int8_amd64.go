@@ -42,7 +42,8 @@ func int8Pays() bool { return chosen == avx2 || bestDotProducts(Int8) == foursAV
 
 // pairs tells whether numbers have 16 bits, and wide whether registers have 512.
 func (d dotProducts) pairs() bool { return d == pairsAVX2 || d == pairsAVX512 || d == pairsVNNI512 }
-func (d dotProducts) wide() bool  { return d == pairsAVX512 || d == pairsVNNI512 || d == foursAVX512 }
+
+func (d dotProducts) wide() bool { return d == pairsAVX512 || d == pairsVNNI512 || d == foursAVX512 }
 
 // numbers is how many lie in the place of a float32.
 func (d dotProducts) numbers() int {

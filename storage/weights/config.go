@@ -44,11 +44,8 @@ func (n *Normalize) Like(mean, std []float64) bool {
 	return true
 }
 
-// Sizes of the images where nothing tells them.
-const (
-	imageNetSize = 224
-	cifarSize    = 32
-)
+// imageNetSize is that of the images where nothing tells it.
+const imageNetSize = 224
 
 // imageNet is the mean and the deviation of ImageNet's images, which the networks of torchvision were trained with.
 func imageNet() *Normalize {

@@ -8,7 +8,9 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
-	"strings"
+
+	"pupil/internal/net/arch"
+	"pupil/storage/safetensors"
 )
 
 // ConfigMetadata is the key of a student's config.json in the metadata of its weights.
@@ -48,23 +50,25 @@ func (b beside) digest(m *Model, data []byte) string {
 func unmarked(text []byte) []byte { return bytes.TrimPrefix(text, []byte("\ufeff")) }
 
 // describe says what the network is, by its weights and by what lies beside them.
-func (m *Model) describe(from library, b beside, o Options) (err error) {
+func (m *Model) describe(match arch.Match, unknown error, b beside, o Options) (err error) {
 	b.config, b.preprocessor = unmarked(b.config), unmarked(b.preprocessor)
-	if !o.Bare {
-		m.leaveClassifier()
-	}
-	c, unknown := recognise(m.Tensors)
-	c.Size = cmp.Or(o.Size, c.Size, imageNetSize)
-	m.Config = c
 	var f *foreign
 	if b.config != nil {
 		if f, err = decodeForeign(b.config); err != nil && !o.Bare {
 			return fmt.Errorf("%s: %w", ConfigFile, err)
 		}
 	}
-	if err := m.variant(from, f, b.config); err != nil {
-		return err
+	var named struct{ Architecture string } // timm's, or ours
+	_ = json.Unmarshal(b.config, &named)    // what is wrong with it has been said
+	hints, from := arch.Hints{File: m.File, Architecture: named.Architecture}, &match
+	if f != nil {
+		hints.Keys, hints.Timm = f.keys, f.timm()
 	}
+	if err := match.Adapt(hints); err != nil {
+		return fmt.Errorf("%w: %s: %w", ErrUnknown, ConfigFile, err)
+	}
+	m.Config, m.Epsilon = configOf(from), match.Epsilon
+	m.Config.Size = cmp.Or(o.Size, match.Size, imageNetSize)
 	if o.Bare { // its user prepares images in its own way, and is only told a normalisation that is written down
 		if b.config == nil && b.preprocessor == nil || m.prepare(from, f, b, o) != nil {
 			m.Config.Normalize = nil
@@ -88,36 +92,9 @@ func (m *Model) describe(from library, b beside, o Options) (err error) {
 	return nil
 }
 
-// variant tells how the network computes where that does not show in its weights: its padding, and its batch norms' epsilon.
-func (m *Model) variant(from library, f *foreign, config []byte) error {
-	var named struct{ Architecture string } // timm's, or ours
-	_ = json.Unmarshal(config, &named)      // what is wrong with it has been said
-	if f == nil {
-		f = &foreign{Padding: true, Epsilon: 1e-3}
-	}
-	m.Epsilon = 1e-5
-	switch {
-	case from == timmV3 && (strings.HasPrefix(named.Architecture, "tf_") || strings.HasPrefix(m.File, "tf_")):
-		m.Epsilon = 1e-3
-		m.Config.Architecture += tensorFlow
-	case from == timmV3:
-	case from == transformersMobile:
-		m.Epsilon = f.Epsilon
-		if f.Padding {
-			m.Config.Architecture += tensorFlow
-		}
-	case strings.HasSuffix(named.Architecture, tensorFlow) || strings.HasPrefix(m.Config.Architecture, "mobilenet_v3"):
-		m.Epsilon = 1e-3
-	}
-	if epsilon, ok := f.Arguments["bn_eps"].(float64); ok {
-		m.Epsilon = float32(epsilon)
-	}
-	return f.check(from)
-}
-
 // prepare finds out how the network's images are prepared: as the files beside the weights say, and where they do not, as the library does
 // that wrote them.
-func (m *Model) prepare(from library, f *foreign, b beside, o Options) error {
+func (m *Model) prepare(from *arch.Match, f *foreign, b beside, o Options) error {
 	c, ours := &m.Config, b.config != nil && f == nil
 	given := *c
 	if ours {
@@ -133,7 +110,7 @@ func (m *Model) prepare(from library, f *foreign, b beside, o Options) error {
 	}
 	c.Rounded = true
 	switch {
-	case f != nil && (f.timm() || o.Earlier) || b.preprocessor != nil || !o.Earlier && (f != nil || from == transformersMobile):
+	case f != nil && (f.timm() || o.Earlier) || b.preprocessor != nil || !o.Earlier && (f != nil || from.Library == arch.Transformers && from.Processor() != "ConvNext"):
 		if err := m.follow(from, f, b.preprocessor, o); err != nil {
 			return err
 		}
@@ -154,13 +131,14 @@ func (m *Model) prepare(from library, f *foreign, b beside, o Options) error {
 }
 
 // follow prepares images as timm or transformers do.
-func (m *Model) follow(from library, f *foreign, preprocessor []byte, o Options) error {
+func (m *Model) follow(from *arch.Match, f *foreign, preprocessor []byte, o Options) error {
 	timm := f != nil && f.timm()
-	if f != nil {
-		from = cmp.Or(map[string]library{"resnet": transformersResNet, "mobilenet_v2": transformersMobile}[f.Type], from)
-	}
 	if preprocessor != nil && o.Earlier || !timm && !o.Earlier {
-		p, err := decodeProcessor(preprocessor, from, o.Size, o.Earlier)
+		class := ""
+		if f != nil || from.Library == arch.Transformers {
+			class = from.Processor()
+		}
+		p, err := decodeProcessor(preprocessor, class, o.Size, o.Earlier)
 		if err == nil {
 			err = p.apply(&m.Config, o.Earlier)
 		}
@@ -188,34 +166,39 @@ func (m *Model) follow(from library, f *foreign, preprocessor []byte, o Options)
 // improved finds torchvision's weights IMAGENET1K_V2 by the first digits of their SHA-256, with which their names end. They want 232 pixels.
 var improved = regexp.MustCompile(`(^|-)(11ad3fa6|cd907fc2|7ebf99e0|5c1a4163)`)
 
-// assume prepares images as for ImageNet, which is known to be right for the weights of 1,000 classes that torchvision and timm publish.
+// assume prepares images as the architecture does, which is known to be right for the published weights of 1,000 classes.
 // given is what the user's own config.json says.
-func (m *Model) assume(from library, given Config, o Options) {
+func (m *Model) assume(from *arch.Match, given Config, o Options) {
 	c := &m.Config
-	if c.Channels != 3 || given.Normalize != nil { // whoever writes that down knows the preparation
+	if c.Channels != 3 || given.Normalize != nil || from.Input.Mean == nil { // whoever writes that down knows the preparation
 		return
 	}
-	c.Normalize = imageNet()
-	if c.Outputs == 1000 && c.Size == imageNetSize {
-		c.Resize = 256
+	c.Normalize = &Normalize{Mean: slices.Clone(from.Input.Mean), Std: slices.Clone(from.Input.Std)}
+	if c.Outputs == 1000 && c.Size == from.Input.Size && c.Size >= imageNetSize {
+		c.Resize = from.Input.Resize
 		if !o.Earlier && (improved.MatchString(m.File) || improved.MatchString(m.Digest)) {
 			c.Resize = 232
 		}
-		if !o.Earlier && (from == timmV2 || from == timmV3) {
-			c.Interpolation = bicubic
+		if !o.Earlier && from.Library == arch.Timm {
+			c.Interpolation = cmp.Or(from.Input.Interpolation, bicubic)
 		}
 		return
 	}
-	taken := "ImageNet's mean and deviation are taken"
-	if o.Size == 0 {
-		taken = fmt.Sprintf("ImageNet's mean and deviation, and a size of %d x %d pixels are taken", given.Size, given.Size)
+	taken := "ImageNet's mean and deviation"
+	if !c.Normalize.Like(imageNet().Mean, imageNet().Std) {
+		taken = fmt.Sprintf("the mean %v and deviation %v", c.Normalize.Mean, c.Normalize.Std)
 	}
-	m.Notes = append(m.Notes, fmt.Sprintf("%s does not say what its images were like; %s (a %s beside it, in a folder of their own, can say "+
+	if o.Size == 0 {
+		taken += fmt.Sprintf(", and a size of %d x %[1]d pixels", given.Size)
+	}
+	m.Notes = append(m.Notes, fmt.Sprintf("%s does not say what its images were like; %s are taken (a %s beside it, in a folder of their own, can say "+
 		"otherwise)", m.File, taken, ConfigFile))
 }
 
 // revise describes the model as this build does, or with Options.Earlier as those up to b87f006 did, and sets Revised if the two differ.
-func (m *Model) revise(from library, b beside, metadata map[string]string, data []byte, o Options) error {
+func (m *Model) revise(f *safetensors.File, b beside, data []byte, o Options) error {
+	match, unknown := m.recognise(f.Tensors, o.Bare)
+	metadata := f.Metadata
 	read := b // by the earlier builds
 	if !m.folder {
 		if read = (beside{parts: b.parts}); metadata[ConfigMetadata] != "" {
@@ -223,11 +206,11 @@ func (m *Model) revise(from library, b beside, metadata map[string]string, data 
 		}
 	}
 	read, earlier := read.or(metadata), *m
-	earlier.Tensors, earlier.Notes = slices.Clone(m.Tensors), slices.Clone(m.Notes)
-	refused := earlier.describe(from, read, Options{Size: o.Size, Bare: o.Bare, Earlier: true})
+	earlier.Notes = slices.Clone(m.Notes)
+	refused := earlier.describe(*match, unknown, read, Options{Size: o.Size, Bare: o.Bare, Earlier: true})
 	earlier.Digest = read.digest(&earlier, data)
 	m.Digest = earlier.Digest
-	if err := m.describe(from, b.or(metadata), Options{Size: o.Size, Bare: o.Bare}); err != nil {
+	if err := m.describe(*match, unknown, b.or(metadata), Options{Size: o.Size, Bare: o.Bare}); err != nil {
 		return err
 	}
 	if now := m.computation(); refused == nil && now != earlier.computation() {

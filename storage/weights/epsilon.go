@@ -11,7 +11,7 @@ import (
 // TensorsFor are the weights for a network whose batch norms have an epsilon: with another one than they were trained with their
 // scales are multiplied by sqrt(variance + epsilon) / sqrt(variance + theirs), so that the norms compute the same.
 func (m *Model) TensorsFor(epsilon float32) []safetensors.Tensor {
-	if m.Epsilon == 0 || m.Epsilon == epsilon {
+	if m.Epsilon == 0 || epsilon == 0 || m.Epsilon == epsilon {
 		return m.Tensors
 	}
 	tensors := slices.Clone(m.Tensors)

@@ -117,11 +117,12 @@ func (m *Model) openExport(e *export, o Options) error {
 	if err != nil {
 		return err
 	}
-	if m.Config, err = recognise(m.Tensors); err != nil {
+	match, err := m.recognise(m.Tensors, false)
+	if err != nil {
 		return err
 	}
-	m.Config.Architecture += tensorFlow
-	m.Config.Size = size
+	m.Config = configOf(match)
+	m.Config.Architecture, m.Config.Size = kerasArchitecture, size
 	m.Config.Normalize = divided(m.Config.Channels, 127.5) // as Keras does for its MobileNets
 	data, err := e.read(metadataFile)
 	if errors.Is(err, storage.ErrNotFound) {

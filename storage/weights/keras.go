@@ -10,6 +10,9 @@ import (
 	"pupil/storage/tfjs"
 )
 
+// kerasArchitecture is what Keras' MobileNetV2 is here.
+const kerasArchitecture = "mobilenet_v2_tf"
+
 // kerasStrides are those of the blocks of MobileNetV2.
 var kerasStrides = []int{1, 2, 1, 2, 1, 1, 2, 1, 1, 1, 1, 1, 1, 2, 1, 1, 1}
 

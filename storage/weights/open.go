@@ -52,7 +52,7 @@ type Options struct {
 type Model struct {
 	Config  Config               // what it is
 	Written []byte               // config.json if it is Pupil's and complete, as it was written; else nil
-	Tensors []safetensors.Tensor // its weights by torchvision's names, in the file's order
+	Tensors []safetensors.Tensor // its weights by Pupil's names, in the file's order
 	Digest  string               // of the bytes; see Open
 	Revised string               // digest of the bytes and the preparation, if that is not the earlier one (see Options); else ""
 	Notes   []string             // what was assumed, and what is most likely wrong: whole sentences for the user
@@ -96,7 +96,7 @@ func Open(ctx context.Context, address string, o Options) (*Model, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", where, err)
 	}
-	if err := m.revise(m.rename(f.Tensors), b, f.Metadata, data, o); err != nil {
+	if err := m.revise(f, b, data, o); err != nil {
 		return nil, fmt.Errorf("%s: %w", where, err)
 	}
 	return m, nil

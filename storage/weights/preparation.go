@@ -94,16 +94,16 @@ const (
 // convNeXtWhole is the size from which on a processor with crop_pct squashes images, and cuts nothing off.
 const convNeXtWhole = 384
 
-// decodeProcessor reads a preprocessor_config.json, which may be nil, over the defaults of its class. Without a name that is the class of the
-// network. size stands in for the class's if it is above 0.
-func decodeProcessor(data []byte, from library, size int, earlier bool) (p processor, err error) {
+// decodeProcessor reads a preprocessor_config.json, which may be nil, over the defaults of its class. Without a name that is the usual
+// one of the network. size stands in for the class's if it is above 0.
+func decodeProcessor(data []byte, usual string, size int, earlier bool) (p processor, err error) {
 	if data == nil {
 		data = []byte("{}")
 	}
 	if err := json.Unmarshal(data, &p); err != nil {
 		return p, err
 	}
-	class := cmp.Or(p.Type, p.OlderType, map[library]string{transformersResNet: "ConvNext", transformersMobile: "MobileNetV2"}[from])
+	class := cmp.Or(p.Type, p.OlderType, usual)
 	p = processor{Normalize: true, Rescale: true, Scale: 1. / 255, Resize: true, Centre: true, Filter: pilBilinear}
 	if earlier {
 		return p, json.Unmarshal(data, &p)

@@ -3,110 +3,56 @@ package weights
 import (
 	"errors"
 	"fmt"
-	"slices"
-	"strconv"
 	"strings"
 
+	"pupil/internal/net/arch"
 	"pupil/storage/safetensors"
 )
 
 // ErrUnknown says that weights are of a network that Pupil does not have.
 var ErrUnknown = errors.New("the weights are of no network that Pupil knows")
 
-// shapes are those of a file's tensors by name.
-type shapes map[string][]int
-
-// of is dimension i of a tensor, 0 where there is none.
-func (s shapes) of(name string, i int) int {
-	if d := s[name]; i < len(d) {
-		return d[i]
-	}
-	return 0
-}
-
-// recognise tells a network's architecture, width, outputs, channels and projection by the names and shapes of its tensors,
-// which have torchvision's names. What does not show in them, the size of the images, stays as it is.
-func recognise(tensors []safetensors.Tensor) (Config, error) {
-	s := make(shapes, len(tensors))
+// recognise finds out which network a file's tensors are, and takes them in their order, with Pupil's names. What does not belong to the network
+// is left out, and so is a strange classifier unless the tensors are wanted bare. A network that is not known still has a Match, for its prefix.
+func (m *Model) recognise(tensors []safetensors.Tensor, bare bool) (*arch.Match, error) {
+	shapes := make(arch.Shapes, len(tensors))
 	for _, t := range tensors {
-		s[t.Name] = t.Shape
+		shapes[t.Name] = t.Shape
 	}
-	var c Config
-	var err error
-	switch {
-	case s["conv1.weight"] != nil && s["layer1.0.conv1.weight"] != nil:
-		c, err = resnet(s)
-		c.Channels, c.Outputs = s.of("conv1.weight", 1), s.of("fc.weight", 0)
-	case s["conv1.weight"] != nil && s["layer1.conv1.weight"] != nil:
-		c = Config{Architecture: "plain8", Width: float64(s.of("conv1.weight", 0)) / 24, Size: cifarSize}
-		c.Channels, c.Outputs = s.of("conv1.weight", 1), s.of("fc.weight", 0)
-	case s["features.0.0.weight"] != nil:
-		c, err = mobilenet(s)
-		c.Channels = s.of("features.0.0.weight", 1)
-	case s["conv_stem.weight"] != nil:
-		return c, fmt.Errorf("%w: of timm's networks with that beginning only mobilenetv2, mobilenetv3_large and mobilenetv3_small compute as torchvision's do", ErrUnknown)
-	default:
+	match, err := arch.Recognise(shapes)
+	if errors.Is(err, arch.ErrNames) {
 		var some []string
 		for _, t := range tensors[:min(len(tensors), 5)] {
 			some = append(some, fmt.Sprintf("%.60s %v", t.Name, t.Shape))
 		}
-		return c, fmt.Errorf("%w: it begins with %s", ErrUnknown, strings.Join(some, ", "))
+		err = fmt.Errorf("it begins with %s", strings.Join(some, ", "))
 	}
-	c.Projection = s.of("projection.weight", 0)
-	return c, err
+	left := 0
+	m.Tensors = nil
+	for _, t := range tensors {
+		name, ok := match.Local(t.Name)
+		if n, _ := t.Len(); !ok && n != 1 { // not a counter
+			left++
+		}
+		if ok && (bare || !match.IsStrange(name)) {
+			t.Name, t.Shape = match.Rename(name, t.Shape)
+			m.Tensors = append(m.Tensors, t)
+		}
+	}
+	if left > 0 {
+		m.Notes = append(m.Notes, fmt.Sprintf("of %s only the tensors below %s are taken; left out: %d", m.File, match.Prefix, left))
+	}
+	if layers := match.Strange; len(layers) > 0 && !bare {
+		m.Notes = append(m.Notes, fmt.Sprintf("the classifier in %s has layers of its own (%s), between which weights do not show what is "+
+			"computed: it is left out, and the features are used", m.File, strings.Join(layers[:min(len(layers), 10)], ", ")))
+	}
+	if err != nil {
+		return match, fmt.Errorf("%w: %w", ErrUnknown, err)
+	}
+	return match, nil
 }
 
-// depths are the blocks of ResNets by stage.
-var depths = []struct {
-	name       string
-	bottleneck bool
-	blocks     []int
-}{
-	{"resnet10", false, []int{1, 1, 1, 1}},
-	{"resnet18", false, []int{2, 2, 2, 2}},
-	{"resnet34", false, []int{3, 4, 6, 3}},
-	{"resnet50", true, []int{3, 4, 6, 3}},
-	{"resnet101", true, []int{3, 4, 23, 3}},
-	{"resnet20", false, []int{3, 3, 3}},
-	{"resnet32", false, []int{5, 5, 5}},
-	{"resnet44", false, []int{7, 7, 7}},
-	{"resnet56", false, []int{9, 9, 9}},
-	{"resnet110", false, []int{18, 18, 18}},
-}
-
-func resnet(s shapes) (Config, error) {
-	var blocks []int
-	for s[block(len(blocks), 0)] != nil {
-		n := 0
-		for s[block(len(blocks), n)] != nil {
-			n++
-		}
-		blocks = append(blocks, n)
-	}
-	bottleneck := s["layer1.0.conv3.weight"] != nil
-	planes := s.of("conv1.weight", 0)
-	for _, d := range depths {
-		if d.bottleneck != bottleneck || !slices.Equal(d.blocks, blocks) {
-			continue
-		}
-		if len(blocks) == 3 {
-			if s["layer2.0.downsample.0.weight"] != nil {
-				return Config{}, fmt.Errorf("%w: a ResNet of three stages whose shortcuts have weights; those of %s have none", ErrUnknown, d.name)
-			}
-			return Config{Architecture: d.name, Width: float64(planes) / 16, Size: cifarSize}, nil
-		}
-		if s.of("layer1.0.conv2.weight", 0) != planes || s.of("layer1.0.conv2.weight", 1) != planes {
-			return Config{}, fmt.Errorf("%w: a ResNet with groups or wide bottlenecks (ResNeXt, Wide ResNet)", ErrUnknown)
-		}
-		c := Config{Architecture: d.name, Width: float64(planes) / 64}
-		if s.of("conv1.weight", 2) == 3 {
-			c.Architecture, c.Size = d.name+"_cifar", cifarSize
-		}
-		return c, nil
-	}
-	return Config{}, fmt.Errorf("%w: a ResNet of %v blocks", ErrUnknown, blocks)
-}
-
-func block(stage, number int) string {
-	return "layer" + strconv.Itoa(stage+1) + "." + strconv.Itoa(number) + ".conv1.weight"
+// configOf is what a Match says.
+func configOf(m *arch.Match) Config {
+	return Config{Architecture: m.Architecture, Width: m.Width, Outputs: m.Outputs, Size: m.Size, Channels: m.Channels, Projection: m.Projection, Hidden: m.Hidden}
 }

@@ -6,12 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"math"
 	"slices"
 	"strconv"
 	"strings"
 
-	"pupil/storage/safetensors"
+	"pupil/internal/net/graph"
 	"pupil/worker/nn"
 )
 
@@ -48,7 +47,7 @@ type Head struct {
 	Bias    []float32 // [len(Classes)]
 }
 
-func (c *Config) validate(n *nn.Network) error {
+func (c *Config) validate(n *nn.Network, s *nn.State) error {
 	switch {
 	case c.Own && c.Head != nil:
 		return errors.New("export: one classifier, the network's own or a head")
@@ -58,15 +57,26 @@ func (c *Config) validate(n *nn.Network) error {
 		return fmt.Errorf("export: a head of %d classes with %d weights and %d biases for %d features", len(c.Head.Classes),
 			len(c.Head.Weights), len(c.Head.Bias), n.Features())
 	}
-	return nil
+	return n.Graph().Fits((*graph.State)(s))
 }
 
-// outputs are what the steps must lead to.
-func (c *Config) outputs() []nn.Output {
-	if c.Own {
-		return []nn.Output{nn.Pooled, nn.Logits}
+// bound is the network with its weights and the Config's classifier, and nothing else.
+func (c *Config) bound(n *nn.Network, s *nn.State) (*graph.Graph, error) {
+	if err := c.validate(n, s); err != nil {
+		return nil, err
 	}
-	return []nn.Output{nn.Pooled}
+	g := n.Graph().Bind((*graph.State)(s))
+	if c.Head != nil {
+		g = g.Classify(c.Head.Weights, c.Head.Bias)
+	}
+	outputs := map[graph.Output]int{graph.Pooled: g.Value(graph.Pooled)}
+	if c.Own || c.Head != nil {
+		outputs[graph.Logits] = g.Value(graph.Logits)
+	}
+	g = g.Prune(slices.Collect(maps.Values(outputs))...)
+	mean, std := c.normalisation()
+	g.Outputs, g.Input = outputs, graph.Preparation{Size: c.Model.Size, Resize: c.Model.Resize, Interpolation: c.Model.Interpolation, Crop: c.Model.Crop, Mean: mean, Std: std}
+	return g, nil
 }
 
 // metadata are what a program must know to prepare images and to read the outputs.
@@ -142,41 +152,4 @@ func (c *Config) classes() []string {
 func asJSON(v any) string {
 	text, _ := json.Marshal(v)
 	return string(text)
-}
-
-// weights are a network's tensors by name, in torchvision's layout.
-type weights struct{ file *safetensors.File }
-
-func (w weights) values(name string) (shape []int, values []float32, err error) {
-	t, ok := w.file.Lookup(name)
-	if !ok {
-		return nil, nil, fmt.Errorf("export: there is no tensor %s", name)
-	}
-	values, err = t.Float32()
-	return t.Shape, values, err
-}
-
-// folded are a convolution's weights and shifts with its batch norm in them: W scale / sqrt(variance + epsilon) and shift -
-// mean scale / sqrt(variance + epsilon), in float64 and rounded once.
-func (w weights) folded(s nn.Step) (shape []int, filters, shifts []float32, err error) {
-	shape, filters, err = w.values(s.Weight)
-	var norm [4][]float32
-	for i, name := range []string{s.Scale, s.Shift, s.Mean, s.Variance} {
-		if err == nil {
-			_, norm[i], err = w.values(name)
-		}
-	}
-	if err != nil {
-		return nil, nil, nil, err
-	}
-	shifts = make([]float32, shape[0])
-	each := len(filters) / shape[0]
-	for k := range shifts {
-		factor := float64(norm[0][k]) / math.Sqrt(float64(norm[3][k])+float64(s.Epsilon))
-		shifts[k] = float32(float64(norm[1][k]) - float64(float64(norm[2][k])*factor))
-		for i := range filters[k*each:][:each] {
-			filters[k*each+i] = float32(float64(filters[k*each+i]) * factor)
-		}
-	}
-	return shape, filters, shifts, nil
 }

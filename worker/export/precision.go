@@ -1,13 +1,18 @@
 package export
 
 import (
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"math"
+	"runtime"
 	"slices"
+	"sync"
 
-	"pupil/storage/safetensors"
+	"golang.org/x/sync/errgroup"
+
+	"pupil/internal/net/encode"
+	"pupil/internal/net/graph"
+	"pupil/internal/net/infer"
 	"pupil/worker/nn"
 )
 
@@ -36,187 +41,96 @@ func Pixels(images []float32, m nn.ModelConfig) []byte {
 	return out
 }
 
+// lowered is the network from pixels to its last output, with numbers as the Config's precision has them.
+func (c *Config) lowered(n *nn.Network, s *nn.State) (*graph.Graph, error) {
+	g, err := c.bound(n, s)
+	if err != nil {
+		return nil, err
+	}
+	if g.Value(graph.Logits) >= 0 {
+		g = g.Fold().Lower(graph.Logits)
+	} else {
+		g = g.Fold().Lower(graph.Pooled)
+	}
+	switch c.Precision {
+	case "", Float32:
+		return g, nil
+	case Float16:
+		return g.MapWeights(encode.AsFloat16), nil
+	case Int8:
+		if len(c.Ranges) != len(g.Values) {
+			return nil, fmt.Errorf("export: int8: %d ranges for %d values; Calibrate gives them", len(c.Ranges), len(g.Values))
+		}
+		// On x86 processors without VNNI, ONNX Runtime adds two products of 8 bits in 16 bits, which all but filters of 7 bits can exceed.
+		return g.Round(func(v int) [2]float32 { return c.Ranges[v] }, map[bool]float32{true: 64, false: 127}[c.form.pixels]), nil
+	}
+	return nil, fmt.Errorf("export: the precision is %q; there are %s, %s and %s", c.Precision, Float32, Float16, Int8)
+}
+
 // Calibrate finds the Ranges that int8 needs, from images of the kind that the student will see: [size, size, channels], 0 to 255.
 func Calibrate(n *nn.Network, s *nn.State, c Config, images [][]byte) ([]Range, error) {
-	p, err := newPlan(n, s, c)
+	c.Precision = Float32
+	g, err := c.lowered(n, s)
 	if err != nil {
 		return nil, err
 	}
 	if len(images) == 0 {
 		return nil, errors.New("export: there are no images to calibrate with")
 	}
-	found := make([][]Range, workers())
-	err = p.each(images, c.Progress, func(w int) func(int, []float32) {
-		found[w] = make([]Range, len(p.shapes))
-		return func(value int, data []float32) {
-			found[w][value][0] = min(found[w][value][0], slices.Min(data))
-			found[w][value][1] = max(found[w][value][1], slices.Max(data))
-		}
-	}, func(int, []float32) {})
-	ranges := found[0]
-	for _, other := range found[1:] {
-		for i, r := range other {
-			ranges[i] = Range{min(ranges[i][0], r[0]), max(ranges[i][1], r[1])}
-		}
+	var values []int
+	for _, o := range g.Ops {
+		values = append(values, o.Out)
 	}
-	return ranges, err
+	ranges := make([]Range, len(g.Values))
+	var lock sync.Mutex
+	return ranges, c.each(g, images, values, func(_, v int, data []float32) {
+		low, high := slices.Min(data), slices.Max(data)
+		lock.Lock()
+		defer lock.Unlock()
+		ranges[v] = Range{min(ranges[v][0], low), max(ranges[v][1], high)}
+	})
 }
 
 // Compute is what a file of the Config gives for images as Calibrate takes them: logits, or features without a classifier.
 func Compute(n *nn.Network, s *nn.State, c Config, images [][]byte) ([][]float32, error) {
-	p, err := newPlan(n, s, c)
+	g, err := c.lowered(n, s)
 	if err != nil {
 		return nil, err
 	}
-	short, err := p.shorten(c)
-	if err != nil {
-		return nil, err
+	last, outputs := len(g.Ops), make([][]float32, len(images))
+	if g.Roundings != nil {
+		g = g.Simulate()
 	}
-	outputs := make([][]float32, len(images))
-	err = p.each(images, c.Progress, func(int) func(int, []float32) {
-		if short == nil {
-			return nil
-		}
-		return func(value int, data []float32) { short[value].apply(data) }
-	}, func(i int, output []float32) { outputs[i] = slices.Clone(output) })
-	return outputs, err
+	return outputs, c.each(g, images, []int{last}, func(image, _ int, data []float32) { outputs[image] = slices.Clone(data) })
 }
 
-// shorten rounds the plan's weights as the Config's precision has them. Of int8 it also returns the rounding of each value.
-func (p *plan) shorten(c Config) ([]rounding, error) {
-	switch c.Precision {
-	case "", Float32:
-		return nil, nil
-	case Float16:
-		for i := range p.layers {
-			if l := &p.layers[i]; l.filters != nil {
-				var err error
-				if l.filters, err = (safetensors.Tensor{DType: safetensors.F16, Shape: []int{len(l.filters)}, Data: halves(l.filters)}).Float32(); err != nil {
-					return nil, err
+// each computes images on all processors, and hands some values of each to take.
+func (c *Config) each(g *graph.Graph, images [][]byte, values []int, take func(image, value int, data []float32)) error {
+	frozen, err := infer.Freeze(g, infer.FreezeConfig{Direct: true})
+	if err != nil {
+		return err
+	}
+	var group errgroup.Group
+	for first, workers := 0, runtime.GOMAXPROCS(0); first < workers; first++ {
+		group.Go(func() error {
+			inference, err := infer.New(frozen, infer.Config{Batch: 1, Values: values})
+			for i := first; i < len(images) && err == nil; i += workers {
+				pixels := make([]float32, len(images[i]))
+				for at, v := range images[i] {
+					pixels[at] = float32(v)
+				}
+				if err = inference.Run(pixels); err != nil {
+					return fmt.Errorf("export: image %d: %w", i, err)
+				}
+				for _, v := range values {
+					take(i, v, inference.Value(v))
+				}
+				if c.Progress != nil {
+					c.Progress()
 				}
 			}
-		}
-		return nil, nil
-	case Int8:
-		if len(c.Ranges) != len(p.shapes) {
-			return nil, fmt.Errorf("export: int8: %d ranges for %d values; Calibrate gives them", len(c.Ranges), len(p.shapes))
-		}
-	default:
-		return nil, fmt.Errorf("export: the precision is %q; there are %s, %s and %s", c.Precision, Float32, Float16, Int8)
+			return err
+		})
 	}
-	values := p.roundings(c.Ranges)
-	for i := range p.layers {
-		l := &p.layers[i]
-		if l.filters == nil {
-			continue
-		}
-		in := values[l.in[0]].scales[0]
-		l.scales = l.filterScales(in, c.form.filterSteps())
-		l.filters, l.shifts = slices.Clone(l.filters), slices.Clone(l.shifts)
-		for j, v := range l.filters {
-			s := l.scales[l.channel(j)]
-			l.filters[j] = s * float32(math.RoundToEven(float64(v/s)))
-		}
-		for k, v := range l.shifts {
-			s := float64(in) * float64(l.scales[k])
-			l.shifts[k] = float32(s * math.RoundToEven(float64(v)/s))
-		}
-	}
-	return values, nil
-}
-
-// roundings are those of values: 256 steps over the range, which has 0 in it since padding is 0.
-func (p *plan) roundings(ranges []Range) []rounding {
-	values := make([]rounding, len(ranges))
-	values[0] = rounding{scales: []float32{1}, zero: -128}
-	for i, l := range p.layers {
-		low, high := min(ranges[i+1][0], 0), max(ranges[i+1][1], 0)
-		if slices.ContainsFunc(p.layers, func(next layer) bool { return next.kind == hardSwish && next.in[0] == i+1 }) {
-			low = max(low, -3) // all below gives 0
-		}
-		scale := max((high-low)/255, 1e-6)
-		values[i+1] = rounding{scales: []float32{scale}, zero: int64(math.RoundToEven(-128 - float64(low/scale)))}
-		if l.kind == maxPool {
-			values[i+1] = values[l.in[0]] // as the operator wants it
-		}
-	}
-	return values
-}
-
-// channel is the output's channel of a filter's value.
-func (l *layer) channel(i int) int {
-	if l.kind == depthwise {
-		return i % len(l.shifts)
-	}
-	return i / (len(l.filters) / len(l.shifts))
-}
-
-// filterSteps are the greatest of int8 filters. On x86 processors without VNNI ONNX Runtime adds two products of 8 bits in 16 bits, which all but
-// filters of 7 bits can exceed.
-func (f form) filterSteps() float32 {
-	if f.pixels {
-		return 64
-	}
-	return 127
-}
-
-// filterScales are a step's size of each output channel's weights, which are -steps to steps. Those of channels with tiny weights are larger, so that
-// their shift fits into 32 bits.
-func (l *layer) filterScales(in, steps float32) []float32 {
-	scales := make([]float32, len(l.shifts))
-	for i, v := range l.filters {
-		k := l.channel(i)
-		scales[k] = max(scales[k], float32(math.Abs(float64(v)))/steps)
-	}
-	least := max(slices.Max(scales)*0x1p-16, 1e-9)
-	for k, v := range l.shifts {
-		scales[k] = max(scales[k], least, float32(math.Abs(float64(v)))/in*0x1p-30)
-	}
-	return scales
-}
-
-// wholeShifts are shifts as int32, and the size of their steps.
-func (l *layer) wholeShifts(in float32) (steps []float32, whole []int32) {
-	steps, whole = make([]float32, len(l.shifts)), make([]int32, len(l.shifts))
-	for k, v := range l.shifts {
-		steps[k] = in * l.scales[k]
-		whole[k] = int32(math.RoundToEven(float64(v) / (float64(in) * float64(l.scales[k]))))
-	}
-	return steps, whole
-}
-
-// apply rounds values to those that int8 can say.
-func (r rounding) apply(data []float32) {
-	scale, zero := r.scales[0], float32(r.zero)
-	for i, v := range data {
-		data[i] = scale * (max(-128, min(127, float32(math.RoundToEven(float64(v/scale)))+zero)) - zero)
-	}
-}
-
-// bytesOf8 are rounded values as int8.
-func bytesOf8(values []float32, scale func(i int) float32) []byte {
-	data := make([]byte, len(values))
-	for i, v := range values {
-		data[i] = byte(int8(math.RoundToEven(float64(v / scale(i)))))
-	}
-	return data
-}
-
-// halves are values as IEEE 754 binary16, rounded to nearest even; those that are too large become the largest.
-func halves(values []float32) []byte {
-	data := make([]byte, 0, 2*len(values))
-	for _, v := range values {
-		b := math.Float32bits(v)
-		sign, b := b>>16&0x8000, b&0x7fffffff
-		switch {
-		case b >= 0x477ff000: // would round to 65536
-			b = 0x7bff
-		case b < 0x38800000: // below 2^-14 are steps of 2^-24
-			b = uint32(math.RoundToEven(float64(math.Float32frombits(b)) * 0x1p24))
-		default:
-			b = (b + 0xfff + b>>13&1 - 112<<23) >> 13
-		}
-		data = binary.LittleEndian.AppendUint16(data, uint16(sign|b))
-	}
-	return data
+	return group.Wait()
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"unicode"
 
+	"pupil/internal/net/target"
 	"pupil/internal/plain"
 	"pupil/worker/nn"
 )
@@ -32,17 +33,22 @@ type File struct {
 }
 
 // Targets are all that there are. Files without a target are ONNX as any program with opset 17 takes it, or safetensors.
-func Targets() []Target {
-	return []Target{
-		{Name: "opencv", About: "OpenCV's dnn module, from 4.6 on", Ending: ".onnx", Labels: "*.txt", OpenCV: true, encode: ONNX},
-		{Name: "photoprism", About: "PhotoPrism's labels", Ending: ".onnx", Labels: "labels.txt", form: form{pixels: true, photoPrism: true}, Shorter: allShorter, encode: ONNX},
-		{Name: "onnxruntime", About: "ONNX Runtime in apps and web pages: uint8 [N, size, size, channels]", Ending: ".onnx", Labels: "*.txt", form: form{pixels: true, bytes: true}, Shorter: allShorter, encode: ONNX},
-		{Name: "tflite", About: "TensorFlow Lite (LiteRT): Android, iOS, Frigate", Ending: ".tflite", Labels: "labelmap.txt", Loaded: "model.tflite", Shorter: allShorter, encode: TFLite},
-		{Name: "browser", About: "a page that classifies from the camera or a picture, without a server", Shorter: []Precision{Float16}, files: web},
+func Targets() (all []Target) {
+	both := []Precision{Float16, Int8}
+	writers := map[string]Target{
+		"opencv":      {Labels: "*.txt", OpenCV: true, encode: ONNX},
+		"photoprism":  {Labels: "labels.txt", form: form{pixels: true, photoPrism: true}, Shorter: both, encode: ONNX},
+		"onnxruntime": {Labels: "*.txt", form: form{pixels: true, bytes: true}, Shorter: both, encode: ONNX},
+		"tflite":      {Labels: "labelmap.txt", Loaded: "model.tflite", Shorter: both, encode: TFLite},
+		"browser":     {Shorter: []Precision{Float16}, files: web},
 	}
+	for _, t := range target.All {
+		w := writers[t.Name]
+		w.Name, w.About, w.Ending = t.Name, t.About, t.Ending
+		all = append(all, w)
+	}
+	return all
 }
-
-var allShorter = []Precision{Float16, Int8}
 
 // TargetOf is the target of a name.
 func TargetOf(name string) (Target, bool) {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"pupil/storage"
 	"pupil/storage/safetensors"
@@ -51,13 +52,16 @@ func Open(ctx context.Context, address string, o weights.Options) (*Model, error
 	}, nil
 }
 
-// Resize makes the network take images of another size. Its weights fit all sizes, and it sees the same part of an image.
+// Resize makes the network take images of another size, if its weights fit that. It sees the same part of an image.
 func (m *Model) Resize(size int) error {
 	c := m.Config
 	c.Size, c.Resize = size, c.Resize*size/c.Size
 	n, err := nn.New(c.Config)
 	if err != nil {
 		return err
+	}
+	if !slices.EqualFunc(n.Params(), m.Network.Params(), func(a, b nn.Tensor) bool { return a.Len == b.Len }) {
+		return fmt.Errorf("the weights of %s fit only images of %d pixels", c.Architecture, m.Config.Size)
 	}
 	m.Network, m.Config = n, c
 	return nil

@@ -63,6 +63,9 @@ func TestEveryArchitectureIsRecognised(t *testing.T) {
 			if small.MatchString(c.Architecture) {
 				c.Size = 32
 			}
+			if number, ok := strings.CutPrefix(name, "efficientnet_lite"); ok {
+				c.Architecture, c.Size = strings.TrimSuffix(name, "_tf")+"_tf", []int{224, 240, 260, 300, 380}[number[0]-'0']
+			}
 			m, err := model.Open(t.Context(), write(t, filepath.Join(t.TempDir(), "weights.bin"), f), weights.Options{})
 			if err != nil {
 				t.Errorf("%s of width %v: %v", name, width, err)

@@ -3,201 +3,107 @@ package nn
 import (
 	"fmt"
 	"slices"
+
+	"pupil/internal/net/arch"
+	"pupil/internal/net/graph"
+	"pupil/internal/net/train"
 )
 
-// Network is the description of a network: its layers and where each parameter lives. It is immutable and safe for
-// concurrent use.
+// Network is the description of a network: its layers and where each parameter lives. It is immutable and safe for concurrent use.
 type Network struct {
-	config  Config
-	layers  []layer
-	values  []value
-	params  []param
-	buffers []buffer
-
-	featureMap, pooled    int // values
-	logits, projection    int // values; -1: the network has none
-	paramsLen, buffersLen int
+	config Config
+	graph  *graph.Graph
 }
 
-// Kind says what a parameter is; an optimiser decays only weights.
-type Kind uint8
+// Architectures lists the names that New knows, sorted.
+func Architectures() []string { return arch.Names() }
 
-// The kinds of parameters.
-const (
-	Weight Kind = iota // of a convolution or a linear layer
-	Bias               // of a linear layer
-	Norm               // scale and shift of a batch norm; also its running statistics
-)
+// New makes a network. Its errors say which field is wrong and what it may be.
+func New(c Config) (*Network, error) {
+	g, err := arch.New(arch.Config(c))
+	return network(c, g, err)
+}
 
-// String is the kind's name.
-func (k Kind) String() string {
-	switch k {
-	case Weight:
-		return "weight"
-	case Bias:
-		return "bias"
-	default:
-		return "norm"
+func custom(d arch.Design, c Config) (*Network, error) {
+	c.Architecture, c.Width = "", 0
+	g, err := arch.Custom(d, arch.Config(c))
+	return network(c, g, err)
+}
+
+func network(c Config, g *graph.Graph, err error) (*Network, error) {
+	if err != nil {
+		return nil, fmt.Errorf("nn: %w", err)
 	}
+	return &Network{c, g}, nil
 }
 
-// Tensor is a parameter or a running statistic.
-type Tensor struct {
-	Name        string // torchvision's
-	Shape       []int  // torchvision's: [K, C, R, S], depthwise [C, 1, R, S], linear [K, C], vectors [C]
-	Offset, Len int    // its part of the flat vector, in elements: [R, S, C, K], [R, S, C], [C, K], [C]
-	Kind        Kind
-}
+// NewResNet makes a network with a design of its own. Of the config it takes all but Architecture and Width; such a network has no name, so
+// it is not saved with a config.json.
+func NewResNet(d ResNet, c Config) (*Network, error) { return custom(arch.ResNet(d), c) }
 
-// Output says what of a network a criterion sees.
-type Output uint8
+// NewMobileNetV2 is NewResNet for a MobileNetV2.
+func NewMobileNetV2(d MobileNetV2, c Config) (*Network, error) { return custom(arch.MobileNetV2(d), c) }
 
-// The outputs.
-const (
-	Logits       Output = iota // [batch, outputs]: what the classifier gives
-	Pooled                     // [batch, features]: the mean of the last feature map
-	Projection                 // [batch, projection]: what the linear layer on the pooled features gives
-	FeatureMap                 // [batch, height, width, features]: the last one; only an Inference gives it
-	ProjectedMap               // [batch, Grid, Grid, projection]: the projection of the feature map's means over a grid; only a Training gives it
-)
-
-// String is the output's name.
-func (o Output) String() string {
-	switch o {
-	case Logits:
-		return "logits"
-	case Pooled:
-		return "pooled"
-	case Projection:
-		return "projection"
-	case FeatureMap:
-		return "feature map"
-	case ProjectedMap:
-		return "projected map"
-	default:
-		return fmt.Sprintf("output %d", uint8(o))
-	}
-}
+// NewMobileNetV3 is NewResNet for a MobileNetV3.
+func NewMobileNetV3(d MobileNetV3, c Config) (*Network, error) { return custom(arch.MobileNetV3(d), c) }
 
 // Config is what the network was made from. A network with a design of its own has no Architecture.
 func (n *Network) Config() Config { return n.config }
 
-// Params lists the parameters in the order of torchvision's state_dict, and after them projection.weight and
-// projection.bias. The flat vector has them in this order, without gaps.
-func (n *Network) Params() []Tensor {
-	list := make([]Tensor, len(n.params))
-	for i, p := range n.params {
-		list[i] = p.Tensor
-		list[i].Shape = slices.Clone(p.Shape)
-	}
-	return list
-}
+// Graph is the network as data, for the packages of this module. It must not be changed.
+func (n *Network) Graph() *graph.Graph { return n.graph }
 
-// Buffers lists the running statistics in the order of torchvision's state_dict: running_mean and running_var of each
-// batch norm. They have a flat vector of their own.
-func (n *Network) Buffers() []Tensor {
-	list := make([]Tensor, len(n.buffers))
-	for i, b := range n.buffers {
-		list[i] = b.Tensor
-		list[i].Shape = slices.Clone(b.Shape)
+// Params lists the parameters in the order of PyTorch's state_dict, and after them projection.weight and projection.bias. The flat vector has
+// them in this order, without gaps.
+func (n *Network) Params() []Tensor { return tensors(n.graph.Params) }
+
+// Buffers lists the running statistics likewise: running_mean and running_var of each batch norm. They have a flat vector of their own.
+func (n *Network) Buffers() []Tensor { return tensors(n.graph.Buffers) }
+
+func tensors(params []*graph.Param) []Tensor {
+	list := make([]Tensor, len(params))
+	for i, p := range params {
+		list[i] = Tensor{p.Name, slices.Clone(p.Shape), p.Offset, p.Len, Kind(p.Kind)}
 	}
 	return list
 }
 
 // Features is the width of the pooled features.
-func (n *Network) Features() int { return n.values[n.pooled].c }
+func (n *Network) Features() int { return n.Width(Pooled) }
 
 // Width is the number of columns of an output, of a map its channels, 0 if the network does not have it.
-func (n *Network) Width(o Output) int {
-	if v := n.output(o); v >= 0 {
-		return n.values[v].c
-	}
-	return 0
-}
+func (n *Network) Width(o Output) int { return n.graph.Shape(graph.Output(o)).C }
 
-// FeatureMap is the shape of the last feature map: what Pooled is the mean of.
+// FeatureMap is the shape of the last feature map.
 func (n *Network) FeatureMap() (height, width, channels int) {
-	v := n.values[n.featureMap]
-	return v.h, v.w, v.c
+	s := n.graph.Shape(graph.FeatureMap)
+	return s.H, s.W, s.C
 }
 
-// output is the value of an output, -1 if the network does not have it.
-func (n *Network) output(o Output) int {
-	switch o {
-	case Logits:
-		return n.logits
-	case Pooled:
-		return n.pooled
-	case Projection, ProjectedMap:
-		return n.projection
-	case FeatureMap:
-		return n.featureMap
-	default:
-		return -1
+// Grid is the height and width of the ProjectedMap: that of the last feature map, 4 at most.
+func (n *Network) Grid() int { return train.Grid(n.graph) }
+
+// Epsilon is that of the batch norms; 0: they differ, or there are none.
+func (n *Network) Epsilon() float32 { return n.graph.Epsilon() }
+
+// Layers lists the layers in the order in which they run.
+func (n *Network) Layers() (list []Layer) {
+	for _, o := range n.graph.Ops {
+		list = append(list, Layer(n.graph.Outline(o)))
 	}
-}
-
-// Epsilon is that of the batch norms.
-func (n *Network) Epsilon() float32 {
-	return n.layers[0].eps // the first layer is a convolution with its norm
-}
-
-// leading lists the layers that lead to some values, in order.
-func (n *Network) leading(to []int) []layer {
-	wanted := make([]bool, len(n.values))
-	for _, v := range to {
-		wanted[v] = true
-	}
-	var layers []layer
-	for _, l := range slices.Backward(n.layers) {
-		if !wanted[l.out] {
-			continue
-		}
-		layers = append(layers, l)
-		for _, v := range l.in {
-			wanted[v] = true
-		}
-	}
-	slices.Reverse(layers)
-	return layers
-}
-
-// State is a network's numbers.
-type State struct {
-	Params  []float32 // see Network.Params
-	Buffers []float32 // see Network.Buffers
-	Batches int64     // torch's num_batches_tracked: steps that the running statistics have seen
+	return list
 }
 
 // NewState returns a state of the right size: parameters and running means 0, running variances 1.
-func (n *Network) NewState() *State {
-	s := &State{Params: make([]float32, n.paramsLen), Buffers: make([]float32, n.buffersLen)}
-	n.resetBuffers(s)
-	return s
-}
+func (n *Network) NewState() *State { return (*State)(n.graph.NewState()) }
 
-func (n *Network) resetBuffers(s *State) {
-	s.Batches = 0
-	for _, b := range n.buffers {
-		part := s.Buffers[b.Offset:][:b.Len]
-		for i := range part {
-			part[i] = 0
-			if b.variance {
-				part[i] = 1
-			}
-		}
-	}
-}
+// Init sets the state to torchvision's initialisation. Parameter i is drawn from random.New(PurposeInit, seed, i).
+func (n *Network) Init(s *State, seed uint64) { n.graph.Init((*graph.State)(s), seed) }
 
-// UpdateRunning moves running statistics towards those of a batch, as torch does after a training step:
-// running = (1 - momentum) running + momentum statistic, in float64, rounded once. The momentum is 0.1, and 0.01 in
-// MobileNetV3. Both vectors are laid out like Buffers.
+// InitIdentity is Init, except that layers begin close to passing their input on, so that a deep network learns like a shallow one at first.
+func (n *Network) InitIdentity(s *State, seed uint64) { n.graph.InitIdentity((*graph.State)(s), seed) }
+
+// UpdateRunning moves running statistics towards those of a batch, as torch does after a training step. Both vectors are laid out like Buffers.
 func (n *Network) UpdateRunning(buffers, statistics []float32) {
-	for _, b := range n.buffers {
-		running, batch := buffers[b.Offset:][:b.Len], statistics[b.Offset:][:b.Len]
-		for i := range running {
-			kept := float64((1 - b.momentum) * float64(running[i]))
-			running[i] = float32(kept + float64(b.momentum*float64(batch[i])))
-		}
-	}
+	n.graph.UpdateRunning(buffers, statistics)
 }

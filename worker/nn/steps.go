@@ -1,6 +1,10 @@
 package nn
 
-import "slices"
+import (
+	"slices"
+
+	"pupil/internal/net/graph"
+)
 
 // Step is a layer as another program needs it to compute the same. Values are numbered; value 0 is the images.
 type Step struct {
@@ -22,27 +26,18 @@ type Step struct {
 // Steps lists the layers that lead to some outputs, in the order in which they run. Those that the network does not
 // have are passed over.
 func (n *Network) Steps(outputs ...Output) []Step {
-	var values []int
-	for _, o := range outputs {
-		if v := n.output(o); v >= 0 {
-			values = append(values, v)
-		}
-	}
 	var steps []Step
-	for _, l := range n.leading(values) {
-		s := Step{Layer: n.outline(&l), In: slices.Clone(l.in), Out: l.out}
-		switch l.kind {
-		case convNorm:
-			s.Pad, s.PadEnd, s.Groups, s.Epsilon = l.geometry.Pad, l.geometry.PadEnd, 1, l.eps
-			if l.depthwise {
-				s.Groups = l.geometry.C
-			}
-			s.Weight, s.Scale, s.Shift = n.params[l.weight].Name, n.params[l.weight+1].Name, n.params[l.weight+2].Name
-			s.Mean, s.Variance = n.buffers[l.mean].Name, n.buffers[l.mean+1].Name
-		case linear:
-			s.Weight, s.Bias = n.params[l.weight].Name, n.params[l.weight+1].Name
-		case maxPool:
-			s.Pad = l.geometry.Pad
+	for _, o := range n.graph.Prune(n.graph.ValuesOf(inner(outputs)...)...).Ops {
+		s := Step{Layer: Layer(n.graph.Outline(o)), In: slices.Clone(o.In), Out: o.Out, Pad: o.Pad, PadEnd: o.PadEnd}
+		s.Groups = map[graph.Type]int{graph.Conv: 1, graph.Depthwise: s.Shape[2]}[o.Type]
+		if o.Weight != nil {
+			s.Weight = o.Weight.Name
+		}
+		if o.Bias != nil {
+			s.Bias = o.Bias.Name
+		}
+		if b := o.Norm; b != nil {
+			s.Scale, s.Shift, s.Mean, s.Variance, s.Epsilon = b.Scale.Name, b.Shift.Name, b.Mean.Name, b.Variance.Name, b.Epsilon
 		}
 		steps = append(steps, s)
 	}
@@ -50,4 +45,4 @@ func (n *Network) Steps(outputs ...Output) []Step {
 }
 
 // ValueOf is the number of an output's value in Steps, -1 if the network does not have it.
-func (n *Network) ValueOf(o Output) int { return n.output(o) }
+func (n *Network) ValueOf(o Output) int { return n.graph.Value(graph.Output(o)) }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"pupil/internal/net/graph"
 	"pupil/storage/safetensors"
 )
 
@@ -42,7 +43,7 @@ func (n *Network) Start(s *State, f *safetensors.File) (left []string, err error
 		given[name], theirs[headOf(name)] = t, true
 	}
 	mine, other := map[string]bool{}, map[string]bool{}
-	for _, p := range n.params {
+	for _, p := range n.graph.Params {
 		mine[headOf(p.Name)] = true
 	}
 	for _, head := range heads {
@@ -51,7 +52,7 @@ func (n *Network) Start(s *State, f *safetensors.File) (left []string, err error
 			left = append(left, strings.TrimSuffix(head, ".")+" (other layers)")
 		}
 	}
-	for _, p := range n.params {
+	for _, p := range n.graph.Params {
 		layer, ok := strings.CutSuffix(p.Name, ".weight")
 		if !ok || !mine[headOf(p.Name)] || headOf(p.Name) == "" {
 			continue
@@ -80,8 +81,8 @@ func (n *Network) Start(s *State, f *safetensors.File) (left []string, err error
 // otherLayers tells whether a file's head takes this network's features, and has other layers than the network's.
 func (n *Network) otherLayers(head string, given map[string]safetensors.Tensor) bool {
 	inputs := map[string]int{}
-	for _, p := range n.params {
-		if headOf(p.Name) == head && p.Kind == Weight {
+	for _, p := range n.graph.Params {
+		if headOf(p.Name) == head && p.Kind == graph.Weight {
 			inputs[p.Name] = p.Shape[1]
 		}
 	}
@@ -128,8 +129,8 @@ func (n *Network) importTensors(s *State, tensors []safetensors.Tensor, skip fun
 	}
 	out := n.NewState()
 	copy(out.Params, s.Params)
-	for _, b := range n.buffers {
-		importTensor(b.Tensor, given, out.Buffers, &faults)
+	for _, b := range n.graph.Buffers {
+		importTensor(b, given, out.Buffers, &faults)
 		counter := strings.TrimSuffix(b.Name, ".running_mean") + tracked
 		if t, ok := given[counter]; ok {
 			if v, err := t.Int64(); err == nil && len(v) == 1 {
@@ -138,9 +139,9 @@ func (n *Network) importTensors(s *State, tensors []safetensors.Tensor, skip fun
 			delete(given, counter)
 		}
 	}
-	for _, p := range n.params {
+	for _, p := range n.graph.Params {
 		if !skip(p.Name) {
-			importTensor(p.Tensor, given, out.Params, &faults)
+			importTensor(p, given, out.Params, &faults)
 		}
 	}
 	for name, t := range given {
@@ -156,7 +157,7 @@ func (n *Network) importTensors(s *State, tensors []safetensors.Tensor, skip fun
 }
 
 // importTensor takes t out of given and writes it into its part of flat.
-func importTensor(t Tensor, given map[string]safetensors.Tensor, flat []float32, faults *faultList) {
+func importTensor(t *graph.Param, given map[string]safetensors.Tensor, flat []float32, faults *faultList) {
 	src, ok := given[t.Name]
 	if !ok {
 		faults.add("missing", fmt.Sprintf("%s %v", t.Name, t.Shape))
@@ -172,7 +173,7 @@ func importTensor(t Tensor, given map[string]safetensors.Tensor, flat []float32,
 		faults.add("unreadable", err.Error())
 		return
 	}
-	t.inward(flat[t.Offset:][:t.Len], v)
+	t.Inward(t.Of(flat), v)
 }
 
 func bare(name string) string {
@@ -191,21 +192,20 @@ func bare(name string) string {
 // and projection.bias, if the network has them, come last.
 func (n *Network) Export(s *State) *safetensors.File {
 	f := &safetensors.File{}
-	write := func(t Tensor, flat []float32) {
-		outside := make([]float32, t.Len)
-		t.outward(outside, flat[t.Offset:][:t.Len])
-		f.Tensors = append(f.Tensors, safetensors.FromFloat32(t.Name, t.Shape, outside))
+	write := func(p *graph.Param, flat []float32) {
+		if p != nil {
+			f.Tensors = append(f.Tensors, safetensors.FromFloat32(p.Name, p.Shape, p.Outward(p.Of(flat))))
+		}
 	}
-	next := 0
-	for i, p := range n.params {
-		write(p.Tensor, s.Params)
-		for ; next < len(n.buffers) && n.buffers[next].after == i; next++ {
-			b := n.buffers[next]
-			write(b.Tensor, s.Buffers)
-			if b.variance {
-				name := strings.TrimSuffix(b.Name, ".running_var") + tracked
-				f.Tensors = append(f.Tensors, safetensors.FromInt64(name, nil, []int64{s.Batches}))
-			}
+	for _, o := range n.graph.Ops {
+		write(o.Weight, s.Params)
+		write(o.Bias, s.Params)
+		if b := o.Norm; b != nil {
+			write(b.Scale, s.Params)
+			write(b.Shift, s.Params)
+			write(b.Mean, s.Buffers)
+			write(b.Variance, s.Buffers)
+			f.Tensors = append(f.Tensors, safetensors.FromInt64(strings.TrimSuffix(b.Mean.Name, ".running_mean")+tracked, nil, []int64{s.Batches}))
 		}
 	}
 	return f

@@ -12,6 +12,7 @@ import (
 	"pupil/allreduce"
 	"pupil/augment"
 	"pupil/coordinator/job"
+	nettrain "pupil/internal/net/train"
 	"pupil/internal/plural"
 	"pupil/loss"
 	"pupil/storage/dataset"
@@ -175,7 +176,10 @@ func (j *Job) buildStudent() (err error) {
 	if j.Spec.Uses(job.FeaturesMap) || j.Spec.Uses(job.FeaturesPooled) && s.Projection {
 		c.Projection = j.Teacher.Features()
 	}
-	if j.Student, err = nn.New(c); err != nil {
+	if j.Student, err = nn.New(c); err == nil {
+		err = nettrain.Check(j.Student.Graph())
+	}
+	if err != nil {
 		return fmt.Errorf("student: %w", err)
 	}
 	j.StudentConfig = nn.ModelConfig{Config: c, Classes: classNames(j, manifest, c.Outputs)}

@@ -37,10 +37,7 @@ func choices(t *testing.T, path string) []string {
 	return job.Fields()[i].Values
 }
 
-func TestJobKnowsTheArchitectures(t *testing.T) {
-	if got, want := job.Architectures(), nn.Architectures(); !slices.Equal(got, want) {
-		t.Errorf("job has %q, nn has %q", got, want)
-	}
+func TestJobKnowsTheBoundsOfWidths(t *testing.T) {
 	for _, width := range []string{"16", "1e-3"} {
 		s := minimal(t, "student.width="+width).Student
 		c := nn.Config{Architecture: s.Architecture, Width: s.Width, Outputs: 10, Size: s.Size, Channels: s.Channels}

@@ -11,7 +11,7 @@ import (
 // pure are the packages whose results are functions of their arguments.
 var pure = []string{
 	"augment/...", "loss/...", "worker/optim", "coordinator/cluster", "coordinator/job", "coordinator/wire",
-	"internal/random/...",
+	"internal/random/...", "internal/net/graph", "internal/net/arch",
 	"allreduce", "allreduce/internal/...", "allreduce/memlink",
 }
 

@@ -12,11 +12,15 @@ import (
 var layers = [][]string{
 	{"internal/version", "internal/bounded", "internal/plural", "internal/charset", "internal/plain", "internal/system", "internal/sleep", "internal/released"},
 	{"internal/random/...", "internal/metrics", "internal/tracing", "internal/diagnose", "internal/config/nearest", "internal/natsserver", "internal/hostport", "internal/freeport", "internal/netns", "internal/certificate", "internal/schema", "internal/disk"},
+	{"internal/net/graph", "internal/net/target"},
+	{"internal/net/arch"},
 	{"internal/kernel/...", "internal/config", "coordinator/job", "storage"},
 	{
 		"coordinator/wire", "coordinator/recipe", "coordinator/authority", "coordinator/peer/...", "storage/dir", "storage/diskcache", "storage/mem", "storage/s3",
 		"storage/safetensors", "storage/pretrained", "storage/archive", "storage/labels", "storage/pickle", "storage/storagetest",
 	},
+	{"internal/net/backend", "internal/net/encode"},
+	{"internal/net/infer", "internal/net/train", "internal/net/onnx", "internal/net/tflite", "internal/net/browser", "internal/net"},
 	{
 		"internal/fileset", "storage/location", "storage/checkpoint", "storage/torchfile", "storage/tfjs",
 		"allreduce/...", "augment/...", "loss/...", "worker/nn/...", "worker/optim", "coordinator/cluster",
@@ -136,11 +140,11 @@ var dependencies = []struct {
 	{"github.com/prometheus", []string{"internal/metrics", "worker/student/serve"}},
 	{"go.opentelemetry.io", []string{"internal/tracing"}},
 	{"github.com/getkin", nil},
-	{"google.golang.org/protobuf", []string{"worker/export"}},
+	{"google.golang.org/protobuf", []string{"internal/net/onnx"}},
 	{"gonum.org/v1/plot", []string{"worker/student/report"}},
 	{"gonum.org/v1/gonum", []string{"loss", "worker/student"}},
-	{"gorgonia.org", []string{"worker/nn"}},
-	{"github.com/chewxy", []string{"worker/nn"}},
+	{"gorgonia.org", []string{"internal/net/train"}},
+	{"github.com/chewxy", []string{"internal/net/train"}},
 }
 
 func checkDependencies(t *Tree) []Finding {

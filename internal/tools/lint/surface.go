@@ -51,24 +51,27 @@ func (t *Tree) Surface() []string {
 	return slices.Sorted(maps.Keys(lines))
 }
 
-// aliased returns what the types have to which a file gives other places in the tree: for programs they are declared here.
+// aliased returns what the types have that a file declares by those of other packages of the tree: for programs they are declared here. An alias
+// has their methods, too.
 func (t *Tree) aliased(f *File) (names []string) {
-	types := map[ast.Node]bool{}
+	types := map[ast.Node]string{} // how their lines may begin
 	for _, d := range f.AST.Decls {
 		if d, ok := d.(*ast.GenDecl); ok && d.Tok == token.TYPE {
 			for _, s := range d.Specs {
 				if s := s.(*ast.TypeSpec); s.Assign.IsValid() && s.Name.IsExported() {
-					types[s.Type] = true
+					types[s.Type] = `type |field |func \(\*?`
+				} else if s.Name.IsExported() {
+					types[s.Type] = `type |field `
 				}
 			}
 		}
 	}
 	f.uses(func(n ast.Node, path, name string) {
 		pkg, ok := t.own(path)
-		if !ok || !types[n] {
+		if !ok || types[n] == "" {
 			return
 		}
-		about := regexp.MustCompile(`^(type |field |func \(\*?)` + name + `\b`)
+		about := regexp.MustCompile(`^(` + types[n] + `)` + name + `\b`)
 		for _, other := range t.Files {
 			if other.Package == pkg && !other.Test() {
 				for _, d := range other.AST.Decls {

@@ -48,6 +48,7 @@ func TestStudentInBrowser(t *testing.T) {
 		{"mobilenet_v2_tf", "float16", 64, 0.01},
 		{"resnet18", "float32", 64, 1e-3},
 		{"resnet20", "float32", 32, 1e-3},
+		{"efficientnet_lite0_tf", "float32", 64, 1e-4},
 		{"plain8", "float32", 32, 1e-3},
 	}
 	for i, c := range cases {
@@ -103,7 +104,7 @@ func TestStudentInBrowser(t *testing.T) {
 // TestBrowserKernels: the program that computes networks in the browser is what its text says.
 func TestBrowserKernels(t *testing.T) {
 	t.Parallel()
-	folder := filepath.Join(testcluster.Root(), "worker/export/browser")
+	folder := filepath.Join(testcluster.Root(), "internal/net/browser")
 	made := filepath.Join(t.TempDir(), "kernels.wasm")
 	out, err := exec.CommandContext(t.Context(), "node", filepath.Join(script(t, "node"), "node_modules/wabt/bin/wat2wasm"), filepath.Join(folder, "kernels.wat"), "-o", made).CombinedOutput()
 	if err != nil {

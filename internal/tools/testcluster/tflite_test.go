@@ -23,7 +23,7 @@ func TestStudentInTFLite(t *testing.T) {
 	var picture string
 	var files, names []string
 	var wanted [][]float32
-	for _, architecture := range []string{"mobilenet_v2", "mobilenet_v3_small", "mobilenet_v2_tf", "resnet18", "resnet20", "plain8"} {
+	for _, architecture := range []string{"mobilenet_v2", "mobilenet_v3_small", "mobilenet_v2_tf", "resnet18", "resnet20", "plain8", "efficientnet_lite0_tf"} {
 		folder, m := untrained(t, architecture, size)
 		var pixels []float32
 		picture, pixels = drawn(t, size, m.Config.Normalize.Mean, m.Config.Normalize.Std) // the same for all
@@ -54,7 +54,7 @@ func TestShortNumbers(t *testing.T) {
 	var files, names []string
 	var wanted, got [][]float32
 	modules := script(t, "node")
-	for _, architecture := range []string{"mobilenet_v2", "mobilenet_v3_small", "resnet18", "resnet20", "plain8"} {
+	for _, architecture := range []string{"mobilenet_v2", "mobilenet_v3_small", "resnet18", "resnet20", "plain8", "efficientnet_lite0_tf"} {
 		folder, m := untrained(t, architecture, size)
 		var values []float32
 		picture, values = drawn(t, size, m.Config.Normalize.Mean, m.Config.Normalize.Std)

@@ -1,0 +1,229 @@
+// Package arch has the architectures. Each file holds a family: the function that builds its graph, its tensors' names in each library, and how
+// it is recognised in a config.json. [families] is the only list of them.
+package arch
+
+import (
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"pupil/internal/net/graph"
+)
+
+var families = []*family{&resNets, &plains, &mobileNetsV2, &mobileNetsV3, &efficientNetsLite}
+
+// family is architectures that share their names.
+type family struct {
+	title    string
+	variants []variant // of several with the same tensors, weights are taken for the first
+	namings  []naming  // the first one is Pupil's own
+	hidden   bool      // Config.Hidden can be above 0
+
+	timm      *regexp.Regexp // the architectures of timm that compute alike; others can have the same tensors
+	processor string         // the class that prepares its images in transformers
+	fixed     map[string]any // keys of a foreign config.json that change the computation unless they have these values
+
+	// adapt sets what weights do not show: the variant, and the epsilon that they were trained with if that is not the variant's. It may be nil.
+	adapt func(m *Match, h Hints)
+}
+
+// variant is an architecture.
+type variant struct {
+	name  string
+	stem  float64 // channels of the first convolution at width 1; 0: channels are rounded, so the width must be searched for
+	input graph.Preparation
+	build func(b *builder) error
+}
+
+// imageNet is how pictures are prepared where nothing else is known.
+func imageNet(size int) graph.Preparation {
+	return graph.Preparation{Size: size, Resize: size * 256 / 224, Mean: []float64{0.485, 0.456, 0.406}, Std: []float64{0.229, 0.224, 0.225}}
+}
+
+// Endings of the names of variants.
+const (
+	cifar      = "_cifar" // for small images
+	tensorFlow = "_tf"    // padded as TensorFlow pads
+)
+
+// Library is where tensors have their names from.
+type Library string
+
+// The libraries.
+const (
+	Torchvision  Library = "torchvision"
+	Timm         Library = "timm"
+	Transformers Library = "transformers"
+	Sequential   Library = "nn.Sequential"
+)
+
+// naming gives the names of the modules at a place: of the layer, and of its batch norm.
+type naming struct {
+	library Library
+	of      func(p place) (layer, norm string)
+}
+
+// place is where a layer is in its network. All numbers begin at 0.
+type place struct {
+	part         part
+	stage, block int  // block counts within the stage
+	number       int  // of the block, through all stages
+	index        int  // of the layer in its block or classifier
+	expands      bool // the block begins with an expansion
+}
+
+// part is what a layer is for.
+type part uint8
+
+const (
+	stem part = iota
+	branch
+	downsample
+	expand
+	filter
+	squeeze
+	excite
+	project
+	last
+	hidden
+	logits
+)
+
+// builder builds a network with the names of a library.
+type builder struct {
+	*graph.Builder
+	Config
+	naming
+}
+
+func (b *builder) conv(x int, p place, outputs, size, stride int, act graph.Activation) int {
+	name, norm := b.of(p)
+	return b.Conv(x, graph.Filter{Name: name, Norm: norm, Outputs: outputs, Size: size, Stride: stride, Depthwise: p.part == filter, Act: act})
+}
+
+func (b *builder) linear(x int, p place, outputs int, act graph.Activation, weight, bias graph.Init, more ...int) int {
+	name, _ := b.of(p)
+	x = b.Linear(x, name, outputs, act, weight, bias, more...)
+	if p.part == logits {
+		b.Graph.Outputs[graph.Logits] = x
+	}
+	return x
+}
+
+// Config names a network.
+type Config struct {
+	Architecture string  `json:"architecture"` // one of Names
+	Width        float64 `json:"width"`        // width multiplier; 1 is the published network
+	Outputs      int     `json:"outputs"`      // width of the logits; 0: no classifier
+	Size         int     `json:"size"`         // height and width of the images, in pixels
+	Channels     int     `json:"channels"`     // of the images: 1 or 3
+
+	// Projection is the width of a linear layer on the pooled features, beside the classifier; 0: none, as in other libraries.
+	Projection int `json:"projection,omitempty"`
+
+	// Hidden is the width of a layer with ReLU between the pooled features and the classifier of a MobileNetV2; 0: none, as in
+	// torchvision. Teachable Machine has one.
+	Hidden int `json:"hidden,omitempty"`
+}
+
+// Bounds of a Config, so that a broken file cannot ask for all memory.
+const (
+	MaxSize    = 2048
+	MaxOutputs = 1 << 20 // also of the projection
+)
+
+// Names lists the architectures, sorted.
+func Names() (names []string) {
+	for _, f := range families {
+		for _, v := range f.variants {
+			names = append(names, v.name)
+		}
+	}
+	slices.Sort(names)
+	return names
+}
+
+func find(name string) (*family, variant) {
+	for _, f := range families {
+		if i := slices.IndexFunc(f.variants, func(v variant) bool { return v.name == name }); i >= 0 {
+			return f, f.variants[i]
+		}
+	}
+	return nil, variant{}
+}
+
+// New builds a network. Its errors say which field is wrong and what it may be.
+func New(c Config) (*graph.Graph, error) {
+	if err := c.Validate(); err != nil {
+		return nil, err
+	}
+	f, v := find(c.Architecture)
+	return v.graph(c, f.namings[0])
+}
+
+func (v variant) graph(c Config, n naming) (*graph.Graph, error) {
+	b := &builder{graph.NewBuilder(c.Size, c.Channels), c, n}
+	b.Name, b.Input = v.name, v.input
+	if err := v.build(b); err != nil {
+		return nil, fmt.Errorf("%s: %w", b.Title(), err)
+	}
+	if c.Projection > 0 { // last, so that all other parameters are as they are without it
+		init := graph.Default(b.Shape(graph.Pooled).C)
+		b.Graph.Outputs[graph.Projection] = b.Linear(b.Value(graph.Pooled), "projection", c.Projection, "", init, init)
+	}
+	return b.Graph, nil
+}
+
+// Design is a network of a family that has no name: a ResNet, MobileNetV2 or MobileNetV3.
+type Design interface {
+	build(b *builder) error
+	family() *family
+}
+
+// Custom builds a design. Of the config it takes all but Architecture and Width.
+func Custom(d Design, c Config) (*graph.Graph, error) {
+	if err := errors.Join(c.inputFaults()...); err != nil {
+		return nil, err
+	}
+	return variant{build: d.build}.graph(c, d.family().namings[0])
+}
+
+// Validate lists every fault of the fields, each with its value and its bounds.
+func (c Config) Validate() error {
+	faults := []error{nil, validateWidth(c.Width)}
+	f, _ := find(c.Architecture)
+	if f == nil {
+		faults[0] = fmt.Errorf("architecture %q is not known; there are %s", c.Architecture, strings.Join(Names(), ", "))
+	}
+	if c.Hidden != 0 && (f == nil || !f.hidden) {
+		faults = append(faults, fmt.Errorf("hidden is %d; only a mobilenet_v2 can have such a layer", c.Hidden))
+	}
+	return errors.Join(append(faults, c.inputFaults()...)...)
+}
+
+func validateWidth(w float64) error {
+	if !(w > 0 && w <= 16) {
+		return fmt.Errorf("width is %v; it must be above 0 and at most 16", w)
+	}
+	return nil
+}
+
+func (c Config) inputFaults() (faults []error) {
+	within := func(name string, v, least, most int) {
+		if v < least || v > most {
+			faults = append(faults, fmt.Errorf("%s is %d; it must be in %d..%d", name, v, least, most))
+		}
+	}
+	within("size", c.Size, 1, MaxSize)
+	if c.Channels != 1 && c.Channels != 3 {
+		faults = append(faults, fmt.Errorf("channels is %d; it must be 1 or 3", c.Channels))
+	}
+	within("outputs", c.Outputs, 0, MaxOutputs)
+	within("projection", c.Projection, 0, MaxOutputs)
+	if c.Hidden < 0 || c.Hidden > MaxOutputs || c.Hidden > 0 && c.Outputs == 0 {
+		faults = append(faults, fmt.Errorf("hidden is %d; it must be in 0..%d, and 0 without outputs", c.Hidden, MaxOutputs))
+	}
+	return faults
+}

@@ -1,0 +1,80 @@
+// Package browser writes a lowered graph as a page that classifies pictures without a server.
+package browser
+
+import (
+	_ "embed"
+	"encoding/json"
+	"errors"
+
+	"pupil/internal/net/encode"
+	"pupil/internal/net/graph"
+)
+
+// The page, and what computes a network in it. kernels.wasm is made of kernels.wat.
+var (
+	//go:embed index.html
+	Page []byte
+	//go:embed student.js
+	Engine []byte
+	//go:embed kernels.wasm
+	kernels []byte
+)
+
+// operations are the cases of Student.layer in student.js.
+var operations = graph.Table[string]{
+	graph.Conv: "convolution", graph.Depthwise: "depthwise", graph.MaxPool: "max pool", graph.Add: "add", graph.Scale: "scale", graph.Mean: "mean",
+	graph.Swish: "hard swish", graph.Sixth: "sixth",
+}
+
+// Check returns an error if the page lacks an operation of a lowered graph.
+func Check(g *graph.Graph) error { return operations.Check(g, "be exported for a browser") }
+
+// layer is an operation as student.js reads it. Weights are the places of its first filter's value and of its first bias.
+type layer struct {
+	Kind       string           `json:"kind"`
+	In         []int            `json:"in"`
+	Shape      [3]int           `json:"shape"`
+	Window     int              `json:"window,omitempty"`
+	Stride     int              `json:"stride,omitempty"`
+	Pad        int              `json:"pad"`
+	Activation graph.Activation `json:"activation,omitempty"`
+	Weights    []int            `json:"weights,omitempty"`
+}
+
+// About is what the page knows beside the network.
+type About struct {
+	Student   string // its digest
+	Classes   []string
+	Threshold float64 // of the first class's probability, below which a picture perhaps shows none
+	Precision string  // of the filters: float16, or else float32
+}
+
+// Model returns model.js, which goes beside the Page and the Engine. It is a script, since a page that is opened as a file may not read others.
+func Model(g *graph.Graph, about About) ([]byte, error) {
+	if g.Value(graph.Logits) < 0 {
+		return nil, errors.New("a page tells classes, and the student has no classifier; worker fit-head makes one")
+	}
+	if err := Check(g); err != nil {
+		return nil, err
+	}
+	var layers []layer
+	var filters, shifts []float32
+	for _, o := range g.Ops {
+		l := layer{operations[o.Type], o.In, g.Outline(o).Shape, o.Size, o.Stride, o.Pad, o.Act, nil}
+		if o.Weight != nil {
+			l.Weights = []int{len(filters), len(shifts)}
+			filters, shifts = append(filters, encode.OutputsFirst(o, o.Weight.Data)...), append(shifts, o.Bias.Data...)
+		}
+		layers = append(layers, l)
+	}
+	numbers, image := encode.Float32, g.Values[0]
+	if about.Precision == "float16" {
+		numbers = encode.Float16
+	}
+	text, err := json.Marshal(map[string]any{
+		"student": about.Student, "classes": about.Classes, "threshold": about.Threshold, "precision": about.Precision,
+		"input": []int{image.H, image.W, image.C}, "resize": g.Input.Resize, "crop": g.Input.Crop, "bicubic": g.Input.Interpolation == "bicubic",
+		"layers": layers, "kernels": kernels, "filters": numbers(filters), "shifts": encode.Float32(shifts),
+	})
+	return []byte("const model = " + string(text) + ";\n"), err
+}

@@ -1,0 +1,83 @@
+package graph
+
+import (
+	"maps"
+	"slices"
+)
+
+// Classify gives a bound graph another classifier of its pooled features: weights [classes, features] and their bias.
+func (g *Graph) Classify(weights, bias []float32) *Graph {
+	b := Builder{Graph: g.with(slices.Clone(g.Ops))}
+	b.Values, b.Outputs = slices.Clone(g.Values), maps.Clone(g.Outputs)
+	w := constant("head.weight", make([]float32, len(weights)), len(bias), g.Shape(Pooled).C)
+	w.Inward(w.Data, weights)
+	o := Op{Type: Linear, Name: "head", In: []int{g.Value(Pooled)}, Weight: w, Bias: constant("head.bias", bias, len(bias))}
+	b.Outputs[Logits] = b.Op(o, Shape{1, 1, len(bias)})
+	return b.Graph
+}
+
+// Lower rewrites a folded graph with the few operations that small runtimes have, also in int8. It takes pixels from 0 to 255 and ends with one
+// output, and operation i makes value i+1. Linear layers and shortcuts become convolutions, and the only activations are ReLU and ReLU6.
+func (g *Graph) Lower(output Output) *Graph {
+	image := g.Values[0]
+	b := NewBuilder(image.H, image.C)
+	b.Name, b.Input = g.Name, g.Input
+	factors, shifts := make([]float32, image.C), make([]float32, image.C)
+	for i, std := range g.Input.Std {
+		factors[i], shifts[i] = float32(1/(255*std)), float32(-g.Input.Mean[i]/std)
+	}
+	at := map[int]int{0: b.Op(Op{
+		Type: Depthwise, Name: "pixels", In: []int{0}, Window: Window{Size: 1, Stride: 1},
+		Weight: constant("pixels.weight", factors, image.C, 1, 1, 1), Bias: constant("pixels.bias", shifts, image.C),
+	}, image)}
+	for _, o := range g.Prune(g.Value(output)).Ops {
+		o.In = slices.Clone(o.In)
+		for i, v := range o.In {
+			o.In[i] = at[v]
+		}
+		at[o.Out] = b.lower(o, g.Values[o.Out])
+	}
+	b.Outputs[output] = len(b.Ops)
+	return b.Graph
+}
+
+func (b *Builder) lower(o Op, out Shape) int {
+	in := b.Values[o.In[0]].C
+	switch o.Type {
+	case Linear:
+		o.Type, o.Window, o.Weight = Conv, Window{Size: 1, Stride: 1}, constant(o.Weight.Name, o.Weight.Data, out.C, in, 1, 1)
+	case Shortcut:
+		o = o.AsConv(in, out.C)
+	}
+	switch o.Act {
+	case HardSwish:
+		o.Act = ""
+		return b.Op(Op{Type: Swish, Name: o.Name, In: []int{b.Op(o, out)}}, out)
+	case HardSigmoid: // ReLU6(v+3) / 6, of an operation with a bias
+		o.Act, o.Bias = ReLU6, o.Bias.holding(slices.Clone(o.Bias.Data))
+		for i := range o.Bias.Data {
+			o.Bias.Data[i] += 3
+		}
+		return b.Op(Op{Type: Sixth, Name: o.Name, In: []int{b.Op(o, out)}}, out)
+	}
+	return b.Op(o, out)
+}
+
+// AsConv is the convolution that does what a Shortcut between two numbers of channels does.
+func (o Op) AsConv(in, out int) Op {
+	filters := make([]float32, in*out)
+	for i := range in {
+		filters[i*out+(out-in)/2+i] = 1
+	}
+	o.Type, o.Weight, o.Bias = Conv, constant(o.Name+".shortcut", filters, out, in, 1, 1), constant(o.Name+".zeros", make([]float32, out), out)
+	return o
+}
+
+// MapWeights is a bound graph whose weights, but not biases, have gone through f.
+func (g *Graph) MapWeights(f func([]float32) []float32) *Graph {
+	return g.each(func(o *Op) {
+		if o.Weight != nil {
+			o.Weight = o.Weight.holding(f(o.Weight.Data))
+		}
+	})
+}

@@ -1,0 +1,153 @@
+package graph
+
+import (
+	"fmt"
+	"math"
+	"slices"
+)
+
+// with is the graph with other operations.
+func (g *Graph) with(ops []Op) *Graph {
+	out := *g
+	out.Ops = ops
+	return &out
+}
+
+// each is the graph with each operation changed by f.
+func (g *Graph) each(f func(o *Op)) *Graph {
+	out := g.with(slices.Clone(g.Ops))
+	for i := range out.Ops {
+		f(&out.Ops[i])
+	}
+	return out
+}
+
+// holding is the tensor with other values.
+func (p *Param) holding(data []float32) *Param {
+	out := *p
+	out.Data = data
+	return &out
+}
+
+// Prune keeps the operations that lead to some values.
+func (g *Graph) Prune(to ...int) *Graph {
+	wanted := slices.Clone(to)
+	var ops []Op
+	for _, o := range slices.Backward(g.Ops) {
+		if slices.Contains(wanted, o.Out) {
+			ops, wanted = append(ops, o), append(wanted, o.In...)
+		}
+	}
+	slices.Reverse(ops)
+	return g.with(ops)
+}
+
+// Fits returns an error if a state is that of another network.
+func (g *Graph) Fits(s *State) error {
+	if len(s.Params) != Len(g.Params) || len(s.Buffers) != Len(g.Buffers) {
+		return fmt.Errorf("the state has %d parameters and %d buffers; the network has %d and %d", len(s.Params), len(s.Buffers), Len(g.Params), Len(g.Buffers))
+	}
+	return nil
+}
+
+// Bind gives the operations' tensors their values, which stay the memory of a state that Fits.
+func (g *Graph) Bind(s *State) *Graph {
+	bind := func(flat []float32, params ...**Param) {
+		for _, p := range params {
+			if *p != nil {
+				*p = (*p).holding((*p).Of(flat))
+			}
+		}
+	}
+	return g.each(func(o *Op) {
+		if bind(s.Params, &o.Weight, &o.Bias); o.Norm != nil {
+			o.Norm = new(*o.Norm)
+			bind(s.Params, &o.Norm.Scale, &o.Norm.Shift)
+			bind(s.Buffers, &o.Norm.Mean, &o.Norm.Variance)
+		}
+	})
+}
+
+// Fold makes the batch norms of a bound graph part of their convolutions: W' = W factor and bias = shift - mean factor, with factor = scale /
+// sqrt(variance + epsilon). It computes in float64 and rounds once.
+func (g *Graph) Fold() *Graph {
+	return g.each(func(o *Op) {
+		n := o.Norm
+		if n == nil {
+			return
+		}
+		weights, bias, factors := make([]float32, 0, o.Weight.Len), make([]float32, n.Shift.Len), make([]float64, n.Shift.Len)
+		for k := range bias {
+			factors[k] = float64(n.Scale.Data[k]) / math.Sqrt(float64(n.Variance.Data[k])+float64(n.Epsilon))
+			bias[k] = float32(float64(n.Shift.Data[k]) - float64(float64(n.Mean.Data[k])*factors[k]))
+		}
+		for row := range slices.Chunk(o.Weight.Data, len(bias)) {
+			for k, v := range row {
+				weights = append(weights, float32(float64(v)*factors[k]))
+			}
+		}
+		o.Weight, o.Bias, o.Norm = o.Weight.holding(weights), constant(o.Name+".bias", bias, len(bias)), nil
+	})
+}
+
+// constant is a tensor that a pass adds.
+func constant(name string, data []float32, shape ...int) *Param {
+	return &Param{Name: name, Shape: shape, Len: len(data), Data: data}
+}
+
+// Fuse prunes a graph to some values, and lets convolutions do the additions that follow them: of two summands the one that is made last adds the
+// other, if nobody else wants what it gives.
+func (g *Graph) Fuse(wanted ...int) *Graph {
+	ops := g.Prune(wanted...).Ops
+	maker, uses := make([]int, len(g.Values)), make([]int, len(g.Values))
+	for _, v := range wanted {
+		uses[v]++
+	}
+	for i, o := range ops {
+		maker[o.Out] = i
+		for _, v := range o.In {
+			uses[v]++
+		}
+	}
+	for i, o := range ops {
+		if o.Type != Add {
+			continue
+		}
+		x, y := o.In[0], o.In[1]
+		if maker[x] < maker[y] {
+			x, y = y, x
+		}
+		if last := &ops[maker[x]]; last.Out == x && last.Type == Conv && len(last.In) == 1 && last.Act == "" && uses[x] == 1 {
+			last.In, last.Out, last.Act = []int{last.In[0], y}, o.Out, o.Act
+			maker[o.Out], ops[i].Type = maker[x], ""
+		}
+	}
+	return g.with(slices.DeleteFunc(ops, func(o Op) bool { return o.Type == "" }))
+}
+
+// Format is the numbers that inference multiplies in a convolution, if its shape allows them. Inputs are rounded with a scale for each picture.
+type Format uint8
+
+// The formats; see kernel.Format.
+const (
+	Float32 Format = iota
+	Int8Nearest
+	Int8
+	Int16
+)
+
+// Quantize gives convolutions of 1 x 1 the format Int16, and larger ones Int8. Larger ones of the first stage stay in Float32, since all later layers
+// amplify their errors. With coarse all have Int8Nearest.
+func (g *Graph) Quantize(coarse bool) *Graph {
+	return g.each(func(o *Op) {
+		switch {
+		case o.Type != Conv:
+		case coarse:
+			o.Format = Int8Nearest
+		case o.Size == 1:
+			o.Format = Int16
+		case g.Values[o.Out].C > g.Values[g.Ops[0].Out].C:
+			o.Format = Int8
+		}
+	})
+}

@@ -1,0 +1,243 @@
+// Package onnx writes a graph as an ONNX file.
+//
+// A rounded graph is written as ONNX Runtime's own quantizer does it: each value goes through QuantizeLinear and DequantizeLinear, and the runtime
+// makes integer operators of what is between them. Its activations need no node, since QuantizeLinear ends at the ends of its range.
+package onnx
+
+import (
+	"fmt"
+	"slices"
+
+	"pupil/internal/net/encode"
+	"pupil/internal/net/graph"
+)
+
+// Opset is the version of ONNX's operators that files use. OpenCV 4.6 knows an older one, where Clip has its bounds as attributes, and there is no
+// HardSwish.
+const (
+	Opset       = 17
+	openCVOpset = 10
+)
+
+// Options say what a file takes and who reads it.
+type Options struct {
+	Pixels   bool // 0 to 255 go in, and one output comes out
+	Bytes    bool // they are uint8 [N, size, size, channels], not float32 [N, channels, size, size]
+	OpenCV   bool
+	Half     bool // weights are float16
+	Version  string
+	Metadata map[string]string
+}
+
+// writer writes operations as nodes.
+type writer struct {
+	Options
+	file
+	net   *graph.Graph
+	names map[int]string // of values
+	flat  map[int]bool   // values [N, C]; others are [N, C, H, W]
+}
+
+// operations write the nodes of an operation, without its activation, from some tensors to another.
+var operations = graph.Table[func(w *writer, o graph.Op, in []string, out string)]{
+	graph.Conv: (*writer).convolution, graph.Depthwise: (*writer).convolution, graph.Linear: (*writer).linear,
+	graph.Add: plain("Add"), graph.Mean: plain("GlobalAveragePool"), graph.Swish: plain("HardSwish"),
+	graph.Scale: func(w *writer, _ graph.Op, in []string, out string) {
+		if w.OpenCV {
+			slices.Reverse(in) // it stretches the first one only
+		}
+		w.node("Mul", in, out)
+	},
+	graph.MaxPool: func(w *writer, o graph.Op, in []string, out string) { w.node("MaxPool", in, out, window(o)...) },
+	graph.Shortcut: func(w *writer, o graph.Op, in []string, out string) {
+		w.convolution(o.AsConv(w.net.Values[o.In[0]].C, w.net.Values[o.Out].C), in, out)
+	},
+	graph.Sixth: func(w *writer, _ graph.Op, in []string, out string) { // only rounded graphs have it
+		if w.raw("sixth/quantized", elementUint8, nil, []byte{255}) {
+			w.dequantize("sixth", graph.Rounding{Scale: 1.0 / 6 / 255, Zero: -128})
+		}
+		w.node("Mul", append(in, "sixth"), out)
+	},
+}
+
+func plain(operator string) func(*writer, graph.Op, []string, string) {
+	return func(w *writer, _ graph.Op, in []string, out string) { w.node(operator, in, out) }
+}
+
+// Check returns an error if the writer lacks an operation of a graph.
+func Check(g *graph.Graph) error { return operations.Check(g, "be exported to ONNX") }
+
+// Write returns the file of a bound graph, with its pooled features and logits as far as it has them.
+func Write(g *graph.Graph, options Options) ([]byte, error) {
+	if err := Check(g); err != nil {
+		return nil, err
+	}
+	w := &writer{Options: options, file: file{half: options.Half}, net: g, names: map[int]string{}, flat: map[int]bool{}}
+	w.names[0] = w.images()
+	for _, o := range g.Ops {
+		var in []string
+		for _, v := range o.In {
+			in = append(in, w.names[v])
+		}
+		out := fmt.Sprintf("%s/%d", o.Name, o.Out)
+		operations[o.Type](w, o, in, out)
+		if g.Roundings != nil {
+			w.names[o.Out] = w.quantize(out, g.Roundings[o.Out])
+		} else {
+			w.names[o.Out] = w.activation(o.Act, out)
+		}
+	}
+	w.outputs()
+	if w.OpenCV {
+		return w.model(openCVOpset, w.Version, w.Metadata), nil
+	}
+	return w.model(Opset, w.Version, w.Metadata), nil
+}
+
+// images declares the input, and returns the tensor that is value 0.
+func (w *writer) images() string {
+	s, in := w.net.Values[0], encode.Images
+	if !w.Bytes {
+		w.input(in, elementFloat, -1, s.C, s.H, s.W)
+	} else {
+		w.input(in, elementUint8, -1, s.H, s.W, s.C)
+		if w.net.Roundings != nil {
+			w.node("Transpose", []string{in}, "planes/quantized", integers("perm", 0, 3, 1, 2))
+			return w.dequantize("planes", w.net.Roundings[0])
+		}
+		in = w.node("Transpose", []string{w.node("Cast", []string{in}, "numbers", integer("to", elementFloat))}, "planes", integers("perm", 0, 3, 1, 2))
+	}
+	if w.net.Roundings != nil {
+		return w.quantize(in, w.net.Roundings[0])
+	}
+	if !w.Pixels {
+		return in
+	}
+	// A batch norm takes the pixels from 0 to 255. The first convolution's factors and bias would do, but for its padding.
+	mean, variance := make([]float32, s.C), make([]float32, s.C)
+	for i, std := range w.net.Input.Std {
+		mean[i], variance[i] = float32(255*w.net.Input.Mean[i]), float32(255*255*std*std)
+	}
+	return w.node("BatchNormalization", []string{
+		in, w.vector("pixels.scale", slices.Repeat([]float32{1}, s.C)), w.vector("pixels.shift", make([]float32, s.C)),
+		w.vector("pixels.mean", mean), w.vector("pixels.variance", variance),
+	}, "normalised", real("epsilon", 1e-9))
+}
+
+func (w *writer) outputs() {
+	g := w.net
+	all, logits := !w.Pixels && g.Roundings == nil, g.Value(graph.Logits)
+	if all || logits < 0 {
+		w.output(w.flatten(w.names[g.Value(graph.Pooled)], encode.Features), -1, g.Shape(graph.Pooled).C)
+	}
+	if logits < 0 {
+		return
+	}
+	if w.flat[logits] {
+		w.node("Identity", []string{w.names[logits]}, encode.Logits)
+	} else {
+		w.flatten(w.names[logits], encode.Logits)
+	}
+	if all {
+		w.output(encode.Logits, -1, g.Values[logits].C)
+	}
+	w.output(w.node("Softmax", []string{encode.Logits}, encode.Probabilities, integer("axis", 1)), -1, g.Values[logits].C)
+}
+
+func (w *writer) flatten(in, out string) string {
+	return w.node("Flatten", []string{in}, out, integer("axis", 1))
+}
+
+// window are the attributes of what moves over an image.
+func window(o graph.Op) []attribute {
+	end := o.Pad + o.PadEnd
+	return []attribute{integers("kernel_shape", o.Size, o.Size), integers("strides", o.Stride, o.Stride), integers("pads", o.Pad, o.Pad, end, end)}
+}
+
+// params writes the tensors that are not nil, and returns their names. Rounded ones are integers with a step for each output channel.
+func (w *writer) params(list ...*graph.Param) (names []string) {
+	for _, p := range list {
+		if p == nil {
+			continue
+		}
+		if names = append(names, p.Name); p.Steps == nil {
+			w.tensor(p.Name, p.Shape, p.Outward(p.Data))
+			continue
+		}
+		element, data := elementInt8, encode.Int8
+		if len(p.Shape) == 1 {
+			element, data = elementInt32, func(v []float32) []byte { return encode.Int32(v...) }
+		}
+		w.raw(p.Name+"/quantized", element, p.Shape, data(p.Outward(p.Multiples())))
+		w.raw(p.Name+"/zero", element, p.Shape[:1], data(make([]float32, len(p.Steps))))
+		w.node("DequantizeLinear", []string{p.Name + "/quantized", w.vector(p.Name+"/scale", p.Steps), p.Name + "/zero"}, p.Name, integer("axis", 0))
+	}
+	return names
+}
+
+func (w *writer) convolution(o graph.Op, in []string, out string) {
+	groups, raw := 1, out
+	if o.Type == graph.Depthwise {
+		groups = o.Weight.Shape[0]
+	}
+	if o.Norm != nil {
+		raw += "/raw"
+	}
+	w.node("Conv", append(in, w.params(o.Weight, o.Bias)...), raw, append(window(o), integer("group", groups))...)
+	if n := o.Norm; n != nil {
+		w.node("BatchNormalization", append([]string{raw}, w.params(n.Scale, n.Shift, n.Mean, n.Variance)...), out, real("epsilon", n.Epsilon))
+	}
+}
+
+// linear is a convolution of 1 x 1 where the weight has four dimensions, as in squeeze-and-excite; else a matrix product.
+func (w *writer) linear(o graph.Op, in []string, out string) {
+	if len(o.Weight.Shape) == 4 {
+		w.node("Conv", append(in, w.params(o.Weight, o.Bias)...), out, integers("kernel_shape", 1, 1))
+		return
+	}
+	if !w.flat[o.In[0]] {
+		in[0] = w.flatten(in[0], out+"/flat")
+	}
+	w.node("Gemm", append(in, w.params(o.Weight, o.Bias)...), out, integer("transB", 1))
+	w.flat[o.Out] = true
+}
+
+// activation returns the tensor that it makes of another.
+func (w *writer) activation(act graph.Activation, tensor string) string {
+	in, out := []string{tensor}, tensor+"/"+string(act)
+	switch {
+	case act == graph.ReLU:
+		return w.node("Relu", in, out)
+	case act == graph.ReLU6 && w.OpenCV:
+		return w.node("Clip", in, out, real("min", 0), real("max", 6))
+	case act == graph.ReLU6:
+		return w.node("Clip", append(in, w.scalar("zero", 0), w.scalar("six", 6)), out)
+	case act == graph.HardSwish && w.OpenCV:
+		return w.node("Mul", append(in, w.node("HardSigmoid", in, out+"/gate", real("alpha", 1.0/6), real("beta", 0.5))), out)
+	case act == graph.HardSwish:
+		return w.node("HardSwish", in, out)
+	case act == graph.HardSigmoid && w.OpenCV: // OpenCV 5 computes another function where HardSigmoid follows a convolution
+		more := w.node("Add", append(in, w.scalar("three", 3)), out+"/more")
+		return w.node("Mul", []string{w.activation(graph.ReLU6, more), w.scalar("sixth", 1.0/6)}, out)
+	case act == graph.HardSigmoid:
+		return w.node("HardSigmoid", in, out, real("alpha", 1.0/6), real("beta", 0.5))
+	}
+	return tensor
+}
+
+// quantize returns a tensor that has the values of another, rounded.
+func (w *writer) quantize(tensor string, r graph.Rounding) string {
+	name := tensor + "/rounded"
+	w.node("QuantizeLinear", append([]string{tensor}, w.rounding(name, r)...), name+"/quantized")
+	return w.dequantize(name, r)
+}
+
+func (w *writer) dequantize(name string, r graph.Rounding) string {
+	return w.node("DequantizeLinear", append([]string{name + "/quantized"}, w.rounding(name, r)...), name)
+}
+
+// rounding writes what the integers of a value mean. They are uint8, which each version of the runtime has operators for.
+func (w *writer) rounding(name string, r graph.Rounding) []string {
+	w.raw(name+"/zero", elementUint8, nil, []byte{byte(r.Zero + 128)})
+	return []string{w.scalar(name+"/scale", r.Scale), name + "/zero"}
+}

@@ -1,0 +1,18 @@
+// Package target lists the programs that students are exported for. Both programs read it.
+package target
+
+// Target is a program, or a kind of programs.
+type Target struct {
+	Name   string // as a user names it
+	About  string // what it is
+	Ending string // of its file; "": it is a folder
+}
+
+// All are the targets.
+var All = []Target{
+	{"opencv", "OpenCV's dnn module, from 4.6 on", ".onnx"},
+	{"photoprism", "PhotoPrism's labels", ".onnx"},
+	{"onnxruntime", "ONNX Runtime in apps and web pages: uint8 [N, size, size, channels]", ".onnx"},
+	{"tflite", "TensorFlow Lite (LiteRT): Android, iOS, Frigate", ".tflite"},
+	{"browser", "a page that classifies from the camera or a picture, without a server", ""},
+}

@@ -1,0 +1,165 @@
+package tflite
+
+import (
+	"math"
+
+	flatbuffers "github.com/google/flatbuffers/go"
+)
+
+// The numbers of types, operators and options are those of TensorFlow's schema.fbs, version 3a; fields are in its order.
+const (
+	schemaVersion = 3
+	schemaName    = "TFL3"
+)
+
+// element is a TensorType.
+type element int8
+
+const (
+	typeFloat32 element = 0
+	typeFloat16 element = 1
+	typeInt32   element = 2
+	typeUint8   element = 3
+	typeInt8    element = 9
+)
+
+// operator is a BuiltinOperator.
+type operator int32
+
+const (
+	opAdd             operator = 0
+	opConv2D          operator = 3
+	opDepthwiseConv2D operator = 4
+	opDequantize      operator = 6
+	opMaxPool2D       operator = 17
+	opMul             operator = 18
+	opReshape         operator = 22
+	opSoftmax         operator = 25
+	opPad             operator = 34
+	opMean            operator = 40
+	opCast            operator = 53
+	opQuantize        operator = 114
+	opHardSwish       operator = 117
+)
+
+// oldOperators end before the numbers that do not fit into an OperatorCode's first field.
+const oldOperators = 127
+
+// options are those of an operator: their number in the union BuiltinOptions, and their fields. Without any the number is 0.
+type options struct {
+	kind   byte
+	fields []any
+}
+
+// rounding says what the integers of a tensor mean: scale (value - zero), with one scale, or one for each channel.
+type rounding struct {
+	scales  []float32
+	zero    int64
+	channel int32 // the dimension that has a scale each
+}
+
+// flatFile is a TFLite file that grows.
+type flatFile struct {
+	*flatbuffers.Builder
+	buffers, tensors, operators, codes []flatbuffers.UOffsetT
+
+	known map[[2]int32]uint32 // operators with their version
+}
+
+func newFlatFile() *flatFile {
+	f := &flatFile{Builder: flatbuffers.NewBuilder(1 << 20), known: map[[2]int32]uint32{}}
+	f.buffers = append(f.buffers, f.table()) // the empty one, of tensors without values
+	return f
+}
+
+// table writes a table of fields in the schema's order; nil leaves one out.
+func (f *flatFile) table(fields ...any) flatbuffers.UOffsetT {
+	f.StartObject(len(fields))
+	for i, v := range fields {
+		switch v := v.(type) {
+		case flatbuffers.UOffsetT:
+			f.PrependUOffsetTSlot(i, v, 0)
+		case int8:
+			f.PrependInt8Slot(i, v, 0)
+		case byte:
+			f.PrependByteSlot(i, v, 0)
+		case int32:
+			f.PrependInt32Slot(i, v, 0)
+		case uint32:
+			f.PrependUint32Slot(i, v, 0)
+		case float32:
+			f.PrependFloat32Slot(i, v, 0)
+		case bool:
+			f.PrependBoolSlot(i, v, false)
+		}
+	}
+	return f.EndObject()
+}
+
+// integers writes a vector of int32.
+func (f *flatFile) integers(values ...int) flatbuffers.UOffsetT {
+	f.StartVector(4, len(values), 4)
+	for i := len(values) - 1; i >= 0; i-- {
+		f.PrependInt32(int32(values[i]))
+	}
+	return f.EndVector(len(values))
+}
+
+// buffer writes a Buffer, whose data are aligned to 16 bytes, and returns its number.
+func (f *flatFile) buffer(data []byte) int {
+	f.Prep(16, len(data))
+	f.buffers = append(f.buffers, f.table(f.CreateByteVector(data)))
+	return len(f.buffers) - 1
+}
+
+// tensor writes a Tensor and returns its number. Without data it is computed.
+func (f *flatFile) tensor(name string, shape []int, kind element, data []byte, r *rounding) int {
+	buffer := 0
+	if data != nil {
+		buffer = f.buffer(data)
+	}
+	var quantization any
+	if r != nil {
+		f.StartVector(8, len(r.scales), 8)
+		for range r.scales {
+			f.PrependInt64(r.zero)
+		}
+		zeros := f.EndVector(len(r.scales))
+		f.StartVector(4, len(r.scales), 4)
+		for i := len(r.scales) - 1; i >= 0; i-- {
+			f.PrependFloat32(r.scales[i])
+		}
+		scales := f.EndVector(len(r.scales))
+		quantization = f.table(nil, nil, scales, zeros, nil, nil, r.channel)
+	}
+	f.tensors = append(f.tensors, f.table(f.integers(shape...), int8(kind), uint32(buffer), f.CreateString(name), quantization))
+	return len(f.tensors) - 1
+}
+
+// operator writes an Operator.
+func (f *flatFile) operator(kind operator, version int32, in []int, out int, o options) {
+	code, ok := f.known[[2]int32{int32(kind), version}]
+	if !ok {
+		code = uint32(len(f.codes))
+		f.known[[2]int32{int32(kind), version}] = code
+		f.codes = append(f.codes, f.table(int8(min(kind, oldOperators)), nil, version, int32(kind)))
+	}
+	var fields any
+	if o.kind != 0 {
+		fields = f.table(o.fields...)
+	}
+	f.operators = append(f.operators, f.table(code, f.integers(in...), f.integers(out), o.kind, fields))
+}
+
+// model ends the file with a Model of one SubGraph.
+func (f *flatFile) model(in, out int, description string, metadata []byte) []byte {
+	about := f.table(f.CreateString("pupil"), uint32(f.buffer(metadata)))
+	graph := f.table(f.CreateVectorOfTables(f.tensors), f.integers(in), f.integers(out), f.CreateVectorOfTables(f.operators), f.CreateString("student"))
+	root := f.table(uint32(schemaVersion), f.CreateVectorOfTables(f.codes), f.CreateVectorOfTables([]flatbuffers.UOffsetT{graph}),
+		f.CreateString(description), f.CreateVectorOfTables(f.buffers), nil, f.CreateVectorOfTables([]flatbuffers.UOffsetT{about}))
+	f.FinishWithFileIdentifier(root, []byte(schemaName))
+	return f.FinishedBytes()
+}
+
+// maxFlat bounds what a file may hold: its offsets are signed, of 32 bits.
+const maxFlat = math.MaxInt32

@@ -1,0 +1,189 @@
+// Package tflite writes a lowered graph as a file for TensorFlow Lite (LiteRT).
+package tflite
+
+import (
+	"errors"
+	"fmt"
+
+	"pupil/internal/net/encode"
+	"pupil/internal/net/graph"
+)
+
+// writer writes operations as operators.
+type writer struct {
+	*flatFile
+	net     *graph.Graph
+	half    bool
+	tensors []int // by value
+}
+
+// call is an operation with its tensors, and its padding and activation as the schema numbers them.
+type call struct {
+	graph.Op
+	in           []int
+	out          int
+	padding, act int8
+	stride       int32
+}
+
+var operations = graph.Table[func(w *writer, c call)]{
+	graph.Conv: func(w *writer, c call) {
+		s := c.Weight.Shape
+		w.emit(c, opConv2D, 3, w.weights(c.Op, s[0], s[2], s[3], s[1]), 1, c.padding, c.stride, c.stride, c.act)
+	},
+	graph.Depthwise: func(w *writer, c call) {
+		w.emit(c, opDepthwiseConv2D, 3, w.weights(c.Op, 1, c.Size, c.Size, c.Bias.Len), 2, c.padding, c.stride, c.stride, int32(1), c.act)
+	},
+	graph.MaxPool: func(w *writer, c call) {
+		w.emit(c, opMaxPool2D, 2, nil, 5, c.padding, c.stride, c.stride, int32(c.Size), int32(c.Size), c.act)
+	},
+	graph.Add:   func(w *writer, c call) { w.emit(c, opAdd, 2, nil, 11, c.act) },
+	graph.Scale: func(w *writer, c call) { w.emit(c, opMul, 3, nil, 21, c.act) },
+	graph.Sixth: func(w *writer, c call) { w.emit(c, opMul, 3, []int{w.sixth(name(c.Out, "/sixth"))}, 21, c.act) },
+	graph.Mean: func(w *writer, c call) {
+		w.emit(c, opMean, 2, []int{w.indices(name(c.Out, "/axes"), []int{1, 2}, 2)}, 27, true)
+	},
+	graph.Swish: func(w *writer, c call) { w.emit(c, opHardSwish, 1, nil, 0) },
+}
+
+// emit writes an operator, with the version that takes int8, more inputs, and the number and fields of its options.
+func (w *writer) emit(c call, kind operator, ofInt8 int32, more []int, optionsKind byte, fields ...any) {
+	w.operator(kind, w.version(ofInt8), append(c.in, more...), c.out, options{optionsKind, fields})
+}
+
+func (w *writer) version(ofInt8 int32) int32 {
+	if w.net.Roundings != nil {
+		return ofInt8
+	}
+	return 1
+}
+
+// Check returns an error if the writer lacks an operation of a lowered graph.
+func Check(g *graph.Graph) error {
+	for _, o := range g.Ops {
+		if o.Type == graph.MaxPool && o.Pad > 0 && g.Signed(o.In[0]) { // else zeros around it change nothing
+			return fmt.Errorf("%s cannot be exported to TensorFlow Lite: %s takes values below 0", g.Title(), o.Name)
+		}
+	}
+	return operations.Check(g, "be exported to TensorFlow Lite")
+}
+
+// Write returns the file. It takes images, uint8 [1, size, size, channels] with pixels of 0 to 255, and gives probabilities [1, classes], or without
+// a classifier features [1, width], both float32. With half, weights are float16.
+func Write(g *graph.Graph, half bool, description string, metadata []byte) ([]byte, error) {
+	size := 0
+	for _, o := range g.Ops {
+		size += 4 * g.Outline(o).Parameters
+	}
+	if size > maxFlat/2 {
+		return nil, errors.New("the network is too large for TensorFlow Lite, whose files end at 2 GB")
+	}
+	if err := Check(g); err != nil {
+		return nil, err
+	}
+	w := &writer{flatFile: newFlatFile(), net: g, half: half}
+	images := w.tensor(encode.Images, w.shape(0), typeUint8, nil, &rounding{scales: []float32{1}})
+	w.tensors = []int{w.value(name(0, ""), w.shape(0), 0)}
+	if g.Roundings != nil {
+		w.operator(opQuantize, 1, []int{images}, w.tensors[0], options{})
+	} else {
+		w.operator(opCast, 1, []int{images}, w.tensors[0], options{37, []any{int8(typeUint8), int8(typeFloat32)}})
+	}
+	for _, o := range g.Ops {
+		c := call{Op: o, act: map[graph.Activation]int8{graph.ReLU: 1, graph.ReLU6: 3}[o.Act], stride: int32(o.Stride)}
+		for _, v := range o.In {
+			c.in = append(c.in, w.tensors[v])
+		}
+		if o.Size > 0 {
+			c.in[0], c.padding = w.pad(o, c.in[0])
+		}
+		c.out = w.value(name(o.Out, ""), w.shape(o.Out), o.Out)
+		w.tensors = append(w.tensors, c.out)
+		operations[o.Type](w, c)
+	}
+	return w.model(images, w.finish(), description, metadata), nil
+}
+
+func name(value int, ending string) string { return fmt.Sprint("v", value, ending) }
+
+func (w *writer) shape(value int) []int {
+	s := w.net.Values[value]
+	return []int{1, s.H, s.W, s.C}
+}
+
+// value writes a tensor that is computed, with the numbers of a value.
+func (w *writer) value(name string, shape []int, v int) int {
+	if r := w.net.Roundings; r != nil {
+		return w.tensor(name, shape, typeInt8, nil, &rounding{scales: []float32{r[v].Scale}, zero: int64(r[v].Zero)})
+	}
+	return w.tensor(name, shape, typeFloat32, nil, nil)
+}
+
+// weights writes the filters and bias of a convolution. Filters of float16 are made float32 by the file itself.
+func (w *writer) weights(o graph.Op, shape ...int) []int {
+	filters, bias := name(o.Out, "/filters"), name(o.Out, "/shifts")
+	if w.net.Roundings != nil {
+		steps := &rounding{scales: o.Weight.Steps, channel: map[graph.Type]int32{graph.Depthwise: 3}[o.Type]}
+		return []int{
+			w.tensor(filters, shape, typeInt8, encode.Int8(encode.OutputsFirst(o, o.Weight.Multiples())), steps),
+			w.tensor(bias, o.Bias.Shape, typeInt32, encode.Int32(o.Bias.Multiples()...), &rounding{scales: o.Bias.Steps}),
+		}
+	}
+	var tensor int
+	if values := encode.OutputsFirst(o, o.Weight.Data); w.half {
+		tensor = w.tensor(filters, shape, typeFloat32, nil, nil)
+		w.operator(opDequantize, 3, []int{w.tensor(filters+"/float16", shape, typeFloat16, encode.Float16(values), nil)}, tensor, options{})
+	} else {
+		tensor = w.tensor(filters, shape, typeFloat32, encode.Float32(values), nil)
+	}
+	return []int{tensor, w.tensor(bias, o.Bias.Shape, typeFloat32, encode.Float32(o.Bias.Data), nil)}
+}
+
+func (w *writer) indices(name string, values []int, shape ...int) int {
+	return w.tensor(name, shape, typeInt32, encode.Int32(values...), nil)
+}
+
+// sixth is the number 1/6.
+func (w *writer) sixth(name string) int {
+	if w.net.Roundings != nil {
+		return w.tensor(name, []int{1}, typeInt8, []byte{127}, &rounding{scales: []float32{1.0 / 6 / 127}})
+	}
+	return w.tensor(name, []int{1}, typeFloat32, encode.Float32([]float32{1.0 / 6}), nil)
+}
+
+// pad makes room for a window as Padding says it, or with a PAD before it: with a stride, TensorFlow pads other sides than PyTorch.
+func (w *writer) pad(o graph.Op, in int) (tensor int, padding int8) {
+	const same, valid = 0, 1
+	size, out := w.net.Values[o.In[0]].H, w.net.Values[o.Out].H
+	before, behind := o.Pad, max((out-1)*o.Stride+o.Size-size-o.Pad, 0)
+	if before+behind == 0 {
+		return in, valid
+	}
+	if out == (size+o.Stride-1)/o.Stride && before == (before+behind)/2 {
+		return in, same
+	}
+	shape := w.shape(o.In[0])
+	shape[1], shape[2] = size+before+behind, size+before+behind
+	padded := w.value(name(o.Out, "/padded"), shape, o.In[0])
+	amounts := w.indices(name(o.Out, "/padding"), []int{0, 0, before, behind, before, behind, 0, 0}, 4, 2)
+	w.operator(opPad, w.version(2), []int{in, amounts}, padded, options{22, nil})
+	return padded, valid
+}
+
+// finish makes a row of the last value, and probabilities of logits.
+func (w *writer) finish() int {
+	last := len(w.tensors) - 1
+	image, width, classifies := w.tensors[last], w.net.Values[last].C, w.net.Value(graph.Logits) >= 0
+	if w.net.Roundings != nil {
+		image = w.tensor("output", w.shape(last), typeFloat32, nil, nil)
+		w.operator(opDequantize, 2, w.tensors[last:], image, options{})
+	}
+	row := w.tensor(map[bool]string{true: encode.Logits, false: encode.Features}[classifies], []int{1, width}, typeFloat32, nil, nil)
+	w.operator(opReshape, 1, []int{image, w.indices("row", []int{-1, width}, 2)}, row, options{17, []any{w.integers(-1, width)}})
+	if !classifies {
+		return row
+	}
+	out := w.tensor(encode.Probabilities, []int{1, width}, typeFloat32, nil, nil)
+	w.operator(opSoftmax, 1, []int{row}, out, options{9, []any{float32(1)}})
+	return out
+}

@@ -1,0 +1,68 @@
+package train
+
+import (
+	"slices"
+
+	"pupil/internal/kernel"
+	"pupil/internal/net/graph"
+)
+
+// maxGrid bounds the side of a grid, and with it what a loss on it costs.
+const maxGrid = 4
+
+// Grid is the height and width of the ProjectedMap: that of the last feature map, 4 at most.
+func Grid(n *graph.Graph) int { return min(n.Shape(graph.FeatureMap).H, maxGrid) }
+
+// seenAs returns the network that gives some outputs: itself, or for the ProjectedMap a copy whose projection reads the feature map. The
+// parameters are the same, so what a student has learnt on its map holds for its pooled features, which are the map's mean.
+func seenAs(n *graph.Graph, outputs []graph.Output) *graph.Graph {
+	if !slices.Contains(outputs, graph.ProjectedMap) {
+		return n
+	}
+	m, projection := *n, n.Value(graph.Projection)
+	m.Ops, m.Values = slices.Clone(n.Ops), slices.Clone(n.Values)
+	m.Ops[len(m.Ops)-1].In = []int{n.Value(graph.FeatureMap)} // the projection is the last operation
+	m.Values[projection].H, m.Values[projection].W = Grid(n), Grid(n)
+	return &m
+}
+
+// cells stand between a linear layer and a map with more pixels than the layer's output: it reads their means. They are part of the layer,
+// because an operation without parameters cannot be a value's second consumer (see fork). Nil: the layer reads its input as it is.
+type cells struct {
+	pool   kernel.AdaptivePool
+	images int
+	values []float32 // the means; at the end of the backward pass their gradient
+}
+
+func (g *tape) cells(l *graph.Op) *cells {
+	in, out := g.net.Values[l.In[0]], g.net.Values[l.Out]
+	if in.H == out.H {
+		return nil
+	}
+	c := &cells{pool: kernel.AdaptivePool{In: in.H, Out: out.H, C: in.C}, images: g.batch}
+	size := g.batch * out.H * out.W * in.C
+	g.whenReady(4*size, func() { c.values = make([]float32, size) })
+	return c
+}
+
+// forward takes the means of x.
+func (c *cells) forward(x []float32) {
+	if c != nil {
+		c.pool.Forward(c.images, x, c.values)
+	}
+}
+
+// or is what stands in the place of the layer's input, or of its gradient.
+func (c *cells) or(x []float32) []float32 {
+	if c == nil {
+		return x
+	}
+	return c.values
+}
+
+// backward spreads the gradient of the means over dx.
+func (c *cells) backward(dx []float32) {
+	if c != nil {
+		c.pool.Backward(c.images, c.values, dx)
+	}
+}

@@ -1,0 +1,92 @@
+package export
+
+import (
+	"pupil/coordinator/wire"
+	"pupil/internal/net/browser"
+	"pupil/internal/net/encode"
+	"pupil/internal/net/graph"
+	"pupil/internal/net/onnx"
+	"pupil/internal/net/tflite"
+	"pupil/storage/safetensors"
+	"pupil/worker/nn"
+)
+
+// Opset is the version of ONNX's operators that files use.
+const Opset = onnx.Opset
+
+// Names of a file's input and outputs.
+const (
+	Images        = encode.Images
+	Features      = encode.Features
+	Logits        = encode.Logits
+	Probabilities = encode.Probabilities
+)
+
+// ONNX is the file of a network.
+func ONNX(n *nn.Network, s *nn.State, c Config) ([]byte, error) {
+	c.form.pixels = c.form.pixels || c.OpenCV
+	g, err := c.bound(n, s)
+	if err == nil && c.Precision == Int8 {
+		g, err = c.lowered(n, s)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if c.Fold {
+		g = g.Fold()
+	}
+	return onnx.Write(g, onnx.Options{
+		Pixels: c.form.pixels, Bytes: c.form.bytes, OpenCV: c.OpenCV, Half: c.Precision == Float16, Version: c.Version, Metadata: c.metadata(),
+	})
+}
+
+// TFLite is the file of a network for TensorFlow Lite (LiteRT). It takes images, uint8 [1, size, size, channels] with pixels of 0 to 255,
+// and gives probabilities [1, classes], or without a classifier features [1, width], both float32.
+func TFLite(n *nn.Network, s *nn.State, c Config) ([]byte, error) {
+	g, err := c.lowered(n, s)
+	if err != nil {
+		return nil, err
+	}
+	return tflite.Write(g, c.Precision == Float16, "pupil "+c.Version, []byte(asJSON(c.metadata())))
+}
+
+// web is a page that classifies pictures in the browser, as files of a folder.
+func web(n *nn.Network, s *nn.State, c Config) ([]File, error) {
+	g, err := c.lowered(n, s)
+	if err != nil {
+		return nil, err
+	}
+	model, err := browser.Model(g, browser.About{Student: c.Student, Classes: c.classes(), Threshold: c.Threshold, Precision: string(c.Precision)})
+	return []File{{"index.html", browser.Page}, {"student.js", browser.Engine}, {"model.js", model}}, err
+}
+
+// Safetensors is the network's tensors with PyTorch's names, and head.weight and head.bias of a head. Folded, the
+// batch norms are gone, and each convolution NAME has NAME.weight and NAME.bias. The metadata are those of ONNX; a file that holds
+// the whole network and nothing else also has its config.json, and so can be opened as a model.
+func Safetensors(n *nn.Network, s *nn.State, c Config) (*safetensors.File, error) {
+	if err := c.validate(n, s); err != nil {
+		return nil, err
+	}
+	out := &safetensors.File{Metadata: c.metadata()}
+	if c.Fold {
+		for _, o := range n.Graph().Bind((*graph.State)(s)).Fold().Ops {
+			for _, p := range []*graph.Param{o.Weight, o.Bias} {
+				if p != nil {
+					out.Tensors = append(out.Tensors, safetensors.FromFloat32(p.Name, p.Shape, p.Outward(p.Data)))
+				}
+			}
+		}
+	} else if out.Tensors = n.Export(s).Tensors; c.Head == nil {
+		config, err := c.Model.Encode()
+		if err != nil {
+			return nil, err
+		}
+		out.Metadata[wire.ConfigMetadata] = string(config)
+	}
+	if h := c.Head; h != nil {
+		out.Tensors = append(out.Tensors,
+			safetensors.FromFloat32("head.weight", []int{len(h.Classes), n.Features()}, h.Weights),
+			safetensors.FromFloat32("head.bias", []int{len(h.Classes)}, h.Bias))
+	}
+	return out, nil
+}
