@@ -168,11 +168,11 @@ func (e *exporting) run(cmd *cobra.Command, from string) error {
 		Precision: export.Precision(e.precision),
 		Fold:      e.fold && (kind != ".safetensors" || cmd.Flags().Changed("fold")),
 	}
-	s := exported{File: e.out, Student: m.Digest, Features: m.Network.Features(), Folded: c.Fold}
+	s := exported{File: e.out, Features: m.Network.Features(), Folded: c.Fold}
 	if s.Classifier, err = e.classifier(cmd, m, &c); err != nil {
 		return err
 	}
-	if c.Head != nil {
+	if s.Student = c.Student; c.Head != nil {
 		s.Classes = c.Head.Classes
 	} else if c.Own {
 		s.Classes = c.Model.Classes
@@ -276,6 +276,7 @@ func (e *exporting) classifier(cmd *cobra.Command, m *student.Model, c *export.C
 		return noHead, nil
 	}
 	found, err := openClassifier(cmd, m, e.head)
+	c.Model, c.Student = m.Config, m.Digest // a head can change the preparation
 	outputs := m.Network.Width(nn.Logits)
 	switch {
 	case errors.Is(err, student.ErrNoClassifier) && outputs > 0 && kindOf(e.out) != ".safetensors": // which has all tensors in any case

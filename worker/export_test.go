@@ -9,6 +9,8 @@ import (
 
 	"pupil/internal/tools/testfile"
 	"pupil/storage/safetensors"
+	"pupil/storage/weights"
+	"pupil/worker/student"
 )
 
 func TestExport(t *testing.T) {
@@ -158,6 +160,30 @@ func TestExportRefuses(t *testing.T) {
 	} {
 		if err := fails(exportCommand(), args...); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v: got %v, want %q", args, err, want)
+		}
+	}
+}
+
+// A head of an earlier build is exported with the preparation that it was fitted with.
+func TestExportEarlierHead(t *testing.T) {
+	model, file := copied(t), filepath.Join(t.TempDir(), "s.safetensors")
+	testfile.Write(t, filepath.Join(model, "config.json"), []byte(`{"pretrained_cfg": {"input_size": [1, 28, 28], "interpolation": "bicubic"}}`))
+	old, err := student.OpenWith(t.Context(), model, weights.Options{Earlier: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	width := old.Network.Features()
+	head := student.Head{Classes: []string{"a", "b"}, Width: width, Weights: make([]float32, 2*width), Bias: make([]float32, 2), Student: old.Digest}
+	if err := head.Save(t.Context(), old.Folder, student.HeadFile); err != nil {
+		t.Fatal(err)
+	}
+	for head, filter := range map[string]string{"": "bilinear", noHead: "bicubic"} {
+		if _, _, err := perform(exportCommand(), nil, model, "--out", file, "--head", head); err != nil {
+			t.Fatal(err)
+		}
+		f, err := safetensors.Decode(read(t, file))
+		if err != nil || !strings.Contains(f.Metadata["image.fit"], filter) || (f.Metadata["pupil.student"] == old.Digest) != (head == "") {
+			t.Errorf("--head %q: %v, %v", head, f.Metadata, err)
 		}
 	}
 }
