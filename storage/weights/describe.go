@@ -96,34 +96,34 @@ func (m *Model) describe(match arch.Match, unknown error, b beside, o Options) (
 // that wrote them.
 func (m *Model) prepare(from *arch.Match, f *foreign, b beside, o Options) error {
 	c, ours := &m.Config, b.config != nil && f == nil
-	given := *c
+	var given Config // by the user's own file
 	if ours {
-		if whole, err := given.overlay(b.config); err != nil {
+		whole, err := given.overlay(b.config)
+		if err != nil {
 			return fmt.Errorf("%s: %w", ConfigFile, err)
-		} else if whole {
+		}
+		if whole {
 			m.Config, m.Written = given, b.config
 			return nil
 		}
 	}
-	if f != nil {
+	if c.Rounded = true; f != nil {
 		c.Classes = f.classes(c.Outputs)
 	}
-	c.Rounded = true
-	switch {
-	case f != nil && (f.timm() || o.Earlier) || b.preprocessor != nil || !o.Earlier && (f != nil || from.Library == arch.Transformers && from.Processor() != "ConvNext"):
+	// All published ResNets of transformers have ImageNet's preparation, and not their processor's default.
+	bare := from.Library == arch.Transformers && from.Processor() != "ConvNext" && !o.Earlier
+	if f != nil || b.preprocessor != nil || bare {
 		if err := m.follow(from, f, b.preprocessor, o); err != nil {
 			return err
 		}
-		if b.config == nil && c.Normalize == nil {
-			m.assume(from, given, o)
-		}
-	case !ours || !o.Earlier:
+	}
+	if c.Normalize == nil && (b.config == nil || ours && !o.Earlier) {
 		m.assume(from, given, o)
 	}
 	if !ours {
 		return nil
 	}
-	if !o.Earlier && given.Size != c.Size && bytes.Contains(b.config, []byte(`"size"`)) {
+	if given.Size > 0 && !o.Earlier {
 		c.resized(given.Size)
 	}
 	_, err := c.overlay(b.config)
@@ -170,7 +170,7 @@ var improved = regexp.MustCompile(`(^|-)(11ad3fa6|cd907fc2|7ebf99e0|5c1a4163)`)
 // given is what the user's own config.json says.
 func (m *Model) assume(from *arch.Match, given Config, o Options) {
 	c := &m.Config
-	if c.Channels != 3 || given.Normalize != nil || from.Input.Mean == nil { // whoever writes that down knows the preparation
+	if c.Channels != 3 || from.Input.Mean == nil {
 		return
 	}
 	c.Normalize = &Normalize{Mean: slices.Clone(from.Input.Mean), Std: slices.Clone(from.Input.Std)}
@@ -184,12 +184,15 @@ func (m *Model) assume(from *arch.Match, given Config, o Options) {
 		}
 		return
 	}
+	if given.Normalize != nil {
+		return
+	}
 	taken := "ImageNet's mean and deviation"
 	if !c.Normalize.Like(imageNet().Mean, imageNet().Std) {
 		taken = fmt.Sprintf("the mean %v and deviation %v", c.Normalize.Mean, c.Normalize.Std)
 	}
 	if o.Size == 0 {
-		taken += fmt.Sprintf(", and a size of %d x %[1]d pixels", given.Size)
+		taken += fmt.Sprintf(", and a size of %d x %[1]d pixels", cmp.Or(given.Size, c.Size))
 	}
 	m.Notes = append(m.Notes, fmt.Sprintf("%s does not say what its images were like; %s are taken (a %s beside it, in a folder of their own, can say "+
 		"otherwise)", m.File, taken, ConfigFile))

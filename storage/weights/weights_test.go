@@ -64,6 +64,7 @@ func TestUnknownNetworks(t *testing.T) {
 		return safetensors.FromFloat32(name, shape, make([]float32, n))
 	}
 	for want, tensors := range map[string][]safetensors.Tensor{
+		"its first convolution takes 4 channels":                        {tensor("conv1.weight", 64, 4, 7, 7)},
 		"it begins with blocks.0.attn.qkv.weight [3 1]":                 {tensor("blocks.0.attn.qkv.weight", 3, 1)},
 		"resnet10_cifar, the nearest: layer1.0.conv2.weight is missing": {tensor("conv1.weight", 2, 3, 3, 3), tensor("layer1.0.conv1.weight", 2, 2, 3, 3)},
 		"it is named like MobileNetV2":                                  {tensor("features.0.0.weight", 8, 3, 3, 3), tensor("features.1.conv.0.0.weight", 8, 1, 3, 3)},

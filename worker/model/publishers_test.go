@@ -123,6 +123,7 @@ func TestPreparationNowAndEarlier(t *testing.T) {
 		"timm's folder":        {hub, "80 84 bicubic  0", "80 84   0"},
 		"the file in it":       {filepath.Join(hub, "model.safetensors"), "80 84 bicubic  0", "224 256   0.485"},
 		"the size alone":       {folderOf(t, f, "config.json", `{"size": 112}`), "112 128   0.485", "112 0   none"},
+		"the mean alone":       {folderOf(t, f, "config.json", `{"normalize": {"mean": [0, 0, 0], "std": [1, 1, 1]}}`), "224 256   0", "224 0   0"},
 		"no preprocessor":      {folderOf(t, transformersMobile(mobile), "config.json", `{"model_type": "mobilenet_v2"}`), "224 256  floor 0.5", "224 0   0.485"},
 	} {
 		var digests []string
