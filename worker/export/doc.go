@@ -1,4 +1,5 @@
-// Package export writes students for other programs: as ONNX, and as safetensors.
+// Package export writes students for other programs: as ONNX, TensorFlow Lite, a web page or safetensors. It chooses the passes
+// and the metadata; the writers are in internal/net.
 //
 //	data, err := export.ONNX(network, state, export.Config{Model: config, Student: digest, Fold: true, Own: true})
 //
