@@ -141,6 +141,9 @@ func TestPreparationNowAndEarlier(t *testing.T) {
 			}
 			digests = append(digests, m.Digest+m.Revised)
 		}
+		if name == "timm's folder" && !strings.HasSuffix(digests[0], "22c0035a377eefc6") { // heads and galleries have it stored
+			t.Errorf("%s: the revised digest has changed: %s", name, digests[0][64:])
+		}
 		if digests[0] != digests[1] {
 			t.Errorf("%s: the digests depend on the preparation that is asked for: %q", name, digests)
 		}

@@ -27,7 +27,9 @@ func (n *Network) Freeze(s *State, c FreezeConfig) (*Frozen, error) {
 }
 
 // FrozenBytes is the memory that Freeze takes.
-func (n *Network) FrozenBytes(c FreezeConfig) int64 { return infer.Plan(n.graph, infer.FreezeConfig(c)).Bytes() }
+func (n *Network) FrozenBytes(c FreezeConfig) int64 {
+	return infer.Plan(n.graph, infer.FreezeConfig(c)).Bytes()
+}
 
 // Network is what was frozen.
 func (f *Frozen) Network() *Network { return f.network }

@@ -184,12 +184,12 @@ func TestTooLarge(t *testing.T) {
 			}
 		}
 	}
-	endless := io.MultiReader(strings.NewReader("P6 9000 9000 255\n"), repeated(7))
 	for command, want := range map[string]string{
 		"classify MODEL -":                           picture,
 		"classify MODEL flat huge.zip --broken skip": "2 images left out",
 		"data import found OUT":                      "labels.csv is not read as a table of classes",
 	} {
+		endless := io.MultiReader(strings.NewReader("P6 9000 9000 255\n"), repeated(7))
 		if out, _ := capped(t, root, endless, command); !strings.Contains(out, want) {
 			t.Errorf("%s: want %q:\n%.800s", command, want, out)
 		}
