@@ -38,6 +38,8 @@ func (p timmPreparation) apply(c *Config, earlier bool) error {
 	}
 	p.Share, p.Mode, p.Interpolation = cmp.Or(p.Share, 0.875), cmp.Or(p.Mode, "center"), cmp.Or(p.Interpolation, bicubic)
 	switch {
+	case p.Mean.short(c.Channels) || p.Std.short(c.Channels):
+		return fmt.Errorf("mean is %v and std %v; each needs one value, or one for each of %d channels", p.Mean, p.Std, c.Channels)
 	case len(p.InputSize) == 3 && p.InputSize[1] != p.InputSize[2]:
 		return fmt.Errorf("input_size is %v, and images here are square", p.InputSize)
 	case p.Share < 0 || p.Share > 1:
@@ -156,6 +158,9 @@ func (p processor) apply(c *Config, earlier bool) error {
 		}
 		return nil
 	}
+	if p.Mean.short(c.Channels) || p.Std.short(c.Channels) {
+		return fmt.Errorf("image_mean is %v and image_std %v; each needs one value, or one for each of %d channels", p.Mean, p.Std, c.Channels)
+	}
 	if err := p.check(whole, size, resize); err != nil {
 		return err
 	}
@@ -217,6 +222,9 @@ func (c *channels) UnmarshalJSON(data []byte) error {
 }
 
 func (c channels) of(i int) float64 { return c[min(i, len(c)-1)] }
+
+// short tells whether there are several values, but too few.
+func (c channels) short(count int) bool { return len(c) > 1 && len(c) < count }
 
 func (c channels) or(usual channels) channels {
 	if len(c) == 0 {

@@ -86,6 +86,8 @@ func TestKeysThatCannotBeFollowed(t *testing.T) {
 			"model_args.act_layer":      `{"model_type": "timm_wrapper", "architecture": "resnet18", "model_args": {"act_layer": "silu"}}`,
 			"model_args.block_args":     `{"architecture": "resnet18", "model_args": {"block_args": {"attn_layer": "se"}}}`,
 			"crop_mode":                 `{"architecture": "resnet18", "pretrained_cfg": {"crop_mode": "border"}}`,
+			"mean is [0.1 0.2]":         `{"architecture": "resnet18", "pretrained_cfg": {"mean": [0.1, 0.2]}}`,
+			"bn_eps":                    `{"architecture": "resnet18", "model_args": {"bn_eps": -1}}`,
 			"crop_pct":                  `{"architecture": "resnet18", "pretrained_cfg": {"crop_pct": 1.1}}`,
 			"interpolation":             `{"architecture": "resnet18", "interpolation": "lanczos", "input_size": [3, 64, 64]}`,
 			"input_size":                `{"architecture": "resnet18", "pretrained_cfg": {"input_size": [3, 64, 32]}}`,
@@ -95,6 +97,7 @@ func TestKeysThatCannotBeFollowed(t *testing.T) {
 		},
 		"preprocessor_config.json": {
 			"resample":              `{"resample": 0}`,
+			"image_std [1 2]":       `{"image_std": [1, 2]}`,
 			"do_resize":             `{"do_resize": false}`,
 			"do_center_crop":        `{"size": {"shortest_edge": 64}, "do_center_crop": false}`,
 			"not square":            `{"size": {"height": 64, "width": 32}}`,

@@ -52,6 +52,9 @@ func (m *Match) Adapt(h Hints) error {
 		m.Epsilon = g.Epsilon()
 	}
 	if epsilon, ok := arguments["bn_eps"].(float64); ok {
+		if epsilon <= 0 {
+			return fmt.Errorf("model_args.bn_eps is %v; it must be above 0", epsilon)
+		}
 		m.Epsilon = float32(epsilon)
 	}
 	return nil
