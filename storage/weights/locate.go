@@ -1,0 +1,116 @@
+package weights
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/url"
+	"os"
+	"path"
+	"slices"
+	"strings"
+
+	"pupil/internal/system"
+	"pupil/storage"
+	"pupil/storage/location"
+	"pupil/storage/pretrained"
+)
+
+// Scheme begins the URL of weights that torchvision publishes: torchvision://resnet18.
+const Scheme = "torchvision://"
+
+// candidates are the names of weights in a folder, the first that is there counts.
+var candidates = []string{
+	"model.safetensors", "pytorch_model.bin", "model.pth", "model.pt", "model.safetensors.index.json", "pytorch_model.bin.index.json", exportFile,
+}
+
+// extensions are those of files of weights, also of some that Decode names and refuses.
+var extensions = []string{".pth", ".pt", ".th", ".safetensors", ".bin", ".ckpt", ".tar", ".zip", ".h5", ".keras", ".tflite", ".onnx"}
+
+// Locate finds what a user has named, as Open does, and fetches it if it is the name of published weights, but does not read it:
+// Folder and File are set.
+func Locate(ctx context.Context, address string, o Options) (*Model, error) {
+	name, published := strings.CutPrefix(address, Scheme)
+	if published || Name(address) {
+		var err error
+		if address, err = pretrained.Find(ctx, name, o.Progress); err != nil {
+			return nil, err
+		}
+	}
+	place, err := location.FromPath(address)
+	if err != nil {
+		return nil, err
+	}
+	m := &Model{folder: !single(place)}
+	if !m.folder {
+		if place, m.File, err = location.Split(place); err != nil {
+			return nil, err
+		}
+	}
+	if m.Folder, err = location.Open(ctx, place); err != nil {
+		return nil, err
+	}
+	if !m.folder {
+		return m, m.has(ctx, m.File)
+	}
+	names := append(slices.Clone(candidates), only(place)...)
+	for _, name := range names {
+		if err = m.has(ctx, name); err == nil || !errors.Is(err, storage.ErrNotFound) {
+			m.File = name
+			return m, err
+		}
+	}
+	return nil, fmt.Errorf("%s holds no weights, such as %s: %w", m.Folder.URL(), candidates[0], storage.ErrNotFound)
+}
+
+// has is nil if an object is there.
+func (m *Model) has(ctx context.Context, key string) error {
+	r, err := m.Folder.Get(ctx, key, 0, 1)
+	if err != nil {
+		return err
+	}
+	return r.Close()
+}
+
+// Name tells whether an address is the name of published weights: one that is known, where no file or folder has it.
+func Name(address string) bool {
+	if !pretrained.Known(address) {
+		return false
+	}
+	_, err := os.Lstat(address)
+	return errors.Is(err, os.ErrNotExist)
+}
+
+// single tells a file from a folder: on this machine by looking at it, in a store by its extension.
+func single(place string) bool {
+	u, err := url.Parse(place)
+	if err != nil {
+		return false
+	}
+	if location.Local(place) {
+		info, err := os.Stat(system.FilePath(u.Path))
+		if err == nil {
+			return !info.IsDir()
+		}
+	}
+	return slices.Contains(candidates, path.Base(u.Path)) || slices.Contains(extensions, strings.ToLower(path.Ext(u.Path)))
+}
+
+// only is the file of weights in a folder of this machine, if there is one alone.
+func only(place string) []string {
+	u, err := url.Parse(place)
+	if err != nil || !location.Local(place) {
+		return nil
+	}
+	entries, _ := os.ReadDir(system.FilePath(u.Path)) // a folder that is not there has none
+	var found []string
+	for _, e := range entries {
+		if !e.IsDir() && slices.Contains(extensions, path.Ext(e.Name())) {
+			found = append(found, e.Name())
+		}
+	}
+	if len(found) != 1 {
+		return nil
+	}
+	return found
+}
