@@ -11,7 +11,7 @@ import (
 // entry. The first entry that fits counts. Tests may import what they like, but for what other rules say.
 var layers = [][]string{
 	{"internal/version", "internal/bounded", "internal/plural", "internal/charset", "internal/plain", "internal/system", "internal/sleep", "internal/released"},
-	{"internal/random/...", "internal/metrics", "internal/tracing", "internal/diagnose", "internal/config/nearest", "internal/natsserver", "internal/hostport", "internal/freeport", "internal/netns", "internal/certificate", "internal/schema", "internal/disk"},
+	{"internal/random/...", "internal/metrics", "internal/tracing", "internal/diagnose", "internal/config/nearest", "internal/natsserver", "internal/hostport", "internal/freeport", "internal/netns", "internal/certificate", "internal/schema", "internal/disk", "internal/tokenizer"},
 	{"internal/net/graph", "internal/net/target"},
 	{"internal/net/arch"},
 	{"internal/kernel/...", "internal/config", "coordinator/job", "storage"},
@@ -129,7 +129,7 @@ var dependencies = []struct {
 	{"github.com/hashicorp", []string{"coordinator/raftlog"}},
 	{"github.com/klauspost/compress", []string{"storage/archive"}},
 	{"github.com/ulikunitz/xz", []string{"storage/archive"}},
-	{"golang.org/x/text", []string{"internal/charset", "storage/archive", "internal/source"}},
+	{"golang.org/x/text", []string{"internal/charset", "storage/archive", "internal/source", "internal/tokenizer"}},
 	{"github.com/minio", []string{"storage/s3", "internal/tools/teststore"}},
 	{"github.com/vbauerster/mpb", []string{"coordinator/...", "worker"}},
 	{"github.com/jedib0t/go-pretty", []string{"coordinator/...", "worker"}},
@@ -140,7 +140,7 @@ var dependencies = []struct {
 	{"github.com/prometheus", []string{"internal/metrics", "worker/student/serve"}},
 	{"go.opentelemetry.io", []string{"internal/tracing"}},
 	{"github.com/getkin", nil},
-	{"google.golang.org/protobuf", []string{"internal/net/onnx"}},
+	{"google.golang.org/protobuf", []string{"internal/net/onnx", "internal/tokenizer"}},
 	{"gonum.org/v1/plot", []string{"worker/student/report"}},
 	{"gonum.org/v1/gonum", []string{"loss", "worker/student"}},
 	{"gorgonia.org", []string{"internal/net/train"}},
