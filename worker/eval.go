@@ -14,7 +14,6 @@ import (
 	"pupil/coordinator/wire"
 	"pupil/internal/config"
 	"pupil/storage"
-	"pupil/storage/location"
 	"pupil/worker/nn"
 	"pupil/worker/student"
 )
@@ -71,13 +70,9 @@ func (j *judgement) run(cmd *cobra.Command, from string) error {
 		return config.Usagef("--html is %q, and there is no folder %s; make it, or give another", j.html, filepath.Dir(j.html))
 	}
 	cmd.SetContext(j.life(cmd.Context(), cmd))
-	url, err := location.FromPath(from)
+	folder, err := openFolder(cmd, from)
 	if err != nil {
-		return config.Usage(err)
-	}
-	folder, err := location.Open(cmd.Context(), url)
-	if err != nil {
-		return config.Usage(err)
+		return err
 	}
 	data, err := storage.ReadAll(cmd.Context(), folder, wire.RecordName, 16<<20)
 	switch {

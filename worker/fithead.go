@@ -6,6 +6,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"pupil/internal/config"
+	"pupil/internal/hubref"
 	"pupil/internal/plural"
 	"pupil/storage"
 	"pupil/worker/student"
@@ -108,6 +109,9 @@ func (f *fitting) run(cmd *cobra.Command, from string, args []string) error {
 
 // headPlace is a file or URL, or the head's place beside the student.
 func headPlace(cmd *cobra.Command, m *student.Model, out string) (b storage.Bucket, key, name string, err error) {
+	if out == "" && hubref.Explicit(m.Folder.URL()) {
+		return nil, "", "", config.Usagef("a model of the Hugging Face hub is read-only; say with --out where the head goes")
+	}
 	if out == "" {
 		return m.Folder, student.HeadFile, m.Folder.URL() + "/" + student.HeadFile, nil
 	}

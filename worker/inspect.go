@@ -14,6 +14,8 @@ import (
 
 	"pupil/coordinator/job"
 	"pupil/internal/config"
+	"pupil/internal/hubref"
+	"pupil/storage/pretrained"
 	"pupil/storage/weights"
 	"pupil/worker/inspect"
 	"pupil/worker/model"
@@ -44,7 +46,7 @@ func inspectCommand() *cobra.Command {
 		Use:   "inspect MODEL|JOB.yaml",
 		Short: "Show the layers of a network, what they cost, and the memory that it takes",
 		Long: "Inspect prints a network's layers with their output, parameters, multiply-adds and bytes for one image, and\n" +
-			"the memory of training and inference as it is planned. MODEL is a model's folder or URL, a file of\n" +
+			"the memory of training and inference as it is planned. MODEL is a model's folder or URL, hf://OWNER/NAME, a file of\n" +
 			"weights, or the name of an architecture:\n" + architectures + ".\n" +
 			"Of a job it shows the student and the teacher, with the images of a lane.",
 		Example: "  worker inspect mobilenet_v2 --width 0.5 --size 96 --outputs 10 --batch 32\n" +
@@ -132,12 +134,19 @@ func (i *inspection) ofNetwork(n *nn.Network) ([]*inspect.Report, error) {
 }
 
 func (i *inspection) ofFolder(cmd *cobra.Command, what string) ([]*inspect.Report, error) {
-	m, err := model.Open(cmd.Context(), what, weights.Options{})
+	m, err := model.Open(cmd.Context(), what, weights.Options{Progress: pretrained.Lines(printLine(cmd))})
+	if err != nil && hubref.Explicit(what) {
+		return nil, config.Usage(err)
+	}
 	if err != nil {
 		return nil, config.Usagef("%s is no job (.yaml), no architecture (%s) and no model's folder or file: %w",
 			what, strings.Join(nn.Architectures(), ", "), err)
 	}
-	return i.ofNetwork(m.Network)
+	reports, err := i.ofNetwork(m.Network)
+	if err == nil {
+		reports[0].Licence = m.Licence
+	}
+	return reports, err
 }
 
 func (i *inspection) ofJob(cmd *cobra.Command, what string) ([]*inspect.Report, error) {

@@ -16,10 +16,12 @@ import (
 	"pupil/augment"
 	"pupil/coordinator/job"
 	"pupil/internal/config"
+	"pupil/internal/hubref"
 	"pupil/internal/plural"
 	"pupil/storage"
 	"pupil/storage/dataset"
 	"pupil/storage/location"
+	"pupil/storage/pretrained"
 	"pupil/storage/weights"
 	"pupil/worker/student"
 	"pupil/worker/student/gallery"
@@ -27,9 +29,9 @@ import (
 )
 
 // imagesHelp says in every command's help what images may be.
-const imagesHelp = "STUDENT is the folder or URL of a student, a file of weights of PyTorch's or safetensors, or a name such as resnet18\n" +
-	"for torchvision's weights. IMAGES are files, folders, globs, URLs of buckets, packed datasets, tar files, or - for an\n" +
-	"image or a tar file on standard input."
+const imagesHelp = "STUDENT is the folder or URL of a student, a file of weights of PyTorch's or safetensors, a name such as resnet18\n" +
+	"for torchvision's weights, or hf://OWNER/NAME[@REVISION] for a model of the Hugging Face hub. IMAGES are files, folders,\n" +
+	"globs, URLs of buckets, packed datasets, tar files, or - for an image or a tar file on standard input."
 
 // use is how images go through a student.
 type use struct {
@@ -115,8 +117,7 @@ func openImages(cmd *cobra.Command, args []string) (*images.Set, error) {
 }
 
 func openStudent(cmd *cobra.Command, address string) (*student.Model, error) {
-	meter := &fetched{out: cmd.ErrOrStderr()}
-	m, err := student.OpenWith(cmd.Context(), address, weights.Options{Progress: meter.set})
+	m, err := student.OpenWith(cmd.Context(), address, weights.Options{Progress: pretrained.Lines(printLine(cmd))})
 	if errors.Is(err, student.ErrModel) {
 		return nil, config.Usage(err)
 	}
@@ -133,17 +134,26 @@ func tellNotes(cmd *cobra.Command, notes []string) {
 	}
 }
 
-// fetched tells of a download, a line for each tenth of it.
-type fetched struct {
-	out    io.Writer
-	tenths int64
+// printLine writes lines to standard error.
+func printLine(cmd *cobra.Command) func(string) {
+	return func(line string) { fmt.Fprintln(cmd.ErrOrStderr(), line) }
 }
 
-func (f *fetched) set(done, total int64) {
-	if total > 0 && done*10/total > f.tenths {
-		f.tenths = done * 10 / total
-		fmt.Fprintf(f.out, "fetching the weights: %d of %d MB\n", done/1e6, total/1e6)
+// openFolder opens the folder of a run or a model, which may be one of the Hugging Face hub.
+func openFolder(cmd *cobra.Command, name string) (storage.Bucket, error) {
+	if hubref.Explicit(name) {
+		m, err := weights.Locate(cmd.Context(), name, weights.Options{Progress: pretrained.Lines(printLine(cmd))})
+		if err != nil {
+			return nil, config.Usage(err)
+		}
+		return m.Folder, nil
 	}
+	url, err := location.FromPath(name)
+	if err != nil {
+		return nil, config.Usage(err)
+	}
+	folder, err := location.Open(cmd.Context(), url)
+	return folder, config.Usage(err)
 }
 
 // openObject is the bucket and key of a file or an object's URL.

@@ -12,7 +12,6 @@ import (
 	"pupil/coordinator/wire"
 	"pupil/internal/config"
 	"pupil/storage"
-	"pupil/storage/location"
 	"pupil/worker/student"
 )
 
@@ -47,13 +46,9 @@ func verifyCommand() *cobra.Command {
 
 // verify tells a run and a student's folder apart. What it has found is not nil where files disagree, either.
 func verify(cmd *cobra.Command, from string) (*student.Verified, error) {
-	url, err := location.FromPath(from)
+	folder, err := openFolder(cmd, from)
 	if err != nil {
-		return nil, config.Usage(err)
-	}
-	folder, err := location.Open(cmd.Context(), url)
-	if err != nil {
-		return nil, config.Usage(err)
+		return nil, err
 	}
 	var run storage.Bucket
 	_, err = storage.ReadAll(cmd.Context(), folder, wire.RecordName, 16<<20)

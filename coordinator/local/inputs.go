@@ -25,12 +25,12 @@ func checkInputs(ctx context.Context, c Config) error {
 		notice("warning: " + text)
 	}
 	if s.Teacher != nil {
-		if err := checkWeights(ctx, s.Teacher.Model, fetching(notice)); err != nil {
+		if err := checkWeights(ctx, s.Teacher.Model, pretrained.Lines(notice)); err != nil {
 			errs = append(errs, fmt.Errorf("teacher.model: %w", err))
 		}
 	}
 	if s.Student.Init != "" {
-		if err := checkWeights(ctx, s.Student.Init, fetching(notice)); err != nil {
+		if err := checkWeights(ctx, s.Student.Init, pretrained.Lines(notice)); err != nil {
 			errs = append(errs, fmt.Errorf("student.init: %w", err))
 		}
 	}
@@ -55,15 +55,4 @@ func checkWeights(ctx context.Context, url string, progress pretrained.Progress)
 			weights.ConfigFile, err)
 	}
 	return err
-}
-
-// fetching tells of a download, a line for each tenth of it.
-func fetching(notice func(string)) pretrained.Progress {
-	tenths := int64(0)
-	return func(done, total int64) {
-		if total > 0 && done*10/total > tenths {
-			tenths = done * 10 / total
-			notice(fmt.Sprintf("fetching the weights: %d of %d MB", done/1e6, total/1e6))
-		}
-	}
 }

@@ -41,6 +41,20 @@ func Known(name string) bool { return files[name] != "" }
 // Progress is told how many of a file's bytes are there, and how many it has; 0: not known.
 type Progress func(done, total int64)
 
+// Lines is a Progress that says a line for each tenth of a file, and starts over with the next file.
+func Lines(say func(line string)) Progress {
+	var tenths, size int64
+	return func(done, total int64) {
+		if total != size {
+			tenths, size = 0, total
+		}
+		if total > 0 && done*10/total > tenths {
+			tenths = done * 10 / total
+			say(fmt.Sprintf("fetching the weights: %d of %d MB", done/1e6, total/1e6))
+		}
+	}
+}
+
 // Find returns the path of a file with the weights of a name, which it fetches if no cache has them. progress may be nil.
 func Find(ctx context.Context, name string, progress Progress) (string, error) {
 	file, ok := files[name]

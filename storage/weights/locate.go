@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strings"
 
+	"pupil/internal/hub"
+	"pupil/internal/hubref"
 	"pupil/internal/system"
 	"pupil/storage"
 	"pupil/storage/location"
@@ -27,9 +29,12 @@ var candidates = []string{
 // extensions are those of files of weights, also of some that Decode names and refuses.
 var extensions = []string{".pth", ".pt", ".th", ".safetensors", ".bin", ".ckpt", ".tar", ".zip", ".h5", ".keras", ".tflite", ".onnx"}
 
-// Locate finds what a user has named, as Open does, and fetches it if it is the name of published weights, but does not read it:
-// Folder and File are set.
+// Locate finds what a user has named, as Open does, but does not read it: Folder, File and Licence are set. Weights of torchvision are downloaded
+// now, the files of a model of the Hugging Face hub when they are first read.
 func Locate(ctx context.Context, address string, o Options) (*Model, error) {
+	if hubref.Names(address, "") {
+		return locateOnHub(ctx, address, o)
+	}
 	name, published := strings.CutPrefix(address, Scheme)
 	if published || Name(address) {
 		var err error
@@ -65,6 +70,9 @@ func Locate(ctx context.Context, address string, o Options) (*Model, error) {
 
 // has is nil if an object is there.
 func (m *Model) has(ctx context.Context, key string) error {
+	if s, ok := m.Folder.(*hub.Snapshot); ok {
+		return s.Has(key) // without a download
+	}
 	r, err := m.Folder.Get(ctx, key, 0, 1)
 	if err != nil {
 		return err
@@ -93,7 +101,12 @@ func single(place string) bool {
 			return !info.IsDir()
 		}
 	}
-	return slices.Contains(candidates, path.Base(u.Path)) || slices.Contains(extensions, strings.ToLower(path.Ext(u.Path)))
+	return isFile(u.Path)
+}
+
+// isFile tells by its name whether a path is that of a file of weights.
+func isFile(name string) bool {
+	return slices.Contains(candidates, path.Base(name)) || slices.Contains(extensions, strings.ToLower(path.Ext(name)))
 }
 
 // only is the file of weights in a folder of this machine, if there is one alone.

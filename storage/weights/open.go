@@ -44,12 +44,14 @@ type Model struct {
 	Files   []string             // all that was read of the folder
 	Torch   bool                 // it is a file of PyTorch's, whatever it is called
 	Epsilon float32              // that the batch norms were trained with, see TensorsFor
+	Licence string               // as the Hugging Face hub names it; "": not known
 
 	folder bool // a folder was named, not a file
 }
 
 // Open finds and reads what a user has named: a path or URL of a file or a folder, or, where there is no such file, one of
-// pretrained.Names, which may also be written as torchvision://NAME. It is the only way to a download.
+// pretrained.Names, which may also be written as torchvision://NAME, or a model of the Hugging Face hub (see package hubref).
+// It is the only way to a download.
 //
 // The digest of a single file is its SHA-256; of a folder with a config.json what "sha256sum config.json FILE | sha256sum"
 // prints, and so on with other files that say something.

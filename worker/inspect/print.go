@@ -17,7 +17,11 @@ func (r *Report) Print(w io.Writer) error {
 		b.WriteString(r.Role + ": ")
 	}
 	c := r.Config
-	fmt.Fprintf(&b, "%s, width %v, images of %d x %d x %d\n\n", c.Architecture, c.Width, c.Size, c.Size, c.Channels)
+	fmt.Fprintf(&b, "%s, width %v, images of %d x %d x %d\n", c.Architecture, c.Width, c.Size, c.Size, c.Channels)
+	if r.Licence != "" {
+		fmt.Fprintf(&b, "licence: %s\n", r.Licence)
+	}
+	b.WriteString("\n")
 	r.table(&b)
 	fmt.Fprintf(&b, "\nmemory with %s a lane, without the kernels' scratch:\n", plural.Count(r.Batch, "image"))
 	r.memory(&b)

@@ -24,6 +24,7 @@ type Config struct {
 type Report struct {
 	Role    string     `json:"role,omitempty"`
 	Config  nn.Config  `json:"config"`
+	Licence string     `json:"licence,omitempty"` // as the Hugging Face hub names it
 	Layers  []nn.Layer `json:"layers"`
 	Total   Total      `json:"total"`
 	Batch   int        `json:"batch"`   // images of a lane

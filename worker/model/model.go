@@ -22,6 +22,7 @@ type Model struct {
 	Notes   []string       // for the user: what was assumed, and what is most likely wrong
 	Folder  storage.Bucket // where it lies
 	File    string         // the file of the weights in it
+	Licence string         // see weights.Model
 }
 
 // Open reads the model that a user has named, see weights.Open. All its weights must be there.
@@ -49,6 +50,7 @@ func Open(ctx context.Context, address string, o weights.Options) (*Model, error
 	}
 	return &Model{
 		Network: n, State: s, Config: c, Digest: found.Digest, Revised: found.Revised, Notes: found.Notes, Folder: found.Folder, File: found.File,
+		Licence: found.Licence,
 	}, nil
 }
 

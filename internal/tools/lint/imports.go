@@ -10,7 +10,7 @@ import (
 // layers are the packages of the tree from the ground up. A package imports packages of lower layers, and of its own
 // entry. The first entry that fits counts. Tests may import what they like, but for what other rules say.
 var layers = [][]string{
-	{"internal/version", "internal/bounded", "internal/plural", "internal/charset", "internal/plain", "internal/system", "internal/sleep", "internal/released"},
+	{"internal/version", "internal/hubref", "internal/bounded", "internal/plural", "internal/charset", "internal/plain", "internal/system", "internal/sleep", "internal/released"},
 	{"internal/random/...", "internal/metrics", "internal/tracing", "internal/diagnose", "internal/config/nearest", "internal/natsserver", "internal/hostport", "internal/freeport", "internal/netns", "internal/certificate", "internal/schema", "internal/disk", "internal/tokenizer"},
 	{"internal/net/graph", "internal/net/target"},
 	{"internal/net/arch"},
@@ -19,7 +19,7 @@ var layers = [][]string{
 		"coordinator/wire", "coordinator/recipe", "coordinator/authority", "coordinator/peer/...", "storage/dir", "storage/diskcache", "storage/mem", "storage/s3",
 		"storage/safetensors", "storage/pretrained", "storage/archive", "storage/labels", "storage/pickle", "storage/storagetest",
 	},
-	{"internal/net/backend", "internal/net/encode"},
+	{"internal/hub", "internal/net/backend", "internal/net/encode"},
 	{"internal/net/infer", "internal/net/train", "internal/net/onnx", "internal/net/tflite", "internal/net/browser", "internal/net"},
 	{
 		"internal/fileset", "storage/location", "storage/checkpoint", "storage/torchfile", "storage/tfjs",

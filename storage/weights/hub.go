@@ -1,0 +1,77 @@
+package weights
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+
+	"pupil/internal/hub"
+	"pupil/internal/hubref"
+	"pupil/storage"
+)
+
+// locateOnHub resolves a name of the Hugging Face hub to a commit. It downloads no file.
+func locateOnHub(ctx context.Context, address string, o Options) (*Model, error) {
+	ref, err := hubref.Parse(address)
+	if err != nil {
+		return nil, err
+	}
+	client, err := hub.FromEnvironment()
+	if err != nil {
+		return nil, err
+	}
+	client.Progress, client.Once = o.Progress, !hubref.Explicit(address)
+	names, folder := candidates, !isFile(ref.Path)
+	if !folder {
+		parent, name := path.Split(ref.Path)
+		ref.Path, names = strings.TrimSuffix(parent, "/"), []string{name}
+	}
+	s, err := client.Open(ctx, ref, names...)
+	if client.Once && (errors.Is(err, hub.ErrNoModel) || errors.Is(err, hub.ErrOffline) || errors.Is(err, hub.ErrUnreachable)) {
+		return nil, missing{fmt.Errorf("there is no such file or folder; as %w", err)}
+	}
+	if err != nil {
+		return nil, err
+	}
+	m := &Model{Folder: s, Licence: s.Licence(), folder: folder}
+	if m.File, err = choose(s, names, folder); err != nil {
+		return nil, err
+	}
+	if !s.Cached(m.File) && m.Licence != "" {
+		m.Notes = append(m.Notes, fmt.Sprintf("the licence of %s is %s", ref.Repo, m.Licence))
+	}
+	if s.Uncertain(ConfigFile) || s.Uncertain(preprocessorFile) && !strings.HasPrefix(ref.Repo, "timm/") {
+		m.Notes = append(m.Notes, fmt.Sprintf("the hub was not asked about %s, so only its cached files are used: %s", ref.Repo,
+			strings.Join(s.Files(), ", ")))
+	}
+	return m, nil
+}
+
+// choose finds the file of the weights: the first of names that exists, or the only one of a folder.
+func choose(s *hub.Snapshot, names []string, folder bool) (string, error) {
+	for _, name := range names {
+		if s.Has(name) == nil {
+			return name, nil
+		}
+	}
+	if !folder {
+		return "", s.Has(names[0])
+	}
+	switch found := slices.DeleteFunc(s.Files(), func(name string) bool { return !isFile(name) }); len(found) {
+	case 0:
+		return "", fmt.Errorf("%s holds no weights, such as %s: %w", s.URL(), candidates[0], storage.ErrNotFound)
+	case 1:
+		return found[0], nil
+	default:
+		return "", fmt.Errorf("%w: %s has no %s; name one of its other files after a slash: %s", ErrUnknown, s.URL(), candidates[0],
+			strings.Join(found[:min(len(found), 8)], ", "))
+	}
+}
+
+// missing is an error that counts as storage.ErrNotFound without saying so again.
+type missing struct{ error }
+
+func (m missing) Unwrap() []error { return []error{m.error, storage.ErrNotFound} }
