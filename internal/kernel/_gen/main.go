@@ -1,4 +1,4 @@
-// Command gen writes the assembly of package kernel and its Go declarations; `go generate` in that package runs it.
+// Command gen writes the assembly of the packages kernel and transformer, and its Go declarations; `go generate` in each runs it.
 // Each function's comment in the *_generic.go files says what it computes; the names here are those with AVX2
 // or AVX512 for Generic.
 package main
@@ -11,7 +11,21 @@ import (
 )
 
 func main() {
+	flag.Parse()
 	ConstraintExpr("amd64,!noasm")
+	if flag.Lookup("pkg").Value.String() == "transformer" {
+		transformer()
+	} else {
+		kernel()
+	}
+	Generate()
+	if err := encodeVNNI(flag.Lookup("out").Value.String()); err != nil {
+		log.Fatal(err)
+	}
+}
+
+// kernel emits the functions of package kernel.
+func kernel() {
 	makeMasks()
 	products()
 	wide(products)
@@ -53,10 +67,6 @@ func main() {
 	pixels()
 	jpeg()
 	multiplyRow()
-	Generate()
-	if err := encodeVNNI(flag.Lookup("out").Value.String()); err != nil {
-		log.Fatal(err)
-	}
 }
 
 // bands are those of depthwise convolutions behind a norm.

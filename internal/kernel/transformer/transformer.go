@@ -1,7 +1,7 @@
 // Package transformer computes the blocks of frozen transformers: attention and MLP sublayers, each with its LayerNorm and residual sum.
 package transformer
 
-import "pupil/internal/kernel"
+import "fmt"
 
 // Linear is y = Weight x + Bias.
 type Linear struct {
@@ -47,10 +47,20 @@ type MLP struct {
 	Gain           []float32 // layer scale; may be nil
 }
 
-// Workspace is the scratch memory of layers. The zero value is ready. It belongs to one goroutine at a time.
-type Workspace struct {
-	Threads *kernel.Workspace // shares the work among goroutines; may be nil
+// check panics unless the layer has the given shape.
+func (l Linear) check(name string, in, out int) {
+	if l.In != in || l.Out != out || in < 1 || out < 1 {
+		panic(fmt.Sprintf("transformer: %s maps %d channels to %d, and should map %d to %d", name, l.In, l.Out, in, out))
+	}
+	checkLen(name, l.Weight, in*out)
+	if l.Bias != nil {
+		checkLen(name, l.Bias, out)
+	}
+}
 
-	products                        kernel.Workspace
-	normed, q, k, v, scores, output []float32
+// checkLen panics unless a slice has the length that its shape needs.
+func checkLen(name string, v []float32, want int) {
+	if len(v) < want {
+		panic(fmt.Sprintf("transformer: %s has %d values, its shape needs %d", name, len(v), want))
+	}
 }

@@ -1,0 +1,130 @@
+//go:build amd64 && !noasm
+
+package transformer
+
+import (
+	"unsafe"
+
+	"pupil/internal/kernel"
+)
+
+//go:generate go -C ../_gen run . -out ../transformer/kernels_amd64.s -stubs ../transformer/kernels_amd64.go -pkg transformer
+
+// The names of kernel's implementations.
+const (
+	generic = "generic"
+	avx2    = "avx2"
+	avx512  = "avx512"
+)
+
+// pick returns the function for the implementation in use.
+func pick[F any](plain, narrow, wide F) F {
+	switch kernel.Name() {
+	case avx512:
+		return wide
+	case avx2:
+		return narrow
+	}
+	return plain
+}
+
+// products are the functions for one strip or more, and the rows of their tiles.
+type products struct {
+	tiles []func(rows, depth int, a *float32, aStride int, b *float32, bStride int, c *float32, cStride int, bias *float32, add bool, ahead *float32)
+	rows  int
+}
+
+var (
+	narrowProducts = products{append(products{}.tiles, multiply1AVX2), 6}
+	wideProducts   = products{append(products{}.tiles, multiply1AVX512, multiply2AVX512, multiply3AVX512), 8}
+)
+
+var T4 = 6
+
+// multiply takes a few rows of a at a time through all strips. Meanwhile the first two passes each fetch half of the rows that follow.
+func multiply(c strips, a matrix, b strips, add bool, s *scratch) {
+	p := pick(nil, &narrowProducts, &wideProducts)
+	if p == nil {
+		multiplyGeneric(c, a, b, add, s)
+		return
+	}
+	checkLen("a product's matrix", a.values, (c.channels-1)*a.stride+b.channels)
+	block := T4 * p.rows
+	if c.count <= len(p.tiles) {
+		block = c.channels
+	}
+	for row := 0; row < c.channels; row += block {
+		a := a.from(row, 0)
+		for i, pass := 0, 0; i < c.count; pass++ {
+			n := min(c.count-i, len(p.tiles))
+			if n == 3 && c.count-i == 4 {
+				n = 2
+			}
+			ahead := 0
+			if pass < 2 {
+				ahead = min((T4*p.rows+pass*p.rows/2)*a.stride, len(a.values)-1)
+			}
+			p.tiles[n-1](min(block, c.channels-row), b.channels, &a.values[0], a.stride, &b.values[i*b.stride], b.stride,
+				&c.values[i*c.stride+row*lanes], c.stride, unsafe.SliceData(a.bias), add, &a.values[ahead])
+			i += n
+		}
+	}
+}
+
+func toStrip(strip, x []float32, stride, tokens int) {
+	t := 0
+	for ; t+8 <= tokens && kernel.Name() != generic; t += 8 {
+		toStripAVX2(strip[t:], x[t*stride:][:8*stride], stride, stride)
+	}
+	toStripGeneric(strip, x, stride, t, stride&^3)
+	if t < tokens {
+		toStripGeneric(strip[t:], x[t*stride:], stride, tokens-t, 0)
+	}
+}
+
+func fromStrip(y, strip []float32, stride int) {
+	if kernel.Name() == generic {
+		fromStripGeneric(y, strip, stride, 0)
+		return
+	}
+	for t := 0; t < lanes; t += 4 {
+		fromStripAVX2(y[t*stride:][:4*stride], strip[t:], stride, stride)
+	}
+	fromStripGeneric(y, strip, stride, stride&^7)
+}
+
+func addStrip(y, x, gain, strip []float32, tokens int) {
+	t, width := 0, len(gain)
+	for ; t+4 <= tokens && kernel.Name() != generic; t += 4 {
+		addStripAVX2(y[t*width:][:4*width], x[t*width:][:4*width], gain, strip[t:], width, width)
+	}
+	addStripGeneric(y, x, gain, strip, t, width&^7)
+	addStripGeneric(y[t*width:], x[t*width:], gain, strip[t:], tokens-t, 0)
+}
+
+func normalize(x, scale, shift []float32, epsilon float32) {
+	if f := pick(nil, normalizeAVX2, normalizeAVX512); f != nil {
+		f(x, scale, shift, 1/float32(len(scale)), epsilon)
+	} else {
+		normalizeGeneric(x, scale, shift, epsilon)
+	}
+}
+
+func softmax(x, inverse []float32, scale float32) {
+	pick(softmaxGeneric, softmaxAVX2, softmaxAVX512)(x, inverse, scale)
+}
+
+func activate(x []float32, act Activation) {
+	switch {
+	case kernel.Name() == generic:
+		activateGeneric(x, act)
+	case act == GELU:
+		pick(nil, geluAVX2, geluAVX512)(x)
+	default:
+		pick(nil, swishAVX2, swishAVX512)(x, exponents[act][0], exponents[act][1])
+	}
+}
+
+func multiplyLines(x, by []float32, step int) {
+	pick(multiplyLinesGeneric, multiplyLinesAVX2, multiplyLinesAVX512)(x, by, step)
+}

@@ -1,0 +1,19 @@
+//go:build !amd64 || noasm
+
+package transformer
+
+func multiply(c strips, a matrix, b strips, add bool, s *scratch) { multiplyGeneric(c, a, b, add, s) }
+
+func toStrip(strip, x []float32, stride, tokens int) { toStripGeneric(strip, x, stride, tokens, 0) }
+
+func fromStrip(y, strip []float32, stride int) { fromStripGeneric(y, strip, stride, 0) }
+
+func addStrip(y, x, gain, strip []float32, tokens int) { addStripGeneric(y, x, gain, strip, tokens, 0) }
+
+func normalize(x, scale, shift []float32, epsilon float32) { normalizeGeneric(x, scale, shift, epsilon) }
+
+func softmax(x, inverse []float32, scale float32) { softmaxGeneric(x, inverse, scale) }
+
+func activate(x []float32, act Activation) { activateGeneric(x, act) }
+
+func multiplyLines(x, by []float32, step int) { multiplyLinesGeneric(x, by, step) }
