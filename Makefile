@@ -105,7 +105,7 @@ e2e: build ## clusters whose processes are killed, the whole demo job, the comma
 	$(GO) test -count=1 -timeout 40m -tags e2e -skip 'Partitions|Upgrade|Metrics$$|^Test(Job|Specimens|Surface|TooLarge|Large)$$' -v ./internal/tools/testcluster
 	@$(MAKE) upgrades
 	@if test "$$(id -u)" = 0; then $(MAKE) partitions; else echo "not root: partitions are left out"; fi
-	$(GO) test -count=1 -timeout 20m -tags e2e -run 'MinIO|Versity|Hub' ./storage/s3 ./worker ./worker/model
+	$(GO) test -count=1 -timeout 20m -tags e2e -run 'MinIO|Versity|Hub' ./storage/s3 ./worker ./worker/model ./internal/tokenizer
 
 .PHONY: stores
 stores: ## install MinIO and versitygw ahead of the tests that need them (built in 10 minutes; in 2 where micromamba can get MinIO)

@@ -49,7 +49,7 @@ func (j *judgement) compareRun(cmd *cobra.Command, opened *setup.Job, trained st
 		}
 		all = append(all, contender{"teacher", j.teacher, t})
 	case opened.Teacher != nil:
-		t, err := student.NewModel(opened.Teacher, opened.TeacherState, opened.TeacherConfig)
+		t, err := student.Teacher(opened)
 		if err != nil {
 			return err
 		}
@@ -116,6 +116,7 @@ func (j *judgement) judge(cmd *cobra.Command, r report.Report, all []contender, 
 		}
 		r.Networks = append(r.Networks, *n)
 	}
+	r.Cached = j.cached
 	if j.html != "" {
 		if err := disk.Write(j.html, 0o644, func(w io.Writer) error { return r.HTML(w) }); err != nil {
 			return err

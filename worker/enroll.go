@@ -58,6 +58,7 @@ type enrolled struct {
 	Added      int                `json:"added"`
 	Present    int                `json:"present"` // images that were in it already
 	Skipped    int                `json:"skipped"` // images that cannot be decoded
+	Cached     int                `json:"cached"`  // images that came from the feature cache
 	Entries    int                `json:"entries"`
 	Identities int                `json:"identities"`
 	Threshold  *gallery.Threshold `json:"threshold"`
@@ -130,6 +131,7 @@ func (e *enrolment) run(cmd *cobra.Command, from string, args []string) error {
 			return err
 		}
 	}
+	s.Cached = e.cached
 	return s.print(cmd, e.json)
 }
 

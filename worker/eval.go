@@ -41,7 +41,7 @@ func evalCommand() *cobra.Command {
 			"judge), student and teacher are compared by k-NN for several k, linear probe, own classifier, confusions,\n" +
 			"retrieval, verification of pairs, clusters, and under rotation, occlusion and brightness at five strengths.\n" +
 			"--html writes a page with plots that can be looked at offline.\n\n" +
-			"IMAGES are folders with a folder for each class, packed datasets, or URLs of these.",
+			"IMAGES are folders with a folder for each class, packed datasets, or URLs of these." + cacheHelp,
 		Example: "  worker eval runs/fashion-20260102-150405 --json\n" +
 			"  worker eval runs/fashion-20260102-150405 --html report.html\n" +
 			"  worker eval runs/one/student --train photos/ --test held-out/ --teacher models/resnet50 --html report.html",
@@ -109,7 +109,7 @@ func (j *judgement) run(cmd *cobra.Command, from string) error {
 	if j.full || j.html != "" {
 		return j.compareRun(cmd, opened, trained)
 	}
-	c := student.EvaluateConfig{Threads: j.threads, Place: from}
+	c := student.EvaluateConfig{Threads: j.threads, Cache: j.cache, Place: from}
 	if j.write {
 		c.Run = folder
 	}
@@ -117,6 +117,7 @@ func (j *judgement) run(cmd *cobra.Command, from string) error {
 	if err != nil {
 		return err
 	}
+	j.count(report.Cached, printLine(cmd))
 	if j.json {
 		return json.NewEncoder(cmd.OutOrStdout()).Encode(report)
 	}

@@ -56,6 +56,7 @@ func extractCommand() *cobra.Command {
 type extracted struct {
 	Images  int    `json:"images"`
 	Skipped int    `json:"skipped"`
+	Cached  int    `json:"cached"` // images that came from the feature cache
 	Width   int    `json:"width"`
 	File    string `json:"file"`
 	Names   string `json:"names,omitempty"`
@@ -95,7 +96,7 @@ func (e *extraction) run(cmd *cobra.Command, from string, args []string) error {
 			}
 			return t.Row(table.Row{Name: r.Name, Class: className(set.Classes, r.Label), Values: values})
 		})
-		summary.Images = t.Rows()
+		summary.Images, summary.Cached = t.Rows(), e.cached
 		return errors.Join(err, t.Close())
 	}
 	switch {

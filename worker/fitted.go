@@ -17,7 +17,8 @@ type fitted struct {
 	Student   string        `json:"student"` // digest
 	Images    int           `json:"images"`
 	Skipped   int           `json:"skipped"`
-	Loss      float64       `json:"loss"` // of all images, in nat, with the penalty
+	Cached    int           `json:"cached"` // images that came from the feature cache
+	Loss      float64       `json:"loss"`   // of all images, in nat, with the penalty
 	Converged bool          `json:"converged"`
 	HeldOut   int           `json:"held_out"`
 	Accuracy  *float64      `json:"accuracy"` // of the images held out, by a head fitted to the others; null: none were held out
@@ -42,7 +43,7 @@ type fittedClass struct {
 
 func summarise(f *student.Fit, features student.Features, classes []string) *fitted {
 	s := &fitted{
-		Images: len(features.Labels), Loss: f.Loss, Converged: f.Converged, C: f.C, From: f.From, Seen: f.Seen,
+		Images: len(features.Labels), Cached: features.Cached, Loss: f.Loss, Converged: f.Converged, C: f.C, From: f.From, Seen: f.Seen,
 		HeldOut: len(f.Held.Labels), Classes: make([]fittedClass, len(classes)),
 	}
 	for i, name := range classes {

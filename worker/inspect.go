@@ -1,7 +1,6 @@
 package main
 
 import (
-	"context"
 	"encoding/json"
 	"fmt"
 	"math"
@@ -33,6 +32,7 @@ type inspection struct {
 	optimizer string    // "": not given
 	overrides []string
 	int8      bool
+	caching
 }
 
 // designFlags describe an architecture; a folder and a job have their own.
@@ -173,44 +173,43 @@ func (i *inspection) ofJob(cmd *cobra.Command, what string) ([]*inspect.Report, 
 	}
 	reports, err = i.report(reports, j.Teacher, inspect.Config{Role: "teacher", Batch: c.Batch, Lanes: c.Lanes, Freeze: j.TeacherFreeze()})
 	if err == nil && i.int8 {
-		reports[1].Change, err = quantizedChange(cmd.Context(), j)
+		reports[1].Change, err = i.quantizedChange(cmd, j)
 	}
 	return reports, err
 }
 
 // quantizedChange compares the teacher's features in float32 and quantized, on a sample of the training images.
-func quantizedChange(ctx context.Context, j *setup.Job) (*inspect.Change, error) {
+func (i *inspection) quantizedChange(cmd *cobra.Command, j *setup.Job) (*inspect.Change, error) {
 	const sample = 16
+	if err := i.openCache(); err != nil {
+		return nil, err
+	}
 	var both [2]student.Features
-	for i := range both {
-		m, err := student.NewModel(j.Teacher, j.TeacherState, j.TeacherConfig)
+	for k := range both {
+		m, err := student.Teacher(j)
 		if err != nil {
 			return nil, err
 		}
-		m.Int8, both[i].Width = i == 1, j.Teacher.Features()
+		m.Int8, m.Cache = k == 1, i.cache
 		c := student.StreamConfig{Batch: 4, Threads: runtime.NumCPU(), SkipBroken: true}
-		if err := m.Stream(ctx, images.FromDataset(j.Data, sample), c, func(r student.Result) error {
-			if r.Broken == nil {
-				both[i].Add(r)
-			}
-			return nil
-		}); err != nil {
+		if both[k], err = m.Collect(cmd.Context(), images.FromDataset(j.Data, sample), c); err != nil {
 			return nil, err
 		}
 	}
+	i.count(min(both[0].Cached, both[1].Cached), printLine(cmd))
 	changes := make([]float64, len(both[0].Labels))
 	if len(changes) == 0 {
 		return nil, fmt.Errorf("none of %d images of dataset.train can be decoded; coordinator data verify says why", sample)
 	}
-	for i := range changes {
+	for n := range changes {
 		var difference, length float64
-		for k, v := range both[0].Row(i) {
-			difference, length = math.Hypot(difference, float64(both[1].Row(i)[k]-v)), math.Hypot(length, float64(v))
+		for k, v := range both[0].Row(n) {
+			difference, length = math.Hypot(difference, float64(both[1].Row(n)[k]-v)), math.Hypot(length, float64(v))
 		}
-		changes[i] = difference / max(length, math.SmallestNonzeroFloat32)
+		changes[n] = difference / max(length, math.SmallestNonzeroFloat32)
 	}
 	slices.Sort(changes)
-	return &inspect.Change{Pictures: len(changes), Median: changes[len(changes)/2], Worst: slices.Max(changes)}, nil
+	return &inspect.Change{Pictures: len(changes), Cached: i.cached, Median: changes[len(changes)/2], Worst: slices.Max(changes)}, nil
 }
 
 // report adds a network's report to others. Flags that were given win over c.

@@ -31,7 +31,7 @@ import (
 // imagesHelp says in every command's help what images may be.
 const imagesHelp = "STUDENT is the folder or URL of a student, a file of weights of PyTorch's or safetensors, a name such as resnet18\n" +
 	"for torchvision's weights, or hf://OWNER/NAME[@REVISION] for a model of the Hugging Face hub. IMAGES are files, folders,\n" +
-	"globs, URLs of buckets, packed datasets, tar files, or - for an image or a tar file on standard input."
+	"globs, URLs of buckets, packed datasets, tar files, or - for an image or a tar file on standard input." + cacheHelp
 
 // use is how images go through a student.
 type use struct {
@@ -40,6 +40,7 @@ type use struct {
 	broken         string
 	int8           bool
 	json           bool
+	caching
 }
 
 func (u *use) flags(cmd *cobra.Command) {
@@ -66,12 +67,13 @@ func (u *use) check() error {
 	case u.broken != job.BrokenFail && u.broken != job.BrokenSkip:
 		return config.Usagef("--broken is %q; give %s or %s", u.broken, job.BrokenFail, job.BrokenSkip)
 	}
-	return nil
+	return u.openCache()
 }
 
 // stream puts images through a model, with progress on a terminal. It returns how many were left out.
 func (u *use) stream(cmd *cobra.Command, m *student.Model, set *images.Set, take func(student.Result) error) (skipped int, err error) {
-	m.MaxPixels, m.Int8 = u.pixels, u.int8
+	m.MaxPixels, m.Int8, m.Cache = u.pixels, u.int8, u.cache
+	hits := 0
 	meter := newMeter(cmd.ErrOrStderr(), set.Count)
 	defer meter.close()
 	c := student.StreamConfig{
@@ -83,8 +85,12 @@ func (u *use) stream(cmd *cobra.Command, m *student.Model, set *images.Set, take
 			meter.notice("left out: " + r.Broken.Error())
 			return nil
 		}
+		if r.Cached {
+			hits++
+		}
 		return take(r)
 	})
+	u.count(hits, meter.notice)
 	for _, line := range dataset.Unread(set.Others) {
 		meter.notice(line)
 	}

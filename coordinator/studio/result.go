@@ -22,6 +22,7 @@ import (
 	"pupil/coordinator/newjob"
 	"pupil/coordinator/recipe"
 	"pupil/coordinator/wire"
+	"pupil/internal/featurecache"
 	"pupil/internal/sleep"
 	"pupil/internal/system"
 	"pupil/storage"
@@ -69,6 +70,7 @@ type Recall struct {
 func (s *Studio) worker(ctx context.Context, in io.Reader, args ...string) ([]byte, error) {
 	cmd := exec.CommandContext(ctx, s.config.Worker, args...)
 	cmd.Env, cmd.SysProcAttr, cmd.Stdin = local.WorkerEnvironment(), system.OwnGroup(), in
+	cmd.Env = append(cmd.Env, featurecache.SizeVariable+"=0") // pictures that are tried leave nothing on disk
 	var messages bytes.Buffer
 	cmd.Stderr = &messages
 	out, err := cmd.Output()

@@ -9,6 +9,7 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"regexp"
 	"runtime"
 	"runtime/debug"
 	"strconv"
@@ -51,13 +52,7 @@ func Line() string {
 // Executable is the SHA-256 of the program that runs, in hexadecimal: what it computes may differ from what any other
 // program does, also from one whose version has the same name.
 var Executable = sync.OnceValues(func() (string, error) {
-	f, err := os.Open("/proc/self/exe") // the file that was started, even when another has taken its place
-	if errors.Is(err, fs.ErrNotExist) {
-		var path string
-		if path, err = os.Executable(); err == nil {
-			f, err = os.Open(path)
-		}
-	}
+	f, err := openExecutable()
 	if err != nil {
 		return "", err
 	}
@@ -68,3 +63,30 @@ var Executable = sync.OnceValues(func() (string, error) {
 	}
 	return hex.EncodeToString(h.Sum(nil)), nil
 })
+
+// Fingerprint tells programs apart as Executable does, without reading all of one: it is the build ID that the go command writes near a program's start,
+// which ends with a hash of its content. Of a program without one it is Executable.
+var Fingerprint = sync.OnceValues(func() (string, error) {
+	f, err := openExecutable()
+	if err != nil {
+		return "", err
+	}
+	defer f.Close()
+	start, err := io.ReadAll(io.LimitReader(f, 32<<10))
+	if id := regexp.MustCompile(`[\w-]{20}(/[\w-]{20}){3}`).Find(start); id != nil && err == nil {
+		return string(id), nil
+	}
+	return Executable()
+})
+
+func openExecutable() (*os.File, error) {
+	f, err := os.Open("/proc/self/exe") // the file that was started, even when another has taken its place
+	if !errors.Is(err, fs.ErrNotExist) {
+		return f, err
+	}
+	path, err := os.Executable()
+	if err != nil {
+		return nil, err
+	}
+	return os.Open(path)
+}

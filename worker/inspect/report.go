@@ -40,6 +40,7 @@ type Report struct {
 // Change is how far quantized features are from those in float32: the length of the difference, as a share of theirs.
 type Change struct {
 	Pictures int     `json:"pictures"`
+	Cached   int     `json:"cached"` // of them, those that came from the feature cache
 	Median   float64 `json:"median"`
 	Worst    float64 `json:"worst"`
 }

@@ -8,6 +8,7 @@ import (
 
 	"pupil/coordinator/job"
 	"pupil/coordinator/wire"
+	"pupil/internal/featurecache"
 	"pupil/storage"
 	"pupil/storage/dataset"
 	"pupil/worker/setup"
@@ -21,6 +22,8 @@ type Report struct {
 	Probe    Accuracies `json:"probe"`    // of a linear classifier of pooled features, see Probe
 	Accuracy *float64   `json:"accuracy"` // top-1 of the student's logits; nil when they do not stand for the dataset's classes
 	Images   int        `json:"images"`   // held out
+
+	Cached int `json:"cached,omitempty"` // results of any of the networks that came from the feature cache
 
 	Classifier *wire.Classifier `json:"classifier,omitempty"` // nil: the images have no classes
 	Verdict    *wire.Verdict    `json:"verdict,omitempty"`    // likewise
@@ -36,6 +39,7 @@ type Accuracies struct {
 // EvaluateConfig says how a run is evaluated.
 type EvaluateConfig struct {
 	Threads int
+	Cache   *featurecache.Cache // see Model.Cache
 
 	// Run gets what a finished run leaves for its user and does not have yet: a classifier beside the student, and the sheet of the
 	// surest mistakes. nil: nothing is written.
@@ -88,6 +92,7 @@ func EvaluateRun(ctx context.Context, j *setup.Job, folder storage.Bucket, c Eva
 	if e.judges() {
 		r.KNN.Student, r.Probe.Student, r.Accuracy = &trained.knn, &trained.probe, trained.top
 	}
+	r.Cached = e.cached
 	return r, e.conclude(ctx, m, present, trained, r)
 }
 
@@ -95,7 +100,7 @@ func EvaluateRun(ctx context.Context, j *setup.Job, folder storage.Bucket, c Eva
 func (e *evaluation) baselines(ctx context.Context, r *Report) error {
 	j := e.job
 	if j.Teacher != nil {
-		teacher, err := NewModel(j.Teacher, j.TeacherState, j.TeacherConfig)
+		teacher, err := Teacher(j)
 		if err != nil {
 			return err
 		}
@@ -141,6 +146,7 @@ type evaluation struct {
 	seen    map[string]bool  // sums of the training images
 	numbers map[string]int   // of the held-out images that are none, by their sums
 	fitted  bool             // the classifier beside the student is one that this evaluation has fitted
+	cached  int              // results that came from the cache
 
 	teacher, untrained *float64 // accuracies that the student's is compared with
 	taught             bool     // the teacher's is that of its logits
@@ -239,7 +245,9 @@ func (e *evaluation) sizes(quick sizes) sizes {
 // features are those of a dataset's images with labels that are indices of the training images' classes, up to a limit; 0: all.
 func (e *evaluation) features(ctx context.Context, m *Model, d *dataset.Dataset, limit int) (Features, error) {
 	c := StreamConfig{SkipBroken: e.job.Spec.Dataset.Broken == job.BrokenSkip, Threads: e.Threads}
+	m.Cache = e.Cache
 	f, err := m.Collect(ctx, images.FromDataset(d, limit).As(e.classes), c)
+	e.cached += f.Cached
 	return f.Labelled(), err
 }
 

@@ -19,6 +19,7 @@ type Features struct {
 	Logits  []float32 // [len(Labels), Outputs]
 
 	Broken []error // of images that were left out
+	Cached int     // images that came from the cache, as Add counts them
 }
 
 // Collect computes the features of a set of images. The result does not depend on batch and threads.
@@ -43,6 +44,9 @@ func (m *Model) Collect(ctx context.Context, set *images.Set, c StreamConfig) (F
 func (f *Features) Add(r Result) {
 	f.Values, f.Logits = append(f.Values, r.Pooled...), append(f.Logits, r.Logits...)
 	f.Labels, f.Names, f.Sums = append(f.Labels, r.Label), append(f.Names, r.Name), append(f.Sums, r.Sum)
+	if r.Cached {
+		f.Cached++
+	}
 }
 
 // Row is the features of image i.

@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"pupil/augment"
+	"pupil/internal/featurecache"
 	"pupil/storage"
 	"pupil/storage/weights"
 	"pupil/worker/model"
@@ -29,6 +30,9 @@ type Model struct {
 
 	// Int8 computes in int8 and int16; see nn.FreezeConfig.Quantized. It is set before the model is used.
 	Int8 bool
+
+	// Cache keeps what Stream computes, if the network is costly and has a Digest; nil: nothing is kept. It is set before the model is used.
+	Cache *featurecache.Cache
 
 	view   *augment.Pipeline
 	frozen func() (*nn.Frozen, error) // made when it is first needed
@@ -131,7 +135,7 @@ func (m *Model) With(view *augment.Pipeline) (*Model, error) {
 			want.Size, want.Size, want.Channels)
 	}
 	other := *m
-	other.view = view
+	other.view, other.Cache = view, nil // the view may be random
 	return &other, nil
 }
 

@@ -32,8 +32,8 @@ type Outputs struct {
 
 // NewRunner makes a Runner for batches of up to batch images.
 func (m *Model) NewRunner(batch int) (*Runner, error) {
-	if batch < 1 || batch > MaxBatch {
-		return nil, fmt.Errorf("the batch is %d; it must be in 1..%d", batch, MaxBatch)
+	if err := checkBatch(batch); err != nil {
+		return nil, err
 	}
 	frozen, err := m.frozen()
 	if err != nil {
@@ -46,6 +46,13 @@ func (m *Model) NewRunner(batch int) (*Runner, error) {
 	r.sizes = append(r.sizes, 1)
 	r.graphs = make([]*nn.Inference, len(r.sizes))
 	return r, nil
+}
+
+func checkBatch(batch int) error {
+	if batch < 1 || batch > MaxBatch {
+		return fmt.Errorf("the batch is %d; it must be in 1..%d", batch, MaxBatch)
+	}
+	return nil
 }
 
 // Warm makes all graphs now.

@@ -10,6 +10,7 @@ import (
 
 	"pupil/augment"
 	"pupil/internal/bounded"
+	"pupil/internal/featurecache"
 	"pupil/internal/heif"
 	"pupil/storage/dataset"
 	"pupil/worker/student/images"
@@ -35,6 +36,7 @@ type Result struct {
 	Label      int    // an index of the set's classes; -1: none
 	Sum        string // of the encoded image, see dataset.Sum
 	Broken     error  // not nil: there is nothing else, see StreamConfig.SkipBroken
+	Cached     bool   // it came from Model.Cache
 	Pooled     []float32
 	Logits     []float32 // nil without a classifier
 	Projection []float32 // nil without one
@@ -50,7 +52,7 @@ type work struct {
 }
 
 // Stream computes the images of a set and hands the results to take, in the set's order and from one goroutine. Neither
-// the order nor a bit of a result depends on batch and threads. take's error ends the stream.
+// the order nor a bit of a result depends on batch, threads and cache. take's error ends the stream.
 func (m *Model) Stream(ctx context.Context, set *images.Set, c StreamConfig, take func(Result) error) error {
 	if c.Batch == 0 {
 		c.Batch = DefaultBatch
@@ -59,6 +61,11 @@ func (m *Model) Stream(ctx context.Context, set *images.Set, c StreamConfig, tak
 	if set.Count > 0 { // each thread has some of a few images
 		c.Batch = min(c.Batch, (set.Count+c.Threads-1)/c.Threads)
 	}
+	if err := checkBatch(c.Batch); err != nil {
+		return err
+	}
+	m.revision.settle()
+	cache := m.cached()
 	group, ctx := errgroup.WithContext(ctx)
 	jobs, order := make(chan *work), make(chan *work, c.Threads)
 	group.Go(func() error {
@@ -76,7 +83,10 @@ func (m *Model) Stream(ctx context.Context, set *images.Set, c StreamConfig, tak
 		})
 	})
 	for range c.Threads {
-		group.Go(func() error { return m.compute(ctx, jobs, c) })
+		group.Go(func() error {
+			(&computer{model: m, config: c, cache: cache}).run(ctx, jobs)
+			return nil
+		})
 	}
 	group.Go(func() error { return deliver(ctx, order, c, take) })
 	return group.Wait()
@@ -104,54 +114,108 @@ func cut(ctx context.Context, set *images.Set, batch int, send func(*work) error
 	return send(w)
 }
 
-// compute does batches until there are no more. A batch's own error is for deliver, which meets it in order.
-func (m *Model) compute(ctx context.Context, jobs <-chan *work, c StreamConfig) error {
-	r, err := m.NewRunner(c.Batch)
-	if err != nil {
-		return err
-	}
-	defer r.Close()
-	values := make([]float32, c.Batch*m.view.Len())
-	for w := range jobs {
-		w.err = m.do(ctx, r, w, values, c.SkipBroken)
-		close(w.done)
-	}
-	return nil
+// computer does the batches of one thread of a stream.
+type computer struct {
+	model  *Model
+	config StreamConfig
+	cache  *featurecache.Vectors
+
+	runner *Runner   // made at the first cache miss, since that freezes the network
+	values []float32 // likewise: the decoded images of a batch
 }
 
-func (m *Model) do(ctx context.Context, r *Runner, w *work, values []float32, skip bool) error {
+// run does batches until there are no more. A batch's own error is for deliver, which meets it in order.
+func (c *computer) run(ctx context.Context, jobs <-chan *work) {
+	for w := range jobs {
+		w.err = c.do(ctx, w)
+		close(w.done)
+	}
+	if c.runner != nil {
+		c.runner.Close()
+	}
+}
+
+// miss is an image that the network has to compute.
+type miss struct {
+	to  *Result
+	key []byte // in the cache
+}
+
+func (c *computer) do(ctx context.Context, w *work) error {
 	w.results = make([]Result, len(w.items))
-	size, used := m.view.Len(), 0
+	var misses []miss
 	for i, item := range w.items {
 		to := &w.results[i]
 		to.Name, to.Label = item.Name, item.Label
 		data, err := item.Read(ctx)
 		if err == nil {
 			to.Sum = dataset.Sum(data)
-			if err = m.decode(values[used*size:][:size], data, augment.Key{Sample: uint64(w.first + i)}, item.Decoding); err == nil {
-				used++
+			key, hit := c.look(to, data, item.Decoding)
+			if hit {
+				continue
+			}
+			if err = c.model.decode(c.slot(len(misses)), data, augment.Key{Sample: uint64(w.first + i)}, item.Decoding); err == nil {
+				misses = append(misses, miss{to, key})
 				continue
 			}
 		} else if !bounded.Refused(err) && !errors.Is(err, heif.ErrPicture) {
 			return fmt.Errorf("read %s: %w", item.Name, err)
 		}
 		to.Broken = fmt.Errorf("%w: %s: %w", ErrBroken, item.Name, err)
-		if !skip {
+		if !c.config.SkipBroken {
 			return to.Broken
 		}
 	}
-	out, err := r.Run(values[:used*size])
+	return c.compute(ctx, misses)
+}
+
+// look fills a result from the cache, if the image is there.
+func (c *computer) look(to *Result, data []byte, by augment.Decoding) (key []byte, hit bool) {
+	if c.cache == nil {
+		return nil, false
+	}
+	key = cacheKey(data, by)
+	row, hit := c.cache.Get(key)
+	if hit {
+		c.model.fromRow(to, row)
+	}
+	return key, hit
+}
+
+// slot is where a batch's miss i is decoded to.
+func (c *computer) slot(i int) []float32 {
+	size := c.model.view.Len()
+	if c.values == nil {
+		c.values = make([]float32, c.config.Batch*size)
+	}
+	return c.values[i*size:][:size]
+}
+
+// compute runs the network on the decoded misses, and stores their results.
+func (c *computer) compute(ctx context.Context, misses []miss) (err error) {
+	if len(misses) == 0 {
+		return nil
+	}
+	m := c.model
+	if c.runner == nil {
+		if c.runner, err = m.NewRunner(c.config.Batch); err != nil {
+			return err
+		}
+	}
+	out, err := c.runner.Run(c.values[:len(misses)*m.view.Len()])
 	if err != nil {
 		return err
 	}
-	for i := range w.results {
-		if to := &w.results[i]; to.Broken == nil {
-			to.Pooled = next(&out.Pooled, m.Network.Features())
-			to.Logits = next(&out.Logits, m.Config.Outputs)
-			to.Projection = next(&out.Projection, m.Config.Projection)
-			if err := to.check(); err != nil {
-				return err
-			}
+	for _, miss := range misses {
+		to := miss.to
+		to.Pooled = next(&out.Pooled, m.Network.Features())
+		to.Logits = next(&out.Logits, m.Config.Outputs)
+		to.Projection = next(&out.Projection, m.Config.Projection)
+		if err := to.check(); err != nil {
+			return err
+		}
+		if c.cache != nil {
+			c.cache.Put(context.WithoutCancel(ctx), miss.key, to.row()) // an interrupted command keeps what it has computed
 		}
 	}
 	return nil

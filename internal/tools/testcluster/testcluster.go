@@ -18,6 +18,7 @@ import (
 	"testing"
 	"time"
 
+	"pupil/internal/featurecache"
 	"pupil/internal/tools/testlimit"
 )
 
@@ -29,6 +30,9 @@ type Binaries struct {
 var build = sync.OnceValues(func() (Binaries, error) {
 	dir, err := os.MkdirTemp("", "pupil-bin-")
 	if err != nil {
+		return Binaries{}, err
+	}
+	if err := os.Setenv(featurecache.FolderVariable, filepath.Join(dir, "features")); err != nil { // not the user's
 		return Binaries{}, err
 	}
 	return buildFrom(Root(), dir, "")

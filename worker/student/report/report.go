@@ -28,6 +28,7 @@ type Report struct {
 	Classes  []string  `json:"classes"`
 	Networks []Network `json:"networks"`
 
+	Cached  int      `json:"cached,omitempty"`  // results of any of the networks that came from the feature cache
 	Seen    int      `json:"seen,omitempty"`    // test images that the student was trained on: they promise too much
 	Missing []string `json:"missing,omitempty"` // classes of test images that are left out, since the training images lack them
 }

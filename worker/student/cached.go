@@ -1,0 +1,64 @@
+package student
+
+import (
+	"crypto/sha256"
+	"slices"
+
+	"pupil/augment"
+	"pupil/internal/featurecache"
+	"pupil/worker/nn"
+	"pupil/worker/setup"
+)
+
+// costly is the multiply-adds of an image from which on a network's results are worth a file: ResNet-18 has 1.8e9 at 224 pixels, MobileNetV2 0.3e9.
+const costly = 1e9
+
+// Teacher is the teacher of a job that has one, on plain views.
+func Teacher(j *setup.Job) (*Model, error) {
+	m, err := NewModel(j.Teacher, j.TeacherState, j.TeacherConfig)
+	if err == nil {
+		m.Digest = j.TeacherDigest
+	}
+	return m, err
+}
+
+// MultiplyAdds is what the network costs for one image.
+func (m *Model) MultiplyAdds() (sum int64) {
+	for _, l := range m.Network.Layers() {
+		sum += l.MultiplyAdds
+	}
+	return sum
+}
+
+// cached are the model's results in its cache, each its pooled features, logits and projection in a row; nil if it keeps none.
+func (m *Model) cached() *featurecache.Vectors {
+	if m.Cache == nil || m.Digest == "" || m.MultiplyAdds() < costly {
+		return nil
+	}
+	return m.Cache.Of(struct {
+		Digest    string
+		Network   nn.Config
+		View      augment.Config
+		Int8      bool
+		MaxPixels int // a cache hit must not let a picture pass that would be refused
+	}{m.Digest, m.Config.Config, m.view.Config(), m.Int8, max(m.MaxPixels, augment.MaxPixels)}, m.Network.Features()+m.Config.Outputs+m.Config.Projection)
+}
+
+// cacheKey names an encoded image in the cache.
+func cacheKey(data []byte, by augment.Decoding) []byte {
+	sum := sha256.Sum256(data)
+	return append(sum[:], byte(by))
+}
+
+// row is what the cache keeps of a result.
+func (r *Result) row() []float32 { return slices.Concat(r.Pooled, r.Logits, r.Projection) }
+
+// fromRow fills a result from the cache.
+func (m *Model) fromRow(to *Result, row []float32) {
+	to.Cached = true
+	to.Pooled = next(&row, m.Network.Features())
+	if m.Config.Outputs > 0 {
+		to.Logits = next(&row, m.Config.Outputs)
+	}
+	to.Projection = next(&row, m.Config.Projection)
+}

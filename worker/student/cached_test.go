@@ -1,0 +1,106 @@
+package student_test
+
+import (
+	"fmt"
+	"os"
+	"reflect"
+	"testing"
+
+	"pupil/internal/featurecache"
+	"pupil/worker/nn"
+	"pupil/worker/student"
+	"pupil/worker/student/images"
+)
+
+// costly is an untrained network of few weights, and just enough multiply-adds for the cache.
+func costly(t *testing.T, cache *featurecache.Cache, change func(*nn.ModelConfig)) *student.Model {
+	t.Helper()
+	c := nn.ModelConfig{Config: nn.Config{Architecture: "resnet18_cifar", Width: 0.25, Outputs: 7, Size: 176, Channels: 3, Projection: 5}}
+	if change != nil {
+		change(&c)
+	}
+	n, err := nn.New(c.Config)
+	if err != nil {
+		t.Fatal(err)
+	}
+	s := n.NewState()
+	n.Init(s, 3)
+	m, err := student.NewModel(n, s, c)
+	if err != nil {
+		t.Fatal(err)
+	}
+	m.Digest, m.Cache = "digest", cache
+	return m
+}
+
+// streamed are the results of the pictures with some seeds, and which of them were cache hits.
+func streamed(t *testing.T, m *student.Model, seeds ...uint64) (results []student.Result, hits []bool) {
+	t.Helper()
+	var items []images.Item
+	for _, seed := range seeds {
+		items = append(items, images.Of(fmt.Sprint(seed), -1, picture(t, seed, 30, 20)))
+	}
+	if err := m.Stream(t.Context(), images.FromItems(nil, items...), student.StreamConfig{Batch: 3}, func(r student.Result) error {
+		hits, r.Cached = append(hits, r.Cached), false
+		results = append(results, r)
+		return nil
+	}); err != nil {
+		t.Fatal(err)
+	}
+	return results, hits
+}
+
+func TestCacheComputesOnlyWhatIsNew(t *testing.T) {
+	t.Parallel()
+	for _, outputs := range []int{7, 0} {
+		cache := featurecache.New(t.TempDir(), 1e9)
+		change := func(c *nn.ModelConfig) { c.Outputs = outputs }
+		want, _ := streamed(t, costly(t, nil, change), 1, 2, 3)
+		streamed(t, costly(t, cache, change), 2)
+		got, hits := streamed(t, costly(t, cache, change), 1, 2, 3)
+		if !reflect.DeepEqual(got, want) || fmt.Sprint(hits) != "[false true false]" {
+			t.Errorf("%d outputs: hits %v, results equal: %v", outputs, hits, reflect.DeepEqual(got, want))
+		}
+		m := costly(t, cache, change)
+		m.State = &nn.State{} // which cannot be frozen
+		if got, _ := streamed(t, m, 1, 2, 3); !reflect.DeepEqual(got, want) {
+			t.Errorf("%d outputs: hits alone give other results", outputs)
+		}
+	}
+}
+
+func TestCacheTellsModelsApart(t *testing.T) {
+	t.Parallel()
+	cache := featurecache.New(t.TempDir(), 1e9)
+	streamed(t, costly(t, cache, nil), 1)
+	others := map[string]*student.Model{
+		"size":       costly(t, cache, func(c *nn.ModelConfig) { c.Size = 184 }),
+		"view":       costly(t, cache, func(c *nn.ModelConfig) { c.Resize = 200 }),
+		"digest":     costly(t, cache, nil),
+		"int8":       costly(t, cache, nil),
+		"max pixels": costly(t, cache, nil),
+	}
+	others["digest"].Digest, others["int8"].Int8, others["max pixels"].MaxPixels = "other", true, 1<<30
+	for what, m := range others {
+		if _, hits := streamed(t, m, 1); hits[0] {
+			t.Errorf("a hit with another %s", what)
+		}
+	}
+}
+
+func TestCacheLeavesOut(t *testing.T) {
+	folder := t.TempDir()
+	cache := featurecache.New(folder, 1e9)
+	cheap, nameless, plain := costly(t, cache, func(c *nn.ModelConfig) { c.Size = 64 }), costly(t, cache, nil), costly(t, cache, nil)
+	nameless.Digest = ""
+	viewed, err := plain.With(plain.View())
+	if err != nil {
+		t.Fatal(err)
+	}
+	for what, m := range map[string]*student.Model{"a cheap network": cheap, "no digest": nameless, "another view": viewed} {
+		streamed(t, m, 1)
+		if found, err := os.ReadDir(folder); err != nil || len(found) > 0 {
+			t.Fatalf("%s: the cache has %v, %v", what, found, err)
+		}
+	}
+}
