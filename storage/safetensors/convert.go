@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"math"
+	"runtime"
 	"slices"
 	"unsafe"
 )
@@ -83,6 +84,16 @@ func (t Tensor) Float32() ([]float32, error) {
 		return nil, fmt.Errorf("tensor %q: elements are %s, not floating point", t.Name, t.DType)
 	}
 	return out, nil
+}
+
+// View is Float32 without the copy, where the type and the alignment allow that. The result must not be written to.
+func (t Tensor) View() ([]float32, error) {
+	start := unsafe.Pointer(unsafe.SliceData(t.Data))
+	aligned := uintptr(start)%4 == 0 || runtime.GOARCH == "amd64" || runtime.GOARCH == "arm64" // older files have headers of any length
+	if t.DType != F32 || !littleEndian || !aligned || t.check() != nil {
+		return t.Float32()
+	}
+	return unsafe.Slice((*float32)(start), len(t.Data)/4), nil
 }
 
 // Float64 returns a copy of the elements, row-major. The conversion of every floating-point type is exact. Another type

@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 
+	"pupil/internal/net/arch"
 	"pupil/internal/schema"
 )
 
@@ -25,6 +26,8 @@ type Config struct {
 
 	Interpolation string `json:"interpolation,omitempty"`
 	Crop          string `json:"crop,omitempty"`
+
+	Transformer arch.Transformer `json:"transformer,omitzero"`
 }
 
 // Normalize is (x - mean) / std for pixels x in [0, 1], a value for each channel.

@@ -19,6 +19,7 @@ const ConfigMetadata = "pupil.config"
 // beside are texts that lie beside weights and describe them; nil: there is none.
 type beside struct {
 	config, preprocessor []byte
+	preprocessorName     string // of its file, if that is not preprocessorFile
 	parts                string // files with the weights, where these are cut in several, as sha256sum prints them
 }
 
@@ -31,8 +32,7 @@ func (b beside) or(metadata map[string]string) beside {
 }
 
 // digest names the bytes that a model was made of.
-func (b beside) digest(m *Model, data []byte) string {
-	sum := fmt.Sprintf("%x", sha256.Sum256(data))
+func (b beside) digest(m *Model, sum string) string {
 	list := ""
 	if b.config != nil {
 		list += fmt.Sprintf("%x  %s\n", sha256.Sum256(b.config), ConfigFile)
@@ -52,22 +52,15 @@ func unmarked(text []byte) []byte { return bytes.TrimPrefix(text, []byte("\ufeff
 // describe says what the network is, by its weights and by what lies beside them.
 func (m *Model) describe(match arch.Match, unknown error, b beside, o Options) (err error) {
 	b.config, b.preprocessor = unmarked(b.config), unmarked(b.preprocessor)
-	var f *foreign
-	if b.config != nil {
-		if f, err = decodeForeign(b.config); err != nil && !o.Bare {
-			return fmt.Errorf("%s: %w", ConfigFile, err)
-		}
+	hints, f, err := m.hints(b)
+	if err != nil && !o.Bare {
+		return fmt.Errorf("%s: %w", ConfigFile, err)
 	}
-	var named struct{ Architecture string } // timm's, or ours
-	_ = json.Unmarshal(b.config, &named)    // what is wrong with it has been said
-	hints, from := arch.Hints{File: m.File, Architecture: named.Architecture}, &match
-	if f != nil {
-		hints.Keys, hints.Timm = f.keys, f.timm()
-	}
+	from := &match
 	if err := match.Adapt(hints); err != nil {
 		return fmt.Errorf("%w: %s: %w", ErrUnknown, ConfigFile, err)
 	}
-	m.Config, m.Epsilon = configOf(from), match.Epsilon
+	m.Config, m.Epsilon = configOf(match.Config), match.Epsilon
 	m.Config.Size = cmp.Or(o.Size, match.Size, imageNetSize)
 	if o.Bare { // its user prepares images in its own way, and is only told a normalisation that is written down
 		if b.config == nil && b.preprocessor == nil || m.prepare(from, f, b, o) != nil {
@@ -76,6 +69,9 @@ func (m *Model) describe(match arch.Match, unknown error, b beside, o Options) (
 		return nil
 	}
 	if err = m.prepare(from, f, b, o); m.Written == nil && unknown != nil {
+		if name := hints.Name(); name != "" {
+			return fmt.Errorf("%s names %.60q: %w", ConfigFile, name, unknown)
+		}
 		return unknown
 	} else if err != nil {
 		return err
@@ -83,13 +79,36 @@ func (m *Model) describe(match arch.Match, unknown error, b beside, o Options) (
 	if m.Config.Hidden > 0 && b.config == nil {
 		m.Notes = append(m.Notes, fmt.Sprintf("the classifier in %s has a hidden layer, behind which ReLU is taken to be", m.File))
 	}
+	m.warn(f)
+	return nil
+}
+
+// hints are what a config.json says of the network. The foreign one is nil if the file is Pupil's, or missing.
+func (m *Model) hints(b beside) (h arch.Hints, f *foreign, err error) {
+	var named struct{ Architecture string } // timm's, or ours
+	if b.config != nil {
+		f, err = decodeForeign(unmarked(b.config))
+		_ = json.Unmarshal(unmarked(b.config), &named) // err says what is wrong with it
+	}
+	if h.File, h.Architecture = m.File, named.Architecture; f != nil {
+		h.Keys, h.Timm = f.keys, f.timm()
+	}
+	return h, f, err
+}
+
+// label takes the names of the classes from a foreign config.json. Where timm's has none, timm takes 1,000 outputs for ImageNet's.
+func (m *Model) label(f *foreign) {
+	m.Config.Classes, m.imageNet = f.classes(m.Config.Outputs), f.timm()
+}
+
+// warn notes what the files say and Pupil will most likely get wrong.
+func (m *Model) warn(f *foreign) {
 	if f != nil && f.Problem == "multi_label_classification" {
 		m.Notes = append(m.Notes, ConfigFile+" has problem_type multi_label_classification, but probabilities here add up to 1: rely on their order only")
 	}
 	if note := m.Config.doubt(); note != "" {
 		m.Notes = append(m.Notes, note)
 	}
-	return nil
 }
 
 // prepare finds out how the network's images are prepared: as the files beside the weights say, and where they do not, as the library does
@@ -108,7 +127,7 @@ func (m *Model) prepare(from *arch.Match, f *foreign, b beside, o Options) error
 		}
 	}
 	if c.Rounded = true; f != nil {
-		c.Classes = f.classes(c.Outputs)
+		m.label(f)
 	}
 	// All published ResNets of transformers have ImageNet's preparation, and not their processor's default.
 	bare := from.Library == arch.Transformers && from.Processor() != "ConvNext" && !o.Earlier
@@ -153,11 +172,15 @@ func (m *Model) follow(from *arch.Match, f *foreign, preprocessor []byte, o Opti
 	if f == nil || !timm && !o.Earlier {
 		return nil
 	}
+	return m.followTimm(f, o.Earlier)
+}
+
+func (m *Model) followTimm(f *foreign, earlier bool) error {
 	p := f.timmPreparation
 	if f.keys["pretrained_cfg"] != nil {
 		p = f.Pretrained
 	}
-	if err := p.apply(&m.Config, o.Earlier); err != nil {
+	if err := p.apply(&m.Config, earlier); err != nil {
 		return fmt.Errorf("%s: %w", ConfigFile, err)
 	}
 	return nil
@@ -199,7 +222,7 @@ func (m *Model) assume(from *arch.Match, given Config, o Options) {
 }
 
 // revise describes the model as this build does, or with Options.Earlier as those up to b87f006 did, and sets Revised if the two differ.
-func (m *Model) revise(f *safetensors.File, b beside, data []byte, o Options) error {
+func (m *Model) revise(f *safetensors.File, b beside, sum string, o Options) error {
 	match, unknown := m.recognise(f.Tensors, o.Bare)
 	metadata := f.Metadata
 	read := b // by the earlier builds
@@ -211,7 +234,7 @@ func (m *Model) revise(f *safetensors.File, b beside, data []byte, o Options) er
 	read, earlier := read.or(metadata), *m
 	earlier.Notes = slices.Clone(m.Notes)
 	refused := earlier.describe(*match, unknown, read, Options{Size: o.Size, Bare: o.Bare, Earlier: true})
-	earlier.Digest = read.digest(&earlier, data)
+	earlier.Digest = read.digest(&earlier, sum)
 	m.Digest = earlier.Digest
 	if err := m.describe(*match, unknown, b.or(metadata), Options{Size: o.Size, Bare: o.Bare}); err != nil {
 		return err

@@ -121,7 +121,7 @@ func (m *Model) openExport(e *export, o Options) error {
 	if err != nil {
 		return err
 	}
-	m.Config = configOf(match)
+	m.Config = configOf(match.Config)
 	m.Config.Architecture, m.Config.Size = kerasArchitecture, size
 	m.Config.Normalize = divided(m.Config.Channels, 127.5) // as Keras does for its MobileNets
 	data, err := e.read(metadataFile)

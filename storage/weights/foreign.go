@@ -2,6 +2,7 @@ package weights
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -23,7 +24,10 @@ type foreign struct {
 // decodeForeign returns nil for a config.json of Pupil's.
 func decodeForeign(data []byte) (*foreign, error) {
 	f := &foreign{}
-	if err := json.Unmarshal(data, &f.keys); err != nil {
+	var kind *json.UnmarshalTypeError
+	if err := json.Unmarshal(data, &f.keys); errors.As(err, &kind) {
+		return nil, fmt.Errorf("it holds a JSON %s, and not an object with keys", kind.Value)
+	} else if err != nil {
 		return nil, err
 	}
 	marks := []string{"pretrained_cfg", "num_classes", "input_size", "model_args", "model_type", "architectures"}

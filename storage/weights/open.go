@@ -6,7 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
+	"pupil/internal/net/arch"
 	"pupil/storage"
 	"pupil/storage/pretrained"
 	"pupil/storage/safetensors"
@@ -35,7 +37,7 @@ type Options struct {
 type Model struct {
 	Config  Config               // what it is
 	Written []byte               // config.json if it is Pupil's and complete, as it was written; else nil
-	Tensors []safetensors.Tensor // its weights by Pupil's names, in the file's order
+	Tensors []safetensors.Tensor // its weights by Pupil's names; those of a transformer may be read-only memory
 	Digest  string               // of the bytes; see Open
 	Revised string               // digest of the bytes and the preparation, if that is not the earlier one (see Options); else ""
 	Notes   []string             // what was assumed, and what is most likely wrong: whole sentences for the user
@@ -46,7 +48,9 @@ type Model struct {
 	Epsilon float32              // that the batch norms were trained with, see TensorsFor
 	Licence string               // as the Hugging Face hub names it; "": not known
 
-	folder bool // a folder was named, not a file
+	folder   bool // a folder was named, not a file
+	imageNet bool // see ImageNetClasses
+	text     func() (*arch.Text, []safetensors.Tensor, error)
 }
 
 // Open finds and reads what a user has named: a path or URL of a file or a folder, or, where there is no such file, one of
@@ -62,42 +66,49 @@ func Open(ctx context.Context, address string, o Options) (*Model, error) {
 	if err != nil {
 		return nil, err
 	}
-	b, data, err := m.read(ctx)
+	m.imageNet = strings.HasPrefix(address, Scheme) || Name(address)
+	b, c, err := m.read(ctx)
 	if err != nil {
 		return nil, err
 	}
 	where := m.Folder.URL() + "/" + m.File
-	if e := m.exported(ctx, data); e != nil {
+	if e := m.exported(ctx, c.data); e != nil {
 		if err := m.openExport(e, o); err != nil {
 			return nil, fmt.Errorf("%s: %w", where, err)
 		}
 		m.Digest = fmt.Sprintf("%x", sha256.Sum256([]byte(e.sums)))
 		return m, nil
 	}
-	f, err := m.decode(ctx, data, &b)
+	f, err := m.decode(ctx, c.data, &b)
 	if err != nil && m.File != exportFile && m.has(ctx, exportFile) == nil {
 		err = fmt.Errorf("%w; if it belongs to the %s beside it, name that", err, exportFile)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", where, err)
 	}
-	if err := m.revise(f, b, data, o); err != nil {
+	transformer, err := m.describeTransformer(ctx, f, &b)
+	if transformer {
+		m.Digest = b.digest(m, c.sum)
+	} else {
+		err = m.revise(f, b, c.sum, o)
+	}
+	if err != nil {
 		return nil, fmt.Errorf("%s: %w", where, err)
 	}
 	return m, nil
 }
 
 // read returns what lies beside the weights, and the weights.
-func (m *Model) read(ctx context.Context) (b beside, data []byte, err error) {
+func (m *Model) read(ctx context.Context) (b beside, c content, err error) {
 	if m.folder || slices.Contains(candidates, m.File) && m.File != exportFile { // as a hub's client returns it
 		for name, text := range map[string]*[]byte{ConfigFile: &b.config, preprocessorFile: &b.preprocessor} {
 			if *text, err = m.readFile(ctx, name, maxConfig); err != nil && !errors.Is(err, storage.ErrNotFound) {
-				return b, nil, err
+				return b, c, err
 			}
 		}
 	}
-	data, err = m.readFile(ctx, m.File, maxWeights)
-	return b, data, err
+	c, err = m.readWeights(ctx, m.File, maxWeights)
+	return b, c, err
 }
 
 func (m *Model) readFile(ctx context.Context, name string, limit int64) ([]byte, error) {

@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"math"
 	"strings"
+
+	"pupil/internal/net/arch"
 )
 
 // preprocessorFile says how transformers prepares images.
@@ -111,6 +113,7 @@ func decodeProcessor(data []byte, usual string, size int, earlier bool) (p proce
 		return p, json.Unmarshal(data, &p)
 	}
 	p.Mean, p.Std = channels{0.5}, channels{0.5}
+	square := edge{length: cmp.Or(size, imageNetSize), both: true}
 	switch {
 	case strings.HasPrefix(class, "ConvNext"):
 		p.Filter, p.Size.length, p.Share, p.Centre = pilBicubic, cmp.Or(size, convNeXtWhole), 0.875, false
@@ -118,7 +121,13 @@ func decodeProcessor(data []byte, usual string, size int, earlier bool) (p proce
 		p.Crop.length = cmp.Or(size, imageNetSize)
 		p.Size.length = p.Crop.length * 256 / imageNetSize
 	case strings.HasPrefix(class, "ViT"):
-		p.Size, p.Centre = edge{length: cmp.Or(size, imageNetSize), both: true}, false
+		p.Size, p.Centre = square, false
+	case strings.HasPrefix(class, "Siglip"):
+		p.Size, p.Centre, p.Filter = square, false, pilBicubic
+	case strings.HasPrefix(class, "DINOv3"):
+		p.Size, p.Centre, p.Mean, p.Std = square, false, imageNet().Mean, imageNet().Std
+	case strings.HasPrefix(class, "CLIP"), strings.HasPrefix(class, "Bit"):
+		p.Size.length, p.Crop.length, p.Filter, p.Mean, p.Std = imageNetSize, imageNetSize, pilBicubic, arch.CLIPMean, arch.CLIPStd
 	}
 	return p, json.Unmarshal(data, &p)
 }

@@ -15,17 +15,13 @@ var ErrUnknown = errors.New("the weights are of no network that Pupil knows")
 // recognise finds out which network a file's tensors are, and takes them in their order, with Pupil's names. What does not belong to the network
 // is left out, and so is a strange classifier unless the tensors are wanted bare. A network that is not known still has a Match, for its prefix.
 func (m *Model) recognise(tensors []safetensors.Tensor, bare bool) (*arch.Match, error) {
-	shapes := make(arch.Shapes, len(tensors))
-	for _, t := range tensors {
-		shapes[t.Name] = t.Shape
-	}
-	match, err := arch.Recognise(shapes)
+	match, err := arch.Recognise(shapesOf(tensors))
 	if errors.Is(err, arch.ErrNames) {
 		var some []string
 		for _, t := range tensors[:min(len(tensors), 5)] {
 			some = append(some, fmt.Sprintf("%.60s %v", t.Name, t.Shape))
 		}
-		err = fmt.Errorf("it begins with %s", strings.Join(some, ", "))
+		err = fmt.Errorf("it begins with %s; Pupil reads %s", strings.Join(some, ", "), arch.Families())
 	}
 	left := 0
 	m.Tensors = nil
@@ -52,7 +48,17 @@ func (m *Model) recognise(tensors []safetensors.Tensor, bare bool) (*arch.Match,
 	return match, nil
 }
 
-// configOf is what a Match says.
-func configOf(m *arch.Match) Config {
-	return Config{Architecture: m.Architecture, Width: m.Width, Outputs: m.Outputs, Size: m.Size, Channels: m.Channels, Projection: m.Projection, Hidden: m.Hidden}
+func shapesOf(tensors []safetensors.Tensor) arch.Shapes {
+	shapes := make(arch.Shapes, len(tensors))
+	for _, t := range tensors {
+		shapes[t.Name] = t.Shape
+	}
+	return shapes
+}
+
+func configOf(c arch.Config) Config {
+	return Config{
+		Architecture: c.Architecture, Width: c.Width, Outputs: c.Outputs, Size: c.Size, Channels: c.Channels, Projection: c.Projection, Hidden: c.Hidden,
+		Transformer: c.Transformer,
+	}
 }

@@ -3,7 +3,6 @@ package weights
 import (
 	"bytes"
 	"context"
-	"crypto/sha256"
 	"encoding/json"
 	"fmt"
 	"io/fs"
@@ -30,16 +29,16 @@ func (m *Model) decode(ctx context.Context, data []byte, b *beside) (*safetensor
 		if !fs.ValidPath(name) {
 			return nil, fmt.Errorf("%w: it says that tensors lie in %.80q, which is not beside it", ErrFormat, name)
 		}
-		part, err := m.readFile(ctx, name, left)
+		part, err := m.readWeights(ctx, name, left)
 		if err != nil {
 			return nil, fmt.Errorf("the tensors in %s: %w", name, err)
 		}
-		left -= int64(len(part))
-		f, err := Decode(part)
+		left -= int64(len(part.data))
+		f, err := Decode(part.data)
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", name, err)
 		}
-		b.parts += fmt.Sprintf("%x  %s\n", sha256.Sum256(part), name)
+		b.parts += part.sum + "  " + name + "\n"
 		whole.Tensors = append(whole.Tensors, f.Tensors...)
 	}
 	return whole, nil

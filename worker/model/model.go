@@ -23,6 +23,7 @@ type Model struct {
 	Folder  storage.Bucket // where it lies
 	File    string         // the file of the weights in it
 	Licence string         // see weights.Model
+	Source  *weights.Model // as it was found, without the Tensors
 }
 
 // Open reads the model that a user has named, see weights.Open. All its weights must be there.
@@ -48,15 +49,20 @@ func Open(ctx context.Context, address string, o weights.Options) (*Model, error
 		}
 		return nil, fmt.Errorf("%s%s%s: %w", where, found.File, kind, err)
 	}
+	found.Tensors = nil
 	return &Model{
 		Network: n, State: s, Config: c, Digest: found.Digest, Revised: found.Revised, Notes: found.Notes, Folder: found.Folder, File: found.File,
-		Licence: found.Licence,
+		Licence: found.Licence, Source: found,
 	}, nil
 }
 
 // Resize makes the network take images of another size, if its weights fit that. It sees the same part of an image.
 func (m *Model) Resize(size int) error {
 	c := m.Config
+	if patch := c.Transformer.Patch; patch > 0 && size%patch != 0 && size != c.Size {
+		below := max(patch, size-size%patch)
+		return fmt.Errorf("%s sees pictures in patches of %d pixels, and %d is no multiple of that; take %d or %d", c.Architecture, patch, size, below, below+patch)
+	}
 	c.Size, c.Resize = size, c.Resize*size/c.Size
 	n, err := nn.New(c.Config)
 	if err != nil {
@@ -78,7 +84,7 @@ func configOf(m *weights.Model) (nn.ModelConfig, error) {
 	out := nn.ModelConfig{
 		Config: nn.Config{
 			Architecture: c.Architecture, Width: c.Width, Outputs: c.Outputs, Size: c.Size, Channels: c.Channels, Projection: c.Projection,
-			Hidden: c.Hidden,
+			Hidden: c.Hidden, Transformer: c.Transformer,
 		},
 		Resize: c.Resize, Rounded: c.Rounded, Interpolation: c.Interpolation, Crop: c.Crop, Classes: c.Classes,
 	}
@@ -95,6 +101,9 @@ func Start(ctx context.Context, address string, n *nn.Network, s *nn.State, o we
 	found, err := weights.Open(ctx, address, o)
 	if err != nil {
 		return nil, nil, err
+	}
+	if found.Config.Transformer.Depth > 0 {
+		return nil, nil, fmt.Errorf("%s holds a vision transformer (%s), which can teach but cannot be trained", found.Folder.URL(), found.Config.Architecture)
 	}
 	left, err := n.Start(s, &safetensors.File{Tensors: found.TensorsFor(n.Epsilon())})
 	if errors.Is(err, nn.ErrWeights) {

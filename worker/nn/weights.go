@@ -24,7 +24,7 @@ var prefixes = [...]string{"module.", "backbone.", "model."}
 // parameter and running statistic must be there, with its shape, and nothing else: one error, which wraps ErrWeights,
 // counts the tensors that are missing, extra, of another shape or type, or there twice, and names ten at most.
 // num_batches_tracked is optional.
-// After an error s is as it was.
+// After an error s is as it was. The state of a transformer keeps the memory of f's tensors, which must not change.
 func (n *Network) Import(s *State, f *safetensors.File) error {
 	return n.importTensors(s, f.Tensors, func(string) bool { return false })
 }
@@ -144,6 +144,9 @@ func (n *Network) importTensors(s *State, tensors []safetensors.Tensor, skip fun
 			importTensor(p, given, out.Params, &faults)
 		}
 	}
+	for _, p := range n.graph.Fixed {
+		out.Fixed = append(out.Fixed, take(p, given, &faults))
+	}
 	for name, t := range given {
 		faults.add("extra", fmt.Sprintf("%s %v", name, t.Shape))
 	}
@@ -152,28 +155,34 @@ func (n *Network) importTensors(s *State, tensors []safetensors.Tensor, skip fun
 	}
 	copy(s.Params, out.Params)
 	copy(s.Buffers, out.Buffers)
-	s.Batches = out.Batches
+	s.Batches, s.Fixed = out.Batches, out.Fixed
 	return nil
 }
 
 // importTensor takes t out of given and writes it into its part of flat.
 func importTensor(t *graph.Param, given map[string]safetensors.Tensor, flat []float32, faults *faultList) {
+	if v := take(t, given, faults); v != nil {
+		t.Inward(t.Of(flat), v)
+	}
+}
+
+// take takes t out of given, and returns its values, which may be the file's memory; nil: there is a fault.
+func take(t *graph.Param, given map[string]safetensors.Tensor, faults *faultList) []float32 {
 	src, ok := given[t.Name]
 	if !ok {
 		faults.add("missing", fmt.Sprintf("%s %v", t.Name, t.Shape))
-		return
+		return nil
 	}
 	delete(given, t.Name)
 	if !slices.Equal(src.Shape, t.Shape) {
 		faults.add("of another shape", fmt.Sprintf("%s is %v and must be %v", t.Name, src.Shape, t.Shape))
-		return
+		return nil
 	}
-	v, err := src.Float32()
+	v, err := src.View()
 	if err != nil {
 		faults.add("unreadable", err.Error())
-		return
 	}
-	t.Inward(t.Of(flat), v)
+	return v
 }
 
 func bare(name string) string {
@@ -207,6 +216,9 @@ func (n *Network) Export(s *State) *safetensors.File {
 			write(b.Variance, s.Buffers)
 			f.Tensors = append(f.Tensors, safetensors.FromInt64(strings.TrimSuffix(b.Mean.Name, ".running_mean")+tracked, nil, []int64{s.Batches}))
 		}
+	}
+	for i, v := range s.Fixed {
+		f.Tensors = append(f.Tensors, safetensors.FromFloat32(n.graph.Fixed[i].Name, n.graph.Fixed[i].Shape, v))
 	}
 	return f
 }

@@ -17,6 +17,15 @@ type Hints struct {
 	Keys         map[string]any // of a foreign config.json
 }
 
+// Name is what a foreign config.json calls the network: timm's architecture without its tag, or transformers' model_type.
+func (h Hints) Name() string {
+	name, _ := h.Keys["model_type"].(string)
+	if h.Timm {
+		name, _, _ = strings.Cut(h.Architecture, ".")
+	}
+	return name
+}
+
 // harmless are arguments of timm's constructors that matter only in training, that show in the weights, or that are obeyed.
 var harmless = regexp.MustCompile(`^(num_classes|in_chans|img_size|drop_\w+|zero_init_last|bn_momentum|bn_eps|channel_multiplier|channels|layers)$`)
 
@@ -26,7 +35,7 @@ func (m *Match) Adapt(h Hints) error {
 	if f == nil {
 		return nil
 	}
-	if name, _, _ := strings.Cut(h.Architecture, "."); h.Timm && name != "" && (f.timm == nil || !f.timm.MatchString(name)) {
+	if name := h.Name(); h.Timm && name != "" && (f.timm == nil || !f.timm.MatchString(name)) {
 		return fmt.Errorf("it names timm's %.60s, which has the tensors of %s but computes something else", name, m.Architecture)
 	}
 	fixed := map[string]any{"global_pool": "avg", "output_stride": 32.0}

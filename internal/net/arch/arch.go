@@ -1,5 +1,6 @@
 // Package arch has the architectures. Each file holds a family: the function that builds its graph, its tensors' names in each library, and how
-// it is recognised in a config.json. [families] is the only list of them.
+// it is recognised in a config.json. [families] is the only list of the convolutional ones. Vision transformers, which can only teach, share one design,
+// [Transformer], and are listed in [kinds].
 package arch
 
 import (
@@ -126,6 +127,9 @@ type Config struct {
 	// Hidden is the width of a layer with ReLU between the pooled features and the classifier of a MobileNetV2; 0: none, as in
 	// torchvision. Teachable Machine has one.
 	Hidden int `json:"hidden,omitempty"`
+
+	// Transformer is the design of a vision transformer, whose Architecture is the name of its kind; zero: the network is convolutional.
+	Transformer Transformer `json:"transformer,omitzero"`
 }
 
 // Bounds of a Config, so that a broken file cannot ask for all memory.
@@ -134,7 +138,7 @@ const (
 	MaxOutputs = 1 << 20 // also of the projection
 )
 
-// Names lists the architectures, sorted.
+// Names lists the convolutional architectures, sorted.
 func Names() (names []string) {
 	for _, f := range families {
 		for _, v := range f.variants {
@@ -158,6 +162,9 @@ func find(name string) (*family, variant) {
 func New(c Config) (*graph.Graph, error) {
 	if err := c.Validate(); err != nil {
 		return nil, err
+	}
+	if c.Transformer != (Transformer{}) {
+		return newTransformer(c), nil
 	}
 	f, v := find(c.Architecture)
 	return v.graph(c, f.namings[0])
@@ -194,7 +201,9 @@ func Custom(d Design, c Config) (*graph.Graph, error) {
 func (c Config) Validate() error {
 	faults := []error{nil, validateWidth(c.Width)}
 	f, _ := find(c.Architecture)
-	if f == nil {
+	if c.Transformer != (Transformer{}) {
+		faults[0] = c.Transformer.validate(c.Size)
+	} else if f == nil {
 		faults[0] = fmt.Errorf("architecture %q is not known; there are %s", c.Architecture, strings.Join(Names(), ", "))
 	}
 	if c.Hidden != 0 && (f == nil || !f.hidden) {
@@ -210,18 +219,21 @@ func validateWidth(w float64) error {
 	return nil
 }
 
-func (c Config) inputFaults() (faults []error) {
-	within := func(name string, v, least, most int) {
-		if v < least || v > most {
-			faults = append(faults, fmt.Errorf("%s is %d; it must be in %d..%d", name, v, least, most))
-		}
+type faultList []error
+
+func (l *faultList) within(name string, v, least, most int) {
+	if v < least || v > most {
+		*l = append(*l, fmt.Errorf("%s is %d; it must be in %d..%d", name, v, least, most))
 	}
-	within("size", c.Size, 1, MaxSize)
+}
+
+func (c Config) inputFaults() (faults faultList) {
+	faults.within("size", c.Size, 1, MaxSize)
 	if c.Channels != 1 && c.Channels != 3 {
 		faults = append(faults, fmt.Errorf("channels is %d; it must be 1 or 3", c.Channels))
 	}
-	within("outputs", c.Outputs, 0, MaxOutputs)
-	within("projection", c.Projection, 0, MaxOutputs)
+	faults.within("outputs", c.Outputs, 0, MaxOutputs)
+	faults.within("projection", c.Projection, 0, MaxOutputs)
 	if c.Hidden < 0 || c.Hidden > MaxOutputs || c.Hidden > 0 && c.Outputs == 0 {
 		faults = append(faults, fmt.Errorf("hidden is %d; it must be in 0..%d, and 0 without outputs", c.Hidden, MaxOutputs))
 	}

@@ -44,8 +44,8 @@ func lite(number int, width, depth float64, size int, share float64, interpolati
 		}
 		return nil
 	}
-	name, half := fmt.Sprint("efficientnet_lite", number), []float64{0.5, 0.5, 0.5}
-	google := graph.Preparation{Size: size, Resize: int(float64(size) / share), Interpolation: interpolation, Mean: half, Std: half}
+	name := fmt.Sprint("efficientnet_lite", number)
+	google := graph.Preparation{Size: size, Resize: int(float64(size) / share), Interpolation: interpolation, Mean: halves, Std: halves}
 	return []variant{
 		{name + tensorFlow, 0, google, func(b *builder) error {
 			b.Epsilon, b.TensorFlow = 1e-3, true

@@ -22,6 +22,9 @@ type Graph struct {
 	// Params and Buffers are in the order of PyTorch's state_dict, which is also their order in a State. Passes leave these lists as they are.
 	Params, Buffers []*Param
 
+	// Fixed are the tensors of a transformer. No training changes them, so they keep PyTorch's layout and are used where their file is mapped.
+	Fixed []*Param
+
 	Outputs   map[Output]int // their values
 	Roundings []Rounding     // of each value, after Round; else nil
 }
@@ -83,6 +86,7 @@ type Op struct {
 
 	Weight, Bias *Param
 	Norm         *BatchNorm
+	Sub          *Sublayer // of a transformer's operation, which has neither of the three
 
 	Winograd bool   // training may use Winograd's algorithm, which rounds differently
 	Format   Format // of inference; see Quantize
@@ -203,14 +207,14 @@ func (g *Graph) Title() string {
 // Layer is an operation as a user is told of it. A convolution has its batch norm and activation with it.
 type Layer struct {
 	Name       string `json:"name"`                 // of PyTorch's module; of an operation without one, its block's
-	Kind       string `json:"kind"`                 // convolution, depthwise, linear, add, scale, average pool, max pool, shortcut
+	Kind       string `json:"kind"`                 // its Type
 	Kernel     int    `json:"kernel,omitempty"`     // height and width of a window, 0 without one
 	Stride     int    `json:"stride,omitempty"`     // of the window
 	Activation string `json:"activation,omitempty"` // "" without one
 
 	Shape        [3]int `json:"shape"`         // of the output: height, width, channels
 	Parameters   int    `json:"parameters"`    // elements
-	MultiplyAdds int64  `json:"multiply_adds"` // of one image, in convolutions and linear layers, padding included
+	MultiplyAdds int64  `json:"multiply_adds"` // of one image, in convolutions, linear layers and attention, padding included
 	Bytes        int64  `json:"bytes"`         // of the output of one image
 }
 
@@ -229,6 +233,9 @@ func (g *Graph) Outline(o Op) Layer {
 	}
 	if o.Norm != nil {
 		l.Parameters += 2 * v.C
+	}
+	if o.Sub != nil {
+		l.Parameters, l.MultiplyAdds = o.Sub.Len(), o.Sub.multiplyAdds(g.Values[o.In[0]], v)
 	}
 	return l
 }

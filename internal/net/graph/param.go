@@ -22,7 +22,7 @@ type Param struct {
 	Name        string // PyTorch's
 	Shape       []int  // PyTorch's: [K, C, R, S], depthwise [C, 1, R, S], linear [K, C], vectors [C]
 	Offset, Len int    // its part of the flat vector, in elements
-	Index       int    // in Graph.Params or Graph.Buffers
+	Index       int    // in Graph.Params, Graph.Buffers or Graph.Fixed
 	Kind        Kind
 	Init        Init
 
@@ -67,9 +67,10 @@ func (p *Param) Outward(src []float32) []float32 {
 
 // State is a network's numbers.
 type State struct {
-	Params  []float32 // see Graph.Params
-	Buffers []float32 // see Graph.Buffers
-	Batches int64     // torch's num_batches_tracked: steps that the running statistics have seen
+	Params  []float32   // see Graph.Params
+	Buffers []float32   // see Graph.Buffers
+	Fixed   [][]float32 // see Graph.Fixed; they may be read-only memory
+	Batches int64       // torch's num_batches_tracked: steps that the running statistics have seen
 }
 
 // Len is the length of the flat vector of some tensors.
@@ -80,7 +81,7 @@ func Len(list []*Param) int {
 	return list[len(list)-1].Offset + list[len(list)-1].Len
 }
 
-// NewState returns a state of the right size: parameters and running means 0, running variances 1.
+// NewState returns a state of the right size: parameters and running means 0, running variances 1. Fixed tensors come only from a file.
 func (g *Graph) NewState() *State {
 	s := &State{Params: make([]float32, Len(g.Params)), Buffers: make([]float32, Len(g.Buffers))}
 	draw(g.Buffers, s.Buffers, 0)

@@ -42,10 +42,27 @@ func (g *Graph) Prune(to ...int) *Graph {
 	return g.with(ops)
 }
 
+// uses counts for each value the operations that read it, and one more if it is wanted.
+func (g *Graph) uses(wanted []int) []int {
+	uses := make([]int, len(g.Values))
+	for _, v := range wanted {
+		uses[v]++
+	}
+	for _, o := range g.Ops {
+		for _, v := range o.In {
+			uses[v]++
+		}
+	}
+	return uses
+}
+
 // Fits returns an error if a state is that of another network.
 func (g *Graph) Fits(s *State) error {
 	if len(s.Params) != Len(g.Params) || len(s.Buffers) != Len(g.Buffers) {
 		return fmt.Errorf("the state has %d parameters and %d buffers; the network has %d and %d", len(s.Params), len(s.Buffers), Len(g.Params), Len(g.Buffers))
+	}
+	if !slices.EqualFunc(s.Fixed, g.Fixed, func(v []float32, p *Param) bool { return len(v) == p.Len }) {
+		return fmt.Errorf("the state lacks the weights of %s, which must be imported", g.Title())
 	}
 	return nil
 }
@@ -64,6 +81,12 @@ func (g *Graph) Bind(s *State) *Graph {
 			o.Norm = new(*o.Norm)
 			bind(s.Params, &o.Norm.Scale, &o.Norm.Shift)
 			bind(s.Buffers, &o.Norm.Mean, &o.Norm.Variance)
+		}
+		if o.Sub != nil {
+			o.Sub = new(*o.Sub)
+			for _, p := range o.Sub.places() {
+				*p = (*p).holding(s.Fixed[(*p).Index])
+			}
 		}
 	})
 }
@@ -98,16 +121,10 @@ func constant(name string, data []float32, shape ...int) *Param {
 // Fuse prunes a graph to some values, and lets convolutions do the additions that follow them: of two summands the one that is made last adds the
 // other, if nobody else wants what it gives.
 func (g *Graph) Fuse(wanted ...int) *Graph {
-	ops := g.Prune(wanted...).Ops
-	maker, uses := make([]int, len(g.Values)), make([]int, len(g.Values))
-	for _, v := range wanted {
-		uses[v]++
-	}
+	g = g.Prune(wanted...)
+	ops, maker, uses := g.Ops, make([]int, len(g.Values)), g.uses(wanted)
 	for i, o := range ops {
 		maker[o.Out] = i
-		for _, v := range o.In {
-			uses[v]++
-		}
 	}
 	for i, o := range ops {
 		if o.Type != Add {
@@ -137,11 +154,13 @@ const (
 )
 
 // Quantize gives convolutions of 1 x 1 the format Int16, and larger ones Int8. Larger ones of the first stage stay in Float32, since all later layers
-// amplify their errors. With coarse all have Int8Nearest.
+// amplify their errors. With coarse all have Int8Nearest. Of a transformer the blocks get Int8.
 func (g *Graph) Quantize(coarse bool) *Graph {
 	return g.each(func(o *Op) {
 		switch {
-		case o.Type != Conv:
+		case o.Type == Attention || o.Type == MLP:
+			o.Format = Int8
+		case o.Type != Conv || g.Fixed != nil:
 		case coarse:
 			o.Format = Int8Nearest
 		case o.Size == 1:

@@ -19,6 +19,7 @@ type Frozen struct {
 	net     *graph.Graph
 	config  FreezeConfig
 	weights map[*graph.Param]packed // nil: memory is only planned
+	layers  map[*graph.Sublayer]prepared
 }
 
 // packed are the weights of a convolution or a linear layer as the kernels read them.
@@ -52,14 +53,14 @@ func Plan(g *graph.Graph, c FreezeConfig) *Frozen {
 	return &Frozen{net: g, config: c}
 }
 
-// Freeze prepares a bound graph, and keeps none of its memory.
+// Freeze prepares a bound graph. Of its memory it keeps only the Fixed tensors.
 func Freeze(g *graph.Graph, c FreezeConfig) (*Frozen, error) {
 	if err := Check(g); err != nil {
 		return nil, err
 	}
 	f := Plan(g, c)
 	folded := make([]graph.Op, len(g.Ops))
-	f.weights = map[*graph.Param]packed{}
+	f.weights, f.layers = map[*graph.Param]packed{}, f.prepareAll()
 	for i, o := range f.net.Ops {
 		one := graph.Graph{Ops: []graph.Op{o}} // one at a time, so that a large network is never in memory three times
 		if o = one.Fold().Ops[0]; o.Weight != nil {
@@ -97,6 +98,8 @@ func (f *Frozen) pack(o *graph.Op) packed {
 func (f *Frozen) weightBytes(ops []graph.Op) (bytes int) {
 	for _, o := range ops {
 		switch g := backend.Geometry(f.net, &o, 1); {
+		case o.Sub != nil:
+			bytes += 4 * o.Sub.Len()
 		case o.Weight == nil:
 		case o.Type == graph.Depthwise:
 			bytes += 4 * (o.Weight.Len + g.K)

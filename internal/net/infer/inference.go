@@ -6,6 +6,7 @@ import (
 	"runtime/debug"
 
 	"pupil/internal/kernel"
+	"pupil/internal/kernel/transformer"
 	"pupil/internal/net/backend"
 )
 
@@ -17,6 +18,7 @@ type Inference struct {
 	outputs map[int]*backend.Memory
 	bytes   int64
 	ws      kernel.Workspace // of all stages, which run one after the other
+	scratch map[*kernel.Workspace]*transformer.Workspace
 }
 
 // segment is a stage with its memory. Stages are nested: one fills its input by running the one before it.
@@ -45,7 +47,9 @@ func New(f *Frozen, c Config) (*Inference, error) {
 	if err := Check(f.net); err != nil {
 		return nil, err
 	}
-	i := &Inference{frozen: f, batch: c.Batch, outputs: map[int]*backend.Memory{}}
+	f = new(*f)
+	f.net = f.net.Narrow(c.Values...)
+	i := &Inference{frozen: f, batch: c.Batch, outputs: map[int]*backend.Memory{}, scratch: map[*kernel.Workspace]*transformer.Workspace{}}
 	i.ws.Share(c.Places)
 	values := c.Values
 	for _, v := range values {
@@ -82,6 +86,10 @@ func (i *Inference) segments(stages []stage, outputs map[int]*backend.Memory, ws
 
 func (i *Inference) compile(s stage, outputs map[int]*backend.Memory, ws *kernel.Workspace) *program {
 	p, plan := i.frozen.compile(s, outputs, ws)
+	if i.scratch[ws] == nil {
+		i.scratch[ws] = &transformer.Workspace{Threads: ws}
+	}
+	p.scratch = i.scratch[ws]
 	if i.bytes += plan.Place(); i.frozen.weights != nil {
 		plan.Allocate()
 	}
@@ -139,4 +147,4 @@ func (i *Inference) Value(v int) []float32 {
 func (i *Inference) Bytes() int64 { return i.bytes }
 
 // Close releases the memory. No Run may follow.
-func (i *Inference) Close() { i.last, i.outputs = nil, nil }
+func (i *Inference) Close() { i.last, i.outputs, i.scratch = nil, nil, nil }

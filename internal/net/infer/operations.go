@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"pupil/internal/kernel"
+	"pupil/internal/kernel/transformer"
 	"pupil/internal/net/backend"
 	"pupil/internal/net/graph"
 )
@@ -67,6 +68,9 @@ var operations = graph.Table[operation]{
 	graph.Mean:     {nil, imagewise(func(g kernel.Conv, x, y []float32) { kernel.GlobalAvgPoolForward(g.N, g.H*g.W, g.C, x, y) })},
 	graph.MaxPool:  {nil, imagewise(func(g kernel.Conv, x, y []float32) { kernel.MaxPoolForward(g, x, y, nil) })},
 	graph.Shortcut: {nil, imagewise(kernel.ShortcutForward)},
+
+	graph.Tokens: {nil, tokens}, graph.LayerNorm: {[]int{0}, layerNorm}, graph.Attention: {[]int{0}, attention}, graph.MLP: {[]int{0}, mlp},
+	graph.AttentionPool: {nil, attentionPool}, graph.Take: {nil, take}, graph.Concat: {nil, concat},
 }
 
 func epilogue(o *graph.Op) (e kernel.Epilogue) {
@@ -98,10 +102,11 @@ func imagewise(f func(g kernel.Conv, x, y []float32)) func(*program, *graph.Op, 
 // program is the operations of a stage for a fixed number of images, with their memory.
 type program struct {
 	*Frozen
-	batch int
-	ws    *kernel.Workspace
-	input *backend.Memory
-	steps []step
+	batch   int
+	ws      *kernel.Workspace
+	scratch *transformer.Workspace
+	input   *backend.Memory
+	steps   []step
 }
 
 type step struct {

@@ -1,0 +1,112 @@
+package weights
+
+import (
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"io"
+	"net/url"
+	"os"
+	"slices"
+	"sync"
+
+	"pupil/internal/net/arch"
+	"pupil/internal/system"
+	"pupil/storage/location"
+	"pupil/storage/safetensors"
+)
+
+// content is a file of weights.
+type content struct {
+	data []byte
+	sum  string // SHA-256, in hex
+}
+
+// localFiles is a bucket that has its objects on this machine, or brings them there. The sum is "" if it is not known.
+type localFiles interface {
+	LocalFile(ctx context.Context, key string) (path, sum string, err error)
+}
+
+// readWeights reads a file of the folder. A transformer's is mapped instead: its weights are used in place, so a start costs no time, the processes
+// of a machine share the memory, and a text tower takes none until it is used.
+func (m *Model) readWeights(ctx context.Context, name string, limit int64) (c content, err error) {
+	var path string
+	if folder, ok := m.Folder.(localFiles); ok {
+		if path, c.sum, err = folder.LocalFile(ctx, name); err != nil {
+			return c, err
+		}
+	} else if u, err := url.Parse(m.Folder.URL()); err == nil && location.Local(u.String()) {
+		path = system.FilePath(u.Path + "/" + name)
+	}
+	if mapped, ok := mapTransformer(path, c.sum, limit); ok {
+		m.Files = append(m.Files, name)
+		return mapped, nil
+	}
+	if c.data, err = m.readFile(ctx, name, limit); err == nil && c.sum == "" {
+		c.sum = fmt.Sprintf("%x", sha256.Sum256(c.data))
+	}
+	return c, err
+}
+
+// mapTransformer maps a file if it holds a transformer. Whatever goes wrong is left to the ordinary way of reading, which explains it.
+func mapTransformer(path, sum string, limit int64) (c content, ok bool) {
+	info, err := os.Stat(path)
+	if err != nil || !info.Mode().IsRegular() || info.Size() > limit {
+		return c, false
+	}
+	f, err := os.Open(path)
+	if err != nil {
+		return c, false
+	}
+	defer f.Close()
+	if c.data = mappings.of(f); c.data == nil {
+		return c, false
+	}
+	if c.sum = sum; sum == "" { // not through the mapping, which would make all of it resident
+		hash := sha256.New()
+		if _, err := io.Copy(hash, io.NewSectionReader(f, 0, int64(len(c.data)))); err != nil {
+			return c, false
+		}
+		c.sum = fmt.Sprintf("%x", hash.Sum(nil))
+	}
+	return c, true
+}
+
+// mappings last as long as the process, since nothing tells when the last tensor of one has been dropped. So each file is mapped only once.
+var mappings mappedFiles
+
+type mappedFiles struct {
+	sync.Mutex
+	list []mappedFile
+}
+
+type mappedFile struct {
+	info os.FileInfo
+	data []byte
+}
+
+// of is the mapping of a file, or nil if it is not a transformer in safetensors.
+func (l *mappedFiles) of(f *os.File) []byte {
+	info, err := f.Stat()
+	if err != nil {
+		return nil
+	}
+	l.Lock()
+	defer l.Unlock()
+	for _, known := range l.list {
+		if os.SameFile(known.info, info) && known.info.Size() == info.Size() && known.info.ModTime().Equal(info.ModTime()) {
+			return known.data
+		}
+	}
+	data, release, err := system.Map(f)
+	if err != nil {
+		return nil
+	}
+	file, err := safetensors.Decode(data)
+	if err != nil || !slices.ContainsFunc(file.Tensors, func(t safetensors.Tensor) bool { return arch.MayBeTransformer(t.Name) }) {
+		_ = release() // a mapping that stays only wastes addresses
+		return nil
+	}
+	l.list = append(l.list, mappedFile{info, data})
+	return data
+}

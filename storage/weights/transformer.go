@@ -1,0 +1,139 @@
+package weights
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+
+	"pupil/internal/net/arch"
+	"pupil/storage"
+	"pupil/storage/safetensors"
+)
+
+// usualSize is that of a transformer's pictures in place of a larger one that is seldom meant: timm's DINOv2 declares the 518 pixels of its last
+// training, which take six times as long.
+const usualSize = 224
+
+// describeTransformer is describe for a vision transformer. If the tensors are none, or have Pupil's own names, it changes nothing and returns false.
+func (m *Model) describeTransformer(ctx context.Context, file *safetensors.File, b *beside) (bool, error) {
+	hints, f, broken := m.hints(*b)
+	e, err := arch.RecogniseTransformer(shapesOf(file.Tensors), hints)
+	switch {
+	case errors.Is(err, arch.ErrNames):
+		return false, nil
+	case broken != nil:
+		return true, fmt.Errorf("%s: %w", ConfigFile, broken)
+	case err != nil:
+		return true, fmt.Errorf("%w: %w", ErrUnknown, err)
+	}
+	m.Config, m.Notes = configOf(e.Config), append(m.Notes, e.Notes...)
+	if m.Tensors, err = gather(file, e.Sources); err != nil {
+		return true, err
+	}
+	m.text = func() (*arch.Text, []safetensors.Tensor, error) {
+		text, err := e.Text()
+		if err != nil {
+			return nil, nil, err
+		}
+		tensors, err := gather(file, text.Sources)
+		return text, tensors, err
+	}
+	if b.preprocessor == nil && f != nil && !f.timm() {
+		if err := m.readProcessor(ctx, b); err != nil {
+			return true, err
+		}
+	}
+	return true, m.prepareTransformer(e, f, *b)
+}
+
+// readProcessor reads the file in which transformers 5 saves the preparation of a model that has a tokenizer too.
+func (m *Model) readProcessor(ctx context.Context, b *beside) error {
+	const name = "processor_config.json"
+	data, err := m.readFile(ctx, name, maxConfig)
+	if errors.Is(err, storage.ErrNotFound) {
+		return nil
+	}
+	var both struct {
+		Images json.RawMessage `json:"image_processor"`
+	}
+	if err == nil {
+		err = json.Unmarshal(unmarked(data), &both)
+	}
+	if err != nil {
+		return fmt.Errorf("%s: %w", name, err)
+	}
+	b.preprocessor, b.preprocessorName = both.Images, name
+	return nil
+}
+
+// Text finds the text tower of CLIP or SigLIP, with its tensors by Pupil's names. Of other models the error is arch.ErrNoText.
+func (m *Model) Text() (*arch.Text, []safetensors.Tensor, error) {
+	if m.text == nil {
+		return nil, nil, arch.ErrNoText
+	}
+	return m.text()
+}
+
+// gather gives tensors Pupil's names and shapes, without copying them.
+func gather(file *safetensors.File, sources []arch.Source) ([]safetensors.Tensor, error) {
+	given := make(map[string]safetensors.Tensor, len(file.Tensors))
+	for _, t := range file.Tensors {
+		given[t.Name] = t
+	}
+	tensors := make([]safetensors.Tensor, len(sources))
+	for i, s := range sources {
+		t, ok := given[s.Name]
+		if !ok || s.Name == "" {
+			tensors[i] = safetensors.FromFloat32(s.Ours.Name, s.Ours.Shape, make([]float32, s.Ours.Len))
+			continue
+		}
+		if t.DType != safetensors.F32 && t.DType != safetensors.F16 && t.DType != safetensors.BF16 && t.DType != safetensors.F64 {
+			return nil, fmt.Errorf("%w: the tensor %s is of type %s; take the model's weights in floating point, not quantized ones", ErrUnknown, t.Name, t.DType)
+		}
+		size := len(t.Data) / s.Parts
+		tensors[i] = safetensors.Tensor{Name: s.Ours.Name, DType: t.DType, Shape: s.Ours.Shape, Data: t.Data[s.Part*size:][:size:size]}
+	}
+	return tensors, nil
+}
+
+// prepareTransformer finds out how the pictures are prepared: as the files beside the weights say, else as is usual for the kind.
+func (m *Model) prepareTransformer(e *arch.Encoder, f *foreign, b beside) error {
+	c, in := &m.Config, e.Input
+	if c.Rounded = true; f != nil {
+		m.label(f)
+	}
+	switch timm := f != nil && f.timm(); {
+	case timm:
+		if err := m.followTimm(f, false); err != nil {
+			return err
+		}
+		if c.Architecture == "dinov2" && c.Size == 518 && c.Outputs == 0 {
+			c.resized(usualSize)
+		}
+	case b.preprocessor != nil:
+		p, err := decodeProcessor(unmarked(b.preprocessor), e.Processor, 0, false)
+		if err == nil {
+			err = p.apply(c, false)
+		}
+		if err != nil {
+			return fmt.Errorf("%s: %w", cmp.Or(b.preprocessorName, preprocessorFile), err)
+		}
+	default:
+		c.Resize, c.Interpolation, c.Crop = in.Resize, in.Interpolation, in.Crop
+		c.Normalize = normalization(c.Channels, in.Mean, in.Std, 0, 1)
+		m.Notes = append(m.Notes, fmt.Sprintf("there is no %s beside %s, so pictures are prepared as is usual for this kind of network: %d pixels, "+
+			"mean %.3v, deviation %.3v", preprocessorFile, m.File, c.Size, in.Mean, in.Std))
+	}
+	if f == nil && b.config != nil { // the user's own
+		var given Config
+		if _, err := given.overlay(unmarked(b.config)); err != nil {
+			return fmt.Errorf("%s: %w", ConfigFile, err)
+		}
+		c.resized(cmp.Or(given.Size, c.Size))
+		_, _ = c.overlay(unmarked(b.config)) // it has just been read
+	}
+	m.warn(f)
+	return nil
+}
