@@ -130,6 +130,9 @@ func (i *inspection) ofNetwork(n *nn.Network) ([]*inspect.Report, error) {
 			c.Outputs[0] = o
 		}
 	}
+	if n.Config().Transformer.Depth > 0 { // which is not trained
+		c.Outputs = nil
+	}
 	return i.report(nil, n, c)
 }
 

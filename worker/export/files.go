@@ -1,6 +1,9 @@
 package export
 
 import (
+	"slices"
+	"strings"
+
 	"pupil/coordinator/wire"
 	"pupil/internal/net/browser"
 	"pupil/internal/net/encode"
@@ -25,6 +28,9 @@ const (
 // ONNX is the file of a network.
 func ONNX(n *nn.Network, s *nn.State, c Config) ([]byte, error) {
 	c.form.pixels = c.form.pixels || c.OpenCV
+	if c.OpenCV && n.Graph().Fixed != nil {
+		return nil, errTransformer
+	}
 	g, err := c.bound(n, s)
 	if err == nil && c.Precision == Int8 {
 		g, err = c.lowered(n, s)
@@ -68,7 +74,7 @@ func Safetensors(n *nn.Network, s *nn.State, c Config) (*safetensors.File, error
 		return nil, err
 	}
 	out := &safetensors.File{Metadata: c.metadata()}
-	if c.Fold {
+	if c.Fold && n.Graph().Fixed == nil {
 		for _, o := range n.Graph().Bind((*graph.State)(s)).Fold().Ops {
 			for _, p := range []*graph.Param{o.Weight, o.Bias} {
 				if p != nil {
@@ -84,7 +90,7 @@ func Safetensors(n *nn.Network, s *nn.State, c Config) (*safetensors.File, error
 		out.Metadata[wire.ConfigMetadata] = string(config)
 	}
 	if h := c.Head; h != nil {
-		out.Tensors = append(out.Tensors,
+		out.Tensors = append(slices.DeleteFunc(out.Tensors, func(t safetensors.Tensor) bool { return strings.HasPrefix(t.Name, "head.") }), // a transformer's own
 			safetensors.FromFloat32("head.weight", []int{len(h.Classes), n.Features()}, h.Weights),
 			safetensors.FromFloat32("head.bias", []int{len(h.Classes)}, h.Bias))
 	}

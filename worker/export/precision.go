@@ -41,8 +41,14 @@ func Pixels(images []float32, m nn.ModelConfig) []byte {
 	return out
 }
 
+var errTransformer = errors.New("a vision transformer is exported as safetensors, or in float32 as ONNX (also for onnxruntime and photoprism); " +
+	"for other programs and smaller files, train a student from it: coordinator init PICTURES JOB --teacher MODEL")
+
 // lowered is the network from pixels to its last output, with numbers as the Config's precision has them.
 func (c *Config) lowered(n *nn.Network, s *nn.State) (*graph.Graph, error) {
+	if n.Graph().Fixed != nil {
+		return nil, errTransformer
+	}
 	g, err := c.bound(n, s)
 	if err != nil {
 		return nil, err

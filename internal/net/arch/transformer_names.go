@@ -211,7 +211,7 @@ func (t tower) extra(sources []Source) (names []string) {
 		used[s.Name] = true
 	}
 	for _, name := range slices.Sorted(maps.Keys(t.all)) {
-		if local, ok := strings.CutPrefix(name, t.prefix); ok && !used[name] && !unused.MatchString(local) {
+		if local, ok := strings.CutPrefix(name, t.prefix); ok && !used[name] && !unused.MatchString(local) && !slices.Contains(t.all[name], 0) {
 			names = append(names, local)
 		}
 	}

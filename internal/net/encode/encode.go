@@ -54,6 +54,14 @@ func Int32[T float32 | int](values ...T) (data []byte) {
 	return data
 }
 
+// Int64 is the bytes of indices and dimensions.
+func Int64(values ...int) (data []byte) {
+	for _, v := range values {
+		data = binary.LittleEndian.AppendUint64(data, uint64(v))
+	}
+	return data
+}
+
 // OutputsFirst are an operation's filters, or numbers in their layout, as [K, R, S, C]. Depthwise ones stay [R, S, C].
 func OutputsFirst(o graph.Op, values []float32) []float32 {
 	if o.Type == graph.Depthwise {

@@ -58,14 +58,24 @@ var operations = graph.Table[func(w *writer, o graph.Op, in []string, out string
 		}
 		w.node("Mul", append(in, "sixth"), out)
 	},
+	graph.Tokens: (*writer).tokens, graph.LayerNorm: (*writer).layerNorm, graph.Attention: (*writer).attention, graph.MLP: (*writer).mlp,
+	graph.AttentionPool: (*writer).attentionPool, graph.Take: (*writer).take, graph.Concat: (*writer).concat,
 }
 
 func plain(operator string) func(*writer, graph.Op, []string, string) {
 	return func(w *writer, _ graph.Op, in []string, out string) { w.node(operator, in, out) }
 }
 
-// Check returns an error if the writer lacks an operation of a graph.
-func Check(g *graph.Graph) error { return operations.Check(g, "be exported to ONNX") }
+// Check returns an error if a graph is too large, or the writer lacks one of its operations.
+func Check(g *graph.Graph) error {
+	if bytes := 4 * int64(graph.Len(g.Params)+graph.Len(g.Fixed)); bytes > maxBytes {
+		return fmt.Errorf("%s cannot be exported to ONNX: its weights have %.1f GB, and a file holds 2", g.Title(), float64(bytes)/1e9)
+	}
+	return operations.Check(g, "be exported to ONNX")
+}
+
+// maxBytes leaves some room below the limit of a protocol buffer.
+const maxBytes = 2040 << 20
 
 // Write returns the file of a bound graph, with its pooled features and logits as far as it has them.
 func Write(g *graph.Graph, options Options) ([]byte, error) {
@@ -83,7 +93,7 @@ func Write(g *graph.Graph, options Options) ([]byte, error) {
 		operations[o.Type](w, o, in, out)
 		if g.Roundings != nil {
 			w.names[o.Out] = w.quantize(out, g.Roundings[o.Out])
-		} else {
+		} else if w.names[o.Out] = out; o.Type != graph.MLP { // whose activation is in its middle
 			w.names[o.Out] = w.activation(o.Act, out)
 		}
 	}

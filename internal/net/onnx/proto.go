@@ -17,6 +17,7 @@ const (
 	elementUint8  = 2
 	elementInt8   = 3
 	elementInt32  = 6
+	elementInt64  = 7
 	elementHalf   = 10
 	attributeReal = 1
 	attributeInt  = 2
