@@ -47,11 +47,11 @@ func (m *maker) open(ctx context.Context, flag, address, folder string) (*recipe
 	model := &recipe.Model{
 		Location: address, Architecture: c.Architecture, Width: c.Width, Size: c.Size, Channels: c.Channels, Classes: c.Classes, Outputs: c.Outputs,
 	}
-	g, err := arch.New(arch.Config{Architecture: c.Architecture, Width: c.Width, Size: c.Size, Channels: c.Channels})
+	g, err := arch.New(arch.Config{Architecture: c.Architecture, Width: c.Width, Size: c.Size, Channels: c.Channels, Transformer: c.Transformer})
 	if err != nil {
 		return nil, usage{fmt.Errorf("%s: %w", flag, err)}
 	}
-	model.Features = g.Shape(graph.Pooled).C
+	model.Features, model.Patch = g.Shape(graph.Pooled).C, c.Transformer.Patch
 	if c.Normalize != nil {
 		model.Mean, model.Std = c.Normalize.Mean, c.Normalize.Std
 	}

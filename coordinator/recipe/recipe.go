@@ -25,6 +25,7 @@ type Model struct {
 	Size         int // of its pictures
 	Channels     int
 	Features     int       // channels of its last map
+	Patch        int       // pixels of a side of a transformer's patches; 0: it is convolutional
 	Outputs      int       // 0: it has no classifier
 	Classes      []string  // their names; empty: not known
 	Mean, Std    []float64 // of its normalisation; empty: not known
@@ -71,6 +72,9 @@ func Choose(w Wish) (*Recipe, error) {
 	if len(w.Pictures.Classes) < 2 && w.Teacher == nil {
 		return nil, fmt.Errorf("the pictures have %s, so there is nothing to learn from them alone; put those of each class into a folder "+
 			"with its name, or give a trained network to learn from (--teacher)", classes(len(w.Pictures.Classes)))
+	}
+	if w.Start != nil && w.Start.Patch > 0 {
+		return nil, fmt.Errorf("%s is a vision transformer, which can teach but cannot be trained; give it as --teacher", w.Start.Architecture)
 	}
 	r := &Recipe{wish: w, net: networks(w)[0]}
 	r.write()

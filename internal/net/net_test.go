@@ -105,8 +105,8 @@ func tiny(norm string, more graph.Type) *graph.Graph {
 // TestWhatAConsumerLacks: the error names network, purpose and operation.
 func TestWhatAConsumerLacks(t *testing.T) {
 	for purpose, consume := range consumers {
-		err := consume(tiny("norm", "attention"))
-		if err == nil || slices.ContainsFunc([]string{"tiny ", "cannot " + purpose, `"attention"`, "block"}, func(part string) bool { return !strings.Contains(err.Error(), part) }) {
+		err := consume(tiny("norm", "recurrence"))
+		if err == nil || slices.ContainsFunc([]string{"tiny ", "cannot " + purpose, `"recurrence"`, "block"}, func(part string) bool { return !strings.Contains(err.Error(), part) }) {
 			t.Errorf("%s, with an unknown operation: %v", purpose, err)
 		}
 		err = consume(tiny("", graph.Add))

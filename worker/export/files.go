@@ -1,9 +1,6 @@
 package export
 
 import (
-	"slices"
-	"strings"
-
 	"pupil/coordinator/wire"
 	"pupil/internal/net/browser"
 	"pupil/internal/net/encode"
@@ -90,7 +87,7 @@ func Safetensors(n *nn.Network, s *nn.State, c Config) (*safetensors.File, error
 		out.Metadata[wire.ConfigMetadata] = string(config)
 	}
 	if h := c.Head; h != nil {
-		out.Tensors = append(slices.DeleteFunc(out.Tensors, func(t safetensors.Tensor) bool { return strings.HasPrefix(t.Name, "head.") }), // a transformer's own
+		out.Tensors = append(out.Tensors,
 			safetensors.FromFloat32("head.weight", []int{len(h.Classes), n.Features()}, h.Weights),
 			safetensors.FromFloat32("head.bias", []int{len(h.Classes)}, h.Bias))
 	}

@@ -17,7 +17,11 @@ func (r *Report) Print(w io.Writer) error {
 		b.WriteString(r.Role + ": ")
 	}
 	c := r.Config
-	fmt.Fprintf(&b, "%s, width %v, images of %d x %d x %d\n", c.Architecture, c.Width, c.Size, c.Size, c.Channels)
+	design := fmt.Sprint("width ", c.Width)
+	if t := c.Transformer; t.Depth > 0 {
+		design = fmt.Sprintf("%s of width %d with %s, patches of %d pixels", plural.Count(t.Depth, "block"), t.Width, plural.Count(t.Heads, "head"), t.Patch)
+	}
+	fmt.Fprintf(&b, "%s, %s, images of %d x %d x %d\n", c.Architecture, design, c.Size, c.Size, c.Channels)
 	if r.Licence != "" {
 		fmt.Fprintf(&b, "licence: %s\n", r.Licence)
 	}

@@ -143,7 +143,7 @@ func newTransformer(c Config) *graph.Graph {
 	case ByBoth:
 		pooled = e.Op(graph.Op{Type: graph.Concat, In: []int{pooled, e.pool(ByMean, x, patches)}}, graph.Shape{H: 1, W: 1, C: 2 * e.Width})
 	}
-	e.Outputs[graph.Logits] = e.linear(pooled, "head", c.Outputs)
+	e.Outputs[graph.Logits] = e.linear(pooled, "classifier", c.Outputs)
 	return e.Graph
 }
 

@@ -81,7 +81,7 @@ func (e *Encoder) measure() error {
 	}
 	e.Config = Config{
 		Architecture: e.kind.name, Width: 1, Size: e.Input.Size, Channels: dimension(patch, 1), Transformer: d,
-		Outputs: dimension(t.shape("head.weight"), 0), Projection: dimension(t.shape("projection.weight"), 0),
+		Outputs: dimension(t.shape("classifier.weight"), 0), Projection: dimension(t.shape("projection.weight"), 0),
 	}
 	return nil
 }

@@ -41,7 +41,7 @@ var otherNames = map[string][]string{
 	"attn_pool.norm.*":     {"head.layernorm.*", "attn_pool.norm.*"},
 	"attn_pool.mlp.up.*":   {"head.mlp.fc1.*", "attn_pool.mlp.fc1.*"},
 	"attn_pool.mlp.down.*": {"head.mlp.fc2.*", "attn_pool.mlp.fc2.*"},
-	"head.*":               {"head.*", "../classifier.*"},
+	"classifier.*":         {"head.*", "../classifier.*"},
 	"projection.*":         {"../visual_projection.*"},
 	"text_projection.*":    {"head.*", "../text_projection.*"},
 	"logit_scale":          {"../logit_scale"},
