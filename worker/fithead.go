@@ -1,14 +1,18 @@
 package main
 
 import (
+	"context"
 	"encoding/json"
+	"errors"
+	"os"
+	"strings"
 
 	"github.com/spf13/cobra"
 
 	"pupil/internal/config"
 	"pupil/internal/hubref"
 	"pupil/internal/plural"
-	"pupil/storage"
+	"pupil/storage/location"
 	"pupil/worker/student"
 )
 
@@ -25,13 +29,16 @@ func fitHeadCommand() *cobra.Command {
 	f := fitting{config: student.DefaultProbeConfig()}
 	cmd := &cobra.Command{
 		Use:   "fit-head STUDENT IMAGES...",
-		Short: "Fit a classifier on a student's features from labelled images",
+		Short: "Fit a classifier on a student's or teacher's features from labelled images",
 		Long: "Fit-head fits a fully connected layer with a softmax on the frozen features of labelled images, by L-BFGS, and\n" +
 			"saves it beside the student as " + student.HeadFile + ", tied to that student by its hash. Classes are those of a packed\n" +
 			"dataset, or the folders in which the images lie. A share of the images is held out to measure the accuracy;\n" +
 			"then the head is fitted to all. Images that the student was trained on measure nothing: if there are no others, those are\n" +
-			"taken that its run has held out. A classifier that the student has already stays when it is better by the same images.\n\n" + imagesHelp,
+			"taken that its run has held out. A classifier that the student has already stays when it is better by the same images.\n\n" +
+			"--out FOLDER/ gets a copy of the model with the head, which all commands open, also offline. Other names are those of a\n" +
+			"head's file; for a model of the hub or a transformer only those that end in .safetensors.\n\n" + imagesHelp,
 		Example: "  worker fit-head runs/one/student photos/            # photos/cat/1.jpg, photos/dog/2.jpg, ...\n" +
+			"  worker fit-head hf://facebook/dinov2-small photos/ --out my-model/\n" +
 			"  worker fit-head runs/one/student faces/ --balance --holdout 0.2 --json\n" +
 			"  worker fit-head runs/one/student deploy/examples/fashion-mnist/train --out fashion-head.safetensors",
 		Args: atLeast(2, "a student's folder and labelled images"),
@@ -39,7 +46,7 @@ func fitHeadCommand() *cobra.Command {
 	}
 	f.flags(cmd)
 	flags := cmd.Flags()
-	flags.StringVar(&f.out, "out", "", "file or URL to write (default: "+student.HeadFile+" in the student's folder)")
+	flags.StringVar(&f.out, "out", "", "folder for the model with its head, or file for the head alone; also a URL\n(default: "+student.HeadFile+" in the student's folder)")
 	flags.Float64Var(&f.holdout, "holdout", 0.1, "share of each class that is held out to measure the accuracy; 0: none")
 	flags.Float64Var(&f.config.C, "c", f.config.C, "inverse strength of the penalty of large weights (default: chosen by cross-validation)")
 	flags.BoolVar(&f.replace, "replace", false, "also replace a classifier that is better")
@@ -62,7 +69,7 @@ func (f *fitting) run(cmd *cobra.Command, from string, args []string) error {
 	if err != nil {
 		return err
 	}
-	b, key, name, err := headPlace(cmd, m, f.out)
+	place, err := f.place(cmd, m)
 	if err != nil {
 		return err
 	}
@@ -94,27 +101,69 @@ func (f *fitting) run(cmd *cobra.Command, from string, args []string) error {
 		return err
 	}
 	summary := summarise(fit, features, set.Classes)
-	summary.Student, summary.File, summary.Skipped = m.Digest, name, skipped
+	summary.File, summary.Skipped, summary.published = place.name, skipped, published(m)
 	summary.Kept = fit.Rival.Better() && !f.replace && f.out == ""
 	if !summary.Kept {
-		if err := fit.Head.Save(cmd.Context(), b, key); err != nil {
+		if err := place.save(cmd.Context(), fit.Head); err != nil {
 			return err
 		}
 	}
+	summary.Student = fit.Head.Student
 	if f.json {
 		return json.NewEncoder(cmd.OutOrStdout()).Encode(summary)
 	}
 	return summary.print(cmd.OutOrStdout())
 }
 
-// headPlace is a file or URL, or the head's place beside the student.
-func headPlace(cmd *cobra.Command, m *student.Model, out string) (b storage.Bucket, key, name string, err error) {
-	if out == "" && hubref.Explicit(m.Folder.URL()) {
-		return nil, "", "", config.Usagef("a model of the Hugging Face hub is read-only; say with --out where the head goes")
+// headPlace is where a head goes.
+type headPlace struct {
+	name string // for the user
+	save func(context.Context, *student.Head) error
+}
+
+// place is beside the model, or the file or folder of --out. It is checked before any image is computed.
+func (f *fitting) place(cmd *cobra.Command, m *student.Model) (headPlace, error) {
+	b, key, name := m.Folder, student.HeadFile, m.Folder.URL()+"/"+student.HeadFile
+	switch {
+	case f.out == "" && hubref.Explicit(m.Folder.URL()):
+		return headPlace{}, config.Usagef("a model of the Hugging Face hub is read-only; give --out FOLDER, which gets the model with its head")
+	case f.out != "" && f.toFolder(m):
+		return f.folder(cmd, m)
+	case f.out != "":
+		var err error
+		if b, key, err = openObject(cmd, f.out); err != nil {
+			return headPlace{}, err
+		}
+		name = f.out
 	}
-	if out == "" {
-		return m.Folder, student.HeadFile, m.Folder.URL() + "/" + student.HeadFile, nil
+	return headPlace{name, func(ctx context.Context, h *student.Head) error { return h.Save(ctx, b, key) }}, nil
+}
+
+// toFolder tells whether --out names a folder. For the models that the releases open, any other name must stay that of a head's file.
+func (f *fitting) toFolder(m *student.Model) bool {
+	return isFolder(f.out) || os.IsPathSeparator(f.out[len(f.out)-1]) || published(m) && !strings.HasSuffix(f.out, ".safetensors")
+}
+
+func (f *fitting) folder(cmd *cobra.Command, m *student.Model) (headPlace, error) {
+	url, err := location.FromPath(f.out)
+	if err != nil {
+		return headPlace{}, config.Usagef("--out: %w", err)
 	}
-	b, key, err = openObject(cmd, out)
-	return b, key, out, err
+	b, err := location.Open(cmd.Context(), url)
+	if err != nil {
+		return headPlace{}, config.Usagef("--out: %w", err)
+	}
+	plan, err := m.PlanCopy(cmd.Context(), b)
+	if errors.Is(err, student.ErrOccupied) {
+		return headPlace{}, config.Usagef("--out: %w", err)
+	}
+	if err != nil {
+		return headPlace{}, err
+	}
+	return headPlace{strings.TrimRight(f.out, `/\`) + "/" + student.HeadFile, plan.Write}, nil
+}
+
+// published tells a model of the hub or a transformer, which no run has trained.
+func published(m *student.Model) bool {
+	return hubref.Explicit(m.Folder.URL()) || m.Config.Transformer.Depth > 0
 }

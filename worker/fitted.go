@@ -31,6 +31,8 @@ type fitted struct {
 	New     *float64 `json:"new"`               // that of the new one, by the same images
 	Kept    bool     `json:"kept"`              // the classifier that was there is better, and stays
 	Why     string   `json:"unknown,omitempty"` // why seen is not known
+
+	published bool // no run has trained the model, so the user's images are new to it
 }
 
 // fittedClass is a class of the head.
@@ -103,7 +105,7 @@ func (s *fitted) sentences() (out []string) {
 			plural.Count(verdict.Points(verdict.Margin(*s.Accuracy, s.HeldOut)), "point"), then, s.Images)
 	}
 	switch {
-	case s.Seen == nil && s.Accuracy != nil:
+	case s.Seen == nil && s.Accuracy != nil && !s.published:
 		add("%s. If it was trained on these, it will name new images less well.", s.Why)
 	case s.Seen != nil && *s.Seen > 0:
 		add("the student was trained on %d of the images, which therefore say nothing of how good it is on new ones", *s.Seen)

@@ -26,6 +26,9 @@ var candidates = []string{
 	"model.safetensors", "pytorch_model.bin", "model.pth", "model.pt", "model.safetensors.index.json", "pytorch_model.bin.index.json", exportFile,
 }
 
+// headFile is the classifier that worker fit-head leaves beside weights.
+const headFile = "head.safetensors"
+
 // extensions are those of files of weights, also of some that Decode names and refuses.
 var extensions = []string{".pth", ".pt", ".th", ".safetensors", ".bin", ".ckpt", ".tar", ".zip", ".h5", ".keras", ".tflite", ".onnx"}
 
@@ -118,7 +121,7 @@ func only(place string) []string {
 	entries, _ := os.ReadDir(system.FilePath(u.Path)) // a folder that is not there has none
 	var found []string
 	for _, e := range entries {
-		if !e.IsDir() && slices.Contains(extensions, path.Ext(e.Name())) {
+		if !e.IsDir() && slices.Contains(extensions, path.Ext(e.Name())) && e.Name() != headFile {
 			found = append(found, e.Name())
 		}
 	}

@@ -37,6 +37,9 @@ type Model struct {
 	view   *augment.Pipeline
 	frozen func() (*nn.Frozen, error) // made when it is first needed
 
+	files       []string // of Folder that were read
+	weightsFile string   // the one of them that has the weights, or their index
+
 	revision *revision // nil: all builds prepare its pictures alike
 }
 
@@ -64,6 +67,7 @@ func OpenWith(ctx context.Context, address string, o weights.Options) (*Model, e
 		return nil, err
 	}
 	m.Digest, m.Notes = opened.Digest, opened.Notes
+	m.files, m.weightsFile = opened.Source.Files, opened.File
 	if opened.Revised != "" && o.Earlier {
 		m.revision = &revision{other: opened.Revised}
 	} else if opened.Revised != "" {

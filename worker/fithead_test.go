@@ -1,0 +1,121 @@
+package main
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+
+	"pupil/internal/disk"
+	"pupil/internal/tools/testfile"
+	"pupil/worker/student"
+)
+
+func upsAndDowns(t *testing.T) string {
+	t.Helper()
+	return album(t, map[string][]byte{"up/1.png": square(t, 1), "up/2.png": square(t, 2), "down/1.png": square(t, 15), "down/2.png": square(t, 16)})
+}
+
+// fitInto fits a head, and returns the digest that it belongs to.
+func fitInto(t *testing.T, model, photos, out string, more ...string) string {
+	t.Helper()
+	stdout, _, err := perform(fitHeadCommand(), nil, append([]string{model, photos, "--json", "--out", out}, more...)...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var summary fitted
+	testfile.JSON(t, []byte(stdout), &summary)
+	return summary.Student
+}
+
+func classifiesAll(t *testing.T, model, photos string) {
+	t.Helper()
+	if _, said, err := perform(classifyCommand(), nil, model, photos); err != nil || !strings.Contains(said, "right: 4 of 4") {
+		t.Errorf("classify %s: %q, %v", model, said, err)
+	}
+}
+
+func copyOfTeacher(t *testing.T) string {
+	t.Helper()
+	folder := filepath.Join(t.TempDir(), "source")
+	if err := os.CopyFS(folder, os.DirFS(teacher)); err != nil {
+		t.Fatal(err)
+	}
+	return folder
+}
+
+func TestFitHeadLeavesAModel(t *testing.T) {
+	source, photos, work := copyOfTeacher(t), upsAndDowns(t), t.TempDir()
+	testfile.Write(t, filepath.Join(source, "spiece.model"), []byte("pieces"))
+	testfile.Write(t, filepath.Join(source, "notes.txt"), nil)
+	want := fitInto(t, source, photos, filepath.Join(work, "head"))
+	if isFolder(filepath.Join(work, "head")) {
+		t.Error("a plain name has become a folder")
+	}
+	out, moved := filepath.Join(work, "new", "model"), filepath.Join(work, "moved")
+	if got := fitInto(t, source, photos, out+"/"); got != want {
+		t.Errorf("the copy has the digest %s, the source %s", got, want)
+	}
+	testfile.Write(t, filepath.Join(out, "people.gallery"), nil)
+	fitInto(t, source, photos, out)
+	fitInto(t, out, photos, out)
+	if err := os.RemoveAll(source); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.Rename(out, moved); err != nil {
+		t.Fatal(err)
+	}
+	classifiesAll(t, moved, photos)
+	for name, want := range map[string]bool{"spiece.model": true, "people.gallery": true, "notes.txt": false} {
+		if _, err := os.Stat(filepath.Join(moved, name)); (err == nil) != want {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+}
+
+func TestFitHeadLeavesAModelOfAFile(t *testing.T) {
+	photos, work := upsAndDowns(t), t.TempDir()
+	exported := filepath.Join(work, "mine.safetensors")
+	if _, _, err := perform(exportCommand(), nil, teacher, "--out", exported); err != nil {
+		t.Fatal(err)
+	}
+	for _, file := range []string{exported, filepath.Join(teacher, "model.safetensors")} {
+		out := t.TempDir()
+		fitInto(t, file, photos, out)
+		classifiesAll(t, out, photos)
+	}
+}
+
+func TestFitHeadClobbersNothing(t *testing.T) {
+	broken := album(t, map[string][]byte{"up/1.png": []byte("no"), "down/1.png": []byte("no")}) // the folder is refused before they are read
+	for _, name := range []string{"letter.txt", "config.json", "model.safetensors", student.HeadFile} {
+		out := album(t, map[string][]byte{name: []byte("mine")})
+		_, _, err := perform(fitHeadCommand(), nil, teacher, broken, "--out", out)
+		if err == nil || !strings.Contains(err.Error(), name+"; name a new or empty folder") {
+			t.Errorf("with %s: %v", name, err)
+		}
+		if left, _ := os.ReadDir(out); len(left) != 1 || string(testfile.Read(t, filepath.Join(out, name))) != "mine" {
+			t.Errorf("with %s the folder has changed: %v", name, left)
+		}
+	}
+}
+
+func TestFitHeadGoesOnAfterAFullDisk(t *testing.T) {
+	photos := upsAndDowns(t)
+	for _, name := range []string{"config.json", "model.safetensors", student.HeadFile} {
+		out := t.TempDir()
+		end := disk.Inject(out, func(_, path string) error {
+			if filepath.Base(path) == name {
+				return syscall.ENOSPC
+			}
+			return nil
+		})
+		_, _, err := perform(fitHeadCommand(), nil, teacher, photos, "--out", out)
+		if end(); err == nil {
+			t.Fatalf("no error without room for %s", name)
+		}
+		fitInto(t, teacher, photos, out)
+		classifiesAll(t, out, photos)
+	}
+}
