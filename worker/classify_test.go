@@ -90,7 +90,7 @@ func TestFitHeadAndClassify(t *testing.T) {
 	config := filepath.Join(model, "config.json")
 	data := testfile.Read(t, config)
 	testfile.Write(t, config, append(data, '\n'))
-	if _, _, err := perform(classifyCommand(), nil, model, pictures); err == nil || !strings.Contains(err.Error(), "belongs to another student") {
+	if _, _, err := perform(classifyCommand(), nil, model, pictures); err == nil || !strings.Contains(err.Error(), "belongs to another model") {
 		t.Errorf("got %v", err)
 	}
 }
@@ -104,7 +104,7 @@ func TestClassifyRefuses(t *testing.T) {
 		"1.png has no class":           func() error { return fails(fitHeadCommand(), teacher, pictures, filepath.Join(flat, "1.png")) },
 		"--holdout is 1":               func() error { return fails(fitHeadCommand(), teacher, pictures, "--holdout", "1") },
 		"C is 0":                       func() error { return fails(fitHeadCommand(), teacher, pictures, "--c", "0") },
-		"is a folder":                  func() error { return fails(fitHeadCommand(), teacher, pictures, "--out", flat) },
+		"holds other files":            func() error { return fails(fitHeadCommand(), teacher, pictures, "--out", flat) },
 		"--threshold is 2":             func() error { return fails(classifyCommand(), teacher, pictures, "--threshold", "2") },
 		"--top is 0":                   func() error { return fails(classifyCommand(), teacher, pictures, "--top", "0") },
 		"not found":                    func() error { return fails(classifyCommand(), teacher, pictures, "--head", "nothing.safetensors") },

@@ -79,6 +79,9 @@ func (j *judgement) compare(cmd *cobra.Command, from string) error {
 		return err
 	}
 	all := []contender{{"student", from, m}}
+	if published(m) {
+		all[0].role = "model"
+	}
 	if j.teacher != "" {
 		t, err := openStudent(cmd, j.teacher)
 		if err != nil {
@@ -170,7 +173,12 @@ func (j *judgement) measure(cmd *cobra.Command, c contender, train, test *images
 	if err != nil || !j.corruptions {
 		return &n, err
 	}
+	if c.model.Config.Transformer.Depth > 0 && !cmd.Flags().Changed("corruptions") {
+		fmt.Fprintf(cmd.ErrOrStderr(), "note: the %s is not measured under corruptions, which computes the test images %d more times; --corruptions does it\n",
+			c.role, len(measure.Corruptions()))
+		return &n, nil
+	}
 	return &n, n.Measures.Robust(cmd.Context(), c.model, test, student.StreamConfig{
-		Batch: j.batch, Threads: j.threads, SkipBroken: j.broken == job.BrokenSkip,
+		Batch: j.batchOf(cmd, c.model), Threads: j.threads, SkipBroken: j.broken == job.BrokenSkip,
 	})
 }

@@ -63,6 +63,8 @@ type enrolled struct {
 	Identities int                `json:"identities"`
 	Threshold  *gallery.Threshold `json:"threshold"`
 	Seen       *int               `json:"seen"` // images that the student was trained on; null: not known
+
+	published bool // no run has trained the model
 }
 
 func (e *enrolment) run(cmd *cobra.Command, from string, args []string) error {
@@ -88,7 +90,7 @@ func (e *enrolment) run(cmd *cobra.Command, from string, args []string) error {
 			return config.Usagef("whose images are these? %w. Put each identity into a folder of its own, or give --name", err)
 		}
 	}
-	s := enrolled{Gallery: e.gallery}
+	s := enrolled{Gallery: e.gallery, published: published(m)}
 	var judges *strangers
 	features := student.Features{Width: m.Network.Features()}
 	room := e.portion + features.Width
@@ -251,7 +253,7 @@ func (s *enrolled) print(cmd *cobra.Command, asJSON bool) error {
 	if s.Seen != nil && *s.Seen > 0 {
 		fmt.Fprintf(out, "the student was trained on %d of the images that were given: of new ones it recognises fewer\n", *s.Seen)
 	}
-	if t.Strangers == 0 {
+	if t.Strangers == 0 && !s.published {
 		fmt.Fprintln(out, "these figures are of the gallery's own images; if the student was trained on them, more strangers pass")
 	}
 	return nil

@@ -52,7 +52,7 @@ func evalCommand() *cobra.Command {
 	j.flags(cmd)
 	f := cmd.Flags()
 	f.BoolVar(&j.full, "full", false, "measure everything, of a run too")
-	f.BoolVar(&j.corruptions, "corruptions", true, "of everything, also what is left under corruptions")
+	f.BoolVar(&j.corruptions, "corruptions", true, "of everything, also what is left under corruptions; of a transformer only if given")
 	f.BoolVar(&j.write, "write", false, "leave in the RUN what coordinator run leaves there, and a cluster does not: a classifier\nbeside the student, where it has none, and "+student.MistakesFile+", its surest mistakes")
 	f.StringVar(&j.html, "html", "", "file to write a page with plots to")
 	f.StringArrayVar(&j.train, "train", nil, "labelled images that classifiers learn from (repeatable)")
@@ -79,7 +79,7 @@ func (j *judgement) run(cmd *cobra.Command, from string) error {
 	case errors.Is(err, storage.ErrNotFound) && len(j.train)+len(j.test) > 0:
 		return j.compare(cmd, from)
 	case errors.Is(err, storage.ErrNotFound):
-		return config.Usagef("%s is no run: %w; of a student's folder, name images with --train and --test", from, err)
+		return config.Usagef("%s is no run: %w; of a model, name images with --train and --test", from, err)
 	case err != nil:
 		return err
 	case len(j.train)+len(j.test) > 0:

@@ -31,9 +31,9 @@ func extractCommand() *cobra.Command {
 	var e extraction
 	cmd := &cobra.Command{
 		Use:   "extract STUDENT IMAGES...",
-		Short: "Compute the features of images with a student",
+		Short: "Compute the features of images with a student or teacher",
 		Long: "Extract writes the features of images, in their order: as JSON lines or CSV, with the images' names, or as NumPy's\n" +
-			".npy with a file of names beside it. Images are prepared as the student's config.json says. The result does not\n" +
+			".npy with a file of names beside it. Images are prepared as the model's own files say. The result does not\n" +
 			"depend on --batch and --threads.\n\n" + imagesHelp,
 		Example: "  worker extract runs/one/student photos/ --out features.npy\n" +
 			"  worker extract runs/one/student 'photos/*.jpg' --normalize --out features.csv\n" +
@@ -180,7 +180,7 @@ func (e *extraction) columns(m *student.Model) (pick func(student.Result) []floa
 		return nil, 0, config.Usagef("--output is %q; give pooled, logits or projection", e.output)
 	}
 	if width == 0 {
-		return nil, 0, config.Usagef("--output is %s, and this student has none; give pooled", e.output)
+		return nil, 0, config.Usagef("--output is %s, and this model has none; give pooled", e.output)
 	}
 	return pick, width, nil
 }

@@ -1,14 +1,19 @@
 package main
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"strings"
 	"syscall"
 	"testing"
 
+	"github.com/spf13/cobra"
+
 	"pupil/internal/disk"
 	"pupil/internal/tools/testfile"
+	"pupil/internal/tools/testhub"
+	"pupil/internal/tools/testmodel"
 	"pupil/worker/student"
 )
 
@@ -103,19 +108,66 @@ func TestFitHeadClobbersNothing(t *testing.T) {
 
 func TestFitHeadGoesOnAfterAFullDisk(t *testing.T) {
 	photos := upsAndDowns(t)
-	for _, name := range []string{"config.json", "model.safetensors", student.HeadFile} {
+	for room := range 3 { // for so many of its files
 		out := t.TempDir()
-		end := disk.Inject(out, func(_, path string) error {
-			if filepath.Base(path) == name {
+		end := disk.Inject(out, func(op, _ string) error {
+			if there, _ := os.ReadDir(out); op == "write" && len(there) > room {
 				return syscall.ENOSPC
 			}
 			return nil
 		})
 		_, _, err := perform(fitHeadCommand(), nil, teacher, photos, "--out", out)
 		if end(); err == nil {
-			t.Fatalf("no error without room for %s", name)
+			t.Fatalf("no error with room for %d files", room)
 		}
 		fitInto(t, teacher, photos, out)
 		classifiesAll(t, out, photos)
+	}
+}
+
+// TestTeacherOfTheHubByItself uses a transformer with all commands, from the folder that fit-head leaves: without the hub, and without its cache.
+func TestTeacherOfTheHubByItself(t *testing.T) {
+	const name = "hf://someone/teacher"
+	source, files := testmodel.Folder(t, "dinov2"), map[string][]byte{"tokenizer_config.json": []byte("{}")}
+	for _, file := range []string{"config.json", "preprocessor_config.json", "model.safetensors"} {
+		files[file] = testfile.Read(t, filepath.Join(source, file))
+	}
+	hub, photos, work := testhub.Use(t), upsAndDowns(t), t.TempDir()
+	hub.Publish("someone/teacher", testhub.Model{Files: files})
+	if _, _, err := perform(fitHeadCommand(), nil, name, "no such images"); err == nil || !strings.Contains(err.Error(), "give --out FOLDER") {
+		t.Errorf("without --out: %v", err)
+	}
+	head, model, gallery := filepath.Join(work, "head.safetensors"), filepath.Join(work, "model"), filepath.Join(work, "gallery")
+	if alone, copied := fitInto(t, name, photos, head), fitInto(t, name, photos, model); alone != copied || isFolder(head) {
+		t.Errorf("digests %s and %s; %s is a folder: %v", alone, copied, head, isFolder(head))
+	}
+	if _, _, err := perform(enrollCommand(), nil, name, photos, "--gallery", gallery); err != nil {
+		t.Fatal(err)
+	}
+	if hub = testhub.Use(t); string(testfile.Read(t, filepath.Join(model, "tokenizer_config.json"))) != "{}" {
+		t.Error("the tokenizer was not copied")
+	}
+	classifiesAll(t, model, photos)
+	for _, c := range []struct {
+		command *cobra.Command
+		args    []string
+		want    string
+	}{
+		{identifyCommand(), []string{photos, "--gallery", gallery}, "right: 4 of 4"},
+		{evalCommand(), []string{"--train", photos, "--test", photos}, "the model is not measured under corruptions"},
+		{inspectCommand(), nil, "dinov2"},
+		{exportCommand(), []string{"--out", filepath.Join(work, "model.onnx")}, "head of down, up"},
+		{verifyCommand(), nil, "as said by " + student.HeadFile},
+	} {
+		if out, said, err := perform(c.command, nil, append([]string{model}, c.args...)...); err != nil || !strings.Contains(out+said, c.want) {
+			t.Errorf("%s: %v\n%s%s", c.command.Name(), err, out, said)
+		}
+	}
+	if requests := hub.Requests(); len(requests) > 0 {
+		t.Errorf("the hub was asked: %v", requests)
+	}
+	testfile.Write(t, filepath.Join(model, "config.json"), append(files["config.json"], ' '))
+	if _, _, err := perform(verifyCommand(), nil, model); !errors.Is(err, student.ErrAltered) {
+		t.Errorf("verify of a changed model: %v", err)
 	}
 }

@@ -55,7 +55,7 @@ func TestEnrollAndIdentify(t *testing.T) {
 	for _, cmd := range []error{
 		fails(identifyCommand(), other, pictures, "--gallery", file), fails(enrollCommand(), other, pictures, "--gallery", file),
 	} {
-		if cmd == nil || !strings.Contains(cmd.Error(), "made with another student") {
+		if cmd == nil || !strings.Contains(cmd.Error(), "made with another model") {
 			t.Errorf("got %v", cmd)
 		}
 	}

@@ -7,9 +7,11 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"runtime"
 	"strings"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -40,12 +42,13 @@ func serveCommand() *cobra.Command {
 	s := &service{config: serve.DefaultConfig()}
 	cmd := &cobra.Command{
 		Use:   "serve STUDENT",
-		Short: "Answer HTTP requests with a student: features, classes, identities",
+		Short: "Answer HTTP requests with a student or teacher: features, classes, identities",
 		Long: "Serve answers POST /v1/features, /v1/classify and /v1/identify for images that are sent as a body, a form or\n" +
 			"JSON, and has a page on / on which one drops an image. Requests that come at the same time share batches.\n" +
 			"/healthz, /readyz and /metrics are for operators, /openapi.json describes all. Ctrl-C answers what has begun,\n" +
 			"and ends. Another classifier, gallery, certificate or file of tokens in the place of the first is taken up without a\n" +
 			"restart. With --log-level debug each request is logged, with the id that X-Request-ID gives.\n\n" +
+			"A transformer has other defaults: --batch 1, --timeout 1m, and a thread for each core, up to --max-images.\n\n" +
 			"Who can reach the address can ask, unless there are tokens; they are best given in a file.",
 		Example: "  worker serve runs/one/student\n" +
 			"  worker serve runs/one/student --gallery people.gallery --listen 0.0.0.0:8443 \\\n" +
@@ -96,6 +99,7 @@ func (s *service) run(cmd *cobra.Command, from string) error {
 		return err
 	}
 	m.Int8 = s.int8
+	s.suit(cmd, m)
 	changes, err := s.changes(cmd, m)
 	if err != nil {
 		return err
@@ -121,6 +125,24 @@ func (s *service) run(cmd *cobra.Command, from string) error {
 	defer watching.Wait()
 	defer end()
 	return s.server.Run(cmd.Context(), l)
+}
+
+// suit changes the defaults for a transformer. It takes a good part of a second for an image and gains little from batches, so a request's images are
+// spread over all cores.
+func (s *service) suit(cmd *cobra.Command, m *student.Model) {
+	if m.Config.Transformer.Depth == 0 {
+		return
+	}
+	given := cmd.Flags().Changed
+	if !given("threads") {
+		s.config.Threads = min(runtime.GOMAXPROCS(0), s.config.Images)
+	}
+	if !given("batch") {
+		s.config.Batch = 1
+	}
+	if !given("timeout") {
+		s.config.Timeout = time.Minute
+	}
 }
 
 // load reads classifier and gallery.

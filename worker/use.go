@@ -29,9 +29,10 @@ import (
 )
 
 // imagesHelp says in every command's help what images may be.
-const imagesHelp = "STUDENT is the folder or URL of a student, a file of weights of PyTorch's or safetensors, a name such as resnet18\n" +
-	"for torchvision's weights, or hf://OWNER/NAME[@REVISION] for a model of the Hugging Face hub. IMAGES are files, folders,\n" +
-	"globs, URLs of buckets, packed datasets, tar files, or - for an image or a tar file on standard input." + cacheHelp
+const imagesHelp = "STUDENT is the folder or URL of a student or teacher, a file of weights of PyTorch's or safetensors,\n" +
+	"a name such as resnet18 for torchvision's weights, or hf://OWNER/NAME[@REVISION] for a model of the Hugging Face hub.\n" +
+	"IMAGES are files, folders, globs, URLs of buckets, packed datasets, tar files, or - for an image or a tar file\n" +
+	"on standard input." + cacheHelp
 
 // use is how images go through a student.
 type use struct {
@@ -45,7 +46,7 @@ type use struct {
 
 func (u *use) flags(cmd *cobra.Command) {
 	f := cmd.Flags()
-	f.IntVar(&u.batch, "batch", student.DefaultBatch, "images that are computed at once")
+	f.IntVar(&u.batch, "batch", student.DefaultBatch, "images that are computed at once; fewer by default for a transformer")
 	f.IntVar(&u.threads, "threads", runtime.NumCPU(), "batches that are computed at the same time")
 	f.IntVar(&u.pixels, "max-pixels", augment.MaxPixels, "pixels of an image at most; phones' JPEG may have 268 million in any case")
 	f.StringVar(&u.broken, "broken", job.BrokenFail, "images that cannot be decoded: "+job.BrokenFail+", or "+job.BrokenSkip+" and tell of them")
@@ -77,7 +78,7 @@ func (u *use) stream(cmd *cobra.Command, m *student.Model, set *images.Set, take
 	meter := newMeter(cmd.ErrOrStderr(), set.Count)
 	defer meter.close()
 	c := student.StreamConfig{
-		Batch: u.batch, Threads: u.threads, SkipBroken: u.broken == job.BrokenSkip, Progress: meter.set,
+		Batch: u.batchOf(cmd, m), Threads: u.threads, SkipBroken: u.broken == job.BrokenSkip, Progress: meter.set,
 	}
 	err = m.Stream(cmd.Context(), set, c, func(r student.Result) error {
 		if r.Broken != nil {
@@ -98,6 +99,14 @@ func (u *use) stream(cmd *cobra.Command, m *student.Model, set *images.Set, take
 		err = fmt.Errorf("%w; --broken %s leaves such images out", err, job.BrokenSkip)
 	}
 	return skipped, err
+}
+
+// batchOf is --batch, or the model's own default.
+func (u *use) batchOf(cmd *cobra.Command, m *student.Model) int {
+	if cmd.Flags().Changed("batch") {
+		return u.batch
+	}
+	return m.Batch()
 }
 
 // collect is the features of a set of images, and how many images were left out.

@@ -145,7 +145,7 @@ func TestExtractRefuses(t *testing.T) {
 		"not to a bucket":           {teacher, test, "--out", "s3://bucket/x.npy"},
 		"there is no folder":        {teacher, test, "--out", folder + "/no/x.csv"},
 		"--output is \"x\"":         {teacher, test, "--output", "x"},
-		"this student has none":     {teacher, test, "--output", "projection"},
+		"this model has none":       {teacher, test, "--output", "projection"},
 		"--batch is 0":              {teacher, test, "--batch", "0"},
 		"--threads is 0":            {teacher, test, "--threads", "0"},
 		"--broken is \"x\"":         {teacher, test, "--broken", "x"},

@@ -12,6 +12,8 @@ import (
 	"pupil/coordinator/wire"
 	"pupil/internal/config"
 	"pupil/storage"
+	"pupil/storage/pretrained"
+	"pupil/storage/weights"
 	"pupil/worker/student"
 )
 
@@ -23,7 +25,8 @@ func verifyCommand() *cobra.Command {
 		Long: "Verify computes the SHA-256 of a student's weights from its files, and compares it with what config.json, the\n" +
 			"metadata of model.safetensors and the summary.json of its run say. It ends with exit code 1 when they disagree.\n\n" +
 			"The SHA-256 is that of model.safetensors followed by prior.safetensors, both without their metadata: the one with\n" +
-			"which a run ends. Students of older versions say nothing of it themselves; of these name the RUN.",
+			"which a run ends. Students of older versions say nothing of it themselves; of these name the RUN.\n\n" +
+			"Of a model of transformers or timm it is the digest that heads and galleries name, and is compared with the head beside it.",
 		Example: "  worker verify runs/one\n" +
 			"  worker verify s3://models/student --json",
 		Args: config.Args(1, "the folder of a run or of a student"),
@@ -58,6 +61,9 @@ func verify(cmd *cobra.Command, from string) (*student.Verified, error) {
 	case !errors.Is(err, storage.ErrNotFound):
 		return nil, err
 	}
+	if run == nil && student.Foreign(cmd.Context(), folder) {
+		return verifyForeign(cmd, from)
+	}
 	v, err := student.Verify(cmd.Context(), folder, run)
 	switch {
 	case errors.Is(err, storage.ErrNotFound) && run != nil:
@@ -70,6 +76,18 @@ func verify(cmd *cobra.Command, from string) (*student.Verified, error) {
 		return v, fmt.Errorf("%s: %w", from, err)
 	}
 	return v, nil
+}
+
+func verifyForeign(cmd *cobra.Command, from string) (*student.Verified, error) {
+	m, err := student.OpenWith(cmd.Context(), from, weights.Options{Progress: pretrained.Lines(printLine(cmd))})
+	if err != nil {
+		return nil, err
+	}
+	v, err := m.VerifyHead(cmd.Context())
+	if err != nil {
+		err = fmt.Errorf("%s: %w", from, err)
+	}
+	return v, err
 }
 
 func printVerified(w io.Writer, v *student.Verified) {

@@ -17,7 +17,7 @@ type Classifier struct {
 }
 
 // ErrNoClassifier says that a student has neither a head nor names for its own outputs. Test for it with errors.Is.
-var ErrNoClassifier = errors.New("the student has no classifier")
+var ErrNoClassifier = errors.New("the model has no classifier")
 
 // Classifier is the head, or without one the network's own classifier, when its classes have names.
 func (m *Model) Classifier(h *Head) (*Classifier, error) {

@@ -199,8 +199,8 @@ func LoadHead(ctx context.Context, b storage.Bucket, key string, m *Model) (*Hea
 		return nil, fmt.Errorf("%w: %s/%s: %w; fit it again with worker fit-head", ErrHead, b.URL(), key, err)
 	}
 	if h.Student != m.Digest || h.Width != m.Network.Features() {
-		return nil, fmt.Errorf("%w: %s/%s belongs to another student (SHA-256 %.12s..., this one has %.12s...); "+
-			"fit one for this student with worker fit-head", ErrHead, b.URL(), key, h.Student, m.Digest)
+		return nil, fmt.Errorf("%w: %s/%s belongs to another model (SHA-256 %.12s..., this one has %.12s...); "+
+			"fit one for this model with worker fit-head", ErrHead, b.URL(), key, h.Student, m.Digest)
 	}
 	sum := sha256.Sum256(data)
 	h.Digest = hex.EncodeToString(sum[:])

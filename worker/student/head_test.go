@@ -80,7 +80,7 @@ func TestHeadIsTheProbe(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := student.LoadHead(t.Context(), b, "h", stranger); !errors.Is(err, student.ErrHead) ||
-		!strings.Contains(err.Error(), "another student") {
+		!strings.Contains(err.Error(), "another model") {
 		t.Errorf("head of another student: %v", err)
 	}
 	if _, err := student.LoadHead(t.Context(), b, "g", m); !errors.Is(err, storage.ErrNotFound) {

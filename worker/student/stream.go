@@ -21,7 +21,7 @@ var ErrBroken = errors.New("broken image")
 
 // StreamConfig says how a set of images is computed.
 type StreamConfig struct {
-	Batch      int            // images that go through the network at once; 0: DefaultBatch
+	Batch      int            // images that go through the network at once; 0: Model.Batch
 	Threads    int            // batches that are computed at the same time; 0: 1
 	SkipBroken bool           // an image that cannot be decoded is told of and left out; else it ends the stream
 	Progress   func(done int) // called in order; nil: nobody
@@ -29,6 +29,17 @@ type StreamConfig struct {
 
 // DefaultBatch keeps a batch's activations in a core's cache for small images, and is enough for large ones.
 const DefaultBatch = 16
+
+// transformerBatch has hundreds of tokens, which is enough for its products. More would only keep threads idle at the end, and Ctrl-C waiting.
+const transformerBatch = 4
+
+// Batch is how many images go through the network at once unless the user says otherwise.
+func (m *Model) Batch() int {
+	if m.Config.Transformer.Depth > 0 {
+		return transformerBatch
+	}
+	return DefaultBatch
+}
 
 // Result is what the network computes of one image.
 type Result struct {
@@ -55,7 +66,7 @@ type work struct {
 // the order nor a bit of a result depends on batch, threads and cache. take's error ends the stream.
 func (m *Model) Stream(ctx context.Context, set *images.Set, c StreamConfig, take func(Result) error) error {
 	if c.Batch == 0 {
-		c.Batch = DefaultBatch
+		c.Batch = m.Batch()
 	}
 	c.Threads = max(1, c.Threads)
 	if set.Count > 0 { // each thread has some of a few images

@@ -69,6 +69,37 @@ func Verify(ctx context.Context, folder, run storage.Bucket) (*Verified, error) 
 	return v, nil
 }
 
+// Foreign tells whether a folder has the config.json of transformers or timm.
+func Foreign(ctx context.Context, folder storage.Bucket) bool {
+	var keys map[string]json.RawMessage
+	data, err := storage.ReadAll(ctx, folder, nn.ConfigFile, 16<<20)
+	return err == nil && json.Unmarshal(data, &keys) == nil && (keys["model_type"] != nil || keys["pretrained_cfg"] != nil)
+}
+
+// VerifyHead is Verify for a Foreign model, whose files name no digest: only the head beside them does, if there is one.
+func (m *Model) VerifyHead(ctx context.Context) (*Verified, error) {
+	v := &Verified{Weights: m.Digest, Agreed: []string{}}
+	data, err := storage.ReadAll(ctx, m.Folder, HeadFile, maxHeadBytes)
+	if errors.Is(err, storage.ErrNotFound) {
+		return v, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	h, err := DecodeHead(data)
+	if err == nil {
+		err = m.Match(ctx, h.Student)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", HeadFile, err)
+	}
+	v.Weights = m.Digest
+	if v.compare(HeadFile, h.Student); len(v.Faults) > 0 {
+		return v, fmt.Errorf("%w: %s", ErrAltered, v.Faults[0])
+	}
+	return v, nil
+}
+
 // compare takes note of what a file says that the digest is; "": nothing.
 func (v *Verified) compare(file, digest string) {
 	switch digest {

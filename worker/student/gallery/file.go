@@ -142,7 +142,7 @@ func Load(ctx context.Context, b storage.Bucket, key, student string) (*Gallery,
 		return nil, err
 	}
 	if g.Student != student {
-		return nil, fmt.Errorf("%w: %s/%s was made with another student (SHA-256 %.12s..., this one has %.12s...); enroll anew",
+		return nil, fmt.Errorf("%w: %s/%s was made with another model (SHA-256 %.12s..., this one has %.12s...); enroll anew",
 			ErrGallery, b.URL(), key, g.Student, student)
 	}
 	return g, nil

@@ -75,6 +75,9 @@ func (r *Report) charts() ([]chart, error) {
 	}
 	for _, kind := range r.kinds() {
 		lines := r.each(func(n Network) plotter.XYs {
+			if len(n.Measures.Robustness) == 0 {
+				return nil
+			}
 			xy := plotter.XYs{{X: 0, Y: 100 * n.Measures.Probe.Top1}}
 			for _, c := range n.Measures.Robustness {
 				if c.Kind == kind {

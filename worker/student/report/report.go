@@ -85,7 +85,12 @@ func (r *Report) lines() []line {
 			out = append(out, l)
 		}
 	}
-	add("architecture", func(n Network) string { return fmt.Sprintf("%s, width %g", n.Config.Architecture, n.Config.Width) })
+	add("architecture", func(n Network) string {
+		if blocks := n.Config.Transformer.Depth; blocks > 0 {
+			return fmt.Sprintf("%s, %d blocks", n.Config.Architecture, blocks)
+		}
+		return fmt.Sprintf("%s, width %g", n.Config.Architecture, n.Config.Width)
+	})
 	add("input", func(n Network) string {
 		return fmt.Sprintf("%d x %d x %d", n.Config.Size, n.Config.Size, n.Config.Channels)
 	})
@@ -126,7 +131,11 @@ func (r *Report) corrupted() (out []line) {
 					count++
 				}
 			}
-			l.Values = append(l.Values, percent(sum/float64(max(1, count))))
+			mean := "" // of a network that was not measured
+			if count > 0 {
+				mean = percent(sum / float64(count))
+			}
+			l.Values = append(l.Values, mean)
 		}
 		out = append(out, l)
 	}

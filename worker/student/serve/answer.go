@@ -208,7 +208,7 @@ func (s *Server) featuring(r *http.Request, _ *served) (func(picture, answer) (a
 func (s *Server) classifying(r *http.Request, served *served) (func(picture, answer) (any, error), error) {
 	c := served.classifier
 	if c == nil {
-		return nil, &failure{http.StatusNotFound, "no_classifier", "this student has no classifier; fit one with worker fit-head"}
+		return nil, &failure{http.StatusNotFound, "no_classifier", "this model has no classifier; fit one with worker fit-head"}
 	}
 	k, err := top(r, 5)
 	return func(p picture, a answer) (any, error) {
