@@ -11,6 +11,7 @@ import (
 	"pupil/internal/featurecache"
 	"pupil/internal/tools/testfile"
 	"pupil/storage/dir"
+	"pupil/worker/inspect"
 	"pupil/worker/nn"
 )
 
@@ -84,5 +85,25 @@ func TestCommandsShareTheFeatureCache(t *testing.T) {
 	t.Setenv(featurecache.SizeVariable, "much")
 	if _, _, err := perform(extractCommand(), nil, model, os.DevNull); err == nil || !strings.Contains(err.Error(), featurecache.SizeVariable) {
 		t.Errorf("a size that is none: %v", err)
+	}
+}
+
+// TestAJobsTeacherUsesTheFeatureCache runs what coordinator init runs. At this size the example's teacher is costly enough.
+func TestAJobsTeacherUsesTheFeatureCache(t *testing.T) {
+	t.Setenv(featurecache.SizeVariable, "100MB")
+	t.Setenv(featurecache.FolderVariable, t.TempDir())
+	var changes [2]inspect.Change
+	for i := range changes {
+		out, _, err := perform(inspectCommand(), nil, "../deploy/examples/fashion.yaml", "--set", "teacher.size=256", "--int8", "--json")
+		if err != nil {
+			t.Fatal(err)
+		}
+		var reports []inspect.Report
+		testfile.JSON(t, []byte(out), &reports)
+		changes[i] = *reports[1].Change
+	}
+	first, second := changes[0], changes[1]
+	if first.Cached != 0 || second.Cached != second.Pictures || first.Median == 0 || second.Median != first.Median {
+		t.Errorf("first %+v, then %+v", first, second)
 	}
 }
