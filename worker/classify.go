@@ -19,6 +19,7 @@ import (
 // classification is what the command was asked.
 type classification struct {
 	use
+	words     wording
 	head      string
 	top       int
 	threshold float64
@@ -32,16 +33,20 @@ func classifyCommand() *cobra.Command {
 		Long: "Classify prints the most probable classes of each image, by the head that worker fit-head has left beside the\n" +
 			"student, or without one by the student's own classifier. Where the images' classes are known, it also says how\n" +
 			"often it was right.\n\n" +
+			"A model that reads text, such as SigLIP, needs neither: --classes names the classes in English, and --prompt can say\n" +
+			"what kind of things they are.\n\n" +
 			"An image whose first guess is less probable than nearly all guesses for held-out images were perhaps shows something else:\n" +
 			"its line ends with \"none of these?\". --threshold decides otherwise.\n\n" + imagesHelp,
 		Example: "  worker classify runs/one/student cat.jpg\n" +
 			"  worker classify runs/one/student photos/ --top 3 --json\n" +
 			"  worker classify runs/one/student photos/ --head other-head.safetensors\n" +
+			"  worker classify hf://google/siglip-base-patch16-224 photos/ --classes 'cat,dog,red fox'\n" +
 			"  cat cat.jpg | worker classify runs/one/student -",
 		Args: atLeast(2, "a student's folder and images"),
 		RunE: func(cmd *cobra.Command, args []string) error { return c.run(cmd, args[0], args[1:]) },
 	}
 	c.flags(cmd)
+	c.words.flags(cmd)
 	cmd.Flags().StringVar(&c.head, "head", "", "file or URL of a head; own: the student's own classifier (default: "+student.HeadFile+" beside the student)")
 	cmd.Flags().IntVar(&c.top, "top", 5, "classes that are printed of each image")
 	cmd.Flags().Float64Var(&c.threshold, "threshold", 0, "probability below which an image perhaps shows none of the classes; 0: never\n(default: the classifier's, from held-out images)")
@@ -67,11 +72,14 @@ func (c *classification) run(cmd *cobra.Command, from string, args []string) err
 	if !(c.threshold >= 0 && c.threshold <= 1) {
 		return config.Usagef("--threshold is %v; a probability is in 0..1", c.threshold)
 	}
+	if err := c.words.check(cmd, c.head); err != nil {
+		return err
+	}
 	m, err := openStudent(cmd, from)
 	if err != nil {
 		return err
 	}
-	classifier, err := openClassifier(cmd, m, c.head)
+	classifier, err := c.classifier(cmd, m)
 	if err != nil {
 		return err
 	}
@@ -130,6 +138,14 @@ func (c *classification) run(cmd *cobra.Command, from string, args []string) err
 	return nil
 }
 
+func (c *classification) classifier(cmd *cobra.Command, m *student.Model) (*student.Classifier, error) {
+	if c.words.Classes == nil {
+		return openClassifier(cmd, m, c.head)
+	}
+	m.Cache = c.cache
+	return c.words.classifier(cmd, m, c.threads)
+}
+
 // believe is the threshold of a classifier's first guesses: that of the user, of the head, or of the student's own classifier.
 func (c *classification) believe(cmd *cobra.Command, m *student.Model, classifier *student.Classifier) (*student.Threshold, error) {
 	switch {
@@ -137,6 +153,8 @@ func (c *classification) believe(cmd *cobra.Command, m *student.Model, classifie
 		return &student.Threshold{Probability: c.threshold}, nil
 	case classifier.Own():
 		return m.OwnThreshold(cmd.Context())
+	case classifier.Head() == nil:
+		return nil, nil
 	}
 	return classifier.Head().Threshold, nil
 }

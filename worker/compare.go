@@ -43,7 +43,7 @@ func (j *judgement) compareRun(cmd *cobra.Command, opened *setup.Job, trained st
 	all := []contender{{"student", trained.URL(), m}}
 	switch {
 	case j.teacher != "":
-		t, err := openStudent(cmd, j.teacher)
+		t, err := openModel(cmd, j.teacher)
 		if err != nil {
 			return err
 		}
@@ -83,7 +83,7 @@ func (j *judgement) compare(cmd *cobra.Command, from string) error {
 		all[0].role = "model"
 	}
 	if j.teacher != "" {
-		t, err := openStudent(cmd, j.teacher)
+		t, err := openModel(cmd, j.teacher)
 		if err != nil {
 			return err
 		}

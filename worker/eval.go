@@ -82,8 +82,8 @@ func (j *judgement) run(cmd *cobra.Command, from string) error {
 		return config.Usagef("%s is no run: %w; of a model, name images with --train and --test", from, err)
 	case err != nil:
 		return err
-	case len(j.train)+len(j.test) > 0:
-		return config.Usagef("%s is a run, whose job names the images; leave out --train and --test, or name the folder %s/%s",
+	case len(j.train)+len(j.test) > 0 || cmd.Flags().Changed("size"):
+		return config.Usagef("%s is a run, whose job names the images and their size; leave out --train, --test and --size, or name the folder %s/%s",
 			from, from, wire.StudentFolder)
 	}
 	record, err := wire.DecodeRecord(data)

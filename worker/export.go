@@ -69,6 +69,7 @@ func exportCommand() *cobra.Command {
 	f.StringVar(&e.precision, "precision", string(export.Float32), "numbers of the file: float32, or with --for float16 (half the size) or int8 (a quarter, and faster)")
 	f.StringArrayVar(&e.pictures, "pictures", nil, "pictures that shorter numbers are measured with, and int8 is calibrated with (repeatable; default: the\nheld-out images of the student's run)")
 	f.BoolVar(&e.json, "json", false, "print JSON")
+	sizeFlag(cmd)
 	return cmd
 }
 

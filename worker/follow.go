@@ -55,7 +55,7 @@ func (s *service) changes(cmd *cobra.Command, m *student.Model) (all []*change, 
 	switch s.head {
 	case noHead, "own":
 	case "":
-		if m.Folder != nil {
+		if m.Folder != nil && s.words.Classes == nil {
 			all = append(all, &change{name: student.HeadFile, bucket: m.Folder, key: student.HeadFile, read: classifier})
 		}
 	default:

@@ -25,6 +25,7 @@ import (
 
 // service is what the command was asked.
 type service struct {
+	words                        wording
 	config                       serve.Config
 	listen, head, gallery        string
 	int8                         bool
@@ -60,6 +61,8 @@ func serveCommand() *cobra.Command {
 	f, c := cmd.Flags(), &s.config
 	f.StringVar(&s.listen, "listen", "127.0.0.1:8088", "address and port")
 	f.StringVar(&s.head, "head", "", "classifier: file or URL of a head, own, or none (default: as worker classify takes one)")
+	s.words.flags(cmd)
+	sizeFlag(cmd)
 	f.StringVar(&s.gallery, "gallery", "", "file or URL of a gallery, for /v1/identify")
 	f.StringVar(&s.certificate, "tls-cert", "", "file with the certificate's chain (PEM), for HTTPS")
 	f.StringVar(&s.key, "tls-key", "", "file with the certificate's key (PEM)")
@@ -93,6 +96,9 @@ func (s *service) run(cmd *cobra.Command, from string) error {
 	secure, err := s.tls()
 	if err != nil {
 		return config.Usage(err)
+	}
+	if err := s.words.check(cmd, s.head); err != nil {
+		return err
 	}
 	m, err := openStudent(cmd, from)
 	if err != nil {
@@ -194,6 +200,9 @@ func (s *service) readCertificate() error {
 func (s *service) classifier(cmd *cobra.Command, m *student.Model) (*student.Classifier, error) {
 	if s.head == noHead {
 		return nil, nil
+	}
+	if s.words.Classes != nil {
+		return s.words.classifier(cmd, m, s.config.Threads)
 	}
 	c, err := openClassifier(cmd, m, s.head)
 	if errors.Is(err, student.ErrNoClassifier) && s.head == "" {

@@ -52,6 +52,7 @@ func (u *use) flags(cmd *cobra.Command) {
 	f.StringVar(&u.broken, "broken", job.BrokenFail, "images that cannot be decoded: "+job.BrokenFail+", or "+job.BrokenSkip+" and tell of them")
 	f.BoolVar(&u.int8, "int8", false, int8Help)
 	f.BoolVar(&u.json, "json", false, "print JSON")
+	sizeFlag(cmd)
 }
 
 // int8Help describes --int8 of all commands that compute with a student.
@@ -131,7 +132,26 @@ func openImages(cmd *cobra.Command, args []string) (*images.Set, error) {
 	return set, nil
 }
 
+// sizeFlag lets a command that opens a model with openStudent change its size.
+func sizeFlag(cmd *cobra.Command) {
+	cmd.Flags().Int("size", 0, "pixels of a side at which the network sees images; of a transformer a multiple of its patch\n"+
+		"(default: the model's own, or what its head or gallery was made with)")
+}
+
+// openStudent opens the model that a command is about.
 func openStudent(cmd *cobra.Command, address string) (*student.Model, error) {
+	m, err := openModel(cmd, address)
+	if err != nil || !cmd.Flags().Changed("size") {
+		return m, err
+	}
+	size, _ := cmd.Flags().GetInt("size") // sizeFlag has made it
+	if err := m.Resize(size); err != nil {
+		return nil, config.Usagef("--size: %w", err)
+	}
+	return m, nil
+}
+
+func openModel(cmd *cobra.Command, address string) (*student.Model, error) {
 	m, err := student.OpenWith(cmd.Context(), address, weights.Options{Progress: pretrained.Lines(printLine(cmd))})
 	if errors.Is(err, student.ErrModel) {
 		return nil, config.Usage(err)
@@ -246,14 +266,16 @@ type meter struct {
 	done atomic.Int64
 }
 
-func newMeter(w io.Writer, total int) *meter {
+func newMeter(w io.Writer, total int) *meter { return newMeterOf(w, total, "image") }
+
+func newMeterOf(w io.Writer, total int, things string) *meter {
 	m := &meter{out: w}
 	f, ok := config.Terminal(w)
 	if !ok {
 		return m
 	}
 	m.bars = mpb.New(mpb.WithOutput(f))
-	count := decor.Any(func(decor.Statistics) string { return plural.Count(m.done.Load(), "image") + " " })
+	count := decor.Any(func(decor.Statistics) string { return plural.Count(m.done.Load(), things) + " " })
 	if total > 0 {
 		m.bar = m.bars.AddBar(int64(total), mpb.BarRemoveOnComplete(), mpb.PrependDecorators(count),
 			mpb.AppendDecorators(decor.AverageETA(decor.ET_STYLE_GO)))

@@ -3,14 +3,18 @@
 package model_test
 
 import (
+	"maps"
 	"math"
+	"slices"
 	"testing"
 
 	"pupil/internal/tools/testfile"
+	"pupil/internal/tools/testmodel"
 	"pupil/storage/safetensors"
 	"pupil/storage/weights"
 	"pupil/worker/model"
 	"pupil/worker/nn"
+	"pupil/worker/student"
 )
 
 // TestHubFeatures holds real weights to the features that timm and transformers compute from the same JPEGs, and their quantized features to these.
@@ -41,12 +45,38 @@ func TestHubFeatures(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			var difference, length float64
-			for i, v := range want {
-				difference, length = math.Hypot(difference, float64(got[i]-v)), math.Hypot(length, float64(v))
-			}
-			if t.Logf("%s, %+v: %.2f%%", tensor.Name, c, 100*difference/length); !(difference < most*length) {
+			d := testmodel.Distance(got, want)
+			if t.Logf("%s, %+v: %.2f%%", tensor.Name, c, 100*d); !(d < most) {
 				t.Errorf("that is more than %v%%", 100*most)
+			}
+		}
+	}
+}
+
+// TestHubWords holds SigLIP's probabilities of some texts to those that transformers computes from the same JPEGs.
+func TestHubWords(t *testing.T) {
+	var want map[string][]float64
+	testfile.JSON(t, testfile.Read(t, "testdata/words.json"), &want)
+	m, err := student.Open(t.Context(), "hf://google/siglip-base-patch16-224")
+	if err != nil {
+		t.Fatal(err)
+	}
+	c, _, err := m.Describe(t.Context(), student.Words{Classes: slices.Sorted(maps.Keys(want)), Prompts: []string{"{}"}, Threads: 2})
+	if err != nil {
+		t.Fatal(err)
+	}
+	r, err := m.NewRunner(3)
+	if err != nil {
+		t.Fatal(err)
+	}
+	out, err := r.Run(views(t, m.Config))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for picture, pooled := range slices.Collect(slices.Chunk(out.Pooled, m.Network.Features())) {
+		for i, got := range c.Probabilities(pooled, nil) {
+			if want := want[c.Classes[i]][picture]; !(math.Abs(got/want-1) < 0.01) {
+				t.Errorf("picture %d, %q: %.4g, want %.4g", picture, c.Classes[i], got, want)
 			}
 		}
 	}

@@ -1,6 +1,7 @@
 package student
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"slices"
 
@@ -17,7 +18,7 @@ const costly = 1e9
 func Teacher(j *setup.Job) (*Model, error) {
 	m, err := NewModel(j.Teacher, j.TeacherState, j.TeacherConfig)
 	if err == nil {
-		m.Digest = j.TeacherDigest
+		m.Digest, m.base = j.TeacherDigest, j.TeacherDigest
 	}
 	return m, err
 }
@@ -41,7 +42,7 @@ func (m *Model) cached() *featurecache.Vectors {
 		View      augment.Config
 		Int8      bool
 		MaxPixels int // a cache hit must not let a picture pass that would be refused
-	}{m.Digest, m.Config.Config, m.view.Config(), m.Int8, max(m.MaxPixels, augment.MaxPixels)}, m.Network.Features()+m.Config.Outputs+m.Config.Projection)
+	}{cmp.Or(m.base, m.Digest), m.Config.Config, m.view.Config(), m.Int8, max(m.MaxPixels, augment.MaxPixels)}, m.Network.Features()+m.Config.Outputs+m.Config.Projection)
 }
 
 // cacheKey names an encoded image in the cache.

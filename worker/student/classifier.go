@@ -10,10 +10,11 @@ import (
 	"pupil/worker/nn"
 )
 
-// Classifier gives classes and probabilities for an image's outputs: those of a head, or of the network itself.
+// Classifier gives classes and probabilities for an image's outputs: those of a head, of words, or of the network itself.
 type Classifier struct {
 	Classes []string
-	head    *Head // nil: the network's own
+	head    *Head
+	words   *described // nil like head: it is the network's own
 }
 
 // ErrNoClassifier says that a student has neither a head nor names for its own outputs. Test for it with errors.Is.
@@ -23,12 +24,15 @@ var ErrNoClassifier = errors.New("the model has no classifier")
 func (m *Model) Classifier(h *Head) (*Classifier, error) {
 	switch {
 	case h != nil:
-		return &Classifier{h.Classes, h}, nil
+		return &Classifier{Classes: h.Classes, head: h}, nil
 	case len(m.Config.Classes) > 0 && m.Network.Width(nn.Logits) > 0:
-		return &Classifier{m.Config.Classes, nil}, nil
+		return &Classifier{Classes: m.Config.Classes}, nil
 	}
-	return nil, fmt.Errorf("%w: there is no %s, and %s names no classes; fit one with worker fit-head", ErrNoClassifier,
-		HeadFile, nn.ConfigFile)
+	advice := "fit one with worker fit-head"
+	if m.readsText() {
+		advice = "name the classes with --classes, or " + advice
+	}
+	return nil, fmt.Errorf("%w: there is no %s, and %s names no classes; %s", ErrNoClassifier, HeadFile, nn.ConfigFile, advice)
 }
 
 // Present is the classifier that the student's folder has: the head beside it, or its own. There may be none: nil.
@@ -48,11 +52,11 @@ func (m *Model) Present(ctx context.Context) (*Classifier, error) {
 	return c, err
 }
 
-// Head is the head, nil when the classifier is the network's own.
+// Head is the head, nil when the classifier is the network's own or one of words.
 func (c *Classifier) Head() *Head { return c.head }
 
 // Own says whether the classifier is the network's own.
-func (c *Classifier) Own() bool { return c.head == nil }
+func (c *Classifier) Own() bool { return c.head == nil && c.words == nil }
 
 // Knows says whether the classifier can name all of some classes.
 func (c *Classifier) Knows(classes []string) bool {
@@ -63,6 +67,9 @@ func (c *Classifier) Knows(classes []string) bool {
 func (c *Classifier) Probabilities(pooled, logits []float32) []float64 {
 	if c.head != nil {
 		return c.head.Probabilities(pooled)
+	}
+	if c.words != nil {
+		return c.words.probabilities(pooled)
 	}
 	z := make([]float64, len(logits))
 	for i, v := range logits {

@@ -34,7 +34,7 @@ type Copy struct {
 // PlanCopy finds which of the model's files a folder lacks, and writes nothing. The folder may be new or empty, hold a copy that was interrupted, or hold
 // the model and anything beside it.
 func (m *Model) PlanCopy(ctx context.Context, to storage.Bucket) (*Copy, error) {
-	if len(m.files) == 0 {
+	if len(m.source.Files) == 0 {
 		return nil, errors.New("the model was not opened from files")
 	}
 	names, err := m.allFiles(ctx)
@@ -52,7 +52,7 @@ func (m *Model) PlanCopy(ctx context.Context, to storage.Bucket) (*Copy, error) 
 			return nil, fmt.Errorf("%s holds another %s; %w", to.URL(), name, ErrOccupied)
 		}
 	}
-	if !slices.Contains(c.missing, m.weightsFile) {
+	if !slices.Contains(c.missing, m.source.File) {
 		return c, nil
 	}
 	present, err := to.List(ctx, "")
@@ -66,7 +66,7 @@ func (m *Model) PlanCopy(ctx context.Context, to storage.Bucket) (*Copy, error) 
 
 // allFiles are those that the model was read from, and those beside them that other commands read. The weights are last.
 func (m *Model) allFiles(ctx context.Context) ([]string, error) {
-	names := slices.DeleteFunc(slices.Clone(m.files), func(name string) bool { return name == m.weightsFile })
+	names := slices.DeleteFunc(slices.Clone(m.source.Files), func(name string) bool { return name == m.source.File })
 	for _, name := range slices.Concat(tokenizer.Files, []string{nn.PriorFile, ThresholdFile}) {
 		r, err := m.Folder.Get(ctx, name, 0, 0)
 		if errors.Is(err, storage.ErrNotFound) {
@@ -79,7 +79,7 @@ func (m *Model) allFiles(ctx context.Context) ([]string, error) {
 		names = append(names, name)
 	}
 	slices.Sort(names)
-	return append(slices.Compact(names), m.weightsFile), nil
+	return append(slices.Compact(names), m.source.File), nil
 }
 
 // equal compares an object of two buckets.

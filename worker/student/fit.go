@@ -72,7 +72,7 @@ func (m *Model) Fit(ctx context.Context, f Features, classes []string, c FitConf
 		if err != nil {
 			return nil, err
 		}
-		out.Guesses = (&Classifier{h.Classes, h}).Guesses(out.Held)
+		out.Guesses = (&Classifier{Classes: h.Classes, head: h}).Guesses(out.Held)
 		if err := out.compare(ctx, m, classes); err != nil {
 			return nil, err
 		}

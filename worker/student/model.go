@@ -6,9 +6,11 @@ import (
 	"fmt"
 	"math"
 	"sync"
+	"sync/atomic"
 
 	"pupil/augment"
 	"pupil/internal/featurecache"
+	"pupil/internal/net/graph"
 	"pupil/storage"
 	"pupil/storage/weights"
 	"pupil/worker/model"
@@ -37,10 +39,10 @@ type Model struct {
 	view   *augment.Pipeline
 	frozen func() (*nn.Frozen, error) // made when it is first needed
 
-	files       []string // of Folder that were read
-	weightsFile string   // the one of them that has the weights, or their index
-
-	revision *revision // nil: all builds prepare its pictures alike
+	source   *weights.Model // nil: it was not opened by its name
+	base     string         // its Digest before any Resize
+	settled  *atomic.Bool   // something relies on the model as it is, so Match cannot change it
+	revision *revision      // nil: all builds prepare its pictures alike
 }
 
 // ErrModel says that a folder holds no model that can be used. Test for it with errors.Is.
@@ -66,13 +68,16 @@ func OpenWith(ctx context.Context, address string, o weights.Options) (*Model, e
 	if err != nil {
 		return nil, err
 	}
-	m.Digest, m.Notes = opened.Digest, opened.Notes
-	m.files, m.weightsFile = opened.Source.Files, opened.File
+	m.Digest, m.Notes, m.source = opened.Digest, opened.Notes, opened.Source
+	if names := opened.Source.ImageNetClasses(); names != nil {
+		m.Config.Classes = names
+	}
 	if opened.Revised != "" && o.Earlier {
 		m.revision = &revision{other: opened.Revised}
 	} else if opened.Revised != "" {
 		m.Digest, m.revision = opened.Revised, &revision{other: opened.Digest, address: address, options: o}
 	}
+	m.base = m.Digest
 	if m.Config.Normalize == nil {
 		m.Notes = append(m.Notes, "nothing says how the images of "+address+" were normalised, so its network is given values from 0 to 1; if it was trained "+
 			"otherwise, write their mean and std into "+nn.ConfigFile+`, for ImageNet's "normalize": {"mean": [0.485, 0.456, 0.406], "std": [0.229, `+
@@ -102,7 +107,7 @@ func Load(ctx context.Context, b storage.Bucket) (*Model, error) {
 	if err != nil {
 		return nil, err
 	}
-	m.Digest = digest
+	m.Digest, m.base = digest, digest
 	return m, nil
 }
 
@@ -124,9 +129,9 @@ func NewModel(n *nn.Network, s *nn.State, c nn.ModelConfig) (*Model, error) {
 	if err != nil {
 		return nil, err
 	}
-	m := &Model{Network: n, State: s, Config: c, view: view}
+	m := &Model{Network: n, State: s, Config: c, view: view, settled: new(atomic.Bool)}
 	m.frozen = sync.OnceValues(func() (*nn.Frozen, error) {
-		m.revision.settle()
+		m.settled.Store(true)
 		return m.Network.Freeze(m.State, nn.FreezeConfig{Quantized: m.Int8})
 	})
 	return m, nil
@@ -148,17 +153,25 @@ func (m *Model) View() *augment.Pipeline { return m.view }
 
 // finite names the first tensor with a value that is not.
 func finite(n *nn.Network, s *nn.State) error {
-	for _, part := range []struct {
-		tensors []nn.Tensor
-		values  []float32
-	}{{n.Params(), s.Params}, {n.Buffers(), s.Buffers}} {
-		for _, t := range part.tensors {
-			for _, v := range part.values[t.Offset:][:t.Len] {
-				if math.IsNaN(float64(v)) || math.IsInf(float64(v), 0) {
-					return fmt.Errorf("tensor %s has the value %v; the training that made it failed", t.Name, v)
+	g := n.Graph()
+	for _, list := range []struct {
+		tensors []*graph.Param
+		values  func(*graph.Param) []float32
+	}{
+		{g.Params, func(p *graph.Param) []float32 { return p.Of(s.Params) }},
+		{g.Buffers, func(p *graph.Param) []float32 { return p.Of(s.Buffers) }},
+		{g.Fixed, func(p *graph.Param) []float32 { return s.Fixed[p.Index] }},
+	} {
+		for _, p := range list.tensors {
+			for _, v := range list.values(p) {
+				if math.Float32bits(v)&exponent == exponent {
+					return fmt.Errorf("tensor %s has the value %v; the training that made it failed", p.Name, v)
 				}
 			}
 		}
 	}
 	return nil
 }
+
+// exponent is the bits of a float32 that are all set in an infinity and in NaN.
+const exponent = 0x7f800000

@@ -3,7 +3,6 @@ package student
 import (
 	"context"
 	"errors"
-	"sync/atomic"
 
 	"pupil/storage/weights"
 )
@@ -13,29 +12,21 @@ type revision struct {
 	other   string // the digest that the model does not have
 	address string
 	options weights.Options
-	settled atomic.Bool // something relies on the model as it is
-}
-
-func (r *revision) settle() {
-	if r != nil {
-		r.settled.Store(true)
-	}
 }
 
 // Match readies the model for a head or a gallery, which names the digest of the model that made it. If that was this model with its earlier
-// preparation, the model takes that preparation and digest, and says so in Notes. Only the first head or gallery can change it, and only before it has
+// preparation or at another size, the model takes that preparation and digest, and says so in Notes.
+// Only the first head or gallery can change it, and only before it has
 // computed anything. The digest of another model changes nothing: the caller compares it with Digest afterwards.
 func (m *Model) Match(ctx context.Context, digest string) error {
 	r := m.revision
 	switch {
-	case r == nil:
-		return nil
 	case digest == m.Digest:
-		r.settle()
+		m.settled.Store(true)
 		return nil
-	case digest != r.other:
-		return nil
-	case r.address == "" || r.settled.Load():
+	case r == nil || digest != r.other:
+		return m.matchSize(digest)
+	case r.address == "" || m.settled.Load():
 		return errors.New("it was made with another preparation of the pictures than the head or gallery that is in use")
 	}
 	o := r.options
@@ -45,6 +36,8 @@ func (m *Model) Match(ctx context.Context, digest string) error {
 		return err
 	}
 	m.Network, m.State, m.Config, m.Digest, m.view, m.revision = old.Network, old.State, old.Config, old.Digest, old.view, old.revision
+	m.base = m.Digest
+	m.settled.Store(true)
 	m.Notes = append(m.Notes, "pictures are prepared as the earlier build did that made this head or gallery; a new one would get the features "+
 		"that the publisher of the weights gets")
 	return nil

@@ -75,7 +75,7 @@ func (m *Model) Stream(ctx context.Context, set *images.Set, c StreamConfig, tak
 	if err := checkBatch(c.Batch); err != nil {
 		return err
 	}
-	m.revision.settle()
+	m.settled.Store(true)
 	cache := m.cached()
 	group, ctx := errgroup.WithContext(ctx)
 	jobs, order := make(chan *work), make(chan *work, c.Threads)

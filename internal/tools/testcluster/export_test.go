@@ -16,6 +16,7 @@ import (
 	"pupil/internal/random"
 	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testfile"
+	"pupil/internal/tools/testmodel"
 	"pupil/worker/export"
 )
 
@@ -82,6 +83,25 @@ func TestStudentInONNXRuntime(t *testing.T) {
 			t.Logf("%s: relative difference %.2g", name, worst)
 			if !(worst <= tolerance) {
 				t.Errorf("%s: relative difference %.2g, at most %g", name, worst, tolerance)
+			}
+		}
+	}
+}
+
+// TestTransformersInONNXRuntime: in onnxruntime an exported transformer gives what transformers or timm computes, also at another size.
+func TestTransformersInONNXRuntime(t *testing.T) {
+	t.Parallel()
+	modules := script(t, "node")
+	for name, size := range map[string]int{
+		"dinov2-gated": 32, "dinov2-registers": 56, "dinov3-gated": 16, "clip-classifier": 32, "siglip": 56, "vit_base_patch16_224": 16,
+	} {
+		file := filepath.Join(t.TempDir(), "teacher.onnx")
+		worker(t, "export", testmodel.Folder(t, name), "--size", fmt.Sprint(size), "--out", file)
+		got, want := inONNXRuntime(t, modules, file, testmodel.Pixels(size), 2, size), testmodel.Outputs(t, name)
+		for ours, theirs := range map[string]string{export.Features: "pooled", export.Logits: "logits"} {
+			reference := want[fmt.Sprint(size, "/", theirs)]
+			if d := testmodel.Distance(got[ours], reference); reference != nil && !(d < 1e-5) {
+				t.Errorf("%s: %s differ by %.2g", name, ours, d)
 			}
 		}
 	}

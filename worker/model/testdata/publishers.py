@@ -1,9 +1,10 @@
 """Writes the files of this folder: pictures, and what timm and transformers make of them.
 
-    $(.ci/peers) worker/model/testdata/publishers.py
+    $(.ci/peers) -m pip install --target /tmp/extra sentencepiece==0.2.3
+    PYTHONPATH=/tmp/extra $(.ci/peers) worker/model/testdata/publishers.py
 
 preparations.json has configurations with the SHA-256 of the pixels that the library prepares, features.safetensors the pooled
-features of models of the hub.
+features of models of the hub, words.json what SigLIP makes of some texts.
 """
 
 import hashlib
@@ -20,7 +21,9 @@ from safetensors.torch import save_file
 
 HERE = Path(__file__).parent
 SIZES = [(331, 250), (190, 263), (640, 427)]
-MODELS = ["timm/resnet18.a1_in1k", "timm/resnet50.a1_in1k", "microsoft/resnet-50"]
+SIGLIP = "google/siglip-base-patch16-224"
+TEXTS = ["grey discs", "Soap bubbles, in a café!", "coloured circles"]
+MODELS = ["timm/resnet18.a1_in1k", "timm/resnet50.a1_in1k", "microsoft/resnet-50", "facebook/dinov2-small", "google/vit-base-patch16-224", SIGLIP]
 TIMM: list[dict[str, Any]] = [
     {},
     {"input_size": [3, 96, 96], "crop_pct": 0.95},
@@ -34,6 +37,9 @@ TRANSFORMERS: list[tuple[str, dict[str, Any]]] = [
     ("MobileNetV2", {}),
     ("MobileNetV2", {"size": {"height": 80, "width": 80}, "crop_size": 71}),
     ("ViT", {"size": 64}),
+    ("Bit", {"size": {"shortest_edge": 256}}),
+    ("CLIP", {"size": 70, "crop_size": 70}),
+    ("Siglip", {}),
 ]
 
 
@@ -75,7 +81,17 @@ def features(name: str, pictures: list[Image.Image]) -> torch.Tensor:
         prepare = timm.data.create_transform(**timm.data.resolve_model_data_config(network))
         return network(torch.stack([prepare(p) for p in pictures]))
     pixels = transformers.AutoImageProcessor.from_pretrained(name)(pictures, return_tensors="pt")
-    return transformers.AutoModel.from_pretrained(name).eval()(**pixels).pooler_output.flatten(1)
+    model = transformers.AutoModel.from_pretrained(name).eval()
+    out = getattr(model, "vision_model", model)(**pixels)
+    return out.last_hidden_state[:, 0] if "/vit-" in name else out.pooler_output.flatten(1)
+
+
+@torch.no_grad()
+def described(pictures: list[Image.Image]) -> dict[str, list[float]]:
+    """SigLIP's probabilities of some texts, for each picture."""
+    inputs = transformers.AutoProcessor.from_pretrained(SIGLIP)(text=TEXTS, images=pictures, padding="max_length", return_tensors="pt")
+    logits = transformers.AutoModel.from_pretrained(SIGLIP).eval()(**inputs).logits_per_image
+    return dict(zip(TEXTS, logits.softmax(1).T.tolist(), strict=True))
 
 
 def main() -> None:
@@ -85,6 +101,7 @@ def main() -> None:
         pictures.append(Image.open(HERE / f"{i}.jpg").convert("RGB"))
     (HERE / "preparations.json").write_text("[\n" + ",\n".join(json.dumps(c) for c in preparations(pictures)) + "\n]\n")
     save_file({name: features(name, pictures).half() for name in MODELS}, HERE / "features.safetensors")
+    (HERE / "words.json").write_text(json.dumps(described(pictures), ensure_ascii=False) + "\n")
 
 
 if __name__ == "__main__":

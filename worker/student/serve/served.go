@@ -18,7 +18,7 @@ type served struct {
 
 // head is the digest of the classifier's file; "": it has none.
 func (s *served) head() string {
-	if s.classifier == nil || s.classifier.Own() {
+	if s.classifier == nil || s.classifier.Head() == nil {
 		return ""
 	}
 	return s.classifier.Head().Digest

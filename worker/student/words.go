@@ -1,0 +1,217 @@
+package student
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"math"
+	"slices"
+	"strings"
+
+	"pupil/internal/net/arch"
+	"pupil/internal/net/graph"
+	"pupil/internal/texttower"
+	"pupil/internal/tokenizer"
+	"pupil/storage"
+)
+
+// Words describe classes to a model that has a text tower, for zero-shot classification.
+type Words struct {
+	Classes []string
+	Prompts []string // each has {} where a class's name goes, and a class is the mean of its prompts; empty: DefaultPrompts
+
+	Threads  int
+	Progress func(done int) // classes; may be nil
+}
+
+// DefaultPrompts are those that did best on three sets of photographs; see docs/teachers.md.
+var DefaultPrompts = []string{"a photo of a {}."}
+
+// Bounds of Words. A text takes about as long as a third of a picture.
+const (
+	MaxClasses = 10000
+	maxPrompts = 100
+	maxText    = 4096 // bytes
+)
+
+// ErrWords says that a model cannot classify by some words. Test for it with errors.Is.
+var ErrWords = errors.New("cannot classify by these words")
+
+// Validate says what is wrong with the classes or the prompts.
+func (w Words) Validate() error {
+	if len(w.Classes) < 2 || len(w.Classes) > MaxClasses || len(w.Prompts) > maxPrompts {
+		return fmt.Errorf("give 2 to %d classes and at most %d prompts, not %d and %d", MaxClasses, maxPrompts, len(w.Classes), len(w.Prompts))
+	}
+	for i, class := range w.Classes {
+		if strings.TrimSpace(class) == "" || len(class) > maxText {
+			return fmt.Errorf("class %d has %d bytes of text; give a name, or a short description", i+1, len(strings.TrimSpace(class)))
+		}
+	}
+	for _, prompt := range w.Prompts {
+		if strings.Count(prompt, "{}") != 1 || len(prompt) > maxText {
+			return fmt.Errorf("the prompt %.80q must be short, and have {} once, where the name of a class goes", prompt)
+		}
+	}
+	return nil
+}
+
+// texts are those of a class. Folders' names often have _ for a space.
+func (w Words) texts(class string) (texts []string) {
+	prompts := w.Prompts
+	if len(prompts) == 0 {
+		prompts = DefaultPrompts
+	}
+	for _, prompt := range prompts {
+		texts = append(texts, strings.Replace(prompt, "{}", strings.ReplaceAll(class, "_", " "), 1))
+	}
+	return texts
+}
+
+// described is a classifier by the embeddings of texts.
+type described struct {
+	classes    []float32 // [classes, width], each of length 1
+	projection []float32 // from the pooled features to that width, [features, width]; nil: they are the picture's embedding
+	width      int
+	scale      float64
+}
+
+func (d *described) probabilities(pooled []float32) []float64 {
+	picture := pooled
+	if d.projection != nil {
+		picture = make([]float32, d.width)
+		for i, v := range pooled {
+			for k, w := range d.projection[i*d.width:][:d.width] {
+				picture[k] += float32(v * w)
+			}
+		}
+	}
+	picture = Unit(picture, d.width)
+	var logits []float64
+	for class := range slices.Chunk(d.classes, d.width) {
+		cosine := 0.0
+		for k, v := range class {
+			cosine += float64(float64(v) * float64(picture[k]))
+		}
+		logits = append(logits, d.scale*cosine)
+	}
+	return Softmax(logits)
+}
+
+// Describe makes a classifier of words. Notes are for the user.
+func (m *Model) Describe(ctx context.Context, w Words) (c *Classifier, notes []string, err error) {
+	if err := w.Validate(); err != nil {
+		return nil, nil, fmt.Errorf("%w: %w", ErrWords, err)
+	}
+	tower, spelling, err := m.openText(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
+	ids, notes, err := w.spell(spelling, tower.Tokens)
+	if err != nil {
+		return nil, nil, fmt.Errorf("%w: %w", ErrWords, err)
+	}
+	d := &described{width: tower.Projection, scale: tower.Scale}
+	if g := m.Network.Graph(); g.Value(graph.Projection) >= 0 {
+		d.projection = g.Maker(g.Value(graph.Projection)).Weight.Of(m.State.Params)
+	}
+	d.classes, err = m.embed(ctx, tower, spelling.Pad(), ids, w)
+	return &Classifier{Classes: w.Classes, words: d}, notes, err
+}
+
+func (m *Model) readsText() bool {
+	if m.source == nil {
+		return false
+	}
+	_, _, err := m.source.Text()
+	return err == nil
+}
+
+func (m *Model) openText(ctx context.Context) (*texttower.Tower, *tokenizer.Tokenizer, error) {
+	const maxFile = 64 << 20
+	if m.source == nil {
+		return nil, nil, fmt.Errorf("%w: %w", ErrWords, arch.ErrNoText)
+	}
+	design, tensors, err := m.source.Text()
+	if errors.Is(err, arch.ErrNoText) {
+		return nil, nil, fmt.Errorf("%w: this %s has no text tower; take a whole SigLIP or CLIP in transformers' format, such as "+
+			"hf://google/siglip-base-patch16-224", ErrWords, m.Config.Architecture)
+	}
+	var tower *texttower.Tower
+	if err == nil {
+		tower, err = texttower.New(design, tensors)
+	}
+	if err != nil {
+		return nil, nil, fmt.Errorf("%w: %s/%s: %w", ErrWords, m.Folder.URL(), m.source.File, err)
+	}
+	spelling, err := tokenizer.Open(func(name string) ([]byte, error) {
+		data, err := storage.ReadAll(ctx, m.Folder, name, maxFile)
+		if errors.Is(err, storage.ErrNotFound) {
+			err = fs.ErrNotExist
+		}
+		return data, err
+	})
+	if err != nil {
+		return nil, nil, fmt.Errorf("%w: %s: %w", ErrWords, m.Folder.URL(), err)
+	}
+	return tower, spelling, nil
+}
+
+// spell returns the token ids of each class's texts, and refuses what the model cannot read or tell apart.
+func (w Words) spell(t *tokenizer.Tokenizer, most int) (all [][][]int, notes []string, err error) {
+	spelt := map[string]string{}
+	for _, class := range w.Classes {
+		var texts [][]int
+		for _, text := range w.texts(class) {
+			ids := t.Encode(text)
+			if texts = append(texts, ids); len(ids) > most {
+				return nil, nil, fmt.Errorf("%.80q has %d tokens, and the model reads %d at most; shorten it", text, len(ids), most)
+			}
+		}
+		unknown := t.Unknown() >= 0 && slices.Contains(texts[0][:len(texts[0])-1], t.Unknown())
+		if other, twice := spelt[fmt.Sprint(texts)]; twice && unknown {
+			return nil, nil, fmt.Errorf("the model lacks the letters of %.80q and %.80q; write them in English", other, class)
+		} else if twice {
+			return nil, nil, fmt.Errorf("%.80q and %.80q are the same text to the model", other, class)
+		}
+		if spelt[fmt.Sprint(texts)], all = class, append(all, texts); unknown {
+			notes = append(notes, fmt.Sprintf("the model lacks some letters of %.80q; it knows English best", w.texts(class)[0]))
+		}
+	}
+	return all, notes, nil
+}
+
+// embed computes the classes' vectors. The text tower is touched only for texts that are not in the cache.
+func (m *Model) embed(ctx context.Context, tower *texttower.Tower, pad int, classes [][][]int, w Words) (vectors []float32, err error) {
+	longest := len(slices.MaxFunc(slices.Concat(classes...), func(a, b []int) int { return len(a) - len(b) }))
+	kept := m.Cache.Of(map[string]any{"text tower": m.base, "pad": pad}, tower.Projection)
+	var encoder *texttower.Encoder
+	for i, texts := range classes {
+		sum := make([]float32, tower.Projection)
+		for _, ids := range texts {
+			key := fmt.Append(nil, ids)
+			text, ok := kept.Get(key)
+			if !ok && encoder == nil {
+				if encoder, err = tower.NewEncoder(longest, pad, w.Threads); err != nil {
+					return nil, err
+				}
+			}
+			if !ok {
+				if text, err = encoder.Embed(ctx, ids); err != nil {
+					return nil, fmt.Errorf("%s: %w", m.Folder.URL(), err)
+				}
+				kept.Put(ctx, key, text)
+			}
+			for k, v := range Unit(text, len(text)) {
+				sum[k] += v
+			}
+		}
+		if slices.ContainsFunc(sum, func(v float32) bool { return math.IsNaN(float64(v)) }) {
+			return nil, fmt.Errorf("%w: %s/%s: the text tower gives NaN; its weights are broken", ErrWords, m.Folder.URL(), m.source.File)
+		}
+		if vectors = append(vectors, Unit(sum, len(sum))...); w.Progress != nil {
+			w.Progress(i + 1)
+		}
+	}
+	return vectors, nil
+}

@@ -1,0 +1,52 @@
+package main
+
+import (
+	"errors"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"pupil/internal/config"
+	"pupil/worker/student"
+)
+
+// wording is the flags that describe classes in words.
+type wording struct{ student.Words }
+
+func (w *wording) flags(cmd *cobra.Command) {
+	f := cmd.Flags()
+	f.StringSliceVar(&w.Classes, "classes", nil, "names of classes, with commas between them, for a model that reads text (SigLIP, CLIP): it needs no labels")
+	f.StringArrayVar(&w.Prompts, "prompt", nil, "text around each of --classes, with {} for the name; several are averaged\n(default: "+
+		strings.Join(student.DefaultPrompts, " and ")+")")
+}
+
+// check refuses wrong flags before a model is downloaded. head is the value of --head.
+func (w *wording) check(cmd *cobra.Command, head string) error {
+	for i, class := range w.Classes {
+		w.Classes[i] = strings.TrimSpace(class)
+	}
+	switch given := cmd.Flags().Changed("classes"); {
+	case !given && w.Prompts != nil:
+		return config.Usagef("--prompt is the text around the names in --classes; give these too")
+	case !given:
+		return nil
+	case head != "":
+		return config.Usagef("--classes and --head each give a classifier; take one of them")
+	}
+	if err := w.Validate(); err != nil {
+		return config.Usagef("--classes: %w", err)
+	}
+	return nil
+}
+
+// classifier embeds the classes, with progress on a terminal.
+func (w *wording) classifier(cmd *cobra.Command, m *student.Model, threads int) (*student.Classifier, error) {
+	meter := newMeterOf(cmd.ErrOrStderr(), len(w.Classes), "class")
+	w.Threads, w.Progress = threads, meter.set
+	c, notes, err := m.Describe(cmd.Context(), w.Words)
+	meter.close()
+	if tellNotes(cmd, notes); errors.Is(err, student.ErrWords) {
+		return nil, config.Usagef("--classes: %w", err)
+	}
+	return c, err
+}
