@@ -108,8 +108,8 @@ func TestTeachersRefuse(t *testing.T) {
 
 // A head remembers the size that it was fitted at.
 func TestHeadKeepsItsSize(t *testing.T) {
-	model := testmodel.Folder(t, "dinov2")
-	if _, _, err := perform(fitHeadCommand(), nil, model, corners(t), "--size", "48"); err != nil {
+	model := filepath.Join(t.TempDir(), "model")
+	if _, _, err := perform(fitHeadCommand(), nil, testmodel.Folder(t, "dinov2"), corners(t), "--size", "48", "--out", model); err != nil {
 		t.Fatal(err)
 	}
 	if given, found := probabilities(t, model, "--size", "48"), probabilities(t, model); given["near"] != found["near"] || given["near"] < 0.5 {

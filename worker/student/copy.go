@@ -34,7 +34,7 @@ type Copy struct {
 // PlanCopy finds which of the model's files a folder lacks, and writes nothing. The folder may be new or empty, hold a copy that was interrupted, or hold
 // the model and anything beside it.
 func (m *Model) PlanCopy(ctx context.Context, to storage.Bucket) (*Copy, error) {
-	if len(m.source.Files) == 0 {
+	if m.source == nil {
 		return nil, errors.New("the model was not opened from files")
 	}
 	names, err := m.allFiles(ctx)
@@ -118,10 +118,13 @@ func (c *Copy) Write(ctx context.Context, h *Head) error {
 	}
 	// The digest of weights that were named as a file leaves out what lies beside them. That of their folder does not.
 	copied, err := OpenWith(ctx, c.to.URL(), weights.Options{})
+	if err == nil && c.model.Digest != c.model.base {
+		err = copied.Resize(c.model.Config.Size)
+	}
 	if err != nil {
 		return err
 	}
-	if !reflect.DeepEqual(copied.Config, c.model.Config) || copied.weightsFile != c.model.weightsFile {
+	if !reflect.DeepEqual(copied.Config, c.model.Config) || copied.source.File != c.model.source.File {
 		return fmt.Errorf("%s opens as another model than the one that the head was fitted to; %w", c.to.URL(), ErrOccupied)
 	}
 	h.Student = copied.Digest
