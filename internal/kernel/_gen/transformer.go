@@ -17,6 +17,9 @@ func transformer() {
 		softmaxStrip()
 		activateLines()
 		multiplyLines()
+		rotateLines()
+		roundBlocks()
+		multiplyIntegers()
 	}
 	both()
 	wide(both)
@@ -186,16 +189,12 @@ func softmaxStrip() {
 	end()
 }
 
-// inMemoryWithAVX2 frees registers.
+// inMemoryWithAVX2 moves a line out of the registers.
 func inMemoryWithAVX2(g group) group {
 	if set != avx2 {
 		return g
 	}
-	spilled := make(group, len(g))
-	for i := range spilled {
-		spilled[i] = AllocLocal(4 * lanes)
-	}
-	return spilled.update(VMOVUPS, g)
+	return linesOnStack(1).update(VMOVUPS, g)
 }
 
 // activateLines emits x / (1 + 2^(x p(x^2))), which all activations are.

@@ -8,13 +8,14 @@ import (
 	. "github.com/mmcloughlin/avo/reg"
 )
 
-// multiplyStrips emits the product of a matrix with one strip, and for AVX-512 also with two and three.
+// multiplyStrips emits the product of a matrix with one strip, and for AVX-512 also with two, three and four.
 func multiplyStrips() {
-	heights, most := []int{6, 4, 1}, 1
+	tallest := []int{6}
 	if set == avx512 {
-		heights, most = []int{8, 4, 1}, 3
+		tallest = []int{8, 8, 8, 6}
 	}
-	for strips := 1; strips <= most; strips++ {
+	for i, rows := range tallest {
+		strips, heights := i+1, []int{rows, 4, 1}
 		name := fmt.Sprint("multiply", strips)
 		begin(name, "(rows, depth int, a *float32, aStride int, b *float32, bStride int, c *float32, cStride int, bias *float32, add bool, ahead *float32)",
 			fmt.Sprintf("%s%s is multiplyGeneric for %d tokens. Meanwhile it fetches half as many rows, from ahead on, to the second cache.", name, set, 16*strips))

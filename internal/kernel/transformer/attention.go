@@ -4,11 +4,19 @@ import "fmt"
 
 // AttentionLayer is a prepared [Attention]. It is immutable, and may be shared by goroutines.
 type AttentionLayer struct {
-	attention          Attention
-	width, inner, head int // channels of a token, of all heads, and of one
+	norm                   Norm
+	query, key, value, out linear
+	gain, cos, sin         []float32
+	causal                 bool
+	heads                  int
+	width, inner, head     int // channels of a token, of all heads, and of one
+
+	ofInput, ofResults *quantizer
+	exact              int             // leading tokens
+	float              *AttentionLayer // for these
 }
 
-// Prepare returns the layer, which refers to the weights.
+// Prepare returns the layer, which refers to the weights. If quantized, its products with weights are in int8 where the kernels have that.
 func (a Attention) Prepare(quantized bool) *AttentionLayer {
 	width, inner := a.Query.In, a.Query.Out
 	a.Norm.check(width)
@@ -20,8 +28,27 @@ func (a Attention) Prepare(quantized bool) *AttentionLayer {
 		panic(fmt.Sprintf("transformer: %d channels do not make %d heads", inner, a.Heads))
 	}
 	checkLen("Sin", a.Sin, len(a.Cos))
-	a.Gain = gainOf(a.Gain, width)
-	return &AttentionLayer{attention: a, width: width, inner: inner, head: inner / a.Heads}
+	l := &AttentionLayer{
+		norm: a.Norm, query: linear{Linear: a.Query}, key: linear{Linear: a.Key}, value: linear{Linear: a.Value}, out: linear{Linear: a.Out},
+		gain: gainOf(a.Gain, width), cos: a.Cos, sin: a.Sin, causal: a.Causal, heads: a.Heads, width: width, inner: inner, head: inner / a.Heads,
+	}
+	if !quantized || !QuantizingPays() {
+		return l
+	}
+	q := *l
+	q.exact, q.float = a.Exact, l
+	q.quantize()
+	return &q
+}
+
+var QK float32 = 0.15
+
+func (l *AttentionLayer) quantize() {
+	// Errors in queries and keys matter less than those in values, as measured on DINOv2 and SigLIP.
+	each, results := ones(l.inner), plainInput(l.inner)
+	results.sizes = l.value.rowSquares(l.norm.Scale)
+	l.ofInput = l.norm.fold().quantize(reader{&l.query, QK, each}, reader{&l.key, QK, each}, reader{&l.value, 1, each})
+	l.ofResults = results.quantize(reader{&l.out, 1, l.gain})
 }
 
 // groupTokens bounds the tokens whose queries, keys and values are in memory at once, unless one image has more. Strips run across the images of a
@@ -31,25 +58,33 @@ var groupTokens = 1100
 // Forward computes y [images, queries, width], the first tokens of each image, from x [images, tokens, width]. A token's result does not depend on
 // queries. y may be x if queries == tokens.
 func (l *AttentionLayer) Forward(images, tokens, queries int, x, y []float32, ws *Workspace) {
-	if queries < 1 || queries > tokens || len(l.attention.Cos) > tokens*l.head {
-		panic(fmt.Sprintf("transformer: %d queries and %d rotary positions for %d tokens", queries, len(l.attention.Cos)/l.head, tokens))
+	if queries < 1 || queries > tokens || len(l.cos) > tokens*l.head || l.exact > tokens {
+		panic(fmt.Sprintf("transformer: %d queries, %d rotary positions and %d exact tokens of %d", queries, len(l.cos)/l.head, l.exact, tokens))
 	}
 	checkLen("x", x, images*tokens*l.width)
 	checkLen("y", y, images*queries*l.width)
+	all, exact := &ws.attention[0], &ws.attention[1]
 	group := max(groupTokens/tokens, 1)
 	for first := 0; first < images; first += group {
 		n := min(group, images-first)
-		ws.attention = attentionTask{
-			AttentionLayer: l, images: n, tokens: tokens, queries: queries,
-			x: x[first*tokens*l.width:][:n*tokens*l.width],
-			y: y[first*queries*l.width:][:n*queries*l.width],
-			q: newStrips(&ws.q, stripsFor(n*queries), l.inner),
-			k: newStrips(&ws.k, stripsFor(n*tokens), l.inner),
-			v: newStrips(&ws.v, stripsFor(n*tokens), l.inner),
+		x, y := x[first*tokens*l.width:][:n*tokens*l.width], y[first*queries*l.width:][:n*queries*l.width]
+		all.begin(l, n, tokens, queries, x, y, ws)
+		if l.exact <= 0 {
+			all.attendAll(ws)
+			all.end(ws)
+			continue
 		}
-		ws.attention.run(ws)
+		rows := copyFirstRows(grow(&ws.exact, n*l.exact*l.width), x, n)
+		exact.begin(l.float, n, l.exact, l.exact, rows, rows, ws)
+		copyFirstTokens(n, all.q, queries, exact.q, l.exact)
+		copyFirstTokens(n, all.k, tokens, exact.k, l.exact)
+		copyFirstTokens(n, all.v, tokens, exact.v, l.exact)
+		all.attendAll(ws)
+		copyFirstTokens(n, exact.q, l.exact, all.q, queries)
+		all.end(ws)
+		exact.end(ws)
+		copyFirstRows(y, rows, n)
 	}
-	ws.attention = attentionTask{}
 }
 
 // attentionTask is the forward pass for a group of images.
@@ -59,6 +94,7 @@ type attentionTask struct {
 	x, y                    []float32
 	asking                  []float32 // the rows of x that y has
 	q, k, v                 strips    // a head's result replaces its queries
+	memory                  [3][]float32
 }
 
 // The steps of attention. Their parts are strips, except for attending, where they are the heads of each image.
@@ -69,47 +105,52 @@ const (
 	projectingResults
 )
 
-func (t *attentionTask) run(ws *Workspace) {
-	product := lanes * t.width * t.inner
-	t.asking = t.x
-	ws.divide(t, projectingTokens, t.k.count, 3*product)
-	if t.queries < t.tokens {
-		size := t.queries * t.width
-		for image := range t.images {
-			copy(t.y[image*size:][:size], t.x[image*t.tokens*t.width:])
-		}
-		t.asking = t.y
-		ws.divide(t, projectingQueries, t.q.count, product)
+// begin computes queries, keys and values.
+func (t *attentionTask) begin(l *AttentionLayer, images, tokens, queries int, x, y []float32, ws *Workspace) {
+	t.AttentionLayer, t.images, t.tokens, t.queries, t.x, t.y, t.asking = l, images, tokens, queries, x, y, x
+	t.q = newStrips(&t.memory[0], stripsFor(images*queries), l.inner)
+	t.k = newStrips(&t.memory[1], stripsFor(images*tokens), l.inner)
+	t.v = newStrips(&t.memory[2], stripsFor(images*tokens), l.inner)
+	ws.divide(t, projectingTokens, t.k.count, 3*lanes*l.width*l.inner)
+	if queries < tokens {
+		t.asking = copyFirstRows(y, x, images)
+		ws.divide(t, projectingQueries, t.q.count, lanes*l.width*l.inner)
 	}
-	ws.divide(t, attending, t.images*t.attention.Heads, 2*max(t.queries, lanes)*t.tokens*t.head)
-	ws.divide(t, projectingResults, t.q.count, product)
+}
+
+func (t *attentionTask) attendAll(ws *Workspace) {
+	ws.divide(t, attending, t.images*t.heads, 2*max(t.queries, lanes)*t.tokens*t.head)
+}
+
+// end computes y, and lets go of the layer and its arguments.
+func (t *attentionTask) end(ws *Workspace) {
+	ws.divide(t, projectingResults, t.q.count, lanes*t.width*t.inner)
+	*t = attentionTask{memory: t.memory}
 }
 
 func (t *attentionTask) do(step step, from, to int, s *scratch) {
-	a := &t.attention
 	if step == attending {
 		for i := from; i < to; i++ {
-			t.attend(i/a.Heads, i%a.Heads, s)
+			t.attend(i/t.heads, i%t.heads, s)
 		}
 		return
 	}
 	for from < to {
-		n, at := chunk(to-from, chunkStrips(t.width)), from*lanes*t.width
-		m := newStrips(&s.input, n, t.width)
+		n, at := t.ofInput.chunk(to-from), from*lanes*t.width
 		switch step {
 		case projectingTokens:
-			a.Norm.load(m, t.x[at:])
-			a.Key.project(t.k.some(from, n), m, 0, 0, s)
-			a.Value.project(t.v.some(from, n), m, 0, 0, s)
+			input := t.norm.read(t.x[at:], n, t.ofInput, s)
+			t.key.project(t.k.some(from, n), input, 0, 0, s)
+			t.value.project(t.v.some(from, n), input, 0, 0, s)
 			if t.queries == t.tokens {
-				a.Query.project(t.q.some(from, n), m, 0, 0, s)
+				t.query.project(t.q.some(from, n), input, 0, 0, s)
 			}
 		case projectingQueries:
-			a.Norm.load(m, t.asking[at:])
-			a.Query.project(t.q.some(from, n), m, 0, 0, s)
+			t.query.project(t.q.some(from, n), t.norm.read(t.asking[at:], n, t.ofInput, s), 0, 0, s)
 		case projectingResults:
-			a.Out.project(m, t.q.some(from, n), 0, 0, s)
-			m.addTo(t.y[at:], t.asking[at:], a.Gain)
+			output := newStrips(&s.output, n, t.width)
+			t.out.project(output, t.ofResults.apply(t.q.some(from, n), 0, s), 0, 0, s)
+			output.addTo(t.y[at:], t.asking[at:], t.gain)
 		}
 		from += n
 	}

@@ -28,43 +28,38 @@ func pick[F any](plain, narrow, wide F) F {
 	return plain
 }
 
-// products are the functions for one strip or more, and the rows of their tiles.
-type products struct {
-	tiles []func(rows, depth int, a *float32, aStride int, b *float32, bStride int, c *float32, cStride int, bias *float32, add bool, ahead *float32)
-	rows  int
+// A tile is the function that multiplies some strips, and how many rows it takes at a time.
+type tile struct {
+	multiply func(rows, depth int, a *float32, aStride int, b *float32, bStride int, c *float32, cStride int, bias *float32, add bool, ahead *float32)
+	rows     int
 }
 
+// The tiles for one strip, two, and so on.
 var (
-	narrowProducts = products{append(products{}.tiles, multiply1AVX2), 6}
-	wideProducts   = products{append(products{}.tiles, multiply1AVX512, multiply2AVX512, multiply3AVX512), 8}
+	narrowTiles = []tile{{multiply1AVX2, 6}}
+	wideTiles   = []tile{{multiply1AVX512, 8}, {multiply2AVX512, 8}, {multiply3AVX512, 8}, {multiply4AVX512, 6}}
 )
 
-var T4 = 6
+var T4 = 24
 
-// multiply takes a few rows of a at a time through all strips. Meanwhile the first two passes each fetch half of the rows that follow.
+// multiply takes a block of rows through all strips. Meanwhile the first two passes each fetch half of the next block.
 func multiply(c strips, a matrix, b strips, add bool, s *scratch) {
-	p := pick(nil, &narrowProducts, &wideProducts)
-	if p == nil {
+	tiles := pick(nil, narrowTiles, wideTiles)
+	if tiles == nil {
 		multiplyGeneric(c, a, b, add, s)
 		return
 	}
+	tiles = tiles[:min(len(tiles), floatStrips)]
 	checkLen("a product's matrix", a.values, (c.channels-1)*a.stride+b.channels)
-	block := T4 * p.rows
-	if c.count <= len(p.tiles) {
-		block = c.channels
-	}
-	for row := 0; row < c.channels; row += block {
+	for row := 0; row < c.channels; row += T4 {
 		a := a.from(row, 0)
 		for i, pass := 0, 0; i < c.count; pass++ {
-			n := min(c.count-i, len(p.tiles))
-			if n == 3 && c.count-i == 4 {
-				n = 2
-			}
-			ahead := 0
+			n, ahead := chunk(c.count-i, len(tiles), 1), 0
+			t := tiles[n-1]
 			if pass < 2 {
-				ahead = min((T4*p.rows+pass*p.rows/2)*a.stride, len(a.values)-1)
+				ahead = min((T4+pass*t.rows/2)*a.stride, len(a.values)-1)
 			}
-			p.tiles[n-1](min(block, c.channels-row), b.channels, &a.values[0], a.stride, &b.values[i*b.stride], b.stride,
+			t.multiply(min(T4, c.channels-row), b.channels, &a.values[0], a.stride, &b.values[i*b.stride], b.stride,
 				&c.values[i*c.stride+row*lanes], c.stride, unsafe.SliceData(a.bias), add, &a.values[ahead])
 			i += n
 		}
@@ -72,14 +67,12 @@ func multiply(c strips, a matrix, b strips, add bool, s *scratch) {
 }
 
 func toStrip(strip, x []float32, stride, tokens int) {
-	t := 0
+	t, channels := 0, len(strip)/lanes
 	for ; t+8 <= tokens && kernel.Name() != generic; t += 8 {
-		toStripAVX2(strip[t:], x[t*stride:][:8*stride], stride, stride)
+		toStripAVX2(strip[t:], x[t*stride:][:7*stride+channels], stride, channels)
 	}
-	toStripGeneric(strip, x, stride, t, stride&^3)
-	if t < tokens {
-		toStripGeneric(strip[t:], x[t*stride:], stride, tokens-t, 0)
-	}
+	toStripGeneric(strip, x, stride, 0, t, channels&^3)
+	toStripGeneric(strip, x, stride, t, tokens, 0)
 }
 
 func fromStrip(y, strip []float32, stride int) {

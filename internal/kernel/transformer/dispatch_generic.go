@@ -4,7 +4,7 @@ package transformer
 
 func multiply(c strips, a matrix, b strips, add bool, s *scratch) { multiplyGeneric(c, a, b, add, s) }
 
-func toStrip(strip, x []float32, stride, tokens int) { toStripGeneric(strip, x, stride, tokens, 0) }
+func toStrip(strip, x []float32, stride, tokens int) { toStripGeneric(strip, x, stride, 0, tokens, 0) }
 
 func fromStrip(y, strip []float32, stride int) { fromStripGeneric(y, strip, stride, 0) }
 
@@ -17,3 +17,13 @@ func softmax(x, inverse []float32, scale float32) { softmaxGeneric(x, inverse, s
 func activate(x []float32, act Activation) { activateGeneric(x, act) }
 
 func multiplyLines(x, by []float32, step int) { multiplyLinesGeneric(x, by, step) }
+
+// QuantizingPays tells whether quantized layers are faster here. Where they would not be, they compute in float32.
+func QuantizingPays() bool { return false }
+
+// No layer is quantized, so none of these is called.
+var (
+	hadamard                  func(y, x, factors, offsets []float32)
+	roundInputs, roundWeights func(block, x []float32)
+	multiplyIntegers          func(c strips, a *integers, row int, b strips, add bool)
+)

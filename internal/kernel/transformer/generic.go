@@ -19,10 +19,10 @@ func multiplyGeneric(c strips, a matrix, b strips, add bool, s *scratch) {
 	}
 }
 
-// toStripGeneric transposes x [tokens, stride] into the first lanes of a strip, from a channel on.
-func toStripGeneric(strip, x []float32, stride, tokens, channel int) {
-	for t := range tokens {
-		for c := channel; c < stride; c++ {
+// toStripGeneric transposes the tokens from..to of x, which are stride values apart, into a strip, from a channel on.
+func toStripGeneric(strip, x []float32, stride, from, to, channel int) {
+	for t := from; t < to; t++ {
+		for c := channel; c < len(strip)/lanes; c++ {
 			strip[c*lanes+t] = x[t*stride+c]
 		}
 	}

@@ -8,8 +8,9 @@ func (t *attentionTask) attend(image, head int, s *scratch) {
 	keys, values := t.keysAndValues(image, head, s)
 	all, skipped := t.span(t.q, image*t.queries, t.queries, head)
 	scale := float32(math.Log2E / math.Sqrt(float64(t.head)))
-	for i := 0; i < all.count; i += tileStrips {
-		own := all.some(i, tileStrips)
+	for i, n := 0, 0; i < all.count; i += n {
+		n = chunk(all.count-i, floatStrips, 1)
+		own := all.some(i, n)
 		token := func(strip int) int { return (i+strip)*lanes - skipped } // in the first lane
 		q, scores := newStrips(&s.queries, own.count, t.head), newStrips(&s.scores, own.count, t.tokens)
 		for j := range q.count {
@@ -63,8 +64,8 @@ func (t *attentionTask) keysAndValues(image, head int, s *scratch) (keys, values
 
 // rotate applies a token's rotary position, if it has one, to a query or key whose channels are step apart.
 func (t *attentionTask) rotate(v []float32, step, token int) {
-	if at := len(t.attention.Cos) - (t.tokens-token)*t.head; at >= 0 && token < t.tokens {
-		rotate(v, step, t.attention.Cos[at:][:t.head], t.attention.Sin[at:][:t.head])
+	if at := len(t.cos) - (t.tokens-token)*t.head; at >= 0 && token < t.tokens {
+		rotate(v, step, t.cos[at:][:t.head], t.sin[at:][:t.head])
 	}
 }
 
@@ -79,7 +80,7 @@ func rotate(v []float32, step int, cos, sin []float32) {
 
 // mask overwrites the scores of keys that follow their query, if attention is causal. token is the query in the first lane.
 func (t *attentionTask) mask(scores []float32, token int, with float32) {
-	if !t.attention.Causal {
+	if !t.causal {
 		return
 	}
 	for key := max(token+1, 1); key < t.tokens; key++ {

@@ -34,6 +34,31 @@ func swishAVX2(x []float32, linear float32, cubic float32)
 //go:noescape
 func multiplyLinesAVX2(x []float32, by []float32, step int)
 
+// hadamardAVX2 computes y = H (x * factors + offsets) for 64 lines, with Hadamard's matrix H.
+//
+//go:noescape
+func hadamardAVX2(y []float32, x []float32, factors []float32, offsets []float32)
+
+// roundInputsAVX2 rounds 32 lines to a block, so that no two neighbours add up to more than 128 and each half has a norm of at most 138 + 2.
+//
+//go:noescape
+func roundInputsAVX2(block []float32, x []float32)
+
+// roundWeightsAVX2 rounds 32 lines to a block, so that none is beyond 127 and each half has a norm of at most 232 + 2.
+//
+//go:noescape
+func roundWeightsAVX2(block []float32, x []float32)
+
+// multiplyInt8x1AVX2 is multiply1AVX2 for quantized blocks of 16 tokens; rows is a multiple of 4. It fetches a line from ahead on for each block.
+//
+//go:noescape
+func multiplyInt8x1AVX2(rows int, blocks int, a *uint32, scales *float32, b *float32, bStride int, c *float32, cStride int, bias *float32, add bool, ahead *uint32)
+
+// multiplyInt8x1VNNIAVX2 is multiply1AVX2 for quantized blocks of 16 tokens; rows is a multiple of 4. It fetches a line from ahead on for each block.
+//
+//go:noescape
+func multiplyInt8x1VNNIAVX2(rows int, blocks int, a *uint32, scales *float32, b *float32, bStride int, c *float32, cStride int, bias *float32, add bool, ahead *uint32)
+
 // multiply1AVX512 is multiplyGeneric for 16 tokens. Meanwhile it fetches half as many rows, from ahead on, to the second cache.
 //
 //go:noescape
@@ -48,6 +73,11 @@ func multiply2AVX512(rows int, depth int, a *float32, aStride int, b *float32, b
 //
 //go:noescape
 func multiply3AVX512(rows int, depth int, a *float32, aStride int, b *float32, bStride int, c *float32, cStride int, bias *float32, add bool, ahead *float32)
+
+// multiply4AVX512 is multiplyGeneric for 64 tokens. Meanwhile it fetches half as many rows, from ahead on, to the second cache.
+//
+//go:noescape
+func multiply4AVX512(rows int, depth int, a *float32, aStride int, b *float32, bStride int, c *float32, cStride int, bias *float32, add bool, ahead *float32)
 
 // normalizeAVX512 is normalizeGeneric; share is 1 / channels.
 //
@@ -73,6 +103,51 @@ func swishAVX512(x []float32, linear float32, cubic float32)
 //
 //go:noescape
 func multiplyLinesAVX512(x []float32, by []float32, step int)
+
+// hadamardAVX512 computes y = H (x * factors + offsets) for 64 lines, with Hadamard's matrix H.
+//
+//go:noescape
+func hadamardAVX512(y []float32, x []float32, factors []float32, offsets []float32)
+
+// roundInputsAVX512 rounds 32 lines to a block, so that no two neighbours add up to more than 128 and each half has a norm of at most 138 + 2.
+//
+//go:noescape
+func roundInputsAVX512(block []float32, x []float32)
+
+// roundWeightsAVX512 rounds 32 lines to a block, so that none is beyond 127 and each half has a norm of at most 232 + 2.
+//
+//go:noescape
+func roundWeightsAVX512(block []float32, x []float32)
+
+// multiplyInt8x1AVX512 is multiply1AVX512 for quantized blocks of 16 tokens; rows is a multiple of 4. It fetches a line from ahead on for each block.
+//
+//go:noescape
+func multiplyInt8x1AVX512(rows int, blocks int, a *uint32, scales *float32, b *float32, bStride int, c *float32, cStride int, bias *float32, add bool, ahead *uint32)
+
+// multiplyInt8x1VNNIAVX512 is multiply1AVX512 for quantized blocks of 16 tokens; rows is a multiple of 4. It fetches a line from ahead on for each block.
+//
+//go:noescape
+func multiplyInt8x1VNNIAVX512(rows int, blocks int, a *uint32, scales *float32, b *float32, bStride int, c *float32, cStride int, bias *float32, add bool, ahead *uint32)
+
+// multiplyInt8x2AVX512 is multiply1AVX512 for quantized blocks of 32 tokens; rows is a multiple of 4. It fetches a line from ahead on for each block.
+//
+//go:noescape
+func multiplyInt8x2AVX512(rows int, blocks int, a *uint32, scales *float32, b *float32, bStride int, c *float32, cStride int, bias *float32, add bool, ahead *uint32)
+
+// multiplyInt8x2VNNIAVX512 is multiply1AVX512 for quantized blocks of 32 tokens; rows is a multiple of 4. It fetches a line from ahead on for each block.
+//
+//go:noescape
+func multiplyInt8x2VNNIAVX512(rows int, blocks int, a *uint32, scales *float32, b *float32, bStride int, c *float32, cStride int, bias *float32, add bool, ahead *uint32)
+
+// multiplyInt8x3AVX512 is multiply1AVX512 for quantized blocks of 48 tokens; rows is a multiple of 4. It fetches a line from ahead on for each block.
+//
+//go:noescape
+func multiplyInt8x3AVX512(rows int, blocks int, a *uint32, scales *float32, b *float32, bStride int, c *float32, cStride int, bias *float32, add bool, ahead *uint32)
+
+// multiplyInt8x3VNNIAVX512 is multiply1AVX512 for quantized blocks of 48 tokens; rows is a multiple of 4. It fetches a line from ahead on for each block.
+//
+//go:noescape
+func multiplyInt8x3VNNIAVX512(rows int, blocks int, a *uint32, scales *float32, b *float32, bStride int, c *float32, cStride int, bias *float32, add bool, ahead *uint32)
 
 // toStripAVX2 is toStripGeneric for 8 tokens and a multiple of 4 channels.
 //

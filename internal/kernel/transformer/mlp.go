@@ -1,9 +1,25 @@
 package transformer
 
-// MLPLayer is a prepared [MLP]. It is immutable, and may be shared by goroutines.
-type MLPLayer struct{ mlp MLP }
+import "fmt"
 
-// Prepare returns the layer, which refers to the weights.
+// MLPLayer is a prepared [MLP]. It is immutable, and may be shared by goroutines.
+type MLPLayer struct {
+	norm           Norm
+	up, gate, down linear
+	act            Activation
+	gain           []float32
+
+	ofInput, ofHidden *quantizer
+	exact, tokens     int       // of each image
+	float             *MLPLayer // for the exact ones
+}
+
+// hiddenBand is how many hidden channels are computed, activated and summed at a time, so that they stay in the L2 cache.
+var hiddenBand = 384
+
+var HiddenMean float32 = -0.05
+
+// Prepare returns the layer, which refers to the weights. If quantized, its products are in int8 where the kernels have that.
 func (m MLP) Prepare(quantized bool) *MLPLayer {
 	width, hidden := m.Up.In, m.Up.Out
 	m.Norm.check(width)
@@ -12,17 +28,54 @@ func (m MLP) Prepare(quantized bool) *MLPLayer {
 	if m.Gate.Weight != nil {
 		m.Gate.check("Gate", width, hidden)
 	}
-	m.Gain = gainOf(m.Gain, width)
-	return &MLPLayer{m}
+	if m.Exact < 0 || m.Exact > m.Tokens {
+		panic(fmt.Sprintf("transformer: %d exact tokens of %d", m.Exact, m.Tokens))
+	}
+	l := &MLPLayer{norm: m.Norm, up: linear{Linear: m.Up}, gate: linear{Linear: m.Gate}, down: linear{Linear: m.Down}, act: m.Act, gain: gainOf(m.Gain, width)}
+	if !quantized || !QuantizingPays() || m.Exact > 0 && m.Exact == m.Tokens {
+		return l
+	}
+	q := *l
+	q.exact, q.tokens, q.float = m.Exact, m.Tokens, l
+	q.quantize()
+	return &q
+}
+
+func (l *MLPLayer) quantize() {
+	readers := []reader{{&l.up, 1, ones(l.up.Out)}}
+	hidden := plainInput(l.down.In)
+	hidden.band = hiddenBand
+	if l.gate.Weight != nil {
+		readers = append(readers, reader{&l.gate, 1, ones(l.gate.Out)})
+	} else {
+		hidden.mean = HiddenMean // most units are off, and so a little below zero
+	}
+	l.ofInput, l.ofHidden = l.norm.fold().quantize(readers...), hidden.quantize(reader{&l.down, 1, l.gain})
 }
 
 // Forward computes y from x, both [rows, width]. y may be x.
 func (l *MLPLayer) Forward(rows int, x, y []float32, ws *Workspace) {
-	width := l.mlp.Up.In
+	width := l.up.In
 	checkLen("x", x, rows*width)
 	checkLen("y", y, rows*width)
-	ws.mlp = mlpTask{l, x[:rows*width], y[:rows*width]}
-	ws.divide(&ws.mlp, 0, stripsFor(rows), 2*lanes*width*l.mlp.Up.Out)
+	x, y = x[:rows*width], y[:rows*width]
+	if l.exact == 0 {
+		l.forward(x, y, ws)
+		return
+	}
+	images := rows / l.tokens
+	if images*l.tokens != rows {
+		panic(fmt.Sprintf("transformer: %d rows are not whole images of %d tokens", rows, l.tokens))
+	}
+	exact := copyFirstRows(grow(&ws.exact, images*l.exact*width), x, images)
+	l.float.forward(exact, exact, ws)
+	l.forward(x, y, ws)
+	copyFirstRows(y, exact, images)
+}
+
+func (l *MLPLayer) forward(x, y []float32, ws *Workspace) {
+	ws.mlp = mlpTask{l, x, y}
+	ws.divide(&ws.mlp, 0, stripsFor(len(x)/l.up.In), 2*lanes*l.up.In*l.up.Out)
 	ws.mlp = mlpTask{}
 }
 
@@ -33,35 +86,32 @@ type mlpTask struct {
 }
 
 func (t *mlpTask) do(_ step, from, to int, s *scratch) {
-	m := &t.mlp
-	width := m.Up.In
+	width := t.up.In
 	for from < to {
-		n, at := chunk(to-from, chunkStrips(width)), from*lanes*width
-		input, output := newStrips(&s.input, n, width), newStrips(&s.output, n, width)
-		m.Norm.load(input, t.x[at:])
-		for first := 0; first < m.Up.Out; first += T3 {
-			m.Down.project(output, t.hidden(input, first, s), 0, first, s)
+		n, at := t.ofInput.chunk(to-from), from*lanes*width
+		input, output := t.norm.read(t.x[at:], n, t.ofInput, s), newStrips(&s.output, n, width)
+		for first := 0; first < t.up.Out; first += hiddenBand {
+			t.down.project(output, t.ofHidden.apply(t.hidden(input, first, s), first, s), 0, first, s)
 		}
-		output.addTo(t.y[at:], t.x[at:], m.Gain)
+		output.addTo(t.y[at:], t.x[at:], t.gain)
 		from += n
 	}
 }
 
 // hidden computes the next band of hidden channels.
 func (l *MLPLayer) hidden(input strips, first int, s *scratch) strips {
-	m := &l.mlp
-	hidden := newStrips(&s.hidden, input.count, min(T3, m.Up.Out-first))
-	m.Up.project(hidden, input, first, 0, s)
-	if m.Gate.Weight == nil {
+	hidden := newStrips(&s.hidden, input.count, min(hiddenBand, l.up.Out-first))
+	l.up.project(hidden, input, first, 0, s)
+	if l.gate.Weight == nil {
 		for i := range hidden.count {
-			activate(hidden.strip(i), m.Act)
+			activate(hidden.strip(i), l.act)
 		}
 		return hidden
 	}
 	gate := newStrips(&s.gate, hidden.count, hidden.channels)
-	m.Gate.project(gate, input, first, 0, s)
+	l.gate.project(gate, input, first, 0, s)
 	for i := range gate.count {
-		activate(gate.strip(i), m.Act)
+		activate(gate.strip(i), l.act)
 		multiplyLines(hidden.strip(i), gate.strip(i), lanes)
 	}
 	return hidden

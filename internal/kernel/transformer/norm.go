@@ -1,6 +1,9 @@
 package transformer
 
-import "math"
+import (
+"fmt"
+"math"
+)
 
 // Forward normalizes x into y, both [rows, width]. y may be x.
 func (n Norm) Forward(rows int, x, y []float32) {
@@ -27,14 +30,37 @@ func (n Norm) Forward(rows int, x, y []float32) {
 }
 
 func (n Norm) check(width int) {
-	checkLen("Norm.Scale", n.Scale, width)
-	checkLen("Norm.Shift", n.Shift, width)
+	if len(n.Scale) != width || len(n.Shift) != width {
+		panic(fmt.Sprintf("transformer: a norm of %d channels has %d scales and %d shifts", width, len(n.Scale), len(n.Shift)))
+	}
 }
 
-// load fills m with the first rows of x, normalized.
-func (n Norm) load(m strips, x []float32) {
-	for i := range m.count {
-		m.some(i, 1).load(x[i*lanes*m.channels:])
-		normalize(m.strip(i), n.Scale[:m.channels], n.Shift[:m.channels], n.Epsilon)
+// read returns the first strips of x [rows, width], normalized and then quantized by q.
+func (n Norm) read(x []float32, count int, q *quantizer, s *scratch) strips {
+	width := len(n.Scale)
+	if q == nil {
+		m := newStrips(&s.input, count, width)
+		for i := range count {
+			n.load(m.some(i, 1), x[i*lanes*width:])
+		}
+		return m
 	}
+	m, blocks := newStrips(&s.hidden, 1, width), newBlocks(&s.input, count, width)
+	for i := range count {
+		n.load(m, x[i*lanes*width:])
+		q.round(blocks.some(i, 1), m, 0, roundInputs, s)
+	}
+	return blocks
+}
+
+func (n Norm) load(strip strips, x []float32) {
+	strip.load(x)
+	normalize(strip.strip(0), n.Scale, n.Shift, n.Epsilon)
+}
+
+// fold leaves the norm's scale and shift to the quantized layers that read it.
+func (n *Norm) fold() input {
+	in := plainInput(len(n.Scale))
+	in.scale, in.shift, n.Scale, n.Shift = n.Scale, n.Shift, in.scale, in.shift
+	return in
 }

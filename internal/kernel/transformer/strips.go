@@ -4,8 +4,8 @@ const (
 	// lanes is how many tokens a strip has. A line is one channel of them.
 	lanes = 16
 
-	// tileStrips is how many strips a product takes at once.
-	tileStrips = 3
+	// How many strips a product takes at once, at most.
+	integerStrips = 3
 )
 
 type line = [lanes]float32
@@ -22,7 +22,7 @@ func stripsFor(tokens int) int { return (tokens + lanes - 1) / lanes }
 
 // newStrips lays strips out in memory, which grows as needed.
 func newStrips(memory *[]float32, count, channels int) strips {
-	stride := (channels | 1) * lanes // with an odd number of lines, strips do not compete for the same sets of the cache
+	stride := (padded(channels) + 1) * lanes // with an odd number of lines, strips do not compete for the same sets of the cache
 	return strips{grow(memory, count*stride), count, channels, stride}
 }
 
@@ -39,21 +39,22 @@ func (m strips) band(first, n int) strips {
 	return strips{m.values[first*lanes:], m.count, min(n, m.channels-first), m.stride}
 }
 
-// chunk is how many of the strips that are left to take next, so that chunks of at most most strips are about equal and fill whole tiles.
-func chunk(left, most int) int {
-	chunks := (left + most - 1) / most
-	return min(left, (left+chunks*tileStrips-1)/(chunks*tileStrips)*tileStrips)
+// chunk is how many of the strips that are left to take next, so that chunks of at most most strips are about equal, and multiples of unit.
+func chunk(left, most, unit int) int {
+	units := (left + most - 1) / most * unit
+	return min(left, (left+units-1)/units*unit)
 }
 
-// chunkStrips is how many strips pass through a layer together: enough to hide the reading of its weights, and few enough for the L2 cache.
-func chunkStrips(width int) int {
-	if width <= 512 {
-		return T1
+// chunk is how many of the strips that are left pass through a layer together: enough to hide the reading of its weights, and few enough for the L2
+// cache.
+func (q *quantizer) chunk(left int) int {
+	if q == nil {
+		return chunk(left, T1, floatStrips)
 	}
-	return T2
+	return chunk(left, T2, integerStrips)
 }
 
-var T1, T2, T3 = 9, 9, 256
+var T1, T2, floatStrips = 12, 9, 4
 
 // load fills m with the first rows of x [rows, channels], and with zeros where x ends.
 func (m strips) load(x []float32) {
@@ -90,10 +91,30 @@ func copyLanes(dst, src []float32, from, to int) {
 // gainOf returns a layer scale, or ones in place of none.
 func gainOf(gain []float32, width int) []float32 {
 	if gain == nil {
-		for range width {
-			gain = append(gain, 1)
-		}
+		return ones(width)
 	}
 	checkLen("Gain", gain, width)
 	return gain[:width]
+}
+
+// copyFirstRows copies the first rows of each image, as many as both dst and src have, and returns dst.
+func copyFirstRows(dst, src []float32, images int) []float32 {
+	to, from := len(dst)/max(images, 1), len(src)/max(images, 1)
+	for i := range images {
+		copy(dst[i*to:][:to], src[i*from:][:from])
+	}
+	return dst
+}
+
+// copyFirstTokens copies the first tokens of each image between strips whose images have different numbers of tokens.
+func copyFirstTokens(images int, dst strips, dstTokens int, src strips, srcTokens int) {
+	for image := range images {
+		for token := range min(dstTokens, srcTokens) {
+			i, j := image*dstTokens+token, image*srcTokens+token
+			to, from := dst.strip(i / lanes)[i%lanes:], src.strip(j / lanes)[j%lanes:]
+			for at := 0; at < len(to); at += lanes {
+				to[at] = from[at]
+			}
+		}
+	}
 }

@@ -37,6 +37,9 @@ type Attention struct {
 	// Cos and Sin are the rotary positions [n, head width] of the last n tokens, or nil. A query or key v with the halves v1 and v2 becomes
 	// v*cos + (-v2, v1)*sin.
 	Cos, Sin []float32
+	// Exact is how many of each image's first tokens a quantized layer computes in float32. It is meant for the class token and registers: the errors of
+	// patches average out on their way into these, but their own do not.
+	Exact int
 }
 
 // MLP is y = x + Gain * Down(Act(Up(Norm(x)))), or with a Gate, Down(Act(Gate(Norm(x))) * Up(Norm(x))).
@@ -45,6 +48,8 @@ type MLP struct {
 	Up, Gate, Down Linear // there is no Gate if its Weight is nil
 	Act            Activation
 	Gain           []float32 // layer scale; may be nil
+	// Exact is as in [Attention]. If it is not zero, rows are whole images of so many Tokens.
+	Exact, Tokens int
 }
 
 // check panics unless the layer has the given shape.

@@ -59,7 +59,12 @@ func (s source) attention(width, heads, head int) transformer.Attention {
 // eachKernel runs f with each implementation that the CPU has, and checks that those of one class return the same bits.
 func eachKernel(t *testing.T, f func(t *testing.T) []float32) {
 	t.Helper()
-	defer kernel.Select(kernel.Name()) //nolint:errcheck // it was in use
+	before := kernel.Name()
+	defer func() {
+		if err := kernel.Select(before); err != nil {
+			t.Error(err)
+		}
+	}()
 	results := map[string][]float32{}
 	for _, name := range []string{"generic", "avx2", "avx512"} {
 		if kernel.Select(name) != nil {
@@ -157,8 +162,8 @@ func TestAttention(t *testing.T) {
 		{2, 21, 45, 1, 72, 16, false},
 		{3, 77, 32, 2, 16, 0, true},
 		{2, 37, 128, 2, 64, 37, true},
-		{70, 17, 12, 3, 4, 0, false}, // more than one group
-		{1, 1111, 8, 1, 8, 0, false},
+		{70, 17, 32, 4, 8, 0, false}, // more than one group
+		{1, 1111, 16, 1, 8, 0, false},
 	} {
 		s := newSource(i)
 		a, x := s.attention(c.width, c.heads, c.head), s.values(c.images*c.tokens*c.width, 0.5, 1)
@@ -186,6 +191,42 @@ func TestAttention(t *testing.T) {
 			return y
 		})
 	}
+}
+
+// The exact tokens of a quantized layer have the bits of float32 in an MLP. In attention they also read the other tokens, unless it is causal.
+func TestExactTokens(t *testing.T) {
+	const images, tokens, exact, width = 5, 21, 5, 64
+	s := newSource(0)
+	a, m, x := s.attention(width, 2, 32), s.mlp(width, 96, transformer.GELU, false), s.values(images*tokens*width, 0, 1)
+	a.Causal, a.Exact, m.Exact, m.Tokens = true, exact, exact, tokens
+	wantAttention, wantMLP := referenceAttention(a, tokens, x), referenceMLP(m, x)
+	eachKernel(t, func(t *testing.T) []float32 {
+		var ws transformer.Workspace
+		both := func(quantized bool) []float32 {
+			y := slices.Concat(x, x)
+			a.Prepare(quantized).Forward(images, tokens, tokens, y, y, &ws)
+			m.Prepare(quantized).Forward(images*tokens, y[len(x):], y[len(x):], &ws)
+			return y
+		}
+		got, float := both(true), both(false)
+		near(t, width, x, got, wantAttention, 0.04)
+		near(t, width, x, got[len(x):], wantMLP, 0.04)
+		for at := 0; at < len(got); at += width {
+			token := at / width % tokens
+			if same := slices.Equal(got[at:][:width], float[at:][:width]); same != (token < exact || !transformer.QuantizingPays()) {
+				t.Errorf("token %d has the bits of float32: %t", token, same)
+			}
+		}
+		for _, queries := range []int{1, exact + 1} {
+			size := queries * width
+			first := make([]float32, images*size)
+			a.Prepare(true).Forward(images, tokens, queries, x, first, &ws)
+			for i := range images {
+				sameBits(t, fmt.Sprint("computing ", queries, " queries"), first[i*size:][:size], got[i*tokens*width:][:size])
+			}
+		}
+		return got
+	})
 }
 
 // An image that is not finite shows in its own result, and spoils no other.

@@ -11,10 +11,10 @@ import (
 type Workspace struct {
 	Threads *kernel.Workspace // shares the work among goroutines; may be nil
 
-	q, k, v []float32 // of a group of images
+	exact []float32 // the tokens that a quantized layer computes in float32
 
 	// The current task, kept here so that nothing is allocated.
-	attention attentionTask
+	attention [2]attentionTask // of all tokens, and of the exact ones
 	mlp       mlpTask
 	task      task
 	step      step
@@ -28,7 +28,8 @@ type Workspace struct {
 type scratch struct {
 	input, hidden, gate, output   []float32
 	queries, keys, values, scores []float32
-	inverses                      [tileStrips * lanes]float32
+	blocks, mix []float32
+	inverses                      [4 * lanes]float32
 	products                      kernel.Workspace // of the generic implementation
 }
 

@@ -1,0 +1,259 @@
+package main
+
+import (
+	"fmt"
+	"slices"
+
+	. "github.com/mmcloughlin/avo/build"
+	. "github.com/mmcloughlin/avo/operand"
+	. "github.com/mmcloughlin/avo/reg"
+)
+
+// The layout of quantized blocks, which int8.go of package transformer describes.
+const (
+	blockSteps = 8 // words of four channels
+
+	// Lines of a block of inputs, after its steps.
+	start16Line, start32Line, stepLine, blockLines = 8, 9, 10, 11
+
+	// Words of a row in a block of weights, after its steps. The words of four rows alternate.
+	factor16Word, factorWord, blockWords = 8, 9, 10
+	integerRows                          = 4
+
+	// The largest norms of 16 inputs and of 16 weights. Rounding adds at most 2 to each, and 140 * 234 < 2^15.
+	inputNorm, weightNorm = 138, 232
+)
+
+// butterflies is the Hadamard transform of eight registers.
+func butterflies(v group) group {
+	for distance := 1; distance < len(v); distance *= 2 {
+		for i := range v {
+			if j := i + distance; i&distance == 0 {
+				v[i], v[j] = result(VADDPS, v[j], v[i]), result(VSUBPS, v[j], v[i])
+			}
+		}
+	}
+	return v
+}
+
+func rotateLines() {
+	begin("hadamard", "(y, x, factors, offsets []float32)", "hadamard"+set+" computes y = H (x * factors + offsets) for 64 lines, with Hadamard's matrix H.")
+	y, x, factors, offsets, left := pointer("y"), pointer("x"), pointer("factors"), pointer("offsets"), GP64()
+	eight := func(p Register, part, apart int) (g group) {
+		for i := range 8 {
+			g = append(g, Mem{Base: p, Disp: 4*lanes*part + i*apart*lineBytes})
+		}
+		return g
+	}
+	MOVQ(U32(8), left)
+	counted("near", left, 1, func() {
+		for part := range perLine() {
+			var v group
+			for i, at := range eight(x, part, 1) {
+				sum := broadcast(Mem{Base: offsets, Disp: 4 * i})
+				VFMADD231PS(at, broadcast(Mem{Base: factors, Disp: 4 * i}), sum)
+				v = append(v, sum)
+			}
+			eight(y, part, 1).update(VMOVUPS, butterflies(v))
+		}
+		ADDQ(U32(8*lineBytes), x)
+		ADDQ(U32(8*lineBytes), y)
+		ADDQ(U32(32), factors)
+		ADDQ(U32(32), offsets)
+	})
+	y = pointer("y")
+	MOVQ(U32(8*perLine()), left)
+	counted("far", left, 1, func() {
+		eight(y, 0, 8).update(VMOVUPS, butterflies(compute(VMOVUPS, eight(y, 0, 8))))
+		ADDQ(U32(4*lanes), y)
+	})
+	end()
+}
+
+// tokenBytes is the shuffle that gathers the four bytes of each token.
+var tokenBytes *Mem
+
+func roundBlocks() {
+	if tokenBytes == nil {
+		m := GLOBL("tokenBytes", RODATA|NOPTR)
+		for i := range 16 {
+			DATA(4*i, U32(0x0c080400+0x01010101*(i%4)))
+		}
+		tokenBytes = &m
+	}
+	roundBlock("roundInputs", "no two neighbours add up to more than 128", inputNorm, func(a, b Op) (norm, top VecVirtual) {
+		sum := result(VADDPS, a, b)
+		norm = result(VMULPS, a, a)
+		VFMADD231PS(b, b, norm)
+		return norm, result(VMAXPS, result(VMULPS, sum, sum), norm)
+	})
+	roundBlock("roundWeights", "none is beyond 127", weightNorm, func(a, b Op) (norm, top VecVirtual) {
+		a, b = result(VMULPS, a, a), result(VMULPS, b, b)
+		return result(VADDPS, a, b), result(VMAXPS, a, b)
+	})
+}
+
+// roundBlock emits a function that rounds 32 lines to a block. measure gives the sum of two neighbours' squares, and the square of what must stay within 127.
+func roundBlock(name, bound string, limit float32, measure func(a, b Op) (norm, top VecVirtual)) {
+	begin(name, "(block, x []float32)", fmt.Sprintf("%s%s rounds 32 lines to a block, so that %s and each half has a norm of at most %g + 2.", name, set, bound, limit))
+	block, x, left := pointer("block"), pointer("x"), GP64()
+	at := func(p Register, line int) Mem { return Mem{Base: p, Disp: line * lineBytes} }
+	MOVQ(U32(uint32(perLine())), left)
+	counted("parts", left, 1, func() {
+		norms, top := [2]VecVirtual{zero(), zero()}, zero()
+		for i := 0; i < 4*blockSteps; i += 2 {
+			norm, most := measure(result(VMOVUPS, at(x, i)), result(VMOVUPS, at(x, i+1)))
+			VADDPS(norm, norms[i/2%2], norms[i/2%2])
+			VMAXPS(most, top, top)
+		}
+		square := result(VMULPS, constant(1/(limit*limit)), result(VMAXPS, norms[0], norms[1]))
+		VMAXPS(square, result(VMULPS, constant(1.0/(127*127)), top), square)
+		Comment("The floor is for zeros, and for squares that have lost precision.")
+		step := result(VSQRTPS, result(VMAXPS, square, constant(1e-30)))
+		VMOVUPS(step, at(block, stepLine))
+
+		inverse, order, ones, sums := result(VDIVPS, step, constant(1)), result(VMOVUPS, *tokenBytes), broadcast(table(0x01010101)), zero()
+		for k := range blockSteps {
+			var v [4]VecVirtual
+			for i := range v {
+				v[i] = result(VCVTPS2DQ, result(VMULPS, at(x, 4*k+i), inverse))
+			}
+			words := result(VPSHUFB, order, result(VPACKSSWB, result(VPACKSSDW, v[3], v[2]), result(VPACKSSDW, v[1], v[0])))
+			VMOVUPS(words, at(block, k))
+			VPADDW(result(VPMADDUBSW, words, ones), sums, sums)
+		}
+		offset := broadcast(table(0xff80ff80)) // -128, twice
+		VMOVUPS(result(VPMULLW, offset, sums), at(block, start16Line))
+		VMOVUPS(result(VPMADDWD, offset, sums), at(block, start32Line))
+		ADDQ(U32(4*lanes), block)
+		ADDQ(U32(4*lanes), x)
+	})
+	end()
+}
+
+// multiplyIntegers emits the products of quantized weights and strips, without VNNI and with it.
+func multiplyIntegers() {
+	most := 1
+	if set == avx512 {
+		most = 3
+	}
+	for strips := 1; strips <= most; strips++ {
+		integerProduct(fmt.Sprint("multiplyInt8x", strips), strips, integerBlock.pairs)
+		integerProduct(fmt.Sprint("multiplyInt8x", strips, "VNNI"), strips, integerBlock.fours)
+	}
+}
+
+// integerBlock is a block of four rows of weights, and of some strips.
+type integerBlock struct {
+	a      Register
+	b      matrixRows
+	strips int
+}
+
+func (k integerBlock) line(i int) group { return compute(VMOVUPS, across(k.b, k.strips, i)) }
+
+func (k integerBlock) word(row, i int) group {
+	return group{broadcast(Mem{Base: k.a, Disp: 4 * (i*integerRows + row)})}
+}
+
+// pairs adds up in 16 bits. The sums wrap around on the way, but end within range.
+func (k integerBlock) pairs() func(row int) group {
+	sums := make([]group, integerRows)
+	for step := range blockSteps {
+		x := k.line(step)
+		var start group
+		if step == 0 {
+			start = k.line(start16Line)
+		}
+		for row := range sums {
+			w := k.word(row, step)
+			if step == 0 {
+				sums[row] = compute(VPMADDUBSW, x, w)
+				sums[row].update(VPADDW, start, sums[row])
+				continue
+			}
+			for i, sum := range sums[row] {
+				VPADDW(result(VPMADDUBSW, x[i], w[0]), sum, sum)
+			}
+		}
+	}
+	return func(row int) group {
+		return sums[row].update(VPMADDWD, k.word(row, factor16Word), sums[row]).update(VCVTDQ2PS, sums[row])
+	}
+}
+
+// fours gives the same with VNNI. Both round the exact product of a sum and its factor once.
+func (k integerBlock) fours() func(row int) group {
+	sums := make([]group, integerRows)
+	for row := range sums {
+		sums[row] = k.line(start32Line)
+	}
+	for step := range blockSteps {
+		x := k.line(step)
+		for row, sum := range sums {
+			sum.update(VPDPBUSD, x, k.word(row, step))
+		}
+	}
+	return func(row int) group {
+		return sums[row].update(VCVTDQ2PS, sums[row]).update(VMULPS, k.word(row, factorWord), sums[row])
+	}
+}
+
+func integerProduct(name string, strips int, multiply func(integerBlock) func(row int) group) {
+	begin(name, "(rows, blocks int, a *uint32, scales, b *float32, bStride int, c *float32, cStride int, bias *float32, add bool, ahead *uint32)",
+		fmt.Sprintf("%s%s is multiply1%s for quantized blocks of %d tokens; rows is a multiple of 4. It fetches a line from ahead on for each block.", name, set, set, 16*strips))
+	a, ahead, scales, bias := integer("a"), integer("ahead"), integer("scales"), integer("bias")
+	c := rowsFrom(integer("c"), bytes("cStride"), strips)
+	totals := make([]group, integerRows)
+	if set == avx2 { // it has too few registers
+		totals = slices.Collect(slices.Chunk(linesOnStack(integerRows), perLine()))
+	} else {
+		for row := range totals {
+			totals[row] = across(c, strips, row).fresh()
+		}
+	}
+	counted("rows", address("rows"), integerRows, func() {
+		for _, total := range totals {
+			total.update(VMOVUPS, group{zero()})
+		}
+		block, left := integerBlock{a, rowsFrom(integer("b"), bytes("bStride"), strips), strips}, integer("blocks")
+		counted("blocks", left, 1, func() {
+			PREFETCHT1(Mem{Base: ahead})
+			products, steps := multiply(block), block.line(stepLine)
+			for row, total := range totals {
+				if p := products(row); set == avx2 {
+					total.update(VMOVUPS, p.update(VFMADD213PS, total, steps))
+				} else {
+					total.update(VFMADD231PS, p, steps)
+				}
+			}
+			ADDQ(U32(lineBytes), ahead)
+			ADDQ(U32(4*blockWords*integerRows), a)
+			block.b.advance(blockLines * lineBytes)
+		})
+		finish := func(start func(row int) group) {
+			for row, total := range totals {
+				across(c, strips, row).update(VMOVUPS, start(row).update(VFMADD231PS, total, group{broadcast(Mem{Base: scales, Disp: 4 * row})}))
+			}
+		}
+		CMPB(address("add"), U8(0))
+		JEQ(LabelRef("bias"))
+		finish(func(row int) group { return compute(VMOVUPS, across(c, strips, row)) })
+		JMP(LabelRef("finished"))
+		Label("bias")
+		finish(func(row int) group { return totals[row].fresh().update(VBROADCASTSS, group{Mem{Base: bias, Disp: 4 * row}}) })
+		Label("finished")
+		c.advance(integerRows * lineBytes)
+		ADDQ(U32(4*integerRows), scales)
+		ADDQ(U32(4*integerRows), bias)
+	})
+	end()
+}
+
+// linesOnStack is room for n lines, aligned.
+func linesOnStack(n int) group {
+	p := GP64()
+	LEAQ(AllocLocal((n+1)*lineBytes).Offset(lineBytes), p)
+	ANDQ(I32(-lineBytes), p)
+	return linesAt(p, n)
+}

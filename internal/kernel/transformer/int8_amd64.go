@@ -1,0 +1,65 @@
+//go:build amd64 && !noasm
+
+package transformer
+
+import (
+	"golang.org/x/sys/cpu"
+
+	"pupil/internal/kernel"
+)
+
+// QuantizingPays tells whether quantized layers are faster here. Where they would not be, they compute in float32.
+func QuantizingPays() bool { return kernel.Name() != generic }
+
+func hadamard(y, x, factors, offsets []float32) { pick(nil, hadamardAVX2, hadamardAVX512)(y, x, factors, offsets) }
+
+func roundInputs(block, x []float32) { pick(nil, roundInputsAVX2, roundInputsAVX512)(block, x) }
+
+func roundWeights(block, x []float32) { pick(nil, roundWeightsAVX2, roundWeightsAVX512)(block, x) }
+
+// integerTiles are the functions for one strip or more.
+type integerTiles []func(rows, blocks int, a *uint32, scales, b *float32, bStride int, c *float32, cStride int, bias *float32, add bool, ahead *uint32)
+
+var (
+	narrowPairs = integerTiles{multiplyInt8x1AVX2}
+	narrowFours = integerTiles{multiplyInt8x1VNNIAVX2}
+	widePairs   = integerTiles{multiplyInt8x1AVX512, multiplyInt8x2AVX512, multiplyInt8x3AVX512}
+	wideFours   = integerTiles{multiplyInt8x1VNNIAVX512, multiplyInt8x2VNNIAVX512, multiplyInt8x3VNNIAVX512}
+)
+
+// vnni allows its instructions where the CPU has them. Tests turn it off.
+var vnni = true
+
+func bestIntegerTiles() integerTiles {
+	switch wide := kernel.Name() == avx512; {
+	case wide && vnni && cpu.X86.HasAVX512VNNI:
+		return wideFours
+	case wide:
+		return widePairs
+	case vnni && cpu.X86.HasAVXVNNI:
+		return narrowFours
+	}
+	return narrowPairs
+}
+
+var T5 = 64
+
+// multiplyIntegers is multiply for the rows of a quantized matrix from first on, and blocks b. It may write the padding of c.
+func multiplyIntegers(c strips, a *integers, first int, b strips, add bool) {
+	tiles, blocks := bestIntegerTiles(), b.channels/blockLines
+	for row := 0; row < c.channels; row += T5 {
+		rows, at := min(T5, (c.channels-row+integerRows-1)&^(integerRows-1)), first+row
+		words := a.words[at*blocks*blockWords:]
+		ahead := rows * blocks * blockWords
+		for i := 0; i < c.count; {
+			n := chunk(c.count-i, len(tiles), 1)
+			if ahead >= min(len(words), 2*rows*blocks*blockWords) {
+				ahead = 0
+			}
+			tiles[n-1](rows, blocks, &words[0], &a.scales[at], &b.values[i*b.stride], b.stride,
+				&c.values[i*c.stride+row*lanes], c.stride, &a.bias[at], add, &words[ahead])
+			ahead += rows / integerRows * blocks * lanes
+			i += n
+		}
+	}
+}
