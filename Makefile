@@ -224,6 +224,10 @@ bench-ring: ## the all-reduce against gloo's, in one run (15 minutes; gets PyTor
 bench-student: ## a student in use beside onnxruntime, LiteRT and PyTorch, and worker serve under load (5 minutes; gets them; ARGS='--rounds 3')
 	$(GO) run -ldflags '$(LDFLAGS)' ./internal/tools/usebench $(ARGS)
 
+.PHONY: bench-teacher
+bench-teacher: ## DINOv2 and SigLIP beside PyTorch, onnxruntime and OpenVINO (5 minutes; gets them and the models; ARGS='--models FOLDER')
+	$(GO) run -ldflags '$(LDFLAGS)' ./internal/tools/teacherbench $(ARGS)
+
 .PHONY: data
 data: build ## pack the Fashion-MNIST subset anew from the full set
 	deploy/examples/make-data

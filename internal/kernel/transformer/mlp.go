@@ -1,7 +1,5 @@
 package transformer
 
-import "fmt"
-
 // MLPLayer is a prepared [MLP]. It is immutable, and may be shared by goroutines.
 type MLPLayer struct {
 	norm           Norm
@@ -10,8 +8,8 @@ type MLPLayer struct {
 	gain           []float32
 
 	ofInput, ofHidden *quantizer
-	exact, tokens     int       // of each image
-	float             *MLPLayer // for the exact ones
+	exact int // leading tokens
+	float             *MLPLayer // for these
 }
 
 // hiddenBand is how many hidden channels are computed, activated and summed at a time, so that they stay in the L2 cache.
@@ -28,15 +26,12 @@ func (m MLP) Prepare(quantized bool) *MLPLayer {
 	if m.Gate.Weight != nil {
 		m.Gate.check("Gate", width, hidden)
 	}
-	if m.Exact < 0 || m.Exact > m.Tokens {
-		panic(fmt.Sprintf("transformer: %d exact tokens of %d", m.Exact, m.Tokens))
-	}
 	l := &MLPLayer{norm: m.Norm, up: linear{Linear: m.Up}, gate: linear{Linear: m.Gate}, down: linear{Linear: m.Down}, act: m.Act, gain: gainOf(m.Gain, width)}
-	if !quantized || !QuantizingPays() || m.Exact > 0 && m.Exact == m.Tokens {
+	if !quantized || !QuantizingPays() {
 		return l
 	}
 	q := *l
-	q.exact, q.tokens, q.float = m.Exact, m.Tokens, l
+	q.exact, q.float = m.Exact, l
 	q.quantize()
 	return &q
 }
@@ -53,30 +48,30 @@ func (l *MLPLayer) quantize() {
 	l.ofInput, l.ofHidden = l.norm.fold().quantize(readers...), hidden.quantize(reader{&l.down, 1, l.gain})
 }
 
-// Forward computes y from x, both [rows, width]. y may be x.
+// Forward computes y from x, both [rows, width]. y may be x. Rows belong to no image, so none is exact.
 func (l *MLPLayer) Forward(rows int, x, y []float32, ws *Workspace) {
 	width := l.up.In
 	checkLen("x", x, rows*width)
 	checkLen("y", y, rows*width)
-	x, y = x[:rows*width], y[:rows*width]
-	if l.exact == 0 {
-		l.forward(x, y, ws)
-		return
-	}
-	images := rows / l.tokens
-	if images*l.tokens != rows {
-		panic(fmt.Sprintf("transformer: %d rows are not whole images of %d tokens", rows, l.tokens))
-	}
-	exact := copyFirstRows(grow(&ws.exact, images*l.exact*width), x, images)
-	l.float.forward(exact, exact, ws)
-	l.forward(x, y, ws)
-	copyFirstRows(y, exact, images)
+	ws.mlp = mlpTask{l, x[:rows*width], y[:rows*width]}
+	ws.divide(&ws.mlp, 0, stripsFor(rows), 2*lanes*width*l.up.Out)
+	ws.mlp = mlpTask{}
 }
 
-func (l *MLPLayer) forward(x, y []float32, ws *Workspace) {
-	ws.mlp = mlpTask{l, x, y}
-	ws.divide(&ws.mlp, 0, stripsFor(len(x)/l.up.In), 2*lanes*l.up.In*l.up.Out)
-	ws.mlp = mlpTask{}
+// ForwardImages is Forward for x and y [images, tokens, width], with the exact tokens in float32.
+func (l *MLPLayer) ForwardImages(images, tokens int, x, y []float32, ws *Workspace) {
+	switch size := images * tokens * l.up.In; {
+	case l.exact <= 0:
+		l.Forward(images*tokens, x, y, ws)
+	case l.exact >= tokens:
+		l.float.Forward(images*tokens, x, y, ws)
+	default:
+		checkLen("x", x, size)
+		exact := copyFirstRows(grow(&ws.exact, images*l.exact*l.up.In), x[:size], images)
+		l.float.Forward(images*l.exact, exact, exact, ws)
+		l.Forward(images*tokens, x, y, ws)
+		copyFirstRows(y[:size], exact, images)
+	}
 }
 
 // mlpTask has one step, whose parts are strips.

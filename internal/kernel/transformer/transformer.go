@@ -48,8 +48,7 @@ type MLP struct {
 	Up, Gate, Down Linear // there is no Gate if its Weight is nil
 	Act            Activation
 	Gain           []float32 // layer scale; may be nil
-	// Exact is as in [Attention]. If it is not zero, rows are whole images of so many Tokens.
-	Exact, Tokens int
+	Exact int // as in [Attention], for [MLPLayer.ForwardImages]
 }
 
 // check panics unless the layer has the given shape.

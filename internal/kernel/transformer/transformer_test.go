@@ -198,14 +198,14 @@ func TestExactTokens(t *testing.T) {
 	const images, tokens, exact, width = 5, 21, 5, 64
 	s := newSource(0)
 	a, m, x := s.attention(width, 2, 32), s.mlp(width, 96, transformer.GELU, false), s.values(images*tokens*width, 0, 1)
-	a.Causal, a.Exact, m.Exact, m.Tokens = true, exact, exact, tokens
+	a.Causal, a.Exact, m.Exact = true, exact, exact
 	wantAttention, wantMLP := referenceAttention(a, tokens, x), referenceMLP(m, x)
 	eachKernel(t, func(t *testing.T) []float32 {
 		var ws transformer.Workspace
 		both := func(quantized bool) []float32 {
 			y := slices.Concat(x, x)
 			a.Prepare(quantized).Forward(images, tokens, tokens, y, y, &ws)
-			m.Prepare(quantized).Forward(images*tokens, y[len(x):], y[len(x):], &ws)
+			m.Prepare(quantized).ForwardImages(images, tokens, y[len(x):], y[len(x):], &ws)
 			return y
 		}
 		got, float := both(true), both(false)
@@ -224,6 +224,8 @@ func TestExactTokens(t *testing.T) {
 			for i := range images {
 				sameBits(t, fmt.Sprint("computing ", queries, " queries"), first[i*size:][:size], got[i*tokens*width:][:size])
 			}
+			m.Prepare(true).ForwardImages(1, queries, x, first, &ws)
+			sameBits(t, fmt.Sprint("an MLP of ", queries, " tokens"), first[:size], got[len(x):][:size])
 		}
 		return got
 	})

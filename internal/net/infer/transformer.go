@@ -55,15 +55,27 @@ func (f *Frozen) prepare(o graph.Op) (p prepared) {
 	case graph.Attention:
 		a := transformer.Attention{
 			Norm: norm(s), Query: linear(s.Query), Key: linear(s.Key), Value: linear(s.Value), Out: linear(s.Out),
-			Gain: data(s.Gain), Heads: s.Heads, Causal: s.Causal,
+			Gain: data(s.Gain), Heads: s.Heads, Causal: s.Causal, Exact: f.leadingTokens(),
 		}
 		a.Cos, a.Sin = s.Rotary.Angles(a.Query.Out / s.Heads)
 		p.attention = a.Prepare(quantized)
 	case graph.MLP:
 		m := transformer.MLP{Norm: norm(s), Up: linear(s.Up), Gate: linear(s.Gate), Down: linear(s.Down), Act: mlpActivations[o.Act], Gain: data(s.Gain)}
-		p.mlp = m.Prepare(quantized)
+		m.Exact = f.leadingTokens()
+		p.mlp = m.Prepare(quantized && f.net.Values[o.Out].W > 1) // for one token it would gain nothing
 	}
 	return p
+}
+
+// leadingTokens counts the class token and the registers.
+func (f *Frozen) leadingTokens() int {
+	for _, o := range f.net.Ops {
+		if o.Type == graph.Tokens {
+			patches := f.net.Values[o.In[0]]
+			return f.net.Values[o.Out].W - patches.H*patches.W
+		}
+	}
+	return 0
 }
 
 func data(p *graph.Param) []float32 {
@@ -93,9 +105,9 @@ func attention(p *program, o *graph.Op, y *backend.Memory) run {
 }
 
 func mlp(p *program, o *graph.Op, y *backend.Memory) run {
-	layer, rows := p.layers[o.Sub].mlp, p.batch*p.net.Values[o.Out].W
+	layer, tokens := p.layers[o.Sub].mlp, p.net.Values[o.Out].W
 	return func(in [][]float32) error {
-		layer.Forward(rows, in[0], y.Data, p.scratch)
+		layer.ForwardImages(p.batch, tokens, in[0], y.Data, p.scratch)
 		return nil
 	}
 }
