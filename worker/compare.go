@@ -74,7 +74,7 @@ func (j *judgement) compare(cmd *cobra.Command, from string) error {
 	if len(j.train) == 0 || len(j.test) == 0 || slices.Contains(j.test, "-") {
 		return config.Usagef("give both --train and --test, and neither on standard input")
 	}
-	m, err := openStudent(cmd, from)
+	m, err := openLikeHead(cmd, from)
 	if err != nil {
 		return err
 	}

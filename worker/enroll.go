@@ -81,6 +81,9 @@ func (e *enrolment) run(cmd *cobra.Command, from string, args []string) error {
 	if _, err := loadGallery(cmd, b, key, m); err != nil && !errors.Is(err, storage.ErrNotFound) {
 		return err // before the images are computed
 	}
+	if err := followHead(cmd, m); err != nil {
+		return err
+	}
 	set, err := openImages(cmd, args)
 	if err != nil {
 		return err

@@ -68,7 +68,7 @@ func (e *extraction) run(cmd *cobra.Command, from string, args []string) error {
 	if err != nil {
 		return err
 	}
-	m, err := openStudent(cmd, from)
+	m, err := openLikeHead(cmd, from)
 	if err != nil {
 		return err
 	}

@@ -65,7 +65,7 @@ func (f *fitting) run(cmd *cobra.Command, from string, args []string) error {
 	if !(f.holdout >= 0 && f.holdout <= 0.9) {
 		return config.Usagef("--holdout is %v; give 0 to 0.9", f.holdout)
 	}
-	m, err := openStudent(cmd, from)
+	m, err := openLikeHead(cmd, from)
 	if err != nil {
 		return err
 	}

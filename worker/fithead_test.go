@@ -171,3 +171,26 @@ func TestTeacherOfTheHubByItself(t *testing.T) {
 		t.Errorf("verify of a changed model: %v", err)
 	}
 }
+
+func TestCommandsTakeTheSizeOfTheHead(t *testing.T) {
+	photos, work := upsAndDowns(t), t.TempDir()
+	model, gallery := filepath.Join(work, "model"), filepath.Join(work, "gallery")
+	digest := fitInto(t, testmodel.Folder(t, "dinov2"), photos, model, "--size", "48")
+	for _, c := range []struct {
+		command *cobra.Command
+		args    []string
+		want    string
+	}{
+		{extractCommand(), []string{photos, "--json", "--out", filepath.Join(work, "features.npy")}, digest},
+		{fitHeadCommand(), []string{photos, "--json"}, digest},
+		{enrollCommand(), []string{photos, "--gallery", gallery}, "4 images added"},
+		{identifyCommand(), []string{photos, "--gallery", gallery, "--size", "48"}, "up"},
+		{evalCommand(), []string{"--train", photos, "--test", photos}, "48 x 48"},
+		{evalCommand(), []string{"--train", photos, "--test", photos, "--size", "32"}, "32 x 32"},
+		{inspectCommand(), nil, "48 x 48"},
+	} {
+		if out, _, err := perform(c.command, nil, append([]string{model}, c.args...)...); err != nil || !strings.Contains(out, c.want) {
+			t.Errorf("%s %v: %v\n%s", c.command.Name(), c.args, err, out)
+		}
+	}
+}

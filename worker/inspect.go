@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"math"
@@ -144,6 +145,11 @@ func (i *inspection) ofFolder(cmd *cobra.Command, what string) ([]*inspect.Repor
 	if err != nil {
 		return nil, config.Usagef("%s is no job (.yaml), no architecture (%s) and no model's folder or file: %w",
 			what, strings.Join(nn.Architectures(), ", "), err)
+	}
+	if size := student.HeadSize(cmd.Context(), m.Folder, cmp.Or(m.Revised, m.Digest)); size > 0 {
+		if err := m.Resize(size); err != nil {
+			return nil, err
+		}
 	}
 	reports, err := i.ofNetwork(m.Network)
 	if err == nil {

@@ -120,7 +120,7 @@ func TestHeadKeepsItsSize(t *testing.T) {
 			t.Errorf("at %s pixels: %v", size, err)
 		}
 	}
-	if _, _, err := perform(fitHeadCommand(), nil, model, corners(t), "--replace"); err != nil {
+	if _, _, err := perform(fitHeadCommand(), nil, model, corners(t), "--replace", "--size", "32"); err != nil {
 		t.Fatal(err)
 	}
 	if _, _, err := perform(classifyCommand(), square(t, 3), model, "-", "--size", "48"); err == nil || !strings.Contains(err.Error(), "own size") {

@@ -151,6 +151,22 @@ func openStudent(cmd *cobra.Command, address string) (*student.Model, error) {
 	return m, nil
 }
 
+// openLikeHead is openStudent for a command that reads neither head nor gallery.
+func openLikeHead(cmd *cobra.Command, address string) (*student.Model, error) {
+	m, err := openStudent(cmd, address)
+	if err != nil {
+		return nil, err
+	}
+	return m, followHead(cmd, m)
+}
+
+func followHead(cmd *cobra.Command, m *student.Model) error {
+	notes := len(m.Notes)
+	err := m.FollowHead(cmd.Context())
+	tellNotes(cmd, m.Notes[notes:])
+	return err
+}
+
 func openModel(cmd *cobra.Command, address string) (*student.Model, error) {
 	m, err := student.OpenWith(cmd.Context(), address, weights.Options{Progress: pretrained.Lines(printLine(cmd))})
 	if errors.Is(err, student.ErrModel) {

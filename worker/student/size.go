@@ -1,9 +1,11 @@
 package student
 
 import (
+	"context"
 	"crypto/sha256"
 	"fmt"
 
+	"pupil/storage"
 	"pupil/worker/model"
 	"pupil/worker/nn"
 	"pupil/worker/setup"
@@ -22,25 +24,59 @@ func (m *Model) Resize(size int) error {
 	if err != nil {
 		return err
 	}
-	m.Network, m.Config, m.view, m.Digest, m.revision = resized.Network, resized.Config, view, m.digestAt(size), nil
+	m.Network, m.Config, m.view, m.Digest, m.revision = resized.Network, resized.Config, view, digestAt(m.base, size), nil
 	return nil
 }
 
-func (m *Model) digestAt(size int) string {
-	return fmt.Sprintf("%x", sha256.Sum256(fmt.Appendf(nil, "%s at %d pixels", m.base, size)))
+func digestAt(base string, size int) string {
+	return fmt.Sprintf("%x", sha256.Sum256(fmt.Appendf(nil, "%s at %d pixels", base, size)))
 }
 
-// matchSize takes the size that a head or a gallery was made at, which its digest shows by trial.
-func (m *Model) matchSize(digest string) error {
+// sizeOf finds by trial the size at which a model has a digest; 0: at its own, or at none.
+func sizeOf(base, digest string) int {
 	for size := 1; size <= nn.MaxSize; size++ {
-		switch {
-		case digest != m.digestAt(size):
-		case m.settled.Load():
-			return fmt.Errorf("it was made with pictures of %d pixels, and the model is being used with %d", size, m.Config.Size)
-		default:
-			m.Notes = append(m.Notes, fmt.Sprintf("pictures have %d pixels, as when this head or gallery was made", size))
-			return m.Resize(size)
+		if digest == digestAt(base, size) {
+			return size
 		}
+	}
+	return 0
+}
+
+// HeadSize is the size at which the head in a folder was fitted to the model with a digest; 0: at the model's own, or there is no such head.
+func HeadSize(ctx context.Context, folder storage.Bucket, digest string) int {
+	data, err := storage.ReadAll(ctx, folder, HeadFile, maxHeadBytes)
+	if err != nil {
+		return 0
+	}
+	h, err := DecodeHead(data)
+	if err != nil || h.Student == digest {
+		return 0
+	}
+	return sizeOf(digest, h.Student)
+}
+
+// FollowHead takes the size of the head beside the model, unless Resize or Match has decided. So a folder's head, galleries and features go together.
+func (m *Model) FollowHead(ctx context.Context) error {
+	if m.settled.Load() || m.Folder == nil {
+		return nil
+	}
+	size := HeadSize(ctx, m.Folder, m.base)
+	if size == 0 {
+		return nil
+	}
+	m.Notes = append(m.Notes, fmt.Sprintf("pictures have %d pixels, as for the head beside the model; --size gives another", size))
+	return m.Resize(size)
+}
+
+// matchSize takes the size that a head or a gallery was made at.
+func (m *Model) matchSize(digest string) error {
+	switch size := sizeOf(m.base, digest); {
+	case size == 0:
+	case m.settled.Load():
+		return fmt.Errorf("it was made with pictures of %d pixels, and the model is being used with %d", size, m.Config.Size)
+	default:
+		m.Notes = append(m.Notes, fmt.Sprintf("pictures have %d pixels, as when this head or gallery was made", size))
+		return m.Resize(size)
 	}
 	if digest == m.base {
 		return fmt.Errorf("it was made with the model's own size of pictures, not with %d pixels", m.Config.Size)
