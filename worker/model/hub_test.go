@@ -75,7 +75,7 @@ func TestHubWords(t *testing.T) {
 	}
 	for picture, pooled := range slices.Collect(slices.Chunk(out.Pooled, m.Network.Features())) {
 		for i, got := range c.Probabilities(pooled, nil) {
-			if want := want[c.Classes[i]][picture]; !(math.Abs(got/want-1) < 0.01) {
+			if want := want[c.Classes[i]][picture]; !(math.Abs(got/want-1) < 0.001) {
 				t.Errorf("picture %d, %q: %.4g, want %.4g", picture, c.Classes[i], got, want)
 			}
 		}

@@ -88,9 +88,10 @@ def features(name: str, pictures: list[Image.Image]) -> torch.Tensor:
 
 @torch.no_grad()
 def described(pictures: list[Image.Image]) -> dict[str, list[float]]:
-    """SigLIP's probabilities of some texts, for each picture."""
-    inputs = transformers.AutoProcessor.from_pretrained(SIGLIP)(text=TEXTS, images=pictures, padding="max_length", return_tensors="pt")
-    logits = transformers.AutoModel.from_pretrained(SIGLIP).eval()(**inputs).logits_per_image
+    """SigLIP's probabilities of some texts, for each picture. PIL resizes these, so they have Pupil's pixels."""
+    ids = transformers.AutoTokenizer.from_pretrained(SIGLIP)(TEXTS, padding="max_length", return_tensors="pt").input_ids
+    pixels = transformers.SiglipImageProcessorPil.from_pretrained(SIGLIP)(pictures, return_tensors="pt").pixel_values
+    logits = transformers.AutoModel.from_pretrained(SIGLIP).eval()(input_ids=ids, pixel_values=pixels).logits_per_image
     return dict(zip(TEXTS, logits.softmax(1).T.tolist(), strict=True))
 
 
