@@ -84,7 +84,10 @@ func (s *stopwatch) Progress(r wire.Report) {
 	s.seconds, s.processor = append(s.seconds, r.Seconds), append(s.processor, r.Health[wire.ProcessorSeconds])
 	s.teacher = append(s.teacher, r.Health[wire.TeacherShare])
 	s.bar.Set(r.Step, r.Total)
-	const least = 6
+	least := 6
+	if r.Seconds > 2 { // as with a large teacher; so long a step hardly notices a cold start
+		least = 2
+	}
 	if !s.stopped && len(s.seconds) >= least && time.Now().After(s.until) {
 		s.stopped = true
 		close(s.stop)

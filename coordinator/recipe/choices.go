@@ -83,7 +83,7 @@ func (r *Recipe) writeTeacher() {
 	const reduced = 128 // pixels at which a network for ImageNet is nearly as good on small pictures (docs/loss.md)
 	size, why := w.Teacher.Size, "pixels; those that it was trained with suit it best"
 	if general := w.Teacher.Outputs == 0 || w.Teacher.Outputs == 1000; general && !w.answers() && w.Pictures.Side <= reduced && size > reduced {
-		size, why = reduced, fmt.Sprintf("pixels; its own %d would take longer, and show no more of your pictures", size)
+		size, why = reduced-reduced%max(1, w.Teacher.Patch), fmt.Sprintf("pixels; its own %d would take longer, and show no more of your pictures", size)
 	}
 	if size >= least && size <= largest { // without the key, a bare file of weights would see the student's size
 		f.set("teacher.size", size, why)

@@ -165,7 +165,7 @@ func (r *Recipe) Fit(step, teacher float64) (enough bool) {
 	r.file.set("epochs", epochs, why)
 	const checkpoints = 20
 	r.file.set("checkpoint.every", min(max(int(epochs*perEpoch)/checkpoints, 50), 1000), "steps; a run that was stopped goes on from there with --resume")
-	return epochs >= r.net.least
+	return epochs >= r.net.least || teacher > dominant
 }
 
 // cached tells whether the teacher's outputs for so many views of each picture fit on the disk. What does not would be computed again.
@@ -180,9 +180,10 @@ func (w Wish) cached(views float64) bool {
 
 // The student sees the teacher's views, and learns them by heart if they come back often (docs/loss.md).
 const (
-	leastViews = 10 // of each picture
-	uses       = 3  // of a view, at most
-	patient    = 30 // epochs from which mixup gains more than the time that repeated views save
+	leastViews = 10   // of each picture
+	uses       = 3    // of a view, at most
+	dominant   = 0.75 // share of a step from which on the teacher leaves little for a faster student to gain
+	patient    = 30   // epochs from which mixup gains more than the time that repeated views save
 )
 
 // Faster goes on to the next smaller network, if there is one.

@@ -204,3 +204,20 @@ func jobOf(t *testing.T, r *recipe.Recipe) *job.Spec {
 	}
 	return s
 }
+
+// A transformer sees a multiple of its patch, costs the student none of its size, and is no student itself.
+func TestTransformers(t *testing.T) {
+	w := wishes["photographs"]
+	w.Name, w.Train, w.Minutes, w.Teacher = "t", "train", 10, &recipe.Model{Location: "dino", Architecture: "dinov2", Size: 224, Patch: 14, Features: 384}
+	r, err := recipe.Choose(w)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if enough := r.Fit(5, 0.9); !enough || jobOf(t, r).Teacher.Size != 126 {
+		t.Errorf("enough %v, teacher.size %d", enough, jobOf(t, r).Teacher.Size)
+	}
+	w.Start = w.Teacher
+	if _, err := recipe.Choose(w); err == nil || !strings.Contains(err.Error(), "cannot be trained") {
+		t.Error(err)
+	}
+}
