@@ -47,8 +47,8 @@ func initCommand() *cobra.Command {
 	flags.Float64Var(&c.Minutes, "minutes", 30, "how long the run may take on this machine")
 	flags.IntVar(&c.Workers, "workers", 1, "machines such as this one that will share the run, on a cluster")
 	flags.Float64Var(&c.HoldOut, "hold-out", 0, "share of the pictures that are held out, as 0.2 (default: a tenth, of few pictures a fifth)")
-	flags.StringVar(&c.Teacher, "teacher", "", "trained network to learn from: a file, a folder or a name such as resnet50")
-	flags.StringVar(&c.Start, "start-from", "", "weights to start from: a file, a folder or a name such as mobilenet_v2, which is fetched when it is\nnot on this machine")
+	flags.StringVar(&c.Teacher, "teacher", "", "trained network to learn from: a file, a folder, a name such as resnet50, or hf://OWNER/NAME")
+	flags.StringVar(&c.Start, "start-from", "", "weights to start from: a file, a folder, a name such as mobilenet_v2, or hf://OWNER/NAME;\nwhat is not on this machine is downloaded")
 	flags.StringVar(&c.WorkerBinary, "worker-binary", "", "the worker's executable (default: worker, beside this one)")
 	flags.BoolVar(&asJSON, "json", false, "print the result as JSON on standard output")
 	return cmd

@@ -39,7 +39,8 @@ func submitCommand() *cobra.Command {
 		Short: "Give a job to a cluster",
 		Long: "Submit checks a job and gives it to a cluster, which runs it when its workers are there. Jobs run side by side when\n" +
 			"there are workers enough: the first takes as many as it has lanes, or --max-workers, the next what is left. The\n" +
-			"job's data, its models and --storage must be where all workers find them: a folder that all hosts share, or s3://.\n\n" +
+			"job's data, its models and --storage must be where all workers find them: a folder that all hosts share, or s3://.\n" +
+			"Models named hf:// are downloaded here and copied into the run's storage.\n\n" +
 			"To submit again under the same --run changes nothing, so a script may repeat it. --wait shows the progress until the\n" +
 			"job has ended. Exit codes: 0 it is taken in (with --wait: done), 1 it failed or was stopped, 2 wrong use.",
 		Example: "  coordinator submit job.yaml\n" +
@@ -99,10 +100,10 @@ func submit(cmd *cobra.Command, file string, f submitFlags) error {
 		config.Await(cmd.Context(), f.tokenFile, logger)
 	}
 	return f.use(func(c *api.Client) error {
-		r, err := c.Submit(cmd.Context(), api.Submission{
+		r, err := submitJob(cmd.Context(), c, api.Submission{
 			Run: f.run, Spec: spec, Storage: f.storage, MinWorkers: f.minWorkers, Workers: f.workers,
 			MaxWorkers: f.maxWorkers, Resume: f.resume,
-		})
+		}, func(line string) { fmt.Fprintln(cmd.ErrOrStderr(), line) })
 		if err != nil {
 			return err
 		}

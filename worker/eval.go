@@ -102,7 +102,7 @@ func (j *judgement) run(cmd *cobra.Command, from string) error {
 	if err != nil {
 		return fmt.Errorf("%s in %s: %w", nn.ConfigFile, from, err)
 	}
-	opened, err := openRun(cmd.Context(), record.Spec, j.jobFile, &made)
+	opened, err := openRun(cmd.Context(), folder, record.Spec, j.jobFile, &made)
 	if err != nil {
 		return err
 	}

@@ -181,6 +181,9 @@ func (i *inspection) ofJob(cmd *cobra.Command, what string) ([]*inspect.Report, 
 		return reports, err
 	}
 	reports, err = i.report(reports, j.Teacher, inspect.Config{Role: "teacher", Batch: c.Batch, Lanes: c.Lanes, Freeze: j.TeacherFreeze()})
+	if err == nil {
+		reports[1].Licence = j.TeacherLicence
+	}
 	if err == nil && i.int8 {
 		reports[1].Change, err = i.quantizedChange(cmd, j)
 	}

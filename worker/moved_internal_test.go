@@ -19,7 +19,7 @@ func TestMovedRun(t *testing.T) {
 			t.Fatal(err)
 		}
 		spec.Dataset.Train, spec.Dataset.Test, spec.Teacher.Model = "file:///gone/train", "file:///gone/test", "file:///gone/teacher"
-		_, err = openRun(t.Context(), spec, jobFile, &nn.ModelConfig{Provenance: &nn.Provenance{Dataset: dataset}})
+		_, err = openRun(t.Context(), nil, spec, jobFile, &nn.ModelConfig{Provenance: &nn.Provenance{Dataset: dataset}})
 		return err
 	}
 	if err := open("", ""); err == nil || !strings.Contains(err.Error(), "--job JOB.yaml") {

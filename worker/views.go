@@ -13,11 +13,12 @@ import (
 	"pupil/internal/config"
 	"pupil/internal/disk"
 	"pupil/internal/plural"
+	"pupil/storage"
 	"pupil/worker/setup"
 )
 
 func viewsCommand() *cobra.Command {
-	var out string
+	var out, run string
 	var overrides []string
 	var images, views int
 	cmd := &cobra.Command{
@@ -39,7 +40,13 @@ func viewsCommand() *cobra.Command {
 			for _, w := range spec.Warnings() {
 				fmt.Fprintln(cmd.ErrOrStderr(), "warning:", w)
 			}
-			j, err := setup.Open(cmd.Context(), spec)
+			var folder storage.Bucket
+			if run != "" {
+				if folder, err = openFolder(cmd, run); err != nil {
+					return err
+				}
+			}
+			j, err := setup.OpenRun(cmd.Context(), spec, folder)
 			if err != nil {
 				return err
 			}
@@ -56,6 +63,7 @@ func viewsCommand() *cobra.Command {
 		},
 	}
 	cmd.Flags().StringVar(&out, "out", "views.png", "file to write, a PNG")
+	cmd.Flags().StringVar(&run, "storage", "", "folder or URL of a run of the job, whose copies of hf:// models are read instead of the hub")
 	cmd.Flags().IntVar(&images, "images", 8, "images, one a row")
 	cmd.Flags().IntVar(&views, "views", 4, "views of the teacher, and of the student")
 	cmd.Flags().StringArrayVar(&overrides, "set", nil, "override a key of the job, as in --set views.strength=2 (repeatable)")

@@ -120,6 +120,8 @@ type Submission struct {
 	Workers    int       `json:"workers"`     // that it waits for at its beginning, for a while; 0: MinWorkers
 	MaxWorkers int       `json:"max_workers"` // that it takes, the others are for later runs; 0: as many as it has lanes
 	Resume     bool      `json:"resume"`      // go on with what is in the storage, or with a run that has ended
+
+	DryRun bool `json:"dry_run,omitempty"` // only check it; the answer has the run's name and storage
 }
 
 // Reason says why something is asked for.

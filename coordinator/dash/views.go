@@ -18,6 +18,7 @@ import (
 	"pupil/coordinator/api"
 	"pupil/coordinator/control"
 	"pupil/coordinator/job"
+	"pupil/coordinator/stage"
 )
 
 // The times and bounds of contact sheets.
@@ -67,7 +68,7 @@ func (s *Site) views(w http.ResponseWriter, r *http.Request, leader *control.Ser
 	}
 	picture := s.sheets.get(d.Digest)
 	if picture == nil {
-		if picture, err = draw(r.Context(), s.Worker, d.Spec); err != nil {
+		if picture, err = draw(r.Context(), s.Worker, d.Spec, d.Storage); err != nil {
 			return &api.Error{Code: api.Refused, Text: err.Error()}
 		}
 		s.sheets.put(d.Digest, picture)
@@ -80,7 +81,7 @@ func (s *Site) views(w http.ResponseWriter, r *http.Request, leader *control.Ser
 }
 
 // draw lets a worker process draw a job's views: it has the augmentation.
-func draw(ctx context.Context, worker string, spec *job.Spec) ([]byte, error) {
+func draw(ctx context.Context, worker string, spec *job.Spec, run string) ([]byte, error) {
 	if worker == "" {
 		return nil, errors.New("there is no worker's executable beside this coordinator's, which would draw the views; " +
 			"draw them elsewhere with coordinator views JOB.yaml")
@@ -101,6 +102,9 @@ func draw(ctx context.Context, worker string, spec *job.Spec) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, drawTime)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, worker, "views", file, "--out", picture)
+	if stage.Needed(spec) {
+		cmd.Args = append(cmd.Args, "--storage", run)
+	}
 	cmd.Env = slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "PUPIL_CONFIG=") }) // its keys are this program's
 	var said bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &said, &said

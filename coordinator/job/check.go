@@ -5,6 +5,7 @@ import (
 	"net/url"
 	"strings"
 
+	"pupil/internal/hubref"
 	"pupil/internal/net/arch"
 )
 
@@ -48,10 +49,24 @@ func (d *decoder) checkLocations(s *Spec) {
 		if *l.at == "~" || strings.HasPrefix(*l.at, "~/") {
 			d.fault(l.key, "is %q, and only a shell expands the ~; write the folder in full", shorten(*l.at))
 		}
+		if _, err := hubref.Parse(*l.at); l.weights && hubref.Explicit(*l.at) && err != nil {
+			d.fault(l.key, "%v", err)
+		}
 		if isURL(*l.at) && holdsKeys(*l.at) {
 			d.fault(l.key, "is a URL with a password or a key in it, and a job file is no place for these: it is stored with the "+
 				"run and sent to the workers; give them in the environment (PUPIL_S3_ACCESS_KEY, PUPIL_S3_SECRET_KEY)")
 		}
+	}
+}
+
+// checkSHA256 checks the hash of the weights that another key names.
+func (d *decoder) checkSHA256(key, sum, of, address string) {
+	switch {
+	case sum == "" || !d.ok(key, of):
+	case len(sum) != 64 || strings.Trim(sum, "0123456789abcdef") != "":
+		d.fault(key, "is %q; give the 64 digits that sha256sum prints", shorten(sum))
+	case address == "":
+		d.fault(key, "is given without %s; remove it", of)
 	}
 }
 
@@ -141,6 +156,9 @@ func (d *decoder) checkWire(s *Spec) {
 const minSize, maxSize = 28, 512
 
 func (d *decoder) checkTeacher(t *Teacher) {
+	if t != nil {
+		d.checkSHA256("teacher.sha256", t.SHA256, "teacher.model", t.Model)
+	}
 	if t != nil && d.ok("teacher.size") && t.Size > 0 && t.Size < minSize {
 		d.fault("teacher.size", "is %d; give %d pixels or more, or 0 for the size that the teacher was trained with", t.Size, minSize)
 	}
@@ -148,6 +166,7 @@ func (d *decoder) checkTeacher(t *Teacher) {
 
 // checkStudent builds the student's graph, which knows the widths that its architecture can have.
 func (d *decoder) checkStudent(s Student) {
+	d.checkSHA256("student.init_sha256", s.InitSHA256, "student.init", s.Init)
 	if !d.ok("student.architecture", "student.width", "student.size", "student.channels") {
 		return
 	}

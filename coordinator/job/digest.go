@@ -15,7 +15,7 @@ import (
 // place) without what does not determine the student. Left out are the name, bucket, checkpoint.*, evaluate.*, health.* (unless
 // collapse.effective_rank looks at what it measures), views.strength, whose derived numbers count, and the locations
 // dataset.train, dataset.test, teacher.model and student.init, whose contents have digests of their own. That there is
-// a teacher or an initial model counts, where it lies does not.
+// a teacher or an initial model counts, where it lies does not; its SHA-256 counts if the job has it.
 func (s *Spec) Digest() string {
 	c := *s
 	c.Name, c.Dataset.Train, c.Dataset.Test, c.Bucket = "", "", "", 0

@@ -74,7 +74,13 @@ func networkFields() []Field {
 		},
 		{
 			Path: "teacher.model", Type: TypeLocation, Required: true,
-			Meaning: "Trained weights: a file, a folder, or a name such as resnet50 (docs/networks.md).",
+			Meaning: "Trained weights: a file, a folder, a name such as resnet50 (docs/networks.md), or " +
+				"[hf://OWNER/NAME@REVISION](storage.md#models-from-hugging-face).",
+		},
+		{
+			Path: "teacher.sha256", Type: TypeText, Default: `""`,
+			Meaning: "SHA-256 that the file of the weights must have; empty takes any. For hf:// models, `init`, `run` and `submit` fill it in. " +
+				"`--set teacher.model` drops it.",
 		},
 		{
 			Path: "teacher.winograd", Type: TypeBoolean, Default: "true",
@@ -125,6 +131,10 @@ func networkFields() []Field {
 		{
 			Path: "student.init", Type: TypeLocation, Default: `""`,
 			Meaning: "Weights to start from, as in teacher.model; empty is random.",
+		},
+		{
+			Path: "student.init_sha256", Type: TypeText, Default: `""`,
+			Meaning: "As teacher.sha256, for init.",
 		},
 		{
 			Path: "student.identity_init", Type: TypeBoolean, Default: "false",

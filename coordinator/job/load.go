@@ -11,11 +11,13 @@ import (
 	"slices"
 	"strings"
 
+	"pupil/internal/hubref"
 	"pupil/internal/system"
 )
 
 // Load reads, completes and checks a job file. Paths in it are relative to its folder and become file:// URLs; URLs
-// stay as they are. A name of [Pretrained] becomes torchvision://NAME, unless a file or folder is called so. A file that can be read but is not a valid job gives an [*Error].
+// stay as they are. A name of [Pretrained] becomes torchvision://NAME, unless a file or folder is called so, and any spelling of a model of the
+// Hugging Face hub becomes hf://OWNER/NAME. A file that can be read but is not a valid job gives an [*Error].
 func Load(path string) (*Spec, error) { return LoadWith(path, nil) }
 
 // LoadWith is Load with overrides, as [Decode] takes them. Paths in overrides, too, are relative to the file's folder.
@@ -35,6 +37,10 @@ func LoadWith(path string, overrides []string) (*Spec, error) {
 	for _, l := range s.locations() {
 		if l.weights && published(*l.at, folder) {
 			*l.at = "torchvision://" + *l.at
+			continue
+		}
+		if ref, err := hubref.Parse(*l.at); l.weights && err == nil && hubref.Names(*l.at, folder) {
+			*l.at = ref.String()
 			continue
 		}
 		*l.at = resolve(*l.at, folder)

@@ -40,6 +40,7 @@ func override(root *yaml.Node, text string) []Fault {
 	if slot != nil { // nil: inside of something that has a fault in the file
 		*slot = *node
 		replaceRival(root, key)
+		dropSHA256(root, key)
 	}
 	return nil
 }
@@ -50,9 +51,25 @@ func replaceRival(root *yaml.Node, key string) {
 	if !ok {
 		return
 	}
-	for i := 0; i+1 < len(root.Content); i += 2 {
-		if root.Content[i].Value == rival && root.Content[i+1].Line > 0 {
-			root.Content = slices.Delete(root.Content, i, i+2)
+	dropWritten(root, rival)
+}
+
+// dropSHA256 lets an override of a model take the place of the file's hash of it too.
+func dropSHA256(root *yaml.Node, key string) {
+	hash, ok := map[string]string{"teacher.model": "sha256", "student.init": "init_sha256"}[key]
+	section, _ := split(key)
+	for i := 0; ok && i+1 < len(root.Content); i += 2 {
+		if root.Content[i].Value == section {
+			dropWritten(root.Content[i+1], hash)
+		}
+	}
+}
+
+// dropWritten removes a key of a section, unless an override has set it.
+func dropWritten(section *yaml.Node, key string) {
+	for i := 0; i+1 < len(section.Content); i += 2 {
+		if section.Content[i].Value == key && section.Content[i+1].Line > 0 {
+			section.Content = slices.Delete(section.Content, i, i+2)
 			return
 		}
 	}

@@ -46,6 +46,8 @@ type Teacher struct {
 	Size     int    `yaml:"size" json:"size,omitempty"` // input height and width in pixels; 0: the model's, else the student's
 
 	Quantized bool `yaml:"quantized" json:"quantized,omitempty"` // it computes in int8 and int16
+
+	SHA256 string `yaml:"sha256" json:"sha256,omitempty"` // that the file of its weights must have; "": any
 }
 
 // Student is the network to train.
@@ -59,6 +61,8 @@ type Student struct {
 	Init         string  `yaml:"init" json:"init"`                 // URL of a folder with model.safetensors; "": random
 
 	IdentityInit bool `yaml:"identity_init" json:"identity_init,omitempty"` // random weights begin close to the identity
+
+	InitSHA256 string `yaml:"init_sha256" json:"init_sha256,omitempty"` // that the file of Init's weights must have; "": any
 }
 
 // Views are the two augmentations of one image. Without a teacher only the student's is used, whatever the policy.

@@ -30,6 +30,7 @@ func Finish(ctx context.Context, c Config, summary *Summary) (*Summary, error) {
 	if done, err := place.summary(ctx, wire.SummaryName); done != nil || err != nil {
 		return done, err
 	}
+	c.Spec = place.spec
 	s := *summary
 	if s.Outcome != string(cluster.Finished) {
 		if s.Steps, err = bestStep(ctx, place.bucket); err != nil {

@@ -52,6 +52,7 @@ type run struct {
 	where  string // the folder or the URL, as people and --storage take it
 	folder string // on this machine, for the log and the workers' messages; where, when that is a folder
 	bucket storage.Bucket
+	spec   *job.Spec // the job, with its models of the hub pinned
 }
 
 // open finds or makes the place of a run. where is a URL, a path, or "" for a folder below runs/ in the current folder.
@@ -71,7 +72,7 @@ func open(ctx context.Context, c Config, now time.Time) (*run, error) {
 	if err != nil {
 		return nil, refuse("--storage: %w", err)
 	}
-	r := &run{name: c.Spec.Name, url: url, where: url, bucket: b}
+	r := &run{name: c.Spec.Name, url: url, where: url, bucket: b, spec: c.Spec}
 	if address, err := neturl.Parse(url); err == nil && address.Scheme == "file" {
 		r.folder = system.FilePath(address.Path)
 		r.where = r.folder
@@ -79,6 +80,12 @@ func open(ctx context.Context, c Config, now time.Time) (*run, error) {
 		return nil, err
 	}
 	have, err := r.record(ctx)
+	if err == nil && c.Resume {
+		if r.spec, err = pin(ctx, c, have.Spec); err != nil {
+			return nil, err
+		}
+		c.Spec = r.spec
+	}
 	if err == nil && have.Digest != c.Spec.Digest() || err == nil && !c.Resume {
 		empty, e := r.empty(ctx, c.Logger)
 		if e != nil {

@@ -6,16 +6,38 @@ import (
 	"fmt"
 	"slices"
 
+	"pupil/coordinator/job"
 	"pupil/coordinator/preflight"
+	"pupil/coordinator/stage"
+	"pupil/coordinator/wire"
 	"pupil/storage"
 	"pupil/storage/location"
 	"pupil/storage/pretrained"
 	"pupil/storage/weights"
 )
 
-// checkInputs looks at the data and the weights of a job before a run is made for it, and asks a worker where it can see the same.
-func checkInputs(ctx context.Context, c Config) error {
-	s, notice := c.Spec, func(text string) { c.Display.Notice(text) }
+func (c Config) notice(text string) { c.Display.Notice(text) }
+
+// pin is stage.Pin of the job.
+func pin(ctx context.Context, c Config, earlier *job.Spec) (*job.Spec, error) {
+	s, err := stage.Pin(ctx, c.Spec, earlier, c.notice)
+	if err != nil {
+		return nil, refuse("%w", err)
+	}
+	return s, nil
+}
+
+// checkInputs looks at the data and the weights of a job before it starts, and asks a worker where it can see the same. run is the storage of a run
+// that goes on, or nil.
+func checkInputs(ctx context.Context, c Config, run storage.Bucket) error {
+	s, notice := c.Spec, c.notice
+	options := func(sha256, folder string) weights.Options {
+		o := weights.Options{SHA256: sha256, Progress: pretrained.Lines(notice)}
+		if run != nil {
+			o.Copy = storage.Prefix(run, folder)
+		}
+		return o
+	}
 	var errs []error
 	data := preflight.Check(ctx, s, true)
 	for _, text := range slices.Concat(data.Missing, data.Faults) {
@@ -25,12 +47,12 @@ func checkInputs(ctx context.Context, c Config) error {
 		notice("warning: " + text)
 	}
 	if s.Teacher != nil {
-		if err := checkWeights(ctx, s.Teacher.Model, pretrained.Lines(notice)); err != nil {
+		if err := checkWeights(ctx, s.Teacher.Model, options(s.Teacher.SHA256, wire.TeacherFolder)); err != nil {
 			errs = append(errs, fmt.Errorf("teacher.model: %w", err))
 		}
 	}
 	if s.Student.Init != "" {
-		if err := checkWeights(ctx, s.Student.Init, pretrained.Lines(notice)); err != nil {
+		if err := checkWeights(ctx, s.Student.Init, options(s.Student.InitSHA256, wire.InitFolder)); err != nil {
 			errs = append(errs, fmt.Errorf("student.init: %w", err))
 		}
 	}
@@ -48,8 +70,8 @@ func checkInputs(ctx context.Context, c Config) error {
 }
 
 // checkWeights looks for a file or a folder of weights, and fetches published ones, which the workers then find in the cache.
-func checkWeights(ctx context.Context, url string, progress pretrained.Progress) error {
-	_, err := weights.Locate(ctx, url, weights.Options{Progress: progress})
+func checkWeights(ctx context.Context, url string, o weights.Options) error {
+	_, err := weights.Locate(ctx, url, o)
 	if errors.Is(err, storage.ErrNotFound) {
 		return fmt.Errorf("there is no network in %s: name a file of weights, or a folder with %s and model.safetensors: %w", location.Redact(url),
 			weights.ConfigFile, err)

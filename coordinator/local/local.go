@@ -18,6 +18,7 @@ import (
 	"pupil/coordinator/control"
 	"pupil/coordinator/job"
 	"pupil/coordinator/raftlog"
+	"pupil/coordinator/stage"
 	"pupil/coordinator/wire"
 	"pupil/storage"
 	"pupil/storage/checkpoint"
@@ -74,7 +75,11 @@ func (f *Failure) Error() string {
 // and only its evaluation failed or was interrupted, there are a Summary and an error.
 func Run(ctx context.Context, c Config, stop <-chan struct{}) (*Summary, error) {
 	if !c.Resume {
-		if err := checkInputs(ctx, c); err != nil {
+		var err error
+		if c.Spec, err = pin(ctx, c, nil); err != nil {
+			return nil, err
+		}
+		if err := checkInputs(ctx, c, nil); err != nil {
 			return nil, err
 		}
 	}
@@ -93,10 +98,14 @@ func Run(ctx context.Context, c Config, stop <-chan struct{}) (*Summary, error) 
 	if done, err := place.summary(ctx, wire.SummaryName); done != nil || err != nil {
 		return done, err
 	}
+	c.Spec = place.spec
 	if c.Resume {
-		if err := checkInputs(ctx, c); err != nil {
+		if err := checkInputs(ctx, c, place.bucket); err != nil {
 			return nil, err
 		}
+	}
+	if err := stage.Copy(ctx, c.Spec, place.bucket, c.notice); err != nil {
+		return nil, err
 	}
 	if place.where == place.folder {
 		c.Display.Notice("run folder: " + place.folder)

@@ -10,12 +10,15 @@ import (
 	"os/exec"
 	"path"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"pupil/coordinator/local"
 	"pupil/coordinator/recipe"
 	"pupil/coordinator/wire"
 	"pupil/internal/disk"
+	"pupil/internal/hub"
+	"pupil/internal/hubref"
 	"pupil/internal/net/arch"
 	"pupil/internal/net/graph"
 	"pupil/storage"
@@ -32,8 +35,11 @@ func (m *maker) open(ctx context.Context, flag, address, folder string) (*recipe
 	found, err := weights.Open(ctx, address, weights.Options{Progress: func(done, total int64) { bar.Set(int(done/1000), int(total/1000)) }})
 	bar.Close()
 	switch {
+	case errors.Is(err, storage.ErrNotFound) && hubref.Names(address, ""), errors.Is(err, hubref.ErrName), errors.Is(err, hub.ErrNoModel),
+		errors.Is(err, hub.ErrNoRevision):
+		return nil, usage{fmt.Errorf("%s: there are no weights in %s: %w", flag, address, err)}
 	case errors.Is(err, storage.ErrNotFound):
-		return nil, usage{fmt.Errorf("%s: there are no weights in %s; give a file, a folder, or one of the names %s", flag, address,
+		return nil, usage{fmt.Errorf("%s: there are no weights in %s; give a file, a folder, hf://OWNER/NAME, or one of the names %s", flag, address,
 			strings.Join(pretrained.Names(), ", "))}
 	case errors.Is(err, weights.ErrFormat), errors.Is(err, weights.ErrUnknown):
 		return nil, usage{fmt.Errorf("%s: %w", flag, err)}
@@ -41,6 +47,9 @@ func (m *maker) open(ctx context.Context, flag, address, folder string) (*recipe
 		return nil, fmt.Errorf("%s: %w", flag, err)
 	}
 	for _, note := range found.Notes {
+		m.Notice(flag + ": " + note)
+	}
+	if note := found.LicenceNote(); note != "" && !slices.Contains(found.Notes, note) {
 		m.Notice(flag + ": " + note)
 	}
 	c := found.Config
@@ -55,7 +64,12 @@ func (m *maker) open(ctx context.Context, flag, address, folder string) (*recipe
 	if c.Normalize != nil {
 		model.Mean, model.Std = c.Normalize.Mean, c.Normalize.Std
 	}
-	if !weights.Name(address) && !strings.Contains(address, "://") {
+	if found.Pinned() != "" {
+		model.Location, model.Licence = found.Pinned(), found.Licence
+		if model.SHA256, err = found.SHA256(ctx); err != nil {
+			return nil, fmt.Errorf("%s: %w", flag, err)
+		}
+	} else if !weights.Name(address) && !strings.Contains(address, "://") {
 		if model.Location, err = m.keep(ctx, found, address, folder); err != nil {
 			return nil, fmt.Errorf("%s: copy the weights into the job's folder: %w", flag, err)
 		}

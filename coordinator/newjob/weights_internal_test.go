@@ -1,12 +1,19 @@
 package newjob
 
 import (
+	"crypto/sha256"
+	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
+	"pupil/coordinator/job"
+	"pupil/coordinator/recipe"
 	"pupil/coordinator/wire"
 	"pupil/internal/tools/testfile"
+	"pupil/internal/tools/testhub"
 	"pupil/storage/weights"
 )
 
@@ -36,6 +43,45 @@ func TestWeightsAreCopied(t *testing.T) {
 		}
 		if record, err := recordOf(t.Context(), m.place(model)); err != nil || (record != nil) != (want == "t/student") {
 			t.Errorf("%s: the record is %v: %v", address, record, err)
+		}
+	}
+}
+
+// TestHubModelsArePinned: the job names commit, SHA-256 and licence, and the user is told the licence once.
+func TestHubModelsArePinned(t *testing.T) {
+	files := map[string][]byte{}
+	for _, name := range []string{weights.ConfigFile, "model.safetensors"} {
+		files[name] = testfile.Read(t, "../../deploy/examples/fashion-teacher/"+name)
+	}
+	pinned := "hf://acme/net@" + testhub.Use(t).Publish("acme/net", testhub.Model{Files: files, Licence: "mit"})
+	sum := fmt.Sprintf("%x", sha256.Sum256(files["model.safetensors"]))
+	var said string
+	m := &maker{Config: Config{Notice: func(line string) { said += line }, Progress: func(string, string) Progress { return noProgress{} }}, work: t.TempDir()}
+	w := recipe.Wish{Name: "a", Train: "train", Pictures: recipe.Pictures{Train: 500, Classes: []int{250, 250}, Side: 28, Channels: 1}}
+	for _, model := range []**recipe.Model{&w.Teacher, &w.Start} {
+		var err error
+		said = ""
+		if *model, err = m.open(t.Context(), "--flag", "acme/net", "t"); err != nil || strings.Count(said, "the licence of acme/net is mit") != 1 {
+			t.Fatalf("%v; it was said: %s", err, said)
+		}
+	}
+	w.Start.Mean, w.Start.Std = nil, nil
+	r, err := recipe.Choose(w)
+	if err == nil {
+		err = m.write(r)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	file := filepath.Join(m.work, File)
+	s, err := job.Load(file)
+	if text := string(testfile.Read(t, file)); err != nil || s.Teacher.Model != pinned || s.Teacher.SHA256 != sum || s.Student.Init != pinned ||
+		s.Student.InitSHA256 != sum || !strings.Contains(text, "licence: mit") {
+		t.Errorf("%v:\n%s", err, text)
+	}
+	for address, want := range map[string]string{"runs/one": "no such file or folder", "hf://acme/nett": "spelling", "hf://net": "owner"} {
+		if _, err := m.open(t.Context(), "--flag", address, "t"); !errors.Is(err, ErrUsage) || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: %v", address, err)
 		}
 	}
 }

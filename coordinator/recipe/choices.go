@@ -77,9 +77,20 @@ func ofClasses(n int) string {
 	return " of " + plural.Count(n, "class")
 }
 
+// writeModel names a model under a key, and its hash under another.
+func (r *Recipe) writeModel(key, hashKey string, m *Model, why string) {
+	if m.Licence != "" {
+		why += "; licence: " + m.Licence
+	}
+	r.file.set(key, m.Location, why)
+	if m.SHA256 != "" {
+		r.file.set(hashKey, m.SHA256, "of its weights; others are refused")
+	}
+}
+
 func (r *Recipe) writeTeacher() {
 	w, f := r.wish, &r.file
-	f.set("teacher.model", w.Teacher.Location, "the trained network to learn from")
+	r.writeModel("teacher.model", "teacher.sha256", w.Teacher, "the trained network to learn from")
 	const reduced = 128 // pixels at which a network for ImageNet is nearly as good on small pictures (docs/loss.md)
 	size, why := w.Teacher.Size, "pixels; those that it was trained with suit it best"
 	if general := w.Teacher.Outputs == 0 || w.Teacher.Outputs == 1000; general && !w.answers() && w.Pictures.Side <= reduced && size > reduced {
@@ -115,7 +126,7 @@ func (r *Recipe) writeStudent() {
 	}
 	f.set("student.channels", channels, why)
 	if w.Start != nil {
-		f.set("student.init", w.Start.Location, "weights to start from")
+		r.writeModel("student.init", "student.init_sha256", w.Start, "weights to start from")
 	}
 }
 

@@ -29,6 +29,8 @@ type Model struct {
 	Outputs      int       // 0: it has no classifier
 	Classes      []string  // their names; empty: not known
 	Mean, Std    []float64 // of its normalisation; empty: not known
+
+	SHA256, Licence string // of a model of the Hugging Face hub; "": not known
 }
 
 // Wish is what somebody wants.

@@ -6,6 +6,7 @@ import (
 
 	"pupil/coordinator/api"
 	"pupil/coordinator/cluster"
+	"pupil/internal/hubref"
 	"pupil/storage/location"
 )
 
@@ -36,7 +37,11 @@ func (s *server) allowed(sub cluster.Submission) error {
 
 func (s *server) within(url string) bool {
 	for _, prefix := range append([]string{s.config.Storage}, s.config.Allow...) {
-		if ok, err := location.Within(url, prefix); ok && err == nil {
+		if strings.HasPrefix(prefix, hubref.Scheme) {
+			if hubref.Within(url, prefix) {
+				return true
+			}
+		} else if ok, err := location.Within(url, prefix); ok && err == nil {
 			return true
 		}
 	}

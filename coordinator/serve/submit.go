@@ -15,6 +15,7 @@ import (
 	"pupil/coordinator/cluster"
 	"pupil/coordinator/control"
 	"pupil/coordinator/raftlog"
+	"pupil/coordinator/stage"
 	"pupil/coordinator/wire"
 	"pupil/storage"
 	"pupil/storage/checkpoint"
@@ -44,6 +45,12 @@ func (s *server) submit(r *http.Request, leader *control.Service) (any, error) {
 		if err := s.allowed(sub); err != nil {
 			return nil, err
 		}
+	}
+	if in.DryRun {
+		return api.Run{Run: sub.Run, Job: sub.Spec.Name, Storage: sub.Storage}, nil
+	}
+	if err := stage.Check(sub.Spec); err != nil {
+		return nil, refuse(api.Invalid, err.Error())
 	}
 	switch {
 	case known == nil:

@@ -215,3 +215,35 @@ func TestAllowStorage(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+// TestAllowHubModels: a model of the hub must be allowed, and named by its commit.
+func TestAllowHubModels(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t, 1)
+	c.nodes[0].end()
+	c.nodes[0].config.Allow = []string{"file:///data", "hf://ours"}
+	c.up(c.nodes[0])
+	commit := "@" + strings.Repeat("a", 40)
+	submit := func(model string, dry bool) (*api.Run, error) {
+		in := c.submission("a")
+		in.Spec.Student.Init, in.DryRun = model, dry
+		return c.client.Submit(t.Context(), in)
+	}
+	for model, want := range map[string]string{
+		"hf://theirs/net" + commit: "may not read", "ours/net" + commit: "may not read", "hf://ours/net@main": "@COMMIT",
+	} {
+		if _, err := submit(model, false); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: %v", model, err)
+		}
+	}
+	if _, err := submit("hf://theirs/net", true); err == nil {
+		t.Error("a dry run is not checked")
+	}
+	planned, err := submit("hf://ours/net", true)
+	if runs, _ := c.client.Runs(t.Context()); err != nil || len(runs) > 0 {
+		t.Fatalf("after a dry run there are %v: %v", runs, err)
+	}
+	if r, err := submit("hf://ours/net"+commit, false); err != nil || r.Storage != planned.Storage {
+		t.Errorf("%+v, planned in %s: %v", r, planned.Storage, err)
+	}
+}

@@ -14,6 +14,10 @@ const (
 	RecordName    = "run.json"     // a Record
 	SummaryName   = "summary.json" // what the run has reached, written when it has ended well
 	StudentFolder = "student"      // the finished student: model.safetensors, config.json, prior.safetensors
+
+	// Copies of the job's models, if these are of the Hugging Face hub.
+	TeacherFolder = "models/teacher"
+	InitFolder    = "models/init"
 )
 
 // The metadata of a student's weights, in its folder and in a checkpoint.

@@ -27,6 +27,11 @@ var (
 	ErrReadOnly    = errors.New("a model of the Hugging Face hub is read-only")
 )
 
+// Unknown reports whether an error leaves open that a model exists: the hub denies it, or could not be asked.
+func Unknown(err error) bool {
+	return errors.Is(err, ErrNoModel) || errors.Is(err, ErrOffline) || errors.Is(err, ErrUnreachable)
+}
+
 // Error is a failure in a sentence for the user.
 type Error struct {
 	text  string

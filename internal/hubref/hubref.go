@@ -106,6 +106,21 @@ func Parse(address string) (Ref, error) {
 	return r, nil
 }
 
+// Within reports whether an address is in canonical form and lies at or below a prefix: hf://, hf://OWNER, or a name with or without a revision and a
+// path.
+func Within(address, prefix string) bool {
+	r, err := Parse(address)
+	if err != nil || !strings.HasPrefix(address, Scheme) {
+		return false
+	}
+	owner, _, _ := strings.Cut(r.Repo, "/")
+	if prefix == Scheme || strings.TrimSuffix(prefix, "/") == Scheme+owner {
+		return true
+	}
+	p, err := Parse(prefix)
+	return err == nil && p.Repo == r.Repo && (p.Revision == "" || p.Revision == r.Revision) && (p.Path == "" || strings.HasPrefix(r.Path+"/", p.Path+"/"))
+}
+
 // parse reads OWNER/NAME[@REVISION][/PATH].
 func parse(text string) (Ref, error) {
 	text = strings.TrimSuffix(text, "/")

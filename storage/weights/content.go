@@ -3,6 +3,7 @@ package weights
 import (
 	"context"
 	"crypto/sha256"
+	"errors"
 	"fmt"
 	"io"
 	"net/url"
@@ -12,6 +13,7 @@ import (
 
 	"pupil/internal/net/arch"
 	"pupil/internal/system"
+	"pupil/storage/diskcache"
 	"pupil/storage/location"
 	"pupil/storage/safetensors"
 )
@@ -32,7 +34,7 @@ type localFiles interface {
 func (m *Model) readWeights(ctx context.Context, name string, limit int64) (c content, err error) {
 	var path string
 	if folder, ok := m.Folder.(localFiles); ok {
-		if path, c.sum, err = folder.LocalFile(ctx, name); err != nil {
+		if path, c.sum, err = folder.LocalFile(ctx, name); err != nil && !errors.Is(err, diskcache.ErrNoRoom) {
 			return c, err
 		}
 	} else if u, err := url.Parse(m.Folder.URL()); err == nil && location.Local(u.String()) {

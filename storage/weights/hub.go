@@ -2,7 +2,6 @@ package weights
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"path"
 	"slices"
@@ -30,24 +29,38 @@ func locateOnHub(ctx context.Context, address string, o Options) (*Model, error)
 		ref.Path, names = strings.TrimSuffix(parent, "/"), []string{name}
 	}
 	s, err := client.Open(ctx, ref, names...)
-	if client.Once && (errors.Is(err, hub.ErrNoModel) || errors.Is(err, hub.ErrOffline) || errors.Is(err, hub.ErrUnreachable)) {
+	if client.Once && hub.Unknown(err) {
 		return nil, missing{fmt.Errorf("there is no such file or folder; as %w", err)}
 	}
 	if err != nil {
 		return nil, err
 	}
-	m := &Model{Folder: s, Licence: s.Licence(), folder: folder}
+	m := &Model{Folder: s, Licence: s.Licence(), folder: folder, pinned: s.URL()}
+	if !folder {
+		file := s.Ref()
+		file.Path = path.Join(file.Path, names[0])
+		m.pinned = file.String()
+	}
 	if m.File, err = choose(s, names, folder); err != nil {
 		return nil, err
 	}
 	if !s.Cached(m.File) && m.Licence != "" {
-		m.Notes = append(m.Notes, fmt.Sprintf("the licence of %s is %s", ref.Repo, m.Licence))
+		m.Notes = append(m.Notes, m.LicenceNote())
 	}
 	if s.Uncertain(ConfigFile) || s.Uncertain(preprocessorFile) && !strings.HasPrefix(ref.Repo, "timm/") {
 		m.Notes = append(m.Notes, fmt.Sprintf("the hub was not asked about %s, so only its cached files are used: %s", ref.Repo,
 			strings.Join(s.Files(), ", ")))
 	}
 	return m, nil
+}
+
+// LicenceNote tells the licence of a model of the hub in a sentence; "": it is not known.
+func (m *Model) LicenceNote() string {
+	ref, err := hubref.Parse(m.pinned)
+	if err != nil || m.Licence == "" {
+		return ""
+	}
+	return fmt.Sprintf("the licence of %s is %s", ref.Repo, m.Licence)
 }
 
 // choose finds the file of the weights: the first of names that exists, or the only one of a folder.

@@ -35,9 +35,26 @@ var extensions = []string{".pth", ".pt", ".th", ".safetensors", ".bin", ".ckpt",
 // Locate finds what a user has named, as Open does, but does not read it: Folder, File and Licence are set. Weights of torchvision are downloaded
 // now, the files of a model of the Hugging Face hub when they are first read.
 func Locate(ctx context.Context, address string, o Options) (*Model, error) {
+	find := locateInStorage
 	if hubref.Names(address, "") {
-		return locateOnHub(ctx, address, o)
+		if m, err := locateCopy(ctx, address, o); m != nil || err != nil {
+			return m, err
+		}
+		find = locateOnHub
 	}
+	m, err := find(ctx, address, o)
+	if err != nil {
+		return m, err
+	}
+	if o.Cache != nil && m.pinned == "" && !location.Local(m.Folder.URL()) {
+		if err := m.throughCache(ctx, o.Cache, map[string]string{}); err != nil {
+			return nil, err
+		}
+	}
+	return m, m.require(ctx, o.SHA256)
+}
+
+func locateInStorage(ctx context.Context, address string, o Options) (*Model, error) {
 	name, published := strings.CutPrefix(address, Scheme)
 	if published || Name(address) {
 		var err error

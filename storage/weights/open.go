@@ -10,6 +10,7 @@ import (
 
 	"pupil/internal/net/arch"
 	"pupil/storage"
+	"pupil/storage/diskcache"
 	"pupil/storage/pretrained"
 	"pupil/storage/safetensors"
 )
@@ -27,6 +28,10 @@ type Options struct {
 	Size     int                 // of the images, where nothing tells it; 0: 224, or 32 of networks for small images
 	Progress pretrained.Progress // of a download; nil: nobody is told
 	Bare     bool                // only the tensors are wanted: a network that is not known is no error
+
+	SHA256 string           // that the file of the weights must have, in hex, else ErrOther; "": any
+	Copy   storage.Bucket   // a folder in which Copy may have put a model of the hub, which is then read from there; nil: none
+	Cache  *diskcache.Cache // through which weights of a remote store are read; nil: none
 
 	// Earlier prepares images as the builds up to b87f006 did, for the heads and galleries that they made: always bilinear, without the defaults of the
 	// weights' library, and without what lies beside a file that is named.
@@ -51,6 +56,7 @@ type Model struct {
 	folder   bool // a folder was named, not a file
 	imageNet bool // see ImageNetClasses
 	text     func() (*arch.Text, []safetensors.Tensor, error)
+	pinned   string // see Pinned
 }
 
 // Open finds and reads what a user has named: a path or URL of a file or a folder, or, where there is no such file, one of

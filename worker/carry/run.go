@@ -114,15 +114,16 @@ func (t *Trainer) newRun(ctx context.Context, a agent.Assignment) (r *run, err e
 const storeTime = 2 * time.Minute
 
 func (t *Trainer) openRun(ctx context.Context, a agent.Assignment) (*run, error) {
-	j, err := setup.Open(ctx, a.Spec)
+	bucket, err := location.Open(ctx, a.Storage)
+	if err != nil {
+		return nil, fmt.Errorf("storage of the run: %w", err)
+	}
+	j, err := setup.OpenRun(ctx, a.Spec, bucket)
 	if err != nil {
 		return nil, err
 	}
 	j.Threads = t.Threads
-	r := &run{job: j, control: &control{metrics: t.Metrics, images: a.Spec.Batch / a.Spec.Lanes}, logger: t.Logger}
-	if r.bucket, err = location.Open(ctx, a.Storage); err != nil {
-		return nil, fmt.Errorf("storage of the run: %w", err)
-	}
+	r := &run{job: j, bucket: bucket, control: &control{metrics: t.Metrics, images: a.Spec.Batch / a.Spec.Lanes}, logger: t.Logger}
 	if r.state, err = j.State(ctx); err != nil {
 		return nil, err
 	}

@@ -12,9 +12,11 @@ import (
 	"pupil/allreduce"
 	"pupil/augment"
 	"pupil/coordinator/job"
+	"pupil/coordinator/wire"
 	nettrain "pupil/internal/net/train"
 	"pupil/internal/plural"
 	"pupil/loss"
+	"pupil/storage"
 	"pupil/storage/dataset"
 	"pupil/storage/diskcache"
 	"pupil/storage/location"
@@ -40,6 +42,8 @@ type Job struct {
 	TeacherDigest string // "" without a teacher
 	TeacherConfig nn.ModelConfig
 
+	TeacherLicence string // as the Hugging Face hub names it; "": not known
+
 	Loss  *loss.Loss
 	Heads []train.Head // where the loss's heads come from
 	Views *augment.Views
@@ -50,11 +54,16 @@ type Job struct {
 	// State.
 	Notes   []string
 	started bool
+
+	run storage.Bucket // see OpenRun
 }
 
 // Open reads the dataset's manifest and the teacher, and builds what the job describes.
-func Open(ctx context.Context, spec *job.Spec) (*Job, error) {
-	j := &Job{Spec: spec}
+func Open(ctx context.Context, spec *job.Spec) (*Job, error) { return OpenRun(ctx, spec, nil) }
+
+// OpenRun is Open for the job of a run, whose storage may hold copies of the models that it names on the Hugging Face hub.
+func OpenRun(ctx context.Context, spec *job.Spec, run storage.Bucket) (*Job, error) {
+	j := &Job{Spec: spec, run: run}
 	if err := j.openData(ctx); err != nil {
 		return nil, err
 	}
@@ -120,12 +129,26 @@ func (j *Job) OpenTest(ctx context.Context) (*dataset.Dataset, error) {
 	return openDataset(ctx, "dataset.test", j.Spec.Dataset.Test, j.Spec.Dataset.Chunk)
 }
 
+// weightsOptions say how a model of the job is read: from its copy in a folder of the run if there is one, and through the cache on disk if it is remote.
+func (j *Job) weightsOptions(sha256, folder string) (o weights.Options, err error) {
+	if o.SHA256 = sha256; j.run != nil {
+		o.Copy = storage.Prefix(j.run, folder)
+	}
+	o.Cache, err = diskcache.FromEnvironment(os.Getenv, nil)
+	return o, err
+}
+
 func (j *Job) openTeacher(ctx context.Context) error {
 	t := j.Spec.Teacher
 	if t == nil {
 		return nil
 	}
-	m, err := model.Open(ctx, t.Model, weights.Options{Size: cmp.Or(t.Size, j.Spec.Student.Size)})
+	o, err := j.weightsOptions(t.SHA256, wire.TeacherFolder)
+	if err != nil {
+		return err
+	}
+	o.Size = cmp.Or(t.Size, j.Spec.Student.Size)
+	m, err := model.Open(ctx, t.Model, o)
 	if err != nil {
 		return fmt.Errorf("teacher.model: %w", err)
 	}
@@ -134,6 +157,7 @@ func (j *Job) openTeacher(ctx context.Context) error {
 			return fmt.Errorf("teacher.size: %w", err)
 		}
 	}
+	j.TeacherLicence = m.Licence
 	j.Teacher, j.TeacherState, j.TeacherConfig, j.TeacherDigest = m.Network, m.State, m.Config, m.Digest
 	for _, note := range m.Notes {
 		j.Notes = append(j.Notes, "teacher.model: "+note)
@@ -328,7 +352,11 @@ func (j *Job) initialise(ctx context.Context, s *nn.State) error {
 	if j.Spec.Student.Init == "" {
 		return nil
 	}
-	normalize, notes, err := model.Start(ctx, j.Spec.Student.Init, j.Student, s, weights.Options{})
+	o, err := j.weightsOptions(j.Spec.Student.InitSHA256, wire.InitFolder)
+	if err != nil {
+		return err
+	}
+	normalize, notes, err := model.Start(ctx, j.Spec.Student.Init, j.Student, s, o)
 	if err != nil {
 		return fmt.Errorf("student.init: %w", err)
 	}

@@ -83,7 +83,7 @@ workers:
   resources:
     requests: {cpu: "2", memory: 1Gi}
     limits: {cpu: "2", memory: 4Gi}
-  cache: # of datasets on S3
+  cache: # of datasets and weights on S3
     sizeGB: 10 # 0: none
     persistent: false # with a StatefulSet
     className: null

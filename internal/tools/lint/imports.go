@@ -28,7 +28,7 @@ var layers = [][]string{
 	{"internal/heif", "internal/picture"},
 	{"internal/source"},
 	{"storage/dataset", "internal/texttower", "storage/weights"},
-	{"worker/feed", "worker/inspect", "worker/model", "coordinator/audit", "coordinator/preflight"},
+	{"worker/feed", "worker/inspect", "worker/model", "coordinator/audit", "coordinator/preflight", "coordinator/stage"},
 	{"worker/train", "worker/teachercache", "worker/export", "worker/agent", "coordinator/raftlog", "coordinator/api", "coordinator/history"},
 	{"worker/setup", "coordinator/control"},
 	{"coordinator/view"},

@@ -1,0 +1,76 @@
+//go:build e2e
+
+package testcluster_test
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"fmt"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"pupil/coordinator/wire"
+	"pupil/internal/tools/testcluster"
+	"pupil/internal/tools/testfile"
+	"pupil/internal/tools/testhub"
+	"pupil/internal/tools/teststore"
+)
+
+// TestHubTeacher: a teacher of the hub gives the same student as its files do, on this machine and on workers that have no hub.
+func TestHubTeacher(t *testing.T) {
+	b := testcluster.Build(t)
+	teststore.SetEnvironment(t)
+	store := teststore.Versity(t)
+	files := map[string][]byte{}
+	for _, name := range []string{"config.json", "model.safetensors"} {
+		files[name] = testfile.Read(t, filepath.Join(testcluster.Root(), "deploy/examples/fashion-teacher", name))
+	}
+	sum := fmt.Sprintf("%x", sha256.Sum256(files["model.safetensors"]))
+	empty := testhub.Use(t) // the cluster's
+	c := testcluster.StartCoordinators(t, 1)
+	c.StartWorker("a")
+	c.StartWorker("b")
+	h := testhub.Use(t)
+	pinned := "hf://acme/teacher@" + h.Publish("acme/teacher", testhub.Model{Files: files, Licence: "mit"})
+	short := []string{
+		"--set", "steps=2", "--set", "batch=16", "--set", "lanes=2", "--set", "dataset.test=",
+		"--set", "dataset.train=fashion-mnist/test", "--set", "evaluate.bank=100", "--set", "evaluate.baselines=false",
+	}
+	var plain struct {
+		Weights string `json:"weights_sha256"`
+	}
+	c.JSON(&plain, append([]string{"submit", demo, "--wait"}, short...)...)
+	want := plain.Weights
+	short = append(short, "--set", "teacher.model=acme/teacher")
+
+	run := t.TempDir()
+	if got := testcluster.Run(t, demo, append(short, "--storage", run)...).WeightsSHA256; got != want {
+		t.Errorf("the student of run is %s, want %s", got, want)
+	}
+	record, err := wire.DecodeRecord(testfile.Read(t, filepath.Join(run, wire.RecordName)))
+	if err != nil || record.Spec.Teacher.Model != pinned || record.Spec.Teacher.SHA256 != sum {
+		t.Errorf("the record has %+v: %v", record.Spec.Teacher, err)
+	}
+	if !bytes.Equal(testfile.Read(t, filepath.Join(run, wire.TeacherFolder, "model.safetensors")), files["model.safetensors"]) {
+		t.Error("the run has another teacher")
+	}
+
+	out, messages, code := c.Do(append([]string{"submit", demo, "--wait", "--json", "--workers", "2", "--storage", store.URL(t, "run")}, short...)...)
+	if code != 0 || !strings.Contains(out, want) || strings.Contains(messages, "warning: each worker") || len(empty.Requests()) > 0 {
+		t.Errorf("submit: exit code %d, or another student, or the workers asked the hub\n%s%s", code, out, messages)
+	}
+	if cached, _ := filepath.Glob(filepath.Join(filepath.Dir(empty.Cache), "pupil", "blocks", "weights-"+sum+"*")); len(cached) != 1 {
+		t.Errorf("the workers' cache has %q", cached)
+	}
+
+	testhub.Use(t) // the run goes to a machine that has never seen the model
+	if s := testcluster.Run(t, demo, append(short, "--storage", run, "--resume")...); s.WeightsSHA256 != want {
+		t.Errorf("resumed, the student is %s", s.WeightsSHA256)
+	}
+	if said, err := exec.CommandContext(t.Context(), b.Worker, "views", filepath.Join(testcluster.Root(), demo), "--set", "teacher.model="+pinned,
+		"--storage", run, "--out", filepath.Join(t.TempDir(), "views.png")).CombinedOutput(); err != nil {
+		t.Errorf("views: %v\n%s", err, said)
+	}
+}
