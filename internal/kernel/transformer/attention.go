@@ -36,7 +36,7 @@ func (a Attention) Prepare(quantized bool) *AttentionLayer {
 		return l
 	}
 	q := *l
-	q.exact, q.float = a.Exact, l
+	q.exact, q.float = max(a.Exact, 0), l
 	q.quantize()
 	return &q
 }
@@ -53,7 +53,7 @@ func (l *AttentionLayer) quantize() {
 
 // groupTokens bounds the tokens whose queries, keys and values are in memory at once, unless one image has more. Strips run across the images of a
 // group, so only its last one is padded.
-var groupTokens = 1100
+var groupTokens = 2100
 
 // Forward computes y [images, queries, width], the first tokens of each image, from x [images, tokens, width]. A token's result does not depend on
 // queries. y may be x if queries == tokens.
@@ -63,28 +63,37 @@ func (l *AttentionLayer) Forward(images, tokens, queries int, x, y []float32, ws
 	}
 	checkLen("x", x, images*tokens*l.width)
 	checkLen("y", y, images*queries*l.width)
-	all, exact := &ws.attention[0], &ws.attention[1]
 	group := max(groupTokens/tokens, 1)
 	for first := 0; first < images; first += group {
 		n := min(group, images-first)
-		x, y := x[first*tokens*l.width:][:n*tokens*l.width], y[first*queries*l.width:][:n*queries*l.width]
-		all.begin(l, n, tokens, queries, x, y, ws)
-		if l.exact <= 0 {
-			all.attendAll(ws)
-			all.end(ws)
-			continue
-		}
-		rows := copyFirstRows(grow(&ws.exact, n*l.exact*l.width), x, n)
-		exact.begin(l.float, n, l.exact, l.exact, rows, rows, ws)
-		copyFirstTokens(n, all.q, queries, exact.q, l.exact)
-		copyFirstTokens(n, all.k, tokens, exact.k, l.exact)
-		copyFirstTokens(n, all.v, tokens, exact.v, l.exact)
-		all.attendAll(ws)
-		copyFirstTokens(n, exact.q, l.exact, all.q, queries)
-		all.end(ws)
-		exact.end(ws)
-		copyFirstRows(y, rows, n)
+		l.forward(n, tokens, queries, x[first*tokens*l.width:][:n*tokens*l.width], y[first*queries*l.width:][:n*queries*l.width], ws)
 	}
+}
+
+// forward computes a group of images. The exact tokens have products of their own, but attend along with the others.
+func (l *AttentionLayer) forward(images, tokens, queries int, x, y []float32, ws *Workspace) {
+	all, exact, product := &ws.attention[0], &ws.attention[1], lanes*l.width*l.inner
+	if l.exact > 0 {
+		rows := copyFirstRows(grow(&ws.exact, images*l.exact*l.width), x, images)
+		exact.begin(l.float, images, l.exact, l.exact, rows, rows, ws)
+	}
+	all.begin(l, images, tokens, queries, x, y, ws)
+	ws.finish(3 * product)
+	copyFirstTokens(images, all.q, queries, exact.q, l.exact)
+	copyFirstTokens(images, all.k, tokens, exact.k, l.exact)
+	copyFirstTokens(images, all.v, tokens, exact.v, l.exact)
+
+	ws.post(all, attending, images*l.heads, grain{1, 1})
+	ws.finish(2 * max(queries, lanes) * tokens * l.head)
+
+	if l.exact > 0 {
+		copyFirstTokens(images, exact.q, l.exact, all.q, queries)
+		ws.post(exact, projectingResults, exact.q.count, exact.ofResults.grain())
+	}
+	ws.post(all, projectingResults, all.q.count, l.ofResults.grain())
+	ws.finish(product)
+	copyFirstRows(y, ws.exact[:images*l.exact*l.width], images)
+	*all, *exact = attentionTask{memory: all.memory}, attentionTask{memory: exact.memory}
 }
 
 // attentionTask is the forward pass for a group of images.
@@ -105,53 +114,37 @@ const (
 	projectingResults
 )
 
-// begin computes queries, keys and values.
+// begin posts the computation of queries, keys and values.
 func (t *attentionTask) begin(l *AttentionLayer, images, tokens, queries int, x, y []float32, ws *Workspace) {
 	t.AttentionLayer, t.images, t.tokens, t.queries, t.x, t.y, t.asking = l, images, tokens, queries, x, y, x
 	t.q = newStrips(&t.memory[0], stripsFor(images*queries), l.inner)
 	t.k = newStrips(&t.memory[1], stripsFor(images*tokens), l.inner)
 	t.v = newStrips(&t.memory[2], stripsFor(images*tokens), l.inner)
-	ws.divide(t, projectingTokens, t.k.count, 3*lanes*l.width*l.inner)
+	ws.post(t, projectingTokens, t.k.count, l.ofInput.grain())
 	if queries < tokens {
 		t.asking = copyFirstRows(y, x, images)
-		ws.divide(t, projectingQueries, t.q.count, lanes*l.width*l.inner)
+		ws.post(t, projectingQueries, t.q.count, l.ofInput.grain())
 	}
-}
-
-func (t *attentionTask) attendAll(ws *Workspace) {
-	ws.divide(t, attending, t.images*t.heads, 2*max(t.queries, lanes)*t.tokens*t.head)
-}
-
-// end computes y, and lets go of the layer and its arguments.
-func (t *attentionTask) end(ws *Workspace) {
-	ws.divide(t, projectingResults, t.q.count, lanes*t.width*t.inner)
-	*t = attentionTask{memory: t.memory}
 }
 
 func (t *attentionTask) do(step step, from, to int, s *scratch) {
-	if step == attending {
+	switch n, at := to-from, from*lanes*t.width; step {
+	case projectingTokens:
+		input := t.norm.read(t.x[at:], n, t.ofInput, s)
+		t.key.project(t.k.some(from, n), input, 0, 0, s)
+		t.value.project(t.v.some(from, n), input, 0, 0, s)
+		if t.queries == t.tokens {
+			t.query.project(t.q.some(from, n), input, 0, 0, s)
+		}
+	case projectingQueries:
+		t.query.project(t.q.some(from, n), t.norm.read(t.asking[at:], n, t.ofInput, s), 0, 0, s)
+	case attending:
 		for i := from; i < to; i++ {
 			t.attend(i/t.heads, i%t.heads, s)
 		}
-		return
-	}
-	for from < to {
-		n, at := t.ofInput.chunk(to-from), from*lanes*t.width
-		switch step {
-		case projectingTokens:
-			input := t.norm.read(t.x[at:], n, t.ofInput, s)
-			t.key.project(t.k.some(from, n), input, 0, 0, s)
-			t.value.project(t.v.some(from, n), input, 0, 0, s)
-			if t.queries == t.tokens {
-				t.query.project(t.q.some(from, n), input, 0, 0, s)
-			}
-		case projectingQueries:
-			t.query.project(t.q.some(from, n), t.norm.read(t.asking[at:], n, t.ofInput, s), 0, 0, s)
-		case projectingResults:
-			output := newStrips(&s.output, n, t.width)
-			t.out.project(output, t.ofResults.apply(t.q.some(from, n), 0, s), 0, 0, s)
-			output.addTo(t.y[at:], t.asking[at:], t.gain)
-		}
-		from += n
+	case projectingResults:
+		output := newStrips(&s.output, n, t.width)
+		t.out.project(output, t.ofResults.apply(t.q.some(from, n), 0, s), 0, 0, s)
+		output.addTo(t.y[at:], t.asking[at:], t.gain)
 	}
 }

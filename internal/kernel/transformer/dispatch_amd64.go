@@ -40,7 +40,7 @@ var (
 	wideTiles   = []tile{{multiply1AVX512, 8}, {multiply2AVX512, 8}, {multiply3AVX512, 8}, {multiply4AVX512, 6}}
 )
 
-var T4 = 24
+var T4 = 48
 
 // multiply takes a block of rows through all strips. Meanwhile the first two passes each fetch half of the next block.
 func multiply(c strips, a matrix, b strips, add bool, s *scratch) {
@@ -49,12 +49,11 @@ func multiply(c strips, a matrix, b strips, add bool, s *scratch) {
 		multiplyGeneric(c, a, b, add, s)
 		return
 	}
-	tiles = tiles[:min(len(tiles), floatStrips)]
 	checkLen("a product's matrix", a.values, (c.channels-1)*a.stride+b.channels)
 	for row := 0; row < c.channels; row += T4 {
 		a := a.from(row, 0)
 		for i, pass := 0, 0; i < c.count; pass++ {
-			n, ahead := chunk(c.count-i, len(tiles), 1), 0
+			n, ahead := nextTile(c.count-i, len(tiles)), 0
 			t := tiles[n-1]
 			if pass < 2 {
 				ahead = min((T4+pass*t.rows/2)*a.stride, len(a.values)-1)

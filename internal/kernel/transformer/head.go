@@ -9,7 +9,7 @@ func (t *attentionTask) attend(image, head int, s *scratch) {
 	all, skipped := t.span(t.q, image*t.queries, t.queries, head)
 	scale := float32(math.Log2E / math.Sqrt(float64(t.head)))
 	for i, n := 0, 0; i < all.count; i += n {
-		n = chunk(all.count-i, floatStrips, 1)
+		n = nextTile(all.count-i, floatStrips)
 		own := all.some(i, n)
 		token := func(strip int) int { return (i+strip)*lanes - skipped } // in the first lane
 		q, scores := newStrips(&s.queries, own.count, t.head), newStrips(&s.scores, own.count, t.tokens)

@@ -42,7 +42,7 @@ func bestIntegerTiles() integerTiles {
 	return narrowPairs
 }
 
-var T5 = 64
+var T5 = 128
 
 // multiplyIntegers is multiply for the rows of a quantized matrix from first on, and blocks b. It may write the padding of c.
 func multiplyIntegers(c strips, a *integers, first int, b strips, add bool) {
@@ -52,7 +52,7 @@ func multiplyIntegers(c strips, a *integers, first int, b strips, add bool) {
 		words := a.words[at*blocks*blockWords:]
 		ahead := rows * blocks * blockWords
 		for i := 0; i < c.count; {
-			n := chunk(c.count-i, len(tiles), 1)
+			n := nextTile(c.count-i, len(tiles))
 			if ahead >= min(len(words), 2*rows*blocks*blockWords) {
 				ahead = 0
 			}

@@ -48,14 +48,14 @@ func (l *MLPLayer) quantize() {
 	l.ofInput, l.ofHidden = l.norm.fold().quantize(readers...), hidden.quantize(reader{&l.down, 1, l.gain})
 }
 
-// Forward computes y from x, both [rows, width]. y may be x. Rows belong to no image, so none is exact.
+// Forward computes y from x, both [rows, width]. y may be x. The rows belong to no image, so none is exact.
 func (l *MLPLayer) Forward(rows int, x, y []float32, ws *Workspace) {
-	width := l.up.In
-	checkLen("x", x, rows*width)
-	checkLen("y", y, rows*width)
-	ws.mlp = mlpTask{l, x[:rows*width], y[:rows*width]}
-	ws.divide(&ws.mlp, 0, stripsFor(rows), 2*lanes*width*l.up.Out)
-	ws.mlp = mlpTask{}
+	size := rows * l.up.In
+	checkLen("x", x, size)
+	checkLen("y", y, size)
+	l.post(&ws.mlp[0], x[:size], y[:size], ws)
+	ws.finish(2 * lanes * l.up.In * l.up.Out)
+	clear(ws.mlp[:])
 }
 
 // ForwardImages is Forward for x and y [images, tokens, width], with the exact tokens in float32.
@@ -67,8 +67,9 @@ func (l *MLPLayer) ForwardImages(images, tokens int, x, y []float32, ws *Workspa
 		l.float.Forward(images*tokens, x, y, ws)
 	default:
 		checkLen("x", x, size)
+		checkLen("y", y, size)
 		exact := copyFirstRows(grow(&ws.exact, images*l.exact*l.up.In), x[:size], images)
-		l.float.Forward(images*l.exact, exact, exact, ws)
+		l.float.post(&ws.mlp[1], exact, exact, ws)
 		l.Forward(images*tokens, x, y, ws)
 		copyFirstRows(y[:size], exact, images)
 	}
@@ -80,17 +81,18 @@ type mlpTask struct {
 	x, y []float32
 }
 
+func (l *MLPLayer) post(t *mlpTask, x, y []float32, ws *Workspace) {
+	*t = mlpTask{l, x, y}
+	ws.post(t, 0, stripsFor(len(x)/l.up.In), l.ofInput.grain())
+}
+
 func (t *mlpTask) do(_ step, from, to int, s *scratch) {
-	width := t.up.In
-	for from < to {
-		n, at := t.ofInput.chunk(to-from), from*lanes*width
-		input, output := t.norm.read(t.x[at:], n, t.ofInput, s), newStrips(&s.output, n, width)
-		for first := 0; first < t.up.Out; first += hiddenBand {
-			t.down.project(output, t.ofHidden.apply(t.hidden(input, first, s), first, s), 0, first, s)
-		}
-		output.addTo(t.y[at:], t.x[at:], t.gain)
-		from += n
+	n, at := to-from, from*lanes*t.up.In
+	input, output := t.norm.read(t.x[at:], n, t.ofInput, s), newStrips(&s.output, n, t.up.In)
+	for first := 0; first < t.up.Out; first += hiddenBand {
+		t.down.project(output, t.ofHidden.apply(t.hidden(input, first, s), first, s), 0, first, s)
 	}
+	output.addTo(t.y[at:], t.x[at:], t.gain)
 }
 
 // hidden computes the next band of hidden channels.

@@ -5,7 +5,7 @@ const (
 	lanes = 16
 
 	// How many strips a product takes at once, at most.
-	integerStrips = 3
+	floatStrips, integerStrips = 4, 3
 )
 
 type line = [lanes]float32
@@ -39,22 +39,21 @@ func (m strips) band(first, n int) strips {
 	return strips{m.values[first*lanes:], m.count, min(n, m.channels-first), m.stride}
 }
 
-// chunk is how many of the strips that are left to take next, so that chunks of at most most strips are about equal, and multiples of unit.
-func chunk(left, most, unit int) int {
-	units := (left + most - 1) / most * unit
-	return min(left, (left+units-1)/units*unit)
+// nextTile is how many of the strips that are left a product takes next, so that its tiles are about equal.
+func nextTile(left, most int) int {
+	tiles := (left + most - 1) / most
+	return (left + tiles - 1) / tiles
 }
 
-// chunk is how many of the strips that are left pass through a layer together: enough to hide the reading of its weights, and few enough for the L2
-// cache.
-func (q *quantizer) chunk(left int) int {
+// grain is how many strips pass through a layer together: enough to hide the reading of its weights, and few enough for the L2 cache.
+func (q *quantizer) grain() grain {
 	if q == nil {
-		return chunk(left, T1, floatStrips)
+		return grain{T1, floatStrips}
 	}
-	return chunk(left, T2, integerStrips)
+	return grain{T2, integerStrips}
 }
 
-var T1, T2, floatStrips = 12, 9, 4
+var T1, T2 = 8, 9
 
 // load fills m with the first rows of x [rows, channels], and with zeros where x ends.
 func (m strips) load(x []float32) {

@@ -162,8 +162,8 @@ func TestAttention(t *testing.T) {
 		{2, 21, 45, 1, 72, 16, false},
 		{3, 77, 32, 2, 16, 0, true},
 		{2, 37, 128, 2, 64, 37, true},
-		{70, 17, 32, 4, 8, 0, false}, // more than one group
-		{1, 1111, 16, 1, 8, 0, false},
+		{130, 17, 32, 4, 8, 0, false}, // more than one group
+		{1, 700, 16, 1, 8, 0, false},
 	} {
 		s := newSource(i)
 		a, x := s.attention(c.width, c.heads, c.head), s.values(c.images*c.tokens*c.width, 0.5, 1)

@@ -77,6 +77,9 @@ func (f *Frozen) divided(wanted []int, batch, threads int) (cuts []int, first []
 // cuts are the places in the list where nothing is needed but what the layer before has made: 0, where that is the
 // images, and others.
 func (f *Frozen) cuts(list []graph.Op, wanted []int) (cuts []int) {
+	if f.net.Fixed != nil { // a transformer's kernels divide the batch among caches and threads themselves
+		return []int{0}
+	}
 	last := make([]int, len(f.net.Values)) // place of the last reader
 	for i, o := range list {
 		for _, v := range o.In {
