@@ -202,18 +202,20 @@ func TestAllocations(t *testing.T) {
 
 // TestRegisters holds that functions for AVX2 use no registers that only AVX-512 has.
 func TestRegisters(t *testing.T) {
-	code, err := os.ReadFile("kernels_amd64.s")
-	if err != nil {
-		t.Fatal(err)
-	}
 	wide := regexp.MustCompile(`\b([XY](1[6-9]|2\d|3[01])|Z\d+|K[0-7])\b`)
-	skip := false
-	for i, line := range strings.Split(string(code), "\n") {
-		if strings.HasPrefix(line, "TEXT") {
-			skip = strings.Contains(line, "AVX512(")
+	for _, file := range []string{"kernels_amd64.s", "transformer/kernels_amd64.s"} {
+		code, err := os.ReadFile(file)
+		if err != nil {
+			t.Fatal(err)
 		}
-		if found := wide.FindString(line); found != "" && !skip {
-			t.Errorf("kernels_amd64.s:%d uses %s", i+1, found)
+		skip := false
+		for i, line := range strings.Split(string(code), "\n") {
+			if strings.HasPrefix(line, "TEXT") {
+				skip = strings.Contains(line, "AVX512(")
+			}
+			if found := wide.FindString(line); found != "" && !skip {
+				t.Errorf("%s:%d uses %s", file, i+1, found)
+			}
 		}
 	}
 }

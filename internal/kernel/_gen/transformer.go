@@ -17,7 +17,8 @@ func transformer() {
 		softmaxStrip()
 		activateLines()
 		multiplyLines()
-		rotateLines()
+		spreadLines()
+		hadamard()
 		roundBlocks()
 		multiplyIntegers()
 	}
@@ -172,13 +173,18 @@ func normalizeStrip() {
 }
 
 func softmaxStrip() {
-	begin("softmax", "(x, inverse []float32, scale float32)", "softmax"+set+" is softmaxGeneric.")
+	begin("softmax", "(x, inverse []float32, scale float32, q, k, v []float32)", "softmax"+set+" is softmaxGeneric"+fetching("q, k and v"))
+	fetched("q", "k", "v")
+	ahead := []Register{pointer("q"), pointer("k"), pointer("v")}
 	top := compute(VMOVUPS, linesAt(pointer("x"), 1))
 	eachLine("top", "x", func(at group) { compute(VMOVUPS, at).gather(VMAXPS, top) })
 	sum, split, least := zeroLine(), powerOfTwo(), splat(-64)
 	scale := inMemoryWithAVX2(group{broadcast(address("scale"))})
 	top = inMemoryWithAVX2(top)
 	eachLine("powers", "x", func(at group) {
+		for i, name := range []string{"q", "k", "v"} {
+			fetch(name, ahead[i], 1)
+		}
 		t := compute(VMOVUPS, at)
 		t.update(VSUBPS, top, t).update(VMULPS, scale, t).update(VMAXPS, least, t)
 		power, factor := split(t)
@@ -225,6 +231,17 @@ func multiplyLines() {
 		linesAt(x, 1).update(VMOVUPS, compute(VMULPS, linesAt(by, 1), compute(VMOVUPS, linesAt(x, 1))))
 		ADDQ(U32(lineBytes), x)
 		ADDQ(step, by)
+	})
+	end()
+}
+
+func spreadLines() {
+	begin("spreadLines", "(y, x []float32, stride int)", "spreadLines"+set+" is spreadLinesGeneric.")
+	y, x, stride, left := pointer("y"), pointer("x"), bytes("stride"), length("x")
+	counted("lines", left, 16, func() {
+		linesAt(y, 1).update(VMOVUPS, compute(VMOVUPS, linesAt(x, 1)))
+		ADDQ(U32(lineBytes), x)
+		ADDQ(stride, y)
 	})
 	end()
 }

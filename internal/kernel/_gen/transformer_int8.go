@@ -36,7 +36,7 @@ func butterflies(v group) group {
 	return v
 }
 
-func rotateLines() {
+func hadamard() {
 	begin("hadamard", "(y, x, factors, offsets []float32)", "hadamard"+set+" computes y = H (x * factors + offsets) for 64 lines, with Hadamard's matrix H.")
 	y, x, factors, offsets, left := pointer("y"), pointer("x"), pointer("factors"), pointer("offsets"), GP64()
 	eight := func(p Register, part, apart int) (g group) {

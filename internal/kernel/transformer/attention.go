@@ -41,19 +41,17 @@ func (a Attention) Prepare(quantized bool) *AttentionLayer {
 	return &q
 }
 
-var QK float32 = 0.15
-
 func (l *AttentionLayer) quantize() {
 	// Errors in queries and keys matter less than those in values, as measured on DINOv2 and SigLIP.
 	each, results := ones(l.inner), plainInput(l.inner)
 	results.sizes = l.value.rowSquares(l.norm.Scale)
-	l.ofInput = l.norm.fold().quantize(reader{&l.query, QK, each}, reader{&l.key, QK, each}, reader{&l.value, 1, each})
+	l.ofInput = l.norm.fold().quantize(reader{&l.query, 0.15, each}, reader{&l.key, 0.15, each}, reader{&l.value, 1, each})
 	l.ofResults = results.quantize(reader{&l.out, 1, l.gain})
 }
 
 // groupTokens bounds the tokens whose queries, keys and values are in memory at once, unless one image has more. Strips run across the images of a
 // group, so only its last one is padded.
-var groupTokens = 2100
+const groupTokens = 2100
 
 // Forward computes y [images, queries, width], the first tokens of each image, from x [images, tokens, width]. A token's result does not depend on
 // queries. y may be x if queries == tokens.
@@ -83,7 +81,7 @@ func (l *AttentionLayer) forward(images, tokens, queries int, x, y []float32, ws
 	copyFirstTokens(images, all.k, tokens, exact.k, l.exact)
 	copyFirstTokens(images, all.v, tokens, exact.v, l.exact)
 
-	ws.post(all, attending, images*l.heads, grain{1, 1})
+	ws.post(all, attending, images*l.heads, grain{l.heads, 1})
 	ws.finish(2 * max(queries, lanes) * tokens * l.head)
 
 	if l.exact > 0 {
@@ -140,7 +138,7 @@ func (t *attentionTask) do(step step, from, to int, s *scratch) {
 		t.query.project(t.q.some(from, n), t.norm.read(t.asking[at:], n, t.ofInput, s), 0, 0, s)
 	case attending:
 		for i := from; i < to; i++ {
-			t.attend(i/t.heads, i%t.heads, s)
+			t.attend(i, min(i+1, to-1), s)
 		}
 	case projectingResults:
 		output := newStrips(&s.output, n, t.width)

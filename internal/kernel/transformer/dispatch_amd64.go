@@ -40,7 +40,8 @@ var (
 	wideTiles   = []tile{{multiply1AVX512, 8}, {multiply2AVX512, 8}, {multiply3AVX512, 8}, {multiply4AVX512, 6}}
 )
 
-var T4 = 48
+// floatBlock is how many rows of weights go through all strips before the next ones.
+const floatBlock = 48
 
 // multiply takes a block of rows through all strips. Meanwhile the first two passes each fetch half of the next block.
 func multiply(c strips, a matrix, b strips, add bool, s *scratch) {
@@ -50,15 +51,15 @@ func multiply(c strips, a matrix, b strips, add bool, s *scratch) {
 		return
 	}
 	checkLen("a product's matrix", a.values, (c.channels-1)*a.stride+b.channels)
-	for row := 0; row < c.channels; row += T4 {
+	for row := 0; row < c.channels; row += floatBlock {
 		a := a.from(row, 0)
 		for i, pass := 0, 0; i < c.count; pass++ {
 			n, ahead := nextTile(c.count-i, len(tiles)), 0
 			t := tiles[n-1]
 			if pass < 2 {
-				ahead = min((T4+pass*t.rows/2)*a.stride, len(a.values)-1)
+				ahead = min((floatBlock+pass*t.rows/2)*a.stride, len(a.values)-1)
 			}
-			t.multiply(min(T4, c.channels-row), b.channels, &a.values[0], a.stride, &b.values[i*b.stride], b.stride,
+			t.multiply(min(floatBlock, c.channels-row), b.channels, &a.values[0], a.stride, &b.values[i*b.stride], b.stride,
 				&c.values[i*c.stride+row*lanes], c.stride, unsafe.SliceData(a.bias), add, &a.values[ahead])
 			i += n
 		}
@@ -102,8 +103,13 @@ func normalize(x, scale, shift []float32, epsilon float32) {
 	}
 }
 
-func softmax(x, inverse []float32, scale float32) {
-	pick(softmaxGeneric, softmaxAVX2, softmaxAVX512)(x, inverse, scale)
+// softmax also fetches q, k and v, since it leaves memory idle.
+func softmax(x, inverse []float32, scale float32, q, k, v []float32) {
+	if f := pick(nil, softmaxAVX2, softmaxAVX512); f != nil {
+		f(x, inverse, scale, q, k, v)
+	} else {
+		softmaxGeneric(x, inverse, scale)
+	}
 }
 
 func activate(x []float32, act Activation) {
@@ -119,4 +125,8 @@ func activate(x []float32, act Activation) {
 
 func multiplyLines(x, by []float32, step int) {
 	pick(multiplyLinesGeneric, multiplyLinesAVX2, multiplyLinesAVX512)(x, by, step)
+}
+
+func spreadLines(y, x []float32, stride int) {
+	pick(spreadLinesGeneric, spreadLinesAVX2, spreadLinesAVX512)(y, x, stride)
 }

@@ -12,11 +12,13 @@ func addStrip(y, x, gain, strip []float32, tokens int) { addStripGeneric(y, x, g
 
 func normalize(x, scale, shift []float32, epsilon float32) { normalizeGeneric(x, scale, shift, epsilon) }
 
-func softmax(x, inverse []float32, scale float32) { softmaxGeneric(x, inverse, scale) }
+func softmax(x, inverse []float32, scale float32, _, _, _ []float32) { softmaxGeneric(x, inverse, scale) }
 
 func activate(x []float32, act Activation) { activateGeneric(x, act) }
 
 func multiplyLines(x, by []float32, step int) { multiplyLinesGeneric(x, by, step) }
+
+func spreadLines(y, x []float32, stride int) { spreadLinesGeneric(y, x, stride) }
 
 // QuantizingPays tells whether quantized layers are faster here. Where they would not be, they compute in float32.
 func QuantizingPays() bool { return false }

@@ -123,3 +123,10 @@ func multiplyLinesGeneric(x, by []float32, step int) {
 		x[i] *= by[i/lanes*step+i%lanes]
 	}
 }
+
+// spreadLinesGeneric copies the lines of x into y, stride values apart.
+func spreadLinesGeneric(y, x []float32, stride int) {
+	for i := range len(x) / lanes {
+		copy(y[i*stride:][:lanes], x[i*lanes:])
+	}
+}

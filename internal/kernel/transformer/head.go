@@ -2,9 +2,10 @@ package transformer
 
 import "math"
 
-// attend replaces the queries of one head of one image by what they attend to. The strips at the image's ends also hold tokens of its neighbours, which
-// other goroutines may be working on.
-func (t *attentionTask) attend(image, head int, s *scratch) {
+// attend replaces the queries of a part, one head of one image, by what they attend to. The strips at the image's ends also hold tokens of its neighbours, which
+// other goroutines may be working on. Meanwhile the next part is fetched into the cache.
+func (t *attentionTask) attend(part, next int, s *scratch) {
+	image, head := part/t.heads, part%t.heads
 	keys, values := t.keysAndValues(image, head, s)
 	all, skipped := t.span(t.q, image*t.queries, t.queries, head)
 	scale := float32(math.Log2E / math.Sqrt(float64(t.head)))
@@ -16,14 +17,12 @@ func (t *attentionTask) attend(image, head int, s *scratch) {
 		for j := range q.count {
 			clear(q.strip(j))
 			copyLanes(q.strip(j), own.strip(j), -token(j), t.queries-token(j))
-			for lane := range lanes {
-				t.rotate(q.strip(j)[lane:], lanes, token(j)+lane)
-			}
+			t.rotate(q.strip(j), token(j), lanes, 1, lanes)
 		}
 		multiply(scores, keys, q, false, s)
 		for j := range scores.count {
 			t.mask(scores.strip(j), token(j), float32(math.Inf(-1)))
-			softmax(scores.strip(j), s.inverses[j*lanes:][:lanes], scale)
+			softmax(scores.strip(j), s.inverses[j*lanes:][:lanes], scale, t.ahead(t.q, t.queries, next, i+j), t.ahead(t.k, t.tokens, next, i+j), t.ahead(t.v, t.tokens, next, i+j))
 			t.mask(scores.strip(j), token(j), 0)
 		}
 		multiply(q, values, scores, false, s)
@@ -40,6 +39,12 @@ func (t *attentionTask) span(m strips, first, n, head int) (_ strips, skipped in
 	return m.some(first/lanes, stripsFor(skipped+n)).band(head*t.head, t.head), skipped
 }
 
+// ahead returns a strip of a part, or its last one.
+func (t *attentionTask) ahead(m strips, tokens, part, strip int) []float32 {
+	m, _ = t.span(m, part/t.heads*tokens, tokens, part%t.heads)
+	return m.strip(min(strip, m.count-1))
+}
+
 // keysAndValues copies out a head's keys [tokens, channels] and values [channels, tokens].
 func (t *attentionTask) keysAndValues(image, head int, s *scratch) (keys, values matrix) {
 	k, skipped := t.span(t.k, image*t.tokens, t.tokens, head)
@@ -49,23 +54,19 @@ func (t *attentionTask) keysAndValues(image, head int, s *scratch) (keys, values
 	values.values = grow(&s.values, t.head*values.stride)
 	for i := range k.count {
 		fromStrip(keys.values[i*lanes*t.head:], k.strip(i), t.head)
-		strip := v.strip(i)
-		for c := range t.head {
-			moved := line(strip[c*lanes:])
-			*(*line)(values.values[c*values.stride+i*lanes:]) = moved
-		}
+		spreadLines(values.values[i*lanes:], v.strip(i), values.stride)
 	}
 	keys, values = keys.from(skipped, 0), values.from(0, skipped)
-	for token := range t.tokens {
-		t.rotate(keys.values[token*t.head:], 1, token)
-	}
+	t.rotate(keys.values, 0, t.tokens, t.head, 1)
 	return keys, values
 }
 
-// rotate applies a token's rotary position, if it has one, to a query or key whose channels are step apart.
-func (t *attentionTask) rotate(v []float32, step, token int) {
-	if at := len(t.cos) - (t.tokens-token)*t.head; at >= 0 && token < t.tokens {
-		rotate(v, step, t.cos[at:][:t.head], t.sin[at:][:t.head])
+// rotate applies rotary positions to those of n queries or keys that have one. v starts with the token first, and has the given strides.
+func (t *attentionTask) rotate(v []float32, first, n, tokenStride, channelStride int) {
+	plain := t.tokens - len(t.cos)/t.head
+	for token := max(first, plain); token < min(first+n, t.tokens); token++ {
+		at := (token - plain) * t.head
+		rotate(v[(token-first)*tokenStride:], channelStride, t.cos[at:][:t.head], t.sin[at:][:t.head])
 	}
 }
 

@@ -42,13 +42,15 @@ func bestIntegerTiles() integerTiles {
 	return narrowPairs
 }
 
-var T5 = 128
+// integerBlock is floatBlock for quantized weights.
+const integerBlock = 128
 
-// multiplyIntegers is multiply for the rows of a quantized matrix from first on, and blocks b. It may write the padding of c.
+// multiplyIntegers is multiply for the rows of a quantized matrix from first on, and blocks b. It may write the padding of c. The passes over a block
+// of rows fetch the next block between them.
 func multiplyIntegers(c strips, a *integers, first int, b strips, add bool) {
 	tiles, blocks := bestIntegerTiles(), b.channels/blockLines
-	for row := 0; row < c.channels; row += T5 {
-		rows, at := min(T5, (c.channels-row+integerRows-1)&^(integerRows-1)), first+row
+	for row := 0; row < c.channels; row += integerBlock {
+		rows, at := min(integerBlock, (c.channels-row+integerRows-1)&^(integerRows-1)), first+row
 		words := a.words[at*blocks*blockWords:]
 		ahead := rows * blocks * blockWords
 		for i := 0; i < c.count; {

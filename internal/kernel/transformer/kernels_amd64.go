@@ -14,10 +14,10 @@ func multiply1AVX2(rows int, depth int, a *float32, aStride int, b *float32, bSt
 //go:noescape
 func normalizeAVX2(x []float32, scale []float32, shift []float32, share float32, epsilon float32)
 
-// softmaxAVX2 is softmaxGeneric.
+// softmaxAVX2 is softmaxGeneric, and fetches lines of q, k and v to the second cache meanwhile.
 //
 //go:noescape
-func softmaxAVX2(x []float32, inverse []float32, scale float32)
+func softmaxAVX2(x []float32, inverse []float32, scale float32, q []float32, k []float32, v []float32)
 
 // geluAVX2 is GELU. Its polynomial is a minimax fit, off by less than 1e-7 in the result.
 //
@@ -33,6 +33,11 @@ func swishAVX2(x []float32, linear float32, cubic float32)
 //
 //go:noescape
 func multiplyLinesAVX2(x []float32, by []float32, step int)
+
+// spreadLinesAVX2 is spreadLinesGeneric.
+//
+//go:noescape
+func spreadLinesAVX2(y []float32, x []float32, stride int)
 
 // hadamardAVX2 computes y = H (x * factors + offsets) for 64 lines, with Hadamard's matrix H.
 //
@@ -84,10 +89,10 @@ func multiply4AVX512(rows int, depth int, a *float32, aStride int, b *float32, b
 //go:noescape
 func normalizeAVX512(x []float32, scale []float32, shift []float32, share float32, epsilon float32)
 
-// softmaxAVX512 is softmaxGeneric.
+// softmaxAVX512 is softmaxGeneric, and fetches lines of q, k and v to the second cache meanwhile.
 //
 //go:noescape
-func softmaxAVX512(x []float32, inverse []float32, scale float32)
+func softmaxAVX512(x []float32, inverse []float32, scale float32, q []float32, k []float32, v []float32)
 
 // geluAVX512 is GELU. Its polynomial is a minimax fit, off by less than 1e-7 in the result.
 //
@@ -103,6 +108,11 @@ func swishAVX512(x []float32, linear float32, cubic float32)
 //
 //go:noescape
 func multiplyLinesAVX512(x []float32, by []float32, step int)
+
+// spreadLinesAVX512 is spreadLinesGeneric.
+//
+//go:noescape
+func spreadLinesAVX512(y []float32, x []float32, stride int)
 
 // hadamardAVX512 computes y = H (x * factors + offsets) for 64 lines, with Hadamard's matrix H.
 //

@@ -1087,75 +1087,113 @@ apply_done:
 DATA constant0<>+0(SB)/4, $(1.0)
 GLOBL constant0<>(SB), RODATA|NOPTR, $4
 
-// func softmaxAVX2(x []float32, inverse []float32, scale float32)
-// Requires: AVX, AVX2, FMA3
-TEXT ·softmaxAVX2(SB), NOSPLIT, $256-52
-	MOVQ    x_base+0(FP), AX
-	VMOVUPS (AX), Y0
-	VMOVUPS 32(AX), Y1
-	MOVQ    x_base+0(FP), AX
-	MOVQ    x_len+8(FP), CX
-	CMPQ    CX, $0x00000020
+// func softmaxAVX2(x []float32, inverse []float32, scale float32, q []float32, k []float32, v []float32)
+// Requires: AVX, AVX2, FMA3, MMX+
+TEXT ·softmaxAVX2(SB), NOSPLIT, $256-128
+	// From here on the length of q is its end.
+	MOVQ q_base+56(FP), AX
+	MOVQ q_len+64(FP), CX
+	LEAQ (AX)(CX*4), AX
+	MOVQ AX, q_len+64(FP)
+
+	// From here on the length of k is its end.
+	MOVQ k_base+80(FP), AX
+	MOVQ k_len+88(FP), CX
+	LEAQ (AX)(CX*4), AX
+	MOVQ AX, k_len+88(FP)
+
+	// From here on the length of v is its end.
+	MOVQ    v_base+104(FP), AX
+	MOVQ    v_len+112(FP), CX
+	LEAQ    (AX)(CX*4), AX
+	MOVQ    AX, v_len+112(FP)
+	MOVQ    q_base+56(FP), AX
+	MOVQ    k_base+80(FP), CX
+	MOVQ    v_base+104(FP), DX
+	MOVQ    x_base+0(FP), BX
+	VMOVUPS (BX), Y0
+	VMOVUPS 32(BX), Y1
+	MOVQ    x_base+0(FP), BX
+	MOVQ    x_len+8(FP), SI
+	CMPQ    SI, $0x00000020
 	JLT     top_2_done
 
 top_2:
-	VMOVUPS (AX), Y2
-	VMOVUPS 32(AX), Y3
-	VMOVUPS 64(AX), Y4
-	VMOVUPS 96(AX), Y5
+	VMOVUPS (BX), Y2
+	VMOVUPS 32(BX), Y3
+	VMOVUPS 64(BX), Y4
+	VMOVUPS 96(BX), Y5
 	VMAXPS  Y2, Y4, Y2
 	VMAXPS  Y3, Y5, Y3
 	VMAXPS  Y2, Y0, Y0
 	VMAXPS  Y3, Y1, Y1
-	ADDQ    $0x00000080, AX
-	SUBQ    $0x00000020, CX
-	CMPQ    CX, $0x00000020
+	ADDQ    $0x00000080, BX
+	SUBQ    $0x00000020, SI
+	CMPQ    SI, $0x00000020
 	JGE     top_2
 
 top_2_done:
-	CMPQ CX, $0x00000010
+	CMPQ SI, $0x00000010
 	JLT  top_1_done
 
 top_1:
-	VMOVUPS (AX), Y2
-	VMOVUPS 32(AX), Y3
+	VMOVUPS (BX), Y2
+	VMOVUPS 32(BX), Y3
 	VMAXPS  Y2, Y0, Y0
 	VMAXPS  Y3, Y1, Y1
-	ADDQ    $0x00000040, AX
-	SUBQ    $0x00000010, CX
-	CMPQ    CX, $0x00000010
+	ADDQ    $0x00000040, BX
+	SUBQ    $0x00000010, SI
+	CMPQ    SI, $0x00000010
 	JGE     top_1
 
 top_1_done:
 	VXORPS       Y2, Y2, Y2
 	VXORPS       Y3, Y3, Y3
 	VBROADCASTSS scale+48(FP), Y4
-	LEAQ         64(SP), AX
-	ANDQ         $-64, AX
-	VMOVUPS      Y4, (AX)
-	VMOVUPS      Y4, 32(AX)
-	LEAQ         192(SP), CX
-	ANDQ         $-64, CX
-	VMOVUPS      Y0, (CX)
-	VMOVUPS      Y1, 32(CX)
-	MOVQ         x_base+0(FP), DX
-	MOVQ         x_len+8(FP), BX
-	CMPQ         BX, $0x00000020
+	LEAQ         64(SP), BX
+	ANDQ         $-64, BX
+	VMOVUPS      Y4, (BX)
+	VMOVUPS      Y4, 32(BX)
+	LEAQ         192(SP), SI
+	ANDQ         $-64, SI
+	VMOVUPS      Y0, (SI)
+	VMOVUPS      Y1, 32(SI)
+	MOVQ         x_base+0(FP), DI
+	MOVQ         x_len+8(FP), R8
+	CMPQ         R8, $0x00000020
 	JLT          powers_2_done
 
 powers_2:
-	VMOVUPS     (DX), Y0
-	VMOVUPS     32(DX), Y1
-	VMOVUPS     64(DX), Y4
-	VMOVUPS     96(DX), Y5
-	VSUBPS      (CX), Y0, Y0
-	VSUBPS      32(CX), Y1, Y1
-	VSUBPS      (CX), Y4, Y4
-	VSUBPS      32(CX), Y5, Y5
-	VMULPS      (AX), Y0, Y0
-	VMULPS      32(AX), Y1, Y1
-	VMULPS      (AX), Y4, Y4
-	VMULPS      32(AX), Y5, Y5
+	CMPQ       AX, q_len+64(FP)
+	JCC        fetched1
+	PREFETCHT1 (AX)
+	ADDQ       $0x00000040, AX
+
+fetched1:
+	CMPQ       CX, k_len+88(FP)
+	JCC        fetched2
+	PREFETCHT1 (CX)
+	ADDQ       $0x00000040, CX
+
+fetched2:
+	CMPQ       DX, v_len+112(FP)
+	JCC        fetched3
+	PREFETCHT1 (DX)
+	ADDQ       $0x00000040, DX
+
+fetched3:
+	VMOVUPS     (DI), Y0
+	VMOVUPS     32(DI), Y1
+	VMOVUPS     64(DI), Y4
+	VMOVUPS     96(DI), Y5
+	VSUBPS      (SI), Y0, Y0
+	VSUBPS      32(SI), Y1, Y1
+	VSUBPS      (SI), Y4, Y4
+	VSUBPS      32(SI), Y5, Y5
+	VMULPS      (BX), Y0, Y0
+	VMULPS      32(BX), Y1, Y1
+	VMULPS      (BX), Y4, Y4
+	VMULPS      32(BX), Y5, Y5
 	VMAXPS      table7<>+0(SB), Y0, Y0
 	VMAXPS      table7<>+0(SB), Y1, Y1
 	VMAXPS      table7<>+0(SB), Y4, Y4
@@ -1204,30 +1242,48 @@ powers_2:
 	VMULPS      Y11, Y7, Y7
 	VMULPS      Y12, Y8, Y8
 	VMULPS      Y13, Y9, Y9
-	VMOVUPS     Y6, (DX)
-	VMOVUPS     Y7, 32(DX)
-	VMOVUPS     Y8, 64(DX)
-	VMOVUPS     Y9, 96(DX)
+	VMOVUPS     Y6, (DI)
+	VMOVUPS     Y7, 32(DI)
+	VMOVUPS     Y8, 64(DI)
+	VMOVUPS     Y9, 96(DI)
 	VADDPS      Y6, Y8, Y0
 	VADDPS      Y7, Y9, Y1
 	VADDPS      Y0, Y2, Y2
 	VADDPS      Y1, Y3, Y3
-	ADDQ        $0x00000080, DX
-	SUBQ        $0x00000020, BX
-	CMPQ        BX, $0x00000020
+	ADDQ        $0x00000080, DI
+	SUBQ        $0x00000020, R8
+	CMPQ        R8, $0x00000020
 	JGE         powers_2
 
 powers_2_done:
-	CMPQ BX, $0x00000010
+	CMPQ R8, $0x00000010
 	JLT  powers_1_done
 
 powers_1:
-	VMOVUPS     (DX), Y0
-	VMOVUPS     32(DX), Y1
-	VSUBPS      (CX), Y0, Y0
-	VSUBPS      32(CX), Y1, Y1
-	VMULPS      (AX), Y0, Y0
-	VMULPS      32(AX), Y1, Y1
+	CMPQ       AX, q_len+64(FP)
+	JCC        fetched4
+	PREFETCHT1 (AX)
+	ADDQ       $0x00000040, AX
+
+fetched4:
+	CMPQ       CX, k_len+88(FP)
+	JCC        fetched5
+	PREFETCHT1 (CX)
+	ADDQ       $0x00000040, CX
+
+fetched5:
+	CMPQ       DX, v_len+112(FP)
+	JCC        fetched6
+	PREFETCHT1 (DX)
+	ADDQ       $0x00000040, DX
+
+fetched6:
+	VMOVUPS     (DI), Y0
+	VMOVUPS     32(DI), Y1
+	VSUBPS      (SI), Y0, Y0
+	VSUBPS      32(SI), Y1, Y1
+	VMULPS      (BX), Y0, Y0
+	VMULPS      32(BX), Y1, Y1
 	VMAXPS      table7<>+0(SB), Y0, Y0
 	VMAXPS      table7<>+0(SB), Y1, Y1
 	VADDPS      table0<>+0(SB), Y0, Y4
@@ -1252,13 +1308,13 @@ powers_1:
 	VFMADD213PS table6<>+0(SB), Y1, Y7
 	VMULPS      Y6, Y4, Y4
 	VMULPS      Y7, Y5, Y5
-	VMOVUPS     Y4, (DX)
-	VMOVUPS     Y5, 32(DX)
+	VMOVUPS     Y4, (DI)
+	VMOVUPS     Y5, 32(DI)
 	VADDPS      Y4, Y2, Y2
 	VADDPS      Y5, Y3, Y3
-	ADDQ        $0x00000040, DX
-	SUBQ        $0x00000010, BX
-	CMPQ        BX, $0x00000010
+	ADDQ        $0x00000040, DI
+	SUBQ        $0x00000010, R8
+	CMPQ        R8, $0x00000010
 	JGE         powers_1
 
 powers_1_done:
@@ -1785,6 +1841,32 @@ lines:
 	VMOVUPS Y1, 32(AX)
 	ADDQ    $0x00000040, AX
 	ADDQ    DX, CX
+	SUBQ    $0x00000010, BX
+	CMPQ    BX, $0x00000010
+	JGE     lines
+
+lines_done:
+	VZEROUPPER
+	RET
+
+// func spreadLinesAVX2(y []float32, x []float32, stride int)
+// Requires: AVX
+TEXT ·spreadLinesAVX2(SB), NOSPLIT, $0-56
+	MOVQ y_base+0(FP), AX
+	MOVQ x_base+24(FP), CX
+	MOVQ stride+48(FP), DX
+	SHLQ $0x02, DX
+	MOVQ x_len+32(FP), BX
+	CMPQ BX, $0x00000010
+	JLT  lines_done
+
+lines:
+	VMOVUPS (CX), Y0
+	VMOVUPS 32(CX), Y1
+	VMOVUPS Y0, (AX)
+	VMOVUPS Y1, 32(AX)
+	ADDQ    $0x00000040, CX
+	ADDQ    DX, AX
 	SUBQ    $0x00000010, BX
 	CMPQ    BX, $0x00000010
 	JGE     lines
@@ -8179,54 +8261,74 @@ apply_done:
 	VZEROUPPER
 	RET
 
-// func softmaxAVX512(x []float32, inverse []float32, scale float32)
-// Requires: AVX, AVX512DQ, AVX512F
-TEXT ·softmaxAVX512(SB), NOSPLIT, $0-52
-	MOVQ    x_base+0(FP), AX
-	VMOVUPS (AX), Z0
-	MOVQ    x_base+0(FP), AX
-	MOVQ    x_len+8(FP), CX
-	CMPQ    CX, $0x00000040
+// func softmaxAVX512(x []float32, inverse []float32, scale float32, q []float32, k []float32, v []float32)
+// Requires: AVX, AVX512DQ, AVX512F, MMX+
+TEXT ·softmaxAVX512(SB), NOSPLIT, $0-128
+	// From here on the length of q is its end.
+	MOVQ q_base+56(FP), AX
+	MOVQ q_len+64(FP), CX
+	LEAQ (AX)(CX*4), AX
+	MOVQ AX, q_len+64(FP)
+
+	// From here on the length of k is its end.
+	MOVQ k_base+80(FP), AX
+	MOVQ k_len+88(FP), CX
+	LEAQ (AX)(CX*4), AX
+	MOVQ AX, k_len+88(FP)
+
+	// From here on the length of v is its end.
+	MOVQ    v_base+104(FP), AX
+	MOVQ    v_len+112(FP), CX
+	LEAQ    (AX)(CX*4), AX
+	MOVQ    AX, v_len+112(FP)
+	MOVQ    q_base+56(FP), AX
+	MOVQ    k_base+80(FP), CX
+	MOVQ    v_base+104(FP), DX
+	MOVQ    x_base+0(FP), BX
+	VMOVUPS (BX), Z0
+	MOVQ    x_base+0(FP), BX
+	MOVQ    x_len+8(FP), SI
+	CMPQ    SI, $0x00000040
 	JLT     top_4_done
 
 top_4:
-	VMOVUPS (AX), Z1
-	VMOVUPS 64(AX), Z2
-	VMOVUPS 128(AX), Z3
-	VMOVUPS 192(AX), Z4
+	VMOVUPS (BX), Z1
+	VMOVUPS 64(BX), Z2
+	VMOVUPS 128(BX), Z3
+	VMOVUPS 192(BX), Z4
 	VMAXPS  Z1, Z2, Z1
 	VMAXPS  Z1, Z0, Z0
 	VMAXPS  Z3, Z4, Z1
 	VMAXPS  Z1, Z0, Z0
-	ADDQ    $0x00000100, AX
-	SUBQ    $0x00000040, CX
-	CMPQ    CX, $0x00000040
+	ADDQ    $0x00000100, BX
+	SUBQ    $0x00000040, SI
+	CMPQ    SI, $0x00000040
 	JGE     top_4
 
 top_4_done:
-	CMPQ CX, $0x00000020
+	CMPQ SI, $0x00000020
 	JLT  top_2_done
 
 top_2:
-	VMOVUPS (AX), Z1
-	VMOVUPS 64(AX), Z2
+	VMOVUPS (BX), Z1
+	VMOVUPS 64(BX), Z2
 	VMAXPS  Z1, Z2, Z1
 	VMAXPS  Z1, Z0, Z0
-	ADDQ    $0x00000080, AX
-	SUBQ    $0x00000020, CX
-	CMPQ    CX, $0x00000020
+	ADDQ    $0x00000080, BX
+	SUBQ    $0x00000020, SI
+	CMPQ    SI, $0x00000020
 	JGE     top_2
 
 top_2_done:
-	CMPQ CX, $0x00000010
+	CMPQ SI, $0x00000010
 	JLT  top_1_done
 
 top_1:
-	VMOVUPS (AX), Z1
+	VMOVUPS (BX), Z1
 	VMAXPS  Z1, Z0, Z0
-	ADDQ    $0x00000040, AX
-	SUBQ    $0x00000010, CX
-	CMPQ    CX, $0x00000010
+	ADDQ    $0x00000040, BX
+	SUBQ    $0x00000010, SI
+	CMPQ    SI, $0x00000010
 	JGE     top_1
 
 top_1_done:
@@ -8240,16 +8342,34 @@ top_1_done:
 	VBROADCASTSS constant0<>+0(SB), Z8
 	VBROADCASTSS constant11<>+0(SB), Z9
 	VBROADCASTSS scale+48(FP), Z10
-	MOVQ         x_base+0(FP), AX
-	MOVQ         x_len+8(FP), CX
-	CMPQ         CX, $0x00000040
+	MOVQ         x_base+0(FP), BX
+	MOVQ         x_len+8(FP), SI
+	CMPQ         SI, $0x00000040
 	JLT          powers_4_done
 
 powers_4:
-	VMOVUPS     (AX), Z11
-	VMOVUPS     64(AX), Z12
-	VMOVUPS     128(AX), Z13
-	VMOVUPS     192(AX), Z14
+	CMPQ       AX, q_len+64(FP)
+	JCC        fetched7
+	PREFETCHT1 (AX)
+	ADDQ       $0x00000040, AX
+
+fetched7:
+	CMPQ       CX, k_len+88(FP)
+	JCC        fetched8
+	PREFETCHT1 (CX)
+	ADDQ       $0x00000040, CX
+
+fetched8:
+	CMPQ       DX, v_len+112(FP)
+	JCC        fetched9
+	PREFETCHT1 (DX)
+	ADDQ       $0x00000040, DX
+
+fetched9:
+	VMOVUPS     (BX), Z11
+	VMOVUPS     64(BX), Z12
+	VMOVUPS     128(BX), Z13
+	VMOVUPS     192(BX), Z14
 	VSUBPS      Z0, Z11, Z11
 	VSUBPS      Z0, Z12, Z12
 	VSUBPS      Z0, Z13, Z13
@@ -8306,26 +8426,44 @@ powers_4:
 	VMULPS      Z20, Z16, Z16
 	VMULPS      Z21, Z17, Z17
 	VMULPS      Z22, Z18, Z18
-	VMOVUPS     Z15, (AX)
-	VMOVUPS     Z16, 64(AX)
-	VMOVUPS     Z17, 128(AX)
-	VMOVUPS     Z18, 192(AX)
+	VMOVUPS     Z15, (BX)
+	VMOVUPS     Z16, 64(BX)
+	VMOVUPS     Z17, 128(BX)
+	VMOVUPS     Z18, 192(BX)
 	VADDPS      Z15, Z16, Z11
 	VADDPS      Z11, Z1, Z1
 	VADDPS      Z17, Z18, Z11
 	VADDPS      Z11, Z1, Z1
-	ADDQ        $0x00000100, AX
-	SUBQ        $0x00000040, CX
-	CMPQ        CX, $0x00000040
+	ADDQ        $0x00000100, BX
+	SUBQ        $0x00000040, SI
+	CMPQ        SI, $0x00000040
 	JGE         powers_4
 
 powers_4_done:
-	CMPQ CX, $0x00000020
+	CMPQ SI, $0x00000020
 	JLT  powers_2_done
 
 powers_2:
-	VMOVUPS     (AX), Z11
-	VMOVUPS     64(AX), Z12
+	CMPQ       AX, q_len+64(FP)
+	JCC        fetched10
+	PREFETCHT1 (AX)
+	ADDQ       $0x00000040, AX
+
+fetched10:
+	CMPQ       CX, k_len+88(FP)
+	JCC        fetched11
+	PREFETCHT1 (CX)
+	ADDQ       $0x00000040, CX
+
+fetched11:
+	CMPQ       DX, v_len+112(FP)
+	JCC        fetched12
+	PREFETCHT1 (DX)
+	ADDQ       $0x00000040, DX
+
+fetched12:
+	VMOVUPS     (BX), Z11
+	VMOVUPS     64(BX), Z12
 	VSUBPS      Z0, Z11, Z11
 	VSUBPS      Z0, Z12, Z12
 	VMULPS      Z10, Z11, Z11
@@ -8354,21 +8492,39 @@ powers_2:
 	VFMADD213PS Z8, Z12, Z16
 	VMULPS      Z15, Z13, Z13
 	VMULPS      Z16, Z14, Z14
-	VMOVUPS     Z13, (AX)
-	VMOVUPS     Z14, 64(AX)
+	VMOVUPS     Z13, (BX)
+	VMOVUPS     Z14, 64(BX)
 	VADDPS      Z13, Z14, Z11
 	VADDPS      Z11, Z1, Z1
-	ADDQ        $0x00000080, AX
-	SUBQ        $0x00000020, CX
-	CMPQ        CX, $0x00000020
+	ADDQ        $0x00000080, BX
+	SUBQ        $0x00000020, SI
+	CMPQ        SI, $0x00000020
 	JGE         powers_2
 
 powers_2_done:
-	CMPQ CX, $0x00000010
+	CMPQ SI, $0x00000010
 	JLT  powers_1_done
 
 powers_1:
-	VMOVUPS     (AX), Z11
+	CMPQ       AX, q_len+64(FP)
+	JCC        fetched13
+	PREFETCHT1 (AX)
+	ADDQ       $0x00000040, AX
+
+fetched13:
+	CMPQ       CX, k_len+88(FP)
+	JCC        fetched14
+	PREFETCHT1 (CX)
+	ADDQ       $0x00000040, CX
+
+fetched14:
+	CMPQ       DX, v_len+112(FP)
+	JCC        fetched15
+	PREFETCHT1 (DX)
+	ADDQ       $0x00000040, DX
+
+fetched15:
+	VMOVUPS     (BX), Z11
 	VSUBPS      Z0, Z11, Z11
 	VMULPS      Z10, Z11, Z11
 	VMAXPS      Z9, Z11, Z11
@@ -8383,11 +8539,11 @@ powers_1:
 	VFMADD213PS Z7, Z11, Z13
 	VFMADD213PS Z8, Z11, Z13
 	VMULPS      Z13, Z12, Z12
-	VMOVUPS     Z12, (AX)
+	VMOVUPS     Z12, (BX)
 	VADDPS      Z12, Z1, Z1
-	ADDQ        $0x00000040, AX
-	SUBQ        $0x00000010, CX
-	CMPQ        CX, $0x00000010
+	ADDQ        $0x00000040, BX
+	SUBQ        $0x00000010, SI
+	CMPQ        SI, $0x00000010
 	JGE         powers_1
 
 powers_1_done:
@@ -8887,6 +9043,30 @@ lines:
 	VMOVUPS Z0, (AX)
 	ADDQ    $0x00000040, AX
 	ADDQ    DX, CX
+	SUBQ    $0x00000010, BX
+	CMPQ    BX, $0x00000010
+	JGE     lines
+
+lines_done:
+	VZEROUPPER
+	RET
+
+// func spreadLinesAVX512(y []float32, x []float32, stride int)
+// Requires: AVX, AVX512F
+TEXT ·spreadLinesAVX512(SB), NOSPLIT, $0-56
+	MOVQ y_base+0(FP), AX
+	MOVQ x_base+24(FP), CX
+	MOVQ stride+48(FP), DX
+	SHLQ $0x02, DX
+	MOVQ x_len+32(FP), BX
+	CMPQ BX, $0x00000010
+	JLT  lines_done
+
+lines:
+	VMOVUPS (CX), Z0
+	VMOVUPS Z0, (AX)
+	ADDQ    $0x00000040, CX
+	ADDQ    DX, AX
 	SUBQ    $0x00000010, BX
 	CMPQ    BX, $0x00000010
 	JGE     lines

@@ -13,9 +13,7 @@ type MLPLayer struct {
 }
 
 // hiddenBand is how many hidden channels are computed, activated and summed at a time, so that they stay in the L2 cache.
-var hiddenBand = 384
-
-var HiddenMean float32 = -0.05
+const hiddenBand = 6 * mixed
 
 // Prepare returns the layer, which refers to the weights. If quantized, its products are in int8 where the kernels have that.
 func (m MLP) Prepare(quantized bool) *MLPLayer {
@@ -43,7 +41,7 @@ func (l *MLPLayer) quantize() {
 	if l.gate.Weight != nil {
 		readers = append(readers, reader{&l.gate, 1, ones(l.gate.Out)})
 	} else {
-		hidden.mean = HiddenMean // most units are off, and so a little below zero
+		hidden.mean = -0.05 // most units are off, and so a little below zero
 	}
 	l.ofInput, l.ofHidden = l.norm.fold().quantize(readers...), hidden.quantize(reader{&l.down, 1, l.gain})
 }

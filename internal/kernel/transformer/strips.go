@@ -48,12 +48,10 @@ func nextTile(left, most int) int {
 // grain is how many strips pass through a layer together: enough to hide the reading of its weights, and few enough for the L2 cache.
 func (q *quantizer) grain() grain {
 	if q == nil {
-		return grain{T1, floatStrips}
+		return grain{2 * floatStrips, floatStrips}
 	}
-	return grain{T2, integerStrips}
+	return grain{3 * integerStrips, integerStrips}
 }
-
-var T1, T2 = 8, 9
 
 // load fills m with the first rows of x [rows, channels], and with zeros where x ends.
 func (m strips) load(x []float32) {

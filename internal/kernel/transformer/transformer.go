@@ -1,4 +1,3 @@
-// Package transformer computes the blocks of frozen transformers: attention and MLP sublayers, each with its LayerNorm and residual sum.
 package transformer
 
 import "fmt"

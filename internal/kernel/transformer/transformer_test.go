@@ -143,9 +143,6 @@ func TestMLP(t *testing.T) {
 			some := slices.Clone(x[skipped*c.width:])
 			layer.Forward(c.rows-skipped, some, some, threads(t))
 			sameBits(t, "a smaller batch, in place and on three threads,", some, y[skipped*c.width:])
-			if n := testing.AllocsPerRun(1, func() { layer.Forward(c.rows, x, y, &ws) }); n > 0 {
-				t.Errorf("a warm pass allocates %v times", n)
-			}
 			return y
 		})
 	}
@@ -181,9 +178,7 @@ func TestAttention(t *testing.T) {
 			for _, queries := range []int{1, min(19, c.tokens)} {
 				size := queries * c.width
 				first := make([]float32, c.images*size)
-				if n := testing.AllocsPerRun(1, func() { layer.Forward(c.images, c.tokens, queries, x, first, &ws) }); n > 0 {
-					t.Errorf("a warm pass allocates %v times", n)
-				}
+				layer.Forward(c.images, c.tokens, queries, x, first, &ws)
 				for i := range c.images {
 					sameBits(t, fmt.Sprint("computing ", queries, " queries"), first[i*size:][:size], y[i*image:][:size])
 				}
@@ -228,6 +223,25 @@ func TestExactTokens(t *testing.T) {
 			sameBits(t, fmt.Sprint("an MLP of ", queries, " tokens"), first[:size], got[len(x):][:size])
 		}
 		return got
+	})
+}
+
+func TestWarmPassesDoNotAllocate(t *testing.T) {
+	const images, tokens, width = 2, 9, 16
+	s := newSource(0)
+	a, m, x := s.attention(width, 2, 8), s.mlp(width, 32, transformer.SiLU, true), s.values(images*tokens*width, 0, 1)
+	a.Exact, m.Exact = 1, 1
+	precisions(t, "block", func(t *testing.T, quantized bool, _ float64) []float32 {
+		attention, mlp, y := a.Prepare(quantized), m.Prepare(quantized), make([]float32, len(x))
+		ws := &transformer.Workspace{Threads: new(kernel.Workspace)}
+		n := testing.AllocsPerRun(20, func() {
+			attention.Forward(images, tokens, 3, x, y, ws)
+			mlp.ForwardImages(images, tokens, x, y, ws)
+		})
+		if n > 0 {
+			t.Errorf("a pass allocates %v times", n)
+		}
+		return y
 	})
 }
 
