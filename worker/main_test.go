@@ -7,8 +7,10 @@ import (
 	"pupil/internal/featurecache"
 )
 
-// TestMain keeps the tests out of the user's feature cache. Those of the cache turn it on in a folder of their own.
+// TestMain keeps the tests out of the user's feature cache, and away from the Hugging Face hub and its cache. Those that need one bring their own.
 func TestMain(m *testing.M) {
 	os.Setenv(featurecache.SizeVariable, "0")
+	os.Setenv("HF_HUB_OFFLINE", "1")
+	os.Setenv("HF_HUB_CACHE", "testdata/no-hub")
 	os.Exit(m.Run())
 }

@@ -79,7 +79,7 @@ func networkFields() []Field {
 		},
 		{
 			Path: "teacher.sha256", Type: TypeText, Default: `""`,
-			Meaning: "SHA-256 that the file of the weights must have; empty takes any. For hf:// models, `init`, `run` and `submit` fill it in. " +
+			Meaning: "SHA-256 that the file of the weights (or the index of their parts) must have; empty takes any. For hf:// models, `init`, `run` and `submit` fill it in. " +
 				"`--set teacher.model` drops it.",
 		},
 		{

@@ -47,12 +47,12 @@ func checkInputs(ctx context.Context, c Config, run storage.Bucket) error {
 		notice("warning: " + text)
 	}
 	if s.Teacher != nil {
-		if err := checkWeights(ctx, s.Teacher.Model, options(s.Teacher.SHA256, wire.TeacherFolder)); err != nil {
+		if err := checkWeights(ctx, notice, s.Teacher.Model, options(s.Teacher.SHA256, wire.TeacherFolder)); err != nil {
 			errs = append(errs, fmt.Errorf("teacher.model: %w", err))
 		}
 	}
 	if s.Student.Init != "" {
-		if err := checkWeights(ctx, s.Student.Init, options(s.Student.InitSHA256, wire.InitFolder)); err != nil {
+		if err := checkWeights(ctx, notice, s.Student.Init, options(s.Student.InitSHA256, wire.InitFolder)); err != nil {
 			errs = append(errs, fmt.Errorf("student.init: %w", err))
 		}
 	}
@@ -70,8 +70,13 @@ func checkInputs(ctx context.Context, c Config, run storage.Bucket) error {
 }
 
 // checkWeights looks for a file or a folder of weights, and fetches published ones, which the workers then find in the cache.
-func checkWeights(ctx context.Context, url string, o weights.Options) error {
-	_, err := weights.Locate(ctx, url, o)
+func checkWeights(ctx context.Context, notice func(string), url string, o weights.Options) error {
+	m, err := weights.Locate(ctx, url, o)
+	if err == nil {
+		for _, note := range m.Notes {
+			notice(note)
+		}
+	}
 	if errors.Is(err, storage.ErrNotFound) {
 		return fmt.Errorf("there is no network in %s: name a file of weights, or a folder with %s and model.safetensors: %w", location.Redact(url),
 			weights.ConfigFile, err)

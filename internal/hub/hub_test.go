@@ -61,7 +61,7 @@ func (w *world) try(address string) (*hub.Snapshot, error) {
 	if err != nil {
 		return nil, err
 	}
-	return w.client.Open(testlimit.For(w.t, "the hub's answer"), ref, big)
+	return w.client.Open(testlimit.For(w.t, "the hub's answer"), ref, func(key string) bool { return key == big })
 }
 
 func (w *world) open(address string) *hub.Snapshot {

@@ -30,9 +30,9 @@ func branch(ref hubref.Ref) string { return cmp.Or(ref.Revision, "main") }
 
 // Open resolves a name to a commit, and returns the folder ref.Path of that. It downloads no file.
 //
-// wanted are files of that folder, any of which makes the cached commit worth using. Then the hub is asked about a branch only once within
-// Client.Fresh, and not waited for longer than Client.Brief; about a commit it is never asked twice.
-func (c *Client) Open(ctx context.Context, ref hubref.Ref, wanted ...string) (*Snapshot, error) {
+// The cached commit is worth using if it has a file that is wanted. Then the hub is asked about a branch only once within Client.Fresh, and not
+// waited for longer than Client.Brief; about a commit it is never asked twice.
+func (c *Client) Open(ctx context.Context, ref hubref.Ref, wanted func(key string) bool) (*Snapshot, error) {
 	s := &Snapshot{client: c, ref: ref, cache: newCache(c, ref.Repo), commit: ref.Revision}
 	if !ref.Pinned() {
 		s.commit = s.cache.readRef(branch(ref))
@@ -40,7 +40,7 @@ func (c *Client) Open(ctx context.Context, ref hubref.Ref, wanted ...string) (*S
 	usable := false
 	if s.commit != "" {
 		s.listing = s.cache.readListing(s.commit)
-		usable = slices.ContainsFunc(wanted, s.Cached)
+		usable = slices.ContainsFunc(s.Files(), func(key string) bool { return wanted(key) && s.Cached(key) })
 	}
 	if s.listing != nil && (ref.Pinned() || usable && s.cache.sinceAsked(branch(ref)) < c.Fresh) {
 		return s, nil

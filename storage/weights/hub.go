@@ -28,7 +28,7 @@ func locateOnHub(ctx context.Context, address string, o Options) (*Model, error)
 		parent, name := path.Split(ref.Path)
 		ref.Path, names = strings.TrimSuffix(parent, "/"), []string{name}
 	}
-	s, err := client.Open(ctx, ref, names...)
+	s, err := client.Open(ctx, ref, func(key string) bool { return folder && isFile(key) || key == names[0] })
 	if client.Once && hub.Unknown(err) {
 		return nil, missing{fmt.Errorf("there is no such file or folder; as %w", err)}
 	}

@@ -85,6 +85,15 @@ func TestHubFileOfWeights(t *testing.T) {
 	}
 }
 
+func TestOddlyNamedWeightsOffline(t *testing.T) {
+	testhub.Use(t).Publish("acme/net", testhub.Model{Files: map[string][]byte{"net.safetensors": exampleFiles(t)[weightsFile]}})
+	first := open(t, "hf://acme/net", weights.Options{})
+	t.Setenv("HF_HUB_OFFLINE", "1")
+	if open(t, "hf://acme/net", weights.Options{}).Digest != first.Digest {
+		t.Error("offline it is another model")
+	}
+}
+
 func TestMisspeltPath(t *testing.T) {
 	h := testhub.Use(t)
 	t.Chdir(t.TempDir())

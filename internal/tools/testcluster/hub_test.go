@@ -73,4 +73,11 @@ func TestHubTeacher(t *testing.T) {
 		"--storage", run, "--out", filepath.Join(t.TempDir(), "views.png")).CombinedOutput(); err != nil {
 		t.Errorf("views: %v\n%s", err, said)
 	}
+	t.Setenv("HF_HUB_OFFLINE", "1")
+	if _, messages, code := c.Do(append([]string{"submit", demo}, short...)...); code != 2 || !strings.Contains(messages, "HF_HUB_OFFLINE") {
+		t.Errorf("a branch, offline: exit code %d\n%s", code, messages)
+	}
+	if _, messages, code := c.Do("submit", demo, "--set", "teacher.model="+pinned); code != 0 || !strings.Contains(messages, "warning: each worker") {
+		t.Errorf("a commit, offline: exit code %d\n%s", code, messages)
+	}
 }

@@ -20,6 +20,8 @@ import (
 )
 
 func TestMain(m *testing.M) {
+	os.Setenv("HF_HUB_OFFLINE", "1") // tests that need a Hugging Face hub bring their own
+	os.Setenv("HF_HUB_CACHE", filepath.Join(testcluster.Root(), "no-hub"))
 	code := m.Run()
 	testcluster.Clean()
 	os.Exit(code)
