@@ -241,7 +241,9 @@ func integerProduct(name string, strips int, multiply func(integerBlock) func(ro
 		finish(func(row int) group { return compute(VMOVUPS, across(c, strips, row)) })
 		JMP(LabelRef("finished"))
 		Label("bias")
-		finish(func(row int) group { return totals[row].fresh().update(VBROADCASTSS, group{Mem{Base: bias, Disp: 4 * row}}) })
+		finish(func(row int) group {
+			return totals[row].fresh().update(VBROADCASTSS, group{Mem{Base: bias, Disp: 4 * row}})
+		})
 		Label("finished")
 		c.advance(integerRows * lineBytes)
 		ADDQ(U32(4*integerRows), scales)

@@ -10,9 +10,13 @@ func fromStrip(y, strip []float32, stride int) { fromStripGeneric(y, strip, stri
 
 func addStrip(y, x, gain, strip []float32, tokens int) { addStripGeneric(y, x, gain, strip, tokens, 0) }
 
-func normalize(x, scale, shift []float32, epsilon float32) { normalizeGeneric(x, scale, shift, epsilon) }
+func normalize(x, scale, shift []float32, epsilon float32) {
+	normalizeGeneric(x, scale, shift, epsilon)
+}
 
-func softmax(x, inverse []float32, scale float32, _, _, _ []float32) { softmaxGeneric(x, inverse, scale) }
+func softmax(x, inverse []float32, scale float32, _, _, _ []float32) {
+	softmaxGeneric(x, inverse, scale)
+}
 
 func activate(x []float32, act Activation) { activateGeneric(x, act) }
 

@@ -11,7 +11,9 @@ import (
 // QuantizingPays tells whether quantized layers are faster here. Where they would not be, they compute in float32.
 func QuantizingPays() bool { return kernel.Name() != generic }
 
-func hadamard(y, x, factors, offsets []float32) { pick(nil, hadamardAVX2, hadamardAVX512)(y, x, factors, offsets) }
+func hadamard(y, x, factors, offsets []float32) {
+	pick(nil, hadamardAVX2, hadamardAVX512)(y, x, factors, offsets)
+}
 
 func roundInputs(block, x []float32) { pick(nil, roundInputsAVX2, roundInputsAVX512)(block, x) }
 

@@ -8,7 +8,7 @@ type MLPLayer struct {
 	gain           []float32
 
 	ofInput, ofHidden *quantizer
-	exact int // leading tokens
+	exact             int       // leading tokens
 	float             *MLPLayer // for these
 }
 

@@ -1,8 +1,8 @@
 package transformer
 
 import (
-"fmt"
-"math"
+	"fmt"
+	"math"
 )
 
 // Forward normalizes x into y, both [rows, width]. y may be x.

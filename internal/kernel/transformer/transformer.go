@@ -47,7 +47,7 @@ type MLP struct {
 	Up, Gate, Down Linear // there is no Gate if its Weight is nil
 	Act            Activation
 	Gain           []float32 // layer scale; may be nil
-	Exact int // as in [Attention], for [MLPLayer.ForwardImages]
+	Exact          int       // as in [Attention], for [MLPLayer.ForwardImages]
 }
 
 // check panics unless the layer has the given shape.

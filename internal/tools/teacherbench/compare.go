@@ -35,7 +35,7 @@ type entrant struct {
 //go:embed peer.py
 var peerScript string
 
-// peers are the names that peerScript knows. The first gives the reference features.
+// peers are the names that peerScript knows. The first gives the reference features, and exports the model for the others.
 var peers = []struct{ name, precision string }{{"PyTorch", "float32"}, {"onnxruntime", "float32"}, {"OpenVINO", "float32"}, {"onnxruntime", "int8"}}
 
 // compare times one model here and in the peers.

@@ -1,7 +1,7 @@
 """Computes the pooled features of a batch in one peer. The first line of input is answered with the peer's version; each further one with the seconds
 and the features of one run. A peer is a function that returns its version and its work.
 
-The folder holds the batch as pixels.bin, float32 [images, size, size, 3], and what the peers export."""
+The folder holds the batch as pixels.bin, float32 [images, size, size, 3]. PyTorch starts first, and exports the model there for the others."""
 import json
 import os
 import sys
@@ -17,7 +17,8 @@ size, threads = int(size), int(threads)
 images = numpy.fromfile(folder + "/pixels.bin", numpy.float32).reshape(-1, size, size, 3).transpose(0, 3, 1, 2).copy()
 
 
-def network():
+def pytorch():
+    import openvino
     import torch
     import transformers
 
@@ -32,38 +33,22 @@ def network():
             return self.tower(pixel_values=images).pooler_output
 
     torch.set_num_threads(threads)
-    return Pooled().eval().requires_grad_(False), torch.from_numpy(images)
-
-
-def pytorch():
-    import torch
-
-    pooled, batch = network()
+    pooled, batch = Pooled().eval().requires_grad_(False), torch.from_numpy(images)
+    # Of the ways to export, these gave the fastest models.
+    torch.onnx.export(pooled, (batch,), folder + "/float32.onnx", input_names=["images"], opset_version=20, dynamo=False)
+    converted = openvino.convert_model(torch.export.export(pooled, (batch,)), input=list(batch.shape))
+    openvino.save_model(converted, folder + "/float32.xml", compress_to_fp16=False)
     return torch.__version__.partition("+")[0], torch.inference_mode()(lambda: pooled(batch).numpy())
-
-
-def exported():
-    path = folder + "/float32.onnx"
-    if not os.path.exists(path):
-        import torch
-
-        pooled, batch = network()
-        torch.onnx.export(pooled, (batch,), path, input_names=["images"], opset_version=20, dynamo=False)  # runs faster than what dynamo exports
-    return path
-
-
-def quantized():
-    from onnxruntime import quantization
-
-    path = folder + "/int8.onnx"
-    quantization.quantize_dynamic(exported(), path, op_types_to_quantize=["MatMul"], per_channel=True)
-    return path
 
 
 def onnx():
     import onnxruntime
 
-    path = quantized() if precision == "int8" else exported()
+    path = f"{folder}/{precision}.onnx"
+    if precision == "int8":
+        from onnxruntime import quantization
+
+        quantization.quantize_dynamic(folder + "/float32.onnx", path, op_types_to_quantize=["MatMul"], per_channel=True)
     options = onnxruntime.SessionOptions()
     options.intra_op_num_threads, options.inter_op_num_threads = threads, 1
     session = onnxruntime.InferenceSession(path, options, providers=["CPUExecutionProvider"])
@@ -72,12 +57,9 @@ def onnx():
 
 def vino():
     import openvino
-    import torch
 
-    pooled, batch = network()
-    converted = openvino.convert_model(torch.export.export(pooled, (batch,)), input=list(batch.shape))  # fuses more than from ONNX
     options = {"INFERENCE_NUM_THREADS": threads, "INFERENCE_PRECISION_HINT": "f32", "PERFORMANCE_HINT": "LATENCY"}
-    compiled = openvino.compile_model(converted, "CPU", options)
+    compiled = openvino.compile_model(folder + "/float32.xml", "CPU", options)
     return openvino.__version__.partition("-")[0], lambda: compiled(images)[0]
 
 
