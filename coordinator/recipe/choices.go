@@ -123,6 +123,8 @@ func (r *Recipe) writeStudent() {
 	channels, why := 3, "colour"
 	if w.Pictures.Channels == 1 && w.Start == nil {
 		channels, why = 1, "all pictures are grey"
+	} else if w.Start != nil && w.Start.Channels == 1 {
+		channels, why = 1, "the weights to start from take grey pictures"
 	}
 	f.set("student.channels", channels, why)
 	if w.Start != nil {

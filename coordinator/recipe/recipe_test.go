@@ -221,3 +221,16 @@ func TestTransformers(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestStartFromGreyWeights(t *testing.T) {
+	w := wishes["photographs"]
+	w.Name, w.Train = "t", "train"
+	w.Start = &recipe.Model{Location: "grey", Architecture: "resnet10", Width: 1, Size: 96, Channels: 1, Mean: []float64{0.3}, Std: []float64{0.2}}
+	r, err := recipe.Choose(w)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := jobOf(t, r).Student.Channels; got != 1 {
+		t.Errorf("%d channels", got)
+	}
+}

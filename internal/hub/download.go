@@ -62,7 +62,7 @@ func (s *Snapshot) describe(ctx context.Context, file string, timeout time.Durat
 	switch {
 	case h.Get("X-Repo-Commit") != s.commit:
 		return metadata{}, s.client.notAHub("the commit that was asked for")
-	case !etagForm.MatchString(m.etag):
+	case !etagForm.MatchString(m.etag), !hashForm.MatchString(m.etag) && m.size < 0:
 		return metadata{}, s.client.notAHub("a hash to check the file by")
 	}
 	return m, nil
@@ -87,7 +87,7 @@ func (s *Snapshot) fetch(ctx context.Context, file string) (sha256 string, err e
 		return v.SHA256, nil
 	}
 	v, err := verify(ctx, blob, m.etag)
-	if err != nil {
+	if err != nil || !hashForm.MatchString(m.etag) {
 		if v, err = s.download(ctx, file, m); err != nil {
 			return "", err
 		}
@@ -115,7 +115,9 @@ func (s *Snapshot) download(ctx context.Context, file string, m metadata) (v ver
 		if err := s.complete(ctx, file, part, m); err != nil {
 			return v, err
 		}
-		if v, err = verify(ctx, part, m.etag); err == nil {
+		if v, err = verify(ctx, part, m.etag); err == nil && m.size >= 0 && v.Size != m.size {
+			err = failure(ErrDamaged, "it has %d bytes instead of %d", v.Size, m.size)
+		} else if err == nil {
 			return v, disk.Rename(part, blob)
 		}
 		if !errors.Is(err, ErrDamaged) {
@@ -224,7 +226,7 @@ func (t *transfer) receive(ctx context.Context, body io.Reader, total int64, ali
 
 // report tells how far the download of a large file is.
 func (s *Snapshot) report(m metadata, done, total int64) {
-	if s.client.Progress != nil && large(m.etag) {
+	if s.client.Progress != nil && (large(m.etag) || total > 1<<22) {
 		s.client.Progress(done, max(total, 0))
 	}
 }

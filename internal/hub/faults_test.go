@@ -115,6 +115,20 @@ func TestDownloadsRecover(t *testing.T) {
 	}
 }
 
+// A mirror may make up its ETags. Its files are checked by their length, and later by what they were.
+func TestETagThatIsNoHash(t *testing.T) {
+	const tag = "fa8bd71a9c3cd19e941b090cae769e861191d3d1a91044ef"
+	w := newWorld(t)
+	w.Inject(first(always, "/resolve/", header("X-Linked-Etag", tag)))
+	testfile.Write(t, w.path("blobs", tag+".incomplete"), append(slices.Clone(files[big]), 0))
+	w.mustFetch()
+	w.mustFetch()
+	testfile.Write(t, w.path("blobs", tag), files[big][1:])
+	if w.mustFetch(); len(w.downloads()) != 2 {
+		t.Error("want one download, and one to replace the damaged file")
+	}
+}
+
 func TestStall(t *testing.T) {
 	w := newWorld(t)
 	w.client.Stall = 20 * time.Millisecond

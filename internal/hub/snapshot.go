@@ -141,6 +141,9 @@ func (s *Snapshot) check(ctx context.Context, file string) (sha256 string, err e
 		return v.SHA256, nil
 	}
 	etag := v.ETag
+	if !hashForm.MatchString(etag) { // then it is held to what it was when it was first hashed
+		etag = v.SHA256
+	}
 	if target, err := os.Readlink(pointer); etag == "" && err == nil && etagForm.MatchString(filepath.Base(target)) {
 		etag = filepath.Base(target)
 	}

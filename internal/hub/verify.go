@@ -14,8 +14,13 @@ import (
 	"pupil/storage"
 )
 
-// etagForm is a SHA-256, or git's SHA-1. An ETag names files of the cache, so nothing else may pass.
-var etagForm = regexp.MustCompile(`^([0-9a-f]{40}|[0-9a-f]{64})$`)
+var (
+	// etagForm is what an ETag may be: it names files of the cache.
+	etagForm = regexp.MustCompile(`^[0-9A-Za-z][\w-]{7,127}$`)
+
+	// hashForm is a SHA-256, or git's SHA-1, as the hub's own ETags are. Some mirrors make up others.
+	hashForm = regexp.MustCompile(`^([0-9a-f]{40}|[0-9a-f]{64})$`)
+)
 
 func large(etag string) bool { return len(etag) == 2*sha256.Size }
 
@@ -27,7 +32,7 @@ type verified struct {
 	Modified int64  `json:"modified"` // nanoseconds
 }
 
-// verify hashes a file. If the content is not that of the ETag, the error is ErrDamaged.
+// verify hashes a file. If the ETag is a hash, and not that of the content, the error is ErrDamaged.
 func verify(ctx context.Context, path, etag string) (verified, error) {
 	f, err := system.Open(path)
 	if err != nil {
@@ -48,7 +53,7 @@ func verify(ctx context.Context, path, etag string) (verified, error) {
 	if _, err := storage.CopyBody(ctx, both, f, -1); err != nil {
 		return verified{}, err
 	}
-	if got := hex.EncodeToString(tag.Sum(nil)); got != etag {
+	if got := hex.EncodeToString(tag.Sum(nil)); got != etag && hashForm.MatchString(etag) {
 		return verified{}, failure(ErrDamaged, "its %d bytes have the hash %s instead of %s", info.Size(), got, etag)
 	}
 	return verified{ETag: etag, SHA256: hex.EncodeToString(sum.Sum(nil)), Size: info.Size(), Modified: info.ModTime().UnixNano()}, nil
