@@ -18,6 +18,8 @@ KUBEVERSION := -X k8s.io/component-base/version.gitVersion=v1.37.2 -X k8s.io/com
 KUBERNETES  := $(CACHE)/kubernetes-v1.37.2-$(shell cksum deploy/check/cluster/go.sum | cut -d ' ' -f 1)
 
 export CGO_ENABLED ?= 0
+# onnxruntime, a peer in tests and benchmarks, would report its use.
+export ORT_DISABLE_TELEMETRY := 1
 # One kind of compiled packages for programs and tests: neither compiles for itself what the other has. Both are linked without
 # debug information, so the compiler need not make it. Vet runs once, in make check.
 export GOFLAGS := $(GOFLAGS) -trimpath -gcflags=all=-dwarf=false -vet=off

@@ -48,11 +48,11 @@ func probabilities(t *testing.T, args ...string) map[string]float64 {
 func TestClassifyByWords(t *testing.T) {
 	for _, kind := range []string{"siglip", "clip"} {
 		model := reader(t, kind)
-		got := probabilities(t, model, "--classes", `cat, red_fox,"a, b"`, "--prompt", "the {}")
-		if sum := got["cat"] + got["red_fox"] + got["a, b"]; math.Abs(sum-1) > 1e-9 || got["cat"] == got["red_fox"] {
+		got := probabilities(t, model, "--classes", `cat, red_fox,"a-b, c"`, "--prompt", "the {}")
+		if sum := got["cat"] + got["red_fox"] + got["a-b, c"]; math.Abs(sum-1) > 1e-9 || got["cat"] == got["red_fox"] {
 			t.Errorf("%s: %v", kind, got)
 		}
-		same := probabilities(t, model, "--classes", `"the a, b",the red fox`, "--classes", "the cat", "--prompt", "{}", "--prompt", "{}", "--threads", "1")
+		same := probabilities(t, model, "--classes", `"the a b, c",the red fox`, "--classes", "the cat", "--prompt", "{}", "--prompt", "{}", "--threads", "1")
 		if math.Abs(same["the red fox"]-got["red_fox"]) > 1e-6 {
 			t.Errorf("%s: the same texts give %v and %v", kind, got, same)
 		}

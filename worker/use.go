@@ -56,7 +56,7 @@ func (u *use) flags(cmd *cobra.Command) {
 }
 
 // int8Help describes --int8 of all commands that compute with a student.
-const int8Help = "compute in int8 and int16: faster on most CPUs of Intel and AMD, slower on others;\nthe features of ImageNet's ResNets change by about 2%"
+const int8Help = "compute in int8 and int16: faster on most CPUs of Intel and AMD, slower on others;\nthe features of ResNets and vision transformers change by 2 to 3%"
 
 func (u *use) check() error {
 	switch {

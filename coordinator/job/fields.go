@@ -89,7 +89,7 @@ func networkFields() []Field {
 		},
 		{
 			Path: "teacher.quantized", Type: TypeBoolean, Default: "false",
-			Meaning: "Computes convolutions in int8 and int16: [faster on most amd64 CPUs](benchmarks.md#quantized-inference), slower on others. " +
+			Meaning: "Computes in int8 and int16: [faster on most amd64 CPUs](benchmarks.md#quantized-inference), slower on others. " +
 				"`worker inspect JOB --int8` measures how much that changes the teacher's features on the job's pictures.",
 		},
 		{

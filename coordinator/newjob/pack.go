@@ -13,6 +13,7 @@ import (
 	"pupil/coordinator/recipe"
 	"pupil/internal/disk"
 	"pupil/internal/kernel"
+	"pupil/internal/kernel/transformer"
 	"pupil/storage/dataset"
 	"pupil/storage/diskcache"
 	"pupil/storage/location"
@@ -45,7 +46,7 @@ func (m *maker) make(ctx context.Context, name string) error {
 	if err != nil {
 		return usage{err}
 	}
-	if w.Teacher != nil && kernel.QuantizingPays() {
+	if t := w.Teacher; t != nil && (t.Patch == 0 && kernel.QuantizingPays() || t.Patch > 0 && transformer.QuantizingPays()) {
 		if r, err = m.quantize(ctx, w, r); err != nil {
 			return err
 		}

@@ -56,14 +56,14 @@ func (w Words) Validate() error {
 	return nil
 }
 
-// texts are those of a class. Folders' names often have _ for a space.
+// texts are those of a class. Folders' names often have _ or - for a space, and SigLIP's tokenizer would join the words.
 func (w Words) texts(class string) (texts []string) {
 	prompts := w.Prompts
 	if len(prompts) == 0 {
 		prompts = DefaultPrompts
 	}
 	for _, prompt := range prompts {
-		texts = append(texts, strings.Replace(prompt, "{}", strings.ReplaceAll(class, "_", " "), 1))
+		texts = append(texts, strings.Replace(prompt, "{}", strings.NewReplacer("_", " ", "-", " ").Replace(class), 1))
 	}
 	return texts
 }

@@ -34,7 +34,8 @@ type FreezeConfig struct {
 	// faster (kernel.Conv.WinogradPays), which changes features by about 1e-6 of their size.
 	Direct bool
 
-	// Quantized computes dense convolutions in int8 and int16 (graph.Graph.Quantize), with the same bits on all CPUs.
+	// Quantized computes dense convolutions in int8 and int16 (graph.Graph.Quantize), with the same bits on all CPUs, and a transformer's blocks
+	// in int8 where transformer.QuantizingPays.
 	Quantized bool
 
 	// Int8 rounds all dense convolutions but the first to the nearest int8, which can change features by a quarter of their size. It is for jobs
