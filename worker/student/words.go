@@ -25,7 +25,7 @@ type Words struct {
 	Progress func(done int) // classes; may be nil
 }
 
-// DefaultPrompts are those that did best on three sets of photographs; see docs/teachers.md.
+// DefaultPrompts did best on the mean of three sets of photographs; see docs/teachers.md.
 var DefaultPrompts = []string{"a photo of a {}."}
 
 // Bounds of Words. A text takes about as long as a third of a picture.
