@@ -7,12 +7,15 @@ import (
 	"math"
 	"os"
 	"os/signal"
+	"slices"
+	"strings"
 	"syscall"
 
 	"github.com/spf13/cobra"
 
 	"pupil/coordinator/local"
 	"pupil/coordinator/newjob"
+	"pupil/coordinator/wire"
 	"pupil/internal/config"
 	"pupil/internal/plain"
 	"pupil/internal/plural"
@@ -29,11 +32,15 @@ func initCommand() *cobra.Command {
 			"choice with its reason. `coordinator run` then trains. Nothing is written to where the pictures are.\n\n" +
 			"PICTURES has a folder for each class, with its name. Some pictures of each are held out: training never sees\n" +
 			"them, so that the accuracies measured with them are true. Folders train and val or test are used as they are.\n\n" +
+			"With few labels or none, give --unlabelled or --classes. A teacher and a pretrained student then come from the\n" +
+			"Hugging Face hub, and FOLDER/caught.png shows how the teacher sorts the pictures.\n\n" +
 			"The run takes as long as --minutes says on this machine, whose speed is measured by some steps. Their number is\n" +
 			"then fixed in the file: the same job gives the same student on any machine.",
 		Example: "  coordinator init photos/ flowers\n" +
 			"  coordinator run flowers/job.yaml --storage run\n" +
 			"  worker classify run/student new/\n\n" +
+			"  coordinator init few/ flowers --unlabelled many/\n" +
+			"  coordinator init many/ flowers --classes 'rose,tulip,daisy' --about 'kinds of flowers'\n" +
 			"  coordinator init photos/ flowers --start-from mobilenet_v2 --minutes 45\n" +
 			"  coordinator init more-photos/ more --start-from run/student\n" +
 			"  coordinator init photos/ flowers --teacher resnet50.pth",
@@ -49,6 +56,10 @@ func initCommand() *cobra.Command {
 	flags.Float64Var(&c.HoldOut, "hold-out", 0, "share of the pictures that are held out, as 0.2 (default: a tenth, of few pictures a fifth)")
 	flags.StringVar(&c.Teacher, "teacher", "", "trained network to learn from: a file, a folder, a name such as resnet50, or hf://OWNER/NAME")
 	flags.StringVar(&c.Start, "start-from", "", "weights to start from: a file, a folder, a name such as mobilenet_v2, or hf://OWNER/NAME;\nwhat is not on this machine is downloaded")
+	flags.StringVar(&c.Unlabelled, "unlabelled", "", "more pictures, without labels: a teacher sorts them, and the student learns from all")
+	flags.StringVar(&c.Unlabelled, "unlabeled", "", "the same as --unlabelled")
+	flags.StringSliceVar(&c.Classes, "classes", nil, "names of the classes in English, with commas between them: a teacher sorts PICTURES by these words")
+	flags.StringVar(&c.About, "about", "", "what the classes are, as 'breeds of cats', or a whole prompt with {} for the name")
 	flags.StringVar(&c.WorkerBinary, "worker-binary", "", "the worker's executable (default: worker, beside this one)")
 	flags.BoolVar(&asJSON, "json", false, "print the result as JSON on standard output")
 	return cmd
@@ -64,6 +75,9 @@ func initJob(cmd *cobra.Command, c newjob.Config, asJSON bool) error {
 	}
 	if c.Workers < 1 {
 		return config.Usagef("--workers is %d; it must be at least 1", c.Workers)
+	}
+	if err := checkWords(&c, cmd.Flags().Changed("classes")); err != nil {
+		return config.Usage(err)
 	}
 	level := cmd.Flags().Lookup("log-level")
 	if !level.Changed { // the progress tells what a user wants to know
@@ -95,6 +109,43 @@ func initJob(cmd *cobra.Command, c newjob.Config, asJSON bool) error {
 	return printMade(cmd.OutOrStdout(), made, c)
 }
 
+// checkWords trims the names of --classes, and refuses those that cannot be classes.
+func checkWords(c *newjob.Config, given bool) error {
+	if !given && c.About != "" {
+		return errors.New("--about describes the names in --classes; give these too")
+	}
+	if given && len(c.Classes) < 2 {
+		return fmt.Errorf("--classes has %s; give two or more, with commas between them", count(len(c.Classes), "name"))
+	}
+	for i, class := range c.Classes {
+		if c.Classes[i] = strings.TrimSpace(class); c.Classes[i] == "" || strings.Contains(class, "/") || slices.Contains(c.Classes[:i], c.Classes[i]) {
+			return fmt.Errorf("--classes has %.80q; each name must have letters, no slash, and be there once", class)
+		}
+	}
+	return nil
+}
+
+// printLook says how the teacher sorts the unlabelled pictures.
+func printLook(w io.Writer, r *newjob.Result) {
+	const most = 12 // classes that are named
+	if r.Look == nil || r.Unlabelled == 0 {
+		return
+	}
+	classes := slices.Clone(r.Look.Classes)
+	slices.SortStableFunc(classes, func(a, b wire.Caught) int { return b.Images - a.Images })
+	var parts []string
+	for _, c := range classes[:min(most, len(classes))] {
+		parts = append(parts, fmt.Sprintf("%s %d", plain.Text(c.Class), c.Images))
+	}
+	if len(classes) > most {
+		parts = append(parts, count(len(classes)-most, "more class"))
+	}
+	fmt.Fprintf(w, "\nthe teacher sorts %s: %s", count(r.Unlabelled, "unlabelled picture"), strings.Join(parts, ", "))
+	if r.Sheet != "" {
+		fmt.Fprintf(w, "\nsee some of them in %s before you train: the student will learn its mistakes too", r.Sheet)
+	}
+}
+
 // printMade says what was made, and how to go on.
 func printMade(w io.Writer, r *newjob.Result, c newjob.Config) error {
 	const (
@@ -111,13 +162,14 @@ func printMade(w io.Writer, r *newjob.Result, c newjob.Config) error {
 	if r.HeldOut > 0 {
 		fmt.Fprintf(w, "; %d held out to measure accuracies with", r.HeldOut)
 	}
+	printLook(w, r)
 	where, next := "on this machine", "coordinator run %s --storage run"
 	if c.Workers > 1 {
 		where, next = fmt.Sprintf("on %d such machines", c.Workers), "coordinator submit %s"
 	}
 	fmt.Fprintf(w, "\n%s on %d x %d pixels, %g %s: about %s %s\n", r.Architecture, r.Size, r.Size, r.Epochs,
 		plural.Word(r.Epochs, "epoch", "epochs"), count(int(math.Ceil(r.Minutes)), "minute"), where)
-	if r.Train < few && c.Start == "" && c.Teacher == "" {
+	if r.Train < few && c.Start == "" && c.Teacher == "" && r.Look == nil {
 		fmt.Fprintln(w, "With so few pictures the student gets better with --start-from mobilenet_v2, which fetches 14 MB once.")
 	}
 	_, err := fmt.Fprintf(w, "\nnext:\n  "+next+"\n", local.Quote(r.Job))

@@ -16,6 +16,7 @@ import (
 
 	"pupil/coordinator/wire"
 	"pupil/internal/config"
+	"pupil/internal/featurecache"
 	"pupil/internal/kernel"
 	"pupil/internal/metrics"
 	"pupil/internal/tracing"
@@ -120,6 +121,9 @@ func (j *joining) run(cmd *cobra.Command) error {
 	t := &carry.Trainer{
 		Threads: c.Threads, Version: c.Version, Worker: c.ID, Record: j.record, Logger: logger, Metrics: m, Tracing: tracer,
 		TeacherCache: cache, RepeatCache: repeated,
+	}
+	if t.FeatureCache, err = featurecache.FromEnvironment(os.Getenv); err != nil {
+		return config.Usage(err)
 	}
 	defer t.Close()
 	go c.TLS.Watch(ctx) // of its certificates, until the process ends

@@ -32,7 +32,7 @@ func main() {
 
 func commands() []*cobra.Command {
 	return []*cobra.Command{
-		joinCommand(), evalCommand(), viewsCommand(), inspectCommand(), extractCommand(), fitHeadCommand(), classifyCommand(),
+		joinCommand(), evalCommand(), viewsCommand(), lookCommand(), inspectCommand(), extractCommand(), fitHeadCommand(), classifyCommand(),
 		enrollCommand(), galleryCommand(), identifyCommand(), exportCommand(), verifyCommand(), serveCommand(),
 	}
 }

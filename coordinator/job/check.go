@@ -162,6 +162,14 @@ func (d *decoder) checkTeacher(t *Teacher) {
 	if t != nil && d.ok("teacher.size") && t.Size > 0 && t.Size < minSize {
 		d.fault("teacher.size", "is %d; give %d pixels or more, or 0 for the size that the teacher was trained with", t.Size, minSize)
 	}
+	if t == nil || !d.ok("teacher.head.fit", "teacher.head.information", "teacher.head.prompt") {
+		return
+	}
+	if h := t.Head; !h.Fit && h != (Head{}) {
+		d.fault("teacher.head.fit", "is false, so the other keys of teacher.head have no effect; give true, or remove them")
+	} else if h.Prompt != "" && strings.Count(h.Prompt, "{}") != 1 {
+		d.fault("teacher.head.prompt", "is %.80q; it must have {} once, where the name of a class goes", h.Prompt)
+	}
 }
 
 // checkStudent builds the student's graph, which knows the widths that its architecture can have.

@@ -69,6 +69,9 @@ func (d *decoder) checkTerm(path string, t Term, s *Spec) {
 		d.fault(path+".features", "is %s, but cross_entropy compares logits with labels; remove features, or use another "+
 			"term", t.Features)
 	}
+	if d.ok(path+".features") && s.FitsHead() && t.Features != FeaturesLogits && t.NeedsTeacher() {
+		d.fault(path+".features", "is %s, but with teacher.head the student learns the head's answers only; give logits", t.Features)
+	}
 	if d.ok(path+".features") && t.Features == FeaturesMap && t.NeedsTeacher() {
 		d.checkMap(path+".features", s)
 	}

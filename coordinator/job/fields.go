@@ -101,6 +101,23 @@ func networkFields() []Field {
 			Path: "teacher.size", Type: TypeInteger, Unit: "pixels", Default: "0", Bounds: closed(0, maxSize),
 			Meaning: "Width and height of the teacher's input, 28 or more; its time grows with the square. 0 takes the size in its config.json, else student.size.",
 		},
+		{
+			Path: "teacher.head", Type: TypeSection,
+			Meaning: "For [few labels, or none](few-labels.md): a linear classifier on the teacher's features gives the answers that the student learns.",
+		},
+		{
+			Path: "teacher.head.fit", Type: TypeBoolean, Default: "false",
+			Meaning: "Before the first step the teacher sees each training image once, without augmentation, and a head is fitted. Its answers " +
+				"are the teacher's logits; views.teacher is not used.",
+		},
+		{
+			Path: "teacher.head.information", Type: TypeNumber, Default: "0", Bounds: closed(0, 100),
+			Meaning: "Weight of the prior mutual information of the unlabelled images in that fit; init writes 1. With 0 they do not change the head.",
+		},
+		{
+			Path: "teacher.head.prompt", Type: TypeText, Default: `""`,
+			Meaning: "Text with {} for a class's name, as `a photo of a {}.`: SigLIP or CLIP then starts the head from the names.",
+		},
 		{Path: "student", Type: TypeSection, Meaning: "The network to train."},
 		{
 			Path: "student.architecture", Type: TypeChoice, Values: Architectures(), Default: "mobilenet_v2",

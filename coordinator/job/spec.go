@@ -47,8 +47,20 @@ type Teacher struct {
 
 	Quantized bool `yaml:"quantized" json:"quantized,omitempty"` // it computes in int8 and int16
 
+	Head Head `yaml:"head" json:"head,omitzero"`
+
 	SHA256 string `yaml:"sha256" json:"sha256,omitempty"` // that the file of its weights must have; "": any
 }
+
+// Head gives a teacher the dataset's classes. The teacher then looks at each image once, before the first step, and the student learns those answers.
+type Head struct {
+	Fit         bool    `yaml:"fit" json:"fit,omitempty"`
+	Information float64 `yaml:"information" json:"information,omitempty"` // weight of the prior mutual information of unlabelled images
+	Prompt      string  `yaml:"prompt" json:"prompt,omitempty"`           // text around a class's name, for a teacher that reads; "": no words
+}
+
+// FitsHead says whether the teacher answers through a Head.
+func (s *Spec) FitsHead() bool { return s.Teacher != nil && s.Teacher.Head.Fit }
 
 // Student is the network to train.
 type Student struct {

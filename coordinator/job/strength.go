@@ -86,7 +86,7 @@ func (s *Spec) derives() bool {
 // counts first. Views that are the same are not weaker, and of nested ones only the occlusion can be: the rest of the
 // teacher's operations come with its view.
 func (s *Spec) weakerView() []string {
-	if s.Teacher == nil || s.Views.Policy == PolicySame {
+	if s.Teacher == nil || s.FitsHead() || s.Views.Policy == PolicySame {
 		return nil
 	}
 	nested := s.Views.Policy == PolicyNested

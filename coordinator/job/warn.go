@@ -28,6 +28,9 @@ func (s *Spec) Warnings() []string {
 	if s.Teacher != nil && !slices.ContainsFunc(s.Loss, Term.NeedsTeacher) {
 		warn("teacher: no term of the loss looks at the teacher; remove it, or add a term such as kl")
 	}
+	if s.FitsHead() && (s.Views.Policy != PolicyIndependent || s.Views.Repeat > 0) {
+		warn("views: with teacher.head the teacher sees each image once, as it is, so views.policy and views.repeat have no effect; the student has views.student")
+	}
 	s.warnCollapse(warn)
 	for _, v := range []struct {
 		key string

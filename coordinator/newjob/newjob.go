@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"pupil/coordinator/recipe"
+	"pupil/coordinator/wire"
 	"pupil/internal/disk"
 )
 
@@ -25,6 +26,12 @@ type Config struct {
 	HoldOut  float64 // share of the pictures that are held out; 0: by their number
 	Teacher  string  // trained network to learn from, as weights.Open takes it; "": none
 	Start    string  // weights to start from, likewise
+
+	// With one of the first two, or a folder named unlabelled among the classes, a teacher sorts the pictures that have no label. Teacher and Start
+	// are then chosen where they are "". Both can be "none".
+	Unlabelled string   // path or URL of more pictures
+	Classes    []string // names that the teacher reads; folders with these names give labels
+	About      string   // what kind of things the Classes are, or a prompt with {}
 
 	WorkerBinary string // "": beside this executable
 	Version      string // of this build
@@ -47,6 +54,10 @@ type Result struct {
 	Classes  []string  `json:"classes"`
 	LeftOut  []LeftOut `json:"left_out"`
 	Warnings []string  `json:"warnings"`
+
+	Unlabelled int        `json:"unlabelled,omitempty"` // of the pictures to train on, if a teacher sorts them
+	Look       *wire.Look `json:"look,omitempty"`       // how it does
+	Sheet      string     `json:"sheet,omitempty"`      // path of the SheetFile
 	recipe.Summary
 }
 

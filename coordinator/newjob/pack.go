@@ -1,6 +1,7 @@
 package newjob
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -39,6 +40,11 @@ func (m *maker) make(ctx context.Context, name string) error {
 	if err := m.pack(ctx, &w); err != nil {
 		return err
 	}
+	if w.Head {
+		if err := m.chooseNetworks(ctx, &w); err != nil {
+			return err
+		}
+	}
 	if err := errors.Join(m.tellSeen(ctx, "--teacher", w.Teacher, w.Test), m.tellSeen(ctx, "--start-from", w.Start, w.Test)); err != nil {
 		return err
 	}
@@ -51,10 +57,17 @@ func (m *maker) make(ctx context.Context, name string) error {
 			return err
 		}
 	}
+	var before float64 // minutes of the run until its first step
+	if w.Head {
+		if before, err = m.sort(ctx, r); err != nil {
+			return err
+		}
+	}
 	if err := m.fit(ctx, r); err != nil {
 		return err
 	}
 	m.result.Summary = r.Summary()
+	m.result.Minutes += before
 	return m.write(r)
 }
 
@@ -91,39 +104,71 @@ func (m *maker) pack(ctx context.Context, w *recipe.Wish) error {
 		defer all.Close()
 		w.Expert = len(all.Classes) > 1
 	}
-	survey, err := m.look(ctx, all)
+	heap, err := m.separate(all)
 	if err != nil {
 		return err
 	}
-	train, held := all, (*dataset.Source)(nil)
-	if len(splits) == 1 && len(all.Classes) > 1 {
-		if train, held, err = m.holdOut(ctx, all, survey, w.Start); err != nil {
+	if m.Unlabelled != "" {
+		more, err := m.openHeap(ctx)
+		if err != nil {
 			return err
 		}
+		defer more.Close()
+		heap, all.Refused = append(heap, more.Images...), append(all.Refused, more.Refused...)
 	}
-	manifest, err := m.importInto(ctx, train, dataset.SplitTrain)
-	if err != nil {
-		return err
+	w.Head, w.Prompt = heap != nil, m.prompt()
+	w.Pictures.Sided = sided(all.Classes)
+	return m.packAll(ctx, all, heap, splits[1:], w)
+}
+
+// packAll packs the pictures to measure with, from the other splits or else from all, and then those to train on.
+func (m *maker) packAll(ctx context.Context, all *dataset.Source, heap []dataset.Image, others []dataset.Split, w *recipe.Wish) (err error) {
+	train, known := all, map[string]bool{} // the sums of all pictures but the heap's
+	if len(all.Images) > 0 || len(heap) == 0 {
+		survey, err := m.look(ctx, all)
+		if err != nil {
+			return err
+		}
+		w.Pictures.Side = survey.Side
+		for i := range all.Images {
+			known[survey.Sum(i)] = true
+		}
+		if len(others) == 0 && len(all.Classes) > 1 {
+			var held *dataset.Source
+			if train, held, err = m.holdOut(ctx, all, survey, w.Start); err != nil {
+				return err
+			}
+			if len(held.Images) > 0 || !w.Head {
+				err = m.packTest(ctx, held, dataset.SplitTest, w, known)
+			}
+			if err != nil {
+				return err
+			}
+		}
+	} else {
+		m.tellOthers(all)
 	}
-	m.result.Train, m.result.Classes = manifest.Count, manifest.Classes
-	w.Pictures = recipe.Pictures{
-		Train: manifest.Count, Classes: byClass(train), Sided: sided(train.Classes), Side: survey.Side, Channels: manifest.Channels,
-	}
-	if held != nil {
-		return m.packTest(ctx, held, dataset.SplitTest, w)
-	}
-	for _, split := range splits[1:] { // test comes after val, and counts
+	for _, split := range others { // test comes after val, and counts
 		s, err := open(ctx, split.Place, nil)
 		if err != nil {
 			return err
 		}
 		defer s.Close()
 		m.compareClasses(split.Name, train.Classes, s.Classes)
-		if err := m.packTest(ctx, s, split.Name, w); err != nil {
+		if err := m.packTest(ctx, s, split.Name, w, known); err != nil {
 			return err
 		}
 	}
-	return nil
+	labelled := len(train.Images)
+	side, err := m.addHeap(ctx, train, heap, known)
+	if err != nil {
+		return err
+	}
+	manifest, err := m.importInto(ctx, train, dataset.SplitTrain)
+	m.result.Train, m.result.Classes, m.result.Unlabelled = manifest.Count, manifest.Classes, min(len(train.Images)-labelled, manifest.Count)
+	p := &w.Pictures
+	p.Train, p.Classes, p.Side, p.Channels = manifest.Count, byClass(train), cmp.Or(side, p.Side), manifest.Channels
+	return err
 }
 
 // open finds the pictures of a place, which are read no larger than they are packed.
@@ -136,10 +181,17 @@ func open(ctx context.Context, place string, classes []string) (*dataset.Source,
 	return s, nil
 }
 
-// packTest packs pictures to measure accuracies with.
-func (m *maker) packTest(ctx context.Context, s *dataset.Source, name string, w *recipe.Wish) error {
+// packTest packs pictures to measure accuracies with, and adds their sums to the known ones.
+func (m *maker) packTest(ctx context.Context, s *dataset.Source, name string, w *recipe.Wish, known map[string]bool) error {
 	manifest, err := m.importInto(ctx, s, name)
 	m.result.HeldOut, w.Pictures.Held, w.Test = manifest.Count, manifest.Count, name
+	if err != nil || !w.Head {
+		return err
+	}
+	sums, err := m.sums(ctx, name)
+	for _, sum := range sums {
+		known[sum] = true
+	}
 	return err
 }
 

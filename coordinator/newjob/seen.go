@@ -49,23 +49,29 @@ func (m *maker) tellSeen(ctx context.Context, flag string, model *recipe.Model, 
 	if len(seen) == 0 || err != nil {
 		return err
 	}
-	url, err := location.FromPath(filepath.Join(m.work, test))
+	sums, err := m.sums(ctx, test)
 	if err != nil {
 		return err
 	}
-	held, err := openDataset(ctx, url)
-	if err != nil {
-		return err
-	}
-	sums, err := held.Sums(ctx)
-	if err != nil {
-		return err
-	}
+	held := len(sums)
 	if known := slices.DeleteFunc(sums, func(sum string) bool { return !seen[sum] }); len(known) > 0 {
 		m.warn("the network of %s was trained on %d of the %d held-out pictures, so accuracies will look better than they are; "+
-			"put new pictures into a folder test beside train", flag, len(known), held.Count())
+			"put new pictures into a folder test beside train", flag, len(known), held)
 	}
 	return nil
+}
+
+// sums are those of the pictures of a dataset in the job's folder.
+func (m *maker) sums(ctx context.Context, folder string) ([]string, error) {
+	url, err := location.FromPath(filepath.Join(m.work, folder))
+	if err != nil {
+		return nil, err
+	}
+	d, err := openDataset(ctx, url)
+	if err != nil {
+		return nil, err
+	}
+	return d.Sums(ctx)
 }
 
 func openDataset(ctx context.Context, url string) (*dataset.Dataset, error) {

@@ -22,7 +22,7 @@ func (m *maker) fit(ctx context.Context, r *recipe.Recipe) error {
 		if err := m.write(r); err != nil {
 			return err
 		}
-		step, teacher, err := m.measure(ctx)
+		step, teacher, err := m.measure(ctx, r.Untaught())
 		if err != nil {
 			return fmt.Errorf("measure how fast this machine trains: %w", err)
 		}
@@ -33,13 +33,13 @@ func (m *maker) fit(ctx context.Context, r *recipe.Recipe) error {
 }
 
 // measure trains the job for some steps, as `coordinator run` would, and returns the seconds of a step and the teacher's share in them.
-func (m *maker) measure(ctx context.Context) (step, teacher float64, err error) {
+func (m *maker) measure(ctx context.Context, more []string) (step, teacher float64, err error) {
 	const (
 		steps = 60
 		long  = 10 * time.Second
 	)
 	file := filepath.Join(m.work, File)
-	overrides := []string{fmt.Sprintf("steps=%d", steps), "dataset.test=", "checkpoint.every=1000000"}
+	overrides := append([]string{fmt.Sprintf("steps=%d", steps), "dataset.test=", "checkpoint.every=1000000"}, more...)
 	spec, err := job.LoadWith(file, overrides)
 	if err != nil {
 		return 0, 0, err

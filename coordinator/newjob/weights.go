@@ -1,19 +1,15 @@
 package newjob
 
 import (
-	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"path"
 	"path/filepath"
 	"slices"
 	"strings"
 
-	"pupil/coordinator/local"
 	"pupil/coordinator/recipe"
 	"pupil/coordinator/wire"
 	"pupil/internal/disk"
@@ -28,7 +24,7 @@ import (
 
 // open finds out what a trained network is that a flag names; nil: it names none. Files of this machine are copied into a folder of the job's.
 func (m *maker) open(ctx context.Context, flag, address, folder string) (*recipe.Model, error) {
-	if address == "" {
+	if address == "" || address == none {
 		return nil, nil
 	}
 	bar := m.Progress("fetching the weights", "kB")
@@ -93,7 +89,11 @@ func (m *maker) keep(ctx context.Context, found *weights.Model, address, folder 
 		copies[path.Join(folder, wire.RecordName)] = filepath.Join(address, "..", wire.RecordName)
 		folder = path.Join(folder, wire.StudentFolder)
 	}
-	for _, name := range found.Files {
+	names, err := found.AllFiles(ctx)
+	if err != nil {
+		return "", err
+	}
+	for _, name := range names {
 		copies[path.Join(folder, name)] = filepath.Join(from, name)
 	}
 	for to, source := range copies {
@@ -125,25 +125,11 @@ func (m *maker) place(model *recipe.Model) string {
 // quantize returns the recipe with a quantized teacher, unless that changes its features too much on the user's pictures.
 func (m *maker) quantize(ctx context.Context, w recipe.Wish, r *recipe.Recipe) (*recipe.Recipe, error) {
 	const most = 0.03
-	worker, err := local.WorkerBinary(m.WorkerBinary)
-	if err == nil {
-		err = m.write(r)
-	}
-	if err != nil {
-		return nil, err
-	}
-	cmd := exec.CommandContext(ctx, worker, "inspect", filepath.Join(m.work, File), "--int8", "--json")
-	var said strings.Builder
-	cmd.Env, cmd.Stderr = local.WorkerEnvironment(), &said
 	var networks [2]struct {
 		Change struct{ Median float64 } `json:"int8_change"`
 	}
-	out, err := cmd.Output()
-	if err == nil {
-		err = json.Unmarshal(out, &networks)
-	}
-	if err != nil {
-		return nil, fmt.Errorf("measure what int8 does to the teacher: %s", cmp.Or(strings.TrimSpace(said.String()), err.Error()))
+	if err := m.ask(ctx, r, &networks, nil, "inspect", "--int8"); err != nil {
+		return nil, fmt.Errorf("measure what int8 does to the teacher: %w", err)
 	}
 	if w.Change = networks[1].Change.Median; w.Change > most {
 		m.Notice(fmt.Sprintf("the teacher computes in float32: on your pictures int8 would change its features by %.1f%%", 100*w.Change))

@@ -106,6 +106,13 @@ func (r *Recipe) writeTeacher() {
 		}
 		f.set("teacher.quantized", true, why)
 	}
+	if w.Head {
+		f.set("teacher.head.fit", true, "it sees each picture once, and a classifier on its features sorts those without a label")
+		f.set("teacher.head.information", 1, "the unlabelled pictures help to fit it, by their prior mutual information")
+	}
+	if w.Prompt != "" {
+		f.set("teacher.head.prompt", w.Prompt, "how it reads the names of the classes; try others with worker look")
+	}
 }
 
 // answers tells whether the student learns the teacher's classes, for want of labels. Otherwise it learns its features.
@@ -134,11 +141,11 @@ func (r *Recipe) writeStudent() {
 
 func (r *Recipe) writeViews() {
 	w, f := r.wish, &r.file
-	if w.Teacher != nil {
+	if w.live() {
 		f.set("views.policy", job.PolicySame, "the student sees what the teacher sees")
 	}
 	view := "views.student."
-	if w.Teacher != nil {
+	if w.live() {
 		view = "views.teacher."
 	}
 	if r.net.size <= small { // a part of a small picture, made larger, would be blurred
@@ -177,6 +184,9 @@ func (r *Recipe) writeLoss() {
 	}
 	switch {
 	case w.Teacher == nil:
+	case w.Head:
+		f.set(term(job.TermKL, "learn the teacher's answers, which include the labels")+"features", job.FeaturesLogits, "")
+		return
 	case w.answers():
 		const temperature = 4
 		path := term(job.TermKL, "learn the teacher's answers, the unlikely ones included")

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 
+	"pupil/coordinator/job"
 	"pupil/internal/plural"
 )
 
@@ -40,6 +41,8 @@ type Wish struct {
 	Pictures    Pictures
 	Teacher     *Model  // nil: none
 	Expert      bool    // the teacher was trained on the pictures' classes
+	Head        bool    // the teacher sorts the pictures once, through a head, and the student learns these answers
+	Prompt      string  // with which it reads the classes' names; "": it does not
 	Start       *Model  // nil: random weights
 	Minutes     float64 // that the run may take
 	Workers     int     // machines that share it, alike; 0: one
@@ -143,7 +146,7 @@ func (r *Recipe) Fit(step, teacher float64) (enough bool) {
 	views := epochs // in which the teacher computes
 	r.write()
 	switch {
-	case r.wish.Teacher == nil || epochs <= leastViews:
+	case !r.wish.live() || epochs <= leastViews:
 	case epochs >= patient && r.wish.Start == nil:
 		r.file.set("views.mix", 0.5, "pairs of pictures are blended, so that a long training has new things to ask the teacher")
 	default:
@@ -168,6 +171,17 @@ func (r *Recipe) Fit(step, teacher float64) (enough bool) {
 	const checkpoints = 20
 	r.file.set("checkpoint.every", min(max(int(epochs*perEpoch)/checkpoints, 50), 1000), "steps; a run that was stopped goes on from there with --resume")
 	return epochs >= r.net.least || teacher > dominant
+}
+
+// live says whether the teacher computes in the steps.
+func (w Wish) live() bool { return w.Teacher != nil && !w.Head }
+
+// Untaught are overrides of the job that spare it the teacher's look, and leave its steps as long as they are.
+func (r *Recipe) Untaught() []string {
+	if !r.wish.Head {
+		return nil
+	}
+	return []string{"teacher=null", "loss=[{name: " + job.TermCrossEntropy + "}]"}
 }
 
 // cached tells whether the teacher's outputs for so many views of each picture fit on the disk. What does not would be computed again.

@@ -147,6 +147,14 @@ func (s *Source) HoldOut(v *Survey, share float64) (train, held *Source) {
 	return train, held
 }
 
+// Sum is that of an image of the source, as [Sum] gives it; "" if it could not be read.
+func (v *Survey) Sum(image int) string {
+	if v.sums[image] == [32]byte{} {
+		return ""
+	}
+	return firstDigits(v.sums[image])
+}
+
 // knows says whether one of some images is Seen.
 func (v *Survey) knows(images []int) bool {
 	return slices.ContainsFunc(images, func(i int) bool { return v.Seen[firstDigits(v.sums[i])] })

@@ -141,7 +141,11 @@ func Copy(ctx context.Context, address string, o Options) error {
 		return err
 	}
 	s := source{Model: m.pinned, Licence: m.Licence, File: m.File, SHA256: map[string]string{}}
-	for _, name := range m.Files {
+	names, err := m.AllFiles(ctx)
+	if err != nil {
+		return err
+	}
+	for _, name := range names {
 		if s.SHA256[name], err = m.sum(ctx, name); err == nil {
 			err = copyFile(ctx, from, to, name)
 		}

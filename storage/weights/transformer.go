@@ -6,8 +6,10 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 
 	"pupil/internal/net/arch"
+	"pupil/internal/tokenizer"
 	"pupil/storage"
 	"pupil/storage/safetensors"
 )
@@ -74,6 +76,22 @@ func (m *Model) Text() (*arch.Text, []safetensors.Tensor, error) {
 		return nil, nil, arch.ErrNoText
 	}
 	return m.text()
+}
+
+// AllFiles are the Files, and those of the tokenizer if the model has a text tower.
+func (m *Model) AllFiles(ctx context.Context) ([]string, error) {
+	names := slices.Clone(m.Files)
+	if _, _, err := m.Text(); err != nil {
+		return names, nil
+	}
+	for _, name := range tokenizer.Files {
+		if err := m.has(ctx, name); err == nil {
+			names = append(names, name)
+		} else if !errors.Is(err, storage.ErrNotFound) {
+			return nil, err
+		}
+	}
+	return names, nil
 }
 
 // gather gives tensors Pupil's names and shapes, without copying them.

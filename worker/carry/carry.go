@@ -12,6 +12,7 @@ import (
 
 	"pupil/allreduce"
 	"pupil/coordinator/wire"
+	"pupil/internal/featurecache"
 	"pupil/internal/metrics"
 	"pupil/internal/plural"
 	"pupil/internal/sleep"
@@ -37,6 +38,8 @@ type Trainer struct {
 
 	TeacherCache *diskcache.Cache // of teachers' outputs; nil: none
 	RepeatCache  *diskcache.Cache // for jobs with views.repeat where there is no TeacherCache; nil: the default
+
+	FeatureCache *featurecache.Cache // for jobs with teacher.head; nil: none
 
 	opening *opening // of the run that was carried last; nil: none
 }

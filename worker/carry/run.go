@@ -142,14 +142,18 @@ func (t *Trainer) openRun(ctx context.Context, a agent.Assignment) (*run, error)
 	if err != nil {
 		return nil, err
 	}
-	source, err := t.openSource(r, a)
+	answers, err := t.answers(ctx, j, a.Run)
+	if err != nil {
+		return nil, err
+	}
+	source, err := t.openSource(r, a, answers)
 	if err != nil {
 		return nil, err
 	}
 	r.trainer, err = train.New(train.Config{
 		Batch: a.Spec.Batch, Lanes: a.Spec.Lanes, Threads: t.Threads, Steps: j.Steps,
 		Epoch:   func(step int) int { return step / j.Order.StepsPerEpoch() },
-		Student: j.Student, Teacher: teacher, Loss: j.Loss, Heads: j.Heads,
+		Student: j.Student, Teacher: teacher, Answers: len(answers) / j.Data.Count(), Loss: j.Loss, Heads: j.Heads,
 		Schedule: j.Schedule(), ClipNorm: a.Spec.Optimizer.ClipNorm, Collapse: train.Collapse(a.Spec.Collapse), Plateau: r.plateau(judge),
 		RankEvery: a.Spec.Health.RankEvery, CheckpointStep: a.Spec.Checkpoint.Every, BucketBytes: a.Spec.Bucket, CompareEvery: compareEvery, Source: source, Control: r.control,
 		Trace: r.control.traces(t.Tracing, tracing.Run{Name: a.Run, Digest: a.Digest, Storage: a.Storage}),
@@ -184,10 +188,10 @@ func (t *Trainer) openKeeper(ctx context.Context, r *run, judge *judge) error {
 }
 
 // openSource makes ready what feeds the lanes.
-func (t *Trainer) openSource(r *run, a agent.Assignment) (train.Source, error) {
+func (t *Trainer) openSource(r *run, a agent.Assignment, answers []float32) (train.Source, error) {
 	j := r.job
 	c := feed.Config{
-		Data: j.Data, Order: j.Order, Views: j.Views, Channels: j.Channels(), Mix: a.Spec.Views.Mix,
+		Data: j.Data, Order: j.Order, Views: j.Views, Channels: j.Channels(), Mix: a.Spec.Views.Mix, Answers: answers,
 		Seed: a.Spec.Seed, SkipBroken: a.Spec.Dataset.Broken == job.BrokenSkip, Workers: t.Threads,
 	}
 	var err error

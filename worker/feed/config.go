@@ -28,6 +28,9 @@ type Config struct {
 	TeacherCache TeacherCache // of the teacher's outputs, whose views are then not made; nil: none
 	ImageCache   ImageCache   // the same for views that come back, image by image; nil: none. One of the two at most, and not with Mix
 
+	// Answers are the teacher's probabilities of each image's classes, [images, classes], which hold for all its views; nil: it sees views.
+	Answers []float32
+
 	SkipBroken bool // an image that cannot be decoded is replaced by another one; else it is an error
 	Prefetch   int  // batches that a lane is ahead; 0: DefaultPrefetch
 	Ahead      int  // batches ahead of the one that is made whose images are fetched; 0: DefaultAhead
@@ -74,6 +77,9 @@ func (c Config) validate(lanes []int, firstStep, lastStep int) error {
 	if c.Data != nil {
 		fault(c.Order.Count == c.Data.Count(), "the order is one of %d images, the dataset has %d",
 			c.Order.Count, c.Data.Count())
+	}
+	if c.Data != nil && c.Answers != nil {
+		fault(len(c.Answers)%c.Data.Count() == 0, "%d answers do not fit %d images", len(c.Answers), c.Data.Count())
 	}
 	seen := map[int]bool{}
 	for _, l := range lanes {

@@ -104,5 +104,8 @@ func (l *lane) fill(ctx context.Context, f *Feed, b *Batch, epoch int, order []i
 		return fmt.Errorf("lane %d, step %d: %w", l.number, b.Step, err)
 	}
 	b.mix(f.config.Mix, f.config.Seed)
+	if answers := f.config.Answers; answers != nil {
+		b.answer(answers, len(answers)/f.config.Data.Count())
+	}
 	return nil
 }

@@ -1,6 +1,10 @@
 package feed
 
-import "context"
+import (
+	"context"
+
+	"pupil/internal/random/elementary"
+)
 
 // Outputs are what a teacher makes of its views of a batch of n images.
 type Outputs struct {
@@ -31,5 +35,22 @@ func (b *Batch) recall(c TeacherCache) {
 	}
 	if o, ok := c.Load(b.Step, b.Lane); ok {
 		b.Known = &o
+	}
+}
+
+// answer makes the teacher's outputs Known from its stored answers. Those of blended images are blended too.
+func (b *Batch) answer(answers []float32, classes int) {
+	const least = 1e-12
+	n := len(b.Samples)
+	b.Known = &Outputs{Logits: make([]float32, 0, n*classes)}
+	for i, s := range b.Samples {
+		share, other := 0.0, answers[b.Samples[n-1-i].Index*classes:]
+		if b.Shares != nil {
+			share = b.Shares[i]
+		}
+		for k, p := range answers[s.Index*classes:][:classes] {
+			blended := float64((1-share)*float64(p)) + float64(share*float64(other[k]))
+			b.Known.Logits = append(b.Known.Logits, float32(elementary.Log(max(blended, least))))
+		}
 	}
 }

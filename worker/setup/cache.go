@@ -14,7 +14,7 @@ import (
 // TeacherCache returns the part of a cache that belongs to this job's teacher and its views, or nil without a cache or a
 // teacher. Views that come back are in ImageCache.
 func (j *Job) TeacherCache(disk *diskcache.Cache) (*teachercache.Cache, error) {
-	if disk == nil || j.Teacher == nil || j.Spec.Views.Repeat > 0 {
+	if disk == nil || !j.live() || j.Spec.Views.Repeat > 0 {
 		return nil, nil
 	}
 	id, shape, err := j.taught()
@@ -27,7 +27,7 @@ func (j *Job) TeacherCache(disk *diskcache.Cache) (*teachercache.Cache, error) {
 // ImageCache returns what keeps the teacher's outputs for views that come back, or nil when they do not. Without a cache it has one of its own.
 // If they do not fit, Notes says so.
 func (j *Job) ImageCache(disk *diskcache.Cache) (*teachercache.Images, error) {
-	if j.Teacher == nil || j.Spec.Views.Repeat == 0 {
+	if !j.live() || j.Spec.Views.Repeat == 0 {
 		return nil, nil
 	}
 	id, shape, err := j.taught()

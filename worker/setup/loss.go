@@ -24,7 +24,9 @@ func (j *Job) buildLoss(ctx context.Context) error {
 		}
 		from := j.head(features)
 		h := loss.Head{Student: j.Student.Width(from.Student), Positions: from.Positions(j.Student)}
-		if j.Teacher != nil {
+		if from.Teacher == nn.Logits {
+			h.Teacher, _ = j.answers()
+		} else if j.Teacher != nil {
 			h.Teacher = j.Teacher.Width(from.Teacher)
 		}
 		position[features] = len(heads)
@@ -98,7 +100,8 @@ func balance(labels []int, classes int, power float64) []float64 {
 // checkClasses refuses logits that one term compares with the teacher's and another with labels, if the two name their
 // classes in different orders.
 func (j *Job) checkClasses() error {
-	teacher, data := j.TeacherConfig.Classes, j.Data.Manifest().Classes
+	_, teacher := j.answers()
+	data := j.Data.Manifest().Classes
 	if !j.imitates() || !j.labelled() || len(teacher) == 0 {
 		return nil
 	}

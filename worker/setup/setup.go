@@ -42,7 +42,8 @@ type Job struct {
 	TeacherDigest string // "" without a teacher
 	TeacherConfig nn.ModelConfig
 
-	TeacherLicence string // as the Hugging Face hub names it; "": not known
+	TeacherLicence string         // as the Hugging Face hub names it; "": not known
+	TeacherSource  *weights.Model // as it was found, without its tensors
 
 	Loss  *loss.Loss
 	Heads []train.Head // where the loss's heads come from
@@ -143,6 +144,9 @@ func (j *Job) openTeacher(ctx context.Context) error {
 	if t == nil {
 		return nil
 	}
+	if n := len(j.Data.Manifest().Classes); t.Head.Fit && n < 2 {
+		return fmt.Errorf("teacher.head: dataset.train has %s, and a head needs two or more; coordinator init --classes can name them", plural.Count(n, "class"))
+	}
 	o, err := j.weightsOptions(t.SHA256, wire.TeacherFolder)
 	if err != nil {
 		return err
@@ -157,7 +161,7 @@ func (j *Job) openTeacher(ctx context.Context) error {
 			return fmt.Errorf("teacher.size: %w", err)
 		}
 	}
-	j.TeacherLicence = m.Licence
+	j.TeacherLicence, j.TeacherSource = m.Licence, m.Source
 	j.Teacher, j.TeacherState, j.TeacherConfig, j.TeacherDigest = m.Network, m.State, m.Config, m.Digest
 	for _, note := range m.Notes {
 		j.Notes = append(j.Notes, "teacher.model: "+note)
@@ -173,9 +177,23 @@ func (j *Job) openTeacher(ctx context.Context) error {
 	return nil
 }
 
-// FreezeTeacher prepares the teacher for all lanes of a worker. Without a teacher it returns nil.
+// Run is the storage that OpenRun was given; nil: none.
+func (j *Job) Run() storage.Bucket { return j.run }
+
+// live says whether the teacher computes in each step. With a head it has answered before the first.
+func (j *Job) live() bool { return j.Teacher != nil && !j.Spec.FitsHead() }
+
+// answers are the number of the teacher's logits, and their names if these are known.
+func (j *Job) answers() (int, []string) {
+	if classes := j.Data.Manifest().Classes; j.Spec.FitsHead() {
+		return len(classes), classes
+	}
+	return j.TeacherConfig.Outputs, j.TeacherConfig.Classes
+}
+
+// FreezeTeacher prepares the teacher for all lanes of a worker. Without a teacher, or with one that answers through a head, it returns nil.
 func (j *Job) FreezeTeacher() (*nn.Frozen, error) {
-	if j.Teacher == nil {
+	if !j.live() {
 		return nil, nil
 	}
 	return j.Teacher.Freeze(j.TeacherState, j.TeacherFreeze())
@@ -215,20 +233,20 @@ func (j *Job) outputs(m dataset.Manifest) int {
 	if n := j.Spec.Student.Outputs; n > 0 {
 		return n
 	}
-	if j.imitates() {
-		return j.TeacherConfig.Outputs
+	if n, _ := j.answers(); j.imitates() {
+		return n
 	}
 	return len(m.Classes)
 }
 
 // classNames are the names of the student's outputs, when they are known: those of the labels that it learns, else the teacher's.
 func classNames(j *Job, m dataset.Manifest, outputs int) []string {
-	switch {
+	switch _, names := j.answers(); {
 	case outputs == 0:
 	case j.labelled() && len(m.Classes) == outputs:
 		return m.Classes
-	case j.imitates() && len(j.TeacherConfig.Classes) == outputs:
-		return j.TeacherConfig.Classes
+	case j.imitates() && len(names) == outputs:
+		return names
 	}
 	return nil
 }
@@ -246,6 +264,8 @@ func (j *Job) buildViews() (err error) {
 				"std say; views.teacher.normalize sets others")
 		}
 		j.TeacherConfig.Normalize = choose(s.Views.Teacher.Normalize, fallback, j.TeacherConfig.Channels)
+	}
+	if j.live() {
 		if teacher, err = view(s.Views.Teacher, j.TeacherConfig); err != nil {
 			return fmt.Errorf("views.teacher: %w", err)
 		}

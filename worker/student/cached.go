@@ -18,7 +18,7 @@ const costly = 1e9
 func Teacher(j *setup.Job) (*Model, error) {
 	m, err := NewModel(j.Teacher, j.TeacherState, j.TeacherConfig)
 	if err == nil {
-		m.Digest, m.base = j.TeacherDigest, j.TeacherDigest
+		m.Digest, m.base, m.source = j.TeacherDigest, j.TeacherDigest, j.TeacherSource
 	}
 	return m, err
 }

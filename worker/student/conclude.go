@@ -16,6 +16,9 @@ func (e *evaluation) conclude(ctx context.Context, m *Model, present *Classifier
 	if err != nil || c == nil {
 		return err
 	}
+	if e.job.Spec.FitsHead() && len(trained.training.Labels) < e.job.Data.Count()/2 { // so few say nothing of how well it knows what it was taught
+		training = nil
+	}
 	w := &wire.Classifier{Source: wire.HeadClassifier, Training: training}
 	if c.Own() {
 		w.Source = wire.OwnClassifier
@@ -27,7 +30,7 @@ func (e *evaluation) conclude(ctx context.Context, m *Model, present *Classifier
 		share := float64(Right(guesses, test, e.classes)) / float64(w.Images)
 		guessing := mostFrequent(test.Labels)
 		w.Accuracy, w.Margin, w.Guessing = &share, verdict.Margin(share, w.Images), &guessing
-		if n := e.sizes(quickTeacher).test; n > 0 && n < e.test.Count() && r.Probe.Untrained != nil {
+		if n := e.sizes(quickTeacher).test; n > 0 && n < e.test.Count() && (r.Probe.Untrained != nil || e.teacher != nil) {
 			w.PeerImages = n
 		}
 		w.Untrained, w.Teacher = e.untrained, e.teacher

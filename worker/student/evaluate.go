@@ -90,7 +90,7 @@ func EvaluateRun(ctx context.Context, j *setup.Job, folder storage.Bucket, c Eva
 		}
 	}
 	if e.judges() {
-		r.KNN.Student, r.Probe.Student, r.Accuracy = &trained.knn, &trained.probe, trained.top
+		r.KNN.Student, r.Probe.Student, r.Accuracy = trained.knn, trained.probe, trained.top
 	}
 	r.Cached = e.cached
 	return r, e.conclude(ctx, m, present, trained, r)
@@ -99,7 +99,11 @@ func EvaluateRun(ctx context.Context, j *setup.Job, folder storage.Bucket, c Eva
 // baselines measures what a trained student is compared with.
 func (e *evaluation) baselines(ctx context.Context, r *Report) error {
 	j := e.job
-	if j.Teacher != nil {
+	if j.Spec.FitsHead() {
+		if err := e.teacherWithHead(ctx); err != nil {
+			return fmt.Errorf("evaluate the teacher: %w", err)
+		}
+	} else if j.Teacher != nil {
 		teacher, err := Teacher(j)
 		if err != nil {
 			return err
@@ -108,7 +112,7 @@ func (e *evaluation) baselines(ctx context.Context, r *Report) error {
 		if err != nil {
 			return fmt.Errorf("evaluate the teacher: %w", err)
 		}
-		r.KNN.Teacher, r.Probe.Teacher, e.teacher = &m.knn, &m.probe, m.top
+		r.KNN.Teacher, r.Probe.Teacher, e.teacher = m.knn, m.probe, m.top
 		if e.taught = m.top != nil; !e.taught {
 			if e.teacher, err = m.withHead(e.Threads); err != nil {
 				return fmt.Errorf("evaluate the teacher: %w", err)
@@ -130,7 +134,7 @@ func (e *evaluation) baselines(ctx context.Context, r *Report) error {
 	if err != nil {
 		return fmt.Errorf("evaluate the untrained student: %w", err)
 	}
-	r.KNN.Untrained, r.Probe.Untrained = &untrained.knn, &untrained.probe
+	r.KNN.Untrained, r.Probe.Untrained = untrained.knn, untrained.probe
 	return nil
 }
 
@@ -246,14 +250,18 @@ func (e *evaluation) sizes(quick sizes) sizes {
 func (e *evaluation) features(ctx context.Context, m *Model, d *dataset.Dataset, limit int) (Features, error) {
 	c := StreamConfig{SkipBroken: e.job.Spec.Dataset.Broken == job.BrokenSkip, Threads: e.Threads}
 	m.Cache = e.Cache
-	f, err := m.Collect(ctx, images.FromDataset(d, limit).As(e.classes), c)
+	set := images.FromDataset(d, limit).As(e.classes)
+	if e.job.Spec.FitsHead() { // whose images may nearly all be without a label
+		set = set.Labelled()
+	}
+	f, err := m.Collect(ctx, set, c)
 	e.cached += f.Cached
 	return f.Labelled(), err
 }
 
 // measured is what one network reaches on the held-out images.
 type measured struct {
-	knn, probe float64
+	knn, probe *float64 // nil: no training image has a label
 	top        *float64 // accuracy of the logits; nil unless they stand for the dataset's classes
 
 	training, test Features
@@ -266,31 +274,56 @@ func (e *evaluation) measure(ctx context.Context, model *Model, n sizes) (m meas
 	if m.test, err = e.features(ctx, model, e.test, n.test); err != nil {
 		return m, err
 	}
-	v := e.job.Spec.Evaluate
-	if m.knn, err = KNN(m.training, m.test, min(v.Neighbors, len(m.training.Labels)), v.Temperature, e.Threads); err != nil {
-		return m, err
-	}
-	if m.probe, err = Probe(m.training, m.test, DefaultProbeConfig(), e.Threads); err != nil {
-		return m, err
-	}
 	if own, err := model.Classifier(nil); err == nil && own.Knows(e.met()) {
 		share := float64(Right(own.Guesses(m.test), m.test, e.classes)) / float64(len(m.test.Labels))
 		m.top = &share
 	}
-	return m, nil
+	if len(m.training.Labels) == 0 {
+		return m, nil
+	}
+	v := e.job.Spec.Evaluate
+	m.knn, m.probe = new(float64), new(float64)
+	if *m.knn, err = KNN(m.training, m.test, min(v.Neighbors, len(m.training.Labels)), v.Temperature, e.Threads); err != nil {
+		return m, err
+	}
+	*m.probe, err = Probe(m.training, m.test, DefaultProbeConfig(), e.Threads)
+	return m, err
+}
+
+// teacherWithHead measures the answers that the student has learned from.
+func (e *evaluation) teacherWithHead(ctx context.Context) error {
+	a, err := AnswersOf(ctx, e.job, LookConfig{Threads: e.Threads, Cache: e.Cache})
+	if err != nil {
+		return err
+	}
+	teacher, err := Teacher(e.job)
+	if err != nil {
+		return err
+	}
+	teacher.Int8 = e.job.Spec.Teacher.Quantized
+	test, err := e.features(ctx, teacher, e.test, e.sizes(quickTeacher).test)
+	if test = test.Pick(e.unknown(test)); err != nil || len(test.Labels) == 0 {
+		return err
+	}
+	right := Right((&Classifier{Classes: e.classes, head: a.Head}).Guesses(test), test, e.classes)
+	e.teacher, e.taught = new(float64(right)/float64(len(test.Labels))), true
+	return nil
 }
 
 // withHead is the accuracy of a classifier that is fitted as a student's is. The probe's fixed penalty overfits many features of few images:
 // beside it, even a student that has learned nothing would look better.
 func (m measured) withHead(threads int) (*float64, error) {
 	const enough = 1000 // images to choose the penalty by
+	if m.probe == nil {
+		return nil, nil
+	}
 	config, sample := DefaultProbeConfig(), m.training
 	if len(sample.Labels) > enough {
 		sample = sample.Pick(dataset.SpreadLabels(sample.Labels, enough))
 	}
 	v, err := ChoosePenalty(sample, config, threads)
 	if errors.Is(err, errSingles) {
-		return &m.probe, nil
+		return m.probe, nil
 	}
 	if err != nil {
 		return nil, err

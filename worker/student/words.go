@@ -142,17 +142,17 @@ func (m *Model) openText(ctx context.Context) (*texttower.Tower, *tokenizer.Toke
 		tower, err = texttower.New(design, tensors)
 	}
 	if err != nil {
-		return nil, nil, fmt.Errorf("%w: %s/%s: %w", ErrWords, m.Folder.URL(), m.source.File, err)
+		return nil, nil, fmt.Errorf("%w: %s/%s: %w", ErrWords, m.source.Folder.URL(), m.source.File, err)
 	}
 	spelling, err := tokenizer.Open(func(name string) ([]byte, error) {
-		data, err := storage.ReadAll(ctx, m.Folder, name, maxFile)
+		data, err := storage.ReadAll(ctx, m.source.Folder, name, maxFile)
 		if errors.Is(err, storage.ErrNotFound) {
 			err = fs.ErrNotExist
 		}
 		return data, err
 	})
 	if err != nil {
-		return nil, nil, fmt.Errorf("%w: %s: %w", ErrWords, m.Folder.URL(), err)
+		return nil, nil, fmt.Errorf("%w: %s: %w", ErrWords, m.source.Folder.URL(), err)
 	}
 	return tower, spelling, nil
 }
@@ -198,7 +198,7 @@ func (m *Model) embed(ctx context.Context, tower *texttower.Tower, pad int, clas
 			}
 			if !ok {
 				if text, err = encoder.Embed(ctx, ids); err != nil {
-					return nil, fmt.Errorf("%s: %w", m.Folder.URL(), err)
+					return nil, fmt.Errorf("%s: %w", m.source.Folder.URL(), err)
 				}
 				kept.Put(ctx, key, text)
 			}
@@ -207,7 +207,7 @@ func (m *Model) embed(ctx context.Context, tower *texttower.Tower, pad int, clas
 			}
 		}
 		if slices.ContainsFunc(sum, func(v float32) bool { return math.IsNaN(float64(v)) }) {
-			return nil, fmt.Errorf("%w: %s/%s: the text tower gives NaN; its weights are broken", ErrWords, m.Folder.URL(), m.source.File)
+			return nil, fmt.Errorf("%w: %s/%s: the text tower gives NaN; its weights are broken", ErrWords, m.source.Folder.URL(), m.source.File)
 		}
 		if vectors = append(vectors, Unit(sum, len(sum))...); w.Progress != nil {
 			w.Progress(i + 1)

@@ -61,6 +61,8 @@ func newLane(t *Trainer) (*lane, error) {
 		p := loss.Pair{Student: make([]float64, rows*c.Student.Width(h.Student))}
 		if c.Teacher != nil {
 			p.Teacher = make([]float64, rows*c.Teacher.Network().Width(h.Teacher))
+		} else if c.Answers > 0 {
+			p.Teacher = make([]float64, rows*c.Answers)
 		}
 		l.pairs = append(l.pairs, p)
 	}
@@ -151,7 +153,7 @@ func (l *lane) step(ctx context.Context) (err error) {
 	defer l.release()
 	runtime.Gosched() // lanes that begin with this one get their places before its helpers do, which would keep them waiting
 	l.begun = time.Now()
-	if l.teacher != nil {
+	if l.teacher != nil || l.trainer.config.Answers > 0 {
 		if err := l.teach(); err != nil {
 			return fmt.Errorf("lane %d: teacher: %w", l.number, err)
 		}

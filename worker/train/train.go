@@ -140,6 +140,7 @@ type Config struct {
 
 	Student        *nn.Network
 	Teacher        *nn.Frozen // that all lanes share; nil: supervised training
+	Answers        int        // in place of a Teacher: the number of its logits, which each batch brings as Known
 	Loss           *loss.Loss
 	Heads          []Head // where the loss's heads come from, in its order
 	Schedule       optim.Schedule

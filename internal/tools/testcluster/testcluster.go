@@ -99,6 +99,8 @@ type Summary struct {
 		} `json:"workers"`
 	} `json:"communication"`
 
+	Classifier struct{ Accuracy, Teacher float64 } `json:"classifier"`
+
 	KNN struct {
 		Teacher   *float64 `json:"teacher"`
 		Untrained *float64 `json:"untrained"`
@@ -119,10 +121,12 @@ func Start(t testing.TB, jobFile string, args ...string) *Job {
 	return StartIn(t, Root(), jobFile, args...)
 }
 
-// StartIn is Start in another folder. jobFile is relative to the repository all the same.
+// StartIn is Start in another folder. A relative jobFile is in the repository all the same.
 func StartIn(t testing.TB, folder, jobFile string, args ...string) *Job {
 	t.Helper()
-	jobFile = filepath.Join(Root(), jobFile)
+	if !filepath.IsAbs(jobFile) {
+		jobFile = filepath.Join(Root(), jobFile)
+	}
 	b := Build(t)
 	j := &Job{Cmd: exec.CommandContext(t.Context(), b.Coordinator, append([]string{"run", jobFile, "--json"}, args...)...)}
 	j.Cmd.Dir = folder

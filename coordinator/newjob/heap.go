@@ -1,0 +1,106 @@
+package newjob
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+
+	"pupil/internal/plural"
+	"pupil/storage/dataset"
+)
+
+// isHeap says whether a folder among the classes holds pictures without one.
+func isHeap(class string) bool {
+	return strings.EqualFold(class, "unlabelled") || strings.EqualFold(class, "unlabeled")
+}
+
+// relabel gives a source other classes, by their names. Pictures of the rest lose their label, and keep their folder in their name.
+func relabel(s *dataset.Source, classes []string) {
+	for i, image := range s.Images {
+		if image.Label < 0 {
+			continue
+		}
+		class := s.Classes[image.Label]
+		if s.Images[i].Label = slices.Index(classes, class); s.Images[i].Label < 0 {
+			s.Images[i].Name = path.Join(class, image.Name)
+		}
+	}
+	s.Classes = classes
+}
+
+// separate takes the pictures without a label out of a source, if the user has asked to learn from such; else heap is nil.
+func (m *maker) separate(s *dataset.Source) (heap []dataset.Image, err error) {
+	classes := slices.DeleteFunc(slices.Clone(s.Classes), isHeap)
+	if m.Classes != nil {
+		if others := slices.DeleteFunc(classes, func(c string) bool { return slices.Contains(m.Classes, c) }); len(others) > 0 {
+			m.warn("pictures in folders that --classes does not name count as unlabelled: %s", some(others))
+		}
+		classes = m.Classes
+	} else if m.Unlabelled == "" && len(classes) == len(s.Classes) {
+		return nil, nil
+	}
+	if len(classes) < 2 {
+		return nil, usage{errors.New("unlabelled pictures can be sorted into two or more classes only: put some pictures of each class into a folder " +
+			"with its name, or name the classes with --classes")}
+	}
+	relabel(s, classes)
+	heap = []dataset.Image{}
+	s.Images = slices.DeleteFunc(s.Images, func(image dataset.Image) bool {
+		if image.Label < 0 {
+			heap = append(heap, image)
+		}
+		return image.Label < 0
+	})
+	return heap, nil
+}
+
+// some lists the first of many names.
+func some(names []string) string {
+	const most = 8
+	if len(names) <= most {
+		return strings.Join(names, ", ")
+	}
+	return fmt.Sprintf("%s and %d more", strings.Join(names[:most], ", "), len(names)-most)
+}
+
+// addHeap adds the unlabelled pictures to those to train on, but for copies of these and of the held-out ones. It returns their median side.
+func (m *maker) addHeap(ctx context.Context, train *dataset.Source, heap []dataset.Image, known map[string]bool) (side int, err error) {
+	if len(heap) == 0 {
+		return 0, nil
+	}
+	bar := m.Progress("looking at", "unlabelled pictures")
+	survey, err := (&dataset.Source{Place: train.Place, Images: heap}).Survey(ctx, bar.Set)
+	if bar.Close(); err != nil {
+		return 0, err
+	}
+	copies := 0
+	for i, image := range heap {
+		sum := survey.Sum(i)
+		if known[sum] && sum != "" {
+			copies++
+			continue
+		}
+		known[sum], train.Images = true, append(train.Images, image)
+	}
+	if copies > 0 {
+		m.Notice(fmt.Sprintf("left out of the unlabelled pictures: %s of labelled, held-out or other ones", plural.Count(copies, "duplicate")))
+	}
+	return survey.Side, nil
+}
+
+// openHeap finds the pictures of --unlabelled, whatever folders they are in.
+func (m *maker) openHeap(ctx context.Context) (*dataset.Source, error) {
+	s, err := open(ctx, m.Unlabelled, nil)
+	if err != nil {
+		return nil, fmt.Errorf("--unlabelled: %w", err)
+	}
+	relabel(s, nil)
+	for i := range s.Images {
+		s.Images[i].Name = path.Join("--unlabelled", s.Images[i].Name) // so that it cannot be the name of another picture
+	}
+	m.tellOthers(s)
+	return s, nil
+}

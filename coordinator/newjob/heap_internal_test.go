@@ -1,0 +1,82 @@
+package newjob
+
+import (
+	"errors"
+	"fmt"
+	"image/color"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"pupil/coordinator/recipe"
+	"pupil/internal/tools/testhub"
+)
+
+// album writes pictures into a new folder. Each folder in it gets those of a range of numbers, and a number always gives the same picture.
+func album(t *testing.T, folders map[string][2]int) string {
+	t.Helper()
+	root := t.TempDir()
+	for folder, numbers := range folders {
+		for i := numbers[0]; i < numbers[1]; i++ {
+			picture(t, filepath.Join(root, folder, fmt.Sprint(i-numbers[0], ".png")), color.RGBA{uint8(40 * i), uint8(67 * i), uint8(5 * i), 255})
+		}
+	}
+	return root
+}
+
+func quiet(t *testing.T, c Config, notices *[]string) *maker {
+	c.Notice, c.Progress = func(text string) { *notices = append(*notices, text) }, func(string, string) Progress { return noProgress{} }
+	return &maker{Config: c, work: t.TempDir(), result: &Result{}}
+}
+
+func TestHeaps(t *testing.T) {
+	type folders = map[string][2]int
+	for name, c := range map[string]struct {
+		pictures, unlabelled folders
+		classes              []string
+		labelled             []int
+		heap, held           int
+		said                 string
+	}{
+		"beside the labels": {folders{"a": {0, 5}, "b": {5, 10}}, folders{"x": {10, 13}, "a": {13, 17}}, nil, []int{4, 4}, 7, 2, ""},
+		"among the classes": {folders{"a": {0, 5}, "b": {5, 10}, "Unlabeled": {10, 16}}, folders{"": {16, 18}}, nil, []int{4, 4}, 8, 2, ""},
+		"with copies":       {folders{"train/a": {0, 2}, "train/b": {2, 4}, "test/a": {4, 6}}, folders{"": {0, 9}}, nil, []int{2, 2}, 3, 2, "6 duplicates"},
+		"words alone":       {folders{"": {0, 6}}, nil, []string{"b", "a"}, []int{0, 0}, 6, 0, ""},
+		"words and labels":  {folders{"a": {0, 5}, "2024": {5, 9}}, nil, []string{"b", "a"}, []int{0, 4}, 4, 1, "count as unlabelled: 2024"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			var notices []string
+			m, w := quiet(t, Config{Pictures: album(t, c.pictures), Classes: c.classes}, &notices), recipe.Wish{}
+			if c.unlabelled != nil {
+				m.Unlabelled = album(t, c.unlabelled)
+			}
+			if err := m.pack(t.Context(), &w); err != nil {
+				t.Fatal(err)
+			}
+			r := m.result
+			if !w.Head || !slices.Equal(w.Pictures.Classes, c.labelled) || r.Unlabelled != c.heap || r.HeldOut != c.held || len(r.LeftOut) > 0 ||
+				r.Train != c.heap+c.labelled[0]+c.labelled[1] || (w.Prompt != "") != (c.classes != nil) || !strings.Contains(fmt.Sprint(notices), c.said) {
+				t.Errorf("%+v\n%+v\n%q", r, w, notices)
+			}
+		})
+	}
+}
+
+func TestAHeapNeedsClassesAndATeacher(t *testing.T) {
+	testhub.Use(t) // which has no model
+	var notices []string
+	heap := album(t, map[string][2]int{"": {0, 4}})
+	if err := quiet(t, Config{Pictures: heap, Unlabelled: heap}, &notices).pack(t.Context(), &recipe.Wish{}); !errors.Is(err, ErrUsage) {
+		t.Errorf("without classes: %v", err)
+	}
+	for teacher, want := range map[string]string{none: "only a teacher", "": "give --teacher a folder"} {
+		if err := quiet(t, Config{Teacher: teacher}, &notices).chooseNetworks(t.Context(), &recipe.Wish{}); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("--teacher %q: %v", teacher, err)
+		}
+	}
+	m, w := quiet(t, Config{Teacher: "given"}, &notices), recipe.Wish{}
+	if err := m.chooseNetworks(t.Context(), &w); err != nil || w.Start != nil || !strings.Contains(fmt.Sprint(m.result.Warnings), "random weights") {
+		t.Errorf("without a student: %v, %q", err, m.result.Warnings)
+	}
+}

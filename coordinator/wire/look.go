@@ -1,0 +1,18 @@
+package wire
+
+// Look is how a teacher with a head sorts a job's training images: what worker look prints.
+type Look struct {
+	Images  int      `json:"images"`
+	Seen    int      `json:"seen"`   // fewer if the time was over
+	Cached  int      `json:"cached"` // of these, from the feature cache
+	Seconds float64  `json:"seconds"`
+	Classes []Caught `json:"classes"`
+	Drawn   int      `json:"drawn,omitempty"` // classes on the sheet
+	Notes   []string `json:"notes,omitempty"`
+}
+
+// Caught counts the unlabelled images that a teacher takes for a class.
+type Caught struct {
+	Class  string `json:"class"`
+	Images int    `json:"images"`
+}

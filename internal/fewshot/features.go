@@ -1,0 +1,61 @@
+package fewshot
+
+import (
+	"math"
+	"slices"
+)
+
+// most bounds the labelled and the unlabelled images of a fit, each. More would cost time and change little.
+const most = 20000
+
+// sample chooses the images of a fit, ascending: evenly spread ones of each class, and of those without one.
+func sample(labels []int, classes int) (chosen []int) {
+	counts, seen := make([]int, classes+1), make([]int, classes+1)
+	for _, label := range labels {
+		counts[label+1]++
+	}
+	for image, label := range labels {
+		room, n := max(1, most/classes), counts[label+1]
+		if label < 0 {
+			room = most
+		}
+		if seen[label+1]++; seen[label+1]*room/n > (seen[label+1]-1)*room/n {
+			chosen = append(chosen, image)
+		}
+	}
+	return chosen
+}
+
+// standardise centres rows, and gives them the usual length on average. It returns what it subtracted, and then multiplied by.
+func standardise(rows []float32, width int) (mean []float64, scale float64) {
+	mean, count, squares := make([]float64, width), float64(len(rows)/width), 0.0
+	for i, v := range rows {
+		mean[i%width] += float64(v) / count
+	}
+	for i, v := range rows {
+		d := float64(v) - mean[i%width]
+		squares += float64(d * d)
+	}
+	if squares > 1e-20 {
+		scale = length / math.Sqrt(squares/count)
+	}
+	for i, v := range rows {
+		rows[i] = float32((float64(v) - mean[i%width]) * scale)
+	}
+	return mean, scale
+}
+
+// normalise gives each row that is not zero the length 1.
+func normalise(rows []float32, width int) {
+	for row := range slices.Chunk(rows, width) {
+		squares := 0.0
+		for _, v := range row {
+			squares += float64(float64(v) * float64(v))
+		}
+		for j, v := range row {
+			if squares > 0 {
+				row[j] = float32(float64(v) / math.Sqrt(squares))
+			}
+		}
+	}
+}

@@ -1,0 +1,258 @@
+// Package fewshot fits a linear classifier to frozen features, from few labels or from guesses alone, with the help of unlabelled images.
+//
+// The classifier is fitted to the labels, and then also to the prior mutual information of the unlabelled images: its answers should be sure, and as
+// frequent as a prior says (TIM, Boudiaf et al. 2020). A wrong prior does harm, so it is learned from the answers; see [learnPrior].
+//
+// The result has the same bits for any number of threads, on all machines of a kernel class.
+package fewshot
+
+import (
+	"context"
+	"errors"
+	"math"
+	"slices"
+
+	"pupil/internal/kernel"
+	"pupil/internal/random/elementary"
+)
+
+// Problem is some images and what is known of their classes.
+type Problem struct {
+	Width, Classes int
+	Features       []float32 // [images, Width]
+	Labels         []int     // -1: none
+	Hints          []float64 // probabilities from another source, such as words, [images, Classes]; nil: none
+
+	Information float64 // weight of the prior mutual information; 0: unlabelled images count only by their hints
+	Threads     int
+}
+
+// Head gives the logits features Weights^T + Bias.
+type Head struct {
+	Weights, Bias []float32
+	Answers       []float32 // probabilities of the Problem's images, [images, Classes]; a label is the most probable class of its image
+}
+
+// The settings of a fit, chosen on four sets of photographs (docs/few-labels.md).
+const (
+	length  = 5.0 // of a typical image's features
+	decay   = 1e-3
+	rate    = 0.03
+	opening = 60 // steps on labels and hints alone
+	rounds  = 3  // each with a new prior
+	steps   = 40 // of a round
+
+	certainty = 0.3 // weight of the answers' entropy
+	frequency = 0.5 // weight of their frequencies' divergence from the prior
+	counted   = 0.1 // share of that which is left for a prior that was counted, and may be wrong
+	hinted    = 0.3 // weight of the hints
+	trust     = 0.7 // share of a label in its image's answer
+)
+
+// Fit fits a head. A class that has neither a label nor hints is never the answer.
+func Fit(ctx context.Context, p Problem) (*Head, error) {
+	if len(p.Labels) == 0 {
+		return nil, errors.New("there are no images to fit a head to")
+	}
+	f := newFit(p)
+	defer f.ws.Dismiss()
+	var prior prior
+	for step := range opening + rounds*steps {
+		if err := ctx.Err(); err != nil {
+			return nil, err
+		}
+		f.predict()
+		if step >= opening && (step-opening)%steps == 0 {
+			if p.Information == 0 || f.unlabelled == 0 {
+				break
+			}
+			prior = learnPrior(f.frequencies())
+		}
+		f.descend(prior)
+	}
+	return f.head(), nil
+}
+
+// fit is the state of one. It works on a sample of the images.
+type fit struct {
+	Problem
+	ws         kernel.Workspace
+	sample     []int
+	unlabelled int // in the sample
+	mean       []float64
+	scale      float64
+	x          []float32 // their centred and scaled features
+
+	weights, bias parameter
+	logits        []float32
+	logP, p       []float64
+}
+
+func newFit(p Problem) *fit {
+	f := &fit{Problem: p, sample: sample(p.Labels, p.Classes)}
+	f.ws.Share(make(chan struct{}, max(0, p.Threads-1)))
+	for _, image := range f.sample {
+		if f.x = append(f.x, p.Features[image*p.Width:][:p.Width]...); p.Labels[image] < 0 {
+			f.unlabelled++
+		}
+	}
+	f.mean, f.scale = standardise(f.x, p.Width)
+	cells := len(f.sample) * p.Classes
+	f.logits, f.logP, f.p = make([]float32, cells), make([]float64, cells), make([]float64, cells)
+	f.weights, f.bias = newParameter(p.Classes*p.Width, 3*rate/math.Sqrt(float64(p.Width))), newParameter(p.Classes, rate)
+	f.startAtCentroids()
+	return f
+}
+
+// target is the share of a class in what is known of an image of the sample, divided by the number of images of which the same kind is known.
+func (f *fit) target(i, class int) (share, weight float64) {
+	switch image := f.sample[i]; {
+	case f.Labels[image] == class:
+		return 1, 1 / float64(len(f.sample)-f.unlabelled)
+	case f.Labels[image] >= 0:
+		return 0, 1 / float64(len(f.sample)-f.unlabelled)
+	case f.Hints != nil:
+		return f.Hints[image*f.Classes+class], hinted / float64(f.unlabelled)
+	}
+	return 0, 0
+}
+
+// startAtCentroids points each class's weights at the mean of its images.
+func (f *fit) startAtCentroids() {
+	for cell := range f.logits {
+		share, weight := f.target(cell/f.Classes, cell%f.Classes)
+		f.logits[cell] = float32(share * weight)
+	}
+	kernel.Gemm(true, false, f.Classes, f.Width, len(f.sample), f.logits, f.Classes, f.x, f.Width, false, f.weights.values, f.Width, &f.ws)
+	normalise(f.weights.values, f.Width)
+}
+
+func (f *fit) predict() {
+	kernel.Gemm(false, true, len(f.sample), f.Classes, f.Width, f.x, f.Width, f.weights.values, f.Width, false, f.logits, f.Classes, &f.ws)
+	for at := 0; at < len(f.logits); at += f.Classes {
+		softmax(f.logits[at:][:f.Classes], f.bias.values, f.logP[at:][:f.Classes], f.p[at:][:f.Classes])
+	}
+}
+
+func softmax(logits, bias []float32, logP, p []float64) {
+	for k, v := range logits {
+		logP[k] = float64(v) + float64(bias[k])
+	}
+	top, sum := slices.Max(logP), 0.0
+	for k := range logP {
+		logP[k] -= top
+	}
+	kernel.Exps(p, logP)
+	for _, v := range p {
+		sum += v
+	}
+	logSum := elementary.Log(sum)
+	for k := range p {
+		p[k], logP[k] = p[k]/sum, logP[k]-logSum
+	}
+}
+
+// frequencies are those of the classes in the answers for unlabelled images, with one more image of each.
+func (f *fit) frequencies() []float64 {
+	counts := slices.Repeat([]float64{1}, f.Classes)
+	for cell, p := range f.p {
+		if f.Labels[f.sample[cell/f.Classes]] < 0 {
+			counts[cell%f.Classes] += p
+		}
+	}
+	for k := range counts {
+		counts[k] /= float64(f.unlabelled + f.Classes)
+	}
+	return counts
+}
+
+// prior is how frequent the classes are expected to be; the zero value expects nothing.
+type prior struct {
+	logs   []float64 // up to a constant
+	weight float64
+}
+
+// learnPrior returns the logarithms m + d a, where a is how far that of each class's frequency is from their mean m. A classifier of few labels
+// miscounts by about a fifth, so a spread of that size is taken for noise (d = 0, an even prior), and a far larger one for real (d = 1).
+func learnPrior(frequencies []float64) prior {
+	const noise = 0.2 * 0.2 // variance of a logarithm
+	a, m, variance := make([]float64, len(frequencies)), 0.0, 0.0
+	for k, v := range frequencies {
+		a[k] = elementary.Log(v)
+		m += a[k] / float64(len(a))
+	}
+	for k := range a {
+		a[k] -= m
+		variance += float64(a[k]*a[k]) / float64(len(a)-1)
+	}
+	d := 0.0
+	if variance > noise {
+		d = 1 - float64(noise/variance*(noise/variance))
+	}
+	for k := range a {
+		a[k] = m + float64(d*a[k])
+	}
+	return prior{a, frequency * (1 - float64(d*(1-counted)))}
+}
+
+// descend takes a step from the last prediction. Without a prior it leaves out the mutual information.
+func (f *fit) descend(prior prior) {
+	excess := f.frequencies() // the logarithm of each over its prior
+	for k, log := range prior.logs {
+		excess[k] = elementary.Log(excess[k]) - log
+	}
+	gradient, biases, cost := f.logits, make([]float64, f.Classes), make([]float64, f.Classes)
+	for i, image := range f.sample {
+		p, logP, expected := f.p[i*f.Classes:][:f.Classes], f.logP[i*f.Classes:][:f.Classes], 0.0
+		clear(cost)
+		for k := range prior.logs {
+			if f.Labels[image] < 0 {
+				cost[k] = float64(float64(prior.weight*excess[k])-float64(certainty*logP[k])) * f.Information / float64(f.unlabelled)
+				expected += float64(p[k] * cost[k])
+			}
+		}
+		for k := range p {
+			share, weight := f.target(i, k)
+			g := float64(weight*(p[k]-share)) + float64(p[k]*(cost[k]-expected))
+			gradient[i*f.Classes+k], biases[k] = float32(g), biases[k]+g
+		}
+	}
+	for k, w := range f.weights.values {
+		f.weights.gradient[k] = decay * w
+	}
+	kernel.Gemm(true, false, f.Classes, f.Width, len(f.sample), gradient, f.Classes, f.x, f.Width, true, f.weights.gradient, f.Width, &f.ws)
+	for k, g := range biases {
+		f.bias.gradient[k] = float32(g)
+	}
+	f.weights.update()
+	f.bias.update()
+}
+
+// head restates the classifier for features as they are, and answers for all images.
+func (f *fit) head() *Head {
+	h := &Head{Weights: make([]float32, len(f.weights.values)), Answers: make([]float32, len(f.Labels)*f.Classes)}
+	for k, b := range f.bias.values {
+		bias := float64(b)
+		for j, mean := range f.mean {
+			w := float64(float64(f.weights.values[k*f.Width+j]) * f.scale)
+			h.Weights[k*f.Width+j], bias = float32(w), bias-float64(w*mean)
+		}
+		h.Bias = append(h.Bias, float32(bias))
+	}
+	kernel.Gemm(false, true, len(f.Labels), f.Classes, f.Width, f.Features, f.Width, h.Weights, f.Width, false, h.Answers, f.Classes, &f.ws)
+	p, logP := make([]float64, f.Classes), make([]float64, f.Classes)
+	for image, label := range f.Labels {
+		answer := h.Answers[image*f.Classes:][:f.Classes]
+		softmax(answer, h.Bias, logP, p)
+		for k, v := range p {
+			if label >= 0 {
+				v = float64((1 - trust) * v)
+			}
+			if k == label {
+				v += trust
+			}
+			answer[k] = float32(v)
+		}
+	}
+	return h
+}

@@ -1,0 +1,120 @@
+// Headbench measures what unlabelled pictures add to a head that has few labels, on stored features. docs/few-labels.md has its table.
+//
+//	worker extract MODEL cats/train --out cats.npy
+//	go run ./internal/tools/headbench cats.npy ...
+//
+// Each draw sets a fifth of the pictures aside as new ones, labels a few of each class, and leaves the rest as a heap.
+package main
+
+import (
+	"bytes"
+	"context"
+	"encoding/binary"
+	"flag"
+	"fmt"
+	"maps"
+	"math"
+	"os"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"strings"
+
+	"pupil/internal/fewshot"
+	"pupil/internal/random"
+	"pupil/worker/student"
+)
+
+func main() {
+	labels, draws := flag.Int("labels", 5, "labelled pictures of each class"), flag.Int("draws", 5, "draws that are averaged")
+	flag.Parse()
+	fmt.Println("| % right on new pictures | heap | labels alone | with the prior mutual information |\n| --- | --- | --- | --- |")
+	for _, file := range flag.Args() {
+		if err := measure(file, *labels, *draws); err != nil {
+			fmt.Fprintln(os.Stderr, "headbench:", err)
+			os.Exit(1)
+		}
+	}
+}
+
+func measure(file string, labels, draws int) error {
+	f, classes, err := read(file)
+	if err != nil {
+		return err
+	}
+	for i, skew := range []float64{1, 10} {
+		fmt.Printf("| %s | %s |", strings.TrimSuffix(filepath.Base(file), ".npy"), []string{"as it is", "10 to 1"}[i])
+		for _, information := range []float64{0, 1} {
+			sum := 0.0
+			for seed := range draws {
+				accuracy, err := trial(f, classes, labels, skew, information, seed)
+				if err != nil {
+					return err
+				}
+				sum += accuracy
+			}
+			fmt.Printf(" %.1f |", 100*sum/float64(draws))
+		}
+		fmt.Println()
+	}
+	return nil
+}
+
+// read opens what worker extract wrote. A picture's class is its folder.
+func read(file string) (f student.Features, classes int, err error) {
+	names, err := os.ReadFile(strings.TrimSuffix(file, ".npy") + ".names.txt")
+	if err != nil {
+		return f, 0, err
+	}
+	data, err := os.ReadFile(file)
+	if err != nil {
+		return f, 0, err
+	}
+	data = data[bytes.Index(data, []byte(" \n"))+2:] // the header is padded with spaces
+	f.Values = make([]float32, len(data)/4)
+	if _, err := binary.Decode(data, binary.LittleEndian, f.Values); err != nil {
+		return f, 0, err
+	}
+	folders := map[string]int{}
+	for name := range strings.Lines(string(names)) {
+		if _, known := folders[filepath.Dir(name)]; !known {
+			folders[filepath.Dir(name)] = len(folders)
+		}
+		f.Labels = append(f.Labels, folders[filepath.Dir(name)])
+	}
+	if len(folders) < 2 || len(f.Values)%len(f.Labels) != 0 {
+		return f, 0, fmt.Errorf("%s has no features of pictures in the folders of their classes, but of %q", file, slices.Collect(maps.Keys(folders)))
+	}
+	f.Width = len(f.Values) / len(f.Labels)
+	return f, len(folders), nil
+}
+
+// trial returns the accuracy on new pictures. Among these and in the heap, the classes are thinned out by factors from 1 to skew.
+func trial(f student.Features, classes, labels int, skew, information float64, seed int) (float64, error) {
+	r := random.New(random.PurposeTest, uint64(seed))
+	order, ranks := r.Perm(len(f.Labels)), r.Perm(classes)
+	kept := func(image int) float64 { return math.Pow(skew, -float64(ranks[f.Labels[image]])/float64(classes-1)) }
+	p, seen := fewshot.Problem{Width: f.Width, Classes: classes, Information: information, Threads: runtime.NumCPU()}, make([]int, classes)
+	for _, image := range order[len(order)/5:] {
+		label := f.Labels[image]
+		if seen[label]++; seen[label] > labels {
+			if label = -1; r.Uniform(0, 1) > kept(image) {
+				continue
+			}
+		}
+		p.Labels, p.Features = append(p.Labels, label), append(p.Features, f.Row(image)...)
+	}
+	h, err := fewshot.Fit(context.Background(), p)
+	if err != nil {
+		return 0, err
+	}
+	head := student.Head{Classes: make([]string, classes), Width: f.Width, Weights: h.Weights, Bias: h.Bias}
+	var right, all float64
+	for _, image := range order[:len(order)/5] {
+		probabilities := head.Probabilities(f.Row(image))
+		if all += kept(image); probabilities[f.Labels[image]] == slices.Max(probabilities) {
+			right += kept(image)
+		}
+	}
+	return right / all, nil
+}

@@ -1,0 +1,134 @@
+package main
+
+import (
+	"encoding/json"
+	"fmt"
+	"image/png"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"pupil/coordinator/job"
+	"pupil/coordinator/wire"
+	"pupil/internal/tools/testfile"
+	"pupil/storage"
+	"pupil/storage/dataset"
+	"pupil/storage/dir"
+	"pupil/storage/mem"
+	"pupil/worker/setup"
+	"pupil/worker/student"
+)
+
+// headJob is a job on the pictures of corners, of which so many of each class keep their label.
+func headJob(t *testing.T, teacher string, labels int) string {
+	t.Helper()
+	folder := t.TempDir()
+	s, err := dataset.OpenSource(t.Context(), corners(t), "", nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer s.Close()
+	for i, image := range s.Images {
+		if i%8 >= labels {
+			s.Images[i].Name, s.Images[i].Label = s.Classes[image.Label]+image.Name, -1
+		}
+	}
+	b, err := dir.New(filepath.Join(folder, "train"))
+	if err == nil {
+		_, _, err = dataset.Import(t.Context(), b, s, dataset.ImportOptions{})
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	testfile.Write(t, filepath.Join(folder, "job.yaml"), fmt.Appendf(nil, `
+name: few
+dataset: {train: train}
+teacher: {model: %q, head: {fit: true, information: 1}}
+student: {architecture: plain8, size: 28}
+loss: [{name: kl, features: logits}]
+batch: 4
+lanes: 1
+steps: 2
+`, teacher))
+	return filepath.Join(folder, "job.yaml")
+}
+
+func TestLook(t *testing.T) {
+	sheet, words := filepath.Join(t.TempDir(), "caught.png"), headJob(t, reader(t, "siglip"), 0)
+	text, progress, err := perform(lookCommand(), nil, words, "--set", `teacher.head.prompt="a {}"`, "--sheet", sheet, "--json", "--progress")
+	var look wire.Look
+	if err == nil {
+		err = json.Unmarshal([]byte(text), &look)
+	}
+	if err != nil || look.Seen != 16 || look.Classes[0].Images+look.Classes[1].Images != 16 || !strings.HasSuffix(progress, "16/16\n") {
+		t.Fatalf("%s, %q, %v", text, progress, err)
+	}
+	f, err := os.Open(sheet)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer f.Close()
+	if _, err := png.Decode(f); err != nil {
+		t.Error(err)
+	}
+	if text, _, err := perform(lookCommand(), nil, headJob(t, copied(t), 3), "--minutes", "1e-9"); err != nil || !strings.Contains(text, "seen 1 of 16 images") {
+		t.Errorf("without time: %s, %v", text, err)
+	}
+	for set, want := range map[string]string{
+		"seed=1":                      `no training image has the label "far"`,
+		"teacher.head=null":           "has no teacher.head.fit",
+		"teacher.head.fit=false":      "have no effect",
+		"teacher.head.prompt=a thing": "must have {} once",
+		"loss.0.features=pooled":      "give logits",
+	} {
+		if err := fails(lookCommand(), words, "--set", set); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: %v", set, err)
+		}
+	}
+}
+
+// Answers are read from a run if they are whole and belong to the job, and else computed again.
+func TestAnswersAreKept(t *testing.T) {
+	file, run := headJob(t, copied(t), 3), mem.New()
+	answers := func(overrides ...string) (a *student.Answers, computed bool) {
+		t.Helper()
+		spec, err := job.LoadWith(file, overrides)
+		if err != nil {
+			t.Fatal(err)
+		}
+		j, err := setup.OpenRun(t.Context(), spec, run)
+		if err == nil {
+			a, err = student.AnswersOf(t.Context(), j, student.LookConfig{Progress: func(int) { computed = true }})
+		}
+		if err == nil {
+			err = a.Save(t.Context(), j)
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		return a, computed
+	}
+	first, _ := answers()
+	if again, computed := answers(); computed || !slices.Equal(again.Probabilities, first.Probabilities) || !slices.Equal(again.Head.Weights, first.Head.Weights) {
+		t.Errorf("computed %v, or other answers", computed)
+	}
+	data, err := storage.ReadAll(t.Context(), run, student.AnswersFile, 1<<20)
+	if err != nil {
+		t.Fatal(err)
+	}
+	flipped := slices.Clone(data)
+	flipped[len(data)-1] ^= 1
+	for _, damaged := range [][]byte{flipped, data[:100]} {
+		if err := storage.WriteAll(t.Context(), run, student.AnswersFile, damaged); err != nil {
+			t.Fatal(err)
+		}
+		if again, computed := answers(); !computed || !slices.Equal(again.Probabilities, first.Probabilities) {
+			t.Errorf("damaged: computed %v, or other answers", computed)
+		}
+	}
+	if _, computed := answers("teacher.head.information=0"); !computed {
+		t.Error("another job has taken the answers")
+	}
+}
