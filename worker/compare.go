@@ -59,6 +59,16 @@ func (j *judgement) compareRun(cmd *cobra.Command, opened *setup.Job, trained st
 		j.broken = job.BrokenSkip
 	}
 	train, judged := images.FromDataset(opened.Data, opened.Spec.Evaluate.Bank), images.FromDataset(test, 0)
+	if opened.Spec.FitsHead() {
+		labels, err := opened.Data.Labels(cmd.Context())
+		if err != nil {
+			return err
+		}
+		if slices.Max(labels) < 0 {
+			return config.Usagef("--full and --html need training images with labels, and this run has none; name the student's folder, with --train and --test")
+		}
+		train = train.Labelled()
+	}
 	missing, err := student.Missing(cmd.Context(), test, opened.Data)
 	if err != nil {
 		return err

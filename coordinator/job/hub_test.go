@@ -13,13 +13,12 @@ import (
 func TestHubModels(t *testing.T) {
 	folder, sum := t.TempDir(), strings.Repeat("1", 64)
 	file := filepath.Join(folder, "job.yaml")
-	testfile.Write(t, filepath.Join(folder, "mine", "old"), nil)
 	testfile.Write(t, file, []byte("{name: a, steps: 1, dataset: {train: acme/data}, student: {architecture: resnet18, size: 32, init: x, init_sha256: "+sum+"}}"))
 	if s, err := job.Load(file); err != nil || s.Student.InitSHA256 != sum || !strings.HasPrefix(s.Dataset.Train, "file:") {
 		t.Fatalf("%+v: %v", s, err)
 	}
 	for written, want := range map[string]string{
-		"acme/net": "hf://acme/net", "hf-hub:acme/net@v1": "hf://acme/net@v1", "https://huggingface.co/acme/net": "hf://acme/net",
+		"hf-hub:acme/net@v1": "hf://acme/net@v1", "https://huggingface.co/acme/net": "hf://acme/net",
 		"mine/net": system.FileURL(filepath.Join(folder, "mine", "net")), "": "",
 	} {
 		if s, err := job.LoadWith(file, []string{"student.init=" + written}); err != nil || s.Student.Init != want || s.Student.InitSHA256 != "" {

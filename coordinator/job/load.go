@@ -39,7 +39,7 @@ func LoadWith(path string, overrides []string) (*Spec, error) {
 			*l.at = "torchvision://" + *l.at
 			continue
 		}
-		if ref, err := hubref.Parse(*l.at); l.weights && err == nil && hubref.Names(*l.at, folder) {
+		if ref, err := hubref.Parse(*l.at); l.weights && err == nil && hubref.Explicit(*l.at) {
 			*l.at = ref.String()
 			continue
 		}

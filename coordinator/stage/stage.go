@@ -9,7 +9,6 @@ import (
 
 	"pupil/coordinator/job"
 	"pupil/coordinator/wire"
-	"pupil/internal/hub"
 	"pupil/internal/hubref"
 	"pupil/storage"
 	"pupil/storage/pretrained"
@@ -72,19 +71,11 @@ func Pin(ctx context.Context, s, earlier *job.Spec, notice func(string)) (*job.S
 			*m.sha256, err = found.SHA256(ctx)
 		}
 		if err != nil {
-			return nil, m.explain(err)
+			return nil, fmt.Errorf("%s: %w", m.key, err)
 		}
 		notice(strings.TrimSuffix(fmt.Sprintf("%s is %s; licence: %s", m.key, *m.address, found.Licence), "; licence: "))
 	}
 	return &pinned, nil
-}
-
-// explain adds to an error what the user needs who has misspelt a path such as runs/one, which job.Load has taken for a name.
-func (m *model) explain(err error) error {
-	if m.ref == (hubref.Ref{Repo: m.ref.Repo}) && hub.Unknown(err) {
-		return fmt.Errorf("%s: there is no file or folder %s beside the job; as %w", m.key, m.ref.Repo, err)
-	}
-	return fmt.Errorf("%s: %w", m.key, err)
 }
 
 // adopt takes the commit and the SHA-256 of the same model in an earlier job, unless it names others itself.

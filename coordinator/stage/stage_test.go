@@ -18,7 +18,7 @@ import (
 const someJob = `
 name: some
 dataset: {train: data}
-teacher: {model: acme/net}
+teacher: {model: "hf://acme/net"}
 student: {architecture: resnet10_cifar, size: 28, init: "https://huggingface.co/acme/net"}
 loss: [{name: prior_mutual_information}]
 steps: 10
@@ -68,7 +68,7 @@ func TestPin(t *testing.T) {
 	if _, err := pin(load(t, "teacher.sha256="+oldSum), nil); !errors.Is(err, weights.ErrOther) || !strings.Contains(err.Error(), "teacher.model") {
 		t.Errorf("the branch has moved on from the job's SHA-256: %v", err)
 	}
-	if _, err := pin(load(t, "teacher.model=runs/one"), nil); err == nil || !strings.Contains(err.Error(), "no file or folder runs/one") {
-		t.Errorf("a misspelt path: %v", err)
+	if _, err := pin(load(t, "teacher.model=hf://acme/nett"), nil); err == nil || !strings.Contains(err.Error(), "check the spelling") {
+		t.Errorf("a misspelt name: %v", err)
 	}
 }

@@ -129,7 +129,7 @@ func (f flags) tasks(ctx context.Context, s *sweep) ([]task, error) {
 		sets = []string{"dataset.train=" + filepath.Join(folder, "train"), "dataset.test=" + filepath.Join(folder, "test")}
 	}
 	if f.teacher != "" {
-		if !weights.Name(f.teacher) && !hubref.Names(f.teacher, "") && !strings.Contains(f.teacher, "://") { // the job would look for it in its own folder
+		if !weights.Name(f.teacher) && !hubref.Explicit(f.teacher) && !strings.Contains(f.teacher, "://") { // the job would look for it in its own folder
 			if f.teacher, err = filepath.Abs(f.teacher); err != nil {
 				return nil, err
 			}

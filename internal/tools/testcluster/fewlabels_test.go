@@ -57,4 +57,7 @@ func TestFewLabels(t *testing.T) {
 	if c := one.Classifier; one.WeightsSHA256 != two.WeightsSHA256 || c.Teacher < 0.75 || c.Accuracy < 0.55 {
 		t.Errorf("weights %.16s and %.16s; %+v", one.WeightsSHA256, two.WeightsSHA256, c)
 	}
+	if report := worker(t, "eval", one.Folder, "--full", "--corruptions=false"); !strings.Contains(report, "teacher") {
+		t.Errorf("the whole report:\n%s", report)
+	}
 }

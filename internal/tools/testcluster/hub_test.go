@@ -43,7 +43,7 @@ func TestHubTeacher(t *testing.T) {
 	}
 	c.JSON(&plain, append([]string{"submit", demo, "--wait"}, short...)...)
 	want := plain.Weights
-	short = append(short, "--set", "teacher.model=acme/teacher")
+	short = append(short, "--set", "teacher.model=hf://acme/teacher")
 
 	run := t.TempDir()
 	if got := testcluster.Run(t, demo, append(short, "--storage", run)...).WeightsSHA256; got != want {

@@ -39,7 +39,7 @@ TRANSFORMERS: list[tuple[str, dict[str, Any]]] = [
     ("ViT", {"size": 64}),
     ("Bit", {"size": {"shortest_edge": 256}}),
     ("CLIP", {"size": 70, "crop_size": 70}),
-    ("Siglip", {}),
+    ("Siglip", {"size": {"height": 96, "width": 96}}),
 ]
 
 
@@ -90,7 +90,8 @@ def features(name: str, pictures: list[Image.Image]) -> torch.Tensor:
 def described(pictures: list[Image.Image]) -> dict[str, list[float]]:
     """SigLIP's probabilities of some texts, for each picture. PIL resizes these, so they have Pupil's pixels."""
     ids = transformers.AutoTokenizer.from_pretrained(SIGLIP)(TEXTS, padding="max_length", return_tensors="pt").input_ids
-    pixels = transformers.SiglipImageProcessorPil.from_pretrained(SIGLIP)(pictures, return_tensors="pt").pixel_values
+    narrow = [p.resize((224, p.height), Image.Resampling.BICUBIC) for p in pictures]  # Pillow 13 alone would begin with the height of one
+    pixels = transformers.SiglipImageProcessorPil.from_pretrained(SIGLIP)(narrow, return_tensors="pt").pixel_values
     logits = transformers.AutoModel.from_pretrained(SIGLIP).eval()(input_ids=ids, pixel_values=pixels).logits_per_image
     return dict(zip(TEXTS, logits.softmax(1).T.tolist(), strict=True))
 
