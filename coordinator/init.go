@@ -33,7 +33,8 @@ func initCommand() *cobra.Command {
 			"PICTURES has a folder for each class, with its name. Some pictures of each are held out: training never sees\n" +
 			"them, so that the accuracies measured with them are true. Folders train and val or test are used as they are.\n\n" +
 			"With few labels or none, give --unlabelled or --classes. A teacher and a pretrained student then come from the\n" +
-			"Hugging Face hub, and FOLDER/caught.png shows how the teacher sorts the pictures.\n\n" +
+			"Hugging Face hub, and FOLDER/caught.png shows how the teacher sorts the pictures. --teacher and --start-from name\n" +
+			"others; --start-from none gives random weights.\n\n" +
 			"The run takes as long as --minutes says on this machine, whose speed is measured by some steps. Their number is\n" +
 			"then fixed in the file: the same job gives the same student on any machine.",
 		Example: "  coordinator init photos/ flowers\n" +
@@ -113,6 +114,9 @@ func initJob(cmd *cobra.Command, c newjob.Config, asJSON bool) error {
 func checkWords(c *newjob.Config, given bool) error {
 	if !given && c.About != "" {
 		return errors.New("--about describes the names in --classes; give these too")
+	}
+	if strings.Count(c.About, "{}") > 1 {
+		return fmt.Errorf("--about is %.80q; a prompt has {} once, where the name of a class goes", c.About)
 	}
 	if given && len(c.Classes) < 2 {
 		return fmt.Errorf("--classes has %s; give two or more, with commas between them", count(len(c.Classes), "name"))

@@ -59,6 +59,9 @@ func Open(ctx context.Context, address string, o weights.Options) (*Model, error
 // Resize makes the network take images of another size, if its weights fit that. It sees the same part of an image.
 func (m *Model) Resize(size int) error {
 	c := m.Config
+	if size < 1 || size > nn.MaxSize {
+		return fmt.Errorf("size is %d; it must be in 1..%d", size, nn.MaxSize)
+	}
 	if patch := c.Transformer.Patch; patch > 0 && size%patch != 0 && size != c.Size {
 		below := max(patch, size-size%patch)
 		return fmt.Errorf("%s sees pictures in patches of %d pixels, and %d is no multiple of that; take %d or %d", c.Architecture, patch, size, below, below+patch)

@@ -219,6 +219,11 @@ func TestTransformerSizes(t *testing.T) {
 	if err := m.Resize(50); err == nil || !strings.Contains(err.Error(), "take 48 or 56") {
 		t.Error(err)
 	}
+	for _, size := range []int{-8, 99999} {
+		if err := m.Resize(size); err == nil || !strings.HasSuffix(err.Error(), "it must be in 1..2048") {
+			t.Error(err)
+		}
+	}
 	if err := m.Resize(2048); err == nil || !strings.Contains(err.Error(), "8..1024") {
 		t.Error(err)
 	}
