@@ -50,6 +50,9 @@ const (
 type Crop struct {
 	Scale [2]float64 // share of the image's area, 0 < low <= high <= 1; the zero value stands for [1, 1]
 	Ratio [2]float64 // width / height, 0 < low <= high; the zero value stands for [1, 1]
+
+	// Squash takes the image for a square, whatever its shape: Ratio is relative to the image's, and Scale and Ratio [1, 1] give all of it.
+	Squash bool `json:",omitempty"`
 }
 
 // Occlude replaces a random rectangle of the normalised view (torchvision's RandomErasing).

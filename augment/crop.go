@@ -15,6 +15,9 @@ const attempts = 10
 // rectangles that do not fit it is the largest centred part whose ratio is within Ratio. Scale and Ratio [1, 1] give
 // the largest centred square without a draw.
 func (c Crop) draw(width, height int, key Key) rectangle {
+	if c.Squash {
+		return c.drawIn(rectangle{0, 0, width, height}, key)
+	}
 	if c.whole() {
 		side := min(width, height)
 		return centred(side, side, width, height)

@@ -162,7 +162,7 @@ func (d *decoder) checkTeacher(t *Teacher) {
 	if t != nil && d.ok("teacher.size") && t.Size > 0 && t.Size < minSize {
 		d.fault("teacher.size", "is %d; give %d pixels or more, or 0 for the size that the teacher was trained with", t.Size, minSize)
 	}
-	if t == nil || !d.ok("teacher.head.fit", "teacher.head.information", "teacher.head.prompt") {
+	if t == nil || !d.ok("teacher.head.fit", "teacher.head.information", "teacher.head.prompt", "teacher.head.labelled") {
 		return
 	}
 	if h := t.Head; !h.Fit && h != (Head{}) {
@@ -178,8 +178,15 @@ func (d *decoder) checkStudent(s Student) {
 	if !d.ok("student.architecture", "student.width", "student.size", "student.channels") {
 		return
 	}
-	if _, err := arch.New(arch.Config{Architecture: s.Architecture, Width: s.Width, Size: s.Size, Channels: s.Channels}); err != nil {
+	g, err := arch.New(arch.Config{Architecture: s.Architecture, Width: s.Width, Size: s.Size, Channels: s.Channels})
+	if err != nil {
 		d.fault("student.width", "does not suit %v", err)
+	} else if !d.ok("student.freeze", "student.init") {
+		return
+	} else if _, err := g.Stages(s.Freeze); err != nil {
+		d.fault("student.freeze", "is %d, but %v", s.Freeze, err)
+	} else if s.Freeze > 0 && s.Init == "" {
+		d.fault("student.freeze", "is %d, and those stages would keep random weights; give student.init, or remove it", s.Freeze)
 	}
 }
 

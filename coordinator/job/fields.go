@@ -118,6 +118,10 @@ func networkFields() []Field {
 			Path: "teacher.head.prompt", Type: TypeText, Default: `""`,
 			Meaning: "Text with {} for a class's name, as `a photo of a {}.`: SigLIP or CLIP then starts the head from the names.",
 		},
+		{
+			Path: "teacher.head.labelled", Type: TypeInteger, Unit: "images", Default: "0", Bounds: closed(0, 1e9),
+			Meaning: "The teacher sees at most this many labelled images, and at least one of each class; the others' answers are their labels. 0 is all.",
+		},
 		{Path: "student", Type: TypeSection, Meaning: "The network to train."},
 		{
 			Path: "student.architecture", Type: TypeChoice, Values: Architectures(), Default: "mobilenet_v2",
@@ -154,6 +158,11 @@ func networkFields() []Field {
 			Meaning: "As teacher.sha256, for init.",
 		},
 		{
+			Path: "student.freeze", Type: TypeInteger, Unit: "stages", Default: "0", Bounds: closed(0, 8),
+			Meaning: "The first stages keep the weights of init and have no backward pass, which makes steps faster. A stage begins at each stride; " +
+				"MobileNets and ResNets for ImageNet have five. Their batch norms' statistics still follow the images.",
+		},
+		{
 			Path: "student.identity_init", Type: TypeBoolean, Default: "false",
 			Meaning: "Random weights begin so that residual blocks and depthwise filters pass their input on, instead of as in torchvision. " +
 				"MobileNets then [learn much faster](loss.md#a-mobilenet-from-random-weights). The weights of init replace them.",
@@ -173,6 +182,11 @@ func viewsFields() []Field {
 			Path: "views.policy", Type: TypeChoice, Default: PolicyIndependent, Only: taught,
 			Values:  []string{PolicyIndependent, PolicyNested, PolicySame},
 			Meaning: "Whether the student's view is drawn by itself, cut from the teacher's, or the same (docs/views.md).",
+		},
+		{
+			Path: "views.whole", Type: TypeBoolean, Default: "false",
+			Meaning: "Images are squashed to squares, so that the ends of long ones are not cut off: in training, where crop.ratio is then relative to the " +
+				"image's shape, and wherever the student is used.",
 		},
 		{
 			Path: "views.mix", Type: TypeNumber, Unit: "share", Default: "0", Bounds: closed(0, 0.5),

@@ -57,6 +57,7 @@ type Head struct {
 	Fit         bool    `yaml:"fit" json:"fit,omitempty"`
 	Information float64 `yaml:"information" json:"information,omitempty"` // weight of the prior mutual information of unlabelled images
 	Prompt      string  `yaml:"prompt" json:"prompt,omitempty"`           // text around a class's name, for a teacher that reads; "": no words
+	Labelled    int     `yaml:"labelled" json:"labelled,omitempty"`       // images with a label that the teacher sees, at most; 0: all
 }
 
 // FitsHead says whether the teacher answers through a Head.
@@ -74,6 +75,8 @@ type Student struct {
 
 	IdentityInit bool `yaml:"identity_init" json:"identity_init,omitempty"` // random weights begin close to the identity
 
+	Freeze int `yaml:"freeze" json:"freeze,omitempty"` // stages, from the first, that keep the weights of Init
+
 	InitSHA256 string `yaml:"init_sha256" json:"init_sha256,omitempty"` // that the file of Init's weights must have; "": any
 }
 
@@ -86,6 +89,7 @@ type Views struct {
 	Policy   string  `yaml:"policy" json:"policy"`           // PolicyIndependent, PolicyNested or PolicySame
 	Mix      float64 `yaml:"mix" json:"mix,omitempty"`       // mixup: the highest share of another image in each
 	Repeat   int     `yaml:"repeat" json:"repeat,omitempty"` // epochs after which the teacher's views come back; 0: never
+	Whole    bool    `yaml:"whole" json:"whole,omitempty"`   // images are squashed to squares, not cut
 }
 
 // View is one augmentation. Its operations run in the order of the fields, but that images are normalised before a

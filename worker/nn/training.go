@@ -17,6 +17,9 @@ type TrainingConfig struct {
 	Outputs []Output  // what Loss sees: one or more, each once
 	Loss    Criterion //
 
+	// Freeze is the number of stages, from the first, that have no backward pass; their gradients are 0. A stage begins at each stride.
+	Freeze int
+
 	Gradients  []float32 // written by each run: laid out like State.Params
 	Statistics []float32 // written by each run: batch mean and unbiased batch variance, laid out like State.Buffers
 
@@ -36,7 +39,8 @@ type Training struct{ training *train.Training }
 // NewTraining builds a lane's graph. It reads s.Params during Run, and shares it with other lanes.
 func (n *Network) NewTraining(s *State, c TrainingConfig) (*Training, error) {
 	t, err := train.New(n.graph, (*graph.State)(s), train.Config{
-		Batch: c.Batch, Outputs: inner(c.Outputs), Loss: c.Loss, Gradients: c.Gradients, Statistics: c.Statistics, Places: c.Places, OnGradient: c.OnGradient,
+		Batch: c.Batch, Freeze: c.Freeze, Outputs: inner(c.Outputs), Loss: c.Loss,
+		Gradients: c.Gradients, Statistics: c.Statistics, Places: c.Places, OnGradient: c.OnGradient,
 	})
 	if err != nil {
 		return nil, err

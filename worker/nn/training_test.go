@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"pupil/internal/random"
+	"pupil/internal/tools/testmodel"
 	"pupil/worker/nn"
 )
 
@@ -206,4 +207,45 @@ func TestFrozenWeightsStay(t *testing.T) {
 		t.Fatal(err)
 	}
 	r.check(t, "eval.logits", logits)
+}
+
+// Frozen stages get no gradient, and change neither the statistics nor the gradients of the others.
+func TestFrozenStages(t *testing.T) {
+	for architecture, stages := range map[string]int{"mobilenet_v3_small": 5, "resnet50": 5, "resnet20": 3} {
+		n, err := nn.New(nn.Config{Architecture: architecture, Width: 0.25, Size: 48, Channels: 3, Outputs: 3})
+		if err != nil {
+			t.Fatal(err)
+		}
+		s := n.NewState()
+		n.Init(s, 1)
+		step := func(freeze int) (c nn.TrainingConfig, told int, err error) {
+			c = nn.TrainingConfig{
+				Batch: 4, Outputs: []nn.Output{nn.Logits}, Freeze: freeze, Gradients: noise(len(s.Params)), Statistics: make([]float32, len(s.Buffers)),
+				Loss:       func(_, gradients [][]float32) (float64, error) { return float64(copy(gradients[0], noise(12))), nil },
+				OnGradient: func(int) { told++ },
+			}
+			training, err := n.NewTraining(s, c)
+			if err == nil {
+				defer training.Close()
+				err = training.Run(noise(4 * 48 * 48 * 3))
+			}
+			return c, told, err
+		}
+		want, _, _ := step(0)
+		before := 0
+		for freeze := 1; freeze < stages; freeze++ {
+			got, told, err := step(freeze)
+			if err != nil || told != len(n.Params()) || !slices.Equal(got.Statistics, want.Statistics) {
+				t.Fatalf("%s with %d frozen: %v; %d gradients, or other statistics", architecture, freeze, err, told)
+			}
+			frozen := slices.IndexFunc(got.Gradients, func(g float32) bool { return g != 0 })
+			if d := testmodel.Distance(got.Gradients[frozen:], want.Gradients[frozen:]); frozen <= before || d > 1e-4 {
+				t.Errorf("%s with %d frozen: the first %d gradients are 0, and the others differ by %g", architecture, freeze, frozen, d)
+			}
+			before = frozen
+		}
+		if _, _, err := step(stages); err == nil || !strings.Contains(err.Error(), fmt.Sprintf("has %d stages", stages)) {
+			t.Errorf("%s with all frozen: %v", architecture, err)
+		}
+	}
 }

@@ -255,6 +255,11 @@ func (j *Job) buildViews() (err error) {
 	s := j.Spec
 	m := j.Data.Manifest()
 	fallback := &nn.Normalize{Mean: m.Mean, Std: m.Std}
+	if s.Views.Whole {
+		for _, c := range []*nn.ModelConfig{&j.StudentConfig, &j.TeacherConfig} {
+			c.Resize, c.Crop = c.Size, string(augment.CutSquash)
+		}
+	}
 	var teacher *augment.Pipeline
 	if j.Teacher != nil {
 		if j.TeacherConfig.Normalize != nil {
@@ -266,12 +271,12 @@ func (j *Job) buildViews() (err error) {
 		j.TeacherConfig.Normalize = choose(s.Views.Teacher.Normalize, fallback, j.TeacherConfig.Channels)
 	}
 	if j.live() {
-		if teacher, err = view(s.Views.Teacher, j.TeacherConfig); err != nil {
+		if teacher, err = view(s.Views.Teacher, s.Views.Whole, j.TeacherConfig); err != nil {
 			return fmt.Errorf("views.teacher: %w", err)
 		}
 	}
 	j.StudentConfig.Normalize = choose(s.Views.Student.Normalize, fallback, s.Student.Channels)
-	student, err := view(s.Views.Student, j.StudentConfig)
+	student, err := view(s.Views.Student, s.Views.Whole, j.StudentConfig)
 	if err != nil {
 		return fmt.Errorf("views.student: %w", err)
 	}
@@ -310,10 +315,10 @@ func choose(n *job.Normalize, fallback *nn.Normalize, channels int) *nn.Normaliz
 }
 
 // view is what a network sees, whose normalisation is set.
-func view(v job.View, c nn.ModelConfig) (*augment.Pipeline, error) {
+func view(v job.View, whole bool, c nn.ModelConfig) (*augment.Pipeline, error) {
 	return augment.New(augment.Config{
 		Size: c.Size, Channels: c.Channels,
-		Crop:       augment.Crop{Scale: v.Crop.Scale, Ratio: v.Crop.Ratio},
+		Crop:       augment.Crop{Scale: v.Crop.Scale, Ratio: v.Crop.Ratio, Squash: whole},
 		Shift:      v.Shift,
 		Flip:       v.Flip,
 		Rotate:     v.Rotate,
@@ -394,10 +399,20 @@ func (j *Job) initialise(ctx context.Context, s *nn.State) error {
 }
 
 func (j *Job) optimizer() (optim.Optimizer, error) {
+	stages, err := j.Student.Graph().Stages(j.Spec.Student.Freeze)
+	if err != nil {
+		return nil, fmt.Errorf("student.freeze: %w", err)
+	}
+	frozen := map[int]bool{} // by offset; their gradients are 0, so only decay would change them
+	for _, o := range stages {
+		if o.Weight != nil {
+			frozen[o.Weight.Offset] = true
+		}
+	}
 	var groups []optim.Group
 	size := 0
 	for _, p := range j.Student.Params() {
-		g := optim.Group{Offset: p.Offset, Len: p.Len, Decay: p.Kind == nn.Weight}
+		g := optim.Group{Offset: p.Offset, Len: p.Len, Decay: p.Kind == nn.Weight && !frozen[p.Offset]}
 		if len(p.Shape) == 4 && p.Shape[1] > 1 {
 			g.Columns = p.Shape[0]
 		}

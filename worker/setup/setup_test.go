@@ -421,3 +421,27 @@ func TestTeacherWinograd(t *testing.T) {
 		t.Errorf("without a teacher: %v, %v", f, err)
 	}
 }
+
+// With views.whole the end of a long image is seen, by both networks in training and by the student afterwards.
+func TestWholeImages(t *testing.T) {
+	strip := &augment.Image{Width: 280, Height: 28, Channels: 1, Pix: make([]uint8, 280*28)}
+	for row := range slices.Chunk(strip.Pix, 280) {
+		copy(row, slices.Repeat([]uint8{255}, 70))
+	}
+	for _, whole := range []bool{false, true} {
+		j, err := open(t, fmt.Sprint("views={teacher: {crop: {scale: [0.9, 1]}}, whole: ", whole, "}"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		afterwards, err := setup.Plain(j.StudentConfig)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for i, view := range []*augment.Pipeline{j.Views.Teacher(), j.Views.Student(), afterwards} {
+			pixels := make([]float32, view.Len())
+			if view.Apply(pixels, strip, augment.Key{}); slices.Max(pixels) > slices.Min(pixels)+1 != whole {
+				t.Errorf("whole %v: view %d has values from %v to %v", whole, i, slices.Min(pixels), slices.Max(pixels))
+			}
+		}
+	}
+}

@@ -162,6 +162,24 @@ func (g *Graph) Maker(value int) Op {
 	return Op{}
 }
 
+// Stages are the operations of the first n stages. A stage begins where a stride makes the maps smaller than they have been. The last one cannot be
+// among them.
+func (g *Graph) Stages(n int) ([]Op, error) {
+	if n == 0 {
+		return nil, nil
+	}
+	side, stages := g.Values[0].H+1, 0
+	for i, o := range g.Ops {
+		if h := g.Values[o.Out].H; h < side && (i == 0 || o.Stride > 1) {
+			if stages == n {
+				return g.Ops[:i], nil
+			}
+			side, stages = h, stages+1
+		}
+	}
+	return nil, fmt.Errorf("%s has %d stages, and the last one must learn", g.Title(), stages)
+}
+
 // Epsilon is that of all batch norms; 0: they differ, or there are none.
 func (g *Graph) Epsilon() (epsilon float32) {
 	for _, o := range g.Ops {

@@ -10,7 +10,7 @@ import (
 type route uint8
 
 const (
-	nowhere route = iota // the images
+	nowhere route = iota // the images, and what frozen layers make of them
 	direct               // by gorgonia, to the operation that made the input
 	aside                // to the input's fork
 )
@@ -37,14 +37,13 @@ type fork struct {
 // operand is value v as an input of the next operation.
 func (g *tape) operand(v int) operand {
 	a := &g.values[v]
-	if v == 0 {
-		return operand{node: a.node, route: nowhere}
-	}
 	x := operand{node: a.node, route: direct, thin: a.thin && a.norm != nil}
 	if !a.kept {
 		x.norm = a.norm
 	}
 	switch {
+	case a.constant:
+		x.route = nowhere
 	case a.fork == nil:
 	case a.fork.taken:
 		x.route, x.fork = aside, a.fork

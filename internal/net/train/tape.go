@@ -35,6 +35,7 @@ type tape struct {
 
 	// of the plan
 	dry    bool         // it is only planned: there is no memory, and no run
+	frozen bool         // the layer that is being added has no backward pass
 	values []activation // by value
 	memory backend.Plan
 	made   []*op
@@ -55,6 +56,8 @@ type activation struct {
 	thin bool       // only a convolution reads it, which can apply the norm itself: it is not in memory
 	norm *batchNorm // that made it from its convolution's output, in training
 	fork *fork      // when the value has several consumers whose gradients must be summed
+
+	constant bool // no weight that learns has a part in it, so it needs no gradient
 }
 
 // maxSalts bounds the attempts to find hashes without a collision: a graph of 1,000 nodes has one in 10,000 times.
@@ -190,6 +193,9 @@ func (g *tape) newOp(name string, dst *backend.Memory, shape ...int) *op {
 
 // apply adds the operation to the graph.
 func (g *tape) apply(o *op, children ...symbol) (symbol, error) {
+	if g.frozen {
+		o.wrt, o.diff = make([]bool, len(children)), nil
+	}
 	if o.diff != nil && !slices.Contains(o.wrt, true) {
 		return nil, fmt.Errorf("nn: %s: gorgonia would leave it out of the backward pass: "+
 			"let it be the first consumer of its input", o)
@@ -227,8 +233,14 @@ func memoryOf(n symbol) *backend.Memory {
 func (g *tape) forward(to []int) error {
 	layers := g.net.Prune(to...).Ops
 	g.plan(layers, to)
+	frozen, err := g.net.Stages(g.train.config.Freeze)
+	if err != nil {
+		return fmt.Errorf("nn: freeze: %w", err)
+	}
 	for i := range layers {
-		if err := operations[layers[i].Type](g, &layers[i]); err != nil {
+		l := &layers[i]
+		g.frozen = i < len(frozen) || l.Weight == nil && len(l.In) == 1 && g.values[l.In[0]].constant
+		if err := operations[l.Type](g, l); err != nil {
 			return err
 		}
 	}
@@ -239,7 +251,7 @@ func (g *tape) forward(to []int) error {
 // the backward pass reads in any case: beside these, convolutions read what made the value where a batch norm did.
 func (g *tape) plan(layers []graph.Op, to []int) {
 	g.values = make([]activation, len(g.net.Values))
-	g.values[0] = activation{node: g.images}
+	g.values[0] = activation{node: g.images, constant: true}
 	for i := range layers {
 		l := &layers[i]
 		for _, v := range l.In {
@@ -269,8 +281,8 @@ func (g *tape) output(v int, over ...*backend.Memory) *backend.Memory {
 // produce makes n the node of value v. A value with several consumers gets a fork.
 func (g *tape) produce(v int, n symbol) error {
 	a := &g.values[v]
-	a.node, a.dst = n, memoryOf(n)
-	if a.uses > 1 {
+	a.node, a.dst, a.constant = n, memoryOf(n), g.frozen
+	if a.uses > 1 && !a.constant {
 		return g.addFork(a, g.shape(v))
 	}
 	return nil

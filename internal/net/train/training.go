@@ -28,7 +28,7 @@ func Check(n *graph.Graph) error {
 
 // Config is what a lane's graph needs beside the network and its state; nn.TrainingConfig describes the fields.
 type Config struct {
-	Batch                 int
+	Batch, Freeze         int
 	Outputs               []graph.Output
 	Loss                  func(features, gradients [][]float32) (loss float64, err error)
 	Gradients, Statistics []float32
@@ -134,11 +134,14 @@ func (t *Training) Close() { t.tape.close() }
 // param is the input node of a parameter; its value is the state's memory.
 func (g *tape) param(p *graph.Param) symbol {
 	t := g.train
+	var data []float32
+	if !g.dry {
+		data = p.Of(t.state.Params)
+	}
+	if g.frozen { // its gradient is that of an unused one
+		return g.parameter(p.Name, data, inner(p)...)
+	}
 	if t.nodes[p.Index] == nil {
-		var data []float32
-		if !g.dry {
-			data = p.Of(t.state.Params)
-		}
 		t.nodes[p.Index], t.wrt = g.parameter(p.Name, data, inner(p)...), append(t.wrt, p.Index)
 	}
 	return t.nodes[p.Index]
