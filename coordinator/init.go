@@ -32,9 +32,10 @@ func initCommand() *cobra.Command {
 			"choice with its reason. `coordinator run` then trains. Nothing is written to where the pictures are.\n\n" +
 			"PICTURES has a folder for each class, with its name. Some pictures of each are held out: training never sees\n" +
 			"them, so that the accuracies measured with them are true. Folders train and val or test are used as they are.\n\n" +
-			"With few labels or none, give --unlabelled or --classes. A teacher and a pretrained student then come from the\n" +
-			"Hugging Face hub, and FOLDER/caught.png shows how the teacher sorts the pictures. --teacher and --start-from name\n" +
-			"others; --start-from none gives random weights.\n\n" +
+			"A teacher and a pretrained student come from the Hugging Face hub; init says what it downloads. Two teachers are\n" +
+			"tried on your labels, and the better one looks at the pictures, all within --minutes. --teacher and --start-from\n" +
+			"name other networks, or none. Without the hub the student starts from random weights.\n\n" +
+			"With few labels or none, give --unlabelled or --classes; FOLDER/caught.png then shows how the teacher sorts.\n\n" +
 			"The run takes as long as --minutes says on this machine, whose speed is measured by some steps. Their number is\n" +
 			"then fixed in the file: the same job gives the same student on any machine.",
 		Example: "  coordinator init photos/ flowers\n" +
@@ -42,9 +43,10 @@ func initCommand() *cobra.Command {
 			"  worker classify run/student new/\n\n" +
 			"  coordinator init few/ flowers --unlabelled many/\n" +
 			"  coordinator init many/ flowers --classes 'rose,tulip,daisy' --about 'kinds of flowers'\n" +
-			"  coordinator init photos/ flowers --start-from mobilenet_v2 --minutes 45\n" +
+			"  coordinator init photos/ flowers --small --minutes 10\n" +
 			"  coordinator init more-photos/ more --start-from run/student\n" +
-			"  coordinator init photos/ flowers --teacher resnet50.pth",
+			"  coordinator init photos/ flowers --teacher hf://facebook/dinov2-base\n" +
+			"  coordinator init photos/ flowers --teacher none --start-from none",
 		Args: config.Args(2, "a folder of pictures, and one to make"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			c.Pictures, c.Folder = args[0], args[1]
@@ -55,8 +57,9 @@ func initCommand() *cobra.Command {
 	flags.Float64Var(&c.Minutes, "minutes", 30, "how long the run may take on this machine")
 	flags.IntVar(&c.Workers, "workers", 1, "machines such as this one that will share the run, on a cluster")
 	flags.Float64Var(&c.HoldOut, "hold-out", 0, "share of the pictures that are held out, as 0.2 (default: a tenth, of few pictures a fifth)")
-	flags.StringVar(&c.Teacher, "teacher", "", "trained network to learn from: a file, a folder, a name such as resnet50, or hf://OWNER/NAME")
-	flags.StringVar(&c.Start, "start-from", "", "weights to start from: a file, a folder, a name such as mobilenet_v2, or hf://OWNER/NAME;\nwhat is not on this machine is downloaded")
+	flags.StringVar(&c.Teacher, "teacher", "", "trained network to learn from: a file, a folder, a name such as resnet50, hf://OWNER/NAME, or none\n(default: DINOv2 or SigLIP, whichever is better on your pictures)")
+	flags.StringVar(&c.Start, "start-from", "", "weights to start from: a file, a folder, a name such as mobilenet_v2, hf://OWNER/NAME, or none\n(default: MobileNetV3-Large)")
+	flags.BoolVar(&c.Small, "small", false, "a smaller and faster student, which is less accurate: MobileNetV3-Small on at most 160 pixels")
 	flags.StringVar(&c.Unlabelled, "unlabelled", "", "more pictures, without labels: a teacher sorts them, and the student learns from all")
 	flags.StringVar(&c.Unlabelled, "unlabeled", "", "the same as --unlabelled")
 	flags.StringSliceVar(&c.Classes, "classes", nil, "names of the classes in English, with commas between them: a teacher sorts PICTURES by these words")
@@ -76,6 +79,9 @@ func initJob(cmd *cobra.Command, c newjob.Config, asJSON bool) error {
 	}
 	if c.Workers < 1 {
 		return config.Usagef("--workers is %d; it must be at least 1", c.Workers)
+	}
+	if c.Small && c.Start != "" {
+		return config.Usagef("--small chooses the weights to start from, and so does --start-from; leave out one of the two")
 	}
 	if err := checkWords(&c, cmd.Flags().Changed("classes")); err != nil {
 		return config.Usage(err)
@@ -144,7 +150,14 @@ func printLook(w io.Writer, r *newjob.Result) {
 	if len(classes) > most {
 		parts = append(parts, count(len(classes)-most, "more class"))
 	}
-	fmt.Fprintf(w, "\nthe teacher sorts %s: %s", count(r.Unlabelled, "unlabelled picture"), strings.Join(parts, ", "))
+	if r.Look.Strays > 0 {
+		parts = append(parts, fmt.Sprintf("none of these %d", r.Look.Strays))
+	}
+	sorted := count(r.Unlabelled, "unlabelled picture")
+	if r.Look.Seen < r.Look.Images {
+		sorted = "a sample of the " + sorted
+	}
+	fmt.Fprintf(w, "\nthe teacher sorts %s: %s", sorted, strings.Join(parts, ", "))
 	if r.Sheet != "" {
 		fmt.Fprintf(w, "\nsee some of them in %s before you train: the student will learn its mistakes too", r.Sheet)
 	}
@@ -152,10 +165,7 @@ func printLook(w io.Writer, r *newjob.Result) {
 
 // printMade says what was made, and how to go on.
 func printMade(w io.Writer, r *newjob.Result, c newjob.Config) error {
-	const (
-		most = 10   // pictures that are left out and named
-		few  = 5000 // pictures to learn from
-	)
+	const most = 10 // pictures that are left out and named
 	for _, l := range r.LeftOut[:min(most, len(r.LeftOut))] {
 		fmt.Fprintf(w, "left out: %s\n", plain.Short(l.Picture+": "+l.Reason))
 	}
@@ -171,11 +181,12 @@ func printMade(w io.Writer, r *newjob.Result, c newjob.Config) error {
 	if c.Workers > 1 {
 		where, next = fmt.Sprintf("on %d such machines", c.Workers), "coordinator submit %s"
 	}
-	fmt.Fprintf(w, "\n%s on %d x %d pixels, %g %s: about %s %s\n", r.Architecture, r.Size, r.Size, r.Epochs,
-		plural.Word(r.Epochs, "epoch", "epochs"), count(int(math.Ceil(r.Minutes)), "minute"), where)
-	if r.Train < few && c.Start == "" && c.Teacher == "" && r.Look == nil {
-		fmt.Fprintln(w, "With so few pictures the student gets better with --start-from mobilenet_v2, which fetches 14 MB once.")
+	taught := ""
+	if r.Teacher != "" {
+		taught = ", taught by " + r.Teacher
 	}
+	fmt.Fprintf(w, "\n%s on %d x %d pixels%s, %g %s: about %s %s\n", r.Architecture, r.Size, r.Size, taught, r.Epochs,
+		plural.Word(r.Epochs, "epoch", "epochs"), count(int(math.Ceil(r.Minutes)), "minute"), where)
 	_, err := fmt.Fprintf(w, "\nnext:\n  "+next+"\n", local.Quote(r.Job))
 	return err
 }

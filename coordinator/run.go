@@ -9,11 +9,8 @@ import (
 	"os/signal"
 	"path/filepath"
 	"runtime"
-	"slices"
-	"strings"
 	"syscall"
 
-	"github.com/jedib0t/go-pretty/v6/table"
 	"github.com/spf13/cobra"
 
 	"pupil/coordinator/job"
@@ -227,63 +224,4 @@ func newDisplay(w io.Writer) local.Display {
 		return local.NewDisplay(f, true)
 	}
 	return local.NewDisplay(w, false)
-}
-
-func printSummary(w io.Writer, s *local.Summary, further string) error {
-	t := newTable(nil)
-	row := func(name string, value any) { t.AppendRow(table.Row{name, value}) }
-	if text := s.Classifier.Text(); text != "" {
-		row("accuracy on new pictures", text)
-	}
-	row("steps", fmt.Sprintf("%d of %d", s.Steps, s.TotalSteps))
-	row("images/s", fmt.Sprintf("%.0f", s.ImagesPerSecond))
-	if s.Communication != nil {
-		row("communication hidden", fmt.Sprintf("%.0f%%", 100*s.Communication.Hidden))
-	}
-	row("loss", fmt.Sprintf("%.4f", s.Loss))
-	if s.MutualInformation >= 0.0005 { // else it would be 0.000
-		row("mutual information", fmt.Sprintf("%.3f nat", s.MutualInformation))
-	}
-	for _, m := range []struct {
-		name  string
-		value *float64
-	}{
-		{"k-NN accuracy, teacher", s.KNN.Teacher},
-		{"k-NN accuracy, untrained student", s.KNN.Untrained},
-		{"k-NN accuracy, trained student", s.KNN.Student},
-		{"linear probe, teacher", s.Probe.Teacher},
-		{"linear probe, untrained student", s.Probe.Untrained},
-		{"linear probe, trained student", s.Probe.Student},
-		{"accuracy of the student's logits", s.Accuracy},
-	} {
-		if m.value != nil {
-			row(m.name, fmt.Sprintf("%.1f%%", 100**m.value))
-		}
-	}
-	if s.SkippedImages > 0 {
-		row("broken images that were replaced", s.SkippedImages)
-	}
-	row("SHA-256 of the weights", s.WeightsSHA256)
-	row("run folder", s.Folder)
-	if s.Student != "" {
-		row("student", s.Student)
-	}
-	text := t.Render() + "\n"
-	if s.Verdict != nil {
-		text += "\n" + s.Verdict.Text()
-		if s.Student != "" && s.Verdict.State != wire.StateFailed {
-			text += "\nUse it:\n  worker classify " + local.Quote(s.Student) + " PICTURES\n\nTrain it further, from where it is:\n  " + further + "\n"
-		}
-	}
-	_, err := io.WriteString(w, text)
-	return err
-}
-
-// further is the command that goes on with a finished student.
-func further(file string, set []string, s *local.Summary) string {
-	words := []string{"coordinator run", local.Quote(file)}
-	for _, o := range append(slices.Clone(set), "student.init="+s.Student) {
-		words = append(words, "--set", local.Quote(o))
-	}
-	return strings.Join(words, " ")
 }

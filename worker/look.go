@@ -34,6 +34,9 @@ type looking struct {
 	minutes        float64
 	overrides      []string
 	json, progress bool
+	trial          bool
+
+	look wire.Look // the result
 }
 
 func lookCommand() *cobra.Command {
@@ -45,12 +48,14 @@ func lookCommand() *cobra.Command {
 			"head is fitted to its features. It prints how many unlabelled images each class gets. A run on this machine then finds\n" +
 			"the features in the cache." + cacheHelp,
 		Example: "  worker look job/job.yaml --sheet caught.png\n" +
-			"  worker look job/job.yaml --set 'teacher.head.prompt=a photo of a {} cat.'",
+			"  worker look job/job.yaml --set 'teacher.head.prompt=a photo of a {} cat.'\n" +
+			"  worker look job/job.yaml --trial --set teacher.model=hf://facebook/dinov2-base",
 		Args: config.Args(1, "one job file"),
 		RunE: func(cmd *cobra.Command, args []string) error { return l.run(cmd, args[0]) },
 	}
 	f := cmd.Flags()
 	f.StringVar(&l.sheet, "sheet", "", "PNG file for a row of images of each class, from the surest to the least sure")
+	f.BoolVar(&l.trial, "trial", false, "look at the labelled images alone, and measure the teacher on them by cross-validation")
 	f.Float64Var(&l.minutes, "minutes", 0, "look no longer, and judge by the images so far; 0: look at all")
 	f.StringArrayVar(&l.overrides, "set", nil, "override a key of the job (repeatable)")
 	f.BoolVar(&l.json, "json", false, "print JSON")
@@ -62,6 +67,8 @@ func (l *looking) open(ctx context.Context, file string) (*setup.Job, error) {
 	switch {
 	case l.sheet != "" && (filepath.Ext(l.sheet) != ".png" || !isFolder(filepath.Dir(l.sheet))):
 		return nil, config.Usagef("--sheet is %q; give a name that ends in .png, in a folder that exists", l.sheet)
+	case l.sheet != "" && l.trial:
+		return nil, config.Usagef("--trial sorts no images, so there is no --sheet; leave out one of the two")
 	case !(l.minutes >= 0 && l.minutes < 1e6):
 		return nil, config.Usagef("--minutes is %v; give 0 or more", l.minutes)
 	}
@@ -70,7 +77,7 @@ func (l *looking) open(ctx context.Context, file string) (*setup.Job, error) {
 		return nil, config.Usage(err)
 	}
 	if !spec.FitsHead() {
-		return nil, config.Usagef("%s has no teacher.head.fit; coordinator init makes such jobs with --unlabelled or --classes", file)
+		return nil, config.Usagef("%s has no teacher.head.fit; coordinator init makes such jobs", file)
 	}
 	if err := l.openCache(); err != nil {
 		return nil, err
@@ -79,56 +86,97 @@ func (l *looking) open(ctx context.Context, file string) (*setup.Job, error) {
 }
 
 func (l *looking) run(cmd *cobra.Command, file string) error {
+	began := time.Now()
 	j, err := l.open(cmd.Context(), file)
 	if err != nil {
 		return err
 	}
-	meter, began := newMeter(cmd.ErrOrStderr(), j.Data.Count()), time.Now()
-	c := student.LookConfig{Threads: runtime.NumCPU(), Cache: l.cache, Progress: func(done int) {
-		if meter.set(done); l.progress {
-			fmt.Fprintf(cmd.ErrOrStderr(), "%d/%d\n", done, j.Data.Count())
+	var bar *meter
+	var first time.Time // of the look, after the teacher's text tower
+	c := student.LookConfig{Threads: runtime.NumCPU(), Cache: l.cache, Progress: func(done, total int) {
+		if bar == nil {
+			bar, first = newMeter(cmd.ErrOrStderr(), total), time.Now()
 		}
+		if bar.set(done); l.progress {
+			fmt.Fprintf(cmd.ErrOrStderr(), "%d/%d\n", done, total)
+		}
+		l.look.Seconds = time.Since(first).Seconds()
 	}}
 	if l.minutes > 0 {
 		c.Until = began.Add(time.Duration(l.minutes * float64(time.Minute)))
 	}
-	a, err := student.AnswersOf(cmd.Context(), j, c)
-	if meter.close(); errors.Is(err, student.ErrWords) {
+	do := l.sort
+	if l.trial {
+		do = l.try
+	}
+	sight, err := do(cmd.Context(), j, c)
+	if bar != nil {
+		bar.close()
+	}
+	if errors.Is(err, student.ErrWords) {
 		return config.Usage(err)
 	} else if err != nil {
 		return err
 	}
-	caught := a.Caught()
-	look := wire.Look{Images: j.Data.Count(), Seen: len(a.Labels), Cached: a.Cached, Seconds: time.Since(began).Seconds(), Notes: a.Notes}
-	for class, images := range caught {
-		look.Classes = append(look.Classes, wire.Caught{Class: a.Head.Classes[class], Images: len(images)})
-	}
-	if l.sheet != "" {
-		if look.Drawn, err = drawCaught(cmd.Context(), l.sheet, j.Data, a, caught); err != nil {
-			return err
-		}
-	}
+	l.look.Images, l.look.Seen, l.look.Cached, l.look.Notes = sight.Wanted, sight.Seen, sight.Cached, sight.Notes
 	if l.json {
-		return json.NewEncoder(cmd.OutOrStdout()).Encode(look)
+		return json.NewEncoder(cmd.OutOrStdout()).Encode(l.look)
 	}
-	tellNotes(cmd, a.Notes)
-	l.count(a.Cached, printLine(cmd))
-	fmt.Fprintf(cmd.OutOrStdout(), "the teacher has seen %d of %s; of the unlabelled ones it takes\n", look.Seen, plural.Count(look.Images, "image"))
-	for _, c := range look.Classes {
-		fmt.Fprintf(cmd.OutOrStdout(), "%8d for %s\n", c.Images, plain.Text(c.Class))
-	}
-	if l.sheet != "" {
-		fmt.Fprintf(cmd.OutOrStdout(), "%s shows %s\n", l.sheet, plural.Count(look.Drawn, "class"))
-	}
+	tellNotes(cmd, sight.Notes)
+	l.count(sight.Cached, printLine(cmd))
+	l.print(cmd.OutOrStdout())
 	return nil
 }
 
-// drawCaught draws a row for each class that has caught images, as far as a sheet has room, and returns the number of rows. With none it writes no file.
-func drawCaught(ctx context.Context, file string, d *dataset.Dataset, a *student.Answers, caught [][]int) (rows int, err error) {
+func (l *looking) try(ctx context.Context, j *setup.Job, c student.LookConfig) (*student.Sight, error) {
+	t, err := student.Try(ctx, j, c)
+	l.look.Accuracy, l.look.Tried = t.Accuracy, t.Tried
+	return t.Sight, err
+}
+
+func (l *looking) sort(ctx context.Context, j *setup.Job, c student.LookConfig) (*student.Sight, error) {
+	a, err := student.AnswersOf(ctx, j, c)
+	if err != nil {
+		return nil, err
+	}
+	for class, images := range a.Caught {
+		l.look.Classes = append(l.look.Classes, wire.Caught{Class: a.Head.Classes[class], Images: len(images)})
+	}
+	if l.look.Strays = len(a.Strays); l.sheet != "" {
+		l.look.Drawn, err = drawCaught(ctx, l.sheet, j.Data, a)
+	}
+	return a.Sight, err
+}
+
+func (l *looking) print(w io.Writer) {
+	fmt.Fprintf(w, "the teacher has seen %d of %s; ", l.look.Seen, plural.Count(l.look.Images, "image"))
+	switch {
+	case l.trial && l.look.Tried == 0:
+		fmt.Fprintln(w, "cross-validation needs a class with two labelled ones")
+	case l.trial:
+		fmt.Fprintf(w, "by cross-validation a head classifies %.1f%% of %d correctly\n", 100*l.look.Accuracy, l.look.Tried)
+	default:
+		fmt.Fprintln(w, "of the unlabelled ones it takes")
+	}
+	for _, c := range l.look.Classes {
+		fmt.Fprintf(w, "%8d for %s\n", c.Images, plain.Text(c.Class))
+	}
+	if l.look.Strays > 0 {
+		fmt.Fprintf(w, "%8d for none of these\n", l.look.Strays)
+	}
+	if l.sheet != "" {
+		fmt.Fprintf(w, "%s shows %s\n", l.sheet, plural.Count(l.look.Drawn, "class"))
+	}
+}
+
+// drawCaught draws a row for each class that has caught images, as far as a sheet has room, and a last one for those of no class. It returns the number
+// of classes. With none it writes no file.
+func drawCaught(ctx context.Context, file string, d *dataset.Dataset, a *student.Answers) (classes int, err error) {
 	var cells []sheet.Cell
 	blank := &augment.Image{Width: 1, Height: 1, Channels: 3, Pix: []uint8{255, 255, 255}}
-	for class, images := range caught {
-		if len(images) == 0 || rows == sheet.MaxRows {
+	for class, images := range append(slices.Clone(a.Caught), a.Strays) {
+		stray := class == len(a.Caught)
+		if len(images) == 0 || !stray && classes == sheet.MaxRows-min(1, len(a.Strays)) {
 			continue
 		}
 		row, count := slices.Repeat([]sheet.Cell{{Image: blank}}, sheet.GridColumns), min(len(images), sheet.GridColumns)
@@ -141,12 +189,16 @@ func drawCaught(ctx context.Context, file string, d *dataset.Dataset, a *student
 			if err != nil {
 				return 0, err
 			}
-			row[i].Name = fmt.Sprintf("%.0f%% %s", math.Floor(100*float64(a.Probabilities[image*len(caught)+class])), a.Head.Classes[class])
+			if row[i].Name = "none of these"; !stray {
+				row[i].Name = fmt.Sprintf("%.0f%% %s", math.Floor(100*float64(a.Probabilities[image*len(a.Caught)+class])), a.Head.Classes[class])
+			}
 		}
-		cells, rows = append(cells, row...), rows+1
+		if cells = append(cells, row...); !stray {
+			classes++
+		}
 	}
-	if rows == 0 {
+	if classes == 0 {
 		return 0, nil
 	}
-	return rows, disk.Write(file, 0o644, func(w io.Writer) error { return sheet.WriteGrid(w, cells) })
+	return classes, disk.Write(file, 0o644, func(w io.Writer) error { return sheet.WriteGrid(w, cells) })
 }

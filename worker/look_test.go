@@ -6,6 +6,7 @@ import (
 	"image/png"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -62,7 +63,7 @@ func TestLook(t *testing.T) {
 	if err == nil {
 		err = json.Unmarshal([]byte(text), &look)
 	}
-	if err != nil || look.Seen != 16 || look.Classes[0].Images+look.Classes[1].Images != 16 || !strings.HasSuffix(progress, "16/16\n") {
+	if err != nil || look.Seen != 16 || look.Classes[0].Images+look.Classes[1].Images+look.Strays != 16 || !strings.HasSuffix(progress, "16/16\n") {
 		t.Fatalf("%s, %q, %v", text, progress, err)
 	}
 	f, err := os.Open(sheet)
@@ -75,6 +76,13 @@ func TestLook(t *testing.T) {
 	}
 	if text, _, err := perform(lookCommand(), nil, headJob(t, copied(t), 3), "--minutes", "1e-9"); err != nil || !strings.Contains(text, "seen 1 of 16 images") {
 		t.Errorf("without time: %s, %v", text, err)
+	}
+	trial, _, err := perform(lookCommand(), nil, headJob(t, copied(t), 8), "--trial", "--set", "teacher.head.labelled=10")
+	if err != nil || !regexp.MustCompile(`seen 10 of 10 images; by cross-validation a head classifies (90|100).0% of 10`).MatchString(trial) {
+		t.Errorf("a trial: %s, %v", trial, err)
+	}
+	if err := fails(lookCommand(), words, "--trial"); err == nil || !strings.Contains(err.Error(), "no labelled image") {
+		t.Errorf("a trial without labels: %v", err)
 	}
 	for set, want := range map[string]string{
 		"seed=1":                      `no training image has the label "far"`,
@@ -100,7 +108,7 @@ func TestAnswersAreKept(t *testing.T) {
 		}
 		j, err := setup.OpenRun(t.Context(), spec, run)
 		if err == nil {
-			a, err = student.AnswersOf(t.Context(), j, student.LookConfig{Progress: func(int) { computed = true }})
+			a, err = student.AnswersOf(t.Context(), j, student.LookConfig{Progress: func(int, int) { computed = true }})
 		}
 		if err == nil {
 			err = a.Save(t.Context(), j)
@@ -109,6 +117,11 @@ func TestAnswersAreKept(t *testing.T) {
 			t.Fatal(err)
 		}
 		return a, computed
+	}
+	sampled, _ := answers("teacher.head.labelled=1")
+	bare := slices.DeleteFunc(slices.Clone(sampled.Probabilities), func(p float32) bool { return p != 0.05 })
+	if sampled.Seen != 2+10 || len(bare) != 4 {
+		t.Errorf("with one labelled image of each class it has seen %d, and %d answers are labels", sampled.Seen, len(bare))
 	}
 	first, _ := answers()
 	if again, computed := answers(); computed || !slices.Equal(again.Probabilities, first.Probabilities) || !slices.Equal(again.Head.Weights, first.Head.Weights) {

@@ -153,6 +153,7 @@ type evaluation struct {
 
 	Classifier *wire.Classifier `json:"classifier"`
 	Verdict    *wire.Verdict    `json:"verdict"`
+	Costs      *wire.Costs      `json:"costs"`
 }
 
 // evaluate measures the finished student in a worker process.
@@ -191,6 +192,6 @@ func (e *execution) evaluate(ctx context.Context, s *Summary) error {
 	if err := json.Unmarshal(out.Bytes(), &v); err != nil {
 		return fmt.Errorf("read the evaluation: %w", err)
 	}
-	s.KNN, s.Probe, s.Accuracy, s.Classifier, s.Verdict = v.KNN, v.Probe, v.Accuracy, v.Classifier, v.Verdict
+	s.KNN, s.Probe, s.Accuracy, s.Classifier, s.Verdict, s.Costs = v.KNN, v.Probe, v.Accuracy, v.Classifier, v.Verdict, v.Costs
 	return nil
 }

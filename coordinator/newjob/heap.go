@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"pupil/coordinator/recipe"
 	"pupil/internal/plural"
 	"pupil/storage/dataset"
 )
@@ -66,16 +67,17 @@ func some(names []string) string {
 	return fmt.Sprintf("%s and %d more", strings.Join(names[:most], ", "), len(names)-most)
 }
 
-// addHeap adds the unlabelled pictures to those to train on, but for copies of these and of the held-out ones. It returns their median side.
-func (m *maker) addHeap(ctx context.Context, train *dataset.Source, heap []dataset.Image, known map[string]bool) (side int, err error) {
+// addHeap adds the unlabelled pictures to those to train on, but for copies of these and of the held-out ones. It tells p their shape.
+func (m *maker) addHeap(ctx context.Context, train *dataset.Source, heap []dataset.Image, known map[string]bool, p *recipe.Pictures) error {
 	if len(heap) == 0 {
-		return 0, nil
+		return nil
 	}
 	bar := m.Progress("looking at", "unlabelled pictures")
 	survey, err := (&dataset.Source{Place: train.Place, Images: heap}).Survey(ctx, bar.Set)
 	if bar.Close(); err != nil {
-		return 0, err
+		return err
 	}
+	p.Side, p.Long = survey.Side, p.Long || long(survey, len(heap))
 	copies := 0
 	for i, image := range heap {
 		sum := survey.Sum(i)
@@ -88,7 +90,7 @@ func (m *maker) addHeap(ctx context.Context, train *dataset.Source, heap []datas
 	if copies > 0 {
 		m.Notice(fmt.Sprintf("left out of the unlabelled pictures: %s of labelled, held-out or other ones", plural.Count(copies, "duplicate")))
 	}
-	return survey.Side, nil
+	return nil
 }
 
 // openHeap finds the pictures of --unlabelled, whatever folders they are in.
@@ -103,4 +105,17 @@ func (m *maker) openHeap(ctx context.Context) (*dataset.Source, error) {
 	}
 	m.tellOthers(s)
 	return s, nil
+}
+
+// prompt is the text around the names of --classes.
+func (m *maker) prompt() string {
+	switch about := strings.TrimSpace(m.About); {
+	case m.Classes == nil:
+		return ""
+	case strings.Contains(about, "{}"):
+		return about
+	case about != "":
+		return about + ": a photo of a {}."
+	}
+	return "a photo of a {}."
 }

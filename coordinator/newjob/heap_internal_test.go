@@ -10,7 +10,6 @@ import (
 	"testing"
 
 	"pupil/coordinator/recipe"
-	"pupil/internal/tools/testhub"
 )
 
 // album writes pictures into a new folder. Each folder in it gets those of a range of numbers, and a number always gives the same picture.
@@ -63,20 +62,10 @@ func TestHeaps(t *testing.T) {
 	}
 }
 
-func TestAHeapNeedsClassesAndATeacher(t *testing.T) {
-	testhub.Use(t) // which has no model
+func TestAHeapNeedsClasses(t *testing.T) {
 	var notices []string
 	heap := album(t, map[string][2]int{"": {0, 4}})
 	if err := quiet(t, Config{Pictures: heap, Unlabelled: heap}, &notices).pack(t.Context(), &recipe.Wish{}); !errors.Is(err, ErrUsage) {
 		t.Errorf("without classes: %v", err)
-	}
-	for teacher, want := range map[string]string{none: "only a teacher", "": "give --teacher a folder"} {
-		if err := quiet(t, Config{Teacher: teacher}, &notices).chooseNetworks(t.Context(), &recipe.Wish{}); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("--teacher %q: %v", teacher, err)
-		}
-	}
-	m, w := quiet(t, Config{Teacher: "given"}, &notices), recipe.Wish{}
-	if err := m.chooseNetworks(t.Context(), &w); err != nil || w.Start != nil || !strings.Contains(fmt.Sprint(m.result.Warnings), "random weights") {
-		t.Errorf("without a student: %v, %q", err, m.result.Warnings)
 	}
 }

@@ -24,11 +24,11 @@ type Config struct {
 	Minutes  float64 // that the run may take
 	Workers  int     // that share the run, each on a machine such as this one; 0: one
 	HoldOut  float64 // share of the pictures that are held out; 0: by their number
-	Teacher  string  // trained network to learn from, as weights.Open takes it; "": none
+	Teacher  string  // trained network to learn from, as weights.Open takes it, or None; "": one is chosen from the Hugging Face hub, if that answers
 	Start    string  // weights to start from, likewise
+	Small    bool    // the student is to be as small and fast as can be had
 
-	// With one of the first two, or a folder named unlabelled among the classes, a teacher sorts the pictures that have no label. Teacher and Start
-	// are then chosen where they are "". Both can be "none".
+	// With one of the first two, or a folder named unlabelled among the classes, the teacher sorts the pictures that have no label.
 	Unlabelled string   // path or URL of more pictures
 	Classes    []string // names that the teacher reads; folders with these names give labels
 	About      string   // what kind of things the Classes are, or a prompt with {}
@@ -58,6 +58,7 @@ type Result struct {
 	Unlabelled int        `json:"unlabelled,omitempty"` // of the pictures to train on, if a teacher sorts them
 	Look       *wire.Look `json:"look,omitempty"`       // how it does
 	Sheet      string     `json:"sheet,omitempty"`      // path of the SheetFile
+	Trials     []Trial    `json:"trials,omitempty"`     // of the teachers that were candidates
 	recipe.Summary
 }
 

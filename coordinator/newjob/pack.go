@@ -1,7 +1,6 @@
 package newjob
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,12 +8,11 @@ import (
 	"runtime"
 	"slices"
 	"strings"
+	"time"
 	"unicode/utf8"
 
 	"pupil/coordinator/recipe"
 	"pupil/internal/disk"
-	"pupil/internal/kernel"
-	"pupil/internal/kernel/transformer"
 	"pupil/storage/dataset"
 	"pupil/storage/diskcache"
 	"pupil/storage/location"
@@ -25,10 +23,12 @@ type maker struct {
 	Config
 	work   string // where it is made, before it is moved to its place
 	result *Result
+	noHub  error     // why the hub is not asked again; nil: it is
+	until  time.Time // when the teachers' time is over
 }
 
 func (m *maker) make(ctx context.Context, name string) error {
-	w := recipe.Wish{Name: name, Train: dataset.SplitTrain, Minutes: m.Minutes, Workers: m.Workers, Threads: runtime.NumCPU()}
+	w := recipe.Wish{Name: name, Train: dataset.SplitTrain, Minutes: m.Minutes, Workers: m.Workers, Threads: runtime.NumCPU(), Small: m.Small}
 	w.Cache = diskcache.New("", diskcache.DefaultSize, nil).Capacity()
 	var err error
 	if w.Teacher, err = m.open(ctx, "--teacher", m.Teacher, "teacher"); err != nil {
@@ -40,28 +40,24 @@ func (m *maker) make(ctx context.Context, name string) error {
 	if err := m.pack(ctx, &w); err != nil {
 		return err
 	}
-	if w.Head {
-		if err := m.chooseNetworks(ctx, &w); err != nil {
-			return err
-		}
+	if err := m.chooseNetworks(ctx, &w); err != nil {
+		return err
 	}
 	if err := errors.Join(m.tellSeen(ctx, "--teacher", w.Teacher, w.Test), m.tellSeen(ctx, "--start-from", w.Start, w.Test)); err != nil {
 		return err
 	}
-	r, err := recipe.Choose(w)
-	if err != nil {
-		return usage{err}
-	}
-	if t := w.Teacher; t != nil && (t.Patch == 0 && kernel.QuantizingPays() || t.Patch > 0 && transformer.QuantizingPays()) {
-		if r, err = m.quantize(ctx, w, r); err != nil {
-			return err
-		}
+	if err := m.quantize(ctx, &w); err != nil {
+		return err
 	}
 	var before float64 // minutes of the run until its first step
 	if w.Head {
-		if before, err = m.sort(ctx, r); err != nil {
+		if before, err = m.teach(ctx, &w); err != nil {
 			return err
 		}
+	}
+	r, err := recipe.Choose(w)
+	if err != nil {
+		return usage{err}
 	}
 	if err := m.fit(ctx, r); err != nil {
 		return err
@@ -129,7 +125,7 @@ func (m *maker) packAll(ctx context.Context, all *dataset.Source, heap []dataset
 		if err != nil {
 			return err
 		}
-		w.Pictures.Side = survey.Side
+		w.Pictures.Side, w.Pictures.Long = survey.Side, long(survey, len(all.Images))
 		for i := range all.Images {
 			known[survey.Sum(i)] = true
 		}
@@ -160,14 +156,13 @@ func (m *maker) packAll(ctx context.Context, all *dataset.Source, heap []dataset
 		}
 	}
 	labelled := len(train.Images)
-	side, err := m.addHeap(ctx, train, heap, known)
-	if err != nil {
+	if err := m.addHeap(ctx, train, heap, known, &w.Pictures); err != nil {
 		return err
 	}
 	manifest, err := m.importInto(ctx, train, dataset.SplitTrain)
 	m.result.Train, m.result.Classes, m.result.Unlabelled = manifest.Count, manifest.Classes, min(len(train.Images)-labelled, manifest.Count)
 	p := &w.Pictures
-	p.Train, p.Classes, p.Side, p.Channels = manifest.Count, byClass(train), cmp.Or(side, p.Side), manifest.Channels
+	p.Train, p.Classes, p.Channels = manifest.Count, byClass(train), manifest.Channels
 	return err
 }
 
@@ -226,6 +221,9 @@ func (m *maker) holdOut(ctx context.Context, s *dataset.Source, survey *dataset.
 	train, held = s.HoldOut(survey, share)
 	return train, held, nil
 }
+
+// long says whether so many of some pictures are far from square that networks should see all of them whole.
+func long(survey *dataset.Survey, pictures int) bool { return 4*survey.Long > pictures }
 
 // byClass counts the pictures of each class.
 func byClass(s *dataset.Source) []int {

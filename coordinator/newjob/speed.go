@@ -26,8 +26,15 @@ func (m *maker) fit(ctx context.Context, r *recipe.Recipe) error {
 		if err != nil {
 			return fmt.Errorf("measure how fast this machine trains: %w", err)
 		}
+		measured := r.Summary()
 		if r.Fit(step, teacher) || !r.Faster() {
 			return nil
+		}
+		hopeless := func(next recipe.Summary) bool { // even if a step's time falls with its pixels
+			pixels := float64(next.Size*next.Size) / float64(measured.Size*measured.Size)
+			return next.Architecture == measured.Architecture && pixels < 1 && !r.Fit(step*pixels, teacher)
+		}
+		for hopeless(r.Summary()) && r.Faster() {
 		}
 	}
 }

@@ -7,7 +7,6 @@ import (
 	"os"
 	"path"
 	"path/filepath"
-	"slices"
 	"strings"
 
 	"pupil/coordinator/recipe"
@@ -15,6 +14,8 @@ import (
 	"pupil/internal/disk"
 	"pupil/internal/hub"
 	"pupil/internal/hubref"
+	"pupil/internal/kernel"
+	"pupil/internal/kernel/transformer"
 	"pupil/internal/net/arch"
 	"pupil/internal/net/graph"
 	"pupil/storage"
@@ -22,9 +23,10 @@ import (
 	"pupil/storage/weights"
 )
 
-// open finds out what a trained network is that a flag names; nil: it names none. Files of this machine are copied into a folder of the job's.
+// open finds out what a trained network is that a flag names; nil: it names none. Files of this machine are copied into a folder of the job's;
+// a stock model needs none, and its licence has been told.
 func (m *maker) open(ctx context.Context, flag, address, folder string) (*recipe.Model, error) {
-	if address == "" || address == none {
+	if address == "" || address == None {
 		return nil, nil
 	}
 	bar := m.Progress("fetching the weights", "kB")
@@ -43,9 +45,11 @@ func (m *maker) open(ctx context.Context, flag, address, folder string) (*recipe
 		return nil, fmt.Errorf("%s: %w", flag, err)
 	}
 	for _, note := range found.Notes {
-		m.Notice(flag + ": " + note)
+		if note != found.LicenceNote() {
+			m.Notice(flag + ": " + note)
+		}
 	}
-	if note := found.LicenceNote(); note != "" && !slices.Contains(found.Notes, note) {
+	if note := found.LicenceNote(); note != "" && folder != "" {
 		m.Notice(flag + ": " + note)
 	}
 	c := found.Config
@@ -57,6 +61,9 @@ func (m *maker) open(ctx context.Context, flag, address, folder string) (*recipe
 		return nil, usage{fmt.Errorf("%s: %w", flag, err)}
 	}
 	model.Features, model.Patch = g.Shape(graph.Pooled).C, c.Transformer.Patch
+	if _, err := g.Stages(4); err == nil {
+		model.Deep = true
+	}
 	if c.Normalize != nil {
 		model.Mean, model.Std = c.Normalize.Mean, c.Normalize.Std
 	}
@@ -122,19 +129,26 @@ func (m *maker) place(model *recipe.Model) string {
 	return filepath.Join(m.work, model.Location)
 }
 
-// quantize returns the recipe with a quantized teacher, unless that changes its features too much on the user's pictures.
-func (m *maker) quantize(ctx context.Context, w recipe.Wish, r *recipe.Recipe) (*recipe.Recipe, error) {
+// quantize lets the teacher compute in int8 where that is faster, unless it changes its features too much on the user's pictures.
+func (m *maker) quantize(ctx context.Context, w *recipe.Wish) error {
 	const most = 0.03
+	w.Int8, w.Change = false, 0
+	if t := w.Teacher; t == nil || t.Patch == 0 && !kernel.QuantizingPays() || t.Patch > 0 && !transformer.QuantizingPays() {
+		return nil
+	}
+	r, err := recipe.Choose(*w)
+	if err != nil {
+		return usage{err}
+	}
 	var networks [2]struct {
 		Change struct{ Median float64 } `json:"int8_change"`
 	}
 	if err := m.ask(ctx, r, &networks, nil, "inspect", "--int8"); err != nil {
-		return nil, fmt.Errorf("measure what int8 does to the teacher: %w", err)
+		return fmt.Errorf("measure what int8 does to the teacher: %w", err)
 	}
 	if w.Change = networks[1].Change.Median; w.Change > most {
-		m.Notice(fmt.Sprintf("the teacher computes in float32: on your pictures int8 would change its features by %.1f%%", 100*w.Change))
-		return r, nil
+		m.Notice(fmt.Sprintf("%s computes in float32: on your pictures int8 would change its features by %.1f%%", w.Teacher.Architecture, 100*w.Change))
 	}
-	w.Int8 = true
-	return recipe.Choose(w)
+	w.Int8 = w.Change <= most
+	return nil
 }

@@ -10,11 +10,14 @@ import (
 
 // networks lists the students for a wish, the best one first, and each next one faster.
 func networks(w Wish) []network {
+	if w.transfers() {
+		return transferred(w)
+	}
 	if s := w.Start; s != nil {
-		all := []network{{s.Architecture, s.Width, s.Size, 15}}
+		all := []network{{s.Architecture, s.Width, s.Size, 0, 15}}
 		for _, size := range []int{160, 128, 96} { // what was learned at one size holds at others that are not far from it
 			if size < s.Size && 2*size > s.Size {
-				all = append(all, network{s.Architecture, s.Width, size, 15})
+				all = append(all, network{s.Architecture, s.Width, size, 0, 15})
 			}
 		}
 		for len(all) > 1 && 4*all[0].size > 5*w.Pictures.Side && all[1].size >= w.Pictures.Side {
@@ -25,15 +28,31 @@ func networks(w Wish) []network {
 	if side := w.Pictures.Side; side <= small {
 		size := max(least, side)
 		return []network{
-			{"plain8", 1, size, 4},
-			{"plain8", 0.5, size, 0},
+			{"plain8", 1, size, 0, 4},
+			{"plain8", 0.5, size, 0, 0},
 		}
 	}
 	return []network{
-		{"resnet10", 0.5, 128, 40},
-		{"resnet10", 0.5, 96, 10},
-		{"resnet10", 0.25, 96, 0},
+		{"resnet10", 0.5, 128, 0, 40},
+		{"resnet10", 0.5, 96, 0, 10},
+		{"resnet10", 0.25, 96, 0, 0},
 	}
+}
+
+// transferred are the students of the default recipe. The first stages of a network for ImageNet suit most pictures as they are, and take most of its
+// time, which brings more when it goes into pixels (docs/few-labels.md).
+func transferred(w Wish) (all []network) {
+	s := w.Start
+	for _, n := range []network{{size: 224, freeze: 3, least: 12}, {size: 192, freeze: 3, least: 8}, {size: 160, freeze: 3, least: 4}, {size: 128, freeze: 3, least: 3}, {size: 96, freeze: 3}} {
+		wasted := n.size > s.Size || n.size > 128 && 4*n.size > 5*w.Pictures.Side || n.size > 160 && w.Small
+		if n.architecture, n.width = s.Architecture, s.Width; !wasted {
+			all = append(all, n)
+		}
+	}
+	if len(all) == 0 {
+		return []network{{architecture: s.Architecture, width: s.Width, size: s.Size}}
+	}
+	return all
 }
 
 const (
@@ -107,8 +126,11 @@ func (r *Recipe) writeTeacher() {
 		f.set("teacher.quantized", true, why)
 	}
 	if w.Head {
-		f.set("teacher.head.fit", true, "it sees each picture once, and a classifier on its features sorts those without a label")
+		f.set("teacher.head.fit", true, "it sees each picture once, and a classifier on its features gives the answers")
 		f.set("teacher.head.information", 1, "the unlabelled pictures help to fit it, by their prior mutual information")
+	}
+	if w.Labelled > 0 {
+		f.set("teacher.head.labelled", w.Labelled, "labelled pictures that it has the time to see")
 	}
 	if w.Prompt != "" {
 		f.set("teacher.head.prompt", w.Prompt, "how it reads the names of the classes; try others with worker look")
@@ -137,12 +159,22 @@ func (r *Recipe) writeStudent() {
 	if w.Start != nil {
 		r.writeModel("student.init", "student.init_sha256", w.Start, "weights to start from")
 	}
+	if r.net.freeze > 0 {
+		f.set("student.freeze", r.net.freeze, "first stages that stay as they are, which makes steps faster")
+	}
 }
 
 func (r *Recipe) writeViews() {
 	w, f := r.wish, &r.file
 	if w.live() {
 		f.set("views.policy", job.PolicySame, "the student sees what the teacher sees")
+	}
+	if w.Pictures.Long {
+		f.set("views.whole", true, "many pictures are far from square, so they are squashed, not cut")
+	}
+	least, light := 0.25, 0.4
+	if w.transfers() { // which has few epochs, and one answer for all views of a picture
+		least, light = 0.5, 0.2
 	}
 	view := "views.student."
 	if w.live() {
@@ -151,7 +183,7 @@ func (r *Recipe) writeViews() {
 	if r.net.size <= small { // a part of a small picture, made larger, would be blurred
 		f.set(view+"shift", 0.0625, "moved a little, differently each time")
 	} else {
-		f.set(view+"crop.scale", [2]float64{0.25, 1}, "a random part of the picture, a new one each time")
+		f.set(view+"crop.scale", [2]float64{least, 1}, "a random part of the picture, a new one each time")
 		f.set(view+"crop.ratio", [2]float64{0.75, 1.33}, "")
 	}
 	if w.Pictures.Sided {
@@ -160,9 +192,9 @@ func (r *Recipe) writeViews() {
 		f.set(view+"flip", 0.5, "mirrored now and then; 0 where left and right matter")
 	}
 	if r.net.size > small || w.Pictures.Train < many { // of many small pictures the colours vary enough: more only slows the learning down
-		f.set(view+"brightness", 0.4, "lighter and darker")
-		f.set(view+"contrast", 0.4, "")
-		if w.Pictures.Channels == 3 {
+		f.set(view+"brightness", light, "lighter and darker")
+		f.set(view+"contrast", light, "")
+		if w.Pictures.Channels == 3 && !w.transfers() {
 			f.set(view+"saturation", 0.4, "")
 			f.set(view+"hue", 0.05, "other colours, a little; 0 where the exact colour matters")
 		}

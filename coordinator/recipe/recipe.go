@@ -15,6 +15,7 @@ type Pictures struct {
 	Classes  []int // pictures to train on of each class; empty: they have no labels
 	Sided    bool  // mirrored, a picture can be one of another class: these are letters, digits, or left and right, by their names
 	Side     int   // median of their shorter sides, in pixels
+	Long     bool  // many are far from square
 	Channels int   // 1: all are grey
 }
 
@@ -32,6 +33,9 @@ type Model struct {
 	Mean, Std    []float64 // of its normalisation; empty: not known
 
 	SHA256, Licence string // of a model of the Hugging Face hub; "": not known
+
+	Deep  bool // it has five stages, as networks for ImageNet do
+	Stock bool // the user has not named it
 }
 
 // Wish is what somebody wants.
@@ -43,6 +47,9 @@ type Wish struct {
 	Expert      bool    // the teacher was trained on the pictures' classes
 	Head        bool    // the teacher sorts the pictures once, through a head, and the student learns these answers
 	Prompt      string  // with which it reads the classes' names; "": it does not
+	Labelled    int     // pictures with a label that it has the time to see; 0: all
+	Reserved    float64 // of the minutes, for its look at the held-out pictures
+	Small       bool    // a faster student is worth some accuracy
 	Start       *Model  // nil: random weights
 	Minutes     float64 // that the run may take
 	Workers     int     // machines that share it, alike; 0: one
@@ -66,6 +73,7 @@ type network struct {
 	architecture string
 	width        float64
 	size         int
+	freeze       int     // stages
 	least        float64 // passes over the pictures that it should have: with fewer the next one is better
 }
 
@@ -76,7 +84,7 @@ func Choose(w Wish) (*Recipe, error) {
 	}
 	if len(w.Pictures.Classes) < 2 && w.Teacher == nil {
 		return nil, fmt.Errorf("the pictures have %s, so there is nothing to learn from them alone; put those of each class into a folder "+
-			"with its name, or give a trained network to learn from (--teacher)", classes(len(w.Pictures.Classes)))
+			"with its name, name the classes with --classes, or give a trained network to learn from (--teacher)", classes(len(w.Pictures.Classes)))
 	}
 	if w.Start != nil && w.Start.Patch > 0 {
 		return nil, fmt.Errorf("%s is a vision transformer, which can teach but cannot be trained; give it as --teacher", w.Start.Architecture)
@@ -96,6 +104,9 @@ func classes(n int) string {
 // batch is the number of pictures of a step: 64, and fewer where there are few pictures, so that an epoch has some steps.
 func (r *Recipe) batch() int {
 	batch := 64
+	if r.wish.transfers() && r.wish.Workers <= 2 && r.wish.Pictures.Train < many { // more steps bring more than larger ones
+		batch = 32
+	}
 	for batch > 8 && r.wish.Pictures.Train < 4*batch {
 		batch /= 2
 	}
@@ -141,7 +152,7 @@ func (r *Recipe) Fit(step, teacher float64) (enough bool) {
 		most = 100
 	}
 	perEpoch := math.Max(1, math.Floor(float64(r.wish.Pictures.Train)/float64(r.batch())))
-	budget := training * 60 * r.wish.Minutes / perEpoch // seconds of a step, times epochs
+	budget := 60 * max(training*r.wish.Minutes-r.wish.Reserved, r.wish.Minutes/2) / perEpoch // seconds of a step, times epochs
 	epochs := budget / step
 	views := epochs // in which the teacher computes
 	r.write()
@@ -168,9 +179,17 @@ func (r *Recipe) Fit(step, teacher float64) (enough bool) {
 	r.epochs, r.minutes = epochs, (epochs*step-max(0, epochs-views)*step*teacher)*perEpoch/60
 	why := fmt.Sprintf("passes over the pictures: about %.0f min at %.2g s a step", math.Ceil(r.minutes), step)
 	r.file.set("epochs", epochs, why)
-	const checkpoints = 20
+	checkpoints := 20
+	if r.wish.transfers() { // its steps are so few that measuring each checkpoint would take a tenth of the time
+		checkpoints = 8
+	}
 	r.file.set("checkpoint.every", min(max(int(epochs*perEpoch)/checkpoints, 50), 1000), "steps; a run that was stopped goes on from there with --resume")
 	return epochs >= r.net.least || teacher > dominant
+}
+
+// transfers says whether a network for ImageNet is fine-tuned, on labels or on a head's answers: the default recipe.
+func (w Wish) transfers() bool {
+	return w.Start != nil && w.Start.Deep && !w.live() && (w.Head || w.Start.Stock)
 }
 
 // live says whether the teacher computes in the steps.
@@ -227,10 +246,15 @@ type Summary struct {
 	Architecture string  `json:"architecture"`
 	Size         int     `json:"size"`
 	Epochs       float64 `json:"epochs"`
-	Minutes      float64 `json:"minutes"` // of training, on the machine whose speed Fit was told
+	Teacher      string  `json:"teacher,omitempty"` // its architecture
+	Minutes      float64 `json:"minutes"`           // of training, on the machine whose speed Fit was told
 }
 
 // Summary is the recipe in short.
 func (r *Recipe) Summary() Summary {
-	return Summary{r.net.architecture, r.net.size, r.epochs, r.minutes}
+	s := Summary{Architecture: r.net.architecture, Size: r.net.size, Epochs: r.epochs, Minutes: r.minutes}
+	if t := r.wish.Teacher; t != nil {
+		s.Teacher = t.Architecture
+	}
+	return s
 }

@@ -30,6 +30,12 @@ var wishes = map[string]recipe.Wish{
 		Pictures: recipe.Pictures{Train: 3111, Held: 346, Classes: alike(600, 5), Side: 128, Channels: 3},
 		Start:    &recipe.Model{Location: "mobilenet_v2", Architecture: "mobilenet_v2", Width: 1, Outputs: 1000, Size: 224, Channels: 3},
 	},
+	"default": {
+		Pictures: recipe.Pictures{Train: 1500, Held: 200, Classes: alike(10, 12), Side: 400, Channels: 3, Long: true},
+		Start:    &recipe.Model{Location: "start", Architecture: "mobilenet_v3_large", Width: 1, Outputs: 1000, Size: 224, Channels: 3, Deep: true},
+		Teacher:  &recipe.Model{Location: "teacher", Architecture: "dinov2", Size: 224, Channels: 3, Patch: 14},
+		Head:     true, Labelled: 100, Reserved: 2,
+	},
 	"teacher": {
 		Pictures: recipe.Pictures{Train: 5000, Side: 300, Channels: 3},
 		Teacher:  &recipe.Model{Location: "resnet18", Architecture: "resnet18", Width: 1, Size: 224, Channels: 3, Classes: []string{"cat", "dog"}},

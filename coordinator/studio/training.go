@@ -1,6 +1,7 @@
 package studio
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -259,6 +260,7 @@ func (s *Studio) prepare(ctx context.Context, number int, w *wish) error {
 	}
 	c := newjob.Config{
 		Pictures: p.path(picturesFolder), Folder: folder, Minutes: w.Minutes, Version: s.config.Version, Logger: s.config.Logger,
+		Teacher: newjob.None, Start: newjob.None, // the page has not asked whether it may download others
 		Notice: func(text string) {
 			s.notice(strings.ReplaceAll(text, p.path(picturesFolder)+string(filepath.Separator), ""))
 		},
@@ -271,7 +273,7 @@ func (s *Studio) prepare(ctx context.Context, number int, w *wish) error {
 	case w.From > 0:
 		c.Start = p.training(w.From, runFolder, wire.StudentFolder)
 	case w.Known:
-		c.Start = s.known(ctx)
+		c.Start = cmp.Or(s.known(ctx), newjob.None)
 	}
 	var err error
 	if there := s.config.Cluster; there != nil {

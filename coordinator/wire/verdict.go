@@ -49,6 +49,7 @@ type Verdict struct {
 	Compared map[string]string `json:"compared"`
 
 	Findings []string    `json:"findings"`          // sentences, the most important first
+	Brief    []string    `json:"brief,omitempty"`   // the same without the accuracies of the student and its peers
 	Next     []string    `json:"next"`              // what to try, the most promising first
 	Actions  []Action    `json:"actions,omitempty"` // those of Next that a page can offer
 	Confused []Confusion `json:"confused"`          // the pairs of classes that are confused most
@@ -101,4 +102,17 @@ type Confusion struct {
 	TakenFor string `json:"taken_for"`
 	Images   int    `json:"images"`
 	Of       int    `json:"of"` // held-out images of the class
+}
+
+// Costs are those of a run's networks.
+type Costs struct {
+	Student *Cost `json:"student"`
+	Teacher *Cost `json:"teacher,omitempty"` // nil: there is none, or it was not measured
+}
+
+// Cost is what a network takes where it is used.
+type Cost struct {
+	Megabytes    float64 `json:"megabytes"`      // of its weights in float32
+	Milliseconds float64 `json:"milliseconds"`   // for one picture with one thread, on the machine of the evaluation, without decoding
+	Int8         bool    `json:"int8,omitempty"` // it was timed with quantized weights
 }

@@ -5,11 +5,8 @@ import (
 	"slices"
 )
 
-// most bounds the labelled and the unlabelled images of a fit, each. More would cost time and change little.
-const most = 20000
-
-// sample chooses the images of a fit, ascending: evenly spread ones of each class, and of those without one.
-func sample(labels []int, classes int) (chosen []int) {
+// sample chooses evenly spread images, ascending: at most so many with a label, shared among the classes, and as many without.
+func sample(labels []int, classes, most int) (chosen []int) {
 	counts, seen := make([]int, classes+1), make([]int, classes+1)
 	for _, label := range labels {
 		counts[label+1]++

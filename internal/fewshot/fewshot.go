@@ -22,6 +22,7 @@ type Problem struct {
 	Features       []float32 // [images, Width]
 	Labels         []int     // -1: none
 	Hints          []float64 // probabilities from another source, such as words, [images, Classes]; nil: none
+	Likeness       []float32 // by that source, of each image to its best class, 0 for unrelated ones; nil: by the features of labelled images
 
 	Information float64 // weight of the prior mutual information; 0: unlabelled images count only by their hints
 	Threads     int
@@ -31,6 +32,7 @@ type Problem struct {
 type Head struct {
 	Weights, Bias []float32
 	Answers       []float32 // probabilities of the Problem's images, [images, Classes]; a label is the most probable class of its image
+	Strays        []bool    // the unlabelled images that seem to be of no class. They have no part in the fit, and their answers are even
 }
 
 // The settings of a fit, chosen on four sets of photographs (docs/few-labels.md).
@@ -42,6 +44,8 @@ const (
 	rounds  = 3  // each with a new prior
 	steps   = 40 // of a round
 
+	enough = 20000 // labelled and unlabelled images, each; more would cost time and change little
+
 	certainty = 0.3 // weight of the answers' entropy
 	frequency = 0.5 // weight of their frequencies' divergence from the prior
 	counted   = 0.1 // share of that which is left for a prior that was counted, and may be wrong
@@ -51,10 +55,27 @@ const (
 
 // Fit fits a head. A class that has neither a label nor hints is never the answer.
 func Fit(ctx context.Context, p Problem) (*Head, error) {
+	marks := strays(p)
+	f, err := descended(ctx, p, marks)
+	if err != nil {
+		return nil, err
+	}
+	h := f.head()
+	h.Strays = marks
+	for cell := range h.Answers {
+		if marks[cell/p.Classes] {
+			h.Answers[cell] = 1 / float32(p.Classes)
+		}
+	}
+	return h, nil
+}
+
+// descended is a fit after its last step. It leaves out the images that are marked, if any are.
+func descended(ctx context.Context, p Problem, without []bool) (*fit, error) {
 	if len(p.Labels) == 0 {
 		return nil, errors.New("there are no images to fit a head to")
 	}
-	f := newFit(p)
+	f := newFit(p, without)
 	defer f.ws.Dismiss()
 	var prior prior
 	for step := range opening + rounds*steps {
@@ -70,7 +91,7 @@ func Fit(ctx context.Context, p Problem) (*Head, error) {
 		}
 		f.descend(prior)
 	}
-	return f.head(), nil
+	return f, nil
 }
 
 // fit is the state of one. It works on a sample of the images.
@@ -88,8 +109,9 @@ type fit struct {
 	logP, p       []float64
 }
 
-func newFit(p Problem) *fit {
-	f := &fit{Problem: p, sample: sample(p.Labels, p.Classes)}
+func newFit(p Problem, without []bool) *fit {
+	f := &fit{Problem: p}
+	f.sample = slices.DeleteFunc(sample(p.Labels, p.Classes, enough), func(image int) bool { return without != nil && without[image] })
 	f.ws.Share(make(chan struct{}, max(0, p.Threads-1)))
 	for _, image := range f.sample {
 		if f.x = append(f.x, p.Features[image*p.Width:][:p.Width]...); p.Labels[image] < 0 {
@@ -230,6 +252,7 @@ func (f *fit) descend(prior prior) {
 
 // head restates the classifier for features as they are, and answers for all images.
 func (f *fit) head() *Head {
+	defer f.ws.Dismiss()
 	h := &Head{Weights: make([]float32, len(f.weights.values)), Answers: make([]float32, len(f.Labels)*f.Classes)}
 	for k, b := range f.bias.values {
 		bias := float64(b)

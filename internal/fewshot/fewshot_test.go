@@ -110,12 +110,12 @@ func TestLearnPrior(t *testing.T) {
 }
 
 func TestSampleKeepsRareClasses(t *testing.T) {
-	labels := slices.Concat(slices.Repeat([]int{-1, -1, 0}, 3*most), []int{1})
+	labels := slices.Concat(slices.Repeat([]int{-1, -1, 0}, 3*enough), []int{1})
 	counts := map[int]int{}
-	for _, image := range sample(labels, 2) {
+	for _, image := range sample(labels, 2, enough) {
 		counts[labels[image]]++
 	}
-	if counts[-1] != most || counts[0] != most/2 || counts[1] != 1 {
+	if counts[-1] != enough || counts[0] != enough/2 || counts[1] != 1 {
 		t.Error(counts)
 	}
 }
@@ -136,5 +136,35 @@ func TestOddProblems(t *testing.T) {
 	}
 	if _, err := Fit(t.Context(), Problem{}); err == nil {
 		t.Error("no images were enough")
+	}
+}
+
+func TestStraysHaveNoPartInTheFit(t *testing.T) {
+	p, _ := clusters(40, 40, 40)
+	want, kept := fitted(t, p), len(p.Labels)
+	for i := range 30 * p.Width {
+		p.Features = append(p.Features, float32(5-10*(i%2))) // at right angles to all others
+	}
+	p.Labels = append(p.Labels, slices.Repeat([]int{-1}, 30)...)
+	got := fitted(t, p)
+	if slices.Index(got.Strays, true) != kept || slices.Contains(got.Strays[kept:], false) {
+		t.Errorf("strays: %v", got.Strays)
+	}
+	if even := got.Answers[kept*p.Classes:]; !slices.Equal(got.Weights, want.Weights) || slices.Max(even) != slices.Min(even) {
+		t.Errorf("they changed the head, or their answers are %v", even)
+	}
+}
+
+func TestValidate(t *testing.T) {
+	p, truth := clusters(20, 20, 3, 1)
+	p.Labels = truth
+	if share, tried, err := Validate(t.Context(), p); err != nil || tried != 43 || share < 0.85 {
+		t.Errorf("%v of %d, %v", share, tried, err)
+	}
+	for i := range p.Labels {
+		p.Labels[i] = i % 4 // which a head can learn by heart, but not predict
+	}
+	if share, _, err := Validate(t.Context(), p); err != nil || share > 0.5 {
+		t.Errorf("with labels that mean nothing: %v, %v", share, err)
 	}
 }

@@ -23,6 +23,7 @@ const (
 	PurposeClusters                   // first centres of k-means: seed, start
 	PurposeMix                        // what is blended into the images of a lane: seed, step, lane
 	PurposeGallery                    // what a large gallery chooses by chance: its axes, and the entries that calibrate it
+	PurposeLook                       // the order in which a teacher with a head sees images
 )
 
 // Stream is a sequence of pseudo-random numbers. It is not safe for concurrent use; make one where it is needed, that

@@ -15,10 +15,10 @@ func (t *Trainer) answers(ctx context.Context, j *setup.Job, name string) ([]flo
 		return nil, nil
 	}
 	told := time.Now()
-	a, err := student.AnswersOf(ctx, j, student.LookConfig{Threads: t.Threads, Cache: t.FeatureCache, Progress: func(done int) {
+	a, err := student.AnswersOf(ctx, j, student.LookConfig{Threads: t.Threads, Cache: t.FeatureCache, Progress: func(done, total int) {
 		if time.Since(told) > time.Minute {
 			told = time.Now()
-			t.Logger.Info("the teacher looks at the images", "job", name, "done", done, "of", j.Data.Count())
+			t.Logger.Info("the teacher looks at the images", "job", name, "done", done, "of", total)
 		}
 	}})
 	if err == nil {
@@ -27,6 +27,8 @@ func (t *Trainer) answers(ctx context.Context, j *setup.Job, name string) ([]flo
 	if err != nil {
 		return nil, fmt.Errorf("teacher.head: %w", err)
 	}
-	j.Notes = append(j.Notes, a.Notes...)
+	if a.Sight != nil {
+		j.Notes = append(j.Notes, a.Notes...)
+	}
 	return a.Probabilities, nil
 }

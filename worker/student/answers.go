@@ -8,16 +8,12 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"time"
 
-	"pupil/coordinator/job"
-	"pupil/internal/featurecache"
 	"pupil/internal/fewshot"
 	"pupil/internal/kernel"
 	"pupil/storage"
 	"pupil/storage/safetensors"
 	"pupil/worker/setup"
-	"pupil/worker/student/images"
 )
 
 // AnswersFile is in the folder of a run with teacher.head.
@@ -29,17 +25,9 @@ type Answers struct {
 	Probabilities []float32 // [images, classes], in the dataset's order
 
 	// Of answers that were computed, not read:
-	Labels []int    // of those images; -1: none
-	Cached int      // images whose features came from the cache
-	Notes  []string // for the user
-}
-
-// LookConfig says how a teacher looks at a job's images. Only Until changes the answers.
-type LookConfig struct {
-	Threads  int
-	Cache    *featurecache.Cache
-	Progress func(done int) // may be nil
-	Until    time.Time      // after which it looks at no more images, and answers for the first ones only; zero: it takes its time
+	*Sight
+	Caught [][]int // for each class the unlabelled images that it gets, the surest first
+	Strays []int   // unlabelled images that seem to be of no class
 }
 
 // AnswersOf reads the answers from the job's run if they are there, and else computes them.
@@ -47,51 +35,36 @@ func AnswersOf(ctx context.Context, j *setup.Job, c LookConfig) (*Answers, error
 	if a, err := loadAnswers(ctx, j); a != nil || err != nil {
 		return a, err
 	}
-	teacher, err := Teacher(j)
+	labels, err := j.Data.Labels(ctx)
 	if err != nil {
 		return nil, err
 	}
-	teacher.Int8, teacher.Cache = j.Spec.Teacher.Quantized, c.Cache
-	head, classes, a := j.Spec.Teacher.Head, j.Data.Manifest().Classes, &Answers{}
-	var words *Classifier
-	if head.Prompt != "" {
-		if words, a.Notes, err = teacher.Describe(ctx, Words{Classes: classes, Prompts: []string{head.Prompt}, Threads: c.Threads}); err != nil {
-			return nil, err
-		}
-	} else if err := checkLabelled(ctx, j); err != nil {
+	head, classes := j.Spec.Teacher.Head, j.Data.Manifest().Classes
+	if err := checkLabelled(labels, classes); err != nil && head.Prompt == "" {
 		return nil, err
 	}
-	p := fewshot.Problem{Width: j.Teacher.Features(), Classes: len(classes), Information: head.Information, Threads: c.Threads}
-	broken, err := a.look(ctx, teacher, j, c, func(r Result) {
-		if p.Features, p.Labels = append(p.Features, r.Pooled...), append(p.Labels, r.Label); words != nil {
-			p.Hints = append(p.Hints, words.Probabilities(r.Pooled, nil)...)
-		}
-	})
+	labelled, others := priority(labels, head.Labelled)
+	sight, err := look(ctx, j, append(labelled, others...), c)
 	if err != nil {
 		return nil, err
 	}
-	fit, err := fewshot.Fit(ctx, p)
+	fit, err := fewshot.Fit(ctx, sight.problem)
 	if err != nil {
 		return nil, err
 	}
-	a.Head, a.Probabilities = &Head{Classes: classes, Width: p.Width, Weights: fit.Weights, Bias: fit.Bias, Student: teacher.Digest}, fit.Answers
-	for _, image := range broken { // training replaces these
-		a.Probabilities = slices.Insert(a.Probabilities, image*len(classes), make([]float32, len(classes))...)
-	}
+	a := &Answers{Sight: sight, Probabilities: smoothed(labels, len(classes))}
+	a.Head = &Head{Classes: classes, Width: sight.problem.Width, Weights: fit.Weights, Bias: fit.Bias, Student: j.TeacherDigest}
+	a.take(fit, labels)
 	return a, nil
 }
 
-// checkLabelled refuses a class that nothing tells the head about.
-func checkLabelled(ctx context.Context, j *setup.Job) error {
-	labels, err := j.Data.Labels(ctx)
-	if err != nil {
-		return err
-	}
+// checkLabelled refuses a class that no label tells the head about.
+func checkLabelled(labels []int, classes []string) error {
 	has := map[int]bool{}
 	for _, label := range labels {
 		has[label] = true
 	}
-	for label, class := range j.Data.Manifest().Classes {
+	for label, class := range classes {
 		if !has[label] {
 			return fmt.Errorf("no training image has the label %.80q; label some, or give teacher.head.prompt and a teacher that reads text", class)
 		}
@@ -99,47 +72,36 @@ func checkLabelled(ctx context.Context, j *setup.Job) error {
 	return nil
 }
 
-// look hands on the features of the job's images, and returns the numbers of those that have none because they are broken.
-func (a *Answers) look(ctx context.Context, teacher *Model, j *setup.Job, c LookConfig, take func(Result)) (broken []int, err error) {
-	enough := errors.New("the time is over")
-	stream := StreamConfig{Batch: 4, Threads: c.Threads, SkipBroken: j.Spec.Dataset.Broken == job.BrokenSkip, Progress: c.Progress}
-	err = teacher.Stream(ctx, images.FromDataset(j.Data, 0), stream, func(r Result) error {
-		if r.Broken != nil {
-			broken = append(broken, len(a.Labels))
-		} else {
-			take(r)
+// smoothed are the answers for images that the teacher has not seen: their labels, if they have any.
+func smoothed(labels []int, classes int) []float32 {
+	const smoothing = 0.1
+	answers := slices.Repeat([]float32{smoothing / float32(classes)}, len(labels)*classes)
+	for image, label := range labels {
+		if label >= 0 {
+			answers[image*classes+label] += 1 - smoothing
 		}
-		if a.Labels = append(a.Labels, r.Label); r.Cached {
-			a.Cached++
-		}
-		if !c.Until.IsZero() && time.Now().After(c.Until) {
-			return enough
-		}
-		return nil
-	})
-	if errors.Is(err, enough) {
-		err = nil
 	}
-	return broken, err
+	return answers
 }
 
-// Caught lists for each class the unlabelled images that computed answers take for it, the surest first.
-func (a *Answers) Caught() [][]int {
+// take puts the answers of a fit in their places, and sorts the unlabelled images by them.
+func (a *Answers) take(fit *fewshot.Head, labels []int) {
 	classes := len(a.Head.Classes)
-	caught := make([][]int, classes)
-	for image, label := range a.Labels {
-		row := a.Probabilities[image*classes:][:classes]
-		if top := slices.Max(row); label < 0 && top > 0 {
-			class := slices.Index(row, top)
-			caught[class] = append(caught[class], image)
+	a.Caught = make([][]int, classes)
+	for i, image := range a.numbers {
+		row := fit.Answers[i*classes:][:classes]
+		copy(a.Probabilities[image*classes:], row)
+		if class := slices.Index(row, slices.Max(row)); fit.Strays[i] {
+			a.Strays = append(a.Strays, image)
+		} else if labels[image] < 0 && class >= 0 {
+			a.Caught[class] = append(a.Caught[class], image)
 		}
 	}
-	for class, images := range caught {
+	for class, images := range a.Caught {
 		slices.SortStableFunc(images, func(x, y int) int {
 			return cmp.Compare(a.Probabilities[y*classes+class], a.Probabilities[x*classes+class])
 		})
 	}
-	return caught
 }
 
 // answersIdentity is all that the answers of a job depend on.
@@ -149,12 +111,12 @@ func answersIdentity(j *setup.Job) map[string]string {
 
 // Save stores computed answers in the job's run, for workers that join and for a resume.
 func (a *Answers) Save(ctx context.Context, j *setup.Job) error {
-	if a.Labels == nil {
+	if a.Sight == nil {
 		return nil
 	}
 	classes := len(a.Head.Classes)
 	f := &safetensors.File{Metadata: answersIdentity(j), Tensors: []safetensors.Tensor{
-		safetensors.FromFloat32("answers", []int{len(a.Labels), classes}, a.Probabilities),
+		safetensors.FromFloat32("answers", []int{j.Data.Count(), classes}, a.Probabilities),
 		safetensors.FromFloat32("head.weight", []int{classes, a.Head.Width}, a.Head.Weights),
 		safetensors.FromFloat32("head.bias", []int{classes}, a.Head.Bias),
 	}}

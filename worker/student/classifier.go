@@ -69,7 +69,7 @@ func (c *Classifier) Probabilities(pooled, logits []float32) []float64 {
 		return c.head.Probabilities(pooled)
 	}
 	if c.words != nil {
-		return c.words.probabilities(pooled)
+		return Softmax(c.words.logits(pooled))
 	}
 	z := make([]float64, len(logits))
 	for i, v := range logits {

@@ -27,6 +27,7 @@ type Report struct {
 
 	Classifier *wire.Classifier `json:"classifier,omitempty"` // nil: the images have no classes
 	Verdict    *wire.Verdict    `json:"verdict,omitempty"`    // likewise
+	Costs      *wire.Costs      `json:"costs,omitempty"`      // only with EvaluateConfig.Run
 }
 
 // Accuracies are those of a job's networks; nil: not measured.
@@ -93,7 +94,22 @@ func EvaluateRun(ctx context.Context, j *setup.Job, folder storage.Bucket, c Eva
 		r.KNN.Student, r.Probe.Student, r.Accuracy = trained.knn, trained.probe, trained.top
 	}
 	r.Cached = e.cached
+	if c.Run != nil {
+		if r.Costs, err = e.costs(m); err != nil {
+			return nil, err
+		}
+	}
 	return r, e.conclude(ctx, m, present, trained, r)
+}
+
+// openTeacher returns the job's teacher; with a head it computes as it did for the answers.
+func (e *evaluation) openTeacher() (m *Model, err error) {
+	if e.model == nil {
+		if e.model, err = Teacher(e.job); err == nil {
+			e.model.Int8 = e.job.Spec.FitsHead() && e.job.Spec.Teacher.Quantized
+		}
+	}
+	return e.model, err
 }
 
 // baselines measures what a trained student is compared with.
@@ -104,7 +120,7 @@ func (e *evaluation) baselines(ctx context.Context, r *Report) error {
 			return fmt.Errorf("evaluate the teacher: %w", err)
 		}
 	} else if j.Teacher != nil {
-		teacher, err := Teacher(j)
+		teacher, err := e.openTeacher()
 		if err != nil {
 			return err
 		}
@@ -152,6 +168,7 @@ type evaluation struct {
 	fitted  bool             // the classifier beside the student is one that this evaluation has fitted
 	cached  int              // results that came from the cache
 
+	model              *Model   // of the teacher, once it is open
 	teacher, untrained *float64 // accuracies that the student's is compared with
 	taught             bool     // the teacher's is that of its logits
 }
@@ -296,11 +313,10 @@ func (e *evaluation) teacherWithHead(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	teacher, err := Teacher(e.job)
+	teacher, err := e.openTeacher()
 	if err != nil {
 		return err
 	}
-	teacher.Int8 = e.job.Spec.Teacher.Quantized
 	test, err := e.features(ctx, teacher, e.test, e.sizes(quickTeacher).test)
 	if test = test.Pick(e.unknown(test)); err != nil || len(test.Labels) == 0 {
 		return err

@@ -76,7 +76,8 @@ type described struct {
 	scale      float64
 }
 
-func (d *described) probabilities(pooled []float32) []float64 {
+// logits are proportional to the cosines of a picture and the classes.
+func (d *described) logits(pooled []float32) []float64 {
 	picture := pooled
 	if d.projection != nil {
 		picture = make([]float32, d.width)
@@ -95,7 +96,7 @@ func (d *described) probabilities(pooled []float32) []float64 {
 		}
 		logits = append(logits, d.scale*cosine)
 	}
-	return Softmax(logits)
+	return logits
 }
 
 // Describe makes a classifier of words. Notes are for the user.

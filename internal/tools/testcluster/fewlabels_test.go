@@ -4,23 +4,29 @@ package testcluster_test
 
 import (
 	"fmt"
+	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
 	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testfile"
+	"pupil/internal/tools/testhub"
+	"pupil/internal/tools/testmodel"
 	"pupil/storage/dataset"
 	"pupil/storage/dir"
+	"pupil/storage/weights"
+	"pupil/worker/model"
+	"pupil/worker/nn"
 )
 
-// TestFewLabels: from two labels a class and a heap, init makes a job whose student learns what the teacher has sorted, with the same weights from one
-// worker or two.
-func TestFewLabels(t *testing.T) {
-	t.Parallel()
-	folder, examples := t.TempDir(), filepath.Join(testcluster.Root(), "deploy", "examples")
-	b, err := dir.New(filepath.Join(examples, "fashion-mnist", "test"))
+// clothes is a folder with so many pictures of each class in few/train, ten in few/test, and the others in many.
+func clothes(t *testing.T, labels int) string {
+	t.Helper()
+	folder := t.TempDir()
+	b, err := dir.New(filepath.Join(testcluster.Root(), "deploy", "examples", "fashion-mnist", "test"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -35,13 +41,21 @@ func TestFewLabels(t *testing.T) {
 			t.Fatal(err)
 		}
 		place := "many"
-		if counts[s.Label]++; counts[s.Label] <= 2 {
+		if counts[s.Label]++; counts[s.Label] <= labels {
 			place = fmt.Sprint("few/train/", s.Label)
-		} else if counts[s.Label] <= 12 {
+		} else if counts[s.Label] <= labels+10 {
 			place = fmt.Sprint("few/test/", s.Label)
 		}
 		testfile.Write(t, filepath.Join(folder, place, fmt.Sprint(i, filepath.Ext(s.Name))), data)
 	}
+	return folder
+}
+
+// TestFewLabels: from two labels a class and a heap, init makes a job whose student learns what the teacher has sorted, with the same weights from one
+// worker or two.
+func TestFewLabels(t *testing.T) {
+	t.Parallel()
+	folder, examples := clothes(t, 2), filepath.Join(testcluster.Root(), "deploy", "examples")
 	cmd := exec.CommandContext(t.Context(), testcluster.Build(t).Coordinator, "init", "few", "job", "--unlabeled", "many", "--minutes", "30",
 		"--teacher", filepath.Join(examples, "fashion-teacher"), "--start-from", "none")
 	cmd.Dir = folder
@@ -59,5 +73,64 @@ func TestFewLabels(t *testing.T) {
 	}
 	if report := worker(t, "eval", one.Folder, "--full", "--corruptions=false"); !strings.Contains(report, "teacher") {
 		t.Errorf("the whole report:\n%s", report)
+	}
+}
+
+// TestDefaultRecipe: with no flag, init takes the first student that the hub has and the better of two teachers. The job keeps the frozen weights, gives the
+// same ones with one worker or two, and ends with a line for each network.
+func TestDefaultRecipe(t *testing.T) {
+	t.Parallel()
+	folder, hub, start := clothes(t, 10), testhub.New(t), t.TempDir()
+	n, err := nn.New(nn.Config{Architecture: "mobilenet_v2", Width: 0.25, Size: 96, Channels: 3})
+	if err != nil {
+		t.Fatal(err)
+	}
+	state := n.NewState()
+	n.Init(state, 1)
+	b, err := dir.New(start)
+	if err == nil {
+		err = nn.SaveFolder(t.Context(), b, n, state, nn.ModelConfig{Config: n.Config()}, nil)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	for name, from := range map[string]string{
+		"timm/mobilenetv2_100.ra_in1k":   start,
+		"facebook/dinov2-small":          testmodel.Folder(t, "dinov2"),                                              // random weights
+		"google/siglip-base-patch16-224": filepath.Join(testcluster.Root(), "deploy", "examples", "fashion-teacher"), // which knows clothes
+	} {
+		files := map[string][]byte{}
+		for _, file := range []string{"config.json", "model.safetensors"} {
+			files[file] = testfile.Read(t, filepath.Join(from, file))
+		}
+		hub.Publish(name, testhub.Model{Files: files})
+	}
+	do := func(args ...string) string {
+		cmd := exec.CommandContext(t.Context(), testcluster.Build(t).Coordinator, args...)
+		cmd.Dir, cmd.Env = folder, append(os.Environ(), hub.Environment()...)
+		said, err := cmd.CombinedOutput()
+		if err != nil {
+			t.Fatalf("%v\n%s", err, said)
+		}
+		return string(said)
+	}
+	if said := do("init", "few", "job"); !regexp.MustCompile(`(?s)starts from timm/mobilenetv2.*on 100 pictures.*siglip\S+ gets \d+%, and teaches`).MatchString(said) {
+		t.Error(said)
+	}
+	ending := regexp.MustCompile(`(?s)SHA-256 of the weights +(\w+).*\nteacher +[89]\d\.\d% right [^\n]* MB [^\n]* ms [^\n]*\nstudent [^\n]*% right [^\n]* ms [^\n]*\n$`)
+	one, two := do("run", "job/job.yaml", "--set", "epochs=2", "--storage", "one"), do("run", "job/job.yaml", "--set", "epochs=2", "--workers", "2", "--storage", "two")
+	if a, b := ending.FindStringSubmatch(one), ending.FindStringSubmatch(two); a == nil || b == nil || a[1] != b[1] {
+		t.Fatalf("%s\n%s", one, two)
+	}
+	trained, err := model.Open(t.Context(), filepath.Join(folder, "one", "student"), weights.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	same := 0
+	for same < len(state.Params) && state.Params[same] == trained.State.Params[same] {
+		same++
+	}
+	if same < 1000 || same > len(state.Params)/4 {
+		t.Errorf("the first %d of %d weights are as they were", same, len(state.Params))
 	}
 }

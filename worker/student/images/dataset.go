@@ -16,6 +16,13 @@ func FromDataset(d *dataset.Dataset, limit int) *Set {
 	return s
 }
 
+// FromNumbers is some images of a packed dataset, in the given order.
+func FromNumbers(d *dataset.Dataset, numbers []int) *Set {
+	s := &Set{}
+	s.add(chosenPart("dataset", d, len(numbers), func(context.Context) ([]int, error) { return numbers, nil }))
+	return s
+}
+
 func openDataset(ctx context.Context, name string, b storage.Bucket) (part, error) {
 	d, err := dataset.Open(ctx, b)
 	if err != nil {
@@ -28,9 +35,13 @@ func datasetPart(name string, d *dataset.Dataset, limit int) part {
 	if limit == 0 || limit > d.Count() {
 		limit = d.Count()
 	}
-	return part{name: name, classes: d.Manifest().Classes, count: limit, all: func(ctx context.Context) iter.Seq2[Item, error] {
+	return chosenPart(name, d, limit, func(ctx context.Context) ([]int, error) { return d.Spread(ctx, limit) })
+}
+
+func chosenPart(name string, d *dataset.Dataset, count int, choose func(context.Context) ([]int, error)) part {
+	return part{name: name, classes: d.Manifest().Classes, count: count, all: func(ctx context.Context) iter.Seq2[Item, error] {
 		return func(yield func(Item, error) bool) {
-			chosen, err := d.Spread(ctx, limit)
+			chosen, err := choose(ctx)
 			if err != nil {
 				yield(Item{}, err)
 				return

@@ -3,6 +3,7 @@ package verdict
 import (
 	"fmt"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -64,6 +65,7 @@ func Of(f Figures) *wire.Verdict {
 	if c.Accuracy == nil {
 		v.Findings = append(v.Findings, "How good it is on new pictures is not known: the job has no held-out pictures of its classes.")
 		v.Findings = append(v.Findings, left(f)...)
+		v.Brief = v.Findings
 		v.Next = append(v.Next, "Put a tenth of the pictures of each class aside before the training, and name them with dataset.test: then a run can say how good its student is.")
 		return v
 	}
@@ -83,9 +85,8 @@ func Of(f Figures) *wire.Verdict {
 	v.Findings = append(v.Findings, fmt.Sprintf("Of %s that it was not trained on, the student classifies %s correctly (± %s).",
 		plural.Count(c.Images, "picture"), percent(*c.Accuracy), plural.Count(Points(c.Margin), "point")))
 	v.Findings = append(v.Findings, peers(c, v.Compared)...)
-	v.Findings = append(v.Findings, progress(c, v)...)
-	v.Findings = append(v.Findings, left(f)...)
-	v.Findings = append(v.Findings, confusions(v)...)
+	v.Brief = slices.Concat(progress(c, v), left(f), confusions(v))
+	v.Findings = append(v.Findings, v.Brief...)
 	v.Next = next(f, v)
 	return v
 }

@@ -1,0 +1,130 @@
+package newjob
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"pupil/coordinator/recipe"
+	"pupil/internal/hub"
+	"pupil/internal/hubref"
+)
+
+// None is the Teacher or Start of a job that is to have none.
+const None = "none"
+
+// stock is a model of the Hugging Face hub that a job gets unless the user names another.
+type stock struct {
+	name      string
+	megabytes int
+	licence   string
+}
+
+var (
+	dinov2 = stock{"facebook/dinov2-small", 88, "Apache-2.0"}
+	siglip = stock{"google/siglip-base-patch16-224", 813, "Apache-2.0"} // which also reads
+
+	// Of the students the first is taken that the hub has. docs/few-labels.md compares them.
+	students = []stock{
+		{"timm/mobilenetv3_large_100.ra_in1k", 22, "Apache-2.0"},
+		{"timm/efficientnet_lite0.ra_in1k", 19, "Apache-2.0"},
+		{"timm/mobilenetv2_100.ra_in1k", 14, "Apache-2.0"},
+		{"timm/resnet18.a1_in1k", 47, "Apache-2.0"},
+	}
+	smallStudent = stock{"timm/mobilenetv3_small_100.lamb_in1k", 10, "Apache-2.0"}
+)
+
+// patience is how long the hub may take to answer before a job is made without it.
+const patience = 8 * time.Second
+
+// fetch opens a stock model, and says so first if that takes a download. Once the hub has not answered, only cached models are tried.
+func (m *maker) fetch(ctx context.Context, role string, s stock) (*recipe.Model, error) {
+	const weights = "model.safetensors"
+	client, err := hub.FromEnvironment()
+	if err != nil {
+		return nil, err
+	}
+	client.Offline = client.Offline || m.noHub != nil
+	brief, cancel := context.WithTimeoutCause(ctx, patience, fmt.Errorf("%w: no answer for %v", hub.ErrUnreachable, patience))
+	defer cancel()
+	found, err := client.Open(brief, hubref.Ref{Repo: s.name}, func(file string) bool { return file == weights })
+	if errors.Is(err, hub.ErrUnreachable) || errors.Is(err, hub.ErrOffline) {
+		if m.noHub == nil {
+			m.noHub = err
+		}
+		return nil, m.noHub
+	} else if err != nil {
+		return nil, err
+	}
+	if !found.Cached(weights) {
+		m.Notice(fmt.Sprintf("downloading %s, hf://%s: %d MB, once; licence: %s", role, s.name, s.megabytes, s.licence))
+	}
+	model, err := m.open(ctx, role, "hf://"+s.name, "")
+	if errors.Is(err, hub.ErrUnreachable) {
+		m.noHub = err
+	}
+	return model, err
+}
+
+// chooseNetworks gives a job the student and the first teacher that the user has left open, and decides how the teacher teaches.
+func (m *maker) chooseNetworks(ctx context.Context, w *recipe.Wish) (err error) {
+	heap, labelled := w.Head, len(w.Pictures.Classes) > 1
+	switch {
+	case heap && m.Teacher == None:
+		return usage{errors.New("--teacher is none, but only a teacher can sort unlabelled pictures; leave out one or the other")}
+	case !labelled && w.Teacher == nil || w.Pictures.Train < 2: // the recipe will say what is missing
+		return nil
+	case m.Start == "":
+		if err := m.chooseStudent(ctx, w); err != nil {
+			return err
+		}
+	}
+	if m.Teacher == "" && (heap || w.Start != nil) { // a head's answers for labelled pictures are of no use to a student from random weights
+		first := dinov2
+		if m.Classes != nil {
+			first = siglip
+		}
+		switch w.Teacher, err = m.fetch(ctx, "the teacher", first); {
+		case ctx.Err() != nil:
+			return ctx.Err()
+		case err != nil && heap:
+			return fmt.Errorf("%w; %s", err, bring("--teacher", first))
+		case err != nil:
+			m.warn("the student learns from the labels alone, with no teacher to compare it with: %v. To get one, %s", err, bring("--teacher", first))
+		}
+	}
+	w.Head = heap || w.Teacher != nil && w.Start != nil && labelled && !w.Expert
+	return nil
+}
+
+// chooseStudent takes the first of the stock students that can be had, and else leaves the student its random weights.
+func (m *maker) chooseStudent(ctx context.Context, w *recipe.Wish) (err error) {
+	all := students
+	if m.Small {
+		all = append([]stock{smallStudent}, all...)
+	}
+	var missing []string
+	for _, s := range all {
+		if w.Start, err = m.fetch(ctx, "the student's weights", s); ctx.Err() != nil {
+			return ctx.Err()
+		}
+		if err != nil {
+			missing = append(missing, s.name)
+			continue
+		}
+		if w.Start.Stock = true; len(missing) > 0 {
+			m.warn("the student starts from %s, since %s cannot be had from the hub", s.name, strings.Join(missing, " and "))
+		}
+		return nil
+	}
+	m.warn("the student starts from random weights: %v. With a few thousand photographs or fewer, that costs 10 points of accuracy or more. For pretrained "+
+		"weights, %s", err, bring("--start-from", all[0]))
+	return nil
+}
+
+// bring says how to get a model onto a machine without the hub.
+func bring(flag string, s stock) string {
+	return fmt.Sprintf("copy the files of https://huggingface.co/%s into a folder, and give it as %s", s.name, flag)
+}

@@ -1,0 +1,68 @@
+package newjob
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"pupil/coordinator/recipe"
+	"pupil/internal/tools/testfile"
+	"pupil/internal/tools/testhub"
+)
+
+func TestChooseNetworks(t *testing.T) {
+	files := map[string][]byte{}
+	for _, name := range []string{"config.json", "model.safetensors"} {
+		files[name] = testfile.Read(t, "../../deploy/examples/fashion-teacher/"+name)
+	}
+	last := students[len(students)-1]
+	all := []stock{dinov2, siglip, smallStudent, students[0], last}
+	for name, c := range map[string]struct {
+		Config
+		served           []stock // nil: the hub is not to be asked
+		heap             bool
+		teacher, student stock
+		said             string
+	}{
+		"by default":         {served: all, teacher: dinov2, student: students[0], said: "dinov2-small: 88 MB, once; licence: Apache-2.0"},
+		"small":              {Config: Config{Small: true}, served: all, teacher: dinov2, student: smallStudent},
+		"with words":         {Config: Config{Classes: []string{"a", "b"}}, served: all, heap: true, teacher: siglip, student: students[0]},
+		"the last student":   {served: []stock{dinov2, last}, teacher: dinov2, student: last, said: "starts from timm/resnet18.a1_in1k, since"},
+		"no teacher served":  {served: students, student: students[0], said: "from the labels alone"},
+		"no teacher wanted":  {Config: Config{Teacher: None}, served: all, student: students[0]},
+		"random weights":     {Config: Config{Start: None}, served: all},
+		"no hub":             {said: "copy the files of https://huggingface.co/timm/mobilenetv3_large_100.ra_in1k"},
+		"a heap with no hub": {heap: true, said: "give it as --teacher"},
+		"a heap alone":       {Config: Config{Teacher: None}, heap: true, said: "only a teacher"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			hub := testhub.Use(t)
+			for _, s := range c.served {
+				hub.Publish(s.name, testhub.Model{Files: files})
+			}
+			if c.served == nil {
+				t.Setenv("HF_HUB_OFFLINE", "1")
+			}
+			var notices []string
+			w := recipe.Wish{Head: c.heap, Pictures: recipe.Pictures{Train: 20, Classes: []int{10, 10}}}
+			err := quiet(t, c.Config, &notices).chooseNetworks(t.Context(), &w)
+			if said := fmt.Sprint(notices, err); (err != nil) != (c.heap && c.served == nil) || !strings.Contains(said, c.said) {
+				t.Fatal(said)
+			}
+			if repository(w.Teacher) != c.teacher.name || repository(w.Start) != c.student.name || w.Head != (c.heap || w.Teacher != nil) {
+				t.Errorf("the teacher is %q, the student %q; head: %v", repository(w.Teacher), repository(w.Start), w.Head)
+			}
+			if c.Start == None && len(hub.Requests()) > 0 {
+				t.Errorf("the hub was asked: %v", hub.Requests())
+			}
+		})
+	}
+}
+
+func repository(m *recipe.Model) string {
+	if m == nil {
+		return ""
+	}
+	name, _, _ := strings.Cut(strings.TrimPrefix(m.Location, "hf://"), "@")
+	return name
+}

@@ -1,0 +1,161 @@
+package newjob
+
+import (
+	"context"
+	"fmt"
+	"path/filepath"
+	"time"
+
+	"pupil/coordinator/recipe"
+	"pupil/coordinator/wire"
+	"pupil/internal/plural"
+)
+
+// SheetFile is in the job's folder, and shows the unlabelled pictures that each class has caught.
+const SheetFile = "caught.png"
+
+// Trial is how a teacher has done on a sample of the labelled pictures.
+type Trial struct {
+	Teacher  string  `json:"teacher"`
+	Accuracy float64 `json:"accuracy"` // of a head on its features, by cross-validation
+	Pictures int     `json:"pictures"`
+	Chosen   bool    `json:"chosen"`
+}
+
+// The choice of a teacher.
+const (
+	trialShare = 0.15 // of the minutes that the first teacher's trial may take
+	slower     = 2.5  // how many times as long SigLIP takes as DINOv2
+	worthIt    = 0.02 // of accuracy, that it must gain
+	plenty     = 2000 // labelled pictures that a teacher should have the time to see
+	compared   = 1000 // held-out pictures that it sees at the end of a run, at most
+)
+
+// teach prepares the teacher of a job with a head: it is chosen, and looks at the pictures, both within the job's minutes. It returns the minutes that the
+// run will need to look at the rest.
+func (m *maker) teach(ctx context.Context, w *recipe.Wish) (minutes float64, err error) {
+	m.until = time.Now().Add(time.Duration(m.Minutes * float64(time.Minute)))
+	labelled := w.Pictures.Train - m.result.Unlabelled
+	if labelled == 0 {
+		return m.sort(ctx, w, 0)
+	}
+	trial, err := m.try(ctx, *w, max(400, 3*len(w.Pictures.Classes)), trialShare*m.Minutes)
+	if err == nil && m.Teacher == "" && m.Classes == nil && trial.Tried > 0 {
+		trial, err = m.challenge(ctx, w, trial)
+	}
+	if err != nil {
+		return 0, err
+	}
+	if each := pace(trial); float64(labelled+m.result.Unlabelled)*each > m.left() { // a picture without a label has more to gain from it
+		if room := max(trial.Seen, int(m.left()/each)-m.result.Unlabelled); room < labelled {
+			w.Labelled = room
+			m.Notice(fmt.Sprintf("the teacher has time for %d of the %d labelled pictures; the student learns the others from their labels", room, labelled))
+		}
+	}
+	return m.sort(ctx, w, pace(trial))
+}
+
+// left are the minutes that teachers may still take.
+func (m *maker) left() float64 { return max(time.Until(m.until).Minutes(), 0.001) }
+
+// pace is the minutes that a teacher takes for a picture; 0: it has found too many in the cache to tell.
+func pace(look *wire.Look) float64 {
+	if computed := look.Seen - look.Cached; computed > look.Cached/10 {
+		return look.Seconds / 60 / float64(computed)
+	}
+	return 0
+}
+
+// try measures the teacher of a wish on so many labelled pictures, or on as many as the minutes allow.
+func (m *maker) try(ctx context.Context, w recipe.Wish, pictures int, minutes float64) (*wire.Look, error) {
+	w.Labelled = pictures
+	return m.watch(ctx, w, "trying "+w.Teacher.Architecture+" on", minutes, "--trial")
+}
+
+// challenge tries SigLIP on the pictures of DINOv2's trial if it could see all others in time, and takes it if it is clearly better. It returns the trial
+// of the one that teaches.
+func (m *maker) challenge(ctx context.Context, w *recipe.Wish, first *wire.Look) (*wire.Look, error) {
+	m.result.Trials = []Trial{{dinov2.name, first.Accuracy, first.Tried, true}}
+	found := fmt.Sprintf("by cross-validation on %s, %s gets %.0f%% right", plural.Count(first.Tried, "picture"), dinov2.name, 100*first.Accuracy)
+	keep := func(why string, args ...any) (*wire.Look, error) {
+		m.Notice(found + "; it teaches, since " + fmt.Sprintf(why, args...))
+		return first, ctx.Err()
+	}
+	needed := m.result.Unlabelled + min(w.Pictures.Train-m.result.Unlabelled, plenty)
+	if first.Accuracy > 1-worthIt {
+		return keep("no other could be much better")
+	} else if minutes := slower * pace(first) * float64(needed); minutes > m.left() {
+		return keep("%s would take about %.0f minutes to see the pictures; more --minutes would try it", siglip.name, minutes+0.5)
+	}
+	rival, began := *w, time.Now()
+	var err error
+	if rival.Teacher, err = m.fetch(ctx, "a second teacher to try", siglip); err != nil {
+		return keep("there is no other to try: %v", err)
+	}
+	m.until = m.until.Add(time.Since(began)) // a download is not the teacher's time
+	if err := m.quantize(ctx, &rival); err != nil {
+		return nil, err
+	}
+	second, err := m.try(ctx, rival, first.Seen, m.left()/2)
+	switch {
+	case err != nil:
+		return nil, err
+	case second.Seen < first.Seen || pace(second)*float64(needed-second.Seen) > m.left():
+		return keep("%s is too slow to see the pictures in time; more --minutes would allow it", siglip.name)
+	}
+	wins := second.Accuracy >= first.Accuracy+worthIt
+	m.result.Trials[0].Chosen = !wins
+	m.result.Trials = append(m.result.Trials, Trial{siglip.name, second.Accuracy, second.Tried, wins})
+	if !wins {
+		return keep("the slower %s gets %.0f%%", siglip.name, 100*second.Accuracy)
+	}
+	m.Notice(fmt.Sprintf("%s; %s gets %.0f%%, and teaches", found, siglip.name, 100*second.Accuracy))
+	*w = rival
+	return second, nil
+}
+
+// sort has the teacher look at the pictures, which fills the feature cache for the run, and tells what it makes of them. each is its pace, if that is known.
+func (m *maker) sort(ctx context.Context, w *recipe.Wish, each float64) (minutes float64, err error) {
+	look, err := m.watch(ctx, *w, "the teacher looks at", m.left(), "--sheet", filepath.Join(m.work, SheetFile))
+	if err != nil {
+		return 0, err
+	}
+	if m.result.Look = look; look.Drawn > 0 {
+		m.result.Sheet = filepath.Join(m.Folder, SheetFile)
+	}
+	for _, note := range look.Notes {
+		m.warn("%s", note)
+	}
+	var empty []string
+	for _, c := range look.Classes {
+		if c.Images == 0 {
+			empty = append(empty, c.Class)
+		}
+	}
+	if len(empty) > 0 && len(empty) < len(look.Classes) && look.Seen == look.Images {
+		m.warn("the teacher finds no unlabelled picture of %s", some(empty))
+	}
+	if pace(look) > 0 {
+		each = pace(look)
+	}
+	w.Reserved = each * float64(min(w.Pictures.Held, compared))
+	if minutes = each * float64(look.Images-look.Seen); minutes >= 1 {
+		m.warn("in %g minutes the teacher has seen %d of the %s; the run needs about %.0f minutes more for the others, before it trains",
+			m.Minutes, look.Seen, plural.Count(look.Images, "picture"), minutes)
+	}
+	return minutes, nil
+}
+
+// watch runs worker look on the job of a wish, for at most so many minutes.
+func (m *maker) watch(ctx context.Context, w recipe.Wish, doing string, minutes float64, args ...string) (*wire.Look, error) {
+	r, err := recipe.Choose(w)
+	if err != nil {
+		return nil, usage{err}
+	}
+	look, bar := &wire.Look{}, m.Progress(doing, "pictures")
+	defer bar.Close()
+	if err := m.ask(ctx, r, look, bar.Set, append([]string{"look", "--progress", "--minutes", fmt.Sprint(minutes)}, args...)...); err != nil {
+		return nil, fmt.Errorf("the teacher's look at the pictures: %w", err)
+	}
+	return look, nil
+}

@@ -1,0 +1,95 @@
+package main
+
+import (
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/jedib0t/go-pretty/v6/table"
+
+	"pupil/coordinator/local"
+	"pupil/coordinator/wire"
+)
+
+// printSummary ends a run: what was trained, what to do with it, and last the teacher and the student side by side.
+func printSummary(w io.Writer, s *local.Summary, further string) error {
+	t := newTable(nil)
+	row := func(name string, value any) { t.AppendRow(table.Row{name, value}) }
+	row("steps", fmt.Sprintf("%d of %d", s.Steps, s.TotalSteps))
+	row("images/s", fmt.Sprintf("%.0f", s.ImagesPerSecond))
+	if s.Communication != nil {
+		row("communication hidden", fmt.Sprintf("%.0f%%", 100*s.Communication.Hidden))
+	}
+	row("loss", fmt.Sprintf("%.4f", s.Loss))
+	if s.MutualInformation >= 0.0005 { // else it would be 0.000
+		row("mutual information", fmt.Sprintf("%.3f nat", s.MutualInformation))
+	}
+	if s.SkippedImages > 0 {
+		row("broken images that were replaced", s.SkippedImages)
+	}
+	row("SHA-256 of the weights", s.WeightsSHA256)
+	row("run folder", s.Folder)
+	if s.Student != "" {
+		row("student", s.Student)
+	}
+	text := t.Render() + "\n"
+	if s.Verdict != nil {
+		if advice := (&wire.Verdict{Findings: s.Verdict.Brief, Next: s.Verdict.Next}).Text(); advice != "" {
+			text += "\n" + strings.TrimLeft(advice, "\n")
+		}
+		if s.Student != "" && s.Verdict.State != wire.StateFailed {
+			text += "\nUse it:\n  worker classify " + local.Quote(s.Student) + " PICTURES\nTrain it further, from where it is:\n  " + further + "\n"
+		}
+		if s.Classifier.Text() != "" {
+			text += "See its other accuracies:\n  worker eval " + local.Quote(s.Folder) + "\n"
+		}
+		text += "\n" + sideBySide(s)
+	}
+	_, err := io.WriteString(w, text)
+	return err
+}
+
+// sideBySide has a line for the teacher, if that was measured, and one for the student.
+func sideBySide(s *local.Summary) (text string) {
+	var c wire.Classifier
+	var costs wire.Costs // the summaries of older runs have none
+	if s.Classifier != nil {
+		c = *s.Classifier
+	}
+	if s.Costs != nil {
+		costs = *s.Costs
+	}
+	if c.Teacher != nil || costs.Teacher != nil {
+		text = "teacher  " + standing(c.Teacher, costs.Teacher) + "\n"
+	}
+	text += "student  " + standing(c.Accuracy, costs.Student)
+	if _, margin, known := strings.Cut(c.Text(), " "); known {
+		text += fmt.Sprintf("  (%s, on %s)", margin, count(c.Images, "picture"))
+	}
+	return text + "\n"
+}
+
+func standing(accuracy *float64, cost *wire.Cost) string {
+	text := "accuracy not known"
+	if accuracy != nil {
+		text = fmt.Sprintf("%5.1f%% right on new pictures", 100**accuracy)
+	}
+	if cost == nil {
+		return text
+	}
+	text += fmt.Sprintf("  %5.1f MB  %5.1f ms a picture", cost.Megabytes, cost.Milliseconds)
+	if cost.Int8 {
+		text += " in int8"
+	}
+	return text
+}
+
+// further is the command that goes on with a finished student.
+func further(file string, set []string, s *local.Summary) string {
+	words := []string{"coordinator run", local.Quote(file)}
+	for _, o := range append(slices.Clone(set), "student.init="+s.Student) {
+		words = append(words, "--set", local.Quote(o))
+	}
+	return strings.Join(words, " ")
+}

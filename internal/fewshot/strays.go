@@ -1,0 +1,73 @@
+package fewshot
+
+import (
+	"slices"
+
+	"pupil/internal/kernel"
+)
+
+// strays marks the unlabelled images that are of no class: those that are less than half as like any class as most images are. Likeness is the cosine to
+// the nearest labelled image, or Problem.Likeness. If most of a heap is strays, few are found.
+func strays(p Problem) []bool {
+	likeness := p.Likeness
+	if likeness == nil {
+		likeness = nearestLabelled(p)
+	}
+	var labelled, unlabelled []float32
+	for image, v := range likeness {
+		if p.Labels[image] >= 0 {
+			labelled = append(labelled, v)
+		} else {
+			unlabelled = append(unlabelled, v)
+		}
+	}
+	marks := make([]bool, len(p.Labels))
+	if len(unlabelled) == 0 {
+		return marks
+	}
+	usual := median(unlabelled)
+	if len(labelled) > 0 {
+		usual = min(usual, median(labelled))
+	}
+	for image, v := range likeness {
+		marks[image] = p.Labels[image] < 0 && usual > 0 && v < usual/2
+	}
+	return marks
+}
+
+func median(v []float32) float32 {
+	slices.Sort(v)
+	return v[len(v)/2]
+}
+
+// nearestLabelled is each image's highest cosine to another one among a sample of the labelled; nil if there is nothing to compare.
+func nearestLabelled(p Problem) []float32 {
+	const references, batch = 2000, 256
+	var known []int
+	var units []float32
+	for _, image := range sample(p.Labels, p.Classes, references) {
+		if p.Labels[image] >= 0 {
+			known, units = append(known, image), append(units, p.Features[image*p.Width:][:p.Width]...)
+		}
+	}
+	if len(known) < 2 || !slices.Contains(p.Labels, -1) {
+		return nil
+	}
+	normalise(units, p.Width)
+	var ws kernel.Workspace
+	ws.Share(make(chan struct{}, max(0, p.Threads-1)))
+	defer ws.Dismiss()
+	nearest, cosines := make([]float32, 0, len(p.Labels)), make([]float32, batch*len(known))
+	for rows := range slices.Chunk(p.Features, batch*p.Width) {
+		rows, n := slices.Clone(rows), len(rows)/p.Width
+		normalise(rows, p.Width)
+		kernel.Gemm(false, true, n, len(known), p.Width, rows, p.Width, units, p.Width, false, cosines, len(known), &ws)
+		for row := range slices.Chunk(cosines[:n*len(known)], len(known)) {
+			if self, found := slices.BinarySearch(known, len(nearest)); found {
+				row[self] = -1
+			}
+			nearest = append(nearest, slices.Max(row))
+		}
+	}
+	return nearest
+}

@@ -1,0 +1,55 @@
+package fewshot
+
+import "context"
+
+// Validate returns the share of the labelled images that a head classifies correctly when it is fitted without them, and how many it has tried. Images
+// that are alone in their class are not tried.
+//
+// Each fold takes consecutive images of each class. In the order of their names, pictures of one series then mostly stay together.
+func Validate(ctx context.Context, p Problem) (share float64, tried int, err error) {
+	const folds = 5
+	counts, seen, fold := make([]int, p.Classes), make([]int, p.Classes), make([]int, len(p.Labels))
+	for _, label := range p.Labels {
+		if label >= 0 {
+			counts[label]++
+		}
+	}
+	for image, label := range p.Labels {
+		if fold[image] = -1; label >= 0 && counts[label] > 1 {
+			fold[image] = (seen[label]*folds/counts[label] + label) % folds // small classes fill other folds in turn
+			seen[label]++
+		}
+	}
+	right := 0
+	for held := range folds {
+		without := Problem{Width: p.Width, Classes: p.Classes, Features: p.Features, Labels: make([]int, len(p.Labels)), Threads: p.Threads}
+		for image, label := range p.Labels {
+			if without.Labels[image] = label; fold[image] == held {
+				without.Labels[image] = -1
+			}
+		}
+		f, err := descended(ctx, without, nil)
+		if err != nil {
+			return 0, 0, err
+		}
+		answers := f.head().Answers
+		for image, label := range p.Labels {
+			if fold[image] != held {
+				continue
+			}
+			if tried++; best(answers[image*p.Classes:][:p.Classes]) == label {
+				right++
+			}
+		}
+	}
+	return float64(right) / float64(max(1, tried)), tried, nil
+}
+
+func best(answer []float32) (class int) {
+	for k, p := range answer {
+		if p > answer[class] {
+			class = k
+		}
+	}
+	return class
+}

@@ -1,0 +1,44 @@
+package student
+
+import (
+	"math"
+	"time"
+
+	"pupil/coordinator/wire"
+)
+
+// Cost measures the network: the size of its weights in float32, and the shortest of a few runs on one picture with one thread.
+func (m *Model) Cost() (*wire.Cost, error) {
+	const runs, patience = 10, time.Second
+	runner, err := m.NewRunner(1)
+	if err != nil {
+		return nil, err
+	}
+	defer runner.Close()
+	c := &wire.Cost{Milliseconds: math.Inf(1), Int8: m.Int8}
+	for _, l := range m.Network.Layers() {
+		c.Megabytes += 4 * float64(l.Parameters) / 1e6
+	}
+	picture, began := make([]float32, m.view.Len()), time.Now()
+	for run := 0; run < 2 || run < runs && time.Since(began) < patience; run++ { // the first one builds the graph
+		start := time.Now()
+		if _, err := runner.Run(picture); err != nil {
+			return nil, err
+		}
+		c.Milliseconds = min(c.Milliseconds, 1000*time.Since(start).Seconds())
+	}
+	return c, nil
+}
+
+// costs are those of the trained student, and of the teacher if that has been evaluated.
+func (e *evaluation) costs(trained *Model) (c *wire.Costs, err error) {
+	c = &wire.Costs{}
+	if c.Student, err = trained.Cost(); err != nil || e.job.Teacher == nil || !e.job.Spec.Evaluate.Baselines {
+		return c, err
+	}
+	teacher, err := e.openTeacher()
+	if err == nil {
+		c.Teacher, err = teacher.Cost()
+	}
+	return c, err
+}
