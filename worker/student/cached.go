@@ -45,10 +45,12 @@ func (m *Model) cached() *featurecache.Vectors {
 	}{cmp.Or(m.base, m.Digest), m.Config.Config, m.view.Config(), m.Int8, max(m.MaxPixels, augment.MaxPixels)}, m.Network.Features()+m.Config.Outputs+m.Config.Projection)
 }
 
-// cacheKey names an encoded image in the cache.
-func cacheKey(data []byte, by augment.Decoding) []byte {
+// cacheKeys name an encoded image in the cache. Most images have the same pixels in every decoding, and are kept under the common key: so a picture
+// is found whether it comes from a folder or from a packed dataset. The others are kept under their decoding's own.
+func cacheKeys(data []byte, by augment.Decoding) (common, own []byte) {
 	sum := sha256.Sum256(data)
-	return append(sum[:], byte(by))
+	common = append(sum[:], byte(augment.Repeated))
+	return common, append(slices.Clip(common), byte(by))
 }
 
 // row is what the cache keeps of a result.

@@ -6,7 +6,9 @@ import (
 	"reflect"
 	"testing"
 
+	"pupil/augment"
 	"pupil/internal/featurecache"
+	"pupil/internal/tools/testfile"
 	"pupil/worker/nn"
 	"pupil/worker/student"
 	"pupil/worker/student/images"
@@ -65,6 +67,28 @@ func TestCacheComputesOnlyWhatIsNew(t *testing.T) {
 		m.State = &nn.State{} // which cannot be frozen
 		if got, _ := streamed(t, m, 1, 2, 3); !reflect.DeepEqual(got, want) {
 			t.Errorf("%d outputs: hits alone give other results", outputs)
+		}
+	}
+}
+
+// TestCacheAcrossDecodings: a picture of a folder is found again in a packed dataset, unless its decoding gives other pixels.
+func TestCacheAcrossDecodings(t *testing.T) {
+	t.Parallel()
+	webp := testfile.Read(t, "../../augment/testdata/lossy.webp")
+	for _, order := range [][2]augment.Decoding{{augment.Interpolated, augment.Repeated}, {augment.Repeated, augment.Interpolated}} {
+		m, hits := costly(t, featurecache.New(t.TempDir(), 1e9), nil), ""
+		for _, by := range []augment.Decoding{order[0], order[1], order[0]} {
+			items := []images.Item{images.Of("png", -1, picture(t, 1, 30, 20)), images.Of("webp", -1, webp)}
+			items[0].Decoding, items[1].Decoding = by, by
+			if err := m.Stream(t.Context(), images.FromItems(nil, items...), student.StreamConfig{}, func(r student.Result) error {
+				hits += fmt.Sprint(r.Cached, " ")
+				return nil
+			}); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if hits != "false false true false true true " {
+			t.Errorf("decodings %v: hits %s", order, hits)
 		}
 	}
 }

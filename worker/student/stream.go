@@ -161,11 +161,15 @@ func (c *computer) do(ctx context.Context, w *work) error {
 		data, err := item.Read(ctx)
 		if err == nil {
 			to.Sum = dataset.Sum(data)
-			key, hit := c.look(to, data, item.Decoding)
+			common, key, hit := c.look(to, data, item.Decoding)
 			if hit {
 				continue
 			}
-			if err = c.model.decode(c.slot(len(misses)), data, augment.Key{Sample: uint64(w.first + i)}, item.Decoding); err == nil {
+			var shared bool
+			if shared, err = c.model.decode(c.slot(len(misses)), data, augment.Key{Sample: uint64(w.first + i)}, item.Decoding); err == nil {
+				if shared {
+					key = common
+				}
 				misses = append(misses, miss{to, key})
 				continue
 			}
@@ -181,16 +185,19 @@ func (c *computer) do(ctx context.Context, w *work) error {
 }
 
 // look fills a result from the cache, if the image is there.
-func (c *computer) look(to *Result, data []byte, by augment.Decoding) (key []byte, hit bool) {
+func (c *computer) look(to *Result, data []byte, by augment.Decoding) (common, own []byte, hit bool) {
 	if c.cache == nil {
-		return nil, false
+		return nil, nil, false
 	}
-	key = cacheKey(data, by)
-	row, hit := c.cache.Get(key)
+	common, own = cacheKeys(data, by)
+	row, hit := c.cache.Get(common)
+	if !hit {
+		row, hit = c.cache.Get(own)
+	}
 	if hit {
 		c.model.fromRow(to, row)
 	}
-	return key, hit
+	return common, own, hit
 }
 
 // slot is where a batch's miss i is decoded to.
