@@ -3,22 +3,25 @@ package augment
 import (
 	"bytes"
 	"encoding/binary"
+	"math"
 )
 
 // orientation returns the EXIF orientation of a file, 1..8, and 1 when it has none that can be read. EXIF 2.32 is a
 // TIFF directory; the orientation is its tag 0x0112. A TIFF file is one itself, the other formats carry one.
-func (f format) orientation(data []byte) int {
+func (f format) orientation(data []byte) int { return exifOrientation(f.exif(data)) }
+
+func (f format) exif(data []byte) []byte {
 	switch f.name {
 	case "JPEG":
-		return exifOrientation(jpegEXIF(data))
+		return jpegEXIF(data)
 	case "PNG":
-		return exifOrientation(pngEXIF(data))
+		return pngEXIF(data)
 	case "WebP":
-		return exifOrientation(webpEXIF(data))
+		return webpEXIF(data)
 	case "TIFF":
-		return exifOrientation(data)
+		return data
 	}
-	return 1
+	return nil
 }
 
 // jpegEXIF is an APP1 segment before the pixels that starts with exifPrefix.
@@ -73,32 +76,39 @@ func webpEXIF(webp []byte) []byte {
 }
 
 func exifOrientation(exif []byte) int {
-	if len(exif) < 8 {
-		return 1
+	const tag, short = 0x0112, 3
+	order, first := exifHeader(exif)
+	if value := exifValue(exif, order, first, tag, short); value != nil {
+		if v := order.Uint16(value); v >= 1 && v <= 8 {
+			return int(v)
+		}
 	}
-	var order binary.ByteOrder = binary.LittleEndian
+	return 1
+}
+
+// exifHeader returns the byte order, and the offset of the first directory.
+func exifHeader(exif []byte) (order binary.ByteOrder, first uint32) {
+	if order = binary.LittleEndian; len(exif) < 8 {
+		return order, math.MaxUint32
+	}
 	if exif[0] == 'M' {
 		order = binary.BigEndian
 	}
-	offset := uint64(order.Uint32(exif[4:]))
-	if offset+2 > uint64(len(exif)) {
-		return 1
+	return order, order.Uint32(exif[4:])
+}
+
+// exifValue returns the four bytes of a directory's entry that hold its value, or the offset of a longer one; nil: there is none of that tag and type.
+func exifValue(exif []byte, order binary.ByteOrder, directory uint32, tag, kind uint16) []byte {
+	if uint64(directory)+2 > uint64(len(exif)) {
+		return nil
 	}
-	entries := exif[offset+2:]
-	for range order.Uint16(exif[offset:]) {
-		if len(entries) < 12 {
-			return 1
+	entries := exif[directory:][2:]
+	for left := order.Uint16(exif[directory:]); left > 0 && len(entries) >= 12; left, entries = left-1, entries[12:] {
+		if order.Uint16(entries) == tag && order.Uint16(entries[2:]) == kind {
+			return entries[8:12]
 		}
-		const tag, short = 0x0112, 3
-		if order.Uint16(entries) == tag && order.Uint16(entries[2:]) == short {
-			if v := order.Uint16(entries[8:]); v >= 1 && v <= 8 {
-				return int(v)
-			}
-			return 1
-		}
-		entries = entries[12:]
 	}
-	return 1
+	return nil
 }
 
 // upright returns the image as it is meant to be seen: mirrored and turned by an EXIF orientation of 1..8.

@@ -12,12 +12,21 @@ import (
 // fromClassFolders makes a source of the images of ROOT/CLASS/... with the class as label, or, when no image lies in a folder of its own,
 // of those of ROOT without labels. Classes are sorted by name unless they are given.
 func fromClassFolders(_ context.Context, c *contents, o Options) (*Source, error) {
-	names, labels, classes, err := labelled(c.paths, c.raw, o.Classes)
+	var sorted []int
+	var paths, raw []string
+	for i, p := range c.paths {
+		if o.Loose && !strings.Contains(p, "/") {
+			c.add(i, readable(p), -1)
+		} else {
+			sorted, paths, raw = append(sorted, i), append(paths, p), append(raw, c.raw[i])
+		}
+	}
+	names, labels, classes, err := labelled(paths, raw, o.Classes)
 	if err != nil {
 		return nil, err
 	}
-	for i, name := range names {
-		c.add(i, name, labels[i])
+	for at, i := range sorted {
+		c.add(i, names[at], labels[at])
 	}
 	c.source.Classes, c.source.Notes = classes, append(c.source.Notes, Lookalikes(classes)...)
 	return c.source, nil

@@ -74,6 +74,7 @@ type Options struct {
 	Labels  string         // path or URL of a table of the images' classes, or of IDX labels; "" looks for them beside the images
 	Columns labels.Columns // of the table
 	Classes []string       // names by label; nil for those of the source
+	Loose   bool           // images beside the folders of classes have no label; else they are an error
 }
 
 // Open finds out what lies at a path or URL: a folder of images or a zip archive of one, tar files (one, or a folder of them), or files of

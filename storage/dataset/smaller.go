@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"pupil/augment"
 	"pupil/internal/system"
@@ -18,6 +19,8 @@ type original struct {
 	sum  string // "": its image is packed as it is
 	at   int64  // of the smaller image in the file of kept ones
 	size int    // 0: it was not kept
+
+	taken time.Time // which the smaller image does not say
 }
 
 // kept are smaller images, which are wanted again when they are packed: to decode a photograph takes many times as long.
@@ -65,12 +68,20 @@ func (s *Source) Smaller(side int) {
 			}
 			small := augment.Smaller(data, side)
 			if from.read = true; !bytes.Equal(small, data) {
-				from.sum = Sum(data)
+				from.sum, from.taken = Sum(data), augment.Taken(data)
 				from.at, from.size = k.put(small)
 			}
 			return small, nil
 		}
 	}
+}
+
+// taken is when the image, which was read as data, was taken.
+func (m Image) taken(data []byte) time.Time {
+	if m.original != nil && m.original.sum != "" {
+		return m.original.taken
+	}
+	return augment.Taken(data)
 }
 
 // Larger is how many of the images that were read so far are packed smaller.

@@ -65,6 +65,7 @@ type SourceOptions struct {
 	Labels  string         // path or URL of a table of the images' classes, or of IDX labels; "" looks for them beside the images
 	Columns labels.Columns // of the table
 	Classes []string       // names by label; nil for those of the source
+	Loose   bool           // images beside the folders of classes have no label; else they are an error
 }
 
 // ErrImage says that an image cannot be packed, and nothing about the others. Test for it with errors.Is.
@@ -78,7 +79,7 @@ func OpenSource(ctx context.Context, place, labels string, classes []string) (*S
 // OpenSourceWith finds out what lies at a path or URL: a folder of images or a zip archive of one, tar files (one, or a folder of them), or files of
 // a set such as MNIST, of which the images are named.
 func OpenSourceWith(ctx context.Context, place string, o SourceOptions) (*Source, error) {
-	found, err := source.Open(ctx, place, source.Options{Labels: o.Labels, Columns: o.Columns, Classes: o.Classes})
+	found, err := source.Open(ctx, place, source.Options{Labels: o.Labels, Columns: o.Columns, Classes: o.Classes, Loose: o.Loose})
 	if err != nil {
 		return nil, err
 	}

@@ -9,6 +9,7 @@ import (
 	"runtime"
 	"slices"
 	"sync"
+	"time"
 
 	"golang.org/x/sync/errgroup"
 
@@ -41,6 +42,12 @@ type Twins struct {
 // Survey reads each image of the source once. One that cannot be read or recognised counts for nothing: Import names it.
 // progress is called by one goroutine at a time; it may be nil.
 func (s *Source) Survey(ctx context.Context, progress func(done, total int)) (*Survey, error) {
+	return s.SurveyWith(ctx, progress, func(int, []byte, time.Time, error) {})
+}
+
+// SurveyWith is Survey that also hands each image to visit, from several goroutines: its bytes and when it was taken (zero: not known), or why it
+// cannot be read.
+func (s *Source) SurveyWith(ctx context.Context, progress func(done, total int), visit func(image int, data []byte, taken time.Time, err error)) (*Survey, error) {
 	v := &Survey{sums: make([][32]byte, len(s.Images)), looks: make([]look, len(s.Images))}
 	sides := make([]int, len(s.Images)) // 0: not known
 	var mu sync.Mutex
@@ -66,6 +73,7 @@ func (s *Source) Survey(ctx context.Context, progress func(done, total int)) (*S
 			case !errors.Is(err, ErrImage):
 				return fmt.Errorf("look at %s: %w", m.Origin, err)
 			}
+			visit(i, data, m.taken(data), source.Reason(err))
 			if i == 0 {
 				first = source.Reason(err)
 			}
