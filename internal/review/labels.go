@@ -1,0 +1,116 @@
+package review
+
+import (
+	"context"
+	"math"
+	"slices"
+)
+
+const (
+	rivals   = 8    // likeliest classes that are kept of a picture, besides its own
+	fewest   = 4    // pictures of a class whose labels can be judged
+	doubtful = 0.4  // probability of a wrong label from which on it is reported
+	nearness = 0.05 // a neighbour's vote falls by e with each such step of the cosine
+)
+
+// guess is the evidence that a picture is of a class.
+type guess struct {
+	class int
+	logit float32 // of a head that has not seen the picture
+	votes float32 // share of its neighbours'
+}
+
+// judgeLabels fills in Accuracy and Twins, and reports wrong labels.
+func (r *Report) judgeLabels(ctx context.Context, copies, groups partition) error {
+	s, members := r.space, r.space.byClass()
+	if !s.sortable() {
+		return nil
+	}
+	guesses := make([][]guess, len(s.pictures)) // the first is the label
+	alike, measured, err := s.crossValidate(ctx, s.dealt(copies), func(i int, logits []float32) { guesses[i] = likeliest(logits, s.pictures[i].Label) })
+	if err != nil || measured == 0 {
+		return err
+	}
+	r.Accuracy = &Accuracy{Pictures: measured, Alike: alike, Scenes: alike}
+	if r.InSeries {
+		scenes, measured, err := s.crossValidate(ctx, s.sliced(groups), nil)
+		if err != nil {
+			return err
+		}
+		if measured > 0 {
+			r.Accuracy.Scenes = min(scenes, alike)
+		}
+	}
+	r.Twins = findTwins(guesses, members[:s.classes])
+	same := upTo(s.classes)
+	for _, t := range r.Twins {
+		same = partition(same).with([]link{{a: t.Classes[0], b: t.Classes[1]}})
+	}
+	for i, unfit := range r.unfit() {
+		if label := s.pictures[i].Label; guesses[i] == nil || unfit || len(members[label]) < fewest {
+			guesses[i] = nil
+		} else {
+			s.vote(i, guesses[i], copies)
+			guesses[i] = mergeTwins(guesses[i], same)
+		}
+	}
+	r.Findings = append(r.Findings, wrongLabels(guesses, s.classes)...)
+	return nil
+}
+
+// sortable says whether two classes have labels.
+func (s *space) sortable() bool {
+	return len(slices.DeleteFunc(s.byClass()[:s.classes], func(members []int) bool { return members == nil })) >= 2
+}
+
+// likeliest returns the label and its rivals, these from the likeliest on.
+func likeliest(logits []float32, label int) []guess {
+	all := append(make([]guess, 0, rivals+2), guess{class: label, logit: logits[label]})
+	for class, logit := range logits {
+		at := len(all)
+		for at > 1 && all[at-1].logit < logit {
+			at--
+		}
+		if class != label && at <= rivals {
+			all = slices.Insert(all, at, guess{class: class, logit: logit})
+			all = all[:min(len(all), rivals+1)]
+		}
+	}
+	return all
+}
+
+// vote counts the labels of a picture's neighbours. Its own copies have no say.
+func (s *space) vote(picture int, guesses []guess, copies partition) {
+	var weights [neighbours]float32
+	var sum float32
+	for k, n := range s.neighbours[picture] {
+		if s.pictures[n.picture].Label >= 0 && copies.root(int(n.picture)) != copies.root(picture) {
+			weights[k] = float32(math.Exp(float64(n.cosine-1) / nearness))
+			sum += weights[k]
+		}
+	}
+	for k, n := range s.neighbours[picture] {
+		if at := slices.IndexFunc(guesses, func(g guess) bool { return g.class == s.pictures[n.picture].Label }); at >= 0 && sum > 0 {
+			guesses[at].votes += weights[k] / sum
+		}
+	}
+}
+
+// wrongLabels reports the labels that a [noise] model, fitted to all of them, takes for wrong.
+func wrongLabels(guesses [][]guess, classes int) (found []Finding) {
+	n := newNoise(classes)
+	for range 25 {
+		n.improve(guesses)
+	}
+	for i, g := range guesses {
+		if len(g) < 2 {
+			continue
+		}
+		if _, truth := n.explain(g); 1-truth[0] >= doubtful {
+			others := truth[1:len(g)]
+			suggested := g[1+slices.Index(others, slices.Max(others))].class
+			found = append(found, Finding{Kind: Label, Pictures: []int{i}, Suggested: suggested, Score: 1 - truth[0], Reason: "looks like another class"})
+		}
+	}
+	return found
+}

@@ -1,0 +1,147 @@
+package review
+
+import (
+	"fmt"
+	"math"
+
+	"pupil/augment"
+)
+
+const (
+	blurredBelow = 0.12 // sharpness
+	thumbSide    = 32
+	measuredSide = 192 // sharpness is judged at about the size at which networks see a picture
+)
+
+// Pixels are the little that a review needs of a picture's pixels, all in grey.
+type Pixels struct {
+	thumb       [thumbSide * thumbSide]uint8 // the whole picture, squeezed into a square
+	aspect      float32                      // width / height
+	side        int                          // the shorter one
+	dark, light uint8                        // the levels of all but a few of the darkest and lightest pixels
+	sharpness   float64                      // see [sharpness]
+}
+
+// Measure decodes a picture.
+func Measure(data []byte) (*Pixels, error) {
+	m, err := augment.DecodeAtLeast(data, 1, measuredSide)
+	if err != nil {
+		return nil, err
+	}
+	p := &Pixels{aspect: float32(m.Width) / float32(m.Height), side: min(m.Width, m.Height)}
+	if factor := p.side / measuredSide; factor > 1 {
+		m = shrink(m, m.Width/factor, m.Height/factor)
+	}
+	copy(p.thumb[:], shrink(m, thumbSide, thumbSide).Pix)
+	p.dark, p.light = levels(m.Pix)
+	p.sharpness = sharpness(m)
+	return p, nil
+}
+
+// shrink resizes a grey image, by the mean of the area that each new pixel covers.
+func shrink(m *augment.Image, width, height int) *augment.Image {
+	// The pass over rows transposes, so that it serves for both directions.
+	pass := func(pix []uint8, from, to int) []uint8 {
+		rows := len(pix) / from
+		out := make([]uint8, rows*to)
+		for y := range rows {
+			row := pix[y*from:][:from]
+			for x := range to {
+				sum, start, end := 0, x*from, (x+1)*from // in 1/to of a pixel
+				for i := start / to; i*to < end; i++ {
+					sum += int(row[i]) * (min(end, (i+1)*to) - max(start, i*to))
+				}
+				out[x*rows+y] = uint8((sum + from/2) / from)
+			}
+		}
+		return out
+	}
+	return &augment.Image{Width: width, Height: height, Channels: 1, Pix: pass(pass(m.Pix, m.Width, width), m.Height, height)}
+}
+
+// levels returns the darkest and the lightest level, leaving out a 500th of the pixels at each end.
+func levels(pix []uint8) (dark, light uint8) {
+	var counts [256]int
+	for _, v := range pix {
+		counts[v]++
+	}
+	below, few := 0, len(pix)/500
+	for level, n := range counts {
+		if below <= few {
+			dark = uint8(level)
+		}
+		if below < len(pix)-few {
+			light = uint8(level)
+		}
+		below += n
+	}
+	return dark, light
+}
+
+// sharpness compares the second differences of pixels 1 and 4 apart, along rows and along columns, and returns the smaller ratio: 1 for noise,
+// 0.5 for crisp edges, and under 1/16 for what is smooth. Fourth powers let the strongest edges decide, so that a blurred background does not count.
+func sharpness(m *augment.Image) float64 {
+	const far, grain = 4, 3 // differences up to grain come from rounding and compression
+	least := 1.0
+	for _, step := range []int{1, m.Width} {
+		var fine, coarse int64
+		for y := far; y < m.Height-far; y++ {
+			for i := y*m.Width + far; i < (y+1)*m.Width-far; i++ {
+				twice := 2 * int64(m.Pix[i])
+				a, b := int64(m.Pix[i-step])+int64(m.Pix[i+step])-twice, int64(m.Pix[i-far*step])+int64(m.Pix[i+far*step])-twice
+				a = max(a-grain, -a-grain, 0)
+				fine, coarse = fine+a*a*a*a, coarse+b*b*b*b
+			}
+		}
+		if coarse > 0 {
+			least = min(least, math.Sqrt(math.Sqrt(float64(fine)/float64(coarse))))
+		}
+	}
+	return least
+}
+
+// vector stands in for features: the picture on the fine grid, whatever its brightness and contrast.
+func (p *Pixels) vector() []float32 {
+	v := make([]float32, fineGrid*fineGrid)
+	if p != nil {
+		newTable(p).sample(v, whole, fineGrid)
+		standardise(v)
+	}
+	return v
+}
+
+func (p *Pixels) blank() bool { return p.light-p.dark <= 8 }
+
+// poorQuality finds pictures that show little. What is usual in the collection is no fault: the night sky is dark, and icons are small.
+func poorQuality(pictures []Picture) (found []Finding) {
+	var lights, contrasts, sharpnesses, sides []float64
+	for _, picture := range pictures {
+		if p := picture.Pixels; p != nil {
+			lights, contrasts = append(lights, float64(p.light)), append(contrasts, float64(p.light-p.dark))
+			sharpnesses, sides = append(sharpnesses, p.sharpness), append(sides, float64(p.side))
+		}
+	}
+	dark, faint := min(40, median(lights)/4), min(24, median(contrasts)/5)
+	blurred, tiny := min(blurredBelow, 0.6*median(sharpnesses)), min(48, median(sides)/3)
+	for i, picture := range pictures {
+		report := func(reason string, value, limit float64) {
+			found = append(found, Finding{Kind: Quality, Pictures: []int{i}, Suggested: -1, Score: 1 - value/limit/2, Reason: reason})
+		}
+		switch p := picture.Pixels; {
+		case p == nil:
+		case p.blank() && p.light <= 16:
+			report("black", 0, 1)
+		case p.blank():
+			report("blank", 0, 1)
+		case float64(p.light) < dark:
+			report("very dark", float64(p.light), dark)
+		case float64(p.light-p.dark) < faint:
+			report("hardly any contrast", float64(p.light-p.dark), faint)
+		case float64(p.side) < tiny:
+			report(fmt.Sprintf("only %d pixels a side", p.side), float64(p.side), tiny)
+		case p.sharpness < blurred && p.side > 48: // in fewer pixels there are hardly edges
+			report("blurred", p.sharpness, blurred)
+		}
+	}
+	return found
+}

@@ -1,0 +1,145 @@
+// Package review finds what is wrong with a collection of pictures, from their features and a few facts about each: wrong labels, classes that are one
+// class under two names, duplicates, series, outliers and pictures of poor quality. It also estimates accuracies, and chooses what to label next.
+//
+// It reads no file and runs no network. Time grows as n log n with the number of pictures, and the result does not depend on the number of threads.
+// The constants were chosen on four sets of photographs with DINOv2-small's features; docs/check.md has the figures.
+package review
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"time"
+)
+
+// Picture is what is known of a picture besides its features.
+type Picture struct {
+	Name   string    // below its class, with slashes
+	Label  int       // -1: none
+	Test   bool      // its owner has set it aside for measuring
+	Sum    string    // the same for pictures with the same bytes; "": not known
+	Taken  time.Time // zero: not known
+	Pixels *Pixels   // nil: not known
+}
+
+// Set is a collection of pictures.
+type Set struct {
+	Classes  int
+	Pictures []Picture
+	Features []float32 // [pictures, width], which Run overwrites; nil: only pixels, names and times are used
+}
+
+// Options say what Run does beyond the usual.
+type Options struct {
+	Next    int // unlabelled pictures to choose for labelling, up to MaxNext
+	Threads int // 0: one
+}
+
+// Kind is a kind of finding.
+type Kind string
+
+// The kinds of findings.
+const (
+	Label     Kind = "label"     // a picture whose label is probably wrong
+	Duplicate Kind = "duplicate" // copies of one picture, also resized, cropped or mirrored
+	Series    Kind = "series"    // different pictures of one scene or object
+	Outlier   Kind = "outlier"   // a picture far from all others
+	Quality   Kind = "quality"   // a picture that shows little
+	Next      Kind = "next"      // a picture that is worth labelling
+)
+
+// Kinds lists the kinds in the order of a report.
+func Kinds() []Kind { return []Kind{Label, Duplicate, Series, Outlier, Quality, Next} }
+
+// Finding is something that the owner of the pictures may want to look at.
+type Finding struct {
+	Kind      Kind
+	Pictures  []int   // ascending
+	Suggested int     // the likeliest class, for Label and Next; -1: none
+	Score     float64 // 0 to 1, higher is surer; for Label a probability
+	Reason    string  // a few words
+}
+
+// Report is the result of a review.
+type Report struct {
+	Findings []Finding // by kind, the surest first
+	Twins    []Twins   // the surest first
+	Accuracy *Accuracy // nil without features, or with too few labels
+
+	// Groups are the pictures that belong on one side of a split: duplicates and series, but no series that is nearly all of its class.
+	Groups   [][]int
+	InSeries bool // so many pictures are in series that a random split flatters
+	Leaked   int  // Test pictures with a duplicate, or a picture of their series, among the others
+
+	space *space
+}
+
+// Of returns the findings of a kind.
+func (r *Report) Of(kind Kind) []Finding {
+	return slices.DeleteFunc(slices.Clone(r.Findings), func(f Finding) bool { return f.Kind != kind })
+}
+
+// Run reviews a set.
+func Run(ctx context.Context, set Set, o Options) (*Report, error) {
+	if err := set.validate(o); err != nil {
+		return nil, err
+	}
+	s := newSpace(set, max(1, o.Threads))
+	if err := s.findNeighbours(ctx); err != nil {
+		return nil, err
+	}
+	r := &Report{space: s, Findings: poorQuality(set.Pictures)}
+	copies, series, err := r.findGroups(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if s.semantic {
+		r.Findings = append(r.Findings, s.outliers(r.unfit())...)
+		if err := r.judgeLabels(ctx, copies, series); err != nil {
+			return nil, err
+		}
+	}
+	next, err := s.next(ctx, o.Next, r.unfit(), copies)
+	if err != nil {
+		return nil, err
+	}
+	r.Findings = append(r.Findings, next...)
+	kinds := Kinds()
+	slices.SortStableFunc(r.Findings, func(a, b Finding) int {
+		return cmp.Or(slices.Index(kinds, a.Kind)-slices.Index(kinds, b.Kind), cmp.Compare(b.Score, a.Score))
+	})
+	return r, nil
+}
+
+// unfit marks the pictures that are reported as outliers or for their quality. What else is odd about them follows from that.
+func (r *Report) unfit() []bool {
+	unfit := make([]bool, len(r.space.pictures))
+	for _, f := range r.Findings {
+		if f.Kind == Quality || f.Kind == Outlier {
+			unfit[f.Pictures[0]] = true
+		}
+	}
+	return unfit
+}
+
+func (s Set) validate(o Options) error {
+	switch {
+	case len(s.Pictures) == 0:
+		return errors.New("there are no pictures to review")
+	case s.Features != nil && (len(s.Features) == 0 || len(s.Features)%len(s.Pictures) != 0):
+		return fmt.Errorf("%d values are not the features of %d pictures", len(s.Features), len(s.Pictures))
+	case slices.ContainsFunc(s.Features, func(v float32) bool { return !(math.Abs(float64(v)) < 1e15) }):
+		return errors.New("the features have values that are huge or not numbers")
+	case o.Next < 0 || o.Next > MaxNext:
+		return fmt.Errorf("%d pictures to label next were asked for; it must be 0 to %d", o.Next, MaxNext)
+	}
+	for _, p := range s.Pictures {
+		if p.Label < -1 || p.Label >= s.Classes {
+			return fmt.Errorf("%s has the label %d, and there are %d classes", p.Name, p.Label, s.Classes)
+		}
+	}
+	return nil
+}

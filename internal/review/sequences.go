@@ -1,0 +1,100 @@
+package review
+
+import (
+	"cmp"
+	"path"
+	"slices"
+	"strings"
+	"time"
+)
+
+// Names and times only suggest a series: IMG_0041 follows IMG_0040 whatever they show. So they lower the similarity that is asked for. Distances
+// (1 - cosine) are given as shares of the mean distance within the class.
+const (
+	numberedApart = 0.3 // neighbours by name, with no other sign of a series
+	clipApart     = 0.6 // most neighbours of a clip
+	burstApart    = 0.8 // pictures taken within a burst's time
+	sessionApart  = 0.4 // and within a session's
+
+	burst   = 2 * time.Second
+	session = time.Minute
+)
+
+// sequences links the pictures that follow each other by name or time, and look it.
+func (s *space) sequences() (links []link) {
+	for _, members := range s.byClass() {
+		mean := s.mean(members)
+		usual := (1 - dot(mean, mean)) * float32(len(members)) / float32(max(1, len(members)-1))
+		within := func(l link, share float32) bool { return 1-l.strength <= share*usual }
+		for _, run := range s.runs(members) {
+			links = append(links, s.linkRun(run, len(members), within)...)
+		}
+		timed := slices.DeleteFunc(slices.Clone(members), func(i int) bool { return s.pictures[i].Taken.IsZero() })
+		slices.SortStableFunc(timed, func(a, b int) int { return s.pictures[a].Taken.Compare(s.pictures[b].Taken) })
+		for _, l := range s.chain(timed, "taken one after the other") {
+			if gap := s.pictures[l.b].Taken.Sub(s.pictures[l.a].Taken); gap <= burst && within(l, burstApart) || gap <= session && within(l, sessionApart) {
+				links = append(links, l)
+			}
+		}
+	}
+	return links
+}
+
+// chain links each picture with the next.
+func (s *space) chain(pictures []int, reason string) (links []link) {
+	for i := 1; i < len(pictures); i++ {
+		links = append(links, link{pictures[i-1], pictures[i], s.cosine(pictures[i-1], pictures[i]), reason})
+	}
+	return links
+}
+
+// linkRun links a run whole if it is one clip among others of its class, and else its neighbours that are alike.
+func (s *space) linkRun(run []int, class int, within func(link, float32) bool) []link {
+	all := s.chain(run, "alike, and named alike")
+	alike := slices.DeleteFunc(slices.Clone(all), func(l link) bool { return !within(l, clipApart) })
+	switch clip := len(alike) >= 2 && 2*len(alike) > len(all); {
+	case clip && 5*len(run) <= 4*class:
+		return all
+	case clip:
+		return alike
+	case s.semantic:
+		return slices.DeleteFunc(alike, func(l link) bool { return !within(l, numberedApart) })
+	}
+	return nil
+}
+
+// runs lists the pictures whose names differ only in their last number, and those of each subfolder, in the order of that number.
+func (s *space) runs(members []int) (runs [][]int) {
+	place, numbers := map[string]int{}, make(map[int]string, len(members))
+	add := func(key string, i int) {
+		if _, known := place[key]; !known {
+			place[key], runs = len(runs), append(runs, nil)
+		}
+		runs[place[key]] = append(runs[place[key]], i)
+	}
+	for _, i := range members {
+		folder, file := path.Split(s.pictures[i].Name)
+		stem, number := splitNumber(file)
+		if numbers[i] = number; number != "" {
+			add(folder+stem, i)
+		}
+		if folder != "" {
+			add(folder, i)
+		}
+	}
+	for _, run := range runs {
+		slices.SortStableFunc(run, func(a, b int) int {
+			return cmp.Or(len(numbers[a])-len(numbers[b]), strings.Compare(numbers[a], numbers[b]))
+		})
+	}
+	return runs
+}
+
+// splitNumber takes the last number out of a file's name: "clip3_frame07.jp2" gives "clip3_frame#" and "07".
+func splitNumber(file string) (stem, number string) {
+	const digits = "0123456789"
+	file = strings.TrimSuffix(file, path.Ext(file))
+	end := strings.LastIndexAny(file, digits) + 1
+	before := strings.TrimRight(file[:end], digits)
+	return before + "#" + file[end:], file[len(before):end]
+}
