@@ -7,12 +7,9 @@
 package main
 
 import (
-	"bytes"
 	"context"
-	"encoding/binary"
 	"flag"
 	"fmt"
-	"maps"
 	"math"
 	"os"
 	"path/filepath"
@@ -22,6 +19,7 @@ import (
 
 	"pupil/internal/fewshot"
 	"pupil/internal/random"
+	"pupil/internal/tools/stored"
 	"pupil/worker/student"
 )
 
@@ -38,7 +36,7 @@ func main() {
 }
 
 func measure(file string, labels, draws int) error {
-	f, classes, err := read(file)
+	f, err := stored.Read(file)
 	if err != nil {
 		return err
 	}
@@ -47,7 +45,7 @@ func measure(file string, labels, draws int) error {
 		for _, information := range []float64{0, 1} {
 			sum := 0.0
 			for seed := range draws {
-				accuracy, err := trial(f, classes, labels, skew, information, seed)
+				accuracy, err := trial(f, labels, skew, information, seed)
 				if err != nil {
 					return err
 				}
@@ -60,38 +58,9 @@ func measure(file string, labels, draws int) error {
 	return nil
 }
 
-// read opens what worker extract wrote. A picture's class is its folder.
-func read(file string) (f student.Features, classes int, err error) {
-	names, err := os.ReadFile(strings.TrimSuffix(file, ".npy") + ".names.txt")
-	if err != nil {
-		return f, 0, err
-	}
-	data, err := os.ReadFile(file)
-	if err != nil {
-		return f, 0, err
-	}
-	data = data[bytes.Index(data, []byte(" \n"))+2:] // the header is padded with spaces
-	f.Values = make([]float32, len(data)/4)
-	if _, err := binary.Decode(data, binary.LittleEndian, f.Values); err != nil {
-		return f, 0, err
-	}
-	folders := map[string]int{}
-	for name := range strings.Lines(string(names)) {
-		if _, known := folders[filepath.Dir(name)]; !known {
-			folders[filepath.Dir(name)] = len(folders)
-		}
-		f.Labels = append(f.Labels, folders[filepath.Dir(name)])
-	}
-	if len(folders) < 2 || len(f.Values)%len(f.Labels) != 0 {
-		return f, 0, fmt.Errorf("%s has no features of pictures in the folders of their classes, but of %q", file, slices.Collect(maps.Keys(folders)))
-	}
-	f.Width = len(f.Values) / len(f.Labels)
-	return f, len(folders), nil
-}
-
 // trial returns the accuracy on new pictures. Among these and in the heap, the classes are thinned out by factors from 1 to skew.
-func trial(f student.Features, classes, labels int, skew, information float64, seed int) (float64, error) {
-	r := random.New(random.PurposeTest, uint64(seed))
+func trial(f *stored.Features, labels int, skew, information float64, seed int) (float64, error) {
+	r, classes := random.New(random.PurposeTest, uint64(seed)), f.Classes
 	order, ranks := r.Perm(len(f.Labels)), r.Perm(classes)
 	kept := func(image int) float64 { return math.Pow(skew, -float64(ranks[f.Labels[image]])/float64(classes-1)) }
 	p, seen := fewshot.Problem{Width: f.Width, Classes: classes, Information: information, Threads: runtime.NumCPU()}, make([]int, classes)

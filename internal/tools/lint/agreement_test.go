@@ -152,7 +152,7 @@ func TestJobKnowsTheViews(t *testing.T) {
 		s := minimal(t, "views.student="+view)
 		v := s.Views.Student
 		c := augment.Config{
-			Size: s.Student.Size, Channels: s.Student.Channels, Crop: augment.Crop(v.Crop), Flip: v.Flip, Rotate: v.Rotate,
+			Size: s.Student.Size, Channels: s.Student.Channels, Crop: augment.Crop{Scale: v.Crop.Scale, Ratio: v.Crop.Ratio}, Flip: v.Flip, Rotate: v.Rotate,
 			Brightness: v.Brightness, Contrast: v.Contrast, Saturation: v.Saturation, Hue: v.Hue, Occlude: augment.Occlude(v.Occlude),
 		}
 		if v.Normalize != nil {

@@ -1,0 +1,135 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/signal"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+
+	"github.com/spf13/cobra"
+
+	"pupil/coordinator/check"
+	"pupil/internal/config"
+	"pupil/internal/disk"
+	"pupil/internal/plain"
+	"pupil/internal/review"
+)
+
+// checking is what the command was asked.
+type checking struct {
+	check.Config
+	page   string
+	asJSON bool
+}
+
+func checkCommand() *cobra.Command {
+	var c checking
+	cmd := &cobra.Command{
+		Use:   "check PICTURES",
+		Short: "Find wrong labels, duplicates and outliers in your pictures, and what to label next",
+		Long: "Check has a model look at your pictures, and reports labels that are probably wrong, classes that are one class\n" +
+			"under two names, duplicates, series of one scene, outliers, and black, blank or blurred pictures. It changes no picture.\n\n" +
+			"PICTURES has a folder for each class, or folders train and test or val with such folders, or no labels at all.\n" +
+			"Pictures beside the classes' folders, or in a folder named unlabelled, have no label: --next chooses among them.\n\n" +
+			"The model is DINOv2-small (88 MB, Apache-2.0), which is fetched once from the Hugging Face hub. Its features are\n" +
+			"cached, so a second check takes seconds. Without the hub or --model, only pixels, names and times are compared.",
+		Example: "  coordinator check photos/ --html report.html\n" +
+			"  coordinator check heap/ --next 50\n" +
+			"  coordinator check few/ --unlabelled many/ --next 50\n" +
+			"  coordinator check photos/ --model models/resnet50.pth\n" +
+			"  coordinator check photos/ --json | jq -r '.findings[] | select(.kind == \"label\") | .files[0]'",
+		Args: config.Args(1, "a folder of pictures"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			c.Pictures = args[0]
+			return c.run(cmd)
+		},
+	}
+	flags := cmd.Flags()
+	flags.StringVar(&c.page, "html", "", "file for a page that shows the pictures; it needs no other files")
+	flags.BoolVar(&c.asJSON, "json", false, "print all findings as JSON on standard output")
+	flags.IntVar(&c.Next, "next", 0, "choose so many unlabelled pictures that are most worth labelling")
+	flags.StringVar(&c.Unlabelled, "unlabelled", "", "more pictures, without labels")
+	flags.StringVar(&c.Unlabelled, "unlabeled", "", "the same as --unlabelled")
+	flags.StringVar(&c.Model, "model", "", "network whose features are compared: a file, a folder, a name such as resnet50, hf://OWNER/NAME,\nor none for pixels alone (default "+
+		check.DefaultModel+")")
+	flags.StringVar(&c.Model, "teacher", "", "the same as --model")
+	flags.IntVar(&c.Size, "size", 0, "pixels of a side at which the model sees pictures; fewer are faster (default: the model's own)")
+	flags.StringVar(&c.WorkerBinary, "worker-binary", "", "the worker's executable (default: worker, beside this one)")
+	return cmd
+}
+
+func (c *checking) validate() error {
+	if c.Next < 0 || c.Next > review.MaxNext {
+		return config.Usagef("--next is %d; give 0 to %d", c.Next, review.MaxNext)
+	}
+	if c.Size < 0 {
+		return config.Usagef("--size is %d; give a number of pixels, such as 168", c.Size)
+	}
+	folder, err := os.Stat(filepath.Dir(c.page))
+	if c.page != "" && (!slices.Contains([]string{".html", ".htm"}, strings.ToLower(filepath.Ext(c.page))) || err != nil || !folder.IsDir()) {
+		return config.Usagef("--html is %q; give a name that ends in .html, in a folder that exists", c.page)
+	}
+	return nil
+}
+
+func (c *checking) run(cmd *cobra.Command) error {
+	if err := c.validate(); err != nil {
+		return err
+	}
+	ctx, stop := signal.NotifyContext(cmd.Context(), os.Interrupt, syscall.SIGTERM)
+	defer stop()
+	messages := cmd.ErrOrStderr()
+	c.Notice = func(text string) { fmt.Fprintln(messages, plain.Line(text)) }
+	c.Progress = func(what, unit string) check.Progress { return newMeter(messages, what, unit) }
+	r, err := check.Run(ctx, c.Config)
+	if err == nil {
+		defer r.Close()
+		if c.page != "" {
+			err = disk.Write(c.page, 0o644, func(w io.Writer) error { return r.WritePage(ctx, w) })
+		}
+	}
+	switch {
+	case ctx.Err() != nil:
+		return errors.New("interrupted; the features so far are in the cache")
+	case errors.Is(err, check.ErrUsage):
+		return config.Usage(err)
+	case err != nil:
+		return err
+	case c.asJSON:
+		return printJSON(cmd.OutOrStdout(), r)
+	}
+	_, err = io.WriteString(cmd.OutOrStdout(), c.summary(r))
+	return err
+}
+
+func (c *checking) summary(r *check.Result) string {
+	lines, gist := []string{r.Subject()}, r.Gist()
+	for _, line := range gist {
+		lines = append(lines, "  "+line)
+	}
+	if len(gist) == 0 {
+		lines = append(lines, "  nothing looks wrong")
+	}
+	if outlook := r.Outlook(); outlook != "" {
+		lines = append(lines, outlook)
+	}
+	if next := r.Of(review.Next); len(next) > 0 {
+		lines = append(lines, "Label these next, the most useful first:")
+		for _, f := range next {
+			lines = append(lines, "  "+plain.Text(f.Files[0]))
+		}
+	} else if r.Unlabelled > 0 && c.Next == 0 {
+		lines = append(lines, "--next 50 chooses the pictures that are most worth labelling.")
+	}
+	if c.page != "" {
+		lines = append(lines, plain.Text(c.page)+" shows the pictures.")
+	} else if len(gist) > 0 {
+		lines = append(lines, "--html report.html shows the pictures, and --json lists all findings.")
+	}
+	return strings.Join(lines, "\n") + "\n"
+}

@@ -1,0 +1,239 @@
+// Package check is `coordinator check`: it reads a user's pictures, has a network look at them, and tells what package review finds, as a summary,
+// as JSON and as a page. It writes nothing to where the pictures are.
+package check
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"runtime"
+	"slices"
+	"strings"
+
+	"pupil/internal/review"
+	"pupil/storage/dataset"
+)
+
+// Config says what to check, and how.
+type Config struct {
+	Pictures   string // path or URL
+	Unlabelled string // path or URL of more pictures, without labels; "": none
+	Model      string // as weights.Open takes it; "": DefaultModel, or pixels alone if the hub does not answer; None: pixels alone
+	Size       int    // at which the model sees pictures; 0: its own
+	Next       int    // pictures to choose for labelling
+
+	WorkerBinary string // "": beside this executable
+	Notice       func(text string)
+	Progress     func(what, unit string) Progress
+}
+
+// Progress shows how far something has come. Its calls come one after the other.
+type Progress interface {
+	Set(done, total int)
+	Close()
+}
+
+// ErrUsage marks errors of what the user asked for. Test for it with errors.Is.
+var ErrUsage = errors.New("wrong use")
+
+// usage is an ErrUsage whose message is only what follows.
+type usage struct{ error }
+
+func (usage) Is(target error) bool { return target == ErrUsage }
+func (u usage) Unwrap() error      { return u.error }
+
+// Result is what was found. Its JSON is that of --json.
+type Result struct {
+	Findings    []Finding     `json:"findings"` // by kind, the surest first
+	SameClasses []SameClasses `json:"same_classes"`
+	Accuracy    *Accuracy     `json:"accuracy,omitempty"`
+
+	Pictures   int      `json:"pictures"`
+	Unlabelled int      `json:"unlabelled"`
+	Classes    []string `json:"classes"`
+	Leaked     int      `json:"leaked"`    // pictures of test and val with a duplicate, or a picture of their series, in train
+	InSeries   bool     `json:"in_series"` // so many pictures are in series that a random split flatters
+	Model      string   `json:"model"`     // "": pixels alone
+	Notes      []string `json:"notes"`
+
+	from   *Collection
+	groups [][]int
+	place  string
+	opened parts
+}
+
+// Finding is a [review.Finding] by names.
+type Finding struct {
+	Kind      review.Kind `json:"kind"`
+	Files     []string    `json:"files"` // below the folder
+	Label     string      `json:"label,omitempty"`
+	Suggested string      `json:"suggested,omitempty"`
+	Score     float64     `json:"score"`
+	Reason    string      `json:"reason"`
+	Leak      bool        `json:"leak,omitempty"`     // some files are for training, and some for measuring
+	Conflict  bool        `json:"conflict,omitempty"` // duplicates have different labels
+
+	pictures []int // of the collection; nil for a file that cannot be read
+}
+
+// SameClasses are two classes that are probably one.
+type SameClasses struct {
+	Classes [2]string `json:"classes"`
+	Score   float64   `json:"score"`
+}
+
+// Accuracy is a [review.Accuracy].
+type Accuracy struct {
+	Pictures int     `json:"pictures"`
+	Alike    float64 `json:"pictures_like_these"`
+	Scenes   float64 `json:"new_scenes,omitempty"` // with InSeries
+}
+
+// Run checks pictures. The result must be closed.
+func Run(ctx context.Context, c Config) (*Result, error) {
+	opened, err := open(ctx, c.Pictures, c.Unlabelled)
+	var r *Result
+	if err == nil {
+		r, err = c.run(ctx, opened)
+	}
+	if err != nil {
+		return nil, errors.Join(err, opened.close())
+	}
+	r.place, r.opened = c.Pictures, opened
+	return r, nil
+}
+
+func (c Config) run(ctx context.Context, opened parts) (*Result, error) {
+	notes := []string{}
+	note := func(text string) {
+		notes = append(notes, text)
+		c.Notice("note: " + text)
+	}
+	for _, text := range opened.notes() {
+		note(text)
+	}
+	model, err := c.chooseModel(ctx, note)
+	if err != nil {
+		return nil, err
+	}
+	all, err := c.read(ctx, opened)
+	if err != nil {
+		return nil, err
+	}
+	var features []float32
+	if model != nil {
+		bar := c.Progress("the model looks at", "pictures")
+		features, err = model.features(ctx, all.Images, bar.Set)
+		if bar.Close(); err != nil {
+			return nil, err
+		}
+	}
+	r, err := all.Review(ctx, features, c.Next)
+	if err != nil {
+		return nil, err
+	}
+	if n := len(r.Of(review.Next)); n < c.Next {
+		note(fmt.Sprintf("--next is %d, and there are only %d to choose from; unlabelled pictures lie beside the classes' folders, in a folder named unlabelled, "+
+			"or in --unlabelled", c.Next, n))
+	}
+	if r.Notes = notes; model != nil {
+		r.Model = cmp.Or(c.Model, DefaultModel)
+	}
+	return r, nil
+}
+
+func (c Config) read(ctx context.Context, opened parts) (*Collection, error) {
+	all := &Collection{}
+	for _, p := range opened {
+		bar := c.Progress(strings.TrimSpace("reading "+p.folder), "pictures")
+		_, err := all.Add(ctx, p.Source, p.folder, p.test, bar.Set)
+		if bar.Close(); errors.Is(err, dataset.ErrImage) {
+			return nil, usage{err}
+		} else if err != nil {
+			return nil, err
+		}
+	}
+	if len(all.Pictures) == 0 {
+		first := all.unreadable[0]
+		return nil, usage{fmt.Errorf("no image in %s is whole; %s %s", opened[0].Place, first.Files[0], first.Reason)}
+	}
+	return all, nil
+}
+
+// Close removes what was unpacked to read the pictures. No page can be written after it.
+func (r *Result) Close() error { return r.opened.close() }
+
+// Of returns the findings of a kind.
+func (r *Result) Of(kind review.Kind) []Finding {
+	return slices.DeleteFunc(slices.Clone(r.Findings), func(f Finding) bool { return f.Kind != kind })
+}
+
+// Review reviews the pictures, and chooses some to label next. It overwrites their features; nil: there are none.
+func (c *Collection) Review(ctx context.Context, features []float32, next int) (*Result, error) {
+	set := review.Set{Classes: len(c.Classes), Pictures: c.Pictures, Features: features}
+	report, err := review.Run(ctx, set, review.Options{Next: next, Threads: runtime.NumCPU()})
+	if err != nil {
+		return nil, err
+	}
+	r := &Result{
+		Findings: append([]Finding{}, c.unreadable...), SameClasses: []SameClasses{}, Pictures: len(c.Pictures), Classes: append([]string{}, c.Classes...),
+		Leaked: report.Leaked, InSeries: report.InSeries, from: c, groups: report.Groups,
+	}
+	for _, p := range c.Pictures {
+		if p.Label < 0 {
+			r.Unlabelled++
+		}
+	}
+	for _, f := range report.Findings {
+		r.Findings = append(r.Findings, c.finding(f))
+	}
+	kinds := review.Kinds()
+	slices.SortStableFunc(r.Findings, func(a, b Finding) int { return slices.Index(kinds, a.Kind) - slices.Index(kinds, b.Kind) })
+	for _, t := range report.Twins {
+		r.SameClasses = append(r.SameClasses, SameClasses{[2]string{c.class(t.Classes[0]), c.class(t.Classes[1])}, rounded(t.Score)})
+	}
+	if a := report.Accuracy; a != nil {
+		if r.Accuracy = (&Accuracy{Pictures: a.Pictures, Alike: rounded(a.Alike)}); r.InSeries {
+			r.Accuracy.Scenes = rounded(a.Scenes)
+		}
+	}
+	return r, nil
+}
+
+// Groups lists the pictures that belong on one side of a split, by their sums.
+func (r *Result) Groups() [][]string {
+	groups := make([][]string, len(r.groups))
+	for g, pictures := range r.groups {
+		for _, i := range pictures {
+			groups[g] = append(groups[g], r.from.Pictures[i].Sum)
+		}
+	}
+	return groups
+}
+
+func (c *Collection) finding(f review.Finding) Finding {
+	out := Finding{Kind: f.Kind, Suggested: c.class(f.Suggested), Score: rounded(f.Score), Reason: f.Reason, pictures: f.Pictures}
+	first, label := c.Pictures[f.Pictures[0]], -1
+	for _, i := range f.Pictures {
+		p := c.Pictures[i]
+		out.Files, out.Leak = append(out.Files, c.paths[i]), out.Leak || p.Test != first.Test
+		if p.Label >= 0 {
+			out.Conflict, label = out.Conflict || f.Kind == review.Duplicate && label >= 0 && p.Label != label, p.Label
+		}
+	}
+	if f.Kind == review.Label {
+		out.Label = c.class(label)
+	}
+	return out
+}
+
+func (c *Collection) class(label int) string {
+	if label < 0 {
+		return ""
+	}
+	return c.Classes[label]
+}
+
+func rounded(share float64) float64 { return math.Round(share*1e4) / 1e4 }

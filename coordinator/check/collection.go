@@ -1,0 +1,98 @@
+package check
+
+import (
+	"context"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"pupil/internal/review"
+	"pupil/storage/dataset"
+)
+
+// Side is the shorter side to which large pictures are reduced. Init packs them so, and the feature cache then serves both commands.
+const Side = 384
+
+// Collection is the pictures of several sources that can be decoded. The zero value has none.
+type Collection struct {
+	Classes  []string
+	Images   []dataset.Image
+	Pictures []review.Picture
+
+	paths      []string
+	unreadable []Finding
+}
+
+// IsHeap says whether a folder among the classes holds pictures without one.
+func IsHeap(class string) bool {
+	return strings.EqualFold(class, "unlabelled") || strings.EqualFold(class, "unlabeled")
+}
+
+// Add surveys a source and adds its pictures. Their paths begin with folder, and test says that they are set aside for measuring. Classes are matched
+// by their names. Progress may be nil.
+func (c *Collection) Add(ctx context.Context, s *dataset.Source, folder string, test bool, progress func(done, total int)) (*dataset.Survey, error) {
+	pictures, faults := make([]review.Picture, len(s.Images)), make([]error, len(s.Images))
+	survey, err := s.SurveyWith(ctx, progress, func(i int, data []byte, taken time.Time, err error) {
+		if pictures[i].Taken, faults[i] = taken, err; err == nil {
+			pictures[i].Pixels, faults[i] = review.Measure(data)
+		}
+	})
+	if err != nil {
+		return nil, err
+	}
+	below := func(origin string) string {
+		if rest, ok := strings.CutPrefix(filepath.ToSlash(origin), strings.TrimSuffix(filepath.ToSlash(s.Place), "/")+"/"); ok || s.Place == "." {
+			return path.Join(folder, rest)
+		}
+		return origin
+	}
+	refuse := func(origin, reason string) {
+		c.unreadable = append(c.unreadable, Finding{Kind: review.Quality, Files: []string{below(origin)}, Score: 1, Reason: "cannot be read: " + reason})
+	}
+	for _, r := range s.Refused {
+		refuse(r.Origin, r.Reason)
+	}
+	labels := c.match(s.Classes)
+	for i, m := range s.Images {
+		if faults[i] != nil {
+			refuse(m.Origin, faults[i].Error())
+			continue
+		}
+		p := pictures[i]
+		p.Name, p.Label, p.Test, p.Sum = m.Name, labels[m.Label+1], test, survey.Sum(i)
+		c.Images, c.Pictures, c.paths = append(c.Images, m), append(c.Pictures, p), append(c.paths, below(m.Origin))
+	}
+	return survey, nil
+}
+
+// match returns the collection's labels by a source's label + 1, and adds the classes that are new.
+func (c *Collection) match(classes []string) []int {
+	known, labels := map[string]int{}, []int{-1}
+	for label, class := range c.Classes {
+		known[class] = label
+	}
+	for _, class := range classes {
+		label, ok := known[class]
+		if IsHeap(class) {
+			label = -1
+		} else if !ok {
+			label, c.Classes = len(c.Classes), append(c.Classes, class)
+		}
+		labels = append(labels, label)
+	}
+	return labels
+}
+
+// Only returns the part of the collection that has features, and these as a matrix. They are given by the pictures' sums.
+func (c *Collection) Only(features map[string][]float32) (part *Collection, matrix []float32) {
+	part = &Collection{Classes: c.Classes, unreadable: slices.Clone(c.unreadable)}
+	for i, p := range c.Pictures {
+		if row, ok := features[p.Sum]; ok {
+			part.Images, part.Pictures, part.paths = append(part.Images, c.Images[i]), append(part.Pictures, p), append(part.paths, c.paths[i])
+			matrix = append(matrix, row...)
+		}
+	}
+	return part, matrix
+}

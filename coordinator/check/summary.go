@@ -1,0 +1,92 @@
+package check
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"pupil/internal/plain"
+	"pupil/internal/plural"
+	"pupil/internal/review"
+)
+
+// Subject says what was checked.
+func (r *Result) Subject() string {
+	text := plural.Count(r.Pictures, "picture")
+	switch {
+	case len(r.Classes) == 0:
+		text += " without labels"
+	case r.Unlabelled > 0:
+		text += fmt.Sprintf(" of %s, %d without a label", plural.Count(len(r.Classes), "class"), r.Unlabelled)
+	default:
+		text += " of " + plural.Count(len(r.Classes), "class")
+	}
+	if r.Model == "" {
+		return text + ", compared by their pixels alone"
+	}
+	return text + ", seen by " + plain.Text(r.Model)
+}
+
+// Gist has a line for each kind of trouble, with its surest example. It is safe for terminals.
+func (r *Result) Gist() (lines []string) {
+	add := func(format string, args ...any) {
+		lines = append(lines, plain.Short(plain.Text(fmt.Sprintf(format, args...))))
+	}
+	const most = 3 // pairs of classes that are named
+	for _, same := range r.SameClasses[:min(most, len(r.SameClasses))] {
+		add("%s and %s look like one class under two names", same.Classes[0], same.Classes[1])
+	}
+	if more := len(r.SameClasses) - most; more > 0 {
+		add("the same goes for %s of classes", plural.Count(more, "more pair"))
+	}
+	if found := r.Of(review.Label); len(found) > 0 {
+		add("%s may be wrong: %s looks like %s%s", plural.Count(len(found), "label"), found[0].Files[0], found[0].Suggested, etc(found))
+	}
+	if found := r.Of(review.Duplicate); len(found) > 0 {
+		torn := ""
+		if n := len(slices.DeleteFunc(slices.Clone(found), func(f Finding) bool { return !f.Conflict })); n > 0 {
+			torn = fmt.Sprintf(", %d under different labels", n)
+		}
+		add("%s duplicates%s: %s%s", plural.Count(len(found), "picture")+plural.Word(len(found), " has", " have"), torn, strings.Join(found[0].Files[:2], " = "), etc(found))
+	}
+	if found := r.Of(review.Series); len(found) > 0 {
+		add("%d pictures are in %d series of one scene or object", files(found), len(found))
+	}
+	if r.Leaked > 0 {
+		add("%s a duplicate or the same scene in train, which flatters accuracies", plural.Count(r.Leaked, "test picture")+plural.Word(r.Leaked, " has", " have"))
+	}
+	if found := r.Of(review.Outlier); len(found) > 0 {
+		add("%s, unlike all others: %s%s", plural.Count(len(found), "outlier"), found[0].Files[0], etc(found))
+	}
+	if found := r.Of(review.Quality); len(found) > 0 {
+		add("%s of poor quality: %s (%s)%s", plural.Count(len(found), "picture"), found[0].Files[0], found[0].Reason, etc(found))
+	}
+	return lines
+}
+
+// Outlook says how well the classes can be told apart; "": that is not known.
+func (r *Result) Outlook() string {
+	a := r.Accuracy
+	switch {
+	case a == nil:
+		return ""
+	case r.InSeries:
+		return fmt.Sprintf("The pictures come in series: a linear head on these features gets about %.0f%% of pictures like these right, and %.0f%% of new scenes.",
+			100*a.Alike, 100*a.Scenes)
+	}
+	return fmt.Sprintf("A linear head on these features gets %.0f%% right, by cross-validation on %s.", 100*a.Alike, plural.Count(a.Pictures, "label"))
+}
+
+func etc(found []Finding) string {
+	if len(found) > 1 {
+		return ", ..."
+	}
+	return ""
+}
+
+func files(found []Finding) (n int) {
+	for _, f := range found {
+		n += len(f.Files)
+	}
+	return n
+}

@@ -1,0 +1,74 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"pupil/internal/fewshot"
+	"pupil/internal/random"
+	"pupil/internal/review"
+	"pupil/internal/tools/stored"
+)
+
+// next sets a quarter of the pictures aside, labels the rest in rounds, and prints the accuracy of a head on the labels so far.
+func next(name string, f *stored.Features) error {
+	const rounds = 4
+	round := max(24, 2*f.Classes)
+	var chosen, drawn [2*rounds + 1]float64 // by rounds
+	for draw := range *draws {
+		order := random.New(random.PurposeTest, uint64(draw)).Perm(len(f.Labels))
+		test, heap := order[:len(order)/4], order[len(order)/4:]
+		var features []float32
+		for _, i := range heap {
+			features = append(features, f.Row(i)...)
+		}
+		known, labelled := slices.Repeat([]int{-1}, len(heap)), []int{}
+		for n := 1; n <= rounds; n++ {
+			r, err := run(features, known, f.Classes, round)
+			if err != nil {
+				return err
+			}
+			for _, finding := range r.Of(review.Next) {
+				at := finding.Pictures[0]
+				known[at], labelled = f.Labels[heap[at]], append(labelled, heap[at])
+			}
+			if err := addAccuracy(&chosen[n], f, labelled, test); err != nil {
+				return err
+			}
+		}
+		for n := 1; n <= 2*rounds; n *= 2 {
+			if err := addAccuracy(&drawn[n], f, heap[:min(len(heap), n*round)], test); err != nil {
+				return err
+			}
+		}
+	}
+	for n := 1; n <= rounds; n *= 2 {
+		fmt.Printf("%s, %d labels: chosen %.1f%%, random %.1f%%, twice as many random %.1f%%\n", name, n*round, chosen[n], drawn[n], drawn[2*n])
+	}
+	return nil
+}
+
+// addAccuracy adds a draw's part of the mean percentage.
+func addAccuracy(mean *float64, f *stored.Features, labelled, test []int) error {
+	p := fewshot.Problem{Width: f.Width, Classes: f.Classes}
+	for _, i := range labelled {
+		p.Features, p.Labels = append(p.Features, f.Row(i)...), append(p.Labels, f.Labels[i])
+	}
+	h, err := fewshot.Fit(context.Background(), p)
+	if err != nil {
+		return err
+	}
+	for _, i := range test {
+		logits := slices.Clone(h.Bias)
+		for k := range logits {
+			for j, v := range f.Row(i) {
+				logits[k] += v * h.Weights[k*f.Width+j]
+			}
+		}
+		if logits[f.Labels[i]] == slices.Max(logits) {
+			*mean += 100 / float64(len(test)**draws)
+		}
+	}
+	return nil
+}
