@@ -23,6 +23,7 @@ type classification struct {
 	head      string
 	top       int
 	threshold float64
+	novelty   float64
 }
 
 func classifyCommand() *cobra.Command {
@@ -35,8 +36,8 @@ func classifyCommand() *cobra.Command {
 			"often it was right.\n\n" +
 			"A model that reads text, such as SigLIP, needs neither: --classes names the classes in English, and --prompt can say\n" +
 			"what kind of things they are.\n\n" +
-			"An image whose first guess is less probable than nearly all guesses for held-out images were perhaps shows something else:\n" +
-			"its line ends with \"none of these?\". --threshold decides otherwise.\n\n" + imagesHelp,
+			"A line ends with \"none of these?\" if the image is unlike those that the classifier has learned from: its novelty, which --json\n" +
+			"prints, is above 1. About 5% of new images of the known kind are. Classifiers of older versions decide by probability.\n\n" + imagesHelp,
 		Example: "  worker classify runs/one/student cat.jpg\n" +
 			"  worker classify runs/one/student photos/ --top 3 --json\n" +
 			"  worker classify runs/one/student photos/ --head other-head.safetensors\n" +
@@ -49,7 +50,8 @@ func classifyCommand() *cobra.Command {
 	c.words.flags(cmd)
 	cmd.Flags().StringVar(&c.head, "head", "", "file or URL of a head; own: the student's own classifier (default: "+student.HeadFile+" beside the student)")
 	cmd.Flags().IntVar(&c.top, "top", 5, "classes that are printed of each image")
-	cmd.Flags().Float64Var(&c.threshold, "threshold", 0, "probability below which an image perhaps shows none of the classes; 0: never\n(default: the classifier's, from held-out images)")
+	cmd.Flags().Float64Var(&c.threshold, "threshold", 0, "probability below which an image perhaps shows none of the classes; 0: never\n(default: novelty decides, or else the classifier's threshold)")
+	cmd.Flags().Float64Var(&c.novelty, "max-novelty", 1, "novelty above which an image shows none of the classes; more lets more images pass")
 	cmd.Flags().Lookup("json").Usage = "print JSON, an object a line"
 	return cmd
 }
@@ -59,7 +61,8 @@ type classified struct {
 	Name    string          `json:"name"`
 	Label   string          `json:"label,omitempty"` // its class, where that is known
 	Classes []student.Guess `json:"classes"`
-	None    bool            `json:"none,omitempty"` // it perhaps shows none of the classes: the first guess is below the threshold
+	None    bool            `json:"none,omitempty"` // it perhaps shows none of the classes
+	Novelty *float64        `json:"novelty,omitempty"`
 }
 
 func (c *classification) run(cmd *cobra.Command, from string, args []string) error {
@@ -72,6 +75,9 @@ func (c *classification) run(cmd *cobra.Command, from string, args []string) err
 	if !(c.threshold >= 0 && c.threshold <= 1) {
 		return config.Usagef("--threshold is %v; a probability is in 0..1", c.threshold)
 	}
+	if !(c.novelty > 0) {
+		return config.Usagef("--max-novelty is %v; it must be above 0", c.novelty)
+	}
 	if err := c.words.check(cmd, c.head); err != nil {
 		return err
 	}
@@ -83,7 +89,7 @@ func (c *classification) run(cmd *cobra.Command, from string, args []string) err
 	if err != nil {
 		return err
 	}
-	threshold, err := c.believe(cmd, m, classifier)
+	refuses, err := c.refusal(cmd, m, classifier)
 	if err != nil {
 		return err
 	}
@@ -104,15 +110,17 @@ func (c *classification) run(cmd *cobra.Command, from string, args []string) err
 				right++
 			}
 		}
+		novelty := classifier.Novelty(r.Pooled)
+		none := refuses(guesses[0], novelty)
 		if c.json {
-			return lines.Encode(classified{r.Name, label, guesses, threshold.None(guesses[0])})
+			return lines.Encode(classified{r.Name, label, guesses, none, novelty})
 		}
 		var b strings.Builder
 		b.WriteString(plain.Text(r.Name))
 		for _, g := range guesses {
 			fmt.Fprintf(&b, "\t%s %.1f%%", plain.Text(g.Class), 100*g.Probability)
 		}
-		if threshold.None(guesses[0]) {
+		if none {
 			b.WriteString("\tnone of these?")
 		}
 		_, err := fmt.Fprintln(cmd.OutOrStdout(), b.String())
@@ -146,6 +154,26 @@ func (c *classification) classifier(cmd *cobra.Command, m *student.Model) (*stud
 	return c.words.classifier(cmd, m, c.threads)
 }
 
+// noDetector says why a classifier has no novelty, and what to do.
+const noDetector = "this classifier has no novelty score; worker eval RUN --write gives one to a run's student, and worker fit-head to a head of 20 images or more"
+
+// refusal tells whether an image shows none of the classes: by what the flags name, else by its novelty, else by the first guess.
+func (c *classification) refusal(cmd *cobra.Command, m *student.Model, classifier *student.Classifier) (func(student.Guess, *float64) bool, error) {
+	given := cmd.Flags().Changed
+	if given("max-novelty") && classifier.Detector == nil {
+		return nil, config.Usagef("--max-novelty: %s", noDetector)
+	}
+	byNovelty := classifier.Detector != nil && (given("max-novelty") || !given("threshold"))
+	var threshold *student.Threshold
+	var err error
+	if !byNovelty || given("threshold") {
+		threshold, err = c.believe(cmd, m, classifier)
+	}
+	return func(first student.Guess, novelty *float64) bool {
+		return byNovelty && *novelty > c.novelty || threshold.None(first)
+	}, err
+}
+
 // believe is the threshold of a classifier's first guesses: that of the user, of the head, or of the student's own classifier.
 func (c *classification) believe(cmd *cobra.Command, m *student.Model, classifier *student.Classifier) (*student.Threshold, error) {
 	switch {
@@ -164,8 +192,7 @@ func openClassifier(cmd *cobra.Command, m *student.Model, head string) (*student
 	b, key := m.Folder, student.HeadFile
 	switch head {
 	case "own":
-		c, err := m.Classifier(nil)
-		return c, config.Usage(err)
+		return classifierOf(cmd, m, nil)
 	case "":
 	default:
 		var err error
@@ -185,6 +212,17 @@ func openClassifier(cmd *cobra.Command, m *student.Model, head string) (*student
 	if err != nil {
 		return nil, err
 	}
+	return classifierOf(cmd, m, h)
+}
+
+// classifierOf is a head, or without one the student's own classifier, with its detector.
+func classifierOf(cmd *cobra.Command, m *student.Model, h *student.Head) (*student.Classifier, error) {
 	c, err := m.Classifier(h)
-	return c, config.Usage(err)
+	if err != nil {
+		return nil, config.Usage(err)
+	}
+	if c.Own() {
+		c.Detector, err = m.OwnDetector(cmd.Context())
+	}
+	return c, err
 }

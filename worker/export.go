@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"path"
 	"slices"
 	"strconv"
@@ -30,11 +31,18 @@ type exporting struct {
 	target     string
 	fold, json bool
 	precision  string
+	novelty    string
 	pictures   []string
 }
 
 // noHead leaves classifiers out.
 const noHead = "none"
+
+// The values of --novelty.
+const (
+	asOutput = "output"
+	asClass  = "class"
+)
 
 func exportCommand() *cobra.Command {
 	var e exporting
@@ -50,12 +58,15 @@ func exportCommand() *cobra.Command {
 			"know to prepare images, and the classes' names, are in the file's metadata.\n\n" +
 			"With --for a file takes pixels of 0 to 255 and gives probabilities, or features without a classifier. The classes'\n" +
 			"names are in a text file beside it.\n\n" + targets.String() + "\n" +
+			"--novelty lets a file tell pictures of something else: output adds the output novelty, which is above 1 for them; class adds\n" +
+			"the class none to the probabilities, for programs that take one output. A page always tells them.\n\n" +
 			"STUDENT is the folder or URL of a student (config.json and model.safetensors).",
 		Example: "  worker export runs/one/student --out student.onnx\n" +
 			"  worker export runs/one/student --out features.onnx --head none --fold=false\n" +
 			"  worker export runs/one/student --for opencv --out opencv.onnx\n" +
 			"  worker export runs/one/student --for tflite --out model.tflite\n" +
 			"  worker export runs/one/student --for tflite --precision int8 --out model.tflite --pictures photos/\n" +
+			"  worker export runs/one/student --for tflite --novelty class --out model.tflite\n" +
 			"  worker export runs/one/student --for browser --out page/\n" +
 			"  worker export runs/one/student --out s3://models/student.safetensors",
 		Args: config.Args(1, "a student's folder"),
@@ -68,6 +79,7 @@ func exportCommand() *cobra.Command {
 	f.BoolVar(&e.fold, "fold", true, "make batch norms part of the convolutions; of safetensors only where it is given")
 	f.StringVar(&e.precision, "precision", string(export.Float32), "numbers of the file: float32, or with --for float16 (half the size) or int8 (a quarter, and faster)")
 	f.StringArrayVar(&e.pictures, "pictures", nil, "pictures that shorter numbers are measured with, and int8 is calibrated with (repeatable; default: the\nheld-out images of the student's run)")
+	f.StringVar(&e.novelty, "novelty", "", "tell pictures of something else by one more output or class: output or class (default: neither)")
 	f.BoolVar(&e.json, "json", false, "print JSON")
 	sizeFlag(cmd)
 	return cmd
@@ -90,7 +102,9 @@ type exported struct {
 	Classifier string   `json:"classifier"` // none, own or head
 	Classes    []string `json:"classes,omitempty"`
 	Folded     bool     `json:"folded"`
-	Labels     string   `json:"labels,omitempty"` // file of the classes' names, one a line
+	Labels     string   `json:"labels,omitempty"`  // file of the classes' names, one a line
+	Novelty    string   `json:"novelty,omitempty"` // output or class
+	Whole      bool     `json:"whole,omitempty"`   // pictures are squashed to a square, and nothing is cut off
 
 	Shorter *shortened `json:"shorter,omitempty"`
 }
@@ -136,6 +150,9 @@ func (e *exporting) check(target *export.Target) error {
 	if len(e.pictures) > 0 && e.precision == string(export.Float32) {
 		return config.Usagef("--pictures measure shorter numbers; give --precision, too")
 	}
+	if e.novelty != "" && e.novelty != asOutput && e.novelty != asClass {
+		return config.Usagef("--novelty is %q; give %s or %s", e.novelty, asOutput, asClass)
+	}
 	there := []export.Precision{export.Float32}
 	name := "without --for"
 	if target != nil {
@@ -173,11 +190,11 @@ func (e *exporting) run(cmd *cobra.Command, from string) error {
 	if s.Classifier, err = e.classifier(cmd, m, &c); err != nil {
 		return err
 	}
-	if s.Student = c.Student; c.Head != nil {
-		s.Classes = c.Head.Classes
-	} else if c.Own {
-		s.Classes = c.Model.Classes
+	unused, err := e.refuse(&c, target)
+	if err != nil {
+		return err
 	}
+	s.Student, s.Classes, s.Novelty, s.Whole = c.Student, c.Classes(), e.novelty, c.Whole()
 	if target != nil {
 		c = target.Adapt(c)
 	}
@@ -212,17 +229,42 @@ func (e *exporting) run(cmd *cobra.Command, from string) error {
 	if e.json {
 		return json.NewEncoder(cmd.OutOrStdout()).Encode(s)
 	}
-	fmt.Fprintf(cmd.OutOrStdout(), "%s: %.2f MB, %s, classifier: %s\n", e.out, float64(s.Bytes)/1e6, plural.Count(s.Features, "feature"), s.Classifier)
-	if s.Shorter != nil {
-		fmt.Fprintln(cmd.OutOrStdout(), s.Shorter)
+	s.print(cmd.OutOrStdout(), isPage(target), unused)
+	return nil
+}
+
+func isPage(target *export.Target) bool { return target != nil && target.Ending == "" }
+
+// refuse keeps the classifier's detector for a page, or where --novelty asks for it: callers count on the number of outputs and of classes. It says
+// whether there is one that stays unused.
+func (e *exporting) refuse(c *export.Config, target *export.Target) (unused bool, err error) {
+	switch c.NoneClass = e.novelty == asClass; {
+	case e.novelty == "" && !isPage(target):
+		unused, c.Detector = c.Detector != nil, nil
+	case e.novelty != "" && !c.Own && c.Head == nil:
+		err = config.Usagef("--novelty needs a classifier, and this file would have none")
+	case e.novelty != "" && c.Detector == nil:
+		err = config.Usagef("--novelty: %s", noDetector)
 	}
-	if target != nil && target.Ending == "" {
-		fmt.Fprintln(cmd.OutOrStdout(), "open index.html there in a browser")
+	return unused, err
+}
+
+func (s *exported) print(w io.Writer, page, unusedDetector bool) {
+	fmt.Fprintf(w, "%s: %.2f MB, %s, classifier: %s\n", s.File, float64(s.Bytes)/1e6, plural.Count(s.Features, "feature"), s.Classifier)
+	if s.Shorter != nil {
+		fmt.Fprintln(w, s.Shorter)
+	}
+	if page {
+		fmt.Fprintln(w, "open index.html there in a browser")
+	} else if s.Whole {
+		fmt.Fprintln(w, "give it whole pictures, resized to a square: do not crop them")
 	}
 	if s.Labels != "" {
-		fmt.Fprintf(cmd.OutOrStdout(), "%s: the classes' names\n", s.Labels)
+		fmt.Fprintf(w, "%s: the classes' names\n", s.Labels)
 	}
-	return nil
+	if unusedDetector {
+		fmt.Fprintln(w, "it names a class for every picture; with --novelty it also tells pictures of something else")
+	}
 }
 
 // spares refuses to replace a file of names that does not belong to an older file of the model.
@@ -278,6 +320,9 @@ func (e *exporting) classifier(cmd *cobra.Command, m *student.Model, c *export.C
 	}
 	found, err := openClassifier(cmd, m, e.head)
 	c.Model, c.Student = m.Config, m.Digest // a head can change the preparation
+	if err == nil {
+		c.Detector = found.Detector
+	}
 	outputs := m.Network.Width(nn.Logits)
 	switch {
 	case errors.Is(err, student.ErrNoClassifier) && outputs > 0 && kindOf(e.out) != ".safetensors": // which has all tensors in any case

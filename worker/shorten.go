@@ -32,6 +32,8 @@ type shortened struct {
 	Same      float64          `json:"same,omitempty"`     // share that gets the same class as in float32
 	Cosine    float64          `json:"cosine,omitempty"`   // without a classifier: of the features with those of float32, on average
 	HeldOut   bool             `json:"held_out,omitempty"` // they are the held-out images of the student's run
+
+	Refused *[2]float64 `json:"refused,omitempty"` // shares whose novelty is above 1, in float32 and with shorter numbers
 }
 
 // pixels are pictures as a file takes them.
@@ -70,7 +72,7 @@ func (e *exporting) shorten(cmd *cobra.Command, m *student.Model, c *export.Conf
 	c.Progress = func() { meter.set(int(done.Add(1))) }
 	long := *c
 	long.Precision = export.Float32
-	before, err := export.Compute(m.Network, m.State, long, p.images)
+	before, exact, err := export.ComputeFeatures(m.Network, m.State, long, p.images)
 	if err != nil {
 		return nil, err
 	}
@@ -79,16 +81,29 @@ func (e *exporting) shorten(cmd *cobra.Command, m *student.Model, c *export.Conf
 			return nil, err
 		}
 	}
-	after, err := export.Compute(m.Network, m.State, *c, p.images)
+	after, noisy, err := export.ComputeFeatures(m.Network, m.State, *c, p.images)
 	if err != nil {
 		return nil, err
 	}
 	s := &shortened{Precision: c.Precision, Pictures: len(p.images), HeldOut: p.heldOut}
 	s.compare(before, after, p.labels, len(classes) > 0)
+	if d := c.Detector; d != nil {
+		c.Detector = d.Shifted(exact, noisy)
+		s.Refused = &[2]float64{refused(d.Scores(exact)), refused(c.Detector.Scores(noisy))}
+		if c.Detector.Limit > 1.1*d.Limit && c.Precision == export.Int8 {
+			meter.notice(fmt.Sprintf("note: %s blurs the novelty, so more pictures of something else pass; --precision %s does not", export.Int8, export.Float16))
+		}
+	}
 	if s.Before-s.After > 0.02 && c.Precision == export.Int8 {
 		meter.notice(fmt.Sprintf("note: %s costs accuracy; --precision %s hardly does", export.Int8, export.Float16))
 	}
 	return s, nil
+}
+
+// refused is the share of some novelties that are above 1.
+func refused(scores []float64) float64 {
+	n := len(scores)
+	return float64(len(slices.DeleteFunc(scores, func(s float64) bool { return s <= 1 }))) / float64(n)
 }
 
 func (s *shortened) compare(before, after [][]float32, labels []int, classified bool) {
@@ -119,6 +134,13 @@ func (s *shortened) compare(before, after [][]float32, labels []int, classified 
 }
 
 func (s *shortened) String() string {
+	if r := s.Refused; r != nil {
+		return fmt.Sprintf("%s\nnone of these with %s: %.1f%%, with %s: %.1f%%", s.cost(), export.Float32, 100*r[0], s.Precision, 100*r[1])
+	}
+	return s.cost()
+}
+
+func (s *shortened) cost() string {
 	kind := "pictures"
 	if s.HeldOut {
 		kind = "held-out images"

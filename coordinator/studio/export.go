@@ -33,7 +33,7 @@ var always = []Export{
 		ID: "onnx", Name: "ONNX", What: "onnxruntime, and most other programs", file: "student.onnx",
 		Use: `session = onnxruntime.InferenceSession("student.onnx")
 about = session.get_modelmeta().custom_metadata_map  # the classes, and how pictures are prepared
-print(session.run(["probabilities"], {"images": images}))  # float32 [number, 3, SIZE, SIZE]`,
+print(session.run(["probabilities"], {"images": images}))  # float32 [number, 3, SIZE, SIZE]: PART`,
 	},
 	{
 		ID: "pupil", Name: "Pupil", What: "the student itself, for this program on another machine",
@@ -43,27 +43,28 @@ worker serve student`,
 	},
 }
 
-// known is what a page says of targets beyond what worker export tells. SIZE stands for the pixels of the student's pictures.
+// known is what a page says of targets beyond what worker export tells. SIZE stands for the pixels of the student's pictures, CROP and PART for how they
+// become a square.
 var known = map[string]Export{
 	"browser": {Name: "any browser", Use: `Unpack student-browser.zip, and open index.html in it.
 On a phone the camera needs the folder to be served with HTTPS.`},
 	"photoprism": {Name: "PhotoPrism"},
 	"onnxruntime": {Name: "ONNX Runtime", Use: `const net = await ort.InferenceSession.create("student.onnx");
-const { probabilities } = await net.run({ images: new ort.Tensor("uint8", pixels, [1, SIZE, SIZE, 3]) });
+const { probabilities } = await net.run({ images: new ort.Tensor("uint8", pixels, [1, SIZE, SIZE, 3]) }); // RGB: PART
 console.log(probabilities.data); // the classes are in student.txt`},
 	"opencv": {Name: "OpenCV", Use: `net, names = cv2.dnn.readNetFromONNX("student.onnx"), open("student.txt").read().splitlines()
-net.setInput(cv2.dnn.blobFromImage(cv2.imread("picture.jpg"), 1, (SIZE, SIZE), swapRB=True, crop=True))
+net.setInput(cv2.dnn.blobFromImage(cv2.imread("picture.jpg"), 1, (SIZE, SIZE), swapRB=True, crop=CROP))
 print(names[net.forward().argmax()])`},
 	"tflite": {Name: "TensorFlow Lite", file: "model", Use: `net = ai_edge_litert.interpreter.Interpreter("model.tflite"); net.allocate_tensors()
-net.set_tensor(net.get_input_details()[0]["index"], pixels)  # uint8 [1, SIZE, SIZE, 3], RGB
+net.set_tensor(net.get_input_details()[0]["index"], pixels)  # uint8 [1, SIZE, SIZE, 3], RGB: PART
 net.invoke(); print(net.get_tensor(net.get_output_details()[0]["index"]))  # the classes are in labelmap.txt`},
 }
 
 // first are the targets that people without a program of their own can use.
 var first = []string{"browser", "tflite"}
 
-// exports are the forms that the worker can write for a student with pictures of this size.
-func exports(size int) []Export {
+// exports are the forms that the worker can write for a student with pictures of this size. With whole it sees them squashed, and not their centred square.
+func exports(size int, whole bool) []Export {
 	var out []Export
 	for _, t := range target.All {
 		e := known[t.Name]
@@ -78,8 +79,12 @@ func exports(size int) []Export {
 	}
 	slices.SortStableFunc(out, func(a, b Export) int { return rank(a) - rank(b) })
 	out = append(out, always...)
+	fill := strings.NewReplacer("SIZE", strconv.Itoa(size), "CROP", "True", "PART", "the picture's centred square")
+	if whole {
+		fill = strings.NewReplacer("SIZE", strconv.Itoa(size), "CROP", "False", "PART", "the whole picture, squashed")
+	}
 	for i := range out {
-		out[i].Use = strings.ReplaceAll(out[i].Use, "SIZE", strconv.Itoa(size))
+		out[i].Use = fill.Replace(out[i].Use)
 	}
 	return out
 }
@@ -87,7 +92,7 @@ func exports(size int) []Export {
 // export writes a student in one of the forms, and returns the file with its name. Several files become a zip archive.
 func (s *Studio) export(ctx context.Context, number int, id string) (name string, data []byte, err error) {
 	student := s.project.training(number, runFolder, wire.StudentFolder)
-	for _, e := range exports(0) {
+	for _, e := range exports(0, false) {
 		if e.ID != id {
 			continue
 		}

@@ -321,14 +321,17 @@ func (s *Studio) student(_ http.ResponseWriter, r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	var config struct{ Size int }
+	var config struct {
+		Size int
+		Crop string
+	}
 	if err := readJSON(s.project.training(n, runFolder, wire.StudentFolder, "config.json"), &config); err != nil {
 		return nil, err
 	}
 	return struct {
 		*Result
 		Exports []Export `json:"exports"`
-	}{result, exports(config.Size)}, nil
+	}{result, exports(config.Size, config.Crop == "squash")}, nil
 }
 
 func (s *Studio) show(w http.ResponseWriter, r *http.Request) (any, error) {

@@ -62,7 +62,7 @@ var consumers = map[string]func(g *graph.Graph) error{
 	},
 	"be exported to TensorFlow Lite": func(g *graph.Graph) error {
 		b, _ := bound(g)
-		_, err := tflite.Write(rounded(b.Fold().Lower(graph.Logits)), false, "", nil)
+		_, err := tflite.Write(rounded(b.Fold().Lower(graph.Logits)), tflite.Options{})
 		return err
 	},
 	"be exported for a browser": func(g *graph.Graph) error {

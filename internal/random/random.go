@@ -25,6 +25,7 @@ const (
 	PurposeGallery                    // what a large gallery chooses by chance: its axes, and the entries that calibrate it
 	PurposeLook                       // the order in which a teacher with a head sees images
 	PurposeReview                     // the trees, folds and samples of a review of pictures
+	PurposeNovelty                    // the order in which a detector of other things takes its pictures
 )
 
 // Stream is a sequence of pseudo-random numbers. It is not safe for concurrent use; make one where it is needed, that

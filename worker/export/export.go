@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"pupil/internal/net/graph"
+	"pupil/internal/novelty"
 	"pupil/worker/nn"
 )
 
@@ -25,6 +26,11 @@ type Config struct {
 	Head    *Head  // with this classifier
 
 	Threshold float64 // of the first class's probability: below it a page says that the picture perhaps shows none of the classes
+
+	// Detector adds the output Novelty, float32 [N, 1], after all others; nil: none. With NoneClass the outputs stay, and the probabilities get the class None
+	// as their last. A page uses it instead of the Threshold, and a safetensors file has its basis and limit.
+	Detector  *novelty.Detector
+	NoneClass bool
 
 	Precision Precision // of a Target's file; "": float32
 	Ranges    []Range   // for int8
@@ -56,6 +62,9 @@ func (c *Config) validate(n *nn.Network, s *nn.State) error {
 	case c.Head != nil && (len(c.Head.Bias) != len(c.Head.Classes) || len(c.Head.Weights) != len(c.Head.Classes)*n.Features()):
 		return fmt.Errorf("export: a head of %d classes with %d weights and %d biases for %d features", len(c.Head.Classes),
 			len(c.Head.Weights), len(c.Head.Bias), n.Features())
+	}
+	if err := c.checkDetector(n.Features()); err != nil {
+		return err
 	}
 	return n.Graph().Fits((*graph.State)(s))
 }
@@ -90,7 +99,7 @@ func (c *Config) metadata() map[string]string {
 		"image.layout":    "NCHW",
 		"image.colours":   "RGB",
 		"image.range":     "0..1",
-		"image.fit":       "the largest centred square, resized to size with a " + filter + " filter that antialiases",
+		"image.fit":       c.fit(" with a " + filter + " filter that antialiases"),
 		"image.normalize": "(x - mean) / std",
 	}
 	if c.Model.Channels == 1 {
@@ -103,18 +112,16 @@ func (c *Config) metadata() map[string]string {
 		m["image.range"], m["image.normalize"] = "0..255", "x"
 	}
 	if c.Model.Resize > 0 {
-		sides := "the shorter side"
-		if c.Model.Crop == "squash" {
-			sides = "both sides"
-		}
-		m["image.fit"] = sides + " resized to resize with a " + filter + " filter that antialiases, then the centred square of size"
 		m["image.resize"] = strconv.Itoa(c.Model.Resize)
+	}
+	if c.Model.Crop != "" {
+		m["image.crop"] = c.Model.Crop
 	}
 	mean, std := c.normalisation()
 	if !c.form.pixels {
 		m["image.mean"], m["image.std"] = asJSON(mean), asJSON(std)
 	}
-	if classes := c.classes(); len(classes) > 0 {
+	if classes := c.Classes(); len(classes) > 0 {
 		m["classes"] = asJSON(classes)
 	}
 	if c.form.photoPrism {
@@ -123,11 +130,31 @@ func (c *Config) metadata() map[string]string {
 			"photoprism.resize_mode": "center-crop", "photoprism.resize_short_edge": strconv.Itoa(max(c.Model.Resize, c.Model.Size)),
 			"photoprism.interpolation": strings.Replace(filter, "bilinear", "linear", 1), "photoprism.logits": "false",
 		})
+		if c.Whole() {
+			m["photoprism.resize_mode"] = "stretch"
+			delete(m, "photoprism.resize_short_edge")
+		}
 	}
 	if p := c.Model.Provenance; p != nil {
 		m["pupil.provenance"] = asJSON(p)
 	}
 	return m
+}
+
+// Whole says whether the network sees the whole picture, squashed to a square, and not a part of it.
+func (c *Config) Whole() bool { return c.Model.Crop == "squash" && c.Model.Resize == c.Model.Size }
+
+// fit says how a picture becomes a square.
+func (c *Config) fit(filter string) string {
+	switch {
+	case c.Whole():
+		return "the whole picture, both sides resized to size" + filter
+	case c.Model.Crop == "squash":
+		return "both sides resized to resize" + filter + ", then the centred square of size"
+	case c.Model.Resize > 0:
+		return "the shorter side resized to resize" + filter + ", then the centred square of size"
+	}
+	return "the largest centred square, resized to size" + filter
 }
 
 // normalisation is (x - mean) / std, for x from 0 to 1.
@@ -138,14 +165,18 @@ func (c *Config) normalisation() (mean, std []float64) {
 	return make([]float64, c.Model.Channels), slices.Repeat([]float64{1}, c.Model.Channels)
 }
 
-func (c *Config) classes() []string {
+// Classes are the names of a file's probabilities.
+func (c *Config) Classes() (names []string) {
 	switch {
 	case c.Head != nil:
-		return c.Head.Classes
+		names = c.Head.Classes
 	case c.Own:
-		return c.Model.Classes
+		names = c.Model.Classes
 	}
-	return nil
+	if c.NoneClass {
+		return append(slices.Clip(names), None)
+	}
+	return names
 }
 
 // asJSON is the JSON of what has it.

@@ -11,6 +11,7 @@ import (
 
 	"google.golang.org/protobuf/encoding/protowire"
 
+	"pupil/internal/novelty"
 	"pupil/internal/random"
 	"pupil/worker/export"
 	"pupil/worker/nn"
@@ -295,4 +296,38 @@ func ExampleONNX() {
 	data, err := export.ONNX(n, n.NewState(), export.Config{Model: c, Fold: true})
 	fmt.Println(len(data) > binary.MaxVarintLen64, err)
 	// Output: true <nil>
+}
+
+// The novelty is the last output, or no output of its own.
+func TestOutputsWithNovelty(t *testing.T) {
+	n, s, model := network(t, "plain8", 2)
+	model.Classes = []string{"a", "b"}
+	d := &novelty.Detector{Width: n.Features(), Basis: make([]float32, 2*n.Features()), Limit: 1}
+	for _, v := range []struct {
+		target string
+		class  bool
+		want   string
+	}{
+		{"", false, "features logits probabilities novelty"},
+		{"", true, "features logits probabilities"},
+		{"onnxruntime", false, "probabilities novelty"},
+		{"photoprism", true, "probabilities"},
+		{"photoprism", false, "give --novelty class"},
+	} {
+		target, _ := export.TargetOf(v.target)
+		data, err := export.ONNX(n, s, target.Adapt(export.Config{Model: model, Own: true, Detector: d, NoneClass: v.class}))
+		if err != nil {
+			if !strings.HasSuffix(err.Error(), v.want) {
+				t.Errorf("%+v: %v", v, err)
+			}
+			continue
+		}
+		var names []string
+		for _, output := range fields(t, fields(t, data)[7][0])[12] {
+			names = append(names, text(fields(t, output)[1]))
+		}
+		if got := strings.Join(names, " "); got != v.want {
+			t.Errorf("%+v: %s", v, got)
+		}
+	}
 }

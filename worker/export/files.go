@@ -39,7 +39,8 @@ func ONNX(n *nn.Network, s *nn.State, c Config) ([]byte, error) {
 		g = g.Fold()
 	}
 	return onnx.Write(g, onnx.Options{
-		Pixels: c.form.pixels, Bytes: c.form.bytes, OpenCV: c.OpenCV, Half: c.Precision == Float16, Version: c.Version, Metadata: c.metadata(),
+		Pixels: c.form.pixels, Bytes: c.form.bytes, OpenCV: c.OpenCV, Half: c.Precision == Float16,
+		Refusal: c.refusal(), Version: c.Version, Metadata: c.metadata(),
 	})
 }
 
@@ -50,16 +51,23 @@ func TFLite(n *nn.Network, s *nn.State, c Config) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	return tflite.Write(g, c.Precision == Float16, "pupil "+c.Version, []byte(asJSON(c.metadata())))
+	return tflite.Write(g, tflite.Options{
+		Half: c.Precision == Float16, Refusal: c.refusal(), Description: "pupil " + c.Version, Metadata: []byte(asJSON(c.metadata())),
+	})
 }
 
 // web is a page that classifies pictures in the browser, as files of a folder.
 func web(n *nn.Network, s *nn.State, c Config) ([]File, error) {
+	if c.NoneClass {
+		return nil, errNoneClass
+	}
 	g, err := c.lowered(n, s)
 	if err != nil {
 		return nil, err
 	}
-	model, err := browser.Model(g, browser.About{Student: c.Student, Classes: c.classes(), Threshold: c.Threshold, Precision: string(c.Precision)})
+	model, err := browser.Model(g, browser.About{
+		Student: c.Student, Classes: c.Classes(), Threshold: c.Threshold, Detector: c.Detector, Precision: string(c.Precision),
+	})
 	return []File{{"index.html", browser.Page}, {"student.js", browser.Engine}, {"model.js", model}}, err
 }
 
@@ -70,6 +78,9 @@ func Safetensors(n *nn.Network, s *nn.State, c Config) (*safetensors.File, error
 	if err := c.validate(n, s); err != nil {
 		return nil, err
 	}
+	if c.NoneClass {
+		return nil, errNoneClass
+	}
 	out := &safetensors.File{Metadata: c.metadata()}
 	if c.Fold && n.Graph().Fixed == nil {
 		for _, o := range n.Graph().Bind((*graph.State)(s)).Fold().Ops {
@@ -79,7 +90,7 @@ func Safetensors(n *nn.Network, s *nn.State, c Config) (*safetensors.File, error
 				}
 			}
 		}
-	} else if out.Tensors = n.Export(s).Tensors; c.Head == nil {
+	} else if out.Tensors = n.Export(s).Tensors; c.Head == nil && c.Detector == nil {
 		config, err := c.Model.Encode()
 		if err != nil {
 			return nil, err
@@ -90,6 +101,9 @@ func Safetensors(n *nn.Network, s *nn.State, c Config) (*safetensors.File, error
 		out.Tensors = append(out.Tensors,
 			safetensors.FromFloat32("head.weight", []int{len(h.Classes), n.Features()}, h.Weights),
 			safetensors.FromFloat32("head.bias", []int{len(h.Classes)}, h.Bias))
+	}
+	if c.Detector != nil {
+		c.Detector.Put(out)
 	}
 	return out, nil
 }

@@ -99,15 +99,29 @@ func Calibrate(n *nn.Network, s *nn.State, c Config, images [][]byte) ([]Range, 
 
 // Compute is what a file of the Config gives for images as Calibrate takes them: logits, or features without a classifier.
 func Compute(n *nn.Network, s *nn.State, c Config, images [][]byte) ([][]float32, error) {
+	outputs, _, err := ComputeFeatures(n, s, c, images)
+	return outputs, err
+}
+
+// ComputeFeatures is Compute that also gives the pooled features, [images, width].
+func ComputeFeatures(n *nn.Network, s *nn.State, c Config, images [][]byte) (outputs [][]float32, features []float32, err error) {
 	g, err := c.lowered(n, s)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	last, outputs := len(g.Ops), make([][]float32, len(images))
+	last, pooled := len(g.Ops), g.Value(graph.Pooled)
+	outputs, features = make([][]float32, len(images)), make([]float32, len(images)*n.Features())
 	if g.Roundings != nil {
 		g = g.Simulate()
 	}
-	return outputs, c.each(g, images, []int{last}, func(image, _ int, data []float32) { outputs[image] = slices.Clone(data) })
+	return outputs, features, c.each(g, images, slices.Compact([]int{pooled, last}), func(image, value int, data []float32) {
+		if value == last {
+			outputs[image] = slices.Clone(data)
+		}
+		if value == pooled {
+			copy(features[image*len(data):], data)
+		}
+	})
 }
 
 // each computes images on all processors, and hands some values of each to take.

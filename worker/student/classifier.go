@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"pupil/internal/novelty"
 	"pupil/storage"
 	"pupil/worker/nn"
 )
@@ -13,8 +14,12 @@ import (
 // Classifier gives classes and probabilities for an image's outputs: those of a head, of words, or of the network itself.
 type Classifier struct {
 	Classes []string
-	head    *Head
-	words   *described // nil like head: it is the network's own
+
+	// Detector tells pictures of something else; nil: there is none. That of a head comes with it, and Model.OwnDetector reads the network's own.
+	Detector *novelty.Detector
+
+	head  *Head
+	words *described // nil like head: it is the network's own
 }
 
 // ErrNoClassifier says that a student has neither a head nor names for its own outputs. Test for it with errors.Is.
@@ -24,7 +29,7 @@ var ErrNoClassifier = errors.New("the model has no classifier")
 func (m *Model) Classifier(h *Head) (*Classifier, error) {
 	switch {
 	case h != nil:
-		return &Classifier{Classes: h.Classes, head: h}, nil
+		return &Classifier{Classes: h.Classes, Detector: h.Detector, head: h}, nil
 	case len(m.Config.Classes) > 0 && m.Network.Width(nn.Logits) > 0:
 		return &Classifier{Classes: m.Config.Classes}, nil
 	}

@@ -25,6 +25,9 @@ func (e *evaluation) conclude(ctx context.Context, m *Model, present *Classifier
 	}
 	f := verdict.Figures{Spec: e.job.Spec, Taught: e.taught, Missing: e.missing, Known: e.known}
 	test := trained.test.Pick(e.unknown(trained.test))
+	if err := e.keepDetector(ctx, m, c, trained.training, test); err != nil {
+		return err
+	}
 	if w.Images = len(test.Labels); w.Images > 0 {
 		guesses := c.Guesses(test)
 		share := float64(Right(guesses, test, e.classes)) / float64(w.Images)

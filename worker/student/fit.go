@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"pupil/internal/novelty"
 	"pupil/worker/student/images"
 )
 
@@ -82,6 +83,11 @@ func (m *Model) Fit(ctx context.Context, f Features, classes []string, c FitConf
 		return nil, err
 	}
 	h.Threshold = ChooseThreshold(out.Guesses)
+	if out.Seen != nil && *out.Seen > 0 { // what the student was trained on lies closer together than new images do
+		h.Detector = novelty.Fit(fit.Values, out.Held.Values, f.Width)
+	} else {
+		h.Detector = novelty.Fit(f.Values, nil, f.Width)
+	}
 	out.Head, out.Loss, out.Converged = h, p.Loss, p.Converged
 	return out, nil
 }

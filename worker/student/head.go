@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strconv"
 
+	"pupil/internal/novelty"
 	"pupil/storage"
 	"pupil/storage/safetensors"
 )
@@ -27,10 +28,11 @@ type Head struct {
 	Bias    []float32 // [len(Classes)]
 	Student string    // digest of the model that it belongs to; "" is that of the network's own classifier
 
-	Threshold *Threshold // nil: there is none
-	Fitted    Known      // the images that it was fitted to; nil: not known
-	Digest    string     // SHA-256 of its file; "": it was not loaded from one
-	Validated *float64   // accuracy by cross-validation of the images that it was fitted to; nil: not known
+	Detector  *novelty.Detector // of pictures of something else; nil: there is none
+	Threshold *Threshold        // nil: there is none
+	Fitted    Known             // the images that it was fitted to; nil: not known
+	Digest    string            // SHA-256 of its file; "": it was not loaded from one
+	Validated *float64          // accuracy by cross-validation of the images that it was fitted to; nil: not known
 }
 
 // ErrHead says that a head cannot be used. Test for it with errors.Is.
@@ -182,7 +184,11 @@ func (h *Head) Save(ctx context.Context, b storage.Bucket, key string) error {
 		}
 		tensors = append(tensors, fitted)
 	}
-	return safetensors.Put(ctx, b, key, &safetensors.File{Metadata: metadata, Tensors: tensors})
+	f := &safetensors.File{Metadata: metadata, Tensors: tensors}
+	if h.Detector != nil {
+		h.Detector.Put(f)
+	}
+	return safetensors.Put(ctx, b, key, f)
 }
 
 // LoadHead reads a head and checks that it is one of the model, see Model.Match. A missing one gives storage.ErrNotFound.
@@ -237,6 +243,9 @@ func DecodeHead(data []byte) (*Head, error) {
 		if t.name == "weight" && len(tensor.Shape) == 2 {
 			h.Width = tensor.Shape[1]
 		}
+	}
+	if h.Detector, err = novelty.Get(f, h.Width); err != nil {
+		return nil, fmt.Errorf("%w: %w", ErrHead, err)
 	}
 	return h, h.check()
 }

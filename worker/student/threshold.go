@@ -10,7 +10,8 @@ import (
 	"pupil/storage"
 )
 
-// Threshold says from which probability on a classifier's first guess is believed: an image below it shows perhaps none of the classes.
+// Threshold says from which probability on a classifier's first guess is believed: an image below it shows perhaps none of the classes. It
+// serves older builds, and classifiers without a Detector, which finds far more.
 type Threshold struct {
 	Probability float64 `json:"probability"`
 	Refused     float64 `json:"refused"` // share of the held-out images, which do show one of the classes, that lie below it

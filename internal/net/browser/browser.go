@@ -8,6 +8,7 @@ import (
 
 	"pupil/internal/net/encode"
 	"pupil/internal/net/graph"
+	"pupil/internal/novelty"
 )
 
 // The page, and what computes a network in it. kernels.wasm is made of kernels.wat.
@@ -45,8 +46,9 @@ type layer struct {
 type About struct {
 	Student   string // its digest
 	Classes   []string
-	Threshold float64 // of the first class's probability, below which a picture perhaps shows none
-	Precision string  // of the filters: float16, or else float32
+	Threshold float64           // of the first class's probability, below which a picture perhaps shows none
+	Detector  *novelty.Detector // decides instead of the Threshold; nil: there is none
+	Precision string            // of the filters: float16, or else float32
 }
 
 // Model returns model.js, which goes beside the Page and the Engine. It is a script, since a page that is opened as a file may not read others.
@@ -71,10 +73,16 @@ func Model(g *graph.Graph, about About) ([]byte, error) {
 	if about.Precision == "float16" {
 		numbers = encode.Float16
 	}
-	text, err := json.Marshal(map[string]any{
+	model := map[string]any{
 		"student": about.Student, "classes": about.Classes, "threshold": about.Threshold, "precision": about.Precision,
 		"input": []int{image.H, image.W, image.C}, "resize": g.Input.Resize, "crop": g.Input.Crop, "bicubic": g.Input.Interpolation == "bicubic",
 		"layers": layers, "kernels": kernels, "filters": numbers(filters), "shifts": encode.Float32(shifts),
-	})
+	}
+	if d := about.Detector; d != nil {
+		model["novelty"] = map[string]any{
+			"features": g.Value(graph.Pooled), "directions": numbers(d.Directions()), "epsilon": novelty.Epsilon, "power": novelty.Power, "limit": d.Limit,
+		}
+	}
+	text, err := json.Marshal(model)
 	return []byte("const model = " + string(text) + ";\n"), err
 }

@@ -1,12 +1,12 @@
 // Classifies images with the network in model.js, on this device. `const student = await Student.open(model)`, then `student.classify(image)` of an <img>,
-// <video> or <canvas> gives [{name, probability}], the most probable class first.
+// <video> or <canvas> gives [{name, probability}], the most probable class first. After that `student.novelty()` is above 1 if the image shows none of them.
 "use strict";
 
 class Student {
   // open prepares a model: its weights in the order in which the loops read them, and memory for what is computed.
   static async open(model) {
-    const stored = bytes(model.filters).buffer, shifts = new Float32Array(bytes(model.shifts).buffer);
-    const filters = model.precision === "float16" ? floats(new Uint16Array(stored)) : new Float32Array(stored);
+    const numbers = (text) => (model.precision === "float16" ? floats(new Uint16Array(bytes(text).buffer)) : new Float32Array(bytes(text).buffer));
+    const filters = numbers(model.filters), shifts = new Float32Array(bytes(model.shifts).buffer);
     const student = new Student();
     let end = 64; // of the memory that is given away, in bytes
     const take = (values) => {
@@ -20,6 +20,7 @@ class Student {
       return { height, width, channels, wide, at: take(height * width * wide), size: height * width * wide };
     };
     student.model = model;
+    student.directions = model.novelty && numbers(model.novelty.directions);
     student.values = [value(model.input)];
     let rows = 0; // the most values of a row of windows
     student.layers = model.layers.map((l) => {
@@ -62,6 +63,21 @@ class Student {
     const logits = this.compute(pixelsOf(image, this.model));
     const top = Math.max(...logits), weights = logits.map((v) => Math.exp(v - top)), sum = weights.reduce((a, b) => a + b);
     return weights.map((w, i) => ({ name: this.model.classes[i], probability: w / sum })).sort((a, b) => b.probability - a.probability);
+  }
+
+  // novelty is how unlike the last image is to those that the student has learned from, by the part of its features that lies outside their subspace. It is
+  // undefined if the model cannot tell.
+  novelty() {
+    if (!this.directions) return undefined;
+    const { features, epsilon, power, limit } = this.model.novelty, { at, channels } = this.values[features];
+    const x = this.memory.subarray(at / 4, at / 4 + channels), all = x.reduce((sum, v) => sum + v * v, epsilon);
+    let residual = all;
+    for (let row = 0; row < this.directions.length; row += channels) {
+      let along = 0;
+      for (let i = 0; i < channels; i++) along += this.directions[row + i] * x[i];
+      residual -= along * along;
+    }
+    return (residual * all ** power) / limit;
   }
 
   // compute gives the logits of pixels [height, width, channels] from 0 to 255.
@@ -168,7 +184,7 @@ function floats(halves) {
 }
 
 // pixelsOf is an image as the network was trained with: the largest centred square, or with `resize` the centred square of the image whose shorter side was
-// changed to that.
+// changed to that. With the crop "squash" both sides are.
 function pixelsOf(image, { input: [size, , channels], resize, crop, bicubic }) {
   const width = image.videoWidth || image.naturalWidth || image.width, height = image.videoHeight || image.naturalHeight || image.height;
   const canvas = document.createElement("canvas");

@@ -17,7 +17,8 @@ func (g *Graph) Classify(weights, bias []float32) *Graph {
 }
 
 // Lower rewrites a folded graph with the few operations that small runtimes have, also in int8. It takes pixels from 0 to 255 and ends with one
-// output, and operation i makes value i+1. Linear layers and shortcuts become convolutions, and the only activations are ReLU and ReLU6.
+// output, beside which it names the pooled features. Operation i makes value i+1. Linear layers and shortcuts become convolutions, and
+// the only activations are ReLU and ReLU6.
 func (g *Graph) Lower(output Output) *Graph {
 	image := g.Values[0]
 	b := NewBuilder(image.H, image.C)
@@ -36,6 +37,9 @@ func (g *Graph) Lower(output Output) *Graph {
 			o.In[i] = at[v]
 		}
 		at[o.Out] = b.lower(o, g.Values[o.Out])
+	}
+	if v, ok := at[g.Value(Pooled)]; ok {
+		b.Outputs[Pooled] = v
 	}
 	b.Outputs[output] = len(b.Ops)
 	return b.Graph

@@ -24,7 +24,8 @@ type Options struct {
 	Pixels   bool // 0 to 255 go in, and one output comes out
 	Bytes    bool // they are uint8 [N, size, size, channels], not float32 [N, channels, size, size]
 	OpenCV   bool
-	Half     bool // weights are float16
+	Half     bool           // weights are float16
+	Refusal  encode.Refusal // of a graph with logits
 	Version  string
 	Metadata map[string]string
 }
@@ -151,7 +152,14 @@ func (w *writer) outputs() {
 	if all {
 		w.output(encode.Logits, -1, g.Values[logits].C)
 	}
-	w.output(w.node("Softmax", []string{encode.Logits}, encode.Probabilities, integer("axis", 1)), -1, g.Values[logits].C)
+	in, classes := encode.Logits, g.Values[logits].C
+	if w.Refusal.Class {
+		in, classes = w.node("Concat", []string{in, encode.Logit(arithmetic{w}, w.score())}, "novelty/logits", integer("axis", 1)), classes+1
+	}
+	w.output(w.node("Softmax", []string{in}, encode.Probabilities, integer("axis", 1)), -1, classes)
+	if w.Refusal.Detector != nil && !w.Refusal.Class {
+		w.output(w.score(), -1, 1)
+	}
 }
 
 func (w *writer) flatten(in, out string) string {

@@ -28,16 +28,20 @@ type operator int32
 
 const (
 	opAdd             operator = 0
+	opConcatenation   operator = 2
 	opConv2D          operator = 3
 	opDepthwiseConv2D operator = 4
 	opDequantize      operator = 6
+	opFullyConnected  operator = 9
 	opMaxPool2D       operator = 17
 	opMul             operator = 18
 	opReshape         operator = 22
 	opSoftmax         operator = 25
 	opPad             operator = 34
 	opMean            operator = 40
+	opSub             operator = 41
 	opCast            operator = 53
+	opPow             operator = 78
 	opQuantize        operator = 114
 	opHardSwish       operator = 117
 )
@@ -152,9 +156,9 @@ func (f *flatFile) operator(kind operator, version int32, in []int, out int, o o
 }
 
 // model ends the file with a Model of one SubGraph.
-func (f *flatFile) model(in, out int, description string, metadata []byte) []byte {
+func (f *flatFile) model(in int, out []int, description string, metadata []byte) []byte {
 	about := f.table(f.CreateString("pupil"), uint32(f.buffer(metadata)))
-	graph := f.table(f.CreateVectorOfTables(f.tensors), f.integers(in), f.integers(out), f.CreateVectorOfTables(f.operators), f.CreateString("student"))
+	graph := f.table(f.CreateVectorOfTables(f.tensors), f.integers(in), f.integers(out...), f.CreateVectorOfTables(f.operators), f.CreateString("student"))
 	root := f.table(uint32(schemaVersion), f.CreateVectorOfTables(f.codes), f.CreateVectorOfTables([]flatbuffers.UOffsetT{graph}),
 		f.CreateString(description), f.CreateVectorOfTables(f.buffers), nil, f.CreateVectorOfTables([]flatbuffers.UOffsetT{about}))
 	f.FinishWithFileIdentifier(root, []byte(schemaName))

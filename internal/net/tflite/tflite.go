@@ -9,11 +9,19 @@ import (
 	"pupil/internal/net/graph"
 )
 
+// Options say what a file holds beside the graph.
+type Options struct {
+	Half        bool           // weights are float16
+	Refusal     encode.Refusal // of a graph with logits
+	Description string
+	Metadata    []byte
+}
+
 // writer writes operations as operators.
 type writer struct {
+	Options
 	*flatFile
 	net     *graph.Graph
-	half    bool
 	tensors []int // by value
 }
 
@@ -69,8 +77,8 @@ func Check(g *graph.Graph) error {
 }
 
 // Write returns the file. It takes images, uint8 [1, size, size, channels] with pixels of 0 to 255, and gives probabilities [1, classes], or without
-// a classifier features [1, width], both float32. With half, weights are float16.
-func Write(g *graph.Graph, half bool, description string, metadata []byte) ([]byte, error) {
+// a classifier features [1, width], both float32.
+func Write(g *graph.Graph, with Options) ([]byte, error) {
 	size := 0
 	for _, o := range g.Ops {
 		size += 4 * g.Outline(o).Parameters
@@ -81,7 +89,7 @@ func Write(g *graph.Graph, half bool, description string, metadata []byte) ([]by
 	if err := Check(g); err != nil {
 		return nil, err
 	}
-	w := &writer{flatFile: newFlatFile(), net: g, half: half}
+	w := &writer{Options: with, flatFile: newFlatFile(), net: g}
 	images := w.tensor(encode.Images, w.shape(0), typeUint8, nil, &rounding{scales: []float32{1}})
 	w.tensors = []int{w.value(name(0, ""), w.shape(0), 0)}
 	if g.Roundings != nil {
@@ -101,7 +109,7 @@ func Write(g *graph.Graph, half bool, description string, metadata []byte) ([]by
 		w.tensors = append(w.tensors, c.out)
 		operations[o.Type](w, c)
 	}
-	return w.model(images, w.finish(), description, metadata), nil
+	return w.model(images, w.finish(), w.Description, w.Metadata), nil
 }
 
 func name(value int, ending string) string { return fmt.Sprint("v", value, ending) }
@@ -119,7 +127,7 @@ func (w *writer) value(name string, shape []int, v int) int {
 	return w.tensor(name, shape, typeFloat32, nil, nil)
 }
 
-// weights writes the filters and bias of a convolution. Filters of float16 are made float32 by the file itself.
+// weights writes the filters and bias of a convolution.
 func (w *writer) weights(o graph.Op, shape ...int) []int {
 	filters, bias := name(o.Out, "/filters"), name(o.Out, "/shifts")
 	if w.net.Roundings != nil {
@@ -129,14 +137,17 @@ func (w *writer) weights(o graph.Op, shape ...int) []int {
 			w.tensor(bias, o.Bias.Shape, typeInt32, encode.Int32(o.Bias.Multiples()...), &rounding{scales: o.Bias.Steps}),
 		}
 	}
-	var tensor int
-	if values := encode.OutputsFirst(o, o.Weight.Data); w.half {
-		tensor = w.tensor(filters, shape, typeFloat32, nil, nil)
-		w.operator(opDequantize, 3, []int{w.tensor(filters+"/float16", shape, typeFloat16, encode.Float16(values), nil)}, tensor, options{})
-	} else {
-		tensor = w.tensor(filters, shape, typeFloat32, encode.Float32(values), nil)
+	return []int{w.floats(filters, shape, encode.OutputsFirst(o, o.Weight.Data), w.Half), w.floats(bias, o.Bias.Shape, o.Bias.Data, false)}
+}
+
+// floats writes a constant of float32. With half it is stored as float16, which the file itself makes float32.
+func (w *writer) floats(name string, shape []int, values []float32, half bool) int {
+	if !half {
+		return w.tensor(name, shape, typeFloat32, encode.Float32(values), nil)
 	}
-	return []int{tensor, w.tensor(bias, o.Bias.Shape, typeFloat32, encode.Float32(o.Bias.Data), nil)}
+	tensor := w.tensor(name, shape, typeFloat32, nil, nil)
+	w.operator(opDequantize, 3, []int{w.tensor(name+"/float16", shape, typeFloat16, encode.Float16(values), nil)}, tensor, options{})
+	return tensor
 }
 
 func (w *writer) indices(name string, values []int, shape ...int) int {
@@ -170,20 +181,30 @@ func (w *writer) pad(o graph.Op, in int) (tensor int, padding int8) {
 	return padded, valid
 }
 
-// finish makes a row of the last value, and probabilities of logits.
-func (w *writer) finish() int {
-	last := len(w.tensors) - 1
-	image, width, classifies := w.tensors[last], w.net.Values[last].C, w.net.Value(graph.Logits) >= 0
+// row makes a row of float32 of a value that has one pixel.
+func (w *writer) row(value int, name string) row {
+	image, width := w.tensors[value], w.net.Values[value].C
 	if w.net.Roundings != nil {
-		image = w.tensor("output", w.shape(last), typeFloat32, nil, nil)
-		w.operator(opDequantize, 2, w.tensors[last:], image, options{})
+		image = w.tensor(name+"/image", w.shape(value), typeFloat32, nil, nil)
+		w.operator(opDequantize, 2, []int{w.tensors[value]}, image, options{})
 	}
-	row := w.tensor(map[bool]string{true: encode.Logits, false: encode.Features}[classifies], []int{1, width}, typeFloat32, nil, nil)
-	w.operator(opReshape, 1, []int{image, w.indices("row", []int{-1, width}, 2)}, row, options{17, []any{w.integers(-1, width)}})
-	if !classifies {
-		return row
+	return w.apply(name, width, opReshape, options{17, []any{w.integers(-1, width)}}, image, w.indices(name+"/shape", []int{-1, width}, 2))
+}
+
+// finish returns the file's outputs: the last value, or probabilities if it is the logits, and then the novelty.
+func (w *writer) finish() []int {
+	last := len(w.tensors) - 1
+	if w.net.Value(graph.Logits) < 0 {
+		return []int{w.row(last, encode.Features).tensor}
 	}
-	out := w.tensor(encode.Probabilities, []int{1, width}, typeFloat32, nil, nil)
-	w.operator(opSoftmax, 1, []int{row}, out, options{9, []any{float32(1)}})
+	logits := w.row(last, encode.Logits)
+	if w.Refusal.Class {
+		none := encode.Logit(arithmetic{w}, w.score())
+		logits = w.apply("novelty/logits", logits.width+1, opConcatenation, options{10, []any{int32(1)}}, logits.tensor, none.tensor)
+	}
+	out := []int{w.apply(encode.Probabilities, logits.width, opSoftmax, options{9, []any{float32(1)}}, logits.tensor).tensor}
+	if w.Refusal.Detector != nil && !w.Refusal.Class {
+		out = append(out, w.score().tensor)
+	}
 	return out
 }

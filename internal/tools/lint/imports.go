@@ -19,6 +19,7 @@ var layers = [][]string{
 		"coordinator/wire", "coordinator/recipe", "coordinator/authority", "coordinator/peer/...", "storage/dir", "storage/diskcache", "storage/mem", "storage/s3",
 		"storage/safetensors", "storage/pretrained", "storage/archive", "storage/labels", "storage/pickle", "storage/storagetest",
 	},
+	{"internal/novelty"},
 	{"internal/hub", "internal/net/backend", "internal/net/encode"},
 	{"internal/net/infer", "internal/net/train", "internal/net/onnx", "internal/net/tflite", "internal/net/browser", "internal/net"},
 	{

@@ -18,6 +18,7 @@ import (
 	"pupil/internal/random"
 	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testfile"
+	"pupil/worker/student"
 )
 
 // TestStudentInBrowser: a page that is opened as a file gives the classes and probabilities of worker classify, for each kind of network, and
@@ -37,7 +38,12 @@ func TestStudentInBrowser(t *testing.T) {
 		Name, Class string
 		Probability float64
 	}
-	var wanted [][]guess
+	type answered struct {
+		Classes []guess
+		Novelty float64
+		None    bool
+	}
+	var wanted []answered
 	cases := []struct {
 		architecture, precision string
 		size                    int
@@ -52,27 +58,38 @@ func TestStudentInBrowser(t *testing.T) {
 		{"plain8", "float32", 32, 1e-3},
 	}
 	for i, c := range cases {
-		student, _ := untrained(t, c.architecture, c.size)
-		if i%2 == 1 { // the other way to make a square
-			config := filepath.Join(student, "config.json")
+		trained, _ := untrained(t, c.architecture, c.size)
+		if i%3 > 0 { // the other ways to make a square
+			square := fmt.Appendf(nil, `"resize": %d, "size":`, c.size*8/7)
+			if i%3 == 2 {
+				square = fmt.Appendf(nil, `"resize": %d, "crop": "squash", "size":`, c.size)
+			}
+			config := filepath.Join(trained, "config.json")
 			data, err := os.ReadFile(config)
 			if err == nil {
-				err = os.WriteFile(config, bytes.Replace(data, []byte(`"size":`), fmt.Appendf(nil, `"resize": %d, "size":`, c.size*8/7), 1), 0o644)
+				err = os.WriteFile(config, bytes.Replace(data, []byte(`"size":`), square, 1), 0o644)
 			}
 			if err != nil {
 				t.Fatal(err)
 			}
 		}
+		if i%2 == 0 {
+			m, err := student.Open(t.Context(), trained)
+			if err != nil {
+				t.Fatal(err)
+			}
+			detecting(t, m)
+		}
 		folder := filepath.Join(t.TempDir(), "page")
-		worker(t, "export", student, "--for", "browser", "--precision", c.precision, "--out", folder)
+		worker(t, "export", trained, "--for", "browser", "--precision", c.precision, "--out", folder)
 		args = append(args, folder)
-		var answer struct{ Classes []guess }
-		testfile.JSON(t, []byte(worker(t, "classify", student, picture, "--json", "--top", "10")), &answer)
-		wanted = append(wanted, answer.Classes)
+		var answer answered
+		testfile.JSON(t, []byte(worker(t, "classify", trained, picture, "--json", "--top", "10")), &answer)
+		wanted = append(wanted, answer)
 	}
 	out, err := exec.CommandContext(t.Context(), "node", args...).CombinedOutput()
 	var pages []struct {
-		Classes                 []guess
+		answered
 		Rows, Errors, Elsewhere []string
 		Error                   string
 		Camera                  bool
@@ -93,7 +110,10 @@ func TestStudentInBrowser(t *testing.T) {
 		for _, g := range p.Classes {
 			got[g.Name] = g.Probability
 		}
-		for _, w := range wanted[i] {
+		if w := wanted[i]; p.None != w.None || math.Abs(p.Novelty-w.Novelty) > 0.01*w.Novelty || (w.Novelty > 0) != (i%2 == 0) {
+			t.Errorf("%+v: novelty %v, none %v; want %v, %v", cases[i], p.Novelty, p.None, w.Novelty, w.None)
+		}
+		for _, w := range wanted[i].Classes {
 			if v, ok := got[w.Class]; !ok || math.Abs(v-w.Probability) > cases[i].tolerance {
 				t.Errorf("%+v: %s has %v, want %v", cases[i], w.Class, v, w.Probability)
 			}

@@ -173,6 +173,8 @@ type (
 	classified struct {
 		Name    string          `json:"name"`
 		Classes []student.Guess `json:"classes"`
+		None    bool            `json:"none,omitempty"`
+		Novelty *float64        `json:"novelty,omitempty"`
 	}
 	identified struct {
 		Name string `json:"name"`
@@ -212,7 +214,8 @@ func (s *Server) classifying(r *http.Request, served *served) (func(picture, ans
 	}
 	k, err := top(r, 5)
 	return func(p picture, a answer) (any, error) {
-		return classified{p.name, student.Top(c.Classes, c.Probabilities(a.pooled, a.logits), k)}, nil
+		novelty := c.Novelty(a.pooled)
+		return classified{p.name, student.Top(c.Classes, c.Probabilities(a.pooled, a.logits), k), novelty != nil && *novelty > 1, novelty}, nil
 	}, err
 }
 

@@ -16,10 +16,11 @@ async function open(browser, folder) {
   await page.setInputFiles("#file", picture);
   await page.waitForSelector("#answer .row");
   said.rows = await page.$$eval("#answer .row", (list) => list.map((row) => row.textContent));
-  [said.classes, said.milliseconds] = await page.evaluate(async () => {
+  said.none = (await page.textContent("#answer")).includes("None of these?");
+  [said.classes, said.milliseconds, said.novelty] = await page.evaluate(async () => {
     const student = await ready, image = document.querySelector("#seen"), classes = student.classify(image), start = performance.now();
     for (let i = 0; i < 5; i++) student.classify(image);
-    return [classes, (performance.now() - start) / 5];
+    return [classes, (performance.now() - start) / 5, student.novelty()];
   });
   await page.setInputFiles("#file", broken);
   await page.waitForSelector("#answer .error");

@@ -1,5 +1,5 @@
 // Runs TFLite files in LiteRT, the runtime of phones, in a browser: node litert.js MODULES CHROMIUM PIXELS SHAPE MODEL..., where PIXELS has
-// bytes of the SHAPE, such as 1,64,64,3. It prints the outputs of each as JSON. The browser asks nobody: this program gives it the files.
+// bytes of the SHAPE, such as 1,64,64,3. It prints the outputs of each as one row of JSON. The browser asks nobody: this program gives it the files.
 const [modules, executablePath, pixels, shape, ...models] = process.argv.slice(2);
 const fs = require("fs");
 const path = require("path");
@@ -27,8 +27,9 @@ const page = `<script type="importmap">{"imports": {"@litertjs/wasm-utils": "/@l
       const outputs = [];
       for (let i = 0; i < count; i++) {
         const model = await loadAndCompile("/model/" + i, { accelerator: "wasm" });
-        const [out] = await model.run([new Tensor(Uint8Array.from(values), shape)]);
-        outputs.push({ shape: Array.from(out.type.layout.dimensions), values: Array.from(out.toTypedArray()) });
+        const all = await model.run([new Tensor(Uint8Array.from(values), shape)]);
+        const [rows, columns] = all[0].type.layout.dimensions, more = all.slice(1).flatMap((out) => Array.from(out.toTypedArray()));
+        outputs.push({ shape: [rows, columns + more.length], values: [...all[0].toTypedArray(), ...more] });
       }
       return outputs;
     }, [models.length, Array.from(fs.readFileSync(pixels)), shape.split(",").map(Number)]);

@@ -1,0 +1,69 @@
+// Package novelty tells pictures of something else from pictures like those that a classifier has learned from, by their pooled features alone. It needs
+// no labels and no examples of other things.
+//
+// The features of known pictures lie near a subspace of few dimensions. For features x and an orthonormal basis B of that subspace the score is
+//
+//	(|x|² - |x B|²) / |x|^1.5 / limit
+//
+// The numerator is the squared residual, as in ViM (Wang et al. 2022). Dividing by |x|² would leave the angle alone, which misses strange pictures with
+// large features; not dividing misses those with small ones. The limit is chosen so that 95% of new pictures of the known kind score at most 1.
+package novelty
+
+import (
+	"math"
+	"slices"
+
+	"pupil/internal/kernel"
+)
+
+// Detector scores features. It is immutable.
+type Detector struct {
+	Width int
+	Basis []float32 // [Width, Rank]
+	Limit float64
+}
+
+// The parts of the score that an exported file repeats: Epsilon is added to |x|², and the residual is multiplied by that to the Power.
+const (
+	Power   = -0.75
+	Epsilon = 1e-12
+)
+
+// Rank is the dimension of the subspace.
+func (d *Detector) Rank() int { return len(d.Basis) / d.Width }
+
+// Directions are the basis as [Rank, Width].
+func (d *Detector) Directions() []float32 { return transpose(d.Basis, d.Rank()) }
+
+// transpose turns a matrix with so many columns.
+func transpose(m []float32, columns int) []float32 {
+	out, rows := make([]float32, len(m)), len(m)/columns
+	for i, v := range m {
+		out[i%columns*rows+i/columns] = v
+	}
+	return out
+}
+
+// Score is above 1 for a picture of something else.
+func (d *Detector) Score(features []float32) float64 {
+	projected := make([]float32, d.Rank())
+	kernel.CombineRows(projected, d.Basis, features)
+	all := squares(features) + Epsilon
+	length := math.Sqrt(all)
+	return max(0, all-squares(projected)) / (length * math.Sqrt(length)) / d.Limit
+}
+
+// Scores are those of features [pictures, Width].
+func (d *Detector) Scores(features []float32) (scores []float64) {
+	for row := range slices.Chunk(features, d.Width) {
+		scores = append(scores, d.Score(row))
+	}
+	return scores
+}
+
+func squares(v []float32) (sum float64) {
+	for _, x := range v {
+		sum += float64(x) * float64(x) // exact, so fusing changes nothing
+	}
+	return sum
+}

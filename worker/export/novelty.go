@@ -1,0 +1,40 @@
+package export
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"pupil/internal/net/encode"
+)
+
+// Novelty is the name of the output that is above 1 for a picture of something else, and None that of the class for such pictures. See Config.Detector.
+const (
+	Novelty = encode.Novelty
+	None    = "none"
+)
+
+var errNoneClass = errors.New("only ONNX and TensorFlow Lite can have the novelty as a class; give --novelty output")
+
+func (c *Config) refusal() encode.Refusal {
+	return encode.Refusal{Detector: c.Detector, Class: c.NoneClass}
+}
+
+// checkDetector takes the width of the network's features.
+func (c *Config) checkDetector(width int) error {
+	switch {
+	case c.Detector == nil && c.NoneClass:
+		return fmt.Errorf("export: the class %s needs a detector", None)
+	case c.Detector == nil:
+		return nil
+	case !c.Own && c.Head == nil:
+		return errors.New("export: a detector needs a classifier")
+	case c.Detector.Width != width:
+		return fmt.Errorf("export: a detector of %d features for a network of %d", c.Detector.Width, width)
+	case c.form.photoPrism && !c.NoneClass:
+		return errors.New("PhotoPrism takes one output, so the novelty cannot be another; give --novelty class")
+	case c.NoneClass && slices.Index(c.Classes(), None) < len(c.Classes())-1:
+		return fmt.Errorf("the classifier has a class %s already; give --novelty output", None)
+	}
+	return nil
+}

@@ -1,0 +1,76 @@
+package student
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"pupil/coordinator/job"
+	"pupil/internal/novelty"
+	"pupil/storage"
+	"pupil/storage/safetensors"
+	"pupil/worker/student/images"
+)
+
+// NoveltyFile lies beside a student, and lets its own classifier say "none of these". A head has the same in its own file.
+const NoveltyFile = "novelty.safetensors"
+
+// Novelty is how unlike a picture is to those that the classifier has learned from: above 1 it shows none of the classes. nil: the classifier cannot tell.
+func (c *Classifier) Novelty(pooled []float32) *float64 {
+	if c.Detector == nil {
+		return nil
+	}
+	return new(c.Detector.Score(pooled))
+}
+
+// OwnDetector reads the detector of the network's own classifier; nil: there is none for this student.
+func (m *Model) OwnDetector(ctx context.Context) (*novelty.Detector, error) {
+	if m.Folder == nil {
+		return nil, nil
+	}
+	data, err := storage.ReadAll(ctx, m.Folder, NoveltyFile, maxHeadBytes)
+	if errors.Is(err, storage.ErrNotFound) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	var d *novelty.Detector
+	f, err := safetensors.Decode(data)
+	if err == nil && f.Metadata["student"] == m.Digest {
+		d, err = novelty.Get(f, m.Network.Features())
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%s/%s: %w; remove it, or run worker eval RUN --write again", m.Folder.URL(), NoveltyFile, err)
+	}
+	return d, nil
+}
+
+func (m *Model) saveDetector(ctx context.Context, d *novelty.Detector) error {
+	f := &safetensors.File{Metadata: map[string]string{"kind": "pupil novelty", "student": m.Digest}}
+	d.Put(f)
+	return safetensors.Put(ctx, m.Folder, NoveltyFile, f)
+}
+
+// keepDetector fits a detector to the run's training images, with or without labels, and keeps it as saveThreshold keeps a threshold. It takes the features
+// that the evaluation has: of labelled training images, and of held-out ones.
+func (e *evaluation) keepDetector(ctx context.Context, m *Model, c *Classifier, training, test Features) (err error) {
+	if e.Run == nil || !c.Own() && !e.fitted {
+		return nil
+	}
+	if count := e.job.Data.Count(); len(training.Labels) < min(count, novelty.MostPictures) || e.job.Spec.FitsHead() && len(training.Labels) < count {
+		stream := StreamConfig{SkipBroken: e.job.Spec.Dataset.Broken == job.BrokenSkip, Threads: e.Threads}
+		if training, err = m.Collect(ctx, images.FromDataset(e.job.Data, novelty.MostPictures), stream); err != nil {
+			return fmt.Errorf("compute the training images' features: %w", err)
+		}
+	}
+	switch d := novelty.Fit(training.Values, test.Values, training.Width); {
+	case d == nil:
+		return nil
+	case c.Own():
+		return m.saveDetector(ctx, d)
+	default:
+		c.head.Detector = d
+		return c.head.Save(ctx, m.Folder, HeadFile)
+	}
+}

@@ -1,0 +1,59 @@
+package student_test
+
+import (
+	"path/filepath"
+	"testing"
+
+	"pupil/storage/mem"
+	"pupil/worker/nn"
+	"pupil/worker/student"
+	"pupil/worker/student/images"
+)
+
+// A run leaves a detector with its classifier, whether that is a head or the student's own, and whether or not images are held out.
+func TestRunLeavesDetector(t *testing.T) {
+	for _, own := range []bool{false, true} {
+		root := t.TempDir()
+		classes := []string{"apple", "banana"}
+		pack(t, filepath.Join(root, "train"), classes, series(0, 30, classes...)...)
+		pack(t, filepath.Join(root, "test"), classes, series(100, 12, classes...)...)
+		j, folder := jobIn(t, root, !own)
+		if own {
+			s := j.Student.NewState()
+			j.Student.Init(s, 1)
+			if err := nn.SaveFolder(t.Context(), folder, j.Student, s, j.StudentConfig, nil); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if _, err := student.EvaluateRun(t.Context(), j, folder, student.EvaluateConfig{Threads: 1, Run: mem.New()}); err != nil {
+			t.Fatal(err)
+		}
+		m, err := student.Load(t.Context(), folder)
+		if err != nil {
+			t.Fatal(err)
+		}
+		c, err := m.Present(t.Context())
+		if err == nil && own {
+			c.Detector, err = m.OwnDetector(t.Context())
+		}
+		if err != nil || c.Own() != own || c.Detector == nil {
+			t.Fatalf("own %v: %+v, %v", own, c, err)
+		}
+		for class, want := range map[string][2]int{"apple": {0, 4}, "plum": {20, 20}} {
+			var items []images.Item
+			for seed := range uint64(20) {
+				items = append(items, images.Of(class, -1, fruit(t, class, 200+seed)))
+			}
+			f, err := m.Collect(t.Context(), images.FromItems(nil, items...), student.StreamConfig{})
+			refused := 0
+			for i := range f.Labels {
+				if *c.Novelty(f.Row(i)) > 1 {
+					refused++
+				}
+			}
+			if err != nil || refused < want[0] || refused > want[1] {
+				t.Errorf("own %v: %d of 20 pictures of %s are refused, %v", own, refused, class, err)
+			}
+		}
+	}
+}
