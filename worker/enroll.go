@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -14,13 +15,13 @@ import (
 	"pupil/storage"
 	"pupil/worker/student"
 	"pupil/worker/student/gallery"
-	"pupil/worker/student/images"
 )
 
 // enrolment is what the command was asked.
 type enrolment struct {
 	use
 	gallery, name string
+	strangers     []string
 	falseAccept   float64
 	portion       int // values that wait in memory to be written
 }
@@ -34,11 +35,14 @@ func enrollBy(portion int) *cobra.Command {
 		Short: "Add known identities to a gallery, for worker identify",
 		Long: "Enroll adds the features of images to a gallery, under the identity that --name gives, or else the folder in\n" +
 			"which an image lies. It makes the gallery where there is none; what is in it stays, and an image that is in it\n" +
-			"already is not added again. Then it chooses the threshold for unknown images from all entries: each is compared\n" +
-			"with those of other identities, and at most a share --false-accept of them may pass. So may as many of the images that\n" +
-			"the student's run has held out, where it is known.\n\n" + imagesHelp,
+			"already is not added again. Then it chooses the threshold for unknown images, which at most a share --false-accept of the\n" +
+			"images of other identities may pass.\n\n" +
+			"Only identities that the student never saw can measure that: the gallery's own, if it was trained on none of them, or\n" +
+			"--strangers. Without these the threshold is set on the safe side. The gallery keeps the strangers' features, and measures\n" +
+			"again whenever it changes.\n\n" + imagesHelp,
 		Example: "  worker enroll runs/one/student people/ --gallery people.gallery       # people/anna/1.jpg, ...\n" +
 			"  worker enroll runs/one/student people/anna people/bert --gallery people.gallery\n" +
+			"  worker enroll runs/one/student people/ --gallery people.gallery --strangers others/\n" +
 			"  worker enroll runs/one/student new/*.jpg --name bert --gallery people.gallery\n" +
 			"  worker enroll s3://models/student s3://bucket/people --gallery s3://bucket/people.gallery --false-accept 0.001",
 		Args: atLeast(2, "a student's folder and images"),
@@ -48,6 +52,7 @@ func enrollBy(portion int) *cobra.Command {
 	f := cmd.Flags()
 	f.StringVar(&e.gallery, "gallery", "", "file or URL of the gallery")
 	f.StringVar(&e.name, "name", "", "identity of all images (default: the folder in which an image lies)")
+	f.StringArrayVar(&e.strangers, "strangers", nil, "images of identities that are neither in the gallery nor in the student's training, to measure the\nthreshold with; 100 or more, of many identities (repeatable)")
 	f.Float64Var(&e.falseAccept, "false-accept", 0.01, "share of unknown images that may be taken for somebody")
 	return cmd
 }
@@ -64,7 +69,7 @@ type enrolled struct {
 	Threshold  *gallery.Threshold `json:"threshold"`
 	Seen       *int               `json:"seen"` // images that the student was trained on; null: not known
 
-	published bool // no run has trained the model
+	trained bool // the student is known to have been trained on identities of the gallery
 }
 
 func (e *enrolment) run(cmd *cobra.Command, from string, args []string) error {
@@ -93,8 +98,15 @@ func (e *enrolment) run(cmd *cobra.Command, from string, args []string) error {
 			return config.Usagef("whose images are these? %w. Put each identity into a folder of its own, or give --name", err)
 		}
 	}
-	s := enrolled{Gallery: e.gallery, published: published(m)}
-	var judges *strangers
+	past, err := m.Experience(cmd.Context(), published(m))
+	if err != nil {
+		return err
+	}
+	others, err := e.others(cmd, m, past)
+	if err != nil {
+		return err
+	}
+	s := enrolled{Gallery: e.gallery}
 	features := student.Features{Width: m.Network.Features()}
 	room := e.portion + features.Width
 	if set.Count >= 0 {
@@ -102,18 +114,14 @@ func (e *enrolment) run(cmd *cobra.Command, from string, args []string) error {
 	}
 	features.Values = make([]float32, 0, room)
 	write := func() error {
-		if judges == nil {
-			if judges, err = strangersOf(cmd.Context(), m, e); err != nil {
-				return err
-			}
-		}
-		s.count(judges, features.Sums)
+		s.count(past.Training, features.Sums)
 		err := patiently(cmd, func() error {
 			return gallery.Update(cmd.Context(), b, key, m.Digest, features.Width, holder(), func(g *gallery.Gallery) error {
+				s.review(g, past, features.Sums)
 				if err := s.add(g, features, set.Classes, e); err != nil {
 					return err
 				}
-				return s.calibrate(g, judges, e.falseAccept)
+				return s.calibrate(g, past, others, e.falseAccept)
 			})
 		})
 		features = student.Features{Width: features.Width, Values: features.Values[:0]}
@@ -131,7 +139,7 @@ func (e *enrolment) run(cmd *cobra.Command, from string, args []string) error {
 		}
 		return err
 	}
-	if len(features.Labels) > 0 || judges == nil {
+	if len(features.Labels) > 0 || s.Added+s.Present == 0 {
 		if err := write(); err != nil {
 			return err
 		}
@@ -189,42 +197,27 @@ func (s *enrolled) add(g *gallery.Gallery, features student.Features, classes []
 	return nil
 }
 
-// calibrate chooses the threshold by the entries and by held-out images, of which there may be none.
-func (s *enrolled) calibrate(g *gallery.Gallery, by *strangers, falseAccept float64) error {
-	if len(by.held.Labels) == 0 {
-		g.Calibrate(falseAccept)
-	} else if err := g.CalibrateBy(falseAccept, by.held, by.names); err != nil {
-		return err
-	}
-	s.Entries, s.Identities, s.Threshold = g.Len(), len(g.People()), g.Threshold
-	return nil
+// review notes in a gallery whether the student saw any of its images, before those with some sums are added.
+func (s *enrolled) review(g *gallery.Gallery, past *student.Experience, sums []string) {
+	s.trained = s.trained || slices.ContainsFunc(sums, func(sum string) bool { return past.Saw("", sum) })
+	g.Unseen = past.Known() && !s.trained && (g.Unseen || g.Len() == 0 || past.Outside)
 }
 
-// strangers are held-out images of the student's run, where that is known: the student has not learned from them, as it has not from those that
-// identify will see.
-type strangers struct {
-	held    student.Features
-	names   []string          // of their classes
-	learned *student.Training // nil: not known
+// calibrate chooses the threshold.
+func (s *enrolled) calibrate(g *gallery.Gallery, past *student.Experience, others gallery.Others, falseAccept float64) error {
+	people := g.People()
+	if slices.ContainsFunc(people, func(name string) bool { return past.Saw(name, "") }) {
+		s.trained, g.Unseen = true, false
+	}
+	err := g.Choose(falseAccept, others)
+	s.Entries, s.Identities, s.Threshold = g.Len(), len(people), g.Threshold
+	return err
 }
 
-func strangersOf(ctx context.Context, m *student.Model, e *enrolment) (*strangers, error) {
-	const enough = 500
-	t, err := m.Training(ctx)
-	if errors.Is(err, student.ErrNoTraining) {
-		return &strangers{}, nil
-	}
-	if err != nil || t.Test == nil {
-		return &strangers{learned: t}, err
-	}
-	held, err := m.Collect(ctx, images.FromDataset(t.Test, enough), student.StreamConfig{Batch: e.batch, Threads: e.threads, SkipBroken: true})
-	return &strangers{held, t.Test.Manifest().Classes, t}, err
-}
-
-// count adds those of the given images that the student was trained on.
-func (s *enrolled) count(known *strangers, sums []string) {
-	if known.learned != nil {
-		seen := known.learned.Images.Count(sums)
+// count adds those of the given images that the student was trained on, if that is known.
+func (s *enrolled) count(learned *student.Training, sums []string) {
+	if learned != nil {
+		seen := learned.Images.Count(sums)
 		if s.Seen != nil {
 			seen += *s.Seen
 		}
@@ -235,8 +228,10 @@ func (s *enrolled) count(known *strangers, sums []string) {
 func (s *enrolled) print(cmd *cobra.Command, asJSON bool) error {
 	out := cmd.OutOrStdout()
 	if asJSON {
+		s.warn(cmd.ErrOrStderr())
 		return json.NewEncoder(out).Encode(s)
 	}
+	s.warn(out)
 	present := ""
 	if s.Present > 0 {
 		present = fmt.Sprintf(", %d were there already", s.Present)
@@ -245,19 +240,15 @@ func (s *enrolled) print(cmd *cobra.Command, asJSON bool) error {
 		skippedText(s.Skipped), s.Entries, plural.Count(s.Identities, "identity"))
 	t := s.Threshold
 	if t == nil {
-		_, err := fmt.Fprintln(out, "no threshold for unknown images yet: that takes images of two identities or more")
+		_, err := fmt.Fprintln(out, "no threshold for unknown images yet: that takes images of two identities or more, or enough --strangers")
 		return err
 	}
-	fmt.Fprintf(out, "threshold: cosine %.4f, which at most %.2g%% of images of others reach (%d compared)\n", t.Cosine,
-		100*t.FalseAccept, t.Unknown+t.Strangers)
+	fmt.Fprintf(out, "threshold: cosine %.4f, %s\n", t.Cosine, measurement(t))
 	if t.Known > 0 {
 		fmt.Fprintf(out, "with it %.1f%% of %s with others of their own identity are recognised\n", 100*t.Accepted, plural.Count(t.Known, "image"))
 	}
 	if s.Seen != nil && *s.Seen > 0 {
 		fmt.Fprintf(out, "the student was trained on %d of the images that were given: of new ones it recognises fewer\n", *s.Seen)
-	}
-	if t.Strangers == 0 && !s.published {
-		fmt.Fprintln(out, "these figures are of the gallery's own images; if the student was trained on them, more strangers pass")
 	}
 	return nil
 }

@@ -97,6 +97,9 @@ func (i *identification) run(cmd *cobra.Command, from string, args []string) err
 		fmt.Fprintf(cmd.ErrOrStderr(), "right: %d of %s whose identity is known, %d taken for unknown\n",
 			right, plural.Count(labelled, "image"), unknown)
 	}
+	if g.Threshold.Cautious && unknown > 0 {
+		fmt.Fprintln(cmd.ErrOrStderr(), "note: the gallery's threshold is on the safe side; worker enroll --strangers measures it")
+	}
 	if skipped > 0 {
 		fmt.Fprintf(cmd.ErrOrStderr(), "%s left out, which cannot be decoded\n", plural.Count(skipped, "image"))
 	}

@@ -72,8 +72,9 @@ func knownOf(t safetensors.Tensor) (Known, error) {
 
 // Training is what a student learned from.
 type Training struct {
-	Images Known
-	Test   *dataset.Dataset // the held-out images of its job; nil: there are none
+	Images  Known
+	Classes []string         // of the images
+	Test    *dataset.Dataset // the held-out images of its job; nil: there are none
 }
 
 // ErrNoTraining says that it is not known which images a student was trained on. Test for it with errors.Is.
@@ -115,7 +116,7 @@ func (m *Model) Training(ctx context.Context) (*Training, error) {
 	if err != nil {
 		return unknown("%w", err)
 	}
-	t := &Training{Images: NewKnown(sums)}
+	t := &Training{Images: NewKnown(sums), Classes: training.Manifest().Classes}
 	if len(t.Images) == 0 {
 		return unknown("their packed dataset, of an older version, has no hashes of its images")
 	}

@@ -36,13 +36,15 @@ func newProbe(entry int) probe { return probe{entry, math.Inf(-1), math.Inf(-1)}
 // an unknown image would be, and the threshold is the smallest cosine that at most a share falseAccept of them reach.
 // Each is then also compared with the other entries of its own identity, which says how many known images pass. Of more than 4,096
 // entries so many are compared, always the same of the same entries. With fewer than two identities there is no threshold.
-func (g *Gallery) Calibrate(falseAccept float64) { g.calibrate(falseAccept, nil, nil, nil) }
+func (g *Gallery) Calibrate(falseAccept float64) { g.calibrate(falseAccept, evidence{}) }
 
 // Recalibrate chooses the threshold anew after Remove and Rename, as it was chosen before. Where it took other images that are not at hand, what
 // they asked for stays, so that no more strangers pass. A threshold that can no longer be chosen stays, too.
 func (g *Gallery) Recalibrate() {
 	if before := g.Threshold; before != nil {
-		g.calibrate(before.FalseAccept, g.calibration.features, g.calibration.names, before)
+		g.calibrate(before.FalseAccept, evidence{
+			features: g.calibration.features, names: g.calibration.names, unseen: g.keepsStrangers(), judged: before.Cautious || before.Measured > 0, before: before,
+		})
 		if g.Threshold == nil {
 			g.Threshold = before
 		}
@@ -54,8 +56,17 @@ func (g *Gallery) Recalibrate() {
 // the latter alone lets too many strangers pass: 17% where 1% are asked for, and 3% with such images (a ResNet-18, classes of CIFAR-10 as
 // identities, the mean of six galleries).
 func (g *Gallery) CalibrateBy(falseAccept float64, others student.Features, names []string) error {
+	features, identities, err := g.probesOf(others, names)
+	if err == nil {
+		g.calibrate(falseAccept, evidence{features: features, names: identities})
+	}
+	return err
+}
+
+// probesOf are the unit rows and the identities of images beside the entries.
+func (g *Gallery) probesOf(others student.Features, names []string) ([]float32, []string, error) {
 	if others.Width != g.Width {
-		return fmt.Errorf("%w: it has %d features, and what it is calibrated by %d", ErrGallery, g.Width, others.Width)
+		return nil, nil, fmt.Errorf("%w: it has %d features, and what it is calibrated by %d", ErrGallery, g.Width, others.Width)
 	}
 	identities := make([]string, len(others.Labels))
 	for i, label := range others.Labels {
@@ -63,14 +74,14 @@ func (g *Gallery) CalibrateBy(falseAccept float64, others student.Features, name
 			identities[i] = names[label]
 		}
 	}
-	g.calibrate(falseAccept, student.Unit(others.Values, others.Width), identities, nil)
-	return nil
+	return student.Unit(others.Values, others.Width), identities, nil
 }
 
 // calibrate takes what strangers ask for from a threshold of before, which may be nil, if there are none.
-func (g *Gallery) calibrate(falseAccept float64, strangers []float32, names []string, before *Threshold) {
+func (g *Gallery) calibrate(falseAccept float64, by evidence) {
 	g.Threshold = nil
-	if !slices.ContainsFunc(g.Identities, func(name string) bool { return name != g.Identities[0] }) {
+	several := slices.ContainsFunc(g.Identities, func(name string) bool { return name != g.Identities[0] })
+	if !several && !(by.unseen && g.Len() > 0 && len(by.names) >= Needed(falseAccept)) {
 		return
 	}
 	g.pack()
@@ -79,35 +90,43 @@ func (g *Gallery) calibrate(falseAccept float64, strangers []float32, names []st
 		*c = calibration{} // what was compared may have changed
 	}
 	g.compareSampled()
-	g.compareStrangers(strangers, names)
+	g.compareStrangers(by.features, by.names)
 	c.entries = g.Len()
-	t := &Threshold{FalseAccept: falseAccept}
-	var unlike, beside, mistaken []float64
-	for _, p := range c.sampled {
-		unlike = append(unlike, p.other)
-		if !math.IsInf(p.own, -1) {
-			t.Known++
-		}
+	t, beside := &Threshold{FalseAccept: falseAccept}, c.beside(by.unseen)
+	if !several && len(beside) < Needed(falseAccept) {
+		return
 	}
-	for _, p := range c.strangers {
-		if !math.IsInf(p.other, -1) {
-			beside = append(beside, p.other)
+	var unlike []float64
+	for _, p := range c.sampled {
+		if several {
+			unlike = append(unlike, p.other)
 		}
 	}
 	t.Cosine, t.Unknown = above(unlike, falseAccept), len(unlike)
 	if len(beside) > 0 {
-		t.Strangers, t.StrangersCosine = len(beside), above(beside, falseAccept)
-	} else if before != nil && before.Strangers > 0 {
+		t.Strangers, t.StrangersCosine, t.StrangersUnseen = len(beside), above(beside, falseAccept), by.unseen
+	} else if before := by.before; before != nil && before.Strangers > 0 {
 		t.Strangers, t.StrangersCosine = before.Strangers, cmp.Or(before.StrangersCosine, before.Cosine)
 	}
 	if t.Strangers > 0 {
 		t.Cosine = max(t.Cosine, t.StrangersCosine)
 	}
+	if by.judged {
+		t.judge(c.sampled, unlike, beside, g.Unseen)
+	}
+	t.recognise(c.sampled)
+	g.Threshold = t
+}
+
+// recognise finds how many entries are taken for their own identity, and the margin.
+func (t *Threshold) recognise(entries []probe) {
 	accepted := 0
-	for _, p := range c.sampled {
+	var mistaken []float64
+	for _, p := range entries {
 		if math.IsInf(p.own, -1) {
 			continue
 		}
+		t.Known++
 		if p.own >= t.Cosine && p.own > p.other {
 			accepted++
 		}
@@ -119,9 +138,8 @@ func (g *Gallery) calibrate(falseAccept float64, strangers []float32, names []st
 		t.Accepted = float64(accepted) / float64(t.Known)
 	}
 	if len(mistaken) > 0 {
-		t.Margin = max(0, above(mistaken, falseAccept))
+		t.Margin = max(0, above(mistaken, t.FalseAccept))
 	}
-	g.Threshold = t
 }
 
 // compareSampled brings the probes among the entries up to date.
@@ -200,6 +218,9 @@ func (g *Gallery) sample() []int {
 
 // above is the smallest cosine that at most a share of some cosines reach.
 func above(cosines []float64, share float64) float64 {
+	if len(cosines) == 0 {
+		return -1
+	}
 	slices.SortFunc(cosines, func(a, b float64) int { return cmp.Compare(b, a) })
 	// cosines[allowed] is the largest that must not pass.
 	allowed := min(int(share*float64(len(cosines))), len(cosines)-1)

@@ -2,7 +2,7 @@
 //
 //	g := gallery.New(model.Digest, model.Network.Features())
 //	added, err := g.Add("anna", "anna/1.jpg", features)
-//	g.Calibrate(0.01)                 // chooses the threshold for "unknown" from the gallery itself
+//	g.Calibrate(0.01)                 // chooses the threshold for "unknown" from the gallery itself; Choose also minds what the student saw
 //	answer, err := g.Identify(features, 5)
 //
 // A gallery is one safetensors file (tensor features [entries, width], unit rows) whose metadata has the identities, the

@@ -41,7 +41,8 @@ func (g *Gallery) encode() (*safetensors.File, error) {
 	}
 	features := safetensors.FromFloat32("features", []int{g.Len(), g.Width}, g.Values)
 	meta["sha256"] = digest(meta, features.Data)
-	return &safetensors.File{Metadata: meta, Tensors: []safetensors.Tensor{features}}, nil
+	f := &safetensors.File{Metadata: meta, Tensors: []safetensors.Tensor{features}}
+	return f, g.encodeStrangers(f)
 }
 
 // digest is the SHA-256 over all that a gallery says.
@@ -89,6 +90,9 @@ func Decode(data []byte) (*Gallery, error) {
 	}
 	if g.Values, err = features.Float32(); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrGallery, err)
+	}
+	if err := g.decodeStrangers(f); err != nil {
+		return nil, fmt.Errorf("%w: its strangers: %w", ErrGallery, err)
 	}
 	return g, g.check(features.Shape[0])
 }

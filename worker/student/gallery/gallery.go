@@ -34,6 +34,9 @@ type Gallery struct {
 	Values     []float32 // [entries, Width], unit rows; of a large gallery only those that its file does not have
 	Threshold  *Threshold
 
+	// Unseen says that the student is known to have been trained on none of the entries' identities. Whoever adds entries keeps it true; see Choose.
+	Unseen bool
+
 	large       large
 	calibration calibration
 	present     present
@@ -42,13 +45,18 @@ type Gallery struct {
 // Threshold is the cosine from which on an image is taken for its nearest identity.
 type Threshold struct {
 	Cosine      float64 `json:"cosine"`
-	FalseAccept float64 `json:"false_accept"` // share of unknown images that may be taken for somebody
+	FalseAccept float64 `json:"false_accept"` // share of unknown images that may be taken for somebody, as it was asked for; see Measured
 	Unknown     int     `json:"unknown"`      // entries that were compared with all other identities
 	Known       int     `json:"known"`        // entries that were compared with their own identity as well
 	Accepted    float64 `json:"accepted"`     // share of those known that are taken for their own identity
 
 	Strangers       int     `json:"strangers,omitempty"`        // images beside the entries that were compared with all identities but their own
 	StrangersCosine float64 `json:"strangers_cosine,omitempty"` // the threshold that they alone ask for
+	StrangersUnseen bool    `json:"strangers_unseen,omitempty"` // the student never saw their identities
+
+	Measured int  `json:"measured,omitempty"` // images of identities that the student never saw, which were compared with all others; 0: no rate is known
+	Passed   int  `json:"passed,omitempty"`   // those of them that reach the threshold
+	Cautious bool `json:"cautious,omitempty"` // they are too few, so the threshold is higher than the entries ask for
 
 	Margin float64 `json:"margin,omitempty"` // by which the nearest identity must be nearer than the next for an answer to be sure
 }

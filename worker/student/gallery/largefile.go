@@ -44,7 +44,7 @@ func (g *Gallery) encodeLarge() (*safetensors.File, error) {
 		add(t, "")
 	}
 	add(safetensors.FromFloat32("strangers.features", []int{len(c.names), g.Width}, c.features), "")
-	head := header{Version: largeVersion, Axes: s.entries, Compared: c.entries, Threshold: g.Threshold, Sums: sums}
+	head := header{Version: largeVersion, Axes: s.entries, Compared: c.entries, Threshold: g.Threshold, Unseen: g.Unseen, Sums: sums}
 	text, err := json.Marshal(head)
 	if err != nil {
 		return nil, err
@@ -84,6 +84,7 @@ type header struct {
 	Axes      int               `json:"axes"`     // entries when they were chosen
 	Compared  int               `json:"compared"` // entries that the probes were compared with
 	Threshold *Threshold        `json:"threshold"`
+	Unseen    bool              `json:"unseen,omitempty"`
 	Sums      map[string]string `json:"sums"` // SHA-256 of the tensors' data
 }
 
@@ -125,7 +126,7 @@ func decodeLarge(f *safetensors.File) (*Gallery, error) {
 	if r.err != nil {
 		return nil, r.err
 	}
-	g := &Gallery{Student: f.Metadata["student"], Width: axes.Shape[0], Threshold: h.Threshold}
+	g := &Gallery{Student: f.Metadata["student"], Width: axes.Shape[0], Threshold: h.Threshold, Unseen: h.Unseen}
 	l, c := &g.large, &g.calibration
 	l.sketcher = &sketcher{
 		axes: r.floats("axes", -1, sketchWidth), centre: r.floats("centre", sketchWidth), steps: r.floats("steps", sketchWidth), entries: h.Axes,

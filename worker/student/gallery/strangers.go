@@ -1,0 +1,154 @@
+package gallery
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"math"
+	"slices"
+
+	"pupil/storage/safetensors"
+	"pupil/worker/student"
+)
+
+// Others are images beside the entries that help to choose the threshold.
+type Others struct {
+	Features student.Features
+	Names    []string // of their identities, by label
+	Unseen   bool     // the student was trained neither on them nor on their identities
+}
+
+// Choose is CalibrateBy that knows what its figures are worth. Training pushes apart the identities that it sees, so only others show how many strangers pass:
+// the entries of an Unseen gallery, and unseen Others. Without enough of these the threshold is cautious. The gallery keeps unseen Others, and measures
+// with them again until it gets new ones. There may be no Others.
+func (g *Gallery) Choose(falseAccept float64, o Others) error {
+	by := evidence{judged: true, unseen: o.Unseen && len(o.Features.Labels) > 0}
+	if !by.unseen && g.keepsStrangers() {
+		by.features, by.names, by.unseen = g.calibration.features, g.calibration.names, true
+	} else if len(o.Features.Labels) > 0 {
+		var err error
+		if by.features, by.names, err = g.probesOf(o.Features, o.Names); err != nil {
+			return err
+		}
+	}
+	g.calibrate(falseAccept, by)
+	return nil
+}
+
+// evidence is what a threshold is chosen by, beside the entries.
+type evidence struct {
+	features []float32 // of other images, unit rows
+	names    []string  // of their identities; "": not known
+	unseen   bool      // see Others
+	judged   bool      // see Choose
+	before   *Threshold
+}
+
+func (g *Gallery) keepsStrangers() bool {
+	return g.Threshold != nil && g.Threshold.StrangersUnseen && len(g.calibration.names) > 0
+}
+
+// Needed is how many images it takes to measure a false-accept rate.
+func Needed(falseAccept float64) int {
+	return int(math.Ceil(min(1/cmp.Or(falseAccept, 0.01), math.MaxInt32)))
+}
+
+// judge says what the threshold was measured on, and raises it where that is too little. It takes the largest cosines with other identities, of the
+// sampled entries and of the images beside them.
+func (t *Threshold) judge(sampled []probe, entries, beside []float64, entriesUnseen bool) {
+	var measured []float64
+	if t.StrangersUnseen {
+		measured = append(measured, beside...)
+	}
+	if entriesUnseen {
+		measured = append(measured, entries...)
+	}
+	if t.Cautious = !entriesUnseen && len(measured) < Needed(t.FalseAccept); t.Cautious {
+		seen := t.Cosine
+		if t.StrangersUnseen {
+			seen = above(entries, t.FalseAccept)
+		}
+		t.Cosine = max(t.Cosine, cautious(seen, sampled))
+	}
+	t.Measured = len(measured)
+	for _, cosine := range measured {
+		if cosine >= t.Cosine {
+			t.Passed++
+		}
+	}
+}
+
+// cautious is a threshold for strangers, from one that holds for identities that the student knows. It leaves half the distance to 1. Where three quarters of the
+// entries are nearer than that to their own identity it asks as much, but leaves a quarter of the distance, since entries may be frames of a clip.
+// docs/unknown.md has what this lets pass.
+func cautious(seen float64, entries []probe) float64 {
+	var own []float64
+	for _, p := range entries {
+		if !math.IsInf(p.own, -1) {
+			own = append(own, p.own)
+		}
+	}
+	return min(max((1+seen)/2, above(own, 0.75)), (3+seen)/4)
+}
+
+// beside are the largest cosines of the images beside the entries with other identities than their own. A stranger who has been enrolled since, under
+// whatever name, is none any more.
+func (c *calibration) beside(strangers bool) (cosines []float64) {
+	const same = 0.9999 // the cosine of an image with itself, also in half precision
+	enrolled := map[string]bool{}
+	for i, p := range c.strangers {
+		if strangers && p.other > same && c.names[i] != "" {
+			enrolled[c.names[i]] = true
+		}
+	}
+	for i, p := range c.strangers {
+		if !math.IsInf(p.other, -1) && !enrolled[c.names[i]] && !(strangers && p.other > same) {
+			cosines = append(cosines, p.other)
+		}
+	}
+	return cosines
+}
+
+// encodeStrangers adds to a small gallery's file what builds that do not know it can leave out, with a digest of its own.
+func (g *Gallery) encodeStrangers(f *safetensors.File) error {
+	var e extra
+	var data []byte
+	if e.Unseen = g.Unseen; g.keepsStrangers() {
+		features := safetensors.FromFloat32("strangers", []int{len(g.calibration.names), g.Width}, g.calibration.features)
+		e.Names, data, f.Tensors = g.calibration.names, features.Data, append(f.Tensors, features)
+	} else if !g.Unseen {
+		return nil
+	}
+	text, err := json.Marshal(e)
+	f.Metadata["strangers"], f.Metadata["strangers.sha256"] = string(text), hexSum(slices.Concat(text, data))
+	return err
+}
+
+// extra is the entry "strangers" of a small gallery's metadata.
+type extra struct {
+	Unseen bool     `json:"unseen,omitempty"`
+	Names  []string `json:"names,omitempty"`
+}
+
+func (g *Gallery) decodeStrangers(f *safetensors.File) (err error) {
+	text, ok := f.Metadata["strangers"]
+	if !ok {
+		return nil
+	}
+	features, _ := f.Lookup("strangers")
+	if got, want := hexSum(append([]byte(text), features.Data...)), f.Metadata["strangers.sha256"]; got != want {
+		return damaged(got, want)
+	}
+	var e extra
+	if err := json.Unmarshal([]byte(text), &e); err != nil {
+		return err
+	}
+	if g.Unseen, g.calibration.names = e.Unseen, e.Names; len(e.Names) == 0 {
+		return nil
+	}
+	if !slices.Equal(features.Shape, []int{len(e.Names), g.Width}) {
+		return fmt.Errorf("%d have features of the shape %v", len(e.Names), features.Shape)
+	}
+	g.calibration.features, err = features.Float32()
+	return err
+}
