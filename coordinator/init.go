@@ -20,6 +20,7 @@ import (
 	"pupil/internal/plain"
 	"pupil/internal/plural"
 	"pupil/internal/version"
+	"pupil/storage/location"
 )
 
 func initCommand() *cobra.Command {
@@ -135,6 +136,37 @@ func checkWords(c *newjob.Config, given bool) error {
 	return nil
 }
 
+// printFindings tells the gist of the check.
+func printFindings(w io.Writer, r *newjob.Result, c newjob.Config) {
+	if len(r.Findings) == 0 {
+		return
+	}
+	fmt.Fprintf(w, "a check of %s finds:\n  %s\n", count(r.Checked, "picture"), strings.Join(r.Findings, "\n  "))
+	command := "coordinator check " + local.Quote(location.Redact(c.Pictures))
+	if c.Unlabelled != "" {
+		command += " --unlabelled " + local.Quote(location.Redact(c.Unlabelled))
+	}
+	fmt.Fprintf(w, "  see them: %s --html report.html\n", command)
+}
+
+// printMeasure says what accuracies will be measured with.
+func printMeasure(w io.Writer, r *newjob.Result) {
+	switch {
+	case r.HeldOut > 0:
+		fmt.Fprintf(w, "; %d held out to measure accuracies with", r.HeldOut)
+	case r.Look != nil && r.Unlabelled == r.Train:
+		fmt.Fprint(w, "\nwithout labels the accuracy stays unknown, since agreement with the teacher is not accuracy; label 50 pictures, chosen at random, to measure it")
+	case r.Look != nil:
+		fmt.Fprint(w, "; no label is held out, and the accuracy is estimated by cross-validation")
+	}
+	switch {
+	case r.InSeries && r.Leaked > 0:
+		fmt.Fprintf(w, "\nthe pictures come in series, and those of %s are trained on too: the accuracy on new scenes will be lower", count(r.Leaked, "held-out picture"))
+	case r.InSeries && r.HeldOut > 0:
+		fmt.Fprint(w, "\nthe pictures come in series, which are held out whole: the accuracy on new scenes will be lower than on pictures like these")
+	}
+}
+
 // printLook says how the teacher sorts the unlabelled pictures.
 func printLook(w io.Writer, r *newjob.Result) {
 	const most = 12 // classes that are named
@@ -172,10 +204,9 @@ func printMade(w io.Writer, r *newjob.Result, c newjob.Config) error {
 	if n := len(r.LeftOut); n > most {
 		fmt.Fprintf(w, "left out: %s; --json lists all\n", count(n-most, "more picture"))
 	}
+	printFindings(w, r, c)
 	fmt.Fprintf(w, "%s to train on, of %s", count(r.Train, "picture"), count(len(r.Classes), "class"))
-	if r.HeldOut > 0 {
-		fmt.Fprintf(w, "; %d held out to measure accuracies with", r.HeldOut)
-	}
+	printMeasure(w, r)
 	printLook(w, r)
 	where, next := "on this machine", "coordinator run %s --storage run"
 	if c.Workers > 1 {

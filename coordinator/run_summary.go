@@ -60,20 +60,27 @@ func sideBySide(s *local.Summary) (text string) {
 	if s.Costs != nil {
 		costs = *s.Costs
 	}
-	if c.Teacher != nil || costs.Teacher != nil {
-		text = "teacher  " + standing(c.Teacher, costs.Teacher) + "\n"
+	pictures := "new"
+	if c.Range != nil && c.Range.InSeries {
+		pictures = "held-out"
 	}
-	text += "student  " + standing(c.Accuracy, costs.Student)
+	if c.Teacher != nil || costs.Teacher != nil {
+		text = "teacher  " + standing(c.Teacher, pictures, costs.Teacher) + "\n"
+	}
+	text += "student  " + standing(c.Accuracy, pictures, costs.Student)
 	if _, margin, known := strings.Cut(c.Text(), " "); known {
 		text += fmt.Sprintf("  (%s, on %s)", margin, count(c.Images, "picture"))
+	}
+	if c.Range != nil {
+		text += "  " + c.Range.Text()
 	}
 	return text + "\n"
 }
 
-func standing(accuracy *float64, cost *wire.Cost) string {
+func standing(accuracy *float64, pictures string, cost *wire.Cost) string {
 	text := "accuracy not known"
 	if accuracy != nil {
-		text = fmt.Sprintf("%5.1f%% right on new pictures", 100**accuracy)
+		text = fmt.Sprintf("%5.1f%% right on %s pictures", 100**accuracy, pictures)
 	}
 	if cost == nil {
 		return text

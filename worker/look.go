@@ -25,16 +25,18 @@ import (
 	"pupil/storage/dataset"
 	"pupil/worker/setup"
 	"pupil/worker/student"
+	"pupil/worker/student/images"
+	"pupil/worker/student/table"
 )
 
 // looking is what the command was asked.
 type looking struct {
 	caching
-	sheet          string
-	minutes        float64
-	overrides      []string
-	json, progress bool
-	trial          bool
+	sheet, features string
+	minutes         float64
+	overrides       []string
+	json, progress  bool
+	trial           bool
 
 	look wire.Look // the result
 }
@@ -55,6 +57,7 @@ func lookCommand() *cobra.Command {
 	}
 	f := cmd.Flags()
 	f.StringVar(&l.sheet, "sheet", "", "PNG file for a row of images of each class, from the surest to the least sure")
+	f.StringVar(&l.features, "features", "", "file for the features as JSON lines, by the images' sums; the teacher then looks at held-out images too")
 	f.BoolVar(&l.trial, "trial", false, "look at the labelled images alone, and measure the teacher on them by cross-validation")
 	f.Float64Var(&l.minutes, "minutes", 0, "look no longer, and judge by the images so far; 0: look at all")
 	f.StringArrayVar(&l.overrides, "set", nil, "override a key of the job (repeatable)")
@@ -67,6 +70,8 @@ func (l *looking) open(ctx context.Context, file string) (*setup.Job, error) {
 	switch {
 	case l.sheet != "" && (filepath.Ext(l.sheet) != ".png" || !isFolder(filepath.Dir(l.sheet))):
 		return nil, config.Usagef("--sheet is %q; give a name that ends in .png, in a folder that exists", l.sheet)
+	case l.features != "" && !isFolder(filepath.Dir(l.features)):
+		return nil, config.Usagef("--features is %q; give a name in a folder that exists", l.features)
 	case l.sheet != "" && l.trial:
 		return nil, config.Usagef("--trial sorts no images, so there is no --sheet; leave out one of the two")
 	case !(l.minutes >= 0 && l.minutes < 1e6):
@@ -91,15 +96,25 @@ func (l *looking) run(cmd *cobra.Command, file string) error {
 	if err != nil {
 		return err
 	}
+	held, err := l.heldOut(cmd.Context(), j)
+	if err != nil {
+		return err
+	}
 	var bar *meter
-	var first time.Time // of the look, after the teacher's text tower
-	c := student.LookConfig{Threads: runtime.NumCPU(), Cache: l.cache, Progress: func(done, total int) {
+	show := func(done, total int) {
 		if bar == nil {
-			bar, first = newMeter(cmd.ErrOrStderr(), total), time.Now()
+			bar = newMeter(cmd.ErrOrStderr(), total)
 		}
 		if bar.set(done); l.progress {
 			fmt.Fprintf(cmd.ErrOrStderr(), "%d/%d\n", done, total)
 		}
+	}
+	var first time.Time // of the look, after the teacher's text tower
+	c := student.LookConfig{Threads: runtime.NumCPU(), Cache: l.cache, Progress: func(done, total int) {
+		if first.IsZero() {
+			first = time.Now()
+		}
+		show(done, total+held.Count)
 		l.look.Seconds = time.Since(first).Seconds()
 	}}
 	if l.minutes > 0 {
@@ -110,6 +125,10 @@ func (l *looking) run(cmd *cobra.Command, file string) error {
 		do = l.try
 	}
 	sight, err := do(cmd.Context(), j, c)
+	if err == nil && l.features != "" {
+		c.Progress = func(done, total int) { show(sight.Seen+done, sight.Wanted+total) }
+		err = l.writeFeatures(cmd.Context(), j, sight, held, c)
+	}
 	if bar != nil {
 		bar.close()
 	}
@@ -126,6 +145,36 @@ func (l *looking) run(cmd *cobra.Command, file string) error {
 	l.count(sight.Cached, printLine(cmd))
 	l.print(cmd.OutOrStdout())
 	return nil
+}
+
+// heldOut are the images that the teacher looks at for --features alone.
+func (l *looking) heldOut(ctx context.Context, j *setup.Job) (*images.Set, error) {
+	const most = 1000 // as many as it sees at the end of a run
+	if l.features == "" || j.Spec.Dataset.Test == "" {
+		return &images.Set{}, nil
+	}
+	test, err := j.OpenTest(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return images.FromDataset(test, most), nil
+}
+
+func (l *looking) writeFeatures(ctx context.Context, j *setup.Job, sight *student.Sight, held *images.Set, c student.LookConfig) error {
+	return disk.Write(l.features, 0o644, func(w io.Writer) error {
+		t, err := table.New(w, table.JSONL, j.Teacher.Features())
+		if err != nil {
+			return err
+		}
+		take := func(sum string, features []float32) error { return t.Row(table.Row{Name: sum, Values: features}) }
+		if err := sight.Features(take); err != nil {
+			return err
+		}
+		if err := student.LookAt(ctx, j, held, c, take); err != nil {
+			return err
+		}
+		return t.Close()
+	})
 }
 
 func (l *looking) try(ctx context.Context, j *setup.Job, c student.LookConfig) (*student.Sight, error) {

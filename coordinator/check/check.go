@@ -213,6 +213,23 @@ func (r *Result) Groups() [][]string {
 	return groups
 }
 
+// Leaks counts the held-out pictures that have a near copy, or a picture of their series, among those to train on. Both are given by their sums. The very
+// same files do not count, since runs leave them out.
+func (r *Result) Leaks(train, held []string) int {
+	trained, leaked := map[string]bool{}, map[string]bool{}
+	for _, sum := range train {
+		trained[sum] = true
+	}
+	for _, f := range r.Findings {
+		if slices.ContainsFunc(f.pictures, func(i int) bool { return trained[r.from.Pictures[i].Sum] }) {
+			for _, i := range f.pictures {
+				leaked[r.from.Pictures[i].Sum] = true
+			}
+		}
+	}
+	return len(slices.DeleteFunc(slices.Clone(held), func(sum string) bool { return !leaked[sum] || trained[sum] }))
+}
+
 func (c *Collection) finding(f review.Finding) Finding {
 	out := Finding{Kind: f.Kind, Suggested: c.class(f.Suggested), Score: rounded(f.Score), Reason: f.Reason, pictures: f.Pictures}
 	first, label := c.Pictures[f.Pictures[0]], -1

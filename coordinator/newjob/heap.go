@@ -8,15 +8,11 @@ import (
 	"slices"
 	"strings"
 
+	"pupil/coordinator/check"
 	"pupil/coordinator/recipe"
 	"pupil/internal/plural"
 	"pupil/storage/dataset"
 )
-
-// isHeap says whether a folder among the classes holds pictures without one.
-func isHeap(class string) bool {
-	return strings.EqualFold(class, "unlabelled") || strings.EqualFold(class, "unlabeled")
-}
 
 // relabel gives a source other classes, by their names. Pictures of the rest lose their label, and keep their folder in their name.
 func relabel(s *dataset.Source, classes []string) {
@@ -34,7 +30,7 @@ func relabel(s *dataset.Source, classes []string) {
 
 // separate takes the pictures without a label out of a source, if the user has asked to learn from such; else heap is nil.
 func (m *maker) separate(s *dataset.Source) (heap []dataset.Image, err error) {
-	classes := slices.DeleteFunc(slices.Clone(s.Classes), isHeap)
+	classes := slices.DeleteFunc(slices.Clone(s.Classes), check.IsHeap)
 	if m.Classes != nil {
 		if others := slices.DeleteFunc(classes, func(c string) bool { return slices.Contains(m.Classes, c) }); len(others) > 0 {
 			m.warn("pictures in folders that --classes does not name count as unlabelled: %s", some(others))
@@ -68,13 +64,16 @@ func some(names []string) string {
 }
 
 // addHeap adds the unlabelled pictures to those to train on, but for copies of these and of the held-out ones. It tells p their shape.
-func (m *maker) addHeap(ctx context.Context, train *dataset.Source, heap []dataset.Image, known map[string]bool, p *recipe.Pictures) error {
+func (m *maker) addHeap(ctx context.Context, heap []dataset.Image, folder string, p *recipe.Pictures) error {
 	if len(heap) == 0 {
 		return nil
 	}
-	bar := m.Progress("looking at", "unlabelled pictures")
-	survey, err := (&dataset.Source{Place: train.Place, Images: heap}).Survey(ctx, bar.Set)
-	if bar.Close(); err != nil {
+	known := map[string]bool{}
+	for _, picture := range m.pile.all.Pictures {
+		known[picture.Sum] = true
+	}
+	survey, err := m.survey(ctx, &dataset.Source{Place: m.pile.labelled.Place, Images: heap}, folder, false, "unlabelled pictures")
+	if err != nil {
 		return err
 	}
 	p.Side, p.Long = survey.Side, p.Long || long(survey, len(heap))
@@ -85,7 +84,7 @@ func (m *maker) addHeap(ctx context.Context, train *dataset.Source, heap []datas
 			copies++
 			continue
 		}
-		known[sum], train.Images = true, append(train.Images, image)
+		known[sum], m.pile.heap = true, append(m.pile.heap, image)
 	}
 	if copies > 0 {
 		m.Notice(fmt.Sprintf("left out of the unlabelled pictures: %s of labelled, held-out or other ones", plural.Count(copies, "duplicate")))
@@ -95,7 +94,7 @@ func (m *maker) addHeap(ctx context.Context, train *dataset.Source, heap []datas
 
 // openHeap finds the pictures of --unlabelled, whatever folders they are in.
 func (m *maker) openHeap(ctx context.Context) (*dataset.Source, error) {
-	s, err := open(ctx, m.Unlabelled, nil)
+	s, err := m.openPictures(ctx, m.Unlabelled, nil)
 	if err != nil {
 		return nil, fmt.Errorf("--unlabelled: %w", err)
 	}

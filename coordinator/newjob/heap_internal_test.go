@@ -38,11 +38,12 @@ func TestHeaps(t *testing.T) {
 		heap, held           int
 		said                 string
 	}{
-		"beside the labels": {folders{"a": {0, 5}, "b": {5, 10}}, folders{"x": {10, 13}, "a": {13, 17}}, nil, []int{4, 4}, 7, 2, ""},
-		"among the classes": {folders{"a": {0, 5}, "b": {5, 10}, "Unlabeled": {10, 16}}, folders{"": {16, 18}}, nil, []int{4, 4}, 8, 2, ""},
+		"beside the labels": {folders{"a": {0, 5}, "b": {5, 10}}, folders{"x": {10, 13}, "a": {13, 17}}, nil, []int{5, 5}, 7, 0, ""},
+		"among the classes": {folders{"a": {0, 5}, "b": {5, 10}, "Unlabeled": {10, 16}}, folders{"": {16, 18}}, nil, []int{5, 5}, 8, 0, ""},
+		"many labels":       {folders{"a": {0, 25}, "b": {25, 50}}, folders{"": {50, 52}}, nil, []int{20, 20}, 2, 10, ""},
 		"with copies":       {folders{"train/a": {0, 2}, "train/b": {2, 4}, "test/a": {4, 6}}, folders{"": {0, 9}}, nil, []int{2, 2}, 3, 2, "6 duplicates"},
 		"words alone":       {folders{"": {0, 6}}, nil, []string{"b", "a"}, []int{0, 0}, 6, 0, ""},
-		"words and labels":  {folders{"a": {0, 5}, "2024": {5, 9}}, nil, []string{"b", "a"}, []int{0, 4}, 4, 1, "count as unlabelled: 2024"},
+		"words and labels":  {folders{"a": {0, 5}, "2024": {5, 9}}, nil, []string{"b", "a"}, []int{0, 5}, 4, 0, "count as unlabelled: 2024"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var notices []string

@@ -59,6 +59,11 @@ type Result struct {
 	Look       *wire.Look `json:"look,omitempty"`       // how it does
 	Sheet      string     `json:"sheet,omitempty"`      // path of the SheetFile
 	Trials     []Trial    `json:"trials,omitempty"`     // of the teachers that were candidates
+
+	Checked  int      `json:"checked"`             // pictures that were reviewed: all, or those that the teacher had the time to see
+	Findings []string `json:"findings,omitempty"`  // the gist of that
+	InSeries bool     `json:"in_series,omitempty"` // so many are in series that a random split would flatter
+	Leaked   int      `json:"leaked,omitempty"`    // held-out pictures with a near copy, or a picture of their series, among those to train on
 	recipe.Summary
 }
 

@@ -87,7 +87,7 @@ func TestExpert(t *testing.T) {
 		t.Fatalf("the teacher is %+v, error %v", teacher, err)
 	}
 	for classes, want := range map[string]bool{"Coat Bag": true, "Coat Bag Dress": false, "": false} {
-		teacher.Classes, m.work = strings.Fields(classes), t.TempDir()
+		teacher.Classes, m.work, m.pile = strings.Fields(classes), t.TempDir(), pile{}
 		w := recipe.Wish{Teacher: teacher}
 		if err := m.pack(t.Context(), &w); err != nil || w.Expert != want {
 			t.Errorf("with the classes %q: expert %t, error %v", classes, w.Expert, err)

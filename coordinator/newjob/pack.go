@@ -11,6 +11,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"pupil/coordinator/check"
 	"pupil/coordinator/recipe"
 	"pupil/internal/disk"
 	"pupil/storage/dataset"
@@ -25,10 +26,12 @@ type maker struct {
 	result *Result
 	noHub  error     // why the hub is not asked again; nil: it is
 	until  time.Time // when the teachers' time is over
+	pile   pile
 }
 
 func (m *maker) make(ctx context.Context, name string) error {
 	w := recipe.Wish{Name: name, Train: dataset.SplitTrain, Minutes: m.Minutes, Workers: m.Workers, Threads: runtime.NumCPU(), Small: m.Small}
+	defer m.pile.close()
 	w.Cache = diskcache.New("", diskcache.DefaultSize, nil).Capacity()
 	var err error
 	if w.Teacher, err = m.open(ctx, "--teacher", m.Teacher, "teacher"); err != nil {
@@ -43,6 +46,9 @@ func (m *maker) make(ctx context.Context, name string) error {
 	if err := m.chooseNetworks(ctx, &w); err != nil {
 		return err
 	}
+	if err := m.split(ctx, &w); err != nil { // with a teacher, few labels need no hold-out
+		return err
+	}
 	if err := errors.Join(m.tellSeen(ctx, "--teacher", w.Teacher, w.Test), m.tellSeen(ctx, "--start-from", w.Start, w.Test)); err != nil {
 		return err
 	}
@@ -54,6 +60,9 @@ func (m *maker) make(ctx context.Context, name string) error {
 		if before, err = m.teach(ctx, &w); err != nil {
 			return err
 		}
+	}
+	if err := m.review(ctx, &w); err != nil {
+		return err
 	}
 	r, err := recipe.Choose(w)
 	if err != nil {
@@ -77,7 +86,7 @@ func (m *maker) write(r *recipe.Recipe) error {
 
 // enough is the shorter side of a packed picture, in pixels: a quarter of it, cut out at random, nearly fills the largest network of a recipe.
 // Photographs of phones would take longer to decode than the student takes to learn from them.
-const enough = 384
+const enough = check.Side
 
 // pack packs the pictures, and tells the wish what they are like.
 func (m *maker) pack(ctx context.Context, w *recipe.Wish) error {
@@ -88,16 +97,14 @@ func (m *maker) pack(ctx context.Context, w *recipe.Wish) error {
 	if len(splits) == 0 {
 		splits = []dataset.Split{{Name: dataset.SplitTrain, Place: m.Pictures}}
 	}
-	all, err := open(ctx, splits[0].Place, nil)
+	all, err := m.openPictures(ctx, splits[0].Place, nil)
 	if err != nil {
 		return err
 	}
-	defer all.Close()                        // what was unpacked, after all is packed
 	if sameClasses(all.Classes, w.Teacher) { // in another order the labels would not be the teacher's outputs
-		if all, err = open(ctx, splits[0].Place, w.Teacher.Classes); err != nil {
+		if all, err = m.openPictures(ctx, splits[0].Place, w.Teacher.Classes); err != nil {
 			return err
 		}
-		defer all.Close()
 		w.Expert = len(all.Classes) > 1
 	}
 	heap, err := m.separate(all)
@@ -109,92 +116,79 @@ func (m *maker) pack(ctx context.Context, w *recipe.Wish) error {
 		if err != nil {
 			return err
 		}
-		defer more.Close()
 		heap, all.Refused = append(heap, more.Images...), append(all.Refused, more.Refused...)
 	}
 	w.Head, w.Prompt = heap != nil, m.prompt()
 	w.Pictures.Sided = sided(all.Classes)
-	return m.packAll(ctx, all, heap, splits[1:], w)
+	return m.packAll(ctx, all, heap, splits, w)
 }
 
-// packAll packs the pictures to measure with, from the other splits or else from all, and then those to train on.
-func (m *maker) packAll(ctx context.Context, all *dataset.Source, heap []dataset.Image, others []dataset.Split, w *recipe.Wish) (err error) {
-	train, known := all, map[string]bool{} // the sums of all pictures but the heap's
-	if len(all.Images) > 0 || len(heap) == 0 {
-		survey, err := m.look(ctx, all)
-		if err != nil {
+// packAll packs the pictures to measure with, from the other splits or else from all, and those to train on.
+func (m *maker) packAll(ctx context.Context, all *dataset.Source, heap []dataset.Image, splits []dataset.Split, w *recipe.Wish) (err error) {
+	p, folder := &m.pile, ""
+	if len(splits) > 1 {
+		folder = check.Folder(splits[0])
+	}
+	if p.labelled = all; len(all.Images) > 0 || len(heap) == 0 {
+		if p.survey, err = m.look(ctx, all, folder); err != nil {
 			return err
 		}
-		w.Pictures.Side, w.Pictures.Long = survey.Side, long(survey, len(all.Images))
-		for i := range all.Images {
-			known[survey.Sum(i)] = true
-		}
-		if len(others) == 0 && len(all.Classes) > 1 {
-			var held *dataset.Source
-			if train, held, err = m.holdOut(ctx, all, survey, w.Start); err != nil {
-				return err
-			}
-			if len(held.Images) > 0 || !w.Head {
-				err = m.packTest(ctx, held, dataset.SplitTest, w, known)
-			}
-			if err != nil {
+		w.Pictures.Side, w.Pictures.Long = p.survey.Side, long(p.survey, len(all.Images))
+		if len(splits) == 1 && len(all.Classes) > 1 {
+			if err := m.prepareHoldOut(ctx, w.Start); err != nil {
 				return err
 			}
 		}
 	} else {
 		m.tellOthers(all)
 	}
-	for _, split := range others { // test comes after val, and counts
-		s, err := open(ctx, split.Place, nil)
+	for _, split := range splits[1:] { // test comes after val, and counts
+		s, err := m.openPictures(ctx, split.Place, nil)
 		if err != nil {
 			return err
 		}
-		defer s.Close()
-		m.compareClasses(split.Name, train.Classes, s.Classes)
-		if err := m.packTest(ctx, s, split.Name, w, known); err != nil {
+		m.compareClasses(split.Name, all.Classes, s.Classes)
+		if err := m.packTest(ctx, s, split.Name, w); err != nil {
+			return err
+		}
+		if _, err := m.survey(ctx, s, check.Folder(split), true, split.Name+" pictures"); err != nil {
 			return err
 		}
 	}
-	labelled := len(train.Images)
-	if err := m.addHeap(ctx, train, heap, known, &w.Pictures); err != nil {
+	if err := m.addHeap(ctx, heap, folder, &w.Pictures); err != nil {
 		return err
 	}
-	manifest, err := m.importInto(ctx, train, dataset.SplitTrain)
-	m.result.Train, m.result.Classes, m.result.Unlabelled = manifest.Count, manifest.Classes, min(len(train.Images)-labelled, manifest.Count)
-	p := &w.Pictures
-	p.Train, p.Classes, p.Channels = manifest.Count, byClass(train), manifest.Channels
-	return err
+	return m.split(ctx, w)
 }
 
-// open finds the pictures of a place, which are read no larger than they are packed.
-func open(ctx context.Context, place string, classes []string) (*dataset.Source, error) {
+// openPictures finds the pictures of a place, which are read no larger than they are packed.
+func (m *maker) openPictures(ctx context.Context, place string, classes []string) (*dataset.Source, error) {
 	s, err := dataset.OpenSourceWith(ctx, place, dataset.SourceOptions{Classes: classes})
 	if err != nil {
 		return nil, usage{err}
 	}
 	s.Smaller(enough)
+	m.pile.sources = append(m.pile.sources, s)
 	return s, nil
 }
 
-// packTest packs pictures to measure accuracies with, and adds their sums to the known ones.
-func (m *maker) packTest(ctx context.Context, s *dataset.Source, name string, w *recipe.Wish, known map[string]bool) error {
+// packTest packs pictures to measure accuracies with.
+func (m *maker) packTest(ctx context.Context, s *dataset.Source, name string, w *recipe.Wish) error {
 	manifest, err := m.importInto(ctx, s, name)
 	m.result.HeldOut, w.Pictures.Held, w.Test = manifest.Count, manifest.Count, name
-	if err != nil || !w.Head {
-		return err
-	}
-	sums, err := m.sums(ctx, name)
-	for _, sum := range sums {
-		known[sum] = true
-	}
 	return err
 }
 
+// survey reads some pictures, and adds them to those that are reviewed.
+func (m *maker) survey(ctx context.Context, s *dataset.Source, folder string, test bool, unit string) (*dataset.Survey, error) {
+	bar := m.Progress("looking at", unit)
+	defer bar.Close()
+	return m.pile.all.Add(ctx, s, folder, test, bar.Set)
+}
+
 // look surveys the pictures, and tells what their owner may want to know.
-func (m *maker) look(ctx context.Context, s *dataset.Source) (*dataset.Survey, error) {
-	bar := m.Progress("looking at", "pictures")
-	survey, err := s.Survey(ctx, bar.Set)
-	bar.Close()
+func (m *maker) look(ctx context.Context, s *dataset.Source, folder string) (*dataset.Survey, error) {
+	survey, err := m.survey(ctx, s, folder, false, "pictures")
 	if err != nil {
 		return nil, err
 	}
@@ -205,21 +199,6 @@ func (m *maker) look(ctx context.Context, s *dataset.Source) (*dataset.Survey, e
 	m.tellTwins(survey.Twins)
 	m.tellCopies(survey)
 	return survey, nil
-}
-
-// holdOut keeps some pictures for measuring, none that the weights to start from know.
-func (m *maker) holdOut(ctx context.Context, s *dataset.Source, survey *dataset.Survey, start *recipe.Model) (train, held *dataset.Source, err error) {
-	if start != nil {
-		if survey.Seen, err = m.seen(ctx, m.place(start)); err != nil {
-			return nil, nil, err
-		}
-	}
-	share := m.HoldOut
-	if share == 0 {
-		share = usualShare(len(s.Images))
-	}
-	train, held = s.HoldOut(survey, share)
-	return train, held, nil
 }
 
 // long says whether so many of some pictures are far from square that networks should see all of them whole.
@@ -234,14 +213,6 @@ func byClass(s *dataset.Source) []int {
 		}
 	}
 	return counts
-}
-
-// usualShare is the share of the pictures that are held out: a tenth, but 200 pictures at least, since with fewer an accuracy is uncertain by
-// more than three points, as long as that is not more than a fifth; and not more than 2,000, which give one point.
-func usualShare(pictures int) float64 {
-	const least, most = 200, 2000
-	n := float64(pictures)
-	return min(max(0.1*n, min(least, 0.2*n)), most) / n
 }
 
 // importInto packs a source into a folder of the job.

@@ -63,15 +63,20 @@ func (m *maker) tellSeen(ctx context.Context, flag string, model *recipe.Model, 
 
 // sums are those of the pictures of a dataset in the job's folder.
 func (m *maker) sums(ctx context.Context, folder string) ([]string, error) {
-	url, err := location.FromPath(filepath.Join(m.work, folder))
-	if err != nil {
-		return nil, err
-	}
-	d, err := openDataset(ctx, url)
+	d, err := m.packed(ctx, folder)
 	if err != nil {
 		return nil, err
 	}
 	return d.Sums(ctx)
+}
+
+// packed opens a dataset in the job's folder.
+func (m *maker) packed(ctx context.Context, folder string) (*dataset.Dataset, error) {
+	url, err := location.FromPath(filepath.Join(m.work, folder))
+	if err != nil {
+		return nil, err
+	}
+	return openDataset(ctx, url)
 }
 
 func openDataset(ctx context.Context, url string) (*dataset.Dataset, error) {

@@ -116,7 +116,7 @@ func (m *maker) challenge(ctx context.Context, w *recipe.Wish, first *wire.Look)
 
 // sort has the teacher look at the pictures, which fills the feature cache for the run, and tells what it makes of them. each is its pace, if that is known.
 func (m *maker) sort(ctx context.Context, w *recipe.Wish, each float64) (minutes float64, err error) {
-	look, err := m.watch(ctx, *w, "the teacher looks at", m.left(), "--sheet", filepath.Join(m.work, SheetFile))
+	look, err := m.watch(ctx, *w, "the teacher looks at", m.left(), "--sheet", filepath.Join(m.work, SheetFile), "--features", filepath.Join(m.work, featuresFile))
 	if err != nil {
 		return 0, err
 	}

@@ -25,6 +25,34 @@ type Classifier struct {
 
 	// PeerImages are the held-out images by which Untrained and Teacher were judged, when they are a sample (evaluate.quick); else 0.
 	PeerImages int `json:"peer_images,omitempty"`
+
+	Range          *Range           `json:"range,omitempty"`           // nil: nothing tells
+	CrossValidated *CrossValidation `json:"cross_validated,omitempty"` // of a job with few labels, none of which is held out
+}
+
+// Range is the accuracy to expect on new pictures.
+type Range struct {
+	Low      float64 `json:"low"`
+	High     float64 `json:"high"`
+	InSeries bool    `json:"in_series"` // the pictures come in series: Low is for new scenes, and High for pictures like these
+}
+
+// Text is the range for a reader.
+func (r *Range) Text() string {
+	low, high := 100*r.Low, 100*r.High
+	if r.InSeries {
+		return fmt.Sprintf("expect from %.0f%% on new scenes to %.0f%% on pictures like these", low, high)
+	}
+	return fmt.Sprintf("expect %.0f%% to %.0f%% on new pictures like these", low, high)
+}
+
+// CrossValidation has the accuracies of heads on the features of networks that have not learned the labels.
+type CrossValidation struct {
+	Labels    int     `json:"labels"`
+	Teacher   float64 `json:"teacher"`
+	Untrained float64 `json:"untrained"` // the student before its first step
+
+	Learned float64 `json:"learned"` // share of the labels that the trained student gets right, which is no accuracy
 }
 
 // Text is the accuracy for a reader; "" without one.

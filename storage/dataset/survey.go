@@ -126,40 +126,6 @@ func (v *Survey) findTwins(images []Image) {
 	}
 }
 
-// HoldOut splits the images in two: a share of each class is held out, but of a class whose images do not all look the same one at least,
-// and one at least stays. Images with the same bytes stay together, and so do copies of one class in another size or quality, so none that is
-// held out is in the other part. Which ones are held out is a function of the images' bytes, and not of their names or order.
-func (s *Source) HoldOut(v *Survey, share float64) (train, held *Source) {
-	out := map[[32]byte]bool{}
-	for _, groups := range v.groups {
-		images := 0
-		for _, group := range groups {
-			images += len(group)
-		}
-		wanted := max(int(share*float64(images)+0.5), 1)
-		most := min(wanted+max(wanted/4, 1), images-1)
-		n := 0
-		for _, group := range groups {
-			if n < wanted && n+len(group) <= most && !v.knows(group) {
-				n += len(group)
-				for _, i := range group {
-					out[v.sums[i]] = true
-				}
-			}
-		}
-	}
-	train, held = s.part(), s.part()
-	train.Refused, train.Others, train.Notes = s.Refused, s.Others, s.Notes
-	for i, m := range s.Images {
-		if out[v.sums[i]] {
-			held.Images = append(held.Images, m)
-		} else {
-			train.Images = append(train.Images, m)
-		}
-	}
-	return train, held
-}
-
 // Sum is that of an image of the source, as [Sum] gives it; "" if it could not be read.
 func (v *Survey) Sum(image int) string {
 	if v.sums[image] == [32]byte{} {

@@ -49,7 +49,11 @@ func (e *evaluation) conclude(ctx context.Context, m *Model, present *Classifier
 		}
 	}
 	f.Classifier = *w
-	r.Classifier, r.Verdict = w, verdict.Of(f)
+	if err := e.outlook(ctx, m, c, &f); err != nil {
+		return err
+	}
+	f.Classifier.Range = verdict.Range(f)
+	r.Classifier, r.Verdict = new(f.Classifier), verdict.Of(f)
 	return nil
 }
 

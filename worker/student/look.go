@@ -34,6 +34,7 @@ type Sight struct {
 	problem fewshot.Problem
 	numbers []int // of the problem's images in the dataset
 	names   []string
+	sums    []string
 }
 
 // priority lists the images that a teacher is to see: the labelled ones, up to a limit (0: all) and of each class in turn, and then the others. Any first
@@ -100,7 +101,7 @@ func (s *Sight) add(number int, r Result, words *Classifier) {
 	}
 	p := &s.problem
 	s.numbers, s.names, p.Features, p.Labels = append(s.numbers, number), append(s.names, r.Name), append(p.Features, r.Pooled...), append(p.Labels, r.Label)
-	if words != nil {
+	if s.sums = append(s.sums, r.Sum); words != nil {
 		logits := words.words.logits(r.Pooled)
 		p.Likeness = append(p.Likeness, float32(slices.Max(logits)))
 		p.Hints = append(p.Hints, Softmax(logits)...)

@@ -11,6 +11,7 @@ import (
 	"pupil/coordinator/wire"
 	"pupil/internal/plain"
 	"pupil/internal/plural"
+	"pupil/storage/dataset"
 )
 
 // Figures are what a verdict is made of.
@@ -23,6 +24,8 @@ type Figures struct {
 	Missing    []string         // classes of the held-out images that the training images lack
 	Known      int              // held-out images that are training images, too
 	Mistakes   string           // where the sheet of mistakes lies; "": there is none
+	Review     dataset.Review   // of the training images
+	Unlabelled bool             // none of these has a label
 }
 
 // z is that of a 95% interval.
@@ -63,10 +66,9 @@ func Of(f Figures) *wire.Verdict {
 		MissingClasses: f.Missing, KnownImages: f.Known, Mistakes: f.Mistakes,
 	}
 	if c.Accuracy == nil {
-		v.Findings = append(v.Findings, "How good it is on new pictures is not known: the job has no held-out pictures of its classes.")
-		v.Findings = append(v.Findings, left(f)...)
+		finding, next := unmeasured(f)
+		v.Findings, v.Next = slices.Concat([]string{finding}, caveats(f), left(f)), []string{next}
 		v.Brief = v.Findings
-		v.Next = append(v.Next, "Put a tenth of the pictures of each class aside before the training, and name them with dataset.test: then a run can say how good its student is.")
 		return v
 	}
 	judged := c.Images
@@ -85,7 +87,7 @@ func Of(f Figures) *wire.Verdict {
 	v.Findings = append(v.Findings, fmt.Sprintf("Of %s that it was not trained on, the student classifies %s correctly (± %s).",
 		plural.Count(c.Images, "picture"), percent(*c.Accuracy), plural.Count(Points(c.Margin), "point")))
 	v.Findings = append(v.Findings, peers(c, v.Compared)...)
-	v.Brief = slices.Concat(progress(c, v), left(f), confusions(v))
+	v.Brief = slices.Concat(caveats(f), progress(c, v), left(f), confusions(v))
 	v.Findings = append(v.Findings, v.Brief...)
 	v.Next = next(f, v)
 	return v

@@ -1,0 +1,113 @@
+package newjob
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+
+	"pupil/coordinator/check"
+	"pupil/coordinator/recipe"
+	"pupil/storage/dataset"
+	"pupil/storage/location"
+)
+
+// featuresFile is in the job's folder while it is made: what the teacher has seen.
+const featuresFile = "features.jsonl"
+
+// review checks the pictures as `coordinator check` does, with the features that the teacher has computed anyway. It holds the series that these
+// show out whole, and leaves for the run what bears on its accuracies.
+func (m *maker) review(ctx context.Context, w *recipe.Wish) error {
+	p := &m.pile
+	r, err := m.check(ctx)
+	if err != nil {
+		return err
+	}
+	m.result.Checked, m.result.Findings = r.Pictures, r.Gist()
+	if look := m.result.Look; p.ours && look != nil && look.Seen == look.Images && w.Labelled == 0 { // else the run would have to look at other pictures
+		p.survey.Join(r.Groups())
+		if err := m.split(ctx, w); err != nil {
+			return err
+		}
+	}
+	known := dataset.Review{InSeries: r.InSeries || p.pixels != nil && p.pixels.InSeries}
+	if r.Accuracy != nil && r.InSeries {
+		known.Alike, known.Scenes = r.Accuracy.Alike, r.Accuracy.Scenes
+	}
+	known.ChoseTeacher = len(m.result.Trials) > 1 && (w.Test == "" || p.splits > 1)
+	if w.Test != "" {
+		if known.Test, known.Leaked, err = m.leaks(ctx, w.Test, r); err != nil {
+			return err
+		}
+	}
+	m.result.InSeries, m.result.Leaked = known.InSeries, known.Leaked
+	url, err := location.FromPath(filepath.Join(m.work, dataset.SplitTrain))
+	if err != nil {
+		return err
+	}
+	b, err := location.Open(ctx, url)
+	if err != nil {
+		return err
+	}
+	return known.Write(ctx, b)
+}
+
+// check reviews the pictures that the teacher has seen, or else all by their pixels.
+func (m *maker) check(ctx context.Context) (*check.Result, error) {
+	p := &m.pile
+	features, err := takeFeatures(filepath.Join(m.work, featuresFile))
+	if err != nil {
+		return nil, fmt.Errorf("read the teacher's features: %w", err)
+	}
+	if seen, matrix := p.all.Only(features); len(seen.Pictures) > 0 {
+		return seen.Review(ctx, matrix, 0)
+	}
+	if p.pixels != nil && p.pixels.Pictures == len(p.all.Pictures) {
+		return p.pixels, nil
+	}
+	return p.all.Review(ctx, nil, 0)
+}
+
+// takeFeatures reads features by their pictures' sums, and removes their file. There are none if no teacher has looked.
+func takeFeatures(file string) (map[string][]float32, error) {
+	f, err := os.Open(file)
+	if errors.Is(err, os.ErrNotExist) {
+		return nil, nil
+	} else if err != nil {
+		return nil, err
+	}
+	features := map[string][]float32{}
+	for rows := json.NewDecoder(f); err == nil; {
+		var row struct {
+			Name     string
+			Features []float32
+		}
+		if err = rows.Decode(&row); err == nil {
+			features[row.Name] = row.Features
+		}
+	}
+	if f.Close(); !errors.Is(err, io.EOF) {
+		return nil, err
+	}
+	return features, os.Remove(file)
+}
+
+// leaks returns the digest of the held-out pictures, and how many of them have their like among those to train on.
+func (m *maker) leaks(ctx context.Context, folder string, r *check.Result) (digest string, leaked int, err error) {
+	test, err := m.packed(ctx, folder)
+	if err != nil {
+		return "", 0, err
+	}
+	held, err := test.Sums(ctx)
+	if err != nil {
+		return "", 0, err
+	}
+	train, err := m.sums(ctx, dataset.SplitTrain)
+	if leaked = r.Leaks(train, held); m.pile.pixels != nil {
+		leaked = max(leaked, m.pile.pixels.Leaks(train, held))
+	}
+	return test.Digest(), leaked, err
+}

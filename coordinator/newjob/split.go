@@ -1,0 +1,105 @@
+package newjob
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"pupil/coordinator/check"
+	"pupil/coordinator/recipe"
+	"pupil/storage/dataset"
+)
+
+// pile is the user's pictures, which stay open until the job is made: what the teacher sees can change which ones are held out.
+type pile struct {
+	sources  []*dataset.Source
+	all      check.Collection
+	labelled *dataset.Source
+	survey   *dataset.Survey // of labelled; nil: it has no pictures
+	heap     []dataset.Image
+	ours     bool          // the user has held out no pictures, so some are chosen here
+	pixels   *check.Result // the review of labelled by its pixels, if ours
+
+	held    []dataset.Image // as they are packed, if ours
+	splits  int             // how often that was done
+	leftOut int             // pictures that were left out before
+}
+
+func (p *pile) close() {
+	for _, s := range p.sources {
+		s.Close() // temporary files only
+	}
+}
+
+// few says whether labels are too scarce to hold some out: cross-validation then measures with all of them, and the student learns from all.
+func (m *maker) few() bool {
+	const each, most = 20, 1000
+	labels := len(m.pile.labelled.Images)
+	return m.HoldOut == 0 && labels <= min(each*len(m.pile.labelled.Classes), most)
+}
+
+// split packs the pictures to train on, and those to hold out unless the user has chosen them. Called again, it packs them anew if other ones are to be held out.
+func (m *maker) split(ctx context.Context, w *recipe.Wish) error {
+	p := &m.pile
+	train, held := new(*p.labelled), &dataset.Source{}
+	if p.ours && !(w.Head && m.few()) {
+		share := m.HoldOut
+		if share == 0 {
+			share = usualShare(len(train.Images))
+		}
+		train, held = train.HoldOut(p.survey, share)
+	}
+	if p.splits == 0 {
+		p.leftOut = len(m.result.LeftOut)
+	} else if slices.EqualFunc(held.Images, p.held, func(a, b dataset.Image) bool { return a.Label == b.Label && a.Name == b.Name }) {
+		return nil
+	} else if err := m.unpack(w); err != nil {
+		return err
+	}
+	p.held, p.splits = held.Images, p.splits+1
+	if len(held.Images) > 0 {
+		if err := m.packTest(ctx, held, dataset.SplitTest, w); err != nil {
+			return err
+		}
+	}
+	train.Images = slices.Concat(train.Images, p.heap)
+	manifest, err := m.importInto(ctx, train, dataset.SplitTrain)
+	m.result.Train, m.result.Classes, m.result.Unlabelled = manifest.Count, manifest.Classes, min(len(p.heap), manifest.Count)
+	w.Pictures.Train, w.Pictures.Classes, w.Pictures.Channels = manifest.Count, byClass(train), manifest.Channels
+	return err
+}
+
+// unpack undoes a split.
+func (m *maker) unpack(w *recipe.Wish) error {
+	m.result.HeldOut, m.result.LeftOut, w.Pictures.Held, w.Test = 0, m.result.LeftOut[:m.pile.leftOut], 0, ""
+	if err := os.RemoveAll(filepath.Join(m.work, dataset.SplitTest)); err != nil {
+		return err
+	}
+	return os.RemoveAll(filepath.Join(m.work, dataset.SplitTrain))
+}
+
+// prepareHoldOut tells the survey what must not be held out, or only together: what the weights to start from know, and the series that pixels show.
+func (m *maker) prepareHoldOut(ctx context.Context, start *recipe.Model) (err error) {
+	p := &m.pile
+	if start != nil {
+		if p.survey.Seen, err = m.seen(ctx, m.place(start)); err != nil {
+			return err
+		}
+	}
+	if p.ours = true; len(p.all.Pictures) == 0 { // packing says why
+		return nil
+	}
+	if p.pixels, err = p.all.Review(ctx, nil, 0); err == nil {
+		p.survey.Join(p.pixels.Groups())
+	}
+	return err
+}
+
+// usualShare is the share of the pictures that are held out: a tenth, but 200 pictures at least, since with fewer an accuracy is uncertain by
+// more than three points, as long as that is not more than a fifth; and not more than 2,000, which give one point.
+func usualShare(pictures int) float64 {
+	const least, most = 200, 2000
+	n := float64(pictures)
+	return min(max(0.1*n, min(least, 0.2*n)), most) / n
+}

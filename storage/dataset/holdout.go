@@ -1,0 +1,87 @@
+package dataset
+
+import "slices"
+
+// Join keeps more images together in HoldOut, such as those of a series. Each group names its images by their Sum; unknown ones are ignored.
+func (v *Survey) Join(groups [][]string) {
+	joined := map[string]int{}
+	for g, sums := range groups {
+		for _, sum := range sums {
+			joined[sum] = g
+		}
+	}
+	for class, old := range v.groups {
+		parent, first := make([]int, len(old)), map[int]int{} // a union-find forest of the old groups, and the first of these in each new one
+		root := func(i int) int {
+			for parent[i] != i {
+				parent[i] = parent[parent[i]]
+				i = parent[i]
+			}
+			return i
+		}
+		for i, group := range old {
+			parent[i] = i
+			for _, image := range group {
+				if g, ok := joined[v.Sum(image)]; ok {
+					if _, met := first[g]; !met {
+						first[g] = i
+					}
+					a, b := root(i), root(first[g])
+					parent[max(a, b)] = min(a, b)
+				}
+			}
+		}
+		merged := make([][]int, len(old))
+		for i, group := range old {
+			merged[root(i)] = append(merged[root(i)], group...)
+		}
+		v.groups[class] = slices.DeleteFunc(merged, func(group []int) bool { return group == nil })
+	}
+}
+
+// HoldOut splits the images in two: a share of each class is held out, but of a class whose images do not all look the same one at least,
+// and one at least stays. Images with the same bytes stay together, and so do copies of one class in another size or quality and the groups of Join, so none
+// that is held out is in the other part. Which ones are held out is a function of the images' bytes and of these groups, not of their names or order.
+func (s *Source) HoldOut(v *Survey, share float64) (train, held *Source) {
+	out := v.held(share, 3)
+	if float64(2*len(out)) < share*float64(len(s.Images)) { // few long series: better half of a class than no accuracy
+		out = v.held(share, 2)
+	}
+	train, held = s.part(), s.part()
+	train.Refused, train.Others, train.Notes = s.Refused, s.Others, s.Notes
+	for i, m := range s.Images {
+		if out[v.sums[i]] {
+			held.Images = append(held.Images, m)
+		} else {
+			train.Images = append(train.Images, m)
+		}
+	}
+	return train, held
+}
+
+// held chooses whole groups of each class, up to about a share of it. Where these fall far short, it adds the smallest other one, up to 1/parts of the class.
+func (v *Survey) held(share float64, parts int) map[[32]byte]bool {
+	out := map[[32]byte]bool{}
+	for _, groups := range v.groups {
+		images := len(slices.Concat(groups...))
+		wanted := max(int(share*float64(images)+0.5), 1)
+		most := min(wanted+max(wanted/4, 1), images-1)
+		var taken, smallest []int
+		for _, group := range groups {
+			switch {
+			case v.knows(group):
+			case len(taken) < wanted && len(taken)+len(group) <= most:
+				taken = append(taken, group...)
+			case smallest == nil || len(group) < len(smallest):
+				smallest = group
+			}
+		}
+		if 2*len(taken) < wanted && parts*(len(taken)+len(smallest)) <= images {
+			taken = append(taken, smallest...)
+		}
+		for _, i := range taken {
+			out[v.sums[i]] = true
+		}
+	}
+	return out
+}

@@ -1,0 +1,57 @@
+package dataset
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+
+	"pupil/storage"
+)
+
+// reviewKey is the object with a dataset's Review. Only `coordinator init` writes one, and older builds do not look for it.
+const reviewKey = "review.json"
+
+// Review is what is known of a training set that bears on the accuracies of its students. The zero value knows nothing.
+type Review struct {
+	InSeries bool `json:"in_series,omitempty"` // so many images are in series that a random split flatters
+
+	// Accuracies of a head on a teacher's features, by cross-validation; 0: not known.
+	Alike  float64 `json:"alike,omitempty"`  // on images like these
+	Scenes float64 `json:"scenes,omitempty"` // on new scenes
+
+	// The rest holds for the held-out images with this digest; "": for a job without any.
+	Test         string `json:"test,omitempty"`
+	Leaked       int    `json:"leaked,omitempty"`        // of them have a near copy, or an image of their series, among the training images
+	ChoseTeacher bool   `json:"chose_teacher,omitempty"` // images that measure the teacher have helped to choose it
+}
+
+// Write stores the review in a dataset's bucket.
+func (r Review) Write(ctx context.Context, b storage.Bucket) error {
+	data, err := json.Marshal(r)
+	if err != nil {
+		return err
+	}
+	return storage.WriteAll(ctx, b, reviewKey, data)
+}
+
+// Review returns what is known of the dataset when it is measured with some held-out images, which may be nil.
+func (d *Dataset) Review(ctx context.Context, test *Dataset) (r Review, err error) {
+	data, err := storage.ReadAll(ctx, d.bucket, reviewKey, 1<<16)
+	if errors.Is(err, storage.ErrNotFound) {
+		return r, nil
+	}
+	if err == nil {
+		err = json.Unmarshal(data, &r)
+	}
+	if err == nil && (r.Scenes < 0 || r.Scenes > r.Alike || r.Alike > 1 || r.Leaked < 0) {
+		err = errors.New("its figures are out of range")
+	}
+	if err != nil {
+		return Review{}, fmt.Errorf("%s in %s: %w; it can be removed", reviewKey, d.bucket.URL(), err)
+	}
+	if test == nil && r.Test != "" || test != nil && r.Test != test.Digest() {
+		r.Leaked, r.ChoseTeacher = 0, false
+	}
+	return r, nil
+}

@@ -1,0 +1,104 @@
+package student
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"pupil/coordinator/job"
+	"pupil/coordinator/wire"
+	"pupil/internal/fewshot"
+	"pupil/worker/setup"
+	"pupil/worker/student/images"
+	"pupil/worker/student/verdict"
+)
+
+// Features hands on the features that the teacher has computed, each with the sum of its image.
+func (s *Sight) Features(take func(sum string, features []float32) error) error {
+	for i, sum := range s.sums {
+		if err := take(sum, s.problem.Features[i*s.problem.Width:][:s.problem.Width]); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// LookAt has a job's teacher look at more images, as long as it has time, and hands their features on likewise.
+func LookAt(ctx context.Context, j *setup.Job, set *images.Set, c LookConfig, take func(sum string, features []float32) error) error {
+	over, enough := func() bool { return !c.Until.IsZero() && time.Now().After(c.Until) }, errors.New("the time is over")
+	teacher, err := Teacher(j)
+	if err != nil || over() {
+		return err
+	}
+	teacher.Int8, teacher.Cache = j.Spec.Teacher.Quantized, c.Cache
+	stream := StreamConfig{Threads: c.Threads, SkipBroken: j.Spec.Dataset.Broken == job.BrokenSkip}
+	if c.Progress != nil {
+		stream.Progress = func(done int) { c.Progress(done, set.Count) }
+	}
+	err = teacher.Stream(ctx, set, stream, func(r Result) error {
+		if r.Broken != nil {
+			return nil
+		}
+		if err := take(r.Sum, r.Pooled); err != nil || !over() {
+			return err
+		}
+		return enough
+	})
+	if errors.Is(err, enough) {
+		return nil
+	}
+	return err
+}
+
+// outlook adds to the figures what the run knows of new pictures besides the held-out ones.
+func (e *evaluation) outlook(ctx context.Context, m *Model, c *Classifier, f *verdict.Figures) (err error) {
+	const most = 1000 // labels that are cross-validated; with more, some should be held out
+	if f.Review, err = e.job.Data.Review(ctx, e.test); err != nil || e.test != nil || !e.job.Spec.FitsHead() {
+		return err
+	}
+	labels, err := e.job.Data.Labels(ctx)
+	if err != nil {
+		return err
+	}
+	labelled := len(slices.DeleteFunc(slices.Clone(labels), func(label int) bool { return label < 0 }))
+	if f.Unlabelled = labelled == 0; f.Unlabelled || labelled > most {
+		return nil
+	}
+	v, err := e.crossValidate(ctx)
+	if err != nil {
+		return fmt.Errorf("cross-validate: %w", err)
+	} else if v == nil {
+		return nil
+	}
+	own, err := e.features(ctx, m, e.job.Data, 0)
+	if err != nil {
+		return err
+	}
+	v.Learned, f.Classifier.CrossValidated = float64(Right(c.Guesses(own), own, e.classes))/float64(len(own.Labels)), v
+	return nil
+}
+
+// crossValidate measures heads on the features of two networks that have not learned the labels: the teacher, and the student before its first step.
+func (e *evaluation) crossValidate(ctx context.Context) (*wire.CrossValidation, error) {
+	j := e.job
+	trial, err := Try(ctx, j, LookConfig{Threads: e.Threads, Cache: e.Cache})
+	if err != nil || trial.Tried == 0 {
+		return nil, err
+	}
+	start, err := j.State(ctx)
+	if err != nil {
+		return nil, err
+	}
+	student, err := NewModel(j.Student, start.Model, j.StudentConfig)
+	if err != nil {
+		return nil, err
+	}
+	f, err := e.features(ctx, student, j.Data, 0)
+	if err != nil {
+		return nil, err
+	}
+	untrained, _, err := fewshot.Validate(ctx, fewshot.Problem{Width: f.Width, Classes: len(e.classes), Features: f.Values, Labels: f.Labels, Threads: e.Threads})
+	return &wire.CrossValidation{Labels: trial.Tried, Teacher: trial.Accuracy, Untrained: untrained}, err
+}

@@ -1,0 +1,45 @@
+package verdict_test
+
+import (
+	"strings"
+	"testing"
+
+	"pupil/coordinator/wire"
+	"pupil/storage/dataset"
+	"pupil/worker/student/verdict"
+)
+
+func TestRange(t *testing.T) {
+	measured := wire.Classifier{Images: 200, Accuracy: share(0.8), Teacher: share(0.9), Training: share(0.99)}           // Wilson's interval is 0.739 to 0.850
+	few := wire.Classifier{CrossValidated: &wire.CrossValidation{Labels: 100, Teacher: 0.9, Untrained: 0.7, Learned: 1}} // from 0.604, and up to 0.945
+	half := wire.Classifier{CrossValidated: &wire.CrossValidation{Labels: 100, Teacher: 0.9, Untrained: 0.7, Learned: 0.5}}
+	series := dataset.Review{InSeries: true, Alike: 0.98, Scenes: 0.6}
+	for name, c := range map[string]struct {
+		figures      verdict.Figures
+		expect, says string
+	}{
+		"held out":          {verdict.Figures{Classifier: measured}, "74% to 85% on new pictures", "80% correctly"},
+		"series":            {verdict.Figures{Classifier: measured, Review: series}, "49% on new scenes to 97% on pictures like these", "come in series"},
+		"series by pixels":  {verdict.Figures{Classifier: measured, Review: dataset.Review{InSeries: true}}, "74% on new scenes to 99%", "come in series"},
+		"a leak":            {verdict.Figures{Classifier: measured, Review: dataset.Review{InSeries: true, Leaked: 150}}, "74% to 85%", "150 of the held-out pictures have"},
+		"few labels":        {verdict.Figures{Classifier: few}, "60% to 94%", "cross-validation on the 100 labels"},
+		"few, half learned": {verdict.Figures{Classifier: half}, "30% to 94%", "knows 50% of them"},
+		"few, in series":    {verdict.Figures{Classifier: few, Review: series}, "37% on new scenes to 94%", "come in series"},
+		"chose the teacher": {verdict.Figures{Classifier: few, Review: dataset.Review{ChoseTeacher: true}}, "60% to 94%", "helped to choose it"},
+		"no labels":         {verdict.Figures{Unlabelled: true, Review: series}, "", "agreement is not accuracy.\n\nWhat to try next:\n  - Label 50 pictures"},
+	} {
+		f, expect := c.figures, ""
+		f.Spec = spec(t)
+		if f.Classifier.Range = verdict.Range(f); f.Classifier.Range != nil {
+			expect = f.Classifier.Range.Text()
+		}
+		if text := verdict.Of(f).Text(); (expect == "") != (c.expect == "") || !strings.Contains(expect, c.expect) || !strings.Contains(text, c.says) {
+			t.Errorf("%s: %s\n%s", name, expect, text)
+		}
+	}
+	f := verdict.Figures{Classifier: measured, Spec: spec(t)}
+	f.Spec.Plateau.Patience = 3
+	if text := verdict.Of(f).Text(); !strings.Contains(text, "also decide when the training ends") {
+		t.Error(text)
+	}
+}
