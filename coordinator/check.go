@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
+	"runtime/debug"
 	"slices"
 	"strings"
 	"syscall"
@@ -81,6 +82,7 @@ func (c *checking) run(cmd *cobra.Command) error {
 	if err := c.validate(); err != nil {
 		return err
 	}
+	debug.SetGCPercent(25) // most of the heap is features, which stay, and which the collector need not scan
 	ctx, stop := signal.NotifyContext(cmd.Context(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	messages := cmd.ErrOrStderr()

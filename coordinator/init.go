@@ -32,7 +32,9 @@ func initCommand() *cobra.Command {
 		Long: "Init looks at your pictures, packs them into FOLDER, and writes FOLDER/job.yaml: how to train on them, each\n" +
 			"choice with its reason. `coordinator run` then trains. Nothing is written to where the pictures are.\n\n" +
 			"PICTURES has a folder for each class, with its name. Some pictures of each are held out: training never sees\n" +
-			"them, so that the accuracies measured with them are true. Folders train and val or test are used as they are.\n\n" +
+			"them, so that the accuracies measured with them are true. Folders train and val or test are used as they are.\n" +
+			"Series of one scene are held out whole, and few labels are cross-validated. Init also tells the gist of\n" +
+			"`coordinator check`.\n\n" +
 			"A teacher and a pretrained student come from the Hugging Face hub; init says what it downloads. Two teachers are\n" +
 			"tried on your labels, and the better one looks at the pictures, all within --minutes. --teacher and --start-from\n" +
 			"name other networks, or none. Without the hub the student starts from random weights.\n\n" +
@@ -161,7 +163,7 @@ func printMeasure(w io.Writer, r *newjob.Result) {
 	}
 	switch {
 	case r.InSeries && r.Leaked > 0:
-		fmt.Fprintf(w, "\nthe pictures come in series, and those of %s are trained on too: the accuracy on new scenes will be lower", count(r.Leaked, "held-out picture"))
+		fmt.Fprintf(w, "\nthe pictures come in series, and those of at least %s are trained on too: the accuracy on new scenes will be lower", count(r.Leaked, "held-out picture"))
 	case r.InSeries && r.HeldOut > 0:
 		fmt.Fprint(w, "\nthe pictures come in series, which are held out whole: the accuracy on new scenes will be lower than on pictures like these")
 	}

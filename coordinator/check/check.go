@@ -172,7 +172,7 @@ func (r *Result) Of(kind review.Kind) []Finding {
 
 // Review reviews the pictures, and chooses some to label next. It overwrites their features; nil: there are none.
 func (c *Collection) Review(ctx context.Context, features []float32, next int) (*Result, error) {
-	set := review.Set{Classes: len(c.Classes), Pictures: c.Pictures, Features: features}
+	set := review.Set{Classes: len(c.Classes), Pictures: c.Pictures, Features: features, Omitted: c.omitted}
 	report, err := review.Run(ctx, set, review.Options{Next: next, Threads: runtime.NumCPU()})
 	if err != nil {
 		return nil, err

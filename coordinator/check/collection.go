@@ -23,6 +23,7 @@ type Collection struct {
 
 	paths      []string
 	unreadable []Finding
+	omitted    int // by Only
 }
 
 // IsHeap says whether a folder among the classes holds pictures without one.
@@ -94,5 +95,6 @@ func (c *Collection) Only(features map[string][]float32) (part *Collection, matr
 			matrix = append(matrix, row...)
 		}
 	}
+	part.omitted = len(c.Pictures) - len(part.Pictures)
 	return part, matrix
 }

@@ -50,7 +50,7 @@ func (r *Result) Gist() (lines []string) {
 		add("%s duplicates%s: %s%s", plural.Count(len(found), "picture")+plural.Word(len(found), " has", " have"), torn, strings.Join(found[0].Files[:2], " = "), etc(found))
 	}
 	if found := r.Of(review.Series); len(found) > 0 {
-		add("%d pictures are in %d series of one scene or object", files(found), len(found))
+		add("%d pictures are in %d series: the same scene or object again", files(found), len(found))
 	}
 	if r.Leaked > 0 {
 		add("%s a duplicate or the same scene in train, which flatters accuracies", plural.Count(r.Leaked, "test picture")+plural.Word(r.Leaked, " has", " have"))

@@ -3,6 +3,7 @@ package review
 import (
 	"cmp"
 	"context"
+	"math"
 	"slices"
 )
 
@@ -188,5 +189,6 @@ func (r *Report) count(copies, series partition) {
 			r.Leaked += tests
 		}
 	}
-	r.InSeries = float64(serial) >= flattering*float64(len(pictures))
+	sampled := float64(len(pictures)) / float64(len(pictures)+r.space.omitted) // in a sample, many pictures have lost the rest of their series
+	r.InSeries = float64(serial) >= flattering*max(math.Sqrt(sampled), 1.0/3)*float64(len(pictures))
 }

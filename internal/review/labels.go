@@ -96,20 +96,20 @@ func (s *space) vote(picture int, guesses []guess, copies partition) {
 	}
 }
 
-// wrongLabels reports the labels that a [noise] model, fitted to all of them, takes for wrong.
+// wrongLabels reports the labels that either of two [noise] models takes for wrong, and scores them by the mean of both. The one that learns which classes
+// get mixed up finds systematic mistakes, but it also suspects the hard pictures of classes that merely look alike; the even one does neither.
 func wrongLabels(guesses [][]guess, classes int) (found []Finding) {
-	n := newNoise(classes)
-	for range 25 {
-		n.improve(guesses)
-	}
+	paired, even := fitNoise(guesses, classes, true), fitNoise(guesses, classes, false)
 	for i, g := range guesses {
 		if len(g) < 2 {
 			continue
 		}
-		if _, truth := n.explain(g); 1-truth[0] >= doubtful {
-			others := truth[1:len(g)]
+		_, a := paired.explain(g)
+		_, b := even.explain(g)
+		if 1-min(a[0], b[0]) >= doubtful {
+			others := b[1:len(g)]
 			suggested := g[1+slices.Index(others, slices.Max(others))].class
-			found = append(found, Finding{Kind: Label, Pictures: []int{i}, Suggested: suggested, Score: 1 - truth[0], Reason: "looks like another class"})
+			found = append(found, Finding{Kind: Label, Pictures: []int{i}, Suggested: suggested, Score: 1 - (a[0]+b[0])/2, Reason: "looks like another class"})
 		}
 	}
 	return found

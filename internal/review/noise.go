@@ -19,8 +19,16 @@ type noise struct {
 // usualPictures is the weight of the prior that a class has the usual rate of wrong labels, evenly spread.
 const usualPictures = 50
 
-func newNoise(classes int) *noise {
-	return &noise{classes: classes, weights: [2]float64{1, 0.3}, rate: 0.05, sizes: make([]float64, classes)}
+// fitNoise fits a model. Unless it is paired, all mistakes are equally likely.
+func fitNoise(guesses [][]guess, classes int, paired bool) *noise {
+	n := &noise{classes: classes, weights: [2]float64{1, 0.3}, rate: 0.05, sizes: make([]float64, classes)}
+	for range 25 {
+		if n.improve(guesses); !paired {
+			clear(n.mixed)
+			clear(n.sizes)
+		}
+	}
+	return n
 }
 
 func (g guess) evidence() [2]float64 {

@@ -30,6 +30,7 @@ type Set struct {
 	Classes  int
 	Pictures []Picture
 	Features []float32 // [pictures, width], which Run overwrites; nil: only pixels, names and times are used
+	Omitted  int       // pictures of the collection that are not here, if these are a random sample of it
 }
 
 // Options say what Run does beyond the usual.
@@ -59,7 +60,7 @@ type Finding struct {
 	Kind      Kind
 	Pictures  []int   // ascending
 	Suggested int     // the likeliest class, for Label and Next; -1: none
-	Score     float64 // 0 to 1, higher is surer; for Label a probability
+	Score     float64 // 0 to 1, higher is surer
 	Reason    string  // a few words
 }
 

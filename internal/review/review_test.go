@@ -132,6 +132,19 @@ func TestSeries(t *testing.T) {
 	}
 }
 
+// TestSeriesInASample: few pairs mean many series where most pictures are missing.
+func TestSeriesInASample(t *testing.T) {
+	s := clouds(2, 40)
+	for i := range 14 {
+		add(&s, review.Picture{Label: i / 2 % 2}, point(1.5, 2, uint64(i/2)), point(0.2, 3, uint64(i)))
+	}
+	for omitted, want := range map[int]bool{0: false, 900: true} {
+		if s.Omitted = omitted; run(t, s, review.Options{}).InSeries != want {
+			t.Errorf("with %d omitted: in series is not %v", omitted, want)
+		}
+	}
+}
+
 // TestClassOfOneScene: such a series is told of, but cannot be held out.
 func TestClassOfOneScene(t *testing.T) {
 	s := clouds(2, 30)

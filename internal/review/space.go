@@ -16,6 +16,7 @@ import (
 type space struct {
 	pictures []Picture
 	classes  int
+	omitted  int
 	threads  int
 	semantic bool // the vectors are a network's features, not pixels
 
@@ -26,7 +27,7 @@ type space struct {
 }
 
 func newSpace(set Set, threads int) *space {
-	s := &space{pictures: set.Pictures, classes: set.Classes, threads: threads, semantic: set.Features != nil, vectors: set.Features}
+	s := &space{pictures: set.Pictures, classes: set.Classes, omitted: max(0, set.Omitted), threads: threads, semantic: set.Features != nil, vectors: set.Features}
 	if !s.semantic {
 		s.vectors = make([]float32, 0, len(set.Pictures)*fineGrid*fineGrid)
 		for _, p := range set.Pictures {

@@ -9,8 +9,10 @@ import sys
 import numpy as np
 from cleanlab.filter import find_label_issues
 from sklearn.linear_model import LogisticRegression
-from sklearn.model_selection import cross_val_predict
+from sklearn.model_selection import StratifiedKFold, cross_val_predict
 
+# The rows are sorted by their true class, so folds in their order would give the changed labels away.
+folds = StratifiedKFold(5, shuffle=True, random_state=0)
 for file in map(pathlib.Path, sys.argv[2:]):
     features = np.load(file)
     features -= features.mean(0)
@@ -20,7 +22,7 @@ for file in map(pathlib.Path, sys.argv[2:]):
         for draw in sorted(pathlib.Path(sys.argv[1]).glob(f"{file.stem}.{kind}.*.txt")):
             true, given = np.loadtxt(draw, dtype=int)
             changed = true != given
-            probabilities = cross_val_predict(LogisticRegression(), features, given, cv=5, method="predict_proba")
+            probabilities = cross_val_predict(LogisticRegression(), features, given, cv=folds, method="predict_proba")
             found = find_label_issues(given, probabilities, n_jobs=1)
             first = np.argsort(probabilities[np.arange(len(given)), given])[: changed.sum()]
             figures.append([changed[first].mean(), 2 * (found & changed).sum() / (found.sum() + changed.sum())])

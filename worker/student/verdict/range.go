@@ -58,7 +58,7 @@ func caveats(f Figures) (out []string) {
 			"That is an estimate; to measure it, take pictures at another place or time.")
 	}
 	if c.Accuracy != nil && f.leaky() {
-		out = append(out, fmt.Sprintf("%d of the held-out pictures %s a near copy, or a picture of the same scene, among the training pictures; that flatters the accuracy.",
+		out = append(out, fmt.Sprintf("At least %d of the held-out pictures %s a near copy, or a picture of the same scene, among the training pictures; that flatters the accuracy.",
 			f.Review.Leaked, plural.Word(f.Review.Leaked, "has", "have")))
 	}
 	if f.Review.ChoseTeacher && c.Range != nil {
