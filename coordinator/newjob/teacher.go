@@ -138,7 +138,9 @@ func (m *maker) sort(ctx context.Context, w *recipe.Wish, each float64) (minutes
 	if pace(look) > 0 {
 		each = pace(look)
 	}
-	w.Reserved = each * float64(min(w.Pictures.Held, compared))
+	if time.Now().After(m.until) { // else it has seen the held-out pictures too
+		w.Reserved = each * float64(min(w.Pictures.Held, compared))
+	}
 	if minutes = each * float64(look.Images-look.Seen); minutes >= 1 {
 		m.warn("in %g minutes the teacher has seen %d of the %s; the run needs about %.0f minutes more for the others, before it trains",
 			m.Minutes, look.Seen, plural.Count(look.Images, "picture"), minutes)

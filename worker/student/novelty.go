@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"pupil/coordinator/job"
 	"pupil/internal/novelty"
@@ -54,13 +55,17 @@ func (m *Model) saveDetector(ctx context.Context, d *novelty.Detector) error {
 
 // keepDetector fits a detector to the run's training images, with or without labels, and keeps it as saveThreshold keeps a threshold. It takes the features
 // that the evaluation has: of labelled training images, and of held-out ones.
-func (e *evaluation) keepDetector(ctx context.Context, m *Model, c *Classifier, training, test Features) (err error) {
+func (e *evaluation) keepDetector(ctx context.Context, m *Model, c *Classifier, training, test Features) error {
 	if e.Run == nil || !c.Own() && !e.fitted {
 		return nil
 	}
 	if count := e.job.Data.Count(); len(training.Labels) < min(count, novelty.MostPictures) || e.job.Spec.FitsHead() && len(training.Labels) < count {
 		stream := StreamConfig{SkipBroken: e.job.Spec.Dataset.Broken == job.BrokenSkip, Threads: e.Threads}
-		if training, err = m.Collect(ctx, images.FromDataset(e.job.Data, novelty.MostPictures), stream); err != nil {
+		set, err := e.familiar(ctx)
+		if err == nil {
+			training, err = m.Collect(ctx, set, stream)
+		}
+		if err != nil {
 			return fmt.Errorf("compute the training images' features: %w", err)
 		}
 	}
@@ -73,4 +78,23 @@ func (e *evaluation) keepDetector(ctx context.Context, m *Model, c *Classifier, 
 		c.head.Detector = d
 		return c.head.Save(ctx, m.Folder, HeadFile)
 	}
+}
+
+// familiar is a sample of the training images, without those that a teacher's head has found to be of no class.
+func (e *evaluation) familiar(ctx context.Context) (*images.Set, error) {
+	numbers, err := e.job.Data.Spread(ctx, min(e.job.Data.Count(), novelty.MostPictures))
+	if err != nil {
+		return nil, err
+	}
+	if e.job.Spec.FitsHead() {
+		a, err := AnswersOf(ctx, e.job, LookConfig{Threads: e.Threads, Cache: e.Cache})
+		if err != nil {
+			return nil, err
+		}
+		numbers = slices.DeleteFunc(numbers, func(image int) bool {
+			answer := a.Probabilities[image*len(e.classes):][:len(e.classes)]
+			return slices.Min(answer) == slices.Max(answer)
+		})
+	}
+	return images.FromNumbers(e.job.Data, numbers), nil
 }

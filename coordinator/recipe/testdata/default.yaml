@@ -43,3 +43,4 @@ checkpoint:
   keep_best: 1 # the best one stays
 evaluate:
   quick: true # accuracies by samples at the end, which takes a minute instead of many
+  bank: 2000 # training pictures among them
