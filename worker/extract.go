@@ -24,7 +24,7 @@ import (
 type extraction struct {
 	use
 	out, format, names, output string
-	normalize                  bool
+	normalize, whole           bool
 }
 
 func extractCommand() *cobra.Command {
@@ -49,6 +49,7 @@ func extractCommand() *cobra.Command {
 	f.StringVar(&e.names, "names", "", "file for the names of an .npy's rows (default: its name with .names.txt)")
 	f.StringVar(&e.output, "output", nn.Pooled.String(), "what to write: pooled, logits or projection")
 	f.BoolVar(&e.normalize, "normalize", false, "scale each image's features to length 1")
+	f.BoolVar(&e.whole, "whole", false, "squash images to squares, so that the ends of long ones are not cut off")
 	return cmd
 }
 
@@ -69,6 +70,9 @@ func (e *extraction) run(cmd *cobra.Command, from string, args []string) error {
 		return err
 	}
 	m, err := openLikeHead(cmd, from)
+	if err == nil && e.whole {
+		err = m.Squash()
+	}
 	if err != nil {
 		return err
 	}

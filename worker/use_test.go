@@ -8,6 +8,7 @@ import (
 	"math"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -164,4 +165,22 @@ func TestExtractRefuses(t *testing.T) {
 func fails(cmd *cobra.Command, args ...string) error {
 	_, _, err := perform(cmd, nil, args...)
 	return err
+}
+
+// Two long pictures that differ only at an end have the same features, unless they are seen whole.
+func TestExtractWhole(t *testing.T) {
+	features := func(end uint8, flag string) string {
+		strip := image.NewGray(image.Rect(0, 0, 112, 28))
+		for row := range slices.Chunk(strip.Pix, 112) {
+			copy(row, bytes.Repeat([]byte{end}, 20))
+		}
+		line, _, err := perform(extractCommand(), testfile.PNG(t, strip), copied(t), "-", flag)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return line
+	}
+	if features(0, "--whole=false") != features(255, "--whole=false") || features(0, "--whole") == features(255, "--whole") {
+		t.Error("--whole does not decide whether the end is seen")
+	}
 }

@@ -125,7 +125,7 @@ func (c Config) run(ctx context.Context, opened parts) (*Result, error) {
 	var features []float32
 	if model != nil {
 		bar := c.Progress("the model looks at", "pictures")
-		features, err = model.features(ctx, all.Images, bar.Set)
+		features, err = model.features(ctx, all.Images, all.Long(), bar.Set)
 		if bar.Close(); err != nil {
 			return nil, err
 		}

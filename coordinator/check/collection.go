@@ -24,6 +24,7 @@ type Collection struct {
 	paths      []string
 	unreadable []Finding
 	omitted    int // by Only
+	long       int // pictures that are far from square
 }
 
 // IsHeap says whether a folder among the classes holds pictures without one.
@@ -43,6 +44,7 @@ func (c *Collection) Add(ctx context.Context, s *dataset.Source, folder string, 
 	if err != nil {
 		return nil, err
 	}
+	c.long += survey.Long
 	below := func(origin string) string {
 		if rest, ok := strings.CutPrefix(filepath.ToSlash(origin), strings.TrimSuffix(filepath.ToSlash(s.Place), "/")+"/"); ok || s.Place == "." {
 			return path.Join(folder, rest)
@@ -67,6 +69,9 @@ func (c *Collection) Add(ctx context.Context, s *dataset.Source, folder string, 
 	}
 	return survey, nil
 }
+
+// Long says whether so many pictures are far from square that networks should see all of them whole.
+func (c *Collection) Long() bool { return 4*c.long > len(c.Pictures) }
 
 // match returns the collection's labels by a source's label + 1, and adds the classes that are new.
 func (c *Collection) match(classes []string) []int {

@@ -73,13 +73,13 @@ func (c Config) chooseModel(ctx context.Context, note func(string)) (*model, err
 }
 
 // features returns those of images that can be decoded, [images, width]. They go through the feature cache.
-func (m *model) features(ctx context.Context, images []dataset.Image, progress func(done, total int)) ([]float32, error) {
+func (m *model) features(ctx context.Context, images []dataset.Image, whole bool, progress func(done, total int)) ([]float32, error) {
 	worker, err := local.WorkerBinary(m.WorkerBinary)
 	if err != nil {
 		return nil, err
 	}
 	args := []string{"extract", "--out=-", "--format=jsonl", "--output=pooled", "--json=false", "--broken=fail", "--int8=" + strconv.FormatBool(m.int8)}
-	if m.Size != 0 {
+	if args = append(args, "--whole="+strconv.FormatBool(whole)); m.Size != 0 {
 		args = append(args, "--size="+strconv.Itoa(m.Size))
 	}
 	var said bytes.Buffer

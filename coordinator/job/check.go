@@ -178,6 +178,9 @@ func (d *decoder) checkStudent(s Student) {
 	if !d.ok("student.architecture", "student.width", "student.size", "student.channels") {
 		return
 	}
+	if d.ok("student.freeze_norms", "student.init") && s.FreezeNorms && s.Init == "" {
+		d.fault("student.freeze_norms", "is true, but random weights have no statistics to keep; give student.init, or remove it")
+	}
 	g, err := arch.New(arch.Config{Architecture: s.Architecture, Width: s.Width, Size: s.Size, Channels: s.Channels})
 	if err != nil {
 		d.fault("student.width", "does not suit %v", err)

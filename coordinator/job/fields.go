@@ -160,7 +160,12 @@ func networkFields() []Field {
 		{
 			Path: "student.freeze", Type: TypeInteger, Unit: "stages", Default: "0", Bounds: closed(0, 8),
 			Meaning: "The first stages keep the weights of init and have no backward pass, which makes steps faster. A stage begins at each stride; " +
-				"MobileNets and ResNets for ImageNet have five. Their batch norms' statistics still follow the images.",
+				"MobileNets and ResNets for ImageNet have five.",
+		},
+		{
+			Path: "student.freeze_norms", Type: TypeBoolean, Default: "false",
+			Meaning: "All batch norms keep the statistics of init, and use them in training too. That [preserves what the weights know](few-labels.md#the-recipe) " +
+				"when there are few images, and needs a lower learning rate.",
 		},
 		{
 			Path: "student.identity_init", Type: TypeBoolean, Default: "false",

@@ -75,7 +75,8 @@ type Student struct {
 
 	IdentityInit bool `yaml:"identity_init" json:"identity_init,omitempty"` // random weights begin close to the identity
 
-	Freeze int `yaml:"freeze" json:"freeze,omitempty"` // stages, from the first, that keep the weights of Init
+	Freeze      int  `yaml:"freeze" json:"freeze,omitempty"`             // stages, from the first, that keep the weights of Init
+	FreezeNorms bool `yaml:"freeze_norms" json:"freeze_norms,omitempty"` // batch norms keep the statistics of Init
 
 	InitSHA256 string `yaml:"init_sha256" json:"init_sha256,omitempty"` // that the file of Init's weights must have; "": any
 }

@@ -76,7 +76,7 @@ func (m *maker) addHeap(ctx context.Context, heap []dataset.Image, folder string
 	if err != nil {
 		return err
 	}
-	p.Side, p.Long = survey.Side, p.Long || long(survey, len(heap))
+	p.Side = survey.Side
 	copies := 0
 	for i, image := range heap {
 		sum := survey.Sum(i)

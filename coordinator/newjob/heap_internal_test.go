@@ -3,6 +3,7 @@ package newjob
 import (
 	"errors"
 	"fmt"
+	"image"
 	"image/color"
 	"path/filepath"
 	"slices"
@@ -10,6 +11,7 @@ import (
 	"testing"
 
 	"pupil/coordinator/recipe"
+	"pupil/internal/tools/testfile"
 )
 
 // album writes pictures into a new folder. Each folder in it gets those of a range of numbers, and a number always gives the same picture.
@@ -68,5 +70,19 @@ func TestAHeapNeedsClasses(t *testing.T) {
 	heap := album(t, map[string][2]int{"": {0, 4}})
 	if err := quiet(t, Config{Pictures: heap, Unlabelled: heap}, &notices).pack(t.Context(), &recipe.Wish{}); !errors.Is(err, ErrUsage) {
 		t.Errorf("without classes: %v", err)
+	}
+}
+
+func TestLongPicturesAreSeenWhole(t *testing.T) {
+	for width, want := range map[int]bool{30: false, 40: true} {
+		root := t.TempDir()
+		for i := range 6 {
+			strip := image.NewGray(image.Rect(0, 0, width, 20))
+			strip.Pix[i] = 255
+			testfile.Write(t, filepath.Join(root, fmt.Sprint(i%2), fmt.Sprint(i, ".png")), testfile.PNG(t, strip))
+		}
+		if _, w := pack(t, root); w.Pictures.Long != want {
+			t.Errorf("%d x 20 pixels: long is %v", width, w.Pictures.Long)
+		}
 	}
 }

@@ -133,7 +133,7 @@ func (m *maker) packAll(ctx context.Context, all *dataset.Source, heap []dataset
 		if p.survey, err = m.look(ctx, all, folder); err != nil {
 			return err
 		}
-		w.Pictures.Side, w.Pictures.Long = p.survey.Side, long(p.survey, len(all.Images))
+		w.Pictures.Side = p.survey.Side
 		if len(splits) == 1 && len(all.Classes) > 1 {
 			if err := m.prepareHoldOut(ctx, w.Start); err != nil {
 				return err
@@ -158,6 +158,7 @@ func (m *maker) packAll(ctx context.Context, all *dataset.Source, heap []dataset
 	if err := m.addHeap(ctx, heap, folder, &w.Pictures); err != nil {
 		return err
 	}
+	w.Pictures.Long = p.all.Long()
 	return m.split(ctx, w)
 }
 
@@ -200,9 +201,6 @@ func (m *maker) look(ctx context.Context, s *dataset.Source, folder string) (*da
 	m.tellCopies(survey)
 	return survey, nil
 }
-
-// long says whether so many of some pictures are far from square that networks should see all of them whole.
-func long(survey *dataset.Survey, pictures int) bool { return 4*survey.Long > pictures }
 
 // byClass counts the pictures of each class.
 func byClass(s *dataset.Source) []int {

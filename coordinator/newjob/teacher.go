@@ -46,8 +46,12 @@ func (m *maker) teach(ctx context.Context, w *recipe.Wish) (minutes float64, err
 	if err != nil {
 		return 0, err
 	}
-	if each := pace(trial); float64(labelled+m.result.Unlabelled)*each > m.left() { // a picture without a label has more to gain from it
-		if room := max(trial.Seen, int(m.left()/each)-m.result.Unlabelled); room < labelled {
+	if each := pace(trial); float64(labelled+m.result.Unlabelled)*each > m.left() {
+		room := max(trial.Seen, int(m.left()/each)-m.result.Unlabelled)
+		if m.result.Unlabelled > 0 { // their answers are only as good as the head
+			room = max(room, plenty)
+		}
+		if room < labelled {
 			w.Labelled = room
 			m.Notice(fmt.Sprintf("the teacher has time for %d of the %d labelled pictures; the student learns the others from their labels", room, labelled))
 		}
@@ -107,7 +111,7 @@ func (m *maker) challenge(ctx context.Context, w *recipe.Wish, first *wire.Look)
 	m.result.Trials[0].Chosen = !wins
 	m.result.Trials = append(m.result.Trials, Trial{siglip.name, second.Accuracy, second.Tried, wins})
 	if !wins {
-		return keep("the slower %s gets %.0f%%", siglip.name, 100*second.Accuracy)
+		return keep("%s is slower and not clearly better, with %.0f%%", siglip.name, 100*second.Accuracy)
 	}
 	m.Notice(fmt.Sprintf("%s; %s gets %.0f%%, and teaches", found, siglip.name, 100*second.Accuracy))
 	*w = rival

@@ -131,7 +131,10 @@ func (m *maker) place(model *recipe.Model) string {
 
 // quantize lets the teacher compute in int8 where that is faster, unless it changes its features too much on the user's pictures.
 func (m *maker) quantize(ctx context.Context, w *recipe.Wish) error {
-	const most = 0.03
+	most := 0.03
+	if w.Head { // which is fitted to the changed features
+		most = 0.05
+	}
 	w.Int8, w.Change = false, 0
 	if t := w.Teacher; t == nil || t.Patch == 0 && !kernel.QuantizingPays() || t.Patch > 0 && !transformer.QuantizingPays() {
 		return nil

@@ -165,6 +165,9 @@ func (r *Recipe) writeStudent() {
 	if r.net.freeze > 0 {
 		f.set("student.freeze", r.net.freeze, "first stages that stay as they are, which makes steps faster")
 	}
+	if w.transfers() {
+		f.set("student.freeze_norms", true, "batch norms keep their statistics, and with them what the weights know")
+	}
 }
 
 func (r *Recipe) writeViews() {
@@ -250,9 +253,15 @@ func (r *Recipe) writeOptimizer() {
 	if r.wish.Start != nil {
 		name, why, rate = job.OptimizerAdamW, "", 0.001
 	}
+	if r.wish.transfers() {
+		rate = 0.0003
+	}
 	f.set("optimizer.name", name, why)
 	f.set("optimizer.learning_rate", rate, "its highest; it rises at first, and falls to the end")
 	f.set("optimizer.weight_decay", 0.05, "")
+	if r.wish.transfers() {
+		f.set("schedule.warmup", 0.1, "share of the steps in which it rises")
+	}
 }
 
 // rare says whether the largest class has many times the pictures of the smallest.

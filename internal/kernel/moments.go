@@ -1,6 +1,9 @@
 package kernel
 
-import "fmt"
+import (
+	"fmt"
+	"math"
+)
 
 // Moments are the sums over the rows of a tensor [rows, c] from which batch norm takes its statistics. A convolution
 // gathers them while what it writes is still in a near cache, so that batch norm reads its input once. The zero value is
@@ -86,6 +89,18 @@ func (m *Moments) Norm(gamma, beta []float32, eps float32, act Activation, mean,
 		return
 	}
 	statistics(n.strips, len(m.y)/m.c, 0, m.c, gamma, beta, eps, mean, invStd, variance)
+}
+
+// Fix makes n the norm with given statistics, as in inference, and overwrites invStd [c].
+func (n *Norm) Fix(gamma, beta, mean, variance []float32, eps float32, act Activation, invStd []float32) {
+	n.c, n.act = len(gamma), act
+	act.check("Fix")
+	clear(grow(&n.strips, (n.c+stripWidth-1)/stripWidth))
+	for k := range n.c {
+		s, i := of(n.strips, k)
+		invStd[k] = float32(1 / math.Sqrt(float64(variance[k])+float64(eps)))
+		s.mean[i], s.scale[i], s.shift[i] = mean[k], normScale(gamma[k], invStd[k]), beta[k]
+	}
 }
 
 // Apply computes y = act((x - mean) * scale + shift) for rows of x. y may be x.

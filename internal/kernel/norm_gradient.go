@@ -122,6 +122,15 @@ func (s *NormGradient) Finish(invStd, dgamma, dbeta []float32) {
 	gradients(s.strips, len(s.dz)/max(s.c, 1), 0, s.c, invStd, dgamma, dbeta)
 }
 
+// FinishFixed is Finish for a norm from Fix, whose statistics do not depend on its input.
+func (s *NormGradient) FinishFixed(invStd, dgamma, dbeta []float32) {
+	s.Finish(invStd, dgamma, dbeta)
+	for i := range s.strips {
+		clear(s.strips[i].slope[:])
+		clear(s.strips[i].offset[:])
+	}
+}
+
 // Apply overwrites dx, which may be dz, by the gradient of the norm's input.
 func (s *NormGradient) Apply(dx []float32) {
 	s.ApplyRows(0, len(s.dz)/max(s.c, 1), dx)

@@ -20,6 +20,9 @@ type TrainingConfig struct {
 	// Freeze is the number of stages, from the first, that have no backward pass; their gradients are 0. A stage begins at each stride.
 	Freeze int
 
+	// FreezeNorms has batch norms use State.Buffers, as in inference, and hand these on as Statistics. Their scales and shifts still learn.
+	FreezeNorms bool
+
 	Gradients  []float32 // written by each run: laid out like State.Params
 	Statistics []float32 // written by each run: batch mean and unbiased batch variance, laid out like State.Buffers
 
@@ -39,7 +42,7 @@ type Training struct{ training *train.Training }
 // NewTraining builds a lane's graph. It reads s.Params during Run, and shares it with other lanes.
 func (n *Network) NewTraining(s *State, c TrainingConfig) (*Training, error) {
 	t, err := train.New(n.graph, (*graph.State)(s), train.Config{
-		Batch: c.Batch, Freeze: c.Freeze, Outputs: inner(c.Outputs), Loss: c.Loss,
+		Batch: c.Batch, Freeze: c.Freeze, FreezeNorms: c.FreezeNorms, Outputs: inner(c.Outputs), Loss: c.Loss,
 		Gradients: c.Gradients, Statistics: c.Statistics, Places: c.Places, OnGradient: c.OnGradient,
 	})
 	if err != nil {

@@ -3,6 +3,7 @@ package nn_test
 import (
 	"errors"
 	"fmt"
+	"math"
 	"runtime"
 	"slices"
 	"strings"
@@ -246,6 +247,66 @@ func TestFrozenStages(t *testing.T) {
 		}
 		if _, _, err := step(stages); err == nil || !strings.Contains(err.Error(), fmt.Sprintf("has %d stages", stages)) {
 			t.Errorf("%s with all frozen: %v", architecture, err)
+		}
+	}
+}
+
+// With frozen norms the forward pass is that of inference, and the gradient is its slope.
+func TestFrozenNorms(t *testing.T) {
+	for _, architecture := range []string{"mobilenet_v3_small", "resnet10"} {
+		n, err := nn.New(nn.Config{Architecture: architecture, Width: 0.25, Size: 48, Channels: 3, Outputs: 3})
+		if err != nil {
+			t.Fatal(err)
+		}
+		s, images := n.NewState(), noise(4*48*48*3)
+		n.Init(s, 1)
+		var logits []float32
+		c := nn.TrainingConfig{
+			Batch: 4, Outputs: []nn.Output{nn.Logits}, Gradients: make([]float32, len(s.Params)), Statistics: make([]float32, len(s.Buffers)),
+			Loss: func(features, gradients [][]float32) (float64, error) {
+				logits = slices.Clone(features[0])
+				clear(gradients[0])
+				gradients[0][0] = 1 // the loss is the first logit
+				return 0, nil
+			},
+		}
+		run := func() {
+			training, err := n.NewTraining(s, c)
+			if err == nil {
+				defer training.Close()
+				err = training.Run(images)
+			}
+			if err != nil {
+				t.Fatal(err)
+			}
+		}
+		run()
+		copy(s.Buffers, c.Statistics) // these suit the weights; the variances are unbiased, so a little larger
+		c.FreezeNorms = true
+		run()
+		frozen, err := n.Freeze(s, nn.FreezeConfig{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		var want []float32
+		inference, err := frozen.NewInference(nn.InferenceConfig{Batch: 4})
+		if err == nil {
+			defer inference.Close()
+			_, want, err = inference.Run(images)
+		}
+		if d := testmodel.Distance(logits, want); err != nil || d > 1e-3 || !slices.Equal(c.Statistics, s.Buffers) {
+			t.Fatalf("%s: %v; the logits differ from those of inference by %g, or the statistics are others", architecture, err, d)
+		}
+		const rise = 1e-3
+		before, squares := logits[0], 0.0
+		for _, g := range c.Gradients {
+			squares += float64(g) * float64(g)
+		}
+		for i, g := range c.Gradients {
+			s.Params[i] += float32(rise / squares * float64(g))
+		}
+		if run(); math.Abs(float64(logits[0]-before)/rise-1) > 0.05 {
+			t.Errorf("%s: a step along the gradient raises the logit by %g, want %g", architecture, logits[0]-before, rise)
 		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"fmt"
 
+	"pupil/augment"
 	"pupil/storage"
 	"pupil/worker/model"
 	"pupil/worker/nn"
@@ -26,6 +27,13 @@ func (m *Model) Resize(size int) error {
 	}
 	m.Network, m.Config, m.view, m.Digest, m.revision = resized.Network, resized.Config, view, digestAt(m.base, size), nil
 	return nil
+}
+
+// Squash makes the model see pictures whole, before it is used. Its heads and galleries do not fit those features.
+func (m *Model) Squash() (err error) {
+	m.Config.Resize, m.Config.Crop = m.Config.Size, string(augment.CutSquash)
+	m.view, err = setup.Plain(m.Config)
+	return err
 }
 
 func digestAt(base string, size int) string {

@@ -69,7 +69,7 @@ func newLane(t *Trainer) (*lane, error) {
 	l.scratch = t.exchange.newScratch()
 	var err error
 	l.training, err = c.Student.NewTraining(t.state.Model, nn.TrainingConfig{
-		Batch: size, Freeze: c.Freeze, Outputs: outputs, Loss: l.criterion,
+		Batch: size, Freeze: c.Freeze, FreezeNorms: c.FreezeNorms, Outputs: outputs, Loss: l.criterion,
 		Gradients: l.gradients, Statistics: l.statistics, OnGradient: l.onGradient, Places: t.places,
 	})
 	if err != nil {

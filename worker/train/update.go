@@ -20,7 +20,9 @@ func (t *Trainer) update(result *loss.Result, rate float64) (norm float64, satur
 	}
 	norm = optim.ClipNorm(t.gradients, t.config.ClipNorm)
 	s.Optimizer.Step(s.Model.Params, t.gradients, s.Step, rate)
-	t.config.Student.UpdateRunning(s.Model.Buffers, t.statistics)
+	if !t.config.FreezeNorms {
+		t.config.Student.UpdateRunning(s.Model.Buffers, t.statistics)
+	}
 	s.Model.Batches++
 	if err := t.checkUpdated(); err != nil {
 		return 0, 0, err

@@ -18,6 +18,7 @@ student:
   channels: 3 # colour
   init: start # weights to start from
   freeze: 3 # first stages that stay as they are, which makes steps faster
+  freeze_norms: true # batch norms keep their statistics, and with them what the weights know
 batch: 32 # pictures of a step
 lanes: 2 # parts of a step, which workers and threads share
 epochs: 100 # passes over the pictures: about 16 min at 0.2 s a step
@@ -35,8 +36,10 @@ loss:
     features: logits
 optimizer:
   name: adamw
-  learning_rate: 0.001 # its highest; it rises at first, and falls to the end
+  learning_rate: 0.0003 # its highest; it rises at first, and falls to the end
   weight_decay: 0.05
+schedule:
+  warmup: 0.1 # share of the steps in which it rises
 checkpoint:
   every: 575 # steps; a run that was stopped goes on from there with --resume
   metric: held_out_accuracy # how it gets on with pictures that it never trains on, at each checkpoint

@@ -98,9 +98,13 @@ func (g *tape) convNorm(l *graph.Op) error {
 	if x.thin {
 		in = &x.norm.norm
 	}
+	moments := &b.moments
+	if g.train.config.FreezeNorms {
+		moments = nil
+	}
 	o := g.newOp("convolution", z, shape...)
 	o.run = func(children [][]float32) error {
-		conv.forwardThrough(children[0], in, children[1], z.Data, &b.moments)
+		conv.forwardThrough(children[0], in, children[1], z.Data, moments)
 		return nil
 	}
 	o.wrt = []bool{x.route == direct, true}
@@ -201,7 +205,7 @@ func newBatchNorm(l *graph.Op, rows int) *batchNorm {
 	return &batchNorm{layer: l, rows: rows, c: c, mean: make([]float32, c), invStd: make([]float32, c)}
 }
 
-// norm adds batch norm with the batch's statistics, fused with the activation. A thin one takes the statistics only: its
+// norm adds batch norm with the batch's statistics, or frozen ones, fused with the activation. A thin one takes the statistics only: its
 // node has what it was given.
 func (g *tape) norm(b *batchNorm) error {
 	l, a := b.layer, &g.values[b.layer.Out]
@@ -217,7 +221,13 @@ func (g *tape) norm(b *batchNorm) error {
 		b.norm.Apply(in[0][from*b.c:to*b.c], y.Data[from*b.c:to*b.c])
 	})
 	o.run = func(in [][]float32) error {
-		b.moments.Norm(in[1], in[2], l.Norm.Epsilon, act, b.mean, b.invStd, toVariance, &b.norm)
+		if running := g.train.state.Buffers; g.train.config.FreezeNorms {
+			copy(b.mean, l.Norm.Mean.Of(running))
+			copy(toVariance, l.Norm.Variance.Of(running))
+			b.norm.Fix(in[1], in[2], b.mean, toVariance, l.Norm.Epsilon, act, b.invStd)
+		} else {
+			b.moments.Norm(in[1], in[2], l.Norm.Epsilon, act, b.mean, b.invStd, toVariance, &b.norm)
+		}
 		copy(toMean, b.mean)
 		if b.thin {
 			return nil
@@ -256,7 +266,11 @@ func (g *tape) normGradient(b *batchNorm, inputs symbols, grad symbol) (symbols,
 		default:
 			b.sums.Gather(&b.norm, z, dy, dz.Data, g.ws)
 		}
-		b.sums.Finish(b.invStd, toGamma, toBeta)
+		if g.train.config.FreezeNorms {
+			b.sums.FinishFixed(b.invStd, toGamma, toBeta)
+		} else {
+			b.sums.Finish(b.invStd, toGamma, toBeta)
+		}
 		if b.fused {
 			return nil
 		}

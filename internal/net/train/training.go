@@ -29,6 +29,7 @@ func Check(n *graph.Graph) error {
 // Config is what a lane's graph needs beside the network and its state; nn.TrainingConfig describes the fields.
 type Config struct {
 	Batch, Freeze         int
+	FreezeNorms           bool
 	Outputs               []graph.Output
 	Loss                  func(features, gradients [][]float32) (loss float64, err error)
 	Gradients, Statistics []float32

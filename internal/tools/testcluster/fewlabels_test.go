@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -130,7 +131,7 @@ func TestDefaultRecipe(t *testing.T) {
 	for same < len(state.Params) && state.Params[same] == trained.State.Params[same] {
 		same++
 	}
-	if same < 1000 || same > len(state.Params)/4 {
-		t.Errorf("the first %d of %d weights are as they were", same, len(state.Params))
+	if same < 1000 || same > len(state.Params)/4 || !slices.Equal(trained.State.Buffers, state.Buffers) {
+		t.Errorf("the first %d of %d weights are as they were, or the statistics have changed", same, len(state.Params))
 	}
 }

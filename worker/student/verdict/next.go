@@ -47,11 +47,11 @@ func next(f Figures, v *wire.Verdict) []string {
 		offer(wire.ActionPictures, true, "Add pictures, most of all of the classes that are confused.")
 		offer(wire.ActionTrain, *c.Training < 0.9, "Train longer: %s", longer(s))
 		add(!varied(s), "Show each picture in more ways: %s", moreViews(s))
-		offer(wire.ActionKnown, s.Student.Init == "", "Start from weights that have seen millions of pictures: a job of coordinator init --start-from mobilenet_v2, or student.init in this one.")
+		offer(wire.ActionKnown, s.Student.Init == "", "Start from weights that have seen millions of pictures: a job of coordinator init, which fetches them, or student.init in this one.")
 		add(s.Teacher == nil, "Let it learn from a larger network that is good at such pictures: teacher.model in the job file.")
 	case wire.StateLearning:
 		offer(wire.ActionTrain, true, "Train longer: %s", longer(s))
-		offer(wire.ActionKnown, s.Student.Init == "", "Start from weights that have seen millions of pictures: a job of coordinator init --start-from mobilenet_v2, or student.init in this one.")
+		offer(wire.ActionKnown, s.Student.Init == "", "Start from weights that have seen millions of pictures: a job of coordinator init, which fetches them, or student.init in this one.")
 		add(s.Student.Width < 1, "Take a larger student: --set student.width=%g", min(1, 2*s.Student.Width))
 	case wire.StateSettled:
 		offer(wire.ActionPictures, *c.Accuracy < learnt, "Add pictures, most of all of the classes that are confused.")
