@@ -87,9 +87,9 @@ func (e *evaluation) familiar(ctx context.Context) (*images.Set, error) {
 		return nil, err
 	}
 	if e.job.Spec.FitsHead() {
-		a, err := AnswersOf(ctx, e.job, LookConfig{Threads: e.Threads, Cache: e.Cache})
-		if err != nil {
-			return nil, err
+		a, err := loadAnswers(ctx, e.job)
+		if a == nil { // a run that has lost them
+			return images.FromNumbers(e.job.Data, numbers), err
 		}
 		numbers = slices.DeleteFunc(numbers, func(image int) bool {
 			answer := a.Probabilities[image*len(e.classes):][:len(e.classes)]
