@@ -168,3 +168,10 @@ func TestValidate(t *testing.T) {
 		t.Errorf("with labels that mean nothing: %v, %v", share, err)
 	}
 }
+
+func TestStraysByWords(t *testing.T) {
+	p := Problem{Labels: []int{-1, -1, -1, -1, -1, -1, 0}, Likeness: []float32{6, 8, 9, 2, 0.3, -2, 7}}
+	if got, want := strays(p), []bool{false, false, false, false, true, true, false}; !slices.Equal(got, want) {
+		t.Errorf("%v, want %v", got, want)
+	}
+}

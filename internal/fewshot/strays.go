@@ -6,12 +6,12 @@ import (
 	"pupil/internal/kernel"
 )
 
-// strays marks the unlabelled images that are of no class: those that are less than half as like any class as most images are. Likeness is the cosine to
-// the nearest labelled image, or Problem.Likeness. If most of a heap is strays, few are found.
+// strays marks the unlabelled images that are of no class: those that are far less like any class than most images are. Likeness is Problem.Likeness, or
+// the cosine to the nearest labelled image. If most of a heap is strays, few are found.
 func strays(p Problem) []bool {
-	likeness := p.Likeness
+	likeness, share := p.Likeness, float32(0.1) // a class's name fits some of its images poorly
 	if likeness == nil {
-		likeness = nearestLabelled(p)
+		likeness, share = nearestLabelled(p), 0.5
 	}
 	var labelled, unlabelled []float32
 	for image, v := range likeness {
@@ -30,7 +30,7 @@ func strays(p Problem) []bool {
 		usual = min(usual, median(labelled))
 	}
 	for image, v := range likeness {
-		marks[image] = p.Labels[image] < 0 && usual > 0 && v < usual/2
+		marks[image] = p.Labels[image] < 0 && usual > 0 && v < share*usual
 	}
 	return marks
 }
