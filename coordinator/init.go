@@ -35,8 +35,8 @@ func initCommand() *cobra.Command {
 			"them, so that the accuracies measured with them are true. Folders train and val or test are used as they are.\n" +
 			"Series of one scene are held out whole, and few labels are cross-validated. Init also tells the gist of\n" +
 			"`coordinator check`.\n\n" +
-			"A teacher and a pretrained student come from the Hugging Face hub; init says what it downloads. Two teachers are\n" +
-			"tried on your labels, and the better one looks at the pictures, all within --minutes. --teacher and --start-from\n" +
+			"A teacher and a pretrained student come from the Hugging Face hub; init says what it downloads. The teacher looks\n" +
+			"at the pictures for at most --minutes; if there is time, two are tried on your labels. --teacher and --start-from\n" +
 			"name other networks, or none. Without the hub the student starts from random weights.\n\n" +
 			"With few labels or none, give --unlabelled or --classes; FOLDER/caught.png then shows how the teacher sorts.\n\n" +
 			"The run takes as long as --minutes says on this machine, whose speed is measured by some steps. Their number is\n" +
