@@ -5,20 +5,9 @@ package augment
 // where the square is. Pixels are those of resize; what is cut off counts where the filter reaches it. Only
 // what the square needs is computed, however long the longer side is.
 func resizeAndCut(dst []float32, size int, img *Image, shorter int, cut Cut, last finish, s *scratch) {
-	width, height := shorter, shorter
-	switch {
-	case cut == CutSquash:
-	case img.Width < img.Height:
-		height = shorter * img.Height / img.Width
-	default:
-		width = shorter * img.Width / img.Height
-	}
-	left, top := roundToInt(float64(width-size)/2), roundToInt(float64(height-size)/2)
-	if cut == CutFloor {
-		left, top = (width-size)/2, (height-size)/2
-	}
-	s.columns.window(img.Width, width, left, size, false)
-	s.rows.window(img.Height, height, top, size, false)
+	square, width, height := cut.square(size, img, shorter)
+	s.columns.window(img.Width, width, square.x, size, false)
+	s.rows.window(img.Height, height, square.y, size, false)
 	c := img.Channels
 	row := size * c
 	_, start := s.rows.of(0)
@@ -39,4 +28,21 @@ func resizeAndCut(dst []float32, size int, img *Image, shorter int, cut Cut, las
 		s.combine(out, s.narrow[(first-start)*row:], y, last.rounded)
 		last.apply(out)
 	}
+}
+
+// square is what is cut from img after it has been resized to width and height.
+func (cut Cut) square(size int, img *Image, shorter int) (square rectangle, width, height int) {
+	width, height = shorter, shorter
+	switch {
+	case cut == CutSquash:
+	case img.Width < img.Height:
+		height = shorter * img.Height / img.Width
+	default:
+		width = shorter * img.Width / img.Height
+	}
+	left, top := roundToInt(float64(width-size)/2), roundToInt(float64(height-size)/2)
+	if cut == CutFloor {
+		left, top = (width-size)/2, (height-size)/2
+	}
+	return rectangle{left, top, size, size}, width, height
 }

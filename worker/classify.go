@@ -24,6 +24,7 @@ type classification struct {
 	top       int
 	threshold float64
 	novelty   float64
+	explain   string
 }
 
 func classifyCommand() *cobra.Command {
@@ -37,9 +38,11 @@ func classifyCommand() *cobra.Command {
 			"A model that reads text, such as SigLIP, needs neither: --classes names the classes in English, and --prompt can say\n" +
 			"what kind of things they are.\n\n" +
 			"A line ends with \"none of these?\" if the image is unlike those that the classifier has learned from: its novelty, which --json\n" +
-			"prints, is above 1. About 5% of new images of the known kind are. Classifiers of older versions decide by probability.\n\n" + imagesHelp,
+			"prints, is above 1. About 5% of new images of the known kind are. Classifiers of older versions decide by probability.\n\n" +
+			"--explain writes each image with a heat map of what speaks for its first class. Vision transformers have none.\n\n" + imagesHelp,
 		Example: "  worker classify runs/one/student cat.jpg\n" +
 			"  worker classify runs/one/student photos/ --top 3 --json\n" +
+			"  worker classify runs/one/student photos/ --explain heat/\n" +
 			"  worker classify runs/one/student photos/ --head other-head.safetensors\n" +
 			"  worker classify hf://google/siglip-base-patch16-224 photos/ --classes 'cat,dog,red fox'\n" +
 			"  cat cat.jpg | worker classify runs/one/student -",
@@ -52,6 +55,7 @@ func classifyCommand() *cobra.Command {
 	cmd.Flags().IntVar(&c.top, "top", 5, "classes that are printed of each image")
 	cmd.Flags().Float64Var(&c.threshold, "threshold", 0, "probability below which an image perhaps shows none of the classes; 0: never\n(default: novelty decides, or else the classifier's threshold)")
 	cmd.Flags().Float64Var(&c.novelty, "max-novelty", 1, "novelty above which an image shows none of the classes; more lets more images pass")
+	cmd.Flags().StringVar(&c.explain, "explain", "", "folder or URL that gets each image with a heat map of where the student looked, as NAME.heat.jpg")
 	cmd.Flags().Lookup("json").Usage = "print JSON, an object a line"
 	return cmd
 }
@@ -63,6 +67,24 @@ type classified struct {
 	Classes []student.Guess `json:"classes"`
 	None    bool            `json:"none,omitempty"` // it perhaps shows none of the classes
 	Novelty *float64        `json:"novelty,omitempty"`
+
+	Explanation *explained `json:"explanation,omitempty"`
+}
+
+// String is the image's line on a terminal.
+func (c classified) String() string {
+	var b strings.Builder
+	b.WriteString(plain.Text(c.Name))
+	for _, g := range c.Classes {
+		fmt.Fprintf(&b, "\t%s %.1f%%", plain.Text(g.Class), 100*g.Probability)
+	}
+	if c.Explanation != nil {
+		b.WriteString("\t" + plain.Text(c.Explanation.File))
+	}
+	if c.None {
+		b.WriteString("\tnone of these?")
+	}
+	return b.String()
 }
 
 func (c *classification) run(cmd *cobra.Command, from string, args []string) error {
@@ -97,6 +119,10 @@ func (c *classification) run(cmd *cobra.Command, from string, args []string) err
 	if err != nil {
 		return err
 	}
+	maps, err := c.openHeatMaps(cmd, m, classifier)
+	if err != nil {
+		return err
+	}
 	lines := json.NewEncoder(cmd.OutOrStdout())
 	known, right := 0, 0
 	var sums []string // of the images whose class is known
@@ -111,19 +137,15 @@ func (c *classification) run(cmd *cobra.Command, from string, args []string) err
 			}
 		}
 		novelty := classifier.Novelty(r.Pooled)
-		none := refuses(guesses[0], novelty)
+		explanation, err := maps.write(cmd.Context(), r)
+		if err != nil {
+			return err
+		}
+		answer := classified{r.Name, label, guesses, refuses(guesses[0], novelty), novelty, explanation}
 		if c.json {
-			return lines.Encode(classified{r.Name, label, guesses, none, novelty})
+			return lines.Encode(answer)
 		}
-		var b strings.Builder
-		b.WriteString(plain.Text(r.Name))
-		for _, g := range guesses {
-			fmt.Fprintf(&b, "\t%s %.1f%%", plain.Text(g.Class), 100*g.Probability)
-		}
-		if none {
-			b.WriteString("\tnone of these?")
-		}
-		_, err := fmt.Fprintln(cmd.OutOrStdout(), b.String())
+		_, err = fmt.Fprintln(cmd.OutOrStdout(), answer)
 		return err
 	})
 	if err != nil {

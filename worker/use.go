@@ -41,6 +41,7 @@ type use struct {
 	broken         string
 	int8           bool
 	json           bool
+	explainer      *student.Explainer // nil: no heat maps
 	caching
 }
 
@@ -79,7 +80,7 @@ func (u *use) stream(cmd *cobra.Command, m *student.Model, set *images.Set, take
 	meter := newMeter(cmd.ErrOrStderr(), set.Count)
 	defer meter.close()
 	c := student.StreamConfig{
-		Batch: u.batchOf(cmd, m), Threads: u.threads, SkipBroken: u.broken == job.BrokenSkip, Progress: meter.set,
+		Batch: u.batchOf(cmd, m), Threads: u.threads, SkipBroken: u.broken == job.BrokenSkip, Progress: meter.set, Explain: u.explainer,
 	}
 	err = m.Stream(cmd.Context(), set, c, func(r student.Result) error {
 		if r.Broken != nil {
@@ -199,6 +200,11 @@ func openFolder(cmd *cobra.Command, name string) (storage.Bucket, error) {
 		}
 		return m.Folder, nil
 	}
+	return openBucket(cmd, name)
+}
+
+// openBucket opens a folder or a URL.
+func openBucket(cmd *cobra.Command, name string) (storage.Bucket, error) {
 	url, err := location.FromPath(name)
 	if err != nil {
 		return nil, config.Usage(err)

@@ -115,20 +115,20 @@ func (r *Runner) Close() {
 // Decode turns an encoded image into what the network takes, and writes it to to [size, size, channels]. key is what
 // random operations of the view depend on.
 func (m *Model) Decode(to []float32, data []byte, key augment.Key) error {
-	_, err := m.decode(to, data, key, augment.Interpolated)
+	_, _, err := m.decode(to, data, key, augment.Interpolated)
 	return err
 }
 
-// decode also says whether every decoding gives these pixels, which only the interpolated one can tell.
-func (m *Model) decode(to []float32, data []byte, key augment.Key, by augment.Decoding) (shared bool, err error) {
+// decode also returns the upright image, and says whether every decoding gives these pixels, which only the interpolated one can tell.
+func (m *Model) decode(to []float32, data []byte, key augment.Key, by augment.Decoding) (img *augment.Image, shared bool, err error) {
 	channels, background := m.view.Config().Channels, m.view.Background()
-	img, shared, err := augment.Interpolated.Decode(data, channels, background, m.MaxPixels)
+	img, shared, err = augment.Interpolated.Decode(data, channels, background, m.MaxPixels)
 	if !shared && by != augment.Interpolated {
 		img, _, err = by.Decode(data, channels, background, m.MaxPixels)
 	}
 	if err != nil {
-		return false, err
+		return nil, false, err
 	}
 	m.view.Apply(to, img, key)
-	return shared, nil
+	return img, shared, nil
 }

@@ -25,6 +25,7 @@ type StreamConfig struct {
 	Threads    int            // batches that are computed at the same time; 0: 1
 	SkipBroken bool           // an image that cannot be decoded is told of and left out; else it ends the stream
 	Progress   func(done int) // called in order; nil: nobody
+	Explain    *Explainer     // gives each Result an Explanation and an Overlay, without the cache; nil: none
 }
 
 // DefaultBatch keeps a batch's activations in a core's cache for small images, and is enough for large ones.
@@ -51,6 +52,9 @@ type Result struct {
 	Pooled     []float32
 	Logits     []float32 // nil without a classifier
 	Projection []float32 // nil without one
+
+	Explanation *Explanation // see StreamConfig.Explain
+	Overlay     []byte       // the image with its heat map, as JPEG
 }
 
 // work is a batch on its way.
@@ -77,6 +81,9 @@ func (m *Model) Stream(ctx context.Context, set *images.Set, c StreamConfig, tak
 	}
 	m.settled.Store(true)
 	cache := m.cached()
+	if c.Explain != nil {
+		cache = nil
+	}
 	group, ctx := errgroup.WithContext(ctx)
 	jobs, order := make(chan *work), make(chan *work, c.Threads)
 	group.Go(func() error {
@@ -165,10 +172,14 @@ func (c *computer) do(ctx context.Context, w *work) error {
 			if hit {
 				continue
 			}
+			var img *augment.Image
 			var shared bool
-			if shared, err = c.model.decode(c.slot(len(misses)), data, augment.Key{Sample: uint64(w.first + i)}, item.Decoding); err == nil {
+			if img, shared, err = c.model.decode(c.slot(len(misses)), data, augment.Key{Sample: uint64(w.first + i)}, item.Decoding); err == nil {
 				if shared {
 					key = common
+				}
+				if err := c.config.Explain.illustrate(to, img, c.slot(len(misses))); err != nil {
+					return fmt.Errorf("%s: %w", item.Name, err)
 				}
 				misses = append(misses, miss{to, key})
 				continue

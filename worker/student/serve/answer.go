@@ -18,9 +18,12 @@ import (
 // gone is the status of a request whose client has left, as nginx counts them: nobody reads it, and it is no error of the server.
 const gone = 499
 
-// answering reads the images, bounds the requests at a time, has the images computed, and gives the result that prepare's function makes of each.
+// responder makes the result of one picture.
+type responder func(context.Context, picture, answer) (any, error)
+
+// answering reads the images, bounds the requests at a time, has the images computed, and gives the result that prepare's responder makes of each.
 // What is wrong with the request itself prepare refuses before that. A request that still arrives takes nobody's place.
-func (s *Server) answering(prepare func(r *http.Request, served *served) (result func(picture, answer) (any, error), err error)) http.HandlerFunc {
+func (s *Server) answering(prepare func(r *http.Request, served *served) (responder, error)) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		if len(s.slots) == cap(s.slots) {
 			fail(w, s.busy())
@@ -46,7 +49,9 @@ func (s *Server) answering(prepare func(r *http.Request, served *served) (result
 			fail(w, s.busy())
 			return
 		}
-		answers, err := s.ask(r.Context(), images)
+		ctx, cancel := context.WithTimeout(r.Context(), s.config.Timeout)
+		defer cancel()
+		answers, err := s.ask(ctx, images)
 		if err != nil {
 			fail(w, err)
 			return
@@ -56,7 +61,7 @@ func (s *Server) answering(prepare func(r *http.Request, served *served) (result
 		for i, a := range answers {
 			var one any
 			if err = a.err; err == nil {
-				one, err = result(images[i], a)
+				one, err = result(ctx, images[i], a)
 			}
 			var refused *failure
 			if errors.As(err, &refused) {
@@ -85,10 +90,8 @@ func (s *Server) busy() error {
 		"which is the limit; try again later", plural.Count(s.config.Requests, "request"), plural.Word(s.config.Requests, "is", "are"))}
 }
 
-// ask has images computed within the timeout. What is wrong with one is the error of its answer.
+// ask has images computed before ctx ends. What is wrong with one is the error of its answer.
 func (s *Server) ask(ctx context.Context, images []picture) ([]answer, error) {
-	ctx, cancel := context.WithTimeout(ctx, s.config.Timeout)
-	defer cancel()
 	s.batcher.coming.Add(int64(len(images)))
 	tasks, answers := make([]*task, len(images)), make([]answer, len(images))
 	for i, p := range images {
@@ -175,6 +178,8 @@ type (
 		Classes []student.Guess `json:"classes"`
 		None    bool            `json:"none,omitempty"`
 		Novelty *float64        `json:"novelty,omitempty"`
+
+		Explanation *student.Explanation `json:"explanation,omitempty"`
 	}
 	identified struct {
 		Name string `json:"name"`
@@ -194,37 +199,68 @@ type (
 	}
 )
 
-func (s *Server) featuring(r *http.Request, _ *served) (func(picture, answer) (any, error), error) {
-	normalize := r.URL.Query().Get("normalize")
-	if normalize != "" && normalize != "true" && normalize != "false" {
-		return nil, bad("normalize is %q; give true or false", normalize)
+// asked is a parameter of the query that is true or false.
+func asked(r *http.Request, name string) (bool, error) {
+	text := r.URL.Query().Get(name)
+	if text != "" && text != "true" && text != "false" {
+		return false, bad("%s is %q; give true or false", name, text)
 	}
-	return func(p picture, a answer) (any, error) {
-		if normalize == "true" {
+	return text == "true", nil
+}
+
+func (s *Server) featuring(r *http.Request, _ *served) (responder, error) {
+	normalize, err := asked(r, "normalize")
+	if err != nil {
+		return nil, err
+	}
+	return func(_ context.Context, p picture, a answer) (any, error) {
+		if normalize {
 			return featured{p.name, student.Unit(a.pooled, len(a.pooled))}, nil
 		}
 		return featured{p.name, a.pooled}, nil
 	}, nil
 }
 
-func (s *Server) classifying(r *http.Request, served *served) (func(picture, answer) (any, error), error) {
+func (s *Server) classifying(r *http.Request, served *served) (responder, error) {
 	c := served.classifier
 	if c == nil {
 		return nil, &failure{http.StatusNotFound, "no_classifier", "this model has no classifier; fit one with worker fit-head"}
 	}
+	explain, err := asked(r, "explain")
+	if err != nil {
+		return nil, err
+	}
+	if explain && served.explainer == nil {
+		return nil, bad("explain: %v", student.ErrNoHeatMap)
+	}
 	k, err := top(r, 5)
-	return func(p picture, a answer) (any, error) {
+	return func(ctx context.Context, p picture, a answer) (_ any, err error) {
 		novelty := c.Novelty(a.pooled)
-		return classified{p.name, student.Top(c.Classes, c.Probabilities(a.pooled, a.logits), k), novelty != nil && *novelty > 1, novelty}, nil
+		result := classified{p.name, student.Top(c.Classes, c.Probabilities(a.pooled, a.logits), k), novelty != nil && *novelty > 1, novelty, nil}
+		if explain {
+			result.Explanation, err = s.explain(ctx, served.explainer, p)
+		}
+		return result, err
 	}, err
 }
 
-func (s *Server) identifying(r *http.Request, served *served) (func(picture, answer) (any, error), error) {
+// explain computes a picture once more, outside the batches. It takes a decoder's place, which bounds its memory and threads.
+func (s *Server) explain(ctx context.Context, e *student.Explainer, p picture) (*student.Explanation, error) {
+	select {
+	case s.decoders <- struct{}{}:
+		defer func() { <-s.decoders }()
+	case <-ctx.Done():
+		return nil, s.late(ctx)
+	}
+	return e.Explain(p.data)
+}
+
+func (s *Server) identifying(r *http.Request, served *served) (responder, error) {
 	if served.gallery == nil {
 		return nil, &failure{http.StatusNotFound, "no_gallery", "this server has no gallery; start it with --gallery"}
 	}
 	k, err := top(r, 3)
-	return func(p picture, a answer) (any, error) {
+	return func(_ context.Context, p picture, a answer) (any, error) {
 		found, err := served.gallery.Identify(a.pooled, k)
 		for i, c := range found.Candidates {
 			found.Candidates[i].Image = path.Base(c.Image) // where it lies concerns nobody else

@@ -12,6 +12,7 @@ import (
 // served is what can be replaced while the server runs. A request is answered by what there was when it came.
 type served struct {
 	classifier *student.Classifier // nil: none
+	explainer  *student.Explainer  // nil: there are no heat maps
 	gallery    *gallery.Gallery    // nil: none
 	identities int
 }
@@ -27,6 +28,9 @@ func (s *served) head() string {
 // Replace has the server answer with another classifier and gallery from the next request on. Both may be nil; a gallery must be ready.
 func (s *Server) Replace(classifier *student.Classifier, g *gallery.Gallery) error {
 	next := &served{classifier: classifier, gallery: g}
+	if classifier != nil {
+		next.explainer, _ = s.model.Explainer(classifier) // a request that asks for one is told why not
+	}
 	if g != nil {
 		if err := g.Ready(); err != nil {
 			return err
