@@ -19,6 +19,7 @@ import (
 	"pupil/internal/disk"
 	"pupil/internal/plain"
 	"pupil/internal/review"
+	"pupil/internal/task"
 )
 
 // checking is what the command was asked.
@@ -87,7 +88,7 @@ func (c *checking) run(cmd *cobra.Command) error {
 	defer stop()
 	messages := cmd.ErrOrStderr()
 	c.Notice = func(text string) { fmt.Fprintln(messages, plain.Line(text)) }
-	c.Progress = func(what, unit string) check.Progress { return newMeter(messages, what, unit) }
+	c.Progress = func(what, unit string) task.Progress { return newMeter(messages, what, unit) }
 	r, err := check.Run(ctx, c.Config)
 	if err == nil {
 		defer r.Close()
@@ -98,7 +99,7 @@ func (c *checking) run(cmd *cobra.Command) error {
 	switch {
 	case ctx.Err() != nil:
 		return errors.New("interrupted; the features so far are in the cache")
-	case errors.Is(err, check.ErrUsage):
+	case errors.Is(err, task.ErrUsage):
 		return config.Usage(err)
 	case err != nil:
 		return err

@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"pupil/internal/review"
+	"pupil/internal/task"
 	"pupil/storage/dataset"
 )
 
@@ -26,23 +27,8 @@ type Config struct {
 
 	WorkerBinary string // "": beside this executable
 	Notice       func(text string)
-	Progress     func(what, unit string) Progress
+	Progress     func(what, unit string) task.Progress
 }
-
-// Progress shows how far something has come. Its calls come one after the other.
-type Progress interface {
-	Set(done, total int)
-	Close()
-}
-
-// ErrUsage marks errors of what the user asked for. Test for it with errors.Is.
-var ErrUsage = errors.New("wrong use")
-
-// usage is an ErrUsage whose message is only what follows.
-type usage struct{ error }
-
-func (usage) Is(target error) bool { return target == ErrUsage }
-func (u usage) Unwrap() error      { return u.error }
 
 // Result is what was found. Its JSON is that of --json.
 type Result struct {
@@ -150,14 +136,14 @@ func (c Config) read(ctx context.Context, opened parts) (*Collection, error) {
 		bar := c.Progress(strings.TrimSpace("reading "+p.folder), "pictures")
 		_, err := all.Add(ctx, p.Source, p.folder, p.test, bar.Set)
 		if bar.Close(); errors.Is(err, dataset.ErrImage) {
-			return nil, usage{err}
+			return nil, task.Usage(err)
 		} else if err != nil {
 			return nil, err
 		}
 	}
 	if len(all.Pictures) == 0 {
 		first := all.unreadable[0]
-		return nil, usage{fmt.Errorf("no image in %s is whole; %s %s", opened[0].Place, first.Files[0], first.Reason)}
+		return nil, task.Usage(fmt.Errorf("no image in %s is whole; %s %s", opened[0].Place, first.Files[0], first.Reason))
 	}
 	return all, nil
 }

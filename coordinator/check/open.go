@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"pupil/internal/task"
 	"pupil/storage/dataset"
 )
 
@@ -27,7 +28,7 @@ func open(ctx context.Context, place, heap string) (all parts, err error) {
 	add := func(place, folder string, test bool) error {
 		s, err := dataset.OpenSourceWith(ctx, place, dataset.SourceOptions{Loose: true})
 		if err != nil {
-			return usage{err}
+			return task.Usage(err)
 		}
 		s.Smaller(Side)
 		all = append(all, part{s, folder, test})
@@ -35,7 +36,7 @@ func open(ctx context.Context, place, heap string) (all parts, err error) {
 	}
 	splits, err := dataset.Splits(ctx, place)
 	if err != nil {
-		return nil, usage{err}
+		return nil, task.Usage(err)
 	}
 	if len(splits) == 0 {
 		err = add(place, "", false)

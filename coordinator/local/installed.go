@@ -4,30 +4,13 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 
-	"pupil/internal/system"
+	"pupil/internal/workercmd"
 )
 
 // WorkerBinary is the path of the worker binary: beside this one or on PATH, unless told otherwise.
-func WorkerBinary(given string) (string, error) {
-	if given != "" {
-		return given, nil
-	}
-	self, err := os.Executable()
-	if err != nil {
-		return "", fmt.Errorf("find the worker binary: %w; say where it is with --worker-binary", err)
-	}
-	path := filepath.Join(filepath.Dir(self), "worker"+system.ProgramEnding)
-	if _, err := os.Stat(path); err == nil {
-		return path, nil
-	}
-	if path, err = exec.LookPath("worker"); err != nil {
-		return "", fmt.Errorf("there is no worker beside %s, nor on PATH; install it there, or say where it is with --worker-binary", self)
-	}
-	return path, nil
-}
+func WorkerBinary(given string) (string, error) { return workercmd.Find(given) }
 
 // Example is the job file that comes with the programs: installed, in a release's archive or in a clone.
 func Example() (string, error) {

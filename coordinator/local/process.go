@@ -8,12 +8,12 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
 	"syscall"
 	"time"
 
 	"pupil/internal/system"
+	"pupil/internal/workercmd"
 )
 
 // process is a worker process of this machine.
@@ -56,9 +56,7 @@ func startProcess(ctx context.Context, binary, id, logs string, env, args []stri
 
 // WorkerEnvironment is this process's environment without the name of its configuration file, whose keys a worker does
 // not know.
-func WorkerEnvironment() []string {
-	return slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "PUPIL_CONFIG=") })
-}
+func WorkerEnvironment() []string { return workercmd.Environment() }
 
 // wait returns when the process has ended, with how it ended in words. again is false for one that ended as it should, and for
 // one that was used in a wrong way: another one would be, too.

@@ -10,8 +10,8 @@ import (
 // layers are the packages of the tree from the ground up. A package imports packages of lower layers, and of its own
 // entry. The first entry that fits counts. Tests may import what they like, but for what other rules say.
 var layers = [][]string{
-	{"internal/version", "internal/hubref", "internal/bounded", "internal/plural", "internal/charset", "internal/plain", "internal/system", "internal/sleep", "internal/released"},
-	{"internal/random/...", "internal/metrics", "internal/tracing", "internal/diagnose", "internal/config/nearest", "internal/natsserver", "internal/hostport", "internal/freeport", "internal/netns", "internal/certificate", "internal/schema", "internal/disk", "internal/tokenizer"},
+	{"internal/version", "internal/hubref", "internal/bounded", "internal/plural", "internal/charset", "internal/plain", "internal/system", "internal/sleep", "internal/released", "internal/task"},
+	{"internal/random/...", "internal/metrics", "internal/tracing", "internal/diagnose", "internal/config/nearest", "internal/natsserver", "internal/hostport", "internal/freeport", "internal/netns", "internal/certificate", "internal/schema", "internal/disk", "internal/tokenizer", "internal/workercmd"},
 	{"internal/net/graph", "internal/net/target"},
 	{"internal/net/arch"},
 	{"internal/kernel/...", "internal/config", "coordinator/job", "storage"},

@@ -7,8 +7,11 @@ import (
 	"pupil/internal/plural"
 )
 
-// interval is the 95% interval (Wilson 1927) of a share that was measured on n images.
+// interval is where the accuracy on a few hundred new images falls in 95% of cases, if it was a share of n others. It is Wilson's interval (1927) for
+// the noise of both samples.
 func interval(share float64, n int) (low, high float64) {
+	const fresh = 400
+	n = max(1, n*fresh/(n+fresh))
 	middle, margin := (share*float64(n)+z*z/2)/(float64(n)+z*z), Margin(share, n)
 	return max(0, middle-margin), min(1, middle+margin)
 }

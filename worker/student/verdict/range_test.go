@@ -10,22 +10,22 @@ import (
 )
 
 func TestRange(t *testing.T) {
-	measured := wire.Classifier{Images: 200, Accuracy: share(0.8), Teacher: share(0.9), Training: share(0.99)}           // Wilson's interval is 0.739 to 0.850
-	few := wire.Classifier{CrossValidated: &wire.CrossValidation{Labels: 100, Teacher: 0.9, Untrained: 0.7, Learned: 1}} // from 0.604, and up to 0.945
+	measured := wire.Classifier{Images: 200, Accuracy: share(0.8), Teacher: share(0.9), Training: share(0.99)}           // Wilson's interval for 133 images is 0.724 to 0.859
+	few := wire.Classifier{CrossValidated: &wire.CrossValidation{Labels: 100, Teacher: 0.9, Untrained: 0.7, Learned: 1}} // from 0.592, and up to 0.948
 	half := wire.Classifier{CrossValidated: &wire.CrossValidation{Labels: 100, Teacher: 0.9, Untrained: 0.7, Learned: 0.5}}
 	series := dataset.Review{InSeries: true, Alike: 0.98, Scenes: 0.6}
 	for name, c := range map[string]struct {
 		figures      verdict.Figures
 		expect, says string
 	}{
-		"held out":          {verdict.Figures{Classifier: measured}, "74% to 85% on new pictures", "80% correctly"},
-		"series":            {verdict.Figures{Classifier: measured, Review: series}, "49% on new scenes to 97% on pictures like these", "come in series"},
-		"series by pixels":  {verdict.Figures{Classifier: measured, Review: dataset.Review{InSeries: true}}, "74% on new scenes to 99%", "come in series"},
-		"a leak":            {verdict.Figures{Classifier: measured, Review: dataset.Review{InSeries: true, Leaked: 150}}, "74% to 85%", "150 of the held-out pictures have"},
-		"few labels":        {verdict.Figures{Classifier: few}, "60% to 94%", "cross-validation on the 100 labels"},
-		"few, half learned": {verdict.Figures{Classifier: half}, "30% to 94%", "knows 50% of them"},
-		"few, in series":    {verdict.Figures{Classifier: few, Review: series}, "37% on new scenes to 94%", "come in series"},
-		"chose the teacher": {verdict.Figures{Classifier: few, Review: dataset.Review{ChoseTeacher: true}}, "60% to 94%", "helped to choose it"},
+		"held out":          {verdict.Figures{Classifier: measured}, "72% to 86% on new pictures", "80% correctly"},
+		"series":            {verdict.Figures{Classifier: measured, Review: series}, "48% on new scenes to 97% on pictures like these", "come in series"},
+		"series by pixels":  {verdict.Figures{Classifier: measured, Review: dataset.Review{InSeries: true}}, "72% on new scenes to 99%", "come in series"},
+		"a leak":            {verdict.Figures{Classifier: measured, Review: dataset.Review{InSeries: true, Leaked: 150}}, "72% to 86%", "150 of the held-out pictures have"},
+		"few labels":        {verdict.Figures{Classifier: few}, "59% to 95%", "cross-validation on the 100 labels"},
+		"few, half learned": {verdict.Figures{Classifier: half}, "30% to 95%", "knows 50% of them"},
+		"few, in series":    {verdict.Figures{Classifier: few, Review: series}, "36% on new scenes to 95%", "come in series"},
+		"chose the teacher": {verdict.Figures{Classifier: few, Review: dataset.Review{ChoseTeacher: true}}, "59% to 95%", "helped to choose it"},
 		"no labels":         {verdict.Figures{Unlabelled: true, Review: series}, "", "agreement is not accuracy.\n\nWhat to try next:\n  - Label 50 pictures"},
 	} {
 		f, expect := c.figures, ""
