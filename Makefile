@@ -212,6 +212,11 @@ bench-storage: $(BENCHSTAT) ## import, streaming and checkpoints on MinIO (strea
 test-torch: ## a network of PyTorch's, opened from its file, computes the same here (gets PyTorch)
 	$(GO) test -count=1 -tags torch -run Converted -v ./worker/nn
 
+.PHONY: test-runtimes
+test-runtimes: ## exported files in Python's LiteRT, MediaPipe, ONNX Runtime and OpenCV, by the lines that export prints (gets them)
+	@.ci/apt libgl1 libglib2.0-0 libegl1 libgles2
+	$(GO) test -count=1 -tags runtimes -run Runtimes -v ./worker
+
 .PHONY: bench-torch
 bench-torch: ## steps and inference against PyTorch's, in one run (10 minutes; gets PyTorch; ARGS='--only REGEXP')
 	$(GO) run -ldflags '$(LDFLAGS)' ./internal/tools/bench $(ARGS)

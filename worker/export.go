@@ -16,6 +16,7 @@ import (
 
 	"pupil/internal/config"
 	"pupil/internal/fileset"
+	"pupil/internal/plain"
 	"pupil/internal/plural"
 	"pupil/internal/version"
 	"pupil/storage"
@@ -33,6 +34,7 @@ type exporting struct {
 	precision  string
 	novelty    string
 	pictures   []string
+	rename     []string
 }
 
 // noHead leaves classifiers out.
@@ -60,6 +62,7 @@ func exportCommand() *cobra.Command {
 			"names are in a text file beside it.\n\n" + targets.String() + "\n" +
 			"--novelty lets a file tell pictures of something else: output adds the output novelty, which is above 1 for them; class adds\n" +
 			"the class none to the probabilities, for programs that take one output. A page always tells them.\n\n" +
+			"The command prints the file's size, its accuracy on the run's held-out images or on --pictures, and a few lines that run it.\n\n" +
 			"STUDENT is the folder or URL of a student (config.json and model.safetensors).",
 		Example: "  worker export runs/one/student --out student.onnx\n" +
 			"  worker export runs/one/student --out features.onnx --head none --fold=false\n" +
@@ -67,6 +70,7 @@ func exportCommand() *cobra.Command {
 			"  worker export runs/one/student --for tflite --out model.tflite\n" +
 			"  worker export runs/one/student --for tflite --precision int8 --out model.tflite --pictures photos/\n" +
 			"  worker export runs/one/student --for tflite --novelty class --out model.tflite\n" +
+			"  worker export runs/one/student --rename tulip=Tulpe --rename rose=Rose --out student.onnx\n" +
 			"  worker export runs/one/student --for browser --out page/\n" +
 			"  worker export runs/one/student --out s3://models/student.safetensors",
 		Args: config.Args(1, "a student's folder"),
@@ -78,7 +82,8 @@ func exportCommand() *cobra.Command {
 	f.StringVar(&e.target, "for", "", "program that reads the file: "+targetNames()+" (default: all that know ONNX's opset 17)")
 	f.BoolVar(&e.fold, "fold", true, "make batch norms part of the convolutions; of safetensors only where it is given")
 	f.StringVar(&e.precision, "precision", string(export.Float32), "numbers of the file: float32, or with --for float16 (half the size) or int8 (a quarter, and faster)")
-	f.StringArrayVar(&e.pictures, "pictures", nil, "pictures that shorter numbers are measured with, and int8 is calibrated with (repeatable; default: the\nheld-out images of the student's run)")
+	f.StringArrayVar(&e.pictures, "pictures", nil, "pictures that the file is measured with, and int8 is calibrated with (repeatable; default: those of\nthe student's run)")
+	f.StringArrayVar(&e.rename, "rename", nil, `new name of a class in the file: OLD=NEW, or as JSON {"OLD": "NEW", ...} (repeatable)`)
 	f.StringVar(&e.novelty, "novelty", "", "tell pictures of something else by one more output or class: output or class (default: neither)")
 	f.BoolVar(&e.json, "json", false, "print JSON")
 	sizeFlag(cmd)
@@ -106,7 +111,9 @@ type exported struct {
 	Novelty    string   `json:"novelty,omitempty"` // output or class
 	Whole      bool     `json:"whole,omitempty"`   // pictures are squashed to a square, and nothing is cut off
 
-	Shorter *shortened `json:"shorter,omitempty"`
+	Precision export.Precision `json:"precision"`
+	Usage     string           `json:"usage"` // a few lines that run the file, in its folder
+	quality
 }
 
 // kindOf is the ending of a file's or an object's name.
@@ -147,9 +154,6 @@ func (e *exporting) check(target *export.Target) error {
 	if !e.fold && target != nil && !target.Unfolds() {
 		return config.Usagef("--fold=false is for ONNX; with --for %s batch norms are always part of the convolutions", target.Name)
 	}
-	if len(e.pictures) > 0 && e.precision == string(export.Float32) {
-		return config.Usagef("--pictures measure shorter numbers; give --precision, too")
-	}
 	if e.novelty != "" && e.novelty != asOutput && e.novelty != asClass {
 		return config.Usagef("--novelty is %q; give %s or %s", e.novelty, asOutput, asClass)
 	}
@@ -186,51 +190,72 @@ func (e *exporting) run(cmd *cobra.Command, from string) error {
 		Precision: export.Precision(e.precision),
 		Fold:      e.fold && (kind != ".safetensors" || cmd.Flags().Changed("fold")),
 	}
-	s := exported{File: e.out, Features: m.Network.Features(), Folded: c.Fold}
+	s := exported{File: e.out, Features: m.Network.Features(), Folded: c.Fold, Precision: c.Precision, Novelty: e.novelty}
 	if s.Classifier, err = e.classifier(cmd, m, &c); err != nil {
+		return err
+	}
+	trained := c.Classes()
+	if err := e.renameClasses(&c, &s); err != nil {
 		return err
 	}
 	unused, err := e.refuse(&c, target)
 	if err != nil {
 		return err
 	}
-	s.Student, s.Classes, s.Novelty, s.Whole = c.Student, c.Classes(), e.novelty, c.Whole()
+	s.Student, s.Classes, s.Whole, s.Usage = c.Student, c.Classes(), c.Whole(), export.Usage(key, c)
 	if target != nil {
-		c = target.Adapt(c)
+		c, s.Usage = target.Adapt(c), target.Usage(key, c)
 	}
-	if s.Shorter, err = e.shorten(cmd, m, &c, s.Classes); err != nil {
+	if s.quality, err = e.measure(cmd, m, &c, trained); err != nil {
 		return err
 	}
 	files, err := e.files(key, target, m, c)
 	if err != nil {
 		return err
 	}
-	if target != nil && target.Labels != "" && len(files) > 1 {
-		if err := spares(cmd.Context(), b, files[0], files[1]); err != nil {
-			return err
-		}
-	}
-	err = fileset.Write(cmd.Context(), b, func(b storage.Bucket) error {
-		for _, f := range files {
-			if err := storage.WriteAll(cmd.Context(), b, f.Name, f.Data); err != nil {
-				return err
-			}
-			s.Bytes += len(f.Data)
-		}
-		return nil
-	})
-	if err != nil {
+	if err := s.write(cmd.Context(), b, files, target != nil && target.Labels != "" && len(files) > 1); err != nil {
 		return err
-	}
-	if target != nil && target.Labels != "" && len(files) > 1 {
-		s.Bytes = len(files[0].Data)
-		s.Labels = strings.TrimSuffix(e.out, key) + files[1].Name
 	}
 	if e.json {
 		return json.NewEncoder(cmd.OutOrStdout()).Encode(s)
 	}
 	s.print(cmd.OutOrStdout(), isPage(target), unused)
 	return nil
+}
+
+// renameClasses applies --rename to the file's classifier.
+func (e *exporting) renameClasses(c *export.Config, s *exported) error {
+	classes, err := rename(c.Classes(), e.rename)
+	switch {
+	case err != nil:
+		return config.Usagef("--rename: %w", err)
+	case c.Head != nil:
+		c.Head.Classes, s.Classifier = classes, "head of "+strings.Join(classes, ", ")
+	case c.Own:
+		c.Model.Classes = classes
+	}
+	return nil
+}
+
+// write stores all files or none, and counts their bytes. With labelled the second one has the classes' names, and does not count.
+func (s *exported) write(ctx context.Context, b storage.Bucket, files []export.File, labelled bool) error {
+	for _, f := range files {
+		s.Bytes += len(f.Data)
+	}
+	if labelled {
+		s.Bytes, s.Labels = len(files[0].Data), strings.TrimSuffix(s.File, files[0].Name)+files[1].Name
+		if err := spares(ctx, b, files[0], files[1]); err != nil {
+			return err
+		}
+	}
+	return fileset.Write(ctx, b, func(b storage.Bucket) error {
+		for _, f := range files {
+			if err := storage.WriteAll(ctx, b, f.Name, f.Data); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
 }
 
 func isPage(target *export.Target) bool { return target != nil && target.Ending == "" }
@@ -250,10 +275,8 @@ func (e *exporting) refuse(c *export.Config, target *export.Target) (unused bool
 }
 
 func (s *exported) print(w io.Writer, page, unusedDetector bool) {
-	fmt.Fprintf(w, "%s: %.2f MB, %s, classifier: %s\n", s.File, float64(s.Bytes)/1e6, plural.Count(s.Features, "feature"), s.Classifier)
-	if s.Shorter != nil {
-		fmt.Fprintln(w, s.Shorter)
-	}
+	fmt.Fprintf(w, "%s: %.2f MB, %s, classifier: %s\n", s.File, float64(s.Bytes)/1e6, plural.Count(s.Features, "feature"), plain.Text(s.Classifier))
+	s.quality.print(w)
 	if page {
 		fmt.Fprintln(w, "open index.html there in a browser")
 	} else if s.Whole {
@@ -265,6 +288,7 @@ func (s *exported) print(w io.Writer, page, unusedDetector bool) {
 	if unusedDetector {
 		fmt.Fprintln(w, "it names a class for every picture; with --novelty it also tells pictures of something else")
 	}
+	fmt.Fprintf(w, "\nto use it:\n\n%s\n", s.Usage)
 }
 
 // spares refuses to replace a file of names that does not belong to an older file of the model.
@@ -288,12 +312,8 @@ func (e *exporting) place(cmd *cobra.Command, target *export.Target) (storage.Bu
 	if target == nil || target.Ending != "" {
 		return openObject(cmd, e.out)
 	}
-	url, err := location.FromPath(e.out)
-	if err != nil {
-		return nil, "", config.Usage(err)
-	}
-	b, err := location.Open(cmd.Context(), url)
-	return b, "", config.Usage(err)
+	b, err := openBucket(cmd, e.out)
+	return b, "", err
 }
 
 func (e *exporting) files(key string, target *export.Target, m *student.Model, c export.Config) ([]export.File, error) {
@@ -349,5 +369,5 @@ func (e *exporting) classifier(cmd *cobra.Command, m *student.Model, c *export.C
 		c.Threshold = h.Threshold.Probability
 	}
 	c.Head = &export.Head{Classes: h.Classes, Weights: h.Weights, Bias: h.Bias}
-	return "head of " + strings.Join(h.Classes, ", "), nil
+	return "head", nil
 }

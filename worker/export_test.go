@@ -1,13 +1,16 @@
 package main
 
 import (
+	"cmp"
 	"encoding/json"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
 	"pupil/internal/tools/testfile"
+	"pupil/internal/tools/testmodel"
 	"pupil/storage/safetensors"
 	"pupil/storage/weights"
 	"pupil/worker/student"
@@ -16,13 +19,8 @@ import (
 func TestExport(t *testing.T) {
 	model, folder := copied(t), t.TempDir()
 	file := filepath.Join(folder, "s.onnx")
-	run := func(args ...string) (s exported) {
-		t.Helper()
-		text, _, err := perform(exportCommand(), nil, append([]string{model, "--out", file, "--json"}, args...)...)
-		if err != nil || json.Unmarshal([]byte(text), &s) != nil {
-			t.Fatalf("%v: %q, %v", args, text, err)
-		}
-		return s
+	run := func(args ...string) exported {
+		return exportOf(t, append([]string{model, "--out", file}, args...)...)
 	}
 	if s := run(); s.Classifier != "own" || len(s.Classes) != 10 || !s.Folded || s.Bytes != len(read(t, file)) {
 		t.Errorf("%+v", s)
@@ -120,13 +118,8 @@ func TestExportPage(t *testing.T) {
 // Shorter numbers make a smaller file, and the command says what they cost.
 func TestExportShorter(t *testing.T) {
 	model, folder := copied(t), t.TempDir()
-	run := func(args ...string) (s exported) {
-		t.Helper()
-		text, _, err := perform(exportCommand(), nil, append([]string{model, "--for", "tflite", "--out", filepath.Join(folder, "model.tflite"), "--json"}, args...)...)
-		if err != nil || json.Unmarshal([]byte(text), &s) != nil {
-			t.Fatalf("%v: %q, %v", args, text, err)
-		}
-		return s
+	run := func(args ...string) exported {
+		return exportOf(t, append([]string{model, "--for", "tflite", "--out", filepath.Join(folder, "model.tflite")}, args...)...)
 	}
 	whole := run()
 	for precision, least := range map[string]float64{"float16": 0.99, "int8": 0.9} {
@@ -153,7 +146,8 @@ func TestExportRefuses(t *testing.T) {
 		"a student's folder": {},
 		"there is [float32]": {teacher, "--out", folder + "/x.onnx", "--precision", "int8"},
 		"always part of":     {teacher, "--out", folder + "/x.tflite", "--for", "tflite", "--fold=false"},
-		"give --precision":   {teacher, "--out", folder + "/x.onnx", "--pictures", folder},
+		"no images below":    {teacher, "--out", folder + "/x.onnx", "--pictures", folder},
+		"have no classes":    {teacher, "--out", folder + "/x.onnx", "--head", "none", "--rename", "Bag=Sack"},
 		"needs pictures":     {teacher, "--out", folder + "/x.tflite", "--for", "tflite", "--precision", "int8"},
 		"there are opencv":   {teacher, "--out", folder + "/x.onnx", "--for", "java"},
 		"ends in .tflite":    {teacher, "--out", folder + "/x.onnx", "--for", "tflite"},
@@ -186,4 +180,56 @@ func TestExportEarlierHead(t *testing.T) {
 			t.Errorf("--head %q: %v, %v", head, f.Metadata, err)
 		}
 	}
+}
+
+// Every file is as often right as classify is, under the classes' old names or their new ones.
+func TestExportReports(t *testing.T) {
+	pictures := clothes(t, 0, 10, "Shirt", "Coat")
+	_, messages, err := perform(classifyCommand(), nil, teacher, pictures)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for target, file := range map[string]string{
+		"": "s.onnx", "opencv": "s.onnx", "onnxruntime": "s.onnx", "tflite": "s.tflite", "browser": "",
+	} {
+		out := filepath.Join(t.TempDir(), file)
+		s := exportOf(t, teacher, "--for", target, "--out", out, "--pictures", pictures, "--rename", "Coat=Mantel")
+		if s.Accuracy == nil || !strings.Contains(messages, fmt.Sprintf("right: %.0f of %d", 20**s.Accuracy, s.Measured)) || s.Precision != "float32" {
+			t.Errorf("--for %q: %+v; classify says %s", target, s.quality, messages)
+		}
+		names := cmp.Or(s.Labels, out)
+		if target == "browser" {
+			names, file = filepath.Join(out, "model.js"), "model.js"
+		}
+		if text := string(read(t, names)); !strings.Contains(text, "Mantel") || strings.Contains(text, "Coat") || !strings.Contains(s.Usage, `"`+file+`"`) {
+			t.Errorf("--for %q: %s lacks the new name, or this lacks the file:\n%s", target, names, s.Usage)
+		}
+		if target == "" {
+			if err := os.Rename(filepath.Join(pictures, "Coat"), filepath.Join(pictures, "Mantel")); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+}
+
+func TestExportMeasuresTransformer(t *testing.T) {
+	model, pictures := filepath.Join(t.TempDir(), "m"), corners(t)
+	if err := fails(fitHeadCommand(), testmodel.Folder(t, "dinov2"), pictures, "--out", model); err != nil {
+		t.Fatal(err)
+	}
+	_, messages, err := perform(classifyCommand(), nil, model, pictures)
+	s := exportOf(t, model, "--out", filepath.Join(t.TempDir(), "s.onnx"), "--pictures", pictures, "--rename", "far=fern")
+	if err != nil || !strings.Contains(messages, fmt.Sprintf("right: %.0f of 16", 16**s.Accuracy)) || s.Classifier != "head of fern, near" {
+		t.Errorf("%+v, accuracy %v; classify says %s, %v", s, *s.Accuracy, messages, err)
+	}
+}
+
+func exportOf(t *testing.T, args ...string) (s exported) {
+	t.Helper()
+	text, _, err := perform(exportCommand(), nil, append(args, "--json")...)
+	if err != nil {
+		t.Fatalf("%v: %v", args, err)
+	}
+	testfile.JSON(t, []byte(text), &s)
+	return s
 }

@@ -3,6 +3,7 @@ package main
 import (
 	"errors"
 	"fmt"
+	"io"
 	"math"
 	"slices"
 	"sync/atomic"
@@ -11,16 +12,26 @@ import (
 
 	"pupil/augment"
 	"pupil/internal/config"
+	"pupil/internal/plain"
+	"pupil/internal/plural"
 	"pupil/worker/export"
 	"pupil/worker/student"
 	"pupil/worker/student/images"
 )
 
-// measured are how many pictures short numbers are calibrated and measured with, at most.
+// measured are how many pictures a file is measured with, at most.
 const measured = 500
 
 // fewPictures are too few to calibrate with.
 const fewPictures = 50
+
+// quality says how good an exported file is.
+type quality struct {
+	Accuracy *float64   `json:"accuracy,omitempty"` // of the file as it is written; with --novelty class a picture that it refuses counts as wrong
+	Measured int        `json:"measured,omitempty"` // pictures whose class is known
+	HeldOut  bool       `json:"held_out,omitempty"` // they are the held-out images of the student's run
+	Shorter  *shortened `json:"shorter,omitempty"`
+}
 
 // shortened says what shorter numbers cost. Shares are of Pictures.
 type shortened struct {
@@ -43,61 +54,111 @@ type pixels struct {
 	heldOut bool
 }
 
-// shorten chooses the numbers of the file, and measures with pictures what they cost: those that the user gives, or the held-out ones of the run.
-func (e *exporting) shorten(cmd *cobra.Command, m *student.Model, c *export.Config, classes []string) (*shortened, error) {
-	if c.Precision == export.Float32 {
-		return nil, nil
+// measure runs the file's network on the pictures that the user gives, or on the held-out ones of the run. For int8 it first calibrates the Config.
+// trained are the names that the classes had before --rename.
+func (e *exporting) measure(cmd *cobra.Command, m *student.Model, c *export.Config, trained []string) (quality, error) {
+	if c.Precision == export.Float32 && len(trained) == 0 {
+		return quality{}, nil
 	}
-	p, err := e.pixels(cmd, m, classes)
-	if err != nil {
-		return nil, err
+	p, err := e.pixels(cmd, m, c.Classes()[:len(trained)], trained)
+	switch {
+	case err != nil:
+		return quality{}, err
+	case len(p.images) > 0:
+	case c.Precision == export.Int8:
+		return quality{}, config.Usagef("--precision %s needs pictures to find the ranges of numbers: give a folder of them with --pictures", export.Int8)
+	case c.Precision == export.Float16:
+		fmt.Fprintf(cmd.ErrOrStderr(), "note: --pictures FOLDER would measure what %s costs\n", c.Precision)
+		fallthrough
+	default:
+		return quality{}, nil
 	}
-	if len(p.images) == 0 {
-		if c.Precision == export.Int8 {
-			return nil, config.Usagef("--precision %s needs pictures to find the ranges of numbers: give a folder of them with --pictures", export.Int8)
-		}
-		fmt.Fprintln(cmd.ErrOrStderr(), "note: nothing says what the shorter numbers cost; --pictures FOLDER measures it")
-		return nil, nil
-	}
-	passes := 2
-	if c.Precision == export.Int8 {
-		passes++
-		if len(p.images) < fewPictures {
-			fmt.Fprintf(cmd.ErrOrStderr(), "note: %s should be calibrated with a hundred pictures or more; here are: %d\n", export.Int8, len(p.images))
-		}
-	}
+	passes := map[export.Precision]int{export.Float32: 1, export.Float16: 2, export.Int8: 3}[c.Precision]
 	meter := newMeter(cmd.ErrOrStderr(), passes*len(p.images))
 	defer meter.close()
 	var done atomic.Int64
 	c.Progress = func() { meter.set(int(done.Add(1))) }
 	long := *c
 	long.Precision = export.Float32
-	before, exact, err := export.ComputeFeatures(m.Network, m.State, long, p.images)
-	if err != nil {
-		return nil, err
+	var r computed
+	if r.outputs, r.features, err = export.ComputeFeatures(m.Network, m.State, long, p.images); err != nil {
+		return quality{}, err
 	}
-	if c.Precision == export.Int8 {
-		if c.Ranges, err = export.Calibrate(m.Network, m.State, long, p.images); err != nil {
-			return nil, err
+	s := quality{}
+	if c.Precision != export.Float32 {
+		if s.Shorter, r, err = shorten(m, c, p, r, meter.notice); err != nil {
+			return quality{}, err
 		}
 	}
-	after, noisy, err := export.ComputeFeatures(m.Network, m.State, *c, p.images)
-	if err != nil {
-		return nil, err
+	s.count(c, p, r)
+	return s, nil
+}
+
+// computed is what a file gives for some pictures; see export.ComputeFeatures.
+type computed struct {
+	outputs  [][]float32
+	features []float32
+}
+
+// count finds the accuracy.
+func (s *quality) count(c *export.Config, p pixels, r computed) {
+	right, width := 0, len(r.features)/len(p.images)
+	for i, label := range p.labels {
+		if label < 0 {
+			continue
+		}
+		s.Measured++
+		if top(r.outputs[i]) == label && !(c.NoneClass && c.Detector.Score(r.features[i*width:][:width]) > 1) {
+			right++
+		}
+	}
+	if s.Measured > 0 {
+		s.Accuracy, s.HeldOut = new(float64(right)/float64(s.Measured)), p.heldOut
+	}
+}
+
+func (s *quality) print(w io.Writer) {
+	if s.Accuracy != nil {
+		fmt.Fprintf(w, "accuracy: %.1f%% of %s\n", 100**s.Accuracy, pictureCount(s.Measured, s.HeldOut))
+	}
+	if s.Shorter != nil {
+		fmt.Fprintln(w, s.Shorter)
+	}
+}
+
+func pictureCount(n int, heldOut bool) string {
+	if heldOut {
+		return plural.Count(n, "held-out image")
+	}
+	return plural.Count(n, "picture")
+}
+
+// shorten readies the Config for its precision, and compares what it then computes with what float32 has computed.
+func shorten(m *student.Model, c *export.Config, p pixels, before computed, notice func(string)) (_ *shortened, after computed, err error) {
+	if c.Precision == export.Int8 {
+		if len(p.images) < fewPictures {
+			notice(fmt.Sprintf("note: %s should be calibrated with a hundred pictures or more; here are: %d", export.Int8, len(p.images)))
+		}
+		if c.Ranges, err = export.Calibrate(m.Network, m.State, *c, p.images); err != nil {
+			return nil, after, err
+		}
+	}
+	if after.outputs, after.features, err = export.ComputeFeatures(m.Network, m.State, *c, p.images); err != nil {
+		return nil, after, err
 	}
 	s := &shortened{Precision: c.Precision, Pictures: len(p.images), HeldOut: p.heldOut}
-	s.compare(before, after, p.labels, len(classes) > 0)
+	s.compare(before.outputs, after.outputs, p.labels, len(c.Classes()) > 0)
 	if d := c.Detector; d != nil {
-		c.Detector = d.Shifted(exact, noisy)
-		s.Refused = &[2]float64{refused(d.Scores(exact)), refused(c.Detector.Scores(noisy))}
+		c.Detector = d.Shifted(before.features, after.features)
+		s.Refused = &[2]float64{refused(d.Scores(before.features)), refused(c.Detector.Scores(after.features))}
 		if c.Detector.Limit > 1.1*d.Limit && c.Precision == export.Int8 {
-			meter.notice(fmt.Sprintf("note: %s blurs the novelty, so more pictures of something else pass; --precision %s does not", export.Int8, export.Float16))
+			notice(fmt.Sprintf("note: %s blurs the novelty, so more pictures of something else pass; --precision %s does not", export.Int8, export.Float16))
 		}
 	}
 	if s.Before-s.After > 0.02 && c.Precision == export.Int8 {
-		meter.notice(fmt.Sprintf("note: %s costs accuracy; --precision %s hardly does", export.Int8, export.Float16))
+		notice(fmt.Sprintf("note: %s costs accuracy; --precision %s hardly does", export.Int8, export.Float16))
 	}
-	return s, nil
+	return s, after, nil
 }
 
 // refused is the share of some novelties that are above 1.
@@ -141,17 +202,14 @@ func (s *shortened) String() string {
 }
 
 func (s *shortened) cost() string {
-	kind := "pictures"
-	if s.HeldOut {
-		kind = "held-out images"
-	}
+	kind := pictureCount(s.Pictures, s.HeldOut)
 	switch {
 	case s.Known > 0:
-		return fmt.Sprintf("right with %s: %.1f%%, with %s: %.1f%% (of %d %s)", export.Float32, 100*s.Before, s.Precision, 100*s.After, s.Known, kind)
+		return fmt.Sprintf("right with %s: %.1f%%, with %s: %.1f%%; the same class: %.1f%%", export.Float32, 100*s.Before, s.Precision, 100*s.After, 100*s.Same)
 	case s.Cosine != 0:
-		return fmt.Sprintf("cosine of the features in %s and %s: %.4f on average (of %d %s)", export.Float32, s.Precision, s.Cosine, s.Pictures, kind)
+		return fmt.Sprintf("cosine of the features in %s and %s: %.4f on average (of %s)", export.Float32, s.Precision, s.Cosine, kind)
 	}
-	return fmt.Sprintf("the same class with %s and %s: %.1f%% (of %d %s)", export.Float32, s.Precision, 100*s.Same, s.Pictures, kind)
+	return fmt.Sprintf("the same class with %s and %s: %.1f%% (of %s)", export.Float32, s.Precision, 100*s.Same, kind)
 }
 
 func top(values []float32) int { return slices.Index(values, slices.Max(values)) }
@@ -166,25 +224,40 @@ func cosine(a, b []float32) float64 {
 	return ab / math.Sqrt(aa*bb)
 }
 
-// pixels reads pictures; there may be none.
-func (e *exporting) pixels(cmd *cobra.Command, m *student.Model, classes []string) (p pixels, err error) {
-	var set *images.Set
+// pixels reads the pictures to measure with; there may be none. The user's folders may have the classes' new names or their trained ones.
+func (e *exporting) pixels(cmd *cobra.Command, m *student.Model, classes, trained []string) (pixels, error) {
 	if len(e.pictures) > 0 {
-		if set, err = openImages(cmd, e.pictures); err != nil {
-			return p, err
-		}
-	} else {
-		t, err := m.Training(cmd.Context())
-		if errors.Is(err, student.ErrNoTraining) || err == nil && t.Test == nil {
-			return p, nil
-		}
+		set, err := openImages(cmd, e.pictures)
 		if err != nil {
-			return p, err
+			return pixels{}, err
 		}
-		set, p.heldOut = images.FromDataset(t.Test, measured), true
+		labels := images.Match(set.Classes, classes)
+		for i, old := range images.Match(set.Classes, trained) {
+			if labels[i] < 0 {
+				labels[i] = old
+			}
+		}
+		return readPixels(cmd, m, set, labels, measured)
 	}
-	set = set.As(classes)
-	stride, number := max(1, (set.Count+measured-1)/measured), 0 // spread over all classes
+	t, err := m.Training(cmd.Context())
+	if errors.Is(err, student.ErrNoTraining) || err == nil && t.Test == nil {
+		return pixels{}, nil
+	}
+	if err != nil {
+		return pixels{}, err
+	}
+	set := images.FromDataset(t.Test, measured)
+	p, err := readPixels(cmd, m, set, images.Match(set.Classes, trained), measured)
+	if p.heldOut = true; err != nil && cmd.Context().Err() == nil && e.precision != string(export.Int8) { // the file does not depend on them
+		fmt.Fprintf(cmd.ErrOrStderr(), "note: the file is not measured: %v\n", err)
+		return pixels{}, nil
+	}
+	return p, err
+}
+
+// readPixels reads at most some of a set's images, spread over all of it. labels are what its classes become. Broken images are reported and left out.
+func readPixels(cmd *cobra.Command, m *student.Model, set *images.Set, labels []int, most int) (p pixels, err error) {
+	stride, number := max(1, (set.Count+most-1)/most), 0
 	values := make([]float32, m.View().Len())
 	for item, err := range set.All(cmd.Context()) {
 		if err != nil {
@@ -199,11 +272,15 @@ func (e *exporting) pixels(cmd *cobra.Command, m *student.Model, classes []strin
 		}
 		picture, _, err := item.Decoding.Decode(data, m.Config.Channels, m.View().Background(), augment.MaxPixels)
 		if err != nil {
-			return p, fmt.Errorf("%w: %s: %w", student.ErrBroken, item.Name, err)
+			fmt.Fprintf(cmd.ErrOrStderr(), "left out: %v: %s: %v\n", student.ErrBroken, plain.Text(item.Name), err)
+			continue
 		}
 		m.View().Apply(values, picture, augment.Key{Sample: uint64(number)})
+		if item.Label >= 0 {
+			item.Label = labels[item.Label]
+		}
 		p.images, p.labels = append(p.images, export.Pixels(values, m.Config)), append(p.labels, item.Label)
-		if len(p.images) == measured {
+		if len(p.images) == most {
 			break
 		}
 	}

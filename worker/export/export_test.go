@@ -218,7 +218,7 @@ func TestTargets(t *testing.T) {
 		want    string
 	}{
 		{tflite, []string{"0", "1"}, "0\n1\n"},
-		{tflite, []string{"3 stars", "none"}, "0 3 stars\n1 none\n"},
+		{tflite, []string{"3 stars", "none"}, "3 stars\nnone\n"},
 		{opencv, []string{"3 stars", "none"}, "3 stars\nnone\n"},
 		{tflite, []string{"a\nb", "c"}, "a\ufffdb\nc\n"},
 	} {

@@ -51,8 +51,10 @@ func TFLite(n *nn.Network, s *nn.State, c Config) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+	c.form = form{pixels: true, bytes: true}
 	return tflite.Write(g, tflite.Options{
 		Half: c.Precision == Float16, Refusal: c.refusal(), Description: "pupil " + c.Version, Metadata: []byte(asJSON(c.metadata())),
+		Labels: names(c.Classes()),
 	})
 }
 

@@ -49,6 +49,14 @@ func (c *Config) lowered(n *nn.Network, s *nn.State) (*graph.Graph, error) {
 	if n.Graph().Fixed != nil {
 		return nil, errTransformer
 	}
+	return c.lower(n, s)
+}
+
+// lower is lowered that also takes a transformer, which only inference can then compute.
+func (c *Config) lower(n *nn.Network, s *nn.State) (*graph.Graph, error) {
+	if n.Graph().Fixed != nil && c.Precision != "" && c.Precision != Float32 {
+		return nil, errTransformer
+	}
 	g, err := c.bound(n, s)
 	if err != nil {
 		return nil, err
@@ -105,7 +113,7 @@ func Compute(n *nn.Network, s *nn.State, c Config, images [][]byte) ([][]float32
 
 // ComputeFeatures is Compute that also gives the pooled features, [images, width].
 func ComputeFeatures(n *nn.Network, s *nn.State, c Config, images [][]byte) (outputs [][]float32, features []float32, err error) {
-	g, err := c.lowered(n, s)
+	g, err := c.lower(n, s)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -3,9 +3,7 @@ package export
 import (
 	"errors"
 	"path"
-	"strconv"
 	"strings"
-	"unicode"
 
 	"pupil/internal/net/target"
 	"pupil/internal/plain"
@@ -24,6 +22,7 @@ type Target struct {
 	Shorter []Precision // beside float32
 	encode  func(*nn.Network, *nn.State, Config) ([]byte, error)
 	files   func(*nn.Network, *nn.State, Config) ([]File, error) // of a folder
+	usage   func(c *Config, file, names string) string           // names is Python for the list of classes
 }
 
 // File is one of those that a student becomes.
@@ -36,11 +35,11 @@ type File struct {
 func Targets() (all []Target) {
 	both := []Precision{Float16, Int8}
 	writers := map[string]Target{
-		"opencv":      {Labels: "*.txt", OpenCV: true, encode: ONNX},
-		"photoprism":  {Labels: "labels.txt", form: form{pixels: true, photoPrism: true}, Shorter: both, encode: ONNX},
-		"onnxruntime": {Labels: "*.txt", form: form{pixels: true, bytes: true}, Shorter: both, encode: ONNX},
-		"tflite":      {Labels: "labelmap.txt", Loaded: "model.tflite", Shorter: both, encode: TFLite},
-		"browser":     {Shorter: []Precision{Float16}, files: web},
+		"opencv":      {Labels: "*.txt", OpenCV: true, encode: ONNX, usage: (*Config).openCVUsage},
+		"photoprism":  {Labels: "labels.txt", form: form{pixels: true, photoPrism: true}, Shorter: both, encode: ONNX, usage: (*Config).photoPrismUsage},
+		"onnxruntime": {Labels: "*.txt", form: form{pixels: true, bytes: true}, Shorter: both, encode: ONNX, usage: (*Config).onnxRuntimeUsage},
+		"tflite":      {Labels: "labelmap.txt", Loaded: "model.tflite", Shorter: both, encode: TFLite, usage: (*Config).liteRTUsage},
+		"browser":     {Shorter: []Precision{Float16}, files: web, usage: (*Config).browserUsage},
 	}
 	for _, t := range target.All {
 		w := writers[t.Name]
@@ -96,18 +95,11 @@ func (t *Target) LabelsOf(file string) string {
 	return folder + strings.ReplaceAll(labels, "*", strings.TrimSuffix(name, t.Ending))
 }
 
-// Names is a file of classes' names, one a line. Frigate and Coral read `number name` if the first line begins like that, as with a class
-// `3 stars`; then all lines of a TFLite file's labels have their number.
-func (t *Target) Names(classes []string) []byte {
-	var text []byte
-	numbered := false
-	if first, _, spaced := strings.Cut(strings.Join(classes[:min(1, len(classes))], ""), " "); spaced && t.Ending == ".tflite" {
-		numbered = first != "" && strings.IndexFunc(first, func(r rune) bool { return !unicode.IsDigit(r) }) < 0
-	}
-	for i, class := range classes {
-		if numbered {
-			text = append(strconv.AppendInt(text, int64(i), 10), ' ')
-		}
+// Names is a file of classes' names, one a line.
+func (*Target) Names(classes []string) []byte { return names(classes) }
+
+func names(classes []string) (text []byte) {
+	for _, class := range classes {
 		text = append(text, plain.Text(class)+"\n"...)
 	}
 	return text

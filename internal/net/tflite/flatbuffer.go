@@ -109,6 +109,15 @@ func (f *flatFile) integers(values ...int) flatbuffers.UOffsetT {
 	return f.EndVector(len(values))
 }
 
+// reals writes a vector of float32.
+func (f *flatFile) reals(values ...float32) flatbuffers.UOffsetT {
+	f.StartVector(4, len(values), 4)
+	for i := len(values) - 1; i >= 0; i-- {
+		f.PrependFloat32(values[i])
+	}
+	return f.EndVector(len(values))
+}
+
 // buffer writes a Buffer, whose data are aligned to 16 bytes, and returns its number.
 func (f *flatFile) buffer(data []byte) int {
 	f.Prep(16, len(data))
@@ -129,12 +138,7 @@ func (f *flatFile) tensor(name string, shape []int, kind element, data []byte, r
 			f.PrependInt64(r.zero)
 		}
 		zeros := f.EndVector(len(r.scales))
-		f.StartVector(4, len(r.scales), 4)
-		for i := len(r.scales) - 1; i >= 0; i-- {
-			f.PrependFloat32(r.scales[i])
-		}
-		scales := f.EndVector(len(r.scales))
-		quantization = f.table(nil, nil, scales, zeros, nil, nil, r.channel)
+		quantization = f.table(nil, nil, f.reals(r.scales...), zeros, nil, nil, r.channel)
 	}
 	f.tensors = append(f.tensors, f.table(f.integers(shape...), int8(kind), uint32(buffer), f.CreateString(name), quantization))
 	return len(f.tensors) - 1
@@ -155,12 +159,12 @@ func (f *flatFile) operator(kind operator, version int32, in []int, out int, o o
 	f.operators = append(f.operators, f.table(code, f.integers(in...), f.integers(out), o.kind, fields))
 }
 
-// model ends the file with a Model of one SubGraph.
-func (f *flatFile) model(in int, out []int, description string, metadata []byte) []byte {
-	about := f.table(f.CreateString("pupil"), uint32(f.buffer(metadata)))
+// model ends the file with a Model of one SubGraph, with our own metadata and the standard ones.
+func (f *flatFile) model(in int, out []int, description string, own, standard []byte) []byte {
+	about := []flatbuffers.UOffsetT{f.table(f.CreateString("pupil"), uint32(f.buffer(own))), f.table(f.CreateString(metadataKey), uint32(f.buffer(standard)))}
 	graph := f.table(f.CreateVectorOfTables(f.tensors), f.integers(in), f.integers(out...), f.CreateVectorOfTables(f.operators), f.CreateString("student"))
 	root := f.table(uint32(schemaVersion), f.CreateVectorOfTables(f.codes), f.CreateVectorOfTables([]flatbuffers.UOffsetT{graph}),
-		f.CreateString(description), f.CreateVectorOfTables(f.buffers), nil, f.CreateVectorOfTables([]flatbuffers.UOffsetT{about}))
+		f.CreateString(description), f.CreateVectorOfTables(f.buffers), nil, f.CreateVectorOfTables(about))
 	f.FinishWithFileIdentifier(root, []byte(schemaName))
 	return f.FinishedBytes()
 }

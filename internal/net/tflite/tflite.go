@@ -14,7 +14,8 @@ type Options struct {
 	Half        bool           // weights are float16
 	Refusal     encode.Refusal // of a graph with logits
 	Description string
-	Metadata    []byte
+	Metadata    []byte // under the name pupil
+	Labels      []byte // the names of the classes, one a line; nil: there are none
 }
 
 // writer writes operations as operators.
@@ -109,7 +110,12 @@ func Write(g *graph.Graph, with Options) ([]byte, error) {
 		w.tensors = append(w.tensors, c.out)
 		operations[o.Type](w, c)
 	}
-	return w.model(images, w.finish(), w.Description, w.Metadata), nil
+	outputs, names := w.finish()
+	model := w.model(images, outputs, w.Description, w.Metadata, w.modelMetadata(names))
+	if w.Labels == nil {
+		return model, nil
+	}
+	return withLabels(model, w.Labels)
 }
 
 func name(value int, ending string) string { return fmt.Sprint("v", value, ending) }
@@ -191,20 +197,20 @@ func (w *writer) row(value int, name string) row {
 	return w.apply(name, width, opReshape, options{17, []any{w.integers(-1, width)}}, image, w.indices(name+"/shape", []int{-1, width}, 2))
 }
 
-// finish returns the file's outputs: the last value, or probabilities if it is the logits, and then the novelty.
-func (w *writer) finish() []int {
+// finish returns the file's outputs and their names: the last value, or probabilities if it is the logits, and then the novelty.
+func (w *writer) finish() (out []int, names []string) {
 	last := len(w.tensors) - 1
 	if w.net.Value(graph.Logits) < 0 {
-		return []int{w.row(last, encode.Features).tensor}
+		return []int{w.row(last, encode.Features).tensor}, []string{encode.Features}
 	}
 	logits := w.row(last, encode.Logits)
 	if w.Refusal.Class {
 		none := encode.Logit(arithmetic{w}, w.score())
 		logits = w.apply("novelty/logits", logits.width+1, opConcatenation, options{10, []any{int32(1)}}, logits.tensor, none.tensor)
 	}
-	out := []int{w.apply(encode.Probabilities, logits.width, opSoftmax, options{9, []any{float32(1)}}, logits.tensor).tensor}
+	out = []int{w.apply(encode.Probabilities, logits.width, opSoftmax, options{9, []any{float32(1)}}, logits.tensor).tensor}
 	if w.Refusal.Detector != nil && !w.Refusal.Class {
-		out = append(out, w.score().tensor)
+		return append(out, w.score().tensor), []string{encode.Probabilities, encode.Novelty}
 	}
-	return out
+	return out, []string{encode.Probabilities}
 }

@@ -1,0 +1,67 @@
+package tflite
+
+import (
+	"archive/zip"
+	"bytes"
+	"hash/crc32"
+	"slices"
+
+	flatbuffers "github.com/google/flatbuffers/go"
+
+	"pupil/internal/net/encode"
+)
+
+// MediaPipe and the Task Library read a second flatbuffer inside the file. Its numbers and the order of its fields are those of metadata_schema.fbs.
+const (
+	metadataKey    = "TFLITE_METADATA"
+	metadataName   = "M001"
+	metadataParser = "1.0.0" // the oldest that knows all fields
+
+	featureProperties, imageProperties byte = 1, 2 // of the union ContentProperties
+	normalizationOptions               byte = 1    // of the union ProcessUnitOptions
+	rgb, grayscale                     int8 = 1, 2
+	tensorAxisLabels                   int8 = 2
+
+	labelsFile = "labels.txt"
+)
+
+// modelMetadata describes the input, and the outputs of some names. The file normalises pixels itself, so their mean is 0 and their deviation 1.
+func (w *writer) modelMetadata(outputs []string) []byte {
+	f := &flatFile{Builder: flatbuffers.NewBuilder(1 << 10)}
+	list := func(tables ...flatbuffers.UOffsetT) flatbuffers.UOffsetT { return f.CreateVectorOfTables(tables) }
+	colours := rgb
+	if w.net.Values[0].C == 1 {
+		colours = grayscale
+	}
+	input := f.table(f.CreateString(encode.Images), nil, nil, f.table(imageProperties, f.table(colours)),
+		list(f.table(normalizationOptions, f.table(f.reals(0), f.reals(1)))), f.table(f.reals(255), f.reals(0)))
+	var described []flatbuffers.UOffsetT
+	for _, name := range outputs {
+		var files any
+		if name == encode.Probabilities && w.Labels != nil {
+			files = list(f.table(f.CreateString(labelsFile), nil, tensorAxisLabels))
+		}
+		described = append(described, f.table(f.CreateString(name), nil, nil, f.table(featureProperties, f.table()), nil, nil, files))
+	}
+	graph := f.table(nil, nil, list(input), list(described...))
+	root := f.table(f.CreateString("student"), f.CreateString(w.Description), nil, list(graph), nil, nil, nil, f.CreateString(metadataParser))
+	f.FinishWithFileIdentifier(root, []byte(metadataName))
+	return f.FinishedBytes()
+}
+
+// withLabels appends the zip archive in which the metadata's files are looked for. They are used in place, so they must not be compressed.
+func withLabels(model, labels []byte) ([]byte, error) {
+	file := bytes.NewBuffer(slices.Clip(model))
+	archive := zip.NewWriter(file)
+	archive.SetOffset(int64(len(model)))
+	entry, err := archive.CreateRaw(&zip.FileHeader{
+		Name: labelsFile, Method: zip.Store, CRC32: crc32.ChecksumIEEE(labels), CompressedSize64: uint64(len(labels)), UncompressedSize64: uint64(len(labels)),
+	})
+	if err == nil {
+		_, err = entry.Write(labels)
+	}
+	if err == nil {
+		err = archive.Close()
+	}
+	return file.Bytes(), err
+}

@@ -1,0 +1,156 @@
+package export
+
+import (
+	"cmp"
+	"fmt"
+	"path"
+	"strings"
+)
+
+// Usage is a few lines that run a file of ONNX or Safetensors on picture.jpg, in the file's folder. The Config is that of the file.
+func Usage(file string, c Config) string {
+	file = path.Base(file)
+	if path.Ext(file) == ".safetensors" {
+		return c.safetensorsUsage(file)
+	}
+	mean, std := c.normalisation()
+	return lines(
+		"import json, numpy as np, onnxruntime",
+		c.readPicture(),
+		fmt.Sprintf(`images = ((pixels / 255 - %s) / %s).transpose(0, 3, 1, 2).astype("float32")`, asJSON(mean), asJSON(std)),
+		fmt.Sprintf("net = onnxruntime.InferenceSession(%q)", file),
+		c.runSession("images"),
+		c.printAnswer(`json.loads(net.get_modelmeta().custom_metadata_map["classes"])`),
+	)
+}
+
+// Usage is a few lines that run what Files writes, in its folder: Python for picture.jpg, HTML for a page, or YAML for PhotoPrism.
+func (t *Target) Usage(file string, c Config) string {
+	file = path.Base(file)
+	return t.usage(&c, file, fmt.Sprintf(`open(%q, encoding="utf-8").read().splitlines()`, t.LabelsOf(file)))
+}
+
+func (c *Config) onnxRuntimeUsage(file, names string) string {
+	return lines("import numpy as np, onnxruntime", c.readPicture(), fmt.Sprintf("net = onnxruntime.InferenceSession(%q)", file), c.runSession("pixels"), c.printAnswer(names))
+}
+
+func (c *Config) liteRTUsage(file, names string) string {
+	return lines(
+		"import numpy as np",
+		"from ai_edge_litert.interpreter import Interpreter",
+		c.readPicture(),
+		fmt.Sprintf("net = Interpreter(%q)", file),
+		"net.allocate_tensors()",
+		`net.set_tensor(net.get_input_details()[0]["index"], pixels)`,
+		"net.invoke()",
+		c.output()+` = net.get_tensor(net.get_output_details()[0]["index"])[0]`,
+		c.printAnswer(names),
+	)
+}
+
+func (c *Config) openCVUsage(file, names string) string {
+	read := `picture = cv2.imread("picture.jpg")`
+	if c.Model.Channels == 1 {
+		read = `picture = cv2.imread("picture.jpg", cv2.IMREAD_GRAYSCALE)`
+	}
+	if !c.Whole() {
+		read = lines(read, c.cutForOpenCV())
+	}
+	return lines(
+		"import cv2",
+		read,
+		fmt.Sprintf("net = cv2.dnn.readNetFromONNX(%q)", file),
+		fmt.Sprintf("net.setInput(cv2.dnn.blobFromImage(cv2.resize(picture, (%d, %[1]d), interpolation=cv2.INTER_AREA), swapRB=True))", c.Model.Size),
+		fmt.Sprintf("%s = net.forward(%[1]q)[0]", c.output()),
+		c.printAnswer(names),
+	)
+}
+
+// cutForOpenCV is Python that cuts picture down to the part that the network sees.
+func (c *Config) cutForOpenCV() string {
+	height, width, share := "min(h, w)", "min(h, w)", ""
+	if c.Model.Crop == "squash" {
+		height, width = "h", "w"
+	}
+	if c.Model.Resize > c.Model.Size {
+		share = fmt.Sprintf(" * %d // %d", c.Model.Size, c.Model.Resize)
+	}
+	return lines(
+		"h, w = picture.shape[:2]",
+		fmt.Sprintf("top, left = (h - %s%s) // 2, (w - %s%[2]s) // 2", height, share, width),
+		"picture = picture[top : h - top, left : w - left]",
+	)
+}
+
+func (c *Config) photoPrismUsage(file, _ string) string {
+	name := strings.TrimSuffix(file, ".onnx")
+	return lines(
+		fmt.Sprintf("# In vision.yml, with %q and labels.txt in the folder %q.", file, "assets/models/"+name),
+		"# PhotoPrism writes labels in lower case, and renames some by its own rules: orange becomes fruit.",
+		fmt.Sprintf("Models: [{Type: labels, Name: %q, Path: %[1]q, Engine: onnx}]", name),
+	)
+}
+
+func (c *Config) browserUsage(_, _ string) string {
+	return `<!-- Open index.html, or put this into a page of your own in the same folder. -->
+<input type="file" accept="image/*"> <output></output>
+<script src="model.js"></script> <script src="student.js"></script>
+<script>
+  const opened = Student.open(model);
+  document.querySelector("input").onchange = async ({ target }) => {
+    const [best] = (await opened).classify(await createImageBitmap(target.files[0]));
+    document.querySelector("output").textContent = best.name + " " + best.probability;
+  };
+</script>`
+}
+
+func (c *Config) safetensorsUsage(file string) string {
+	return lines(
+		"from safetensors import safe_open",
+		fmt.Sprintf(`with safe_open(%q, "np") as f:  # "pt" for PyTorch`, file),
+		"    tensors = {name: f.get_tensor(name) for name in f.keys()}",
+		`    print(len(tensors), "tensors;", f.metadata()["image.fit"])`,
+	)
+}
+
+// readPicture is Python that prepares picture.jpg as pixels, uint8 [1, size, size, channels].
+func (c *Config) readPicture() string {
+	size, resize, mode, filter := c.Model.Size, cmp.Or(c.Model.Resize, c.Model.Size), "RGB", strings.ToUpper(cmp.Or(c.Model.Interpolation, "bilinear"))
+	if c.Model.Channels == 1 {
+		mode = "L"
+	}
+	square := fmt.Sprintf("ImageOps.fit(picture, (%d, %[1]d), Image.%s)", resize, filter)
+	if c.Model.Crop == "squash" {
+		square = fmt.Sprintf("picture.resize((%d, %[1]d), Image.%s)", resize, filter)
+	}
+	if margin := (resize - size) / 2; resize > size {
+		square += fmt.Sprintf(".crop((%d, %[1]d, %d, %[2]d))", margin, margin+size)
+	}
+	return lines(
+		"from PIL import Image, ImageOps",
+		fmt.Sprintf(`picture = ImageOps.exif_transpose(Image.open("picture.jpg")).convert(%q)`, mode),
+		fmt.Sprintf("pixels = np.array(%s).reshape(1, %d, %[2]d, %d)", square, size, c.Model.Channels),
+	)
+}
+
+// output is the name of the output that users want.
+func (c *Config) output() string {
+	if len(c.Classes()) == 0 {
+		return Features
+	}
+	return Probabilities
+}
+
+func (c *Config) runSession(input string) string {
+	return fmt.Sprintf("%s = net.run([%[1]q], {%q: %s})[0][0]", c.output(), Images, input)
+}
+
+// printAnswer takes an expression for the list of classes.
+func (c *Config) printAnswer(names string) string {
+	if c.output() == Features {
+		return "print(features)"
+	}
+	return lines("names = "+names, "print(names[probabilities.argmax()], probabilities.max())")
+}
+
+func lines(parts ...string) string { return strings.Join(parts, "\n") }

@@ -1,0 +1,126 @@
+//go:build runtimes
+
+package main
+
+import (
+	"bytes"
+	"image/jpeg"
+	"math"
+	"os/exec"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"testing"
+
+	"pupil/augment"
+	"pupil/internal/tools/testfile"
+	"pupil/worker/nn"
+)
+
+// photograph is a JPEG of some size.
+func photograph(t *testing.T, width, height int) []byte {
+	t.Helper()
+	img, err := augment.Decode(read(t, "../augment/testdata/photo.jpg"), 3)
+	var file bytes.Buffer
+	if err != nil || jpeg.Encode(&file, img.Drawn(width, height), &jpeg.Options{Quality: 95}) != nil {
+		t.Fatal(err)
+	}
+	return file.Bytes()
+}
+
+// prepared is the example's teacher with more keys in its config.json.
+func prepared(t *testing.T, keys string) string {
+	t.Helper()
+	config := filepath.Join(copied(t), "config.json")
+	testfile.Write(t, config, bytes.Replace(read(t, config), []byte("{"), []byte("{"+keys+","), 1))
+	return filepath.Dir(config)
+}
+
+// inColour is an untrained network for pictures of 64 pixels in RGB.
+func inColour(t *testing.T) string {
+	t.Helper()
+	n, err := nn.New(nn.Config{Architecture: "plain8", Width: 1, Outputs: 3, Size: 64, Channels: 3})
+	if err != nil {
+		t.Fatal(err)
+	}
+	s := n.NewState()
+	n.Init(s, 1)
+	weights, err := n.Export(s).Encode()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return album(t, map[string][]byte{"model.safetensors": weights, "config.json": []byte(`{"architecture": "plain8", "width": 1, "outputs": 3, "size": 64, "channels": 3,
+		"classes": ["1 car", "größer", "zu \"klein\""], "normalize": {"mean": [0.6, 0.4, 0.2], "std": [0.01, 0.02, 0.03]}}`)})
+}
+
+// inMediaPipe classifies a picture that has the network's size.
+const inMediaPipe = `
+import mediapipe as mp
+with mp.tasks.vision.ImageClassifier.create_from_model_path("model.tflite") as classifier:
+    best = classifier.classify(mp.Image.create_from_file("picture.jpg")).classifications[0].categories[0]
+print(best.category_name, best.score)
+`
+
+// agrees runs Python in a folder with picture.jpg. It must print the class and the probability that classify gives.
+func agrees(t *testing.T, folder, code string, picture []byte, tolerance float64, classify ...string) {
+	t.Helper()
+	line, _, err := perform(classifyCommand(), picture, append(classify, "-", "--json")...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var want classified
+	testfile.JSON(t, []byte(line), &want)
+	testfile.Write(t, filepath.Join(folder, "picture.jpg"), picture)
+	out, best := python(t, folder, code), want.Classes[0]
+	got, err := strconv.ParseFloat(strings.TrimPrefix(out, best.Class+" "), 64)
+	if t.Logf("%s, want %v", out, best); err != nil || math.Abs(got-best.Probability) > tolerance {
+		t.Errorf("%s\nprints %q, want %v", code, out, best)
+	}
+}
+
+func python(t *testing.T, folder, code string) string {
+	t.Helper()
+	environment, err := exec.CommandContext(t.Context(), "../.ci/pinned", "runtimes").Output()
+	if err != nil {
+		t.Fatal(err)
+	}
+	var messages bytes.Buffer
+	cmd := exec.CommandContext(t.Context(), filepath.Join(strings.TrimSpace(string(environment)), "bin", "python"), "-c", code)
+	cmd.Dir, cmd.Stderr = folder, &messages
+	out, err := cmd.Output()
+	if err != nil {
+		t.Fatalf("%s\n%v: %s", code, err, &messages)
+	}
+	return strings.TrimSpace(string(out))
+}
+
+func TestRuntimesByUsage(t *testing.T) {
+	for name, model := range map[string]string{
+		"centre": teacher, "colour": inColour(t), "whole": prepared(t, `"resize": 28, "crop": "squash"`),
+		"resized": prepared(t, `"resize": 40, "interpolation": "bicubic"`), "squashed and cut": prepared(t, `"resize": 40, "crop": "squash"`),
+	} {
+		for target, file := range map[string]string{"": "it's.onnx", "opencv": "s.onnx", "onnxruntime": "s.onnx", "tflite": "model.tflite"} {
+			t.Run(name+" for "+target, func(t *testing.T) {
+				folder := t.TempDir()
+				args := []string{model, "--for", target, "--out", filepath.Join(folder, file)}
+				agrees(t, folder, exportOf(t, args...).Usage, photograph(t, 400, 200), map[bool]float64{true: 0.04, false: 0.005}[target == "opencv"], model) // whose filter is another
+				if out := python(t, folder, exportOf(t, append(args, "--head", "none")...).Usage); !strings.HasPrefix(out, "[") {
+					t.Errorf("features: %s", out)
+				}
+			})
+		}
+	}
+	folder := t.TempDir()
+	if out := python(t, folder, exportOf(t, teacher, "--out", filepath.Join(folder, "s.safetensors")).Usage); !strings.Contains(out, "tensors; the largest centred square") {
+		t.Error(out)
+	}
+}
+
+func TestRuntimesMediaPipe(t *testing.T) {
+	model, picture := inColour(t), photograph(t, 64, 64)
+	for _, precision := range []string{"float32", "float16", "int8"} {
+		folder := album(t, map[string][]byte{"picture.jpg": picture})
+		exportOf(t, model, "--for", "tflite", "--precision", precision, "--pictures", folder, "--out", filepath.Join(folder, "model.tflite"))
+		agrees(t, folder, inMediaPipe, picture, 0.02, model)
+	}
+}
