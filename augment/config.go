@@ -22,6 +22,8 @@ type Config struct {
 	Bicubic bool // the resize is PIL's bicubic one, not its bilinear one. It implies Rounded
 	Cut     Cut  // how Resize comes to a square
 
+	Tones // for Pipeline.Decode
+
 	Crop       Crop
 	Shift      float64 // share of the view's side, 0..0.5: up to so much, in whole pixels, it is moved each way; mirror images fill the gap
 	Flip       float64 // probability of a horizontal flip; 0..1
@@ -93,6 +95,7 @@ func (c Config) Validate() error {
 	fault(c.Contrast >= 0 && c.Contrast <= math.MaxFloat32, "contrast is %g; it must be finite and 0 or more", c.Contrast)
 	fault(c.Saturation >= 0 && c.Saturation <= math.MaxFloat32, "saturation is %g; it must be finite and 0 or more", c.Saturation)
 	fault(c.Hue >= 0 && c.Hue <= 0.5, "hue is %g; it must be 0..0.5 turns", c.Hue)
+	faults = append(faults, c.Tones.Validate())
 	faults = append(faults, c.Occlude.faults()...)
 	faults = append(faults, c.normalizeFaults()...)
 	return errors.Join(faults...)

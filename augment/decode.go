@@ -84,7 +84,7 @@ func DecodeWithin(data []byte, channels int, background [3]uint8, most int) (*Im
 }
 
 // DecodeAtLeast is Decode for small pictures of large ones: a JPEG is made smaller by 2, 4 or 8 while it is read, as long as its shorter side keeps
-// so many pixels.
+// so many pixels. Deep values that would be hard to see are stretched from black to white.
 func DecodeAtLeast(data []byte, channels, side int) (*Image, error) {
 	if f, err := sniff(data); err == nil && f.name == "JPEG" {
 		if _, width, height, err := Describe(data); err == nil {
@@ -98,10 +98,11 @@ func DecodeAtLeast(data []byte, channels, side int) (*Image, error) {
 			}
 		}
 	}
-	return Decode(data, channels)
+	m, _, err := Interpolated.decode(data, channels, toning{Tones: Tones{Background: Grey}, under: midGrey, own: true}, 0)
+	return m, err
 }
 
-func (f format) read(data []byte, channels int, under background, most int, by Decoding) (m *Image, shared bool, err error) {
+func (f format) read(data []byte, channels int, t toning, most int, by Decoding) (m *Image, shared bool, err error) {
 	c, err := f.size(data)
 	if err != nil {
 		return nil, false, inWords(err)
@@ -132,18 +133,25 @@ func (f format) read(data []byte, channels int, under background, most int, by D
 			}
 		}
 	}
+	if t.wantsRaster(f, data, c) {
+		r, err := f.raster(data)
+		if err != nil {
+			return nil, false, err
+		}
+		return t.image(r).Convert(channels).upright(turn), true, nil
+	}
 	decoded, err := f.decode(bytes.NewBuffer(data))
 	if err != nil {
 		return nil, false, inWords(err)
 	}
-	read, shared := by.reader(decoded, f.name == "WebP", under)
+	read, shared := by.reader(decoded, f.name == "WebP", t.under)
 	if grey, ok := decoded.(*image.Gray); ok && f.name == "TIFF" && by != Repeated && tiff.Negative(data) {
 		for i := range grey.Pix {
 			grey.Pix[i] = ^grey.Pix[i]
 		}
 		shared = false
 	}
-	return under.convert(decoded, c.Width, c.Height, channels, read).upright(turn), shared, nil
+	return t.under.convert(decoded, c.Width, c.Height, channels, read).upright(turn), shared, nil
 }
 
 // size returns an image's, also that of a JPEG which only package augment/jpeg reads.

@@ -4,19 +4,33 @@ import (
 	"bytes"
 	"image"
 	"image/jpeg"
+	"image/png"
 
 	"golang.org/x/image/draw"
+
+	"pupil/augment/tiff"
 )
 
 // Smaller returns an encoded image as a JPEG whose shorter side has so many pixels, so that it is decoded in a fraction of the time. One that is not
-// at least half as large again stays as it is, as does one with transparent parts or that cannot be decoded: those are data themselves.
+// at least half as large again stays as it is, as does one with transparent parts or that cannot be decoded: those are data themselves. Values
+// that a JPEG would lose are kept: a Narrow image becomes a TIFF of its depth, smaller by a whole factor, and a Faint one a PNG.
 func Smaller(data []byte, side int) []byte {
 	const (
 		worth   = 1.5
 		quality = 92 // what it takes away is finer than what networks see
 	)
 	name, width, height, err := Describe(data)
-	if err != nil || float64(min(width, height)) < worth*float64(side) || name != "JPEG" && !opaque(data) {
+	if err != nil || float64(min(width, height)) < worth*float64(side) {
+		return data
+	}
+	if r := deepRaster(data); r != nil && r.span().Narrow() {
+		f, _ := sniff(data)
+		if factor := min(width, height) / side; factor > 1 && r.colours() == r.Channels {
+			return r.shrunk(factor).Encode(f.orientation(data))
+		}
+		return data
+	}
+	if name != "JPEG" && !opaque(data) {
 		return data
 	}
 	m, err := DecodeAtLeast(data, 3, side)
@@ -29,7 +43,12 @@ func Smaller(data []byte, side int) []byte {
 	short := min(m.Width, m.Height)
 	smaller := m.Drawn((m.Width*side+short/2)/short, (m.Height*side+short/2)/short)
 	var b bytes.Buffer
-	if err := jpeg.Encode(&b, smaller, &jpeg.Options{Quality: quality}); err != nil {
+	if name != "JPEG" && m.Span().Faint() {
+		err = png.Encode(&b, smaller)
+	} else {
+		err = jpeg.Encode(&b, smaller, &jpeg.Options{Quality: quality})
+	}
+	if err != nil {
 		return data
 	}
 	return b.Bytes()
@@ -38,7 +57,7 @@ func Smaller(data []byte, side int) []byte {
 // opaque says whether no part of an image is transparent.
 func opaque(data []byte) (whole bool) {
 	f, err := sniff(data)
-	if err != nil {
+	if err != nil || f.name == "TIFF" && tiff.LayoutOf(data).GreyAlpha {
 		return false
 	}
 	defer func() {

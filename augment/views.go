@@ -201,9 +201,12 @@ func (r rectangle) scaled(from, to int) rectangle {
 	return rectangle{x, y, at(r.x+r.width) - x, at(r.y+r.height) - y}
 }
 
-// Background is the mean colour of the normalisation, 8 bits RGB, and mid-grey without one: the colour to decode
-// images over (DecodeOver), so that what is transparent is 0 to the network. Grey is repeated.
+// Background is the colour under transparent pixels, 8 bits RGB. Unless Tones name one it is the mean colour of the normalisation, which is 0 to
+// the network, and mid-grey without one. Grey is repeated.
 func (p *Pipeline) Background() [3]uint8 {
+	if named, ok := backgrounds[p.config.Background]; ok {
+		return named
+	}
 	colour := [3]uint8(midGrey)
 	for c := range colour {
 		if len(p.config.Mean) > 0 {

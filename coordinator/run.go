@@ -141,7 +141,7 @@ func (f *runFlags) conclude(w io.Writer, file string, s *local.Summary, failed e
 	if f.json {
 		err = printJSON(w, s)
 	} else {
-		err = printSummary(w, s, further(file, f.set, s))
+		err = printSummary(w, s, file, f.set)
 	}
 	if err != nil {
 		return errors.Join(failed, fmt.Errorf("write the result: %w; --resume shows it again", err))

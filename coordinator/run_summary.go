@@ -12,8 +12,9 @@ import (
 	"pupil/coordinator/wire"
 )
 
-// printSummary ends a run: what was trained, what to do with it, and last the teacher and the student side by side.
-func printSummary(w io.Writer, s *local.Summary, further string) error {
+// printSummary ends a run: what was trained, what to do with it, and last the teacher and the student side by side. The job is that of a file with
+// overrides.
+func printSummary(w io.Writer, s *local.Summary, file string, set []string) error {
 	t := newTable(nil)
 	row := func(name string, value any) { t.AppendRow(table.Row{name, value}) }
 	row("steps", fmt.Sprintf("%d of %d", s.Steps, s.TotalSteps))
@@ -36,10 +37,13 @@ func printSummary(w io.Writer, s *local.Summary, further string) error {
 	text := t.Render() + "\n"
 	if s.Verdict != nil {
 		if advice := (&wire.Verdict{Findings: s.Verdict.Brief, Next: s.Verdict.Next}).Text(); advice != "" {
-			text += "\n" + strings.TrimLeft(advice, "\n")
+			text += "\n" + strings.ReplaceAll(strings.TrimLeft(advice, "\n"), wire.ViewsCommand, jobCommand("views", file, set))
 		}
 		if s.Student != "" && s.Verdict.State != wire.StateFailed {
-			text += "\nUse it:\n  worker classify " + local.Quote(s.Student) + " PICTURES\nTrain it further, from where it is:\n  " + further + "\n"
+			text += "\nUse it:\n  worker classify " + local.Quote(s.Student) + " PICTURES\n"
+			if worthContinuing(s.Verdict) {
+				text += "Train it further, from where it is:\n  " + jobCommand("run", file, append(slices.Clone(set), "student.init="+s.Student)) + "\n"
+			}
 		}
 		if s.Classifier.Text() != "" {
 			text += "See its other accuracies:\n  worker eval " + local.Quote(s.Folder) + "\n"
@@ -92,10 +96,16 @@ func standing(accuracy *float64, pictures string, cost *wire.Cost) string {
 	return text
 }
 
-// further is the command that goes on with a finished student.
-func further(file string, set []string, s *local.Summary) string {
-	words := []string{"coordinator run", local.Quote(file)}
-	for _, o := range append(slices.Clone(set), "student.init="+s.Student) {
+// worthContinuing says whether more training could help: not where the student needs more pictures, or may not see what matters.
+func worthContinuing(v *wire.Verdict) bool {
+	needsPictures := slices.ContainsFunc(v.Actions, func(a wire.Action) bool { return a.Action == wire.ActionPictures })
+	return !needsPictures && !slices.ContainsFunc(v.Next, func(text string) bool { return strings.Contains(text, wire.ViewsCommand) })
+}
+
+// jobCommand is a command of the coordinator for a job file with overrides.
+func jobCommand(name, file string, set []string) string {
+	words := []string{"coordinator", name, local.Quote(file)}
+	for _, o := range set {
 		words = append(words, "--set", local.Quote(o))
 	}
 	return strings.Join(words, " ")

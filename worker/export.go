@@ -14,6 +14,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"pupil/augment"
 	"pupil/internal/config"
 	"pupil/internal/fileset"
 	"pupil/internal/plain"
@@ -111,6 +112,8 @@ type exported struct {
 	Novelty    string   `json:"novelty,omitempty"` // output or class
 	Whole      bool     `json:"whole,omitempty"`   // pictures are squashed to a square, and nothing is cut off
 
+	augment.Tones
+
 	Precision export.Precision `json:"precision"`
 	Usage     string           `json:"usage"` // a few lines that run the file, in its folder
 	quality
@@ -202,6 +205,7 @@ func (e *exporting) run(cmd *cobra.Command, from string) error {
 	if err != nil {
 		return err
 	}
+	s.Background, s.Levels = c.Model.Background, c.Model.Levels
 	s.Student, s.Classes, s.Whole, s.Usage = c.Student, c.Classes(), c.Whole(), export.Usage(key, c)
 	if target != nil {
 		c, s.Usage = target.Adapt(c), target.Usage(key, c)
@@ -281,6 +285,12 @@ func (s *exported) print(w io.Writer, page, unusedDetector bool) {
 		fmt.Fprintln(w, "open index.html there in a browser")
 	} else if s.Whole {
 		fmt.Fprintln(w, "give it whole pictures, resized to a square: do not crop them")
+	}
+	if s.Background != "" && !page {
+		fmt.Fprintf(w, "put transparent pictures on %s first\n", s.Background)
+	}
+	if s.Levels != [2]float64{} {
+		fmt.Fprintf(w, "scale pictures of more than 8 bits first: %g becomes 0 and %g becomes 255\n", s.Levels[0], s.Levels[1])
 	}
 	if s.Labels != "" {
 		fmt.Fprintf(w, "%s: the classes' names\n", s.Labels)

@@ -270,7 +270,7 @@ func readPixels(cmd *cobra.Command, m *student.Model, set *images.Set, labels []
 		if err != nil {
 			return p, fmt.Errorf("read %s: %w", item.Name, err)
 		}
-		picture, _, err := item.Decoding.Decode(data, m.Config.Channels, m.View().Background(), augment.MaxPixels)
+		picture, _, err := m.View().Decode(item.Decoding, data, m.Config.Channels, augment.MaxPixels)
 		if err != nil {
 			fmt.Fprintf(cmd.ErrOrStderr(), "left out: %v: %s: %v\n", student.ErrBroken, plain.Text(item.Name), err)
 			continue

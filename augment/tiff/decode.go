@@ -45,7 +45,7 @@ func Decode(r io.Reader) (image.Image, error) {
 		return nil, err
 	}
 	d, err := open(data)
-	if err == nil && (d.planar || d.compression == jpegs || d.photometric == cmyk) {
+	if err == nil && (d.planar || d.compression == jpegs || d.photometric == cmyk || d.photometric <= blackIsZero && d.samples > 1) {
 		return d.decode()
 	}
 	m, other := xtiff.Decode(bytes.NewReader(data))
@@ -75,27 +75,37 @@ func rare(err error) error {
 func (d *decoder) decode() (image.Image, error) {
 	if err := d.check(); err != nil {
 		return nil, err
+	} else if d.bits > 16 {
+		return nil, errKind
 	}
+	d.pix = make([]uint8, d.width*d.height*d.kept)
+	if err := d.blocks(); err != nil {
+		return nil, err
+	}
+	return d.image()
+}
+
+// blocks reads all strips or tiles.
+func (d *decoder) blocks() error {
 	across, down := (d.width+d.blockWidth-1)/d.blockWidth, (d.height+d.blockHeight-1)/d.blockHeight
 	planes, channels := 1, d.samples
 	if d.planar {
 		planes, channels = min(d.samples, d.kept), 1
 	}
 	if n := across * down * planes; len(d.offsets) < n || len(d.counts) < n {
-		return nil, fmt.Errorf("tiff: it has %d strips or tiles, and needs %d", min(len(d.offsets), len(d.counts)), n)
+		return fmt.Errorf("tiff: it has %d strips or tiles, and needs %d", min(len(d.offsets), len(d.counts)), n)
 	}
-	d.pix = make([]uint8, d.width*d.height*d.kept)
 	for plane := range planes {
 		for y := range down {
 			for x := range across {
 				i := (plane*down+y)*across + x
 				if err := d.block(i, x*d.blockWidth, y*d.blockHeight, plane, channels); err != nil {
-					return nil, fmt.Errorf("tiff: strip or tile %d: %w", i, err)
+					return fmt.Errorf("tiff: strip or tile %d: %w", i, err)
 				}
 			}
 		}
 	}
-	return d.image()
+	return nil
 }
 
 // block reads one strip or tile. Its upper left pixel is (left, top).
@@ -118,6 +128,9 @@ func (d *decoder) block(i, left, top, plane, channels int) error {
 		return nil
 	}
 	depth := d.bits / 8
+	if depth > 2 && d.blockWidth*height*channels*depth > 4*maxValues {
+		return errors.New("it is too large; make the image smaller")
+	}
 	raw, err := d.unpack(raw, d.blockWidth*height*channels*depth)
 	if err != nil {
 		return err
@@ -127,6 +140,8 @@ func (d *decoder) block(i, left, top, plane, channels int) error {
 	}
 	if d.predictor == 2 {
 		d.integrate(raw, d.blockWidth, channels, depth)
+	} else if d.predictor == 3 {
+		d.integrateFloats(raw, d.blockWidth, channels, depth)
 	}
 	d.place(raw, d.blockWidth, height, left, top, plane, channels, depth)
 	return nil
@@ -140,23 +155,71 @@ func (d *decoder) integrate(raw []byte, width, channels, depth int) {
 				row[i] += row[i-channels]
 				continue
 			}
-			d.order.PutUint16(row[2*i:], d.order.Uint16(row[2*i:])+d.order.Uint16(row[2*(i-channels):]))
+			d.store(row[depth*i:], d.load(row[depth*i:])+d.load(row[depth*(i-channels):]))
 		}
 	}
 }
 
-// place copies what is seen of a block into the image's samples, as 8 bits.
+// integrateFloats undoes the predictor of Technical Note 3: a row has the highest bytes of all its samples first, and then differences between bytes.
+func (d *decoder) integrateFloats(raw []byte, width, channels, depth int) {
+	n := width * channels
+	sorted := make([]byte, n*depth)
+	for row := raw; len(row) >= len(sorted); row = row[len(sorted):] {
+		copy(sorted, row)
+		for i := channels; i < len(sorted); i++ {
+			sorted[i] += sorted[i-channels]
+		}
+		for i := range n {
+			var v uint64
+			for b := range depth {
+				v = v<<8 | uint64(sorted[b*n+i])
+			}
+			d.store(row[depth*i:], v)
+		}
+	}
+}
+
+// load returns the bits of the sample that raw begins with.
+func (d *decoder) load(raw []byte) uint64 {
+	switch d.bits {
+	case 8:
+		return uint64(raw[0])
+	case 16:
+		return uint64(d.order.Uint16(raw))
+	case 32:
+		return uint64(d.order.Uint32(raw))
+	}
+	return d.order.Uint64(raw)
+}
+
+// store is the reverse of load, for samples of several bytes.
+func (d *decoder) store(raw []byte, v uint64) {
+	switch d.bits {
+	case 16:
+		d.order.PutUint16(raw, uint16(v))
+	case 32:
+		d.order.PutUint32(raw, uint32(v))
+	case 64:
+		d.order.PutUint64(raw, v)
+	}
+}
+
+// place copies what is seen of a block into the raster, or as 8 bits into pix.
 func (d *decoder) place(raw []byte, width, height, left, top, plane, channels, depth int) {
 	for y := range min(height, d.height-top) {
 		for x := range min(width, d.width-left) {
-			dst := d.pix[((top+y)*d.width+left+x)*d.kept:]
+			to := ((top+y)*d.width+left+x)*d.kept + plane
 			for c := range min(channels, d.kept) {
 				at := ((y*width+x)*channels + c) * depth
+				if d.raster != nil {
+					d.raster.Values[to+c] = d.value(raw[at:])
+					continue
+				}
 				v := raw[at]
 				if depth == 2 {
 					v = uint8((uint32(d.order.Uint16(raw[at:]))*255 + 0x7fff) / 0xffff)
 				}
-				dst[plane+c] = v
+				d.pix[to+c] = v
 			}
 		}
 	}

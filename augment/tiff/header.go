@@ -20,12 +20,16 @@ const (
 	whiteIsZero = 0
 	blackIsZero = 1
 	rgb         = 2
+	palette     = 3
 	cmyk        = 5
 	ycbcr       = 6
 )
 
 // maxBlocks is how many strips or tiles are looked at: the largest image has fewer, in tiles of 16 x 16 pixels and with four planes.
 const maxBlocks = 1 << 22
+
+// maxSamples is how many channels a pixel may have.
+const maxSamples = 16
 
 // decoder is the first image of a file.
 type decoder struct {
@@ -44,8 +48,11 @@ type decoder struct {
 	extra                   uint32 // of the first sample beside the colours: 1 alpha that is multiplied, 2 alpha
 	offsets, counts         []uint32
 	tables                  []byte // of JPEG
+	format                  uint32 // of the samples: unsigned, signed or floating
+	noData                  []byte // GDAL's value for missing data, as text
 
-	pix []uint8 // [height, width, kept]
+	pix    []uint8 // [height, width, kept]
+	raster *Raster // is filled instead of pix; nil: it is not
 }
 
 // open reads the tags of the first image.
@@ -70,6 +77,8 @@ func open(data []byte) (*decoder, error) {
 		tag := d.order.Uint16(entries)
 		if tag == 347 {
 			d.tables, _ = d.field(entries, 1)
+		} else if tag == 42113 {
+			d.noData, _ = d.field(entries, 1)
 		} else if _, size := d.numbers(entries); size > 0 {
 			tags[tag] = entries
 		}
@@ -136,14 +145,14 @@ func (d *decoder) set(tags map[uint16][]byte) {
 	d.bits, d.samples = number(258, 1), number(277, uint32(max(len(all(258)), 1)))
 	d.compression, d.photometric = first(259, plain), first(262, blackIsZero)
 	d.planar = first(284, 1) == 2 && d.samples > 1
-	d.predictor, d.extra = first(317, 1), first(338, 0)
+	d.predictor, d.extra, d.format = first(317, 1), first(338, 0), first(339, unsigned)
 	d.twoWays, d.fillOrder = first(292, 0)&1 != 0, first(266, 1)
 	d.blockWidth, d.blockHeight, d.offsets, d.counts = d.width, min(number(278, most), d.height), all(273), all(279)
 	if d.tiled = len(all(322)) > 0; d.tiled {
 		d.blockWidth, d.blockHeight, d.offsets, d.counts = number(322, 0), number(323, 0), all(324), all(325)
 	}
 	switch d.photometric {
-	case whiteIsZero, blackIsZero:
+	case whiteIsZero, blackIsZero, palette:
 		d.kept = 1
 	case cmyk:
 		d.kept = 4
@@ -161,13 +170,15 @@ func (d *decoder) check() error {
 	switch {
 	case d.width < 1 || d.height < 1 || d.blockWidth < 1 || d.blockHeight < 1 || d.blockWidth > d.width+beyond || d.blockHeight > d.height+beyond:
 		return errKind
-	case d.bits != 8 && (d.bits != 16 || d.compression == jpegs):
-		return fmt.Errorf("tiff: it has %d bits a sample, and 8 or 16 are read; save it as PNG", d.bits)
-	case d.samples < d.kept || d.samples > 16:
+	case d.bits != 8 && (d.bits != 16 && d.bits != 32 && d.bits != 64 || d.compression == jpegs):
+		return fmt.Errorf("tiff: it has %d bits a sample, and 8, 16, 32 or 64 are read; save it as PNG", d.bits)
+	case d.samples > maxSamples:
+		return fmt.Errorf("tiff: it has %d channels, which are too many; save the three that matter as RGB", d.samples)
+	case d.samples < d.kept:
 		return fmt.Errorf("tiff: it has %s a pixel where its colours need %d", plural.Count(d.samples, "sample"), d.kept)
 	case d.photometric > rgb && d.photometric != cmyk && (d.photometric != ycbcr || d.compression != jpegs):
 		return fmt.Errorf("tiff: its colours are of the kind %d, which is not read; save it as PNG", d.photometric)
-	case d.predictor > 2:
+	case d.predictor > 3 || d.predictor == 3 && d.format != floating:
 		return fmt.Errorf("tiff: its samples are predicted in the way %d, which is not read; save it as PNG", d.predictor)
 	}
 	switch d.compression {

@@ -216,6 +216,12 @@ func (d *decoder) checkViews(s *Spec) {
 	if d.ok("views.repeat", "views.mix") && s.Views.Repeat > 0 && s.Views.Mix > 0 {
 		d.fault("views.repeat", "is %d, and views.mix blends the teacher's views anew in each epoch; remove one of the two", s.Views.Repeat)
 	}
+	if b := s.Views.Background; d.ok("views.background") && b != "" && b != "white" && b != "black" && b != "grey" {
+		d.fault("views.background", "is %.40q; give white, black or grey", b)
+	}
+	if l := s.Views.Levels; d.ok("views.levels") && l[0] == l[1] && l[0] != 0 {
+		d.fault("views.levels", "is [%g, %g]; the value for white must be higher than that for black", l[0], l[1])
+	}
 	d.checkView("views.teacher", s.Views.Teacher, s.Student.Channels)
 	if _, given := d.given["views.student.normalize"]; given || !s.derives() { // else it is the teacher's
 		d.checkView("views.student", s.Views.Student, s.Student.Channels)

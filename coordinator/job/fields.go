@@ -194,6 +194,15 @@ func viewsFields() []Field {
 				"image's shape, and wherever the student is used.",
 		},
 		{
+			Path: "views.background", Type: TypeText, Default: `""`,
+			Meaning: "`white`, `black` or `grey`: the colour under transparent pixels, in training and wherever the student is used. Empty is the mean of the normalisation.",
+		},
+		{
+			Path: "views.levels", Type: TypeRange, Default: "[0, 0]", Bounds: closed(-1e30, 1e30),
+			Meaning: "The values that become black and white in [16-bit and float images](views.md#what-init-chooses), as [0, 4095] for 12 bits, in training and wherever " +
+				"the student is used. [0, 0] takes all 16 bits, and each float image's own range.",
+		},
+		{
 			Path: "views.mix", Type: TypeNumber, Unit: "share", Default: "0", Bounds: closed(0, 0.5),
 			Meaning: "Mixup: blends each image and its label with another of the lane, by a random share up to this. Teacher and " +
 				"student see the same blend. It helps long trainings on few images.",

@@ -91,6 +91,9 @@ type Views struct {
 	Mix      float64 `yaml:"mix" json:"mix,omitempty"`       // mixup: the highest share of another image in each
 	Repeat   int     `yaml:"repeat" json:"repeat,omitempty"` // epochs after which the teacher's views come back; 0: never
 	Whole    bool    `yaml:"whole" json:"whole,omitempty"`   // images are squashed to squares, not cut
+
+	Background string     `yaml:"background" json:"background,omitempty"` // under transparent pixels; "": the mean colour
+	Levels     [2]float64 `yaml:"levels" json:"levels,omitzero"`          // values of deep images that become black and white; zeros: the defaults
 }
 
 // View is one augmentation. Its operations run in the order of the fields, but that images are normalised before a

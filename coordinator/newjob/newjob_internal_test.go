@@ -244,14 +244,3 @@ func TestStep(t *testing.T) {
 		t.Errorf("busy: a step takes %v s, busy %v", step, busy)
 	}
 }
-
-func TestSided(t *testing.T) {
-	for names, want := range map[string]bool{
-		"a b 7": true, "é ü": true, "arrow-left arrow-right cat": true, "main-gauche main-droite": true,
-		"links rechts": true, "left cat": false, "right wrong": false, "cat dog": false, "x": false,
-	} {
-		if got := sided(strings.Fields(names)); got != want {
-			t.Errorf("%s: %v", names, got)
-		}
-	}
-}

@@ -7,9 +7,7 @@ import (
 	"path/filepath"
 	"runtime"
 	"slices"
-	"strings"
 	"time"
-	"unicode/utf8"
 
 	"pupil/coordinator/check"
 	"pupil/coordinator/recipe"
@@ -41,6 +39,9 @@ func (m *maker) make(ctx context.Context, name string) error {
 		return err
 	}
 	if err := m.pack(ctx, &w); err != nil {
+		return err
+	}
+	if err := m.prepare(ctx, &w.Pictures); err != nil {
 		return err
 	}
 	if err := m.chooseNetworks(ctx, &w); err != nil {
@@ -119,7 +120,6 @@ func (m *maker) pack(ctx context.Context, w *recipe.Wish) error {
 		heap, all.Refused = append(heap, more.Images...), append(all.Refused, more.Refused...)
 	}
 	w.Head, w.Prompt = heap != nil, m.prompt()
-	w.Pictures.Sided = sided(all.Classes)
 	return m.packAll(ctx, all, heap, splits, w)
 }
 
@@ -235,19 +235,4 @@ func (m *maker) importInto(ctx context.Context, s *dataset.Source, folder string
 // sameClasses says whether a teacher has these classes, in any order.
 func sameClasses(classes []string, teacher *recipe.Model) bool {
 	return teacher != nil && slices.Equal(slices.Sorted(slices.Values(classes)), slices.Sorted(slices.Values(teacher.Classes)))
-}
-
-// sided says whether classes have names by which a mirrored picture can be one of another class.
-func sided(classes []string) bool {
-	if len(classes) > 1 && !slices.ContainsFunc(classes, func(name string) bool { return utf8.RuneCountInString(name) != 1 }) {
-		return true // letters or digits
-	}
-	for _, name := range classes {
-		for _, side := range [][2]string{{"left", "right"}, {"links", "rechts"}, {"gauche", "droite"}, {"izquierda", "derecha"}} {
-			if other := strings.Replace(name, side[0], side[1], 1); other != name && slices.Contains(classes, other) {
-				return true
-			}
-		}
-	}
-	return false
 }

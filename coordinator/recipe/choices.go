@@ -1,7 +1,9 @@
 package recipe
 
 import (
+	"cmp"
 	"fmt"
+	"math"
 	"slices"
 
 	"pupil/coordinator/job"
@@ -178,6 +180,12 @@ func (r *Recipe) writeViews() {
 	if w.Pictures.Long {
 		f.set("views.whole", true, "many pictures are far from square, so they are squashed, not cut")
 	}
+	if w.Pictures.Background != "" {
+		f.set("views.background", w.Pictures.Background, "under transparent parts")
+	}
+	if w.Pictures.Levels != [2]float64{} {
+		f.set("views.levels", w.Pictures.Levels, "the values that become black and white in pictures of more than 8 bits")
+	}
 	least, light := 0.25, 0.4
 	if w.transfers() { // which has few epochs, and one answer for all views of a picture
 		least, light = 0.5, 0.2
@@ -205,11 +213,41 @@ func (r *Recipe) writeViews() {
 			f.set(view+"hue", 0.05, "other colours, a little; 0 where the exact colour matters")
 		}
 	}
-	if s := w.Start; s != nil && len(s.Mean) > 0 {
-		f.set("views.student.normalize.mean", s.Mean, "as the weights to start from had it")
-		f.set("views.student.normalize.std", s.Std, "")
+	r.writeNormalisation("student", w.Start, "as the weights to start from had it")
+	if w.Teacher != nil {
+		r.writeNormalisation("teacher", w.Teacher, "")
 	}
 }
+
+// writeNormalisation sets that of a view whose network has these weights (nil: random ones), with a reason for keeping theirs ("": that needs no key).
+func (r *Recipe) writeNormalisation(view string, m *Model, why string) {
+	p := r.wish.Pictures
+	set := func(mean, std []float64, why string) {
+		r.file.set("views."+view+".normalize.mean", mean, why)
+		r.file.set("views."+view+".normalize.std", std, "")
+	}
+	known, inherits := m != nil && len(m.Mean) > 0, m == nil && r.wish.Teacher != nil && len(r.wish.Teacher.Mean) > 0
+	const usual = 0.15 // a deviation below this was made for faint pictures already
+	switch low, width := p.Faint[0], p.Faint[1]-p.Faint[0]; {
+	case known && width > 0 && slices.Min(m.Std) > usual:
+		var mean, std []float64
+		for c := range m.Mean {
+			mean, std = append(mean, short(low+width*m.Mean[c])), append(std, short(width*m.Std[c]))
+		}
+		set(mean, std, "that of the weights, scaled to the few values that the pictures use")
+	case known && why != "":
+		set(m.Mean, m.Std, why)
+	case !known && !inherits && p.Std > 0:
+		channels := p.Channels
+		if m != nil {
+			channels = cmp.Or(m.Channels, 3)
+		}
+		set(slices.Repeat([]float64{short(p.Mean)}, channels), slices.Repeat([]float64{short(p.Std)}, channels), "of the pictures as the network sees them")
+	}
+}
+
+// short rounds to five decimals.
+func short(v float64) float64 { return math.Round(v*1e5) / 1e5 }
 
 func (r *Recipe) writeLoss() {
 	w, f := r.wish, &r.file

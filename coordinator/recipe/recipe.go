@@ -13,10 +13,15 @@ type Pictures struct {
 	Train    int   // pictures to train on
 	Held     int   // pictures to measure accuracies with; 0: none
 	Classes  []int // pictures to train on of each class; empty: they have no labels
-	Sided    bool  // mirrored, a picture can be one of another class: these are letters, digits, or left and right, by their names
+	Sided    bool  // mirrored, a picture can be one of another class
 	Side     int   // median of their shorter sides, in pixels
 	Long     bool  // many are far from square
 	Channels int   // 1: all are grey
+
+	Background string     // for views.background; "": they are opaque
+	Levels     [2]float64 // for views.levels; zeros: they need none
+	Mean, Std  float64    // of their values with these two, which the dataset's statistics know nothing of; Std 0: those hold
+	Faint      [2]float64 // the small part of 0..1 that their values lie in; zeros: they use more
 }
 
 // Model is a trained network, to learn from or to start from.

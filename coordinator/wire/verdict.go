@@ -108,6 +108,9 @@ type Action struct {
 	Text   string `json:"text"`
 }
 
+// ViewsCommand stands in a Verdict's Next for the command that draws the views. A reader who knows the job's file can fill that in.
+const ViewsCommand = "coordinator views JOB.yaml"
+
 // The actions.
 const (
 	ActionPictures = "pictures" // more of them

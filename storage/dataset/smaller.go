@@ -21,6 +21,9 @@ type original struct {
 	size int    // 0: it was not kept
 
 	taken time.Time // which the smaller image does not say
+
+	pages, channels int  // of the file that are not read
+	long            bool // one side is at least twice the other
 }
 
 // kept are smaller images, which are wanted again when they are packed: to decode a photograph takes many times as long.
@@ -66,6 +69,9 @@ func (s *Source) Smaller(side int) {
 			if err != nil {
 				return nil, err
 			}
+			_, width, height, _ := augment.Describe(data)
+			from.long = width > 0 && max(width, height) >= 2*min(width, height)
+			from.pages, from.channels = augment.Unread(data)
 			small := augment.Smaller(data, side)
 			if from.read = true; !bytes.Equal(small, data) {
 				from.sum, from.taken = Sum(data), augment.Taken(data)
@@ -83,6 +89,17 @@ func (m Image) taken(data []byte) time.Time {
 	}
 	return augment.Taken(data)
 }
+
+// Unread returns how many pages and channels of the image's file no network sees. It is known once the image has been read after Smaller.
+func (m Image) Unread() (pages, channels int) {
+	if m.original == nil {
+		return 0, 0
+	}
+	return m.original.pages, m.original.channels
+}
+
+// Long says whether one side of the image is at least twice the other. It is known when Unread is.
+func (m Image) Long() bool { return m.original != nil && m.original.long }
 
 // Larger is how many of the images that were read so far are packed smaller.
 func (s *Source) Larger() (n int) {

@@ -27,6 +27,9 @@ type Config struct {
 	Interpolation string `json:"interpolation,omitempty"`
 	Crop          string `json:"crop,omitempty"`
 
+	Background string     `json:"background,omitempty"`
+	Levels     [2]float64 `json:"levels,omitzero"`
+
 	Transformer arch.Transformer `json:"transformer,omitzero"`
 }
 

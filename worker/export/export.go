@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 
+	"pupil/augment"
 	"pupil/internal/net/graph"
 	"pupil/internal/novelty"
 	"pupil/worker/nn"
@@ -117,6 +118,12 @@ func (c *Config) metadata() map[string]string {
 	if c.Model.Crop != "" {
 		m["image.crop"] = c.Model.Crop
 	}
+	if c.Model.Background != "" {
+		m["image.background"] = c.Model.Background
+	}
+	if c.deep() {
+		m["image.levels"] = asJSON(c.Model.Levels)
+	}
 	mean, std := c.normalisation()
 	if !c.form.pixels {
 		m["image.mean"], m["image.std"] = asJSON(mean), asJSON(std)
@@ -143,6 +150,22 @@ func (c *Config) metadata() map[string]string {
 
 // Whole says whether the network sees the whole picture, squashed to a square, and not a part of it.
 func (c *Config) Whole() bool { return c.Model.Crop == "squash" && c.Model.Resize == c.Model.Size }
+
+// deep says whether pictures of more than 8 bits must be scaled by the model's levels.
+func (c *Config) deep() bool { return c.Model.Levels != [2]float64{} }
+
+// background is the colour that the network has seen under transparent pixels.
+func (c *Config) background() ([3]uint8, error) {
+	view := augment.Config{Size: c.Model.Size, Channels: c.Model.Channels, Tones: augment.Tones{Background: c.Model.Background}}
+	if c.Model.Normalize != nil {
+		view.Mean, view.Std = c.normalisation()
+	}
+	p, err := augment.New(view)
+	if err != nil {
+		return [3]uint8{}, err
+	}
+	return p.Background(), nil
+}
 
 // fit says how a picture becomes a square.
 func (c *Config) fit(filter string) string {

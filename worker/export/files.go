@@ -67,8 +67,13 @@ func web(n *nn.Network, s *nn.State, c Config) ([]File, error) {
 	if err != nil {
 		return nil, err
 	}
+	background, err := c.background()
+	if err != nil {
+		return nil, err
+	}
 	model, err := browser.Model(g, browser.About{
 		Student: c.Student, Classes: c.Classes(), Threshold: c.Threshold, Detector: c.Detector, Precision: string(c.Precision),
+		Background: background, Levels: c.Model.Levels,
 	})
 	return []File{{"index.html", browser.Page}, {"student.js", browser.Engine}, {"model.js", model}}, err
 }

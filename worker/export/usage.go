@@ -53,6 +53,12 @@ func (c *Config) openCVUsage(file, names string) string {
 	if c.Model.Channels == 1 {
 		read = `picture = cv2.imread("picture.jpg", cv2.IMREAD_GRAYSCALE)`
 	}
+	if c.deep() || c.Model.Background != "" {
+		read = lines("import numpy as np", c.openPicture(), "picture = np.array(picture)")
+		if c.Model.Channels == 3 {
+			read += "[:, :, ::-1]"
+		}
+	}
 	if !c.Whole() {
 		read = lines(read, c.cutForOpenCV())
 	}
@@ -115,10 +121,7 @@ func (c *Config) safetensorsUsage(file string) string {
 
 // readPicture is Python that prepares picture.jpg as pixels, uint8 [1, size, size, channels].
 func (c *Config) readPicture() string {
-	size, resize, mode, filter := c.Model.Size, cmp.Or(c.Model.Resize, c.Model.Size), "RGB", strings.ToUpper(cmp.Or(c.Model.Interpolation, "bilinear"))
-	if c.Model.Channels == 1 {
-		mode = "L"
-	}
+	size, resize, filter := c.Model.Size, cmp.Or(c.Model.Resize, c.Model.Size), strings.ToUpper(cmp.Or(c.Model.Interpolation, "bilinear"))
 	square := fmt.Sprintf("ImageOps.fit(picture, (%d, %[1]d), Image.%s)", resize, filter)
 	if c.Model.Crop == "squash" {
 		square = fmt.Sprintf("picture.resize((%d, %[1]d), Image.%s)", resize, filter)
@@ -126,11 +129,25 @@ func (c *Config) readPicture() string {
 	if margin := (resize - size) / 2; resize > size {
 		square += fmt.Sprintf(".crop((%d, %[1]d, %d, %[2]d))", margin, margin+size)
 	}
-	return lines(
-		"from PIL import Image, ImageOps",
-		fmt.Sprintf(`picture = ImageOps.exif_transpose(Image.open("picture.jpg")).convert(%q)`, mode),
-		fmt.Sprintf("pixels = np.array(%s).reshape(1, %d, %[2]d, %d)", square, size, c.Model.Channels),
-	)
+	return lines(c.openPicture(), fmt.Sprintf("pixels = np.array(%s).reshape(1, %d, %[2]d, %d)", square, size, c.Model.Channels))
+}
+
+// openPicture is Python that reads picture.jpg as picture, upright and opaque, with 8 bits and the network's channels.
+func (c *Config) openPicture() string {
+	code, mode := lines("from PIL import Image, ImageOps", `picture = ImageOps.exif_transpose(Image.open("picture.jpg"))`), "RGB"
+	if c.Model.Channels == 1 {
+		mode = "L"
+	}
+	if c.deep() {
+		code = lines(code, `if picture.mode[0] in "IF":  # deep grey; Pillow cannot read deep colour, which needs the same scaling`,
+			fmt.Sprintf(`    picture = Image.fromarray(np.interp(np.array(picture), %s, [0, 255]).round().astype("uint8"))`, asJSON(c.Model.Levels)))
+	}
+	if c.Model.Background != "" {
+		code = lines(code, fmt.Sprintf(`picture = Image.alpha_composite(Image.new("RGBA", picture.size, %q), picture.convert("RGBA"))`, c.Model.Background))
+	} else if c.deep() {
+		code = lines(code, "picture = picture")
+	}
+	return code + fmt.Sprintf(".convert(%q)", mode)
 }
 
 // output is the name of the output that users want.

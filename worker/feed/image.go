@@ -12,13 +12,13 @@ import (
 // ErrBroken is the reason for an error about an image that cannot be decoded. The error names the image and its shard.
 var ErrBroken = errors.New("broken image")
 
-// load reads one sample and decodes it over a background.
-func load(ctx context.Context, d *dataset.Dataset, number, channels int, background [3]uint8) (dataset.Sample, *augment.Image, error) {
+// load reads one sample and decodes it for a pipeline.
+func load(ctx context.Context, d *dataset.Dataset, number, channels int, p *augment.Pipeline) (dataset.Sample, *augment.Image, error) {
 	s, data, err := d.Sample(ctx, number)
 	if err != nil {
 		return s, nil, err
 	}
-	img, _, err := d.Decoding().Decode(data, channels, background, 0)
+	img, _, err := p.Decode(d.Decoding(), data, channels, 0)
 	if err != nil {
 		return s, nil, fmt.Errorf("%w: %s: %w; pack the dataset again without it, or let broken images be skipped",
 			ErrBroken, d.Describe(s), err)
@@ -47,7 +47,7 @@ func (f *Feed) makeImage(ctx context.Context, t task) result {
 	var first error
 	for k := range t.order {
 		number := t.order[(t.position+k)%len(t.order)]
-		s, img, err := load(ctx, f.config.Data, number, f.config.Channels, f.config.Views.Background())
+		s, img, err := load(ctx, f.config.Data, number, f.config.Channels, f.config.Views.Student())
 		if err != nil {
 			if !f.config.SkipBroken || !errors.Is(err, ErrBroken) {
 				return result{err: err}

@@ -36,6 +36,9 @@ type ModelConfig struct {
 	Interpolation string `json:"interpolation,omitempty"` // of the resize: "bicubic", or "" for bilinear
 	Crop          string `json:"crop,omitempty"`          // how the square is cut after Resize: "", "floor" or "squash"; see augment.Cut
 
+	Background string     `json:"background,omitempty"` // see augment.Tones
+	Levels     [2]float64 `json:"levels,omitzero"`      // likewise
+
 	Provenance *Provenance `json:"provenance,omitempty"` // where the weights come from; nil: not known
 }
 
@@ -76,6 +79,12 @@ func (c ModelConfig) Validate() error {
 	}
 	if c.Crop != "" && (c.Crop != "floor" && c.Crop != "squash" || c.Resize == 0) {
 		faults = append(faults, fmt.Errorf("crop is %.40q; it can be floor or squash, and needs resize", c.Crop))
+	}
+	if c.Background != "" && c.Background != "white" && c.Background != "black" && c.Background != "grey" {
+		faults = append(faults, fmt.Errorf("background is %.40q; it must be white, black or grey", c.Background))
+	}
+	if c.Levels != [2]float64{} && !(c.Levels[0] < c.Levels[1]) {
+		faults = append(faults, fmt.Errorf("levels is %v; it must be [black, white] with black < white", c.Levels))
 	}
 	if n := len(c.Classes); n > 0 && n != c.Outputs {
 		faults = append(faults, fmt.Errorf("classes has %d names; outputs is %d", n, c.Outputs))

@@ -255,8 +255,9 @@ func (j *Job) buildViews() (err error) {
 	s := j.Spec
 	m := j.Data.Manifest()
 	fallback := &nn.Normalize{Mean: m.Mean, Std: m.Std}
-	if s.Views.Whole {
-		for _, c := range []*nn.ModelConfig{&j.StudentConfig, &j.TeacherConfig} {
+	for _, c := range []*nn.ModelConfig{&j.StudentConfig, &j.TeacherConfig} {
+		c.Background, c.Levels = cmp.Or(s.Views.Background, c.Background), cmp.Or(s.Views.Levels, c.Levels)
+		if s.Views.Whole {
 			c.Resize, c.Crop = c.Size, string(augment.CutSquash)
 		}
 	}
@@ -317,7 +318,7 @@ func choose(n *job.Normalize, fallback *nn.Normalize, channels int) *nn.Normaliz
 // view is what a network sees, whose normalisation is set.
 func view(v job.View, whole bool, c nn.ModelConfig) (*augment.Pipeline, error) {
 	return augment.New(augment.Config{
-		Size: c.Size, Channels: c.Channels,
+		Size: c.Size, Channels: c.Channels, Tones: tones(c),
 		Crop:       augment.Crop{Scale: v.Crop.Scale, Ratio: v.Crop.Ratio, Squash: whole},
 		Shift:      v.Shift,
 		Flip:       v.Flip,
@@ -330,6 +331,10 @@ func view(v job.View, whole bool, c nn.ModelConfig) (*augment.Pipeline, error) {
 	})
 }
 
+func tones(c nn.ModelConfig) augment.Tones {
+	return augment.Tones{Background: c.Background, Levels: c.Levels}
+}
+
 // Channels are those that images are decoded with: of colour images three, if one of the networks sees colours.
 func (j *Job) Channels() int { return max(j.Spec.Student.Channels, j.TeacherConfig.Channels) }
 
@@ -337,7 +342,7 @@ func (j *Job) Channels() int { return max(j.Spec.Student.Channels, j.TeacherConf
 // then cut; normalised.
 func Plain(c nn.ModelConfig) (*augment.Pipeline, error) {
 	p := augment.Config{Size: c.Size, Channels: c.Channels, Resize: c.Resize, Rounded: c.Rounded, Bicubic: c.Interpolation == "bicubic", Cut: augment.Cut(c.Crop)}
-	if c.Normalize != nil {
+	if p.Tones = tones(c); c.Normalize != nil {
 		p.Mean, p.Std = c.Normalize.Mean, c.Normalize.Std
 	}
 	return augment.New(p)

@@ -25,7 +25,7 @@ func (j *Job) Sheet(ctx context.Context, images, views int) ([]sheet.Row, error)
 		if err != nil {
 			return nil, err
 		}
-		img, _, err := j.Data.Decoding().Decode(data, j.Channels(), j.Views.Background(), 0)
+		img, _, err := j.Views.Student().Decode(j.Data.Decoding(), data, j.Channels(), 0)
 		if err != nil {
 			if j.Spec.Dataset.Broken == job.BrokenSkip {
 				continue

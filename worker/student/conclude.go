@@ -23,7 +23,7 @@ func (e *evaluation) conclude(ctx context.Context, m *Model, present *Classifier
 	if c.Own() {
 		w.Source = wire.OwnClassifier
 	}
-	f := verdict.Figures{Spec: e.job.Spec, Taught: e.taught, Missing: e.missing, Known: e.known}
+	f := verdict.Figures{Spec: e.job.Spec, Taught: e.taught, Missing: e.missing, Known: e.known, Trained: e.job.Data.Count(), Classes: len(e.job.Data.Manifest().Classes)}
 	test := trained.test.Pick(e.unknown(trained.test))
 	if err := e.keepDetector(ctx, m, c, trained.training, test); err != nil {
 		return err

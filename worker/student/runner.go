@@ -121,10 +121,10 @@ func (m *Model) Decode(to []float32, data []byte, key augment.Key) error {
 
 // decode also returns the upright image, and says whether every decoding gives these pixels, which only the interpolated one can tell.
 func (m *Model) decode(to []float32, data []byte, key augment.Key, by augment.Decoding) (img *augment.Image, shared bool, err error) {
-	channels, background := m.view.Config().Channels, m.view.Background()
-	img, shared, err = augment.Interpolated.Decode(data, channels, background, m.MaxPixels)
+	channels := m.view.Config().Channels
+	img, shared, err = m.view.Decode(augment.Interpolated, data, channels, m.MaxPixels)
 	if !shared && by != augment.Interpolated {
-		img, _, err = by.Decode(data, channels, background, m.MaxPixels)
+		img, _, err = m.view.Decode(by, data, channels, m.MaxPixels)
 	}
 	if err != nil {
 		return nil, false, err

@@ -49,6 +49,9 @@ type About struct {
 	Threshold float64           // of the first class's probability, below which a picture perhaps shows none
 	Detector  *novelty.Detector // decides instead of the Threshold; nil: there is none
 	Precision string            // of the filters: float16, or else float32
+
+	Background [3]uint8   // under transparent pixels
+	Levels     [2]float64 // the values of a 16-bit picture that are black and white; zeros: 0 and 65535
 }
 
 // Model returns model.js, which goes beside the Page and the Engine. It is a script, since a page that is opened as a file may not read others.
@@ -77,6 +80,9 @@ func Model(g *graph.Graph, about About) ([]byte, error) {
 		"student": about.Student, "classes": about.Classes, "threshold": about.Threshold, "precision": about.Precision,
 		"input": []int{image.H, image.W, image.C}, "resize": g.Input.Resize, "crop": g.Input.Crop, "bicubic": g.Input.Interpolation == "bicubic",
 		"layers": layers, "kernels": kernels, "filters": numbers(filters), "shifts": encode.Float32(shifts),
+	}
+	if model["background"] = about.Background; about.Levels != [2]float64{} {
+		model["levels"] = about.Levels
 	}
 	if d := about.Detector; d != nil {
 		model["novelty"] = map[string]any{

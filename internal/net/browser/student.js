@@ -185,14 +185,14 @@ function floats(halves) {
 
 // pixelsOf is an image as the network was trained with: the largest centred square, or with `resize` the centred square of the image whose shorter side was
 // changed to that. With the crop "squash" both sides are.
-function pixelsOf(image, { input: [size, , channels], resize, crop, bicubic }) {
+function pixelsOf(image, { input: [size, , channels], resize, crop, bicubic, background }) {
   const width = image.videoWidth || image.naturalWidth || image.width, height = image.videoHeight || image.naturalHeight || image.height;
   const canvas = document.createElement("canvas");
   const part = Math.min(1, 4096 / Math.max(width, height)); // what a phone's canvas can hold
   canvas.width = Math.max(1, Math.round(width * part));
   canvas.height = Math.max(1, Math.round(height * part));
   const context = canvas.getContext("2d", { willReadFrequently: true });
-  context.fillStyle = "white"; // behind what is transparent
+  context.fillStyle = `rgb(${background})`; // behind what is transparent
   context.fillRect(0, 0, canvas.width, canvas.height);
   context.drawImage(image, 0, 0, canvas.width, canvas.height);
   const { data } = context.getImageData(0, 0, canvas.width, canvas.height);

@@ -29,6 +29,7 @@ var layers = [][]string{
 	{"internal/heif", "internal/picture", "internal/review"},
 	{"internal/source"},
 	{"storage/dataset", "internal/texttower", "storage/weights"},
+	{"internal/appearance"},
 	{"worker/feed", "worker/inspect", "worker/model", "coordinator/audit", "coordinator/preflight", "coordinator/stage"},
 	{"worker/train", "worker/teachercache", "worker/export", "worker/agent", "coordinator/raftlog", "coordinator/api", "coordinator/history"},
 	{"worker/setup", "coordinator/control"},

@@ -10,9 +10,23 @@ import (
 	"pupil/internal/plural"
 )
 
+const pretrained = "Start from weights that have seen millions of pictures: a job of coordinator init, which fetches them, or student.init in this one."
+
+// lacking is the advice that comes before any other: too few pictures, or pictures that do not show the classes.
+func lacking(f Figures, v *wire.Verdict) (out []string) {
+	if f.scarce() {
+		text := fmt.Sprintf("Add pictures; %s for %s are too few. Aim for 30 or more of each class.", plural.Count(f.Trained, "training picture"), plural.Count(f.Classes, "class"))
+		out, v.Actions = append(out, text), append(v.Actions, wire.Action{Action: wire.ActionPictures, Text: text})
+	}
+	if atChance(f, v) {
+		out = append(out, causes(f)...)
+	}
+	return out
+}
+
 // next is what to try, the most promising first.
 func next(f Figures, v *wire.Verdict) []string {
-	s, out := f.Spec, []string{}
+	s, out := f.Spec, append([]string{}, lacking(f, v)...)
 	add := func(when bool, text string, args ...any) {
 		if when {
 			out = append(out, fmt.Sprintf(text, args...))
@@ -37,24 +51,26 @@ func next(f Figures, v *wire.Verdict) []string {
 		add(f.Taught && v.Compared["teacher"] == better, "Try a job without this teacher: it knows less than the student, and may hold it back.")
 	}
 	add(slowStart(s.Student) && *c.Accuracy < learnt, "Let the MobileNet begin with weights from which it learns faster: --set student.identity_init=true")
+	byHeart := overfits(c)
 	switch v.State {
 	case wire.StateFailed:
-		offer(wire.ActionTrain, true, "Train longer: %s", longer(s))
-		add(true, "Take smaller steps: --set optimizer.learning_rate=%.2g", s.Optimizer.LearningRate/10)
+		offer(wire.ActionPictures, byHeart && !f.scarce(), "Add pictures; it has only learned these by heart.")
+		offer(wire.ActionTrain, !atChance(f, v) && !byHeart && !f.scarce(), "Train longer: %s", longer(s))
+		offer(wire.ActionKnown, s.Student.Init == "", pretrained)
+		add(!byHeart, "Take smaller steps: --set optimizer.learning_rate=%.2g", s.Optimizer.LearningRate/10)
 		add(s.Teacher != nil && v.Compared["teacher"] != worse, "Take a teacher that knows such pictures, or none: then the student learns from the names of the folders.")
-		add(true, "Look at what the network sees, with coordinator views.")
+		add(!atChance(f, v), "Look at what the network sees: %s", wire.ViewsCommand)
 	case wire.StateOverfitting:
-		offer(wire.ActionPictures, true, "Add pictures, most of all of the classes that are confused.")
-		offer(wire.ActionTrain, *c.Training < 0.9, "Train longer: %s", longer(s))
+		offer(wire.ActionPictures, !f.scarce(), "Add pictures, most of all of the classes that are confused.")
 		add(!varied(s), "Show each picture in more ways: %s", moreViews(s))
-		offer(wire.ActionKnown, s.Student.Init == "", "Start from weights that have seen millions of pictures: a job of coordinator init, which fetches them, or student.init in this one.")
+		offer(wire.ActionKnown, s.Student.Init == "", pretrained)
 		add(s.Teacher == nil, "Let it learn from a larger network that is good at such pictures: teacher.model in the job file.")
 	case wire.StateLearning:
-		offer(wire.ActionTrain, true, "Train longer: %s", longer(s))
-		offer(wire.ActionKnown, s.Student.Init == "", "Start from weights that have seen millions of pictures: a job of coordinator init, which fetches them, or student.init in this one.")
+		offer(wire.ActionTrain, !f.scarce(), "Train longer: %s", longer(s))
+		offer(wire.ActionKnown, s.Student.Init == "", pretrained)
 		add(s.Student.Width < 1, "Take a larger student: --set student.width=%g", min(1, 2*s.Student.Width))
 	case wire.StateSettled:
-		offer(wire.ActionPictures, *c.Accuracy < learnt, "Add pictures, most of all of the classes that are confused.")
+		offer(wire.ActionPictures, *c.Accuracy < learnt && !f.scarce(), "Add pictures, most of all of the classes that are confused.")
 		add(*c.Accuracy < learnt && s.Student.Width < 1, "Take a larger student: --set student.width=%g", min(1, 2*s.Student.Width))
 	}
 	add(c.Margin > 0.05, "Hold out more pictures (dataset.test): with %d the accuracy has a margin of ± %s.", c.Images,

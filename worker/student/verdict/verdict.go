@@ -26,6 +26,8 @@ type Figures struct {
 	Mistakes   string           // where the sheet of mistakes lies; "": there is none
 	Review     dataset.Review   // of the training images
 	Unlabelled bool             // none of these has a label
+
+	Trained, Classes int // training images, and their classes; zeros: not known
 }
 
 // z is that of a 95% interval.
@@ -67,7 +69,7 @@ func Of(f Figures) *wire.Verdict {
 	}
 	if c.Accuracy == nil {
 		finding, next := unmeasured(f)
-		v.Findings, v.Next = slices.Concat([]string{finding}, caveats(f), left(f)), []string{next}
+		v.Findings, v.Next = slices.Concat([]string{finding}, caveats(f), left(f)), append(lacking(f, v), next)
 		v.Brief = v.Findings
 		return v
 	}
@@ -99,11 +101,15 @@ const gap = 0.1
 // learnt is the share of its training images from which on a student knows them.
 const learnt = 0.95
 
+func overfits(c wire.Classifier) bool {
+	return c.Training != nil && *c.Training > *c.Accuracy+max(gap, c.Margin)
+}
+
 func state(c wire.Classifier, compared map[string]string) string {
 	switch {
 	case compared["guessing"] != better || compared["untrained"] == worse:
 		return wire.StateFailed
-	case c.Training != nil && *c.Training > *c.Accuracy+max(gap, c.Margin):
+	case overfits(c):
 		return wire.StateOverfitting
 	case compared["teacher"] == worse:
 		return wire.StateLearning
@@ -145,7 +151,7 @@ func progress(c wire.Classifier, v *wire.Verdict) []string {
 	}
 	switch v.State {
 	case wire.StateFailed:
-		return []string{"So the training has done no good yet: do not use this student."}
+		return []string{"The training has done no good that can be measured: do not use this student."}
 	case wire.StateOverfitting:
 		return []string{fmt.Sprintf("It overfits: it knows %s of the pictures that it was trained on, and far fewer new ones.", known)}
 	case wire.StateLearning:

@@ -1,0 +1,128 @@
+package newjob
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"path/filepath"
+
+	"pupil/augment"
+	"pupil/augment/sheet"
+	"pupil/coordinator/recipe"
+	"pupil/internal/appearance"
+	"pupil/internal/disk"
+	"pupil/internal/plain"
+	"pupil/internal/plural"
+	"pupil/storage/dataset"
+)
+
+// prepare decides how the packed pictures become views, and reports what that changes or drops. It refuses pictures that all give the same view.
+func (m *maker) prepare(ctx context.Context, p *recipe.Pictures) error {
+	d, err := m.packed(ctx, dataset.SplitTrain)
+	if err != nil {
+		return err
+	}
+	sample, err := appearance.Of(ctx, d)
+	if err != nil {
+		return err
+	}
+	found, err := sample.Survey(ctx)
+	if err != nil {
+		return fmt.Errorf("look at the pictures: %w", err)
+	}
+	m.tellUnread()
+	m.chooseShape(p, found)
+	m.chooseTones(p, found)
+	m.chooseMirroring(p, found, d.Manifest().Classes)
+	return m.refuseAlike(ctx, sample, found, p.Long)
+}
+
+// tellUnread warns of pages and channels that no network will see.
+func (m *maker) tellUnread() {
+	var pages, channels []string
+	for _, s := range m.pile.sources {
+		for _, image := range s.Images {
+			morePages, moreChannels := image.Unread()
+			if morePages > 0 {
+				pages = append(pages, image.Origin)
+			}
+			if moreChannels > 0 {
+				channels = append(channels, image.Origin)
+			}
+		}
+	}
+	tell := func(files []string, what, advice string) {
+		if n := len(files); n > 0 {
+			m.warn("%s %s %s, as in %s; %s", plural.Count(n, "picture"), plural.Word(n, "has", "have"), what, plain.Text(files[0]), advice)
+		}
+	}
+	tell(pages, "several pages, of which only the first is read", "if the others matter, save a projection of them, or three of them as RGB")
+	tell(channels, "channels besides grey or RGB, which are dropped", "if they matter, save the three most telling ones as RGB")
+}
+
+// chooseShape has pictures seen whole unless next to none is far from square.
+func (m *maker) chooseShape(p *recipe.Pictures, found appearance.Findings) {
+	long := 0
+	for _, s := range m.pile.sources {
+		for _, image := range s.Images {
+			if image.Long() {
+				long++
+			}
+		}
+	}
+	if p.Long = p.Long || long > 0 && 50*long >= len(m.pile.all.Pictures); p.Long {
+		p.Side = max(p.Side, found.Length/4) // of a strip, a square of its shorter side would show too little
+		m.Notice("since pictures are far from square, the networks see all of each, squashed (views.whole)")
+	} else if long > 0 {
+		m.Notice(fmt.Sprintf("%s at least twice as long as wide, and the networks see only the middle; views.whole: true in the job shows them all of it",
+			plural.Count(long, "picture")+" "+plural.Word(long, "is", "are")))
+	}
+}
+
+func (m *maker) chooseTones(p *recipe.Pictures, found appearance.Findings) {
+	p.Background, p.Levels = found.Tones.Background, found.Tones.Levels
+	if found.Tones != (augment.Tones{}) {
+		p.Mean, p.Std = found.Mean, found.Std
+	}
+	if p.Background != "" {
+		m.Notice(fmt.Sprintf("transparent parts become %s, on which the rest shows best (views.background)", p.Background))
+	}
+	if p.Levels != [2]float64{} {
+		m.Notice(fmt.Sprintf("pictures of more than 8 bits have values from about %g to %g, which are stretched to full contrast (views.levels)", p.Levels[0], p.Levels[1]))
+	}
+	if s := found.Faint; s != (augment.Span{}) {
+		p.Faint = [2]float64{s.Low / s.White, s.High / s.White}
+		m.Notice(fmt.Sprintf("the pictures use only the values %g to %g of 255, so the normalisation raises their contrast", s.Low, s.High))
+	}
+}
+
+func (m *maker) chooseMirroring(p *recipe.Pictures, found appearance.Findings, classes []string) {
+	if pair := found.Mirrored; pair != nil {
+		p.Sided = true
+		m.Notice(fmt.Sprintf("mirrored, pictures of %s look like those of %s, so training does not mirror", plain.Text(classes[pair[0]]), plain.Text(classes[pair[1]])))
+	} else if p.Sided = appearance.Sided(classes); p.Sided {
+		m.Notice("the names of the classes suggest that left and right matter, so training does not mirror")
+	}
+}
+
+// refuseAlike returns an error if the pictures all give the same view, and draws some next to the job's folder.
+func (m *maker) refuseAlike(ctx context.Context, sample appearance.Sample, found appearance.Findings, whole bool) error {
+	const size = 224 // pixels of the largest student
+	view, err := augment.New(augment.Config{Size: size, Channels: 3, Tones: found.Tones, Crop: augment.Crop{Squash: whole}})
+	if err != nil {
+		return err
+	}
+	if alike, err := sample.Alike(ctx, view); !alike || err != nil {
+		return err
+	}
+	cells, err := sample.Cells(ctx, view, 3*sheet.GridColumns)
+	if err != nil {
+		return err
+	}
+	file := filepath.Clean(m.Folder) + "-alike.png"
+	if err := disk.Write(file, 0o644, func(w io.Writer) error { return sheet.WriteGrid(w, cells) }); err != nil {
+		return err
+	}
+	return usage{fmt.Errorf("the pictures are all alike as a network sees them, so there is nothing to learn; %s shows some. If they look different in your "+
+		"programs, what differs is at their edges, or in pages or channels that are not read: save that part as grey or RGB pictures", file)}
+}

@@ -1,0 +1,115 @@
+package appearance
+
+import (
+	"cmp"
+	"context"
+	"runtime"
+	"slices"
+
+	"golang.org/x/sync/errgroup"
+
+	"pupil/augment"
+	"pupil/augment/sheet"
+	"pupil/storage/dataset"
+)
+
+// Sample is some pictures of a dataset. Those that cannot be decoded are ignored.
+type Sample struct {
+	data    *dataset.Dataset
+	labels  []int // of the whole dataset
+	numbers []int
+}
+
+// Of takes a sample of at most some 2,000 pictures.
+func Of(ctx context.Context, d *dataset.Dataset) (Sample, error) {
+	labels, err := d.Labels(ctx)
+	return Sample{d, labels, choose(labels)}, err
+}
+
+// choose returns which pictures to take for a Sample, ascending: equally many of each class as far as it has them, and enough to compare classes.
+func choose(labels []int) (chosen []int) {
+	const total, least, most = 600, 6, 100 // pictures in all, and of a class
+	byLabel := map[int][]int{}
+	for i, label := range labels {
+		byLabel[label] = append(byLabel[label], i)
+	}
+	each := min(max(total/max(1, len(byLabel)), least), most)
+	every := 1 + each*len(byLabel)/(3*total) // of very many classes, pairs of neighbours are taken
+	for label, pictures := range byLabel {
+		n := min(each, len(pictures))
+		if label < 0 {
+			n = min(total/2, len(pictures))
+		} else if label/2%every != 0 {
+			continue
+		}
+		for i := range n {
+			chosen = append(chosen, pictures[i*len(pictures)/n])
+		}
+	}
+	slices.Sort(chosen)
+	return chosen
+}
+
+// each reads all pictures, several at a time.
+func (s Sample) each(ctx context.Context, visit func(i int, data []byte)) error {
+	group, ctx := errgroup.WithContext(ctx)
+	group.SetLimit(runtime.NumCPU())
+	for i, number := range s.numbers {
+		group.Go(func() error {
+			_, data, err := s.data.Sample(ctx, number)
+			if err = cmp.Or(err, ctx.Err()); err == nil {
+				visit(i, data)
+			}
+			return err
+		})
+	}
+	return group.Wait()
+}
+
+// view returns a picture's name and its view, which is nil if it cannot be decoded.
+func (s Sample) view(ctx context.Context, p *augment.Pipeline, number int) (name string, view []float32, err error) {
+	entry, data, err := s.data.Sample(ctx, number)
+	if err != nil {
+		return "", nil, err
+	}
+	if m, _, err := p.Decode(s.data.Decoding(), data, p.Config().Channels, 0); err == nil {
+		view = make([]float32, p.Len())
+		p.Apply(view, m, augment.Key{})
+	}
+	return entry.Name, view, nil
+}
+
+// Alike says whether there are several pictures, and a pipeline without augmentation or normalisation makes the same view of all, to within half a level
+// of 255.
+func (s Sample) Alike(ctx context.Context, p *augment.Pipeline) (alike bool, err error) {
+	var first []float32
+	for _, number := range s.numbers {
+		switch _, view, err := s.view(ctx, p, number); {
+		case err != nil:
+			return false, err
+		case view == nil:
+		case first == nil:
+			first = view
+		default:
+			if alike = slices.EqualFunc(first, view, func(a, b float32) bool { return max(a-b, b-a) < 0.5/255 }); !alike {
+				return false, nil
+			}
+		}
+	}
+	return alike, nil
+}
+
+// Cells are the views of at most so many pictures from all over the sample.
+func (s Sample) Cells(ctx context.Context, p *augment.Pipeline, most int) (cells []sheet.Cell, err error) {
+	n := min(most, len(s.numbers))
+	for i := range n {
+		name, view, err := s.view(ctx, p, s.numbers[i*len(s.numbers)/n])
+		if err != nil {
+			return nil, err
+		}
+		if view != nil {
+			cells = append(cells, sheet.Cell{Name: name, Image: p.Picture(view)})
+		}
+	}
+	return cells, nil
+}

@@ -1,0 +1,104 @@
+package appearance
+
+import (
+	"bytes"
+	"math"
+	"slices"
+	"strconv"
+
+	"pupil/augment"
+)
+
+// backgrounds are the candidates, in the order of preference: on white, drawings look as they do in most programs.
+var backgrounds = []struct {
+	name  string
+	level int
+}{{augment.White, 255}, {augment.Black, 0}, {augment.Grey, 128}}
+
+// hidden returns for each background the share of what is drawn in a picture that would vanish on it, or nil if the picture is opaque. The arguments are
+// the RGB picture on white and on black: they differ by 255 - alpha, and the second is the colour times alpha.
+func hidden(light, dark *augment.Image) []float64 {
+	const near = 32 // levels
+	if bytes.Equal(light.Pix, dark.Pix) {
+		return nil
+	}
+	shares, drawn := make([]float64, len(backgrounds)), 0
+	for i := 0; i < len(dark.Pix); i += 3 {
+		rgb, alpha := dark.Pix[i:i+3], 255-int(light.Pix[i])+int(dark.Pix[i])
+		drawn += alpha
+		for k, b := range backgrounds {
+			if 255*int(slices.Min(rgb)) > (b.level-near)*alpha && 255*int(slices.Max(rgb)) < (b.level+near)*alpha {
+				shares[k] += float64(alpha)
+			}
+		}
+	}
+	for k := range shares {
+		shares[k] /= float64(max(drawn, 1))
+	}
+	return shares
+}
+
+// background is the one that hides the least; "": all pictures are opaque. Squares make one drawing that vanishes count for more than highlights in many.
+func background(pictures []picture) string {
+	const negligible = 0.002
+	losses, transparent := make([]float64, len(backgrounds)), 0.0
+	for _, p := range pictures {
+		for k, share := range p.hidden {
+			losses[k] += share * share
+		}
+		if p.hidden != nil {
+			transparent++
+		}
+	}
+	if transparent == 0 {
+		return ""
+	}
+	enough := slices.Min(losses) + negligible*transparent
+	return backgrounds[slices.IndexFunc(losses, func(loss float64) bool { return loss <= enough })].name
+}
+
+// levels are one range for all deep pictures, so that a bright one stays brighter than a dim one; zeros: they need none.
+func levels(pictures []picture) [2]float64 {
+	var spans []augment.Span
+	for _, p := range pictures {
+		if p.length > 0 && p.span.Deep() {
+			spans = append(spans, p.span)
+		}
+	}
+	if len(spans) == 0 {
+		return [2]float64{}
+	}
+	all := union(spans)
+	width := all.High - all.Low
+	if !all.Narrow() || width <= 0 {
+		return [2]float64{}
+	}
+	if all.Low > 0 && all.Low < width/8 {
+		all.Low = 0
+	}
+	exponent := int(math.Floor(math.Log10(width))) - 2 // three digits of the width are enough
+	if all.White > 0 {
+		exponent = max(exponent, 0)
+	}
+	round := func(v float64, to func(float64) float64) float64 {
+		rounded, _ := strconv.ParseFloat(strconv.FormatFloat(to(v/math.Pow10(exponent)), 'f', 0, 64)+"e"+strconv.Itoa(exponent), 64)
+		return rounded
+	}
+	return [2]float64{round(all.Low, math.Floor), round(all.High, math.Ceil)}
+}
+
+// union is the range of several pictures without the most extreme fiftieth at each end, unless nothing else differs.
+func union(spans []augment.Span) augment.Span {
+	var lows, highs []float64
+	white := math.Inf(1)
+	for _, s := range spans {
+		lows, highs, white = append(lows, s.Low), append(highs, s.High), min(white, s.White)
+	}
+	slices.Sort(lows)
+	slices.Sort(highs)
+	few, last := len(spans)/50, len(spans)-1
+	if lows[few] >= highs[last-few] {
+		few = 0
+	}
+	return augment.Span{Low: lows[few], High: highs[last-few], White: white}
+}
