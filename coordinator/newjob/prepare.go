@@ -62,26 +62,32 @@ func (m *maker) tellUnread() {
 
 // chooseShape has pictures seen whole unless next to none is far from square.
 func (m *maker) chooseShape(p *recipe.Pictures, found appearance.Findings) {
-	long := 0
+	oblong, long := 0, 0 // pictures of which a square shows under 5/8, and at most half
 	for _, s := range m.pile.sources {
 		for _, image := range s.Images {
-			if image.Long() {
+			if image.Ratio() > 1.6 {
+				oblong++
+			}
+			if image.Ratio() >= 2 {
 				long++
 			}
 		}
 	}
-	if p.Long = p.Long || long > 0 && 50*long >= len(m.pile.all.Pictures); p.Long {
+	all := len(m.pile.all.Pictures)
+	if p.Long = 20*oblong > all || 50*long > all; p.Long {
 		p.Side = max(p.Side, found.Length/4) // of a strip, a square of its shorter side would show too little
-		m.Notice("since pictures are far from square, the networks see all of each, squashed (views.whole)")
+		m.Notice(fmt.Sprintf("%s far from square, so all are squashed to squares and no ends are cut off (views.whole)", picturesAre(oblong)))
 	} else if long > 0 {
 		m.Notice(fmt.Sprintf("%s at least twice as long as wide, and the networks see only the middle; views.whole: true in the job shows them all of it",
-			plural.Count(long, "picture")+" "+plural.Word(long, "is", "are")))
+			picturesAre(long)))
 	}
 }
 
+func picturesAre(n int) string { return plural.Count(n, "picture") + " " + plural.Word(n, "is", "are") }
+
 func (m *maker) chooseTones(p *recipe.Pictures, found appearance.Findings) {
 	p.Background, p.Levels = found.Tones.Background, found.Tones.Levels
-	if found.Tones != (augment.Tones{}) {
+	if found.Tones != (augment.Tones{}) || found.Faint != (augment.Span{}) {
 		p.Mean, p.Std = found.Mean, found.Std
 	}
 	if p.Background != "" {

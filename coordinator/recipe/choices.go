@@ -178,7 +178,7 @@ func (r *Recipe) writeViews() {
 		f.set("views.policy", job.PolicySame, "the student sees what the teacher sees")
 	}
 	if w.Pictures.Long {
-		f.set("views.whole", true, "many pictures are far from square, so they are squashed, not cut")
+		f.set("views.whole", true, "pictures are far from square, so they are squashed, not cut")
 	}
 	if w.Pictures.Background != "" {
 		f.set("views.background", w.Pictures.Background, "under transparent parts")
@@ -226,7 +226,7 @@ func (r *Recipe) writeNormalisation(view string, m *Model, why string) {
 		r.file.set("views."+view+".normalize.mean", mean, why)
 		r.file.set("views."+view+".normalize.std", std, "")
 	}
-	known, inherits := m != nil && len(m.Mean) > 0, m == nil && r.wish.Teacher != nil && len(r.wish.Teacher.Mean) > 0
+	known, inherits := m != nil && len(m.Mean) > 0, m == nil && p.Faint == [2]float64{} && r.wish.Teacher != nil && len(r.wish.Teacher.Mean) > 0
 	const usual = 0.15 // a deviation below this was made for faint pictures already
 	switch low, width := p.Faint[0], p.Faint[1]-p.Faint[0]; {
 	case known && width > 0 && slices.Min(m.Std) > usual:

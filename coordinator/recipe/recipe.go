@@ -15,12 +15,12 @@ type Pictures struct {
 	Classes  []int // pictures to train on of each class; empty: they have no labels
 	Sided    bool  // mirrored, a picture can be one of another class
 	Side     int   // median of their shorter sides, in pixels
-	Long     bool  // many are far from square
+	Long     bool  // enough are far from square to squash all
 	Channels int   // 1: all are grey
 
 	Background string     // for views.background; "": they are opaque
 	Levels     [2]float64 // for views.levels; zeros: they need none
-	Mean, Std  float64    // of their values with these two, which the dataset's statistics know nothing of; Std 0: those hold
+	Mean, Std  float64    // of their values as networks see them; Std 0: the dataset's statistics will do
 	Faint      [2]float64 // the small part of 0..1 that their values lie in; zeros: they use more
 }
 

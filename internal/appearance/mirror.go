@@ -112,7 +112,6 @@ func classOf(label int, shapes []*shape, kind int) class {
 func mirrored(shapes map[int][]*shape) (pair []int) {
 	const (
 		fewest = 3    // pictures of a class
-		clear  = 3    // times the noise
 		least  = 0.01 // squared distance of classes that differ at all
 		closer = 0.3  // share of the squared distance that mirroring may leave
 	)
@@ -124,6 +123,8 @@ func mirrored(shapes map[int][]*shape) (pair []int) {
 				classes = append(classes, classOf(label, shapes[label], kind))
 			}
 		}
+		// Times the noise by which classes must differ: among many pairs, some do by chance.
+		clearly := 1.9 + 0.15*math.Log(float64(max(1, len(classes)*(len(classes)-1)/2)))
 		for k := range classes {
 			for l := range k {
 				a, b := &classes[l], &classes[k]
@@ -132,7 +133,7 @@ func mirrored(shapes map[int][]*shape) (pair []int) {
 					apart, flipped = apart+(v-b.mean[i])*(v-b.mean[i]), flipped+(v-b.mean[mirror(i)])*(v-b.mean[mirror(i)])
 				}
 				noise := a.noise + b.noise
-				if left := (flipped - noise) / (apart - noise); apart > max(clear*noise, least) && left < best {
+				if left := (flipped - noise) / (apart - noise); apart > max(clearly*noise, least) && left < best {
 					best, pair = left, []int{a.label, b.label}
 				}
 			}

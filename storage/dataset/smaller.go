@@ -22,8 +22,8 @@ type original struct {
 
 	taken time.Time // which the smaller image does not say
 
-	pages, channels int  // of the file that are not read
-	long            bool // one side is at least twice the other
+	pages, channels int     // of the file that are not read
+	ratio           float64 // of the longer side to the shorter one
 }
 
 // kept are smaller images, which are wanted again when they are packed: to decode a photograph takes many times as long.
@@ -70,7 +70,7 @@ func (s *Source) Smaller(side int) {
 				return nil, err
 			}
 			_, width, height, _ := augment.Describe(data)
-			from.long = width > 0 && max(width, height) >= 2*min(width, height)
+			from.ratio = float64(max(width, height)) / float64(max(1, min(width, height)))
 			from.pages, from.channels = augment.Unread(data)
 			small := augment.Smaller(data, side)
 			if from.read = true; !bytes.Equal(small, data) {
@@ -98,8 +98,13 @@ func (m Image) Unread() (pages, channels int) {
 	return m.original.pages, m.original.channels
 }
 
-// Long says whether one side of the image is at least twice the other. It is known when Unread is.
-func (m Image) Long() bool { return m.original != nil && m.original.long }
+// Ratio is that of the image's longer side to its shorter one. It is known when Unread is, and else 0.
+func (m Image) Ratio() float64 {
+	if m.original == nil {
+		return 0
+	}
+	return m.original.ratio
+}
 
 // Larger is how many of the images that were read so far are packed smaller.
 func (s *Source) Larger() (n int) {
