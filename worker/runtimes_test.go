@@ -4,6 +4,8 @@ package main
 
 import (
 	"bytes"
+	"image"
+	"image/color"
 	"image/jpeg"
 	"math"
 	"os/exec"
@@ -113,6 +115,23 @@ func TestRuntimesByUsage(t *testing.T) {
 	folder := t.TempDir()
 	if out := python(t, folder, exportOf(t, teacher, "--out", filepath.Join(folder, "s.safetensors")).Usage); !strings.Contains(out, "tensors; the largest centred square") {
 		t.Error(out)
+	}
+}
+
+func TestRuntimesWithTones(t *testing.T) {
+	drawing, deep := image.NewNRGBA(image.Rect(0, 0, 56, 56)), image.NewGray16(image.Rect(0, 0, 56, 56))
+	for i := range 56 * 56 {
+		x, y := i%56, i/56
+		drawing.SetNRGBA(x, y, color.NRGBA{A: uint8(4 * max(x, y))})
+		deep.SetGray16(x, y, color.Gray16{uint16(100 + x*y)})
+	}
+	model := prepared(t, `"background": "white", "levels": [100, 3000]`)
+	for target, file := range map[string]string{"": "s.onnx", "opencv": "s.onnx", "tflite": "model.tflite"} {
+		folder := t.TempDir()
+		usage := exportOf(t, model, "--for", target, "--out", filepath.Join(folder, file)).Usage
+		for _, picture := range []image.Image{drawing, deep} {
+			agrees(t, folder, usage, testfile.PNG(t, picture), map[bool]float64{true: 0.04, false: 0.005}[target == "opencv"], model)
+		}
 	}
 }
 

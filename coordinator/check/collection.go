@@ -25,6 +25,7 @@ type Collection struct {
 	unreadable []Finding
 	omitted    int // by Only
 	long       int // pictures that are far from square
+	strips     int // those of them that are at least twice as long as wide
 }
 
 // IsHeap says whether a folder among the classes holds pictures without one.
@@ -63,6 +64,9 @@ func (c *Collection) Add(ctx context.Context, s *dataset.Source, folder string, 
 			refuse(m.Origin, faults[i].Error())
 			continue
 		}
+		if m.Ratio() >= 2 {
+			c.strips++
+		}
 		p := pictures[i]
 		p.Name, p.Label, p.Test, p.Sum = m.Name, labels[m.Label+1], test, survey.Sum(i)
 		c.Images, c.Pictures, c.paths = append(c.Images, m), append(c.Pictures, p), append(c.paths, below(m.Origin))
@@ -71,7 +75,10 @@ func (c *Collection) Add(ctx context.Context, s *dataset.Source, folder string, 
 }
 
 // Long says whether so many pictures are far from square that networks should see all of them whole.
-func (c *Collection) Long() bool { return 4*c.long > len(c.Pictures) }
+func (c *Collection) Long() bool { return 20*c.long > len(c.Pictures) || 50*c.strips > len(c.Pictures) }
+
+// Strips counts the pictures of which a centred square shows half or less.
+func (c *Collection) Strips() int { return c.strips }
 
 // match returns the collection's labels by a source's label + 1, and adds the classes that are new.
 func (c *Collection) match(classes []string) []int {

@@ -31,7 +31,7 @@ func (m *maker) prepare(ctx context.Context, p *recipe.Pictures) error {
 		return fmt.Errorf("look at the pictures: %w", err)
 	}
 	m.tellUnread()
-	m.chooseShape(p, found)
+	m.fitShape(p, found)
 	m.chooseTones(p, found)
 	m.chooseMirroring(p, found, d.Manifest().Classes)
 	return m.refuseAlike(ctx, sample, found, p.Long)
@@ -60,30 +60,16 @@ func (m *maker) tellUnread() {
 	tell(channels, "channels besides grey or RGB, which are dropped", "if they matter, save the three most telling ones as RGB")
 }
 
-// chooseShape has pictures seen whole unless next to none is far from square.
-func (m *maker) chooseShape(p *recipe.Pictures, found appearance.Findings) {
-	oblong, long := 0, 0 // pictures of which a square shows under 5/8, and at most half
-	for _, s := range m.pile.sources {
-		for _, image := range s.Images {
-			if image.Ratio() > 1.6 {
-				oblong++
-			}
-			if image.Ratio() >= 2 {
-				long++
-			}
-		}
-	}
-	all := len(m.pile.all.Pictures)
-	if p.Long = 20*oblong > all || 50*long > all; p.Long {
-		p.Side = max(p.Side, found.Length/4) // of a strip, a square of its shorter side would show too little
-		m.Notice(fmt.Sprintf("%s far from square, so all are squashed to squares and no ends are cut off (views.whole)", picturesAre(oblong)))
-	} else if long > 0 {
-		m.Notice(fmt.Sprintf("%s at least twice as long as wide, and the networks see only the middle; views.whole: true in the job shows them all of it",
-			picturesAre(long)))
+// fitShape reports what becomes of the ends of long pictures, and gives strips enough pixels.
+func (m *maker) fitShape(p *recipe.Pictures, found appearance.Findings) {
+	if p.Long {
+		p.Side = max(p.Side, found.Length/4)
+		m.Notice("some pictures are far from square, so all are squashed to squares and no ends are cut off (views.whole)")
+	} else if n := m.pile.all.Strips(); n > 0 {
+		m.Notice(fmt.Sprintf("%s %s at least twice as long as wide, and the ends are cut off; views.whole: true in the job keeps them",
+			plural.Count(n, "picture"), plural.Word(n, "is", "are")))
 	}
 }
-
-func picturesAre(n int) string { return plural.Count(n, "picture") + " " + plural.Word(n, "is", "are") }
 
 func (m *maker) chooseTones(p *recipe.Pictures, found appearance.Findings) {
 	p.Background, p.Levels = found.Tones.Background, found.Tones.Levels

@@ -36,6 +36,15 @@ var wishes = map[string]recipe.Wish{
 		Teacher:  &recipe.Model{Location: "teacher", Architecture: "dinov2", Size: 224, Channels: 3, Patch: 14},
 		Head:     true, Labelled: 100, Reserved: 2,
 	},
+	"drawings": {Pictures: recipe.Pictures{
+		Train: 60, Held: 15, Classes: alike(30, 2), Side: 32, Channels: 1, Sided: true, Background: "white", Levels: [2]float64{0, 4100}, Mean: 0.857446, Std: 0.35,
+	}},
+	"faint": {
+		Pictures: recipe.Pictures{Train: 500, Held: 100, Classes: alike(250, 2), Side: 200, Channels: 1, Faint: [2]float64{0.1, 0.2}, Mean: 0.12, Std: 0.01},
+		Start:    &recipe.Model{Location: "start", Architecture: "resnet18", Width: 1, Size: 224, Channels: 1, Deep: true, Mean: []float64{0.4}, Std: []float64{0.2}},
+		Teacher:  &recipe.Model{Location: "teacher", Architecture: "dinov2", Size: 224, Channels: 1, Patch: 14, Mean: []float64{0.5}, Std: []float64{0.5}},
+		Head:     true,
+	},
 	"teacher": {
 		Pictures: recipe.Pictures{Train: 5000, Side: 300, Channels: 3},
 		Teacher:  &recipe.Model{Location: "resnet18", Architecture: "resnet18", Width: 1, Size: 224, Channels: 3, Classes: []string{"cat", "dog"}},

@@ -445,3 +445,17 @@ func TestWholeImages(t *testing.T) {
 		}
 	}
 }
+
+func TestTonesReachAllViews(t *testing.T) {
+	j, err := open(t, "views.background=black", "views.levels=[0, 4095]")
+	if err != nil {
+		t.Fatal(err)
+	}
+	student, _ := setup.Plain(j.StudentConfig)
+	teacher, _ := setup.Plain(j.TeacherConfig)
+	for _, view := range []*augment.Pipeline{j.Views.Student(), student, teacher} {
+		if got := view.Config().Tones; got != (augment.Tones{Background: augment.Black, Levels: [2]float64{0, 4095}}) {
+			t.Errorf("a view has %+v", got)
+		}
+	}
+}

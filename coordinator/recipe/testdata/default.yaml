@@ -23,7 +23,7 @@ batch: 32 # pictures of a step
 lanes: 2 # parts of a step, which workers and threads share
 epochs: 100 # passes over the pictures: about 16 min at 0.2 s a step
 views:
-  whole: true # many pictures are far from square, so they are squashed, not cut
+  whole: true # pictures are far from square, so they are squashed, not cut
   student:
     crop:
       scale: [0.5, 1] # a random part of the picture, a new one each time

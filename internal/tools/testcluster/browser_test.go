@@ -29,7 +29,7 @@ func TestStudentInBrowser(t *testing.T) {
 	r, m := random.New(random.PurposeTest, 21), image.NewNRGBA(image.Rect(0, 0, 300, 211))
 	for i := range 300 * 211 {
 		x, y := i%300, i/300
-		m.SetNRGBA(x, y, color.NRGBA{uint8(x), uint8(x * y / 50), uint8(60*(y/40%2) + r.IntN(100)), 255})
+		m.SetNRGBA(x, y, color.NRGBA{uint8(x), uint8(x * y / 50), uint8(60*(y/40%2) + r.IntN(100)), uint8(255 * min(1, x/40))})
 	}
 	testfile.Write(t, picture, testfile.PNG(t, m))
 	testfile.Write(t, broken, []byte("no picture"))
@@ -62,7 +62,7 @@ func TestStudentInBrowser(t *testing.T) {
 		if i%3 > 0 { // the other ways to make a square
 			square := fmt.Appendf(nil, `"resize": %d, "size":`, c.size*8/7)
 			if i%3 == 2 {
-				square = fmt.Appendf(nil, `"resize": %d, "crop": "squash", "size":`, c.size)
+				square = fmt.Appendf(nil, `"resize": %d, "crop": "squash", "background": "black", "size":`, c.size)
 			}
 			config := filepath.Join(trained, "config.json")
 			data, err := os.ReadFile(config)

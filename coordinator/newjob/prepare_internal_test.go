@@ -1,0 +1,54 @@
+package newjob
+
+import (
+	"errors"
+	"fmt"
+	"image"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"pupil/coordinator/recipe"
+	"pupil/internal/tools/testfile"
+)
+
+// prepared packs and prepares so many pictures, in the classes a1 and a2.
+func prepared(t *testing.T, count int, draw func(i int) image.Image) (m *maker, p recipe.Pictures, said string, err error) {
+	root := t.TempDir()
+	for i := range count {
+		testfile.Write(t, filepath.Join(root, fmt.Sprint("a", 1+i%2), fmt.Sprint(i, ".png")), testfile.PNG(t, draw(i)))
+	}
+	var notices []string
+	var w recipe.Wish
+	m = quiet(t, Config{Pictures: root, Folder: filepath.Join(t.TempDir(), "job")}, &notices)
+	defer m.pile.close()
+	if err := m.pack(t.Context(), &w); err != nil {
+		t.Fatal(err)
+	}
+	err = m.prepare(t.Context(), &w.Pictures)
+	return m, w.Pictures, strings.Join(notices, "\n"), err
+}
+
+func TestPrepareDrawings(t *testing.T) {
+	for tall, want := range map[int]string{1: "1 picture is at least twice as long", 2: "squashed"} {
+		_, p, said, err := prepared(t, 60, func(i int) image.Image {
+			m := image.NewNRGBA(image.Rect(0, 0, 10, 10))
+			if i < tall {
+				m = image.NewNRGBA(image.Rect(0, 0, 10, 30))
+			}
+			m.Pix[4*i+3] = 255
+			return m
+		})
+		if err != nil || p.Background != "white" || p.Mean < 0.9 || p.Long != (tall > 1) || !strings.Contains(said, want) {
+			t.Errorf("%d tall: %+v, %v\n%s", tall, p, err, said)
+		}
+	}
+}
+
+func TestPicturesThatAreAllAlikeAreShown(t *testing.T) {
+	m, _, _, err := prepared(t, 6, func(i int) image.Image { return image.NewGray(image.Rect(0, 0, 20+i, 20)) })
+	if _, missing := os.Stat(m.Folder + "-alike.png"); !errors.Is(err, ErrUsage) || !strings.Contains(err.Error(), "job-alike.png") || missing != nil {
+		t.Errorf("%v; the sheet: %v", err, missing)
+	}
+}
