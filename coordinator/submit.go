@@ -78,7 +78,7 @@ func submit(cmd *cobra.Command, file string, f submitFlags) error {
 		return config.Usagef("--resume needs the name of the run: --run NAME; coordinator list shows the names")
 	}
 	if f.run == "" {
-		f.run = runName(spec.Name)
+		f.run = runName(spec.Slug())
 	}
 	if f.storage != "" {
 		if f.storage, err = location.FromPath(f.storage); err != nil {

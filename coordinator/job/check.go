@@ -32,17 +32,6 @@ func (d *decoder) check(s *Spec) {
 	}
 }
 
-func (d *decoder) checkName(s *Spec) {
-	if !d.ok("name") || s.Name == "" {
-		return
-	}
-	const letters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"
-	if len(s.Name) > 64 || strings.Trim(s.Name, letters+"-_.") != "" || strings.IndexAny(s.Name[:1], "-.") == 0 {
-		d.fault("name", "is %q; give up to 64 letters, digits, '-', '_' and '.', starting with a letter, a digit or '_'",
-			shorten(s.Name))
-	}
-}
-
 // checkLocations finds what only a shell understands.
 func (d *decoder) checkLocations(s *Spec) {
 	for _, l := range s.locations() {

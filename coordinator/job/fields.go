@@ -4,7 +4,7 @@ func jobFields() []Field {
 	return []Field{
 		{
 			Path: "name", Type: TypeText, Required: true,
-			Meaning: "Names the run and its folder: up to 64 letters, digits, '-', '_' and '.', not starting with '.' or '-'.",
+			Meaning: "Up to 64 characters without slashes, not starting with '.' or '-'. Its ASCII form names the run and its folder.",
 		},
 		{
 			Path: "seed", Type: TypeInteger, Default: "1", Bounds: atLeast(0),

@@ -28,7 +28,7 @@ func parse(data []byte, name string) (*yaml.Node, []Fault) {
 	if len(data) > maxBytes {
 		return nil, whole(0, 0, "is larger than 1 MB; a job file has a few kilobytes, is this the right file?")
 	}
-	data = charset.Unmark(data)
+	data = charset.YAML(data)
 	if line, column, ok := firstInvalid(data); !ok {
 		return nil, whole(line, column, "is not plain UTF-8 text; save the file as UTF-8, without control characters")
 	}

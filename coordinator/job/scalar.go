@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"reflect"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -23,14 +24,14 @@ const maxText = 4096
 func (f Field) read(v reflect.Value, n *yaml.Node) (at *yaml.Node, message string) {
 	switch f.Type {
 	case TypeInteger:
-		return n, f.readInteger(v, n)
+		return n, f.readInteger(v, asNumber(n))
 	case TypeNumber:
 		x, message := f.number(n)
 		v.SetFloat(x)
 		return n, message
 	case TypeBoolean:
-		b, err := strconv.ParseBool(n.Value)
-		if n.Kind != yaml.ScalarNode || n.ShortTag() != "!!bool" || err != nil {
+		b, ok := truths[strings.ToLower(n.Value)]
+		if n.Kind != yaml.ScalarNode || !ok {
 			return n, f.wrongType(n)
 		}
 		v.SetBool(b)
@@ -39,6 +40,25 @@ func (f Field) read(v reflect.Value, n *yaml.Node) (at *yaml.Node, message strin
 		return f.readNumbers(v, n)
 	}
 	return n, f.readText(v, n)
+}
+
+var truths = map[string]bool{"true": true, "yes": true, "on": true, "false": false, "no": false, "off": false}
+
+var (
+	plainNumber  = regexp.MustCompile(`^[-+]?(\d+\.?\d*|\.\d+)([eE][-+]?\d+)?$`)
+	decimalComma = regexp.MustCompile(`^-?(0,\d+|\d+,(\d\d?|\d{4,}))$`) // 1,000 may be a thousand
+)
+
+// asNumber is the number that a text spells, in quotes or with a decimal comma; any other node is itself.
+func asNumber(n *yaml.Node) *yaml.Node {
+	text := n.Value
+	if decimalComma.MatchString(text) {
+		text = strings.Replace(text, ",", ".", 1)
+	}
+	if n.Kind != yaml.ScalarNode || n.ShortTag() != "!!str" || !plainNumber.MatchString(text) {
+		return n
+	}
+	return &yaml.Node{Kind: yaml.ScalarNode, Value: text}
 }
 
 func (f Field) wrongType(n *yaml.Node) string {
@@ -86,6 +106,7 @@ func decimal(text string) string {
 
 // number reads a finite number within the field's bounds.
 func (f Field) number(n *yaml.Node) (float64, string) {
+	n = asNumber(n)
 	tag := n.ShortTag()
 	if n.Kind != yaml.ScalarNode || tag != "!!int" && tag != "!!float" {
 		return 0, f.wrongType(n)

@@ -60,7 +60,7 @@ func open(ctx context.Context, c Config, now time.Time) (*run, error) {
 	where := c.Storage
 	if where == "" {
 		var err error
-		if where, err = defaultFolder(c.Spec.Name, c.Resume, now); err != nil {
+		if where, err = defaultFolder(c.Spec.Slug(), c.Resume, now); err != nil {
 			return nil, err
 		}
 	}
@@ -72,11 +72,11 @@ func open(ctx context.Context, c Config, now time.Time) (*run, error) {
 	if err != nil {
 		return nil, refuse("--storage: %w", err)
 	}
-	r := &run{name: c.Spec.Name, url: url, where: url, bucket: b, spec: c.Spec}
+	r := &run{name: c.Spec.Slug(), url: url, where: url, bucket: b, spec: c.Spec}
 	if address, err := neturl.Parse(url); err == nil && address.Scheme == "file" {
 		r.folder = system.FilePath(address.Path)
 		r.where = r.folder
-	} else if r.folder, err = remoteFolder(c.Spec.Name, b.URL()); err != nil {
+	} else if r.folder, err = remoteFolder(c.Spec.Slug(), b.URL()); err != nil {
 		return nil, err
 	}
 	have, err := r.record(ctx)

@@ -64,7 +64,7 @@ func (f *file) read() (err error) {
 	if len(data) > maxBytes {
 		return fmt.Errorf("%s is larger than 1 MB; is this the right file?", f.name)
 	}
-	if data = charset.Unmark(data); !utf8.Valid(data) {
+	if data = charset.YAML(data); !utf8.Valid(data) {
 		return fmt.Errorf("%s is not UTF-8 text; save it as UTF-8", f.name)
 	}
 	f.tree.SetConfigType("yaml")

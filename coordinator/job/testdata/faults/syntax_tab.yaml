@@ -1,3 +1,5 @@
 name: faces
-dataset:
-	train: a
+views:
+  student:
+    size: 32
+	policy: same
