@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"compress/bzip2"
 	"compress/flate"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"hash"
@@ -13,6 +14,7 @@ import (
 	"io"
 	"path"
 	"strings"
+	"unicode/utf8"
 
 	"pupil/internal/bounded"
 	"pupil/internal/charset"
@@ -46,7 +48,7 @@ func Zip(r io.ReaderAt, size int64) ([]File, error) {
 		if err := bounded.Name(f.Name); err != nil {
 			return nil, err
 		}
-		raw[i] = f.Name
+		raw[i] = unicodePath(f)
 	}
 	texts, taken := charset.Names(raw, true)
 	var files []File
@@ -58,6 +60,25 @@ func Zip(r io.ReaderAt, size int64) ([]File, error) {
 		files = append(files, File{name, int64(min(f.UncompressedSize64, 1<<62)), f.CRC32, taken, f})
 	}
 	return files, nil
+}
+
+// unicodePath is a file's name in UTF-8 where Info-ZIP's extra field has it (APPNOTE.TXT, 4.6.9), and else as it is stored. The field has a
+// version and the CRC-32 of the stored name, which tells whether a program has renamed the file since.
+func unicodePath(f *zip.File) string {
+	const id, head = 0x7075, 5
+	for extra := f.Extra; len(extra) >= 4; {
+		tag, size := binary.LittleEndian.Uint16(extra), int(binary.LittleEndian.Uint16(extra[2:]))
+		if extra = extra[4:]; size > len(extra) {
+			break
+		}
+		field := extra[:size]
+		if tag == id && size > head && field[0] == 1 && binary.LittleEndian.Uint32(field[1:]) == crc32.ChecksumIEEE([]byte(f.Name)) &&
+			utf8.Valid(field[head:]) && bounded.Name(string(field[head:])) == nil {
+			return string(field[head:])
+		}
+		extra = extra[size:]
+	}
+	return f.Name
 }
 
 // Methods of compression, by their numbers in the format's definition (APPNOTE.TXT, 4.4.5).
