@@ -25,6 +25,7 @@ import (
 // checking is what the command was asked.
 type checking struct {
 	check.Config
+	labels config.Labels
 	page   string
 	asJSON bool
 }
@@ -36,7 +37,7 @@ func checkCommand() *cobra.Command {
 		Short: "Find wrong labels, duplicates and outliers in your pictures, and what to label next",
 		Long: "Check has a model look at your pictures, and reports labels that are probably wrong, classes that are one class\n" +
 			"under two names, duplicates, series of one scene, outliers, and black, blank or blurred pictures. It changes no picture.\n\n" +
-			"PICTURES has a folder for each class, or folders train and test or val with such folders, or no labels at all.\n" +
+			"PICTURES has any layout that init reads, such as a folder for each class, or no labels at all.\n" +
 			"Pictures beside the classes' folders, or in a folder named unlabelled, have no label: --next chooses among them.\n\n" +
 			"The model is DINOv2-small (88 MB, Apache-2.0), which is fetched once from the Hugging Face hub. Its features are\n" +
 			"cached, so a second check takes seconds. Without the hub or --model, only pixels, names and times are compared.",
@@ -52,6 +53,7 @@ func checkCommand() *cobra.Command {
 		},
 	}
 	flags := cmd.Flags()
+	c.labels.Add(flags)
 	flags.StringVar(&c.page, "html", "", "file for a page that shows the pictures; it needs no other files")
 	flags.BoolVar(&c.asJSON, "json", false, "print all findings as JSON on standard output")
 	flags.IntVar(&c.Next, "next", 0, "choose so many unlabelled pictures that are most worth labelling")
@@ -65,7 +67,11 @@ func checkCommand() *cobra.Command {
 	return cmd
 }
 
-func (c *checking) validate() error {
+func (c *checking) validate() (err error) {
+	c.Labels = c.labels.From
+	if c.Columns, err = c.labels.Columns(); err != nil {
+		return err
+	}
 	if c.Next < 0 || c.Next > review.MaxNext {
 		return config.Usagef("--next is %d; give 0 to %d", c.Next, review.MaxNext)
 	}

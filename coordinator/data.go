@@ -10,13 +10,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"pupil/internal/charset"
 	"pupil/internal/config"
 	"pupil/internal/disk"
 	"pupil/internal/plain"
 	"pupil/storage"
 	"pupil/storage/dataset"
-	"pupil/storage/labels"
 	"pupil/storage/location"
 )
 
@@ -27,10 +25,7 @@ func dataCommand() *cobra.Command {
 }
 
 type importFlags struct {
-	labels              string
-	columns             []string
-	encoding            string
-	table               labels.Columns
+	labels              config.Labels
 	classes             []string
 	perClass, shardSize int
 	side                int
@@ -45,13 +40,14 @@ func importCommand() *cobra.Command {
 		Use:   "import SOURCE DEST",
 		Short: "Pack images into a dataset of shards",
 		Long: "Import packs images into DEST: shards (plain tar files with an index) and a manifest with their SHA-256. SOURCE is\n\n" +
-			"  a folder     of images: the folders in it are the classes, or there are none and no labels either\n" +
-			"  a zip file   of such a folder\n" +
+			"  a folder     of images, whose classes are its folders, in a file of labels, or in the names of the files\n" +
+			"  an archive   of such a folder\n" +
+			"  Parquet      files with the images in a column, as on Hugging Face\n" +
 			"  tar files    compressed or not, one or a folder of them: NAME.jpg with NAME.cls beside it (WebDataset), folders\n" +
 			"               of classes, or a tar file for each class\n" +
 			"  CIFAR        its folder, or the archive of it, in the binary version or the one for Python\n" +
 			"  IDX files    of MNIST's kind, .gz or not; the images are named, the labels found beside them\n\n" +
-			"Folders train, val and test in SOURCE are datasets of their own: DEST/train, DEST/val, DEST/test.\n" +
+			"The splits of SOURCE are datasets of their own: DEST/train, DEST/val, DEST/test.\n" +
 			"SOURCE and DEST are paths or URLs (s3://bucket/prefix). Every image is decoded; the first that cannot be ends the\n" +
 			"import, or is listed and left out with --keep-going. An import that was interrupted goes on when it is called again.\n" +
 			"The same source gives the same bytes.",
@@ -62,9 +58,7 @@ func importCommand() *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error { return importData(cmd, args[0], args[1], f) },
 	}
 	flags := cmd.Flags()
-	flags.StringVar(&f.labels, "labels", "", "table of the images' classes (CSV, or a list), or IDX file of labels (default: looked for beside the images)")
-	flags.StringSliceVar(&f.columns, "label-columns", nil, "columns of --labels that name images and classes, by header or position, as in id,breed (default: found)")
-	flags.StringVar(&f.encoding, "label-encoding", "", "encoding of --labels, as windows-1250, shift_jis or gbk (default: found)")
+	f.labels.Add(flags)
 	flags.StringSliceVar(&f.classes, "classes", nil, "names of the classes, in the order of their labels (default: the source's, sorted)")
 	flags.IntVar(&f.perClass, "per-class", 0, "take only the first N images of each class; 0 takes all")
 	flags.IntVar(&f.shardSize, "shard-size", dataset.DefaultShardSize, "images in a shard")
@@ -84,44 +78,41 @@ func importData(cmd *cobra.Command, source, dest string, f importFlags) error {
 		return config.Usagef("--per-class is %d, --shard-size %d and --workers %d; they must be at least 0, 1 and 0", f.perClass,
 			f.shardSize, f.workers)
 	}
-	columns, err := labelColumns(f.columns)
+	columns, err := f.labels.Columns()
 	if err != nil {
 		return err
 	}
-	if f.table = columns; f.encoding != "" {
-		if err := charset.Check(f.encoding); err != nil {
-			return config.Usagef("--label-encoding: %w", err)
-		}
-		f.table.Encoding = f.encoding
+	if _, err := location.FromPath(dest); err != nil {
+		return config.Usage(err)
 	}
-	splits, err := dataset.Splits(cmd.Context(), source)
+	parts, err := dataset.OpenParts(cmd.Context(), source, dataset.SourceOptions{Labels: f.labels.From, Columns: columns, Classes: f.classes})
 	if err != nil {
 		return err
 	}
-	if len(splits) == 0 {
-		done, err := importSource(cmd, source, dest, f)
-		if err := errors.Join(writeRefused(f.refused, done.Refused), err); err != nil {
-			return err
-		}
-		return done.print(cmd.OutOrStdout(), f.json)
+	for _, line := range parts.Describe() {
+		fmt.Fprintln(cmd.ErrOrStderr(), line)
 	}
-	return importSplits(cmd, splits, dest, f)
+	return errors.Join(importParts(cmd, parts, dest, f), parts.Close())
 }
 
-// importSplits packs each split into a dataset of its own.
-func importSplits(cmd *cobra.Command, splits []dataset.Split, dest string, f importFlags) error {
+// importParts packs each split into a dataset of its own.
+func importParts(cmd *cobra.Command, parts dataset.Parts, dest string, f importFlags) (err error) {
 	var all []*imported
 	var refused []dataset.Refusal
-	for _, s := range splits {
-		place, err := location.Below(dest, s.Name)
-		if err != nil {
-			return config.Usage(err)
+	for _, s := range parts {
+		place := dest
+		if s.Split != "" {
+			if place, err = location.Below(dest, s.Split); err != nil {
+				return config.Usage(err)
+			}
 		}
-		fmt.Fprintf(cmd.ErrOrStderr(), "%s is a dataset of its own: %s\n", location.Redact(s.Place), location.Redact(place))
-		done, err := importSource(cmd, s.Place, place, f)
+		done, err := importSource(cmd, s, place, f)
 		refused = append(refused, done.Refused...)
 		if err := errors.Join(writeRefused(f.refused, refused), err); err != nil {
 			return err
+		}
+		if s.Split == "" {
+			return done.print(cmd.OutOrStdout(), f.json)
 		}
 		done.Place = location.Redact(place)
 		all = append(all, done)
@@ -135,17 +126,6 @@ func importSplits(cmd *cobra.Command, splits []dataset.Split, dest string, f imp
 		}
 	}
 	return nil
-}
-
-// labelColumns reads --label-columns.
-func labelColumns(columns []string) (c labels.Columns, err error) {
-	switch len(columns) {
-	case 0:
-		return c, nil
-	case 2:
-		return labels.Columns{Image: columns[0], Label: columns[1]}, nil
-	}
-	return c, config.Usagef("--label-columns has %s; give two, as in image,label", count(len(columns), "name"))
 }
 
 // imported is a dataset that was packed, as --json tells it.
@@ -174,25 +154,17 @@ func (d *imported) print(w io.Writer, asJSON bool) error {
 }
 
 // importSource packs one dataset. What it returns tells what was left out also when it failed.
-func importSource(cmd *cobra.Command, source, dest string, f importFlags) (done *imported, err error) {
+func importSource(cmd *cobra.Command, src *dataset.Source, dest string, f importFlags) (done *imported, err error) {
 	ctx := cmd.Context()
 	done = &imported{dest: dest}
 	dst, err := openPlace(ctx, dest)
 	if err != nil {
 		return done, err
 	}
-	src, err := dataset.OpenSourceWith(ctx, source, dataset.SourceOptions{Labels: f.labels, Columns: f.table, Classes: f.classes})
-	if err != nil {
-		return done, err
-	}
-	defer func() { err = errors.Join(err, src.Close()) }()
 	if f.side > 0 {
 		src.Smaller(f.side)
 	}
 	done.Others = src.Others
-	for _, note := range src.Notes {
-		fmt.Fprintln(cmd.ErrOrStderr(), "note: "+note)
-	}
 	bar := newMeter(cmd.ErrOrStderr(), "importing", "images")
 	done.Manifest, done.Refused, err = dataset.Import(ctx, dst, src, dataset.ImportOptions{
 		PerClass: f.perClass, ShardSize: f.shardSize, Workers: f.workers, KeepGoing: f.keepGoing, Progress: bar.Set,

@@ -20,19 +20,22 @@ import (
 	"pupil/internal/plain"
 	"pupil/internal/plural"
 	"pupil/internal/version"
+	"pupil/storage/dataset"
 	"pupil/storage/location"
 )
 
 func initCommand() *cobra.Command {
 	var c newjob.Config
+	var labels config.Labels
 	var asJSON bool
 	cmd := &cobra.Command{
 		Use:   "init PICTURES FOLDER",
 		Short: "Make a job from your own pictures: begin here",
 		Long: "Init looks at your pictures, packs them into FOLDER, and writes FOLDER/job.yaml: how to train on them, each\n" +
 			"choice with its reason. `coordinator run` then trains. Nothing is written to where the pictures are.\n\n" +
-			"PICTURES has a folder for each class, with its name. Some pictures of each are held out: training never sees\n" +
-			"them, so that the accuracies measured with them are true. Folders train and val or test are used as they are.\n" +
+			"PICTURES has a folder for each class, a file of labels such as labelling tools export, or the classes in the\n" +
+			"names of its files; init first prints what it understood. Some pictures of each class are held out: training never\n" +
+			"sees them, so that the accuracies measured with them are true. Splits (train, val, test) are used as they are.\n" +
 			"Series of one scene are held out whole, and few labels are cross-validated. Init also tells the gist of\n" +
 			"`coordinator check`.\n\n" +
 			"A teacher and a pretrained student come from the Hugging Face hub; init says what it downloads. The teacher looks\n" +
@@ -44,6 +47,7 @@ func initCommand() *cobra.Command {
 		Example: "  coordinator init photos/ flowers\n" +
 			"  coordinator run flowers/job.yaml --storage run\n" +
 			"  worker classify run/student new/\n\n" +
+			"  coordinator init photos/ flowers --labels export.json\n" +
 			"  coordinator init few/ flowers --unlabelled many/\n" +
 			"  coordinator init many/ flowers --classes 'rose,tulip,daisy' --about 'kinds of flowers'\n" +
 			"  coordinator init photos/ flowers --small --minutes 10\n" +
@@ -51,12 +55,16 @@ func initCommand() *cobra.Command {
 			"  coordinator init photos/ flowers --teacher hf://facebook/dinov2-base\n" +
 			"  coordinator init photos/ flowers --teacher none --start-from none",
 		Args: config.Args(2, "a folder of pictures, and one to make"),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			c.Pictures, c.Folder = args[0], args[1]
+		RunE: func(cmd *cobra.Command, args []string) (err error) {
+			c.Pictures, c.Folder, c.Labels = args[0], args[1], labels.From
+			if c.Columns, err = labels.Columns(); err != nil {
+				return err
+			}
 			return initJob(cmd, c, asJSON)
 		},
 	}
 	flags := cmd.Flags()
+	labels.Add(flags)
 	flags.Float64Var(&c.Minutes, "minutes", 30, "how long the run may take on this machine")
 	flags.IntVar(&c.Workers, "workers", 1, "machines such as this one that will share the run, on a cluster")
 	flags.Float64Var(&c.HoldOut, "hold-out", 0, "share of the pictures that are held out, as 0.2 (default: a tenth, of few pictures a fifth)")
@@ -131,7 +139,7 @@ func checkWords(c *newjob.Config, given bool) error {
 		return fmt.Errorf("--classes has %s; give two or more, with commas between them", count(len(c.Classes), "name"))
 	}
 	for i, class := range c.Classes {
-		if c.Classes[i] = strings.TrimSpace(class); c.Classes[i] == "" || strings.Contains(class, "/") || slices.Contains(c.Classes[:i], c.Classes[i]) {
+		if c.Classes[i] = dataset.ClassName(strings.TrimSpace(class)); c.Classes[i] == "" || strings.Contains(class, "/") || slices.Contains(c.Classes[:i], c.Classes[i]) {
 			return fmt.Errorf("--classes has %.80q; each name must have letters, no slash, and be there once", class)
 		}
 	}
@@ -145,6 +153,15 @@ func printFindings(w io.Writer, r *newjob.Result, c newjob.Config) {
 	}
 	fmt.Fprintf(w, "a check of %s finds:\n  %s\n", count(r.Checked, "picture"), strings.Join(r.Findings, "\n  "))
 	command := "coordinator check " + local.Quote(location.Redact(c.Pictures))
+	if c.Labels != "" {
+		command += " --labels " + local.Quote(location.Redact(c.Labels))
+	}
+	if c.Columns.Label != "" {
+		command += " --label-columns " + local.Quote(c.Columns.Image+","+c.Columns.Label)
+	}
+	if c.Columns.Encoding != "" {
+		command += " --label-encoding " + local.Quote(c.Columns.Encoding)
+	}
 	if c.Unlabelled != "" {
 		command += " --unlabelled " + local.Quote(location.Redact(c.Unlabelled))
 	}

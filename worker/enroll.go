@@ -15,11 +15,13 @@ import (
 	"pupil/storage"
 	"pupil/worker/student"
 	"pupil/worker/student/gallery"
+	"pupil/worker/student/images"
 )
 
 // enrolment is what the command was asked.
 type enrolment struct {
 	use
+	labels        config.Labels
 	gallery, name string
 	strangers     []string
 	falseAccept   float64
@@ -39,7 +41,7 @@ func enrollBy(portion int) *cobra.Command {
 			"images of other identities may pass.\n\n" +
 			"Only identities that the student never saw can measure that: the gallery's own, if it was trained on none of them, or\n" +
 			"--strangers. Without these the threshold is set on the safe side. The gallery keeps the strangers' features, and measures\n" +
-			"again whenever it changes.\n\n" + imagesHelp,
+			"again whenever it changes.\n\n" + layoutsHelp + imagesHelp,
 		Example: "  worker enroll runs/one/student people/ --gallery people.gallery       # people/anna/1.jpg, ...\n" +
 			"  worker enroll runs/one/student people/anna people/bert --gallery people.gallery\n" +
 			"  worker enroll runs/one/student people/ --gallery people.gallery --strangers others/\n" +
@@ -50,6 +52,7 @@ func enrollBy(portion int) *cobra.Command {
 	}
 	e.flags(cmd)
 	f := cmd.Flags()
+	e.labels.Add(f)
 	f.StringVar(&e.gallery, "gallery", "", "file or URL of the gallery")
 	f.StringVar(&e.name, "name", "", "identity of all images (default: the folder in which an image lies)")
 	f.StringArrayVar(&e.strangers, "strangers", nil, "images of identities that are neither in the gallery nor in the student's training, to measure the\nthreshold with; 100 or more, of many identities (repeatable)")
@@ -89,15 +92,11 @@ func (e *enrolment) run(cmd *cobra.Command, from string, args []string) error {
 	if err := followHead(cmd, m); err != nil {
 		return err
 	}
-	set, err := openImages(cmd, args)
+	set, err := e.identities(cmd, args)
 	if err != nil {
 		return err
 	}
-	if e.name == "" {
-		if set, err = set.ByFolder(); err != nil {
-			return config.Usagef("whose images are these? %w. Put each identity into a folder of its own, or give --name", err)
-		}
-	}
+	defer set.Close() // temporary files only
 	past, err := m.Experience(cmd.Context(), published(m))
 	if err != nil {
 		return err
@@ -146,6 +145,30 @@ func (e *enrolment) run(cmd *cobra.Command, from string, args []string) error {
 	}
 	s.Cached = e.cached
 	return s.print(cmd, e.json)
+}
+
+// identities finds the images, whose classes are their identities unless --name gives one.
+func (e *enrolment) identities(cmd *cobra.Command, args []string) (*images.Set, error) {
+	if e.name != "" {
+		return openImages(cmd, args)
+	}
+	found, told, err := openLabelled(cmd, args, &e.labels)
+	if err != nil {
+		return nil, err
+	}
+	set, err := found.ByFolder()
+	if err != nil {
+		err = config.Usagef("whose images are these? %w. Put each identity into a folder of its own, or give --name", err)
+	} else if names := found.Portraits(cmd.Context()); names != nil && e.labels.From == "" {
+		err = config.Usagef("all images would be one identity, %q, but they have %d different names, such as %q and %q; give --labels names to make "+
+			"each name an identity, or --name if they are one", set.Classes[0], len(names), names[0], names[1])
+	} else if !told {
+		err = tellClasses(cmd, set)
+	}
+	if err != nil {
+		return nil, errors.Join(err, found.Close())
+	}
+	return set, nil
 }
 
 // holder names this process as the holder of a lock.

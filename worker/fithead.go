@@ -19,6 +19,7 @@ import (
 // fitting is what the command was asked.
 type fitting struct {
 	use
+	labels  config.Labels
 	out     string
 	holdout float64
 	replace bool
@@ -36,7 +37,7 @@ func fitHeadCommand() *cobra.Command {
 			"then the head is fitted to all. Images that the student was trained on measure nothing: if there are no others, those are\n" +
 			"taken that its run has held out. A classifier that the student has already stays when it is better by the same images.\n\n" +
 			"--out FOLDER/ gets a copy of the model with the head, which all commands open, also offline. Other names are those of a\n" +
-			"head's file; for a model of the hub or a transformer only those that end in .safetensors.\n\n" + imagesHelp,
+			"head's file; for a model of the hub or a transformer only those that end in .safetensors.\n\n" + layoutsHelp + imagesHelp,
 		Example: "  worker fit-head runs/one/student photos/            # photos/cat/1.jpg, photos/dog/2.jpg, ...\n" +
 			"  worker fit-head hf://facebook/dinov2-small photos/ --out my-model/\n" +
 			"  worker fit-head runs/one/student faces/ --balance --holdout 0.2 --json\n" +
@@ -46,6 +47,7 @@ func fitHeadCommand() *cobra.Command {
 	}
 	f.flags(cmd)
 	flags := cmd.Flags()
+	f.labels.Add(flags)
 	flags.StringVar(&f.out, "out", "", "folder for the model with its head, or file for the head alone; also a URL\n(default: "+student.HeadFile+" in the student's folder)")
 	flags.Float64Var(&f.holdout, "holdout", 0.1, "share of each class that is held out to measure the accuracy; 0: none")
 	flags.Float64Var(&f.config.C, "c", f.config.C, "inverse strength of the penalty of large weights (default: chosen by cross-validation)")
@@ -73,12 +75,18 @@ func (f *fitting) run(cmd *cobra.Command, from string, args []string) error {
 	if err != nil {
 		return err
 	}
-	set, err := openImages(cmd, args)
+	set, told, err := openLabelled(cmd, args, &f.labels)
 	if err != nil {
 		return err
 	}
+	defer set.Close() // temporary files only
+	if !told && len(set.Classes) > 0 {
+		if err := tellClasses(cmd, set); err != nil {
+			return err
+		}
+	}
 	if len(set.Classes) < 2 {
-		return config.Usagef("the images have %s, and a head needs two or more; put each class into a folder of its own",
+		return config.Usagef("the images have %s, and a head needs two or more; put each class into a folder of its own, or give --labels",
 			plural.Count(len(set.Classes), "class"))
 	}
 	features, skipped, err := f.collect(cmd, m, set)

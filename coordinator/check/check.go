@@ -15,6 +15,7 @@ import (
 	"pupil/internal/review"
 	"pupil/internal/task"
 	"pupil/storage/dataset"
+	"pupil/storage/labels"
 )
 
 // Config says what to check, and how.
@@ -24,6 +25,9 @@ type Config struct {
 	Model      string // as weights.Open takes it; "": DefaultModel, or pixels alone if the hub does not answer; None: pixels alone
 	Size       int    // at which the model sees pictures; 0: its own
 	Next       int    // pictures to choose for labelling
+
+	Labels  string         // as in dataset.SourceOptions
+	Columns labels.Columns // of that file
 
 	WorkerBinary string // "": beside this executable
 	Notice       func(text string)
@@ -79,7 +83,7 @@ type Accuracy struct {
 
 // Run checks pictures. The result must be closed.
 func Run(ctx context.Context, c Config) (*Result, error) {
-	opened, err := open(ctx, c.Pictures, c.Unlabelled)
+	opened, err := c.open(ctx)
 	var r *Result
 	if err == nil {
 		r, err = c.run(ctx, opened)
@@ -133,7 +137,7 @@ func (c Config) run(ctx context.Context, opened parts) (*Result, error) {
 func (c Config) read(ctx context.Context, opened parts) (*Collection, error) {
 	all := &Collection{}
 	for _, p := range opened {
-		bar := c.Progress(strings.TrimSpace("reading "+p.folder), "pictures")
+		bar := c.Progress(strings.TrimSpace("reading "+cmp.Or(p.folder, p.Split)), "pictures")
 		_, err := all.Add(ctx, p.Source, p.folder, p.test, bar.Set)
 		if bar.Close(); errors.Is(err, dataset.ErrImage) {
 			return nil, task.Usage(err)

@@ -20,46 +20,36 @@ type part struct {
 
 type parts []part
 
-// Folder is the name of a split's folder, with which the paths of its pictures begin.
-func Folder(split dataset.Split) string { return path.Base(filepath.ToSlash(split.Place)) }
-
-// open finds the pictures of a place or its splits, and those of a heap. The parts must be closed, also after an error.
-func open(ctx context.Context, place, heap string) (all parts, err error) {
-	add := func(place, folder string, test bool) error {
-		s, err := dataset.OpenSourceWith(ctx, place, dataset.SourceOptions{Loose: true})
-		if err != nil {
-			return task.Usage(err)
-		}
-		s.Smaller(Side)
-		all = append(all, part{s, folder, test})
-		return nil
+// Folder is the name with which the paths of the pictures of part i begin: "" unless each part has a place of its own.
+func Folder(all dataset.Parts, i int) string {
+	if len(all) == 1 || all[0].Place == all[1].Place {
+		return ""
 	}
-	splits, err := dataset.Splits(ctx, place)
+	return path.Base(filepath.ToSlash(all[i].Place))
+}
+
+// open finds the pictures to check, says what it understood, and adds the unlabelled ones. The parts must be closed, also after an error.
+func (c Config) open(ctx context.Context) (all parts, err error) {
+	found, err := dataset.OpenParts(ctx, c.Pictures, dataset.SourceOptions{Labels: c.Labels, Columns: c.Columns, Loose: true})
 	if err != nil {
 		return nil, task.Usage(err)
 	}
-	if len(splits) == 0 {
-		err = add(place, "", false)
+	for i, s := range found {
+		s.Smaller(Side)
+		all = append(all, part{s, Folder(found, i), i > 0 && (len(s.Classes) > 0 || len(found[0].Classes) == 0)})
 	}
-	for _, split := range splits {
-		if err = add(split.Place, Folder(split), split.Name != dataset.SplitTrain); err != nil {
-			break
-		}
+	for _, line := range found.Describe()[:1+len(found)] { // the notes follow with the others
+		c.Notice(line)
 	}
-	if err != nil || heap == "" {
-		return all, err
+	if c.Unlabelled == "" {
+		return all, nil
 	}
-	if err := add(heap, "", false); err != nil {
-		return all, err
+	more, err := dataset.OpenParts(ctx, c.Unlabelled, dataset.SourceOptions{Labels: dataset.LabelsNone})
+	if err != nil {
+		return all, task.Usage(err)
 	}
-	more := &all[len(all)-1]
-	for i, m := range more.Images {
-		if m.Label >= 0 {
-			more.Images[i].Name, more.Images[i].Label = path.Join(more.Classes[m.Label], m.Name), -1
-		}
-	}
-	more.Classes, more.folder = nil, filepath.ToSlash(more.Place)
-	return all, nil
+	more[0].Smaller(Side)
+	return append(all, part{more[0], filepath.ToSlash(more[0].Place), false}), nil
 }
 
 // notes tell of files that are no pictures, and of classes whose names look the same.

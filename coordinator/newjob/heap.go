@@ -16,12 +16,16 @@ import (
 
 // relabel gives a source other classes, by their names. Pictures of the rest lose their label, and keep their folder in their name.
 func relabel(s *dataset.Source, classes []string) {
+	labels := make([]int, len(s.Classes))
+	for i, class := range s.Classes {
+		labels[i] = slices.Index(classes, class)
+	}
 	for i, image := range s.Images {
 		if image.Label < 0 {
 			continue
 		}
 		class := s.Classes[image.Label]
-		if s.Images[i].Label = slices.Index(classes, class); s.Images[i].Label < 0 {
+		if s.Images[i].Label = labels[image.Label]; s.Images[i].Label < 0 {
 			s.Images[i].Name = path.Join(class, image.Name)
 		}
 	}
@@ -94,15 +98,18 @@ func (m *maker) addHeap(ctx context.Context, heap []dataset.Image, folder string
 
 // openHeap finds the pictures of --unlabelled, whatever folders they are in.
 func (m *maker) openHeap(ctx context.Context) (*dataset.Source, error) {
-	s, err := m.openPictures(ctx, m.Unlabelled, nil)
+	parts, err := m.openPictures(ctx, m.Unlabelled, dataset.SourceOptions{Labels: dataset.LabelsNone})
 	if err != nil {
 		return nil, fmt.Errorf("--unlabelled: %w", err)
 	}
-	relabel(s, nil)
+	s := parts[0]
 	for i := range s.Images {
 		s.Images[i].Name = path.Join("--unlabelled", s.Images[i].Name) // so that it cannot be the name of another picture
 	}
 	m.tellOthers(s)
+	for _, text := range s.Notes {
+		m.Notice("note: " + text)
+	}
 	return s, nil
 }
 

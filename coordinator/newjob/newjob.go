@@ -8,10 +8,13 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"unicode"
 
 	"pupil/coordinator/recipe"
 	"pupil/coordinator/wire"
 	"pupil/internal/disk"
+	"pupil/storage/dataset"
+	"pupil/storage/labels"
 )
 
 // File is the name of the job file in the folder that Make makes.
@@ -27,6 +30,9 @@ type Config struct {
 	Teacher  string  // trained network to learn from, as weights.Open takes it, or None; "": one is chosen from the Hugging Face hub, if that answers
 	Start    string  // weights to start from, likewise
 	Small    bool    // the student is to be as small and fast as can be had
+
+	Labels  string         // as in dataset.SourceOptions
+	Columns labels.Columns // of that file
 
 	// With one of the first two, or a folder named unlabelled among the classes, the teacher sorts the pictures that have no label.
 	Unlabelled string   // path or URL of more pictures
@@ -154,13 +160,13 @@ func (c Config) free() error {
 func jobName(folder string) string {
 	const most = 64
 	name := strings.Map(func(r rune) rune {
-		if r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || strings.ContainsRune("-_.", r) {
+		if unicode.In(r, unicode.Letter, unicode.Mark, unicode.Digit) || strings.ContainsRune("-_.", r) {
 			return r
 		}
 		return '-'
-	}, folder)
+	}, dataset.ClassName(folder))
 	if name = strings.Trim(name, "-."); name == "" {
 		return "pictures"
 	}
-	return name[:min(most, len(name))]
+	return fmt.Sprintf("%.*s", most, name)
 }

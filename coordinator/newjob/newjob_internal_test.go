@@ -217,7 +217,7 @@ func TestMove(t *testing.T) {
 
 func TestJobName(t *testing.T) {
 	for folder, want := range map[string]string{
-		"flowers": "flowers", "my flowers": "my-flowers", "Blüten": "Bl-ten", "..": "pictures", "-x.": "x", strings.Repeat("a", 80): strings.Repeat("a", 64),
+		"flowers": "flowers", "my flowers": "my-flowers", "Blüten": "Blüten", "Blu\u0308ten": "Blüten", "花": "花", "..": "pictures", "-x.": "x", strings.Repeat("a", 80): strings.Repeat("a", 64),
 	} {
 		if got := jobName(folder); got != want {
 			t.Errorf("jobName(%q) = %q, want %q", folder, got, want)

@@ -91,21 +91,13 @@ const enough = check.Side
 
 // pack packs the pictures, and tells the wish what they are like.
 func (m *maker) pack(ctx context.Context, w *recipe.Wish) error {
-	splits, err := dataset.Splits(ctx, m.Pictures) // the one to train on comes first
-	if err != nil {
-		return usage{err}
-	}
-	if len(splits) == 0 {
-		splits = []dataset.Split{{Name: dataset.SplitTrain, Place: m.Pictures}}
-	}
-	all, err := m.openPictures(ctx, splits[0].Place, nil)
+	parts, err := m.openLabelled(ctx)
 	if err != nil {
 		return err
 	}
+	all := parts[0]
 	if sameClasses(all.Classes, w.Teacher) { // in another order the labels would not be the teacher's outputs
-		if all, err = m.openPictures(ctx, splits[0].Place, w.Teacher.Classes); err != nil {
-			return err
-		}
+		relabel(all, w.Teacher.Classes)
 		w.Expert = len(all.Classes) > 1
 	}
 	heap, err := m.separate(all)
@@ -120,38 +112,30 @@ func (m *maker) pack(ctx context.Context, w *recipe.Wish) error {
 		heap, all.Refused = append(heap, more.Images...), append(all.Refused, more.Refused...)
 	}
 	w.Head, w.Prompt = heap != nil, m.prompt()
-	return m.packAll(ctx, all, heap, splits, w)
+	return m.packAll(ctx, parts, heap, w)
 }
 
 // packAll packs the pictures to measure with, from the other splits or else from all, and those to train on.
-func (m *maker) packAll(ctx context.Context, all *dataset.Source, heap []dataset.Image, splits []dataset.Split, w *recipe.Wish) (err error) {
-	p, folder := &m.pile, ""
-	if len(splits) > 1 {
-		folder = check.Folder(splits[0])
-	}
+func (m *maker) packAll(ctx context.Context, parts dataset.Parts, heap []dataset.Image, w *recipe.Wish) (err error) {
+	p, all, folder := &m.pile, parts[0], check.Folder(parts, 0)
 	if p.labelled = all; len(all.Images) > 0 || len(heap) == 0 {
 		if p.survey, err = m.look(ctx, all, folder); err != nil {
 			return err
 		}
 		w.Pictures.Side = p.survey.Side
-		if len(splits) == 1 && len(all.Classes) > 1 {
+		if len(parts) == 1 && len(all.Classes) > 1 {
 			if err := m.prepareHoldOut(ctx, w.Start); err != nil {
 				return err
 			}
 		}
-	} else {
-		m.tellOthers(all)
 	}
-	for _, split := range splits[1:] { // test comes after val, and counts
-		s, err := m.openPictures(ctx, split.Place, nil)
-		if err != nil {
+	for i := 1; i < len(parts); i++ { // test comes after val, and counts
+		s := parts[i]
+		m.compareClasses(s.Split, all.Classes, s.Classes)
+		if err := m.packTest(ctx, s, s.Split, w); err != nil {
 			return err
 		}
-		m.compareClasses(split.Name, all.Classes, s.Classes)
-		if err := m.packTest(ctx, s, split.Name, w); err != nil {
-			return err
-		}
-		if _, err := m.survey(ctx, s, check.Folder(split), true, split.Name+" pictures"); err != nil {
+		if _, err := m.survey(ctx, s, check.Folder(parts, i), true, s.Split+" pictures"); err != nil {
 			return err
 		}
 	}
@@ -162,15 +146,42 @@ func (m *maker) packAll(ctx context.Context, all *dataset.Source, heap []dataset
 	return m.split(ctx, w)
 }
 
+// openLabelled finds the user's pictures and says what it understood. Of the other splits it keeps those that can measure the first.
+func (m *maker) openLabelled(ctx context.Context) (dataset.Parts, error) {
+	o := dataset.SourceOptions{Labels: m.Labels, Columns: m.Columns}
+	parts, err := m.openPictures(ctx, m.Pictures, o)
+	if m.Classes != nil && errors.Is(err, dataset.ErrNotClasses) { // folders that --classes does not name give no labels anyway
+		o.Labels = dataset.LabelsFolders
+		parts, err = m.openPictures(ctx, m.Pictures, o)
+	}
+	if err != nil {
+		return nil, err
+	}
+	for _, line := range parts.Describe() {
+		m.Notice(line)
+	}
+	train := parts[0]
+	return slices.DeleteFunc(parts, func(s *dataset.Source) bool {
+		m.tellOthers(s)
+		useless := len(s.Classes) == 0 && len(train.Classes) > 0
+		if useless {
+			m.warn("%s has no labels to measure with, and is left out; name its folder with --unlabelled to learn from it", s.Split)
+		}
+		return useless
+	}), nil
+}
+
 // openPictures finds the pictures of a place, which are read no larger than they are packed.
-func (m *maker) openPictures(ctx context.Context, place string, classes []string) (*dataset.Source, error) {
-	s, err := dataset.OpenSourceWith(ctx, place, dataset.SourceOptions{Classes: classes})
+func (m *maker) openPictures(ctx context.Context, place string, o dataset.SourceOptions) (dataset.Parts, error) {
+	parts, err := dataset.OpenParts(ctx, place, o)
 	if err != nil {
 		return nil, usage{err}
 	}
-	s.Smaller(enough)
-	m.pile.sources = append(m.pile.sources, s)
-	return s, nil
+	for _, s := range parts {
+		s.Smaller(enough)
+	}
+	m.pile.sources = append(m.pile.sources, parts...)
+	return parts, nil
 }
 
 // packTest packs pictures to measure accuracies with.
@@ -193,7 +204,6 @@ func (m *maker) look(ctx context.Context, s *dataset.Source, folder string) (*da
 	if err != nil {
 		return nil, err
 	}
-	m.tellOthers(s)
 	if n := s.Larger(); n > 0 {
 		m.Notice(fmt.Sprintf("pictures larger than networks need (%d) are packed with %d pixels on the shorter side, which makes training much faster", n, enough))
 	}

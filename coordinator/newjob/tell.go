@@ -18,13 +18,10 @@ func (m *maker) warn(format string, args ...any) {
 	m.Notice("warning: " + text)
 }
 
-// tellOthers tells of files that are no pictures, and of classes whose names look the same.
+// tellOthers warns of files that are no pictures.
 func (m *maker) tellOthers(s *dataset.Source) {
 	for _, text := range s.Unread() {
 		m.warn("%s", text)
-	}
-	for _, text := range s.Notes {
-		m.Notice("note: " + text)
 	}
 }
 

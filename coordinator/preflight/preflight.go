@@ -88,7 +88,7 @@ func (f *Findings) open(ctx context.Context, key, url string) *dataset.Dataset {
 			f.fault("%s: %s holds several datasets; give the one in %s/%s", key, place, place, dataset.SplitTrain)
 			return nil
 		}
-		if s, err := dataset.OpenSourceWith(ctx, url, dataset.SourceOptions{}); err == nil && len(s.Images) > 0 {
+		if s, err := dataset.OpenSourceWith(ctx, url, dataset.SourceOptions{Labels: dataset.LabelsNone}); err == nil && len(s.Images) > 0 {
 			f.fault("%s: the %s in %s %s not packed; pack them with `coordinator data import %s PLACE`, and give that place here",
 				key, plural.Count(len(s.Images), "image"), place, plural.Word(len(s.Images), "is", "are"), place)
 			return nil

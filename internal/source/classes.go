@@ -47,7 +47,7 @@ func Lookalikes(classes []string) []string {
 	first := map[string]string{}
 	for _, name := range classes {
 		key := strings.Join(strings.FieldsFunc(strings.ToLower(norm.NFKC.String(name)), func(r rune) bool {
-			return unicode.IsSpace(r) || r == '_' || r == '-' || !unicode.IsPrint(r)
+			return unicode.IsSpace(r) || strings.ContainsRune(`_-.,;:'"`, r) || !unicode.IsPrint(r)
 		}), " ")
 		if other, ok := first[key]; ok && key != "" {
 			notes = append(notes, fmt.Sprintf("the classes %q and %q look the same, and are two; give them one name if they are one", other, name))

@@ -91,15 +91,28 @@ func contentHead(ctx context.Context, t tree, name string) ([]byte, error) {
 	return head, err
 }
 
-// contents are what lies in a folder, before its layout is known.
+// contents are what is in a folder, before its layout is known. A copy with other paths is a view of some of its pictures.
 type contents struct {
 	tree   tree
 	place  string
-	leaves []leaf   // all files
-	paths  []string // of the pictures, in UTF-8
-	raw    []string // the same as the tree has them
-	stamps []string // of the pictures
-	source *Source  // of the pictures, as yet without images and classes
+	leaves []leaf      // all files
+	raw    []string    // the paths of all pictures, as the tree has them
+	full   []string    // the same in UTF-8
+	stamps []string    // of all pictures
+	table  *classTable // of all pictures; may be nil
+	whole  *Source     // the first part, which has the notes
+	shown  bool        // as in Options
+
+	paths   []string // of the view's pictures, from the level of the classes on
+	at      []int    // their numbers among all
+	folder  string   // that level, for people
+	wrapper string   // the folders between the split's and that level
+	split   string
+	source  *Source   // of the view, as yet without images and classes
+	train   *contents // the view to train on, if this is another
+
+	merged        bool // it is made of the class folders of several splits
+	tabled, named bool // its classes are those of the table; of the files' names
 }
 
 func readContents(ctx context.Context, t tree, place string) (*contents, error) {
@@ -108,31 +121,61 @@ func readContents(ctx context.Context, t tree, place string) (*contents, error) 
 		return nil, err
 	}
 	s := &Source{Place: t.origin(""), Refused: refused, Others: map[string]int{}}
-	c := &contents{tree: t, place: place, leaves: leaves, source: s}
+	c := &contents{tree: t, place: place, leaves: leaves, whole: s, source: s}
 	for _, l := range leaves {
 		if l.picture {
-			c.raw, c.stamps = append(c.raw, l.path), append(c.stamps, l.stamp)
+			c.at, c.raw, c.stamps = append(c.at, len(c.raw)), append(c.raw, l.path), append(c.stamps, l.stamp)
 		} else {
 			s.Others[filetype.Ending(l.path)]++
 		}
 	}
-	if z, ok := t.(*archiveTree); ok {
-		s.Notes = append(s.Notes, fmt.Sprintf("%s is a zip archive, and is read as a folder", z.within.origin(z.name)))
+	if z, ok := t.(*archiveTree); ok && !IsTar(z.name) {
+		c.note("%s is a zip archive, and is read as a folder", z.within.origin(z.name))
 		s.Notes = append(s.Notes, oldNames(z.names)...)
 	}
 	var taken charset.Text
-	c.paths, taken = charset.Names(c.raw, false)
-	s.Notes = append(s.Notes, oldNames(taken)...)
+	c.full, taken = charset.Names(c.raw, false)
+	c.paths, s.Notes = c.full, append(s.Notes, oldNames(taken)...)
 	return c, nil
 }
 
-// add makes picture i an image of the source.
+func (c *contents) note(format string, args ...any) {
+	if text := fmt.Sprintf(format, args...); !slices.Contains(c.whole.Notes, text) {
+		c.whole.Notes = append(c.whole.Notes, text)
+	}
+}
+
+// used takes files that were read off the count of those that are not.
+func (c *contents) used(ending string, files int) {
+	if c.whole.Others[ending] -= files; c.whole.Others[ending] <= 0 {
+		delete(c.whole.Others, ending)
+	}
+}
+
+// flat reports whether no picture of a view is in a folder.
+func (c *contents) flat() bool {
+	return !slices.ContainsFunc(c.paths, func(p string) bool { return strings.Contains(p, "/") })
+}
+
+// origin names picture i of a view for people.
+func (c *contents) origin(i int) string { return c.tree.origin(c.full[c.at[i]]) }
+
+// splitOf is the split that the table gives picture i of a view, unless the folders give one.
+func (c *contents) splitOf(i int) string {
+	if c.table == nil || c.split != "" || c.table.unused != "" {
+		return ""
+	}
+	return c.table.Splits[c.at[i]]
+}
+
+// add makes picture i of a view an image of its source.
 func (c *contents) add(i int, name string, label int) {
-	t, raw := c.tree, c.raw[i] // so that the image does not keep all contents in memory
-	c.source.Images = append(c.source.Images, Image{
-		Name: name, Label: label, Origin: t.origin(c.paths[i]), Stamp: c.stamps[i],
-		Read: func(ctx context.Context) ([]byte, error) { return t.read(ctx, raw, picture.Packed) },
-	})
+	t, raw := c.tree, c.raw[c.at[i]] // so that the image does not keep all contents in memory
+	read := func(ctx context.Context) ([]byte, error) { return t.read(ctx, raw, picture.Packed) }
+	if c.shown {
+		read = shown(t, raw)
+	}
+	c.source.Images = append(c.source.Images, Image{Name: name, Label: label, Origin: c.origin(i), Stamp: c.stamps[c.at[i]], Read: read, split: c.splitOf(i)})
 }
 
 // oldNames is a note about names of files or classes that are not UTF-8.

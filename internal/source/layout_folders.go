@@ -12,13 +12,27 @@ import (
 // fromClassFolders makes a source of the images of ROOT/CLASS/... with the class as label, or, when no image lies in a folder of its own,
 // of those of ROOT without labels. Classes are sorted by name unless they are given.
 func fromClassFolders(_ context.Context, c *contents, o Options) (*Source, error) {
+	c.source.Layout = "a folder for each class"
+	if c.flat() || o.from == None {
+		c.source.Layout = "pictures without labels"
+	} else if c.folder != "" && c.split == "" {
+		c.source.Layout += ", in " + c.folder
+	}
+	if o.divide && o.from == "" && c.train == nil {
+		if err := c.doubt(); err != nil {
+			return nil, err
+		}
+	}
+	if c.train != nil && c.flat() {
+		o.Classes = nil // a test set often has no labels
+	}
 	var sorted []int
 	var paths, raw []string
 	for i, p := range c.paths {
-		if o.Loose && !strings.Contains(p, "/") {
+		if o.from == None || o.Loose && !strings.Contains(p, "/") {
 			c.add(i, readable(p), -1)
 		} else {
-			sorted, paths, raw = append(sorted, i), append(paths, p), append(raw, c.raw[i])
+			sorted, paths, raw = append(sorted, i), append(paths, p), append(raw, c.raw[c.at[i]])
 		}
 	}
 	names, labels, classes, err := labelled(paths, raw, o.Classes)
@@ -30,6 +44,17 @@ func fromClassFolders(_ context.Context, c *contents, o Options) (*Source, error
 	}
 	c.source.Classes, c.source.Notes = classes, append(c.source.Notes, Lookalikes(classes)...)
 	return c.source, nil
+}
+
+// fromSubfolders makes a source of pictures whose class is the folder that they are in, at any depth.
+func fromSubfolders(_ context.Context, c *contents, o Options) (*Source, error) {
+	if o.from != Subfolders || c.train != nil && c.flat() {
+		return nil, nil
+	}
+	c.source.Layout = "the folder that a picture is in is its class"
+	return c.source, c.classify(o, func(i int) (string, string) {
+		return ClassName(strings.TrimPrefix(path.Base(path.Dir(c.paths[i])), ".")), "it is in no folder"
+	})
 }
 
 // labelled gives images that lie in folders of classes their labels and names. paths are below the source's root, in UTF-8, and raw as they are

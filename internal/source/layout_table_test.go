@@ -42,7 +42,7 @@ func TestTablesOfLabels(t *testing.T) {
 			}
 			continue
 		}
-		if !slices.Equal(got, want) || len(s.Notes) != 1 || !strings.Contains(s.Notes[0], tt.file) || len(s.Others) > 0 {
+		if !slices.Equal(got, want) || len(s.Notes) > 0 || !strings.Contains(s.Layout, tt.file) || len(s.Others) > 0 {
 			t.Errorf("%s: %q, notes %q, others %v; want %q", name, got, s.Notes, s.Others, want)
 		}
 	}
@@ -89,7 +89,7 @@ func TestNamedTable(t *testing.T) {
 	if len(s.Images) != 2 || s.Images[0].Label != 1 || s.Images[1].Label != 0 || s.Images[0].Name != "x/1.png" {
 		t.Errorf("images %+v", s.Images)
 	}
-	if len(s.Refused) != 1 || !strings.Contains(s.Refused[0].Reason, "no class for it") || len(s.Notes) != 2 {
+	if len(s.Refused) != 1 || !strings.Contains(s.Refused[0].Reason, "no class for it") || len(s.Notes) != 1 {
 		t.Errorf("refused %v, notes %q", s.Refused, s.Notes)
 	}
 }

@@ -44,17 +44,16 @@ func fromTarFolder(ctx context.Context, c *contents, o Options) (*Source, error)
 		return nil, nil
 	}
 	slices.Sort(tars)
+	o.divide = false
 	return fromTars(ctx, c.tree, tars, o)
 }
 
 // fromTars makes a source of tar files: their images with the classes that stand beside them (WebDataset), else with the folders in the
-// tar files as classes, as in a folder of images, else with the tar files themselves, as ImageNet has them.
+// tar files as classes, as in a folder of images, else with the tar files themselves, as ImageNet has them. Where the options divide, a tar file is left to be
+// read as a folder, unless it is a WebDataset.
 func fromTars(ctx context.Context, t tree, tars []string, o Options) (_ *Source, err error) {
-	if o.Labels != "" {
-		return nil, errors.New("the labels of tar files stand in them, as NAME.cls beside NAME.jpg; unpack them to take a table")
-	}
 	classes := o.Classes
-	s := &Source{Place: t.origin(""), Others: map[string]int{}, unpacked: unpacked{tree: t}}
+	s := &Source{Place: t.origin(""), Layout: "tar files", Others: map[string]int{}, unpacked: unpacked{tree: t}}
 	u := &s.unpacked
 	defer func() {
 		if err != nil {
@@ -63,11 +62,18 @@ func fromTars(ctx context.Context, t tree, tars []string, o Options) (_ *Source,
 	}()
 	var records []record
 	for _, name := range tars {
-		found, err := readTar(ctx, u, name, s.Others)
+		d, err := readTar(ctx, u, name, s.Others)
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", t.origin(name), err)
 		}
-		records = append(records, found...)
+		if o.divide && d.files != nil && len(d.records) > 0 && !slices.ContainsFunc(d.records, func(r record) bool { return r.classed }) {
+			s.folder = newArchive(t, name, "", d.files)
+			return s, nil
+		}
+		if o.Labels != "" {
+			return nil, errors.New("the labels of these tar files are in them, as NAME.cls beside NAME.jpg; unpack them to take a table")
+		}
+		records = append(records, d.records...)
 	}
 	if len(records) == 0 {
 		return nil, errors.New(strings.Join(append([]string{"there are no images in the tar files"}, Unread(s.Others)...), "; "))

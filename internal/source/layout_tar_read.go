@@ -50,11 +50,13 @@ type directory struct {
 	at      *counter
 	records []record
 	members members
-	others  map[string]int // entries that are no images, by ending
+	files   map[string]member // all regular files; nil once it has a tar file in it
+	from    tree              // that these are read from
+	others  map[string]int    // entries that are no images, by ending
 }
 
 // readTar reads one tar file from its begin to its end.
-func readTar(ctx context.Context, u *unpacked, name string, others map[string]int) (_ []record, err error) {
+func readTar(ctx context.Context, u *unpacked, name string, others map[string]int) (_ *directory, err error) {
 	if err := u.unpack(ctx, name); err != nil {
 		return nil, err
 	}
@@ -63,11 +65,12 @@ func readTar(ctx context.Context, u *unpacked, name string, others map[string]in
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, in.Close()) }()
-	d := &directory{tar: name, at: &counter{r: in}, others: others}
+	d := &directory{tar: name, at: &counter{r: in}, others: others, files: map[string]member{}, from: u}
 	if err := d.read(ctx, d.at, ""); err != nil {
 		return nil, err
 	}
-	return d.members.assign(d.records, others), nil
+	d.records = d.members.assign(d.records, others)
+	return d, nil
 }
 
 // read goes through a tar file, or through one in it, whose images lie in a folder of its name.
@@ -103,6 +106,11 @@ func (d *directory) take(ctx context.Context, content io.Reader, h *tar.Header, 
 	if folder != "" && !strings.HasPrefix(entry, folder+"/") {
 		name = folder + "/" + entry
 	}
+	if from, file, size := d.from, d.tar, h.Size; d.files != nil {
+		d.files[name] = member{size, fmt.Sprint(offset, size, h.ModTime.UnixNano()), func(ctx context.Context) (io.ReadCloser, error) {
+			return from.open(ctx, file, offset, size)
+		}, offset}
+	}
 	if place, stem, ok := classEnding(name); ok {
 		if h.Size > maxMember {
 			d.others[filetype.Ending(name)]++
@@ -113,6 +121,7 @@ func (d *directory) take(ctx context.Context, content io.Reader, h *tar.Header, 
 		return err
 	}
 	if folder == "" && strings.EqualFold(path.Ext(entry), ".tar") {
+		d.files = nil
 		return d.read(ctx, content, path.Base(tarStem(entry)))
 	}
 	image := isImage(name)

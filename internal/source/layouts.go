@@ -4,7 +4,10 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
+	"maps"
 	"regexp"
+	"slices"
 	"strings"
 
 	"pupil/augment/filetype"
@@ -12,6 +15,8 @@ import (
 
 // layout is one way in which people keep pictures and their classes. It has those fields that apply to it.
 type layout struct {
+	// name is what Source.Layout says of a file, unless fromFile has more to say.
+	name string
 	// isFile tells by a file's name and its first bytes, unpacked, whether fromFile reads it.
 	isFile   func(name string, head []byte) bool
 	fromFile func(ctx context.Context, t tree, name string, o Options) (*Source, error)
@@ -30,17 +35,21 @@ func layouts() []layout {
 	return []layout{
 		{rename: teachable},
 		{isFile: isTarFile, fromFile: fromTar, fromFolder: fromTarFolder},
-		{isFile: isCIFAR, fromFile: fromCIFAR, isSet: isCIFARSet, setFiles: cifarFiles},
-		{isFile: isPixels, fromFile: fromPixels, isSet: isPixels},
-		{isFile: isIDX, fromFile: fromIDX, isSet: isIDXSet, setFiles: idxFiles},
+		{name: "batches of CIFAR", isFile: isCIFAR, fromFile: fromCIFAR, isSet: isCIFARSet, setFiles: cifarFiles},
+		{name: "a table of pixels", isFile: isPixels, fromFile: fromPixels, isSet: isPixels},
+		{name: "IDX files", isFile: isIDX, fromFile: fromIDX, isSet: isIDXSet, setFiles: idxFiles},
+		{isFile: isParquet, fromFile: fromParquet},
 		{fromFolder: fromSet},
 		{fromPictures: fromTable},
+		{fromPictures: fromSubfolders},
+		{fromPictures: fromSidecars},
+		{fromPictures: fromNames},
 		{fromPictures: fromClassFolders},
 	}
 }
 
-// fromPlace makes a source of a file or a folder.
-func fromPlace(ctx context.Context, place string, o Options) (*Source, error) {
+// fromPlace makes the parts of a file or a folder: one, unless the options divide it.
+func fromPlace(ctx context.Context, place string, o Options) ([]*Source, error) {
 	t, err := openTree(ctx, place)
 	if err != nil {
 		return nil, err
@@ -49,26 +58,100 @@ func fromPlace(ctx context.Context, place string, o Options) (*Source, error) {
 	if err != nil {
 		return nil, err
 	}
-	if single {
-		return fromFile(ctx, t, base, o)
+	if !single {
+		return fromTree(ctx, t, place, o)
+	}
+	s, err := fromFile(ctx, t, base, o)
+	if err != nil || s.folder == nil {
+		return []*Source{s}, err
+	}
+	parts, err := fromTree(ctx, s.folder, place, o)
+	if err != nil {
+		return nil, errors.Join(err, s.Close())
+	}
+	parts[0].unpacked = s.unpacked
+	return parts, nil
+}
+
+func fromTree(ctx context.Context, t tree, place string, o Options) ([]*Source, error) {
+	if z, ok := t.(*archiveTree); ok && o.divide && slices.ContainsFunc(slices.Collect(maps.Keys(z.files)), isImage) {
+		t = z.widened()
 	}
 	c, err := readContents(ctx, t, place)
 	if err != nil {
 		return nil, err
 	}
-	for _, l := range layouts() {
-		from := l.fromPictures
-		if len(c.paths) == 0 {
-			from = l.fromFolder
+	c.shown = o.Shown
+	if s, err := fromParquetFolder(ctx, c, o); s != nil || err != nil {
+		return []*Source{s}, err
+	}
+	if len(c.paths) > 0 {
+		return fromPictures(ctx, c, o)
+	}
+	if o.divide && o.from != None {
+		if splits, err := splitsOf(place, c.leaves); err != nil {
+			return nil, err
+		} else if len(splits) > 0 {
+			return fromSplits(ctx, splits, o)
 		}
-		if from != nil {
-			if s, err := from(ctx, c, o); s != nil || err != nil {
-				return s, err
+	}
+	for _, l := range layouts() {
+		if l.fromFolder != nil {
+			if s, err := l.fromFolder(ctx, c, o); s != nil || err != nil {
+				return []*Source{s}, err
 			}
 		}
 	}
-	return nil, errors.New(strings.Join(append([]string{"there are no images (PNG, JPEG, GIF, BMP, TIFF, WebP, PPM, PGM) and no archives"},
-		Unread(c.source.Others)...), "; "))
+	return nil, fmt.Errorf("%w%s", ErrEmpty, strings.Join(append([]string{""}, Unread(c.whole.Others)...), "; "))
+}
+
+// ErrEmpty says that a folder has nothing to read. Test for it with errors.Is.
+var ErrEmpty = errors.New("there are no images (PNG, JPEG, GIF, BMP, TIFF, WebP, PPM, PGM) and no archives")
+
+// fromPictures makes the parts of a folder with pictures. Each split has the first layout that fits it.
+func fromPictures(ctx context.Context, c *contents, o Options) (parts []*Source, err error) {
+	c.findSidecars()
+	views := c.arranged(o)
+	labels, err := c.findLabels(ctx, views, o)
+	if err != nil {
+		return nil, err
+	}
+	if o.from == "" && o.Labels == "" {
+		if err := c.sidecarBoxes(ctx); err != nil {
+			labels.fatal = cmp.Or(labels.fatal, withoutLabels(err))
+			labels.passed = append(labels.passed, "not used: "+err.Error())
+		}
+	}
+	for i, v := range views {
+		if v.table = labels.merged; i > 0 {
+			v.train, v.source = views[0], &Source{Place: c.whole.Place}
+		}
+		if err = v.read(ctx, o); err != nil {
+			break
+		}
+		parts = append(parts, v.source)
+	}
+	labels.report()
+	if tops, _ := views[0].tops(); labels.fatal != nil && !views[0].tabled && (err != nil || len(tops) < 2) {
+		return nil, labels.fatal
+	}
+	if errors.Is(err, ErrNotClasses) && len(labels.passed) > 0 {
+		err = fmt.Errorf("%w\n%s", err, labels.passed[0])
+	}
+	return parts, err
+}
+
+// read fills the source of a view.
+func (c *contents) read(ctx context.Context, o Options) error {
+	c.source.Split = c.split
+	for _, l := range layouts() {
+		if l.fromPictures != nil {
+			if s, err := l.fromPictures(ctx, c, o); s != nil || err != nil {
+				return err
+			}
+		}
+	}
+	return nil // the last layout takes all
 }
 
 // fromFile makes a source of one file: its first bytes tell what it is, and its name where they do not.
@@ -79,7 +162,11 @@ func fromFile(ctx context.Context, t tree, name string, o Options) (*Source, err
 	}
 	for _, l := range layouts() {
 		if l.isFile != nil && l.isFile(name, head) {
-			return l.fromFile(ctx, t, name, o)
+			s, err := l.fromFile(ctx, t, name, o)
+			if err == nil {
+				s.Layout = cmp.Or(s.Layout, l.name)
+			}
+			return s, err
 		}
 	}
 	if filetype.Recognise(head) {

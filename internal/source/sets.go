@@ -95,8 +95,8 @@ func setsOf(ctx context.Context, t tree, name string) map[string]member {
 		name := path.Clean("/" + h.Name)[1:]
 		found = found || all[at].isSet(name, data)
 		files[name] = member{
-			h.Size, fmt.Sprintf("%08x", crc32.ChecksumIEEE(data)),
-			func(context.Context) (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(data)), nil },
+			size: h.Size, stamp: fmt.Sprintf("%08x", crc32.ChecksumIEEE(data)),
+			open: func(context.Context) (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(data)), nil },
 		}
 	}
 }

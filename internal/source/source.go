@@ -7,12 +7,13 @@ import (
 
 	"pupil/internal/bounded"
 	"pupil/storage/labels"
-	"pupil/storage/location"
 )
 
 // Source is a list of images with their classes. Open makes one.
 type Source struct {
 	Place   string         // for people
+	Split   string         // of a part: SplitTrain, SplitValidation or SplitTest; "" where there are no splits
+	Layout  string         // how the classes were found, for people
 	Classes []string       // names by label; empty when the images have no labels
 	Images  []Image        // in an order that is a function of the source's content
 	Refused []Refusal      // what looks like an image and cannot be one: links that lead nowhere, and such
@@ -21,6 +22,7 @@ type Source struct {
 	Ordered bool           // the order of the images is their maker's, and is to stay
 
 	unpacked unpacked // temporary files
+	folder   tree     // of a tar file that is still to be read as a folder
 }
 
 // Close removes what was unpacked to read the images. No image can be read after it.
@@ -35,6 +37,8 @@ type Image struct {
 
 	// Read returns the encoded image. An ErrImage is about this one alone.
 	Read func(ctx context.Context) ([]byte, error)
+
+	split string // by its labels; "" for none
 }
 
 // Refusal says why an image is not packed.
@@ -69,21 +73,32 @@ var (
 	setLimit   = bounded.Limit{Bytes: 512 << 20, Kind: "a batch of CIFAR", Advice: "save its images as files"}
 )
 
+// Where classes come from, as values of Options.Labels.
+const (
+	Folders    = "folders"    // the top folders, whatever they are called
+	Subfolders = "subfolders" // the folder that each picture is in
+	Names      = "names"      // the names of the files
+	None       = "none"
+)
+
 // Options say what a place does not tell by itself.
 type Options struct {
-	Labels  string         // path or URL of a table of the images' classes, or of IDX labels; "" looks for them beside the images
+	Labels  string         // path or URL of a file of labels, or one of the constants above; "" finds the classes
 	Columns labels.Columns // of the table
 	Classes []string       // names by label; nil for those of the source
-	Loose   bool           // images beside the folders of classes have no label; else they are an error
+	Loose   bool           // images beside the folders of classes, or that a table leaves out, have no label; else they are an error
+	Shown   bool           // the images are for a network, and have its limit; else that of packing
+
+	from   string // Labels, where it is a constant
+	divide bool   // for OpenParts
 }
 
-// Open finds out what lies at a path or URL: a folder of images or a zip archive of one, tar files (one, or a folder of them), or files of
-// a set such as MNIST, of which the images are named.
+// Open finds out what is at a path or URL: a folder of images or a zip archive of one, tar or Parquet files (one, or a folder of them), or
+// files of a set such as MNIST, of which the images are named.
 func Open(ctx context.Context, place string, o Options) (*Source, error) {
-	s, err := fromPlace(ctx, place, o)
+	parts, err := openPlace(ctx, place, o)
 	if err != nil {
-		return nil, fmt.Errorf("import %s: %w", location.Redact(place), err)
+		return nil, err
 	}
-	s.convert()
-	return s, nil
+	return parts[0], nil
 }

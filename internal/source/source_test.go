@@ -84,7 +84,7 @@ func TestSourceErrors(t *testing.T) {
 		"no IDX":        {root + "/x.txt", "", "neither images nor an archive"},
 		"no tar file":   {root + "/y/x.tar.gz", "", "no tar file"},
 		"one image":     {root + "/x.png", "", "name the folder"},
-		"labels":        {root, root + "/x.txt", "no column of it names the images"},
+		"labels":        {root, root + "/x.txt", "names none of the images"},
 		"a key":         {"s3://key:hunter2@bucket/x", "", "do not belong into a URL"},
 	} {
 		_, err := source.Open(t.Context(), tt.place, source.Options{Labels: tt.labels})

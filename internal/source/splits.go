@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"pupil/internal/labelfile"
 	"pupil/storage/location"
 )
 
@@ -17,10 +18,12 @@ type Split struct {
 
 // Names of splits, whatever their folders are called.
 const (
-	SplitTrain      = "train"
-	SplitValidation = "val"
-	SplitTest       = "test"
+	SplitTrain      = labelfile.Train
+	SplitValidation = labelfile.Validation
+	SplitTest       = labelfile.Test
 )
+
+var splitNames = []string{SplitTrain, SplitValidation, SplitTest}
 
 // splitFolders are the usual names of the folders of splits, in lower case.
 var splitFolders = map[string]string{
@@ -46,6 +49,10 @@ func Splits(ctx context.Context, place string) ([]Split, error) {
 	if err != nil {
 		return nil, fmt.Errorf("look into %s: %w", location.Redact(place), err)
 	}
+	return splitsOf(place, leaves)
+}
+
+func splitsOf(place string, leaves []leaf) ([]Split, error) {
 	if !slices.ContainsFunc(leaves, func(l leaf) bool { return l.picture || IsTar(l.path) }) {
 		return splitsAt(place, rawSets(leaves))
 	}
@@ -70,7 +77,7 @@ func splitsAt(place string, folders map[string]string) ([]Split, error) {
 		return nil, nil
 	}
 	var out []Split
-	for _, name := range []string{SplitTrain, SplitValidation, SplitTest} {
+	for _, name := range splitNames {
 		if folder := folders[name]; folder != "" {
 			at, err := location.Below(place, folder)
 			if err != nil {

@@ -42,6 +42,7 @@ type leaf struct {
 
 	picture bool // marked by listFiles
 	set     bool // so, too: it stands for a set of images
+	sidecar bool // marked by findSidecars
 }
 
 // openTree opens a path or a URL. A zip archive is a tree, and so is a folder in one: photos.zip/train. So is a tar file that holds sets

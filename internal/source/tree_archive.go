@@ -23,6 +23,7 @@ type archiveTree struct {
 	within tree
 	name   string // of the archive
 	root   string // below which the tree lies; "" or with a slash at its end
+	named  bool   // root is a folder that a user has named
 	file   string // set when the tree is one file in root
 	files  map[string]member
 	names  charset.Text // what their names were taken for
@@ -33,11 +34,12 @@ type member struct {
 	size  int64
 	stamp string // changes when the content does
 	open  func(ctx context.Context) (io.ReadCloser, error)
+	order int64 // files are listed by this, then by their paths
 }
 
 // newArchive makes a tree of files by their names. below is a folder or a file among them, "" for all.
 func newArchive(t tree, name, below string, files map[string]member) *archiveTree {
-	a := &archiveTree{within: t, name: name, files: files}
+	a := &archiveTree{within: t, name: name, files: files, named: below != ""}
 	a.root = CommonRoot(slices.Collect(maps.Keys(files)))
 	if _, ok := files[a.root+below]; ok {
 		below, a.file = path.Split(below)
@@ -75,7 +77,7 @@ func openZip(ctx context.Context, t tree, name, below string) (*archiveTree, err
 	}
 	for i, f := range files {
 		if !filetype.Within(f.Name) {
-			members[paths[i]] = member{f.Size, fmt.Sprint(f.Size, f.Sum), func(ctx context.Context) (io.ReadCloser, error) {
+			members[paths[i]] = member{size: f.Size, stamp: fmt.Sprint(f.Size, f.Sum), open: func(ctx context.Context) (io.ReadCloser, error) {
 				return f.Open(func(offset, length int64) (io.ReadCloser, error) { return t.open(ctx, name, offset, length) })
 			}}
 		}
@@ -121,6 +123,17 @@ func CommonRoot(names []string) string {
 	return ""
 }
 
+// widened is the tree with a root high enough to hold the files that are no pictures too, unless a user has named its root.
+func (z *archiveTree) widened() *archiveTree {
+	wide := new(*z)
+	for name := range z.files {
+		for !z.named && !strings.HasPrefix(name, wide.root) {
+			wide.root, _ = path.Split(strings.TrimSuffix(wide.root, "/"))
+		}
+	}
+	return wide
+}
+
 func (z *archiveTree) single(context.Context) (string, bool, error) { return z.file, z.file != "", nil }
 
 func (z *archiveTree) origin(name string) string {
@@ -138,7 +151,12 @@ func (z *archiveTree) list(context.Context) ([]leaf, []Refusal, error) {
 			out = append(out, leaf{path: rest, size: f.size, stamp: f.stamp})
 		}
 	}
-	slices.SortFunc(out, func(a, b leaf) int { return comparePaths(a.path, b.path) })
+	slices.SortFunc(out, func(a, b leaf) int {
+		if first, second := z.files[z.root+a.path].order, z.files[z.root+b.path].order; first != second {
+			return cmp.Compare(first, second)
+		}
+		return comparePaths(a.path, b.path)
+	})
 	return out, nil, nil
 }
 

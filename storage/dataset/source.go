@@ -15,6 +15,8 @@ import (
 // Source is a list of images with their classes, which Import packs. OpenSource makes one.
 type Source struct {
 	Place   string         // for people
+	Split   string         // of one of the Parts: SplitTrain, SplitValidation or SplitTest; "" where there are no splits
+	Layout  string         // how the classes were found, for people
 	Classes []string       // names by label; empty when the images have no labels
 	Images  []Image        // in an order that is a function of the source's content
 	Refused []Refusal      // what looks like an image and cannot be one: links that lead nowhere, and such
@@ -62,10 +64,11 @@ func firstDigits(sum [32]byte) string { return hex.EncodeToString(sum[:8]) }
 
 // SourceOptions say what a place does not tell by itself.
 type SourceOptions struct {
-	Labels  string         // path or URL of a table of the images' classes, or of IDX labels; "" looks for them beside the images
+	Labels  string         // path or URL of a table of the images' classes, or of IDX labels; or one of the constants Labels...; "" finds the classes
 	Columns labels.Columns // of the table
 	Classes []string       // names by label; nil for those of the source
 	Loose   bool           // images beside the folders of classes have no label; else they are an error
+	Shown   bool           // the images are for a network, and have its limit on bytes; else that of packing
 }
 
 // ErrImage says that an image cannot be packed, and nothing about the others. Test for it with errors.Is.
@@ -79,18 +82,26 @@ func OpenSource(ctx context.Context, place, labels string, classes []string) (*S
 // OpenSourceWith finds out what lies at a path or URL: a folder of images or a zip archive of one, tar files (one, or a folder of them), or files of
 // a set such as MNIST, of which the images are named.
 func OpenSourceWith(ctx context.Context, place string, o SourceOptions) (*Source, error) {
-	found, err := source.Open(ctx, place, source.Options{Labels: o.Labels, Columns: o.Columns, Classes: o.Classes, Loose: o.Loose})
+	found, err := source.Open(ctx, place, o.inner())
 	if err != nil {
 		return nil, err
 	}
+	return fromSource(found), nil
+}
+
+func (o SourceOptions) inner() source.Options {
+	return source.Options{Labels: o.Labels, Columns: o.Columns, Classes: o.Classes, Loose: o.Loose, Shown: o.Shown}
+}
+
+func fromSource(found *source.Source) *Source {
 	images := mapped(found.Images, func(m source.Image) Image {
 		return Image{Name: m.Name, Label: m.Label, Origin: m.Origin, Stamp: m.Stamp, read: m.Read}
 	})
 	found.Images = nil // found stays in memory until it is closed
 	return &Source{
 		Place: found.Place, Classes: found.Classes, Images: images, Refused: mapped(found.Refused, refusal), Others: found.Others, Notes: found.Notes,
-		ordered: found.Ordered, temporary: []io.Closer{found},
-	}, nil
+		Split: found.Split, Layout: found.Layout, ordered: found.Ordered, temporary: []io.Closer{found},
+	}
 }
 
 func refusal(r source.Refusal) Refusal { return Refusal(r) }

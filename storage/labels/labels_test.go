@@ -89,10 +89,10 @@ func TestWrongTables(t *testing.T) {
 		c     labels.Columns
 		want  string
 	}{
-		"other pictures":   {"x.jpg,cat\ny.jpg,dog\n", labels.Columns{}, "no column of it names the images"},
+		"other pictures":   {"x.jpg,cat\ny.jpg,dog\n", labels.Columns{}, `"x.jpg", and the files such as "a/1.jpg"`},
 		"several":          {"a/2.jpg,cat\n1.jpg,cat\n", labels.Columns{}, "several images of that name"},
 		"two classes":      {"a/2.jpg,cat\na/2.jpg,dog\n", labels.Columns{}, `"cat" and "dog"`},
-		"no class":         {"a/2.jpg,\na/1.jpg,dog\n", labels.Columns{}, "no class for"},
+		"no class":         {"file,label\na/2.jpg,\na/1.jpg,\n", labels.Columns{}, "no class for"},
 		"names alone":      {"a/2.jpg\na/1.jpg\n", labels.Columns{}, "no classes"},
 		"which column":     {"file,w,h\na/2.jpg,3,4\na/1.jpg,3,4\n", labels.Columns{}, `["file" "w" "h"]`},
 		"no such column":   {"file,w\na/2.jpg,3\n", labels.Columns{Label: "label"}, `no column "label"`},

@@ -12,8 +12,8 @@ import (
 var layers = [][]string{
 	{"internal/version", "internal/hubref", "internal/bounded", "internal/plural", "internal/charset", "internal/plain", "internal/system", "internal/sleep", "internal/released", "internal/task"},
 	{"internal/random/...", "internal/metrics", "internal/tracing", "internal/diagnose", "internal/config/nearest", "internal/natsserver", "internal/hostport", "internal/freeport", "internal/netns", "internal/certificate", "internal/schema", "internal/disk", "internal/tokenizer", "internal/workercmd"},
-	{"internal/net/graph", "internal/net/target"},
-	{"internal/net/arch"},
+	{"internal/net/graph", "internal/net/target", "internal/parquet"},
+	{"internal/net/arch", "internal/labelfile"},
 	{"internal/kernel/...", "internal/config", "coordinator/job", "storage"},
 	{
 		"coordinator/wire", "coordinator/recipe", "coordinator/authority", "coordinator/peer/...", "storage/dir", "storage/diskcache", "storage/mem", "storage/s3",
@@ -132,7 +132,8 @@ var dependencies = []struct {
 	{"github.com/hashicorp", []string{"coordinator/raftlog"}},
 	{"github.com/klauspost/compress", []string{"storage/archive"}},
 	{"github.com/ulikunitz/xz", []string{"storage/archive"}},
-	{"golang.org/x/text", []string{"internal/charset", "storage/archive", "internal/source", "internal/tokenizer"}},
+	{"golang.org/x/text", []string{"internal/charset", "storage/archive", "internal/source", "internal/labelfile", "internal/tokenizer"}},
+	{"github.com/parquet-go", []string{"internal/parquet"}},
 	{"github.com/minio", []string{"storage/s3", "internal/tools/teststore"}},
 	{"github.com/vbauerster/mpb", []string{"coordinator/...", "worker"}},
 	{"github.com/jedib0t/go-pretty", []string{"coordinator/...", "worker"}},

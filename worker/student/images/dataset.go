@@ -28,7 +28,9 @@ func openDataset(ctx context.Context, name string, b storage.Bucket) (part, erro
 	if err != nil {
 		return part{}, err
 	}
-	return datasetPart(name, d, 0), nil
+	p := datasetPart(name, d, 0)
+	p.labels = d.Labels
+	return p, nil
 }
 
 func datasetPart(name string, d *dataset.Dataset, limit int) part {

@@ -57,7 +57,8 @@ type Set struct {
 	// Others are how many files beside the images are none, by their ending in lower case: see dataset.Unread.
 	Others map[string]int
 
-	parts []part
+	parts  []part
+	opened dataset.Parts // by OpenLabelled
 }
 
 // part are the images of one argument. Its labels are indices of its own classes.
@@ -68,17 +69,22 @@ type part struct {
 	count   int            // -1: not known
 	others  map[string]int // files beside the images that are none, by ending
 	all     func(ctx context.Context) iter.Seq2[Item, error]
+	labels  func(ctx context.Context) ([]int, error) // of a whole dataset, where all would read its images; else nil
 }
 
 // Open finds the images of arguments: "-" is standard input. What is not there, and an argument without images, is an
 // error. Only listings are read, but for standard input.
 func Open(ctx context.Context, args []string, stdin io.Reader) (*Set, error) {
+	return openEach(args, func(arg string) (part, error) { return open(ctx, arg, stdin) })
+}
+
+func openEach(args []string, open func(arg string) (part, error)) (*Set, error) {
 	if i := slices.Index(args, "-"); i >= 0 && slices.Contains(args[i+1:], "-") {
 		return nil, errors.New("standard input (-) is named twice")
 	}
 	s := &Set{}
 	for _, arg := range args {
-		p, err := open(ctx, arg, stdin)
+		p, err := open(arg)
 		if err != nil {
 			return nil, err
 		}
@@ -165,7 +171,7 @@ func (s *Set) As(classes []string) *Set {
 // ByFolder is the set in which images without a class have that of their folder, where all of an argument lie in one.
 // It fails for arguments whose images have no class then.
 func (s *Set) ByFolder() (*Set, error) {
-	other := &Set{Classes: slices.Clone(s.Classes), Count: s.Count, Others: s.Others, parts: slices.Clone(s.parts)}
+	other := &Set{Classes: slices.Clone(s.Classes), Count: s.Count, Others: s.Others, parts: slices.Clone(s.parts), opened: s.opened}
 	for i, p := range other.parts {
 		if len(p.classes) > 0 {
 			continue
@@ -178,7 +184,7 @@ func (s *Set) ByFolder() (*Set, error) {
 		if label < 0 {
 			label, other.Classes = len(other.Classes), append(other.Classes, class...)
 		}
-		other.parts[i].classes = class
+		other.parts[i].classes, other.parts[i].labels = class, nil
 		other.parts[i].all = func(ctx context.Context) iter.Seq2[Item, error] {
 			return func(yield func(Item, error) bool) {
 				for item, err := range p.all(ctx) {

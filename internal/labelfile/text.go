@@ -1,4 +1,4 @@
-package labels
+package labelfile
 
 import (
 	"bytes"
@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"iter"
+	"regexp"
 	"strings"
 
 	"pupil/internal/bounded"
@@ -51,9 +52,9 @@ type rows = iter.Seq[[]string]
 // parse finds the rows of a table in UTF-8, whatever separates their cells.
 func parse(data []byte) (rows, error) {
 	if bytes.IndexByte(data, 0) >= 0 {
-		return nil, errors.New(`it is no text; a spreadsheet saves one as "CSV UTF-8"`)
+		return nil, fmt.Errorf(`%w, and no text; a spreadsheet saves one as "CSV UTF-8"`, ErrNoTable)
 	}
-	if !bytes.Contains(data, []byte("\n")) { // lines of old Macs
+	if bytes.Count(data, []byte("\r")) > bytes.Count(data, []byte("\r\n")) { // lines of old Macs
 		data = bytes.ReplaceAll(data, []byte("\r"), []byte("\n"))
 	}
 	comma := delimiter(data)
@@ -76,7 +77,8 @@ func parse(data []byte) (rows, error) {
 func split(data []byte, comma rune, yield func([]string) bool) error {
 	in := &io.LimitedReader{R: bytes.NewReader(data)}
 	r := csv.NewReader(in)
-	r.Comma, r.LazyQuotes, r.FieldsPerRecord, r.TrimLeadingSpace, r.ReuseRecord = comma, true, -1, true, true
+	r.Comma, r.LazyQuotes, r.FieldsPerRecord, r.ReuseRecord = comma, true, -1, true
+	r.TrimLeadingSpace = comma != '\t' // it would take a tab after an empty cell for a space
 	for {
 		in.N = 4 * maxRow // a quote that is not closed makes one row of all lines; in UTF-8 a line may have three times its bytes
 		begin := r.InputOffset()
@@ -87,7 +89,7 @@ func split(data []byte, comma rune, yield func([]string) bool) error {
 		case errors.Is(err, io.EOF):
 			return nil
 		case err != nil:
-			return fmt.Errorf("it is no table: %w", err)
+			return fmt.Errorf("%w: %w", ErrNoTable, err)
 		}
 		full := false
 		for i := range row {
@@ -105,6 +107,7 @@ func split(data []byte, comma rune, yield func([]string) bool) error {
 func delimiter(data []byte) rune {
 	const most = 50
 	best, votes := rune(0), 0
+	all := min(most, bytes.Count(bytes.TrimSpace(data[:min(len(data), maxRow)]), []byte("\n"))+1)
 	for _, d := range "\t;,|" {
 		counts, rest := map[int]int{}, data
 		for i := 0; i < most && len(rest) > 0; i++ {
@@ -113,7 +116,7 @@ func delimiter(data []byte) rune {
 			counts[outside(line, byte(d))]++
 		}
 		for n, lines := range counts {
-			if n > 0 && lines > votes {
+			if n > 0 && lines > votes && 5*lines > all { // in a list a few names may have a comma
 				best, votes = d, lines
 			}
 		}
@@ -134,13 +137,18 @@ func outside(line []byte, d byte) int {
 	return n
 }
 
-// list reads lines of a name and, after the last space, a class: names may have spaces.
+// listLine is a line that begins with a picture's file.
+var listLine = regexp.MustCompile(`(?i)^"?(.*?)"?(\.(?:` + pictureEndings + `))"?\s+(.*)$`)
+
+// list reads lines of a name and a class. Both may have spaces: the name ends with a picture's extension, or else at the last space.
 func list(text []byte) rows {
 	return func(yield func([]string) bool) {
 		for raw := range bytes.Lines(text) {
 			line := string(bytes.TrimSpace(raw))
 			row := []string{line}
-			if i := strings.LastIndexAny(line, " \t"); i > 0 {
+			if m := listLine.FindStringSubmatch(line); m != nil {
+				row = []string{m[1] + m[2], m[3]}
+			} else if i := strings.LastIndexAny(line, " \t"); i > 0 {
 				row = []string{strings.TrimSpace(line[:i]), line[i+1:]}
 			}
 			if line != "" && !yield(row) {

@@ -1,0 +1,192 @@
+package labelfile
+
+import (
+	"fmt"
+	"net/url"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+	"unicode"
+
+	"golang.org/x/text/unicode/norm"
+)
+
+// Index finds pictures by what a file of labels calls them: a path or any end of it, with or without the extension, or a URL.
+type Index struct {
+	pictures []string
+	exact    map[string]int
+	rough    map[string]int // by roughKey; made when it is first needed
+	roughly  bool           // any name may be looked up there
+}
+
+// several stands for a name that more than one picture has.
+const several = -2
+
+// NewIndex indexes pictures by their paths, which have slashes.
+func NewIndex(pictures []string) *Index {
+	const deepest = 8 // folders of a path that are compared
+	x := &Index{pictures: pictures, exact: make(map[string]int, 2*len(pictures))}
+	for i, name := range pictures {
+		name = key(name)
+		for n, at := 0, len(name); at >= 0 && n <= deepest; n++ {
+			at = strings.LastIndexByte(name[:at], '/')
+			enter(x.exact, name[at+1:], i)
+			enter(x.exact, stem(name[at+1:]), i)
+		}
+	}
+	for i, name := range pictures { // a whole path is never ambiguous
+		if strings.Contains(name, "/") {
+			x.exact[key(name)] = i
+		}
+	}
+	return x
+}
+
+func enter(names map[string]int, name string, i int) {
+	if other, taken := names[name]; taken && other != i {
+		i = several
+	}
+	names[name] = i
+}
+
+// key is the form of a name in which spellings that Unicode or a file system takes for the same are equal.
+func key(name string) string { return strings.ToLower(norm.NFC.String(name)) }
+
+func stem(name string) string { return strings.TrimSuffix(name, path.Ext(name)) }
+
+// uploaded is what Label Studio puts before the name of a file that is uploaded.
+var uploaded = regexp.MustCompile(`^[0-9a-f]{8}-`)
+
+// roughKey is what is left of a file's name after an upload, a conversion or a spreadsheet: neither a prefix, an extension, spaces and
+// brackets, nor the zeros of 007.
+func roughKey(base string) string {
+	if isPicture(base) {
+		base = stem(base)
+	}
+	base = strings.Map(func(r rune) rune {
+		if unicode.IsLetter(r) || unicode.IsDigit(r) || r == '-' || r == '.' {
+			return r
+		}
+		return -1
+	}, base)
+	if base != "" && strings.Trim(base, "0123456789") == "" {
+		return "0" + strings.TrimLeft(base, "0")
+	}
+	return base
+}
+
+const pictureEndings = "jpg|jpeg|jfif|png|gif|bmp|tif|tiff|webp|ppm|pgm|pnm|heic|avif|dcm"
+
+var pictureEnding = strings.Split(pictureEndings, "|")
+
+// isPicture reports whether a cell looks like the name of a picture's file.
+func isPicture(cell string) bool {
+	ending := path.Ext(cell)
+	return ending != "" && slices.Contains(pictureEnding, strings.ToLower(ending[1:]))
+}
+
+func (x *Index) findRoughly(base string) int {
+	if x.rough == nil {
+		x.rough = make(map[string]int, len(x.pictures))
+		for i, name := range x.pictures {
+			name = key(path.Base(name))
+			enter(x.rough, roughKey(name), i)
+			enter(x.rough, roughKey(uploaded.ReplaceAllString(name, "")), i)
+		}
+	}
+	if i, ok := x.rough[roughKey(base)]; ok && base != "" {
+		return i
+	}
+	return -1
+}
+
+// find returns the number of a picture, several, or -1.
+func (x *Index) find(name string) int {
+	i, _ := x.match(name, "")
+	return i
+}
+
+// match is find for an entry of a split. It also returns how many elements of the picture's path the name has.
+func (x *Index) match(name, split string) (i, length int) {
+	const longest = 4096 // of a path on any system
+	if name == "" || len(name) > longest {
+		return -1, 0
+	}
+	name = key(strings.ReplaceAll(name, `\`, "/"))
+	if i, length = x.matchPath(name, split); i != -1 {
+		return i, length
+	}
+	if plain := fromURL(name); plain != name {
+		if i, length = x.matchPath(plain, split); i != -1 {
+			return i, length
+		}
+		name = plain
+	}
+	base := name[strings.LastIndexByte(name, '/')+1:]
+	if len(base) > 9 && base[8] == '-' && uploaded.MatchString(base) && isPicture(base) {
+		if i, length = x.matchPath(base[9:], split); i != -1 {
+			return i, length
+		}
+		return x.findRoughly(base[9:]), 1
+	}
+	if x.roughly {
+		return x.findRoughly(whole(base)), 1
+	}
+	return -1, 0
+}
+
+// matchPath drops folders from the front of a name until it is known: the file may have been written on another machine.
+func (x *Index) matchPath(name, split string) (i, length int) {
+	name = strings.TrimPrefix(name, "./")
+	if _, ok := x.exact[name]; !ok {
+		name = whole(name)
+	}
+	for rest, dropped := name, ""; rest != ""; dropped, rest, _ = strings.Cut(rest, "/") {
+		i, ok := x.exact[rest]
+		switch {
+		case !ok:
+			continue
+		case i == several:
+			for _, folder := range spellings[split] {
+				if i, ok := x.exact[folder+"/"+rest]; ok {
+					return i, 2
+				}
+			}
+			if rest != name {
+				return -1, 0 // of a folder that is not there
+			}
+		case dropped != "" && otherSplit(dropped, x.pictures[i]):
+			return -1, 0
+		}
+		return i, 1 + strings.Count(rest, "/")
+	}
+	return -1, 0
+}
+
+// otherSplit reports whether a folder is that of one split, and a picture is in that of another: test/1.jpg is not train/1.jpg.
+func otherSplit(folder, picture string) bool {
+	top, _, _ := strings.Cut(picture, "/")
+	a, b := splitWords[folder], splitWords[strings.ToLower(top)]
+	return a != "" && b != "" && a != b
+}
+
+// fromURL is the path in a URL, without escapes and a signature. Label Studio names local files as /data/local-files/?d=PATH.
+func fromURL(name string) string {
+	name, query, _ := strings.Cut(name, "?")
+	if local, ok := strings.CutPrefix(query, "d="); ok {
+		name = local
+	}
+	if plain, err := url.PathUnescape(name); err == nil && plain != name {
+		return key(strings.ReplaceAll(plain, `\`, "/"))
+	}
+	return name
+}
+
+// unrelated is an ErrUnrelated that shows how the names differ.
+func (x *Index) unrelated(name string) error {
+	if name == "" || len(x.pictures) == 0 {
+		return ErrUnrelated
+	}
+	return fmt.Errorf("%w: it has names such as %.200q, and the files such as %q", ErrUnrelated, name, x.pictures[0])
+}

@@ -1,0 +1,377 @@
+package labelfile
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"unicode"
+)
+
+// sheet is a table whose columns are being found.
+type sheet struct {
+	rows    rows
+	index   *Index
+	header  []string // nil: there is none
+	columns []column
+	image   int // the column of the pictures
+	split   int // that of their splits; -1 for none
+}
+
+// readSheet finds the columns of a table.
+func readSheet(all rows, pictures *Index, c Columns) (*reading, error) {
+	s := &sheet{rows: all, index: pictures}
+	if s.first() == nil {
+		return nil, fmt.Errorf("%w: it is empty", ErrNoTable)
+	}
+	if err := s.findImages(c.Image); err != nil {
+		s.index = new(*pictures)
+		if s.index.roughly = true; s.findImages(c.Image) != nil {
+			return nil, err
+		}
+	}
+	s.survey()
+	if s.hasBoxes() && c.Label == "" {
+		return nil, ErrBoxes
+	}
+	r := &reading{index: s.index}
+	classes, err := s.findClasses(c.Label, r)
+	if err != nil {
+		return nil, err
+	}
+	r.entries = func(yield func(entry, error) bool) {
+		for row := range s.rows {
+			e := entry{name: cell(row, s.image), split: splitWords[strings.ToLower(cell(row, s.split))]}
+			if e.classes, e.boxes = classes(row); !yield(e, nil) {
+				return
+			}
+		}
+	}
+	return r, nil
+}
+
+// findImages finds the column whose cells name pictures, and the header.
+func (s *sheet) findImages(wanted string) error {
+	if wanted != "" {
+		for row := range s.rows {
+			if s.image = position(row, wanted); s.image >= 0 {
+				return s.begin()
+			}
+		}
+		return fmt.Errorf("it has no column %q; its first row is %q", wanted, shown(s.first()))
+	}
+	hits, example := map[int]int{}, ""
+	for row := range s.rows {
+		for i, cell := range row {
+			file := isPicture(cell)
+			if file && example == "" {
+				example = strings.Clone(cell)
+			}
+			if at := s.index.find(cell); at >= 0 || at == several && file {
+				if hits[i]++; strings.Contains(cell, ".") { // a number may be the name of a picture by chance, its file's hardly
+					hits[i]++
+				}
+			}
+		}
+	}
+	s.image = -1
+	for i, n := range hits {
+		if s.image < 0 || n > hits[s.image] || n == hits[s.image] && i < s.image {
+			s.image = i
+		}
+	}
+	switch {
+	case s.image >= 0:
+		return s.begin()
+	case example != "":
+		return s.index.unrelated(example)
+	}
+	return fmt.Errorf("%w; its first row is %q", ErrUnrelated, shown(s.first()))
+}
+
+// begin cuts off what stands above the pictures. Titles and units may be there too: the header is the row with the most words, and one
+// that names a column of classes comes first.
+func (s *sheet) begin() error {
+	n, above, best, name := 0, -1, 0, ""
+	var header []string
+	for row := range s.rows {
+		name = cell(row, s.image)
+		if above < 0 && isPicture(name) {
+			above = n
+		}
+		if s.index.find(name) != -1 {
+			if above < 0 {
+				above = n
+			}
+			s.header, s.rows = header, skip(s.rows, above)
+			return nil
+		}
+		if score := headerScore(row); score > best && above < 0 {
+			header, best = slices.Clone(row), score
+		}
+		n++
+	}
+	return s.index.unrelated(name)
+}
+
+func headerScore(row []string) (score int) {
+	for _, c := range row {
+		if _, numeric := number(c); c != "" && !numeric {
+			score++
+		}
+		if slices.Contains(classNames, fold(c)) {
+			score += 2
+		}
+	}
+	return score
+}
+
+// skip leaves out the first rows.
+func skip(all rows, from int) rows {
+	return func(yield func([]string) bool) {
+		n := 0
+		for row := range all {
+			if n >= from && !yield(row) {
+				return
+			}
+			n++
+		}
+	}
+}
+
+func (s *sheet) first() []string {
+	for row := range s.rows {
+		return row
+	}
+	return nil
+}
+
+// shown is as much of a row as a message has room for.
+func shown(row []string) []string {
+	const cells = 12
+	var out []string
+	for _, c := range row[:min(len(row), cells)] {
+		out = append(out, fmt.Sprintf("%.40s", c))
+	}
+	if len(row) > cells {
+		out = append(out, "...")
+	}
+	return out
+}
+
+func cell(row []string, i int) string {
+	if i < 0 || i >= len(row) {
+		return ""
+	}
+	return row[i]
+}
+
+// position is the place of a column that a user names, -1 when the row does not have it.
+func position(row []string, wanted string) int {
+	if i := slices.IndexFunc(row, func(c string) bool { return key(c) == key(wanted) }); i >= 0 {
+		return i
+	}
+	if n, err := strconv.Atoi(wanted); err == nil && n >= 1 && n <= len(row) {
+		return n - 1
+	}
+	return -1
+}
+
+// fold leaves the letters and digits of a header, in lower case: Class Name, class_name and className are the same.
+func fold(header string) string {
+	return strings.Map(func(r rune) rune {
+		if unicode.IsLetter(r) || unicode.IsDigit(r) {
+			return r
+		}
+		return -1
+	}, key(header))
+}
+
+// What the column of classes is called, the surest first. vagueNames are also those of other columns.
+var (
+	classNames = strings.Fields(`label class category target labelname classname labels classes categoryname breed species variety choice finelabel
+		idclass classid labelid categoryid labelgroup diagnosis dx groundtruth classification tags tag findinglabels
+		klasse kategorie classe catégorie étiquette clase categoría categoria etiqueta etichetta klasa класс метка 标签 类别 ラベル クラス 라벨`)
+	vagueNames = strings.Fields("type name y annotation annotations")
+)
+
+// column is what the cells of a column are like.
+type column struct {
+	filled, numbers, bits, splits int
+	values                        map[string]bool // the first few different ones
+}
+
+// fewValues is how many values of a column are kept, and for how many columns.
+const fewValues = 100
+
+// survey looks at the rows that name pictures, and finds the column of splits.
+func (s *sheet) survey() {
+	for row := range s.rows {
+		if s.index.find(cell(row, s.image)) == -1 {
+			continue // totals, or a remark
+		}
+		s.columns = append(s.columns, make([]column, max(0, len(row)-len(s.columns)))...)
+		for i, text := range row {
+			if text != "" && i != s.image {
+				s.columns[i].add(text, i < fewValues)
+			}
+		}
+	}
+	s.split = slices.IndexFunc(s.columns, func(c column) bool { return c.filled > 0 && c.splits == c.filled })
+}
+
+func (c *column) add(text string, keep bool) {
+	c.filled++
+	if _, ok := number(text); ok {
+		c.numbers++
+	}
+	if _, ok := bit(text); ok {
+		c.bits++
+	}
+	if lower := strings.ToLower(text); splitWords[lower] != "" || lower == "unassigned" {
+		c.splits++
+	}
+	if keep && len(c.values) < fewValues && !c.values[text] {
+		if c.values == nil {
+			c.values = map[string]bool{}
+		}
+		c.values[strings.Clone(text)] = true
+	}
+}
+
+// repeats reports whether a column has several values, and some more than once.
+func (c column) repeats() bool { return len(c.values) > 1 && len(c.values) < c.filled }
+
+// bit reads a cell of a table that has a column for each class.
+func bit(cell string) (set, ok bool) {
+	switch strings.ToLower(whole(cell)) {
+	case "1", "true", "x":
+		return true, true
+	case "0", "false", "-1":
+		return false, true
+	}
+	return false, false
+}
+
+// where lists the columns beside those of pictures and splits that have cells and pass a test.
+func (s *sheet) where(test func(column) bool) (found []int) {
+	for i, c := range s.columns {
+		if c.filled > 0 && i != s.split && test(c) {
+			found = append(found, i)
+		}
+	}
+	return found
+}
+
+// hasBoxes reports whether the rows have coordinates. Tiny ImageNet's, which follow a name and a class, come with every picture of a
+// classification dataset.
+func (s *sheet) hasBoxes() bool {
+	if s.header == nil {
+		numeric := s.where(func(c column) bool { return c.numbers == c.filled && c.bits < c.filled })
+		return len(numeric) >= 4 && (s.image != 0 || !slices.Equal(numeric, []int{2, 3, 4, 5}))
+	}
+	has := func(names ...string) bool {
+		return slices.ContainsFunc(s.header, func(h string) bool { return slices.Contains(names, fold(h[strings.LastIndex(h, ".")+1:])) })
+	}
+	plain := func(name string) bool { return position(s.header, name) >= 0 }
+	return has("xmin", "bbox", "bboxes", "boxes", "bboxx", "xcenter", "encodedpixels") || plain("x1") && plain("y2") ||
+		plain("x") && plain("y") && has("w", "width")
+}
+
+// classesOf reads the classes in a row, and whether it has boxes.
+type classesOf func(row []string) (classes []string, boxes bool)
+
+// findClasses finds the column of the classes, or the columns, and describes it in r.
+func (s *sheet) findClasses(wanted string, r *reading) (classesOf, error) {
+	names := s.header
+	if names == nil {
+		names = s.first()
+	}
+	take := func(i int, sure bool) (classesOf, error) {
+		r.format, r.column, r.sure = fmt.Sprintf("column %d", i+1), fold(cell(s.header, i)), sure
+		if r.column != "" {
+			r.format = fmt.Sprintf("column %.40q", s.header[i])
+		}
+		if i == s.split {
+			s.split = -1
+		}
+		return func(row []string) ([]string, bool) { return inCell(cell(row, i)) }, nil
+	}
+	if wanted != "" {
+		if i := position(names, wanted); i >= 0 {
+			return take(i, true)
+		}
+		return nil, fmt.Errorf("it has no column %q; its first row is %q", wanted, shown(names))
+	}
+	if i := s.named(classNames); i >= 0 {
+		return take(i, true)
+	}
+	others := s.where(func(column) bool { return true })
+	if bits := s.where(func(c column) bool { return c.bits == c.filled }); s.header != nil && len(bits) > 1 &&
+		(len(bits) == len(others) || s.exclusive(bits)) {
+		r.format, r.sure = "a column for each class", true
+		return func(row []string) ([]string, bool) { return s.marked(row, bits), false }, nil
+	}
+	repeating := s.where(column.repeats)
+	switch vague := s.named(vagueNames); {
+	case len(others) == 0:
+		return nil, errors.New("it lists images, and no classes")
+	case len(others) == 1:
+		return take(others[0], false)
+	case vague >= 0 && (s.columns[vague].repeats() || len(repeating) == 0):
+		return take(vague, false)
+	case s.header == nil && slices.Contains(others, s.image+1):
+		r.format = fmt.Sprintf("column %d", s.image+2)
+		return s.following, nil
+	case len(repeating) == 1:
+		return take(repeating[0], false)
+	}
+	return nil, fmt.Errorf("its columns are %q, and none is called label or class; name those of the images and the classes with --label-columns %s,COLUMN",
+		shown(names), cmp.Or(cell(s.header, s.image), strconv.Itoa(s.image+1)))
+}
+
+// named is the column that has the first of some names; -1 for none.
+func (s *sheet) named(names []string) int {
+	found := -1
+	for i, h := range s.header {
+		if rank := slices.Index(names, fold(h)); rank >= 0 && i != s.image && i != s.split {
+			found, names = i, names[:rank]
+		}
+	}
+	return found
+}
+
+// marked are the headers of those columns in which a row has a 1.
+func (s *sheet) marked(row []string, bits []int) (classes []string) {
+	for _, i := range bits {
+		if set, _ := bit(cell(row, i)); set {
+			classes = append(classes, cell(s.header, i))
+		}
+	}
+	return classes
+}
+
+// exclusive reports whether nearly all rows have a 1 in exactly one of some columns.
+func (s *sheet) exclusive(bits []int) bool {
+	all, single := 0, 0
+	for row := range s.rows {
+		if all++; len(s.marked(row, bits)) == 1 {
+			single++
+		}
+	}
+	return 10*single >= 9*all
+}
+
+// following are the cell after a row's picture, and those after that which are classes too, as Vertex AI writes several.
+func (s *sheet) following(row []string) (classes []string, boxes bool) {
+	first := s.image + 1
+	classes, boxes = inCell(cell(row, first))
+	for i := first + 1; i < len(row); i++ {
+		if _, numeric := number(row[i]); !numeric && s.columns[first].values[row[i]] {
+			classes = append(classes, row[i])
+		}
+	}
+	return classes, boxes
+}

@@ -1,0 +1,70 @@
+package labelfile
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// The splits of a dataset.
+const (
+	Train      = "train"
+	Validation = "val"
+	Test       = "test"
+)
+
+// spellings are the words for each split.
+var spellings = map[string][]string{
+	Train:      {"train", "training", "trainval"},
+	Validation: {"val", "valid", "validation", "validate", "dev", "eval", "evaluation"},
+	Test:       {"test", "testing", "holdout"},
+}
+
+// splitWords are the splits by these words.
+var splitWords = func() map[string]string {
+	words := map[string]string{}
+	for split, all := range spellings {
+		for _, word := range all {
+			words[word] = split
+		}
+	}
+	return words
+}()
+
+var (
+	words   = regexp.MustCompile(`\p{Lu}?\p{Ll}+|\p{Lu}+|\pL+`)
+	fillers = []string{"dataset", "data", "set", "images", "image", "imgs", "img", "split", "labels"}
+)
+
+// SplitOf finds the split in the name of a folder or file; "" for none. rest is what else the name says, without numbers and words such as
+// "data": "" for train2017 and TestSet, "seg" for seg_train, and "tube" for test_tube.
+func SplitOf(name string) (split, rest string) {
+	var others []string
+	for _, word := range words.FindAllString(name, -1) {
+		word = strings.ToLower(word)
+		found := splitWords[word]
+		for _, filler := range fillers {
+			if short, ok := strings.CutSuffix(word, filler); ok && found == "" {
+				found = splitWords[short]
+			}
+		}
+		switch {
+		case found != "" && split != "" && found != split:
+			return "", "" // train_test_split
+		case found != "":
+			split = found
+		case !slices.Contains(fillers, word):
+			others = append(others, word)
+		}
+	}
+	if split == "" {
+		return "", ""
+	}
+	return split, strings.Join(others, " ")
+}
+
+// IsSplit reports whether a name is that of a split, and says nothing else.
+func IsSplit(name string) bool {
+	split, rest := SplitOf(name)
+	return split != "" && rest == ""
+}

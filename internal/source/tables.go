@@ -1,0 +1,302 @@
+package source
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+
+	"pupil/augment/filetype"
+	"pupil/internal/bounded"
+	"pupil/internal/charset"
+	"pupil/internal/labelfile"
+	"pupil/internal/plural"
+)
+
+// classTable is what one or several files of labels say about all pictures of a tree.
+type classTable struct {
+	*labelfile.Table
+	files []string // for people
+	notes []string // for when it is taken
+
+	taken, agrees bool   // by a split; with its folders
+	unused        string // why a split has not taken it
+}
+
+// search is the search for the labels of a tree's pictures.
+type search struct {
+	*contents
+	o      Options
+	splits []string // of the pictures, by their folders
+	index  *labelfile.Index
+
+	merged *classTable // nil: no file is taken
+	read   []file      // the files that it is made of
+	passed []string    // why others are not
+	fatal  error       // why one is not that would have given the classes
+}
+
+// finding is a file of labels that has been read.
+type finding struct {
+	file
+	*labelfile.Table
+	scope []int // the pictures that its own numbers stand for; nil for all
+}
+
+// findLabels reads the file of labels that the options name, or those that are with the pictures: one, or one for each split or folder.
+func (c *contents) findLabels(ctx context.Context, views []*contents, o Options) (*search, error) {
+	s := &search{contents: c, o: o, splits: make([]string, len(c.paths))}
+	if o.from != "" {
+		return s, nil
+	}
+	for _, v := range views {
+		for _, i := range v.at {
+			s.splits[i] = v.split
+		}
+	}
+	if o.Labels != "" {
+		t, name, err := openFile(ctx, o.Labels, `table of labels; a spreadsheet saves one as "CSV UTF-8"`)
+		if err != nil {
+			return nil, err
+		}
+		f, err := s.open(ctx, file{tree: t, name: name})
+		if err != nil {
+			return nil, fmt.Errorf("labels %s: %w", t.origin(name), err)
+		}
+		s.merge(f)
+	} else if s.try(ctx, c.labelFiles()); s.merged == nil {
+		s.try(ctx, c.labelFilesBeside(ctx))
+	}
+	if s.merged != nil && len(o.Classes) == 0 {
+		s.nameClasses(ctx)
+	}
+	return s, ctx.Err()
+}
+
+// try reads files, and merges the one that labels most pictures with those that label others.
+func (s *search) try(ctx context.Context, files []file) {
+	var good, doubtful []finding
+	for _, candidate := range files {
+		switch f, err := s.open(ctx, candidate); {
+		case err != nil:
+			s.pass(ctx, candidate, err)
+		case predictions.MatchString(path.Base(f.name)):
+			s.pass(ctx, candidate, errors.New("its name is that of predictions"))
+		case unconvincing(f.Table) != nil:
+			doubtful = append(doubtful, f)
+		default:
+			good = append(good, f)
+		}
+	}
+	rank := func(f finding) int {
+		if f.Sure {
+			return 3 * f.Named
+		}
+		return 2 * f.Named
+	}
+	slices.SortStableFunc(good, func(a, b finding) int { return cmp.Compare(rank(b), rank(a)) })
+	known := map[string]bool{}
+	for _, f := range slices.Concat(good, doubtful) {
+		classes := f.Distinct()
+		switch why := unconvincing(f.Table); {
+		case why != nil && !all(classes, func(class string) bool { return known[class] }): // a small split may have each class once
+			s.pass(ctx, f.file, why)
+		case s.merged != nil && 2*s.overlap(f) > f.Named:
+			s.pass(ctx, f.file, fmt.Errorf("%s labels the same images", some(s.merged.files)))
+		default:
+			s.merge(f)
+			for _, class := range classes {
+				known[class] = true
+			}
+		}
+	}
+}
+
+// unconvincing says why a table that nobody has named is not taken for one of classes.
+func unconvincing(t *labelfile.Table) error {
+	switch different := len(t.Distinct()); {
+	case t.Sure:
+	case different < 2:
+		return fmt.Errorf("its %s has one value for all images", t.Format)
+	case 2*different > t.Named:
+		return fmt.Errorf("its %s has %d different values for %s", t.Format, different, plural.Count(t.Named, "image"))
+	}
+	return nil
+}
+
+// pass remembers why a file that looks like labels is not taken.
+func (s *search) pass(ctx context.Context, f file, why error) {
+	if errors.Is(why, charset.ErrEncoding) {
+		any := *s
+		any.o.Columns.Encoding = "x-user-defined" // in which all bytes are something
+		if other, err := any.open(ctx, f); err == nil && unconvincing(other.Table) == nil {
+			s.fatal = cmp.Or(s.fatal, fmt.Errorf("labels %s: %w", f, why))
+		}
+	}
+	unrelated := errors.Is(why, labelfile.ErrUnrelated) || errors.Is(why, labelfile.ErrNoTable)
+	switch {
+	case errors.Is(why, labelfile.ErrTask):
+		s.fatal = cmp.Or(s.fatal, withoutLabels(fmt.Errorf("%s: %w", f, why)))
+		s.passed = append(s.passed, fmt.Sprintf("%s is not used: %v", f, why))
+	case unrelated && !f.likely():
+	case unrelated, bounded.Refused(why), errors.Is(why, errSpreadsheet):
+		s.passed = append(s.passed, fmt.Sprintf("%s is not read as a table of classes: %v; --labels names another file", f, why))
+	default:
+		s.passed = append(s.passed, passedOver(f.String(), why.Error()))
+	}
+}
+
+func passedOver(file, why string) string {
+	return fmt.Sprintf("%s is not used for the classes: %s; to use it, give --labels %[1]s", file, why)
+}
+
+// withoutLabels adds the way to use the pictures all the same to an error about their labels.
+func withoutLabels(err error) error {
+	return fmt.Errorf("%w (--labels none takes the pictures without labels)", err)
+}
+
+var errSpreadsheet = errors.New(`spreadsheets are not read, so save it as "CSV UTF-8"`)
+
+// open reads a file for the pictures that it is most likely about: those in its folder, and in the split that it is named after.
+func (s *search) open(ctx context.Context, f file) (finding, error) {
+	if slices.Contains(spreadsheets, filetype.Ending(f.name)) {
+		return finding{}, errSpreadsheet
+	}
+	data, err := f.tree.read(ctx, f.name, tableLimit)
+	if err != nil {
+		return finding{}, Reason(err)
+	}
+	folder, split := "", splitInPath(f.name)
+	if f.inside && path.Dir(f.name) != "." {
+		folder = path.Dir(f.name) + "/"
+	}
+	found, err := s.readFor(data, f, folder, split)
+	if split != "" && (err != nil || found.Missing > 0) {
+		if wider, failed := s.readFor(data, f, folder, ""); failed == nil && (err != nil || wider.Named > found.Named) {
+			return wider, nil
+		}
+	}
+	if errors.Is(err, charset.ErrEncoding) {
+		err = fmt.Errorf("%w; %s", err, saveText)
+	}
+	return found, err
+}
+
+// saveText is what to do when a table's encoding is not known.
+const saveText = `save it as "CSV UTF-8", or name its encoding: --label-encoding windows-1250, or another`
+
+func (s *search) readFor(data []byte, f file, folder, split string) (_ finding, err error) {
+	if !slices.ContainsFunc(s.raw, func(p string) bool { return strings.HasPrefix(p, folder) }) {
+		folder = ""
+	}
+	if !slices.Contains(s.splits, split) {
+		split = ""
+	}
+	found, index := finding{file: f}, s.index
+	if folder != "" || split != "" {
+		var paths []string
+		for i, p := range s.full {
+			if strings.HasPrefix(s.raw[i], folder) && (split == "" || s.splits[i] == split) {
+				found.scope, paths = append(found.scope, i), append(paths, strings.TrimPrefix(p, folder))
+			}
+		}
+		index = labelfile.NewIndex(paths)
+	} else if index == nil {
+		index = labelfile.NewIndex(s.full)
+		s.index = index
+	}
+	found.Table, err = labelfile.Read(data, index, labelfile.Columns(s.o.Columns))
+	return found, err
+}
+
+// picture is the number in the tree of a finding's picture i.
+func (f finding) picture(i int) int {
+	if f.scope == nil {
+		return i
+	}
+	return f.scope[i]
+}
+
+// overlap counts the pictures of a finding that have a class already.
+func (s *search) overlap(f finding) (n int) {
+	for i, class := range f.Classes {
+		if class != "" && s.merged.Classes[f.picture(i)] != "" {
+			n++
+		}
+	}
+	return n
+}
+
+func (s *search) merge(f finding) {
+	if s.merged == nil {
+		n := len(s.full)
+		s.merged = &classTable{Table: &labelfile.Table{
+			Classes: make([]string, n), Splits: make([]string, n), Tags: map[int][]string{}, Format: f.Format,
+			Sure: f.Sure || labelName.MatchString(path.Base(f.name)),
+		}}
+	}
+	t, split := s.merged, splitInPath(f.name)
+	for i, class := range f.Classes {
+		at := f.picture(i)
+		if t.Classes[at] != "" {
+			continue
+		}
+		if t.Classes[at], t.Splits[at] = class, cmp.Or(t.Splits[at], f.Splits[i]); class != "" {
+			t.Splits[at] = cmp.Or(f.Splits[i], split)
+		}
+		if tags := f.Tags[i]; tags != nil {
+			t.Tags[at] = tags
+		}
+	}
+	t.files, s.read = append(t.files, f.String()), append(s.read, f.file)
+	if f.Encoding != "" {
+		t.notes = append(t.notes, fmt.Sprintf("%s is not UTF-8, and is read as %s; if that is wrong, %s", f.file, f.Encoding, saveText))
+	}
+	if f.Missing > 0 {
+		t.notes = append(t.notes, fmt.Sprintf("%s of %s %s no image that is there", plural.Count(f.Missing, "row"), f.file, plural.Word(f.Missing, "names", "name")))
+	}
+}
+
+// nameClasses replaces classes that are numbers by the names in a list that comes with them.
+func (s *search) nameClasses(ctx context.Context) {
+	if !all(s.merged.Distinct(), func(class string) bool { _, err := strconv.Atoi(class); return err == nil }) {
+		return
+	}
+	for _, f := range s.nameLists(ctx, s.read[0]) {
+		if slices.ContainsFunc(s.read, func(other file) bool { return other.String() == f.String() }) {
+			continue
+		}
+		if data, err := f.tree.read(ctx, f.name, namesLimit); err == nil && s.merged.Rename(data) {
+			s.merged.Format, s.read = s.merged.Format+", named by "+path.Base(f.name), append(s.read, f)
+			return
+		}
+	}
+}
+
+// report notes which files were passed over, and takes those that were read off the count of unread files.
+func (s *search) report() {
+	const most = 4
+	switch t := s.merged; {
+	case t == nil:
+	case t.taken || t.agrees:
+		s.whole.Notes = append(s.whole.Notes, t.notes...)
+		read := map[string]bool{}
+		for _, f := range s.read {
+			read[f.String()] = true
+		}
+		for _, l := range s.leaves {
+			if !l.picture && read[s.tree.origin(l.path)] {
+				s.used(filetype.Ending(l.path), 1)
+			}
+		}
+	default:
+		s.passed = slices.Insert(s.passed, 0, passedOver(t.files[0], cmp.Or(t.unused, "its images are in none of the splits")))
+	}
+	if s.whole.Notes = append(s.whole.Notes, s.passed[:min(most, len(s.passed))]...); len(s.passed) > most {
+		s.note("%s passed over, too", plural.Count(len(s.passed)-most, "more file")+plural.Word(len(s.passed)-most, " is", " are"))
+	}
+}

@@ -1,0 +1,73 @@
+package dataset
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"pupil/internal/plain"
+	"pupil/internal/source"
+)
+
+// Values of SourceOptions.Labels that say where classes come from, in place of a file.
+const (
+	LabelsFolders    = source.Folders    // the top folders, whatever they are called
+	LabelsSubfolders = source.Subfolders // the folder that each picture is in
+	LabelsNames      = source.Names      // the names of the files
+	LabelsNone       = source.None
+)
+
+// ErrNotClasses says that folders are unlikely to be meant as classes. Test for it with errors.Is.
+var ErrNotClasses = source.ErrNotClasses
+
+// Parts are the splits of a place, in the order train, val, test; a place without splits is one part. The first has the notes and other
+// files that concern the whole place.
+type Parts []*Source
+
+// OpenParts finds the splits and classes at a path or URL, as `coordinator init` does. The parts must be closed, all at once.
+func OpenParts(ctx context.Context, place string, o SourceOptions) (Parts, error) {
+	found, err := source.OpenParts(ctx, place, o.inner())
+	return mapped(found, fromSource), err
+}
+
+// Close closes all parts.
+func (p Parts) Close() (err error) {
+	for _, s := range p {
+		err = errors.Join(err, s.Close())
+	}
+	return err
+}
+
+// Describe says what was understood: a line for the layout, one with the classes of each part, and the notes.
+func (p Parts) Describe() []string {
+	lines := []string{"layout: " + plain.Text(p[0].Layout)}
+	for _, s := range p {
+		line := s.Census()
+		if s.Split != "" {
+			line = s.Split + ": " + line
+		}
+		if s.Layout != p[0].Layout && len(s.Classes) > 0 {
+			line += "; " + plain.Text(s.Layout)
+		}
+		lines = append(lines, "  "+line)
+	}
+	for _, s := range p {
+		for _, note := range s.Notes {
+			if note = "note: " + plain.Short(plain.Line(note)); len(p) == 1 || !slices.Contains(lines, note) {
+				lines = append(lines, note)
+			}
+		}
+	}
+	return lines
+}
+
+// Census says how many images each class has: the first and the last few of many.
+func (s *Source) Census() string {
+	counts := make([]int, len(s.Classes)+1)
+	for _, m := range s.Images {
+		if m.Label < len(s.Classes) { // Import reports the others
+			counts[m.Label+1]++
+		}
+	}
+	return source.Census(s.Classes, counts[1:], counts[0])
+}

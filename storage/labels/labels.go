@@ -1,0 +1,33 @@
+package labels
+
+import "pupil/internal/labelfile"
+
+// These names pass on to internal/labelfile. The types are no aliases, so that what is added there is not promised to other programs.
+
+// MaxBytes is the largest table that is read: a row for each of a million pictures has half of it.
+const MaxBytes = labelfile.MaxBytes
+
+// Columns say where a table has what, each by the name in its header or by its position from 1 on. "" is found.
+type Columns struct {
+	Image, Label string
+
+	Encoding string // of the table's text, as web pages name it: windows-1250; "" is found, too
+}
+
+// Table is what a table says about pictures.
+type Table struct {
+	Classes  []string // by the pictures' numbers; "" for those that it gives no class, or several
+	Named    int      // pictures that have a class
+	Missing  int      // rows that name no picture
+	Encoding string   // it is no UTF-8: what it was taken for, for people
+}
+
+// Read reads a table about pictures, which are named by their paths: a cell may have the whole of one or its end, with or without the
+// extension.
+func Read(data []byte, pictures []string, c Columns) (*Table, error) {
+	t, err := labelfile.Read(data, labelfile.NewIndex(pictures), labelfile.Columns(c))
+	if err != nil {
+		return nil, err
+	}
+	return &Table{t.Classes, t.Named, t.Missing, t.Encoding}, nil
+}
