@@ -172,7 +172,7 @@ func TestTooLarge(t *testing.T) {
 		}},
 		{[]string{table}, map[string]string{
 			"huge.csv": "a table of labels may have 128", "row.csv": "line 1 has more than 1 MB", "quote.csv": "line 2 has more than 1 MB",
-			"lines.txt": "5 million lines", "cells.tsv": "50 million cells", "header.csv": "no column of it names",
+			"lines.txt": "5 million lines", "cells.tsv": "50 million cells", "header.csv": "names none of the images",
 		}},
 	} {
 		for _, form := range tt.commands {
