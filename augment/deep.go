@@ -168,12 +168,17 @@ func DeepSpan(data []byte) (Span, bool) {
 	return Span{}, false
 }
 
-// Unread returns how many pages and channels of a file no decoding reads.
+// Unread returns how many pages and channels of a file are not read.
 func Unread(data []byte) (pages, channels int) {
 	if f, err := sniff(data); err != nil || f.name != "TIFF" {
 		return 0, 0
 	}
 	l := tiff.LayoutOf(data)
+	if l.Alpha {
+		if r := deepRaster(data); r != nil && r.colours() == r.Channels {
+			l.Unread++
+		}
+	}
 	return max(0, l.Pages-1), l.Unread
 }
 

@@ -174,7 +174,7 @@ func drawSheet(ctx context.Context, d *dataset.Dataset, file string, images int)
 		if err != nil {
 			return err
 		}
-		if img, err := augment.Decode(data, 3); err == nil {
+		if img, err := augment.DecodeAtLeast(data, 3, sheet.Side); err == nil {
 			cells = append(cells, sheet.Cell{Name: sample.Name, Image: img})
 		}
 	}

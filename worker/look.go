@@ -233,7 +233,7 @@ func drawCaught(ctx context.Context, file string, d *dataset.Dataset, a *student
 			image := images[i*(len(images)-1)/max(1, count-1)]
 			_, data, err := d.Sample(ctx, image)
 			if err == nil {
-				row[i].Image, err = augment.Decode(data, 3)
+				row[i].Image, err = augment.DecodeAtLeast(data, 3, sheet.Side)
 			}
 			if err != nil {
 				return 0, err

@@ -119,18 +119,18 @@ func TestRuntimesByUsage(t *testing.T) {
 }
 
 func TestRuntimesWithTones(t *testing.T) {
-	drawing, deep := image.NewNRGBA(image.Rect(0, 0, 56, 56)), image.NewGray16(image.Rect(0, 0, 56, 56))
-	for i := range 56 * 56 {
-		x, y := i%56, i/56
-		drawing.SetNRGBA(x, y, color.NRGBA{A: uint8(4 * max(x, y))})
-		deep.SetGray16(x, y, color.Gray16{uint16(100 + x*y)})
+	drawing, deep := image.NewNRGBA(image.Rect(0, 0, 28, 28)), image.NewGray16(image.Rect(0, 0, 28, 28))
+	for i := range 28 * 28 {
+		x, y := i%28, i/28
+		drawing.SetNRGBA(x, y, color.NRGBA{A: uint8(9 * max(x, y))})
+		deep.SetGray16(x, y, color.Gray16{uint16(100 + 4*x*y)})
 	}
 	model := prepared(t, `"background": "white", "levels": [100, 3000]`)
 	for target, file := range map[string]string{"": "s.onnx", "opencv": "s.onnx", "tflite": "model.tflite"} {
 		folder := t.TempDir()
 		usage := exportOf(t, model, "--for", target, "--out", filepath.Join(folder, file)).Usage
 		for _, picture := range []image.Image{drawing, deep} {
-			agrees(t, folder, usage, testfile.PNG(t, picture), map[bool]float64{true: 0.04, false: 0.005}[target == "opencv"], model)
+			agrees(t, folder, usage, testfile.PNG(t, picture), 0.001, model)
 		}
 	}
 }

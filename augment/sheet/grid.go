@@ -17,6 +17,9 @@ type Cell struct {
 	Image *augment.Image
 }
 
+// Side is a shorter side, in pixels, that is enough for any image of a sheet.
+const Side = largestCell
+
 // GridColumns is how many images a row of a grid has.
 const GridColumns = 8
 

@@ -39,7 +39,8 @@ func NewRaster(width, height, channels int, white float32) (*Raster, error) {
 // Layout is what the header of a file says about its samples.
 type Layout struct {
 	Bits      int  // of a grey or RGB sample; 0: the colours are of another kind
-	GreyAlpha bool // the image is grey with alpha, which Decode ignores
+	Alpha     bool // a channel is declared as alpha
+	GreyAlpha bool // that is in a grey image, where Decode ignores it
 	Unread    int  // channels that are neither colours nor alpha
 	Pages     int  // images, not counting thumbnails and masks
 }
@@ -50,7 +51,7 @@ func LayoutOf(data []byte) Layout {
 	if err != nil {
 		return Layout{}
 	}
-	l := Layout{GreyAlpha: d.greyAlpha(), Pages: d.pages()}
+	l := Layout{Alpha: d.greyAlpha() || d.photometric == rgb && d.kept == 4, GreyAlpha: d.greyAlpha(), Pages: d.pages()}
 	if d.photometric <= rgb && d.compression != jpegs {
 		l.Bits = d.bits
 	}
@@ -113,6 +114,7 @@ func DecodeRaster(data []byte) (*Raster, error) {
 	if err := d.blocks(); err != nil {
 		return nil, err
 	}
+	d.dropFalseAlpha()
 	d.interpret()
 	return d.raster, nil
 }
@@ -144,6 +146,34 @@ func half(h uint16) float32 {
 	return float32(math.Ldexp(fraction, max(exponent, 1)-25)) * (1 - 2*float32(h>>15))
 }
 
+// opaque is the value of alpha that hides what is behind.
+func (d *decoder) opaque() float32 {
+	if d.format == floating {
+		return 1
+	}
+	return float32(math.Ldexp(1, d.bits-int(d.format-unsigned)) - 1)
+}
+
+// dropFalseAlpha removes a deep alpha channel that never comes near opaque, or goes far beyond it: programs declare any fourth channel as alpha.
+func (d *decoder) dropFalseAlpha() {
+	r := d.raster
+	if d.kept%2 == 1 || d.bits == 8 {
+		return
+	}
+	var highest float32
+	for pixel := range slices.Chunk(r.Values, d.kept) {
+		highest = max(highest, pixel[d.kept-1])
+	}
+	if share := highest / d.opaque(); share == 0 || share >= 0.5 && share <= 2 {
+		return
+	}
+	colours := r.Values[:0]
+	for pixel := range slices.Chunk(r.Values, d.kept) {
+		colours = append(colours, pixel[:d.kept-1]...)
+	}
+	r.Values, r.Channels, d.kept, d.extra = colours, d.kept-1, d.kept-1, 0
+}
+
 // interpret brings the stored values into the form that Raster describes.
 func (d *decoder) interpret() {
 	r, colours := d.raster, d.kept-1+d.kept%2
@@ -151,10 +181,7 @@ func (d *decoder) interpret() {
 	if err != nil || r.White > 0 {
 		missing = math.NaN()
 	}
-	opaque := float32(1)
-	if d.format != floating {
-		opaque = float32(math.Ldexp(1, d.bits-int(d.format-unsigned)) - 1)
-	}
+	opaque := d.opaque()
 	for pixel := range slices.Chunk(r.Values, d.kept) {
 		alpha := float32(1)
 		if colours < d.kept {

@@ -44,6 +44,7 @@ var (
 		"predicted floats": {row(little, 2, 1, 32, 3, []byte{0x3f, 1, 0x40, 0x80, 0, 0, 0, 0}, tag{id: 317, values: []uint32{3}}), 0, []float32{1, 2}},
 		"no data":          {row(little, 2, 1, 32, 3, stored(little, []float32{-9999, 3}), tag{id: 42113, raw: []byte("-9999\x00")}), 0, []float32{nan, 3}},
 		"grey and alpha":   {row(little, 2, 2, 8, 1, []byte{9, 255, 9, 0}, tag{id: 338, values: []uint32{2}}), 255, []float32{9, 1, 9, 0}},
+		"false alpha":      {row(little, 2, 2, 16, 1, stored(little, []uint16{1, 4095, 2, 0}), tag{id: 338, values: []uint32{2}}), 65535, []float32{1, 2}},
 		"five channels":    {row(little, 1, 5, 16, 1, stored(little, []uint16{1, 2, 3, 4, 5})), 65535, []float32{1}},
 	}
 )
@@ -76,7 +77,7 @@ func TestUnread(t *testing.T) {
 		pages, channels int
 	}{
 		"three pages": {chain(chain(one, 2), 0), 2, 0}, "a thumbnail": {chain(one, 1), 0, 0}, "a loop": {loop, 0, 0},
-		"five channels": {rasters["five channels"].file, 0, 4}, "alpha": {rasters["grey and alpha"].file, 0, 0},
+		"five channels": {rasters["five channels"].file, 0, 4}, "alpha": {rasters["grey and alpha"].file, 0, 0}, "false alpha": {rasters["false alpha"].file, 0, 1},
 	} {
 		if pages, channels := augment.Unread(c.file); pages != c.pages || channels != c.channels {
 			t.Errorf("%s: %d pages and %d channels are not read", name, pages, channels)

@@ -77,7 +77,7 @@ func (m *maker) chooseTones(p *recipe.Pictures, found appearance.Findings) {
 		p.Mean, p.Std = found.Mean, found.Std
 	}
 	if p.Background != "" {
-		m.Notice(fmt.Sprintf("transparent parts become %s, on which the rest shows best (views.background)", p.Background))
+		m.Notice(fmt.Sprintf("the pictures' alpha channel is read as transparency, and the background is %s, on which they show best (views.background)", p.Background))
 	}
 	if p.Levels != [2]float64{} {
 		m.Notice(fmt.Sprintf("pictures of more than 8 bits have values from about %g to %g, which are stretched to full contrast (views.levels)", p.Levels[0], p.Levels[1]))

@@ -54,7 +54,17 @@ func Check(ctx context.Context, s *job.Spec, stores bool) *Findings {
 	}
 	f.size(ctx, s, train)
 	f.bytes(s, m)
+	f.contrast(s, m)
 	return f
+}
+
+// contrast finds images that are nearly one colour, in a job that does nothing about it.
+func (f *Findings) contrast(s *job.Spec, m dataset.Manifest) {
+	const flat = 0.025 // 12 bits of 16 have about 0.015
+	if v := s.Views; slices.Max(m.Std) < flat && v.Background == "" && v.Levels == [2]float64{} && v.Student.Normalize == nil {
+		f.warn("dataset.train: the images are nearly one colour. Drawings on a transparent background need views.background, and 16-bit images " +
+			"views.levels; `coordinator views` shows the result, and `coordinator init` chooses both")
+	}
 }
 
 // bytes finds images that take longer to decode than a small network takes to learn from them, as photographs of phones do.

@@ -26,7 +26,7 @@ func folder(t *testing.T, n int, classes ...string) string {
 	for i, class := range classes {
 		for j := range n {
 			m := image.NewGray(image.Rect(0, 0, 32, 32))
-			m.Pix[0] = uint8(i*n + j)
+			copy(m.Pix, []uint8{uint8(i*n + j), 255, 255})
 			testfile.Write(t, filepath.Join(root, class, fmt.Sprint(j, ".png")), testfile.PNG(t, m))
 		}
 	}
@@ -65,6 +65,22 @@ func pack(t *testing.T, root string) string {
 		t.Fatal(err)
 	}
 	return place
+}
+
+func TestFlatImages(t *testing.T) {
+	root := t.TempDir()
+	for i, class := range []string{"disc", "ring"} {
+		drawing := image.NewNRGBA(image.Rect(0, 0, 32, 32))
+		drawing.Pix[4*i+3] = 255
+		testfile.Write(t, filepath.Join(root, class, "0.png"), testfile.PNG(t, drawing))
+	}
+	s := &job.Spec{Dataset: job.Dataset{Train: pack(t, root)}, Student: job.Student{Size: 32}}
+	for background, want := range map[string]int{"": 1, "white": 0} {
+		s.Views.Background = background
+		if got := strings.Join(preflight.Check(t.Context(), s, true).Warnings, "\n"); strings.Count(got, "views.background") != want {
+			t.Errorf("on %q: %s", background, got)
+		}
+	}
 }
 
 func TestCheck(t *testing.T) {

@@ -25,30 +25,38 @@ type Findings struct {
 // picture is what is kept of one.
 type picture struct {
 	span    augment.Span
+	deep    bool      // it has more than 8 bits
 	length  int       // 0: it cannot be decoded
 	hidden  []float64 // for each of the backgrounds, the share of what is drawn that has its colour; nil: it is opaque
 	moments [2]float64
 	shape   shape
 }
 
-// Survey looks at each picture.
-func (s Sample) Survey(ctx context.Context) (f Findings, err error) {
+// Survey looks at each picture. The levels come first, since they decide which background hides what.
+func (s Sample) Survey(ctx context.Context) (Findings, error) {
 	pictures := make([]picture, len(s.numbers))
-	if err := s.each(ctx, func(i int, data []byte) { pictures[i] = measure(data) }); err != nil {
-		return f, err
+	if err := s.each(ctx, func(i int, data []byte) { pictures[i].span, pictures[i].deep = augment.DeepSpan(data) }); err != nil {
+		return Findings{}, err
 	}
-	f.Tones = augment.Tones{Background: background(pictures), Levels: levels(pictures)}
-	if f.Tones != (augment.Tones{}) {
-		view := decoder(f.Tones)
+	tones := augment.Tones{Levels: levels(pictures)}
+	if err := s.each(ctx, func(i int, data []byte) { pictures[i].measure(data, tones.Levels) }); err != nil {
+		return Findings{}, err
+	}
+	if tones.Background = background(pictures); tones.Background != "" && tones.Background != augment.White {
 		err := s.each(ctx, func(i int, data []byte) {
-			if m, _, err := view.Decode(augment.Interpolated, data, 1, 0); err == nil {
+			if m := decode(data, tones); m != nil {
 				pictures[i].look(m)
 			}
 		})
 		if err != nil {
-			return f, err
+			return Findings{}, err
 		}
 	}
+	return s.sumUp(pictures, tones), nil
+}
+
+func (s Sample) sumUp(pictures []picture, tones augment.Tones) Findings {
+	f := Findings{Tones: tones}
 	var lengths []int
 	var spans []augment.Span
 	shapes := map[int][]*shape{}
@@ -60,7 +68,7 @@ func (s Sample) Survey(ctx context.Context) (f Findings, err error) {
 		}
 	}
 	if len(lengths) == 0 {
-		return Findings{}, nil
+		return Findings{}
 	}
 	slices.Sort(lengths)
 	n := float64(len(lengths))
@@ -69,42 +77,38 @@ func (s Sample) Survey(ctx context.Context) (f Findings, err error) {
 	if all := union(spans); f.Tones == (augment.Tones{}) && !slices.ContainsFunc(spans, augment.Span.Deep) && all.Faint() && all.Low < all.High {
 		f.Faint = all
 	}
-	return f, nil
+	return f
 }
 
-// decoder is a pipeline that only decodes, with valid tones.
-func decoder(t augment.Tones) *augment.Pipeline {
-	p, _ := augment.New(augment.Config{Size: 1, Channels: 3, Tones: t})
-	return p
+// decode returns a picture in RGB, or nil if it is broken.
+func decode(data []byte, t augment.Tones) *augment.Image {
+	p, err := augment.New(augment.Config{Size: 1, Channels: 3, Tones: t})
+	if err != nil {
+		return nil
+	}
+	m, _, _ := p.Decode(augment.Interpolated, data, 3, 0)
+	return m
 }
 
-var onWhite, onBlack = decoder(augment.Tones{Background: augment.White}), decoder(augment.Tones{Background: augment.Black})
-
-func measure(data []byte) (p picture) {
-	format, width, height, err := augment.Describe(data)
-	if err != nil {
-		return p
+// measure looks at a picture on white, and finds what other backgrounds would hide.
+func (p *picture) measure(data []byte, levels [2]float64) {
+	m := decode(data, augment.Tones{Background: augment.White, Levels: levels})
+	if m == nil {
+		return
 	}
-	m, _, err := onWhite.Decode(augment.Interpolated, data, 3, 0)
-	if err != nil {
-		return p
-	}
-	p.length = max(width, height)
-	p.look(m.Convert(1))
-	var deep bool
-	if p.span, deep = augment.DeepSpan(data); !deep {
+	if p.look(m); !p.deep {
 		p.span = m.Span()
 	}
-	if format != "JPEG" {
-		if dark, _, err := onBlack.Decode(augment.Interpolated, data, 3, 0); err == nil {
+	if format, _, _, _ := augment.Describe(data); format != "JPEG" {
+		if dark := decode(data, augment.Tones{Background: augment.Black, Levels: levels}); dark != nil {
 			p.hidden = hidden(m, dark)
 		}
 	}
-	return p
 }
 
-// look takes the moments and the shape of a grey image.
+// look takes the size, the moments and the shape.
 func (p *picture) look(m *augment.Image) {
+	m, p.length = m.Convert(1), max(m.Width, m.Height)
 	var sum, squares int64
 	for _, v := range m.Pix {
 		sum, squares = sum+int64(v), squares+int64(v)*int64(v)

@@ -61,7 +61,7 @@ func background(pictures []picture) string {
 func levels(pictures []picture) [2]float64 {
 	var spans []augment.Span
 	for _, p := range pictures {
-		if p.length > 0 && p.span.Deep() {
+		if p.deep {
 			spans = append(spans, p.span)
 		}
 	}

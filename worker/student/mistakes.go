@@ -40,7 +40,7 @@ func (e *evaluation) drawMistakes(ctx context.Context, test Features, guesses []
 		if err != nil {
 			return "", err
 		}
-		img, err := augment.Decode(data, 3)
+		img, err := augment.DecodeAtLeast(data, 3, sheet.Side)
 		if err != nil {
 			return "", fmt.Errorf("%s: %w", e.test.Describe(sample), err)
 		}
