@@ -74,7 +74,10 @@ func TestFlatImages(t *testing.T) {
 		drawing.Pix[4*i+3] = 255
 		testfile.Write(t, filepath.Join(root, class, "0.png"), testfile.PNG(t, drawing))
 	}
-	s := &job.Spec{Dataset: job.Dataset{Train: pack(t, root)}, Student: job.Student{Size: 32}}
+	s, err := job.Decode(fmt.Appendf(nil, "name: a\ndataset: {train: %q}\nepochs: 1\n", pack(t, root)), "job.yaml", nil)
+	if err != nil {
+		t.Fatal(err)
+	}
 	for background, want := range map[string]int{"": 1, "white": 0} {
 		s.Views.Background = background
 		if got := strings.Join(preflight.Check(t.Context(), s, true).Warnings, "\n"); strings.Count(got, "views.background") != want {

@@ -18,8 +18,6 @@ views:
   student:
     shift: 0.0625 # moved a little, differently each time
     flip: 0 # mirrored, a picture could be one of another class
-    brightness: 0.4 # lighter and darker
-    contrast: 0.4
     normalize:
       mean: [0.85745] # of the pictures as the network sees them
       std: [0.35]

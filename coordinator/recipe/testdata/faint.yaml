@@ -27,8 +27,6 @@ views:
       scale: [0.5, 1] # a random part of the picture, a new one each time
       ratio: [0.75, 1.33]
     flip: 0.5 # mirrored now and then; 0 where left and right matter
-    brightness: 0.2 # lighter and darker
-    contrast: 0.2
     normalize:
       mean: [0.14] # that of the weights, scaled to the few values that the pictures use
       std: [0.02]
