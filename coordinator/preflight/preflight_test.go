@@ -74,7 +74,7 @@ func TestFlatImages(t *testing.T) {
 		drawing.Pix[4*i+3] = 255
 		testfile.Write(t, filepath.Join(root, class, "0.png"), testfile.PNG(t, drawing))
 	}
-	s, err := job.Decode(fmt.Appendf(nil, "name: a\ndataset: {train: %q}\nepochs: 1\n", pack(t, root)), "job.yaml", nil)
+	s, err := job.Decode(fmt.Appendf(nil, "name: a\ndataset: {train: %q}\nepochs: 1\n", "file://"+pack(t, root)), "job.yaml", nil)
 	if err != nil {
 		t.Fatal(err)
 	}
