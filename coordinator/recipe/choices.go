@@ -206,7 +206,7 @@ func (r *Recipe) writeViews() {
 		f.set(view+"flip", 0.5, "mirrored now and then; 0 where left and right matter")
 	}
 	measured := w.Pictures.Levels != [2]float64{} || w.Pictures.Faint != [2]float64{} // the exact values may be what tells classes apart
-	if !measured && (r.net.size > small || w.Pictures.Train < many) { // of many small pictures the colours vary enough: more only slows the learning down
+	if !measured && (r.net.size > small || w.Pictures.Train < many) {                 // of many small pictures the colours vary enough: more only slows the learning down
 		f.set(view+"brightness", light, "lighter and darker")
 		f.set(view+"contrast", light, "")
 		if w.Pictures.Channels == 3 && !w.transfers() {
