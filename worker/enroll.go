@@ -152,13 +152,13 @@ func (e *enrolment) identities(cmd *cobra.Command, args []string) (*images.Set, 
 	if e.name != "" {
 		return openImages(cmd, args)
 	}
-	found, told, err := openLabelled(cmd, args, &e.labels)
+	found, told, err := openLabelled(cmd, args, &e.labels, false) // anna/ may have beach_1.jpg and party_1.jpg
 	if err != nil {
 		return nil, err
 	}
 	set, err := found.ByFolder()
 	if err != nil {
-		err = config.Usagef("whose images are these? %w. Put each identity into a folder of its own, or give --name", err)
+		err = config.Usagef("whose images are these? %w. Put each identity into a folder of its own, or give --name or --labels", err)
 	} else if names := found.Portraits(cmd.Context()); names != nil && e.labels.From == "" {
 		err = config.Usagef("all images would be one identity, %q, but they have %d different names, such as %q and %q; give --labels names to make "+
 			"each name an identity, or --name if they are one", set.Classes[0], len(names), names[0], names[1])

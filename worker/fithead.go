@@ -75,7 +75,7 @@ func (f *fitting) run(cmd *cobra.Command, from string, args []string) error {
 	if err != nil {
 		return err
 	}
-	set, told, err := openLabelled(cmd, args, &f.labels)
+	set, told, err := openLabelled(cmd, args, &f.labels, len(args) == 1)
 	if err != nil {
 		return err
 	}

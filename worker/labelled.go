@@ -14,14 +14,17 @@ import (
 const layoutsHelp = "Folders and archives may have any layout that `coordinator init` reads, such as a file of labels.\n"
 
 // openLabelled finds images to learn from, and says what it understood. told reports whether that includes all classes with their counts.
-func openLabelled(cmd *cobra.Command, args []string, l *config.Labels) (set *images.Set, told bool, err error) {
+func openLabelled(cmd *cobra.Command, args []string, l *config.Labels, guessNames bool) (set *images.Set, told bool, err error) {
 	columns, err := l.Columns()
 	if err != nil {
 		return nil, false, err
 	}
-	set, err = images.OpenLabelled(cmd.Context(), args, cmd.InOrStdin(), dataset.SourceOptions{Labels: l.From, Columns: columns}, func(line string) {
-		told = true
-		fmt.Fprintln(cmd.ErrOrStderr(), plain.Short(plain.Line(line)))
+	set, err = images.OpenLabelled(cmd.Context(), args, cmd.InOrStdin(), images.Options{
+		SourceOptions: dataset.SourceOptions{Labels: l.From, Columns: columns}, GuessNames: guessNames,
+		Say: func(line string) {
+			told = true
+			fmt.Fprintln(cmd.ErrOrStderr(), plain.Short(plain.Text(line)))
+		},
 	})
 	if err != nil {
 		return nil, false, config.Usage(err)

@@ -160,15 +160,16 @@ func (m *maker) openLabelled(ctx context.Context) (dataset.Parts, error) {
 	for _, line := range parts.Describe() {
 		m.Notice(line)
 	}
-	train := parts[0]
-	return slices.DeleteFunc(parts, func(s *dataset.Source) bool {
-		m.tellOthers(s)
-		useless := len(s.Classes) == 0 && len(train.Classes) > 0
-		if useless {
+	m.tellOthers(parts[0])
+	useful := dataset.Parts{parts[0]}
+	for _, s := range parts[1:] {
+		if m.tellOthers(s); len(s.Classes) > 0 || len(parts[0].Classes) == 0 {
+			useful = append(useful, s)
+		} else {
 			m.warn("%s has no labels to measure with, and is left out; name its folder with --unlabelled to learn from it", s.Split)
 		}
-		return useless
-	}), nil
+	}
+	return useful, nil
 }
 
 // openPictures finds the pictures of a place, which are read no larger than they are packed.

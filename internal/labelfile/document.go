@@ -22,7 +22,7 @@ import (
 type values = iter.Seq2[any, error]
 
 var (
-	jsonStart = regexp.MustCompile(`^\s*(\{\s*["}]|\[\s*[\[{"\]])`)
+	jsonStart = regexp.MustCompile(`^(\s*(\x60{3}|//|#).*\n)*\s*(\{\s*["}/]|\[\s*[\[{"\]])`)
 	xmlStart  = regexp.MustCompile(`^\s*<(\?xml|annotations?[\s>])`)
 )
 
@@ -31,18 +31,55 @@ func documents(data []byte) values {
 	const head = 512
 	switch start := charset.Unmark(data[:min(len(data), head)]); {
 	case jsonStart.Match(start):
-		return jsonValues(bytes.TrimSpace(charset.UTF8(data)))
+		return jsonValues(strict(charset.UTF8(data)))
 	case xmlStart.Match(start):
 		return func(yield func(any, error) bool) { yield(decodeXML(charset.UTF8(data))) }
 	}
 	return nil
 }
 
+// strict makes JSON of what Python and people write: NaN and Infinity become null, and comments, code fences and commas before a closing
+// bracket go. Lines keep their numbers.
+func strict(text []byte) []byte {
+	out := make([]byte, 0, len(text))
+	comma := -1 // in out, while only spaces have followed it
+	for len(text) > 0 {
+		n := 1
+		switch c := text[0]; {
+		case c == '"':
+			for ; n < len(text) && text[n] != '"'; n++ {
+				if text[n] == '\\' {
+					n++
+				}
+			}
+			n, comma = min(n+1, len(text)), -1
+		case c == '#' || c == '`' || bytes.HasPrefix(text, []byte("//")):
+			line, _, _ := bytes.Cut(text, []byte("\n"))
+			text = text[len(line):]
+			continue
+		case c == ',':
+			comma = len(out)
+		case (c == ']' || c == '}') && comma >= 0:
+			out[comma], comma = ' ', -1
+		case c > ' ':
+			comma = -1
+			if i := slices.IndexFunc(nonNumbers, func(word []byte) bool { return bytes.HasPrefix(text, word) }); i >= 0 {
+				out, text = append(out, "null"...), text[len(nonNumbers[i]):]
+				continue
+			}
+		}
+		out, text = append(out, text[:n]...), text[n:]
+	}
+	return bytes.TrimRight(out, " \t\r\n")
+}
+
+var nonNumbers = bytes.Fields([]byte("NaN Infinity -Infinity"))
+
 func jsonValues(text []byte) values {
 	return func(yield func(any, error) bool) {
 		d := json.NewDecoder(bytes.NewReader(text))
 		d.UseNumber()
-		array := bytes.HasPrefix(text, []byte("["))
+		array := bytes.HasPrefix(bytes.TrimSpace(text), []byte("["))
 		var err error
 		if array {
 			_, err = d.Token()

@@ -16,7 +16,7 @@ import (
 type Index struct {
 	pictures []string
 	exact    map[string]int
-	rough    map[string]int // by roughKey; made when it is first needed
+	rough    map[string]int // by roughKey; filled when it is first needed
 	roughly  bool           // any name may be looked up there
 }
 
@@ -26,7 +26,7 @@ const several = -2
 // NewIndex indexes pictures by their paths, which have slashes.
 func NewIndex(pictures []string) *Index {
 	const deepest = 8 // folders of a path that are compared
-	x := &Index{pictures: pictures, exact: make(map[string]int, 2*len(pictures))}
+	x := &Index{pictures: pictures, exact: make(map[string]int, 2*len(pictures)), rough: map[string]int{}}
 	for i, name := range pictures {
 		name = key(name)
 		for n, at := 0, len(name); at >= 0 && n <= deepest; n++ {
@@ -87,8 +87,7 @@ func isPicture(cell string) bool {
 }
 
 func (x *Index) findRoughly(base string) int {
-	if x.rough == nil {
-		x.rough = make(map[string]int, len(x.pictures))
+	if len(x.rough) == 0 {
 		for i, name := range x.pictures {
 			name = key(path.Base(name))
 			enter(x.rough, roughKey(name), i)

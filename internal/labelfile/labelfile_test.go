@@ -61,6 +61,9 @@ var formats = map[string]string{
 	"records by name":          "{" + twice(`"FILE":{"size":5NUMBER,"species":"CLASS"}`, ",") + "}",
 	"records by split*":        "{" + twice(`"SPLIT":[{"file":"FILE","label":"CLASS"}]`, ",") + "}",
 	"pairs":                    `{"labels":` + list(`["FILE","CLASS"]`) + `}`,
+	"JSON as people write it":  "```json\n// pets\n[" + twice(`{"file":"FILE","label":"CLASS","a":NaN,"b":"#,]\"",}`, ",\n") + ",\n]\n```",
+	"Label Studio, own names":  "annotator,animal,image\n1,cat,my cat.jpg\n2,fox,2.jpg\n2,fox,2.jpg\n",
+	"padded and coloured":      "file,label\nmy cat.jpg,cat\x00\x00\n2.jpg,\x1b[32mfox\x1b[0m\n2.jpg,#DIV/0!\n",
 	"a list":                   lines(`FILE CLASS`),
 	"pandas, with tabs":        "\tfile\tnote\tlabel\n" + lines("NUMBER\tFILE\t\tCLASS"),
 	"a column of splits*":      "file,animal,set\n" + lines(`FILE,CLASS,SPLIT`),
@@ -176,6 +179,18 @@ func TestOtherTasks(t *testing.T) {
 	got, err := read(column("label", 1, strings.Split(strings.Repeat("cat/dog/", 10)+"cat;dog", "/")...))
 	if err != nil || got.Named != 20 || fmt.Sprint(got.Tags) != "map[20:[cat dog]]" {
 		t.Errorf("one picture with two tags: %+v, %v", got, err)
+	}
+}
+
+// TestManyRows: a column of identifiers is no candidate for the classes, however long it is.
+func TestManyRows(t *testing.T) {
+	text, names := "id,file,animal\n", []string(nil)
+	for i := range 300 {
+		names = append(names, fmt.Sprintf("p%d.jpg", i))
+		text += fmt.Sprintf("x%d,%s,%s\n", i, names[i], []string{"cat", "fox"}[i%2])
+	}
+	if got, err := read(text, names); err != nil || fmt.Sprint(got.Distinct()) != "[cat fox]" {
+		t.Errorf("%v", err)
 	}
 }
 

@@ -92,7 +92,7 @@ func (b *Builder) add(column string, v any) {
 func (b *Builder) record(v any) error {
 	if cells, ok := v.([]any); ok {
 		for i, c := range cells {
-			b.add(fmt.Sprintf("#%d", i+1), c)
+			b.add(fmt.Sprintf("column%d", i+1), c)
 		}
 	} else {
 		b.add("", v)

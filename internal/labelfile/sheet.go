@@ -2,7 +2,6 @@ package labelfile
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -33,7 +32,7 @@ func readSheet(all rows, pictures *Index, c Columns) (*reading, error) {
 		}
 	}
 	s.survey()
-	if s.hasBoxes() && c.Label == "" {
+	if s.hasBoxes() && (c.Label == "" || strings.Contains(c.Label, ".")) { // a plain column that a user names is about the whole picture
 		return nil, ErrBoxes
 	}
 	r := &reading{index: s.index}
@@ -191,16 +190,20 @@ func fold(header string) string {
 
 // What the column of classes is called, the surest first. vagueNames are also those of other columns.
 var (
-	classNames = strings.Fields(`label class category target labelname classname labels classes categoryname breed species variety choice finelabel
+	classNames = strings.Fields(`label class category target labelname classname labels classes categoryname breed species variety choice finelabel cls
 		idclass classid labelid categoryid labelgroup diagnosis dx groundtruth classification tags tag findinglabels
 		klasse kategorie classe catégorie étiquette clase categoría categoria etiqueta etichetta klasa класс метка 标签 类别 ラベル クラス 라벨`)
 	vagueNames = strings.Fields("type name y annotation annotations")
+
+	// bookkeeping are columns that never have the classes, if there are others.
+	bookkeeping = strings.Fields("annotator annotationid createdat updatedat leadtime date time timestamp width height size license licence")
 )
 
 // column is what the cells of a column are like.
 type column struct {
 	filled, numbers, bits, splits int
 	values                        map[string]bool // the first few different ones
+	again                         bool            // one of these recurs
 }
 
 // fewValues is how many values of a column are kept, and for how many columns.
@@ -233,6 +236,7 @@ func (c *column) add(text string, keep bool) {
 	if lower := strings.ToLower(text); splitWords[lower] != "" || lower == "unassigned" {
 		c.splits++
 	}
+	c.again = c.again || c.values[text]
 	if keep && len(c.values) < fewValues && !c.values[text] {
 		if c.values == nil {
 			c.values = map[string]bool{}
@@ -242,14 +246,17 @@ func (c *column) add(text string, keep bool) {
 }
 
 // repeats reports whether a column has several values, and some more than once.
-func (c column) repeats() bool { return len(c.values) > 1 && len(c.values) < c.filled }
+func (c column) repeats() bool { return len(c.values) > 1 && c.again }
 
 // bit reads a cell of a table that has a column for each class.
 func bit(cell string) (set, ok bool) {
-	switch strings.ToLower(whole(cell)) {
+	if len(cell) > 1 {
+		cell = className(cell)
+	}
+	switch strings.ToLower(cell) {
 	case "1", "true", "x":
 		return true, true
-	case "0", "false", "-1":
+	case "0", "false", "-1", "":
 		return false, true
 	}
 	return false, false
@@ -314,10 +321,13 @@ func (s *sheet) findClasses(wanted string, r *reading) (classesOf, error) {
 		r.format, r.sure = "a column for each class", true
 		return func(row []string) ([]string, bool) { return s.marked(row, bits), false }, nil
 	}
-	repeating := s.where(column.repeats)
+	repeating := slices.DeleteFunc(slices.Clone(others), func(i int) bool {
+		name := fold(cell(s.header, i))
+		return slices.Contains(bookkeeping, name) || !s.columns[i].repeats() && !quantities.MatchString(name)
+	})
 	switch vague := s.named(vagueNames); {
 	case len(others) == 0:
-		return nil, errors.New("it lists images, and no classes")
+		return nil, fmt.Errorf("%w of labels: it lists images, and no classes", ErrNoTable)
 	case len(others) == 1:
 		return take(others[0], false)
 	case vague >= 0 && (s.columns[vague].repeats() || len(repeating) == 0):
@@ -325,7 +335,7 @@ func (s *sheet) findClasses(wanted string, r *reading) (classesOf, error) {
 	case s.header == nil && slices.Contains(others, s.image+1):
 		r.format = fmt.Sprintf("column %d", s.image+2)
 		return s.following, nil
-	case len(repeating) == 1:
+	case len(repeating) == 1 && (s.columns[repeating[0]].numbers == 0 || quantities.MatchString(fold(cell(s.header, repeating[0])))):
 		return take(repeating[0], false)
 	}
 	return nil, fmt.Errorf("its columns are %q, and none is called label or class; name those of the images and the classes with --label-columns %s,COLUMN",

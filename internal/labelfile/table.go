@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -172,10 +173,16 @@ func (t *Table) Distinct() []string {
 }
 
 // blanks are what programs write for a missing value, in lower case.
-var blanks = []string{"nan", "n/a", "#n/a", "null", "<na>"}
+var blanks = []string{"nan", "n/a", "#n/a", "null", "<na>", "#div/0!", "#ref!", "#value!", "#name?", "#num!", "#null!"}
 
 // className is a cell as the name of a class, which is also that of a folder in a dataset; "" for a missing value.
 func className(cell string) string {
+	if strings.Contains(cell, "\x1b") {
+		cell = colours.ReplaceAllString(cell, "")
+	}
+	if narrow := norm.NFKC.String(cell); narrow != cell && spacedNumber.MatchString(narrow) { // in full-width digits, or with no-break spaces
+		cell = strings.ReplaceAll(narrow, " ", "")
+	}
 	cell = strings.Join(strings.FieldsFunc(cell, func(r rune) bool { return unicode.IsSpace(r) || unicode.IsControl(r) }), " ")
 	if slices.Contains(blanks, strings.ToLower(cell)) {
 		return ""
@@ -183,7 +190,11 @@ func className(cell string) string {
 	return strings.Clone(slashes.Replace(norm.NFC.String(whole(cell)))) // the cell would keep its row in memory
 }
 
-var slashes = strings.NewReplacer("/", "-", `\`, "-")
+var (
+	slashes      = strings.NewReplacer("/", "-", `\`, "-")
+	colours      = regexp.MustCompile(`\x1b\[[\d;]*m`) // of a terminal
+	spacedNumber = regexp.MustCompile(`^\d+( \d{3})*$`)
+)
 
 // whole is an integer as 3 where a program has written it as 3.0, 3.00, 3e+00 or, in some countries, 3,0.
 func whole(cell string) string {

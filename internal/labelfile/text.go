@@ -51,6 +51,9 @@ type rows = iter.Seq[[]string]
 
 // parse finds the rows of a table in UTF-8, whatever separates their cells.
 func parse(data []byte) (rows, error) {
+	if head, _, _ := bytes.Cut(data, []byte("\n")); bytes.IndexByte(data, 0) >= 0 && bytes.ContainsAny(head, ",;\t") && bytes.IndexByte(head, 0) < 0 {
+		data = bytes.ReplaceAll(data, []byte{0}, nil) // which pads cells of a fixed width
+	}
 	if bytes.IndexByte(data, 0) >= 0 {
 		return nil, fmt.Errorf(`%w, and no text; a spreadsheet saves one as "CSV UTF-8"`, ErrNoTable)
 	}

@@ -23,6 +23,7 @@ func Is(head []byte) bool { return bytes.HasPrefix(head, []byte("PAR1\x15")) }
 type Row struct {
 	Header  []string // the paths of the columns that are not binary, with dots
 	Cells   []string // by column; a list is JSON, and a ClassLabel is its name
+	Label   string   // the column that is a ClassLabel, if there is just one
 	Picture []byte   // the first binary cell; nil for none
 	Name    string   // of the picture's file; may be ""
 }
@@ -110,12 +111,21 @@ var lists = strings.NewReplacer(".list.element", "", ".list.item", "")
 func readGroup(group parquet.RowGroup, columns []column, header []string, use func(Row) error) (err error) {
 	rows := group.Rows()
 	defer func() { err = errors.Join(err, rows.Close()) }()
+	var labels []string
+	for _, c := range columns {
+		if c.classes != nil && c.cell >= 0 {
+			labels = append(labels, header[c.cell])
+		}
+	}
 	buffer := make([]parquet.Row, 1) // values point into pages, which the next read may reuse
 	for left := group.NumRows(); left > 0; left-- {
 		if n, err := rows.ReadRows(buffer); n == 0 {
 			return damaged(errors.Join(err, io.ErrUnexpectedEOF))
 		}
 		row := Row{Header: header, Cells: make([]string, len(header))}
+		if len(labels) == 1 {
+			row.Label = labels[0]
+		}
 		buffer[0].Range(func(i int, values []parquet.Value) bool {
 			switch c := columns[i]; {
 			case c.picture && !values[0].IsNull():

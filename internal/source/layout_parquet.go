@@ -54,11 +54,12 @@ type extraction struct {
 	size   int64
 	files  map[string]member
 	table  labelfile.Builder
+	column string   // of the table: that of the classes, where the files say so
 	splits []string // by picture
 }
 
 // pictureColumn is the column of an extraction's table that names the pictures.
-const pictureColumn = "#picture"
+const pictureColumn = "picture"
 
 // fromParquets returns nil, nil for files without pictures.
 func fromParquets(ctx context.Context, t tree, files []string, o Options) (s *Source, err error) {
@@ -112,12 +113,13 @@ func (x *extraction) read(ctx context.Context, u *unpacked, name string) error {
 		x.files[picture] = member{size: length, open: x.section(offset, length)}
 		x.at, x.paths, x.splits = append(x.at, len(x.paths)), append(x.paths, picture), append(x.splits, split)
 		x.stamps = append(x.stamps, fmt.Sprint(length, crc32.ChecksumIEEE(row.Picture)))
-		x.table.Set(pictureColumn, picture)
 		for i, text := range row.Cells {
 			if text != row.Name || text == "" {
 				x.table.Set(row.Header[i], text)
 			}
 		}
+		x.table.Set(pictureColumn, picture)
+		x.column = row.Label
 		return cmp.Or(ctx.Err(), x.table.End())
 	})
 }
@@ -146,21 +148,19 @@ func (x *extraction) label(o Options) error {
 	if o.Labels != "" {
 		return errors.New("the labels of Parquet files are in them; --label-columns image,COLUMN names their column")
 	}
-	found, err := x.table.Read(labelfile.NewIndex(x.paths), labelfile.Columns{Image: pictureColumn, Label: o.Columns.Label})
+	found, err := x.table.Read(labelfile.NewIndex(x.paths), labelfile.Columns{Image: pictureColumn, Label: cmp.Or(o.Columns.Label, x.column)})
 	if err == nil {
 		err = unconvincing(found)
 	}
-	if o.from != None && (errors.Is(err, labelfile.ErrTask) || err != nil && o.Columns.Label != "") {
+	switch {
+	case o.from == None:
+		x.addUnlabelled()
+		return nil
+	case errors.Is(err, labelfile.ErrTask), err != nil && o.Columns.Label != "":
 		return withoutLabels(err)
-	}
-	if err != nil || o.from == None {
-		if err != nil {
-			x.note("the pictures have no labels: %v", err)
-		}
-		x.contents.table = &classTable{Table: &labelfile.Table{Splits: x.splits}}
-		for i, p := range x.paths {
-			x.add(i, p, -1)
-		}
+	case err != nil:
+		x.note("the pictures have no labels: %v", err)
+		x.addUnlabelled()
 		return nil
 	}
 	for i, split := range x.splits {
@@ -169,4 +169,11 @@ func (x *extraction) label(o Options) error {
 	x.contents.table = &classTable{Table: found, files: []string{"its row"}}
 	x.source.Layout += ", with the classes in " + found.Format
 	return x.classify(o, x.tableClass)
+}
+
+func (x *extraction) addUnlabelled() {
+	x.contents.table = &classTable{Table: &labelfile.Table{Splits: x.splits}}
+	for i, p := range x.paths {
+		x.add(i, p, -1)
+	}
 }

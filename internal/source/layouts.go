@@ -132,8 +132,8 @@ func fromPictures(ctx context.Context, c *contents, o Options) (parts []*Source,
 		parts = append(parts, v.source)
 	}
 	labels.report()
-	if tops, _ := views[0].tops(); labels.fatal != nil && !views[0].tabled && (err != nil || len(tops) < 2) {
-		return nil, labels.fatal
+	if refusal := labels.refusal(views[0], err != nil); refusal != nil {
+		return nil, refusal
 	}
 	if errors.Is(err, ErrNotClasses) && len(labels.passed) > 0 {
 		err = fmt.Errorf("%w\n%s", err, labels.passed[0])

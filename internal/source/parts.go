@@ -65,7 +65,7 @@ func fromSplits(ctx context.Context, splits []Split, o Options) (parts []*Source
 // divided is a source in the splits that its labels give. Pictures without one are trained on.
 func (s *Source) divided() []*Source {
 	of := func(m Image) string { return cmp.Or(m.split, SplitTrain) }
-	if !slices.ContainsFunc(s.Images, func(m Image) bool { return of(m) == SplitTrain }) ||
+	if !slices.ContainsFunc(s.Images, func(m Image) bool { return of(m) == SplitTrain && (m.Label >= 0 || len(s.Classes) == 0) }) ||
 		!slices.ContainsFunc(s.Images, func(m Image) bool { return of(m) != SplitTrain }) {
 		return []*Source{s}
 	}

@@ -32,24 +32,26 @@ type search struct {
 	*contents
 	o      Options
 	splits []string // of the pictures, by their folders
-	index  *labelfile.Index
+	scopes map[[2]string]scope // by folder and split
 
 	merged *classTable // nil: no file is taken
 	read   []file      // the files that it is made of
 	passed []string    // why others are not
 	fatal  error       // why one is not that would have given the classes
+
+	overrules bool // that file is called labels, so that folders are unlikely to be classes
 }
 
 // finding is a file of labels that has been read.
 type finding struct {
 	file
 	*labelfile.Table
-	scope []int // the pictures that its own numbers stand for; nil for all
+	pictures []int // the numbers in the tree that its own stand for
 }
 
 // findLabels reads the file of labels that the options name, or those that are with the pictures: one, or one for each split or folder.
 func (c *contents) findLabels(ctx context.Context, views []*contents, o Options) (*search, error) {
-	s := &search{contents: c, o: o, splits: make([]string, len(c.paths))}
+	s := &search{contents: c, o: o, splits: make([]string, len(c.paths)), scopes: map[[2]string]scope{}}
 	if o.from != "" {
 		return s, nil
 	}
@@ -141,6 +143,7 @@ func (s *search) pass(ctx context.Context, f file, why error) {
 	switch {
 	case errors.Is(why, labelfile.ErrTask):
 		s.fatal = cmp.Or(s.fatal, withoutLabels(fmt.Errorf("%s: %w", f, why)))
+		s.overrules = s.overrules || labelName.MatchString(path.Base(f.name)) && !errors.Is(why, labelfile.ErrBoxes)
 		s.passed = append(s.passed, fmt.Sprintf("%s is not used: %v", f, why))
 	case unrelated && !f.likely():
 	case unrelated, bounded.Refused(why), errors.Is(why, errSpreadsheet):
@@ -189,42 +192,38 @@ func (s *search) open(ctx context.Context, f file) (finding, error) {
 // saveText is what to do when a table's encoding is not known.
 const saveText = `save it as "CSV UTF-8", or name its encoding: --label-encoding windows-1250, or another`
 
-func (s *search) readFor(data []byte, f file, folder, split string) (_ finding, err error) {
+// scope is the pictures that a file is read for.
+type scope struct {
+	pictures []int // their numbers in the tree
+	index    *labelfile.Index
+}
+
+func (s *search) readFor(data []byte, f file, folder, split string) (finding, error) {
 	if !slices.ContainsFunc(s.raw, func(p string) bool { return strings.HasPrefix(p, folder) }) {
 		folder = ""
 	}
 	if !slices.Contains(s.splits, split) {
 		split = ""
 	}
-	found, index := finding{file: f}, s.index
-	if folder != "" || split != "" {
+	in, known := s.scopes[[2]string{folder, split}]
+	if !known {
 		var paths []string
 		for i, p := range s.full {
 			if strings.HasPrefix(s.raw[i], folder) && (split == "" || s.splits[i] == split) {
-				found.scope, paths = append(found.scope, i), append(paths, strings.TrimPrefix(p, folder))
+				in.pictures, paths = append(in.pictures, i), append(paths, strings.TrimPrefix(p, folder))
 			}
 		}
-		index = labelfile.NewIndex(paths)
-	} else if index == nil {
-		index = labelfile.NewIndex(s.full)
-		s.index = index
+		in.index = labelfile.NewIndex(paths)
+		s.scopes[[2]string{folder, split}] = in
 	}
-	found.Table, err = labelfile.Read(data, index, labelfile.Columns(s.o.Columns))
-	return found, err
-}
-
-// picture is the number in the tree of a finding's picture i.
-func (f finding) picture(i int) int {
-	if f.scope == nil {
-		return i
-	}
-	return f.scope[i]
+	t, err := labelfile.Read(data, in.index, labelfile.Columns(s.o.Columns))
+	return finding{f, t, in.pictures}, err
 }
 
 // overlap counts the pictures of a finding that have a class already.
 func (s *search) overlap(f finding) (n int) {
 	for i, class := range f.Classes {
-		if class != "" && s.merged.Classes[f.picture(i)] != "" {
+		if class != "" && s.merged.Classes[f.pictures[i]] != "" {
 			n++
 		}
 	}
@@ -241,7 +240,7 @@ func (s *search) merge(f finding) {
 	}
 	t, split := s.merged, splitInPath(f.name)
 	for i, class := range f.Classes {
-		at := f.picture(i)
+		at := f.pictures[i]
 		if t.Classes[at] != "" {
 			continue
 		}
@@ -275,6 +274,22 @@ func (s *search) nameClasses(ctx context.Context) {
 			return
 		}
 	}
+}
+
+// refusal is the error about a file of labels that ends the command, unless the view to train on has classes that are as good.
+func (s *search) refusal(train *contents, failed bool) error {
+	tops, _ := train.tops()
+	switch {
+	case s.fatal == nil || train.tabled:
+		return nil
+	case train.named:
+		return fmt.Errorf("%w\n--labels names takes the classes from the names of the files", s.fatal)
+	case failed || len(tops) < 2:
+		return s.fatal
+	case s.overrules || all(namesOf(tops), isBatch):
+		return fmt.Errorf("%w\n--labels folders takes %s as the classes", s.fatal, some(namesOf(tops)))
+	}
+	return nil
 }
 
 // report notes which files were passed over, and takes those that were read off the count of unread files.

@@ -17,18 +17,27 @@ import (
 	"pupil/storage/location"
 )
 
+// Options are those of OpenLabelled.
+type Options struct {
+	dataset.SourceOptions
+	GuessNames bool              // the names of files may be their classes, even if Labels does not say so
+	Say        func(line string) // gets what was understood
+}
+
 // OpenLabelled is Open for images to learn from. Folders and archives have the classes that dataset.OpenParts finds, and of several splits
-// only the one to train on is taken. Each line of what was understood goes to say. The set must be closed.
-func OpenLabelled(ctx context.Context, args []string, stdin io.Reader, o dataset.SourceOptions, say func(line string)) (_ *Set, err error) {
+// only the one to train on is taken. The set must be closed.
+func OpenLabelled(ctx context.Context, args []string, stdin io.Reader, o Options) (_ *Set, err error) {
 	var opened dataset.Parts
 	o.Shown = true
+	say := o.Say
 	s, err := openEach(args, func(arg string) (part, error) {
 		if !hasLayout(ctx, arg) {
 			return open(ctx, arg, stdin)
 		}
-		parts, err := dataset.OpenParts(ctx, arg, o)
-		if err == nil && o.Labels == "" && len(args) > 1 && strings.HasPrefix(parts[0].Layout, source.LayoutNames) {
-			return open(ctx, arg, stdin) // each folder is a class, whatever its files are called
+		parts, err := dataset.OpenParts(ctx, arg, o.SourceOptions)
+		opened = append(opened, parts...)
+		if err == nil && o.Labels == "" && !o.GuessNames && strings.HasPrefix(parts[0].Layout, source.LayoutNames) {
+			return open(ctx, arg, stdin)
 		}
 		if errors.Is(err, source.ErrEmpty) {
 			return open(ctx, arg, stdin) // for its ErrNone
@@ -36,7 +45,6 @@ func OpenLabelled(ctx context.Context, args []string, stdin io.Reader, o dataset
 		if err != nil {
 			return part{}, fmt.Errorf("images of %s: %w", location.Redact(arg), errors.Unwrap(err))
 		}
-		opened = append(opened, parts...)
 		if len(args) == 1 || len(parts[0].Classes) > 0 {
 			for _, line := range parts.Describe() {
 				say(line)

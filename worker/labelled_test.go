@@ -1,0 +1,41 @@
+package main
+
+import (
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+// TestFitHeadSaysWhatItUnderstood: a head is fitted to the labels of a file, and only to those of train.
+func TestFitHeadSaysWhatItUnderstood(t *testing.T) {
+	photos := album(t, map[string][]byte{
+		"train/1.png": square(t, 1), "train/2.png": square(t, 2), "train/3.png": square(t, 12), "train/4.png": square(t, 13), "test/5.png": square(t, 3),
+		"labels.json": []byte(`{"near": ["1.png", "2.png", "5.png"], "far": ["3.png", "4.png"]}`),
+	})
+	out := filepath.Join(t.TempDir(), "head.safetensors")
+	_, said, err := perform(fitHeadCommand(), nil, teacher, photos, "--out", out, "--holdout", "0")
+	if err != nil || !strings.HasPrefix(said, "layout: classes in ") || !strings.Contains(said, "train: 4 pictures in 2 classes: far (2), near (2)") {
+		t.Errorf("%q, %v", said, err)
+	}
+	if _, said, err := perform(fitHeadCommand(), nil, teacher, test, "--out", out, "--iterations", "1", "--c", "1"); err != nil ||
+		!strings.HasPrefix(said, "1000 pictures in 10 classes: ") {
+		t.Errorf("a packed dataset: %q, %v", said, err)
+	}
+}
+
+func TestEnrollPortraits(t *testing.T) {
+	root := album(t, map[string][]byte{
+		"people/anna_1.png": square(t, 1), "people/anna_2.png": square(t, 2), "people/bert_1.png": square(t, 12), "people/bert_2.png": square(t, 13),
+		"carl/IMG_1.png": square(t, 5), "carl/carl at sea.png": square(t, 6),
+	})
+	people, file := filepath.Join(root, "people"), filepath.Join(t.TempDir(), "people.gallery")
+	if err := fails(enrollCommand(), teacher, people, "--gallery", file); err == nil || !strings.Contains(err.Error(), `"anna" and "bert"; give --labels names`) {
+		t.Errorf("portraits of several people: %v", err)
+	}
+	if _, said, err := perform(enrollCommand(), nil, teacher, people, "--gallery", file, "--labels", "names"); err != nil || !strings.Contains(said, "anna (2), bert (2)") {
+		t.Errorf("by their names: %q, %v", said, err)
+	}
+	if _, said, err := perform(enrollCommand(), nil, teacher, filepath.Join(root, "carl"), "--gallery", file); err != nil || !strings.Contains(said, "carl (2)") {
+		t.Errorf("one person: %q, %v", said, err)
+	}
+}
