@@ -32,7 +32,7 @@ func readSheet(all rows, pictures *Index, c Columns) (*reading, error) {
 		}
 	}
 	s.survey()
-	if s.hasBoxes() && (c.Label == "" || strings.Contains(c.Label, ".")) { // a plain column that a user names is about the whole picture
+	if s.hasBoxes() {
 		return nil, ErrBoxes
 	}
 	r := &reading{index: s.index}

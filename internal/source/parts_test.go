@@ -142,7 +142,7 @@ var downloads = map[string]struct {
 		"", "error", "crop the objects",
 	},
 	"tags and cameras": {"{a,b}/1", files{"labels.csv": "a/1.png,cat|dog\nb/1.png,cat"}, "", "error", "several tags"},
-	"prices": {"{1,2,3}", files{"a.csv": "file,price\n1.png,1.5\n2.png,2.25\n3.png,9.99"}, "", "error", "numbers to predict"},
+	"prices":           {"{1,2,3}", files{"a.csv": "file,price\n1.png,1.5\n2.png,2.25\n3.png,9.99"}, "", "error", "numbers to predict"},
 }
 
 // TestDownloads: a folder, its zip archive and its tar file give the same.

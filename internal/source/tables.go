@@ -31,7 +31,7 @@ type classTable struct {
 type search struct {
 	*contents
 	o      Options
-	splits []string // of the pictures, by their folders
+	splits []string            // of the pictures, by their folders
 	scopes map[[2]string]scope // by folder and split
 
 	merged *classTable // nil: no file is taken
