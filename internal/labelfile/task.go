@@ -94,7 +94,7 @@ func (t *Table) measures(classes []string, column string) bool {
 	case fractions:
 		return rare || len(values) > 10
 	case quantities.MatchString(column):
-		return len(values) > 10 || rare && len(values) > 5
+		return len(values) > 10 || rare
 	}
 	sparse := slices.Max(values)-slices.Min(values) > 2*float64(len(values))
 	return rare && sparse && len(values) > 8 && !strings.HasSuffix(column, "id") && (column == "target" || column != "" && !t.Sure)

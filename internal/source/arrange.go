@@ -18,6 +18,7 @@ import (
 var (
 	containerName = regexp.MustCompile(`(?i)^(all|raw|jpe?g|png)?[ _-]?(images?|imgs?|pictures|photos|data|dataset|files|obj_\w+_data)$`)
 	maskName      = regexp.MustCompile(`(?i)^(masks?|labels?|annotations?|ann|ground[ _-]?truths?|gt|segmentation\w*|trimaps)$`)
+	heapName      = regexp.MustCompile(`(?i)unlabell?ed|predict|inference|^samples?$`)
 	partName      = regexp.MustCompile(`(?i)^(\w+[ _-])?(fold|part|batch|split|shard|chunk|subset|images|data)[ _-]?\d+$`)
 	seriesName    = regexp.MustCompile(`^((?i:video|vid|clip|session|day|week|cam|camera|site|take|run|trip|seq|set)[ _-]?\d+|` +
 		`(19|20)\d\d([ ._-]?\d\d){0,2}|\d{3}[A-Z_]{5})$`)
@@ -180,8 +181,8 @@ func (c *contents) splitFolders() (views []*contents) {
 			others = append(others, t)
 		}
 	}
-	if train == nil || len(folders) < 2 && (kind != "" || !train.nested() || slices.ContainsFunc(others, top.nested)) {
-		return nil // a class, beside bus and car
+	if train == nil || len(folders) < 2 && (kind != "" || !train.nested() || !all(namesOf(others), heapName.MatchString)) {
+		return nil // train may be a class, beside bus and car
 	}
 	var known []string
 	for _, split := range splitNames {
@@ -292,14 +293,10 @@ func (c *contents) doubt() error {
 	named := slices.DeleteFunc(slices.Clone(tops), func(t top) bool {
 		return !labelfile.IsSplit(t.name) && !partName.MatchString(t.name) || strings.EqualFold(t.name, "train") && t.direct > 0
 	})
-	nested := slices.DeleteFunc(slices.Clone(tops), func(t top) bool { return !t.nested() })
-	deep := 0
-	for _, t := range nested {
-		deep += t.count
-	}
+	nested := slices.DeleteFunc(slices.Clone(tops), func(t top) bool { return !t.nested() || heapName.MatchString(t.name) })
 	switch {
 	case c.merged:
-	case 2*deep > len(c.paths):
+	case len(nested) > 0:
 		t := slices.MaxFunc(nested, func(a, b top) int { return cmp.Compare(a.count, b.count) })
 		return fmt.Errorf("the classes would be %s, but %s holds only further folders (%s): give the folder that has the classes, such as %s, or "+
 			"--labels subfolders for the folders that the pictures are in; %w", some(namesOf(tops)), t.name, some(t.folders),

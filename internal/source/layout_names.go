@@ -18,6 +18,8 @@ var (
 	classFirst = regexp.MustCompile(`^(\pL[\pL\pM' _-]*?)(?:[ ._-]+\(?\d.*|\d+|\.[0-9a-z]*\d[0-9a-z.-]*)$`)
 	classLast  = regexp.MustCompile(`^[\d._-]*\d[ ._-]+(\pL[\pL\pM' _-]*)$`)
 
+	leadingNumber = regexp.MustCompile(`^\d+[_ -]`) // the class of 3_001.png, for a user who says that the names have one
+
 	// deviceName is how cameras, phones and programs begin the names of files.
 	deviceName = regexp.MustCompile(`(?i)^(img|image|images|dsc[a-z]?|dcim|pxl|mvimg|vid|dji|gopr|imag|pict?|picture|photo|foto|bild|scan|frame|file|` +
 		`screen ?shot|bildschirmfoto|whatsapp|signal|snapchat|fb|received|download|untitled|unnamed|copy|capture|sample|cam|camera|win|pano|` +
@@ -51,12 +53,16 @@ func namedClass(file string) (class string, numbered bool) {
 // nearly all must have such a name, and classes must recur.
 func fromNames(_ context.Context, c *contents, o Options) (*Source, error) {
 	asked := o.from == Names
-	if !asked && (o.from != "" || !o.divide || !c.flat() || c.train != nil && !c.train.named) {
+	if !asked && (o.from != "" || !o.divide || !c.flat()) {
 		return nil, nil
 	}
 	classes, named, example := make([]string, len(c.paths)), 0, ""
 	for i, p := range c.paths {
-		if class, numbered := namedClass(p); class != "" && (asked || numbered && NamedClass(p) != "") {
+		class, numbered := namedClass(p)
+		if asked && class == "" {
+			class = strings.TrimRight(leadingNumber.FindString(path.Base(p)), "_- ")
+		}
+		if class != "" && (asked || numbered && NamedClass(p) != "") {
 			classes[i], named, example = class, named+1, path.Base(p)
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"path"
 	"slices"
 	"strconv"
@@ -62,6 +63,9 @@ func (c *contents) findLabels(ctx context.Context, views []*contents, o Options)
 	}
 	if o.Labels != "" {
 		t, name, err := openFile(ctx, o.Labels, `table of labels; a spreadsheet saves one as "CSV UTF-8"`)
+		if errors.Is(err, fs.ErrNotExist) {
+			return nil, fmt.Errorf("--labels takes a file, or folders, subfolders, names or none: %w", err)
+		}
 		if err != nil {
 			return nil, err
 		}
