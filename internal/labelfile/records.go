@@ -39,17 +39,19 @@ func (b *Builder) End() error {
 	if b.writer == nil {
 		b.writer = csv.NewWriter(&b.body)
 	}
+	before := b.body.Len()
 	err := b.writer.Write(b.row)
-	if b.row = b.row[:0]; b.body.Len() > MaxBytes {
+	b.writer.Flush()
+	if b.row = b.row[:0]; b.body.Len()-before > maxRow {
+		return fmt.Errorf("%w: a record has more than %d MB; keep only the images and their classes", bounded.ErrTooLarge, maxRow>>20)
+	}
+	if b.body.Len() > MaxBytes {
 		return fmt.Errorf("%w: as a table it has more than %d MB; keep only the images and their classes", bounded.ErrTooLarge, MaxBytes>>20)
 	}
 	return err
 }
 
 func (b *Builder) rows() rows {
-	if b.writer != nil {
-		b.writer.Flush()
-	}
 	return func(yield func([]string) bool) {
 		if len(b.header) > 0 && yield(b.header) {
 			_ = split(b.body.Bytes(), ',', yield) // it is well-formed

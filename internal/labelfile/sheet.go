@@ -356,7 +356,10 @@ func (s *sheet) named(names []string) int {
 // marked are the headers of those columns in which a row has a 1.
 func (s *sheet) marked(row []string, bits []int) (classes []string) {
 	for _, i := range bits {
-		if set, _ := bit(cell(row, i)); set {
+		if i >= len(row) {
+			break
+		}
+		if set, _ := bit(row[i]); set {
 			classes = append(classes, cell(s.header, i))
 		}
 	}

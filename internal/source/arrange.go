@@ -137,10 +137,12 @@ func (c *contents) unwrapped(known []string) *contents {
 		}
 		inner := c.below(t.name)
 		if !container && len(t.folders) == 1 { // anna/holiday/1.jpg is still one class, anna
-			if deeper, _ := inner.unwrapped(known).tops(); len(deeper) < 2 {
+			inner.wrapper = path.Join(c.wrapper, t.name)
+			inner = inner.unwrapped(known)
+			if deeper, _ := inner.tops(); len(deeper) < 2 {
 				return c
 			}
-			return inner.unwrapped(known)
+			return inner
 		}
 		c.leaveOut(masks, 0, "which look like masks: Pupil learns one class for each whole picture")
 		c = inner

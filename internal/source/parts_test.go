@@ -77,6 +77,7 @@ var downloads = map[string]struct {
 }{
 	"class folders":         {"{cat,dog}/{1,2}", nil, "", pets, "a folder for each class"},
 	"wrapped":               {"archive/PetImages/{cat,dog}/{1,2}", nil, "", pets, ""},
+	"wrapped deeply":        {strings.Repeat("a/b/", 30) + "{cat,dog}/{1,2}", nil, "", pets, ""},
 	"one class":             {"anna/{1,2}", nil, "", "anna=2", ""},
 	"trains and buses":      {"{train,bus,test_tube}/1", nil, "", "bus=1 test_tube=1 train=1", ""},
 	"classes by year":       {"{cat,dog}/{2023,2024}/1", nil, "", pets, ""},
