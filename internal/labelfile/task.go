@@ -13,10 +13,10 @@ import (
 )
 
 // ErrTask says that labels are those of another task than classification. Test for it with errors.Is.
-var ErrTask = errors.New("Pupil learns one class for each whole picture")
+var ErrTask = errors.New("but Pupil learns one class for each whole picture")
 
 // ErrBoxes is the ErrTask of object detection and segmentation.
-var ErrBoxes = fmt.Errorf("it has boxes or outlines of objects, but %w, so crop the objects into a folder for each class", ErrTask)
+var ErrBoxes = fmt.Errorf("it has boxes or outlines of objects, %w, so crop the objects into a folder for each class", ErrTask)
 
 // inCell reads a cell that may hold a list, as JSON or Python writes one, or Label Studio's {"choices": [...]}.
 func inCell(text string) (classes []string, boxes bool) {
@@ -40,7 +40,7 @@ func inList(v any) (classes []string, boxes bool) {
 func (t *Table) checkTask(column string, pictures []string) error {
 	classes := t.Distinct()
 	if t.measures(classes, column) {
-		return fmt.Errorf("it has numbers to predict, such as %s and %s, but %w, so group them into a few named ranges",
+		return fmt.Errorf("it has numbers to predict, such as %s and %s, %w, so group them into a few named ranges",
 			classes[0], classes[len(classes)-1], ErrTask)
 	}
 	if len(classes) > 0 && !slices.ContainsFunc(classes, func(c string) bool { return splitWords[strings.ToLower(c)] == "" }) {
@@ -61,7 +61,7 @@ func (t *Table) checkTask(column string, pictures []string) error {
 		i := slices.Min(slices.Collect(maps.Keys(t.Tags)))
 		example = fmt.Sprintf("%s has %s", pictures[i], Quoted(t.Tags[i]))
 	}
-	return fmt.Errorf("it gives %s several tags (%s), but %w, so keep one tag for each picture or train a student for each tag",
+	return fmt.Errorf("it gives %s several tags (%s), %w, so keep one tag for each picture or train a student for each tag",
 		plural.Count(len(t.Tags), "picture"), example, ErrTask)
 }
 
