@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -44,6 +45,7 @@ type shortened struct {
 	Cosine    float64          `json:"cosine,omitempty"`   // without a classifier: of the features with those of float32, on average
 	HeldOut   bool             `json:"held_out,omitempty"` // they are the held-out images of the student's run
 
+	Spared  float64     `json:"spared,omitempty"`  // share of the multiply-adds that an int8 file does in float32
 	Refused *[2]float64 `json:"refused,omitempty"` // shares whose novelty is above 1, in float32 and with shorter numbers
 }
 
@@ -52,6 +54,8 @@ type pixels struct {
 	images  [][]byte
 	labels  []int
 	heldOut bool
+
+	calibration [][]byte // for int8 only
 }
 
 // measure runs the file's network on the pictures that the user gives, or on the held-out ones of the run. For int8 it first calibrates the Config.
@@ -73,8 +77,11 @@ func (e *exporting) measure(cmd *cobra.Command, m *student.Model, c *export.Conf
 	default:
 		return quality{}, nil
 	}
-	passes := map[export.Precision]int{export.Float32: 1, export.Float16: 2, export.Int8: 3}[c.Precision]
-	meter := newMeter(cmd.ErrOrStderr(), passes*len(p.images))
+	work := len(p.images)
+	if c.Precision != export.Float32 {
+		work += len(p.images) + export.QuantizePasses*min(len(p.calibration), export.QuantizeImages)
+	}
+	meter := newMeter(cmd.ErrOrStderr(), work)
 	defer meter.close()
 	var done atomic.Int64
 	c.Progress = func() { meter.set(int(done.Add(1))) }
@@ -136,10 +143,10 @@ func pictureCount(n int, heldOut bool) string {
 // shorten readies the Config for its precision, and compares what it then computes with what float32 has computed.
 func shorten(m *student.Model, c *export.Config, p pixels, before computed, notice func(string)) (_ *shortened, after computed, err error) {
 	if c.Precision == export.Int8 {
-		if len(p.images) < fewPictures {
-			notice(fmt.Sprintf("note: %s should be calibrated with a hundred pictures or more; here are: %d", export.Int8, len(p.images)))
+		if len(p.calibration) < fewPictures {
+			notice(fmt.Sprintf("note: %s should be calibrated with a hundred pictures or more; here are: %d", export.Int8, len(p.calibration)))
 		}
-		if c.Ranges, err = export.Calibrate(m.Network, m.State, *c, p.images); err != nil {
+		if c.Quantized, err = export.Quantize(m.Network, m.State, *c, p.calibration); err != nil {
 			return nil, after, err
 		}
 	}
@@ -148,6 +155,9 @@ func shorten(m *student.Model, c *export.Config, p pixels, before computed, noti
 	}
 	s := &shortened{Precision: c.Precision, Pictures: len(p.images), HeldOut: p.heldOut}
 	s.compare(before.outputs, after.outputs, p.labels, len(c.Classes()) > 0)
+	if c.Quantized != nil {
+		s.Spared = c.Quantized.Spared()
+	}
 	if d := c.Detector; d != nil {
 		c.Detector = d.Shifted(before.features, after.features)
 		s.Refused = &[2]float64{refused(d.Scores(before.features)), refused(c.Detector.Scores(after.features))}
@@ -195,10 +205,14 @@ func (s *shortened) compare(before, after [][]float32, labels []int, classified 
 }
 
 func (s *shortened) String() string {
+	text := s.cost()
 	if r := s.Refused; r != nil {
-		return fmt.Sprintf("%s\nnone of these with %s: %.1f%%, with %s: %.1f%%", s.cost(), export.Float32, 100*r[0], s.Precision, 100*r[1])
+		text += fmt.Sprintf("\nnone of these with %s: %.1f%%, with %s: %.1f%%", export.Float32, 100*r[0], s.Precision, 100*r[1])
 	}
-	return s.cost()
+	if s.Spared > 0 {
+		text += fmt.Sprintf("\n%.0f%% of the multiply-adds are done in %s, since %s would spoil those layers", 100*s.Spared, export.Float32, s.Precision)
+	}
+	return text
 }
 
 func (s *shortened) cost() string {
@@ -224,34 +238,54 @@ func cosine(a, b []float32) float64 {
 	return ab / math.Sqrt(aa*bb)
 }
 
-// pixels reads the pictures to measure with; there may be none. The user's folders may have the classes' new names or their trained ones.
+// pixels reads the pictures to measure and calibrate with; there may be none. The user's folders may have the classes' new names or their trained ones.
 func (e *exporting) pixels(cmd *cobra.Command, m *student.Model, classes, trained []string) (pixels, error) {
-	if len(e.pictures) > 0 {
-		set, err := openImages(cmd, e.pictures)
-		if err != nil {
-			return pixels{}, err
-		}
-		labels := images.Match(set.Classes, classes)
-		for i, old := range images.Match(set.Classes, trained) {
-			if labels[i] < 0 {
-				labels[i] = old
-			}
-		}
-		return readPixels(cmd, m, set, labels, measured)
+	if len(e.pictures) == 0 {
+		return e.pixelsOfRun(cmd, m, trained)
 	}
-	t, err := m.Training(cmd.Context())
-	if errors.Is(err, student.ErrNoTraining) || err == nil && t.Test == nil {
-		return pixels{}, nil
-	}
+	set, err := openImages(cmd, e.pictures)
 	if err != nil {
 		return pixels{}, err
 	}
-	set := images.FromDataset(t.Test, measured)
-	p, err := readPixels(cmd, m, set, images.Match(set.Classes, trained), measured)
-	if p.heldOut = true; err != nil && cmd.Context().Err() == nil && e.precision != string(export.Int8) { // the file does not depend on them
-		fmt.Fprintf(cmd.ErrOrStderr(), "note: the file is not measured: %v\n", err)
-		return pixels{}, nil
+	labels := images.Match(set.Classes, classes)
+	for i, old := range images.Match(set.Classes, trained) {
+		if labels[i] < 0 {
+			labels[i] = old
+		}
 	}
+	p, err := readPixels(cmd, m, set, labels, measured)
+	if e.precision == string(export.Int8) {
+		p.calibration = p.images
+	}
+	return p, err
+}
+
+// pixelsOfRun measures with the run's held-out images, and calibrates with its training images.
+func (e *exporting) pixelsOfRun(cmd *cobra.Command, m *student.Model, classes []string) (p pixels, err error) {
+	t, err := m.Training(cmd.Context())
+	if errors.Is(err, student.ErrNoTraining) {
+		return p, nil
+	}
+	if err != nil {
+		return p, err
+	}
+	if t.Test != nil {
+		set := images.FromDataset(t.Test, measured)
+		p, err = readPixels(cmd, m, set, images.Match(set.Classes, classes), measured)
+		if p.heldOut = true; err != nil { // the file does not depend on them
+			fmt.Fprintf(cmd.ErrOrStderr(), "note: the held-out images cannot be read: %v\n", err)
+			p = pixels{}
+		}
+	}
+	if e.precision != string(export.Int8) {
+		return p, context.Cause(cmd.Context())
+	}
+	set := images.FromDataset(t.Train, export.QuantizeImages)
+	seen, err := readPixels(cmd, m, set, images.Match(set.Classes, nil), export.QuantizeImages) // without labels: they would flatter the file
+	if len(p.images) == 0 {
+		p = seen
+	}
+	p.calibration = seen.images
 	return p, err
 }
 

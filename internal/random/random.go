@@ -26,6 +26,7 @@ const (
 	PurposeLook                       // the order in which a teacher with a head sees images
 	PurposeReview                     // the trees, folds and samples of a review of pictures
 	PurposeNovelty                    // the order in which a detector of other things takes its pictures
+	PurposeQuantize                   // the windows that int8 is calibrated with: image, operation
 )
 
 // Stream is a sequence of pseudo-random numbers. It is not safe for concurrent use; make one where it is needed, that

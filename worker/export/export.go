@@ -33,9 +33,10 @@ type Config struct {
 	Detector  *novelty.Detector
 	NoneClass bool
 
-	Precision Precision // of a Target's file; "": float32
-	Ranges    []Range   // for int8
-	Progress  func()    // called by Calibrate and Compute after each image, from several goroutines; nil: nobody
+	Precision Precision  // of a Target's file; "": float32
+	Quantized *Quantized // for int8
+	Ranges    []Range    // for int8 without Quantized
+	Progress  func()     // called by Quantize, Calibrate and Compute after each image, from several goroutines; nil: nobody
 
 	form form // of an ONNX file for a Target
 }

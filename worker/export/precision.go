@@ -13,6 +13,7 @@ import (
 	"pupil/internal/net/encode"
 	"pupil/internal/net/graph"
 	"pupil/internal/net/infer"
+	"pupil/internal/net/quantize"
 	"pupil/worker/nn"
 )
 
@@ -23,7 +24,7 @@ type Precision string
 const (
 	Float32 Precision = "float32"
 	Float16 Precision = "float16" // weights; what is computed of them is float32
-	Int8    Precision = "int8"    // weights and all that is computed, but for probabilities. Config.Ranges says for which values
+	Int8    Precision = "int8"    // weights and what is computed; see Quantized.Spared. It needs Config.Quantized
 )
 
 // Range is from the least to the greatest value that a layer gives.
@@ -72,16 +73,55 @@ func (c *Config) lower(n *nn.Network, s *nn.State) (*graph.Graph, error) {
 	case Float16:
 		return g.MapWeights(encode.AsFloat16), nil
 	case Int8:
-		if len(c.Ranges) != len(g.Values) {
-			return nil, fmt.Errorf("export: int8: %d ranges for %d values; Calibrate gives them", len(c.Ranges), len(g.Values))
+		if c.Quantized != nil {
+			return c.Quantized.net, nil
 		}
-		// On x86 processors without VNNI, ONNX Runtime adds two products of 8 bits in 16 bits, which all but filters of 7 bits can exceed.
-		return g.Round(func(v int) [2]float32 { return c.Ranges[v] }, map[bool]float32{true: 64, false: 127}[c.form.pixels]), nil
+		if len(c.Ranges) != len(g.Values) {
+			return nil, fmt.Errorf("export: int8: %d ranges for %d values, and nothing from Quantize", len(c.Ranges), len(g.Values))
+		}
+		return g.Round(func(v int) [2]float32 { return c.Ranges[v] }, c.steps()), nil
 	}
 	return nil, fmt.Errorf("export: the precision is %q; there are %s, %s and %s", c.Precision, Float32, Float16, Int8)
 }
 
-// Calibrate finds the Ranges that int8 needs, from images of the kind that the student will see: [size, size, channels], 0 to 255.
+// steps are how many a weight in int8 has on either side of 0. On x86 processors without VNNI, ONNX Runtime adds two products of 8 bits in 16 bits,
+// which all but filters of 7 bits can exceed.
+func (c *Config) steps() float32 {
+	if c.form.pixels {
+		return 64
+	}
+	return 127
+}
+
+// Quantized is a network in int8, with the classifier and for the target of the Config that it was made with.
+type Quantized struct{ net *graph.Graph }
+
+// Quantize uses QuantizeImages at most, and reports progress QuantizePasses times for each.
+const (
+	QuantizeImages = quantize.Images
+	QuantizePasses = quantize.Passes
+)
+
+// Spared is the share of the multiply-adds that are done in float32: those of first layers which int8 would spoil.
+func (q *Quantized) Spared() float64 {
+	return quantize.Share(q.net, slices.IndexFunc(q.net.Roundings, func(r graph.Rounding) bool { return r != graph.Rounding{} }))
+}
+
+// Quantize makes what int8 needs, from images of the kind that the student will see: [size, size, channels], 0 to 255.
+func Quantize(n *nn.Network, s *nn.State, c Config, images [][]byte) (*Quantized, error) {
+	c.Precision = Float32
+	g, err := c.lowered(n, s)
+	if err != nil {
+		return nil, err
+	}
+	if g, err = quantize.Int8(g, quantize.Config{Images: images, Most: c.steps(), Progress: c.Progress}); err != nil {
+		return nil, fmt.Errorf("export: int8: %w", err)
+	}
+	return &Quantized{g}, nil
+}
+
+// Calibrate finds the Ranges of plain rounding to int8, from images as Quantize takes them. That is quicker than Quantize, and far less exact for
+// pretrained MobileNets.
 func Calibrate(n *nn.Network, s *nn.State, c Config, images [][]byte) ([]Range, error) {
 	c.Precision = Float32
 	g, err := c.lowered(n, s)

@@ -74,6 +74,7 @@ func knownOf(t safetensors.Tensor) (Known, error) {
 type Training struct {
 	Images  Known
 	Classes []string         // of the images
+	Train   *dataset.Dataset // the images themselves
 	Test    *dataset.Dataset // the held-out images of its job; nil: there are none
 }
 
@@ -116,7 +117,7 @@ func (m *Model) Training(ctx context.Context) (*Training, error) {
 	if err != nil {
 		return unknown("%w", err)
 	}
-	t := &Training{Images: NewKnown(sums), Classes: training.Manifest().Classes}
+	t := &Training{Images: NewKnown(sums), Classes: training.Manifest().Classes, Train: training}
 	if len(t.Images) == 0 {
 		return unknown("their packed dataset, of an older version, has no hashes of its images")
 	}

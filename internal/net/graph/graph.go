@@ -59,9 +59,10 @@ const (
 
 // The types that only passes make.
 const (
-	Swish Type = "hard swish" // v ReLU6(v+3) / 6
-	Sixth Type = "sixth"      // v / 6
-	Snap  Type = "snap"       // v as the Rounding of its value has it
+	Swish   Type = "hard swish" // v ReLU6(v+3) / 6
+	Sixth   Type = "sixth"      // v / 6
+	Product Type = "product"    // x y, of the same shape
+	Snap    Type = "snap"       // v as the Rounding of its value has it
 )
 
 // Activation is a function of one number that ends an operation; "": none.

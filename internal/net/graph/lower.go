@@ -9,9 +9,9 @@ import (
 func (g *Graph) Classify(weights, bias []float32) *Graph {
 	b := Builder{Graph: g.with(slices.Clone(g.Ops))}
 	b.Values, b.Outputs = slices.Clone(g.Values), maps.Clone(g.Outputs)
-	w := constant("head.weight", make([]float32, len(weights)), len(bias), g.Shape(Pooled).C)
+	w := Constant("head.weight", make([]float32, len(weights)), len(bias), g.Shape(Pooled).C)
 	w.Inward(w.Data, weights)
-	o := Op{Type: Linear, Name: "head", In: []int{g.Value(Pooled)}, Weight: w, Bias: constant("head.bias", bias, len(bias))}
+	o := Op{Type: Linear, Name: "head", In: []int{g.Value(Pooled)}, Weight: w, Bias: Constant("head.bias", bias, len(bias))}
 	b.Outputs[Logits] = b.Op(o, Shape{1, 1, len(bias)})
 	return b.Graph
 }
@@ -29,7 +29,7 @@ func (g *Graph) Lower(output Output) *Graph {
 	}
 	at := map[int]int{0: b.Op(Op{
 		Type: Depthwise, Name: "pixels", In: []int{0}, Window: Window{Size: 1, Stride: 1},
-		Weight: constant("pixels.weight", factors, image.C, 1, 1, 1), Bias: constant("pixels.bias", shifts, image.C),
+		Weight: Constant("pixels.weight", factors, image.C, 1, 1, 1), Bias: Constant("pixels.bias", shifts, image.C),
 	}, image)}
 	for _, o := range g.Prune(g.Value(output)).Ops {
 		o.In = slices.Clone(o.In)
@@ -49,7 +49,7 @@ func (b *Builder) lower(o Op, out Shape) int {
 	in := b.Values[o.In[0]].C
 	switch o.Type {
 	case Linear:
-		o.Type, o.Window, o.Weight = Conv, Window{Size: 1, Stride: 1}, constant(o.Weight.Name, o.Weight.Data, out.C, in, 1, 1)
+		o.Type, o.Window, o.Weight = Conv, Window{Size: 1, Stride: 1}, Constant(o.Weight.Name, o.Weight.Data, out.C, in, 1, 1)
 	case Shortcut:
 		o = o.AsConv(in, out.C)
 	}
@@ -73,7 +73,7 @@ func (o Op) AsConv(in, out int) Op {
 	for i := range in {
 		filters[i*out+(out-in)/2+i] = 1
 	}
-	o.Type, o.Weight, o.Bias = Conv, constant(o.Name+".shortcut", filters, out, in, 1, 1), constant(o.Name+".zeros", make([]float32, out), out)
+	o.Type, o.Weight, o.Bias = Conv, Constant(o.Name+".shortcut", filters, out, in, 1, 1), Constant(o.Name+".zeros", make([]float32, out), out)
 	return o
 }
 

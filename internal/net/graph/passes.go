@@ -109,12 +109,12 @@ func (g *Graph) Fold() *Graph {
 				weights = append(weights, float32(float64(v)*factors[k]))
 			}
 		}
-		o.Weight, o.Bias, o.Norm = o.Weight.holding(weights), constant(o.Name+".bias", bias, len(bias)), nil
+		o.Weight, o.Bias, o.Norm = o.Weight.holding(weights), Constant(o.Name+".bias", bias, len(bias)), nil
 	})
 }
 
-// constant is a tensor that a pass adds.
-func constant(name string, data []float32, shape ...int) *Param {
+// Constant is a tensor that a pass adds.
+func Constant(name string, data []float32, shape ...int) *Param {
 	return &Param{Name: name, Shape: shape, Len: len(data), Data: data}
 }
 

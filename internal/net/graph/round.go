@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// Rounding says what the int8 of a value mean: Scale (number - Zero).
+// Rounding says what the int8 of a value mean: Scale (number - Zero). Its zero value stands for float32.
 type Rounding struct {
 	Scale float32
 	Zero  int
@@ -13,10 +13,29 @@ type Rounding struct {
 
 // Apply rounds values to those that int8 can say.
 func (r Rounding) Apply(dst, src []float32) {
-	zero := float32(r.Zero)
+	const even = 3 << 22 // a float32 that has been added to it has lost its fraction, as by math.RoundToEven
+	low, high := float32(-128-r.Zero), float32(127-r.Zero)
 	for i, v := range src {
-		dst[i] = r.Scale * (max(-128, min(127, float32(math.RoundToEven(float64(v/r.Scale)))+zero)) - zero)
+		if v /= r.Scale; v < low {
+			v = low
+		} else if v > high {
+			v = high
+		}
+		dst[i] = r.Scale * (float32(v+even) - even)
 	}
+}
+
+// Rounded says whether a value is int8.
+func (g *Graph) Rounded(value int) bool {
+	return g.Roundings != nil && g.Roundings[value] != Rounding{}
+}
+
+// Spare is a rounded graph whose first n operations compute in float32, with the weights of another rounding of the same graph. The last one's output is
+// rounded, and no later operation may use their other values.
+func (g *Graph) Spare(n int, weights *Graph) *Graph {
+	out := g.with(slices.Concat(weights.Ops[:n], g.Ops[n:]))
+	out.Roundings = slices.Concat(make([]Rounding, n), g.Roundings[n:])
+	return out
 }
 
 // Round quantizes a lowered graph statically, for runtimes that compute in int8 alone. Each value gets 256 steps over its range, weights go from
@@ -75,6 +94,10 @@ func (g *Graph) Simulate() *Graph {
 	out := g.with(nil)
 	out.Values = slices.Clone(g.Values)
 	for _, o := range g.Ops {
+		if !g.Rounded(o.Out) {
+			out.Ops = append(out.Ops, o)
+			continue
+		}
 		exact := len(out.Values)
 		snap := Op{Type: Snap, Name: o.Name, In: []int{exact}, Out: o.Out}
 		out.Values, o.Out = append(out.Values, g.Values[o.Out]), exact

@@ -59,6 +59,11 @@ var operations = graph.Table[operation]{
 			y[i] = v / 6
 		}
 	})},
+	graph.Product: {[]int{1, 0}, elementwise(func(_ *graph.Graph, _ *graph.Op, x, other, y []float32) {
+		for i, v := range x {
+			y[i] = v * other[i]
+		}
+	})},
 	graph.Scale: {[]int{0}, func(p *program, o *graph.Op, y *backend.Memory) run {
 		s := p.net.Values[o.Out]
 		return backend.OverRows(p.ws, p.batch, s.Len(), func(in [][]float32, from, to int) {

@@ -42,7 +42,7 @@ type writer struct {
 // operations write the nodes of an operation, without its activation, from some tensors to another.
 var operations = graph.Table[func(w *writer, o graph.Op, in []string, out string)]{
 	graph.Conv: (*writer).convolution, graph.Depthwise: (*writer).convolution, graph.Linear: (*writer).linear,
-	graph.Add: plain("Add"), graph.Mean: plain("GlobalAveragePool"), graph.Swish: plain("HardSwish"),
+	graph.Add: plain("Add"), graph.Mean: plain("GlobalAveragePool"), graph.Swish: plain("HardSwish"), graph.Product: plain("Mul"),
 	graph.Scale: func(w *writer, _ graph.Op, in []string, out string) {
 		if w.OpenCV {
 			slices.Reverse(in) // it stretches the first one only
@@ -92,10 +92,11 @@ func Write(g *graph.Graph, options Options) ([]byte, error) {
 		}
 		out := fmt.Sprintf("%s/%d", o.Name, o.Out)
 		operations[o.Type](w, o, in, out)
-		if g.Roundings != nil {
+		if !g.Rounded(o.In[0]) && o.Type != graph.MLP { // whose activation is in its middle
+			out = w.activation(o.Act, out)
+		}
+		if w.names[o.Out] = out; g.Rounded(o.Out) {
 			w.names[o.Out] = w.quantize(out, g.Roundings[o.Out])
-		} else if w.names[o.Out] = out; o.Type != graph.MLP { // whose activation is in its middle
-			w.names[o.Out] = w.activation(o.Act, out)
 		}
 	}
 	w.outputs()
@@ -112,16 +113,16 @@ func (w *writer) images() string {
 		w.input(in, elementFloat, -1, s.C, s.H, s.W)
 	} else {
 		w.input(in, elementUint8, -1, s.H, s.W, s.C)
-		if w.net.Roundings != nil {
+		if w.net.Rounded(0) {
 			w.node("Transpose", []string{in}, "planes/quantized", integers("perm", 0, 3, 1, 2))
 			return w.dequantize("planes", w.net.Roundings[0])
 		}
 		in = w.node("Transpose", []string{w.node("Cast", []string{in}, "numbers", integer("to", elementFloat))}, "planes", integers("perm", 0, 3, 1, 2))
 	}
-	if w.net.Roundings != nil {
+	if w.net.Rounded(0) {
 		return w.quantize(in, w.net.Roundings[0])
 	}
-	if !w.Pixels {
+	if !w.Pixels || w.net.Roundings != nil { // a rounded graph is lowered, and normalises them itself
 		return in
 	}
 	// A batch norm takes the pixels from 0 to 255. The first convolution's factors and bias would do, but for its padding.
@@ -193,6 +194,14 @@ func (w *writer) params(list ...*graph.Param) (names []string) {
 	return names
 }
 
+// widened writes the rounded weights and the bias of a convolution that computes in float32. Unlike DequantizeLinear, Cast and Mul run only once.
+func (w *writer) widened(o graph.Op) []string {
+	p := o.Weight
+	w.raw(p.Name+"/quantized", elementInt8, p.Shape, encode.Int8(p.Outward(p.Multiples())))
+	multiples := w.node("Cast", []string{p.Name + "/quantized"}, p.Name+"/multiples", integer("to", elementFloat))
+	return []string{w.node("Mul", []string{multiples, w.tensor(p.Name+"/scale", []int{len(p.Steps), 1, 1, 1}, p.Steps)}, p.Name), w.vector(o.Bias.Name, o.Bias.Data)}
+}
+
 func (w *writer) convolution(o graph.Op, in []string, out string) {
 	groups, raw := 1, out
 	if o.Type == graph.Depthwise {
@@ -201,7 +210,12 @@ func (w *writer) convolution(o graph.Op, in []string, out string) {
 	if o.Norm != nil {
 		raw += "/raw"
 	}
-	w.node("Conv", append(in, w.params(o.Weight, o.Bias)...), raw, append(window(o), integer("group", groups))...)
+	if o.Weight.Steps != nil && !w.net.Rounded(o.In[0]) {
+		in = append(in, w.widened(o)...)
+	} else {
+		in = append(in, w.params(o.Weight, o.Bias)...)
+	}
+	w.node("Conv", in, raw, append(window(o), integer("group", groups))...)
 	if n := o.Norm; n != nil {
 		w.node("BatchNormalization", append([]string{raw}, w.params(n.Scale, n.Shift, n.Mean, n.Variance)...), out, real("epsilon", n.Epsilon))
 	}

@@ -46,9 +46,10 @@ var operations = graph.Table[func(w *writer, c call)]{
 	graph.MaxPool: func(w *writer, c call) {
 		w.emit(c, opMaxPool2D, 2, nil, 5, c.padding, c.stride, c.stride, int32(c.Size), int32(c.Size), c.act)
 	},
-	graph.Add:   func(w *writer, c call) { w.emit(c, opAdd, 2, nil, 11, c.act) },
-	graph.Scale: func(w *writer, c call) { w.emit(c, opMul, 3, nil, 21, c.act) },
-	graph.Sixth: func(w *writer, c call) { w.emit(c, opMul, 3, []int{w.sixth(name(c.Out, "/sixth"))}, 21, c.act) },
+	graph.Add:     func(w *writer, c call) { w.emit(c, opAdd, 2, nil, 11, c.act) },
+	graph.Scale:   func(w *writer, c call) { w.emit(c, opMul, 3, nil, 21, c.act) },
+	graph.Product: func(w *writer, c call) { w.emit(c, opMul, 3, nil, 21, c.act) },
+	graph.Sixth:   func(w *writer, c call) { w.emit(c, opMul, 3, []int{w.sixth(c.Op)}, 21, c.act) },
 	graph.Mean: func(w *writer, c call) {
 		w.emit(c, opMean, 2, []int{w.indices(name(c.Out, "/axes"), []int{1, 2}, 2)}, 27, true)
 	},
@@ -57,11 +58,11 @@ var operations = graph.Table[func(w *writer, c call)]{
 
 // emit writes an operator, with the version that takes int8, more inputs, and the number and fields of its options.
 func (w *writer) emit(c call, kind operator, ofInt8 int32, more []int, optionsKind byte, fields ...any) {
-	w.operator(kind, w.version(ofInt8), append(c.in, more...), c.out, options{optionsKind, fields})
+	w.operator(kind, w.version(c.Op, ofInt8), append(c.in, more...), c.out, options{optionsKind, fields})
 }
 
-func (w *writer) version(ofInt8 int32) int32 {
-	if w.net.Roundings != nil {
+func (w *writer) version(o graph.Op, ofInt8 int32) int32 {
+	if w.net.Rounded(o.In[0]) {
 		return ofInt8
 	}
 	return 1
@@ -93,22 +94,13 @@ func Write(g *graph.Graph, with Options) ([]byte, error) {
 	w := &writer{Options: with, flatFile: newFlatFile(), net: g}
 	images := w.tensor(encode.Images, w.shape(0), typeUint8, nil, &rounding{scales: []float32{1}})
 	w.tensors = []int{w.value(name(0, ""), w.shape(0), 0)}
-	if g.Roundings != nil {
+	if g.Rounded(0) {
 		w.operator(opQuantize, 1, []int{images}, w.tensors[0], options{})
 	} else {
 		w.operator(opCast, 1, []int{images}, w.tensors[0], options{37, []any{int8(typeUint8), int8(typeFloat32)}})
 	}
 	for _, o := range g.Ops {
-		c := call{Op: o, act: map[graph.Activation]int8{graph.ReLU: 1, graph.ReLU6: 3}[o.Act], stride: int32(o.Stride)}
-		for _, v := range o.In {
-			c.in = append(c.in, w.tensors[v])
-		}
-		if o.Size > 0 {
-			c.in[0], c.padding = w.pad(o, c.in[0])
-		}
-		c.out = w.value(name(o.Out, ""), w.shape(o.Out), o.Out)
-		w.tensors = append(w.tensors, c.out)
-		operations[o.Type](w, c)
+		w.tensors = append(w.tensors, w.operation(o))
 	}
 	outputs, names := w.finish()
 	model := w.model(images, outputs, w.Description, w.Metadata, w.modelMetadata(names))
@@ -116,6 +108,25 @@ func Write(g *graph.Graph, with Options) ([]byte, error) {
 		return model, nil
 	}
 	return withLabels(model, w.Labels)
+}
+
+// operation writes one, and returns the tensor of its value.
+func (w *writer) operation(o graph.Op) int {
+	c := call{Op: o, act: map[graph.Activation]int8{graph.ReLU: 1, graph.ReLU6: 3}[o.Act], stride: int32(o.Stride)}
+	for _, v := range o.In {
+		c.in = append(c.in, w.tensors[v])
+	}
+	if o.Size > 0 {
+		c.in[0], c.padding = w.pad(o, c.in[0])
+	}
+	out := w.value(name(o.Out, ""), w.shape(o.Out), o.Out)
+	if c.out = out; w.net.Rounded(o.Out) && !w.net.Rounded(o.In[0]) {
+		c.out = w.tensor(name(o.Out, "/exact"), w.shape(o.Out), typeFloat32, nil, nil)
+	}
+	if operations[o.Type](w, c); c.out != out {
+		w.operator(opQuantize, 1, []int{c.out}, out, options{})
+	}
+	return out
 }
 
 func name(value int, ending string) string { return fmt.Sprint("v", value, ending) }
@@ -127,7 +138,7 @@ func (w *writer) shape(value int) []int {
 
 // value writes a tensor that is computed, with the numbers of a value.
 func (w *writer) value(name string, shape []int, v int) int {
-	if r := w.net.Roundings; r != nil {
+	if r := w.net.Roundings; w.net.Rounded(v) {
 		return w.tensor(name, shape, typeInt8, nil, &rounding{scales: []float32{r[v].Scale}, zero: int64(r[v].Zero)})
 	}
 	return w.tensor(name, shape, typeFloat32, nil, nil)
@@ -136,14 +147,18 @@ func (w *writer) value(name string, shape []int, v int) int {
 // weights writes the filters and bias of a convolution.
 func (w *writer) weights(o graph.Op, shape ...int) []int {
 	filters, bias := name(o.Out, "/filters"), name(o.Out, "/shifts")
-	if w.net.Roundings != nil {
-		steps := &rounding{scales: o.Weight.Steps, channel: map[graph.Type]int32{graph.Depthwise: 3}[o.Type]}
-		return []int{
-			w.tensor(filters, shape, typeInt8, encode.Int8(encode.OutputsFirst(o, o.Weight.Multiples())), steps),
-			w.tensor(bias, o.Bias.Shape, typeInt32, encode.Int32(o.Bias.Multiples()...), &rounding{scales: o.Bias.Steps}),
-		}
+	if w.net.Roundings == nil {
+		return []int{w.floats(filters, shape, encode.OutputsFirst(o, o.Weight.Data), w.Half), w.floats(bias, o.Bias.Shape, o.Bias.Data, false)}
 	}
-	return []int{w.floats(filters, shape, encode.OutputsFirst(o, o.Weight.Data), w.Half), w.floats(bias, o.Bias.Shape, o.Bias.Data, false)}
+	steps := &rounding{scales: o.Weight.Steps, channel: map[graph.Type]int32{graph.Depthwise: 3}[o.Type]}
+	rounded := w.tensor(filters, shape, typeInt8, encode.Int8(encode.OutputsFirst(o, o.Weight.Multiples())), steps)
+	if w.net.Rounded(o.In[0]) {
+		return []int{rounded, w.tensor(bias, o.Bias.Shape, typeInt32, encode.Int32(o.Bias.Multiples()...), &rounding{scales: o.Bias.Steps})}
+	}
+	const ofChannels = 5 // the version that takes a step for each
+	widened := w.tensor(filters+"/float32", shape, typeFloat32, nil, nil)
+	w.operator(opDequantize, ofChannels, []int{rounded}, widened, options{})
+	return []int{widened, w.floats(bias, o.Bias.Shape, o.Bias.Data, false)}
 }
 
 // floats writes a constant of float32. With half it is stored as float16, which the file itself makes float32.
@@ -161,8 +176,9 @@ func (w *writer) indices(name string, values []int, shape ...int) int {
 }
 
 // sixth is the number 1/6.
-func (w *writer) sixth(name string) int {
-	if w.net.Roundings != nil {
+func (w *writer) sixth(o graph.Op) int {
+	name := name(o.Out, "/sixth")
+	if w.net.Rounded(o.In[0]) {
 		return w.tensor(name, []int{1}, typeInt8, []byte{127}, &rounding{scales: []float32{1.0 / 6 / 127}})
 	}
 	return w.tensor(name, []int{1}, typeFloat32, encode.Float32([]float32{1.0 / 6}), nil)
@@ -183,7 +199,7 @@ func (w *writer) pad(o graph.Op, in int) (tensor int, padding int8) {
 	shape[1], shape[2] = size+before+behind, size+before+behind
 	padded := w.value(name(o.Out, "/padded"), shape, o.In[0])
 	amounts := w.indices(name(o.Out, "/padding"), []int{0, 0, before, behind, before, behind, 0, 0}, 4, 2)
-	w.operator(opPad, w.version(2), []int{in, amounts}, padded, options{22, nil})
+	w.operator(opPad, w.version(o, 2), []int{in, amounts}, padded, options{22, nil})
 	return padded, valid
 }
 

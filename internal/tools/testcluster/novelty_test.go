@@ -69,7 +69,7 @@ func TestNoveltyInRuntimes(t *testing.T) {
 		write := func(name string) string {
 			target, _ := export.TargetOf(name)
 			c, err := r.c, error(nil)
-			if c.Ranges, err = export.Calibrate(m.Network, m.State, c, [][]byte{pixels}); err != nil {
+			if c.Quantized, err = export.Quantize(m.Network, m.State, c, [][]byte{pixels}); err != nil {
 				t.Fatal(err)
 			}
 			made, err := target.Files(filepath.Join(t.TempDir(), "model"+target.Ending), m.Network, m.State, c)

@@ -62,12 +62,12 @@ func TestShortNumbers(t *testing.T) {
 		for _, name := range []string{"tflite", "onnxruntime"} {
 			target, _ := export.TargetOf(name)
 			c := target.Adapt(export.Config{Model: m.Config})
-			ranges, err := export.Calibrate(m.Network, m.State, c, [][]byte{pixels})
+			quantized, err := export.Quantize(m.Network, m.State, c, [][]byte{pixels})
 			if err != nil {
 				t.Fatal(err)
 			}
 			for _, c.Precision = range target.Shorter {
-				c.Ranges = ranges
+				c.Quantized = quantized
 				want, err := export.Compute(m.Network, m.State, c, [][]byte{pixels})
 				if err != nil {
 					t.Fatal(err)
