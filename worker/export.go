@@ -82,7 +82,7 @@ func exportCommand() *cobra.Command {
 	f.StringVar(&e.head, "head", "", "classifier: file or URL of a head, own, or none (default: as worker classify takes one)")
 	f.StringVar(&e.target, "for", "", "program that reads the file: "+targetNames()+" (default: all that know ONNX's opset 17)")
 	f.BoolVar(&e.fold, "fold", true, "make batch norms part of the convolutions; of safetensors only where it is given")
-	f.StringVar(&e.precision, "precision", string(export.Float32), "numbers of the file: float32, or with --for float16 (half the size) or int8 (a quarter, and faster)")
+	f.StringVar(&e.precision, "precision", string(export.Float32), "numbers of the file: float32, or with --for float16 (half the size) or int8 (under a third, and mostly faster)")
 	f.StringArrayVar(&e.pictures, "pictures", nil, "pictures that the file is measured with, and int8 is calibrated with (repeatable; default: those of\nthe student's run)")
 	f.StringArrayVar(&e.rename, "rename", nil, `new name of a class in the file: OLD=NEW, or as JSON {"OLD": "NEW", ...} (repeatable)`)
 	f.StringVar(&e.novelty, "novelty", "", "tell pictures of something else by one more output or class: output or class (default: neither)")

@@ -73,8 +73,10 @@ func (c *Config) lower(n *nn.Network, s *nn.State) (*graph.Graph, error) {
 	case Float16:
 		return g.MapWeights(encode.AsFloat16), nil
 	case Int8:
-		if c.Quantized != nil {
-			return c.Quantized.net, nil
+		if q := c.Quantized; q != nil && q.steps > c.steps() {
+			return nil, errors.New("export: int8: the network was quantized for another target; give Quantize the Config of Target.Adapt")
+		} else if q != nil {
+			return q.net, nil
 		}
 		if len(c.Ranges) != len(g.Values) {
 			return nil, fmt.Errorf("export: int8: %d ranges for %d values, and nothing from Quantize", len(c.Ranges), len(g.Values))
@@ -94,7 +96,10 @@ func (c *Config) steps() float32 {
 }
 
 // Quantized is a network in int8, with the classifier and for the target of the Config that it was made with.
-type Quantized struct{ net *graph.Graph }
+type Quantized struct {
+	net   *graph.Graph
+	steps float32
+}
 
 // Quantize uses QuantizeImages at most, and reports progress QuantizePasses times for each.
 const (
@@ -104,7 +109,10 @@ const (
 
 // Spared is the share of the multiply-adds that are done in float32: those of first layers which int8 would spoil.
 func (q *Quantized) Spared() float64 {
-	return quantize.Share(q.net, slices.IndexFunc(q.net.Roundings, func(r graph.Rounding) bool { return r != graph.Rounding{} }))
+	if n := slices.IndexFunc(q.net.Ops, q.net.Integer); n >= 0 {
+		return quantize.Share(q.net, n)
+	}
+	return 1
 }
 
 // Quantize makes what int8 needs, from images of the kind that the student will see: [size, size, channels], 0 to 255.
@@ -117,7 +125,7 @@ func Quantize(n *nn.Network, s *nn.State, c Config, images [][]byte) (*Quantized
 	if g, err = quantize.Int8(g, quantize.Config{Images: images, Most: c.steps(), Progress: c.Progress}); err != nil {
 		return nil, fmt.Errorf("export: int8: %w", err)
 	}
-	return &Quantized{g}, nil
+	return &Quantized{g, c.steps()}, nil
 }
 
 // Calibrate finds the Ranges of plain rounding to int8, from images as Quantize takes them. That is quicker than Quantize, and far less exact for

@@ -59,7 +59,7 @@ func TargetOf(name string) (Target, bool) {
 	return Target{}, false
 }
 
-// Adapt is the Config of a file for the target. Calibrate and Compute need it to measure what Files writes, which adapts its own.
+// Adapt is the Config of a file for the target. Quantize and Compute need it to measure what Files writes, which adapts its own.
 func (t *Target) Adapt(c Config) Config {
 	c.OpenCV, c.form = t.OpenCV, t.form
 	return c

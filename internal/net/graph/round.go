@@ -30,11 +30,22 @@ func (g *Graph) Rounded(value int) bool {
 	return g.Roundings != nil && g.Roundings[value] != Rounding{}
 }
 
-// Spare is a rounded graph whose first n operations compute in float32, with the weights of another rounding of the same graph. The last one's output is
-// rounded, and no later operation may use their other values.
-func (g *Graph) Spare(n int, weights *Graph) *Graph {
-	out := g.with(slices.Concat(weights.Ops[:n], g.Ops[n:]))
-	out.Roundings = slices.Concat(make([]Rounding, n), g.Roundings[n:])
+// Integer says whether an operation computes in int8. The others of a rounded graph compute in float32, from weights that are stored in int8.
+func (g *Graph) Integer(o Op) bool { return g.Rounded(o.In[0]) && g.Rounded(o.Out) }
+
+// Spare is a rounded graph in which only the values from first on are int8, and not the logits, whose steps would decide close calls. No later
+// operation may use a value before first. Operations in float32 take the weights of another rounding of the same graph.
+func (g *Graph) Spare(first int, weights *Graph) *Graph {
+	out := g.with(slices.Clone(g.Ops))
+	out.Roundings = slices.Concat(make([]Rounding, first), g.Roundings[first:])
+	if v := g.Value(Logits); v >= 0 {
+		out.Roundings[v] = Rounding{}
+	}
+	for i, o := range out.Ops {
+		if !out.Integer(o) {
+			out.Ops[i] = weights.Ops[i]
+		}
+	}
 	return out
 }
 

@@ -92,7 +92,7 @@ func Write(g *graph.Graph, options Options) ([]byte, error) {
 		}
 		out := fmt.Sprintf("%s/%d", o.Name, o.Out)
 		operations[o.Type](w, o, in, out)
-		if !g.Rounded(o.In[0]) && o.Type != graph.MLP { // whose activation is in its middle
+		if !g.Integer(o) && o.Type != graph.MLP { // whose activation is in its middle
 			out = w.activation(o.Act, out)
 		}
 		if w.names[o.Out] = out; g.Rounded(o.Out) {
@@ -210,7 +210,7 @@ func (w *writer) convolution(o graph.Op, in []string, out string) {
 	if o.Norm != nil {
 		raw += "/raw"
 	}
-	if o.Weight.Steps != nil && !w.net.Rounded(o.In[0]) {
+	if o.Weight.Steps != nil && !w.net.Integer(o) {
 		in = append(in, w.widened(o)...)
 	} else {
 		in = append(in, w.params(o.Weight, o.Bias)...)

@@ -16,7 +16,7 @@ const (
 )
 
 // spare lets the first layers compute in float32, if the outputs are otherwise far off: as few as bring the error within what is tolerated. If the cheap ones
-// are not enough, all up to the pooled features do, and int8 only makes the file smaller.
+// are not enough, all do, and int8 only makes the file smaller.
 //
 // The first maps of MobileNetV3 need more than 8 bits, however they are scaled or clipped.
 func (c Config) spare(exact *graph.Graph, sparing func(n int) *graph.Graph) (*graph.Graph, error) {
@@ -32,7 +32,7 @@ func (c Config) spare(exact *graph.Graph, sparing func(n int) *graph.Graph) (*gr
 	}
 	n := 0
 	if places := cuts(exact); !good(0) {
-		places = append(places, exact.Value(graph.Pooled))
+		places = append(places, len(exact.Values))
 		n = places[sort.Search(len(places)-1, func(i int) bool { return good(places[i]) })]
 	}
 	return sparing(n), err

@@ -62,7 +62,7 @@ func (w *writer) emit(c call, kind operator, ofInt8 int32, more []int, optionsKi
 }
 
 func (w *writer) version(o graph.Op, ofInt8 int32) int32 {
-	if w.net.Rounded(o.In[0]) {
+	if w.net.Integer(o) {
 		return ofInt8
 	}
 	return 1
@@ -114,13 +114,17 @@ func Write(g *graph.Graph, with Options) ([]byte, error) {
 func (w *writer) operation(o graph.Op) int {
 	c := call{Op: o, act: map[graph.Activation]int8{graph.ReLU: 1, graph.ReLU6: 3}[o.Act], stride: int32(o.Stride)}
 	for _, v := range o.In {
-		c.in = append(c.in, w.tensors[v])
+		if w.net.Integer(o) {
+			c.in = append(c.in, w.tensors[v])
+		} else {
+			c.in = append(c.in, w.exact(v, name(o.Out, "/input")))
+		}
 	}
 	if o.Size > 0 {
 		c.in[0], c.padding = w.pad(o, c.in[0])
 	}
 	out := w.value(name(o.Out, ""), w.shape(o.Out), o.Out)
-	if c.out = out; w.net.Rounded(o.Out) && !w.net.Rounded(o.In[0]) {
+	if c.out = out; w.net.Rounded(o.Out) && !w.net.Integer(o) {
 		c.out = w.tensor(name(o.Out, "/exact"), w.shape(o.Out), typeFloat32, nil, nil)
 	}
 	if operations[o.Type](w, c); c.out != out {
@@ -152,7 +156,7 @@ func (w *writer) weights(o graph.Op, shape ...int) []int {
 	}
 	steps := &rounding{scales: o.Weight.Steps, channel: map[graph.Type]int32{graph.Depthwise: 3}[o.Type]}
 	rounded := w.tensor(filters, shape, typeInt8, encode.Int8(encode.OutputsFirst(o, o.Weight.Multiples())), steps)
-	if w.net.Rounded(o.In[0]) {
+	if w.net.Integer(o) {
 		return []int{rounded, w.tensor(bias, o.Bias.Shape, typeInt32, encode.Int32(o.Bias.Multiples()...), &rounding{scales: o.Bias.Steps})}
 	}
 	const ofChannels = 5 // the version that takes a step for each
@@ -178,7 +182,7 @@ func (w *writer) indices(name string, values []int, shape ...int) int {
 // sixth is the number 1/6.
 func (w *writer) sixth(o graph.Op) int {
 	name := name(o.Out, "/sixth")
-	if w.net.Rounded(o.In[0]) {
+	if w.net.Integer(o) {
 		return w.tensor(name, []int{1}, typeInt8, []byte{127}, &rounding{scales: []float32{1.0 / 6 / 127}})
 	}
 	return w.tensor(name, []int{1}, typeFloat32, encode.Float32([]float32{1.0 / 6}), nil)
@@ -203,13 +207,19 @@ func (w *writer) pad(o graph.Op, in int) (tensor int, padding int8) {
 	return padded, valid
 }
 
+// exact is a value's tensor in float32, which gets a name if it is a new one.
+func (w *writer) exact(value int, name string) int {
+	if !w.net.Rounded(value) {
+		return w.tensors[value]
+	}
+	tensor := w.tensor(name, w.shape(value), typeFloat32, nil, nil)
+	w.operator(opDequantize, 2, []int{w.tensors[value]}, tensor, options{})
+	return tensor
+}
+
 // row makes a row of float32 of a value that has one pixel.
 func (w *writer) row(value int, name string) row {
-	image, width := w.tensors[value], w.net.Values[value].C
-	if w.net.Roundings != nil {
-		image = w.tensor(name+"/image", w.shape(value), typeFloat32, nil, nil)
-		w.operator(opDequantize, 2, []int{w.tensors[value]}, image, options{})
-	}
+	image, width := w.exact(value, name+"/image"), w.net.Values[value].C
 	return w.apply(name, width, opReshape, options{17, []any{w.integers(-1, width)}}, image, w.indices(name+"/shape", []int{-1, width}, 2))
 }
 

@@ -68,8 +68,11 @@ func TestNoveltyInRuntimes(t *testing.T) {
 		r := result{export.Config{Model: m.Config, Own: true, Fold: true, Precision: v.precision, Detector: scaled, NoneClass: v.class}, v.want}
 		write := func(name string) string {
 			target, _ := export.TargetOf(name)
-			c, err := r.c, error(nil)
-			if c.Quantized, err = export.Quantize(m.Network, m.State, c, [][]byte{pixels}); err != nil {
+			c, err := target.Adapt(r.c), error(nil)
+			if c.Precision == export.Int8 {
+				c.Quantized, err = export.Quantize(m.Network, m.State, c, [][]byte{pixels})
+			}
+			if err != nil {
 				t.Fatal(err)
 			}
 			made, err := target.Files(filepath.Join(t.TempDir(), "model"+target.Ending), m.Network, m.State, c)

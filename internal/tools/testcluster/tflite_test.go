@@ -11,9 +11,11 @@ import (
 	"strings"
 	"testing"
 
+	"pupil/internal/net/graph"
 	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testfile"
 	"pupil/worker/export"
+	"pupil/worker/student"
 )
 
 // TestStudentInTFLite: networks of each kind give in LiteRT what they give here, from a picture's pixels on.
@@ -54,26 +56,36 @@ func TestShortNumbers(t *testing.T) {
 	var files, names []string
 	var wanted, got [][]float32
 	modules := script(t, "node")
-	for _, architecture := range []string{"mobilenet_v2", "mobilenet_v3_small", "resnet18", "resnet20", "plain8", "efficientnet_lite0_tf"} {
-		folder, m := untrained(t, architecture, size)
+	for _, architecture := range []string{"mobilenet_v2", "mobilenet_v3_small", "mobilenet_v3_small, loud", "resnet18", "resnet20", "plain8", "efficientnet_lite0_tf"} {
+		_, m := untrained(t, strings.TrimSuffix(architecture, ", loud"), size)
+		loud := strings.HasSuffix(architecture, ", loud")
+		if loud {
+			shout(m)
+		}
 		var values []float32
 		picture, values = drawn(t, size, m.Config.Normalize.Mean, m.Config.Normalize.Std)
 		pixels := export.Pixels(values, m.Config)
 		for _, name := range []string{"tflite", "onnxruntime"} {
 			target, _ := export.TargetOf(name)
-			c := target.Adapt(export.Config{Model: m.Config})
+			c := target.Adapt(export.Config{Model: m.Config, Fold: true})
 			quantized, err := export.Quantize(m.Network, m.State, c, [][]byte{pixels})
-			if err != nil {
-				t.Fatal(err)
+			if err != nil || loud && quantized.Spared() == 0 {
+				t.Fatalf("%s: no layer computes in float32, or %v", architecture, err)
 			}
 			for _, c.Precision = range target.Shorter {
-				c.Quantized = quantized
+				if c.Quantized = quantized; loud && c.Precision != export.Int8 {
+					continue
+				}
 				want, err := export.Compute(m.Network, m.State, c, [][]byte{pixels})
 				if err != nil {
 					t.Fatal(err)
 				}
 				file := filepath.Join(t.TempDir(), "model"+target.Ending)
-				worker(t, "export", folder, "--for", name, "--head", "none", "--precision", string(c.Precision), "--pictures", picture, "--out", file)
+				made, err := target.Files(file, m.Network, m.State, c)
+				if err != nil {
+					t.Fatal(err)
+				}
+				testfile.Write(t, file, made[0].Data)
 				names, wanted = append(names, architecture+", "+name+", "+string(c.Precision)), append(wanted, want[0])
 				files, got = append(files, file), append(got, nil)
 				if name == "onnxruntime" {
@@ -97,6 +109,14 @@ func TestShortNumbers(t *testing.T) {
 			t.Errorf("%s: relative difference %.2g, at most %g", names[i], d, tolerance)
 		}
 	}
+}
+
+// shout makes one channel of a MobileNet's last block so loud that int8 drowns the others.
+func shout(m *student.Model) {
+	g := m.Network.Graph()
+	last := g.Maker(g.Value(graph.FeatureMap))
+	g.Maker(g.Maker(last.In[0]).In[0]).Norm.Shift.Of(m.State.Params)[0] = 1e6
+	clear(last.Weight.Of(m.State.Params)[:last.Norm.Shift.Len]) // which read that channel
 }
 
 // bytesOf is a file with a picture's pixels, three bytes each: red, green and blue, or turned round.
