@@ -76,7 +76,22 @@ func (j *judgement) compareRun(cmd *cobra.Command, opened *setup.Job, trained st
 	if len(missing) > 0 {
 		judged = judged.As(train.Classes).Labelled()
 	}
-	return j.judge(cmd, report.Report{Title: opened.Spec.Name, Missing: missing}, all, train, judged)
+	r := report.Report{Title: opened.Spec.Name, Missing: missing}
+	if j.html != "" {
+		if r.Answers, err = j.verdictOf(cmd, opened, trained); err != nil {
+			return err
+		}
+	}
+	return j.judge(cmd, r, all, train, judged)
+}
+
+// verdictOf is what eval says of a run without --html, for the top of the page.
+func (j *judgement) verdictOf(cmd *cobra.Command, opened *setup.Job, trained storage.Bucket) (*report.Answers, error) {
+	r, err := student.EvaluateRun(cmd.Context(), opened, trained, student.EvaluateConfig{Threads: j.threads, Cache: j.cache})
+	if err != nil || r.Verdict == nil || r.Classifier.Accuracy == nil {
+		return &report.Answers{}, err
+	}
+	return &report.Answers{Range: r.Classifier.Range, Findings: r.Verdict.Findings[1:], Next: r.Verdict.Next}, nil // the first one is the accuracy
 }
 
 // compare measures a student, and a teacher if there is one, on images of the user's.
@@ -107,7 +122,11 @@ func (j *judgement) compare(cmd *cobra.Command, from string) error {
 	if err != nil {
 		return err
 	}
-	return j.judge(cmd, report.Report{Title: from}, all, train, test)
+	r := report.Report{Title: from}
+	if j.html != "" {
+		r.Answers = &report.Answers{}
+	}
+	return j.judge(cmd, r, all, train, test)
 }
 
 // judge measures networks on the same images and tells of it.
@@ -147,30 +166,49 @@ func (j *judgement) judge(cmd *cobra.Command, r report.Report, all []contender, 
 	return nil
 }
 
-func (j *judgement) measure(cmd *cobra.Command, c contender, train, test *images.Set, r *report.Report) (*report.Network, error) {
-	n := report.Describe(c.role, c.from, c.model.Network)
-	n.Config = c.model.Config.Config
-	learn, left, err := j.collect(cmd, c.model, train)
-	if err != nil {
-		return nil, err
+// examine computes a network's features, and counts the images in the report.
+func (j *judgement) examine(cmd *cobra.Command, c contender, train, test *images.Set, r *report.Report) (x examined, err error) {
+	if x.model = c.model; r.Answers != nil && c.role != "teacher" {
+		if x.classifier, err = c.model.Present(cmd.Context()); err != nil { // first, since a head can change the preparation
+			return x, err
+		}
 	}
-	judged, also, err := j.collect(cmd, c.model, test)
-	if err != nil {
-		return nil, err
+	var left, also int
+	if x.learn, left, err = j.collect(cmd, c.model, train); err != nil {
+		return x, err
 	}
-	for _, f := range []student.Features{learn, judged} {
+	if x.judged, also, err = j.collect(cmd, c.model, test); err != nil {
+		return x, err
+	}
+	for _, f := range []student.Features{x.learn, x.judged} {
 		if i := slices.Index(f.Labels, -1); i >= 0 {
-			return nil, config.Usagef("%s has no class; put each class into a folder of its own", f.Names[i])
+			return x, config.Usagef("%s has no class; put each class into a folder of its own", f.Names[i])
 		}
 	}
-	r.Train, r.Test, r.Skipped = len(learn.Labels), len(judged.Labels), left+also
-	if c.role == "student" {
-		t, err := c.model.Training(cmd.Context())
-		if err != nil && !errors.Is(err, student.ErrNoTraining) {
+	r.Train, r.Test, r.Skipped = len(x.learn.Labels), len(x.judged.Labels), left+also
+	if c.role != "student" {
+		return x, nil
+	}
+	t, err := c.model.Training(cmd.Context())
+	if errors.Is(err, student.ErrNoTraining) {
+		return x, nil
+	}
+	if err == nil {
+		x.seen, r.Seen = t.Images, t.Images.Count(x.judged.Sums)
+	}
+	return x, err
+}
+
+func (j *judgement) measure(cmd *cobra.Command, c contender, train, test *images.Set, r *report.Report) (*report.Network, error) {
+	x, err := j.examine(cmd, c, train, test, r)
+	if err != nil {
+		return nil, err
+	}
+	n, learn, judged := report.Describe(c.role, c.from, c.model.Network), x.learn, x.judged
+	n.Config = c.model.Config.Config
+	if r.Answers != nil && c.role != "teacher" {
+		if err := j.answer(cmd.Context(), x, test, r); err != nil {
 			return nil, err
-		}
-		if err == nil {
-			r.Seen = t.Images.Count(judged.Sums)
 		}
 	}
 	names := c.model.Config.Classes // the same ones, perhaps in another order

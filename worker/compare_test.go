@@ -1,6 +1,7 @@
 package main
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -25,12 +26,28 @@ func TestEvalOfStudent(t *testing.T) {
 	if p := r.Networks[0].Measures.Probe; p.Top1 < 0.9 || p.Top5 != 1 {
 		t.Errorf("probe %+v", p)
 	}
-	if !strings.Contains(string(read(t, page)), "<svg") {
-		t.Error("the page has no plots")
+	if text := string(read(t, page)); !strings.Contains(text, "<svg") || !strings.Contains(text, "one was fitted to the 16 training images") {
+		t.Error("the page has no plots, or does not say whose answers it shows")
 	}
 	text, _, err = perform(evalCommand(), nil, teacher, "--train", pictures, "--test", pictures, "--corruptions=false")
 	if err != nil || !strings.Contains(text, "clusters that match") || strings.Contains(text, "rotation") || strings.Contains(text, "teacher") {
 		t.Errorf("%s, %v", text, err)
+	}
+}
+
+// The page shows the answers that classify gives, each mistake with its picture.
+func TestEvalPageShowsOwnAnswers(t *testing.T) {
+	pictures, page := clothes(t, 0, 10, "Shirt", "Coat"), filepath.Join(t.TempDir(), "r.html")
+	_, messages, err := perform(classifyCommand(), nil, teacher, pictures)
+	var right int
+	if _, unread := fmt.Sscanf(messages, "right: %d", &right); err != nil || unread != nil || right == 20 {
+		t.Fatal(messages, err)
+	}
+	if err := fails(evalCommand(), teacher, "--train", pictures, "--test", pictures, "--corruptions=false", "--html", page); err != nil {
+		t.Fatal(err)
+	}
+	if text := string(read(t, page)); !strings.Contains(text, fmt.Sprint(right, " of 20 test images")) || strings.Count(text, "<img") != 20-right {
+		t.Errorf("%d are right, and the page has %d pictures:\n%.4000s", right, strings.Count(text, "<img"), text)
 	}
 }
 

@@ -40,7 +40,8 @@ func evalCommand() *cobra.Command {
 			"With --full or --html, and for the folder of a STUDENT with images of your own (--train to learn from, --test to\n" +
 			"judge), student and teacher are compared by k-NN for several k, linear probe, own classifier, confusions,\n" +
 			"retrieval, verification of pairs, clusters, and under rotation, occlusion and brightness at five strengths.\n" +
-			"--html writes a page with plots that can be looked at offline.\n\n" +
+			"--html writes a page that works offline: the student's accuracy, weakest classes, mistakes (with their pictures) and\n" +
+			"confusion matrix, and below them all the rest, with plots.\n\n" +
 			"IMAGES are folders with a folder for each class, packed datasets, or URLs of these." + cacheHelp,
 		Example: "  worker eval runs/fashion-20260102-150405 --json\n" +
 			"  worker eval runs/fashion-20260102-150405 --html report.html\n" +
@@ -54,7 +55,7 @@ func evalCommand() *cobra.Command {
 	f.BoolVar(&j.full, "full", false, "measure everything, of a run too")
 	f.BoolVar(&j.corruptions, "corruptions", true, "of everything, also what is left under corruptions; of a transformer only if given")
 	f.BoolVar(&j.write, "write", false, "leave in the RUN what coordinator run leaves there, and a cluster does not: a classifier\nbeside the student, where it has none, and "+student.MistakesFile+", its surest mistakes")
-	f.StringVar(&j.html, "html", "", "file to write a page with plots to")
+	f.StringVar(&j.html, "html", "", "file to write a page to: accuracy, weakest classes, mistakes, and all other figures")
 	f.StringArrayVar(&j.train, "train", nil, "labelled images that classifiers learn from (repeatable)")
 	f.StringArrayVar(&j.test, "test", nil, "labelled images that are judged (repeatable)")
 	f.StringVar(&j.jobFile, "job", "", "job file that says where the RUN's images and teacher are now, if they have moved")

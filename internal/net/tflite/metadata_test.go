@@ -22,6 +22,7 @@ func root(data []byte) table {
 func (t table) field(n int) flatbuffers.UOffsetT {
 	return flatbuffers.UOffsetT(t.Offset(flatbuffers.VOffsetT(4 + 2*n)))
 }
+
 func (t table) at(p flatbuffers.UOffsetT) table {
 	return table{flatbuffers.Table{Bytes: t.Bytes, Pos: t.Indirect(p)}}
 }

@@ -31,6 +31,8 @@ type Report struct {
 	Cached  int      `json:"cached,omitempty"`  // results of any of the networks that came from the feature cache
 	Seen    int      `json:"seen,omitempty"`    // test images that the student was trained on: they promise too much
 	Missing []string `json:"missing,omitempty"` // classes of test images that are left out, since the training images lack them
+
+	Answers *Answers `json:"-"` // for the page; nil: it has only the table and the plots
 }
 
 // Notes say how far the figures can be trusted.
@@ -198,66 +200,15 @@ func (r *Report) Text(w io.Writer) error {
 //go:embed report.html
 var page string
 
-var parsed = template.Must(template.New("report").Funcs(template.FuncMap{"count": plural.Count[int]}).Parse(page))
+var parsed = template.Must(template.New("report").Funcs(template.FuncMap{
+	"count": plural.Count[int], "percent": func(share float64) string { return fmt.Sprintf("%.0f%%", 100*share) },
+}).Parse(page))
 
-// HTML writes the page: the table, plots as SVG, and the confusion matrices.
+// HTML writes the page: the Answers, and folded below them the table and plots as SVG.
 func (r *Report) HTML(w io.Writer) error {
 	charts, err := r.charts()
 	if err != nil {
 		return err
 	}
-	return parsed.Execute(w, map[string]any{
-		"Report": r, "Lines": r.lines(), "Charts": charts, "Confusions": r.confusions(),
-	})
-}
-
-// matrix is a confusion matrix to look at.
-type matrix struct {
-	Title string
-	Rows  []matrixRow
-}
-
-type matrixRow struct {
-	Class string
-	Right string
-	Cells []cell
-}
-
-type cell struct {
-	Count int
-	Shade template.CSS // of the background
-	Title string
-}
-
-// mostShown is the largest number of classes for which a matrix is of use to the eye.
-const mostShown = 40
-
-func (r *Report) confusions() (out []matrix) {
-	if len(r.Classes) > mostShown {
-		return nil
-	}
-	for _, n := range r.Networks {
-		m := matrix{Title: n.Role}
-		for i, row := range n.Measures.Probe.Confusion {
-			total := 0
-			for _, count := range row {
-				total += count
-			}
-			shown := matrixRow{Class: r.Classes[i], Right: percent(float64(row[i]) / float64(max(1, total)))}
-			for j, count := range row {
-				share := float64(count) / float64(max(1, total))
-				hue := 10 // of an error
-				if i == j {
-					hue = 150
-				}
-				shown.Cells = append(shown.Cells, cell{
-					count, template.CSS(fmt.Sprintf("background:hsl(%d 70%% %.0f%%)", hue, 98-45*share)),
-					fmt.Sprintf("%d of %s of %s taken for %s", count, plural.Count(total, "image"), r.Classes[i], r.Classes[j]),
-				})
-			}
-			m.Rows = append(m.Rows, shown)
-		}
-		out = append(out, m)
-	}
-	return out
+	return parsed.Execute(w, map[string]any{"Report": r, "Summary": r.Answers.summary(), "Lines": r.lines(), "Charts": charts})
 }

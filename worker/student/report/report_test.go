@@ -58,8 +58,7 @@ func TestHTML(t *testing.T) {
 	page := b.String()
 	for _, want := range []string{
 		"mobilenet_v2, width 1", "k-NN with k = 10", "retrieval, mean average precision", "accepted at 0.001",
-		"Linear probe under rotation", "Linear probe under brightness", "what the teacher takes for what", "11178051",
-		"images of &lt;b&gt; taken for x",
+		"Linear probe under rotation", "Linear probe under brightness", "11178051", "<details open>",
 	} {
 		if !strings.Contains(page, want) {
 			t.Errorf("the page has no %q", want)
@@ -109,17 +108,45 @@ func TestText(t *testing.T) {
 	}
 }
 
-// Many classes have no matrix, and one network is enough.
+func page(t *testing.T, r *report.Report) string {
+	t.Helper()
+	var b strings.Builder
+	if err := r.HTML(&b); err != nil {
+		t.Fatal(err)
+	}
+	return b.String()
+}
+
+// The page opens with the classifier's own answers, and the rest is folded.
+func TestAnswersComeFirst(t *testing.T) {
+	r := compared(t)
+	r.Answers = &report.Answers{Findings: []string{"It <overfits>."}}
+	for i, a := range [][2]string{{"x", "x"}, {"x", "x"}, {"x", "other"}, {"<b>", "x"}, {"z", "z"}} {
+		r.Answers.All = append(r.Answers.All, report.Answer{Name: fmt.Sprint(i, ".png"), Class: a[0], Guess: student.Guess{Class: a[1], Probability: 0.5 + 0.1*float64(i)}})
+	}
+	r.Answers.Mistakes()[0].Thumbnail = []byte("JPEG")
+	rest := page(t, r)
+	for _, want := range []string{
+		"60.0% correct", "3 of 5 test images; expect", "It &lt;overfits&gt;.", "<td>&lt;b&gt;</td>", "0 of 1", "x (1)", "2 of 3", "other (1)",
+		"data:image/jpeg;base64,SlBFRw==", "3.png", "2.png", "1 of 1 image of &lt;b&gt; classified as x", "1 of 3 images of x classified as other", "<details>", "k-NN",
+	} {
+		var found bool
+		if _, rest, found = strings.Cut(rest, want); !found {
+			t.Fatalf("%q is missing, or too early", want)
+		}
+	}
+}
+
+// Many classes have no matrix and only some of their mistakes, and one network is enough.
 func TestManyClasses(t *testing.T) {
 	r := compared(t)
-	r.Networks = r.Networks[:1]
+	r.Networks, r.Answers = r.Networks[:1], &report.Answers{}
 	r.Networks[0].Measures.Robustness = nil
-	for len(r.Classes) < 50 {
-		r.Classes = append(r.Classes, "more")
+	for i := range 50 {
+		r.Answers.All = append(r.Answers.All, report.Answer{Class: fmt.Sprint(i), Guess: student.Guess{Class: "0"}})
 	}
-	var b bytes.Buffer
-	if err := r.HTML(&b); err != nil || strings.Contains(b.String(), "for what</h2>") || strings.Contains(b.String(), "rotation,") {
-		t.Errorf("%v\n%s", err, b.String())
+	if text := page(t, r); strings.Contains(text, "Confusion matrix") || strings.Contains(text, "rotation,") || !strings.Contains(text, "24 of 49, the most") {
+		t.Error(text)
 	}
 }
 
