@@ -71,6 +71,7 @@ func chaosCommand() *cobra.Command {
 			"    - {at: 9s, do: kill, whom: leader, for: 1s}\n" +
 			"    - {at: 12s, do: stop, whom: worker-0, for: 6s}\n" +
 			"    - {at: 20s, do: full, whom: bucket, for: 5s}\n\n" +
+			"With teacher.head the times count from the beginning of the teacher's look, and a fault may cost each worker one shard.\n\n" +
 			"Recovery is the time from a fault to the second step that is committed after it, pause the longest time between two\n" +
 			"committed steps around it, failover the time until a coordinator leads again.\n\n" +
 			"What is due after the job's last step is not made, and counted apart (not_made): give the job enough steps, or let\n" +
@@ -275,6 +276,9 @@ func printChaos(w io.Writer, r *chaos.Report) {
 	if r.Complete {
 		row("weights as in quiet", "%s: %s", yes[r.HashEqual], r.SHA256)
 		row("each sample exactly once", "%s: %d lost, %d repeated", yes[r.ExactlyOnce], r.SamplesLost, r.SamplesRepeated)
+	}
+	if r.Look != nil {
+		row("the teacher's look", "%s", r.Look)
 	}
 	row("committed steps lost", "%d", r.StepsLost)
 	if r.Quiet.From != "" {

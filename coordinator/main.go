@@ -20,7 +20,7 @@ func main() {
 			"YAML file named by --config or PUPIL_CONFIG.",
 	}
 	root.AddCommand(studioCommand(), checkCommand(), initCommand(), runCommand(), validateCommand(), viewsCommand(), dataCommand(), checkpointsCommand())
-	root.AddCommand(serveCommand(), brokerCommand(), submitCommand(), listCommand(), statusCommand(), watchCommand(),
+	root.AddCommand(serveCommand(), brokerCommand(), submitCommand(), lookCommand(), listCommand(), statusCommand(), watchCommand(),
 		cancelCommand(), eventsCommand(), auditCommand(), membersCommand(), chaosCommand(), certsCommand(), tokensCommand(),
 		topCommand(), diagnoseCommand())
 	os.Exit(config.Execute(context.Background(), root, nil))

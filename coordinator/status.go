@@ -94,7 +94,7 @@ func atMostOne(what string) cobra.PositionalArgs {
 func printRuns(w io.Writer, runs []api.Run) error {
 	t := newTable(w, "run", "phase", "step", "workers", "images/s", "ETA", "reason")
 	for _, r := range runs {
-		t.AppendRow(table.Row{r.Run, r.Phase, steps(&r), len(r.Workers), rate(&r), eta(&r), plain.Line(cmp.Or(r.Reason, r.Unsaved))})
+		t.AppendRow(table.Row{r.Run, r.Phase, steps(&r), carriers(&r), rate(&r), eta(&r), plain.Line(cmp.Or(r.Reason, r.Unsaved))})
 	}
 	t.Render()
 	return nil
@@ -148,7 +148,12 @@ func printRun(w io.Writer, r *api.Run) error {
 	if r.Unsaved != "" {
 		row("unsaved", plain.Line(r.Unsaved))
 	}
-	row("step", steps(r))
+	if r.Look != nil {
+		row("look", r.Look)
+	}
+	if !looks(r) {
+		row("step", steps(r))
+	}
 	if r.ImagesPerSecond > 0 {
 		row("images/s", rate(r))
 		row("ETA", eta(r))
@@ -209,7 +214,20 @@ func seconds(v float64) string {
 	return fmt.Sprintf("%.0f ms", v*1000)
 }
 
+// looks says whether a run's progress is that of its teacher's look.
+func looks(r *api.Run) bool { return r.Look != nil && (!r.Look.Done || r.Generation == 0) }
+
+func carriers(r *api.Run) int {
+	if looks(r) {
+		return len(r.Look.Workers)
+	}
+	return len(r.Workers)
+}
+
 func steps(r *api.Run) string {
+	if looks(r) {
+		return fmt.Sprintf("%d of %s", r.Look.Seen, count(r.Look.Images, "image"))
+	}
 	if r.Total == 0 {
 		return fmt.Sprint(r.Step)
 	}
@@ -217,6 +235,9 @@ func steps(r *api.Run) string {
 }
 
 func rate(r *api.Run) string {
+	if looks(r) && r.Look.ImagesPerSecond > 0 {
+		return fmt.Sprintf("%.1f", r.Look.ImagesPerSecond)
+	}
 	if r.ImagesPerSecond == 0 {
 		return ""
 	}
@@ -224,13 +245,16 @@ func rate(r *api.Run) string {
 }
 
 func eta(r *api.Run) string {
+	left := r.ETASeconds
 	switch {
+	case looks(r) && r.Look.ImagesPerSecond > 0:
+		left = r.Look.ETASeconds
 	case r.ImagesPerSecond == 0:
 		return ""
 	case r.Step >= r.Total:
 		return "saving"
 	}
-	return time.Duration(r.ETASeconds * float64(time.Second)).Round(time.Second).String()
+	return time.Duration(left * float64(time.Second)).Round(time.Second).String()
 }
 
 // ranges writes lanes as 0-3,7.

@@ -38,8 +38,9 @@ func submitCommand() *cobra.Command {
 		Use:   "submit JOB.yaml",
 		Short: "Give a job to a cluster",
 		Long: "Submit checks a job and gives it to a cluster, which runs it when its workers are there. Jobs run side by side when\n" +
-			"there are workers enough: the first takes as many as it has lanes, or --max-workers, the next what is left. The\n" +
-			"job's data, its models and --storage must be where all workers find them: a folder that all hosts share, or s3://.\n" +
+			"there are workers enough: the first takes as many as it has lanes, or --max-workers, the next what is left; the look\n" +
+			"of a teacher with a head takes all free ones. The job's data, its models and --storage must be where all workers find\n" +
+			"them: a folder that all hosts share, or s3://.\n" +
 			"Models named hf:// are downloaded here and copied into the run's storage.\n\n" +
 			"To submit again under the same --run changes nothing, so a script may repeat it. --wait shows the progress until the\n" +
 			"job has ended. Exit codes: 0 it is taken in (with --wait: done), 1 it failed or was stopped, 2 wrong use.",
@@ -156,7 +157,7 @@ func follow(cmd *cobra.Command, c *api.Client, name string, asJSON bool) error {
 
 // progress shows a run until it is over, and returns how it stands then.
 func progress(ctx context.Context, c *api.Client, name string, display local.Display) (*api.Run, error) {
-	said, step := "", 0
+	said, step, look := "", 0, local.LookNews{}
 	last, err := c.Follow(ctx, name, func(r *api.Run) {
 		text := fmt.Sprintf("%s is %s", name, r.Phase)
 		if r.Reason != "" {
@@ -166,6 +167,7 @@ func progress(ctx context.Context, c *api.Client, name string, display local.Dis
 			said = text
 			display.Notice(text)
 		}
+		look.Tell(r.Look, display)
 		if r.StepSeconds > 0 && r.Step > step && !r.Phase.Over() {
 			step = r.Step
 			display.Progress(r.Report())

@@ -218,7 +218,9 @@ func (t *top) drawRun(b *bytes.Buffer, r *api.Run, width int) {
 		fmt.Fprintf(b, ": %s", why)
 	}
 	fmt.Fprintln(b)
-	if r.Total > 0 {
+	if looks(r) {
+		fmt.Fprintf(b, "  %s\n", r.Look)
+	} else if r.Total > 0 {
 		fmt.Fprintf(b, "  [%s] step %s", bar(max(10, min(40, width-50)), part{'#', float64(r.Step) / float64(r.Total)}), steps(r))
 		if r.ImagesPerSecond > 0 {
 			fmt.Fprintf(b, ", %s images/s, ETA %s", rate(r), eta(r))

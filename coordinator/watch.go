@@ -88,6 +88,10 @@ func watchAll(cmd *cobra.Command, c *api.Client) error {
 				text += ": " + r.Reason
 			}
 			tell("run "+r.Run, text)
+			if looks(r) && r.Look.ImagesPerSecond > 0 && time.Since(shown[r.Run]) > often {
+				shown[r.Run] = time.Now()
+				fmt.Fprintf(out, "%s  %s\n", r.Run, r.Look)
+			}
 			if r.ImagesPerSecond > 0 && time.Since(shown[r.Run]) > often {
 				shown[r.Run] = time.Now()
 				fmt.Fprintf(out, "%s  step %s  %s images/s  loss %.4f  %d workers  ETA %s\n", r.Run, steps(r), rate(r), r.Loss,

@@ -51,6 +51,8 @@ type Run struct {
 	Slow    *Slow    `json:"slow"`    // nil: no worker holds up the others
 
 	Unsaved string `json:"unsaved,omitempty"` // why the newest checkpoint could not be saved; "": it could
+
+	Look *wire.LookStatus `json:"look,omitempty"` // of the teacher at the images, before the first step; nil: there is none
 }
 
 // Slow names the worker that the others wait for.

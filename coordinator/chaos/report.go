@@ -45,6 +45,7 @@ type Report struct {
 	Goodput         float64    `json:"goodput"`         // the steps at the quiet run's pace over the time that they took
 	BetweenSeconds  float64    `json:"between_seconds"` // median of the run with faults while none was on; 0: there was no such time
 	GoodputBetween  float64    `json:"goodput_between"` // the steps at this pace: what the faults cost, whatever else has slowed the machine since
+	Look            *Look      `json:"look,omitempty"`
 	Injected        []Injected `json:"injected"`
 	Folder          string     `json:"folder"`
 }
@@ -74,7 +75,7 @@ const notOver = "not over"
 func report(c Config, quiet Quiet, struck *outcome) *Report {
 	r := &Report{
 		Quiet: quiet, Seed: c.Schedule.Seed, Workers: c.Workers, Coordinators: c.Coordinators, Planned: len(c.Schedule.Faults), Folder: c.Folder,
-		Outcome: notOver, StepsLost: struck.lost, Injected: struck.made,
+		Outcome: notOver, StepsLost: struck.lost, Injected: struck.made, Look: struck.look,
 	}
 	if n := len(struck.commits); n > 0 {
 		r.Steps = struck.commits[n-1].step
@@ -159,7 +160,7 @@ func (r *Report) recover(commits []commit) {
 		if f.Failover > 0 {
 			failovers = append(failovers, f.Failover)
 		}
-		if recovered, pause, ok := recovery(commits, f.at); ok {
+		if recovered, pause, ok := recovery(commits, f.at); ok && (r.Look == nil || f.Step > 0) { // the rest of a look is no recovery
 			f.Recovery, f.Pause = recovered, pause
 			all, pauses = append(all, recovered), append(pauses, pause)
 			kind := string(f.fault.Do)
@@ -226,6 +227,9 @@ func (r *Report) judge() error {
 	}
 	if r.StepsLost > 0 && !r.AllWorkersGone { // without any worker left the newest checkpoint is all there is
 		errs = append(errs, fmt.Errorf("%s %s made again", plural.Count(r.StepsLost, "committed step"), plural.Word(r.StepsLost, "was", "were")))
+	}
+	if l := r.Look; l != nil && l.Repeated > l.Allowed {
+		errs = append(errs, fmt.Errorf("the teacher's look: %s", l))
 	}
 	if len(errs) == 0 {
 		return nil

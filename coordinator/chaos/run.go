@@ -72,6 +72,9 @@ func (c Config) Validate() error {
 	if c.Storage != "" {
 		errs = append(errs, ParseStore(c.Storage))
 	}
+	if s := c.Spec; s != nil && s.Teacher != nil && (s.Teacher.Only || s.Teacher.Store != "") {
+		errs = append(errs, errors.New("the job has teacher.only or teacher.store; remove them: each run must compute the features itself, and train a student to compare"))
+	}
 	if c.Quiet != nil {
 		errs = append(errs, c.Quiet.of(c.Spec))
 	}
@@ -115,6 +118,7 @@ type outcome struct {
 	commits     []commit
 	lost        int // committed steps that were made again
 	made        []Injected
+	look        *Look         // nil: the job has none
 	audit       *audit.Report // nil while it runs
 }
 
@@ -272,6 +276,7 @@ func (s *site) train(ctx context.Context, c Config, schedule Schedule, keep func
 	sofar := func() *outcome {
 		o := &outcome{made: in.list()}
 		o.commits, o.lost = t.commits()
+		o.look = t.look.report(o.made, c.Workers)
 		return o
 	}
 	if keep != nil {
@@ -280,7 +285,11 @@ func (s *site) train(ctx context.Context, c Config, schedule Schedule, keep func
 	p := &progress{name: filepath.Base(s.folder), planned: len(schedule.Faults)}
 	var beside sync.WaitGroup
 	beside.Go(func() {
-		if t.await(ctx, 1) == nil { // faults are counted from the first committed step
+		begun := func(ctx context.Context) error { return t.await(ctx, 1) }
+		if c.Spec.Looks() {
+			begun = t.look.await
+		}
+		if begun(ctx) == nil { // faults are counted from then
 			in.run(ctx, schedule, t)
 		}
 	})

@@ -56,7 +56,7 @@ const (
 
 // Fault is a line of a schedule.
 type Fault struct {
-	At   time.Duration `yaml:"at"`   // after the first committed step
+	At   time.Duration `yaml:"at"`   // after the first committed step, or after the teacher has begun to look
 	Do   Kind          `yaml:"do"`   //
 	Whom string        `yaml:"whom"` // worker, worker-N, workers, leader, follower, coordinator-N, coordinators, broker, hosts, bucket, checkpoint
 	For  time.Duration `yaml:"for"`  // until the process is back

@@ -14,7 +14,8 @@ import (
 // timeline notes when each step was committed: from the reports that workers send, as far as a broker carries them, and from what
 // the workers record of their feeding, which they do also while no coordinator and no broker lives.
 type timeline struct {
-	nc *nats.Conn
+	nc   *nats.Conn
+	look *lookers
 
 	mu     sync.Mutex
 	steps  []commit
@@ -32,7 +33,7 @@ type commit struct {
 
 // follow listens to a run's reports.
 func follow(s *site, run string) (*timeline, error) {
-	t := &timeline{moved: make(chan struct{})}
+	t := &timeline{moved: make(chan struct{}), look: newLookers()}
 	nc, err := nats.Connect(urls(s.brokers), nats.UserInfo("coordinator", s.credentials.Coordinator),
 		nats.Name("chaos"), nats.RetryOnFailedConnect(true), nats.MaxReconnects(-1), nats.ReconnectWait(50*time.Millisecond))
 	if err != nil {
@@ -48,13 +49,19 @@ func follow(s *site, run string) (*timeline, error) {
 
 func (t *timeline) close() { t.nc.Close() }
 
-// take notes a report; other messages are not for it.
+// take notes reports of steps and of shards; other messages are not for it.
 func (t *timeline) take(m *nats.Msg, run string) {
-	r, err := wire.As[wire.Report](m.Data)
-	if err != nil || r.Run != run {
-		return
+	said, _ := wire.Decode(m.Data) // nil after an error
+	switch r := said.(type) {
+	case wire.Heartbeat:
+		t.look.take(r.Looking)
+	case wire.Looked:
+		t.look.take(r.Looking)
+	case wire.Report:
+		if r.Run == run {
+			t.add(r.Generation, r.Step, time.Now())
+		}
 	}
-	t.add(r.Generation, r.Step, time.Now())
 }
 
 // add notes a step. A generation that begins below what was reported makes steps again: they were lost. Not so the newest

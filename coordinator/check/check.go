@@ -14,6 +14,7 @@ import (
 
 	"pupil/internal/review"
 	"pupil/internal/task"
+	"pupil/internal/workercmd"
 	"pupil/storage/dataset"
 	"pupil/storage/labels"
 )
@@ -32,6 +33,9 @@ type Config struct {
 	WorkerBinary string // "": beside this executable
 	Notice       func(text string)
 	Progress     func(what, unit string) task.Progress
+
+	// Elsewhere computes the features of images, [images, width], in place of a worker on this machine; may be nil.
+	Elsewhere func(context.Context, workercmd.Network, []dataset.Image) ([]float32, error)
 }
 
 // Result is what was found. Its JSON is that of --json.

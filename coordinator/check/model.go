@@ -68,6 +68,10 @@ func (c Config) chooseModel(ctx context.Context, note func(string)) (*model, err
 
 // features returns those of images that can be decoded, [images, width]. They go through the feature cache.
 func (m *model) features(ctx context.Context, images []dataset.Image, whole bool, progress func(done, total int)) ([]float32, error) {
+	network := workercmd.Network{Address: m.address, Size: m.Size, Int8: m.int8, Whole: whole}
+	if m.Elsewhere != nil {
+		return m.Elsewhere(ctx, network, images)
+	}
 	worker := workercmd.Command{Binary: m.WorkerBinary, Note: func(text string) {
 		if strings.HasPrefix(text, "the feature cache") {
 			m.Notice("note: " + text)
@@ -85,7 +89,7 @@ func (m *model) features(ctx context.Context, images []dataset.Image, whole bool
 		}
 	}
 	var features []float32
-	err := worker.Features(ctx, workercmd.Network{Address: m.address, Size: m.Size, Int8: m.int8, Whole: whole}, read, func(row []float32) {
+	err := worker.Features(ctx, network, read, func(row []float32) {
 		if features == nil {
 			features = make([]float32, 0, len(images)*len(row))
 		}

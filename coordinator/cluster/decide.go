@@ -64,6 +64,7 @@ const (
 	DoStop    Kind = "stop" // the run has stopped as it was asked to
 	DoFinish  Kind = "finish"
 	DoPrepare Kind = "prepare" // a worker is to prepare, before it is taken in
+	DoLook    Kind = "look"    // a worker is to look at a shard of images
 	DoForget  Kind = "forget"  // a run that is over leaves the state
 )
 
@@ -113,9 +114,15 @@ func decideWaiting(s *State, r *Run, p *pool, now time.Time, c Config) (Decision
 	if r.StopAsked {
 		return r.conclude(Stopped, r.Reason)
 	}
+	if r.Looking() {
+		return decideLook(s, r, p)
+	}
+	if r.Look.Done && !r.Spec.Trains() {
+		return r.conclude(Finished, "")
+	}
 	ids := p.eligible(s, r, now, c)
 	want, least := r.MinWorkers, r.MinWorkers
-	if !r.Begun {
+	if !r.pinned() {
 		want = max(r.Workers, r.MinWorkers) - len(r.Losses)
 		if want < least && len(ids) < least {
 			return r.conclude(Failed, describe(r.Losses[0]))
@@ -139,6 +146,9 @@ func decideWaiting(s *State, r *Run, p *pool, now time.Time, c Config) (Decision
 	if a, b := s.numerics(ids); a != nil {
 		return r.conclude(Failed, fmt.Sprintf("worker %s (build %s) computes with numerics %d and %s (build %s) with %d, "+
 			"which do not give the same bits; upgrade one of them", a.ID, a.Build, a.Numerics, b.ID, b.Build, b.Numerics))
+	}
+	if r.Spec.Looks() && !r.pinned() {
+		return decideLook(s, r, p)
 	}
 	return s.replan(r, ids, r.spread, plural.Count(len(ids), "worker")+" to carry it")
 }

@@ -36,6 +36,8 @@ func CommandKinds() []string {
 		Prepared{},
 		Noticed{},
 		Forgotten{},
+		ShardGiven{},
+		Looked{},
 	} {
 		all = append(all, c.kind())
 	}

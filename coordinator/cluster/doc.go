@@ -27,6 +27,8 @@
 //	   \----------|-> stopping -> stopped (Resume: waiting), failed, finished
 //	waiting -> stopped, failed
 //
+// A run whose teacher must first see the images has a [Look] where its first plan would be. It waits meanwhile, and all free workers take shards.
+//
 // # Generations
 //
 // A run is carried by one generation of workers after another. A new one is planned

@@ -27,7 +27,7 @@ func (s *State) Idle(now time.Time, c Config) (runs, workers map[string]string) 
 		if r.Phase.Over() || r.StopAsked {
 			continue
 		}
-		if r.Phase == Waiting {
+		if r.Phase == Waiting && (!r.Looking() || len(s.held(r)) == 0) {
 			_, runs[r.Run] = decideWaiting(s, r, p, now, c)
 			if i := slices.IndexFunc(idle, func(w *Worker) bool { return r.unsuited(w) != "" }); i >= 0 {
 				runs[r.Run] += fmt.Sprintf("; worker %s is not taken: %s", idle[i].ID, r.unsuited(idle[i]))
@@ -56,9 +56,9 @@ func (r *Run) unsuited(w *Worker) string {
 	switch {
 	case w.UnfitFor(r.Run):
 		return fmt.Sprintf("it could not begin %s, as the events say; start it again when that is mended", r.Run)
-	case r.Begun && w.Kernel != r.Kernel:
+	case r.pinned() && w.Kernel != r.Kernel:
 		return fmt.Sprintf("%s computes with %s kernels, and it with %s", r.Run, r.Kernel, w.Kernel)
-	case r.Begun && w.Numerics != r.Numerics:
+	case r.pinned() && w.Numerics != r.Numerics:
 		return fmt.Sprintf("%s computes with numerics %d, and it with %d (build %s)", r.Run, r.Numerics, w.Numerics, w.Build)
 	}
 	return ""
@@ -67,6 +67,8 @@ func (r *Run) unsuited(w *Worker) string {
 // spares says why a run under way, or one that waits, does not take a worker now that suits it.
 func (r *Run) spares() string {
 	switch {
+	case r.Looking():
+		return r.Run + " has no shard of images for it"
 	case r.Phase == Waiting:
 		return r.Run + " waits for more workers"
 	case len(r.Plan.Members) < r.limit():

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"slices"
 	"time"
 )
@@ -60,7 +61,7 @@ func (c Lost) apply(s *State, at time.Time) error {
 	r := s.Active()
 	found := s.Worker(c.Worker)
 	switch {
-	case found == nil && c.Session == "" && r != nil && r.Phase == Waiting && !r.Begun:
+	case found == nil && c.Session == "" && r != nil && r.Phase == Waiting && !r.pinned():
 		r.lose(c.Worker, "was lost: "+c.Reason)
 		s.event(at, r.Run, c.Worker, "lost before it joined: %s", c.Reason)
 		return nil
@@ -71,7 +72,7 @@ func (c Lost) apply(s *State, at time.Time) error {
 	}
 	w := *found
 	s.remove(w, "was lost: "+c.Reason)
-	s.event(at, w.Run, c.Worker, "lost: %s", c.Reason)
+	s.event(at, cmp.Or(w.Run, w.Task.Run), c.Worker, "lost: %s", c.Reason)
 	return nil
 }
 

@@ -7,6 +7,7 @@ type Instruction string
 const (
 	Rest  Instruction = "rest"  // carry nothing; let go of what was carried
 	Ready Instruction = "ready" // the same, and prepare for a run
+	See   Instruction = "see"   // the same, and look at a shard of a run's images
 	Train Instruction = "train" // carry the plan
 	Pause Instruction = "pause" // carry the plan, and end after a step: another generation follows
 	Halt  Instruction = "halt"  // carry the plan, and stop after a step, with a checkpoint
@@ -18,11 +19,15 @@ type Order struct {
 	Run         string
 	Generation  uint64
 	Reason      string // of Pause and Halt
+	Task        Task   // of See
 }
 
 // Order says what the worker should be told now.
 func (s *State) Order(worker string) Order {
 	w := s.Worker(worker)
+	if w != nil && w.Task.Run != "" {
+		return Order{Instruction: See, Run: w.Task.Run, Task: w.Task}
+	}
 	if w != nil && w.Run == "" && w.Preparing != "" {
 		if r := s.Run(w.Preparing); r != nil && !r.Phase.Over() {
 			return Order{Instruction: Ready, Run: r.Run}

@@ -79,13 +79,14 @@ func (c Resume) apply(s *State, at time.Time) error {
 	next.Submission = c.Submission
 	next.Losses, next.StopAsked, next.Weights, next.EndedStep = nil, false, "", 0
 	next.Begun, next.Kernel, next.Yielding, next.Handover, next.Fruitless = false, "", "", false, 0
-	next.Paces = nil
+	next.Paces, next.Look = nil, Look{}
 	kept := slices.IndexFunc(r.Checkpoints, func(step int) bool { return step > c.Restore })
 	if kept >= 0 { // newer ones are not whole, or the user will not have them
 		next.Checkpoints = slices.Clone(r.Checkpoints[:kept])
 	}
 	s.pass(at, &next)
 	s.forgive(c.Run)
+	s.lookAway(c.Run)
 	over := r.Phase.Over()
 	next.enter(Waiting, "", at)
 	if over { // it queues again, behind those that wait
@@ -128,7 +129,7 @@ func (c Planned) apply(s *State, at time.Time) error {
 		return refuse(ErrRefused, "a plan of %d workers", len(c.Plan.Members))
 	}
 	for _, m := range c.Plan.Members {
-		if w := s.Worker(m.Worker); w == nil || w.Run != "" && w.Run != r.Run {
+		if w := s.Worker(m.Worker); w == nil || w.Run != "" && w.Run != r.Run || w.Task.Run != "" {
 			return refuse(ErrRefused, "worker %s is not free", m.Worker)
 		}
 	}
@@ -440,6 +441,7 @@ func (c Concluded) apply(s *State, at time.Time) error {
 	r.Weights, r.EndedStep = c.Weights, c.Step
 	r.Yielding, r.Handover = "", false
 	s.free(r.Run, nil)
+	s.lookAway(r.Run)
 	text := string(c.Phase)
 	if c.Reason != "" {
 		text += ": " + c.Reason

@@ -14,6 +14,7 @@ import (
 
 	"pupil/coordinator/cluster"
 	"pupil/coordinator/job"
+	"pupil/coordinator/wire"
 	"pupil/internal/tools/testfile"
 )
 
@@ -189,7 +190,17 @@ func (s *script) command(l line) cluster.Command {
 		Storage: "mem://", MinWorkers: l.number("min", 1), Workers: l.number("workers", 0),
 		MaxWorkers: l.number("max", 0), Restore: l.number("restore", -1),
 	}
+	if teacher := l.named["teacher"]; teacher != "" {
+		submission.Spec.Teacher = &job.Teacher{Head: job.Head{Fit: teacher == "head"}, Only: teacher == "only"}
+	}
 	switch l.word {
+	case "looked":
+		m := wire.Looked{Worker: first, Session: session, Error: l.rest(), Done: l.named["done"] != ""}
+		m.Images, m.Computed = l.number("images", 100), l.number("computed", 0)
+		if w := s.state.Worker(first); w != nil {
+			m.Turn = uint64(l.number("turn", int(w.Task.Turn)))
+		}
+		return cluster.Looked{Looked: m}
 	case "submit":
 		return cluster.Submit{Submission: submission}
 	case "resume":
@@ -294,7 +305,9 @@ func (s *script) orders() string {
 	for _, w := range s.state.Workers {
 		o := s.state.Order(w.ID)
 		fmt.Fprintf(&out, "%s %s", w.ID, o.Instruction)
-		if o.Run != "" {
+		if o.Instruction == cluster.See {
+			fmt.Fprintf(&out, " %s shard %d", o.Run, o.Task.Shard)
+		} else if o.Run != "" {
 			fmt.Fprintf(&out, " %s %d", o.Run, o.Generation)
 		}
 		if o.Reason != "" {

@@ -38,7 +38,7 @@ func (s *State) pool() *pool {
 		switch w := &s.Workers[i]; {
 		case w.Run != "":
 			p.own[w.Run] = append(p.own[w.Run], w)
-		case w.Leaving == "":
+		case w.Leaving == "" && w.Task.Run == "":
 			p.free = append(p.free, w)
 		}
 	}
@@ -63,7 +63,7 @@ func (p *pool) candidates(r *Run) (own, free []string) {
 // suits says whether a worker can carry a run, or go on with it.
 func (r *Run) suits(w *Worker) bool {
 	switch {
-	case w.Leaving != "", r.Begun && (w.Kernel != r.Kernel || w.Numerics != r.Numerics), r.hasFailed(w.ID):
+	case w.Leaving != "", r.pinned() && (w.Kernel != r.Kernel || w.Numerics != r.Numerics), r.hasFailed(w.ID):
 		return false
 	}
 	return w.Run == r.Run || !w.UnfitFor(r.Run)

@@ -43,6 +43,9 @@ func (s *State) check() error {
 		if i > 0 && s.Workers[i-1].ID >= w.ID {
 			return fmt.Errorf("worker %q is out of order", w.ID)
 		}
+		if w.Task.Run != "" && s.Run(w.Task.Run) == nil {
+			return fmt.Errorf("worker %q looks at the images of the run %q, which is not there", w.ID, w.Task.Run)
+		}
 		if w.Run == "" {
 			continue
 		}

@@ -82,6 +82,8 @@ type Run struct {
 	Endings     []Ended   `json:"endings"`            // by the plan's members, in the order of their coming
 	Weights     string    `json:"weights"`            // SHA-256 of the final weights; "" until Finished or Stopped
 	EndedStep   int       `json:"ended_step"`         // committed steps at the end, when Finished or Stopped
+
+	Look Look `json:"look,omitzero"` // of a job whose teacher looks at the images first
 }
 
 const (
@@ -147,6 +149,8 @@ type Worker struct {
 	RingKey     string `json:"ring_key"`     // that server's public key
 
 	JobKeys string `json:"job_keys,omitempty"` // those of job.Added that its build knows, with spaces between them
+
+	Task Task `json:"task,omitzero"` // its part in a run's Look; it carries no plan meanwhile
 }
 
 // Event is something worth telling an operator.
@@ -214,6 +218,7 @@ func (s *State) Clone() *State {
 		r.Spans = slices.Clone(r.Spans)
 		r.Losses = slices.Clone(r.Losses)
 		r.Endings = slices.Clone(r.Endings)
+		r.Look.Open = slices.Clone(r.Look.Open)
 		// A plan is never changed, only replaced.
 	}
 	return &c

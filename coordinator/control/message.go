@@ -37,6 +37,8 @@ func (s *Service) receive(msg *nats.Msg) {
 		s.answer(msg, s.apply(cluster.Draining{Worker: m.Worker, Session: m.Session, Reason: m.Reason}))
 	case wire.Prepared:
 		s.answer(msg, s.apply(cluster.Prepared{Worker: m.Worker, Session: m.Session, Run: m.Run, Error: m.Error}))
+	case wire.Looked:
+		s.answer(msg, s.apply(cluster.Looked{Looked: m}))
 	case wire.Leave:
 		s.leave(msg, m)
 	case wire.Began:
@@ -99,6 +101,8 @@ func senderOf(m wire.Message) (worker, session string) {
 	case wire.Inspected:
 		return m.Worker, m.Session
 	case wire.Prepared:
+		return m.Worker, m.Session
+	case wire.Looked:
 		return m.Worker, m.Session
 	case wire.Began:
 		return m.Worker, ""

@@ -23,14 +23,20 @@ func (s *Service) give(worker string, l *lease, o cluster.Order) {
 	fresh := o.Generation != l.told.Generation
 	before := l.told
 	l.told, l.toldAt = o, time.Now()
+	if o.Instruction == cluster.See {
+		r := s.state.Run(o.Run)
+		s.push(l.subject, wire.LookAt{Run: r.Run, Spec: r.Spec, Storage: r.Storage, Shard: o.Task.Shard, Turn: o.Task.Turn})
+	} else if before.Instruction == cluster.See || l.beat.Looking.Turn != 0 {
+		s.push(l.subject, wire.LookAway{})
+	}
 	if o.Instruction == cluster.Ready && !s.state.Worker(worker).UnfitFor(o.Run) {
 		r := s.state.Run(o.Run)
 		s.push(l.subject, wire.Prepare{
 			Run: r.Run, Spec: r.Spec, Digest: r.Digest, Storage: r.Storage, Lanes: r.Share(),
 		})
 	}
-	if o.Instruction == cluster.Rest || o.Instruction == cluster.Ready {
-		if before.Instruction != cluster.Rest && before.Instruction != cluster.Ready {
+	if planless(o) {
+		if !planless(before) {
 			l.letGo = s.letGo(before)
 		}
 		if last := max(before.Generation, l.beat.Generation); last > 0 {
@@ -52,6 +58,11 @@ func (s *Service) give(worker string, l *lease, o cluster.Order) {
 	case cluster.Halt:
 		s.push(l.subject, wire.Stop{Generation: o.Generation, Reason: wire.Clip(o.Reason)})
 	}
+}
+
+// planless says whether an order has the worker carry no plan.
+func planless(o cluster.Order) bool {
+	return o.Instruction == cluster.Rest || o.Instruction == cluster.Ready || o.Instruction == cluster.See
 }
 
 // letGo says why a worker has nothing to carry any more.
@@ -78,10 +89,12 @@ func (s *Service) prepares(worker string) bool {
 
 // followed says whether a heartbeat shows that the worker has heard its order.
 func followed(o cluster.Order, m wire.Heartbeat) bool {
-	switch o.Instruction {
-	case cluster.Rest, cluster.Ready:
+	switch {
+	case m.Looking.Turn != o.Task.Turn:
+		return false
+	case planless(o):
 		return m.Activity == wire.Idle
-	case cluster.Train:
+	case o.Instruction == cluster.Train:
 		return m.Generation >= o.Generation
 	}
 	return m.Generation >= o.Generation && m.Activity != wire.Training

@@ -208,7 +208,11 @@ func (s *Service) settle() {
 		if d.Command == nil {
 			break
 		}
-		s.logger.Info("decision", "kind", d.Kind, "job", d.Run, "reason", why)
+		log := s.logger.Info
+		if d.Kind == cluster.DoLook { // there are thousands
+			log = s.logger.Debug
+		}
+		log("decision", "kind", d.Kind, "job", d.Run, "reason", why)
 		s.flushProgress()
 		if err := s.apply(d.Command); err != nil {
 			s.fatal = errors.Join(s.fatal, fmt.Errorf("carry out the decision %s: %w", d.Kind, err))

@@ -40,6 +40,7 @@ type WorkerStatus struct {
 	Times    wire.Times    // of its newest heartbeat: its last step
 	Timed    int           // of its newest heartbeat: steps,
 	Total    wire.Times    // and where their time went
+	Looking  wire.Looking  // of its newest heartbeat
 	Heard    time.Time     // when that came
 	Idle     string        // why it carries nothing; "": it does
 }
@@ -84,7 +85,7 @@ func (s *Service) status() Status {
 		ws := WorkerStatus{Worker: w, Rank: -1, Idle: s.idle[w.ID]}
 		if l := s.leases[w.ID]; l != nil {
 			ws.Activity, ws.Step, ws.Times, ws.Heard = l.beat.Activity, l.beat.Step, l.beat.Times, l.beatAt
-			ws.Timed, ws.Total = l.beat.Timed, l.beat.Total
+			ws.Timed, ws.Total, ws.Looking = l.beat.Timed, l.beat.Total, l.beat.Looking
 		}
 		if r := s.state.Run(w.Run); r != nil && r.Plan != nil && w.Generation == r.Plan.Generation {
 			ws.Rank = r.Plan.Rank(w.ID)

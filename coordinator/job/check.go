@@ -154,6 +154,9 @@ func (d *decoder) checkTeacher(t *Teacher) {
 	if t == nil || !d.ok("teacher.head.fit", "teacher.head.information", "teacher.head.prompt", "teacher.head.labelled") {
 		return
 	}
+	if t.Store != "" && !t.Head.Fit && !t.Only && d.ok("teacher.store", "teacher.only") {
+		d.fault("teacher.store", "has no effect without teacher.head.fit or teacher.only; remove it")
+	}
 	if h := t.Head; !h.Fit && h != (Head{}) {
 		d.fault("teacher.head.fit", "is false, so the other keys of teacher.head have no effect; give true, or remove them")
 	} else if h.Prompt != "" && strings.Count(h.Prompt, "{}") != 1 {

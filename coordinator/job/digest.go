@@ -13,7 +13,7 @@ import (
 
 // Digest names the result of the job: the SHA-256, in hexadecimal, of its canonical JSON (keys sorted, all defaults in
 // place) without what does not determine the student. Left out are the name, bucket, checkpoint.*, evaluate.*, health.* (unless
-// collapse.effective_rank looks at what it measures), views.strength, whose derived numbers count, and the locations
+// collapse.effective_rank looks at what it measures), views.strength, whose derived numbers count, teacher.store, and the locations
 // dataset.train, dataset.test, teacher.model and student.init, whose contents have digests of their own. That there is
 // a teacher or an initial model counts, where it lies does not; its SHA-256 counts if the job has it.
 func (s *Spec) Digest() string {
@@ -25,7 +25,7 @@ func (s *Spec) Digest() string {
 	}
 	if s.Teacher != nil {
 		t := *s.Teacher
-		t.Model = ""
+		t.Model, t.Store = "", ""
 		c.Teacher = &t
 	}
 	if c.Student.Init != "" {

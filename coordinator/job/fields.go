@@ -122,6 +122,14 @@ func networkFields() []Field {
 			Path: "teacher.head.labelled", Type: TypeInteger, Unit: "images", Default: "0", Bounds: closed(0, 1e9),
 			Meaning: "The teacher sees at most this many labelled images, and at least one of each class; the others' answers are their labels. 0 is all.",
 		},
+		{
+			Path: "teacher.only", Type: TypeBoolean, Default: "false",
+			Meaning: "For a cluster: the teacher [looks at the images](operations.md#the-teachers-look), and no student is trained.",
+		},
+		{
+			Path: "teacher.store", Type: TypeText, Default: `""`,
+			Meaning: "Folder or URL that keeps the features of teacher.head or teacher.only [for later jobs](storage.md#stored-features).",
+		},
 		{Path: "student", Type: TypeSection, Meaning: "The network to train."},
 		{
 			Path: "student.architecture", Type: TypeChoice, Values: Architectures(), Default: "mobilenet_v2",

@@ -34,6 +34,12 @@ func LoadWith(path string, overrides []string) (*Spec, error) {
 	if err != nil {
 		return nil, fmt.Errorf("load job: %w", err)
 	}
+	s.Resolve(folder)
+	return s, nil
+}
+
+// Resolve makes URLs of a decoded job's locations. Paths are relative to a folder, which is absolute.
+func (s *Spec) Resolve(folder string) {
 	for _, l := range s.locations() {
 		if l.weights && published(*l.at, folder) {
 			*l.at = "torchvision://" + *l.at
@@ -45,7 +51,6 @@ func LoadWith(path string, overrides []string) (*Spec, error) {
 		}
 		*l.at = resolve(*l.at, folder)
 	}
-	return s, nil
 }
 
 // published tells whether a location is the name of weights that torchvision publishes, and of nothing in the folder.
@@ -125,7 +130,7 @@ func (s *Spec) locations() []location {
 		{"dataset.train", &s.Dataset.Train, false}, {"dataset.test", &s.Dataset.Test, false}, {"student.init", &s.Student.Init, true},
 	}
 	if s.Teacher != nil {
-		l = append(l, location{"teacher.model", &s.Teacher.Model, true})
+		l = append(l, location{"teacher.model", &s.Teacher.Model, true}, location{"teacher.store", &s.Teacher.Store, false})
 	}
 	return l
 }

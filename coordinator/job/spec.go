@@ -47,7 +47,9 @@ type Teacher struct {
 
 	Quantized bool `yaml:"quantized" json:"quantized,omitempty"` // it computes in int8 and int16
 
-	Head Head `yaml:"head" json:"head,omitzero"`
+	Head  Head   `yaml:"head" json:"head,omitzero"`
+	Only  bool   `yaml:"only" json:"only,omitempty"`   // the run ends when the teacher has looked at the images
+	Store string `yaml:"store" json:"store,omitempty"` // URL of the features of that look; "": in the run's storage
 
 	SHA256 string `yaml:"sha256" json:"sha256,omitempty"` // that the file of its weights must have; "": any
 }
@@ -62,6 +64,12 @@ type Head struct {
 
 // FitsHead says whether the teacher answers through a Head.
 func (s *Spec) FitsHead() bool { return s.Teacher != nil && s.Teacher.Head.Fit }
+
+// Trains says whether the job has a student to train.
+func (s *Spec) Trains() bool { return s.Teacher == nil || !s.Teacher.Only }
+
+// Looks says whether the teacher looks at each image once, before anything else.
+func (s *Spec) Looks() bool { return s.FitsHead() || !s.Trains() }
 
 // Student is the network to train.
 type Student struct {

@@ -74,6 +74,9 @@ func (f *Failure) Error() string {
 // it at once. The Summary's outcome is "finished" or "stopped"; a run that failed gives a *Failure. When training is done
 // and only its evaluation failed or was interrupted, there are a Summary and an error.
 func Run(ctx context.Context, c Config, stop <-chan struct{}) (*Summary, error) {
+	if !c.Spec.Trains() {
+		return nil, refuse("teacher.only is for a cluster (coordinator submit); on one machine worker look and worker extract do the same")
+	}
 	if !c.Resume {
 		var err error
 		if c.Spec, err = pin(ctx, c, nil); err != nil {
@@ -213,7 +216,7 @@ func (e *execution) carry(ctx context.Context, broker *control.Broker, log *raft
 	watch, cancel := context.WithCancel(ctx)
 	defer cancel()
 	changes := e.service.Watch(watch)
-	news := newNews(log.State())
+	news, look := newNews(log.State()), LookNews{}
 	for {
 		select {
 		case <-workers.alone:
@@ -230,6 +233,7 @@ func (e *execution) carry(ctx context.Context, broker *control.Broker, log *raft
 				return nil, fmt.Errorf("the coordinator ended; go on with: %s", e.hint())
 			}
 			news.tell(s.Events, e.config.Display)
+			look.Tell(s.Look(s.State.Run(s.Run), time.Now()), e.config.Display)
 			e.progress.told(s.Workers)
 			if s.Phase.Over() {
 				return e.conclude(s)

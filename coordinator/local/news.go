@@ -3,8 +3,10 @@ package local
 import (
 	"slices"
 	"strings"
+	"time"
 
 	"pupil/coordinator/cluster"
+	"pupil/coordinator/wire"
 )
 
 // news tells the user of what happens to a run's workers.
@@ -31,5 +33,21 @@ func (n *news) tell(events []cluster.Event, to Display) {
 		} else {
 			to.Notice(e.Text)
 		}
+	}
+}
+
+// LookNews shows the progress of a teacher's look: a line every 10 seconds. The zero value is ready.
+type LookNews struct{ last time.Time }
+
+// Tell takes the newest status, which may be nil.
+func (n *LookNews) Tell(l *wire.LookStatus, to Display) {
+	const often = 10 * time.Second
+	switch {
+	case l == nil || l.ImagesPerSecond == 0:
+	case n.last.IsZero():
+		n.last = time.Now()
+	case time.Since(n.last) > often:
+		n.last = time.Now()
+		to.Notice(l.String())
 	}
 }

@@ -101,6 +101,9 @@ func (s *server) measure() metrics.Cluster {
 			MinWorkers: r.MinWorkers, Lanes: st.State.Run(r.Run).Spec.Lanes, Generation: r.Generation, Loss: r.Loss,
 			MutualInformation: r.MutualInformation, ImagesPerSecond: r.ImagesPerSecond, ETASeconds: r.ETASeconds, Checkpoint: -1,
 		}
+		if st.State.Run(r.Run).Looking() { // to the alerts, a running run makes steps
+			m.Phase, m.Workers = string(cluster.Waiting), len(r.Look.Workers)
+		}
 		if r.Phase.Over() { // workers are scaled by the sum
 			m.Lanes = 0
 		}

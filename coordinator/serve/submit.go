@@ -98,6 +98,11 @@ func (s *server) submission(in api.Submission) (cluster.Submission, error) {
 		if in.Storage, err = location.Join(s.config.Storage, in.Run); err != nil {
 			return none, err
 		}
+		if t := in.Spec.Teacher; in.Spec.Looks() && t.Store == "" { // runs below the coordinators' storage share their features
+			if t.Store, err = location.Join(s.config.Storage, wire.FeaturesFolder); err != nil {
+				return none, err
+			}
+		}
 	}
 	sub := cluster.Submission{
 		Run: in.Run, Spec: in.Spec, Digest: in.Spec.Digest(), Storage: in.Storage, MinWorkers: max(1, in.MinWorkers),

@@ -37,6 +37,9 @@ func worker(w control.WorkerStatus) api.Worker {
 	if w.Rank >= 0 {
 		v.Run = w.Run
 	}
+	if w.Task.Run != "" {
+		v.Run, v.Activity = w.Task.Run, "looking"
+	}
 	return v
 }
 
@@ -80,6 +83,12 @@ func run(st control.Status, r *cluster.Run, workers []api.Worker) api.Run {
 			}
 		}
 		v.Slow = slow(v.Workers)
+	}
+	if v.Look = st.Look(r, time.Now()); r.Looking() && len(v.Look.Workers) > 0 {
+		v.Phase, v.Reason = cluster.Running, "the teacher looks at the images"
+	}
+	if !r.Spec.Trains() {
+		v.Total = 0
 	}
 	return v
 }

@@ -23,7 +23,8 @@ const MaxSize = 4 << 20
 var ErrVersion = errors.New("another version of the protocol")
 
 // Message is one of this package's messages, as a value: Register, Registered, Refused, Heartbeat, Ack, Draining, Leave, Prepare,
-// Prepared, Plan, Pause, Stop, Abort, Began, Noticed, Report, Distributions, CheckpointSaved, Ended, Inspect or Inspected.
+// Prepared, Plan, Pause, Stop, Abort, Began, Noticed, Report, Distributions, CheckpointSaved, Ended, Inspect, Inspected, LookAt,
+// LookAway or Looked.
 type Message interface {
 	kind() string
 	validate() error
@@ -141,6 +142,12 @@ func decodeBody(e envelope) (Message, error) {
 		return body[Inspect](e)
 	case Inspected{}.kind():
 		return body[Inspected](e)
+	case LookAt{}.kind():
+		return body[LookAt](e)
+	case LookAway{}.kind():
+		return body[LookAway](e)
+	case Looked{}.kind():
+		return body[Looked](e)
 	}
 	return nil, errors.New("unknown kind")
 }

@@ -130,6 +130,8 @@ type Heartbeat struct {
 	// Gone are other members of the generation that were connected with the worker for the ring's data, and at whose address nobody
 	// listens any more.
 	Gone []string `json:"gone,omitempty"`
+	// Looking is of the newest LookAt, until a LookAway.
+	Looking Looking `json:"looking,omitzero"`
 }
 
 // ConnectionName names a connection to a broker, by the broker's id and the number that this has given it.
@@ -153,7 +155,7 @@ func (m Heartbeat) validate() error {
 		err = errors.Join(err, CheckName("gone", id))
 	}
 	return errors.Join(err, checkWorker(m.Worker, m.Session), checkStep("step", m.Step), m.Times.validate(), m.Total.validate(), checkStep("timed", m.Timed),
-		checkText("connection", m.Connection, 128))
+		checkText("connection", m.Connection, 128), m.Looking.validate())
 }
 
 // Times says where a worker's time in steps went, in seconds. The parts overlap: sums go on while lanes compute.

@@ -5,6 +5,37 @@ import (
 	"slices"
 )
 
+// read returns a copy of the features of some images, which are ascending.
+func (p *Problem) read(images []int) ([]float32, error) {
+	if p.Read != nil {
+		return p.Read(images)
+	}
+	rows := make([]float32, 0, len(images)*p.Width)
+	for _, image := range images {
+		rows = append(rows, p.Features[image*p.Width:][:p.Width]...)
+	}
+	return rows, nil
+}
+
+// batch is the number of images that are read at once.
+const batch = 256
+
+// batches visits copies of the features of all images, n at a time from the first.
+func (p *Problem) batches(visit func(first, n int, rows []float32)) error {
+	for first := 0; first < len(p.Labels); first += batch {
+		images := make([]int, min(batch, len(p.Labels)-first))
+		for i := range images {
+			images[i] = first + i
+		}
+		rows, err := p.read(images)
+		if err != nil {
+			return err
+		}
+		visit(first, len(images), rows)
+	}
+	return nil
+}
+
 // sample chooses evenly spread images, ascending: at most so many with a label, shared among the classes, and as many without.
 func sample(labels []int, classes, most int) (chosen []int) {
 	counts, seen := make([]int, classes+1), make([]int, classes+1)

@@ -26,6 +26,9 @@ type Problem struct {
 
 	Information float64 // weight of the prior mutual information; 0: unlabelled images count only by their hints
 	Threads     int
+
+	// Read stands in for Features that do not fit into memory. It returns those of some images, ascending, in a new slice.
+	Read func(images []int) ([]float32, error)
 }
 
 // Head gives the logits features Weights^T + Bias.
@@ -55,12 +58,18 @@ const (
 
 // Fit fits a head. A class that has neither a label nor hints is never the answer.
 func Fit(ctx context.Context, p Problem) (*Head, error) {
-	marks := strays(p)
+	marks, err := strays(p)
+	if err != nil {
+		return nil, err
+	}
 	f, err := descended(ctx, p, marks)
 	if err != nil {
 		return nil, err
 	}
-	h := f.head()
+	h, err := f.head()
+	if err != nil {
+		return nil, err
+	}
 	h.Strays = marks
 	for cell := range h.Answers {
 		if marks[cell/p.Classes] {
@@ -75,7 +84,10 @@ func descended(ctx context.Context, p Problem, without []bool) (*fit, error) {
 	if len(p.Labels) == 0 {
 		return nil, errors.New("there are no images to fit a head to")
 	}
-	f := newFit(p, without)
+	f, err := newFit(p, without)
+	if err != nil {
+		return nil, err
+	}
 	defer f.ws.Dismiss()
 	var prior prior
 	for step := range opening + rounds*steps {
@@ -109,12 +121,15 @@ type fit struct {
 	logP, p       []float64
 }
 
-func newFit(p Problem, without []bool) *fit {
-	f := &fit{Problem: p}
+func newFit(p Problem, without []bool) (f *fit, err error) {
+	f = &fit{Problem: p}
 	f.sample = slices.DeleteFunc(sample(p.Labels, p.Classes, enough), func(image int) bool { return without != nil && without[image] })
+	if f.x, err = p.read(f.sample); err != nil {
+		return nil, err
+	}
 	f.ws.Share(make(chan struct{}, max(0, p.Threads-1)))
 	for _, image := range f.sample {
-		if f.x = append(f.x, p.Features[image*p.Width:][:p.Width]...); p.Labels[image] < 0 {
+		if p.Labels[image] < 0 {
 			f.unlabelled++
 		}
 	}
@@ -123,7 +138,7 @@ func newFit(p Problem, without []bool) *fit {
 	f.logits, f.logP, f.p = make([]float32, cells), make([]float64, cells), make([]float64, cells)
 	f.weights, f.bias = newParameter(p.Classes*p.Width, 3*rate/math.Sqrt(float64(p.Width))), newParameter(p.Classes, rate)
 	f.startAtCentroids()
-	return f
+	return f, nil
 }
 
 // target is the share of a class in what is known of an image of the sample, divided by the number of images of which the same kind is known.
@@ -251,7 +266,7 @@ func (f *fit) descend(prior prior) {
 }
 
 // head restates the classifier for features as they are, and answers for all images.
-func (f *fit) head() *Head {
+func (f *fit) head() (*Head, error) {
 	defer f.ws.Dismiss()
 	h := &Head{Weights: make([]float32, len(f.weights.values)), Answers: make([]float32, len(f.Labels)*f.Classes)}
 	for k, b := range f.bias.values {
@@ -262,7 +277,12 @@ func (f *fit) head() *Head {
 		}
 		h.Bias = append(h.Bias, float32(bias))
 	}
-	kernel.Gemm(false, true, len(f.Labels), f.Classes, f.Width, f.Features, f.Width, h.Weights, f.Width, false, h.Answers, f.Classes, &f.ws)
+	err := f.batches(func(first, n int, rows []float32) {
+		kernel.Gemm(false, true, n, f.Classes, f.Width, rows, f.Width, h.Weights, f.Width, false, h.Answers[first*f.Classes:], f.Classes, &f.ws)
+	})
+	if err != nil {
+		return nil, err
+	}
 	p, logP := make([]float64, f.Classes), make([]float64, f.Classes)
 	for image, label := range f.Labels {
 		answer := h.Answers[image*f.Classes:][:f.Classes]
@@ -277,5 +297,5 @@ func (f *fit) head() *Head {
 			answer[k] = float32(v)
 		}
 	}
-	return h
+	return h, nil
 }

@@ -171,7 +171,8 @@ func TestValidate(t *testing.T) {
 
 func TestStraysByWords(t *testing.T) {
 	p := Problem{Labels: []int{-1, -1, -1, -1, -1, -1, 0}, Likeness: []float32{6, 8, 9, 2, 0.3, -2, 7}}
-	if got, want := strays(p), []bool{false, false, false, false, true, true, false}; !slices.Equal(got, want) {
-		t.Errorf("%v, want %v", got, want)
+	got, err := strays(p)
+	if want := []bool{false, false, false, false, true, true, false}; err != nil || !slices.Equal(got, want) {
+		t.Errorf("%v, want %v: %v", got, want, err)
 	}
 }

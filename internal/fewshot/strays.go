@@ -8,10 +8,13 @@ import (
 
 // strays marks the unlabelled images that are of no class: those that are far less like any class than most images are. Likeness is Problem.Likeness, or
 // the cosine to the nearest labelled image. If most of a heap is strays, few are found.
-func strays(p Problem) []bool {
+func strays(p Problem) (marks []bool, err error) {
 	likeness, share := p.Likeness, float32(0.1) // a class's name fits some of its images poorly
 	if likeness == nil {
-		likeness, share = nearestLabelled(p), 0.5
+		if likeness, err = nearestLabelled(p); err != nil {
+			return nil, err
+		}
+		share = 0.5
 	}
 	var labelled, unlabelled []float32
 	for image, v := range likeness {
@@ -21,9 +24,9 @@ func strays(p Problem) []bool {
 			unlabelled = append(unlabelled, v)
 		}
 	}
-	marks := make([]bool, len(p.Labels))
+	marks = make([]bool, len(p.Labels))
 	if len(unlabelled) == 0 {
-		return marks
+		return marks, nil
 	}
 	usual := median(unlabelled)
 	if len(labelled) > 0 {
@@ -32,7 +35,7 @@ func strays(p Problem) []bool {
 	for image, v := range likeness {
 		marks[image] = p.Labels[image] < 0 && usual > 0 && v < share*usual
 	}
-	return marks
+	return marks, nil
 }
 
 func median(v []float32) float32 {
@@ -41,25 +44,22 @@ func median(v []float32) float32 {
 }
 
 // nearestLabelled is each image's highest cosine to another one among a sample of the labelled; nil if there is nothing to compare.
-func nearestLabelled(p Problem) []float32 {
-	const references, batch = 2000, 256
-	var known []int
-	var units []float32
-	for _, image := range sample(p.Labels, p.Classes, references) {
-		if p.Labels[image] >= 0 {
-			known, units = append(known, image), append(units, p.Features[image*p.Width:][:p.Width]...)
-		}
-	}
+func nearestLabelled(p Problem) ([]float32, error) {
+	const references = 2000
+	known := slices.DeleteFunc(sample(p.Labels, p.Classes, references), func(image int) bool { return p.Labels[image] < 0 })
 	if len(known) < 2 || !slices.Contains(p.Labels, -1) {
-		return nil
+		return nil, nil
+	}
+	units, err := p.read(known)
+	if err != nil {
+		return nil, err
 	}
 	normalise(units, p.Width)
 	var ws kernel.Workspace
 	ws.Share(make(chan struct{}, max(0, p.Threads-1)))
 	defer ws.Dismiss()
 	nearest, cosines := make([]float32, 0, len(p.Labels)), make([]float32, batch*len(known))
-	for rows := range slices.Chunk(p.Features, batch*p.Width) {
-		rows, n := slices.Clone(rows), len(rows)/p.Width
+	err = p.batches(func(_, n int, rows []float32) {
 		normalise(rows, p.Width)
 		kernel.Gemm(false, true, n, len(known), p.Width, rows, p.Width, units, p.Width, false, cosines, len(known), &ws)
 		for row := range slices.Chunk(cosines[:n*len(known)], len(known)) {
@@ -68,6 +68,6 @@ func nearestLabelled(p Problem) []float32 {
 			}
 			nearest = append(nearest, slices.Max(row))
 		}
-	}
-	return nearest
+	})
+	return nearest, err
 }

@@ -22,7 +22,7 @@ func Validate(ctx context.Context, p Problem) (share float64, tried int, err err
 	}
 	right := 0
 	for held := range folds {
-		without := Problem{Width: p.Width, Classes: p.Classes, Features: p.Features, Labels: make([]int, len(p.Labels)), Threads: p.Threads}
+		without := Problem{Width: p.Width, Classes: p.Classes, Features: p.Features, Read: p.Read, Labels: make([]int, len(p.Labels)), Threads: p.Threads}
 		for image, label := range p.Labels {
 			if without.Labels[image] = label; fold[image] == held {
 				without.Labels[image] = -1
@@ -32,12 +32,15 @@ func Validate(ctx context.Context, p Problem) (share float64, tried int, err err
 		if err != nil {
 			return 0, 0, err
 		}
-		answers := f.head().Answers
+		h, err := f.head()
+		if err != nil {
+			return 0, 0, err
+		}
 		for image, label := range p.Labels {
 			if fold[image] != held {
 				continue
 			}
-			if tried++; best(answers[image*p.Classes:][:p.Classes]) == label {
+			if tried++; best(h.Answers[image*p.Classes:][:p.Classes]) == label {
 				right++
 			}
 		}

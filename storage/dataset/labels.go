@@ -20,6 +20,13 @@ func (d *Dataset) Sums(ctx context.Context) ([]string, error) {
 	return sums, err
 }
 
+// Names returns the images' names by their number, as a Sample has them.
+func (d *Dataset) Names(ctx context.Context) ([]string, error) {
+	names := make([]string, 0, d.manifest.Count)
+	err := d.each(ctx, func(e entry) { names = append(names, e.Name) })
+	return names, err
+}
+
 // each visits the indexes' entries, in the order of the images' numbers.
 func (d *Dataset) each(ctx context.Context, visit func(entry)) error {
 	for shard := range d.manifest.Shards {

@@ -41,7 +41,8 @@ type agent struct {
 
 	plans   chan *part // the newest one that is not carried yet
 	prepare chan wire.Prepare
-	drained chan struct{} // closed when the coordinator knows that the worker leaves
+	shards  chan wire.LookAt // the newest order that is not followed yet
+	drained chan struct{}    // closed when the coordinator knows that the worker leaves
 
 	notices sync.WaitGroup // of preparations
 	untold  *untold        // notices of all parts
@@ -93,7 +94,7 @@ func runSession(ctx context.Context, c Config, t Trainer) error {
 	a := &agent{
 		config: c, logger: c.Logger, session: randomName(), gone: gone,
 		beatNow: make(chan struct{}, 1), plans: make(chan *part, 1), prepare: make(chan wire.Prepare, 1), drained: make(chan struct{}),
-		untold: newUntold(),
+		shards: make(chan wire.LookAt, 1), untold: newUntold(),
 	}
 	a.beat = wire.Heartbeat{Worker: c.ID, Session: a.session, Activity: wire.Idle}
 	if err := a.obtain(ctx); err != nil {
@@ -124,6 +125,7 @@ func runSession(ctx context.Context, c Config, t Trainer) error {
 	living, end := context.WithCancel(ctx)
 	wg.Go(func() { a.heartbeats(living, answers) })
 	wg.Go(func() { a.takeOrders(living, orders) })
+	wg.Go(func() { a.looks(living, t) })
 	wg.Go(func() { a.drain(living) })
 	wg.Go(func() { a.tellNotices(living) })
 	err := a.serve(ctx, t)

@@ -178,6 +178,10 @@ func (a *agent) follow(ctx context.Context, m wire.Message) {
 		case a.prepare <- m:
 		default: // one waits already; the coordinator asks again
 		}
+	case wire.LookAt:
+		a.orderLook(m)
+	case wire.LookAway:
+		a.orderLook(wire.LookAt{})
 	case wire.Pause:
 		if current(m.Generation) {
 			a.ask(p, Pause, m.Reason)

@@ -42,9 +42,11 @@ type Trainer struct {
 	FeatureCache *featurecache.Cache // for jobs with teacher.head; nil: none
 
 	opening *opening // of the run that was carried last; nil: none
+	look    *look    // of the agent's goroutine for looks; nil: none
 }
 
 var (
+	_ agent.Looker   = (*Trainer)(nil)
 	_ agent.Trainer  = (*Trainer)(nil)
 	_ agent.Preparer = (*Trainer)(nil)
 )

@@ -142,7 +142,7 @@ func (t *Trainer) openRun(ctx context.Context, a agent.Assignment) (*run, error)
 	if err != nil {
 		return nil, err
 	}
-	answers, err := t.answers(ctx, j, a.Run)
+	answers, err := t.answers(ctx, j)
 	if err != nil {
 		return nil, err
 	}

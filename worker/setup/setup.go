@@ -5,6 +5,7 @@ package setup
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"slices"
@@ -64,12 +65,24 @@ func Open(ctx context.Context, spec *job.Spec) (*Job, error) { return OpenRun(ct
 
 // OpenRun is Open for the job of a run, whose storage may hold copies of the models that it names on the Hugging Face hub.
 func OpenRun(ctx context.Context, spec *job.Spec, run storage.Bucket) (*Job, error) {
+	if !spec.Trains() {
+		return nil, errors.New("teacher.only: the job has no student")
+	}
+	return OpenLook(ctx, spec, run)
+}
+
+// OpenLook is OpenRun, but also takes a job with teacher.only, of which it opens the data and the teacher alone.
+func OpenLook(ctx context.Context, spec *job.Spec, run storage.Bucket) (*Job, error) {
 	j := &Job{Spec: spec, run: run}
 	if err := j.openData(ctx); err != nil {
 		return nil, err
 	}
 	if err := j.openTeacher(ctx); err != nil {
 		return nil, err
+	}
+	if !spec.Trains() {
+		j.prepareImages()
+		return j, nil
 	}
 	if err := j.buildStudent(); err != nil {
 		return nil, err
@@ -251,7 +264,8 @@ func classNames(j *Job, m dataset.Manifest, outputs int) []string {
 	return nil
 }
 
-func (j *Job) buildViews() (err error) {
+// prepareImages says in the networks' configs how their images are cut, toned and normalised.
+func (j *Job) prepareImages() {
 	s := j.Spec
 	m := j.Data.Manifest()
 	fallback := &nn.Normalize{Mean: m.Mean, Std: m.Std}
@@ -261,7 +275,6 @@ func (j *Job) buildViews() (err error) {
 			c.Resize, c.Crop = c.Size, string(augment.CutSquash)
 		}
 	}
-	var teacher *augment.Pipeline
 	if j.Teacher != nil {
 		if j.TeacherConfig.Normalize != nil {
 			fallback = j.TeacherConfig.Normalize
@@ -271,12 +284,18 @@ func (j *Job) buildViews() (err error) {
 		}
 		j.TeacherConfig.Normalize = choose(s.Views.Teacher.Normalize, fallback, j.TeacherConfig.Channels)
 	}
+	j.StudentConfig.Normalize = choose(s.Views.Student.Normalize, fallback, s.Student.Channels)
+}
+
+func (j *Job) buildViews() (err error) {
+	s := j.Spec
+	j.prepareImages()
+	var teacher *augment.Pipeline
 	if j.live() {
 		if teacher, err = view(s.Views.Teacher, s.Views.Whole, j.TeacherConfig); err != nil {
 			return fmt.Errorf("views.teacher: %w", err)
 		}
 	}
-	j.StudentConfig.Normalize = choose(s.Views.Student.Normalize, fallback, s.Student.Channels)
 	student, err := view(s.Views.Student, s.Views.Whole, j.StudentConfig)
 	if err != nil {
 		return fmt.Errorf("views.student: %w", err)

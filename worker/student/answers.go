@@ -30,30 +30,31 @@ type Answers struct {
 	Strays []int   // unlabelled images that seem to be of no class
 }
 
-// AnswersOf reads the answers from the job's run if they are there, and else computes them.
+// AnswersOf reads the answers from the job's run if they are there, and else computes them alone, in memory; see Looker.
 func AnswersOf(ctx context.Context, j *setup.Job, c LookConfig) (*Answers, error) {
-	if a, err := loadAnswers(ctx, j); a != nil || err != nil {
+	if a, err := LoadAnswers(ctx, j); a != nil || err != nil {
 		return a, err
 	}
-	labels, err := j.Data.Labels(ctx)
+	labels, numbers, err := wanted(ctx, j)
 	if err != nil {
 		return nil, err
 	}
-	head, classes := j.Spec.Teacher.Head, j.Data.Manifest().Classes
-	if err := checkLabelled(labels, classes); err != nil && head.Prompt == "" {
-		return nil, err
-	}
-	labelled, others := priority(labels, head.Labelled)
-	sight, err := look(ctx, j, append(labelled, others...), c)
+	sight, err := look(ctx, j, numbers, c)
 	if err != nil {
 		return nil, err
 	}
-	fit, err := fewshot.Fit(ctx, sight.problem)
+	return sight.answers(ctx, j, labels)
+}
+
+// answers fits a head to what was seen. The labels are those of all images.
+func (s *Sight) answers(ctx context.Context, j *setup.Job, labels []int) (*Answers, error) {
+	fit, err := fewshot.Fit(ctx, s.problem)
 	if err != nil {
 		return nil, err
 	}
-	a := &Answers{Sight: sight, Probabilities: smoothed(labels, len(classes))}
-	a.Head = &Head{Classes: classes, Width: sight.problem.Width, Weights: fit.Weights, Bias: fit.Bias, Student: j.TeacherDigest}
+	classes := j.Data.Manifest().Classes
+	a := &Answers{Sight: s, Probabilities: smoothed(labels, len(classes))}
+	a.Head = &Head{Classes: classes, Width: s.problem.Width, Weights: fit.Weights, Bias: fit.Bias, Student: j.TeacherDigest}
 	a.take(fit, labels)
 	return a, nil
 }
@@ -132,8 +133,8 @@ func checksum(f *safetensors.File) string {
 	return fmt.Sprintf("%x", sum.Sum(nil))
 }
 
-// loadAnswers returns nil if the run has none that are whole and belong to the job: they can be computed again.
-func loadAnswers(ctx context.Context, j *setup.Job) (*Answers, error) {
+// LoadAnswers returns nil if the run has none that are whole and belong to the job: they can be computed again.
+func LoadAnswers(ctx context.Context, j *setup.Job) (*Answers, error) {
 	if j.Run() == nil {
 		return nil, nil
 	}

@@ -36,13 +36,18 @@ func (m *Model) cached() *featurecache.Vectors {
 	if m.Cache == nil || m.Digest == "" || m.MultiplyAdds() < costly {
 		return nil
 	}
-	return m.Cache.Of(struct {
+	return m.Cache.Of(m.function(), m.Network.Features()+m.Config.Outputs+m.Config.Projection)
+}
+
+// function is all that the model's results depend on besides the image and the kernels.
+func (m *Model) function() any {
+	return struct {
 		Digest    string
 		Network   nn.Config
 		View      augment.Config
 		Int8      bool
 		MaxPixels int // a cache hit must not let a picture pass that would be refused
-	}{cmp.Or(m.base, m.Digest), m.Config.Config, m.view.Config(), m.Int8, max(m.MaxPixels, augment.MaxPixels)}, m.Network.Features()+m.Config.Outputs+m.Config.Projection)
+	}{cmp.Or(m.base, m.Digest), m.Config.Config, m.view.Config(), m.Int8, max(m.MaxPixels, augment.MaxPixels)}
 }
 
 // cacheKeys name an encoded image in the cache. Most images have the same pixels in every decoding, and are kept under the common key: so a picture

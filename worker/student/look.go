@@ -56,27 +56,56 @@ func priority(labels []int, limit int) (labelled, others []int) {
 	return labelled, others
 }
 
+// wanted returns the labels of a job's images, and those that its teacher is to see, by priority.
+func wanted(ctx context.Context, j *setup.Job) (labels, numbers []int, err error) {
+	if labels, err = j.Data.Labels(ctx); err != nil {
+		return nil, nil, err
+	}
+	head := j.Spec.Teacher.Head
+	if err := checkLabelled(labels, j.Data.Manifest().Classes); err != nil && head.Fit && head.Prompt == "" {
+		return nil, nil, err
+	}
+	labelled, others := priority(labels, head.Labelled)
+	return labels, append(labelled, others...), nil
+}
+
+// lookBatch is how many images go through a teacher at once.
+const lookBatch = 4
+
+func lookingTeacher(j *setup.Job, cache *featurecache.Cache) (*Model, error) {
+	teacher, err := Teacher(j)
+	if err == nil {
+		teacher.Int8, teacher.Cache = j.Spec.Teacher.Quantized, cache
+	}
+	return teacher, err
+}
+
+// newSight has seen no image yet. Words is the classifier by the names of the classes; nil without a prompt.
+func newSight(ctx context.Context, j *setup.Job, teacher *Model, threads int) (s *Sight, words *Classifier, err error) {
+	head, classes := j.Spec.Teacher.Head, j.Data.Manifest().Classes
+	s = &Sight{problem: fewshot.Problem{Width: j.Teacher.Features(), Classes: len(classes), Information: head.Information, Threads: threads}}
+	if head.Prompt != "" {
+		words, s.Notes, err = teacher.Describe(ctx, Words{Classes: classes, Prompts: []string{head.Prompt}, Threads: threads})
+	}
+	return s, words, err
+}
+
 // look computes the features of some of a job's images, and what the names of the classes say of them. Broken images are left out.
 func look(ctx context.Context, j *setup.Job, numbers []int, c LookConfig) (*Sight, error) {
-	teacher, err := Teacher(j)
+	teacher, err := lookingTeacher(j, c.Cache)
 	if err != nil {
 		return nil, err
 	}
-	teacher.Int8, teacher.Cache = j.Spec.Teacher.Quantized, c.Cache
-	head, classes := j.Spec.Teacher.Head, j.Data.Manifest().Classes
-	s := &Sight{Wanted: len(numbers)}
-	s.problem = fewshot.Problem{Width: j.Teacher.Features(), Classes: len(classes), Information: head.Information, Threads: c.Threads}
-	var words *Classifier
-	if head.Prompt != "" {
-		if words, s.Notes, err = teacher.Describe(ctx, Words{Classes: classes, Prompts: []string{head.Prompt}, Threads: c.Threads}); err != nil {
-			return nil, err
-		}
+	s, words, err := newSight(ctx, j, teacher, c.Threads)
+	if err != nil {
+		return nil, err
 	}
+	s.Wanted = len(numbers)
 	if c.Until.IsZero() { // the order does not matter then, and this one is the quickest to read
 		numbers = slices.Sorted(slices.Values(numbers))
 	}
 	enough := errors.New("the time is over")
-	stream := StreamConfig{Batch: 4, Threads: c.Threads, SkipBroken: j.Spec.Dataset.Broken == job.BrokenSkip}
+	stream := StreamConfig{Batch: lookBatch, Threads: c.Threads, SkipBroken: j.Spec.Dataset.Broken == job.BrokenSkip}
 	err = teacher.Stream(ctx, images.FromNumbers(j.Data, numbers), stream, func(r Result) error {
 		if s.add(numbers[s.Seen], r, words); c.Progress != nil {
 			c.Progress(s.Seen, s.Wanted)
@@ -102,10 +131,14 @@ func (s *Sight) add(number int, r Result, words *Classifier) {
 	p := &s.problem
 	s.numbers, s.names, p.Features, p.Labels = append(s.numbers, number), append(s.names, r.Name), append(p.Features, r.Pooled...), append(p.Labels, r.Label)
 	if s.sums = append(s.sums, r.Sum); words != nil {
-		logits := words.words.logits(r.Pooled)
-		p.Likeness = append(p.Likeness, float32(slices.Max(logits)))
-		p.Hints = append(p.Hints, Softmax(logits)...)
+		s.hint(words, r.Pooled)
 	}
+}
+
+// hint adds what the names of the classes say of the next image.
+func (s *Sight) hint(words *Classifier, features []float32) {
+	p, logits := &s.problem, words.words.logits(features)
+	p.Likeness, p.Hints = append(p.Likeness, float32(slices.Max(logits))), append(p.Hints, Softmax(logits)...)
 }
 
 // Trial is how well a teacher's features tell the labelled images of a job apart, by cross-validation.

@@ -87,7 +87,7 @@ func (e *evaluation) familiar(ctx context.Context) (*images.Set, error) {
 		return nil, err
 	}
 	if e.job.Spec.FitsHead() {
-		a, err := loadAnswers(ctx, e.job)
+		a, err := LoadAnswers(ctx, e.job)
 		if a == nil { // a run that has lost them
 			return images.FromNumbers(e.job.Data, numbers), err
 		}

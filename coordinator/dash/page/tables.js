@@ -3,7 +3,10 @@
 import { bytes, count, duration, fill, get, make, milliseconds, moment, number, percent, ranges, say, whole } from "/dash/dom.js";
 
 const palette = ["one", "two", "three", "four", "five", "six"];
+// look is the teacher's look at the images, while that is a run's progress.
+const look = (r) => (r.look && (!r.look.done || !r.generation) ? r.look : null);
 const steps = (r) => (r.total ? `${whole(r.step)} of ${whole(r.total)}` : whole(r.step));
+const seen = (l) => `${whole(l.seen)} of ${whole(l.images)}`;
 
 // jobs lists the runs, the newest first, without moving the keyboard's focus.
 export function jobs(runs, chosen, choose) {
@@ -23,7 +26,7 @@ export function jobs(runs, chosen, choose) {
     button.setAttribute("aria-current", String(r.run === chosen));
     say(phase, r.phase);
     phase.dataset.phase = r.phase;
-    say(step, steps(r));
+    say(step, look(r) ? `${seen(r.look)} images` : steps(r));
   });
 }
 
@@ -35,12 +38,17 @@ export function head(r, series) {
   say(get("job"), `job ${r.job} · submitted ${moment(r.submitted, true)}`);
   get("reason").hidden = !r.reason;
   say(get("reason"), r.reason);
-  const bar = get("progress");
-  bar.setAttribute("aria-valuemax", r.total || 1);
-  bar.setAttribute("aria-valuenow", r.step);
-  bar.firstChild.style.width = (r.total ? 100 * Math.min(1, r.step / r.total) : 0) + "%";
+  const bar = get("progress"), l = look(r), [done, total] = l ? [l.seen, l.images] : [r.step, r.total];
+  bar.setAttribute("aria-valuemax", total || 1);
+  bar.setAttribute("aria-valuenow", done);
+  bar.firstChild.style.width = (total ? 100 * Math.min(1, done / total) : 0) + "%";
   const last = (name, value) => value || series.last(name);
-  const rows = [
+  const rows = l ? [
+    ["Images seen", seen(l)],
+    ["Workers", whole(l.workers.length)],
+    ["Throughput", l.images_per_second ? number(l.images_per_second, 1) : "–", "images/s"],
+    ["Time left", l.images_per_second ? duration(l.eta_seconds) : "–"],
+  ] : [
     ["Step", steps(r)],
     ["Loss", number(last("loss", r.loss))],
     ["Mutual information", number(last("mutual_information", r.mutual_information)), "nat"],

@@ -10,8 +10,8 @@ import (
 // npyHeaderBytes is the length of the header of every file: there is room for any shape.
 const npyHeaderBytes = 128
 
-// npyHeader is that of version 1.0 (NEP 1): magic, version, length, and a Python dictionary that is filled up with blanks.
-func npyHeader(rows, columns int) []byte {
+// NPYHeader is that of version 1.0 (NEP 1): magic, version, length, and a Python dictionary that is filled up with blanks.
+func NPYHeader(rows, columns int) []byte {
 	text := fmt.Sprintf("{'descr': '<f4', 'fortran_order': False, 'shape': (%d, %d), }", rows, columns)
 	h := append([]byte("\x93NUMPY\x01\x00"), 0, 0)
 	text += strings.Repeat(" ", npyHeaderBytes-len(h)-len(text)-1) + "\n"

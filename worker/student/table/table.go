@@ -74,7 +74,7 @@ func New(w io.Writer, f Format, width int) (*Writer, error) {
 			return nil, errors.New("an .npy file cannot be written to a stream; give a file, or another format")
 		}
 		t.file = file
-		_, err := t.buffer.Write(npyHeader(0, width))
+		_, err := t.buffer.Write(NPYHeader(0, width))
 		return t, err
 	case JSONL:
 		t.json = json.NewEncoder(t.buffer)
@@ -107,7 +107,7 @@ func (t *Writer) Row(r Row) error {
 	case JSONL:
 		return t.json.Encode(r)
 	case CSV:
-		t.fields[0], t.fields[1] = cell(r.Name), cell(r.Class)
+		t.fields[0], t.fields[1] = Cell(r.Name), Cell(r.Class)
 		for i, v := range r.Values {
 			t.fields[2+i] = strconv.FormatFloat(float64(v), 'g', -1, 32)
 		}
@@ -124,8 +124,8 @@ func (t *Writer) Row(r Row) error {
 	return err
 }
 
-// cell is a text that spreadsheets do not calculate: the apostrophe tells them that it is text.
-func cell(s string) string {
+// Cell is a text that spreadsheets do not calculate: the apostrophe tells them that it is text.
+func Cell(s string) string {
 	if s != "" && strings.ContainsRune("=+-@\t\r", rune(s[0])) {
 		return "'" + s
 	}
@@ -154,6 +154,6 @@ func (t *Writer) Close() error {
 	if _, err := t.file.Seek(0, io.SeekStart); err != nil {
 		return err
 	}
-	_, err := t.file.Write(npyHeader(t.rows, t.width))
+	_, err := t.file.Write(NPYHeader(t.rows, t.width))
 	return err
 }

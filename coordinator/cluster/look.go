@@ -1,0 +1,157 @@
+package cluster
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"pupil/coordinator/wire"
+	"pupil/internal/plural"
+)
+
+// Look is how far a run's teacher is with the images that it must see before the first step. Workers store the features of one shard after the other,
+// and then one of them gathers them. A resumed run begins a new look, in which stored shards take no time.
+type Look struct {
+	Began    time.Time `json:"began"`    // zero: it has not
+	Images   int       `json:"images"`   // 0 until a worker has counted them
+	Next     int       `json:"next"`     // the first shard that nobody was given
+	Open     []int     `json:"open"`     // shards that were given and are not stored, whether their workers live or not
+	Seen     int       `json:"seen"`     // images of the stored shards
+	Computed int       `json:"computed"` // those of them that were neither stored nor cached before
+	Failure  string    `json:"failure"`  // of the worker that answered last; "": it succeeded
+	Done     bool      `json:"done"`
+}
+
+// Task is the shard that a worker looks at. The zero value is none.
+type Task struct {
+	Run   string `json:"run"`
+	Shard int    `json:"shard"` // or wire.Gather
+	Turn  uint64 `json:"turn"`  // the Sequence of the command that gave it
+}
+
+// Looking says whether the run's look is under way. Its phase is Waiting meanwhile: it has no plan.
+func (r *Run) Looking() bool { return r.Phase == Waiting && !r.Look.Began.IsZero() && !r.Look.Done }
+
+// pinned says whether workers have computed for the run, so that all others need their kernels and numerics.
+func (r *Run) pinned() bool { return r.Begun || !r.Look.Began.IsZero() }
+
+// size is the number of images in a shard; 0 beyond the last.
+func (l *Look) size(shard int) int {
+	size := wire.ShardSize(l.Images)
+	return min(size, max(0, l.Images-shard*size))
+}
+
+// due returns the shard that a free worker should get, beside those that others hold.
+func (l *Look) due(held map[int]bool) (shard int, ok bool) {
+	if i := slices.IndexFunc(l.Open, func(shard int) bool { return !held[shard] }); i >= 0 {
+		return l.Open[i], true
+	}
+	if l.Images == 0 || l.size(l.Next) > 0 {
+		return l.Next, true
+	}
+	return wire.Gather, len(l.Open) == 0
+}
+
+// held are the shards of a run that workers look at.
+func (s *State) held(r *Run) map[int]bool {
+	held := map[int]bool{}
+	for _, w := range s.Workers {
+		if w.Task.Run == r.Run {
+			held[w.Task.Shard] = true
+		}
+	}
+	return held
+}
+
+// decideLook gives a shard to a free worker. A look takes any number of them, whatever the run's lanes.
+func decideLook(s *State, r *Run, p *pool) (Decision, string) {
+	held := s.held(r)
+	_, free := p.candidates(r)
+	if shard, ok := r.Look.due(held); ok && len(free) > 0 && (r.MaxWorkers == 0 || len(held) < r.MaxWorkers) {
+		return Decision{Kind: DoLook, Run: r.Run, Command: ShardGiven{Worker: free[0], Run: r.Run, Shard: shard}}, "worker " + free[0] + " is free"
+	}
+	if r.Look.Failure != "" && !slices.ContainsFunc(s.Workers, func(w Worker) bool { return r.suits(&w) }) {
+		return r.conclude(Failed, r.Look.Failure)
+	}
+	if len(held) == 0 {
+		return Decision{Kind: DoNothing, Run: r.Run}, "no worker is free to look at the images"
+	}
+	return Decision{Kind: DoNothing, Run: r.Run}, "the teacher looks at the images"
+}
+
+// ShardGiven has a worker look at a shard. Decide makes it.
+type ShardGiven struct {
+	Worker string `json:"worker"`
+	Run    string `json:"run"`
+	Shard  int    `json:"shard"`
+}
+
+func (ShardGiven) kind() string { return "shard_given" }
+
+func (c ShardGiven) apply(s *State, at time.Time) error {
+	w, r := s.Worker(c.Worker), s.Run(c.Run)
+	switch {
+	case w == nil:
+		return refuse(ErrUnknown, "there is no worker %s", c.Worker)
+	case r == nil:
+		return refuse(ErrUnknown, "there is no run %s", c.Run)
+	case r.Phase != Waiting || r.Look.Done:
+		return refuse(ErrRefused, "the teacher of run %s has nothing to look at", c.Run)
+	case w.Run != "" || w.Task.Run != "":
+		return refuse(ErrRefused, "worker %s is not free", c.Worker)
+	}
+	l := &r.Look
+	if l.Began.IsZero() {
+		l.Began, r.Kernel, r.Numerics, r.Losses = at, w.Kernel, w.Numerics, nil
+		s.event(at, r.Run, "", "the teacher looks at the images")
+	}
+	if !slices.Contains(l.Open, c.Shard) {
+		l.Open, l.Next = append(l.Open, c.Shard), max(l.Next, c.Shard+1)
+	}
+	w.Task = Task{Run: c.Run, Shard: c.Shard, Turn: s.Sequence}
+	return nil
+}
+
+// Looked is a worker's answer to ShardGiven. One that has failed is left out of the run, and its shard goes to another.
+type Looked struct{ wire.Looked }
+
+func (Looked) kind() string { return "looked" }
+
+func (c Looked) apply(s *State, at time.Time) error {
+	w, err := s.session(c.Worker, c.Session)
+	if err != nil {
+		return err
+	}
+	if w.Task.Run == "" || w.Task.Turn != c.Turn { // it has said so before, or the look is over
+		return nil
+	}
+	r, shard := s.Run(w.Task.Run), w.Task.Shard
+	l := &r.Look
+	if w.Task, l.Failure = (Task{}), ""; c.Error != "" {
+		l.Failure = fmt.Sprintf("worker %s: %s", w.ID, c.Error)
+		s.setAside(w, r.Run)
+		s.event(at, r.Run, w.ID, "cannot look at the images, and is left out: %s", c.Error)
+		return nil
+	}
+	l.Images, l.Computed = c.Images, l.Computed+c.Computed
+	if !c.Done {
+		l.Open, l.Seen = slices.DeleteFunc(l.Open, func(open int) bool { return open == shard }), l.Seen+l.size(shard)
+		return nil
+	}
+	l.Open, l.Seen, l.Done = nil, l.Images, true
+	s.lookAway(r.Run)
+	for _, note := range c.Notes {
+		s.event(at, r.Run, "", "%s", note)
+	}
+	s.event(at, r.Run, "", "the teacher has seen %s, of which this run has computed %d", plural.Count(l.Images, "image"), l.Computed)
+	return nil
+}
+
+// lookAway takes a run's shards from its workers.
+func (s *State) lookAway(run string) {
+	for i := range s.Workers {
+		if w := &s.Workers[i]; w.Task.Run == run {
+			w.Task = Task{}
+		}
+	}
+}

@@ -1,0 +1,147 @@
+package main
+
+import (
+	"cmp"
+	"fmt"
+	"os"
+	"os/signal"
+	"syscall"
+
+	"github.com/spf13/cobra"
+
+	"pupil/coordinator/api"
+	"pupil/coordinator/check"
+	"pupil/coordinator/wire"
+	"pupil/internal/config"
+	"pupil/internal/workercmd"
+
+	"pupil/storage/location"
+)
+
+// readingModel is the default for --classes: it has a text tower.
+const readingModel = "hf://google/siglip-base-patch16-224"
+
+// looking is what the command was asked.
+type looking struct {
+	clientFlags
+	network       workercmd.Network
+	classes       []string
+	prompt, store string
+	out, page     string
+	maxWorkers    int
+	check         bool
+
+	cmd    *cobra.Command
+	client *api.Client
+}
+
+func lookCommand() *cobra.Command {
+	var l looking
+	cmd := &cobra.Command{
+		Use:   "look PICTURES",
+		Short: "Have a cluster compute the features or classes of many pictures, or check them",
+		Long: "Look has all free workers of a cluster run a model on pictures, and trains nothing. The run's storage gets\n" +
+			wire.FeaturesName + " and " + wire.NamesName + ", and with --classes also " + wire.ClassesName + ". Features stay in the cluster's\n" +
+			"storage, so the same command continues after an interruption, and later looks and jobs compute only new pictures.\n\n" +
+			"PICTURES is a packed dataset that the workers can read, or any folder, bucket or archive. This machine then packs\n" +
+			"a copy into the run's storage, and removes it when the run has ended.",
+		Example: "  coordinator look s3://bucket/photos --out results/\n" +
+			"  coordinator look s3://bucket/photos --classes cat,dog --out results/\n" +
+			"  coordinator look s3://bucket/photos --check --html report.html",
+		Args: config.Args(1, "a folder of pictures, or a packed dataset"),
+		RunE: func(cmd *cobra.Command, args []string) error { return l.run(cmd, args[0]) },
+	}
+	flags := cmd.Flags()
+	flags.StringVar(&l.network.Address, "model", "", "a file, a folder or hf://OWNER/NAME (default "+check.DefaultModel+"; with --classes\n"+readingModel+")")
+	flags.IntVar(&l.network.Size, "size", 0, "pixels of a side at which the model sees pictures (default: the model's own)")
+	flags.BoolVar(&l.network.Int8, "int8", false, "compute in int8 and int16, as teacher.quantized does")
+	flags.BoolVar(&l.network.Whole, "whole", false, "squash pictures to squares, so that the ends of long ones are not cut off")
+	flags.StringSliceVar(&l.classes, "classes", nil, "sort the pictures into classes with these English names")
+	flags.StringVar(&l.prompt, "prompt", "a photo of a {}.", "text around the name of a class")
+	flags.BoolVar(&l.check, "check", false, "report what coordinator check does, with features from the cluster")
+	flags.StringVar(&l.page, "html", "", "with --check: file for a page that shows the findings")
+	flags.StringVar(&l.out, "out", "", "folder or URL that gets a copy of the results")
+	flags.StringVar(&l.store, "store", "", "folder or URL that keeps the features for later (default: features, below the coordinators' --storage)")
+	flags.IntVar(&l.maxWorkers, "max-workers", 0, "workers that look at most (default: all free ones)")
+	l.add(cmd)
+	return cmd
+}
+
+func (l *looking) validate() (err error) {
+	given := l.cmd.Flags().Changed
+	switch {
+	case l.check && (given("classes") || given("out") || given("int8") || given("whole")):
+		return config.Usagef("--check chooses its own settings and prints its findings; leave out --classes, --out, --int8 and --whole")
+	case l.page != "" && !l.check:
+		return config.Usagef("--html shows the findings of --check; add that")
+	case given("classes") && len(l.classes) < 2, given("prompt") && !given("classes"):
+		return config.Usagef("give two or more --classes, as in --classes cat,dog")
+	case l.network.Address == check.None:
+		return config.Usagef("--model none leaves nothing for a cluster to do; use coordinator check")
+	case l.maxWorkers < 0:
+		return config.Usagef("--max-workers is %d; it must not be negative", l.maxWorkers)
+	}
+	for name, place := range map[string]*string{"--store": &l.store, "--out": &l.out} {
+		if *place == "" {
+			continue
+		}
+		if *place, err = location.FromPath(*place); err == nil {
+			_, err = location.Open(l.cmd.Context(), *place)
+		}
+		if err != nil {
+			return config.Usagef("%s: %w", name, err)
+		}
+	}
+	return nil
+}
+
+func (l *looking) run(cmd *cobra.Command, pictures string) error {
+	l.cmd = cmd
+	if err := l.validate(); err != nil {
+		return err
+	}
+	return l.use(func(c *api.Client) error {
+		l.client = c
+		if _, err := c.Status(cmd.Context()); err != nil { // before any picture is read
+			return err
+		}
+		if !l.check {
+			return l.results(pictures)
+		}
+		checked := checking{page: l.page, asJSON: l.json}
+		checked.Config = check.Config{Pictures: pictures, Model: cmp.Or(l.network.Address, check.DefaultModel), Size: l.network.Size, Elsewhere: l.features}
+		return checked.run(cmd)
+	})
+}
+
+// results has the cluster look at the pictures, and says where the results are.
+func (l *looking) results(pictures string) error {
+	ctx, stop := signal.NotifyContext(l.cmd.Context(), os.Interrupt, syscall.SIGTERM)
+	defer stop()
+	model, files := check.DefaultModel, []string{wire.FeaturesName, wire.NamesName}
+	if l.classes != nil {
+		model, files = readingModel, append(files, wire.ClassesName)
+	}
+	l.network.Address = cmp.Or(l.network.Address, model)
+	r, from, err := l.lookAt(ctx, pictures)
+	if err != nil {
+		return err
+	}
+	place := cmp.Or(l.out, r.Storage)
+	for _, name := range files {
+		if l.out == "" {
+			break
+		}
+		if err := copyObject(ctx, from, l.out, name); err != nil {
+			return fmt.Errorf("copy the results from %s: %w", location.Redact(r.Storage), err)
+		}
+	}
+	if l.json {
+		return printJSON(l.cmd.OutOrStdout(), r)
+	}
+	fmt.Fprintf(l.cmd.OutOrStdout(), "%s, %d of them computed. In %s:\n", count(r.Look.Images, "different picture"), r.Look.Computed, location.Redact(place))
+	for _, name := range files {
+		fmt.Fprintln(l.cmd.OutOrStdout(), "  "+name)
+	}
+	return nil
+}

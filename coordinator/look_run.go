@@ -1,0 +1,215 @@
+package main
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"encoding/binary"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path"
+	"slices"
+	"strings"
+
+	"pupil/coordinator/api"
+	"pupil/coordinator/check"
+	"pupil/coordinator/cluster"
+	"pupil/coordinator/job"
+	"pupil/coordinator/wire"
+	"pupil/internal/config"
+	"pupil/internal/plain"
+	"pupil/internal/workercmd"
+	"pupil/storage"
+	"pupil/storage/dataset"
+	"pupil/storage/location"
+	"pupil/storage/pretrained"
+	"pupil/storage/weights"
+)
+
+// packedFolder is where the copy of the pictures is, in the storage of a look's run.
+const packedFolder = "pictures"
+
+func (l *looking) notice(text string) { fmt.Fprintln(l.cmd.ErrOrStderr(), plain.Line(text)) }
+
+// lookAt has the cluster look at a packed dataset where it is, or at a copy of other pictures. It returns the finished run and its storage.
+func (l *looking) lookAt(ctx context.Context, pictures string) (*api.Run, storage.Bucket, error) {
+	if url, d := openPacked(ctx, pictures); d != nil {
+		if have := d.Manifest().Classes; l.classes != nil && !slices.Equal(slices.Sorted(slices.Values(have)), slices.Sorted(slices.Values(l.classes))) {
+			return nil, nil, config.Usagef("%s is packed with the classes %.200q; give these as --classes, or give the pictures themselves",
+				location.Redact(pictures), strings.Join(have, ","))
+		}
+		return l.carry(ctx, url, nil)
+	}
+	s, err := dataset.OpenSourceWith(ctx, pictures, dataset.SourceOptions{Labels: dataset.LabelsNone})
+	if err != nil {
+		return nil, nil, config.Usage(err)
+	}
+	defer s.Close()
+	for _, note := range append(dataset.Unread(s.Others), s.Notes...) {
+		l.notice("note: " + note)
+	}
+	s.Smaller(check.Side) // as init does, so that its jobs find these features
+	s.Classes = l.classes
+	return l.carry(ctx, "", s)
+}
+
+// openPacked returns nil if a place holds no packed dataset that can be read.
+func openPacked(ctx context.Context, place string) (url string, d *dataset.Dataset) {
+	url, err := location.FromPath(place)
+	if err != nil {
+		return "", nil
+	}
+	if b, err := location.Open(ctx, url); err == nil {
+		d, _ = dataset.Open(ctx, b)
+	}
+	return url, d
+}
+
+// features is check.Config.Elsewhere.
+func (l *looking) features(ctx context.Context, n workercmd.Network, images []dataset.Image) ([]float32, error) {
+	s := &dataset.Source{Place: "the pictures", Images: slices.Clone(images)}
+	for i := range s.Images { // of several classes, so their names may be equal
+		s.Images[i].Name, s.Images[i].Label = fmt.Sprint(i, path.Ext(images[i].Name)), -1
+	}
+	l.network = n
+	_, run, err := l.carry(ctx, "", s)
+	if err != nil {
+		return nil, err
+	}
+	return readFeatures(ctx, run, len(images))
+}
+
+// readFeatures reads the features of a finished look, which must have so many rows.
+func readFeatures(ctx context.Context, run storage.Bucket, rows int) ([]float32, error) {
+	file, err := run.Get(ctx, wire.FeaturesName, 0, -1)
+	if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+	r, header := bufio.NewReader(file), make([]byte, wire.NPYHeader)
+	if _, err := io.ReadFull(r, header); err != nil {
+		return nil, fmt.Errorf("read %s: %w", wire.FeaturesName, err)
+	}
+	const widest = 1 << 16
+	var have, width int
+	_, shape, _ := strings.Cut(string(header), "'shape': ")
+	if _, err := fmt.Sscanf(shape, "(%d, %d)", &have, &width); err != nil || have != rows || width < 1 || width > widest {
+		return nil, fmt.Errorf("%s/%s does not hold the features of %s", run.URL(), wire.FeaturesName, count(rows, "picture"))
+	}
+	features := make([]float32, rows*width)
+	for row := range slices.Chunk(features, width) {
+		if err := binary.Read(r, binary.LittleEndian, row); err != nil {
+			return nil, fmt.Errorf("read %s: %w", wire.FeaturesName, err)
+		}
+	}
+	return features, nil
+}
+
+// job is that of a look at a packed dataset. Its other keys only make it a valid job.
+func (l *looking) job(ctx context.Context, train string) (*job.Spec, error) {
+	n := l.network
+	found, err := weights.Locate(ctx, n.Address, weights.Options{Progress: pretrained.Lines(l.notice)})
+	if err != nil {
+		return nil, config.Usagef("--model: %w", err)
+	}
+	model := cmp.Or(found.Pinned(), n.Address)
+	type keys = map[string]any
+	teacher := keys{"model": model, "size": n.Size, "quantized": n.Int8, "only": true, "store": l.store}
+	if l.classes != nil {
+		teacher["head"] = keys{"fit": true, "information": 1, "prompt": l.prompt}
+	}
+	text, err := json.Marshal(keys{
+		"name": "look", "dataset": keys{"train": cmp.Or(train, ".")}, "teacher": teacher, "views": keys{"whole": n.Whole},
+		"student": keys{"size": 224}, "loss": []keys{{"name": "kl", "features": job.FeaturesLogits}}, "steps": 1, "batch": 1, "lanes": 1,
+	})
+	if err != nil {
+		return nil, err
+	}
+	spec, err := job.Decode(text, "the look's job", nil)
+	if err != nil {
+		return nil, config.Usage(err)
+	}
+	here, err := os.Getwd()
+	if spec.Resolve(here); train == "" { // to ask for the run's storage, any place that the cluster allows will do
+		spec.Dataset.Train = spec.Teacher.Model
+	}
+	return spec, err
+}
+
+// carry submits the look at a packed dataset, or else at a source, and waits for its end.
+func (l *looking) carry(ctx context.Context, packed string, s *dataset.Source) (r *api.Run, run storage.Bucket, err error) {
+	in := api.Submission{Run: runName("look"), MaxWorkers: l.maxWorkers, DryRun: true}
+	if in.Spec, err = l.job(ctx, packed); err != nil {
+		return nil, nil, err
+	}
+	planned, err := l.client.Submit(ctx, in)
+	if err == nil {
+		run, err = location.Open(ctx, planned.Storage)
+	}
+	if err != nil {
+		return nil, nil, err
+	}
+	running := false
+	if in.DryRun = false; s != nil {
+		defer func() {
+			if !running {
+				err = errors.Join(err, removeAll(context.WithoutCancel(ctx), storage.Prefix(run, packedFolder)))
+			}
+		}()
+		if in.Spec.Dataset.Train, err = location.Join(planned.Storage, packedFolder); err != nil {
+			return nil, nil, err
+		}
+		if err := l.pack(ctx, s, storage.Prefix(run, packedFolder)); err != nil {
+			return nil, nil, err
+		}
+	}
+	if _, err := submitJob(ctx, l.client, in, l.notice); err != nil {
+		return nil, nil, err
+	}
+	display := newDisplay(l.cmd.ErrOrStderr())
+	defer display.Close()
+	if r, err = progress(ctx, l.client, in.Run, display); err != nil {
+		running = true
+		l.notice(fmt.Sprintf("no longer watching; the run continues in %s: coordinator watch %s, or coordinator cancel %[2]s", location.Redact(planned.Storage), in.Run))
+		return nil, nil, err
+	}
+	if r.Phase != cluster.Finished {
+		return nil, nil, fmt.Errorf("run %s %s: %s", r.Run, r.Phase, r.Reason)
+	}
+	return r, run, nil
+}
+
+// pack copies pictures to where the workers read them, and reports those that it leaves out.
+func (l *looking) pack(ctx context.Context, s *dataset.Source, to storage.Bucket) error {
+	bar := newMeter(l.cmd.ErrOrStderr(), "packing", "pictures")
+	_, refused, err := dataset.Import(ctx, to, s, dataset.ImportOptions{KeepGoing: true, Progress: bar.Set})
+	if bar.Close(); len(refused) > 0 {
+		l.notice(fmt.Sprintf("warning: %s left out, such as %s: %s", count(len(refused), "picture"), refused[0].Origin, refused[0].Reason))
+	}
+	return err
+}
+
+func removeAll(ctx context.Context, b storage.Bucket) error {
+	objects, err := b.List(ctx, "")
+	for _, o := range objects {
+		err = errors.Join(err, b.Delete(ctx, o.Key))
+	}
+	return err
+}
+
+// copyObject replaces an object at a URL. Unlike storage.Copy it does not trust one of the same size.
+func copyObject(ctx context.Context, from storage.Bucket, url, key string) error {
+	to, err := location.Open(ctx, url)
+	if err != nil {
+		return err
+	}
+	r, err := from.Get(ctx, key, 0, -1)
+	if err != nil {
+		return err
+	}
+	defer r.Close()
+	return to.Put(ctx, key, r, -1)
+}

@@ -1,0 +1,114 @@
+package carry
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"pupil/coordinator/wire"
+	"pupil/storage"
+	"pupil/storage/location"
+	"pupil/worker/setup"
+	"pupil/worker/student"
+)
+
+// look is a run whose teacher is open, from shard to shard.
+type look struct {
+	run, storage string
+	job          *setup.Job
+	looker       *student.Looker
+	answered     bool // an earlier start of the run has stored the answers
+}
+
+// Look stores the features of a shard, or gathers those of all. It implements agent.Looker. What was computed is kept while a store fails.
+func (t *Trainer) Look(ctx context.Context, m wire.LookAt, progress func(wire.Looking)) (out wire.Looked, err error) {
+	passes := func(err error) bool {
+		return errors.Is(err, storage.ErrUnavailable) || errors.Is(err, student.ErrUnstored)
+	}
+	err = retry(ctx, storeTime, passes, t.Logger.With("job", m.Run), "a store fails", func() error {
+		l, err := t.openLook(ctx, m)
+		if err != nil {
+			return err
+		}
+		out.Images = l.looker.Images()
+		progress(out.Looking)
+		l.looker.Computed = func() {
+			out.Computed++
+			progress(out.Looking)
+		}
+		switch out.Done = l.answered || m.Shard == wire.Gather; {
+		case l.answered:
+		case m.Shard == wire.Gather:
+			out.Notes, err = l.gather(ctx)
+		default:
+			err = l.looker.Shard(ctx, m.Shard)
+		}
+		return err
+	})
+	if err == nil {
+		t.Logger.Info("looked", "job", m.Run, "shard", m.Shard, "computed", out.Computed)
+	}
+	return out, err
+}
+
+// LookAway implements agent.Looker.
+func (t *Trainer) LookAway() { t.look = nil }
+
+func (t *Trainer) openLook(ctx context.Context, m wire.LookAt) (*look, error) {
+	if t.look != nil && t.look.run == m.Run && t.look.storage == m.Storage && t.look.job.Spec.Digest() == m.Spec.Digest() {
+		return t.look, nil
+	}
+	t.look = nil
+	bucket, err := location.Open(ctx, m.Storage)
+	if err != nil {
+		return nil, fmt.Errorf("storage of the run: %w", err)
+	}
+	l := &look{run: m.Run, storage: m.Storage}
+	if l.job, err = setup.OpenLook(ctx, m.Spec, bucket); err != nil {
+		return nil, err
+	}
+	if l.looker, err = student.NewLooker(ctx, l.job, t.Threads, t.FeatureCache); err != nil {
+		return nil, err
+	}
+	if m.Spec.Trains() {
+		stored, err := student.LoadAnswers(ctx, l.job)
+		if l.answered = stored != nil; err != nil {
+			return nil, err
+		}
+	}
+	t.look = l
+	return l, nil
+}
+
+// gather writes what the run wants of the look, and returns notes for the user.
+func (l *look) gather(ctx context.Context) (notes []string, err error) {
+	var a *student.Answers
+	if l.job.Spec.FitsHead() {
+		if a, err = l.looker.Answers(ctx); err != nil {
+			return nil, fmt.Errorf("teacher.head: %w", err)
+		}
+		notes = a.Notes
+	}
+	if !l.job.Spec.Trains() { // else training reports the job's notes
+		notes, err = append(notes, l.job.Notes...), l.looker.WriteResults(ctx, a)
+	}
+	return notes[:min(len(notes), wire.MaxNotes)], err
+}
+
+// answers are those that the look has stored; nil: the job's teacher has no head. If they are damaged, each worker gathers them again.
+func (t *Trainer) answers(ctx context.Context, j *setup.Job) ([]float32, error) {
+	if !j.Spec.FitsHead() {
+		return nil, nil
+	}
+	a, err := student.LoadAnswers(ctx, j)
+	if a == nil && err == nil {
+		var l *student.Looker
+		if l, err = student.NewLooker(ctx, j, t.Threads, t.FeatureCache); err == nil {
+			a, err = l.Answers(ctx)
+		}
+	}
+	if err != nil {
+		return nil, fmt.Errorf("teacher.head: %w", err)
+	}
+	return a.Probabilities, nil
+}

@@ -1,0 +1,78 @@
+package student
+
+import (
+	"bytes"
+	"context"
+	"encoding/binary"
+	"encoding/csv"
+	"fmt"
+	"io"
+	"slices"
+	"strconv"
+	"sync"
+
+	"pupil/coordinator/wire"
+	"pupil/worker/student/table"
+)
+
+// WriteResults stores what a run with teacher.only is for: the features of the images, their names, and their classes if there are answers.
+func (l *Looker) WriteResults(ctx context.Context, a *Answers) error {
+	seen, err := l.seen(ctx)
+	if err != nil {
+		return err
+	}
+	names, err := l.job.Data.Names(ctx)
+	if err != nil {
+		return err
+	}
+	if err := l.writeFeatures(ctx, seen); err != nil {
+		return err
+	}
+	var text bytes.Buffer
+	for _, image := range seen {
+		text.WriteString(names[image] + "\n")
+	}
+	if err := l.put(ctx, wire.NamesName, &text, text.Len()); err != nil || a == nil {
+		return err
+	}
+	classes := classTable(a, seen, names)
+	return l.put(ctx, wire.ClassesName, classes, classes.Len())
+}
+
+// writeFeatures streams them from the store into an .npy file.
+func (l *Looker) writeFeatures(ctx context.Context, seen []int) error {
+	width := l.job.Teacher.Features()
+	header := table.NPYHeader(len(seen), width)
+	rows, w := io.Pipe()
+	var reading sync.WaitGroup
+	reading.Go(func() {
+		w.CloseWithError(l.each(ctx, seen, func(_ int, row []float32) error { return binary.Write(w, binary.LittleEndian, row) }))
+	})
+	defer reading.Wait()
+	defer rows.Close()
+	return l.put(ctx, wire.FeaturesName, io.MultiReader(bytes.NewReader(header), rows), len(header)+4*len(seen)*width)
+}
+
+func (l *Looker) put(ctx context.Context, name string, body io.Reader, size int) error {
+	if err := l.job.Run().Put(ctx, name, body, int64(size)); err != nil {
+		return fmt.Errorf("%w: %w", ErrUnstored, err)
+	}
+	return nil
+}
+
+// classTable is CSV with each image's most probable class. An image that seems to be of no class has none.
+func classTable(a *Answers, seen []int, names []string) *bytes.Buffer {
+	classes, rows := a.Head.Classes, [][]string{{"name", "class", "probability"}}
+	for _, image := range seen {
+		row := []string{table.Cell(names[image]), "", ""}
+		if _, stray := slices.BinarySearch(a.Strays, image); !stray {
+			answer := a.Probabilities[image*len(classes):][:len(classes)]
+			best := slices.Max(answer)
+			row[1], row[2] = table.Cell(classes[slices.Index(answer, best)]), strconv.FormatFloat(float64(best), 'f', 4, 32)
+		}
+		rows = append(rows, row)
+	}
+	var text bytes.Buffer
+	_ = csv.NewWriter(&text).WriteAll(rows) // a buffer takes all
+	return &text
+}
