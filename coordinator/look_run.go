@@ -154,15 +154,16 @@ func (l *looking) carry(ctx context.Context, packed string, s *dataset.Source) (
 	}
 	running := false
 	if in.DryRun = false; s != nil {
+		copies := storage.Prefix(run, packedFolder)
 		defer func() {
 			if !running {
-				err = errors.Join(err, removeAll(context.WithoutCancel(ctx), storage.Prefix(run, packedFolder)))
+				err = errors.Join(err, removeAll(context.WithoutCancel(ctx), copies))
 			}
 		}()
 		if in.Spec.Dataset.Train, err = location.Join(planned.Storage, packedFolder); err != nil {
 			return nil, nil, err
 		}
-		if err := l.pack(ctx, s, storage.Prefix(run, packedFolder)); err != nil {
+		if err := l.pack(ctx, s, copies); err != nil {
 			return nil, nil, err
 		}
 	}

@@ -203,10 +203,12 @@ func fetch(ctx context.Context, run storage.Bucket, folder string) error {
 	return nil
 }
 
-// forget removes the pictures from a run's storage.
+// forget removes the pictures from a run's storage, and their features, which reveal much of them.
 func forget(ctx context.Context, run storage.Bucket) error {
 	sent, err := run.List(ctx, sentFolder+"/")
-	for _, o := range sent {
+	features, unlisted := run.List(ctx, wire.FeaturesFolder+"/")
+	err = errors.Join(err, unlisted)
+	for _, o := range append(sent, features...) {
 		err = errors.Join(err, run.Delete(ctx, o.Key))
 	}
 	return err

@@ -1,5 +1,5 @@
 // Package featurecache keeps vectors that are expensive to compute, such as a teacher's features of a picture, in a bounded folder that all commands and
-// processes share. It never fails its user: a damaged entry, or a folder that cannot be written, is a cache miss.
+// processes share. It never fails its user: a damaged entry, or a folder that cannot be written, is a cache miss. A [Store] keeps such vectors in a bucket.
 //
 // An entry is a file of little-endian float32 values and their checksum, named by the SHA-256 of what they were computed from. The folder has 256
 // parts, each a diskcache with its share of the limit. A process lists a part before it first writes to it, so one new picture lists few of the entries.
