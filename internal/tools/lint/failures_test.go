@@ -14,7 +14,7 @@ import (
 // of scripts is named with its script.
 var failures = map[string][]string{
 	"A worker dies.":                                        {"internal/tools/testcluster TestKilledWorker", "worker/train TestDeathInEachPhase"},
-	"A worker dies while the teacher looks.":                {"TestLookChaos", "TestLookerKeepsItsWork"},
+	"A worker dies while the teacher looks.":                {"internal/tools/testcluster TestLookChaos", "coordinator/cluster TestScripts/look"},
 	"A worker dies, with `wire: int16`.":                    {"worker/train TestAnySequence"},
 	"A worker freezes or is cut off.":                       {"coordinator/control TestSilentWorker", "internal/tools/testcluster TestPartitions"},
 	"A worker cannot begin a run":                           {"coordinator/cluster TestScripts/unfit", "coordinator/control TestLeftOut"},
