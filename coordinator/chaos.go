@@ -162,8 +162,8 @@ func runChaos(cmd *cobra.Command, file string, c chaos.Config, f chaosFlags) err
 		}
 	} else if err := os.Mkdir(f.folder, 0o755); err != nil {
 		return config.Usagef("--folder: %w; it must not be there yet", err)
-	} else {
-		c.Folder = f.folder
+	} else if c.Folder, err = filepath.Abs(f.folder); err != nil { // the processes start in other folders
+		return err
 	}
 	messages := cmd.ErrOrStderr()
 	c.Say = func(line string) { fmt.Fprintln(messages, line) }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
+	"strings"
 	"syscall"
 
 	"github.com/spf13/cobra"
@@ -127,21 +128,15 @@ func (l *looking) results(pictures string) error {
 	if err != nil {
 		return err
 	}
-	place := cmp.Or(l.out, r.Storage)
-	for _, name := range files {
-		if l.out == "" {
-			break
-		}
-		if err := copyObject(ctx, from, l.out, name); err != nil {
+	for i := 0; l.out != "" && i < len(files); i++ {
+		if err := copyObject(ctx, from, l.out, files[i]); err != nil {
 			return fmt.Errorf("copy the results from %s: %w", location.Redact(r.Storage), err)
 		}
 	}
 	if l.json {
 		return printJSON(l.cmd.OutOrStdout(), r)
 	}
-	fmt.Fprintf(l.cmd.OutOrStdout(), "%s, %d of them computed. In %s:\n", count(r.Look.Images, "different picture"), r.Look.Computed, location.Redact(place))
-	for _, name := range files {
-		fmt.Fprintln(l.cmd.OutOrStdout(), "  "+name)
-	}
-	return nil
+	_, err = fmt.Fprintf(l.cmd.OutOrStdout(), "%s, %d of them computed; %s has %s\n", count(r.Look.Images, "different picture"), r.Look.Computed,
+		location.Redact(cmp.Or(l.out, r.Storage)), strings.Join(files, ", "))
+	return err
 }

@@ -22,33 +22,38 @@ type look struct {
 
 // Look stores the features of a shard, or gathers those of all. It implements agent.Looker. What was computed is kept while a store fails.
 func (t *Trainer) Look(ctx context.Context, m wire.LookAt, progress func(wire.Looking)) (out wire.Looked, err error) {
-	passes := func(err error) bool {
-		return errors.Is(err, storage.ErrUnavailable) || errors.Is(err, student.ErrUnstored)
+	err = t.tryLook(ctx, m, &out, progress)
+	passes := func(err error) bool { return errors.Is(err, storage.ErrUnavailable) || errors.Is(err, student.ErrUnstored) }
+	for before := -1; passes(err) && ctx.Err() == nil && out.Computed > before; { // a shard may take longer than a store is waited for
+		before = out.Computed
+		err = retry(ctx, storeTime, passes, t.Logger.With("job", m.Run), "a store fails", func() error { return t.tryLook(ctx, m, &out, progress) })
 	}
-	err = retry(ctx, storeTime, passes, t.Logger.With("job", m.Run), "a store fails", func() error {
-		l, err := t.openLook(ctx, m)
-		if err != nil {
-			return err
-		}
-		out.Images = l.looker.Images()
-		progress(out.Looking)
-		l.looker.Computed = func() {
-			out.Computed++
-			progress(out.Looking)
-		}
-		switch out.Done = l.answered || m.Shard == wire.Gather; {
-		case l.answered:
-		case m.Shard == wire.Gather:
-			out.Notes, err = l.gather(ctx)
-		default:
-			err = l.looker.Shard(ctx, m.Shard)
-		}
-		return err
-	})
 	if err == nil {
 		t.Logger.Info("looked", "job", m.Run, "shard", m.Shard, "computed", out.Computed)
 	}
 	return out, err
+}
+
+// tryLook does what is left of an order, and adds that to out.
+func (t *Trainer) tryLook(ctx context.Context, m wire.LookAt, out *wire.Looked, progress func(wire.Looking)) error {
+	l, err := t.openLook(ctx, m)
+	if err != nil {
+		return err
+	}
+	out.Images, out.Done = l.looker.Images(), l.answered || m.Shard == wire.Gather
+	progress(out.Looking)
+	l.looker.Computed = func() {
+		out.Computed++
+		progress(out.Looking)
+	}
+	switch {
+	case l.answered:
+	case m.Shard == wire.Gather:
+		out.Notes, err = l.gather(ctx)
+	default:
+		err = l.looker.Shard(ctx, m.Shard)
+	}
+	return err
 }
 
 // LookAway implements agent.Looker.

@@ -1,6 +1,7 @@
 package student
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -101,7 +102,7 @@ func (l *Looker) Shard(ctx context.Context, shard int) error {
 	return l.see(ctx, l.distinct[min(n, shard*size):min(n, (shard+1)*size)])
 }
 
-// see stores the features of those images that the store lacks. When ctx ends, it still stores what it has.
+// see stores the features of those images that the store lacks. After an error, or when ctx ends, it still stores what it has.
 func (l *Looker) see(ctx context.Context, numbers []int) error {
 	stored := func(image int) bool { return l.store.Has(l.keys[image]) }
 	missing := slices.DeleteFunc(slices.Clone(numbers), stored)
@@ -122,14 +123,11 @@ func (l *Looker) see(ctx context.Context, numbers []int) error {
 		}
 		return nil
 	})
-	if ctx.Err() != nil {
+	if err != nil || ctx.Err() != nil {
 		const lastWrite = 5 * time.Second
 		late, cancel := context.WithTimeout(context.WithoutCancel(ctx), lastWrite)
 		defer cancel()
-		return errors.Join(context.Cause(ctx), l.store.Flush(late))
-	}
-	if err != nil {
-		return err
+		return errors.Join(cmp.Or(context.Cause(ctx), err), l.store.Flush(late))
 	}
 	if err := l.store.Flush(ctx); err != nil {
 		return fmt.Errorf("%w: %w", ErrUnstored, err)

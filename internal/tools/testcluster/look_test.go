@@ -87,8 +87,8 @@ func TestLookChaos(t *testing.T) {
 	faults := filepath.Join(t.TempDir(), "faults.yaml")
 	testfile.Write(t, faults, []byte("faults: [{at: 0s, do: kill, whom: worker-0, for: 100ms}, {at: 0s, do: join}]"))
 	cmd := exec.CommandContext(t.Context(), testcluster.Build(t).Coordinator, "chaos", job, "--schedule", faults, "--json", "--workers", "2", "--coordinators", "1",
-		"--worker-timeout", "2s", "--folder", filepath.Join(t.TempDir(), "chaos"))
-	cmd.Stderr = os.Stderr
+		"--worker-timeout", "2s", "--folder", "chaos")
+	cmd.Dir, cmd.Stderr = t.TempDir(), os.Stderr
 	out, err := cmd.Output()
 	if err != nil {
 		t.Fatalf("%v\n%s", err, out)
