@@ -1,0 +1,67 @@
+package cluster_test
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"pupil/coordinator/cluster"
+	"pupil/coordinator/job"
+	"pupil/coordinator/wire"
+	"pupil/internal/random"
+)
+
+// Whoever joins, dies or answers, and through snapshots, each shard is stored once before anybody gathers, and no shard has two workers.
+func TestLookUnderAnySequence(t *testing.T) {
+	const images, shards = 300, 10
+	for seed := range uint64(100) {
+		s, now, draw, stored := cluster.New(), time.Unix(1, 0), random.New(seed), map[int]int{}
+		apply := func(c cluster.Command) {
+			if err := s.Apply(now, c); err != nil {
+				t.Fatalf("seed %d: %+v: %v", seed, c, err)
+			}
+		}
+		spec := &job.Spec{Lanes: 1, Teacher: &job.Teacher{Only: true}}
+		apply(cluster.Submit{Submission: cluster.Submission{Run: "a", Spec: spec, MinWorkers: 1, Restore: -1}})
+		for turn := 0; s.Run("a").Phase != cluster.Finished; turn++ {
+			id := fmt.Sprint("w", draw.IntN(15))
+			switch w := s.Worker(id); {
+			case turn > 10000:
+				t.Fatalf("seed %d: the look does not end: %+v", seed, s.Run("a").Look)
+			case w == nil:
+				apply(cluster.Join{Worker: id, Session: "s"})
+			case draw.IntN(3) == 0:
+				apply(cluster.Lost{Worker: id, Reason: "killed"})
+			case w.Task.Run != "":
+				stored[w.Task.Shard]++
+				apply(cluster.Looked{Looked: wire.Looked{
+					Worker: id, Session: "s", Looking: wire.Looking{Turn: w.Task.Turn, Images: images}, Done: w.Task.Shard == wire.Gather,
+				}})
+			}
+			for d, _ := cluster.Decide(s, now, cluster.DefaultConfig()); d.Command != nil; d, _ = cluster.Decide(s, now, cluster.DefaultConfig()) {
+				apply(d.Command)
+			}
+			held := map[int]bool{}
+			for _, w := range s.Workers {
+				if w.Task.Run != "" && (held[w.Task.Shard] || w.Task.Shard == wire.Gather && s.Run("a").Look.Seen != images) {
+					t.Fatalf("seed %d: %s has shard %d of %+v", seed, w.ID, w.Task.Shard, s.Run("a").Look)
+				}
+				held[w.Task.Shard] = held[w.Task.Shard] || w.Task.Run != ""
+			}
+			if turn%10 == 0 {
+				data, err := s.Encode()
+				if err == nil {
+					s, err = cluster.Decode(data)
+				}
+				if err != nil {
+					t.Fatalf("seed %d: %v", seed, err)
+				}
+			}
+		}
+		for shard := wire.Gather; shard < shards; shard++ {
+			if stored[shard] != 1 {
+				t.Errorf("seed %d: shard %d was stored %d times", seed, shard, stored[shard])
+			}
+		}
+	}
+}
