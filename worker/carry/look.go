@@ -23,7 +23,9 @@ type look struct {
 // Look stores the features of a shard, or gathers those of all. It implements agent.Looker. What was computed is kept while a store fails.
 func (t *Trainer) Look(ctx context.Context, m wire.LookAt, progress func(wire.Looking)) (out wire.Looked, err error) {
 	err = t.tryLook(ctx, m, &out, progress)
-	passes := func(err error) bool { return errors.Is(err, storage.ErrUnavailable) || errors.Is(err, student.ErrUnstored) }
+	passes := func(err error) bool {
+		return errors.Is(err, storage.ErrUnavailable) || errors.Is(err, student.ErrUnstored)
+	}
 	for before := -1; passes(err) && ctx.Err() == nil && out.Computed > before; { // a shard may take longer than a store is waited for
 		before = out.Computed
 		err = retry(ctx, storeTime, passes, t.Logger.With("job", m.Run), "a store fails", func() error { return t.tryLook(ctx, m, &out, progress) })
