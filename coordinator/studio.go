@@ -11,6 +11,7 @@ import (
 	"pupil/coordinator/local"
 	"pupil/coordinator/studio"
 	"pupil/internal/config"
+	"pupil/internal/stock"
 	"pupil/internal/system"
 	"pupil/internal/version"
 	"pupil/storage/location"
@@ -20,10 +21,11 @@ func studioCommand() *cobra.Command {
 	var f studioFlags
 	cmd := &cobra.Command{
 		Use:   "studio [FOLDER]",
-		Short: "Train on your own pictures in the browser, without a terminal",
-		Long: "Studio opens a page on which you bring pictures, train a student, see how good it is, try it, and take it along.\n\n" +
-			"Everything lies in FOLDER, and is there again the next time. Without one it is the folder Pupil in your home. The\n" +
-			"pictures stay on this machine, and nobody else can open the page.\n\n" +
+		Short: "Label your pictures, train a student and export it, in the browser",
+		Long: "Studio opens a page on which you label a few pictures, let a teacher sort the rest, train a student, try it and export it.\n\n" +
+			"Everything is kept in FOLDER, by default Pupil in your home. The pictures stay on this machine, and nobody else can\n" +
+			"open the page. The teacher (88 MB) and the student's first weights (22 MB) are downloaded once from Hugging Face; the\n" +
+			"page asks before it downloads the network that reads words (813 MB).\n\n" +
 			"Ctrl-C ends it. A training that is under way saves what it has, and goes on the next time.\n\n" +
 			"With --cluster the page is the same, and a cluster trains. Its token must be one that may submit. The pictures are sent\n" +
 			"to STORAGE, and removed from there when the training is over.",
@@ -48,6 +50,9 @@ func studioCommand() *cobra.Command {
 	}
 	cmd.Flags().BoolVar(&f.stay, "no-open", false, "print the page's address, and open no browser")
 	cmd.Flags().StringVar(&f.storage, "cluster", "", "train on the cluster of --coordinator, whose workers find the pictures in this `STORAGE`: a URL, or a folder that all hosts share")
+	cmd.Flags().StringVar(&f.teacher, "teacher", "", "network that sorts the pictures and teaches: a file, a folder, hf://OWNER/NAME, or none (default "+stock.DINOv2.Address()+")")
+	cmd.Flags().StringVar(&f.reader, "reader", "", "network that sorts and finds pictures by words, or none (default "+stock.SigLIP.Address()+")")
+	cmd.Flags().StringVar(&f.start, "start-from", "", "weights that students start from, or none (default: MobileNetV3)")
 	f.client.addReach(cmd)
 	return cmd
 }
@@ -56,6 +61,8 @@ type studioFlags struct {
 	stay    bool
 	storage string
 	client  clientFlags
+
+	teacher, reader, start string
 }
 
 // cluster is where the trainings run; nil: on this machine.
@@ -104,7 +111,9 @@ func runStudio(cmd *cobra.Command, folder string, f studioFlags) error {
 		return config.Usage(err)
 	}
 	defer project.Close()
-	s, err := studio.New(project, studio.Config{Version: version.String(), Worker: worker, Cluster: there, Logger: logger})
+	s, err := studio.New(project, studio.Config{
+		Version: version.String(), Worker: worker, Cluster: there, Logger: logger, Teacher: f.teacher, Reader: f.reader, Start: f.start,
+	})
 	if err != nil {
 		return err
 	}

@@ -33,6 +33,6 @@ func main() {
 func commands() []*cobra.Command {
 	return []*cobra.Command{
 		joinCommand(), evalCommand(), viewsCommand(), lookCommand(), inspectCommand(), extractCommand(), fitHeadCommand(), classifyCommand(),
-		enrollCommand(), galleryCommand(), identifyCommand(), exportCommand(), verifyCommand(), serveCommand(),
+		enrollCommand(), galleryCommand(), identifyCommand(), exportCommand(), verifyCommand(), serveCommand(), describeCommand(),
 	}
 }

@@ -8,12 +8,13 @@ import (
 	"strings"
 	"time"
 
+	"pupil/internal/picture"
 	"pupil/internal/review"
 	"pupil/storage/dataset"
 )
 
 // Side is the shorter side to which large pictures are reduced. Init packs them so, and the feature cache then serves both commands.
-const Side = 384
+const Side = picture.Side
 
 // Collection is the pictures of several sources that can be decoded. The zero value has none.
 type Collection struct {
@@ -24,8 +25,7 @@ type Collection struct {
 	paths      []string
 	unreadable []Finding
 	omitted    int // by Only
-	long       int // pictures that are far from square
-	strips     int // those of them that are at least twice as long as wide
+	shapes     picture.Shapes
 }
 
 // IsHeap says whether a folder among the classes holds pictures without one.
@@ -45,7 +45,6 @@ func (c *Collection) Add(ctx context.Context, s *dataset.Source, folder string, 
 	if err != nil {
 		return nil, err
 	}
-	c.long += survey.Long
 	below := func(origin string) string {
 		if rest, ok := strings.CutPrefix(filepath.ToSlash(origin), strings.TrimSuffix(filepath.ToSlash(s.Place), "/")+"/"); ok || s.Place == "." {
 			return path.Join(folder, rest)
@@ -64,10 +63,8 @@ func (c *Collection) Add(ctx context.Context, s *dataset.Source, folder string, 
 			refuse(m.Origin, faults[i].Error())
 			continue
 		}
-		if m.Ratio() >= 2 {
-			c.strips++
-		}
 		p := pictures[i]
+		c.shapes.Add(p.Pixels.Aspect())
 		p.Name, p.Label, p.Test, p.Sum = m.Name, labels[m.Label+1], test, survey.Sum(i)
 		c.Images, c.Pictures, c.paths = append(c.Images, m), append(c.Pictures, p), append(c.paths, below(m.Origin))
 	}
@@ -75,10 +72,10 @@ func (c *Collection) Add(ctx context.Context, s *dataset.Source, folder string, 
 }
 
 // Long says whether so many pictures are far from square that networks should see all of them whole.
-func (c *Collection) Long() bool { return 20*c.long > len(c.Pictures) || 50*c.strips > len(c.Pictures) }
+func (c *Collection) Long() bool { return c.shapes.Whole() }
 
 // Strips counts the pictures of which a centred square shows half or less.
-func (c *Collection) Strips() int { return c.strips }
+func (c *Collection) Strips() int { return c.shapes.Strips() }
 
 // match returns the collection's labels by a source's label + 1, and adds the classes that are new.
 func (c *Collection) match(classes []string) []int {

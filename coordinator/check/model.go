@@ -6,13 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"strings"
-	"time"
 
 	"pupil/internal/kernel/transformer"
+	"pupil/internal/stock"
 	"pupil/internal/task"
 	"pupil/internal/workercmd"
 	"pupil/storage/dataset"
-	"pupil/storage/weights"
 )
 
 // What Config.Model may be, besides a model.
@@ -20,9 +19,6 @@ const (
 	DefaultModel = "hf://facebook/dinov2-small"
 	None         = "none"
 )
-
-// patience is how long the hub may be silent about the default model.
-const patience = 10 * time.Second
 
 // model is a network that the worker's executable runs.
 type model struct {
@@ -38,19 +34,8 @@ func (c Config) chooseModel(ctx context.Context, note func(string)) (*model, err
 		note("without a model " + without)
 		return nil, nil
 	}
-	within, cancel := context.WithCancelCause(ctx)
-	defer cancel(nil)
-	watchdog := time.AfterFunc(patience, func() {
-		if c.Model == "" {
-			cancel(fmt.Errorf("the hub has not answered for %v", patience))
-		}
-	})
-	defer watchdog.Stop()
 	bar := c.Progress("fetching the model", "kB")
-	found, err := weights.Open(within, cmp.Or(c.Model, DefaultModel), weights.Options{Progress: func(done, total int64) {
-		watchdog.Reset(patience)
-		bar.Set(int(done/1000), int(total/1000))
-	}})
+	found, err := stock.Open(ctx, c.Model, stock.DINOv2, func(done, total int64) { bar.Set(int(done/1000), int(total/1000)) })
 	switch bar.Close(); {
 	case ctx.Err() != nil:
 		return nil, ctx.Err()

@@ -5,51 +5,26 @@ import (
 	"errors"
 	"fmt"
 	"strings"
-	"time"
 
 	"pupil/coordinator/recipe"
 	"pupil/internal/hub"
 	"pupil/internal/hubref"
+	"pupil/internal/stock"
 )
 
 // None is the Teacher or Start of a job that is to have none.
 const None = "none"
 
-// stock is a model of the Hugging Face hub that a job gets unless the user names another.
-type stock struct {
-	name      string
-	megabytes int
-	licence   string
-}
-
-var (
-	dinov2 = stock{"facebook/dinov2-small", 88, "Apache-2.0"}
-	siglip = stock{"google/siglip-base-patch16-224", 813, "Apache-2.0"} // which also reads
-
-	// Of the students the first is taken that the hub has. docs/few-labels.md compares them.
-	students = []stock{
-		{"timm/mobilenetv3_large_100.ra_in1k", 22, "Apache-2.0"},
-		{"timm/efficientnet_lite0.ra_in1k", 19, "Apache-2.0"},
-		{"timm/mobilenetv2_100.ra_in1k", 14, "Apache-2.0"},
-		{"timm/resnet18.a1_in1k", 47, "Apache-2.0"},
-	}
-	smallStudent = stock{"timm/mobilenetv3_small_100.lamb_in1k", 10, "Apache-2.0"}
-)
-
-// patience is how long the hub may take to answer before a job is made without it.
-const patience = 8 * time.Second
-
 // fetch opens a stock model, and says so first if that takes a download. Once the hub has not answered, only cached models are tried.
-func (m *maker) fetch(ctx context.Context, role string, s stock) (*recipe.Model, error) {
-	const weights = "model.safetensors"
+func (m *maker) fetch(ctx context.Context, role string, s stock.Model) (*recipe.Model, error) {
 	client, err := hub.FromEnvironment()
 	if err != nil {
 		return nil, err
 	}
 	client.Offline = client.Offline || m.noHub != nil
-	brief, cancel := context.WithTimeoutCause(ctx, patience, fmt.Errorf("%w: no answer for %v", hub.ErrUnreachable, patience))
+	brief, cancel := context.WithTimeoutCause(ctx, stock.Patience, fmt.Errorf("%w: no answer for %v", hub.ErrUnreachable, stock.Patience))
 	defer cancel()
-	found, err := client.Open(brief, hubref.Ref{Repo: s.name}, func(file string) bool { return file == weights })
+	found, err := client.Open(brief, hubref.Ref{Repo: s.Name}, func(file string) bool { return file == stock.Weights })
 	if errors.Is(err, hub.ErrUnreachable) || errors.Is(err, hub.ErrOffline) {
 		if m.noHub == nil {
 			m.noHub = err
@@ -58,10 +33,10 @@ func (m *maker) fetch(ctx context.Context, role string, s stock) (*recipe.Model,
 	} else if err != nil {
 		return nil, err
 	}
-	if !found.Cached(weights) {
-		m.Notice(fmt.Sprintf("downloading %s, hf://%s: %d MB, once; licence: %s", role, s.name, s.megabytes, s.licence))
+	if !found.Cached(stock.Weights) {
+		m.Notice(fmt.Sprintf("downloading %s, hf://%s: %d MB, once; licence: %s", role, s.Name, s.Megabytes, s.Licence))
 	}
-	model, err := m.open(ctx, role, "hf://"+s.name, "")
+	model, err := m.open(ctx, role, s.Address(), "")
 	if errors.Is(err, hub.ErrUnreachable) {
 		m.noHub = err
 	}
@@ -82,9 +57,9 @@ func (m *maker) chooseNetworks(ctx context.Context, w *recipe.Wish) (err error) 
 		}
 	}
 	if m.Teacher == "" && (heap || w.Start != nil) { // a head's answers for labelled pictures are of no use to a student from random weights
-		first := dinov2
+		first := stock.DINOv2
 		if m.Classes != nil {
-			first = siglip
+			first = stock.SigLIP
 		}
 		switch w.Teacher, err = m.fetch(ctx, "the teacher", first); {
 		case ctx.Err() != nil:
@@ -101,9 +76,9 @@ func (m *maker) chooseNetworks(ctx context.Context, w *recipe.Wish) (err error) 
 
 // chooseStudent takes the first of the stock students that can be had, and else leaves the student its random weights.
 func (m *maker) chooseStudent(ctx context.Context, w *recipe.Wish) (err error) {
-	all := students
+	all := stock.Students
 	if m.Small {
-		all = append([]stock{smallStudent}, all...)
+		all = append([]stock.Model{stock.SmallStudent}, all...)
 	}
 	var missing []string
 	for _, s := range all {
@@ -111,11 +86,11 @@ func (m *maker) chooseStudent(ctx context.Context, w *recipe.Wish) (err error) {
 			return ctx.Err()
 		}
 		if err != nil {
-			missing = append(missing, s.name)
+			missing = append(missing, s.Name)
 			continue
 		}
 		if w.Start.Stock = true; len(missing) > 0 {
-			m.warn("the student starts from %s, since %s cannot be had from the hub", s.name, strings.Join(missing, " and "))
+			m.warn("the student starts from %s, since %s cannot be had from the hub", s.Name, strings.Join(missing, " and "))
 		}
 		return nil
 	}
@@ -125,6 +100,6 @@ func (m *maker) chooseStudent(ctx context.Context, w *recipe.Wish) (err error) {
 }
 
 // bring says how to get a model onto a machine without the hub.
-func bring(flag string, s stock) string {
-	return fmt.Sprintf("copy the files of https://huggingface.co/%s into a folder, and give it as %s", s.name, flag)
+func bring(flag string, s stock.Model) string {
+	return fmt.Sprintf("copy the files of https://huggingface.co/%s into a folder, and give it as %s", s.Name, flag)
 }

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"pupil/coordinator/recipe"
+	"pupil/internal/stock"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testhub"
 )
@@ -15,19 +16,20 @@ func TestChooseNetworks(t *testing.T) {
 	for _, name := range []string{"config.json", "model.safetensors"} {
 		files[name] = testfile.Read(t, "../../deploy/examples/fashion-teacher/"+name)
 	}
+	dinov2, siglip, smallStudent, students := stock.DINOv2, stock.SigLIP, stock.SmallStudent, stock.Students
 	last := students[len(students)-1]
-	all := []stock{dinov2, siglip, smallStudent, students[0], last}
+	all := []stock.Model{dinov2, siglip, smallStudent, students[0], last}
 	for name, c := range map[string]struct {
 		Config
-		served           []stock // nil: the hub is not to be asked
+		served           []stock.Model // nil: the hub is not to be asked
 		heap             bool
-		teacher, student stock
+		teacher, student stock.Model
 		said             string
 	}{
 		"by default":         {served: all, teacher: dinov2, student: students[0], said: "dinov2-small: 88 MB, once; licence: Apache-2.0"},
 		"small":              {Config: Config{Small: true}, served: all, teacher: dinov2, student: smallStudent},
 		"with words":         {Config: Config{Classes: []string{"a", "b"}}, served: all, heap: true, teacher: siglip, student: students[0]},
-		"the last student":   {served: []stock{dinov2, last}, teacher: dinov2, student: last, said: "starts from timm/resnet18.a1_in1k, since"},
+		"the last student":   {served: []stock.Model{dinov2, last}, teacher: dinov2, student: last, said: "starts from timm/resnet18.a1_in1k, since"},
 		"no teacher served":  {served: students, student: students[0], said: "from the labels alone"},
 		"no teacher wanted":  {Config: Config{Teacher: None}, served: all, student: students[0]},
 		"random weights":     {Config: Config{Start: None}, served: all},
@@ -38,7 +40,7 @@ func TestChooseNetworks(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			hub := testhub.Use(t)
 			for _, s := range c.served {
-				hub.Publish(s.name, testhub.Model{Files: files})
+				hub.Publish(s.Name, testhub.Model{Files: files})
 			}
 			if c.served == nil {
 				t.Setenv("HF_HUB_OFFLINE", "1")
@@ -49,7 +51,7 @@ func TestChooseNetworks(t *testing.T) {
 			if said := fmt.Sprint(notices, err); (err != nil) != (c.heap && c.served == nil) || !strings.Contains(said, c.said) {
 				t.Fatal(said)
 			}
-			if repository(w.Teacher) != c.teacher.name || repository(w.Start) != c.student.name || w.Head != (c.heap || w.Teacher != nil) {
+			if repository(w.Teacher) != c.teacher.Name || repository(w.Start) != c.student.Name || w.Head != (c.heap || w.Teacher != nil) {
 				t.Errorf("the teacher is %q, the student %q; head: %v", repository(w.Teacher), repository(w.Start), w.Head)
 			}
 			if c.Start == None && len(hub.Requests()) > 0 {

@@ -9,6 +9,7 @@ import (
 	"pupil/coordinator/recipe"
 	"pupil/coordinator/wire"
 	"pupil/internal/plural"
+	"pupil/internal/stock"
 )
 
 // SheetFile is in the job's folder, and shows the unlabelled pictures that each class has caught.
@@ -79,8 +80,8 @@ func (m *maker) try(ctx context.Context, w recipe.Wish, pictures int, minutes fl
 // challenge tries SigLIP on the pictures of DINOv2's trial if it could see all others in time, and takes it if it is clearly better. It returns the trial
 // of the one that teaches.
 func (m *maker) challenge(ctx context.Context, w *recipe.Wish, first *wire.Look) (*wire.Look, error) {
-	m.result.Trials = []Trial{{dinov2.name, first.Accuracy, first.Tried, true}}
-	found := fmt.Sprintf("by cross-validation on %s, %s gets %.0f%% right", plural.Count(first.Tried, "picture"), dinov2.name, 100*first.Accuracy)
+	m.result.Trials = []Trial{{stock.DINOv2.Name, first.Accuracy, first.Tried, true}}
+	found := fmt.Sprintf("by cross-validation on %s, %s gets %.0f%% right", plural.Count(first.Tried, "picture"), stock.DINOv2.Name, 100*first.Accuracy)
 	keep := func(why string, args ...any) (*wire.Look, error) {
 		m.Notice(found + "; it teaches, since " + fmt.Sprintf(why, args...))
 		return first, ctx.Err()
@@ -89,11 +90,11 @@ func (m *maker) challenge(ctx context.Context, w *recipe.Wish, first *wire.Look)
 	if first.Accuracy > 1-worthIt {
 		return keep("no other could be much better")
 	} else if minutes := slower * pace(first) * float64(needed); minutes > m.left() {
-		return keep("%s would take about %.0f minutes to see the pictures; more --minutes would try it", siglip.name, minutes+0.5)
+		return keep("%s would take about %.0f minutes to see the pictures; more --minutes would try it", stock.SigLIP.Name, minutes+0.5)
 	}
 	rival, began := *w, time.Now()
 	var err error
-	if rival.Teacher, err = m.fetch(ctx, "a second teacher to try", siglip); err != nil {
+	if rival.Teacher, err = m.fetch(ctx, "a second teacher to try", stock.SigLIP); err != nil {
 		return keep("there is no other to try: %v", err)
 	}
 	m.until = m.until.Add(time.Since(began)) // a download is not the teacher's time
@@ -105,15 +106,15 @@ func (m *maker) challenge(ctx context.Context, w *recipe.Wish, first *wire.Look)
 	case err != nil:
 		return nil, err
 	case second.Seen < first.Seen || pace(second)*float64(needed-second.Seen) > m.left():
-		return keep("%s is too slow to see the pictures in time; more --minutes would allow it", siglip.name)
+		return keep("%s is too slow to see the pictures in time; more --minutes would allow it", stock.SigLIP.Name)
 	}
 	wins := second.Accuracy >= first.Accuracy+worthIt
 	m.result.Trials[0].Chosen = !wins
-	m.result.Trials = append(m.result.Trials, Trial{siglip.name, second.Accuracy, second.Tried, wins})
+	m.result.Trials = append(m.result.Trials, Trial{stock.SigLIP.Name, second.Accuracy, second.Tried, wins})
 	if !wins {
-		return keep("%s is slower and not clearly better, with %.0f%%", siglip.name, 100*second.Accuracy)
+		return keep("%s is slower and not clearly better, with %.0f%%", stock.SigLIP.Name, 100*second.Accuracy)
 	}
-	m.Notice(fmt.Sprintf("%s; %s gets %.0f%%, and teaches", found, siglip.name, 100*second.Accuracy))
+	m.Notice(fmt.Sprintf("%s; %s gets %.0f%%, and teaches", found, stock.SigLIP.Name, 100*second.Accuracy))
 	*w = rival
 	return second, nil
 }

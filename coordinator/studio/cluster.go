@@ -12,6 +12,7 @@ import (
 	"pupil/coordinator/cluster"
 	"pupil/coordinator/job"
 	"pupil/coordinator/local"
+	"pupil/coordinator/stage"
 	"pupil/coordinator/wire"
 	"pupil/internal/disk"
 	"pupil/internal/system"
@@ -68,6 +69,9 @@ func (s *Studio) carryThere(ctx context.Context, name, place string, c local.Con
 		if err != nil {
 			return fmt.Errorf("bring the pictures to %s: %w", location.Redact(place), err)
 		}
+		if err := stage.Copy(ctx, spec, run, s.notice); err != nil { // the workers may have no internet
+			return fmt.Errorf("copy the networks to %s: %w", location.Redact(place), err)
+		}
 		if _, err := there.Client.Submit(ctx, api.Submission{Run: name, Spec: spec, Storage: place, MinWorkers: 1}); err != nil {
 			return err
 		}
@@ -100,7 +104,12 @@ func isMissing(err error) bool {
 
 // send copies what the job needs from this machine to the run's storage, and returns the job that finds it there.
 func (s *Studio) send(ctx context.Context, spec job.Spec, place string) (*job.Spec, error) {
-	for name, at := range map[string]*string{"train": &spec.Dataset.Train, "test": &spec.Dataset.Test, "start": &spec.Student.Init} {
+	inputs := map[string]*string{"train": &spec.Dataset.Train, "test": &spec.Dataset.Test, "start": &spec.Student.Init}
+	if spec.Teacher != nil {
+		spec.Teacher = new(*spec.Teacher)
+		inputs["teacher"] = &spec.Teacher.Model
+	}
+	for name, at := range inputs {
 		if !location.Local(*at) {
 			continue
 		}
@@ -195,7 +204,7 @@ func fetch(ctx context.Context, run storage.Bucket, folder string) error {
 	if err != nil {
 		return err
 	}
-	for _, prefix := range []string{checkpoint.Folder + "/", wire.StudentFolder + "/", wire.RecordName} { // the record last: without it there is no run
+	for _, prefix := range []string{checkpoint.Folder + "/", wire.StudentFolder + "/", wire.AnswersName, wire.RecordName} { // the record last: without it there is no run
 		if err := storage.Copy(ctx, run, to, prefix, func(int64, int64) {}); err != nil {
 			return err
 		}

@@ -1,14 +1,18 @@
-// Package studio is a web page for people who have pictures and no terminal: they bring them, train a student, see how good it is, try it and take it
-// along. The work is done by what the commands do it with, and everything lies in one folder, so that the commands can go on with it:
+// Package studio is a web page on which people label pictures with a teacher's help, train a student, try it and export it. It does the work with the
+// code of the commands, and keeps everything in one folder, so that the commands can go on from there:
 //
-//	pictures/CLASS/NAME.jpg       the user's pictures
-//	removed/CLASS/NAME.jpg        those that were taken out
+//	pictures/CLASS/NAME.jpg       the user's pictures; the class "unlabelled" is the heap
+//	removed/                      those that were taken out
+//	studio.json                   what the user has chosen
+//	dismissed.json                findings that the user has rejected
+//	cache/                        what package album has computed
+//	uploads/                      what has not arrived as a whole
 //	training-3/job/job.yaml       the third training: what coordinator init makes of the pictures,
 //	training-3/run/student/       and coordinator run of that
+//	training-3/names.json         what its classes are called now
 //	training-3/answers.json       what the student says to the pictures that were held out
-//	training-3/suspects.json      and to those that it was trained on, where that is another class
-//	studio.json                   what the user has chosen
-//	uploads/                      what has not arrived as a whole
+//	training-3/suspects.json      without a teacher: the training pictures that it takes for another class
 //
-// A program that is killed at any moment leaves a folder that opens again.
+// A [Project] changes the folder, and remembers how to undo it. Package album only reads it. A program that is killed at any moment leaves a folder that
+// opens again.
 package studio

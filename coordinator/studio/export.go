@@ -5,121 +5,199 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"encoding/json"
+	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
-	"strings"
+	"sync"
 
 	"pupil/coordinator/wire"
 	"pupil/internal/net/target"
+	"pupil/storage/weights"
 )
 
-// Export is a form in which a student is taken along.
+// Export is a form in which a student can be saved.
 type Export struct {
 	ID   string `json:"id"`
 	Name string `json:"name"`
 	What string `json:"what"` // who takes it
-	Use  string `json:"use"`  // the lines that use it; "": the manual has them
+	Use  string `json:"use"`  // the lines that use it; "": they are known once it has been made
 
-	file   string // that is written, or the folder; "": the student's own is packed as it is
-	target string // of worker export; "": none
+	file string   // that is written, or the folder; "": the student's own is packed
+	args []string // of worker export
 }
 
-// always are the forms beside those for certain programs.
-var always = []Export{
-	{
-		ID: "onnx", Name: "ONNX", What: "onnxruntime, and most other programs", file: "student.onnx",
-		Use: `session = onnxruntime.InferenceSession("student.onnx")
-about = session.get_modelmeta().custom_metadata_map  # the classes, and how pictures are prepared
-print(session.run(["probabilities"], {"images": images}))  # float32 [number, 3, SIZE, SIZE]: PART`,
-	},
-	{
-		ID: "pupil", Name: "Pupil", What: "the student itself, for this program on another machine",
-		Use: `unzip -d student student.zip
-worker classify student picture.jpg
-worker serve student`,
-	},
-}
-
-// known is what a page says of targets beyond what worker export tells. SIZE stands for the pixels of the student's pictures, CROP and PART for how they
-// become a square.
-var known = map[string]Export{
-	"browser": {Name: "any browser", Use: `Unpack student-browser.zip, and open index.html in it.
-On a phone the camera needs the folder to be served with HTTPS.`},
-	"photoprism": {Name: "PhotoPrism"},
-	"onnxruntime": {Name: "ONNX Runtime", Use: `const net = await ort.InferenceSession.create("student.onnx");
-const { probabilities } = await net.run({ images: new ort.Tensor("uint8", pixels, [1, SIZE, SIZE, 3]) }); // RGB: PART
-console.log(probabilities.data); // the classes are in student.txt`},
-	"opencv": {Name: "OpenCV", Use: `net, names = cv2.dnn.readNetFromONNX("student.onnx"), open("student.txt").read().splitlines()
-net.setInput(cv2.dnn.blobFromImage(cv2.imread("picture.jpg"), 1, (SIZE, SIZE), swapRB=True, crop=CROP))
-print(names[net.forward().argmax()])`},
-	"tflite": {Name: "TensorFlow Lite", file: "model", Use: `net = ai_edge_litert.interpreter.Interpreter("model.tflite"); net.allocate_tensors()
-net.set_tensor(net.get_input_details()[0]["index"], pixels)  # uint8 [1, SIZE, SIZE, 3], RGB: PART
-net.invoke(); print(net.get_tensor(net.get_output_details()[0]["index"]))  # the classes are in labelmap.txt`},
-}
-
-// first are the targets that people without a program of their own can use.
-var first = []string{"browser", "tflite"}
-
-// exports are the forms that the worker can write for a student with pictures of this size. With whole it sees them squashed, and not their centred square.
-func exports(size int, whole bool) []Export {
-	var out []Export
-	for _, t := range target.All {
-		e := known[t.Name]
-		e.ID, e.Name, e.What, e.file, e.target = t.Name, cmp.Or(e.Name, t.Name), t.About, cmp.Or(e.file, "student")+t.Ending, t.Name
-		out = append(out, e)
-	}
-	rank := func(e Export) int {
-		if i := slices.Index(first, e.ID); i >= 0 {
-			return i
+// exports are the targets of worker export, and some more forms.
+func exports() (all []Export) {
+	titles := map[string]string{"browser": "Web page", "photoprism": "PhotoPrism", "onnxruntime": "ONNX Runtime", "opencv": "OpenCV", "tflite": "TensorFlow Lite"}
+	for _, t := range slices.Backward(target.All) { // the last are those that need no program of one's own
+		e := Export{ID: t.Name, Name: cmp.Or(titles[t.Name], t.Name), What: t.About, file: "student" + t.Ending, args: []string{"--for", t.Name}}
+		if t.Name == "tflite" {
+			e.file = "model.tflite"
+			all = append(all, e)
+			e.ID, e.Name, e.What, e.args = "tflite-int8", e.Name+", int8", "the same in a quarter of the size, and faster", []string{"--for", t.Name, "--precision", "int8"}
 		}
-		return len(first)
+		all = append(all, e)
 	}
-	slices.SortStableFunc(out, func(a, b Export) int { return rank(a) - rank(b) })
-	out = append(out, always...)
-	fill := strings.NewReplacer("SIZE", strconv.Itoa(size), "CROP", "True", "PART", "the picture's centred square")
-	if whole {
-		fill = strings.NewReplacer("SIZE", strconv.Itoa(size), "CROP", "False", "PART", "the whole picture, squashed")
-	}
-	for i := range out {
-		out[i].Use = fill.Replace(out[i].Use)
-	}
-	return out
+	return append(all,
+		Export{ID: "onnx", Name: "ONNX", What: "most other programs; it also gives the features", file: "student.onnx"},
+		Export{
+			ID: "pupil", Name: "Pupil", What: "the student itself, for this program on another machine",
+			Use: "unzip -d student student.zip\nworker classify student picture.jpg\nworker serve student",
+		})
 }
 
-// export writes a student in one of the forms, and returns the file with its name. Several files become a zip archive.
-func (s *Studio) export(ctx context.Context, number int, id string) (name string, data []byte, err error) {
-	student := s.project.training(number, runFolder, wire.StudentFolder)
-	for _, e := range exports(0, false) {
-		if e.ID != id {
-			continue
-		}
-		if e.file == "" {
-			data, err := zipped(student)
-			return "student.zip", data, err
-		}
-		folder, err := os.MkdirTemp(s.project.path(uploadsFolder), "export-*"+looseEnding)
+// facts are what worker export --json says of a file.
+type facts struct {
+	Bytes    int64    `json:"bytes"`
+	Accuracy *float64 `json:"accuracy"` // null: not measured
+	HeldOut  bool     `json:"held_out"` // it was measured on pictures that the student was not trained on
+	Usage    string   `json:"usage"`
+	Notes    []string `json:"notes"`
+}
+
+// exportFacts keeps the facts of exports, since making one takes seconds.
+type exportFacts struct {
+	mu    sync.Mutex // held while one is made
+	known map[string]facts
+}
+
+// exported is a file to download. Several become a zip archive.
+type exported struct {
+	facts
+	name string
+	data []byte
+}
+
+func (s *Studio) describeExport(ctx context.Context, number int, id string) (facts, error) {
+	names, err := s.project.names(number)
+	if err != nil {
+		return facts{}, err
+	}
+	made, err := os.Stat(s.project.training(number, answersFile)) // a number can be used again
+	if err != nil {
+		return facts{}, missing(err)
+	}
+	key := fmt.Sprint(number, made.ModTime(), id, names)
+	s.facts.mu.Lock()
+	defer s.facts.mu.Unlock()
+	if f, ok := s.facts.known[key]; ok {
+		return f, nil
+	}
+	file, err := s.export(ctx, number, id)
+	if err != nil {
+		return facts{}, err
+	}
+	if s.facts.known == nil {
+		s.facts.known = map[string]facts{}
+	}
+	s.facts.known[key] = file.facts
+	return file.facts, nil
+}
+
+// export writes a student in one of the forms, with the names that its classes have now.
+func (s *Studio) export(ctx context.Context, number int, id string) (*exported, error) {
+	all := exports()
+	at := slices.IndexFunc(all, func(e Export) bool { return e.ID == id })
+	if at < 0 {
+		return nil, fmt.Errorf("%w: there is no export %q", ErrMissing, id)
+	}
+	names, err := s.project.names(number)
+	if err != nil {
+		return nil, err
+	}
+	folder, err := os.MkdirTemp(s.project.path(uploadsFolder), "export-*"+looseEnding)
+	if err != nil {
+		return nil, err
+	}
+	defer os.RemoveAll(folder)
+	e, file := all[at], &exported{name: "student-" + id + ".zip"}
+	if e.file == "" {
+		file.name, file.Usage = "student.zip", e.Use
+		err = s.copyStudent(ctx, number, folder, names, &file.facts)
+	} else {
+		err = s.convert(ctx, number, e, folder, names, &file.facts)
+	}
+	if err != nil {
+		return nil, err
+	}
+	entries, err := os.ReadDir(folder)
+	if err == nil && len(entries) == 1 && !entries[0].IsDir() {
+		file.name = entries[0].Name()
+		file.data, err = os.ReadFile(filepath.Join(folder, file.name))
+	} else if err == nil {
+		file.data, err = zipped(folder)
+	}
+	file.Bytes = cmp.Or(file.Bytes, int64(len(file.data)))
+	return file, err
+}
+
+// convert runs worker export.
+func (s *Studio) convert(ctx context.Context, number int, e Export, folder string, n names, f *facts) error {
+	args := slices.Concat([]string{"export", s.project.training(number, runFolder, wire.StudentFolder), "--json", "--out", filepath.Join(folder, e.file)}, e.args)
+	if changes := n.changes(); len(changes) > 0 {
+		text, err := json.Marshal(changes)
 		if err != nil {
-			return "", nil, err
+			return err
 		}
-		defer os.RemoveAll(folder)
-		if _, err := s.worker(ctx, nil, "export", student, "--out", filepath.Join(folder, e.file), "--for", e.target); err != nil {
-			return "", nil, err
-		}
-		entries, err := os.ReadDir(folder)
-		if err != nil {
-			return "", nil, err
-		}
-		if len(entries) == 1 && !entries[0].IsDir() {
-			data, err := os.ReadFile(filepath.Join(folder, entries[0].Name()))
-			return entries[0].Name(), data, err
-		}
-		data, err := zipped(folder)
-		return "student-" + id + ".zip", data, err
+		args = append(args, "--rename", string(text))
 	}
-	return "", nil, fmt.Errorf("%w: there is no export %q", ErrMissing, id)
+	var out bytes.Buffer
+	worker := s.command(args...)
+	worker.Out, worker.Note = &out, func(text string) { f.Notes = append(f.Notes, text) }
+	if err := worker.Run(ctx); err != nil {
+		return err
+	}
+	return json.Unmarshal(out.Bytes(), f)
+}
+
+// copyStudent copies the student's own folder.
+func (s *Studio) copyStudent(ctx context.Context, number int, folder string, n names, f *facts) error {
+	r, err := s.project.Result(number)
+	if err != nil {
+		return err
+	}
+	if r.measured() {
+		f.Accuracy, f.HeldOut = r.Accuracy.Accuracy, true
+	}
+	changes := names(n.changes())
+	if err := os.CopyFS(folder, os.DirFS(r.Place)); err != nil || len(changes) == 0 {
+		return err
+	}
+	return renameClasses(ctx, folder, changes)
+}
+
+// renameClasses changes a student's config.json. That changes its digest, by which its other files know it.
+func renameClasses(ctx context.Context, folder string, n names) error {
+	before, err := weights.Open(ctx, folder, weights.Options{})
+	if err != nil {
+		return err
+	}
+	config := before.Config
+	config.Classes = slices.Clone(config.Classes)
+	for i, class := range config.Classes {
+		config.Classes[i] = n.now(class)
+	}
+	if err := writeJSON(filepath.Join(folder, "config.json"), config); err != nil {
+		return err
+	}
+	after, err := weights.Open(ctx, folder, weights.Options{})
+	if err != nil {
+		return err
+	}
+	for _, name := range []string{"novelty.safetensors", "threshold.json"} {
+		data, err := os.ReadFile(filepath.Join(folder, name))
+		if err == nil {
+			err = os.WriteFile(filepath.Join(folder, name), bytes.Replace(data, []byte(before.Digest), []byte(after.Digest), 1), 0o644)
+		}
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
+	}
+	return nil
 }
 
 // zipped packs a folder.

@@ -9,6 +9,7 @@ import (
 	"unicode/utf8"
 
 	"pupil/augment/filetype"
+	"pupil/internal/album"
 	"pupil/internal/heif"
 	"pupil/internal/system"
 	"pupil/storage/dataset"
@@ -69,10 +70,11 @@ func pictureName(below string) string {
 
 // Planned is what becomes of a file that somebody wants to bring.
 type Planned struct {
-	Class   string `json:"class"`   // "": it has none yet
-	Name    string `json:"name"`    // in the class
-	Archive bool   `json:"archive"` // its pictures are taken out of it
-	Refused string `json:"refused"` // why it is not taken; "": it is
+	Class   string `json:"class"`          // "": it has none yet
+	Name    string `json:"name"`           // in the class
+	Archive bool   `json:"archive"`        // its pictures are taken out of it
+	Refused string `json:"refused"`        // why it is not taken; "": it is
+	Heap    bool   `json:"heap,omitempty"` // of an archive: pictures outside its folders are unsorted, and not of a class with the archive's name
 }
 
 // Plan says what becomes of files with these paths: class is that of all, or "" where their folders name it. Files that systems have left among them
@@ -95,7 +97,7 @@ func Plan(paths []string, class string) ([]Planned, error) {
 		case dataset.IsTar(name), isArchive(name):
 			out[i] = Planned{Class: class, Name: pictureName(name), Archive: true}
 			continue
-		case !pictured(name):
+		case !album.IsPicture(name):
 			out[i].Refused = "it is no picture"
 			if advice := filetype.Advice(filetype.Ending(name)); advice != "" {
 				out[i].Refused = advice
@@ -117,11 +119,6 @@ func Plan(paths []string, class string) ([]Planned, error) {
 		}
 	}
 	return out, nil
-}
-
-// pictured says whether a file may be a picture, by its name.
-func pictured(name string) bool {
-	return filetype.Picture(name) || filetype.Opaque(name) || heif.Named(name)
 }
 
 // dropped says whether a file was surely brought as a picture.

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"pupil/internal/album"
 	"pupil/internal/random"
 )
 
@@ -83,7 +84,7 @@ func TestAnyName(t *testing.T) {
 
 func TestSortNatural(t *testing.T) {
 	names := []string{"b10.jpg", "b9.jpg", "a.jpg", "b009.jpg", "b", "10", "2"}
-	sortNatural(names)
+	slices.SortFunc(names, album.Natural)
 	if want := []string{"2", "10", "a.jpg", "b", "b9.jpg", "b009.jpg", "b10.jpg"}; !slices.Equal(names, want) {
 		t.Errorf("%q, want %q", names, want)
 	}

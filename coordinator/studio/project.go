@@ -19,6 +19,8 @@ const (
 	removedFolder  = "removed"
 	uploadsFolder  = "uploads"
 	choicesFile    = "studio.json"
+	dismissedFile  = "dismissed.json"
+	cacheFolder    = "cache"
 	lockFile       = "studio.lock"
 )
 
@@ -26,19 +28,34 @@ const (
 type Project struct {
 	Folder string
 
-	lock *os.File
-	mu   sync.Mutex // of changes to the pictures' folders and to the choices
-	busy map[string]bool
+	lock    *os.File
+	mu      sync.Mutex // of changes to the pictures' folders and to the choices
+	busy    map[string]bool
+	history history
 }
 
 // Choices are what the user has chosen for the next training.
 type Choices struct {
 	Minutes   float64           `json:"minutes"`         // that it may take
-	Known     bool              `json:"known"`           // with few pictures it starts from weights that have seen millions
+	Known     bool              `json:"known"`           // it starts from pretrained weights
 	Overrides map[string]string `json:"overrides"`       // keys of the job, as --set takes them
 	Wanted    int               `json:"wanted"`          // number of the training that is to go on; 0: none
 	Shown     int               `json:"shown,omitempty"` // number of the training whose student is in use; 0: the newest
+
+	Where string `json:"where,omitempty"` // the student must run: phone, browser, server or board; "": phone
+	Words *bool  `json:"words,omitempty"` // the classes' names help to sort; nil: the user has not been asked
+	About string `json:"about,omitempty"` // what kind of things the classes are
 }
+
+func (c Choices) words() bool { return c.Words != nil && *c.Words }
+
+// Where a student must run. In a browser and on a small board it is a smaller network.
+const (
+	wherePhone   = "phone"
+	whereBrowser = "browser"
+	whereServer  = "server"
+	whereBoard   = "board"
+)
 
 // ErrInUse says that another studio has the folder. Test for it with errors.Is.
 var ErrInUse = errors.New("another studio has it open")

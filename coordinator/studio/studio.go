@@ -5,7 +5,10 @@ import (
 	"log/slog"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
+
+	"pupil/internal/album"
 )
 
 // Config says what a Studio needs.
@@ -14,12 +17,18 @@ type Config struct {
 	Worker  string   // the worker's executable
 	Cluster *Cluster // nil: trainings run on this machine
 	Logger  *slog.Logger
+
+	// Networks, as `coordinator init` takes them, or "none"; "": the usual one from the Hugging Face hub.
+	Teacher string
+	Reader  string // which sorts and finds pictures by words
+	Start   string // the student's first weights
 }
 
 // Studio works on a project: it unpacks what was brought, trains, and answers the page.
 type Studio struct {
 	config  Config
 	project *Project
+	album   *album.Album
 	life    context.Context
 	end     context.CancelFunc
 	close   chan struct{} // closed when the studio shall end
@@ -32,8 +41,10 @@ type Studio struct {
 	cancel    context.CancelFunc
 	unpacking []Unpacking
 
-	trying chan struct{} // one at a time
-	thumbs thumbnails
+	trying   chan struct{} // one at a time
+	thumbs   thumbnails
+	facts    exportFacts
+	uploaded atomic.Bool // since the album has read the folder
 }
 
 // The stages of a training.
@@ -75,18 +86,50 @@ func New(p *Project, c Config) (*Studio, error) {
 		config: c, project: p, life: life, end: end, close: make(chan struct{}), arrived: make(chan struct{}, 1), trying: make(chan struct{}, 1),
 	}
 	choices, err := p.Choices()
+	if err == nil {
+		err = s.openAlbum()
+	}
 	if err != nil {
 		end()
 		return nil, err
 	}
 	s.arrived <- struct{}{}
 	s.running.Go(s.unpackAll)
+	s.running.Go(s.runAlbum)
 	if choices.Wanted > 0 && !p.finished(choices.Wanted) {
 		s.mu.Lock()
 		s.begin(choices.Wanted)
 		s.mu.Unlock()
 	}
 	return s, nil
+}
+
+func (s *Studio) openAlbum() error {
+	p, c := s.project, s.config
+	settings, err := p.settings()
+	if err != nil {
+		return err
+	}
+	s.album, err = album.Open(album.Config{
+		Pictures: p.path(picturesFolder), Cache: p.path(cacheFolder), Teacher: c.Teacher, Reader: c.Reader, Worker: c.Worker, Logger: c.Logger,
+		Renamed: func(class, name string) {
+			if err := p.renamedOutside(class, name); err != nil {
+				c.Logger.Error("rename a class of the students", "err", err)
+			}
+		},
+	}, settings)
+	return err
+}
+
+// runAlbum ends as soon as the studio shall: unlike a training, it has nothing to save.
+func (s *Studio) runAlbum() {
+	ctx, cancel := context.WithCancel(s.life)
+	defer cancel()
+	s.running.Go(func() {
+		<-s.close
+		cancel()
+	})
+	s.album.Run(ctx)
 }
 
 // Close ends the studio. A training saves what it has, and goes on when the project is opened again; the end of ctx ends it at once.
@@ -139,6 +182,7 @@ func (s *Studio) unpackAll() {
 				s.mu.Lock()
 				defer s.mu.Unlock()
 				s.unpacking[at] = u
+				s.uploaded.Store(true)
 			}); err == nil {
 				err = e
 			}

@@ -1,14 +1,12 @@
 package studio
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io/fs"
 	"maps"
 	"os"
-	"path/filepath"
 	"runtime"
 	"slices"
 	"strconv"
@@ -21,7 +19,6 @@ import (
 	"pupil/coordinator/wire"
 	"pupil/internal/disk"
 	"pupil/storage/location"
-	"pupil/storage/pretrained"
 )
 
 // The names in a training's folder.
@@ -36,19 +33,15 @@ const (
 // wish is what a training was asked for, and what newjob has made of it.
 type wish struct {
 	Minutes   float64        `json:"minutes"`
-	Known     bool           `json:"known"` // with few pictures it starts from weights that have seen millions
-	From      int            `json:"from"`  // number of the training whose student it starts from; 0: none
+	Known     bool           `json:"known"` // it starts from pretrained weights
+	Where     string         `json:"where,omitempty"`
+	Words     bool           `json:"words,omitempty"`
+	About     string         `json:"about,omitempty"`
+	From      int            `json:"from"` // number of the training whose student it starts from; 0: none
 	Overrides []string       `json:"overrides"`
 	Made      *newjob.Result `json:"made"`          // nil: it was not made yet
 	Run       string         `json:"run,omitempty"` // its name on the cluster; "": it runs on this machine
 }
-
-// knownWeights are those that a training can start from: small, and fast on phones. Of so many pictures a network of their own size learns
-// as much, and faster.
-const (
-	knownWeights = "mobilenet_v2"
-	many         = 5000
-)
 
 // ErrBusy says that a training is under way, or that none is. Test for it with errors.Is.
 var ErrBusy = errors.New("that is not possible at the moment")
@@ -89,7 +82,7 @@ func (s *Studio) Train(further bool) error {
 	if err != nil {
 		return err
 	}
-	w := wish{Minutes: c.Minutes, Known: c.Known}
+	w := wish{Minutes: c.Minutes, Known: c.Known, Where: c.Where, Words: c.words(), About: c.About}
 	for _, key := range slices.Sorted(maps.Keys(c.Overrides)) {
 		w.Overrides = append(w.Overrides, key+"="+c.Overrides[key])
 	}
@@ -139,7 +132,20 @@ func (p *Project) shown() (int, error) {
 	return 0, err
 }
 
-// begin carries a training in a goroutine of its own. The caller holds s.mu.
+// better chooses the student to use after a training: the new one, unless the one before knows the same classes and is more accurate.
+func (p *Project) better(number, before int) int {
+	now, err := p.Result(number)
+	if err != nil || before == 0 {
+		return number
+	}
+	old, err := p.Result(before)
+	if err == nil && slices.Equal(now.Names, old.Names) && now.measured() && old.measured() && *now.Accuracy.Accuracy < *old.Accuracy.Accuracy {
+		return before
+	}
+	return number
+}
+
+// begin runs a training in a goroutine of its own. The caller holds s.mu.
 func (s *Studio) begin(number int) {
 	ctx, cancel := context.WithCancel(s.life)
 	s.now = &Training{Number: number, Stage: stagePreparing, Accuracies: []Point{}, Samples: []Answer{}, Notices: []string{}, Begun: time.Now()}
@@ -147,7 +153,10 @@ func (s *Studio) begin(number int) {
 	stop := s.stop
 	s.running.Go(func() {
 		defer cancel()
-		err := s.carry(ctx, number, stop)
+		before, err := s.project.shown()
+		if err == nil {
+			err = s.carry(ctx, number, stop)
+		}
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		switch {
@@ -157,7 +166,7 @@ func (s *Studio) begin(number int) {
 			err = s.project.choose(func(c *Choices) {
 				c.Wanted = 0
 				if s.project.finished(number) {
-					c.Shown = number
+					c.Shown = s.project.better(number, before)
 				}
 			})
 		default:
@@ -197,6 +206,8 @@ func (s *Studio) carry(ctx context.Context, number int, stop <-chan struct{}) er
 	if err := readJSON(p.training(number, wishFile), &w); err != nil {
 		return err
 	}
+	s.album.Pause(true)
+	defer s.album.Pause(false)
 	if w.Made == nil {
 		if err := s.prepare(ctx, number, &w); err != nil {
 			return err
@@ -217,6 +228,7 @@ func (s *Studio) carry(ctx context.Context, number int, stop <-chan struct{}) er
 	}
 	place := c.Storage
 	if there := s.config.Cluster; there != nil && w.Run != "" {
+		s.album.Pause(false)
 		if place, err = location.Join(there.Storage, w.Run); err != nil {
 			return err
 		}
@@ -237,7 +249,7 @@ func (s *Studio) carry(ctx context.Context, number int, stop <-chan struct{}) er
 	if err != nil || s.closing() {
 		return err
 	}
-	return s.judge(ctx, number)
+	return s.judge(ctx, number, w)
 }
 
 // carryHere takes a run on this machine to its end.
@@ -249,70 +261,6 @@ func (s *Studio) carryHere(ctx context.Context, c local.Config, stop <-chan stru
 		_, err = local.Finish(ctx, c, summary)
 	}
 	return err
-}
-
-// prepare makes the job, as coordinator init does.
-func (s *Studio) prepare(ctx context.Context, number int, w *wish) error {
-	p := s.project
-	folder := p.training(number, jobFolder)
-	if err := disk.RemoveAll(folder); err != nil { // a job that was made, when the program was killed before it could say so
-		return err
-	}
-	c := newjob.Config{
-		Pictures: p.path(picturesFolder), Folder: folder, Minutes: w.Minutes, Version: s.config.Version, Logger: s.config.Logger,
-		Teacher: newjob.None, Start: newjob.None, // the page has not asked whether it may download others
-		Notice: func(text string) {
-			s.notice(strings.ReplaceAll(text, p.path(picturesFolder)+string(filepath.Separator), ""))
-		},
-		Progress: func(what, unit string) newjob.Progress {
-			s.change(func(t *Training) { t.Doing, t.Done, t.Total = what+" "+unit, 0, 0 })
-			return progress{s}
-		},
-	}
-	switch {
-	case w.From > 0:
-		c.Start = p.training(w.From, runFolder, wire.StudentFolder)
-	case w.Known:
-		c.Start = cmp.Or(s.known(ctx), newjob.None)
-	}
-	var err error
-	if there := s.config.Cluster; there != nil {
-		if c.Workers, err = there.workers(ctx); err != nil {
-			return err
-		}
-	}
-	if w.Made, err = newjob.Make(ctx, c); err != nil {
-		return err
-	}
-	if s.config.Cluster != nil {
-		w.Run = s.config.Cluster.NewRun()
-	}
-	return writeJSON(p.training(number, wishFile), w)
-}
-
-// known are the weights that a training of few pictures starts from; "" where there are many, or where the weights cannot be had.
-func (s *Studio) known(ctx context.Context) string {
-	classes, err := s.project.Classes()
-	pictures := 0
-	for _, c := range classes {
-		pictures += c.Pictures
-	}
-	if err != nil || pictures >= many {
-		return ""
-	}
-	path, err := pretrained.Find(ctx, knownWeights, func(done, total int64) {
-		s.change(func(t *Training) {
-			t.Doing, t.Done, t.Total = "fetching a network that has seen a million pictures (kB)", int(done/1000), int(total/1000)
-		})
-	})
-	switch {
-	case err != nil:
-		s.notice("It starts from nothing, since the network that has seen a million pictures cannot be fetched: " + err.Error())
-		return ""
-	case s.config.Cluster != nil: // whose workers may have no internet
-		return path
-	}
-	return knownWeights
 }
 
 // ending is closed when the user stops the training, or the studio ends: the run then saves what it has.
@@ -351,14 +299,6 @@ func (s *Studio) notice(text string) {
 		t.Notices = slices.Clone(t.Notices[max(0, len(t.Notices)-most):])
 	})
 }
-
-// progress shows how far the preparation is.
-type progress struct{ studio *Studio }
-
-func (p progress) Set(done, total int) {
-	p.studio.change(func(t *Training) { t.Done, t.Total = done, total })
-}
-func (p progress) Close() {}
 
 // display shows a run to the page.
 type display struct {

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"pupil/internal/album"
 	"pupil/internal/disk"
 	"pupil/internal/plain"
 	"pupil/storage/dataset"
@@ -127,7 +128,7 @@ func (p *Project) takeOut(ctx context.Context, archive string, u Upload, now *Un
 }
 
 func (p *Project) takeSplit(ctx context.Context, place, folder string, u Upload, now *Unpacking, tell func(Unpacking)) (err error) {
-	s, err := dataset.OpenSourceWith(ctx, place, dataset.SourceOptions{})
+	s, err := dataset.OpenSourceWith(ctx, place, dataset.SourceOptions{Loose: u.Heap})
 	if err != nil {
 		return err
 	}
@@ -148,6 +149,8 @@ func (p *Project) takeSplit(ctx context.Context, place, folder string, u Upload,
 		case class != "":
 		case m.Label >= 0:
 			class = s.Classes[m.Label]
+		case u.Heap:
+			class = album.Unsorted
 		default: // it has no folders: its own name says what the pictures show
 			class, _, _ = strings.Cut(u.Name, ".")
 		}

@@ -209,7 +209,8 @@ func (u Upload) convert(file string) (Upload, error) {
 	return u, disk.Write(file, 0o644, disk.Bytes(data))
 }
 
-// legible says what is wrong with a file that shall be a picture, as far as its beginning tells.
+// legible says what is wrong with a file that shall be a picture. It decodes all of it, as small as can be, so that a file that is cut off is
+// refused at once.
 func legible(data []byte) error {
 	if _, _, _, err := augment.Describe(data); err != nil {
 		if what := filetype.Foreign(data[:min(len(data), filetype.HeadSize)]); what != "" {
@@ -217,7 +218,8 @@ func legible(data []byte) error {
 		}
 		return err
 	}
-	return nil
+	_, err := augment.DecodeAtLeast(data, 1, 1)
+	return err
 }
 
 // keep moves a file into the folder of its class.
@@ -225,14 +227,20 @@ func (p *Project) keep(file string, u Upload) (name string, known bool, err erro
 	folder := p.path(picturesFolder, u.Class)
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if err := disk.MkdirAll(folder, 0o755); err != nil {
-		return "", false, err
-	}
 	if name, known, err = place(folder, u.Name, u.Size, u.Mark); err != nil {
 		return "", false, err
 	}
 	if known {
 		return name, true, disk.Remove(file)
 	}
-	return name, false, disk.Rename(file, filepath.Join(folder, name))
+	return name, false, p.history.upload(func(e *edit) error {
+		if err := e.makeFolder(folder); err != nil {
+			return err
+		}
+		at, aside := filepath.Join(folder, name), p.path(removedFolder) // not in a class's folder, which other edits may move
+		return e.take(step{func() error { return moveFile(file, at) }, func() error {
+			file = filepath.Join(aside, free(aside, name)) // from where a redo takes it
+			return moveFile(at, file)
+		}})
+	})
 }

@@ -11,9 +11,10 @@ import (
 
 // The names in a run's storage that coordinator and workers share.
 const (
-	RecordName    = "run.json"     // a Record
-	SummaryName   = "summary.json" // what the run has reached, written when it has ended well
-	StudentFolder = "student"      // the finished student: model.safetensors, config.json, prior.safetensors
+	RecordName    = "run.json"            // a Record
+	SummaryName   = "summary.json"        // what the run has reached, written when it has ended well
+	AnswersName   = "answers.safetensors" // what a teacher with a head says of the training images
+	StudentFolder = "student"             // the finished student: model.safetensors, config.json, prior.safetensors
 
 	// Copies of the job's models, if these are of the Hugging Face hub.
 	TeacherFolder = "models/teacher"

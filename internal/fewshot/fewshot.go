@@ -7,6 +7,7 @@
 package fewshot
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"math"
@@ -25,6 +26,7 @@ type Problem struct {
 	Likeness       []float32 // by that source, of each image to its best class, 0 for unrelated ones; nil: by the features of labelled images
 
 	Information float64 // weight of the prior mutual information; 0: unlabelled images count only by their hints
+	Sample      int     // labelled images that the fit uses at most, and unlabelled ones; 0: as many as make a difference
 	Threads     int
 
 	// Read stands in for Features that do not fit into memory. It returns those of some images, ascending, in a new slice.
@@ -56,7 +58,7 @@ const (
 	trust     = 0.7 // share of a label in its image's answer
 )
 
-// Fit fits a head. A class that has neither a label nor hints is never the answer.
+// Fit fits a head. A class that has neither a label nor hints is never the answer without Information, and with it gets whatever cluster is left.
 func Fit(ctx context.Context, p Problem) (*Head, error) {
 	marks, err := strays(p)
 	if err != nil {
@@ -123,7 +125,7 @@ type fit struct {
 
 func newFit(p Problem, without []bool) (f *fit, err error) {
 	f = &fit{Problem: p}
-	f.sample = slices.DeleteFunc(sample(p.Labels, p.Classes, enough), func(image int) bool { return without != nil && without[image] })
+	f.sample = slices.DeleteFunc(sample(p.Labels, p.Classes, cmp.Or(p.Sample, enough)), func(image int) bool { return without != nil && without[image] })
 	if f.x, err = p.read(f.sample); err != nil {
 		return nil, err
 	}

@@ -1,6 +1,7 @@
 package fewshot
 
 import (
+	"cmp"
 	"slices"
 
 	"pupil/internal/kernel"
@@ -46,7 +47,7 @@ func median(v []float32) float32 {
 // nearestLabelled is each image's highest cosine to another one among a sample of the labelled; nil if there is nothing to compare.
 func nearestLabelled(p Problem) ([]float32, error) {
 	const references = 2000
-	known := slices.DeleteFunc(sample(p.Labels, p.Classes, references), func(image int) bool { return p.Labels[image] < 0 })
+	known := slices.DeleteFunc(sample(p.Labels, p.Classes, min(references, cmp.Or(p.Sample, references))), func(image int) bool { return p.Labels[image] < 0 })
 	if len(known) < 2 || !slices.Contains(p.Labels, -1) {
 		return nil, nil
 	}

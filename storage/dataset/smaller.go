@@ -22,8 +22,8 @@ type original struct {
 
 	taken time.Time // which the smaller image does not say
 
-	pages, channels int     // of the file that are not read
-	ratio           float64 // of the longer side to the shorter one
+	pages, channels int // of the file that are not read
+
 }
 
 // kept are smaller images, which are wanted again when they are packed: to decode a photograph takes many times as long.
@@ -69,8 +69,6 @@ func (s *Source) Smaller(side int) {
 			if err != nil {
 				return nil, err
 			}
-			_, width, height, _ := augment.Describe(data)
-			from.ratio = float64(max(width, height)) / float64(max(1, min(width, height)))
 			from.pages, from.channels = augment.Unread(data)
 			small := augment.Smaller(data, side)
 			if from.read = true; !bytes.Equal(small, data) {
@@ -96,14 +94,6 @@ func (m Image) Unread() (pages, channels int) {
 		return 0, 0
 	}
 	return m.original.pages, m.original.channels
-}
-
-// Ratio is that of the image's longer side to its shorter one. It is known when Unread is, and else 0.
-func (m Image) Ratio() float64 {
-	if m.original == nil {
-		return 0
-	}
-	return m.original.ratio
 }
 
 // Larger is how many of the images that were read so far are packed smaller.

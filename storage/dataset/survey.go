@@ -19,8 +19,8 @@ import (
 
 // Survey is what the images of a source are like, before they are packed.
 type Survey struct {
-	Side   int      // median of the images' shorter sides, in pixels
-	Long   int      // images whose longer side is over 1.6 times the shorter one, so that a centred square shows little more than half
+	Side int // median of the images' shorter sides, in pixels
+
 	Twins  []Twins  // images with the same bytes
 	Copies int      // images that only look like another one of their class: it was saved in another size, format or quality
 	Scenes []string // classes of which more than half only look like others, as the frames of one scene do; not among Copies
@@ -61,13 +61,12 @@ func (s *Source) SurveyWith(ctx context.Context, progress func(done, total int),
 		}
 		group.Go(func() error {
 			data, err := m.read(within)
-			long := false
 			switch {
 			case err == nil:
 				v.sums[i] = sha256.Sum256(data)
 				var width, height int
 				if _, width, height, err = augment.Describe(data); err == nil {
-					sides[i], long = min(width, height), 5*max(width, height) > 8*min(width, height)
+					sides[i] = min(width, height)
 					v.looks[i], _ = lookAt(data) // what cannot be decoded is like no other
 				}
 			case !errors.Is(err, ErrImage):
@@ -79,9 +78,6 @@ func (s *Source) SurveyWith(ctx context.Context, progress func(done, total int),
 			}
 			mu.Lock()
 			defer mu.Unlock()
-			if long {
-				v.Long++
-			}
 			if done++; progress != nil {
 				progress(done, len(s.Images))
 			}

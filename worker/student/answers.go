@@ -9,6 +9,7 @@ import (
 	"maps"
 	"slices"
 
+	"pupil/coordinator/wire"
 	"pupil/internal/fewshot"
 	"pupil/internal/kernel"
 	"pupil/storage"
@@ -17,7 +18,7 @@ import (
 )
 
 // AnswersFile is in the folder of a run with teacher.head.
-const AnswersFile = "answers.safetensors"
+const AnswersFile = wire.AnswersName
 
 // Answers are what a job's teacher says of the training images, through a head that is fitted to them.
 type Answers struct {

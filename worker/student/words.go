@@ -120,6 +120,30 @@ func (m *Model) Describe(ctx context.Context, w Words) (c *Classifier, notes []s
 	return &Classifier{Classes: w.Classes, words: d}, notes, err
 }
 
+// Embed returns a vector for each text. Its product with a picture's features, scaled to length 1, is the text's logit. projected says that these are the
+// features of the network's projection, and not the pooled ones.
+func (m *Model) Embed(ctx context.Context, texts []string, threads int) (vectors [][]float32, projected bool, err error) {
+	tower, spelling, err := m.openText(ctx)
+	if err != nil {
+		return nil, false, err
+	}
+	var ids [][][]int
+	for _, text := range texts {
+		tokens := spelling.Encode(text[:min(len(text), maxText)])
+		if ids = append(ids, [][]int{tokens}); len(tokens) > tower.Tokens {
+			return nil, false, fmt.Errorf("%.80q is too long for the model; shorten it", text)
+		}
+	}
+	var all []float32
+	if len(ids) > 0 {
+		all, err = m.embed(ctx, tower, spelling.Pad(), ids, Words{Threads: threads})
+	}
+	for i := range all {
+		all[i] *= float32(tower.Scale)
+	}
+	return slices.Collect(slices.Chunk(all, tower.Projection)), m.Network.Graph().Value(graph.Projection) >= 0, err
+}
+
 func (m *Model) readsText() bool {
 	if m.source == nil {
 		return false

@@ -1,4 +1,5 @@
-// The studio's interface: each request shows the secret that the address had, which is then out of sight.
+// The studio's HTTP interface. Each request carries the secret from the page's address. The browser keeps it for this origin, port included, so that a
+// second tab works too.
 
 import { bearer, said } from "/dash/stream.js";
 
@@ -9,7 +10,7 @@ export class Refused extends Error {
 }
 
 async function send(path, options) {
-  const answer = await fetch(path, { cache: "no-store", ...options, headers: bearer(sessionStorage.getItem(key)) });
+  const answer = await fetch(path, { cache: "no-store", ...options, headers: bearer(localStorage.getItem(key)) });
   if (!answer.ok) throw new Refused(answer.status, await said(answer));
   return answer;
 }
@@ -22,7 +23,7 @@ export const load = async (path, values, signal) => send(`${path}?${new URLSearc
 // enter takes the secret from the address. The one that a browser was opened with is good for one time.
 export async function enter() {
   const [, kind, value] = location.hash.match(/^#(token|key)=(.+)$/) ?? [];
-  if (kind === "token") sessionStorage.setItem(key, value);
+  if (kind === "token") localStorage.setItem(key, value);
   if (kind) history.replaceState(null, "", "/");
-  if (kind === "key") sessionStorage.setItem(key, await tell("/enter", value));
+  if (kind === "key") await tell("/enter", value).then((token) => localStorage.setItem(key, token), () => {}); // a used key: another tab may have the token
 }

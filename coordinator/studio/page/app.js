@@ -1,93 +1,61 @@
-// The page of coordinator studio: it asks for the project's state, and shows what has changed.
+// The page of coordinator studio: three views of one project.
 
-import { bytes, fill, get, make, say, whole } from "/dash/dom.js";
+import { bytes, get, say } from "/dash/dom.js";
 import * as theme from "/dash/theme.js";
-import { ask, enter, tell } from "/studio/api.js";
-import { question } from "/studio/ask.js";
-import * as classes from "/studio/classes.js";
-import * as result from "/studio/result.js";
-import * as training from "/studio/training.js";
-import "/studio/try.js";
-import { bring, chosen, leftOut, remind } from "/studio/upload.js";
+import { enter } from "/studio/api.js";
+import { choice } from "/studio/ask.js";
+import { arrange, open, query, undo } from "/studio/board.js";
+import "/studio/keys.js";
+import "/studio/result.js";
+import { add, useWords } from "/studio/side.js";
+import { refresh, watch, whenLost } from "/studio/state.js";
+import "/studio/training.js";
+import { chosen, droppable, remind, unpacking } from "/studio/upload.js";
+import "/studio/use.js";
+import { showMenu, showView } from "/studio/views.js";
 
-const often = 1000; // milliseconds
-let timer = 0, asking = null;
-
-function lost(text) {
-  get("lost").hidden = !text;
-  say(get("lost"), text);
-}
-
-// refresh asks for the state, and again after a while. Who waits for it sees what was done before.
-async function refresh() {
-  clearTimeout(timer);
-  const before = asking;
-  const mine = (async () => {
-    await before;
-    try {
-      await show(await ask("/state"));
-      lost("");
-    } catch (error) {
-      if (error.status === 401) { get("studio").hidden = true; lost(`Nothing is shown: ${error.message}.`); return; }
-      lost(error.status ? error.message : "The program does not answer. If it was ended, start it again: coordinator studio. Nothing is lost.");
-    }
-    clearTimeout(timer);
-    timer = setTimeout(refresh, often);
-  })();
-  asking = mine;
-  await mine;
-}
-
-async function show(state) {
-  get("studio").hidden = false;
-  say(get("folder"), state.folder);
-  say(get("limits"), `JPEG, PNG, GIF, WebP, TIFF or BMP of up to ${bytes(state.limits.picture)} each; zip and tar archives, and projects of Teachable Machine, ` +
-    `of up to ${bytes(state.limits.archive)}. ${state.cluster ? `For a training they are sent to the cluster at ${state.cluster}.` : "They stay on this machine."}`);
-  unpacking(state.unpacking ?? []);
-  await classes.show(state.classes);
-  training.show(state);
-  await result.show(state);
-}
-
-const archives = [];
-
-// unpacking shows the archives that were brought.
-function unpacking(list) {
-  list.forEach((u, i) => {
-    if (!archives[i]) {
-      archives[i] = { text: make("p", { role: "status" }), left: make("details", {}, make("summary"), make("ul")) };
-      get("uploads").prepend(make("div", { className: "report" }, archives[i].text, archives[i].left));
-    }
-    const { text, left } = archives[i];
-    text.className = u.error ? "error" : "";
-    say(text, u.error ? `${u.name}: ${u.error}` : u.over ? `${u.name}: ${whole(u.added)} new pictures, of ${whole(u.total)}.` :
-      `Unpacking ${u.name}${u.total ? `: ${whole(u.done)} of ${whole(u.total)}` : " …"}`);
-    if (u.over) leftOut(left, [...u.left_out.map((l) => [l.picture, l.reason]), ...u.notes.map((n) => [u.name, n])]);
-    else left.hidden = true;
-  });
-}
-
-async function take(files) {
-  try {
-    await bring(files);
-  } catch (error) {
-    get("uploads").prepend(make("p", { className: "error", text: error.message }));
-  }
-  refresh();
-}
-
-for (const id of ["choose-folder", "choose-files"]) get(id).addEventListener("change", () => take(chosen(get(id))));
-classes.droppable(get("drop-pictures"), take);
-for (const kind of ["dragover", "drop"]) addEventListener(kind, (event) => event.preventDefault()); // a miss must not leave the page
-get("new-class").addEventListener("click", async () => {
-  const name = await question("What do its pictures show?");
-  if (!name) return;
-  try { await tell("/classes/add", { name }); } catch (error) { fill(get("uploads"), [make("p", { className: "error", text: error.message })]); }
-  refresh();
+whenLost((error) => {
+  get("lost").hidden = !error;
+  if (error?.status === 401) get("studio").hidden = true;
+  say(get("lost"), !error ? "" : error.status === 401 ? `Nothing is shown: ${error.message}.` : error.status ? error.message :
+    "The program does not answer. If it has ended, start coordinator studio again. Nothing is lost.");
 });
-for (const part of [classes, training, result]) part.watch(refresh);
+
+watch(({ folder, limits, cluster, album, unpacking: archives }) => {
+  unpacking(archives ?? [], get("studio").hidden);
+  get("studio").hidden = false;
+  say(get("folder"), folder.split(/[\\/]/).at(-1));
+  get("folder").title = folder;
+  const { name, download } = album.teacher;
+  say(get("limits"), `Pictures of up to ${bytes(limits.picture)}; zip and tar archives and Teachable Machine projects of up to ${bytes(limits.archive)}. ` +
+    (cluster ? `For training they are sent to the cluster at ${cluster}.` : "They stay on this machine.") +
+    (download ? ` The teacher, ${name}, is downloaded once: ${download} MB.` : ""));
+});
+
+const addHere = (files) => add(files, query.class);
+for (const kind of ["folder", "files"]) {
+  get(`pick-${kind}`).addEventListener("click", () => get(`choose-${kind}`).click());
+  get(`choose-${kind}`).addEventListener("change", () => addHere(chosen(get(`choose-${kind}`))));
+}
+get("add").addEventListener("click", async () => {
+  const kind = await choice(query.class ? `Add pictures to ${query.class}` : "Add pictures", "You can also drop them on the page, or on a class.", { folder: "A folder", files: "Files" });
+  if (kind) get(`choose-${kind}`).click();
+});
+droppable(get("label"), addHere);
+for (const kind of ["dragover", "drop"]) addEventListener(kind, (event) => event.preventDefault()); // a miss must not leave the page
+
+get("search").addEventListener("submit", async (event) => {
+  event.preventDefault();
+  const text = get("query").value.trim();
+  if (!text) open(); else if (await useWords()) open({ show: "search", text });
+});
+for (const show of ["groups", "guesses"]) get(`by-${show}`).addEventListener("click", () => arrange(show));
+get("undo").addEventListener("click", () => undo());
+get("redo").addEventListener("click", () => undo(true));
+document.addEventListener("board", () => { showView("label"); showMenu(false); });
 
 theme.watch(() => {});
-try { await enter(); } catch (error) { lost(error.message); }
+showView("label");
+await enter();
 remind();
 refresh();

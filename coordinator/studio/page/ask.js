@@ -1,18 +1,24 @@
-// A question with a line to type.
+// Questions in a dialog.
 
-import { get, say } from "/dash/dom.js";
+import { fill, get, make, say } from "/dash/dom.js";
+import { button } from "/studio/widgets.js";
 
-// question returns what was typed, or "" when the user has thought better of it.
-export function question(text, value = "") {
-  const dialog = get("ask");
-  say(get("question"), text);
-  get("typed").value = value;
+// choice returns the key of the answer that the user has chosen, or "" for none. The first is the default.
+export function choice(title, detail, answers, typed) {
+  const dialog = get("ask"), field = get("typed");
+  say(get("question"), title);
+  say(get("detail"), detail);
+  field.hidden = typed === undefined;
+  field.value = typed ?? "";
+  const buttons = Object.entries(answers).map(([value, text], i) => make("button", { value, text, className: i ? "" : "main" }));
+  fill(get("answers"), [...buttons, button("Cancel", () => dialog.close(""))]);
   dialog.returnValue = "";
   dialog.showModal();
-  get("typed").focus();
-  return new Promise((done) => {
-    dialog.addEventListener("close", () => done(dialog.returnValue ? get("typed").value.trim() : ""), { once: true });
-  });
+  if (!field.hidden) field.select();
+  return new Promise((done) => dialog.addEventListener("close", () => done(dialog.returnValue), { once: true }));
 }
 
-get("ask-no").addEventListener("click", () => get("ask").close(""));
+// question returns what the user has typed, or "".
+export async function question(title, detail, action, value) {
+  return await choice(title, detail, { yes: action }, value) ? get("typed").value.trim() : "";
+}

@@ -10,7 +10,7 @@ export async function open(video) {
   try {
     stream = await navigator.mediaDevices.getUserMedia({ video: { facingMode: "environment", width: { ideal: 640 }, height: { ideal: 480 } } });
   } catch (error) {
-    throw new Error(error.name === "NotAllowedError" ? "The browser was told to give this page no camera." : `There is no camera (${error.message}).`);
+    throw new Error(error.name === "NotAllowedError" ? "The browser does not allow this page to use the camera." : `There is no camera (${error.message}).`);
   }
   video.srcObject = stream;
   await video.play();
@@ -42,7 +42,7 @@ export async function shoot(name, changed) {
   if (!dialog.open) { end(); return; }
   let taken = 0, pressed = false, failed = "";
   const begun = Date.now().toString(36);
-  const tell = () => say(get("taken"), failed || (taken ? `${taken} taken` : "Turn the thing, and come closer: pictures that differ teach more."));
+  const tell = () => say(get("taken"), failed || (taken ? `${taken} taken` : "Turn the object and vary the distance: pictures that differ teach more."));
   tell();
   const press = async () => {
     if (pressed) return;

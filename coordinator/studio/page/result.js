@@ -1,127 +1,125 @@
-// What a student has reached: the verdict, the classes, its mistakes, and how to take it along.
+// The view Train: the student next to its teacher, its mistakes, and the earlier students.
 
-import { fill, get, make, say, whole } from "/dash/dom.js";
-import { ask, load, tell } from "/studio/api.js";
-import { anew, further, settings } from "/studio/training.js";
-import { clear, thumb } from "/studio/thumbs.js";
-import { percent } from "/studio/words.js";
+import { fill, get, make, moment, say, whole } from "/dash/dom.js";
+import { ask } from "/studio/api.js";
+import { choice } from "/studio/ask.js";
+import { change, open } from "/studio/board.js";
+import { act, state } from "/studio/state.js";
+import { watchStudents } from "/studio/students.js";
+import { thumb } from "/studio/thumbs.js";
+import { plan, settings } from "/studio/training.js";
+import { bar, button } from "/studio/widgets.js";
+import { count, percent } from "/studio/words.js";
 
-const few = 8, page = 24;
-let shown = 0, students = "", changed = () => {};
+const networks = {
+  mobilenet_v3_large: "MobileNetV3-Large", mobilenet_v3_small: "MobileNetV3-Small", mobilenet_v2: "MobileNetV2", dinov2: "DINOv2", siglip: "SigLIP",
+};
+const amount = (v) => (v === undefined ? "–" : v.toFixed(v < 10 ? 1 : 0));
+const span = ({ low, high }) => `${percent(low).slice(0, -1)}–${percent(high)}`;
 
-export const watch = (f) => { changed = f; };
+// accuracyOf is the measured accuracy, or else the range to expect.
+function accuracyOf({ accuracy: a }) {
+  return a?.accuracy != null ? percent(a.accuracy) : a?.range ? span(a.range) : "–";
+}
 
-// show draws the student that is in use, when it is another one.
-export async function show(state) {
-  for (const id of ["result", "use", "take"]) get(id).hidden = !state.shown;
-  earlier(state);
-  if (state.shown === shown) return;
-  const first = shown === 0;
-  shown = state.shown;
-  if (!shown) return;
-  const r = await ask(`/students/${shown}`);
-  const a = r.accuracy;
-  say(get("share"), a?.accuracy != null ? percent(a.accuracy) : "");
-  fill(get("findings"), (r.verdict?.findings ?? []).filter((f) => !f.includes(r.verdict.mistakes || "\n")).map((text) => make("p", { text })));
-  advice(r.verdict);
-  recall(r.classes);
-  settings(r.settings);
-  for (const [id, list, total] of [["wrong", "mistakes", r.mistakes], ["doubtful", "suspects", r.suspects]]) {
-    get(id).hidden = !total;
-    clear(get(list));
-    if (total) await more(list);
-  }
-  fill(get("exports"), r.exports.map(taking));
-  if (!first) get("result-title").focus();
+function network(role, name, accuracy, cost, note) {
+  const figure = (term, value, unit) => make("div", {}, make("dt", { text: term }), make("dd", {}, value, unit ? make("small", { text: unit }) : ""));
+  return make("section", { className: `card ${role.startsWith("Student") ? "student" : ""}`, "aria-label": role },
+    make("h2", {}, role + " ", make("small", { text: networks[name] ?? name })),
+    make("dl", { className: "figures" }, figure("accuracy", accuracy), figure("size", amount(cost?.megabytes), "MB"), figure("per picture, one core", amount(cost?.milliseconds), "ms")),
+    make("p", { className: "quiet", text: note }));
+}
+
+function pair(r) {
+  const a = r.accuracy ?? {}, folded = a.cross_validated, teacher = a.teacher ?? folded?.teacher;
+  const range = a.range && (a.range.in_series ? `Expect from ${percent(a.range.low)} on new scenes to ${percent(a.range.high)} on pictures like these.` : `Expect ${span(a.range)} on new pictures.`);
+  const unknown = "Label some pictures to measure it.";
+  return [
+    ...r.teacher ? [network("Teacher", r.teacher, teacher == null ? "–" : percent(teacher), r.costs?.teacher,
+      a.teacher != null ? "On the same held-out pictures." : folded ? `Cross-validated on ${count(folded.labels, "label")}.` : unknown)] : [],
+    network(`Student ${r.number}`, r.student, accuracyOf(r), r.costs?.student,
+      a.accuracy != null ? `On ${count(a.images, "held-out picture")}. ${range ?? ""}` : range ? "An estimate: there were too few labels to hold some out." : unknown),
+  ];
 }
 
 function advice(v) {
-  const can = { train: ["Train on", further], known: ["Begin anew from them", () => anew(true)] };
-  const rows = (v?.actions ?? []).map(({ action, text }) => {
-    const [label, work] = can[action] ?? [], item = make("li", { text: text + " " });
-    if (label) {
-      const button = make("button", { type: "button", text: label });
-      button.addEventListener("click", work);
-      item.append(button);
-    }
-    return item;
-  });
+  const can = {
+    train: ["Train further", () => plan("further")], known: ["Train again", () => plan("known")], pictures: ["Label more", () => open(state.album.findings.next ? { show: "next" } : undefined)],
+  };
+  const rows = (v?.actions ?? []).map(({ action, text }) => make("li", { text }, can[action] ? button(...can[action], { className: "small" }) : ""));
   fill(get("advice"), rows.length ? [make("h3", { text: "What would help" }), make("ul", {}, ...rows)] : []);
 }
 
 function recall(classes) {
-  const rows = classes.map((c) => {
-    const bar = make("i");
-    bar.style.width = (100 * c.right) / c.of + "%";
-    return make("tr", {}, make("th", { scope: "row", text: c.class }), make("td", {}, make("div", { className: "progress" }, bar)),
-      make("td", { className: "n", text: `${whole(c.right)} of ${whole(c.of)}` }));
-  });
-  fill(get("recall"), rows.length ? [make("table", {}, make("caption", { text: "Recognised, of the pictures held out" }), make("tbody", {}, ...rows))] : []);
+  get("by-class").hidden = !classes.length;
+  fill(get("recall"), [make("table", {}, make("tbody", {}, ...classes.map((c) => make("tr", {},
+    make("th", { scope: "row", text: c.class }), make("td", {}, bar(c.right / c.of)), make("td", { className: "n", text: `${whole(c.right)} of ${whole(c.of)}` })))))]);
 }
 
-// more shows further pictures of a list: of the mistakes, or of the suspects, which it was trained on.
+const lists = { mistakes: { section: "wrong" }, suspects: { section: "doubtful", trained: "1" } };
+
+// more shows further pictures of a list.
 async function more(id) {
-  const list = get(id), from = list.children.length;
-  const { mistakes, total } = await ask(`/mistakes/${shown}`, { from, count: from ? page : few, trained: id === "suspects" ? "1" : "" });
-  list.append(...mistakes.map(mistake));
-  get(`more-${id}`).hidden = from + mistakes.length >= total;
+  const list = lists[id], { number, from } = list, page = from ? 24 : 12;
+  const { mistakes, total } = await ask(`/mistakes/${number}`, { from, count: page, trained: list.trained ?? "" });
+  if (list.number !== number || list.from !== from) return;
+  list.from += page;
+  get(id).append(...mistakes.filter((m) => m.here).map(mistake));
+  get(`more-${id}`).hidden = list.from >= total;
+  get(list.section).hidden = !get(id).children.length && list.from >= total;
 }
 
 function mistake(m) {
-  const guess = m.guesses[0], text = make("p", {}, "It says ", make("b", { text: guess.class }), ` (${percent(guess.probability)}). It lies in `, make("b", { text: m.class }), ".");
-  const item = make("li", {}, thumb(m.class, m.name, `A picture of ${m.class}`), text);
-  const done = (what) => { item.classList.add("done"); fill(text, [what]); for (const b of item.querySelectorAll("button")) b.remove(); };
-  if (!m.here) { done("It was moved, or taken out."); return item; }
-  const act = (label, to, after) => {
-    const button = make("button", { type: "button", text: label });
-    button.addEventListener("click", async () => {
-      try {
-        await tell("/pictures/move", { pictures: [{ class: m.class, name: m.name }], class: to });
-        done(after);
-        changed();
-      } catch (error) { fill(text, [error.message]); }
-    });
-    return button;
+  const [guess] = m.guesses, item = make("li", {}, thumb(m, m.name),
+    make("p", {}, "Labelled ", make("b", { text: m.class }), make("br"), `Taken for ${guess.class} (${percent(guess.probability)})`));
+  if (state.classes.some((c) => c.name === guess.class)) {
+    item.append(button(`It is ${guess.class}`, async () => {
+      if (await change("/label", [{ class: m.class, name: m.name, to: guess.class }])) item.remove();
+    }, { className: "small" }));
+  }
+  return item;
+}
+
+function table(all, used) {
+  const small = { className: "small" };
+  const remove = async (n) => {
+    if (await choice(`Delete student ${n}?`, "This cannot be undone.", { yes: "Delete" })) act("/students/remove", n);
   };
-  item.append(make("p", { className: "row" }, act(`It is ${guess.class}`, guess.class, `It lies in ${guess.class} now.`), act("Take out", "", "It was taken out.")));
-  return item;
+  fill(get("students"), all.map((r) => make("tr", {},
+    make("th", { scope: "row" }, `${r.number} `, make("small", { text: r.error ?? networks[r.student] ?? r.student })), make("td", { text: r.ended ? moment(r.ended, true).slice(0, -3) : "" }),
+    ...[r.error ? "–" : whole(r.train - r.unlabelled), accuracyOf(r), amount(r.costs?.student?.megabytes), amount(r.costs?.student?.milliseconds)].map((text) => make("td", { className: "n", text })),
+    make("td", {}, ...r === used ? [make("span", { className: "in-use", text: "In use" })] :
+      [button("Use", () => act("/students/show", r.number), small), button("Delete", () => remove(r.number), small)]))));
 }
 
-function taking(e) {
-  const button = make("button", { type: "button", text: `Save for ${e.name}` });
-  button.addEventListener("click", async () => {
-    button.disabled = true;
-    say(get("export-error"), "");
-    try {
-      const answer = await load(`/students/${shown}/as/${e.id}`);
-      const link = make("a", { download: answer.headers.get("Content-Disposition").match(/"(.*)"/)[1] });
-      link.href = URL.createObjectURL(await answer.blob());
-      link.click();
-      setTimeout(() => URL.revokeObjectURL(link.href), 60_000);
-    } catch (error) {
-      say(get("export-error"), error.message);
-    } finally {
-      button.disabled = false;
-    }
-  });
-  const item = make("li", {}, make("p", { className: "row" }, button, make("span", { className: "quiet", text: e.what })));
-  if (e.use) item.append(make("details", {}, make("summary", { text: "How it is used" }), make("pre", { text: e.use, tabindex: 0 })));
-  return item;
+// comparison says how the newest student stands to the others, where that may surprise.
+function comparison([newest, ...earlier], used) {
+  const share = (r) => r.accuracy?.accuracy;
+  if (newest !== used) return `Student ${used.number} (${accuracyOf(used)}) is in use, not the newest one, student ${newest.number} (${accuracyOf(newest)}).`;
+  const better = earlier.filter((r) => share(r) > (share(used) ?? used.accuracy?.range?.high)).sort((a, b) => share(b) - share(a))[0];
+  return better ? `Student ${better.number} was more accurate: ${accuracyOf(better)}. You can go back to it below.` : "";
 }
 
-function earlier(state) {
-  const key = state.students.join() + " " + state.shown;
-  if (key === students) return;
-  students = key;
-  get("earlier").hidden = state.students.length < 2;
-  fill(get("students"), state.students.filter((n) => n !== state.shown).map((n) => {
-    const use = make("button", { type: "button", text: "Use it" }), remove = make("button", { type: "button", text: "Remove it" });
-    use.addEventListener("click", async () => { await tell("/students/show", n); changed(); });
-    remove.addEventListener("click", async () => { await tell("/students/remove", n); changed(); });
-    const of = make("span", { text: `Training ${n}` });
-    ask(`/students/${n}`).then((r) => say(of, `Training ${n}: ${r.accuracy?.accuracy != null ? percent(r.accuracy.accuracy) : "not measured"}`), () => {});
-    return make("li", { className: "row" }, of, use, remove);
-  }));
-}
+watchStudents((all, r) => {
+  get("result").hidden = !r;
+  if (!r) return;
+  const note = r.error ?? comparison(all, r), left = r.left_out ?? [];
+  get("kept").hidden = !note;
+  say(get("kept"), note);
+  table(all, r);
+  fill(get("pair"), r.error ? [] : pair(r));
+  const findings = (r.verdict?.brief ?? r.verdict?.findings ?? []).filter((f) => !f.includes(r.verdict.mistakes || "\n"));
+  if (left.length) findings.push(`${count(left.length, "picture was", "pictures were")} left out: ${left.slice(0, 3).map((l) => `${l.picture} (${l.reason})`).join(", ")}${left.length > 3 ? ", …" : "."}`);
+  fill(get("findings"), [...findings.map((text) => make("p", { text })), ...(r.warnings ?? []).map((text) => make("p", { className: "quiet", text: `Warning: ${text}` }))]);
+  advice(r.verdict);
+  recall(r.classes ?? []);
+  settings(r.settings ?? []);
+  for (const [id, list] of Object.entries(lists)) {
+    Object.assign(list, { number: r.number, from: 0 });
+    get(list.section).hidden = !r[id];
+    fill(get(id), []);
+    if (r[id]) more(id);
+  }
+});
 
-for (const id of ["mistakes", "suspects"]) get(`more-${id}`).addEventListener("click", () => more(id));
+for (const id of Object.keys(lists)) get(`more-${id}`).addEventListener("click", () => more(id));

@@ -1,59 +1,49 @@
-// Small pictures: they are fetched when they come into sight, and let go when they are far from it, so that thousands keep the page small.
+// Thumbnails. They need the secret, so a script fetches them, but for those that have left the page before their turn.
 
 import { make } from "/dash/dom.js";
 import { load } from "/studio/api.js";
 
-const wanted = new Map(); // image to its abort controller
-const queue = [];
-let busy = 0;
+const atOnce = 4; // of a browser's six connections, so that labels never wait for pictures
+const mostKept = 1500;
+const kept = new Map(); // object URLs by a picture's stamp, the oldest first
+let waiting = [], busy = 0;
 
-const sight = new IntersectionObserver((entries) => {
-  for (const { target, isIntersecting } of entries) {
-    if (isIntersecting && !wanted.has(target)) {
-      wanted.set(target, new AbortController());
-      queue.push(target);
-      next();
-    } else if (!isIntersecting && wanted.has(target)) {
-      forget(target);
+const keyOf = (picture) => picture.stamp ?? `${picture.class}/${picture.name}`;
+
+function keep(key, url) {
+  kept.delete(key);
+  kept.set(key, url);
+  for (const [old, oldURL] of kept) {
+    if (kept.size <= mostKept) break;
+    kept.delete(old);
+    URL.revokeObjectURL(oldURL);
+  }
+  return url;
+}
+
+async function work() {
+  busy++;
+  await new Promise(requestAnimationFrame); // by then the new images are on the page
+  while ((waiting = waiting.filter(({ img }) => img.isConnected)).length) {
+    const { img, picture } = waiting.shift();
+    try {
+      const answer = await load("/thumbnail", { class: picture.class, name: picture.name });
+      img.src = keep(keyOf(picture), URL.createObjectURL(await answer.blob()));
+    } catch (error) {
+      img.parentElement?.setAttribute("title", error.message);
     }
   }
-}, { rootMargin: "600px" });
-
-function forget(img) {
-  wanted.get(img)?.abort();
-  wanted.delete(img);
-  if (img.src) URL.revokeObjectURL(img.src);
-  img.removeAttribute("src");
+  busy--;
 }
 
-async function next() {
-  if (busy >= 6) return;
-  const img = queue.shift();
-  if (!img) return;
-  const abort = wanted.get(img);
-  if (!abort || img.src) return next();
-  busy++;
-  try {
-    const data = await (await load("/thumbnail", { class: img.dataset.class, name: img.dataset.name }, abort.signal)).blob();
-    if (wanted.get(img) === abort) img.src = URL.createObjectURL(data);
-  } catch (error) {
-    if (error.name !== "AbortError") img.title = error.message;
-  } finally {
-    busy--;
-    next();
+// thumb is an image of a picture.
+export function thumb(picture, alt = "") {
+  const img = make("img", { alt }), url = picture.stamp && kept.get(picture.stamp);
+  if (url) {
+    img.src = keep(picture.stamp, url);
+  } else {
+    waiting.push({ img, picture });
+    if (busy < atOnce) work();
   }
-}
-
-// thumb is a picture of a class.
-export function thumb(of, name, alt = name) {
-  const img = make("img", { alt });
-  Object.assign(img.dataset, { class: of, name });
-  sight.observe(img);
   return img;
-}
-
-// clear empties an element that has thumbs.
-export function clear(element) {
-  for (const img of element.querySelectorAll("img")) { sight.unobserve(img); forget(img); }
-  element.replaceChildren();
 }

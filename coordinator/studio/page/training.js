@@ -1,131 +1,115 @@
-// The training: what the user chooses, and how far it is.
+// Starting a training, and following it.
 
 import { duration, fill, get, make, say, whole } from "/dash/dom.js";
 import { tell } from "/studio/api.js";
-import { clear, thumb } from "/studio/thumbs.js";
-import { percent } from "/studio/words.js";
+import { act, refresh, state, watch } from "/studio/state.js";
+import { thumb } from "/studio/thumbs.js";
+import { showView } from "/studio/views.js";
+import { redraw, toast } from "/studio/widgets.js";
+import { capital, count, percent } from "/studio/words.js";
 
-const times = [[5, "5 minutes"], [15, "15 minutes"], [30, "half an hour"], [60, "an hour"], [180, "3 hours"], [480, "a night"]];
-let drawn = "", changed = () => {}, student = 0;
-
-export const watch = (f) => { changed = f; };
-
-fill(get("minutes"), times.map(([value, text]) => make("option", { value, text })));
-
-let overrides = {}; // keys of the job with the user's values
-
-const chosen = () => ({ minutes: Number(get("minutes").value), known: get("known").checked, overrides });
+const times = [[2, "2 minutes"], [5, "5 minutes"], [15, "15 minutes"], [30, "half an hour"], [60, "an hour"], [180, "3 hours"], [480, "a night"]];
+const form = get("begin");
+let overrides = null; // keys of the job, with the user's values
+let before = null; // the training at the last refresh
 
 // settings shows what was chosen for a training, with fields for other values.
 export function settings(made) {
+  overrides ??= state.choices.overrides ?? {};
   const others = Object.keys(overrides).filter((key) => !made.some((s) => s.key === key)).map((key) => ({ key, value: "", why: "" }));
   fill(get("settings"), [...made, ...others].map(({ key, value, why }) => {
     const field = make("input", { "aria-label": key, placeholder: value, autocomplete: "off", spellcheck: "false" });
     field.value = overrides[key] ?? "";
     field.addEventListener("change", () => {
-      const text = field.value.trim();
-      if (text) overrides[key] = text;
-      else delete overrides[key];
+      if (field.value.trim()) overrides[key] = field.value.trim(); else delete overrides[key];
     });
     return make("tr", {}, make("th", { scope: "row", text: key }), make("td", {}, field), make("td", { className: "why", text: why }));
   }));
 }
 
-let loaded = false;
-
-// choices shows those that were made last, once: from then on the page knows better.
-function choices(c) {
-  if (loaded) return;
-  loaded = true;
-  if (!times.some(([value]) => value === c.minutes)) get("minutes").append(make("option", { value: c.minutes, text: c.minutes + " min" }));
-  get("minutes").value = c.minutes;
-  get("known").checked = c.known;
-  overrides = c.overrides ?? {};
+// lacking says why there can be no training yet; "": there can.
+function lacking({ classes, album }) {
+  const taught = album.unsorted > 0 && !["off", "failed"].includes(album.teacher.stage);
+  return album.by_words || classes.filter((c) => c.pictures > (taught ? 0 : 1)).length > 1 ? "" : "First label pictures of at least two classes.";
 }
 
-async function train(further) {
-  say(get("missing"), "");
+// plan asks where the student must run, and how long the training may take.
+export function plan(start) {
+  const { choices, album, shown, cluster } = state, labels = album.pictures - album.unsorted, option = ([value, text]) => make("option", { value, text });
+  fill(get("minutes"), (times.some(([value]) => value === choices.minutes) ? times : [...times, [choices.minutes, choices.minutes + " min"]]).map(option));
+  fill(get("start"), [["known", "pretrained"], ...shown ? [["further", `student ${shown}`]] : [], ["random", "random weights"]].map(option));
+  get("minutes").value = choices.minutes;
+  get("start").value = start ?? (choices.known ? "known" : "random");
+  form.elements.where.value = choices.where || "phone";
+  get("where").disabled = get("start").value !== "known";
+  const heap = album.unsorted && !["off", "failed"].includes(album.teacher.stage) ? `, and from the teacher's guesses for ${count(album.unsorted, "unsorted picture")}` : "";
+  say(get("from"), `It learns from ${count(labels, "label")}${heap}. ${cluster ? `The cluster at ${cluster} trains it.` : "You can go on labelling meanwhile."}`);
+  say(get("plan-error"), lacking(state));
+  get("start-training").disabled = Boolean(lacking(state));
+  get("plan").showModal();
+}
+
+const underWay = () => state.training && state.training.stage !== "failed";
+
+get("go").addEventListener("click", () => (underWay() ? showView("train") : plan()));
+get("plan-no").addEventListener("click", () => get("plan").close());
+get("start").addEventListener("change", () => { get("where").disabled = get("start").value !== "known"; });
+get("stop").addEventListener("click", () => act("/stop"));
+form.addEventListener("submit", async (event) => {
+  event.preventDefault();
+  const start = get("start").value, known = start === "further" ? state.choices.known : start === "known";
   try {
-    await tell("/choices", chosen());
-    await tell("/train", { further });
-    await changed();
-    get("stage").scrollIntoView({ block: "center" });
+    await tell("/choices", { minutes: Number(get("minutes").value), known, where: form.elements.where.value, overrides: overrides ?? state.choices.overrides });
+    await tell("/train", { further: start === "further" });
   } catch (error) {
-    say(get("missing"), error.message);
+    say(get("plan-error"), error.message);
+    return;
   }
-}
-
-export const further = () => train(true);
-
-// anew begins without the student; known says that it starts from a network that has seen other pictures.
-export function anew(known) {
-  get("known").checked = known;
-  train(false);
-}
-
-get("begin").addEventListener("submit", (event) => { event.preventDefault(); train(student > 0); });
-get("anew").addEventListener("click", () => train(false));
-get("stop").addEventListener("click", async () => {
-  try { await tell("/stop"); } catch (error) { say(get("so-far"), error.message); }
-  changed();
+  get("plan").close();
+  await refresh();
+  showView("train");
+  get("train").scrollTop = 0;
 });
 
-// show draws the state of the training.
-export function show(state) {
-  const t = state.training;
-  student = state.shown;
-  choices(state.choices);
-  get("begin").hidden = Boolean(t);
-  get("under-way").hidden = !t;
-  const full = state.classes.filter((c) => c.pictures > 1).length;
-  get("go").disabled = full < 2;
-  say(get("go"), student ? "Train on" : "Train");
-  get("anew").hidden = !student;
-  if (full < 2) say(get("missing"), "It takes two classes at least, with two pictures each; some dozens of each are a good start.");
-  else if (get("missing").textContent.startsWith("It takes two")) say(get("missing"), "");
-  document.title = t?.steps ? `${percent(t.step / t.steps)} trained · Pupil` : "Pupil";
-  if (!t) { clear(get("samples")); drawn = ""; fill(get("notices"), []); return; }
-  words(t);
-  samples(t.samples);
-  fill(get("notices"), t.notices.map((text) => make("li", { text })));
-}
-
-const stages = { judging: "The student is ready, and looks at the pictures that were held out …" };
-
-function words(t) {
-  const { stage } = t;
-  let share = 0, text = stages[stage];
-  if (stage === "preparing") {
-    share = t.total ? t.done / t.total : 0;
-    text = "Getting ready" + (t.doing ? `: ${t.doing}${t.total ? `, ${whole(t.done)} of ${whole(t.total)}` : ""}` : " …");
-  } else if (stage === "training") {
-    share = t.steps ? t.step / t.steps : 0;
-    text = !t.step ? "The training begins …" : t.stopping ? "Stopping: the best student so far is kept …" : `Training: ${duration(t.left)} left`;
-  } else if (stage === "failed") {
-    text = "The training has failed: " + t.error;
+function stageOf(t) {
+  switch (t.stage) {
+    case "preparing": return [t.doing ? `${capital(t.doing)}${t.total ? `: ${whole(t.done)} of ${whole(t.total)}` : " …"}` : "Getting ready …", t.total ? t.done / t.total : 0];
+    case "training": return [!t.step ? "Starting …" : t.stopping ? "Stopping, with the best student so far …" : `Training: ${duration(t.left)} left`, t.steps ? t.step / t.steps : 0];
+    case "judging": return ["Measuring the student …", 1];
+    default: return ["The training has failed", 0];
   }
-  get("stage").className = stage === "failed" ? "error" : "";
-  say(get("stage"), text);
-  const bar = get("training-progress");
-  bar.hidden = stage === "failed" || stage === "judging";
-  bar.firstElementChild.style.width = 100 * share + "%";
-  bar.setAttribute("aria-valuenow", Math.round(100 * share));
-  const last = t.accuracies.at(-1), best = Math.max(...t.accuracies.map((p) => p.accuracy));
-  say(get("so-far"), last ? `Of pictures that it does not train on it recognises ${percent(last.accuracy)}` +
-    (best > last.accuracy ? ` (at best ${percent(best)}).` : ".") : "");
-  const stop = get("stop");
-  stop.hidden = stage === "judging";
-  stop.disabled = t.stopping;
-  say(stop, stage === "failed" ? "OK" : stage === "training" && t.step ? "Stop now, and keep the best" : "Cancel");
 }
 
-function samples(list) {
-  const key = JSON.stringify(list);
-  if (key === drawn) return;
-  drawn = key;
-  clear(get("samples"));
-  get("samples").append(...list.map((a) => {
+function drawTraining(t) {
+  const [text, share] = stageOf(t), failed = t.stage === "failed", last = t.accuracies.at(-1), best = Math.max(...t.accuracies.map((p) => p.accuracy));
+  say(get("stage"), text);
+  const progress = get("training-progress");
+  progress.hidden = failed;
+  progress.firstElementChild.style.width = 100 * share + "%";
+  progress.setAttribute("aria-valuenow", Math.round(100 * share));
+  get("so-far").className = failed ? "error" : "";
+  say(get("so-far"), failed ? t.error : last ? `So far it gets ${percent(last.accuracy)} of the held-out pictures right${best > last.accuracy ? ` (at best ${percent(best)})` : ""}.` : "");
+  Object.assign(get("stop"), { hidden: t.stage === "judging", disabled: t.stopping && !failed });
+  say(get("stop"), failed ? "OK" : t.stage === "training" && t.step ? "Stop now, and keep the best" : "Cancel");
+  redraw(get("samples"), t.samples, () => t.samples.map((a) => {
     const said = a.guesses[0].class, right = said === a.class;
-    return make("li", { className: right ? "right" : "" }, thumb(a.class, a.name, a.class), make("span", { text: (right ? "✓ " : "✗ ") + said }));
+    return make("li", { className: right ? "right" : "" }, thumb(a, a.class), make("span", { text: (right ? "✓ " : "✗ ") + said }));
   }));
+  get("notes").hidden = !t.notices.length;
+  redraw(get("notices"), t.notices, () => t.notices.map((notice) => make("li", { text: notice })));
 }
+
+watch((s) => {
+  const t = s.training, share = t?.steps ? percent(t.step / t.steps) : "…";
+  get("under-way").hidden = !t;
+  get("no-student").hidden = Boolean(t || s.shown);
+  say(get("missing"), lacking(s));
+  redraw(get("go"), underWay() ? share : "", () => (underWay() ? [make("span", { className: "wide", text: "Training " }), share] : ["Train", make("span", { className: "wide", text: " the student" })]));
+  document.title = t?.steps && underWay() ? `${share} trained · Pupil` : "Pupil";
+  if (t) drawTraining(t);
+  if (before && get("train").hidden) {
+    if (!t && s.students.includes(before.number)) toast(`Student ${before.number} is ready.`);
+    if (t?.stage === "failed" && before.stage !== "failed") toast("The training has failed: see Train.", { failed: true });
+  }
+  before = t;
+});

@@ -1,16 +1,18 @@
-// Brings files to the studio: one after the other, and large ones in parts. What is there already is not sent again, so one that was broken off goes on
-// when the same files are dropped again.
+// Uploads files, large ones in parts. What the studio already has is not sent again, so an interrupted upload resumes when the same files are dropped.
 
 import { bytes, fill, get, make, say, whole } from "/dash/dom.js";
 import { post, Refused, tell } from "/studio/api.js";
-import { question } from "/studio/ask.js";
+import { choice } from "/studio/ask.js";
+import { unsorted } from "/studio/state.js";
+import { button, toast } from "/studio/widgets.js";
+import { count } from "/studio/words.js";
 
 const part = 8 << 20, edge = 1 << 20, batch = 100, atOnce = 6;
 const unfinished = "pupil-unfinished";
 let under = 0; // uploads
 
 // dropped lists the files of a drop, with those in folders.
-export async function dropped(transfer) {
+async function dropped(transfer) {
   const files = [];
   const walk = async (entry, path) => {
     if (entry.isFile) {
@@ -81,9 +83,9 @@ async function some(files, report) {
   const left = (f, error) => { report.left(f.path, error.message); report.done++; report.show(); };
   const readable = [];
   for (const f of files) {
-    const { name, archive, class: of } = f.planned;
+    const { name, archive, heap, class: of } = f.planned;
     try {
-      readable.push({ ...f, upload: { class: of, name, archive, refused: "", size: f.file.size, mark: await markOf(f.file) } });
+      readable.push({ ...f, upload: { class: of, name, archive, heap, refused: "", size: f.file.size, mark: await markOf(f.file) } });
     } catch (error) { left(f, error); }
   }
   const here = await patiently(() => tell("/arrived", readable.map((f) => f.upload)));
@@ -100,17 +102,26 @@ async function some(files, report) {
   await Promise.all(Array.from({ length: atOnce }, work));
 }
 
-// bring takes files into a class, or for "" into those that their folders name. It returns the classes that have got pictures.
-export async function bring(files, to = "", quiet = false) {
-  if (!files.length) return [];
-  const planned = await tell("/plan", { paths: files.map((f) => f.path), class: to });
-  const loose = planned.filter((p) => p.name && !p.class && !p.archive).length;
-  if (loose) {
-    const name = await question(loose === 1 ? "What does this picture show?" : `What do these ${whole(loose)} pictures show?`);
-    if (!name) return [];
-    const real = await tell("/classes/add", { name });
-    for (const p of planned) if (p.name && !p.class && !p.archive) p.class = real;
+// plan says what becomes of files. Folders may be classes, or just the days on which the pictures were taken, so the user is asked. null: cancelled.
+async function plan(paths, to) {
+  const planned = await tell("/plan", { paths, class: to });
+  const classes = [...new Set(planned.map((p) => p.class))].filter((name) => name && name !== unsorted);
+  if (!to && classes.length) {
+    const some = classes.slice(0, 8).join(", ") + (classes.length > 8 ? ` and ${whole(classes.length - 8)} more` : "");
+    const answer = await (classes.length > 1 ? choice("Are these folders your classes?", some, { yes: "Use as classes", no: "Add as unsorted" }) :
+      choice(`Do all these pictures show “${some}”?`, "That is the name of their folder.", { no: "No, add as unsorted", yes: "Yes, it is a class" }));
+    if (!answer) return null;
+    if (answer === "no" && classes.length > 1) return plan(paths, unsorted); // the folders become part of the names
+    if (answer === "no") for (const p of planned) p.class = unsorted;
   }
+  return planned.map((p) => (p.archive ? { ...p, heap: true } : { ...p, class: p.class || unsorted }));
+}
+
+// bring takes files into a class, or for "" into those that their folders name.
+export async function bring(files, to = "", quiet = false) {
+  const planned = files.length && await plan(files.map((f) => f.path), to);
+  if (!planned) return;
+  if (!quiet) for (const old of get("uploads").querySelectorAll(".over-and-done")) old.remove();
   const all = files.map((f, i) => ({ ...f, planned: planned[i] }));
   const report = new Report(quiet);
   for (const f of all) if (f.planned.refused) report.left(f.path, f.planned.refused);
@@ -119,23 +130,24 @@ export async function bring(files, to = "", quiet = false) {
   report.show();
   under++;
   try {
-    while (rest.length) await some(rest.splice(0, batch), report);
+    await navigator.locks.request(unfinished, { mode: "shared" }, async () => {
+      while (rest.length) await some(rest.splice(0, batch), report);
+    });
   } finally {
     under--;
   }
   report.end();
-  return [...report.classes];
 }
 
 // Report shows how far an upload is, and what came of it.
 class Report {
   constructor(quiet) {
-    Object.assign(this, { total: 0, done: 0, taken: 0, known: 0, archives: 0, out: [], classes: new Set(), quiet });
+    Object.assign(this, { total: 0, done: 0, taken: 0, known: 0, archives: 0, out: [], quiet });
     this.text = make("p", { role: "status" });
-    this.bar = make("div", { className: "progress", role: "progressbar", "aria-label": "Pictures on their way", "aria-valuemin": 0 }, make("i"));
+    this.bar = make("div", { className: "progress", role: "progressbar", "aria-label": "Upload", "aria-valuemin": 0 }, make("i"));
     this.list = make("details", {}, make("summary"), make("ul"));
     this.list.hidden = true;
-    this.element = make("div", { className: "report" }, this.text, this.bar, this.list);
+    this.element = notice(this.text, this.bar, this.list);
     if (!quiet) get("uploads").prepend(this.element);
   }
 
@@ -147,7 +159,7 @@ class Report {
     this.done++;
     if (planned.archive) this.archives++;
     else if (here.known) this.known++;
-    else { this.taken++; this.classes.add(planned.class); }
+    else this.taken++;
   }
 
   left(path, reason) { this.out.push([path, reason]); }
@@ -158,26 +170,65 @@ class Report {
     this.bar.firstChild.style.width = (100 * this.done) / Math.max(1, this.total) + "%";
     this.bar.setAttribute("aria-valuemax", this.total);
     this.bar.setAttribute("aria-valuenow", this.done);
-    say(this.text, `${whole(this.done)} of ${whole(this.total)} ${this.total === 1 ? "file is" : "files are"} here. Keep this page open until all are.`);
+    say(this.text, `${whole(this.done)} of ${count(this.total, "file")} added. You can start labelling; keep this page open.`);
   }
 
   end() {
     localStorage.removeItem(unfinished);
     this.bar.hidden = true;
     const parts = [];
-    if (this.taken) parts.push(`${whole(this.taken)} ${this.taken === 1 ? "picture was" : "pictures were"} taken`);
-    if (this.known) parts.push(`${whole(this.known)} ${this.known === 1 ? "was" : "were"} here already`);
-    if (this.out.length) parts.push(`${whole(this.out.length)} ${this.out.length === 1 ? "file was" : "files were"} left out`);
-    if (!parts.length && !this.archives) parts.push("There was no picture in it");
-    say(this.text, parts.length ? parts.join(", ") + "." : "");
+    if (this.taken) parts.push(`${count(this.taken, "picture")} added`);
+    if (this.known) parts.push(`${whole(this.known)} already here`);
+    if (this.out.length) parts.push(`${count(this.out.length, "file")} left out`);
+    if (!parts.length && !this.archives) parts.push("No pictures were found");
+    say(this.text, parts.join(", ") + ".");
     leftOut(this.list, this.out);
-    if (this.quiet && this.out.length) get("uploads").prepend(this.element);
-    if (!this.text.textContent) this.element.remove();
+    this.element.classList.add("over-and-done");
+    if (this.out.length) { get("uploads").prepend(this.element); return; }
+    this.element.remove();
+    if (parts.length && !this.quiet) toast(this.text.textContent);
   }
 }
 
+// notice is a box above the pictures, which the user can close.
+function notice(...children) {
+  const box = make("div", { className: "report" }, ...children);
+  box.append(button("×", () => box.remove(), { className: "plain icon", "aria-label": "Close" }));
+  return box;
+}
+
+const archives = [];
+
+// unpacking shows the archives that were uploaded.
+export function unpacking(list, first) {
+  list.forEach((u, i) => {
+    if (!archives[i]) {
+      archives[i] = { text: make("p", { role: "status" }), left: make("details", {}, make("summary"), make("ul")), over: first && u.over };
+      if (!archives[i].over) get("uploads").prepend(notice(archives[i].text, archives[i].left));
+    }
+    const { text, left, over } = archives[i];
+    if (over) return;
+    archives[i].over = u.over;
+    text.className = u.error ? "error" : "";
+    say(text, u.error ? `${u.name}: ${u.error}` : u.over ? `${u.name}: ${count(u.added, "new picture")}, of ${whole(u.total)}.` :
+      `Unpacking ${u.name}${u.total ? `: ${whole(u.done)} of ${whole(u.total)}` : " …"}`);
+    leftOut(left, u.over ? [...u.left_out.map((l) => [l.picture, l.reason]), ...u.notes.map((n) => [u.name, n])] : []);
+  });
+}
+
+// droppable lets an element take files.
+export function droppable(element, take) {
+  const files = (event) => event.dataTransfer.types.includes("Files");
+  element.addEventListener("dragover", (event) => element.classList.toggle("over", files(event)));
+  element.addEventListener("dragleave", () => element.classList.remove("over"));
+  element.addEventListener("drop", async (event) => {
+    element.classList.remove("over");
+    if (files(event)) take(await dropped(event.dataTransfer));
+  });
+}
+
 // leftOut lists files and why they were not taken.
-export function leftOut(details, list) {
+function leftOut(details, list) {
   const most = 200;
   details.hidden = !list.length;
   say(details.firstChild, "What was left out, and why");
@@ -186,13 +237,16 @@ export function leftOut(details, list) {
   fill(details.lastChild, rows);
 }
 
-// remind tells of an upload that a closed page has broken off.
+// remind reports an upload that a closed page has broken off. One that another tab is still making holds the lock.
 export function remind() {
-  const missing = Number(localStorage.getItem(unfinished));
-  localStorage.removeItem(unfinished);
-  if (missing > 0) {
-    get("uploads").prepend(make("p", { className: "note", text: `An upload was broken off, and ${whole(missing)} ${missing === 1 ? "file is" : "files are"} missing. Drop the same folder again: only those are sent.` }));
-  }
+  navigator.locks.request(unfinished, { ifAvailable: true }, (lock) => {
+    const missing = Number(localStorage.getItem(unfinished));
+    if (!lock || !(missing > 0)) return;
+    localStorage.removeItem(unfinished);
+    const box = notice(make("p", { text: `An upload was interrupted, with ${count(missing, "file")} to go. Drop the same folder again: only those are sent.` }));
+    box.classList.add("over-and-done");
+    get("uploads").prepend(box);
+  });
 }
 
 addEventListener("beforeunload", (event) => { if (under) event.preventDefault(); });

@@ -1,11 +1,13 @@
-// How the studio writes numbers: as the verdict has them.
+// How the studio writes numbers and names.
 
 import { count } from "/dash/dom.js";
 
-// percent rounds halves to even numbers, as Go does.
+// percent rounds halves to even numbers, as the verdict does.
 export function percent(share) {
   const v = 100 * share, up = Math.round(v);
   return (up - v === 0.5 && up % 2 ? up - 1 : up) + "%";
 }
+
+export const capital = (text) => text[0].toUpperCase() + text.slice(1);
 
 export { count };

@@ -4,6 +4,7 @@
 //	go run ./internal/tools/checkbench labels cats.npy ...   # finds labels that were changed
 //	go run ./internal/tools/checkbench next cats.npy ...     # chosen labels against random ones
 //	go run ./internal/tools/checkbench scale cats.npy        # time and memory for 200,000 blends of them
+//	go run ./internal/tools/checkbench sort cats.npy ...     # the studio's estimated accuracy against the true one
 package main
 
 import (
@@ -28,9 +29,9 @@ var (
 
 func main() {
 	flag.Parse()
-	measure := map[string]func(name string, f *stored.Features) error{"labels": labels, "next": next, "scale": scale}[flag.Arg(0)]
+	measure := map[string]func(name string, f *stored.Features) error{"labels": labels, "next": next, "scale": scale, "sort": sorting}[flag.Arg(0)]
 	if measure == nil || flag.NArg() < 2 {
-		fmt.Fprintln(os.Stderr, "usage: checkbench [flags] labels|next|scale FEATURES.npy ...")
+		fmt.Fprintln(os.Stderr, "usage: checkbench [flags] labels|next|scale|sort FEATURES.npy ...")
 		os.Exit(2)
 	}
 	for _, file := range flag.Args()[1:] {

@@ -21,7 +21,7 @@ import (
 )
 
 // script runs one of .ci and returns what it prints.
-func script(t *testing.T, name string) string {
+func script(t testing.TB, name string) string {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), filepath.Join(testcluster.Root(), ".ci", name))
 	cmd.Stderr = os.Stderr

@@ -4,16 +4,11 @@ package testcluster_test
 
 import (
 	"archive/zip"
-	"bufio"
-	"bytes"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"image"
 	"image/color"
-	"io"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -29,9 +24,8 @@ import (
 	"pupil/worker/export"
 )
 
-// TestStudio takes a folder of pictures on the page of coordinator studio to a student that names new ones, in Debian's Chromium. The page is closed
-// during the upload, and the program killed during the training. The accuracy is that which the commands get. With SHOTS=FOLDER it takes
-// pictures of the page.
+// TestStudio goes from a folder of pictures to an exported student on the page of coordinator studio, without a teacher. The page is closed during the
+// upload, the program is killed during the training, and a class is renamed after it. The accuracy is that which the commands get.
 func TestStudio(t *testing.T) {
 	t.Parallel()
 	const each = 30
@@ -45,6 +39,8 @@ func TestStudio(t *testing.T) {
 	fresh := filepath.Join(t.TempDir(), "new.png")
 	stripes(t, fresh, true, each)
 	testfile.Write(t, filepath.Join(pictures, "down", "notes.txt"), []byte("mine"))
+	whole := testfile.Read(t, fresh)
+	testfile.Write(t, filepath.Join(pictures, "down", "cut.png"), whole[:len(whole)/2])
 	// What somebody may choose on the page: here so that the training is not over before it is killed, however fast the machine is.
 	if err := os.MkdirAll(filepath.Join(project, "pictures"), 0o755); err != nil {
 		t.Fatal(err)
@@ -52,46 +48,19 @@ func TestStudio(t *testing.T) {
 	choices := `{"minutes": 0.1, "overrides": {"student.width": "0.25", "epochs": "100000", "checkpoint.every": "10", "lanes": "1"}}`
 	testfile.Write(t, filepath.Join(project, "studio.json"), []byte(choices))
 
-	modules, browser := script(t, "node"), script(t, "browser")
-	cmd := exec.CommandContext(t.Context(), "node", filepath.Join(testcluster.Root(), "internal/tools/testcluster/testdata/studio.js"), modules, browser, pictures,
-		os.Getenv("SHOTS"))
-	var messages bytes.Buffer
-	cmd.Stderr = &messages
-	in, err := cmd.StdinPipe()
-	if err != nil {
-		t.Fatal(err)
-	}
-	out, err := cmd.StdoutPipe()
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	lines := bufio.NewScanner(out)
-	lines.Buffer(nil, 1<<20)
-	step := func(values map[string]any, seen any) {
-		t.Helper()
-		text := testfile.Marshal(t, values)
-		if _, err := in.Write(append(text, '\n')); err != nil {
-			t.Fatal(err)
-		}
-		if !lines.Scan() || json.Unmarshal(lines.Bytes(), seen) != nil {
-			_ = cmd.Wait() // its messages say more
-			t.Fatalf("%v: the browser says %q: %s", values["step"], lines.Text(), messages.String())
-		}
-	}
-
+	page := startBrowser(t)
+	step := page.step
 	studio, url := startStudio(t, project)
 	const before = 20
-	step(map[string]any{"step": "broken", "url": url, "after": before}, new(any))
+	step(map[string]any{"step": "broken", "url": url, "pictures": pictures, "after": before}, new(any))
 	var brought struct {
 		Sent         int
-		Report       string
+		Reports      int
 		Classes, Out []string
 	}
-	step(map[string]any{"step": "bring", "url": url}, &brought)
-	if brought.Sent > 2*each-before || !slices.Equal(brought.Classes, classes) || len(brought.Out) != 1 || !strings.Contains(brought.Out[0], "notes.txt") {
+	step(map[string]any{"step": "bring", "url": url, "pictures": pictures}, &brought)
+	if out := strings.Join(brought.Out, "\n"); brought.Sent > 2*each+1-before || !slices.Equal(brought.Classes, classes) || len(brought.Out) != 2 ||
+		!strings.Contains(out, "notes.txt") || !strings.Contains(out, "cut.png") || brought.Reports != 1 {
 		t.Errorf("the second time it brings %+v", brought)
 	}
 	var training struct {
@@ -116,13 +85,13 @@ func TestStudio(t *testing.T) {
 
 	overrides := map[string]string{"epochs": "30", "checkpoint.every": "50", "lanes": "1", "student.width": ""}
 	var result struct {
-		Share, Says, File string
-		Findings          []string
-		Suspects          []string
-		Exports           int
+		Share, Says, File, Note string
+		Findings, Classes       []string
+		Exports                 int
+		Heat                    bool
 	}
-	step(map[string]any{"step": "further", "overrides": overrides, "picture": fresh}, &result)
-	if !strings.HasSuffix(result.Says, "down") || len(result.Findings) < 2 || result.Exports != len(export.Targets())+2 {
+	step(map[string]any{"step": "further", "overrides": overrides, "picture": fresh, "from": "down", "to": "upright"}, &result)
+	if result.Says != "upright" || !result.Heat || !slices.Contains(result.Classes, "upright") || result.Exports != len(export.Targets())+3 {
 		t.Errorf("the student: %+v", result)
 	}
 	saved, err := zip.OpenReader(result.File)
@@ -135,27 +104,10 @@ func TestStudio(t *testing.T) {
 	}
 	var alone struct{ Says string }
 	step(map[string]any{"step": "alone", "file": filepath.Join(unpacked, "student", "index.html"), "picture": fresh}, &alone)
-	if !strings.Contains(alone.Says, "down") {
+	if !strings.Contains(alone.Says, "upright") {
 		t.Errorf("the saved page says %q", alone.Says)
 	}
-	var look struct {
-		Bare, Errors, Elsewhere []string
-		Widths                  [][2]int
-	}
-	if step(map[string]any{"step": "look"}, &look); len(look.Bare)+len(look.Errors)+len(look.Elsewhere) > 0 {
-		t.Errorf("%+v", look)
-	}
-	for _, w := range look.Widths {
-		if w[1] > w[0] {
-			t.Errorf("a screen %d wide scrolls: %d", w[0], w[1])
-		}
-	}
-	if err := in.Close(); err != nil {
-		t.Fatal(err)
-	}
-	if err := cmd.Wait(); err != nil {
-		t.Errorf("the browser: %v\n%s", err, messages.String())
-	}
+	page.close()
 	if err := studio.Process.Signal(syscall.SIGINT); err != nil {
 		t.Fatal(err)
 	}
@@ -164,15 +116,6 @@ func TestStudio(t *testing.T) {
 	}
 
 	second := filepath.Join(project, "training-2")
-	const shown = 8 // suspects, of those that there are
-	right, of := recognised(t, second, "train")
-	suspects := min(of-right, shown)
-	if of-right > of/5 { // the student is to blame
-		suspects = 0
-	}
-	if len(result.Suspects) != suspects {
-		t.Errorf("of %d pictures that it was trained on it recognises %d, and the page suspects %q", of, right, result.Suspects)
-	}
 	known := sums(t, filepath.Join(first, "job", "train"))
 	for _, sum := range sums(t, filepath.Join(second, "job", "test")) {
 		if slices.Contains(known, sum) {
@@ -230,29 +173,6 @@ func sums(t *testing.T, folder string) []string {
 		t.Fatal(err)
 	}
 	return out
-}
-
-// startStudio starts coordinator studio, and returns the address of its page.
-func startStudio(t *testing.T, project string, args ...string) (*exec.Cmd, string) {
-	t.Helper()
-	cmd := exec.CommandContext(t.Context(), testcluster.Build(t).Coordinator, append([]string{"studio", project, "--no-open"}, args...)...)
-	cmd.Stderr = os.Stderr
-	out, err := cmd.StdoutPipe()
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	lines := bufio.NewScanner(out)
-	for lines.Scan() {
-		if _, url, ok := strings.Cut(lines.Text(), "the page: "); ok {
-			go io.Copy(io.Discard, out)
-			return cmd, url
-		}
-	}
-	t.Fatal("the studio prints no address")
-	return nil, ""
 }
 
 // stripes draws a picture of stripes that go down or across, with noise of its own.

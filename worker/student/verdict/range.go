@@ -16,6 +16,9 @@ func interval(share float64, n int) (low, high float64) {
 	return max(0, middle-margin), min(1, middle+margin)
 }
 
+// fineTuning is how much a student was seen to gain on the better of the two heads.
+const fineTuning = 0.03
+
 // leaky says whether so many held-out images have their like among the training images that it shows in the accuracy.
 func (f Figures) leaky() bool { return 20*f.Review.Leaked > f.Classifier.Images }
 
@@ -34,6 +37,7 @@ func Range(f Figures) *wire.Range {
 	case v != nil:
 		r.Low, _ = interval(min(v.Untrained, v.Teacher), v.Labels)
 		_, r.High = interval(max(v.Untrained, v.Teacher), v.Labels)
+		r.High = min(1, r.High+fineTuning)
 		r.Low *= v.Learned // a student that has not learned its labels is short of both
 	default:
 		return nil
@@ -79,7 +83,7 @@ func unmeasured(f Figures) (finding, next string) {
 	switch v := f.Classifier.CrossValidated; {
 	case v != nil:
 		return fmt.Sprintf("No label was held out, so the student itself is not measured. By cross-validation on the %s, a head on the teacher's features gets %s right, "+
-				"and one on the student's starting weights %s. A student that has learned its labels should end between the two; this one knows %s of them.",
+				"and one on the student's starting weights %s. A student that has learned its labels usually ends between the two; this one knows %s of them.",
 				plural.Count(v.Labels, "label"), percent(v.Teacher), percent(v.Untrained), percent(v.Learned)),
 			"For a closer figure, label 50 more pictures, chosen at random: " + measure
 	case f.Unlabelled:

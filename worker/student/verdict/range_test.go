@@ -22,10 +22,10 @@ func TestRange(t *testing.T) {
 		"series":            {verdict.Figures{Classifier: measured, Review: series}, "48% on new scenes to 97% on pictures like these", "come in series"},
 		"series by pixels":  {verdict.Figures{Classifier: measured, Review: dataset.Review{InSeries: true}}, "72% on new scenes to 99%", "come in series"},
 		"a leak":            {verdict.Figures{Classifier: measured, Review: dataset.Review{InSeries: true, Leaked: 150}}, "72% to 86%", "150 of the held-out pictures have"},
-		"few labels":        {verdict.Figures{Classifier: few}, "59% to 95%", "cross-validation on the 100 labels"},
-		"few, half learned": {verdict.Figures{Classifier: half}, "30% to 95%", "knows 50% of them"},
-		"few, in series":    {verdict.Figures{Classifier: few, Review: series}, "36% on new scenes to 95%", "come in series"},
-		"chose the teacher": {verdict.Figures{Classifier: few, Review: dataset.Review{ChoseTeacher: true}}, "59% to 95%", "helped to choose it"},
+		"few labels":        {verdict.Figures{Classifier: few}, "59% to 98%", "cross-validation on the 100 labels"},
+		"few, half learned": {verdict.Figures{Classifier: half}, "30% to 98%", "knows 50% of them"},
+		"few, in series":    {verdict.Figures{Classifier: few, Review: series}, "36% on new scenes to 98%", "come in series"},
+		"chose the teacher": {verdict.Figures{Classifier: few, Review: dataset.Review{ChoseTeacher: true}}, "59% to 98%", "helped to choose it"},
 		"no labels":         {verdict.Figures{Unlabelled: true, Review: series}, "", "agreement is not accuracy.\n\nWhat to try next:\n  - Label 50 pictures"},
 	} {
 		f, expect := c.figures, ""

@@ -1,123 +1,338 @@
-// Uses the page of coordinator studio as somebody does who has pictures: node studio.js MODULES CHROMIUM FOLDER SHOTS. It reads lines of JSON with
-// what to do from standard input, and prints one with what it has seen for each. FOLDER has the pictures, SHOTS gets screenshots ("": none).
-const [modules, executablePath, pictures, shots] = process.argv.slice(2);
+// Uses the page of coordinator studio as a person would: node studio.js MODULES CHROMIUM SHOTS. It reads a line of JSON for each step from standard
+// input, and prints one with what it has seen. SHOTS gets screenshots ("": none).
+const [modules, executablePath, shots] = process.argv.slice(2);
+const assert = require("assert");
 const { chromium } = require(modules + "/node_modules/playwright-core");
+const axe = require(modules + "/node_modules/axe-core").source;
 
-const patience = 300_000; // milliseconds
+const patience = Number(process.env.PATIENCE ?? 300_000); // milliseconds
+const faults = [];
+let browser, context, page, sent = 0;
+
+async function open(url, newTab) {
+  if (!newTab) {
+    await page?.close();
+    context ??= await browser.newContext({ viewport: { width: 1280, height: 800 } });
+  }
+  page = await context.newPage();
+  page.setDefaultTimeout(patience);
+  sent = 0;
+  page.on("pageerror", (error) => faults.push(error.stack));
+  page.on("console", (m) => { if (/Content Security Policy/.test(m.text())) faults.push(m.text()); });
+  page.on("request", (request) => {
+    if (request.url().includes("/receive?")) sent++;
+    if (!request.url().startsWith(new URL(url).origin) && !/^(blob|data):/.test(request.url())) faults.push("a request to " + request.url());
+  });
+  await page.goto(url);
+  await page.waitForSelector("#studio:not([hidden])");
+}
+
+const frames = () => page.evaluate(() => new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done))));
+const texts = (selector) => page.locator(selector).allTextContents();
+const names = (selector = ".tile") => page.$$eval(selector, (tiles) => tiles.map((tile) => tile.title));
+const state = () => page.evaluate(async () => { const s = await import("/studio/state.js"); await s.refresh(); return s.state; });
+const board = (show) => page.evaluate(async (q) => (await (await import("/studio/api.js")).tell("/board", q)).sections, { show });
+
+async function until(holds) {
+  for (const began = Date.now(); ; await page.waitForTimeout(100)) {
+    const now = await state();
+    if (holds(now)) return now;
+    assert(Date.now() - began < patience && now.album.teacher.stage !== "failed", JSON.stringify(now));
+  }
+}
+
+// changes does something that loads the board anew, and waits for that.
+async function changes(work) {
+  const [answer] = await Promise.all([page.waitForResponse("**/board"), work()]);
+  await answer.finished();
+  await page.waitForSelector("#grid:not([aria-busy=true])", { state: "attached" });
+  await frames();
+}
+
+// inspect checks a state of the page, wide and light, then narrow and dark.
+async function inspect(name) {
+  await page.evaluate(`window.axe || (() => { ${axe} })(); 0`);
+  for (const [width, height, colorScheme] of [[390, 800, "dark"], [1280, 800, "light"]]) {
+    await page.setViewportSize({ width, height });
+    await page.emulateMedia({ colorScheme });
+    await frames();
+    if (shots) {
+      await page.waitForTimeout(700); // for the thumbnails
+      await page.screenshot({ path: `${shots}/${name}-${colorScheme}.png` });
+    }
+    const { violations } = await page.evaluate(() => window.axe.run({ resultTypes: ["violations"] }));
+    for (const v of violations.filter(({ impact }) => ["serious", "critical"].includes(impact))) faults.push(`${name}, ${colorScheme}: ${v.id}: ${v.nodes[0].html}`);
+    const wide = await page.$$eval("html, .view, dialog", (all) => all.filter((e) => e.scrollWidth > e.clientWidth + 1).map((e) => e.id || e.tagName));
+    if (wide.length) faults.push(`${name}: at ${width} pixels ${wide} scrolls sideways`);
+  }
+}
+
+// accuracy is the share of the unsorted pictures whose guess is right.
+async function accuracy(truth) {
+  const pictures = (await board("guesses")).flatMap((section) => section.pictures);
+  return pictures.filter((p) => p.guess === truth[p.name]).length / pictures.length;
+}
+
+async function dropHeap(url, pictures, truth) {
+  await open(url);
+  await page.setInputFiles("#choose-folder", pictures);
+  await page.click("text=No, add as unsorted");
+  await until(({ album }) => album.pictures === Object.keys(truth).length && album.settled);
+}
+
+async function train(start) {
+  await page.click("#go");
+  await page.selectOption("#start", start);
+  await page.click("#start-training");
+}
+
+const finished = (number) => page.waitForSelector(`#students tr:nth-child(${number})`);
+const share = () => page.textContent("#pair .student dd");
+
+const steps = {
+  faults: () => faults,
+
+  // broken uploads a folder, and closes the page when some pictures are there.
+  async broken({ url, pictures, after }) {
+    await open(url);
+    await inspect("welcome");
+    let through = 0;
+    await page.route("**/receive?*", (route) => through++ < after && route.continue()); // the others get no answer
+    await page.setInputFiles("#choose-folder", pictures);
+    await page.click("text=Use as classes");
+    await page.waitForFunction((n) => parseInt(document.querySelector("#uploads p")?.textContent) >= n, after);
+    return null;
+  },
+
+  async bring({ url, pictures }) {
+    await open(url);
+    await page.waitForSelector("text=An upload was interrupted");
+    await page.setInputFiles("#choose-folder", pictures);
+    await page.click("text=Use as classes");
+    await page.waitForSelector("#uploads >> text=already here");
+    await state();
+    await page.waitForSelector(".tile img[src]");
+    await inspect("without-teacher");
+    return { sent, reports: await page.locator(".report").count(), classes: (await texts("#classes .name")).sort(), out: await texts("#uploads li") };
+  },
+
+  async train() {
+    await train("random");
+    await page.waitForSelector("#samples li img[src]");
+    await inspect("training");
+    return { stage: await page.textContent("#stage"), samples: await page.locator("#samples li").count() };
+  },
+
+  // stop opens the page again, and ends the training that has gone on meanwhile.
+  async stop({ url }) {
+    await open(url);
+    await page.click("#to-train");
+    await page.click("text=Stop now, and keep the best");
+    await finished(1);
+    return { share: await share() };
+  },
+
+  // further trains on with other settings, renames a class, and tries and exports the student.
+  async further({ overrides, picture, from, to }) {
+    await page.click("text=Settings of this training");
+    for (const [key, value] of Object.entries(overrides)) await page.fill(`[aria-label="${key}"]`, value);
+    await train("further");
+    await finished(2);
+    if (await page.isVisible("text=Student 1 (")) await page.click("#students >> text=/^Use$/"); // the first was better, and has stayed in use
+    await page.waitForSelector("#pair >> text=Student 2");
+    await page.click(`#classes button[title="${from}"]`);
+    await page.click("#rename");
+    await page.fill("#typed", to);
+    await page.keyboard.press("Enter");
+    await page.waitForSelector(`#title >> text=${to}`);
+    await page.click("#to-train");
+    await page.waitForSelector(`#recall >> text=${to}`);
+    await inspect("result");
+    const seen = { share: await share(), findings: await texts("#findings p"), classes: await texts("#recall th") };
+    await page.click("#to-use");
+    await page.setInputFiles("#choose-try", picture);
+    await page.waitForSelector("#exports details");
+    Object.assign(seen, { says: await page.textContent("#answer h3"), heat: await page.isVisible("#heat"), exports: await page.locator("#exports li").count() });
+    const [download] = await Promise.all([page.waitForEvent("download"), page.click("[data-export=browser] button")]);
+    await inspect("use");
+    return { ...seen, file: await download.path() };
+  },
+
+  // alone asks the page that was saved, from its file.
+  async alone({ file, picture }) {
+    const saved = await browser.newPage();
+    await saved.goto("file://" + file);
+    await saved.setInputFiles("#file", picture);
+    await saved.waitForSelector("#answer .row");
+    return { says: await saved.textContent("#answer .row") };
+  },
+
+  // play labels a heap as the page suggests, and counts clicks and keys. A class's name counts as one.
+  async play({ url, pictures, truth }) {
+    const budget = 100, classes = [];
+    let actions = 3; // to choose the folder
+    const press = (key) => { actions++; return page.keyboard.press(key); };
+    const click = (target) => { actions++; return target.click(); };
+    const give = (name) => changes(async () => {
+      const at = classes.indexOf(name), typing = await page.evaluate(() => document.activeElement.id === "as");
+      if (at >= 0 && !typing) return at < 10 ? press(String((at + 1) % 10)) : click(page.locator("#chips").getByText(name, { exact: true }));
+      if (at < 0) classes.push(name);
+      if (!typing) await press("Enter");
+      actions++;
+      await page.keyboard.type(name);
+      return press("Enter");
+    });
+    await dropHeap(url, pictures, truth);
+    await changes(() => page.click("#boards >> text=Unsorted"));
+    await inspect("groups");
+
+    // The groups without a label come first. Of a pure one the whole row is labelled, and else its most typical picture.
+    while ((await state()).album.open_groups) {
+      const row = page.locator("#rows > div").nth(1), shown = (await names("#rows > div:nth-child(2) .tile")).map((name) => truth[name]);
+      const pure = shown.every((name) => name === shown[0]);
+      await click(pure ? page.locator(".heading button").filter({ hasText: /Label these|Other/ }).first() : row.locator(".tile").first());
+      await give(shown[0]);
+    }
+
+    // Then the pictures that would teach most: wrong guesses are corrected, and the others accepted.
+    while (actions < budget - 8 && (await until(({ album }) => album.settled)).album.unsorted > 48) {
+      await changes(() => click(page.locator("#boards >> text=Label next")));
+      const offered = (await board("next"))[0].pictures, wrong = {};
+      for (const p of offered.filter(({ guess, name }) => guess !== truth[name])) (wrong[truth[p.name]] ??= []).push(p.name);
+      for (const [name, files] of Object.entries(wrong)) {
+        if (actions + files.length + 4 > budget) break;
+        for (const file of files) await click(page.locator(`.tile[title="${file}"]`));
+        await give(name);
+      }
+      const left = (await board("next")).flatMap((section) => section.pictures), inSight = await names();
+      if (left.some((p) => inSight.includes(p.name) && p.guess !== truth[p.name])) continue;
+      await changes(() => press("a"));
+    }
+    const { album } = await until((s) => s.album.settled);
+    return { actions, labels: album.pictures - album.unsorted, accuracy: await accuracy(truth), estimate: album.estimate?.accuracy };
+  },
+
+  // edit labels by keyboard alone and by dragging, and takes it all back.
+  async edit() {
+    const counts = async () => { const { classes, album } = await state(); return { unsorted: album.unsorted, ...Object.fromEntries(classes.map((c) => [c.name, c.pictures])) }; };
+    const keys = async (...all) => { for (const key of all) await page.keyboard.press(key); };
+    const start = await counts(), [first, second] = await texts("#classes .name");
+    await changes(() => page.locator("#boards button").nth(1).press("Enter"));
+    await inspect("guesses");
+    await keys("Home", "Shift+ArrowRight");
+    await inspect("selection");
+    await changes(() => keys("2"));
+    assert.deepEqual(await counts(), { ...start, unsorted: start.unsorted - 2, [second]: start[second] + 2 });
+    await changes(() => page.locator(".tile").first().dragTo(page.locator("#classes button").first()));
+    assert.equal((await counts())[first], start[first] + 1);
+    const offered = parseInt((await page.textContent("[data-key=accept]")).match(/\d+/));
+    await changes(() => keys("a"));
+    assert.equal((await counts()).unsorted, start.unsorted - 3 - offered);
+    await changes(() => page.locator("#classes button").first().press("Enter"));
+    await changes(() => keys("Home", "Delete"));
+    await changes(() => keys("Home", "m"));
+    await inspect("like");
+    await keys("n");
+    await page.keyboard.type("typed, and left");
+    await page.locator("#title").click(); // without Enter
+    await page.click("dialog >> text=/Not now|Cancel/", { timeout: 1000 }).catch(() => {}); // if the reader would have to be downloaded
+    await until(({ classes }) => classes.some((c) => c.name === "and left"));
+    await page.evaluate(async () => (await import("/studio/api.js")).tell("/words", { on: false }));
+    for (let undone = 0; undone < 6; undone++) await changes(() => keys("z"));
+    assert.deepEqual(await counts(), start);
+    await changes(() => keys("Shift+Z"));
+    assert.equal((await counts()).unsorted, start.unsorted - 2);
+    return null;
+  },
+
+  // wrong looks at the doubted labels, keeps the first, moves the second, and looks again in a new tab.
+  async wrong() {
+    const doubted = async () => { await until(({ album }) => album.settled && !album.unsorted); return (await board("wrong")).flatMap((s) => s.pictures.map((p) => p.name)); };
+    await page.waitForTimeout(1000); // the folder is read again after half a second
+    const before = await doubted();
+    await changes(() => page.click("#boards >> text=Wrong labels?"));
+    await inspect("wrong");
+    await changes(() => page.locator(".choice button").first().click());
+    await changes(() => page.locator(".choice .suggested").first().click());
+    await open(new URL(page.url()).origin, true);
+    for (const name of ["Duplicates", "Odd pictures"]) {
+      if (!shots || !await page.isVisible(`#boards >> text=${name}`)) continue;
+      await changes(() => page.click(`#boards >> text=${name}`));
+      await inspect(name.split(" ")[0].toLowerCase());
+    }
+    return { before, after: await doubted() };
+  },
+
+  // tour trains a student with the teacher, for the screenshots.
+  async tour({ picture }) {
+    await page.click("#go");
+    await page.selectOption("#minutes", "2");
+    await inspect("plan");
+    await page.click("#start-training");
+    await page.waitForSelector("#samples li img[src]");
+    await inspect("taught-training");
+    await finished(1);
+    await inspect("taught-result");
+    await page.locator("#students").scrollIntoViewIfNeeded();
+    await inspect("taught-mistakes");
+    await page.click("#to-use");
+    await page.setInputFiles("#choose-try", picture);
+    await page.waitForSelector("#exports li:last-child details");
+    await page.click("#exports summary");
+    await inspect("taught-use");
+    await page.locator("#exports li:last-child").scrollIntoViewIfNeeded();
+    await inspect("taught-exports");
+    return null;
+  },
+
+  // words types the names of the classes, and searches for the first.
+  async words({ url, pictures, truth, about }) {
+    const classes = [...new Set(Object.values(truth))].sort();
+    await dropHeap(url, pictures, truth);
+    await page.fill("#class-name", classes.join(", "));
+    await page.keyboard.press("Enter");
+    if ((await state()).album.reader.download) await page.click("dialog >> text=/^Download$/");
+    await page.fill("#about", about);
+    await page.keyboard.press("Tab");
+    await until(({ album }) => album.by_words && album.settled);
+    await page.waitForSelector("#by-guesses[aria-pressed=true]");
+    await inspect("words");
+    await page.fill("#query", classes[0]);
+    await changes(() => page.keyboard.press("Enter"));
+    const first = (await names()).slice(0, 16);
+    return { accuracy: await accuracy(truth), found: first.filter((name) => truth[name] === classes[0]).length / first.length };
+  },
+
+  // scroll measures how long the page takes to show pictures, and then each frame while it scrolls by 3,000 pixels a second.
+  async scroll({ url }) {
+    await open(url);
+    await page.waitForSelector(".tile img[src]");
+    return page.evaluate(async () => {
+      const opened = performance.now(), grid = document.getElementById("grid"), times = [];
+      grid.scrollTop = grid.scrollHeight / 2;
+      for (let last = await new Promise(requestAnimationFrame); times.length < 300; grid.scrollTop += 50) times.push(-last + (last = await new Promise(requestAnimationFrame)));
+      times.sort((a, b) => a - b);
+      return { opened, frame: times[150], worstFrame: times[297], tiles: document.querySelectorAll(".tile").length };
+    });
+  },
+};
 
 (async () => {
-  const browser = await chromium.launch({
-    executablePath, args: ["--no-sandbox", "--disable-gpu", "--disable-quic", "--disable-background-networking", "--disable-sync",
-      "--use-fake-device-for-media-stream", "--use-fake-ui-for-media-stream"],
+  browser = await chromium.launch({
+    executablePath, args: ["--disable-gpu", "--disable-quic", "--disable-background-networking", "--disable-sync", "--use-fake-device-for-media-stream", "--use-fake-ui-for-media-stream"],
   });
-  const errors = [], elsewhere = [];
-  let page = null, sent = 0;
-  const shoot = (name) => (shots ? page.screenshot({ path: `${shots}/${name}.png`, fullPage: true }) : null);
-
-  const open = async (url) => {
-    await page?.close();
-    page = await browser.newPage({ viewport: { width: 1200, height: 900 } });
-    page.setDefaultTimeout(patience);
-    sent = 0;
-    page.on("pageerror", (error) => errors.push(String(error)));
-    page.on("console", (m) => { if (/Content Security Policy/.test(m.text())) errors.push(m.text()); });
-    page.on("request", (request) => {
-      if (request.url().includes("/receive?")) sent++;
-      if (!request.url().startsWith(new URL(url).origin) && !/^(blob|data):/.test(request.url())) elsewhere.push(request.url());
-    });
-    await page.goto(url);
-    await page.waitForSelector("#studio:not([hidden])");
-  };
-
-  const steps = {
-    // broken brings the folder, and closes the page when some pictures are there.
-    async broken({ url, after }) {
-      await open(url);
-      let through = 0;
-      const enough = new Promise((done) => {
-        page.route("**/receive?*", async (route) => {
-          if (through >= after) { done(); return; } // no answer, and so no other picture
-          through++;
-          await route.continue();
-        });
-      });
-      await page.setInputFiles("#choose-folder", pictures);
-      await enough;
-      await page.waitForFunction((n) => parseInt(document.querySelector("#uploads p").textContent) >= n, after);
-      return { shown: await page.textContent("#uploads p") };
-    },
-    async bring({ url }) {
-      await open(url);
-      await page.setInputFiles("#choose-folder", pictures);
-      await page.waitForFunction(() => /here already/.test(document.querySelector("#uploads p")?.textContent ?? ""));
-      await page.waitForFunction(() => document.querySelectorAll("#classes img[src]").length > 8);
-      await shoot("pictures");
-      return {
-        sent, report: await page.textContent("#uploads p"), classes: await page.$$eval("#classes h3", (l) => l.map((e) => e.textContent)),
-        out: await page.$$eval("#uploads li", (l) => l.map((e) => e.textContent)),
-      };
-    },
-    async train() {
-      await page.click("#go:enabled");
-      await page.waitForSelector("#samples li img[src]");
-      await shoot("training");
-      return { stage: await page.textContent("#stage"), samples: await page.$$eval("#samples li", (l) => l.length) };
-    },
-    // stop opens the page again, and ends the training that has gone on meanwhile.
-    async stop({ url }) {
-      await open(url);
-      await page.click("text=Stop now, and keep the best");
-      await page.waitForSelector("#result:not([hidden])");
-      await page.waitForFunction(() => document.querySelector("#share").textContent);
-      return { share: await page.textContent("#share") };
-    },
-    // further trains on from there, with other choices.
-    async further({ overrides, picture }) {
-      await page.click("text=What was chosen for this training");
-      for (const [key, value] of Object.entries(overrides)) await page.fill(`[aria-label="${key}"]`, value);
-      await page.click("#go:enabled");
-      await page.waitForFunction(() => document.querySelector("#students li")?.textContent.startsWith("Training 1: ") && document.activeElement.id === "result-title");
-      const share = await page.textContent("#share"), findings = await page.$$eval("#findings p", (l) => l.map((e) => e.textContent));
-      await page.setInputFiles("#choose-try", picture);
-      await page.waitForSelector("#answer h3");
-      const says = await page.textContent("#answer h3");
-      const refused = page.waitForFunction(() => document.querySelector("#export-error").textContent).then(async (text) => { throw new Error(await text.jsonValue()); });
-      refused.catch(() => {}); // there is none when the page closes
-      const [download] = await Promise.all([Promise.race([page.waitForEvent("download"), refused]), page.click("#exports button >> text=Save for any browser")]);
-      await shoot("result");
-      return { share, findings, says, suspects: await page.$$eval("#suspects li", (l) => l.map((e) => e.textContent)), file: await download.path(), exports: await page.$$eval("#exports button", (l) => l.length) };
-    },
-    // alone asks the page that was saved, from its file.
-    async alone({ file, picture }) {
-      const saved = await browser.newPage();
-      await saved.goto("file://" + file);
-      await saved.setInputFiles("#file", picture);
-      await saved.waitForSelector("#answer .row");
-      return { says: await saved.textContent("#answer .row") };
-    },
-    // look checks what holds for all that is shown.
-    async look() {
-      const bare = await page.$$eval("button, input, select, textarea, [role=region]", (l) => l.filter((e) => !(e.textContent.trim() ||
-        e.labels?.length || e.getAttribute("aria-label") || e.getAttribute("aria-labelledby"))).map((e) => e.id || e.outerHTML));
-      const widths = [];
-      for (const width of [320, 768, 1280]) {
-        await page.setViewportSize({ width, height: 900 });
-        await page.evaluate(() => new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done))));
-        widths.push([width, await page.evaluate(() => document.documentElement.scrollWidth)]);
-      }
-      return { bare, widths, errors, elsewhere };
-    },
-  };
-
   try {
     for await (const line of require("readline").createInterface({ input: process.stdin })) {
       const { step, ...values } = JSON.parse(line);
       console.log(JSON.stringify(await steps[step](values)));
     }
+  } catch (error) {
+    if (shots) await page.screenshot({ path: `${shots}/failed.png` });
+    throw error;
   } finally {
     await browser.close();
   }
 })().catch((error) => {
-  console.error(error);
+  console.error(error, faults);
   process.exit(1);
 });

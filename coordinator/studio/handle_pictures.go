@@ -1,0 +1,155 @@
+package studio
+
+import (
+	"encoding/json"
+	"errors"
+	"net/http"
+	"slices"
+	"strconv"
+
+	"pupil/internal/album"
+)
+
+// pictures lists a part of a class's, in the order of their names.
+func (s *Studio) pictures(_ http.ResponseWriter, r *http.Request) (any, error) {
+	names, err := s.project.Pictures(r.FormValue("class"))
+	if err != nil {
+		return nil, err
+	}
+	slices.SortFunc(names, album.Natural)
+	from, to := window(r, len(names))
+	return map[string]any{"total": len(names), "names": append([]string{}, names[from:to]...)}, nil
+}
+
+// window is the part of a list that is asked for.
+func window(r *http.Request, total int) (from, to int) {
+	const most = 500
+	from, _ = strconv.Atoi(r.FormValue("from")) // 0 for what is no number
+	count, _ := strconv.Atoi(r.FormValue("count"))
+	from = min(max(from, 0), total)
+	return from, min(from+min(max(count, 0), most), total)
+}
+
+func (s *Studio) move(w http.ResponseWriter, r *http.Request) (any, error) {
+	var body struct {
+		Pictures []Picture
+		Class    string
+	}
+	if err := read(w, r, &body); err != nil {
+		return nil, err
+	}
+	return s.project.Move(body.Pictures, body.Class)
+}
+
+type naming struct{ Class, Name string }
+
+func (s *Studio) addClass(w http.ResponseWriter, r *http.Request) (any, error) {
+	var body naming
+	if err := read(w, r, &body); err != nil {
+		return nil, err
+	}
+	return named(s.project.AddClass(body.Name))
+}
+
+func (s *Studio) renameClass(w http.ResponseWriter, r *http.Request) (any, error) {
+	var body naming
+	if err := read(w, r, &body); err != nil {
+		return nil, err
+	}
+	return named(s.project.RenameClass(body.Class, body.Name))
+}
+
+// named tells an error of a name from others.
+func named(name string, err error) (any, error) {
+	if _, bad := className(name); err != nil && bad != nil && !errors.Is(err, ErrMissing) {
+		return nil, notTaken{err}
+	}
+	return name, err
+}
+
+func (s *Studio) removeClass(w http.ResponseWriter, r *http.Request) (any, error) {
+	var body naming
+	if err := read(w, r, &body); err != nil {
+		return nil, err
+	}
+	return nil, s.project.RemoveClass(body.Class)
+}
+
+func (s *Studio) plan(w http.ResponseWriter, r *http.Request) (any, error) {
+	var body struct {
+		Paths []string
+		Class string
+	}
+	if err := read(w, r, &body); err != nil {
+		return nil, err
+	}
+	planned, err := Plan(body.Paths, body.Class)
+	if err != nil {
+		return nil, notTaken{err}
+	}
+	return planned, nil
+}
+
+// hasArrived says of many files at once what is here of them.
+func (s *Studio) hasArrived(w http.ResponseWriter, r *http.Request) (any, error) {
+	var uploads []Upload
+	if err := read(w, r, &uploads); err != nil {
+		return nil, err
+	}
+	type arrival struct {
+		Arrival
+		Refused string `json:"refused"`
+	}
+	out := make([]arrival, len(uploads))
+	for i, u := range uploads {
+		a, err := s.project.Arrived(u)
+		if out[i].Arrival = a; errors.Is(err, ErrNotTaken) {
+			out[i].Refused = err.Error()
+		} else if err != nil {
+			return nil, err
+		}
+	}
+	return out, nil
+}
+
+// receive takes a part of a file: the address says of which one, and where it begins.
+func (s *Studio) receive(_ http.ResponseWriter, r *http.Request) (any, error) {
+	var u Upload
+	if err := json.Unmarshal([]byte(r.URL.Query().Get("upload")), &u); err != nil {
+		return nil, refuse("its description is damaged: %w", err)
+	}
+	offset, err := strconv.ParseInt(r.URL.Query().Get("offset"), 10, 64)
+	if err != nil {
+		return nil, refuse("its offset is damaged: %w", err)
+	}
+	a, err := s.project.Receive(u, offset, r.Body)
+	if s.uploaded.Store(true); err == nil && a.Done && u.Archive {
+		select {
+		case s.arrived <- struct{}{}:
+		default: // it is looked for already
+		}
+	}
+	return a, err
+}
+
+func (s *Studio) thumbnail(w http.ResponseWriter, r *http.Request) error {
+	file, err := s.project.file(Picture{r.FormValue("class"), r.FormValue("name")})
+	if err != nil {
+		return err
+	}
+	data, tag, err := s.thumbs.of(r.Context(), file)
+	if err != nil {
+		return err
+	}
+	for key, value := range map[string]string{
+		"Content-Type": "image/jpeg", "ETag": tag, "Cache-Control": "private, no-cache", "X-Content-Type-Options": "nosniff", "Vary": "Authorization",
+	} {
+		w.Header().Set(key, value)
+	}
+	if r.Header.Get("If-None-Match") == tag {
+		w.WriteHeader(http.StatusNotModified)
+		return nil
+	}
+	_, _ = w.Write(data) // else the other side has gone
+	return nil
+}

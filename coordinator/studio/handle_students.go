@@ -1,0 +1,178 @@
+package studio
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"net/http"
+	"os"
+	"slices"
+	"strconv"
+	"time"
+
+	"pupil/coordinator/wire"
+	"pupil/internal/heif"
+	"pupil/internal/picture"
+	"pupil/storage/dataset"
+)
+
+func (s *Studio) choices(w http.ResponseWriter, r *http.Request) (any, error) {
+	var body Choices
+	if err := read(w, r, &body); err != nil {
+		return nil, err
+	}
+	const longest = 30 * 24 * 60 // as init has it
+	if !(body.Minutes >= 0.1 && body.Minutes <= longest) {
+		return nil, refuse("a training takes 0.1 to %d minutes", longest)
+	}
+	if !slices.Contains([]string{"", wherePhone, whereBrowser, whereServer, whereBoard}, body.Where) {
+		return nil, refuse("a student runs on a phone, browser, server or board, not on %.40q", body.Where)
+	}
+	return nil, s.project.choose(func(c *Choices) {
+		c.Minutes, c.Known, c.Overrides, c.Where = body.Minutes, body.Known, body.Overrides, body.Where
+	})
+}
+
+func (s *Studio) train(w http.ResponseWriter, r *http.Request) (any, error) {
+	var body struct{ Further bool }
+	if err := read(w, r, &body); err != nil {
+		return nil, err
+	}
+	return nil, s.Train(body.Further)
+}
+
+// number is that of a finished training in an address.
+func (s *Studio) number(r *http.Request) (int, error) {
+	n, err := strconv.Atoi(r.PathValue("n"))
+	if err != nil || !s.project.finished(n) {
+		return 0, fmt.Errorf("%w: there is no student %s", ErrMissing, r.PathValue("n"))
+	}
+	return n, nil
+}
+
+func (s *Studio) student(_ http.ResponseWriter, r *http.Request) (any, error) {
+	n, err := s.number(r)
+	if err != nil {
+		return nil, err
+	}
+	result, err := s.project.Result(n)
+	if err != nil {
+		return nil, err
+	}
+	return struct {
+		*Result
+		Exports []Export `json:"exports"`
+	}{result, exports()}, nil
+}
+
+func (s *Studio) aboutExport(_ http.ResponseWriter, r *http.Request) (any, error) {
+	n, err := s.number(r)
+	if err != nil {
+		return nil, err
+	}
+	return s.describeExport(r.Context(), n, r.PathValue("id"))
+}
+
+func (s *Studio) show(w http.ResponseWriter, r *http.Request) (any, error) {
+	var n int
+	if err := read(w, r, &n); err != nil {
+		return nil, err
+	}
+	if !s.project.finished(n) {
+		return nil, fmt.Errorf("%w: there is no student %d", ErrMissing, n)
+	}
+	return nil, s.project.choose(func(c *Choices) { c.Shown = n })
+}
+
+func (s *Studio) removeStudent(w http.ResponseWriter, r *http.Request) (any, error) {
+	var n int
+	if err := read(w, r, &n); err != nil {
+		return nil, err
+	}
+	return nil, s.project.remove(n)
+}
+
+// Mistake is a picture that a student takes for another class than its label.
+type Mistake struct {
+	Answer
+	Here bool `json:"here"` // it still has that label
+}
+
+func (s *Studio) mistakes(_ http.ResponseWriter, r *http.Request) (any, error) {
+	n, err := s.number(r)
+	if err != nil {
+		return nil, err
+	}
+	answers, err := s.project.answers(n)
+	if answers = wrong(answers); r.FormValue("trained") != "" {
+		answers, err = s.project.suspects(n)
+	}
+	if err != nil {
+		return nil, err
+	}
+	from, to := window(r, len(answers))
+	out := []Mistake{}
+	for _, a := range answers[from:to] {
+		file, err := s.project.file(a.Picture)
+		out = append(out, Mistake{a, err == nil && isThere(file)})
+	}
+	return map[string]any{"total": len(answers), "mistakes": out}, nil
+}
+
+func (s *Studio) download(w http.ResponseWriter, r *http.Request) error {
+	n, err := s.number(r)
+	if err != nil {
+		return err
+	}
+	file, err := s.export(r.Context(), n, r.PathValue("id"))
+	if err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/octet-stream")
+	w.Header().Set("Content-Disposition", `attachment; filename="`+file.name+`"`)
+	_, _ = w.Write(file.data) // else the other side has gone
+	return nil
+}
+
+// try asks the student in use about the picture in a request.
+func (s *Studio) try(_ http.ResponseWriter, r *http.Request) (any, error) {
+	n, err := s.project.shown()
+	if err != nil {
+		return nil, err
+	}
+	if n == 0 {
+		return nil, fmt.Errorf("%w: there is no student yet", ErrMissing)
+	}
+	data, err := picture.Shown.Read(r.Body, r.ContentLength)
+	if err != nil {
+		return nil, notTaken{err}
+	}
+	if data, err = heif.Convert(r.Context(), data); err != nil {
+		return nil, notTaken{err}
+	}
+	if err := legible(data); err != nil {
+		return nil, notTaken{err}
+	}
+	select {
+	case s.trying <- struct{}{}:
+		defer func() { <-s.trying }()
+	case <-r.Context().Done():
+		return nil, r.Context().Err()
+	}
+	ctx, cancel := context.WithTimeout(r.Context(), time.Minute)
+	defer cancel()
+	heat, err := os.MkdirTemp(s.project.path(uploadsFolder), "heat-*"+looseEnding) // the page draws its own from the numbers
+	if err != nil {
+		return nil, err
+	}
+	defer os.RemoveAll(heat)
+	answers, err := s.classify(ctx, bytes.NewReader(data), s.project.training(n, runFolder, wire.StudentFolder), "--top", "5", "--explain", heat, "-")
+	if err != nil {
+		return nil, err
+	}
+	if len(answers) == 0 {
+		return nil, refuse("%s", dataset.ErrImage)
+	}
+	names, err := s.project.names(n)
+	return names.rename(answers)[0], err
+}

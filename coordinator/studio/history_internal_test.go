@@ -1,0 +1,95 @@
+package studio
+
+import (
+	"bytes"
+	"errors"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"pupil/internal/album"
+	"pupil/internal/random"
+	"pupil/internal/tools/testfile"
+)
+
+// contents has the pictures and folders of a project, what is dismissed, and the names of its first student's classes.
+func contents(t *testing.T, p *Project) map[string]string {
+	t.Helper()
+	all := map[string]string{}
+	err := filepath.WalkDir(p.path(picturesFolder), func(path string, e fs.DirEntry, err error) error {
+		if all[path] = ""; err == nil && !e.IsDir() {
+			all[path] = string(testfile.Read(t, path))
+		}
+		return err
+	})
+	dismissed, unread := p.dismissed()
+	names, unnamed := p.names(1)
+	if err := errors.Join(err, unread, unnamed); err != nil {
+		t.Fatal(err)
+	}
+	all["rest"] = string(testfile.Marshal(t, []any{dismissed, names}))
+	return all
+}
+
+// Any sequence of edits can be undone step by step, and done again.
+func TestUndo(t *testing.T) {
+	classes := []string{"rose", "Rose", "tulip", "aster", album.Unsorted}
+	for seed := range uint64(20) {
+		p, r := openTest(t), random.New(random.PurposeTest, seed)
+		for i, class := range []string{"rose", "rose", "tulip", album.Unsorted} {
+			testfile.Write(t, p.path(picturesFolder, class, []string{"1.png", "2.png"}[i%2]), drawn(t, i))
+		}
+		testfile.Write(t, p.training(1, namesFile), []byte(`{"rose": "rose", "tulip": "tulip"}`))
+		states := []map[string]string{contents(t, p)}
+		for i := range 12 {
+			class, other := classes[r.IntN(len(classes))], classes[r.IntN(len(classes))]
+			switch some := []Picture{{class, "1.png"}, {class, "2.png"}}; r.IntN(7) { // many fail, wholly or in part
+			case 0:
+				_, _ = p.Move(some, other)
+			case 1:
+				_, _ = p.Move(some, "")
+			case 2:
+				_, _ = p.RenameClass(class, other)
+			case 3:
+				_ = p.RemoveClass(class)
+			case 4:
+				_, _ = p.AddClass(class)
+			case 5:
+				_ = p.dismiss(album.ShowWrong, []string{class})
+			case 6:
+				data := drawn(t, 10+i)
+				_, _ = p.Receive(describe(t, class, "1.png", data), 0, bytes.NewReader(data))
+			}
+			states = append(states[:len(p.history.done)], contents(t, p)) // uploads join the one before
+		}
+		for at := len(states) - 2; at >= 0; at-- {
+			if err := p.undo(false); err != nil || !maps.Equal(contents(t, p), states[at]) {
+				t.Fatalf("seed %d: edit %d is not undone, error %v", seed, at+1, err)
+			}
+		}
+		for at := 1; at < len(states); at++ {
+			if err := p.undo(true); err != nil || !maps.Equal(contents(t, p), states[at]) {
+				t.Fatalf("seed %d: edit %d is not done again, error %v", seed, at, err)
+			}
+		}
+	}
+}
+
+// An undo replaces nothing that was put there from outside, and takes back what it can.
+func TestUndoAfterOutsideChange(t *testing.T) {
+	p := openTest(t)
+	for _, name := range []string{"1.png", "2.png"} {
+		testfile.Write(t, p.path(picturesFolder, "rose", name), []byte(name))
+	}
+	if _, err := p.Move([]Picture{{"rose", "1.png"}, {"rose", "2.png"}}, "tulip"); err != nil {
+		t.Fatal(err)
+	}
+	testfile.Write(t, p.path(picturesFolder, "rose", "2.png"), []byte("new"))
+	err := p.undo(false)
+	got, _ := os.ReadFile(p.path(picturesFolder, "rose", "2.png"))
+	if !errors.Is(err, ErrMissing) || string(got) != "new" || !isThere(p.path(picturesFolder, "rose", "1.png")) || !isThere(p.path(picturesFolder, "tulip", "2.png")) {
+		t.Errorf("error %v, and there is %q", err, contents(t, p))
+	}
+}

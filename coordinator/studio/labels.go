@@ -1,0 +1,219 @@
+package studio
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"pupil/augment/filetype"
+	"pupil/internal/album"
+	"pupil/internal/disk"
+	"pupil/internal/plural"
+)
+
+// AddClass makes a class, and returns its name as it is written.
+func (p *Project) AddClass(typed string) (string, error) {
+	name, err := p.folderFor(typed)
+	if err != nil {
+		return "", err
+	}
+	return name, p.edit("added the class "+name, func(e *edit) error { return e.makeFolder(p.path(picturesFolder, name)) })
+}
+
+// folderFor is the name of the folder for what someone has typed. That is one which is there already, if only the case of its letters differs.
+func (p *Project) folderFor(typed string) (string, error) {
+	if folder, err := p.folder(typed); err != nil || !isFolder(folder) || filetype.Leftover(typed) { // else any name that was given outside will do
+		if typed, err = className(typed); err != nil {
+			return "", err
+		}
+	}
+	entries, _ := os.ReadDir(p.path(picturesFolder)) // a failure shows in what follows
+	name := typed
+	for _, e := range entries {
+		if e.Name() == typed {
+			return typed, nil
+		} else if strings.EqualFold(e.Name(), typed) {
+			name = e.Name()
+		}
+	}
+	return name, nil
+}
+
+// RenameClass gives a class another name, also in the students. Where there is one of that name, the two become one.
+func (p *Project) RenameClass(class, typed string) (string, error) {
+	from, err := p.folder(class)
+	if err != nil {
+		return "", err
+	}
+	name, err := p.folderFor(typed)
+	if name == class { // at most the case of its letters changes
+		name, err = className(typed)
+	}
+	if err != nil || name == class {
+		return name, err
+	}
+	return name, p.edit(fmt.Sprintf("renamed %s to %s", class, name), func(e *edit) error {
+		to := p.path(picturesFolder, name)
+		old, err := os.Stat(from)
+		if err != nil {
+			return missing(err)
+		}
+		if there, absent := os.Stat(to); absent != nil || os.SameFile(old, there) {
+			err = e.rename(from, to)
+		} else {
+			err = p.merge(e, class, name)
+		}
+		if err != nil || album.IsUnsorted(name) {
+			return err
+		}
+		return p.renameInStudents(e, class, name)
+	})
+}
+
+func (p *Project) merge(e *edit, class, into string) error {
+	names, err := p.Pictures(class)
+	if err != nil {
+		return err
+	}
+	for _, name := range names {
+		if _, err := p.moveOne(e, move{Picture{class, name}, into}); err != nil {
+			return err
+		}
+	}
+	return p.removeClass(e, class)
+}
+
+// RemoveClass takes a class out, with its pictures: they are kept among those that were removed.
+func (p *Project) RemoveClass(class string) error {
+	return p.edit("removed the class "+class, func(e *edit) error { return p.removeClass(e, class) })
+}
+
+func (p *Project) removeClass(e *edit, class string) error {
+	folder, err := p.folder(class)
+	if err != nil {
+		return err
+	}
+	if entries, err := os.ReadDir(folder); err == nil && len(entries) == 0 {
+		return e.take(step{func() error { return missing(disk.Remove(folder)) }, func() error { return disk.MkdirAll(folder, 0o755) }})
+	}
+	_, err = e.setAside(folder, p.path(removedFolder), class)
+	return err
+}
+
+// move is a picture, and the class that it is to have; "": it is taken out.
+type move struct {
+	Picture
+	To string `json:"to"`
+}
+
+// Move puts pictures into another class, or for "" takes them out: they are kept among those that were removed. It returns their new names.
+func (p *Project) Move(pictures []Picture, class string) ([]string, error) {
+	moves := make([]move, len(pictures))
+	for i, picture := range pictures {
+		moves[i] = move{picture, class}
+	}
+	return p.move(moves)
+}
+
+// move goes on after a picture that is missing, and then returns that error.
+func (p *Project) move(moves []move) ([]string, error) {
+	names := make([]string, len(moves))
+	return names, p.edit(titleOf(moves), func(e *edit) (lost error) {
+		for i, m := range moves {
+			var err error
+			if names[i], err = p.moveOne(e, m); err != nil && !errors.Is(err, ErrMissing) {
+				return err
+			}
+			lost = cmp.Or(lost, err)
+		}
+		return lost
+	})
+}
+
+func titleOf(moves []move) string {
+	pictures := plural.Count(len(moves), "picture")
+	switch {
+	case len(moves) == 0 || slices.ContainsFunc(moves, func(m move) bool { return m.To != moves[0].To }):
+		return "labelled " + pictures
+	case moves[0].To == "":
+		return "removed " + pictures
+	case album.IsUnsorted(moves[0].To):
+		return "unlabelled " + pictures
+	}
+	return fmt.Sprintf("labelled %s as %s", pictures, moves[0].To)
+}
+
+func (p *Project) moveOne(e *edit, m move) (name string, err error) {
+	from, err := p.file(m.Picture)
+	if err != nil || m.To == m.Class {
+		return m.Name, err
+	}
+	if _, err := os.Lstat(from); err != nil {
+		return "", missing(err)
+	}
+	if m.To == "" {
+		return e.setAside(from, p.path(removedFolder, m.Class), pictureName(m.Name))
+	}
+	to, err := p.folder(m.To)
+	if err == nil {
+		err = e.makeFolder(to)
+	}
+	if err != nil {
+		return "", err
+	}
+	name = free(to, pictureName(m.Name))
+	return name, e.rename(from, filepath.Join(to, name))
+}
+
+// gather moves the pictures that someone has put next to the classes' folders to the unsorted ones.
+func (p *Project) gather() error {
+	entries, err := os.ReadDir(p.path(picturesFolder))
+	for _, entry := range entries {
+		if name := entry.Name(); entry.Type().IsRegular() && !filetype.Leftover(name) && album.IsPicture(name) {
+			p.mu.Lock()
+			to := p.path(picturesFolder, album.Unsorted)
+			err = cmp.Or(err, moveFile(p.path(picturesFolder, name), filepath.Join(to, free(to, name))))
+			p.mu.Unlock()
+		}
+	}
+	return err
+}
+
+func (p *Project) dismissed() (map[string][]string, error) {
+	dismissed := map[string][]string{}
+	if err := readJSON(p.path(dismissedFile), &dismissed); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, err
+	}
+	if dismissed == nil { // the file says null
+		dismissed = map[string][]string{}
+	}
+	return dismissed, nil
+}
+
+// dismiss notes pictures, by their sums, that a board of findings is not to show again.
+func (p *Project) dismiss(board string, sums []string) error {
+	return p.edit("kept "+plural.Count(len(sums), "picture"), func(e *edit) error {
+		dismissed, err := p.dismissed()
+		if err != nil {
+			return err
+		}
+		dismissed[board] = slices.Compact(slices.Sorted(slices.Values(append(dismissed[board], sums...))))
+		return e.rewrite(p.path(dismissedFile), dismissed)
+	})
+}
+
+// settings are the user's decisions that bear on the album.
+func (p *Project) settings() (s album.Settings, err error) {
+	c, err := p.Choices()
+	if err != nil {
+		return s, err
+	}
+	s.Words, s.About = c.words(), c.About
+	s.Dismissed, err = p.dismissed()
+	return s, err
+}

@@ -1,0 +1,229 @@
+// The view Label: which pictures are shown, and what can be done with them.
+
+import { get, make, say, whole } from "/dash/dom.js";
+import { tell } from "/studio/api.js";
+import { Grid, idOf } from "/studio/grid.js";
+import { act, isUnsorted, state, unsorted, watch } from "/studio/state.js";
+import { thumb } from "/studio/thumbs.js";
+import { button, redraw, toast } from "/studio/widgets.js";
+import { capital, count } from "/studio/words.js";
+
+// boards has each one's title, the rows that a folded section shows, a hint, and what to say when it is empty.
+export const boards = {
+  all: { title: "All pictures" },
+  class: { none: "No pictures yet. Drag some onto this class, or drop files here." },
+  groups: { title: "Unsorted", rows: 1, hint: "Similar pictures are grouped. Label one or more of each group, and the rest will follow.", none: "Every picture has a label." },
+  guesses: { title: "Unsorted", rows: 2, hint: "The surest guesses come first. Correct those that are wrong, then accept the rest.", none: "Every picture has a label." },
+  next: { title: "Label next", hint: "The teacher learns most from these. Correct its guesses, then accept them.", none: "Choosing the next pictures …" },
+  wrong: { title: "Wrong labels?", large: true, hint: "The teacher disagrees with these labels. You decide.", none: "No label looks wrong." },
+  duplicates: { title: "Duplicates", hint: "The same picture several times, perhaps resized or cropped.", none: "There are no duplicates." },
+  odd: { title: "Odd pictures", large: true, hint: "These may not belong here.", none: "No picture looks odd." },
+  like: { title: "More like this" },
+  search: { none: "Nothing yet: the pictures have to be read first." },
+};
+
+export let query = { show: "groups" };
+let arranged = ""; // groups or guesses, once the user has chosen
+let loaded = { revision: -1 }, asked = 0, touched = 0, zoom = 0, dragged = [];
+const unfolded = new Set();
+
+export const grid = new Grid(get("grid"), {
+  heading, tile,
+  rows: (section) => (unfolded.has(section.key) || grid.sections.length < 2 ? Infinity : boards[query.show].rows ?? Infinity),
+  side: (width) => (boards[query.show].large ? 150 : width < 500 ? 80 : 104) * 1.3 ** zoom,
+  footer: () => (query.show === "wrong" ? 70 : 0),
+}, drawBar);
+
+export function setZoom(by) { zoom = Math.max(-1, Math.min(3, zoom + by)); grid.layout(); }
+
+// automatic shows groups until the teacher knows enough to guess.
+const automatic = ({ album }) => (Object.keys(album.guesses).length && (album.by_words || !album.open_groups) ? "guesses" : "groups");
+
+// open shows a board. Without one it shows the unsorted pictures.
+export function open(q = { show: arranged || automatic(state) }) {
+  query = q;
+  unfolded.clear();
+  if (q.show !== "search") get("query").value = "";
+  grid.show([], true);
+  document.dispatchEvent(new Event("board"));
+  return load(true);
+}
+
+export function arrange(show) { arranged = show; return open(); }
+
+async function load(fresh) {
+  const mine = ++asked, { teacher, reader } = state.album;
+  loaded = { revision: state.album.revision, seen: teacher.done + reader.done, pictures: state.album.pictures, pending: true };
+  get("grid").ariaBusy = true;
+  const answer = await tell("/board", query).catch((error) => ({ sections: [], error: capital(error.message) + "." }));
+  if (mine !== asked) return;
+  get("grid").ariaBusy = false;
+  loaded = { ...loaded, revision: answer.revision ?? loaded.revision, error: answer.error, pending: false };
+  if (state.album.open_groups && !state.album.by_words) { // the class of such a group may be missing, so a guess would mislead
+    for (const section of answer.sections.filter((s) => s.open)) {
+      delete section.class;
+      for (const p of section.pictures) delete p.guess;
+    }
+  }
+  drawFrame(answer.sections);
+  grid.show(answer.sections, fresh);
+}
+
+// follow loads the board again, but never under the user's hands. While the teacher looks, groups change each time, so that is done seldom.
+function follow({ album }) {
+  const looking = album.teacher.stage === "looking" || album.reader.stage === "looking", grown = (now, then) => now >= 2 * then && now > then;
+  const due = !looking || !grid.sections.length || grown(album.teacher.done + album.reader.done, loaded.seen) || grown(album.pictures, loaded.pictures);
+  const idle = !grid.selected.size && (performance.now() - touched > 1500 || !grid.sections.length);
+  if (album.revision === loaded.revision || loaded.pending || !due || !idle || get("label").hidden) return;
+  if (query.show === "groups" && !arranged && album.by_words && automatic(state) === "guesses") open(); else load();
+}
+
+watch((s) => {
+  const gone = query.show === "class" && !s.classes.some((c) => c.name === query.class) && !loaded.pending;
+  if (loaded.revision < 0 || gone) open(s.album.unsorted || !s.album.pictures ? undefined : { show: "all" });
+  else if (query.show === "groups" && !s.album.unsorted && s.album.pictures && !loaded.pictures) open({ show: "all" });
+  else follow(s);
+  drawFrame(grid.sections);
+  drawBar();
+});
+
+// change makes an edit that can be undone, and shows what follows from it.
+export async function change(path, body) {
+  const before = state.undo;
+  asked++; // a board that is on its way is out of date
+  loaded.pending = get("grid").ariaBusy = true;
+  const answer = await act(path, body);
+  if (answer !== undefined && state.undo && !["/undo", "/redo"].includes(path)) toast(capital(state.undo), { undo: () => undo() });
+  if (answer !== undefined && path === "/undo") toast(`Undone: ${before}`);
+  await load();
+  return answer;
+}
+
+export const undo = (again) => (again ? state.redo : state.undo) && change(again ? "/redo" : "/undo");
+
+// label gives pictures the class that to() returns for each; "" removes it. They leave the grid at once, so that a second key does not reach them.
+export async function label(pictures, to) {
+  if (!pictures.length) return;
+  const gone = new Set(pictures.map(idOf));
+  grid.clear();
+  grid.show(grid.sections.map((s) => ({ ...s, pictures: s.pictures.filter((p) => !gone.has(idOf(p))) })).filter((s) => s.pictures.length));
+  await change("/label", pictures.map((p) => ({ class: p.class, name: p.name, to: to(p) })));
+}
+
+const guessed = (pictures) => pictures.filter((p) => p.guess);
+const acceptable = () => guessed(grid.selected.size || query.show === "wrong" ? grid.chosen() : grid.inSight());
+const agree = ({ pictures }) => pictures.every((p) => p.class === pictures[0].class || isUnsorted(p.class));
+const copies = () => (query.show === "duplicates" ? grid.sections.filter(agree).flatMap((s) => s.pictures.slice(1)) : []);
+const dismissible = { wrong: "My label is right", odd: "It belongs here", duplicates: "Not duplicates" };
+
+export const actions = {
+  accept: (pictures = acceptable()) => label(pictures, (p) => p.guess),
+  remove: (pictures = grid.chosen()) => label(pictures, () => ""),
+  unlabel: () => label(grid.chosen().filter((p) => !isUnsorted(p.class)), () => unsorted),
+  like: () => grid.chosen().length && open({ show: "like", like: grid.chosen().map((p) => ({ class: p.class, name: p.name })) }),
+  keep(pictures = query.show === "duplicates" ? grid.cells[grid.cursor]?.shown ?? [] : grid.chosen()) {
+    if (!dismissible[query.show] || !pictures.length) return;
+    grid.clear();
+    change("/dismiss", { board: query.show, pictures });
+  },
+  name(pictures = grid.chosen()) { grid.select(pictures); if (pictures.length) get("as").focus(); },
+  fold(section = grid.cells[grid.cursor]?.section) {
+    if (section && !unfolded.delete(section.key)) unfolded.add(section.key);
+    grid.layout();
+  },
+};
+
+function heading(section, shown) {
+  const small = { className: "small" }, parts = [make("b", { text: section.title }), make("span", { className: "quiet", text: whole(section.pictures.length) })];
+  if (query.show === "duplicates") {
+    parts.push(button("Keep the first", () => actions.remove(shown.slice(1)), small), button("Keep all", () => actions.keep(shown), small));
+  } else if (query.show === "guesses" && section.class) {
+    parts.push(button(`✓ Accept ${whole(shown.length)}`, () => actions.accept(shown), small));
+  } else if (section.key.startsWith("group")) {
+    if (section.class) parts.push(button(`✓ ${section.class}`, () => label(shown, () => section.class), { ...small, title: `Label these ${shown.length} as ${section.class}` }));
+    parts.push(button(section.class ? "Other …" : "Label these …", () => { grid.clear(); actions.name(shown); }, small));
+  } else {
+    parts.push(button("Select", () => grid.toggle(shown), small));
+  }
+  if (shown.length < section.pictures.length || unfolded.has(section.key)) {
+    parts.push(button(unfolded.has(section.key) ? "Show fewer" : "Show all", () => actions.fold(section), { className: "small plain end" }));
+  }
+  return parts;
+}
+
+function tile(p) {
+  const parts = [thumb(p, p.name)], labelled = !isUnsorted(p.class), unsure = p.sure < 0.7;
+  if (query.show === "wrong") {
+    parts.push(make("div", { className: "choice" }, button(`Keep ${p.class}`, () => actions.keep([p]), { className: "small", title: dismissible.wrong }),
+      button(`→ ${p.guess}`, () => actions.accept([p]), { className: "small suggested", title: `Move to ${p.guess}` })));
+  } else if (p.note) {
+    parts.push(make("span", { className: "tag guess unsure long", text: p.note }));
+  } else if (labelled && !["class", "all"].includes(query.show)) {
+    parts.push(make("span", { className: "tag", text: p.class }));
+  } else if (p.guess && (unsure || query.show !== "guesses")) { // there the heading has the guess
+    parts.push(make("span", { className: "tag guess" + (unsure ? " unsure" : ""), text: query.show === "guesses" ? "unsure" : p.guess + "?" }));
+  }
+  return parts;
+}
+
+// drawFrame draws what is around the grid.
+function drawFrame(sections) {
+  const board = boards[query.show], { album } = state, heap = board.title === "Unsorted", bare = !album.pictures && query.show !== "class";
+  say(get("title"), board.title ?? query.class ?? `“${query.text}”`);
+  const ready = query.show === "groups" && automatic(state) === "guesses" ? "The teacher now has a guess for each picture: see Guesses." : "";
+  say(get("hint"), sections.length && !(heap && ["off", "failed"].includes(album.teacher.stage)) ? ready || board.hint || "" : "");
+  get("welcome").hidden = !bare;
+  get("toolbar").hidden = bare && !state.redo;
+  get("grid").hidden = get("bar").hidden = !sections.length;
+  get("empty").hidden = bare || sections.length > 0 || loaded.pending;
+  redraw(get("empty"), [query, loaded.error, album.unsorted], () => [make("p", { className: "quiet", text: loaded.error ?? (query.show === "next" && !album.unsorted ? boards.groups.none : board.none ?? "") })]);
+  get("arrange").hidden = !heap || !Object.keys(album.guesses).length;
+  get("class-tools").hidden = query.show !== "class";
+  get("search").hidden = album.reader.stage === "off" || album.teacher.stage === "failed";
+  for (const show of ["groups", "guesses"]) get(`by-${show}`).setAttribute("aria-pressed", query.show === show);
+  for (const [id, what] of [["undo", state.undo], ["redo", state.redo]]) Object.assign(get(id), { disabled: !what, title: what ? `${capital(id)}: ${what}` : "" });
+}
+
+// drawBar draws what can be done with the selection, or with the guesses in sight.
+function drawBar() {
+  if (!state) return;
+  const chosen = grid.selected.size, guesses = acceptable().length, labelled = chosen > 0 && grid.chosen().some((p) => !isUnsorted(p.class));
+  const names = state.classes.map((c) => c.name), spare = copies().length;
+  say(get("chosen"), chosen ? `${whole(chosen)} selected` : "Select pictures, then type a name or press a class's digit.");
+  get("chosen").className = chosen ? "" : "quiet";
+  get("label-as").hidden = get("chips").hidden = !chosen;
+  redraw(get("names"), names, () => names.map((value) => make("option", { value })));
+  redraw(get("chips"), names, () => names.slice(0, 40).map((name) => button(name, () => label(grid.chosen(), () => name), { className: "small", tabindex: -1 })));
+  redraw(get("actions"), [chosen > 0, guesses, labelled, spare, query.show], () => [
+    chosen && dismissible[query.show] && button(dismissible[query.show], () => actions.keep(), { key: "K" }),
+    chosen && state.album.teacher.done && button("Similar", actions.like, { key: "M", title: "More like this" }),
+    labelled && button("Unlabel", actions.unlabel, { key: "U" }),
+    chosen && button("Remove", () => actions.remove(), { title: "Move to the folder “removed” (Delete)" }),
+    !chosen && spare && button(`Remove ${count(spare, "copy", "copies")}`, () => actions.remove(copies()), { title: "Keeps the first of each set whose labels agree" }),
+    guesses && button(`Accept ${count(guesses, "guess", "guesses")}`, () => actions.accept(), { className: "main", key: "A", "data-key": "accept" }),
+    chosen && button("×", () => grid.clear(), { className: "plain icon", "aria-label": "Clear the selection" }),
+  ].filter(Boolean));
+}
+
+get("label-as").addEventListener("submit", (event) => {
+  event.preventDefault();
+  const name = get("as").value.trim();
+  get("as").value = "";
+  get("grid").focus({ preventScroll: true });
+  if (name) label(grid.chosen(), () => name);
+});
+for (const kind of ["pointermove", "pointerdown", "keydown", "scroll"]) get("grid").addEventListener(kind, () => { touched = performance.now(); }, { passive: true });
+
+get("grid").addEventListener("dragstart", (event) => {
+  const picture = grid.cellOf(event)?.picture;
+  dragged = !picture ? [] : grid.selected.has(idOf(picture)) ? grid.chosen() : [picture];
+  event.dataTransfer.setData("application/x-pupil", "");
+  event.dataTransfer.effectAllowed = "move";
+});
+get("grid").addEventListener("dragend", () => { dragged = []; });
+
+// takesPictures lets an element give its class to the pictures that are dragged onto it.
+export function takesPictures(element, name) {
+  element.addEventListener("dragover", () => { if (dragged.length) element.classList.add("over"); });
+  element.addEventListener("drop", () => label(dragged.splice(0), () => name));
+}

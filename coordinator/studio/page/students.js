@@ -1,0 +1,18 @@
+// The finished students. They are fetched again when a class is renamed.
+
+import { ask } from "/studio/api.js";
+import { watch } from "/studio/state.js";
+
+const watchers = [];
+let known = "";
+
+// watchStudents calls f with all students, the newest first, and the one in use, whenever these change.
+export const watchStudents = (f) => watchers.push(f);
+
+watch(async ({ students, shown, classes }) => {
+  const key = JSON.stringify([students, shown, classes.map((c) => c.name)]);
+  if (key === known) return;
+  known = key;
+  const all = await Promise.all(students.map((number) => ask(`/students/${number}`).catch((error) => ({ number, error: error.message }))));
+  if (key === known) for (const f of watchers) f(all, all.find((r) => r.number === shown));
+});

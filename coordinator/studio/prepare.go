@@ -1,0 +1,139 @@
+package studio
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"pupil/coordinator/newjob"
+	"pupil/coordinator/wire"
+	"pupil/internal/album"
+	"pupil/internal/disk"
+	"pupil/internal/plural"
+)
+
+// prepare makes the job, as coordinator init does. It works on links to the pictures, so that the user can go on labelling.
+func (s *Studio) prepare(ctx context.Context, number int, w *wish) error {
+	p := s.project
+	folder, linked := p.training(number, jobFolder), p.training(number, picturesFolder)
+	if err := errors.Join(disk.RemoveAll(folder), disk.RemoveAll(linked)); err != nil { // left by a program that was killed
+		return err
+	}
+	defer disk.RemoveAll(linked)
+	c := newjob.Config{
+		Pictures: linked, Folder: folder, Minutes: w.Minutes, Version: s.config.Version, Logger: s.config.Logger, WorkerBinary: s.config.Worker,
+		Notice: func(text string) { s.notice(strings.ReplaceAll(text, linked+string(filepath.Separator), "")) },
+		Progress: func(what, unit string) newjob.Progress {
+			s.change(func(t *Training) { t.Doing, t.Done, t.Total = what+" "+unit, 0, 0 })
+			return progress{s}
+		},
+	}
+	s.change(func(t *Training) { t.Doing = "waiting for the teacher" })
+	s.album.AwaitModels(ctx)
+	err := p.edit("", func(*edit) error { // no edit may come between the listing and the links
+		listing, err := album.List(p.path(picturesFolder))
+		if err != nil {
+			return err
+		}
+		return p.link(number, listing, s.chooseNetworks(&c, w, listing))
+	})
+	if err != nil {
+		return err
+	}
+	if there := s.config.Cluster; there != nil {
+		if c.Workers, err = there.workers(ctx); err != nil {
+			return err
+		}
+		w.Run = there.NewRun()
+	}
+	if w.Made, err = newjob.Make(ctx, c); err != nil {
+		return errors.New(strings.ReplaceAll(err.Error(), linked, p.path(picturesFolder)))
+	}
+	for i, l := range w.Made.LeftOut {
+		w.Made.LeftOut[i].Picture = strings.TrimPrefix(l.Picture, linked+string(filepath.Separator))
+	}
+	return writeJSON(p.training(number, wishFile), w)
+}
+
+// chooseNetworks gives a job the student that the user wants, and the teacher that the page shows. It reports whether the unsorted pictures take part.
+func (s *Studio) chooseNetworks(c *newjob.Config, w *wish, listing *album.Listing) (heap bool) {
+	switch {
+	case w.From > 0:
+		c.Start = s.project.training(w.From, runFolder, wire.StudentFolder)
+	case !w.Known:
+		c.Start = newjob.None
+	default:
+		c.Start, c.Small = s.config.Start, s.config.Start == "" && (w.Where == whereBrowser || w.Where == whereBoard)
+	}
+	counts, unsorted := listing.Counts()
+	teacher, reader := s.album.Models()
+	if w.Words && reader != "" && listing.NeedsWords() {
+		c.Teacher, c.Classes, c.About = reader, listing.Classes, w.About
+		return true
+	}
+	for i, class := range listing.Classes {
+		if counts[i] == 0 {
+			s.notice(fmt.Sprintf("The class %q has no pictures, and is left out.", class))
+		}
+	}
+	if c.Teacher = teacher; teacher == "" || c.Start == newjob.None && unsorted == 0 { // labels teach random weights better than a teacher does
+		c.Teacher = newjob.None
+	}
+	if teacher == "" && unsorted > 0 {
+		s.notice(fmt.Sprintf("Without a teacher the student learns from the labels alone, and not from the %s.", plural.Count(unsorted, "unsorted picture")))
+	}
+	return teacher != ""
+}
+
+// link gives a training its own folder of the pictures as they are now, and notes the names of the classes.
+func (p *Project) link(number int, listing *album.Listing, heap bool) error {
+	for _, f := range listing.Files {
+		if album.IsUnsorted(f.Class) && !heap {
+			continue
+		}
+		below := filepath.Join(f.Class, filepath.FromSlash(f.Name))
+		if err := linkOrCopy(p.path(picturesFolder, below), p.training(number, picturesFolder, below)); err != nil {
+			return err
+		}
+	}
+	n := names{}
+	for _, class := range listing.Classes {
+		n[class] = class
+	}
+	return writeJSON(p.training(number, namesFile), n)
+}
+
+// linkOrCopy copies where the file system has no hard links. A file that cannot be found becomes a dangling link, which init reports.
+func linkOrCopy(from, to string) error {
+	if err := disk.MkdirAll(filepath.Dir(to), 0o755); err != nil {
+		return err
+	}
+	real, err := filepath.EvalSymlinks(from)
+	if err != nil {
+		return os.Symlink(from, to)
+	}
+	if disk.Link(real, to) == nil || os.Symlink(real, to) == nil {
+		return nil
+	}
+	source, err := os.Open(real)
+	if err != nil {
+		return err
+	}
+	defer source.Close()
+	return disk.Write(to, 0o644, func(w io.Writer) error {
+		_, err := io.Copy(w, source)
+		return err
+	})
+}
+
+// progress shows how far the preparation is.
+type progress struct{ studio *Studio }
+
+func (p progress) Set(done, total int) {
+	p.studio.change(func(t *Training) { t.Done, t.Total = done, total })
+}
+func (p progress) Close() {}

@@ -1,0 +1,28 @@
+package review
+
+import "encoding/binary"
+
+// storedPixels is Pixels in a form that encoding/binary takes.
+type storedPixels struct {
+	Thumb       [thumbSide * thumbSide]uint8
+	Aspect      float32
+	Side        int32
+	Dark, Light uint8
+	Sharpness   float64
+}
+
+// AppendBinary implements [encoding.BinaryAppender].
+func (p *Pixels) AppendBinary(to []byte) ([]byte, error) {
+	return binary.Append(to, binary.LittleEndian, storedPixels{p.thumb, p.aspect, int32(p.side), p.dark, p.light, p.sharpness})
+}
+
+// UnmarshalBinary implements [encoding.BinaryUnmarshaler].
+func (p *Pixels) UnmarshalBinary(data []byte) error {
+	var s storedPixels
+	_, err := binary.Decode(data, binary.LittleEndian, &s)
+	*p = Pixels{s.Thumb, s.Aspect, int(s.Side), s.Dark, s.Light, s.Sharpness}
+	return err
+}
+
+// Aspect is the picture's width divided by its height.
+func (p *Pixels) Aspect() float32 { return p.aspect }

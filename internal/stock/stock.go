@@ -1,0 +1,80 @@
+// Package stock names the models that Pupil downloads from the Hugging Face hub unless the user chooses others. docs/few-labels.md compares them.
+package stock
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"pupil/internal/hub"
+	"pupil/internal/hubref"
+	"pupil/storage/weights"
+)
+
+// Model is a repository on the hub.
+type Model struct {
+	Name      string
+	Megabytes int
+	Licence   string
+}
+
+// The teachers.
+var (
+	DINOv2 = Model{"facebook/dinov2-small", 88, "Apache-2.0"}
+	SigLIP = Model{"google/siglip-base-patch16-224", 813, "Apache-2.0"} // which also reads
+)
+
+// The students. Of Students the first is taken that the hub has.
+var (
+	Students = []Model{
+		{"timm/mobilenetv3_large_100.ra_in1k", 22, "Apache-2.0"},
+		{"timm/efficientnet_lite0.ra_in1k", 19, "Apache-2.0"},
+		{"timm/mobilenetv2_100.ra_in1k", 14, "Apache-2.0"},
+		{"timm/resnet18.a1_in1k", 47, "Apache-2.0"},
+	}
+	SmallStudent = Model{"timm/mobilenetv3_small_100.lamb_in1k", 10, "Apache-2.0"}
+)
+
+// Weights is the large file of each Model.
+const Weights = "model.safetensors"
+
+// Patience is how long the hub may be silent before Pupil goes on without a Model.
+const Patience = 8 * time.Second
+
+// Address is the model's name as weights.Open takes it.
+func (m Model) Address() string { return "hf://" + m.Name }
+
+// Cached reports whether the model has been downloaded. It asks no hub.
+func (m Model) Cached(ctx context.Context) bool {
+	client, err := hub.FromEnvironment()
+	if err != nil {
+		return false
+	}
+	client.Offline = true
+	found, err := client.Open(ctx, hubref.Ref{Repo: m.Name}, func(file string) bool { return file == Weights })
+	return err == nil && found.Cached(Weights)
+}
+
+// Open opens the model that the user has named, or for "" the usual one, and downloads it if need be. It gives the usual one up when the hub is silent for
+// longer than Patience.
+func Open(ctx context.Context, named string, usual Model, progress func(done, total int64)) (*weights.Model, error) {
+	if named != "" {
+		return weights.Open(ctx, named, weights.Options{Progress: progress})
+	}
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	silence := fmt.Errorf("%w: no answer for %v", hub.ErrUnreachable, Patience)
+	watchdog := time.AfterFunc(Patience, func() { cancel(silence) })
+	defer watchdog.Stop()
+	found, err := weights.Open(ctx, usual.Address(), weights.Options{Progress: func(done, total int64) {
+		if progress(done, total); done == total { // reading a large file may take longer
+			watchdog.Stop()
+		} else {
+			watchdog.Reset(Patience)
+		}
+	}})
+	if err != nil && context.Cause(ctx) == silence {
+		return nil, silence
+	}
+	return found, err
+}
