@@ -14,6 +14,7 @@ import (
 	"pupil/internal/album"
 	"pupil/internal/disk"
 	"pupil/internal/plural"
+	"pupil/storage/dataset"
 )
 
 // prepare makes the job, as coordinator init does. It works on links to the pictures, so that the user can go on labelling.
@@ -25,7 +26,8 @@ func (s *Studio) prepare(ctx context.Context, number int, w *wish) error {
 	}
 	defer disk.RemoveAll(linked)
 	c := newjob.Config{
-		Pictures: linked, Folder: folder, Minutes: w.Minutes, Version: s.config.Version, Logger: s.config.Logger, WorkerBinary: s.config.Worker,
+		Pictures: linked, Labels: dataset.LabelsFolders, Folder: folder, Minutes: w.Minutes,
+		Version: s.config.Version, Logger: s.config.Logger, WorkerBinary: s.config.Worker,
 		Notice: func(text string) { s.notice(strings.ReplaceAll(text, linked+string(filepath.Separator), "")) },
 		Progress: func(what, unit string) newjob.Progress {
 			s.change(func(t *Training) { t.Doing, t.Done, t.Total = what+" "+unit, 0, 0 })

@@ -128,7 +128,11 @@ func (p *Project) takeOut(ctx context.Context, archive string, u Upload, now *Un
 }
 
 func (p *Project) takeSplit(ctx context.Context, place, folder string, u Upload, now *Unpacking, tell func(Unpacking)) (err error) {
-	s, err := dataset.OpenSourceWith(ctx, place, dataset.SourceOptions{Loose: u.Heap})
+	options := dataset.SourceOptions{Loose: u.Heap}
+	if u.Class != "" { // the user has said what all of them are
+		options.Labels = dataset.LabelsNone
+	}
+	s, err := dataset.OpenSourceWith(ctx, place, options)
 	if err != nil {
 		return err
 	}
