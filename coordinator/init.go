@@ -7,6 +7,7 @@ import (
 	"math"
 	"os"
 	"os/signal"
+	"runtime/debug"
 	"slices"
 	"strings"
 	"syscall"
@@ -97,6 +98,7 @@ func initJob(cmd *cobra.Command, c newjob.Config, asJSON bool) error {
 	if err := checkWords(&c, cmd.Flags().Changed("classes")); err != nil {
 		return config.Usage(err)
 	}
+	debug.SetGCPercent(25) // most of the heap is what is known of each picture, which stays
 	level := cmd.Flags().Lookup("log-level")
 	if !level.Changed { // the progress tells what a user wants to know
 		if err := level.Value.Set("warn"); err != nil {

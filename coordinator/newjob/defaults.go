@@ -10,6 +10,7 @@ import (
 	"pupil/internal/hub"
 	"pupil/internal/hubref"
 	"pupil/internal/stock"
+	"pupil/internal/task"
 )
 
 // None is the Teacher or Start of a job that is to have none.
@@ -48,7 +49,7 @@ func (m *maker) chooseNetworks(ctx context.Context, w *recipe.Wish) (err error) 
 	heap, labelled := w.Head, len(w.Pictures.Classes) > 1
 	switch {
 	case heap && m.Teacher == None:
-		return usage{errors.New("--teacher is none, but only a teacher can sort unlabelled pictures; leave out one or the other")}
+		return task.Usage(errors.New("--teacher is none, but only a teacher can sort unlabelled pictures; leave out one or the other"))
 	case !labelled && w.Teacher == nil || w.Pictures.Train < 2: // the recipe will say what is missing
 		return nil
 	case m.Start == "":

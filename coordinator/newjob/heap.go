@@ -11,6 +11,7 @@ import (
 	"pupil/coordinator/check"
 	"pupil/coordinator/recipe"
 	"pupil/internal/plural"
+	"pupil/internal/task"
 	"pupil/storage/dataset"
 )
 
@@ -44,8 +45,8 @@ func (m *maker) separate(s *dataset.Source) (heap []dataset.Image, err error) {
 		return nil, nil
 	}
 	if len(classes) < 2 {
-		return nil, usage{errors.New("unlabelled pictures can be sorted into two or more classes only: put some pictures of each class into a folder " +
-			"with its name, or name the classes with --classes")}
+		return nil, task.Usage(errors.New("unlabelled pictures can be sorted into two or more classes only: put some pictures of each class into a folder " +
+			"with its name, or name the classes with --classes"))
 	}
 	relabel(s, classes)
 	heap = []dataset.Image{}

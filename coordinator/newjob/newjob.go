@@ -13,6 +13,7 @@ import (
 	"pupil/coordinator/recipe"
 	"pupil/coordinator/wire"
 	"pupil/internal/disk"
+	"pupil/internal/task"
 	"pupil/storage/dataset"
 	"pupil/storage/labels"
 )
@@ -47,10 +48,7 @@ type Config struct {
 }
 
 // Progress shows how far something has come. Its calls come one after the other.
-type Progress interface {
-	Set(done, total int)
-	Close()
-}
+type Progress = task.Progress
 
 // Result is what was made.
 type Result struct {
@@ -80,18 +78,12 @@ type LeftOut struct {
 }
 
 // ErrUsage marks errors of what the user asked for. Test for it with errors.Is.
-var ErrUsage = errors.New("wrong use")
-
-// usage is an ErrUsage whose message is only what follows.
-type usage struct{ error }
-
-func (usage) Is(target error) bool { return target == ErrUsage }
-func (u usage) Unwrap() error      { return u.error }
+var ErrUsage = task.ErrUsage
 
 // Make makes the folder, whole or not at all.
 func Make(ctx context.Context, c Config) (*Result, error) {
 	if err := c.free(); err != nil {
-		return nil, usage{err}
+		return nil, task.Usage(err)
 	}
 	folder := filepath.Clean(c.Folder)
 	parent := filepath.Dir(folder)

@@ -12,6 +12,7 @@ import (
 	"pupil/coordinator/check"
 	"pupil/coordinator/recipe"
 	"pupil/internal/disk"
+	"pupil/internal/task"
 	"pupil/storage/dataset"
 	"pupil/storage/diskcache"
 	"pupil/storage/location"
@@ -67,7 +68,7 @@ func (m *maker) make(ctx context.Context, name string) error {
 	}
 	r, err := recipe.Choose(w)
 	if err != nil {
-		return usage{err}
+		return task.Usage(err)
 	}
 	if err := m.fit(ctx, r); err != nil {
 		return err
@@ -176,7 +177,7 @@ func (m *maker) openLabelled(ctx context.Context) (dataset.Parts, error) {
 func (m *maker) openPictures(ctx context.Context, place string, o dataset.SourceOptions) (dataset.Parts, error) {
 	parts, err := dataset.OpenParts(ctx, place, o)
 	if err != nil {
-		return nil, usage{err}
+		return nil, task.Usage(err)
 	}
 	for _, s := range parts {
 		s.Smaller(enough)

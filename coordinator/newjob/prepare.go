@@ -13,6 +13,7 @@ import (
 	"pupil/internal/disk"
 	"pupil/internal/plain"
 	"pupil/internal/plural"
+	"pupil/internal/task"
 	"pupil/storage/dataset"
 )
 
@@ -115,6 +116,6 @@ func (m *maker) refuseAlike(ctx context.Context, sample appearance.Sample, found
 	if err := disk.Write(file, 0o644, func(w io.Writer) error { return sheet.WriteGrid(w, cells) }); err != nil {
 		return err
 	}
-	return usage{fmt.Errorf("the pictures are all alike as a network sees them, so there is nothing to learn; %s shows some. If they look different in your "+
-		"programs, what differs is at their edges, or in pages or channels that are not read: save that part as grey or RGB pictures", file)}
+	return task.Usage(fmt.Errorf("the pictures are all alike as a network sees them, so there is nothing to learn; %s shows some. If they look different in your "+
+		"programs, what differs is at their edges, or in pages or channels that are not read: save that part as grey or RGB pictures", file))
 }

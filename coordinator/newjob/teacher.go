@@ -10,6 +10,7 @@ import (
 	"pupil/coordinator/wire"
 	"pupil/internal/plural"
 	"pupil/internal/stock"
+	"pupil/internal/task"
 )
 
 // SheetFile is in the job's folder, and shows the unlabelled pictures that each class has caught.
@@ -157,7 +158,7 @@ func (m *maker) sort(ctx context.Context, w *recipe.Wish, each float64) (minutes
 func (m *maker) watch(ctx context.Context, w recipe.Wish, doing string, minutes float64, args ...string) (*wire.Look, error) {
 	r, err := recipe.Choose(w)
 	if err != nil {
-		return nil, usage{err}
+		return nil, task.Usage(err)
 	}
 	look, bar := &wire.Look{}, m.Progress(doing, "pictures")
 	defer bar.Close()

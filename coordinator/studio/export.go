@@ -38,7 +38,7 @@ func exports() (all []Export) {
 		if t.Name == "tflite" {
 			e.file = "model.tflite"
 			all = append(all, e)
-			e.ID, e.Name, e.What, e.args = "tflite-int8", e.Name+", int8", "the same in a quarter of the size, and faster", []string{"--for", t.Name, "--precision", "int8"}
+			e.ID, e.Name, e.What, e.args = "tflite-int8", e.Name+", int8", "the same in about a quarter of the size", []string{"--for", t.Name, "--precision", "int8"}
 		}
 		all = append(all, e)
 	}

@@ -34,6 +34,9 @@ func TestStudentsFollowNames(t *testing.T) {
 	if err != nil || !maps.Equal(n, names{"a": "rose", "b": "c", "c": "c"}) || !maps.Equal(n.changes(), map[string]string{"a": "rose"}) {
 		t.Errorf("%v, with the changes %v; error %v", n, n.changes(), err)
 	}
+	if got := n.current([]string{"It takes b for c.", "It is bad at c."}); !slices.Equal(got, []string{"It is bad at c."}) {
+		t.Errorf("the verdict is %q", got)
+	}
 }
 
 // A new student replaces the one in use, unless that knows the same classes better.

@@ -5,6 +5,9 @@ import (
 	"errors"
 	"io/fs"
 	"maps"
+	"regexp"
+	"slices"
+	"strings"
 )
 
 // namesFile is in a training's folder. It maps the classes of its student to the names that they have now.
@@ -72,6 +75,17 @@ func (n names) changes() map[string]string {
 		}
 	}
 	return changes
+}
+
+// current leaves out the sentences that call a class by an old name.
+func (n names) current(sentences []string) []string {
+	for own, now := range n {
+		if own != now {
+			old := regexp.MustCompile(`(^|\s)` + regexp.QuoteMeta(strings.ToValidUTF8(own, "")) + `($|[\s.,])`)
+			sentences = slices.DeleteFunc(sentences, old.MatchString)
+		}
+	}
+	return sentences
 }
 
 // rename gives answers the present names of their classes.

@@ -187,6 +187,9 @@ func (p *Project) Result(number int) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
+	if v := r.Verdict; v != nil {
+		v.Findings, v.Brief = names.current(v.Findings), names.current(v.Brief)
+	}
 	if m := w.Made; m != nil {
 		r.Train, r.Unlabelled, r.Student, r.Teacher, r.Warnings = m.Train, m.Unlabelled, m.Architecture, m.Teacher, m.Warnings
 		for _, class := range m.Classes {

@@ -111,32 +111,29 @@ func (p *Project) unpack(ctx context.Context, folder string, tell func(Unpacking
 	return disk.RemoveAll(loose)
 }
 
-func (p *Project) takeOut(ctx context.Context, archive string, u Upload, now *Unpacking, tell func(Unpacking)) error {
-	splits, err := dataset.Splits(ctx, archive)
+func (p *Project) takeOut(ctx context.Context, archive string, u Upload, now *Unpacking, tell func(Unpacking)) (err error) {
+	options := dataset.SourceOptions{Loose: u.Heap}
+	if u.Class != "" { // the user has said what all of them are
+		options.Labels = dataset.LabelsNone
+	}
+	parts, err := dataset.OpenParts(ctx, archive, options)
+	if errors.Is(err, dataset.ErrNotClasses) && u.Heap { // the page has no flag to say what they are
+		now.Notes = append(now.Notes, "its folders do not look like classes, so its pictures are unsorted")
+		parts, err = dataset.OpenParts(ctx, archive, dataset.SourceOptions{Labels: dataset.LabelsNone})
+	}
 	if err != nil {
 		return err
 	}
-	if len(splits) == 0 {
-		splits = []dataset.Split{{Place: archive}}
-	}
-	for _, split := range splits {
-		if err := p.takeSplit(ctx, split.Place, filepath.Dir(archive), u, now, tell); err != nil {
+	defer func() { err = errors.Join(err, parts.Close()) }()
+	for _, part := range parts {
+		if err := p.takePart(ctx, part, filepath.Dir(archive), u, now, tell); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (p *Project) takeSplit(ctx context.Context, place, folder string, u Upload, now *Unpacking, tell func(Unpacking)) (err error) {
-	options := dataset.SourceOptions{Loose: u.Heap}
-	if u.Class != "" { // the user has said what all of them are
-		options.Labels = dataset.LabelsNone
-	}
-	s, err := dataset.OpenSourceWith(ctx, place, options)
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, s.Close()) }()
+func (p *Project) takePart(ctx context.Context, s *dataset.Source, folder string, u Upload, now *Unpacking, tell func(Unpacking)) error {
 	leave := func(origin, reason string) {
 		if len(now.LeftOut) < mostTold {
 			now.LeftOut = append(now.LeftOut, LeftOut{plain.Short(strings.TrimPrefix(origin, folder+string(filepath.Separator))), plain.Short(reason)})

@@ -44,7 +44,8 @@ function pair(r) {
 
 function advice(v) {
   const can = {
-    train: ["Train further", () => plan("further")], known: ["Train again", () => plan("known")], pictures: ["Label more", () => open(state.album.findings.next ? { show: "next" } : undefined)],
+    train: ["Train further", () => plan("further")], known: ["Train again", () => plan("known")],
+    pictures: state.album.unsorted && ["Label more", () => open({ show: "next" })],
   };
   const rows = (v?.actions ?? []).map(({ action, text }) => make("li", { text }, can[action] ? button(...can[action], { className: "small" }) : ""));
   fill(get("advice"), rows.length ? [make("h3", { text: "What would help" }), make("ul", {}, ...rows)] : []);
@@ -71,7 +72,7 @@ async function more(id) {
 
 function mistake(m) {
   const [guess] = m.guesses, item = make("li", {}, thumb(m, m.name),
-    make("p", {}, "Labelled ", make("b", { text: m.class }), make("br"), `Taken for ${guess.class} (${percent(guess.probability)})`));
+    make("p", { title: `Labelled ${m.class}, taken for ${guess.class}` }, make("b", { text: m.class }), make("br"), `${percent(guess.probability)} ${guess.class}`));
   if (state.classes.some((c) => c.name === guess.class)) {
     item.append(button(`It is ${guess.class}`, async () => {
       if (await change("/label", [{ class: m.class, name: m.name, to: guess.class }])) item.remove();
