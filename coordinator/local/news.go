@@ -39,9 +39,13 @@ func (n *news) tell(events []cluster.Event, to Display) {
 // LookNews shows the progress of a teacher's look: a line every 10 seconds. The zero value is ready.
 type LookNews struct{ last time.Time }
 
-// Tell takes the newest status, which may be nil.
+// Tell takes the newest status, which may be nil. A display with the method Look gets each one instead of lines.
 func (n *LookNews) Tell(l *wire.LookStatus, to Display) {
 	const often = 10 * time.Second
+	if bar, ok := to.(interface{ Look(*wire.LookStatus) }); ok && l != nil {
+		bar.Look(l)
+		return
+	}
 	switch {
 	case l == nil || l.ImagesPerSecond == 0:
 	case n.last.IsZero():

@@ -181,6 +181,7 @@ func (s *Studio) follow(ctx context.Context, run string, display local.Display, 
 			s.notice(r.Reason)
 		}
 		s.change(func(t *Training) { t.Stage, t.Doing = stageTraining, "" })
+		new(local.LookNews).Tell(r.Look, display)
 	})
 	if s.closing() {
 		return nil, nil

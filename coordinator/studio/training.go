@@ -312,6 +312,10 @@ func (d *display) Notice(text string) {
 	}
 }
 
+func (d *display) Look(l *wire.LookStatus) {
+	d.studio.change(func(t *Training) { t.Doing, t.Done, t.Total = "the teacher looks at the pictures", l.Seen, l.Images })
+}
+
 func (d *display) Close() {
 	d.studio.change(func(t *Training) { t.Stage, t.Left = stageJudging, 0 })
 }

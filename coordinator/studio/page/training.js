@@ -72,7 +72,7 @@ form.addEventListener("submit", async (event) => {
 });
 
 function stageOf(t) {
-  switch (t.stage) {
+  switch (t.stage === "training" && !t.step && t.doing ? "preparing" : t.stage) {
     case "preparing": return [t.doing ? `${capital(t.doing)}${t.total ? `: ${whole(t.done)} of ${whole(t.total)}` : " …"}` : "Getting ready …", t.total ? t.done / t.total : 0];
     case "training": return [!t.step ? "Starting …" : t.stopping ? "Stopping, with the best student so far …" : `Training: ${duration(t.left)} left`, t.steps ? t.step / t.steps : 0];
     case "judging": return ["Measuring the student …", 1];

@@ -17,10 +17,11 @@ import (
 	"pupil/internal/tools/testbucket"
 	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testfile"
+	"pupil/internal/tools/testmodel"
 	"pupil/storage"
 )
 
-// TestStudioOnCluster trains on a cluster from the page, with a token that may submit. The studio is killed meanwhile, and the student is that of a run
+// TestStudioOnCluster trains on a cluster from the page, with a teacher and a token that may submit. The studio is killed meanwhile, and the student is that of a run
 // on one machine. Another training is stopped, and leaves its best student. Nobody's pictures are left at the cluster.
 func TestStudioOnCluster(t *testing.T) {
 	t.Parallel()
@@ -30,6 +31,9 @@ func TestStudioOnCluster(t *testing.T) {
 		for n := range each {
 			stripes(t, filepath.Join(project, "pictures", class, fmt.Sprint(n, ".png")), down == 1, uint64(n))
 		}
+	}
+	for n := range 4 {
+		stripes(t, filepath.Join(project, "pictures", "unlabelled", fmt.Sprint(n, ".png")), n%2 == 1, uint64(each+n))
 	}
 	choices := `{"minutes": 0.1, "overrides": {"student.width": "0.25", "epochs": "60", "checkpoint.every": "20"}}`
 	testfile.Write(t, filepath.Join(project, "studio.json"), []byte(choices))
@@ -41,7 +45,7 @@ func TestStudioOnCluster(t *testing.T) {
 	if out, messages, code := c.Do("tokens", "add", "anna", "--role", "submitter", "--out", token); code != 0 {
 		t.Fatalf("exit code %d\n%s%s", code, out, messages)
 	}
-	there := []string{"--cluster", shared, "--coordinator", c.APIs[0], "--token-file", token}
+	there := []string{"--cluster", shared, "--coordinator", c.APIs[0], "--token-file", token, "--teacher", testmodel.Folder(t, "dinov2")}
 
 	studio, url := startStudio(t, project, there...)
 	page := newStudioPage(url)
@@ -68,7 +72,9 @@ func TestStudioOnCluster(t *testing.T) {
 
 	run := testbucket.Open(t, "file://"+shared)
 	left, err := run.List(t.Context(), "")
-	if err != nil || slices.ContainsFunc(left, func(o storage.Object) bool { return strings.Contains(o.Key, "/pictures/") }) {
+	if err != nil || slices.ContainsFunc(left, func(o storage.Object) bool {
+		return strings.Contains(o.Key, "/pictures/") || strings.Contains(o.Key, "/features/")
+	}) {
 		t.Errorf("at the cluster there are %v, %v", left, err)
 	}
 	var summary struct {
