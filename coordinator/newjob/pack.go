@@ -161,6 +161,9 @@ func (m *maker) openLabelled(ctx context.Context) (dataset.Parts, error) {
 	for _, line := range parts.Describe() {
 		m.Notice(line)
 	}
+	if at := slices.IndexFunc(parts[0].Classes, check.IsHeap); at >= 0 {
+		m.Notice(fmt.Sprintf("  %s is no class: its pictures have no label", parts[0].Classes[at]))
+	}
 	m.tellOthers(parts[0])
 	useful := dataset.Parts{parts[0]}
 	for _, s := range parts[1:] {

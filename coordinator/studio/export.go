@@ -55,8 +55,11 @@ type facts struct {
 	Bytes    int64    `json:"bytes"`
 	Accuracy *float64 `json:"accuracy"` // null: not measured
 	HeldOut  bool     `json:"held_out"` // it was measured on pictures that the student was not trained on
-	Usage    string   `json:"usage"`
-	Notes    []string `json:"notes"`
+	Shorter  *struct {
+		Same float64 `json:"same"`
+	} `json:"shorter"` // of int8: the share of pictures that get the same class as in float32
+	Usage string   `json:"usage"`
+	Notes []string `json:"notes"`
 }
 
 // exportFacts keeps the facts of exports, since making one takes seconds.

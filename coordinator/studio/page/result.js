@@ -110,6 +110,9 @@ watchStudents((all, r) => {
   table(all, r);
   fill(get("pair"), r.error ? [] : pair(r));
   const findings = (r.verdict?.brief ?? r.verdict?.findings ?? []).filter((f) => !f.includes(r.verdict.mistakes || "\n"));
+  if (r.unlabelled && r.accuracy?.accuracy != null) {
+    findings.push("The held-out pictures are among those that you labelled. If you accepted mostly sure guesses, they are the easy ones, and other pictures will do worse.");
+  }
   if (left.length) findings.push(`${count(left.length, "picture was", "pictures were")} left out: ${left.slice(0, 3).map((l) => `${l.picture} (${l.reason})`).join(", ")}${left.length > 3 ? ", …" : "."}`);
   fill(get("findings"), [...findings.map((text) => make("p", { text })), ...(r.warnings ?? []).map((text) => make("p", { className: "quiet", text: `Warning: ${text}` }))]);
   advice(r.verdict);

@@ -104,7 +104,8 @@ function row(number, e) {
     size.className = "n";
     say(size, bytes(f.bytes));
     if (f.held_out) accuracy.className = "n";
-    say(accuracy, f.held_out ? `${(100 * f.accuracy).toFixed(1)}% right` : "not measured");
+    say(accuracy, f.held_out ? `${(100 * f.accuracy).toFixed(1)}% right` : f.shorter ? `${percent(f.shorter.same)} the same` : "as the student");
+    accuracy.title = f.held_out ? "Of the held-out pictures" : "Its answers, compared with the student's: no picture was held out";
     item.append(make("details", {}, make("summary", { text: "How to run it" }), make("pre", { text: f.usage, tabindex: 0 }),
       ...(f.notes ?? []).map((text) => make("p", { className: "quiet", text }))));
   }, (error) => {
