@@ -137,6 +137,11 @@ e2e-k8s: $(KUBERNETES)/whole ## the Helm chart on a real API server, from the re
 	cd deploy/check/cluster && $(GO) mod tidy -diff && $(GO) vet -trimpath ./... && \
 		PUPIL_KUBERNETES=$(KUBERNETES) $(GO) test -trimpath -count=1 ./...
 
+.PHONY: e2e-slurm
+e2e-slurm: ## the sbatch script on two Slurm nodes in network namespaces, through two time limits (2 minutes; needs root, gets Slurm)
+	@.ci/apt slurmctld slurmd slurm-client munge iproute2 procps
+	$(GO) test -count=1 -tags slurm -run Slurm -v ./internal/tools/testcluster
+
 .PHONY: pictures
 pictures: ## take the pictures of docs/monitoring.md anew, of a run in a browser (5 minutes; gets Chromium)
 	SHOTS=$(CURDIR)/docs $(GO) test -count=1 -timeout 20m -tags e2e -run 'Dash$$' -v ./internal/tools/testcluster

@@ -31,6 +31,8 @@ var matrix = []struct {
 	{name: "external NATS", values: `nats: {external: {url: "tls://nats.example:4222", existingSecret: nats}}`, outside: []string{"Secret/nats"}},
 	{name: "StatefulSet", values: `workers: {kind: StatefulSet, replicas: 7, cache: {persistent: true, className: fast}, threads: 3}`},
 	{name: "StatefulSet without a cache", values: `workers: {kind: StatefulSet, cache: {sizeGB: 0}, podDisruptionBudget: {maxUnavailable: 0}}`},
+	{name: "hub", values: `workers: {hub: {enabled: true}}`},
+	{name: "private models", values: privateModels, outside: []string{"Secret/hub", "PersistentVolumeClaim/models"}},
 	{name: "spot", values: `workers: {spot: true, graceSeconds: 20, tolerations: [{key: mine, operator: Exists}],
   podDisruptionBudget: {maxUnavailable: 25%}, autoscaling: {enabled: true, maxReplicas: 40}}`},
 	{name: "mesh, no metrics from outside", values: `{coordinators: {dataPlane: mesh}, networkPolicy: {metricsFrom: [], commandsFrom: [{namespaceSelector: {}}]}}`},

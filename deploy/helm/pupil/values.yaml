@@ -87,6 +87,14 @@ workers:
     sizeGB: 10 # 0: none
     persistent: false # with a StatefulSet
     className: null
+  hub: # for models from Hugging Face that submit could not copy into the run's storage
+    enabled: false
+    existingSecret: "" # with the key token, for gated and private models
+    endpoint: "" # of a mirror
+    ports: [443] # which the network policy opens
+    cache:
+      sizeGB: 10 # of each pod's own
+      existingClaim: "" # ReadWriteMany; instead, one cache that all workers share and that outlives them
   spot: false # tolerate the nodes that clouds take away at any time
   nodeSelector: {}
   tolerations: []

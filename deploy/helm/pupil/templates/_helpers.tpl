@@ -155,6 +155,11 @@ capabilities: {drop: [ALL]}
 {{- end }}
 {{- end -}}
 
+{{/* workers.hub with its defaults, which an upgrade with --reuse-values does not add. */}}
+{{- define "pupil.hub" -}}
+{{ mergeOverwrite (dict "ports" (list 443) "cache" (dict "sizeGB" 10)) (.Values.workers.hub | default dict) | toYaml }}
+{{- end -}}
+
 {{/* Where traces go. */}}
 {{- define "pupil.tracingArgs" -}}
 {{- with .Values.tracing.endpoint }}

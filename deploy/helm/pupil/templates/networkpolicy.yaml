@@ -67,6 +67,13 @@ spec:
 {{- end }}
   egress:
     {{- include "pupil.egress" (list . "worker") | nindent 4 }}
+{{- $hub := include "pupil.hub" . | fromYaml }}
+{{- if $hub.enabled }}
+    - ports:
+{{- range $hub.ports }}
+        - port: {{ . }}
+{{- end }}
+{{- end }}
     - ports: [{port: 7070}{{ if not $external }}, {port: 4222}{{ end }}]
       to:
         - podSelector:

@@ -3,6 +3,7 @@
 {{- $set := eq $w.kind "StatefulSet" }}
 {{- $keepsCache := and $set $w.cache.persistent (gt (int $w.cache.sizeGB) 0) }}
 {{- $mesh := eq (include "pupil.mesh" .) "true" }}
+{{- $hub := include "pupil.hub" . | fromYaml }}
 apiVersion: apps/v1
 kind: {{ $w.kind }}
 metadata:
@@ -96,6 +97,16 @@ spec:
             - {name: HOME, value: /tmp}
             - {name: PUPIL_CACHE_DIR, value: /var/cache/pupil}
             - {name: PUPIL_CACHE_SIZE, value: {{ if $w.cache.sizeGB }}{{ $w.cache.sizeGB }}GB{{ else }}"0"{{ end }}}
+{{- if $hub.enabled }}
+            - {name: HF_HOME, value: /var/cache/huggingface}
+{{- with $hub.endpoint }}
+            - {name: HF_ENDPOINT, value: {{ . | quote }}}
+{{- end }}
+{{- with $hub.existingSecret }}
+            - name: HF_TOKEN
+              valueFrom: {secretKeyRef: {name: {{ . }}, key: token}}
+{{- end }}
+{{- end }}
             {{- include "pupil.storageEnv" . | nindent 12 }}
             {{- include "pupil.tracingEnv" . | nindent 12 }}
 {{- with $w.extraEnv }}
@@ -123,6 +134,9 @@ spec:
           resources: {{- toYaml $w.resources | nindent 12 }}
           volumeMounts:
             - {name: cache, mountPath: /var/cache/pupil}
+{{- if $hub.enabled }}
+            - {name: models, mountPath: /var/cache/huggingface}
+{{- end }}
             - {name: secrets, mountPath: /etc/pupil/secrets, readOnly: true}
 {{- if .Values.tls.enabled }}
             - {name: tls, mountPath: /etc/pupil/tls, readOnly: true}
@@ -133,6 +147,14 @@ spec:
 {{- if not $keepsCache }}
         - name: cache
           emptyDir: {sizeLimit: {{ add1 (int $w.cache.sizeGB) }}G}
+{{- end }}
+{{- if $hub.enabled }}
+        - name: models
+{{- with $hub.cache.existingClaim }}
+          persistentVolumeClaim: {claimName: {{ . }}}
+{{- else }}
+          emptyDir: {sizeLimit: {{ int $hub.cache.sizeGB }}G}
+{{- end }}
 {{- end }}
         {{- include "pupil.secretVolume" (list (include "pupil.secret" .) "secrets" "worker-token" "metrics-token") | nindent 8 }}
 {{- if .Values.tls.enabled }}
