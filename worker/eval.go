@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"path/filepath"
+"time"
 
 	"github.com/spf13/cobra"
 
@@ -22,7 +23,7 @@ import (
 type judgement struct {
 	use
 	full, corruptions bool
-	write             bool
+	write, progress bool
 	html, teacher     string
 	jobFile           string
 	train, test       []string
@@ -55,6 +56,7 @@ func evalCommand() *cobra.Command {
 	f.BoolVar(&j.full, "full", false, "measure everything, of a run too")
 	f.BoolVar(&j.corruptions, "corruptions", true, "of everything, also what is left under corruptions; of a transformer only if given")
 	f.BoolVar(&j.write, "write", false, "leave in the RUN what coordinator run leaves there, and a cluster does not: a classifier\nbeside the student, where it has none, and "+student.MistakesFile+", its surest mistakes")
+	f.BoolVar(&j.progress, "progress", false, "report every 5 seconds how far the evaluation of a RUN is, also when standard error is no terminal")
 	f.StringVar(&j.html, "html", "", "file to write a page to: accuracy, weakest classes, mistakes, and all other figures")
 	f.StringArrayVar(&j.train, "train", nil, "labelled images that classifiers learn from (repeatable)")
 	f.StringArrayVar(&j.test, "test", nil, "labelled images that are judged (repeatable)")
@@ -114,7 +116,12 @@ func (j *judgement) run(cmd *cobra.Command, from string) error {
 	if j.write {
 		c.Run = folder
 	}
+	stop := func() {}
+	if _, terminal := config.Terminal(cmd.ErrOrStderr()); terminal || j.progress {
+		c.Progress, stop = reportStatus(5*time.Second, func(status string) { printLine(cmd)("note: " + status) })
+	}
 	report, err := student.EvaluateRun(cmd.Context(), opened, trained, c)
+	stop()
 	if err != nil {
 		return err
 	}

@@ -361,7 +361,7 @@ func runFields() []Field {
 		{
 			Path: "evaluate.quick", Type: TypeBoolean, Default: "false",
 			Meaning: "Measures samples of all classes, in a minute or two: 10,000 training images (2,000 for the teacher; or bank), " +
-				"and 1,000 held-out ones for the teacher and the untrained student.",
+				"and 1,000 held-out ones for the teacher and the untrained student. Above 300 classes it fits no linear probes; above 2,000 it is always on.",
 		},
 	}
 }

@@ -5,7 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"os/exec"
+	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -14,7 +14,7 @@ import (
 
 	"pupil/coordinator/control"
 	"pupil/coordinator/wire"
-	"pupil/internal/system"
+	"pupil/internal/workercmd"
 )
 
 // supervisor starts the worker processes of a run, and looks after them. One that dies is replaced by a new one, a bounded number of times.
@@ -164,29 +164,24 @@ func (e *execution) evaluate(ctx context.Context, s *Summary) error {
 		doing = "there are no held-out images to evaluate on (dataset.test)"
 	}
 	e.config.Display.Notice(doing)
-	binary, err := WorkerBinary(e.config.WorkerBinary)
+	input, life, err := os.Pipe() // as for a worker: it ends with this process
 	if err != nil {
 		return err
 	}
-	var out, messages bytes.Buffer
-	cmd := exec.CommandContext(ctx, binary, "eval", e.place.where, "--json", "--write", "--end-with-stdin",
-		"--threads", strconv.Itoa(e.config.Workers*e.config.Threads))
-	cmd.Env = WorkerEnvironment()
-	cmd.Stdout, cmd.Stderr = &out, &messages
-	cmd.SysProcAttr = system.OwnGroup()
-	life, err := cmd.StdinPipe() // as for a worker: it ends with this process
-	if err != nil {
-		return err
-	}
+	defer input.Close()
 	defer life.Close()
-	if err := cmd.Run(); err != nil && ctx.Err() != nil {
+	var out bytes.Buffer
+	cmd := workercmd.Command{
+		Binary: e.config.WorkerBinary, Detached: true, In: input, Out: &out, Note: e.config.Display.Notice,
+		Args: []string{"eval", e.place.where, "--json", "--write", "--progress", "--end-with-stdin", "--threads", strconv.Itoa(e.config.Workers * e.config.Threads)},
+	}
+	if err := cmd.Run(ctx); err != nil && ctx.Err() != nil {
 		return fmt.Errorf("training is done, but the evaluation was interrupted; make it with: %s", e.hint())
 	} else if err != nil && e.config.Spec.Dataset.Test == "" {
-		e.config.Display.Notice("no classifier was made: " + string(bytes.TrimSpace(messages.Bytes())))
+		e.config.Display.Notice("no classifier was made: " + err.Error())
 		return nil // nobody has asked for an evaluation
 	} else if err != nil {
-		return fmt.Errorf("training is done, but the evaluation failed: %w: %s\ntry it again with: %s", err,
-			bytes.TrimSpace(messages.Bytes()), e.hint())
+		return fmt.Errorf("training is done, but the evaluation failed: %w\ntry it again with: %s", err, e.hint())
 	}
 	var v evaluation
 	if err := json.Unmarshal(out.Bytes(), &v); err != nil {

@@ -49,6 +49,9 @@ func Check(ctx context.Context, s *job.Spec, stores bool) *Findings {
 		f.fault("batch: is %d, but dataset.train holds %s; give %d or fewer", s.Batch, plural.Count(m.Count, "image"), m.Count)
 	}
 	f.labels(s, m)
+	if err := job.CheckHeadSize(m.Count, len(m.Classes)); err != nil && s.FitsHead() {
+		f.fault("teacher.head: %v; train on the labels alone", err)
+	}
 	if test != nil {
 		f.compare(m.Classes, test.Manifest().Classes)
 	}
@@ -141,7 +144,11 @@ func (f *Findings) compare(train, test []string) {
 }
 
 func without(a, b []string) []string {
-	return slices.DeleteFunc(slices.Clone(a), func(name string) bool { return slices.Contains(b, name) })
+	b = slices.Sorted(slices.Values(b))
+	return slices.DeleteFunc(slices.Clone(a), func(name string) bool {
+		_, found := slices.BinarySearch(b, name)
+		return found
+	})
 }
 
 // list names some of many.

@@ -65,7 +65,11 @@ func (c *Classifier) Own() bool { return c.head == nil && c.words == nil }
 
 // Knows says whether the classifier can name all of some classes.
 func (c *Classifier) Knows(classes []string) bool {
-	return !slices.ContainsFunc(classes, func(name string) bool { return !slices.Contains(c.Classes, name) })
+	known := make(map[string]bool, len(c.Classes))
+	for _, name := range c.Classes {
+		known[name] = true
+	}
+	return !slices.ContainsFunc(classes, func(name string) bool { return !known[name] })
 }
 
 // Probabilities are those of the classes.

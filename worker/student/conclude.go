@@ -12,6 +12,8 @@ import (
 
 // conclude tells how good the classifier is that the run leaves, and what that means.
 func (e *evaluation) conclude(ctx context.Context, m *Model, present *Classifier, trained measured, r *Report) error {
+	e.network = "the student"
+	e.report("its classifier")
 	c, training, err := e.classifier(ctx, m, present, trained.training)
 	if err != nil || c == nil {
 		return err
@@ -24,6 +26,7 @@ func (e *evaluation) conclude(ctx context.Context, m *Model, present *Classifier
 		w.Source = wire.OwnClassifier
 	}
 	f := verdict.Figures{Spec: e.job.Spec, Taught: e.taught, Missing: e.missing, Known: e.known, Trained: e.job.Data.Count(), Classes: len(e.job.Data.Manifest().Classes)}
+	f.NoProbes = !e.plan.Probes
 	test := trained.test.Pick(e.unknown(trained.test))
 	if err := e.keepDetector(ctx, m, c, trained.training, test); err != nil {
 		return err
@@ -33,7 +36,7 @@ func (e *evaluation) conclude(ctx context.Context, m *Model, present *Classifier
 		share := float64(Right(guesses, test, e.classes)) / float64(w.Images)
 		guessing := mostFrequent(test.Labels)
 		w.Accuracy, w.Margin, w.Guessing = &share, verdict.Margin(share, w.Images), &guessing
-		if n := e.sizes(quickTeacher).test; n > 0 && n < e.test.Count() && (r.Probe.Untrained != nil || e.teacher != nil) {
+		if n := e.plan.Teacher.Test; n > 0 && n < e.test.Count() && (e.untrained != nil || e.teacher != nil) {
 			w.PeerImages = n
 		}
 		w.Untrained, w.Teacher = e.untrained, e.teacher
@@ -71,17 +74,10 @@ func (e *evaluation) classifier(ctx context.Context, m *Model, present *Classifi
 	case len(slices.Compact(slices.Sorted(slices.Values(training.Labels)))) < 2:
 		return nil, nil, nil
 	}
-	config := DefaultProbeConfig()
-	v, err := ChoosePenalty(training, config, e.Threads)
+	h, err := e.fitHead(m, training)
 	if err != nil {
 		return nil, nil, fmt.Errorf("fit a classifier: %w", err)
 	}
-	config.C = v.C
-	h, _, err := FitHead(m, training, e.classes, config, e.Threads)
-	if err != nil {
-		return nil, nil, fmt.Errorf("fit a classifier: %w", err)
-	}
-	h.Validated = &v.Accuracy
 	if e.fitted = present == nil || present.Own(); e.fitted && e.Run != nil {
 		if err := h.Save(ctx, m.Folder, HeadFile); err != nil {
 			return nil, nil, fmt.Errorf("save the classifier: %w", err)
@@ -89,6 +85,29 @@ func (e *evaluation) classifier(ctx context.Context, m *Model, present *Classifi
 	}
 	c, err := m.Classifier(h)
 	return c, h.Validated, err
+}
+
+// fitHead fits a probe whose penalty is chosen by cross-validation, or takes the means of the classes where the plan has no probes.
+func (e *evaluation) fitHead(m *Model, training Features) (*Head, error) {
+	if !e.plan.Probes {
+		means, err := fitMeans(training)
+		if err != nil {
+			return nil, err
+		}
+		return means.head(m, training, e.classes)
+	}
+	config := DefaultProbeConfig()
+	v, err := ChoosePenalty(training, config, e.Threads)
+	if err != nil {
+		return nil, err
+	}
+	config.C = v.C
+	h, _, err := FitHead(m, training, e.classes, config, e.Threads)
+	if err != nil {
+		return nil, err
+	}
+	h.Validated = &v.Accuracy
+	return h, nil
 }
 
 // saveThreshold keeps what the classifier needs to say "none of these": with a head that was fitted now, or beside the student.

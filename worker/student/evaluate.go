@@ -41,6 +41,7 @@ type Accuracies struct {
 type EvaluateConfig struct {
 	Threads int
 	Cache   *featurecache.Cache // see Model.Cache
+	Progress func(status string) // is told what the evaluation is doing, after each batch of images; may be nil
 
 	// Run gets what a finished run leaves for its user and does not have yet: a classifier beside the student, and the sheet of the
 	// surest mistakes. nil: nothing is written.
@@ -57,6 +58,7 @@ func Evaluate(ctx context.Context, j *setup.Job, folder storage.Bucket, threads 
 // EvaluateRun is Evaluate, and can also leave in the run what its user needs.
 func EvaluateRun(ctx context.Context, j *setup.Job, folder storage.Bucket, c EvaluateConfig) (*Report, error) {
 	e := evaluation{EvaluateConfig: c, job: j, classes: j.Data.Manifest().Classes}
+	e.plan = j.Spec.Evaluate.Plan(len(e.classes))
 	r := &Report{}
 	var err error
 	if e.test, err = j.OpenTest(ctx); err != nil {
@@ -85,8 +87,14 @@ func EvaluateRun(ctx context.Context, j *setup.Job, folder storage.Bucket, c Eva
 		return nil, err
 	}
 	var trained measured
-	if e.judges() || present == nil || !present.Knows(e.classes) { // else there is nothing to learn from the images
-		if trained, err = e.measure(ctx, m, e.sizes(quickStudent)); err != nil {
+	sample, headless := e.plan.Student, present == nil || !present.Knows(e.classes)
+	if headless && !e.plan.Probes { // a head needs images of each class
+		const each = 5
+		sample.Training = max(sample.Training, each*len(e.classes))
+	}
+	if e.judges() || headless { // else there is nothing to learn from the images
+		e.network = "the student"
+		if trained, err = e.measure(ctx, m, sample); err != nil {
 			return nil, fmt.Errorf("evaluate the student: %w", err)
 		}
 	}
@@ -115,6 +123,7 @@ func (e *evaluation) openTeacher() (m *Model, err error) {
 // baselines measures what a trained student is compared with.
 func (e *evaluation) baselines(ctx context.Context, r *Report) error {
 	j := e.job
+	e.network = "the teacher"
 	if j.Spec.FitsHead() {
 		if err := e.teacherWithHead(ctx); err != nil {
 			return fmt.Errorf("evaluate the teacher: %w", err)
@@ -124,17 +133,21 @@ func (e *evaluation) baselines(ctx context.Context, r *Report) error {
 		if err != nil {
 			return err
 		}
-		m, err := e.measure(ctx, teacher, e.sizes(quickTeacher))
+		m, err := e.measure(ctx, teacher, e.plan.Teacher)
 		if err != nil {
 			return fmt.Errorf("evaluate the teacher: %w", err)
 		}
 		r.KNN.Teacher, r.Probe.Teacher, e.teacher = m.knn, m.probe, m.top
 		if e.taught = m.top != nil; !e.taught {
-			if e.teacher, err = m.withHead(e.Threads); err != nil {
+			if e.teacher, err = e.withHead(m); err != nil {
 				return fmt.Errorf("evaluate the teacher: %w", err)
 			}
 		}
 	}
+	if !e.plan.Covers(e.plan.Untrained, len(e.classes)) {
+		return nil
+	}
+	e.network = "the untrained student"
 	start, err := j.State(ctx)
 	if err != nil {
 		return err
@@ -143,9 +156,9 @@ func (e *evaluation) baselines(ctx context.Context, r *Report) error {
 	if err != nil {
 		return err
 	}
-	untrained, err := e.measure(ctx, student, e.sizes(quickUntrained))
+	untrained, err := e.measure(ctx, student, e.plan.Untrained)
 	if err == nil {
-		e.untrained, err = untrained.withHead(e.Threads)
+		e.untrained, err = e.withHead(untrained)
 	}
 	if err != nil {
 		return fmt.Errorf("evaluate the untrained student: %w", err)
@@ -158,6 +171,8 @@ type evaluation struct {
 	EvaluateConfig
 
 	job     *setup.Job
+	plan job.EvaluationPlan
+	network string // that is being measured, for Progress
 	classes []string         // of the training images
 	test    *dataset.Dataset // nil: there is none
 	labels  []int            // of the held-out images, by their numbers; -1: the training images have no such class
@@ -241,26 +256,11 @@ func (e *evaluation) judges() bool {
 	return slices.ContainsFunc(e.labels, func(l int) bool { return l >= 0 })
 }
 
-// sizes are the numbers of images by which a network is judged; 0: all.
-type sizes struct{ training, test int }
-
-// The samples of evaluate.quick.
-var (
-	quickStudent   = sizes{training: 10000}
-	quickUntrained = sizes{training: 10000, test: 1000} // as much to learn from: with less it would look worse
-	quickTeacher   = sizes{training: 2000, test: 1000}
-)
-
-// sizes are those of the job, or quick ones where it wants these.
-func (e *evaluation) sizes(quick sizes) sizes {
-	v := e.job.Spec.Evaluate
-	switch {
-	case !v.Quick:
-		return sizes{training: v.Bank}
-	case v.Bank > 0:
-		quick.training = v.Bank
+// report tells what is being done with the network that is measured.
+func (e *evaluation) report(format string, args ...any) {
+	if e.Progress != nil {
+		e.Progress("evaluating " + e.network + ": " + fmt.Sprintf(format, args...))
 	}
-	return quick
 }
 
 // features are those of a dataset's images with labels that are indices of the training images' classes, up to a limit; 0: all.
@@ -271,6 +271,14 @@ func (e *evaluation) features(ctx context.Context, m *Model, d *dataset.Dataset,
 	if e.job.Spec.FitsHead() { // whose images may nearly all be without a label
 		set = set.Labelled()
 	}
+	kind := "training"
+	if d == e.test {
+		kind = "held-out"
+	}
+	c.Progress = func(done int) { e.report("%d %s images", done, kind) }
+	if set.Count > 0 {
+		c.Progress = func(done int) { e.report("%d of %d %s images", done, set.Count, kind) }
+	}
 	f, err := m.Collect(ctx, set, c)
 	e.cached += f.Cached
 	return f.Labelled(), err
@@ -278,31 +286,34 @@ func (e *evaluation) features(ctx context.Context, m *Model, d *dataset.Dataset,
 
 // measured is what one network reaches on the held-out images.
 type measured struct {
-	knn, probe *float64 // nil: no training image has a label
+	knn, probe *float64 // nil: no training image has a label, or the plan leaves it out
 	top        *float64 // accuracy of the logits; nil unless they stand for the dataset's classes
 
 	training, test Features
 }
 
-func (e *evaluation) measure(ctx context.Context, model *Model, n sizes) (m measured, err error) {
-	if m.training, err = e.features(ctx, model, e.job.Data, n.training); err != nil || !e.judges() {
+func (e *evaluation) measure(ctx context.Context, model *Model, n job.Sample) (m measured, err error) {
+	if m.training, err = e.features(ctx, model, e.job.Data, n.Training); err != nil || !e.judges() {
 		return m, err
 	}
-	if m.test, err = e.features(ctx, model, e.test, n.test); err != nil {
+	if m.test, err = e.features(ctx, model, e.test, n.Test); err != nil {
 		return m, err
 	}
 	if own, err := model.Classifier(nil); err == nil && own.Knows(e.met()) {
 		share := float64(Right(own.Guesses(m.test), m.test, e.classes)) / float64(len(m.test.Labels))
 		m.top = &share
 	}
-	if len(m.training.Labels) == 0 {
+	if len(m.training.Labels) == 0 || !e.plan.Covers(n, len(e.classes)) {
 		return m, nil
 	}
 	v := e.job.Spec.Evaluate
-	m.knn, m.probe = new(float64), new(float64)
-	if *m.knn, err = KNN(m.training, m.test, min(v.Neighbors, len(m.training.Labels)), v.Temperature, e.Threads); err != nil {
+	m.knn = new(float64)
+	e.report("nearest neighbours")
+	if *m.knn, err = KNN(m.training, m.test, min(v.Neighbors, len(m.training.Labels)), v.Temperature, e.Threads); err != nil || !e.plan.Probes {
 		return m, err
 	}
+	m.probe = new(float64)
+	e.report("linear probe")
 	*m.probe, err = Probe(m.training, m.test, DefaultProbeConfig(), e.Threads)
 	return m, err
 }
@@ -317,7 +328,7 @@ func (e *evaluation) teacherWithHead(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	test, err := e.features(ctx, teacher, e.test, e.sizes(quickTeacher).test)
+	test, err := e.features(ctx, teacher, e.test, e.plan.Teacher.Test)
 	if test = test.Pick(e.unknown(test)); err != nil || len(test.Labels) == 0 {
 		return err
 	}
@@ -328,16 +339,24 @@ func (e *evaluation) teacherWithHead(ctx context.Context) error {
 
 // withHead is the accuracy of a classifier that is fitted as a student's is. The probe's fixed penalty overfits many features of few images:
 // beside it, even a student that has learned nothing would look better.
-func (m measured) withHead(threads int) (*float64, error) {
+func (e *evaluation) withHead(m measured) (*float64, error) {
 	const enough = 1000 // images to choose the penalty by
-	if m.probe == nil {
+	if m.knn == nil {
 		return nil, nil
+	}
+	e.report("fitting a classifier")
+	if !e.plan.Probes {
+		means, err := fitMeans(m.training)
+		if err != nil {
+			return nil, err
+		}
+		return new(means.accuracy(m.test, e.Threads)), nil
 	}
 	config, sample := DefaultProbeConfig(), m.training
 	if len(sample.Labels) > enough {
 		sample = sample.Pick(dataset.SpreadLabels(sample.Labels, enough))
 	}
-	v, err := ChoosePenalty(sample, config, threads)
+	v, err := ChoosePenalty(sample, config, e.Threads)
 	if errors.Is(err, errSingles) {
 		return m.probe, nil
 	}
@@ -345,7 +364,7 @@ func (m measured) withHead(threads int) (*float64, error) {
 		return nil, err
 	}
 	config.C = v.C
-	accuracy, err := Probe(m.training, m.test, config, threads)
+	accuracy, err := Probe(m.training, m.test, config, e.Threads)
 	return &accuracy, err
 }
 

@@ -100,6 +100,7 @@ func (f Features) Reorder(places []int) Features {
 // Pick is some of the images, in the order of their indices.
 func (f Features) Pick(indices []int) Features {
 	p := Features{Width: f.Width, Outputs: f.Outputs}
+	p.Values, p.Logits = slices.Grow(p.Values, len(indices)*f.Width), slices.Grow(p.Logits, len(indices)*f.Outputs)
 	for _, i := range indices {
 		p.Values, p.Labels = append(p.Values, f.Row(i)...), append(p.Labels, f.Labels[i])
 		if f.Names != nil {

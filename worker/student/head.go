@@ -51,8 +51,14 @@ func FitHead(m *Model, train Features, classes []string, c ProbeConfig, threads 
 	if err != nil {
 		return nil, nil, err
 	}
+	h, err := p.head(m, train, classes)
+	return h, p, err
+}
+
+// head restates a probe that was fitted to some images for features that are not standardised.
+func (p *LinearProbe) head(m *Model, train Features, classes []string) (*Head, error) {
 	if len(p.Classes) < 2 {
-		return nil, nil, fmt.Errorf("all images are of the class %q; a head needs two or more", classes[p.Classes[0]])
+		return nil, fmt.Errorf("all images are of the class %q; a head needs two or more", classes[p.Classes[0]])
 	}
 	h := &Head{Width: train.Width, Student: m.Digest}
 	if len(train.Sums) > 0 {
@@ -66,7 +72,7 @@ func FitHead(m *Model, train Features, classes []string, c ProbeConfig, threads 
 		}
 		h.Bias = append(h.Bias, float32(b))
 	}
-	return h, p, h.check()
+	return h, h.check()
 }
 
 // unscaled are the weights and the intercept of class i for features that are not standardised.
@@ -127,6 +133,15 @@ func Softmax(logits []float64) []float64 {
 
 // Top lists the k most probable classes, the smaller index first among equals.
 func Top(classes []string, probabilities []float64, k int) []Guess {
+	if k == 1 && len(probabilities) > 0 { // sorting thousands of classes would take longer than the network
+		best := 0
+		for i, p := range probabilities {
+			if p > probabilities[best] {
+				best = i
+			}
+		}
+		return []Guess{{classes[best], probabilities[best]}}
+	}
 	order := make([]int, len(probabilities))
 	for i := range order {
 		order[i] = i

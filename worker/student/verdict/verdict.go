@@ -19,6 +19,7 @@ type Figures struct {
 	Classifier wire.Classifier
 	Spec       *job.Spec
 	Fitted     *float64         // accuracy of a classifier fitted to the trained student's features; nil: not measured
+	NoProbes bool // there are too many classes for linear probes
 	Taught     bool             // the teacher's own classifier knows the classes
 	Confused   []wire.Confusion // the most frequent first
 	Missing    []string         // classes of the held-out images that the training images lack
@@ -89,10 +90,22 @@ func Of(f Figures) *wire.Verdict {
 	v.Findings = append(v.Findings, fmt.Sprintf("Of %s that it was not trained on, the student classifies %s correctly (± %s).",
 		plural.Count(c.Images, "picture"), percent(*c.Accuracy), plural.Count(Points(c.Margin), "point")))
 	v.Findings = append(v.Findings, peers(c, v.Compared)...)
+	if f.NoProbes {
+		v.Findings = append(v.Findings, withoutProbes(f))
+	}
 	v.Brief = slices.Concat(caveats(f), progress(c, v), left(f), confusions(v))
 	v.Findings = append(v.Findings, v.Brief...)
 	v.Next = next(f, v)
 	return v
+}
+
+// withoutProbes says what the number of classes has changed.
+func withoutProbes(f Figures) string {
+	text := fmt.Sprintf("With %d classes, linear probes would take too long. ", f.Classes)
+	if f.Classifier.Untrained == nil {
+		return text + "The network before its training is not measured."
+	}
+	return text + "The network before its training is measured by the nearest class mean, which usually scores lower."
 }
 
 // gap is how much better than new images a student that does not overfit may know those of its training.
