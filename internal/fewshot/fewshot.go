@@ -143,24 +143,28 @@ func newFit(p Problem, without []bool) (f *fit, err error) {
 	return f, nil
 }
 
-// target is the share of a class in what is known of an image of the sample, divided by the number of images of which the same kind is known.
-func (f *fit) target(i, class int) (share, weight float64) {
+// target writes the shares of the classes in what is known of an image of the sample. It returns 1 over the number of images of which the same kind is known.
+func (f *fit) target(i int, shares []float64) (weight float64) {
+	clear(shares)
 	switch image := f.sample[i]; {
-	case f.Labels[image] == class:
-		return 1, 1 / float64(len(f.sample)-f.unlabelled)
 	case f.Labels[image] >= 0:
-		return 0, 1 / float64(len(f.sample)-f.unlabelled)
+		shares[f.Labels[image]] = 1
+		return 1 / float64(len(f.sample)-f.unlabelled)
 	case f.Hints != nil:
-		return f.Hints[image*f.Classes+class], hinted / float64(f.unlabelled)
+		copy(shares, f.Hints[image*f.Classes:])
+		return hinted / float64(f.unlabelled)
 	}
-	return 0, 0
+	return 0
 }
 
 // startAtCentroids points each class's weights at the mean of its images.
 func (f *fit) startAtCentroids() {
-	for cell := range f.logits {
-		share, weight := f.target(cell/f.Classes, cell%f.Classes)
-		f.logits[cell] = float32(share * weight)
+	shares := make([]float64, f.Classes)
+	for i := range f.sample {
+		weight := f.target(i, shares)
+		for k, share := range shares {
+			f.logits[i*f.Classes+k] = float32(share * weight)
+		}
 	}
 	kernel.Gemm(true, false, f.Classes, f.Width, len(f.sample), f.logits, f.Classes, f.x, f.Width, false, f.weights.values, f.Width, &f.ws)
 	normalise(f.weights.values, f.Width)
@@ -177,7 +181,12 @@ func softmax(logits, bias []float32, logP, p []float64) {
 	for k, v := range logits {
 		logP[k] = float64(v) + float64(bias[k])
 	}
-	top, sum := slices.Max(logP), 0.0
+	top, sum := logP[0], 0.0
+	for _, v := range logP { // slices.Max takes several times as long, for the sake of NaNs
+		if v > top {
+			top = v
+		}
+	}
 	for k := range logP {
 		logP[k] -= top
 	}
@@ -194,9 +203,11 @@ func softmax(logits, bias []float32, logP, p []float64) {
 // frequencies are those of the classes in the answers for unlabelled images, with one more image of each.
 func (f *fit) frequencies() []float64 {
 	counts := slices.Repeat([]float64{1}, f.Classes)
-	for cell, p := range f.p {
-		if f.Labels[f.sample[cell/f.Classes]] < 0 {
-			counts[cell%f.Classes] += p
+	for i, image := range f.sample {
+		if f.Labels[image] < 0 {
+			for k, p := range f.p[i*f.Classes:][:f.Classes] {
+				counts[k] += p
+			}
 		}
 	}
 	for k := range counts {
@@ -241,6 +252,7 @@ func (f *fit) descend(prior prior) {
 		excess[k] = elementary.Log(excess[k]) - log
 	}
 	gradient, biases, cost := f.logits, make([]float64, f.Classes), make([]float64, f.Classes)
+	shares := make([]float64, f.Classes)
 	for i, image := range f.sample {
 		p, logP, expected := f.p[i*f.Classes:][:f.Classes], f.logP[i*f.Classes:][:f.Classes], 0.0
 		clear(cost)
@@ -250,8 +262,8 @@ func (f *fit) descend(prior prior) {
 				expected += float64(p[k] * cost[k])
 			}
 		}
-		for k := range p {
-			share, weight := f.target(i, k)
+		weight := f.target(i, shares)
+		for k, share := range shares {
 			g := float64(weight*(p[k]-share)) + float64(p[k]*(cost[k]-expected))
 			gradient[i*f.Classes+k], biases[k] = float32(g), biases[k]+g
 		}

@@ -28,7 +28,7 @@ func Validate(ctx context.Context, p Problem) (share float64, tried int, err err
 				without.Labels[image] = -1
 			}
 		}
-		f, err := descended(ctx, without, nil)
+		f, err := fitFold(ctx, without)
 		if err != nil {
 			return 0, 0, err
 		}
@@ -46,6 +46,18 @@ func Validate(ctx context.Context, p Problem) (share float64, tried int, err err
 		}
 	}
 	return float64(right) / float64(max(1, tried)), tried, nil
+}
+
+// fitFold stops at the means of the classes if there are many: five whole fits would take minutes.
+func fitFold(ctx context.Context, p Problem) (*fit, error) {
+	const many = 300
+	if p.Classes <= many || len(p.Labels) == 0 {
+		return descended(ctx, p, nil)
+	}
+	if err := ctx.Err(); err != nil {
+		return nil, err
+	}
+	return newFit(p, nil)
 }
 
 func best(answer []float32) (class int) {
