@@ -48,6 +48,9 @@ func (m *maker) make(ctx context.Context, name string) error {
 	if err := m.chooseNetworks(ctx, &w); err != nil {
 		return err
 	}
+	if err := m.affordHead(&w); err != nil {
+		return err
+	}
 	if err := m.split(ctx, &w); err != nil { // with a teacher, few labels need no hold-out
 		return err
 	}
@@ -74,7 +77,7 @@ func (m *maker) make(ctx context.Context, name string) error {
 		return err
 	}
 	m.result.Summary = r.Summary()
-	m.result.Minutes += before
+	m.result.Minutes += before + w.HeadMinutes()
 	return m.write(r)
 }
 
@@ -111,6 +114,9 @@ func (m *maker) pack(ctx context.Context, w *recipe.Wish) error {
 			return err
 		}
 		heap, all.Refused = append(heap, more.Images...), append(all.Refused, more.Refused...)
+	}
+	if err := checkClasses(len(all.Images)+len(heap), len(all.Classes), heap != nil); err != nil {
+		return err
 	}
 	w.Head, w.Prompt = heap != nil, m.prompt()
 	return m.packAll(ctx, parts, heap, w)

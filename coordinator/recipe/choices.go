@@ -88,8 +88,8 @@ func (r *Recipe) write() {
 		f.set("checkpoint.metric", job.MetricHeldOut, "how it gets on with pictures that it never trains on, at each checkpoint")
 		f.set("checkpoint.keep_best", 1, "the best one stays")
 		f.set("evaluate.quick", true, "accuracies by samples at the end, which takes a minute instead of many")
-		if w.transfers() {
-			f.set("evaluate.bank", 2000, "training pictures among them")
+		if w.bank() > 0 {
+			f.set("evaluate.bank", w.bank(), "training pictures among them")
 		}
 	}
 }

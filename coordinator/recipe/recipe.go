@@ -151,13 +151,14 @@ func duration(lanes, threads int) float64 {
 // would learn more in it: Faster chooses that.
 func (r *Recipe) Fit(step, teacher float64) (enough bool) {
 	const training = 0.9 // share of the time that training may take; the rest is for start, checkpoints and evaluation
+	reserved := r.wish.Reserved + r.wish.HeadMinutes() + r.evaluationMinutes(step)
 	step *= r.share()
 	most := 300.0 // epochs, from where on more give next to nothing
 	if r.wish.Start != nil {
 		most = 100
 	}
 	perEpoch := math.Max(1, math.Floor(float64(r.wish.Pictures.Train)/float64(r.batch())))
-	budget := 60 * max(training*r.wish.Minutes-r.wish.Reserved, r.wish.Minutes/2) / perEpoch // seconds of a step, times epochs
+	budget := 60 * max(training*r.wish.Minutes-reserved, r.wish.Minutes/2) / perEpoch // seconds of a step, times epochs
 	epochs := budget / step
 	views := epochs // in which the teacher computes
 	r.write()

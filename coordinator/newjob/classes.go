@@ -1,0 +1,42 @@
+package newjob
+
+import (
+	"fmt"
+
+	"pupil/coordinator/job"
+	"pupil/coordinator/recipe"
+	"pupil/internal/task"
+)
+
+// checkClasses refuses more classes than a job can take, before any picture is read. sorts says that a teacher has to sort unlabelled pictures.
+func checkClasses(pictures, classes int, sorts bool) error {
+	if classes > job.MaxInitClasses {
+		return task.Usage(fmt.Errorf("the pictures have %d classes, and init takes at most %d; merge or leave out some, or write the job yourself (docs/job.md)",
+			classes, job.MaxInitClasses))
+	}
+	if err := job.CheckHeadSize(pictures, classes); err != nil && sorts {
+		return task.Usage(fmt.Errorf("%w; leave out the unlabelled pictures, or some classes", err))
+	}
+	return nil
+}
+
+// affordHead drops the default teacher where all pictures have labels, and so many classes that its head would take much of the time.
+func (m *maker) affordHead(w *recipe.Wish) error {
+	const share = 0.25 // of the minutes
+	if !w.Head || len(m.pile.heap) > 0 {
+		return nil
+	}
+	tooLarge := job.CheckHeadSize(w.Pictures.Train, len(w.Pictures.Classes))
+	switch minutes := w.HeadMinutes(); {
+	case m.Teacher != "" && tooLarge != nil:
+		return task.Usage(fmt.Errorf("--teacher: %w; give --teacher none", tooLarge))
+	case tooLarge != nil:
+		m.Notice(fmt.Sprintf("the student learns from the labels alone: %v", tooLarge))
+	case m.Teacher == "" && minutes > share*m.Minutes:
+		m.Notice(fmt.Sprintf("the student learns from the labels alone: with %d classes, a teacher needs --minutes %.0f or more", len(w.Pictures.Classes), minutes/share+0.5))
+	default:
+		return nil
+	}
+	w.Teacher, w.Head = nil, false
+	return nil
+}

@@ -1,0 +1,57 @@
+package recipe
+
+import (
+	"cmp"
+
+	"pupil/coordinator/job"
+)
+
+// With many classes, the work around the steps no longer fits into the share of the time that Fit leaves for it.
+
+// HeadMinutes is about how long the teacher's head takes to fit; 0 unless there are many classes.
+func (w Wish) HeadMinutes() float64 {
+	const (
+		sample = 20000  // labelled pictures that the fit uses at most, and unlabelled ones
+		pass   = 1.3e-6 // seconds for a picture and a class, with DINOv2's 384 features on a core of a Zen 5
+	)
+	classes, labelled := len(w.Pictures.Classes), 0
+	if !w.Head || classes <= job.ManyClasses {
+		return 0
+	}
+	for _, n := range w.Pictures.Classes {
+		labelled += n
+	}
+	pictures := min(cmp.Or(w.Labelled, labelled), sample)
+	if unlabelled := w.Pictures.Train - labelled; unlabelled > 0 {
+		pictures = 3 * (pictures + min(unlabelled, sample)) // they take three passes
+	}
+	return pass * float64(pictures) * float64(classes) / 60
+}
+
+// bank is the job's evaluate.bank.
+func (w Wish) bank() int {
+	if w.transfers() {
+		return 2000
+	}
+	return 0
+}
+
+// evaluationMinutes is about how long the student is measured, at checkpoints and at the end, if a step takes so many seconds on one machine; 0 unless
+// there are many classes.
+func (r *Recipe) evaluationMinutes(step float64) float64 {
+	const (
+		forward     = 1.0 / 3 // of a step
+		checkpoints = 4000    // pictures, of the few checkpoints of a job that is so short that they matter
+	)
+	p, classes := r.wish.Pictures, len(r.wish.Pictures.Classes)
+	if classes <= job.ManyClasses {
+		return 0
+	}
+	plan := job.Evaluate{Quick: true, Bank: r.wish.bank()}.Plan(classes)
+	size := func(s job.Sample) int { return min(s.Training, p.Train) + min(s.Test, p.Held) }
+	pictures := checkpoints + size(plan.Student)
+	if plan.Covers(plan.Untrained, classes) {
+		pictures += size(plan.Untrained)
+	}
+	return forward * step * float64(pictures) / float64(r.batch()) / 60
+}
