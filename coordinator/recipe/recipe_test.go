@@ -249,3 +249,15 @@ func TestStartFromGreyWeights(t *testing.T) {
 		t.Errorf("%d channels", got)
 	}
 }
+
+func TestManyClassesLeaveTimeToEvaluate(t *testing.T) {
+	for classes, want := range map[int]float64{250: 8, 2000: 7} {
+		r, err := recipe.Choose(recipe.Wish{Minutes: 1, Pictures: recipe.Pictures{Train: 10000, Held: 2000, Classes: alike(10000/classes, classes), Side: 16, Channels: 3}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if r.Fit(0.04, 0); r.Summary().Epochs != want {
+			t.Errorf("%d classes: %g epochs, want %g", classes, r.Summary().Epochs, want)
+		}
+	}
+}

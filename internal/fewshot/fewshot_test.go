@@ -176,3 +176,17 @@ func TestStraysByWords(t *testing.T) {
 		t.Errorf("%v, want %v: %v", got, want, err)
 	}
 }
+
+func TestValidateManyClasses(t *testing.T) {
+	p := Problem{Width: 32, Classes: 400}
+	for i := range 3 * p.Classes {
+		centre, noise := random.New(random.PurposeTest, 1, uint64(i/3)), random.New(random.PurposeTest, 2, uint64(i))
+		for range p.Width {
+			p.Features = append(p.Features, float32(centre.Normal()+0.3*noise.Normal()))
+		}
+		p.Labels = append(p.Labels, i/3)
+	}
+	if share, tried, err := Validate(t.Context(), p); err != nil || tried != 1200 || share < 0.99 {
+		t.Errorf("%v of %d, %v", share, tried, err)
+	}
+}

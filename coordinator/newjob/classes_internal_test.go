@@ -1,0 +1,37 @@
+package newjob
+
+import (
+	"errors"
+	"slices"
+	"testing"
+
+	"pupil/coordinator/recipe"
+	"pupil/internal/task"
+)
+
+func TestTooManyClasses(t *testing.T) {
+	for _, c := range []struct {
+		pictures, classes int
+		sorts, refused    bool
+	}{{1e6, 20000, false, false}, {1e5, 20001, false, true}, {5e5, 2000, true, false}, {1e4, 2001, true, true}, {6e5, 2000, true, true}} {
+		if err := checkClasses(c.pictures, c.classes, c.sorts); errors.Is(err, task.ErrUsage) != c.refused {
+			t.Errorf("%+v: %v", c, err)
+		}
+	}
+}
+
+func TestAffordHead(t *testing.T) {
+	for _, c := range []struct {
+		teacher        string
+		classes        int
+		minutes        float64
+		stays, refused bool
+	}{{"", 300, 0.1, true, false}, {"", 2000, 1, false, false}, {"", 2000, 5, true, false}, {"", 2001, 600, false, false}, {"mine", 2000, 1, true, false}, {"mine", 2001, 600, true, true}} {
+		var notices []string
+		w := recipe.Wish{Head: true, Teacher: &recipe.Model{}, Pictures: recipe.Pictures{Train: 5 * c.classes, Classes: slices.Repeat([]int{5}, c.classes)}}
+		err := quiet(t, Config{Teacher: c.teacher, Minutes: c.minutes}, &notices).affordHead(&w)
+		if (err != nil) != c.refused || w.Head != c.stays || (w.Teacher != nil) != c.stays || (len(notices) == 0) != c.stays {
+			t.Errorf("%+v: head %v, notices %q, %v", c, w.Head, notices, err)
+		}
+	}
+}
