@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"io"
 	"path/filepath"
-"time"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -23,7 +23,7 @@ import (
 type judgement struct {
 	use
 	full, corruptions bool
-	write, progress bool
+	write, progress   bool
 	html, teacher     string
 	jobFile           string
 	train, test       []string

@@ -1,8 +1,8 @@
 package job
 
 import (
-"cmp"
-"fmt"
+	"cmp"
+	"fmt"
 )
 
 // What the number of classes changes. The work on answers and classifiers grows with images times classes.

@@ -36,12 +36,23 @@ func (w Wish) bank() int {
 	return 0
 }
 
+// checkpoints is how many a job has.
+func (r *Recipe) checkpoints() int {
+	switch {
+	case len(r.wish.Pictures.Classes) > job.ManyClasses: // they are large, and slow to measure
+		return 4
+	case r.wish.transfers(): // its steps are so few that measuring each checkpoint would take a tenth of the time
+		return 8
+	}
+	return 20
+}
+
 // evaluationMinutes is about how long the student is measured, at checkpoints and at the end, if a step takes so many seconds on one machine; 0 unless
 // there are many classes.
 func (r *Recipe) evaluationMinutes(step float64) float64 {
 	const (
-		forward     = 1.0 / 3 // of a step
-		checkpoints = 4000    // pictures, of the few checkpoints of a job that is so short that they matter
+		forward = 1.0 / 3 // of a step
+		judged  = 1000    // pictures at each checkpoint
 	)
 	p, classes := r.wish.Pictures, len(r.wish.Pictures.Classes)
 	if classes <= job.ManyClasses {
@@ -49,7 +60,7 @@ func (r *Recipe) evaluationMinutes(step float64) float64 {
 	}
 	plan := job.Evaluate{Quick: true, Bank: r.wish.bank()}.Plan(classes)
 	size := func(s job.Sample) int { return min(s.Training, p.Train) + min(s.Test, p.Held) }
-	pictures := checkpoints + size(plan.Student)
+	pictures := r.checkpoints()*min(judged, p.Held) + size(plan.Student)
 	if plan.Covers(plan.Untrained, classes) {
 		pictures += size(plan.Untrained)
 	}

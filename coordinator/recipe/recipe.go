@@ -185,11 +185,7 @@ func (r *Recipe) Fit(step, teacher float64) (enough bool) {
 	r.epochs, r.minutes = epochs, (epochs*step-max(0, epochs-views)*step*teacher)*perEpoch/60
 	why := fmt.Sprintf("passes over the pictures: about %.0f min at %.2g s a step", math.Ceil(r.minutes), step)
 	r.file.set("epochs", epochs, why)
-	checkpoints := 20
-	if r.wish.transfers() { // its steps are so few that measuring each checkpoint would take a tenth of the time
-		checkpoints = 8
-	}
-	r.file.set("checkpoint.every", min(max(int(epochs*perEpoch)/checkpoints, 50), 1000), "steps; a run that was stopped goes on from there with --resume")
+	r.file.set("checkpoint.every", min(max(int(epochs*perEpoch)/r.checkpoints(), 50), 1000), "steps; a run that was stopped goes on from there with --resume")
 	return epochs >= r.net.least || teacher > dominant
 }
 

@@ -39,8 +39,8 @@ type Accuracies struct {
 
 // EvaluateConfig says how a run is evaluated.
 type EvaluateConfig struct {
-	Threads int
-	Cache   *featurecache.Cache // see Model.Cache
+	Threads  int
+	Cache    *featurecache.Cache // see Model.Cache
 	Progress func(status string) // is told what the evaluation is doing, after each batch of images; may be nil
 
 	// Run gets what a finished run leaves for its user and does not have yet: a classifier beside the student, and the sheet of the
@@ -171,8 +171,8 @@ type evaluation struct {
 	EvaluateConfig
 
 	job     *setup.Job
-	plan job.EvaluationPlan
-	network string // that is being measured, for Progress
+	plan    job.EvaluationPlan
+	network string           // that is being measured, for Progress
 	classes []string         // of the training images
 	test    *dataset.Dataset // nil: there is none
 	labels  []int            // of the held-out images, by their numbers; -1: the training images have no such class

@@ -19,7 +19,7 @@ type Figures struct {
 	Classifier wire.Classifier
 	Spec       *job.Spec
 	Fitted     *float64         // accuracy of a classifier fitted to the trained student's features; nil: not measured
-	NoProbes bool // there are too many classes for linear probes
+	NoProbes   bool             // there are too many classes for linear probes
 	Taught     bool             // the teacher's own classifier knows the classes
 	Confused   []wire.Confusion // the most frequent first
 	Missing    []string         // classes of the held-out images that the training images lack
