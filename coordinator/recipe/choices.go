@@ -263,6 +263,9 @@ func (r *Recipe) writeLoss() {
 	case w.Teacher == nil:
 	case w.Head:
 		f.set(term(job.TermKL, "learn the teacher's answers, which include the labels")+"features", job.FeaturesLogits, "")
+		if len(w.Pictures.Classes) > job.ManyClasses {
+			f.set("collapse.used_classes", 0, "of so many classes a student names only a few in its first hundreds of steps")
+		}
 		return
 	case w.answers():
 		const temperature = 4

@@ -261,3 +261,21 @@ func TestManyClassesLeaveTimeToEvaluate(t *testing.T) {
 		}
 	}
 }
+
+func TestManyClassesAreNoCollapse(t *testing.T) {
+	for _, w := range wishes {
+		if !w.Head {
+			continue
+		}
+		w.Name, w.Train, w.Pictures.Train, w.Pictures.Classes = "t", "train", 10000, alike(5, 2000)
+		r, err := recipe.Choose(w)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := jobOf(t, r).Collapse.UsedClasses; got != 0 {
+			t.Errorf("collapse.used_classes is %g", got)
+		}
+		return
+	}
+	t.Fatal("no wish has a head")
+}
