@@ -8,15 +8,16 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
-	"runtime"
 	"syscall"
 
 	"github.com/spf13/cobra"
 
+	"pupil/coordinator/cluster"
 	"pupil/coordinator/job"
 	"pupil/coordinator/local"
 	"pupil/coordinator/wire"
 	"pupil/internal/config"
+	"pupil/internal/system"
 	"pupil/internal/tracing"
 	"pupil/internal/version"
 	"pupil/storage/diskcache"
@@ -74,7 +75,7 @@ func runCommand() *cobra.Command {
 	}
 	flags := cmd.Flags()
 	flags.IntVar(&f.workers, "workers", 1, "worker processes")
-	flags.IntVar(&f.threads, "threads", 0, "threads with which each worker computes (default: the cores, shared among the workers)")
+	flags.IntVar(&f.threads, "threads", 0, "threads with which each worker computes (default: the cores, shared among the workers that have a lane)")
 	flags.IntVar(&f.least, "min-workers", 1, "with fewer workers the job waits for others")
 	flags.IntVar(&f.respawn, "respawn", 3, "how often a worker's process that has died is started again, each")
 	flags.StringVar(&f.storage, "storage", "", "folder or URL (file://, s3://) of the run (default: a new folder runs/NAME-DATE-TIME)")
@@ -99,6 +100,9 @@ func runJob(cmd *cobra.Command, file string, f runFlags) error {
 	if err != nil {
 		return config.Usage(err)
 	}
+	if f.threads == 0 {
+		f.threads = max(1, system.Cores()/min(f.workers, spec.Lanes))
+	}
 	level := cmd.Flags().Lookup("log-level")
 	given := level.Value.String()
 	if !level.Changed { // the display tells what a user wants to know; the workers' logs are files
@@ -114,6 +118,9 @@ func runJob(cmd *cobra.Command, file string, f runFlags) error {
 	defer display.Close()
 	for _, w := range spec.Warnings() {
 		display.Notice("warning: " + w)
+	}
+	if text := cluster.Surplus(spec, f.workers); text != "" {
+		display.Notice("warning: " + text)
 	}
 	config.OutlivePipes()
 	ctx, stop := interrupts(cmd.Context())
@@ -152,7 +159,7 @@ func (f *runFlags) conclude(w io.Writer, file string, s *local.Summary, failed e
 	return failed
 }
 
-// check says what is wrong with the flags, and shares the cores among the workers.
+// check says what is wrong with the flags.
 func (f *runFlags) check() error {
 	const most = 64
 	plane := wire.DataPlane(f.dataPlane)
@@ -170,9 +177,6 @@ func (f *runFlags) check() error {
 	}
 	if err := plane.Validate(); err != nil {
 		return fmt.Errorf("--data-plane: %w", err)
-	}
-	if f.threads == 0 {
-		f.threads = max(1, runtime.NumCPU()/f.workers)
 	}
 	return errors.Join(f.checkCache(), f.traces.Validate())
 }

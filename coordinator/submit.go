@@ -93,6 +93,9 @@ func submit(cmd *cobra.Command, file string, f submitFlags) error {
 	for _, w := range slices.Concat(data.Warnings, spec.Warnings()) {
 		fmt.Fprintln(cmd.ErrOrStderr(), "warning: "+w)
 	}
+	if text := cluster.Surplus(spec, max(f.minWorkers, f.workers)); text != "" {
+		fmt.Fprintln(cmd.ErrOrStderr(), "warning: the run waits for workers that it cannot use: "+text)
+	}
 	if f.token == "" { // a coordinator that is just being started draws the token
 		logger, err := config.Logger(cmd)
 		if err != nil {

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"pupil/coordinator/job"
 	"pupil/internal/plural"
 )
 
@@ -49,6 +50,27 @@ func (s *State) Idle(now time.Time, c Config) (runs, workers map[string]string) 
 		}
 	}
 	return runs, workers
+}
+
+// Surplus says how many of some workers a job leaves idle, and why; "": none.
+func Surplus(spec *job.Spec, workers int) string {
+	if !spec.Trains() || workers <= spec.Lanes {
+		return ""
+	}
+	when := ""
+	if spec.Looks() {
+		when = " after the teacher's look"
+	}
+	return fmt.Sprintf("the job has %s, so %d of the %d workers will be idle%s; `coordinator init --workers %d` plans a job for as many as can help",
+		plural.Count(spec.Lanes, "lane"), workers-spec.Lanes, workers, when, workers)
+}
+
+// Laneless says why a member of the run's plan has no lane.
+func (r *Run) Laneless() string {
+	if len(r.Plan.Members) > r.Spec.Lanes {
+		return fmt.Sprintf("%s has %s for its %d workers", r.Run, plural.Count(r.Spec.Lanes, "lane"), len(r.Plan.Members))
+	}
+	return "the lanes of " + r.Run + " are with other workers"
 }
 
 // unsuited says why a run can never take a worker as it is; "": it can.

@@ -91,3 +91,18 @@ func TestIdleAside(t *testing.T) {
 		t.Errorf("a waits for %q", runs["a"])
 	}
 }
+
+// TestSurplus: workers beyond a job's lanes are counted, and those of a plan have a reason.
+func TestSurplus(t *testing.T) {
+	spec := &job.Spec{Lanes: 2}
+	if text := cluster.Surplus(spec, 2); text != "" {
+		t.Errorf("a worker for each lane: %s", text)
+	}
+	if text := cluster.Surplus(spec, 16); !strings.HasPrefix(text, "the job has 2 lanes, so 14 of the 16 workers will be idle;") {
+		t.Errorf("16 workers: %s", text)
+	}
+	r := cluster.Run{Submission: cluster.Submission{Run: "a", Spec: spec}, Plan: &cluster.Plan{Members: make([]cluster.Member, 4)}}
+	if text := r.Laneless(); text != "a has 2 lanes for its 4 workers" {
+		t.Error(text)
+	}
+}

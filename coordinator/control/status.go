@@ -90,6 +90,9 @@ func (s *Service) status() Status {
 		if r := s.state.Run(w.Run); r != nil && r.Plan != nil && w.Generation == r.Plan.Generation {
 			ws.Rank = r.Plan.Rank(w.ID)
 			ws.Lanes = r.Plan.Members[ws.Rank].Lanes
+			if len(ws.Lanes) == 0 {
+				ws.Idle = r.Laneless()
+			}
 		}
 		st.Workers = append(st.Workers, ws)
 	}
