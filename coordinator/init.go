@@ -28,6 +28,7 @@ import (
 func initCommand() *cobra.Command {
 	var c newjob.Config
 	var labels config.Labels
+	var machines machineFlags
 	var asJSON bool
 	cmd := &cobra.Command{
 		Use:   "init PICTURES FOLDER",
@@ -43,8 +44,9 @@ func initCommand() *cobra.Command {
 			"at the pictures for at most --minutes; if there is time, two are tried on your labels. --teacher and --start-from\n" +
 			"name other networks, or none. Without the hub the student starts from random weights.\n\n" +
 			"With few labels or none, give --unlabelled or --classes; FOLDER/caught.png then shows how the teacher sorts.\n\n" +
-			"The run takes as long as --minutes says on this machine, whose speed is measured by some steps. Their number is\n" +
-			"then fixed in the file: the same job gives the same student on any machine.",
+			"The run takes as long as --minutes says. Batch, lanes and learning rate are chosen for this machine's cores and\n" +
+			"memory, or for those of --workers, --cores, --memory or --for-cluster; init says how many machines can help. It\n" +
+			"times some steps here, then fixes their number in the file: the same job gives the same student on any machine.",
 		Example: "  coordinator init photos/ flowers\n" +
 			"  coordinator run flowers/job.yaml --storage run\n" +
 			"  worker classify run/student new/\n\n" +
@@ -52,6 +54,7 @@ func initCommand() *cobra.Command {
 			"  coordinator init few/ flowers --unlabelled many/\n" +
 			"  coordinator init many/ flowers --classes 'rose,tulip,daisy' --about 'kinds of flowers'\n" +
 			"  coordinator init photos/ flowers --small --minutes 10\n" +
+			"  coordinator init photos/ flowers --workers 4 --cores 16 --memory 32GB\n" +
 			"  coordinator init more-photos/ more --start-from run/student\n" +
 			"  coordinator init photos/ flowers --teacher hf://facebook/dinov2-base\n" +
 			"  coordinator init photos/ flowers --teacher none --start-from none",
@@ -61,13 +64,13 @@ func initCommand() *cobra.Command {
 			if c.Columns, err = labels.Columns(); err != nil {
 				return err
 			}
-			return initJob(cmd, c, asJSON)
+			return initJob(cmd, c, &machines, asJSON)
 		},
 	}
 	flags := cmd.Flags()
 	labels.Add(flags)
-	flags.Float64Var(&c.Minutes, "minutes", 30, "how long the run may take on this machine")
-	flags.IntVar(&c.Workers, "workers", 1, "machines such as this one that will share the run, on a cluster")
+	flags.Float64Var(&c.Minutes, "minutes", 30, "how long the run may take")
+	machines.add(cmd)
 	flags.Float64Var(&c.HoldOut, "hold-out", 0, "share of the pictures that are held out, as 0.2 (default: a tenth, of few pictures a fifth)")
 	flags.StringVar(&c.Teacher, "teacher", "", "trained network to learn from: a file, a folder, a name such as resnet50, hf://OWNER/NAME, or none\n(default: DINOv2 or SigLIP, whichever is better on your pictures)")
 	flags.StringVar(&c.Start, "start-from", "", "weights to start from: a file, a folder, a name such as mobilenet_v2, hf://OWNER/NAME, or none\n(default: MobileNetV3-Large)")
@@ -81,7 +84,7 @@ func initCommand() *cobra.Command {
 	return cmd
 }
 
-func initJob(cmd *cobra.Command, c newjob.Config, asJSON bool) error {
+func initJob(cmd *cobra.Command, c newjob.Config, machines *machineFlags, asJSON bool) error {
 	const longest = 30 * 24 * 60
 	if !(c.Minutes >= 0.1 && c.Minutes <= longest) {
 		return config.Usagef("--minutes is %g; it must be 0.1 to %d", c.Minutes, longest)
@@ -89,14 +92,14 @@ func initJob(cmd *cobra.Command, c newjob.Config, asJSON bool) error {
 	if !(c.HoldOut >= 0 && c.HoldOut <= 0.9) {
 		return config.Usagef("--hold-out is %g; it must be a share of the pictures up to 0.9, as 0.1", c.HoldOut)
 	}
-	if c.Workers < 1 {
-		return config.Usagef("--workers is %d; it must be at least 1", c.Workers)
-	}
 	if c.Small && c.Start != "" {
 		return config.Usagef("--small chooses the weights to start from, and so does --start-from; leave out one of the two")
 	}
 	if err := checkWords(&c, cmd.Flags().Changed("classes")); err != nil {
 		return config.Usage(err)
+	}
+	if err := machines.fill(cmd, &c); err != nil {
+		return err
 	}
 	debug.SetGCPercent(25) // most of the heap is what is known of each picture, which stays
 	level := cmd.Flags().Lookup("log-level")
@@ -126,7 +129,7 @@ func initJob(cmd *cobra.Command, c newjob.Config, asJSON bool) error {
 	case asJSON:
 		return printJSON(cmd.OutOrStdout(), made)
 	}
-	return printMade(cmd.OutOrStdout(), made, c)
+	return printMade(cmd.OutOrStdout(), made, c, machines)
 }
 
 // checkWords trims the names of --classes, and refuses those that cannot be classes.
@@ -217,7 +220,7 @@ func printLook(w io.Writer, r *newjob.Result) {
 }
 
 // printMade says what was made, and how to go on.
-func printMade(w io.Writer, r *newjob.Result, c newjob.Config) error {
+func printMade(w io.Writer, r *newjob.Result, c newjob.Config, machines *machineFlags) error {
 	const most = 10 // pictures that are left out and named
 	for _, l := range r.LeftOut[:min(most, len(r.LeftOut))] {
 		fmt.Fprintf(w, "left out: %s\n", plain.Short(l.Picture+": "+l.Reason))
@@ -229,16 +232,13 @@ func printMade(w io.Writer, r *newjob.Result, c newjob.Config) error {
 	fmt.Fprintf(w, "%s to train on, of %s", count(r.Train, "picture"), count(len(r.Classes), "class"))
 	printMeasure(w, r)
 	printLook(w, r)
-	where, next := "on this machine", "coordinator run %s --storage run"
-	if c.Workers > 1 {
-		where, next = fmt.Sprintf("on %d such machines", c.Workers), "coordinator submit %s"
-	}
+	where, next := machines.advice(r, c)
 	taught := ""
 	if r.Teacher != "" {
 		taught = ", taught by " + r.Teacher
 	}
 	fmt.Fprintf(w, "\n%s on %d x %d pixels%s, %g %s: about %s %s\n", r.Architecture, r.Size, r.Size, taught, r.Epochs,
 		plural.Word(r.Epochs, "epoch", "epochs"), count(int(math.Ceil(r.Minutes)), "minute"), where)
-	_, err := fmt.Fprintf(w, "\nnext:\n  "+next+"\n", local.Quote(r.Job))
+	_, err := fmt.Fprintf(w, "\nnext:\n  %s\n", next)
 	return err
 }

@@ -26,7 +26,9 @@ type Config struct {
 	Pictures string  // path or URL
 	Folder   string  // to make
 	Minutes  float64 // that the run may take
-	Workers  int     // that share the run, each on a machine such as this one; 0: one
+	Workers  int     // machines that share the run; 0: one
+	Cores    int     // of each; 0: they are like this one
+	Memory   int64   // bytes of each; 0: as this one if Cores is 0, and else enough
 	HoldOut  float64 // share of the pictures that are held out; 0: by their number
 	Teacher  string  // trained network to learn from, as weights.Open takes it, or None; "": one is chosen from the Hugging Face hub, if that answers
 	Start    string  // weights to start from, likewise

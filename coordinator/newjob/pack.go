@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
-	"runtime"
 	"slices"
 	"time"
 
@@ -29,7 +28,8 @@ type maker struct {
 }
 
 func (m *maker) make(ctx context.Context, name string) error {
-	w := recipe.Wish{Name: name, Train: dataset.SplitTrain, Minutes: m.Minutes, Workers: m.Workers, Threads: runtime.NumCPU(), Small: m.Small}
+	w := recipe.Wish{Name: name, Train: dataset.SplitTrain, Minutes: m.Minutes, Small: m.Small}
+	m.machines(&w)
 	defer m.pile.close()
 	w.Cache = diskcache.New("", diskcache.DefaultSize, nil).Capacity()
 	var err error
@@ -77,7 +77,10 @@ func (m *maker) make(ctx context.Context, name string) error {
 		return err
 	}
 	m.result.Summary = r.Summary()
-	m.result.Minutes += before + w.HeadMinutes()
+	m.result.Minutes += m.looking(before) + w.HeadMinutes()
+	for _, text := range r.Warnings() {
+		m.warn("%s", text)
+	}
 	return m.write(r)
 }
 

@@ -1,12 +1,12 @@
 package newjob
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
-	"runtime"
 	"slices"
 	"time"
 
@@ -14,20 +14,51 @@ import (
 	"pupil/coordinator/local"
 	"pupil/coordinator/recipe"
 	"pupil/coordinator/wire"
+	"pupil/internal/system"
 )
 
-// fit gives the job its length. Where so few passes over the pictures fit into the time that a faster network would learn more, it is taken.
-func (m *maker) fit(ctx context.Context, r *recipe.Recipe) error {
+// machines tells the wish which machines the job is for.
+func (c Config) machines(w *recipe.Wish) {
+	w.Workers, w.Threads, w.Measuring, w.Memory = c.Workers, cmp.Or(c.Cores, system.Cores()), c.measuring(), c.Memory
+	if c.Cores == 0 {
+		w.Memory = cmp.Or(c.Memory, system.Memory())
+	}
+}
+
+// measuring is the number of threads with which steps are measured.
+func (c Config) measuring() int { return min(cmp.Or(c.Cores, system.Cores()), system.Cores()) }
+
+// looking is the minutes that the run's teacher needs before the first step, if it needs so many more on this machine. Other machines lack what this one has
+// cached, and share the work.
+func (m *maker) looking(here float64) float64 {
+	r := m.result
+	if r.Look == nil || m.Workers <= 1 && m.Cores == 0 {
+		return here
+	}
+	return max(here, pace(r.Look)*float64(r.Look.Images)) * float64(system.Cores()) / float64(r.Machines*r.Cores)
+}
+
+// fit shares the job among the machines and gives it its length. Where so few passes over the pictures fit into the time that a faster network would learn
+// more, it is taken.
+func (m *maker) fit(ctx context.Context, r *recipe.Recipe) (err error) {
 	for {
-		if err := m.write(r); err != nil {
-			return err
+		if r.Needs, err = m.needs(ctx, r); err != nil {
+			return fmt.Errorf("find how much memory the job needs: %w", err)
 		}
-		step, teacher, err := m.measure(ctx, r.Untaught())
-		if err != nil {
-			return fmt.Errorf("measure how fast this machine trains: %w", err)
+		var step, teacher float64
+		var enough bool
+		for round := range 2 { // the first gives a plan, whose own lanes the second measures
+			probe, fresh := r.Probe()
+			if round > 0 && !fresh {
+				break
+			}
+			if step, teacher, err = m.measure(ctx, probe); err != nil {
+				return fmt.Errorf("measure how fast this machine trains: %w", err)
+			}
+			enough = r.Fit(step, teacher)
 		}
 		measured := r.Summary()
-		if r.Fit(step, teacher) || !r.Faster() {
+		if enough || !r.Faster() {
 			return nil
 		}
 		hopeless := func(next recipe.Summary) bool { // even if a step's time falls with its pixels
@@ -37,6 +68,35 @@ func (m *maker) fit(ctx context.Context, r *recipe.Recipe) error {
 		for hopeless(r.Summary()) && r.Faster() {
 		}
 	}
+}
+
+// needs writes the job, and asks the worker what its steps take.
+func (m *maker) needs(ctx context.Context, r *recipe.Recipe) (recipe.Needs, error) {
+	var networks []struct {
+		Batch     int64
+		Training  *struct{ Activations, Gradients int64 }
+		Inference struct{ Activations int64 }
+		Peak      struct{ Lane int64 }
+	}
+	args := []string{"inspect"}
+	for _, override := range r.Untaught() {
+		args = append(args, "--set", override)
+	}
+	var needs recipe.Needs
+	if err := m.ask(ctx, r, &networks, nil, args...); err != nil {
+		return needs, err
+	}
+	for _, n := range networks {
+		activations, gradients := n.Inference.Activations, int64(0)
+		if t := n.Training; t != nil {
+			activations, gradients = t.Activations, t.Gradients
+		}
+		needs.Shared += n.Peak.Lane - activations - gradients
+		needs.Lane += gradients
+		needs.Picture += activations / max(1, n.Batch)
+		needs.Gradients += gradients
+	}
+	return needs, nil
 }
 
 // measure trains the job for some steps, as `coordinator run` would, and returns the seconds of a step and the teacher's share in them.
@@ -55,7 +115,7 @@ func (m *maker) measure(ctx context.Context, more []string) (step, teacher float
 	defer os.RemoveAll(storage)
 	watch := &stopwatch{bar: m.Progress("measuring", "steps"), until: time.Now().Add(long), stop: make(chan struct{})}
 	_, err = local.Run(ctx, local.Config{
-		Spec: spec, Program: os.Args[0], LogLevel: "warn", JobFile: file, Overrides: overrides, Storage: storage, Workers: 1, MinWorkers: 1, Threads: runtime.NumCPU(),
+		Spec: spec, Program: os.Args[0], LogLevel: "warn", JobFile: file, Overrides: overrides, Storage: storage, Workers: 1, MinWorkers: 1, Threads: m.measuring(),
 		WorkerBinary: m.WorkerBinary, Version: m.Version, Display: watch, Logger: m.Logger,
 	}, watch.stop)
 	watch.bar.Close()
@@ -66,7 +126,7 @@ func (m *maker) measure(ctx context.Context, more []string) (step, teacher float
 	if err != nil && (!watch.stopped || ctx.Err() != nil) { // a run that ends with its last step says that its evaluation was interrupted
 		return 0, 0, err
 	}
-	step, busy := watch.step(runtime.NumCPU())
+	step, busy := watch.step(m.measuring())
 	if busy {
 		m.warn("this machine is busy with other things; the job is made for the time that it takes when nothing else runs")
 	}

@@ -77,8 +77,8 @@ func (r *Recipe) write() {
 		r.writeTeacher()
 	}
 	r.writeStudent()
-	f.set("batch", r.batch(), "pictures of a step")
-	f.set("lanes", r.lanes(), "parts of a step, which workers and threads share")
+	f.set("batch", r.plan.batch(), "pictures of a step")
+	f.set("lanes", r.plan.lanes(), "parts of a step, which workers and threads share")
 	f.set("epochs", 1.0, "")
 	r.writeViews()
 	r.writeLoss()
@@ -299,7 +299,12 @@ func (r *Recipe) writeOptimizer() {
 		rate = 0.0003
 	}
 	f.set("optimizer.name", name, why)
-	f.set("optimizer.learning_rate", rate, "its highest; it rises at first, and falls to the end")
+	why = "its highest; it rises at first, and falls to the end"
+	if factor := r.rateFactor(); factor > 1 {
+		why += fmt.Sprintf("; %g for a batch of %d, times the square root of the batch's growth", rate, r.wish.smallest().batch())
+		rate = short(rate * factor)
+	}
+	f.set("optimizer.learning_rate", rate, why)
 	f.set("optimizer.weight_decay", 0.05, "")
 	if r.wish.transfers() {
 		f.set("schedule.warmup", 0.1, "share of the steps in which it rises")

@@ -47,7 +47,7 @@ func (r *Recipe) checkpoints() int {
 	return 20
 }
 
-// evaluationMinutes is about how long the student is measured, at checkpoints and at the end, if a step takes so many seconds on one machine; 0 unless
+// evaluationMinutes is about how long the student is measured, at checkpoints and at the end, if a step of the smallest plan takes so many seconds; 0 unless
 // there are many classes.
 func (r *Recipe) evaluationMinutes(step float64) float64 {
 	const (
@@ -64,5 +64,5 @@ func (r *Recipe) evaluationMinutes(step float64) float64 {
 	if plan.Covers(plan.Untrained, classes) {
 		pictures += size(plan.Untrained)
 	}
-	return forward * step * float64(pictures) / float64(r.batch()) / 60
+	return forward * step * float64(pictures) / float64(r.wish.smallest().batch()) / 60
 }

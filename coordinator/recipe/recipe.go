@@ -1,6 +1,7 @@
 package recipe
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 
@@ -59,6 +60,8 @@ type Wish struct {
 	Minutes     float64 // that the run may take
 	Workers     int     // machines that share it, alike; 0: one
 	Threads     int     // of each; 0: one
+	Memory      int64   // bytes of each; 0: enough
+	Measuring   int     // threads with which steps are measured; 0: Threads
 	Int8        bool    // the teacher is quantized: that is faster on them, and changes its features little
 	Change      float64 // how little, as a share of their length; 0: not known
 	Cache       int64   // bytes that the teacher's outputs may take on their disks; 0: any number
@@ -66,9 +69,13 @@ type Wish struct {
 
 // Recipe is a job for a wish.
 type Recipe struct {
+	Needs Needs // of the job as it is; Fit plans with them
+
 	wish Wish
 	net  network
 	file file
+
+	plan, probe plan // of the job, and of the steps that are measured
 
 	epochs, minutes float64 // that Fit has found
 }
@@ -94,7 +101,9 @@ func Choose(w Wish) (*Recipe, error) {
 	if w.Start != nil && w.Start.Patch > 0 {
 		return nil, fmt.Errorf("%s is a vision transformer, which can teach but cannot be trained; give it as --teacher", w.Start.Architecture)
 	}
-	r := &Recipe{wish: w, net: networks(w)[0]}
+	w.Workers, w.Threads = max(1, w.Workers), max(1, w.Threads)
+	w.Measuring = cmp.Or(w.Measuring, w.Threads)
+	r := &Recipe{wish: w, net: networks(w)[0], plan: w.smallest(), probe: w.smallest()}
 	r.write()
 	return r, nil
 }
@@ -106,59 +115,29 @@ func classes(n int) string {
 	return "one class"
 }
 
-// batch is the number of pictures of a step: 64, and fewer where there are few pictures, so that an epoch has some steps.
-func (r *Recipe) batch() int {
-	batch := 64
-	if r.wish.transfers() && r.wish.Workers <= 2 && r.wish.Pictures.Train < many { // more steps bring more than larger ones
-		batch = 32
-	}
-	for batch > 8 && r.wish.Pictures.Train < 4*batch {
-		batch /= 2
-	}
-	for batch > r.wish.Pictures.Train {
-		batch /= 2
-	}
-	return batch
-}
-
-// lanes are the parts of a step: two, or one for each machine as long as it has 16 pictures. Batch norms look at those of a part alone: with 10,000 pictures of
-// CIFAR-10 and 10 epochs, students reached 61.0% with 2 lanes of 32, 59.1% with 4 and 59.2% with 8 (two seeds). More than that is gained where more machines
-// help, but not by more threads on one, which share the work of a lane.
-func (r *Recipe) lanes() int {
-	lanes := 2
-	for lanes < r.wish.Workers {
-		lanes *= 2
-	}
-	return min(lanes, max(2, r.batch()/16), max(1, r.batch()/8))
-}
-
-// share is how long a step takes on all machines, as a share of the time on one.
-func (r *Recipe) share() float64 {
-	workers, threads := max(1, r.wish.Workers), max(1, r.wish.Threads)
-	busiest := (r.lanes() + workers - 1) / workers
-	return duration(busiest, threads) / duration(r.lanes(), threads)
-}
-
-// duration is how long some threads take for lanes, in the time that one takes for one. Of a lane they share about 0.9 (docs/benchmarks.md).
-func duration(lanes, threads int) float64 {
-	if lanes < threads {
-		return 0.1 + 0.9*float64(lanes)/float64(threads)
-	}
-	return float64((lanes + threads - 1) / threads)
-}
-
-// Fit sets how many epochs fit into the time when a step takes so many seconds, of which the teacher takes a share. enough is false where a faster network
-// would learn more in it: Faster chooses that.
-func (r *Recipe) Fit(step, teacher float64) (enough bool) {
+// seconds is the time that the steps may take, if one of the probe takes so long.
+func (r *Recipe) seconds(measured float64) float64 {
 	const training = 0.9 // share of the time that training may take; the rest is for start, checkpoints and evaluation
-	reserved := r.wish.Reserved + r.wish.HeadMinutes() + r.evaluationMinutes(step)
-	step *= r.share()
-	most := 300.0 // epochs, from where on more give next to nothing
-	if r.wish.Start != nil {
-		most = 100
+	w := r.wish
+	reserved := w.Reserved + w.HeadMinutes() + r.evaluationMinutes(r.step(w.smallest(), measured))
+	return 60 * max(training*w.Minutes-reserved, w.Minutes/2)
+}
+
+// mostEpochs is where more epochs give next to nothing.
+func (w Wish) mostEpochs() float64 {
+	if w.Start != nil {
+		return 100
 	}
-	perEpoch := math.Max(1, math.Floor(float64(r.wish.Pictures.Train)/float64(r.batch())))
-	budget := 60 * max(training*r.wish.Minutes-reserved, r.wish.Minutes/2) / perEpoch // seconds of a step, times epochs
+	return 300
+}
+
+// Fit shares the steps among the machines, and sets how many epochs fit into the time when a step of the Probe takes so many seconds, of which the teacher
+// takes a share. enough is false where a faster network would learn more in it: Faster chooses that.
+func (r *Recipe) Fit(measured, teacher float64) (enough bool) {
+	r.choose(measured)
+	step, most := r.step(r.plan, measured), r.wish.mostEpochs()
+	perEpoch := float64(max(1, r.wish.Pictures.Train/r.plan.batch()))
+	budget := r.seconds(measured) / perEpoch // seconds of a step, times epochs
 	epochs := budget / step
 	views := epochs // in which the teacher computes
 	r.write()
@@ -249,12 +228,17 @@ type Summary struct {
 	Size         int     `json:"size"`
 	Epochs       float64 `json:"epochs"`
 	Teacher      string  `json:"teacher,omitempty"` // its architecture
-	Minutes      float64 `json:"minutes"`           // of training, on the machine whose speed Fit was told
+	Minutes      float64 `json:"minutes"`           // of training, on these machines:
+	Machines     int     `json:"machines"`          // that can help
+	Cores        int     `json:"cores"`             // of each
+	Batch        int     `json:"batch"`
+	Lanes        int     `json:"lanes"`
 }
 
 // Summary is the recipe in short.
 func (r *Recipe) Summary() Summary {
 	s := Summary{Architecture: r.net.architecture, Size: r.net.size, Epochs: r.epochs, Minutes: r.minutes}
+	s.Machines, s.Cores, s.Batch, s.Lanes = r.plan.machines, r.wish.Threads, r.plan.batch(), r.plan.lanes()
 	if t := r.wish.Teacher; t != nil {
 		s.Teacher = t.Architecture
 	}

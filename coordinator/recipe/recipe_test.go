@@ -107,9 +107,9 @@ func TestFiles(t *testing.T) {
 	}
 }
 
-// TestMachines: a job has a lane for each machine, as long as these have 16 pictures, and more machines leave time for more epochs.
+// TestMachines: a job that trains batch norms gets lanes of 16 pictures where that is much faster, and never smaller ones.
 func TestMachines(t *testing.T) {
-	for _, c := range []struct{ workers, threads, lanes, epochs int }{{0, 1, 2, 18}, {1, 2, 2, 18}, {1, 96, 2, 18}, {2, 2, 2, 32}, {3, 1, 4, 36}, {8, 8, 4, 46}} {
+	for _, c := range []struct{ workers, threads, lanes, epochs int }{{0, 1, 2, 18}, {1, 2, 2, 18}, {1, 8, 2, 18}, {1, 96, 4, 31}, {2, 2, 2, 32}, {3, 1, 3, 54}, {8, 8, 4, 55}} {
 		w := wishes["small"]
 		w.Name, w.Train, w.Minutes, w.Workers, w.Threads = "t", "train", 45, c.workers, c.threads
 		r, err := recipe.Choose(w)

@@ -9,9 +9,9 @@ student:
   width: 1 # share of the channels; more learns more and takes longer
   size: 32 # pixels; pictures are resized to it
   channels: 3 # colour
-batch: 64 # pictures of a step
-lanes: 4 # parts of a step, which workers and threads share
-epochs: 21 # passes over the pictures: about 27 min at 0.1 s a step
+batch: 48 # pictures of a step
+lanes: 3 # parts of a step, which workers and threads share
+epochs: 29 # passes over the pictures: about 27 min at 0.055 s a step
 views:
   student:
     shift: 0.0625 # moved a little, differently each time
@@ -24,7 +24,7 @@ optimizer:
   learning_rate: 0.04 # its highest; it rises at first, and falls to the end
   weight_decay: 0.05
 checkpoint:
-  every: 787 # steps; a run that was stopped goes on from there with --resume
+  every: 1000 # steps; a run that was stopped goes on from there with --resume
   metric: held_out_accuracy # how it gets on with pictures that it never trains on, at each checkpoint
   keep_best: 1 # the best one stays
 evaluate:

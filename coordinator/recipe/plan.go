@@ -1,0 +1,163 @@
+package recipe
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+)
+
+// plan is how a step is shared: each of some machines carries the same number of lanes.
+type plan struct {
+	machines int
+	each     int // lanes of a machine
+	pictures int // of a lane
+}
+
+func (p plan) lanes() int { return p.machines * p.each }
+func (p plan) batch() int { return p.lanes() * p.pictures }
+
+// Needs is what a job takes of a worker. With zeros, neither memory nor the network limits a plan.
+type Needs struct {
+	Shared, Lane, Picture int64 // bytes of memory: once, for each lane, and for each picture of a lane
+	Gradients             int64 // bytes that the machines sum in each step
+}
+
+// The limits of a plan. docs/operations.md has the trials behind them.
+const (
+	largestBatch = 1024
+	leastSteps   = 400 // of a job whose batch has grown
+	leastInEpoch = 4   // steps
+
+	laneCost = 224 * 224 / 17e6 // pixels that take as long as a lane takes to sum a byte of gradients: one picture for MobileNetV3-Large
+	sumRate  = 3e9 / 8          // bytes a second that a machine sends of the sums (docs/benchmarks.md)
+	usable   = 0.8              // share of a machine's memory; the rest is for pictures, kernels and the system
+)
+
+// smallest is the plan for one small machine. Its batch is 64, and less where there are few pictures, so that an epoch has some steps.
+func (w Wish) smallest() plan {
+	batch := 64
+	if w.transfers() && w.Pictures.Train < many { // more steps bring more than larger ones
+		batch = 32
+	}
+	for batch > 8 && w.Pictures.Train < leastInEpoch*batch {
+		batch /= 2
+	}
+	for batch > w.Pictures.Train {
+		batch /= 2
+	}
+	lanes := min(2, max(1, batch/8))
+	return plan{1, lanes, batch / lanes}
+}
+
+// plans lists the ways to share a step, the smallest plan first.
+//
+// Only the default recipe, whose batch norms are frozen, gets small lanes and larger batches. Other students' norms see one lane alone: with 10,000 pictures of
+// CIFAR-10 and 10 epochs, they reached 61.0% with 2 lanes of 32, 59.1% with 4 and 59.2% with 8 (two seeds).
+func (w Wish) plans() []plan {
+	first := w.smallest()
+	all, sizes, most := []plan{first}, []int{16, 32}, first.batch()
+	if w.Workers == 1 && w.Threads <= 2 {
+		return all
+	}
+	if w.transfers() {
+		sizes, most = []int{8, 16, 32}, max(most, min(largestBatch, w.Pictures.Train/leastInEpoch))
+	}
+	sizes = append(sizes, first.pictures)
+	slices.Sort(sizes)
+	for _, pictures := range slices.Compact(sizes) {
+		for machines := 1; machines <= min(w.Workers, most/pictures); machines++ {
+			for each := 1; each <= min(max(2, w.Threads), most/pictures/machines); each++ {
+				if p := (plan{machines, each, pictures}); 4*p.batch() >= 3*first.batch() && p.lanes() >= first.lanes() {
+					all = append(all, p)
+				}
+			}
+		}
+	}
+	return all
+}
+
+// work is how long some threads take for a machine's lanes, in the time that one takes for a pixel. Threads share about 0.9 of a lane (docs/benchmarks.md).
+func (r *Recipe) work(p plan, threads int) float64 {
+	lane := float64(p.pictures*r.net.size*r.net.size) + laneCost*float64(r.Needs.Gradients)
+	if p.each < threads {
+		return lane * (0.1 + 0.9*float64(p.each)/float64(threads))
+	}
+	return lane * float64((p.each+threads-1)/threads)
+}
+
+// step is the seconds of a step under a plan, if those of the probe were measured.
+func (r *Recipe) step(p plan, measured float64) float64 {
+	sent := 2 * float64(r.Needs.Gradients) * float64(p.machines-1) / float64(p.machines) // in a ring
+	return measured*(r.work(p, r.wish.Threads)/r.work(r.probe, r.wish.Measuring)) + sent/sumRate
+}
+
+// memory is the bytes that a machine needs under a plan.
+func (r *Recipe) memory(p plan) int64 {
+	return r.Needs.Shared + int64(p.each)*(r.Needs.Lane+int64(p.pictures)*r.Needs.Picture)
+}
+
+func (r *Recipe) fits(p plan) bool {
+	return r.wish.Memory == 0 || float64(r.memory(p)) <= usable*float64(r.wish.Memory)
+}
+
+// choose finds the fastest plan that fits into memory and leaves the job enough steps. Of those that are nearly as fast on the same machines, it takes the
+// one that learns best: with the smallest batch, or the largest lanes if batch norms are trained.
+func (r *Recipe) choose(measured float64) {
+	w := r.wish
+	all := w.plans()
+	first, seconds := all[0], r.seconds(measured)
+	speed := func(p plan) float64 { return float64(p.batch()) / r.step(p, measured) }
+	all = slices.DeleteFunc(all, func(p plan) bool {
+		steps := min(seconds/r.step(p, measured), w.mostEpochs()*float64(w.Pictures.Train/p.batch()))
+		return !r.fits(p) || p.batch() > first.batch() && steps < leastSteps
+	})
+	if len(all) == 0 {
+		r.plan = first
+		return
+	}
+	nearly := 0.8
+	if !w.transfers() { // smaller lanes cost accuracy
+		nearly = 0.7
+	}
+	fastest := slices.MaxFunc(all, func(a, b plan) int {
+		return cmp.Or(cmp.Compare(speed(a), speed(b)), cmp.Compare(b.machines, a.machines))
+	})
+	all = slices.DeleteFunc(all, func(p plan) bool { return p.machines != fastest.machines || speed(p) < nearly*speed(fastest) })
+	r.plan = slices.MinFunc(all, func(a, b plan) int {
+		if !w.transfers() {
+			return cmp.Or(cmp.Compare(b.pictures, a.pictures), cmp.Compare(speed(b), speed(a)))
+		}
+		return cmp.Or(cmp.Compare(max(a.batch(), first.batch()), max(b.batch(), first.batch())), cmp.Compare(speed(b), speed(a)))
+	})
+}
+
+// Probe returns the overrides of the job whose steps are to be measured for the next Fit: one machine's share of a step, or as much of it as the
+// measuring threads compute at once. It leaves out the teacher's look. fresh says whether it differs from the probe before.
+func (r *Recipe) Probe() (overrides []string, fresh bool) {
+	before := r.probe
+	r.probe = plan{1, min(r.plan.each, max(2, r.wish.Measuring)), r.plan.pictures}
+	overrides = []string{fmt.Sprint("batch=", r.probe.batch()), fmt.Sprint("lanes=", r.probe.lanes())}
+	return append(overrides, r.Untaught()...), r.probe != before
+}
+
+// rateFactor is what the learning rate is multiplied by: the square root of the batch's growth, as is usual for Adam.
+func (r *Recipe) rateFactor() float64 {
+	return math.Sqrt(max(1, float64(r.plan.batch())/float64(r.wish.smallest().batch())))
+}
+
+// Warnings say where the job and the machines do not suit each other.
+func (r *Recipe) Warnings() (all []string) {
+	if !r.fits(r.plan) {
+		all = append(all, fmt.Sprintf("a worker needs up to %.1f GB for this job, and the machine has %.1f GB; if it runs out of memory, lower batch or student.size in the job file",
+			float64(r.memory(r.plan))/usable/1e9, float64(r.wish.Memory)/1e9))
+	}
+	if w := r.wish; r.plan.machines < w.Workers {
+		why := "more would need a larger batch, which leaves too few steps to learn well, or would spend their gain on exchanging gradients"
+		if !w.transfers() {
+			why = "more would need smaller lanes, which costs accuracy where batch norms are trained, or would spend their gain on exchanging gradients"
+		}
+		all = append(all, fmt.Sprintf("only %d of the %d machines can speed up training: %s", r.plan.machines, w.Workers, why))
+	}
+	return all
+}

@@ -1,0 +1,93 @@
+package recipe_test
+
+import (
+	"math"
+	"slices"
+	"strings"
+	"testing"
+
+	"pupil/coordinator/recipe"
+)
+
+// mobileNet is what worker inspect reports for MobileNetV3-Large at 224 pixels.
+var mobileNet = recipe.Needs{Shared: 357e6, Lane: 17e6, Picture: 24e6, Gradients: 17e6}
+
+// planned is the default recipe for some machines, measured on two cores that take 12 ms each for a picture.
+func planned(t *testing.T, pictures, workers, cores int, memory int64, minutes float64) *recipe.Recipe {
+	t.Helper()
+	w := wishes["default"]
+	w.Name, w.Train, w.Reserved, w.Pictures.Train, w.Minutes = "t", "train", 0, pictures, minutes
+	w.Workers, w.Threads, w.Measuring, w.Memory = workers, cores, 2, memory
+	r, err := recipe.Choose(w)
+	if err != nil {
+		t.Fatal(err)
+	}
+	r.Needs = mobileNet
+	r.Fit(0.006*float64(r.Summary().Batch), 0)
+	return r
+}
+
+// TestPlans: the batch grows with the cores and machines, as far as memory, time and the number of pictures allow.
+func TestPlans(t *testing.T) {
+	for _, c := range []struct {
+		pictures, workers, cores int
+		memory                   int64
+		minutes                  float64
+		machines, lanes, batch   int
+	}{
+		{1500, 1, 2, 0, 30, 1, 2, 32},
+		{100000, 1, 2, 0, 30, 1, 2, 64},
+		{1500, 1, 8, 0, 30, 1, 4, 32},
+		{1500, 1, 64, 0, 30, 1, 17, 136},
+		{1500, 1, 64, 4e9, 30, 1, 8, 64},
+		{1500, 3, 2, 0, 30, 3, 6, 96},
+		{1500, 16, 2, 0, 30, 16, 32, 256},
+		{1500, 16, 2, 0, 1, 7, 7, 56},
+		{100, 16, 2, 0, 30, 3, 3, 24},
+		{100000, 4, 2, 0, 30, 4, 8, 128},
+		{100000, 16, 16, 0, 30, 16, 96, 768},
+	} {
+		r := planned(t, c.pictures, c.workers, c.cores, c.memory, c.minutes)
+		if s := r.Summary(); s.Machines != c.machines || s.Lanes != c.lanes || s.Batch != c.batch {
+			t.Errorf("%+v: got %+v", c, s)
+		}
+	}
+}
+
+// Whatever the machines, a job is valid, keeps to its time and their memory, has a lane for each machine that it counts on, and says if that is not all.
+func TestPlansHold(t *testing.T) {
+	for _, pictures := range []int{3, 40, 1500, 1e6} {
+		for _, workers := range []int{1, 3, 16, 1e6} {
+			for _, cores := range []int{1, 6, 64} {
+				for _, memory := range []int64{0, 3e9} {
+					r := planned(t, pictures, workers, cores, memory, 30)
+					s, spec, small := r.Summary(), jobOf(t, r), planned(t, pictures, 1, 2, 0, 30).Summary().Batch
+					each := int64(s.Lanes / s.Machines)
+					needs := mobileNet.Shared + each*mobileNet.Lane + int64(s.Batch/s.Machines)*mobileNet.Picture
+					said := slices.ContainsFunc(r.Warnings(), func(w string) bool { return strings.Contains(w, "machines can speed up") })
+					rate := 0.0003 * math.Sqrt(max(1, float64(s.Batch)/float64(small)))
+					if s.Lanes%s.Machines != 0 || s.Minutes > 30 || memory > 0 && needs > memory || said != (s.Machines < workers) ||
+						math.Abs(spec.Optimizer.LearningRate-rate) > 1e-5 || s.Batch > small && s.Epochs*float64(pictures/s.Batch) < 300 {
+						t.Errorf("%d pictures, %d machines with %d cores and %d bytes: %+v, rate %g, %q", pictures, workers, cores, memory, s, spec.Optimizer.LearningRate, r.Warnings())
+					}
+				}
+			}
+		}
+	}
+}
+
+func TestTooLittleMemory(t *testing.T) {
+	if said := strings.Join(planned(t, 1500, 1, 2, 1e9, 30).Warnings(), "\n"); !strings.Contains(said, "needs up to 1.4 GB for this job, and the machine has 1.0 GB") {
+		t.Error(said)
+	}
+}
+
+// The probe is a machine's share of a step, as far as the measuring threads compute it at once.
+func TestProbe(t *testing.T) {
+	if probe, fresh := planned(t, 1500, 1, 2, 0, 30).Probe(); fresh || !slices.Equal(probe[:2], []string{"batch=32", "lanes=2"}) {
+		t.Errorf("2 cores: %q, fresh %t", probe, fresh)
+	}
+	if probe, fresh := planned(t, 1500, 1, 8, 0, 30).Probe(); !fresh || !slices.Equal(probe[:2], []string{"batch=16", "lanes=2"}) {
+		t.Errorf("8 cores: %q, fresh %t", probe, fresh)
+	}
+}
