@@ -51,7 +51,7 @@ fuzz: ## look for inputs that break a decoder, 30 s with each fuzzer (8 minutes;
 		echo "$$package $$name"; $(GO) test -run '^$$' -fuzz "^$$name\$$" -fuzztime $(FUZZTIME) "./$$package" || exit 1; done
 
 .PHONY: lint
-lint: $(GOFUMPT) $(STATICCHECK) ## the checks that only read: format, vet, staticcheck, shellcheck, ruff, generated files, licences, other systems
+lint: $(GOFUMPT) $(STATICCHECK) ## the checks that only read: format, vet, staticcheck, shellcheck, ruff, tsc, generated files, licences, other systems
 	@found=$$(git ls-files '*.go' | xargs $(GOFUMPT) -l); test -z "$$found" || { echo "not formatted: $$found; run make format"; exit 1; }
 	.ci/scripts
 	$(ROOMY) $(GO) vet -tags e2e ./...

@@ -7,7 +7,6 @@ import (
 	"io"
 	"os"
 	"os/signal"
-	"runtime"
 	"runtime/debug"
 	"syscall"
 	"time"
@@ -19,6 +18,7 @@ import (
 	"pupil/internal/featurecache"
 	"pupil/internal/kernel"
 	"pupil/internal/metrics"
+	"pupil/internal/system"
 	"pupil/internal/tracing"
 	"pupil/internal/version"
 	"pupil/worker/agent"
@@ -71,7 +71,7 @@ func joinCommand() *cobra.Command {
 	f.IntVar(&j.traces.Every, "trace-every", tracing.DefaultEvery, "one of so many steps is traced")
 	f.DurationVar(&c.Grace, "grace", 30*time.Second, "time to hand over the lanes after SIGTERM")
 	f.DurationVar(&c.Patience, "patience", 24*time.Hour, "without a coordinator the worker goes on as long as it makes steps; when it makes none, it waits for one for so long\n(0: for ever), and then ends")
-	f.IntVar(&c.Threads, "threads", runtime.NumCPU(), "threads that compute; a worker with fewer lanes lets several work on one")
+	f.IntVar(&c.Threads, "threads", system.Cores(), "threads that compute; a worker with fewer lanes lets several work on one")
 	return cmd
 }
 

@@ -11,6 +11,7 @@ import (
 	"pupil/coordinator/check"
 	"pupil/coordinator/recipe"
 	"pupil/internal/plural"
+	"pupil/internal/stock"
 	"pupil/internal/task"
 	"pupil/storage/dataset"
 )
@@ -116,13 +117,8 @@ func (m *maker) openHeap(ctx context.Context) (*dataset.Source, error) {
 
 // prompt is the text around the names of --classes.
 func (m *maker) prompt() string {
-	switch about := strings.TrimSpace(m.About); {
-	case m.Classes == nil:
+	if m.Classes == nil {
 		return ""
-	case strings.Contains(about, "{}"):
-		return about
-	case about != "":
-		return about + ": a photo of a {}."
 	}
-	return "a photo of a {}."
+	return stock.Prompt(m.About)
 }

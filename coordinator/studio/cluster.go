@@ -1,6 +1,7 @@
 package studio
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -29,13 +30,16 @@ type Cluster struct {
 	NewRun  func() string // a name that no run has
 }
 
-// workers is how many there are.
-func (c *Cluster) workers(ctx context.Context) (int, error) {
+// workers returns how many there are, and the threads of the weakest.
+func (c *Cluster) workers(ctx context.Context) (workers, cores int, err error) {
 	s, err := c.Client.Status(ctx)
 	if err != nil {
-		return 0, err
+		return 0, 0, err
 	}
-	return len(s.Workers), nil
+	for _, w := range s.Workers {
+		cores = min(cmp.Or(cores, w.Threads), w.Threads)
+	}
+	return len(s.Workers), cores, nil
 }
 
 // sentFolder is where the pictures of a run lie, in its storage.

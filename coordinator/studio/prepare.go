@@ -47,7 +47,7 @@ func (s *Studio) prepare(ctx context.Context, number int, w *wish) error {
 		return err
 	}
 	if there := s.config.Cluster; there != nil {
-		if c.Workers, err = there.workers(ctx); err != nil {
+		if c.Workers, c.Cores, err = there.workers(ctx); err != nil {
 			return err
 		}
 		w.Run = there.NewRun()

@@ -7,7 +7,6 @@ import (
 	"io/fs"
 	"maps"
 	"os"
-	"runtime"
 	"slices"
 	"strconv"
 	"strings"
@@ -18,6 +17,7 @@ import (
 	"pupil/coordinator/newjob"
 	"pupil/coordinator/wire"
 	"pupil/internal/disk"
+	"pupil/internal/system"
 	"pupil/storage/location"
 )
 
@@ -221,7 +221,7 @@ func (s *Studio) carry(ctx context.Context, number int, stop <-chan struct{}) er
 	s.change(func(t *Training) { t.Stage, t.Doing, t.Done, t.Total = stageTraining, "", 0, 0 })
 	c := local.Config{
 		Spec: spec, Program: os.Args[0], LogLevel: "warn", JobFile: file, Overrides: w.Overrides, Storage: p.training(number, runFolder),
-		Workers: 1, MinWorkers: 1, Respawn: 3, Threads: runtime.NumCPU(), Version: s.config.Version, Display: &display{studio: s}, Logger: s.config.Logger,
+		Workers: 1, MinWorkers: 1, Respawn: 3, Threads: system.Cores(), Version: s.config.Version, Display: &display{studio: s}, Logger: s.config.Logger,
 	}
 	if _, err := os.Stat(p.training(number, runFolder, wire.RecordName)); err == nil {
 		c.Resume = true

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"pupil/internal/sorter"
+	"pupil/internal/stock"
 )
 
 // The boards.
@@ -278,7 +279,7 @@ func (a *Album) search(ctx context.Context, text string) (map[uint64]float32, er
 	if len(seen.sums) == 0 {
 		return nil, nil
 	}
-	vectors, err := a.embed(ctx, []string{strings.Replace(Prompt(""), "{}", text, 1)})
+	vectors, err := a.embed(ctx, []string{strings.Replace(stock.Prompt(""), "{}", text, 1)})
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrQuery, err)
 	}

@@ -5,23 +5,15 @@ import (
 	"math"
 	"slices"
 	"strings"
-)
 
-// Prompt is the text around a class's name, with {} in its place. It is what `coordinator init --about` makes of the same words.
-func Prompt(about string) string {
-	switch about = strings.TrimSpace(about); {
-	case strings.Contains(about, "{}"):
-		return about
-	case about != "":
-		return about + ": a photo of a {}."
-	}
-	return "a photo of a {}."
-}
+	"pupil/internal/sorter"
+	"pupil/internal/stock"
+)
 
 // NeedsWords reports whether some class has too few labels to be known by them alone.
 func (l *Listing) NeedsWords() bool {
 	counts, unsorted := l.Counts()
-	return len(counts) > 1 && unsorted > 0 && slices.Min(counts) < FewLabels
+	return len(counts) > 1 && len(counts) <= sorter.MaxClasses && unsorted > 0 && slices.Min(counts) < FewLabels
 }
 
 // wordLogits scores the classes' names for the pictures that the reader has seen. It returns nil if words are off, or not needed.
@@ -38,7 +30,7 @@ func (a *Album) wordLogits(ctx context.Context, listing *Listing, sums []uint64)
 	}
 	var texts []string
 	for _, class := range listing.Classes {
-		texts = append(texts, strings.Replace(Prompt(settings.About), "{}", strings.NewReplacer("_", " ", "-", " ").Replace(class), 1))
+		texts = append(texts, strings.Replace(stock.Prompt(settings.About), "{}", strings.NewReplacer("_", " ", "-", " ").Replace(class), 1))
 	}
 	vectors, err := a.embed(ctx, texts)
 	if err != nil {

@@ -31,7 +31,7 @@ type held struct {
 // People do not label at random: they take the typical pictures, or the doubtful ones. Cross-validation on those alone would be far off. So it only
 // calibrates the head's probabilities, and an unlabelled picture counts as right with the calibrated probability of the head's answer.
 func (s Set) Estimate(ctx context.Context) (*Estimate, error) {
-	if s, _ = s.labelled(); s.Classes < 2 {
+	if s, _ = s.labelled(); s.Classes < 2 || s.Classes > MaxClasses {
 		return nil, nil
 	}
 	unlabelled := slices.DeleteFunc(upTo(len(s.Labels)), func(i int) bool { return s.Labels[i] >= 0 })

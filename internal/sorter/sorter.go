@@ -28,6 +28,9 @@ type Guess struct {
 	Probability float32
 }
 
+// MaxClasses is the most that get guesses: the time of a fit grows with their square.
+const MaxClasses = 300
+
 const (
 	cells      = 16_000 // pictures times classes in a fit, of the labelled and of the unlabelled ones
 	leastWords = 16     // pictures that words must have scored before they count
@@ -36,7 +39,7 @@ const (
 // sampleSize bounds the labelled pictures of a fit, and the unlabelled ones.
 func (s Set) sampleSize() int { return max(cells/s.Classes, 4*s.Classes) }
 
-// Guess returns a guess for each picture, or nil unless labels or words describe two classes.
+// Guess returns a guess for each picture, or nil unless labels or words describe 2 to MaxClasses classes.
 func (s Set) Guess(ctx context.Context) ([]Guess, error) {
 	if s.hasWords() {
 		return s.guess(ctx, true)
@@ -52,7 +55,7 @@ func (s Set) Guess(ctx context.Context) ([]Guess, error) {
 }
 
 func (s Set) guess(ctx context.Context, words bool) ([]Guess, error) {
-	if s.Classes < 2 {
+	if s.Classes < 2 || s.Classes > MaxClasses {
 		return nil, nil
 	}
 	var fitted, rest []int // words may have scored only some pictures so far

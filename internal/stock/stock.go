@@ -4,6 +4,7 @@ package stock
 import (
 	"context"
 	"fmt"
+	"strings"
 	"time"
 
 	"pupil/internal/hub"
@@ -77,4 +78,15 @@ func Open(ctx context.Context, named string, usual Model, progress func(done, to
 		return nil, silence
 	}
 	return found, err
+}
+
+// Prompt is the text around a class's name, with {} in its place. about says what kind of things the classes are, or is a prompt itself.
+func Prompt(about string) string {
+	switch about = strings.TrimSpace(about); {
+	case strings.Contains(about, "{}"):
+		return about
+	case about != "":
+		return about + ": a photo of a {}."
+	}
+	return "a photo of a {}."
 }

@@ -23,7 +23,6 @@ type original struct {
 	taken time.Time // which the smaller image does not say
 
 	pages, channels int // of the file that are not read
-
 }
 
 // kept are smaller images, which are wanted again when they are packed: to decode a photograph takes many times as long.

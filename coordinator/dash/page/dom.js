@@ -1,8 +1,15 @@
 // Small helpers: elements, and how numbers and times are written.
 
+/** @type {(id: string) => any} The page knows the kind of each of its elements. */
 export const get = (id) => document.getElementById(id);
 
-// make builds an element; text is never read as HTML.
+/**
+ * make builds an element; text is never read as HTML.
+ * @template {keyof HTMLElementTagNameMap} Name
+ * @param {Name} name
+ * @param {Record<string, any>} [properties]
+ * @param {(Node | string)[]} children
+ */
 export function make(name, { text, className, ...attributes } = {}, ...children) {
   const e = document.createElement(name);
   if (text !== undefined) e.textContent = text;

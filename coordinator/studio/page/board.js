@@ -22,9 +22,11 @@ export const boards = {
   search: { none: "Nothing yet: the pictures have to be read first." },
 };
 
+/** @type {{ show: string, class?: string, like?: object[], text?: string }} */
 export let query = { show: "groups" };
 let arranged = ""; // groups or guesses, once the user has chosen
-let loaded = { revision: -1 }, asked = 0, touched = 0, zoom = 0, dragged = [];
+let loaded = { revision: -1, seen: 0, pictures: 0, pending: false, error: "" }; // the album when the board was asked for
+let asked = 0, touched = 0, zoom = 0, dragged = [];
 const unfolded = new Set();
 
 export const grid = new Grid(get("grid"), {
@@ -39,7 +41,7 @@ export function setZoom(by) { zoom = Math.max(-1, Math.min(3, zoom + by)); grid.
 // automatic shows groups until the teacher knows enough to guess.
 const automatic = ({ album }) => (Object.keys(album.guesses).length && (album.by_words || !album.open_groups) ? "guesses" : "groups");
 
-// open shows a board. Without one it shows the unsorted pictures.
+/** open shows a board. Without one it shows the unsorted pictures. @param {typeof query} q */
 export function open(q = { show: arranged || automatic(state) }) {
   query = q;
   unfolded.clear();
@@ -53,7 +55,7 @@ export function arrange(show) { arranged = show; return open(); }
 
 async function load(fresh) {
   const mine = ++asked, { teacher, reader } = state.album;
-  loaded = { revision: state.album.revision, seen: teacher.done + reader.done, pictures: state.album.pictures, pending: true };
+  loaded = { revision: state.album.revision, seen: teacher.done + reader.done, pictures: state.album.pictures, pending: true, error: "" };
   get("grid").ariaBusy = true;
   const answer = await tell("/board", query).catch((error) => ({ sections: [], error: capital(error.message) + "." }));
   if (mine !== asked) return;
@@ -152,7 +154,8 @@ function heading(section, shown) {
 }
 
 function tile(p) {
-  const parts = [thumb(p, p.name)], labelled = !isUnsorted(p.class), unsure = p.sure < 0.7;
+  /** @type {Node[]} */ const parts = [thumb(p, p.name)];
+  const labelled = !isUnsorted(p.class), unsure = p.sure < 0.7;
   if (query.show === "wrong") {
     parts.push(make("div", { className: "choice" }, button(`Keep ${p.class}`, () => actions.keep([p]), { className: "small", title: dismissible.wrong }),
       button(`→ ${p.guess}`, () => actions.accept([p]), { className: "small suggested", title: `Move to ${p.guess}` })));
@@ -176,7 +179,7 @@ function drawFrame(sections) {
   get("toolbar").hidden = bare && !state.redo;
   get("grid").hidden = get("bar").hidden = !sections.length;
   get("empty").hidden = bare || sections.length > 0 || loaded.pending;
-  redraw(get("empty"), [query, loaded.error, album.unsorted], () => [make("p", { className: "quiet", text: loaded.error ?? (query.show === "next" && !album.unsorted ? boards.groups.none : board.none ?? "") })]);
+  redraw(get("empty"), [query, loaded.error, album.unsorted], () => [make("p", { className: "quiet", text: loaded.error || (query.show === "next" && !album.unsorted ? boards.groups : board).none })]);
   get("arrange").hidden = !heap || !Object.keys(album.guesses).length;
   get("class-tools").hidden = query.show !== "class";
   get("search").hidden = album.reader.stage === "off" || album.teacher.stage === "failed";

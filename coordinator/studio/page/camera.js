@@ -54,7 +54,11 @@ export async function shoot(name, changed) {
     }
   };
   const release = () => { pressed = false; };
-  const key = (event) => { if (event.key === " " || event.key === "Enter") { event.preventDefault(); event.type === "keydown" ? press() : release(); } };
+  const key = (event) => {
+    if (event.key !== " " && event.key !== "Enter") return;
+    event.preventDefault();
+    if (event.type === "keydown") press(); else release();
+  };
   const on = { pointerdown: press, pointerup: release, pointerleave: release, pointercancel: release, blur: release, keydown: key, keyup: key };
   for (const [event, f] of Object.entries(on)) button.addEventListener(event, f);
   dialog.addEventListener("close", () => {

@@ -6,12 +6,32 @@ const gap = 8, headingHeight = 46, beyond = 300; // pixels
 
 export const idOf = (picture) => `${picture.class}/${picture.name}`;
 
+/**
+ * @typedef {{ class: string, name: string, stamp: string, guess?: string, sure?: number, note?: string }} Picture
+ * @typedef {{ key: string, title: string, class?: string, open?: boolean, pictures: Picture[] }} Section
+ * @typedef {object} Draw
+ * @property {(section: Section, shown: Picture[]) => Node[]} heading
+ * @property {(picture: Picture) => Node[]} tile
+ * @property {(section: Section) => number} rows how many of them are shown
+ * @property {(width: number) => number} side the least width of a tile
+ * @property {() => number} footer the room below its picture
+ */
+
 export class Grid {
-  // draw has heading(section, shown), tile(picture), rows(section) for the number to show, side(width) for the least width of a tile, and footer() for
-  // the room below its picture.
+  /** @type {Section[]} */ sections = [];
+  /** @type {{ top: number, height: number, section?: Section, shown?: Picture[], first?: number, pictures?: Picture[] }[]} headings, and pictures */ rows = [];
+  /** @type {{ picture: Picture, section: Section, shown: Picture[], row: number }[]} the pictures that are shown, in their order */ cells = [];
+  /** @type {Map<number, HTMLElement>} by row */ mounted = new Map();
+  /** @type {Map<string, Picture>} */ selected = new Map();
+  cursor = 0;
+  anchor = 0; // of a range
+
+  /** @param {any} scroller @param {Draw} draw @param {() => void} changed is called when the selection or the pictures in sight may have */
   constructor(scroller, draw, changed) {
-    Object.assign(this, { scroller, draw, changed, body: scroller.firstElementChild, sections: [], rows: [], cells: [] });
-    Object.assign(this, { mounted: new Map(), selected: new Map(), cursor: 0, anchor: 0, columns: 1 });
+    this.scroller = scroller;
+    this.body = scroller.firstElementChild;
+    this.draw = draw;
+    this.changed = changed;
     scroller.addEventListener("scroll", () => this.render(), { passive: true });
     scroller.addEventListener("click", (event) => this.click(event));
     scroller.addEventListener("pointerdown", () => scroller.classList.remove("keyboard"));
@@ -30,7 +50,7 @@ export class Grid {
     this.layout();
   }
 
-  // layout divides the pictures into rows. cells lists those that are shown, in their order.
+  // layout divides the pictures into rows.
   layout() {
     this.width = this.body.clientWidth;
     this.columns = Math.max(1, Math.floor((this.width + gap) / (this.draw.side(this.width) + gap)));
@@ -50,7 +70,7 @@ export class Grid {
       }
     }
     const before = this.selected;
-    this.selected = new Map(before.size ? this.cells.map((c) => [idOf(c.picture), c.picture]).filter(([id]) => before.has(id)) : []);
+    this.selected = new Map(before.size ? this.cells.filter((c) => before.has(idOf(c.picture))).map((c) => [idOf(c.picture), c.picture]) : []);
     this.cursor = Math.max(0, Math.min(this.cursor, this.cells.length - 1));
     this.body.style.cssText = `height: ${top + gap}px; --side: ${this.side}px; --gap: ${gap}px`;
     this.scroller.setAttribute("aria-rowcount", this.rows.length);

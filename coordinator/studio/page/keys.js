@@ -4,7 +4,7 @@ import { fill, get, make } from "/dash/dom.js";
 import { actions, grid, label, setZoom, undo } from "/studio/board.js";
 import { order } from "/studio/side.js";
 
-// keys has, for each: its name as an event gives it, what it does, and how. The first are the grid's own, and the digits.
+/** @type {[name: string, help: string, work?: (event: KeyboardEvent) => void][]} Those without work are the grid's own, and the digits. */
 const keys = [
   ["← → ↑ ↓", "move; with Shift, select"],
   ["Space", "select the picture"],

@@ -47,7 +47,7 @@ function advice(v) {
     train: ["Train further", () => plan("further")], known: ["Train again", () => plan("known")],
     pictures: state.album.unsorted && ["Label more", () => open({ show: "next" })],
   };
-  const rows = (v?.actions ?? []).map(({ action, text }) => make("li", { text }, can[action] ? button(...can[action], { className: "small" }) : ""));
+  const rows = (v?.actions ?? []).map(({ action, text }) => make("li", { text }, can[action] ? button(can[action][0], can[action][1], { className: "small" }) : ""));
   fill(get("advice"), rows.length ? [make("h3", { text: "What would help" }), make("ul", {}, ...rows)] : []);
 }
 

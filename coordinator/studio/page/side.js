@@ -52,6 +52,7 @@ function estimate({ album, classes }) {
   const { estimate: e, teacher } = album;
   if (teacher.stage === "off") return ["", "There is no teacher: the student learns from your labels alone."];
   if (!album.pictures || teacher.stage === "failed") return ["", ""];
+  if (classes.length > 300) return ["", "The teacher guesses for up to 300 classes."]; // sorter.MaxClasses
   if (e) {
     const scenes = album.new_scenes ? ` Your pictures come in series: new scenes may get only ${percent(album.new_scenes)}.` : "";
     return [percent(e.accuracy), `${e.labels < 100 ? "A rough estimate" : "An estimate"}${album.unsorted ? ", if no class is missing" : ""}.${scenes}`];

@@ -8,7 +8,7 @@ export const isUnsorted = (folder) => /^unlabell?ed$/i.test(folder);
 
 export let state = null;
 const watchers = [];
-let timer = 0, asking = Promise.resolve(), lost = () => {};
+let timer = 0, asking = Promise.resolve(), lost = (_error) => {};
 
 // watch calls f after each refresh.
 export const watch = (f) => watchers.push(f);

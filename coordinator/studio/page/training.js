@@ -71,6 +71,7 @@ form.addEventListener("submit", async (event) => {
   get("train").scrollTop = 0;
 });
 
+/** @returns {[text: string, share: number]} */
 function stageOf(t) {
   switch (t.stage === "training" && !t.step && t.doing ? "preparing" : t.stage) {
     case "preparing": return [t.doing ? `${capital(t.doing)}${t.total ? `: ${whole(t.done)} of ${whole(t.total)}` : " …"}` : "Getting ready …", t.total ? t.done / t.total : 0];

@@ -141,8 +141,15 @@ export async function bring(files, to = "", quiet = false) {
 
 // Report shows how far an upload is, and what came of it.
 class Report {
+  total = 0;
+  done = 0;
+  taken = 0;
+  known = 0;
+  archives = 0;
+  out = []; // paths, each with a reason
+
   constructor(quiet) {
-    Object.assign(this, { total: 0, done: 0, taken: 0, known: 0, archives: 0, out: [], quiet });
+    this.quiet = quiet;
     this.text = make("p", { role: "status" });
     this.bar = make("div", { className: "progress", role: "progressbar", "aria-label": "Upload", "aria-valuemin": 0 }, make("i"));
     this.list = make("details", {}, make("summary"), make("ul"));
@@ -166,10 +173,10 @@ class Report {
 
   show() {
     if (this.quiet) return;
-    localStorage.setItem(unfinished, this.total - this.done);
-    this.bar.firstChild.style.width = (100 * this.done) / Math.max(1, this.total) + "%";
-    this.bar.setAttribute("aria-valuemax", this.total);
-    this.bar.setAttribute("aria-valuenow", this.done);
+    localStorage.setItem(unfinished, String(this.total - this.done));
+    this.bar.querySelector("i").style.width = (100 * this.done) / Math.max(1, this.total) + "%";
+    this.bar.setAttribute("aria-valuemax", String(this.total));
+    this.bar.setAttribute("aria-valuenow", String(this.done));
     say(this.text, `${whole(this.done)} of ${count(this.total, "file")} added. You can start labelling; keep this page open.`);
   }
 

@@ -2,7 +2,12 @@
 
 import { fill, get, make } from "/dash/dom.js";
 
-// button makes one. key is shown as its shortcut.
+/**
+ * button makes one. key is shown as its shortcut.
+ * @param {string} text
+ * @param {(event: MouseEvent) => void} work
+ * @param {Record<string, any>} [options]
+ */
 export function button(text, work, { key, ...attributes } = {}) {
   const b = make("button", { type: "button", text, ...attributes });
   if (key) b.append(make("kbd", { text: key, "aria-hidden": true }));
@@ -24,7 +29,7 @@ export function redraw(element, shown, children) {
   const key = JSON.stringify(shown);
   if (drawn.get(element) === key) return;
   drawn.set(element, key);
-  const focused = element.contains(document.activeElement) && document.activeElement.dataset.key;
+  const focused = element.contains(document.activeElement) && document.activeElement.getAttribute("data-key");
   fill(element, children());
   if (focused) [...element.querySelectorAll("[data-key]")].find((e) => e.dataset.key === focused)?.focus();
 }
@@ -32,7 +37,7 @@ export function redraw(element, shown, children) {
 let toastTimer = 0;
 
 // toast shows a line for a few seconds.
-export function toast(text, { failed = false, undo } = {}) {
+export function toast(text, { failed = false, undo = null } = {}) {
   const box = get("toast");
   box.className = failed ? "failed" : "";
   fill(box, [make("span", { text }), ...undo ? [button("Undo", undo, { className: "small" })] : []]);
