@@ -91,7 +91,7 @@ chart: ## the Helm chart, the images, the compose file and the systemd units: re
 SEQUENTIAL := machine|scaling|audit|authority|cluster|job|recipe|view|archive|labels|location|pickle|safetensors|tfjs|torchfile|weights|plain|table|verdict
 NUMERIC    := ^Test(Learning|OverClustering|LargeIsStored|LargeIsDamaged|Wire16|AverageAndClip|Plateau|PlanDoesNotMatterInAnyKernel)$$
 RACE        = -race -tags e2e $$($(GO) list ./allreduce/... ./storage/... ./worker/feed ./worker/train ./worker/student/... ./worker/agent \
-	./coordinator/... ./loss/... ./internal/source | grep -Ev '/($(SEQUENTIAL))$$')
+	./coordinator/... ./loss/... ./internal/source ./internal/album | grep -Ev '/($(SEQUENTIAL))$$')
 GCC        := command -v gcc >/dev/null || .ci/apt gcc libc6-dev
 
 # The detector does not see assembly.

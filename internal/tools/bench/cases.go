@@ -27,6 +27,20 @@ type pair struct {
 	name             string
 	teacher, student nn.Config
 	batch            int
+
+	// fineTunes is the step of init's default recipe: the teacher's answers are known beforehand, the loss is kl, and the student keeps its first
+	// frozenStages and the statistics of its norms.
+	fineTunes bool
+}
+
+const frozenStages = 3
+
+// mobile is a pair that fine-tunes a student. Its teacher only makes up the answers.
+func mobile(architecture string, size int) pair {
+	network := func(architecture string) nn.Config {
+		return nn.Config{Architecture: architecture, Width: 1, Outputs: 12, Size: size, Channels: 3}
+	}
+	return pair{name: fmt.Sprint(architecture, size), teacher: network("mobilenet_v2"), student: network(architecture), batch: 32, fineTunes: true}
 }
 
 // benchmark is one result's case.
@@ -79,6 +93,10 @@ var cases = []benchmark{
 	{name: "step224.epochs30.t2", kind: step, pair: large, threads: 2, lanes: 2, every: 30 / 5, pairs: 5, runs: 1},
 	{name: "step224.epochs100.t2", kind: step, pair: large, threads: 2, lanes: 2, every: 100 / 5, pairs: 3, runs: 1},
 	{name: "step32.plain8.t2", kind: step, pair: plain, threads: 2, lanes: 2, pairs: 7, runs: 2},
+	{name: "tune160.v3.t2", kind: step, pair: mobile("mobilenet_v3_large", 160), threads: 2, lanes: 2, pairs: 7, runs: 2},
+	{name: "tune160.lite0.t2", kind: step, pair: mobile("efficientnet_lite0", 160), threads: 2, lanes: 2, pairs: 7, runs: 2},
+	{name: "tune224.v3.t2", kind: step, pair: mobile("mobilenet_v3_large", 224), threads: 2, lanes: 2, pairs: 7, runs: 2},
+	{name: "tune224.lite0.t2", kind: step, pair: mobile("efficientnet_lite0", 224), threads: 2, lanes: 2, pairs: 7, runs: 2},
 	{name: "infer224.teacher", kind: inference, pair: large, network: teacher, threads: 1, pairs: 7, runs: 1},
 	{name: "infer224.student", kind: inference, pair: large, network: student, threads: 1, pairs: 9, runs: 3},
 }
@@ -115,6 +133,8 @@ func (c benchmark) about() string {
 	}
 	with := fmt.Sprintf("%s teaches %s, ", title(p.teacher), title(p.student))
 	switch {
+	case p.fineTunes:
+		with = title(p.student) + " learns known answers, "
 	case c.peerInt8:
 		with += "both teachers in int8, "
 	case c.freeze.Quantized:

@@ -48,6 +48,10 @@ func newModels(p pair, folder string) (*models, error) {
 	term := loss.DefaultConfig(loss.PriorMutualInformation)
 	term.Start.KL = 0
 	term.TeacherTemperature, term.StudentTemperature = teacherTemperature, studentTemperature
+	if p.fineTunes {
+		term = loss.DefaultConfig(loss.KL)
+		term.TeacherTemperature = teacherTemperature
+	}
 	heads := []loss.Head{{Teacher: p.teacher.Outputs, Student: p.student.Outputs}}
 	if m.loss, err = loss.New([]loss.Config{term}, heads, p.batch, seed); err != nil {
 		return nil, err

@@ -59,7 +59,7 @@ func newOurStep(m *models, b benchmark) (*ourStep, error) {
 		return nil, err
 	}
 	source := newSource(m, lanes)
-	if b.every > 0 {
+	if b.every > 0 || m.pair.fineTunes {
 		if err := source.remember(teacher, b.every); err != nil {
 			return nil, err
 		}
@@ -69,13 +69,17 @@ func newOurStep(m *models, b benchmark) (*ourStep, error) {
 	for i := range lanes {
 		o.part.Carried = append(o.part.Carried, i)
 	}
-	o.trainer, err = train.New(train.Config{
+	config := train.Config{
 		Batch: m.pair.batch, Lanes: lanes, Threads: b.threads, Steps: manySteps,
 		Epoch: func(int) int { return 0 }, Student: m.student, Teacher: teacher,
 		Loss: m.loss, Heads: []train.Head{{Teacher: nn.Logits, Student: nn.Logits}},
 		Schedule: optim.Schedule{Name: "constant", Peak: rate, Steps: manySteps},
 		Source:   source, Control: c,
-	}, s)
+	}
+	if m.pair.fineTunes {
+		config.Teacher, config.Answers, config.Freeze, config.FreezeNorms = nil, m.pair.teacher.Outputs, frozenStages, true
+	}
+	o.trainer, err = train.New(config, s)
 	return o, err
 }
 
@@ -128,7 +132,7 @@ func (o *ourStep) close() { _ = o.trainer.Close() } // it saves nothing
 type source struct {
 	batches []*feed.Batch
 	known   []*feed.Outputs // of the teacher, by lane
-	every   int             // they are missing in one of so many steps; 0: in all
+	every   int             // they are missing in one of so many steps; 0: in none
 }
 
 func newSource(m *models, lanes int) *source {
@@ -165,7 +169,7 @@ func (s *source) Carry([]int) error { return nil }
 func (s *source) Next(_ context.Context, lane, step int) (*feed.Batch, error) {
 	b := s.batches[lane]
 	b.Known = nil
-	if s.every > 0 && step%s.every != 0 {
+	if s.known != nil && (s.every == 0 || step%s.every != 0) {
 		b.Known = s.known[lane]
 	}
 	return b, nil

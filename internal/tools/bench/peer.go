@@ -74,6 +74,7 @@ type spec struct {
 	Folder    string         `json:"folder"`
 	Threads   int            `json:"threads"`
 	Network   string         `json:"network,omitempty"`
+	Frozen    int            `json:"frozen"` // stages of a student that is fine-tuned
 	Teacher   specNetwork    `json:"teacher"`
 	Student   specNetwork    `json:"student"`
 	Optimizer map[string]any `json:"optimizer"`
@@ -102,23 +103,26 @@ func newSpec(c benchmark, m *models) (spec, error) {
 	if err != nil {
 		return spec{}, err
 	}
-	prior, err := priorOf(m)
-	if err != nil {
-		return spec{}, err
-	}
-	return spec{
+	s := spec{
 		Kind: c.kind, Folder: folder, Threads: c.threads, Network: c.network,
 		Teacher: networkSpec(c.pair.teacher), Student: networkSpec(c.pair.student),
 		Optimizer: map[string]any{
 			"rate": rate, "weight_decay": adamw.WeightDecay,
 			"beta1": adamw.Beta1, "beta2": adamw.Beta2, "epsilon": adamw.Epsilon,
 		},
-		Prior: specPrior{
-			M: prior.M, D: prior.D, A: prior.A, Weights: prior.W,
-			Rate:               loss.DefaultConfig(loss.PriorMutualInformation).Prior.Rate,
-			TeacherTemperature: teacherTemperature, StudentTemperature: studentTemperature,
-		},
-	}, nil
+		Prior: specPrior{TeacherTemperature: teacherTemperature, StudentTemperature: studentTemperature},
+	}
+	if c.pair.fineTunes {
+		s.Kind, s.Frozen = "tuning", frozenStages
+		return s, nil
+	}
+	prior, err := priorOf(m)
+	if err != nil {
+		return spec{}, err
+	}
+	s.Prior.M, s.Prior.D, s.Prior.A, s.Prior.Weights = prior.M, prior.D, prior.A, prior.W
+	s.Prior.Rate = loss.DefaultConfig(loss.PriorMutualInformation).Prior.Rate
+	return s, nil
 }
 
 func networkSpec(c nn.Config) specNetwork {

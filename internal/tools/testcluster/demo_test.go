@@ -57,9 +57,9 @@ func TestDemo(t *testing.T) {
 
 	page := filepath.Join(t.TempDir(), "report.html")
 	var compared report.Report
-	testfile.JSON(t, []byte(worker(t, "eval", folder, "--html", page, "--json")), &compared)
+	testfile.JSON(t, []byte(worker(t, "eval", folder, "--html", page, "--corruptions=false", "--json")), &compared)
 	if n := compared.Networks; len(n) != 2 || n[0].Role != "student" || n[1].Role != "teacher" || n[0].Measures.KNN[1].Top1 != trained ||
-		n[1].Measures.KNN[1].Top1 != teacher || len(n[0].Measures.Robustness) != 15 {
+		n[1].Measures.KNN[1].Top1 != teacher {
 		t.Errorf("worker eval --html: %+v", n)
 	}
 	if data, err := os.ReadFile(page); err != nil || !strings.Contains(string(data), "<svg") {

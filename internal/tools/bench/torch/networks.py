@@ -1,11 +1,13 @@
-"""The networks of the benchmark in torchvision's code, with the weights that the Go side has written."""
+"""The networks of the benchmark in torchvision's and timm's code, with the weights that the Go side has written."""
 import json
 import struct
 
 import numpy
+import timm
 import torch
 from torch.ao.quantization import get_default_qconfig_mapping, quantize_fx
 from torch.fx.experimental.optimization import fuse
+from torchvision.models import mobilenet_v3_large
 from torchvision.models.mobilenetv2 import MobileNetV2
 from torchvision.models.resnet import BasicBlock, Bottleneck, ResNet
 
@@ -65,6 +67,10 @@ def build(config, weights):
     base = name[: -len("_cifar")] if cifar else name
     if base == "mobilenet_v2":
         model = mobilenet_v2(config["width"], config["outputs"], cifar)
+    elif base == "mobilenet_v3_large":
+        model = mobilenet_v3_large(num_classes=config["outputs"], dropout=0.0)
+    elif base == "efficientnet_lite0":
+        model = timm.create_model(base, num_classes=config["outputs"])
     elif base == "plain8":
         model = Plain8(config["width"], config["outputs"])
     elif base in ("resnet18", "resnet50") and config["width"] == 1:

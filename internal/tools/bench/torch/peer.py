@@ -30,7 +30,7 @@ class Peer:
         torch.set_num_interop_threads(1)
         if torch.get_num_threads() != threads:
             raise RuntimeError(f"PyTorch uses {torch.get_num_threads()} threads instead of {threads}")
-        kinds = {"step": work.Step, "inference": work.Inference}
+        kinds = {"step": work.Step, "tuning": work.Tuning, "inference": work.Inference}
         self.run_once = kinds[spec["kind"]](spec)
         return {"torch": torch.__version__, "torchvision": torchvision.__version__, "threads": threads}
 

@@ -86,13 +86,16 @@ class Step:
     def begin(self):
         """Makes what the steps need beside networks and images."""
         o = self.spec["optimizer"]
-        self.prior = Prior(self.spec["prior"])
+        self.prior = self.objective()
         decay, rest = [], []
         for p in self.student.model.parameters():
             (decay if p.dim() > 1 else rest).append(p)
         groups = [{"params": decay, "weight_decay": o["weight_decay"]}, {"params": rest, "weight_decay": 0.0}]
         self.optimizer = torch.optim.AdamW(groups, lr=o["rate"], betas=(o["beta1"], o["beta2"]), eps=o["epsilon"], fused=True)
         self.student.moments = self.optimizer.state
+
+    def objective(self):
+        return Prior(self.spec["prior"])
 
     def teach(self):
         with torch.no_grad():
@@ -127,6 +130,40 @@ class Step:
         self.use(layout)
         teacher = self.teach()
         return {"teacher": self.teach, "student": lambda: self.learn(teacher)}
+
+
+class Divergence:
+    """The loss kl."""
+
+    def __init__(self, spec):
+        self.temperature = spec["teacher_temperature"]
+
+    def loss(self, teacher, student):
+        return torch.nn.functional.kl_div(student.log_softmax(1), (teacher / self.temperature).softmax(1), reduction="batchmean")
+
+
+class Tuning(Step):
+    """A step on answers that are known. The student keeps its first stages, and the statistics of its norms."""
+
+    def __init__(self, spec):
+        super().__init__(spec)
+        self.answers = super().teach()
+        self.networks = {"student": self.student}
+        strides = 0
+        for module in self.student.model.eval().modules():
+            strides += isinstance(module, torch.nn.Conv2d) and module.stride[0] > 1
+            for parameter in module.parameters(recurse=False):
+                parameter.requires_grad_(strides > spec["frozen"])
+
+    def objective(self):
+        return Divergence(self.spec["prior"])
+
+    def teach(self):
+        return self.answers
+
+    def parts(self, layout):
+        self.use(layout)
+        return {"student": self.run}
 
 
 class Inference:
