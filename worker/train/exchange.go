@@ -211,7 +211,10 @@ func (e *exchange) toWide(spec bucket, l *lane) error {
 	dst, limit := l.scratch.wide, e.limit(spec)
 	saturated, err := e.convert(spec, l, func(i, at, first, last int) (int, int) {
 		src := e.layout.slice(i, l.gradients, l.statistics)[first:last]
-		return kernel.ToFixed32(dst[at:][:len(src)], src, e.exponents[i], limit), nonFinite(src)
+		if saturated := kernel.ToFixed32(dst[at:][:len(src)], src, e.exponents[i], limit); saturated > 0 { // as NaN and infinities do
+			return saturated, nonFinite(src)
+		}
+		return 0, -1
 	})
 	for i := range saturated {
 		dst[spec.values+i] = saturated[i].Load()
