@@ -10,11 +10,13 @@ import (
 	"io"
 	"maps"
 	"os"
+	"os/exec"
 	"path"
 	"path/filepath"
 	"slices"
 	"testing"
 
+	"pupil/internal/stock"
 	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testfile"
 )
@@ -28,6 +30,13 @@ func TestStudioWithTeacher(t *testing.T) {
 	t.Parallel()
 	heap, project := t.TempDir(), filepath.Join(t.TempDir(), "my pictures")
 	truth := makeHeap(t, heap)
+	for _, model := range []stock.Model{stock.DINOv2, stock.SigLIP} { // the studio would give up on a slow hub
+		fetch := exec.CommandContext(t.Context(), testcluster.Build(t).Worker, "inspect", model.Address())
+		fetch.Env = withHub
+		if out, err := fetch.CombinedOutput(); err != nil {
+			t.Fatalf("%v\n%s", err, out)
+		}
+	}
 	_, url := startStudioIn(t, withHub, project)
 	page := startBrowser(t)
 

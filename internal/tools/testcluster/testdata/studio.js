@@ -232,13 +232,12 @@ const steps = {
     await changes(() => keys("Home", "Delete"));
     await changes(() => keys("Home", "m"));
     await inspect("like");
+    await page.evaluate(async () => (await import("/studio/state.js")).act("/words", { on: false })); // or a new class would turn them on
     await keys("n");
-    await page.keyboard.type("typed, and left");
-    await page.locator("#title").click(); // without Enter
-    await page.click("dialog >> text=/Not now|Cancel/", { timeout: 1000 }).catch(() => {}); // if the reader would have to be downloaded
-    await until(({ classes }) => classes.some((c) => c.name === "and left"));
-    await page.evaluate(async () => (await import("/studio/api.js")).tell("/words", { on: false }));
-    for (let undone = 0; undone < 6; undone++) await changes(() => keys("z"));
+    await page.keyboard.type("typed and left");
+    await changes(() => page.locator("#title").click()); // without Enter
+    assert.equal((await counts())["typed and left"], 0);
+    for (let undone = 0; undone < 5; undone++) await changes(() => keys("z"));
     assert.deepEqual(await counts(), start);
     await changes(() => keys("Shift+Z"));
     assert.equal((await counts()).unsorted, start.unsorted - 2);
@@ -248,7 +247,8 @@ const steps = {
   // wrong looks at the doubted labels, keeps the first, moves the second, and looks again in a new tab.
   async wrong() {
     const doubted = async () => { await until(({ album }) => album.settled && !album.unsorted); return (await board("wrong")).flatMap((s) => s.pictures.map((p) => p.name)); };
-    await page.waitForTimeout(1000); // the folder is read again after half a second
+    await until(({ album }) => !album.unsorted);
+    await page.evaluate(async () => (await import("/studio/api.js")).tell("/label", [])); // the folder may have been read while the last ones were moved
     const before = await doubted();
     await changes(() => page.click("#boards >> text=Wrong labels?"));
     await inspect("wrong");
@@ -291,7 +291,6 @@ const steps = {
     await dropHeap(url, pictures, truth);
     await page.fill("#class-name", classes.join(", "));
     await page.keyboard.press("Enter");
-    if ((await state()).album.reader.download) await page.click("dialog >> text=/^Download$/");
     await page.fill("#about", about);
     await page.keyboard.press("Tab");
     await until(({ album }) => album.by_words && album.settled);
