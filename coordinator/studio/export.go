@@ -16,6 +16,8 @@ import (
 
 	"pupil/coordinator/wire"
 	"pupil/internal/net/target"
+	"pupil/internal/workercmd"
+	"pupil/storage/dataset"
 	"pupil/storage/weights"
 )
 
@@ -151,7 +153,13 @@ func (s *Studio) convert(ctx context.Context, number int, e Export, folder strin
 	var out bytes.Buffer
 	worker := s.command(args...)
 	worker.Out, worker.Note = &out, func(text string) { f.Notes = append(f.Notes, text) }
-	if err := worker.Run(ctx); err != nil {
+	err := worker.Run(ctx)
+	if _, refused := errors.AsType[*workercmd.Refusal](err); refused && slices.Contains(e.args, "int8") {
+		// The run no longer finds the pictures to calibrate with: the folder was moved, or a cluster has trained.
+		worker.Args, f.Notes = append(args, "--pictures", s.project.training(number, jobFolder, dataset.SplitTrain)), nil
+		err = worker.Run(ctx)
+	}
+	if err != nil {
 		return err
 	}
 	return json.Unmarshal(out.Bytes(), f)
