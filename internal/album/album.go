@@ -36,11 +36,11 @@ type Settings struct {
 
 // Album is safe for concurrent use.
 type Album struct {
-	config               Config
-	worker               workercmd.Command
-	toLook, toSort, toDo signal // wake the goroutines
-	scanning             sync.Mutex
-	describing           sync.Mutex
+	config                   Config
+	worker                   workercmd.Command
+	toLook, toSort, toReview signal // wake the goroutines
+	scanning                 sync.Mutex
+	describing               sync.Mutex
 
 	mu       sync.Mutex
 	listing  *Listing
@@ -84,7 +84,8 @@ func (s signal) wait(ctx context.Context) bool {
 // Open lists the folder. Everything else waits for Run.
 func Open(c Config, s Settings) (*Album, error) {
 	a := &Album{
-		config: c, settings: s, worker: workercmd.Command{Binary: c.Worker, Detached: true}, toLook: make(signal, 1), toSort: make(signal, 1), toDo: make(signal, 1),
+		config: c, settings: s, worker: workercmd.Command{Binary: c.Worker, Detached: true},
+		toLook: make(signal, 1), toSort: make(signal, 1), toReview: make(signal, 1),
 		listing: &Listing{}, changed: make(chan struct{}), pictures: map[uint64]*content{}, texts: map[string][]float32{},
 		teacher: newNetwork(c.Teacher, stock.DINOv2), reader: newNetwork(c.Reader, stock.SigLIP), sorted: &sorted{}, reviewed: &reviewed{},
 		interrupt: func() {}, outdate: func() {},

@@ -93,7 +93,7 @@ func Walk(folder string, visit func(name string, info fs.FileInfo)) error {
 			if err != nil { // a link that leads nowhere is listed, and reported as unreadable
 				info, err = e.Info()
 			}
-			if err == nil && !info.IsDir() {
+			if err == nil && info.Mode().Type()&^fs.ModeSymlink == 0 { // reading a pipe would never end
 				visit(filepath.ToSlash(at[len(root)+1:]), info)
 			}
 		}

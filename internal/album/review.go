@@ -33,7 +33,7 @@ type finding struct {
 }
 
 func (a *Album) reviewLoop(life context.Context) {
-	for a.toDo.wait(life) && sleep.For(life, quiet) == nil {
+	for a.toReview.wait(life) && sleep.For(life, quiet) == nil {
 		ctx, cancel := context.WithCancel(life)
 		began := time.Now()
 		r, err := a.review(ctx, cancel)
