@@ -97,7 +97,8 @@ const steps = {
     await open(url);
     await inspect("welcome");
     let through = 0;
-    await page.route("**/receive?*", (route) => through++ < after && route.continue()); // the others get no answer
+    // The others get no answer. Nor does the file that is cut off: it would be sent again, wherever it comes in the folder.
+    await page.route("**/receive?*", (route) => !route.request().url().includes("cut.png") && through++ < after && route.continue());
     await page.setInputFiles("#choose-folder", pictures);
     await page.click("text=Use as classes");
     await page.waitForFunction((n) => parseInt(document.querySelector("#uploads p")?.textContent) >= n, after);
