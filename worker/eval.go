@@ -118,7 +118,8 @@ func (j *judgement) run(cmd *cobra.Command, from string) error {
 	}
 	stop := func() {}
 	if _, terminal := config.Terminal(cmd.ErrOrStderr()); terminal || j.progress {
-		c.Progress, stop = reportStatus(5*time.Second, func(status string) { printLine(cmd)("note: " + status) })
+		c.Progress = new(func(string))
+		*c.Progress, stop = reportStatus(5*time.Second, func(status string) { printLine(cmd)("note: " + status) })
 	}
 	report, err := student.EvaluateRun(cmd.Context(), opened, trained, c)
 	stop()

@@ -50,7 +50,7 @@ type Config struct {
 }
 
 // Progress shows how far something has come. Its calls come one after the other.
-type Progress = task.Progress
+type Progress task.Progress
 
 // Result is what was made.
 type Result struct {

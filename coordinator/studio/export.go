@@ -28,19 +28,20 @@ type Export struct {
 	What string `json:"what"` // who takes it
 	Use  string `json:"use"`  // the lines that use it; "": they are known once it has been made
 
-	file string   // that is written, or the folder; "": the student's own is packed
-	args []string // of worker export
+	file   string // that is written, or the folder; "": the student's own is packed
+	target string // of worker export; "": none
+	int8   bool
 }
 
 // exports are the targets of worker export, and some more forms.
 func exports() (all []Export) {
 	titles := map[string]string{"browser": "Web page", "photoprism": "PhotoPrism", "onnxruntime": "ONNX Runtime", "opencv": "OpenCV", "tflite": "TensorFlow Lite"}
 	for _, t := range slices.Backward(target.All) { // the last are those that need no program of one's own
-		e := Export{ID: t.Name, Name: cmp.Or(titles[t.Name], t.Name), What: t.About, file: "student" + t.Ending, args: []string{"--for", t.Name}}
+		e := Export{ID: t.Name, Name: cmp.Or(titles[t.Name], t.Name), What: t.About, file: "student" + t.Ending, target: t.Name}
 		if t.Name == "tflite" {
 			e.file = "model.tflite"
 			all = append(all, e)
-			e.ID, e.Name, e.What, e.args = "tflite-int8", e.Name+", int8", "the same in about a quarter of the size", []string{"--for", t.Name, "--precision", "int8"}
+			e.ID, e.Name, e.What, e.int8 = "tflite-int8", e.Name+", int8", "the same in about a quarter of the size", true
 		}
 		all = append(all, e)
 	}
@@ -142,7 +143,10 @@ func (s *Studio) export(ctx context.Context, number int, id string) (*exported, 
 
 // convert runs worker export.
 func (s *Studio) convert(ctx context.Context, number int, e Export, folder string, n names, f *facts) error {
-	args := slices.Concat([]string{"export", s.project.training(number, runFolder, wire.StudentFolder), "--json", "--out", filepath.Join(folder, e.file)}, e.args)
+	args := []string{"export", s.project.training(number, runFolder, wire.StudentFolder), "--json", "--out", filepath.Join(folder, e.file), "--for", e.target}
+	if e.int8 {
+		args = append(args, "--precision", "int8")
+	}
 	if changes := n.changes(); len(changes) > 0 {
 		text, err := json.Marshal(changes)
 		if err != nil {
@@ -154,7 +158,7 @@ func (s *Studio) convert(ctx context.Context, number int, e Export, folder strin
 	worker := s.command(args...)
 	worker.Out, worker.Note = &out, func(text string) { f.Notes = append(f.Notes, text) }
 	err := worker.Run(ctx)
-	if _, refused := errors.AsType[*workercmd.Refusal](err); refused && slices.Contains(e.args, "int8") {
+	if _, refused := errors.AsType[*workercmd.Refusal](err); refused && e.int8 {
 		// The run no longer finds the pictures to calibrate with: the folder was moved, or a cluster has trained.
 		worker.Args, f.Notes = append(args, "--pictures", s.project.training(number, jobFolder, dataset.SplitTrain)), nil
 		err = worker.Run(ctx)

@@ -40,8 +40,8 @@ type Accuracies struct {
 // EvaluateConfig says how a run is evaluated.
 type EvaluateConfig struct {
 	Threads  int
-	Cache    *featurecache.Cache // see Model.Cache
-	Progress func(status string) // is told what the evaluation is doing, after each batch of images; may be nil
+	Cache    *featurecache.Cache  // see Model.Cache
+	Progress *func(status string) // is told what the evaluation is doing, after each batch of images; may be nil. A pointer keeps configs comparable
 
 	// Run gets what a finished run leaves for its user and does not have yet: a classifier beside the student, and the sheet of the
 	// surest mistakes. nil: nothing is written.
@@ -259,7 +259,7 @@ func (e *evaluation) judges() bool {
 // report tells what is being done with the network that is measured.
 func (e *evaluation) report(format string, args ...any) {
 	if e.Progress != nil {
-		e.Progress("evaluating " + e.network + ": " + fmt.Sprintf(format, args...))
+		(*e.Progress)("evaluating " + e.network + ": " + fmt.Sprintf(format, args...))
 	}
 }
 

@@ -55,7 +55,7 @@ func TestEvaluateManyClasses(t *testing.T) {
 	j, trained := jobIn(t, folder, true)
 	j.Spec.Evaluate.Quick = true
 	var progress []string
-	c := student.EvaluateConfig{Threads: 2, Progress: func(status string) { progress = append(progress, status) }}
+	c := student.EvaluateConfig{Threads: 2, Progress: new(func(status string) { progress = append(progress, status) })}
 	r, err := student.EvaluateRun(t.Context(), j, trained, c)
 	if err != nil {
 		t.Fatal(err)
