@@ -25,13 +25,13 @@ func auditCommand() *cobra.Command {
 	var folder, record, jobFile string
 	cmd := &cobra.Command{
 		Use:   "audit [RUN]",
-		Short: "Prove that each sample was used exactly once in each epoch",
-		Long: "Audit recomputes from a run's ledger of committed steps which sample was used in which step: a step's samples are a\n" +
-			"function of job, data and step. It proves that each sample was used exactly once in each whole epoch, lists those\n" +
-			"that a short last batch left out, and that the committed steps are without a gap. With --record it also compares\n" +
-			"what the workers have really fed (worker join --record).\n\n" +
-			"RUN is a run of the cluster; --folder is one of coordinator run. The job's data must be readable from here.\n\n" +
-			"Exit codes: 0 all is proved, 1 it is not, 2 wrong use.",
+		Short: "Verify that a run used each sample exactly once per epoch",
+		Long: "Audit verifies that a run used each sample exactly once in every complete epoch, and that no step is missing. It\n" +
+			"recomputes the samples of each step from the job, the data and the run's ledger of committed steps, and lists\n" +
+			"the samples that were dropped with an incomplete last batch. With --record it also checks the samples that the\n" +
+			"workers actually loaded (see worker join --record).\n\n" +
+			"RUN names a run on a cluster. For a local run, use --folder. The job's data must be readable from this machine.\n\n" +
+			"Exit codes: 0 the audit passed, 1 it failed, 2 usage error.",
 		Example: "  coordinator audit faces-1\n" +
 			"  coordinator audit faces-1 --record /shared/fed --json\n" +
 			"  coordinator audit --folder runs/fashion-20261124-204634",
@@ -65,9 +65,9 @@ func auditCommand() *cobra.Command {
 			return err
 		},
 	}
-	cmd.Flags().StringVar(&folder, "folder", "", "folder or URL of a run of coordinator run")
-	cmd.Flags().StringVar(&record, "record", "", "folder with the workers' records of what they have fed")
-	cmd.Flags().StringVar(&jobFile, "job", "", "job file that says where the images are now, if they have moved")
+	cmd.Flags().StringVar(&folder, "folder", "", "folder or URL of a local run, written by coordinator run")
+	cmd.Flags().StringVar(&record, "record", "", "folder written by worker join --record")
+	cmd.Flags().StringVar(&jobFile, "job", "", "job file with the current location of the images, if they have moved")
 	f.add(cmd)
 	return cmd
 }

@@ -17,11 +17,12 @@ func brokerCommand() *cobra.Command {
 	var files tlsFlags
 	cmd := &cobra.Command{
 		Use:   "broker",
-		Short: "Run the message broker of a cluster by itself",
-		Long: "Broker runs the NATS server that coordinators and workers talk over, as a process of its own: training goes on\n" +
-			"while it lives, whatever happens to coordinators. It keeps nothing; when it was restarted, all come back to it.\n\n" +
-			"The passwords are drawn at the first start and kept in --credentials. Coordinators need a copy of that file; workers\n" +
-			"get what they need from a coordinator, each for its own subjects.",
+		Short: "Run a standalone message broker for a cluster",
+		Long: "Broker runs the NATS server that connects coordinators and workers as a separate process. Training continues as\n" +
+			"long as the broker runs, even if all coordinators are down. The broker is stateless, and clients reconnect after\n" +
+			"a restart.\n\n" +
+			"Passwords are generated on the first start and stored in --credentials. Coordinators need a copy of that file.\n" +
+			"Workers get their credentials from a coordinator, limited to their own subjects.",
 		Example: "  coordinator broker\n" +
 			"  coordinator broker --listen 10.0.0.9:4222 --tls-cert broker.pem --tls-key broker.key --tls-ca ca.pem",
 		Args: config.Args(0, "no arguments"),
@@ -56,9 +57,9 @@ func brokerCommand() *cobra.Command {
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&listen, "listen", "127.0.0.1:4222", "address to listen on, host:port; port 0: one that is free")
-	f.StringVar(&file, "credentials", defaultSecret("broker.json"), "file of the passwords; drawn when there is none")
-	f.BoolVar(&insecure, "insecure", false, "listen beyond this machine without TLS, on a network that you trust")
+	f.StringVar(&listen, "listen", "127.0.0.1:4222", "address to listen on, host:port (port 0 picks a free port)")
+	f.StringVar(&file, "credentials", defaultSecret("broker.json"), "password file; created if it does not exist")
+	f.BoolVar(&insecure, "insecure", false, "allow non-loopback addresses without TLS; for trusted networks only")
 	addOpenBroker(cmd, &open)
 	files.add(cmd)
 	return cmd

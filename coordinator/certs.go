@@ -27,14 +27,15 @@ const (
 func certsCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "certs",
-		Short: "Make and look at the certificates of a cluster",
-		Long: "Certs makes an authority of the cluster's own, and certificates for its hosts, workers and users. All processes read\n" +
-			"their files again when these change, so that a certificate is renewed by replacing its files.\n\n" +
-			"Keep ca.key off the hosts: who has it can make certificates. The others need ca.pem, and each its own pair.",
+		Short: "Create and inspect a cluster's TLS certificates",
+		Long: "Certs creates a private certificate authority (CA) for a cluster, and issues certificates for its hosts, workers\n" +
+			"and users. To renew a certificate, replace its files: running processes reload them automatically.\n\n" +
+			"Keep ca.key off the hosts, because anyone who has it can issue certificates. Each host needs only ca.pem and its\n" +
+			"own certificate and key.",
 		Example: "  coordinator certs init --host a.example,10.0.0.1 --host b.example,10.0.0.2 --client worker\n" +
 			"  coordinator certs issue --host c.example,10.0.0.3\n" +
 			"  coordinator certs issue --host a.example,10.0.0.1 --replace       # before it expires\n" +
-			"  coordinator certs revoke worker                                   # then copy ca.pem to all\n" +
+			"  coordinator certs revoke worker                                   # then copy ca.pem to all hosts\n" +
 			"  coordinator certs show",
 	}
 	cmd.AddCommand(certsInitCommand(), certsIssueCommand(), certsRevokeCommand(), certsShowCommand())
@@ -51,10 +52,10 @@ type certsFlags struct {
 
 func (f *certsFlags) add(cmd *cobra.Command) {
 	flags := cmd.Flags()
-	flags.StringVar(&f.folder, "folder", "certs", "folder of the files")
-	flags.StringArrayVar(&f.hosts, "host", nil, "a host: the names and IP addresses by which others reach it, separated by commas; its files have the\nfirst one's name (again for each host)")
-	flags.StringArrayVar(&f.clients, "client", nil, "a worker or a user, who only connects to others: a name (again for each)")
-	flags.IntVar(&f.days, "days", int(certificate.HostLife/(24*time.Hour)), "days for which the certificates of hosts and clients hold")
+	flags.StringVar(&f.folder, "folder", "certs", "folder for the certificates and keys")
+	flags.StringArrayVar(&f.hosts, "host", nil, "comma-separated names and IP addresses of one host; its files are named after the first (repeatable)")
+	flags.StringArrayVar(&f.clients, "client", nil, "name of a worker or user that only makes outgoing connections (repeatable)")
+	flags.IntVar(&f.days, "days", int(certificate.HostLife/(24*time.Hour)), "validity of host and client certificates, in days")
 }
 
 func certsInitCommand() *cobra.Command {
@@ -62,7 +63,7 @@ func certsInitCommand() *cobra.Command {
 	var name string
 	var years int
 	cmd := &cobra.Command{
-		Use: "init", Short: "Make an authority, and certificates for hosts", Args: config.Args(0, "no arguments"),
+		Use: "init", Short: "Create a certificate authority and issue the first certificates", Args: config.Args(0, "no arguments"),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if years < 1 || years > 50 {
 				return config.Usagef("--years is %d; it must be 1 to 50", years)
@@ -86,15 +87,15 @@ func certsInitCommand() *cobra.Command {
 		},
 	}
 	f.add(cmd)
-	cmd.Flags().StringVar(&name, "name", "Pupil cluster", "name of the authority")
-	cmd.Flags().IntVar(&years, "years", 10, "years for which the authority holds")
+	cmd.Flags().StringVar(&name, "name", "Pupil cluster", "name of the certificate authority")
+	cmd.Flags().IntVar(&years, "years", 10, "validity of the certificate authority, in years")
 	return cmd
 }
 
 func certsIssueCommand() *cobra.Command {
 	var f certsFlags
 	cmd := &cobra.Command{
-		Use: "issue", Short: "Make certificates for more hosts, or new ones in place of old", Args: config.Args(0, "no arguments"),
+		Use: "issue", Short: "Issue more certificates, or renew existing ones", Args: config.Args(0, "no arguments"),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			requests, err := f.requests()
 			if err != nil {
@@ -116,7 +117,7 @@ func certsIssueCommand() *cobra.Command {
 		},
 	}
 	f.add(cmd)
-	cmd.Flags().BoolVar(&f.replace, "replace", false, "replace files that are there already")
+	cmd.Flags().BoolVar(&f.replace, "replace", false, "overwrite existing files")
 	return cmd
 }
 
@@ -258,8 +259,8 @@ func certsShowCommand() *cobra.Command {
 	var folder string
 	var json bool
 	cmd := &cobra.Command{
-		Use: "show [FILE...]", Aliases: []string{"inspect"}, Short: "Show certificates, and how long they hold",
-		Long: "Show lists the certificates of files, or of all .pem files of --folder. It ends with exit code 1 when one has expired.",
+		Use: "show [FILE...]", Aliases: []string{"inspect"}, Short: "Show certificates and their expiry dates",
+		Long: "Show lists the certificates in the given files, or in all .pem files in --folder. It exits with code 1 if one\nhas expired.",
 		RunE: func(cmd *cobra.Command, files []string) error {
 			all, err := showCertificates(cmd, folder, files, json)
 			if err != nil {
@@ -274,7 +275,7 @@ func certsShowCommand() *cobra.Command {
 			return nil
 		},
 	}
-	cmd.Flags().StringVar(&folder, "folder", "certs", "folder of the files, if none are named")
+	cmd.Flags().StringVar(&folder, "folder", "certs", "folder to read if no files are given")
 	cmd.Flags().BoolVar(&json, "json", false, "print JSON on standard output")
 	return cmd
 }

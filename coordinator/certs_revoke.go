@@ -21,10 +21,11 @@ func certsRevokeCommand() *cobra.Command {
 	f := certsFlags{replace: true}
 	cmd := &cobra.Command{
 		Use:   "revoke NAME|FILE|SERIAL...",
-		Short: "Let nobody take certificates any more, although they have not expired",
-		Long: "Revoke puts certificates on a list of the authority's, by the name of their files in --folder, by a file, or by the serial\n" +
-			"that certs show tells. The list is a part of ca.pem: copy that to all hosts and workers, which read it again without a\n" +
-			"restart, at the latest after a minute. From then on none of them makes a connection with who shows such a certificate.",
+		Short: "Revoke certificates before they expire",
+		Long: "Revoke adds certificates to the CA's revocation list. Identify a certificate by its name in --folder, by its\n" +
+			"file, or by the serial number that certs show prints.\n\n" +
+			"The list is stored in ca.pem, so copy that file to all hosts and workers. They reload it within a minute,\n" +
+			"without a restart, and then refuse new connections that present a revoked certificate.",
 		Example: "  coordinator certs revoke worker\n" +
 			"  coordinator certs revoke 5f0c9a1be2d34f6789aa00bb11cc22dd",
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -54,7 +55,7 @@ func certsRevokeCommand() *cobra.Command {
 			return err
 		},
 	}
-	cmd.Flags().StringVar(&f.folder, "folder", "certs", "folder of the files")
+	cmd.Flags().StringVar(&f.folder, "folder", "certs", "folder for the certificates and keys")
 	return cmd
 }
 

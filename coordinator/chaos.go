@@ -44,41 +44,44 @@ func chaosCommand() *cobra.Command {
 	var f chaosFlags
 	cmd := &cobra.Command{
 		Use:   "chaos JOB.yaml",
-		Short: "Train a job while its processes are killed, and compare it with a quiet run",
-		Long: "Chaos runs a job twice on this machine, each time with coordinators, brokers within them and workers of its own: once in\n" +
-			"quiet, once while a schedule of faults strikes them. It says whether the weights have the same SHA-256, whether each sample\n" +
-			"was used exactly once, how long each fault held the training up, and what share of the time was useful.\n\n" +
-			"Faults are those of a file, or drawn from --random SEED:\n\n" +
-			"  kill     kill -9 of a worker, of the leader or another coordinator, of all of them, of the broker: with\n" +
-			"           brokers in the coordinators, of the one that carries most workers\n" +
-			"  stop     SIGSTOP of a worker or coordinator, later SIGCONT\n" +
-			"  leave    SIGTERM to a worker, which hands over\n" +
-			"  join     one more worker\n" +
-			"  cut      a worker's connections stay open and carry nothing\n" +
-			"  slow     a worker's connections, or those to the store, carry 4 MB/s\n" +
-			"  lose     a worker's link to the brokers loses one in twenty messages, either way; those of the sums only if the brokers\n" +
-			"           carry them, or with --netns\n" +
-			"  full     the runs' bucket has no room left (a folder: as root, on a file system of its own)\n" +
-			"  fail     writes to the runs' bucket fail; on a store (--storage) requests of any kind: errors, broken connections,\n" +
-			"           uploads that end in the middle, answers that are lost or do not come\n" +
-			"  corrupt  a byte of the newest checkpoint is changed, when an older one is whole\n" +
-			"  part     with --netns: the hosts fall into two halves that do not hear each other\n\n" +
-			"With --netns each process has a network namespace of its own (root; ip, tc and nft): cut, slow and lose then drop and\n" +
-			"delay packets, and strike coordinators and the broker as well. What a file's faults look like:\n\n" +
+		Short: "Inject faults into a run, and compare it with a fault-free run",
+		Long: "Chaos runs a job twice on this machine, each time on a cluster of its own: once without faults (the quiet run)\n" +
+			"and once with a schedule of faults. It reports whether the weights have the same SHA-256, whether each sample was\n" +
+			"used exactly once, how long each fault delayed training, and what fraction of the time was useful work.\n\n" +
+			"Faults are read from --schedule, or generated from --random SEED:\n\n" +
+			"  kill     kill -9 a worker, the leader, another coordinator, all coordinators, or the broker (with embedded\n" +
+			"           brokers, the one that has the most workers)\n" +
+			"  stop     send SIGSTOP to a worker or coordinator, and SIGCONT later\n" +
+			"  leave    send SIGTERM to a worker, which hands over its lanes\n" +
+			"  join     add a worker\n" +
+			"  cut      keep a worker's connections open, but let no data through\n" +
+			"  slow     limit a worker's connections, or those to the store, to 4 MB/s\n" +
+			"  lose     drop 5% of the messages between a worker and the brokers, in both directions; this affects\n" +
+			"           all-reduce traffic only if it goes through the brokers, or with --netns\n" +
+			"  full     fill up the run's storage (for a folder, this requires root and uses a separate file system)\n" +
+			"  fail     make writes to the run's storage fail; with --storage, any request may get an error, a broken\n" +
+			"           connection, a truncated upload, or no response\n" +
+			"  corrupt  change one byte of the newest checkpoint, if an older one is intact\n" +
+			"  part     partition the network into two halves (requires --netns)\n\n" +
+			"With --netns, each process runs in its own network namespace. This requires root, ip, tc and nft. The faults cut,\n" +
+			"slow and lose then drop and delay real packets, and also affect coordinators and the broker.\n\n" +
+			"A schedule file looks like this:\n\n" +
 			"  seed: 1\n" +
 			"  faults:\n" +
-			"    - {at: 5s, do: kill, whom: worker, for: 2s}   # after the first step; back after 2s\n" +
+			"    - {at: 5s, do: kill, whom: worker, for: 2s}   # 5s after the first step; back after 2s\n" +
 			"    - {at: 9s, do: kill, whom: leader, for: 1s}\n" +
 			"    - {at: 12s, do: stop, whom: worker-0, for: 6s}\n" +
 			"    - {at: 20s, do: full, whom: bucket, for: 5s}\n\n" +
-			"With teacher.head the times count from the beginning of the teacher's look, and a fault may cost each worker one shard.\n\n" +
-			"Recovery is the time from a fault to the second step that is committed after it, pause the longest time between two\n" +
-			"committed steps around it, failover the time until a coordinator leads again.\n\n" +
-			"What is due after the job's last step is not made, and counted apart (not_made): give the job enough steps, or let\n" +
-			"--fit-steps choose them. The report is printed when the run is broken off, too, and --report FILE has it after each fault.\n\n" +
-			"--quiet FILE compares with the quiet run of an earlier report, which takes half the time for another seed or build. The job\n" +
-			"must be the same, by its digest.\n\n" +
-			"Exit codes: 0 nothing was lost and the weights are equal, 1 something was or differs, 2 wrong use.",
+			"With teacher.head, times count from the start of feature extraction, and a fault may cost each worker one shard.\n\n" +
+			"The report gives three times for each fault:\n\n" +
+			"  recovery  from the fault to the second step committed after it\n" +
+			"  pause     the longest gap between two committed steps around the fault\n" +
+			"  failover  until a coordinator is the leader again\n\n" +
+			"Faults scheduled after the job's last step are skipped and counted as not_made. Give the job enough steps, or use\n" +
+			"--fit-steps. The report is also printed if the run is interrupted, and --report FILE is updated after each fault.\n\n" +
+			"--quiet FILE reuses the quiet run from an earlier report, which halves the time to test another seed or build.\n" +
+			"The job must have the same digest.\n\n" +
+			"Exit codes: 0 nothing was lost and the weights are equal, 1 something was lost or differs, 2 usage error.",
 		Example: "  coordinator chaos deploy/examples/fashion.yaml --workers 3 --coordinators 3 --random 7\n" +
 			"  coordinator chaos job.yaml --schedule faults.yaml --json\n" +
 			"  coordinator chaos job.yaml --random 7 --count 200 --every 10s --faults kill,stop,join,leave --fit-steps --report soak.json\n" +
@@ -89,24 +92,26 @@ func chaosCommand() *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error { return runChaos(cmd, args[0], c, f) },
 	}
 	flags := cmd.Flags()
-	flags.StringVar(&f.schedule, "schedule", "", "YAML file of faults")
-	flags.Uint64Var(&f.seed, "random", 1, "draw the faults from this seed, when there is no --schedule")
-	flags.IntVar(&f.count, "count", 10, "number of faults to draw")
-	flags.DurationVar(&f.every, "every", 10*time.Second, "mean time between drawn faults")
-	flags.StringSliceVar(&f.faults, "faults", nil, fmt.Sprintf("kinds to draw, of %s (default: all that this machine can do)", kindNames()))
-	flags.BoolVar(&c.Netns, "netns", false, "give each process a network namespace of its own, between which links fail for real (needs root, ip, tc and nft)")
-	flags.StringVar(&f.broker, "broker", "embedded", "embedded: one in each coordinator, as serve has by default; external: one that runs by itself")
-	flags.StringVar((*string)(&c.DataPlane), "data-plane", "", "which way the workers' sums go: auto, mesh or broker (default: as serve has it)")
-	flags.IntVar(&c.Workers, "workers", 3, "number of workers at the beginning")
+	flags.StringVar(&f.schedule, "schedule", "", "YAML file that lists the faults")
+	flags.Uint64Var(&f.seed, "random", 1, "seed for random faults, used if there is no --schedule")
+	flags.IntVar(&f.count, "count", 10, "number of random faults")
+	flags.DurationVar(&f.every, "every", 10*time.Second, "mean time between random faults")
+	flags.StringSliceVar(&f.faults, "faults", nil, fmt.Sprintf("kinds of random faults, from %s (default: all that this machine supports)", kindNames()))
+	flags.BoolVar(&c.Netns, "netns", false, "run each process in its own network namespace, so that links really fail (requires root, ip, tc and nft)")
+	flags.StringVar(&f.broker, "broker", "embedded", "embedded (one in each coordinator, as serve does by default) or external (a standalone broker)")
+	flags.StringVar((*string)(&c.DataPlane), "data-plane", "", "route of all-reduce traffic: auto, mesh or broker (default: as for serve)")
+	flags.IntVar(&c.Workers, "workers", 3, "initial number of workers")
 	flags.IntVar(&c.Coordinators, "coordinators", 3, "number of coordinators: 1, 3 or 5")
-	flags.IntVar(&c.Threads, "threads", 1, "threads with which each worker computes")
-	flags.DurationVar(&c.WorkerTimeout, "worker-timeout", 3*time.Second, "a worker that is silent for so long is lost")
-	flags.StringVar(&c.Storage, "storage", "", "URL of an empty prefix on an S3-compatible store, where the runs lie instead of a folder, removed when all is well; full, fail and slow strike the way there")
-	flags.StringVar(&f.folder, "folder", "", "new folder for the processes' state and logs (default: one below the system's for temporary files, removed when all is well)")
-	flags.StringArrayVar(&f.set, "set", nil, "override a key of the job, as in --set steps=40 (repeatable)")
-	flags.BoolVar(&f.fit, "fit-steps", false, "measure the pace first, and let the job have as many steps as the schedule takes, and 15% more")
-	flags.StringVar(&f.quiet, "quiet", "", "take the quiet run of this earlier report (--report, --json) of the same job, instead of another one; with --fit-steps its steps, too")
-	flags.StringVar(&f.report, "report", "", "write the report as JSON to this file, too, anew after each fault")
+	flags.IntVar(&c.Threads, "threads", 1, "compute threads per worker")
+	flags.DurationVar(&c.WorkerTimeout, "worker-timeout", 3*time.Second, "consider a worker lost after it has been silent for this long")
+	flags.StringVar(&c.Storage, "storage", "", "URL of an empty prefix on an S3-compatible store to keep the runs in, cleaned up on success;\n"+
+		"the faults full, fail and slow affect requests to it")
+	flags.StringVar(&f.folder, "folder", "", "new folder for process state and logs (default: a temporary folder, removed on success)")
+	flags.StringArrayVar(&f.set, "set", nil, "override a job key, e.g. --set steps=40 (repeatable)")
+	flags.BoolVar(&f.fit, "fit-steps", false, "measure the training speed first, then set the steps so that the job outlasts the schedule by 15%")
+	flags.StringVar(&f.quiet, "quiet", "", "reuse the quiet run from this earlier report (--report or --json) of the same job;\n"+
+		"with --fit-steps, reuse its number of steps too")
+	flags.StringVar(&f.report, "report", "", "also write the report to this JSON file, updated after each fault")
 	flags.BoolVar(&f.json, "json", false, "print JSON on standard output; everything else goes to standard error")
 	return cmd
 }

@@ -11,7 +11,7 @@ import (
 // chaosCommand says where the command is: it stops and kills processes as Unix systems do.
 func chaosCommand() *cobra.Command {
 	return &cobra.Command{
-		Use: "chaos JOB.yaml", Short: "Train under faults (on Linux and other Unix systems)", DisableFlagParsing: true,
+		Use: "chaos JOB.yaml", Short: "Inject faults into a run (Linux and other Unix systems only)", DisableFlagParsing: true,
 		RunE: func(*cobra.Command, []string) error { return config.Usagef("chaos needs Linux or another Unix system") },
 	}
 }

@@ -33,16 +33,18 @@ type checking struct {
 func checkCommand() *cobra.Command {
 	var c checking
 	cmd := &cobra.Command{
-		Use:   "check PICTURES",
-		Short: "Find wrong labels, duplicates and outliers in your pictures, and what to label next",
-		Long: "Check has a model look at your pictures, and reports labels that are probably wrong, classes that are one class\n" +
-			"under two names, duplicates, series of one scene, outliers, and black, blank or blurred pictures. It changes no picture.\n\n" +
-			"PICTURES has any layout that init reads, such as a folder for each class, or no labels at all.\n" +
-			"Pictures beside the classes' folders, or in a folder named unlabelled, have no label: --next chooses among them.\n\n" +
-			"The model is DINOv2-small (88 MB, Apache-2.0), which is fetched once from the Hugging Face hub. Its features are\n" +
-			"cached, so a second check takes seconds. Without the hub or --model, only pixels, names and times are compared.",
+		Use:   "check IMAGES",
+		Short: "Find wrong labels, duplicates and outliers, and choose what to label next",
+		Long: "Check runs a model on your images and reports likely label errors, classes that appear under two names,\n" +
+			"duplicates, series of the same scene, outliers, and black, blank or blurred images. It never modifies your\n" +
+			"images.\n\n" +
+			"IMAGES can have any layout that init reads, such as one folder per class, or no labels at all. Images outside\n" +
+			"the class folders, or in a folder named unlabelled, count as unlabelled. --next suggests which of them to label.\n\n" +
+			"The default model is DINOv2-small (88 MB, Apache-2.0), downloaded once from the Hugging Face hub. Features are\n" +
+			"cached, so a second check takes seconds. If the hub is unreachable and --model is not given, only pixels, file\n" +
+			"names and timestamps are compared.",
 		Example: "  coordinator check photos/ --html report.html\n" +
-			"  coordinator check heap/ --next 50\n" +
+			"  coordinator check unsorted/ --next 50\n" +
 			"  coordinator check few/ --unlabelled many/ --next 50\n" +
 			"  coordinator check photos/ --model models/resnet50.pth\n" +
 			"  coordinator check photos/ --json | jq -r '.findings[] | select(.kind == \"label\") | .files[0]'",
@@ -54,16 +56,16 @@ func checkCommand() *cobra.Command {
 	}
 	flags := cmd.Flags()
 	c.labels.Add(flags)
-	flags.StringVar(&c.page, "html", "", "file for a page that shows the pictures; it needs no other files")
+	flags.StringVar(&c.page, "html", "", "write a self-contained HTML report with the images to this file")
 	flags.BoolVar(&c.asJSON, "json", false, "print all findings as JSON on standard output")
-	flags.IntVar(&c.Next, "next", 0, "choose so many unlabelled pictures that are most worth labelling")
-	flags.StringVar(&c.Unlabelled, "unlabelled", "", "more pictures, without labels")
-	flags.StringVar(&c.Unlabelled, "unlabeled", "", "the same as --unlabelled")
-	flags.StringVar(&c.Model, "model", "", "network whose features are compared: a file, a folder, a name such as resnet50, hf://OWNER/NAME,\nor none for pixels alone (default "+
-		check.DefaultModel+")")
-	flags.StringVar(&c.Model, "teacher", "", "the same as --model")
-	flags.IntVar(&c.Size, "size", 0, "pixels of a side at which the model sees pictures; fewer are faster (default: the model's own)")
-	flags.StringVar(&c.WorkerBinary, "worker-binary", "", "the worker's executable (default: worker, beside this one)")
+	flags.IntVar(&c.Next, "next", 0, "suggest this many unlabelled images to label next")
+	flags.StringVar(&c.Unlabelled, "unlabelled", "", "additional images without labels")
+	flags.StringVar(&c.Unlabelled, "unlabeled", "", "alias for --unlabelled")
+	flags.StringVar(&c.Model, "model", "", "network that extracts the features: a file, a folder, a name such as resnet50, hf://OWNER/NAME,\n"+
+		"or none to compare only pixels (default "+check.DefaultModel+")")
+	flags.StringVar(&c.Model, "teacher", "", "alias for --model")
+	flags.IntVar(&c.Size, "size", 0, "input size in pixels; smaller is faster (default: the model's own)")
+	flags.StringVar(&c.WorkerBinary, "worker-binary", "", "path of the worker executable (default: worker, in the same folder as this program)")
 	return cmd
 }
 

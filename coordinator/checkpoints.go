@@ -20,7 +20,7 @@ import (
 func checkpointsCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "checkpoints",
-		Short: "List, verify, prune and export the checkpoints of a run",
+		Short: "List, verify, prune and export a run's checkpoints",
 	}
 	cmd.AddCommand(listCheckpoints(), verifyCheckpoints(), pruneCheckpoints(), exportCheckpoint())
 	return cmd
@@ -64,9 +64,9 @@ func listCheckpoints() *cobra.Command {
 	var asJSON bool
 	cmd := &cobra.Command{
 		Use:   "list RUN",
-		Short: "List the checkpoints of a run, the newest first",
-		Long: "List reads the manifests alone: a checkpoint that is called finished has all its files with the right sizes. verify\n" +
-			"checks their hashes.",
+		Short: "List a run's checkpoints, newest first",
+		Long: "List reads only the manifests. A checkpoint is listed as finished if all its files exist and have the right\n" +
+			"sizes. Use verify to check their hashes.",
 		Args: config.Args(1, runArgument),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			b, err := openPlace(cmd.Context(), args[0])
@@ -126,8 +126,8 @@ func verifyCheckpoints() *cobra.Command {
 	var asJSON bool
 	cmd := &cobra.Command{
 		Use:   "verify RUN [STEP...]",
-		Short: "Check every hash of a run's checkpoints",
-		Long:  "Verify reads the named checkpoints, or all that are finished. Exit code 1 says that one is damaged.",
+		Short: "Check the hashes of a run's checkpoints",
+		Long:  "Verify reads the given checkpoints, or all finished ones. It exits with code 1 if any is damaged.",
 		Args: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 0 {
 				return config.Usagef("%s needs %s", cmd.CommandPath(), runArgument)
@@ -172,7 +172,7 @@ func verifyCheckpoints() *cobra.Command {
 			return nil
 		},
 	}
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print what was found of each as JSON on standard output")
+	cmd.Flags().BoolVar(&asJSON, "json", false, "print the result for each checkpoint as JSON on standard output")
 	return cmd
 }
 
@@ -209,9 +209,10 @@ func pruneCheckpoints() *cobra.Command {
 	var dry bool
 	cmd := &cobra.Command{
 		Use:   "prune RUN",
-		Short: "Delete checkpoints that nobody needs",
-		Long: "Prune keeps the newest checkpoints, and those that other flags name, and deletes the rest, with what unfinished saves\n" +
-			"left behind. The newest whole checkpoint always stays; without one nothing is deleted.",
+		Short: "Delete old checkpoints",
+		Long: "Prune keeps the newest checkpoints and those selected by --keep-every and --keep-best. It deletes the rest,\n" +
+			"along with files left by unfinished saves. The newest intact checkpoint is always kept. If there is none,\n" +
+			"nothing is deleted.",
 		Example: "  coordinator checkpoints prune runs/one --keep 2 --keep-every 1000 --dry-run\n" +
 			"  coordinator checkpoints prune s3://bucket/runs/one --keep-best 1 --metric loss",
 		Args: config.Args(1, runArgument),
@@ -246,12 +247,12 @@ func pruneCheckpoints() *cobra.Command {
 		},
 	}
 	f := cmd.Flags()
-	f.IntVar(&r.Last, "keep", 3, "newest checkpoints that stay")
-	f.IntVar(&r.Every, "keep-every", 0, "keep those whose step is a multiple of this, too; 0: none")
-	f.IntVar(&r.Best, "keep-best", 0, "keep so many with the best values of --metric, too")
-	f.StringVar(&r.Metric, "metric", "", "metric of --keep-best, as checkpoints list --json shows them")
-	f.BoolVar(&r.Largest, "largest", false, "the largest values of --metric are the best; else the smallest")
-	f.DurationVar(&r.Grace, "grace", checkpoint.DefaultGrace, "files of a save that did not finish stay for so long; it may be under way")
-	f.BoolVar(&dry, "dry-run", false, "only say what would be deleted")
+	f.IntVar(&r.Last, "keep", 3, "number of most recent checkpoints to keep")
+	f.IntVar(&r.Every, "keep-every", 0, "also keep checkpoints whose step is a multiple of this (0: none)")
+	f.IntVar(&r.Best, "keep-best", 0, "also keep this many checkpoints with the best --metric")
+	f.StringVar(&r.Metric, "metric", "", "metric for --keep-best, as named by checkpoints list --json")
+	f.BoolVar(&r.Largest, "largest", false, "treat the largest --metric as the best, instead of the smallest")
+	f.DurationVar(&r.Grace, "grace", checkpoint.DefaultGrace, "keep the files of an unfinished save for this long, since it may still be in progress")
+	f.BoolVar(&dry, "dry-run", false, "print what would be deleted, without deleting it")
 	return cmd
 }

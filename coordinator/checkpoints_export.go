@@ -17,11 +17,12 @@ import (
 func exportCheckpoint() *cobra.Command {
 	return &cobra.Command{
 		Use:   "export RUN STEP DEST",
-		Short: "Copy a checkpoint, verified, out of a run",
-		Long: "Export writes the parts of a checkpoint as safetensors files into DEST, a folder or a URL, with its manifest. STEP can be\n" +
-			"`latest`: the newest whole one. The folder student in it is one that `worker` takes: model.safetensors, the raw weights by\n" +
-			"torchvision's names, and config.json, both with what made them: digests of job, dataset and teacher, step, seed, kernel,\n" +
-			"version, and the weights' SHA-256, which `worker verify` checks.",
+		Short: "Verify a checkpoint and copy it out of a run",
+		Long: "Export writes a checkpoint to DEST, a folder or URL, as safetensors files with a manifest. STEP can be `latest`\n" +
+			"for the newest intact checkpoint.\n\n" +
+			"DEST/student is a student that `worker` can load. It contains config.json and model.safetensors, the raw weights\n" +
+			"with torchvision's tensor names. Both files record the digests of the job, dataset and teacher, the step, seed,\n" +
+			"kernel and version, and the SHA-256 of the weights, which `worker verify` checks.",
 		Example: "  coordinator checkpoints export s3://bucket/runs/one latest here/",
 		Args:    config.Args(3, "a run, a step (or latest) and a destination"),
 		RunE: func(cmd *cobra.Command, args []string) error {

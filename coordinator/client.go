@@ -33,11 +33,11 @@ func (f *clientFlags) add(cmd *cobra.Command) {
 func (f *clientFlags) addReach(cmd *cobra.Command) {
 	flags := cmd.Flags()
 	flags.StringSliceVar(&f.addresses, "coordinator", []string{"http://127.0.0.1:7070"},
-		"address of a coordinator, http(s)://host:port; several, separated by commas, are tried in turn")
-	flags.StringVar(&f.token, "token", "", "the cluster's token; better in PUPIL_TOKEN, since other users can see flags")
-	flags.StringVar(&f.tokenFile, "token-file", defaultSecret("token"), "file of the cluster's token")
+		"coordinator address, http(s)://host:port; a comma-separated list is tried in order")
+	flags.StringVar(&f.token, "token", "", "cluster token; prefer PUPIL_TOKEN, since other users can see flags")
+	flags.StringVar(&f.tokenFile, "token-file", defaultSecret("token"), "file that contains the cluster token")
 	f.tls.add(cmd)
-	flags.DurationVar(&f.patience, "patience", 15*time.Second, "so long a request is tried while no coordinator answers or leads")
+	flags.DurationVar(&f.patience, "patience", 15*time.Second, "how long to retry while no coordinator responds or there is no leader")
 }
 
 func (f *clientFlags) open() (*api.Client, error) {

@@ -19,7 +19,7 @@ import (
 )
 
 func dataCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "data", Short: "Pack images into datasets, and look at these"}
+	cmd := &cobra.Command{Use: "data", Short: "Pack images into datasets, and inspect or verify them"}
 	cmd.AddCommand(importCommand(), inspectDataCommand(), verifyDataCommand())
 	return cmd
 }
@@ -38,19 +38,20 @@ func importCommand() *cobra.Command {
 	var f importFlags
 	cmd := &cobra.Command{
 		Use:   "import SOURCE DEST",
-		Short: "Pack images into a dataset of shards",
-		Long: "Import packs images into DEST: shards (plain tar files with an index) and a manifest with their SHA-256. SOURCE is\n\n" +
-			"  a folder     of images, whose classes are its folders, in a file of labels, or in the names of the files\n" +
+		Short: "Pack images into a sharded dataset",
+		Long: "Import packs images into DEST as shards (plain tar files with an index) and a manifest with their SHA-256.\n" +
+			"SOURCE is one of:\n\n" +
+			"  a folder     of images, labelled by subfolder, by a label file, or by file name\n" +
 			"  an archive   of such a folder\n" +
-			"  Parquet      files with the images in a column, as on Hugging Face\n" +
-			"  tar files    compressed or not, one or a folder of them: NAME.jpg with NAME.cls beside it (WebDataset), folders\n" +
-			"               of classes, or a tar file for each class\n" +
-			"  CIFAR        its folder, or the archive of it, in the binary version or the one for Python\n" +
-			"  IDX files    of MNIST's kind, .gz or not; the images are named, the labels found beside them\n\n" +
-			"The splits of SOURCE are datasets of their own: DEST/train, DEST/val, DEST/test.\n" +
-			"SOURCE and DEST are paths or URLs (s3://bucket/prefix). Every image is decoded; the first that cannot be ends the\n" +
-			"import, or is listed and left out with --keep-going. An import that was interrupted goes on when it is called again.\n" +
-			"The same source gives the same bytes.",
+			"  Parquet      files with an image column, as on Hugging Face\n" +
+			"  tar files    one file or a folder of them, compressed or not: pairs of NAME.jpg and NAME.cls (WebDataset),\n" +
+			"               class folders, or one tar file per class\n" +
+			"  CIFAR        the folder or archive of the binary or Python version\n" +
+			"  IDX files    as in MNIST, gzipped or not; give the image file, and the label file next to it is found\n\n" +
+			"Each split of SOURCE becomes a separate dataset: DEST/train, DEST/val, DEST/test. SOURCE and DEST are paths or\n" +
+			"URLs (s3://bucket/prefix). The same source always gives the same bytes.\n\n" +
+			"Every image is decoded. The import fails at the first broken image, unless --keep-going is set. To resume an\n" +
+			"interrupted import, run the same command again.",
 		Example: "  coordinator data import faces/ packed/train --keep-going\n" +
 			"  coordinator data import s3://bucket/raw s3://bucket/train --shard-size 5000\n" +
 			"  coordinator data import train-images-idx3-ubyte.gz fashion/train --per-class 600",
@@ -59,13 +60,14 @@ func importCommand() *cobra.Command {
 	}
 	flags := cmd.Flags()
 	f.labels.Add(flags)
-	flags.StringSliceVar(&f.classes, "classes", nil, "names of the classes, in the order of their labels (default: the source's, sorted)")
-	flags.IntVar(&f.perClass, "per-class", 0, "take only the first N images of each class; 0 takes all")
-	flags.IntVar(&f.shardSize, "shard-size", dataset.DefaultShardSize, "images in a shard")
-	flags.IntVar(&f.side, "side", 0, "store images whose shorter side is much longer as JPEGs with so many pixels on it, which train faster; 384 suits networks of\nup to 224 (default: as they are)")
-	flags.IntVar(&f.workers, "workers", 0, "images that are read and decoded at the same time (default: the cores)")
-	flags.BoolVar(&f.keepGoing, "keep-going", false, "leave out images that cannot be decoded, and list them")
-	flags.StringVar(&f.refused, "refused", "", "with --keep-going: write the list to this file as JSON lines, too")
+	flags.StringSliceVar(&f.classes, "classes", nil, "class names, in label order (default: those of the source, sorted)")
+	flags.IntVar(&f.perClass, "per-class", 0, "import only the first N images of each class (0: all)")
+	flags.IntVar(&f.shardSize, "shard-size", dataset.DefaultShardSize, "images per shard")
+	flags.IntVar(&f.side, "side", 0, "shrink much larger images to this many pixels on the shorter side and store them as JPEG, which speeds up\n"+
+		"training; 384 suits input sizes up to 224 (default: keep the originals)")
+	flags.IntVar(&f.workers, "workers", 0, "number of images to read and decode in parallel (default: the number of cores)")
+	flags.BoolVar(&f.keepGoing, "keep-going", false, "skip images that cannot be decoded, and list them")
+	flags.StringVar(&f.refused, "refused", "", "with --keep-going, also write the skipped images to this file as JSON lines")
 	flags.BoolVar(&f.json, "json", false, "print the result as JSON on standard output")
 	return cmd
 }

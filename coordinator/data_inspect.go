@@ -24,9 +24,9 @@ func inspectDataCommand() *cobra.Command {
 	var asJSON bool
 	cmd := &cobra.Command{
 		Use:   "inspect DATASET",
-		Short: "Show what a dataset holds",
-		Long: "Inspect reads a dataset once and shows its counts, classes, formats and sizes of images; --sheet draws images of it.\n" +
-			"Damaged shards and images without a readable header are listed; verify decodes every image, too.",
+		Short: "Show what a dataset contains",
+		Long: "Inspect reads a dataset and shows its classes and the number, formats and sizes of its images. It lists damaged\n" +
+			"shards and images with unreadable headers. Use verify to decode every image as well.",
 		Example: "  coordinator data inspect packed/train --sheet sheet.png",
 		Args:    config.Args(1, "a packed dataset"),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -49,8 +49,8 @@ func inspectDataCommand() *cobra.Command {
 			return verdict(s)
 		},
 	}
-	cmd.Flags().StringVar(&out, "sheet", "", "draw images from all classes as a PNG into this file")
-	cmd.Flags().IntVar(&images, "images", 40, "images on the sheet")
+	cmd.Flags().StringVar(&out, "sheet", "", "write a contact sheet of images from all classes to this PNG file")
+	cmd.Flags().IntVar(&images, "images", 40, "number of images on the contact sheet")
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print the result as JSON on standard output")
 	return cmd
 }
@@ -59,9 +59,9 @@ func verifyDataCommand() *cobra.Command {
 	var asJSON bool
 	cmd := &cobra.Command{
 		Use:   "verify DATASET",
-		Short: "Check every hash of a dataset and decode every image",
-		Long: "Verify reads a dataset once: the SHA-256 of every shard and index, what the tar files hold against the indexes, and\n" +
-			"every image, decoded as training does it. Exit code 1 says that something is wrong, and the messages what.",
+		Short: "Check a dataset's hashes and decode every image",
+		Long: "Verify checks the SHA-256 of every shard and index, compares the tar files with their indexes, and decodes every\n" +
+			"image the way training does. It prints each problem, and exits with code 1 if there are any.",
 		Example: "  coordinator data verify s3://bucket/train",
 		Args:    config.Args(1, "a packed dataset"),
 		RunE: func(cmd *cobra.Command, args []string) error {

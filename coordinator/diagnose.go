@@ -27,12 +27,13 @@ func diagnoseCommand() *cobra.Command {
 	var logs []string
 	cmd := &cobra.Command{
 		Use:   "diagnose [RUN]",
-		Short: "Pack what somebody needs to look into a cluster's trouble",
-		Long: "Diagnose writes one archive: status, members, events, each run with its job and ledger (or the one that is named),\n" +
-			"and of each coordinator and worker the build, machine, settings, memory and what its goroutines do. What cannot be\n" +
-			"got is named in problems.txt. Log files of this machine go in with --log, the newest megabyte of each.\n\n" +
-			"Give all coordinators with --coordinator, so that each is asked. The archive holds no token, password or key; of\n" +
-			"the environment it has names alone. It does hold names of hosts, files, buckets and images.",
+		Short: "Collect diagnostics from a cluster into one archive",
+		Long: "Diagnose writes an archive for troubleshooting. It contains the cluster's status, members and events, the job\n" +
+			"and ledger of each run (or only of RUN), and the build, machine, settings, memory use and goroutine stacks of\n" +
+			"each coordinator and worker. Anything that could not be collected is listed in problems.txt. Add local log files\n" +
+			"with --log; the last megabyte of each is included.\n\n" +
+			"List all coordinators in --coordinator so that each one is queried. The archive contains no tokens, passwords or\n" +
+			"keys, and only the names of environment variables. It does contain names of hosts, files, buckets and images.",
 		Example: "  coordinator diagnose --out trouble.tar.gz\n" +
 			"  coordinator diagnose faces-1 --out faces.tar.gz --log /var/log/pupil/worker.log\n" +
 			"  tar -xzOf trouble.tar.gz --wildcards '*/problems.txt'",
@@ -61,8 +62,8 @@ func diagnoseCommand() *cobra.Command {
 			})
 		},
 	}
-	cmd.Flags().StringVar(&out, "out", "", "the archive, .tar.gz (default: pupil-diagnosis-TIME.tar.gz); a file that is there is not replaced")
-	cmd.Flags().StringArrayVar(&logs, "log", nil, "a log file to take along; can be given several times")
+	cmd.Flags().StringVar(&out, "out", "", ".tar.gz file to write; never overwritten (default: pupil-diagnosis-TIME.tar.gz)")
+	cmd.Flags().StringArrayVar(&logs, "log", nil, "log file to include (repeatable)")
 	f.add(cmd)
 	return cmd
 }

@@ -28,10 +28,13 @@ type embeddedFlags struct {
 
 func (f *embeddedFlags) add(cmd *cobra.Command) {
 	flags := cmd.Flags()
-	flags.StringVar(&f.listen, "nats-listen", "", "address of the broker within this process (default: the host of --listen, port "+natsPort+")")
-	flags.StringVar(&f.advertise, "nats-advertise", "", "address by which workers reach --nats-listen (default: the same; where that is\nall addresses, this coordinator's host in --peers or --advertise)")
-	flags.StringVar(&f.routes, "nats-routes", "", "address for the brokers of other coordinators (default: the host of --raft, port "+routePort+", where\nthere are others)")
-	flags.StringVar(&f.peers, "nats-peers", "", "--nats-routes of the other coordinators, host:port,... (default: the hosts of --peers, at the port of\nthis one's --nats-routes)")
+	flags.StringVar(&f.listen, "nats-listen", "", "address of the embedded broker (default: the host of --listen, port "+natsPort+")")
+	flags.StringVar(&f.advertise, "nats-advertise", "", "address at which workers reach the embedded broker (default: --nats-listen; if that is a wildcard\n"+
+		"address, this coordinator's host in --peers or --advertise)")
+	flags.StringVar(&f.routes, "nats-routes", "", "address to listen on for the other coordinators' brokers (default: the host of --raft, port "+routePort+",\n"+
+		"if there are other coordinators)")
+	flags.StringVar(&f.peers, "nats-peers", "", "--nats-routes addresses of the other coordinators, host:port,... (default: the hosts of --peers, with the\n"+
+		"port of --nats-routes)")
 	addOpenBroker(cmd, &f.open)
 }
 

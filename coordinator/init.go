@@ -31,22 +31,24 @@ func initCommand() *cobra.Command {
 	var machines machineFlags
 	var asJSON bool
 	cmd := &cobra.Command{
-		Use:   "init PICTURES FOLDER",
-		Short: "Make a job from your own pictures: begin here",
-		Long: "Init looks at your pictures, packs them into FOLDER, and writes FOLDER/job.yaml: how to train on them, each\n" +
-			"choice with its reason. `coordinator run` then trains. Nothing is written to where the pictures are.\n\n" +
-			"PICTURES has a folder for each class, a file of labels such as labelling tools export, or the classes in the\n" +
-			"names of its files; init first prints what it understood. Some pictures of each class are held out: training never\n" +
-			"sees them, so that the accuracies measured with them are true. Splits (train, val, test) are used as they are.\n" +
-			"Series of one scene are held out whole, and few labels are cross-validated. Init also tells the gist of\n" +
-			"`coordinator check`.\n\n" +
-			"A teacher and a pretrained student come from the Hugging Face hub; init says what it downloads. The teacher looks\n" +
-			"at the pictures for at most --minutes; if there is time, two are tried on your labels. --teacher and --start-from\n" +
-			"name other networks, or none. Without the hub the student starts from random weights.\n\n" +
-			"With few labels or none, give --unlabelled or --classes; FOLDER/caught.png then shows how the teacher sorts.\n\n" +
-			"The run takes as long as --minutes says. Batch, lanes and learning rate are chosen for this machine's cores and\n" +
-			"memory, or for those of --workers, --cores, --memory or --for-cluster; init says how many machines can help. It\n" +
-			"times some steps here, then fixes their number in the file: the same job gives the same student on any machine.",
+		Use:   "init IMAGES FOLDER",
+		Short: "Create a training job from your images (start here)",
+		Long: "Init analyses your images, packs them into FOLDER, and writes FOLDER/job.yaml, with a comment that explains each\n" +
+			"setting. Train the job with `coordinator run`. Your images are never modified.\n\n" +
+			"IMAGES can have one folder per class, a label file such as labelling tools export, or class names in the file\n" +
+			"names. Init prints the layout that it detected, and a summary of what `coordinator check` would find.\n\n" +
+			"Some images of each class are held out from training, so that accuracy is measured on unseen images. Existing\n" +
+			"splits (train, val, test) are used as they are. A series of the same scene is never split. With few labels,\n" +
+			"accuracy is cross-validated.\n\n" +
+			"The teacher and a pretrained student are downloaded from the Hugging Face hub. The teacher gets at most\n" +
+			"--minutes to extract features; if there is time, init tries two teachers on your labels and picks the better\n" +
+			"one. Use --teacher and --start-from to choose other networks, or none. Without the hub, the student starts from\n" +
+			"random weights.\n\n" +
+			"If you have few labels or none, use --unlabelled or --classes. FOLDER/caught.png then shows which images the\n" +
+			"teacher assigns to each class.\n\n" +
+			"Init times a few steps and sets the number of steps so that the run takes about --minutes. It chooses the batch\n" +
+			"size, lanes and learning rate for this machine, or for those described by --workers, --cores, --memory or\n" +
+			"--for-cluster, and reports how many machines the job can use. The job gives the same student on any machine.",
 		Example: "  coordinator init photos/ flowers\n" +
 			"  coordinator run flowers/job.yaml --storage run\n" +
 			"  worker classify run/student new/\n\n" +
@@ -69,17 +71,19 @@ func initCommand() *cobra.Command {
 	}
 	flags := cmd.Flags()
 	labels.Add(flags)
-	flags.Float64Var(&c.Minutes, "minutes", 30, "how long the run may take")
+	flags.Float64Var(&c.Minutes, "minutes", 30, "time budget for the run, in minutes")
 	machines.add(cmd)
-	flags.Float64Var(&c.HoldOut, "hold-out", 0, "share of the pictures that are held out, as 0.2 (default: a tenth, of few pictures a fifth)")
-	flags.StringVar(&c.Teacher, "teacher", "", "trained network to learn from: a file, a folder, a name such as resnet50, hf://OWNER/NAME, or none\n(default: DINOv2 or SigLIP, whichever is better on your pictures)")
-	flags.StringVar(&c.Start, "start-from", "", "weights to start from: a file, a folder, a name such as mobilenet_v2, hf://OWNER/NAME, or none\n(default: MobileNetV3-Large)")
-	flags.BoolVar(&c.Small, "small", false, "a smaller and faster student, which is less accurate: MobileNetV3-Small on at most 160 pixels")
-	flags.StringVar(&c.Unlabelled, "unlabelled", "", "more pictures, without labels: a teacher sorts them, and the student learns from all")
-	flags.StringVar(&c.Unlabelled, "unlabeled", "", "the same as --unlabelled")
-	flags.StringSliceVar(&c.Classes, "classes", nil, "names of the classes in English, with commas between them: a teacher sorts PICTURES by these words")
-	flags.StringVar(&c.About, "about", "", "what the classes are, as 'breeds of cats', or a whole prompt with {} for the name")
-	flags.StringVar(&c.WorkerBinary, "worker-binary", "", "the worker's executable (default: worker, beside this one)")
+	flags.Float64Var(&c.HoldOut, "hold-out", 0, "fraction of the images to hold out, e.g. 0.2 (default: 0.1, or 0.2 if there are few images)")
+	flags.StringVar(&c.Teacher, "teacher", "", "trained network to learn from: a file, a folder, a name such as resnet50, hf://OWNER/NAME, or none\n"+
+		"(default: DINOv2 or SigLIP, whichever does better on your images)")
+	flags.StringVar(&c.Start, "start-from", "", "initial weights of the student: a file, a folder, a name such as mobilenet_v2, hf://OWNER/NAME, or none\n"+
+		"(default: MobileNetV3-Large)")
+	flags.BoolVar(&c.Small, "small", false, "train a smaller, faster and less accurate student: MobileNetV3-Small at up to 160 pixels")
+	flags.StringVar(&c.Unlabelled, "unlabelled", "", "additional images without labels; the teacher labels them for the student")
+	flags.StringVar(&c.Unlabelled, "unlabeled", "", "alias for --unlabelled")
+	flags.StringSliceVar(&c.Classes, "classes", nil, "comma-separated class names in English; the teacher labels IMAGES from these names alone (zero-shot)")
+	flags.StringVar(&c.About, "about", "", "what the classes are, e.g. 'breeds of cats', or a full prompt with {} for the class name")
+	flags.StringVar(&c.WorkerBinary, "worker-binary", "", "path of the worker executable (default: worker, in the same folder as this program)")
 	flags.BoolVar(&asJSON, "json", false, "print the result as JSON on standard output")
 	return cmd
 }

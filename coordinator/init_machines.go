@@ -25,10 +25,10 @@ type machineFlags struct {
 
 func (f *machineFlags) add(cmd *cobra.Command) {
 	flags := cmd.Flags()
-	flags.IntVar(&f.workers, "workers", 1, "machines that will share the run, on a cluster")
-	flags.IntVar(&f.cores, "cores", 0, "cores of each machine (default: those of this one, or its container's limit)")
-	flags.StringVar(&f.memory, "memory", "", "memory of each machine, as 16GB (default: that of this one; with --cores or --for-cluster no limit)")
-	flags.BoolVar(&f.cluster, "for-cluster", false, "take --workers and --cores from the cluster at --coordinator")
+	flags.IntVar(&f.workers, "workers", 1, "number of cluster machines that will train the job")
+	flags.IntVar(&f.cores, "cores", 0, "cores per machine (default: this machine's, or its container's limit)")
+	flags.StringVar(&f.memory, "memory", "", "memory per machine, e.g. 16GB (default: this machine's; unlimited with --cores or --for-cluster)")
+	flags.BoolVar(&f.cluster, "for-cluster", false, "read --workers and --cores from the cluster at --coordinator")
 	f.client.addReach(cmd)
 }
 

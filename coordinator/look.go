@@ -39,13 +39,14 @@ type looking struct {
 func lookCommand() *cobra.Command {
 	var l looking
 	cmd := &cobra.Command{
-		Use:   "look PICTURES",
-		Short: "Have a cluster compute the features or classes of many pictures, or check them",
-		Long: "Look has all free workers of a cluster run a model on pictures, and trains nothing. The run's storage gets\n" +
-			wire.FeaturesName + " and " + wire.NamesName + ", and with --classes also " + wire.ClassesName + ". Features stay in the cluster's\n" +
-			"storage, so the same command continues after an interruption, and later looks and jobs compute only new pictures.\n\n" +
-			"PICTURES is a packed dataset that the workers can read, or any folder, bucket or archive. This machine then packs\n" +
-			"a copy into the run's storage, and removes it when the run has ended.",
+		Use:   "look IMAGES",
+		Short: "Extract features from many images on a cluster, or classify or check them",
+		Long: "Look runs a model on images using all idle workers of a cluster, without training. It writes " + wire.FeaturesName + "\n" + "and " + wire.NamesName +
+			" to the run's storage, and with --classes also " + wire.ClassesName + ". Features are cached in\n" +
+			"the cluster's storage, so the same command resumes after an interruption, and later commands and jobs process\n" +
+			"only new images.\n\n" +
+			"IMAGES is a packed dataset that the workers can read, or any folder, bucket or archive. In the second case, this\n" +
+			"machine packs a copy into the run's storage and removes it when the run ends.",
 		Example: "  coordinator look s3://bucket/photos --out results/\n" +
 			"  coordinator look s3://bucket/photos --classes cat,dog --out results/\n" +
 			"  coordinator look s3://bucket/photos --check --html report.html",
@@ -54,16 +55,16 @@ func lookCommand() *cobra.Command {
 	}
 	flags := cmd.Flags()
 	flags.StringVar(&l.network.Address, "model", "", "a file, a folder or hf://OWNER/NAME (default "+check.DefaultModel+"; with --classes\n"+readingModel+")")
-	flags.IntVar(&l.network.Size, "size", 0, "pixels of a side at which the model sees pictures (default: the model's own)")
-	flags.BoolVar(&l.network.Int8, "int8", false, "compute in int8 and int16, as teacher.quantized does")
-	flags.BoolVar(&l.network.Whole, "whole", false, "squash pictures to squares, so that the ends of long ones are not cut off")
-	flags.StringSliceVar(&l.classes, "classes", nil, "sort the pictures into classes with these English names")
-	flags.StringVar(&l.prompt, "prompt", "a photo of a {}.", "text around the name of a class")
-	flags.BoolVar(&l.check, "check", false, "report what coordinator check does, with features from the cluster")
-	flags.StringVar(&l.page, "html", "", "with --check: file for a page that shows the findings")
-	flags.StringVar(&l.out, "out", "", "folder or URL that gets a copy of the results")
-	flags.StringVar(&l.store, "store", "", "folder or URL that keeps the features for later (default: features, below the coordinators' --storage)")
-	flags.IntVar(&l.maxWorkers, "max-workers", 0, "workers that look at most (default: all free ones)")
+	flags.IntVar(&l.network.Size, "size", 0, "input size in pixels (default: the model's own)")
+	flags.BoolVar(&l.network.Int8, "int8", false, "compute in int8 and int16, like teacher.quantized")
+	flags.BoolVar(&l.network.Whole, "whole", false, "resize images to a square instead of cropping them")
+	flags.StringSliceVar(&l.classes, "classes", nil, "classify the images into these classes, named in English (zero-shot)")
+	flags.StringVar(&l.prompt, "prompt", "a photo of a {}.", "prompt template, with {} for the class name")
+	flags.BoolVar(&l.check, "check", false, "run coordinator check with the features from the cluster")
+	flags.StringVar(&l.page, "html", "", "with --check, write an HTML report to this file")
+	flags.StringVar(&l.out, "out", "", "folder or URL to copy the results to")
+	flags.StringVar(&l.store, "store", "", "folder or URL of the feature cache (default: features, under the coordinators' --storage)")
+	flags.IntVar(&l.maxWorkers, "max-workers", 0, "maximum number of workers to use (default: all idle workers)")
 	l.add(cmd)
 	return cmd
 }

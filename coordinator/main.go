@@ -15,9 +15,10 @@ func main() {
 	root := &cobra.Command{
 		Use:   "coordinator",
 		Short: "Train a small image network from a large one, on this machine or a cluster",
-		Long: "Coordinator runs Pupil's jobs: it shares a job's lanes among workers, watches them, and keeps what the job\n" +
-			"has reached. Each flag can also be given as an environment variable (PUPIL_WORKERS for --workers) or in a\n" +
-			"YAML file named by --config or PUPIL_CONFIG.",
+		Long: "Coordinator creates and runs Pupil's training jobs, on this machine or on a cluster. To train on your own\n" +
+			"images, start with `coordinator init`, or with `coordinator studio` to work in the browser.\n\n" +
+			"Every flag can also be set with an environment variable (PUPIL_WORKERS for --workers), or in a YAML file named\n" +
+			"by --config or PUPIL_CONFIG.",
 	}
 	root.AddCommand(studioCommand(), checkCommand(), initCommand(), runCommand(), validateCommand(), viewsCommand(), dataCommand(), checkpointsCommand())
 	root.AddCommand(serveCommand(), brokerCommand(), submitCommand(), lookCommand(), listCommand(), statusCommand(), watchCommand(),

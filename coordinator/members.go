@@ -16,11 +16,13 @@ import (
 func membersCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "members",
-		Short: "List, add and remove the coordinators of a cluster",
-		Long: "Members changes which coordinators keep the cluster's state. Most of them must be there for anything to change: of\n" +
-			"three one can fail, of five two. Add one before you remove another, and remove one whose folder is lost before it starts again.",
+		Short: "List, add and remove a cluster's coordinators",
+		Long: "Members manages the coordinators that store the cluster's state. Any change requires a majority: three\n" +
+			"coordinators tolerate one failure, and five tolerate two.\n\n" +
+			"To replace a coordinator, add the new one before you remove the old one. If a coordinator has lost its data\n" +
+			"folder, remove it before you start it again.",
 		Example: "  coordinator members list\n" +
-			"  coordinator serve --id d --join ... &   # on the new host; without --peers it waits:\n" +
+			"  coordinator serve --id d --join ... &   # on the new host; without --peers, it waits for:\n" +
 			"  coordinator members add d=10.0.0.4:7071\n" +
 			"  coordinator members remove a",
 	}
@@ -29,7 +31,7 @@ func membersCommand() *cobra.Command {
 			func(cmd *cobra.Command, c *api.Client, _ []string) ([]api.Member, error) {
 				return c.Members(cmd.Context())
 			}),
-		memberCommand("add ID=HOST:PORT", "Take in a coordinator that was started with --join", 1, "a coordinator as id=host:port",
+		memberCommand("add ID=HOST:PORT", "Add a coordinator that was started with --join", 1, "a coordinator as id=host:port",
 			func(cmd *cobra.Command, c *api.Client, args []string) ([]api.Member, error) {
 				id, address, ok := strings.Cut(args[0], "=")
 				if !ok {
@@ -37,7 +39,7 @@ func membersCommand() *cobra.Command {
 				}
 				return c.AddMember(cmd.Context(), api.Member{ID: id, Address: address})
 			}),
-		memberCommand("remove ID", "Take out a coordinator, which may then be ended", 1, "the id of a coordinator",
+		memberCommand("remove ID", "Remove a coordinator, so that it can be shut down", 1, "the id of a coordinator",
 			func(cmd *cobra.Command, c *api.Client, args []string) ([]api.Member, error) {
 				return c.RemoveMember(cmd.Context(), args[0])
 			}),
@@ -52,11 +54,12 @@ func recoverCommand() *cobra.Command {
 	var sure bool
 	cmd := &cobra.Command{
 		Use:   "recover ID=HOST:PORT",
-		Short: "Go on with one coordinator when most of the others are lost for good",
-		Long: "Recover makes a coordinator that is left the only one of its cluster, in its folder, while its process does not run.\n\n" +
-			"What the lost ones had agreed on without it is gone: jobs submitted in the last moment, tokens, checkpoints it has\n" +
-			"not heard of (a run finds them when it is resumed). The others must never start again with their old folders: there\n" +
-			"would be two clusters. Start the one that is left, then new ones with --join and new ids, and add them.",
+		Short: "Recover from one coordinator after the majority is permanently lost",
+		Long: "Recover makes a surviving coordinator the only member of its cluster. It edits the coordinator's data folder, so\n" +
+			"stop the coordinator first. Then start it again, start new coordinators with --join and new ids, and add them.\n\n" +
+			"Anything that the lost coordinators committed without the survivor is gone: recently submitted jobs, tokens, and\n" +
+			"records of checkpoints (a resumed run still finds the checkpoints themselves). Never start the lost coordinators\n" +
+			"again with their old folders, or there will be two clusters.",
 		Example: "  coordinator members recover a=10.0.0.1:7071 --data /var/lib/pupil --yes\n" +
 			"  coordinator serve --id a --data /var/lib/pupil ...",
 		Args: config.Args(1, "the coordinator that is left, as id=host:port"),
@@ -82,8 +85,8 @@ func recoverCommand() *cobra.Command {
 			return err
 		},
 	}
-	cmd.Flags().StringVar(&folder, "data", "", "folder of this coordinator's durable state (default: coordinator-ID)")
-	cmd.Flags().BoolVar(&sure, "yes", false, "the others are lost for good")
+	cmd.Flags().StringVar(&folder, "data", "", "folder for this coordinator's persistent state (default: coordinator-ID)")
+	cmd.Flags().BoolVar(&sure, "yes", false, "confirm that the other coordinators are permanently lost")
 	return cmd
 }
 

@@ -39,14 +39,14 @@ func runCommand() *cobra.Command {
 	var f runFlags
 	cmd := &cobra.Command{
 		Use:   "run {JOB.yaml | --example}",
-		Short: "Run a whole job on this machine",
-		Long: "Run starts a broker, a coordinator and worker processes on this machine, trains the student of a job, and\n" +
-			"evaluates it on the held-out images. The weights do not depend on --workers or --threads.\n\n" +
-			"A worker that dies or is killed does no harm: the others compute its part of the step again and go on, and a\n" +
-			"new process takes its place, --respawn times each. `worker join` adds one; SIGTERM lets one leave.\n\n" +
-			"Ctrl-C finishes the step and saves a checkpoint, as do SIGTERM and the loss of the terminal; a second one ends at\n" +
-			"once. --resume goes on, also after a failure or a kill, and with another number of workers.\n\n" +
-			"Exit codes: 0 the job is done, 1 it failed or was stopped, 2 wrong use.",
+		Short: "Train a job on this machine",
+		Long: "Run trains a job's student on this machine and evaluates it on the held-out images. It starts its own\n" +
+			"coordinator, broker and worker processes. The resulting weights do not depend on --workers or --threads.\n\n" +
+			"If a worker dies, the others redo its part of the step and continue, and the worker is restarted up to --respawn\n" +
+			"times. Add a worker with `worker join`, or remove one by sending it SIGTERM.\n\n" +
+			"On Ctrl-C, SIGTERM or a closed terminal, the run finishes its step and saves a checkpoint. A second Ctrl-C exits\n" +
+			"immediately. --resume continues the run, even after a crash or with a different number of workers.\n\n" +
+			"Exit codes: 0 the job finished, 1 it failed or was stopped, 2 usage error.",
 		Example: "  coordinator run --example\n" +
 			"  coordinator run job.yaml --teacher-cache ~/.cache/pupil/teacher --set optimizer.learning_rate=0.02\n" +
 			"  coordinator run job.yaml --workers 4 --set steps=40 --set seed=3 --json\n" +
@@ -74,20 +74,23 @@ func runCommand() *cobra.Command {
 		},
 	}
 	flags := cmd.Flags()
-	flags.IntVar(&f.workers, "workers", 1, "worker processes")
-	flags.IntVar(&f.threads, "threads", 0, "threads with which each worker computes (default: the cores, shared among the workers that have a lane)")
-	flags.IntVar(&f.least, "min-workers", 1, "with fewer workers the job waits for others")
-	flags.IntVar(&f.respawn, "respawn", 3, "how often a worker's process that has died is started again, each")
+	flags.IntVar(&f.workers, "workers", 1, "number of worker processes")
+	flags.IntVar(&f.threads, "threads", 0, "compute threads per worker (default: the cores, divided among the workers that have a lane)")
+	flags.IntVar(&f.least, "min-workers", 1, "pause the job while it has fewer workers than this")
+	flags.IntVar(&f.respawn, "respawn", 3, "how many times to restart each worker if it dies")
 	flags.StringVar(&f.storage, "storage", "", "folder or URL (file://, s3://) of the run (default: a new folder runs/NAME-DATE-TIME)")
-	flags.StringArrayVar(&f.set, "set", nil, "override a key of the job, as in --set steps=40 (repeatable)")
-	flags.BoolVar(&f.example, "example", false, "run the example that comes with this program: a student for 6,000 pictures of clothes, in a minute")
+	flags.StringArrayVar(&f.set, "set", nil, "override a job key, e.g. --set steps=40 (repeatable)")
+	flags.BoolVar(&f.example, "example", false, "run the built-in example, which trains a student on 6,000 images of clothes in a minute")
 	flags.BoolVar(&f.json, "json", false, "print the result as JSON on standard output; everything else goes to standard error")
-	flags.BoolVar(&f.resume, "resume", false, "go on with the run in --storage, or with the newest one of this job below runs/")
-	flags.StringVar(&f.worker, "worker-binary", "", "the worker's executable (default: worker, beside this one)")
-	flags.StringVar(&f.page, "page", "", "show the run on a web page at this address of this machine, host:port (127.0.0.1:0: a free port);\nits URL, with a token, is printed")
-	flags.StringVar(&f.dataPlane, "data-plane", string(wire.LocalPlane), "which way the workers' sums go: local (straight to a NATS server in each worker), mesh (the same with TLS,\nas between machines) or broker (all through the coordinator's NATS server)")
-	flags.StringVar(&f.cache, "teacher-cache", "", "folder that keeps the teacher's outputs for other runs with the same seed, data and views\nof the teacher (default: none; for views.repeat pupil/teacher in the user's cache folder)")
-	flags.StringVar(&f.cacheSize, "teacher-cache-size", "", "limit of --teacher-cache, as 500MB or 20GB (default: 10GB)")
+	flags.BoolVar(&f.resume, "resume", false, "resume the run in --storage, or this job's newest run under runs/")
+	flags.StringVar(&f.worker, "worker-binary", "", "path of the worker executable (default: worker, in the same folder as this program)")
+	flags.StringVar(&f.page, "page", "", "serve a live dashboard at this local address, host:port (127.0.0.1:0 picks a free port),\nand print its URL with a token")
+	flags.StringVar(&f.dataPlane, "data-plane", string(wire.LocalPlane), "route of all-reduce traffic: local (directly between workers), "+
+		"mesh (the same with TLS, as between\n"+
+		"machines) or broker (through the coordinator's NATS server)")
+	flags.StringVar(&f.cache, "teacher-cache", "", "folder that caches the teacher's outputs for runs with the same seed, data and teacher views\n"+
+		"(default: none; with views.repeat, pupil/teacher in the user's cache folder)")
+	flags.StringVar(&f.cacheSize, "teacher-cache-size", "", "size limit of --teacher-cache, e.g. 500MB or 20GB (default: 10GB)")
 	addTracing(cmd, &f.traces)
 	return cmd
 }

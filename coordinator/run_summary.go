@@ -40,7 +40,7 @@ func printSummary(w io.Writer, s *local.Summary, file string, set []string) erro
 			text += "\n" + strings.ReplaceAll(strings.TrimLeft(advice, "\n"), wire.ViewsCommand, jobCommand("views", file, set))
 		}
 		if s.Student != "" && s.Verdict.State != wire.StateFailed {
-			text += "\nUse it:\n  worker classify " + local.Quote(s.Student) + " PICTURES\n"
+			text += "\nUse it:\n  worker classify " + local.Quote(s.Student) + " IMAGES\n"
 			if worthContinuing(s.Verdict) {
 				text += "Train it further, from where it is:\n  " + jobCommand("run", file, append(slices.Clone(set), "student.init="+s.Student)) + "\n"
 			}

@@ -41,14 +41,15 @@ func serveCommand() *cobra.Command {
 	var f serveFlags
 	cmd := &cobra.Command{
 		Use:   "serve",
-		Short: "Serve a cluster: take jobs in and give them to the workers that join",
-		Long: "Serve runs one coordinator of a cluster until it is interrupted, with a broker within it. Three or five\n" +
-			"coordinators survive the death of one or two: give each its --id and all the same --peers and token. Their brokers\n" +
-			"form a cluster, and workers go from one that dies to another. With --nats they use a broker that runs by itself.\n\n" +
-			"At SIGTERM the leader hands over to another coordinator. Jobs, their progress and the members are in --data, and\n" +
-			"are there again after any kill.\n\n" +
-			"Whoever knows the token may do anything here. It is drawn at the first start and kept in --token-file, where the\n" +
-			"commands of the same user find it; other hosts need a copy.",
+		Short: "Run a cluster coordinator, which accepts jobs and assigns them to workers",
+		Long: "Serve runs one coordinator of a cluster, with an embedded broker, until it is interrupted. Use --nats for a\n" +
+			"standalone broker instead.\n\n" +
+			"For high availability, run three or five coordinators, which tolerate one or two failures. Give each its own\n" +
+			"--id, and all of them the same --peers and token. Their brokers form a cluster, and workers fail over between\n" +
+			"them. On SIGTERM, the leader hands over to another coordinator. Jobs, progress and membership are stored in\n" +
+			"--data and survive a crash.\n\n" +
+			"The cluster token grants full access. It is generated on the first start and stored in --token-file, where the\n" +
+			"same user's commands find it. Other hosts need a copy.",
 		Example: "  coordinator serve\n" +
 			"  coordinator serve --id a --peers a=10.0.0.1:7071,b=10.0.0.2:7071,c=10.0.0.3:7071 --raft 10.0.0.1:7071 \\\n" +
 			"    --listen 10.0.0.1:7070 --storage s3://bucket/runs \\\n" +
@@ -58,37 +59,42 @@ func serveCommand() *cobra.Command {
 		RunE: func(cmd *cobra.Command, _ []string) error { return runServe(cmd, c, f) },
 	}
 	flags := cmd.Flags()
-	flags.StringVar(&c.ID, "id", hostName(), "name of this coordinator, unique in the cluster; it never changes")
-	flags.StringVar(&c.Folder, "data", "", "folder of this coordinator's durable state (default: coordinator-ID)")
-	flags.StringVar(&c.Listen, "listen", c.Listen, "address for commands and workers, host:port")
-	flags.StringVar(&c.Raft, "raft", c.Raft, "address for other coordinators, host:port")
-	flags.StringVar(&c.Advertise, "advertise", "", "address by which other coordinators reach --raft (default: the same)")
-	flags.StringVar(&f.peers, "peers", "", "coordinators that a new cluster begins with, or with --join some of the cluster: id=host:port,...\nor srv://NAME of a DNS SRV record")
-	flags.IntVar(&f.expect, "expect", 3, "with srv://: the number of coordinators to wait for")
-	flags.BoolVar(&c.Join, "join", false, "join an existing cluster: that of --peers, which this coordinator leaves at SIGTERM if three others remain;\nwithout --peers wait for coordinator members add")
-	flags.StringVar(&f.token, "token", "", "the cluster's token; better in PUPIL_TOKEN, since other users can see flags")
-	flags.StringVar(&f.tokenFile, "token-file", defaultSecret("token"), "file of the cluster's token; drawn when there is none")
-	flags.StringVar(&f.nats, "nats", "", "broker that runs by itself, nats://host:port,... or tls:// (default: one within each coordinator)")
+	flags.StringVar(&c.ID, "id", hostName(), "permanent name of this coordinator, unique in the cluster")
+	flags.StringVar(&c.Folder, "data", "", "folder for this coordinator's persistent state (default: coordinator-ID)")
+	flags.StringVar(&c.Listen, "listen", c.Listen, "address to listen on for clients and workers, host:port")
+	flags.StringVar(&c.Raft, "raft", c.Raft, "address to listen on for other coordinators, host:port")
+	flags.StringVar(&c.Advertise, "advertise", "", "address at which other coordinators reach this one (default: --raft)")
+	flags.StringVar(&f.peers, "peers", "", "initial coordinators of a new cluster, or with --join some existing ones: id=host:port,...\n"+
+		"or srv://NAME for a DNS SRV record")
+	flags.IntVar(&f.expect, "expect", 3, "with srv://, the number of coordinators to wait for")
+	flags.BoolVar(&c.Join, "join", false, "join the existing cluster at --peers, and leave it on SIGTERM if three others remain;\n"+
+		"without --peers, wait for coordinator members add")
+	flags.StringVar(&f.token, "token", "", "cluster token; prefer PUPIL_TOKEN, since other users can see flags")
+	flags.StringVar(&f.tokenFile, "token-file", defaultSecret("token"), "file that contains the cluster token; created if it does not exist")
+	flags.StringVar(&f.nats, "nats", "", "standalone broker, nats://host:port,... or tls:// (default: a broker embedded in each coordinator)")
 	f.embedded.add(cmd)
-	flags.StringVar(&f.natsFile, "nats-credentials", "", "file of the broker's credentials (default: "+defaultSecret("broker.json")+
-		" with --nats,\nelse none: they are made of the cluster's token)")
-	flags.StringVar(&c.Storage, "storage", "", "URL or folder below which each run has its folder, unless it says where (default: runs in --data)")
-	flags.DurationVar(&c.Timeout, "worker-timeout", c.Timeout, "a worker that is silent for so long is lost")
-	flags.IntVar(&c.KeepRuns, "keep-runs", c.KeepRuns, "runs that are over stay in list, events and audit: so many, the newest; 0: all")
-	flags.DurationVar(&c.KeepFor, "keep-runs-for", 0, "and for so long, such as 720h; 0: for ever. What a run has stored stays in any case")
-	flags.DurationVar(&c.Election, "election-timeout", 0, "a leader that is silent for so long is replaced (default 500ms)")
+	flags.StringVar(&f.natsFile, "nats-credentials", "", "file with the broker's credentials (default: "+defaultSecret("broker.json")+" with --nats;\n"+
+		"otherwise they are derived from the cluster token)")
+	flags.StringVar(&c.Storage, "storage", "", "URL or folder under which runs are stored by default (default: runs in --data)")
+	flags.DurationVar(&c.Timeout, "worker-timeout", c.Timeout, "consider a worker lost after it has been silent for this long")
+	flags.IntVar(&c.KeepRuns, "keep-runs", c.KeepRuns, "number of ended runs to keep in list, events and audit (0: all)")
+	flags.DurationVar(&c.KeepFor, "keep-runs-for", 0, "how long to keep ended runs there, e.g. 720h (0: forever); a run's stored files are never deleted")
+	flags.DurationVar(&c.Election, "election-timeout", 0, "elect a new leader after the current one has been silent for this long (default 500ms)")
 	flags.StringVar((*string)(&c.DataPlane), "data-plane", string(c.DataPlane),
-		"which way the workers' sums go: mesh (straight between the workers, also while no coordinator lives), broker, or auto: mesh,\nbut broker while a worker does not listen for the others, and with --nats")
+		"route of all-reduce traffic: mesh (directly between workers, even while no coordinator is up), broker,\n"+
+			"or auto (mesh, but broker with --nats or while a worker accepts no direct connections)")
 	flags.StringVar(&c.Metrics.Listen, "metrics-listen", "",
-		"HOST:PORT to serve /metrics, /healthz and /readyz on, such as 127.0.0.1:9090 (default: --listen alone has them, with the token)")
+		"HOST:PORT for /metrics, /healthz and /readyz, e.g. 127.0.0.1:9090 (default: only on --listen, with the token)")
 	flags.StringVar(&c.Metrics.TokenFile, "metrics-token-file", "",
-		"file with the bearer token that --metrics-listen asks for; needed beyond this machine")
+		"file with the bearer token that --metrics-listen requires; mandatory on non-loopback addresses")
 	flags.BoolVar(&c.Metrics.Insecure, "metrics-insecure", false,
-		"let anybody read --metrics-listen without a token, on a network that you trust")
-	flags.BoolVar(&c.Insecure, "insecure", false, "listen beyond this machine without TLS, on a network that you trust")
-	flags.StringVar(&f.workerToken, "worker-token-file", "", "file of a token with which workers join and which opens nothing else; drawn when there is none\nand this coordinator is alone, else the same on all (default: only those of coordinator tokens add)")
-	flags.StringArrayVar(&c.Allow, "allow-storage", nil, "URL at or below which jobs may read and write, beside --storage; hf://OWNER allows an owner's\nmodels (again for each; default: anywhere that the processes reach)")
-	flags.BoolVar(&c.Public, "anonymous-viewer", false, "let anybody who reaches --listen look, without a token; all else needs one")
+		"serve --metrics-listen without a token; for trusted networks only")
+	flags.BoolVar(&c.Insecure, "insecure", false, "allow non-loopback addresses without TLS; for trusted networks only")
+	flags.StringVar(&f.workerToken, "worker-token-file", "", "file with a token that only lets workers join; a single coordinator creates it if it is missing, and\n"+
+		"several need the same file (default: only tokens from coordinator tokens add)")
+	flags.StringArrayVar(&c.Allow, "allow-storage", nil, "URL prefix that jobs may read and write, in addition to --storage; hf://OWNER allows that owner's\n"+
+		"models (repeatable; default: no restriction)")
+	flags.BoolVar(&c.Public, "anonymous-viewer", false, "allow read-only access to --listen without a token")
 	f.tls.add(cmd)
 	addTracing(cmd, &f.traces)
 	return cmd

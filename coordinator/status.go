@@ -21,7 +21,7 @@ func listCommand() *cobra.Command {
 	var f clientFlags
 	cmd := &cobra.Command{
 		Use:     "list",
-		Short:   "List the jobs of a cluster",
+		Short:   "List a cluster's jobs",
 		Example: "  coordinator list\n  coordinator list --json",
 		Args:    config.Args(0, "no arguments"),
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -48,10 +48,10 @@ func statusCommand() *cobra.Command {
 	var f clientFlags
 	cmd := &cobra.Command{
 		Use:   "status [RUN]",
-		Short: "Show where a cluster, or one of its jobs, stands",
-		Long: "Status shows the jobs and the workers of a cluster; with the name of a run, that run: its phase, step, rate and\n" +
-			"estimated end, and each worker with its lanes and where its last step's time went. A worker that holds up the others\n" +
-			"is named, with the cause.",
+		Short: "Show the status of a cluster or of one run",
+		Long: "Status shows a cluster's jobs and workers. Given a RUN, it shows the run's phase, step, speed and estimated time\n" +
+			"left, and each worker's lanes and the timing of its last step. If one worker is slowing down the others, status\n" +
+			"names it and gives the cause.",
 		Example: "  coordinator status\n  coordinator status faces-1 --json",
 		Args:    atMostOne("the name of a run"),
 		RunE: func(cmd *cobra.Command, args []string) error {

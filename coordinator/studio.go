@@ -21,14 +21,15 @@ func studioCommand() *cobra.Command {
 	var f studioFlags
 	cmd := &cobra.Command{
 		Use:   "studio [FOLDER]",
-		Short: "Label your pictures, train a student and export it, in the browser",
-		Long: "Studio opens a page on which you label a few pictures, let a teacher sort the rest, train a student, try it and export it.\n\n" +
-			"Everything is kept in FOLDER, by default Pupil in your home. The pictures stay on this machine, and nobody else can\n" +
-			"open the page. The teacher (88 MB) and the student's first weights (22 MB) are downloaded once from Hugging Face; the\n" +
-			"page asks before it downloads the network that reads words (813 MB).\n\n" +
-			"Ctrl-C ends it. A training that is under way saves what it has, and goes on the next time.\n\n" +
-			"With --cluster the page is the same, and a cluster trains. Its token must be one that may submit. The pictures are sent\n" +
-			"to STORAGE, and removed from there when the training is over.",
+		Short: "Label images, train a student and export it, in the browser",
+		Long: "Studio opens a web page where you label a few images, let a teacher label the rest, and then train, try out and\n" +
+			"export a student.\n\n" +
+			"Everything is stored in FOLDER (default: Pupil in your home folder). Your images stay on this machine, and only\n" +
+			"you can open the page. The teacher (88 MB) and the student's pretrained weights (22 MB) are downloaded once from\n" +
+			"Hugging Face. The page asks before it downloads the image-text model (813 MB).\n\n" +
+			"Press Ctrl-C to quit. Training in progress is saved, and resumes the next time.\n\n" +
+			"With --cluster, training runs on a cluster instead. This requires a token that may submit jobs. The images are\n" +
+			"uploaded to STORAGE, and removed when training ends.",
 		Example: "  coordinator studio\n  coordinator studio flowers\n" +
 			"  coordinator studio flowers --cluster s3://bucket/studio --coordinator https://10.0.0.1:7070",
 		Args: func(_ *cobra.Command, args []string) error {
@@ -48,11 +49,13 @@ func studioCommand() *cobra.Command {
 			return runStudio(cmd, filepath.Join(home, "Pupil"), f)
 		},
 	}
-	cmd.Flags().BoolVar(&f.stay, "no-open", false, "print the page's address, and open no browser")
-	cmd.Flags().StringVar(&f.storage, "cluster", "", "train on the cluster of --coordinator, whose workers find the pictures in this `STORAGE`: a URL, or a folder that all hosts share")
-	cmd.Flags().StringVar(&f.teacher, "teacher", "", "network that sorts the pictures and teaches: a file, a folder, hf://OWNER/NAME, or none (default "+stock.DINOv2.Address()+")")
-	cmd.Flags().StringVar(&f.reader, "reader", "", "network that sorts and finds pictures by words, or none (default "+stock.SigLIP.Address()+")")
-	cmd.Flags().StringVar(&f.start, "start-from", "", "weights that students start from, or none (default: MobileNetV3)")
+	cmd.Flags().BoolVar(&f.stay, "no-open", false, "print the page's address without opening a browser")
+	cmd.Flags().StringVar(&f.storage, "cluster", "",
+		"train on the cluster at --coordinator, and upload the images to `STORAGE`: a URL, or a folder that all hosts share")
+	cmd.Flags().StringVar(&f.teacher, "teacher", "",
+		"network that labels the images and teaches the student: a file, a folder, hf://OWNER/NAME, or none (default "+stock.DINOv2.Address()+")")
+	cmd.Flags().StringVar(&f.reader, "reader", "", "image-text model for labelling and searching by text, or none (default "+stock.SigLIP.Address()+")")
+	cmd.Flags().StringVar(&f.start, "start-from", "", "initial weights of the students, or none (default: MobileNetV3)")
 	f.client.addReach(cmd)
 	return cmd
 }

@@ -36,14 +36,14 @@ func submitCommand() *cobra.Command {
 	var f submitFlags
 	cmd := &cobra.Command{
 		Use:   "submit JOB.yaml",
-		Short: "Give a job to a cluster",
-		Long: "Submit checks a job and gives it to a cluster, which runs it when its workers are there. Jobs run side by side when\n" +
-			"there are workers enough: the first takes as many as it has lanes, or --max-workers, the next what is left; the look\n" +
-			"of a teacher with a head takes all free ones. The job's data, its models and --storage must be where all workers find\n" +
-			"them: a folder that all hosts share, or s3://.\n" +
-			"Models named hf:// are downloaded here and copied into the run's storage.\n\n" +
-			"To submit again under the same --run changes nothing, so a script may repeat it. --wait shows the progress until the\n" +
-			"job has ended. Exit codes: 0 it is taken in (with --wait: done), 1 it failed or was stopped, 2 wrong use.",
+		Short: "Submit a job to a cluster",
+		Long: "Submit validates a job and queues it on a cluster, which starts it when workers are available. Jobs run\n" +
+			"concurrently if there are enough workers: the first job gets one worker per lane, up to --max-workers, and later\n" +
+			"jobs get the rest. Feature extraction for teacher.head uses all idle workers.\n\n" +
+			"All workers must be able to reach the job's data, its models and --storage, so use a shared folder or s3://.\n" +
+			"Models named hf:// are downloaded on this machine and copied to the run's storage.\n\n" +
+			"Submitting again with the same --run has no effect, so scripts can safely retry.\n\n" +
+			"Exit codes: 0 the job was accepted (with --wait: it finished), 1 it failed or was stopped, 2 usage error.",
 		Example: "  coordinator submit job.yaml\n" +
 			"  coordinator submit job.yaml --run faces-1 --min-workers 2 --storage s3://bucket/faces-1 --wait\n" +
 			"  coordinator submit job.yaml --run faces-1 --resume --wait   # after it failed or was cancelled",
@@ -52,13 +52,13 @@ func submitCommand() *cobra.Command {
 	}
 	flags := cmd.Flags()
 	flags.StringVar(&f.run, "run", "", "name of the run, unique in the cluster (default: NAME-DATE-TIME)")
-	flags.StringVar(&f.storage, "storage", "", "URL or folder of the run's checkpoints and results (default: below the coordinators' --storage)")
-	flags.IntVar(&f.minWorkers, "min-workers", 1, "with fewer workers the run waits")
-	flags.IntVar(&f.workers, "workers", 0, "workers that the run waits for at its beginning, a minute at most (default: --min-workers)")
-	flags.IntVar(&f.maxWorkers, "max-workers", 0, "workers that the run takes at most; the others are for later runs (default: as many as it has lanes)")
-	flags.StringArrayVar(&f.set, "set", nil, "override a key of the job, as in --set steps=40 (repeatable)")
-	flags.BoolVar(&f.resume, "resume", false, "go on with a run that failed or was stopped, or with what is in --storage")
-	flags.BoolVar(&f.wait, "wait", false, "show the progress, and end when the run has ended")
+	flags.StringVar(&f.storage, "storage", "", "URL or folder for the run's checkpoints and results (default: under the coordinators' --storage)")
+	flags.IntVar(&f.minWorkers, "min-workers", 1, "pause the run while it has fewer workers than this")
+	flags.IntVar(&f.workers, "workers", 0, "wait up to a minute for this many workers before starting (default: --min-workers)")
+	flags.IntVar(&f.maxWorkers, "max-workers", 0, "maximum number of workers for this run (default: one per lane)")
+	flags.StringArrayVar(&f.set, "set", nil, "override a job key, e.g. --set steps=40 (repeatable)")
+	flags.BoolVar(&f.resume, "resume", false, "resume a failed or stopped run, or the run in --storage")
+	flags.BoolVar(&f.wait, "wait", false, "show progress until the run ends")
 	f.add(cmd)
 	return cmd
 }

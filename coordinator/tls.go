@@ -14,9 +14,9 @@ type tlsFlags struct{ files certificate.Files }
 
 func (t *tlsFlags) add(cmd *cobra.Command) {
 	f := cmd.Flags()
-	f.StringVar(&t.files.Certificate, "tls-cert", "", "certificate of this host or client, PEM; it is read again when it changes, as are the other two")
-	f.StringVar(&t.files.Key, "tls-key", "", "its key, PEM")
-	f.StringVar(&t.files.Authority, "tls-ca", "", "certificate of the authority that has signed the certificates of all, PEM; several during a change")
+	f.StringVar(&t.files.Certificate, "tls-cert", "", "PEM certificate of this host or client; all three TLS files are reloaded when they change")
+	f.StringVar(&t.files.Key, "tls-key", "", "PEM private key of the certificate")
+	f.StringVar(&t.files.Authority, "tls-ca", "", "PEM certificate of the cluster's CA; may contain several during a rotation")
 }
 
 // load opens the files; nil without any. What listens needs a certificate of its own.
@@ -51,5 +51,5 @@ const openBrokerFlag = "nats-clients-without-certificates"
 
 func addOpenBroker(cmd *cobra.Command, open *bool) {
 	cmd.Flags().BoolVar(open, openBrokerFlag, false,
-		"with TLS: let workers and coordinators connect to this broker by their password alone, without a certificate of their own")
+		"with TLS, let workers and coordinators connect to this broker with only a password and no client certificate")
 }

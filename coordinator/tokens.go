@@ -19,14 +19,14 @@ import (
 func tokensCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "tokens",
-		Short: "Add, list and remove tokens with roles",
-		Long: "Tokens gives users, workers and dashboards a token of their own, which may do less than the cluster's:\n" +
-			"  viewer     look at runs, workers, events and metrics\n" +
+		Short: "Add, list and remove access tokens",
+		Long: "Tokens manages access tokens for users, workers and dashboards. Each token has a role:\n\n" +
+			"  viewer     view runs, workers, events and metrics\n" +
 			"  submitter  also submit and cancel jobs\n" +
-			"  admin      also change coordinators and tokens\n" +
-			"  worker     join as a worker, nothing else\n\n" +
-			"The coordinators keep a token's SHA-256 only; the token itself is printed once. One that is removed opens nothing more,\n" +
-			"and workers that have joined with it are thrown out.",
+			"  admin      also manage coordinators and tokens\n" +
+			"  worker     only join as a worker\n\n" +
+			"A token is printed once; the coordinators store only its SHA-256. Removing a token revokes it, and disconnects\n" +
+			"the workers that joined with it.",
 		Example: "  coordinator tokens add grafana --role viewer --out grafana.token\n" +
 			"  coordinator tokens add anna --role submitter --days 90\n" +
 			"  coordinator tokens list\n" +
@@ -41,7 +41,7 @@ func tokensAddCommand() *cobra.Command {
 	var role, out string
 	var days int
 	cmd := &cobra.Command{
-		Use: "add NAME", Short: "Make a token, and print it", Args: config.Args(1, "the name of a token"),
+		Use: "add NAME", Short: "Create a token and print it", Args: config.Args(1, "the name of a token"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if !slices.Contains(cluster.Roles(), cluster.Role(role)) {
 				return config.Usagef("--role is %q; say what the token may do, one of %v", role, cluster.Roles())
@@ -82,9 +82,9 @@ func tokensAddCommand() *cobra.Command {
 		},
 	}
 	f.add(cmd)
-	cmd.Flags().StringVar(&role, "role", "", "what it may do: viewer, submitter, admin or worker")
-	cmd.Flags().IntVar(&days, "days", 0, "days until it expires; 0: never")
-	cmd.Flags().StringVar(&out, "out", "", "file to write the token to, for its owner alone, in place of standard output")
+	cmd.Flags().StringVar(&role, "role", "", "role of the token: viewer, submitter, admin or worker")
+	cmd.Flags().IntVar(&days, "days", 0, "days until the token expires (0: never)")
+	cmd.Flags().StringVar(&out, "out", "", "write the token to this file, readable only by its owner, instead of printing it")
 	return cmd
 }
 
@@ -96,7 +96,7 @@ func tokensListCommand() *cobra.Command {
 }
 
 func tokensRemoveCommand() *cobra.Command {
-	return listingCommand("remove NAME", "Make a token void", config.Args(1, "the name of a token"),
+	return listingCommand("remove NAME", "Revoke a token", config.Args(1, "the name of a token"),
 		func(cmd *cobra.Command, c *api.Client, args []string) ([]api.Token, error) {
 			return c.RemoveToken(cmd.Context(), args[0])
 		}, tokenTable)

@@ -26,11 +26,11 @@ func topCommand() *cobra.Command {
 	var once bool
 	cmd := &cobra.Command{
 		Use:   "top [RUN]",
-		Short: "Show a cluster on the whole terminal as it goes: runs, workers, who waits for whom",
-		Long: "Top draws the cluster, or one run, anew every --every: progress, loss and mutual information over time, each worker\n" +
-			"with its lanes and where its last step's time went, the newest events. It goes on when another coordinator takes\n" +
-			"over, until it is interrupted. Where its output is no terminal it prints the picture once.\n\n" +
-			"In a worker's bar # is computing, - is waiting for sums and images, and = is sending.",
+		Short: "Show a live, full-screen view of a cluster's runs and workers",
+		Long: "Top shows a live view of a cluster or one run until it is interrupted: progress, loss and mutual information\n" +
+			"over time, each worker's lanes and the timing of its last step, and recent events. It keeps running if the\n" +
+			"leader changes. If the output is not a terminal, it prints the view once.\n\n" +
+			"In a worker's bar, # is computing, - is waiting for the all-reduce or for images, and = is sending.",
 		Example: "  coordinator top\n  coordinator top faces-1 --every 5s",
 		Args:    atMostOne("the name of a run"),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -52,8 +52,8 @@ func topCommand() *cobra.Command {
 			})
 		},
 	}
-	cmd.Flags().DurationVar(&every, "every", time.Second, "time between two pictures")
-	cmd.Flags().BoolVar(&once, "once", false, "print one picture and end, also on a terminal")
+	cmd.Flags().DurationVar(&every, "every", time.Second, "refresh interval")
+	cmd.Flags().BoolVar(&once, "once", false, "print the view once and exit, even on a terminal")
 	f.add(cmd)
 	return cmd
 }

@@ -19,10 +19,9 @@ func validateCommand() *cobra.Command {
 	var asJSON, strict bool
 	cmd := &cobra.Command{
 		Use:   "validate JOB.yaml",
-		Short: "Check a job file and its data; list all faults with their lines",
-		Long: "Validate reads a job file, and looks at the data that it names where that lies on this machine. Faults of the file end\n" +
-			"with exit code 2, those of the data are warnings, since the job may be for other machines. With --strict all warnings\n" +
-			"are faults, and data in stores is looked at, too.",
+		Short: "Check a job file and its data, and list all errors with line numbers",
+		Long: "Validate checks a job file, and its data if that is on this machine. Errors in the file exit with code 2.\n" +
+			"Problems with the data are only warnings, since the job may be meant for other machines.",
 		Example: "  coordinator validate deploy/examples/fashion.yaml\n  coordinator validate job.yaml --set lanes=16 --json\n" +
 			"  coordinator validate job.yaml --strict",
 		Args: config.Args(1, "one job file"),
@@ -54,8 +53,8 @@ func validateCommand() *cobra.Command {
 			return nil
 		},
 	}
-	cmd.Flags().StringArrayVar(&overrides, "set", nil, "override a key of the job, as in --set steps=40 (repeatable)")
+	cmd.Flags().StringArrayVar(&overrides, "set", nil, "override a job key, e.g. --set steps=40 (repeatable)")
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print the job with all defaults as JSON")
-	cmd.Flags().BoolVar(&strict, "strict", false, "take warnings for faults, and look at data in stores, too")
+	cmd.Flags().BoolVar(&strict, "strict", false, "treat warnings as errors, and also check data in remote storage")
 	return cmd
 }

@@ -19,9 +19,9 @@ func viewsCommand() *cobra.Command {
 	var images, views int
 	cmd := &cobra.Command{
 		Use:   "views JOB.yaml",
-		Short: "Draw what teacher and student of a job see",
-		Long: "Views draws images of the job's training data as a PNG, one a row: the original, the teacher's views and the\n" +
-			"student's views in the first epochs, as the job draws them.",
+		Short: "Preview the augmented images that teacher and student see",
+		Long: "Views writes a PNG that shows the job's augmentations. Each row has one training image: the original, then the\n" +
+			"teacher's views and the student's views from the first epochs.",
 		Example: "  coordinator views deploy/examples/fashion.yaml --out views.png\n" +
 			"  coordinator views job.yaml --images 12 --set views.strength=2",
 		Args: config.Args(1, "one job file"),
@@ -52,10 +52,10 @@ func viewsCommand() *cobra.Command {
 			return nil
 		},
 	}
-	cmd.Flags().StringVar(&out, "out", "views.png", "file to write, a PNG")
-	cmd.Flags().IntVar(&images, "images", 8, "images, one a row")
-	cmd.Flags().IntVar(&views, "views", 4, "views of the teacher, and of the student")
-	cmd.Flags().StringArrayVar(&overrides, "set", nil, "override a key of the job, as in --set views.strength=2 (repeatable)")
-	cmd.Flags().StringVar(&binary, "worker-binary", "", "the worker's executable (default: worker, beside this one)")
+	cmd.Flags().StringVar(&out, "out", "views.png", "PNG file to write")
+	cmd.Flags().IntVar(&images, "images", 8, "number of images, one per row")
+	cmd.Flags().IntVar(&views, "views", 4, "number of views each for the teacher and the student")
+	cmd.Flags().StringArrayVar(&overrides, "set", nil, "override a job key, e.g. --set views.strength=2 (repeatable)")
+	cmd.Flags().StringVar(&binary, "worker-binary", "", "path of the worker executable (default: worker, in the same folder as this program)")
 	return cmd
 }

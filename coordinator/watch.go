@@ -19,11 +19,11 @@ func watchCommand() *cobra.Command {
 	var f clientFlags
 	cmd := &cobra.Command{
 		Use:   "watch [RUN]",
-		Short: "Follow a cluster or one of its jobs as it goes",
-		Long: "Watch shows a run's progress until it has ended: one live line on a terminal, plain lines elsewhere. Without a run\n" +
-			"it tells of all runs and workers until it is interrupted. With --json it prints one status a line, as status --json\n" +
-			"has it. It goes on when another coordinator takes over.\n\n" +
-			"Exit codes with a run: 0 it is done, 1 it failed or was stopped, 2 wrong use.",
+		Short: "Follow the progress of a cluster or of one run",
+		Long: "Watch shows a run's progress until it ends, as one live line on a terminal and as plain lines elsewhere. Without\n" +
+			"RUN, it reports on all runs and workers until it is interrupted. With --json, it prints one status per line, in\n" +
+			"the format of status --json. It keeps running if the leader changes.\n\n" +
+			"Exit codes with RUN: 0 the run finished, 1 it failed or was stopped, 2 usage error.",
 		Example: "  coordinator watch faces-1\n  coordinator watch --json | jq -c '.runs[] | [.run, .phase, .step]'",
 		Args:    atMostOne("the name of a run"),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -122,9 +122,9 @@ func eventsCommand() *cobra.Command {
 	var run string
 	cmd := &cobra.Command{
 		Use:   "events",
-		Short: "Show what has happened in a cluster, and why",
-		Long: "Events shows the newest 256 events: workers that joined, left or were lost, and how that was seen; each plan with\n" +
-			"its reason, checkpoints, changes of the leader. With --follow also those to come, until it is interrupted.",
+		Short: "Show a cluster's recent events",
+		Long: "Events shows the last 256 events: workers that joined, left or were lost (and how that was detected), each new\n" +
+			"lane assignment with its reason, checkpoints, and leader changes.",
 		Example: "  coordinator events --run faces-1\n  coordinator events --follow --json",
 		Args:    config.Args(0, "no arguments"),
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -155,8 +155,8 @@ func eventsCommand() *cobra.Command {
 			})
 		},
 	}
-	cmd.Flags().BoolVar(&more, "follow", false, "go on with the events to come")
-	cmd.Flags().StringVar(&run, "run", "", "only events of this run")
+	cmd.Flags().BoolVar(&more, "follow", false, "keep printing new events until interrupted")
+	cmd.Flags().StringVar(&run, "run", "", "show only the events of this run")
 	f.add(cmd)
 	return cmd
 }
@@ -166,9 +166,9 @@ func cancelCommand() *cobra.Command {
 	var reason string
 	cmd := &cobra.Command{
 		Use:   "cancel RUN",
-		Short: "Let a job stop after its step and save a checkpoint",
-		Long: "Cancel asks a run to stop. Its workers finish the step and save a checkpoint; a run that waits ends at once.\n" +
-			"coordinator submit --run RUN --resume goes on with it.",
+		Short: "Stop a run after its current step, and save a checkpoint",
+		Long: "Cancel stops a run. Its workers finish the current step and save a checkpoint; a queued run stops immediately.\n" +
+			"To continue later, use coordinator submit --run RUN --resume.",
 		Example: "  coordinator cancel faces-1 --reason \"the data is wrong\"",
 		Args:    config.Args(1, "the name of a run"),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -185,7 +185,7 @@ func cancelCommand() *cobra.Command {
 			})
 		},
 	}
-	cmd.Flags().StringVar(&reason, "reason", "cancelled by the user", "for the events")
+	cmd.Flags().StringVar(&reason, "reason", "cancelled by the user", "reason to record in the events")
 	f.add(cmd)
 	return cmd
 }

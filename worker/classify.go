@@ -31,15 +31,17 @@ func classifyCommand() *cobra.Command {
 	var c classification
 	cmd := &cobra.Command{
 		Use:   "classify STUDENT IMAGES...",
-		Short: "Tell the classes of images, with probabilities",
-		Long: "Classify prints the most probable classes of each image, by the head that worker fit-head has left beside the\n" +
-			"student, or without one by the student's own classifier. Where the images' classes are known, it also says how\n" +
-			"often it was right.\n\n" +
-			"A model that reads text, such as SigLIP, needs neither: --classes names the classes in English, and --prompt can say\n" +
-			"what kind of things they are.\n\n" +
-			"A line ends with \"none of these?\" if the image is unlike those that the classifier has learned from: its novelty, which --json\n" +
-			"prints, is above 1. About 5% of new images of the known kind are. Classifiers of older versions decide by probability.\n\n" +
-			"--explain writes each image with a heat map of what speaks for its first class. Vision transformers have none.\n\n" + imagesHelp,
+		Short: "Classify images and print the probabilities",
+		Long: "Classify prints the most likely classes of each image. It uses the head that worker fit-head saved in the\n" +
+			"student's folder, or else the student's own classifier. If the images are labelled, it also prints the accuracy.\n\n" +
+			"An image-text model such as SigLIP needs no classifier: name the classes in English with --classes, and\n" +
+			"optionally describe them with --prompt.\n\n" +
+			"A line ends with \"none of these?\" if the image is unlike the training images, that is, if its novelty score (see\n" +
+			"--json) is above 1. This also happens to about 5% of new images of the known classes. Classifiers from older\n" +
+			"versions use a probability threshold instead.\n\n" +
+			"--explain saves each image with a heat map of the evidence for its top class. It does not support vision\n" +
+			"transformers.\n\n" +
+			imagesHelp,
 		Example: "  worker classify runs/one/student cat.jpg\n" +
 			"  worker classify runs/one/student photos/ --top 3 --json\n" +
 			"  worker classify runs/one/student photos/ --explain heat/\n" +
@@ -51,12 +53,14 @@ func classifyCommand() *cobra.Command {
 	}
 	c.flags(cmd)
 	c.words.flags(cmd)
-	cmd.Flags().StringVar(&c.head, "head", "", "file or URL of a head; own: the student's own classifier (default: "+student.HeadFile+" beside the student)")
-	cmd.Flags().IntVar(&c.top, "top", 5, "classes that are printed of each image")
-	cmd.Flags().Float64Var(&c.threshold, "threshold", 0, "probability below which an image perhaps shows none of the classes; 0: never\n(default: novelty decides, or else the classifier's threshold)")
-	cmd.Flags().Float64Var(&c.novelty, "max-novelty", 1, "novelty above which an image shows none of the classes; more lets more images pass")
-	cmd.Flags().StringVar(&c.explain, "explain", "", "folder or URL that gets each image with a heat map of where the student looked, as NAME.heat.jpg")
-	cmd.Flags().Lookup("json").Usage = "print JSON, an object a line"
+	cmd.Flags().StringVar(&c.head, "head", "",
+		"file or URL of a head, or own for the student's own classifier (default: "+student.HeadFile+" in the student's folder)")
+	cmd.Flags().IntVar(&c.top, "top", 5, "number of classes to print per image")
+	cmd.Flags().Float64Var(&c.threshold, "threshold", 0, "mark an image as none of the classes if its top probability is below this; 0: never\n"+
+		"(default: use the novelty score, or else the classifier's threshold)")
+	cmd.Flags().Float64Var(&c.novelty, "max-novelty", 1, "mark an image as none of the classes if its novelty is above this; higher values accept more images")
+	cmd.Flags().StringVar(&c.explain, "explain", "", "folder or URL to save a heat map of each image to, as NAME.heat.jpg")
+	cmd.Flags().Lookup("json").Usage = "print JSON, one object per line"
 	return cmd
 }
 

@@ -32,12 +32,12 @@ type clusterFlags struct {
 func (f *clusterFlags) add(cmd *cobra.Command) {
 	flags := cmd.Flags()
 	flags.StringSliceVar(&f.addresses, "coordinator", nil,
-		"address of a coordinator, which knows the broker (without --nats-url), http(s)://host:port; several, separated by commas,\nare tried in turn")
-	flags.StringVar(&f.token, "token", "", "the cluster's token, for --coordinator; better in PUPIL_TOKEN, since other users can see flags")
-	flags.StringVar(&f.tokenFile, "token-file", defaultToken(), "file of the cluster's token, for --coordinator")
-	flags.StringVar(&f.files.Certificate, "tls-cert", "", "certificate of this worker, which the broker asks for, PEM; read again when it changes, as are the other two")
-	flags.StringVar(&f.files.Key, "tls-key", "", "its key, PEM")
-	flags.StringVar(&f.files.Authority, "tls-ca", "", "certificate of the authority that has signed those of coordinators and broker, PEM (default: the system's)")
+		"coordinator to ask for the broker's address (unless --nats-url is set), http(s)://host:port;\na comma-separated list is tried in order")
+	flags.StringVar(&f.token, "token", "", "cluster token for --coordinator; prefer PUPIL_TOKEN, since other users can see flags")
+	flags.StringVar(&f.tokenFile, "token-file", defaultToken(), "file that contains the cluster token, for --coordinator")
+	flags.StringVar(&f.files.Certificate, "tls-cert", "", "PEM certificate that this worker presents to the broker; all three TLS files are reloaded when they change")
+	flags.StringVar(&f.files.Key, "tls-key", "", "PEM private key of the certificate")
+	flags.StringVar(&f.files.Authority, "tls-ca", "", "PEM certificate of the CA that signed the coordinators' and broker's certificates (default: the system's CAs)")
 }
 
 func defaultToken() string {

@@ -15,7 +15,7 @@ import (
 func describeCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:    "describe MODEL",
-		Short:  "Embed the texts of a JSON list on standard input",
+		Short:  "Compute text embeddings for a JSON list of strings on standard input",
 		Hidden: true,
 		Args:   config.Args(1, "a model with a text tower"),
 		RunE: func(cmd *cobra.Command, args []string) error {

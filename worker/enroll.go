@@ -34,14 +34,14 @@ func enrollBy(portion int) *cobra.Command {
 	e := enrolment{portion: portion}
 	cmd := &cobra.Command{
 		Use:   "enroll STUDENT IMAGES... --gallery FILE",
-		Short: "Add known identities to a gallery, for worker identify",
-		Long: "Enroll adds the features of images to a gallery, under the identity that --name gives, or else the folder in\n" +
-			"which an image lies. It makes the gallery where there is none; what is in it stays, and an image that is in it\n" +
-			"already is not added again. Then it chooses the threshold for unknown images, which at most a share --false-accept of the\n" +
-			"images of other identities may pass.\n\n" +
-			"Only identities that the student never saw can measure that: the gallery's own, if it was trained on none of them, or\n" +
-			"--strangers. Without these the threshold is set on the safe side. The gallery keeps the strangers' features, and measures\n" +
-			"again whenever it changes.\n\n" + layoutsHelp + imagesHelp,
+		Short: "Add known identities to a gallery for worker identify",
+		Long: "Enroll adds the features of images to a gallery, and creates the gallery if needed. An image's identity is\n" +
+			"--name, or else the name of its folder. Images that are already in the gallery are skipped.\n\n" +
+			"Enroll then calibrates the threshold for unknown images, so that at most the fraction --false-accept of\n" +
+			"strangers' images is accepted. Calibration requires identities that the student was not trained on: either the\n" +
+			"gallery's own, or --strangers. Without them, a conservative threshold is used. The gallery stores the strangers'\n" +
+			"features and recalibrates whenever it changes.\n\n" +
+			layoutsHelp + imagesHelp,
 		Example: "  worker enroll runs/one/student people/ --gallery people.gallery       # people/anna/1.jpg, ...\n" +
 			"  worker enroll runs/one/student people/anna people/bert --gallery people.gallery\n" +
 			"  worker enroll runs/one/student people/ --gallery people.gallery --strangers others/\n" +
@@ -54,9 +54,10 @@ func enrollBy(portion int) *cobra.Command {
 	f := cmd.Flags()
 	e.labels.Add(f)
 	f.StringVar(&e.gallery, "gallery", "", "file or URL of the gallery")
-	f.StringVar(&e.name, "name", "", "identity of all images (default: the folder in which an image lies)")
-	f.StringArrayVar(&e.strangers, "strangers", nil, "images of identities that are neither in the gallery nor in the student's training, to measure the\nthreshold with; 100 or more, of many identities (repeatable)")
-	f.Float64Var(&e.falseAccept, "false-accept", 0.01, "share of unknown images that may be taken for somebody")
+	f.StringVar(&e.name, "name", "", "identity of all the images (default: the name of each image's folder)")
+	f.StringArrayVar(&e.strangers, "strangers", nil, "images for calibrating the threshold, of identities in neither the gallery nor the training data;\n"+
+		"use 100 or more, of many identities (repeatable)")
+	f.Float64Var(&e.falseAccept, "false-accept", 0.01, "fraction of unknown images that may be wrongly identified")
 	return cmd
 }
 

@@ -34,16 +34,16 @@ func evalCommand() *cobra.Command {
 	var j judgement
 	cmd := &cobra.Command{
 		Use:   "eval RUN|STUDENT",
-		Short: "Measure how good a student's features are, beside its teacher's",
-		Long: "Eval of a finished run's folder or URL computes how well pooled features tell the classes of the held-out images\n" +
-			"of the run's job apart, by their nearest neighbours (k-NN) and by a linear classifier (linear probe): the\n" +
-			"teacher's, those of the student before its first step, and the trained student's.\n\n" +
-			"With --full or --html, and for the folder of a STUDENT with images of your own (--train to learn from, --test to\n" +
-			"judge), student and teacher are compared by k-NN for several k, linear probe, own classifier, confusions,\n" +
-			"retrieval, verification of pairs, clusters, and under rotation, occlusion and brightness at five strengths.\n" +
-			"--html writes a page that works offline: the student's accuracy, weakest classes, mistakes (with their pictures) and\n" +
-			"confusion matrix, and below them all the rest, with plots.\n\n" +
-			"IMAGES are folders with a folder for each class, packed datasets, or URLs of these." + cacheHelp,
+		Short: "Evaluate a student and compare it with its teacher",
+		Long: "Eval measures how well a student's pooled features separate the classes. Given the folder or URL of a finished\n" +
+			"RUN, it reports k-NN and linear probe accuracy on the held-out images for the teacher, the student before\n" +
+			"training, and the trained student.\n\n" +
+			"The full evaluation adds k-NN for several k, the model's own classifier, confusions, retrieval, pair\n" +
+			"verification, clustering, and robustness to rotation, occlusion and brightness at five strengths. It runs with\n" +
+			"--full or --html, or when you give a STUDENT folder with your own --train and --test images.\n\n" +
+			"--html writes a self-contained report. It starts with the student's accuracy, weakest classes, misclassified\n" +
+			"images and confusion matrix, followed by all other results and plots.\n\n" +
+			"--train and --test take folders with one subfolder per class, packed datasets, or URLs of either." + cacheHelp,
 		Example: "  worker eval runs/fashion-20260102-150405 --json\n" +
 			"  worker eval runs/fashion-20260102-150405 --html report.html\n" +
 			"  worker eval runs/one/student --train photos/ --test held-out/ --teacher models/resnet50 --html report.html",
@@ -53,14 +53,15 @@ func evalCommand() *cobra.Command {
 	j.life = endWithStdin(cmd)
 	j.flags(cmd)
 	f := cmd.Flags()
-	f.BoolVar(&j.full, "full", false, "measure everything, of a run too")
-	f.BoolVar(&j.corruptions, "corruptions", true, "of everything, also what is left under corruptions; of a transformer only if given")
-	f.BoolVar(&j.write, "write", false, "leave in the RUN what coordinator run leaves there, and a cluster does not: a classifier\nbeside the student, where it has none, and "+student.MistakesFile+", its surest mistakes")
-	f.BoolVar(&j.progress, "progress", false, "report every 5 seconds how far the evaluation of a RUN is, also when standard error is no terminal")
-	f.StringVar(&j.html, "html", "", "file to write a page to: accuracy, weakest classes, mistakes, and all other figures")
-	f.StringArrayVar(&j.train, "train", nil, "labelled images that classifiers learn from (repeatable)")
-	f.StringArrayVar(&j.test, "test", nil, "labelled images that are judged (repeatable)")
-	f.StringVar(&j.jobFile, "job", "", "job file that says where the RUN's images and teacher are now, if they have moved")
+	f.BoolVar(&j.full, "full", false, "run the full evaluation on a RUN")
+	f.BoolVar(&j.corruptions, "corruptions", true, "include robustness to corruptions in the full evaluation; for a transformer, only if this flag is given")
+	f.BoolVar(&j.write, "write", false, "add the files that coordinator run writes but a cluster does not: a classifier for the student, if it\n"+
+		"has none, and "+student.MistakesFile+" with its most confident mistakes")
+	f.BoolVar(&j.progress, "progress", false, "report progress on a RUN every 5 seconds, even if standard error is not a terminal")
+	f.StringVar(&j.html, "html", "", "write an HTML report to this file: accuracy, weakest classes, mistakes and all other results")
+	f.StringArrayVar(&j.train, "train", nil, "labelled images to fit the classifiers on (repeatable)")
+	f.StringArrayVar(&j.test, "test", nil, "labelled images to evaluate on (repeatable)")
+	f.StringVar(&j.jobFile, "job", "", "job file with the current location of the RUN's images and teacher, if they have moved")
 	f.StringVar(&j.teacher, "teacher", "", "folder or URL of a teacher to compare with (default: the run's)")
 	return cmd
 }

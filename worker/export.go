@@ -55,15 +55,16 @@ func exportCommand() *cobra.Command {
 	}
 	cmd := &cobra.Command{
 		Use:   "export STUDENT --out FILE",
-		Short: "Write a student for other programs, as ONNX, TensorFlow Lite or safetensors",
-		Long: "Export writes a student as FILE.onnx (opset 17, any batch) or FILE.safetensors. An ONNX file takes images [N,\n" +
-			"channels, size, size] and gives features and, with a classifier, logits and probabilities. What a program must\n" +
-			"know to prepare images, and the classes' names, are in the file's metadata.\n\n" +
-			"With --for a file takes pixels of 0 to 255 and gives probabilities, or features without a classifier. The classes'\n" +
-			"names are in a text file beside it.\n\n" + targets.String() + "\n" +
-			"--novelty lets a file tell pictures of something else: output adds the output novelty, which is above 1 for them; class adds\n" +
-			"the class none to the probabilities, for programs that take one output. A page always tells them.\n\n" +
-			"The command prints the file's size, its accuracy on the run's held-out images or on --pictures, and a few lines that run it.\n\n" +
+		Short: "Export a student to ONNX, TensorFlow Lite, safetensors or a web page",
+		Long: "Export writes a student as FILE.onnx (opset 17, dynamic batch size) or FILE.safetensors. The ONNX model takes\n" +
+			"images of shape [N, channels, size, size]. It outputs features, plus logits and probabilities if the student has\n" +
+			"a classifier. The preprocessing and the class names are stored in the file's metadata.\n\n" +
+			"--for exports for a specific runtime. The model then takes pixel values from 0 to 255 and outputs probabilities,\n" +
+			"or features if there is no classifier. The class names are written to a text file next to it.\n\n" +
+			targets.String() + "\n" + "--novelty lets the model detect images that belong to none of the classes. --novelty output adds an output named\n" +
+			"novelty, which is above 1 for such images. --novelty class adds a class named none to the probabilities, for\n" +
+			"runtimes that read only one output. A web page always detects them.\n\n" +
+			"Export prints the file's size, its accuracy on the run's held-out images or on --pictures, and sample code.\n\n" +
 			"STUDENT is the folder or URL of a student (config.json and model.safetensors).",
 		Example: "  worker export runs/one/student --out student.onnx\n" +
 			"  worker export runs/one/student --out features.onnx --head none --fold=false\n" +
@@ -78,14 +79,15 @@ func exportCommand() *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error { return e.run(cmd, args[0]) },
 	}
 	f := cmd.Flags()
-	f.StringVar(&e.out, "out", "", "file or URL to write, with the ending .onnx or .safetensors, or that of --for; a folder for browser")
-	f.StringVar(&e.head, "head", "", "classifier: file or URL of a head, own, or none (default: as worker classify takes one)")
-	f.StringVar(&e.target, "for", "", "program that reads the file: "+targetNames()+" (default: all that know ONNX's opset 17)")
-	f.BoolVar(&e.fold, "fold", true, "make batch norms part of the convolutions; of safetensors only where it is given")
-	f.StringVar(&e.precision, "precision", string(export.Float32), "numbers of the file: float32, or with --for float16 (half the size) or int8 (under a third, and mostly faster)")
-	f.StringArrayVar(&e.pictures, "pictures", nil, "pictures that the file is measured with, and int8 is calibrated with (repeatable; default: those of\nthe student's run)")
-	f.StringArrayVar(&e.rename, "rename", nil, `new name of a class in the file: OLD=NEW, or as JSON {"OLD": "NEW", ...} (repeatable)`)
-	f.StringVar(&e.novelty, "novelty", "", "tell pictures of something else by one more output or class: output or class (default: neither)")
+	f.StringVar(&e.out, "out", "", "file or URL to write, ending in .onnx, .safetensors or the extension for --for; a folder for browser")
+	f.StringVar(&e.head, "head", "", "classifier to include: file or URL of a head, own, or none (default: the one that worker classify uses)")
+	f.StringVar(&e.target, "for", "", "target runtime: "+targetNames()+" (default: any that supports ONNX opset 17)")
+	f.BoolVar(&e.fold, "fold", true, "fold batch norms into the convolutions; for safetensors, only if this flag is given")
+	f.StringVar(&e.precision, "precision", string(export.Float32),
+		"float32, or with --for also float16 (half the size) or int8 (under a third of the size, and usually faster)")
+	f.StringArrayVar(&e.pictures, "pictures", nil, "images for measuring accuracy and calibrating int8 (repeatable; default: those of the student's run)")
+	f.StringArrayVar(&e.rename, "rename", nil, `rename a class in the exported file: OLD=NEW, or JSON {"OLD": "NEW", ...} (repeatable)`)
+	f.StringVar(&e.novelty, "novelty", "", "detect images of none of the classes, with an extra output or an extra class: output or class (default: off)")
 	f.BoolVar(&e.json, "json", false, "print JSON")
 	sizeFlag(cmd)
 	return cmd

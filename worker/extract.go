@@ -31,10 +31,11 @@ func extractCommand() *cobra.Command {
 	var e extraction
 	cmd := &cobra.Command{
 		Use:   "extract STUDENT IMAGES...",
-		Short: "Compute the features of images with a student or teacher",
-		Long: "Extract writes the features of images, in their order: as JSON lines or CSV, with the images' names, or as NumPy's\n" +
-			".npy with a file of names beside it. Images are prepared as the model's own files say. The result does not\n" +
-			"depend on --batch and --threads.\n\n" + imagesHelp,
+		Short: "Extract features from images with a student or teacher",
+		Long: "Extract writes the features of each image, in input order. The output is JSON lines or CSV with the image names,\n" +
+			"or a NumPy .npy file with a separate list of names. Images are preprocessed as the model's files specify. The\n" +
+			"result does not depend on --batch or --threads.\n\n" +
+			imagesHelp,
 		Example: "  worker extract runs/one/student photos/ --out features.npy\n" +
 			"  worker extract runs/one/student 'photos/*.jpg' --normalize --out features.csv\n" +
 			"  worker extract s3://models/student s3://bucket/faces --out faces.jsonl --threads 4\n" +
@@ -44,12 +45,12 @@ func extractCommand() *cobra.Command {
 	}
 	e.flags(cmd)
 	f := cmd.Flags()
-	f.StringVar(&e.out, "out", "-", "file to write; - is standard output")
-	f.StringVar(&e.format, "format", "", "format: "+strings.Join(table.Formats(), ", ")+" (default: by the name of --out, and jsonl on standard output)")
-	f.StringVar(&e.names, "names", "", "file for the names of an .npy's rows (default: its name with .names.txt)")
+	f.StringVar(&e.out, "out", "-", "file to write, or - for standard output")
+	f.StringVar(&e.format, "format", "", "output format: "+strings.Join(table.Formats(), ", ")+" (default: from the extension of --out; jsonl on standard output)")
+	f.StringVar(&e.names, "names", "", "file for the image names of an .npy file's rows (default: --out with the extension .names.txt)")
 	f.StringVar(&e.output, "output", nn.Pooled.String(), "what to write: pooled, logits or projection")
-	f.BoolVar(&e.normalize, "normalize", false, "scale each image's features to length 1")
-	f.BoolVar(&e.whole, "whole", false, "squash images to squares, so that the ends of long ones are not cut off")
+	f.BoolVar(&e.normalize, "normalize", false, "L2-normalise each feature vector")
+	f.BoolVar(&e.whole, "whole", false, "resize images to a square instead of cropping them")
 	return cmd
 }
 

@@ -9,8 +9,8 @@ import (
 )
 
 // cacheHelp ends the help of the commands that use the feature cache.
-const cacheHelp = "\n\nA large network computes each image once: its results are kept in pupil/features in the user's cache folder, or in\n" +
-	featurecache.FolderVariable + ", up to " + featurecache.SizeVariable + " (default 2GB; 0: off)."
+const cacheHelp = "\n\n" + "The features of large networks are cached, so each image is computed once. The cache is pupil/features in the\n" +
+	"user's cache folder, or " + featurecache.FolderVariable + ". " + featurecache.SizeVariable + " limits its size (default 2GB; 0 disables it)."
 
 // caching is a command's use of the feature cache.
 type caching struct {

@@ -30,14 +30,16 @@ func fitHeadCommand() *cobra.Command {
 	f := fitting{config: student.DefaultProbeConfig()}
 	cmd := &cobra.Command{
 		Use:   "fit-head STUDENT IMAGES...",
-		Short: "Fit a classifier on a student's or teacher's features from labelled images",
-		Long: "Fit-head fits a fully connected layer with a softmax on the frozen features of labelled images, by L-BFGS, and\n" +
-			"saves it beside the student as " + student.HeadFile + ", tied to that student by its hash. Classes are those of a packed\n" +
-			"dataset, or the folders in which the images lie. A share of the images is held out to measure the accuracy;\n" +
-			"then the head is fitted to all. Images that the student was trained on measure nothing: if there are no others, those are\n" +
-			"taken that its run has held out. A classifier that the student has already stays when it is better by the same images.\n\n" +
-			"--out FOLDER/ gets a copy of the model with the head, which all commands open, also offline. Other names are those of a\n" +
-			"head's file; for a model of the hub or a transformer only those that end in .safetensors.\n\n" + layoutsHelp + imagesHelp,
+		Short: "Train a linear classifier on a model's features from labelled images",
+		Long: "Fit-head trains a softmax classifier on the frozen features of labelled images, using L-BFGS. It saves the\n" +
+			"classifier as " + student.HeadFile + " in the student's folder, tied to that student by its hash. The classes come\n" +
+			"from the packed dataset or from the images' folders.\n\n" +
+			"Some images are held out to measure accuracy, and the head is then refitted on all of them. Images that the\n" +
+			"student was trained on are not used for measuring; if there are no others, the run's held-out images are used.\n" +
+			"An existing classifier is kept if it does better on the same images.\n\n" +
+			"--out FOLDER/ writes a copy of the model with the head, which all commands can open, even offline. Any other\n" +
+			"--out names a file for the head alone. For a hub model or a transformer, that name must end in .safetensors.\n\n" +
+			layoutsHelp + imagesHelp,
 		Example: "  worker fit-head runs/one/student photos/            # photos/cat/1.jpg, photos/dog/2.jpg, ...\n" +
 			"  worker fit-head hf://facebook/dinov2-small photos/ --out my-model/\n" +
 			"  worker fit-head runs/one/student faces/ --balance --holdout 0.2 --json\n" +
@@ -48,12 +50,13 @@ func fitHeadCommand() *cobra.Command {
 	f.flags(cmd)
 	flags := cmd.Flags()
 	f.labels.Add(flags)
-	flags.StringVar(&f.out, "out", "", "folder for the model with its head, or file for the head alone; also a URL\n(default: "+student.HeadFile+" in the student's folder)")
-	flags.Float64Var(&f.holdout, "holdout", 0.1, "share of each class that is held out to measure the accuracy; 0: none")
-	flags.Float64Var(&f.config.C, "c", f.config.C, "inverse strength of the penalty of large weights (default: chosen by cross-validation)")
-	flags.BoolVar(&f.replace, "replace", false, "also replace a classifier that is better")
-	flags.IntVar(&f.config.Iterations, "iterations", f.config.Iterations, "iterations at most")
-	flags.BoolVar(&f.config.Balanced, "balance", false, "let rare classes count as much as frequent ones")
+	flags.StringVar(&f.out, "out", "", "folder for the model with its head, or file for the head alone; may be a URL\n"+
+		"(default: "+student.HeadFile+" in the student's folder)")
+	flags.Float64Var(&f.holdout, "holdout", 0.1, "fraction of each class to hold out for measuring accuracy (0: none)")
+	flags.Float64Var(&f.config.C, "c", f.config.C, "inverse regularisation strength (default: chosen by cross-validation)")
+	flags.BoolVar(&f.replace, "replace", false, "replace the existing classifier even if it is better")
+	flags.IntVar(&f.config.Iterations, "iterations", f.config.Iterations, "maximum number of iterations")
+	flags.BoolVar(&f.config.Balanced, "balance", false, "weight the classes equally, however many images they have")
 	return cmd
 }
 

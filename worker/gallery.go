@@ -23,9 +23,9 @@ func galleryCommand() *cobra.Command {
 	var u upkeep
 	cmd := &cobra.Command{
 		Use:   "gallery FILE",
-		Short: "List the identities of a gallery, rename and remove them",
-		Long: "Gallery lists the identities of a gallery that worker enroll has made, with the number of their images. After\n" +
-			"--rename and --remove the threshold for unknown images is chosen anew.",
+		Short: "List, rename and remove the identities in a gallery",
+		Long: "Gallery lists the identities in a gallery created by worker enroll, with the number of images of each. --rename\n" +
+			"and --remove also recalibrate the threshold for unknown images.",
 		Example: "  worker gallery people.gallery\n" +
 			"  worker gallery people.gallery --rename ann=anna --remove bert\n" +
 			"  worker gallery people.gallery --images\n" +
@@ -34,8 +34,8 @@ func galleryCommand() *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error { return u.run(cmd, args[0]) },
 	}
 	f := cmd.Flags()
-	f.StringArrayVar(&u.rename, "rename", nil, "OLD=NEW: another name for an identity; if it is there already, they become one")
-	f.StringArrayVar(&u.remove, "remove", nil, "identity to remove, or one of its images as --images lists it")
+	f.StringArrayVar(&u.rename, "rename", nil, "rename an identity, OLD=NEW; if NEW exists, the two are merged")
+	f.StringArrayVar(&u.remove, "remove", nil, "identity to remove, or a single image as listed by --images")
 	f.BoolVar(&u.images, "images", false, "list each image")
 	f.BoolVar(&u.json, "json", false, "print JSON")
 	return cmd

@@ -26,10 +26,11 @@ func identifyCommand() *cobra.Command {
 	var i identification
 	cmd := &cobra.Command{
 		Use:   "identify STUDENT IMAGES... --gallery FILE",
-		Short: "Find whose images they are among the identities of a gallery, or that they are unknown",
-		Long: "Identify compares each image with the entries of a gallery that worker enroll has made, and prints the nearest\n" +
-			"identities. An image whose cosine with the nearest is below the gallery's threshold is unknown. A line ends with\n" +
-			"\"not sure\" where the second is nearly as near as the first.\n\n" + imagesHelp,
+		Short: "Match images against the identities in a gallery",
+		Long: "Identify compares each image with a gallery created by worker enroll, and prints the closest identities. An\n" +
+			"image is unknown if its cosine similarity to the closest one is below the gallery's threshold. A line ends with\n" +
+			"\"not sure\" if the second match is almost as close as the first.\n\n" +
+			imagesHelp,
 		Example: "  worker identify runs/one/student door.jpg --gallery people.gallery\n" +
 			"  worker identify runs/one/student photos/ --gallery people.gallery --top 3 --json\n" +
 			"  worker identify runs/one/student door.jpg --gallery people.gallery --threshold 0.8",
@@ -39,9 +40,9 @@ func identifyCommand() *cobra.Command {
 	i.flags(cmd)
 	f := cmd.Flags()
 	f.StringVar(&i.gallery, "gallery", "", "file or URL of the gallery")
-	f.IntVar(&i.top, "top", 3, "identities that are printed of each image")
-	f.Float64Var(&i.threshold, "threshold", 0, "cosine from which on an image is known (default: the gallery's)")
-	f.Lookup("json").Usage = "print JSON, an object a line"
+	f.IntVar(&i.top, "top", 3, "number of identities to print per image")
+	f.Float64Var(&i.threshold, "threshold", 0, "minimum cosine similarity for a match (default: the gallery's threshold)")
+	f.Lookup("json").Usage = "print JSON, one object per line"
 	return cmd
 }
 

@@ -45,11 +45,12 @@ func inspectCommand() *cobra.Command {
 	var asJSON bool
 	cmd := &cobra.Command{
 		Use:   "inspect MODEL|JOB.yaml",
-		Short: "Show the layers of a network, what they cost, and the memory that it takes",
-		Long: "Inspect prints a network's layers with their output, parameters, multiply-adds and bytes for one image, and\n" +
-			"the memory of training and inference as it is planned. MODEL is a model's folder or URL, hf://OWNER/NAME, a file of\n" +
-			"weights, or the name of an architecture:\n" + architectures + ".\n" +
-			"Of a job it shows the student and the teacher, with the images of a lane.",
+		Short: "Show a network's layers, compute cost and memory use",
+		Long: "Inspect prints a network's layers with their output shape, parameters, multiply-adds and bytes per image, and\n" +
+			"the memory planned for training and inference. Given a job, it shows the student and the teacher at the batch\n" +
+			"size of one lane.\n\n" +
+			"MODEL is a model's folder or URL, hf://OWNER/NAME, a weights file, or the name of an architecture:\n" +
+			architectures + ".",
 		Example: "  worker inspect mobilenet_v2 --width 0.5 --size 96 --outputs 10 --batch 32\n" +
 			"  worker inspect deploy/examples/fashion-teacher\n" +
 			"  worker inspect deploy/examples/fashion.yaml --json",
@@ -77,17 +78,17 @@ func inspectCommand() *cobra.Command {
 		},
 	}
 	f := cmd.Flags()
-	f.Float64Var(&i.network.Width, "width", 1, "width multiplier of an architecture")
-	f.IntVar(&i.network.Outputs, "outputs", 1000, "width of an architecture's logits; 0: no classifier")
-	f.IntVar(&i.network.Size, "size", 224, "height and width of an architecture's images")
-	f.IntVar(&i.network.Channels, "channels", 3, "channels of an architecture's images, 1 or 3")
-	f.IntVar(&i.network.Projection, "projection", 0, "width of an architecture's projection of the pooled features; 0: none")
-	f.IntVar(&i.batch, "batch", 0, "images of a lane (default 16, of a job its own)")
+	f.Float64Var(&i.network.Width, "width", 1, "width multiplier, for an architecture")
+	f.IntVar(&i.network.Outputs, "outputs", 1000, "number of logits, for an architecture (0: no classifier)")
+	f.IntVar(&i.network.Size, "size", 224, "input height and width, for an architecture")
+	f.IntVar(&i.network.Channels, "channels", 3, "input channels (1 or 3), for an architecture")
+	f.IntVar(&i.network.Projection, "projection", 0, "width of the projection of the pooled features, for an architecture (0: none)")
+	f.IntVar(&i.batch, "batch", 0, "images per lane (default: the job's, or 16)")
 	f.StringVar(&i.optimizer, "optimizer", "",
-		"optimiser: "+strings.Join(optim.Names(), ", ")+" (default adamw, of a job its own)")
-	f.StringArrayVar(&i.overrides, "set", nil, "override a key of the job, as in --set lanes=2 (repeatable)")
-	f.BoolVar(&i.int8, "int8", false, "measure on some of a job's pictures how much teacher.quantized changes the teacher's features")
-	f.BoolVar(&asJSON, "json", false, "print JSON: a list of networks")
+		"optimiser: "+strings.Join(optim.Names(), ", ")+" (default: the job's, or adamw)")
+	f.StringArrayVar(&i.overrides, "set", nil, "override a job key, e.g. --set lanes=2 (repeatable)")
+	f.BoolVar(&i.int8, "int8", false, "measure how much teacher.quantized changes the teacher's features, on a sample of the job's images")
+	f.BoolVar(&asJSON, "json", false, "print the networks as a JSON list")
 	return cmd
 }
 

@@ -41,12 +41,12 @@ func joinCommand() *cobra.Command {
 	j.traces = tracing.Config{Service: "pupil-worker", Version: j.agent.Version}
 	cmd := &cobra.Command{
 		Use:   "join",
-		Short: "Join a coordinator and carry lanes of its jobs",
-		Long: "Join connects to a coordinator's broker and carries the lanes that the coordinator gives it, of one job after the\n" +
-			"other. It can join at any time: a job that is under way takes the worker in after a step. The broker's user\n" +
-			"and password come from the coordinator; without --coordinator give PUPIL_NATS_USER and PUPIL_NATS_PASSWORD.\n\n" +
-			"SIGTERM and Ctrl-C let the worker finish its step, hand over its lanes and leave, within --grace; a second one\n" +
-			"ends it at once. Either way the job goes on without it, and its result is the same.",
+		Short: "Join a cluster and work on its jobs",
+		Long: "Join connects to a coordinator's broker and runs the lanes that the coordinator assigns to it, one job after\n" +
+			"another. A worker can join at any time; a running job adds it at the end of a step. The coordinator supplies the\n" +
+			"broker's credentials. Without --coordinator, set PUPIL_NATS_USER and PUPIL_NATS_PASSWORD.\n\n" +
+			"On SIGTERM or Ctrl-C, the worker finishes its step, hands over its lanes and exits within --grace. A second\n" +
+			"signal exits immediately. Either way, the job continues and its result is unchanged.",
 		Example: "  worker join --coordinator http://10.0.0.1:7070,http://10.0.0.2:7070\n" +
 			"  worker join --nats-url nats://10.0.0.1:4222 --threads 4\n" +
 			"  worker join --nats-url nats://10.0.0.1:4222 --ring-listen 0.0.0.0:4223\n" +
@@ -58,20 +58,23 @@ func joinCommand() *cobra.Command {
 	j.cluster.add(cmd)
 	j.endpoint.add(cmd)
 	c, f := &j.agent, cmd.Flags()
-	f.StringVar(&c.URL, "nats-url", "nats://127.0.0.1:4222", "the coordinator's broker")
-	f.StringVar(&c.User, "nats-user", "", "user of the broker")
-	f.StringVar(&c.Password, "nats-password", "", "password of the broker")
-	f.StringVar(&c.ID, "id", defaultID(), "name of this worker, unique among the workers")
-	f.StringVar(&c.RingListen, "ring-listen", "", fmt.Sprintf("HOST:PORT to listen on for the other workers' sums, port 0: one that is free (default with --coordinator: if the data\nplane is mesh, the address that the broker is spoken to from, at port %d or, if that is taken, one that is free)", agent.DefaultRingPort))
-	f.BoolVar(&c.RingPlain, "ring-plain", false, "--ring-listen without TLS, on a loopback address: for workers of one machine, as coordinator run starts them")
-	f.StringVar(&c.RingAdvertise, "ring-advertise", "", "HOST:PORT that the other workers reach --ring-listen by (default: where it listens)")
-	f.StringVar(&j.record, "record", "", "folder for a record of the images that were really fed, which coordinator audit --record reads")
+	f.StringVar(&c.URL, "nats-url", "nats://127.0.0.1:4222", "URL of the broker")
+	f.StringVar(&c.User, "nats-user", "", "user name for the broker")
+	f.StringVar(&c.Password, "nats-password", "", "password for the broker")
+	f.StringVar(&c.ID, "id", defaultID(), "name of this worker, unique in the cluster")
+	f.StringVar(&c.RingListen, "ring-listen", "", fmt.Sprintf("HOST:PORT to listen on for all-reduce traffic; port 0 picks a free port (default with "+
+		"--coordinator and the\nmesh data plane: the local address used to reach the broker, on port %d, or a free port if that is taken)", agent.DefaultRingPort))
+	f.BoolVar(&c.RingPlain, "ring-plain", false, "serve --ring-listen without TLS, on a loopback address only; for workers on one machine, as in coordinator run")
+	f.StringVar(&c.RingAdvertise, "ring-advertise", "", "HOST:PORT at which other workers reach this one (default: the address of --ring-listen)")
+	f.StringVar(&j.record, "record", "", "folder in which to record the images that this worker loads, for coordinator audit --record")
 	j.teacher.add(f)
-	f.StringVar(&j.traces.URL, "trace-otlp", "", "URL of an OpenTelemetry collector for traces of steps, OTLP over HTTP, as http://10.0.0.9:4318\n(default: what OTEL_EXPORTER_OTLP_ENDPOINT says, else none)")
-	f.IntVar(&j.traces.Every, "trace-every", tracing.DefaultEvery, "one of so many steps is traced")
-	f.DurationVar(&c.Grace, "grace", 30*time.Second, "time to hand over the lanes after SIGTERM")
-	f.DurationVar(&c.Patience, "patience", 24*time.Hour, "without a coordinator the worker goes on as long as it makes steps; when it makes none, it waits for one for so long\n(0: for ever), and then ends")
-	f.IntVar(&c.Threads, "threads", system.Cores(), "threads that compute; a worker with fewer lanes lets several work on one")
+	f.StringVar(&j.traces.URL, "trace-otlp", "", "URL of an OpenTelemetry collector (OTLP over HTTP) for step traces, e.g. http://10.0.0.9:4318\n"+
+		"(default: OTEL_EXPORTER_OTLP_ENDPOINT, if set)")
+	f.IntVar(&j.traces.Every, "trace-every", tracing.DefaultEvery, "trace one in this many steps")
+	f.DurationVar(&c.Grace, "grace", 30*time.Second, "time allowed for handing over lanes after SIGTERM")
+	f.DurationVar(&c.Patience, "patience", 24*time.Hour, "how long to wait for a coordinator before exiting (0: forever); the worker never gives up while\n"+
+		"training makes progress")
+	f.IntVar(&c.Threads, "threads", system.Cores(), "compute threads; if there are more threads than lanes, several share a lane")
 	return cmd
 }
 
@@ -167,7 +170,7 @@ func defaultID() string {
 
 // endWithStdin adds a flag that ties a command to the process that started it, and returns the context to run in.
 func endWithStdin(cmd *cobra.Command) func(context.Context, *cobra.Command) context.Context {
-	tied := cmd.Flags().Bool("end-with-stdin", false, "end when standard input is closed, as when the process that started this one ends")
+	tied := cmd.Flags().Bool("end-with-stdin", false, "exit when standard input is closed, for example because the parent process exited")
 	return func(ctx context.Context, cmd *cobra.Command) context.Context {
 		if !*tied {
 			return ctx

@@ -11,7 +11,7 @@ import (
 	"pupil/worker/student/images"
 )
 
-const layoutsHelp = "Folders and archives may have any layout that `coordinator init` reads, such as a file of labels.\n"
+const layoutsHelp = "Folders and archives can have any layout that `coordinator init` reads, such as a label file.\n"
 
 // openLabelled finds images to learn from, and says what it understood. told reports whether that includes all classes with their counts.
 func openLabelled(cmd *cobra.Command, args []string, l *config.Labels, guessNames bool) (set *images.Set, told bool, err error) {

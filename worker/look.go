@@ -45,10 +45,10 @@ func lookCommand() *cobra.Command {
 	var l looking
 	cmd := &cobra.Command{
 		Use:   "look JOB.yaml",
-		Short: "Show how the teacher of a job with few labels sorts its images",
-		Long: "Look does what a job with teacher.head does before its first step: the teacher sees each training image once, and a\n" +
-			"head is fitted to its features. It prints how many unlabelled images each class gets. A run on this machine then finds\n" +
-			"the features in the cache." + cacheHelp,
+		Short: "Preview how a job's teacher labels the unlabelled images",
+		Long: "Look does what a job with teacher.head does before its first step: it extracts the teacher's features from each\n" +
+			"training image and fits a head to them. It prints how many unlabelled images are assigned to each class. A later\n" +
+			"run on this machine reuses the cached features." + cacheHelp,
 		Example: "  worker look job/job.yaml --sheet caught.png\n" +
 			"  worker look job/job.yaml --set 'teacher.head.prompt=a photo of a {} cat.'\n" +
 			"  worker look job/job.yaml --trial --set teacher.model=hf://facebook/dinov2-base",
@@ -56,13 +56,13 @@ func lookCommand() *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error { return l.run(cmd, args[0]) },
 	}
 	f := cmd.Flags()
-	f.StringVar(&l.sheet, "sheet", "", "PNG file for a row of images of each class, from the surest to the least sure")
-	f.StringVar(&l.features, "features", "", "file for the features as JSON lines, by the images' sums; the teacher then looks at held-out images too")
-	f.BoolVar(&l.trial, "trial", false, "look at the labelled images alone, and measure the teacher on them by cross-validation")
-	f.Float64Var(&l.minutes, "minutes", 0, "look no longer, and judge by the images so far; 0: look at all")
-	f.StringArrayVar(&l.overrides, "set", nil, "override a key of the job (repeatable)")
+	f.StringVar(&l.sheet, "sheet", "", "write a PNG with one row of images per class, from most to least confident")
+	f.StringVar(&l.features, "features", "", "write the features to this file as JSON lines, keyed by image checksum; includes the held-out images")
+	f.BoolVar(&l.trial, "trial", false, "use only the labelled images, and cross-validate the teacher on them")
+	f.Float64Var(&l.minutes, "minutes", 0, "stop after this many minutes and use the images processed so far (0: no limit)")
+	f.StringArrayVar(&l.overrides, "set", nil, "override a job key (repeatable)")
 	f.BoolVar(&l.json, "json", false, "print JSON")
-	f.BoolVar(&l.progress, "progress", false, "print lines such as 40/1544 on standard error, for programs")
+	f.BoolVar(&l.progress, "progress", false, "print machine-readable progress, such as 40/1544, on standard error")
 	return cmd
 }
 

@@ -18,11 +18,13 @@ func main() {
 	var kernels string
 	root := &cobra.Command{
 		Use:   "worker",
-		Short: "Carry lanes of a job, and use the students that jobs make",
-		Long: "Worker joins a coordinator and trains, and evaluates what was trained. Each flag can also be given as an\n" +
-			"environment variable (PUPIL_THREADS for --threads) or in a YAML file named by --config or PUPIL_CONFIG.",
+		Short: "Use, evaluate and export students, or train as part of a cluster",
+		Long: "Worker runs trained models: it classifies images, extracts features, and evaluates, serves and exports students.\n" +
+			"It also does the training for a coordinator (see `worker join`).\n\n" +
+			"Every flag can also be set with an environment variable (PUPIL_THREADS for --threads), or in a YAML file named\n" +
+			"by --config or PUPIL_CONFIG.",
 	}
-	root.PersistentFlags().StringVar(&kernels, "kernel", "auto", "kernels: auto (by the CPU's features), generic, avx2 or avx512")
+	root.PersistentFlags().StringVar(&kernels, "kernel", "auto", "compute kernels: auto (detected from the CPU), generic, avx2 or avx512")
 	root.AddCommand(commands()...)
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	code := config.Execute(ctx, root, func() error { return config.Usage(kernel.Select(kernels)) })

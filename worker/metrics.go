@@ -18,13 +18,13 @@ type metricsFlags struct {
 
 func (f *metricsFlags) add(cmd *cobra.Command) {
 	flags := cmd.Flags()
-	flags.StringVar(&f.endpoint.Listen, "metrics-listen", "", "HOST:PORT to serve /metrics, /healthz and /readyz on, such as 127.0.0.1:9090 (default: none)")
+	flags.StringVar(&f.endpoint.Listen, "metrics-listen", "", "HOST:PORT for /metrics, /healthz and /readyz, e.g. 127.0.0.1:9090 (default: none)")
 	flags.StringVar(&f.endpoint.TokenFile, "metrics-token-file", "",
-		"file with the bearer token that /metrics asks for; needed beyond this machine")
-	flags.StringVar(&f.certificate, "metrics-tls-cert", "", "certificate for --metrics-listen, PEM; then it speaks HTTPS")
-	flags.StringVar(&f.key, "metrics-tls-key", "", "its key, PEM")
+		"file with the bearer token that /metrics requires; mandatory on non-loopback addresses")
+	flags.StringVar(&f.certificate, "metrics-tls-cert", "", "PEM certificate that enables HTTPS on --metrics-listen")
+	flags.StringVar(&f.key, "metrics-tls-key", "", "PEM private key of the certificate")
 	flags.BoolVar(&f.endpoint.Insecure, "metrics-insecure", false,
-		"let anybody read /metrics without a token, on a network that you trust")
+		"serve /metrics without a token; for trusted networks only")
 }
 
 // start serves until close is called; without --metrics-listen it does nothing.

@@ -43,14 +43,14 @@ func serveCommand() *cobra.Command {
 	s := &service{config: serve.DefaultConfig()}
 	cmd := &cobra.Command{
 		Use:   "serve STUDENT",
-		Short: "Answer HTTP requests with a student or teacher: features, classes, identities",
-		Long: "Serve answers POST /v1/features, /v1/classify and /v1/identify for images that are sent as a body, a form or\n" +
-			"JSON, and has a page on / on which one drops an image. Requests that come at the same time share batches.\n" +
-			"/healthz, /readyz and /metrics are for operators, /openapi.json describes all. Ctrl-C answers what has begun,\n" +
-			"and ends. Another classifier, gallery, certificate or file of tokens in the place of the first is taken up without a\n" +
-			"restart. With --log-level debug each request is logged, with the id that X-Request-ID gives.\n\n" +
-			"A transformer has other defaults: --batch 1, --timeout 1m, and a thread for each core, up to --max-images.\n\n" +
-			"Who can reach the address can ask, unless there are tokens; they are best given in a file.",
+		Short: "Serve a student or teacher over HTTP: features, classes and identities",
+		Long: "Serve provides POST /v1/features, /v1/classify and /v1/identify. Send images as the request body, as a form or\n" +
+			"in JSON. Concurrent requests are batched. The page at / lets you try the model by dropping an image on it.\n" +
+			"/healthz, /readyz and /metrics are for monitoring, and /openapi.json describes the API.\n\n" +
+			"The classifier, gallery, certificate and tokens file are reloaded when they change. Ctrl-C finishes the requests\n" +
+			"in progress and exits. With --log-level debug, each request is logged with its X-Request-ID.\n\n" +
+			"Transformers have different defaults: --batch 1, --timeout 1m, and one thread per core, up to --max-images.\n\n" +
+			"Unless you set tokens, anyone who can reach the address can send requests. Prefer --tokens-file for them.",
 		Example: "  worker serve runs/one/student\n" +
 			"  worker serve runs/one/student --gallery people.gallery --listen 0.0.0.0:8443 \\\n" +
 			"    --tls-cert cert.pem --tls-key key.pem --tokens-file tokens.txt\n" +
@@ -59,25 +59,25 @@ func serveCommand() *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error { return s.run(cmd, args[0]) },
 	}
 	f, c := cmd.Flags(), &s.config
-	f.StringVar(&s.listen, "listen", "127.0.0.1:8088", "address and port")
-	f.StringVar(&s.head, "head", "", "classifier: file or URL of a head, own, or none (default: as worker classify takes one)")
+	f.StringVar(&s.listen, "listen", "127.0.0.1:8088", "address to listen on, host:port")
+	f.StringVar(&s.head, "head", "", "classifier to include: file or URL of a head, own, or none (default: the one that worker classify uses)")
 	s.words.flags(cmd)
 	sizeFlag(cmd)
 	f.StringVar(&s.gallery, "gallery", "", "file or URL of a gallery, for /v1/identify")
-	f.StringVar(&s.certificate, "tls-cert", "", "file with the certificate's chain (PEM), for HTTPS")
-	f.StringVar(&s.key, "tls-key", "", "file with the certificate's key (PEM)")
-	f.StringVar(&s.tokensFile, "tokens-file", "", "file with bearer tokens, one a line, of which a request must have one")
-	f.StringSliceVar(&c.Origins, "origins", nil, "pages of other origins that may ask, as http://localhost:3000; * for all")
-	f.IntVar(&c.Threads, "threads", c.Threads, "batches that are computed at the same time")
-	f.IntVar(&c.Batch, "batch", c.Batch, "images of a batch at most")
+	f.StringVar(&s.certificate, "tls-cert", "", "PEM certificate chain, for HTTPS")
+	f.StringVar(&s.key, "tls-key", "", "PEM private key of the certificate")
+	f.StringVar(&s.tokensFile, "tokens-file", "", "file of bearer tokens, one per line; every request must present one of them")
+	f.StringSliceVar(&c.Origins, "origins", nil, "origins allowed to make cross-origin requests, e.g. http://localhost:3000, or * for all")
+	f.IntVar(&c.Threads, "threads", c.Threads, "number of batches to compute in parallel")
+	f.IntVar(&c.Batch, "batch", c.Batch, "maximum images per batch")
 	f.BoolVar(&s.int8, "int8", false, int8Help)
-	f.DurationVar(&c.Delay, "delay", c.Delay, "how long an image waits for others to share its batch")
-	f.IntVar(&c.Requests, "max-requests", c.Requests, "requests at a time; more are refused with 429")
-	f.IntVar(&c.Images, "max-images", c.Images, "images of a request")
-	f.Int64Var(&c.MaxBody, "max-bytes", c.MaxBody, "bytes of a request")
-	f.IntVar(&c.Pixels, "max-pixels", c.Pixels, "pixels of an image")
-	f.DurationVar(&c.Timeout, "timeout", c.Timeout, "how long a request may pause while it arrives (it may take 30 times as long in all), and how long its answer may take")
-	f.DurationVar(&c.Drain, "drain", c.Drain, "time for what has begun when the server ends")
+	f.DurationVar(&c.Delay, "delay", c.Delay, "how long an image waits for others to fill its batch")
+	f.IntVar(&c.Requests, "max-requests", c.Requests, "maximum concurrent requests; further ones get status 429")
+	f.IntVar(&c.Images, "max-images", c.Images, "maximum images per request")
+	f.Int64Var(&c.MaxBody, "max-bytes", c.MaxBody, "maximum bytes per request")
+	f.IntVar(&c.Pixels, "max-pixels", c.Pixels, "maximum pixels per image")
+	f.DurationVar(&c.Timeout, "timeout", c.Timeout, "time limit for a pause in an upload, and for the response; a whole upload may take 30 times as long")
+	f.DurationVar(&c.Drain, "drain", c.Drain, "time allowed for requests in progress at shutdown")
 	return cmd
 }
 

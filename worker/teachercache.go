@@ -16,8 +16,9 @@ import (
 type teacherCacheFlags struct{ folder, size string }
 
 func (c *teacherCacheFlags) add(f *pflag.FlagSet) {
-	f.StringVar(&c.folder, "teacher-cache", "", "folder that keeps the teacher's outputs for other runs with the same seed, data and views\nof the teacher; several workers may share it\n(default: none; for views.repeat pupil/teacher in the user's cache folder)")
-	f.StringVar(&c.size, "teacher-cache-size", "10GB", "limit of --teacher-cache, as 500MB or 20GB; outputs of other jobs go first")
+	f.StringVar(&c.folder, "teacher-cache", "", "folder that caches the teacher's outputs for runs with the same seed, data and teacher views;\n"+
+		"workers can share it (default: none; with views.repeat, pupil/teacher in the user's cache folder)")
+	f.StringVar(&c.size, "teacher-cache-size", "10GB", "size limit of --teacher-cache, e.g. 500MB or 20GB; other jobs' outputs are evicted first")
 }
 
 // open returns the cache that is asked for, or else only the one for views that come back. A folder that cannot be made is an error.

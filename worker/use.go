@@ -29,10 +29,10 @@ import (
 )
 
 // imagesHelp says in every command's help what images may be.
-const imagesHelp = "STUDENT is the folder or URL of a student or teacher, a file of weights of PyTorch's or safetensors,\n" +
-	"a name such as resnet18 for torchvision's weights, or hf://OWNER/NAME[@REVISION] for a model of the Hugging Face hub.\n" +
-	"IMAGES are files, folders, globs, URLs of buckets, packed datasets, tar files, or - for an image or a tar file\n" +
-	"on standard input." + cacheHelp
+const imagesHelp = "STUDENT is the folder or URL of a student or teacher, a PyTorch or safetensors weights file, a torchvision model\n" +
+	"name such as resnet18, or hf://OWNER/NAME[@REVISION] for a model on the Hugging Face hub.\n" +
+	"IMAGES are files, folders, globs, bucket URLs, packed datasets or tar files. Use - to read an image or a tar file\n" +
+	"from standard input." + cacheHelp
 
 // use is how images go through a student.
 type use struct {
@@ -47,17 +47,18 @@ type use struct {
 
 func (u *use) flags(cmd *cobra.Command) {
 	f := cmd.Flags()
-	f.IntVar(&u.batch, "batch", student.DefaultBatch, "images that are computed at once; fewer by default for a transformer")
-	f.IntVar(&u.threads, "threads", runtime.NumCPU(), "batches that are computed at the same time")
-	f.IntVar(&u.pixels, "max-pixels", augment.MaxPixels, "pixels of an image at most; phones' JPEG may have 268 million in any case")
-	f.StringVar(&u.broken, "broken", job.BrokenFail, "images that cannot be decoded: "+job.BrokenFail+", or "+job.BrokenSkip+" and tell of them")
+	f.IntVar(&u.batch, "batch", student.DefaultBatch, "images per batch; the default is smaller for a transformer")
+	f.IntVar(&u.threads, "threads", runtime.NumCPU(), "number of batches to compute in parallel")
+	f.IntVar(&u.pixels, "max-pixels", augment.MaxPixels, "maximum pixels per image; JPEGs from phones may always have up to 268 million")
+	f.StringVar(&u.broken, "broken", job.BrokenFail, "what to do with images that cannot be decoded: "+job.BrokenFail+", or "+job.BrokenSkip+" and report them")
 	f.BoolVar(&u.int8, "int8", false, int8Help)
 	f.BoolVar(&u.json, "json", false, "print JSON")
 	sizeFlag(cmd)
 }
 
 // int8Help describes --int8 of all commands that compute with a student.
-const int8Help = "compute in int8 and int16: faster on most CPUs of Intel and AMD, slower on others;\nthe features of ResNets and vision transformers change by 2 to 3%"
+const int8Help = "compute in int8 and int16, which is faster on most Intel and AMD CPUs and slower on others;\nthe features of ResNets and vision transformers " +
+	"change by 2 to 3%"
 
 func (u *use) check() error {
 	switch {
@@ -135,8 +136,8 @@ func openImages(cmd *cobra.Command, args []string) (*images.Set, error) {
 
 // sizeFlag lets a command that opens a model with openStudent change its size.
 func sizeFlag(cmd *cobra.Command) {
-	cmd.Flags().Int("size", 0, "pixels of a side at which the network sees images; of a transformer a multiple of its patch\n"+
-		"(default: the model's own, or what its head or gallery was made with)")
+	cmd.Flags().Int("size", 0, "input size in pixels; for a transformer, a multiple of its patch size\n"+
+		"(default: the model's own, or the size that its head or gallery was created with)")
 }
 
 // openStudent opens the model that a command is about.

@@ -21,12 +21,13 @@ func verifyCommand() *cobra.Command {
 	var asJSON bool
 	cmd := &cobra.Command{
 		Use:   "verify RUN|STUDENT",
-		Short: "Check the SHA-256 of a student's weights, and show what made them",
-		Long: "Verify computes the SHA-256 of a student's weights from its files, and compares it with what config.json, the\n" +
-			"metadata of model.safetensors and the summary.json of its run say. It ends with exit code 1 when they disagree.\n\n" +
-			"The SHA-256 is that of model.safetensors followed by prior.safetensors, both without their metadata: the one with\n" +
-			"which a run ends. Students of older versions say nothing of it themselves; of these name the RUN.\n\n" +
-			"Of a model of transformers or timm it is the digest that heads and galleries name, and is compared with the head beside it.",
+		Short: "Check the SHA-256 of a student's weights, and show their provenance",
+		Long: "Verify computes the SHA-256 of a student's weights and compares it with the values recorded in config.json, in\n" +
+			"the metadata of model.safetensors and in the run's summary.json. It exits with code 1 if they differ.\n\n" +
+			"The hash covers model.safetensors followed by prior.safetensors, without their metadata. It is the hash that a\n" +
+			"run prints when it finishes. Students from older versions do not record it, so give their RUN instead.\n\n" +
+			"For a transformers or timm model, verify computes the digest that heads and galleries refer to, and compares it\n" +
+			"with the head in the model's folder.",
 		Example: "  worker verify runs/one\n" +
 			"  worker verify s3://models/student --json",
 		Args: config.Args(1, "the folder of a run or of a student"),

@@ -23,9 +23,9 @@ func viewsCommand() *cobra.Command {
 	var images, views int
 	cmd := &cobra.Command{
 		Use:   "views JOB.yaml",
-		Short: "Draw what teacher and student of a job see",
-		Long: "Views draws images of the job's training data as a PNG, one a row: the original, the teacher's views and the\n" +
-			"student's views in the first epochs, as the job draws them.",
+		Short: "Preview the augmented images that teacher and student see",
+		Long: "Views writes a PNG that shows the job's augmentations. Each row has one training image: the original, then the\n" +
+			"teacher's views and the student's views from the first epochs.",
 		Example: "  worker views deploy/examples/fashion.yaml --out views.png\n" +
 			"  worker views job.yaml --out views.png --images 12 --set views.student.rotate=30",
 		Args: config.Args(1, "one job file"),
@@ -62,11 +62,11 @@ func viewsCommand() *cobra.Command {
 			return nil
 		},
 	}
-	cmd.Flags().StringVar(&out, "out", "views.png", "file to write, a PNG")
-	cmd.Flags().StringVar(&run, "storage", "", "folder or URL of a run of the job, whose copies of hf:// models are read instead of the hub")
-	cmd.Flags().IntVar(&images, "images", 8, "images, one a row")
-	cmd.Flags().IntVar(&views, "views", 4, "views of the teacher, and of the student")
-	cmd.Flags().StringArrayVar(&overrides, "set", nil, "override a key of the job, as in --set views.strength=2 (repeatable)")
+	cmd.Flags().StringVar(&out, "out", "views.png", "PNG file to write")
+	cmd.Flags().StringVar(&run, "storage", "", "folder or URL of a run of this job, to read its copies of hf:// models instead of downloading them")
+	cmd.Flags().IntVar(&images, "images", 8, "number of images, one per row")
+	cmd.Flags().IntVar(&views, "views", 4, "number of views each for the teacher and the student")
+	cmd.Flags().StringArrayVar(&overrides, "set", nil, "override a job key, e.g. --set views.strength=2 (repeatable)")
 	return cmd
 }
 

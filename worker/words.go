@@ -15,9 +15,9 @@ type wording struct{ student.Words }
 
 func (w *wording) flags(cmd *cobra.Command) {
 	f := cmd.Flags()
-	f.StringSliceVar(&w.Classes, "classes", nil, "names of classes, with commas between them, for a model that reads text (SigLIP, CLIP): it needs no labels")
-	f.StringArrayVar(&w.Prompts, "prompt", nil, "text around each of --classes, with {} for the name; several are averaged\n(default: "+
-		strings.Join(student.DefaultPrompts, " and ")+")")
+	f.StringSliceVar(&w.Classes, "classes", nil, "comma-separated class names, for zero-shot classification with an image-text model (SigLIP, CLIP)")
+	f.StringArrayVar(&w.Prompts, "prompt", nil, "prompt template for --classes, with {} for the class name; several are averaged\n"+
+		"(default: "+strings.Join(student.DefaultPrompts, " and ")+")")
 }
 
 // check refuses wrong flags before a model is downloaded. head is the value of --head.

@@ -20,7 +20,7 @@ const flagConfig = "config"
 // AddFlags adds --config, --log-level and --log-format to a root command, for all of its subcommands.
 func AddFlags(root *cobra.Command) {
 	f := root.PersistentFlags()
-	f.String(flagConfig, "", "YAML file with values for flags (or $"+Variable(flagConfig)+")")
+	f.String(flagConfig, "", "YAML file with flag values (or $"+Variable(flagConfig)+")")
 	addLogFlags(f)
 }
 

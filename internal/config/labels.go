@@ -17,10 +17,10 @@ type Labels struct {
 
 // Add declares the flags.
 func (l *Labels) Add(flags *pflag.FlagSet) {
-	flags.StringVar(&l.From, "labels", "", "file of labels (CSV, JSON, XML, Parquet, a list, IDX); or where the classes are: folders, subfolders,\n"+
-		"names (of the files) or none (default: found)")
-	flags.StringSliceVar(&l.columns, "label-columns", nil, "columns of --labels that name images and classes, by header or position, as in id,breed (default: found)")
-	flags.StringVar(&l.encoding, "label-encoding", "", "encoding of --labels, as windows-1250, shift_jis or gbk (default: found)")
+	flags.StringVar(&l.From, "labels", "", "label file (CSV, JSON, XML, Parquet, a list, IDX), or where the classes come from: folders, subfolders,\n"+
+		"names (file names) or none (default: auto-detect)")
+	flags.StringSliceVar(&l.columns, "label-columns", nil, "image and class columns of --labels, by header or position, e.g. id,breed (default: auto-detect)")
+	flags.StringVar(&l.encoding, "label-encoding", "", "text encoding of --labels, e.g. windows-1250, shift_jis or gbk (default: auto-detect)")
 }
 
 // Columns checks the flags, and returns what can be assigned to a labels.Columns.

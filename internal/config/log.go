@@ -23,8 +23,8 @@ const (
 
 func addLogFlags(f *pflag.FlagSet) {
 	f.Var(&choice{"info", []string{"debug", "info", "warn", "error"}}, flagLogLevel,
-		"least important messages to log: debug, info, warn or error")
-	f.Var(&choice{formatText, []string{formatText, formatJSON}}, flagLogFormat, "format of log messages: text or json")
+		"minimum log level: debug, info, warn or error")
+	f.Var(&choice{formatText, []string{formatText, formatJSON}}, flagLogFormat, "log format: text or json")
 }
 
 // Logger returns the logger that --log-level and --log-format describe. It writes to the command's standard error.

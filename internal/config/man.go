@@ -12,7 +12,7 @@ import (
 func manCommand(root *cobra.Command) *cobra.Command {
 	return &cobra.Command{
 		Use:    "man FOLDER",
-		Short:  "Write manual pages into a folder",
+		Short:  "Write man pages to a folder",
 		Hidden: true,
 		Args:   Args(1, "the folder"),
 		RunE: func(_ *cobra.Command, args []string) error {

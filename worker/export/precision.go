@@ -43,7 +43,7 @@ func Pixels(images []float32, m nn.ModelConfig) []byte {
 }
 
 var errTransformer = errors.New("a vision transformer is exported as safetensors, or in float32 as ONNX (also for onnxruntime and photoprism); " +
-	"for other programs and smaller files, train a student from it: coordinator init PICTURES JOB --teacher MODEL")
+	"for other programs and smaller files, train a student from it: coordinator init IMAGES JOB --teacher MODEL")
 
 // lowered is the network from pixels to its last output, with numbers as the Config's precision has them.
 func (c *Config) lowered(n *nn.Network, s *nn.State) (*graph.Graph, error) {

@@ -10,9 +10,9 @@ type Target struct {
 
 // All are the targets.
 var All = []Target{
-	{"opencv", "OpenCV's dnn module, from 4.6 on", ".onnx"},
+	{"opencv", "OpenCV's dnn module, 4.6 or later", ".onnx"},
 	{"photoprism", "PhotoPrism's labels", ".onnx"},
 	{"onnxruntime", "ONNX Runtime in apps and web pages: uint8 [N, size, size, channels]", ".onnx"},
 	{"tflite", "TensorFlow Lite (LiteRT): Android, iOS, Frigate", ".tflite"},
-	{"browser", "a page that classifies from the camera or a picture, without a server", ""},
+	{"browser", "a web page that classifies images or the camera's view, without a server", ""},
 }
