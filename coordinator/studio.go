@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"pupil/coordinator/local"
+	"pupil/coordinator/newjob"
 	"pupil/coordinator/studio"
 	"pupil/internal/config"
 	"pupil/internal/stock"
@@ -68,6 +69,19 @@ type studioFlags struct {
 	teacher, reader, start string
 }
 
+// checkModels refuses a mistyped name now. Otherwise the page would report it only when it first needs that network.
+func (f *studioFlags) checkModels(ctx context.Context) error {
+	for _, model := range []struct{ flag, name string }{{"teacher", f.teacher}, {"reader", f.reader}, {"start-from", f.start}} {
+		if model.name == "" || model.name == newjob.None {
+			continue
+		}
+		if err := stock.Check(ctx, model.name); err != nil {
+			return config.Usagef("--%s: %w", model.flag, err)
+		}
+	}
+	return nil
+}
+
 // cluster is where the trainings run; nil: on this machine.
 func (f *studioFlags) cluster(cmd *cobra.Command) (*studio.Cluster, error) {
 	if f.storage == "" {
@@ -91,6 +105,9 @@ func (f *studioFlags) cluster(cmd *cobra.Command) (*studio.Cluster, error) {
 }
 
 func runStudio(cmd *cobra.Command, folder string, f studioFlags) error {
+	if err := f.checkModels(cmd.Context()); err != nil {
+		return err
+	}
 	level := cmd.Flags().Lookup("log-level")
 	if !level.Changed { // the page tells what a user wants to know
 		if err := level.Value.Set("warn"); err != nil {

@@ -3,12 +3,14 @@ package stock
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"time"
 
 	"pupil/internal/hub"
 	"pupil/internal/hubref"
+	"pupil/storage"
 	"pupil/storage/weights"
 )
 
@@ -78,6 +80,20 @@ func Open(ctx context.Context, named string, usual Model, progress func(done, to
 		return nil, silence
 	}
 	return found, err
+}
+
+// Check returns an error if there is certainly no model of a name, without downloading it. A hub that does not answer within Patience is no error.
+func Check(ctx context.Context, named string) error {
+	if weights.Name(strings.TrimPrefix(named, weights.Scheme)) { // Locate would download it
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, Patience)
+	defer cancel()
+	_, err := weights.Locate(ctx, named, weights.Options{})
+	if !errors.Is(err, storage.ErrNotFound) && (ctx.Err() != nil || errors.Is(err, hub.ErrUnreachable) || errors.Is(err, hub.ErrOffline)) {
+		return nil
+	}
+	return err
 }
 
 // Prompt is the text around a class's name, with {} in its place. about says what kind of things the classes are, or is a prompt itself.
