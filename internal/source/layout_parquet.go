@@ -18,7 +18,10 @@ import (
 	"pupil/internal/system"
 )
 
-func isParquet(_ string, head []byte) bool { return parquet.Is(head) }
+// isParquet also goes by the name, so that a file whose first bytes are damaged is reported as a damaged Parquet file.
+func isParquet(name string, head []byte) bool {
+	return parquet.Is(head) || filetype.Ending(name) == ".parquet" && filetype.Foreign(head) == ""
+}
 
 func fromParquet(ctx context.Context, t tree, name string, o Options) (*Source, error) {
 	s, err := fromParquets(ctx, t, []string{name}, o)

@@ -79,3 +79,20 @@ func TestParquet(t *testing.T) {
 		}
 	}
 }
+
+func TestDamagedParquet(t *testing.T) {
+	whole := rowsOf(t, 1, 0, 0, 1)
+	for name, data := range map[string][]byte{
+		"empty":            nil,
+		"only the magic":   whole[:4],
+		"cut off":          whole[:len(whole)/2],
+		"a damaged magic":  append([]byte("XXXX"), whole[4:]...),
+		"a damaged header": append([]byte("PAR1\xff\xff\xff\xff"), whole[8:]...),
+	} {
+		file := filepath.Join(t.TempDir(), "train.parquet")
+		testfile.Write(t, file, data)
+		if _, err := source.Open(t.Context(), file, source.Options{}); err == nil || !strings.Contains(err.Error(), "Parquet file is damaged") {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+}
