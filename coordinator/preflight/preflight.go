@@ -183,7 +183,7 @@ func (f *Findings) size(ctx context.Context, s *job.Spec, d *dataset.Dataset) {
 	}
 	slices.Sort(sides)
 	switch side, size := sides[len(sides)/2], s.Student.Size; {
-	case size > enlarged*side:
+	case size > enlarged*side && s.Student.Init == "": // pretrained weights do better near the size that they were trained at
 		f.warn("student.size: is %d, but the images have about %d pixels; at %d training takes %.0f times as long and sees no more. "+
 			"Give about %d, and for images below 48 pixels an architecture with _cifar", size, side, size,
 			float64(size*size)/float64(side*side), max(28, side))

@@ -104,6 +104,7 @@ func TestCheck(t *testing.T) {
 		"no labels":          {[]string{"dataset.train=" + plain}, "", "has no labels", ""},
 		"few outputs":        {[]string{"dataset.train=" + packed(t, 6, "cat", "dog", "fox"), "student.outputs=2"}, "", "student.outputs: is 2", ""},
 		"large input":        {[]string{"student.size=224"}, "", "", "sees no more"},
+		"pretrained weights": {[]string{"student.size=224", "student.init=mobilenet_v2"}, "", "", ""},
 		"a class is missing": {[]string{"dataset.test=" + packed(t, 4, "cat")}, "", "", "has no images of dog"},
 		"a class too many":   {[]string{"dataset.test=" + packed(t, 4, "cat", "dog", "fox")}, "", "", "never gets right: fox"},
 		"large images":       {[]string{"dataset.train=" + heavy(t)}, "", "", "data import --side 384"},
