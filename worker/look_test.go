@@ -89,8 +89,8 @@ func TestLook(t *testing.T) {
 		"seed=1":                      `no training image has the label "far"`,
 		"teacher.head=null":           "has no teacher.head.fit",
 		"teacher.head.fit=false":      "have no effect",
-		"teacher.head.prompt=a thing": "must have {} once",
-		"loss.0.features=pooled":      "give logits",
+		"teacher.head.prompt=a thing": "must contain {} exactly once",
+		"loss.0.features=pooled":      "use logits",
 	} {
 		if err := fails(lookCommand(), words, "--set", set); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v", set, err)

@@ -13,9 +13,9 @@ import (
 	"pupil/internal/version"
 )
 
-// Added are the keys and values of Fields that the first release does not have, sorted. Lists have the element "*"; a value stands after its key
-// and "=". A worker that does not know one that a job uses cannot run the job. JSON must leave such a key out while it is zero, so that a job
-// without it reads as before.
+// Added returns the keys and values that are newer than the first release, sorted. A list element is written "*", and a value "key=value".
+// A worker cannot run a job that uses one it does not know. Such keys must be omitted from JSON when zero, so that older builds can still read
+// jobs that do not use them.
 func Added() []string {
 	var keys []string
 	for _, f := range Fields() {
@@ -29,7 +29,7 @@ func Added() []string {
 	return added(keys)
 }
 
-// UsesAdded returns those of Added that the job has, and that are not zero.
+// UsesAdded returns the entries of Added that the job sets to a non-zero value.
 func (s *Spec) UsesAdded() []string {
 	var keys []string
 	byPath, _ := index()
@@ -45,13 +45,13 @@ func (s *Spec) UsesAdded() []string {
 	return added(keys)
 }
 
-// added returns those of some keys and values that the first release does not have, sorted, each once.
+// added filters keys and values down to those that the first release lacks, sorted and without duplicates.
 func added(keys []string) []string {
 	slices.Sort(keys)
 	return released.Unknown(slices.Compact(keys), "", nil)
 }
 
-// visit calls f with each value that is no section. all: also with those of sections and lists that are not there.
+// visit calls f for each leaf value. If all is set, it also visits absent sections and lists.
 func visit(v reflect.Value, path string, all bool, f func(key string, v reflect.Value)) {
 	switch {
 	case v.Kind() == reflect.Pointer && v.IsNil() && all:
@@ -80,8 +80,8 @@ func visit(v reflect.Value, path string, all bool, f func(key string, v reflect.
 // plainSpec is a Spec that JSON decodes field by field.
 type plainSpec Spec
 
-// UnmarshalJSON reads what MarshalJSON wrote. Unlike other structs a Spec takes no unknown key unless it is zero, which means what was before
-// there was the key: without it the job would be another one.
+// UnmarshalJSON rejects unknown keys, unlike other stored structs, because dropping one would change the job. An unknown key with a zero value
+// is accepted: zero means the behaviour from before the key existed.
 func (s *Spec) UnmarshalJSON(data []byte) error {
 	decoder := json.NewDecoder(bytes.NewReader(data))
 	decoder.DisallowUnknownFields()
@@ -99,25 +99,25 @@ func (s *Spec) UnmarshalJSON(data []byte) error {
 	if err := json.Unmarshal(data, &tree); err != nil {
 		return err
 	}
-	if key := stranger(tree, "", known); key != "" {
-		return fmt.Errorf("%s is no key of a job that this build, %s, knows; if a newer one has written it, use that", key, version.String())
+	if key := unknownKey(tree, "", known); key != "" {
+		return fmt.Errorf("job key %s is unknown to this build (%s); if a newer build wrote the job, use that build", key, version.String())
 	}
 	return json.Unmarshal(data, (*plainSpec)(s))
 }
 
-// stranger returns a key that is neither known nor zero, or "".
-func stranger(v any, path string, known map[string]bool) string {
+// unknownKey returns a key that is neither known nor zero, or "".
+func unknownKey(v any, path string, known map[string]bool) string {
 	switch v := v.(type) {
 	case map[string]any:
 		for _, name := range slices.Sorted(maps.Keys(v)) {
-			if key := stranger(v[name], below(path, name), known); key != "" {
+			if key := unknownKey(v[name], below(path, name), known); key != "" {
 				return key
 			}
 		}
 		return ""
 	case []any:
 		for _, x := range v {
-			if key := stranger(x, below(path, "*"), known); key != "" {
+			if key := unknownKey(x, below(path, "*"), known); key != "" {
 				return key
 			}
 		}

@@ -9,7 +9,7 @@ import (
 	"pupil/internal/net/arch"
 )
 
-// check finds what no key shows alone.
+// check finds problems that involve several keys.
 func (d *decoder) check(s *Spec) {
 	d.checkName(s)
 	d.checkLocations(s)
@@ -24,26 +24,26 @@ func (d *decoder) check(s *Spec) {
 	d.checkStudent(s.Student)
 	d.checkOutputs(s)
 	if d.ok("plateau.patience", "dataset.test") && s.Plateau.Patience > 0 && s.Dataset.Test == "" {
-		d.fault("plateau.patience", "is %d, but there is no dataset.test to measure with; give one, or remove plateau", s.Plateau.Patience)
+		d.fault("plateau.patience", "is %d, but there is no dataset.test to measure on; add one, or remove plateau", s.Plateau.Patience)
 	}
 	if d.ok("optimizer.nesterov", "optimizer.momentum", "optimizer.name") &&
 		s.Optimizer.Name != OptimizerAdamW && s.Optimizer.Nesterov && s.Optimizer.Momentum == 0 {
-		d.fault("optimizer.nesterov", "is true with a momentum of 0; give a momentum above 0, or remove nesterov")
+		d.fault("optimizer.nesterov", "is true, but momentum is 0; set a momentum above 0, or remove nesterov")
 	}
 }
 
-// checkLocations finds what only a shell understands.
+// checkLocations rejects a leading ~, malformed hub names and URLs with credentials.
 func (d *decoder) checkLocations(s *Spec) {
 	for _, l := range s.locations() {
 		if *l.at == "~" || strings.HasPrefix(*l.at, "~/") {
-			d.fault(l.key, "is %q, and only a shell expands the ~; write the folder in full", shorten(*l.at))
+			d.fault(l.key, "is %q, but ~ is not expanded in job files; write the full path", shorten(*l.at))
 		}
 		if _, err := hubref.Parse(*l.at); l.weights && hubref.Explicit(*l.at) && err != nil {
 			d.fault(l.key, "%v", err)
 		}
-		if isURL(*l.at) && holdsKeys(*l.at) {
-			d.fault(l.key, "is a URL with a password or a key in it, and a job file is no place for these: it is stored with the "+
-				"run and sent to the workers; give them in the environment (PUPIL_S3_ACCESS_KEY, PUPIL_S3_SECRET_KEY)")
+		if isURL(*l.at) && hasCredentials(*l.at) {
+			d.fault(l.key, "is a URL with a password or key, which would be stored with the run and sent to the workers; "+
+				"put credentials in the environment (PUPIL_S3_ACCESS_KEY, PUPIL_S3_SECRET_KEY)")
 		}
 	}
 }
@@ -53,14 +53,14 @@ func (d *decoder) checkSHA256(key, sum, of, address string) {
 	switch {
 	case sum == "" || !d.ok(key, of):
 	case len(sum) != 64 || strings.Trim(sum, "0123456789abcdef") != "":
-		d.fault(key, "is %q; give the 64 digits that sha256sum prints", shorten(sum))
+		d.fault(key, "is %q; use the 64 digits that sha256sum prints", shorten(sum))
 	case address == "":
-		d.fault(key, "is given without %s; remove it", of)
+		d.fault(key, "is set without %s; remove it", of)
 	}
 }
 
-// holdsKeys tells whether a URL names a user, or has a parameter that is called like a secret.
-func holdsKeys(address string) bool {
+// hasCredentials reports whether a URL has user information, or a parameter whose name suggests a secret.
+func hasCredentials(address string) bool {
 	u, err := url.Parse(address)
 	if err != nil {
 		return strings.Contains(address, "@")
@@ -85,12 +85,11 @@ func holdsKeys(address string) bool {
 
 func (d *decoder) checkCheckpoint(s *Spec) {
 	if c := s.Checkpoint; d.ok("checkpoint.unsaved", "checkpoint.every") && c.Unsaved > 0 && c.Unsaved < c.Every {
-		d.fault("checkpoint.unsaved", "is %d, less than the %d steps from one checkpoint to the next (checkpoint.every); make it "+
-			"larger, or leave it out", c.Unsaved, c.Every)
+		d.fault("checkpoint.unsaved", "is %d, less than checkpoint.every (%d); increase it, or remove it", c.Unsaved, c.Every)
 	}
 }
 
-// MaxUnsaved is how many steps may be without a checkpoint before the job fails.
+// MaxUnsaved returns the number of steps without a checkpoint after which the job fails.
 func (c Checkpoint) MaxUnsaved() int {
 	const times = 10
 	if c.Unsaved > 0 {
@@ -105,13 +104,13 @@ func (d *decoder) checkLength(s *Spec) {
 	}
 	switch {
 	case s.Steps == 0 && s.Epochs == 0:
-		d.fault("epochs", "neither epochs nor steps says how long to train; give one of them")
+		d.fault("epochs", "neither epochs nor steps is set; set one of them")
 	case s.Steps > 0 && s.Epochs > 0:
 		key := "epochs"
-		if d.given["steps"].value.Line > d.given["epochs"].value.Line {
+		if d.written["steps"].value.Line > d.written["epochs"].value.Line {
 			key = "steps"
 		}
-		d.fault(key, "steps (%d) and epochs (%v) both say how long to train; remove one", s.Steps, s.Epochs)
+		d.fault(key, "steps (%d) and epochs (%v) are both set; remove one", s.Steps, s.Epochs)
 	}
 }
 
@@ -120,7 +119,7 @@ func (d *decoder) checkBatch(s *Spec) {
 		return
 	}
 	key := "batch"
-	if _, ok := d.given[key]; !ok {
+	if _, ok := d.written[key]; !ok {
 		key = "lanes"
 	}
 	low := s.Batch / s.Lanes * s.Lanes
@@ -128,16 +127,16 @@ func (d *decoder) checkBatch(s *Spec) {
 	if low == 0 {
 		near = fmt.Sprint(s.Lanes)
 	}
-	d.fault(key, "a batch of %d cannot be shared equally by %d lanes; give a batch of %s, or another number of lanes",
+	d.fault(key, "a batch of %d is not divisible by %d lanes; use a batch of %s, or change lanes",
 		s.Batch, s.Lanes, near)
 }
 
-// MaxLanesInt16 is the largest number of lanes whose sums fit 16 bits: each keeps 7 bits and the sign.
+// MaxLanesInt16 is the largest number of lanes whose sums fit in 16 bits, with 7 bits and a sign for each lane.
 const MaxLanesInt16 = 258
 
 func (d *decoder) checkWire(s *Spec) {
 	if d.ok("wire", "lanes") && s.Wire == WireInt16 && s.Lanes > MaxLanesInt16 {
-		d.fault("wire", "sums of %d lanes do not fit 16 bits; give %d lanes or fewer, or int32", s.Lanes, MaxLanesInt16)
+		d.fault("wire", "sums of %d lanes do not fit in 16 bits; use %d lanes or fewer, or int32", s.Lanes, MaxLanesInt16)
 	}
 }
 
@@ -149,7 +148,7 @@ func (d *decoder) checkTeacher(t *Teacher) {
 		d.checkSHA256("teacher.sha256", t.SHA256, "teacher.model", t.Model)
 	}
 	if t != nil && d.ok("teacher.size") && t.Size > 0 && t.Size < minSize {
-		d.fault("teacher.size", "is %d; give %d pixels or more, or 0 for the size that the teacher was trained with", t.Size, minSize)
+		d.fault("teacher.size", "is %d; use %d pixels or more, or 0 for the size that the teacher was trained with", t.Size, minSize)
 	}
 	if t == nil || !d.ok("teacher.head.fit", "teacher.head.information", "teacher.head.prompt", "teacher.head.labelled") {
 		return
@@ -158,20 +157,20 @@ func (d *decoder) checkTeacher(t *Teacher) {
 		d.fault("teacher.store", "has no effect without teacher.head.fit or teacher.only; remove it")
 	}
 	if h := t.Head; !h.Fit && h != (Head{}) {
-		d.fault("teacher.head.fit", "is false, so the other keys of teacher.head have no effect; give true, or remove them")
+		d.fault("teacher.head.fit", "is false, so the other keys of teacher.head have no effect; set it to true, or remove them")
 	} else if h.Prompt != "" && strings.Count(h.Prompt, "{}") != 1 {
-		d.fault("teacher.head.prompt", "is %.80q; it must have {} once, where the name of a class goes", h.Prompt)
+		d.fault("teacher.head.prompt", "is %.80q; it must contain {} exactly once, in place of the class name", h.Prompt)
 	}
 }
 
-// checkStudent builds the student's graph, which knows the widths that its architecture can have.
+// checkStudent builds the student's graph to find out whether the architecture supports the width.
 func (d *decoder) checkStudent(s Student) {
 	d.checkSHA256("student.init_sha256", s.InitSHA256, "student.init", s.Init)
 	if !d.ok("student.architecture", "student.width", "student.size", "student.channels") {
 		return
 	}
 	if d.ok("student.freeze_norms", "student.init") && s.FreezeNorms && s.Init == "" {
-		d.fault("student.freeze_norms", "is true, but random weights have no statistics to keep; give student.init, or remove it")
+		d.fault("student.freeze_norms", "is true, but random weights have no statistics to keep; set student.init, or remove it")
 	}
 	g, err := arch.New(arch.Config{Architecture: s.Architecture, Width: s.Width, Size: s.Size, Channels: s.Channels})
 	if err != nil {
@@ -181,7 +180,7 @@ func (d *decoder) checkStudent(s Student) {
 	} else if _, err := g.Stages(s.Freeze); err != nil {
 		d.fault("student.freeze", "is %d, but %v", s.Freeze, err)
 	} else if s.Freeze > 0 && s.Init == "" {
-		d.fault("student.freeze", "is %d, and those stages would keep random weights; give student.init, or remove it", s.Freeze)
+		d.fault("student.freeze", "is %d, and those stages would keep random weights; set student.init, or remove it", s.Freeze)
 	}
 }
 
@@ -191,31 +190,29 @@ func (d *decoder) checkOutputs(s *Spec) {
 		return
 	}
 	if n == 1 {
-		d.fault("student.outputs", "is 1; a distribution needs at least 2 classes, give 2 or more (0 takes the teacher's "+
-			"or the dataset's)")
+		d.fault("student.outputs", "is 1, but a classifier needs at least 2 classes; use 2 or more, or 0 to follow the teacher or the dataset")
 	}
 	if d.okTerms(s, "name") && d.okTerms(s, "features") && !s.Uses(FeaturesLogits) {
-		d.fault("student.outputs", "is %d, but no term of the loss looks at logits, so the student has no classifier; "+
-			"remove outputs, or give a term features: logits", n)
+		d.fault("student.outputs", "is %d, but no loss term uses logits, so the student has no classifier; "+
+			"remove outputs, or set features: logits on a term", n)
 	}
 }
 
 func (d *decoder) checkViews(s *Spec) {
 	if v := s.Views.Strength; d.ok("views.strength") && v > 0 && v < 1 {
-		d.fault("views.strength", "is %v, which would make the student's view the weaker one; give 1 or more, or 0 to "+
-			"derive nothing", v)
+		d.fault("views.strength", "is %v, which would make the student's view weaker than the teacher's; use 1 or more, or 0 to turn it off", v)
 	}
 	if d.ok("views.repeat", "views.mix") && s.Views.Repeat > 0 && s.Views.Mix > 0 {
-		d.fault("views.repeat", "is %d, and views.mix blends the teacher's views anew in each epoch; remove one of the two", s.Views.Repeat)
+		d.fault("views.repeat", "is %d, but views.mix changes the teacher's views in every epoch; remove one of the two", s.Views.Repeat)
 	}
 	if b := s.Views.Background; d.ok("views.background") && b != "" && b != "white" && b != "black" && b != "grey" {
-		d.fault("views.background", "is %.40q; give white, black or grey", b)
+		d.fault("views.background", "is %.40q; use white, black or grey", b)
 	}
 	if l := s.Views.Levels; d.ok("views.levels") && l[0] == l[1] && l[0] != 0 {
 		d.fault("views.levels", "is [%g, %g]; the value for white must be higher than that for black", l[0], l[1])
 	}
 	d.checkView("views.teacher", s.Views.Teacher, s.Student.Channels)
-	if _, given := d.given["views.student.normalize"]; given || !s.derives() { // else it is the teacher's
+	if _, written := d.written["views.student.normalize"]; written || !s.derives() { // else it is the teacher's
 		d.checkView("views.student", s.Views.Student, s.Student.Channels)
 	}
 }
@@ -230,7 +227,7 @@ func (d *decoder) checkView(path string, v View, channels int) {
 	}{{"mean", v.Normalize.Mean}, {"std", v.Normalize.Std}} {
 		key := path + ".normalize." + x.key
 		if d.ok(key) && len(x.values) != channels {
-			d.fault(key, "has %s; student.channels is %d, give one value for each channel", count(len(x.values), "value"),
+			d.fault(key, "has %s, but student.channels is %d; use one value per channel", count(len(x.values), "value"),
 				channels)
 		}
 	}
@@ -244,7 +241,7 @@ func (d *decoder) checkMilestones(s *Spec) {
 	last := s.Schedule.Warmup
 	for _, m := range s.Schedule.Milestones {
 		if m <= last {
-			d.fault(key, "are %v; give shares of all steps that rise, each above %v (the warm-up, or the one before)",
+			d.fault(key, "are %v; use increasing fractions of all steps, each above %v (the warm-up or the previous milestone)",
 				s.Schedule.Milestones, last)
 			return
 		}
@@ -252,7 +249,7 @@ func (d *decoder) checkMilestones(s *Spec) {
 	}
 }
 
-// count says how many there are of something.
+// count formats a number with its noun, such as "2 values".
 func count(n int, noun string) string {
 	if n == 1 {
 		return "1 " + noun

@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// maxPriorRate bounds a natural step of the prior: one of 2 or more never settles.
+// maxPriorRate bounds the prior's natural update, which does not converge at a rate of 2 or more.
 const maxPriorRate = 2
 
 func (d *decoder) checkLoss(s *Spec) {
@@ -25,21 +25,20 @@ func (d *decoder) checkLoss(s *Spec) {
 			continue
 		}
 		if first != "" {
-			d.fault(path+".name", "is a second prior_mutual_information, after %s; a job has one prior, remove one of the terms",
+			d.fault(path+".name", "is a second prior_mutual_information, after %s; a job has only one prior, so remove one of them",
 				first)
 		}
 		first = path
 		d.checkPrior(path, t, s.Student)
 	}
 	if !learns {
-		d.fault("loss", "every term has weight 0 or a ramp that stays 0, so nothing would be learnt; give one a weight "+
-			"above 0")
+		d.fault("loss", "every term has weight 0 or a ramp that stays 0, so nothing would be learnt; set a weight above 0")
 	}
 }
 
 func termPath(i int) string { return fmt.Sprintf("loss.%d", i) }
 
-// okTerms says whether a key has no fault in any term.
+// okTerms reports whether a key is valid in every term.
 func (d *decoder) okTerms(s *Spec, key string) bool {
 	for i := range s.Loss {
 		if !d.ok(termPath(i) + "." + key) {
@@ -53,16 +52,16 @@ func (d *decoder) checkRamp(path string, r Ramp) {
 	if !d.ok(path+".begin", path+".end") || r.Begin < r.End {
 		return
 	}
-	if _, ok := d.given[path+".end"]; ok {
-		d.fault(path+".end", "is %v, and begin is %v; give an end after the begin", r.End, r.Begin)
+	if _, ok := d.written[path+".end"]; ok {
+		d.fault(path+".end", "is %v, but begin is %v; end must be greater than begin", r.End, r.Begin)
 		return
 	}
-	d.fault(path+".begin", "is %v, and end is %v; give a begin before the end", r.Begin, r.End)
+	d.fault(path+".begin", "is %v, but end is %v; begin must be less than end", r.Begin, r.End)
 }
 
 func (d *decoder) checkTerm(path string, t Term, s *Spec) {
 	if d.ok("teacher") && s.Teacher == nil && t.NeedsTeacher() {
-		d.fault(path+".name", "%s compares the student with a teacher, and the job has none; add teacher.model, or use "+
+		d.fault(path+".name", "%s compares the student with a teacher, but the job has none; add teacher.model, or use "+
 			"cross_entropy", t.Name)
 	}
 	if d.ok(path+".features") && t.Name == TermCrossEntropy && t.Features != FeaturesLogits {
@@ -70,7 +69,7 @@ func (d *decoder) checkTerm(path string, t Term, s *Spec) {
 			"term", t.Features)
 	}
 	if d.ok(path+".features") && s.FitsHead() && t.Features != FeaturesLogits && t.NeedsTeacher() {
-		d.fault(path+".features", "is %s, but with teacher.head the student learns the head's answers only; give logits", t.Features)
+		d.fault(path+".features", "is %s, but with teacher.head the student learns only the head's predictions; use logits", t.Features)
 	}
 	if d.ok(path+".features") && t.Features == FeaturesMap && t.NeedsTeacher() {
 		d.checkMap(path+".features", s)
@@ -80,11 +79,11 @@ func (d *decoder) checkTerm(path string, t Term, s *Spec) {
 	}
 }
 
-// checkMap: a student has one projection, for its pooled features or for its map.
+// checkMap enforces that a student has a single projection, for either its pooled features or its map.
 func (d *decoder) checkMap(path string, s *Spec) {
 	switch {
 	case d.okTerms(s, "features") && s.Uses(FeaturesPooled):
-		d.fault(path, "is map, and another term has pooled; give both the same (a map holds all that its mean does)")
+		d.fault(path, "is map, but another term uses pooled; use the same features in both (a map includes its mean)")
 	case d.ok("student.projection") && !s.Student.Projection:
 		d.fault(path, "is map, which is compared through the student's projection; remove student.projection: false")
 	}
@@ -94,36 +93,34 @@ func (d *decoder) checkGroups(path string, groups, channels int) {
 	switch {
 	case groups == 0:
 	case channels%groups != 0:
-		d.fault(path, "is %d, which does not divide student.outputs, %d; give a divisor of it", groups, channels)
+		d.fault(path, "is %d, which does not divide student.outputs (%d); use a divisor", groups, channels)
 	case channels/groups < 2:
-		d.fault(path, "is %d, which leaves one channel of student.outputs, %d, to a group; a softmax needs 2, give at "+
-			"most %d", groups, channels, channels/2)
+		d.fault(path, "is %d, which leaves one of the %d outputs in each group, and a softmax needs 2; use at most %d", groups, channels, channels/2)
 	}
 }
 
 func (d *decoder) checkPrior(term string, t Term, s Student) {
 	p, path := t.Prior, term+".prior"
 	if n := len(p.Weights); d.ok(path+".weights", path+".groups") && n > 0 && n != p.Groups {
-		d.fault(path+".weights", "has %s for %s; give one for each group", count(n, "value"), count(p.Groups, "group"))
+		d.fault(path+".weights", "has %s for %s; use one per group", count(n, "value"), count(p.Groups, "group"))
 	}
 	if len(p.Weights) > 0 && !slices.ContainsFunc(p.Weights, func(w float64) bool { return w != 0 }) {
-		d.fault(path+".weights", "are all 0, so nothing could move the prior; give at least one other value")
+		d.fault(path+".weights", "are all 0, so the prior could never change; make at least one of them non-zero")
 	}
 	if n := len(p.Mean); d.ok(path+".mean", "student.outputs", term+".features") &&
 		n > 0 && t.Features == FeaturesLogits && s.Outputs > 0 && n != s.Outputs {
-		d.fault(path+".mean", "has %s; student.outputs is %d, give one value for each class", count(n, "value"), s.Outputs)
+		d.fault(path+".mean", "has %s, but student.outputs is %d; use one value per class", count(n, "value"), s.Outputs)
 	}
 	if d.ok(path+".rate", path+".update") && p.Update == UpdateNatural && p.Rate >= maxPriorRate {
-		d.fault(path+".rate", "is %v; a natural step of %d or more never settles, give a number above 0 and below %d (1 "+
-			"follows at once)",
+		d.fault(path+".rate", "is %v, but the natural update does not converge at %d or more; use a rate above 0 and below %d (usually 1)",
 			p.Rate, maxPriorRate, maxPriorRate)
 	}
 }
 
-// soft says whether the term compares distributions, softmaxes of both sides' features.
+// soft reports whether the term compares softmax distributions.
 func (t Term) soft() bool { return t.Name == TermPriorMutualInformation || t.Name == TermKL }
 
-// channels is the width of what the term looks at, of the student; 0: the job file does not say it.
+// channels returns the width of the student's features that the term uses, or 0 if the job file does not determine it.
 func (t Term) channels(s *Spec) int {
 	if t.Features != FeaturesLogits {
 		return 0

@@ -5,7 +5,7 @@ import (
 	"fmt"
 )
 
-// What the number of classes changes. The work on answers and classifiers grows with images times classes.
+// Limits on the number of classes. The cost of predictions and classifiers grows with images times classes.
 const (
 	ManyClasses    = 300   // above it, a quick evaluation uses class means in place of linear probes
 	MaxFullClasses = 2000  // above it, every evaluation is quick
@@ -24,7 +24,7 @@ func CheckHeadSize(images, classes int) error {
 	return nil
 }
 
-// Sample is the numbers of images by which a network is evaluated; 0: all.
+// Sample is the number of images on which a network is evaluated; 0 means all.
 type Sample struct{ Training, Test int }
 
 // EvaluationPlan is what the evaluation at the end of a run computes.
@@ -43,12 +43,12 @@ func (v Evaluate) Plan(classes int) EvaluationPlan {
 	bank := cmp.Or(v.Bank, 10000)
 	p := EvaluationPlan{
 		Student:   Sample{Training: bank},
-		Untrained: Sample{bank, 1000}, // as much to learn from: with less it would look worse
+		Untrained: Sample{bank, 1000}, // the same training sample, or the comparison would be unfair
 		Teacher:   Sample{cmp.Or(v.Bank, 2000), 1000},
 		Probes:    classes <= ManyClasses,
 	}
 	if !p.Probes {
-		const logits, least = 40_000_000, 2000 // that a sample holds at most, and images that it may have in any case
+		const logits, least = 40_000_000, 2000 // most logits in a sample; images that are always allowed
 		most := max(least, logits/classes)
 		p.Student = Sample{min(bank, most), most}
 		p.Untrained.Training = p.Student.Training
@@ -56,5 +56,5 @@ func (v Evaluate) Plan(classes int) EvaluationPlan {
 	return p
 }
 
-// Covers says whether a sample's training images can stand for all classes, so that a baseline means something.
+// Covers reports whether a sample's training images cover all classes, so that a baseline is meaningful.
 func (p EvaluationPlan) Covers(s Sample, classes int) bool { return p.Probes || s.Training >= classes }

@@ -8,19 +8,19 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// maxFaults bounds the list: a file with more faults is not a job file with mistakes in it, but something else.
+// maxFaults limits the list. A file with more faults is probably not a job file at all.
 const maxFaults = 200
 
-// place is where a key was given.
-type place struct{ key, value *yaml.Node }
+// position is where a key appears in the file.
+type position struct{ key, value *yaml.Node }
 
-// decoder turns the nodes of a file into a Spec, and remembers which keys were given, and where.
+// decoder turns the nodes of a file into a Spec, and remembers which keys were set, and where.
 type decoder struct {
-	name   string
-	root   *yaml.Node
-	given  map[string]place // by path
-	bad    map[string]bool  // given, but with a fault of its own: checks that involve it say nothing more
-	faults []Fault
+	name    string
+	root    *yaml.Node
+	written map[string]position // by path
+	bad     map[string]bool     // keys that already have a fault; further checks skip them
+	faults  []Fault
 }
 
 // faultAt adds a fault at a node. Nodes of overrides have no line.
@@ -34,19 +34,18 @@ func (d *decoder) faultAt(n *yaml.Node, key, format string, args ...any) {
 		f.Source = overrideSource
 	}
 	if d.faults = append(d.faults, f); len(d.faults) == maxFaults {
-		d.faults = append(d.faults, Fault{Source: f.Source, Message: fmt.Sprintf("has more faults than these %d; mend "+
-			"them first", maxFaults)})
+		d.faults = append(d.faults, Fault{Source: f.Source, Message: fmt.Sprintf("has more than %d errors; fix these first", maxFaults)})
 	}
 }
 
-// fault adds a fault at a key's value, or where it would stand: at the nearest section that was given.
+// fault adds a fault at a key's value, or at the nearest enclosing section if the key is absent.
 func (d *decoder) fault(key, format string, args ...any) {
-	if p, ok := d.given[key]; ok {
+	if p, ok := d.written[key]; ok {
 		d.faultAt(p.value, key, format, args...)
 		return
 	}
 	for parent, _ := split(key); parent != ""; parent, _ = split(parent) {
-		if p, ok := d.given[parent]; ok {
+		if p, ok := d.written[parent]; ok {
 			at := p.key
 			if p.value.Line == 0 {
 				at = p.value // of an override
@@ -58,7 +57,7 @@ func (d *decoder) fault(key, format string, args ...any) {
 	d.faultAt(d.root, key, format, args...)
 }
 
-// ok says whether keys can be compared: none has a fault of its own.
+// ok reports whether none of the keys has a fault so far.
 func (d *decoder) ok(keys ...string) bool {
 	for _, key := range keys {
 		for path := key; path != ""; path, _ = split(path) {
@@ -78,7 +77,7 @@ func (d *decoder) section(v reflect.Value, n *yaml.Node, path string) {
 			continue // the alias has its own fault
 		}
 		if key.Kind != yaml.ScalarNode {
-			d.faultAt(key, path, "a key is %s; give a plain name", describe(key))
+			d.faultAt(key, path, "a key is %s; use a plain name", describe(key))
 			continue
 		}
 		child := below(path, key.Value)
@@ -86,14 +85,14 @@ func (d *decoder) section(v reflect.Value, n *yaml.Node, path string) {
 		if !ok {
 			advice, near := suggest(path, key.Value, "")
 			d.faultAt(key, below(path, printable(key.Value)), "unknown key; %s", advice)
-			d.bad[near] = true // most likely what was meant: do not say that it is missing, too
+			d.bad[near] = true // probably the intended key, so do not also report it as missing
 			continue
 		}
-		if first, ok := d.given[child]; ok {
-			d.faultAt(key, child, "is given twice, first on line %d; remove one", first.key.Line)
+		if first, ok := d.written[child]; ok {
+			d.faultAt(key, child, "is set twice, first on line %d; remove one", first.key.Line)
 			continue
 		}
-		d.given[child] = place{key, value}
+		d.written[child] = position{key, value}
 		d.value(field, value, child)
 	}
 }
@@ -130,18 +129,18 @@ func (d *decoder) value(v reflect.Value, n *yaml.Node, path string) {
 	}
 }
 
-// sectionValue reads a section. Without keys it has the defaults; an optional one is nil when it is null in so many
-// letters, but not when its keys are missing, which most likely were forgotten.
+// sectionValue reads a section. An empty section gets the defaults. An optional section is nil if it is an explicit null; if it is merely
+// empty, its keys were probably forgotten, which is a fault.
 func (d *decoder) sectionValue(v reflect.Value, n *yaml.Node, path string, f Field) {
 	optional := v.Kind() == reflect.Pointer
 	switch {
 	case isNull(n) && optional && n.Value != "":
 		return
 	case isNull(n) && optional:
-		d.faultAt(n, path, "has no keys; give %s, or remove it", f.Expects())
+		d.faultAt(n, path, "is empty; write %s, or remove it", f.Expects())
 	case isNull(n):
 	case n.Kind != yaml.MappingNode || n.ShortTag() != "!!map":
-		d.faultAt(n, path, "is %s; give %s", describe(n), f.Expects())
+		d.faultAt(n, path, "is %s; expected %s", describe(n), f.Expects())
 	default:
 		if optional {
 			v.Set(reflect.New(v.Type().Elem()))
@@ -155,20 +154,20 @@ func (d *decoder) sectionValue(v reflect.Value, n *yaml.Node, path string, f Fie
 func (d *decoder) list(v reflect.Value, n *yaml.Node, path string, f Field) {
 	switch {
 	case n.Kind == yaml.MappingNode:
-		d.faultAt(n, path, "is one section without a list; put '- ' before its first key, and two blanks before the others")
+		d.faultAt(n, path, "must be a list; put '- ' before its first key and two spaces before the others")
 		return
 	case n.Kind != yaml.SequenceNode || n.ShortTag() != "!!seq":
-		d.faultAt(n, path, "is %s; give %s", describe(n), f.Expects())
+		d.faultAt(n, path, "is %s; expected %s", describe(n), f.Expects())
 		return
 	case len(n.Content) == 0:
-		d.faultAt(n, path, "is empty; give at least one element, or remove the key for the default")
+		d.faultAt(n, path, "is empty; add an element, or remove the key to use the default")
 		return
 	}
 	v.Set(reflect.MakeSlice(v.Type(), len(n.Content), len(n.Content)))
 	element, _ := fieldAt(f.Path + ".*")
 	for i, item := range n.Content {
 		child := below(path, strconv.Itoa(i))
-		d.given[child] = place{item, item}
+		d.written[child] = position{item, item}
 		if item.Kind == yaml.AliasNode {
 			d.bad[child] = true
 			continue

@@ -10,8 +10,8 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// defaults fills in the keys that were not given, and reports those that must be. First the defaults that stand alone,
-// then those that depend on other keys, which by then have their values, last what views.strength derives.
+// defaults fills in absent keys and reports missing required ones. Unconditional defaults come first, then those that depend on other keys,
+// and finally the values derived from views.strength.
 func (d *decoder) defaults(s *Spec) {
 	v := reflect.ValueOf(s).Elem()
 	d.fill(v, v, "", false)
@@ -27,7 +27,7 @@ func (d *decoder) fill(root, section reflect.Value, path string, dependent bool)
 		child := below(path, section.Type().Field(i).Tag.Get("yaml"))
 		v := section.Field(i)
 		f, _ := fieldAt(child)
-		_, given := d.given[child]
+		_, written := d.written[child]
 		switch {
 		case f.Type == TypeSection:
 			if v.Kind() == reflect.Pointer {
@@ -37,16 +37,16 @@ func (d *decoder) fill(root, section reflect.Value, path string, dependent bool)
 				d.fill(root, v, child, dependent)
 			}
 		case f.Type == TypeList:
-			if !given && v.Len() == 0 {
+			if !written && v.Len() == 0 {
 				v.Set(reflect.MakeSlice(v.Type(), 1, 1)) // the default, [{}]
 			}
 			for i := range v.Len() {
 				d.fill(root, v.Index(i), below(child, strconv.Itoa(i)), dependent)
 			}
-		case given || dependent != (len(f.Else) > 0):
+		case written || dependent != (len(f.Else) > 0):
 		case f.Required:
 			if d.ok(child) {
-				d.fault(child, "is missing; give %s", f.Expects())
+				d.fault(child, "is missing; expected %s", f.Expects())
 			}
 		default:
 			setDefault(v, f, f.defaultIn(root, child))
@@ -54,7 +54,7 @@ func (d *decoder) fill(root, section reflect.Value, path string, dependent bool)
 	}
 }
 
-// setDefault reads a default as the file's values are read.
+// setDefault parses a default in the same way as a value in a file.
 func setDefault(v reflect.Value, f Field, text string) {
 	n := &yaml.Node{}
 	if err := yaml.Unmarshal([]byte(text), n); err == nil && len(n.Content) == 1 {
@@ -62,7 +62,7 @@ func setDefault(v reflect.Value, f Field, text string) {
 	}
 }
 
-// defaultIn returns the default that a field has beside the other keys of a Spec.
+// defaultIn returns the default of a field, given the other keys of a Spec.
 func (f Field) defaultIn(root reflect.Value, path string) string {
 	for _, a := range f.Else {
 		if a.When.holds(root, path) {
@@ -72,7 +72,7 @@ func (f Field) defaultIn(root reflect.Value, path string) string {
 	return f.Default
 }
 
-// holds says whether the condition of the field at a path is fulfilled.
+// holds reports whether the condition of the field at a path is met.
 func (c Condition) holds(root reflect.Value, path string) bool {
 	key := strings.Split(c.Key, ".")
 	for i, k := range strings.Split(path, ".") {
@@ -83,7 +83,7 @@ func (c Condition) holds(root reflect.Value, path string) bool {
 	return slices.Contains(c.Values, textAt(root, key))
 }
 
-// textAt returns the value at a path as text; of an optional section, whether it is there.
+// textAt returns the value at a path as text, or "present" or "absent" for an optional section.
 func textAt(v reflect.Value, path []string) string {
 	for _, key := range path {
 		if v.Kind() == reflect.Pointer {

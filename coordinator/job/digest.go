@@ -11,11 +11,15 @@ import (
 	"pupil/internal/plural"
 )
 
-// Digest names the result of the job: the SHA-256, in hexadecimal, of its canonical JSON (keys sorted, all defaults in
-// place) without what does not determine the student. Left out are the name, bucket, checkpoint.*, evaluate.*, health.* (unless
-// collapse.effective_rank looks at what it measures), views.strength, whose derived numbers count, teacher.store, and the locations
-// dataset.train, dataset.test, teacher.model and student.init, whose contents have digests of their own. That there is
-// a teacher or an initial model counts, where it lies does not; its SHA-256 counts if the job has it.
+// Digest identifies the job's result. It is the hexadecimal SHA-256 of the job's canonical JSON (sorted keys, all defaults filled in), without
+// the keys that do not affect the student:
+//
+//   - name, bucket, checkpoint.*, evaluate.* and teacher.store
+//   - health.*, unless collapse.effective_rank depends on it
+//   - views.strength, since the values derived from it are included
+//   - dataset.train, dataset.test, teacher.model and student.init, whose contents have their own digests
+//
+// It does include whether there is a teacher or an initial model, and their SHA-256 if the job has it.
 func (s *Spec) Digest() string {
 	c := *s
 	c.Name, c.Dataset.Train, c.Dataset.Test, c.Bucket = "", "", "", 0
@@ -36,7 +40,7 @@ func (s *Spec) Digest() string {
 }
 
 // canonical returns JSON with sorted keys, so that the order of the struct's fields does not matter. A decoded Spec
-// always has JSON, for the decoder lets no infinite number in; of another that has one, the error stands for it.
+// always marshals, because the decoder rejects infinite numbers. For any other Spec the error text is used instead.
 func canonical(s *Spec) []byte {
 	data, err := json.Marshal(s)
 	if err != nil {
@@ -65,12 +69,12 @@ func (s *Spec) TotalSteps(samples int) (int, error) {
 	}
 	perEpoch := samples / s.Batch
 	if perEpoch < 1 {
-		return 0, fmt.Errorf("total steps: the dataset has %s, fewer than a batch of %d; make batch smaller", plural.Count(samples, "image"),
+		return 0, fmt.Errorf("total steps: the dataset has %s, fewer than a batch of %d; reduce batch", plural.Count(samples, "image"),
 			s.Batch)
 	}
 	steps := math.Round(s.Epochs * float64(perEpoch))
 	if !(steps < 1<<31) {
-		return 0, fmt.Errorf("total steps: %v epochs of %d steps are too many; give fewer epochs", s.Epochs, perEpoch)
+		return 0, fmt.Errorf("total steps: %v epochs of %d steps are too many; reduce epochs", s.Epochs, perEpoch)
 	}
 	return max(1, int(steps)), nil
 }

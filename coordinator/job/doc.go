@@ -1,11 +1,10 @@
-// Package job is the job file: what to train, from which images, with which loss.
+// Package job reads and validates job files, which say what to train, on which images and with which loss.
 //
-// A job is a YAML file. Load reads one, fills in the defaults, and checks it as a whole: all its faults come in one
-// [Error], each with its line, its key and what to do. What Load returns is a [Spec]. It is immutable once submitted,
-// travels as JSON, and its [Spec.Digest] names the result: equal digests, data and code give equal students.
+// [Load] reads a YAML file, fills in the defaults and validates the result. It reports all problems in one [Error], each with its line, its key
+// and a fix. The resulting [Spec] is sent as JSON and does not change once submitted. Two jobs with the same [Spec.Digest], data and code
+// produce the same student.
 //
-// [Fields] documents every key. The decoder takes types, bounds and defaults from it, and so does docs/job.md, so the
-// documentation cannot differ from what the decoder does.
+// [Fields] describes every key. Both the decoder and docs/job.md take their types, bounds and defaults from it, so the two cannot disagree.
 //
-// The package is pure but for Load, which reads the one file that it is given.
+// Only loading a file and resolving its locations touch the file system.
 package job

@@ -7,16 +7,16 @@ import (
 	"strings"
 )
 
-// Fault is one thing that is wrong with a job.
+// Fault is one problem in a job.
 type Fault struct {
 	Source  string // the file's name, or "--set" for an override
-	Line    int    // from 1; 0: the fault has no place, as those of overrides
+	Line    int    // from 1; 0 if there is no position, as for overrides
 	Column  int    // from 1
 	Key     string // path of the key, as in loss.0.prior.rate; "": the whole document
-	Message string // what is wrong, the bound, and what to do
+	Message string // what is wrong and how to fix it
 }
 
-// String returns the fault in the form file:line:column: key: message, which editors make a link of.
+// String returns the fault in the form file:line:column: key: message, which editors turn into a link.
 func (f Fault) String() string {
 	b := strings.Builder{}
 	b.WriteString(f.Source)
@@ -39,7 +39,7 @@ type Error struct {
 func (e *Error) Error() string {
 	lines := make([]string, 0, len(e.Faults)+1)
 	if len(e.Faults) > 1 {
-		lines = append(lines, fmt.Sprintf("the job has %d faults", len(e.Faults)))
+		lines = append(lines, fmt.Sprintf("the job has %d errors", len(e.Faults)))
 	}
 	for _, f := range e.Faults {
 		lines = append(lines, f.String())

@@ -37,9 +37,9 @@ epochs: -1
 	_, err := job.Decode([]byte(file), "faces.yaml", []string{"lr=0.1"})
 	fmt.Println(err)
 	// Output:
-	// the job has 4 faults
+	// the job has 4 errors
 	// faces.yaml:3:12: dataset.trian: unknown key; the nearest key is dataset.train
-	// faces.yaml:4:8: batch: a batch of 100 cannot be shared equally by 8 lanes; give a batch of 96 or 104, or another number of lanes
-	// faces.yaml:5:9: epochs: is -1; give a number from 0 to 1000000
-	// --set: lr: unknown key; there is optimizer.learning_rate
+	// faces.yaml:4:8: batch: a batch of 100 is not divisible by 8 lanes; use a batch of 96 or 104, or change lanes
+	// faces.yaml:5:9: epochs: is -1; expected a number from 0 to 1000000
+	// --set: lr: unknown key; perhaps you meant optimizer.learning_rate
 }

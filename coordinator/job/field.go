@@ -31,16 +31,16 @@ type Field struct {
 	Path     string        `json:"path"`               // with dots; * stands for the number of a list's element
 	Type     Type          `json:"type"`               //
 	Unit     string        `json:"unit,omitempty"`     // "" for a plain number or a text
-	Required bool          `json:"required,omitempty"` // must be given wherever its section is
+	Required bool          `json:"required,omitempty"` // must be set if its section is present
 	Default  string        `json:"default,omitempty"`  // as YAML; "" when Required, and for a section
-	Else     []Alternative `json:"else,omitempty"`     // defaults that depend on other keys; the first that fits wins
+	Else     []Alternative `json:"else,omitempty"`     // defaults that depend on other keys; the first match wins
 	Bounds   *Bounds       `json:"bounds,omitempty"`   // of the number, or of each number of the list
 	Values   []string      `json:"values,omitempty"`   // what a choice may be, or an integer that has few values
 	Only     *Condition    `json:"only,omitempty"`     // the key, or every key of the section, has an effect only then
 	Meaning  string        `json:"meaning"`            // what it does, in a sentence or two
 }
 
-// Alternative is a default for jobs that fulfil a condition.
+// Alternative is a default for jobs that meet a condition.
 type Alternative struct {
 	When    Condition `json:"when"`
 	Default string    `json:"default"`
@@ -79,7 +79,7 @@ func toBefore(low, high float64) *Bounds {
 }
 func anyNumber() *Bounds { return &Bounds{Low: -math.MaxFloat64, High: math.MaxFloat64} }
 
-// Hold says whether v is within the bounds; NaN never is.
+// Hold reports whether v is within the bounds; NaN never is.
 func (b Bounds) Hold(v float64) bool {
 	return v >= b.Low && v <= b.High && !(b.LowOpen && v == b.Low) && !(b.HighOpen && v == b.High)
 }
@@ -109,7 +109,7 @@ func (b Bounds) String() string {
 	return "from " + low + " to " + high
 }
 
-// plain writes a bound without an exponent, when it is of a size that people write so.
+// plain writes a bound without an exponent, unless it is very large.
 func plain(x float64) string {
 	if math.Abs(x) >= 1e12 {
 		return strings.Replace(strconv.FormatFloat(x, 'g', -1, 64), "e+", "e", 1)
@@ -117,7 +117,7 @@ func plain(x float64) string {
 	return strconv.FormatFloat(x, 'f', -1, 64)
 }
 
-// Expects says in words what value the field takes, as in "a whole number from 28 to 512".
+// Expects says in words what value the field takes, as in "an integer from 28 to 512".
 func (f Field) Expects() string {
 	each := ""
 	if f.Bounds != nil {
@@ -134,7 +134,7 @@ func (f Field) Expects() string {
 	case TypeLocation:
 		return "a URL, or a path relative to the job file"
 	case TypeInteger:
-		return join("a whole number", each)
+		return join("an integer", each)
 	case TypeNumber:
 		return join("a number", each)
 	case TypeBoolean:
@@ -146,7 +146,7 @@ func (f Field) Expects() string {
 	case TypeNumbers:
 		return join("a list of numbers", each)
 	}
-	return "a text"
+	return "text"
 }
 
 func join(a, b string) string { return strings.TrimSuffix(a+" "+b, " ") }

@@ -144,10 +144,9 @@ func TestOverrides(t *testing.T) {
 func TestValidate(t *testing.T) {
 	s := load(t, "minimal.yaml")
 	s.Lanes, s.Student.Size = 7, 1
-	want := "the job has 2 faults\n" +
-		"job: student.size: is 1; give a whole number from 28 to 512\n" +
-		"job: batch: a batch of 256 cannot be shared equally by 7 lanes; give a batch of 252 or 259, or another number of " +
-		"lanes"
+	want := "the job has 2 errors\n" +
+		"job: student.size: is 1; expected an integer from 28 to 512\n" +
+		"job: batch: a batch of 256 is not divisible by 7 lanes; use a batch of 252 or 259, or change lanes"
 	if err := s.Validate(); err == nil || err.Error() != want {
 		t.Errorf("got %v, want %s", err, want)
 	}
@@ -208,8 +207,8 @@ func TestTotalSteps(t *testing.T) {
 		{"epochs=1", 256, 1, ""},
 		{"epochs=0.5", 6000, 12, ""},
 		{"epochs=1e-9", 6000, 1, ""},
-		{"epochs=1", 255, 0, "total steps: the dataset has 255 images, fewer than a batch of 256; make batch smaller"},
-		{"epochs=1e6", 256 * 10000, 0, "total steps: 1e+06 epochs of 10000 steps are too many; give fewer epochs"},
+		{"epochs=1", 255, 0, "total steps: the dataset has 255 images, fewer than a batch of 256; reduce batch"},
+		{"epochs=1e6", 256 * 10000, 0, "total steps: 1e+06 epochs of 10000 steps are too many; reduce epochs"},
 	} {
 		got, err := load(t, "minimal.yaml", c.length).TotalSteps(c.samples)
 		if got != c.want || c.err == "" && err != nil || c.err != "" && (err == nil || err.Error() != c.err) {
@@ -229,7 +228,7 @@ func TestLoadFaults(t *testing.T) {
 	huge := append([]byte("name: a\n#"), make([]byte, 1<<20)...)
 	testfile.Write(t, path, huge)
 	_, err := job.Load(path)
-	if want := path + ": is larger than 1 MB; a job file has a few kilobytes, is this the right file?"; err == nil ||
+	if want := path + ": is larger than 1 MB; job files are a few kilobytes, so check that this is the right file"; err == nil ||
 		err.Error() != want {
 		t.Errorf("huge file: got %v, want %s", err, want)
 	}
@@ -246,7 +245,7 @@ func TestError(t *testing.T) {
 	}
 	want := job.Fault{
 		Source: "a.yaml", Line: 3, Column: 8, Key: "batch",
-		Message: "is 0; give a whole number from 1 to 1048576",
+		Message: "is 0; expected an integer from 1 to 1048576",
 	}
 	if faulty.Faults[0] != want {
 		t.Errorf("got %+v", faulty.Faults[0])
@@ -270,8 +269,8 @@ func TestManyFaults(t *testing.T) {
 }
 
 func TestWarnings(t *testing.T) {
-	const misaligned = "loss.0.features: is map, but the student's view is cropped, shifted, mirrored or turned differently from the teacher's, " +
-		"so their cells show different things; give views.policy: same, or nested with other colours and occlusion only"
+	const misaligned = "loss.0.features: is map, but the student's view is cropped, shifted, flipped or rotated differently from the teacher's, so " +
+		"their cells show different things; use views.policy: same, or nested with only colour changes and occlusion"
 	for _, c := range []struct {
 		overrides []string
 		want      []string
@@ -321,57 +320,51 @@ func TestWarnings(t *testing.T) {
 		},
 		{
 			[]string{"batch=8"},
-			[]string{"lanes: each lane has one image of a step, so batch norm has little to measure; give fewer lanes or a " +
-				"larger batch"},
+			[]string{"lanes: each lane has only one image per step, which is too few for batch norm; use fewer lanes or a larger batch"},
 		},
 		{
 			[]string{"student.outputs=100", "loss.0.features=logits"},
-			[]string{"batch: 256 images measure the joint of about 25 classes, and student.outputs is 100; give a larger batch"},
+			[]string{"batch: 256 images can estimate the joint of about 25 classes, but student.outputs is 100; use a larger batch"},
 		},
 		{
 			[]string{"student.outputs=100", "loss.0.features=logits", "loss.0.feature_groups=2"},
-			[]string{"batch: 256 images measure the joint of about 25 classes, and each of the 2 feature groups of loss.0 has " +
-				"50; give a larger batch"},
+			[]string{"batch: 256 images can estimate the joint of about 25 classes, but each of the 2 feature groups of loss.0 has 50; use a larger batch"},
 		},
 		{[]string{"student.outputs=100", "loss.0.features=logits", "loss.0.feature_groups=4"}, nil},
 		{[]string{"student.outputs=100", "loss.0.name=kl"}, nil},
 		{
 			[]string{"loss.0.joint=symmetric"},
-			[]string{"loss.0.joint: between two different networks even a constant student has mutual information in the " +
-				"symmetric joint; watch the product joint's, which is always reported, or give product"},
+			[]string{"loss.0.joint: between two different networks even a constant student has mutual information in the symmetric joint; watch the " +
+				"product joint's, which is always reported, or use product"},
 		},
 		{[]string{"loss.0.joint=symmetric", "teacher.model=same", "student.init=same"}, nil},
 		{
 			[]string{"loss.0.prior.update=maximize"},
-			[]string{"loss.0.prior.update: with maximize the prior lags the student, which then merges its classes; natural " +
-				"follows at once"},
+			[]string{"loss.0.prior.update: with maximize the prior lags the student, which then merges its classes; use natural"},
 		},
 		{
 			[]string{"loss.0.prior.mean=[0, -0.1]", "loss.0.features=logits"},
 			[]string{
-				"loss.0.prior.mean: with a KL start that ends, an offset of more than about 0.1 can empty a frequent class; keep the " +
-					"KL term with start.hold (docs/loss.md, Rare classes)",
+				"loss.0.prior.mean: when the KL term fades out, an offset of more than about 0.1 can empty a frequent class; keep the KL term " +
+					"with start.hold (docs/loss.md, Rare classes)",
 			},
 		},
 		{
 			[]string{"loss.0.prior.update=none"},
-			[]string{"loss.0.prior.update: with none the prior is a constant to the student, and nothing keeps its classes " +
-				"apart; natural does"},
+			[]string{"loss.0.prior.update: with none the prior is constant, so nothing keeps the student's classes apart; use natural"},
 		},
 		{
 			[]string{"loss.0.prior.update=minimize"},
-			[]string{"loss.0.prior.update: minimize moves the prior away from the student, which then collapses to one " +
-				"class; natural does not"},
+			[]string{"loss.0.prior.update: minimize moves the prior away from the student, which then collapses to one class; use natural"},
 		},
 		{
 			[]string{"loss.0.prior.rate=0.5"},
-			[]string{"loss.0.prior.rate: a prior that follows the student by 0.5 a step lags, and the student merges its " +
-				"classes; 1 follows at once"},
+			[]string{"loss.0.prior.rate: at a rate of 0.5 the prior lags the student, which then merges its classes; use 1"},
 		},
 		{
 			[]string{"loss.0.name=cross_entropy", "loss.0.joint=symmetric", "loss.0.prior.groups=2"},
 			[]string{
-				"teacher: no term of the loss looks at the teacher; remove it, or add a term such as kl",
+				"teacher: no loss term uses the teacher; remove it, or add a term such as kl",
 				"loss.0.joint: is symmetric, but has an effect only when name is prior_mutual_information",
 				"loss.0.prior.groups: is 2, but has an effect only when name is prior_mutual_information",
 			},
@@ -397,12 +390,11 @@ func TestWarnings(t *testing.T) {
 		},
 		{
 			[]string{"loss.0.ramp={from: 0.5, to: 0.5, begin: 0.2}"},
-			[]string{"loss.0.ramp: begin and end have no effect, for the factor goes from 0.5 to 0.5; give another from or to"},
+			[]string{"loss.0.ramp: begin and end have no effect, because the factor goes from 0.5 to 0.5; change from or to"},
 		},
 		{
 			[]string{"collapse={effective_rank: 2, patience: 5}", "health.rank_every=0"},
-			[]string{"collapse.effective_rank: is 2, but health.rank_every is 0, so the rank is never measured; give " +
-				"it 1 or more"},
+			[]string{"collapse.effective_rank: is 2, but health.rank_every is 0, so the rank is never measured; set it to 1 or more"},
 		},
 		{
 			[]string{
@@ -410,8 +402,8 @@ func TestWarnings(t *testing.T) {
 				"collapse={patience: 5, information: 0.1}",
 			},
 			[]string{
-				"collapse.patience: is 5, but no other key of collapse is in use, so nothing stops the job; give a bound, " +
-					"without a teacher effective_rank",
+				"collapse.patience: is 5, but no other key of collapse is in use, so nothing stops the job; set a threshold (without a " +
+					"teacher, effective_rank)",
 				"views.teacher.rotate: is 5, but has an effect only when teacher is present",
 				"views.strength: is 2, but has an effect only when teacher is present",
 				"views.policy: is same, but has an effect only when teacher is present",

@@ -16,11 +16,11 @@ import (
 )
 
 // Load reads, completes and checks a job file. Paths in it are relative to its folder and become file:// URLs; URLs
-// stay as they are. A name of [Pretrained] becomes torchvision://NAME, unless a file or folder is called so, and any spelling of a model of the
+// stay as they are. A name of [Pretrained] becomes torchvision://NAME, unless a file or folder has that name, and any spelling of a model of the
 // Hugging Face hub becomes hf://OWNER/NAME. A file that can be read but is not a valid job gives an [*Error].
 func Load(path string) (*Spec, error) { return LoadWith(path, nil) }
 
-// LoadWith is Load with overrides, as [Decode] takes them. Paths in overrides, too, are relative to the file's folder.
+// LoadWith is Load with overrides, as [Decode] takes them. Paths in overrides are also relative to the file's folder.
 func LoadWith(path string, overrides []string) (*Spec, error) {
 	data, err := readFile(path)
 	if err != nil {
@@ -38,7 +38,7 @@ func LoadWith(path string, overrides []string) (*Spec, error) {
 	return s, nil
 }
 
-// Resolve makes URLs of a decoded job's locations. Paths are relative to a folder, which is absolute.
+// Resolve turns a decoded job's locations into URLs. Paths are relative to folder, which must be absolute.
 func (s *Spec) Resolve(folder string) {
 	for _, l := range s.locations() {
 		if l.weights && published(*l.at, folder) {
@@ -53,7 +53,7 @@ func (s *Spec) Resolve(folder string) {
 	}
 }
 
-// published tells whether a location is the name of weights that torchvision publishes, and of nothing in the folder.
+// published reports whether a location names torchvision weights rather than a file in the folder.
 func published(name, folder string) bool {
 	if !slices.Contains(Pretrained(), name) {
 		return false
@@ -73,7 +73,7 @@ func readFile(path string) (data []byte, err error) {
 }
 
 // Decode reads a job from the bytes of a file, sets the overrides, each "key.path=value" with a YAML value and list
-// elements by number ("loss.0.weight=2"), fills in defaults, and checks the whole. The name is the file's in messages.
+// elements by number ("loss.0.weight=2"), fills in defaults, and checks the whole. name is the file name for messages.
 // Locations stay as they were written. Every fault of the job is in the one [*Error] that it returns.
 //
 // An override of steps replaces the epochs of the file, and the other way round.
@@ -85,7 +85,7 @@ func Decode(data []byte, name string, overrides []string) (*Spec, error) {
 	for _, o := range overrides {
 		faults = append(faults, override(root, o)...)
 	}
-	d := &decoder{name: name, root: root, given: map[string]place{}, bad: map[string]bool{}, faults: faults}
+	d := &decoder{name: name, root: root, written: map[string]position{}, bad: map[string]bool{}, faults: faults}
 	s := &Spec{}
 	d.section(reflect.ValueOf(s).Elem(), root, "")
 	d.defaults(s)
@@ -107,20 +107,20 @@ func (s *Spec) Validate() error {
 	var faulty *Error
 	if errors.As(err, &faulty) {
 		for i := range faulty.Faults {
-			faulty.Faults[i].Line, faulty.Faults[i].Column = 0, 0 // nobody wrote these lines
+			faulty.Faults[i].Line, faulty.Faults[i].Column = 0, 0 // positions in generated JSON would not help
 		}
 	}
 	return err
 }
 
-// location is a key whose value is one.
+// location is a key whose value is a path or URL.
 type location struct {
 	key     string
 	at      *string
-	weights bool // of a network, which may have a name instead
+	weights bool // it refers to a model, so it may also be a name
 }
 
-// Here says whether all that the job names lies on this machine.
+// Here reports whether all of the job's locations are on this machine.
 func (s *Spec) Here() bool {
 	return !slices.ContainsFunc(s.locations(), func(l location) bool { return *l.at != "" && !strings.HasPrefix(*l.at, "file:") })
 }
@@ -135,7 +135,7 @@ func (s *Spec) locations() []location {
 	return l
 }
 
-// resolve makes a URL of a path relative to a folder; URLs and "" stay.
+// resolve turns a path relative to folder into a URL. URLs and "" are unchanged.
 func resolve(path, folder string) string {
 	if path == "" || isURL(path) {
 		return path
@@ -146,7 +146,7 @@ func resolve(path, folder string) string {
 	return system.FileURL(filepath.Clean(path))
 }
 
-// isURL says whether a location starts with a scheme and "://".
+// isURL reports whether a location starts with a scheme and "://".
 func isURL(text string) bool {
 	scheme, _, ok := strings.Cut(text, "://")
 	return ok && scheme != "" && !strings.ContainsAny(scheme, "/.\\ ")

@@ -18,11 +18,11 @@ func (d *decoder) checkName(s *Spec) {
 	const joiner = '\u200d' // part of emoji, and of words in some scripts
 	odd := func(r rune) bool { return !unicode.IsPrint(r) && r != joiner || r == '/' || r == '\\' }
 	if s.Name = charset.Compose(s.Name); utf8.RuneCountInString(s.Name) > maxName || strings.ContainsFunc(s.Name, odd) || strings.IndexAny(s.Name, "-. ") == 0 {
-		d.fault("name", "is %q; give up to %d characters without slashes, not starting with '.', '-' or a space", shorten(s.Name), maxName)
+		d.fault("name", "is %q; use up to %d characters without slashes, not starting with '.', '-' or a space", shorten(s.Name), maxName)
 	}
 }
 
-// Slug is the job's name as runs and their folders have it: in ASCII letters, digits, '-', '_' and '.'.
+// Slug returns the job's name as used for runs and their folders: only ASCII letters, digits, '-', '_' and '.'.
 func (s *Spec) Slug() string {
 	name := charset.Unaccent(s.Name)
 	words := strings.FieldsFunc(name, func(r rune) bool {

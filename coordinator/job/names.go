@@ -87,7 +87,7 @@ const (
 // small images: its stem keeps their resolution; _tf pads as TensorFlow does.
 func Architectures() []string { return arch.Names() }
 
-// Pretrained lists the names that teacher.model and student.init may have beside locations, sorted: networks whose weights
+// Pretrained lists the names that teacher.model and student.init accept besides locations, sorted: networks whose weights
 // torchvision publishes.
 func Pretrained() []string {
 	return []string{"mobilenet_v2", "mobilenet_v3_large", "mobilenet_v3_small", "resnet101", "resnet18", "resnet34", "resnet50"}

@@ -6,8 +6,8 @@ import (
 	"pupil/internal/config/nearest"
 )
 
-// suggest says what to do about a key that a section does not know: the nearest key, else those that there are. The
-// rest is what follows the key in a longer path, "" for a key of a file. The nearest key's path is returned too, or "".
+// suggest returns advice for an unknown key: the nearest known key, or else the section's keys. rest is what follows the key in an override's
+// path, and "" for a key in a file. near is the path of the nearest key, if any.
 func suggest(section, key, rest string) (advice, near string) {
 	known := childrenOf(section)
 	if near := nearest.Word(key, known); near != "" {
@@ -18,13 +18,13 @@ func suggest(section, key, rest string) (advice, near string) {
 		return "the nearest key is " + near, near
 	}
 	if paths := elsewhere(key); len(paths) > 0 {
-		return "there is " + strings.Join(paths, ", "), ""
+		return "perhaps you meant " + strings.Join(paths, " or "), ""
 	}
-	place := section + " has"
+	owner := section + " has"
 	if section == "" {
-		place = "a job has"
+		owner = "a job has"
 	}
-	return place + " " + strings.Join(known, ", "), ""
+	return owner + " " + strings.Join(known, ", "), ""
 }
 
 // elsewhere returns the paths of keys in other sections that have this name, or end in it, or have it as initials.

@@ -9,11 +9,11 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// overrideSource is the source of faults in overrides, after the flag that gives them.
+// overrideSource is the source of faults in overrides, named after their flag.
 const overrideSource = "--set"
 
-// override sets one key of a file's nodes, as in "optimizer.name=sgd" or "loss.0.weight=2". The value is YAML; a text
-// needs no quotes.
+// override sets one key of a file's nodes, as in "optimizer.name=sgd" or "loss.0.weight=2". The value is YAML; strings
+// need no quotes.
 func override(root *yaml.Node, text string) []Fault {
 	key, value, ok := strings.Cut(text, "=")
 	key = strings.TrimSpace(key)
@@ -37,24 +37,24 @@ func override(root *yaml.Node, text string) []Fault {
 	if message != "" {
 		return fault("%s", message)
 	}
-	if slot != nil { // nil: inside of something that has a fault in the file
+	if slot != nil { // nil if the key is inside a section that has a fault
 		*slot = *node
-		replaceRival(root, key)
+		dropOtherLength(root, key)
 		dropSHA256(root, key)
 	}
 	return nil
 }
 
-// replaceRival lets an override of steps take the place of the file's epochs, and the other way round.
-func replaceRival(root *yaml.Node, key string) {
-	rival, ok := map[string]string{"steps": "epochs", "epochs": "steps"}[key]
+// dropOtherLength removes the file's epochs when steps is overridden, and vice versa.
+func dropOtherLength(root *yaml.Node, key string) {
+	other, ok := map[string]string{"steps": "epochs", "epochs": "steps"}[key]
 	if !ok {
 		return
 	}
-	dropWritten(root, rival)
+	dropWritten(root, other)
 }
 
-// dropSHA256 lets an override of a model take the place of the file's hash of it too.
+// dropSHA256 removes the file's hash of a model when that model is overridden.
 func dropSHA256(root *yaml.Node, key string) {
 	hash, ok := map[string]string{"teacher.model": "sha256", "student.init": "init_sha256"}[key]
 	section, _ := split(key)
@@ -75,7 +75,7 @@ func dropWritten(section *yaml.Node, key string) {
 	}
 }
 
-// checkPath says what is wrong with a path, whatever the file has.
+// checkPath returns what is wrong with a key path, regardless of the file's contents.
 func checkPath(keys []string) string {
 	path := ""
 	for i, key := range keys {
@@ -99,8 +99,7 @@ func checkPath(keys []string) string {
 	return ""
 }
 
-// find returns the node of a path's value, and makes it and what leads to it when the file does not have it. It
-// returns nil when the file has something else than a section on the way.
+// find returns the node for a path's value, creating it and its parents if necessary. It returns nil if one of the parents is not a section.
 func find(root *yaml.Node, keys []string) (at *yaml.Node, message string) {
 	at, path := root, ""
 	for _, key := range keys {
@@ -124,7 +123,7 @@ func step(at *yaml.Node, list bool, key, path string) (*yaml.Node, string) {
 	empty := &yaml.Node{Kind: yaml.ScalarNode, Tag: "!!null"}
 	switch {
 	case list && at.Kind == yaml.SequenceNode:
-		i, _ := strconv.Atoi(key) // checkPath has looked at it
+		i, _ := strconv.Atoi(key) // checkPath has validated it
 		if i > len(at.Content) {
 			return nil, fmt.Sprintf("%s has %s, so there is no number %d; the next is %s.%d",
 				path, count(len(at.Content), "element"), i, path, len(at.Content))
@@ -145,7 +144,7 @@ func step(at *yaml.Node, list bool, key, path string) (*yaml.Node, string) {
 	return nil, ""
 }
 
-// overrideValue parses the value of an override. Nodes without lines mark where it came from.
+// overrideValue parses the value of an override. Its nodes get no line numbers, which marks them as overrides.
 func overrideValue(f Field, value string) (*yaml.Node, string) {
 	if len(value) > maxBytes {
 		return nil, "is larger than 1 MB"
@@ -161,9 +160,9 @@ func overrideValue(f Field, value string) (*yaml.Node, string) {
 		}
 		return &yaml.Node{Kind: yaml.ScalarNode, Tag: "!!str", Value: text}, ""
 	case err != nil:
-		return nil, fmt.Sprintf("is %q, which is not YAML; give %s", shorten(value), f.Expects())
+		return nil, fmt.Sprintf("is %q, which is not YAML; expected %s", shorten(value), f.Expects())
 	case len(document.Content) == 0 || scalar && document.Content[0].Value == "" && isNull(document.Content[0]):
-		return nil, "has no value; give " + f.Expects()
+		return nil, "has no value; expected " + f.Expects()
 	}
 	node := document.Content[0]
 	if faults := anchors(node, overrideSource); len(faults) > 0 {

@@ -19,14 +19,13 @@ import (
 // maxBytes is the largest job file. Real ones have a few kilobytes.
 const maxBytes = 1 << 20
 
-// parse reads the one document of a job file into nodes, which know their lines. Nil with a fault when there is nothing
-// that the rest could be checked in.
+// parse reads a job file's single YAML document into nodes with positions. It returns nil and a fault if no further checks are possible.
 func parse(data []byte, name string) (*yaml.Node, []Fault) {
 	whole := func(line, column int, format string, args ...any) []Fault {
 		return []Fault{{Source: name, Line: line, Column: column, Message: fmt.Sprintf(format, args...)}}
 	}
 	if len(data) > maxBytes {
-		return nil, whole(0, 0, "is larger than 1 MB; a job file has a few kilobytes, is this the right file?")
+		return nil, whole(0, 0, "is larger than 1 MB; job files are a few kilobytes, so check that this is the right file")
 	}
 	data = charset.YAML(data)
 	if line, column, ok := firstInvalid(data); !ok {
@@ -43,8 +42,7 @@ func parse(data []byte, name string) (*yaml.Node, []Fault) {
 	faults := anchors(root, name)
 	next := &yaml.Node{}
 	if err := decoder.Decode(next); err == nil {
-		faults = append(faults, whole(next.Line, next.Column, "a second document starts here; a file holds one job, put "+
-			"this one into its own file")...)
+		faults = append(faults, whole(next.Line, next.Column, "a second document starts here; a file holds one job, so move this one to its own file")...)
 	} else if !errors.Is(err, io.EOF) {
 		faults = append(faults, syntaxFault(err, name))
 	}
@@ -88,7 +86,7 @@ func syntaxFault(err error, name string) Fault {
 			f.Line = line
 		}
 	}
-	hint := "look at the indentation (blanks, no tabs), colons, quotes and brackets of this line and those beside it"
+	hint := "check the indentation (spaces, not tabs), colons, quotes and brackets on and around this line"
 	if strings.Contains(message, "anchor") {
 		hint = anchorHint
 	}
@@ -96,10 +94,9 @@ func syntaxFault(err error, name string) Fault {
 	return f
 }
 
-const anchorHint = "anchors, aliases and merge keys are not part of a job file, write the value out"
+const anchorHint = "anchors, aliases and merge keys are not supported, so write the value out"
 
-// anchors reports what would make the meaning of a line depend on another. Refusing it also leaves no room for a small
-// file that means a huge one.
+// anchors reports anchors and aliases. They make one line depend on another, and would let a small file expand to a huge one.
 func anchors(n *yaml.Node, name string) []Fault {
 	var faults []Fault
 	add := func(what string) {
@@ -107,7 +104,7 @@ func anchors(n *yaml.Node, name string) []Fault {
 	}
 	if n.Kind == yaml.AliasNode {
 		add(fmt.Sprintf("uses the alias *%s", shorten(n.Value)))
-		return faults // its target is not looked at, it has its own place
+		return faults // its target is checked where it is defined
 	}
 	if n.Anchor != "" {
 		add(fmt.Sprintf("sets the anchor &%s", shorten(n.Anchor)))
@@ -118,7 +115,7 @@ func anchors(n *yaml.Node, name string) []Fault {
 	return faults
 }
 
-// isNull says whether a node has no value.
+// isNull reports whether a node has no value.
 func isNull(n *yaml.Node) bool { return n.Kind == yaml.ScalarNode && n.ShortTag() == "!!null" }
 
 // describe names what a node is, for messages.
@@ -133,17 +130,17 @@ func describe(n *yaml.Node) string {
 	}
 	switch n.ShortTag() {
 	case "!!null":
-		return "without a value"
+		return "empty"
 	case "!!str":
 		return fmt.Sprintf("the text %q", shorten(n.Value))
 	case "!!int", "!!float":
 		return "the number " + shorten(n.Value)
 	case "!!bool":
-		return "the truth value " + n.Value
+		return "the boolean " + n.Value
 	case "!!timestamp":
 		return "the date " + n.Value
 	}
-	return fmt.Sprintf("a value of the kind %s", shorten(n.ShortTag()))
+	return fmt.Sprintf("a value of type %s", shorten(n.ShortTag()))
 }
 
 // printable is a key as messages show it: one that is not plain text is quoted.

@@ -30,7 +30,7 @@ func (f Field) read(v reflect.Value, n *yaml.Node) (at *yaml.Node, message strin
 		v.SetFloat(x)
 		return n, message
 	case TypeBoolean:
-		b, ok := truths[strings.ToLower(n.Value)]
+		b, ok := booleans[strings.ToLower(n.Value)]
 		if n.Kind != yaml.ScalarNode || !ok {
 			return n, f.wrongType(n)
 		}
@@ -42,14 +42,14 @@ func (f Field) read(v reflect.Value, n *yaml.Node) (at *yaml.Node, message strin
 	return n, f.readText(v, n)
 }
 
-var truths = map[string]bool{"true": true, "yes": true, "on": true, "false": false, "no": false, "off": false}
+var booleans = map[string]bool{"true": true, "yes": true, "on": true, "false": false, "no": false, "off": false}
 
 var (
 	plainNumber  = regexp.MustCompile(`^[-+]?(\d+\.?\d*|\.\d+)([eE][-+]?\d+)?$`)
 	decimalComma = regexp.MustCompile(`^-?(0,\d+|\d+,(\d\d?|\d{4,}))$`) // 1,000 may be a thousand
 )
 
-// asNumber is the number that a text spells, in quotes or with a decimal comma; any other node is itself.
+// asNumber converts a number written in quotes or with a decimal comma. Other nodes are returned unchanged.
 func asNumber(n *yaml.Node) *yaml.Node {
 	text := n.Value
 	if decimalComma.MatchString(text) {
@@ -62,11 +62,11 @@ func asNumber(n *yaml.Node) *yaml.Node {
 }
 
 func (f Field) wrongType(n *yaml.Node) string {
-	return fmt.Sprintf("is %s; give %s", describe(n), f.Expects())
+	return fmt.Sprintf("is %s; expected %s", describe(n), f.Expects())
 }
 
 func (f Field) outOfBounds(text string) string {
-	return fmt.Sprintf("is %s; give %s", shorten(text), f.Expects())
+	return fmt.Sprintf("is %s; expected %s", shorten(text), f.Expects())
 }
 
 func (f Field) readInteger(v reflect.Value, n *yaml.Node) string {
@@ -77,7 +77,7 @@ func (f Field) readInteger(v reflect.Value, n *yaml.Node) string {
 	if v.Kind() == reflect.Uint64 {
 		u, err := strconv.ParseUint(strings.TrimPrefix(text, "+"), 0, 64)
 		if err != nil {
-			return fmt.Sprintf("is %s; give a whole number from 0 to %d", shorten(n.Value), uint64(math.MaxUint64))
+			return fmt.Sprintf("is %s; expected an integer from 0 to %d", shorten(n.Value), uint64(math.MaxUint64))
 		}
 		v.SetUint(u)
 		return ""
@@ -91,7 +91,7 @@ func (f Field) readInteger(v reflect.Value, n *yaml.Node) string {
 	return ""
 }
 
-// decimal takes the zeros off the beginning of a whole number, which would make it octal: 010 is ten, and 08 is eight.
+// decimal strips leading zeros, which would make an integer octal: 010 is ten, and 08 is eight.
 func decimal(text string) string {
 	digits := strings.TrimLeft(text, "+-")
 	if len(digits) < 2 || digits[0] != '0' || strings.Trim(digits, "0123456789") != "" {
@@ -130,13 +130,13 @@ func parseNumber(text, tag string) (float64, error) {
 // readNumbers reads a list into a slice, or into an array of its own length.
 func (f Field) readNumbers(v reflect.Value, n *yaml.Node) (*yaml.Node, string) {
 	if f.Type == TypeNumbers && isNull(n) && n.Value != "" {
-		return n, "" // a null in so many letters, as JSON writes an empty list
+		return n, "" // an explicit null, as JSON writes an empty list
 	}
 	if n.Kind != yaml.SequenceNode || n.ShortTag() != "!!seq" {
 		return n, f.wrongType(n)
 	}
 	if v.Kind() == reflect.Array && len(n.Content) != v.Len() {
-		return n, fmt.Sprintf("has %s; give %s", count(len(n.Content), "value"), f.Expects())
+		return n, fmt.Sprintf("has %s; expected %s", count(len(n.Content), "value"), f.Expects())
 	}
 	values := make([]float64, len(n.Content))
 	for i, c := range n.Content {
@@ -149,7 +149,7 @@ func (f Field) readNumbers(v reflect.Value, n *yaml.Node) (*yaml.Node, string) {
 		values[i] = x
 	}
 	if f.Type == TypeRange && values[0] > values[1] {
-		return n, fmt.Sprintf("is [%v, %v], the higher first; give [%v, %v]", values[0], values[1], values[1], values[0])
+		return n, fmt.Sprintf("is [%v, %v], but the lower value must come first; use [%v, %v]", values[0], values[1], values[1], values[0])
 	}
 	if v.Kind() == reflect.Array {
 		for i, x := range values {
@@ -177,17 +177,17 @@ func (f Field) readText(v reflect.Value, n *yaml.Node) string {
 	text := n.Value
 	switch {
 	case len(text) > maxText:
-		return fmt.Sprintf("has %d bytes; give at most %d", len(text), maxText)
+		return fmt.Sprintf("is %d bytes long; the limit is %d", len(text), maxText)
 	case !utf8.ValidString(text) || strings.ContainsFunc(text, unicode.IsControl):
-		return "holds control characters; give plain text"
+		return "contains control characters; remove them"
 	case f.Required && text == "":
-		return "is empty; give " + f.Expects()
+		return "is empty; expected " + f.Expects()
 	case f.Type == TypeChoice && !slices.Contains(f.Values, text):
 		near := nearest.Word(text, f.Values)
 		if near == "" {
-			return fmt.Sprintf("is %q; give %s", shorten(text), f.Expects())
+			return fmt.Sprintf("is %q; expected %s", shorten(text), f.Expects())
 		}
-		return fmt.Sprintf("is %q, and the nearest is %s; give %s", shorten(text), near, f.Expects())
+		return fmt.Sprintf("is %q (the nearest value is %s); expected %s", shorten(text), near, f.Expects())
 	}
 	v.SetString(text)
 	return ""

@@ -3,20 +3,20 @@ package job
 import "slices"
 
 // Spec is a whole job. Types, units, defaults and bounds of every key are in [Fields], and from there in docs/job.md;
-// the comments here say what a reader of the code needs. The yaml names are the user's names.
+// the comments here are reminders for readers of the code.
 //
 // A Spec that [Decode] returned has every default filled in. Its JSON is itself a job file.
 type Spec struct {
-	Name       string     `yaml:"name" json:"name"`                // names the run's folder; no part of the digest
+	Name       string     `yaml:"name" json:"name"`                // names the run's folder; not part of the digest
 	Seed       uint64     `yaml:"seed" json:"seed"`                // of all randomness
 	Dataset    Dataset    `yaml:"dataset" json:"dataset"`          //
 	Teacher    *Teacher   `yaml:"teacher" json:"teacher"`          // nil: supervised training on labels
 	Student    Student    `yaml:"student" json:"student"`          //
 	Views      Views      `yaml:"views" json:"views"`              //
-	Batch      int        `yaml:"batch" json:"batch"`              // images a step, over all lanes
+	Batch      int        `yaml:"batch" json:"batch"`              // images per step, across all lanes
 	Lanes      int        `yaml:"lanes" json:"lanes"`              // divides Batch
 	Wire       string     `yaml:"wire" json:"wire"`                // WireInt32 or WireInt16: of the gradients' sums
-	Bucket     int        `yaml:"bucket" json:"bucket"`            // bytes of gradients that go together; 0: by their number
+	Bucket     int        `yaml:"bucket" json:"bucket"`            // bytes of gradients that are sent together; 0: automatic
 	Steps      int        `yaml:"steps" json:"steps"`              // optimiser steps; 0: Epochs says how long
 	Epochs     float64    `yaml:"epochs" json:"epochs"`            // passes over the dataset; 0: Steps says how long
 	Loss       []Term     `yaml:"loss" json:"loss"`                // summed by weight; never empty
@@ -24,51 +24,52 @@ type Spec struct {
 	Schedule   Schedule   `yaml:"schedule" json:"schedule"`        // of the learning rate
 	Average    Average    `yaml:"average" json:"average"`          // of the weights over the steps
 	Collapse   Collapse   `yaml:"collapse" json:"collapse"`        // when to stop a job whose student merges the classes
-	Plateau    Plateau    `yaml:"plateau" json:"plateau,omitzero"` // when to end a job that learns no more
-	Health     Health     `yaml:"health" json:"health"`            // what is measured beside the loss
+	Plateau    Plateau    `yaml:"plateau" json:"plateau,omitzero"` // early stopping
+	Health     Health     `yaml:"health" json:"health"`            // extra measurements
 	Checkpoint Checkpoint `yaml:"checkpoint" json:"checkpoint"`    //
 	Evaluate   Evaluate   `yaml:"evaluate" json:"evaluate"`        // what is measured at the end
 }
 
-// Dataset says where the packed images are. Load makes URLs of paths.
+// Dataset says where the packed images are. Load turns paths into URLs.
 type Dataset struct {
 	Train  string `yaml:"train" json:"train"`   //
 	Test   string `yaml:"test" json:"test"`     // held-out images; "" skips the evaluation
-	Broken string `yaml:"broken" json:"broken"` // BrokenFail or BrokenSkip: what an image that cannot be decoded does
+	Broken string `yaml:"broken" json:"broken"` // BrokenFail or BrokenSkip: how to handle an undecodable image
 	Chunk  int    `yaml:"chunk" json:"chunk"`   // consecutive images of a shard that stay together in an epoch's order
 }
 
 // Teacher is a trained network: a folder with model.safetensors and config.json.
 type Teacher struct {
-	Model    string `yaml:"model" json:"model"`         // URL; Load makes one of a path
-	Winograd bool   `yaml:"winograd" json:"winograd"`   // the faster algorithm of its 3 x 3 convolutions
+	Model    string `yaml:"model" json:"model"`         // URL; Load converts a path
+	Winograd bool   `yaml:"winograd" json:"winograd"`   // use Winograd's algorithm for 3 x 3 convolutions
 	Int8     bool   `yaml:"int8" json:"int8,omitempty"` // the coarser forerunner of Quantized
 	Size     int    `yaml:"size" json:"size,omitempty"` // input height and width in pixels; 0: the model's, else the student's
 
 	Quantized bool `yaml:"quantized" json:"quantized,omitempty"` // it computes in int8 and int16
 
 	Head  Head   `yaml:"head" json:"head,omitzero"`
-	Only  bool   `yaml:"only" json:"only,omitempty"`   // the run ends when the teacher has looked at the images
-	Store string `yaml:"store" json:"store,omitempty"` // URL of the features of that look; "": in the run's storage
+	Only  bool   `yaml:"only" json:"only,omitempty"`   // the run ends after feature extraction
+	Store string `yaml:"store" json:"store,omitempty"` // URL of the extracted features; "": in the run's storage
 
-	SHA256 string `yaml:"sha256" json:"sha256,omitempty"` // that the file of its weights must have; "": any
+	SHA256 string `yaml:"sha256" json:"sha256,omitempty"` // expected hash of the weights file; "": any
 }
 
-// Head gives a teacher the dataset's classes. The teacher then looks at each image once, before the first step, and the student learns those answers.
+// Head gives a teacher the dataset's classes. The teacher then sees each image once, before the first step, and the student learns the head's
+// predictions.
 type Head struct {
 	Fit         bool    `yaml:"fit" json:"fit,omitempty"`
 	Information float64 `yaml:"information" json:"information,omitempty"` // weight of the prior mutual information of unlabelled images
-	Prompt      string  `yaml:"prompt" json:"prompt,omitempty"`           // text around a class's name, for a teacher that reads; "": no words
-	Labelled    int     `yaml:"labelled" json:"labelled,omitempty"`       // images with a label that the teacher sees, at most; 0: all
+	Prompt      string  `yaml:"prompt" json:"prompt,omitempty"`           // template for class names, for a teacher with a text tower; "": none
+	Labelled    int     `yaml:"labelled" json:"labelled,omitempty"`       // limit on the labelled images that the teacher sees; 0: all
 }
 
-// FitsHead says whether the teacher answers through a Head.
+// FitsHead reports whether the teacher's logits come from a Head.
 func (s *Spec) FitsHead() bool { return s.Teacher != nil && s.Teacher.Head.Fit }
 
-// Trains says whether the job has a student to train.
+// Trains reports whether the job has a student to train.
 func (s *Spec) Trains() bool { return s.Teacher == nil || !s.Teacher.Only }
 
-// Looks says whether the teacher looks at each image once, before anything else.
+// Looks reports whether the job starts with feature extraction, in which the teacher sees each image once.
 func (s *Spec) Looks() bool { return s.FitsHead() || !s.Trains() }
 
 // Student is the network to train.
@@ -86,7 +87,7 @@ type Student struct {
 	Freeze      int  `yaml:"freeze" json:"freeze,omitempty"`             // stages, from the first, that keep the weights of Init
 	FreezeNorms bool `yaml:"freeze_norms" json:"freeze_norms,omitempty"` // batch norms keep the statistics of Init
 
-	InitSHA256 string `yaml:"init_sha256" json:"init_sha256,omitempty"` // that the file of Init's weights must have; "": any
+	InitSHA256 string `yaml:"init_sha256" json:"init_sha256,omitempty"` // expected hash of Init's weights file; "": any
 }
 
 // Views are the two augmentations of one image. Without a teacher only the student's is used, whatever the policy.
@@ -97,17 +98,17 @@ type Views struct {
 	Strength float64 `yaml:"strength" json:"strength"`       // that Student was derived with; 0: it was not
 	Policy   string  `yaml:"policy" json:"policy"`           // PolicyIndependent, PolicyNested or PolicySame
 	Mix      float64 `yaml:"mix" json:"mix,omitempty"`       // mixup: the highest share of another image in each
-	Repeat   int     `yaml:"repeat" json:"repeat,omitempty"` // epochs after which the teacher's views come back; 0: never
-	Whole    bool    `yaml:"whole" json:"whole,omitempty"`   // images are squashed to squares, not cut
+	Repeat   int     `yaml:"repeat" json:"repeat,omitempty"` // epochs after which the teacher's views repeat; 0: never
+	Whole    bool    `yaml:"whole" json:"whole,omitempty"`   // images are squashed to squares, not cropped
 
 	Background string     `yaml:"background" json:"background,omitempty"` // under transparent pixels; "": the mean colour
-	Levels     [2]float64 `yaml:"levels" json:"levels,omitzero"`          // values of deep images that become black and white; zeros: the defaults
+	Levels     [2]float64 `yaml:"levels" json:"levels,omitzero"`          // black and white points of 16-bit and float images; zeros: the defaults
 }
 
-// View is one augmentation. Its operations run in the order of the fields, but that images are normalised before a
-// part is occluded. Parameters have torchvision's meanings.
+// View is one augmentation. Its operations run in the order of the fields, except that normalisation comes before
+// occlusion. Parameters have torchvision's meanings.
 type View struct {
-	Crop       Crop       `yaml:"crop" json:"crop"`                       // RandomResizedCrop: crop, then change of size
+	Crop       Crop       `yaml:"crop" json:"crop"`                       // RandomResizedCrop: crop, then resize
 	Shift      float64    `yaml:"shift" json:"shift,omitempty"`           // share of the side: the most that the view is moved, either way
 	Flip       float64    `yaml:"flip" json:"flip"`                       // probability of a horizontal flip
 	Rotate     float64    `yaml:"rotate" json:"rotate"`                   // degrees: the angle is uniform in [-Rotate, Rotate]
@@ -140,7 +141,7 @@ type Normalize struct {
 	Std  []float64 `yaml:"std" json:"std"`
 }
 
-// Term is one term of the loss. Keys that a term of its name does not use keep their defaults.
+// Term is one term of the loss. Keys that do not apply to it keep their defaults.
 type Term struct {
 	Name               string  `yaml:"name" json:"name"`                               // one of the Term names
 	Features           string  `yaml:"features" json:"features"`                       // FeaturesLogits, FeaturesPooled or FeaturesMap
@@ -159,7 +160,7 @@ type Term struct {
 	Start              Start   `yaml:"start" json:"start"`                             // likewise
 }
 
-// Ramp is a factor on a term's weight over the shares of all steps: From until Begin, To after End, linear between.
+// Ramp is a factor on a term's weight as training progresses from 0 to 1: From until Begin, To after End, linear between.
 type Ramp struct {
 	From  float64 `yaml:"from" json:"from"`
 	To    float64 `yaml:"to" json:"to"`
@@ -220,18 +221,18 @@ type Average struct {
 
 // Collapse stops a job whose student merges the classes, before a night of training is wasted. A bound of 0 is off.
 type Collapse struct {
-	UsedClasses   float64 `yaml:"used_classes" json:"used_classes"`     // least share of those that the teacher uses
-	Information   float64 `yaml:"information" json:"information"`       // least I / log C, in [0, 1)
-	EffectiveRank float64 `yaml:"effective_rank" json:"effective_rank"` // least, of the student's features
+	UsedClasses   float64 `yaml:"used_classes" json:"used_classes"`     // minimum share of those that the teacher uses
+	Information   float64 `yaml:"information" json:"information"`       // minimum I / log C, in [0, 1)
+	EffectiveRank float64 `yaml:"effective_rank" json:"effective_rank"` // minimum, of the student's features
 	Patience      int     `yaml:"patience" json:"patience"`             // steps in a row
 }
 
-// Health says what is measured beside the loss.
+// Health says extra measurements.
 type Health struct {
 	RankEvery int `yaml:"rank_every" json:"rank_every"` // steps from one effective rank to the next; 0: never
 }
 
-// Plateau ends a job, as if it were done, whose accuracy on held-out images rises no more.
+// Plateau ends a job successfully once its held-out accuracy stops improving.
 type Plateau struct {
 	Patience int `yaml:"patience" json:"patience,omitempty"` // measurements in a row without a new best; 0: off
 	Every    int `yaml:"every" json:"every,omitempty"`       // steps from one to the next; 0: a twentieth of the job
@@ -240,12 +241,12 @@ type Plateau struct {
 // Checkpoint says how often the state is saved.
 type Checkpoint struct {
 	Every int `yaml:"every" json:"every"` // steps
-	Keep  int `yaml:"keep" json:"keep"`   // newest checkpoints that stay
+	Keep  int `yaml:"keep" json:"keep"`   // number of recent checkpoints to keep
 
-	KeepEvery int    `yaml:"keep_every" json:"keep_every"` // those whose step is a multiple of it stay; 0: none
-	KeepBest  int    `yaml:"keep_best" json:"keep_best"`   // so many with the best Metric stay
+	KeepEvery int    `yaml:"keep_every" json:"keep_every"` // also keep multiples of this step; 0: none
+	KeepBest  int    `yaml:"keep_best" json:"keep_best"`   // also keep this many with the best Metric
 	Metric    string `yaml:"metric" json:"metric"`
-	Unsaved   int    `yaml:"unsaved" json:"unsaved"` // steps that may be without a checkpoint; 0: ten times Every
+	Unsaved   int    `yaml:"unsaved" json:"unsaved"` // limit on steps without a checkpoint; 0: ten times Every
 }
 
 // Evaluate says what is measured when the job ends on dataset.test: accuracies of k nearest neighbours and of a linear
@@ -255,13 +256,13 @@ type Evaluate struct {
 	Temperature float64 `yaml:"temperature" json:"temperature"` // T in a neighbour's vote exp(similarity / T)
 	Bank        int     `yaml:"bank" json:"bank"`               // training images to learn from, spread evenly; 0: all
 	Baselines   bool    `yaml:"baselines" json:"baselines"`     // the teacher and the untrained student too
-	Quick       bool    `yaml:"quick" json:"quick,omitempty"`   // by samples of the images
+	Quick       bool    `yaml:"quick" json:"quick,omitempty"`   // evaluate on samples
 }
 
-// NeedsTeacher says whether the term compares the student with a teacher.
+// NeedsTeacher reports whether the term compares the student with a teacher.
 func (t Term) NeedsTeacher() bool { return t.Name != TermCrossEntropy }
 
-// groups is the number of feature groups as far as the job file says it; 0: it depends on the width of pooled features.
+// groups is the number of feature groups if the job file determines it, or 0 if it depends on the width of pooled features.
 func (t Term) groups() int {
 	if t.FeatureGroups == 0 && t.Features == FeaturesLogits {
 		return 1
@@ -284,10 +285,10 @@ func (t Term) GroupsOf(width int) int {
 	return 1
 }
 
-// Learns says whether the term's weight is above 0 at some step.
+// Learns reports whether the term's weight is above 0 at some step.
 func (t Term) Learns() bool { return t.Weight > 0 && (t.Ramp.From > 0 || t.Ramp.To > 0) }
 
-// Uses says whether some term looks at these features: FeaturesLogits, FeaturesPooled or FeaturesMap.
+// Uses reports whether any term uses these features: FeaturesLogits, FeaturesPooled or FeaturesMap.
 func (s *Spec) Uses(features string) bool {
 	return slices.ContainsFunc(s.Loss, func(t Term) bool { return t.Features == features })
 }

@@ -7,18 +7,18 @@ import (
 	"pupil/internal/random/elementary"
 )
 
-// Derived operations stay within these, as far as the teacher's do, and within the bounds of their keys.
+// Limits on derived operations. They keep each value within the bounds of its key.
 const (
-	leastCrop                 = 0.01
-	leastRatio, greatestRatio = 0.01, 100
-	greatestRotation          = 180
-	greatestBrightness        = 100 // and contrast and saturation
-	greatestHue               = 0.5
-	greatestShift             = 0.5
+	minCrop            = 0.01
+	minRatio, maxRatio = 0.01, 100
+	maxRotation        = 180
+	maxBrightness      = 100 // and contrast and saturation
+	maxHue             = 0.5
+	maxShift           = 0.5
 )
 
-// derive makes the student's operations that were not given from the teacher's, by views.strength. A strength of 1
-// gives the teacher's own numbers. Each number is a function of the file alone, whatever the processor.
+// derive fills in the student's unset operations from the teacher's, scaled by views.strength. A strength of 1 copies them exactly. The results
+// are the same on every processor.
 func (d *decoder) derive(v *Views) {
 	t, s, strength := v.Teacher, &v.Student, v.Strength
 	for _, x := range []struct {
@@ -27,13 +27,13 @@ func (d *decoder) derive(v *Views) {
 	}{
 		{"crop.scale", func() { s.Crop.Scale = strongerCrop(t.Crop.Scale, strength) }},
 		{"crop.ratio", func() { s.Crop.Ratio = strongerRatio(t.Crop.Ratio, strength) }},
-		{"shift", func() { s.Shift = min(greatestShift, strength*t.Shift) }},
+		{"shift", func() { s.Shift = min(maxShift, strength*t.Shift) }},
 		{"flip", func() { s.Flip = t.Flip }},
-		{"rotate", func() { s.Rotate = min(greatestRotation, strength*t.Rotate) }},
-		{"brightness", func() { s.Brightness = min(greatestBrightness, strength*t.Brightness) }},
-		{"contrast", func() { s.Contrast = min(greatestBrightness, strength*t.Contrast) }},
-		{"saturation", func() { s.Saturation = min(greatestBrightness, strength*t.Saturation) }},
-		{"hue", func() { s.Hue = min(greatestHue, strength*t.Hue) }},
+		{"rotate", func() { s.Rotate = min(maxRotation, strength*t.Rotate) }},
+		{"brightness", func() { s.Brightness = min(maxBrightness, strength*t.Brightness) }},
+		{"contrast", func() { s.Contrast = min(maxBrightness, strength*t.Contrast) }},
+		{"saturation", func() { s.Saturation = min(maxBrightness, strength*t.Saturation) }},
+		{"hue", func() { s.Hue = min(maxHue, strength*t.Hue) }},
 		{"occlude.probability", func() { s.Occlude.Probability = min(1, strength*t.Occlude.Probability) }},
 		{"occlude.scale", func() {
 			x := t.Occlude.Scale
@@ -43,17 +43,17 @@ func (d *decoder) derive(v *Views) {
 		{"occlude.value", func() { s.Occlude.Value = t.Occlude.Value }},
 		{"normalize", func() { s.Normalize = t.Normalize.clone() }},
 	} {
-		if _, ok := d.given["views.student."+x.key]; !ok {
+		if _, ok := d.written["views.student."+x.key]; !ok {
 			x.set()
 		}
 	}
 }
 
 // strongerCrop removes strength times as much of the image as the smallest part of scale does: the low end becomes
-// 1 - strength (1 - low), but not less than leastCrop.
+// 1 - strength (1 - low), but not less than minCrop.
 func strongerCrop(scale [2]float64, strength float64) [2]float64 {
 	low := scale[0] - float64((1-scale[0])*(strength-1)) // exactly low for a strength of 1
-	return [2]float64{min(scale[0], max(leastCrop, low)), scale[1]}
+	return [2]float64{min(scale[0], max(minCrop, low)), scale[1]}
 }
 
 // strongerRatio is ratio^strength.
@@ -65,9 +65,9 @@ func strongerRatio(ratio [2]float64, strength float64) [2]float64 {
 	return [2]float64{min(low, high), high}
 }
 
-// ratioPower returns x^p for x > 0, within the bounds of a ratio. math.Pow has other last bits on other processors.
+// ratioPower returns x^p for x > 0, within the bounds of a ratio. math.Pow rounds differently on different processors.
 func ratioPower(x, p float64) float64 {
-	return min(max(elementary.Exp(p*elementary.Log(x)), leastRatio), greatestRatio)
+	return min(max(elementary.Exp(p*elementary.Log(x)), minRatio), maxRatio)
 }
 
 func (n *Normalize) clone() *Normalize {
@@ -77,14 +77,13 @@ func (n *Normalize) clone() *Normalize {
 	return &Normalize{Mean: slices.Clone(n.Mean), Std: slices.Clone(n.Std)}
 }
 
-// derives says whether views.strength has an effect.
+// derives reports whether views.strength has an effect.
 func (s *Spec) derives() bool {
 	return s.Teacher != nil && s.Views.Policy != PolicySame && s.Views.Strength >= 1
 }
 
-// weakerView names the operations that are milder for the student than for the teacher. Of a range the extreme end
-// counts first. Views that are the same are not weaker, and of nested ones only the occlusion can be: the rest of the
-// teacher's operations come with its view.
+// weakerView returns the operations that are milder for the student than for the teacher. Ranges are compared by their extreme end first. With
+// the nested policy only occlusion can be weaker, since the student inherits the teacher's other operations.
 func (s *Spec) weakerView() []string {
 	if s.Teacher == nil || s.FitsHead() || s.Views.Policy == PolicySame {
 		return nil

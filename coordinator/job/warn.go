@@ -8,9 +8,8 @@ import (
 	"strings"
 )
 
-// Warnings lists what is allowed but most likely not meant, each as "key: what, why": a student's view that is weaker
-// than the teacher's, keys that have no effect, a batch too small for its classes, settings that merge classes. It is
-// empty for most jobs.
+// Warnings lists settings that are valid but probably unintended, each as "key: problem; fix". Examples are a student's view that is weaker than
+// the teacher's, keys that have no effect, a batch too small for its classes, and settings that merge classes. Most jobs have none.
 func (s *Spec) Warnings() []string {
 	var w []string
 	warn := func(format string, args ...any) { w = append(w, fmt.Sprintf(format, args...)) }
@@ -19,17 +18,17 @@ func (s *Spec) Warnings() []string {
 			strings.Join(names, ", "))
 	}
 	if s.Lanes > 0 && s.Batch == s.Lanes {
-		warn("lanes: each lane has one image of a step, so batch norm has little to measure; give fewer lanes or a larger " +
-			"batch")
+		warn("lanes: each lane has only one image per step, which is too few for batch norm; use fewer lanes or a larger batch")
 	}
 	for i, t := range s.Loss {
 		s.warnTerm(warn, termPath(i), t)
 	}
 	if s.Teacher != nil && !slices.ContainsFunc(s.Loss, Term.NeedsTeacher) {
-		warn("teacher: no term of the loss looks at the teacher; remove it, or add a term such as kl")
+		warn("teacher: no loss term uses the teacher; remove it, or add a term such as kl")
 	}
 	if s.FitsHead() && (s.Views.Policy != PolicyIndependent || s.Views.Repeat > 0) {
-		warn("views: with teacher.head the teacher sees each image once, as it is, so views.policy and views.repeat have no effect; the student has views.student")
+		warn("views: with teacher.head the teacher sees each image once, without augmentation, so views.policy and views.repeat have no effect; " +
+			"only views.student applies")
 	}
 	s.warnCollapse(warn)
 	for _, v := range []struct {
@@ -48,22 +47,22 @@ func (s *Spec) Warnings() []string {
 
 func (s *Spec) warnTerm(warn func(string, ...any), path string, t Term) {
 	if t.Ramp.From == t.Ramp.To && (t.Ramp.Begin != 0 || t.Ramp.End != 1) {
-		warn("%s.ramp: begin and end have no effect, for the factor goes from %v to %v; give another from or to", path,
+		warn("%s.ramp: begin and end have no effect, because the factor goes from %v to %v; change from or to", path,
 			t.Ramp.From, t.Ramp.To)
 	}
 	if t.soft() && t.groups() == 1 && t.FeatureOrder != OrderContiguous {
 		warn("%s.feature_order: is %s, but has an effect only when feature_groups is above 1", path, t.FeatureOrder)
 	}
 	if t.Features == FeaturesMap && !s.Views.aligned() {
-		warn("%s.features: is map, but the student's view is cropped, shifted, mirrored or turned differently from the teacher's, so their "+
-			"cells show different things; give views.policy: same, or nested with other colours and occlusion only", path)
+		warn("%s.features: is map, but the student's view is cropped, shifted, flipped or rotated differently from the teacher's, so their "+
+			"cells show different things; use views.policy: same, or nested with only colour changes and occlusion", path)
 	}
 	if t.Name == TermPriorMutualInformation {
 		s.warnMutual(warn, path, t)
 	}
 }
 
-// aligned says whether each pixel of the student's view shows the same place as that of the teacher's.
+// aligned reports whether each pixel of the student's view shows the same place as that of the teacher's.
 func (v Views) aligned() bool {
 	still := func(v View) bool {
 		return v.Crop == Crop{Scale: [2]float64{1, 1}, Ratio: [2]float64{1, 1}} && v.Shift == 0 && v.Flip == 0 && v.Rotate == 0
@@ -71,7 +70,7 @@ func (v Views) aligned() bool {
 	return v.Policy == PolicySame || still(v.Student) && (v.Policy == PolicyNested || still(v.Teacher))
 }
 
-// warnMutual says which settings of the mutual information fail; package loss has tests that show it.
+// warnMutual warns about mutual information settings that are known to fail, as the tests of package loss show.
 func (s *Spec) warnMutual(warn func(string, ...any), path string, t Term) {
 	groups := max(t.groups(), 1)
 	// A batch of N images supports a joint of about N/10 classes.
@@ -80,48 +79,43 @@ func (s *Spec) warnMutual(warn func(string, ...any), path string, t Term) {
 		if groups > 1 {
 			what = fmt.Sprintf("each of the %d feature groups of %s has %d", groups, path, n/groups)
 		}
-		warn("batch: %d images measure the joint of about %d classes, and %s; give a larger batch", s.Batch, s.Batch/10, what)
+		warn("batch: %d images can estimate the joint of about %d classes, but %s; use a larger batch", s.Batch, s.Batch/10, what)
 	}
 	if t.Joint == JointSymmetric && s.Teacher != nil && s.Student.Init != s.Teacher.Model {
 		warn("%s.joint: between two different networks even a constant student has mutual information in the symmetric "+
-			"joint; watch the product joint's, which is always reported, or give product", path)
+			"joint; watch the product joint's, which is always reported, or use product", path)
 	}
 	if len(t.Prior.Mean) > 0 && t.Prior.Update == UpdateNatural && !t.Start.Hold {
-		warn("%s.prior.mean: with a KL start that ends, an offset of more than about 0.1 can empty a frequent class; keep the KL "+
+		warn("%s.prior.mean: when the KL term fades out, an offset of more than about 0.1 can empty a frequent class; keep the KL "+
 			"term with start.hold (docs/loss.md, Rare classes)", path)
 	}
 	switch update := t.Prior.Update; {
 	case update == UpdateMinimize:
-		warn("%s.prior.update: minimize moves the prior away from the student, which then collapses to one class; natural "+
-			"does not", path)
+		warn("%s.prior.update: minimize moves the prior away from the student, which then collapses to one class; use natural", path)
 	case update == UpdateMaximize:
-		warn("%s.prior.update: with maximize the prior lags the student, which then merges its classes; natural follows at "+
-			"once", path)
+		warn("%s.prior.update: with maximize the prior lags the student, which then merges its classes; use natural", path)
 	case update == UpdateNone:
-		warn("%s.prior.update: with none the prior is a constant to the student, and nothing keeps its classes apart; "+
-			"natural does", path)
+		warn("%s.prior.update: with none the prior is constant, so nothing keeps the student's classes apart; use natural", path)
 	case t.Prior.Rate <= 0.5:
-		warn("%s.prior.rate: a prior that follows the student by %v a step lags, and the student merges its classes; 1 "+
-			"follows at once", path, t.Prior.Rate)
+		warn("%s.prior.rate: at a rate of %v the prior lags the student, which then merges its classes; use 1", path, t.Prior.Rate)
 	}
 }
 
 func (s *Spec) warnCollapse(warn func(string, ...any)) {
 	c := s.Collapse
 	if c.EffectiveRank > 0 && s.Health.RankEvery == 0 {
-		warn("collapse.effective_rank: is %v, but health.rank_every is 0, so the rank is never measured; give it 1 or more",
+		warn("collapse.effective_rank: is %v, but health.rank_every is 0, so the rank is never measured; set it to 1 or more",
 			c.EffectiveRank)
 	}
 	f, _ := fieldAt("collapse.patience")
 	bounded := c.EffectiveRank > 0 || s.Teacher != nil && (c.UsedClasses > 0 || c.Information > 0)
 	if !bounded && strconv.Itoa(c.Patience) != f.Default {
-		warn("collapse.patience: is %d, but no other key of collapse is in use, so nothing stops the job; give a bound, "+
-			"without a teacher effective_rank", c.Patience)
+		warn("collapse.patience: is %d, but no other key of collapse is in use, so nothing stops the job; set a threshold "+
+			"(without a teacher, effective_rank)", c.Patience)
 	}
 }
 
-// warnUnused reports keys that differ from their default where they have no effect: because of their own condition, or
-// of a section's that is not fulfilled.
+// warnUnused reports keys that differ from their default but have no effect, because their own or their section's condition is not met.
 func warnUnused(warn func(string, ...any), root, section reflect.Value, path string, unmet *Condition) {
 	for i := range section.NumField() {
 		child := below(path, section.Type().Field(i).Tag.Get("yaml"))
@@ -154,7 +148,7 @@ func warnUnused(warn func(string, ...any), root, section reflect.Value, path str
 	}
 }
 
-// ownView is the condition, beside the field's own, of what makes the student's view another than the teacher's.
+// ownView returns an extra condition for keys that apply only if the student's view differs from the teacher's.
 func ownView(root reflect.Value, path string) *Condition {
 	operation := strings.HasPrefix(path, "views.student.") && !strings.HasPrefix(path, "views.student.normalize")
 	taught := Condition{"teacher", []string{"present"}}
