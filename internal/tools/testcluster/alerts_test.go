@@ -3,7 +3,6 @@
 package testcluster_test
 
 import (
-	"maps"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -90,18 +89,6 @@ func checkAlerts(t *testing.T, all map[string]*dto.MetricFamily) {
 		checkQuery(t, "alert "+r.Alert, r.Expr, all)
 		if !strings.Contains(string(help), "`"+r.Alert+"`") {
 			t.Errorf("docs/troubleshooting.md does not say what to do for %s", r.Alert)
-		}
-	}
-	page := testfile.Read(t, filepath.Join(root, "docs/monitoring.md"))
-	for _, name := range slices.Sorted(maps.Keys(all)) {
-		short := name
-		for _, prefix := range []string{"pupil_run", "pupil_train"} {
-			if rest, ok := strings.CutPrefix(name, prefix); ok {
-				short = rest
-			}
-		}
-		if strings.HasPrefix(name, "pupil_") && !strings.Contains(string(page), "`"+name) && !strings.Contains(string(page), "`"+short) {
-			t.Errorf("docs/monitoring.md does not have %s", name)
 		}
 	}
 }

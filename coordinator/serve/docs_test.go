@@ -1,0 +1,90 @@
+package serve_test
+
+import (
+	"cmp"
+	"flag"
+	"fmt"
+	"maps"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+
+	"pupil/coordinator/api"
+	"pupil/coordinator/dash"
+	"pupil/coordinator/serve"
+	"pupil/internal/tools/testfile"
+)
+
+var update = flag.Bool("update", false, "regenerate the tables of docs/api.md")
+
+// routeDocs describes each route for docs/api.md. An empty description leaves the route out of the page.
+var routeDocs = map[string]string{
+	"/": "", "GET /{$}": "", "GET /dash/": "", // the dashboard's files, and the fallback
+
+	"GET /healthz":                     "200 while the process runs",
+	"GET /readyz":                      "200 if it is a member and knows a leader",
+	"GET /metrics":                     "[Prometheus metrics](monitoring.md#prometheus)",
+	"GET /v1/status":                   "Status",
+	"GET /v1/watch":                    "a stream of Status, one per change",
+	"GET /v1/events":                   "a stream of Event; takes `after=SEQUENCE` and `follow=true`",
+	"GET /v1/stream":                   "server-sent `status`, `events` and, with `run=NAME`, `series`",
+	"GET /v1/runs":                     "a list of Run",
+	"POST /v1/runs":                    "Submission → Run",
+	"GET /v1/runs/{run}":               "Detail",
+	"POST /v1/runs/{run}/cancel":       "Reason → Run",
+	"GET /v1/runs/{run}/series":        "training curves",
+	"GET /v1/runs/{run}/checkpoints":   "a list of Checkpoint",
+	"GET /v1/runs/{run}/audit":         "the output of `audit --json`",
+	"GET /v1/runs/{run}/views.png":     "sample views",
+	"GET /v1/members":                  "a list of Member",
+	"POST /v1/members":                 "Member → the new list",
+	"DELETE /v1/members/{id}":          "the new list",
+	"GET /v1/tokens":                   "a list of Token",
+	"POST /v1/tokens":                  "Token → Token with its `secret`",
+	"DELETE /v1/tokens/{name}":         "the new list",
+	"GET /v1/diagnosis":                "this coordinator's state, for `diagnose`",
+	"GET /v1/workers/{worker}/process": "a worker's state, for `diagnose`",
+	"GET /v1/broker":                   "broker credentials for `worker=ID&session=NAME`",
+	"GET /v1/job-keys":                 "supported job keys newer than the first release",
+}
+
+// TestAPIPage generates the routes and fields of docs/api.md, and fails if the page is stale.
+func TestAPIPage(t *testing.T) {
+	const page, command = "../../docs/api.md", "go test ./coordinator/serve -run APIPage -update"
+	roles := serve.Routes()
+	patterns := slices.Sorted(maps.Keys(roles))
+	if described := slices.Sorted(maps.Keys(routeDocs)); !slices.Equal(described, patterns) {
+		t.Fatalf("routeDocs describes\n%q\nbut the routes are\n%q", described, patterns)
+	}
+	path := func(pattern string) string { return pattern[strings.Index(pattern, "/"):] }
+	slices.SortStableFunc(patterns, func(a, b string) int { return strings.Compare(path(a), path(b)) })
+	var routes, fields strings.Builder
+	routes.WriteString("| route | role | body → response |\n| --- | --- | --- |\n")
+	for _, p := range patterns {
+		if routeDocs[p] != "" {
+			fmt.Fprintf(&routes, "| `%s` | %s | %s |\n", p, cmp.Or(roles[p], "none"), routeDocs[p])
+		}
+	}
+	for _, v := range []any{
+		api.Submission{}, api.Reason{}, api.Status{}, api.Run{}, api.Detail{}, api.Worker{}, api.Event{}, dash.Checkpoint{}, api.Member{}, api.Token{},
+	} {
+		object := reflect.TypeOf(v)
+		fmt.Fprintf(&fields, "- **%s:** %s\n", object.Name(), strings.Join(jsonFields(object), ", "))
+	}
+	testfile.Generated(t, page, "routes", routes.String(), *update, command)
+	testfile.Generated(t, page, "fields", fields.String(), *update, command)
+}
+
+// jsonFields lists the JSON names of a struct's fields, in Markdown.
+func jsonFields(object reflect.Type) (names []string) {
+	for i := range object.NumField() {
+		f := object.Field(i)
+		if name, _, _ := strings.Cut(f.Tag.Get("json"), ","); f.Anonymous {
+			names = append(names, "the fields of "+f.Name)
+		} else {
+			names = append(names, "`"+name+"`")
+		}
+	}
+	return names
+}
