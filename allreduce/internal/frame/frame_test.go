@@ -22,7 +22,7 @@ func sample() frame.Frame {
 	return f
 }
 
-// The bytes are those of docs/protocol.md.
+// The bytes follow the layout in the package comment.
 func TestBytes(t *testing.T) {
 	got := slices.Clone(sample().Encode())
 	want := []byte{
