@@ -18,17 +18,17 @@ type Backward struct {
 	DW []float32     // overwritten
 }
 
-// Fused tells whether ConvBackward, or DepthwiseBackward, can do with the geometry. Others need the gradient of the
-// convolution's output in memory.
-func (g Conv) Fused(depthwise bool) bool {
+// Fused reports whether ConvBackward, or DepthwiseBackward, handles the geometry, before a norm whose statistics are fixed or not. Others need
+// the gradient of the convolution's output in memory.
+func (g Conv) Fused(depthwise, fixed bool) bool {
 	if depthwise {
-		return g.banded()
+		return g.banded(fixed)
 	}
 	return g.Pointwise()
 }
 
 func (b *Backward) check(function string, g Conv, depthwise bool) {
-	if !g.Fused(depthwise) || b.After.c != g.K || b.S != nil && b.In == nil {
+	if !g.Fused(depthwise, b.After.fixed) || b.After.c != g.K || b.S != nil && b.In == nil {
 		panic(fmt.Sprintf("kernel: %s: not for the geometry %+v with a norm of %d channels", function, g, b.After.c))
 	}
 	b.In.check(function, g.C)
@@ -175,19 +175,19 @@ func DepthwiseBackward(g Conv, b *Backward, ws *Workspace) {
 		panic("kernel: " + function + ": it is for a convolution behind a norm")
 	}
 	b.check(function, g, true)
-	checkLen(function, "W", len(b.W), 9*g.C)
-	checkLen(function, "DW", len(b.DW), 9*g.C)
-	filters, total := grow(&ws.filters, 9*g.C), grow(&ws.gathered, 9*g.C)
-	filterBlocks(g.C, b.W, g.Stride == 1, filters)
+	taps := g.R * g.S
+	checkLen(function, "W", len(b.W), taps*g.C)
+	checkLen(function, "DW", len(b.DW), taps*g.C)
+	filters, total := g.filterBlocks(b.W, g.Stride == 1, ws), grow(&ws.gathered, taps*g.C)
 	clear(total)
 	ws.calls++
 	ws.bandedBackward = bandedBackward{Backward: *b, g: g, filters: filters, total: total, call: ws.calls}
 	oh, ow := g.Out()
-	ws.do(&ws.bandedBackward, g.N, 2*g.N*oh*ow*9*g.C)
+	ws.do(&ws.bandedBackward, g.N, 2*g.N*oh*ow*taps*g.C)
 	ws.bandedBackward = bandedBackward{}
-	for t := range 9 {
+	for t := range taps {
 		for c := 0; c < g.C; c += bandLanes {
-			*eightAt(b.DW, t*g.C+c) = *eightAt(total, blockAt(g.C, c, t))
+			*eightAt(b.DW, t*g.C+c) = *eightAt(total, g.blockAt(c, t))
 		}
 	}
 }
@@ -207,26 +207,26 @@ func (p *bandedBackward) part(n int, ws *Workspace) {
 	oh, ow := g.Out()
 	rows, c := g.bandRows(), g.C
 	if ws.tabled.call != p.call {
-		ws.in, ws.tabled = newBand(&ws.normed, (rows-1)*g.Stride+3, g.H, g.W, c), tabled{call: p.call}
-		ws.out = newBand(&ws.gradient, rows+2, oh, ow, c)
+		ws.in, ws.tabled = g.newBand(&ws.normed, (rows-1)*g.Stride+g.R, g.H, g.W), tabled{call: p.call}
+		ws.out = g.newBand(&ws.gradient, rows+2*g.Pad, oh, ow)
 	}
 	in, out := &ws.in, &ws.out
 	in.laid, out.laid = 0, 0
-	sums := ws.keep(n, 9*c)
+	sums := ws.keep(n, len(p.total))
 	clear(sums)
 	x := p.X[n*g.H*g.W*c:][:g.H*g.W*c]
 	done := 0 // rows of the data gradient
 	for o := 0; o < oh; o += rows {
 		count := min(rows, oh-o)
-		in.layNorm((o+count-1)*g.Stride+2, x, p.In)
+		in.layNorm((o+count-1)*g.Stride+g.Pad+1, x, p.In)
 		out.layGradient(o+count, n*oh*ow, p.After)
 		dyRows := grow(&ws.outputs, count)
 		for i := range dyRows {
-			dyRows[i] = out.at(o+i) + out.lanes
+			dyRows[i] = out.at(o+i) + out.margin
 		}
-		depthwiseBandSums(c/out.lanes, count, ow, in.values, g.inputTable(in, o, count, ws), in.block, g.Stride,
+		depthwiseBandSums(g.R, c/out.lanes, count, ow, in.values, g.inputTable(in, o, count, ws), in.block, g.Stride,
 			out.values, dyRows, out.block, sums, in.next(p.X, n*g.H*g.W, rows*g.Stride))
-		to := (o+count-1)*g.Stride + g.Stride - 1 // rows that need no later gradient
+		to := (o+count)*g.Stride - g.Pad // rows that need no later gradient
 		if o+count == oh {
 			to = g.H
 		}
@@ -254,19 +254,16 @@ func (p *bandedBackward) dataRows(out *band, n, first, to int, ws *Workspace) {
 	pixel, coming := n*out.rows*out.cols, p.g.bandRows()
 	dz, x := out.next(p.After.dz, pixel, coming), out.next(p.After.x, pixel, coming)
 	if p.g.Stride == 1 {
-		table := grow(&ws.offsets, 3*rows)
-		for i := range table {
-			table[i] = out.at(first + i/3 + i%3 - 1)
-		}
-		depthwiseBand(c/out.lanes, rows, p.g.W, out.values, table, out.block, 1, p.filters, p.DX[at:], p.g.W*c, c, dz, x)
+		table := p.g.inputTable(out, first, rows, ws)
+		depthwiseBand(p.g.R, c/out.lanes, rows, p.g.W, out.values, table, out.block, 1, p.filters, p.DX[at:], p.g.W*c, c, dz, x)
 		return
 	}
 	table := grow(&ws.offsets, 2*rows)
 	for i := range rows {
 		h := first + i
-		table[2*i], table[2*i+1] = out.at(h/2)+out.lanes, -1
+		table[2*i], table[2*i+1] = out.at(h/2)+out.margin, -1
 		if h%2 == 1 {
-			table[2*i+1] = out.at(h/2+1) + out.lanes
+			table[2*i+1] = out.at(h/2+1) + out.margin
 		}
 	}
 	depthwiseBandSpread(c/out.lanes, rows, p.g.W, out.values, table, out.block, p.filters, p.DX[at:], p.g.W*c, c, dz, x)

@@ -7,24 +7,25 @@ const bandLanes = 8
 const bandLineValues = 16
 
 // band holds some rows of an image for a depthwise convolution, in the order in which that reads them: blocks of eight or 16
-// channels, in each rows, in each the pixels between two of zeros. Row r lies in slot r modulo their number; behind the
+// channels, in each rows, in each the pixels with zeros on both sides. Row r lies in slot r modulo their number; behind the
 // last slot is a row of zeros. So no output needs a case of its own at a border, and what an output reads lies close
 // together however many channels there are.
 type band struct {
 	values               []float32
 	rows, cols, channels int // of the image
 	lanes                int // channels of a block
+	margin               int // values of the zeros on each side of a row
 	slots, slot, block   int // slots of a block; values of a slot, of a block
 	laid                 int // rows that are in the band or were
 }
 
-// newBand makes a band of some slots, all zeros.
-func newBand(buffer *[]float32, slots, rows, cols, channels int) band {
-	b := band{rows: rows, cols: cols, channels: channels, lanes: bandWidth(channels), slots: slots}
-	b.slot = (cols + 2) * b.lanes
-	lines := ((slots+1)*b.slot + bandLineValues - 1) / bandLineValues
+// newBand makes a band of some slots for images of rows x cols pixels, all zeros.
+func (g Conv) newBand(buffer *[]float32, slots, rows, cols int) band {
+	b := band{rows: rows, cols: cols, channels: g.C, lanes: bandWidth(g.C), slots: min(slots, rows)}
+	b.margin, b.slot = g.Pad*b.lanes, (cols+2*g.Pad)*b.lanes
+	lines := ((b.slots+1)*b.slot + bandLineValues - 1) / bandLineValues
 	b.block = (lines | 1) * bandLineValues // an odd number of lines: blocks begin at different places of the cache
-	b.values = grow(buffer, channels/b.lanes*b.block)
+	b.values = grow(buffer, g.C/b.lanes*b.block)
 	clear(b.values)
 	return b
 }
@@ -40,7 +41,7 @@ func (b *band) at(r int) int {
 // upTo calls lay with the rows before `to` that are not there yet, and where they are to be laid.
 func (b *band) upTo(to int, lay func(r int, y []float32)) {
 	for ; b.laid < min(to, b.rows); b.laid++ {
-		lay(b.laid, b.values[b.at(b.laid)+b.lanes:])
+		lay(b.laid, b.values[b.at(b.laid)+b.margin:])
 	}
 }
 
@@ -75,9 +76,11 @@ func (b *band) layGradient(to, first int, s *NormGradient) {
 	})
 }
 
-// banded tells whether a depthwise convolution can go by bands.
-func (g Conv) banded() bool {
-	return g.C%bandLanes == 0 && g.R == 3 && g.S == 3 && g.Pad == 1 && g.PadEnd == 0 && g.Stride <= 2
+// banded reports whether a depthwise convolution goes by bands. One of 5 x 5 does so only before a norm with fixed statistics: bands sum
+// its taps in another order than runs, and released builds train other networks with runs.
+func (g Conv) banded(fixed bool) bool {
+	same := g.C%bandLanes == 0 && g.R == g.S && g.Pad == g.R/2 && g.PadEnd == 0
+	return same && (g.R == 3 && g.Stride <= 2 || g.R == 5 && g.Stride == 1 && fixed)
 }
 
 // bandPixels is about how many pixels of an output are computed at a time.
@@ -89,32 +92,35 @@ func (g Conv) bandRows() int {
 	return min(max(bandPixels/ow, 1), oh)
 }
 
-// filterBlocks copies a filter w [3, 3, C] to [C/8][3][3][8], or to blocks of 16 as a band has them, turned by half a turn if
+// filterBlocks copies a filter w [R, S, C] to [C/8][R][S][8], or to blocks of 16 as a band has them, turned by half a turn if
 // that is wanted.
-func filterBlocks(c int, w []float32, turned bool, blocks []float32) {
-	for t := range 9 {
+func (g Conv) filterBlocks(w []float32, turned bool, ws *Workspace) []float32 {
+	taps := g.R * g.S
+	blocks := grow(&ws.filters, taps*g.C)
+	for t := range taps {
 		from := t
 		if turned {
-			from = 8 - t
+			from = taps - 1 - t
 		}
-		for k := 0; k < c; k += bandLanes {
-			*eightAt(blocks, blockAt(c, k, t)) = *eightAt(w, from*c+k)
+		for k := 0; k < g.C; k += bandLanes {
+			*eightAt(blocks, g.blockAt(k, t)) = *eightAt(w, from*g.C+k)
 		}
 	}
+	return blocks
 }
 
-// blockAt is where channel k of c has tap t in the blocks of a filter.
-func blockAt(c, k, t int) int {
-	lanes := bandWidth(c)
-	return k/lanes*lanes*9 + t*lanes + k%lanes
+// blockAt is where channel k has tap t in the blocks of a filter.
+func (g Conv) blockAt(k, t int) int {
+	lanes := bandWidth(g.C)
+	return k/lanes*lanes*g.R*g.S + t*lanes + k%lanes
 }
 
-// inputTable writes where the three rows of the input lie that each of some output rows reads.
+// inputTable lists, for each of some output rows, where the R rows of a band are that it reads.
 func (g Conv) inputTable(b *band, first, rows int, ws *Workspace) []int {
-	table := grow(&ws.offsets, 3*rows)
+	table := grow(&ws.offsets, g.R*rows)
 	for i := range rows {
-		for r := range 3 {
-			table[3*i+r] = b.at((first+i)*g.Stride + r - 1)
+		for r := range g.R {
+			table[g.R*i+r] = b.at((first+i)*g.Stride + r - g.Pad)
 		}
 	}
 	return table
@@ -130,14 +136,13 @@ func far(y []float32) bool { return len(y) >= farValues }
 // bandForward is DepthwiseForwardNorm by bands.
 func (g Conv) bandForward(x []float32, in *Norm, w, y []float32, m *Moments, ws *Workspace) {
 	oh, ow := g.Out()
-	filters := grow(&ws.filters, 9*g.C)
-	filterBlocks(g.C, w, false, filters)
+	filters := g.filterBlocks(w, false, ws)
 	ws.calls++
 	ws.bands = bands{
 		g: g, x: x, in: in, filters: filters, y: y, moments: m, call: ws.calls,
 		aside: m != nil && far(y[:g.N*oh*ow*g.C]) && ow%groupRows == 0,
 	}
-	ws.do(&ws.bands, g.N, g.N*oh*ow*9*g.C)
+	ws.do(&ws.bands, g.N, g.N*oh*ow*len(filters))
 	ws.bands = bands{}
 }
 
@@ -158,7 +163,7 @@ func (p *bands) part(n int, ws *Workspace) {
 	oh, ow := g.Out()
 	rows, c := g.bandRows(), g.C
 	if ws.tabled.call != p.call {
-		ws.in, ws.tabled = newBand(&ws.normed, (rows-1)*g.Stride+3, g.H, g.W, c), tabled{call: p.call}
+		ws.in, ws.tabled = g.newBand(&ws.normed, (rows-1)*g.Stride+g.R, g.H, g.W), tabled{call: p.call}
 	}
 	b := &ws.in
 	b.laid = 0
@@ -166,13 +171,13 @@ func (p *bands) part(n int, ws *Workspace) {
 	alone := ws.abreast == 1
 	for o := 0; o < oh; o += rows {
 		count := min(rows, oh-o)
-		b.layNorm((o+count-1)*g.Stride+2, image, p.in)
+		b.layNorm((o+count-1)*g.Stride+g.Pad+1, image, p.in)
 		first := (n*oh + o) * ow
 		to := p.y[first*c:][:count*ow*c]
 		if p.aside && alone {
 			to = grow(&ws.aside, len(to))
 		}
-		depthwiseBand(c/b.lanes, count, ow, b.values, g.inputTable(b, o, count, ws), b.block, g.Stride, p.filters,
+		depthwiseBand(g.R, c/b.lanes, count, ow, b.values, g.inputTable(b, o, count, ws), b.block, g.Stride, p.filters,
 			to, ow*c, c, b.next(p.x, n*g.H*g.W, rows*g.Stride), nil)
 		switch {
 		case m == nil || !alone:

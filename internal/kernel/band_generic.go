@@ -36,21 +36,21 @@ func multiplyAdd(a, b, sum *[bandLanes]float32) {
 
 func eightAt(v []float32, at int) *[bandLanes]float32 { return (*[bandLanes]float32)(v[at:]) }
 
-// depthwiseBandGeneric convolves rows of a band with filters w [blocks][3][3][8] into images of NHWC: for block b, row i
+// depthwiseBandGeneric convolves rows of a band with filters w [blocks][size][size][8] into images of NHWC: for block b, row i
 // and pixel j
 //
-//	y[b*8 + i*yRow + j*yCol + c] = sum_rs x[b*block + table[3i+r] + (j*step + s)*8 + c] * w[b][r][s][c]
+//	y[b*8 + i*yRow + j*yCol + c] = sum_rs x[b*block + table[size*i+r] + (j*step + s)*8 + c] * w[b][r][s][c]
 func depthwiseBandGeneric(
-	blocks, rows, cols int, x []float32, table []int, block, step int, w, y []float32, yRow, yCol int,
+	size, blocks, rows, cols int, x []float32, table []int, block, step int, w, y []float32, yRow, yCol int,
 ) {
 	for b := range blocks {
 		for i := range rows {
 			for j := range cols {
 				var sum [bandLanes]float32
-				for r, at := range table[3*i : 3*i+3] {
-					for s := range 3 {
+				for r, at := range table[size*i:][:size] {
+					for s := range size {
 						v := eightAt(x, b*block+at+(j*step+s)*bandLanes)
-						multiplyAdd(v, eightAt(w, (9*b+3*r+s)*bandLanes), &sum)
+						multiplyAdd(v, eightAt(w, ((size*b+r)*size+s)*bandLanes), &sum)
 					}
 				}
 				*eightAt(y, b*bandLanes+i*yRow+j*yCol) = sum
@@ -59,21 +59,21 @@ func depthwiseBandGeneric(
 	}
 }
 
-// depthwiseBandSumsGeneric adds to the gradients of filters, sums [blocks][3][3][8], what rows of the gradient dy give,
+// depthwiseBandSumsGeneric adds to the gradients of filters, sums [blocks][size][size][8], what rows of the gradient dy give,
 // a band as well:
 //
-//	sums[b][r][s][c] += sum_ij x[b*block + table[3i+r] + (j*step + s)*8 + c] * dy[b*dyBlock + dyTable[i] + j*8 + c]
+//	sums[b][r][s][c] += sum_ij x[b*block + table[size*i+r] + (j*step + s)*8 + c] * dy[b*dyBlock + dyTable[i] + j*8 + c]
 func depthwiseBandSumsGeneric(
-	blocks, rows, cols int, x []float32, table []int, block, step int, dy []float32, dyTable []int, dyBlock int,
+	size, blocks, rows, cols int, x []float32, table []int, block, step int, dy []float32, dyTable []int, dyBlock int,
 	sums []float32,
 ) {
 	for b := range blocks {
-		for r := range 3 {
-			for s := range 3 {
-				sum := eightAt(sums, (9*b+3*r+s)*bandLanes)
+		for r := range size {
+			for s := range size {
+				sum := eightAt(sums, ((size*b+r)*size+s)*bandLanes)
 				for i := range rows {
 					for j := range cols {
-						v := eightAt(x, b*block+table[3*i+r]+(j*step+s)*bandLanes)
+						v := eightAt(x, b*block+table[size*i+r]+(j*step+s)*bandLanes)
 						multiplyAdd(v, eightAt(dy, b*dyBlock+dyTable[i]+j*bandLanes), sum)
 					}
 				}

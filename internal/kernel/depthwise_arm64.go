@@ -21,9 +21,10 @@ func windows(x []float32, at int, table []int, cols, step int) (rows [3]*float32
 }
 
 func depthwiseBand(
-	blocks, rows, cols int, x []float32, table []int, block, step int, w, y []float32, yRow, yCol int, _, _ []float32,
+	size, blocks, rows, cols int, x []float32, table []int, block, step int, w, y []float32, yRow, yCol int, _, _ []float32,
 ) {
-	if cols == 0 {
+	if cols == 0 || size != 3 {
+		depthwiseBandGeneric(size, blocks, rows, cols, x, table, block, step, w, y, yRow, yCol)
 		return
 	}
 	for b := range blocks {
@@ -37,10 +38,11 @@ func depthwiseBand(
 }
 
 func depthwiseBandSums(
-	blocks, rows, cols int, x []float32, table []int, block, step int, dy []float32, dyTable []int, dyBlock int,
+	size, blocks, rows, cols int, x []float32, table []int, block, step int, dy []float32, dyTable []int, dyBlock int,
 	sums, _ []float32,
 ) {
-	if cols == 0 {
+	if cols == 0 || size != 3 {
+		depthwiseBandSumsGeneric(size, blocks, rows, cols, x, table, block, step, dy, dyTable, dyBlock, sums)
 		return
 	}
 	for b := range blocks {

@@ -241,81 +241,6 @@ func stream(x, y []float32) {
 	streamAVX2(x, y)
 }
 
-// bandWidth is how many of c channels a band has beside each other: with AVX-512 a register's, where all blocks have as many.
-func bandWidth(c int) int {
-	if chosen == avx512 && c%(2*bandLanes) == 0 {
-		return 2 * bandLanes
-	}
-	return bandLanes
-}
-
-func normBand(cols, n, stride int, x []float32, s []strip, act Activation, y []float32, block int) {
-	if chosen == generic {
-		normBandGeneric(cols, n, stride, x, s, act, y, block)
-		return
-	}
-	if bandWidth(n) > bandLanes {
-		normBandAVX512(cols, n, stride, x, &s[0].mean[0], uint8(act), y, block)
-		return
-	}
-	normBandAVX2(cols, n, stride, x, &s[0].mean[0], uint8(act), y, block)
-}
-
-func normBackwardBand(cols, n, stride int, x, dz []float32, s []strip, y []float32, block int) {
-	if chosen == generic {
-		normBackwardBandGeneric(cols, n, stride, x, dz, s, y, block)
-		return
-	}
-	if bandWidth(n) > bandLanes {
-		normBackwardBandAVX512(cols, n, stride, x, dz, &s[0].mean[0], y, block)
-		return
-	}
-	normBackwardBandAVX2(cols, n, stride, x, dz, &s[0].mean[0], y, block)
-}
-
-func depthwiseBand(
-	blocks, rows, cols int, x []float32, table []int, block, step int, w, y []float32, yRow, yCol int, ahead, beside []float32,
-) {
-	if chosen == generic {
-		depthwiseBandGeneric(blocks, rows, cols, x, table, block, step, w, y, yRow, yCol)
-		return
-	}
-	if bandWidth(len(w)/9) > bandLanes {
-		depthwiseBandAVX512(blocks, rows, cols, x, table, block, step, w, y, yRow, yCol, ahead, beside)
-		return
-	}
-	depthwiseBandAVX2(blocks, rows, cols, x, table, block, step, w, y, yRow, yCol, ahead, beside)
-}
-
-func depthwiseBandSums(
-	blocks, rows, cols int, x []float32, table []int, block, step int, dy []float32, dyTable []int, dyBlock int,
-	sums, ahead []float32,
-) {
-	if chosen == generic {
-		depthwiseBandSumsGeneric(blocks, rows, cols, x, table, block, step, dy, dyTable, dyBlock, sums)
-		return
-	}
-	if bandWidth(len(sums)/9) > bandLanes {
-		depthwiseBandSumsAVX512(blocks, rows, cols, x, table, block, step, dy, dyTable, dyBlock, sums, ahead)
-		return
-	}
-	depthwiseBandSumsAVX2(blocks, rows, cols, x, table, block, step, dy, dyTable, dyBlock, sums, ahead)
-}
-
-func depthwiseBandSpread(
-	blocks, rows, cols int, x []float32, table []int, block int, w, y []float32, yRow, yCol int, ahead, beside []float32,
-) {
-	if chosen == generic {
-		depthwiseBandSpreadGeneric(blocks, rows, cols, x, table, block, w, y, yRow, yCol)
-		return
-	}
-	if bandWidth(len(w)/9) > bandLanes {
-		depthwiseBandSpreadAVX512(blocks, rows, cols, x, table, block, w, y, yRow, yCol, ahead, beside)
-		return
-	}
-	depthwiseBandSpreadAVX2(blocks, rows, cols, x, table, block, w, y, yRow, yCol, ahead, beside)
-}
-
 func activate(act Activation, x, y []float32) {
 	if chosen == generic {
 		activateGeneric(act, x, y)
@@ -449,4 +374,29 @@ func fromFixed32(dst []float32, src []int32, scale float64) {
 		return
 	}
 	fromFixed32AVX2(dst, src, scale)
+}
+
+func largestFixed32(x []int32) uint32 {
+	if chosen == generic {
+		return largestFixed32Generic(x)
+	}
+	var most [8]uint32
+	largestFixed32AVX2(x, &most)
+	return slices.Max(most[:])
+}
+
+func sumSquares(x []float32, sums *[4]float64) {
+	if chosen == generic {
+		sumSquaresGeneric(x, sums)
+		return
+	}
+	sumSquaresAVX2(x, sums)
+}
+
+func copyPanels(rows, panels int, x []float32, ld int, y []float32, beside int) {
+	if chosen == generic {
+		copyPanelsGeneric(rows, panels, x, ld, y, beside)
+		return
+	}
+	copyPanelsAVX2(rows, panels, x[:(rows-1)*ld+panels*tileCols], ld, y[:(panels-1)*beside+rows*tileCols], beside)
 }

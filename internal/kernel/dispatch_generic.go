@@ -206,3 +206,11 @@ func inverseDCT(block *[64]int32, dst []uint8, stride int) { inverseDCTGeneric(b
 func doubleChroma(out, near, far []uint8) { doubleChromaGeneric(out, near, far) }
 
 func fromYCbCr(dst, luma, cb, cr []uint8) { fromYCbCrGeneric(dst, luma, cb, cr) }
+
+func largestFixed32(x []int32) uint32 { return largestFixed32Generic(x) }
+
+func sumSquares(x []float32, sums *[4]float64) { sumSquaresGeneric(x, sums) }
+
+func copyPanels(rows, panels int, x []float32, ld int, y []float32, beside int) {
+	copyPanelsGeneric(rows, panels, x, ld, y, beside)
+}

@@ -19,14 +19,14 @@ func multiplyColumns(
 }
 
 func depthwiseBand(
-	blocks, rows, cols int, x []float32, table []int, block, step int, w, y []float32, yRow, yCol int, _, _ []float32,
+	size, blocks, rows, cols int, x []float32, table []int, block, step int, w, y []float32, yRow, yCol int, _, _ []float32,
 ) {
-	depthwiseBandGeneric(blocks, rows, cols, x, table, block, step, w, y, yRow, yCol)
+	depthwiseBandGeneric(size, blocks, rows, cols, x, table, block, step, w, y, yRow, yCol)
 }
 
 func depthwiseBandSums(
-	blocks, rows, cols int, x []float32, table []int, block, step int, dy []float32, dyTable []int, dyBlock int,
+	size, blocks, rows, cols int, x []float32, table []int, block, step int, dy []float32, dyTable []int, dyBlock int,
 	sums, _ []float32,
 ) {
-	depthwiseBandSumsGeneric(blocks, rows, cols, x, table, block, step, dy, dyTable, dyBlock, sums)
+	depthwiseBandSumsGeneric(size, blocks, rows, cols, x, table, block, step, dy, dyTable, dyBlock, sums)
 }

@@ -138,3 +138,12 @@ func transposeGeneric(depth int, x []float32, ld int, y []float32) {
 		}
 	}
 }
+
+// copyPanelsGeneric copies some rows of x, ld values apart, into neighbouring panels of y, which are `beside` values apart.
+func copyPanelsGeneric(rows, panels int, x []float32, ld int, y []float32, beside int) {
+	for p := range panels {
+		for k := range rows {
+			copy(y[p*beside+k*tileCols:][:tileCols], x[k*ld+p*tileCols:])
+		}
+	}
+}

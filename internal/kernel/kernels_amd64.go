@@ -204,6 +204,16 @@ func depthwiseBandSumsAVX2(blocks int, rows int, cols int, x []float32, table []
 //go:noescape
 func depthwiseBandSpreadAVX2(blocks int, rows int, cols int, x []float32, table []int, block int, w []float32, y []float32, yRow int, yCol int, ahead []float32, beside []float32)
 
+// depthwiseBand5AVX2 is depthwiseBandGeneric for a filter of 5 x 5 and a step of 1, and fetches lines of ahead and beside to the second cache meanwhile.
+//
+//go:noescape
+func depthwiseBand5AVX2(blocks int, rows int, cols int, x []float32, table []int, block int, w []float32, y []float32, yRow int, yCol int, ahead []float32, beside []float32)
+
+// depthwiseBandSums5AVX2 is depthwiseBandSumsGeneric for a filter of 5 x 5 and a step of 1, but sums the even and the odd columns first and adds both to sums, and fetches lines of ahead to the second cache meanwhile.
+//
+//go:noescape
+func depthwiseBandSums5AVX2(blocks int, rows int, cols int, x []float32, table []int, block int, dy []float32, dyTable []int, dyBlock int, sums []float32, ahead []float32)
+
 // normBandAVX512 is normBandGeneric.
 //
 //go:noescape
@@ -228,6 +238,16 @@ func depthwiseBandSumsAVX512(blocks int, rows int, cols int, x []float32, table 
 //
 //go:noescape
 func depthwiseBandSpreadAVX512(blocks int, rows int, cols int, x []float32, table []int, block int, w []float32, y []float32, yRow int, yCol int, ahead []float32, beside []float32)
+
+// depthwiseBand5AVX512 is depthwiseBandGeneric for a filter of 5 x 5 and a step of 1, and fetches lines of ahead and beside to the second cache meanwhile.
+//
+//go:noescape
+func depthwiseBand5AVX512(blocks int, rows int, cols int, x []float32, table []int, block int, w []float32, y []float32, yRow int, yCol int, ahead []float32, beside []float32)
+
+// depthwiseBandSums5AVX512 is depthwiseBandSumsGeneric for a filter of 5 x 5 and a step of 1, but sums the even and the odd columns first and adds both to sums, and fetches lines of ahead to the second cache meanwhile.
+//
+//go:noescape
+func depthwiseBandSums5AVX512(blocks int, rows int, cols int, x []float32, table []int, block int, dy []float32, dyTable []int, dyBlock int, sums []float32, ahead []float32)
 
 // activateAVX2 is activateGeneric.
 //
@@ -453,3 +473,18 @@ func fromYCbCrAVX2(dst []uint8, luma []uint8, cb []uint8, cr []uint8)
 //
 //go:noescape
 func multiplyRowAVX2(x []float32, panels []float32, shift []float32, old []float32, y []float32, act uint8)
+
+// largestFixed32AVX2 overwrites most by eight values, whose largest is that of largestFixed32Generic.
+//
+//go:noescape
+func largestFixed32AVX2(x []int32, most *[8]uint32)
+
+// sumSquaresAVX2 is sumSquaresGeneric.
+//
+//go:noescape
+func sumSquaresAVX2(x []float32, sums *[4]float64)
+
+// copyPanelsAVX2 is copyPanelsGeneric.
+//
+//go:noescape
+func copyPanelsAVX2(rows int, panels int, x []float32, ld int, y []float32, beside int)

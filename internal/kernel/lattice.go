@@ -158,16 +158,18 @@ func panelsOf(cols int) int { return (cols + tileCols - 1) / tileCols }
 
 // pack copies columns first..first+n of the right matrix to panels [n/16][taps*depth][16], with zeros behind the last.
 func (w right) pack(taps []tap, depth, first, n int, panels []float32) {
-	for j := 0; j < n; j += tileCols {
-		cols := min(tileCols, n-j)
-		for _, p := range taps {
-			dst := panels[:depth*tileCols]
-			panels = panels[depth*tileCols:]
-			if w.transposed {
-				packTransposed(dst, w.values[p.filter+(first+j)*w.ld:], w.ld, depth, cols)
-			} else {
-				packRows(dst, w.values[p.filter+first+j:], w.ld, depth, cols)
-			}
+	if n == 0 {
+		return
+	}
+	beside := len(taps) * depth * tileCols
+	for t, p := range taps {
+		dst := panels[t*depth*tileCols:]
+		if !w.transposed {
+			packRows(dst, w.values[p.filter+first:], w.ld, depth, n, beside)
+			continue
+		}
+		for j := 0; j < n; j += tileCols {
+			packTransposed(dst[j/tileCols*beside:], w.values[p.filter+(first+j)*w.ld:], w.ld, depth, min(tileCols, n-j))
 		}
 	}
 }
@@ -191,17 +193,17 @@ func (p *packing) part(i int, ws *Workspace) {
 	p.pack(p.taps, p.depth, p.first+from, to-from, p.panels[from*len(p.taps)*p.depth:])
 }
 
-// packRows copies the first cols values of depth rows.
-func packRows(dst, src []float32, ld, depth, cols int) {
-	if cols == tileCols {
-		for k := range depth {
-			*(*[tileCols]float32)(dst[k*tileCols:]) = *(*[tileCols]float32)(src[k*ld:])
-		}
-		return
+// packRows copies the first cols values of depth rows into panels that are `beside` values apart. It reads a few rows at a time from
+// end to end, an order that the hardware prefetches.
+func packRows(dst, src []float32, ld, depth, cols, beside int) {
+	const rows = 8
+	whole := cols / tileCols
+	for k := 0; k < depth && whole > 0; k += rows {
+		copyPanels(min(rows, depth-k), whole, src[k*ld:], ld, dst[k*tileCols:], beside)
 	}
-	for k := range depth {
-		row := dst[k*tileCols:][:tileCols]
-		clear(row[copy(row, src[k*ld:][:cols]):])
+	for k := 0; k < depth && cols%tileCols > 0; k++ {
+		row := dst[whole*beside+k*tileCols:][:tileCols]
+		clear(row[copy(row, src[k*ld+whole*tileCols:k*ld+cols]):])
 	}
 }
 

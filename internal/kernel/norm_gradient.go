@@ -10,6 +10,7 @@ type NormGradient struct {
 	act    Activation
 	strips []strip
 	x, dz  []float32
+	fixed  bool // FinishFixed has finished it
 }
 
 // begin starts the sums of a norm whose input was x; dz is where the gradient of its output appears.
@@ -22,7 +23,7 @@ func (s *NormGradient) begin(function string, n *Norm, rows, c int, x, dz []floa
 	for i := range s.strips {
 		s.strips[i].sums, s.strips[i].products = [stripWidth]float64{}, [stripWidth]float64{}
 	}
-	s.c, s.act = c, n.act
+	s.c, s.act, s.fixed = c, n.act, false
 	clear(grow(&s.done, max(c/lineWidth, 1)))
 	s.x, s.dz = x[:rows*c], dz[:rows*c]
 }
@@ -129,6 +130,7 @@ func (s *NormGradient) FinishFixed(invStd, dgamma, dbeta []float32) {
 		clear(s.strips[i].slope[:])
 		clear(s.strips[i].offset[:])
 	}
+	s.fixed, s.x = true, s.dz // x is multiplied by 0 now, so it need not come from memory
 }
 
 // Apply overwrites dx, which may be dz, by the gradient of the norm's input.

@@ -71,8 +71,8 @@ func TestDepthwiseLikeGo(t *testing.T) {
 		yCol := blocks * bandLanes
 		yRow := cols * yCol
 		got, want := make([]float32, rows*yRow), make([]float32, rows*yRow)
-		depthwiseBand(blocks, rows, cols, x, table, block, step, w, got, yRow, yCol, nil, nil)
-		depthwiseBandGeneric(blocks, rows, cols, x, table, block, step, w, want, yRow, yCol)
+		depthwiseBand(3, blocks, rows, cols, x, table, block, step, w, got, yRow, yCol, nil, nil)
+		depthwiseBandGeneric(3, blocks, rows, cols, x, table, block, step, w, want, yRow, yCol)
 		what := fmt.Sprintf("%d blocks, %d x %d pixels, step %d", blocks, rows, cols, step)
 		sameBits(t, what, got, want)
 
@@ -81,8 +81,8 @@ func TestDepthwiseLikeGo(t *testing.T) {
 			dyTable[i] = i * cols * bandLanes
 		}
 		sums := slices.Clone(w)
-		depthwiseBandSums(blocks, rows, cols, x, table, block, step, dy, dyTable, rows*cols*bandLanes, sums, nil)
-		depthwiseBandSumsGeneric(blocks, rows, cols, x, table, block, step, dy, dyTable, rows*cols*bandLanes, w)
+		depthwiseBandSums(3, blocks, rows, cols, x, table, block, step, dy, dyTable, rows*cols*bandLanes, sums, nil)
+		depthwiseBandSumsGeneric(3, blocks, rows, cols, x, table, block, step, dy, dyTable, rows*cols*bandLanes, w)
 		sameBits(t, "gradients of "+what, sums, w)
 	}
 }

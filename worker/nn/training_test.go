@@ -310,3 +310,43 @@ func TestFrozenNorms(t *testing.T) {
 		}
 	}
 }
+
+// Frozen stages with frozen norms are computed by inference. The other gradients are those without frozen stages, also after the frozen weights
+// were replaced, as by a checkpoint.
+func TestFrozenStagesAndNorms(t *testing.T) {
+	for _, architecture := range []string{"mobilenet_v3_small", "efficientnet_lite0", "resnet10"} {
+		n, err := nn.New(nn.Config{Architecture: architecture, Width: 1, Size: 64, Channels: 3, Outputs: 3})
+		if err != nil {
+			t.Fatal(err)
+		}
+		s, images := n.NewState(), noise(2*64*64*3)
+		build := func(freeze int, norms bool) (run func() nn.TrainingConfig) {
+			c := nn.TrainingConfig{
+				Batch: 2, Outputs: []nn.Output{nn.Logits}, Freeze: freeze, FreezeNorms: norms,
+				Gradients: make([]float32, len(s.Params)), Statistics: make([]float32, len(s.Buffers)),
+				Loss: func(features, gradients [][]float32) (float64, error) { copy(gradients[0], features[0]); return 0, nil },
+			}
+			training, err := n.NewTraining(s, c)
+			if err != nil {
+				t.Fatal(err)
+			}
+			t.Cleanup(training.Close)
+			return func() nn.TrainingConfig {
+				if err := training.Run(images); err != nil {
+					t.Fatal(err)
+				}
+				return c
+			}
+		}
+		calibrate, whole, frozen := build(0, false), build(0, true), build(3, true)
+		for seed := range uint64(2) {
+			n.Init(s, seed)
+			copy(s.Buffers, calibrate().Statistics)
+			got, want := frozen(), whole()
+			first := slices.IndexFunc(got.Gradients, func(g float32) bool { return g != 0 })
+			if d := testmodel.Distance(got.Gradients[first:], want.Gradients[first:]); first < 1_000 || d > 0.02 || !slices.Equal(got.Statistics, s.Buffers) {
+				t.Errorf("%s, seed %d: the gradients from %d on differ by %g, or the statistics are others", architecture, seed, first, d)
+			}
+		}
+	}
+}

@@ -121,22 +121,19 @@ func loadTaps(w Register) (t taps3) {
 func rowPointers(x, table Register, n int) []GPVirtual {
 	var p []GPVirtual
 	for i := range n {
-		r := GP64()
-		MOVQ(Mem{Base: table, Disp: 8 * i}, r)
-		LEAQ(Mem{Base: x, Index: r, Scale: 4}, r)
-		p = append(p, r)
+		p = append(p, bandRow(x, Mem{Base: table, Disp: 8 * i}))
 	}
 	ADDQ(U32(8*n), table)
 	return p
 }
 
 // slide calls use with each of the pixels that n neighbouring outputs of stride 1 read: output i meets it as tap s.
-func slide(row GPVirtual, n int, use func(x VecVirtual, i, s int)) {
-	for k := range n + 2 {
+func slide(row GPVirtual, n, size int, use func(x VecVirtual, i, s int)) {
+	for k := range n + size - 1 {
 		x := vector()
 		VMOVUPS(Mem{Base: row, Disp: pixelBytes() * k}, x)
 		for i := range n {
-			if s := k - i; s >= 0 && s < 3 {
+			if s := k - i; s >= 0 && s < size {
 				use(x, i, s)
 			}
 		}
@@ -198,7 +195,7 @@ func depthwiseBand() {
 			sums[i] = zero()
 		}
 		for r := range p {
-			slide(p[r], bandUnroll, func(v VecVirtual, i, s int) { VFMADD231PS(v, t[r][s], sums[i]) })
+			slide(p[r], bandUnroll, 3, func(v VecVirtual, i, s int) { VFMADD231PS(v, t[r][s], sums[i]) })
 		}
 		VMOVUPS(sums[0], Mem{Base: to})
 		VMOVUPS(sums[1], Mem{Base: to, Index: yCol, Scale: 1})
@@ -271,7 +268,7 @@ func depthwiseBandSums() {
 			VMOVUPS(Mem{Base: q[0], Disp: pixelBytes() * i}, d[i])
 		}
 		for r := range p {
-			slide(p[r], bandUnroll, func(v VecVirtual, i, s int) { VFMADD231PS(v, d[i], t[r][s]) })
+			slide(p[r], bandUnroll, 3, func(v VecVirtual, i, s int) { VFMADD231PS(v, d[i], t[r][s]) })
 		}
 		advance(append(p[:3:3], q...), U32(bandUnroll*pixelBytes()))
 		SUBQ(U32(bandUnroll), cols)

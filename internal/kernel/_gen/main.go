@@ -67,6 +67,9 @@ func kernel() {
 	pixels()
 	jpeg()
 	multiplyRow()
+	largestFixed32()
+	sumSquares()
+	copyPanels()
 }
 
 // bands are those of depthwise convolutions behind a norm.
@@ -76,6 +79,8 @@ func bands() {
 	depthwiseBand()
 	depthwiseBandSums()
 	depthwiseBandSpread()
+	depthwiseBand5()
+	depthwiseBandSums5()
 }
 
 // norms are those of a batch norm.

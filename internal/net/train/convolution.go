@@ -93,7 +93,7 @@ func (g *tape) convNorm(l *graph.Op) error {
 	z := g.output(l.Out)
 	conv, shape := g.convolution(l), g.shape(l.Out)
 	b := newBatchNorm(l, rows)
-	b.fused = x.route != nowhere && conv.Fused(conv.depthwise) && (x.thin || !conv.depthwise)
+	b.fused = x.route != nowhere && conv.Fused(conv.depthwise, g.train.config.FreezeNorms) && (x.thin || !conv.depthwise)
 	var in *kernel.Norm
 	if x.thin {
 		in = &x.norm.norm

@@ -237,7 +237,11 @@ func (g *tape) forward(to []int) error {
 	if err != nil {
 		return fmt.Errorf("nn: freeze: %w", err)
 	}
-	for i := range layers {
+	first, err := g.prefix(layers, len(frozen))
+	if err != nil {
+		return err
+	}
+	for i := first; i < len(layers); i++ {
 		l := &layers[i]
 		g.frozen = i < len(frozen) || l.Weight == nil && len(l.In) == 1 && g.values[l.In[0]].constant
 		if err := operations[l.Type](g, l); err != nil {

@@ -35,6 +35,14 @@ type pair struct {
 
 const frozenStages = 3
 
+// frozen is how many stages of the student do not learn.
+func (p pair) frozen() int {
+	if p.fineTunes {
+		return frozenStages
+	}
+	return 0
+}
+
 // mobile is a pair that fine-tunes a student. Its teacher only makes up the answers.
 func mobile(architecture string, size int) pair {
 	network := func(architecture string) nn.Config {

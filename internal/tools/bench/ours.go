@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"pupil/allreduce"
+	"pupil/internal/net/graph"
 	"pupil/loss"
 	"pupil/worker/feed"
 	"pupil/worker/nn"
@@ -90,11 +91,15 @@ func firstState(m *models, lanes int) (*train.State, error) {
 		Buffers: append([]float32(nil), m.studentState.Buffers...),
 	}
 	s := &train.State{Network: m.student, Model: model}
+	frozen, err := m.student.Graph().Stages(m.pair.frozen())
+	if err != nil {
+		return nil, err
+	}
 	var groups []optim.Group
 	for _, p := range m.student.Params() {
-		groups = append(groups, optim.Group{Offset: p.Offset, Len: p.Len, Decay: p.Kind == nn.Weight})
+		learns := !slices.ContainsFunc(frozen, func(o graph.Op) bool { return o.Weight != nil && o.Weight.Offset == p.Offset })
+		groups = append(groups, optim.Group{Offset: p.Offset, Len: p.Len, Decay: p.Kind == nn.Weight && learns})
 	}
-	var err error
 	if s.Optimizer, err = optim.New(adamw, len(model.Params), groups); err != nil {
 		return nil, err
 	}

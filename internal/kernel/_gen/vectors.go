@@ -1,0 +1,60 @@
+package main
+
+import (
+	. "github.com/mmcloughlin/avo/build"
+	. "github.com/mmcloughlin/avo/operand"
+)
+
+func largestFixed32() {
+	begin("largestFixed32", "(x []int32, most *[8]uint32)", "largestFixed32AVX2 overwrites most by eight values, whose largest is that of largestFixed32Generic.")
+	most := zero()
+	flat("values", []string{"x"}, "x", func(v lane, at []Mem) {
+		x := vector()
+		v.load(at[0], x)
+		VPABSD(x, x)
+		VPMAXUD(x, most, most)
+	})
+	VMOVDQU(most, Mem{Base: integer("most")})
+	end()
+}
+
+func sumSquares() {
+	begin("sumSquares", "(x []float32, sums *[4]float64)", "sumSquaresAVX2 is sumSquaresGeneric.")
+	x, left, sums := pointer("x"), length("x"), zero()
+	Label("four")
+	SUBQ(U32(4), left)
+	JLT(LabelRef("end"))
+	v := vector()
+	VCVTPS2PD(Mem{Base: x}, v)
+	VMULPD(v, v, v)
+	VADDPD(v, sums, sums)
+	ADDQ(U32(16), x)
+	JMP(LabelRef("four"))
+	Label("end")
+	VMOVUPD(sums, Mem{Base: integer("sums")})
+	end()
+}
+
+func copyPanels() {
+	begin("copyPanels", "(rows, panels int, x []float32, ld int, y []float32, beside int)", "copyPanelsAVX2 is copyPanelsGeneric.")
+	x, y, ld, beside, panels := pointer("x"), pointer("y"), bytes("ld"), bytes("beside"), integer("panels")
+	Label("panel")
+	from, to, rows := GP64(), GP64(), integer("rows")
+	MOVQ(x, from)
+	MOVQ(y, to)
+	Label("row")
+	for at := 0; at < 4*columns; at += 4 * lanes {
+		v := vector()
+		VMOVUPS(Mem{Base: from, Disp: at}, v)
+		VMOVUPS(v, Mem{Base: to, Disp: at})
+	}
+	ADDQ(ld, from)
+	ADDQ(U32(4*columns), to)
+	DECQ(rows)
+	JNZ(LabelRef("row"))
+	ADDQ(U32(4*columns), x)
+	ADDQ(beside, y)
+	DECQ(panels)
+	JNZ(LabelRef("panel"))
+	end()
+}

@@ -1,0 +1,84 @@
+//go:build amd64 && !noasm
+
+package kernel
+
+// bandWidth is how many of c channels a band has beside each other: with AVX-512 a register's, where all blocks have as many.
+func bandWidth(c int) int {
+	if chosen == avx512 && c%(2*bandLanes) == 0 {
+		return 2 * bandLanes
+	}
+	return bandLanes
+}
+
+func normBand(cols, n, stride int, x []float32, s []strip, act Activation, y []float32, block int) {
+	if chosen == generic {
+		normBandGeneric(cols, n, stride, x, s, act, y, block)
+		return
+	}
+	if bandWidth(n) > bandLanes {
+		normBandAVX512(cols, n, stride, x, &s[0].mean[0], uint8(act), y, block)
+		return
+	}
+	normBandAVX2(cols, n, stride, x, &s[0].mean[0], uint8(act), y, block)
+}
+
+func normBackwardBand(cols, n, stride int, x, dz []float32, s []strip, y []float32, block int) {
+	if chosen == generic {
+		normBackwardBandGeneric(cols, n, stride, x, dz, s, y, block)
+		return
+	}
+	if bandWidth(n) > bandLanes {
+		normBackwardBandAVX512(cols, n, stride, x, dz, &s[0].mean[0], y, block)
+		return
+	}
+	normBackwardBandAVX2(cols, n, stride, x, dz, &s[0].mean[0], y, block)
+}
+
+func depthwiseBand(
+	size, blocks, rows, cols int, x []float32, table []int, block, step int, w, y []float32, yRow, yCol int, ahead, beside []float32,
+) {
+	switch wide := bandWidth(len(w)/(size*size)) > bandLanes; {
+	case chosen == generic:
+		depthwiseBandGeneric(size, blocks, rows, cols, x, table, block, step, w, y, yRow, yCol)
+	case size == 5 && wide:
+		depthwiseBand5AVX512(blocks, rows, cols, x, table, block, w, y, yRow, yCol, ahead, beside)
+	case size == 5:
+		depthwiseBand5AVX2(blocks, rows, cols, x, table, block, w, y, yRow, yCol, ahead, beside)
+	case wide:
+		depthwiseBandAVX512(blocks, rows, cols, x, table, block, step, w, y, yRow, yCol, ahead, beside)
+	default:
+		depthwiseBandAVX2(blocks, rows, cols, x, table, block, step, w, y, yRow, yCol, ahead, beside)
+	}
+}
+
+func depthwiseBandSums(
+	size, blocks, rows, cols int, x []float32, table []int, block, step int, dy []float32, dyTable []int, dyBlock int,
+	sums, ahead []float32,
+) {
+	switch wide := bandWidth(len(sums)/(size*size)) > bandLanes; {
+	case chosen == generic:
+		depthwiseBandSumsGeneric(size, blocks, rows, cols, x, table, block, step, dy, dyTable, dyBlock, sums)
+	case size == 5 && wide:
+		depthwiseBandSums5AVX512(blocks, rows, cols, x, table, block, dy, dyTable, dyBlock, sums, ahead)
+	case size == 5:
+		depthwiseBandSums5AVX2(blocks, rows, cols, x, table, block, dy, dyTable, dyBlock, sums, ahead)
+	case wide:
+		depthwiseBandSumsAVX512(blocks, rows, cols, x, table, block, step, dy, dyTable, dyBlock, sums, ahead)
+	default:
+		depthwiseBandSumsAVX2(blocks, rows, cols, x, table, block, step, dy, dyTable, dyBlock, sums, ahead)
+	}
+}
+
+func depthwiseBandSpread(
+	blocks, rows, cols int, x []float32, table []int, block int, w, y []float32, yRow, yCol int, ahead, beside []float32,
+) {
+	if chosen == generic {
+		depthwiseBandSpreadGeneric(blocks, rows, cols, x, table, block, w, y, yRow, yCol)
+		return
+	}
+	if bandWidth(len(w)/9) > bandLanes {
+		depthwiseBandSpreadAVX512(blocks, rows, cols, x, table, block, w, y, yRow, yCol, ahead, beside)
+		return
+	}
+	depthwiseBandSpreadAVX2(blocks, rows, cols, x, table, block, w, y, yRow, yCol, ahead, beside)
+}
