@@ -32,6 +32,10 @@ func (a *adamw) Moments() []Moment {
 }
 
 func (a *adamw) Step(params, gradients []float32, step int, rate float64) {
+	a.stepRange(params, gradients, step, rate, 0, len(params))
+}
+
+func (a *adamw) stepRange(params, gradients []float32, step int, rate float64, from, to int) {
 	t := step + 1
 	f := kernel.AdamW{
 		Beta1: float32(a.beta1), Rest1: float32(1 - a.beta1), Beta2: float32(a.beta2), Rest2: float32(1 - a.beta2),
@@ -39,7 +43,7 @@ func (a *adamw) Step(params, gradients []float32, step int, rate float64) {
 		Rise: float32(rate / (1 - power(a.beta1, t))),
 	}
 	for _, group := range a.groups {
-		f.Keep = 1
+		group, f.Keep = group.within(from, to), 1
 		if group.Decay {
 			f.Keep = float32(1 - float64(rate*a.decay))
 		}

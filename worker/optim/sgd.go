@@ -28,8 +28,12 @@ func newSGD(c Config, size int, groups []Group) *sgd {
 func (s *sgd) Moments() []Moment { return []Moment{{Name: "velocity", Values: s.velocity}} }
 
 func (s *sgd) Step(params, gradients []float32, _ int, rate float64) {
+	s.stepRange(params, gradients, rate, 0, len(params))
+}
+
+func (s *sgd) stepRange(params, gradients []float32, rate float64, from, to int) {
 	for _, group := range s.groups {
-		s.update(group, params, gradients, float32(rate), 1)
+		s.update(group.within(from, to), params, gradients, float32(rate), 1)
 	}
 }
 

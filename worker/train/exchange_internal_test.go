@@ -15,7 +15,7 @@ import (
 	"pupil/worker/nn"
 )
 
-// A gradient that is not finite is named, in both wire formats, and reaches neither sum nor ring.
+// A gradient that is not finite is named, in both wire formats, and does not reach the ring.
 func TestGradientNotFinite(t *testing.T) {
 	n, err := nn.New(nn.Config{Architecture: "resnet10_cifar", Width: 0.125, Outputs: 5, Size: 16, Channels: 1})
 	if err != nil {
@@ -30,7 +30,7 @@ func TestGradientNotFinite(t *testing.T) {
 			layout := newLayout(n, 1<<20)
 			e := newExchange(layout, s.Scales)
 			e.begin(s.Scales.exponents())
-			l := &lane{gradients: make([]float32, layout.sizes[0]), statistics: make([]float32, layout.sizes[1]), scratch: e.newScratch(), divide: new(kernel.Workspace).Divide}
+			l := &lane{gradients: make([]float32, layout.sizes[0]), statistics: make([]float32, layout.sizes[1]), divide: new(kernel.Workspace).Divide}
 			if s.Feedback != nil {
 				l.before, l.after = s.Feedback.take(1)
 			}
@@ -45,7 +45,7 @@ func TestGradientNotFinite(t *testing.T) {
 				t.Errorf("format %d, %v: error %v", format, bad, err)
 			}
 			if e.given(1) != 1 {
-				t.Errorf("format %d, %v: it was added", format, bad)
+				t.Errorf("format %d, %v: it was counted", format, bad)
 			}
 			// The lane names the images of its batch, any of which may have caused it.
 			l.trainer = &Trainer{exchange: e, layout: layout}
@@ -84,10 +84,10 @@ func TestPiecesDoNotMatter(t *testing.T) {
 		}
 		layout := newLayout(n, 1<<14)
 		var want [][]int
-		for _, size := range []int{1 << 30, 1, 997} {
+		for _, size := range []int{1 << 30, 1, 2} {
 			e := newExchange(layout, s.Scales)
 			e.begin(s.Scales.exponents())
-			l := &lane{gradients: make([]float32, layout.sizes[0]), statistics: make([]float32, layout.sizes[1]), scratch: e.newScratch()}
+			l := &lane{gradients: make([]float32, layout.sizes[0]), statistics: make([]float32, layout.sizes[1])}
 			l.divide = func(n, _ int, f func(from, to int)) {
 				for from := 0; from < n; from += size {
 					f(from, min(from+size, n))

@@ -28,8 +28,7 @@ type lane struct {
 	gradients, statistics []float32
 	pairs                 []loss.Pair // by head
 	before, after         []float32   // error feedback of the gradients; nil: sums of 32 bits
-	scratch               scratch
-	missing               []int // by bucket: tensors that are not complete yet
+	missing               []int       // by bucket: tensors that are not complete yet
 
 	// of the step
 	ctx       context.Context // of the call that is running; the graph's callbacks have no parameter for it
@@ -66,7 +65,6 @@ func newLane(t *Trainer) (*lane, error) {
 		}
 		l.pairs = append(l.pairs, p)
 	}
-	l.scratch = t.exchange.newScratch()
 	var err error
 	l.training, err = c.Student.NewTraining(t.state.Model, nn.TrainingConfig{
 		Batch: size, Freeze: c.Freeze, FreezeNorms: c.FreezeNorms, Outputs: outputs, Loss: l.criterion,

@@ -14,20 +14,21 @@ func (t *Trainer) update(result *loss.Result, rate float64) (norm float64, satur
 	t.places <- struct{}{} // no lane computes
 	defer func() { <-t.places }()
 	defer t.workspace.Dismiss()
-	t.exchange.result(t.gradients, t.statistics, t.largest, t.saturated, &t.workspace)
+	threads := optim.Threads(t.workspace.Divide)
+	t.exchange.result(t.gradients, t.statistics, t.largest, t.saturated, threads)
 	for i := range t.statistics { // the mean over lanes
 		t.statistics[i] = float32(float64(t.statistics[i]) / float64(t.config.Lanes))
 	}
-	norm = optim.ClipNorm(t.gradients, t.config.ClipNorm)
-	s.Optimizer.Step(s.Model.Params, t.gradients, s.Step, rate)
+	norm = threads.ClipNorm(t.gradients, t.config.ClipNorm)
+	threads.Step(s.Optimizer, s.Model.Params, t.gradients, s.Step, rate)
 	if !t.config.FreezeNorms {
 		t.config.Student.UpdateRunning(s.Model.Buffers, t.statistics)
 	}
 	s.Model.Batches++
-	if err := t.checkUpdated(); err != nil {
+	if err := t.checkUpdated(threads); err != nil {
 		return 0, 0, err
 	}
-	s.Average.Update(s.Model.Params, s.Model.Buffers, s.Step)
+	threads.Average(s.Average, s.Model.Params, s.Model.Buffers, s.Step)
 	s.Loss = result.State
 	if err := s.Scales.update(t.largest, t.saturated, t.layout.params); err != nil {
 		return 0, 0, err
@@ -41,17 +42,17 @@ func (t *Trainer) update(result *loss.Result, rate float64) (norm float64, satur
 }
 
 // checkUpdated looks for the first value of the state that is not finite after an update.
-func (t *Trainer) checkUpdated() error {
+func (t *Trainer) checkUpdated(threads optim.Threads) error {
 	m := t.state.Model
 	for _, x := range []struct {
 		what    string
 		values  []float32
 		tensors []nn.Tensor
 	}{{"weight", m.Params, t.config.Student.Params()}, {"running statistic", m.Buffers, t.config.Student.Buffers()}} {
-		k := nonFinite(x.values)
-		if k < 0 {
+		if norm := threads.Norm(x.values); norm-norm == 0 {
 			continue
 		}
+		k := nonFinite(x.values)
 		for _, tensor := range x.tensors {
 			if k < tensor.Offset+tensor.Len {
 				return fmt.Errorf("%w: %s %s, element %d, after the update; lower optimizer.learning_rate, or look at the images",
