@@ -103,7 +103,7 @@ race: ## the tests of everything concurrent under the race detector, with S3 on 
 
 # What is skipped runs in make test, check, upgrades or partitions.
 .PHONY: e2e
-e2e: build ## clusters whose processes are killed, the whole demo job, the commands of the quick start, stores (MinIO and versitygw), students in onnxruntime, pages in a browser; as root partitions, too
+e2e: build ## clusters whose processes are killed, the whole demo job, the commands of the guides, stores (MinIO and versitygw), students in onnxruntime, pages in a browser; as root partitions, too
 	$(GO) test -count=1 -timeout 40m -tags e2e -skip 'Partitions|Upgrade|Metrics$$|^Test(Job|Specimens|Surface|TooLarge|Large)$$' -v ./internal/tools/testcluster
 	@$(MAKE) upgrades
 	@if test "$$(id -u)" = 0; then $(MAKE) partitions; else echo "not root: partitions are left out"; fi

@@ -1,4 +1,4 @@
-// Package stock names the models that Pupil downloads from the Hugging Face hub unless the user chooses others. docs/few-labels.md compares them.
+// Package stock names the models that Pupil downloads from the Hugging Face hub unless the user chooses others. docs/few-labels.md lists them.
 package stock
 
 import (

@@ -1,4 +1,4 @@
-// Checkbench measures `coordinator check` on stored features. docs/check.md has its tables.
+// Checkbench measures `coordinator check` on stored features. docs/check.md has the results.
 //
 //	worker extract hf://facebook/dinov2-small cats/train --out cats.npy
 //	go run ./internal/tools/checkbench labels cats.npy ...   # finds labels that were changed

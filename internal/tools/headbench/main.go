@@ -1,4 +1,4 @@
-// Headbench measures what unlabelled pictures add to a head that has few labels, on stored features. docs/few-labels.md has its table.
+// Headbench measures what unlabelled pictures add to a head that has few labels, on stored features. docs/few-labels.md has the result.
 //
 //	worker extract MODEL cats/train --out cats.npy
 //	go run ./internal/tools/headbench cats.npy ...

@@ -15,7 +15,7 @@ import (
 func TestLinks(t *testing.T) {
 	const root = "../../.."
 	link := regexp.MustCompile(`\]\(([^)\s]+)\)`)
-	named := regexp.MustCompile(`\bdocs/[a-z]+\.md\b`)
+	named := regexp.MustCompile(`\bdocs/[a-z-]+\.md\b`)
 	found := 0
 	err := filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
 		if err != nil {

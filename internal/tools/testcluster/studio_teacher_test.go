@@ -24,19 +24,25 @@ import (
 // withHub is the environment before TestMain has cut it off from the Hugging Face hub.
 var withHub = os.Environ()
 
+// download puts models into the cache ahead of a command that would give up on a slow hub.
+func download(t *testing.T, models ...stock.Model) {
+	t.Helper()
+	for _, model := range models {
+		cmd := exec.CommandContext(t.Context(), testcluster.Build(t).Worker, "inspect", model.Address())
+		cmd.Env = withHub
+		if out, err := cmd.CombinedOutput(); err != nil {
+			t.Fatalf("%v\n%s", err, out)
+		}
+	}
+}
+
 // TestStudioWithTeacher plays a user who has one unsorted heap, with the real DINOv2 and SigLIP. The heap is some of the example's clothes, or with
 // PICTURES=FOLDER those of a folder with a subfolder for each class. With SHOTS it also trains a student, for its screenshots.
 func TestStudioWithTeacher(t *testing.T) {
 	t.Parallel()
 	heap, project := t.TempDir(), filepath.Join(t.TempDir(), "my pictures")
 	truth := makeHeap(t, heap)
-	for _, model := range []stock.Model{stock.DINOv2, stock.SigLIP} { // the studio would give up on a slow hub
-		fetch := exec.CommandContext(t.Context(), testcluster.Build(t).Worker, "inspect", model.Address())
-		fetch.Env = withHub
-		if out, err := fetch.CombinedOutput(); err != nil {
-			t.Fatalf("%v\n%s", err, out)
-		}
-	}
+	download(t, stock.DINOv2, stock.SigLIP)
 	_, url := startStudioIn(t, withHub, project)
 	page := startBrowser(t)
 

@@ -1,0 +1,152 @@
+//go:build e2e
+
+package testcluster_test
+
+import (
+	"bytes"
+	"maps"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"pupil/internal/featurecache"
+	"pupil/internal/freeport"
+	"pupil/internal/stock"
+	"pupil/internal/tools/testcluster"
+	"pupil/internal/tools/testfile"
+)
+
+// TestGuides runs the commands of the guides as a reader would, with the real models, and compares their output with the samples that the pages show.
+// The images are a few of the example's clothes; [reader.adapt] has the other differences.
+func TestGuides(t *testing.T) {
+	t.Parallel()
+	download(t, stock.DINOv2, stock.SigLIP, stock.Students[0])
+	r := newReader(t)
+	for _, page := range guides {
+		if page == "docs/check.md" {
+			plantFaults(t, filepath.Join(r.folder, "photos"))
+		}
+		t.Run(filepath.Base(page), func(t *testing.T) {
+			steps := stepsOf(string(testfile.Read(t, filepath.Join(testcluster.Root(), page))))
+			r.run(t, steps)
+			for _, s := range steps {
+				if err := s.check(r.outputs[s.commands]); err != nil {
+					t.Error(err)
+				}
+			}
+		})
+	}
+
+	// What the guides claim beyond their samples.
+	all := strings.Join(slices.Collect(maps.Values(r.outputs)), "")
+	if hashes := regexp.MustCompile(`(?m)^weights_sha256 +\w+$`).FindAllString(all, -1); len(hashes) != 2 || hashes[0] != hashes[1] {
+		t.Errorf("the local run and the cluster have %q; want two equal hashes", hashes)
+	}
+	if scores := regexp.MustCompile(`(?m)^right: .* (9\d|100)\.\d%$`).FindAllString(all, -1); len(scores) != 2 {
+		t.Errorf("%q; want 90%% or more, both with few labels and with none", scores)
+	}
+	for _, file := range []string{"few-job/caught.png", "named-job/caught.png", "report.html", "model.tflite", "labelmap.txt", "page/index.html", "student.onnx"} {
+		if _, err := os.Stat(filepath.Join(r.folder, file)); err != nil {
+			t.Error(err)
+		}
+	}
+}
+
+// A reader follows guides, each in a new shell.
+type reader struct {
+	folder      string // the quick start's, in a stand-in for the repository
+	address     string // of the coordinator
+	environment []string
+	outputs     map[string]string // by the commands of the steps that have run
+}
+
+func newReader(t *testing.T) *reader {
+	root, bin := t.TempDir(), filepath.Dir(testcluster.Build(t).Worker)
+	for name, target := range map[string]string{"deploy": filepath.Join(testcluster.Root(), "deploy"), "bin": bin} {
+		if err := os.Symlink(target, filepath.Join(root, name)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	r := &reader{folder: filepath.Join(root, "quick"), address: freeport.Loopback(t), outputs: map[string]string{}}
+	r.environment = append(slices.Clone(withHub), "PATH="+bin+":"+os.Getenv("PATH"), featurecache.FolderVariable+"="+t.TempDir(),
+		"PUPIL_LISTEN="+r.address, "PUPIL_COORDINATOR=http://"+r.address, "PUPIL_NATS_LISTEN="+freeport.Loopback(t), "PUPIL_RAFT="+freeport.Loopback(t))
+	writeImages(t, r.folder)
+	return r
+}
+
+// adapt makes the commands of a guide fit for a test.
+func (r *reader) adapt(commands string) string {
+	for _, change := range [][2]string{
+		{`make build`, "cd .."}, // the programs are built, and the shell starts in the quick start's folder
+		{`photos && (tar .*) photos\nmv photos(.*) new`, "all && $1 all\nmv all$2 other"}, // the reader has images already
+		{`Bengal,Birman,Persian --about '.*'`, "Bag,Sneaker,Trouser --about clothes"},
+		{`--minutes [\d.]+`, "--minutes 10"},     // so that a slow machine makes the same choices
+		{`job\.yaml`, "job.yaml --set epochs=2"}, // and yet is done soon
+		{`127\.0\.0\.1:7070`, r.address},
+	} {
+		commands = regexp.MustCompile(change[0]).ReplaceAllString(commands, change[1])
+	}
+	return commands
+}
+
+// run runs the steps that no earlier guide had, and records their output.
+func (r *reader) run(t *testing.T, steps []step) {
+	const separator = "--- end of a step ---"
+	steps = slices.DeleteFunc(slices.Clone(steps), func(s step) bool { _, ran := r.outputs[s.commands]; return ran })
+	script := "set -eu\n"
+	for _, s := range steps {
+		script += r.adapt(s.commands) + "echo " + separator + "\n"
+	}
+	var output bytes.Buffer
+	cmd := exec.CommandContext(t.Context(), "bash", "-c", script)
+	cmd.Dir, cmd.Env, cmd.Stdout, cmd.Stderr = r.folder, r.environment, &output, &output
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // so that background processes can be stopped if the script fails
+	cmd.WaitDelay = 10 * time.Second
+	if err := cmd.Start(); err != nil {
+		t.Fatal(err)
+	}
+	defer syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL)
+	if err := cmd.Wait(); err != nil {
+		t.Fatalf("%v\n%s\n%s", err, script, &output)
+	}
+	outputs := strings.Split(output.String(), separator+"\n")
+	for i, s := range steps {
+		r.outputs[s.commands] = outputs[i]
+	}
+}
+
+// writeImages writes what the guides expect a reader to have: photos, few, many, sample and new.jpg.
+func writeImages(t *testing.T, folder string) {
+	all := t.TempDir()
+	classes, counts := makeHeap(t, all), map[string]int{}
+	for _, name := range slices.Sorted(maps.Keys(classes)) {
+		class, data := classes[name], testfile.Read(t, filepath.Join(all, name))
+		place := "many"
+		if counts[class]++; counts[class] <= 3 {
+			place = "few/" + class
+		} else if counts[class] > 17 {
+			place = "sample/" + class
+		}
+		testfile.Write(t, filepath.Join(folder, place, name), data)
+		testfile.Write(t, filepath.Join(folder, "photos", class, name), data)
+		testfile.Write(t, filepath.Join(folder, "new.jpg"), data)
+	}
+}
+
+// plantFaults adds a wrong label and a duplicate to each class. The clothes are alike enough to have series already.
+func plantFaults(t *testing.T, photos string) {
+	classes, _ := filepath.Glob(filepath.Join(photos, "*"))
+	for i, class := range classes {
+		images, _ := filepath.Glob(filepath.Join(class, "*"))
+		testfile.Write(t, filepath.Join(class, "copy.png"), testfile.Read(t, images[0]))
+		if err := os.Rename(images[1], filepath.Join(classes[(i+1)%len(classes)], "wrong.png")); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
