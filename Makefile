@@ -1,10 +1,10 @@
-# Everything that is done with this repository. `make help` lists it.
+# Run `make help` for a list of targets.
 
 GO       ?= go
 BIN      := bin
 VERSION  := $(shell git describe --tags --always --dirty 2>/dev/null || echo unknown)
 LDFLAGS  := -s -w -X pupil/internal/version.version=$(VERSION)
-# Tools and other things that tests need are kept here, outside of the tree.
+# Tools and test dependencies are kept here, outside the tree.
 CACHE    ?= $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/pupil
 TOOLS    := $(CACHE)/tools
 GOFUMPT     := $(TOOLS)/gofumpt-v0.12.0
@@ -13,15 +13,15 @@ CYCLONEDX   := $(TOOLS)/cyclonedx-gomod-v1.10.0
 BENCHSTAT   := $(TOOLS)/benchstat-v0.0.0-20260929162123-406019bb8b68
 # The report of the soak test.
 SOAK     ?= $(BIN)/soak.json
-# The programs that make e2e-k8s runs, of the versions that its module names. The API server tells Helm its own.
+# The programs that make e2e-k8s runs, at the versions in its go.mod. The API server must report its version to Helm.
 KUBEVERSION := -X k8s.io/component-base/version.gitVersion=v1.37.2 -X k8s.io/component-base/version.gitMajor=1 -X k8s.io/component-base/version.gitMinor=37
 KUBERNETES  := $(CACHE)/kubernetes-v1.37.2-$(shell cksum deploy/check/cluster/go.sum | cut -d ' ' -f 1)
 
 export CGO_ENABLED ?= 0
-# onnxruntime, a peer in tests and benchmarks, would report its use.
+# onnxruntime, a peer in tests and benchmarks, would otherwise send telemetry.
 export ORT_DISABLE_TELEMETRY := 1
-# One kind of compiled packages for programs and tests: neither compiles for itself what the other has. Both are linked without
-# debug information, so the compiler need not make it. Vet runs once, in make check.
+# Programs and tests use the same flags, so they share compiled packages. Neither is linked with debug information, so the compiler
+# can skip it. Vet runs once, in make lint.
 export GOFLAGS := $(GOFLAGS) -trimpath -gcflags=all=-dwarf=false -vet=off
 # Compilers and linters are faster with more memory.
 ROOMY := GOGC=400
@@ -31,27 +31,27 @@ help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "  make %-13s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
 .PHONY: build
-build: ## both binaries into bin/
+build: ## build both programs into bin/
 	$(GO) build -trimpath -ldflags '$(LDFLAGS)' -o $(BIN)/ ./coordinator ./worker
 
 .PHONY: demo
-demo: build ## train a student on real images, with two workers (about a minute on 2 cores)
+demo: build ## train a student on the example images with two workers
 	$(BIN)/coordinator run deploy/examples/fashion.yaml --workers 2
 
 .PHONY: test
-test: ## the tests of all packages, and a short job with two workers (5 minutes; clusters, faults and stores: make e2e)
+test: ## test all packages, including a short job with two workers
 	@.ci/test $(GO) test -timeout 10m ./...
 
 # How long each fuzzer runs.
 FUZZTIME ?= 30s
 
 .PHONY: fuzz
-fuzz: ## look for inputs that break a decoder, 30 s with each fuzzer (8 minutes; FUZZTIME=5m for longer; make test runs their seeds)
+fuzz: ## run each fuzzer for 30 s (FUZZTIME=5m for longer)
 	@git grep -n '^func Fuzz' -- '*_test.go' | sed 's/^\(.*\)\/[^/]*:func \(Fuzz[A-Za-z0-9]*\).*/\1 \2/' | while read -r package name; do \
 		echo "$$package $$name"; $(GO) test -run '^$$' -fuzz "^$$name\$$" -fuzztime $(FUZZTIME) "./$$package" || exit 1; done
 
 .PHONY: lint
-lint: $(GOFUMPT) $(STATICCHECK) ## the checks that only read: format, vet, staticcheck, shellcheck, ruff, tsc, generated files, licences, other systems
+lint: $(GOFUMPT) $(STATICCHECK) ## check formatting, static analysis, generated files, licences and other platforms
 	@found=$$(git ls-files '*.go' | xargs $(GOFUMPT) -l); test -z "$$found" || { echo "not formatted: $$found; run make format"; exit 1; }
 	.ci/scripts
 	$(ROOMY) $(GO) vet -tags e2e ./...
@@ -65,7 +65,7 @@ NOASM := -tags noasm ./internal/kernel/... ./internal/net/... ./worker/nn/...
 
 # make race runs TestShare with the plain Go kernels.
 .PHONY: check
-check: lint ## make lint, plain-Go kernels, alert rules, the Helm chart, races
+check: lint ## lint, then test the plain Go kernels, alert rules and Helm chart, and look for races
 	$(GO) test -skip '^TestShare$$' $(NOASM)
 	GOARCH=arm64 $(GO) test -exec "$$(.ci/arm64)" -run LikeGo ./internal/kernel
 	rm -rf $(BIN)/scrapes && mkdir -p $(BIN)/scrapes
@@ -78,16 +78,16 @@ check: lint ## make lint, plain-Go kernels, alert rules, the Helm chart, races
 format: $(GOFUMPT) ## format the Go files
 	git ls-files '*.go' | xargs $(GOFUMPT) -w
 
-# The client of Kubernetes is large, and hardly runs: it compiles faster without inlining.
+# The Kubernetes client is large and barely used, and compiles faster without inlining.
 CHART := -gcflags='k8s.io/...=-l -dwarf=false' ./...
 
 .PHONY: chart
-chart: ## the Helm chart, the images, the compose file and the systemd units: rendered, held to rules, run (4 minutes, at the first time)
+chart: ## test the Helm chart, container images, compose file and systemd units
 	@command -v systemd-analyze >/dev/null || .ci/apt systemd
 	cd deploy/check && $(GO) mod tidy -diff && $(ROOMY) $(GO) vet $(CHART) && $(GO) test -count=1 -timeout 15m $(CHART)
 	cd deploy/images && $(GO) mod tidy -diff && $(GO) vet ./... && $(GO) test -count=1 ./...
 
-# The race detector has nothing to find in packages of one goroutine, nor in tests that differ from others only in their numbers.
+# The race detector skips single-goroutine packages, and tests that differ from others only numerically.
 SEQUENTIAL := machine|scaling|audit|authority|cluster|job|recipe|view|archive|labels|location|pickle|safetensors|tfjs|torchfile|weights|plain|table|verdict
 NUMERIC    := ^Test(Learning|OverClustering|LargeIsStored|LargeIsDamaged|Wire16|AverageAndClip|Plateau|PlanDoesNotMatterInAnyKernel)$$
 RACE        = -race -tags e2e $$($(GO) list ./allreduce/... ./storage/... ./worker/feed ./worker/train ./worker/student/... ./worker/agent \
@@ -96,27 +96,27 @@ GCC        := command -v gcc >/dev/null || .ci/apt gcc libc6-dev
 
 # The detector does not see assembly.
 .PHONY: race
-race: ## the tests of everything concurrent under the race detector, with S3 on versitygw (installs gcc where it is missing)
+race: ## test concurrent packages under the race detector (installs gcc)
 	@$(GCC)
 	CGO_ENABLED=1 $(GO) test -timeout 15m -skip 'MinIO|$(NUMERIC)' $(RACE)
 	CGO_ENABLED=1 $(GO) test -race -tags noasm -run 'Share|Divide' ./internal/kernel
 
-# What is skipped runs in make test, check, upgrades or partitions.
+# The skipped tests run in make test, check, upgrades or partitions.
 .PHONY: e2e
-e2e: build ## clusters whose processes are killed, the whole demo job, the commands of the guides, stores (MinIO and versitygw), students in onnxruntime, pages in a browser; as root partitions, too
+e2e: build ## run the end-to-end tests: clusters, faults, S3, guides, exports and web pages (as root, also partitions)
 	$(GO) test -count=1 -timeout 40m -tags e2e -skip 'Partitions|Upgrade|Metrics$$|^Test(Job|Specimens|Surface|TooLarge|Large)$$' -v ./internal/tools/testcluster
 	@$(MAKE) upgrades
 	@if test "$$(id -u)" = 0; then $(MAKE) partitions; else echo "not root: partitions are left out"; fi
 	$(GO) test -count=1 -timeout 20m -tags e2e -run 'MinIO|Versity|Hub' ./storage/s3 ./worker ./worker/model ./internal/tokenizer
 
 .PHONY: stores
-stores: ## install MinIO and versitygw ahead of the tests that need them (built in 10 minutes; in 2 where micromamba can get MinIO)
+stores: ## install MinIO and versitygw for the tests
 	$(GO) run ./internal/tools/teststore/build
 
 COMPILE := $(ROOMY) $(GO) list -export -deps -test >/dev/null
 
 .PHONY: ahead
-ahead: ## install and compile what make e2e and make check need, without running a test
+ahead: ## install and compile what e2e and check need, without running tests
 	for script in node browser opencv heif arm64; do .ci/$$script || exit 1; done
 	$(MAKE) stores
 	$(COMPILE) $(NOASM)
@@ -127,62 +127,62 @@ ahead: ## install and compile what make e2e and make check need, without running
 	CGO_ENABLED=1 $(COMPILE) $(RACE)
 
 .PHONY: upgrades
-upgrades: ## each release's programs and this tree's in one cluster (a shallow clone lacks them); with PUPIL_SOAK=1 in all orders, and back
+upgrades: ## test clusters that mix each release with this tree (needs a full clone; PUPIL_SOAK=1 tries all orders)
 	@if git cat-file -e "$$(grep -om1 '[0-9a-f]\{40\}' internal/tools/testcluster/previous.go)^{commit}"; then \
 		$(GO) test -count=1 -timeout 20m -tags e2e -run Upgrade -v ./internal/tools/testcluster; \
 		else echo "this clone lacks the releases' commits (git fetch --unshallow): upgrades are left out"; fi
 
 .PHONY: e2e-k8s
-e2e-k8s: $(KUBERNETES)/whole ## the Helm chart on a real API server, from the release to an upgrade and back (a minute; built at the first time)
+e2e-k8s: $(KUBERNETES)/whole ## test installing, upgrading and rolling back the chart on a real Kubernetes API server
 	cd deploy/check/cluster && $(GO) mod tidy -diff && $(GO) vet -trimpath ./... && \
 		PUPIL_KUBERNETES=$(KUBERNETES) $(GO) test -trimpath -count=1 ./...
 
 .PHONY: e2e-slurm
-e2e-slurm: ## the sbatch script on two Slurm nodes in network namespaces, through two time limits (2 minutes; needs root, gets Slurm)
+e2e-slurm: ## test the sbatch script on two Slurm nodes (needs root; installs Slurm)
 	@.ci/apt slurmctld slurmd slurm-client munge iproute2 procps
 	$(GO) test -count=1 -tags slurm -run Slurm -v ./internal/tools/testcluster
 
 .PHONY: pictures
-pictures: ## take the pictures of docs/monitoring.md anew, of a run in a browser (5 minutes; gets Chromium)
+pictures: ## retake the screenshots in docs/monitoring.md (installs Chromium)
 	SHOTS=$(CURDIR)/docs $(GO) test -count=1 -timeout 20m -tags e2e -run 'Dash$$' -v ./internal/tools/testcluster
 
 .PHONY: partitions
-partitions: build ## hosts of a cluster are cut off and parted, in network namespaces (2 minutes; needs root, gets iproute2 and nftables)
+partitions: build ## test network partitions (needs root; installs iproute2 and nftables)
 	@.ci/apt iproute2 nftables
 	@if ip netns add pupil-probe; then ip netns del pupil-probe; $(GO) test -count=1 -timeout 20m -tags e2e -run Partitions -v ./internal/tools/testcluster; \
 		else echo "no network namespaces can be made here (in a container?): partitions are left out"; fi
 
 PREFIX ?= /usr/local
 .PHONY: install
-install: build ## the programs with their example, manual and completions into PREFIX (/usr/local)
+install: build ## install the programs, example, manual and completions into PREFIX (/usr/local)
 	deploy/install $(BIN) '$(PREFIX)'
 
 .PHONY: dist
-dist: ## archives for Linux, macOS and Windows, Debian packages and container images, in dist/ (ARCH=amd64: for Linux on that alone, no images; ARCH=windows-amd64)
+dist: ## build archives, Debian packages and container images into dist/ (ARCH=amd64 or windows-amd64 for one platform, without images)
 	deploy/make-dist dist '$(VERSION)' $(ARCH)
 
 .PHONY: release
-release: ## prepare a release, VERSION=v1.2.3: changelog, tag, and in dist/ archives, packages, images, bills of materials, checksums
+release: ## prepare a release (VERSION=v1.2.3): update the changelog, tag the commit and fill dist/
 	deploy/make-release '$(VERSION)'
 
 .PHONY: dist-check
-dist-check: ## make archives and images again, in another folder and without caches: the bytes must be the same (needs a clean tree)
+dist-check: ## check that dist is reproducible (needs a clean tree)
 	.ci/dist '$(VERSION)'
 
 .PHONY: sbom
-sbom: $(CYCLONEDX) ## bills of materials of both programs (CycloneDX JSON), in dist/
+sbom: $(CYCLONEDX) ## write CycloneDX bills of materials into dist/
 	mkdir -p dist
 	for program in coordinator worker; do \
 		$(CYCLONEDX) app -json -licenses -std -noserial -notimestamp -main ./$$program -output dist/$$program.cdx.json . || exit 1; \
 	done
 
 .PHONY: licences
-licences: ## list the licences of all that is linked into the programs, in docs/licences.md
+licences: ## regenerate docs/licences.md
 	$(GO) run ./internal/tools/licences
 
-# A few faults may find nobody to strike, so a few more than 200 are drawn.
+# Some faults may find no process to hit, so slightly more than 200 are scheduled.
 .PHONY: soak
-soak: build ## 200 random faults, one every 10 s, and the quiet run: 80 minutes (report: bin/soak.json; ARGS='--random SEED'); then all of the ring's schedules and all upgrades
+soak: build ## train through 200 random faults (ARGS='--random SEED'), then test all ring schedules and upgrade orders
 	$(BIN)/coordinator chaos deploy/examples/fashion.yaml --workers 3 --coordinators 3 --count 203 --every 10s --fit-steps --report $(SOAK) \
 		--set student.width=0.25 --set dataset.test= --set checkpoint.every=100 --set collapse.used_classes=0 $(ARGS)
 	PUPIL_SOAK=1 $(GO) test -run Schedules ./allreduce/internal/machine
@@ -193,7 +193,7 @@ BENCH ?= .
 BENCHMARK := $(GO) test -run '^$$' -timeout 0
 
 .PHONY: bench
-bench: ## the headline ratios: training steps beside PyTorch that keeps its memory (3 minutes; gets PyTorch)
+bench: ## compare training steps with PyTorch's (installs PyTorch)
 ifneq ($(BENCH),.) # deprecated: make bench BENCH=REGEXP
 	@$(MAKE) --no-print-directory bench-kernels
 else
@@ -201,7 +201,7 @@ else
 endif
 
 .PHONY: bench-kernels
-bench-kernels: $(BENCHSTAT) ## Go's benchmarks of kernels, networks, optimisers and loss, beside plain Go kernels (BENCH='Conv/3x3' for some)
+bench-kernels: $(BENCHSTAT) ## compare the assembly kernels with plain Go (BENCH='Conv/3x3' selects some)
 	mkdir -p $(BIN) && rm -f $(BIN)/plain.txt $(BIN)/assembly.txt
 	for round in 1 2 3 4 5 6; do \
 		PUPIL_KERNEL=generic $(BENCHMARK) -bench '$(BENCH)' -benchtime 20ms ./internal/kernel ./worker/nn ./worker/optim ./loss >>$(BIN)/plain.txt || exit 1; \
@@ -209,49 +209,49 @@ bench-kernels: $(BENCHSTAT) ## Go's benchmarks of kernels, networks, optimisers 
 	$(BENCHSTAT) $(BIN)/plain.txt $(BIN)/assembly.txt
 
 .PHONY: bench-storage
-bench-storage: $(BENCHSTAT) ## import, streaming and checkpoints on MinIO (streaming on versitygw, too), beside minio-go alone and plain copies (2 minutes; builds MinIO at first)
+bench-storage: $(BENCHSTAT) ## measure import, streaming and checkpoints on S3 (installs MinIO)
 	mkdir -p $(BIN) && $(BENCHMARK) -bench '$(BENCH)' -benchtime 3x -count 6 ./storage ./worker/train >$(BIN)/storage.txt
 	$(BENCHSTAT) -col /by $(BIN)/storage.txt
 
 .PHONY: test-torch
-test-torch: ## a network of PyTorch's, opened from its file, computes the same here (gets PyTorch)
+test-torch: ## check that converted PyTorch networks give the same outputs (installs PyTorch)
 	$(GO) test -count=1 -tags torch -run Converted -v ./worker/nn
 
 .PHONY: test-runtimes
-test-runtimes: ## exported files in Python's LiteRT, MediaPipe, ONNX Runtime and OpenCV, by the lines that export prints (gets them)
+test-runtimes: ## run exported files in LiteRT, MediaPipe, ONNX Runtime and OpenCV (installs them)
 	@.ci/apt libgl1 libglib2.0-0 libegl1 libgles2
 	$(GO) test -count=1 -tags runtimes -run Runtimes -v ./worker
 
 .PHONY: bench-torch
-bench-torch: ## steps and inference against PyTorch's, in one run (10 minutes; gets PyTorch; ARGS='--only REGEXP')
+bench-torch: ## compare training and inference with PyTorch (installs it; ARGS='--only REGEXP')
 	$(GO) run -ldflags '$(LDFLAGS)' ./internal/tools/bench $(ARGS)
 
 .PHONY: bench-ring
-bench-ring: ## the all-reduce against gloo's, in one run (15 minutes; gets PyTorch, needs root; ARGS='--only REGEXP')
+bench-ring: ## compare the all-reduce with gloo (needs root; installs PyTorch; ARGS='--only REGEXP')
 	@.ci/apt iproute2
 	$(GO) build -ldflags '$(LDFLAGS)' -o $(CACHE)/ringbench ./internal/tools/ringbench
 	$(CACHE)/ringbench $(ARGS)
 
 .PHONY: bench-student
-bench-student: ## a student in use beside onnxruntime, LiteRT and PyTorch, and worker serve under load (5 minutes; gets them; ARGS='--rounds 3')
+bench-student: ## compare inference with onnxruntime, LiteRT and PyTorch, and load-test worker serve (installs them; ARGS='--rounds 3')
 	$(GO) run -ldflags '$(LDFLAGS)' ./internal/tools/usebench $(ARGS)
 
 .PHONY: bench-teacher
-bench-teacher: ## DINOv2 and SigLIP beside PyTorch, onnxruntime and OpenVINO (5 minutes; gets them and the models; ARGS='--models FOLDER')
+bench-teacher: ## compare DINOv2 and SigLIP with PyTorch, onnxruntime and OpenVINO (downloads them; ARGS='--models FOLDER')
 	$(GO) run -ldflags '$(LDFLAGS)' ./internal/tools/teacherbench $(ARGS)
 
 .PHONY: data
-data: build ## pack the Fashion-MNIST subset anew from the full set
+data: build ## repack the example's subset of Fashion-MNIST
 	deploy/examples/make-data
 
 .PHONY: teacher
-teacher: build ## train the example's teacher anew on the full set (about 7 minutes on 2 cores)
+teacher: build ## retrain the example's teacher (about 7 minutes on 2 cores)
 	deploy/examples/make-teacher
 
 SWEEP := internal/tools/sweep/fashion.yaml
 DATA  := $(if $(PICTURES),,$(CACHE)/fashion-mnist)
 .PHONY: sweep
-sweep: build $(DATA) ## train with each setting of a sweep file (SWEEP=FILE), on folds of your own pictures (PICTURES=FOLDER TEACHER=MODEL): hours; goes on where it was ended
+sweep: build $(DATA) ## train with each setting in SWEEP=FILE, optionally on PICTURES=FOLDER with TEACHER=MODEL (takes hours; resumable)
 	$(GO) run ./internal/tools/sweep $(SWEEP) $(if $(PICTURES),--pictures '$(PICTURES)',--data $(DATA)) --teacher '$(TEACHER)' --folder $(CACHE)/sweep $(ARGS)
 
 $(CACHE)/fashion-mnist: | build

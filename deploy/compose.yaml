@@ -1,12 +1,12 @@
-# Pupil on one host: a coordinator, two workers.
+# Pupil on one host: a coordinator and two workers.
 #
 #   docker compose -f deploy/compose.yaml up --build -d
 #   docker compose -f deploy/compose.yaml cp coordinator:/var/lib/pupil/secrets/token token
 #   bin/coordinator submit job.yaml --token-file token --wait
 #
-# More workers: docker compose -f deploy/compose.yaml up -d --scale worker=4. In jobs, the folder $PUPIL_SHARED (default:
-# shared/ beside this file) is /shared: datasets, teachers and runs are there. It must be writable for user 65532.
-# Only this host reaches the coordinator; the containers speak among themselves on a network of their own, without TLS.
+# For more workers: docker compose -f deploy/compose.yaml up -d --scale worker=4.
+# Datasets, teachers and runs are in $PUPIL_SHARED (default: shared/ next to this file), which jobs see as /shared. User 65532 must
+# be able to write to it. Only this host can reach the coordinator. The containers use a private network, without TLS.
 
 name: pupil
 
@@ -56,7 +56,7 @@ services:
     stop_grace_period: 75s # more than --grace
     scale: 2
     volumes:
-      - worker:/var/lib/pupil/worker:ro # the token to join with, nothing else
+      - worker:/var/lib/pupil/worker:ro # only the worker token
       - ${PUPIL_SHARED:-./shared}:/shared
 
 networks:

@@ -1,4 +1,4 @@
-# The teacher of ages.yaml: trained on labels, of which two of three classes are rare.
+# The teacher of ages.yaml: trained on labels, with two rare classes out of three.
 name: ages-teacher
 seed: 1
 

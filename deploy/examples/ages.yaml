@@ -1,6 +1,5 @@
-# Three classes, as child, adult and old among photographs of people, two of which are rare: a student that learns from the
-# logits of a teacher, with a prior that strengthens the rare classes (prior.mean, in the classes' order: adult, child, old).
-# docs/student.md has the commands around it.
+# An example with two rare classes out of three. The student learns from the teacher's logits, with a prior that favours the rare
+# classes (prior.mean, in class order: adult, child, old). make-ages creates the data and the teacher.
 name: ages
 seed: 1
 

@@ -21,20 +21,20 @@ lanes: 8
 epochs: 10
 
 views:
-  teacher: # mild: the teacher knows much
+  teacher: # mild augmentation
     crop: { scale: [0.9, 1.0], ratio: [0.95, 1.05] }
     flip: 0.5
     rotate: 3
     brightness: 0.1
-  student: # the same kinds, stronger
+  student: # the same operations, stronger
     crop: { scale: [0.7, 1.0], ratio: [0.85, 1.18] }
     flip: 0.5
     rotate: 8
     brightness: 0.3
     occlude: { probability: 0.25, scale: [0.02, 0.15] }
 
-# The default, written out, but for its posterior, which is mixture: mutual information of pooled features in groups of 8
-# channels, and beside it a KL term of the same groups with a weight that stays. What other losses reach: docs/loss.md.
+# Mutual information of pooled features in groups of 8 channels, plus a KL term of constant weight. This is the default loss,
+# except that the default posterior is mixture. docs/loss.md compares the alternatives.
 loss:
   - name: prior_mutual_information
     features: pooled

@@ -1,6 +1,6 @@
 apiVersion: v2
 name: pupil
-description: Distil image models on a cluster of ordinary CPU machines; the student does not depend on the cluster.
+description: Distil image models on a cluster of CPU machines, with the same result on any number of workers.
 type: application
 version: 0.1.0
 appVersion: "0.1.0"

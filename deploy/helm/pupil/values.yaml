@@ -1,55 +1,54 @@
-# Values of the chart. values.schema.json refuses what is not here; docs/kubernetes.md tells how they go together.
+# The chart's values. values.schema.json rejects any others. See also docs/kubernetes.md.
 
 nameOverride: ""
 fullnameOverride: ""
 clusterDomain: cluster.local
 
-# Images, made from deploy/Containerfile. All parts run one build.
+# Images built from deploy/Containerfile. All pods run the same build.
 image:
-  registry: "" # such as registry.example/team; put before every repository
+  registry: "" # such as registry.example/team; prepended to both repositories
   tag: "" # default: the chart's appVersion
   pullPolicy: IfNotPresent
   pullSecrets: [] # names of secrets
   coordinator: pupil/coordinator
   worker: pupil/worker
 
-# Key-value settings for every pod, besides those of its part.
+# Extra labels and annotations for every pod.
 podLabels: {}
 podAnnotations: {}
 
 logLevel: info # debug, info, warn or error
 logFormat: json # json or text
 
-# Token of the cluster, of which the brokers' passwords are made, token with which workers join, token for metrics. Without a
-# secret of yours they are drawn at the installation and kept over upgrades. A secret of yours has the keys token, worker-token
-# and metrics-token.
+# The cluster's token (from which broker passwords are derived), the workers' token and the metrics token. They are generated on
+# install and kept across upgrades, unless you provide a secret with the keys token, worker-token and metrics-token.
 secrets:
   existingSecret: ""
 
-# Certificates. Without secrets of yours an authority and two certificates are made at the installation and kept over
-# upgrades. Secrets of yours have the keys ca.crt, tls.crt and tls.key, as those of cert-manager do.
+# A CA and two certificates are generated on install and kept across upgrades, unless you provide secrets with the keys ca.crt,
+# tls.crt and tls.key, as cert-manager creates them.
 tls:
-  enabled: true # false: everybody on the network can read along and change what is sent
-  existingSecret: "" # of coordinators
+  enabled: true # if false, anyone on the network can read and modify traffic
+  existingSecret: "" # for coordinators
   worker:
-    existingSecret: "" # of workers and commands; default: that of the coordinators, if there is one
-  extraNames: [] # more names in the certificate that is made, such as that of a load balancer
-  days: 3650 # life of the certificates that are made
+    existingSecret: "" # for workers and commands; default: tls.existingSecret, if set
+  extraNames: [] # extra names for the generated certificate, such as a load balancer's
+  days: 3650 # lifetime of generated certificates
 
 coordinators:
   replicas: 3 # 1, 3 or 5
-  # How many the cluster began with, for tools that render the chart without the cluster. Default: what the installation had, or
-  # replicas.
+  # The initial number of coordinators, for tools that render the chart without cluster access. Default: the number at install
+  # time, or replicas.
   founders: null
-  # How the workers' sums go: mesh (straight from worker to worker, also while no coordinator lives), broker, or auto: mesh, with an
-  # external broker broker.
+  # How gradients travel: mesh (directly between workers, even with no coordinator up), broker, or auto (mesh, or broker if
+  # nats.external is set).
   dataPlane: auto
-  workerTimeout: 3s # a worker that is silent for so long is lost
-  electionTimeout: 500ms # a leader that is silent for so long is replaced
+  workerTimeout: 3s # a worker that is silent for this long is considered lost
+  electionTimeout: 500ms # a leader that is silent for this long is replaced
   storage:
-    size: 1Gi # of the log of each
+    size: 1Gi # per coordinator
     className: null # null: the cluster's default
-  antiAffinity: preferred # required: never two on one node; preferred; none
+  antiAffinity: preferred # required (never two on one node), preferred or none
   podDisruptionBudget: true
   service:
     type: ClusterIP
@@ -63,47 +62,47 @@ coordinators:
   affinity: {} # instead of antiAffinity
   priorityClassName: ""
   serviceAccount:
-    annotations: {} # such as those that give a pod a role for S3
+    annotations: {} # for example, to assign an IAM role for S3
   extraArgs: []
   extraEnv: []
 
-# Each coordinator has a broker within it; they carry the messages, and with coordinators.dataPlane broker the sums of the
-# workers. Give the coordinators the CPU and the network for that.
+# Each coordinator embeds a broker. With coordinators.dataPlane: broker it also relays all gradients, so give the coordinators
+# enough CPU and bandwidth.
 nats:
   external:
-    url: "" # such as tls://nats.example:4222; then the coordinators have none
-    existingSecret: "" # with the key broker.json, whose users it knows
-    ports: [4222] # which the network policy opens
+    url: "" # such as tls://nats.example:4222; replaces the embedded brokers
+    existingSecret: "" # with the key broker.json, which holds that server's credentials
+    ports: [4222] # opened by the network policy
 
 workers:
   kind: Deployment # or StatefulSet, whose workers keep their names and, with cache.persistent, their cache
   replicas: 2
-  threads: null # that compute; null: the limit of CPUs
-  graceSeconds: 60 # to finish the step and hand over at the end of a pod; longer than a step takes
+  threads: null # compute threads; null: the CPU limit
+  graceSeconds: 60 # time for a terminating pod to finish its step and hand over; must be longer than a step
   resources:
     requests: {cpu: "2", memory: 1Gi}
     limits: {cpu: "2", memory: 4Gi}
-  cache: # of datasets and weights on S3
-    sizeGB: 10 # 0: none
-    persistent: false # with a StatefulSet
+  cache: # for datasets and weights from S3
+    sizeGB: 10 # 0 disables it
+    persistent: false # requires a StatefulSet
     className: null
   hub: # for models from Hugging Face that submit could not copy into the run's storage
     enabled: false
     existingSecret: "" # with the key token, for gated and private models
     endpoint: "" # of a mirror
-    ports: [443] # which the network policy opens
+    ports: [443] # opened by the network policy
     cache:
-      sizeGB: 10 # of each pod's own
-      existingClaim: "" # ReadWriteMany; instead, one cache that all workers share and that outlives them
-  spot: false # tolerate the nodes that clouds take away at any time
+      sizeGB: 10 # per pod
+      existingClaim: "" # a ReadWriteMany claim, for one persistent cache shared by all workers
+  spot: false # tolerate spot and preemptible nodes
   nodeSelector: {}
   tolerations: []
   affinity: {}
   topologySpreadConstraints: []
   priorityClassName: ""
   podDisruptionBudget:
-    maxUnavailable: null # such as 1 or 25%; null: a drain may take all at once
-  autoscaling: # by the lanes of the runs; needs an adapter that offers pupil_run_lanes as an external metric
+    maxUnavailable: null # such as 1 or 25%; null: a drain may evict all at once
+  autoscaling: # scales with the runs' lanes; needs an adapter that exposes pupil_run_lanes as an external metric
     enabled: false
     minReplicas: 1
     maxReplicas: 8
@@ -118,25 +117,25 @@ workers:
 storage:
   type: bundled # bundled: one MinIO, for trials; s3; volume: a claim that all pods mount
   s3:
-    url: "" # s3://bucket/prefix, below which each run has its folder
+    url: "" # s3://bucket/prefix, under which each run gets a folder
     endpoint: "" # https://host:port; default: AWS
     region: ""
-    existingSecret: "" # with the keys access-key and secret-key; default: the role of the service account
-    ports: [443, 9000] # which the network policy opens; add 80 where an agent on the node gives pods the keys of their role
+    existingSecret: "" # with the keys access-key and secret-key; default: the service account's role
+    ports: [443, 9000] # opened by the network policy; add 80 if a node agent provides role credentials
   volume:
-    existingClaim: "" # ReadWriteMany; runs are in its folder runs, and all of it is under /data in jobs
+    existingClaim: "" # ReadWriteMany; jobs see it as /data, and runs go in /data/runs
   bundled:
     image: minio/minio:RELEASE.2025-09-07T16-13-09Z
     size: 20Gi
     className: null
-    existingSecret: "" # with the keys access-key and secret-key; default: drawn
+    existingSecret: "" # with the keys access-key and secret-key; default: generated
     resources:
       requests: {cpu: 100m, memory: 256Mi}
       limits: {cpu: "1", memory: 1Gi}
 
 networkPolicy:
   enabled: true
-  # Who else may give commands: peers as in a NetworkPolicy. Pods of the release and kubectl port-forward always may.
+  # NetworkPolicy peers that may use the API. The release's pods and kubectl port-forward always can.
   commandsFrom: []
   # Who may read metrics.
   metricsFrom:
@@ -144,10 +143,10 @@ networkPolicy:
 
 # Traces of steps for an OpenTelemetry collector, OTLP over HTTP.
 tracing:
-  endpoint: "" # such as http://collector.observability:4318; none: nothing is traced
-  every: 100 # one of so many steps
-  headers: {existingSecret: "", key: headers} # "name=value,..." to send along, such as a token
-  ports: [4318] # which the network policy opens
+  endpoint: "" # such as http://collector.observability:4318; empty disables tracing
+  every: 100 # trace one step in this many
+  headers: {existingSecret: "", key: headers} # extra headers as "name=value,...", such as authorization=Bearer%20TOKEN
+  ports: [4318] # opened by the network policy
 
 monitoring:
   serviceMonitor:

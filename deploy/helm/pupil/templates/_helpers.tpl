@@ -1,4 +1,4 @@
-{{/* The names of things begin with this. */}}
+{{/* The prefix of all object names. */}}
 {{- define "pupil.name" -}}
 {{- $chart := .Values.nameOverride | default .Chart.Name -}}
 {{- if .Values.fullnameOverride -}}{{ .Values.fullnameOverride | trunc 40 | trimSuffix "-" }}
@@ -7,7 +7,7 @@
 {{- end -}}
 {{- end -}}
 
-{{/* Labels by which selectors find a part: (list . "worker"). They never change. */}}
+{{/* A component's selector labels: (list . "worker"). They never change. */}}
 {{- define "pupil.selector" -}}
 {{- $ := index . 0 -}}
 app.kubernetes.io/name: {{ $.Values.nameOverride | default $.Chart.Name }}
@@ -15,7 +15,7 @@ app.kubernetes.io/instance: {{ $.Release.Name }}
 app.kubernetes.io/component: {{ index . 1 }}
 {{- end -}}
 
-{{/* All labels of a part's objects. */}}
+{{/* All labels of a component's objects. */}}
 {{- define "pupil.labels" -}}
 {{- $ := index . 0 -}}
 {{ include "pupil.selector" . }}
@@ -58,7 +58,7 @@ securityContext:
   seccompProfile: {type: RuntimeDefault}
 {{- end -}}
 
-{{/* Where the pods of a part go: (list . values). */}}
+{{/* Scheduling settings of a component's pods: (list . values). */}}
 {{- define "pupil.placement" -}}
 {{- with .nodeSelector }}
 nodeSelector: {{- toYaml . | nindent 2 }}
@@ -75,7 +75,7 @@ runAsNonRoot: true
 capabilities: {drop: [ALL]}
 {{- end -}}
 
-{{/* Secrets: names, and the files that a part gets of them. */}}
+{{/* The names of the secrets, and the files that a component mounts from them. */}}
 {{- define "pupil.secret" -}}
 {{ .Values.secrets.existingSecret | default (printf "%s-secrets" (include "pupil.name" .)) }}
 {{- end -}}
@@ -96,7 +96,7 @@ capabilities: {drop: [ALL]}
 {{- end -}}
 {{- end -}}
 
-{{/* A name within the cluster: (list . "store"). */}}
+{{/* A cluster-internal DNS name: (list . "store"). */}}
 {{- define "pupil.host" -}}
 {{- $ := index . 0 -}}
 {{ include "pupil.name" $ }}-{{ index . 1 }}.{{ $.Release.Namespace }}.svc.{{ $.Values.clusterDomain }}
@@ -116,7 +116,7 @@ capabilities: {drop: [ALL]}
   secret: {secretName: {{ . }}, defaultMode: 0440}
 {{- end -}}
 
-{{/* A volume of some keys of the secret with the tokens: (list name "secrets" "token" "metrics-token"). */}}
+{{/* A volume with selected keys of the token secret: (list name "secrets" "token" "metrics-token"). */}}
 {{- define "pupil.secretVolume" -}}
 - name: {{ index . 1 }}
   secret:
@@ -188,7 +188,7 @@ capabilities: {drop: [ALL]}
 {{- end }}
 {{- end -}}
 
-{{/* The coordinators that the cluster began with: three at most, later ones join them. */}}
+{{/* The number of founding coordinators, at most three. Later ones join them. */}}
 {{- define "pupil.founders" -}}
 {{- $name := printf "%s-coordinator" (include "pupil.name" .) -}}
 {{- $founders := .Values.coordinators.founders -}}
@@ -198,8 +198,8 @@ capabilities: {drop: [ALL]}
 {{- min 3 (int ($founders | default .Values.coordinators.replicas)) -}}
 {{- end -}}
 
-{{/* "true" if a secret has all keys and is no part of the release: (list $ name key...). Hooks make such secrets, once: what a release contains is written
-again by each rollback, also what was replaced since because it had been stolen. */}}
+{{/* "true" if a secret has all keys and is not part of the release: (list $ name key...). Hooks create such secrets once, because a rollback
+restores everything in a release, including credentials that were rotated after a leak. */}}
 {{- define "pupil.isDrawn" -}}
 {{- $secret := lookup "v1" "Secret" (index . 0).Release.Namespace (index . 1) | default dict -}}
 {{- $drawn := eq (dig "metadata" "annotations" "helm.sh/resource-policy" "" $secret) "keep" -}}
@@ -219,7 +219,7 @@ helm.sh/resource-policy: keep
 {{- mulf (float64 (trimSuffix $unit (toString .))) (float64 (get $units $unit | default 1)) -}}
 {{- end -}}
 
-{{/* The volumes that a StatefulSet makes: (list $ set value claim size class). Kubernetes never changes them. */}}
+{{/* A StatefulSet's volume claim template: (list $ set value claim size class). Kubernetes never changes them. */}}
 {{- define "pupil.claims" -}}
 {{- $ := index . 0 -}}{{- $set := index . 1 -}}{{- $value := index . 2 -}}{{- $claim := index . 3 -}}{{- $size := index . 4 -}}{{- $class := index . 5 | default "" -}}
 {{- range dig "spec" "volumeClaimTemplates" list (lookup "apps/v1" "StatefulSet" $.Release.Namespace $set | default dict) -}}

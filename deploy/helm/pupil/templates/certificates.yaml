@@ -1,4 +1,4 @@
-{{- /* An authority that signs two certificates and is then forgotten. Upgrades keep them. To make new ones, delete both secrets, and upgrade. */ -}}
+{{- /* A throwaway CA signs two certificates. Upgrades keep them; to renew them, delete both secrets and upgrade. */ -}}
 {{- if and .Values.tls.enabled (not .Values.tls.existingSecret) }}
 {{- $name := include "pupil.name" . }}
 {{- $servers := printf "%s-tls" $name }}

@@ -11,7 +11,7 @@ metadata:
   annotations:
     pupil/founders: {{ $founders | quote }}
 data:
-{{- /* One file for each pod: those that the cluster began with know each other, later ones join the first three. */}}
+{{- /* One file per pod. The founders know each other, and later coordinators join the first three. */}}
 {{- $peers := list }}
 {{- $routes := list }}
 {{- $first := list }}
@@ -192,7 +192,7 @@ spec:
         {{- include "pupil.dataVolume" . | nindent 8 }}
   {{- include "pupil.claims" (list . $full "coordinators.storage" "state" $c.storage.size $c.storage.className) | nindent 2 }}
 ---
-# The coordinators and their brokers by their names, also before they are ready: they choose a leader among them first.
+# Names the coordinators and their brokers even before they are ready, because they must first elect a leader.
 apiVersion: v1
 kind: Service
 metadata:
@@ -227,7 +227,7 @@ spec:
     - {name: commands, port: {{ $c.service.port }}, targetPort: commands}
 {{- if $c.podDisruptionBudget }}
 ---
-# One at a time: most of the others stay.
+# Evict one at a time, so that a majority remains.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:

@@ -1,5 +1,5 @@
 {{- if .Values.networkPolicy.enabled }}
-{{- /* Each part reaches what it needs and nothing else. */ -}}
+{{- /* Each component can reach only what it needs. */ -}}
 {{- $name := include "pupil.name" . }}
 {{- $mesh := eq (include "pupil.mesh" .) "true" }}
 {{- $bundled := eq .Values.storage.type "bundled" }}
@@ -105,7 +105,7 @@ spec:
 {{- end }}
 {{- end }}
 
-{{- /* What coordinators and workers both reach: names, a broker from outside, a collector of traces, the storage. */ -}}
+{{- /* Egress for both coordinators and workers: DNS, an external broker, the trace collector and the storage. */ -}}
 {{- define "pupil.egress" -}}
 {{- $ := index . 0 -}}
 - ports: [{port: 53, protocol: UDP}, {port: 53, protocol: TCP}]

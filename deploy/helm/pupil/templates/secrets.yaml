@@ -1,4 +1,4 @@
-{{- /* Drawn at the installation. An upgrade from a chart that had them in the release takes them out of it, and adds keys that were not there. */ -}}
+{{- /* Generated on install. Upgrading from a chart that kept them in the release moves them out of it, and adds missing keys. */ -}}
 {{- if and (not .Values.secrets.existingSecret) (ne (include "pupil.isDrawn" (list . (include "pupil.secret" .) "token" "worker-token" "metrics-token")) "true") }}
 {{- $old := (lookup "v1" "Secret" .Release.Namespace (include "pupil.secret" .)).data | default dict }}
 apiVersion: v1

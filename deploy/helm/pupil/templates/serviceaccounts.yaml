@@ -1,4 +1,4 @@
-{{- /* They have no rights and no token: no pod speaks to Kubernetes. */ -}}
+{{- /* These have no permissions and no token, because no pod calls the Kubernetes API. */ -}}
 {{- $parts := dict "coordinator" .Values.coordinators.serviceAccount.annotations "worker" .Values.workers.serviceAccount.annotations }}
 {{- if eq .Values.storage.type "bundled" }}{{ $_ := set $parts "store" dict }}{{ end }}
 {{- range $part, $annotations := $parts }}

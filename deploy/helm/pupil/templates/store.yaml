@@ -1,7 +1,7 @@
 {{- if eq .Values.storage.type "bundled" }}
 {{- $b := .Values.storage.bundled }}
 {{- $full := printf "%s-store" (include "pupil.name" .) }}
-{{- /* One MinIO with one volume and without TLS: to try the chart out, not to keep anything. */}}
+{{- /* A single MinIO without TLS, for trying out the chart. Do not keep real data in it. */}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:

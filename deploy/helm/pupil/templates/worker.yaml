@@ -167,7 +167,7 @@ spec:
   {{- include "pupil.claims" (list . $full "workers.cache" "cache" (printf "%dG" (add1 (int $w.cache.sizeGB))) $w.cache.className) | nindent 2 }}
 {{- end }}
 ---
-# The workers by their names, for metrics. Nothing else calls them but other workers, by their addresses.
+# Names the workers for metrics scraping. Workers reach each other by address.
 apiVersion: v1
 kind: Service
 metadata:
@@ -194,7 +194,7 @@ spec:
 {{- with $w.autoscaling }}
 {{- if .enabled }}
 ---
-# As many workers as carry the lanes of all runs, lanesPerWorker each.
+# Scales to one worker per lanesPerWorker lanes, over all runs.
 apiVersion: autoscaling/v2
 kind: HorizontalPodAutoscaler
 metadata:

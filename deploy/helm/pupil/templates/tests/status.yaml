@@ -1,4 +1,4 @@
-# helm test: a coordinator answers, over TLS and with the token, so there is a leader.
+# helm test: checks that a coordinator responds over TLS with the token, which requires a leader.
 apiVersion: v1
 kind: Pod
 metadata:
