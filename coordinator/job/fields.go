@@ -116,7 +116,7 @@ func networkFields() []Field {
 		},
 		{
 			Path: "teacher.only", Type: TypeBoolean, Default: "false",
-			Meaning: "[Extract features](operations.md#the-teachers-look) on a cluster without training a student.",
+			Meaning: "[Extract features](operations.md#feature-extraction) on a cluster without training a student.",
 		},
 		{
 			Path: "teacher.store", Type: TypeText, Default: `""`,
