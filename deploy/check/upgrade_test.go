@@ -64,7 +64,7 @@ func TestVolumesKeepTheirSize(t *testing.T) {
 	first := render(t, set+`coordinators: {storage: {size: 1Gi}}}`)
 	for values, want := range map[string]string{
 		set + `coordinators: {storage: {size: 1024Mi}}}`:                     "",
-		set + `coordinators: {storage: {size: 1.5Gi}}}`:                      "coordinators.storage: the StatefulSet try-pupil-coordinator makes volumes of 1Gi",
+		set + `coordinators: {storage: {size: 1.5Gi}}}`:                      "coordinators.storage: the StatefulSet try-pupil-coordinator creates volumes of 1Gi",
 		set + `coordinators: {storage: {className: fast}}}`:                  `kubectl -n learning delete statefulset try-pupil-coordinator --cascade=orphan`,
 		set + `storage: {bundled: {size: 30Gi}}}`:                            `get pvc -o name | grep /data-try-pupil-store-`,
 		`workers: {kind: StatefulSet, cache: {persistent: true, sizeGB: 7}}`: `"storage": "8G"`,

@@ -226,12 +226,12 @@ helm.sh/resource-policy: keep
 {{- $was := .spec.resources.requests.storage -}}
 {{- $wasClass := .spec.storageClassName | default "" -}}
 {{- if or (ne (include "pupil.bytes" $was) (include "pupil.bytes" $size)) (ne $wasClass $class) -}}
-{{- fail (printf `%[1]s: the StatefulSet %[2]s makes volumes of %[3]s (class %[4]q), and Kubernetes does not let that change to %[5]s (class %[6]q).
-Volumes that are there can grow, if their class allows it:
+{{- fail (printf `%[1]s: the StatefulSet %[2]s creates volumes of %[3]s (class %[4]q), and Kubernetes cannot change that to %[5]s (class %[6]q).
+Existing volumes can grow, if their class allows it:
   for claim in $(kubectl -n %[7]s get pvc -o name | grep /%[8]s-%[2]s-); do
     kubectl -n %[7]s patch $claim -p '{"spec": {"resources": {"requests": {"storage": "%[5]s"}}}}'
   done
-Then take away the StatefulSet, but not its pods, and repeat the upgrade, which makes it anew:
+Then delete the StatefulSet, but not its pods, and repeat the upgrade to recreate it:
   kubectl -n %[7]s delete statefulset %[2]s --cascade=orphan` $value $set $was $wasClass $size $class $.Release.Namespace $claim) -}}
 {{- end -}}
 {{- end -}}
