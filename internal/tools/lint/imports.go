@@ -21,7 +21,8 @@ var layers = [][]string{
 	},
 	{"internal/novelty"},
 	{"internal/hub", "internal/net/backend", "internal/net/encode"},
-	{"internal/net/infer", "internal/net/train", "internal/net/onnx", "internal/net/tflite", "internal/net/browser", "internal/net"},
+	{"internal/net/infer"},
+	{"internal/net/train", "internal/net/onnx", "internal/net/tflite", "internal/net/browser", "internal/net"},
 	{
 		"internal/net/quantize", "internal/fewshot", "internal/fileset", "internal/featurecache", "storage/location", "storage/checkpoint", "storage/torchfile", "storage/tfjs",
 		"allreduce/...", "augment/...", "loss/...", "worker/nn/...", "worker/optim", "coordinator/cluster",
