@@ -357,8 +357,16 @@ func toFixed32(dst []int32, src []float32, scale float64, limit int32) (saturate
 	if chosen == generic {
 		return toFixed32Generic(dst, src, scale, limit)
 	}
+	if exactScale(scale) {
+		if roundScaledAVX2(dst, src, float32(scale)); largestFixed32(dst) <= uint32(limit) {
+			return 0
+		}
+	}
 	return toFixed32AVX2(dst, src, scale, limit)
 }
+
+// exactScale reports whether float32 multiplies by a power of two as well as float64 does, for the range of int32. It is twice as fast.
+func exactScale(scale float64) bool { return scale >= 0x1p-90 && scale <= 0x1p90 }
 
 func addFixed32(dst, src []int32) {
 	if chosen == generic {
@@ -371,6 +379,10 @@ func addFixed32(dst, src []int32) {
 func fromFixed32(dst []float32, src []int32, scale float64) {
 	if chosen == generic {
 		fromFixed32Generic(dst, src, scale)
+		return
+	}
+	if exactScale(scale) {
+		scaleIntegersAVX2(dst, src, float32(scale))
 		return
 	}
 	fromFixed32AVX2(dst, src, scale)

@@ -30,11 +30,9 @@ func Gemm(
 		depth := min(blockDepth, k-k0)
 		w := right{values: b[at(k0, 0, ldb, transB):], ld: ldb, transposed: transB}
 		if transA {
-			offsets := grow(&ws.offsets, depth)
-			for i := range offsets {
-				offsets[i] = (k0 + i) * lda
-			}
-			transposedLeft{a, offsets, m}.multiply(w, n, accumulate || k0 > 0, c, ldc, ws)
+			ws.transposed = transposedProduct{a[k0*lda:], c, w, m, n, depth, lda, ldc, accumulate || k0 > 0}
+			ws.divide(&ws.transposed, m/tileRows, m*n*max(depth, elementwise))
+			ws.transposed = transposedProduct{}
 		} else {
 			l := matrix(m, depth, lda, ldc, append(grow(&ws.taps, 1)[:0], tap{}))
 			var e follow
@@ -44,6 +42,23 @@ func Gemm(
 			l.multiply(a[k0:], w, n, e, c, ws)
 		}
 	}
+}
+
+// transposedProduct is a block of Gemm with transA. Goroutines divide the rows of c.
+type transposedProduct struct {
+	a, c                  []float32
+	b                     right
+	m, n, depth, lda, ldc int
+	accumulate            bool
+}
+
+func (p *transposedProduct) part(i int, ws *Workspace) {
+	offsets := grow(&ws.offsets, p.depth)
+	for k := range offsets {
+		offsets[k] = k * p.lda
+	}
+	from, to := share(p.m, tileRows, i, ws.abreast)
+	transposedLeft{p.a[from:], offsets, to - from}.multiply(p.b, p.n, p.accumulate, p.c[from*p.ldc:], p.ldc, ws)
 }
 
 // at is where element (i, j) of a matrix lies.

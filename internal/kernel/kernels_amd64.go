@@ -488,3 +488,13 @@ func sumSquaresAVX2(x []float32, sums *[4]float64)
 //
 //go:noescape
 func copyPanelsAVX2(rows int, panels int, x []float32, ld int, y []float32, beside int)
+
+// roundScaledAVX2 computes dst = round(src * scale). What is beyond int32, and NaN, becomes its least value.
+//
+//go:noescape
+func roundScaledAVX2(dst []int32, src []float32, scale float32)
+
+// scaleIntegersAVX2 computes dst = float32(src) * scale.
+//
+//go:noescape
+func scaleIntegersAVX2(dst []float32, src []int32, scale float32)

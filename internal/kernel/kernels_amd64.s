@@ -88428,3 +88428,125 @@ row:
 	JNZ     panel
 	VZEROUPPER
 	RET
+
+// func roundScaledAVX2(dst []int32, src []float32, scale float32)
+// Requires: AVX
+TEXT ·roundScaledAVX2(SB), NOSPLIT, $0-52
+	VBROADCASTSS scale+48(FP), Y0
+	MOVQ         src_base+24(FP), AX
+	MOVQ         dst_base+0(FP), CX
+	MOVQ         src_len+32(FP), DX
+
+values_by4:
+	CMPQ      DX, $0x00000020
+	JLT       values_by4_end
+	VMOVUPS   (AX), Y1
+	VMULPS    Y0, Y1, Y1
+	VCVTPS2DQ Y1, Y1
+	VMOVUPS   Y1, (CX)
+	VMOVUPS   32(AX), Y1
+	VMULPS    Y0, Y1, Y1
+	VCVTPS2DQ Y1, Y1
+	VMOVUPS   Y1, 32(CX)
+	VMOVUPS   64(AX), Y1
+	VMULPS    Y0, Y1, Y1
+	VCVTPS2DQ Y1, Y1
+	VMOVUPS   Y1, 64(CX)
+	VMOVUPS   96(AX), Y1
+	VMULPS    Y0, Y1, Y1
+	VCVTPS2DQ Y1, Y1
+	VMOVUPS   Y1, 96(CX)
+	ADDQ      $0x00000080, AX
+	ADDQ      $0x00000080, CX
+	SUBQ      $0x00000020, DX
+	JMP       values_by4
+
+values_by4_end:
+values_by1:
+	CMPQ      DX, $0x00000008
+	JLT       values_by1_end
+	VMOVUPS   (AX), Y1
+	VMULPS    Y0, Y1, Y1
+	VCVTPS2DQ Y1, Y1
+	VMOVUPS   Y1, (CX)
+	ADDQ      $0x00000020, AX
+	ADDQ      $0x00000020, CX
+	SUBQ      $0x00000008, DX
+	JMP       values_by1
+
+values_by1_end:
+	TESTQ      DX, DX
+	JZ         values_end
+	MOVQ       $0x00000008, BX
+	SUBQ       DX, BX
+	LEAQ       masks<>+0(SB), DX
+	VMOVUPS    (DX)(BX*4), Y1
+	VMASKMOVPS (AX), Y1, Y2
+	VMULPS     Y0, Y2, Y2
+	VCVTPS2DQ  Y2, Y2
+	VMASKMOVPS Y2, Y1, (CX)
+
+values_end:
+	VZEROUPPER
+	RET
+
+// func scaleIntegersAVX2(dst []float32, src []int32, scale float32)
+// Requires: AVX
+TEXT ·scaleIntegersAVX2(SB), NOSPLIT, $0-52
+	VBROADCASTSS scale+48(FP), Y0
+	MOVQ         src_base+24(FP), AX
+	MOVQ         dst_base+0(FP), CX
+	MOVQ         src_len+32(FP), DX
+
+values_by4:
+	CMPQ      DX, $0x00000020
+	JLT       values_by4_end
+	VMOVUPS   (AX), Y1
+	VCVTDQ2PS Y1, Y1
+	VMULPS    Y0, Y1, Y1
+	VMOVUPS   Y1, (CX)
+	VMOVUPS   32(AX), Y1
+	VCVTDQ2PS Y1, Y1
+	VMULPS    Y0, Y1, Y1
+	VMOVUPS   Y1, 32(CX)
+	VMOVUPS   64(AX), Y1
+	VCVTDQ2PS Y1, Y1
+	VMULPS    Y0, Y1, Y1
+	VMOVUPS   Y1, 64(CX)
+	VMOVUPS   96(AX), Y1
+	VCVTDQ2PS Y1, Y1
+	VMULPS    Y0, Y1, Y1
+	VMOVUPS   Y1, 96(CX)
+	ADDQ      $0x00000080, AX
+	ADDQ      $0x00000080, CX
+	SUBQ      $0x00000020, DX
+	JMP       values_by4
+
+values_by4_end:
+values_by1:
+	CMPQ      DX, $0x00000008
+	JLT       values_by1_end
+	VMOVUPS   (AX), Y1
+	VCVTDQ2PS Y1, Y1
+	VMULPS    Y0, Y1, Y1
+	VMOVUPS   Y1, (CX)
+	ADDQ      $0x00000020, AX
+	ADDQ      $0x00000020, CX
+	SUBQ      $0x00000008, DX
+	JMP       values_by1
+
+values_by1_end:
+	TESTQ      DX, DX
+	JZ         values_end
+	MOVQ       $0x00000008, BX
+	SUBQ       DX, BX
+	LEAQ       masks<>+0(SB), DX
+	VMOVUPS    (DX)(BX*4), Y1
+	VMASKMOVPS (AX), Y1, Y2
+	VCVTDQ2PS  Y2, Y2
+	VMULPS     Y0, Y2, Y2
+	VMASKMOVPS Y2, Y1, (CX)
+
+values_end:
+	VZEROUPPER
+	RET

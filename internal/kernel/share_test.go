@@ -113,6 +113,9 @@ func layerResults(g kernel.Conv, depthwise bool, values []float32, ws *kernel.Wo
 		kernel.ConvForwardNorm(g, x, &before, w, y, &m, ws)
 		kernel.ConvBackwardWeightsNorm(g, x, &before, dy, out("dw alone", taps), ws)
 		kernel.ConvBackwardData(g, dy, w, out("dx alone", len(x)), ws)
+		if g.Pointwise() {
+			kernel.Gemm(true, false, g.C, g.K, rows, x, g.C, dy, g.K, false, out("dw of a linear layer", taps), g.K, ws)
+		}
 		e := kernel.Epilogue{Shift: draw(g.K), Residual: dy, Act: kernel.ReLU}
 		kernel.ConvForwardPacked(g, x, kernel.PackConv(g, w), e, out("frozen", len(y)), ws)
 		if g.Quantizes(kernel.Int16) {

@@ -59,6 +59,7 @@ type Workspace struct {
 	product           product
 	packing           packing
 	sparseProduct     sparseProduct
+	transposed        transposedProduct
 	winograd          winogradTask
 	winogradGradient  winogradGradient
 	depthwiseRows     depthwiseRows

@@ -36,6 +36,7 @@ type attempt struct {
 	reducer Reducer
 	step    uint64 // of the ring
 	lanes   int    // whose parts are due from this worker
+	alone   bool   // the ring has no other worker, so it changes no vector
 	group   *taskGroup
 }
 
@@ -48,13 +49,14 @@ type vector[T number] struct {
 	stripes  []stripe // of mine, in a bucket
 	given    int      // lanes
 	launched *attempt // that sums it over all workers
-	total    []T      // over all lanes of the job
+	total    []T      // over all lanes of the job: mine or sent
+	sent     []T      // the copy of mine that a ring sums in place
 	known    bool
 	ready    chan struct{} // closed when total is known
 }
 
 func newVector[T number](n, stripes int) *vector[T] {
-	return &vector[T]{mine: make([]T, n), stripes: make([]stripe, stripes), total: make([]T, n), ready: make(chan struct{})}
+	return &vector[T]{mine: make([]T, n), stripes: make([]stripe, stripes), ready: make(chan struct{})}
 }
 
 // reset forgets the step before. No call may be under way.
@@ -234,18 +236,21 @@ func launch[T number](e *exchange, v *vector[T], reduce func(ctx context.Context
 	}
 	v.launched = a
 	a.group.run(func(ctx context.Context) error {
-		x := v.total
-		if v.known { // since an earlier generation; the lanes may still read it
-			x = make([]T, len(v.mine))
+		x := v.mine
+		switch {
+		case v.known: // since an earlier generation; the lanes may still read it
+			x = slices.Clone(v.mine)
+		case !a.alone:
+			v.sent = append(v.sent[:0], v.mine...)
+			x = v.sent
 		}
-		copy(x, v.mine)
 		if err := reduce(ctx, a, x); err != nil {
 			return err
 		}
 		if v.known {
 			return v.compare(x)
 		}
-		v.known = true
+		v.total, v.known = x, true
 		close(v.ready)
 		return nil
 	})

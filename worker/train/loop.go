@@ -228,7 +228,7 @@ func (t *Trainer) step(ctx context.Context, part Part) (agreed votes, err error)
 	ring := ringFirst + uint64(step)
 	group := newTaskGroup(ctx)
 	p := t.begin(part.Carried)
-	t.exchange.enter(&attempt{reducer: part.Reducer, step: ring, lanes: max(1, len(part.Carried)), group: group})
+	t.exchange.enter(&attempt{reducer: part.Reducer, step: ring, lanes: max(1, len(part.Carried)), alone: part.Size == 1, group: group})
 	if err := p.wait(group.ctx); err != nil { // some lanes may still compute
 		group.cancel(err)
 		_ = t.exchange.leave() // err again

@@ -70,6 +70,8 @@ func kernel() {
 	largestFixed32()
 	sumSquares()
 	copyPanels()
+	roundScaled()
+	scaleIntegers()
 }
 
 // bands are those of depthwise convolutions behind a norm.

@@ -58,3 +58,30 @@ func copyPanels() {
 	JNZ(LabelRef("panel"))
 	end()
 }
+
+func roundScaled() {
+	begin("roundScaled", "(dst []int32, src []float32, scale float32)",
+		"roundScaledAVX2 computes dst = round(src * scale). What is beyond int32, and NaN, becomes its least value.")
+	scale := broadcast(address("scale"))
+	flat("values", []string{"src", "dst"}, "src", func(v lane, at []Mem) {
+		x := vector()
+		v.load(at[0], x)
+		VMULPS(scale, x, x)
+		VCVTPS2DQ(x, x)
+		v.store(x, at[1])
+	})
+	end()
+}
+
+func scaleIntegers() {
+	begin("scaleIntegers", "(dst []float32, src []int32, scale float32)", "scaleIntegersAVX2 computes dst = float32(src) * scale.")
+	scale := broadcast(address("scale"))
+	flat("values", []string{"src", "dst"}, "src", func(v lane, at []Mem) {
+		x := vector()
+		v.load(at[0], x)
+		VCVTDQ2PS(x, x)
+		VMULPS(scale, x, x)
+		v.store(x, at[1])
+	})
+	end()
+}
