@@ -40,7 +40,9 @@ const lineWidth = 2 * stripWidth
 // Share lets the functions that are given the workspace share their work with other goroutines, up to Dismiss. Each of these
 // puts a value into places meanwhile; where there is no room, the calling goroutine, which is not counted, goes on alone. So
 // places, which several workspaces may have, bounds how many compute. No bit of a result depends on it.
-func (ws *Workspace) Share(places chan struct{}) { ws.places = places }
+func (ws *Workspace) Share(places chan struct{}) {
+	ws.places, ws.polls = places, pollsPerCore*max(min(cap(places), runtime.GOMAXPROCS(0)), 1)
+}
 
 // Dismiss returns when the other goroutines have ended. They come again with the next call that is worth it.
 func (ws *Workspace) Dismiss() {
@@ -102,7 +104,7 @@ func (ws *Workspace) hire() {
 		ws.helpers = append(ws.helpers, free)
 	}
 	free.here.Store(true)
-	ws.others.Go(func() { free.help(&ws.posted, ws.places) })
+	ws.others.Go(func() { free.help(ws) })
 }
 
 // patience is how long a goroutine looks for what it waits for before it sleeps. To be woken takes some 10 us, and 80 us on virtual
@@ -110,46 +112,57 @@ func (ws *Workspace) hire() {
 // keep the processor from the one that it waits for, where other programs compute.
 const patience = 200 * time.Microsecond
 
-// looking is how long somebody has looked for something.
-type looking struct {
-	looks int
-	since time.Time
+// pollsPerCore is how often a goroutine polls between two yields, for each core that may be polling. Polling only reads, but yielding and offering
+// one's place take locks that all goroutines share. This way those locks are taken about as often with 64 cores as with 2.
+const pollsPerCore = 64
+
+// polling is the state of a goroutine that waits without sleeping.
+type polling struct {
+	between int // polls between two yields
+	polls   int
+	since   time.Time
 }
 
-// on tells whether to look again, after other goroutines had their turn: some 200 ns.
-func (l *looking) on() bool {
-	const looks = 16 // between two looks at the clock
-	if l.looks++; l.looks%looks == 1 {
-		if now := time.Now(); l.looks == 1 {
-			l.since = now
-		} else if now.Sub(l.since) > patience {
-			return false
-		}
+// again reports whether to poll once more. Now and then it lets other goroutines run first.
+func (p *polling) again() bool {
+	if p.polls++; !p.yields() {
+		return true
+	}
+	if now := time.Now(); p.since.IsZero() {
+		p.since = now
+	} else if now.Sub(p.since) > patience {
+		return false
 	}
 	runtime.Gosched()
 	return true
 }
 
-// help does parts of the tasks that are posted, until none comes for a while, or somebody waits for the place.
-func (h *helper) help(posted *atomic.Pointer[sharedTask], places chan struct{}) {
+// yields reports whether the last call of again was one that yields.
+func (p *polling) yields() bool { return p.polls%p.between == 0 }
+
+// help does parts of the tasks that the owner posts, until none comes for a while, or somebody waits for the place.
+func (h *helper) help(owner *Workspace) {
 	defer h.here.Store(false)
 	var done *sharedTask
-	for idle := (looking{}); idle.on(); {
-		if e := posted.Load(); e != nil && e != done {
+	for idle := (polling{between: owner.polls}); idle.again(); {
+		if e := owner.posted.Load(); e != nil && e != done {
 			if e.last {
 				break
 			}
 			e.work(h.seat, &h.Workspace)
-			done, idle = e, looking{}
+			done, idle = e, polling{between: owner.polls}
 		}
-		<-places // who waits has it now
+		if !idle.yields() {
+			continue
+		}
+		<-owner.places // who waits has it now
 		select {
-		case places <- struct{}{}:
+		case owner.places <- struct{}{}:
 		default:
 			return
 		}
 	}
-	<-places
+	<-owner.places
 }
 
 // sharedTask is a task that several goroutines may share.
@@ -159,6 +172,7 @@ type sharedTask struct {
 	last    bool   // there is no task, and nobody is needed any more
 	parts   int
 	abreast int
+	polls   int                    // between two yields
 	keep    [][]float32            // of parts that have no sequel yet, in turn
 	queues  []queue                // one for each goroutine; with sequels one for all
 	failure atomic.Pointer[string] // of the first panic
@@ -218,7 +232,7 @@ func (ws *Workspace) together(t task, parts, abreast int) {
 		}
 		return
 	}
-	e := &sharedTask{task: t, sequel: s, parts: parts, abreast: abreast, keep: ws.kept[:ahead*abreast], queues: make([]queue, abreast)}
+	e := &sharedTask{task: t, sequel: s, parts: parts, abreast: abreast, polls: ws.polls, keep: ws.kept[:ahead*abreast], queues: make([]queue, abreast)}
 	e.progress.L = &e.mu
 	if s != nil {
 		e.queues = e.queues[:1]
@@ -307,7 +321,7 @@ func (e *sharedTask) done(parts int) bool {
 
 // await waits until so many parts are finished, and tells whether that will be.
 func (e *sharedTask) await(parts int) bool {
-	for l := (looking{}); l.on(); {
+	for p := (polling{between: e.polls}); p.again(); {
 		if e.done(parts) || e.failure.Load() != nil {
 			return e.failure.Load() == nil
 		}

@@ -45,6 +45,7 @@ type Workspace struct {
 
 	// Of work that several goroutines may share.
 	places  chan struct{} // nil: it is not shared
+	polls   int           // of a waiting goroutine between two yields
 	helpers []*helper     // the others' memory
 	others  sync.WaitGroup
 	posted  atomic.Pointer[sharedTask]
