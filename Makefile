@@ -54,8 +54,8 @@ fuzz: ## run each fuzzer for 30 s (FUZZTIME=5m for longer)
 lint: $(GOFUMPT) $(STATICCHECK) ## check formatting, static analysis, generated files, licences and other platforms
 	@found=$$(git ls-files '*.go' | xargs $(GOFUMPT) -l); test -z "$$found" || { echo "not formatted: $$found; run make format"; exit 1; }
 	.ci/scripts
-	$(ROOMY) $(GO) vet -tags e2e ./...
-	$(ROOMY) $(STATICCHECK) -tags e2e ./...
+	$(ROOMY) $(GO) vet -tags e2e,profile ./...
+	$(ROOMY) $(STATICCHECK) -tags e2e,profile ./...
 	$(GO) mod tidy -diff
 	.ci/generated
 	$(GO) run ./internal/tools/licences --check
@@ -239,6 +239,11 @@ bench-student: ## compare inference with onnxruntime, LiteRT and PyTorch, and lo
 .PHONY: bench-teacher
 bench-teacher: ## compare DINOv2 and SigLIP with PyTorch, onnxruntime and OpenVINO (downloads them; ARGS='--models FOLDER')
 	$(GO) run -ldflags '$(LDFLAGS)' ./internal/tools/teacherbench $(ARGS)
+
+.PHONY: bench-cores
+bench-cores: ## CPU time and serial share of a job's steps, by number of workers and threads (JOB=FILE; ARGS='-runs 1x1,2x1')
+	$(GO) build -tags profile -o $(BIN)/profile/ ./coordinator ./worker
+	$(GO) run ./internal/tools/corebench -coordinator $(BIN)/profile/coordinator $(ARGS) '$(JOB)'
 
 .PHONY: data
 data: build ## repack the example's subset of Fashion-MNIST
