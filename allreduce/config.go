@@ -112,12 +112,11 @@ func (c Config) InFlight() int {
 func (c Config) fits(l Limits) error {
 	var errs []error
 	if need := max(c.ChunkBytes, machine.MaxControl) + HeaderSize; need > l.Message {
-		errs = append(errs, fmt.Errorf("chunks of %d bytes need messages of %d; the link takes %d (NATS: max_payload): "+
-			"lower the chunk bytes or raise that limit", c.ChunkBytes, need, l.Message))
+		errs = append(errs, fmt.Errorf("chunks of %d bytes need messages of %d; the link allows %d (NATS: max_payload): lower the chunk bytes or raise that limit", c.ChunkBytes, need, l.Message))
 	}
 	if need := c.InFlight(); need > l.Pending {
-		errs = append(errs, fmt.Errorf("%d ranks with %d chunks of %d bytes under way can put %d bytes at a rank; "+
-			"the link holds %d: lower the window or the chunk bytes, or raise the pending limit",
+		errs = append(errs, fmt.Errorf("%d ranks with %d chunks of %d bytes in flight can queue %d bytes at one rank, but the link holds %d: "+
+			"lower the window or the chunk bytes, or raise the pending limit",
 			c.Size, c.Window, c.ChunkBytes, need, l.Pending))
 	}
 	return errors.Join(errs...)

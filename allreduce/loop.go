@@ -157,7 +157,7 @@ func (l *loop) leave(ctx context.Context) error {
 // explain adds the link's latest trouble to an error that it may have caused.
 func (l *loop) explain(err error) error {
 	if trouble := l.r.trouble.Load(); trouble != nil {
-		return fmt.Errorf("%w (the link's latest trouble: %w)", err, *trouble)
+		return fmt.Errorf("%w (the link's last error: %w)", err, *trouble)
 	}
 	return err
 }

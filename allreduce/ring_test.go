@@ -261,7 +261,7 @@ func TestAlone(t *testing.T) {
 		t.Errorf("sums %v, %v", v, w)
 	}
 	err = r.ReduceInt32(t.Context(), 4, 3, v)
-	if err == nil || !strings.Contains(err.Error(), "step 5 is committed already") {
+	if err == nil || !strings.Contains(err.Error(), "step 5 is already committed") {
 		t.Errorf("an old step: error %v", err)
 	}
 	ctx, cancel := context.WithCancel(t.Context())
@@ -296,7 +296,7 @@ func TestWrongCalls(t *testing.T) {
 				err  error
 				want string
 			}{
-				{r.ReduceInt32(t.Context(), 1, 0, v), "bucket 0 was started already"},
+				{r.ReduceInt32(t.Context(), 1, 0, v), "bucket 0 was already started"},
 				{r.ReduceInt32(t.Context(), 2, 0, v), "step 1 is not committed"},
 				{r.Commit(t.Context(), 2), "step 1 is not committed"},
 			} {
@@ -332,11 +332,11 @@ func TestConfig(t *testing.T) {
 		}},
 		{narrow, allreduce.Config{Size: 4, Rank: 4}, []string{"rank is 4; of 4 ranks it must be 0 to 3"}},
 		{narrow, allreduce.Config{Size: 4}, []string{
-			"chunks of 524288 bytes need messages of 524352; the link takes 4096",
-			"4 ranks with 8 chunks of 524288 bytes under way can put 33558528 bytes at a rank; the link holds 100000",
+			"chunks of 524288 bytes need messages of 524352; the link allows 4096",
+			"4 ranks with 8 chunks of 524288 bytes in flight can queue 33558528 bytes at one rank, but the link holds 100000",
 		}},
 		{narrow, allreduce.Config{Size: 4, ChunkBytes: 4032, Window: 4}, []string{
-			"can put 131072 bytes at a rank; the link holds 100000",
+			"can queue 131072 bytes at one rank, but the link holds 100000",
 		}},
 	} {
 		_, err := allreduce.New(test.link, test.c)

@@ -124,8 +124,7 @@ func NewScaler(tensors, lanes int) *Scaler {
 // NewScaler16 is NewScaler for Fixed16 and values of a lane up to 1. The error tells of too many lanes.
 func NewScaler16(tensors, lanes int) (*Scaler, error) {
 	if most := Fixed16.MaxLanes(); lanes > most {
-		return nil, fmt.Errorf("scaler: %d lanes leave fewer than 8 bits to each in sums of 16 bits; take %d lanes or "+
-			"fewer, or sums of 32 bits", lanes, most)
+		return nil, fmt.Errorf("scaler: %d lanes leave fewer than 8 bits to each in sums of 16 bits; use %d lanes or fewer, or sums of 32 bits", lanes, most)
 	}
 	s := &Scaler{format: Fixed16, lanes: max(lanes, 1), exponents: make([]int, max(tensors, 0))}
 	for i := range s.exponents {
@@ -237,10 +236,10 @@ func (s *Scaler) UnmarshalJSON(data []byte) error {
 		format = Fixed16
 	}
 	if len(s.exponents) > 0 && format != s.format {
-		return fmt.Errorf("scaler: the state is one of the format %q, which is not that of the job", x.Format)
+		return fmt.Errorf("scaler: the state has the format %q, which differs from the job's", x.Format)
 	}
 	if n := len(s.exponents); n > 0 && (n != len(x.Exponents) || s.lanes != x.Lanes) {
-		return fmt.Errorf("scaler: the state is one of %d tensors and %d lanes; here there are %d tensors and %d lanes",
+		return fmt.Errorf("scaler: the state has %d tensors and %d lanes, but the job has %d tensors and %d lanes",
 			len(x.Exponents), x.Lanes, n, s.lanes)
 	}
 	*s = Scaler{format: format, lanes: x.Lanes, exponents: x.Exponents, needs: x.Needs}

@@ -105,7 +105,7 @@ func TestScaler16Limit(t *testing.T) {
 	}
 	for _, lanes := range []int{allreduce.Fixed16.MaxLanes() + 1, 1 << 40} {
 		_, err := allreduce.NewScaler16(1, lanes)
-		if err == nil || !strings.Contains(err.Error(), "take 258 lanes") {
+		if err == nil || !strings.Contains(err.Error(), "use 258 lanes") {
 			t.Errorf("%d lanes: error %v", lanes, err)
 		}
 	}
@@ -131,7 +131,7 @@ func TestScaler16JSON(t *testing.T) {
 		t.Errorf("%s: %v, limit %d, error %v", data, read.Exponents(), read.Limit(), err)
 	}
 	for state, want := range map[string]string{
-		string(data): `one of the format "fixed16"`,
+		string(data): `has the format "fixed16"`,
 		`{"format":"fixed8","lanes":8,"exponents":[1]}`:    `format is "fixed8"`,
 		`{"format":"fixed16","lanes":259,"exponents":[1]}`: "lanes is 259; it must be 1 to 258",
 	} {

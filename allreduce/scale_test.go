@@ -174,7 +174,7 @@ func TestScalerRefuses(t *testing.T) {
 	for _, test := range []struct{ state, want string }{
 		{`{`, "unexpected end"},
 		{`{"lanes":0,"exponents":[1,2]}`, "lanes is 0"},
-		{`{"lanes":8,"exponents":[1]}`, "1 tensors and 8 lanes; here there are 2"},
+		{`{"lanes":8,"exponents":[1]}`, "1 tensors and 8 lanes, but the job has 2"},
 		{`{"lanes":9,"exponents":[1,2]}`, "2 tensors and 9 lanes"},
 		{`{"lanes":8,"exponents":[1,200]}`, "exponent 1 is 200"},
 		{`{"lanes":8,"exponents":[1,2],"needs":[[1]]}`, "needs 0 has 1 tensors"},

@@ -63,7 +63,7 @@ func (r *Ring) Share(ctx context.Context, step uint64, bucket uint32, state []by
 }
 
 // errNoState tells of a completed Share without a state, because the ring has failed just then.
-var errNoState = errors.New("the ring has failed before the state could be handed over")
+var errNoState = errors.New("the ring failed before the state could be handed over")
 
 // take gets the state out of the machine.
 func (s *sharing) take(m *machine.Machine, bucket uint32) error {

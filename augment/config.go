@@ -80,14 +80,14 @@ func (c Config) Validate() error {
 	fault(c.Channels == 1 || c.Channels == 3, "channels is %d; it must be 1 or 3", c.Channels)
 	fault(c.Resize == 0 || c.Resize >= c.Size && c.Resize <= maxSize,
 		"resize is %d; it must be 0, or at least the size %d and at most %d pixels", c.Resize, c.Size, maxSize)
-	fault(c.Cut == CutEven || c.Resize > 0 && (c.Cut == CutFloor || c.Cut == CutSquash), "cut is %q; it can be floor or squash, and needs resize", c.Cut)
+	fault(c.Cut == CutEven || c.Resize > 0 && (c.Cut == CutFloor || c.Cut == CutSquash), "cut is %q; it must be floor or squash, and requires resize", c.Cut)
 	crop := c.Crop.withDefaults()
-	fault(c.Resize == 0 || crop.whole() && c.Shift == 0 && c.Flip == 0, "resize is %d, and there is a random crop, shift or flip; leave one out",
+	fault(c.Resize == 0 || crop.whole() && c.Shift == 0 && c.Flip == 0, "resize is %d, which cannot be combined with a random crop, shift or flip; remove one",
 		c.Resize)
 	fault(isRange(crop.Scale, 1), "crop.scale is %v; it must be [low, high] with 0 < low <= high <= 1", crop.Scale)
 	fault(isRange(crop.Ratio, maxRatio), "crop.ratio is %v; it must be [low, high] with 0 < low <= high <= %g",
 		crop.Ratio, maxRatio)
-	fault(c.Shift >= 0 && c.Shift <= 0.5, "shift is %g; it must be a share of the side, 0..0.5", c.Shift)
+	fault(c.Shift >= 0 && c.Shift <= 0.5, "shift is %g; it must be a fraction of the side, 0..0.5", c.Shift)
 	fault(isProbability(c.Flip), "flip is %g; it must be a probability, 0..1", c.Flip)
 	fault(c.Rotate >= 0 && c.Rotate <= 180, "rotate is %g; it must be 0..180 degrees", c.Rotate)
 	fault(c.Brightness >= 0 && c.Brightness <= math.MaxFloat32, "brightness is %g; it must be finite and 0 or more",

@@ -169,7 +169,7 @@ func (f format) size(data []byte) (image.Config, error) {
 // checkScans refuses a JPEG of so many scans that nobody meant a picture.
 func checkScans(data []byte) error {
 	if n, _ := outline(data); n > fast.MaxScans {
-		return fmt.Errorf("it has %d scans, where programs write some ten; save it again", n)
+		return fmt.Errorf("it has %d scans, far more than the usual ten or so; save it again", n)
 	}
 	return nil
 }
@@ -203,7 +203,7 @@ func inWords(err error) error {
 		return fmt.Errorf("%w; save it again, as RGB and without special options", err)
 	}
 	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
-		return fmt.Errorf("the file ends too early: %w", io.ErrUnexpectedEOF)
+		return fmt.Errorf("the file is truncated: %w", io.ErrUnexpectedEOF)
 	}
 	return err
 }
@@ -216,8 +216,7 @@ func reduced(data []byte, width, height int) (*Image, error) {
 	}
 	m, ok := fast.DecodeReduced(data, factor)
 	if !ok {
-		return nil, fmt.Errorf("%w: %d x %d pixels; a JPEG of more than %d million is read when it is baseline and whole: "+
-			"save it again, or make it smaller", ErrTooLarge, width, height, MaxPixels/1_000_000)
+		return nil, fmt.Errorf("%w: %d x %d pixels; a JPEG of more than %d million must be baseline and complete: save it again, or make it smaller", ErrTooLarge, width, height, MaxPixels/1_000_000)
 	}
 	return (*Image)(m), nil
 }
@@ -233,7 +232,7 @@ func (f format) checkSize(width, height, length, allowed int) error {
 	}
 	most = max(most, allowed)
 	if width > most/height {
-		return fmt.Errorf("%w: %d x %d pixels; at most %d million are taken: make it smaller", ErrTooLarge, width, height, most/1_000_000)
+		return fmt.Errorf("%w: %d x %d pixels; the limit is %d million: make it smaller", ErrTooLarge, width, height, most/1_000_000)
 	}
 	if pixels := width * height; pixels > freePixels && pixels/pixelsPerByte > length {
 		return fmt.Errorf("%w: its header claims %d x %d pixels, which a file of %d bytes cannot hold",
@@ -257,7 +256,7 @@ func sniff(data []byte) (format, error) {
 	if what := filetype.Foreign(data); what != "" {
 		return format{}, fmt.Errorf("%w: it starts with % x; %s", ErrFormat, head, what)
 	}
-	return format{}, fmt.Errorf("unknown format: it starts with % x; PNG, JPEG, GIF, BMP, TIFF, WebP, PGM and PPM are read", head)
+	return format{}, fmt.Errorf("unknown format: it starts with % x; the supported formats are PNG, JPEG, GIF, BMP, TIFF, WebP, PGM and PPM", head)
 }
 
 func matches(data []byte, magic string) bool {

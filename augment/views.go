@@ -44,7 +44,7 @@ type Views struct {
 // must be PolicyIndependent; "" stands for it.
 func NewViews(teacher, student *Pipeline, p Policy) (*Views, error) {
 	if student == nil {
-		return nil, errors.New("views: there is no student's view")
+		return nil, errors.New("views: there is no student view")
 	}
 	v := &Views{teacher: teacher, student: student, policy: p}
 	switch p {
@@ -56,7 +56,7 @@ func NewViews(teacher, student *Pipeline, p Policy) (*Views, error) {
 	}
 	if teacher == nil {
 		if v.policy != PolicyIndependent {
-			return nil, fmt.Errorf("views: policy %q needs a teacher's view; without a teacher take %q", p, PolicyIndependent)
+			return nil, fmt.Errorf("views: policy %q requires a teacher view; without a teacher, use %q", p, PolicyIndependent)
 		}
 		return v, nil
 	}

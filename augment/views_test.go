@@ -58,10 +58,10 @@ func TestNewViewsErrors(t *testing.T) {
 		policy           augment.Policy
 		want             string
 	}{
-		{p, nil, augment.PolicyIndependent, "there is no student's view"},
+		{p, nil, augment.PolicyIndependent, "there is no student view"},
 		{p, p, "twin", `unknown policy "twin"; it must be one of independent, nested, same`},
-		{nil, p, augment.PolicyNested, `policy "nested" needs a teacher's view`},
-		{nil, p, augment.PolicySame, `policy "same" needs a teacher's view`},
+		{nil, p, augment.PolicyNested, `policy "nested" requires a teacher view`},
+		{nil, p, augment.PolicySame, `policy "same" requires a teacher view`},
 	} {
 		if _, err := augment.NewViews(c.teacher, c.student, c.policy); err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("error %v, want %q", err, c.want)

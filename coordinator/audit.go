@@ -38,7 +38,7 @@ func auditCommand() *cobra.Command {
 		Args: atMostOne("the name of a run"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if (len(args) == 0) == (folder == "") {
-				return config.Usagef("name either a run of the cluster or, with --folder, one of coordinator run")
+				return config.Usagef("give either the name of a run on the cluster, or a local run with --folder")
 			}
 			var spec *job.Spec
 			var ledger audit.Ledger
@@ -60,7 +60,7 @@ func auditCommand() *cobra.Command {
 			}
 			err = auditRun(cmd, spec, ledger, record, f.json)
 			if errors.Is(err, storage.ErrNotFound) && jobFile == "" {
-				err = fmt.Errorf("%w; if it has moved, name the job file that says where it is now: --job JOB.yaml", err)
+				err = fmt.Errorf("%w; if it has moved, pass --job JOB.yaml with its new location", err)
 			}
 			return err
 		},
@@ -88,7 +88,7 @@ func auditRun(cmd *cobra.Command, spec *job.Spec, l audit.Ledger, record string,
 		printAudit(cmd.OutOrStdout(), r)
 	}
 	if err == nil && !r.ExactlyOnce {
-		return errors.New("the audit has found faults: not every sample was used exactly once")
+		return errors.New("the audit failed: not every sample was used exactly once")
 	}
 	return err
 }
@@ -122,7 +122,7 @@ func ledgerOfFolder(ctx context.Context, folder string) (*job.Spec, audit.Ledger
 	}
 	data, err := storage.ReadAll(ctx, b, wire.RecordName, api.MaxBody)
 	if errors.Is(err, storage.ErrNotFound) {
-		return nil, none, config.Usagef("--folder: %s holds no run: there is no %s", folder, wire.RecordName)
+		return nil, none, config.Usagef("--folder: %s is not a run: %s is missing", folder, wire.RecordName)
 	}
 	if err != nil {
 		return nil, none, err

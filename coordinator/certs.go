@@ -102,7 +102,7 @@ func certsIssueCommand() *cobra.Command {
 				return err
 			}
 			if len(requests) == 0 {
-				return config.Usagef("say for whom: --host NAME, or --client NAME")
+				return config.Usagef("give at least one --host NAME or --client NAME")
 			}
 			a, _, err := loadAuthority(f.folder)
 			if err != nil {
@@ -129,7 +129,7 @@ func loadAuthority(folder string) (*certificate.Authority, certificate.Pair, err
 		p.Key, err = os.ReadFile(filepath.Join(folder, authorityKey))
 	}
 	if err != nil {
-		return nil, p, config.Usagef("the authority: %w; coordinator certs init makes one, --folder says where it is", err)
+		return nil, p, config.Usagef("certificate authority: %w; create one with coordinator certs init, or point --folder to it", err)
 	}
 	a, err := certificate.LoadAuthority(p)
 	if err != nil {
@@ -148,10 +148,10 @@ func (f *certsFlags) requests() ([]certificate.Request, error) {
 	seen := map[string]bool{"ca": true}
 	add := func(r certificate.Request) error {
 		if r.Name == "" || strings.ContainsAny(r.Name, `/\`) || strings.HasPrefix(r.Name, ".") {
-			return config.Usagef("%q cannot be the name of a file; write --host NAME[,NAME...] or --client NAME", r.Name)
+			return config.Usagef("%q is not a valid file name; use --host NAME[,NAME...] or --client NAME", r.Name)
 		}
 		if seen[r.Name] {
-			return config.Usagef("%q is the name of two certificates, or of the authority's", r.Name)
+			return config.Usagef("the name %q is used twice, or is reserved for the certificate authority", r.Name)
 		}
 		seen[r.Name] = true
 		all = append(all, r)
@@ -189,11 +189,11 @@ func (f *certsFlags) free(names []string) error {
 		for _, end := range []string{".pem", ".key"} {
 			file := filepath.Join(f.folder, n+end)
 			if _, err := os.Lstat(file); !errors.Is(err, os.ErrNotExist) {
-				hint := "--replace replaces it"
+				hint := "use --replace to overwrite it"
 				if n == "ca" {
-					hint = "make the new authority in another folder (--folder); docs/operations.md says how a cluster changes over"
+					hint = "create the new authority in another --folder; docs/operations.md explains how to rotate it"
 				}
-				errs = append(errs, fmt.Errorf("%s is there already; %s", file, hint))
+				errs = append(errs, fmt.Errorf("%s already exists; %s", file, hint))
 			}
 		}
 	}
@@ -268,7 +268,7 @@ func certsShowCommand() *cobra.Command {
 			}
 			for _, s := range all {
 				if time.Now().After(s.NotAfter) {
-					return fmt.Errorf("%s (%s) has expired on %s; issue a new one with coordinator certs issue --replace", s.File, s.Name,
+					return fmt.Errorf("%s (%s) expired on %s; issue a new one with coordinator certs issue --replace", s.File, s.Name,
 						s.NotAfter.Format(time.DateOnly))
 				}
 			}
@@ -285,7 +285,7 @@ func showCertificates(cmd *cobra.Command, folder string, files []string, json bo
 	if len(files) == 0 {
 		files, _ = filepath.Glob(filepath.Join(folder, "*.pem"))
 		if len(files) == 0 {
-			return nil, config.Usagef("there is no certificate in %s; coordinator certs init makes them, --folder says where they are", folder)
+			return nil, config.Usagef("no certificates in %s; create them with coordinator certs init, or point --folder to them", folder)
 		}
 	}
 	void, err := revokedIn(folder)

@@ -30,7 +30,7 @@ func certsRevokeCommand() *cobra.Command {
 			"  coordinator certs revoke 5f0c9a1be2d34f6789aa00bb11cc22dd",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 0 {
-				return config.Usagef("say which: the name of a certificate in %s, a file, or a serial", f.folder)
+				return config.Usagef("give the certificates to revoke: a name in %s, a file, or a serial number", f.folder)
 			}
 			a, p, err := loadAuthority(f.folder)
 			if err != nil {
@@ -74,7 +74,7 @@ func serialOf(a *certificate.Authority, folder, arg string) (*big.Int, error) {
 		}
 		own := all[0] // what follows are those between it and the authority
 		if !a.Issued(own) {
-			return nil, fmt.Errorf("%s: %s was issued by another authority than that of %s, which cannot revoke it", file, own.Subject.CommonName, folder)
+			return nil, fmt.Errorf("%s: %s was not issued by the authority in %s, so it cannot be revoked there", file, own.Subject.CommonName, folder)
 		}
 		return own.SerialNumber, nil
 	}
@@ -85,7 +85,7 @@ func serialOf(a *certificate.Authority, folder, arg string) (*big.Int, error) {
 	digits := strings.ReplaceAll(arg, ":", "")
 	serial, ok := new(big.Int).SetString(digits, 16)
 	if !ok || len(digits) < shortest || serial.Sign() <= 0 || serial.BitLen() > 8*longest {
-		return nil, fmt.Errorf("%q is neither a certificate in %s, nor a file, nor a whole serial in hex; coordinator certs show lists them", arg, folder)
+		return nil, fmt.Errorf("%q is not a certificate in %s, a file, or a full serial number in hex; coordinator certs show lists them", arg, folder)
 	}
 	return serial, nil
 }

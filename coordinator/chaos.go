@@ -134,7 +134,7 @@ func runChaos(cmd *cobra.Command, file string, c chaos.Config, f chaosFlags) err
 			return config.Usagef("--report %s: there is no folder %s", f.report, folder)
 		}
 		if filepath.Clean(f.report) == filepath.Clean(f.quiet) {
-			return config.Usagef("--report would overwrite %s, which --quiet names; give another file", f.report)
+			return config.Usagef("--report would overwrite %s, the input of --quiet; choose another file", f.report)
 		}
 	}
 	switch f.broker {
@@ -166,7 +166,7 @@ func runChaos(cmd *cobra.Command, file string, c chaos.Config, f chaosFlags) err
 			return err
 		}
 	} else if err := os.Mkdir(f.folder, 0o755); err != nil {
-		return config.Usagef("--folder: %w; it must not be there yet", err)
+		return config.Usagef("--folder: %w; it must be a new folder", err)
 	} else if c.Folder, err = filepath.Abs(f.folder); err != nil { // the processes start in other folders
 		return err
 	}
@@ -191,7 +191,7 @@ func runChaos(cmd *cobra.Command, file string, c chaos.Config, f chaosFlags) err
 		r.Folder = ""
 		if c.Storage != "" {
 			if err := c.RemoveRuns(ctx); err != nil {
-				c.Say("the runs are left on the store: " + err.Error())
+				c.Say("the runs remain in the store: " + err.Error())
 			}
 		}
 	}
@@ -219,7 +219,7 @@ func (f chaosFlags) job(file string, c *chaos.Config) (err error) {
 		return nil
 	}
 	if slices.ContainsFunc(f.set, func(o string) bool { return strings.HasPrefix(o, "steps=") || strings.HasPrefix(o, "epochs=") }) {
-		return errors.New("--fit-steps chooses how long the job trains; leave --set steps and epochs out")
+		return errors.New("--fit-steps sets the length of the job; remove --set steps and --set epochs")
 	}
 	refit := func(steps int) (*job.Spec, error) {
 		return job.LoadWith(file, append(slices.Clone(f.set), fmt.Sprintf("steps=%d", steps)))
@@ -245,7 +245,7 @@ func (f chaosFlags) load(cmd *cobra.Command, c chaos.Config) (chaos.Schedule, er
 	if f.schedule != "" {
 		for _, other := range []string{"random", "count", "every", "faults"} {
 			if cmd.Flags().Changed(other) {
-				return chaos.Schedule{}, fmt.Errorf("--%s is for drawn faults; with --schedule the file has them", other)
+				return chaos.Schedule{}, fmt.Errorf("--%s applies only to random faults, not to --schedule", other)
 			}
 		}
 		return chaos.LoadSchedule(f.schedule)
@@ -260,7 +260,7 @@ func (f chaosFlags) load(cmd *cobra.Command, c chaos.Config) (chaos.Schedule, er
 			return chaos.Schedule{}, fmt.Errorf("--faults has %q; the kinds are %s", name, kindNames())
 		}
 		if k == chaos.Part && !c.Netns {
-			return chaos.Schedule{}, errors.New("--faults has part, which needs --netns: on loopback workers alone can be cut off")
+			return chaos.Schedule{}, errors.New("the fault part requires --netns: on loopback, only workers can be cut off")
 		}
 		kinds = append(kinds, k)
 	}

@@ -53,10 +53,10 @@ func TestChaosSteps(t *testing.T) {
 func TestChaosWrongUse(t *testing.T) {
 	file := reported(t, "60")
 	for want, flags := range map[string][]string{
-		"is one of another job":     {"--quiet", file, "--set", "steps=61"},
+		"is of a different job":     {"--quiet", file, "--set", "steps=61"},
 		"no such file":              {"--quiet", file + ".old"},
 		"would overwrite":           {"--quiet", file, "--report", file},
-		"leave --set steps":         {"--fit-steps", "--set", "steps=60"},
+		"remove --set steps":        {"--fit-steps", "--set", "steps=60"},
 		"--broker is \"elsewhere\"": {"--broker", "elsewhere"},
 	} {
 		root := &cobra.Command{Use: "coordinator"}

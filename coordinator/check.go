@@ -48,7 +48,7 @@ func checkCommand() *cobra.Command {
 			"  coordinator check few/ --unlabelled many/ --next 50\n" +
 			"  coordinator check photos/ --model models/resnet50.pth\n" +
 			"  coordinator check photos/ --json | jq -r '.findings[] | select(.kind == \"label\") | .files[0]'",
-		Args: config.Args(1, "a folder of pictures"),
+		Args: config.Args(1, "a folder of images"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			c.Pictures = args[0]
 			return c.run(cmd)
@@ -106,7 +106,7 @@ func (c *checking) run(cmd *cobra.Command) error {
 	}
 	switch {
 	case ctx.Err() != nil:
-		return errors.New("interrupted; the features so far are in the cache")
+		return errors.New("interrupted; the features computed so far are cached")
 	case errors.Is(err, task.ErrUsage):
 		return config.Usage(err)
 	case err != nil:
@@ -124,23 +124,23 @@ func (c *checking) summary(r *check.Result) string {
 		lines = append(lines, "  "+line)
 	}
 	if len(gist) == 0 {
-		lines = append(lines, "  nothing looks wrong")
+		lines = append(lines, "  no problems found")
 	}
 	if outlook := r.Outlook(); outlook != "" {
 		lines = append(lines, outlook)
 	}
 	if next := r.Of(review.Next); len(next) > 0 {
-		lines = append(lines, "Label these next, the most useful first:")
+		lines = append(lines, "Label these next (most useful first):")
 		for _, f := range next {
 			lines = append(lines, "  "+plain.Text(f.Files[0]))
 		}
 	} else if r.Unlabelled > 0 && c.Next == 0 {
-		lines = append(lines, "--next 50 chooses the pictures that are most worth labelling.")
+		lines = append(lines, "Use --next 50 to see which images are most worth labelling.")
 	}
 	if c.page != "" {
-		lines = append(lines, plain.Text(c.page)+" shows the pictures.")
+		lines = append(lines, "Open "+plain.Text(c.page)+" to see the images.")
 	} else if len(gist) > 0 {
-		lines = append(lines, "--html report.html shows the pictures, and --json lists all findings.")
+		lines = append(lines, "Use --html report.html to see the images, or --json to list all findings.")
 	}
 	return strings.Join(lines, "\n") + "\n"
 }

@@ -167,7 +167,7 @@ func verifyCheckpoints() *cobra.Command {
 				}
 			}
 			if damaged > 0 {
-				return fmt.Errorf("%d of %s not whole; a run goes on from the newest that is", damaged, count(len(steps), "checkpoint"))
+				return fmt.Errorf("%d of %s damaged; a run resumes from the newest intact one", damaged, count(len(steps), "checkpoint"))
 			}
 			return nil
 		},
@@ -182,7 +182,7 @@ func stepsOf(cmd *cobra.Command, b storage.Bucket, args []string) ([]int, error)
 	for _, a := range args {
 		step, err := strconv.Atoi(a)
 		if err != nil || step < 0 {
-			return nil, config.Usagef("%q is no step; give a number as `checkpoints list` shows it", a)
+			return nil, config.Usagef("%q is not a step; give a number from `checkpoints list`", a)
 		}
 		steps = append(steps, step)
 	}
@@ -218,7 +218,7 @@ func pruneCheckpoints() *cobra.Command {
 		Args: config.Args(1, runArgument),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if r.Last < 1 || r.Every < 0 || r.Best < 0 || r.Grace < 0 || r.Best > 0 && r.Metric == "" {
-				return config.Usagef("--keep must be at least 1, the other numbers not negative, and --keep-best needs --metric")
+				return config.Usagef("--keep must be at least 1, the other numbers must not be negative, and --keep-best requires --metric")
 			}
 			b, err := openPlace(cmd.Context(), args[0])
 			if err != nil {

@@ -34,7 +34,7 @@ func exportCheckpoint() *cobra.Command {
 			if args[1] == "latest" {
 				m, passed, err := checkpoint.Latest(cmd.Context(), b)
 				for _, f := range passed {
-					fmt.Fprintf(cmd.ErrOrStderr(), "checkpoint of step %d is passed over: %s\n", f.Step, f.Reason)
+					fmt.Fprintf(cmd.ErrOrStderr(), "skipping the checkpoint of step %d: %s\n", f.Step, f.Reason)
 				}
 				if err != nil {
 					return err
@@ -57,7 +57,7 @@ func exportCheckpoint() *cobra.Command {
 				}
 				_, err := local.ExportStudent(cmd.Context(), b, step, storage.Prefix(to, wire.StudentFolder))
 				if errors.Is(err, local.ErrUndescribed) {
-					fmt.Fprintf(cmd.ErrOrStderr(), "the checkpoint is of an older version: there is no config.json, and the weights do not say what made them\n")
+					fmt.Fprintf(cmd.ErrOrStderr(), "the checkpoint is from an older version, so it has no config.json and its weights have no provenance\n")
 					return nil
 				}
 				return err

@@ -46,9 +46,9 @@ func (f *clientFlags) open() (*api.Client, error) {
 		var err error
 		if token, err = control.LoadToken(f.tokenFile, false); err != nil {
 			if errors.Is(err, os.ErrNotExist) {
-				return nil, config.Usagef("the cluster's token: %w; copy it from where a coordinator runs, or give it as PUPIL_TOKEN", err)
+				return nil, config.Usagef("cluster token: %w; copy it from a coordinator's host, or set PUPIL_TOKEN", err)
 			}
-			return nil, config.Usagef("the cluster's token: %w", err)
+			return nil, config.Usagef("cluster token: %w", err)
 		}
 	}
 	c := api.Config{Addresses: f.addresses, Token: token, Patience: f.patience}

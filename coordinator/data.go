@@ -74,7 +74,7 @@ func importCommand() *cobra.Command {
 
 func importData(cmd *cobra.Command, source, dest string, f importFlags) error {
 	if f.side != 0 && f.side < 28 {
-		return config.Usagef("--side is %d; it must be at least 28, the smallest input of a network", f.side)
+		return config.Usagef("--side is %d; it must be at least 28, the smallest input size", f.side)
 	}
 	if f.perClass < 0 || f.shardSize < 1 || f.workers < 0 {
 		return config.Usagef("--per-class is %d, --shard-size %d and --workers %d; they must be at least 0, 1 and 0", f.perClass,
@@ -176,7 +176,7 @@ func importSource(cmd *cobra.Command, src *dataset.Source, dest string, f import
 		fmt.Fprintf(cmd.ErrOrStderr(), "left out: %s\n", plain.Short(r.Origin+": "+r.Reason))
 	}
 	if errors.Is(err, dataset.ErrImage) {
-		err = fmt.Errorf("%w\nmend or remove it and call again, or leave such images out with --keep-going", err)
+		err = fmt.Errorf("%w\nfix or remove it and try again, or skip such images with --keep-going", err)
 	}
 	return done, err
 }

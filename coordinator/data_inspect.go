@@ -99,7 +99,7 @@ func verdict(s *dataset.Summary) error {
 	if len(s.Damaged)+len(s.Broken) == 0 {
 		return nil
 	}
-	return fmt.Errorf("damaged: %s; broken: %s; pack the dataset again, or copy it again from where it is whole",
+	return fmt.Errorf("damaged: %s; broken: %s; pack the dataset again, or restore it from an intact copy",
 		count(len(s.Damaged), "shard"), count(len(s.Broken), "image"))
 }
 

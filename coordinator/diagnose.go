@@ -88,7 +88,7 @@ func (d *diagnosis) write(ctx context.Context, file, run string) (err error) {
 	}
 	to, err := os.OpenFile(file, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o600)
 	if errors.Is(err, os.ErrExist) {
-		return config.Usagef("--out: %w; name another file", err)
+		return config.Usagef("--out: %w; choose another file", err)
 	}
 	if err != nil {
 		return config.Usagef("--out: %w", err)

@@ -42,7 +42,7 @@ func (f *embeddedFlags) add(cmd *cobra.Command) {
 func (f *embeddedFlags) refuse(cmd *cobra.Command) error {
 	for _, name := range []string{"nats-listen", "nats-advertise", "nats-routes", "nats-peers", openBrokerFlag} {
 		if cmd.Flags().Changed(name) {
-			return config.Usagef("--%s is about the broker within this process, and with --nats there is none; give one of the two", name)
+			return config.Usagef("--%s configures the embedded broker, which --nats replaces; use only one of them", name)
 		}
 	}
 	return nil
@@ -97,8 +97,8 @@ func (f *embeddedFlags) route(c serve.Config, own string) (*control.Routes, erro
 		return r, nil
 	}
 	if c.Join && len(c.Peers) == 0 {
-		return nil, fmt.Errorf("a coordinator that joins others needs to know where their brokers are: give their --nats-routes as " +
-			"--nats-peers host:port,..., or a broker that runs by itself with --nats")
+		return nil, fmt.Errorf("a joining coordinator needs the addresses of the other brokers: list their --nats-routes in --nats-peers host:port,..., " +
+			"or use a standalone broker with --nats")
 	}
 	seen := map[string]bool{}
 	for _, p := range c.Peers {
@@ -107,8 +107,8 @@ func (f *embeddedFlags) route(c serve.Config, own string) (*control.Routes, erro
 			continue
 		}
 		if seen[host] || host == own {
-			return nil, fmt.Errorf("several coordinators are on the host %s, so that the places of their brokers do not follow from --peers; "+
-				"give each its --nats-listen and --nats-routes, and all of these as --nats-peers", host)
+			return nil, fmt.Errorf("several coordinators share the host %s, so their brokers' addresses cannot be derived from --peers; "+
+				"give each its own --nats-listen and --nats-routes, and list all routes in --nats-peers", host)
 		}
 		seen[host] = true
 		r.Peers = append(r.Peers, net.JoinHostPort(host, port))

@@ -63,7 +63,7 @@ func TestEmbedded(t *testing.T) {
 		"several on one host": {
 			func(c *serve.Config, _ *embeddedFlags) {
 				c.Peers = []raftlog.Peer{{ID: "a", Address: "127.0.0.1:1"}, {ID: "b", Address: "127.0.0.1:2"}, {ID: "c", Address: "127.0.0.1:3"}}
-			}, place{}, "several coordinators are on the host 127.0.0.1",
+			}, place{}, "several coordinators share the host 127.0.0.1",
 		},
 		"plain": {func(_ *serve.Config, f *embeddedFlags) { f.listen = "10.0.0.1:4222" }, place{}, "--nats-listen: the broker would listen on 10.0.0.1:4222 without TLS"},
 		"plain routes": {

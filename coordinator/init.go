@@ -60,7 +60,7 @@ func initCommand() *cobra.Command {
 			"  coordinator init more-photos/ more --start-from run/student\n" +
 			"  coordinator init photos/ flowers --teacher hf://facebook/dinov2-base\n" +
 			"  coordinator init photos/ flowers --teacher none --start-from none",
-		Args: config.Args(2, "a folder of pictures, and one to make"),
+		Args: config.Args(2, "a folder of images and a new folder for the job"),
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
 			c.Pictures, c.Folder, c.Labels = args[0], args[1], labels.From
 			if c.Columns, err = labels.Columns(); err != nil {
@@ -94,10 +94,10 @@ func initJob(cmd *cobra.Command, c newjob.Config, machines *machineFlags, asJSON
 		return config.Usagef("--minutes is %g; it must be 0.1 to %d", c.Minutes, longest)
 	}
 	if !(c.HoldOut >= 0 && c.HoldOut <= 0.9) {
-		return config.Usagef("--hold-out is %g; it must be a share of the pictures up to 0.9, as 0.1", c.HoldOut)
+		return config.Usagef("--hold-out is %g; it must be a fraction of at most 0.9, such as 0.1", c.HoldOut)
 	}
 	if c.Small && c.Start != "" {
-		return config.Usagef("--small chooses the weights to start from, and so does --start-from; leave out one of the two")
+		return config.Usagef("--small and --start-from both choose the initial weights; use only one of them")
 	}
 	if err := checkWords(&c, cmd.Flags().Changed("classes")); err != nil {
 		return config.Usage(err)
@@ -125,7 +125,7 @@ func initJob(cmd *cobra.Command, c newjob.Config, machines *machineFlags, asJSON
 	made, err := newjob.Make(ctx, c)
 	switch {
 	case ctx.Err() != nil:
-		return errors.New("interrupted; nothing was made")
+		return errors.New("interrupted; nothing was written")
 	case errors.Is(err, newjob.ErrUsage):
 		return config.Usage(err)
 	case err != nil:
@@ -139,17 +139,17 @@ func initJob(cmd *cobra.Command, c newjob.Config, machines *machineFlags, asJSON
 // checkWords trims the names of --classes, and refuses those that cannot be classes.
 func checkWords(c *newjob.Config, given bool) error {
 	if !given && c.About != "" {
-		return errors.New("--about describes the names in --classes; give these too")
+		return errors.New("--about requires --classes")
 	}
 	if strings.Count(c.About, "{}") > 1 {
-		return fmt.Errorf("--about is %.80q; a prompt has {} once, where the name of a class goes", c.About)
+		return fmt.Errorf("--about is %.80q; a prompt must contain {} exactly once, for the class name", c.About)
 	}
 	if given && len(c.Classes) < 2 {
-		return fmt.Errorf("--classes has %s; give two or more, with commas between them", count(len(c.Classes), "name"))
+		return fmt.Errorf("--classes has %s; give two or more, separated by commas", count(len(c.Classes), "name"))
 	}
 	for i, class := range c.Classes {
 		if c.Classes[i] = dataset.ClassName(strings.TrimSpace(class)); c.Classes[i] == "" || strings.Contains(class, "/") || slices.Contains(c.Classes[:i], c.Classes[i]) {
-			return fmt.Errorf("--classes has %.80q; each name must have letters, no slash, and be there once", class)
+			return fmt.Errorf("--classes has %.80q; names must be unique, contain letters and have no slash", class)
 		}
 	}
 	return nil
@@ -160,7 +160,7 @@ func printFindings(w io.Writer, r *newjob.Result, c newjob.Config) {
 	if len(r.Findings) == 0 {
 		return
 	}
-	fmt.Fprintf(w, "a check of %s finds:\n  %s\n", count(r.Checked, "picture"), strings.Join(r.Findings, "\n  "))
+	fmt.Fprintf(w, "checked %s:\n  %s\n", count(r.Checked, "image"), strings.Join(r.Findings, "\n  "))
 	command := "coordinator check " + local.Quote(location.Redact(c.Pictures))
 	if c.Labels != "" {
 		command += " --labels " + local.Quote(location.Redact(c.Labels))
@@ -174,24 +174,24 @@ func printFindings(w io.Writer, r *newjob.Result, c newjob.Config) {
 	if c.Unlabelled != "" {
 		command += " --unlabelled " + local.Quote(location.Redact(c.Unlabelled))
 	}
-	fmt.Fprintf(w, "  see them: %s --html report.html\n", command)
+	fmt.Fprintf(w, "  to see them: %s --html report.html\n", command)
 }
 
 // printMeasure says what accuracies will be measured with.
 func printMeasure(w io.Writer, r *newjob.Result) {
 	switch {
 	case r.HeldOut > 0:
-		fmt.Fprintf(w, "; %d held out to measure accuracies with", r.HeldOut)
+		fmt.Fprintf(w, "; %d held out for validation", r.HeldOut)
 	case r.Look != nil && r.Unlabelled == r.Train:
-		fmt.Fprint(w, "\nwithout labels the accuracy stays unknown, since agreement with the teacher is not accuracy; label 50 pictures, chosen at random, to measure it")
+		fmt.Fprint(w, "\naccuracy cannot be measured without labels, and agreement with the teacher is not accuracy; to measure it, label 50 random images")
 	case r.Look != nil:
-		fmt.Fprint(w, "; no label is held out, and the accuracy is estimated by cross-validation")
+		fmt.Fprint(w, "; no labels are held out, so accuracy is estimated by cross-validation")
 	}
 	switch {
 	case r.InSeries && r.Leaked > 0:
-		fmt.Fprintf(w, "\nthe pictures come in series, and those of at least %s are trained on too: the accuracy on new scenes will be lower", count(r.Leaked, "held-out picture"))
+		fmt.Fprintf(w, "\nthe images come in series, and the series of at least %s also appear in training: expect lower accuracy on new scenes", count(r.Leaked, "held-out image"))
 	case r.InSeries && r.HeldOut > 0:
-		fmt.Fprint(w, "\nthe pictures come in series, which are held out whole: the accuracy on new scenes will be lower than on pictures like these")
+		fmt.Fprint(w, "\nthe images come in series, so whole series are held out: expect lower accuracy on new scenes than on images like these")
 	}
 }
 
@@ -213,13 +213,13 @@ func printLook(w io.Writer, r *newjob.Result) {
 	if r.Look.Strays > 0 {
 		parts = append(parts, fmt.Sprintf("none of these %d", r.Look.Strays))
 	}
-	sorted := count(r.Unlabelled, "unlabelled picture")
+	sorted := count(r.Unlabelled, "unlabelled image")
 	if r.Look.Seen < r.Look.Images {
 		sorted = "a sample of the " + sorted
 	}
-	fmt.Fprintf(w, "\nthe teacher sorts %s: %s", sorted, strings.Join(parts, ", "))
+	fmt.Fprintf(w, "\nthe teacher labelled %s: %s", sorted, strings.Join(parts, ", "))
 	if r.Sheet != "" {
-		fmt.Fprintf(w, "\nsee some of them in %s before you train: the student will learn its mistakes too", r.Sheet)
+		fmt.Fprintf(w, "\ncheck the samples in %s before you train: the student will learn the teacher's mistakes too", r.Sheet)
 	}
 }
 
@@ -230,10 +230,10 @@ func printMade(w io.Writer, r *newjob.Result, c newjob.Config, machines *machine
 		fmt.Fprintf(w, "left out: %s\n", plain.Short(l.Picture+": "+l.Reason))
 	}
 	if n := len(r.LeftOut); n > most {
-		fmt.Fprintf(w, "left out: %s; --json lists all\n", count(n-most, "more picture"))
+		fmt.Fprintf(w, "left out: %s; --json lists them all\n", count(n-most, "more image"))
 	}
 	printFindings(w, r, c)
-	fmt.Fprintf(w, "%s to train on, of %s", count(r.Train, "picture"), count(len(r.Classes), "class"))
+	fmt.Fprintf(w, "%s for training, in %s", count(r.Train, "image"), count(len(r.Classes), "class"))
 	printMeasure(w, r)
 	printLook(w, r)
 	where, next := machines.advice(r, c)
@@ -241,7 +241,7 @@ func printMade(w io.Writer, r *newjob.Result, c newjob.Config, machines *machine
 	if r.Teacher != "" {
 		taught = ", taught by " + r.Teacher
 	}
-	fmt.Fprintf(w, "\n%s on %d x %d pixels%s, %g %s: about %s %s\n", r.Architecture, r.Size, r.Size, taught, r.Epochs,
+	fmt.Fprintf(w, "\n%s at %d x %d pixels%s, %g %s: about %s %s\n", r.Architecture, r.Size, r.Size, taught, r.Epochs,
 		plural.Word(r.Epochs, "epoch", "epochs"), count(int(math.Ceil(r.Minutes)), "minute"), where)
 	_, err := fmt.Fprintf(w, "\nnext:\n  %s\n", next)
 	return err

@@ -43,7 +43,7 @@ func (f *machineFlags) fill(cmd *cobra.Command, c *newjob.Config) (err error) {
 	}
 	if f.memory != "" {
 		if c.Memory, err = diskcache.ParseSize(f.memory); err != nil || c.Memory < 1e6 {
-			return config.Usagef("--memory is %q; give a size with its unit, as 500MB or 16GB", f.memory)
+			return config.Usagef("--memory is %q; give a size with a unit, such as 500MB or 16GB", f.memory)
 		}
 	}
 	if c.Workers, c.Cores = f.workers, f.cores; !f.cluster {

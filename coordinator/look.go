@@ -50,7 +50,7 @@ func lookCommand() *cobra.Command {
 		Example: "  coordinator look s3://bucket/photos --out results/\n" +
 			"  coordinator look s3://bucket/photos --classes cat,dog --out results/\n" +
 			"  coordinator look s3://bucket/photos --check --html report.html",
-		Args: config.Args(1, "a folder of pictures, or a packed dataset"),
+		Args: config.Args(1, "a folder of images, or a packed dataset"),
 		RunE: func(cmd *cobra.Command, args []string) error { return l.run(cmd, args[0]) },
 	}
 	flags := cmd.Flags()
@@ -73,11 +73,11 @@ func (l *looking) validate() (err error) {
 	given := l.cmd.Flags().Changed
 	switch {
 	case l.check && (given("classes") || given("out") || given("int8") || given("whole")):
-		return config.Usagef("--check chooses its own settings and prints its findings; leave out --classes, --out, --int8 and --whole")
+		return config.Usagef("--check uses its own settings and only prints findings; remove --classes, --out, --int8 and --whole")
 	case l.page != "" && !l.check:
-		return config.Usagef("--html shows the findings of --check; add that")
+		return config.Usagef("--html requires --check")
 	case given("classes") && len(l.classes) < 2, given("prompt") && !given("classes"):
-		return config.Usagef("give two or more --classes, as in --classes cat,dog")
+		return config.Usagef("give two or more --classes, such as --classes cat,dog")
 	case l.network.Address == check.None:
 		return config.Usagef("--model none leaves nothing for a cluster to do; use coordinator check")
 	case l.maxWorkers < 0:
@@ -137,7 +137,7 @@ func (l *looking) results(pictures string) error {
 	if l.json {
 		return printJSON(l.cmd.OutOrStdout(), r)
 	}
-	_, err = fmt.Fprintf(l.cmd.OutOrStdout(), "%s, %d of them computed; %s has %s\n", count(r.Look.Images, "different picture"), r.Look.Computed,
+	_, err = fmt.Fprintf(l.cmd.OutOrStdout(), "%s, %d of them computed; %s has %s\n", count(r.Look.Images, "distinct image"), r.Look.Computed,
 		location.Redact(cmp.Or(l.out, r.Storage)), strings.Join(files, ", "))
 	return err
 }

@@ -38,7 +38,7 @@ func (l *looking) notice(text string) { fmt.Fprintln(l.cmd.ErrOrStderr(), plain.
 func (l *looking) lookAt(ctx context.Context, pictures string) (*api.Run, storage.Bucket, error) {
 	if url, d := openPacked(ctx, pictures); d != nil {
 		if have := d.Manifest().Classes; l.classes != nil && !slices.Equal(slices.Sorted(slices.Values(have)), slices.Sorted(slices.Values(l.classes))) {
-			return nil, nil, config.Usagef("%s is packed with the classes %.200q; give these as --classes, or give the pictures themselves",
+			return nil, nil, config.Usagef("%s was packed with the classes %.200q; use the same --classes, or give the unpacked images",
 				location.Redact(pictures), strings.Join(have, ","))
 		}
 		return l.carry(ctx, url, nil)
@@ -97,7 +97,7 @@ func readFeatures(ctx context.Context, run storage.Bucket, rows int) ([]float32,
 	var have, width int
 	_, shape, _ := strings.Cut(string(header), "'shape': ")
 	if _, err := fmt.Sscanf(shape, "(%d, %d)", &have, &width); err != nil || have != rows || width < 1 || width > widest {
-		return nil, fmt.Errorf("%s/%s does not hold the features of %s", run.URL(), wire.FeaturesName, count(rows, "picture"))
+		return nil, fmt.Errorf("%s/%s does not contain the features of %s", run.URL(), wire.FeaturesName, count(rows, "image"))
 	}
 	features := make([]float32, rows*width)
 	for row := range slices.Chunk(features, width) {
@@ -128,7 +128,7 @@ func (l *looking) job(ctx context.Context, train string) (*job.Spec, error) {
 	if err != nil {
 		return nil, err
 	}
-	spec, err := job.Decode(text, "the look's job", nil)
+	spec, err := job.Decode(text, "the feature extraction job", nil)
 	if err != nil {
 		return nil, config.Usage(err)
 	}
@@ -185,10 +185,10 @@ func (l *looking) carry(ctx context.Context, packed string, s *dataset.Source) (
 
 // pack copies pictures to where the workers read them, and reports those that it leaves out.
 func (l *looking) pack(ctx context.Context, s *dataset.Source, to storage.Bucket) error {
-	bar := newMeter(l.cmd.ErrOrStderr(), "packing", "pictures")
+	bar := newMeter(l.cmd.ErrOrStderr(), "packing", "images")
 	_, refused, err := dataset.Import(ctx, to, s, dataset.ImportOptions{KeepGoing: true, Progress: bar.Set})
 	if bar.Close(); len(refused) > 0 {
-		l.notice(fmt.Sprintf("warning: %s left out, such as %s: %s", count(len(refused), "picture"), refused[0].Origin, refused[0].Reason))
+		l.notice(fmt.Sprintf("warning: %s left out, such as %s: %s", count(len(refused), "image"), refused[0].Origin, refused[0].Reason))
 	}
 	return err
 }

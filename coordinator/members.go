@@ -35,7 +35,7 @@ func membersCommand() *cobra.Command {
 			func(cmd *cobra.Command, c *api.Client, args []string) ([]api.Member, error) {
 				id, address, ok := strings.Cut(args[0], "=")
 				if !ok {
-					return nil, config.Usagef("%q is no coordinator; write it as id=host:port, with the address of its --raft", args[0])
+					return nil, config.Usagef("%q is not a valid coordinator; use id=host:port, with its --raft address", args[0])
 				}
 				return c.AddMember(cmd.Context(), api.Member{ID: id, Address: address})
 			}),
@@ -62,14 +62,14 @@ func recoverCommand() *cobra.Command {
 			"again with their old folders, or there will be two clusters.",
 		Example: "  coordinator members recover a=10.0.0.1:7071 --data /var/lib/pupil --yes\n" +
 			"  coordinator serve --id a --data /var/lib/pupil ...",
-		Args: config.Args(1, "the coordinator that is left, as id=host:port"),
+		Args: config.Args(1, "the surviving coordinator, as id=host:port"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			id, address, ok := strings.Cut(args[0], "=")
 			if !ok {
-				return config.Usagef("%q is no coordinator; write it as id=host:port, with the address of its --raft", args[0])
+				return config.Usagef("%q is not a valid coordinator; use id=host:port, with its --raft address", args[0])
 			}
 			if !sure {
-				return config.Usagef("the other coordinators of %s are given up for good; read coordinator members recover --help, and say --yes", id)
+				return config.Usagef("this permanently removes all coordinators except %s; read coordinator members recover --help, then confirm with --yes", id)
 			}
 			logger, err := config.Logger(cmd)
 			if err != nil {
@@ -81,7 +81,7 @@ func recoverCommand() *cobra.Command {
 			if err := raftlog.Recover(folder, raftlog.Peer{ID: id, Address: address}, logger); err != nil {
 				return err
 			}
-			_, err = fmt.Fprintf(cmd.OutOrStdout(), "%s is the only coordinator of its cluster now; start it with --id %s --data %s, and without --peers\n", id, id, folder)
+			_, err = fmt.Fprintf(cmd.OutOrStdout(), "%s is now the only coordinator of its cluster; start it with --id %s --data %s, and without --peers\n", id, id, folder)
 			return err
 		},
 	}

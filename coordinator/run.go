@@ -57,14 +57,14 @@ func runCommand() *cobra.Command {
 			if f.example && len(args) == 0 {
 				return nil
 			}
-			return config.Args(1, "one job file, or --example alone")(cmd, args)
+			return config.Args(1, "one job file, or --example")(cmd, args)
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if !f.example {
 				return runJob(cmd, args[0], f)
 			}
 			if len(args) > 0 {
-				return config.Usagef("--example is a job of its own; leave out %s, or --example", args[0])
+				return config.Usagef("--example has its own job; remove either %s or --example", args[0])
 			}
 			file, err := local.Example()
 			if err != nil {
@@ -145,7 +145,7 @@ func runJob(cmd *cobra.Command, file string, f runFlags) error {
 // conclude prints what a run has reached. failed is its error.
 func (f *runFlags) conclude(w io.Writer, file string, s *local.Summary, failed error) error {
 	if s.Steps == 0 && s.Resume != "" {
-		return fmt.Errorf("stopped before the first step; begin again with: %s", s.Resume)
+		return fmt.Errorf("stopped before the first step; start again with: %s", s.Resume)
 	}
 	var err error
 	if f.json {
@@ -154,10 +154,10 @@ func (f *runFlags) conclude(w io.Writer, file string, s *local.Summary, failed e
 		err = printSummary(w, s, file, f.set)
 	}
 	if err != nil {
-		return errors.Join(failed, fmt.Errorf("write the result: %w; --resume shows it again", err))
+		return errors.Join(failed, fmt.Errorf("write the result: %w; --resume prints it again", err))
 	}
 	if failed == nil && s.Resume != "" {
-		return fmt.Errorf("stopped after step %d of %d, which is saved; go on with: %s", s.Steps, s.TotalSteps, s.Resume)
+		return fmt.Errorf("stopped and saved after step %d of %d; resume with: %s", s.Steps, s.TotalSteps, s.Resume)
 	}
 	return failed
 }
@@ -170,13 +170,13 @@ func (f *runFlags) check() error {
 	case f.workers < 1 || f.workers > most:
 		return fmt.Errorf("--workers is %d; it must be 1 to %d", f.workers, most)
 	case f.least < 1 || f.least > f.workers:
-		return fmt.Errorf("--min-workers is %d; it must be 1 to the number of --workers, %d", f.least, f.workers)
+		return fmt.Errorf("--min-workers is %d; it must be between 1 and --workers (%d)", f.least, f.workers)
 	case f.respawn < 0:
 		return fmt.Errorf("--respawn is %d; it must not be negative", f.respawn)
 	case f.threads < 0:
 		return fmt.Errorf("--threads is %d; it must not be negative", f.threads)
 	case plane == wire.AutoPlane:
-		return errors.New("--data-plane: auto is for coordinator serve, which does not start the workers; give local, mesh or broker")
+		return errors.New("--data-plane: auto is only for coordinator serve; use local, mesh or broker")
 	}
 	if err := plane.Validate(); err != nil {
 		return fmt.Errorf("--data-plane: %w", err)
@@ -188,20 +188,20 @@ func (f *runFlags) check() error {
 func (f *runFlags) checkCache() (err error) {
 	if f.cache == "" {
 		if f.cacheSize != "" {
-			return errors.New("--teacher-cache-size is given without --teacher-cache, the folder that it limits")
+			return errors.New("--teacher-cache-size requires --teacher-cache")
 		}
 		return nil
 	}
 	if f.cacheSize != "" {
 		if n, err := diskcache.ParseSize(f.cacheSize); err != nil || n == 0 {
-			return errors.Join(fmt.Errorf("--teacher-cache-size is %q; give a size as 500MB or 20GB", f.cacheSize), err)
+			return errors.Join(fmt.Errorf("--teacher-cache-size is %q; give a size such as 500MB or 20GB", f.cacheSize), err)
 		}
 	}
 	if f.cache, err = filepath.Abs(f.cache); err == nil {
 		err = os.MkdirAll(f.cache, 0o755)
 	}
 	if err != nil {
-		return fmt.Errorf("--teacher-cache: %w; give a folder that can be written", err)
+		return fmt.Errorf("--teacher-cache: %w; choose a writable folder", err)
 	}
 	return nil
 }

@@ -42,11 +42,11 @@ func printSummary(w io.Writer, s *local.Summary, file string, set []string) erro
 		if s.Student != "" && s.Verdict.State != wire.StateFailed {
 			text += "\nUse it:\n  worker classify " + local.Quote(s.Student) + " IMAGES\n"
 			if worthContinuing(s.Verdict) {
-				text += "Train it further, from where it is:\n  " + jobCommand("run", file, append(slices.Clone(set), "student.init="+s.Student)) + "\n"
+				text += "Train it further:\n  " + jobCommand("run", file, append(slices.Clone(set), "student.init="+s.Student)) + "\n"
 			}
 		}
 		if s.Classifier.Text() != "" {
-			text += "See its other accuracies:\n  worker eval " + local.Quote(s.Folder) + "\n"
+			text += "See more metrics:\n  worker eval " + local.Quote(s.Folder) + "\n"
 		}
 		text += "\n" + sideBySide(s)
 	}
@@ -73,7 +73,7 @@ func sideBySide(s *local.Summary) (text string) {
 	}
 	text += "student  " + standing(c.Accuracy, pictures, costs.Student)
 	if _, margin, known := strings.Cut(c.Text(), " "); known {
-		text += fmt.Sprintf("  (%s, on %s)", margin, count(c.Images, "picture"))
+		text += fmt.Sprintf("  (%s, on %s)", margin, count(c.Images, "image"))
 	}
 	if c.Range != nil {
 		text += "  " + c.Range.Text()
@@ -84,12 +84,12 @@ func sideBySide(s *local.Summary) (text string) {
 func standing(accuracy *float64, pictures string, cost *wire.Cost) string {
 	text := "accuracy not known"
 	if accuracy != nil {
-		text = fmt.Sprintf("%5.1f%% right on %s pictures", 100**accuracy, pictures)
+		text = fmt.Sprintf("%5.1f%% right on %s images", 100**accuracy, pictures)
 	}
 	if cost == nil {
 		return text
 	}
-	text += fmt.Sprintf("  %5.1f MB  %5.1f ms a picture", cost.Megabytes, cost.Milliseconds)
+	text += fmt.Sprintf("  %5.1f MB  %5.1f ms per image", cost.Megabytes, cost.Milliseconds)
 	if cost.Int8 {
 		text += " in int8"
 	}

@@ -106,7 +106,7 @@ func runServe(cmd *cobra.Command, c serve.Config, f serveFlags) error {
 		return config.Usage(err)
 	}
 	if len(c.Allow) == 0 && cmd.Flags().Changed("allow-storage") {
-		return config.Usagef("--allow-storage is an empty list, which would let jobs read and write anywhere; name a place, or leave it out")
+		return config.Usagef("--allow-storage is an empty list, which would let jobs read and write anywhere; give a location, or remove the flag")
 	}
 	c.Logger, c.Version = logger, version.String()
 	if c.Folder == "" {
@@ -123,7 +123,7 @@ func runServe(cmd *cobra.Command, c serve.Config, f serveFlags) error {
 		return config.Usage(err)
 	}
 	if c.Worker, err = local.WorkerBinary(""); err != nil {
-		logger.Debug("the page will have no views", "err", err)
+		logger.Debug("the dashboard will show no views", "err", err)
 	}
 	if c.Storage == "" {
 		c.Storage = filepath.Join(c.Folder, "runs")
@@ -150,7 +150,7 @@ func runServe(cmd *cobra.Command, c serve.Config, f serveFlags) error {
 	}
 	if c.Token = f.token; c.Token == "" {
 		if c.Token, err = control.LoadToken(f.tokenFile, true); err != nil {
-			return config.Usagef("the cluster's token: %w", err)
+			return config.Usagef("cluster token: %w", err)
 		}
 	}
 	if c.WorkerToken, err = workerToken(ctx, c, f.workerToken); err != nil {
@@ -183,7 +183,7 @@ func workerToken(ctx context.Context, c serve.Config, file string) (string, erro
 	}
 	token, err := control.LoadToken(file, alone)
 	if err == nil && token == c.Token {
-		err = fmt.Errorf("%s has the cluster's token, which opens everything; give workers one of their own", file)
+		err = fmt.Errorf("%s contains the cluster token, which grants full access; give workers a token of their own", file)
 	}
 	return token, err
 }
@@ -195,7 +195,7 @@ func openBroker(ctx context.Context, c serve.Config, f serveFlags, embedded cont
 		config.Await(ctx, file, c.Logger)
 		users, err := control.LoadCredentials(file, false)
 		if err != nil {
-			return nil, nil, fmt.Errorf("%w; the broker has written it, copy it from there or name it with --nats-credentials", err)
+			return nil, nil, fmt.Errorf("%w; copy the file from the broker's host, or give its path with --nats-credentials", err)
 		}
 		r, err := control.NewRemote(f.nats, users, c.TLS)
 		if err == nil {
@@ -214,7 +214,7 @@ func openBroker(ctx context.Context, c serve.Config, f serveFlags, embedded cont
 	embedded.Credentials = &users
 	b, err := control.StartBroker(embedded)
 	if err != nil {
-		return nil, nil, fmt.Errorf("%w; --nats-listen and --nats-routes give it other addresses, --nats uses a broker that runs already", err)
+		return nil, nil, fmt.Errorf("%w; choose other addresses with --nats-listen and --nats-routes, or use a running broker with --nats", err)
 	}
 	return b, b.Close, nil
 }
@@ -223,15 +223,15 @@ func openBroker(ctx context.Context, c serve.Config, f serveFlags, embedded cont
 func brokerAddress(listen string, encrypted, insecure bool) (host string, port int, err error) {
 	host, text, err := net.SplitHostPort(listen)
 	if err != nil {
-		return "", 0, fmt.Errorf("the broker listens on %q; write it as host:port", listen)
+		return "", 0, fmt.Errorf("the broker's address is %q; use host:port", listen)
 	}
 	if port, err = strconv.Atoi(text); err != nil {
-		return "", 0, fmt.Errorf("the broker listens on %q; the port must be a number", listen)
+		return "", 0, fmt.Errorf("the broker's address is %q; the port must be a number", listen)
 	}
 	ip := net.ParseIP(host)
 	if !encrypted && !insecure && host != "localhost" && (ip == nil || !ip.IsLoopback()) {
-		return "", 0, fmt.Errorf("the broker would listen on %s without TLS, which other machines could read along; give certificates, "+
-			"or say --insecure on a network that you trust", listen)
+		return "", 0, fmt.Errorf("the broker would listen on %s without TLS, so other machines could read its traffic; provide certificates, "+
+			"or pass --insecure on a trusted network", listen)
 	}
 	return host, port, nil
 }
@@ -260,7 +260,7 @@ func parsePeers(ctx context.Context, text string, expect int) ([]raftlog.Peer, e
 		}
 		id, address, ok := strings.Cut(part, "=")
 		if !ok {
-			return nil, fmt.Errorf("--peers: %q; write id=host:port", part)
+			return nil, fmt.Errorf("--peers: %q; use id=host:port", part)
 		}
 		peers = append(peers, raftlog.Peer{ID: id, Address: address})
 	}

@@ -33,7 +33,7 @@ func listCommand() *cobra.Command {
 				case f.json:
 					return printJSON(cmd.OutOrStdout(), runs)
 				case len(runs) == 0:
-					_, err = fmt.Fprintln(cmd.OutOrStdout(), "no job was submitted yet")
+					_, err = fmt.Fprintln(cmd.OutOrStdout(), "no job has been submitted yet")
 					return err
 				}
 				return printRuns(cmd.OutOrStdout(), runs)

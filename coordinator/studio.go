@@ -35,7 +35,7 @@ func studioCommand() *cobra.Command {
 			"  coordinator studio flowers --cluster s3://bucket/studio --coordinator https://10.0.0.1:7070",
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) > 1 {
-				return config.Usagef("studio takes one folder, and there are %d; put a name with spaces into quotes", len(args))
+				return config.Usagef("studio takes one folder, but got %d; quote a name that contains spaces", len(args))
 			}
 			return nil
 		},
@@ -145,16 +145,16 @@ func runStudio(cmd *cobra.Command, folder string, f studioFlags) error {
 	}()
 	out := cmd.OutOrStdout()
 	err = s.Serve(ctx, func(a studio.Address) {
-		fmt.Fprintf(out, "everything is kept in %s\nthe page: %s\nCtrl-C ends it\n", project.Folder, a.Page)
+		fmt.Fprintf(out, "everything is stored in %s\nthe page: %s\npress Ctrl-C to quit\n", project.Folder, a.Page)
 		if !f.stay {
 			go func() {
 				if err := system.Browse(a.Once); err != nil {
-					fmt.Fprintln(cmd.ErrOrStderr(), "no browser could be opened; open the address above")
+					fmt.Fprintln(cmd.ErrOrStderr(), "could not open a browser; open the address above")
 				}
 			}()
 		}
 	})
-	fmt.Fprintln(out, "ending; what is under way is saved, and goes on the next time")
+	fmt.Fprintln(out, "shutting down; training in progress is saved, and resumes the next time")
 	s.Close(now)
 	return err
 }

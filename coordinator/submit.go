@@ -94,7 +94,7 @@ func submit(cmd *cobra.Command, file string, f submitFlags) error {
 		fmt.Fprintln(cmd.ErrOrStderr(), "warning: "+w)
 	}
 	if text := cluster.Surplus(spec, max(f.minWorkers, f.workers)); text != "" {
-		fmt.Fprintln(cmd.ErrOrStderr(), "warning: the run waits for workers that it cannot use: "+text)
+		fmt.Fprintln(cmd.ErrOrStderr(), "warning: the run is waiting because it cannot use some workers: "+text)
 	}
 	if f.token == "" { // a coordinator that is just being started draws the token
 		logger, err := config.Logger(cmd)
@@ -141,7 +141,7 @@ func follow(cmd *cobra.Command, c *api.Client, name string, asJSON bool) error {
 	display.Close()
 	switch {
 	case ctx.Err() != nil:
-		return fmt.Errorf("no longer watching; the run goes on: coordinator watch %s, or coordinator cancel %s", name, name)
+		return fmt.Errorf("no longer watching; the run continues: coordinator watch %s, or coordinator cancel %s", name, name)
 	case err != nil:
 		return err
 	}
@@ -177,7 +177,7 @@ func progress(ctx context.Context, c *api.Client, name string, display local.Dis
 		}
 	})
 	if err == nil && last == nil {
-		return nil, config.Usagef("there is no run %s; coordinator list shows those that are there", name)
+		return nil, config.Usagef("there is no run %s; coordinator list shows all runs", name)
 	}
 	return last, err
 }

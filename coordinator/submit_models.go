@@ -56,7 +56,7 @@ func submitJob(ctx context.Context, c *api.Client, in api.Submission, notice fun
 		}
 	}
 	if unreached != nil {
-		notice(fmt.Sprintf("warning: each worker must download the job's models itself, as they could not be copied to %s: %v",
+		notice(fmt.Sprintf("warning: each worker must download the job's models itself, because they could not be copied to %s: %v",
 			location.Redact(planned.Storage), unreached))
 	}
 	return r, nil

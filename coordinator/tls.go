@@ -25,8 +25,8 @@ func (t *tlsFlags) load(logger *slog.Logger, listens bool) (*certificate.Source,
 		return nil, nil
 	}
 	if t.files.Authority == "" || listens && (t.files.Certificate == "" || t.files.Key == "") {
-		return nil, config.Usagef("TLS needs three files: a certificate (--tls-cert), its key (--tls-key) and the authority's certificate " +
-			"(--tls-ca); coordinator certs init makes them")
+		return nil, config.Usagef("TLS requires three files: a certificate (--tls-cert), its key (--tls-key) and the CA's certificate (--tls-ca); " +
+			"create them with coordinator certs init")
 	}
 	s, err := certificate.Open(t.files, logger)
 	if err != nil {

@@ -44,7 +44,7 @@ func tokensAddCommand() *cobra.Command {
 		Use: "add NAME", Short: "Create a token and print it", Args: config.Args(1, "the name of a token"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if !slices.Contains(cluster.Roles(), cluster.Role(role)) {
-				return config.Usagef("--role is %q; say what the token may do, one of %v", role, cluster.Roles())
+				return config.Usagef("--role is %q; it must be one of %v", role, cluster.Roles())
 			}
 			in := api.Token{Name: args[0], Role: cluster.Role(role)}
 			if days < 0 {
@@ -70,7 +70,7 @@ func tokensAddCommand() *cobra.Command {
 				case file != nil:
 					_, err := fmt.Fprintln(file, t.Secret)
 					if err = errors.Join(err, file.Sync(), file.Close()); err != nil {
-						return errors.Join(fmt.Errorf("--out: %w; the token %s was made and is lost: remove it, and add it again", err, in.Name), os.Remove(out))
+						return errors.Join(fmt.Errorf("--out: %w; the token %s was created but not saved: remove it and add it again", err, in.Name), os.Remove(out))
 					}
 					return nil
 				case f.json:

@@ -192,7 +192,7 @@ func (t *top) picture(s *api.Status, events []*api.Event, width int) []byte {
 		}
 	}
 	if len(s.Runs) == 0 {
-		fmt.Fprintln(&b, "\nno job was submitted yet")
+		fmt.Fprintln(&b, "\nno job has been submitted yet")
 	}
 	if lines := idle(s.Workers); len(lines) > 0 {
 		fmt.Fprintf(&b, "\n%s\n", strings.Join(lines, "\n"))

@@ -47,7 +47,7 @@ func viewsCommand() *cobra.Command {
 				if errors.As(err, &exit) {
 					return config.Exit(exit.ExitCode()) // it has said what is wrong
 				}
-				return fmt.Errorf("start %s: %w; --worker-binary says where the worker is", path, err)
+				return fmt.Errorf("start %s: %w; set the worker's path with --worker-binary", path, err)
 			}
 			return nil
 		},

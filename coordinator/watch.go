@@ -51,7 +51,7 @@ func watchJSON(cmd *cobra.Command, c *api.Client, args []string) error {
 	err := c.Watch(ctx, func(s *api.Status) error {
 		if len(args) == 1 {
 			if last = s.Find(args[0]); last == nil {
-				return config.Usagef("there is no run %s; coordinator list shows those that are there", args[0])
+				return config.Usagef("there is no run %s; coordinator list shows all runs", args[0])
 			}
 		}
 		if err := e.Encode(s); err != nil {

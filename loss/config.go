@@ -160,7 +160,7 @@ func (r Ramp) check(f *faults) {
 	f.between("ramp.to", r.To, 0, math.MaxFloat64)
 	f.between("ramp.begin", r.Begin, 0, math.MaxFloat64)
 	if !(r.End > r.Begin && r.End <= math.MaxFloat64) {
-		f.add("ramp.end is %g: give a share of all steps after ramp.begin, %g", r.End, r.Begin)
+		f.add("ramp.end is %g: give a fraction of all steps after ramp.begin, %g", r.End, r.Begin)
 	}
 }
 
@@ -200,7 +200,7 @@ func (c PriorConfig) check(f *faults) {
 		f.positive("prior.rate", c.Rate)
 	}
 	if c.Update == UpdateNatural && c.Rate >= 2 {
-		f.add("prior.rate is %g: a natural step of 2 or more never settles, give less than 2 (1 follows at once)", c.Rate)
+		f.add("prior.rate is %g: a natural step of 2 or more never converges; give less than 2 (1 follows at once)", c.Rate)
 	}
 	if c.Update == UpdateMinimize {
 		f.positive("prior.bound", c.Bound)

@@ -96,12 +96,12 @@ func TestWidths(t *testing.T) {
 		says  string // "": no error
 	}{
 		{"over-clustering", cold, wider, ""},
-		{"with a KL start", loss.DefaultConfig(loss.PriorMutualInformation), wider, "the teacher has 4, the student 6"},
-		{"symmetric", symmetric, wider, "the teacher has 4, the student 6"},
-		{"grouped", grouped, wider, "the teacher has 4, the student 6"},
-		{"kl", loss.DefaultConfig(loss.KL), wider, "the teacher has 4, the student 6"},
-		{"l2", loss.DefaultConfig(loss.L2), wider, "the teacher has 4, the student 6"},
-		{"cosine", loss.DefaultConfig(loss.Cosine), wider, "the teacher has 4, the student 6"},
+		{"with a KL start", loss.DefaultConfig(loss.PriorMutualInformation), wider, "the teacher has 4 and the student 6"},
+		{"symmetric", symmetric, wider, "the teacher has 4 and the student 6"},
+		{"grouped", grouped, wider, "the teacher has 4 and the student 6"},
+		{"kl", loss.DefaultConfig(loss.KL), wider, "the teacher has 4 and the student 6"},
+		{"l2", loss.DefaultConfig(loss.L2), wider, "the teacher has 4 and the student 6"},
+		{"cosine", loss.DefaultConfig(loss.Cosine), wider, "the teacher has 4 and the student 6"},
 		{"labels", loss.DefaultConfig(loss.CrossEntropy), alone, ""},
 		{"kl alone", loss.DefaultConfig(loss.KL), alone, "no teacher"},
 		{"mutual alone", cold, alone, "no teacher"},

@@ -127,7 +127,7 @@ func (l *Lane) addJoints() {
 // wrapped. The state is then as it was, and the step can be tried again.
 func (l *Lane) Evaluate(b Batch, state *State, progress float64, reduce Reduce) (*Result, error) {
 	if !finite(progress) {
-		return nil, fmt.Errorf("progress is %g: give the share of all steps that is done, in [0, 1]", progress)
+		return nil, fmt.Errorf("progress is %g: give the fraction of all steps that is done, in [0, 1]", progress)
 	}
 	if err := state.check(l.loss); err != nil {
 		return nil, err

@@ -173,10 +173,10 @@ func (c Config) checkHead(heads []Head) error {
 	case h.Teacher < 1:
 		f.add("the head has no teacher's features")
 	case paired && h.Teacher != h.Student:
-		f.add("it compares channel with channel, and the teacher has %d, the student %d: make them equal (only the product "+
-			"joint without start.kl and feature groups takes any widths)", h.Teacher, h.Student)
+		f.add("it compares channel by channel, but the teacher has %d and the student %d: make them equal (only the product joint without start.kl and feature "+
+			"groups accepts different widths)", h.Teacher, h.Student)
 	case h.Student%groups != 0:
-		f.add("%d channels cannot be cut into %d feature groups of equal width", h.Student, groups)
+		f.add("%d channels cannot be split into %d feature groups of equal width", h.Student, groups)
 	case (c.Name == PriorMutualInformation || c.Name == KL) && min(h.Teacher, h.Student)/groups < 2:
 		f.add("features of %d classes: a distribution needs 2 or more", min(h.Teacher, h.Student)/groups)
 	}

@@ -7,7 +7,7 @@ import (
 )
 
 // ErrExists says that an object was not created, because there is another under its key. Test for it with errors.Is.
-var ErrExists = errors.New("object exists already")
+var ErrExists = errors.New("object already exists")
 
 // Creator is what a Bucket can do beside: all that this tree has do.
 type Creator interface {

@@ -99,7 +99,7 @@ func (c *classification) run(cmd *cobra.Command, from string, args []string) err
 		return config.Usagef("--top is %d; it must be at least 1", c.top)
 	}
 	if !(c.threshold >= 0 && c.threshold <= 1) {
-		return config.Usagef("--threshold is %v; a probability is in 0..1", c.threshold)
+		return config.Usagef("--threshold is %v; it must be 0 to 1", c.threshold)
 	}
 	if !(c.novelty > 0) {
 		return config.Usagef("--max-novelty is %v; it must be above 0", c.novelty)
@@ -163,11 +163,11 @@ func (c *classification) run(cmd *cobra.Command, from string, args []string) err
 			return err
 		}
 		if err == nil && t.Images.Count(sums) > 0 {
-			fmt.Fprintf(cmd.ErrOrStderr(), "the student was trained on %d of them: it classifies fewer new images correctly\n", t.Images.Count(sums))
+			fmt.Fprintf(cmd.ErrOrStderr(), "the student was trained on %d of them, so expect lower accuracy on new images\n", t.Images.Count(sums))
 		}
 	}
 	if skipped > 0 {
-		fmt.Fprintf(cmd.ErrOrStderr(), "%s left out, which cannot be decoded\n", plural.Count(skipped, "image"))
+		fmt.Fprintf(cmd.ErrOrStderr(), "%s left out: decoding failed\n", plural.Count(skipped, "image"))
 	}
 	return nil
 }
@@ -181,7 +181,7 @@ func (c *classification) classifier(cmd *cobra.Command, m *student.Model) (*stud
 }
 
 // noDetector says why a classifier has no novelty, and what to do.
-const noDetector = "this classifier has no novelty score; worker eval RUN --write gives one to a run's student, and worker fit-head to a head of 20 images or more"
+const noDetector = "this classifier has no novelty score; add one with worker eval RUN --write, or fit a head on 20 or more images with worker fit-head"
 
 // refusal tells whether an image shows none of the classes: by what the flags name, else by its novelty, else by the first guess.
 func (c *classification) refusal(cmd *cobra.Command, m *student.Model, classifier *student.Classifier) (func(student.Guess, *float64) bool, error) {

@@ -90,7 +90,7 @@ func TestFitHeadAndClassify(t *testing.T) {
 	config := filepath.Join(model, "config.json")
 	data := testfile.Read(t, config)
 	testfile.Write(t, config, append(data, '\n'))
-	if _, _, err := perform(classifyCommand(), nil, model, pictures); err == nil || !strings.Contains(err.Error(), "belongs to another model") {
+	if _, _, err := perform(classifyCommand(), nil, model, pictures); err == nil || !strings.Contains(err.Error(), "belongs to a different model") {
 		t.Errorf("got %v", err)
 	}
 }
@@ -99,16 +99,16 @@ func TestClassifyRefuses(t *testing.T) {
 	pictures, flat := corners(t), album(t, map[string][]byte{"1.png": square(t, 1)})
 	one := album(t, map[string][]byte{"a/1.png": square(t, 1)})
 	for want, run := range map[string]func() error{
-		"put each class into a folder": func() error { return fails(fitHeadCommand(), teacher, flat) },
-		"the images have 1 class,":     func() error { return fails(fitHeadCommand(), teacher, one) },
-		"1.png has no class":           func() error { return fails(fitHeadCommand(), teacher, pictures, filepath.Join(flat, "1.png")) },
-		"--holdout is 1":               func() error { return fails(fitHeadCommand(), teacher, pictures, "--holdout", "1") },
-		"C is 0":                       func() error { return fails(fitHeadCommand(), teacher, pictures, "--c", "0") },
-		"holds other files":            func() error { return fails(fitHeadCommand(), teacher, pictures, "--out", flat) },
-		"--threshold is 2":             func() error { return fails(classifyCommand(), teacher, pictures, "--threshold", "2") },
-		"--top is 0":                   func() error { return fails(classifyCommand(), teacher, pictures, "--top", "0") },
-		"not found":                    func() error { return fails(classifyCommand(), teacher, pictures, "--head", "nothing.safetensors") },
-		student.ErrHead.Error():        func() error { return fails(classifyCommand(), teacher, pictures, "--head", "main.go") },
+		"put each class in its own folder": func() error { return fails(fitHeadCommand(), teacher, flat) },
+		"the images have 1 class,":         func() error { return fails(fitHeadCommand(), teacher, one) },
+		"1.png has no class":               func() error { return fails(fitHeadCommand(), teacher, pictures, filepath.Join(flat, "1.png")) },
+		"--holdout is 1":                   func() error { return fails(fitHeadCommand(), teacher, pictures, "--holdout", "1") },
+		"C is 0":                           func() error { return fails(fitHeadCommand(), teacher, pictures, "--c", "0") },
+		"contains other files":             func() error { return fails(fitHeadCommand(), teacher, pictures, "--out", flat) },
+		"--threshold is 2":                 func() error { return fails(classifyCommand(), teacher, pictures, "--threshold", "2") },
+		"--top is 0":                       func() error { return fails(classifyCommand(), teacher, pictures, "--top", "0") },
+		"not found":                        func() error { return fails(classifyCommand(), teacher, pictures, "--head", "nothing.safetensors") },
+		student.ErrHead.Error():            func() error { return fails(classifyCommand(), teacher, pictures, "--head", "main.go") },
 	} {
 		if err := run(); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)

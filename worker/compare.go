@@ -34,7 +34,7 @@ func (j *judgement) compareRun(cmd *cobra.Command, opened *setup.Job, trained st
 		return err
 	}
 	if test == nil {
-		return config.Usagef("the run's job has no dataset.test; name images with --train and --test, and the run's folder student")
+		return config.Usagef("the run's job has no dataset.test; give the run's student folder instead, with --train and --test")
 	}
 	m, err := student.Load(cmd.Context(), trained)
 	if err != nil {
@@ -65,7 +65,7 @@ func (j *judgement) compareRun(cmd *cobra.Command, opened *setup.Job, trained st
 			return err
 		}
 		if slices.Max(labels) < 0 {
-			return config.Usagef("--full and --html need training images with labels, and this run has none; name the student's folder, with --train and --test")
+			return config.Usagef("--full and --html require labelled training images, and this run has none; give the student folder instead, with --train and --test")
 		}
 		train = train.Labelled()
 	}
@@ -97,7 +97,7 @@ func (j *judgement) verdictOf(cmd *cobra.Command, opened *setup.Job, trained sto
 // compare measures a student, and a teacher if there is one, on images of the user's.
 func (j *judgement) compare(cmd *cobra.Command, from string) error {
 	if len(j.train) == 0 || len(j.test) == 0 || slices.Contains(j.test, "-") {
-		return config.Usagef("give both --train and --test, and neither on standard input")
+		return config.Usagef("--train and --test are both required, and neither can be standard input")
 	}
 	m, err := openLikeHead(cmd, from)
 	if err != nil {
@@ -137,7 +137,7 @@ func (j *judgement) judge(cmd *cobra.Command, r report.Report, all []contender, 
 	}
 	for _, class := range test.Classes {
 		if !slices.Contains(train.Classes, class) {
-			return config.Usagef("the test images have the class %q, and the training images do not", class)
+			return config.Usagef("the test images have the class %q, but the training images do not", class)
 		}
 	}
 	test = test.As(train.Classes)
@@ -161,7 +161,7 @@ func (j *judgement) judge(cmd *cobra.Command, r report.Report, all []contender, 
 		return err
 	}
 	if j.html != "" {
-		fmt.Fprintf(cmd.OutOrStdout(), "\nthe page is %s\n", j.html)
+		fmt.Fprintf(cmd.OutOrStdout(), "\nwrote the report to %s\n", j.html)
 	}
 	return nil
 }
@@ -222,7 +222,8 @@ func (j *judgement) measure(cmd *cobra.Command, c contender, train, test *images
 		return &n, err
 	}
 	if c.model.Config.Transformer.Depth > 0 && !cmd.Flags().Changed("corruptions") {
-		fmt.Fprintf(cmd.ErrOrStderr(), "note: the %s is not measured under corruptions, which computes the test images %d more times; --corruptions does it\n",
+		fmt.Fprintf(cmd.ErrOrStderr(), "note: the %s was not evaluated under corruptions, which takes %d more passes over the test images; "+
+			"use --corruptions to include them\n",
 			c.role, len(measure.Corruptions()))
 		return &n, nil
 	}

@@ -58,16 +58,16 @@ func TestEvalRefuses(t *testing.T) {
 	broken := album(t, map[string][]byte{"near/1.png": square(t, 1), "far/1.png": []byte("x")})
 	stopped := album(t, map[string][]byte{wire.RecordName: []byte(`{"spec": {}}`)})
 	for want, args := range map[string][]string{
-		"is no run":                 {teacher},
-		"has no student yet":        {stopped},
-		"both --train and --test":   {teacher, "--train", pictures},
-		"have 0 classes":            {teacher, "--train", flat, "--test", pictures},
-		`the class "else"`:          {teacher, "--train", pictures, "--test", more},
-		"1.png has no class":        {teacher, "--train", pictures, "--test", flat},
-		"there is no folder":        {teacher, "--train", pictures, "--test", pictures, "--html", flat + "/no/r.html"},
-		"no usable model":           {flat, "--train", pictures, "--test", pictures},
-		"--broken skip leaves such": {teacher, "--train", pictures, "--test", broken},
-		"--threads is 0":            {teacher, "--threads", "0"},
+		"is not a run":                         {teacher},
+		"has no student yet":                   {stopped},
+		"--train and --test are both required": {teacher, "--train", pictures},
+		"have 0 classes":                       {teacher, "--train", flat, "--test", pictures},
+		`the class "else"`:                     {teacher, "--train", pictures, "--test", more},
+		"1.png has no class":                   {teacher, "--train", pictures, "--test", flat},
+		"does not exist":                       {teacher, "--train", pictures, "--test", pictures, "--html", flat + "/no/r.html"},
+		"no usable model":                      {flat, "--train", pictures, "--test", pictures},
+		"--broken skip to leave such":          {teacher, "--train", pictures, "--test", broken},
+		"--threads is 0":                       {teacher, "--threads", "0"},
 	} {
 		if err := fails(evalCommand(), args...); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v: got %v, want %q", args, err, want)

@@ -64,7 +64,7 @@ const patience = 30 * time.Second
 func (f *clusterFlags) broker(ctx context.Context, files *certificate.Source, logger *slog.Logger, worker, session string) (*wire.Broker, error) {
 	for _, a := range f.addresses {
 		if u, err := url.Parse(a); err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" {
-			return nil, config.Usagef("--coordinator: %q is no address of a coordinator; write it as http://host:port", a)
+			return nil, config.Usagef("--coordinator: %q is not a valid address; use http://host:port", a)
 		}
 	}
 	token := f.token
@@ -72,7 +72,7 @@ func (f *clusterFlags) broker(ctx context.Context, files *certificate.Source, lo
 		config.Await(ctx, f.tokenFile, logger)
 		data, err := os.ReadFile(f.tokenFile)
 		if err != nil {
-			return nil, config.Usagef("the cluster's token: %w; copy it from where a coordinator runs, or give it as PUPIL_TOKEN", err)
+			return nil, config.Usagef("cluster token: %w; copy it from a coordinator's host, or set PUPIL_TOKEN", err)
 		}
 		token = strings.TrimSpace(string(charset.Unmark(data)))
 	}
@@ -91,7 +91,7 @@ func (f *clusterFlags) broker(ctx context.Context, files *certificate.Source, lo
 			return b, err
 		}
 		if !told {
-			logger.Warn("no coordinator has answered yet; going on to ask", "for", patience, "err", err)
+			logger.Warn("no coordinator has responded yet; retrying", "for", patience, "err", err)
 		}
 		select {
 		case <-time.After(time.Second / 5):
@@ -133,7 +133,7 @@ func askAll(ctx context.Context, client *http.Client, addresses []string, token 
 }
 
 // errRefused says that a coordinator will not answer another time either.
-var errRefused = errors.New("the coordinator refuses")
+var errRefused = errors.New("the coordinator refused")
 
 func ask(ctx context.Context, client *http.Client, address, token string, who url.Values) (*wire.Broker, error) {
 	r, err := http.NewRequestWithContext(ctx, http.MethodGet, strings.TrimSuffix(address, "/")+"/v1/broker?"+who.Encode(), nil)
@@ -159,7 +159,7 @@ func ask(ctx context.Context, client *http.Client, address, token string, who ur
 	}
 	var b wire.Broker
 	if err := json.Unmarshal(data, &b); err != nil || b.URL == "" {
-		return nil, fmt.Errorf("%w: it answers %.200q", errRefused, data)
+		return nil, fmt.Errorf("%w: it responded with %.200q", errRefused, data)
 	}
 	return &b, nil
 }

@@ -81,7 +81,7 @@ func (e *enrolment) run(cmd *cobra.Command, from string, args []string) error {
 		return err
 	}
 	if !(e.falseAccept >= 0 && e.falseAccept < 1) {
-		return config.Usagef("--false-accept is %v; give 0 or more, and less than 1", e.falseAccept)
+		return config.Usagef("--false-accept is %v; it must be at least 0 and less than 1", e.falseAccept)
 	}
 	m, b, key, err := openWithGallery(cmd, from, e.gallery)
 	if err != nil {
@@ -135,7 +135,7 @@ func (e *enrolment) run(cmd *cobra.Command, from string, args []string) error {
 		return write()
 	}); err != nil {
 		if s.Added > 0 {
-			return fmt.Errorf("%w; %s before %s in the gallery", err, plural.Count(s.Added, "image"), plural.Word(s.Added, "is", "are"))
+			return fmt.Errorf("%w; the %s before it %s in the gallery", err, plural.Count(s.Added, "image"), plural.Word(s.Added, "is", "are"))
 		}
 		return err
 	}
@@ -159,10 +159,10 @@ func (e *enrolment) identities(cmd *cobra.Command, args []string) (*images.Set, 
 	}
 	set, err := found.ByFolder()
 	if err != nil {
-		err = config.Usagef("whose images are these? %w. Put each identity into a folder of its own, or give --name or --labels", err)
+		err = config.Usagef("the images have no identities: %w. Put each identity in its own folder, or use --name or --labels", err)
 	} else if names := found.Portraits(cmd.Context()); names != nil && e.labels.From == "" {
-		err = config.Usagef("all images would be one identity, %q, but they have %d different names, such as %q and %q; give --labels names to make "+
-			"each name an identity, or --name if they are one", set.Classes[0], len(names), names[0], names[1])
+		err = config.Usagef("all images would be one identity, %q, but they have %d different names, such as %q and %q; "+
+			"use --labels names to make each name an identity, or --name if they really are one", set.Classes[0], len(names), names[0], names[1])
 	} else if !told {
 		err = tellClasses(cmd, set)
 	}
@@ -206,7 +206,7 @@ func (s *enrolled) add(g *gallery.Gallery, features student.Features, classes []
 			identity = className(classes, features.Labels[i])
 		}
 		if identity == "" {
-			return config.Usagef("whose image is %s? Put each identity into a folder of its own, or give --name", image)
+			return config.Usagef("%s has no identity; put each identity in its own folder, or use --name", image)
 		}
 		added, err := g.Add(identity, image, features.Row(i))
 		if err != nil {
@@ -258,21 +258,21 @@ func (s *enrolled) print(cmd *cobra.Command, asJSON bool) error {
 	s.warn(out)
 	present := ""
 	if s.Present > 0 {
-		present = fmt.Sprintf(", %d were there already", s.Present)
+		present = fmt.Sprintf(", %d already enrolled", s.Present)
 	}
 	fmt.Fprintf(out, "%s: %s added%s%s; %d of %s in all\n", s.Gallery, plural.Count(s.Added, "image"), present,
 		skippedText(s.Skipped), s.Entries, plural.Count(s.Identities, "identity"))
 	t := s.Threshold
 	if t == nil {
-		_, err := fmt.Fprintln(out, "no threshold for unknown images yet: that takes images of two identities or more, or enough --strangers")
+		_, err := fmt.Fprintln(out, "no threshold for unknown images yet: it requires images of at least two identities, or enough --strangers")
 		return err
 	}
 	fmt.Fprintf(out, "threshold: cosine %.4f, %s\n", t.Cosine, measurement(t))
 	if t.Known > 0 {
-		fmt.Fprintf(out, "with it %.1f%% of %s with others of their own identity are recognised\n", 100*t.Accepted, plural.Count(t.Known, "image"))
+		fmt.Fprintf(out, "at this threshold, %.1f%% of the %s that share their identity with another are recognised\n", 100*t.Accepted, plural.Count(t.Known, "image"))
 	}
 	if s.Seen != nil && *s.Seen > 0 {
-		fmt.Fprintf(out, "the student was trained on %d of the images that were given: of new ones it recognises fewer\n", *s.Seen)
+		fmt.Fprintf(out, "the student was trained on %d of these images, so expect a lower rate on new ones\n", *s.Seen)
 	}
 	return nil
 }
@@ -280,7 +280,7 @@ func (s *enrolled) print(cmd *cobra.Command, asJSON bool) error {
 // openWithGallery opens a student, and the place of a gallery.
 func openWithGallery(cmd *cobra.Command, from, place string) (*student.Model, storage.Bucket, string, error) {
 	if place == "" {
-		return nil, nil, "", config.Usagef("--gallery is missing; name the gallery's file")
+		return nil, nil, "", config.Usagef("--gallery is required; give the gallery's file")
 	}
 	m, err := openStudent(cmd, from)
 	if err != nil {

@@ -71,7 +71,7 @@ func (j *judgement) run(cmd *cobra.Command, from string) error {
 		return err
 	}
 	if j.html != "" && !isFolder(filepath.Dir(j.html)) {
-		return config.Usagef("--html is %q, and there is no folder %s; make it, or give another", j.html, filepath.Dir(j.html))
+		return config.Usagef("--html is %q, but the folder %s does not exist; create it, or choose another", j.html, filepath.Dir(j.html))
 	}
 	cmd.SetContext(j.life(cmd.Context(), cmd))
 	folder, err := openFolder(cmd, from)
@@ -83,11 +83,11 @@ func (j *judgement) run(cmd *cobra.Command, from string) error {
 	case errors.Is(err, storage.ErrNotFound) && len(j.train)+len(j.test) > 0:
 		return j.compare(cmd, from)
 	case errors.Is(err, storage.ErrNotFound):
-		return config.Usagef("%s is no run: %w; of a model, name images with --train and --test", from, err)
+		return config.Usagef("%s is not a run: %w; to evaluate a model, give images with --train and --test", from, err)
 	case err != nil:
 		return err
 	case len(j.train)+len(j.test) > 0 || cmd.Flags().Changed("size"):
-		return config.Usagef("%s is a run, whose job names the images and their size; leave out --train, --test and --size, or name the folder %s/%s",
+		return config.Usagef("%s is a run, whose job sets the images and their size; remove --train, --test and --size, or give the folder %s/%s",
 			from, from, wire.StudentFolder)
 	}
 	record, err := wire.DecodeRecord(data)
@@ -98,7 +98,7 @@ func (j *judgement) run(cmd *cobra.Command, from string) error {
 	var made nn.ModelConfig
 	data, err = storage.ReadAll(cmd.Context(), trained, nn.ConfigFile, 1<<20)
 	if errors.Is(err, storage.ErrNotFound) {
-		return fmt.Errorf("%s has no student yet: its training has not finished (%w); go on with it by --resume, then ask again", from, err)
+		return fmt.Errorf("%s has no student yet, because training has not finished (%w); continue it with --resume, then try again", from, err)
 	}
 	if err == nil {
 		err = json.Unmarshal(data, &made)

@@ -69,7 +69,7 @@ func TestExplainNamesFiles(t *testing.T) {
 	if x := explanations(t, teacher, pictures)[0]; x != nil {
 		t.Errorf("unasked: %+v", x)
 	}
-	if err := fails(classifyCommand(), testmodel.Folder(t, "vit_small_patch16_224"), pictures, "--explain", folder); err == nil || !strings.Contains(err.Error(), "has no heat map") {
+	if err := fails(classifyCommand(), testmodel.Folder(t, "vit_small_patch16_224"), pictures, "--explain", folder); err == nil || !strings.Contains(err.Error(), "heat maps are not available") {
 		t.Errorf("a transformer: %v", err)
 	}
 }

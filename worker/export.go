@@ -138,13 +138,13 @@ func kindOf(out string) string {
 func (e *exporting) chosen(kind string) (*export.Target, error) {
 	if e.target == "" {
 		if kind != ".onnx" && kind != ".safetensors" {
-			return nil, config.Usagef("--out is %q; give a name that ends in .onnx or .safetensors, or a program with --for: %s", e.out, targetNames())
+			return nil, config.Usagef("--out is %q; give a name that ends in .onnx or .safetensors, or choose a runtime with --for: %s", e.out, targetNames())
 		}
 		return nil, nil
 	}
 	t, ok := export.TargetOf(e.target)
 	if !ok {
-		return nil, config.Usagef("--for is %q; there are %s", e.target, targetNames())
+		return nil, config.Usagef("--for is %q; it must be one of %s", e.target, targetNames())
 	}
 	if e.out == "" {
 		return nil, config.Usagef("--for %s needs --out", t.Name)
@@ -157,7 +157,7 @@ func (e *exporting) chosen(kind string) (*export.Target, error) {
 
 func (e *exporting) check(target *export.Target) error {
 	if !e.fold && target != nil && !target.Unfolds() {
-		return config.Usagef("--fold=false is for ONNX; with --for %s batch norms are always part of the convolutions", target.Name)
+		return config.Usagef("--fold=false is only for plain ONNX; --for %s always folds batch norms", target.Name)
 	}
 	if e.novelty != "" && e.novelty != asOutput && e.novelty != asClass {
 		return config.Usagef("--novelty is %q; give %s or %s", e.novelty, asOutput, asClass)
@@ -168,7 +168,7 @@ func (e *exporting) check(target *export.Target) error {
 		there, name = append(there, target.Shorter...), "with --for "+target.Name
 	}
 	if !slices.Contains(there, export.Precision(e.precision)) {
-		return config.Usagef("--precision is %q; %s there is %v", e.precision, name, there)
+		return config.Usagef("--precision is %q; %s it must be one of %v", e.precision, name, there)
 	}
 	return nil
 }
@@ -273,7 +273,7 @@ func (e *exporting) refuse(c *export.Config, target *export.Target) (unused bool
 	case e.novelty == "" && !isPage(target):
 		unused, c.Detector = c.Detector != nil, nil
 	case e.novelty != "" && !c.Own && c.Head == nil:
-		err = config.Usagef("--novelty needs a classifier, and this file would have none")
+		err = config.Usagef("--novelty requires a classifier, and this export has none")
 	case e.novelty != "" && c.Detector == nil:
 		err = config.Usagef("--novelty: %s", noDetector)
 	}
@@ -284,21 +284,21 @@ func (s *exported) print(w io.Writer, page, unusedDetector bool) {
 	fmt.Fprintf(w, "%s: %.2f MB, %s, classifier: %s\n", s.File, float64(s.Bytes)/1e6, plural.Count(s.Features, "feature"), plain.Text(s.Classifier))
 	s.quality.print(w)
 	if page {
-		fmt.Fprintln(w, "open index.html there in a browser")
+		fmt.Fprintln(w, "open index.html from that folder in a browser")
 	} else if s.Whole {
-		fmt.Fprintln(w, "give it whole pictures, resized to a square: do not crop them")
+		fmt.Fprintln(w, "resize images to a square for this model; do not crop them")
 	}
 	if s.Background != "" && !page {
-		fmt.Fprintf(w, "put transparent pictures on %s first\n", s.Background)
+		fmt.Fprintf(w, "put transparent images on a %s background first\n", s.Background)
 	}
 	if s.Levels != [2]float64{} {
-		fmt.Fprintf(w, "scale pictures of more than 8 bits first: %g becomes 0 and %g becomes 255\n", s.Levels[0], s.Levels[1])
+		fmt.Fprintf(w, "rescale images with more than 8 bits first: %g becomes 0 and %g becomes 255\n", s.Levels[0], s.Levels[1])
 	}
 	if s.Labels != "" {
-		fmt.Fprintf(w, "%s: the classes' names\n", s.Labels)
+		fmt.Fprintf(w, "%s: class names\n", s.Labels)
 	}
 	if unusedDetector {
-		fmt.Fprintln(w, "it names a class for every picture; with --novelty it also tells pictures of something else")
+		fmt.Fprintln(w, "it assigns a class to every image; use --novelty to detect images of none of the classes")
 	}
 	fmt.Fprintf(w, "\nto use it:\n\n%s\n", s.Usage)
 }
@@ -316,7 +316,7 @@ func spares(ctx context.Context, b storage.Bucket, model, labels export.File) er
 	if !errors.Is(err, storage.ErrNotFound) {
 		return err
 	}
-	return config.Usagef("%s is there already, with other text than the classes' names of %s; give --out another folder", labels.Name, model.Name)
+	return config.Usagef("%s already exists and does not contain the class names of %s; choose another folder for --out", labels.Name, model.Name)
 }
 
 // place is where the files go: a bucket, and the name of the first file unless the target makes a folder.
@@ -362,7 +362,7 @@ func (e *exporting) classifier(cmd *cobra.Command, m *student.Model, c *export.C
 			c.Model.Classes = append(c.Model.Classes, strconv.Itoa(i))
 		}
 		c.Own = true
-		fmt.Fprintf(cmd.ErrOrStderr(), "note: the student's classes have no names; the numbers 0 to %d stand for them\n", outputs-1)
+		fmt.Fprintf(cmd.ErrOrStderr(), "note: the student's classes have no names, so they are numbered 0 to %d\n", outputs-1)
 		return "own", nil
 	case errors.Is(err, student.ErrNoClassifier) && e.head == "":
 		return noHead, nil

@@ -71,7 +71,7 @@ func TestExportNumbersClasses(t *testing.T) {
 	}
 	for _, head := range []string{"", "own"} {
 		text, notes, err := perform(exportCommand(), nil, model, "--for", "tflite", "--out", filepath.Join(folder, "model.tflite"), "--head", head)
-		if err != nil || !strings.Contains(text, "classifier: own") || !strings.Contains(notes, "the numbers 0 to 9") {
+		if err != nil || !strings.Contains(text, "classifier: own") || !strings.Contains(notes, "numbered 0 to 9") {
 			t.Errorf("--head %q: %q, %q, %v", head, text, notes, err)
 		}
 		if names := string(read(t, filepath.Join(folder, "labelmap.txt"))); names != "0\n1\n2\n3\n4\n5\n6\n7\n8\n9\n" {
@@ -86,7 +86,7 @@ func TestExportSparesOtherNames(t *testing.T) {
 	other := filepath.Join(folder, "student.txt")
 	testfile.Write(t, other, []byte("of another student\n"))
 	args := []string{teacher, "--for", "opencv", "--out", filepath.Join(folder, "student.onnx")}
-	if err := fails(exportCommand(), args...); err == nil || !strings.Contains(err.Error(), "student.txt is there already") {
+	if err := fails(exportCommand(), args...); err == nil || !strings.Contains(err.Error(), "student.txt already exists") {
 		t.Errorf("other names: %v", err)
 	}
 	if text := string(read(t, other)); text != "of another student\n" {
@@ -110,7 +110,7 @@ func TestExportPage(t *testing.T) {
 	if err != nil || !strings.Contains(text, "open index.html") || !strings.Contains(string(read(t, folder+"model.js")), "Ankle boot") {
 		t.Errorf("%q, %v", text, err)
 	}
-	if err := fails(exportCommand(), teacher, "--for", "browser", "--out", folder, "--head", "none"); err == nil || !strings.Contains(err.Error(), "no classifier") {
+	if err := fails(exportCommand(), teacher, "--for", "browser", "--out", folder, "--head", "none"); err == nil || !strings.Contains(err.Error(), "requires a classifier") {
 		t.Errorf("without a classifier: %v", err)
 	}
 }
@@ -144,12 +144,12 @@ func TestExportRefuses(t *testing.T) {
 		"no usable model":    {folder, "--out", folder + "/x.onnx"},
 		"not found":          {teacher, "--out", folder + "/x.onnx", "--head", folder + "/none.safetensors"},
 		"a student's folder": {},
-		"there is [float32]": {teacher, "--out", folder + "/x.onnx", "--precision", "int8"},
-		"always part of":     {teacher, "--out", folder + "/x.tflite", "--for", "tflite", "--fold=false"},
+		"one of [float32]":   {teacher, "--out", folder + "/x.onnx", "--precision", "int8"},
+		"always folds":       {teacher, "--out", folder + "/x.tflite", "--for", "tflite", "--fold=false"},
 		"no images below":    {teacher, "--out", folder + "/x.onnx", "--pictures", folder},
 		"have no classes":    {teacher, "--out", folder + "/x.onnx", "--head", "none", "--rename", "Bag=Sack"},
-		"needs pictures":     {teacher, "--out", folder + "/x.tflite", "--for", "tflite", "--precision", "int8"},
-		"there are opencv":   {teacher, "--out", folder + "/x.onnx", "--for", "java"},
+		"needs images":       {teacher, "--out", folder + "/x.tflite", "--for", "tflite", "--precision", "int8"},
+		"one of opencv":      {teacher, "--out", folder + "/x.onnx", "--for", "java"},
 		"ends in .tflite":    {teacher, "--out", folder + "/x.onnx", "--for", "tflite"},
 	} {
 		if err := fails(exportCommand(), args...); err == nil || !strings.Contains(err.Error(), want) {

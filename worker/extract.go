@@ -133,7 +133,7 @@ func skippedText(n int) string {
 	if n == 0 {
 		return ""
 	}
-	return fmt.Sprintf("; %s left out, which cannot be decoded", plural.Count(n, "image"))
+	return fmt.Sprintf("; %s left out: decoding failed", plural.Count(n, "image"))
 }
 
 // check validates the flags, and fills in what follows from others.
@@ -156,13 +156,13 @@ func (e *extraction) check() (table.Format, error) {
 	case e.out == "-" && format == table.NPY:
 		return "", config.Usagef("an .npy cannot be written to standard output; give --out FILE.npy, or another --format")
 	case e.out == "-" && e.json:
-		return "", config.Usagef("--json prints a summary, and standard output has the features; give --out FILE")
+		return "", config.Usagef("--json and the features cannot both go to standard output; give --out FILE")
 	case strings.Contains(e.out, "://"):
-		return "", config.Usagef("--out is %q; features are written to a file or to standard output, not to a bucket", location.Redact(e.out))
+		return "", config.Usagef("--out is %q; features can be written to a file or to standard output, not to a bucket", location.Redact(e.out))
 	case e.out != "-" && !isFolder(filepath.Dir(e.out)):
-		return "", config.Usagef("--out is %q, and there is no folder %s; make it, or give another", e.out, filepath.Dir(e.out))
+		return "", config.Usagef("--out is %q, but the folder %s does not exist; create it, or choose another", e.out, filepath.Dir(e.out))
 	case e.names != "" && format != table.NPY:
-		return "", config.Usagef("--names is for .npy; %s has the names in it", format)
+		return "", config.Usagef("--names is only for .npy; %s already includes the names", format)
 	case e.names == "":
 		e.names = strings.TrimSuffix(e.out, filepath.Ext(e.out)) + ".names.txt"
 	}
@@ -185,7 +185,7 @@ func (e *extraction) columns(m *student.Model) (pick func(student.Result) []floa
 		return nil, 0, config.Usagef("--output is %q; give pooled, logits or projection", e.output)
 	}
 	if width == 0 {
-		return nil, 0, config.Usagef("--output is %s, and this model has none; give pooled", e.output)
+		return nil, 0, config.Usagef("--output is %s, but this model has none; use pooled", e.output)
 	}
 	return pick, width, nil
 }

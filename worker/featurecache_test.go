@@ -49,7 +49,7 @@ func TestCommandsShareTheFeatureCache(t *testing.T) {
 	want, _ := extract(photos)
 	t.Setenv(featurecache.SizeVariable, "100MB")
 	t.Setenv(featurecache.FolderVariable, filepath.Join(model, nn.ConfigFile, "below a file"))
-	if got, said := extract(photos); got != want || strings.Count(said, "is not writable") != 1 {
+	if got, said := extract(photos); got != want || strings.Count(said, "is read-only, full") != 1 {
 		t.Errorf("with a cache that cannot be written: equal %v, %q", got == want, said)
 	}
 	t.Setenv(featurecache.FolderVariable, t.TempDir())

@@ -89,7 +89,7 @@ func (f *fitting) run(cmd *cobra.Command, from string, args []string) error {
 		}
 	}
 	if len(set.Classes) < 2 {
-		return config.Usagef("the images have %s, and a head needs two or more; put each class into a folder of its own, or give --labels",
+		return config.Usagef("the images have %s, but a head needs two or more; put each class in its own folder, or use --labels",
 			plural.Count(len(set.Classes), "class"))
 	}
 	features, skipped, err := f.collect(cmd, m, set)
@@ -137,7 +137,7 @@ func (f *fitting) place(cmd *cobra.Command, m *student.Model) (headPlace, error)
 	b, key, name := m.Folder, student.HeadFile, m.Folder.URL()+"/"+student.HeadFile
 	switch {
 	case f.out == "" && hubref.Explicit(m.Folder.URL()):
-		return headPlace{}, config.Usagef("a model of the Hugging Face hub is read-only; give --out FOLDER, which gets the model with its head")
+		return headPlace{}, config.Usagef("models on the Hugging Face hub are read-only; use --out FOLDER to save a copy with the head")
 	case f.out != "" && f.toFolder(m):
 		return f.folder(cmd, m)
 	case f.out != "":

@@ -97,7 +97,7 @@ func TestFitHeadClobbersNothing(t *testing.T) {
 	for _, name := range []string{"letter.txt", "config.json", "model.safetensors", student.HeadFile} {
 		out := album(t, map[string][]byte{name: []byte("mine")})
 		_, _, err := perform(fitHeadCommand(), nil, teacher, broken, "--out", out)
-		if err == nil || !strings.Contains(err.Error(), name+"; name a new or empty folder") {
+		if err == nil || !strings.Contains(err.Error(), name+"; choose a new or empty folder") {
 			t.Errorf("with %s: %v", name, err)
 		}
 		if left, _ := os.ReadDir(out); len(left) != 1 || string(testfile.Read(t, filepath.Join(out, name))) != "mine" {
@@ -134,7 +134,7 @@ func TestTeacherOfTheHubByItself(t *testing.T) {
 	}
 	hub, photos, work := testhub.Use(t), upsAndDowns(t), t.TempDir()
 	hub.Publish("someone/teacher", testhub.Model{Files: files})
-	if _, _, err := perform(fitHeadCommand(), nil, name, "no such images"); err == nil || !strings.Contains(err.Error(), "give --out FOLDER") {
+	if _, _, err := perform(fitHeadCommand(), nil, name, "no such images"); err == nil || !strings.Contains(err.Error(), "use --out FOLDER") {
 		t.Errorf("without --out: %v", err)
 	}
 	head, model, gallery := filepath.Join(work, "head.safetensors"), filepath.Join(work, "model"), filepath.Join(work, "gallery")
@@ -154,7 +154,7 @@ func TestTeacherOfTheHubByItself(t *testing.T) {
 		want    string
 	}{
 		{identifyCommand(), []string{photos, "--gallery", gallery}, "right: 4 of 4"},
-		{evalCommand(), []string{"--train", photos, "--test", photos}, "the model is not measured under corruptions"},
+		{evalCommand(), []string{"--train", photos, "--test", photos}, "the model was not evaluated under corruptions"},
 		{inspectCommand(), nil, "dinov2"},
 		{exportCommand(), []string{"--out", filepath.Join(work, "model.onnx")}, "head of down, up"},
 		{verifyCommand(), nil, "as said by " + student.HeadFile},

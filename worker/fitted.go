@@ -99,29 +99,29 @@ func (s *fitted) sentences() (out []string) {
 	if s.Accuracy != nil {
 		from, then := " held out", "then fitted"
 		if s.From == student.HeldFromRun {
-			from, then = " that the student's run has held out", "fitted"
+			from, then = " held out by the student's run", "fitted"
 		}
 		add("accuracy %.1f%% of %s%s, ± %s; %s to all %d", 100**s.Accuracy, plural.Count(s.HeldOut, "image"), from,
 			plural.Count(verdict.Points(verdict.Margin(*s.Accuracy, s.HeldOut)), "point"), then, s.Images)
 	}
 	switch {
 	case s.Seen == nil && s.Accuracy != nil && !s.published:
-		add("%s. If it was trained on these, it will name new images less well.", s.Why)
+		add("%s. If it was trained on these, expect lower accuracy on new images.", s.Why)
 	case s.Seen != nil && *s.Seen > 0:
-		add("the student was trained on %d of the images, which therefore say nothing of how good it is on new ones", *s.Seen)
+		add("the student was trained on %d of the images, so those cannot measure its accuracy on new ones", *s.Seen)
 	}
 	if s.Accuracy == nil {
-		add("how good it is on new images is not known: none were held out")
+		add("the accuracy on new images is unknown, since none were held out")
 	}
 	if !s.Converged {
-		add("the fit has not converged; give it more --iterations")
+		add("the fit did not converge; raise --iterations")
 	}
 	if s.Kept {
-		add("the classifier that was there is better, %.1f%% against %.1f%% of the same images, and stays; --replace replaces it", 100**s.Present, 100**s.New)
+		add("kept the existing classifier, which is better: %.1f%% against %.1f%% on the same images; use --replace to overwrite it", 100**s.Present, 100**s.New)
 		return out
 	}
 	if s.Present != nil {
-		add("the classifier that was there reaches %.1f%% of the same images, and this one %.1f%%", 100**s.Present, 100**s.New)
+		add("on the same images, the previous classifier reached %.1f%% and this one reaches %.1f%%", 100**s.Present, 100**s.New)
 	}
 	add("%s: %s%s", s.File, plural.Count(len(s.Classes), "class"), skippedText(s.Skipped))
 	return out

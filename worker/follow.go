@@ -104,9 +104,9 @@ func (s *service) follow(ctx context.Context, all []*change) {
 			first := c.seen == ""
 			c.seen = now
 			if err := c.read(); err != nil {
-				s.config.Logger.Warn("a file has changed and cannot be used; the server keeps what it has", "file", c.name, "err", err)
+				s.config.Logger.Warn("a changed file cannot be loaded; keeping the previous version", "file", c.name, "err", err)
 			} else if !first {
-				s.config.Logger.Info("taken up", "file", c.name)
+				s.config.Logger.Info("reloaded", "file", c.name)
 			}
 		}
 	}

@@ -106,7 +106,7 @@ func (u *upkeep) change(g *gallery.Gallery) error {
 	for _, names := range u.rename {
 		from, to, ok := strings.Cut(names, "=")
 		if !ok || to == "" {
-			return config.Usagef("--rename %s: write OLD=NEW", names)
+			return config.Usagef("--rename %s: use OLD=NEW", names)
 		}
 		n, err := g.Rename(from, to)
 		if err != nil {

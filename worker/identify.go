@@ -99,10 +99,10 @@ func (i *identification) run(cmd *cobra.Command, from string, args []string) err
 			right, plural.Count(labelled, "image"), unknown)
 	}
 	if g.Threshold.Cautious && unknown > 0 {
-		fmt.Fprintln(cmd.ErrOrStderr(), "note: the gallery's threshold is on the safe side; worker enroll --strangers measures it")
+		fmt.Fprintln(cmd.ErrOrStderr(), "note: the gallery's threshold is a conservative default; calibrate it with worker enroll --strangers")
 	}
 	if skipped > 0 {
-		fmt.Fprintf(cmd.ErrOrStderr(), "%s left out, which cannot be decoded\n", plural.Count(skipped, "image"))
+		fmt.Fprintf(cmd.ErrOrStderr(), "%s left out: decoding failed\n", plural.Count(skipped, "image"))
 	}
 	return nil
 }
@@ -132,7 +132,7 @@ func (i *identification) open(cmd *cobra.Command, from string) (*student.Model, 
 	}
 	if cmd.Flags().Changed("threshold") {
 		if !(i.threshold >= -1 && i.threshold <= 1) {
-			return nil, nil, config.Usagef("--threshold is %v; a cosine is in -1..1", i.threshold)
+			return nil, nil, config.Usagef("--threshold is %v; it must be -1 to 1", i.threshold)
 		}
 		t := gallery.Threshold{Cosine: i.threshold}
 		if g.Threshold != nil {

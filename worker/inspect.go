@@ -98,15 +98,15 @@ func (i *inspection) reports(cmd *cobra.Command, what string) ([]*inspect.Report
 	isJob, isName := suffix == ".yaml" || suffix == ".yml", slices.Contains(nn.Architectures(), what)
 	for _, flag := range designFlags {
 		if cmd.Flags().Changed(flag) && !isName {
-			return nil, config.Usagef("--%s describes an architecture, and %s is none; leave it out, or name one of %s",
+			return nil, config.Usagef("--%s applies only to an architecture, and %s is not one; remove it, or choose one of %s",
 				flag, what, strings.Join(nn.Architectures(), ", "))
 		}
 	}
 	if len(i.overrides) > 0 && !isJob {
-		return nil, config.Usagef("--set overrides a key of a job file, and %s is none", what)
+		return nil, config.Usagef("--set requires a job file, and %s is not one", what)
 	}
 	if i.int8 && !isJob {
-		return nil, config.Usagef("--int8 measures a job's teacher on the job's pictures, and %s is no job file", what)
+		return nil, config.Usagef("--int8 requires a job file, and %s is not one", what)
 	}
 	switch {
 	case isJob:
@@ -144,7 +144,7 @@ func (i *inspection) ofFolder(cmd *cobra.Command, what string) ([]*inspect.Repor
 		return nil, config.Usage(err)
 	}
 	if err != nil {
-		return nil, config.Usagef("%s is no job (.yaml), no architecture (%s) and no model's folder or file: %w",
+		return nil, config.Usagef("%s is not a job (.yaml), an architecture (%s) or a model's folder or file: %w",
 			what, strings.Join(nn.Architectures(), ", "), err)
 	}
 	if size := student.HeadSize(cmd.Context(), m.Folder, cmp.Or(m.Revised, m.Digest)); size > 0 {
@@ -212,7 +212,7 @@ func (i *inspection) quantizedChange(cmd *cobra.Command, j *setup.Job) (*inspect
 	i.count(min(both[0].Cached, both[1].Cached), printLine(cmd))
 	changes := make([]float64, len(both[0].Labels))
 	if len(changes) == 0 {
-		return nil, fmt.Errorf("none of %d images of dataset.train can be decoded; coordinator data verify says why", sample)
+		return nil, fmt.Errorf("none of %d images of dataset.train can be decoded; run coordinator data verify for details", sample)
 	}
 	for n := range changes {
 		var difference, length float64

@@ -68,11 +68,11 @@ func TestInspect(t *testing.T) {
 func TestInspectRefuses(t *testing.T) {
 	for want, args := range map[string][]string{
 		"a job file":                  {},
-		"no model's folder":           {"resnet19"},
+		"or a model's folder":         {"resnet19"},
 		"try width 0.296875":          {"resnet18", "--width", "0.3"},
-		"--size describes":            {"../deploy/examples/fashion-teacher", "--size", "32"},
+		"--size applies only":         {"../deploy/examples/fashion-teacher", "--size", "32"},
 		"--batch is 0":                {"resnet18", "--batch", "0"},
-		"--set overrides":             {"resnet18", "--set", "lanes=2"},
+		"--set requires":              {"resnet18", "--set", "lanes=2"},
 		"no such file":                {"nowhere.yaml"},
 		"at least 2":                  {"resnet18", "--batch", "1", "--size", "32"},
 		"adamw, lars":                 {"resnet18", "--optimizer", "adam"},

@@ -178,7 +178,7 @@ func endWithStdin(cmd *cobra.Command) func(context.Context, *cobra.Command) cont
 		ctx, cancel := context.WithCancelCause(ctx)
 		go func() {
 			_, _ = io.Copy(io.Discard, cmd.InOrStdin())
-			cancel(errors.New("the process that started this one has ended"))
+			cancel(errors.New("the parent process has exited"))
 		}()
 		return ctx
 	}

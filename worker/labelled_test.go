@@ -14,11 +14,11 @@ func TestFitHeadSaysWhatItUnderstood(t *testing.T) {
 	})
 	out := filepath.Join(t.TempDir(), "head.safetensors")
 	_, said, err := perform(fitHeadCommand(), nil, teacher, photos, "--out", out, "--holdout", "0")
-	if err != nil || !strings.HasPrefix(said, "layout: classes in ") || !strings.Contains(said, "train: 4 pictures in 2 classes: far (2), near (2)") {
+	if err != nil || !strings.HasPrefix(said, "layout: classes in ") || !strings.Contains(said, "train: 4 images in 2 classes: far (2), near (2)") {
 		t.Errorf("%q, %v", said, err)
 	}
 	if _, said, err := perform(fitHeadCommand(), nil, teacher, test, "--out", out, "--iterations", "1", "--c", "1"); err != nil ||
-		!strings.HasPrefix(said, "1000 pictures in 10 classes: ") {
+		!strings.HasPrefix(said, "1000 images in 10 classes: ") {
 		t.Errorf("a packed dataset: %q, %v", said, err)
 	}
 }
@@ -29,7 +29,7 @@ func TestEnrollPortraits(t *testing.T) {
 		"carl/IMG_1.png": square(t, 5), "carl/carl at sea.png": square(t, 6),
 	})
 	people, file := filepath.Join(root, "people"), filepath.Join(t.TempDir(), "people.gallery")
-	if err := fails(enrollCommand(), teacher, people, "--gallery", file); err == nil || !strings.Contains(err.Error(), `"anna" and "bert"; give --labels names`) {
+	if err := fails(enrollCommand(), teacher, people, "--gallery", file); err == nil || !strings.Contains(err.Error(), `"anna" and "bert"; use --labels names`) {
 		t.Errorf("portraits of several people: %v", err)
 	}
 	if _, said, err := perform(enrollCommand(), nil, teacher, people, "--gallery", file, "--labels", "names"); err != nil || !strings.Contains(said, "anna (2), bert (2)") {

@@ -73,7 +73,7 @@ func (l *looking) open(ctx context.Context, file string) (*setup.Job, error) {
 	case l.features != "" && !isFolder(filepath.Dir(l.features)):
 		return nil, config.Usagef("--features is %q; give a name in a folder that exists", l.features)
 	case l.sheet != "" && l.trial:
-		return nil, config.Usagef("--trial sorts no images, so there is no --sheet; leave out one of the two")
+		return nil, config.Usagef("--trial and --sheet cannot be used together, since a trial labels no images")
 	case !(l.minutes >= 0 && l.minutes < 1e6):
 		return nil, config.Usagef("--minutes is %v; give 0 or more", l.minutes)
 	}
@@ -82,7 +82,7 @@ func (l *looking) open(ctx context.Context, file string) (*setup.Job, error) {
 		return nil, config.Usage(err)
 	}
 	if !spec.FitsHead() {
-		return nil, config.Usagef("%s has no teacher.head.fit; coordinator init makes such jobs", file)
+		return nil, config.Usagef("%s has no teacher.head.fit; coordinator init creates jobs that do", file)
 	}
 	if err := l.openCache(); err != nil {
 		return nil, err
@@ -198,14 +198,14 @@ func (l *looking) sort(ctx context.Context, j *setup.Job, c student.LookConfig) 
 }
 
 func (l *looking) print(w io.Writer) {
-	fmt.Fprintf(w, "the teacher has seen %d of %s; ", l.look.Seen, plural.Count(l.look.Images, "image"))
+	fmt.Fprintf(w, "the teacher processed %d of %s; ", l.look.Seen, plural.Count(l.look.Images, "image"))
 	switch {
 	case l.trial && l.look.Tried == 0:
-		fmt.Fprintln(w, "cross-validation needs a class with two labelled ones")
+		fmt.Fprintln(w, "cross-validation needs a class with two labelled images")
 	case l.trial:
-		fmt.Fprintf(w, "by cross-validation a head classifies %.1f%% of %d correctly\n", 100*l.look.Accuracy, l.look.Tried)
+		fmt.Fprintf(w, "cross-validated accuracy is %.1f%% on %d images\n", 100*l.look.Accuracy, l.look.Tried)
 	default:
-		fmt.Fprintln(w, "of the unlabelled ones it takes")
+		fmt.Fprintln(w, "it labels the unlabelled ones as follows")
 	}
 	for _, c := range l.look.Classes {
 		fmt.Fprintf(w, "%8d for %s\n", c.Images, plain.Text(c.Class))

@@ -75,11 +75,11 @@ func TestLook(t *testing.T) {
 	if _, err := png.Decode(f); err != nil {
 		t.Error(err)
 	}
-	if text, _, err := perform(lookCommand(), nil, headJob(t, copied(t), 3), "--minutes", "1e-9"); err != nil || !strings.Contains(text, "seen 1 of 16 images") {
+	if text, _, err := perform(lookCommand(), nil, headJob(t, copied(t), 3), "--minutes", "1e-9"); err != nil || !strings.Contains(text, "processed 1 of 16 images") {
 		t.Errorf("without time: %s, %v", text, err)
 	}
 	trial, _, err := perform(lookCommand(), nil, headJob(t, copied(t), 8), "--trial", "--set", "teacher.head.labelled=10")
-	if err != nil || !regexp.MustCompile(`seen 10 of 10 images; by cross-validation a head classifies (90|100).0% of 10`).MatchString(trial) {
+	if err != nil || !regexp.MustCompile(`processed 10 of 10 images; cross-validated accuracy is (90|100).0% on 10`).MatchString(trial) {
 		t.Errorf("a trial: %s, %v", trial, err)
 	}
 	if err := fails(lookCommand(), words, "--trial"); err == nil || !strings.Contains(err.Error(), "no labelled image") {
@@ -113,7 +113,7 @@ func TestLookFeatures(t *testing.T) {
 
 // TestWithoutHeldOutImages: few labels are cross-validated, and with none the verdict asks for some.
 func TestWithoutHeldOutImages(t *testing.T) {
-	for labels, want := range map[int]string{4: "cross-validation on the 8 labels", 0: "agreement is not accuracy"} {
+	for labels, want := range map[int]string{4: "Cross-validated on the 8 labels", 0: "agreement is not accuracy"} {
 		spec, err := job.LoadWith(headJob(t, copied(t), labels), nil)
 		if err != nil {
 			t.Fatal(err)

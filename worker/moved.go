@@ -31,11 +31,11 @@ func openRun(ctx context.Context, run storage.Bucket, spec *job.Spec, jobFile st
 	j, err := setup.OpenRun(ctx, spec, run)
 	switch p := trained.Provenance; {
 	case errors.Is(err, storage.ErrNotFound) && jobFile == "":
-		return nil, fmt.Errorf("%w; if it has moved, name the job file that says where it is now: --job JOB.yaml", err)
+		return nil, fmt.Errorf("%w; if it has moved, pass --job JOB.yaml with its new location", err)
 	case err != nil:
 		return nil, err
 	case jobFile != "" && p != nil && p.Dataset != "" && p.Dataset != j.Data.Digest():
-		return nil, config.Usagef("--job: %s does not have the images that the run was trained on", spec.Dataset.Train)
+		return nil, config.Usagef("--job: %s does not contain the images that the run was trained on", spec.Dataset.Train)
 	}
 	return j, nil
 }

@@ -28,7 +28,7 @@ func TestMovedRun(t *testing.T) {
 	if err := open(file, ""); err != nil {
 		t.Errorf("with the job file: %v", err)
 	}
-	if err := open(file, "another"); err == nil || !strings.Contains(err.Error(), "does not have the images") {
+	if err := open(file, "another"); err == nil || !strings.Contains(err.Error(), "does not contain the images") {
 		t.Errorf("with other images: error %v", err)
 	}
 }

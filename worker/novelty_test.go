@@ -168,10 +168,10 @@ func TestExportNovelty(t *testing.T) {
 	out := filepath.Join(folder, "refused.onnx")
 	for want, err := range map[string]error{
 		`--novelty is "yes"`:       fails(exportCommand(), model, "--out", out, "--novelty", "yes"),
-		"needs a classifier":       fails(exportCommand(), model, "--out", out, "--novelty", "output", "--head", "none"),
+		"requires a classifier":    fails(exportCommand(), model, "--out", out, "--novelty", "output", "--head", "none"),
 		"has no novelty score":     fails(exportCommand(), model, "--out", out, "--novelty", "output", "--head", "own"),
-		"give --novelty output":    fails(exportCommand(), model, "--out", folder, "--novelty", "class", "--for", "browser"),
-		"has a class none already": fails(exportCommand(), taken, "--out", out, "--novelty", "class"),
+		"use --novelty output":     fails(exportCommand(), model, "--out", folder, "--novelty", "class", "--for", "browser"),
+		"already has a class none": fails(exportCommand(), taken, "--out", out, "--novelty", "class"),
 		"--max-novelty: this":      fails(classifyCommand(), teacher, pictures, "--max-novelty", "2"),
 		"--max-novelty is 0":       fails(classifyCommand(), model, pictures, "--max-novelty", "0"),
 	} {

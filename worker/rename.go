@@ -28,7 +28,7 @@ func rename(classes, args []string) ([]string, error) {
 			case strings.TrimSpace(pairs[old]) == "":
 				return nil, fmt.Errorf("the new name of %q is empty", old)
 			case twice && name != pairs[old]:
-				return nil, fmt.Errorf("%q gets two names, %q and %q", old, name, pairs[old])
+				return nil, fmt.Errorf("%q is renamed twice, to %q and %q", old, name, pairs[old])
 			}
 			names[old] = pairs[old]
 		}
@@ -62,7 +62,7 @@ func renamings(classes []string, arg string) (pairs map[string]string, err error
 	case !ok:
 		return nil, fmt.Errorf(`%q is neither OLD=NEW nor {"OLD": "NEW"}`, arg)
 	case len(pairs) > 1:
-		return nil, fmt.Errorf(`%q fits several classes; write {"OLD": "NEW"}`, arg)
+		return nil, fmt.Errorf(`%q matches several classes; use {"OLD": "NEW"}`, arg)
 	case len(pairs) == 0:
 		pairs[old] = name
 	}

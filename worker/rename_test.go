@@ -16,11 +16,11 @@ func TestRename(t *testing.T) {
 		{[]string{"a=1, 2", "x=y=z=\"", "{=}"}, `["1, 2" "a=b" "z=\"" "}"]`},
 		{[]string{"a={", "{=a"}, `["{" "a=b" "x=y" "a"]`},
 		{[]string{`{"a=b": "c", "a": "b=c"}`}, `["b=c" "c" "x=y" "{"]`},
-		{[]string{"a=b=c"}, "fits several classes"},
+		{[]string{"a=b=c"}, "matches several classes"},
 		{[]string{"a"}, "neither OLD=NEW"},
 		{[]string{"b=c"}, `no class "b"`},
 		{[]string{"a= "}, "is empty"},
-		{[]string{"a=c", "a=d"}, "gets two names"},
+		{[]string{"a=c", "a=d"}, "is renamed twice"},
 		{[]string{"a={"}, `"a" and "{" would both be named "{"`},
 	} {
 		names, err := rename(classes, c.args)

@@ -171,7 +171,7 @@ func readTokens(name string) ([]string, error) {
 	}
 	tokens := strings.Fields(string(charset.Unmark(data)))
 	if len(tokens) == 0 {
-		return nil, fmt.Errorf("%s has no token; write one a line, as openssl rand -hex 32 makes them", name)
+		return nil, fmt.Errorf("%s contains no token; add one per line, such as the output of openssl rand -hex 32", name)
 	}
 	return tokens, nil
 }

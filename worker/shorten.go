@@ -70,9 +70,9 @@ func (e *exporting) measure(cmd *cobra.Command, m *student.Model, c *export.Conf
 		return quality{}, err
 	case len(p.images) > 0:
 	case c.Precision == export.Int8:
-		return quality{}, config.Usagef("--precision %s needs pictures to find the ranges of numbers: give a folder of them with --pictures", export.Int8)
+		return quality{}, config.Usagef("--precision %s needs images for calibration; give a folder of them with --pictures", export.Int8)
 	case c.Precision == export.Float16:
-		fmt.Fprintf(cmd.ErrOrStderr(), "note: --pictures FOLDER would measure what %s costs\n", c.Precision)
+		fmt.Fprintf(cmd.ErrOrStderr(), "note: use --pictures FOLDER to measure how much accuracy %s costs\n", c.Precision)
 		fallthrough
 	default:
 		return quality{}, nil
@@ -137,14 +137,14 @@ func pictureCount(n int, heldOut bool) string {
 	if heldOut {
 		return plural.Count(n, "held-out image")
 	}
-	return plural.Count(n, "picture")
+	return plural.Count(n, "image")
 }
 
 // shorten readies the Config for its precision, and compares what it then computes with what float32 has computed.
 func shorten(m *student.Model, c *export.Config, p pixels, before computed, notice func(string)) (_ *shortened, after computed, err error) {
 	if c.Precision == export.Int8 {
 		if len(p.calibration) < fewPictures {
-			notice(fmt.Sprintf("note: %s should be calibrated with a hundred pictures or more; here are: %d", export.Int8, len(p.calibration)))
+			notice(fmt.Sprintf("note: %s should be calibrated on at least 100 images, but there are only %d", export.Int8, len(p.calibration)))
 		}
 		if c.Quantized, err = export.Quantize(m.Network, m.State, *c, p.calibration); err != nil {
 			return nil, after, err
@@ -162,7 +162,7 @@ func shorten(m *student.Model, c *export.Config, p pixels, before computed, noti
 		c.Detector = d.Shifted(before.features, after.features)
 		s.Refused = &[2]float64{refused(d.Scores(before.features)), refused(c.Detector.Scores(after.features))}
 		if c.Detector.Limit > 1.1*d.Limit && c.Precision == export.Int8 {
-			notice(fmt.Sprintf("note: %s blurs the novelty, so more pictures of something else pass; --precision %s does not", export.Int8, export.Float16))
+			notice(fmt.Sprintf("note: %s makes the novelty score less precise, so more unknown images pass; --precision %s does not", export.Int8, export.Float16))
 		}
 	}
 	if s.Before-s.After > 0.02 && c.Precision == export.Int8 {
@@ -210,7 +210,7 @@ func (s *shortened) String() string {
 		text += fmt.Sprintf("\nnone of these with %s: %.1f%%, with %s: %.1f%%", export.Float32, 100*r[0], s.Precision, 100*r[1])
 	}
 	if s.Spared > 0 {
-		text += fmt.Sprintf("\n%.0f%% of the multiply-adds are done in %s, since %s would spoil those layers", 100*s.Spared, export.Float32, s.Precision)
+		text += fmt.Sprintf("\n%.0f%% of the multiply-adds stay in %s, because those layers lose too much precision in %s", 100*s.Spared, export.Float32, s.Precision)
 	}
 	return text
 }

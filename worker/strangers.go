@@ -59,8 +59,7 @@ func (e *enrolment) given(cmd *cobra.Command, m *student.Model, past *student.Ex
 	case len(all.Labels) == 0:
 		return gallery.Others{}, config.Usagef("--strangers has no image that can be decoded")
 	case seen == len(all.Labels):
-		return gallery.Others{}, config.Usagef("--strangers: the student was trained on these images or their identities; give images of others, " +
-			"with a folder for each identity")
+		return gallery.Others{}, config.Usagef("--strangers: the student was trained on these images or their identities; use other identities, with one folder each")
 	case seen > 0:
 		fmt.Fprintf(cmd.ErrOrStderr(), "note: %s of --strangers left out: the student was trained on their identities\n", plural.Count(seen, "image"))
 	}
@@ -75,21 +74,21 @@ func (s *enrolled) warn(w io.Writer) {
 	}
 	why := "the student may have been trained on the gallery's identities"
 	if s.trained {
-		why = "the student was trained on identities of this gallery, and tells these apart better than it does strangers"
+		why = "the student was trained on identities in this gallery, and distinguishes them better than it does strangers"
 	}
-	fmt.Fprintf(w, "warning: how many strangers get a name is not known: %s.\n", why)
-	fmt.Fprintf(w, "The threshold is on the safe side, so more images of known identities will be unknown. To measure it, enroll again with\n"+
+	fmt.Fprintf(w, "warning: the false accept rate is unknown: %s.\n", why)
+	fmt.Fprintf(w, "The threshold is conservative, so more images of known identities will be reported as unknown. To calibrate it, enroll again with\n"+
 		"--strangers FOLDER: %d images or more, of identities that the student never saw.\n", gallery.Needed(t.FalseAccept))
 }
 
 // measurement says what is known of the strangers that pass a threshold.
 func measurement(t *gallery.Threshold) string {
 	if t.Measured == 0 {
-		return "on the safe side, and not measured on strangers"
+		return "conservative, not calibrated on strangers"
 	}
 	text := fmt.Sprintf("reached by %d of %s of identities that the student never saw", t.Passed, plural.Count(t.Measured, "image"))
 	if needed := gallery.Needed(t.FalseAccept); t.Measured < needed {
-		return fmt.Sprintf("%s; a rate takes %d, which --strangers can give", text, needed)
+		return fmt.Sprintf("%s; measuring the rate requires %d, which you can add with --strangers", text, needed)
 	}
 	return fmt.Sprintf("%s (%.2g%%)", text, 100*float64(t.Passed)/float64(t.Measured))
 }

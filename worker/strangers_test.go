@@ -87,7 +87,7 @@ func TestStrangers(t *testing.T) {
 	strangers, visitors := clothes(t, 0, 25, others...), clothes(t, 25, 25, others...)
 
 	text, cautious := enrolledBy(t, model, people, "--gallery", file)
-	if !strings.HasPrefix(text, "warning: how many strangers get a name is not known: the student was trained") || !strings.Contains(text, "not measured") ||
+	if !strings.HasPrefix(text, "warning: the false accept rate is unknown: the student was trained") || !strings.Contains(text, "not calibrated") ||
 		!cautious.Cautious || cautious.Measured > 0 {
 		t.Errorf("%s%+v", text, cautious)
 	}
@@ -102,7 +102,7 @@ func TestStrangers(t *testing.T) {
 	}
 
 	text, few := enrolledBy(t, model, people, "--strangers", filepath.Join(strangers, "Bag"), "--gallery", file)
-	if !strings.Contains(text, "of 25 images") || !strings.Contains(text, "a rate takes 100") || !few.Cautious || few.Cosine < cautious.Cosine {
+	if !strings.Contains(text, "of 25 images") || !strings.Contains(text, "measuring the rate requires 100") || !few.Cautious || few.Cosine < cautious.Cosine {
 		t.Errorf("%s%+v", text, few)
 	}
 
@@ -132,7 +132,7 @@ func TestStrangers(t *testing.T) {
 	if _, one := enrolledBy(t, model, filepath.Join(people, "Sneaker"), "--strangers", strangers, "--gallery", file+"1"); one == nil || one.Measured != 100 {
 		t.Errorf("one identity: %+v", one)
 	}
-	if err := fails(enrollCommand(), model, people, "--strangers", people, "--gallery", file); err == nil || !strings.Contains(err.Error(), "give images of others") {
+	if err := fails(enrollCommand(), model, people, "--strangers", people, "--gallery", file); err == nil || !strings.Contains(err.Error(), "use other identities") {
 		t.Errorf("got %v", err)
 	}
 }

@@ -86,13 +86,13 @@ func TestTeachersRefuse(t *testing.T) {
 		{classifyCommand, []string{siglip, "-", "--classes", "cat"}, "give 2 to"},
 		{classifyCommand, []string{siglip, "-", "--classes", "cat,,dog"}, "class 2"},
 		{classifyCommand, []string{siglip, "-", "--classes", "cat,Cat!"}, "the same text"},
-		{classifyCommand, []string{siglip, "-", "--classes", "cat," + strings.Repeat("dog ", 40)}, "reads 32 at most"},
-		{classifyCommand, []string{siglip, "-", "--classes", "cat,dog", "--prompt", "a pet"}, "have {} once"},
-		{classifyCommand, []string{siglip, "-", "--classes", "cat,dog", "--head", "own"}, "take one"},
-		{classifyCommand, []string{siglip, "-", "--prompt", "a {}"}, "give these too"},
+		{classifyCommand, []string{siglip, "-", "--classes", "cat," + strings.Repeat("dog ", 40)}, "reads at most 32"},
+		{classifyCommand, []string{siglip, "-", "--classes", "cat,dog", "--prompt", "a pet"}, "contain {} exactly once"},
+		{classifyCommand, []string{siglip, "-", "--classes", "cat,dog", "--head", "own"}, "use only one"},
+		{classifyCommand, []string{siglip, "-", "--prompt", "a {}"}, "requires --classes"},
 		{classifyCommand, []string{testmodel.Folder(t, "siglip"), "-", "--classes", "cat,dog"}, "tokenizer"},
 		{classifyCommand, []string{dino, "-", "--classes", "cat,dog"}, "this dinov2 has no text tower"},
-		{extractCommand, []string{dino, "-", "--size", "30"}, "take 24 or 32"},
+		{extractCommand, []string{dino, "-", "--size", "30"}, "use 24 or 32"},
 		{extractCommand, []string{dino, "-", "--size", "0"}, "--size"},
 		{extractCommand, []string{broken, "-"}, "model.safetensors: tensor norm.bias has the value NaN"},
 		{extractCommand, []string{cut, "-"}, "model.safetensors: not a valid safetensors file"},
@@ -123,7 +123,7 @@ func TestHeadKeepsItsSize(t *testing.T) {
 	if _, _, err := perform(fitHeadCommand(), nil, model, corners(t), "--replace", "--size", "32"); err != nil {
 		t.Fatal(err)
 	}
-	if _, _, err := perform(classifyCommand(), square(t, 3), model, "-", "--size", "48"); err == nil || !strings.Contains(err.Error(), "own size") {
+	if _, _, err := perform(classifyCommand(), square(t, 3), model, "-", "--size", "48"); err == nil || !strings.Contains(err.Error(), "own input size") {
 		t.Error(err)
 	}
 }

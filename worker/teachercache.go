@@ -26,14 +26,14 @@ func (c *teacherCacheFlags) open(logger *slog.Logger) (all, repeated *diskcache.
 	limit, err := diskcache.ParseSize(c.size)
 	switch {
 	case err != nil:
-		return nil, nil, fmt.Errorf("--teacher-cache-size is %q; give a size as 500MB or 20GB", c.size)
+		return nil, nil, fmt.Errorf("--teacher-cache-size is %q; give a size such as 500MB or 20GB", c.size)
 	case c.folder == "":
 		return nil, diskcache.New(teachercache.DefaultFolder(), limit, logger), nil
 	case limit == 0:
-		return nil, nil, errors.New("--teacher-cache-size is 0; leave --teacher-cache out for no cache")
+		return nil, nil, errors.New("--teacher-cache-size is 0; to disable the cache, remove --teacher-cache")
 	}
 	if err := os.MkdirAll(c.folder, 0o755); err != nil {
-		return nil, nil, fmt.Errorf("--teacher-cache: %w; give a folder that can be written", err)
+		return nil, nil, fmt.Errorf("--teacher-cache: %w; choose a writable folder", err)
 	}
 	return diskcache.New(c.folder, limit, logger), nil, nil
 }

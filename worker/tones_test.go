@@ -26,7 +26,7 @@ func TestLevelsGoWithTheStudent(t *testing.T) {
 	}
 	file := filepath.Join(t.TempDir(), "s.onnx")
 	text, _, err := perform(exportCommand(), nil, model, "--out", file)
-	if err != nil || !strings.Contains(text, "on white") || !strings.Contains(text, "1510 becomes 255") || !bytes.Contains(read(t, file), []byte("[1000,1510]")) {
+	if err != nil || !strings.Contains(text, "on a white background") || !strings.Contains(text, "1510 becomes 255") || !bytes.Contains(read(t, file), []byte("[1000,1510]")) {
 		t.Errorf("%s, %v", text, err)
 	}
 }

@@ -99,7 +99,7 @@ func (u *use) stream(cmd *cobra.Command, m *student.Model, set *images.Set, take
 		meter.notice(line)
 	}
 	if errors.Is(err, student.ErrBroken) {
-		err = fmt.Errorf("%w; --broken %s leaves such images out", err, job.BrokenSkip)
+		err = fmt.Errorf("%w; use --broken %s to leave such images out", err, job.BrokenSkip)
 	}
 	return skipped, err
 }
@@ -221,14 +221,14 @@ func openObject(cmd *cobra.Command, name string) (storage.Bucket, string, error)
 		return nil, "", config.Usage(err)
 	}
 	if info, err := os.Stat(name); url != name && err == nil && info.IsDir() {
-		return nil, "", config.Usagef("%s is a folder; name a file", name)
+		return nil, "", config.Usagef("%s is a folder; give a file", name)
 	}
 	parent, key, err := location.Split(url)
 	if err != nil {
 		return nil, "", config.Usage(err)
 	}
 	if err := storage.ValidateKey(key); err != nil {
-		return nil, "", config.Usagef("%q names no file: %w", location.Redact(name), err)
+		return nil, "", config.Usagef("%q is not a file name: %w", location.Redact(name), err)
 	}
 	b, err := location.Open(cmd.Context(), parent)
 	return b, key, config.Usage(err)
@@ -242,7 +242,7 @@ func loadGallery(cmd *cobra.Command, b storage.Bucket, key string, m *student.Mo
 	}
 	notes := len(m.Notes)
 	if err := m.Match(cmd.Context(), g.Student); err != nil {
-		return nil, config.Usagef("%s/%s: %w; enroll anew", b.URL(), key, err)
+		return nil, config.Usagef("%s/%s: %w; enroll again", b.URL(), key, err)
 	}
 	tellNotes(cmd, m.Notes[notes:])
 	if g.Student != m.Digest {
@@ -256,7 +256,7 @@ func loadGallery(cmd *cobra.Command, b storage.Bucket, key string, m *student.Mo
 func unusable(err error) error {
 	switch {
 	case errors.Is(err, storage.ErrNotFound):
-		return config.Usagef("%w; worker enroll makes a gallery", err)
+		return config.Usagef("%w; create a gallery with worker enroll", err)
 	case errors.Is(err, gallery.ErrGallery):
 		return config.Usage(err)
 	}

@@ -68,11 +68,11 @@ func verify(cmd *cobra.Command, from string) (*student.Verified, error) {
 	v, err := student.Verify(cmd.Context(), folder, run)
 	switch {
 	case errors.Is(err, storage.ErrNotFound) && run != nil:
-		return nil, fmt.Errorf("%s has no whole student: its training has not finished, or a file is missing (%w)", from, err)
+		return nil, fmt.Errorf("%s has no complete student: its training has not finished, or a file is missing (%w)", from, err)
 	case errors.Is(err, storage.ErrNotFound):
 		return nil, config.Usagef("%s is neither a run nor a student's folder: %w", from, err)
 	case errors.Is(err, student.ErrAltered) && run == nil:
-		return v, fmt.Errorf("%s: %w; take all its files once more from the run that made it", from, err)
+		return v, fmt.Errorf("%s: %w; copy all its files again from the original run", from, err)
 	case err != nil:
 		return v, fmt.Errorf("%s: %w", from, err)
 	}

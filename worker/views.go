@@ -74,11 +74,11 @@ func checkSheet(out string, images, views int) error {
 	const mostViews = (sheet.MaxColumns - 1) / 2
 	switch {
 	case filepath.Ext(out) != ".png":
-		return fmt.Errorf("--out is %q; the picture is a PNG, give a name that ends in .png", out)
+		return fmt.Errorf("--out is %q; give a name that ends in .png", out)
 	case images < 1 || images > sheet.MaxRows:
 		return fmt.Errorf("--images is %d; give 1 to %d", images, sheet.MaxRows)
 	case !isFolder(filepath.Dir(out)):
-		return fmt.Errorf("--out is %q, and there is no folder %s; make it, or give another", out, filepath.Dir(out))
+		return fmt.Errorf("--out is %q, but the folder %s does not exist; create it, or choose another", out, filepath.Dir(out))
 	case views < 1 || views > mostViews:
 		return fmt.Errorf("--views is %d; give 1 to %d", views, mostViews)
 	}

@@ -27,11 +27,11 @@ func (w *wording) check(cmd *cobra.Command, head string) error {
 	}
 	switch given := cmd.Flags().Changed("classes"); {
 	case !given && w.Prompts != nil:
-		return config.Usagef("--prompt is the text around the names in --classes; give these too")
+		return config.Usagef("--prompt requires --classes")
 	case !given:
 		return nil
 	case head != "":
-		return config.Usagef("--classes and --head each give a classifier; take one of them")
+		return config.Usagef("--classes and --head both choose a classifier; use only one of them")
 	}
 	if err := w.Validate(); err != nil {
 		return config.Usagef("--classes: %w", err)

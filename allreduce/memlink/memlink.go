@@ -77,7 +77,7 @@ func (l *Link) Send(to int, message []byte) error {
 		return fmt.Errorf("there is no rank %d among %d", to, len(l.network.links))
 	}
 	if len(message) > l.limits.Message {
-		return fmt.Errorf("a message of %d bytes; the link takes %d", len(message), l.limits.Message)
+		return fmt.Errorf("a message of %d bytes; the link allows %d", len(message), l.limits.Message)
 	}
 	l.mu.Lock()
 	closed := l.closed

@@ -34,8 +34,8 @@ type client struct {
 const readBuffer = 4 << 10
 
 var (
-	errRefused  = errors.New("the NATS server refuses")
-	errTooLarge = errors.New("the message is larger than the NATS server takes")
+	errRefused  = errors.New("the NATS server refused")
+	errTooLarge = errors.New("the message exceeds the NATS server's limit")
 )
 
 // connect is what a client says first.
@@ -62,10 +62,10 @@ func greet(conn net.Conn, user, password, name string) (*client, error) {
 	}
 	text, ok := bytes.CutPrefix(line, []byte("INFO "))
 	if !ok {
-		return nil, fmt.Errorf("%.40q is not what a NATS server says first", line)
+		return nil, fmt.Errorf("%.40q is not a NATS greeting", line)
 	}
 	if err := json.Unmarshal(text, &info); err != nil {
-		return nil, fmt.Errorf("what the NATS server says of itself: %w", err)
+		return nil, fmt.Errorf("the NATS server's INFO: %w", err)
 	}
 	c.maxPayload = info.MaxPayload
 	hello, err := json.Marshal(connect{User: user, Password: password, Name: name, Language: "go", Version: "1", Protocol: 1})
@@ -136,14 +136,14 @@ func (c *client) handle(line []byte, memory func(n int) []byte) (message []byte,
 	case "-ERR":
 		return nil, fmt.Errorf("%w: %s", errRefused, rest)
 	}
-	return nil, fmt.Errorf("%.40q is not of NATS's protocol", line)
+	return nil, fmt.Errorf("%.40q is not valid NATS protocol", line)
 }
 
 // message reads what follows `MSG <subject> <sid> [reply] <bytes>`.
 func (c *client) message(fields []byte, memory func(n int) []byte) ([]byte, error) {
 	n, err := strconv.Atoi(string(fields[bytes.LastIndexByte(fields, ' ')+1:]))
 	if err != nil || n < 0 || n > c.maxPayload || memory == nil {
-		return nil, fmt.Errorf("%.80q announces no message that can be", fields)
+		return nil, fmt.Errorf("%.80q is not a valid message header", fields)
 	}
 	m := memory(n)[:n]
 	if _, err := io.ReadFull(c.in, m); err != nil {

@@ -59,13 +59,13 @@ func TestClientReads(t *testing.T) {
 // What is not of the protocol ends the connection with an error, and takes no memory that was announced.
 func TestClientRefuses(t *testing.T) {
 	for says, want := range map[string]string{
-		"MSG a 1 10001\r\n":           "announces no message that can be",
-		"MSG a 1 -1\r\n":              "announces no message that can be",
-		"MSG a 1 x\r\n":               "announces no message that can be",
-		"MSG\r\n":                     "announces no message that can be",
+		"MSG a 1 10001\r\n":           "is not a valid message header",
+		"MSG a 1 -1\r\n":              "is not a valid message header",
+		"MSG a 1 x\r\n":               "is not a valid message header",
+		"MSG\r\n":                     "is not a valid message header",
 		"MSG a 1 1\r\nxy\r\n":         "more than the 1 bytes",
-		"-ERR 'Stale Connection'\r\n": "refuses: 'Stale Connection'",
-		"HTTP/1.1 400 Bad\r\n":        "is not of NATS's protocol",
+		"-ERR 'Stale Connection'\r\n": "refused: 'Stale Connection'",
+		"HTTP/1.1 400 Bad\r\n":        "is not valid NATS protocol",
 		strings.Repeat("x", 9000):     "buffer full",
 	} {
 		c, _ := talk(t, says)
@@ -82,7 +82,7 @@ func TestClientRefuses(t *testing.T) {
 	here, there := net.Pipe()
 	defer here.Close()
 	go func() { _, _ = io.WriteString(there, "SSH-2.0\r\n") }()
-	if _, err := greet(here, "u", "p", "n"); err == nil || !strings.Contains(err.Error(), "not what a NATS server says first") {
+	if _, err := greet(here, "u", "p", "n"); err == nil || !strings.Contains(err.Error(), "not a NATS greeting") {
 		t.Errorf("greeted with another protocol: %v", err)
 	}
 	c, _ := talk(t)

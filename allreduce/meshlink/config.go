@@ -40,7 +40,7 @@ type Config struct {
 }
 
 // ErrCredentials says that what was issued does not fit together or not to this server. Test with errors.Is.
-var ErrCredentials = errors.New("the credentials do not fit")
+var ErrCredentials = errors.New("the credentials do not match")
 
 // subject is where a rank listens.
 func (c Config) subject(rank int) string { return c.over().Subject(rank) }
@@ -53,14 +53,14 @@ func (c Config) over() natslink.Config {
 func (c Config) check(plain bool) error {
 	errs := []error{c.over().Validate()}
 	if given := len(c.Authority)+len(c.Certificate) > 0; plain && given {
-		errs = append(errs, fmt.Errorf("%w: this worker's server is without TLS, and certificates were issued", ErrCredentials))
+		errs = append(errs, fmt.Errorf("%w: this worker's server has no TLS, but certificates were issued", ErrCredentials))
 	}
 	seen := map[string]bool{}
 	for rank, p := range c.Peers {
 		if err := hostport.Check(p.Address); err != nil {
 			errs = append(errs, fmt.Errorf("rank %d: %w", rank, err))
 		} else if plain && !hostport.Loopback(p.Address) {
-			errs = append(errs, fmt.Errorf("rank %d at %s: without TLS only this machine's loopback addresses are spoken to", rank, p.Address))
+			errs = append(errs, fmt.Errorf("rank %d at %s: without TLS, only loopback addresses are allowed", rank, p.Address))
 		}
 		if p.Name == "" || seen[p.Name] {
 			errs = append(errs, fmt.Errorf("rank %d: the name %q is empty or another rank's", rank, p.Name))

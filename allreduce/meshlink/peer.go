@@ -217,7 +217,7 @@ func explain(err error) error {
 	case errors.As(err, &remote) && remote.Op == "remote error":
 		return fmt.Errorf("%w (it has not opened this generation's link, or does not accept this worker's certificate)", err)
 	case errors.Is(err, errRefused) && strings.Contains(err.Error(), "Authorization"):
-		return fmt.Errorf("%w (it has not opened this generation's link, or has another password)", err)
+		return fmt.Errorf("%w (it has not opened this generation's link, or has a different password)", err)
 	}
 	return err
 }

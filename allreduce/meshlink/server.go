@@ -91,7 +91,7 @@ func Listen(c ServerConfig) (*Server, error) {
 	port, _ := strconv.Atoi(text)
 	_, key, err := ed25519.GenerateKey(rand.Reader)
 	if err != nil {
-		return nil, fmt.Errorf("make a key for the ring: %w", err)
+		return nil, fmt.Errorf("generate a key for the ring: %w", err)
 	}
 	s := &Server{
 		plain: c.Plain, key: key, secret: randomName(), rings: map[string]*admission{},
@@ -234,7 +234,7 @@ func (s *Server) admit(name string, a *admission) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.rings[name] != nil {
-		return fmt.Errorf("the ring %s is open already", name)
+		return fmt.Errorf("the ring %s is already open", name)
 	}
 	s.rings[name] = a
 	close(s.opened)

@@ -56,7 +56,7 @@ func TestForeignCredentials(t *testing.T) {
 		{"rank", func(c *meshlink.Config) { c.Rank = 2 }, "rank is 2; of 2 ranks", nil},
 		{"timeout", func(c *meshlink.Config) { c.Timeout = -1 }, "timeout is -1ns", nil},
 		{"prefix", func(c *meshlink.Config) { c.Prefix = "a.*" }, `prefix is "a.*"`, nil},
-		{"address", func(c *meshlink.Config) { c.Peers = []meshlink.Peer{c.Peers[0], {"0.0.0.0:1", "x"}} }, "names no machine", nil},
+		{"address", func(c *meshlink.Config) { c.Peers = []meshlink.Peer{c.Peers[0], {"0.0.0.0:1", "x"}} }, "is not a specific host", nil},
 		{"port", func(c *meshlink.Config) { c.Peers = []meshlink.Peer{c.Peers[0], {"host:0", "x"}} }, "1 to 65535", nil},
 		{"twice", func(c *meshlink.Config) { c.Peers = []meshlink.Peer{c.Peers[0], c.Peers[0]} }, "another rank's", nil},
 	} {
@@ -162,7 +162,7 @@ func TestPlain(t *testing.T) {
 	configs := issue(t, servers, 3, 4*short)
 	configs[1].Password = "guess"
 	_, errs := join(t, servers, configs)
-	contains(t, "password", errs[0], "rank 1 at "+servers[1].Addr(), "Authorization Violation", "another password")
+	contains(t, "password", errs[0], "rank 1 at "+servers[1].Addr(), "Authorization Violation", "a different password")
 
 	configs = issue(t, servers, 4, time.Minute)
 	links, errs := join(t, servers, configs)
@@ -216,7 +216,7 @@ func TestLimits(t *testing.T) {
 		t.Errorf("limits %+v; want %+v", l.Limits(), want)
 	}
 	_, err := allreduce.New(l, allreduce.Config{Size: 2})
-	contains(t, "a ring", err, "messages of 524352; the link takes 100000", "16779264 bytes at a rank; the link holds 5000000")
+	contains(t, "a ring", err, "messages of 524352; the link allows 100000", "16779264 bytes at one rank, but the link holds 5000000")
 }
 
 // A worker that never comes is named; a cancelled context ends the waiting at once.

@@ -44,7 +44,7 @@ func TestLimits(t *testing.T) {
 	}
 	_, err := allreduce.New(l, allreduce.Config{Size: 4})
 	for _, want := range []string{
-		"messages of 524352; the link takes 100000", "33558528 bytes at a rank; the link holds 5000000",
+		"messages of 524352; the link allows 100000", "33558528 bytes at one rank, but the link holds 5000000",
 	} {
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("error %v lacks %q", err, want)
@@ -190,7 +190,7 @@ func TestBrokerGone(t *testing.T) {
 	for rank, err := range g.Each(func(_ int, r *allreduce.Ring) error {
 		return r.ReduceInt64(t.Context(), 0, 0, make([]int64, 100))
 	}) {
-		if !errors.Is(err, allreduce.ErrDeadline) || !strings.Contains(err.Error(), "latest trouble") {
+		if !errors.Is(err, allreduce.ErrDeadline) || !strings.Contains(err.Error(), "last error") {
 			t.Errorf("rank %d: %v", rank, err)
 		}
 	}

@@ -22,7 +22,7 @@ const (
 	bitfields = 3
 )
 
-var errHeader = errors.New("bmp: the header is not that of an image that is read; save it as PNG")
+var errHeader = errors.New("bmp: unsupported header; save it as PNG")
 
 // header is what counts of a BMP file's headers, 14 and 40 bytes or more.
 type header struct {

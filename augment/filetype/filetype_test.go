@@ -15,7 +15,7 @@ func Example() {
 	// Output:
 	// true false
 	// true
-	// SVG drawings are not read; export them as PNG
+	// SVG drawings are not supported; export them as PNG
 }
 
 func TestNames(t *testing.T) {

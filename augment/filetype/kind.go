@@ -28,37 +28,37 @@ const (
 	video = "video"
 )
 
-const convert = "save them as JPEG or PNG with an image program, or all at once with ImageMagick: "
+const convert = "convert them to JPEG or PNG with an image editor, or all at once with ImageMagick: "
 
 // install is about formats that package heif reads where it finds a program.
-const install = "install the package libheif-examples (on Windows ImageMagick), with which all commands but serve read them, or save them as "
+const install = "install libheif-examples (ImageMagick on Windows), which lets every command except serve read them, or save them as "
 
 // advice is what one does with files of a kind that is not read.
 var advice = map[string]string{
-	heic:        "HEIC pictures are not read here; " + install + "JPEG (an iPhone takes JPEG with Settings, Camera, Formats, Most Compatible)",
-	avif:        "AVIF pictures are not read here; " + install + "PNG",
-	jxl:         "JPEG XL pictures are not read; " + convert + "magick mogrify -format png *.jxl",
-	jp2:         "JPEG 2000 pictures are not read; " + convert + "magick mogrify -format png *.jp2",
-	raw:         "raw camera files are not read; export them as JPEG with the camera's program",
-	video:       "videos are not read; save single frames, as with ffmpeg -i FILE -vf fps=1 frame-%05d.jpg",
-	"SVG":       "SVG drawings are not read; export them as PNG",
-	"Photoshop": "Photoshop files are not read; export them as PNG or JPEG",
-	"GIMP":      "GIMP files are not read; export them as PNG or JPEG",
-	"PDF":       "PDF files are not read; save their pages as PNG, as with pdftoppm -png",
-	"ICO":       "icons are not read; save them as PNG",
-	"BigTIFF":   "BigTIFF files are not read; save them as TIFF or PNG",
-	"DICOM":     "DICOM files are not read; save them as PNG, with the window of grey levels that matters",
-	"TGA":       "TGA pictures are not read; " + convert + "magick mogrify -format png *.tga",
-	"OpenEXR":   "OpenEXR pictures are not read; save them as PNG",
-	"RAR":       "RAR archives are not read; unpack them, or pack them as zip",
-	"7-Zip":     "7-Zip archives are not read; unpack them, or pack them as zip",
-	"zips":      "zip archives among other files are not read; unpack them, or import each as a whole",
-	"gzips":     "files that are compressed by themselves are not read here; unpack them with gunzip",
-	"workbook":  `a workbook is not read; if it has the classes, save it as "CSV UTF-8"`,
-	"zip":       "it is a zip archive and no picture; unpack it, or import it as a whole",
+	heic:        "HEIC images cannot be read here; " + install + "JPEG (on an iPhone, choose Settings, Camera, Formats, Most Compatible)",
+	avif:        "AVIF images cannot be read here; " + install + "PNG",
+	jxl:         "JPEG XL images are not supported; " + convert + "magick mogrify -format png *.jxl",
+	jp2:         "JPEG 2000 images are not supported; " + convert + "magick mogrify -format png *.jp2",
+	raw:         "raw camera files are not supported; export them as JPEG with the camera's software",
+	video:       "videos are not supported; extract frames, e.g. with ffmpeg -i FILE -vf fps=1 frame-%05d.jpg",
+	"SVG":       "SVG drawings are not supported; export them as PNG",
+	"Photoshop": "Photoshop files are not supported; export them as PNG or JPEG",
+	"GIMP":      "GIMP files are not supported; export them as PNG or JPEG",
+	"PDF":       "PDF files are not supported; save their pages as PNG, e.g. with pdftoppm -png",
+	"ICO":       "icons are not supported; save them as PNG",
+	"BigTIFF":   "BigTIFF files are not supported; save them as TIFF or PNG",
+	"DICOM":     "DICOM files are not supported; save them as PNG, windowed to the grey levels that matter",
+	"TGA":       "TGA images are not supported; " + convert + "magick mogrify -format png *.tga",
+	"OpenEXR":   "OpenEXR images are not supported; save them as PNG",
+	"RAR":       "RAR archives are not supported; unpack them, or repack them as zip",
+	"7-Zip":     "7-Zip archives are not supported; unpack them, or repack them as zip",
+	"zips":      "zip archives among other files are not read; unpack them, or import each one separately",
+	"gzips":     "individually compressed files are not read here; unpack them with gunzip",
+	"workbook":  `spreadsheets are not supported; if it contains the classes, save it as "CSV UTF-8"`,
+	"zip":       "it is a zip archive, not an image; unpack it, or import it on its own",
 	"gzip":      "it is compressed with gzip; unpack it",
-	"web page":  "it is a web page and no picture, as a download leaves that went wrong",
-	"pointer":   "it is a pointer of Git LFS and no picture; fetch the files with git lfs pull",
+	"web page":  "it is a web page, not an image, probably from a failed download",
+	"pointer":   "it is a Git LFS pointer, not an image; download the files with git lfs pull",
 }
 
 // Advice says of files with an ending what is to be done, since they are not read; "" where nothing is known.

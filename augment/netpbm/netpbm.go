@@ -97,7 +97,7 @@ func fill(pix []byte, largest int, wide, alpha bool, next func() (int, error)) e
 				return err
 			}
 			if n > largest {
-				return fmt.Errorf("a value of %d is over the largest of %d that the header announces", n, largest)
+				return fmt.Errorf("the value %d exceeds the header's maximum of %d", n, largest)
 			}
 			v = (n*white + largest/2) / largest
 		}
@@ -133,7 +133,7 @@ func readHeader(in *bufio.Reader) (header, error) {
 		name  string
 		at    *int
 		limit int
-	}{{"width", &h.width, maxSide}, {"height", &h.height, maxSide}, {"largest value", &h.largest, maxValue}} {
+	}{{"width", &h.width, maxSide}, {"height", &h.height, maxSide}, {"maximum value", &h.largest, maxValue}} {
 		n, err := number(in, f.limit)
 		if err != nil {
 			return h, fmt.Errorf("%s: %w", f.name, err)
@@ -168,14 +168,14 @@ func number(in *bufio.Reader, limit int) (int, error) {
 			if _, err := in.ReadSlice('\n'); err != nil && !errors.Is(err, bufio.ErrBufferFull) {
 				return 0, ended(err)
 			} else if err != nil {
-				return 0, errors.New("a comment has no end")
+				return 0, errors.New("unterminated comment")
 			}
 		case b == ' ' || b >= '\t' && b <= '\r':
 			if digits > 0 {
 				return n, nil
 			}
 		default:
-			return 0, fmt.Errorf("%q stands where a number does", b)
+			return 0, fmt.Errorf("found %q where a number was expected", b)
 		}
 	}
 }

@@ -49,8 +49,8 @@ func rgb(r, g, b uint16) color.RGBA64 { return color.RGBA64{r * 257, g * 257, b 
 func TestDecodeRefuses(t *testing.T) {
 	for data, want := range map[string]string{
 		"": "EOF", "P": "EOF", "P4 1 1 \x00": "magic number", "P5": "EOF", "P5 2": "EOF", "P5 0 1 255 ": "width is 0",
-		"P5 2 99999999999 255 ": "height is", "P5 2 1 65536 ": "largest value", "P5 2 1 255 \x00": "EOF", "P5 2 1 9 \x0a\x00": "over the largest",
-		"P2 2 1 9 1 10": "over the largest", "P2 2 1 9 1 x": "stands where a number does", "P5 -2 1 255": "stands where", "P5 2 1 255": "EOF",
+		"P5 2 99999999999 255 ": "height is", "P5 2 1 65536 ": "maximum value", "P5 2 1 255 \x00": "EOF", "P5 2 1 9 \x0a\x00": "exceeds the header's maximum",
+		"P2 2 1 9 1 10": "exceeds the header's maximum", "P2 2 1 9 1 x": "where a number was expected", "P5 -2 1 255": "where a number was expected", "P5 2 1 255": "EOF",
 		"P6 16000000 16000000 255 ": "too many", "P5 #" + strings.Repeat("x", 1<<17): "comment",
 	} {
 		if _, err := netpbm.Decode(strings.NewReader(data)); err == nil || !strings.Contains(err.Error(), want) {

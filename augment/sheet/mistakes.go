@@ -43,7 +43,7 @@ func WriteMistakes(w io.Writer, mistakes []Mistake) error {
 		}
 		x, y := margin+i%mistakeColumns*(mistakeCell+groupGap), margin+i/mistakeColumns*height
 		for line, text := range []string{
-			end(k.File), "lies in " + k.Class, fmt.Sprintf("seen as %s, %.0f%%", k.TakenFor, 100*k.Probability),
+			end(k.File), "labelled " + k.Class, fmt.Sprintf("predicted %s, %.0f%%", k.TakenFor, 100*k.Probability),
 		} {
 			write(m, text, x, y+line*textHeight, mistakeCell)
 		}

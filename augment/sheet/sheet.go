@@ -92,7 +92,7 @@ func check(rows []Row) error {
 	}
 	first := rows[0]
 	if n := 1 + len(first.Teacher) + len(first.Student); n > MaxColumns {
-		return fmt.Errorf("%d columns; at most %d are drawn: take fewer views", n, MaxColumns)
+		return fmt.Errorf("%d columns; at most %d are drawn: use fewer views", n, MaxColumns)
 	}
 	for i, r := range rows {
 		if r.Original == nil {

@@ -250,4 +250,4 @@ func (d *decoder) image() (image.Image, error) {
 	return m, nil
 }
 
-var errKind = errors.New("tiff: it is of a kind that is not read; save it as PNG")
+var errKind = errors.New("tiff: unsupported variant; save it as PNG")

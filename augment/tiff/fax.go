@@ -17,7 +17,7 @@ const (
 	group4 = 4
 )
 
-var errLines = errors.New("tiff: its fax compression, Group 3 in two dimensions, is not read; save it as Group 4 or PNG")
+var errLines = errors.New("tiff: two-dimensional Group 3 fax compression is not supported; save it as Group 4 or PNG")
 
 // Negative says whether Decode gives the negative of a file: that of a fax whose zeros are black.
 func Negative(data []byte) bool {

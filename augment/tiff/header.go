@@ -171,19 +171,19 @@ func (d *decoder) check() error {
 	case d.width < 1 || d.height < 1 || d.blockWidth < 1 || d.blockHeight < 1 || d.blockWidth > d.width+beyond || d.blockHeight > d.height+beyond:
 		return errKind
 	case d.bits != 8 && (d.bits != 16 && d.bits != 32 && d.bits != 64 || d.compression == jpegs):
-		return fmt.Errorf("tiff: it has %d bits a sample, and 8, 16, 32 or 64 are read; save it as PNG", d.bits)
+		return fmt.Errorf("tiff: it has %d bits per sample, but only 8, 16, 32 and 64 are supported; save it as PNG", d.bits)
 	case d.samples > maxSamples:
 		return fmt.Errorf("tiff: it has %d channels, which are too many; save the three that matter as RGB", d.samples)
 	case d.samples < d.kept:
-		return fmt.Errorf("tiff: it has %s a pixel where its colours need %d", plural.Count(d.samples, "sample"), d.kept)
+		return fmt.Errorf("tiff: it has %s per pixel, but its colour space needs %d", plural.Count(d.samples, "sample"), d.kept)
 	case d.photometric > rgb && d.photometric != cmyk && (d.photometric != ycbcr || d.compression != jpegs):
-		return fmt.Errorf("tiff: its colours are of the kind %d, which is not read; save it as PNG", d.photometric)
+		return fmt.Errorf("tiff: photometric interpretation %d is not supported; save it as PNG", d.photometric)
 	case d.predictor > 3 || d.predictor == 3 && d.format != floating:
-		return fmt.Errorf("tiff: its samples are predicted in the way %d, which is not read; save it as PNG", d.predictor)
+		return fmt.Errorf("tiff: predictor %d is not supported; save it as PNG", d.predictor)
 	}
 	switch d.compression {
 	case plain, lzws, jpegs, deflate, deflates, packBits:
 		return nil
 	}
-	return fmt.Errorf("tiff: its compression %d is not read; save it as PNG", d.compression)
+	return fmt.Errorf("tiff: compression %d is not supported; save it as PNG", d.compression)
 }

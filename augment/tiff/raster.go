@@ -31,7 +31,7 @@ type Raster struct {
 // NewRaster returns a raster of zeros, unless it is too large.
 func NewRaster(width, height, channels int, white float32) (*Raster, error) {
 	if width*height*channels > maxValues {
-		return nil, fmt.Errorf("it has %d x %d x %d values, and at most %d million of this depth are read; make it smaller", width, height, channels, maxValues/1_000_000)
+		return nil, fmt.Errorf("it has %d x %d x %d values, but the limit at this depth is %d million; make it smaller", width, height, channels, maxValues/1_000_000)
 	}
 	return &Raster{width, height, channels, white, make([]float32, width*height*channels)}, nil
 }

@@ -253,9 +253,9 @@ func TestRefusals(t *testing.T) {
 	}{
 		"cut":        {file(le, basic(2, 3, 1, tag{284, []uint32{2}, nil}), []byte("\x01\x01"), []byte("\x01"), []byte("\x01")), "EOF"},
 		"two planes": {file(le, basic(2, 3, 1, tag{284, []uint32{2}, nil}), []byte("\x01\x01\x01\x01"), []byte("\x01\x01\x01\x01")), "needs 3"},
-		"Lab":        {file(le, basic(8, 3, 1, tag{284, []uint32{2}, nil}), []byte("\x01")), "colours are of the kind 8"},
+		"Lab":        {file(le, basic(8, 3, 1, tag{284, []uint32{2}, nil}), []byte("\x01")), "photometric interpretation 8"},
 		"a huge tile": {file(le, basic(5, 4, 8, tag{322, []uint32{1 << 19}, nil}, tag{323, []uint32{1 << 19}, nil}, tag{id: 324}, tag{id: 325}),
-			[]byte("\x01")), "not read"},
+			[]byte("\x01")), "unsupported"},
 	} {
 		if _, err := tiff.Decode(bytes.NewReader(tt.data)); err == nil || !strings.Contains(err.Error(), tt.want) {
 			t.Errorf("%s: %v, want %q", name, err, tt.want)

@@ -71,7 +71,7 @@ func (d *decoder) jpeg(raw []byte, channels int) (pix []byte, width, height int,
 		return nil, 0, 0, err
 	}
 	if c.Width > d.blockWidth+16 || c.Height > d.blockHeight+16 {
-		return nil, 0, 0, errors.New("its JPEG is larger than it is")
+		return nil, 0, 0, errors.New("its embedded JPEG is larger than the image")
 	}
 	m, err := jpeg.Decode(bytes.NewReader(file))
 	if err != nil {
@@ -84,7 +84,7 @@ func (d *decoder) jpeg(raw []byte, channels int) (pix []byte, width, height int,
 		}
 	}
 	if len(pix) != c.Width*c.Height*channels {
-		return nil, 0, 0, errors.New("its JPEG has other colours than it says")
+		return nil, 0, 0, errors.New("its embedded JPEG has a different colour space than the header declares")
 	}
 	return pix, c.Width, c.Height, nil
 }

@@ -42,12 +42,12 @@ type Client struct {
 // NewClient returns a client.
 func NewClient(c Config) (*Client, error) {
 	if len(c.Addresses) == 0 {
-		return nil, errors.New("there is no address of a coordinator")
+		return nil, errors.New("no coordinator address was given")
 	}
 	for _, a := range c.Addresses {
 		u, err := neturl.Parse(a)
 		if err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" || u.Path != "" && u.Path != "/" {
-			return nil, fmt.Errorf("%q is no address of a coordinator; write it as http://host:port", a)
+			return nil, fmt.Errorf("%q is not a valid coordinator address; use http://host:port", a)
 		}
 	}
 	if c.Token == "" {
@@ -215,7 +215,7 @@ func call[T any](ctx context.Context, c *Client, method, path string, body any) 
 	defer r.Body.Close()
 	var out T
 	if err := json.NewDecoder(r.Body).Decode(&out); err != nil {
-		return nil, fmt.Errorf("read the coordinator's answer: %w", err)
+		return nil, fmt.Errorf("read the coordinator's response: %w", err)
 	}
 	return &out, nil
 }
@@ -245,7 +245,7 @@ func read[T any](r *http.Response, show func(*T) error) (stopped bool, err error
 		if err := d.Decode(v); errors.Is(err, io.EOF) {
 			return false, nil
 		} else if err != nil {
-			return false, fmt.Errorf("read the coordinator's answer: %w", err)
+			return false, fmt.Errorf("read the coordinator's response: %w", err)
 		}
 		if err := show(v); err != nil {
 			return true, err
@@ -288,7 +288,7 @@ func (c *Client) ask(ctx context.Context, method, path string, body any) (*http.
 			}
 		}
 		if time.Now().After(until) {
-			return nil, fmt.Errorf("no coordinator of %v answers: %w", c.config.Addresses, last)
+			return nil, fmt.Errorf("no coordinator at %v responds: %w", c.config.Addresses, last)
 		}
 		if err := sleep.For(ctx, time.Second/5); err != nil {
 			return nil, err
@@ -305,7 +305,7 @@ var errSilent = errors.New("it does not answer")
 
 // lives makes sure that a coordinator answers at all, so that the next one can be asked instead.
 func (c *Client) lives(ctx context.Context, address string) error {
-	ctx, cancel := context.WithTimeoutCause(ctx, answerTime, fmt.Errorf("nothing was heard for %s", answerTime))
+	ctx, cancel := context.WithTimeoutCause(ctx, answerTime, fmt.Errorf("no data for %s", answerTime))
 	defer cancel()
 	r, err := http.NewRequestWithContext(ctx, http.MethodGet, address+"/healthz", nil)
 	if err != nil {
@@ -341,7 +341,7 @@ func (c *Client) try(ctx context.Context, method, address, path, id string, data
 	e := &Error{Status: answer.StatusCode}
 	text, _ := io.ReadAll(io.LimitReader(answer.Body, 1<<20))
 	if json.Unmarshal(text, e) != nil || e.Text == "" {
-		e.Text = fmt.Sprintf("the coordinator at %s answers %s: %.200s", address, answer.Status, text)
+		e.Text = fmt.Sprintf("the coordinator at %s responded with %s: %.200s", address, answer.Status, text)
 		e.Code = Internal
 		switch answer.StatusCode {
 		case http.StatusBadGateway, http.StatusServiceUnavailable, http.StatusGatewayTimeout: // of a proxy whose coordinator is away

@@ -127,7 +127,7 @@ func (r *Report) follow(l Ledger) {
 	at, generation := 0, uint64(0)
 	for _, s := range l.Spans {
 		if s.From != at || s.To < s.From {
-			r.Gaps = append(r.Gaps, fmt.Sprintf("generation %d has committed the steps %d to %d, after step %d", s.Generation, s.From+1, s.To, at))
+			r.Gaps = append(r.Gaps, fmt.Sprintf("generation %d committed steps %d to %d after step %d", s.Generation, s.From+1, s.To, at))
 		}
 		if s.Generation < generation {
 			r.Gaps = append(r.Gaps, fmt.Sprintf("generation %d comes after generation %d", s.Generation, generation))
@@ -135,7 +135,7 @@ func (r *Report) follow(l Ledger) {
 		at, generation = s.To, s.Generation
 	}
 	if len(l.Spans) > 0 && at < l.Committed {
-		r.Gaps = append(r.Gaps, fmt.Sprintf("nobody has committed the steps %d to %d", at+1, l.Committed))
+		r.Gaps = append(r.Gaps, fmt.Sprintf("steps %d to %d were never committed", at+1, l.Committed))
 	}
 }
 

@@ -95,11 +95,11 @@ func TestGaps(t *testing.T) {
 	spec, _ := packed(t, "")
 	for want, l := range map[string]audit.Ledger{
 		"50 steps are committed, the job has 36": {Committed: 50},
-		"the steps 6 to 9, after step 4":         {Committed: 9, Spans: []audit.Span{{1, 0, 4}, {2, 5, 9}}},
-		"the steps 4 to 9, after step 4":         {Committed: 9, Spans: []audit.Span{{1, 0, 4}, {2, 3, 9}}},
-		"nobody has committed the steps 5 to 9":  {Committed: 9, Spans: []audit.Span{{1, 0, 4}}},
+		"steps 6 to 9 after step 4":              {Committed: 9, Spans: []audit.Span{{1, 0, 4}, {2, 5, 9}}},
+		"steps 4 to 9 after step 4":              {Committed: 9, Spans: []audit.Span{{1, 0, 4}, {2, 3, 9}}},
+		"steps 5 to 9 were never committed":      {Committed: 9, Spans: []audit.Span{{1, 0, 4}}},
 		"generation 1 comes after generation 2":  {Committed: 9, Spans: []audit.Span{{2, 0, 4}, {1, 4, 9}}},
-		"the steps 2 to 4, after step 0":         {Committed: 4, Spans: []audit.Span{{1, 1, 4}}},
+		"steps 2 to 4 after step 0":              {Committed: 4, Spans: []audit.Span{{1, 1, 4}}},
 	} {
 		r, err := audit.Run(t.Context(), spec, l)
 		if err != nil {
@@ -161,7 +161,7 @@ func TestCompare(t *testing.T) {
 		}
 		return true
 	}
-	if f := compare(spec, write(t, o, 14, swap)); f.Agrees || len(f.Differ) != 1 || !strings.Contains(f.Differ[0], "worker w1 has fed lane 1 in step 3") {
+	if f := compare(spec, write(t, o, 14, swap)); f.Agrees || len(f.Differ) != 1 || !strings.Contains(f.Differ[0], "worker w1 loaded lane 1 in step 3") {
 		t.Errorf("fed in another order: %+v", f)
 	}
 	skipping, _ := packed(t, ", broken: skip")

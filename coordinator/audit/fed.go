@@ -44,7 +44,7 @@ func ReadRecords(folder string, each func(Record) error) error {
 		return err
 	}
 	if len(files) == 0 {
-		return fmt.Errorf("%s has no record, that is no *.jsonl; workers write it with --record", folder)
+		return fmt.Errorf("%s contains no record (*.jsonl); workers write one with --record", folder)
 	}
 	slices.Sort(files)
 	for _, name := range files {
@@ -122,7 +122,7 @@ func (c *comparison) add(x Record) error {
 		return nil
 	}
 	if x.Step < 0 || x.Lane < 0 || x.Lane >= len(c.cursors) {
-		c.differ("worker %s has fed lane %d in step %d, which there is not", x.Worker, x.Lane, x.Step)
+		c.differ("worker %s loaded lane %d in step %d, which does not exist", x.Worker, x.Lane, x.Step)
 		return nil
 	}
 	c.fed.Records++
@@ -143,7 +143,7 @@ func (c *comparison) add(x Record) error {
 		}
 		return nil
 	}
-	c.differ("worker %s has fed lane %d in step %d with %v instead of %v", x.Worker, x.Lane, x.Step, x.Samples, want)
+	c.differ("worker %s loaded lane %d in step %d with %v instead of %v", x.Worker, x.Lane, x.Step, x.Samples, want)
 	return nil
 }
 

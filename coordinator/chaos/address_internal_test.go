@@ -13,9 +13,9 @@ func TestParseStore(t *testing.T) {
 		"s3://b/p?endpoint=http://127.0.0.1:9000": "",
 		"s3://b/p":                            "endpoint",
 		"s3://b/p?endpoint=http://h&secret=x": "unknown parameter",
-		"/tmp/runs":                           "is no URL s3://",
-		"file:///tmp/runs":                    "is no URL s3://",
-		"s3://b/\x7f":                         "is no URL s3://",
+		"/tmp/runs":                           "is not an s3://",
+		"file:///tmp/runs":                    "is not an s3://",
+		"s3://b/\x7f":                         "is not an s3://",
 	} {
 		err := ParseStore(address)
 		if (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {

@@ -43,7 +43,7 @@ func corrupt(ctx context.Context, run string) (string, error) {
 		}
 	}
 	if len(whole) < 2 {
-		return "", errors.New("there are no two whole checkpoints yet")
+		return "", errors.New("there are not yet two intact checkpoints")
 	}
 	parts, err := b.List(ctx, fmt.Sprintf("%s/%08d/", checkpoint.Folder, whole[0]))
 	if err != nil {

@@ -87,7 +87,7 @@ func (b *folder) strike(ctx context.Context, k Kind) error {
 	return b.allow(0o555)
 }
 
-var errNeedsRoot = errors.New("a file system can be filled by root only; leave full out, or run as root")
+var errNeedsRoot = errors.New("only root can fill a file system; omit the fault full, or run as root")
 
 // mend ends what strike has begun.
 func (b *folder) mend(k Kind) error {
@@ -116,11 +116,11 @@ func (b *folder) fill() error {
 	lines := strings.Split(strings.TrimSpace(out), "\n")
 	words := strings.Fields(lines[len(lines)-1])
 	if len(words) < 3 {
-		return fmt.Errorf("df answers %q", out)
+		return fmt.Errorf("df printed %q", out)
 	}
 	used, err := strconv.Atoi(words[2])
 	if err != nil {
-		return fmt.Errorf("df answers %q: %w", out, err)
+		return fmt.Errorf("df printed %q: %w", out, err)
 	}
 	return b.remount(fmt.Sprintf("size=%dk", max(used, 4)))
 }

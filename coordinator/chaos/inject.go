@@ -103,7 +103,7 @@ func skipped(why string) string {
 	return ": skipped, " + why
 }
 
-var errNobody = errors.New("there is no such process that lives and is not struck already")
+var errNobody = errors.New("no such process is running without a fault")
 
 // inject makes one fault, and lets it be over later.
 func (in *injector) inject(ctx context.Context, f Fault) (whom string, err error) {
@@ -145,7 +145,7 @@ func (in *injector) awaitLeader(ctx context.Context, n int, was string) {
 	}
 	client, err := in.site.ask(others)
 	if err != nil {
-		in.say("who leads: " + err.Error())
+		in.say("find the leader: " + err.Error())
 		return
 	}
 	defer client.Close()
@@ -209,7 +209,7 @@ func hit(p *process, k Kind) error {
 // mended tells of a fault that could not be ended.
 func (in *injector) mended(err error) {
 	if err != nil {
-		in.say("a fault cannot be ended: " + err.Error())
+		in.say("cannot undo a fault: " + err.Error())
 	}
 }
 

@@ -28,14 +28,14 @@ func CheckNetns() error { return checkNetns(runtime.GOOS, os.Geteuid(), exec.Loo
 
 func checkNetns(system string, user int, look func(string) (string, error)) error {
 	if system != "linux" {
-		return fmt.Errorf("network namespaces are there on Linux only, and this is %s", system)
+		return fmt.Errorf("network namespaces require Linux, and this is %s", system)
 	}
 	if user != 0 {
-		return errors.New("only root may make network namespaces; run as root, or leave them out")
+		return errors.New("only root can create network namespaces; run as root, or omit --netns")
 	}
 	for _, x := range []struct{ program, from string }{{"ip", "iproute2"}, {"tc", "iproute2"}, {"nft", "nftables"}} {
 		if _, err := look(x.program); err != nil {
-			return fmt.Errorf("there is no %s, which network namespaces are made with; install %s (Debian's package)", x.program, x.from)
+			return fmt.Errorf("network namespaces require %s; install %s (a Debian package)", x.program, x.from)
 		}
 	}
 	return nil

@@ -64,7 +64,7 @@ func TestCheckNetns(t *testing.T) {
 		look   func(string) (string, error)
 		want   string
 	}{
-		{"darwin", 0, all, "Linux only"},
+		{"darwin", 0, all, "require Linux"},
 		{"linux", 1000, all, "run as root"},
 		{"linux", 0, without("ip"), "install iproute2"},
 		{"linux", 0, without("tc"), "install iproute2"},

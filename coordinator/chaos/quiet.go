@@ -28,19 +28,19 @@ func LoadQuiet(file string) (*Quiet, error) {
 	}
 	var r Report
 	if err := json.Unmarshal(data, &r); err != nil {
-		return nil, fmt.Errorf("quiet run: %s is no report of chaos: %w", file, err)
+		return nil, fmt.Errorf("quiet run: %s is not a chaos report: %w", file, err)
 	}
 	var lack string
 	switch {
 	case !r.Complete:
-		lack = "is not complete: its run with faults was broken off"
+		lack = "is incomplete: its run with faults was interrupted"
 	case r.Quiet.Job == "":
-		lack = "has no job_digest, which says what was trained"
+		lack = "has no job_digest to identify the job"
 	case r.Quiet.SHA256 == "":
 		lack = "has no quiet_sha256 to compare with"
 	}
 	if lack != "" {
-		return nil, fmt.Errorf("quiet run: the report %s %s; give another one, or make the quiet run again", file, lack)
+		return nil, fmt.Errorf("quiet run: the report %s %s; give another one, or repeat the quiet run", file, lack)
 	}
 	r.Quiet.From = file
 	return &r.Quiet, nil
@@ -49,8 +49,8 @@ func LoadQuiet(file string) (*Quiet, error) {
 // of says whether it is a run of a job.
 func (q Quiet) of(spec *job.Spec) error {
 	if digest := spec.Digest(); q.Job != digest {
-		return fmt.Errorf("the quiet run of %s is one of another job: its digest is %.12s, that of this job %.12s; "+
-			"all that the result depends on must be the same, the number of steps (%d) included", q.From, q.Job, digest, q.Steps)
+		return fmt.Errorf("the quiet run in %s is of a different job: its digest is %.12s, and this job's is %.12s; "+
+			"everything that affects the result must match, including the number of steps (%d)", q.From, q.Job, digest, q.Steps)
 	}
 	return nil
 }
@@ -63,7 +63,7 @@ func (q Quiet) took() time.Duration {
 // quietRun makes the quiet run, unless there is one.
 func (c Config) quietRun(ctx context.Context) (Quiet, error) {
 	if c.Quiet != nil {
-		c.Say(fmt.Sprintf("quiet run: that of %s, %s", c.Quiet.From, plural.Count(c.Quiet.Steps, "step")))
+		c.Say(fmt.Sprintf("quiet run: reused from %s, %s", c.Quiet.From, plural.Count(c.Quiet.Steps, "step")))
 		return *c.Quiet, nil
 	}
 	c.Say(fmt.Sprintf("quiet run: %s, 1 coordinator, no faults", plural.Count(c.Workers, "worker")))

@@ -56,7 +56,7 @@ func TestLoadQuiet(t *testing.T) {
 // TestWrongQuiet: a report that does not say what was trained, or what came out, is refused.
 func TestWrongQuiet(t *testing.T) {
 	for want, change := range map[string]func(*Report){
-		"is not complete":     func(r *Report) { r.Complete = false },
+		"is incomplete":       func(r *Report) { r.Complete = false },
 		"has no job_digest":   func(r *Report) { r.Quiet.Job = "" },
 		"has no quiet_sha256": func(r *Report) { r.Quiet.SHA256 = "" },
 	} {
@@ -67,7 +67,7 @@ func TestWrongQuiet(t *testing.T) {
 			t.Errorf("the error %v does not say that %s %s", err, file, want)
 		}
 	}
-	if _, err := LoadQuiet("quiet_internal_test.go"); err == nil || !strings.Contains(err.Error(), "is no report") {
+	if _, err := LoadQuiet("quiet_internal_test.go"); err == nil || !strings.Contains(err.Error(), "is not a chaos report") {
 		t.Errorf("a file of another kind: %v", err)
 	}
 	if _, err := LoadQuiet(filepath.Join(t.TempDir(), "none.json")); err == nil || !strings.Contains(err.Error(), "none.json") {

@@ -13,7 +13,7 @@ import (
 )
 
 // ErrDiffers says that the run with faults is not what the quiet one is.
-var ErrDiffers = errors.New("the faults have left a mark")
+var ErrDiffers = errors.New("the faults affected the result")
 
 // Report compares a run with faults with a quiet one.
 type Report struct {
@@ -220,16 +220,16 @@ func (r *Report) judge() error {
 		errs = append(errs, fmt.Errorf("the run has %s: %s", r.Outcome, r.Reason))
 	}
 	if !r.HashEqual {
-		errs = append(errs, fmt.Errorf("the weights differ: %.12s, in quiet %.12s", r.SHA256, r.Quiet.SHA256))
+		errs = append(errs, fmt.Errorf("the weights differ: %.12s, but %.12s in the quiet run", r.SHA256, r.Quiet.SHA256))
 	}
 	if !r.ExactlyOnce || r.SamplesLost+r.SamplesRepeated > 0 {
 		errs = append(errs, fmt.Errorf("samples: %d lost, %d repeated", r.SamplesLost, r.SamplesRepeated))
 	}
 	if r.StepsLost > 0 && !r.AllWorkersGone { // without any worker left the newest checkpoint is all there is
-		errs = append(errs, fmt.Errorf("%s %s made again", plural.Count(r.StepsLost, "committed step"), plural.Word(r.StepsLost, "was", "were")))
+		errs = append(errs, fmt.Errorf("%s %s repeated", plural.Count(r.StepsLost, "committed step"), plural.Word(r.StepsLost, "was", "were")))
 	}
 	if l := r.Look; l != nil && l.Repeated > l.Allowed {
-		errs = append(errs, fmt.Errorf("the teacher's look: %s", l))
+		errs = append(errs, fmt.Errorf("feature extraction: %s", l))
 	}
 	if len(errs) == 0 {
 		return nil

@@ -158,7 +158,7 @@ func TestTryAgain(t *testing.T) {
 	if err := saveStep(t, b, 10); err != nil {
 		t.Fatal(err)
 	}
-	if i := in.try(t.Context(), f, time.Now()); i.Skipped != "there are no two whole checkpoints yet" {
+	if i := in.try(t.Context(), f, time.Now()); i.Skipped != "there are not yet two intact checkpoints" {
 		t.Errorf("%+v", i)
 	}
 	made := make(chan error, 1)
@@ -192,7 +192,7 @@ func TestJudge(t *testing.T) {
 		"repeated": {func(o *outcome) { o.audit.Repeated = []audit.Use{{}, {}} }, "0 lost, 2 repeated"},
 		"unproved": {func(o *outcome) { o.audit.ExactlyOnce = false }, "samples"},
 		"fed":      {func(o *outcome) { o.audit.Fed = &audit.Fed{} }, "samples"},
-		"steps":    {func(o *outcome) { o.lost = 3 }, "3 committed steps were made again"},
+		"steps":    {func(o *outcome) { o.lost = 3 }, "3 committed steps were repeated"},
 	} {
 		o := ended("a")
 		o.audit.Batch, o.audit.Lanes = 8, 1

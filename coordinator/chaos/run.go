@@ -67,7 +67,7 @@ func (c Config) Validate() error {
 		errs = append(errs, c.DataPlane.Validate())
 	}
 	if c.DataPlane == wire.LocalPlane {
-		errs = append(errs, errors.New("data plane is local, that of coordinator run; a cluster has auto, mesh or broker"))
+		errs = append(errs, errors.New("the data plane local is only for coordinator run; a cluster uses auto, mesh or broker"))
 	}
 	if c.Storage != "" {
 		errs = append(errs, ParseStore(c.Storage))
@@ -80,10 +80,10 @@ func (c Config) Validate() error {
 	}
 	for i, f := range c.Schedule.Faults {
 		if f.needsNetns() && !c.Netns {
-			errs = append(errs, fmt.Errorf("faults[%d]: %s needs network namespaces (--netns): on loopback workers alone can be cut off", i, f))
+			errs = append(errs, fmt.Errorf("faults[%d]: %s requires network namespaces (--netns): on loopback, only workers can be cut off", i, f))
 		}
 		if f.Do == Slow && f.Whom == runsBucket && c.Storage == "" {
-			errs = append(errs, fmt.Errorf("faults[%d]: %s needs runs on a store (--storage): a folder has no link", i, f))
+			errs = append(errs, fmt.Errorf("faults[%d]: %s requires a store (--storage): a folder has no network link", i, f))
 		}
 		if f.Do == Full && c.Storage == "" && os.Geteuid() != 0 {
 			errs = append(errs, fmt.Errorf("faults[%d]: %w", i, errNeedsRoot))
@@ -94,7 +94,7 @@ func (c Config) Validate() error {
 			continue
 		}
 		if name == "coordinator" && n >= c.Coordinators {
-			errs = append(errs, fmt.Errorf("faults[%d] strikes %s; there %s only %s", i, f.Whom,
+			errs = append(errs, fmt.Errorf("faults[%d] targets %s; there %s only %s", i, f.Whom,
 				plural.Word(c.Coordinators, "is", "are"), plural.Count(c.Coordinators, "coordinator")))
 		}
 	}
@@ -144,8 +144,8 @@ func Run(ctx context.Context, c Config) (*Report, error) {
 	}
 	end := c.Schedule.End().Round(time.Second)
 	if took := quiet.took().Round(time.Second); took < end {
-		c.Say(fmt.Sprintf("the job took about %s in quiet and the schedule takes %s: what is due when the job has ended is not made; "+
-			"give the job more steps, or let --fit-steps choose, without --quiet", took, end))
+		c.Say(fmt.Sprintf("the quiet run took about %s, but the schedule takes %s, so the faults after the job's end will be skipped; give the job more steps, "+
+			"or use --fit-steps without --quiet", took, end))
 	}
 	c.Say(fmt.Sprintf("run with faults: %s, %s, %s over %s", plural.Count(c.Workers, "worker"), plural.Count(c.Coordinators, "coordinator"),
 		plural.Count(len(c.Schedule.Faults), "fault"), end))
@@ -175,7 +175,7 @@ func (c Config) checkEmpty(ctx context.Context) error {
 		return err
 	}
 	if len(found) > 0 {
-		return fmt.Errorf("%s holds %s and perhaps more; give an empty prefix", location.Redact(c.Storage), found[0].Key)
+		return fmt.Errorf("%s is not empty (it contains %s); give an empty prefix", location.Redact(c.Storage), found[0].Key)
 	}
 	return nil
 }
@@ -200,7 +200,7 @@ func (c Config) undisturbed(ctx context.Context, name string) (*outcome, error) 
 		return nil, err
 	}
 	if o.Phase != cluster.Finished {
-		return nil, fmt.Errorf("the job %s without faults: %s; mend that first", o.Phase, o.Reason)
+		return nil, fmt.Errorf("the job %s without faults: %s; fix that first", o.Phase, o.Reason)
 	}
 	return o, nil
 }
@@ -224,7 +224,7 @@ func (c *Config) fit(ctx context.Context) error {
 	}
 	step := gap(0.25, o.commits) // the start, and whoever else uses the machine for a while, only make steps slower
 	if step <= 0 {
-		return errors.New("no two steps were seen one after the other; try again")
+		return errors.New("no two consecutive steps were observed; try again")
 	}
 	steps := fitted(c.Schedule.End(), step)
 	c.Say(fmt.Sprintf("a step takes %.0f ms, and the schedule %s: %s, with a reserve of %.0f%%", 1000*step,
@@ -301,7 +301,7 @@ func (s *site) train(ctx context.Context, c Config, schedule Schedule, keep func
 		return sofar(), err
 	}
 	if n := len(schedule.Faults) - len(in.list()); n > 0 {
-		c.Say(fmt.Sprintf("the job has ended before %d of %s were due: they were not made", n, plural.Count(len(schedule.Faults), "fault")))
+		c.Say(fmt.Sprintf("the job ended before %d of %s were due, so they were skipped", n, plural.Count(len(schedule.Faults), "fault")))
 	}
 	o := sofar()
 	o.Detail, err = s.client.Run(context.WithoutCancel(ctx), runName)

@@ -120,11 +120,11 @@ func (f Fault) validate() error {
 	case !known:
 		return fmt.Errorf("do is %q; it must be one of %v", f.Do, Kinds())
 	case !slices.Contains(allowed, numbered(f.Whom)):
-		return fmt.Errorf("%s cannot strike %q; it can strike %s", f.Do, f.Whom, quoted(allowed))
+		return fmt.Errorf("%s cannot target %q; it can target %s", f.Do, f.Whom, quoted(allowed))
 	case f.At < 0 || f.For < 0:
 		return fmt.Errorf("at is %s and for is %s; neither may be negative", f.At, f.For)
 	case f.For == 0 && (f.Do == Stop || f.Do == Part || f.Do.onLink() || f.Do.onBucket()):
-		return fmt.Errorf("%s needs for: how long", f.Do)
+		return fmt.Errorf("%s requires a duration in for", f.Do)
 	}
 	return nil
 }
@@ -153,10 +153,10 @@ func LoadSchedule(path string) (Schedule, error) {
 	d := yaml.NewDecoder(bytes.NewReader(charset.Unmark(data)))
 	d.KnownFields(true)
 	if err := d.Decode(&s); err != nil && !errors.Is(err, io.EOF) {
-		return s, fmt.Errorf("schedule %s: %w\na schedule has seed and faults, a fault at, do, whom and for", path, err)
+		return s, fmt.Errorf("schedule %s: %w\na schedule has the keys seed and faults; each fault has at, do, whom and for", path, err)
 	}
 	if err := d.Decode(new(yaml.Node)); !errors.Is(err, io.EOF) {
-		return s, fmt.Errorf("schedule %s: more follows the first YAML document; a schedule is one, with all its faults in one list", path)
+		return s, fmt.Errorf("schedule %s: there is more than one YAML document; put all faults in one list", path)
 	}
 	if err := s.Validate(); err != nil {
 		return s, fmt.Errorf("schedule %s: %w", path, err)

@@ -47,14 +47,14 @@ func TestWrongSchedules(t *testing.T) {
 		"":                            {"there are no faults"},
 		"faults: [{at: 1s, do: sit}]": {`faults[0]: do is "sit"; it must be one of [kill stop`},
 		"faults: [{do: join, whom: leader}, {do: corrupt, whom: broker}]": {
-			`faults[0]: join cannot strike "leader"; it can strike ""`, `faults[1]: corrupt cannot strike "broker"`,
+			`faults[0]: join cannot target "leader"; it can target ""`, `faults[1]: corrupt cannot target "broker"`,
 		},
-		"faults: [{do: kill, whom: worker-x}]":            {`kill cannot strike "worker-x"; it can strike "worker", "worker-N"`},
+		"faults: [{do: kill, whom: worker-x}]":            {`kill cannot target "worker-x"; it can target "worker", "worker-N"`},
 		"faults: [{at: -1s, do: kill, whom: worker}]":     {"at is -1s"},
-		"faults: [{do: stop, whom: worker}]":              {"stop needs for"},
-		"faults: [{do: full, whom: bucket}]":              {"full needs for"},
-		"faults: [{do: lose, whom: workers, for: 1s}]":    {`lose cannot strike "workers"`},
-		"faults: [{do: join}]\n---\nfaults: [{do: join}]": {"more follows the first YAML document"},
+		"faults: [{do: stop, whom: worker}]":              {"stop requires a duration"},
+		"faults: [{do: full, whom: bucket}]":              {"full requires a duration"},
+		"faults: [{do: lose, whom: workers, for: 1s}]":    {`lose cannot target "workers"`},
+		"faults: [{do: join}]\n---\nfaults: [{do: join}]": {"more than one YAML document"},
 		"faults: [{do: kill, whom: worker, when: 3s}]":    {"field when not found"},
 		"faults: [{at: soon, do: kill, whom: worker}]":    {"line 1"},
 	} {
@@ -138,8 +138,8 @@ func TestConfig(t *testing.T) {
 	err := c.Validate()
 	for _, want := range []string{
 		"workers is 0", "coordinators is 2; it must be 1, 3 or 5", "threads is 0", "worker timeout is 1ms",
-		"faults[0] strikes coordinator-4; there are only 2", "faults[1]: cut leader for 1s needs network namespaces (--netns)",
-		"faults[2]: part hosts for 1s needs", "data plane is local",
+		"faults[0] targets coordinator-4; there are only 2", "faults[1]: cut leader for 1s requires network namespaces (--netns)",
+		"faults[2]: part hosts for 1s requires", "data plane local is only",
 	} {
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("the error %v does not say %q", err, want)

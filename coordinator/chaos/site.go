@@ -329,7 +329,7 @@ func (s *site) close() {
 func (s *site) died(err error) error {
 	for _, p := range s.processes() {
 		if p.ended() != nil && !p.running() {
-			err = errors.Join(err, fmt.Errorf("%s has ended; its log %s ends so:\n%s", p.name, s.file(p.name+".log"), p.tail()))
+			err = errors.Join(err, fmt.Errorf("%s exited; the end of its log %s:\n%s", p.name, s.file(p.name+".log"), p.tail()))
 		}
 	}
 	return err

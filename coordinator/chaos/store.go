@@ -47,15 +47,14 @@ func ParseStore(address string) error {
 
 func parseStore(address string) (place, target *url.URL, err error) {
 	if place, err = url.Parse(address); err != nil || place.Scheme != "s3" {
-		return nil, nil, fmt.Errorf("%q is no URL s3://bucket/prefix; runs in folders need none", location.Redact(address))
+		return nil, nil, fmt.Errorf("%q is not an s3://bucket/prefix URL; to use a folder, omit --storage", location.Redact(address))
 	}
 	c, err := s3.Parse(place, os.Getenv)
 	if err != nil {
 		return nil, nil, fmt.Errorf("%s: %w", location.Redact(address), err)
 	}
 	if c.Endpoint == "" {
-		return nil, nil, errors.New("the store needs an endpoint of its own (?endpoint=http://host:port, or PUPIL_S3_ENDPOINT): AWS refuses " +
-			"requests that go through a proxy")
+		return nil, nil, errors.New("the store needs a custom endpoint (?endpoint=http://host:port, or PUPIL_S3_ENDPOINT): AWS refuses requests that go through a proxy")
 	}
 	if target, err = url.Parse(c.Endpoint); err != nil {
 		return nil, nil, err

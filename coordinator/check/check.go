@@ -118,7 +118,7 @@ func (c Config) run(ctx context.Context, opened parts) (*Result, error) {
 	}
 	var features []float32
 	if model != nil {
-		bar := c.Progress("the model looks at", "pictures")
+		bar := c.Progress("extracting features from", "images")
 		features, err = model.features(ctx, all.Images, all.Long(), bar.Set)
 		if bar.Close(); err != nil {
 			return nil, err
@@ -129,8 +129,7 @@ func (c Config) run(ctx context.Context, opened parts) (*Result, error) {
 		return nil, err
 	}
 	if n := len(r.Of(review.Next)); n < c.Next {
-		note(fmt.Sprintf("--next is %d, and there are only %d to choose from; unlabelled pictures lie beside the classes' folders, in a folder named unlabelled, "+
-			"or in --unlabelled", c.Next, n))
+		note(fmt.Sprintf("--next is %d, but there are only %d unlabelled images; put them outside the class folders, in a folder named unlabelled, or in --unlabelled", c.Next, n))
 	}
 	if r.Notes = notes; model != nil {
 		r.Model = cmp.Or(c.Model, DefaultModel)
@@ -141,7 +140,7 @@ func (c Config) run(ctx context.Context, opened parts) (*Result, error) {
 func (c Config) read(ctx context.Context, opened parts) (*Collection, error) {
 	all := &Collection{}
 	for _, p := range opened {
-		bar := c.Progress(strings.TrimSpace("reading "+cmp.Or(p.folder, p.Split)), "pictures")
+		bar := c.Progress(strings.TrimSpace("reading "+cmp.Or(p.folder, p.Split)), "images")
 		_, err := all.Add(ctx, p.Source, p.folder, p.test, bar.Set)
 		if bar.Close(); errors.Is(err, dataset.ErrImage) {
 			return nil, task.Usage(err)
@@ -151,7 +150,7 @@ func (c Config) read(ctx context.Context, opened parts) (*Collection, error) {
 	}
 	if len(all.Pictures) == 0 {
 		first := all.unreadable[0]
-		return nil, task.Usage(fmt.Errorf("no image in %s is whole; %s %s", opened[0].Place, first.Files[0], first.Reason))
+		return nil, task.Usage(fmt.Errorf("no image in %s can be read; %s %s", opened[0].Place, first.Files[0], first.Reason))
 	}
 	return all, nil
 }

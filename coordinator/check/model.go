@@ -29,18 +29,18 @@ type model struct {
 
 // chooseModel fetches the model. Without one it returns nil, and notes what follows from that.
 func (c Config) chooseModel(ctx context.Context, note func(string)) (*model, error) {
-	const without = "only pixels, names and times are compared, which finds duplicates, clips and poor quality, but no wrong labels or outliers"
+	const without = "only pixels, file names and timestamps are compared; this finds duplicates, clips and poor quality, but not wrong labels or outliers"
 	if c.Model == None {
 		note("without a model " + without)
 		return nil, nil
 	}
-	bar := c.Progress("fetching the model", "kB")
+	bar := c.Progress("downloading the model", "kB")
 	found, err := stock.Open(ctx, c.Model, stock.DINOv2, func(done, total int64) { bar.Set(int(done/1000), int(total/1000)) })
 	switch bar.Close(); {
 	case ctx.Err() != nil:
 		return nil, ctx.Err()
 	case err != nil && c.Model == "":
-		note(fmt.Sprintf("the default model is not available (%v), so %s; --model names a folder or file with any other", err, without))
+		note(fmt.Sprintf("the default model is not available (%v), so %s; use --model to load another one from a folder or file", err, without))
 		return nil, nil
 	case err != nil:
 		return nil, task.Usage(fmt.Errorf("--model: %w", err))

@@ -53,12 +53,12 @@ type card struct {
 }
 
 var headings = map[review.Kind]struct{ title, advice string }{
-	review.Label:     {"Doubtful labels", "The surest come first. Move those that are wrong; the model can be wrong too."},
-	review.Duplicate: {"Duplicates", "Keep one of each. Those under different labels, or in both train and test, matter most."},
-	review.Series:    {"Series", "Pictures of one scene or object are fine for training, but belong on one side of a split. The largest come first."},
+	review.Label:     {"Likely label errors", "The most likely errors come first. Check each one before you move it, since the model can be wrong too."},
+	review.Duplicate: {"Duplicates", "Keep one of each. Duplicates with different labels, or in both train and test, matter most."},
+	review.Series:    {"Series", "Images of the same scene or object are fine for training, but keep them in the same split. The largest series come first."},
 	review.Outlier:   {"Outliers", "Remove what does not belong. If it does belong, add more like it."},
-	review.Quality:   {"Poor quality", "Remove those that show nothing of their class."},
-	review.Next:      {"Label next", "These teach most. The order counts, so label from the top, and check again."},
+	review.Quality:   {"Poor quality", "Remove images in which the class cannot be recognised."},
+	review.Next:      {"Label next", "These are the most informative. Label them from the top, then run the check again."},
 }
 
 // WritePage writes a page with the pictures in it. It has no scripts, and loads nothing.
@@ -124,7 +124,7 @@ func (r *Result) section(kind review.Kind, found []Finding) section {
 	}
 	slices.SortStableFunc(found, func(a, b Finding) int { return urgency(b) - urgency(a) })
 	for _, f := range found[:min(len(found), mostGroups)] {
-		g := group{Title: fmt.Sprintf("%d pictures: %s", len(f.Files), f.Reason), Cards: r.cards(f.pictures, mostOfGroup)}
+		g := group{Title: fmt.Sprintf("%d images: %s", len(f.Files), f.Reason), Cards: r.cards(f.pictures, mostOfGroup)}
 		if g.More = len(f.Files) - len(g.Cards); f.Leak {
 			g.Alerts = append(g.Alerts, "in train and test")
 		}
@@ -140,7 +140,7 @@ func (r *Result) section(kind review.Kind, found []Finding) section {
 func (r *Result) sameClasses() section {
 	s := section{
 		ID: "classes", Title: "One class, two names", Count: len(r.SameClasses),
-		Advice: "The model cannot tell these classes apart. If they are one, merge their folders.",
+		Advice: "The model cannot distinguish these classes. If they are the same, merge their folders.",
 	}
 	for _, same := range r.SameClasses[:min(len(r.SameClasses), mostGroups)] {
 		g := group{Title: same.Classes[0] + " and " + same.Classes[1]}

@@ -12,7 +12,7 @@ import (
 
 // Subject says what was checked.
 func (r *Result) Subject() string {
-	text := plural.Count(r.Pictures, "picture")
+	text := plural.Count(r.Pictures, "image")
 	switch {
 	case len(r.Classes) == 0:
 		text += " without labels"
@@ -22,9 +22,9 @@ func (r *Result) Subject() string {
 		text += " of " + plural.Count(len(r.Classes), "class")
 	}
 	if r.Model == "" {
-		return text + ", compared by their pixels alone"
+		return text + ", compared by pixels only"
 	}
-	return text + ", seen by " + plain.Text(r.Model)
+	return text + ", checked with " + plain.Text(r.Model)
 }
 
 // Gist has a line for each kind of trouble, with its surest example. It is safe for terminals.
@@ -37,7 +37,7 @@ func (r *Result) Gist() (lines []string) {
 		add("%s and %s look like one class under two names", same.Classes[0], same.Classes[1])
 	}
 	if more := len(r.SameClasses) - most; more > 0 {
-		add("the same goes for %s of classes", plural.Count(more, "more pair"))
+		add("so do %s of classes", plural.Count(more, "more pair"))
 	}
 	if found := r.Of(review.Label); len(found) > 0 {
 		add("%s may be wrong: %s looks like %s%s", plural.Count(len(found), "label"), found[0].Files[0], found[0].Suggested, etc(found))
@@ -45,21 +45,21 @@ func (r *Result) Gist() (lines []string) {
 	if found := r.Of(review.Duplicate); len(found) > 0 {
 		torn := ""
 		if n := len(slices.DeleteFunc(slices.Clone(found), func(f Finding) bool { return !f.Conflict })); n > 0 {
-			torn = fmt.Sprintf(", %d under different labels", n)
+			torn = fmt.Sprintf(", %d with different labels", n)
 		}
-		add("%s duplicates%s: %s%s", plural.Count(len(found), "picture")+plural.Word(len(found), " has", " have"), torn, strings.Join(found[0].Files[:2], " = "), etc(found))
+		add("%s duplicates%s: %s%s", plural.Count(len(found), "image")+plural.Word(len(found), " has", " have"), torn, strings.Join(found[0].Files[:2], " = "), etc(found))
 	}
 	if found := r.Of(review.Series); len(found) > 0 {
-		add("%d pictures are in %d series: the same scene or object again", files(found), len(found))
+		add("%d images are in %d series of the same scene or object", files(found), len(found))
 	}
 	if r.Leaked > 0 {
-		add("%s a duplicate or the same scene in train, which flatters accuracies", plural.Count(r.Leaked, "test picture")+plural.Word(r.Leaked, " has", " have"))
+		add("%s a duplicate or the same scene in train, which inflates the accuracy", plural.Count(r.Leaked, "test image")+plural.Word(r.Leaked, " has", " have"))
 	}
 	if found := r.Of(review.Outlier); len(found) > 0 {
-		add("%s, unlike all others: %s%s", plural.Count(len(found), "outlier"), found[0].Files[0], etc(found))
+		add("%s: %s%s", plural.Count(len(found), "outlier"), found[0].Files[0], etc(found))
 	}
 	if found := r.Of(review.Quality); len(found) > 0 {
-		add("%s of poor quality: %s (%s)%s", plural.Count(len(found), "picture"), found[0].Files[0], found[0].Reason, etc(found))
+		add("%s of poor quality: %s (%s)%s", plural.Count(len(found), "image"), found[0].Files[0], found[0].Reason, etc(found))
 	}
 	return lines
 }
@@ -71,10 +71,10 @@ func (r *Result) Outlook() string {
 	case a == nil:
 		return ""
 	case r.InSeries:
-		return fmt.Sprintf("The pictures come in series: a linear head on these features gets about %.0f%% of pictures like these right, and %.0f%% of new scenes.",
+		return fmt.Sprintf("The images come in series: a linear probe on these features reaches about %.0f%% on images like these, and %.0f%% on new scenes.",
 			100*a.Alike, 100*a.Scenes)
 	}
-	return fmt.Sprintf("A linear head on these features gets %.0f%% right, by cross-validation on %s.", 100*a.Alike, plural.Count(a.Pictures, "label"))
+	return fmt.Sprintf("A linear probe on these features reaches %.0f%% accuracy, cross-validated on %s.", 100*a.Alike, plural.Count(a.Pictures, "label"))
 }
 
 func etc(found []Finding) string {

@@ -45,7 +45,7 @@ func (c Config) Validate() error {
 		errs = append(errs, fmt.Errorf("keep runs is %d; it must not be negative (0: all)", c.KeepRuns))
 	}
 	if c.KeepFor < 0 {
-		errs = append(errs, fmt.Errorf("keep for is %s; it must not be negative (0: for ever)", c.KeepFor))
+		errs = append(errs, fmt.Errorf("keep for is %s; it must not be negative (0: forever)", c.KeepFor))
 	}
 	return errors.Join(errs...)
 }
@@ -79,7 +79,7 @@ type Decision struct {
 // Decide says what to do next, and why. It looks at the runs in the order of their submission, and decides about the
 // first for which there is something to do. With nothing to do at all it says when to decide again.
 func Decide(s *State, now time.Time, c Config) (Decision, string) {
-	next, why := Decision{Kind: DoNothing}, "there is no run to carry"
+	next, why := Decision{Kind: DoNothing}, "there is no run to work on"
 	pool := s.pool()
 	for i := range s.Runs {
 		r := &s.Runs[i]
@@ -150,7 +150,7 @@ func decideWaiting(s *State, r *Run, p *pool, now time.Time, c Config) (Decision
 	if r.Spec.Looks() && !r.pinned() {
 		return decideLook(s, r, p)
 	}
-	return s.replan(r, ids, r.spread, plural.Count(len(ids), "worker")+" to carry it")
+	return s.replan(r, ids, r.spread, plural.Count(len(ids), "worker")+" to run it")
 }
 
 // decideRunning decides about a run that workers carry.
@@ -244,9 +244,9 @@ func decideMembers(s *State, r *Run, p *pool, now time.Time, c Config) (Decision
 		return yield(false, "to move lanes: %s", r.slowest())
 	}
 	if !slow.IsZero() {
-		return Decision{Kind: DoWait, Run: r.Run, Until: slow}, "the workers carry the run, and others prepare for it"
+		return Decision{Kind: DoWait, Run: r.Run, Until: slow}, "the workers are training, and others are preparing to join"
 	}
-	return Decision{Kind: DoNothing, Run: r.Run}, "the workers carry the run"
+	return Decision{Kind: DoNothing, Run: r.Run}, "the workers are training"
 }
 
 // replan gives the run's lanes to workers anew, or lets it wait when there are too few.

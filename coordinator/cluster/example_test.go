@@ -34,10 +34,10 @@ func Example() {
 	happens(cluster.Join{Worker: "w1", Session: "0dd5", Host: "other", PID: 2, Threads: 2, Kernel: "avx2"})
 	// Output:
 	// wait: 0 of 1 worker is free
-	// plan: 1 worker to carry it
-	// nothing: the workers carry the run
+	// plan: 1 worker to run it
+	// nothing: the workers are training
 	// suspend: worker w0 was lost: its connection closed; 0 of 1 worker is left
 	// wait: 0 of 1 worker is free
-	// plan: 1 worker to carry it
-	// nothing: the workers carry the run
+	// plan: 1 worker to run it
+	// nothing: the workers are training
 }

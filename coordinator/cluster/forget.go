@@ -25,7 +25,7 @@ func (c Forgotten) apply(s *State, at time.Time) error {
 	case !r.Phase.Over():
 		return refuse(ErrRefused, "run %s is %s", c.Run, r.Phase)
 	case slices.ContainsFunc(s.Workers, func(w Worker) bool { return w.Run == c.Run }):
-		return refuse(ErrRefused, "workers still carry run %s", c.Run)
+		return refuse(ErrRefused, "workers are still working on run %s", c.Run)
 	}
 	s.Runs = slices.Delete(s.Runs, i, i+1)
 	s.event(at, c.Run, "", "forgotten, it was %s: %s; what it has stored stays in %s", r.Phase, c.Reason, r.Storage)

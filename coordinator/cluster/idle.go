@@ -15,7 +15,7 @@ import (
 const maxReasons = 3
 
 // NoRun is why a worker carries nothing when there is nothing to carry.
-const NoRun = "there is no run to carry"
+const NoRun = "there is no run to work on"
 
 // Idle says what keeps runs and workers waiting when there is nothing to decide: for each run that waits, what for, and for each
 // worker that carries nothing, why the runs do not take it.
@@ -31,7 +31,7 @@ func (s *State) Idle(now time.Time, c Config) (runs, workers map[string]string) 
 		if r.Phase == Waiting && (!r.Looking() || len(s.held(r)) == 0) {
 			_, runs[r.Run] = decideWaiting(s, r, p, now, c)
 			if i := slices.IndexFunc(idle, func(w *Worker) bool { return r.unsuited(w) != "" }); i >= 0 {
-				runs[r.Run] += fmt.Sprintf("; worker %s is not taken: %s", idle[i].ID, r.unsuited(idle[i]))
+				runs[r.Run] += fmt.Sprintf("; worker %s cannot be used: %s", idle[i].ID, r.unsuited(idle[i]))
 			}
 		}
 		if seen++; seen <= maxReasons {
@@ -59,7 +59,7 @@ func Surplus(spec *job.Spec, workers int) string {
 	}
 	when := ""
 	if spec.Looks() {
-		when = " after the teacher's look"
+		when = " after feature extraction"
 	}
 	return fmt.Sprintf("the job has %s, so %d of the %d workers will be idle%s; `coordinator init --workers %d` plans a job for as many as can help",
 		plural.Count(spec.Lanes, "lane"), workers-spec.Lanes, workers, when, workers)
@@ -77,7 +77,7 @@ func (r *Run) Laneless() string {
 func (r *Run) unsuited(w *Worker) string {
 	switch {
 	case w.UnfitFor(r.Run):
-		return fmt.Sprintf("it could not begin %s, as the events say; start it again when that is mended", r.Run)
+		return fmt.Sprintf("it could not start %s (see the events); fix the cause and restart it", r.Run)
 	case r.pinned() && w.Kernel != r.Kernel:
 		return fmt.Sprintf("%s computes with %s kernels, and it with %s", r.Run, r.Kernel, w.Kernel)
 	case r.pinned() && w.Numerics != r.Numerics:
@@ -94,9 +94,9 @@ func (r *Run) spares() string {
 	case r.Phase == Waiting:
 		return r.Run + " waits for more workers"
 	case len(r.Plan.Members) < r.limit():
-		return r.Run + " takes it in as soon as it is prepared"
+		return r.Run + " will add it as soon as it is prepared"
 	case r.MaxWorkers > 0 && r.MaxWorkers < r.Spec.Lanes:
-		return fmt.Sprintf("%s has as many workers as it may (%d)", r.Run, r.MaxWorkers)
+		return fmt.Sprintf("%s has its maximum number of workers (%d)", r.Run, r.MaxWorkers)
 	}
 	return fmt.Sprintf("%s has as many workers as lanes (%d)", r.Run, r.Spec.Lanes)
 }

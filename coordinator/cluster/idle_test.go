@@ -82,12 +82,12 @@ func TestIdleAside(t *testing.T) {
 	does(cluster.Preparing{Worker: "w1", Run: "a"})
 	does(cluster.Prepared{Worker: "w1", Session: "s", Run: "a", Error: "no such file"})
 	_, why := s.Idle(now, c)
-	if want := "it could not begin a, as the events say; start it again when that is mended"; why["w1"] != want {
+	if want := "it could not start a (see the events); fix the cause and restart it"; why["w1"] != want {
 		t.Errorf("w1: %q, want %q", why["w1"], want)
 	}
 	does(cluster.Lost{Worker: "w0", Session: "s", Reason: "killed"})
 	does(cluster.Suspended{Run: "a", Generation: 1, Reason: "nobody is left"})
-	if runs, _ := s.Idle(now, c); !strings.Contains(runs["a"], "; worker w1 is not taken: it could not begin a") {
+	if runs, _ := s.Idle(now, c); !strings.Contains(runs["a"], "; worker w1 cannot be used: it could not start a") {
 		t.Errorf("a waits for %q", runs["a"])
 	}
 }

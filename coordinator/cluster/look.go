@@ -74,7 +74,7 @@ func decideLook(s *State, r *Run, p *pool) (Decision, string) {
 		return r.conclude(Failed, r.Look.Failure)
 	}
 	if len(held) == 0 {
-		return Decision{Kind: DoNothing, Run: r.Run}, "no worker is free to look at the images"
+		return Decision{Kind: DoNothing, Run: r.Run}, "no worker is free to extract features"
 	}
 	return Decision{Kind: DoNothing, Run: r.Run}, "the teacher looks at the images"
 }
@@ -96,7 +96,7 @@ func (c ShardGiven) apply(s *State, at time.Time) error {
 	case r == nil:
 		return refuse(ErrUnknown, "there is no run %s", c.Run)
 	case r.Phase != Waiting || r.Look.Done:
-		return refuse(ErrRefused, "the teacher of run %s has nothing to look at", c.Run)
+		return refuse(ErrRefused, "run %s has no features to extract", c.Run)
 	case w.Run != "" || w.Task.Run != "":
 		return refuse(ErrRefused, "worker %s is not free", c.Worker)
 	}

@@ -36,7 +36,7 @@ func (c Join) apply(s *State, at time.Time) error {
 		if w.Session == c.Session {
 			return nil
 		}
-		return refuse(ErrRefused, "the worker id %s belongs to process %d on %s, which lives", w.ID, w.PID, w.Host)
+		return refuse(ErrRefused, "the worker id %s belongs to process %d on %s, which is still running", w.ID, w.PID, w.Host)
 	}
 	s.Workers = slices.Insert(s.Workers, i, Worker{
 		ID: c.Worker, Session: c.Session, Host: c.Host, PID: c.PID, Threads: c.Threads, Kernel: c.Kernel, Joined: at,

@@ -28,7 +28,7 @@ func TestNotices(t *testing.T) {
 	fails := cluster.Noticed{Worker: "w0", Run: "r", Generation: 1, Text: "the checkpoint could not be saved"}
 	must(fails)
 	must(fails) // a message may come twice
-	must(cluster.Noticed{Worker: "w0", Run: "r", Generation: 1, Text: "the storage takes checkpoints again"})
+	must(cluster.Noticed{Worker: "w0", Run: "r", Generation: 1, Text: "the storage accepts checkpoints again"})
 	for _, c := range []cluster.Noticed{
 		{Worker: "w0", Run: "r", Generation: 2, Text: "x"},
 		{Worker: "w1", Run: "r", Generation: 1, Text: "x"},
@@ -43,7 +43,7 @@ func TestNotices(t *testing.T) {
 	for _, e := range s.Events {
 		texts = append(texts, e.Text)
 	}
-	for text, times := range map[string]int{sub.Passed[0]: 1, fails.Text: 1, "the storage takes checkpoints again": 1, "x": 0} {
+	for text, times := range map[string]int{sub.Passed[0]: 1, fails.Text: 1, "the storage accepts checkpoints again": 1, "x": 0} {
 		n := 0
 		for _, got := range texts {
 			if got == text {

@@ -21,7 +21,7 @@ func (c Preparing) apply(s *State, at time.Time) error {
 	case r.Phase.Over():
 		return refuse(ErrRefused, "run %s is %s", c.Run, r.Phase)
 	case w.Run != "":
-		return refuse(ErrRefused, "worker %s carries run %s", c.Worker, w.Run)
+		return refuse(ErrRefused, "worker %s is working on run %s", c.Worker, w.Run)
 	}
 	w.Preparing, w.Prepared, w.Asked = c.Run, false, at
 	s.event(at, c.Run, c.Worker, "is to prepare, before it is taken in")

@@ -21,7 +21,7 @@ func (c Submit) apply(s *State, at time.Time) error {
 		return err
 	}
 	if r := s.Run(c.Run); r != nil {
-		return refuse(ErrRefused, "there is a run %s, which is %s; resume it, or give the new run another name",
+		return refuse(ErrRefused, "run %s already exists and is %s; resume it, or give the new run another name",
 			c.Run, r.Phase)
 	}
 	s.Runs = append(s.Runs, Run{Submission: c.Submission, Phase: Waiting, Submitted: at, Since: at})
@@ -68,12 +68,11 @@ func (c Resume) apply(s *State, at time.Time) error {
 	case r == nil:
 		return refuse(ErrUnknown, "there is no run %s to resume", c.Run)
 	case r.Phase == Running || r.Phase == Stopping:
-		return refuse(ErrRefused, "run %s is %s already", c.Run, r.Phase)
+		return refuse(ErrRefused, "run %s is already %s", c.Run, r.Phase)
 	case r.Phase == Finished:
 		return refuse(ErrRefused, "run %s has finished; there is nothing to resume", c.Run)
 	case r.Digest != c.Digest || r.Spec.Lanes != c.Spec.Lanes:
-		return refuse(ErrRefused, "run %s was submitted with another job (digest %.12s, now %.12s); "+
-			"resume with the job it was made with, or give the new run another name", c.Run, r.Digest, c.Digest)
+		return refuse(ErrRefused, "run %s was submitted with a different job (digest %.12s, now %.12s); resume with the original job, or give the new run another name", c.Run, r.Digest, c.Digest)
 	}
 	next := *r
 	next.Submission = c.Submission

@@ -44,20 +44,20 @@ func (s *State) check() error {
 			return fmt.Errorf("worker %q is out of order", w.ID)
 		}
 		if w.Task.Run != "" && s.Run(w.Task.Run) == nil {
-			return fmt.Errorf("worker %q looks at the images of the run %q, which is not there", w.ID, w.Task.Run)
+			return fmt.Errorf("worker %q extracts features for run %q, which does not exist", w.ID, w.Task.Run)
 		}
 		if w.Run == "" {
 			continue
 		}
 		if r := s.Run(w.Run); r == nil || r.Plan == nil {
-			return fmt.Errorf("worker %q carries a plan of the run %q, which has none", w.ID, w.Run)
+			return fmt.Errorf("worker %q has a plan for run %q, which has none", w.ID, w.Run)
 		}
 	}
 	names := make(map[string]bool, len(s.Runs))
 	for _, r := range s.Runs {
 		switch {
 		case names[r.Run]:
-			return fmt.Errorf("run %q is there twice", r.Run)
+			return fmt.Errorf("run %q appears twice", r.Run)
 		case r.check() != nil:
 			return r.check()
 		case r.Plan != nil && checkLanes(r.Spec.Lanes, r.Plan.Members) != nil:

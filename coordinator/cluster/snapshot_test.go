@@ -81,10 +81,10 @@ func withoutSpecs(t *testing.T, data []byte) map[string]any {
 
 func TestDecodeRefuses(t *testing.T) {
 	for _, c := range []struct{ name, data, want string }{
-		{"nothing", ``, "cut off"},
+		{"nothing", ``, "truncated"},
 		{"no state", `{"version":1}`, "it is missing"},
-		{"later version", `{"version":2,"more":{}}`, "version 2 is of a newer build"},
-		{"trailing bytes", `{"version":1,"state":{}} {}`, "something follows"},
+		{"later version", `{"version":2,"more":{}}`, "version 2 is from a newer build"},
+		{"trailing bytes", `{"version":1,"state":{}} {}`, "extra data"},
 		{"workers out of order", `{"version":1,"state":{"workers":[{"id":"b"},{"id":"a"}]}}`, `worker "a" is out of order`},
 		{"worker without its run", `{"version":1,"state":{"workers":[{"id":"b","run":"r"}]}}`, "which has none"},
 		{"run without a spec", `{"version":1,"state":{"runs":[{"run":"r"}]}}`, "run r has no spec"},
@@ -96,7 +96,7 @@ func TestDecodeRefuses(t *testing.T) {
 		{
 			"plan without a lane",
 			`{"version":1,"state":{"runs":[{"run":"r","spec":{"lanes":1},"min_workers":1,"plan":{}}]}}`,
-			"nobody carries lane 0",
+			"lane 0 is not assigned",
 		},
 	} {
 		if _, err := cluster.Decode([]byte(c.data)); err == nil || !strings.Contains(err.Error(), c.want) {

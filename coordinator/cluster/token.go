@@ -69,15 +69,15 @@ func (c TokenAdded) apply(s *State, at time.Time) error {
 	case c.Name == "" || len(c.Name) > 128:
 		return refuse(ErrRefused, "a token's name has %d bytes; it must have 1 to 128", len(c.Name))
 	case !slices.Contains(Roles(), c.Role):
-		return refuse(ErrRefused, "%.40q is no role; there are %v", string(c.Role), Roles())
+		return refuse(ErrRefused, "%.40q is not a role; the roles are %v", string(c.Role), Roles())
 	case err != nil || len(hash) != 32:
 		return refuse(ErrRefused, "the token %s has no SHA-256", c.Name)
 	case slices.ContainsFunc(s.Tokens, func(t Token) bool { return t.Name == c.Name && t.Role == c.Role && t.Hash == c.Hash }):
 		return nil // it was sent again
 	case slices.ContainsFunc(s.Tokens, func(t Token) bool { return t.Name == c.Name }):
-		return refuse(ErrRefused, "there is a token %s already; remove it first, or choose another name", c.Name)
+		return refuse(ErrRefused, "the token %s already exists; remove it first, or choose another name", c.Name)
 	case len(s.Tokens) >= maxTokens:
-		return refuse(ErrRefused, "there are %d tokens already; remove some", maxTokens)
+		return refuse(ErrRefused, "there are already %d tokens; remove some", maxTokens)
 	}
 	// Others may hold the slice: it is replaced, never changed.
 	s.Tokens = append(slices.Clone(s.Tokens), Token{c.Name, c.Role, c.Hash, at, c.Expires})

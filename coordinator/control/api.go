@@ -29,7 +29,7 @@ func (s *Service) take(ctx context.Context, sub cluster.Submission, c cluster.Co
 	}
 	return s.call(ctx, func() error {
 		if most := s.nc.MaxPayload(); int64(size) > most {
-			return fmt.Errorf("run %s: its job takes messages of %d bytes, and the NATS server %d at most (max_payload)", sub.Run, size, most)
+			return fmt.Errorf("run %s: its job needs messages of %d bytes, but the NATS server allows at most %d (max_payload)", sub.Run, size, most)
 		}
 		return s.apply(c)
 	})

@@ -261,7 +261,7 @@ func TestRefusedWorkers(t *testing.T) {
 	c = s.config("w0")
 	c.JoinTimeout = time.Second
 	want(t, agent.Run(ctx, c, &trainer{}),
-		"did not take worker w0 in within 1s: the coordinator refused: ", "belongs to process")
+		"did not accept worker w0 within 1s: the coordinator refused: ", "belongs to process")
 
 	err := agent.Run(ctx, agent.Config{ID: "no good", JoinTimeout: -1}, &trainer{})
 	want(t, err, "url is missing", "version is missing", "kernel is missing", "threads is 0", "join timeout",
@@ -298,7 +298,7 @@ func TestConfig(t *testing.T) {
 		want(t, s.service.Submit(t.Context(), sub), c.want)
 		want(t, s.service.Resume(t.Context(), sub), c.want)
 	}
-	want(t, s.service.Run(t.Context()), "has run already")
+	want(t, s.service.Run(t.Context()), "has already run")
 	if st := s.service.Status(); st.Run != "" || !reflect.DeepEqual(st.Workers, []control.WorkerStatus(nil)) {
 		t.Errorf("status %+v", st)
 	}

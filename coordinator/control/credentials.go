@@ -61,7 +61,7 @@ func (c Credentials) Validate() error {
 	var errs []error
 	for _, user := range []string{userCoordinator, userWorker, userMonitor} {
 		if len(c.password(user)) < 16 {
-			errs = append(errs, fmt.Errorf("the password of the broker's user %s has less than 16 characters", user))
+			errs = append(errs, fmt.Errorf("the password of the broker's user %s has fewer than 16 characters", user))
 		}
 	}
 	return errors.Join(errs...)

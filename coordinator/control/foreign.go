@@ -54,7 +54,7 @@ func (r *Remote) lacks() (all []error) {
 	}
 	defer nc.Close()
 	if most := nc.MaxPayload(); most < wire.MaxSize {
-		all = append(all, fmt.Errorf("it takes messages of at most %d bytes, and those to workers can be larger: set max_payload to %d or more", most, wire.MaxSize))
+		all = append(all, fmt.Errorf("it allows messages of at most %d bytes, but those to workers can be larger: set max_payload to %d or more", most, wire.MaxSize))
 	}
 	monitor, err := r.connect(userMonitor, quiet)
 	if err != nil {
@@ -63,8 +63,8 @@ func (r *Remote) lacks() (all []error) {
 	defer monitor.Close()
 	name := r.account(nc)
 	if err := r.hears(monitor, name); err != nil {
-		all = append(all, fmt.Errorf("the user %s (account %s) does not hear of connections that close in the account %s, so that a killed worker is "+
-			"missed only after --worker-timeout: %w; put that user into the server's system_account", userMonitor, r.account(monitor), name, errors.Join(err, denied)))
+		all = append(all, fmt.Errorf("the user %s (account %s) gets no disconnect events from the account %s, "+
+			"so a killed worker is detected only after --worker-timeout: %w; add that user to the server's system_account", userMonitor, r.account(monitor), name, errors.Join(err, denied)))
 	}
 	return all
 }
@@ -92,5 +92,5 @@ func (r *Remote) hears(monitor *nats.Conn, account string) error {
 			err = nil
 		}
 	}
-	return errors.New("nothing is told")
+	return errors.New("no event arrived")
 }

@@ -75,9 +75,9 @@ func (s *Service) tellLasting(now time.Time) {
 	}
 	for _, why := range slices.Sorted(maps.Keys(workers)) {
 		if ids := workers[why]; len(ids) == 1 {
-			s.notice(cluster.Noticed{Worker: ids[0], Text: "carries nothing: " + why})
+			s.notice(cluster.Noticed{Worker: ids[0], Text: "is idle: " + why})
 		} else {
-			s.notice(cluster.Noticed{Text: "workers " + strings.Join(ids, ", ") + " carry nothing: " + why})
+			s.notice(cluster.Noticed{Text: "workers " + strings.Join(ids, ", ") + " are idle: " + why})
 		}
 	}
 }

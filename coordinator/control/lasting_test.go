@@ -55,7 +55,7 @@ func TestWhyIdle(t *testing.T) {
 				return e.Run == run && e.Worker == worker && strings.Contains(e.Text, text)
 			})
 		}
-		return has("", "w1", "carries nothing: "+why) && has("b", "", "waits for workers: 1 of 3 workers are free")
+		return has("", "w1", "is idle: "+why) && has("b", "", "waits for workers: 1 of 3 workers are free")
 	})
 	if w := st.Workers[1]; !strings.HasPrefix(w.Idle, why+"; b waits for more workers") || st.Workers[0].Idle != "" {
 		t.Errorf("workers %+v", st.Workers)
@@ -81,7 +81,7 @@ func TestLeftOut(t *testing.T) {
 	s.work("w1", &trainer{steps: 300})
 	s.until("both workers", func(st control.Status) bool { return len(st.Workers) == 2 })
 	s.submit("a", 1)
-	s.until("the reason", func(st control.Status) bool { return strings.HasPrefix(st.Workers[0].Idle, "it could not begin a") })
+	s.until("the reason", func(st control.Status) bool { return strings.HasPrefix(st.Workers[0].Idle, "it could not start a") })
 	st := s.over(cluster.Finished)
 	if !slices.ContainsFunc(st.Events, func(e cluster.Event) bool {
 		return e.Worker == "w0" && strings.Contains(e.Text, "left out of this run")

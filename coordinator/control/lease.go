@@ -174,7 +174,7 @@ func (s *Service) expire(now time.Time) {
 		}
 	}
 	if quiet && !s.reachesBroker() {
-		s.logger.Warn("the broker does not answer; the workers' leases begin anew", "broker", s.config.Broker.URL())
+		s.logger.Warn("the broker does not answer; restarting the workers' leases", "broker", s.config.Broker.URL())
 		s.renewAll(now)
 		return
 	}

@@ -45,10 +45,10 @@ func NewRemote(address string, users Credentials, tls *certificate.Source) (*Rem
 	for _, a := range strings.Split(address, ",") {
 		u, err := url.Parse(a)
 		if err != nil || u.Host == "" || u.Scheme != "nats" && u.Scheme != "tls" {
-			return nil, fmt.Errorf("%q is no address of a broker; write it as nats://host:port", a)
+			return nil, fmt.Errorf("%q is not a valid broker address; use nats://host:port", a)
 		}
 		if u.User != nil {
-			return nil, fmt.Errorf("the broker's address has a user; its passwords come from a file of credentials")
+			return nil, fmt.Errorf("the broker's address contains a user; passwords belong in the credentials file")
 		}
 	}
 	return &Remote{url: address, users: users, tls: tls}, nil

@@ -30,11 +30,11 @@ func TestAutoPlane(t *testing.T) {
 		"all listen": {func(*agent.Config) {}, wire.MeshPlane, ""},
 		"one does not": {
 			func(c *agent.Config) { c.RingListen = "" },
-			wire.BrokerPlane, "worker w1 does not listen for the others",
+			wire.BrokerPlane, "worker w1 accepts no direct connections",
 		},
 		"one has no TLS": {
 			func(c *agent.Config) { c.RingPlain = true },
-			wire.BrokerPlane, "worker w1 does not listen for the others",
+			wire.BrokerPlane, "worker w1 accepts no direct connections",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -62,7 +62,7 @@ func TestAutoPlane(t *testing.T) {
 			agents.Wait()
 			told := ""
 			for _, e := range st.Events {
-				if e.Run == "a" && strings.Contains(e.Text, "sums go over") {
+				if e.Run == "a" && strings.Contains(e.Text, "all-reduce traffic goes through") {
 					told = e.Text
 				}
 			}
@@ -82,10 +82,10 @@ func TestMeshWithoutServer(t *testing.T) {
 		plain  bool
 		want   []string
 	}{
-		{wire.MeshPlane, "", false, []string{"data plane mesh", "--ring-listen HOST:PORT"}},
-		{wire.MeshPlane, "127.0.0.1:0", true, []string{"data plane mesh", "without --ring-plain"}},
-		{wire.LocalPlane, "", false, []string{"data plane local", "--ring-listen 127.0.0.1:0 --ring-plain"}},
-		{wire.LocalPlane, "127.0.0.1:0", false, []string{"data plane local", "--ring-listen 127.0.0.1:0 --ring-plain"}},
+		{wire.MeshPlane, "", false, []string{"data plane is mesh", "--ring-listen HOST:PORT"}},
+		{wire.MeshPlane, "127.0.0.1:0", true, []string{"data plane is mesh", "without --ring-plain"}},
+		{wire.LocalPlane, "", false, []string{"data plane is local", "--ring-listen 127.0.0.1:0 --ring-plain"}},
+		{wire.LocalPlane, "127.0.0.1:0", false, []string{"data plane is local", "--ring-listen 127.0.0.1:0 --ring-plain"}},
 	} {
 		s := start(t, t.TempDir(), over(test.plane))
 		c := s.config("w0")

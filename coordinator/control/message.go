@@ -69,7 +69,7 @@ func (s *Service) wrongSender(msg *nats.Msg, m wire.Message) string {
 	worker, session, _ := wire.Sender(msg.Subject)
 	by, in := senderOf(m)
 	if by == "" {
-		return "it is nothing that a worker says"
+		return "it is not a worker's message"
 	}
 	if in == "" { // what concerns a run is said by the session that lives
 		in = session

@@ -25,7 +25,7 @@ func (s *Service) leaveOut() {
 			if len(unknown) == 0 || w.Run != "" || w.UnfitFor(r.Run) {
 				continue
 			}
-			why := fmt.Sprintf("its build, %s, does not know %s of the job, so it takes a newer one", w.Build, strings.Join(unknown, ", "))
+			why := fmt.Sprintf("its build, %s, does not support %s in the job; it needs a newer one", w.Build, strings.Join(unknown, ", "))
 			if s.apply(cluster.Preparing{Worker: w.ID, Run: r.Run}) == nil {
 				_ = s.apply(cluster.Prepared{Worker: w.ID, Session: w.Session, Run: r.Run, Error: why}) // refused only if it has gone
 			}

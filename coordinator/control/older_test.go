@@ -26,7 +26,7 @@ func TestOlderWorker(t *testing.T) {
 	}
 	s.until("the older worker to be left out", func(st control.Status) bool {
 		return slices.ContainsFunc(st.Events, func(e cluster.Event) bool {
-			return e.Worker == "w0" && strings.Contains(e.Text, "left out: its build, "+version+", does not know views.mix of the job")
+			return e.Worker == "w0" && strings.Contains(e.Text, "left out: its build, "+version+", does not support views.mix in the job")
 		})
 	})
 	newer := s.as("w1", "s2")

@@ -47,7 +47,7 @@ func (s *Service) give(worker string, l *lease, o cluster.Order) {
 	if fresh || l.beat.Generation < o.Generation {
 		p, err := s.plan(s.state.Run(o.Run), worker)
 		if err != nil {
-			s.logger.Error("a plan that cannot be given now", "worker", worker, "job", o.Run, "err", err)
+			s.logger.Error("cannot send a plan now", "worker", worker, "job", o.Run, "err", err)
 			return
 		}
 		s.push(l.subject, p)
@@ -70,7 +70,7 @@ func (s *Service) letGo(before cluster.Order) string {
 	r := s.state.Run(before.Run)
 	switch {
 	case r == nil:
-		return "the coordinator knows of nothing to carry"
+		return "the coordinator has no lanes for it"
 	case r.Phase.Over() || r.Phase == cluster.Waiting:
 		reason := fmt.Sprintf("the run is %s", r.Phase)
 		if r.Reason != "" {
@@ -78,7 +78,7 @@ func (s *Service) letGo(before cluster.Order) string {
 		}
 		return wire.Clip(reason)
 	}
-	return fmt.Sprintf("generation %d goes on without it", r.Plan.Generation)
+	return fmt.Sprintf("generation %d continues without it", r.Plan.Generation)
 }
 
 // prepares says whether a worker was asked to prepare and has not answered yet.

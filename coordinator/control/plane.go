@@ -30,14 +30,14 @@ func (s *Service) apart(r *cluster.Run) string {
 			continue // another plan follows
 		}
 		if wire.MeshPlane.Fits(w.RingAddress, w.RingKey) != nil {
-			return fmt.Sprintf("worker %s does not listen for the others (--ring-listen)", w.ID)
+			return fmt.Sprintf("worker %s accepts no direct connections (--ring-listen)", w.ID)
 		}
 		if hosts[w.Host] = true; hostport.Loopback(w.RingAddress) {
 			here = w
 		}
 	}
 	if here != nil && len(hosts) > 1 {
-		return fmt.Sprintf("worker %s listens for the others on %s, which other hosts do not reach (--ring-listen, --ring-advertise)",
+		return fmt.Sprintf("worker %s listens on %s, which other hosts cannot reach (--ring-listen, --ring-advertise)",
 			here.ID, here.RingAddress)
 	}
 	return ""
@@ -52,7 +52,7 @@ func (s *Service) tellPlane(r *cluster.Run) {
 	if why == "" {
 		return
 	}
-	text := "the sums go over the coordinators' brokers, and would stand still without them: " + why
+	text := "all-reduce traffic goes through the coordinators' brokers, and would stall without them: " + why
 	s.logger.Warn(text, "job", r.Run, "generation", r.Plan.Generation)
 	_ = s.apply(cluster.Noticed{ // refused only if the generation is over
 		Worker: r.Plan.Members[0].Worker, Run: r.Run, Generation: r.Plan.Generation, Text: wire.Clip(text),

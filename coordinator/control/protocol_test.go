@@ -288,10 +288,10 @@ func TestStrangeMessages(t *testing.T) {
 	subject := wire.WorkerSubject("w0", "s1")
 	refused(t, w.askData(subject, []byte("{")), "decode message")
 	refused(t, w.askData(subject, []byte(`{"version":9}`)), "another version of the protocol: version 9 ")
-	refused(t, w.ask(subject, wire.Ack{}), "nothing that a worker says")
+	refused(t, w.ask(subject, wire.Ack{}), "not a worker's message")
 	refused(t, w.ask(subject, wire.Leave{Worker: "w1", Session: "s1"}), `belongs on the subject "pupil.from.w1.s1"`)
 	old := s.as("w0", "s0") // a process of before, or one that calls itself so
-	refused(t, old.ask(wire.WorkerSubject("w0", "s0"), old.registration()), "belongs to process 1 on h, which lives")
+	refused(t, old.ask(wire.WorkerSubject("w0", "s0"), old.registration()), "belongs to process 1 on h, which is still running")
 	leave := wire.Leave{Worker: "w0", Session: "s0"}
 	refused(t, old.ask(wire.WorkerSubject("w0", "s0"), leave), "session s0 of worker w0 is over")
 	end := wire.Ended{Worker: "w0", Run: "a", Generation: 1, Outcome: wire.Finished}
@@ -475,7 +475,7 @@ func TestWorkersOfOtherBuilds(t *testing.T) {
 	later := &raw{s: s, id: "w9", session: "a9"}
 	later.nc, later.denied = s.connect("w9 a9")
 	m, ok := later.askData(wire.WorkerSubject("w9", "a9"), []byte(`{"version":99,"kind":"register","body":{"form":"new"}}`)).(wire.Refused)
-	if !ok || m.Retry || !strings.Contains(m.Reason, "version 99 is of a newer build") || !strings.Contains(m.Reason, "upgrade the older one") {
+	if !ok || m.Retry || !strings.Contains(m.Reason, "version 99 is from a newer build") || !strings.Contains(m.Reason, "upgrade the older one") {
 		t.Errorf("the answer to version 99: %+v", m)
 	}
 	other := s.as("w1", "a1")

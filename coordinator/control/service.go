@@ -15,7 +15,7 @@ import (
 )
 
 // ErrClosed says that the service has ended.
-var ErrClosed = errors.New("the coordinator's service has ended")
+var ErrClosed = errors.New("the coordinator's service has stopped")
 
 // Service registers workers, keeps their leases, and carries out decisions. See Run.
 type Service struct {
@@ -89,7 +89,7 @@ func New(c Config) (*Service, error) {
 // are told to let go of it. A service runs once.
 func (s *Service) Run(ctx context.Context) error {
 	if !s.started.CompareAndSwap(false, true) {
-		return errors.New("control: the service has run already")
+		return errors.New("control: the service has already run")
 	}
 	defer close(s.ended)
 	defer s.watch.close()
@@ -215,7 +215,7 @@ func (s *Service) settle() {
 		log("decision", "kind", d.Kind, "job", d.Run, "reason", why)
 		s.flushProgress()
 		if err := s.apply(d.Command); err != nil {
-			s.fatal = errors.Join(s.fatal, fmt.Errorf("carry out the decision %s: %w", d.Kind, err))
+			s.fatal = errors.Join(s.fatal, fmt.Errorf("apply the decision %s: %w", d.Kind, err))
 		} else if d.Kind == cluster.DoPlan {
 			s.tellPlane(s.state.Run(d.Run))
 		}
@@ -235,12 +235,12 @@ func (s *Service) tick(now time.Time) {
 	if !cut {
 		s.heard = now
 	} else if now.Sub(s.heard) > patience*s.config.Timeout {
-		s.fatal = errors.Join(s.fatal, fmt.Errorf("the broker at %s has not been there for %s", s.config.Broker.URL(),
+		s.fatal = errors.Join(s.fatal, fmt.Errorf("the broker at %s has been unreachable for %s", s.config.Broker.URL(),
 			patience*s.config.Timeout))
 	}
 	if paused || cut {
 		if paused { // this process or machine stood still; the workers' heartbeats may still wait to be read
-			s.logger.Warn("the coordinator was held up; the workers' leases begin anew")
+			s.logger.Warn("the coordinator was stalled; restarting the workers' leases")
 		}
 		s.renewAll(now)
 	}
@@ -265,9 +265,9 @@ func (s *Service) farewell() {
 		return
 	}
 	for _, l := range s.leases {
-		s.push(l.subject, wire.Abort{Reason: "it was ended"})
+		s.push(l.subject, wire.Abort{Reason: "it was shut down"})
 	}
 	if err := s.nc.FlushTimeout(s.config.Timeout); err != nil {
-		s.logger.Warn("the workers may not have heard that the coordinator is ending", "err", err)
+		s.logger.Warn("the workers may not know that the coordinator is shutting down", "err", err)
 	}
 }

@@ -82,7 +82,7 @@ func (s *Site) run(r *http.Request, leader *control.Service) (*api.Detail, error
 }
 
 func starting() error {
-	return &api.Error{Code: api.NoLeader, Text: "the coordinator has only begun to lead; try again"}
+	return &api.Error{Code: api.NoLeader, Text: "the coordinator has only just become the leader; try again"}
 }
 
 func send(w http.ResponseWriter, v any) error {

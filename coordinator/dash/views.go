@@ -83,8 +83,7 @@ func (s *Site) views(w http.ResponseWriter, r *http.Request, leader *control.Ser
 // draw lets a worker process draw a job's views: it has the augmentation.
 func draw(ctx context.Context, worker string, spec *job.Spec, run string) ([]byte, error) {
 	if worker == "" {
-		return nil, errors.New("there is no worker's executable beside this coordinator's, which would draw the views; " +
-			"draw them elsewhere with coordinator views JOB.yaml")
+		return nil, errors.New("no worker executable was found next to this coordinator to draw the views; use coordinator views JOB.yaml on another machine")
 	}
 	folder, err := os.MkdirTemp("", "pupil-views-")
 	if err != nil {

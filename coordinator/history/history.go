@@ -144,7 +144,7 @@ func (h *History) load(t *track, url string) {
 		var data []byte
 		if data, err = storage.ReadAll(ctx, b, Name, maxBytes); err == nil {
 			if broken := json.Unmarshal(data, &f); broken != nil {
-				h.config.Logger.Warn("curves begin anew", "file", Name, "storage", b.URL(), "err", broken)
+				h.config.Logger.Warn("restarting the curves", "file", Name, "storage", b.URL(), "err", broken)
 				f = file{}
 			}
 		}
@@ -236,7 +236,7 @@ func (h *History) write(ctx context.Context) {
 			continue
 		}
 		if err := store(ctx, r.Storage, f); err != nil { // the next time again
-			h.config.Logger.Warn("the curves could not be kept", "job", r.Run, "err", err)
+			h.config.Logger.Warn("could not save the curves", "job", r.Run, "err", err)
 			continue
 		}
 		h.mu.Lock()

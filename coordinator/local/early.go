@@ -17,7 +17,7 @@ import (
 )
 
 // ErrUndescribed says that a checkpoint's student does not say what it is. Test for it with errors.Is.
-var ErrUndescribed = errors.New("the checkpoint is of an older version, whose student does not describe itself")
+var ErrUndescribed = errors.New("the checkpoint is from an older version, and its student has no config.json")
 
 // Finish evaluates a run that was stopped, or that a cluster has made. summary is that of Run, or what the cluster says of it. The student
 // of a run that was stopped is that of its best checkpoint, or of the newest where none was judged.
@@ -88,7 +88,7 @@ func ExportStudent(ctx context.Context, run storage.Bucket, step int, to storage
 		Weights string `json:"weights_sha256"`
 	}
 	if err := json.Unmarshal([]byte(f.Metadata[wire.ProvenanceMetadata]), &made); err != nil {
-		return "", fmt.Errorf("what made the student of step %d: %w", step, err)
+		return "", fmt.Errorf("provenance of the student at step %d: %w", step, err)
 	}
 	if prior := parts["prior"]; prior != nil {
 		if err := safetensors.Put(ctx, to, "prior.safetensors", prior); err != nil {

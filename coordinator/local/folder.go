@@ -36,7 +36,7 @@ const (
 
 // ErrUsage says that a run cannot begin with what the user asked for: there is one in the storage already, there is none to
 // go on with, or it is one of another job.
-var ErrUsage = errors.New("wrong use")
+var ErrUsage = errors.New("usage error")
 
 // refusal is an ErrUsage whose message is only what follows.
 type refusal struct{ error }
@@ -92,25 +92,25 @@ func open(ctx context.Context, c Config, now time.Time) (*run, error) {
 			return nil, e
 		}
 		if empty {
-			c.Display.Notice("an earlier run in " + r.where + " has saved nothing; beginning anew")
+			c.Display.Notice("an earlier run in " + r.where + " saved nothing; starting again")
 			return r, r.create(ctx, c, now)
 		}
 	}
 	switch {
 	case errors.Is(err, storage.ErrNotFound) && c.Resume:
-		return nil, refuse("%s holds no run to resume; start one without --resume", r.where)
+		return nil, refuse("%s has no run to resume; start one without --resume", r.where)
 	case errors.Is(err, storage.ErrNotFound):
 		return r, r.create(ctx, c, now)
 	case err != nil:
 		return nil, err
 	case !c.Resume:
-		return nil, refuse("%s holds a run of job %s already; go on with it by --resume, or choose another --storage",
+		return nil, refuse("%s already has a run of job %s; continue it with --resume, or choose another --storage",
 			r.where, have.Job)
 	}
 	if err := sameJob(r.where, have.Spec, c.Spec); err != nil {
 		if _, missing := storage.ReadAll(ctx, r.bucket, wire.StudentFolder+"/"+weights.ConfigFile, 1<<20); missing == nil {
-			err = refuse("%w\nto train its student further, also for more epochs or with more pictures, begin a run with it: "+
-				"--set student.init=%s and another --storage", err, r.student())
+			err = refuse("%w\n"+
+				"to train its student further, with more epochs or more images, start a new run with --set student.init=%s and another --storage", err, r.student())
 		}
 		return nil, err
 	}
@@ -147,7 +147,7 @@ func defaultFolder(name string, resume bool, now time.Time) (string, error) {
 	ours := regexp.MustCompile(`^` + regexp.QuoteMeta(name) + `-\d{8}-\d{6}(-\d+)?$`) // not those of a job with a longer name
 	found = slices.DeleteFunc(found, func(path string) bool { return !ours.MatchString(filepath.Base(filepath.Dir(path))) })
 	if len(found) == 0 {
-		return "", refuse("there is no run of job %s below %s to resume; start one without --resume, or say where it is with --storage",
+		return "", refuse("there is no run of job %s under %s to resume; start one without --resume, or give its location with --storage",
 			name, parent)
 	}
 	slices.SortFunc(found, func(a, b string) int { return modified(a).Compare(modified(b)) })
@@ -176,7 +176,7 @@ func (r *run) record(ctx context.Context) (*wire.Record, error) {
 	}
 	have, err := wire.DecodeRecord(data)
 	if err != nil {
-		return nil, fmt.Errorf("%s in %s is no run's record that can be read here: %w; choose another --storage", wire.RecordName, r.where, err)
+		return nil, fmt.Errorf("%s in %s is not a readable run record: %w; choose another --storage", wire.RecordName, r.where, err)
 	}
 	return have, nil
 }
@@ -229,10 +229,9 @@ func sameJob(where string, have, want *job.Spec) error {
 		return err
 	}
 	if len(differ) == 0 { // the keys' meaning has changed
-		return refuse("the run in %s was started by a build that reads this job otherwise (see version in %s); resume it with that one, "+
-			"or start a new run", where, wire.RecordName)
+		return refuse("the run in %s was started by a build that interprets this job differently (see version in %s); resume it with that build, or start a new run", where, wire.RecordName)
 	}
-	return refuse("the run in %s was started with another job (%s); resume it with the same job file and --set, or start a new run",
+	return refuse("the run in %s was started with a different job (%s); resume it with the same job file and --set, or start a new run",
 		where, strings.Join(differ, "; "))
 }
 
@@ -248,12 +247,12 @@ func differences(have, want *job.Spec) ([]string, error) {
 	var out []string
 	for key, x := range a {
 		if y := b[key]; x != y {
-			out = append(out, fmt.Sprintf("%s: then %s, now %s", key, x, orNothing(y)))
+			out = append(out, fmt.Sprintf("%s: was %s, now %s", key, x, orNothing(y)))
 		}
 	}
 	for key, y := range b {
 		if _, ok := a[key]; !ok {
-			out = append(out, fmt.Sprintf("%s: then nothing, now %s", key, y))
+			out = append(out, fmt.Sprintf("%s: was unset, now %s", key, y))
 		}
 	}
 	slices.Sort(out)

@@ -78,7 +78,7 @@ func checkWeights(ctx context.Context, notice func(string), url string, o weight
 		}
 	}
 	if errors.Is(err, storage.ErrNotFound) {
-		return fmt.Errorf("there is no network in %s: name a file of weights, a folder with %s and model.safetensors, or hf://OWNER/NAME: %w", location.Redact(url),
+		return fmt.Errorf("there is no network in %s; give a weights file, a folder with %s and model.safetensors, or hf://OWNER/NAME: %w", location.Redact(url),
 			weights.ConfigFile, err)
 	}
 	return err

@@ -67,7 +67,7 @@ type Failure struct {
 }
 
 func (f *Failure) Error() string {
-	return fmt.Sprintf("the job failed after step %d: %s\ngo on with: %s", f.Step, f.Reason, f.Hint)
+	return fmt.Sprintf("the job failed after step %d: %s\nresume with: %s", f.Step, f.Reason, f.Hint)
 }
 
 // Run carries a job to its end. A close of stop lets it finish its step, save a checkpoint and end; the end of ctx ends
@@ -75,7 +75,7 @@ func (f *Failure) Error() string {
 // and only its evaluation failed or was interrupted, there are a Summary and an error.
 func Run(ctx context.Context, c Config, stop <-chan struct{}) (*Summary, error) {
 	if !c.Spec.Trains() {
-		return nil, refuse("teacher.only is for a cluster (coordinator submit); on one machine worker look and worker extract do the same")
+		return nil, refuse("teacher.only requires a cluster (coordinator submit); on one machine, use worker look or worker extract")
 	}
 	if !c.Resume {
 		var err error
@@ -224,13 +224,13 @@ func (e *execution) carry(ctx context.Context, broker *control.Broker, log *raft
 			if s.Phase.Over() { // the run ended first, and this select took the other one
 				return e.conclude(s)
 			}
-			return nil, &Failure{Reason: "no worker is left; " + workers.last, Step: s.Step, Hint: e.hint()}
+			return nil, &Failure{Reason: "no workers are left; " + workers.last, Step: s.Step, Hint: e.hint()}
 		case s, open := <-changes:
 			if !open && ctx.Err() != nil {
-				return nil, fmt.Errorf("interrupted; go on with: %s", e.hint())
+				return nil, fmt.Errorf("interrupted; resume with: %s", e.hint())
 			}
 			if !open {
-				return nil, fmt.Errorf("the coordinator ended; go on with: %s", e.hint())
+				return nil, fmt.Errorf("the coordinator stopped; resume with: %s", e.hint())
 			}
 			news.tell(s.Events, e.config.Display)
 			look.Tell(s.Look(s.State.Run(s.Run), time.Now()), e.config.Display)
@@ -240,7 +240,7 @@ func (e *execution) carry(ctx context.Context, broker *control.Broker, log *raft
 			}
 		case <-stop:
 			stop = nil
-			e.config.Display.Notice("stopping: the step is finished and a checkpoint saved; interrupt again to end at once")
+			e.config.Display.Notice("stopping: finishing the step and saving a checkpoint; interrupt again to exit immediately")
 			if err := e.service.Stop(ctx, "interrupted by the user"); err != nil {
 				return nil, err
 			}
@@ -273,7 +273,7 @@ func (e *execution) submit(ctx context.Context, log *raftlog.Log) (finished *Sum
 
 // finished is the summary of a run whose training ended in an earlier start.
 func (e *execution) finished(ctx context.Context, r *cluster.Run) (*Summary, error) {
-	e.config.Display.Notice("training is done already")
+	e.config.Display.Notice("training has already finished")
 	if s, err := e.place.summary(ctx, trainedName); s != nil || err != nil {
 		return s, err
 	}
@@ -290,13 +290,13 @@ func (e *execution) restoreStep(ctx context.Context) (step int, passed []string,
 	switch {
 	case errors.Is(err, checkpoint.ErrNone):
 		if e.config.Resume {
-			e.config.Display.Notice("there is no checkpoint yet: beginning with step 1")
+			e.config.Display.Notice("there is no checkpoint yet; starting at step 1")
 		}
 		return -1, passed, nil
 	case err != nil:
 		return 0, nil, err
 	}
-	e.config.Display.Notice(fmt.Sprintf("going on after step %d", newest.Step))
+	e.config.Display.Notice(fmt.Sprintf("resuming after step %d", newest.Step))
 	return newest.Step, passed, nil
 }
 

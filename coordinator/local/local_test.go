@@ -95,8 +95,8 @@ func TestFolder(t *testing.T) {
 		t.Errorf("the record has the old place of the data: %v", err)
 	}
 	_, err = open(ctx, Config{Spec: spec(t, "seed=7", "lanes=8"), Storage: a.folder, Resume: true}, now)
-	if !errors.Is(err, ErrUsage) || !strings.Contains(err.Error(), "seed: then 1, now 7") ||
-		!strings.Contains(err.Error(), "lanes: then 4, now 8") {
+	if !errors.Is(err, ErrUsage) || !strings.Contains(err.Error(), "seed: was 1, now 7") ||
+		!strings.Contains(err.Error(), "lanes: was 4, now 8") {
 		t.Errorf("another job: %v", err)
 	}
 }

@@ -25,11 +25,10 @@ const here = "local"
 func listenPage(address string) (net.Listener, error) {
 	host, _, err := net.SplitHostPort(address)
 	if err != nil {
-		return nil, refuse("--page is %q; write it as host:port, 127.0.0.1:0 for a free port", address)
+		return nil, refuse("--page is %q; use host:port, or 127.0.0.1:0 for a free port", address)
 	}
 	if ip := net.ParseIP(host); host != "localhost" && (ip == nil || !ip.IsLoopback()) {
-		return nil, refuse("--page is %q; the page of a local run listens on this machine only, as on 127.0.0.1:0; from elsewhere "+
-			"use a tunnel, such as ssh -L", address)
+		return nil, refuse("--page is %q; the dashboard of a local run listens only on loopback, such as 127.0.0.1:0; for remote access use a tunnel, such as ssh -L", address)
 	}
 	l, err := net.Listen("tcp", address)
 	if err != nil {
@@ -47,7 +46,7 @@ func (e *execution) servePage(l net.Listener, broker *control.Broker, log *raftl
 	}
 	worker, err := WorkerBinary(e.config.WorkerBinary)
 	if err != nil {
-		logger.Debug("the page will have no views", "err", err)
+		logger.Debug("the dashboard will show no views", "err", err)
 	}
 	site := dash.NewSite(here, history.New(history.Config{State: log.State, Logger: logger}), worker)
 	endSite := site.Keep(broker, logger)
@@ -84,7 +83,7 @@ func pageHandler(site *dash.Site, service *control.Service, token string) http.H
 	data.HandleFunc("GET /v1/status", func(w http.ResponseWriter, _ *http.Request) {
 		st := service.Status()
 		if st.State == nil {
-			fail(w, &api.Error{Code: api.NoLeader, Text: "the coordinator has only begun; try again"})
+			fail(w, &api.Error{Code: api.NoLeader, Text: "the coordinator is still starting; try again"})
 			return
 		}
 		w.Header().Set("Content-Type", "application/json")
@@ -96,7 +95,7 @@ func pageHandler(site *dash.Site, service *control.Service, token string) http.H
 	all.Handle("GET /dash/", page)
 	all.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) {
 		if subtle.ConstantTimeCompare([]byte(r.Header.Get("Authorization")), want) != 1 {
-			fail(w, &api.Error{Code: api.Unauthorized, Text: "the token of this run is needed: open the page by the address that coordinator run has printed"})
+			fail(w, &api.Error{Code: api.Unauthorized, Text: "this run's token is required: open the address that coordinator run printed"})
 			return
 		}
 		data.ServeHTTP(w, r)

@@ -49,7 +49,7 @@ func startProcess(ctx context.Context, binary, id, logs string, env, args []stri
 	}
 	if err := p.cmd.Start(); err != nil {
 		p.log.Close()
-		return nil, fmt.Errorf("start worker %s: %w; --worker-binary says where it is", id, err)
+		return nil, fmt.Errorf("start worker %s: %w; set its path with --worker-binary", id, err)
 	}
 	return p, nil
 }
@@ -71,7 +71,7 @@ func (p *process) wait() (how string, again bool) {
 		if status, is := exit.Sys().(syscall.WaitStatus); is && status.Signaled() {
 			return fmt.Sprintf("was killed by signal %d (%s)", status.Signal(), status.Signal()), true
 		}
-		how = fmt.Sprintf("ended with exit code %d", exit.ExitCode())
+		how = fmt.Sprintf("exited with code %d", exit.ExitCode())
 		if last := lastLine(p.logPath); last != "" {
 			how += ": " + last
 		}

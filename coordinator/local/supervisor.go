@@ -82,7 +82,7 @@ func (c *supervisor) look(ctx context.Context, p *process) {
 		if ctx.Err() != nil { // the run is over
 			return
 		}
-		reason := fmt.Sprintf("its process (pid %d) %s; what it wrote: %s", p.cmd.Process.Pid, how, p.logPath)
+		reason := fmt.Sprintf("its process (pid %d) %s; log: %s", p.cmd.Process.Pid, how, p.logPath)
 		if !again || died > c.execution.config.Respawn {
 			c.tell(ctx, p, reason, false)
 			c.leaves(p.id + ": " + reason)
@@ -176,12 +176,12 @@ func (e *execution) evaluate(ctx context.Context, s *Summary) error {
 		Args: []string{"eval", e.place.where, "--json", "--write", "--progress", "--end-with-stdin", "--threads", strconv.Itoa(e.config.Workers * e.config.Threads)},
 	}
 	if err := cmd.Run(ctx); err != nil && ctx.Err() != nil {
-		return fmt.Errorf("training is done, but the evaluation was interrupted; make it with: %s", e.hint())
+		return fmt.Errorf("training finished, but the evaluation was interrupted; run it with: %s", e.hint())
 	} else if err != nil && e.config.Spec.Dataset.Test == "" {
-		e.config.Display.Notice("no classifier was made: " + err.Error())
+		e.config.Display.Notice("no classifier was fitted: " + err.Error())
 		return nil // nobody has asked for an evaluation
 	} else if err != nil {
-		return fmt.Errorf("training is done, but the evaluation failed: %w\ntry it again with: %s", err, e.hint())
+		return fmt.Errorf("training finished, but the evaluation failed: %w\nretry it with: %s", err, e.hint())
 	}
 	var v evaluation
 	if err := json.Unmarshal(out.Bytes(), &v); err != nil {

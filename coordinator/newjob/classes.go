@@ -11,11 +11,11 @@ import (
 // checkClasses refuses more classes than a job can take, before any picture is read. sorts says that a teacher has to sort unlabelled pictures.
 func checkClasses(pictures, classes int, sorts bool) error {
 	if classes > job.MaxInitClasses {
-		return task.Usage(fmt.Errorf("the pictures have %d classes, and init takes at most %d; merge or leave out some, or write the job yourself (docs/job.md)",
+		return task.Usage(fmt.Errorf("the images have %d classes, but init supports at most %d; merge or remove some, or write the job yourself (docs/job.md)",
 			classes, job.MaxInitClasses))
 	}
 	if err := job.CheckHeadSize(pictures, classes); err != nil && sorts {
-		return task.Usage(fmt.Errorf("%w; leave out the unlabelled pictures, or some classes", err))
+		return task.Usage(fmt.Errorf("%w; omit the unlabelled images, or some classes", err))
 	}
 	return nil
 }
@@ -29,11 +29,11 @@ func (m *maker) affordHead(w *recipe.Wish) error {
 	tooLarge := job.CheckHeadSize(w.Pictures.Train, len(w.Pictures.Classes))
 	switch minutes := w.HeadMinutes(); {
 	case m.Teacher != "" && tooLarge != nil:
-		return task.Usage(fmt.Errorf("--teacher: %w; give --teacher none", tooLarge))
+		return task.Usage(fmt.Errorf("--teacher: %w; use --teacher none", tooLarge))
 	case tooLarge != nil:
-		m.Notice(fmt.Sprintf("the student learns from the labels alone: %v", tooLarge))
+		m.Notice(fmt.Sprintf("training on the labels only: %v", tooLarge))
 	case m.Teacher == "" && minutes > share*m.Minutes:
-		m.Notice(fmt.Sprintf("the student learns from the labels alone: with %d classes, a teacher needs --minutes %.0f or more", len(w.Pictures.Classes), minutes/share+0.5))
+		m.Notice(fmt.Sprintf("training on the labels only: with %d classes, a teacher needs --minutes %.0f or more", len(w.Pictures.Classes), minutes/share+0.5))
 	default:
 		return nil
 	}

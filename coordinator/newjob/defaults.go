@@ -23,7 +23,7 @@ func (m *maker) fetch(ctx context.Context, role string, s stock.Model) (*recipe.
 		return nil, err
 	}
 	client.Offline = client.Offline || m.noHub != nil
-	brief, cancel := context.WithTimeoutCause(ctx, stock.Patience, fmt.Errorf("%w: no answer for %v", hub.ErrUnreachable, stock.Patience))
+	brief, cancel := context.WithTimeoutCause(ctx, stock.Patience, fmt.Errorf("%w: no response for %v", hub.ErrUnreachable, stock.Patience))
 	defer cancel()
 	found, err := client.Open(brief, hubref.Ref{Repo: s.Name}, func(file string) bool { return file == stock.Weights })
 	if errors.Is(err, hub.ErrUnreachable) || errors.Is(err, hub.ErrOffline) {
@@ -49,7 +49,7 @@ func (m *maker) chooseNetworks(ctx context.Context, w *recipe.Wish) (err error) 
 	heap, labelled := w.Head, len(w.Pictures.Classes) > 1
 	switch {
 	case heap && m.Teacher == None:
-		return task.Usage(errors.New("--teacher is none, but only a teacher can sort unlabelled pictures; leave out one or the other"))
+		return task.Usage(errors.New("unlabelled images need a teacher to label them; remove either --teacher none or the unlabelled images"))
 	case !labelled && w.Teacher == nil || w.Pictures.Train < 2: // the recipe will say what is missing
 		return nil
 	case m.Start == "":
@@ -68,7 +68,7 @@ func (m *maker) chooseNetworks(ctx context.Context, w *recipe.Wish) (err error) 
 		case err != nil && heap:
 			return fmt.Errorf("%w; %s", err, bring("--teacher", first))
 		case err != nil:
-			m.warn("the student learns from the labels alone, with no teacher to compare it with: %v. To get one, %s", err, bring("--teacher", first))
+			m.warn("training on the labels only, without a teacher: %v. To use a teacher, %s", err, bring("--teacher", first))
 		}
 	}
 	w.Head = heap || w.Teacher != nil && w.Start != nil && labelled && !w.Expert
@@ -91,7 +91,7 @@ func (m *maker) chooseStudent(ctx context.Context, w *recipe.Wish) (err error) {
 			continue
 		}
 		if w.Start.Stock = true; len(missing) > 0 {
-			m.warn("the student starts from %s, since %s cannot be had from the hub", s.Name, strings.Join(missing, " and "))
+			m.warn("the student starts from %s, since %s cannot be downloaded from the hub", s.Name, strings.Join(missing, " and "))
 		}
 		return nil
 	}
@@ -102,5 +102,5 @@ func (m *maker) chooseStudent(ctx context.Context, w *recipe.Wish) (err error) {
 
 // bring says how to get a model onto a machine without the hub.
 func bring(flag string, s stock.Model) string {
-	return fmt.Sprintf("copy the files of https://huggingface.co/%s into a folder, and give it as %s", s.Name, flag)
+	return fmt.Sprintf("copy the files of https://huggingface.co/%s into a folder, and pass it to %s", s.Name, flag)
 }

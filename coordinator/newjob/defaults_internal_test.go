@@ -30,12 +30,12 @@ func TestChooseNetworks(t *testing.T) {
 		"small":              {Config: Config{Small: true}, served: all, teacher: dinov2, student: smallStudent},
 		"with words":         {Config: Config{Classes: []string{"a", "b"}}, served: all, heap: true, teacher: siglip, student: students[0]},
 		"the last student":   {served: []stock.Model{dinov2, last}, teacher: dinov2, student: last, said: "starts from timm/resnet18.a1_in1k, since"},
-		"no teacher served":  {served: students, student: students[0], said: "from the labels alone"},
+		"no teacher served":  {served: students, student: students[0], said: "on the labels only"},
 		"no teacher wanted":  {Config: Config{Teacher: None}, served: all, student: students[0]},
 		"random weights":     {Config: Config{Start: None}, served: all},
 		"no hub":             {said: "copy the files of https://huggingface.co/timm/mobilenetv3_large_100.ra_in1k"},
-		"a heap with no hub": {heap: true, said: "give it as --teacher"},
-		"a heap alone":       {Config: Config{Teacher: None}, heap: true, said: "only a teacher"},
+		"a heap with no hub": {heap: true, said: "pass it to --teacher"},
+		"a heap alone":       {Config: Config{Teacher: None}, heap: true, said: "need a teacher"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			hub := testhub.Use(t)

@@ -39,15 +39,15 @@ func (m *maker) separate(s *dataset.Source) (heap []dataset.Image, err error) {
 	classes := slices.DeleteFunc(slices.Clone(s.Classes), check.IsHeap)
 	if m.Classes != nil {
 		if others := slices.DeleteFunc(classes, func(c string) bool { return slices.Contains(m.Classes, c) }); len(others) > 0 {
-			m.warn("pictures in folders that --classes does not name count as unlabelled: %s", some(others))
+			m.warn("images in folders that are not in --classes count as unlabelled: %s", some(others))
 		}
 		classes = m.Classes
 	} else if m.Unlabelled == "" && len(classes) == len(s.Classes) {
 		return nil, nil
 	}
 	if len(classes) < 2 {
-		return nil, task.Usage(errors.New("unlabelled pictures can be sorted into two or more classes only: put some pictures of each class into a folder " +
-			"with its name, or name the classes with --classes"))
+		return nil, task.Usage(errors.New("labelling unlabelled images requires at least two classes: put a few images of each class in a folder named after " +
+			"it, or name the classes with --classes"))
 	}
 	relabel(s, classes)
 	heap = []dataset.Image{}
@@ -78,7 +78,7 @@ func (m *maker) addHeap(ctx context.Context, heap []dataset.Image, folder string
 	for _, picture := range m.pile.all.Pictures {
 		known[picture.Sum] = true
 	}
-	survey, err := m.survey(ctx, &dataset.Source{Place: m.pile.labelled.Place, Images: heap}, folder, false, "unlabelled pictures")
+	survey, err := m.survey(ctx, &dataset.Source{Place: m.pile.labelled.Place, Images: heap}, folder, false, "unlabelled images")
 	if err != nil {
 		return err
 	}
@@ -93,7 +93,7 @@ func (m *maker) addHeap(ctx context.Context, heap []dataset.Image, folder string
 		known[sum], m.pile.heap = true, append(m.pile.heap, image)
 	}
 	if copies > 0 {
-		m.Notice(fmt.Sprintf("left out of the unlabelled pictures: %s of labelled, held-out or other ones", plural.Count(copies, "duplicate")))
+		m.Notice(fmt.Sprintf("left out of the unlabelled images: %s of other images", plural.Count(copies, "duplicate")))
 	}
 	return nil
 }

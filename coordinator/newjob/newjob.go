@@ -124,7 +124,7 @@ func move(from, to string) error {
 // free says what is in the way of making the folder.
 func (c Config) free() error {
 	if strings.Contains(c.Folder, "://") {
-		return fmt.Errorf("%s is a URL, and the job is made in a folder of this machine; `coordinator data import` packs pictures into buckets", c.Folder)
+		return fmt.Errorf("%s is a URL, but the job needs a local folder; to pack images into a bucket, use `coordinator data import`", c.Folder)
 	}
 	folder, err := filepath.Abs(c.Folder)
 	if err != nil {
@@ -132,7 +132,7 @@ func (c Config) free() error {
 	}
 	if pictures, err := filepath.Abs(c.Pictures); err == nil && !strings.Contains(c.Pictures, "://") {
 		if inside, err := filepath.Rel(pictures, folder); err == nil && inside != ".." && !strings.HasPrefix(inside, ".."+string(filepath.Separator)) {
-			return fmt.Errorf("%s lies in the pictures' folder, where nothing is written; choose a place outside of it", c.Folder)
+			return fmt.Errorf("%s is inside the image folder, which init never writes to; choose a folder outside it", c.Folder)
 		}
 	}
 	entries, err := os.ReadDir(folder)
@@ -142,10 +142,10 @@ func (c Config) free() error {
 	case err != nil:
 		return err
 	case len(entries) > 0:
-		return fmt.Errorf("%s is there already; choose another name, or remove it first", c.Folder)
+		return fmt.Errorf("%s already exists; choose another name, or remove it first", c.Folder)
 	}
 	if here, err := os.Getwd(); err == nil && here == folder {
-		return fmt.Errorf("%s is the folder that you are in; name one to make in it", c.Folder)
+		return fmt.Errorf("%s is the current folder; name a new folder inside it", c.Folder)
 	}
 	return nil
 }

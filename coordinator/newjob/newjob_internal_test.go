@@ -175,8 +175,8 @@ func TestFree(t *testing.T) {
 	picture(t, filepath.Join(pictures, "a", "1.png"), color.White)
 	picture(t, filepath.Join(full, "1.png"), color.White)
 	for folder, want := range map[string]string{
-		filepath.Join(root, "new"): "", filepath.Join(root, "pictures2"): "", full: "there already", pictures: "lies in",
-		filepath.Join(pictures, "job"): "lies in", "s3://bucket/job": "a URL",
+		filepath.Join(root, "new"): "", filepath.Join(root, "pictures2"): "", full: "already exists", pictures: "is inside",
+		filepath.Join(pictures, "job"): "is inside", "s3://bucket/job": "a URL",
 	} {
 		c := Config{Pictures: pictures, Folder: folder}
 		if want == "" {
@@ -210,7 +210,7 @@ func TestMove(t *testing.T) {
 		t.Error(err)
 	}
 	t.Chdir(t.TempDir())
-	if err := (Config{Pictures: place, Folder: "."}).free(); err == nil || !strings.Contains(err.Error(), "you are in") {
+	if err := (Config{Pictures: place, Folder: "."}).free(); err == nil || !strings.Contains(err.Error(), "is the current folder") {
 		t.Errorf("the current folder: %v", err)
 	}
 }

@@ -145,7 +145,7 @@ func (m *maker) packAll(ctx context.Context, parts dataset.Parts, heap []dataset
 		if err := m.packTest(ctx, s, s.Split, w); err != nil {
 			return err
 		}
-		if _, err := m.survey(ctx, s, check.Folder(parts, i), true, s.Split+" pictures"); err != nil {
+		if _, err := m.survey(ctx, s, check.Folder(parts, i), true, s.Split+" images"); err != nil {
 			return err
 		}
 	}
@@ -171,7 +171,7 @@ func (m *maker) openLabelled(ctx context.Context) (dataset.Parts, error) {
 		m.Notice(line)
 	}
 	if at := slices.IndexFunc(parts[0].Classes, check.IsHeap); at >= 0 {
-		m.Notice(fmt.Sprintf("  %s is no class: its pictures have no label", parts[0].Classes[at]))
+		m.Notice(fmt.Sprintf("  %s is not a class: its images are unlabelled", parts[0].Classes[at]))
 	}
 	m.tellOthers(parts[0])
 	useful := dataset.Parts{parts[0]}
@@ -179,7 +179,7 @@ func (m *maker) openLabelled(ctx context.Context) (dataset.Parts, error) {
 		if m.tellOthers(s); len(s.Classes) > 0 || len(parts[0].Classes) == 0 {
 			useful = append(useful, s)
 		} else {
-			m.warn("%s has no labels to measure with, and is left out; name its folder with --unlabelled to learn from it", s.Split)
+			m.warn("%s is left out, because it has no labels to evaluate with; to train on it, pass its folder to --unlabelled", s.Split)
 		}
 	}
 	return useful, nil
@@ -207,19 +207,19 @@ func (m *maker) packTest(ctx context.Context, s *dataset.Source, name string, w 
 
 // survey reads some pictures, and adds them to those that are reviewed.
 func (m *maker) survey(ctx context.Context, s *dataset.Source, folder string, test bool, unit string) (*dataset.Survey, error) {
-	bar := m.Progress("looking at", unit)
+	bar := m.Progress("reading", unit)
 	defer bar.Close()
 	return m.pile.all.Add(ctx, s, folder, test, bar.Set)
 }
 
 // look surveys the pictures, and tells what their owner may want to know.
 func (m *maker) look(ctx context.Context, s *dataset.Source, folder string) (*dataset.Survey, error) {
-	survey, err := m.survey(ctx, s, folder, false, "pictures")
+	survey, err := m.survey(ctx, s, folder, false, "images")
 	if err != nil {
 		return nil, err
 	}
 	if n := s.Larger(); n > 0 {
-		m.Notice(fmt.Sprintf("pictures larger than networks need (%d) are packed with %d pixels on the shorter side, which makes training much faster", n, enough))
+		m.Notice(fmt.Sprintf("large images (%d) are resized to %d pixels on the shorter side, which makes training much faster", n, enough))
 	}
 	m.tellTwins(survey.Twins)
 	m.tellCopies(survey)
@@ -247,7 +247,7 @@ func (m *maker) importInto(ctx context.Context, s *dataset.Source, folder string
 	if err != nil {
 		return dataset.Manifest{}, err
 	}
-	bar := m.Progress("packing "+folder, "pictures")
+	bar := m.Progress("packing "+folder, "images")
 	manifest, refused, err := dataset.Import(ctx, b, s, dataset.ImportOptions{KeepGoing: true, Progress: bar.Set})
 	bar.Close()
 	for _, r := range refused {

@@ -29,7 +29,7 @@ func (m *maker) prepare(ctx context.Context, p *recipe.Pictures) error {
 	}
 	found, err := sample.Survey(ctx)
 	if err != nil {
-		return fmt.Errorf("look at the pictures: %w", err)
+		return fmt.Errorf("analyse the images: %w", err)
 	}
 	m.tellUnread()
 	m.fitShape(p, found)
@@ -54,21 +54,21 @@ func (m *maker) tellUnread() {
 	}
 	tell := func(files []string, what, advice string) {
 		if n := len(files); n > 0 {
-			m.warn("%s %s %s, as in %s; %s", plural.Count(n, "picture"), plural.Word(n, "has", "have"), what, plain.Text(files[0]), advice)
+			m.warn("%s %s %s, such as %s; %s", plural.Count(n, "image"), plural.Word(n, "has", "have"), what, plain.Text(files[0]), advice)
 		}
 	}
 	tell(pages, "several pages, of which only the first is read", "if the others matter, save a projection of them, or three of them as RGB")
-	tell(channels, "channels besides grey or RGB, which are dropped", "if they matter, save the three most telling ones as RGB")
+	tell(channels, "channels other than grey or RGB, which are dropped", "if they matter, save the three most informative ones as RGB")
 }
 
 // fitShape reports what becomes of the ends of long pictures, and gives strips enough pixels.
 func (m *maker) fitShape(p *recipe.Pictures, found appearance.Findings) {
 	if p.Long {
 		p.Side = max(p.Side, found.Length/4)
-		m.Notice("some pictures are far from square, so all are squashed to squares and no ends are cut off (views.whole)")
+		m.Notice("some images are far from square, so all are resized to squares instead of cropped (views.whole)")
 	} else if n := m.pile.all.Strips(); n > 0 {
-		m.Notice(fmt.Sprintf("%s %s at least twice as long as wide, and the ends are cut off; views.whole: true in the job keeps them",
-			plural.Count(n, "picture"), plural.Word(n, "is", "are")))
+		m.Notice(fmt.Sprintf("%s %s at least twice as long as wide, so the ends are cropped; set views.whole: true in the job to keep them",
+			plural.Count(n, "image"), plural.Word(n, "is", "are")))
 	}
 }
 
@@ -78,23 +78,23 @@ func (m *maker) chooseTones(p *recipe.Pictures, found appearance.Findings) {
 		p.Mean, p.Std = found.Mean, found.Std
 	}
 	if p.Background != "" {
-		m.Notice(fmt.Sprintf("the pictures' alpha channel is read as transparency, and the background is %s, on which they show best (views.background)", p.Background))
+		m.Notice(fmt.Sprintf("the alpha channel is read as transparency, on a %s background, which gives the best contrast (views.background)", p.Background))
 	}
 	if p.Levels != [2]float64{} {
-		m.Notice(fmt.Sprintf("pictures of more than 8 bits have values from about %g to %g, which are stretched to full contrast (views.levels)", p.Levels[0], p.Levels[1]))
+		m.Notice(fmt.Sprintf("images with more than 8 bits have values from about %g to %g, which are stretched to full contrast (views.levels)", p.Levels[0], p.Levels[1]))
 	}
 	if s := found.Faint; s != (augment.Span{}) {
 		p.Faint = [2]float64{s.Low / s.White, s.High / s.White}
-		m.Notice(fmt.Sprintf("the pictures use only the values %g to %g of 255, so the normalisation raises their contrast", s.Low, s.High))
+		m.Notice(fmt.Sprintf("the images use only the values %g to %g of 255, so the normalisation raises their contrast", s.Low, s.High))
 	}
 }
 
 func (m *maker) chooseMirroring(p *recipe.Pictures, found appearance.Findings, classes []string) {
 	if pair := found.Mirrored; pair != nil {
 		p.Sided = true
-		m.Notice(fmt.Sprintf("mirrored, pictures of %s look like those of %s, so training does not mirror", plain.Text(classes[pair[0]]), plain.Text(classes[pair[1]])))
+		m.Notice(fmt.Sprintf("flipped images of %s look like images of %s, so flip augmentation is off", plain.Text(classes[pair[0]]), plain.Text(classes[pair[1]])))
 	} else if p.Sided = appearance.Sided(classes); p.Sided {
-		m.Notice("the names of the classes suggest that left and right matter, so training does not mirror")
+		m.Notice("the class names suggest that left and right matter, so flip augmentation is off")
 	}
 }
 
@@ -116,6 +116,6 @@ func (m *maker) refuseAlike(ctx context.Context, sample appearance.Sample, found
 	if err := disk.Write(file, 0o644, func(w io.Writer) error { return sheet.WriteGrid(w, cells) }); err != nil {
 		return err
 	}
-	return task.Usage(fmt.Errorf("the pictures are all alike as a network sees them, so there is nothing to learn; %s shows some. If they look different in your "+
-		"programs, what differs is at their edges, or in pages or channels that are not read: save that part as grey or RGB pictures", file))
+	return task.Usage(fmt.Errorf("all images look the same to the network, so there is nothing to learn; %s shows some. If they look different in your viewer, "+
+		"they differ at the edges, or in pages or channels that Pupil does not read: save that part as grey or RGB images", file))
 }

@@ -31,7 +31,7 @@ func prepared(t *testing.T, count int, draw func(i int) image.Image) (m *maker, 
 }
 
 func TestPrepareDrawings(t *testing.T) {
-	for tall, want := range map[int]string{1: "1 picture is at least twice as long", 2: "squashed"} {
+	for tall, want := range map[int]string{1: "1 image is at least twice as long", 2: "resized to squares"} {
 		_, p, said, err := prepared(t, 60, func(i int) image.Image {
 			m := image.NewNRGBA(image.Rect(0, 0, 10, 10))
 			if i < tall {

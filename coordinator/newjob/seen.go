@@ -25,7 +25,7 @@ func (m *maker) seen(ctx context.Context, student string) (map[string]bool, erro
 		}
 		trained, err := openDataset(ctx, record.Spec.Dataset.Train)
 		if err != nil {
-			m.warn("the pictures of %s are not in %s any more: some may be held out that it has learned", record.Job, location.Redact(record.Spec.Dataset.Train))
+			m.warn("the training images of %s are no longer in %s, so it may have been trained on some held-out images", record.Job, location.Redact(record.Spec.Dataset.Train))
 			return sums, ctx.Err()
 		}
 		of, err := trained.Known(ctx)
@@ -55,8 +55,7 @@ func (m *maker) tellSeen(ctx context.Context, flag string, model *recipe.Model, 
 	}
 	held := len(sums)
 	if known := slices.DeleteFunc(sums, func(sum string) bool { return !seen[sum] }); len(known) > 0 {
-		m.warn("the network of %s was trained on %d of the %d held-out pictures, so accuracies will look better than they are; "+
-			"put new pictures into a folder test beside train", flag, len(known), held)
+		m.warn("the network in %s was trained on %d of the %d held-out images, which inflates the accuracy; put new images in a test folder next to train", flag, len(known), held)
 	}
 	return nil
 }

@@ -43,7 +43,7 @@ func (m *maker) looking(here float64) float64 {
 func (m *maker) fit(ctx context.Context, r *recipe.Recipe) (err error) {
 	for {
 		if r.Needs, err = m.needs(ctx, r); err != nil {
-			return fmt.Errorf("find how much memory the job needs: %w", err)
+			return fmt.Errorf("estimate the job's memory use: %w", err)
 		}
 		var step, teacher float64
 		var enough bool
@@ -53,7 +53,7 @@ func (m *maker) fit(ctx context.Context, r *recipe.Recipe) (err error) {
 				break
 			}
 			if step, teacher, err = m.measure(ctx, probe); err != nil {
-				return fmt.Errorf("measure how fast this machine trains: %w", err)
+				return fmt.Errorf("measure the training speed: %w", err)
 			}
 			enough = r.Fit(step, teacher)
 		}
@@ -128,7 +128,7 @@ func (m *maker) measure(ctx context.Context, more []string) (step, teacher float
 	}
 	step, busy := watch.step(m.measuring())
 	if busy {
-		m.warn("this machine is busy with other things; the job is made for the time that it takes when nothing else runs")
+		m.warn("this machine is busy with other work; the time estimate assumes that it is idle")
 	}
 	return step, median(watch.teacher), nil
 }

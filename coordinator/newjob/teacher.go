@@ -55,7 +55,7 @@ func (m *maker) teach(ctx context.Context, w *recipe.Wish) (minutes float64, err
 		}
 		if room < labelled {
 			w.Labelled = room
-			m.Notice(fmt.Sprintf("the teacher has time for %d of the %d labelled pictures; the student learns the others from their labels", room, labelled))
+			m.Notice(fmt.Sprintf("the teacher has time for %d of the %d labelled images; the student learns the rest from their labels", room, labelled))
 		}
 	}
 	return m.sort(ctx, w, pace(trial))
@@ -82,16 +82,16 @@ func (m *maker) try(ctx context.Context, w recipe.Wish, pictures int, minutes fl
 // of the one that teaches.
 func (m *maker) challenge(ctx context.Context, w *recipe.Wish, first *wire.Look) (*wire.Look, error) {
 	m.result.Trials = []Trial{{stock.DINOv2.Name, first.Accuracy, first.Tried, true}}
-	found := fmt.Sprintf("by cross-validation on %s, %s gets %.0f%% right", plural.Count(first.Tried, "picture"), stock.DINOv2.Name, 100*first.Accuracy)
+	found := fmt.Sprintf("cross-validated on %s, %s reaches %.0f%%", plural.Count(first.Tried, "image"), stock.DINOv2.Name, 100*first.Accuracy)
 	keep := func(why string, args ...any) (*wire.Look, error) {
-		m.Notice(found + "; it teaches, since " + fmt.Sprintf(why, args...))
+		m.Notice(found + "; using it as the teacher, since " + fmt.Sprintf(why, args...))
 		return first, ctx.Err()
 	}
 	needed := m.result.Unlabelled + min(w.Pictures.Train-m.result.Unlabelled, plenty)
 	if first.Accuracy > 1-worthIt {
-		return keep("no other could be much better")
+		return keep("no other could do much better")
 	} else if minutes := slower * pace(first) * float64(needed); minutes > m.left() {
-		return keep("%s would take about %.0f minutes to see the pictures; more --minutes would try it", stock.SigLIP.Name, minutes+0.5)
+		return keep("%s would need about %.0f minutes for these images (raise --minutes to try it)", stock.SigLIP.Name, minutes+0.5)
 	}
 	rival, began := *w, time.Now()
 	var err error
@@ -107,22 +107,22 @@ func (m *maker) challenge(ctx context.Context, w *recipe.Wish, first *wire.Look)
 	case err != nil:
 		return nil, err
 	case second.Seen < first.Seen || pace(second)*float64(needed-second.Seen) > m.left():
-		return keep("%s is too slow to see the pictures in time; more --minutes would allow it", stock.SigLIP.Name)
+		return keep("%s is too slow for the time budget (raise --minutes to try it)", stock.SigLIP.Name)
 	}
 	wins := second.Accuracy >= first.Accuracy+worthIt
 	m.result.Trials[0].Chosen = !wins
 	m.result.Trials = append(m.result.Trials, Trial{stock.SigLIP.Name, second.Accuracy, second.Tried, wins})
 	if !wins {
-		return keep("%s is slower and not clearly better, with %.0f%%", stock.SigLIP.Name, 100*second.Accuracy)
+		return keep("%s is slower and not clearly better, at %.0f%%", stock.SigLIP.Name, 100*second.Accuracy)
 	}
-	m.Notice(fmt.Sprintf("%s; %s gets %.0f%%, and teaches", found, stock.SigLIP.Name, 100*second.Accuracy))
+	m.Notice(fmt.Sprintf("%s; %s reaches %.0f%%, so it is the teacher", found, stock.SigLIP.Name, 100*second.Accuracy))
 	*w = rival
 	return second, nil
 }
 
 // sort has the teacher look at the pictures, which fills the feature cache for the run, and tells what it makes of them. each is its pace, if that is known.
 func (m *maker) sort(ctx context.Context, w *recipe.Wish, each float64) (minutes float64, err error) {
-	look, err := m.watch(ctx, *w, "the teacher looks at", m.left(), "--sheet", filepath.Join(m.work, SheetFile), "--features", filepath.Join(m.work, featuresFile))
+	look, err := m.watch(ctx, *w, "extracting features from", m.left(), "--sheet", filepath.Join(m.work, SheetFile), "--features", filepath.Join(m.work, featuresFile))
 	if err != nil {
 		return 0, err
 	}
@@ -139,7 +139,7 @@ func (m *maker) sort(ctx context.Context, w *recipe.Wish, each float64) (minutes
 		}
 	}
 	if len(empty) > 0 && len(empty) < len(look.Classes) && look.Seen == look.Images {
-		m.warn("the teacher finds no unlabelled picture of %s", some(empty))
+		m.warn("the teacher assigned no unlabelled image to %s", some(empty))
 	}
 	if pace(look) > 0 {
 		each = pace(look)
@@ -148,8 +148,8 @@ func (m *maker) sort(ctx context.Context, w *recipe.Wish, each float64) (minutes
 		w.Reserved = each * float64(min(w.Pictures.Held, compared))
 	}
 	if minutes = each * float64(look.Images-look.Seen); minutes >= 1 {
-		m.warn("in %g minutes the teacher has seen %d of the %s; the run needs about %.0f minutes more for the others, before it trains",
-			m.Minutes, look.Seen, plural.Count(look.Images, "picture"), minutes)
+		m.warn("in %g minutes the teacher processed %d of the %s; the run will need about %.0f more minutes for the rest before it trains",
+			m.Minutes, look.Seen, plural.Count(look.Images, "image"), minutes)
 	}
 	return minutes, nil
 }
@@ -160,10 +160,10 @@ func (m *maker) watch(ctx context.Context, w recipe.Wish, doing string, minutes 
 	if err != nil {
 		return nil, task.Usage(err)
 	}
-	look, bar := &wire.Look{}, m.Progress(doing, "pictures")
+	look, bar := &wire.Look{}, m.Progress(doing, "images")
 	defer bar.Close()
 	if err := m.ask(ctx, r, look, bar.Set, append([]string{"look", "--progress", "--minutes", fmt.Sprint(minutes)}, args...)...); err != nil {
-		return nil, fmt.Errorf("the teacher's look at the pictures: %w", err)
+		return nil, fmt.Errorf("extract the teacher's features: %w", err)
 	}
 	return look, nil
 }

@@ -30,32 +30,32 @@ func (m *maker) tellTwins(all []dataset.Twins) {
 	const most = 5 // that are named
 	torn := slices.DeleteFunc(slices.Clone(all), func(t dataset.Twins) bool { return !t.Torn })
 	if len(all) > len(torn) {
-		m.Notice(fmt.Sprintf("%s more than once; the copies are held out together or not at all", areThere(len(all)-len(torn))))
+		m.Notice(fmt.Sprintf("%s more than once; copies are kept in the same split", areThere(len(all)-len(torn))))
 	}
 	for _, t := range torn[:min(most, len(torn))] {
-		m.warn("the same picture has different classes: %s", strings.Join(t.Origins, " and "))
+		m.warn("the same image appears in different classes: %s", strings.Join(t.Origins, " and "))
 	}
 	if len(torn) > most {
-		m.warn("%s under different classes, too", areThere(len(torn)-most))
+		m.warn("%s in different classes too", areThere(len(torn)-most))
 	}
 }
 
 // tellCopies tells of pictures that only look like others.
 func (m *maker) tellCopies(survey *dataset.Survey) {
 	if survey.Copies > 0 {
-		m.Notice(fmt.Sprintf("%s in another size or quality, too; these copies are held out together or not at all", areThere(survey.Copies)))
+		m.Notice(fmt.Sprintf("%s again in another size or quality; these copies are kept in the same split", areThere(survey.Copies)))
 	}
 	if len(survey.Scenes) > 0 {
-		m.warn("most pictures look almost the same in %s, as those of a series do: accuracies will be true for this series, and lower for other "+
-			"pictures; take some in other places and at other times, and put them into a folder test beside train", strings.Join(survey.Scenes, ", "))
+		m.warn("most images in %s look almost the same, like frames of one series, so expect lower accuracy on other images; "+
+			"take some in other places and at other times, and put them in a test folder next to train", strings.Join(survey.Scenes, ", "))
 	}
 }
 
 func areThere(pictures int) string {
 	if pictures == 1 {
-		return "1 picture is there"
+		return "1 image appears"
 	}
-	return fmt.Sprintf("%d pictures are there", pictures)
+	return fmt.Sprintf("%d images appear", pictures)
 }
 
 // compareClasses tells of classes that only one of two splits has.
@@ -64,9 +64,9 @@ func (m *maker) compareClasses(split string, train, other []string) {
 		return strings.Join(slices.DeleteFunc(slices.Clone(a), func(name string) bool { return slices.Contains(b, name) }), ", ")
 	}
 	if missing := without(other, train); missing != "" {
-		m.warn("%s has classes that train lacks, so that they are never recognised: %s", split, missing)
+		m.warn("%s has classes that are not in train and can never be predicted: %s", split, missing)
 	}
 	if missing := without(train, other); missing != "" && len(other) > 0 {
-		m.warn("%s has no pictures of %s", split, missing)
+		m.warn("%s has no images of %s", split, missing)
 	}
 }

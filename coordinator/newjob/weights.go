@@ -30,7 +30,7 @@ func (m *maker) open(ctx context.Context, flag, address, folder string) (*recipe
 	if address == "" || address == None {
 		return nil, nil
 	}
-	bar := m.Progress("fetching the weights", "kB")
+	bar := m.Progress("downloading the weights", "kB")
 	found, err := weights.Open(ctx, address, weights.Options{Progress: func(done, total int64) { bar.Set(int(done/1000), int(total/1000)) }})
 	bar.Close()
 	switch {
@@ -75,7 +75,7 @@ func (m *maker) open(ctx context.Context, flag, address, folder string) (*recipe
 		}
 	} else if !weights.Name(address) && !strings.Contains(address, "://") {
 		if model.Location, err = m.keep(ctx, found, address, folder); err != nil {
-			return nil, fmt.Errorf("%s: copy the weights into the job's folder: %w", flag, err)
+			return nil, fmt.Errorf("%s: copy the weights into the job folder: %w", flag, err)
 		}
 	}
 	return model, nil
@@ -148,10 +148,10 @@ func (m *maker) quantize(ctx context.Context, w *recipe.Wish) error {
 		Change struct{ Median float64 } `json:"int8_change"`
 	}
 	if err := m.ask(ctx, r, &networks, nil, "inspect", "--int8"); err != nil {
-		return fmt.Errorf("measure what int8 does to the teacher: %w", err)
+		return fmt.Errorf("measure the effect of int8 on the teacher: %w", err)
 	}
 	if w.Change = networks[1].Change.Median; w.Change > most {
-		m.Notice(fmt.Sprintf("%s computes in float32: on your pictures int8 would change its features by %.1f%%", w.Teacher.Architecture, 100*w.Change))
+		m.Notice(fmt.Sprintf("%s runs in float32, because int8 would change its features on your images by %.1f%%", w.Teacher.Architecture, 100*w.Change))
 	}
 	w.Int8 = w.Change <= most
 	return nil

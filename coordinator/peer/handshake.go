@@ -22,7 +22,7 @@ const (
 var kinds = []Kind{Raft, Web}
 
 // ErrToken says that two coordinators do not have the same token.
-var ErrToken = errors.New("it does not know this cluster's token; all coordinators need the same one")
+var ErrToken = errors.New("it does not have this cluster's token; all coordinators need the same one")
 
 const (
 	magic    = "PUP1"
@@ -48,7 +48,7 @@ func greet(c net.Conn, token string, kind Kind) error {
 	}
 	answer := make([]byte, nonceLen+macLen)
 	if _, err := io.ReadFull(c, answer); err != nil {
-		return fmt.Errorf("it does not answer as a coordinator: %w", err)
+		return fmt.Errorf("it does not respond like a coordinator: %w", err)
 	}
 	b := answer[:nonceLen]
 	if !hmac.Equal(answer[nonceLen:], mac(token, "listen", kind, a, b)) {
@@ -66,7 +66,7 @@ func admit(c net.Conn, token string) (Kind, error) {
 	}
 	kind := Kind(hello[len(magic)])
 	if string(hello[:len(magic)]) != magic || kind != Raft && kind != Web {
-		return 0, errors.New("it does not speak as a coordinator")
+		return 0, errors.New("it is not a coordinator")
 	}
 	a, b := hello[len(magic)+1:], make([]byte, nonceLen)
 	_, _ = rand.Read(b)

@@ -94,7 +94,7 @@ func (p *Port) accept() {
 			return
 		}
 		if err != nil { // such as too many open files
-			p.config.Logger.Warn("cannot take a coordinator's connection", "err", err)
+			p.config.Logger.Warn("cannot accept a coordinator's connection", "err", err)
 			select {
 			case <-time.After(time.Second / 10):
 				continue

@@ -46,11 +46,11 @@ func Check(ctx context.Context, s *job.Spec, stores bool) *Findings {
 	}
 	m := train.Manifest()
 	if m.Count < s.Batch {
-		f.fault("batch: is %d, but dataset.train holds %s; give %d or fewer", s.Batch, plural.Count(m.Count, "image"), m.Count)
+		f.fault("batch: is %d, but dataset.train has only %s; use %d or fewer", s.Batch, plural.Count(m.Count, "image"), m.Count)
 	}
 	f.labels(s, m)
 	if err := job.CheckHeadSize(m.Count, len(m.Classes)); err != nil && s.FitsHead() {
-		f.fault("teacher.head: %v; train on the labels alone", err)
+		f.fault("teacher.head: %v; train on the labels only", err)
 	}
 	if test != nil {
 		f.compare(m.Classes, test.Manifest().Classes)
@@ -81,7 +81,7 @@ func (f *Findings) bytes(s *job.Spec, m dataset.Manifest) {
 		total += float64(shard.Size)
 	}
 	if each := total / float64(max(m.Count, 1)); each > large {
-		f.warn("dataset.train: an image has %.1f MB, and most of the time will go into decoding; `coordinator data import --side %d` packs them smaller",
+		f.warn("dataset.train: the images average %.1f MB, so decoding will take most of the time; shrink them with `coordinator data import --side %d`",
 			each/1e6, max(side, 2*s.Student.Size))
 	}
 }
@@ -98,11 +98,11 @@ func (f *Findings) open(ctx context.Context, key, url string) *dataset.Dataset {
 	if errors.Is(err, storage.ErrNotFound) && location.Local(url) {
 		place := system.FilePath(strings.TrimPrefix(location.Redact(url), "file://"))
 		if _, err := storage.ReadAll(ctx, storage.Prefix(b, dataset.SplitTrain), dataset.ManifestKey, 1<<30); err == nil {
-			f.fault("%s: %s holds several datasets; give the one in %s/%s", key, place, place, dataset.SplitTrain)
+			f.fault("%s: %s contains several datasets; use the one in %s/%s", key, place, place, dataset.SplitTrain)
 			return nil
 		}
 		if s, err := dataset.OpenSourceWith(ctx, url, dataset.SourceOptions{Labels: dataset.LabelsNone}); err == nil && len(s.Images) > 0 {
-			f.fault("%s: the %s in %s %s not packed; pack them with `coordinator data import %s PLACE`, and give that place here",
+			f.fault("%s: the %s in %s %s not packed; pack them with `coordinator data import %s DEST`, and use DEST here",
 				key, plural.Count(len(s.Images), "image"), place, plural.Word(len(s.Images), "is", "are"), place)
 			return nil
 		}
@@ -119,14 +119,14 @@ func (f *Findings) labels(s *job.Spec, m dataset.Manifest) {
 	}
 	switch n := len(m.Classes); {
 	case n == 0 && s.Teacher == nil:
-		f.fault("dataset.train: has no labels, and without a teacher there is nothing else to learn from; put the images of each class into " +
-			"a folder with its name and pack them again, or give teacher.model")
+		f.fault("dataset.train: has no labels, and there is no teacher to learn from; put the images of each class in a folder named after it and pack them " +
+			"again, or set teacher.model")
 	case n == 0:
-		f.fault("loss.%d: %s learns from labels, and dataset.train has none; leave the term out", i, job.TermCrossEntropy)
+		f.fault("loss.%d: %s requires labels, but dataset.train has none; remove the term", i, job.TermCrossEntropy)
 	case n == 1:
-		f.warn("dataset.train: has one class, %q; a classifier of it learns nothing", m.Classes[0])
+		f.warn("dataset.train: has only one class, %q, so a classifier has nothing to learn", m.Classes[0])
 	case s.Student.Outputs > 0 && s.Student.Outputs < n:
-		f.fault("student.outputs: is %d, but dataset.train has %s; leave it out", s.Student.Outputs, plural.Count(n, "class"))
+		f.fault("student.outputs: is %d, but dataset.train has %s; remove it", s.Student.Outputs, plural.Count(n, "class"))
 	}
 }
 
@@ -136,7 +136,7 @@ func (f *Findings) compare(train, test []string) {
 		return
 	}
 	if names := without(test, train); len(names) > 0 {
-		f.warn("dataset.test: has classes that dataset.train lacks, and which the student never gets right: %s", list(names))
+		f.warn("dataset.test: has classes that are not in dataset.train and can never be predicted: %s", list(names))
 	}
 	if names := without(train, test); len(names) > 0 {
 		f.warn("dataset.test: has no images of %s", list(names))
@@ -184,10 +184,10 @@ func (f *Findings) size(ctx context.Context, s *job.Spec, d *dataset.Dataset) {
 	slices.Sort(sides)
 	switch side, size := sides[len(sides)/2], s.Student.Size; {
 	case size > enlarged*side && s.Student.Init == "": // pretrained weights do better near the size that they were trained at
-		f.warn("student.size: is %d, but the images have about %d pixels; at %d training takes %.0f times as long and sees no more. "+
-			"Give about %d, and for images below 48 pixels an architecture with _cifar", size, side, size,
+		f.warn("student.size: is %d, but the images have about %d pixels; at %d, training takes %.0f times as long for no gain. Use about %d, "+
+			"and a _cifar architecture for images below 48 pixels", size, side, size,
 			float64(size*size)/float64(side*side), max(28, side))
 	case size*reduced < side:
-		f.warn("student.size: is %d, but the images have about %d pixels; what is small in them cannot be seen any more", size, side)
+		f.warn("student.size: is %d, but the images have about %d pixels; small details will be lost", size, side)
 	}
 }

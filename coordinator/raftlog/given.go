@@ -29,7 +29,7 @@ func newGiven(peers []Peer) *given {
 	return g
 }
 
-var errOfTheGroup = errors.New("the group's address is used")
+var errOfTheGroup = errors.New("the group's address is in use")
 
 // ServerAddr is asked before each message. After an error raft takes the group's address.
 func (g *given) ServerAddr(id raft.ServerID) (raft.ServerAddress, error) {

@@ -46,7 +46,7 @@ func (g *Group) Validate() error {
 		errs = append(errs, errors.New("the coordinator has no id"))
 	}
 	if g.Stream == nil {
-		errs = append(errs, errors.New("the coordinator has no way to others"))
+		errs = append(errs, errors.New("the coordinator has no transport to the others"))
 	}
 	if g.Timeout < 0 || g.Timeout > 0 && g.Timeout < 5*time.Millisecond {
 		errs = append(errs, fmt.Errorf("the timeout of the coordinators is %s; it must be at least 5ms", g.Timeout))
@@ -54,8 +54,7 @@ func (g *Group) Validate() error {
 	if len(g.Peers) > 0 {
 		errs = append(errs, CheckPeers(g.Peers))
 		if !slices.ContainsFunc(g.Peers, func(p Peer) bool { return p.ID == g.ID }) {
-			errs = append(errs, fmt.Errorf("the coordinator %s is not among the peers %s; give all coordinators the same list, "+
-				"which names each of them", g.ID, ids(g.Peers)))
+			errs = append(errs, fmt.Errorf("the coordinator %s is not among the peers %s; give all coordinators the same list, including each of them", g.ID, ids(g.Peers)))
 		}
 	}
 	return errors.Join(errs...)
@@ -65,7 +64,7 @@ func (g *Group) Validate() error {
 func CheckPeers(peers []Peer) error {
 	var errs []error
 	if n := len(peers); n > MaxPeers || n%2 == 0 {
-		errs = append(errs, fmt.Errorf("%d coordinators; use 1, 3 or 5: with an even number no more can fail than with one less", n))
+		errs = append(errs, fmt.Errorf("%d coordinators; use 1, 3 or 5: an even number tolerates no more failures than the odd number below it", n))
 	}
 	seen := map[string]bool{}
 	for _, p := range peers {
@@ -73,10 +72,10 @@ func CheckPeers(peers []Peer) error {
 			errs = append(errs, CheckID(p.ID))
 		}
 		if _, _, err := net.SplitHostPort(p.Address); err != nil || p.ID == "" {
-			errs = append(errs, fmt.Errorf("the peer %q at %q; write it as id=host:port", p.ID, p.Address))
+			errs = append(errs, fmt.Errorf("the peer %q at %q; use id=host:port", p.ID, p.Address))
 		}
 		if seen[p.ID] {
-			errs = append(errs, fmt.Errorf("the peer %s is there twice", p.ID))
+			errs = append(errs, fmt.Errorf("the peer %s is listed twice", p.ID))
 		}
 		seen[p.ID] = true
 	}
@@ -90,7 +89,7 @@ func CheckID(id string) error {
 		return unicode.IsSpace(r) || !unicode.IsPrint(r) || strings.ContainsRune(`/\=,"`, r)
 	}
 	if id == "" || len(id) > 128 || id == "." || id == ".." || strings.ContainsFunc(id, odd) {
-		return fmt.Errorf("the coordinator's id %.140q cannot be used; take letters, digits, '-', '_' and '.'", id)
+		return fmt.Errorf("the coordinator's id %.140q is not valid; use letters, digits, '-', '_' and '.'", id)
 	}
 	return nil
 }

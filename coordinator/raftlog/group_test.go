@@ -406,7 +406,7 @@ func TestRecover(t *testing.T) {
 	if err := raftlog.Recover(leader.dir, other, nil); err == nil || !strings.Contains(err.Error(), "its group has [c0 c1 c2]") {
 		t.Errorf("with another id: error %v", err)
 	}
-	if err := raftlog.Recover(t.TempDir(), leader.peer, nil); err == nil || !strings.Contains(err.Error(), "is no folder of a coordinator") {
+	if err := raftlog.Recover(t.TempDir(), leader.peer, nil); err == nil || !strings.Contains(err.Error(), "is not a coordinator's data folder") {
 		t.Errorf("an empty folder: error %v", err)
 	}
 	if err := raftlog.Recover(leader.dir, leader.peer, nil); err != nil {
@@ -440,7 +440,7 @@ func TestCheckID(t *testing.T) {
 func TestGroupValidate(t *testing.T) {
 	two := []raftlog.Peer{{ID: "a", Address: "h:1"}, {ID: "a", Address: "nowhere"}}
 	err := (&raftlog.Group{Peers: two, Timeout: 1}).Validate()
-	for _, want := range []string{"no id", "no way", "timeout", "1, 3 or 5", "twice", "id=host:port", "not among the peers"} {
+	for _, want := range []string{"no id", "no transport", "timeout", "1, 3 or 5", "twice", "id=host:port", "not among the peers"} {
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("error %v; want one with %q", err, want)
 		}

@@ -33,7 +33,7 @@ func checkHistory(snapshots raft.SnapshotStore, logs raft.LogStore, alone bool) 
 			continue
 		}
 		if _, err := cluster.Decode(data); err != nil {
-			return fmt.Errorf("the snapshot %s was made by another build: %w; start this coordinator with that build", m.ID, err)
+			return fmt.Errorf("the snapshot %s was written by another build: %w; start this coordinator with that build", m.ID, err)
 		}
 		if last <= m.Index || first <= m.Index+1 {
 			return nil
@@ -41,9 +41,9 @@ func checkHistory(snapshots raft.SnapshotStore, logs raft.LogStore, alone bool) 
 		damage = errors.Join(damage, fmt.Errorf("the log begins at %d, and the snapshot before that one ends at %d", first, m.Index))
 		break
 	}
-	advice := "the others have all that it knew: take it out with `coordinator members remove`, and start another one with a new id and an empty folder"
+	advice := "the others have all its data: remove it with `coordinator members remove`, and start a new one with a new id and an empty folder"
 	if alone {
-		advice = "put the folder back from a copy, or start with an empty one and resume the runs from their checkpoints"
+		advice = "restore the folder from a backup, or start with an empty one and resume the runs from their checkpoints"
 	}
 	return fmt.Errorf("%w; %s", damage, advice)
 }

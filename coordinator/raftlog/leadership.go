@@ -130,7 +130,7 @@ func (l *Log) Verify() error {
 		return ErrClosed
 	}
 	if err := l.raft.VerifyLeader().Error(); err != nil {
-		return told("make sure of the leadership", err)
+		return told("verify the leadership", err)
 	}
 	return nil
 }

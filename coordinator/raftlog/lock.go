@@ -21,7 +21,7 @@ func lock(path string) (unlock func() error, err error) {
 		holder := make([]byte, 20)
 		n, _ := f.ReadAt(holder, 0) // an empty answer will do
 		_ = f.Close()
-		return nil, fmt.Errorf("%w (process %s); end that one, or use another folder",
+		return nil, fmt.Errorf("%w (process %s); stop that process, or use another folder",
 			ErrLocked, strings.TrimSpace(string(holder[:n])))
 	}
 	if err == nil {

@@ -51,7 +51,7 @@ func (l *Log) AddMember(ctx context.Context, p Peer) error {
 		}
 	}
 	if !known && len(members) >= MaxPeers {
-		return fmt.Errorf("add coordinator %s: there are %d already, which is the most", p.ID, len(members))
+		return fmt.Errorf("add coordinator %s: there are already %d, which is the maximum", p.ID, len(members))
 	}
 	server := raft.Server{ID: raft.ServerID(p.ID), Address: raft.ServerAddress(p.Address)}
 	if server.ID == l.id { // it need not ask itself
@@ -67,7 +67,7 @@ func (l *Log) AddMember(ctx context.Context, p Peer) error {
 			return told("add coordinator "+p.ID, err)
 		}
 		if _, err := l.await(ctx, server, f.Index()); err != nil {
-			err = fmt.Errorf("add coordinator %s: it does not follow, and is taken out again: %w", p.ID, err)
+			err = fmt.Errorf("add coordinator %s: it does not catch up, so it was removed again: %w", p.ID, err)
 			return errors.Join(err, l.raft.RemoveServer(server.ID, 0, joinTime).Error())
 		}
 	}
@@ -164,10 +164,10 @@ func (l *Log) HandOver() error {
 	case asked == 0:
 		return nil
 	case best.ID == "":
-		return errors.New("hand the leadership over: no other coordinator answers")
+		return errors.New("transfer the leadership: no other coordinator answers")
 	}
 	if err := l.raft.LeadershipTransferToServer(best.ID, best.Address).Error(); err != nil {
-		return told("hand the leadership over", err)
+		return told("transfer the leadership", err)
 	}
 	return nil
 }

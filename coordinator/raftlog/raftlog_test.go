@@ -129,7 +129,7 @@ func TestDamagedSnapshot(t *testing.T) {
 		fault     string
 	}{
 		{name: "the log reaches back", threshold: 16},
-		{name: "it does not", threshold: 2, fault: "is damaged.*the log begins at.*put the folder back from a copy"},
+		{name: "it does not", threshold: 2, fault: "is damaged.*the log begins at.*restore the folder from a backup"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			dir := t.TempDir()

@@ -19,7 +19,7 @@ func Recover(dir string, only Peer, logger *slog.Logger) (err error) {
 	}
 	if _, err := os.Stat(filepath.Join(dir, "wal")); err != nil {
 		if _, copied := os.Stat(filepath.Join(dir, "wal"+wholeEnding)); copied != nil {
-			return fmt.Errorf("%s is no folder of a coordinator: %w", dir, err)
+			return fmt.Errorf("%s is not a coordinator's data folder: %w", dir, err)
 		}
 	}
 	l := &Log{fsm: newFSM(), id: raft.ServerID(only.ID)}
@@ -57,7 +57,7 @@ func (l *Log) goOnAlone(only Peer, logs *store, snapshots raft.SnapshotStore, lo
 		for _, s := range before.Servers {
 			known = append(known, Peer{ID: string(s.ID)})
 		}
-		return fmt.Errorf("its group has %s, and not %s; give the id that this folder's coordinator had", ids(known), only.ID)
+		return fmt.Errorf("its group has %s, but not %s; give the id that this folder's coordinator had", ids(known), only.ID)
 	}
 	return raft.RecoverCluster(c, l.fsm, logs, logs, snapshots, transport, raft.Configuration{
 		Servers: []raft.Server{{ID: l.id, Address: raft.ServerAddress(only.Address)}},

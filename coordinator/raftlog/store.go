@@ -208,7 +208,7 @@ func (s *store) StoreLogs(entries []*raft.Log) error {
 	case err != nil:
 		s.failed.Store(&err)
 		if !broken {
-			s.logger.Error("the coordinator's log cannot be written; it is tried again", "err", err)
+			s.logger.Error("cannot write the coordinator's log; retrying", "err", err)
 		}
 	case broken:
 		s.failed.Store(nil)

@@ -69,27 +69,27 @@ func (r *Recipe) write() {
 	r.file = file{}
 	w, f := r.wish, &r.file
 	f.set("name", w.Name, "")
-	f.set("dataset.train", w.Train, fmt.Sprintf("%d pictures%s", w.Pictures.Train, ofClasses(len(w.Pictures.Classes))))
+	f.set("dataset.train", w.Train, fmt.Sprintf("%d images%s", w.Pictures.Train, ofClasses(len(w.Pictures.Classes))))
 	if w.Test != "" {
-		f.set("dataset.test", w.Test, fmt.Sprintf("%d more, which training never sees: accuracies are measured with them", w.Pictures.Held))
+		f.set("dataset.test", w.Test, fmt.Sprintf("%d more, held out from training to measure accuracy", w.Pictures.Held))
 	}
 	if w.Teacher != nil {
 		r.writeTeacher()
 	}
 	r.writeStudent()
-	f.set("batch", r.plan.batch(), "pictures of a step")
-	f.set("lanes", r.plan.lanes(), "parts of a step, which workers and threads share")
+	f.set("batch", r.plan.batch(), "images per step")
+	f.set("lanes", r.plan.lanes(), "parts of each batch, which workers and threads compute in parallel")
 	f.set("epochs", 1.0, "")
 	r.writeViews()
 	r.writeLoss()
 	r.writeOptimizer()
 	f.set("checkpoint.every", 100, "")
 	if w.Test != "" && len(w.Pictures.Classes) > 1 {
-		f.set("checkpoint.metric", job.MetricHeldOut, "how it gets on with pictures that it never trains on, at each checkpoint")
-		f.set("checkpoint.keep_best", 1, "the best one stays")
-		f.set("evaluate.quick", true, "accuracies by samples at the end, which takes a minute instead of many")
+		f.set("checkpoint.metric", job.MetricHeldOut, "measured on the held-out images at each checkpoint")
+		f.set("checkpoint.keep_best", 1, "keep the best checkpoint")
+		f.set("evaluate.quick", true, "evaluate on a sample at the end, which takes a minute instead of many")
 		if w.bank() > 0 {
-			f.set("evaluate.bank", w.bank(), "training pictures among them")
+			f.set("evaluate.bank", w.bank(), "training images in that sample")
 		}
 	}
 }
@@ -108,7 +108,7 @@ func (r *Recipe) writeModel(key, hashKey string, m *Model, why string) {
 	}
 	r.file.set(key, m.Location, why)
 	if m.SHA256 != "" {
-		r.file.set(hashKey, m.SHA256, "of its weights; others are refused")
+		r.file.set(hashKey, m.SHA256, "checksum of the weights; a mismatch is an error")
 	}
 }
 
@@ -116,29 +116,29 @@ func (r *Recipe) writeTeacher() {
 	w, f := r.wish, &r.file
 	r.writeModel("teacher.model", "teacher.sha256", w.Teacher, "the trained network to learn from")
 	const reduced = 128 // pixels at which a network for ImageNet is nearly as good on small pictures (docs/loss.md)
-	size, why := w.Teacher.Size, "pixels; those that it was trained with suit it best"
+	size, why := w.Teacher.Size, "input size in pixels; it works best at the size that it was trained with"
 	if general := w.Teacher.Outputs == 0 || w.Teacher.Outputs == 1000; general && !w.answers() && w.Pictures.Side <= reduced && size > reduced {
-		size, why = reduced-reduced%max(1, w.Teacher.Patch), fmt.Sprintf("pixels; its own %d would take longer, and show no more of your pictures", size)
+		size, why = reduced-reduced%max(1, w.Teacher.Patch), fmt.Sprintf("input size in pixels; its native %d would be slower and add no detail", size)
 	}
 	if size >= least && size <= largest { // without the key, a bare file of weights would see the student's size
 		f.set("teacher.size", size, why)
 	}
 	if w.Int8 {
-		why = "computes in int8 and int16, which is faster"
+		why = "runs in int8 and int16, which is faster"
 		if w.Change > 0 {
-			why += fmt.Sprintf("; on your pictures its features change by %.1f%%", 100*w.Change)
+			why += fmt.Sprintf("; this changes its features on your images by %.1f%%", 100*w.Change)
 		}
 		f.set("teacher.quantized", true, why)
 	}
 	if w.Head {
-		f.set("teacher.head.fit", true, "it sees each picture once, and a classifier on its features gives the answers")
-		f.set("teacher.head.information", 1, "the unlabelled pictures help to fit it, by their prior mutual information")
+		f.set("teacher.head.fit", true, "extract features once, and fit a classifier on them that labels the images")
+		f.set("teacher.head.information", 1, "also fit it to the unlabelled images, by prior mutual information")
 	}
 	if w.Labelled > 0 {
-		f.set("teacher.head.labelled", w.Labelled, "labelled pictures that it has the time to see")
+		f.set("teacher.head.labelled", w.Labelled, "labelled images that it has time to process")
 	}
 	if w.Prompt != "" {
-		f.set("teacher.head.prompt", w.Prompt, "how it reads the names of the classes; try others with worker look")
+		f.set("teacher.head.prompt", w.Prompt, "prompt for the class names; try others with worker look")
 	}
 }
 
@@ -149,42 +149,42 @@ func (r *Recipe) writeStudent() {
 	w, f := r.wish, &r.file
 	why := "small and fast"
 	if r.net.architecture == "plain8" {
-		why = fmt.Sprintf("for small pictures: yours have about %d pixels", w.Pictures.Side)
+		why = fmt.Sprintf("for small images: yours have about %d pixels", w.Pictures.Side)
 	}
 	f.set("student.architecture", r.net.architecture, why)
-	f.set("student.width", r.net.width, "share of the channels; more learns more and takes longer")
-	f.set("student.size", r.net.size, "pixels; pictures are resized to it")
+	f.set("student.width", r.net.width, "channel multiplier; wider is more accurate but slower")
+	f.set("student.size", r.net.size, "input size in pixels; images are resized to it")
 	channels, why := 3, "colour"
 	if w.Pictures.Channels == 1 && w.Start == nil {
-		channels, why = 1, "all pictures are grey"
+		channels, why = 1, "all images are grey"
 	} else if w.Start != nil && w.Start.Channels == 1 {
-		channels, why = 1, "the weights to start from take grey pictures"
+		channels, why = 1, "the initial weights expect grey images"
 	}
 	f.set("student.channels", channels, why)
 	if w.Start != nil {
-		r.writeModel("student.init", "student.init_sha256", w.Start, "weights to start from")
+		r.writeModel("student.init", "student.init_sha256", w.Start, "initial weights")
 	}
 	if r.net.freeze > 0 {
-		f.set("student.freeze", r.net.freeze, "first stages that stay as they are, which makes steps faster")
+		f.set("student.freeze", r.net.freeze, "number of early stages to freeze, which speeds up training")
 	}
 	if w.transfers() {
-		f.set("student.freeze_norms", true, "batch norms keep their statistics, and with them what the weights know")
+		f.set("student.freeze_norms", true, "keep the pretrained batch norm statistics")
 	}
 }
 
 func (r *Recipe) writeViews() {
 	w, f := r.wish, &r.file
 	if w.live() {
-		f.set("views.policy", job.PolicySame, "the student sees what the teacher sees")
+		f.set("views.policy", job.PolicySame, "the student sees the same view as the teacher")
 	}
 	if w.Pictures.Long {
-		f.set("views.whole", true, "pictures are far from square, so they are squashed, not cut")
+		f.set("views.whole", true, "the images are far from square, so resize them instead of cropping")
 	}
 	if w.Pictures.Background != "" {
-		f.set("views.background", w.Pictures.Background, "under transparent parts")
+		f.set("views.background", w.Pictures.Background, "colour behind transparent areas")
 	}
 	if w.Pictures.Levels != [2]float64{} {
-		f.set("views.levels", w.Pictures.Levels, "the values that become black and white in pictures of more than 8 bits")
+		f.set("views.levels", w.Pictures.Levels, "the values mapped to black and white in images with more than 8 bits")
 	}
 	least, light := 0.25, 0.4
 	if w.transfers() { // which has few epochs, and one answer for all views of a picture
@@ -195,26 +195,26 @@ func (r *Recipe) writeViews() {
 		view = "views.teacher."
 	}
 	if r.net.size <= small { // a part of a small picture, made larger, would be blurred
-		f.set(view+"shift", 0.0625, "moved a little, differently each time")
+		f.set(view+"shift", 0.0625, "small random shifts")
 	} else {
-		f.set(view+"crop.scale", [2]float64{least, 1}, "a random part of the picture, a new one each time")
+		f.set(view+"crop.scale", [2]float64{least, 1}, "random crops")
 		f.set(view+"crop.ratio", [2]float64{0.75, 1.33}, "")
 	}
 	if w.Pictures.Sided {
-		f.set(view+"flip", 0, "mirrored, a picture could be one of another class")
+		f.set(view+"flip", 0, "off, because a flipped image could belong to another class")
 	} else {
-		f.set(view+"flip", 0.5, "mirrored now and then; 0 where left and right matter")
+		f.set(view+"flip", 0.5, "probability of a horizontal flip; use 0 if left and right matter")
 	}
 	measured := w.Pictures.Levels != [2]float64{} || w.Pictures.Faint != [2]float64{} // the exact values may be what tells classes apart
 	if !measured && (r.net.size > small || w.Pictures.Train < many) {                 // of many small pictures the colours vary enough: more only slows the learning down
-		f.set(view+"brightness", light, "lighter and darker")
+		f.set(view+"brightness", light, "random changes of brightness")
 		f.set(view+"contrast", light, "")
 		if w.Pictures.Channels == 3 && !w.transfers() {
 			f.set(view+"saturation", 0.4, "")
-			f.set(view+"hue", 0.05, "other colours, a little; 0 where the exact colour matters")
+			f.set(view+"hue", 0.05, "slight colour changes; use 0 if the exact colour matters")
 		}
 	}
-	r.writeNormalisation("student", w.Start, "as the weights to start from had it")
+	r.writeNormalisation("student", w.Start, "the normalisation that the initial weights were trained with")
 	if w.Teacher != nil {
 		r.writeNormalisation("teacher", w.Teacher, "")
 	}
@@ -235,7 +235,7 @@ func (r *Recipe) writeNormalisation(view string, m *Model, why string) {
 		for c := range m.Mean {
 			mean, std = append(mean, short(low+width*m.Mean[c])), append(std, short(width*m.Std[c]))
 		}
-		set(mean, std, "that of the weights, scaled to the few values that the pictures use")
+		set(mean, std, "the initial weights' normalisation, scaled to the narrow range of your images")
 	case known && why != "":
 		set(m.Mean, m.Std, why)
 	case !known && !inherits && p.Std > 0:
@@ -243,7 +243,7 @@ func (r *Recipe) writeNormalisation(view string, m *Model, why string) {
 		if m != nil {
 			channels = cmp.Or(m.Channels, 3)
 		}
-		set(slices.Repeat([]float64{short(p.Mean)}, channels), slices.Repeat([]float64{short(p.Std)}, channels), "of the pictures as the network sees them")
+		set(slices.Repeat([]float64{short(p.Mean)}, channels), slices.Repeat([]float64{short(p.Std)}, channels), "computed from your images")
 	}
 }
 
@@ -262,36 +262,36 @@ func (r *Recipe) writeLoss() {
 	switch {
 	case w.Teacher == nil:
 	case w.Head:
-		f.set(term(job.TermKL, "learn the teacher's answers, which include the labels")+"features", job.FeaturesLogits, "")
+		f.set(term(job.TermKL, "match the teacher's predictions, which include the labels")+"features", job.FeaturesLogits, "")
 		if len(w.Pictures.Classes) > job.ManyClasses {
-			f.set("collapse.used_classes", 0, "of so many classes a student names only a few in its first hundreds of steps")
+			f.set("collapse.used_classes", 0, "with this many classes, a student predicts only a few of them in its first few hundred steps")
 		}
 		return
 	case w.answers():
 		const temperature = 4
-		path := term(job.TermKL, "learn the teacher's answers, the unlikely ones included")
-		f.set(path+"teacher_temperature", temperature, "makes the unlikely answers count")
+		path := term(job.TermKL, "match the teacher's predictions, including the unlikely classes")
+		f.set(path+"teacher_temperature", temperature, "gives the unlikely classes more weight")
 		f.set(path+"student_temperature", temperature, "")
-		f.set(path+"weight", temperature*temperature, "makes up for the temperature")
+		f.set(path+"weight", temperature*temperature, "compensates for the temperature")
 	case w.Expert:
-		path := term(job.TermPriorMutualInformation, "learn the teacher's features")
-		f.set(path+"features", job.FeaturesMap, "place by place, not only of the whole picture")
-		f.set(path+"weight", 10, "the teacher knows your classes, so it counts more than the labels; 1 if it is not good at them")
+		path := term(job.TermPriorMutualInformation, "match the teacher's features")
+		f.set(path+"features", job.FeaturesMap, "at each position of the feature map, not only pooled")
+		f.set(path+"weight", 10, "the teacher knows your classes, so it counts more than the labels; use 1 if it is not good at them")
 	default:
-		term(job.TermPriorMutualInformation, "learn the teacher's features")
+		term(job.TermPriorMutualInformation, "match the teacher's features")
 	}
 	if len(w.Pictures.Classes) > 1 {
 		path := term(job.TermCrossEntropy, "learn from the labels")
-		f.set(path+"label_smoothing", 0.1, "a label may be wrong")
+		f.set(path+"label_smoothing", 0.1, "allows for wrong labels")
 		if w.Pictures.rare() {
-			f.set(path+"balance", 0.5, "pictures of rare classes count more")
+			f.set(path+"balance", 0.5, "images of rare classes count more")
 		}
 	}
 }
 
 func (r *Recipe) writeOptimizer() {
 	f := &r.file
-	name, why, rate := job.OptimizerMuon, "learns most from random weights", 0.04
+	name, why, rate := job.OptimizerMuon, "works best from random weights", 0.04
 	if r.wish.Start != nil {
 		name, why, rate = job.OptimizerAdamW, "", 0.001
 	}
@@ -299,15 +299,15 @@ func (r *Recipe) writeOptimizer() {
 		rate = 0.0003
 	}
 	f.set("optimizer.name", name, why)
-	why = "its highest; it rises at first, and falls to the end"
+	why = "the peak, between warm-up and decay"
 	if factor := r.rateFactor(); factor > 1 {
-		why += fmt.Sprintf("; %g for a batch of %d, times the square root of the batch's growth", rate, r.wish.smallest().batch())
+		why += fmt.Sprintf("; %g for a batch of %d, scaled by the square root of the batch size", rate, r.wish.smallest().batch())
 		rate = short(rate * factor)
 	}
 	f.set("optimizer.learning_rate", rate, why)
 	f.set("optimizer.weight_decay", 0.05, "")
 	if r.wish.transfers() {
-		f.set("schedule.warmup", 0.1, "share of the steps in which it rises")
+		f.set("schedule.warmup", 0.1, "fraction of the steps in which the learning rate rises")
 	}
 }
 

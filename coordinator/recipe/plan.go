@@ -149,13 +149,14 @@ func (r *Recipe) rateFactor() float64 {
 // Warnings say where the job and the machines do not suit each other.
 func (r *Recipe) Warnings() (all []string) {
 	if !r.fits(r.plan) {
-		all = append(all, fmt.Sprintf("a worker needs up to %.1f GB for this job, and the machine has %.1f GB; if it runs out of memory, lower batch or student.size in the job file",
+		all = append(all, fmt.Sprintf("a worker needs up to %.1f GB for this job, but the machine has %.1f GB; if it runs out of memory, "+
+			"lower batch or student.size in the job file",
 			float64(r.memory(r.plan))/usable/1e9, float64(r.wish.Memory)/1e9))
 	}
 	if w := r.wish; r.plan.machines < w.Workers {
-		why := "more would need a larger batch, which leaves too few steps to learn well, or would spend their gain on exchanging gradients"
+		why := "more would need a larger batch, which leaves too few steps to learn well, or would lose their gain to communication"
 		if !w.transfers() {
-			why = "more would need smaller lanes, which costs accuracy where batch norms are trained, or would spend their gain on exchanging gradients"
+			why = "more would need smaller lanes, which costs accuracy when batch norms are trained, or would lose their gain to communication"
 		}
 		all = append(all, fmt.Sprintf("only %d of the %d machines can speed up training: %s", r.plan.machines, w.Workers, why))
 	}

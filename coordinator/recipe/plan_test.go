@@ -77,7 +77,7 @@ func TestPlansHold(t *testing.T) {
 }
 
 func TestTooLittleMemory(t *testing.T) {
-	if said := strings.Join(planned(t, 1500, 1, 2, 1e9, 30).Warnings(), "\n"); !strings.Contains(said, "needs up to 1.4 GB for this job, and the machine has 1.0 GB") {
+	if said := strings.Join(planned(t, 1500, 1, 2, 1e9, 30).Warnings(), "\n"); !strings.Contains(said, "needs up to 1.4 GB for this job, but the machine has 1.0 GB") {
 		t.Error(said)
 	}
 }

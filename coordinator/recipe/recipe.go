@@ -92,14 +92,14 @@ type network struct {
 // Choose makes the recipe, but for how long the job trains: Fit says that.
 func Choose(w Wish) (*Recipe, error) {
 	if w.Pictures.Train < 2 {
-		return nil, fmt.Errorf("%s to train on: it takes 2 at least, and some hundreds to learn much", plural.Count(w.Pictures.Train, "picture"))
+		return nil, fmt.Errorf("only %s to train on: at least 2 are required, and a few hundred to learn much", plural.Count(w.Pictures.Train, "image"))
 	}
 	if len(w.Pictures.Classes) < 2 && w.Teacher == nil {
-		return nil, fmt.Errorf("the pictures have %s, so there is nothing to learn from them alone; put those of each class into a folder "+
-			"with its name, name the classes with --classes, or give a trained network to learn from (--teacher)", classes(len(w.Pictures.Classes)))
+		return nil, fmt.Errorf("the images have %s, so there is nothing to learn from the labels; put each class in a folder named after it, "+
+			"name the classes with --classes, or give a trained network with --teacher", classes(len(w.Pictures.Classes)))
 	}
 	if w.Start != nil && w.Start.Patch > 0 {
-		return nil, fmt.Errorf("%s is a vision transformer, which can teach but cannot be trained; give it as --teacher", w.Start.Architecture)
+		return nil, fmt.Errorf("%s is a vision transformer, which can be a teacher but not a student; pass it to --teacher", w.Start.Architecture)
 	}
 	w.Workers, w.Threads = max(1, w.Workers), max(1, w.Threads)
 	w.Measuring = cmp.Or(w.Measuring, w.Threads)
@@ -144,7 +144,7 @@ func (r *Recipe) Fit(measured, teacher float64) (enough bool) {
 	switch {
 	case !r.wish.live() || epochs <= leastViews:
 	case epochs >= patient && r.wish.Start == nil:
-		r.file.set("views.mix", 0.5, "pairs of pictures are blended, so that a long training has new things to ask the teacher")
+		r.file.set("views.mix", 0.5, "blends pairs of images, so that a long run keeps giving the teacher new inputs")
 	default:
 		round := step * (teacher + uses*(1-teacher)) // of a view, with all its uses
 		repeat := max(leastViews, math.Floor(min(budget/round, math.Ceil(most/uses))))
@@ -153,7 +153,7 @@ func (r *Recipe) Fit(measured, teacher float64) (enough bool) {
 		}
 		views = repeat
 		epochs = min(uses*views, views+(budget-views*step)/(step*(1-teacher)))
-		r.file.set("views.repeat", int(views), "the teacher sees so many views of a picture; after these epochs its answers are known, which is faster")
+		r.file.set("views.repeat", int(views), "distinct teacher views per image; later epochs reuse its cached outputs, which is faster")
 	}
 	epochs = math.Min(most, epochs)
 	if epochs >= 3 {
@@ -162,9 +162,9 @@ func (r *Recipe) Fit(measured, teacher float64) (enough bool) {
 		epochs = math.Max(math.Floor(epochs*100)/100, 0.01)
 	}
 	r.epochs, r.minutes = epochs, (epochs*step-max(0, epochs-views)*step*teacher)*perEpoch/60
-	why := fmt.Sprintf("passes over the pictures: about %.0f min at %.2g s a step", math.Ceil(r.minutes), step)
+	why := fmt.Sprintf("passes over the images: about %.0f min at %.2g s per step", math.Ceil(r.minutes), step)
 	r.file.set("epochs", epochs, why)
-	r.file.set("checkpoint.every", min(max(int(epochs*perEpoch)/r.checkpoints(), 50), 1000), "steps; a run that was stopped goes on from there with --resume")
+	r.file.set("checkpoint.every", min(max(int(epochs*perEpoch)/r.checkpoints(), 50), 1000), "steps between checkpoints; --resume continues from the last one")
 	return epochs >= r.net.least || teacher > dominant
 }
 
@@ -218,8 +218,8 @@ func (r *Recipe) Faster() bool {
 // Encode writes the job file.
 func (r *Recipe) Encode() ([]byte, error) { return r.file.encode(heading) }
 
-const heading = `Made by coordinator init. It is an ordinary job: change what you like. docs/job.md has all keys.
-See what the student sees: coordinator views job.yaml
+const heading = `Written by coordinator init. Edit it as you like; docs/job.md describes every key.
+To preview the augmentations: coordinator views job.yaml
 `
 
 // Summary is the recipe in short.

@@ -232,7 +232,7 @@ func TestTransformers(t *testing.T) {
 		t.Errorf("enough %v, teacher.size %d", enough, jobOf(t, r).Teacher.Size)
 	}
 	w.Start = w.Teacher
-	if _, err := recipe.Choose(w); err == nil || !strings.Contains(err.Error(), "cannot be trained") {
+	if _, err := recipe.Choose(w); err == nil || !strings.Contains(err.Error(), "not a student") {
 		t.Error(err)
 	}
 }

@@ -30,7 +30,7 @@ func (s *server) allowed(sub cluster.Submission) error {
 		if p.url == "" || s.within(p.url) {
 			continue
 		}
-		return refuse(api.Invalid, fmt.Sprintf("%s is %s, where jobs of this cluster may not read or write; they may at or below %s",
+		return refuse(api.Invalid, fmt.Sprintf("%s is %s, which this cluster's jobs may not read or write; they are limited to %s",
 			p.what, location.Redact(p.url), strings.Join(s.config.Allow, ", ")))
 	}
 	return nil

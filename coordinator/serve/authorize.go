@@ -52,8 +52,7 @@ func (s *server) admit(r *http.Request, role cluster.Role) (name string, err err
 	case !known && name == "" && strings.HasPrefix(header, "Bearer "+tokenPrefix) && !s.led():
 		return "", errNoLeader // as after a start of all coordinators: the log's newest tokens are not known yet
 	case !known:
-		return "", refuse(api.Unauthorized, "a token of the cluster is needed, which is known here and has not expired: the file that the "+
-			"coordinators have, or one that coordinator tokens add has made")
+		return "", refuse(api.Unauthorized, "a valid, unexpired token is required: use the coordinators' token file, or a token from coordinator tokens add")
 	case !has.May(role):
 		return "", refuse(api.Forbidden, fmt.Sprintf("the token %s has the role %s; %s %s needs %s", name, has, r.Method, r.URL.Path, role))
 	}
@@ -147,7 +146,7 @@ func (s *server) addToken(r *http.Request, leader *control.Service) (any, error)
 			return out, nil
 		}
 	}
-	return nil, refuse(api.Refused, "the token "+in.Name+" was removed at once")
+	return nil, refuse(api.Refused, "the token "+in.Name+" was removed immediately")
 }
 
 // draw makes a token: the same one when the same request comes again, because its first answer was lost.

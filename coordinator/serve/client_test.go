@@ -193,7 +193,7 @@ func TestResumeFindsItsRun(t *testing.T) {
 	never := c.submission("bert")
 	never.Resume = true
 	var said *api.Error
-	if _, err := c.client.Submit(t.Context(), never); !errors.As(err, &said) || !strings.Contains(said.Text, "holds no run to go on with") {
+	if _, err := c.client.Submit(t.Context(), never); !errors.As(err, &said) || !strings.Contains(said.Text, "has no run to resume") {
 		t.Errorf("a run that never was: error %v", err)
 	}
 }

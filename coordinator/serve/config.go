@@ -88,10 +88,9 @@ func (c Config) Check() error {
 		host, _, err := net.SplitHostPort(x.value)
 		switch {
 		case err != nil:
-			refuse("the %s listens on %q; write it as host:port", x.name, x.value)
+			refuse("the %s has the address %q; use host:port", x.name, x.value)
 		case c.TLS == nil && !c.Insecure && !loopback(host):
-			refuse("the %s would listen on %s without TLS, which other machines could read along; give certificates, or say "+
-				"--insecure on a network that you trust", x.name, x.value)
+			refuse("the %s would listen on %s without TLS, so other machines could read its traffic; provide certificates, or pass --insecure on a trusted network", x.name, x.value)
 		}
 	}
 	if c.ID != "" {
@@ -99,7 +98,7 @@ func (c Config) Check() error {
 	}
 	for _, a := range c.Allow {
 		if _, err := location.Within(a, a); err != nil || !strings.Contains(a, "://") {
-			refuse("jobs cannot be allowed to use %q; write a URL, s3://bucket/prefix or file:///folder", location.Redact(a))
+			refuse("cannot allow jobs to use %q; give a URL such as s3://bucket/prefix or file:///folder", location.Redact(a))
 		}
 	}
 	switch {
@@ -110,18 +109,18 @@ func (c Config) Check() error {
 			errs = append(errs, raftlog.CheckPeers([]raftlog.Peer{p}))
 		}
 		if len(c.others()) == 0 {
-			refuse("a coordinator that joins has only itself as a peer; name coordinators of the cluster")
+			refuse("a joining coordinator has only itself as a peer; list existing coordinators of the cluster")
 		}
 		if host, _, err := net.SplitHostPort(cmp.Or(c.Advertise, c.Raft)); err == nil && hostport.Any(host) {
-			refuse("a coordinator that joins must say where its port for coordinators is reached; %s names no machine", cmp.Or(c.Advertise, c.Raft))
+			refuse("a joining coordinator must advertise an address that the others can reach; %s is not a specific host", cmp.Or(c.Advertise, c.Raft))
 		}
 	}
 	if c.KeepRuns < 0 || c.KeepFor < 0 {
-		refuse("of runs that are over %d are kept for %s; neither may be negative (0: all, for ever)", c.KeepRuns, c.KeepFor)
+		refuse("%d ended runs are kept for %s; neither may be negative (0: all, forever)", c.KeepRuns, c.KeepFor)
 	}
 	errs = append(errs, c.DataPlane.Validate())
 	if c.DataPlane == wire.LocalPlane {
-		refuse("data plane is local, that of workers on one machine, which coordinator run starts; a cluster has auto, mesh or broker")
+		refuse("the data plane local is only for coordinator run; a cluster uses auto, mesh or broker")
 	}
 	if c.Metrics.Listen != "" {
 		errs = append(errs, c.Metrics.Validate())

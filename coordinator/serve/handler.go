@@ -26,7 +26,7 @@ func (s *server) leading(w http.ResponseWriter, r *http.Request, f func(*control
 		return
 	}
 	if text := s.trouble.Load(); text != nil && s.log.Leads() {
-		fail(w, refuse(api.NoLeader, "the coordinator that leads, "+s.config.ID+", cannot work: "+*text))
+		fail(w, refuse(api.NoLeader, "the leader, "+s.config.ID+", cannot work: "+*text))
 		return
 	}
 	leader, known := s.log.Leader()
@@ -53,7 +53,7 @@ func (s *server) leading(w http.ResponseWriter, r *http.Request, f func(*control
 }
 
 // errNoLeader asks for patience.
-var errNoLeader = refuse(api.NoLeader, "the coordinators have no leader at the moment; most of them must be there to choose one")
+var errNoLeader = refuse(api.NoLeader, "the coordinators have no leader at the moment; a majority must be up to elect one")
 
 func refuse(code api.Code, text string) *api.Error { return &api.Error{Text: text, Code: code} }
 
@@ -161,7 +161,7 @@ func (s *server) events(out *stream, r *http.Request, leader *control.Service) e
 	if text := q.Get("after"); text != "" {
 		var err error
 		if after, err = strconv.ParseUint(text, 10, 64); err != nil {
-			return refuse(api.Invalid, "after is "+strconv.Quote(text)+"; give the sequence of an event")
+			return refuse(api.Invalid, "after is "+strconv.Quote(text)+"; give the sequence number of an event")
 		}
 	}
 	follow := q.Get("follow") == "true"
@@ -197,4 +197,4 @@ func (s *server) events(out *stream, r *http.Request, leader *control.Service) e
 }
 
 // errTold ends a stream that was to tell once.
-var errTold = errors.New("all is told")
+var errTold = errors.New("all events were sent")

@@ -61,7 +61,7 @@ func (s *server) join(ctx context.Context) (end func(), err error) {
 			}
 			if err != nil && !told {
 				told = true
-				s.logger.Warn("the cluster does not take this coordinator in; it asks again", "err", err)
+				s.logger.Warn("the cluster has not accepted this coordinator; retrying", "err", err)
 			}
 		}
 	})
@@ -82,7 +82,7 @@ func (s *server) joined(ctx context.Context, peers *api.Client) (bool, error) {
 	case slices.ContainsFunc(members, func(m api.Member) bool { return s.isThis(m) && !m.Joining }):
 		return true, nil
 	case !may:
-		s.logger.Warn("this coordinator was taken out of the cluster; to take it in again: coordinator members add " + s.config.ID + "=" + s.address())
+		s.logger.Warn("this coordinator was removed from the cluster; to add it again: coordinator members add " + s.config.ID + "=" + s.address())
 		return true, nil
 	}
 	_, err = peers.AddMember(ctx, api.Member{ID: s.config.ID, Address: s.address()})
@@ -118,7 +118,7 @@ func (s *server) leave() {
 		_, err = peers.RemoveMember(ctx, s.config.ID)
 	}
 	if err != nil {
-		s.logger.Warn("this coordinator ends without leaving the cluster; if it does not come back: coordinator members remove "+s.config.ID, "err", err)
+		s.logger.Warn("this coordinator is exiting without leaving the cluster; if it does not come back: coordinator members remove "+s.config.ID, "err", err)
 	}
 }
 

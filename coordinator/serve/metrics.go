@@ -56,9 +56,9 @@ func (s *server) isReady() error {
 	members, _ := s.log.Members() // none while the log is being closed
 	switch i := slices.IndexFunc(members, func(p raftlog.Peer) bool { return p.ID == s.config.ID }); {
 	case i < 0: // a leader speaks for a moment to one that was just taken out
-		return errors.New("this coordinator is no member of the cluster")
+		return errors.New("this coordinator is not a member of the cluster")
 	case members[i].Joining:
-		return errors.New("this coordinator lacks a part of the cluster's state")
+		return errors.New("this coordinator is missing part of the cluster's state")
 	}
 	return nil
 }

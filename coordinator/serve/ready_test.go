@@ -34,7 +34,7 @@ func TestRemovedIsNotReady(t *testing.T) {
 		}
 		heard = d.Leader == "" || len(d.Members) == 2
 	}
-	cause := regexp.MustCompile("is no member|have no leader")
+	cause := regexp.MustCompile("is not a member|have no leader")
 	if answer, text := fetch(t, url+"/readyz", ""); answer.StatusCode != http.StatusServiceUnavailable || !cause.MatchString(text) {
 		t.Errorf("%s: %s", answer.Status, text)
 	}

@@ -147,11 +147,11 @@ func (s *server) lead(ctx context.Context) error {
 			return nil
 		case err == nil, errors.Is(err, raftlog.ErrNotLeader):
 			failures = 0
-			s.logger.Info("this coordinator leads no more")
+			s.logger.Info("this coordinator no longer leads")
 		case errors.Is(err, raftlog.ErrClosed):
 			return err
 		default: // such as a broker that does not answer
-			s.logger.Error("the coordinator cannot lead; it tries again", "err", err)
+			s.logger.Error("the coordinator cannot lead; retrying", "err", err)
 			text := err.Error()
 			s.trouble.Store(&text)
 			if failures++; failures%most == 0 {

@@ -268,13 +268,13 @@ func TestRequests(t *testing.T) {
 		bad.Run = "no spaces"
 		here.Run = name + "-2"
 		for want, err := range map[string]error{
-			"another job": errorOf(one.Submit(t.Context(), other)),
-			"contains":    errorOf(one.Submit(t.Context(), bad)),
-			"no run gone": errorOf(one.Run(t.Context(), "gone")),
-			"no run lost": errorOf(one.Cancel(t.Context(), "lost", "")),
-			"no job":      errorOf(one.Submit(t.Context(), api.Submission{Run: "x"})),
-			"only":        errorOf(one.RemoveMember(t.Context(), "c9")),
-			"id=host":     errorOf(one.AddMember(t.Context(), api.Member{ID: "c9"})),
+			"a different job": errorOf(one.Submit(t.Context(), other)),
+			"contains":        errorOf(one.Submit(t.Context(), bad)),
+			"no run gone":     errorOf(one.Run(t.Context(), "gone")),
+			"no run lost":     errorOf(one.Cancel(t.Context(), "lost", "")),
+			"no job":          errorOf(one.Submit(t.Context(), api.Submission{Run: "x"})),
+			"only":            errorOf(one.RemoveMember(t.Context(), "c9")),
+			"id=host":         errorOf(one.AddMember(t.Context(), api.Member{ID: "c9"})),
 		} {
 			if err == nil || !strings.Contains(err.Error(), want) {
 				t.Errorf("error %v; want one with %q", err, want)
@@ -303,7 +303,7 @@ func TestRequests(t *testing.T) {
 	if err != nil || r.Phase != cluster.Stopped || r.Reason != "enough" {
 		t.Errorf("cancelled: %+v, error %v", r, err)
 	}
-	if err := errorOf(c.client.Cancel(t.Context(), runs[0].Run, "again")); err == nil || !strings.Contains(err.Error(), "is stopped already") {
+	if err := errorOf(c.client.Cancel(t.Context(), runs[0].Run, "again")); err == nil || !strings.Contains(err.Error(), "is already stopped") {
 		t.Errorf("cancelled again: error %v", err)
 	}
 }
@@ -434,7 +434,7 @@ func TestValidate(t *testing.T) {
 			serve.Config{Listen: "0.0.0.0:1", Raft: "nowhere", Peers: two},
 			[]string{"id is missing", "token is missing", "broker is missing", "without TLS", "host:port", "1, 3 or 5"},
 		},
-		{serve.Config{ID: "a", Raft: "0.0.0.0:1", Join: true, Peers: two[:1]}, []string{"only itself", "names no machine"}},
+		{serve.Config{ID: "a", Raft: "0.0.0.0:1", Join: true, Peers: two[:1]}, []string{"only itself", "is not a specific host"}},
 		{serve.Config{Join: true, Peers: []raftlog.Peer{{ID: "a", Address: "h"}}}, []string{"id=host:port"}},
 	} {
 		err := x.config.Validate()

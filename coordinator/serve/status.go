@@ -40,7 +40,7 @@ func (s *server) detail(name string, leader *control.Service) (*api.Detail, erro
 	if d := view.Detail(s.config.ID, st, name); d != nil {
 		return d, nil
 	}
-	return nil, refuse(api.NotFound, "there is no run "+name+"; coordinator list shows those that are there")
+	return nil, refuse(api.NotFound, "there is no run "+name+"; coordinator list shows all runs")
 }
 
 // broker gives a session of a worker what it needs for the broker.

@@ -56,13 +56,11 @@ func (s *server) submit(r *http.Request, leader *control.Service) (any, error) {
 	case known == nil:
 	case known.Digest == sub.Digest && known.Storage == sub.Storage && (!in.Resume || !known.Phase.Over()):
 		if known.Phase.Over() {
-			return nil, refuse(api.Refused, fmt.Sprintf("run %s is %s already; go on with it by --resume, or give the new run "+
-				"another name", sub.Run, known.Phase))
+			return nil, refuse(api.Refused, fmt.Sprintf("run %s is already %s; continue it with --resume, or give the new run another name", sub.Run, known.Phase))
 		}
 		return s.answerRun(sub.Run, leader) // it was sent again
 	case !in.Resume:
-		return nil, refuse(api.Refused, fmt.Sprintf("there is a run %s already, of another job or storage; give the new run another "+
-			"name", sub.Run))
+		return nil, refuse(api.Refused, fmt.Sprintf("run %s already exists, with a different job or storage; give the new run another name", sub.Run))
 	}
 	if err = s.place(r.Context(), &sub, in.Resume); err != nil {
 		return nil, err
@@ -119,7 +117,7 @@ func (s *server) place(ctx context.Context, sub *cluster.Submission, resume bool
 	}
 	data, err := storage.ReadAll(ctx, b, wire.RecordName, api.MaxBody)
 	if errors.Is(err, storage.ErrNotFound) && resume {
-		return refuse(api.Refused, fmt.Sprintf("%s holds no run to go on with; name the storage of the first time, or submit the job without --resume", sub.Storage))
+		return refuse(api.Refused, fmt.Sprintf("%s has no run to resume; give the run's original storage, or submit the job without --resume", sub.Storage))
 	}
 	if errors.Is(err, storage.ErrNotFound) {
 		return s.record(ctx, b, *sub)
@@ -130,10 +128,9 @@ func (s *server) place(ctx context.Context, sub *cluster.Submission, resume bool
 	have, err := wire.DecodeRecord(data)
 	switch {
 	case err != nil:
-		return refuse(api.Refused, fmt.Sprintf("%s in %s is no run's record that can be read here: %v; choose another storage", wire.RecordName, sub.Storage, err))
+		return refuse(api.Refused, fmt.Sprintf("%s in %s is not a readable run record: %v; choose another storage", wire.RecordName, sub.Storage, err))
 	case have.Digest != sub.Digest:
-		return refuse(api.Refused, fmt.Sprintf("%s holds a run of another job (%s, digest %.12s; this one has %.12s); choose another "+
-			"storage", sub.Storage, have.Job, have.Digest, sub.Digest))
+		return refuse(api.Refused, fmt.Sprintf("%s has a run of a different job (%s, digest %.12s; this one has %.12s); choose another storage", sub.Storage, have.Job, have.Digest, sub.Digest))
 	}
 	if resume && !reflect.DeepEqual(have.Spec, sub.Spec) { // data and weights may have moved, and the evaluation looks for them there
 		have.Spec = sub.Spec
@@ -151,8 +148,7 @@ func (s *server) place(ctx context.Context, sub *cluster.Submission, resume bool
 	case err != nil:
 		return err
 	case !resume:
-		return refuse(api.Refused, fmt.Sprintf("%s holds a run of this job already, up to step %d; go on with it by --resume, or "+
-			"choose another storage", sub.Storage, newest.Step))
+		return refuse(api.Refused, fmt.Sprintf("%s already has a run of this job, up to step %d; continue it with --resume, or choose another storage", sub.Storage, newest.Step))
 	}
 	sub.Restore = newest.Step
 	return nil
@@ -194,7 +190,7 @@ func (s *server) cancel(r *http.Request, leader *control.Service) (any, error) {
 		return nil, err
 	}
 	if d.Phase.Over() {
-		return nil, refuse(api.Refused, fmt.Sprintf("run %s is %s already", name, d.Phase))
+		return nil, refuse(api.Refused, fmt.Sprintf("run %s is already %s", name, d.Phase))
 	}
 	if in.Reason == "" {
 		in.Reason = "cancelled"

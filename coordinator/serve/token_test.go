@@ -89,7 +89,7 @@ func TestRoles(t *testing.T) {
 	}
 	c.secretsInNoFile(secrets)
 	for want, in := range map[string]api.Token{
-		"is no role": {Name: "x", Role: "king"}, "contains": {Name: "a b", Role: cluster.Viewer}, "already": {Name: "viewer", Role: cluster.Viewer},
+		"is not a role": {Name: "x", Role: "king"}, "contains": {Name: "a b", Role: cluster.Viewer}, "already": {Name: "viewer", Role: cluster.Viewer},
 	} {
 		if _, err := c.client.AddToken(t.Context(), in); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("token %+v: error %v; want one with %q", in, err, want)

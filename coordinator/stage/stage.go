@@ -86,7 +86,7 @@ func (m *model) adopt(earlier []model, notice func(string)) {
 			continue
 		}
 		if !m.ref.Pinned() {
-			notice(fmt.Sprintf("%s stays %s, with which the run began", m.key, e.ref))
+			notice(fmt.Sprintf("%s stays at %s, which the run started with", m.key, e.ref))
 		}
 		m.ref, *m.address, *m.sha256 = e.ref, *e.address, *e.sha256
 	}

@@ -58,7 +58,7 @@ func TestPin(t *testing.T) {
 
 	now, _ := publish("new")
 	testhub.Use(t) // a machine with another cache and hub
-	if resumed, err := pin(written, first); err != nil || resumed.Digest() != first.Digest() || !strings.Contains(said, "stays "+old) {
+	if resumed, err := pin(written, first); err != nil || resumed.Digest() != first.Digest() || !strings.Contains(said, "stays at "+old) {
 		t.Errorf("resumed: %v; it was said: %s", err, said)
 	}
 	t.Setenv("HF_ENDPOINT", h.URL)

@@ -50,7 +50,7 @@ const sentFolder = "pictures"
 func (s *Studio) carryThere(ctx context.Context, name, place string, c local.Config, stop <-chan struct{}) (err error) {
 	there := s.config.Cluster
 	if there == nil {
-		return fmt.Errorf("this training runs on a cluster, as %s; start the studio with --cluster, as before, to go on with it", name)
+		return fmt.Errorf("this training runs on a cluster, as %s; to continue it, start the studio with --cluster again", name)
 	}
 	run, err := location.Open(ctx, place)
 	if err != nil {
@@ -71,7 +71,7 @@ func (s *Studio) carryThere(ctx context.Context, name, place string, c local.Con
 	if _, err := there.Client.Run(ctx, name); isMissing(err) {
 		spec, err := s.send(ctx, *c.Spec, place)
 		if err != nil {
-			return fmt.Errorf("bring the pictures to %s: %w", location.Redact(place), err)
+			return fmt.Errorf("upload the images to %s: %w", location.Redact(place), err)
 		}
 		if err := stage.Copy(ctx, spec, run, s.notice); err != nil { // the workers may have no internet
 			return fmt.Errorf("copy the networks to %s: %w", location.Redact(place), err)
@@ -152,7 +152,7 @@ func (s *Studio) send(ctx context.Context, spec job.Spec, place string) (*job.Sp
 func (s *Studio) sent(done, total int64) {
 	const mega = 1e6
 	s.change(func(t *Training) {
-		t.Stage, t.Doing, t.Done, t.Total = stagePreparing, "sending the pictures to the cluster (MB)", int(done/mega), int(total/mega)
+		t.Stage, t.Doing, t.Done, t.Total = stagePreparing, "uploading the images to the cluster (MB)", int(done/mega), int(total/mega)
 	})
 }
 
@@ -195,7 +195,7 @@ func (s *Studio) follow(ctx context.Context, run string, display local.Display, 
 	default:
 	}
 	if err == nil && last == nil {
-		err = fmt.Errorf("the cluster does not know %s any more", run)
+		err = fmt.Errorf("the cluster no longer knows %s", run)
 	}
 	return last, err
 }

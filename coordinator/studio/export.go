@@ -41,15 +41,15 @@ func exports() (all []Export) {
 		if t.Name == "tflite" {
 			e.file = "model.tflite"
 			all = append(all, e)
-			e.ID, e.Name, e.What, e.int8 = "tflite-int8", e.Name+", int8", "the same in about a quarter of the size", true
+			e.ID, e.Name, e.What, e.int8 = "tflite-int8", e.Name+", int8", "the same, at about a quarter of the size", true
 		}
 		all = append(all, e)
 	}
 	return append(all,
-		Export{ID: "onnx", Name: "ONNX", What: "most other programs; it also gives the features", file: "student.onnx"},
+		Export{ID: "onnx", Name: "ONNX", What: "most other programs; also outputs the features", file: "student.onnx"},
 		Export{
-			ID: "pupil", Name: "Pupil", What: "the student itself, for this program on another machine",
-			Use: "unzip -d student student.zip\nworker classify student picture.jpg\nworker serve student",
+			ID: "pupil", Name: "Pupil", What: "the student itself, for Pupil on another machine",
+			Use: "unzip -d student student.zip\nworker classify student image.jpg\nworker serve student",
 		})
 }
 

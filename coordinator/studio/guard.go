@@ -40,7 +40,7 @@ func (g *guard) enter(key string) (string, error) {
 	return g.token, nil
 }
 
-const closed = "this page opens by the address that coordinator studio has printed"
+const closed = "open this page at the address that coordinator studio printed"
 
 // check says what is wrong with who asks.
 func (g *guard) check(r *http.Request) error {
@@ -60,7 +60,7 @@ func own(next http.Handler) http.Handler {
 		ip := net.ParseIP(host)
 		origin := r.Header.Get("Origin")
 		if host != "localhost" && (ip == nil || !ip.IsLoopback()) || origin != "" && origin != "http://"+r.Host {
-			(&api.Error{Code: api.Forbidden, Text: "only the studio's own page can use it"}).Write(w)
+			(&api.Error{Code: api.Forbidden, Text: "only the studio's own page may make this request"}).Write(w)
 			return
 		}
 		next.ServeHTTP(w, r)

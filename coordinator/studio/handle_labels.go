@@ -71,7 +71,7 @@ func (s *Studio) dismiss(w http.ResponseWriter, r *http.Request) (any, error) {
 		return nil, err
 	}
 	if !slices.Contains([]string{album.ShowWrong, album.ShowDuplicates, album.ShowOdd}, body.Board) {
-		return nil, refuse("%.40q is no board of findings", body.Board)
+		return nil, refuse("%.40q is not a board of findings", body.Board)
 	}
 	sums := s.album.Sums(body.Pictures)
 	if len(sums) == 0 {
@@ -98,7 +98,7 @@ func (s *Studio) words(w http.ResponseWriter, r *http.Request) (any, error) {
 		return nil, err
 	}
 	if len(body.About) > longest {
-		return nil, refuse("say in at most %d characters what the classes are", longest)
+		return nil, refuse("describe the classes in at most %d characters", longest)
 	}
 	if err := s.project.choose(func(c *Choices) { c.Words, c.About = &body.On, body.About }); err != nil {
 		return nil, err

@@ -23,10 +23,10 @@ func (s *Studio) choices(w http.ResponseWriter, r *http.Request) (any, error) {
 	}
 	const longest = 30 * 24 * 60 // as init has it
 	if !(body.Minutes >= 0.1 && body.Minutes <= longest) {
-		return nil, refuse("a training takes 0.1 to %d minutes", longest)
+		return nil, refuse("the training time must be 0.1 to %d minutes", longest)
 	}
 	if !slices.Contains([]string{"", wherePhone, whereBrowser, whereServer, whereBoard}, body.Where) {
-		return nil, refuse("a student runs on a phone, browser, server or board, not on %.40q", body.Where)
+		return nil, refuse("the target must be phone, browser, server or board, not %.40q", body.Where)
 	}
 	return nil, s.project.choose(func(c *Choices) {
 		c.Minutes, c.Known, c.Overrides, c.Where = body.Minutes, body.Known, body.Overrides, body.Where

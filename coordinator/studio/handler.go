@@ -147,7 +147,7 @@ func (s *Studio) state(http.ResponseWriter, *http.Request) (any, error) {
 	var err error
 	if uploaded := s.uploaded.Swap(false); uploaded || s.album.Stale() {
 		if err := p.gather(); err != nil {
-			s.config.Logger.Warn("move loose pictures to the unsorted ones", "err", err)
+			s.config.Logger.Warn("move loose images to the unsorted ones", "err", err)
 		}
 		if err := s.album.Refresh(); err != nil {
 			return nil, err

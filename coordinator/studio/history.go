@@ -45,7 +45,7 @@ func (h *history) push(e *edit) {
 // upload is like edit, but joins the pictures that arrive one after the other. The caller holds Project.mu.
 func (h *history) upload(change func(*edit) error) error {
 	const pause = 10 * time.Second
-	e := &edit{title: "added pictures"}
+	e := &edit{title: "added images"}
 	if n := len(h.done); n > 0 && len(h.undone) == 0 && time.Now().Before(h.done[n-1].grows) {
 		e = h.done[n-1]
 	} else {
@@ -142,7 +142,7 @@ func (p *Project) undo(again bool) error {
 			act = s.do
 		}
 		if err := act(); failed == nil && err != nil { // the other files are not to blame
-			failed = fmt.Errorf("a part of %q stays as it is: %w", e.title, err)
+			failed = fmt.Errorf("part of %q was left unchanged: %w", e.title, err)
 		}
 	}
 	return failed

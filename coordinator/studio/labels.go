@@ -136,7 +136,7 @@ func (p *Project) move(moves []move) ([]string, error) {
 }
 
 func titleOf(moves []move) string {
-	pictures := plural.Count(len(moves), "picture")
+	pictures := plural.Count(len(moves), "image")
 	switch {
 	case len(moves) == 0 || slices.ContainsFunc(moves, func(m move) bool { return m.To != moves[0].To }):
 		return "labelled " + pictures
@@ -197,7 +197,7 @@ func (p *Project) dismissed() (map[string][]string, error) {
 
 // dismiss notes pictures, by their sums, that a board of findings is not to show again.
 func (p *Project) dismiss(board string, sums []string) error {
-	return p.edit("kept "+plural.Count(len(sums), "picture"), func(e *edit) error {
+	return p.edit("kept "+plural.Count(len(sums), "image"), func(e *edit) error {
 		dismissed, err := p.dismissed()
 		if err != nil {
 			return err

@@ -24,9 +24,9 @@ func className(typed string) (string, error) {
 	case name == "":
 		return "", errors.New("a class needs a name")
 	case len(name) > longestName:
-		return "", fmt.Errorf("the name of a class has at most %d letters", longestName)
+		return "", fmt.Errorf("a class name can have at most %d characters", longestName)
 	case filetype.Leftover(name):
-		return "", fmt.Errorf("%q is a name that systems use for files of their own; choose another", name)
+		return "", fmt.Errorf("%q is a reserved file name; choose another", name)
 	}
 	return name, nil
 }
@@ -98,7 +98,7 @@ func Plan(paths []string, class string) ([]Planned, error) {
 			out[i] = Planned{Class: class, Name: pictureName(name), Archive: true}
 			continue
 		case !album.IsPicture(name):
-			out[i].Refused = "it is no picture"
+			out[i].Refused = "it is not an image"
 			if advice := filetype.Advice(filetype.Ending(name)); advice != "" {
 				out[i].Refused = advice
 			}

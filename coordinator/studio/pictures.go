@@ -29,7 +29,7 @@ type Picture struct {
 }
 
 // ErrMissing says that there is no such class or picture. Test for it with errors.Is.
-var ErrMissing = errors.New("there is no such picture")
+var ErrMissing = errors.New("there is no such image")
 
 // Classes lists the classes by name.
 func (p *Project) Classes() ([]Class, error) {
@@ -73,7 +73,7 @@ func (p *Project) Pictures(class string) ([]string, error) {
 // missing makes a file that is not there an ErrMissing.
 func missing(err error) error {
 	if errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("%w: it was moved, or taken away", ErrMissing)
+		return fmt.Errorf("%w: it was moved or deleted", ErrMissing)
 	}
 	return err
 }
@@ -81,7 +81,7 @@ func missing(err error) error {
 // folder is that of a class, which need not be there.
 func (p *Project) folder(class string) (string, error) {
 	if class == "" || class == "." || strings.ContainsAny(class, `/\`) || !filepath.IsLocal(class) {
-		return "", fmt.Errorf("%w: %q is no class", ErrMissing, class)
+		return "", fmt.Errorf("%w: %q is not a class", ErrMissing, class)
 	}
 	return p.path(picturesFolder, class), nil
 }

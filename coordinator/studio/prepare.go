@@ -79,14 +79,14 @@ func (s *Studio) chooseNetworks(c *newjob.Config, w *wish, listing *album.Listin
 	}
 	for i, class := range listing.Classes {
 		if counts[i] == 0 {
-			s.notice(fmt.Sprintf("The class %q has no pictures, and is left out.", class))
+			s.notice(fmt.Sprintf("The class %q has no images, and is left out.", class))
 		}
 	}
 	if c.Teacher = teacher; teacher == "" || c.Start == newjob.None && unsorted == 0 { // labels teach random weights better than a teacher does
 		c.Teacher = newjob.None
 	}
 	if teacher == "" && unsorted > 0 {
-		s.notice(fmt.Sprintf("Without a teacher the student learns from the labels alone, and not from the %s.", plural.Count(unsorted, "unsorted picture")))
+		s.notice(fmt.Sprintf("Without a teacher, the student learns only from the labels, and not from the %s.", plural.Count(unsorted, "unsorted image")))
 	}
 	return teacher != ""
 }

@@ -72,7 +72,7 @@ func OpenProject(folder string) (*Project, error) {
 	}
 	p := &Project{Folder: folder, busy: map[string]bool{}}
 	if _, err := os.Stat(p.path(picturesFolder)); err != nil && len(entries) > 0 {
-		return nil, fmt.Errorf("%s holds other files; name a new folder, and bring the pictures to the page that opens", folder)
+		return nil, fmt.Errorf("%s contains other files; choose a new folder, and add the images on the page that opens", folder)
 	}
 	for _, name := range []string{picturesFolder, uploadsFolder} {
 		if err := os.MkdirAll(p.path(name), 0o755); err != nil {
@@ -83,7 +83,7 @@ func OpenProject(folder string) (*Project, error) {
 		return nil, err
 	}
 	if err := system.Lock(p.lock, false); errors.Is(err, system.ErrLocked) {
-		return nil, errors.Join(fmt.Errorf("%s: %w; use its page, or end it first", folder, ErrInUse), p.lock.Close())
+		return nil, errors.Join(fmt.Errorf("%s: %w; use its page, or quit it first", folder, ErrInUse), p.lock.Close())
 	} else if err != nil {
 		return nil, errors.Join(fmt.Errorf("%s: %w", folder, err), p.lock.Close())
 	}
@@ -129,7 +129,7 @@ func readJSON(path string, to any) error {
 		return err
 	}
 	if err := json.Unmarshal(data, to); err != nil {
-		return fmt.Errorf("%s: %w; remove it to begin anew", path, err)
+		return fmt.Errorf("%s: %w; remove it to start again", path, err)
 	}
 	return nil
 }

@@ -96,7 +96,7 @@ func (s *Studio) classify(ctx context.Context, in io.Reader, student string, arg
 			Explanation json.RawMessage
 		}
 		if err := json.Unmarshal(lines.Bytes(), &l); err != nil {
-			return nil, fmt.Errorf("read the answers of worker classify: %w", err)
+			return nil, fmt.Errorf("read the output of worker classify: %w", err)
 		}
 		answers = append(answers, Answer{Picture{l.Label, strings.TrimPrefix(l.Name, l.Label+"/")}, l.Classes, l.None, l.Explanation})
 	}

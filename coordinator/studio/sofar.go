@@ -52,7 +52,7 @@ func (s *Studio) lookOn(ctx context.Context, number int, place string) {
 			}
 			s.change(func(t *Training) { t.Samples = answers })
 		} else if err != nil && ctx.Err() == nil { // the checkpoint may have gone meanwhile
-			s.config.Logger.Debug("the answers so far", "step", last, "err", err)
+			s.config.Logger.Debug("interim predictions", "step", last, "err", err)
 		}
 	}
 }

@@ -191,7 +191,7 @@ func (s *Studio) unpackAll() {
 			}
 		}
 		if err != nil {
-			s.config.Logger.Error("unpack what was brought", "err", err)
+			s.config.Logger.Error("unpack the upload", "err", err)
 		}
 	}
 }

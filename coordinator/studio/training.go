@@ -75,7 +75,7 @@ func (s *Studio) Train(further bool) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.now != nil && s.now.Stage != stageFailed {
-		return fmt.Errorf("%w: a training is under way", ErrBusy)
+		return fmt.Errorf("%w: a training run is in progress", ErrBusy)
 	}
 	p := s.project
 	c, err := p.Choices()
@@ -185,13 +185,13 @@ func (s *Studio) Stop() error {
 	defer s.mu.Unlock()
 	switch {
 	case s.now == nil:
-		return fmt.Errorf("%w: no training is under way", ErrBusy)
+		return fmt.Errorf("%w: no training run is in progress", ErrBusy)
 	case s.now.Stage == stageFailed:
 		s.now = nil
 	case s.now.Stage == stagePreparing || s.now.Step == 0:
 		s.cancel()
 	case s.now.Stage == stageJudging:
-		return fmt.Errorf("%w: the training is over, and its student is looked at", ErrBusy)
+		return fmt.Errorf("%w: training has finished, and the student is being evaluated", ErrBusy)
 	case !s.now.Stopping:
 		s.now.Stopping = true
 		close(s.stop)
@@ -313,7 +313,7 @@ func (d *display) Notice(text string) {
 }
 
 func (d *display) Look(l *wire.LookStatus) {
-	d.studio.change(func(t *Training) { t.Doing, t.Done, t.Total = "the teacher looks at the pictures", l.Seen, l.Images })
+	d.studio.change(func(t *Training) { t.Doing, t.Done, t.Total = "extracting the teacher's features", l.Seen, l.Images })
 }
 
 func (d *display) Close() {

@@ -118,7 +118,7 @@ func (p *Project) takeOut(ctx context.Context, archive string, u Upload, now *Un
 	}
 	parts, err := dataset.OpenParts(ctx, archive, options)
 	if errors.Is(err, dataset.ErrNotClasses) && u.Heap { // the page has no flag to say what they are
-		now.Notes = append(now.Notes, "its folders do not look like classes, so its pictures are unsorted")
+		now.Notes = append(now.Notes, "its folders do not look like classes, so its images are unsorted")
 		parts, err = dataset.OpenParts(ctx, archive, dataset.SourceOptions{Labels: dataset.LabelsNone})
 	}
 	if err != nil {

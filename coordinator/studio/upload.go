@@ -45,7 +45,7 @@ type Arrival struct {
 }
 
 // ErrNotTaken is about one file that cannot be taken, whatever is done. Test for it with errors.Is.
-var ErrNotTaken = errors.New("not taken")
+var ErrNotTaken = errors.New("rejected")
 
 type notTaken struct{ error }
 
@@ -57,7 +57,7 @@ var validMark = regexp.MustCompile(`^[0-9a-f]{64}$`)
 
 // check says whether an upload is one that Plan could have made.
 func (u Upload) check() error {
-	most, what := limits.Picture, "picture"
+	most, what := limits.Picture, "image"
 	if u.Archive {
 		most, what = limits.Archive, "archive"
 	}
@@ -65,7 +65,7 @@ func (u Upload) check() error {
 	case u.Size < 1:
 		return refuse("it is empty")
 	case u.Size > most:
-		return refuse("it has %d MB; a %s has at most %d", u.Size/1e6, what, most/1e6)
+		return refuse("it has %d MB; the limit per %s is %d MB", u.Size/1e6, what, most/1e6)
 	case !validMark.MatchString(u.Mark), u.Name == "", u.Name != pictureName(u.Name), filetype.Leftover(u.Name):
 		return refuse("its description is damaged")
 	}
@@ -73,7 +73,7 @@ func (u Upload) check() error {
 		return nil
 	}
 	if name, err := className(u.Class); err != nil || name != u.Class {
-		return refuse("%q is no name of a class", u.Class)
+		return refuse("%q is not a valid class name", u.Class)
 	}
 	return nil
 }
@@ -115,7 +115,7 @@ func (p *Project) Arrived(u Upload) (Arrival, error) {
 }
 
 // ErrOffset says that a part does not follow what is here. Test for it with errors.Is.
-var ErrOffset = errors.New("it does not go on where the file ends here")
+var ErrOffset = errors.New("this part does not continue the uploaded file")
 
 // Receive takes the next part of an upload, and with the last one puts the file into its place. What came before an error stays.
 func (p *Project) Receive(u Upload, offset int64, body io.Reader) (Arrival, error) {
@@ -124,7 +124,7 @@ func (p *Project) Receive(u Upload, offset int64, body io.Reader) (Arrival, erro
 	}
 	part := p.part(u)
 	if !p.take(part) {
-		return Arrival{}, fmt.Errorf("%w: another part of it is under way", ErrOffset)
+		return Arrival{}, fmt.Errorf("%w: another part of it is being uploaded", ErrOffset)
 	}
 	defer p.release(part)
 	f, err := disk.OpenFile(part, os.O_CREATE|os.O_RDWR, 0o644)
@@ -133,7 +133,7 @@ func (p *Project) Receive(u Upload, offset int64, body io.Reader) (Arrival, erro
 	}
 	have, err := f.Seek(0, io.SeekEnd)
 	if err == nil && have != offset {
-		err = fmt.Errorf("%w: %d bytes are here", ErrOffset, have)
+		err = fmt.Errorf("%w: %d bytes have been received", ErrOffset, have)
 	}
 	if err == nil {
 		var n int64
@@ -143,7 +143,7 @@ func (p *Project) Receive(u Upload, offset int64, body io.Reader) (Arrival, erro
 	if err == nil && have == u.Size {
 		var mark string
 		if mark, err = markOf(f, u.Size); err == nil && mark != u.Mark {
-			err = refuse("the file has changed while it was sent; bring it again")
+			err = refuse("the file changed during the upload; add it again")
 		} else if err == nil {
 			err = f.Sync()
 		}

@@ -95,7 +95,7 @@ func As[T Message](data []byte) (T, error) {
 	if r, ok := m.(Refused); ok {
 		return none, &r
 	}
-	return none, fmt.Errorf("a message of kind %s came where %s was due", m.kind(), none.kind())
+	return none, fmt.Errorf("got a message of kind %s, expected %s", m.kind(), none.kind())
 }
 
 func decodeBody(e envelope) (Message, error) {

@@ -36,14 +36,11 @@ func (d DataPlane) Fits(address, key string) error {
 	case d == BrokerPlane || d == AutoPlane:
 		return nil
 	case address == "" && d == MeshPlane:
-		return errors.New("the ring's data goes between the workers (data plane mesh), and this one does not say where it listens " +
-			"for it; start it with --ring-listen HOST:PORT")
+		return errors.New("the data plane is mesh, but this worker accepts no direct connections; start it with --ring-listen HOST:PORT")
 	case key == "" && d == MeshPlane:
-		return errors.New("the ring's data goes between the workers with TLS (data plane mesh), and this one's server has none; " +
-			"start it without --ring-plain")
+		return errors.New("the data plane is mesh, which requires TLS, but this worker's server has none; start it without --ring-plain")
 	case d == LocalPlane && (address == "" || key != ""):
-		return errors.New("the ring's data goes between the workers of this machine without TLS (data plane local); start this one " +
-			"with --ring-listen 127.0.0.1:0 --ring-plain")
+		return errors.New("the data plane is local, which has no TLS; start this worker with --ring-listen 127.0.0.1:0 --ring-plain")
 	}
 	return nil
 }

@@ -44,7 +44,7 @@ func DecodeRecord(data []byte) (*Record, error) {
 		if json.Unmarshal(data, &by) != nil || by.Version == "" {
 			return nil, err
 		}
-		return nil, fmt.Errorf("build %s has written it: %w", by.Version, err)
+		return nil, fmt.Errorf("written by build %s: %w", by.Version, err)
 	}
 	if r.Spec == nil {
 		return nil, errors.New("it names no job")

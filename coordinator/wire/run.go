@@ -85,21 +85,21 @@ func CheckLanes(lanes int, members []Member) error {
 	seen := make(map[string]bool, len(members))
 	for _, m := range members {
 		if seen[m.ID] {
-			return fmt.Errorf("member %s is there twice", m.ID)
+			return fmt.Errorf("member %s is listed twice", m.ID)
 		}
 		seen[m.ID] = true
 		for _, l := range m.Lanes {
 			if l < 0 || l >= lanes {
-				return fmt.Errorf("member %s carries lane %d of %d", m.ID, l, lanes)
+				return fmt.Errorf("member %s has lane %d of %d", m.ID, l, lanes)
 			}
 			if carrier[l] != "" {
-				return fmt.Errorf("lane %d is carried by %s and by %s", l, carrier[l], m.ID)
+				return fmt.Errorf("lane %d is assigned to both %s and %s", l, carrier[l], m.ID)
 			}
 			carrier[l] = m.ID
 		}
 	}
 	if l := slices.Index(carrier, ""); l >= 0 {
-		return fmt.Errorf("nobody carries lane %d", l)
+		return fmt.Errorf("lane %d is not assigned", l)
 	}
 	return nil
 }

@@ -42,7 +42,7 @@ func (LookAt) kind() string { return "look_at" }
 
 func (m LookAt) validate() error {
 	if m.Spec == nil || !m.Spec.Looks() {
-		return errors.New("spec is missing, or its teacher does not look at the images")
+		return errors.New("spec is missing, or its teacher extracts no features")
 	}
 	return errors.Join(CheckName("run", m.Run), checkText("storage", m.Storage, 4096), checkStep("shard + 1", m.Shard+1))
 }

@@ -58,7 +58,7 @@ func CheckName(what, name string) error {
 		return fmt.Errorf("%s name %.40q has %d bytes; it must have 1 to %d", what, name, len(name), maxName)
 	}
 	if name == "." || name == ".." {
-		return fmt.Errorf("%s name %q means a folder; choose another one", what, name)
+		return fmt.Errorf("%s name %q is a special folder name; choose another one", what, name)
 	}
 	for _, r := range name {
 		letter := r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z'

@@ -41,9 +41,9 @@ type Range struct {
 func (r *Range) Text() string {
 	low, high := 100*r.Low, 100*r.High
 	if r.InSeries {
-		return fmt.Sprintf("expect from %.0f%% on new scenes to %.0f%% on pictures like these", low, high)
+		return fmt.Sprintf("expect from %.0f%% on new scenes to %.0f%% on images like these", low, high)
 	}
-	return fmt.Sprintf("expect %.0f%% to %.0f%% on new pictures like these", low, high)
+	return fmt.Sprintf("expect %.0f%% to %.0f%% on new images like these", low, high)
 }
 
 // CrossValidation has the accuracies of heads on the features of networks that have not learned the labels.

@@ -241,7 +241,7 @@ func (v view) best(scores map[uint64]float32) []Section {
 			if score, scored := scores[p.sum]; scored {
 				t := v.tile(f)
 				t.rank = score
-				c.add("best", "The best matches first", "", t)
+				c.add("best", "Best matches first", "", t)
 			}
 		}
 	}
@@ -263,7 +263,7 @@ func (a *Album) likeness(paths []Path) (map[uint64]float32, error) {
 		}
 	}
 	if len(like) == 0 {
-		return nil, fmt.Errorf("%w: the teacher has not seen that picture", ErrQuery)
+		return nil, fmt.Errorf("%w: the teacher has not processed that image yet", ErrQuery)
 	}
 	scores := map[uint64]float32{}
 	for i, cosine := range sorter.Likeness(seen.features, like) {

@@ -49,7 +49,7 @@ func (v view) findings() map[string][]Section {
 	}
 	for _, f := range v.listing.Files {
 		if p := v.pictures[f.stamp]; p != nil && p.fault != "" {
-			add(ShowOdd, "Cannot be read, and are left out of training", v.tile(f))
+			add(ShowOdd, "Unreadable, and left out of training", v.tile(f))
 		}
 	}
 	for _, found := range v.reviewed.findings {
@@ -61,13 +61,13 @@ func (v view) findings() map[string][]Section {
 		t := v.tile(files[0])
 		switch found.kind {
 		case review.Next:
-			add(board, "These would teach most", t)
+			add(board, "Most useful to label next", t)
 		case review.Label:
 			if t.Guess = found.suggested; slices.Contains(v.listing.Classes, t.Guess) {
-				add(board, "The likeliest mistakes first", t)
+				add(board, "Most likely mistakes first", t)
 			}
 		case review.Outlier:
-			add(board, "Unlike all other pictures", t)
+			add(board, "Unlike all other images", t)
 		case review.Quality:
 			t.Note = found.reason
 			add(board, "Poor quality", t)

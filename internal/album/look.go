@@ -52,7 +52,7 @@ func (l *looker) begin(ctx context.Context) {
 		}
 	})
 	if err != nil {
-		l.config.Logger.Warn("the pictures will be read again the next time", "err", err)
+		l.config.Logger.Warn("the images will be read again next time", "err", err)
 	}
 	teacher, reader := l.teacher.stock.Cached(ctx), l.reader.stock.Cached(ctx)
 	l.mu.Lock()
@@ -242,7 +242,7 @@ func (l *looker) note(f File, p *content) {
 		err = l.ledger.append(f.stamp, value)
 	}
 	if err != nil {
-		l.config.Logger.Warn("the pictures will be read again the next time", "err", err)
+		l.config.Logger.Warn("the images will be read again next time", "err", err)
 		l.ledger.close()
 		l.ledger = nil
 	}

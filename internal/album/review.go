@@ -39,7 +39,7 @@ func (a *Album) reviewLoop(life context.Context) {
 		r, err := a.review(ctx, cancel)
 		if cancel(); err != nil {
 			if ctx.Err() != err {
-				a.config.Logger.Error("review the pictures", "err", err)
+				a.config.Logger.Error("review the images", "err", err)
 			}
 			continue
 		}

@@ -41,7 +41,7 @@ func (l Limit) Check(size int64) error {
 }
 
 func (l Limit) refuse(megabytes string) error {
-	return fmt.Errorf("%w: it has %s MB, and %s may have %d; %s", ErrTooLarge, megabytes, l.Kind, l.Bytes>>20, l.Advice)
+	return fmt.Errorf("%w: it has %s MB, but the limit for %s is %d; %s", ErrTooLarge, megabytes, l.Kind, l.Bytes>>20, l.Advice)
 }
 
 // Read returns all of a file that is said to have size bytes, -1 if that is not known. It takes the file's size in memory, and twice that
@@ -119,7 +119,7 @@ func Growth(packed, unpacked int64) error {
 	if unpacked <= 64<<20 || unpacked <= 1<<30 && unpacked/500 <= packed || unpacked/50 <= packed {
 		return nil
 	}
-	return fmt.Errorf("%w: %d kB of it unpack to %d MB, which pictures do not; unpack it first if that is right",
+	return fmt.Errorf("%w: %d kB of it unpack to %d MB, which is implausible for images; if that is correct, unpack it first",
 		ErrTooLarge, (packed+1023)>>10, unpacked>>20)
 }
 
@@ -131,5 +131,5 @@ func Name(name string) error {
 	if len(name) <= longestName {
 		return nil
 	}
-	return fmt.Errorf("the path %.40q... in it has %d bytes, and a path may have %d; pack it again with fewer folders", name, len(name), longestName)
+	return fmt.Errorf("the path %.40q... in it has %d bytes, but the limit is %d; repack it with fewer nested folders", name, len(name), longestName)
 }

@@ -45,18 +45,18 @@ type Request struct {
 func NewAuthority(name string, now time.Time, life time.Duration) (*Authority, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
-		return nil, fmt.Errorf("make the authority's key: %w", err)
+		return nil, fmt.Errorf("generate the authority's key: %w", err)
 	}
 	t := template(name, now, life)
 	t.IsCA, t.BasicConstraintsValid, t.MaxPathLenZero = true, true, true
 	t.KeyUsage = x509.KeyUsageCertSign | x509.KeyUsageCRLSign
 	der, err := x509.CreateCertificate(rand.Reader, t, t, key.Public(), key)
 	if err != nil {
-		return nil, fmt.Errorf("make the authority's certificate: %w", err)
+		return nil, fmt.Errorf("create the authority's certificate: %w", err)
 	}
 	c, err := x509.ParseCertificate(der)
 	if err != nil {
-		return nil, fmt.Errorf("make the authority's certificate: %w", err)
+		return nil, fmt.Errorf("create the authority's certificate: %w", err)
 	}
 	return &Authority{certificate: c, key: key}, nil
 }
@@ -82,12 +82,12 @@ func LoadAuthority(p Pair) (*Authority, error) {
 	for _, c := range all { // of a bundle, that of the key
 		if public, ok := key.Public().(interface{ Equal(crypto.PublicKey) bool }); ok && public.Equal(c.PublicKey) {
 			if !c.IsCA {
-				return nil, fmt.Errorf("the certificate of %s is not an authority's", c.Subject.CommonName)
+				return nil, fmt.Errorf("the certificate of %s is not a CA certificate", c.Subject.CommonName)
 			}
 			return &Authority{certificate: c, key: key}, nil
 		}
 	}
-	return nil, errors.New("no certificate of the authority belongs to its key")
+	return nil, errors.New("no certificate of the authority matches its key")
 }
 
 // Pair is the authority in PEM.
@@ -105,7 +105,7 @@ func (a *Authority) Issue(r Request, now time.Time) (Pair, error) {
 		r.Life = HostLife
 	}
 	if now.After(a.certificate.NotAfter) {
-		return Pair{}, fmt.Errorf("the authority's certificate has expired on %s", day(a.certificate.NotAfter))
+		return Pair{}, fmt.Errorf("the authority's certificate expired on %s", day(a.certificate.NotAfter))
 	}
 	t := template(r.Name, now, r.Life)
 	if t.NotAfter.After(a.certificate.NotAfter) { // it would be refused from then on in any case
@@ -128,11 +128,11 @@ func (a *Authority) Issue(r Request, now time.Time) (Pair, error) {
 	}
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
-		return Pair{}, fmt.Errorf("make a key for %s: %w", r.Name, err)
+		return Pair{}, fmt.Errorf("generate a key for %s: %w", r.Name, err)
 	}
 	der, err := x509.CreateCertificate(rand.Reader, t, a.certificate, key.Public(), a.key)
 	if err != nil {
-		return Pair{}, fmt.Errorf("make a certificate for %s: %w", r.Name, err)
+		return Pair{}, fmt.Errorf("create a certificate for %s: %w", r.Name, err)
 	}
 	return encode(der, key)
 }
@@ -145,11 +145,11 @@ func checkHost(h string) error {
 	plain := strings.TrimPrefix(h, "*.")
 	for _, label := range strings.Split(plain, ".") {
 		if label == "" || len(label) > 63 {
-			return fmt.Errorf("%q is no host; give a name or an IP address, without a port", h)
+			return fmt.Errorf("%q is not a valid host; give a name or an IP address, without a port", h)
 		}
 		for _, r := range label {
 			if !(r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || r == '-' || r == '_') {
-				return fmt.Errorf("%q is no host: it contains %q; give a name or an IP address, without a port", h, r)
+				return fmt.Errorf("%q is not a valid host: it contains %q; give a name or an IP address, without a port", h, r)
 			}
 		}
 	}

@@ -43,7 +43,7 @@ func Lists(data []byte, authorities []*x509.Certificate) (all []*x509.Revocation
 			signed = signed || l.CheckSignatureFrom(a) == nil
 		}
 		if !signed {
-			return nil, fmt.Errorf("list of revoked certificates %d: none of the authorities in the file has signed it", len(all)+1)
+			return nil, fmt.Errorf("list of revoked certificates %d: it is not signed by any authority in the file", len(all)+1)
 		}
 		all = append(all, l)
 	}
@@ -109,7 +109,7 @@ func (a *Authority) Revoke(bundle []byte, serials []*big.Int, now time.Time) ([]
 	}
 	for _, serial := range serials {
 		if serial.Cmp(a.certificate.SerialNumber) == 0 {
-			return nil, errors.New("this is the authority's own certificate; change the authority in its place")
+			return nil, errors.New("this is the authority's own certificate; replace the authority instead")
 		}
 		known := false
 		for _, e := range next.RevokedCertificateEntries {

@@ -142,7 +142,7 @@ func TestList(t *testing.T) {
 		lists[1].Number.Int64() != 3 {
 		t.Errorf("lists %+v, error %v", lists, err)
 	}
-	if _, err := certificate.Lists(bundle, authorities[:1]); err == nil || !strings.Contains(err.Error(), "none of the authorities") {
+	if _, err := certificate.Lists(bundle, authorities[:1]); err == nil || !strings.Contains(err.Error(), "not signed by any authority") {
 		t.Errorf("a list of a stranger: error %v", err)
 	}
 	if _, err := a.Revoke(pair.Certificate, []*big.Int{authorities[0].SerialNumber}, time.Now()); err == nil {

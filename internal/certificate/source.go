@@ -60,7 +60,7 @@ func Open(f Files, logger *slog.Logger) (*Source, error) {
 		return nil, errors.New("the authority's certificate is missing")
 	}
 	if (f.Certificate == "") != (f.Key == "") {
-		return nil, errors.New("a certificate and its key belong together; one of them is missing")
+		return nil, errors.New("a certificate and its key are both required, but one is missing")
 	}
 	if logger == nil {
 		logger = slog.New(slog.DiscardHandler)
@@ -139,13 +139,13 @@ func (s *Source) use() held {
 		var next held
 		if next, err = s.read(); err == nil {
 			s.current, s.stamps, s.told = next, stamps, ""
-			s.logger.Info("certificates were exchanged", "certificate", s.files.Certificate, "until", day(next.first))
+			s.logger.Info("certificates were reloaded", "certificate", s.files.Certificate, "until", day(next.first))
 			return next
 		}
 	}
 	if err.Error() != s.told {
 		s.told = err.Error()
-		s.logger.Warn("the certificates have changed and cannot be used; those from before stay in use", "err", err)
+		s.logger.Warn("the changed certificates cannot be used; keeping the previous ones", "err", err)
 	}
 	return s.current
 }
@@ -203,7 +203,7 @@ func (s *Source) Routes(hosts ...string) *tls.Config {
 	c.InsecureSkipVerify = true
 	c.VerifyConnection = func(state tls.ConnectionState) error {
 		if len(state.PeerCertificates) == 0 {
-			return errors.New("the other side shows no certificate")
+			return errors.New("the peer presented no certificate")
 		}
 		if err := s.verify(state); err != nil {
 			return err
@@ -227,7 +227,7 @@ func (s *Source) Routes(hosts ...string) *tls.Config {
 			}
 		}
 		if err == nil {
-			err = errors.New("the certificate is for no host that is known here")
+			err = errors.New("the certificate does not match any known host")
 		}
 		return err
 	}
@@ -294,7 +294,7 @@ func (s *Source) Ending(now time.Time) string {
 	end := s.NotAfter()
 	switch left := end.Sub(now); {
 	case left <= 0:
-		return fmt.Sprintf("the certificate has expired on %s: nobody connects with it any more; issue a new one (coordinator certs issue --replace)", day(end))
+		return fmt.Sprintf("the certificate expired on %s and is no longer accepted; issue a new one (coordinator certs issue --replace)", day(end))
 	case left < warnTime:
 		return fmt.Sprintf("the certificate expires on %s, in %s; issue a new one (coordinator certs issue --replace)", day(end),
 			plural.Count(int(left/(24*time.Hour)), "day"))

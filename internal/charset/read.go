@@ -17,7 +17,7 @@ import (
 var ErrEncoding = errors.New("its text cannot be read")
 
 // errNothing is ErrEncoding of a text that makes sense in no encoding.
-var errNothing = fmt.Errorf("%w: it is no UTF-8", ErrEncoding)
+var errNothing = fmt.Errorf("%w: it is not UTF-8", ErrEncoding)
 
 // Text is a text in UTF-8, and what it was taken for.
 type Text struct {
@@ -81,7 +81,7 @@ func guess(data []byte, among []candidate) (Text, error) {
 		if len(could) == 0 {
 			return Text{}, errNothing
 		}
-		return Text{}, fmt.Errorf("%w: it is no UTF-8, and could be %s", ErrEncoding, strings.Join(could, ", "))
+		return Text{}, fmt.Errorf("%w: it is not UTF-8, and could be %s", ErrEncoding, strings.Join(could, ", "))
 	}
 	t := Text{Encoding: found[0].encoding}
 	var at int
@@ -114,7 +114,7 @@ func between(r rune) bool { return strings.ContainsRune(",;\t\r\n\"", r) }
 // Check refuses a name that is none of an encoding.
 func Check(encoding string) error {
 	if _, err := find(encoding); err != nil {
-		return fmt.Errorf("there is no encoding %q; the names are those of web pages, as windows-1250, windows-1251, shift_jis, gbk", encoding)
+		return fmt.Errorf("unknown encoding %q; use a web encoding name such as windows-1250, windows-1251, shift_jis or gbk", encoding)
 	}
 	return nil
 }
@@ -141,7 +141,7 @@ func decode(data []byte, name string) ([]byte, error) {
 		return nil, fmt.Errorf("%w: it is not in %s: %w", ErrEncoding, name, err)
 	}
 	if i := bytes.IndexFunc(out, undefined); i >= 0 {
-		return nil, fmt.Errorf("%w: line %d has bytes that mean nothing in %s", ErrEncoding, 1+bytes.Count(out[:i], []byte("\n")), name)
+		return nil, fmt.Errorf("%w: line %d has bytes that are invalid in %s", ErrEncoding, 1+bytes.Count(out[:i], []byte("\n")), name)
 	}
 	return Unmark(out), nil
 }

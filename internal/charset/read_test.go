@@ -109,7 +109,7 @@ func TestRead(t *testing.T) {
 		}
 	}
 	for _, tt := range [][3]string{
-		{"ch\x8fvre", "", "no UTF-8"}, {"a\nb\x81", "windows-1250", "line 2 has bytes that mean nothing"}, {"a", "latin9000", `no encoding "latin9000"`},
+		{"ch\x8fvre", "", "not UTF-8"}, {"a\nb\x81", "windows-1250", "line 2 has bytes that are invalid"}, {"a", "latin9000", `unknown encoding "latin9000"`},
 	} {
 		if got, err := charset.Read([]byte(tt[0]), tt[1]); err == nil || !strings.Contains(err.Error(), tt[2]) {
 			t.Errorf("%q: %+v, %v", tt[0], got, err)

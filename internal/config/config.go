@@ -93,13 +93,13 @@ func expects(f *pflag.Flag) string {
 	case "bool":
 		return "true or false"
 	case "int", "int32", "int64":
-		return "a whole number"
+		return "an integer"
 	case "uint", "uint32", "uint64":
-		return "a whole number of 0 or more"
+		return "an integer of 0 or more"
 	case "float32", "float64":
 		return "a number"
 	case "duration":
-		return "a duration, as in 500ms, 10s or 2m"
+		return "a duration, such as 500ms, 10s or 2m"
 	}
 	if c, ok := f.Value.(*choice); ok {
 		return "one of " + strings.Join(c.known, ", ")

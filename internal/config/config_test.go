@@ -183,11 +183,11 @@ func TestFaults(t *testing.T) {
 	}{
 		{
 			name: "variable", env: map[string]string{"PUPIL_WORKERS": "many"}, args: []string{"run"},
-			want: `PUPIL_WORKERS: is "many"; give a whole number for --workers`,
+			want: `PUPIL_WORKERS: is "many"; give an integer for --workers`,
 		},
 		{
 			name: "file", yaml: "run: {wait: soon}", args: []string{"run"},
-			want: `program.yaml: run.wait: is "soon"; give a duration, as in 500ms, 10s or 2m for --wait`,
+			want: `program.yaml: run.wait: is "soon"; give a duration, such as 500ms, 10s or 2m for --wait`,
 		},
 		{
 			name: "all at once", env: map[string]string{"PUPIL_SHARE": "half"}, yaml: "wrokers: 4\ndetach: maybe",
@@ -215,8 +215,8 @@ func TestFaults(t *testing.T) {
 		},
 		{
 			name: "keys below a flag", yaml: "workers: {a: 1}", args: []string{"run"},
-			want: "program.yaml: workers.a: unknown key; workers is a flag and has no keys below it\n" +
-				"program.yaml: workers: has keys below it; give a single value",
+			want: "program.yaml: workers.a: unknown key; workers is a flag and has no nested keys\n" +
+				"program.yaml: workers: has nested keys; give a single value",
 		},
 		{
 			name: "value for a subcommand", yaml: "run: 4", args: []string{"run"},
@@ -228,15 +228,15 @@ func TestFaults(t *testing.T) {
 		},
 		{
 			name: "list for one value", yaml: "workers: [1, 2]", args: []string{"run"},
-			want: "program.yaml: workers: is a list; give a whole number",
+			want: "program.yaml: workers: is a list; give an integer",
 		},
 		{
 			name: "key in a list", yaml: "classes:\n  - cat\n  - file: ///data", args: []string{"run"},
-			want: "program.yaml: classes: its value number 2 is no text; put it in quotes, as text with a colon and a space after it needs them",
+			want: "program.yaml: classes: value number 2 is not a string; put it in quotes if it contains a colon followed by a space",
 		},
 		{
 			name: "nothing in a list", yaml: "classes: [cat, ~]", args: []string{"run"},
-			want: "program.yaml: classes: its value number 2 is no text; put it in quotes, as text with a colon and a space after it needs them",
+			want: "program.yaml: classes: value number 2 is not a string; put it in quotes if it contains a colon followed by a space",
 		},
 		{
 			name: "word", yaml: "log-level: warning", args: []string{"run"},
@@ -244,7 +244,7 @@ func TestFaults(t *testing.T) {
 		},
 		{
 			name: "file in file", yaml: "config: other.yaml", args: []string{"run"},
-			want: "program.yaml: config: a file cannot name another; give --config on the command line",
+			want: "program.yaml: config: a config file cannot include another; give --config on the command line",
 		},
 		{
 			name: "missing file", args: []string{"run", "--config", "/nowhere/c.yaml"},

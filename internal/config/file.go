@@ -103,7 +103,7 @@ func (f *file) values(key string, text bool) (values []string, list bool, err er
 		for i, item := range v {
 			switch item.(type) {
 			case nil, []any, map[string]any, map[any]any:
-				return nil, false, fmt.Errorf("%s: its value number %d is no text; put it in quotes, as text with a colon and a space after it needs them", f.place(key), i+1)
+				return nil, false, fmt.Errorf("%s: value number %d is not a string; put it in quotes if it contains a colon followed by a space", f.place(key), i+1)
 			}
 		}
 		if text && known {
@@ -111,7 +111,7 @@ func (f *file) values(key string, text bool) (values []string, list bool, err er
 		}
 		return f.tree.GetStringSlice(key), true, nil
 	case map[string]any:
-		return nil, false, fmt.Errorf("%s: has keys below it; give a single value", f.place(key))
+		return nil, false, fmt.Errorf("%s: has nested keys; give a single value", f.place(key))
 	default:
 		if known && len(written) == 1 && (text || whole(written[0])) {
 			return []string{decimal(written[0], text)}, false, nil
@@ -142,12 +142,12 @@ func (f *file) check(root *cobra.Command, key string) error {
 		at, rest = next, rest[1:]
 	}
 	if rest[0] == flagConfig && len(rest) == 1 {
-		return fmt.Errorf("%s: a file cannot name another; give --%s on the command line", f.place(key), flagConfig)
+		return fmt.Errorf("%s: a config file cannot include another; give --%s on the command line", f.place(key), flagConfig)
 	}
 	flags := flagsBelow(at)
 	if slices.Contains(flags, rest[0]) {
 		if len(rest) > 1 {
-			return fmt.Errorf("%s: unknown key; %s is a flag and has no keys below it", f.place(key), rest[0])
+			return fmt.Errorf("%s: unknown key; %s is a flag and has no nested keys", f.place(key), rest[0])
 		}
 		return nil
 	}

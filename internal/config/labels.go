@@ -28,7 +28,7 @@ func (l *Labels) Columns() (c struct{ Image, Label, Encoding string }, err error
 	if n := len(l.columns); n == 2 {
 		c.Image, c.Label = l.columns[0], l.columns[1]
 	} else if n != 0 {
-		return c, Usagef("--label-columns has %s; give two, as in image,label", plural.Count(n, "name"))
+		return c, Usagef("--label-columns has %s; give two, such as image,label", plural.Count(n, "name"))
 	}
 	if c.Encoding = l.encoding; l.encoding != "" {
 		if err := charset.Check(l.encoding); err != nil {

@@ -14,7 +14,7 @@ func manCommand(root *cobra.Command) *cobra.Command {
 		Use:    "man FOLDER",
 		Short:  "Write man pages to a folder",
 		Hidden: true,
-		Args:   Args(1, "the folder"),
+		Args:   Args(1, "a folder"),
 		RunE: func(_ *cobra.Command, args []string) error {
 			for _, c := range root.Commands() {
 				if c.Name() == "completion" { // for shells, not for people
@@ -25,7 +25,7 @@ func manCommand(root *cobra.Command) *cobra.Command {
 				return err
 			}
 			if err := doc.GenManTree(root, &doc.GenManHeader{Section: "1", Source: "Pupil", Manual: "Pupil"}, args[0]); err != nil {
-				return fmt.Errorf("write manual pages into %s: %w", args[0], err)
+				return fmt.Errorf("write man pages to %s: %w", args[0], err)
 			}
 			return nil
 		},

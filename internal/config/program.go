@@ -44,7 +44,7 @@ func Usagef(format string, args ...any) error { return usageError{fmt.Errorf(for
 // exitError is the end of another program that has said itself what is wrong.
 type exitError int
 
-func (e exitError) Error() string { return fmt.Sprintf("ended with exit code %d", int(e)) }
+func (e exitError) Error() string { return fmt.Sprintf("exited with code %d", int(e)) }
 
 // Exit ends a program with an exit code and without a message.
 func Exit(code int) error { return exitError(code) }

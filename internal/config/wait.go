@@ -21,7 +21,7 @@ func Await(ctx context.Context, file string, logger *slog.Logger) {
 			return
 		}
 		if !said {
-			logger.Warn("waiting for a file that another program makes when it starts", "file", file, "for", Patience)
+			logger.Warn("waiting for a file that another program creates when it starts", "file", file, "for", Patience)
 		}
 		select {
 		case <-time.After(often):

@@ -168,7 +168,7 @@ func (b *Batch) place() (int, error) {
 func (b *Batch) restore(placed int) error {
 	for _, d := range b.drafts[:placed] {
 		if err := Remove(d.path); err != nil {
-			return fmt.Errorf("%w; what was there before is beside it, as NAME.old-XXXX", err)
+			return fmt.Errorf("%w; the previous version is next to it, as NAME.old-XXXX", err)
 		}
 	}
 	var failed error

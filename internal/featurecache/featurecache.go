@@ -77,7 +77,7 @@ func (c *Cache) Warning() string {
 	if c == nil || !c.failed.Load() {
 		return ""
 	}
-	return fmt.Sprintf("the feature cache in %s is not writable, full or too small, so the next command computes again; %s moves it, and %s sets its size (0: off)",
+	return fmt.Sprintf("the feature cache in %s is read-only, full or too small, so features will be computed again; set %s to move it, or %s to resize it (0: off)",
 		c.folder, FolderVariable, SizeVariable)
 }
 

@@ -20,7 +20,7 @@ import (
 )
 
 // ErrPicture says that the program cannot read one picture. Test for it with errors.Is.
-var ErrPicture = errors.New("the picture cannot be converted")
+var ErrPicture = errors.New("the image cannot be converted")
 
 // slowest is the longest that a program may take for one picture: those of phones take a second.
 const slowest = 2 * time.Minute
@@ -98,7 +98,7 @@ func Convert(ctx context.Context, data []byte) (_ []byte, err error) {
 		args, output, most = c.png, asPNG, augment.MaxPixels
 	}
 	if p.width*p.height > uint64(most) {
-		return nil, fmt.Errorf("%w: %w: %d x %d pixels; at most %d million are taken: make it smaller",
+		return nil, fmt.Errorf("%w: %w: %d x %d pixels; the limit is %d million: make it smaller",
 			ErrPicture, augment.ErrTooLarge, p.width, p.height, most/1_000_000)
 	}
 	folder, err := os.MkdirTemp("", "pupil-heif-")
@@ -137,7 +137,7 @@ func result(folder, output string) ([]byte, error) {
 		data, err = os.ReadFile(filepath.Join(folder, "out-1"+filepath.Ext(output)))
 	}
 	if err == nil && !bytes.HasPrefix(data, []byte(map[string]string{asJPEG: "\xff\xd8", asPNG: pngMagic}[output])) {
-		err = errors.New("it wrote no picture")
+		err = errors.New("it produced no image")
 	}
 	return data, err
 }

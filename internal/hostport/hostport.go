@@ -13,7 +13,7 @@ const maxLength = 253 + len("[]:65535")
 // Check says whether an address is one that others can connect to: a host, which is not "any", and a port from 1 on.
 func Check(address string) error {
 	if len(address) > maxLength {
-		return fmt.Errorf("address %.40q... has %d bytes; at most %d make sense", address, len(address), maxLength)
+		return fmt.Errorf("address %.40q... has %d bytes; the limit is %d", address, len(address), maxLength)
 	}
 	host, port, err := net.SplitHostPort(address)
 	if err != nil {
@@ -23,7 +23,7 @@ func Check(address string) error {
 		return fmt.Errorf("address %q: the port must be 1 to 65535", address)
 	}
 	if Any(host) {
-		return fmt.Errorf("address %q names no machine that others could connect to", address)
+		return fmt.Errorf("address %q is not a specific host that others can connect to", address)
 	}
 	return nil
 }
@@ -35,7 +35,7 @@ func CheckListen(address string) error {
 		_, err = strconv.ParseUint(port, 10, 16)
 	}
 	if err != nil {
-		return fmt.Errorf("address %q to listen on is not HOST:PORT, with port 0 for one that is free", address)
+		return fmt.Errorf("listen address %q is not HOST:PORT (port 0 picks a free port)", address)
 	}
 	return nil
 }

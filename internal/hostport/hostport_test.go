@@ -12,8 +12,8 @@ func TestCheck(t *testing.T) {
 	for address, want := range map[string]string{
 		"10.0.0.1:4223": "", "worker-0.pupil:65535": "", "[::1]:1": "",
 		"": "not HOST:PORT", "host": "not HOST:PORT", "::1:1": "not HOST:PORT", "host:0": "1 to 65535", "host:x": "1 to 65535",
-		"host:65536": "1 to 65535", ":1": "names no machine", "0.0.0.0:1": "names no machine", "[::]:1": "names no machine",
-		strings.Repeat("h", 300) + ":1": "at most",
+		"host:65536": "1 to 65535", ":1": "is not a specific host", "0.0.0.0:1": "is not a specific host", "[::]:1": "is not a specific host",
+		strings.Repeat("h", 300) + ":1": "the limit is",
 	} {
 		err := hostport.Check(address)
 		if (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
@@ -40,5 +40,5 @@ func TestLoopback(t *testing.T) {
 
 func Example() {
 	fmt.Println(hostport.Check("0.0.0.0:4223"))
-	// Output: address "0.0.0.0:4223" names no machine that others could connect to
+	// Output: address "0.0.0.0:4223" is not a specific host that others can connect to
 }

@@ -82,7 +82,7 @@ func token(file string) (string, error) {
 		from, text = file, strings.TrimSpace(string(data))
 	}
 	if strings.ContainsFunc(text, func(r rune) bool { return r <= ' ' || r > '~' }) {
-		return "", fmt.Errorf("%s does not hold a token: it has spaces or other characters that none has", from)
+		return "", fmt.Errorf("%s is not a valid token: it contains spaces or other invalid characters", from)
 	}
 	return text, nil
 }

@@ -61,9 +61,9 @@ func (s *Snapshot) describe(ctx context.Context, file string, timeout time.Durat
 	}
 	switch {
 	case h.Get("X-Repo-Commit") != s.commit:
-		return metadata{}, s.client.notAHub("the commit that was asked for")
+		return metadata{}, s.client.notAHub("the requested commit")
 	case !etagForm.MatchString(m.etag), !hashForm.MatchString(m.etag) && m.size < 0:
-		return metadata{}, s.client.notAHub("a hash to check the file by")
+		return metadata{}, s.client.notAHub("a hash to verify the file with")
 	}
 	return m, nil
 }
@@ -75,7 +75,7 @@ func (s *Snapshot) fetch(ctx context.Context, file string) (sha256 string, err e
 		return "", err
 	}
 	if m.size > maxFile {
-		return "", fmt.Errorf("it has %d bytes, and no model's file may have more than %d", m.size, int64(maxFile))
+		return "", fmt.Errorf("it has %d bytes, but the limit for a model file is %d", m.size, int64(maxFile))
 	}
 	blob, pointer := s.cache.blob(m.etag), s.cache.pointer(s.commit, file)
 	unlock, err := s.lock(ctx, m)
@@ -101,7 +101,7 @@ func (s *Snapshot) fetch(ctx context.Context, file string) (sha256 string, err e
 }
 
 func unwritable(err error) error {
-	return fmt.Errorf("the cache cannot be written: %w; HF_HOME or HF_HUB_CACHE can name another folder", err)
+	return fmt.Errorf("the cache cannot be written: %w; set HF_HOME or HF_HUB_CACHE to use another folder", err)
 }
 
 // download makes a blob. It resumes what an earlier attempt has left, and starts over once if the hash is wrong.
@@ -127,7 +127,7 @@ func (s *Snapshot) download(ctx context.Context, file string, m metadata) (v ver
 			return v, unwritable(err)
 		}
 	}
-	return v, fmt.Errorf("the download was thrown away: %w; a proxy or mirror may have changed it", err)
+	return v, fmt.Errorf("the download was discarded: %w; a proxy or mirror may have changed it", err)
 }
 
 // complete downloads what a partial file lacks.
@@ -170,7 +170,7 @@ func (t *transfer) attempt(ctx context.Context) error {
 	c := t.client
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	stalled := time.AfterFunc(c.Stall, func() { cancel(fmt.Errorf("nothing came for %v", c.Stall)) })
+	stalled := time.AfterFunc(c.Stall, func() { cancel(fmt.Errorf("no data for %v", c.Stall)) })
 	defer stalled.Stop()
 	response, err := c.send(ctx, http.MethodGet, t.address(t.file), t.have)
 	if err != nil {

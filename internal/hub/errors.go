@@ -24,7 +24,7 @@ var (
 	ErrOffline     = errors.New("offline")
 	ErrUnreachable = errors.New("hub unreachable")
 	ErrDamaged     = errors.New("wrong hash")
-	ErrReadOnly    = errors.New("a model of the Hugging Face hub is read-only")
+	ErrReadOnly    = errors.New("models on the Hugging Face hub are read-only")
 )
 
 // Unknown reports whether an error leaves open that a model exists: the hub denies it, or could not be asked.
@@ -67,7 +67,7 @@ func (c *Client) refusal(r *http.Response, ref hubref.Ref, file string) error {
 		if c.Token != "" {
 			next = "with the account of your token, which must be allowed to read gated models"
 		}
-		return failure(ErrGated, "the model is gated: ask for access at %s://%s/%s, %s", c.Endpoint.Scheme, host, ref.Repo, next)
+		return failure(ErrGated, "the model is gated: request access at %s://%s/%s, %s", c.Endpoint.Scheme, host, ref.Repo, next)
 	case code == "RevisionNotFound", code == "" && status == http.StatusNotFound && file == "" && ref.Revision != "":
 		return failure(ErrNoRevision, "%s has no branch, tag or commit %q of this model", host, branch(ref))
 	case code == "EntryNotFound", code == "" && status == http.StatusNotFound && file != "":
@@ -83,7 +83,7 @@ func (c *Client) refusal(r *http.Response, ref hubref.Ref, file string) error {
 	case status == http.StatusUnauthorized, status == http.StatusForbidden:
 		return failure(ErrToken, "%s refuses the file (%s); set HF_TOKEN to a token that may read it", r.Request.URL.Host, said)
 	}
-	e := failure(ErrUnreachable, "%s answered %s; try again later, or name a mirror in HF_ENDPOINT", r.Request.URL.Host, said)
+	e := failure(ErrUnreachable, "%s answered %s; try again later, or set HF_ENDPOINT to a mirror", r.Request.URL.Host, said)
 	e.retry = status >= http.StatusInternalServerError || status == http.StatusRequestTimeout
 	return e
 }

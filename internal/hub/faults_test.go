@@ -135,7 +135,7 @@ func TestStall(t *testing.T) {
 	w.Inject(first(always, "/blobs/", func(rw http.ResponseWriter, r *http.Request, next http.Handler) {
 		cutAfter(map[string]int{"": 10}[r.Header.Get("Range")], hang)(rw, r, next)
 	}))
-	want(t, w.fetch(repo), storage.ErrUnavailable, "nothing came for 20ms")
+	want(t, w.fetch(repo), storage.ErrUnavailable, "no data for 20ms")
 	w.client.Stall = time.Minute
 	w.Inject(nil)
 	w.mustFetch()
@@ -148,7 +148,7 @@ func TestFailures(t *testing.T) {
 		says     string
 		requests int // 0: any number
 	}{
-		"wrong hash": {first(always, "/blobs/", garble), hub.ErrDamaged, "thrown away", 0},
+		"wrong hash": {first(always, "/blobs/", garble), hub.ErrDamaged, "discarded", 0},
 		"never further": {first(always, "/blobs/", func(w http.ResponseWriter, r *http.Request, next http.Handler) {
 			r.Header.Del("Range")
 			cutAfter(9, nil)(w, r, next)

@@ -257,7 +257,7 @@ func TestHubHangs(t *testing.T) {
 	w.client.Brief = time.Hour
 	w.mustFetch()
 	w.client.Timeout = time.Millisecond
-	want(t, w.fetch("acme/other"), hub.ErrUnreachable, "no answer for 1ms")
+	want(t, w.fetch("acme/other"), hub.ErrUnreachable, "no response for 1ms")
 }
 
 func TestOffline(t *testing.T) {

@@ -34,7 +34,7 @@ func (s *Snapshot) lock(ctx context.Context, m metadata) (unlock func(), err err
 			s.report(m, size, m.size)
 		}
 		if time.Since(since) > patience {
-			return nil, fmt.Errorf("another process holds %s and has downloaded nothing for %v; end it, and try again", path, patience)
+			return nil, fmt.Errorf("another process holds %s and has downloaded nothing for %v; stop it, and try again", path, patience)
 		}
 		if err := sleep.For(ctx, s.client.Pause/10); err != nil {
 			return nil, err

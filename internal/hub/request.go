@@ -76,7 +76,7 @@ func (c *Client) unreachable(ctx context.Context, err error) error {
 	if cause := context.Cause(ctx); cause != nil {
 		err = cause
 	}
-	e := failure(ErrUnreachable, "%s cannot be reached (%.200s); check the network and HTTPS_PROXY, or name a mirror in HF_ENDPOINT",
+	e := failure(ErrUnreachable, "%s cannot be reached (%.200s); check the network and HTTPS_PROXY, or set HF_ENDPOINT to a mirror",
 		plain.Text(host), plain.Text(err.Error()))
 	_, noAddress := errors.AsType[*net.DNSError](err)
 	_, untrusted := errors.AsType[*tls.CertificateVerificationError](err)
@@ -86,7 +86,7 @@ func (c *Client) unreachable(ctx context.Context, err error) error {
 
 // within bounds a request.
 func within(ctx context.Context, d time.Duration) (context.Context, context.CancelFunc) {
-	return context.WithTimeoutCause(ctx, d, fmt.Errorf("no answer for %v", d))
+	return context.WithTimeoutCause(ctx, d, fmt.Errorf("no response for %v", d))
 }
 
 // retry repeats an attempt while that can help, until n in a row have failed without getting further.

@@ -103,7 +103,7 @@ func (c *Client) list(ctx context.Context, ref hubref.Ref, timeout time.Duration
 }
 
 func (c *Client) notAHub(missing string) error {
-	e := failure(ErrUnreachable, "the answer of %s lacks %s; check HF_ENDPOINT, and that no proxy or login page answers instead", c.Endpoint.Host, missing)
+	e := failure(ErrUnreachable, "the response from %s lacks %s; check HF_ENDPOINT, and that no proxy or login page is answering instead", c.Endpoint.Host, missing)
 	e.retry = false
 	return e
 }

@@ -94,11 +94,11 @@ func jsonValues(text []byte) values {
 			_, err = d.Token()
 		}
 		if err == nil && d.InputOffset() < int64(len(text)) {
-			err = errors.New("more follows its end")
+			err = errors.New("there is extra data after its end")
 		}
 		if err != nil {
 			rest := bytes.TrimSpace(text[d.InputOffset():])
-			yield(nil, fmt.Errorf("its JSON is broken or cut off from line %d on: %w", 1+bytes.Count(text[:len(text)-len(rest)], []byte("\n")), err))
+			yield(nil, fmt.Errorf("its JSON is broken or truncated at line %d: %w", 1+bytes.Count(text[:len(text)-len(rest)], []byte("\n")), err))
 		}
 	}
 }
@@ -120,7 +120,7 @@ func decodeXML(text []byte) (any, error) {
 	for len(open) < deepest {
 		token, err := d.Token()
 		if err != nil {
-			return nil, fmt.Errorf("its XML is broken or cut off: %w", err)
+			return nil, fmt.Errorf("its XML is broken or truncated: %w", err)
 		}
 		switch token := token.(type) {
 		case xml.StartElement:

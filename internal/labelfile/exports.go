@@ -126,7 +126,7 @@ func readDocuments(all values, pictures *Index, c Columns) (*reading, error) {
 	return readSheet(rows, pictures, c)
 }
 
-var errNumber = errors.New("a class has a number that its list of names lacks")
+var errNumber = errors.New("a class index is missing from its list of names")
 
 func (x export) read(all values, pictures *Index) *reading {
 	return &reading{index: pictures, format: x.tool, sure: true, entries: func(yield func(entry, error) bool) {

@@ -187,5 +187,5 @@ func (x *Index) unrelated(name string) error {
 	if name == "" || len(x.pictures) == 0 {
 		return ErrUnrelated
 	}
-	return fmt.Errorf("%w: it has names such as %.200q, and the files such as %q", ErrUnrelated, name, x.pictures[0])
+	return fmt.Errorf("%w: it has names such as %.200q, but the files have names such as %q", ErrUnrelated, name, x.pictures[0])
 }

@@ -97,7 +97,7 @@ func TestFormats(t *testing.T) {
 func TestCutOff(t *testing.T) {
 	for _, name := range []string{"Label Studio", "Hugging Face", "CVAT*", "FiftyOne", "Create ML"} {
 		text := strings.TrimSpace(formats[name])
-		if got, err := read(text[:len(text)-1], pictures); err == nil || !strings.Contains(err.Error(), "cut off") {
+		if got, err := read(text[:len(text)-1], pictures); err == nil || !strings.Contains(err.Error(), "truncated") {
 			t.Errorf("%s: %+v, %v", name, got, err)
 		}
 	}

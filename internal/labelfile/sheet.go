@@ -327,7 +327,7 @@ func (s *sheet) findClasses(wanted string, r *reading) (classesOf, error) {
 	})
 	switch vague := s.named(vagueNames); {
 	case len(others) == 0:
-		return nil, fmt.Errorf("%w of labels: it lists images, and no classes", ErrNoTable)
+		return nil, fmt.Errorf("%w of labels: it lists images, but no classes", ErrNoTable)
 	case len(others) == 1:
 		return take(others[0], false)
 	case vague >= 0 && (s.columns[vague].repeats() || len(repeating) == 0):
@@ -338,7 +338,7 @@ func (s *sheet) findClasses(wanted string, r *reading) (classesOf, error) {
 	case len(repeating) == 1 && (s.columns[repeating[0]].numbers == 0 || quantities.MatchString(fold(cell(s.header, repeating[0])))):
 		return take(repeating[0], false)
 	}
-	return nil, fmt.Errorf("its columns are %q, and none is called label or class; name those of the images and the classes with --label-columns %s,COLUMN",
+	return nil, fmt.Errorf("its columns are %q, and none is called label or class; choose the image and class columns with --label-columns %s,COLUMN",
 		shown(names), cmp.Or(cell(s.header, s.image), strconv.Itoa(s.image+1)))
 }
 

@@ -39,7 +39,7 @@ type Table struct {
 var ErrUnrelated = errors.New("it names none of the images")
 
 // ErrNoTable says that a file is empty, binary or broken. Test for it with errors.Is.
-var ErrNoTable = errors.New("it is no table")
+var ErrNoTable = errors.New("it is not a table")
 
 // entry is what a file says about one picture.
 type entry struct {
@@ -113,7 +113,7 @@ func (r *reading) table() (*Table, error) {
 		i, length := r.index.match(e.name, e.split)
 		switch {
 		case i == several:
-			return nil, fmt.Errorf("it names %q, and there are several images of that name: write their folders, too", e.name)
+			return nil, fmt.Errorf("it names %q, but several images have that name: include their folders", e.name)
 		case i < 0 || length < matched[i]:
 			t.Missing++
 			continue

@@ -13,7 +13,7 @@ import (
 )
 
 // ErrTask says that labels are those of another task than classification. Test for it with errors.Is.
-var ErrTask = errors.New("but Pupil learns one class for each whole picture")
+var ErrTask = errors.New("but Pupil learns one class per image")
 
 // ErrBoxes is the ErrTask of object detection and segmentation.
 var ErrBoxes = fmt.Errorf("it has boxes or outlines of objects, %w, so crop the objects into a folder for each class", ErrTask)
@@ -44,7 +44,7 @@ func (t *Table) checkTask(column string, pictures []string) error {
 			classes[0], classes[len(classes)-1], ErrTask)
 	}
 	if len(classes) > 0 && !slices.ContainsFunc(classes, func(c string) bool { return splitWords[strings.ToLower(c)] == "" }) {
-		return fmt.Errorf("it has splits (%s), and no classes", strings.Join(classes, ", "))
+		return fmt.Errorf("it has splits (%s), but no classes", strings.Join(classes, ", "))
 	}
 	example, tags := "", combinations(classes, column)
 	for i, class := range t.Classes {
@@ -61,8 +61,8 @@ func (t *Table) checkTask(column string, pictures []string) error {
 		i := slices.Min(slices.Collect(maps.Keys(t.Tags)))
 		example = fmt.Sprintf("%s has %s", pictures[i], Quoted(t.Tags[i]))
 	}
-	return fmt.Errorf("it gives %s several tags (%s), %w, so keep one tag for each picture or train a student for each tag",
-		plural.Count(len(t.Tags), "picture"), example, ErrTask)
+	return fmt.Errorf("it gives %s several tags (%s), %w, so keep one tag for each image or train a student for each tag",
+		plural.Count(len(t.Tags), "image"), example, ErrTask)
 }
 
 // Quoted lists the tags of a picture for people.

@@ -55,7 +55,7 @@ func parse(data []byte) (rows, error) {
 		data = bytes.ReplaceAll(data, []byte{0}, nil) // which pads cells of a fixed width
 	}
 	if bytes.IndexByte(data, 0) >= 0 {
-		return nil, fmt.Errorf(`%w, and no text; a spreadsheet saves one as "CSV UTF-8"`, ErrNoTable)
+		return nil, fmt.Errorf(`%w, and not text; in a spreadsheet, save it as "CSV UTF-8"`, ErrNoTable)
 	}
 	if bytes.Count(data, []byte("\r")) > bytes.Count(data, []byte("\r\n")) { // lines of old Macs
 		data = bytes.ReplaceAll(data, []byte("\r"), []byte("\n"))

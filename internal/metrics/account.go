@@ -36,7 +36,7 @@ func newAccount(clock func() time.Time) *account {
 	return &account{
 		clock: clock, use: Wait, since: clock(), spent: map[Use]float64{},
 		desc: family("pupil_worker_time_seconds_total",
-			"Time of the worker by use. Goodput is the share of compute in the sum over all uses.", "use"),
+			"The worker's time by use. Goodput is compute divided by the sum of all uses.", "use"),
 	}
 }
 

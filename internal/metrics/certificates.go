@@ -12,7 +12,7 @@ import (
 // new ones show at once.
 func Certificates(files map[string]string) prometheus.Collector {
 	return certificates{files, family("pupil_certificate_expiry_timestamp_seconds",
-		"When the first certificate of a file ends, in Unix time.", "file")}
+		"When the first certificate in a file expires, in Unix time.", "file")}
 }
 
 type certificates struct {

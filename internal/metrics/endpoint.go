@@ -38,7 +38,7 @@ const minToken = 16
 func (e Endpoint) Validate() error {
 	host, _, err := net.SplitHostPort(e.Listen)
 	if err != nil {
-		return fmt.Errorf("metrics are to be served on %q; write it as host:port", e.Listen)
+		return fmt.Errorf("the metrics address is %q; use host:port", e.Listen)
 	}
 	if e.TokenFile != "" {
 		_, err := e.token()
@@ -46,8 +46,8 @@ func (e Endpoint) Validate() error {
 	}
 	ip := net.ParseIP(host)
 	if host != "localhost" && (ip == nil || !ip.IsLoopback()) && !e.Insecure {
-		return fmt.Errorf("metrics would be served on %s to everybody who reaches it; give --metrics-token-file with a token of "+
-			"their own, or say --metrics-insecure on a network that you trust", e.Listen)
+		return fmt.Errorf("metrics on %s would be open to anyone who can reach it; set a separate token with --metrics-token-file, "+
+			"or pass --metrics-insecure on a trusted network", e.Listen)
 	}
 	return nil
 }
@@ -59,7 +59,7 @@ func (e Endpoint) token() (string, error) {
 	}
 	token := strings.TrimSpace(string(charset.Unmark(data)))
 	if len(token) < minToken {
-		return "", fmt.Errorf("the token for metrics in %s has %d characters; openssl rand -hex 32 makes a good one", e.TokenFile, len(token))
+		return "", fmt.Errorf("the token for metrics in %s has %d characters; generate a longer one with openssl rand -hex 32", e.TokenFile, len(token))
 	}
 	return token, nil
 }

@@ -62,17 +62,17 @@ type Ring struct {
 
 // The gauges of the run that a worker carries. All its workers have the same values.
 var runGauges = []struct{ name, help string }{
-	{"step", "Committed steps of the run, as this worker knows."},
+	{"step", "Committed steps of the run, as known to this worker."},
 	{"steps", "Steps of the whole job."},
 	{"epoch", "Epoch of the newest step, from 0."},
 	{"loss", "Loss of the global batch."},
-	{"mutual_information_nats", "Mutual information of teacher and student, of a feature group on average."},
+	{"mutual_information_nats", "Mutual information of teacher and student, averaged over the feature groups."},
 	{"learning_rate", "Learning rate of the newest step."},
 	{"gradient_norm", "Norm of all gradients, before it is clipped."},
 	{"used_classes", "Classes, or features of a group, that the student uses."},
 	{"accuracy_ratio", "Share of the global batch whose label is the student's most likely class; 0 without labels."},
-	{"unsaved_steps", "Steps since the newest checkpoint; told by rank 0."},
-	{"checkpoint_timestamp_seconds", "When the newest checkpoint was whole, in Unix time; told by the worker that has written it."},
+	{"unsaved_steps", "Steps since the newest checkpoint; reported by rank 0."},
+	{"checkpoint_timestamp_seconds", "When the newest checkpoint was completed, in Unix time; reported by the worker that wrote it."},
 }
 
 // NewWorker returns the metrics of a worker that computes with the kernels of a name.
@@ -93,27 +93,26 @@ func NewWorker(kernel string) *Worker {
 		Registry:    NewRegistry("worker", kernel),
 		time:        newAccount(time.Now),
 		steps:       counter("steps_total", "Committed steps that this worker took part in."),
-		samples:     counter("samples_total", "Images that this worker's lanes were fed in committed steps."),
-		saturated:   counter("saturated_values_total", "Values of gradients that left the fixed-point range, on all workers."),
-		replaced:    counter("replaced_samples_total", "Broken images that others stood in for, on all workers."),
-		checkpoints: counter("checkpoints_total", "Checkpoints that this worker has made whole."),
-		sent:        counter("ring_sent_bytes_total", "Bytes of all-reduce messages that were sent, with headers."),
-		received:    counter("ring_received_bytes_total", "Bytes of all-reduce messages that came, with headers."),
-		lost:        counter("interruptions_total", "Generations that broke off before their end on this worker."),
-		trouble: counters("ring_repeats_total", "Messages of the all-reduce beside the plan: asked (for what did not come), "+
-			"resent, duplicate, corrupt, stale, dropped.", "kind"),
+		samples:     counter("samples_total", "Images that this worker's lanes processed in committed steps."),
+		saturated:   counter("saturated_values_total", "Gradient values that overflowed the fixed-point range, on all workers."),
+		replaced:    counter("replaced_samples_total", "Broken images that were replaced by others, on all workers."),
+		checkpoints: counter("checkpoints_total", "Checkpoints that this worker completed."),
+		sent:        counter("ring_sent_bytes_total", "Bytes of all-reduce messages sent, with headers."),
+		received:    counter("ring_received_bytes_total", "Bytes of all-reduce messages received, with headers."),
+		lost:        counter("interruptions_total", "Generations that were interrupted on this worker."),
+		trouble:     counters("ring_repeats_total", "Irregular all-reduce messages: asked (retransmission requests), resent, duplicate, corrupt, stale, dropped.", "kind"),
 		phases: counters("phase_seconds_total", "Time in the phases of steps. teacher, forward, joint and backward are summed over "+
 			"the worker's lanes; input, communication and update are the worker's.", "phase"),
 		generations: counters("generations_total", "Generations begun, by where the worker's state came from: itself, a peer, "+
 			"a checkpoint. All but the first of a run are recoveries or changes of plan.", "state"),
-		failures: counters("failures_total", "What failed and is tried again: checkpoint, part.", "what"),
+		failures: counters("failures_total", "Failures that are retried: checkpoint, part.", "what"),
 		duration: prometheus.NewHistogram(prometheus.HistogramOpts{
 			Name: "pupil_worker_step_duration_seconds", Help: "Time of a committed step.",
 			Buckets: prometheus.ExponentialBuckets(0.01, 2, 14),
 		}),
-		rank: gauge("rank", "Place in the ring of the newest generation; -1: none."), lanes: gauge("lanes", "Lanes that are carried."),
+		rank: gauge("rank", "Rank in the ring of the newest generation; -1: none."), lanes: gauge("lanes", "Lanes that this worker runs."),
 		generation: gauge("generation", "Newest generation that the worker has taken part in."),
-		up:         gauge("joined", "1 while a coordinator has taken the worker in."),
+		up:         gauge("joined", "1 while the worker is registered with a coordinator."),
 		run:        map[string]*prometheus.GaugeVec{},
 		terms:      gauges("loss_term", "Value of a term of the loss, before its weight.", "term"),
 		weights:    gauges("loss_term_weight", "Weight of a term of the loss.", "term"),
@@ -155,7 +154,7 @@ func (w *Worker) Joined(yes bool) {
 // Ready is nil while a coordinator has taken the worker in.
 func (w *Worker) Ready() error {
 	if !w.joined.Load() {
-		return errors.New("no coordinator has taken this worker in")
+		return errors.New("this worker is not registered with a coordinator")
 	}
 	return nil
 }

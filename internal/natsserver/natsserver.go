@@ -41,7 +41,7 @@ func Start(o *server.Options, log *slog.Logger, expected ...string) (*server.Ser
 		}
 		if time.Now().After(until) {
 			Stop(s)
-			return nil, fmt.Errorf("it takes no connections after %s", startTimeout)
+			return nil, fmt.Errorf("it accepts no connections after %s", startTimeout)
 		}
 	}
 }

@@ -36,7 +36,7 @@ func Get(f *safetensors.File, width int) (*Detector, error) {
 		return nil, fmt.Errorf("%s: %w", basisTensor, err)
 	}
 	if d.Limit, err = strconv.ParseFloat(f.Metadata[limitKey], 64); err != nil {
-		return nil, fmt.Errorf("%s is %.40q, which is no number", limitKey, f.Metadata[limitKey])
+		return nil, fmt.Errorf("%s is %.40q, which is not a number", limitKey, f.Metadata[limitKey])
 	}
 	return d, d.check()
 }

@@ -140,7 +140,7 @@ func TestFile(t *testing.T) {
 		"has the shape": file(&novelty.Detector{Width: 2, Basis: []float32{1, 0}, Limit: 1}),
 		"out of range":  file(&novelty.Detector{Width: width, Basis: d.Basis, Limit: math.NaN()}),
 		"longer than 1": file(&novelty.Detector{Width: width, Basis: slices.Repeat([]float32{float32(math.NaN())}, width), Limit: 1}),
-		"no number":     {Tensors: file(d).Tensors},
+		"not a number":  {Tensors: file(d).Tensors},
 	} {
 		if _, err := novelty.Get(f, width); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)

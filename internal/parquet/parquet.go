@@ -67,7 +67,7 @@ func Read(r io.ReaderAt, size int64, use func(Row) error) (err error) {
 }
 
 func damaged(err error) error {
-	return fmt.Errorf("the Parquet file is damaged or cut off (%w); download it again", err)
+	return fmt.Errorf("the Parquet file is damaged or truncated (%w); download it again", err)
 }
 
 // feature is a column in the metadata that Hugging Face writes.

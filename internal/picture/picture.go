@@ -21,9 +21,9 @@ const advice = "save it smaller, or as JPEG"
 
 var (
 	// Packed is a picture for a dataset. A TIFF of 16 bits with augment.MaxPixels has 384 MB.
-	Packed = bounded.Limit{Bytes: 512 << 20, Kind: "a picture", Advice: advice, Head: head}
+	Packed = bounded.Limit{Bytes: 512 << 20, Kind: "an image", Advice: advice, Head: head}
 	// Shown is a picture for a student, whose user may allow more pixels than augment.MaxPixels.
-	Shown = bounded.Limit{Bytes: MaxBytes, Kind: "a picture", Advice: advice, Head: func(data []byte, whole io.ReaderAt) error {
+	Shown = bounded.Limit{Bytes: MaxBytes, Kind: "an image", Advice: advice, Head: func(data []byte, whole io.ReaderAt) error {
 		if err := head(data, whole); !errors.Is(err, augment.ErrTooLarge) {
 			return err
 		}
@@ -54,7 +54,7 @@ func tiffSize(whole io.ReaderAt) error {
 	if height == 0 || width <= augment.MaxPixels/height {
 		return nil
 	}
-	return fmt.Errorf("%w: %d x %d pixels; at most %d million are taken: make it smaller", augment.ErrTooLarge, width, height, augment.MaxPixels/1_000_000)
+	return fmt.Errorf("%w: %d x %d pixels; the limit is %d million: make it smaller", augment.ErrTooLarge, width, height, augment.MaxPixels/1_000_000)
 }
 
 // ReadFile returns the picture of a file of this machine.

@@ -129,17 +129,17 @@ func (r *Report) unfit() []bool {
 func (s Set) validate(o Options) error {
 	switch {
 	case len(s.Pictures) == 0:
-		return errors.New("there are no pictures to review")
+		return errors.New("there are no images to review")
 	case s.Features != nil && (len(s.Features) == 0 || len(s.Features)%len(s.Pictures) != 0):
-		return fmt.Errorf("%d values are not the features of %d pictures", len(s.Features), len(s.Pictures))
+		return fmt.Errorf("%d values do not match the features of %d images", len(s.Features), len(s.Pictures))
 	case slices.ContainsFunc(s.Features, func(v float32) bool { return !(math.Abs(float64(v)) < 1e15) }):
-		return errors.New("the features have values that are huge or not numbers")
+		return errors.New("the features contain huge values or NaN")
 	case o.Next < 0 || o.Next > MaxNext:
-		return fmt.Errorf("%d pictures to label next were asked for; it must be 0 to %d", o.Next, MaxNext)
+		return fmt.Errorf("cannot suggest %d images to label next; the number must be 0 to %d", o.Next, MaxNext)
 	}
 	for _, p := range s.Pictures {
 		if p.Label < -1 || p.Label >= s.Classes {
-			return fmt.Errorf("%s has the label %d, and there are %d classes", p.Name, p.Label, s.Classes)
+			return fmt.Errorf("%s has the label %d, but there are only %d classes", p.Name, p.Label, s.Classes)
 		}
 	}
 	return nil

@@ -138,7 +138,7 @@ func TestJobKeys(t *testing.T) {
 		}
 	})
 	_, err := wire.DecodeRecord(record)
-	if err == nil || !strings.Contains(err.Error(), "build 890fa17 has written it: job key views.blur is unknown to this build ") {
+	if err == nil || !strings.Contains(err.Error(), "written by build 890fa17: job key views.blur is unknown to this build ") {
 		t.Errorf("error %v", err)
 	}
 }

@@ -14,7 +14,7 @@ import (
 )
 
 // ErrNewer says that something is not damaged, but of a version that only newer builds read.
-var ErrNewer = errors.New("of a newer build")
+var ErrNewer = errors.New("from a newer build")
 
 // Decode decodes a JSON object whose field "version" must be the one that this build reads; without the field it is 0.
 func Decode(data []byte, reads int, v any) error {
@@ -31,7 +31,7 @@ func Decode(data []byte, reads int, v any) error {
 			head.Build = p["code_version"]
 		}
 		if build, ok := head.Build.(string); ok {
-			return fmt.Errorf("%w; use build %s, which has written it, or a newer one", err, plain.Text(build))
+			return fmt.Errorf("%w; use build %s, which wrote it, or a newer one", err, plain.Text(build))
 		}
 		return fmt.Errorf("%w; use the newer one", err)
 	} else if err != nil {
@@ -48,9 +48,9 @@ func Check(got, oldest, newest int) error {
 	}
 	switch {
 	case got > newest:
-		return fmt.Errorf("version %d is %w; this one, %s, reads %s", got, ErrNewer, version.String(), reads)
+		return fmt.Errorf("version %d is %w; this build, %s, reads %s", got, ErrNewer, version.String(), reads)
 	case got < oldest:
-		return fmt.Errorf("version %d is none that this build, %s, reads; it reads %s", got, version.String(), reads)
+		return fmt.Errorf("version %d is not supported by this build, %s, which reads %s", got, version.String(), reads)
 	}
 	return nil
 }
@@ -78,12 +78,12 @@ func Config(data []byte, v any) error {
 
 func one(d *json.Decoder, v any) error {
 	if err := d.Decode(v); errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
-		return fmt.Errorf("it is cut off: %w", err)
+		return fmt.Errorf("it is truncated: %w", err)
 	} else if err != nil {
 		return err
 	}
 	if _, err := d.Token(); !errors.Is(err, io.EOF) {
-		return errors.New("something follows the JSON value")
+		return errors.New("extra data after the JSON value")
 	}
 	return nil
 }

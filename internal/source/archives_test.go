@@ -206,8 +206,8 @@ func TestTarFiles(t *testing.T) {
 		"unknown name":    {map[string][]byte{"a.tar": tarred(t, entries{"0.png", img(0), "0.cls", "cow"})}, []string{"cat", "dog"}, []string{`"cow"`}},
 		"missing class":   {map[string][]byte{"a.tar": tarred(t, entries{"0.png", img(0), "0.cls", "1", "1.png", img(1)})}, nil, []string{"1.png has no .cls"}},
 		"no images":       {map[string][]byte{"a.tar": tarred(t, entries{"0.txt", "x"})}, nil, []string{"no images"}},
-		"cut off":         {map[string][]byte{"a.tar": tarred(t, entries{"0.png", img(0)})[:540]}, nil, []string{"cut off"}},
-		"no tar":          {map[string][]byte{"a.tar": bytes.Repeat([]byte("x"), 2000)}, nil, []string{"no tar file"}},
+		"cut off":         {map[string][]byte{"a.tar": tarred(t, entries{"0.png", img(0)})[:540]}, nil, []string{"truncated"}},
+		"no tar":          {map[string][]byte{"a.tar": bytes.Repeat([]byte("x"), 2000)}, nil, []string{"not a tar file"}},
 	} {
 		root := t.TempDir()
 		place := root

@@ -116,7 +116,7 @@ func (c *contents) leaveOut(tops []top, loose int, why string) {
 		loose += t.count
 	}
 	if loose > 0 {
-		c.note("left out: %s in %s, %s", plural.Count(loose, "picture"), some(names), why)
+		c.note("left out: %s in %s, %s", plural.Count(loose, "image"), some(names), why)
 	}
 }
 
@@ -144,7 +144,7 @@ func (c *contents) unwrapped(known []string) *contents {
 			}
 			return inner
 		}
-		c.leaveOut(masks, 0, "which look like masks: Pupil learns one class for each whole picture")
+		c.leaveOut(masks, 0, "which look like masks: Pupil learns one class per image")
 		c = inner
 		c.wrapper = path.Join(c.wrapper, t.name)
 	}
@@ -202,7 +202,7 @@ func (c *contents) splitFolders() (views []*contents) {
 	if len(known) == 0 && len(others) > 1 && all(others, func(t top) bool { return t.direct > 0 && !maskName.MatchString(t.name) }) {
 		return nil // classes, of which some are named like splits
 	}
-	c.leaveOut(others, loose, "beside the splits")
+	c.leaveOut(others, loose, "outside the splits")
 	if last := views[len(views)-1]; len(known) == 1 && last.hasMoreThan(known[0]) {
 		c.note("%s has only the class %s, as in datasets for anomaly detection; a classifier needs examples of each class, so the splits are merged",
 			train.name, known[0])
@@ -287,7 +287,7 @@ func (c *contents) withoutBatches() *contents {
 }
 
 // ErrNotClasses says that folders are unlikely to be meant as classes. Test for it with errors.Is.
-var ErrNotClasses = errors.New("--labels folders takes them as classes anyway, and --labels none takes no classes")
+var ErrNotClasses = errors.New("use --labels folders to treat them as classes anyway, or --labels none for no classes")
 
 // doubt returns ErrNotClasses for folders that are named like parts of a dataset, or that hold only further folders.
 func (c *contents) doubt() error {
@@ -300,12 +300,12 @@ func (c *contents) doubt() error {
 	case c.merged:
 	case len(nested) > 0:
 		t := slices.MaxFunc(nested, func(a, b top) int { return cmp.Compare(a.count, b.count) })
-		return fmt.Errorf("the classes would be %s, but %s holds only further folders (%s): give the folder that has the classes, such as %s, or "+
-			"--labels subfolders for the folders that the pictures are in; %w", some(namesOf(tops)), t.name, some(t.folders),
+		return fmt.Errorf("the classes would be %s, but %s contains only subfolders (%s): give the folder that contains the classes, such as %s, "+
+			"or use --labels subfolders to label each image by its own folder; %w", some(namesOf(tops)), t.name, some(t.folders),
 			c.tree.origin(path.Join(c.folder, t.name)), ErrNotClasses)
 	case len(named) > 0 && len(tops) > 1:
-		return fmt.Errorf("the classes would be %s, but %s %s like a part of a dataset: put a folder for each class into folders train and test, or "+
-			"name a file of labels with --labels; %w", some(namesOf(tops)), some(namesOf(named)), plural.Word(len(named), "is named", "are named"), ErrNotClasses)
+		return fmt.Errorf("the classes would be %s, but %s %s like part of a dataset: put the class folders inside train and test, "+
+			"or give a label file with --labels; %w", some(namesOf(tops)), some(namesOf(named)), plural.Word(len(named), "is named", "are named"), ErrNotClasses)
 	}
 	return nil
 }

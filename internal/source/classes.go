@@ -50,7 +50,7 @@ func Lookalikes(classes []string) []string {
 			return unicode.IsSpace(r) || strings.ContainsRune(`_-.,;:'"`, r) || !unicode.IsPrint(r)
 		}), " ")
 		if other, ok := first[key]; ok && key != "" {
-			notes = append(notes, fmt.Sprintf("the classes %q and %q look the same, and are two; give them one name if they are one", other, name))
+			notes = append(notes, fmt.Sprintf("the classes %q and %q look the same but are separate; if they are one class, give them the same name", other, name))
 			continue
 		}
 		first[key] = name

@@ -183,7 +183,7 @@ func oldNames(taken charset.Text) []string {
 	if taken.Encoding == "" {
 		return nil
 	}
-	return []string{fmt.Sprintf("names that are not UTF-8 are read as %s; write them in UTF-8 if that is wrong", taken)}
+	return []string{fmt.Sprintf("file names that are not UTF-8 are read as %s; if that is wrong, rename them in UTF-8", taken)}
 }
 
 // File is a picture of a folder, a bucket or an archive.
@@ -237,7 +237,7 @@ func Unread(others map[string]int) []string {
 	for _, ending := range slices.Sorted(maps.Keys(others)) {
 		name := ending
 		if name == "" {
-			name = "without an ending"
+			name = "without an extension"
 		}
 		endings = append(endings, fmt.Sprintf("%d %s", others[ending], name))
 		if what := filetype.Advice(ending); what != "" && !slices.Contains(advice, what) {
@@ -247,5 +247,5 @@ func Unread(others map[string]int) []string {
 	if len(endings) > most {
 		endings = append(endings[:most], "and others")
 	}
-	return append([]string{"files that are not read as pictures: " + strings.Join(endings, ", ")}, advice...)
+	return append([]string{"files that are not read as images: " + strings.Join(endings, ", ")}, advice...)
 }

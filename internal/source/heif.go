@@ -39,7 +39,7 @@ func (s *Source) convert() {
 	}
 	if count > 0 {
 		s.Notes = append(s.Notes, fmt.Sprintf("%s %s converted to JPEG by %s, or to PNG where there is an alpha channel",
-			plural.Count(count, "HEIC or AVIF picture"), plural.Word(count, "is", "are"), program))
+			plural.Count(count, "HEIC or AVIF image"), plural.Word(count, "is", "are"), program))
 	}
 }
 

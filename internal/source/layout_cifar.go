@@ -55,7 +55,7 @@ func binaryBatch(data []byte) (*batch, error) {
 		b.first, b.image, b.fine = 2, pixels+2, true
 	}
 	if len(data) == 0 || len(data)%b.image != 0 {
-		return nil, fmt.Errorf("%d bytes, which no batch of CIFAR has; fetch it again", len(data))
+		return nil, fmt.Errorf("%d bytes is not the size of a CIFAR batch; download it again", len(data))
 	}
 	b.pixels = string(data)
 	for i := b.first - 1; i < len(data); i += b.image {

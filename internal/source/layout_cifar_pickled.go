@@ -19,11 +19,11 @@ func pickled(head []byte) bool {
 func unpickle(data []byte) (*pickle.Dict, error) {
 	v, err := (&pickle.Machine{Data: data}).Read()
 	if err != nil {
-		return nil, fmt.Errorf("%w; fetch it again", err)
+		return nil, fmt.Errorf("%w; download it again", err)
 	}
 	d, ok := v.(*pickle.Dict)
 	if !ok {
-		return nil, errors.New("it was written by Python, and is no dict as CIFAR's files are")
+		return nil, errors.New("it is a Python pickle, but not a dict like CIFAR's files")
 	}
 	return d, nil
 }
@@ -40,7 +40,7 @@ func pickledBatch(data []byte) (*batch, error) {
 		labels, b.fine = fine, true
 	}
 	if d.Get("data") == nil || labels == nil {
-		return nil, errors.New(`it was written by Python, and has no "data" and "labels" as CIFAR's files have`)
+		return nil, errors.New(`it is a Python pickle, but lacks CIFAR's "data" and "labels"`)
 	}
 	if b.labels, err = integers(labels); err != nil {
 		return nil, fmt.Errorf("labels: %w", err)
@@ -59,7 +59,7 @@ func (b *batch) lay(v any) error {
 	}
 	n := len(b.labels)
 	if a.kind != "u1" || n == 0 || len(a.data)%n != 0 || len(a.shape) > 1 && a.shape[0] != n {
-		return fmt.Errorf("%d bytes of type %s and shape %v for %s; it must be bytes, as many for each",
+		return fmt.Errorf("%d bytes of type %s and shape %v for %s; each image must have the same number of uint8 values",
 			len(a.data), a.kind, a.shape, plural.Count(n, "label"))
 	}
 	for b.side = 1; 3*b.side*b.side < len(a.data)/n; {
@@ -67,7 +67,7 @@ func (b *batch) lay(v any) error {
 	}
 	side := b.side
 	if 3*side*side*n != len(a.data) {
-		return fmt.Errorf("%d values an image, which is no square with three colours", len(a.data)/n)
+		return fmt.Errorf("%d values per image do not form a square with three channels", len(a.data)/n)
 	}
 	step := a.steps()
 	b.image, b.plane, b.row, b.column = 3*side*side, side*side, side, 1
@@ -80,7 +80,7 @@ func (b *batch) lay(v any) error {
 	case len(a.shape) == 4 && a.shape[3] == 3 && a.shape[1] == side:
 		b.image, b.plane, b.row, b.column = step[0], step[3], step[1], step[2]
 	default:
-		return fmt.Errorf("an array of the shape %v, which has no images of three colours", a.shape)
+		return fmt.Errorf("an array of shape %v does not contain three-channel images", a.shape)
 	}
 	b.pixels = a.data
 	return nil
@@ -104,7 +104,7 @@ func pickledNames(data []byte, fine bool) ([]string, error) {
 	for _, v := range list.Items {
 		name, ok := v.(string)
 		if !ok {
-			return nil, fmt.Errorf("%q has something that is no text", key)
+			return nil, fmt.Errorf("%q has an element that is not a string", key)
 		}
 		names = append(names, name)
 	}
@@ -119,7 +119,7 @@ type array struct {
 	data    string
 }
 
-var errArray = errors.New("it is neither bytes nor an array of numpy")
+var errArray = errors.New("it is neither bytes nor a numpy array")
 
 // arrayOf takes an array as numpy leaves it in a pickle: a constructor, and its state (version, shape, type, order, bytes); since
 // protocol 5 a function of (bytes, type, shape, order).
@@ -160,10 +160,10 @@ func arrayOf(v any) (array, error) {
 	}
 	a.kind, _ = dtype.Args[0].(string)
 	if order, ok := dtype.State.(pickle.Tuple); ok && len(order) > 1 && order[1] == any(">") {
-		return a, errors.New("the array has the high bytes first; save it on another machine")
+		return a, errors.New("the array is big-endian; save it as little-endian")
 	}
 	if size := strings.TrimLeft(a.kind, "iub"); size != fmt.Sprint(len(a.data)/count) || len(a.data)%count != 0 {
-		return a, fmt.Errorf("an array of the type %q and the shape %v has %d bytes", a.kind, a.shape, len(a.data))
+		return a, fmt.Errorf("an array of type %q and shape %v has %d bytes", a.kind, a.shape, len(a.data))
 	}
 	return a, nil
 }
@@ -191,10 +191,10 @@ func integers(v any) ([]int, error) {
 		for i, v := range l.Items {
 			n, ok := v.(int64)
 			if !ok { // and is not shown: a few bytes of a pickle can be a value of any size
-				return nil, fmt.Errorf("element %d is no number of a class", i)
+				return nil, fmt.Errorf("element %d is not a class index", i)
 			}
 			if n < 0 || n >= maxClasses {
-				return nil, fmt.Errorf("%d, which is no number of a class", n)
+				return nil, fmt.Errorf("%d, which is not a class index", n)
 			}
 			out = append(out, int(n))
 		}
@@ -202,7 +202,7 @@ func integers(v any) ([]int, error) {
 	}
 	a, err := arrayOf(v)
 	if err != nil || len(a.shape) != 1 {
-		return nil, errors.New("neither a list nor an array with one dimension")
+		return nil, errors.New("neither a list nor a one-dimensional array")
 	}
 	size := len(a.data) / a.shape[0]
 	for i := 0; i < len(a.data); i += size {
@@ -211,7 +211,7 @@ func integers(v any) ([]int, error) {
 			n |= uint64(a.data[i+k]) << (8 * k)
 		}
 		if n >= maxClasses || a.kind == "i1" && n > math.MaxInt8 || a.kind == "i2" && n > math.MaxInt16 {
-			return nil, fmt.Errorf("element %d is no number of a class", i/size)
+			return nil, fmt.Errorf("element %d is not a class index", i/size)
 		}
 		out = append(out, int(n))
 	}

@@ -151,15 +151,15 @@ func TestPickledBatchRefuses(t *testing.T) {
 	labels := func(n ...int) string { return pickledList(pickledNumber, n...) }
 	good := pickledDict("labels", labels(1), "data", pickledArray(1, one))
 	for want, data := range map[string]string{
-		"fetch it again":                good[:len(good)/2],
-		`no "data" and "labels"`:        pickledDict("state_dict", "}"),
-		"no dict":                       "\x80\x02].",
-		"neither bytes nor an array":    pickledDict("labels", labels(1), "data", "cos\nsystem\n"+pickledText("touch "+made)+"\x85R"),
-		"for 2 labels":                  pickledDict("labels", labels(1, 1), "data", pickledArray(1, one)),
-		"1000 values an image":          pickledDict("labels", labels(1), "data", pickledArray(1, one[:1000])),
-		"-1, which is no number":        pickledDict("labels", labels(-1), "data", pickledArray(1, one)),
-		"1999999999, which is no numbe": pickledDict("labels", labels(1999999999), "data", pickledArray(1, one)),
-		"fewer elements":                strings.Replace(good, pickledNumber(3072), pickledNumber(1<<30), 1),
+		"download it again":                 good[:len(good)/2],
+		`lacks CIFAR's "data" and "labels"`: pickledDict("state_dict", "}"),
+		"not a dict":                        "\x80\x02].",
+		"neither bytes nor a numpy array":   pickledDict("labels", labels(1), "data", "cos\nsystem\n"+pickledText("touch "+made)+"\x85R"),
+		"for 2 labels":                      pickledDict("labels", labels(1, 1), "data", pickledArray(1, one)),
+		"1000 values per image":             pickledDict("labels", labels(1), "data", pickledArray(1, one[:1000])),
+		"-1, which is not a class index":    pickledDict("labels", labels(-1), "data", pickledArray(1, one)),
+		"1999999999, which is not a class":  pickledDict("labels", labels(1999999999), "data", pickledArray(1, one)),
+		"fewer elements":                    strings.Replace(good, pickledNumber(3072), pickledNumber(1<<30), 1),
 	} {
 		place := filepath.Join(t.TempDir(), "data_batch_1")
 		testfile.Write(t, place, []byte(data))

@@ -51,7 +51,7 @@ func fromSubfolders(_ context.Context, c *contents, o Options) (*Source, error) 
 	if o.from != Subfolders || c.train != nil && c.flat() {
 		return nil, nil
 	}
-	c.source.Layout = "the folder that a picture is in is its class"
+	c.source.Layout = "the folder that an image is in is its class"
 	return c.source, c.classify(o, func(i int) (string, string) {
 		return ClassName(strings.TrimPrefix(path.Base(path.Dir(c.paths[i])), ".")), "it is in no folder"
 	})
@@ -68,7 +68,7 @@ func labelled(paths, raw, classes []string) (names []string, labels []int, all [
 	case inside && len(classes) == 0:
 		classes = classNames(paths)
 	case !inside && len(classes) > 0:
-		return nil, nil, nil, errors.New("classes are named, but the images do not lie in folders of classes")
+		return nil, nil, nil, errors.New("class names were given, but the images are not in class folders")
 	}
 	number := numbers(classes)
 	free := spellings{}
@@ -79,7 +79,7 @@ func labelled(paths, raw, classes []string) (names []string, labels []int, all [
 			class, rest, _ = strings.Cut(p, "/")
 			n, ok := number[ClassName(class)]
 			if !ok {
-				return nil, nil, nil, fmt.Errorf("the folder %s is not among the %d classes that are named", class, len(classes))
+				return nil, nil, nil, fmt.Errorf("the folder %s is not one of the %d given classes", class, len(classes))
 			}
 			label = n
 		}
@@ -94,7 +94,7 @@ func hasClasses(paths []string) (bool, error) {
 	first := slices.IndexFunc(paths, inFolder)
 	outside := slices.IndexFunc(paths, func(p string) bool { return !inFolder(p) })
 	if first >= 0 && outside >= 0 {
-		return false, fmt.Errorf("%s lies in a folder, which names its class, and %s does not; move one of them",
+		return false, fmt.Errorf("%s is in a class folder, but %s is not; move one of them",
 			paths[first], paths[outside])
 	}
 	return first >= 0, nil

@@ -75,7 +75,7 @@ func openIDX(r io.Reader, magic uint32, dimensions int) (io.Reader, []uint32, er
 		return nil, nil, fmt.Errorf("header: %w", cut(err))
 	}
 	if got := binary.BigEndian.Uint32(header); got != magic {
-		return nil, nil, fmt.Errorf("the file begins with %#08x, not with %#08x: it is another kind of file", got, magic)
+		return nil, nil, fmt.Errorf("the file starts with %#08x instead of %#08x: it is another kind of file", got, magic)
 	}
 	out := make([]uint32, dimensions)
 	for i := range out {
@@ -136,7 +136,7 @@ func (x *IDX) end() error {
 		}
 		var more [1]byte
 		if n, err := io.ReadFull(r, more[:]); n > 0 {
-			return errors.New("a file goes on after the last example that its header announces")
+			return errors.New("a file has extra data after the last example that its header declares")
 		} else if !errors.Is(err, io.EOF) {
 			return err
 		}
@@ -183,7 +183,7 @@ func fromIDX(ctx context.Context, t tree, name string, o Options) (_ *Source, er
 		}
 		labelReader = bytes.NewReader(data)
 	} else if len(o.Classes) > 0 {
-		return nil, errors.New("classes are named, but there is no file of labels")
+		return nil, errors.New("class names were given, but there is no label file")
 	}
 	x, err := ReadIDX(in, labelReader)
 	if err != nil {
@@ -194,7 +194,7 @@ func fromIDX(ctx context.Context, t tree, name string, o Options) (_ *Source, er
 		return nil, err
 	}
 	if labelReader == nil {
-		s.Notes = append(s.Notes, "there is no file of labels beside it, so the images have none; --labels names one")
+		s.Notes = append(s.Notes, "there is no label file next to it, so the images are unlabelled; give one with --labels")
 	}
 	return s, nil
 }
@@ -202,7 +202,7 @@ func fromIDX(ctx context.Context, t tree, name string, o Options) (_ *Source, er
 // readLabels reads the file of a tree, or the one at a place of its own.
 func readLabels(ctx context.Context, t tree, name, place string) (_ []byte, err error) {
 	if name == "" {
-		if t, name, err = openFile(ctx, place, "file of labels"); err != nil {
+		if t, name, err = openFile(ctx, place, "label file"); err != nil {
 			return nil, err
 		}
 	}

@@ -96,7 +96,7 @@ func TestReadIDXRefuses(t *testing.T) {
 		"2 images, but 3 labels":           {good, idx([]byte{0, 1, 2}, 0x801, 3)},
 		"example 1: image: unexpected EOF": {good[:len(good)-1], labels},
 		"example 1: label: unexpected EOF": {good, labels[:len(labels)-1]},
-		"goes on":                          {append(bytes.Clone(good), 1), labels},
+		"extra data":                       {append(bytes.Clone(good), 1), labels},
 		"checksum":                         {damaged, labels},
 		"gzip":                             {append([]byte{0x1f, 0x8b}, good...), labels},
 	} {

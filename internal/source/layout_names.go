@@ -69,14 +69,14 @@ func fromNames(_ context.Context, c *contents, o Options) (*Source, error) {
 	different := tableClasses(classes)
 	switch {
 	case named == 0 && asked && c.train == nil:
-		return nil, errors.New("no file has a class in its name, as cat.12.jpg and cat.jpg have")
+		return nil, errors.New("no file has a class in its name, like cat.12.jpg or cat.jpg")
 	case named == 0, !asked && c.train != nil && !slices.Contains(c.train.source.Classes, different[0]):
 		return nil, nil
 	case !asked && c.train == nil && (len(different) < 2 || 2*len(different) > named):
 		return nil, nil
 	case !asked && 10*named < 9*len(c.paths):
 		if 2*named >= len(c.paths) {
-			c.note("%d of %d files are named like %s; --labels names takes their classes from there", named, len(c.paths), example)
+			c.note("%d of %d files are named like %s; use --labels names to take the classes from the file names", named, len(c.paths), example)
 		}
 		return nil, nil
 	}

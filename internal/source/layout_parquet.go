@@ -26,7 +26,7 @@ func isParquet(name string, head []byte) bool {
 func fromParquet(ctx context.Context, t tree, name string, o Options) (*Source, error) {
 	s, err := fromParquets(ctx, t, []string{name}, o)
 	if s == nil && err == nil {
-		err = errors.New("no column of it holds pictures; give the folder of the pictures, and this file with --labels")
+		err = errors.New("it has no image column; give the folder of images instead, and pass this file to --labels")
 	}
 	return s, err
 }
@@ -45,7 +45,7 @@ func fromParquetFolder(ctx context.Context, c *contents, o Options) (*Source, er
 		c.used(".parquet", len(files))
 		s.Others = c.whole.Others
 		c.whole = s
-		c.leaveOut(nil, len(c.paths), "beside the Parquet files")
+		c.leaveOut(nil, len(c.paths), "next to the Parquet files")
 	}
 	return s, err
 }
@@ -105,12 +105,12 @@ func (x *extraction) read(ctx context.Context, u *unpacked, name string) error {
 	return parquet.Read(&window{ctx: ctx, tree: u, name: name, size: size, listed: true}, size, func(row parquet.Row) error {
 		picture := fmt.Sprintf("%s/%06d%s", name, n, pictureSuffix(row))
 		if n++; len(row.Picture) == 0 {
-			x.whole.Refused = append(x.whole.Refused, Refusal{u.origin(picture), "its row has no picture"})
+			x.whole.Refused = append(x.whole.Refused, Refusal{u.origin(picture), "its row has no image"})
 			return ctx.Err()
 		}
 		offset, length := x.size, int64(len(row.Picture))
 		if _, err := x.file.Write(row.Picture); err != nil {
-			return fmt.Errorf("unpack it (TMPDIR names another place): %w", err)
+			return fmt.Errorf("unpack it (set TMPDIR to use another folder): %w", err)
 		}
 		x.size += length
 		x.files[picture] = member{size: length, open: x.section(offset, length)}
@@ -149,7 +149,7 @@ func pictureSuffix(row parquet.Row) string {
 // label gives the pictures the classes in their rows, if these have any.
 func (x *extraction) label(o Options) error {
 	if o.Labels != "" {
-		return errors.New("the labels of Parquet files are in them; --label-columns image,COLUMN names their column")
+		return errors.New("Parquet files contain their own labels; choose the column with --label-columns image,COLUMN")
 	}
 	found, err := x.table.Read(labelfile.NewIndex(x.paths), labelfile.Columns{Image: pictureColumn, Label: cmp.Or(o.Columns.Label, x.column)})
 	if err == nil {
@@ -162,7 +162,7 @@ func (x *extraction) label(o Options) error {
 	case errors.Is(err, labelfile.ErrTask), err != nil && o.Columns.Label != "":
 		return withoutLabels(err)
 	case err != nil:
-		x.note("the pictures have no labels: %v", err)
+		x.note("the images have no labels: %v", err)
 		x.addUnlabelled()
 		return nil
 	}

@@ -69,7 +69,7 @@ func pixelRows(table io.Reader) iter.Seq2[Example, error] {
 func pixelRow(row []string) (Example, error) {
 	label, err := strconv.Atoi(strings.TrimSpace(row[0]))
 	if err != nil || label < 0 || label > maxPixelLabel {
-		return Example{}, fmt.Errorf("the label is %.40q; give a whole number up to %d", row[0], maxPixelLabel)
+		return Example{}, fmt.Errorf("the label is %.40q; it must be an integer of at most %d", row[0], maxPixelLabel)
 	}
 	pixels := row[1:]
 	if len(pixels) > 0 && strings.Contains(pixels[0], " ") {
@@ -77,13 +77,13 @@ func pixelRow(row []string) (Example, error) {
 	}
 	side := int(math.Sqrt(float64(len(pixels))))
 	if side < 1 || side*side != len(pixels) {
-		return Example{}, fmt.Errorf("it has %d pixels, which are no square image", len(pixels))
+		return Example{}, fmt.Errorf("it has %d pixels, which do not form a square image", len(pixels))
 	}
 	m := image.NewGray(image.Rect(0, 0, side, side))
 	for i, text := range pixels {
 		v, err := strconv.ParseUint(strings.TrimSpace(text), 10, 8)
 		if err != nil {
-			return Example{}, fmt.Errorf("pixel %d is %.40q; whole numbers from 0 to 255 are read", i+1, text)
+			return Example{}, fmt.Errorf("pixel %d is %.40q; it must be an integer from 0 to 255", i+1, text)
 		}
 		m.Pix[i] = uint8(v)
 	}

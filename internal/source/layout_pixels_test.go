@@ -38,7 +38,7 @@ func TestPixelTables(t *testing.T) {
 		}
 	}
 	for row, want := range map[string]string{
-		"0,1,2,3": "line 2: it has 3 pixels", "cat,1,2,3,4": `the label is "cat"`, "0,1,2,3,256": `pixel 4 is "256"`, "0,1,2,3,0.5": "whole numbers", "-1,1": "the label",
+		"0,1,2,3": "line 2: it has 3 pixels", "cat,1,2,3,4": `the label is "cat"`, "0,1,2,3,256": `pixel 4 is "256"`, "0,1,2,3,0.5": "must be an integer", "-1,1": "the label",
 	} {
 		place := filepath.Join(t.TempDir(), "train.csv")
 		testfile.Write(t, place, []byte("label,pixel0\n"+row+"\n"))

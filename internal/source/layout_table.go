@@ -37,10 +37,10 @@ func fromTable(_ context.Context, c *contents, o Options) (*Source, error) {
 		t.agrees = true
 		return nil, nil
 	case len(tops) > 1 && !t.Sure && c.wrapper == "" && c.doubt() == nil:
-		t.unused = fmt.Sprintf("the folders are classes too, and its %s is not called label or class", t.Format)
+		t.unused = fmt.Sprintf("the folders also look like classes, and its %s is not called label or class", t.Format)
 		return nil, nil
 	case len(tops) > 1:
-		c.note("the classes are those of %s, and not the folders %s; --labels folders takes these", some(t.files), some(namesOf(tops)))
+		c.note("the classes come from %s, not from the folders %s; to use the folders, pass --labels folders", some(t.files), some(namesOf(tops)))
 	}
 	c.tabled, t.taken = true, true
 	c.source.Layout = fmt.Sprintf("classes in %s (%s)", some(t.files), t.Format)
@@ -75,7 +75,7 @@ func (c *contents) tableClass(i int) (class, without string) {
 		return class, ""
 	}
 	if tags := c.table.Tags[c.at[i]]; tags != nil {
-		return "", fmt.Sprintf("%s gives it several classes, %s, and a picture can have only one", some(c.table.files), labelfile.Quoted(tags))
+		return "", fmt.Sprintf("%s gives it several classes, %s, but an image can have only one", some(c.table.files), labelfile.Quoted(tags))
 	}
 	return "", some(c.table.files) + " has no class for it"
 }
@@ -106,7 +106,7 @@ func (c *contents) classify(o Options, of func(i int) (class, without string)) e
 		case class == "":
 			label = -1
 		case !ok:
-			return fmt.Errorf("the class %q of %s is not among the %d that are named", class, c.paths[i], len(classes))
+			return fmt.Errorf("the class %q of %s is not one of the %d given classes", class, c.paths[i], len(classes))
 		}
 		c.add(i, free.take(label, readable(strings.TrimPrefix(c.wrapper+"/"+c.paths[i], "/")), c.raw[c.at[i]]), label)
 	}

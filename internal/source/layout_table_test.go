@@ -156,7 +156,7 @@ func TestFoldersOfSets(t *testing.T) {
 		}
 	}
 	testfile.Write(t, filepath.Join(cifar, "test_batch.bin"), make([]byte, 3000))
-	if _, err := source.Open(t.Context(), filepath.Join(cifar, "test_batch.bin"), source.Options{}); err == nil || !strings.Contains(err.Error(), "fetch it again") {
+	if _, err := source.Open(t.Context(), filepath.Join(cifar, "test_batch.bin"), source.Options{}); err == nil || !strings.Contains(err.Error(), "download it again") {
 		t.Errorf("half a batch: %v", err)
 	}
 }

@@ -71,7 +71,7 @@ func fromTars(ctx context.Context, t tree, tars []string, o Options) (_ *Source,
 			return s, nil
 		}
 		if o.Labels != "" {
-			return nil, errors.New("the labels of these tar files are in them, as NAME.cls beside NAME.jpg; unpack them to take a table")
+			return nil, errors.New("these tar files contain their own labels, as NAME.cls next to NAME.jpg; to use a table, unpack them first")
 		}
 		records = append(records, d.records...)
 	}

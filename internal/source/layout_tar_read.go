@@ -85,7 +85,7 @@ func (d *directory) read(ctx context.Context, r io.Reader, folder string) error 
 			return nil
 		}
 		if err != nil {
-			return fmt.Errorf("it is no tar file, or is cut off: %w", err)
+			return fmt.Errorf("it is not a tar file, or is truncated: %w", err)
 		}
 		if err := bounded.Name(h.Name); err != nil {
 			return err

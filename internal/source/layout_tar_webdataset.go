@@ -161,7 +161,7 @@ func classify(records []record, labels []int, classes []string) ([]string, error
 	largest := -1
 	for i, r := range records {
 		if !r.classed {
-			return nil, fmt.Errorf("%s: %s has no .cls beside it, and others have", r.tar, r.name)
+			return nil, fmt.Errorf("%s: %s has no .cls file, but other images do", r.tar, r.name)
 		}
 		n, err := strconv.Atoi(r.class)
 		const most = 1 << 20
@@ -186,7 +186,7 @@ func classify(records []record, labels []int, classes []string) ([]string, error
 	for i, r := range records {
 		label, ok := number[ClassName(r.class)]
 		if !ok {
-			return nil, fmt.Errorf("%s: the class %q of %s is not among the %d that are named", r.tar, r.class, r.name, len(classes))
+			return nil, fmt.Errorf("%s: the class %q of %s is not one of the %d given classes", r.tar, r.class, r.name, len(classes))
 		}
 		labels[i] = label
 	}

@@ -170,11 +170,11 @@ func fromFile(ctx context.Context, t tree, name string, o Options) (*Source, err
 		}
 	}
 	if filetype.Recognise(head) {
-		return nil, errors.New("it is one image; name the folder that it lies in")
+		return nil, errors.New("it is a single image; give the folder that contains it")
 	}
 	if what := filetype.Foreign(head); what != "" {
 		return nil, errors.New(what)
 	}
-	what := cmp.Or(filetype.Advice(filetype.Ending(name)), "name the folder of the images, and a table of their classes with --labels")
+	what := cmp.Or(filetype.Advice(filetype.Ending(name)), "give the folder of images, and pass a table of their classes to --labels")
 	return nil, errors.New("it is neither images nor an archive of them; " + what)
 }

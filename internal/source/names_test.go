@@ -34,8 +34,8 @@ func TestPicturesByContent(t *testing.T) {
 		t.Errorf("others %v, want %v", s.Others, want)
 	}
 	lines := source.Unread(s.Others)
-	if len(lines) != 2 || !strings.Contains(lines[0], "2 without an ending, 2 .heic, 1 .txt") ||
-		!strings.Contains(lines[1], "HEIC pictures are not read here; install the package libheif-examples") {
+	if len(lines) != 2 || !strings.Contains(lines[0], "2 without an extension, 2 .heic, 1 .txt") ||
+		!strings.Contains(lines[1], "HEIC images cannot be read here; install libheif-examples") {
 		t.Errorf("told %q", lines)
 	}
 }

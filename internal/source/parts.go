@@ -115,12 +115,12 @@ func Census(classes []string, counts []int, unlabelled int) string {
 		}
 	}
 	if len(counts) == 0 {
-		return plural.Count(total, "picture") + " without labels"
+		return plural.Count(total, "image") + " without labels"
 	}
 	if unlabelled > 0 {
 		listed = append(listed, fmt.Sprintf("and %d without a label", unlabelled))
 	}
-	return fmt.Sprintf("%s in %s: %s", plural.Count(total, "picture"), plural.Count(len(counts), "class"), strings.Join(listed, ", "))
+	return fmt.Sprintf("%s in %s: %s", plural.Count(total, "image"), plural.Count(len(counts), "class"), strings.Join(listed, ", "))
 }
 
 // some lists the first of many names.

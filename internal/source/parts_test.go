@@ -81,10 +81,10 @@ var downloads = map[string]struct {
 	"one class":             {"anna/{1,2}", nil, "", "anna=2", ""},
 	"trains and buses":      {"{train,bus,test_tube}/1", nil, "", "bus=1 test_tube=1 train=1", ""},
 	"classes by year":       {"{cat,dog}/{2023,2024}/1", nil, "", pets, ""},
-	"Intel scenes":          {"{seg_train/seg_train,seg_test/seg_test}/{cat,dog}/{1,2} seg_pred/seg_pred/1", nil, "", splitPets, "1 picture in seg_pred"},
+	"Intel scenes":          {"{seg_train/seg_train,seg_test/seg_test}/{cat,dog}/{1,2} seg_pred/seg_pred/1", nil, "", splitPets, "1 image in seg_pred"},
 	"a course":              {"{training_set,TestSet}/{cat,dog}/{1,2} single_prediction/1 cover", nil, "", splitPets, "single_prediction, the top folder"},
-	"train and a heap":      {"train/{cat,dog}/{1,2} predict/1", nil, "", pets, "1 picture in predict"},
-	"kinds of trains":       {"train/{steam,diesel}/1 {bus,car}/1", nil, "", "error", "train holds only further folders"},
+	"train and a heap":      {"train/{cat,dog}/{1,2} predict/1", nil, "", pets, "1 image in predict"},
+	"kinds of trains":       {"train/{steam,diesel}/1 {bus,car}/1", nil, "", "error", "train contains only subfolders"},
 	"labelled or not":       {"labelled/{cat,dog}/1 unlabelled/{1,2,3}", nil, "", "error", filepath.Join("download", "labelled")},
 	"names in test":         {"train/{cat,dog}/{1,2} test/{cat,dog}_{1,2}", nil, "", splitPets, ""},
 	"numbers in names":      {"{3,7}_00{1,2}", nil, "names", "3=2 7=2", ""},
@@ -95,21 +95,21 @@ var downloads = map[string]struct {
 	"two cameras' names":    {"{IMG_,DSC_}{1,2}", nil, "", "?=4", ""},
 	"names, when asked":     {"{anna,bert}", nil, "names", "anna=1 bert=1", ""},
 	"MVTec":                 {"bottle/{train/good,test/good,test/crack,ground_truth/crack}/{1,2}", nil, "", "crack=2 good=4", "anomaly"},
-	"all of MVTec":          {"{bottle,cable}/{train/good,test/good,test/crack}/1", nil, "", "error", "only further folders (test, train)"},
+	"all of MVTec":          {"{bottle,cable}/{train/good,test/good,test/crack}/1", nil, "", "error", "only subfolders (test, train)"},
 	"groups of classes":     {"{pets/cat,pets/dog,wild/fox,wild/owl}/1", nil, "", "error", "--labels subfolders"},
 	"groups, as folders":    {"{pets/cat,pets/dog,wild/fox,wild/owl}/1", nil, "folders", "pets=2 wild=2", ""},
 	"groups, as subfolders": {"{pets,wild}/{cat,dog}/1", nil, "subfolders", pets, ""},
 	"groups, unlabelled":    {"{train,test}/{cat,dog}/1", nil, "none", "?=4", ""},
-	"test among classes":    {"{cat,dog,test}/1", nil, "", "error", "test is named like a part"},
-	"splits among classes":  {"{cat,dog,train,test}/1", nil, "", "error", "test is named like a part"},
-	"parts without labels":  {"images_00{1,2}/1", nil, "", "error", "are named like a part"},
+	"test among classes":    {"{cat,dog,test}/1", nil, "", "error", "test is named like part"},
+	"splits among classes":  {"{cat,dog,train,test}/1", nil, "", "error", "test is named like part"},
+	"parts without labels":  {"images_00{1,2}/1", nil, "", "error", "are named like part"},
 
-	"cameras":                 {"cam1/{1,3} cam2/{2,4}", files{"labels.csv": table}, "", pets, "not the folders cam1, cam2"},
+	"cameras":                 {"cam1/{1,3} cam2/{2,4}", files{"labels.csv": table}, "", pets, "not from the folders cam1, cam2"},
 	"a table above all":       {"images/{a/1,a/3,b/2,b/4}", files{"labels.csv": table}, "", pets, "labels.csv"},
-	"a table of other things": {"cat/{1,3} dog/{2,4}", files{"by.csv": "1.png,al\n2.png,al\n3.png,bo\n4.png,bo"}, "", pets, "give --labels"},
+	"a table of other things": {"cat/{1,3} dog/{2,4}", files{"by.csv": "1.png,al\n2.png,al\n3.png,bo\n4.png,bo"}, "", pets, "pass --labels"},
 	"a table that agrees":     {"cat/{1,2} dog/{3,4}", files{"all.txt": "1.png 0\n2.png 0\n3.png 1\n4.png 1"}, "", pets, "a folder for each class [] [] []"},
-	"a table of few":          {"{1,2,3,4,5,6,7,8,9}", files{"labels.csv": table}, "", "?=9", "only 4 of 9 images; to use it, give --labels"},
-	"a table of others":       {"{a,b}", files{"labels.csv": table}, "", "?=2", `such as "1.png", and the files such as "a.png"`},
+	"a table of few":          {"{1,2,3,4,5,6,7,8,9}", files{"labels.csv": table}, "", "?=9", "only 4 of 9 images; to use it, pass --labels"},
+	"a table of others":       {"{a,b}", files{"labels.csv": table}, "", "?=2", `such as "1.png", but the files have names such as "a.png"`},
 	"a named table":           {"{1,2,3,4}", files{"x.csv": table}, "x.csv", pets, `(column "label") [] [] []`},
 	"a spreadsheet":           {"{1,2}", files{"labels.xlsx": "PK"}, "", "?=2", "CSV UTF-8"},
 	"metadata in each split":  {"{train,test}/{1,2,3,4}", files{"train/metadata.csv": table, "test/metadata.csv": table}, "", splitPets, ""},
@@ -191,7 +191,7 @@ func archives(t *testing.T, root string) []string {
 
 func TestCensus(t *testing.T) {
 	got := source.Census(strings.Split("abcdefghijkl", ""), []int{1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12}, 2)
-	if want := "80 pictures in 12 classes: a (1), b (2), c (3), d (4), e (5), f (6), ..., j (10), k (11), l (12), and 2 without a label"; got != want {
+	if want := "80 images in 12 classes: a (1), b (2), c (3), d (4), e (5), f (6), ..., j (10), k (11), l (12), and 2 without a label"; got != want {
 		t.Errorf("%s, want %s", got, want)
 	}
 	if notes := source.Lookalikes([]string{"cat", "cat.", "1.5", "15"}); len(notes) != 1 || !strings.Contains(notes[0], `"cat."`) {

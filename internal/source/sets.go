@@ -57,7 +57,7 @@ func fromSet(ctx context.Context, c *contents, o Options) (*Source, error) {
 		return nil, nil
 	}
 	if len(sets) > 1 {
-		return nil, errors.New("it holds images to train on and to test with; name one: " + sets[SplitTrain] + " or " + sets[SplitTest])
+		return nil, errors.New("it contains both training and test images; choose one: " + sets[SplitTrain] + " or " + sets[SplitTest])
 	}
 	return fromFile(ctx, c.tree, cmp.Or(sets[SplitTrain], sets[SplitTest]), o)
 }

@@ -68,9 +68,9 @@ func Reason(err error) error {
 
 // The limits of files that are no pictures, and are read as a whole.
 var (
-	tableLimit = bounded.Limit{Bytes: labels.MaxBytes, Kind: "a table of labels", Advice: "keep only the columns of images and classes"}
+	tableLimit = bounded.Limit{Bytes: labels.MaxBytes, Kind: "a table of labels", Advice: "keep only the image and class columns"}
 	namesLimit = bounded.Limit{Bytes: 4 << 20, Kind: "a list of names", Advice: "remove it, and name the classes with --classes"}
-	setLimit   = bounded.Limit{Bytes: 512 << 20, Kind: "a batch of CIFAR", Advice: "save its images as files"}
+	setLimit   = bounded.Limit{Bytes: 512 << 20, Kind: "a CIFAR batch", Advice: "save its images as files"}
 )
 
 // Where classes come from, as values of Options.Labels.

@@ -67,7 +67,7 @@ func TestFolderWithoutClasses(t *testing.T) {
 	if got, s := found(t, root); len(s.Classes) != 0 || !slices.Equal(got, []string{"0.png", "1.png", "2.png"}) {
 		t.Errorf("images %q of classes %q", got, s.Classes)
 	}
-	refused("classes without folders", "do not lie in folders", "cat", "dog")
+	refused("classes without folders", "not in class folders", "cat", "dog")
 	testfile.Write(t, filepath.Join(root, "folder", "x.png"), grey(t, 1, 1))
 	refused("images in folders and outside", "move one")
 }
@@ -79,13 +79,13 @@ func TestSourceErrors(t *testing.T) {
 	testfile.Write(t, filepath.Join(root, "z", "x.doc"), []byte("x"))
 	testfile.Write(t, filepath.Join(root, "x.png"), grey(t, 1, 1))
 	for name, tt := range map[string]struct{ place, labels, want string }{
-		"nothing there": {root + "/none", "", "no such file"},
-		"no images":     {root + "/z", "", "no images"},
-		"no IDX":        {root + "/x.txt", "", "neither images nor an archive"},
-		"no tar file":   {root + "/y/x.tar.gz", "", "no tar file"},
-		"one image":     {root + "/x.png", "", "name the folder"},
-		"labels":        {root, root + "/x.txt", "names none of the images"},
-		"a key":         {"s3://key:hunter2@bucket/x", "", "do not belong into a URL"},
+		"nothing there":  {root + "/none", "", "no such file"},
+		"no images":      {root + "/z", "", "no images"},
+		"no IDX":         {root + "/x.txt", "", "neither images nor an archive"},
+		"not a tar file": {root + "/y/x.tar.gz", "", "not a tar file"},
+		"one image":      {root + "/x.png", "", "give the folder"},
+		"labels":         {root, root + "/x.txt", "names none of the images"},
+		"a key":          {"s3://key:hunter2@bucket/x", "", "do not belong in a URL"},
 	} {
 		_, err := source.Open(t.Context(), tt.place, source.Options{Labels: tt.labels})
 		if err == nil || !strings.Contains(err.Error(), tt.want) || strings.Contains(err.Error(), "hunter2") {

@@ -40,14 +40,14 @@ func SplitOf(folder string) string { return splitFolders[strings.ToLower(folder)
 func Splits(ctx context.Context, place string) ([]Split, error) {
 	t, err := openTree(ctx, place)
 	if err != nil {
-		return nil, fmt.Errorf("look into %s: %w", location.Redact(place), err)
+		return nil, fmt.Errorf("list %s: %w", location.Redact(place), err)
 	}
 	if _, single, err := t.single(ctx); single || err != nil {
 		return nil, err
 	}
 	leaves, _, err := listFiles(ctx, t)
 	if err != nil {
-		return nil, fmt.Errorf("look into %s: %w", location.Redact(place), err)
+		return nil, fmt.Errorf("list %s: %w", location.Redact(place), err)
 	}
 	return splitsOf(place, leaves)
 }

@@ -62,7 +62,7 @@ func (c *contents) findLabels(ctx context.Context, views []*contents, o Options)
 		}
 	}
 	if o.Labels != "" {
-		t, name, err := openFile(ctx, o.Labels, `table of labels; a spreadsheet saves one as "CSV UTF-8"`)
+		t, name, err := openFile(ctx, o.Labels, `table of labels; in a spreadsheet, save it as "CSV UTF-8"`)
 		if errors.Is(err, fs.ErrNotExist) {
 			return nil, fmt.Errorf("--labels takes a file, or folders, subfolders, names or none: %w", err)
 		}
@@ -91,7 +91,7 @@ func (s *search) try(ctx context.Context, files []file) {
 		case err != nil:
 			s.pass(ctx, candidate, err)
 		case predictions.MatchString(path.Base(f.name)):
-			s.pass(ctx, candidate, errors.New("its name is that of predictions"))
+			s.pass(ctx, candidate, errors.New("its name suggests predictions"))
 		case unconvincing(f.Table) != nil:
 			doubtful = append(doubtful, f)
 		default:
@@ -127,7 +127,7 @@ func unconvincing(t *labelfile.Table) error {
 	switch different := len(t.Distinct()); {
 	case t.Sure:
 	case different < 2:
-		return fmt.Errorf("its %s has one value for all images", t.Format)
+		return fmt.Errorf("its %s has the same value for all images", t.Format)
 	case 2*different > t.Named:
 		return fmt.Errorf("its %s has %d different values for %s", t.Format, different, plural.Count(t.Named, "image"))
 	}
@@ -151,22 +151,22 @@ func (s *search) pass(ctx context.Context, f file, why error) {
 		s.passed = append(s.passed, fmt.Sprintf("%s is not used: %v", f, why))
 	case unrelated && !f.likely():
 	case unrelated, bounded.Refused(why), errors.Is(why, errSpreadsheet):
-		s.passed = append(s.passed, fmt.Sprintf("%s is not read as a table of classes: %v; --labels names another file", f, why))
+		s.passed = append(s.passed, fmt.Sprintf("%s is not read as a table of classes: %v; choose another file with --labels", f, why))
 	default:
 		s.passed = append(s.passed, passedOver(f.String(), why.Error()))
 	}
 }
 
 func passedOver(file, why string) string {
-	return fmt.Sprintf("%s is not used for the classes: %s; to use it, give --labels %[1]s", file, why)
+	return fmt.Sprintf("%s is not used for the classes: %s; to use it, pass --labels %[1]s", file, why)
 }
 
 // withoutLabels adds the way to use the pictures all the same to an error about their labels.
 func withoutLabels(err error) error {
-	return fmt.Errorf("%w (--labels none takes the pictures without labels)", err)
+	return fmt.Errorf("%w (use --labels none to read the images without labels)", err)
 }
 
-var errSpreadsheet = errors.New(`spreadsheets are not read, so save it as "CSV UTF-8"`)
+var errSpreadsheet = errors.New(`spreadsheets are not supported; save it as "CSV UTF-8"`)
 
 // open reads a file for the pictures that it is most likely about: those in its folder, and in the split that it is named after.
 func (s *search) open(ctx context.Context, f file) (finding, error) {
@@ -194,7 +194,7 @@ func (s *search) open(ctx context.Context, f file) (finding, error) {
 }
 
 // saveText is what to do when a table's encoding is not known.
-const saveText = `save it as "CSV UTF-8", or name its encoding: --label-encoding windows-1250, or another`
+const saveText = `save it as "CSV UTF-8", or give its encoding, such as --label-encoding windows-1250`
 
 // scope is the pictures that a file is read for.
 type scope struct {
@@ -260,7 +260,7 @@ func (s *search) merge(f finding) {
 		t.notes = append(t.notes, fmt.Sprintf("%s is not UTF-8, and is read as %s; if that is wrong, %s", f.file, f.Encoding, saveText))
 	}
 	if f.Missing > 0 {
-		t.notes = append(t.notes, fmt.Sprintf("%s of %s %s no image that is there", plural.Count(f.Missing, "row"), f.file, plural.Word(f.Missing, "names", "name")))
+		t.notes = append(t.notes, fmt.Sprintf("%s of %s %s an image that does not exist", plural.Count(f.Missing, "row"), f.file, plural.Word(f.Missing, "names", "name")))
 	}
 }
 
@@ -287,11 +287,11 @@ func (s *search) refusal(train *contents, failed bool) error {
 	case s.fatal == nil || train.tabled:
 		return nil
 	case train.named:
-		return fmt.Errorf("%w\n--labels names takes the classes from the names of the files", s.fatal)
+		return fmt.Errorf("%w\nuse --labels names to take the classes from the file names", s.fatal)
 	case failed || len(tops) < 2:
 		return s.fatal
 	case s.overrules || all(namesOf(tops), isBatch):
-		return fmt.Errorf("%w\n--labels folders takes %s as the classes", s.fatal, some(namesOf(tops)))
+		return fmt.Errorf("%w\nuse --labels folders to take %s as the classes", s.fatal, some(namesOf(tops)))
 	}
 	return nil
 }
@@ -316,6 +316,6 @@ func (s *search) report() {
 		s.passed = slices.Insert(s.passed, 0, passedOver(t.files[0], cmp.Or(t.unused, "its images are in none of the splits")))
 	}
 	if s.whole.Notes = append(s.whole.Notes, s.passed[:min(most, len(s.passed))]...); len(s.passed) > most {
-		s.note("%s passed over, too", plural.Count(len(s.passed)-most, "more file")+plural.Word(len(s.passed)-most, " is", " are"))
+		s.note("%s also ignored", plural.Count(len(s.passed)-most, "more file")+plural.Word(len(s.passed)-most, " is", " are"))
 	}
 }

@@ -73,7 +73,7 @@ func openTree(ctx context.Context, place string) (tree, error) {
 		}
 	}
 	if below != "" {
-		return nil, fmt.Errorf("%s is no folder; name it alone, or unpack it", t.origin(name))
+		return nil, fmt.Errorf("%s is not a folder; give it on its own, or unpack it", t.origin(name))
 	}
 	return t, nil
 }
@@ -85,7 +85,7 @@ func openFile(ctx context.Context, place, what string) (t tree, name string, err
 	}
 	name, single, err := t.single(ctx)
 	if err == nil && !single {
-		err = fmt.Errorf("%s is no %s", place, what)
+		err = fmt.Errorf("%s is not a %s", place, what)
 	}
 	return t, name, err
 }

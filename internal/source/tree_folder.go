@@ -118,14 +118,14 @@ func (w *walk) enter(ctx context.Context, prefix string, above []os.FileInfo) er
 			}
 		case info.IsDir():
 			if slices.ContainsFunc(above, func(a os.FileInfo) bool { return os.SameFile(a, info) }) {
-				w.refuse(name, "the link leads back to a folder that it lies in")
+				w.refuse(name, "the link points back to one of its parent folders")
 			} else if err := w.enter(ctx, name, append(slices.Clone(above), info)); err != nil {
 				return err
 			}
 		case info.Mode().IsRegular():
 			w.leaves = append(w.leaves, leaf{path: name, size: info.Size(), stamp: fmt.Sprint(info.Size(), info.ModTime().UnixNano())})
 		case isImage(name):
-			w.refuse(name, "it is no regular file")
+			w.refuse(name, "it is not a regular file")
 		}
 	}
 	return nil

@@ -50,7 +50,7 @@ func (u *unpacked) keep(ctx context.Context, name string, content io.Reader) err
 	u.files[name] = file
 	n, err := io.Copy(file, whileAlive{ctx, content})
 	if err != nil && !bounded.Refused(err) {
-		return fmt.Errorf("unpack it into %s (TMPDIR names another place): %w", os.TempDir(), err)
+		return fmt.Errorf("unpack it into %s (set TMPDIR to use another folder): %w", os.TempDir(), err)
 	}
 	u.grown += n
 	return cmp.Or(err, bounded.Growth(u.packed, u.grown))

@@ -66,7 +66,7 @@ func Open(ctx context.Context, named string, usual Model, progress func(done, to
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	silence := fmt.Errorf("%w: no answer for %v", hub.ErrUnreachable, Patience)
+	silence := fmt.Errorf("%w: no response for %v", hub.ErrUnreachable, Patience)
 	watchdog := time.AfterFunc(Patience, func() { cancel(silence) })
 	defer watchdog.Stop()
 	found, err := weights.Open(ctx, usual.Address(), weights.Options{Progress: func(done, total int64) {

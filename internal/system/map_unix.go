@@ -21,7 +21,7 @@ func Map(f *os.File) (data []byte, release func() error, err error) {
 		return nil, none, nil
 	}
 	if info.Size() > math.MaxInt {
-		return nil, nil, fmt.Errorf("%s: %d bytes are more than this machine addresses", f.Name(), info.Size())
+		return nil, nil, fmt.Errorf("%s: %d bytes exceed this machine's address space", f.Name(), info.Size())
 	}
 	data, err = syscall.Mmap(int(f.Fd()), 0, int(info.Size()), syscall.PROT_READ, syscall.MAP_SHARED)
 	if err != nil {

@@ -10,7 +10,7 @@ type Progress interface {
 }
 
 // ErrUsage marks errors of what the user asked for. Test for it with errors.Is.
-var ErrUsage = errors.New("wrong use")
+var ErrUsage = errors.New("usage error")
 
 // Usage makes an error an ErrUsage, with the same message.
 func Usage(err error) error { return usage{err} }

@@ -45,7 +45,7 @@ func newBPE(vocab map[string]int, merges []pair, unknown int) (*bpe, error) {
 		m.ranks[[2]int{left, right}], m.merged, used[both] = rank, append(m.merged, both), true
 	}
 	if len(used)+maxUnreachable < len(vocab) {
-		return nil, errors.New("the merges end before they have made the vocabulary")
+		return nil, errors.New("the merges do not cover the vocabulary")
 	}
 	return m, nil
 }

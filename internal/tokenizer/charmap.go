@@ -22,7 +22,7 @@ func parseCharMap(data []byte) (charMap, error) {
 		return charMap{}, nil
 	}
 	if len(data) < 4 || uint64(binary.LittleEndian.Uint32(data)) > uint64(len(data)-4) {
-		return charMap{}, errors.New("its character map is cut short")
+		return charMap{}, errors.New("its character map is truncated")
 	}
 	end := 4 + int(binary.LittleEndian.Uint32(data))
 	return charMap{units: data[4:end], replacements: data[end:]}, nil

@@ -68,7 +68,7 @@ func (u *unigram) addPieces(fields []field) error {
 		}
 	}
 	if u.unknown < 0 {
-		return errors.New("it has no piece for the unknown")
+		return errors.New("it has no piece for unknown tokens")
 	}
 	return nil
 }

@@ -95,5 +95,5 @@ func (f folder) json(name string, v any) error {
 }
 
 func broken(name string, err error) error {
-	return fmt.Errorf("%s is broken, get it from the model's publisher again: %w", name, err)
+	return fmt.Errorf("%s is broken; download it again from the model's publisher: %w", name, err)
 }

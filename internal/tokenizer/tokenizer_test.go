@@ -114,7 +114,7 @@ func TestRefusals(t *testing.T) {
 		{"siglip", "spiece.model", string(pieces) + "\x12\x02\x18\x02", "other than unigram"},
 		{"clip", "tokenizer.json", `{"model": {"type": "WordPiece"}}`, `"WordPiece" tokenizer is not supported`},
 		{"clip-old", "merges.txt", "no such\n", `merge 1, of "no" and "such"`},
-		{"clip-old", "merges.txt", string(merges[:bytes.LastIndexByte(merges[:200], '\n')]), "the merges end"},
+		{"clip-old", "merges.txt", string(merges[:bytes.LastIndexByte(merges[:200], '\n')]), "the merges do not cover"},
 	} {
 		f := load(t, c.model)
 		f[c.file] = []byte(c.content)

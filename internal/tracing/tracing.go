@@ -67,9 +67,9 @@ func endpoint(text string) (string, error) {
 	case err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https":
 		return "", fmt.Errorf("trace-otlp is %q; give a collector's URL, such as http://10.0.0.9:4318", text)
 	case u.User != nil:
-		return "", errors.New("trace-otlp has a user or password in it, which others could see; give headers in OTEL_EXPORTER_OTLP_HEADERS")
+		return "", errors.New("trace-otlp contains a user or password, which others could see; give headers in OTEL_EXPORTER_OTLP_HEADERS")
 	case u.RawQuery != "" || u.Fragment != "":
-		return "", fmt.Errorf("trace-otlp is %q; the exporter sends no query; leave out what follows the path", text)
+		return "", fmt.Errorf("trace-otlp is %q, but the exporter does not support a query; remove everything after the path", text)
 	}
 	if u.Path == "" || u.Path == "/" {
 		u.Path = standardPath
@@ -154,5 +154,5 @@ func (c *complaint) Handle(err error) {
 	if len(text) > most {
 		text = text[:most] + "..."
 	}
-	c.logger.Warn("traces of steps are lost; training goes on", "err", text)
+	c.logger.Warn("traces of steps were lost; training continues", "err", text)
 }

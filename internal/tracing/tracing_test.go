@@ -17,7 +17,7 @@ func TestValidate(t *testing.T) {
 		"nats://collector:4318":               "give a collector's URL",
 		"http://":                             "give a collector's URL",
 		"http://me:secret@collector:4318":     "OTEL_EXPORTER_OTLP_HEADERS",
-		"http://collector:4318/?key=secret":   "no query",
+		"http://collector:4318/?key=secret":   "does not support a query",
 	} {
 		err := tracing.Config{URL: url, Every: 1}.Validate()
 		if (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {

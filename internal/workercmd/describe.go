@@ -25,7 +25,7 @@ func (c Command) Describe(ctx context.Context, model string, texts []string) (d 
 		return d, err
 	}
 	if err = json.Unmarshal(out.Bytes(), &d); err == nil && len(d.Vectors) != len(texts) {
-		err = fmt.Errorf("the worker has described %d texts, out of %d", len(d.Vectors), len(texts))
+		err = fmt.Errorf("the worker embedded %d of %d texts", len(d.Vectors), len(texts))
 	}
 	return d, err
 }

@@ -63,7 +63,7 @@ func (c Command) Features(ctx context.Context, n Network, pictures iter.Seq2[[]b
 	if err := cmp.Or(unfed, unread, failed); err != nil || received == sent {
 		return err
 	}
-	return fmt.Errorf("the worker has returned the features of %d pictures, out of %d", received, sent)
+	return fmt.Errorf("the worker returned features for %d of %d images", received, sent)
 }
 
 // writeTar returns only errors of the pictures. A failure to write is none: the worker has then ended, and says why.

@@ -24,14 +24,14 @@ func Find(given string) (string, error) {
 	}
 	self, err := os.Executable()
 	if err != nil {
-		return "", fmt.Errorf("find the worker binary: %w; say where it is with --worker-binary", err)
+		return "", fmt.Errorf("find the worker binary: %w; set its path with --worker-binary", err)
 	}
 	path := filepath.Join(filepath.Dir(self), "worker"+system.ProgramEnding)
 	if _, err := os.Stat(path); err == nil {
 		return path, nil
 	}
 	if path, err = exec.LookPath("worker"); err != nil {
-		return "", fmt.Errorf("there is no worker beside %s, nor on PATH; install it there, or say where it is with --worker-binary", self)
+		return "", fmt.Errorf("there is no worker next to %s or on PATH; install it there, or set its path with --worker-binary", self)
 	}
 	return path, nil
 }
@@ -78,7 +78,7 @@ func (c Command) Run(ctx context.Context) error {
 		err = cmd.Start()
 	}
 	if err != nil {
-		return cmp.Or(context.Cause(ctx), fmt.Errorf("start %s: %w; --worker-binary says where the worker is", binary, err))
+		return cmp.Or(context.Cause(ctx), fmt.Errorf("start %s: %w; set the worker's path with --worker-binary", binary, err))
 	}
 	said := c.listen(messages)
 	err = cmd.Wait()

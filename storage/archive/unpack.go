@@ -97,7 +97,7 @@ func openXZ(r *bufio.Reader) (io.Reader, error) {
 		return nil, err
 	}
 	if size := dictionary(head); size > window {
-		return nil, fmt.Errorf("it is compressed with a dictionary of %d MB; at most %d are taken: compress it again", size>>20, window>>20)
+		return nil, fmt.Errorf("it is compressed with a dictionary of %d MB, but the limit is %d: compress it again", size>>20, window>>20)
 	}
 	return xz.NewReader(r)
 }

@@ -41,7 +41,7 @@ type File struct {
 func Zip(r io.ReaderAt, size int64) ([]File, error) {
 	z, err := zip.NewReader(r, size)
 	if err != nil && !errors.Is(err, zip.ErrInsecurePath) {
-		return nil, fmt.Errorf("it is no whole zip archive: %w", err)
+		return nil, fmt.Errorf("it is not a complete zip archive: %w", err)
 	}
 	raw := make([]string, len(z.File))
 	for i, f := range z.File {
@@ -91,7 +91,7 @@ const (
 // Open reads the file's content, in one piece, from the archive: section gives length bytes of it from offset.
 func (f File) Open(section func(offset, length int64) (io.ReadCloser, error)) (io.ReadCloser, error) {
 	if f.entry.Flags&1 != 0 {
-		return nil, errors.New("it is protected by a password; unpack the archive first")
+		return nil, errors.New("it is password-protected; unpack the archive first")
 	}
 	offset, err := f.entry.DataOffset()
 	if err != nil {
@@ -114,7 +114,7 @@ func (f File) Open(section func(offset, length int64) (io.ReadCloser, error)) (i
 	case methodXZ:
 		content, err = openXZ(bufio.NewReader(packed))
 	default:
-		err = fmt.Errorf("it is compressed by the method %d of zip archives; unpack the archive first", f.entry.Method)
+		err = fmt.Errorf("it uses the unsupported zip compression method %d; unpack the archive first", f.entry.Method)
 	}
 	if err != nil {
 		return nil, errors.Join(err, packed.Close())
@@ -138,7 +138,7 @@ func (c *checked) Read(p []byte) (int, error) {
 		return 0, errors.New("it is longer than the archive says: the archive is damaged")
 	}
 	if errors.Is(err, io.EOF) && c.hash.Sum32() != c.want {
-		return n, errors.New("its sum is not that of the archive: the archive is damaged")
+		return n, errors.New("its checksum does not match: the archive is damaged")
 	}
 	return n, err
 }

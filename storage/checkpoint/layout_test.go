@@ -224,7 +224,7 @@ func TestListAndExport(t *testing.T) {
 	if err != nil || len(infos) != 4 {
 		t.Fatal(infos, err)
 	}
-	for i, want := range []string{"did not finish", "", "is not there", "damaged"} {
+	for i, want := range []string{"did not finish", "", "is missing", "damaged"} {
 		x := infos[i]
 		if x.Step != 4-i || (want == "") != (x.Fault == "") || !strings.Contains(x.Fault, want) || x.Finished == (i == 0) || x.Bytes < 5 || x.Modified.IsZero() {
 			t.Errorf("%+v; want step %d with %q", x, 4-i, want)

@@ -72,7 +72,7 @@ func (s saved) lacks(m *Manifest) string {
 	for _, p := range m.Parts {
 		name := m.partKey(p)[len(folder(m.Step)):]
 		if f, ok := s.files[name]; !ok || f.Size != p.Size {
-			return fmt.Sprintf("%s is not there with its %d bytes", name, p.Size)
+			return fmt.Sprintf("%s is missing or does not have %d bytes", name, p.Size)
 		}
 	}
 	return ""

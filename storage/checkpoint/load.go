@@ -62,8 +62,7 @@ func Latest(ctx context.Context, b storage.Bucket) (*Manifest, []Fallback, error
 	if finished == 0 {
 		return nil, passed, fmt.Errorf("%w in %s/%s", ErrNone, b.URL(), Folder)
 	}
-	return nil, passed, fmt.Errorf("%w: none of the %d in %s/%s is whole; the newest: %s; copy them again from where "+
-		"they are whole, or move that folder away to begin again",
+	return nil, passed, fmt.Errorf("%w: none of the %d in %s/%s is intact; the newest: %s; restore them from an intact copy, or move that folder away to start again",
 		ErrDamaged, finished, b.URL(), Folder, newestReason(steps, passed))
 }
 
@@ -183,7 +182,7 @@ func (m *Manifest) verifyPart(ctx context.Context, b storage.Bucket, p Part) (er
 		return fmt.Errorf("read %s/%s: %w", b.URL(), key, err)
 	}
 	if n != p.Size {
-		return fmt.Errorf("%w: %s/%s does not have the %d bytes that its manifest says", ErrDamaged, b.URL(), key, p.Size)
+		return fmt.Errorf("%w: %s/%s does not have the %d bytes listed in its manifest", ErrDamaged, b.URL(), key, p.Size)
 	}
 	if sum := hex.EncodeToString(hash.Sum(nil)); sum != p.SHA256 {
 		return wrongHash(b, key, sum, p)

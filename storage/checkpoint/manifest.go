@@ -82,17 +82,17 @@ func decodeManifest(data []byte, step int) (*Manifest, error) {
 		return nil, fmt.Errorf("the manifest is damaged: %w", err)
 	}
 	if digest(e.Manifest) != e.SHA256 {
-		return nil, errors.New("the manifest does not have the hash that it holds")
+		return nil, errors.New("the manifest does not match its own hash")
 	}
 	var m Manifest
 	if err := schema.Decode(e.Manifest, version, &m); err != nil {
 		return nil, fmt.Errorf("the manifest: %w", err)
 	}
 	if again, err := e.encode(); err != nil || !bytes.Equal(again, data) {
-		return nil, errors.New("the manifest was changed after it had been written")
+		return nil, errors.New("the manifest was changed after it was written")
 	}
 	if m.Step != step {
-		return nil, fmt.Errorf("the manifest is of step %d", m.Step)
+		return nil, fmt.Errorf("the manifest is for step %d", m.Step)
 	}
 	for i, p := range m.Parts {
 		if err := checkPart(p.Name); err != nil {
@@ -115,7 +115,7 @@ func decodeManifest(data []byte, step int) (*Manifest, error) {
 // checkPart checks the name of a part: one element of a key.
 func checkPart(name string) error {
 	if strings.Contains(name, "/") || storage.ValidateKey(name+partSuffix) != nil || storage.ValidateKey(name) != nil {
-		return fmt.Errorf("%q cannot name a part of a checkpoint: it must be usable as a file's name", name)
+		return fmt.Errorf("%q cannot name a part of a checkpoint: it must be a valid file name", name)
 	}
 	return nil
 }

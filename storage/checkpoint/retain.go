@@ -34,7 +34,7 @@ func (r Retention) validate() error {
 	case r.Every < 0 || r.Best < 0 || r.Grace < 0:
 		return fmt.Errorf("every %d, best %d, grace %s: want 0 or more", r.Every, r.Best, r.Grace)
 	case r.Best > 0 && r.Metric == "":
-		return errors.New("the best are asked for, without a metric")
+		return errors.New("keeping the best checkpoints requires a metric")
 	}
 	return nil
 }

@@ -19,7 +19,7 @@ import (
 )
 
 // ErrConflict says that another process has saved another state of the same step meanwhile. Test for it with errors.Is.
-var ErrConflict = errors.New("another process has saved another state of this step")
+var ErrConflict = errors.New("another process has saved a different state for this step")
 
 // Save stores a checkpoint: the parts, by name, and at the end the manifest. m.Version and m.Parts are set here. When
 // it returns nil, Latest gives this checkpoint; when it does not, or the process dies meanwhile, what was there before.

@@ -70,7 +70,7 @@ func (d *Dataset) fetch(ctx context.Context, shard int, offset, length int64) (_
 	asked := time.Now()
 	r, err := d.bucket.Get(ctx, s.Name, offset, length)
 	if errors.Is(err, storage.ErrNotFound) || errors.Is(err, storage.ErrSize) {
-		return nil, fmt.Errorf("load shard %d: %w: %w; copy this file again from where it is whole, or pack the dataset again",
+		return nil, fmt.Errorf("load shard %d: %w: %w; restore this file from an intact copy, or pack the dataset again",
 			shard, ErrDamaged, err)
 	}
 	if err != nil {
@@ -82,8 +82,7 @@ func (d *Dataset) fetch(ctx context.Context, shard int, offset, length int64) (_
 	n, err := io.ReadFull(r, data)
 	d.fetched.Add(int64(n))
 	if errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, io.EOF) && length > 0 {
-		return nil, fmt.Errorf("load shard %d: %w: %s/%s ends before byte %d; copy this file again from where it is whole, or pack the "+
-			"dataset again", shard, ErrDamaged, d.bucket.URL(), s.Name, offset+length)
+		return nil, fmt.Errorf("load shard %d: %w: %s/%s ends before byte %d; restore this file from an intact copy, or pack the dataset again", shard, ErrDamaged, d.bucket.URL(), s.Name, offset+length)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("load shard %d: read %s/%s: %w", shard, d.bucket.URL(), s.Name, err)
@@ -96,6 +95,5 @@ func (d *Dataset) checkImage(shard int, e entry, data []byte) error {
 	if Sum(data) == e.Sum {
 		return nil
 	}
-	return fmt.Errorf("load shard %d: %w: image %s in %s/%s does not have the hash of its index; copy this file again from where it is "+
-		"whole, or pack the dataset again", shard, ErrDamaged, e.Name, d.bucket.URL(), d.manifest.Shards[shard].Name)
+	return fmt.Errorf("load shard %d: %w: image %s in %s/%s does not match the hash in its index; restore this file from an intact copy, or pack the dataset again", shard, ErrDamaged, e.Name, d.bucket.URL(), d.manifest.Shards[shard].Name)
 }

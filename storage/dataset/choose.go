@@ -63,13 +63,13 @@ func (s *Source) suffices(counts []int, skip, perClass int) error {
 			name = "class " + strconv.Quote(s.Classes[i-1])
 		}
 		if perClass > 0 && n < skip+perClass {
-			errs = append(errs, fmt.Errorf("%s has %s, fewer than the %d that are asked for after %d skipped",
+			errs = append(errs, fmt.Errorf("%s has %s, fewer than the %d requested after skipping %d",
 				name, plural.Count(n, "image"), perClass, skip))
 		}
 	}
 	const most = 3 // classes that are named
 	if len(errs) > most+1 {
-		errs = append(errs[:most], fmt.Errorf("and so have %d more classes", len(errs)-most))
+		errs = append(errs[:most], fmt.Errorf("as do %d more classes", len(errs)-most))
 	}
 	return errors.Join(errs...)
 }

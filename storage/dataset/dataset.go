@@ -88,7 +88,7 @@ func Open(ctx context.Context, b storage.Bucket, options ...Option) (*Dataset, e
 		return nil, fmt.Errorf("open dataset: %s/%s: %w", b.URL(), ManifestKey, err)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("open dataset: %w: %s/%s: %w; pack it again, or copy it again from where it is whole",
+		return nil, fmt.Errorf("open dataset: %w: %s/%s: %w; pack it again, or restore it from an intact copy",
 			ErrDamaged, b.URL(), ManifestKey, err)
 	}
 	d := &Dataset{bucket: b, manifest: m, digest: digest(data), ends: m.ShardCounts(), blockSize: DefaultBlock}
@@ -173,6 +173,6 @@ func (d *Dataset) read(ctx context.Context, key, sum string, size int64) (data [
 	} else if err == nil || !errors.Is(err, storage.ErrNotFound) && !errors.Is(err, storage.ErrSize) {
 		return data, err
 	}
-	return nil, fmt.Errorf("%w: %w; copy this file again from where it is whole, or pack the dataset again",
+	return nil, fmt.Errorf("%w: %w; restore this file from an intact copy, or pack the dataset again",
 		ErrDamaged, err)
 }

@@ -32,7 +32,7 @@ func TestManifestRefuses(t *testing.T) {
 		"mean 2":             func(m *dataset.Manifest) { m.Mean[0] = 2 },
 		"count is 7":         func(m *dataset.Manifest) { m.Count = 7 },
 		"count is 0":         func(m *dataset.Manifest) { m.Count, m.Shards = 0, nil },
-		"comes twice":        func(m *dataset.Manifest) { m.Shards[1].Name = m.Shards[0].Name },
+		"appears twice":      func(m *dataset.Manifest) { m.Shards[1].Name = m.Shards[0].Name },
 		`"../x.tar"`:         func(m *dataset.Manifest) { m.Shards[1].Name = "../x.tar" },
 		`"x.zip"`:            func(m *dataset.Manifest) { m.Shards[1].Name = "x.zip" },
 		`"manifest.tar"`:     func(m *dataset.Manifest) { m.Shards[1].Name = "manifest.tar" },
@@ -50,8 +50,8 @@ func TestManifestRefuses(t *testing.T) {
 		data := testfile.Marshal(t, m)
 		refusesManifest(t, want, data)
 	}
-	refusesManifest(t, "follows", append(bytes.Clone(good), "{}"...))
-	refusesManifest(t, "cut off", good[:len(good)/2])
+	refusesManifest(t, "extra data", append(bytes.Clone(good), "{}"...))
+	refusesManifest(t, "truncated", good[:len(good)/2])
 }
 
 func refusesManifest(t *testing.T, want string, data []byte) {
@@ -110,10 +110,10 @@ func TestIndexRefuses(t *testing.T) {
 		"label 2":            index(`{"name":"b","offset":512,"size":1,"label":2}`),
 		"label -2":           index(`{"name":"b","offset":512,"size":1,"label":-2}`),
 		`"../b"`:             index(`{"name":"../b","offset":512,"size":1,"label":0}`),
-		"cut off":            []byte(`{"version":2,"entries":[{"name":"a","off`),
-		"the sum":            index(`{"name":"b","offset":512,"size":1,"label":0,"sum":"0123456789"}`),
+		"truncated":          []byte(`{"version":2,"entries":[{"name":"a","off`),
+		"checksum":           index(`{"name":"b","offset":512,"size":1,"label":0,"sum":"0123456789"}`),
 		"version 3":          []byte(`{"version":3,"entries":[]}`),
-		"follows":            append(index(`{"name":"b","offset":512,"size":1,"label":0}`), "[]"...),
+		"extra data":         append(index(`{"name":"b","offset":512,"size":1,"label":0}`), "[]"...),
 	} {
 		err := samples(t, withIndex(t, data))
 		if !errors.Is(err, dataset.ErrDamaged) || !strings.Contains(err.Error(), want) ||

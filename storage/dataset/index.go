@@ -63,7 +63,7 @@ func decodeIndex(data []byte, shard ShardInfo, classes int) ([]entry, error) {
 				plural.Word(classes, "is", "are"), plural.Count(classes, "class"))
 		}
 		if sum, err := hex.DecodeString(e.Sum); err != nil || len(sum) != sumBytes {
-			return nil, fmt.Errorf("image %s: the sum %q is none", e.Name, e.Sum)
+			return nil, fmt.Errorf("image %s: %q is not a valid checksum", e.Name, e.Sum)
 		}
 		end = e.Offset + e.Size
 	}

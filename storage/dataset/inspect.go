@@ -191,7 +191,7 @@ func (d *Dataset) checkTar(c *content) error {
 		}
 	}
 	if _, err := archive.Next(); !errors.Is(err, io.EOF) {
-		return damaged("the tar file goes on after the last image of the index")
+		return damaged("the tar file has extra data after the last indexed image")
 	}
 	return nil
 }

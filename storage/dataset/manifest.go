@@ -101,7 +101,7 @@ func checkStatistics(m Manifest) error {
 	}
 	for c := range m.Channels {
 		if !(m.Mean[c] >= 0 && m.Mean[c] <= 1) || !(m.Std[c] > 0 && m.Std[c] <= 1) {
-			return fmt.Errorf("mean %v, std %v of channel %d lie outside of what images can have", m.Mean[c], m.Std[c], c)
+			return fmt.Errorf("mean %v, std %v of channel %d are impossible for images", m.Mean[c], m.Std[c], c)
 		}
 	}
 	return nil
@@ -112,7 +112,7 @@ func checkClasses(classes []string) error {
 	seen := make(map[string]bool, len(classes))
 	for label, name := range classes {
 		if strings.Contains(name, "/") || storage.ValidateKey(name) != nil {
-			return fmt.Errorf("class %d is named %q; a name is used as a folder's, without '/', '\\' and control characters",
+			return fmt.Errorf("class %d is named %q; a class name must be a valid folder name, without '/', '\\' or control characters",
 				label, name)
 		}
 		if seen[name] {
@@ -131,7 +131,7 @@ func checkShards(m Manifest) error {
 		case !strings.HasSuffix(s.Name, tarSuffix) || storage.ValidateKey(s.Name) != nil || s.Index() == ManifestKey:
 			return fmt.Errorf("shard %d has the name %q, want a key that ends with %s", i, s.Name, tarSuffix)
 		case seen[s.Name]:
-			return fmt.Errorf("shard %d: %s comes twice", i, s.Name)
+			return fmt.Errorf("shard %d: %s appears twice", i, s.Name)
 		case s.Count < 1 || s.Count > math.MaxInt-count:
 			return fmt.Errorf("shard %s: count %d is out of range", s.Name, s.Count)
 		case s.Size < 1 || s.Size > maxShard:

@@ -89,7 +89,7 @@ func TestMessyFolder(t *testing.T) {
 	testfile.Write(t, filepath.Join(root, "elsewhere", "x.jpg"), photo)
 	good["elsewhere/x.jpg"], good["dogs/more/x.jpg"] = photo, photo
 	for name, want := range map[string]string{
-		"cats/loop": "leads back", "cats/self.jpg": "symbolic links", "dogs/nowhere.png": "no such file", "dogs/fifo.png": "no regular file",
+		"cats/loop": "points back", "cats/self.jpg": "symbolic links", "dogs/nowhere.png": "no such file", "dogs/fifo.png": "not a regular file",
 	} {
 		bad[name] = struct {
 			data []byte

@@ -45,7 +45,7 @@ func (d *Dataset) Review(ctx context.Context, test *Dataset) (r Review, err erro
 		err = json.Unmarshal(data, &r)
 	}
 	if err == nil && (r.Scenes < 0 || r.Scenes > r.Alike || r.Alike > 1 || r.Leaked < 0) {
-		err = errors.New("its figures are out of range")
+		err = errors.New("its values are out of range")
 	}
 	if err != nil {
 		return Review{}, fmt.Errorf("%s in %s: %w; it can be removed", reviewKey, d.bucket.URL(), err)

@@ -112,7 +112,7 @@ func TestChoose(t *testing.T) {
 		"too few":           {images, choice{labels: labels, perClass: 4}, `error: class "1" has 3 images, fewer`},
 		"too few unlabeled": {images, choice{perClass: 11}, "error: the source has 10 images"},
 		"too few classes":   {images, choice{labels: labels, classes: []string{"a", "b"}}, "error: the label 2"},
-		"classes, no file":  {images, choice{classes: []string{"a"}}, "error: no file of labels"},
+		"classes, no file":  {images, choice{classes: []string{"a"}}, "error: no label file"},
 		"no such file":      {images, choice{labels: labels + "x"}, "error: no such file"},
 		"wrong file":        {images, choice{labels: images}, "error: another kind of file"},
 
@@ -121,7 +121,7 @@ func TestChoose(t *testing.T) {
 		},
 		"some of it":          {root, choice{perClass: 1, skip: 1}, "cat/deep/c1.PNG dog/d1.png"},
 		"classes in an order": {root, choice{classes: []string{"dog", "cat", "cow"}, skip: 1}, "dog/d1.png dog/d2.png dog/d3.png cat/deep/c1.PNG dog/d4.png dog/d5.png"},
-		"an unknown class":    {root, choice{classes: []string{"dog"}}, "error: folder cat is not among"},
+		"an unknown class":    {root, choice{classes: []string{"dog"}}, "error: folder cat is not one of"},
 		"too few in a folder": {root, choice{perClass: 3}, `error: class "cat" has 2 images`},
 	} {
 		got, err := choose(t.Context(), tt.place, tt.choice)

@@ -70,7 +70,7 @@ func (s *Source) SurveyWith(ctx context.Context, progress func(done, total int),
 					v.looks[i], _ = lookAt(data) // what cannot be decoded is like no other
 				}
 			case !errors.Is(err, ErrImage):
-				return fmt.Errorf("look at %s: %w", m.Origin, err)
+				return fmt.Errorf("inspect %s: %w", m.Origin, err)
 			}
 			visit(i, data, m.taken(data), source.Reason(err))
 			if i == 0 {

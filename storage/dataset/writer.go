@@ -131,7 +131,7 @@ func (w *Writer) usable(ctx context.Context) error {
 	case err != nil:
 		return fmt.Errorf("pack dataset: %w", err)
 	}
-	w.err = fmt.Errorf("pack dataset: %s holds a packed dataset already; choose an empty place, or remove that one first",
+	w.err = fmt.Errorf("pack dataset: %s already contains a packed dataset; choose an empty location, or remove it first",
 		w.bucket.URL())
 	return errors.Join(w.err, r.Close())
 }
@@ -149,7 +149,7 @@ func (w *Writer) entryName(name string, label int) (string, error) {
 		return "", err
 	}
 	if w.names[name] {
-		return "", fmt.Errorf("%q is in the dataset already", name)
+		return "", fmt.Errorf("%q is already in the dataset", name)
 	}
 	return name, nil
 }

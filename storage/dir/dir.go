@@ -162,7 +162,7 @@ func (b *Bucket) path(ctx context.Context, key string) (string, error) {
 	}
 	name := filepath.FromSlash(key)
 	if !filepath.IsLocal(name) {
-		return "", fmt.Errorf("%w %q: Windows has no file of this name; choose one without ':', and other than its devices' (con, nul, ...)", storage.ErrKey, key)
+		return "", fmt.Errorf("%w %q: this is not a valid file name on Windows; avoid ':' and device names (con, nul, ...)", storage.ErrKey, key)
 	}
 	return filepath.Join(b.root, name), nil
 }

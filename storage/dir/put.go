@@ -147,7 +147,7 @@ func makeFolder(path string) error {
 			return err
 		}
 	}
-	return fmt.Errorf("make folder %s: it is removed as often as it is made", path)
+	return fmt.Errorf("make folder %s: it keeps being removed", path)
 }
 
 // replace renames the temporary file to its place, which may be an empty folder that a Delete did not get to remove.

@@ -107,7 +107,7 @@ func ParseSize(text string) (int64, error) {
 	}
 	n, err := strconv.ParseFloat(number, 64)
 	if err != nil || !(n >= 0 && n*float64(factor) < 1<<62) {
-		return 0, fmt.Errorf("%q is no size; it is written as 500MB or 20GB, or 0 for no cache", text)
+		return 0, fmt.Errorf("%q is not a size; use a value such as 500MB or 20GB, or 0 for no cache", text)
 	}
 	return int64(n * float64(factor)), nil
 }
@@ -209,7 +209,7 @@ func (c *Cache) tell(err error) {
 	defer c.mu.Unlock()
 	if !c.told {
 		c.told = true
-		c.logger.Warn("the cache on disk cannot be written; data is fetched again when it is needed again", "folder", c.folder, "err", err)
+		c.logger.Warn("cannot write the disk cache; data will be downloaded again when needed", "folder", c.folder, "err", err)
 	}
 }
 

@@ -136,7 +136,7 @@ func TestBrokenFolder(t *testing.T) {
 
 func TestFromEnvironment(t *testing.T) {
 	for text, want := range map[string]string{
-		"": "ok", "0": "none", "500MB": "ok", "1.5 gb": "ok", "100": "ok", "-1": "no size", "many": "no size", "1e400": "no size",
+		"": "ok", "0": "none", "500MB": "ok", "1.5 gb": "ok", "100": "ok", "-1": "not a size", "many": "not a size", "1e400": "not a size",
 	} {
 		c, err := diskcache.FromEnvironment(func(name string) string {
 			return map[string]string{"PUPIL_CACHE_SIZE": text, "PUPIL_CACHE_DIR": t.TempDir()}[name]
@@ -219,7 +219,7 @@ func TestFullDisk(t *testing.T) {
 	if total, names := size(t, folder); total > 500+100 || len(names) == 0 {
 		t.Errorf("%d bytes in %q; half of the limit was to be left", total, names)
 	}
-	if n := strings.Count(log.String(), "cannot be written"); n != 1 {
+	if n := strings.Count(log.String(), "cannot write"); n != 1 {
 		t.Errorf("the user was told %d times: %s", n, log.String())
 	}
 }

@@ -15,7 +15,7 @@ import (
 )
 
 // ErrNoRoom says that a cache cannot keep a file: it is too small, or its folder cannot be written. Test for it with errors.Is.
-var ErrNoRoom = errors.New("the cache on disk cannot keep the file")
+var ErrNoRoom = errors.New("the disk cache cannot store the file")
 
 // File returns the path of a piece, for a user that maps it, and whether the cache has it. That counts as a use.
 func (c *Cache) File(name string) (string, bool) {

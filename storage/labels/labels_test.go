@@ -77,7 +77,7 @@ func TestNumbers(t *testing.T) {
 		}
 	}
 	_, err := labels.Read([]byte("id,label\n7,cat\n8,dog\n"), []string{"a/007.jpg", "b/07.jpg", "08.jpg"}, labels.Columns{})
-	if err == nil || !strings.Contains(err.Error(), "several images of that name") {
+	if err == nil || !strings.Contains(err.Error(), "several images have that name") {
 		t.Errorf("7 of two: %v", err)
 	}
 }
@@ -89,8 +89,8 @@ func TestWrongTables(t *testing.T) {
 		c     labels.Columns
 		want  string
 	}{
-		"other pictures":   {"x.jpg,cat\ny.jpg,dog\n", labels.Columns{}, `"x.jpg", and the files such as "a/1.jpg"`},
-		"several":          {"a/2.jpg,cat\n1.jpg,cat\n", labels.Columns{}, "several images of that name"},
+		"other pictures":   {"x.jpg,cat\ny.jpg,dog\n", labels.Columns{}, `"x.jpg", but the files have names such as "a/1.jpg"`},
+		"several":          {"a/2.jpg,cat\n1.jpg,cat\n", labels.Columns{}, "several images have that name"},
 		"two classes":      {"a/2.jpg,cat\na/2.jpg,dog\n", labels.Columns{}, `"cat" and "dog"`},
 		"no class":         {"file,label\na/2.jpg,\na/1.jpg,\n", labels.Columns{}, "no class for"},
 		"names alone":      {"a/2.jpg\na/1.jpg\n", labels.Columns{}, "no classes"},
@@ -98,7 +98,7 @@ func TestWrongTables(t *testing.T) {
 		"no such column":   {"file,w\na/2.jpg,3\n", labels.Columns{Label: "label"}, `no column "label"`},
 		"which encoding":   {"a/1.jpg,\xe7\xfa\xe5\xec\na/2.jpg,dog\n", labels.Columns{}, `windows-1255 ("חתול")`},
 		"nothing":          {"", labels.Columns{}, "it is empty"},
-		"an image, not it": {"\x89PNG\r\n\x1a\n\x00\x00", labels.Columns{}, "no text"},
+		"an image, not it": {"\x89PNG\r\n\x1a\n\x00\x00", labels.Columns{}, "not text"},
 	} {
 		if got, err := labels.Read([]byte(tt.table), pictures, tt.c); err == nil || !strings.Contains(err.Error(), tt.want) {
 			t.Errorf("%s: %+v, %v; want an error with %q", name, got, err, tt.want)

@@ -41,7 +41,7 @@ func Redact(address string) string {
 	u, err := url.Parse(address)
 	if err != nil {
 		scheme, _, _ := strings.Cut(address, "://")
-		return scheme + "://(a URL that cannot be read)"
+		return scheme + "://(invalid URL)"
 	}
 	if u.User != nil {
 		u.User = url.User("(hidden)")
@@ -83,7 +83,7 @@ func open(ctx context.Context, address string) (storage.Bucket, error) {
 		}
 		return b, nil
 	case "":
-		return nil, errors.New("the URL has no scheme; a folder is written file:///absolute/path")
+		return nil, errors.New("the URL has no scheme; for a folder, use file:///absolute/path")
 	}
 	return nil, fmt.Errorf("%w %q; supported: file:///absolute/path, s3://bucket/prefix", ErrScheme, u.Scheme+"://")
 }
@@ -95,7 +95,7 @@ func parse(address string) (*url.URL, error) {
 		return u, nil
 	}
 	if err = errors.Unwrap(err); strings.Contains(err.Error(), "@") || strings.Contains(address, "@") {
-		return nil, errors.New("the URL cannot be read") // the message may quote a part of a password
+		return nil, errors.New("the URL is not valid") // the message may quote a part of a password
 	}
 	return nil, err
 }
@@ -126,12 +126,12 @@ func Join(address, name string) (string, error) {
 func openFile(u *url.URL) (storage.Bucket, error) {
 	switch {
 	case u.Host != "" && u.Host != "localhost":
-		return nil, fmt.Errorf("%q stands where a host does; a folder is written file:///absolute/path, with three slashes",
+		return nil, fmt.Errorf("%q is in the position of a host; for a folder, use file:///absolute/path, with three slashes",
 			u.Host)
 	case !strings.HasPrefix(u.Path, "/"):
-		return nil, errors.New("the path is not absolute; a folder is written file:///absolute/path")
+		return nil, errors.New("the path is not absolute; for a folder, use file:///absolute/path")
 	case u.RawQuery != "" || u.Fragment != "":
-		return nil, errors.New("a folder's URL has no '?' and no '#'; write these characters as %3F and %23")
+		return nil, errors.New("a folder's URL cannot contain '?' or '#'; write these characters as %3F and %23")
 	}
 	return dir.New(system.FilePath(u.Path))
 }

@@ -89,7 +89,7 @@ func (m *Machine) construct(code byte) error {
 		module, ok := values[0].(string)
 		name, also := values[1].(string)
 		if !ok || !also {
-			return errors.New("the pickle names a class by something that is no text")
+			return errors.New("the pickle names a class by something that is not a string")
 		}
 		m.push(Global{module, name})
 		return nil
@@ -169,7 +169,7 @@ func (m *Machine) resolve() error {
 	}
 	id, ok := v.(Tuple)
 	if !ok {
-		return errors.New("the pickle has a persistent id that is no tuple")
+		return errors.New("the pickle has a persistent id that is not a tuple")
 	}
 	if m.Persistent == nil {
 		return errOutside

@@ -62,7 +62,7 @@ type Machine struct {
 }
 
 var (
-	errCut     = errors.New("the pickle is cut off")
+	errCut     = errors.New("the pickle is truncated")
 	errOutside = errors.New("the pickle refers to something outside of it")
 )
 
@@ -214,7 +214,7 @@ func (m *Machine) step(code byte) error {
 	case 0x97, 'P': // NEXT_BUFFER, PERSID
 		return errOutside
 	default:
-		return fmt.Errorf("the pickle has the instruction %#x, which is not known", code)
+		return fmt.Errorf("the pickle has the unknown instruction %#x", code)
 	}
 	return nil
 }

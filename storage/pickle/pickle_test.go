@@ -17,7 +17,7 @@ const opcodes = "IJKML\x8a\x8bSTUBC\x8e\x96\x97\x98N\x88\x89V\x8cX\x8dFG]ael)t\x
 func TestEveryOpcodeIsKnown(t *testing.T) {
 	for code := range 256 {
 		_, err := read(string([]byte{byte(code)}))
-		unknown := err != nil && strings.Contains(err.Error(), "not known")
+		unknown := err != nil && strings.Contains(err.Error(), "unknown instruction")
 		if unknown == (strings.IndexByte(opcodes, byte(code)) >= 0) {
 			t.Errorf("%#x: %v", code, err)
 		}

@@ -50,7 +50,7 @@ func Lines(say func(line string)) Progress {
 		}
 		if total > 0 && done*10/total > tenths {
 			tenths = done * 10 / total
-			say(fmt.Sprintf("fetching the weights: %d of %d MB", done/1e6, total/1e6))
+			say(fmt.Sprintf("downloading the weights: %d of %d MB", done/1e6, total/1e6))
 		}
 	}
 }
@@ -59,7 +59,7 @@ func Lines(say func(line string)) Progress {
 func Find(ctx context.Context, name string, progress Progress) (string, error) {
 	file, ok := files[name]
 	if !ok {
-		return "", fmt.Errorf("%w: %q; there are %s", ErrUnknown, name, strings.Join(Names(), ", "))
+		return "", fmt.Errorf("%w: %q; the known names are %s", ErrUnknown, name, strings.Join(Names(), ", "))
 	}
 	cache, err := os.UserCacheDir()
 	if err != nil {

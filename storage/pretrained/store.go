@@ -56,7 +56,7 @@ func (s *Store) Find(ctx context.Context, file string, progress Progress) (strin
 		return path, nil
 	}
 	if err := s.fetch(ctx, file, path+".part", progress); err != nil {
-		return "", fmt.Errorf("fetch %s: %w (%s can name a mirror; the file may also be put into %s by hand)", s.url(file), err, Mirror, s.Folder)
+		return "", fmt.Errorf("download %s: %w (set %s to use a mirror, or put the file in %s by hand)", s.url(file), err, Mirror, s.Folder)
 	}
 	if err := disk.Rename(path+".part", path); err != nil {
 		return "", err
@@ -125,7 +125,7 @@ func (s *Store) fetch(ctx context.Context, file, part string, progress Progress)
 func (s *Store) attempt(ctx context.Context, file string, f disk.File, have int64, progress Progress) (again bool, err error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	silent := time.AfterFunc(patience, func() { cancel(fmt.Errorf("nothing came for %v", patience)) })
+	silent := time.AfterFunc(patience, func() { cancel(fmt.Errorf("no data for %v", patience)) })
 	defer silent.Stop()
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, s.url(file), nil)
 	if err != nil {
@@ -201,7 +201,7 @@ func check(f *os.File, name string) error {
 	stem := strings.TrimSuffix(name, filepath.Ext(name))
 	want := stem[strings.LastIndex(stem, "-")+1:]
 	if got := hex.EncodeToString(h.Sum(nil)); !strings.HasPrefix(got, want) {
-		return fmt.Errorf("what came has the SHA-256 %s, which should begin with %s; it was thrown away", got, want)
+		return fmt.Errorf("the download has the SHA-256 %s, which should begin with %s; it was discarded", got, want)
 	}
 	return nil
 }

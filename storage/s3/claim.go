@@ -136,7 +136,7 @@ func (b *Bucket) firstClaim(ctx context.Context, key, own string) (string, error
 	}
 	i := slices.IndexFunc(claims, func(o storage.Object) bool { return o.Key == own })
 	if i < 0 {
-		return "", errors.New("the store does not list what was put a moment ago")
+		return "", errors.New("the store does not list an object that was just written")
 	}
 	now := claims[i].Modified
 	first := claims[i]

@@ -80,15 +80,15 @@ func Parameter(name string) bool { return parameters[name] != nil }
 // know, which may be a secret.
 func Parse(u *url.URL, getenv func(string) string) (Config, error) {
 	if u.User != nil {
-		return Config{}, errors.New("keys do not belong into a URL, which is shown and stored; give them as " +
-			"PUPIL_S3_ACCESS_KEY and PUPIL_S3_SECRET_KEY, or in a credentials file")
+		return Config{}, errors.New("keys do not belong in a URL, which is printed and stored; set PUPIL_S3_ACCESS_KEY and PUPIL_S3_SECRET_KEY, " +
+			"or use a credentials file")
 	}
 	c := Config{Bucket: u.Host, Prefix: strings.Trim(u.Path, "/"), Credentials: Auto}
 	if c.Bucket == "" || u.Opaque != "" {
-		return c, errors.New("the URL names no bucket; it is written s3://bucket/prefix")
+		return c, errors.New("the URL names no bucket; use s3://bucket/prefix")
 	}
 	if u.Port() != "" {
-		return c, errors.New("a bucket has no port; the store's address is written ?endpoint=https://host:port")
+		return c, errors.New("a bucket has no port; give the store's address as ?endpoint=https://host:port")
 	}
 	if u.Fragment != "" {
 		return c, errors.New("the URL has a '#'; write it as %23")
@@ -119,16 +119,15 @@ func Parse(u *url.URL, getenv func(string) string) (Config, error) {
 func lookup(query string, getenv func(string) string) (map[string]string, error) {
 	given, err := url.ParseQuery(query)
 	if err != nil {
-		return nil, errors.New("the part behind '?' cannot be read; it is written name=value&name=value")
+		return nil, errors.New("the query after '?' is not valid; use name=value&name=value")
 	}
 	value := map[string]string{}
 	for _, name := range slices.Sorted(maps.Keys(given)) {
 		if _, known := parameters[name]; !known {
-			return nil, fmt.Errorf("unknown parameter %q; known are %s. Keys and passwords belong into the environment or a "+
-				"credentials file", name, strings.Join(slices.Sorted(maps.Keys(parameters)), ", "))
+			return nil, fmt.Errorf("unknown parameter %q; the known ones are %s. Keys and passwords belong in the environment or a credentials file", name, strings.Join(slices.Sorted(maps.Keys(parameters)), ", "))
 		}
 		if len(given[name]) != 1 {
-			return nil, fmt.Errorf("the parameter %q stands there %d times", name, len(given[name]))
+			return nil, fmt.Errorf("the parameter %q appears %d times", name, len(given[name]))
 		}
 		value[name] = given[name][0]
 	}
@@ -168,8 +167,8 @@ func (c *Config) check() error {
 		return fmt.Errorf("credentials must be %s, %s, %s, %s or %s", Auto, Environment, File, Role, Anonymous)
 	}
 	if (c.AccessKey == "") != (c.SecretKey == "") && (c.Credentials == Auto || c.Credentials == Environment) {
-		return errors.New("of access key and secret key only one is in the environment; set both PUPIL_S3_ACCESS_KEY and " +
-			"PUPIL_S3_SECRET_KEY (or AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY)")
+		return errors.New("only one of the access key and the secret key is set; set both PUPIL_S3_ACCESS_KEY and PUPIL_S3_SECRET_KEY (or AWS_ACCESS_KEY_ID " +
+			"and AWS_SECRET_ACCESS_KEY)")
 	}
 	return nil
 }
@@ -179,11 +178,11 @@ func checkEndpoint(name, address string) error {
 	u, err := url.Parse(address)
 	switch {
 	case err != nil || u.User != nil:
-		return fmt.Errorf("%s is no address without a user; it is written https://host:port", name)
+		return fmt.Errorf("%s must be an address without a user, such as https://host:port", name)
 	case u.Scheme != "http" && u.Scheme != "https" || u.Host == "":
 		return fmt.Errorf("%s is %q; it must begin with http:// or https:// and name a host", name, address)
 	case strings.Trim(u.Path, "/") != "" || u.RawQuery != "" || u.Fragment != "":
-		return fmt.Errorf("%s has something behind the host; it is written https://host:port", name)
+		return fmt.Errorf("%s has extra text after the host; use https://host:port", name)
 	}
 	return nil
 }

@@ -57,7 +57,7 @@ func TestParseRefuses(t *testing.T) {
 		"s3://b?secret_key=hunter2":           `unknown parameter "secret_key"`,
 		"s3://b?endpoint=x:9000":              "must begin with http://",
 		"s3://b?endpoint=ftp://x":             "must begin with http://",
-		"s3://b?endpoint=https://x/path":      "behind the host",
+		"s3://b?endpoint=https://x/path":      "after the host",
 		"s3://b?endpoint=https://u:hunter2@x": "without a user",
 		"s3://b?region=a&region=b":            "2 times",
 		"s3://b?path_style=maybe":             "true or false",

@@ -45,8 +45,7 @@ func (c Config) keyring(client *http.Client) (*credentials.Credentials, error) {
 		}
 		tried = append(tried, fmt.Errorf("%s: %w", source.name, err))
 	}
-	return nil, fmt.Errorf("%w: set PUPIL_S3_ACCESS_KEY and PUPIL_S3_SECRET_KEY, or name a credentials file; for a public bucket "+
-		"write ?credentials=none (tried: %w)", errKeys, errors.Join(tried...))
+	return nil, fmt.Errorf("%w: set PUPIL_S3_ACCESS_KEY and PUPIL_S3_SECRET_KEY, or use a credentials file; for a public bucket, add ?credentials=none (tried: %w)", errKeys, errors.Join(tried...))
 }
 
 // mayHaveRole says whether a cloud may give keys to this machine, so that it is worth asking: not for a store of one's own, unless something says so.

@@ -97,7 +97,7 @@ func (r *reader) open() error {
 		return err
 	}
 	if info.Size < 0 {
-		return errors.Join(errors.New("the store does not tell the object's size"), body.Close())
+		return errors.Join(errors.New("the store does not report the object's size"), body.Close())
 	}
 	r.body, r.etag, r.end = body, info.ETag, r.next+info.Size // what there is, when that is less than what was asked for
 	return nil
@@ -145,7 +145,7 @@ func (r *reader) resume(cause error) error {
 	err := r.open()
 	switch {
 	case err != nil && (minio.ToErrorResponse(err).StatusCode == http.StatusPreconditionFailed || missing(err)):
-		return fail(fmt.Errorf("the object was replaced while it was read, and the connection broke: %w", cause))
+		return fail(fmt.Errorf("the object was replaced while being read, and the connection broke: %w", cause))
 	case err != nil:
 		return fail(cmp.Or(r.ctx.Err(), err))
 	case r.end != end:

@@ -199,7 +199,7 @@ func TestReaderResumes(t *testing.T) {
 	if err := storage.WriteAll(t.Context(), b, "k", pattern(900_000)[1:]); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := io.ReadAll(r); err == nil || !strings.Contains(err.Error(), "replaced while it was read") {
+	if _, err := io.ReadAll(r); err == nil || !strings.Contains(err.Error(), "replaced while being read") {
 		t.Errorf("a reader of an object that was replaced, over a connection that broke: %v", err)
 	}
 }

@@ -97,7 +97,7 @@ func (u *upload) send() error {
 		u.id, u.slots = id, make(chan struct{}, u.bucket.config.Parallel)
 	}
 	if u.sent >= 10000 {
-		return fmt.Errorf("the body is longer than the %d parts of %d bytes that the store takes", u.sent, u.part)
+		return fmt.Errorf("the body is longer than the %d parts of %d bytes that the store allows", u.sent, u.part)
 	}
 	select {
 	case u.slots <- struct{}{}:
@@ -174,13 +174,13 @@ func (u *upload) abort(ctx context.Context) error {
 	if u.id == "" {
 		return nil
 	}
-	u.cancel(errors.New("the upload has failed"))
+	u.cancel(errors.New("the upload failed"))
 	u.under.Wait()
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), abortWithin)
 	defer cancel()
 	err := u.bucket.core.AbortMultipartUpload(ctx, u.bucket.config.Bucket, u.name, u.id)
 	if err != nil && minio.ToErrorResponse(err).Code != "NoSuchUpload" {
-		return fmt.Errorf("take the upload back: %w", err)
+		return fmt.Errorf("abort the upload: %w", err)
 	}
 	return nil
 }

@@ -197,8 +197,8 @@ var hints = map[string]string{
 	"SignatureDoesNotMatch":        "check the secret key, the region and the clock of this machine",
 	"RequestTimeTooSkewed":         "set the clock of this machine",
 	"ExpiredToken":                 "renew the session's keys",
-	"NoSuchBucket":                 "make the bucket first, or correct its name",
-	"AuthorizationHeaderMalformed": "the region is probably another; set PUPIL_S3_REGION",
+	"NoSuchBucket":                 "create the bucket first, or correct its name",
+	"AuthorizationHeaderMalformed": "the region is probably wrong; set PUPIL_S3_REGION",
 }
 
 // explain adds what to do about an error, and makes a bare response tell its code.

@@ -25,7 +25,7 @@ func (c Config) transport() (*http.Transport, error) {
 			config.RootCAs = x509.NewCertPool() // a system without certificates of its own
 		}
 		if !config.RootCAs.AppendCertsFromPEM(charset.Unmark(pem)) {
-			return nil, fmt.Errorf("certificates: %s holds none in PEM format", c.CA)
+			return nil, fmt.Errorf("certificates: %s contains none in PEM format", c.CA)
 		}
 	}
 	dialer := &net.Dialer{Timeout: 10 * time.Second, KeepAlive: 15 * time.Second}

@@ -35,7 +35,7 @@ func decode(data []byte) (*File, error) {
 		return nil, fmt.Errorf("header of %d bytes, the limit is %d", n, MaxHeader)
 	}
 	if n > uint64(len(data)-8) {
-		return nil, fmt.Errorf("header of %d bytes, but only %d follow: the file is cut off", n, len(data)-8)
+		return nil, fmt.Errorf("header of %d bytes, but only %d follow: the file is truncated", n, len(data)-8)
 	}
 	header, body := data[8:8+n], data[8+n:]
 	if len(header) == 0 || header[0] != '{' {
@@ -83,7 +83,7 @@ func covers(entries []entry, size int) error {
 		case e.end < e.begin:
 			return fmt.Errorf("tensor %q: data_offsets [%d, %d] run backwards", e.Name, e.begin, e.end)
 		case e.end > size:
-			return fmt.Errorf("tensor %q ends at %d, but there are only %d bytes of data: the file is cut off",
+			return fmt.Errorf("tensor %q ends at %d, but there are only %d bytes of data: the file is truncated",
 				e.Name, e.end, size)
 		}
 		at = e.end
@@ -120,7 +120,7 @@ func (p parser) header() ([]entry, map[string]string, error) {
 		return nil, nil, err
 	}
 	if _, err := p.Token(); !errors.Is(err, io.EOF) {
-		return nil, nil, errors.New("something follows the closing '}'")
+		return nil, nil, errors.New("extra data after the closing '}'")
 	}
 	return entries, metadata, nil
 }
@@ -170,7 +170,7 @@ func (p parser) object(value func(key string) error) error {
 			return err
 		}
 		if seen[key] {
-			return fmt.Errorf("%q comes twice", key)
+			return fmt.Errorf("%q appears twice", key)
 		}
 		seen[key] = true
 		if err := value(key); err != nil {

@@ -74,7 +74,7 @@ func (f *File) header() (header []byte, order []int, size int, err error) {
 			return nil, nil, 0, err
 		}
 		if seen[t.Name] {
-			return nil, nil, 0, fmt.Errorf("tensor %q comes twice", t.Name)
+			return nil, nil, 0, fmt.Errorf("tensor %q appears twice", t.Name)
 		}
 		seen[t.Name] = true
 	}

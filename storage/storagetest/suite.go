@@ -36,7 +36,7 @@ func Run(t *testing.T, open func(t *testing.T) storage.Bucket) {
 		{"memory of an object", mapped},
 		{"concurrent use", concurrent},
 		{"create", create},
-		{"errors tell operation, place and key", errorText},
+		{"errors name operation, place and key", errorText},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) { tt.test(t, open(t)) })

@@ -10,7 +10,7 @@ import (
 )
 
 // ErrFormat says that a file is no layers model, or a damaged one. Every error of Decode wraps it, but for those of reading files.
-var ErrFormat = errors.New("no network of TensorFlow.js")
+var ErrFormat = errors.New("not a TensorFlow.js network")
 
 // Model is a network as it was saved.
 type Model struct {
@@ -76,7 +76,7 @@ func Decode(data []byte, read func(name string) ([]byte, error)) (*Model, error)
 		return nil, fmt.Errorf("%w: %w", ErrFormat, err)
 	}
 	if file.Topology.Graph != nil {
-		return nil, fmt.Errorf("%w that keeps its layers: it is a graph model, of which only the program is left", ErrFormat)
+		return nil, fmt.Errorf("%w with layers: it is a graph model, which keeps only the compiled program", ErrFormat)
 	}
 	top := file.Topology.node
 	if file.Topology.Model != nil {
@@ -108,7 +108,7 @@ func (m *Model) add(n node, depth int) error {
 		return nil
 	}
 	if depth == deepest {
-		return fmt.Errorf("more than %d models lie within each other", deepest)
+		return fmt.Errorf("models are nested more than %d deep", deepest)
 	}
 	var layers []node
 	if err := json.Unmarshal(n.Config, &layers); err != nil { // older files of Sequential have the list alone
@@ -154,7 +154,7 @@ func inputs(inbound json.RawMessage) (names []string) {
 func beside(name string) (string, error) {
 	clean := path.Clean(name)
 	if !fs.ValidPath(clean) || clean == "." {
-		return "", fmt.Errorf("%w: its weights are said to be in %.80q, which is not beside it", ErrFormat, name)
+		return "", fmt.Errorf("%w: its weights should be in %.80q, which is not in the same folder", ErrFormat, name)
 	}
 	return clean, nil
 }

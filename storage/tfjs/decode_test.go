@@ -39,13 +39,13 @@ func Example() {
 
 func TestDecodeRefuses(t *testing.T) {
 	for _, x := range []struct{ old, replacement, bin, want string }{
-		{"", "", "\x02", "end within the tensor answer/kernel"},
-		{"", "", "\x02\x06\x01", "1 bytes are left behind"},
+		{"", "", "\x02", "end inside the tensor answer/kernel"},
+		{"", "", "\x02\x06\x01", "1 bytes are left over"},
 		{`[1, 2]`, `[1000000000000, 0]`, "", "answer/kernel"},
 		{`[1, 2]`, `[-1, -2]`, "\x02\x06", "answer/kernel"},
 		{`"dtype": "uint8"`, `"dtype": "uint4"`, "\x02\x06", "uint4"},
-		{`./w.bin`, `/etc/w.bin`, "", "not beside it"},
-		{`./w.bin`, `a/../../w.bin`, "", "not beside it"},
+		{`./w.bin`, `/etc/w.bin`, "", "not in the same folder"},
+		{`./w.bin`, `a/../../w.bin`, "", "not in the same folder"},
 		{`"Dense"`, `7`, "", "cannot unmarshal"},
 	} {
 		_, err := tfjs.Decode([]byte(strings.Replace(dense, x.old, x.replacement, 1)), files(map[string]string{"w.bin": x.bin}))

@@ -57,7 +57,7 @@ func (m *Model) load(g group, read func(name string) ([]byte, error)) error {
 			return fmt.Errorf("%w: the tensor %.80s is %v elements of the type %.20s", ErrFormat, e.Name, e.Shape, stored)
 		}
 		if elements > len(data)/size {
-			return fmt.Errorf("%w: its weights end within the tensor %.80s: a file is cut off, or belongs to another model", ErrFormat, e.Name)
+			return fmt.Errorf("%w: its weights end inside the tensor %.80s: a file is truncated, or belongs to another model", ErrFormat, e.Name)
 		}
 		if e.Type == "float32" {
 			m.Weights[e.Name] = Weights{e.Shape, e.values(data[:elements*size])}
@@ -65,7 +65,7 @@ func (m *Model) load(g group, read func(name string) ([]byte, error)) error {
 		data = data[elements*size:]
 	}
 	if len(data) > 0 {
-		return fmt.Errorf("%w: %d bytes are left behind its weights: a file belongs to another model", ErrFormat, len(data))
+		return fmt.Errorf("%w: %d bytes are left over after its weights: a file belongs to another model", ErrFormat, len(data))
 	}
 	return nil
 }

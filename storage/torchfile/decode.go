@@ -13,7 +13,7 @@ import (
 )
 
 // ErrFormat says that a file holds no weights that this package reads. Every error of Decode wraps it.
-var ErrFormat = errors.New("no weights of PyTorch")
+var ErrFormat = errors.New("not PyTorch weights")
 
 // magic begins the older format: a pickle of protocol 2 or later that holds the number 0x1950a86a20f9469cfc6c.
 const magic = "\x8a\x0a\x6c\xfc\x9c\x46\xf9\x20\x6a\xa8\x50\x19."
@@ -37,7 +37,7 @@ func Decode(data []byte) (*safetensors.File, error) {
 	if bytes.HasPrefix(data, []byte("PK\x03\x04")) {
 		read = archive
 	} else if !Is(data) {
-		return nil, fmt.Errorf("%w: it begins neither as a zip archive nor as a pickle of torch.save", ErrFormat)
+		return nil, fmt.Errorf("%w: it is neither a zip archive nor a pickle from torch.save", ErrFormat)
 	}
 	root, err := read(data)
 	if err != nil {
@@ -54,7 +54,7 @@ func Decode(data []byte) (*safetensors.File, error) {
 func archive(data []byte) (any, error) {
 	z, err := zip.NewReader(bytes.NewReader(data), int64(len(data)))
 	if err != nil {
-		return nil, fmt.Errorf("a zip archive that cannot be read (%w): it is cut off or damaged; fetch it once more", err)
+		return nil, fmt.Errorf("a zip archive that cannot be read (%w): it is truncated or damaged; download it again", err)
 	}
 	members := make(map[string]*zip.File, len(z.File))
 	root := ""
@@ -72,19 +72,19 @@ func archive(data []byte) (any, error) {
 		at, err := f.DataOffset()
 		size := f.UncompressedSize64
 		if err != nil || f.Method != zip.Store || at < 0 || uint64(at) > uint64(len(data)) || size > uint64(len(data))-uint64(at) {
-			return nil, fmt.Errorf("%s lies in the archive compressed or cut off, and torch.save writes it plainly", name)
+			return nil, fmt.Errorf("%s is compressed or truncated in the archive, but torch.save stores it uncompressed", name)
 		}
 		return data[at:][:size:size], nil
 	}
 	switch {
 	case members[root+"/constants.pkl"] != nil:
-		return nil, errors.New("a program of TorchScript (torch.jit.save); save the weights alone, in Python by " +
-			"torch.save(torch.jit.load(FILE).state_dict(), \"weights.pth\")")
+		return nil, errors.New("a TorchScript program (torch.jit.save); save only the weights, in Python with torch.save(torch.jit.load(FILE).state_dict(), " +
+			"\"weights.pth\")")
 	case root == "":
-		return nil, errors.New("a zip archive without data.pkl, so none of torch.save; if weights are in it, unpack it")
+		return nil, errors.New("a zip archive without data.pkl, so not from torch.save; if it contains weights, unpack it")
 	}
 	if order, err := member("byteorder"); err == nil && string(order) == "big" {
-		return nil, errors.New("it was written on a machine that has the high byte first; save it on another one")
+		return nil, errors.New("it was written on a big-endian machine; save it on a little-endian one")
 	}
 	program, err := member("data.pkl")
 	if err != nil {
@@ -128,7 +128,7 @@ func legacy(data []byte) (any, error) {
 		values[i] = v
 	}
 	if protocol, _ := values[1].(int64); protocol != 1001 {
-		return nil, fmt.Errorf("protocol %d, and only 1001 is known", protocol)
+		return nil, fmt.Errorf("protocol %d, but only 1001 is supported", protocol)
 	}
 	keys, ok := values[4].(*pickle.List)
 	if !ok {
@@ -139,14 +139,14 @@ func legacy(data []byte) (any, error) {
 		key, ok := k.(string)
 		known := areas[key]
 		if !ok || len(known) == 0 {
-			return nil, fmt.Errorf("storage %.80s belongs to no tensor, or comes twice", key)
+			return nil, fmt.Errorf("storage %.80s belongs to no tensor, or appears twice", key)
 		}
 		size := dtypes[known[0].class].Size()
 		if size == 0 {
-			return nil, fmt.Errorf("it has elements of the type %s, which is none of a network's", known[0].class)
+			return nil, fmt.Errorf("it has elements of the unsupported type %s", known[0].class)
 		}
 		if len(rest) < 8 || binary.LittleEndian.Uint64(rest) > uint64(len(rest)-8)/uint64(size) {
-			return nil, errors.New("it ends within the tensors: it is cut off; fetch it once more")
+			return nil, errors.New("it ends inside the tensors, so it is truncated; download it again")
 		}
 		n := int(binary.LittleEndian.Uint64(rest)) * size
 		for _, a := range known {

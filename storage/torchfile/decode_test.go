@@ -81,12 +81,12 @@ func TestFilesOfPyTorch(t *testing.T) {
 func TestRefusals(t *testing.T) {
 	whole, old := read(t, "state-zip.pth"), read(t, "state-legacy.pth")
 	for want, data := range map[string][]byte{
-		"neither as a zip":                       []byte("version https://git-lfs.github.com/spec/v1\n"),
-		"TorchScript":                            read(t, "program.pt"),
-		"no state_dict":                          read(t, "list.pth"),
-		"cut off or damaged; fetch it once more": whole[:len(whole)/2],
-		"ends within the tensors":                old[:len(old)-8],
-		"the pickle is cut off":                  old[:len(old)/2],
+		"neither a zip":    []byte("version https://git-lfs.github.com/spec/v1\n"),
+		"TorchScript":      read(t, "program.pt"),
+		"not a state_dict": read(t, "list.pth"),
+		"truncated or damaged; download it again": whole[:len(whole)/2],
+		"ends inside the tensors":                 old[:len(old)-8],
+		"the pickle is truncated":                 old[:len(old)/2],
 	} {
 		if _, err := torchfile.Decode(data); !errors.Is(err, torchfile.ErrFormat) || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)

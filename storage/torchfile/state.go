@@ -32,7 +32,7 @@ type search struct {
 // look counts values before they are looked at.
 func (s *search) look(n, depth int) error {
 	if s.seen += n; depth > maxDepth || s.seen > maxSeen {
-		return errors.New("values that hold each other without an end")
+		return errors.New("values that contain each other in a cycle")
 	}
 	return nil
 }
@@ -47,7 +47,7 @@ func weights(root any, size int) (*safetensors.File, error) {
 	twice := map[string]bool{}
 	for i, name := range s.names {
 		if twice[name] {
-			return nil, fmt.Errorf("tensor %s comes twice", name)
+			return nil, fmt.Errorf("tensor %s appears twice", name)
 		}
 		twice[name] = true
 		a, ok := s.values[i].(*array)
@@ -189,5 +189,5 @@ func describe(v any) string {
 	case *array:
 		return "a single tensor; save a network's state_dict()"
 	}
-	return "a value that is no state_dict; save a network's state_dict()"
+	return "a value that is not a state_dict; save a network's state_dict()"
 }

@@ -83,7 +83,7 @@ func fill(d *pickle.Dict, args pickle.Tuple) error {
 			pair = p
 		}
 		if len(pair) != 2 {
-			return fmt.Errorf("the pickle makes a dict of something that is no pair")
+			return fmt.Errorf("the pickle makes a dict of something that is not a pair")
 		}
 		d.Keys, d.Values = append(d.Keys, pair[0]), append(d.Values, pair[1])
 	}
@@ -124,7 +124,7 @@ func lengths(v any) []int {
 // storage reads a persistent id: "storage", class, key, device, elements and, in the older format, the part of a storage.
 func storage(id pickle.Tuple) (*area, error) {
 	if len(id) < 5 || id[0] != any("storage") {
-		return nil, fmt.Errorf("the pickle refers to something that is no storage")
+		return nil, fmt.Errorf("the pickle refers to something that is not a storage")
 	}
 	class, ok := id[1].(pickle.Global)
 	key, also := id[2].(string)
@@ -153,7 +153,7 @@ func (a *array) tensor(name string, budget *int) (safetensors.Tensor, error) {
 	t := safetensors.Tensor{Name: name, DType: dtypes[a.area.class], Shape: a.shape}
 	size := t.DType.Size()
 	if size == 0 {
-		return t, fmt.Errorf("tensor %s has elements of the type %s, which is none of a network's", name, a.area.class)
+		return t, fmt.Errorf("tensor %s has elements of the unsupported type %s", name, a.area.class)
 	}
 	n, err := t.Len()
 	if err != nil {
@@ -166,7 +166,7 @@ func (a *array) tensor(name string, budget *int) (safetensors.Tensor, error) {
 	}
 	for i, d := range a.shape {
 		if d > 1 && a.stride[i] > (math.MaxInt/2-end)/(d-1) {
-			return t, fmt.Errorf("tensor %s lies outside of its storage", name)
+			return t, fmt.Errorf("tensor %s is outside its storage", name)
 		}
 		end += max(d-1, 0) * a.stride[i]
 	}
@@ -175,7 +175,7 @@ func (a *array) tensor(name string, budget *int) (safetensors.Tensor, error) {
 		t.Data = []byte{}
 		return t, nil
 	case end >= a.area.count || end >= len(data)/size:
-		return t, fmt.Errorf("tensor %s needs %d elements of its storage, which has %d: the file is cut off or damaged", name, end+1,
+		return t, fmt.Errorf("tensor %s needs %d elements of its storage, which has %d: the file is truncated or damaged", name, end+1,
 			min(a.area.count, len(data)/size))
 	case a.ordered():
 		t.Data = data[a.offset*size : (a.offset+n)*size : (a.offset+n)*size]

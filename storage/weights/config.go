@@ -85,6 +85,6 @@ func (c *Config) doubt() string {
 	if n == nil || !slices.ContainsFunc(n.Mean, func(v float64) bool { return v > 1 }) {
 		return ""
 	}
-	return fmt.Sprintf("the normalisation beside the weights has mean %v and std %v, which are for pixels from 0 to 255; here pixels are from 0 to 1, so the "+
-		"network sees nearly constant images: divide both by 255", n.Mean, n.Std)
+	return fmt.Sprintf("the normalisation that comes with the weights has mean %v and std %v, which are for pixels from 0 to 255; here pixels are from 0 to 1, "+
+		"so the network sees nearly constant images: divide both by 255", n.Mean, n.Std)
 }

@@ -21,7 +21,7 @@ import (
 )
 
 // ErrOther says that weights are not the ones that were asked for by their SHA-256. Test for it with errors.Is.
-var ErrOther = errors.New("other weights than the job names")
+var ErrOther = errors.New("the weights differ from those in the job")
 
 // sourceFile describes the copy of a model of the hub. It is written last: without it there is no copy.
 const sourceFile = "source.json"
@@ -65,7 +65,7 @@ func (m *Model) require(ctx context.Context, want string) error {
 	}
 	got, err := m.SHA256(ctx)
 	if err == nil && got != want {
-		err = fmt.Errorf("%w: %s/%s has the SHA-256 %s, not %s; name the right weights, or remove the sha256 from the job to take these",
+		err = fmt.Errorf("%w: %s/%s has the SHA-256 %s, not %s; use the right weights, or remove the sha256 from the job to accept these",
 			ErrOther, m.Folder.URL(), m.File, got, want)
 	}
 	return err
@@ -112,7 +112,7 @@ func locateCopy(ctx context.Context, address string, o Options) (*Model, error) 
 			return nil, err
 		}
 		if got != s.SHA256[name] {
-			return nil, fmt.Errorf("%s/%s is damaged: its SHA-256 is %s, not %s; remove %s beside it and resume the run, which copies the model again",
+			return nil, fmt.Errorf("%s/%s is damaged: its SHA-256 is %s, not %s; remove %s in the same folder and resume the run, which copies the model again",
 				o.Copy.URL(), name, got, s.SHA256[name], sourceFile)
 		}
 	}
@@ -135,7 +135,7 @@ func Copy(ctx context.Context, address string, o Options) error {
 	}
 	from, ok := m.Folder.(*hub.Snapshot)
 	if !ok {
-		return fmt.Errorf("%s is not a model of the Hugging Face hub", address)
+		return fmt.Errorf("%s is not a model on the Hugging Face hub", address)
 	}
 	if err := Discard(ctx, to); err != nil {
 		return err

@@ -12,22 +12,20 @@ import (
 )
 
 // ErrFormat says that a file is none of weights. The error says what it is instead, where that can be told.
-var ErrFormat = errors.New("no file of weights")
+var ErrFormat = errors.New("not a weights file")
 
 // What Teachable Machine and Keras export beside what is read.
 const (
-	keras5 = "a file of Keras (HDF5), which is not read; save the network for TensorFlow.js (in Teachable Machine: Export Model, Tensorflow.js, " +
-		"Download)"
-	tensorFlowLite = "a file of TensorFlow Lite, which has the program and not the network; save this for TensorFlow.js (in Teachable Machine: " +
+	keras5         = "a Keras file (HDF5), which is not supported; export the network for TensorFlow.js (in Teachable Machine: Export Model, Tensorflow.js, Download)"
+	tensorFlowLite = "a TensorFlow Lite file, which is compiled and cannot be imported; export the network for TensorFlow.js (in Teachable Machine: " +
 		"Export Model, Tensorflow.js, Download)"
-	onnx = "an ONNX file, which has the program and not the network; give the weights that it was made of"
+	onnx = "an ONNX file, which is compiled and cannot be imported; give the weights that it was exported from"
 )
 
 // strangers are what is often found where weights should be, by how it begins, and what to do.
 var strangers = []struct{ begin, what string }{
-	{"version https://git-lfs", "a pointer of git-lfs, which stands for the weights; run git lfs pull where the file was cloned, or fetch " +
-		"the file itself"},
-	{"<", "a web page; the address that it was fetched from is not the file's own"},
+	{"version https://git-lfs", "a git-lfs pointer instead of the weights; run git lfs pull in the cloned repository, or download the file itself"},
+	{"<", "a web page; download the file from its direct address"},
 	{"\x89HDF", keras5},
 	{"\x1f\x8b", "compressed (gzip); unpack it first"},
 }
@@ -45,7 +43,7 @@ func Decode(data []byte) (*safetensors.File, error) {
 		return nil, fmt.Errorf("%w: it is %s", ErrFormat, onnx)
 	case torchfile.Is(data):
 		if what := packed(data); what != "" {
-			return nil, fmt.Errorf("%w: it holds %s", ErrFormat, what)
+			return nil, fmt.Errorf("%w: it contains %s", ErrFormat, what)
 		}
 		return torchfile.Decode(data)
 	}
@@ -59,7 +57,7 @@ func Decode(data []byte) (*safetensors.File, error) {
 		}
 	}
 	if len(data) > 2 && data[0] == 0x80 && data[1] <= 5 && data[len(data)-1] == '.' {
-		return nil, fmt.Errorf("%w: it is a pickle of Python that torch.save did not write; in Python, torch.save(network.state_dict(), \"weights.pth\")", ErrFormat)
+		return nil, fmt.Errorf("%w: it is a Python pickle that torch.save did not write; in Python, use torch.save(network.state_dict(), \"weights.pth\")", ErrFormat)
 	}
 	return nil, err
 }

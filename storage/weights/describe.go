@@ -77,7 +77,7 @@ func (m *Model) describe(match arch.Match, unknown error, b beside, o Options) (
 		return err
 	}
 	if m.Config.Hidden > 0 && b.config == nil {
-		m.Notes = append(m.Notes, fmt.Sprintf("the classifier in %s has a hidden layer, behind which ReLU is taken to be", m.File))
+		m.Notes = append(m.Notes, fmt.Sprintf("the classifier in %s has a hidden layer; assuming that ReLU follows it", m.File))
 	}
 	m.warn(f)
 	return nil
@@ -165,8 +165,8 @@ func (m *Model) follow(from *arch.Match, f *foreign, preprocessor []byte, o Opti
 			return fmt.Errorf("%s: %w", preprocessorFile, err)
 		}
 		if c := m.Config; preprocessor == nil {
-			m.Notes = append(m.Notes, fmt.Sprintf("there is no %s beside %s, so the defaults of transformers are taken: %d pixels, mean and "+
-				"deviation 0.5. Most models have other values: fetch that file, too", preprocessorFile, m.File, c.Size))
+			m.Notes = append(m.Notes, fmt.Sprintf("there is no %s next to %s; using the defaults of transformers: %d pixels, mean and std 0.5. "+
+				"Most models use other values, so download that file too", preprocessorFile, m.File, c.Size))
 		}
 	}
 	if f == nil || !timm && !o.Earlier {
@@ -210,15 +210,14 @@ func (m *Model) assume(from *arch.Match, given Config, o Options) {
 	if given.Normalize != nil {
 		return
 	}
-	taken := "ImageNet's mean and deviation"
+	taken := "ImageNet's mean and std"
 	if !c.Normalize.Like(imageNet().Mean, imageNet().Std) {
-		taken = fmt.Sprintf("the mean %v and deviation %v", c.Normalize.Mean, c.Normalize.Std)
+		taken = fmt.Sprintf("mean %v and std %v", c.Normalize.Mean, c.Normalize.Std)
 	}
 	if o.Size == 0 {
 		taken += fmt.Sprintf(", and a size of %d x %[1]d pixels", cmp.Or(given.Size, c.Size))
 	}
-	m.Notes = append(m.Notes, fmt.Sprintf("%s does not say what its images were like; %s are taken (a %s beside it, in a folder of their own, can say "+
-		"otherwise)", m.File, taken, ConfigFile))
+	m.Notes = append(m.Notes, fmt.Sprintf("%s does not specify its preprocessing; assuming %s (to override this, put it in its own folder with a %s)", m.File, taken, ConfigFile))
 }
 
 // revise describes the model as this build does, or with Options.Earlier as those up to b87f006 did, and sets Revised if the two differ.

@@ -126,7 +126,7 @@ func (m *Model) openExport(e *export, o Options) error {
 	m.Config.Normalize = divided(m.Config.Channels, 127.5) // as Keras does for its MobileNets
 	data, err := e.read(metadataFile)
 	if errors.Is(err, storage.ErrNotFound) {
-		m.Notes = append(m.Notes, fmt.Sprintf("there is no %s beside %s, so the names of its classes are not known", metadataFile, exportFile))
+		m.Notes = append(m.Notes, fmt.Sprintf("there is no %s next to %s, so the class names are unknown", metadataFile, exportFile))
 		return nil
 	}
 	if err != nil {
@@ -139,7 +139,7 @@ func (m *Model) openExport(e *export, o Options) error {
 		return fmt.Errorf("%s: %w", metadataFile, err)
 	}
 	if len(metadata.Labels) != m.Config.Outputs {
-		return fmt.Errorf("%s has %s, and the network %s: they belong to different models", metadataFile, plural.Count(len(metadata.Labels), "label"),
+		return fmt.Errorf("%s has %s, but the network %s: they belong to different models", metadataFile, plural.Count(len(metadata.Labels), "label"),
 			plural.Count(m.Config.Outputs, "class"))
 	}
 	m.Config.Classes = metadata.Labels

@@ -26,7 +26,7 @@ func decodeForeign(data []byte) (*foreign, error) {
 	f := &foreign{}
 	var kind *json.UnmarshalTypeError
 	if err := json.Unmarshal(data, &f.keys); errors.As(err, &kind) {
-		return nil, fmt.Errorf("it holds a JSON %s, and not an object with keys", kind.Value)
+		return nil, fmt.Errorf("it contains a JSON %s instead of an object", kind.Value)
 	} else if err != nil {
 		return nil, err
 	}

@@ -48,7 +48,7 @@ func locateOnHub(ctx context.Context, address string, o Options) (*Model, error)
 		m.Notes = append(m.Notes, m.LicenceNote())
 	}
 	if s.Uncertain(ConfigFile) || s.Uncertain(preprocessorFile) && !strings.HasPrefix(ref.Repo, "timm/") {
-		m.Notes = append(m.Notes, fmt.Sprintf("the hub was not asked about %s, so only its cached files are used: %s", ref.Repo,
+		m.Notes = append(m.Notes, fmt.Sprintf("the hub was not contacted for %s, so only its cached files are used: %s", ref.Repo,
 			strings.Join(s.Files(), ", ")))
 	}
 	return m, nil
@@ -75,11 +75,11 @@ func choose(s *hub.Snapshot, names []string, folder bool) (string, error) {
 	}
 	switch found := slices.DeleteFunc(s.Files(), func(name string) bool { return !isFile(name) }); len(found) {
 	case 0:
-		return "", fmt.Errorf("%s holds no weights, such as %s: %w", s.URL(), candidates[0], storage.ErrNotFound)
+		return "", fmt.Errorf("%s contains no weights, such as %s: %w", s.URL(), candidates[0], storage.ErrNotFound)
 	case 1:
 		return found[0], nil
 	default:
-		return "", fmt.Errorf("%w: %s has no %s; name one of its other files after a slash: %s", ErrUnknown, s.URL(), candidates[0],
+		return "", fmt.Errorf("%w: %s has no %s; choose one of its other files after a slash: %s", ErrUnknown, s.URL(), candidates[0],
 			strings.Join(found[:min(len(found), 8)], ", "))
 	}
 }

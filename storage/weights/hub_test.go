@@ -71,8 +71,8 @@ func TestHubFileOfWeights(t *testing.T) {
 	for names, want := range map[string]string{
 		"a.pth README.md":                     "a.pth",
 		"pytorch_model.bin model.safetensors": weightsFile,
-		"a.pth b.pth":                         "name one of its other files after a slash: a.pth, b.pth",
-		"README.md":                           "holds no weights",
+		"a.pth b.pth":                         "choose one of its other files after a slash: a.pth, b.pth",
+		"README.md":                           "contains no weights",
 	} {
 		files := map[string][]byte{}
 		for name := range strings.FieldsSeq(names) {

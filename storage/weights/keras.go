@@ -70,8 +70,7 @@ func (k *keras) next(class, want string, right func(c tfjs.Config) bool) tfjs.La
 	}
 	l := k.maybe(class)
 	if l == nil || !right(l.Config) {
-		k.err = fmt.Errorf("%w: of those of TensorFlow.js it knows MobileNetV2, as Teachable Machine has it for images, and where that has "+
-			"%s, this one has %s", ErrUnknown, want, found)
+		k.err = fmt.Errorf("%w: from TensorFlow.js it supports only Teachable Machine's MobileNetV2 for images, which has %s where this one has %s", ErrUnknown, want, found)
 		return tfjs.Layer{}
 	}
 	return *l

@@ -85,7 +85,7 @@ func locateInStorage(ctx context.Context, address string, o Options) (*Model, er
 			return m, err
 		}
 	}
-	return nil, fmt.Errorf("%s holds no weights, such as %s: %w", m.Folder.URL(), candidates[0], storage.ErrNotFound)
+	return nil, fmt.Errorf("%s contains no weights, such as %s: %w", m.Folder.URL(), candidates[0], storage.ErrNotFound)
 }
 
 // has is nil if an object is there.

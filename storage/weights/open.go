@@ -87,7 +87,7 @@ func Open(ctx context.Context, address string, o Options) (*Model, error) {
 	}
 	f, err := m.decode(ctx, c.data, &b)
 	if err != nil && m.File != exportFile && m.has(ctx, exportFile) == nil {
-		err = fmt.Errorf("%w; if it belongs to the %s beside it, name that", err, exportFile)
+		err = fmt.Errorf("%w; if it belongs to the %s next to it, give that file instead", err, exportFile)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", where, err)

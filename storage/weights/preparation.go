@@ -43,13 +43,13 @@ func (p timmPreparation) apply(c *Config, earlier bool) error {
 	case p.Mean.short(c.Channels) || p.Std.short(c.Channels):
 		return fmt.Errorf("mean is %v and std %v; each needs one value, or one for each of %d channels", p.Mean, p.Std, c.Channels)
 	case len(p.InputSize) == 3 && p.InputSize[1] != p.InputSize[2]:
-		return fmt.Errorf("input_size is %v, and images here are square", p.InputSize)
+		return fmt.Errorf("input_size is %v, but Pupil supports only square images", p.InputSize)
 	case p.Share < 0 || p.Share > 1:
-		return fmt.Errorf("crop_pct is %v; Pupil can follow 0 to 1", p.Share)
+		return fmt.Errorf("crop_pct is %v; Pupil supports 0 to 1", p.Share)
 	case p.Mode != "center" && p.Mode != squash:
-		return fmt.Errorf("crop_mode is %.40q; Pupil can follow center and squash", p.Mode)
+		return fmt.Errorf("crop_mode is %.40q; Pupil supports center and squash", p.Mode)
 	case p.Interpolation != bicubic && p.Interpolation != "bilinear":
-		return fmt.Errorf("interpolation is %.40q; Pupil can follow bilinear and bicubic", p.Interpolation)
+		return fmt.Errorf("interpolation is %.40q; Pupil supports bilinear and bicubic", p.Interpolation)
 	}
 	c.Resize = int(float64(c.Size) / p.Share)
 	if p.Mode == squash {
@@ -191,7 +191,7 @@ func (p processor) check(whole bool, size, resize int) error {
 		{!p.Resize, "do_resize is false"},
 		{!p.Centre && !whole && p.Share == 0, "do_center_crop is false, so images keep their shape"},
 		{p.Size.oblong || p.Crop.oblong && p.Centre, "size or crop_size is not square"},
-		{p.Share > 0 && p.Centre && p.Crop.length > 0 && p.Crop.length != size, "both crop_pct and crop_size cut"},
+		{p.Share > 0 && p.Centre && p.Crop.length > 0 && p.Crop.length != size, "crop_pct and crop_size both crop the image"},
 		{resize > 0 && resize < size, "crop_size is larger than size"},
 		{p.Filter != pilBilinear && p.Filter != pilBicubic, fmt.Sprintf("resample is %d, neither bilinear (2) nor bicubic (3)", p.Filter)},
 		{p.Flip, "do_flip_channel_order is true"},
@@ -199,7 +199,7 @@ func (p processor) check(whole bool, size, resize int) error {
 		{p.Pad.length > 0, "pad_size is set"},
 	} {
 		if c.wrong {
-			return fmt.Errorf("%s; Pupil cannot prepare images in that way", c.what)
+			return fmt.Errorf("%s; Pupil does not support that preprocessing", c.what)
 		}
 	}
 	return nil

@@ -10,7 +10,7 @@ import (
 )
 
 // ErrUnknown says that weights are of a network that Pupil does not have.
-var ErrUnknown = errors.New("the weights are of no network that Pupil knows")
+var ErrUnknown = errors.New("the weights match no network that Pupil supports")
 
 // recognise finds out which network a file's tensors are, and takes them in their order, with Pupil's names. What does not belong to the network
 // is left out, and so is a strange classifier unless the tensors are wanted bare. A network that is not known still has a Match, for its prefix.
@@ -36,11 +36,11 @@ func (m *Model) recognise(tensors []safetensors.Tensor, bare bool) (*arch.Match,
 		}
 	}
 	if left > 0 {
-		m.Notes = append(m.Notes, fmt.Sprintf("of %s only the tensors below %s are taken; left out: %d", m.File, match.Prefix, left))
+		m.Notes = append(m.Notes, fmt.Sprintf("from %s, only the tensors under %s are loaded; left out: %d", m.File, match.Prefix, left))
 	}
 	if layers := match.Strange; len(layers) > 0 && !bare {
-		m.Notes = append(m.Notes, fmt.Sprintf("the classifier in %s has layers of its own (%s), between which weights do not show what is "+
-			"computed: it is left out, and the features are used", m.File, strings.Join(layers[:min(len(layers), 10)], ", ")))
+		m.Notes = append(m.Notes, fmt.Sprintf("the classifier in %s has extra layers (%s), whose operations cannot be inferred from the weights; "+
+			"it is left out, and only the features are used", m.File, strings.Join(layers[:min(len(layers), 10)], ", ")))
 	}
 	if err != nil {
 		return match, fmt.Errorf("%w: %w", ErrUnknown, err)

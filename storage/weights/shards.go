@@ -27,7 +27,7 @@ func (m *Model) decode(ctx context.Context, data []byte, b *beside) (*safetensor
 	whole, left := &safetensors.File{}, int64(maxWeights)
 	for _, name := range slices.Compact(slices.Sorted(maps.Values(index.Files))) {
 		if !fs.ValidPath(name) {
-			return nil, fmt.Errorf("%w: it says that tensors lie in %.80q, which is not beside it", ErrFormat, name)
+			return nil, fmt.Errorf("%w: it refers to tensors in %.80q, which is not in the same folder", ErrFormat, name)
 		}
 		part, err := m.readWeights(ctx, name, left)
 		if err != nil {

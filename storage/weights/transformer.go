@@ -108,7 +108,7 @@ func gather(file *safetensors.File, sources []arch.Source) ([]safetensors.Tensor
 			continue
 		}
 		if t.DType != safetensors.F32 && t.DType != safetensors.F16 && t.DType != safetensors.BF16 && t.DType != safetensors.F64 {
-			return nil, fmt.Errorf("%w: the tensor %s is of type %s; take the model's weights in floating point, not quantized ones", ErrUnknown, t.Name, t.DType)
+			return nil, fmt.Errorf("%w: the tensor %s has type %s; use the model's floating-point weights, not quantized ones", ErrUnknown, t.Name, t.DType)
 		}
 		size := len(t.Data) / s.Parts
 		tensors[i] = safetensors.Tensor{Name: s.Ours.Name, DType: t.DType, Shape: s.Ours.Shape, Data: t.Data[s.Part*size:][:size:size]}
@@ -141,8 +141,7 @@ func (m *Model) prepareTransformer(e *arch.Encoder, f *foreign, b beside) error 
 	default:
 		c.Resize, c.Interpolation, c.Crop = in.Resize, in.Interpolation, in.Crop
 		c.Normalize = normalization(c.Channels, in.Mean, in.Std, 0, 1)
-		m.Notes = append(m.Notes, fmt.Sprintf("there is no %s beside %s, so pictures are prepared as is usual for this kind of network: %d pixels, "+
-			"mean %.3v, deviation %.3v", preprocessorFile, m.File, c.Size, in.Mean, in.Std))
+		m.Notes = append(m.Notes, fmt.Sprintf("there is no %s next to %s; using the usual preprocessing for this kind of network: %d pixels, mean %.3v, std %.3v", preprocessorFile, m.File, c.Size, in.Mean, in.Std))
 	}
 	if f == nil && b.config != nil { // the user's own
 		var given Config

@@ -22,8 +22,8 @@ func TestStrangers(t *testing.T) {
 		"\x89HDF\r\n\x1a\n and what follows":                 "Keras",
 		"\x20\x00\x00\x00TFL3 and what follows":              "TensorFlow Lite",
 		"\x08\x08\x12\x05pupil and what follows":             "an ONNX file",
-		zipped(t, "keras_model.h5"):                          "it holds a file of Keras (HDF5)",
-		zipped(t, "labels.txt", "model.tflite"):              "it holds a file of TensorFlow Lite",
+		zipped(t, "keras_model.h5"):                          "it contains a Keras file (HDF5)",
+		zipped(t, "labels.txt", "model.tflite"):              "it contains a TensorFlow Lite file",
 		"\x80\x04\x95\x05\x00\x00\x00\x00\x00\x00\x00}\x94.": "torch.save did not write",
 		"": "empty",
 	} {
@@ -64,10 +64,10 @@ func TestUnknownNetworks(t *testing.T) {
 		return safetensors.FromFloat32(name, shape, make([]float32, n))
 	}
 	for want, tensors := range map[string][]safetensors.Tensor{
-		"its first convolution takes 4 channels":                        {tensor("conv1.weight", 64, 4, 7, 7)},
-		"it begins with blocks.0.attn.qkv.weight [3 1]":                 {tensor("blocks.0.attn.qkv.weight", 3, 1)},
-		"resnet10_cifar, the nearest: layer1.0.conv2.weight is missing": {tensor("conv1.weight", 2, 3, 3, 3), tensor("layer1.0.conv1.weight", 2, 2, 3, 3)},
-		"it is named like MobileNetV2":                                  {tensor("features.0.0.weight", 8, 3, 3, 3), tensor("features.1.conv.0.0.weight", 8, 1, 3, 3)},
+		"its first convolution takes 4 channels":                              {tensor("conv1.weight", 64, 4, 7, 7)},
+		"it begins with blocks.0.attn.qkv.weight [3 1]":                       {tensor("blocks.0.attn.qkv.weight", 3, 1)},
+		"the closest match, resnet10_cifar: layer1.0.conv2.weight is missing": {tensor("conv1.weight", 2, 3, 3, 3), tensor("layer1.0.conv1.weight", 2, 2, 3, 3)},
+		"its tensor names are those of MobileNetV2":                           {tensor("features.0.0.weight", 8, 3, 3, 3), tensor("features.1.conv.0.0.weight", 8, 1, 3, 3)},
 	} {
 		data, err := (&safetensors.File{Tensors: tensors}).Encode()
 		if err != nil {

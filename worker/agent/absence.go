@@ -47,13 +47,13 @@ func (a *agent) wait(s *absence, d time.Duration) {
 	a.mu.Unlock()
 	say, over := s.pass(d, b.Timed)
 	if say {
-		text := "the coordinator does not answer; going on without it"
+		text := "the coordinator does not answer; continuing without it"
 		if s.idle >= min(absenceEvery, s.silent) && b.Generation > 0 {
-			text = "the coordinator does not answer, and no step is made; waiting for it"
+			text = "the coordinator does not answer, and training is stalled; waiting for it"
 		}
 		a.logger.Warn(text, "for", s.silent.Round(time.Millisecond), "generation", b.Generation, "step", b.Step)
 	}
 	if over {
-		a.gone(fmt.Errorf("%w: for %s none has answered, and no step was made (--patience)", ErrCoordinatorGone, s.patience))
+		a.gone(fmt.Errorf("%w: none has answered for %s, and no step was completed (--patience)", ErrCoordinatorGone, s.patience))
 	}
 }

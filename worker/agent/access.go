@@ -51,7 +51,7 @@ func (a *agent) user() (user, password string) {
 		if b, err := a.config.Access(ctx, a.config.ID, a.session); err == nil {
 			c.user, c.password, c.asked = b.User, b.Password, time.Now()
 		} else {
-			a.logger.Warn("could not renew the access to the broker", "err", err)
+			a.logger.Warn("could not renew the broker credentials", "err", err)
 		}
 	}
 	return c.user, c.password

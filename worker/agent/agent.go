@@ -53,7 +53,7 @@ type agent struct {
 }
 
 // errForgotten says that the coordinator does not know the session any more.
-var errForgotten = errors.New("the coordinator has given this worker up")
+var errForgotten = errors.New("the coordinator has dropped this worker")
 
 // Run joins the coordinator and carries plans until ctx ends, Config.Drain is closed and the worker's lanes are handed
 // over, or the coordinator is gone. A worker that the coordinator has given up, as one that stood still for too long,
@@ -110,7 +110,7 @@ func runSession(ctx context.Context, c Config, t Trainer) error {
 	_, err1 := a.nc.ChanSubscribe(wire.PushSubject(c.ID, a.session), orders)
 	_, err2 := a.nc.ChanSubscribe(a.answers(), answers)
 	if err := errors.Join(err1, err2); err != nil {
-		return fmt.Errorf("subscribe to what the coordinator says: %w", err)
+		return fmt.Errorf("subscribe to the coordinator's messages: %w", err)
 	}
 	if err := a.register(ctx); err != nil {
 		return fmt.Errorf("join the coordinator at %s: %w", a.config.URL, err)
@@ -141,7 +141,7 @@ func runSession(ctx context.Context, c Config, t Trainer) error {
 // register asks to be taken in until that is granted, refused for good, or the time is up.
 func (a *agent) register(ctx context.Context) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, a.config.JoinTimeout,
-		fmt.Errorf("it did not take worker %s in within %s", a.config.ID, a.config.JoinTimeout))
+		fmt.Errorf("it did not accept worker %s within %s", a.config.ID, a.config.JoinTimeout))
 	defer cancel()
 	host, err := os.Hostname()
 	if err != nil {
@@ -198,7 +198,7 @@ func (a *agent) carry(ctx context.Context, t Trainer, p *part) {
 		// Until another generation makes the word idle: the part's own context may have ended with the ring.
 		_, err := request[wire.Ack](p.over, a.nc, wire.WorkerSubject(a.config.ID, a.session), end, a.interval)
 		if err != nil && p.over.Err() == nil {
-			a.logger.Warn("could not tell how the part ended", "generation", p.plan.Generation, "err", err)
+			a.logger.Warn("could not report how the part ended", "generation", p.plan.Generation, "err", err)
 		}
 	}
 	<-p.over.Done()
@@ -215,7 +215,7 @@ func (a *agent) getReady(ctx context.Context, t Trainer, m wire.Prepare) {
 		ctx, cancel := context.WithTimeout(ctx, a.timeout) // then the coordinator has asked again
 		defer cancel()
 		if _, err := request[wire.Ack](ctx, a.nc, wire.WorkerSubject(a.config.ID, a.session), answer, a.interval); err != nil {
-			a.logger.Debug("could not tell of the preparation", "job", m.Run, "err", err)
+			a.logger.Debug("could not report the preparation", "job", m.Run, "err", err)
 		}
 	}
 	if p, ok := t.(Preparer); ok {

@@ -294,7 +294,7 @@ func TestConversation(t *testing.T) {
 	<-stopped
 	_, msg = hear(c, func(m wire.Ended) bool { return m.Generation == 8 && m.Outcome == wire.Stopped })
 	c.answer(msg, wire.Ack{})
-	c.send(c.push, wire.Abort{Generation: 8, Reason: "generation 9 goes on without it"})
+	c.send(c.push, wire.Abort{Generation: 8, Reason: "generation 9 continues without it"})
 	_, msg = hear(c, always[wire.Leave])
 	c.answer(msg, wire.Ack{})
 	if err := c.leaves(ended); err != nil {
@@ -305,12 +305,12 @@ func TestConversation(t *testing.T) {
 // TestCoordinatorGone lets a worker lose its coordinator in all its phases.
 func TestCoordinatorGone(t *testing.T) {
 	end := func(c *coordinator) { c.end() }
-	says := func(c *coordinator) { c.send(c.push, wire.Abort{Reason: "it was ended"}) }
+	says := func(c *coordinator) { c.send(c.push, wire.Abort{Reason: "it was shut down"}) }
 	for _, c := range []struct {
 		name string
 		how  func(*coordinator)
 		want string
-	}{{"ended", end, ""}, {"says so", says, "it was ended"}} {
+	}{{"ended", end, ""}, {"says so", says, "it was shut down"}} {
 		for _, training := range []bool{false, true} {
 			t.Run(fmt.Sprintf("%s training=%v", c.name, training), func(t *testing.T) {
 				coordinator := newCoordinator(t)
@@ -344,7 +344,7 @@ func TestForgotten(t *testing.T) {
 	}
 	c.answer(msg, wire.Registered{Interval: 50 * time.Millisecond, Timeout: 300 * time.Millisecond})
 	hear(c, func(m wire.Heartbeat) bool { return m.Activity == wire.Idle && m.Generation == 0 })
-	c.send(c.push, wire.Abort{Reason: "it was ended"})
+	c.send(c.push, wire.Abort{Reason: "it was shut down"})
 	if err := testlimit.Receive(t, ended, "the end of the worker"); !errors.Is(err, agent.ErrCoordinatorGone) {
 		t.Error(err)
 	}
@@ -363,7 +363,7 @@ func TestSilence(t *testing.T) {
 	}
 	c.send(c.push, plan())
 	hear(c, func(m wire.Heartbeat) bool { return m.Activity == wire.Training })
-	c.send(c.push, wire.Abort{Reason: "it was ended"})
+	c.send(c.push, wire.Abort{Reason: "it was shut down"})
 	if err := testlimit.Receive(t, ended, "the end of the worker"); !errors.Is(err, agent.ErrCoordinatorGone) {
 		t.Error(err)
 	}
@@ -415,7 +415,7 @@ func TestNextGeneration(t *testing.T) {
 			hear(coordinator, func(m wire.Heartbeat) bool { return m.Generation == 8 })
 			coordinator.send(coordinator.push, wire.Abort{Generation: 8, Reason: "w1 was lost"})
 			hear(coordinator, func(m wire.Heartbeat) bool { return m.Generation == 8 && m.Activity == wire.Idle })
-			coordinator.send(coordinator.push, wire.Abort{Reason: "it was ended"})
+			coordinator.send(coordinator.push, wire.Abort{Reason: "it was shut down"})
 			if err := testlimit.Receive(t, ended, "the end of the worker"); !errors.Is(err, agent.ErrCoordinatorGone) {
 				t.Error(err)
 			}

@@ -28,10 +28,10 @@ func (a *agent) connect(ctx context.Context) error {
 		}
 		err = fmt.Errorf("connect to the coordinator at %s: %w", a.config.URL, err)
 		if errors.Is(err, nats.ErrAuthorization) {
-			return fmt.Errorf("%w; the broker wants a user and a password: --coordinator gets them from there, or give PUPIL_NATS_USER and PUPIL_NATS_PASSWORD", err)
+			return fmt.Errorf("%w; the broker requires a user and a password: use --coordinator to get them, or set PUPIL_NATS_USER and PUPIL_NATS_PASSWORD", err)
 		}
 		if errors.Is(err, nats.ErrTLS) && !a.config.TLS.HasCertificate() {
-			return fmt.Errorf("%w; a broker with TLS wants a certificate of this worker: give --tls-cert and --tls-key", err)
+			return fmt.Errorf("%w; a broker with TLS requires a certificate from this worker: give --tls-cert and --tls-key", err)
 		}
 		if !away(err) || time.Now().After(until) {
 			return err

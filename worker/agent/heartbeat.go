@@ -82,7 +82,7 @@ func (a *agent) heartbeats(ctx context.Context, answers <-chan *nats.Msg) {
 				}
 				if ack.Idle != "" && ack.Idle != idle {
 					idle = ack.Idle
-					a.logger.Info("carries nothing", "reason", idle)
+					a.logger.Info("idle", "reason", idle)
 				}
 			}
 			continue
@@ -153,7 +153,7 @@ func (a *agent) takeOrders(ctx context.Context, orders <-chan *nats.Msg) {
 		case msg := <-orders:
 			m, err := wire.Decode(msg.Data)
 			if err != nil {
-				a.logger.Error("an order that cannot be read", "err", err)
+				a.logger.Error("cannot read an order", "err", err)
 				continue
 			}
 			a.follow(ctx, m)
@@ -204,7 +204,7 @@ func (a *agent) ask(p *part, r Request, reason string) {
 	if old := p.requested.Swap(int32(r)); old == int32(r) {
 		return
 	}
-	a.logger.Info("asked to end after a step", "job", p.plan.Run, "generation", p.plan.Generation, "reason", reason)
+	a.logger.Info("asked to stop after a step", "job", p.plan.Run, "generation", p.plan.Generation, "reason", reason)
 	a.mu.Lock()
 	if a.part == p && a.beat.Activity == wire.Training {
 		a.beat.Activity = wire.Stopping

@@ -18,11 +18,11 @@ func (a *agent) drain(ctx context.Context) {
 	case <-ctx.Done():
 		return
 	}
-	a.logger.Info("leaving as soon as others carry the lanes", "worker", a.config.ID, "grace", a.config.Grace)
+	a.logger.Info("leaving as soon as others take over the lanes", "worker", a.config.ID, "grace", a.config.Grace)
 	grace, cancel := context.WithTimeoutCause(ctx, a.config.Grace,
 		fmt.Errorf("%w within the grace period of %s", errGrace, a.config.Grace))
 	defer cancel()
-	m := wire.Draining{Worker: a.config.ID, Session: a.session, Reason: "it was asked to end"}
+	m := wire.Draining{Worker: a.config.ID, Session: a.session, Reason: "it was asked to stop"}
 	_, err := request[wire.Ack](grace, a.nc, wire.WorkerSubject(a.config.ID, a.session), m, a.interval)
 	if refused := new(wire.Refused); errors.Is(err, errGrace) && !errors.As(err, &refused) {
 		err = fmt.Errorf("%w: no coordinator answers", context.Cause(grace))

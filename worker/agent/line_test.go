@@ -37,7 +37,7 @@ func TestSilentBroker(t *testing.T) {
 		}
 		return h.Connection != first.Connection
 	})
-	c.send(wire.PushSubject(m.Worker, m.Session), wire.Abort{Reason: "it was ended"})
+	c.send(wire.PushSubject(m.Worker, m.Session), wire.Abort{Reason: "it was shut down"})
 	if err := testlimit.Receive(t, ended, "the end of the worker"); !errors.Is(err, agent.ErrCoordinatorGone) {
 		t.Error(err)
 	}
@@ -53,7 +53,7 @@ func TestNoCoordinator(t *testing.T) {
 	m, msg := hear(c, always[wire.Register])
 	c.answer(msg, wire.Registered{Interval: 50 * time.Millisecond, Timeout: time.Second})
 	hear(c, always[wire.Heartbeat])
-	c.send(wire.PushSubject(m.Worker, m.Session), wire.Abort{Reason: "it was ended"})
+	c.send(wire.PushSubject(m.Worker, m.Session), wire.Abort{Reason: "it was shut down"})
 	if err := testlimit.Receive(t, ended, "the end of the worker"); !errors.Is(err, agent.ErrCoordinatorGone) {
 		t.Error(err)
 	}

@@ -73,7 +73,7 @@ func (u *untold) end() (left []notice) {
 // giveUp lets nobody wait for notices that the coordinator will not hear.
 func (a *agent) giveUp(all []notice) {
 	for _, n := range all {
-		a.logger.Warn("could not tell of "+n.what, "generation", n.generation)
+		a.logger.Warn("could not report "+n.what, "generation", n.generation)
 		n.done()
 	}
 }
@@ -109,6 +109,6 @@ func (a *agent) tell(ctx context.Context, n notice) {
 	defer n.done()
 	_, err := request[wire.Ack](ctx, a.nc, wire.WorkerSubject(a.config.ID, a.session), n.message, a.interval)
 	if err != nil {
-		a.logger.Warn("could not tell of "+n.what, "generation", n.generation, "err", err)
+		a.logger.Warn("could not report "+n.what, "generation", n.generation, "err", err)
 	}
 }

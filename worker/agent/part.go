@@ -225,7 +225,7 @@ func (p *part) Draw(d wire.Distributions) {
 		err = p.agent.nc.Publish(wire.WorkerSubject(p.agent.config.ID, p.agent.session), data)
 	}
 	if err != nil { // the next one shows more
-		p.agent.logger.Debug("could not show a step's distributions", "step", d.Step, "err", err)
+		p.agent.logger.Debug("could not report a step's distributions", "step", d.Step, "err", err)
 	}
 }
 

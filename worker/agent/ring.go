@@ -24,12 +24,12 @@ func (c Config) checkRing() error {
 		}
 	}
 	if c.RingPlain && (!hostport.Loopback(c.RingListen) || c.RingAdvertise != "") {
-		errs = append(errs, errors.New("ring plain leaves TLS out, which is for workers of one machine: ring listen must be a loopback "+
-			"address, such as 127.0.0.1:0, and ring advertise not given"))
+		errs = append(errs, errors.New("ring plain disables TLS and is only for workers on one machine: ring listen must be a loopback address, "+
+			"such as 127.0.0.1:0, and ring advertise must not be set"))
 	}
 	if c.RingAdvertise != "" {
 		if c.RingListen == "" {
-			errs = append(errs, errors.New("ring advertise says where others reach this worker, but ring listen is not given"))
+			errs = append(errs, errors.New("ring advertise requires ring listen"))
 		}
 		if err := hostport.Check(c.RingAdvertise); err != nil {
 			errs = append(errs, fmt.Errorf("ring advertise: %w", err))
@@ -75,7 +75,7 @@ func (a *agent) listenAsWanted() {
 		}
 	}
 	if err != nil {
-		a.logger.Warn("this worker does not listen for the others; say where it can with --ring-listen", "err", err)
+		a.logger.Warn("this worker accepts no direct connections; set an address with --ring-listen", "err", err)
 		return
 	}
 	a.logger.Info("listening for the other workers", "address", own.Addr())

@@ -57,11 +57,11 @@ func TestRingConfig(t *testing.T) {
 		{":0", "worker-0:4223", false, ""},
 		{"127.0.0.1:0", "", true, ""},
 		{"worker-0", "", false, "ring listen"},
-		{"", "worker-0:4223", false, "ring listen is not given"},
-		{":4223", "0.0.0.0:4223", false, "names no machine"},
-		{"", "", true, "ring plain leaves TLS out"},
+		{"", "worker-0:4223", false, "requires ring listen"},
+		{":4223", "0.0.0.0:4223", false, "is not a specific host"},
+		{"", "", true, "ring plain disables TLS"},
 		{"10.0.0.7:0", "", true, "must be a loopback address"},
-		{"127.0.0.1:0", "127.0.0.1:4223", true, "ring advertise not given"},
+		{"127.0.0.1:0", "127.0.0.1:4223", true, "ring advertise must not be set"},
 	} {
 		c := good
 		c.RingListen, c.RingAdvertise, c.RingPlain = test.listen, test.advertise, test.plain

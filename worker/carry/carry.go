@@ -81,7 +81,7 @@ func (t *Trainer) train(ctx context.Context, a agent.Assignment, s agent.Session
 		return agent.Outcome{Kind: wire.Yielded, Step: r.state.Step}, nil
 	}
 	if outcome == train.Finished && r.state.Step < r.job.Steps && a.Rank == 0 {
-		s.Notice(fmt.Sprintf("ends after step %d of %d: the last %s of the held-out images had no new best (plateau.patience)",
+		s.Notice(fmt.Sprintf("stopping early after step %d of %d: the last %s of the held-out images showed no improvement (plateau.patience)",
 			r.state.Step, r.job.Steps, plural.Count(r.state.Learning.Since, "measurement")))
 	}
 	if c := r.cache; c != nil {

@@ -31,7 +31,7 @@ func newJudge(ctx context.Context, j *setup.Job) (*judge, error) {
 	}
 	if len(j.StudentConfig.Classes) == 0 {
 		if ends {
-			return nil, errors.New("plateau.patience: the student has no classifier to measure, or the images no classes; remove plateau")
+			return nil, errors.New("plateau.patience: the student has no classifier to measure, or the images have no classes; remove plateau")
 		}
 		return nil, nil
 	}

@@ -131,7 +131,7 @@ func (s share) Save(_ context.Context, snapshot train.Snapshot) error {
 		k.stored = max(k.stored, 0) // steps before the first checkpoint count as well
 	}
 	if unsaved := snapshot.Step - k.stored; s.rank == 0 && k.failure != nil && unsaved > k.c.Unsaved {
-		return fmt.Errorf("%w: %d steps are without a checkpoint, more than the %d that the job allows (checkpoint.unsaved): %v",
+		return fmt.Errorf("%w: %d steps have passed without a checkpoint, more than the %d that the job allows (checkpoint.unsaved): %v",
 			train.ErrUnsaved, unsaved, k.c.Unsaved, k.failure)
 	}
 	size := s.size
@@ -189,7 +189,7 @@ func (k *Keeper) Flush(ctx context.Context, rank int) error {
 			if rank != 0 {
 				return nil
 			}
-			return saving(errors.Join(fmt.Errorf("the storage has not taken the last one for %s", limit), failure))
+			return saving(errors.Join(fmt.Errorf("the storage has not accepted the last one for %s", limit), failure))
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		}
@@ -260,7 +260,7 @@ func (k *Keeper) work() {
 		case err != nil && failed == 0:
 			k.c.Notice(wire.Unsaved(e.snapshot.Step, err))
 		case err == nil && failed > 0:
-			k.c.Notice(fmt.Sprintf("the storage takes checkpoints again, that of step %d after %s", e.snapshot.Step, plural.Count(failed, "failure")))
+			k.c.Notice(fmt.Sprintf("the storage accepts checkpoints again: saved step %d after %s", e.snapshot.Step, plural.Count(failed, "failure")))
 		}
 		if err == nil || k.ctx.Err() != nil {
 			continue
@@ -290,7 +290,7 @@ func (k *Keeper) store(e *pendingSave) error {
 		e.judged = true
 		found, err := k.c.Judge(k.ctx, e.snapshot)
 		if err != nil { // training does not depend on it
-			k.c.Logger.Warn("a checkpoint could not be judged", "step", m.Step, "err", err)
+			k.c.Logger.Warn("a checkpoint could not be evaluated", "step", m.Step, "err", err)
 		}
 		e.metrics = maps.Clone(e.metrics)
 		maps.Copy(e.metrics, found)

@@ -128,7 +128,7 @@ func TestStoreFailsForAWhile(t *testing.T) {
 		}
 		// Operators hear of the first failure and of the end, and not of each try.
 		if len(notices) != 2 || !strings.Contains(notices[0], "step 20 could not be saved") ||
-			!strings.Contains(notices[0], storagetest.ErrInjected.Error()) || !strings.Contains(notices[1], "that of step 60 after ") {
+			!strings.Contains(notices[0], storagetest.ErrInjected.Error()) || !strings.Contains(notices[1], "saved step 60 after ") {
 			t.Errorf("notices %q", notices)
 		}
 	})
@@ -175,7 +175,7 @@ func TestTooManyUnsavedSteps(t *testing.T) {
 		}
 		err := to.Save(t.Context(), snapshot(160))
 		if !errors.Is(err, train.ErrUnsaved) || agent.Interruption(err) || k.Failures() < 3 ||
-			!strings.Contains(err.Error(), "60 steps are without a checkpoint") || !strings.Contains(err.Error(), storagetest.ErrInjected.Error()) {
+			!strings.Contains(err.Error(), "60 steps have passed without a checkpoint") || !strings.Contains(err.Error(), storagetest.ErrInjected.Error()) {
 			t.Errorf("with 60 unsaved steps of 50: %v", err)
 		}
 		if err := k.Flush(t.Context(), 0); !errors.Is(err, train.ErrUnsaved) || agent.Interruption(err) || !strings.Contains(err.Error(), "10m0s") ||

@@ -28,7 +28,7 @@ func (t *Trainer) Look(ctx context.Context, m wire.LookAt, progress func(wire.Lo
 	}
 	for before := -1; passes(err) && ctx.Err() == nil && out.Computed > before; { // a shard may take longer than a store is waited for
 		before = out.Computed
-		err = retry(ctx, storeTime, passes, t.Logger.With("job", m.Run), "a store fails", func() error { return t.tryLook(ctx, m, &out, progress) })
+		err = retry(ctx, storeTime, passes, t.Logger.With("job", m.Run), "a store failed", func() error { return t.tryLook(ctx, m, &out, progress) })
 	}
 	if err == nil {
 		t.Logger.Info("looked", "job", m.Run, "shard", m.Shard, "computed", out.Computed)

@@ -87,7 +87,7 @@ func (r *recorder) Next(ctx context.Context, lane, step int) (*feed.Batch, error
 	}
 	if err != nil {
 		b.Release()
-		return nil, fmt.Errorf("record what was fed: %w", err)
+		return nil, fmt.Errorf("record the loaded images: %w", err)
 	}
 	return b, nil
 }

@@ -235,12 +235,12 @@ func (t *Trainer) prepareRun(ctx context.Context, a agent.Assignment, lanes int)
 // close lets go of all, after a checkpoint under way is written.
 func (r *run) close(logger *slog.Logger) {
 	if err := r.trainer.Close(); err != nil {
-		logger.Error("a checkpoint that was under way", "err", err)
+		logger.Error("a checkpoint in progress", "err", err)
 	}
 	r.keeper.Close()
 	r.source.Close()
 	if err := r.record.close(); err != nil {
-		logger.Error("the record of what was fed", "err", err)
+		logger.Error("the record of loaded images", "err", err)
 	}
 }
 
@@ -291,8 +291,8 @@ func (r *run) load(ctx context.Context, step int) (train.Snapshot, error) {
 	if older != nil {
 		return train.Snapshot{}, errors.Join(err, older)
 	}
-	r.logger.Warn("a checkpoint is not used; going on from an older one", "step", step, "err", err, "older", newest.Step)
-	r.control.now.Load().session.Notice(fmt.Sprintf("goes on from the checkpoint of step %d, for that of step %d cannot be used: %v",
+	r.logger.Warn("a checkpoint is not used; resuming from an older one", "step", step, "err", err, "older", newest.Step)
+	r.control.now.Load().session.Notice(fmt.Sprintf("resumes from the checkpoint of step %d, because that of step %d cannot be used: %v",
 		newest.Step, step, err))
 	return r.loadStep(ctx, newest.Step)
 }
@@ -309,16 +309,15 @@ func (r *run) loadStep(ctx context.Context, step int) (train.Snapshot, error) {
 		{"job", m.Job, want.Job}, {"training images", m.Dataset, want.Dataset}, {"teacher", m.Teacher, want.Teacher},
 	} {
 		if x.have != x.want {
-			return none, fmt.Errorf("restore step %d: the checkpoint was made with another %s (digest %.12s, now %.12s); "+
-				"resume with the one it was made with, or start a new run", step, x.what, x.have, x.want)
+			return none, fmt.Errorf("restore step %d: the checkpoint does not match the %s (digest %.12s, now %.12s); resume with the original, or start a new run", step, x.what, x.have, x.want)
 		}
 	}
 	if m.Kernel != want.Kernel {
-		return none, fmt.Errorf("restore step %d: the checkpoint was made with %s kernels and this worker computes with %s, which gives "+
-			"other bits; start it with --kernel %s (or PUPIL_KERNEL)", step, m.Kernel, want.Kernel, m.Kernel)
+		return none, fmt.Errorf("restore step %d: the checkpoint was written with %s kernels, but this worker uses %s, which gives different bits; "+
+			"start it with --kernel %s (or PUPIL_KERNEL)", step, m.Kernel, want.Kernel, m.Kernel)
 	}
 	if m.Numerics != want.Numerics && m.CodeVersion != want.CodeVersion {
-		r.logger.Warn("the checkpoint was made by a build that computes other bits; the result is not that of one build alone",
+		r.logger.Warn("the checkpoint was written by a build with different numerics; the result will not match that of either build alone",
 			"then", m.CodeVersion, "numerics", m.Numerics, "now", want.CodeVersion, "numerics_now", want.Numerics)
 	}
 	return train.Snapshot{Step: m.Step, Parts: parts, Meta: m.Meta}, nil

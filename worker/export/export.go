@@ -58,7 +58,7 @@ type Head struct {
 func (c *Config) validate(n *nn.Network, s *nn.State) error {
 	switch {
 	case c.Own && c.Head != nil:
-		return errors.New("export: one classifier, the network's own or a head")
+		return errors.New("export: choose one classifier, either the network's own or a head")
 	case c.Own && n.Width(nn.Logits) == 0:
 		return errors.New("export: the network has no classifier of its own")
 	case c.Head != nil && (len(c.Head.Bias) != len(c.Head.Classes) || len(c.Head.Weights) != len(c.Head.Classes)*n.Features()):

@@ -312,7 +312,7 @@ func TestOutputsWithNovelty(t *testing.T) {
 		{"", true, "features logits probabilities"},
 		{"onnxruntime", false, "probabilities novelty"},
 		{"photoprism", true, "probabilities"},
-		{"photoprism", false, "give --novelty class"},
+		{"photoprism", false, "use --novelty class"},
 	} {
 		target, _ := export.TargetOf(v.target)
 		data, err := export.ONNX(n, s, target.Adapt(export.Config{Model: model, Own: true, Detector: d, NoneClass: v.class}))

@@ -14,7 +14,7 @@ const (
 	None    = "none"
 )
 
-var errNoneClass = errors.New("only ONNX and TensorFlow Lite can have the novelty as a class; give --novelty output")
+var errNoneClass = errors.New("only ONNX and TensorFlow Lite support novelty as a class; use --novelty output")
 
 func (c *Config) refusal() encode.Refusal {
 	return encode.Refusal{Detector: c.Detector, Class: c.NoneClass}
@@ -32,9 +32,9 @@ func (c *Config) checkDetector(width int) error {
 	case c.Detector.Width != width:
 		return fmt.Errorf("export: a detector of %d features for a network of %d", c.Detector.Width, width)
 	case c.form.photoPrism && !c.NoneClass:
-		return errors.New("PhotoPrism takes one output, so the novelty cannot be another; give --novelty class")
+		return errors.New("PhotoPrism reads only one output; use --novelty class")
 	case c.NoneClass && slices.Index(c.Classes(), None) < len(c.Classes())-1:
-		return fmt.Errorf("the classifier has a class %s already; give --novelty output", None)
+		return fmt.Errorf("the classifier already has a class %s; use --novelty output", None)
 	}
 	return nil
 }

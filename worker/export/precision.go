@@ -42,8 +42,8 @@ func Pixels(images []float32, m nn.ModelConfig) []byte {
 	return out
 }
 
-var errTransformer = errors.New("a vision transformer is exported as safetensors, or in float32 as ONNX (also for onnxruntime and photoprism); " +
-	"for other programs and smaller files, train a student from it: coordinator init IMAGES JOB --teacher MODEL")
+var errTransformer = errors.New("a vision transformer can be exported only as safetensors or as float32 ONNX (also for onnxruntime and photoprism); " +
+	"for other runtimes and smaller files, train a student from it: coordinator init IMAGES JOB --teacher MODEL")
 
 // lowered is the network from pixels to its last output, with numbers as the Config's precision has them.
 func (c *Config) lowered(n *nn.Network, s *nn.State) (*graph.Graph, error) {
@@ -83,7 +83,7 @@ func (c *Config) lower(n *nn.Network, s *nn.State) (*graph.Graph, error) {
 		}
 		return g.Round(func(v int) [2]float32 { return c.Ranges[v] }, c.steps()), nil
 	}
-	return nil, fmt.Errorf("export: the precision is %q; there are %s, %s and %s", c.Precision, Float32, Float16, Int8)
+	return nil, fmt.Errorf("export: the precision is %q; it must be %s, %s or %s", c.Precision, Float32, Float16, Int8)
 }
 
 // steps are how many a weight in int8 has on either side of 0. On x86 processors without VNNI, ONNX Runtime adds two products of 8 bits in 16 bits,

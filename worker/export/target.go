@@ -68,7 +68,7 @@ func (t *Target) Adapt(c Config) Config {
 // Files are what the target takes: a file of the name, with the classes' names in another one beside it, or the files of a folder.
 func (t *Target) Files(name string, n *nn.Network, s *nn.State, c Config) ([]File, error) {
 	if t.form.photoPrism && c.Model.Channels != 3 {
-		return nil, errors.New("export: PhotoPrism gives images in colour, and this student takes grey ones")
+		return nil, errors.New("export: PhotoPrism supplies colour images, but this student takes grey ones")
 	}
 	c = t.Adapt(c)
 	if t.files != nil {

@@ -95,7 +95,7 @@ func TestPrint(t *testing.T) {
 		"layer4.1 add ReLU 7 x 7 x 512 0 0 100352",
 		"fc linear 1 x 1 x 1000 513000 512000 4000",
 		"total 11689512 1814073344",
-		"memory with 2 images a lane",
+		"memory with 2 images per lane",
 		"optimiser's state 93.52 MB",
 		"peak of a worker with 1 lane 726.10 MB peak of a worker with all 2 lanes 817.42 MB",
 	} {

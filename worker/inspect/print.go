@@ -27,10 +27,10 @@ func (r *Report) Print(w io.Writer) error {
 	}
 	b.WriteString("\n")
 	r.table(&b)
-	fmt.Fprintf(&b, "\nmemory with %s a lane, without the kernels' scratch:\n", plural.Count(r.Batch, "image"))
+	fmt.Fprintf(&b, "\nmemory with %s per lane, excluding the kernels' scratch space:\n", plural.Count(r.Batch, "image"))
 	r.memory(&b)
 	if c := r.Change; c != nil {
-		fmt.Fprintf(&b, "\nquantized, its features change by %.1f%% (median of %d pictures; at worst %.1f%%)\n", 100*c.Median, c.Pictures, 100*c.Worst)
+		fmt.Fprintf(&b, "\nquantized, its features change by %.1f%% (median of %d images; at worst %.1f%%)\n", 100*c.Median, c.Pictures, 100*c.Worst)
 	}
 	_, err := io.WriteString(w, b.String())
 	return err

@@ -30,8 +30,8 @@ func TestWhatElseIsInACheckpoint(t *testing.T) {
 		tensors []safetensors.Tensor
 		note    string
 	}{
-		"Lightning":         {append(slices.Clone(model1), one), "below model. are taken; left out: 1"},
-		"Lightning average": {slices.Concat(average, model1), "below model. are taken; left out: "},
+		"Lightning":         {append(slices.Clone(model1), one), "under model. are loaded; left out: 1"},
+		"Lightning average": {slices.Concat(average, model1), "under model. are loaded; left out: "},
 		"AveragedModel":     {append([]safetensors.Tensor{counter}, renamed(f, "^", "module.").Tensors...), ""},
 	} {
 		path := write(t, filepath.Join(t.TempDir(), "last.ckpt"), &safetensors.File{Tensors: x.tensors})

@@ -45,7 +45,7 @@ func Open(ctx context.Context, address string, o weights.Options) (*Model, error
 	if err := n.Import(s, &safetensors.File{Tensors: found.TensorsFor(n.Epsilon())}); err != nil {
 		kind := ""
 		if found.Torch {
-			kind = ", a file of PyTorch's"
+			kind = ", a PyTorch file"
 		}
 		return nil, fmt.Errorf("%s%s%s: %w", where, found.File, kind, err)
 	}
@@ -64,7 +64,7 @@ func (m *Model) Resize(size int) error {
 	}
 	if patch := c.Transformer.Patch; patch > 0 && size%patch != 0 && size != c.Size {
 		below := max(patch, size-size%patch)
-		return fmt.Errorf("%s sees pictures in patches of %d pixels, and %d is no multiple of that; take %d or %d", c.Architecture, patch, size, below, below+patch)
+		return fmt.Errorf("%s uses patches of %d pixels, and %d is not a multiple of that; use %d or %d", c.Architecture, patch, size, below, below+patch)
 	}
 	c.Size, c.Resize = size, c.Resize*size/c.Size
 	n, err := nn.New(c.Config)
@@ -106,13 +106,13 @@ func Start(ctx context.Context, address string, n *nn.Network, s *nn.State, o we
 		return nil, nil, err
 	}
 	if found.Config.Transformer.Depth > 0 {
-		return nil, nil, fmt.Errorf("%s holds a vision transformer (%s), which can teach but cannot be trained", found.Folder.URL(), found.Config.Architecture)
+		return nil, nil, fmt.Errorf("%s contains a vision transformer (%s), which can be a teacher but not a student", found.Folder.URL(), found.Config.Architecture)
 	}
 	left, err := n.Start(s, &safetensors.File{Tensors: found.TensorsFor(n.Epsilon())})
 	if errors.Is(err, nn.ErrWeights) {
 		theirs, mine := found.Config, n.Config()
 		if theirs.Architecture != "" && theirs.Architecture != mine.Architecture || theirs.Width > 0 && theirs.Width != mine.Width {
-			err = fmt.Errorf("it holds a %s of width %v, and the student is a %s of width %v: %w", theirs.Architecture, theirs.Width,
+			err = fmt.Errorf("it contains a %s of width %v, but the student is a %s of width %v: %w", theirs.Architecture, theirs.Width,
 				mine.Architecture, mine.Width, err)
 		}
 	}
@@ -121,7 +121,7 @@ func Start(ctx context.Context, address string, n *nn.Network, s *nn.State, o we
 	}
 	notes = append(notes, found.Notes...)
 	for _, part := range left {
-		notes = append(notes, fmt.Sprintf("of %s all weights are taken but those of %s", found.File, part))
+		notes = append(notes, fmt.Sprintf("loaded all weights from %s except %s", found.File, part))
 	}
 	return found.Config.Normalize, notes, nil
 }

@@ -180,7 +180,7 @@ func TestWhatDoesNotFit(t *testing.T) {
 	n, s, _ := network(t, nn.Config{Architecture: "resnet34", Width: 0.125, Outputs: 2, Size: 64, Channels: 3})
 	path := write(t, filepath.Join(t.TempDir(), "a.safetensors"), f)
 	_, _, err := model.Start(t.Context(), path, n, s, weights.Options{})
-	if !errors.Is(err, nn.ErrWeights) || !strings.Contains(err.Error(), "a resnet18 of width 0.125, and the student is a resnet34") ||
+	if !errors.Is(err, nn.ErrWeights) || !strings.Contains(err.Error(), "a resnet18 of width 0.125, but the student is a resnet34") ||
 		strings.Count(err.Error(), "layer") > 10 || !strings.Contains(err.Error(), "more") {
 		t.Errorf("got %v", err)
 	}

@@ -245,12 +245,12 @@ func TestOtherNetworksOfTensorFlow(t *testing.T) {
 		{"model.json", `"strides":[2,2]`, `"strides":[1,1]`, "stride 2", weights.ErrUnknown},
 		{"model.json", `"activation":"relu"`, `"activation":"tanh"`, "softmax", weights.ErrUnknown},
 		{"model.json", `["block_4_add",0`, `["features_4_conv_0_0",0`, "", weights.ErrUnknown},
-		{"model.json", `group1-shard2of2.bin`, `../group1-shard2of2.bin`, "not beside it", nil},
+		{"model.json", `group1-shard2of2.bin`, `../group1-shard2of2.bin`, "not in the same folder", nil},
 		{"model.json", `group1-shard2of2.bin`, `group1-shard3of3.bin`, "group1-shard3of3.bin", nil},
-		{"model.json", `,"group1-shard2of2.bin"`, ``, "end within", nil},
-		{"model.json", `,"group1-shard2of2.bin"`, `,"group1-shard2of2.bin","metadata.json"`, "left behind", nil},
+		{"model.json", `,"group1-shard2of2.bin"`, ``, "end inside", nil},
+		{"model.json", `,"group1-shard2of2.bin"`, `,"group1-shard2of2.bin","metadata.json"`, "left over", nil},
 		{"model.json", `"modelTopology":{`, `"modelTopology":{"node":[],`, "graph model", nil},
-		{"metadata.json", `"cup",`, ``, "1 label, and the network 2 classes", nil},
+		{"metadata.json", `"cup",`, ``, "1 label, but the network 2 classes", nil},
 	} {
 		files := teachable(t, n, s, false)
 		if !bytes.Contains(files[x.file], []byte(x.old)) {

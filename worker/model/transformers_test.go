@@ -170,8 +170,8 @@ func TestBrokenTransformers(t *testing.T) {
 		want   string
 	}{
 		{"dinov2", shape("encoder.layer.1.mlp.fc1.bias"), "looks like DINOv2, but the tensor encoder.layer.1.mlp.fc1.bias is missing"},
-		{"dinov2", shape("encoder.layer.1.norm2.weight", 25), "encoder.layer.1.norm2.weight has the shape [25], where the others need [24]"},
-		{"dinov2", shape("encoder.layer.0.attention.q_norm.weight", 24), "also has the tensor encoder.layer.0.attention.q_norm.weight"},
+		{"dinov2", shape("encoder.layer.1.norm2.weight", 25), "encoder.layer.1.norm2.weight has shape [25], while the others require [24]"},
+		{"dinov2", shape("encoder.layer.0.attention.q_norm.weight", 24), "also has the unknown tensor encoder.layer.0.attention.q_norm.weight"},
 		{"dinov2", shape("embeddings.position_embeddings", 1, 31, 24), "31 positions"},
 		{"dinov2", shape("encoder.layer.900.norm1.weight", 24), "901 blocks"},
 		{"dinov2", shape("embeddings.patch_embeddings.projection.weight", 24), "patch is 0"},
@@ -189,7 +189,7 @@ func TestBrokenTransformers(t *testing.T) {
 		{timm, set("architecture", "vit_relpos_small_patch16_224"), "vit_relpos_small_patch16_224"},
 		{timm, set("global_pool", "max"), `global_pool "max"`},
 		{timm, set("model_args", map[string]any{"act_layer": "relu"}), "model_args.act_layer"},
-		{timm, shape("blocks.0.attn.qkv.weight", 73, 24), "blocks.0.attn.qkv.weight has the shape [73 24]"},
+		{timm, shape("blocks.0.attn.qkv.weight", 73, 24), "blocks.0.attn.qkv.weight has shape [73 24]"},
 	} {
 		m := testmodel.All(t)[c.model]
 		c.change(m)
@@ -216,7 +216,7 @@ func TestTransformersWithAnyShapes(t *testing.T) {
 
 func TestTransformerSizes(t *testing.T) {
 	m := opened(t, testmodel.Folder(t, "vit"))
-	if err := m.Resize(50); err == nil || !strings.Contains(err.Error(), "take 48 or 56") {
+	if err := m.Resize(50); err == nil || !strings.Contains(err.Error(), "use 48 or 56") {
 		t.Error(err)
 	}
 	for _, size := range []int{-8, 99999} {

@@ -76,7 +76,7 @@ func TestFeatureMapIsForInference(t *testing.T) {
 		t.Errorf("training: got %v", err)
 	}
 	_, err = n.NewInference(s, 2, nn.FeatureMap+1)
-	if err == nil || !strings.Contains(err.Error(), "is not known") {
+	if err == nil || !strings.Contains(err.Error(), "unknown output") {
 		t.Errorf("inference: got %v", err)
 	}
 	if _, err = n.InferenceBytes(2, nn.FeatureMap+1); err == nil {

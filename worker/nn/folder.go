@@ -78,7 +78,7 @@ func (c ModelConfig) Validate() error {
 		faults = append(faults, fmt.Errorf("interpolation is %.40q; it must be bilinear or bicubic", c.Interpolation))
 	}
 	if c.Crop != "" && (c.Crop != "floor" && c.Crop != "squash" || c.Resize == 0) {
-		faults = append(faults, fmt.Errorf("crop is %.40q; it can be floor or squash, and needs resize", c.Crop))
+		faults = append(faults, fmt.Errorf("crop is %.40q; it must be floor or squash, and requires resize", c.Crop))
 	}
 	if c.Background != "" && c.Background != "white" && c.Background != "black" && c.Background != "grey" {
 		faults = append(faults, fmt.Errorf("background is %.40q; it must be white, black or grey", c.Background))

@@ -89,7 +89,7 @@ func TestFolderErrors(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(path, "config.json"), data, 0o644); err != nil {
 		t.Fatal(err)
 	}
-	if _, _, _, _, err := nn.LoadFolder(ctx, b); err == nil || !strings.Contains(err.Error(), "of another shape") ||
+	if _, _, _, _, err := nn.LoadFolder(ctx, b); err == nil || !strings.Contains(err.Error(), "of a different shape") ||
 		!strings.Contains(err.Error(), "model.safetensors") {
 		t.Errorf("weights of another network: got %v", err)
 	}
@@ -100,7 +100,7 @@ const resnet = `{"architecture":"resnet18","width":1,"outputs":2,"size":32,"chan
 
 var brokenConfigs = map[string]string{
 	resnet + `,"widht":2}`:                          "widht",
-	resnet + `} {}`:                                 "something follows",
+	resnet + `} {}`:                                 "extra data",
 	resnet + `,"classes":["a"]}`:                    "classes has 1",
 	resnet + `,"architecture":"resnet19"}`:          "resnet19",
 	resnet + `,"normalize":{"mean":[0,1]}}`:         "2 means",

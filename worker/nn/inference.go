@@ -60,7 +60,7 @@ func (f *Frozen) NewInference(c InferenceConfig) (*Inference, error) {
 // inferred lists the values that an inference computes.
 func (n *Network) inferred(also []Output) ([]int, error) {
 	if i := slices.IndexFunc(also, func(o Output) bool { return o > FeatureMap }); i >= 0 {
-		return nil, fmt.Errorf("nn: inference: %s is not known here; there are logits, pooled, projection and feature map", also[i])
+		return nil, fmt.Errorf("nn: inference: unknown output %s; it must be logits, pooled, projection or feature map", also[i])
 	}
 	return n.graph.ValuesOf(inner(append([]Output{Logits, Pooled, Projection}, also...))...), nil
 }

@@ -232,7 +232,7 @@ func TestBrokenProjections(t *testing.T) {
 			f.Tensors = slices.Delete(f.Tensors, len(f.Tensors)-2, len(f.Tensors)-1)
 			f.Tensors[len(f.Tensors)-1].Name = "module.projection.bias"
 		},
-		"1 of another shape: projection.bias is [1] and must be [96]": func(f *safetensors.File) {
+		"1 of a different shape: projection.bias is [1] and must be [96]": func(f *safetensors.File) {
 			f.Tensors[len(f.Tensors)-1] = safetensors.FromFloat32("projection.bias", []int{1}, []float32{1})
 		},
 		"1 missing: features.0.0.weight": func(f *safetensors.File) { // the projection is not needed, the rest is

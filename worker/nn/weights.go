@@ -175,7 +175,7 @@ func take(t *graph.Param, given map[string]safetensors.Tensor, faults *faultList
 	}
 	delete(given, t.Name)
 	if !slices.Equal(src.Shape, t.Shape) {
-		faults.add("of another shape", fmt.Sprintf("%s is %v and must be %v", t.Name, src.Shape, t.Shape))
+		faults.add("of a different shape", fmt.Sprintf("%s is %v and must be %v", t.Name, src.Shape, t.Shape))
 		return nil
 	}
 	v, err := src.View()
@@ -238,7 +238,7 @@ func (l *faultList) err() error {
 	}
 	var parts []string
 	each := maxNamed / len(*l)
-	for _, fault := range []string{"missing", "extra", "of another shape", "twice", "unreadable"} {
+	for _, fault := range []string{"missing", "extra", "of a different shape", "twice", "unreadable"} {
 		tensors := (*l)[fault]
 		if len(tensors) == 0 {
 			continue

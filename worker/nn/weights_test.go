@@ -88,7 +88,7 @@ func TestImportErrorListsEverything(t *testing.T) {
 	for _, want := range []string{
 		"2 missing: conv1.weight [8 3 7 7], layer1.0.bn1.running_var [8]",
 		"1 extra: head.weight [1]",
-		"1 of another shape: fc.weight is [10 64] and must be [7 64]",
+		"1 of a different shape: fc.weight is [10 64] and must be [7 64]",
 		"1 twice: bn1.weight",
 		`1 unreadable: tensor "fc.bias": elements are I64`,
 	} {

@@ -41,7 +41,7 @@ func (j *Job) ImageCache(disk *diskcache.Cache) (*teachercache.Images, error) {
 	views := j.Data.Count() * j.Spec.Views.Repeat
 	if need, have := c.Room(views); need > have && j.Steps*j.Spec.Batch > views {
 		const margin = 1.2 // a cache's capacity is less than its limit
-		j.Notes = append(j.Notes, fmt.Sprintf("views.repeat: the teacher's cache has room for %d%% of its outputs, so it computes the others each time; "+
+		j.Notes = append(j.Notes, fmt.Sprintf("views.repeat: the teacher's cache has room for %d%% of its outputs, so the rest are recomputed each time; "+
 			"to keep all, give --teacher-cache FOLDER --teacher-cache-size %.0fGB", 100*have/need, math.Ceil(margin*float64(need)/1e9)))
 	}
 	return c, nil
@@ -50,7 +50,7 @@ func (j *Job) ImageCache(disk *diskcache.Cache) (*teachercache.Images, error) {
 func (j *Job) taught() (teachercache.Identity, teachercache.Shape, error) {
 	executable, err := version.Executable()
 	if err != nil {
-		return teachercache.Identity{}, teachercache.Shape{}, fmt.Errorf("teacher cache: the digest of this program, without which nothing can be kept: %w", err)
+		return teachercache.Identity{}, teachercache.Shape{}, fmt.Errorf("teacher cache: compute this program's digest, which the cache requires: %w", err)
 	}
 	o, freeze, grid := j.Order, j.TeacherFreeze(), 0
 	if j.Spec.Uses(job.FeaturesMap) {

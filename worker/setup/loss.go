@@ -133,8 +133,8 @@ func (j *Job) checkTerm(t job.Term, h loss.Head, m dataset.Manifest) error {
 	groups := t.GroupsOf(h.Student)
 	over := t.Name == job.TermPriorMutualInformation && t.Joint == job.JointProduct && t.Start.KL == 0 && groups == 1
 	if h.Teacher != h.Student && !over {
-		advice := "set student.outputs to the teacher's width (only prior_mutual_information with the product joint, start.kl 0 " +
-			"and one feature group takes others)"
+		advice := "set student.outputs to the teacher's width (only prior_mutual_information with the product joint, " +
+			"start.kl 0 and one feature group accepts different widths)"
 		if t.Features == job.FeaturesPooled {
 			advice = "set student.projection to true"
 		}

@@ -107,7 +107,7 @@ func (j *Job) openData(ctx context.Context) (err error) {
 		j.Order.ShardCounts = append(j.Order.ShardCounts, shard.Count)
 	}
 	if m.Count < s.Batch {
-		return fmt.Errorf("dataset.train: %s holds %s, fewer than a batch of %d; make batch smaller",
+		return fmt.Errorf("dataset.train: %s has %s, fewer than a batch of %d; make batch smaller",
 			s.Dataset.Train, plural.Count(m.Count, "image"), s.Batch)
 	}
 	j.Steps, err = s.TotalSteps(m.Count)
@@ -158,7 +158,7 @@ func (j *Job) openTeacher(ctx context.Context) error {
 		return nil
 	}
 	if n := len(j.Data.Manifest().Classes); t.Head.Fit && n < 2 {
-		return fmt.Errorf("teacher.head: dataset.train has %s, and a head needs two or more; coordinator init --classes can name them", plural.Count(n, "class"))
+		return fmt.Errorf("teacher.head: dataset.train has %s, but a head needs two or more; name them with coordinator init --classes", plural.Count(n, "class"))
 	}
 	o, err := j.weightsOptions(t.SHA256, wire.TeacherFolder)
 	if err != nil {
@@ -184,8 +184,8 @@ func (j *Job) openTeacher(ctx context.Context) error {
 	}
 	const imageNetClasses, enough = 1000, 96 // pixels (docs/loss.md)
 	if c := m.Config; t.Size == 0 && c.Outputs == imageNetClasses && c.Size == j.Spec.Student.Size && c.Size < enough {
-		j.Notes = append(j.Notes, fmt.Sprintf("teacher.size: is not given, and the teacher sees %d pixels, like the student; "+
-			"a network trained on ImageNet recognises little in so few, so give 128 or more", c.Size))
+		j.Notes = append(j.Notes, fmt.Sprintf("teacher.size: is not set, so the teacher sees %d pixels, like the student; "+
+			"that is too few for a network trained on ImageNet, so give 128 or more", c.Size))
 	}
 	return nil
 }
@@ -279,8 +279,8 @@ func (j *Job) prepareImages() {
 		if j.TeacherConfig.Normalize != nil {
 			fallback = j.TeacherConfig.Normalize
 		} else if s.Views.Teacher.Normalize == nil {
-			j.Notes = append(j.Notes, "teacher.model: nothing says how the images that it was trained on were normalised, so it gets them as the dataset's mean and "+
-				"std say; views.teacher.normalize sets others")
+			j.Notes = append(j.Notes, "teacher.model: its normalisation is not specified, so the dataset's mean and std are used; "+
+				"override them with views.teacher.normalize")
 		}
 		j.TeacherConfig.Normalize = choose(s.Views.Teacher.Normalize, fallback, j.TeacherConfig.Channels)
 	}
@@ -415,8 +415,8 @@ func (j *Job) initialise(ctx context.Context, s *nn.State) error {
 			j.Notes = append(j.Notes, "student.init: "+note)
 		}
 		if mine := j.StudentConfig.Normalize; normalize != nil && len(normalize.Mean) == len(mine.Mean) && !normalize.Like(mine.Mean, mine.Std) {
-			j.Notes = append(j.Notes, fmt.Sprintf("student.init: the weights were trained on images with mean %.3v and std %.3v, and here these are %.3v and %.3v; "+
-				"views.student.normalize sets them", normalize.Mean, normalize.Std, mine.Mean, mine.Std))
+			j.Notes = append(j.Notes, fmt.Sprintf("student.init: the weights were trained on images with mean %.3v and std %.3v, "+
+				"but this job uses %.3v and %.3v; set them with views.student.normalize", normalize.Mean, normalize.Std, mine.Mean, mine.Std))
 		}
 	}
 	return nil

@@ -268,7 +268,7 @@ func TestTeacherSize(t *testing.T) {
 // TestNormalisationIsNoticed: a network that sees other values than in its training computes nonsense, so the user hears of it.
 func TestNormalisationIsNoticed(t *testing.T) {
 	for name, c := range map[string]struct{ normalize, want string }{
-		"none":  {"null", "teacher.model: nothing says how"},
+		"none":  {"null", "teacher.model: its normalisation is not specified"},
 		"other": {`{"mean": [0.9], "std": [0.1]}`, "student.init: the weights were trained on images with mean [0.9] and std [0.1]"},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -68,7 +68,7 @@ func checkLabelled(labels []int, classes []string) error {
 	}
 	for label, class := range classes {
 		if !has[label] {
-			return fmt.Errorf("no training image has the label %.80q; label some, or give teacher.head.prompt and a teacher that reads text", class)
+			return fmt.Errorf("no training image has the label %.80q; label some, or set teacher.head.prompt and use an image-text teacher", class)
 		}
 	}
 	return nil

@@ -22,7 +22,7 @@ import (
 )
 
 // ErrOccupied says that a folder holds something other than the model that is to be copied into it. Test for it with errors.Is.
-var ErrOccupied = errors.New("name a new or empty folder, or one that holds this model")
+var ErrOccupied = errors.New("choose a new or empty folder, or one that contains this model")
 
 // Copy is a plan to make a folder a self-contained copy of a model.
 type Copy struct {
@@ -49,7 +49,7 @@ func (m *Model) PlanCopy(ctx context.Context, to storage.Bucket) (*Copy, error) 
 		case err != nil:
 			return nil, err
 		case !same:
-			return nil, fmt.Errorf("%s holds another %s; %w", to.URL(), name, ErrOccupied)
+			return nil, fmt.Errorf("%s contains a different %s; %w", to.URL(), name, ErrOccupied)
 		}
 	}
 	if !slices.Contains(c.missing, m.source.File) {
@@ -58,7 +58,7 @@ func (m *Model) PlanCopy(ctx context.Context, to storage.Bucket) (*Copy, error) 
 	present, err := to.List(ctx, "")
 	for _, o := range present {
 		if !slices.Contains(names, o.Key) {
-			return nil, fmt.Errorf("%s holds other files, such as %s; %w", to.URL(), o.Key, ErrOccupied)
+			return nil, fmt.Errorf("%s contains other files, such as %s; %w", to.URL(), o.Key, ErrOccupied)
 		}
 	}
 	return c, err
@@ -125,7 +125,7 @@ func (c *Copy) Write(ctx context.Context, h *Head) error {
 		return err
 	}
 	if !reflect.DeepEqual(copied.Config, c.model.Config) || copied.source.File != c.model.source.File {
-		return fmt.Errorf("%s opens as another model than the one that the head was fitted to; %w", c.to.URL(), ErrOccupied)
+		return fmt.Errorf("%s contains a different model from the one that the head was fitted to; %w", c.to.URL(), ErrOccupied)
 	}
 	h.Student = copied.Digest
 	return h.Save(ctx, c.to, HeadFile)

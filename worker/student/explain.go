@@ -24,7 +24,8 @@ type Explanation struct {
 }
 
 // ErrNoHeatMap says that a network cannot explain its answers. Test for it with errors.Is.
-var ErrNoHeatMap = errors.New("a vision transformer has no heat map, since each of its patches depends on the whole picture; a student trained from it has one")
+var ErrNoHeatMap = errors.New("heat maps are not available for a vision transformer, since each patch depends on the whole image; " +
+	"a student trained from it supports them")
 
 // Explainer makes heat maps for a classifier. It is safe for concurrent use.
 //

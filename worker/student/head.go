@@ -95,7 +95,7 @@ func (h *Head) check() error {
 	}
 	names := slices.Sorted(slices.Values(h.Classes))
 	if len(slices.Compact(names)) < k {
-		return fmt.Errorf("%w: a class has its name twice", ErrHead)
+		return fmt.Errorf("%w: a class name appears twice", ErrHead)
 	}
 	for _, v := range slices.Concat(h.Weights, h.Bias) {
 		if math.IsNaN(float64(v)) || math.IsInf(float64(v), 0) {
@@ -220,8 +220,7 @@ func LoadHead(ctx context.Context, b storage.Bucket, key string, m *Model) (*Hea
 		return nil, fmt.Errorf("%w: %s/%s: %w; fit it again with worker fit-head", ErrHead, b.URL(), key, err)
 	}
 	if h.Student != m.Digest || h.Width != m.Network.Features() {
-		return nil, fmt.Errorf("%w: %s/%s belongs to another model (SHA-256 %.12s..., this one has %.12s...); "+
-			"fit one for this model with worker fit-head", ErrHead, b.URL(), key, h.Student, m.Digest)
+		return nil, fmt.Errorf("%w: %s/%s belongs to a different model (SHA-256 %.12s..., this one has %.12s...); fit one for this model with worker fit-head", ErrHead, b.URL(), key, h.Student, m.Digest)
 	}
 	sum := sha256.Sum256(data)
 	h.Digest = hex.EncodeToString(sum[:])
@@ -235,14 +234,14 @@ func DecodeHead(data []byte) (*Head, error) {
 		return nil, fmt.Errorf("%w: %w", ErrHead, err)
 	}
 	if f.Metadata["kind"] != headKind {
-		return nil, fmt.Errorf("%w: the file is none; worker fit-head makes it", ErrHead)
+		return nil, fmt.Errorf("%w: the file is not a head; create one with worker fit-head", ErrHead)
 	}
 	h := &Head{Student: f.Metadata["student"]}
 	if err := h.describe(f); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrHead, err)
 	}
 	if err := json.Unmarshal([]byte(f.Metadata["classes"]), &h.Classes); err != nil {
-		return nil, fmt.Errorf("%w: the names of its classes: %w", ErrHead, err)
+		return nil, fmt.Errorf("%w: its class names: %w", ErrHead, err)
 	}
 	for _, t := range []struct {
 		name string

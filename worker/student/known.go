@@ -52,7 +52,7 @@ func (k Known) tensor(name string) (safetensors.Tensor, error) {
 	for _, s := range slices.Sorted(maps.Keys(k)) {
 		sum, err := hex.DecodeString(s)
 		if err != nil {
-			return t, fmt.Errorf("the sum %q of an image: %w", s, err)
+			return t, fmt.Errorf("image checksum %q: %w", s, err)
 		}
 		t.Data = append(t.Data, sum...)
 	}
@@ -79,7 +79,7 @@ type Training struct {
 }
 
 // ErrNoTraining says that it is not known which images a student was trained on. Test for it with errors.Is.
-var ErrNoTraining = errors.New("it is not known which images this student was trained on")
+var ErrNoTraining = errors.New("the student's training images are unknown")
 
 // Training finds out which images a student was trained on. Its run knows them, as long as the student lies in the run's folder and the
 // training images where they were. Else it is ErrNoTraining.
@@ -103,15 +103,15 @@ func (m *Model) Training(ctx context.Context) (*Training, error) {
 	}
 	data, err := storage.ReadAll(ctx, run, wire.RecordName, 16<<20)
 	if err != nil {
-		return unknown("it does not lie in the folder of its run")
+		return unknown("it is not in its run's folder")
 	}
 	record, err := wire.DecodeRecord(data)
 	if err != nil || record.Digest != m.Config.Provenance.Job {
-		return unknown("it lies in the folder of another run")
+		return unknown("it is in the folder of another run")
 	}
 	training, err := openData(ctx, record.Spec.Dataset.Train)
 	if err != nil || training.Digest() != m.Config.Provenance.Dataset {
-		return unknown("they are not in %s any more", location.Redact(record.Spec.Dataset.Train))
+		return unknown("they are no longer in %s", location.Redact(record.Spec.Dataset.Train))
 	}
 	sums, err := training.Known(ctx)
 	if err != nil {
@@ -119,7 +119,7 @@ func (m *Model) Training(ctx context.Context) (*Training, error) {
 	}
 	t := &Training{Images: NewKnown(sums), Classes: training.Manifest().Classes, Train: training}
 	if len(t.Images) == 0 {
-		return unknown("their packed dataset, of an older version, has no hashes of its images")
+		return unknown("their dataset was packed by an older version and has no image hashes")
 	}
 	if place := record.Spec.Dataset.Test; place != "" {
 		if t.Test, err = openData(ctx, place); err != nil {

@@ -104,7 +104,7 @@ func look(ctx context.Context, j *setup.Job, numbers []int, c LookConfig) (*Sigh
 	if c.Until.IsZero() { // the order does not matter then, and this one is the quickest to read
 		numbers = slices.Sorted(slices.Values(numbers))
 	}
-	enough := errors.New("the time is over")
+	enough := errors.New("the time limit was reached")
 	stream := StreamConfig{Batch: lookBatch, Threads: c.Threads, SkipBroken: j.Spec.Dataset.Broken == job.BrokenSkip}
 	err = teacher.Stream(ctx, images.FromNumbers(j.Data, numbers), stream, func(r Result) error {
 		if s.add(numbers[s.Seen], r, words); c.Progress != nil {

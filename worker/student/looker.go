@@ -87,7 +87,7 @@ func keysOf(ctx context.Context, d *dataset.Dataset) ([]uint64, error) {
 			sum = dataset.Sum(data)
 		}
 		if keys[image], err = strconv.ParseUint(sum, 16, 64); err != nil {
-			return nil, fmt.Errorf("%w: the sum of image %d: %w", dataset.ErrDamaged, image, err)
+			return nil, fmt.Errorf("%w: the checksum of image %d: %w", dataset.ErrDamaged, image, err)
 		}
 	}
 	return keys, nil
@@ -153,7 +153,7 @@ func (l *Looker) features(ctx context.Context, numbers []int) ([]float32, error)
 			var err error
 			switch rows, found, err = l.store.Append(ctx, rows, l.keys[image]); {
 			case err == nil && !found && try == 2:
-				err = fmt.Errorf("the store does not return the features of image %d as they were written", image)
+				err = fmt.Errorf("the store returned different features for image %d than were written", image)
 			case err == nil && !found:
 				err = l.see(ctx, numbers[i:min(len(numbers), i+wire.ShardSize(l.Images()))])
 			}

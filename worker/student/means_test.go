@@ -71,7 +71,7 @@ func TestEvaluateManyClasses(t *testing.T) {
 	if r, err = student.EvaluateRun(t.Context(), j, trained, c); err != nil {
 		t.Fatal(err)
 	}
-	if *r.Classifier.Accuracy != 1 || r.Classifier.Untrained != nil || r.KNN.Untrained != nil || !strings.Contains(r.Verdict.Text(), "is not measured") {
+	if *r.Classifier.Accuracy != 1 || r.Classifier.Untrained != nil || r.KNN.Untrained != nil || !strings.Contains(r.Verdict.Text(), "was not measured") {
 		t.Errorf("with a bank of 100: %+v, verdict %q", r.Classifier, r.Verdict.Text())
 	}
 }

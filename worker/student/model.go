@@ -58,7 +58,7 @@ func Open(ctx context.Context, address string) (*Model, error) {
 func OpenWith(ctx context.Context, address string, o weights.Options) (*Model, error) {
 	opened, err := model.Open(ctx, address, o)
 	if errors.Is(err, storage.ErrNotFound) {
-		return nil, fmt.Errorf("%w in %s: name a file of weights, or a model's folder, which has %s and %s, as the folder student of a run: %w",
+		return nil, fmt.Errorf("%w in %s: give a weights file, or a model folder with %s and %s, such as a run's student folder: %w",
 			ErrModel, address, nn.ConfigFile, nn.WeightsFile, err)
 	}
 	if err != nil {
@@ -79,9 +79,7 @@ func OpenWith(ctx context.Context, address string, o weights.Options) (*Model, e
 	}
 	m.base = m.Digest
 	if m.Config.Normalize == nil {
-		m.Notes = append(m.Notes, "nothing says how the images of "+address+" were normalised, so its network is given values from 0 to 1; if it was trained "+
-			"otherwise, write their mean and std into "+nn.ConfigFile+`, for ImageNet's "normalize": {"mean": [0.485, 0.456, 0.406], "std": [0.229, `+
-			`0.224, 0.225]}`)
+		m.Notes = append(m.Notes, address+` does not specify how images are normalised, so the network gets values from 0 to 1; if it was trained differently, add the mean and std to `+nn.ConfigFile+`, e.g. for ImageNet "normalize": {"mean": [0.485, 0.456, 0.406], "std": [0.229, 0.224, 0.225]}`)
 	}
 	return m, nil
 }
@@ -165,7 +163,7 @@ func finite(n *nn.Network, s *nn.State) error {
 		for _, p := range list.tensors {
 			for _, v := range list.values(p) {
 				if math.Float32bits(v)&exponent == exponent {
-					return fmt.Errorf("tensor %s has the value %v; the training that made it failed", p.Name, v)
+					return fmt.Errorf("tensor %s has the value %v; the training that produced it diverged", p.Name, v)
 				}
 			}
 		}

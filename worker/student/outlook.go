@@ -27,7 +27,7 @@ func (s *Sight) Features(take func(sum string, features []float32) error) error 
 
 // LookAt has a job's teacher look at more images, as long as it has time, and hands their features on likewise.
 func LookAt(ctx context.Context, j *setup.Job, set *images.Set, c LookConfig, take func(sum string, features []float32) error) error {
-	over, enough := func() bool { return !c.Until.IsZero() && time.Now().After(c.Until) }, errors.New("the time is over")
+	over, enough := func() bool { return !c.Until.IsZero() && time.Now().After(c.Until) }, errors.New("the time limit was reached")
 	teacher, err := Teacher(j)
 	if err != nil || over() {
 		return err

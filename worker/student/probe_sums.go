@@ -41,7 +41,7 @@ func standardOf(f Features) (standard, error) {
 	for j, sum := range s.scale {
 		deviation := math.Sqrt(sum / n)
 		if math.IsNaN(deviation) || math.IsInf(deviation, 0) {
-			return standard{}, fmt.Errorf("feature %d has the deviation %v", j, deviation)
+			return standard{}, fmt.Errorf("feature %d has standard deviation %v", j, deviation)
 		}
 		// A mean of equal numbers may miss them by their rounding, which is no deviation.
 		if s.scale[j] = 1 / deviation; deviation <= 1e-12*math.Abs(s.mean[j]) {

@@ -27,7 +27,7 @@ func (m *Model) Match(ctx context.Context, digest string) error {
 	case r == nil || digest != r.other:
 		return m.matchSize(digest)
 	case r.address == "" || m.settled.Load():
-		return errors.New("it was made with another preparation of the pictures than the head or gallery that is in use")
+		return errors.New("it was created with different preprocessing from the head or gallery that is in use")
 	}
 	o := r.options
 	o.Earlier = true
@@ -38,7 +38,6 @@ func (m *Model) Match(ctx context.Context, digest string) error {
 	m.Network, m.State, m.Config, m.Digest, m.view, m.revision = old.Network, old.State, old.Config, old.Digest, old.view, old.revision
 	m.base = m.Digest
 	m.settled.Store(true)
-	m.Notes = append(m.Notes, "pictures are prepared as the earlier build did that made this head or gallery; a new one would get the features "+
-		"that the publisher of the weights gets")
+	m.Notes = append(m.Notes, "using the preprocessing of the earlier build that created this head or gallery; a new one would match the publisher's features")
 	return nil
 }

@@ -72,7 +72,7 @@ func (m *Model) FollowHead(ctx context.Context) error {
 	if size == 0 {
 		return nil
 	}
-	m.Notes = append(m.Notes, fmt.Sprintf("pictures have %d pixels, as for the head beside the model; --size gives another", size))
+	m.Notes = append(m.Notes, fmt.Sprintf("using an input size of %d pixels, to match the model's head; override it with --size", size))
 	return m.Resize(size)
 }
 
@@ -81,13 +81,13 @@ func (m *Model) matchSize(digest string) error {
 	switch size := sizeOf(m.base, digest); {
 	case size == 0:
 	case m.settled.Load():
-		return fmt.Errorf("it was made with pictures of %d pixels, and the model is being used with %d", size, m.Config.Size)
+		return fmt.Errorf("it was created with an input size of %d pixels, but the model is using %d", size, m.Config.Size)
 	default:
-		m.Notes = append(m.Notes, fmt.Sprintf("pictures have %d pixels, as when this head or gallery was made", size))
+		m.Notes = append(m.Notes, fmt.Sprintf("using an input size of %d pixels, to match this head or gallery", size))
 		return m.Resize(size)
 	}
 	if digest == m.base {
-		return fmt.Errorf("it was made with the model's own size of pictures, not with %d pixels", m.Config.Size)
+		return fmt.Errorf("it was created with the model's own input size, not with %d pixels", m.Config.Size)
 	}
 	return nil
 }

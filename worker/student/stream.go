@@ -255,7 +255,7 @@ func (r *Result) check() error {
 	for _, row := range [][]float32{r.Pooled, r.Logits, r.Projection} {
 		for _, v := range row {
 			if math.IsNaN(float64(v)) || math.IsInf(float64(v), 0) {
-				return fmt.Errorf("%s: the network gives the value %v; its weights are too large, or broken", r.Name, v)
+				return fmt.Errorf("%s: the network produced the value %v; its weights are too large, or broken", r.Name, v)
 			}
 		}
 	}

@@ -240,7 +240,7 @@ func TestValuesThatOverflow(t *testing.T) {
 		m.State.Params[i] = 1e30
 	}
 	_, err := m.Collect(t.Context(), album(t, 1), student.StreamConfig{})
-	if err == nil || !strings.Contains(err.Error(), "0: the network gives the value") {
+	if err == nil || !strings.Contains(err.Error(), "0: the network produced the value") {
 		t.Errorf("got %v", err)
 	}
 }

@@ -46,7 +46,7 @@ func (t *Threshold) None(first Guess) bool { return t != nil && first.Probabilit
 
 func (t *Threshold) check() error {
 	if t != nil && !(t.Probability >= 0 && t.Probability <= 1) {
-		return fmt.Errorf("the threshold is %v, and no probability", t.Probability)
+		return fmt.Errorf("the threshold is %v, which is not a probability", t.Probability)
 	}
 	return nil
 }

@@ -107,7 +107,7 @@ func (v *Verified) compare(file, digest string) {
 	case v.Weights:
 		v.Agreed = append(v.Agreed, file)
 	default:
-		v.Faults = append(v.Faults, fmt.Sprintf("the weights have the SHA-256 %s, and %s says %s", v.Weights, file, digest))
+		v.Faults = append(v.Faults, fmt.Sprintf("the weights have the SHA-256 %s, but %s says %s", v.Weights, file, digest))
 	}
 }
 
@@ -118,7 +118,7 @@ func (v *Verified) metadata(m map[string]string, config nn.ModelConfig) error {
 		return err
 	}
 	if own, ok := m[wire.ConfigMetadata]; ok && !bytes.Equal([]byte(own), text) {
-		v.Faults = append(v.Faults, fmt.Sprintf("the metadata of %s hold another config.json than the one beside it", nn.WeightsFile))
+		v.Faults = append(v.Faults, fmt.Sprintf("the metadata of %s contains a config.json that differs from the one in its folder", nn.WeightsFile))
 	}
 	own, ok := m[wire.ProvenanceMetadata]
 	if !ok {
@@ -131,7 +131,7 @@ func (v *Verified) metadata(m map[string]string, config nn.ModelConfig) error {
 	}
 	v.compare("the metadata of "+nn.WeightsFile, p.Weights)
 	if config.Provenance == nil || p != *config.Provenance {
-		v.Faults = append(v.Faults, fmt.Sprintf("the metadata of %s name another provenance than config.json", nn.WeightsFile))
+		v.Faults = append(v.Faults, fmt.Sprintf("the metadata of %s and config.json record different provenance", nn.WeightsFile))
 	}
 	return nil
 }

@@ -113,12 +113,12 @@ func TestVerify(t *testing.T) {
 		}, []string{}, "config.json says"},
 		"another seed in config.json": {func(t *testing.T, _, folder storage.Bucket, _ string) {
 			replace(t, folder, config, `"seed": 0`, `"seed": 1`)
-		}, []string{config, own, wire.SummaryName}, "hold another config.json"},
+		}, []string{config, own, wire.SummaryName}, "contains a config.json that differs"},
 		"another step in the metadata": {func(t *testing.T, _, folder storage.Bucket, _ string) {
 			edit(t, folder, model, func(f *safetensors.File) {
 				f.Metadata[wire.ProvenanceMetadata] = strings.Replace(f.Metadata[wire.ProvenanceMetadata], `"step":7`, `"step":8`, 1)
 			})
-		}, []string{config, own, wire.SummaryName}, "name another provenance"},
+		}, []string{config, own, wire.SummaryName}, "record different provenance"},
 		"metadata that are no JSON": {func(t *testing.T, _, folder storage.Bucket, _ string) {
 			edit(t, folder, model, func(f *safetensors.File) { f.Metadata[wire.ProvenanceMetadata] = "{" })
 		}, []string{config, wire.SummaryName}, "pupil.provenance in the metadata"},

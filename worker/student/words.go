@@ -36,7 +36,7 @@ const (
 )
 
 // ErrWords says that a model cannot classify by some words. Test for it with errors.Is.
-var ErrWords = errors.New("cannot classify by these words")
+var ErrWords = errors.New("cannot classify by these class names")
 
 // Validate says what is wrong with the classes or the prompts.
 func (w Words) Validate() error {
@@ -50,7 +50,7 @@ func (w Words) Validate() error {
 	}
 	for _, prompt := range w.Prompts {
 		if strings.Count(prompt, "{}") != 1 || len(prompt) > maxText {
-			return fmt.Errorf("the prompt %.80q must be short, and have {} once, where the name of a class goes", prompt)
+			return fmt.Errorf("the prompt %.80q must be short and contain {} exactly once, for the class name", prompt)
 		}
 	}
 	return nil
@@ -159,8 +159,8 @@ func (m *Model) openText(ctx context.Context) (*texttower.Tower, *tokenizer.Toke
 	}
 	design, tensors, err := m.source.Text()
 	if errors.Is(err, arch.ErrNoText) {
-		return nil, nil, fmt.Errorf("%w: this %s has no text tower; take a whole SigLIP or CLIP in transformers' format, such as "+
-			"hf://google/siglip-base-patch16-224", ErrWords, m.Config.Architecture)
+		return nil, nil, fmt.Errorf("%w: this %s has no text tower; use a complete SigLIP or CLIP model in transformers' format, "+
+			"such as hf://google/siglip-base-patch16-224", ErrWords, m.Config.Architecture)
 	}
 	var tower *texttower.Tower
 	if err == nil {
@@ -190,17 +190,17 @@ func (w Words) spell(t *tokenizer.Tokenizer, most int) (all [][][]int, notes []s
 		for _, text := range w.texts(class) {
 			ids := t.Encode(text)
 			if texts = append(texts, ids); len(ids) > most {
-				return nil, nil, fmt.Errorf("%.80q has %d tokens, and the model reads %d at most; shorten it", text, len(ids), most)
+				return nil, nil, fmt.Errorf("%.80q has %d tokens, but the model reads at most %d; shorten it", text, len(ids), most)
 			}
 		}
 		unknown := t.Unknown() >= 0 && slices.Contains(texts[0][:len(texts[0])-1], t.Unknown())
 		if other, twice := spelt[fmt.Sprint(texts)]; twice && unknown {
-			return nil, nil, fmt.Errorf("the model lacks the letters of %.80q and %.80q; write them in English", other, class)
+			return nil, nil, fmt.Errorf("the model does not know the characters in %.80q and %.80q; write them in English", other, class)
 		} else if twice {
 			return nil, nil, fmt.Errorf("%.80q and %.80q are the same text to the model", other, class)
 		}
 		if spelt[fmt.Sprint(texts)], all = class, append(all, texts); unknown {
-			notes = append(notes, fmt.Sprintf("the model lacks some letters of %.80q; it knows English best", w.texts(class)[0]))
+			notes = append(notes, fmt.Sprintf("the model does not know some characters in %.80q; it works best in English", w.texts(class)[0]))
 		}
 	}
 	return all, notes, nil
@@ -232,7 +232,7 @@ func (m *Model) embed(ctx context.Context, tower *texttower.Tower, pad int, clas
 			}
 		}
 		if slices.ContainsFunc(sum, func(v float32) bool { return math.IsNaN(float64(v)) }) {
-			return nil, fmt.Errorf("%w: %s/%s: the text tower gives NaN; its weights are broken", ErrWords, m.source.Folder.URL(), m.source.File)
+			return nil, fmt.Errorf("%w: %s/%s: the text tower produced NaN; its weights are broken", ErrWords, m.source.Folder.URL(), m.source.File)
 		}
 		if vectors = append(vectors, Unit(sum, len(sum))...); w.Progress != nil {
 			w.Progress(i + 1)

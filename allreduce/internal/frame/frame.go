@@ -186,7 +186,7 @@ func (f Frame) Encode() []byte {
 var ErrCorrupt = errors.New("damaged message")
 
 // ErrVersion tells of a whole message in another version's format.
-var ErrVersion = errors.New("message of another version of the protocol")
+var ErrVersion = errors.New("message from another protocol version")
 
 // Decode checks a message and returns it as a frame whose buffer is msg itself. Errors are ErrCorrupt and ErrVersion.
 func Decode(msg []byte) (Frame, error) {
@@ -225,7 +225,7 @@ func (f Frame) check() error {
 	switch f.Kind {
 	case Data:
 		if unit = f.DType.Size(); unit == 0 || f.DType == Byte {
-			return fmt.Errorf("unknown or not to be summed: %s", f.DType)
+			return fmt.Errorf("unknown or not summable: %s", f.DType)
 		}
 	case Need:
 		unit = 4

@@ -78,10 +78,10 @@ func TestFields(t *testing.T) {
 	}{
 		{func(f *frame.Frame) { f.Kind = 0 }, "unknown kind 0"},
 		{func(f *frame.Frame) { f.Kind = 8 }, "unknown kind 8"},
-		{func(f *frame.Frame) { f.DType = frame.Byte }, "not to be summed: byte"},
+		{func(f *frame.Frame) { f.DType = frame.Byte }, "not summable: byte"},
 		{func(f *frame.Frame) { f.Kind = frame.Part }, "a piece of a state in int64"},
 		{func(f *frame.Frame) { f.Kind, f.DType = frame.Part, frame.Byte }, "the header says 3"},
-		{func(f *frame.Frame) { f.DType = 6 }, "not to be summed: dtype 6"},
+		{func(f *frame.Frame) { f.DType = 6 }, "not summable: dtype 6"},
 		{func(f *frame.Frame) { f.DType = frame.Int24 }, "the payload has 24 bytes, the header says 9"},
 		{func(f *frame.Frame) { f.Count = 2 }, "the payload has 24 bytes, the header says 16"},
 		{func(f *frame.Frame) { f.Count = 1<<29 + 3 }, "the header says 4294967320"},

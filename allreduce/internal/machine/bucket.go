@@ -161,7 +161,7 @@ func (m *Machine) admit(step uint64, id uint32) error {
 		return err
 	}
 	if m.buckets[id] != nil {
-		return fmt.Errorf("step %d: bucket %d was started already", step, id)
+		return fmt.Errorf("step %d: bucket %d was already started", step, id)
 	}
 	if m.commit != nil {
 		return fmt.Errorf("step %d: bucket %d: the step's commit has begun", step, id)
@@ -246,9 +246,9 @@ func (m *Machine) checkData(b *bucket, f frame.Frame) error {
 		what = fmt.Sprintf("rank %d sums %d elements of %s, this rank %d of %s", f.Sender, f.Total, f.DType,
 			elements, b.dtype)
 	case i >= len(b.state) || int(f.Count) != b.chunkBytes(i)/b.dtype.Size():
-		what = fmt.Sprintf("rank %d cuts the vector into other chunks; give every rank the same ChunkBytes", f.Sender)
+		what = fmt.Sprintf("rank %d uses a different chunk size; give every rank the same ChunkBytes", f.Sender)
 	case int(f.Sender) != m.previous() || !m.canBe(b, f):
-		what = fmt.Sprintf("rank %d sent chunk %d with the inputs of other ranks than can be (%v)", f.Sender, i, f.Contributors)
+		what = fmt.Sprintf("rank %d sent chunk %d with an impossible set of inputs (%v)", f.Sender, i, f.Contributors)
 	default:
 		return nil
 	}

@@ -49,7 +49,7 @@ func (m *Machine) Commit(now time.Duration, step uint64) error {
 		return err
 	}
 	if m.commit != nil {
-		return fmt.Errorf("step %d: its commit has begun already", step)
+		return fmt.Errorf("step %d: its commit has already begun", step)
 	}
 	if len(m.live) > 0 {
 		return fmt.Errorf("step %d: bucket %d is not reduced yet", step, m.live[0].id)

@@ -49,28 +49,28 @@ func TestForged(t *testing.T) {
 		{"of a step to come", func(f *frame.Frame) { f.Step++ }, ""},
 		{"of a bucket to come", func(f *frame.Frame) { f.Bucket++ }, ""},
 		{"of an old step", func(f *frame.Frame) { f.Step-- }, "rank 0 is at step 6, this rank at step 7"},
-		{"of a larger ring", func(f *frame.Frame) { f.Size++ }, "rank 0 believes in 4 ranks, this rank in 3"},
+		{"of a larger ring", func(f *frame.Frame) { f.Size++ }, "rank 0 expects 4 ranks, this rank 3"},
 		{"of this rank", func(f *frame.Frame) { f.Sender = 1 }, "two workers have rank 1"},
 		{"of the rank behind", func(f *frame.Frame) { f.Sender = 2 }, "rank 2 sent chunk 0"},
-		{"with nobody's input", func(f *frame.Frame) { f.Contributors = 0 }, "other ranks than can be (0 ranks, digest 000000000000)"},
-		{"with my input", func(f *frame.Frame) { f.Contributors = frame.Arc(0, 2, 3) }, "other ranks than can be (2 ranks"},
-		{"with the input of a later rank", func(f *frame.Frame) { f.Contributors = frame.Arc(2, 1, 3) }, "other ranks than can be (1 ranks"},
-		{"with an input twice", func(f *frame.Frame) { f.Contributors = f.Contributors.Add(0) }, "other ranks than can be (2 ranks"},
-		{"in another order", func(f *frame.Frame) { f.Contributors = frame.Arc(2, 3, 3) }, "other ranks than can be (3 ranks"},
-		{"with the input of a rank that is not", func(f *frame.Frame) { f.Contributors = frame.Arc(3, 1, 4) }, "other ranks than can be (1 ranks"},
-		{"with all inputs, without mine", func(f *frame.Frame) { f.Contributors = frame.Arc(0, 3, 3) }, "other ranks than can be (3 ranks"},
+		{"with nobody's input", func(f *frame.Frame) { f.Contributors = 0 }, "an impossible set of inputs (0 ranks, digest 000000000000)"},
+		{"with my input", func(f *frame.Frame) { f.Contributors = frame.Arc(0, 2, 3) }, "an impossible set of inputs (2 ranks"},
+		{"with the input of a later rank", func(f *frame.Frame) { f.Contributors = frame.Arc(2, 1, 3) }, "an impossible set of inputs (1 ranks"},
+		{"with an input twice", func(f *frame.Frame) { f.Contributors = f.Contributors.Add(0) }, "an impossible set of inputs (2 ranks"},
+		{"in another order", func(f *frame.Frame) { f.Contributors = frame.Arc(2, 3, 3) }, "an impossible set of inputs (3 ranks"},
+		{"with the input of a rank that is not", func(f *frame.Frame) { f.Contributors = frame.Arc(3, 1, 4) }, "an impossible set of inputs (1 ranks"},
+		{"with all inputs, without mine", func(f *frame.Frame) { f.Contributors = frame.Arc(0, 3, 3) }, "an impossible set of inputs (3 ranks"},
 		{"my own chunk, partial", func(f *frame.Frame) {
 			f.Chunk, f.Contributors = 1, frame.Arc(1, 2, 3)
 		}, "rank 0 sent chunk 1"},
-		{"beyond the vector", func(f *frame.Frame) { f.Chunk = 3 }, "other chunks"},
+		{"beyond the vector", func(f *frame.Frame) { f.Chunk = 3 }, "a different chunk size"},
 		{"of another length", func(f *frame.Frame) { f.Total = 5 }, "rank 0 sums 5 elements of int32, this rank 4 of int32"},
 		{"of 24 bits, one too few", func(f *frame.Frame) {
 			f.DType, f.Count, f.Buffer = frame.Int24, 1, f.Buffer[:frame.HeaderSize+3]
-		}, "other chunks"},
+		}, "a different chunk size"},
 		{"of another type", func(f *frame.Frame) { f.DType, f.Count = frame.Int64, 1 }, "4 elements of int64"},
 		{"of another chunk size", func(f *frame.Frame) {
 			f.Count, f.Buffer = 1, f.Buffer[:frame.HeaderSize+4]
-		}, "other chunks"},
+		}, "a different chunk size"},
 		{"a NEED beyond the vector", func(f *frame.Frame) {
 			f.Kind, f.Sender = frame.Need, 2
 			binary.LittleEndian.PutUint32(f.Payload(), 2)

@@ -26,8 +26,8 @@ type Config struct {
 // Errors of a failed machine.
 var (
 	ErrDeadline = errors.New("no progress within the deadline")
-	ErrMismatch = errors.New("the ranks do not do the same")
-	ErrOverflow = errors.New("a sum does not fit its type")
+	ErrMismatch = errors.New("the ranks have diverged")
+	ErrOverflow = errors.New("a sum overflows its type")
 	ErrAborted  = errors.New("the ring was aborted")
 )
 
@@ -171,7 +171,7 @@ func (m *Machine) Tick(now time.Duration) {
 	}
 	if c := m.commit; c != nil {
 		if now >= m.due(c.started) {
-			m.Fail(fmt.Errorf("%w of %s: commit of step %d: no word that it is done from rank %s",
+			m.Fail(fmt.Errorf("%w of %s: commit of step %d: no confirmation from rank %s",
 				ErrDeadline, m.c.Deadline, m.step, m.silent()))
 			return
 		}
@@ -263,7 +263,7 @@ func (m *Machine) openStep(step uint64) error {
 	case m.open && step != m.step:
 		return fmt.Errorf("step %d: step %d is not committed", step, m.step)
 	case m.committed && step <= m.last:
-		return fmt.Errorf("step %d: step %d is committed already", step, m.last)
+		return fmt.Errorf("step %d: step %d is already committed", step, m.last)
 	}
 	m.open, m.step = true, step
 	return nil

@@ -25,7 +25,7 @@ func (m *Machine) handle(f frame.Frame) {
 	case f.Job != m.c.Job || f.Generation != m.c.Generation:
 		m.stats.Stale++
 	case int(f.Size) != m.c.Size:
-		m.mismatch("rank %d believes in %d ranks, this rank in %d", f.Sender, f.Size, m.c.Size)
+		m.mismatch("rank %d expects %d ranks, this rank %d", f.Sender, f.Size, m.c.Size)
 	case int(f.Sender) == m.c.Rank:
 		m.mismatch("two workers have rank %d", f.Sender)
 	case f.Kind == frame.Abort:

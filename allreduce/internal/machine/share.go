@@ -244,11 +244,11 @@ func (m *Machine) checkPart(b *bucket, f frame.Frame) error {
 	default:
 		return nil
 	}
-	return fmt.Errorf("%w: step %d: rank %d hands on state %d, %s", ErrMismatch, f.Step, f.Sender, f.Bucket, what)
+	return fmt.Errorf("%w: step %d: rank %d sends state %d, %s", ErrMismatch, f.Step, f.Sender, f.Bucket, what)
 }
 
 func (m *Machine) otherPieces(f frame.Frame) error {
-	return fmt.Errorf("%w: step %d: rank %d cuts state %d into other pieces; give every rank the same ChunkBytes",
+	return fmt.Errorf("%w: step %d: rank %d splits state %d differently; give every rank the same ChunkBytes",
 		ErrMismatch, f.Step, f.Sender, f.Bucket)
 }
 

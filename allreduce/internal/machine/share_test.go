@@ -38,16 +38,16 @@ func TestForgedPieces(t *testing.T) {
 		{"of a state that was not begun", 1, func(f *frame.Frame) { f.Bucket = 9 }, ""},
 		{"once more", 0, func(*frame.Frame) {}, ""},
 		{"of the rank behind", 1, func(f *frame.Frame) { f.Sender = 2 }, "though this rank asks another"},
-		{"of a sum", 1, func(f *frame.Frame) { f.Bucket = 0 }, "hands on state 0, which this rank sums"},
+		{"of a sum", 1, func(f *frame.Frame) { f.Bucket = 0 }, "sends state 0, which this rank sums"},
 		{"with another hash", 1, func(f *frame.Frame) { f.Payload()[3]++ }, "this rank has one of 40 bytes with the hash"},
 		{"of another length", 1, func(f *frame.Frame) { f.Total++ }, "of 41 bytes with the hash"},
 		{"without a hash", 1, func(f *frame.Frame) {
 			f.Count, f.Buffer = 31, f.Buffer[:frame.HeaderSize+31]
 		}, "in 31 bytes, fewer than a hash's"},
-		{"beyond the state", 1, func(f *frame.Frame) { f.Chunk = 2 }, "cuts state 4 into other pieces"},
+		{"beyond the state", 1, func(f *frame.Frame) { f.Chunk = 2 }, "splits state 4 differently"},
 		{"cut", 1, func(f *frame.Frame) {
 			f.Count, f.Buffer = 39, f.Buffer[:frame.HeaderSize+39]
-		}, "cuts state 4 into other pieces"},
+		}, "splits state 4 differently"},
 		{"a sum of the state's number", 1, func(f *frame.Frame) {
 			f.Kind, f.DType, f.Total, f.Count = frame.Data, frame.Int64, 5, 5
 		}, "sums bucket 4, which is a state here"},

@@ -27,7 +27,7 @@ function follow() {
   const path = "/v1/stream" + (run ? "?run=" + encodeURIComponent(run) : "");
   stream = new Stream(path, token(), {
     open() { get("login").hidden = true; get("cluster").hidden = false; get("leave").hidden = !token(); },
-    lost(why) { link("lost", `No coordinator answers (${why}); trying again. What is shown is of ${status ? moment(status.time) : "before"}.`); },
+    lost(why) { link("lost", `No coordinator answers (${why}); retrying. Showing the state from ${status ? moment(status.time) : "earlier"}.`); },
     refused(why) { login(token() ? why : ""); sessionStorage.removeItem("pupil-token"); },
     status: show,
     events(list) { take(list); },
@@ -144,7 +144,7 @@ task("draw", "views-note", "Drawing …", async (current) => {
   picture = URL.createObjectURL(data);
   get("views").src = picture;
   get("views").hidden = false;
-  return "One image a row: the original, the teacher's views, the student's views.";
+  return "One image per row: the original, the teacher's views, the student's views.";
 });
 
 function login(why) {
@@ -152,7 +152,7 @@ function login(why) {
   get("cluster").hidden = true;
   get("leave").hidden = true;
   get("login").hidden = false;
-  link("wait", "A token is needed");
+  link("wait", "A token is required");
   say(get("refused"), why ?? "");
   get("token").focus();
 }
@@ -161,7 +161,7 @@ get("login").querySelector("form").addEventListener("submit", (event) => {
   event.preventDefault();
   const typed = get("token").value.trim();
   get("token").value = "";
-  if (/[^\x20-\x7e]/.test(typed) || !typed) { say(get("refused"), "A token has only letters, digits and common signs."); return; }
+  if (/[^\x20-\x7e]/.test(typed) || !typed) { say(get("refused"), "A token contains only letters, digits and punctuation."); return; }
   sessionStorage.setItem("pupil-token", typed);
   say(get("refused"), "");
   link("wait", "Connecting …");

@@ -54,7 +54,7 @@ function chart(id, series, lines) {
     if (plots[id] || !host.firstChild) {
       plots[id]?.plot.destroy();
       delete plots[id];
-      host.replaceChildren(make("p", { className: "empty", text: "No step was reported yet." }));
+      host.replaceChildren(make("p", { className: "empty", text: "No step has been reported yet." }));
     }
     return;
   }

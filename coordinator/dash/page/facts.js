@@ -22,7 +22,7 @@ export function audit(r) {
 export function chaos(r) {
   const need = ["hash_equal", "faults", "steps_lost", "samples_lost", "recovery_ms", "recovery_by"];
   const lacks = need.filter((key) => r?.[key] === undefined);
-  if (lacks.length) throw new Error(`this is no report of coordinator chaos: it has no ${lacks.join(", ")}`);
+  if (lacks.length) throw new Error(`this is not a report from coordinator chaos: it has no ${lacks.join(", ")}`);
   const ms = (v) => `${number(v, 0)} ms`;
   fill(get("chaos-result"), [
     verdict("same weights as without faults", r.hash_equal),

@@ -63,7 +63,7 @@ function drawJoint() {
   }
   paint(get("scale"), 256, 1, (i) => i / 255);
   say(get("most"), number(most));
-  const blocks = joined() ? `, joined to ${rows} by ${columns} blocks` : "";
+  const blocks = joined() ? `, merged into ${rows} by ${columns} blocks` : "";
   canvas.setAttribute("aria-label",
     `Joint distribution of ${shown.teacher} classes of the teacher and ${shown.student} of the student${blocks}; the largest is ${number(most)}`);
   tell();

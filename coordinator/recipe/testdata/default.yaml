@@ -1,49 +1,49 @@
-# Made by coordinator init. It is an ordinary job: change what you like. docs/job.md has all keys.
-# See what the student sees: coordinator views job.yaml
+# Written by coordinator init. Edit it as you like; docs/job.md describes every key.
+# To preview the augmentations: coordinator views job.yaml
 name: default
 dataset:
-  train: train # 1500 pictures of 12 classes
-  test: test # 200 more, which training never sees: accuracies are measured with them
+  train: train # 1500 images of 12 classes
+  test: test # 200 more, held out from training to measure accuracy
 teacher:
   model: teacher # the trained network to learn from
-  size: 224 # pixels; those that it was trained with suit it best
+  size: 224 # input size in pixels; it works best at the size that it was trained with
   head:
-    fit: true # it sees each picture once, and a classifier on its features gives the answers
-    information: 1 # the unlabelled pictures help to fit it, by their prior mutual information
-    labelled: 100 # labelled pictures that it has the time to see
+    fit: true # extract features once, and fit a classifier on them that labels the images
+    information: 1 # also fit it to the unlabelled images, by prior mutual information
+    labelled: 100 # labelled images that it has time to process
 student:
   architecture: mobilenet_v3_large # small and fast
-  width: 1 # share of the channels; more learns more and takes longer
-  size: 224 # pixels; pictures are resized to it
+  width: 1 # channel multiplier; wider is more accurate but slower
+  size: 224 # input size in pixels; images are resized to it
   channels: 3 # colour
-  init: start # weights to start from
-  freeze: 3 # first stages that stay as they are, which makes steps faster
-  freeze_norms: true # batch norms keep their statistics, and with them what the weights know
-batch: 32 # pictures of a step
-lanes: 2 # parts of a step, which workers and threads share
-epochs: 100 # passes over the pictures: about 16 min at 0.2 s a step
+  init: start # initial weights
+  freeze: 3 # number of early stages to freeze, which speeds up training
+  freeze_norms: true # keep the pretrained batch norm statistics
+batch: 32 # images per step
+lanes: 2 # parts of each batch, which workers and threads compute in parallel
+epochs: 100 # passes over the images: about 16 min at 0.2 s per step
 views:
-  whole: true # pictures are far from square, so they are squashed, not cut
+  whole: true # the images are far from square, so resize them instead of cropping
   student:
     crop:
-      scale: [0.5, 1] # a random part of the picture, a new one each time
+      scale: [0.5, 1] # random crops
       ratio: [0.75, 1.33]
-    flip: 0.5 # mirrored now and then; 0 where left and right matter
-    brightness: 0.2 # lighter and darker
+    flip: 0.5 # probability of a horizontal flip; use 0 if left and right matter
+    brightness: 0.2 # random changes of brightness
     contrast: 0.2
 loss:
-  - name: kl # learn the teacher's answers, which include the labels
+  - name: kl # match the teacher's predictions, which include the labels
     features: logits
 optimizer:
   name: adamw
-  learning_rate: 0.0003 # its highest; it rises at first, and falls to the end
+  learning_rate: 0.0003 # the peak, between warm-up and decay
   weight_decay: 0.05
 schedule:
-  warmup: 0.1 # share of the steps in which it rises
+  warmup: 0.1 # fraction of the steps in which the learning rate rises
 checkpoint:
-  every: 575 # steps; a run that was stopped goes on from there with --resume
-  metric: held_out_accuracy # how it gets on with pictures that it never trains on, at each checkpoint
-  keep_best: 1 # the best one stays
+  every: 575 # steps between checkpoints; --resume continues from the last one
+  metric: held_out_accuracy # measured on the held-out images at each checkpoint
+  keep_best: 1 # keep the best checkpoint
 evaluate:
-  quick: true # accuracies by samples at the end, which takes a minute instead of many
-  bank: 2000 # training pictures among them
+  quick: true # evaluate on a sample at the end, which takes a minute instead of many
+  bank: 2000 # training images in that sample

@@ -1,39 +1,39 @@
-# Made by coordinator init. It is an ordinary job: change what you like. docs/job.md has all keys.
-# See what the student sees: coordinator views job.yaml
+# Written by coordinator init. Edit it as you like; docs/job.md describes every key.
+# To preview the augmentations: coordinator views job.yaml
 name: expert
 dataset:
-  train: train # 48000 pictures of 10 classes
-  test: test # 2000 more, which training never sees: accuracies are measured with them
+  train: train # 48000 images of 10 classes
+  test: test # 2000 more, held out from training to measure accuracy
 teacher:
   model: teacher # the trained network to learn from
-  size: 32 # pixels; those that it was trained with suit it best
+  size: 32 # input size in pixels; it works best at the size that it was trained with
 student:
-  architecture: plain8 # for small pictures: yours have about 32 pixels
-  width: 1 # share of the channels; more learns more and takes longer
-  size: 32 # pixels; pictures are resized to it
+  architecture: plain8 # for small images: yours have about 32 pixels
+  width: 1 # channel multiplier; wider is more accurate but slower
+  size: 32 # input size in pixels; images are resized to it
   channels: 3 # colour
-batch: 64 # pictures of a step
-lanes: 2 # parts of a step, which workers and threads share
-epochs: 11 # passes over the pictures: about 27 min at 0.2 s a step
+batch: 64 # images per step
+lanes: 2 # parts of each batch, which workers and threads compute in parallel
+epochs: 11 # passes over the images: about 27 min at 0.2 s per step
 views:
-  policy: same # the student sees what the teacher sees
+  policy: same # the student sees the same view as the teacher
   teacher:
-    shift: 0.0625 # moved a little, differently each time
-    flip: 0.5 # mirrored now and then; 0 where left and right matter
-  repeat: 10 # the teacher sees so many views of a picture; after these epochs its answers are known, which is faster
+    shift: 0.0625 # small random shifts
+    flip: 0.5 # probability of a horizontal flip; use 0 if left and right matter
+  repeat: 10 # distinct teacher views per image; later epochs reuse its cached outputs, which is faster
 loss:
-  - name: prior_mutual_information # learn the teacher's features
-    features: map # place by place, not only of the whole picture
-    weight: 10 # the teacher knows your classes, so it counts more than the labels; 1 if it is not good at them
+  - name: prior_mutual_information # match the teacher's features
+    features: map # at each position of the feature map, not only pooled
+    weight: 10 # the teacher knows your classes, so it counts more than the labels; use 1 if it is not good at them
   - name: cross_entropy # learn from the labels
-    label_smoothing: 0.1 # a label may be wrong
+    label_smoothing: 0.1 # allows for wrong labels
 optimizer:
-  name: muon # learns most from random weights
-  learning_rate: 0.04 # its highest; it rises at first, and falls to the end
+  name: muon # works best from random weights
+  learning_rate: 0.04 # the peak, between warm-up and decay
   weight_decay: 0.05
 checkpoint:
-  every: 412 # steps; a run that was stopped goes on from there with --resume
-  metric: held_out_accuracy # how it gets on with pictures that it never trains on, at each checkpoint
-  keep_best: 1 # the best one stays
+  every: 412 # steps between checkpoints; --resume continues from the last one
+  metric: held_out_accuracy # measured on the held-out images at each checkpoint
+  keep_best: 1 # keep the best checkpoint
 evaluate:
-  quick: true # accuracies by samples at the end, which takes a minute instead of many
+  quick: true # evaluate on a sample at the end, which takes a minute instead of many

@@ -1,37 +1,37 @@
-# Made by coordinator init. It is an ordinary job: change what you like. docs/job.md has all keys.
-# See what the student sees: coordinator views job.yaml
+# Written by coordinator init. Edit it as you like; docs/job.md describes every key.
+# To preview the augmentations: coordinator views job.yaml
 name: photographs
 dataset:
-  train: train # 3111 pictures of 5 classes
-  test: test # 346 more, which training never sees: accuracies are measured with them
+  train: train # 3111 images of 5 classes
+  test: test # 346 more, held out from training to measure accuracy
 student:
   architecture: resnet10 # small and fast
-  width: 0.5 # share of the channels; more learns more and takes longer
-  size: 128 # pixels; pictures are resized to it
+  width: 0.5 # channel multiplier; wider is more accurate but slower
+  size: 128 # input size in pixels; images are resized to it
   channels: 3 # colour
-batch: 64 # pictures of a step
-lanes: 2 # parts of a step, which workers and threads share
-epochs: 168 # passes over the pictures: about 27 min at 0.2 s a step
+batch: 64 # images per step
+lanes: 2 # parts of each batch, which workers and threads compute in parallel
+epochs: 168 # passes over the images: about 27 min at 0.2 s per step
 views:
   student:
     crop:
-      scale: [0.25, 1] # a random part of the picture, a new one each time
+      scale: [0.25, 1] # random crops
       ratio: [0.75, 1.33]
-    flip: 0.5 # mirrored now and then; 0 where left and right matter
-    brightness: 0.4 # lighter and darker
+    flip: 0.5 # probability of a horizontal flip; use 0 if left and right matter
+    brightness: 0.4 # random changes of brightness
     contrast: 0.4
     saturation: 0.4
-    hue: 0.05 # other colours, a little; 0 where the exact colour matters
+    hue: 0.05 # slight colour changes; use 0 if the exact colour matters
 loss:
   - name: cross_entropy # learn from the labels
-    label_smoothing: 0.1 # a label may be wrong
+    label_smoothing: 0.1 # allows for wrong labels
 optimizer:
-  name: muon # learns most from random weights
-  learning_rate: 0.04 # its highest; it rises at first, and falls to the end
+  name: muon # works best from random weights
+  learning_rate: 0.04 # the peak, between warm-up and decay
   weight_decay: 0.05
 checkpoint:
-  every: 403 # steps; a run that was stopped goes on from there with --resume
-  metric: held_out_accuracy # how it gets on with pictures that it never trains on, at each checkpoint
-  keep_best: 1 # the best one stays
+  every: 403 # steps between checkpoints; --resume continues from the last one
+  metric: held_out_accuracy # measured on the held-out images at each checkpoint
+  keep_best: 1 # keep the best checkpoint
 evaluate:
-  quick: true # accuracies by samples at the end, which takes a minute instead of many
+  quick: true # evaluate on a sample at the end, which takes a minute instead of many

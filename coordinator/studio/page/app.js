@@ -18,7 +18,7 @@ whenLost((error) => {
   get("lost").hidden = !error;
   if (error?.status === 401) get("studio").hidden = true;
   say(get("lost"), !error ? "" : error.status === 401 ? `Nothing is shown: ${error.message}.` : error.status ? error.message :
-    "The program does not answer. If it has ended, start coordinator studio again. Nothing is lost.");
+    "Pupil is not responding. If it has stopped, start coordinator studio again. Nothing is lost.");
 });
 
 watch(({ folder, limits, cluster, album, unpacking: archives }) => {
@@ -27,7 +27,7 @@ watch(({ folder, limits, cluster, album, unpacking: archives }) => {
   say(get("folder"), folder.split(/[\\/]/).at(-1));
   get("folder").title = folder;
   const { name, download } = album.teacher;
-  say(get("limits"), `Pictures of up to ${bytes(limits.picture)}; zip and tar archives and Teachable Machine projects of up to ${bytes(limits.archive)}. ` +
+  say(get("limits"), `Images of up to ${bytes(limits.picture)}; zip and tar archives and Teachable Machine projects of up to ${bytes(limits.archive)}. ` +
     (cluster ? `For training they are sent to the cluster at ${cluster}.` : "They stay on this machine.") +
     (download ? ` The teacher, ${name}, is downloaded once: ${download} MB.` : ""));
 });
@@ -38,7 +38,7 @@ for (const kind of ["folder", "files"]) {
   get(`choose-${kind}`).addEventListener("change", () => addHere(chosen(get(`choose-${kind}`))));
 }
 get("add").addEventListener("click", async () => {
-  const kind = await choice(query.class ? `Add pictures to ${query.class}` : "Add pictures", "You can also drop them on the page, or on a class.", { folder: "A folder", files: "Files" });
+  const kind = await choice(query.class ? `Add images to ${query.class}` : "Add images", "You can also drop them on the page, or on a class.", { folder: "A folder", files: "Files" });
   if (kind) get(`choose-${kind}`).click();
 });
 droppable(get("label"), addHere);

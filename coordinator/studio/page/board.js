@@ -10,16 +10,16 @@ import { capital, count } from "/studio/words.js";
 
 // boards has each one's title, the rows that a folded section shows, a hint, and what to say when it is empty.
 export const boards = {
-  all: { title: "All pictures" },
-  class: { none: "No pictures yet. Drag some onto this class, or drop files here." },
-  groups: { title: "Unsorted", rows: 1, hint: "Similar pictures are grouped. Label one or more of each group, and the rest will follow.", none: "Every picture has a label." },
-  guesses: { title: "Unsorted", rows: 2, hint: "The surest guesses come first. Correct those that are wrong, then accept the rest.", none: "Every picture has a label." },
-  next: { title: "Label next", hint: "The teacher learns most from these. Correct its guesses, then accept them.", none: "Choosing the next pictures …" },
+  all: { title: "All images" },
+  class: { none: "No images yet. Drag some onto this class, or drop files here." },
+  groups: { title: "Unsorted", rows: 1, hint: "Similar images are grouped. Label one or more of each group, and the rest will follow.", none: "Every image has a label." },
+  guesses: { title: "Unsorted", rows: 2, hint: "The most confident guesses come first. Correct those that are wrong, then accept the rest.", none: "Every image has a label." },
+  next: { title: "Label next", hint: "The teacher learns most from these. Correct its guesses, then accept them.", none: "Choosing the next images …" },
   wrong: { title: "Wrong labels?", large: true, hint: "The teacher disagrees with these labels. You decide.", none: "No label looks wrong." },
-  duplicates: { title: "Duplicates", hint: "The same picture several times, perhaps resized or cropped.", none: "There are no duplicates." },
-  odd: { title: "Odd pictures", large: true, hint: "These may not belong here.", none: "No picture looks odd." },
+  duplicates: { title: "Duplicates", hint: "The same image several times, perhaps resized or cropped.", none: "There are no duplicates." },
+  odd: { title: "Odd images", large: true, hint: "These may not belong here.", none: "No image looks odd." },
   like: { title: "More like this" },
-  search: { none: "Nothing yet: the pictures have to be read first." },
+  search: { none: "Nothing yet: the images are still being read." },
 };
 
 /** @type {{ show: string, class?: string, like?: object[], text?: string }} */
@@ -173,7 +173,7 @@ function tile(p) {
 function drawFrame(sections) {
   const board = boards[query.show], { album } = state, heap = board.title === "Unsorted", bare = !album.pictures && query.show !== "class";
   say(get("title"), board.title ?? query.class ?? `“${query.text}”`);
-  const ready = query.show === "groups" && automatic(state) === "guesses" ? "The teacher now has a guess for each picture: see Guesses." : "";
+  const ready = query.show === "groups" && automatic(state) === "guesses" ? "The teacher now has a guess for each image: see Guesses." : "";
   say(get("hint"), sections.length && !(heap && ["off", "failed"].includes(album.teacher.stage)) ? ready || board.hint || "" : "");
   get("welcome").hidden = !bare;
   get("toolbar").hidden = bare && !state.redo;
@@ -192,7 +192,7 @@ function drawBar() {
   if (!state) return;
   const chosen = grid.selected.size, guesses = acceptable().length, labelled = chosen > 0 && grid.chosen().some((p) => !isUnsorted(p.class));
   const names = state.classes.map((c) => c.name), spare = copies().length;
-  say(get("chosen"), chosen ? `${whole(chosen)} selected` : "Select pictures, then type a name or press a class's digit.");
+  say(get("chosen"), chosen ? `${whole(chosen)} selected` : "Select images, then type a name or press a class's digit.");
   get("chosen").className = chosen ? "" : "quiet";
   get("label-as").hidden = get("chips").hidden = !chosen;
   redraw(get("names"), names, () => names.map((value) => make("option", { value })));

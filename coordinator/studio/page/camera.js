@@ -5,7 +5,7 @@ import { bring } from "/studio/upload.js";
 
 // open shows what the camera sees in a video, and returns what ends that.
 export async function open(video) {
-  if (!navigator.mediaDevices) throw new Error("This browser gives no camera to a page at this address.");
+  if (!navigator.mediaDevices) throw new Error("This browser does not allow camera access at this address.");
   let stream;
   try {
     stream = await navigator.mediaDevices.getUserMedia({ video: { facingMode: "environment", width: { ideal: 640 }, height: { ideal: 480 } } });
@@ -29,7 +29,7 @@ export function take(video) {
 // shoot lets the user take pictures of a class.
 export async function shoot(name, changed) {
   const dialog = get("camera"), button = get("shoot");
-  say(get("taken"), "The camera starts …");
+  say(get("taken"), "Starting the camera …");
   say(get("camera-title"), name);
   dialog.showModal();
   let end;
@@ -42,7 +42,7 @@ export async function shoot(name, changed) {
   if (!dialog.open) { end(); return; }
   let taken = 0, pressed = false, failed = "";
   const begun = Date.now().toString(36);
-  const tell = () => say(get("taken"), failed || (taken ? `${taken} taken` : "Turn the object and vary the distance: pictures that differ teach more."));
+  const tell = () => say(get("taken"), failed || (taken ? `${taken} taken` : "Turn the object and vary the distance: varied images train a better student."));
   tell();
   const press = async () => {
     if (pressed) return;

@@ -26,19 +26,19 @@ function network(role, name, accuracy, cost, note) {
   const figure = (term, value, unit) => make("div", {}, make("dt", { text: term }), make("dd", {}, value, unit ? make("small", { text: unit }) : ""));
   return make("section", { className: `card ${role.startsWith("Student") ? "student" : ""}`, "aria-label": role },
     make("h2", {}, role + " ", make("small", { text: networks[name] ?? name })),
-    make("dl", { className: "figures" }, figure("accuracy", accuracy), figure("size", amount(cost?.megabytes), "MB"), figure("per picture, one core", amount(cost?.milliseconds), "ms")),
+    make("dl", { className: "figures" }, figure("accuracy", accuracy), figure("size", amount(cost?.megabytes), "MB"), figure("per image, one core", amount(cost?.milliseconds), "ms")),
     make("p", { className: "quiet", text: note }));
 }
 
 function pair(r) {
   const a = r.accuracy ?? {}, folded = a.cross_validated, teacher = a.teacher ?? folded?.teacher;
-  const range = a.range && (a.range.in_series ? `Expect from ${percent(a.range.low)} on new scenes to ${percent(a.range.high)} on pictures like these.` : `Expect ${span(a.range)} on new pictures.`);
-  const unknown = "Label some pictures to measure it.";
+  const range = a.range && (a.range.in_series ? `Expect from ${percent(a.range.low)} on new scenes to ${percent(a.range.high)} on images like these.` : `Expect ${span(a.range)} on new images.`);
+  const unknown = "Label some images to measure it.";
   return [
     ...r.teacher ? [network("Teacher", r.teacher, teacher == null ? "–" : percent(teacher), r.costs?.teacher,
-      a.teacher != null ? "On the same held-out pictures." : folded ? `Cross-validated on ${count(folded.labels, "label")}.` : unknown)] : [],
+      a.teacher != null ? "On the same held-out images." : folded ? `Cross-validated on ${count(folded.labels, "label")}.` : unknown)] : [],
     network(`Student ${r.number}`, r.student, accuracyOf(r), r.costs?.student,
-      a.accuracy != null ? `On ${count(a.images, "held-out picture")}. ${range ?? ""}` : range ? "An estimate: there were too few labels to hold some out." : unknown),
+      a.accuracy != null ? `On ${count(a.images, "held-out image")}. ${range ?? ""}` : range ? "An estimate: there were too few labels to hold some out." : unknown),
   ];
 }
 
@@ -72,7 +72,7 @@ async function more(id) {
 
 function mistake(m) {
   const [guess] = m.guesses, item = make("li", {}, thumb(m, m.name),
-    make("p", { title: `Labelled ${m.class}, taken for ${guess.class}` }, make("b", { text: m.class }), make("br"), `${percent(guess.probability)} ${guess.class}`));
+    make("p", { title: `Labelled ${m.class}, predicted ${guess.class}` }, make("b", { text: m.class }), make("br"), `${percent(guess.probability)} ${guess.class}`));
   if (state.classes.some((c) => c.name === guess.class)) {
     item.append(button(`It is ${guess.class}`, async () => {
       if (await change("/label", [{ class: m.class, name: m.name, to: guess.class }])) item.remove();
@@ -111,9 +111,9 @@ watchStudents((all, r) => {
   fill(get("pair"), r.error ? [] : pair(r));
   const findings = (r.verdict?.brief ?? r.verdict?.findings ?? []).filter((f) => !f.includes(r.verdict.mistakes || "\n"));
   if (r.unlabelled && r.accuracy?.accuracy != null) {
-    findings.push("The held-out pictures are among those that you labelled. If you accepted mostly sure guesses, they are the easy ones, and other pictures will do worse.");
+    findings.push("The held-out images are among those that you labelled. If you mostly accepted confident guesses, these are the easy ones, so expect lower accuracy on other images.");
   }
-  if (left.length) findings.push(`${count(left.length, "picture was", "pictures were")} left out: ${left.slice(0, 3).map((l) => `${l.picture} (${l.reason})`).join(", ")}${left.length > 3 ? ", …" : "."}`);
+  if (left.length) findings.push(`${count(left.length, "image was", "images were")} left out: ${left.slice(0, 3).map((l) => `${l.picture} (${l.reason})`).join(", ")}${left.length > 3 ? ", …" : "."}`);
   fill(get("findings"), [...findings.map((text) => make("p", { text })), ...(r.warnings ?? []).map((text) => make("p", { className: "quiet", text: `Warning: ${text}` }))]);
   advice(r.verdict);
   recall(r.classes ?? []);

@@ -38,7 +38,7 @@ function drawClasses({ classes, album }) {
   order = [...order.map((name) => (counts.has(name) ? name : added.shift())).filter(Boolean), ...added]; // a renamed class keeps its place
   const guesses = new Map(album.open_groups && !album.by_words ? [] : Object.entries(album.guesses));
   redraw(get("classes"), [order, classes, [...guesses], query.class], () => order.map((name, i) => {
-    const more = make("small", { text: guesses.size ? `+${whole(guesses.get(name) ?? 0)}` : "", title: "Unsorted pictures that look like it" });
+    const more = make("small", { text: guesses.size ? `+${whole(guesses.get(name) ?? 0)}` : "", title: "Unsorted images that look like it" });
     const b = entry(`class ${name}`, name, counts.get(name), { show: "class", class: name }, query.class === name, more);
     b.prepend(make("kbd", { text: i < 10 ? String((i + 1) % 10) : "" }));
     takesPictures(b, name);
@@ -50,15 +50,15 @@ function drawClasses({ classes, album }) {
 // estimate returns the teacher's accuracy, if it is known, and a line on it.
 function estimate({ album, classes }) {
   const { estimate: e, teacher } = album;
-  if (teacher.stage === "off") return ["", "There is no teacher: the student learns from your labels alone."];
+  if (teacher.stage === "off") return ["", "There is no teacher: the student learns only from your labels."];
   if (!album.pictures || teacher.stage === "failed") return ["", ""];
   if (classes.length > 300) return ["", "The teacher guesses for up to 300 classes."]; // sorter.MaxClasses
   if (e) {
-    const scenes = album.new_scenes ? ` Your pictures come in series: new scenes may get only ${percent(album.new_scenes)}.` : "";
+    const scenes = album.new_scenes ? ` Your images come in series: new scenes may get only ${percent(album.new_scenes)}.` : "";
     return [percent(e.accuracy), `${e.labels < 100 ? "A rough estimate" : "An estimate"}${album.unsorted ? ", if no class is missing" : ""}.${scenes}`];
   }
   if (album.open_groups) return ["", `The accuracy is estimated once most groups have a label; ${count(album.open_groups, "has", "have")} none.`];
-  return ["", classes.length < 2 ? "Label pictures of at least two classes." : "Label a few pictures of each class to see the accuracy."];
+  return ["", classes.length < 2 ? "Label images of at least two classes." : "Label a few images of each class to see the accuracy."];
 }
 
 function looking(role, doing, p) {
@@ -66,7 +66,7 @@ function looking(role, doing, p) {
   switch (p.stage) {
     case "fetching": return [line(`Downloading ${p.name}: ${whole(p.done)} of ${whole(p.total)} MB`), bar(p.done / p.total)];
     case "looking": return [line(`${doing}: ${whole(p.done)} of ${whole(p.total)}`), bar(p.done / p.total)];
-    case "paused": return [line(`${doing} goes on after the training.`, "quiet")];
+    case "paused": return [line(`${doing} continues after training.`, "quiet")];
     case "failed": return [line(`The ${role} is not available.`, "error"), line(p.error, "quiet"), button("Try again", () => act("/retry"), { className: "small", "data-key": role })];
     default: return [];
   }
@@ -77,7 +77,7 @@ function drawTeacher(s) {
   redraw(get("estimate"), share, () => (share ? [make("b", { text: share }), "teacher's accuracy"] : []));
   say(get("estimate-note"), note);
   redraw(get("looking"), [teacher, reader, wordsError, twins], () => [
-    ...looking("teacher", "Looking at the pictures", teacher), ...looking("network for words", "Matching words", reader), make("p", { className: "error", text: wordsError }),
+    ...looking("teacher", "Analysing the images", teacher), ...looking("image-text model", "Matching words", reader), make("p", { className: "error", text: wordsError }),
     ...(twins ?? []).slice(0, 2).map(([a, b]) => make("p", { className: "note", text: `${a} and ${b} look like one class. To merge them, give one the other's name.` })),
   ]);
   get("words-switch").hidden = reader.stage === "off" || ["off", "failed"].includes(teacher.stage);
@@ -94,7 +94,7 @@ export async function useWords() {
   const { name, download } = state.album.reader;
   if (state.choices.words) return true;
   const answer = !download ? "yes" : await choice("Sort and search by words?",
-    `That takes a network that reads English, ${name}. It is downloaded once from Hugging Face: ${whole(download)} MB.`, { yes: "Download", no: "Not now" });
+    `That requires an image-text model, ${name}. It is downloaded once from Hugging Face: ${whole(download)} MB.`, { yes: "Download", no: "Not now" });
   await setWords(answer === "yes");
   return answer === "yes";
 }
@@ -123,14 +123,14 @@ get("new-class").addEventListener("submit", addClasses);
 get("class-name").addEventListener("change", addClasses);
 
 get("rename").addEventListener("click", async () => {
-  const from = query.class, name = await question(`Rename ${from}`, "Trained students and their exports follow. The name of another class merges the two.", "Rename", from);
+  const from = query.class, name = await question(`Rename ${from}`, "Trained students and their exports are updated too. Enter the name of another class to merge the two.", "Rename", from);
   if (!name) return;
   await open({ show: "all" });
   open({ show: "class", class: await change("/classes/rename", { class: from, name }) ?? from });
 });
 get("remove-class").addEventListener("click", async () => {
   const name = query.class, pictures = state.classes.find((c) => c.name === name).pictures;
-  const answer = !pictures ? "all" : await choice(`Remove ${name}?`, `It has ${count(pictures, "picture")}.`, { keep: "Keep them as unsorted", all: "Remove them too" });
+  const answer = !pictures ? "all" : await choice(`Remove ${name}?`, `It has ${count(pictures, "image")}.`, { keep: "Keep them as unsorted", all: "Remove them too" });
   if (!answer) return;
   await (answer === "all" ? change("/classes/remove", { class: name }) : change("/classes/rename", { class: name, name: unsorted }));
 });

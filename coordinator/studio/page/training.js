@@ -8,7 +8,7 @@ import { showView } from "/studio/views.js";
 import { redraw, toast } from "/studio/widgets.js";
 import { capital, count, percent } from "/studio/words.js";
 
-const times = [[2, "2 minutes"], [5, "5 minutes"], [15, "15 minutes"], [30, "half an hour"], [60, "an hour"], [180, "3 hours"], [480, "a night"]];
+const times = [[2, "2 minutes"], [5, "5 minutes"], [15, "15 minutes"], [30, "half an hour"], [60, "an hour"], [180, "3 hours"], [480, "overnight"]];
 const form = get("begin");
 let overrides = null; // keys of the job, with the user's values
 let before = null; // the training at the last refresh
@@ -30,7 +30,7 @@ export function settings(made) {
 // lacking says why there can be no training yet; "": there can.
 function lacking({ classes, album }) {
   const taught = album.unsorted > 0 && !["off", "failed"].includes(album.teacher.stage);
-  return album.by_words || classes.filter((c) => c.pictures > (taught ? 0 : 1)).length > 1 ? "" : "First label pictures of at least two classes.";
+  return album.by_words || classes.filter((c) => c.pictures > (taught ? 0 : 1)).length > 1 ? "" : "First label images of at least two classes.";
 }
 
 // plan asks where the student must run, and how long the training may take.
@@ -42,8 +42,8 @@ export function plan(start) {
   get("start").value = start ?? (choices.known ? "known" : "random");
   form.elements.where.value = choices.where || "phone";
   get("where").disabled = get("start").value !== "known";
-  const heap = album.unsorted && !["off", "failed"].includes(album.teacher.stage) ? `, and from the teacher's guesses for ${count(album.unsorted, "unsorted picture")}` : "";
-  say(get("from"), `It learns from ${count(labels, "label")}${heap}. ${cluster ? `The cluster at ${cluster} trains it.` : "You can go on labelling meanwhile."}`);
+  const heap = album.unsorted && !["off", "failed"].includes(album.teacher.stage) ? `, and from the teacher's guesses for ${count(album.unsorted, "unsorted image")}` : "";
+  say(get("from"), `It learns from ${count(labels, "label")}${heap}. ${cluster ? `The cluster at ${cluster} trains it.` : "You can keep labelling in the meantime."}`);
   say(get("plan-error"), lacking(state));
   get("start-training").disabled = Boolean(lacking(state));
   get("plan").showModal();
@@ -77,7 +77,7 @@ function stageOf(t) {
     case "preparing": return [t.doing ? `${capital(t.doing)}${t.total ? `: ${whole(t.done)} of ${whole(t.total)}` : " …"}` : "Getting ready …", t.total ? t.done / t.total : 0];
     case "training": return [!t.step ? "Starting …" : t.stopping ? "Stopping, with the best student so far …" : `Training: ${duration(t.left)} left`, t.steps ? t.step / t.steps : 0];
     case "judging": return ["Measuring the student …", 1];
-    default: return ["The training has failed", 0];
+    default: return ["Training failed", 0];
   }
 }
 
@@ -89,7 +89,7 @@ function drawTraining(t) {
   progress.firstElementChild.style.width = 100 * share + "%";
   progress.setAttribute("aria-valuenow", Math.round(100 * share));
   get("so-far").className = failed ? "error" : "";
-  say(get("so-far"), failed ? t.error : last ? `So far it gets ${percent(last.accuracy)} of the held-out pictures right${best > last.accuracy ? ` (at best ${percent(best)})` : ""}.` : "");
+  say(get("so-far"), failed ? t.error : last ? `So far it gets ${percent(last.accuracy)} of the held-out images right${best > last.accuracy ? ` (at best ${percent(best)})` : ""}.` : "");
   Object.assign(get("stop"), { hidden: t.stage === "judging", disabled: t.stopping && !failed });
   say(get("stop"), failed ? "OK" : t.stage === "training" && t.step ? "Stop now, and keep the best" : "Cancel");
   redraw(get("samples"), t.samples, () => t.samples.map((a) => {
@@ -110,7 +110,7 @@ watch((s) => {
   if (t) drawTraining(t);
   if (before && get("train").hidden) {
     if (!t && s.students.includes(before.number)) toast(`Student ${before.number} is ready.`);
-    if (t?.stage === "failed" && before.stage !== "failed") toast("The training has failed: see Train.", { failed: true });
+    if (t?.stage === "failed" && before.stage !== "failed") toast("Training failed: see Train.", { failed: true });
   }
   before = t;
 });

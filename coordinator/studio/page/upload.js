@@ -109,7 +109,7 @@ async function plan(paths, to) {
   if (!to && classes.length) {
     const some = classes.slice(0, 8).join(", ") + (classes.length > 8 ? ` and ${whole(classes.length - 8)} more` : "");
     const answer = await (classes.length > 1 ? choice("Are these folders your classes?", some, { yes: "Use as classes", no: "Add as unsorted" }) :
-      choice(`Do all these pictures show “${some}”?`, "That is the name of their folder.", { no: "No, add as unsorted", yes: "Yes, it is a class" }));
+      choice(`Do all these images show “${some}”?`, "That is the name of their folder.", { no: "No, add as unsorted", yes: "Yes, it is a class" }));
     if (!answer) return null;
     if (answer === "no" && classes.length > 1) return plan(paths, unsorted); // the folders become part of the names
     if (answer === "no") for (const p of planned) p.class = unsorted;
@@ -184,10 +184,10 @@ class Report {
     localStorage.removeItem(unfinished);
     this.bar.hidden = true;
     const parts = [];
-    if (this.taken) parts.push(`${count(this.taken, "picture")} added`);
+    if (this.taken) parts.push(`${count(this.taken, "image")} added`);
     if (this.known) parts.push(`${whole(this.known)} already here`);
     if (this.out.length) parts.push(`${count(this.out.length, "file")} left out`);
-    if (!parts.length && !this.archives) parts.push("No pictures were found");
+    if (!parts.length && !this.archives) parts.push("No images were found");
     say(this.text, parts.join(", ") + ".");
     leftOut(this.list, this.out);
     this.element.classList.add("over-and-done");
@@ -217,7 +217,7 @@ export function unpacking(list, first) {
     if (over) return;
     archives[i].over = u.over;
     text.className = u.error ? "error" : "";
-    say(text, u.error ? `${u.name}: ${u.error}` : u.over ? `${u.name}: ${count(u.added, "new picture")}, of ${whole(u.total)}.` :
+    say(text, u.error ? `${u.name}: ${u.error}` : u.over ? `${u.name}: ${count(u.added, "new image")}, of ${whole(u.total)}.` :
       `Unpacking ${u.name}${u.total ? `: ${whole(u.done)} of ${whole(u.total)}` : " …"}`);
     leftOut(left, u.over ? [...u.left_out.map((l) => [l.picture, l.reason]), ...u.notes.map((n) => [u.name, n])] : []);
   });

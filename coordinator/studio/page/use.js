@@ -33,7 +33,7 @@ function answer(a) {
   get("answer").className = a?.none ? "none" : "";
   fill(get("answer"), !a ? [] : [
     make("h3", { text: a.none ? "None of these" : a.guesses[0].class }),
-    make("p", { className: "quiet", text: a.none ? "It is unlike the pictures that the student has learned from. The nearest classes:" : "" }),
+    make("p", { className: "quiet", text: a.none ? "It is unlike the student's training images. The nearest classes:" : "" }),
     ...a.guesses.map((g) => make("div", { className: "odds" }, make("span", { text: g.class }), bar(g.probability), make("span", { className: "n", text: percent(g.probability) }))),
   ]);
 }
@@ -105,7 +105,7 @@ function row(number, e) {
     say(size, bytes(f.bytes));
     if (f.held_out) accuracy.className = "n";
     say(accuracy, f.held_out ? `${(100 * f.accuracy).toFixed(1)}% right` : f.shorter ? `${percent(f.shorter.same)} the same` : "as the student");
-    accuracy.title = f.held_out ? "Of the held-out pictures" : "Its answers, compared with the student's: no picture was held out";
+    accuracy.title = f.held_out ? "Of the held-out images" : "Its predictions, compared with the student's: no image was held out";
     item.append(make("details", {}, make("summary", { text: "How to run it" }), make("pre", { text: f.usage, tabindex: 0 }),
       ...(f.notes ?? []).map((text) => make("p", { className: "quiet", text }))));
   }, (error) => {

@@ -204,7 +204,7 @@ func (c Config) Validate() error {
 	if c.Transformer != (Transformer{}) {
 		faults[0] = c.Transformer.validate(c.Size)
 	} else if f == nil {
-		faults[0] = fmt.Errorf("architecture %q is not known; there are %s", c.Architecture, strings.Join(Names(), ", "))
+		faults[0] = fmt.Errorf("unknown architecture %q; it must be one of %s", c.Architecture, strings.Join(Names(), ", "))
 	}
 	if c.Hidden != 0 && (f == nil || !f.hidden) {
 		faults = append(faults, fmt.Errorf("hidden is %d; only a mobilenet_v2 can have such a layer", c.Hidden))

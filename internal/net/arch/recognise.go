@@ -52,14 +52,14 @@ func (m *Match) Local(name string) (local string, ok bool) {
 const maxTensors = 1 << 15
 
 // ErrNames says that no network has tensors with such names.
-var ErrNames = errors.New("no network has such tensors")
+var ErrNames = errors.New("the tensors match no known network")
 
 // Recognise finds the network whose graph has the weights of a file, in the names of some library. If there is none, the error says what differs
 // from the nearest, and the Match has only a Prefix.
 func Recognise(all Shapes) (*Match, error) {
 	best, nearest, why := &Match{}, 0, ErrNames
 	if len(all) > maxTensors {
-		return best, fmt.Errorf("it has %d tensors; a network's file has %d at most", len(all), maxTensors)
+		return best, fmt.Errorf("it has %d tensors; the limit is %d", len(all), maxTensors)
 	}
 	for _, f := range families {
 		for _, n := range f.namings {
@@ -69,7 +69,7 @@ func Recognise(all Shapes) (*Match, error) {
 				continue
 			}
 			if channels := all[m.Prefix+root+".weight"][1]; channels != 1 && channels != 3 && m.Prefix == "" && nearest == 0 {
-				why = fmt.Errorf("its first convolution takes %d channels, and pictures have 1 or 3", channels)
+				why = fmt.Errorf("its first convolution takes %d channels, but images have 1 or 3", channels)
 			}
 			local := Shapes{}
 			for name, shape := range all {
@@ -83,7 +83,7 @@ func Recognise(all Shapes) (*Match, error) {
 					return &c.match, nil
 				}
 				if same > nearest && (same > 1 || n.library != Sequential) {
-					best.Prefix, nearest, why = m.Prefix, same, fmt.Errorf("it is named like %s, but differs from %s, the nearest: %w", f.title, c.variant.name, err)
+					best.Prefix, nearest, why = m.Prefix, same, fmt.Errorf("its tensor names are those of %s, but it differs from the closest match, %s: %w", f.title, c.variant.name, err)
 				}
 			}
 		}

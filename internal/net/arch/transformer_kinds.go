@@ -130,9 +130,9 @@ var activations = map[string]graph.Activation{
 func (d *Transformer) follow(k *kind, s settings, heads int) error {
 	switch {
 	case s.Activation != "" && activations[s.Activation] == "":
-		return fmt.Errorf("config.json has hidden_act %.40q; Pupil has %s", s.Activation, strings.Join(slices.Sorted(maps.Keys(activations)), ", "))
+		return fmt.Errorf("config.json has hidden_act %.40q; Pupil supports %s", s.Activation, strings.Join(slices.Sorted(maps.Keys(activations)), ", "))
 	case s.Width != 0 && s.Width != d.Width, s.Depth != 0 && s.Depth != d.Depth:
-		return fmt.Errorf("the weights have %d blocks of width %d, and config.json says %d of width %d: the two files do not belong together",
+		return fmt.Errorf("the weights have %d blocks of width %d, but config.json says %d of width %d: the two files do not belong together",
 			d.Depth, d.Width, cmp.Or(s.Depth, d.Depth), cmp.Or(s.Width, d.Width))
 	}
 	d.Heads, d.Epsilon, d.Activation = cmp.Or(s.Heads, heads), cmp.Or(s.Epsilon, k.epsilon), cmp.Or(activations[s.Activation], k.activation)
@@ -172,7 +172,7 @@ func (e *Encoder) followTimm(k *kind, h Hints) error {
 		d.Activation = graph.QuickGELU
 	case k == clip && slices.Contains(quickTags, tag):
 		d.Activation = graph.QuickGELU
-		e.Notes = append(e.Notes, "these weights were trained with QuickGELU, so Pupil uses that; timm does only in its architectures named quickgelu")
+		e.Notes = append(e.Notes, "these weights were trained with QuickGELU, so Pupil uses that; timm does so only for architectures with quickgelu in their name")
 	case timmTanh.MatchString(h.Name()):
 		d.Activation = graph.GELUTanh
 	}
@@ -191,7 +191,7 @@ func (e *Encoder) followTimm(k *kind, h Hints) error {
 	for _, keys := range []map[string]any{h.Keys, arguments} {
 		if name, _ := keys["global_pool"].(string); name != "" {
 			if d.Pool = map[string]Pooling{"token": ByClass, "avg": ByMean, "map": ByAttention}[name]; d.Pool == "" {
-				return fmt.Errorf("config.json has global_pool %.40q; Pupil has token, avg and map", name)
+				return fmt.Errorf("config.json has global_pool %.40q; Pupil supports token, avg and map", name)
 			}
 		}
 	}

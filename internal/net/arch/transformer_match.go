@@ -73,7 +73,7 @@ func (e *Encoder) measure() error {
 		rows := t.rows("pos_embed")
 		d.Grid = int(math.Sqrt(float64(rows)))
 		if d.Positioned = rows - d.Grid*d.Grid; rows == 0 || !slices.Contains([]int{0, 1, d.leading()}, d.Positioned) {
-			return fmt.Errorf("its %d positions are not those of a square of patches", rows)
+			return fmt.Errorf("its %d positions do not form a square grid of patches", rows)
 		}
 	}
 	if e.kind != dinoV2 && d.Grid > 0 { // whose positions are for 518 pixels, which nobody needs of a teacher
@@ -106,9 +106,9 @@ func (e *Encoder) configure(h Hints) (err error) {
 	}
 	if err == nil && h.Name() == "" {
 		if d.Heads == 0 || d.Width%d.Heads != 0 {
-			return errors.New("weights do not show the number of attention heads; name the folder that has the model's config.json")
+			return errors.New("the number of attention heads cannot be inferred from the weights; give the folder that has the model's config.json")
 		}
-		e.Notes = append(e.Notes, fmt.Sprintf("no config.json says what %s is; it is taken for %s with %d attention heads and %s", h.File, k.title,
+		e.Notes = append(e.Notes, fmt.Sprintf("%s has no config.json; assuming %s with %d attention heads and %s", h.File, k.title,
 			d.Heads, d.Activation))
 	}
 	return err
@@ -149,7 +149,7 @@ func (e *Encoder) findSources() error {
 	}
 	extra := e.tower.extra(e.Sources)
 	if i := slices.IndexFunc(extra, func(name string) bool { return !heads.MatchString(name) }); i >= 0 {
-		return fmt.Errorf("it also has the tensor %.80s, and Pupil does not know what to do with it", extra[i])
+		return fmt.Errorf("it also has the unknown tensor %.80s", extra[i])
 	}
 	for name := range e.tower.all {
 		if local, _ := strings.CutPrefix(name, e.tower.parent()); e.Outputs == 0 && heads.MatchString(local) && e.tower.prefix != "" {
@@ -157,8 +157,8 @@ func (e *Encoder) findSources() error {
 		}
 	}
 	if len(extra) > 0 {
-		e.Notes = append(e.Notes, fmt.Sprintf("the classifier has layers of its own, such as %.80s, between which weights do not show what is computed: "+
-			"it is left out, and the features are used", slices.Min(extra)))
+		e.Notes = append(e.Notes, fmt.Sprintf("the classifier has extra layers, such as %.80s, whose operations cannot be inferred from the weights; "+
+			"it is left out, and only the features are used", slices.Min(extra)))
 	}
 	return nil
 }

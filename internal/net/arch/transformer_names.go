@@ -187,7 +187,7 @@ func (t tower) sources(params []*graph.Param, zeros ...string) (list []Source, e
 		case s.Name == "" && !slices.Contains(zeros, p.Name):
 			return nil, fmt.Errorf("the tensor %s is missing", t.likely(p.Name))
 		case s.Name != "" && !slices.Equal(squeeze(t.all[s.Name]), squeeze(want)):
-			return nil, fmt.Errorf("the tensor %s has the shape %v, where the others need %v", s.Name, t.all[s.Name], want)
+			return nil, fmt.Errorf("the tensor %s has shape %v, while the others require %v", s.Name, t.all[s.Name], want)
 		}
 		s.Ours = p
 		list = append(list, s)

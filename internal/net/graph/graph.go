@@ -178,7 +178,7 @@ func (g *Graph) Stages(n int) ([]Op, error) {
 			side, stages = h, stages+1
 		}
 	}
-	return nil, fmt.Errorf("%s has %d stages, and the last one must learn", g.Title(), stages)
+	return nil, fmt.Errorf("%s has %d stages, and the last one must be trained", g.Title(), stages)
 }
 
 // Epsilon is that of all batch norms; 0: they differ, or there are none.

@@ -70,7 +70,7 @@ func plain(operator string) func(*writer, graph.Op, []string, string) {
 // Check returns an error if a graph is too large, or the writer lacks one of its operations.
 func Check(g *graph.Graph) error {
 	if bytes := 4 * int64(graph.Len(g.Params)+graph.Len(g.Fixed)); bytes > maxBytes {
-		return fmt.Errorf("%s cannot be exported to ONNX: its weights have %.1f GB, and a file holds 2", g.Title(), float64(bytes)/1e9)
+		return fmt.Errorf("%s cannot be exported to ONNX: its weights have %.1f GB, but the format's limit is 2", g.Title(), float64(bytes)/1e9)
 	}
 	return operations.Check(g, "be exported to ONNX")
 }

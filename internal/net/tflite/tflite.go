@@ -86,7 +86,7 @@ func Write(g *graph.Graph, with Options) ([]byte, error) {
 		size += 4 * g.Outline(o).Parameters
 	}
 	if size > maxFlat/2 {
-		return nil, errors.New("the network is too large for TensorFlow Lite, whose files end at 2 GB")
+		return nil, errors.New("the network exceeds TensorFlow Lite's limit of 2 GB")
 	}
 	if err := Check(g); err != nil {
 		return nil, err

@@ -37,25 +37,25 @@ func TestCerts(t *testing.T) {
 		message string
 		args    []string
 	}{
-		{2, "coordinator certs init makes one", []string{"issue", "--host", "a"}},
-		{2, "coordinator certs init makes them", []string{"show"}},
+		{2, "create one with coordinator certs init", []string{"issue", "--host", "a"}},
+		{2, "create them with coordinator certs init", []string{"show"}},
 		{2, "without a port", []string{"init", "--host", "a:7070"}},
-		{2, "name of a file", []string{"init", "--host", "../a"}},
+		{2, "not a valid file name", []string{"init", "--host", "../a"}},
 		{0, "", []string{"init", "--host", "a.example,127.0.0.1", "--host", "::1", "--client", "worker"}},
-		{2, "is there already; make the new authority in another folder", []string{"init"}},
-		{2, "is there already; --replace", []string{"issue", "--host", "a.example"}},
-		{2, "two certificates", []string{"issue", "--host", "b", "--client", "b"}},
-		{2, "name of two certificates, or of the authority", []string{"issue", "--client", "ca"}},
-		{2, "say for whom", []string{"issue"}},
+		{2, "already exists; create the new authority in another --folder", []string{"init"}},
+		{2, "already exists; use --replace", []string{"issue", "--host", "a.example"}},
+		{2, "used twice", []string{"issue", "--host", "b", "--client", "b"}},
+		{2, "used twice, or is reserved for the certificate authority", []string{"issue", "--client", "ca"}},
+		{2, "give at least one --host", []string{"issue"}},
 		{0, "", []string{"issue", "--host", "a.example,10.0.0.1", "--replace", "--days", "3"}},
 		{0, "", []string{"show", "certs/ca.pem"}},
-		{2, "say which", []string{"revoke"}},
-		{2, "neither a certificate", []string{"revoke", "nobody"}},
-		{2, "nor a whole serial", []string{"revoke", "dead"}}, // a name written wrong, though hex
+		{2, "give the certificates to revoke", []string{"revoke"}},
+		{2, "is not a certificate", []string{"revoke", "nobody"}},
+		{2, "or a full serial", []string{"revoke", "dead"}}, // a name written wrong, though hex
 		{0, "", []string{"init", "--folder", "other", "--client", "stranger"}},
-		{2, "issued by another authority", []string{"revoke", "other/stranger.pem"}},
+		{2, "not issued by the authority", []string{"revoke", "other/stranger.pem"}},
 		{2, "the authority's own", []string{"revoke", "ca"}},
-		{2, "coordinator certs init makes one", []string{"revoke", "worker", "--folder", "elsewhere"}},
+		{2, "create one with coordinator certs init", []string{"revoke", "worker", "--folder", "elsewhere"}},
 		{0, "", []string{"revoke", "worker", "01:ab:cd:ef:01:23:45:67:89"}},
 		{0, "", []string{"revoke", "certs/a.example.pem", "1ABCDEF0123456789"}},
 	} {

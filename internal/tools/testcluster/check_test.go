@@ -79,7 +79,7 @@ func TestCheckPage(t *testing.T) {
 	t.Parallel()
 	folder := messyPictures(t)
 	out, said, code := checkIn(t, filepath.Join(folder, "photos", "train"), testhub.New(t), ".", "--model", "none", "--html", "../../report.html")
-	if code != 0 || !strings.Contains(out, "2 pictures of poor quality: dog/cut.png") {
+	if code != 0 || !strings.Contains(out, "2 images of poor quality: dog/cut.png") {
 		t.Fatalf("exit code %d\n%s%s", code, out, said)
 	}
 	page := string(testfile.Read(t, filepath.Join(folder, "report.html")))
@@ -99,7 +99,7 @@ func TestCheckRefuses(t *testing.T) {
 		"ends in .html":        {"photos", "--html", "photos/train/cat/a.png"},
 		"a folder that exists": {"photos", "--html", "nowhere/report.html"},
 		"--model: ":            {"photos", "--model", "hf://nobody/nothing"},
-		"no multiple":          {"photos", "--model", testmodel.Folder(t, "dinov2"), "--size", "33"},
+		"not a multiple":       {"photos", "--model", testmodel.Folder(t, "dinov2"), "--size", "33"},
 	} {
 		if out, said, code := checkIn(t, folder, hub, args...); code != 2 || out != "" || !strings.Contains(said, want) {
 			t.Errorf("%v: exit code %d\n%s%s", args, code, out, said)

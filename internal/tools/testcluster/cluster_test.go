@@ -54,7 +54,7 @@ func TestClusterUse(t *testing.T) {
 		{[]string{"cancel", "gone"}, 2, "no run gone"},
 		{[]string{"audit", "gone"}, 2, "no run gone"},
 		{[]string{"events", "--run", "gone"}, 2, "no run gone"},
-		{[]string{"audit"}, 2, "name either a run"},
+		{[]string{"audit"}, 2, "give either the name of a run"},
 		{[]string{"members", "add", "c9"}, 2, "id=host:port"},
 		{[]string{"members", "remove", "c0"}, 1, "last one"},
 		{[]string{"submit", demo, "--set", "steps=3", "--storage", "http://nowhere"}, 2, "supported"},

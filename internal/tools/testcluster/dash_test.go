@@ -122,7 +122,7 @@ func TestDash(t *testing.T) {
 	if len(keys.Audit) < 2 || keys.Audit[0] != "yes" || keys.Audit[1] != "yes" || keys.Views < 100 {
 		t.Errorf("audit %q, views %d pixels wide", keys.Audit, keys.Views)
 	}
-	if len(keys.Chaos) == 0 || keys.Chaos[0] != "yes" || !strings.Contains(keys.Wrong, "no report of coordinator chaos") {
+	if len(keys.Chaos) == 0 || keys.Chaos[0] != "yes" || !strings.Contains(keys.Wrong, "not a report from coordinator chaos") {
 		t.Errorf("chaos %q, and of another file: %s", keys.Chaos, keys.Wrong)
 	}
 

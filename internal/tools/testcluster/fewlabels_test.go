@@ -61,7 +61,7 @@ func TestFewLabels(t *testing.T) {
 		"--teacher", filepath.Join(examples, "fashion-teacher"), "--start-from", "none")
 	cmd.Dir = folder
 	said, err := cmd.CombinedOutput()
-	if err != nil || !strings.Contains(string(said), "the teacher sorts 880 unlabelled pictures") || len(testfile.Read(t, filepath.Join(folder, "job", "caught.png"))) == 0 {
+	if err != nil || !strings.Contains(string(said), "the teacher labelled 880 unlabelled images") || len(testfile.Read(t, filepath.Join(folder, "job", "caught.png"))) == 0 {
 		t.Fatalf("%v\n%s", err, said)
 	}
 	run := func(workers string) testcluster.Summary {
@@ -115,7 +115,7 @@ func TestDefaultRecipe(t *testing.T) {
 		}
 		return string(said)
 	}
-	if said := do("init", "few", "job"); !regexp.MustCompile(`(?s)starts from timm/mobilenetv2.*on 100 pictures.*siglip\S+ gets \d+%, and teaches`).MatchString(said) {
+	if said := do("init", "few", "job"); !regexp.MustCompile(`(?s)starts from timm/mobilenetv2.*on 100 images.*siglip\S+ reaches \d+%, so it is the teacher`).MatchString(said) {
 		t.Error(said)
 	}
 	ending := regexp.MustCompile(`(?s)SHA-256 of the weights +(\w+).*\nteacher +[89]\d\.\d% right [^\n]* MB [^\n]* ms [^\n]*\nstudent [^\n]*% right [^\n]* ms [^\n]*\n$`)

@@ -65,7 +65,7 @@ func TestPhonePictures(t *testing.T) {
 	packed := filepath.Join(root, "packed")
 	out, messages, code := coordinator(t, root, "data", "import", "photos", packed, "--keep-going")
 	if code != 0 || !strings.Contains(out, "5 images of 2 classes") || !strings.Contains(out, "left out: 1 image") ||
-		!strings.Contains(messages, "4 HEIC or AVIF pictures are converted to JPEG by heif-") || !strings.Contains(messages, "cut.heic") {
+		!strings.Contains(messages, "4 HEIC or AVIF images are converted to JPEG by heif-") || !strings.Contains(messages, "cut.heic") {
 		t.Fatalf("exit %d\n%s%s", code, out, messages)
 	}
 	url, err := location.FromPath(packed)

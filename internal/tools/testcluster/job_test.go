@@ -142,7 +142,7 @@ func TestKilledWorker(t *testing.T) {
 	if _, messages, code = job.Wait(t); code != 1 {
 		t.Errorf("exit code %d, want 1", code)
 	}
-	expect(t, messages, `no worker is left; worker-0: .*killed by signal 9`)
+	expect(t, messages, `no workers are left; worker-0: .*killed by signal 9`)
 	expect(t, messages, `--resume`)
 	resumed := testcluster.Run(t, demo, append(args, "--resume")...)
 	if resumed.Steps != steps || resumed.WeightsSHA256 != want {
@@ -249,7 +249,7 @@ func TestOtherKernels(t *testing.T) {
 	if code != 1 {
 		t.Errorf("exit code %d, want 1", code)
 	}
-	expect(t, messages, "made with generic kernels.*PUPIL_KERNEL")
+	expect(t, messages, "written with generic kernels.*PUPIL_KERNEL")
 }
 
 func waitForStep(t *testing.T, j *testcluster.Job, step int) {

@@ -151,7 +151,7 @@ func oversized(t *testing.T) (root string) {
 // TestTooLarge: what is beyond a limit is refused in a few lines that say so, under a cap on memory.
 func TestTooLarge(t *testing.T) {
 	const (
-		picture, grown, path = "and a picture may have", "which pictures do not", "a path may have 4096"
+		picture, grown, path = "the limit for an image is", "implausible for images", "the limit is 4096"
 		importing, table     = "data import %s OUT", "data import flat OUT --labels %s"
 		classifying          = "classify MODEL %s"
 	)
@@ -167,11 +167,11 @@ func TestTooLarge(t *testing.T) {
 		}},
 		{all[:1], map[string]string{
 			"wide": "12000 x 12000 pixels", "scan": "30000 x 30000 pixels", "images-idx3.gz": grown, "train.bin": grown,
-			"test.bin": "a batch of CIFAR may have 512", "names": "a list of names may have 4", "tiny.csv": "more than 200000 images",
+			"test.bin": "the limit for a CIFAR batch is 512", "names": "the limit for a list of names is 4", "tiny.csv": "more than 200000 images",
 			"pixels.csv": "a row has more than 4 MB",
 		}},
 		{[]string{table}, map[string]string{
-			"huge.csv": "a table of labels may have 128", "row.csv": "line 1 has more than 1 MB", "quote.csv": "line 2 has more than 1 MB",
+			"huge.csv": "the limit for a table of labels is 128", "row.csv": "line 1 has more than 1 MB", "quote.csv": "line 2 has more than 1 MB",
 			"lines.txt": "5 million lines", "cells.tsv": "50 million cells", "header.csv": "names none of the images",
 		}},
 	} {

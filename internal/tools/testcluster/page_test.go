@@ -26,7 +26,7 @@ func TestPageOfALocalRun(t *testing.T) {
 	}
 	for _, path := range []string{"/v1/status", "/v1/stream", "/v1/runs/fashion/series", "/anything"} {
 		for _, wrong := range []string{"", token + "x"} {
-			if status, text := get(t, base+path, wrong); status != http.StatusUnauthorized || !strings.Contains(text, "token of this run") {
+			if status, text := get(t, base+path, wrong); status != http.StatusUnauthorized || !strings.Contains(text, "this run's token") {
 				t.Errorf("%s with the token %q: status %d, %s", path, wrong, status, text)
 			}
 		}

@@ -52,7 +52,7 @@ func jobOnStore(t *testing.T, server *teststore.Server) {
 	if code != 0 {
 		t.Fatalf("exit code %d\n%s", code, resumed)
 	}
-	expect(t, resumed, "going on after step")
+	expect(t, resumed, "resuming after step")
 	if got.WeightsSHA256 != want {
 		t.Errorf("on the store: weights %.16s, in a folder %.16s", got.WeightsSHA256, want)
 	}
@@ -156,15 +156,15 @@ func commands(t *testing.T, place string, steps int) {
 		{0, "finished", []string{"checkpoints", "list", place}},
 		{0, `"step": ` + strconv.Itoa(steps), []string{"checkpoints", "list", place, "--json"}},
 		{0, "is whole", []string{"checkpoints", "verify", place}},
-		{1, "not whole", []string{"checkpoints", "verify", place, "1"}},
+		{1, "1 of 1 checkpoint damaged", []string{"checkpoints", "verify", place, "1"}},
 		{0, "would delete checkpoint of step", []string{"checkpoints", "prune", place, "--keep", "1", "--dry-run"}},
 		{0, "deleted checkpoint of step", []string{"checkpoints", "prune", place, "--keep", "1"}},
 		{0, "nothing to delete", []string{"checkpoints", "prune", place, "--keep", "1"}},
 		{0, "is in file:", []string{"checkpoints", "export", place, "latest", here}},
-		{2, "is no step", []string{"checkpoints", "export", place, "newest", here}},
+		{2, "is not a step", []string{"checkpoints", "export", place, "newest", here}},
 		{1, "--keep-going", []string{"data", "import", raw, data}},
 		{0, "left out: 1 image", []string{"data", "import", raw, data, "--keep-going", "--shard-size", "2", "--refused", here + "/refused.jsonl"}},
-		{1, "holds a packed dataset already", []string{"data", "import", raw, data, "--keep-going"}},
+		{1, "already contains a packed dataset", []string{"data", "import", raw, data, "--keep-going"}},
 		{0, "5 of 5", []string{"data", "verify", data}},
 		{0, `"longer side up to 4": 5|up to 4 `, []string{"data", "inspect", data, "--sheet", here + "/sheet.png"}},
 		{2, "PUPIL_S3_ACCESS_KEY", []string{"run", demo, "--storage", "s3://key:hunter2@bucket/x"}},

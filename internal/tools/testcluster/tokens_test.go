@@ -29,7 +29,7 @@ func TestWorkerToken(t *testing.T) {
 	expect(t, messages, "has the role worker; GET /v1/status needs viewer")
 
 	for message, args := range map[string][]string{
-		"cluster's token, which opens everything; give workers one of their own": {"--worker-token-file", filepath.Join(c.Folder, "token")},
+		"cluster token, which grants full access; give workers a token of their own": {"--worker-token-file", filepath.Join(c.Folder, "token")},
 		"--worker-token-file: open .*missing: no such file": {
 			"--worker-token-file", "missing", "--peers", "c0=127.0.0.1:1,c1=127.0.0.1:2,c2=127.0.0.1:3", "--nats", "nats://127.0.0.1:1",
 		},

@@ -159,7 +159,7 @@ func TestTracing(t *testing.T) {
 		if code := p.Wait(); code != 0 {
 			t.Errorf("%s: exit code %d\n%s", p.Name, code, p.Text())
 		}
-		if !strings.Contains(p.Text(), "traces of steps are lost") {
+		if !strings.Contains(p.Text(), "traces of steps were lost") {
 			t.Errorf("%s does not tell that traces are lost\n%s", p.Name, p.Text())
 		}
 	}

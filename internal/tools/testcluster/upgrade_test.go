@@ -214,7 +214,7 @@ func TestUpgradeWithNewJobKey(t *testing.T) {
 	c.StartWorker("new")
 	s := until(t, c, func(s status) bool { return s.Runs[0].Phase != "waiting" && s.Runs[0].Phase != "running" })
 	events, _, _ := c.Do("events")
-	if s.Runs[0].Phase != "finished" || !strings.Contains(events, "left out: its build, 890fa17, does not know views.mix of the job") {
+	if s.Runs[0].Phase != "finished" || !strings.Contains(events, "left out: its build, 890fa17, does not support views.mix in the job") {
 		t.Errorf("the run is %s: %s\n%s", s.Runs[0].Phase, s.Runs[0].Reason, events)
 	}
 }
@@ -241,7 +241,7 @@ func TestUpgradeWithNewJobValue(t *testing.T) {
 	c.StartWorker("second")
 	s = until(t, c, func(s status) bool { return s.Runs[0].Phase != "waiting" && s.Runs[0].Phase != "running" })
 	events, _, _ := c.Do("events")
-	if s.Runs[0].Phase != "finished" || !strings.Contains(events, "its build, 890fa17, does not know student.architecture=resnet20 of the job") {
+	if s.Runs[0].Phase != "finished" || !strings.Contains(events, "its build, 890fa17, does not support student.architecture=resnet20 in the job") {
 		t.Errorf("the run is %s: %s\n%s", s.Runs[0].Phase, s.Runs[0].Reason, events)
 	}
 }

@@ -83,7 +83,7 @@ func TestViews(t *testing.T) {
 	}{
 		{[]string{demo, "--out", sheet, "--images", "3", "--views", "2", "--set", "views.strength=2"}, 0, "3 images"},
 		{[]string{demo, "--out", sheet + ".jpg"}, 2, `ends in .png`},
-		{[]string{demo, "--out", filepath.Join(sheet, "no", "folder.png")}, 2, `there is no folder`},
+		{[]string{demo, "--out", filepath.Join(sheet, "no", "folder.png")}, 2, `does not exist`},
 		{[]string{demo, "--set", "views.strength=0.5"}, 2, `views.strength`},
 	} {
 		cmd := exec.CommandContext(t.Context(), b.Coordinator, append([]string{"views"}, c.args...)...)
@@ -111,7 +111,7 @@ func TestWorkerRefuses(t *testing.T) {
 	if code != 1 {
 		t.Errorf("exit code %d, want 1", code)
 	}
-	expect(t, messages, `coordinator: .*exit code 2: worker: PUPIL_GRACE: is "soon"; give a duration`)
+	expect(t, messages, `coordinator: .*exited with code 2: worker: PUPIL_GRACE: is "soon"; give a duration`)
 	if n := strings.Count(messages, "worker-0 started"); n != 1 {
 		t.Errorf("the worker was started %d times:\n%s", n, messages)
 	}

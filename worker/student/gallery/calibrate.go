@@ -66,7 +66,7 @@ func (g *Gallery) CalibrateBy(falseAccept float64, others student.Features, name
 // probesOf are the unit rows and the identities of images beside the entries.
 func (g *Gallery) probesOf(others student.Features, names []string) ([]float32, []string, error) {
 	if others.Width != g.Width {
-		return nil, nil, fmt.Errorf("%w: it has %d features, and what it is calibrated by %d", ErrGallery, g.Width, others.Width)
+		return nil, nil, fmt.Errorf("%w: it has %d features, but its calibration data has %d", ErrGallery, g.Width, others.Width)
 	}
 	identities := make([]string, len(others.Labels))
 	for i, label := range others.Labels {

@@ -17,7 +17,7 @@ func mapped(do func() error) (err error) {
 	defer func() {
 		r := recover()
 		if _, ok := r.(fault); ok {
-			err = fmt.Errorf("%w: its file was written over while it was read; write another file, and rename it", ErrGallery)
+			err = fmt.Errorf("%w: its file was overwritten while being read; write a new file and rename it instead", ErrGallery)
 		} else if r != nil {
 			panic(r)
 		}

@@ -56,7 +56,7 @@ func digest(meta map[string]string, features []byte) string {
 }
 
 func damaged(got, want string) error {
-	return fmt.Errorf("it is damaged: its SHA-256 is %.12s..., it says %.12s...; take a copy, or enroll anew", got, want)
+	return fmt.Errorf("it is damaged: its SHA-256 is %.12s..., but should be %.12s...; restore it from a copy, or enroll again", got, want)
 }
 
 // Decode reads a gallery's file. What is not one, or damaged, is ErrGallery. The data of a large gallery stay a part of it, and must not change.
@@ -66,7 +66,7 @@ func Decode(data []byte) (*Gallery, error) {
 		return nil, fmt.Errorf("%w: %w", ErrGallery, err)
 	}
 	if f.Metadata["kind"] != kind {
-		return nil, fmt.Errorf("%w: the file is none; worker enroll makes it", ErrGallery)
+		return nil, fmt.Errorf("%w: the file is not a gallery; create one with worker enroll", ErrGallery)
 	}
 	if _, ok := f.Metadata["large"]; ok {
 		g, err := decodeLarge(f)
@@ -104,7 +104,7 @@ func (g *Gallery) check(entries int) error {
 	}
 	for i := range entries {
 		if l := length(g.row(i, nil)); !(math.Abs(l-1) < 1e-3) {
-			return fmt.Errorf("%w: entry %d (%s) has the length %v, not 1", ErrGallery, i, g.Identities[i], l)
+			return fmt.Errorf("%w: entry %d (%s) has length %v, not 1", ErrGallery, i, g.Identities[i], l)
 		}
 	}
 	return g.checkThreshold()
@@ -146,14 +146,14 @@ func Load(ctx context.Context, b storage.Bucket, key, student string) (*Gallery,
 		return nil, err
 	}
 	if g.Student != student {
-		return nil, fmt.Errorf("%w: %s/%s was made with another model (SHA-256 %.12s..., this one has %.12s...); enroll anew",
+		return nil, fmt.Errorf("%w: %s/%s was created with a different model (SHA-256 %.12s..., this one has %.12s...); enroll again",
 			ErrGallery, b.URL(), key, g.Student, student)
 	}
 	return g, nil
 }
 
 // ErrLocked says that somebody else is writing the gallery. Test for it with errors.Is.
-var ErrLocked = errors.New("the gallery is being written by somebody else")
+var ErrLocked = errors.New("another process is writing the gallery")
 
 // Update reads a gallery, or makes an empty one where there is none, lets change work on it, and writes it whole. Meanwhile
 // it holds a lock, the object key + ".lock", so that of several writers none loses what another has written. who names
@@ -215,7 +215,7 @@ func locked(ctx context.Context, b storage.Bucket, key, who string, do func() er
 			}
 			return err
 		}
-		return fmt.Errorf("%w (%q); try again, or remove %s/%s when that has died", ErrLocked, holder, b.URL(), lock)
+		return fmt.Errorf("%w (%q); try again, or remove %s/%s if that process has died", ErrLocked, holder, b.URL(), lock)
 	}
 	defer func() { err = errors.Join(err, b.Delete(context.WithoutCancel(ctx), lock)) }()
 	return do()

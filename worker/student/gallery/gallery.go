@@ -15,11 +15,10 @@ import (
 var ErrGallery = errors.New("the gallery cannot be used")
 
 // ErrEmpty says that a gallery has no entries. Test for it with errors.Is.
-var ErrEmpty = errors.New("the gallery is empty; worker enroll fills it")
+var ErrEmpty = errors.New("the gallery is empty; add images with worker enroll")
 
 // ErrThreshold says that a gallery has no threshold. Test for it with errors.Is.
-var ErrThreshold = errors.New("the gallery has no threshold for unknown images: " +
-	"that takes images of two identities or more; enroll them, or give a threshold")
+var ErrThreshold = errors.New("the gallery has no threshold for unknown images, which requires at least two identities; enroll them, or give a threshold")
 
 // looked is how many entries of a large gallery are compared with an image by all their features.
 const looked = 1024
@@ -83,7 +82,7 @@ func (g *Gallery) Add(identity, image string, pooled []float32) (added bool, err
 	}
 	row := student.Unit(pooled, g.Width)
 	if length(row) == 0 {
-		return false, fmt.Errorf("%w: all features of %s are 0, and have no direction", ErrGallery, image)
+		return false, fmt.Errorf("%w: all features of %s are 0, so they cannot be normalised", ErrGallery, image)
 	}
 	if g.has(identity, row) {
 		return false, nil

@@ -288,7 +288,7 @@ func TestUpdateFails(t *testing.T) {
 		t.Fatal(err)
 	}
 	testbucket.Write(t, b, "h", data)
-	if _, err := gallery.Load(t.Context(), b, "h", "another"); !errors.Is(err, gallery.ErrGallery) || !strings.Contains(err.Error(), "another model") {
+	if _, err := gallery.Load(t.Context(), b, "h", "another"); !errors.Is(err, gallery.ErrGallery) || !strings.Contains(err.Error(), "a different model") {
 		t.Error(err)
 	}
 }

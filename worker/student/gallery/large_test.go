@@ -207,7 +207,7 @@ func TestLargeIsWrittenOver(t *testing.T) {
 	if err := os.Truncate(filepath.Join(folder, "g"), 0); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := g.Identify(around(1, 0, 0.1), 1); !errors.Is(err, gallery.ErrGallery) || !strings.Contains(err.Error(), "written over") {
+	if _, err := g.Identify(around(1, 0, 0.1), 1); !errors.Is(err, gallery.ErrGallery) || !strings.Contains(err.Error(), "overwritten") {
 		t.Errorf("got %v", err)
 	}
 }

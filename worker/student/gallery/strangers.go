@@ -147,7 +147,7 @@ func (g *Gallery) decodeStrangers(f *safetensors.File) (err error) {
 		return nil
 	}
 	if !slices.Equal(features.Shape, []int{len(e.Names), g.Width}) {
-		return fmt.Errorf("%d have features of the shape %v", len(e.Names), features.Shape)
+		return fmt.Errorf("%d have features of shape %v", len(e.Names), features.Shape)
 	}
 	g.calibration.features, err = features.Float32()
 	return err

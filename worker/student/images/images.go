@@ -80,7 +80,7 @@ func Open(ctx context.Context, args []string, stdin io.Reader) (*Set, error) {
 
 func openEach(args []string, open func(arg string) (part, error)) (*Set, error) {
 	if i := slices.Index(args, "-"); i >= 0 && slices.Contains(args[i+1:], "-") {
-		return nil, errors.New("standard input (-) is named twice")
+		return nil, errors.New("standard input (-) is given twice")
 	}
 	s := &Set{}
 	for _, arg := range args {
@@ -91,7 +91,7 @@ func openEach(args []string, open func(arg string) (part, error)) (*Set, error) 
 		s.add(p)
 	}
 	if len(s.parts) == 0 {
-		return nil, fmt.Errorf("%w: no argument names any", ErrNone)
+		return nil, fmt.Errorf("%w: the arguments match none", ErrNone)
 	}
 	return s, nil
 }
@@ -177,7 +177,7 @@ func (s *Set) ByFolder() (*Set, error) {
 			continue
 		}
 		if p.folder == "" {
-			return nil, fmt.Errorf("%s: its images do not lie in one folder", p.name)
+			return nil, fmt.Errorf("%s: its images are not all in one folder", p.name)
 		}
 		class := []string{dataset.ClassName(p.folder)}
 		label := Match(class, other.Classes)[0]

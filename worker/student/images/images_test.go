@@ -187,7 +187,7 @@ func TestRefuses(t *testing.T) {
 		args []string
 		want string
 	}{
-		"nothing":       {nil, "no argument"},
+		"nothing":       {nil, "arguments match none"},
 		"missing":       {[]string{empty + "/cat.jpg"}, "cat.jpg"},
 		"empty folder":  {[]string{empty}, "no images below"},
 		"empty URL":     {[]string{"file://" + empty}, "no images below"},

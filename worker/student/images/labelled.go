@@ -51,7 +51,7 @@ func OpenLabelled(ctx context.Context, args []string, stdin io.Reader, o Options
 			}
 		}
 		if len(parts) > 1 {
-			say("note: only train is used, so that the other splits can measure the result")
+			say("note: using only train, so that the other splits remain for evaluation")
 		}
 		return sourcePart(arg, parts[0], say)
 	})

@@ -42,7 +42,7 @@ func open(ctx context.Context, arg string, stdin io.Reader) (part, error) {
 	case isTar(arg):
 		return tarPart(arg, func(context.Context) (io.ReadCloser, error) { return os.Open(arg) }), nil
 	case !info.Mode().IsRegular():
-		return part{}, fmt.Errorf("%s is neither a file nor a folder; pipe it into standard input and name that: -", arg)
+		return part{}, fmt.Errorf("%s is neither a file nor a folder; pipe it to standard input and pass - instead", arg)
 	case isZip(arg):
 		return openZip(ctx, arg)
 	}

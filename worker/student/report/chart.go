@@ -70,7 +70,7 @@ func (r *Report) charts() ([]chart, error) {
 		}
 		return xy
 	})
-	if err := add("Verification of pairs", "false accept rate", "accepted, %", logarithmic, verified); err != nil {
+	if err := add("Pair verification", "false accept rate", "accepted, %", logarithmic, verified); err != nil {
 		return nil, err
 	}
 	for _, kind := range r.kinds() {

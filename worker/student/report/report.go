@@ -38,10 +38,10 @@ type Report struct {
 // Notes say how far the figures can be trusted.
 func (r *Report) Notes() (notes []string) {
 	if r.Seen > 0 {
-		notes = append(notes, fmt.Sprintf("The student was trained on %d of the %d test images: on new ones it is worse than these figures say.", r.Seen, r.Test))
+		notes = append(notes, fmt.Sprintf("The student was trained on %d of the %d test images, so it will do worse on new images than these figures suggest.", r.Seen, r.Test))
 	}
 	if len(r.Missing) > 0 {
-		notes = append(notes, fmt.Sprintf("The test images of %s do not count, because no training image has that class.", strings.Join(r.Missing, ", ")))
+		notes = append(notes, fmt.Sprintf("The test images of %s are excluded, because no training image has that class.", strings.Join(r.Missing, ", ")))
 	}
 	return notes
 }

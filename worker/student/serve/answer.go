@@ -86,8 +86,7 @@ func (s *Server) answering(prepare func(r *http.Request, served *served) (respon
 }
 
 func (s *Server) busy() error {
-	return &failure{http.StatusTooManyRequests, "busy", fmt.Sprintf("%s %s being answered, or as many bytes have come as these may have, "+
-		"which is the limit; try again later", plural.Count(s.config.Requests, "request"), plural.Word(s.config.Requests, "is", "are"))}
+	return &failure{http.StatusTooManyRequests, "busy", fmt.Sprintf("%s %s in progress, or the uploads have reached their combined size limit; try again later", plural.Count(s.config.Requests, "request"), plural.Word(s.config.Requests, "is", "are"))}
 }
 
 // ask has images computed before ctx ends. What is wrong with one is the error of its answer.
@@ -124,7 +123,7 @@ func (s *Server) ask(ctx context.Context, images []picture) ([]answer, error) {
 		}
 		for _, v := range answers[i].pooled {
 			if math.IsNaN(float64(v)) || math.IsInf(float64(v), 0) {
-				return nil, fmt.Errorf("%s: the network gives the value %v", images[i].name, v)
+				return nil, fmt.Errorf("%s: the network produced the value %v", images[i].name, v)
 			}
 		}
 	}
@@ -134,9 +133,9 @@ func (s *Server) ask(ctx context.Context, images []picture) ([]answer, error) {
 // late is a request whose time has ended, or whose client has left.
 func (s *Server) late(ctx context.Context) error {
 	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
-		return &failure{http.StatusGatewayTimeout, "timeout", fmt.Sprintf("there was no answer within %s", s.config.Timeout)}
+		return &failure{http.StatusGatewayTimeout, "timeout", fmt.Sprintf("the request timed out after %s", s.config.Timeout)}
 	}
-	return &failure{gone, "gone", "the client has left"}
+	return &failure{gone, "gone", "the client disconnected"}
 }
 
 // decode turns a picture into what the network takes. As many are decoded at a time as there are workers, which bounds the
@@ -150,7 +149,7 @@ func (s *Server) decode(ctx context.Context, to []float32, p picture) error {
 	}
 	_, width, height, err := augment.Describe(p.data)
 	if err == nil && width > s.config.Pixels/height {
-		return &failure{http.StatusRequestEntityTooLarge, "image_too_large", fmt.Sprintf("%s has %d x %d pixels; at most %d are taken",
+		return &failure{http.StatusRequestEntityTooLarge, "image_too_large", fmt.Sprintf("%s has %d x %d pixels; the limit is %d",
 			p.name, width, height, s.config.Pixels)}
 	}
 	if err == nil {

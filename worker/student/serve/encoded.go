@@ -14,13 +14,13 @@ type encoded []byte
 func (e *encoded) UnmarshalJSON(value []byte) error {
 	var text string
 	if err := json.Unmarshal(value, &text); err != nil {
-		return errors.New("data must be a text in base64")
+		return errors.New("data must be a base64 string")
 	}
 	text = strings.TrimSpace(text)
 	if strings.HasPrefix(text, "data:") {
 		kind, data, ok := strings.Cut(text, ",")
 		if !ok || !strings.HasSuffix(kind, ";base64") {
-			return errors.New("data is a URL that is not in base64; send data:image/png;base64,... or base64 alone")
+			return errors.New("data is a URL without base64; send data:image/png;base64,... or plain base64")
 		}
 		text = data
 	}

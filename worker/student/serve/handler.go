@@ -38,13 +38,13 @@ func (s *Server) Handler() http.Handler {
 func only(method string) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Allow", method)
-		fail(w, &failure{http.StatusMethodNotAllowed, "wrong_method", fmt.Sprintf("%s takes %s, not %s", r.URL.Path, method, r.Method)})
+		fail(w, &failure{http.StatusMethodNotAllowed, "wrong_method", fmt.Sprintf("%s accepts %s, not %s", r.URL.Path, method, r.Method)})
 	}
 }
 
 // nowhere answers where there is nothing else.
 func nowhere(w http.ResponseWriter, r *http.Request) {
-	fail(w, &failure{http.StatusNotFound, "no_path", fmt.Sprintf("there is no %s; /openapi.json describes what there is", r.URL.Path)})
+	fail(w, &failure{http.StatusNotFound, "no_path", fmt.Sprintf("there is no %s; see /openapi.json for the available routes", r.URL.Path)})
 }
 
 // routes are the patterns that are served.
@@ -224,7 +224,7 @@ func fail(w http.ResponseWriter, err error) {
 func write(w http.ResponseWriter, code int, body any) {
 	data, err := json.Marshal(body)
 	if err != nil {
-		code, data = http.StatusInternalServerError, []byte(`{"error":{"code":"internal","message":"the answer cannot be written"}}`)
+		code, data = http.StatusInternalServerError, []byte(`{"error":{"code":"internal","message":"the response cannot be written"}}`)
 	}
 	w.Header().Set("Content-Type", "application/json")
 	w.WriteHeader(code)

@@ -25,7 +25,7 @@ func checkOrigin(origin string) error {
 		strings.ToLower(origin) == origin {
 		return nil
 	}
-	return fmt.Errorf("%q is no origin; write it as a browser does, as https://app.example or http://localhost:3000, or * for all", origin)
+	return fmt.Errorf("%q is not an origin; use the form https://app.example or http://localhost:3000, or * for all", origin)
 }
 
 // shared lets pages of the configured origins read the answers (the fetch standard's CORS protocol), and answers the question that a

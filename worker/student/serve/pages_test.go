@@ -39,7 +39,7 @@ func TestImagesOfPages(t *testing.T) {
 			t.Errorf("%s: %d, %s", name, code, got)
 		}
 	}
-	for text, want := range map[string]string{"data:image/svg+xml,<svg/>": "not in base64", "?": "not base64"} {
+	for text, want := range map[string]string{"data:image/svg+xml,<svg/>": "without base64", "?": "not base64"} {
 		if code, got := ask(text); code != http.StatusBadRequest || !strings.Contains(got, want) {
 			t.Errorf("%s: %d, %s", text, code, got)
 		}

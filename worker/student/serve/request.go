@@ -58,7 +58,7 @@ func bad(format string, args ...any) error {
 }
 
 func (s *Server) tooLarge() error {
-	return &failure{http.StatusRequestEntityTooLarge, "body_too_large", fmt.Sprintf("a request has at most %d bytes", s.config.MaxBody)}
+	return &failure{http.StatusRequestEntityTooLarge, "body_too_large", fmt.Sprintf("a request can have at most %d bytes", s.config.MaxBody)}
 }
 
 // readError says why a body could not be read: it is too large, too slow, or broken.
@@ -71,7 +71,7 @@ func (s *Server) readError(err error) error {
 	case errors.As(err, &large):
 		return s.tooLarge()
 	case errors.As(err, &slow) && slow.Timeout():
-		return &failure{http.StatusRequestTimeout, "slow", fmt.Sprintf("nothing of the request came for %s, or it took %s in all", s.config.Timeout, longest*s.config.Timeout)}
+		return &failure{http.StatusRequestTimeout, "slow", fmt.Sprintf("the upload stalled for %s, or took more than %s in total", s.config.Timeout, longest*s.config.Timeout)}
 	}
 	return bad("the request cannot be read: %v", err)
 }
@@ -79,7 +79,7 @@ func (s *Server) readError(err error) error {
 // add appends an image within the limit.
 func (s *Server) add(images []picture, name string, data []byte) ([]picture, error) {
 	if len(images) == s.config.Images {
-		return nil, &failure{http.StatusRequestEntityTooLarge, "too_many_images", fmt.Sprintf("a request has at most %s",
+		return nil, &failure{http.StatusRequestEntityTooLarge, "too_many_images", fmt.Sprintf("a request can have at most %s",
 			plural.Count(s.config.Images, "image"))}
 	}
 	if name == "" {
@@ -127,7 +127,7 @@ func (s *Server) json(r io.Reader) (images []picture, err error) {
 	d = json.NewDecoder(bytes.NewReader(body.Images))
 	d.DisallowUnknownFields()
 	if first, _ := d.Token(); first != nil && first != json.Delim('[') {
-		return nil, bad(`images is no list; send {"images": [{"name": "cat.jpg", "data": BASE64}]}`)
+		return nil, bad(`images is not a list; send {"images": [{"name": "cat.jpg", "data": BASE64}]}`)
 	}
 	for d.More() {
 		var image struct {

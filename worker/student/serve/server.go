@@ -115,14 +115,14 @@ func (s *Server) Run(ctx context.Context, l net.Listener) error {
 	case <-ctx.Done():
 		s.ready.Store(false)
 		if s.watched.Load() {
-			s.logger.Info("not ready any more; it goes on for a while", "for", s.config.Drain/2)
+			s.logger.Info("no longer ready; still serving for a short time", "for", s.config.Drain/2)
 			select {
 			case <-time.After(s.config.Drain / 2):
 			case err = <-served:
 				served <- err
 			}
 		}
-		s.logger.Info("ending: answering what has begun", "for", s.config.Drain)
+		s.logger.Info("shutting down: finishing the requests in progress", "for", s.config.Drain)
 		drain, cancel := context.WithTimeout(context.WithoutCancel(ctx), s.config.Drain)
 		if err = web.Shutdown(drain); err != nil {
 			err = fmt.Errorf("some requests were not answered within %s: %w", s.config.Drain, errors.Join(err, web.Close()))

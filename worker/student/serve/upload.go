@@ -51,7 +51,7 @@ func (u *upload) Read(p []byte) (int, error) {
 	}
 	var broken *net.OpError
 	if err == io.ErrUnexpectedEOF || errors.As(err, &broken) && !broken.Timeout() {
-		return n, &failure{gone, "gone", "the connection ended before the request did"}
+		return n, &failure{gone, "gone", "the connection closed before the request was complete"}
 	}
 	return n, err
 }

@@ -39,7 +39,7 @@ func FormatOf(name string) (Format, error) {
 			return Format(f), nil
 		}
 	}
-	return "", fmt.Errorf("the name %q does not end in .%s; name a format", name, strings.Join(Formats(), ", ."))
+	return "", fmt.Errorf("the name %q does not end in .%s; choose a format", name, strings.Join(Formats(), ", ."))
 }
 
 // Row is one image.
@@ -88,7 +88,7 @@ func New(w io.Writer, f Format, width int) (*Writer, error) {
 		}
 		return t, t.csv.Write(t.fields)
 	}
-	return nil, fmt.Errorf("the format %q is not known; there are %s", f, strings.Join(Formats(), ", "))
+	return nil, fmt.Errorf("unknown format %q; it must be one of %s", f, strings.Join(Formats(), ", "))
 }
 
 // Names makes an NPY table write the rows' names to w, one a line.
@@ -118,7 +118,7 @@ func (t *Writer) Row(r Row) error {
 		return err
 	}
 	if strings.ContainsAny(r.Name, "\r\n") {
-		return fmt.Errorf("the name %q has a line break, and the file of names has a name a line; write JSON lines", r.Name)
+		return fmt.Errorf("the name %q contains a line break, but the names file has one name per line; use JSON lines", r.Name)
 	}
 	_, err := t.names.WriteString(r.Name + "\n")
 	return err

@@ -28,7 +28,7 @@ func causes(f Figures) []string {
 	if seesTeachers(s) {
 		view = "teacher"
 	}
-	out := []string{"Look at what the network sees; if you cannot tell the classes apart there, neither can it: " + wire.ViewsCommand}
+	out := []string{"Preview what the network sees; if you cannot distinguish the classes there, neither can it: " + wire.ViewsCommand}
 	add := func(when bool, text string) {
 		if when {
 			out = append(out, text)
@@ -39,11 +39,11 @@ func causes(f Figures) []string {
 	if view == "student" && s.Teacher != nil && s.Views.Teacher.Flip > 0 {
 		flags += " --set views.teacher.flip=0"
 	}
-	add(mirrors, "If left and right matter, do not mirror the pictures: "+flags)
-	add(!s.Views.Whole, "If the ends of wide or tall pictures are cut off, show all of each: --set views.whole=true")
+	add(mirrors, "If left and right matter, turn off flips: "+flags)
+	add(!s.Views.Whole, "If the ends of wide or tall images are cropped, resize them instead: --set views.whole=true")
 	add(s.Views.Background == "", "If drawings on a transparent background vanish, put them on white, or light ones on black: --set views.background=white")
-	add(s.Views.Levels == [2]float64{}, "If 16-bit pictures look black or flat, give the range of their values: --set 'views.levels=[0, 4095]'")
-	add(true, "If what differs is in other pages or channels of a TIFF, or is too small to see, save that part as grey or RGB pictures.")
-	add(true, "If the pictures look right, look for wrong labels with coordinator check.")
+	add(s.Views.Levels == [2]float64{}, "If 16-bit images look black or flat, set the range of their values: --set 'views.levels=[0, 4095]'")
+	add(true, "If the classes differ only in other pages or channels of a TIFF, or in tiny details, save that part as grey or RGB images.")
+	add(true, "If the images look right, look for wrong labels with coordinator check.")
 	return out
 }

@@ -19,10 +19,10 @@ func TestLongerTrainingIsNotAdvised(t *testing.T) {
 		first, has string
 	}{
 		"at chance":           {measured(0.51, 0.5, 500), 2000, "coordinator views", "views.student.flip=0\n"},
-		"at chance, by heart": {measured(0.51, 1, 500), 2000, "coordinator views", "by heart"},
-		"overfits":            {measured(0.65, 0.85, 500), 2000, "Add pictures", "Start from weights"},
-		"three a class":       {measured(0.5, 0.5, 2), 6, "6 training pictures for 2 classes", "views.whole=true"},
-		"few, and learning":   {measured(0.7, 0.75, 500), 6, "Add pictures", "Start from weights"},
+		"at chance, by heart": {measured(0.51, 1, 500), 2000, "coordinator views", "memorised"},
+		"overfits":            {measured(0.65, 0.85, 500), 2000, "Add images", "Start from pretrained weights"},
+		"three a class":       {measured(0.5, 0.5, 2), 6, "6 training images for 2 classes", "views.whole=true"},
+		"few, and learning":   {measured(0.7, 0.75, 500), 6, "Add images", "Start from pretrained weights"},
 		"none held out":       {wire.Classifier{CrossValidated: &wire.CrossValidation{Labels: 40, Teacher: 0.55, Untrained: 0.5}}, 40, "coordinator views", "views.levels"},
 	} {
 		s := spec(t)

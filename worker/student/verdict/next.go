@@ -10,12 +10,12 @@ import (
 	"pupil/internal/plural"
 )
 
-const pretrained = "Start from weights that have seen millions of pictures: a job of coordinator init, which fetches them, or student.init in this one."
+const pretrained = "Start from pretrained weights: set student.init, or create the job with coordinator init, which downloads them."
 
 // lacking is the advice that comes before any other: too few pictures, or pictures that do not show the classes.
 func lacking(f Figures, v *wire.Verdict) (out []string) {
 	if f.scarce() {
-		text := fmt.Sprintf("Add pictures; %s for %s are too few. Aim for 30 or more of each class.", plural.Count(f.Trained, "training picture"), plural.Count(f.Classes, "class"))
+		text := fmt.Sprintf("Add images: %s for %s are too few. Aim for 30 or more per class.", plural.Count(f.Trained, "training image"), plural.Count(f.Classes, "class"))
 		out, v.Actions = append(out, text), append(v.Actions, wire.Action{Action: wire.ActionPictures, Text: text})
 	}
 	if atChance(f, v) {
@@ -40,40 +40,40 @@ func next(f Figures, v *wire.Verdict) []string {
 	}
 	c := f.Classifier
 	add(f.Fitted != nil && compare(*f.Fitted, c.Images, *c.Accuracy, c.Images) == better,
-		"Fit another classifier to what this student has learned, with worker fit-head: one reaches %s.", percent(deref(f.Fitted)))
+		"Fit a new classifier on this student's features with worker fit-head: it reaches %s.", percent(deref(f.Fitted)))
 	add(f.Taught && !s.Uses(job.FeaturesLogits) && v.Compared["teacher"] == worse,
-		"Learn the teacher's answers instead of its features: --set 'loss=[{name: kl, features: logits, teacher_temperature: 4, student_temperature: 4}]'")
+		"Match the teacher's predictions instead of its features: --set 'loss=[{name: kl, features: logits, teacher_temperature: 4, student_temperature: 4}]'")
 	if i := besideLabels(s); i >= 0 && v.State != wire.StateFailed { // docs/loss.md has the figures
 		keys := closer(s, i)
-		add(f.Taught && v.Compared["teacher"] == worse && keys != "", "Let the student follow its teacher more closely:%s", keys)
+		add(f.Taught && v.Compared["teacher"] == worse && keys != "", "Make the student follow its teacher more closely:%s", keys)
 		add(f.Taught && v.Compared["teacher"] == alike && s.Loss[i].Weight >= heavy,
-			"The student has caught up with its teacher, and may get further if the labels count as much: --set loss.%d.weight=1", i)
-		add(f.Taught && v.Compared["teacher"] == better, "Try a job without this teacher: it knows less than the student, and may hold it back.")
+			"The student has caught up with its teacher, and may improve if the labels get equal weight: --set loss.%d.weight=1", i)
+		add(f.Taught && v.Compared["teacher"] == better, "Try training without this teacher: it is less accurate than the student, and may hold it back.")
 	}
-	add(slowStart(s.Student) && *c.Accuracy < learnt, "Let the MobileNet begin with weights from which it learns faster: --set student.identity_init=true")
+	add(slowStart(s.Student) && *c.Accuracy < learnt, "Use an initialisation from which MobileNet learns faster: --set student.identity_init=true")
 	byHeart := overfits(c)
 	switch v.State {
 	case wire.StateFailed:
-		offer(wire.ActionPictures, byHeart && !f.scarce(), "Add pictures; it has only learned these by heart.")
+		offer(wire.ActionPictures, byHeart && !f.scarce(), "Add images: the student has only memorised these.")
 		offer(wire.ActionTrain, !atChance(f, v) && !byHeart && !f.scarce(), "Train longer: %s", longer(s))
 		offer(wire.ActionKnown, s.Student.Init == "", pretrained)
-		add(!byHeart, "Take smaller steps: --set optimizer.learning_rate=%.2g", s.Optimizer.LearningRate/10)
-		add(s.Teacher != nil && v.Compared["teacher"] != worse, "Take a teacher that knows such pictures, or none: then the student learns from the names of the folders.")
-		add(!atChance(f, v), "Look at what the network sees: %s", wire.ViewsCommand)
+		add(!byHeart, "Lower the learning rate: --set optimizer.learning_rate=%.2g", s.Optimizer.LearningRate/10)
+		add(s.Teacher != nil && v.Compared["teacher"] != worse, "Use a teacher that was trained on similar images, or train on the labels only.")
+		add(!atChance(f, v), "Preview what the network sees: %s", wire.ViewsCommand)
 	case wire.StateOverfitting:
-		offer(wire.ActionPictures, !f.scarce(), "Add pictures, most of all of the classes that are confused.")
-		add(!varied(s), "Show each picture in more ways: %s", moreViews(s))
+		offer(wire.ActionPictures, !f.scarce(), "Add images, especially of the classes that it confuses.")
+		add(!varied(s), "Use more augmentation: %s", moreViews(s))
 		offer(wire.ActionKnown, s.Student.Init == "", pretrained)
-		add(s.Teacher == nil, "Let it learn from a larger network that is good at such pictures: teacher.model in the job file.")
+		add(s.Teacher == nil, "Add a teacher that is good at such images: set teacher.model in the job file.")
 	case wire.StateLearning:
 		offer(wire.ActionTrain, !f.scarce(), "Train longer: %s", longer(s))
 		offer(wire.ActionKnown, s.Student.Init == "", pretrained)
-		add(s.Student.Width < 1, "Take a larger student: --set student.width=%g", min(1, 2*s.Student.Width))
+		add(s.Student.Width < 1, "Use a larger student: --set student.width=%g", min(1, 2*s.Student.Width))
 	case wire.StateSettled:
-		offer(wire.ActionPictures, *c.Accuracy < learnt && !f.scarce(), "Add pictures, most of all of the classes that are confused.")
-		add(*c.Accuracy < learnt && s.Student.Width < 1, "Take a larger student: --set student.width=%g", min(1, 2*s.Student.Width))
+		offer(wire.ActionPictures, *c.Accuracy < learnt && !f.scarce(), "Add images, especially of the classes that it confuses.")
+		add(*c.Accuracy < learnt && s.Student.Width < 1, "Use a larger student: --set student.width=%g", min(1, 2*s.Student.Width))
 	}
-	add(c.Margin > 0.05, "Hold out more pictures (dataset.test): with %d the accuracy has a margin of ± %s.", c.Images,
+	add(c.Margin > 0.05, "Hold out more images (dataset.test): with %d, the margin of error is ± %s.", c.Images,
 		plural.Count(Points(c.Margin), "point"))
 	return out
 }

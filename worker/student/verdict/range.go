@@ -61,35 +61,36 @@ func Range(f Figures) *wire.Range {
 func caveats(f Figures) (out []string) {
 	c := f.Classifier
 	if r := c.Range; r != nil && r.InSeries {
-		out = append(out, "The pictures come in series, so the accuracy depends on where new ones are taken: "+r.Text()+". "+
-			"That is an estimate; to measure it, take pictures at another place or time.")
+		out = append(out, "The images come in series, so the accuracy depends on where new ones are taken: "+r.Text()+". That is an estimate; "+
+			"to measure it, take images at another place or time.")
 	}
 	if c.Accuracy != nil && f.leaky() {
-		out = append(out, fmt.Sprintf("At least %d of the held-out pictures %s a near copy, or a picture of the same scene, among the training pictures; that flatters the accuracy.",
+		out = append(out, fmt.Sprintf("At least %d of the held-out images %s a near-duplicate or the same scene among the training images, which inflates the accuracy.",
 			f.Review.Leaked, plural.Word(f.Review.Leaked, "has", "have")))
 	}
 	if f.Review.ChoseTeacher && c.Range != nil {
-		out = append(out, "Pictures that measure the teacher have also helped to choose it, which may flatter it a little.")
+		out = append(out, "The images that measure the teacher were also used to choose it, which may inflate its accuracy slightly.")
 	}
 	if c.Accuracy != nil && f.Spec.Plateau.Patience > 0 {
-		out = append(out, "The held-out pictures also decide when the training ends (plateau.patience), which may flatter the accuracy a little.")
+		out = append(out, "The held-out images also decide when training stops (plateau.patience), which may inflate the accuracy slightly.")
 	}
 	return out
 }
 
 // unmeasured judges a student without held-out images.
 func unmeasured(f Figures) (finding, next string) {
-	const measure = "put them into a folder for each class, and measure the student with worker classify STUDENT FOLDER."
+	const measure = "put them in one folder per class, and run worker classify STUDENT FOLDER."
 	switch v := f.Classifier.CrossValidated; {
 	case v != nil:
-		return fmt.Sprintf("No label was held out, so the student itself is not measured. By cross-validation on the %s, a head on the teacher's features gets %s right, "+
-				"and one on the student's starting weights %s. A student that has learned its labels usually ends between the two; this one knows %s of them.",
+		return fmt.Sprintf("No labels were held out, so the student itself was not measured. Cross-validated on the %s, "+
+				"a head on the teacher's features reaches %s, and one on the student's initial weights %s. "+
+				"A student that has learned its labels usually lands between the two; this one gets %s of them right.",
 				plural.Count(v.Labels, "label"), percent(v.Teacher), percent(v.Untrained), percent(v.Learned)),
-			"For a closer figure, label 50 more pictures, chosen at random: " + measure
+			"For a better estimate, label 50 more random images: " + measure
 	case f.Unlabelled:
-		return "How good it is on new pictures is not known: no picture has a label. The student has learned to agree with its teacher, and agreement is not accuracy.",
-			"Label 50 pictures, chosen at random: " + measure
+		return "Accuracy on new images is unknown, because no image has a label. The student has learned to agree with its teacher, but agreement is not accuracy.",
+			"Label 50 random images: " + measure
 	}
-	return "How good it is on new pictures is not known: the job has no held-out pictures of its classes.",
-		"Put a tenth of the pictures of each class aside before the training, and name them with dataset.test: then a run can say how good its student is."
+	return "Accuracy on new images is unknown, because the job has no held-out images of its classes.",
+		"To measure accuracy, set aside a tenth of each class's images before training, and point dataset.test to them."
 }

@@ -18,15 +18,15 @@ func TestRange(t *testing.T) {
 		figures      verdict.Figures
 		expect, says string
 	}{
-		"held out":          {verdict.Figures{Classifier: measured}, "72% to 86% on new pictures", "80% correctly"},
-		"series":            {verdict.Figures{Classifier: measured, Review: series}, "48% on new scenes to 97% on pictures like these", "come in series"},
+		"held out":          {verdict.Figures{Classifier: measured}, "72% to 86% on new images", "accuracy is 80%"},
+		"series":            {verdict.Figures{Classifier: measured, Review: series}, "48% on new scenes to 97% on images like these", "come in series"},
 		"series by pixels":  {verdict.Figures{Classifier: measured, Review: dataset.Review{InSeries: true}}, "72% on new scenes to 99%", "come in series"},
-		"a leak":            {verdict.Figures{Classifier: measured, Review: dataset.Review{InSeries: true, Leaked: 150}}, "72% to 86%", "150 of the held-out pictures have"},
-		"few labels":        {verdict.Figures{Classifier: few}, "59% to 98%", "cross-validation on the 100 labels"},
-		"few, half learned": {verdict.Figures{Classifier: half}, "30% to 98%", "knows 50% of them"},
+		"a leak":            {verdict.Figures{Classifier: measured, Review: dataset.Review{InSeries: true, Leaked: 150}}, "72% to 86%", "150 of the held-out images have"},
+		"few labels":        {verdict.Figures{Classifier: few}, "59% to 98%", "Cross-validated on the 100 labels"},
+		"few, half learned": {verdict.Figures{Classifier: half}, "30% to 98%", "gets 50% of them"},
 		"few, in series":    {verdict.Figures{Classifier: few, Review: series}, "36% on new scenes to 98%", "come in series"},
-		"chose the teacher": {verdict.Figures{Classifier: few, Review: dataset.Review{ChoseTeacher: true}}, "59% to 98%", "helped to choose it"},
-		"no labels":         {verdict.Figures{Unlabelled: true, Review: series}, "", "agreement is not accuracy.\n\nWhat to try next:\n  - Label 50 pictures"},
+		"chose the teacher": {verdict.Figures{Classifier: few, Review: dataset.Review{ChoseTeacher: true}}, "59% to 98%", "used to choose it"},
+		"no labels":         {verdict.Figures{Unlabelled: true, Review: series}, "", "agreement is not accuracy.\n\nWhat to try next:\n  - Label 50 random images"},
 	} {
 		f, expect := c.figures, ""
 		f.Spec = spec(t)
@@ -39,7 +39,7 @@ func TestRange(t *testing.T) {
 	}
 	f := verdict.Figures{Classifier: measured, Spec: spec(t)}
 	f.Spec.Plateau.Patience = 3
-	if text := verdict.Of(f).Text(); !strings.Contains(text, "also decide when the training ends") {
+	if text := verdict.Of(f).Text(); !strings.Contains(text, "also decide when training stops") {
 		t.Error(text)
 	}
 }

@@ -87,8 +87,8 @@ func Of(f Figures) *wire.Verdict {
 		}
 	}
 	v.State = state(c, v.Compared)
-	v.Findings = append(v.Findings, fmt.Sprintf("Of %s that it was not trained on, the student classifies %s correctly (± %s).",
-		plural.Count(c.Images, "picture"), percent(*c.Accuracy), plural.Count(Points(c.Margin), "point")))
+	v.Findings = append(v.Findings, fmt.Sprintf("On %s that it was not trained on, the student's accuracy is %s (± %s).",
+		plural.Count(c.Images, "image"), percent(*c.Accuracy), plural.Count(Points(c.Margin), "point")))
 	v.Findings = append(v.Findings, peers(c, v.Compared)...)
 	if f.NoProbes {
 		v.Findings = append(v.Findings, withoutProbes(f))
@@ -103,9 +103,9 @@ func Of(f Figures) *wire.Verdict {
 func withoutProbes(f Figures) string {
 	text := fmt.Sprintf("With %d classes, linear probes would take too long. ", f.Classes)
 	if f.Classifier.Untrained == nil {
-		return text + "The network before its training is not measured."
+		return text + "The untrained network was not measured."
 	}
-	return text + "The network before its training is measured by the nearest class mean, which usually scores lower."
+	return text + "The untrained network was measured by nearest class mean, which usually scores lower."
 }
 
 // gap is how much better than new images a student that does not overfit may know those of its training.
@@ -140,7 +140,7 @@ func peers(c wire.Classifier, compared map[string]string) []string {
 		name, text string
 		value      *float64
 	}{
-		{"guessing", "guessing", c.Guessing}, {"untrained", "the same network before its training", c.Untrained}, {"teacher", "its teacher", c.Teacher},
+		{"guessing", "guessing", c.Guessing}, {"untrained", "the same network before training", c.Untrained}, {"teacher", "its teacher", c.Teacher},
 	} {
 		if p.value != nil {
 			parts = append(parts, fmt.Sprintf("%s %s (%s)", words[compared[p.name]], p.text, percent(*p.value)))
@@ -151,7 +151,7 @@ func peers(c wire.Classifier, compared map[string]string) []string {
 	}
 	quick := ""
 	if c.PeerImages > 0 {
-		quick = fmt.Sprintf(" The others were measured on %d of the pictures (evaluate.quick).", c.PeerImages)
+		quick = fmt.Sprintf(" The others were measured on %d of the images (evaluate.quick).", c.PeerImages)
 	}
 	return []string{"That is " + list(parts) + "." + quick}
 }
@@ -164,14 +164,14 @@ func progress(c wire.Classifier, v *wire.Verdict) []string {
 	}
 	switch v.State {
 	case wire.StateFailed:
-		return []string{"The training has done no good that can be measured: do not use this student."}
+		return []string{"Training made no measurable improvement: do not use this student."}
 	case wire.StateOverfitting:
-		return []string{fmt.Sprintf("It overfits: it knows %s of the pictures that it was trained on, and far fewer new ones.", known)}
+		return []string{fmt.Sprintf("It overfits: it gets %s of its training images right, but far fewer new ones.", known)}
 	case wire.StateLearning:
 		if v.Compared["teacher"] == worse {
-			return []string{"It has not learned all that its teacher knows yet."}
+			return []string{"It has not caught up with its teacher yet."}
 		}
-		return []string{fmt.Sprintf("It still learns: of the pictures that it was trained on, too, it classifies only %s correctly.", known)}
+		return []string{fmt.Sprintf("It is still learning: even on its training images, its accuracy is only %s.", known)}
 	}
 	return nil
 }
@@ -183,10 +183,10 @@ func left(f Figures) (out []string) {
 		for i, m := range f.Missing {
 			names[i] = Plain(m)
 		}
-		out = append(out, fmt.Sprintf("The held-out pictures of %s do not count, because no training picture has that class: check the names of the folders.", list(names)))
+		out = append(out, fmt.Sprintf("The held-out images of %s are excluded, because no training image has that class: check the folder names.", list(names)))
 	}
 	if f.Known > 0 {
-		out = append(out, fmt.Sprintf("%s of the held-out pictures %s among the training pictures, too, and %s not count.", strconv.Itoa(f.Known),
+		out = append(out, fmt.Sprintf("%s of the held-out images %s also among the training images, and %s not count.", strconv.Itoa(f.Known),
 			plural.Word(f.Known, "is", "are"), plural.Word(f.Known, "does", "do")))
 	}
 	return out
@@ -198,10 +198,10 @@ func confusions(v *wire.Verdict) (out []string) {
 		parts = append(parts, fmt.Sprintf("%s for %s (%d of %d)", Plain(c.Class), Plain(c.TakenFor), c.Images, c.Of))
 	}
 	if len(parts) > 0 {
-		out = append(out, "Most often it takes "+list(parts)+".")
+		out = append(out, "Most often it mistakes "+list(parts)+".")
 	}
 	if v.Mistakes != "" {
-		out = append(out, "Its surest mistakes are drawn in "+v.Mistakes+": look there for pictures in the wrong folder.")
+		out = append(out, "Its most confident mistakes are shown in "+v.Mistakes+": check them for wrong labels.")
 	}
 	return out
 }

@@ -43,15 +43,15 @@ func TestStates(t *testing.T) {
 		state                                  string
 		says, next                             string
 	}{
-		"no test":         {nil, nil, nil, nil, 0, wire.StateUnknown, "is not known", "dataset.test"},
+		"no test":         {nil, nil, nil, nil, 0, wire.StateUnknown, "is unknown", "dataset.test"},
 		"as guessing":     {share(0.12), share(0.1), nil, nil, 500, wire.StateFailed, "about as good as guessing (10%)", "optimizer.learning_rate=0.0001"},
 		"better by some":  {share(0.292), share(0.35), share(0.29), nil, 120, wire.StateLearning, "better than guessing (10%)", "--set epochs=20"},
-		"worse":           {share(0.4), share(0.5), share(0.6), nil, 500, wire.StateFailed, "worse than the same network before its training (60%)", "learning_rate"},
-		"by heart":        {share(0.6), share(0.99), share(0.3), nil, 500, wire.StateOverfitting, "knows 99%", "views.student.flip"},
-		"still learning":  {share(0.6), share(0.65), share(0.3), nil, 500, wire.StateLearning, "only 65% correctly", "--set epochs=20"},
+		"worse":           {share(0.4), share(0.5), share(0.6), nil, 500, wire.StateFailed, "worse than the same network before training (60%)", "learning_rate"},
+		"memorised":       {share(0.6), share(0.99), share(0.3), nil, 500, wire.StateOverfitting, "gets 99%", "views.student.flip"},
+		"still learning":  {share(0.6), share(0.65), share(0.3), nil, 500, wire.StateLearning, "is only 65%", "--set epochs=20"},
 		"behind teacher":  {share(0.6), share(0.65), share(0.3), share(0.9), 500, wire.StateLearning, "worse than its teacher (90%)", "--set epochs=20"},
-		"like teacher":    {share(0.9), share(0.92), share(0.3), share(0.91), 500, wire.StateSettled, "about as good as its teacher (91%)", "Add pictures"},
-		"few test images": {share(0.9), share(0.99), share(0.8), nil, 20, wire.StateSettled, "± 14 points", "Hold out more pictures"},
+		"like teacher":    {share(0.9), share(0.92), share(0.3), share(0.91), 500, wire.StateSettled, "about as good as its teacher (91%)", "Add images"},
+		"few test images": {share(0.9), share(0.99), share(0.8), nil, 20, wire.StateSettled, "± 14 points", "Hold out more images"},
 	} {
 		f := verdict.Figures{Spec: spec(t), Classifier: wire.Classifier{
 			Images: c.images, Accuracy: c.accuracy, Training: c.training, Untrained: c.untrained, Teacher: c.teacher,
@@ -113,7 +113,7 @@ func TestNamesArePlain(t *testing.T) {
 	}
 	text := verdict.Of(f).Text()
 	if strings.Contains(text, "\x1b") || strings.Contains(text, "a\nb") || !strings.Contains(text, "Käse for a\ufffdb (1 of 2)") ||
-		!strings.Contains(text, "1 of the held-out pictures is among") {
+		!strings.Contains(text, "1 of the held-out images is also among") {
 		t.Error(text)
 	}
 }
@@ -133,7 +133,7 @@ func ExampleOf() {
 	fmt.Println(v.Findings[1])
 	// Output:
 	// overfitting
-	// Of 2000 pictures that it was not trained on, the student classifies 60% correctly (± 3 points).
+	// On 2000 images that it was not trained on, the student's accuracy is 60% (± 3 points).
 	// That is better than guessing (20%).
 }
 
@@ -154,7 +154,7 @@ func TestAdviceOnViews(t *testing.T) {
 		next := strings.Join(verdict.Of(verdict.Figures{Spec: s, Classifier: wire.Classifier{
 			Images: 500, Accuracy: share(0.6), Training: share(0.99), Guessing: share(0.1),
 		}}).Next, "\n")
-		if c.want == "" && strings.Contains(next, "in more ways") || !strings.Contains(next, c.want) {
+		if c.want == "" && strings.Contains(next, "more augmentation") || !strings.Contains(next, c.want) {
 			t.Errorf("%q: %s", c.overrides, next)
 		}
 	}
@@ -176,7 +176,7 @@ func TestAdviceOnTeacher(t *testing.T) {
 		{0.9, true, "views.policy=same views.repeat=4", "--set epochs=20 --set views.repeat=8"},
 		{0.9, false, "", ""},
 		{0.8, true, "", ""},
-		{0.8, true, "loss.1.weight=10", "as much: --set loss.1.weight=1"},
+		{0.8, true, "loss.1.weight=10", "equal weight: --set loss.1.weight=1"},
 		{0.7, true, "", "without this teacher"},
 	} {
 		s, err := job.Decode([]byte(file), "job.yaml", strings.Fields(c.overrides))

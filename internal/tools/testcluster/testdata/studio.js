@@ -256,7 +256,7 @@ const steps = {
     await changes(() => page.locator(".choice button").first().click());
     await changes(() => page.locator(".choice .suggested").first().click());
     await open(new URL(page.url()).origin, true);
-    for (const name of ["Duplicates", "Odd pictures"]) {
+    for (const name of ["Duplicates", "Odd images"]) {
       if (!shots || !await page.isVisible(`#boards >> text=${name}`)) continue;
       await changes(() => page.click(`#boards >> text=${name}`));
       await inspect(name.split(" ")[0].toLowerCase());
