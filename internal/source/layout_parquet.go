@@ -149,7 +149,7 @@ func pictureSuffix(row parquet.Row) string {
 // label gives the pictures the classes in their rows, if these have any.
 func (x *extraction) label(o Options) error {
 	if o.Labels != "" {
-		return errors.New("Parquet files contain their own labels; choose the column with --label-columns image,COLUMN")
+		return errors.New("a Parquet file contains its own labels; choose the column with --label-columns image,COLUMN")
 	}
 	found, err := x.table.Read(labelfile.NewIndex(x.paths), labelfile.Columns{Image: pictureColumn, Label: cmp.Or(o.Columns.Label, x.column)})
 	if err == nil {
