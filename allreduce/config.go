@@ -12,7 +12,7 @@ import (
 // MaxSize is the largest number of ranks of a ring.
 const MaxSize = frame.MaxRanks
 
-// HeaderSize is the number of bytes that every message has beside its payload.
+// HeaderSize is the number of bytes that every message has besides its payload.
 const HeaderSize = frame.HeaderSize
 
 // Defaults of Config.
@@ -107,7 +107,7 @@ func (c Config) InFlight() int {
 	return 2 * c.Size * c.Window * (c.ChunkBytes + HeaderSize)
 }
 
-// fits tells whether a link can carry what the configuration makes. One that cannot is refused, since a burst that is too much for
+// fits reports whether a link can carry what the configuration makes. One that cannot is refused, since a burst that is too much for
 // it once is so in every step.
 func (c Config) fits(l Limits) error {
 	var errs []error

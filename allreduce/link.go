@@ -13,7 +13,7 @@ type Link interface {
 	Send(to int, message []byte) error
 
 	// Receive blocks until a message comes, ctx ends, or the link has something to say: an error other than that of
-	// ctx and ErrLinkClosed tells of trouble (a lost connection, messages that were dropped), and the next call goes
+	// ctx and ErrLinkClosed reports trouble (a lost connection, messages that were dropped), and the next call goes
 	// on. The message is the caller's. It is called from one goroutine at a time, which may be another than Send's.
 	Receive(ctx context.Context) ([]byte, error)
 
@@ -23,7 +23,7 @@ type Link interface {
 
 // Recycler is a Link that takes received messages back when nobody uses them any more, to receive others in their
 // memory. Recycle may be called from any goroutine. With it a step allocates nothing for a chunk, but for what a NATS server
-// makes for messages that are longer than what it reads at once; nats.go, which natslink uses, makes each message anew.
+// makes for messages that are longer than what it reads at once; nats.go, which natslink uses, makes each message afresh.
 type Recycler interface {
 	Recycle(message []byte)
 }
@@ -41,5 +41,5 @@ type Limits struct {
 	Pending int // of all messages that wait for Receive; what exceeds it is lost
 }
 
-// ErrLinkClosed tells that a link was closed, or lost its connection for good.
+// ErrLinkClosed reports that a link was closed, or lost its connection for good.
 var ErrLinkClosed = errors.New("the link is closed")

@@ -81,12 +81,12 @@ func (l *loop) tick() {
 
 func (l *loop) now() time.Duration { return l.r.clock.now() }
 
-// clock tells how long a ring has been.
-type clock struct{ born time.Time }
+// clock describes how long a ring has been.
+type clock struct{ started time.Time }
 
 func newClock() clock { return clock{time.Now()} }
 
-func (c clock) now() time.Duration { return time.Since(c.born) }
+func (c clock) now() time.Duration { return time.Since(c.started) }
 
 // begin starts a call. The call's hold of its memory ends here; the machine has taken its own.
 func (l *loop) begin(c *call) {
@@ -156,7 +156,7 @@ func (l *loop) leave(ctx context.Context) error {
 
 // explain adds the link's latest trouble to an error that it may have caused.
 func (l *loop) explain(err error) error {
-	if trouble := l.r.trouble.Load(); trouble != nil {
+	if trouble := l.r.linkErr.Load(); trouble != nil {
 		return fmt.Errorf("%w (the link's last error: %w)", err, *trouble)
 	}
 	return err
@@ -230,7 +230,7 @@ func (o *outbox) put(sends []machine.Send) {
 	o.filled.Signal()
 }
 
-// waits tells whether a chunk, or a piece of a state, that was asked for has not even been sent for the first time. The caller holds o.mu.
+// waits reports whether a chunk, or a piece of a state, that was asked for has not even been sent for the first time. The caller holds o.mu.
 func (o *outbox) waits(s machine.Send) bool {
 	if s.Frame.Kind != frame.Data && s.Frame.Kind != frame.Part {
 		return false

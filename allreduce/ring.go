@@ -14,16 +14,16 @@ import (
 
 // Errors of calls. A ring that has failed stays so; what comes next is a ring of a new generation.
 var (
-	// ErrDeadline tells that nothing came for as long as Config.Deadline.
+	// ErrDeadline reports that nothing came for as long as Config.Deadline.
 	ErrDeadline = machine.ErrDeadline
-	// ErrMismatch tells that ranks differ in their configuration, steps, buckets, lengths or sums.
+	// ErrMismatch reports that ranks differ in their configuration, steps, buckets, lengths or sums.
 	ErrMismatch = machine.ErrMismatch
-	// ErrOverflow tells that a sum of ReduceInt16 is beyond 16 bits.
+	// ErrOverflow reports that a sum of ReduceInt16 is beyond 16 bits.
 	ErrOverflow = machine.ErrOverflow
-	// ErrAborted tells that this rank or another aborted or failed; the cause is in its text and, if it was given to
+	// ErrAborted reports that this rank or another aborted or failed; the cause is in its text and, if it was given to
 	// Abort here, in its chain.
 	ErrAborted = machine.ErrAborted
-	// ErrClosed tells that Run has returned because its context ended.
+	// ErrClosed reports that Run has returned because its context ended.
 	ErrClosed = errors.New("the ring is closed")
 )
 
@@ -34,7 +34,7 @@ type Ring struct {
 	calls   chan *call
 	inbox   chan frame.Frame
 	outbox  *outbox
-	trouble atomic.Pointer[error] // the link's latest
+	linkErr atomic.Pointer[error] // the link's latest
 	corrupt atomic.Int64
 	started atomic.Bool
 
@@ -271,7 +271,7 @@ func (r *Ring) Run(ctx context.Context) error {
 	return err
 }
 
-// leave ends the calls because Run's context has ended, which is no error of Run unless the ring had failed before.
+// leave ends the calls because Run's context has ended, which is not an error of Run unless the ring had failed before.
 func (r *Ring) leave(ctx context.Context) error {
 	if r.fail(fmt.Errorf("%w: %w", ErrClosed, context.Cause(ctx))) {
 		return nil
@@ -337,7 +337,7 @@ func (r *Ring) transmit() {
 
 // note remembers the link's trouble for the text of a later error. The link's end is the ring's too.
 func (r *Ring) note(err error) (closed bool) {
-	r.trouble.Store(&err)
+	r.linkErr.Store(&err)
 	if errors.Is(err, ErrLinkClosed) {
 		r.fail(err)
 		return true

@@ -282,7 +282,7 @@ func TestAlone(t *testing.T) {
 	}
 }
 
-// Wrong calls fail alone: the step goes on.
+// Wrong calls fail alone: the step continues.
 func TestWrongCalls(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		_, all := links(2)

@@ -121,7 +121,7 @@ func NewScaler(tensors, lanes int) *Scaler {
 	return s
 }
 
-// NewScaler16 is NewScaler for Fixed16 and values of a lane up to 1. The error tells of too many lanes.
+// NewScaler16 is NewScaler for Fixed16 and values of a lane up to 1. The error reports too many lanes.
 func NewScaler16(tensors, lanes int) (*Scaler, error) {
 	if most := Fixed16.MaxLanes(); lanes > most {
 		return nil, fmt.Errorf("scaler: %d lanes leave fewer than 8 bits to each in sums of 16 bits; use %d lanes or fewer, or sums of 32 bits", lanes, most)
@@ -150,7 +150,7 @@ func (s *Scaler) Exponents() []int { return slices.Clone(s.exponents) }
 
 // Update takes what a step has reduced, by tensor: the largest magnitude of its sum in real units, and the number of
 // values of all lanes that saturated. It is a function of its arguments and the Scaler's state: all workers that give
-// it the same get the same exponents. The error tells of a wrong number of tensors; the state is then as it was.
+// it the same get the same exponents. The error reports a wrong number of tensors; the state is then as it was.
 func (s *Scaler) Update(largest []float64, saturated []int) error {
 	if len(largest) != len(s.exponents) || len(saturated) != len(s.exponents) {
 		return fmt.Errorf("scaler: %d magnitudes and %d counts for %d tensors",
@@ -193,7 +193,7 @@ func exponentFor(largest float64, bits int, limit int32) int {
 		return MinExponent
 	}
 	// f/limit is rounded, but never over or under a power of two: f 2^53 and limit are integers, and a quotient of such
-	// that is no power of two differs from one by more than half a unit in the last place.
+	// that is not a power of two differs from one by more than half a unit in the last place.
 	g, d := math.Frexp(f / float64(limit)) // largest/limit = g 2^(d+e)
 	if g == 0.5 {
 		d--

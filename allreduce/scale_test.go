@@ -140,7 +140,7 @@ func TestScalerExpect(t *testing.T) {
 	}
 }
 
-// A Scaler that was written and read goes on as the one that was not.
+// A Scaler that was written and read continues as the one that was not.
 func TestScalerJSON(t *testing.T) {
 	rng := random.New(random.PurposeTest, 3)
 	one := allreduce.NewScaler(5, 6)

@@ -13,7 +13,7 @@ import (
 // MaxState is the size of the largest state that Share hands on, in bytes.
 const MaxState = machine.MaxState
 
-// sharing is what a call of Share has beside other calls.
+// sharing is what a call of Share has besides other calls.
 type sharing struct {
 	most  int
 	hash  [sha256.Size]byte // of the state that this rank has, then of the one that came
@@ -62,7 +62,7 @@ func (r *Ring) Share(ctx context.Context, step uint64, bucket uint32, state []by
 	return s.state, nil
 }
 
-// errNoState tells of a completed Share without a state, because the ring has failed just then.
+// errNoState reports a completed Share without a state, because the ring has failed just then.
 var errNoState = errors.New("the ring failed before the state could be handed over")
 
 // take gets the state out of the machine.

@@ -2,8 +2,8 @@ package allreduce
 
 import "pupil/allreduce/internal/meter"
 
-// Times is where a rank's time went. Its parts may overlap: sending goes on beside all else. Beside each other, those
-// of all ranks tell who is slow, and why:
+// Times is where a rank's time went. Its parts may overlap: sending continues alongside all else. Compared with each other, those
+// of all ranks reveal who is slow, and why:
 //
 //   - much Behind, and less Wait than the others: the rank computes for longer than those before it, and they wait;
 //   - much Send: the rank's way to the network is slow; the next rank Waits;

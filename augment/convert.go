@@ -5,7 +5,7 @@ import (
 	"image/color"
 )
 
-// background is the colour that lies under transparent pixels and around a GIF's first frame.
+// background is the colour that is under transparent pixels and around a GIF's first frame.
 type background [3]uint8
 
 // midGrey is the background of Decode.

@@ -98,11 +98,11 @@ func DecodeAtLeast(data []byte, channels, side int) (*Image, error) {
 			}
 		}
 	}
-	m, _, err := Interpolated.decode(data, channels, toning{Tones: Tones{Background: Grey}, under: midGrey, own: true}, 0)
+	m, _, err := Interpolated.decode(data, channels, toneMap{Tones: Tones{Background: Grey}, under: midGrey, own: true}, 0)
 	return m, err
 }
 
-func (f format) read(data []byte, channels int, t toning, most int, by Decoding) (m *Image, shared bool, err error) {
+func (f format) read(data []byte, channels int, t toneMap, most int, by Decoding) (m *Image, shared bool, err error) {
 	c, err := f.size(data)
 	if err != nil {
 		return nil, false, inWords(err)

@@ -20,10 +20,10 @@ const (
 
 // Decode is DecodeWithin in this way. shared says that the pixels are those of Repeated.
 func (by Decoding) Decode(data []byte, channels int, background [3]uint8, most int) (img *Image, shared bool, err error) {
-	return by.decode(data, channels, toning{under: background}, most)
+	return by.decode(data, channels, toneMap{under: background}, most)
 }
 
-func (by Decoding) decode(data []byte, channels int, t toning, most int) (img *Image, shared bool, err error) {
+func (by Decoding) decode(data []byte, channels int, t toneMap, most int) (img *Image, shared bool, err error) {
 	if channels != 1 && channels != 3 {
 		return nil, false, fmt.Errorf("decode image: %d channels were asked for; it must be 1 or 3", channels)
 	}
@@ -43,7 +43,7 @@ func (by Decoding) decode(data []byte, channels int, t toning, most int) (img *I
 	}
 	img, shared, err = f.read(data, channels, t, most, by)
 	if f.name == "JPEG" && err != nil {
-		if mended := mendJPEG(data); mended != nil {
+		if mended := repairJPEG(data); mended != nil {
 			if m, same, other := f.read(mended, channels, t, most, by); other == nil {
 				return m, same, nil
 			}

@@ -41,18 +41,18 @@ func (t Tones) Validate() error {
 
 // Decode decodes an image for the pipeline: over its Background, and with its Levels. The other arguments and the results are those of Decoding.Decode.
 func (p *Pipeline) Decode(by Decoding, data []byte, channels, most int) (img *Image, shared bool, err error) {
-	return by.decode(data, channels, toning{Tones: p.config.Tones, under: p.Background()}, most)
+	return by.decode(data, channels, toneMap{Tones: p.config.Tones, under: p.Background()}, most)
 }
 
-// toning is Tones as a decoder uses them.
-type toning struct {
+// toneMap is Tones as a decoder uses them.
+type toneMap struct {
 	Tones
 	under background
 	own   bool // each image of more than 8 bits gets the levels that show it best
 }
 
 // wantsRaster says whether a file is read by its stored values. Where Tones do not ask for that, a file that Go's decoders read keeps their pixels.
-func (t toning) wantsRaster(f format, data []byte, c image.Config) bool {
+func (t toneMap) wantsRaster(f format, data []byte, c image.Config) bool {
 	if bits := f.bits(data, c); bits > 16 || bits == 16 && (t.own || t.Levels != [2]float64{}) {
 		return true
 	}
@@ -64,7 +64,7 @@ func (t toning) wantsRaster(f format, data []byte, c image.Config) bool {
 }
 
 // image gives a raster its tones.
-func (t toning) image(r *raster) *Image {
+func (t toneMap) image(r *raster) *Image {
 	levels := t.Levels
 	switch {
 	case levels != [2]float64{} && r.White != 255:

@@ -69,7 +69,7 @@ func TestNewViewsErrors(t *testing.T) {
 	}
 }
 
-// A student's crop lies within its teacher's, has the share of it and the ratio relative to it that were asked for.
+// A student's crop is within its teacher's, has the share of it and the ratio relative to it that were asked for.
 func TestNestedCrops(t *testing.T) {
 	outer := augment.Crop{Scale: [2]float64{0.3, 0.9}, Ratio: [2]float64{0.5, 2}}
 	inner := augment.Crop{Scale: [2]float64{0.2, 0.6}, Ratio: [2]float64{0.8, 1.25}}

@@ -7,7 +7,7 @@ import (
 	"pupil/internal/tools/testdisk"
 )
 
-// TestFaultsInWritingAPair: a certificate never lies beside the key of another.
+// TestFaultsInWritingAPair: a certificate is never next to the key of another.
 func TestFaultsInWritingAPair(t *testing.T) {
 	for _, before := range []testdisk.State{nil, {"a.key": "old key", "a.pem": "old"}} {
 		testdisk.Each(t, func(_ *testing.T, x *testdisk.Trial) {

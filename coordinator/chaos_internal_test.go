@@ -49,7 +49,7 @@ func TestChaosSteps(t *testing.T) {
 	}
 }
 
-// TestChaosWrongUse: what does not fit together is told before anything starts.
+// TestChaosWrongUse: what does not fit together is reported before anything starts.
 func TestChaosWrongUse(t *testing.T) {
 	file := reported(t, "60")
 	for want, flags := range map[string][]string{

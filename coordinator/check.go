@@ -119,14 +119,14 @@ func (c *checking) run(cmd *cobra.Command) error {
 }
 
 func (c *checking) summary(r *check.Result) string {
-	lines, gist := []string{r.Subject()}, r.Gist()
+	lines, gist := []string{r.Subject()}, r.Highlights()
 	for _, line := range gist {
 		lines = append(lines, "  "+line)
 	}
 	if len(gist) == 0 {
 		lines = append(lines, "  no problems found")
 	}
-	if outlook := r.Outlook(); outlook != "" {
+	if outlook := r.AccuracyText(); outlook != "" {
 		lines = append(lines, outlook)
 	}
 	if next := r.Of(review.Next); len(next) > 0 {

@@ -130,7 +130,7 @@ func importParts(cmd *cobra.Command, parts dataset.Parts, dest string, f importF
 	return nil
 }
 
-// imported is a dataset that was packed, as --json tells it.
+// imported is a dataset that was packed, as --json describes it.
 type imported struct {
 	dataset.Manifest
 	Refused []dataset.Refusal `json:"refused"`
@@ -155,7 +155,7 @@ func (d *imported) print(w io.Writer, asJSON bool) error {
 	return nil
 }
 
-// importSource packs one dataset. What it returns tells what was left out also when it failed.
+// importSource packs one dataset. Its result lists what was left out, even after a failure.
 func importSource(cmd *cobra.Command, src *dataset.Source, dest string, f importFlags) (done *imported, err error) {
 	ctx := cmd.Context()
 	done = &imported{dest: dest}

@@ -38,7 +38,7 @@ func (f *embeddedFlags) add(cmd *cobra.Command) {
 	addOpenBroker(cmd, &f.open)
 }
 
-// refuse says that a flag makes no sense beside --nats.
+// refuse says that a flag makes no sense together with --nats.
 func (f *embeddedFlags) refuse(cmd *cobra.Command) error {
 	for _, name := range []string{"nats-listen", "nats-advertise", "nats-routes", "nats-peers", openBrokerFlag} {
 		if cmd.Flags().Changed(name) {
@@ -131,7 +131,7 @@ func ownHost(c serve.Config) string {
 	return ""
 }
 
-// hostOf is an address without its port; "" for what is none, which its own check tells.
+// hostOf is an address without its port; "" for what is none, which its own check reveals.
 func hostOf(address string) string {
 	host, _, err := net.SplitHostPort(address)
 	if err != nil {

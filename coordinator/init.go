@@ -155,7 +155,7 @@ func checkWords(c *newjob.Config, given bool) error {
 	return nil
 }
 
-// printFindings tells the gist of the check.
+// printFindings summarises the check.
 func printFindings(w io.Writer, r *newjob.Result, c newjob.Config) {
 	if len(r.Findings) == 0 {
 		return
@@ -202,7 +202,7 @@ func printLook(w io.Writer, r *newjob.Result) {
 		return
 	}
 	classes := slices.Clone(r.Look.Classes)
-	slices.SortStableFunc(classes, func(a, b wire.Caught) int { return b.Images - a.Images })
+	slices.SortStableFunc(classes, func(a, b wire.ClassCount) int { return b.Images - a.Images })
 	var parts []string
 	for _, c := range classes[:min(most, len(classes))] {
 		parts = append(parts, fmt.Sprintf("%s %d", plain.Text(c.Class), c.Images))
@@ -223,7 +223,7 @@ func printLook(w io.Writer, r *newjob.Result) {
 	}
 }
 
-// printMade says what was made, and how to go on.
+// printMade says what was made, and how to continue.
 func printMade(w io.Writer, r *newjob.Result, c newjob.Config, machines *machineFlags) error {
 	const most = 10 // pictures that are left out and named
 	for _, l := range r.LeftOut[:min(most, len(r.LeftOut))] {

@@ -22,8 +22,8 @@ import (
 // readingModel is the default for --classes: it has a text tower.
 const readingModel = "hf://google/siglip-base-patch16-224"
 
-// looking is what the command was asked.
-type looking struct {
+// lookRequest is what the command was asked.
+type lookRequest struct {
 	clientFlags
 	network       workercmd.Network
 	classes       []string
@@ -37,7 +37,7 @@ type looking struct {
 }
 
 func lookCommand() *cobra.Command {
-	var l looking
+	var l lookRequest
 	cmd := &cobra.Command{
 		Use:   "look IMAGES",
 		Short: "Extract features from many images on a cluster, or classify or check them",
@@ -69,7 +69,7 @@ func lookCommand() *cobra.Command {
 	return cmd
 }
 
-func (l *looking) validate() (err error) {
+func (l *lookRequest) validate() (err error) {
 	given := l.cmd.Flags().Changed
 	switch {
 	case l.check && (given("classes") || given("out") || given("int8") || given("whole")):
@@ -97,7 +97,7 @@ func (l *looking) validate() (err error) {
 	return nil
 }
 
-func (l *looking) run(cmd *cobra.Command, pictures string) error {
+func (l *lookRequest) run(cmd *cobra.Command, pictures string) error {
 	l.cmd = cmd
 	if err := l.validate(); err != nil {
 		return err
@@ -111,13 +111,13 @@ func (l *looking) run(cmd *cobra.Command, pictures string) error {
 			return l.results(pictures)
 		}
 		checked := checking{page: l.page, asJSON: l.json}
-		checked.Config = check.Config{Pictures: pictures, Model: cmp.Or(l.network.Address, check.DefaultModel), Size: l.network.Size, Elsewhere: l.features}
+		checked.Config = check.Config{Pictures: pictures, Model: cmp.Or(l.network.Address, check.DefaultModel), Size: l.network.Size, Remote: l.features}
 		return checked.run(cmd)
 	})
 }
 
 // results has the cluster look at the pictures, and says where the results are.
-func (l *looking) results(pictures string) error {
+func (l *lookRequest) results(pictures string) error {
 	ctx, stop := signal.NotifyContext(l.cmd.Context(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	model, files := check.DefaultModel, []string{wire.FeaturesName, wire.NamesName}

@@ -32,16 +32,16 @@ import (
 // packedFolder is where the copy of the pictures is, in the storage of a look's run.
 const packedFolder = "pictures"
 
-func (l *looking) notice(text string) { fmt.Fprintln(l.cmd.ErrOrStderr(), plain.Line(text)) }
+func (l *lookRequest) notice(text string) { fmt.Fprintln(l.cmd.ErrOrStderr(), plain.Line(text)) }
 
 // lookAt has the cluster look at a packed dataset where it is, or at a copy of other pictures. It returns the finished run and its storage.
-func (l *looking) lookAt(ctx context.Context, pictures string) (*api.Run, storage.Bucket, error) {
+func (l *lookRequest) lookAt(ctx context.Context, pictures string) (*api.Run, storage.Bucket, error) {
 	if url, d := openPacked(ctx, pictures); d != nil {
 		if have := d.Manifest().Classes; l.classes != nil && !slices.Equal(slices.Sorted(slices.Values(have)), slices.Sorted(slices.Values(l.classes))) {
 			return nil, nil, config.Usagef("%s was packed with the classes %.200q; use the same --classes, or give the unpacked images",
 				location.Redact(pictures), strings.Join(have, ","))
 		}
-		return l.carry(ctx, url, nil)
+		return l.execute(ctx, url, nil)
 	}
 	s, err := dataset.OpenSourceWith(ctx, pictures, dataset.SourceOptions{Labels: dataset.LabelsNone})
 	if err != nil {
@@ -53,7 +53,7 @@ func (l *looking) lookAt(ctx context.Context, pictures string) (*api.Run, storag
 	}
 	s.Smaller(check.Side) // as init does, so that its jobs find these features
 	s.Classes = l.classes
-	return l.carry(ctx, "", s)
+	return l.execute(ctx, "", s)
 }
 
 // openPacked returns nil if a place holds no packed dataset that can be read.
@@ -69,13 +69,13 @@ func openPacked(ctx context.Context, place string) (url string, d *dataset.Datas
 }
 
 // features is check.Config.Elsewhere.
-func (l *looking) features(ctx context.Context, n workercmd.Network, images []dataset.Image) ([]float32, error) {
+func (l *lookRequest) features(ctx context.Context, n workercmd.Network, images []dataset.Image) ([]float32, error) {
 	s := &dataset.Source{Place: "the pictures", Images: slices.Clone(images)}
 	for i := range s.Images { // of several classes, so their names may be equal
 		s.Images[i].Name, s.Images[i].Label = fmt.Sprint(i, path.Ext(images[i].Name)), -1
 	}
 	l.network = n
-	_, run, err := l.carry(ctx, "", s)
+	_, run, err := l.execute(ctx, "", s)
 	if err != nil {
 		return nil, err
 	}
@@ -109,7 +109,7 @@ func readFeatures(ctx context.Context, run storage.Bucket, rows int) ([]float32,
 }
 
 // job is that of a look at a packed dataset. Its other keys only make it a valid job.
-func (l *looking) job(ctx context.Context, train string) (*job.Spec, error) {
+func (l *lookRequest) job(ctx context.Context, train string) (*job.Spec, error) {
 	n := l.network
 	found, err := weights.Locate(ctx, n.Address, weights.Options{Progress: pretrained.Lines(l.notice)})
 	if err != nil {
@@ -139,8 +139,8 @@ func (l *looking) job(ctx context.Context, train string) (*job.Spec, error) {
 	return spec, err
 }
 
-// carry submits the look at a packed dataset, or else at a source, and waits for its end.
-func (l *looking) carry(ctx context.Context, packed string, s *dataset.Source) (r *api.Run, run storage.Bucket, err error) {
+// execute submits the look at a packed dataset, or else at a source, and waits for its end.
+func (l *lookRequest) execute(ctx context.Context, packed string, s *dataset.Source) (r *api.Run, run storage.Bucket, err error) {
 	in := api.Submission{Run: runName("look"), MaxWorkers: l.maxWorkers, DryRun: true}
 	if in.Spec, err = l.job(ctx, packed); err != nil {
 		return nil, nil, err
@@ -184,7 +184,7 @@ func (l *looking) carry(ctx context.Context, packed string, s *dataset.Source) (
 }
 
 // pack copies pictures to where the workers read them, and reports those that it leaves out.
-func (l *looking) pack(ctx context.Context, s *dataset.Source, to storage.Bucket) error {
+func (l *lookRequest) pack(ctx context.Context, s *dataset.Source, to storage.Bucket) error {
 	bar := newMeter(l.cmd.ErrOrStderr(), "packing", "images")
 	_, refused, err := dataset.Import(ctx, to, s, dataset.ImportOptions{KeepGoing: true, Progress: bar.Set})
 	if bar.Close(); len(refused) > 0 {

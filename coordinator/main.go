@@ -1,5 +1,5 @@
-// Coordinator submits jobs, plans which worker carries which lanes, and keeps the job's state. This file and its
-// neighbours are the command line only: they parse, wire and call.
+// Coordinator submits jobs, assigns lanes to workers, and keeps each job's state. This package is only the command line: it parses flags and calls the
+// other packages.
 package main
 
 import (

@@ -51,7 +51,7 @@ func membersCommand() *cobra.Command {
 // recoverCommand is for the day on which most coordinators are lost.
 func recoverCommand() *cobra.Command {
 	var folder string
-	var sure bool
+	var confirmed bool
 	cmd := &cobra.Command{
 		Use:   "recover ID=HOST:PORT",
 		Short: "Recover from one coordinator after the majority is permanently lost",
@@ -68,7 +68,7 @@ func recoverCommand() *cobra.Command {
 			if !ok {
 				return config.Usagef("%q is not a valid coordinator; use id=host:port, with its --raft address", args[0])
 			}
-			if !sure {
+			if !confirmed {
 				return config.Usagef("this permanently removes all coordinators except %s; read coordinator members recover --help, then confirm with --yes", id)
 			}
 			logger, err := config.Logger(cmd)
@@ -86,7 +86,7 @@ func recoverCommand() *cobra.Command {
 		},
 	}
 	cmd.Flags().StringVar(&folder, "data", "", "folder for this coordinator's persistent state (default: coordinator-ID)")
-	cmd.Flags().BoolVar(&sure, "yes", false, "confirm that the other coordinators are permanently lost")
+	cmd.Flags().BoolVar(&confirmed, "yes", false, "confirm that the other coordinators are permanently lost")
 	return cmd
 }
 

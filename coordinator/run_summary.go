@@ -69,9 +69,9 @@ func sideBySide(s *local.Summary) (text string) {
 		pictures = "held-out"
 	}
 	if c.Teacher != nil || costs.Teacher != nil {
-		text = "teacher  " + standing(c.Teacher, pictures, costs.Teacher) + "\n"
+		text = "teacher  " + summaryLine(c.Teacher, pictures, costs.Teacher) + "\n"
 	}
-	text += "student  " + standing(c.Accuracy, pictures, costs.Student)
+	text += "student  " + summaryLine(c.Accuracy, pictures, costs.Student)
 	if _, margin, known := strings.Cut(c.Text(), " "); known {
 		text += fmt.Sprintf("  (%s, on %s)", margin, count(c.Images, "image"))
 	}
@@ -81,7 +81,7 @@ func sideBySide(s *local.Summary) (text string) {
 	return text + "\n"
 }
 
-func standing(accuracy *float64, pictures string, cost *wire.Cost) string {
+func summaryLine(accuracy *float64, pictures string, cost *wire.Cost) string {
 	text := "accuracy not known"
 	if accuracy != nil {
 		text = fmt.Sprintf("%5.1f%% right on %s images", 100**accuracy, pictures)

@@ -94,7 +94,7 @@ func atMostOne(what string) cobra.PositionalArgs {
 func printRuns(w io.Writer, runs []api.Run) error {
 	t := newTable(w, "run", "phase", "step", "workers", "images/s", "ETA", "reason")
 	for _, r := range runs {
-		t.AppendRow(table.Row{r.Run, r.Phase, steps(&r), carriers(&r), rate(&r), eta(&r), plain.Line(cmp.Or(r.Reason, r.Unsaved))})
+		t.AppendRow(table.Row{r.Run, r.Phase, steps(&r), activeWorkers(&r), rate(&r), eta(&r), plain.Line(cmp.Or(r.Reason, r.Unsaved))})
 	}
 	t.Render()
 	return nil
@@ -123,7 +123,7 @@ func printStatus(w io.Writer, s *api.Status) error {
 	return nil
 }
 
-// idle says which workers carry nothing, a line for each reason.
+// idle says which workers are idle, a line for each reason.
 func idle(workers []api.Worker) (lines []string) {
 	ids := map[string][]string{}
 	for _, x := range workers {
@@ -151,7 +151,7 @@ func printRun(w io.Writer, r *api.Run) error {
 	if r.Look != nil {
 		row("look", r.Look)
 	}
-	if !looks(r) {
+	if !extracting(r) {
 		row("step", steps(r))
 	}
 	if r.ImagesPerSecond > 0 {
@@ -214,18 +214,18 @@ func seconds(v float64) string {
 	return fmt.Sprintf("%.0f ms", v*1000)
 }
 
-// looks says whether a run's progress is that of its teacher's look.
-func looks(r *api.Run) bool { return r.Look != nil && (!r.Look.Done || r.Generation == 0) }
+// extracting says whether a run's progress is that of its teacher's look.
+func extracting(r *api.Run) bool { return r.Look != nil && (!r.Look.Done || r.Generation == 0) }
 
-func carriers(r *api.Run) int {
-	if looks(r) {
+func activeWorkers(r *api.Run) int {
+	if extracting(r) {
 		return len(r.Look.Workers)
 	}
 	return len(r.Workers)
 }
 
 func steps(r *api.Run) string {
-	if looks(r) {
+	if extracting(r) {
 		return fmt.Sprintf("%d of %s", r.Look.Seen, count(r.Look.Images, "image"))
 	}
 	if r.Total == 0 {
@@ -235,7 +235,7 @@ func steps(r *api.Run) string {
 }
 
 func rate(r *api.Run) string {
-	if looks(r) && r.Look.ImagesPerSecond > 0 {
+	if extracting(r) && r.Look.ImagesPerSecond > 0 {
 		return fmt.Sprintf("%.1f", r.Look.ImagesPerSecond)
 	}
 	if r.ImagesPerSecond == 0 {
@@ -247,7 +247,7 @@ func rate(r *api.Run) string {
 func eta(r *api.Run) string {
 	left := r.ETASeconds
 	switch {
-	case looks(r) && r.Look.ImagesPerSecond > 0:
+	case extracting(r) && r.Look.ImagesPerSecond > 0:
 		left = r.Look.ETASeconds
 	case r.ImagesPerSecond == 0:
 		return ""

@@ -160,7 +160,7 @@ func follow(cmd *cobra.Command, c *api.Client, name string, asJSON bool) error {
 
 // progress shows a run until it is over, and returns how it stands then.
 func progress(ctx context.Context, c *api.Client, name string, display local.Display) (*api.Run, error) {
-	said, step, look := "", 0, local.LookNews{}
+	said, step, look := "", 0, local.LookProgress{}
 	last, err := c.Follow(ctx, name, func(r *api.Run) {
 		text := fmt.Sprintf("%s is %s", name, r.Phase)
 		if r.Reason != "" {
@@ -170,7 +170,7 @@ func progress(ctx context.Context, c *api.Client, name string, display local.Dis
 			said = text
 			display.Notice(text)
 		}
-		look.Tell(r.Look, display)
+		look.Report(r.Look, display)
 		if r.StepSeconds > 0 && r.Step > step && !r.Phase.Over() {
 			step = r.Step
 			display.Progress(r.Report())

@@ -204,7 +204,7 @@ func (t *top) picture(s *api.Status, events []*api.Event, width int) []byte {
 	for _, e := range events[max(0, len(events)-most):] {
 		fmt.Fprintf(&b, "%s  %s\n", e.Time.Local().Format("15:04:05"), strings.TrimSpace(e.Run+" "+e.Worker+" "+e.Text))
 	}
-	return bytes.Map(func(r rune) rune { // what workers tell does not reach the terminal's controls
+	return bytes.Map(func(r rune) rune { // what workers report does not reach the terminal's controls
 		if r != '\n' && unicode.IsControl(r) {
 			return ' '
 		}
@@ -218,7 +218,7 @@ func (t *top) drawRun(b *bytes.Buffer, r *api.Run, width int) {
 		fmt.Fprintf(b, ": %s", why)
 	}
 	fmt.Fprintln(b)
-	if looks(r) {
+	if extracting(r) {
 		fmt.Fprintf(b, "  %s\n", r.Look)
 	} else if r.Total > 0 {
 		fmt.Fprintf(b, "  [%s] step %s", bar(max(10, min(40, width-50)), part{'#', float64(r.Step) / float64(r.Total)}), steps(r))

@@ -65,30 +65,30 @@ func watchJSON(cmd *cobra.Command, c *api.Client, args []string) error {
 	return watched(ctx.Err() != nil, err, last)
 }
 
-// watchAll tells of changes, and of each run's progress every few seconds.
+// watchAll reports changes, and each run's progress every few seconds.
 func watchAll(cmd *cobra.Command, c *api.Client) error {
 	const often = 5 * time.Second
 	ctx, stop := signal.NotifyContext(cmd.Context(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	out := cmd.OutOrStdout()
 	said, shown := map[string]string{}, map[string]time.Time{}
-	tell := func(key, text string) {
+	show := func(key, text string) {
 		if said[key] != text {
 			said[key] = text
 			fmt.Fprintln(out, text)
 		}
 	}
 	err := c.Watch(ctx, func(s *api.Status) error {
-		tell("leader", "coordinator "+s.Leader+" leads")
-		tell("workers", count(len(s.Workers), "worker"))
+		show("leader", "coordinator "+s.Leader+" leads")
+		show("workers", count(len(s.Workers), "worker"))
 		for i := range s.Runs {
 			r := &s.Runs[i]
 			text := fmt.Sprintf("%s is %s", r.Run, r.Phase)
 			if r.Reason != "" {
 				text += ": " + r.Reason
 			}
-			tell("run "+r.Run, text)
-			if looks(r) && r.Look.ImagesPerSecond > 0 && time.Since(shown[r.Run]) > often {
+			show("run "+r.Run, text)
+			if extracting(r) && r.Look.ImagesPerSecond > 0 && time.Since(shown[r.Run]) > often {
 				shown[r.Run] = time.Now()
 				fmt.Fprintf(out, "%s  %s\n", r.Run, r.Look)
 			}
@@ -103,7 +103,7 @@ func watchAll(cmd *cobra.Command, c *api.Client) error {
 	return watched(ctx.Err() != nil, err, nil)
 }
 
-// watched is how a watch ends: an interruption by the user is no error.
+// watched is how a watch ends: an interruption by the user is not an error.
 func watched(interrupted bool, err error, last *api.Run) error {
 	switch {
 	case interrupted:

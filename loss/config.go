@@ -94,7 +94,7 @@ type PriorConfig struct {
 	Bound        float64   // minimize: |z| is kept within it, in nats, above 0
 }
 
-// Start is a term Weight * KL * fall * KL(t || s) beside the mutual information, which keeps the classes apart while
+// Start is a term Weight * KL * fall * KL(t || s) alongside the mutual information, which keeps the classes apart while
 // the mutual information is small. fall goes linearly from 1 to 0 over the first Share of all steps.
 type Start struct {
 	KL    float64 // weight at the first step, relative to the term's own; 0: no such term

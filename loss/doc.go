@@ -49,10 +49,10 @@
 //   - Natural update of the prior: at the student's marginal, the loss with the conditional posterior is minus the mutual
 //     information. Descent on m and d, as on any parameter, has no floor: the prior runs away from the student, down to
 //     Bound. A prior that lags or stands still lets the student merge classes.
-//   - KL beside it: mutual information does not say which code is which, and is too small at first to keep codes apart.
+//   - KL alongside it: mutual information does not say which code is which, and is too small at first to keep codes apart.
 //   - Pooled features in groups: ten logits sharpen until little is left to learn, and a batch of N images measures joints
 //     of about N / 10 codes.
-//   - Mixture posterior for them: it has a gradient where the student is sure and wrong.
+//   - Mixture posterior for them: it has a gradient where the student is confidently wrong.
 //   - Product joint: in the symmetric one of two different networks, a student that ignores its image has mutual information.
 //
 // With the natural update, Prior.Mean is a linear reward: the gradient is that of -I + sum_j mean_j p_j, p the student's

@@ -2,7 +2,7 @@ package loss
 
 import "pupil/internal/random/elementary"
 
-// Health says how a student is doing, from the global batch: what a user watches beside the loss. It is about the
+// Health says how a student is doing, from the global batch: what a user watches besides the loss. It is about the
 // softmaxes of the prior mutual information, or else of the first kl, or else of the features of the first l2 or cosine,
 // or else of the first cross_entropy. Over several feature groups, numbers of classes are sums and the rest are means.
 // Entropies are in nats.

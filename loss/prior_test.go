@@ -109,7 +109,7 @@ func TestNewPrior(t *testing.T) {
 	}
 }
 
-// TestMeanIsALinearReward: to the student, prior.mean is a term sum_j mean_j p_j beside minus the mutual information,
+// TestMeanIsALinearReward: to the student, prior.mean is a term sum_j mean_j p_j added to minus the mutual information,
 // with p its marginal; so an offset must be small against the mutual information, or outweighs it.
 func TestMeanIsALinearReward(t *testing.T) {
 	const samples, classes = 50, 4

@@ -157,7 +157,7 @@ func cpuTime(b *testing.B) time.Duration {
 	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }
 
-// BenchmarkStream reads the images of an epoch of one lane, every hash checked, from a cold start; beside it plain GETs of the
+// BenchmarkStream reads the images of an epoch of one lane, every hash checked, from a cold start; for comparison, plain GETs of the
 // same bytes by minio-go.
 func BenchmarkStream(b *testing.B) {
 	for name, start := range map[string]func(testing.TB) *teststore.Server{"minio": teststore.MinIO, "versitygw": teststore.Versity} {
@@ -257,7 +257,7 @@ func stream(b *testing.B, start func(testing.TB) *teststore.Server) {
 	}
 }
 
-// BenchmarkCheckpoint saves and restores 96 MB in four parts; beside it the same bytes are written and read plainly.
+// BenchmarkCheckpoint saves and restores 96 MB in four parts; for comparison, the same bytes are written and read plainly.
 func BenchmarkCheckpoint(b *testing.B) {
 	_, _, store := plain(b, teststore.MinIO)
 	folder, err := dir.New(b.TempDir())

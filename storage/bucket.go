@@ -13,7 +13,7 @@ var ErrNotFound = errors.New("object not found")
 // ErrUnavailable says that a store does not answer now: the same may succeed a little later. Test for it with errors.Is.
 var ErrUnavailable = errors.New("the store does not answer")
 
-// Object is what a listing tells of an object.
+// Object is what a listing reports about an object.
 type Object struct {
 	Key      string
 	Size     int64 // bytes
@@ -36,7 +36,7 @@ type Bucket interface {
 	// List returns the objects whose keys begin with prefix, sorted by key. The prefix is text, not a folder: "a" finds
 	// "a/b" and "ab". It sees every Put and Delete that returned before.
 	List(ctx context.Context, prefix string) ([]Object, error)
-	// Delete removes an object. To delete a missing key is no error.
+	// Delete removes an object. To delete a missing key is not an error.
 	Delete(ctx context.Context, key string) error
 	// URL names the bucket for people, without credentials.
 	URL() string

@@ -6,8 +6,8 @@ import (
 )
 
 // Copy copies the objects whose keys begin with prefix from one bucket into another, under the same keys. One that is there already in the same size
-// stays as it is, so that an interrupted copy goes on. tell is given the bytes that are there, of how many.
-func Copy(ctx context.Context, from, to Bucket, prefix string, tell func(done, total int64)) error {
+// stays as it is, so that an interrupted copy continues. progress is given the bytes that are there, of how many.
+func Copy(ctx context.Context, from, to Bucket, prefix string, progress func(done, total int64)) error {
 	objects, err := from.List(ctx, prefix)
 	if err != nil {
 		return err
@@ -31,7 +31,7 @@ func Copy(ctx context.Context, from, to Bucket, prefix string, tell func(done, t
 			}
 		}
 		done += o.Size
-		tell(done, total)
+		progress(done, total)
 	}
 	return nil
 }

@@ -9,10 +9,10 @@ import (
 // ErrExists says that an object was not created, because there is another under its key. Test for it with errors.Is.
 var ErrExists = errors.New("object already exists")
 
-// Creator is what a Bucket can do beside: all that this tree has do.
+// Creator is what a Bucket can do in addition: all that this tree has do.
 type Creator interface {
 	// Create stores an object like Put, unless there is one under the key: of several writers one wins, and the others get
-	// ErrExists. An object with the same bytes is no error, so that a call whose answer was lost can be made again.
+	// ErrExists. An object with the same bytes is not an error, so that a call whose answer was lost can be made again.
 	Create(ctx context.Context, key string, data []byte) error
 }
 

@@ -9,7 +9,7 @@ import (
 	"pupil/internal/system"
 )
 
-// Mapper is what the reader of a Get can be beside: a file of this machine.
+// Mapper is what the reader of a Get can be as well: a file of this machine.
 type Mapper interface {
 	// Map is system.Map of the whole file.
 	Map() (data []byte, release func() error, err error)

@@ -61,7 +61,7 @@ func CheckRange(offset, length int64) error {
 	return nil
 }
 
-// Beyond is the error of a Get whose offset lies behind an object's end: ErrSize. Implementations of Bucket call it.
+// Beyond is the error of a Get whose offset is past an object's end: ErrSize. Implementations of Bucket call it.
 func Beyond(offset, size int64) error {
 	return fmt.Errorf("%w: offset %d is beyond its %d bytes", ErrSize, offset, size)
 }

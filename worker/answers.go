@@ -22,10 +22,10 @@ type examined struct {
 }
 
 // answer fills in what the page opens with. A network without a classifier for the test images' classes gets a head for the purpose.
-func (j *judgement) answer(ctx context.Context, x examined, test *images.Set, r *report.Report) error {
+func (j *evalRequest) answer(ctx context.Context, x examined, test *images.Set, r *report.Report) error {
 	a := r.Answers
 	note := func(format string, args ...any) { a.Findings = append(a.Findings, fmt.Sprintf(format, args...)) }
-	if x.classifier == nil || !x.classifier.Knows(met(x.judged, r.Classes)) {
+	if x.classifier == nil || !x.classifier.Knows(presentClasses(x.judged, r.Classes)) {
 		head, _, err := student.FitHead(x.model, x.learn, r.Classes, student.DefaultProbeConfig(), j.threads)
 		if err == nil {
 			x.classifier, err = x.model.Classifier(head)
@@ -53,8 +53,8 @@ func (j *judgement) answer(ctx context.Context, x examined, test *images.Set, r 
 	return j.illustrate(ctx, x.model, a.Mistakes(), test)
 }
 
-// met are the classes that some images have.
-func met(f student.Features, classes []string) (names []string) {
+// presentClasses are the classes that some images have.
+func presentClasses(f student.Features, classes []string) (names []string) {
 	for _, label := range slices.Compact(slices.Sorted(slices.Values(f.Labels))) {
 		names = append(names, classes[label])
 	}
@@ -62,7 +62,7 @@ func met(f student.Features, classes []string) (names []string) {
 }
 
 // illustrate gives mistakes their thumbnails.
-func (j *judgement) illustrate(ctx context.Context, m *student.Model, mistakes []*report.Answer, test *images.Set) error {
+func (j *evalRequest) illustrate(ctx context.Context, m *student.Model, mistakes []*report.Answer, test *images.Set) error {
 	const side = 240
 	for item, err := range test.All(ctx) {
 		if err != nil {

@@ -183,7 +183,7 @@ func (c *classification) classifier(cmd *cobra.Command, m *student.Model) (*stud
 // noDetector says why a classifier has no novelty, and what to do.
 const noDetector = "this classifier has no novelty score; add one with worker eval RUN --write, or fit a head on 20 or more images with worker fit-head"
 
-// refusal tells whether an image shows none of the classes: by what the flags name, else by its novelty, else by the first guess.
+// refusal reports whether an image shows none of the classes: by what the flags name, else by its novelty, else by the first guess.
 func (c *classification) refusal(cmd *cobra.Command, m *student.Model, classifier *student.Classifier) (func(student.Guess, *float64) bool, error) {
 	given := cmd.Flags().Changed
 	if given("max-novelty") && classifier.Detector == nil {
@@ -193,15 +193,15 @@ func (c *classification) refusal(cmd *cobra.Command, m *student.Model, classifie
 	var threshold *student.Threshold
 	var err error
 	if !byNovelty || given("threshold") {
-		threshold, err = c.believe(cmd, m, classifier)
+		threshold, err = c.confidenceThreshold(cmd, m, classifier)
 	}
 	return func(first student.Guess, novelty *float64) bool {
 		return byNovelty && *novelty > c.novelty || threshold.None(first)
 	}, err
 }
 
-// believe is the threshold of a classifier's first guesses: that of the user, of the head, or of the student's own classifier.
-func (c *classification) believe(cmd *cobra.Command, m *student.Model, classifier *student.Classifier) (*student.Threshold, error) {
+// confidenceThreshold is the threshold of a classifier's first guesses: that of the user, of the head, or of the student's own classifier.
+func (c *classification) confidenceThreshold(cmd *cobra.Command, m *student.Model, classifier *student.Classifier) (*student.Threshold, error) {
 	switch {
 	case cmd.Flags().Changed("threshold"):
 		return &student.Threshold{Probability: c.threshold}, nil
@@ -213,7 +213,7 @@ func (c *classification) believe(cmd *cobra.Command, m *student.Model, classifie
 	return classifier.Head().Threshold, nil
 }
 
-// openClassifier is the head in a file, or beside the student, or the student's own.
+// openClassifier is the head in a file, or next to the student, or the student's own.
 func openClassifier(cmd *cobra.Command, m *student.Model, head string) (*student.Classifier, error) {
 	b, key := m.Folder, student.HeadFile
 	switch head {
@@ -228,7 +228,7 @@ func openClassifier(cmd *cobra.Command, m *student.Model, head string) (*student
 	}
 	notes := len(m.Notes)
 	h, err := student.LoadHead(cmd.Context(), b, key, m)
-	tellNotes(cmd, m.Notes[notes:])
+	printNotes(cmd, m.Notes[notes:])
 	if errors.Is(err, storage.ErrNotFound) && head == "" {
 		h, err = nil, nil
 	}

@@ -12,7 +12,7 @@ import (
 	"pupil/worker/student"
 )
 
-// copied is a folder with the example's teacher, to write beside it.
+// copied is a folder with the example's teacher, to write next to it.
 func copied(t testing.TB) string {
 	t.Helper()
 	to := t.TempDir()

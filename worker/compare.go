@@ -28,7 +28,7 @@ type contender struct {
 }
 
 // compareRun measures a run's student and teacher on the images of its job.
-func (j *judgement) compareRun(cmd *cobra.Command, opened *setup.Job, trained storage.Bucket) error {
+func (j *evalRequest) compareRun(cmd *cobra.Command, opened *setup.Job, trained storage.Bucket) error {
 	test, err := opened.OpenTest(cmd.Context())
 	if err != nil {
 		return err
@@ -82,11 +82,11 @@ func (j *judgement) compareRun(cmd *cobra.Command, opened *setup.Job, trained st
 			return err
 		}
 	}
-	return j.judge(cmd, r, all, train, judged)
+	return j.measureAll(cmd, r, all, train, judged)
 }
 
 // verdictOf is what eval says of a run without --html, for the top of the page.
-func (j *judgement) verdictOf(cmd *cobra.Command, opened *setup.Job, trained storage.Bucket) (*report.Answers, error) {
+func (j *evalRequest) verdictOf(cmd *cobra.Command, opened *setup.Job, trained storage.Bucket) (*report.Answers, error) {
 	r, err := student.EvaluateRun(cmd.Context(), opened, trained, student.EvaluateConfig{Threads: j.threads, Cache: j.cache})
 	if err != nil || r.Verdict == nil || r.Classifier.Accuracy == nil {
 		return &report.Answers{}, err
@@ -95,7 +95,7 @@ func (j *judgement) verdictOf(cmd *cobra.Command, opened *setup.Job, trained sto
 }
 
 // compare measures a student, and a teacher if there is one, on images of the user's.
-func (j *judgement) compare(cmd *cobra.Command, from string) error {
+func (j *evalRequest) compare(cmd *cobra.Command, from string) error {
 	if len(j.train) == 0 || len(j.test) == 0 || slices.Contains(j.test, "-") {
 		return config.Usagef("--train and --test are both required, and neither can be standard input")
 	}
@@ -126,11 +126,11 @@ func (j *judgement) compare(cmd *cobra.Command, from string) error {
 	if j.html != "" {
 		r.Answers = &report.Answers{}
 	}
-	return j.judge(cmd, r, all, train, test)
+	return j.measureAll(cmd, r, all, train, test)
 }
 
-// judge measures networks on the same images and tells of it.
-func (j *judgement) judge(cmd *cobra.Command, r report.Report, all []contender, train, test *images.Set) error {
+// measureAll measures networks on the same images and reports it.
+func (j *evalRequest) measureAll(cmd *cobra.Command, r report.Report, all []contender, train, test *images.Set) error {
 	r.Classes = train.Classes
 	if len(r.Classes) < 2 {
 		return config.Usagef("the training images have %s; a comparison needs two or more", plural.Count(len(r.Classes), "class"))
@@ -167,7 +167,7 @@ func (j *judgement) judge(cmd *cobra.Command, r report.Report, all []contender, 
 }
 
 // examine computes a network's features, and counts the images in the report.
-func (j *judgement) examine(cmd *cobra.Command, c contender, train, test *images.Set, r *report.Report) (x examined, err error) {
+func (j *evalRequest) examine(cmd *cobra.Command, c contender, train, test *images.Set, r *report.Report) (x examined, err error) {
 	if x.model = c.model; r.Answers != nil && c.role != "teacher" {
 		if x.classifier, err = c.model.Present(cmd.Context()); err != nil { // first, since a head can change the preparation
 			return x, err
@@ -199,7 +199,7 @@ func (j *judgement) examine(cmd *cobra.Command, c contender, train, test *images
 	return x, err
 }
 
-func (j *judgement) measure(cmd *cobra.Command, c contender, train, test *images.Set, r *report.Report) (*report.Network, error) {
+func (j *evalRequest) measure(cmd *cobra.Command, c contender, train, test *images.Set, r *report.Report) (*report.Network, error) {
 	x, err := j.examine(cmd, c, train, test, r)
 	if err != nil {
 		return nil, err

@@ -85,12 +85,12 @@ func (f *clusterFlags) broker(ctx context.Context, files *certificate.Source, lo
 	client := &http.Client{Transport: transport, Timeout: 5 * time.Second}
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
-	for told := false; ; told = true {
+	for printed := false; ; printed = true {
 		b, err := askAll(ctx, client, f.addresses, token, url.Values{"worker": {worker}, "session": {session}})
 		if err == nil || errors.Is(err, errRefused) {
 			return b, err
 		}
-		if !told {
+		if !printed {
 			logger.Warn("no coordinator has responded yet; retrying", "for", patience, "err", err)
 		}
 		select {

@@ -11,7 +11,7 @@ import (
 	"pupil/internal/workercmd"
 )
 
-// describeCommand is how coordinator studio sorts and searches by words. It is no promise to users, who have classify --classes.
+// describeCommand is how coordinator studio sorts and searches by words. It is not a promise to users, who have classify --classes.
 func describeCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:    "describe MODEL",

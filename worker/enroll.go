@@ -98,7 +98,7 @@ func (e *enrolment) run(cmd *cobra.Command, from string, args []string) error {
 		return err
 	}
 	defer set.Close() // temporary files only
-	past, err := m.Experience(cmd.Context(), published(m))
+	past, err := m.Exposure(cmd.Context(), published(m))
 	if err != nil {
 		return err
 	}
@@ -153,7 +153,7 @@ func (e *enrolment) identities(cmd *cobra.Command, args []string) (*images.Set, 
 	if e.name != "" {
 		return openImages(cmd, args)
 	}
-	found, told, err := openLabelled(cmd, args, &e.labels, false) // anna/ may have beach_1.jpg and party_1.jpg
+	found, printed, err := openLabelled(cmd, args, &e.labels, false) // anna/ may have beach_1.jpg and party_1.jpg
 	if err != nil {
 		return nil, err
 	}
@@ -163,8 +163,8 @@ func (e *enrolment) identities(cmd *cobra.Command, args []string) (*images.Set, 
 	} else if names := found.Portraits(cmd.Context()); names != nil && e.labels.From == "" {
 		err = config.Usagef("all images would be one identity, %q, but they have %d different names, such as %q and %q; "+
 			"use --labels names to make each name an identity, or --name if they really are one", set.Classes[0], len(names), names[0], names[1])
-	} else if !told {
-		err = tellClasses(cmd, set)
+	} else if !printed {
+		err = printClasses(cmd, set)
 	}
 	if err != nil {
 		return nil, errors.Join(err, found.Close())
@@ -179,7 +179,7 @@ func holder() string {
 
 // patiently does again what somebody else's lock forbids, for longer than a million entries take to be written, and says what it waits for.
 func patiently(cmd *cobra.Command, do func() error) error {
-	const attempts, told, pause = 1200, 40, 250 * time.Millisecond
+	const attempts, printed, pause = 1200, 40, 250 * time.Millisecond
 	again := time.NewTicker(pause)
 	defer again.Stop()
 	for n := 1; ; n++ {
@@ -187,7 +187,7 @@ func patiently(cmd *cobra.Command, do func() error) error {
 		if n == attempts || !errors.Is(err, gallery.ErrLocked) {
 			return err
 		}
-		if n == told {
+		if n == printed {
 			fmt.Fprintf(cmd.ErrOrStderr(), "waiting: %v\n", err)
 		}
 		select {
@@ -222,13 +222,13 @@ func (s *enrolled) add(g *gallery.Gallery, features student.Features, classes []
 }
 
 // review notes in a gallery whether the student saw any of its images, before those with some sums are added.
-func (s *enrolled) review(g *gallery.Gallery, past *student.Experience, sums []string) {
+func (s *enrolled) review(g *gallery.Gallery, past *student.Exposure, sums []string) {
 	s.trained = s.trained || slices.ContainsFunc(sums, func(sum string) bool { return past.Saw("", sum) })
 	g.Unseen = past.Known() && !s.trained && (g.Unseen || g.Len() == 0 || past.Outside)
 }
 
 // calibrate chooses the threshold.
-func (s *enrolled) calibrate(g *gallery.Gallery, past *student.Experience, others gallery.Others, falseAccept float64) error {
+func (s *enrolled) calibrate(g *gallery.Gallery, past *student.Exposure, others gallery.Others, falseAccept float64) error {
 	people := g.People()
 	if slices.ContainsFunc(people, func(name string) bool { return past.Saw(name, "") }) {
 		s.trained, g.Unseen = true, false

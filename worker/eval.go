@@ -19,8 +19,8 @@ import (
 	"pupil/worker/student"
 )
 
-// judgement is what the command was asked.
-type judgement struct {
+// evalRequest is what the command was asked.
+type evalRequest struct {
 	use
 	full, corruptions bool
 	write, progress   bool
@@ -31,7 +31,7 @@ type judgement struct {
 }
 
 func evalCommand() *cobra.Command {
-	var j judgement
+	var j evalRequest
 	cmd := &cobra.Command{
 		Use:   "eval RUN|STUDENT",
 		Short: "Evaluate a student and compare it with its teacher",
@@ -66,7 +66,7 @@ func evalCommand() *cobra.Command {
 	return cmd
 }
 
-func (j *judgement) run(cmd *cobra.Command, from string) error {
+func (j *evalRequest) run(cmd *cobra.Command, from string) error {
 	if err := j.use.check(); err != nil {
 		return err
 	}

@@ -80,7 +80,7 @@ func TestExportNumbersClasses(t *testing.T) {
 	}
 }
 
-// Files of several students lie in one folder, each with its own names; what else is there stays.
+// Files of several students are in one folder, each with its own names; what else is there stays.
 func TestExportSparesOtherNames(t *testing.T) {
 	folder := t.TempDir()
 	other := filepath.Join(folder, "student.txt")

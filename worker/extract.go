@@ -128,7 +128,7 @@ func (e *extraction) run(cmd *cobra.Command, from string, args []string) error {
 	return nil
 }
 
-// skippedText tells of images that were left out, if there are some.
+// skippedText reports images that were left out, if there are some.
 func skippedText(n int) string {
 	if n == 0 {
 		return ""

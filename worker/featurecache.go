@@ -25,12 +25,12 @@ func (c *caching) openCache() (err error) {
 }
 
 // count adds cache hits and tells the user of them, and once of a cache that cannot be written.
-func (c *caching) count(hits int, tell func(string)) {
+func (c *caching) count(hits int, report func(string)) {
 	if c.cached += hits; hits > 0 {
-		tell(plural.Count(hits, "image") + " from the feature cache")
+		report(plural.Count(hits, "image") + " from the feature cache")
 	}
 	if warning := c.cache.Warning(); warning != "" && !c.warned {
 		c.warned = true
-		tell("note: " + warning)
+		report("note: " + warning)
 	}
 }

@@ -78,13 +78,13 @@ func (f *fitting) run(cmd *cobra.Command, from string, args []string) error {
 	if err != nil {
 		return err
 	}
-	set, told, err := openLabelled(cmd, args, &f.labels, len(args) == 1)
+	set, printed, err := openLabelled(cmd, args, &f.labels, len(args) == 1)
 	if err != nil {
 		return err
 	}
 	defer set.Close() // temporary files only
-	if !told && len(set.Classes) > 0 {
-		if err := tellClasses(cmd, set); err != nil {
+	if !printed && len(set.Classes) > 0 {
+		if err := printClasses(cmd, set); err != nil {
 			return err
 		}
 	}
@@ -132,7 +132,7 @@ type headPlace struct {
 	save func(context.Context, *student.Head) error
 }
 
-// place is beside the model, or the file or folder of --out. It is checked before any image is computed.
+// place is next to the model, or the file or folder of --out. It is checked before any image is computed.
 func (f *fitting) place(cmd *cobra.Command, m *student.Model) (headPlace, error) {
 	b, key, name := m.Folder, student.HeadFile, m.Folder.URL()+"/"+student.HeadFile
 	switch {
@@ -150,7 +150,7 @@ func (f *fitting) place(cmd *cobra.Command, m *student.Model) (headPlace, error)
 	return headPlace{name, func(ctx context.Context, h *student.Head) error { return h.Save(ctx, b, key) }}, nil
 }
 
-// toFolder tells whether --out names a folder. For the models that the releases open, any other name must stay that of a head's file.
+// toFolder reports whether --out names a folder. For the models that the releases open, any other name must stay that of a head's file.
 func (f *fitting) toFolder(m *student.Model) bool {
 	return isFolder(f.out) || os.IsPathSeparator(f.out[len(f.out)-1]) || published(m) && !strings.HasSuffix(f.out, ".safetensors")
 }
@@ -174,7 +174,7 @@ func (f *fitting) folder(cmd *cobra.Command, m *student.Model) (headPlace, error
 	return headPlace{strings.TrimRight(f.out, `/\`) + "/" + student.HeadFile, plan.Write}, nil
 }
 
-// published tells a model of the hub or a transformer, which no run has trained.
+// published recognises a model of the hub or a transformer, which no run has trained.
 func published(m *student.Model) bool {
 	return hubref.Explicit(m.Folder.URL()) || m.Config.Transformer.Depth > 0
 }

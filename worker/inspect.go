@@ -92,7 +92,7 @@ func inspectCommand() *cobra.Command {
 	return cmd
 }
 
-// reports tells a job, an architecture and a folder apart.
+// reports distinguishes between a job, an architecture and a folder.
 func (i *inspection) reports(cmd *cobra.Command, what string) ([]*inspect.Report, error) {
 	suffix := filepath.Ext(what)
 	isJob, isName := suffix == ".yaml" || suffix == ".yml", slices.Contains(nn.Architectures(), what)

@@ -133,7 +133,7 @@ func (j *joining) run(cmd *cobra.Command) error {
 	return agent.Run(j.life(ctx, cmd), *c, t)
 }
 
-// garbage is how much of the memory in use a worker may have beside it that is not, in percent. Weights and activations hold no pointers,
+// garbage is how much of the memory in use a worker may have besides it that is not, in percent. Weights and activations hold no pointers,
 // so that looking for it costs next to nothing.
 const garbage = 20
 

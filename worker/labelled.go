@@ -14,7 +14,7 @@ import (
 const layoutsHelp = "Folders and archives can have any layout that `coordinator init` reads, such as a label file.\n"
 
 // openLabelled finds images to learn from, and says what it understood. told reports whether that includes all classes with their counts.
-func openLabelled(cmd *cobra.Command, args []string, l *config.Labels, guessNames bool) (set *images.Set, told bool, err error) {
+func openLabelled(cmd *cobra.Command, args []string, l *config.Labels, guessNames bool) (set *images.Set, printed bool, err error) {
 	columns, err := l.Columns()
 	if err != nil {
 		return nil, false, err
@@ -22,18 +22,18 @@ func openLabelled(cmd *cobra.Command, args []string, l *config.Labels, guessName
 	set, err = images.OpenLabelled(cmd.Context(), args, cmd.InOrStdin(), images.Options{
 		SourceOptions: dataset.SourceOptions{Labels: l.From, Columns: columns}, GuessNames: guessNames,
 		Say: func(line string) {
-			told = true
+			printed = true
 			fmt.Fprintln(cmd.ErrOrStderr(), plain.Short(plain.Text(line)))
 		},
 	})
 	if err != nil {
 		return nil, false, config.Usage(err)
 	}
-	return set, told && len(args) == 1 && len(set.Classes) > 0, nil
+	return set, printed && len(args) == 1 && len(set.Classes) > 0, nil
 }
 
-// tellClasses prints the classes of a set with their counts.
-func tellClasses(cmd *cobra.Command, set *images.Set) error {
+// printClasses prints the classes of a set with their counts.
+func printClasses(cmd *cobra.Command, set *images.Set) error {
 	if set.Count < 0 {
 		return nil
 	}

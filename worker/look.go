@@ -29,8 +29,8 @@ import (
 	"pupil/worker/student/table"
 )
 
-// looking is what the command was asked.
-type looking struct {
+// lookRequest is what the command was asked.
+type lookRequest struct {
 	caching
 	sheet, features string
 	minutes         float64
@@ -42,7 +42,7 @@ type looking struct {
 }
 
 func lookCommand() *cobra.Command {
-	var l looking
+	var l lookRequest
 	cmd := &cobra.Command{
 		Use:   "look JOB.yaml",
 		Short: "Preview how a job's teacher labels the unlabelled images",
@@ -66,7 +66,7 @@ func lookCommand() *cobra.Command {
 	return cmd
 }
 
-func (l *looking) open(ctx context.Context, file string) (*setup.Job, error) {
+func (l *lookRequest) open(ctx context.Context, file string) (*setup.Job, error) {
 	switch {
 	case l.sheet != "" && (filepath.Ext(l.sheet) != ".png" || !isFolder(filepath.Dir(l.sheet))):
 		return nil, config.Usagef("--sheet is %q; give a name that ends in .png, in a folder that exists", l.sheet)
@@ -90,7 +90,7 @@ func (l *looking) open(ctx context.Context, file string) (*setup.Job, error) {
 	return setup.Open(ctx, spec)
 }
 
-func (l *looking) run(cmd *cobra.Command, file string) error {
+func (l *lookRequest) run(cmd *cobra.Command, file string) error {
 	began := time.Now()
 	j, err := l.open(cmd.Context(), file)
 	if err != nil {
@@ -141,14 +141,14 @@ func (l *looking) run(cmd *cobra.Command, file string) error {
 	if l.json {
 		return json.NewEncoder(cmd.OutOrStdout()).Encode(l.look)
 	}
-	tellNotes(cmd, sight.Notes)
+	printNotes(cmd, sight.Notes)
 	l.count(sight.Cached, printLine(cmd))
 	l.print(cmd.OutOrStdout())
 	return nil
 }
 
 // heldOut are the images that the teacher looks at for --features alone.
-func (l *looking) heldOut(ctx context.Context, j *setup.Job) (*images.Set, error) {
+func (l *lookRequest) heldOut(ctx context.Context, j *setup.Job) (*images.Set, error) {
 	const most = 1000 // as many as it sees at the end of a run
 	if l.features == "" || j.Spec.Dataset.Test == "" {
 		return &images.Set{}, nil
@@ -160,7 +160,7 @@ func (l *looking) heldOut(ctx context.Context, j *setup.Job) (*images.Set, error
 	return images.FromDataset(test, most), nil
 }
 
-func (l *looking) writeFeatures(ctx context.Context, j *setup.Job, sight *student.Sight, held *images.Set, c student.LookConfig) error {
+func (l *lookRequest) writeFeatures(ctx context.Context, j *setup.Job, sight *student.Extraction, held *images.Set, c student.LookConfig) error {
 	return disk.Write(l.features, 0o644, func(w io.Writer) error {
 		t, err := table.New(w, table.JSONL, j.Teacher.Features())
 		if err != nil {
@@ -177,27 +177,27 @@ func (l *looking) writeFeatures(ctx context.Context, j *setup.Job, sight *studen
 	})
 }
 
-func (l *looking) try(ctx context.Context, j *setup.Job, c student.LookConfig) (*student.Sight, error) {
+func (l *lookRequest) try(ctx context.Context, j *setup.Job, c student.LookConfig) (*student.Extraction, error) {
 	t, err := student.Try(ctx, j, c)
 	l.look.Accuracy, l.look.Tried = t.Accuracy, t.Tried
-	return t.Sight, err
+	return t.Extraction, err
 }
 
-func (l *looking) sort(ctx context.Context, j *setup.Job, c student.LookConfig) (*student.Sight, error) {
+func (l *lookRequest) sort(ctx context.Context, j *setup.Job, c student.LookConfig) (*student.Extraction, error) {
 	a, err := student.AnswersOf(ctx, j, c)
 	if err != nil {
 		return nil, err
 	}
-	for class, images := range a.Caught {
-		l.look.Classes = append(l.look.Classes, wire.Caught{Class: a.Head.Classes[class], Images: len(images)})
+	for class, images := range a.Assigned {
+		l.look.Classes = append(l.look.Classes, wire.ClassCount{Class: a.Head.Classes[class], Images: len(images)})
 	}
 	if l.look.Strays = len(a.Strays); l.sheet != "" {
-		l.look.Drawn, err = drawCaught(ctx, l.sheet, j.Data, a)
+		l.look.Drawn, err = drawSheet(ctx, l.sheet, j.Data, a)
 	}
-	return a.Sight, err
+	return a.Extraction, err
 }
 
-func (l *looking) print(w io.Writer) {
+func (l *lookRequest) print(w io.Writer) {
 	fmt.Fprintf(w, "the teacher processed %d of %s; ", l.look.Seen, plural.Count(l.look.Images, "image"))
 	switch {
 	case l.trial && l.look.Tried == 0:
@@ -218,13 +218,13 @@ func (l *looking) print(w io.Writer) {
 	}
 }
 
-// drawCaught draws a row for each class that has caught images, as far as a sheet has room, and a last one for those of no class. It returns the number
+// drawSheet draws a row for each class that has caught images, as far as a sheet has room, and a last one for those of no class. It returns the number
 // of classes. With none it writes no file.
-func drawCaught(ctx context.Context, file string, d *dataset.Dataset, a *student.Answers) (classes int, err error) {
+func drawSheet(ctx context.Context, file string, d *dataset.Dataset, a *student.Answers) (classes int, err error) {
 	var cells []sheet.Cell
 	blank := &augment.Image{Width: 1, Height: 1, Channels: 3, Pix: []uint8{255, 255, 255}}
-	for class, images := range append(slices.Clone(a.Caught), a.Strays) {
-		stray := class == len(a.Caught)
+	for class, images := range append(slices.Clone(a.Assigned), a.Strays) {
+		stray := class == len(a.Assigned)
 		if len(images) == 0 || !stray && classes == sheet.MaxRows-min(1, len(a.Strays)) {
 			continue
 		}
@@ -239,7 +239,7 @@ func drawCaught(ctx context.Context, file string, d *dataset.Dataset, a *student
 				return 0, err
 			}
 			if row[i].Name = "none of these"; !stray {
-				row[i].Name = fmt.Sprintf("%.0f%% %s", math.Floor(100*float64(a.Probabilities[image*len(a.Caught)+class])), a.Head.Classes[class])
+				row[i].Name = fmt.Sprintf("%.0f%% %s", math.Floor(100*float64(a.Probabilities[image*len(a.Assigned)+class])), a.Head.Classes[class])
 			}
 		}
 		if cells = append(cells, row...); !stray {

@@ -123,10 +123,10 @@ func TestLookerResults(t *testing.T) {
 	}
 	table, err := storage.ReadAll(t.Context(), run, wire.ClassesName, 1<<20)
 	rows := strings.Split(strings.TrimSpace(string(table)), "\n")
-	if err != nil || len(rows) != 1+j.Data.Count() || len(a.Caught[0]) == 0 {
+	if err != nil || len(rows) != 1+j.Data.Count() || len(a.Assigned[0]) == 0 {
 		t.Fatalf("%s%v", table, err)
 	}
-	for class, images := range a.Caught {
+	for class, images := range a.Assigned {
 		for _, image := range images {
 			s, _, err := j.Data.Sample(t.Context(), image)
 			if want := s.Name + "," + a.Head.Classes[class] + ","; err != nil || !strings.HasPrefix(rows[1+image], want) {

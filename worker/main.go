@@ -1,5 +1,5 @@
-// Worker carries lanes of a job: it runs the teacher, trains the student, and exchanges gradients with the other
-// workers. This file and its neighbours are the command line only: they parse, wire and call.
+// Worker runs a job's lanes: it evaluates the teacher, trains the student, and exchanges gradients with the other workers. This package is only the
+// command line: it parses flags and calls the other packages.
 package main
 
 import (

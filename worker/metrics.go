@@ -40,7 +40,7 @@ func (f *metricsFlags) start(m *metrics.Worker, logger *slog.Logger) (closeAll f
 		}
 		m.Registry.MustRegister(metrics.Certificates(map[string]string{"metrics-tls-cert": f.certificate}))
 		e.TLS = &tls.Config{MinVersion: tls.VersionTLS12, GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) {
-			pair, err := tls.LoadX509KeyPair(f.certificate, f.key) // anew, since certificates are renewed
+			pair, err := tls.LoadX509KeyPair(f.certificate, f.key) // again, since certificates are renewed
 			return &pair, err
 		}}
 	}

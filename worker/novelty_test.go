@@ -102,7 +102,7 @@ func TestNoneOfThese(t *testing.T) {
 	}
 }
 
-// The detector of a student's own classifier is a file beside it, which counts for that student only.
+// The detector of a student's own classifier is a file next to it, which counts for that student only.
 func TestOwnDetector(t *testing.T) {
 	model := copied(t)
 	m, err := student.Open(t.Context(), model)

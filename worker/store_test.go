@@ -21,7 +21,7 @@ import (
 
 func TestStudentOnVersity(t *testing.T) { onStore(t, teststore.Versity(t)) }
 
-// onStore uses a student that lies on a store, with images, a head, a gallery and exports there as well. The results are
+// onStore uses a student that is on a store, with images, a head, a gallery and exports there as well. The results are
 // those of folders.
 func onStore(t *testing.T, server *teststore.Server) {
 	teststore.SetEnvironment(t)

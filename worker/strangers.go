@@ -17,9 +17,9 @@ import (
 const mostStrangers = 10000
 
 // others are the images that help to choose the threshold: those of --strangers, else those that the student's run has held out. There may be none.
-func (e *enrolment) others(cmd *cobra.Command, m *student.Model, past *student.Experience) (gallery.Others, error) {
+func (e *enrolment) others(cmd *cobra.Command, m *student.Model, past *student.Exposure) (gallery.Others, error) {
 	if len(e.strangers) > 0 {
-		return e.given(cmd, m, past)
+		return e.strangerImages(cmd, m, past)
 	}
 	if past.Training == nil || past.Training.Test == nil {
 		return gallery.Others{}, nil
@@ -28,15 +28,15 @@ func (e *enrolment) others(cmd *cobra.Command, m *student.Model, past *student.E
 	test := past.Training.Test
 	held, err := m.Collect(cmd.Context(), images.FromDataset(test, enough), student.StreamConfig{Batch: e.batch, Threads: e.threads, SkipBroken: true})
 	o := gallery.Others{Features: held, Names: test.Manifest().Classes}
-	// Held-out images are of other identities only if both sides have names to tell by.
+	// Held-out images are of other identities only if both sides have names to decide by.
 	if unseen := past.Unseen(held.Labelled(), o.Names); len(past.Training.Classes) > 0 && len(unseen.Labels) >= gallery.Needed(e.falseAccept) {
 		o.Features, o.Unseen = unseen, true
 	}
 	return o, err
 }
 
-// given are the images of --strangers, without those of identities that the student saw.
-func (e *enrolment) given(cmd *cobra.Command, m *student.Model, past *student.Experience) (gallery.Others, error) {
+// strangerImages are the images of --strangers, without those of identities that the student saw.
+func (e *enrolment) strangerImages(cmd *cobra.Command, m *student.Model, past *student.Exposure) (gallery.Others, error) {
 	set, err := openImages(cmd, e.strangers)
 	if err != nil {
 		return gallery.Others{}, err

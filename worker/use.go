@@ -165,7 +165,7 @@ func openLikeHead(cmd *cobra.Command, address string) (*student.Model, error) {
 func followHead(cmd *cobra.Command, m *student.Model) error {
 	notes := len(m.Notes)
 	err := m.FollowHead(cmd.Context())
-	tellNotes(cmd, m.Notes[notes:])
+	printNotes(cmd, m.Notes[notes:])
 	return err
 }
 
@@ -177,11 +177,11 @@ func openModel(cmd *cobra.Command, address string) (*student.Model, error) {
 	if err != nil {
 		return nil, err
 	}
-	tellNotes(cmd, m.Notes)
+	printNotes(cmd, m.Notes)
 	return m, nil
 }
 
-func tellNotes(cmd *cobra.Command, notes []string) {
+func printNotes(cmd *cobra.Command, notes []string) {
 	for _, note := range notes {
 		fmt.Fprintln(cmd.ErrOrStderr(), "note: "+note)
 	}
@@ -244,7 +244,7 @@ func loadGallery(cmd *cobra.Command, b storage.Bucket, key string, m *student.Mo
 	if err := m.Match(cmd.Context(), g.Student); err != nil {
 		return nil, config.Usagef("%s/%s: %w; enroll again", b.URL(), key, err)
 	}
-	tellNotes(cmd, m.Notes[notes:])
+	printNotes(cmd, m.Notes[notes:])
 	if g.Student != m.Digest {
 		_, err = gallery.Load(cmd.Context(), b, key, m.Digest) // which says whose it is
 		return nil, unusable(err)
@@ -315,7 +315,7 @@ func (m *meter) set(done int) {
 	}
 }
 
-// notice writes a line beside the bar.
+// notice writes a line alongside the bar.
 func (m *meter) notice(text string) {
 	text = strings.TrimSuffix(text, "\n") + "\n"
 	if m.bars != nil {

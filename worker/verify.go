@@ -48,7 +48,7 @@ func verifyCommand() *cobra.Command {
 	return cmd
 }
 
-// verify tells a run and a student's folder apart. What it has found is not nil where files disagree, either.
+// verify distinguishes a run from a student's folder. What it has found is not nil where files disagree, either.
 func verify(cmd *cobra.Command, from string) (*student.Verified, error) {
 	folder, err := openFolder(cmd, from)
 	if err != nil {

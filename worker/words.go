@@ -45,7 +45,7 @@ func (w *wording) classifier(cmd *cobra.Command, m *student.Model, threads int) 
 	w.Threads, w.Progress = threads, meter.set
 	c, notes, err := m.Describe(cmd.Context(), w.Words)
 	meter.close()
-	if tellNotes(cmd, notes); errors.Is(err, student.ErrWords) {
+	if printNotes(cmd, notes); errors.Is(err, student.ErrWords) {
 		return nil, config.Usagef("--classes: %w", err)
 	}
 	return c, err

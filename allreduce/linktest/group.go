@@ -69,7 +69,7 @@ func (g *Group) Each(f func(rank int, r *allreduce.Ring) error) []error {
 func Step(ctx context.Context, r *allreduce.Ring, rank, size int, step uint64, lengths []int) error {
 	errs := make(chan error, len(lengths))
 	for i := range lengths {
-		b := (i*(2*(rank%2)+1) + rank) % len(lengths) // a permutation when len(lengths) is no multiple of 3
+		b := (i*(2*(rank%2)+1) + rank) % len(lengths) // a permutation when len(lengths) is not a multiple of 3
 		go func() {
 			if b%2 == 0 {
 				errs <- reduce32(ctx, r, rank, size, step, uint32(b), lengths[b])

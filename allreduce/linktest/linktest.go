@@ -1,5 +1,4 @@
-// Package linktest holds implementations of allreduce.Link to one contract: that of the interface, and that rings over
-// them keep their promises.
+// Package linktest is the conformance suite for implementations of allreduce.Link. It tests the interface's contract, and rings that run over the link.
 package linktest
 
 import (

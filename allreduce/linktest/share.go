@@ -22,7 +22,7 @@ func state(n int) []byte {
 	return b
 }
 
-// testShare: a state gets from any ranks to all others, of sizes around every boundary, and sums go on after it.
+// testShare: a state gets from any ranks to all others, of sizes around every boundary, and sums continue after it.
 func testShare(t *testing.T, open Open) {
 	for size := 1; size <= 4; size++ {
 		c := config(patience)

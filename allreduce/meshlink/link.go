@@ -123,7 +123,7 @@ func (l *Link) Send(to int, message []byte) error {
 	return p.send(message)
 }
 
-// deliver is Send to what is no other rank.
+// deliver is Send to what is not another rank.
 func (l *Link) deliver(to int, message []byte) error {
 	if to != l.rank {
 		return fmt.Errorf("there is no rank %d among %d", to, len(l.peers))
@@ -131,7 +131,7 @@ func (l *Link) deliver(to int, message []byte) error {
 	return l.in.send(message)
 }
 
-// Interrupt ends the Send that is under way: its message is lost, and the connection is opened anew.
+// Interrupt ends the Send that is under way: its message is lost, and the connection is opened again.
 func (l *Link) Interrupt() {
 	if p := l.sending.Load(); p != nil {
 		p.cut()
@@ -152,7 +152,7 @@ func (l *Link) Limits() allreduce.Limits { return l.server.limits }
 func (l *Link) Close() error {
 	l.once.Do(func() {
 		close(l.closed)
-		l.server.dismiss(l.name)
+		l.server.revoke(l.name)
 		l.end()
 		var group sync.WaitGroup
 		for _, p := range l.peers {

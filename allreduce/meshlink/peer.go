@@ -14,9 +14,9 @@ import (
 )
 
 const (
-	dialTime     = 2 * time.Second        // of one try, with its handshakes
-	retryTime    = 50 * time.Millisecond  // between two
-	farewellTime = 100 * time.Millisecond // for the other side to take what was sent
+	dialTime  = 2 * time.Second        // of one try, with its handshakes
+	retryTime = 50 * time.Millisecond  // between two
+	flushTime = 100 * time.Millisecond // for the other side to take what was sent
 )
 
 // peer is the connection to another rank's server.
@@ -111,7 +111,7 @@ func (p *peer) enter(ctx context.Context, raw net.Conn) (*client, error) {
 	return c, raw.SetDeadline(time.Time{})
 }
 
-// cut ends the connection at once, and whatever reads or writes it. It is opened anew, unless the link closes.
+// cut ends the connection at once, and whatever reads or writes it. It is opened again, unless the link closes.
 func (p *peer) cut() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -160,18 +160,18 @@ func over(ctx context.Context) bool {
 	return ctx.Err() != nil || ok && !time.Now().Before(at)
 }
 
-// notice tells of a server that was there and is no more. A connection that was never open may fail for other reasons, such as a
+// notice reports a server that has disappeared. A connection that was never open may fail for other reasons, such as a
 // wrong address.
 func (p *peer) notice(err error) {
-	if p.ended != nil && p.gone != nil && p.life.Err() == nil && p.nobody(err) {
+	if p.ended != nil && p.gone != nil && p.life.Err() == nil && p.unreachable(err) {
 		p.gone(p.rank)
 		p.gone = nil
 	}
 }
 
-// nobody says whether a connection failed because nothing listens at its end: the machine refuses it, or what stands before it, such
+// unreachable says whether a connection failed because nothing listens at its end: the machine refuses it, or what stands before it, such
 // as a proxy, closes it without a word, twice: a network that breaks off may do so once. A server that lives greets, or says why not.
-func (p *peer) nobody(err error) bool {
+func (p *peer) unreachable(err error) bool {
 	if errors.Is(err, syscall.ECONNREFUSED) {
 		return true
 	}
@@ -191,7 +191,7 @@ func (p *peer) lost(err error) {
 	p.open, p.why = nil, err
 }
 
-// keep answers the other server, and opens a connection that breaks anew, until the link's life ends.
+// keep answers the other server, and opens a connection that breaks again, until the link's life ends.
 func (p *peer) keep() {
 	defer close(p.ended)
 	for {
@@ -210,7 +210,7 @@ func (p *peer) current() *client {
 	return p.open
 }
 
-// explain says what lies behind an error of a connection, where its own text does not.
+// explain says what caused an error of a connection, where its own text does not.
 func explain(err error) error {
 	var remote *net.OpError // what crypto/tls makes of the other side's alerts
 	switch {
@@ -241,7 +241,7 @@ func (p *peer) send(message []byte) error {
 // close lets the other side take what was sent, if that takes no longer than a moment, and ends the connection. The link's
 // life has ended.
 func (p *peer) close() {
-	late := time.AfterFunc(farewellTime, p.cut)
+	late := time.AfterFunc(flushTime, p.cut)
 	defer late.Stop()
 	if half, ok := closer(p.current()); p.ended == nil || !ok || half.CloseWrite() != nil {
 		p.cut()

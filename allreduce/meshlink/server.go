@@ -242,8 +242,8 @@ func (s *Server) admit(name string, a *admission) error {
 	return nil
 }
 
-// dismiss lets nobody of a ring in any more.
-func (s *Server) dismiss(name string) {
+// revoke lets nobody of a ring in any more.
+func (s *Server) revoke(name string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	delete(s.rings, name)

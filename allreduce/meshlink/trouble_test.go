@@ -312,7 +312,7 @@ func behind(t *testing.T, size int, timeout time.Duration) ([]allreduce.Link, *t
 	return links, p
 }
 
-// Connections that break in the middle are opened anew: all sums are right.
+// Connections that break in the middle are opened again: all sums are right.
 func TestBrokenConnections(t *testing.T) {
 	const size = 3
 	links, p := behind(t, size, time.Minute)

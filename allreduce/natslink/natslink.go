@@ -180,7 +180,7 @@ func (l *Link) Receive(ctx context.Context) ([]byte, error) {
 				l.slow = nil
 				continue
 			}
-			dropped, _ := l.sub.Dropped() // fails for a closed subscription only, which the next turn tells
+			dropped, _ := l.sub.Dropped() // fails for a closed subscription only, which the next turn reports
 			return nil, fmt.Errorf("%w on %s: more than %d bytes waited, %d messages were dropped so far: "+
 				"raise the link's pending bytes or lower the ring's window", nats.ErrSlowConsumer, l.sub.Subject,
 				l.limits.Pending, dropped)

@@ -84,7 +84,7 @@ func TestSlowConsumer(t *testing.T) {
 	}
 }
 
-// A lost connection is told by Send and Receive; a closed one ends the link.
+// A lost connection is reported by Send and Receive; a closed one ends the link.
 func TestDisconnect(t *testing.T) {
 	s := broker(t, nil)
 	nc := connect(t, s)

@@ -1,4 +1,4 @@
-// Scaling prints how long the network lets a sum take with up to 1,000 workers: the table of docs/benchmarks.md.
+// Scaling prints the time that the network needs for an all-reduce with up to 1,000 workers, for docs/benchmarks.md.
 package main
 
 import (

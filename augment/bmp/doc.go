@@ -1,3 +1,2 @@
-// Package bmp reads BMP files of all the kinds that Windows has: it unpacks those that golang.org/x/image/bmp does not know, with
-// run-length encoding or 16 bits a pixel, and leaves the rest to that.
+// Package bmp reads all Windows variants of BMP. It decodes run-length encoded and 16-bit files itself, and leaves the rest to golang.org/x/image/bmp.
 package bmp

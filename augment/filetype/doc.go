@@ -1,3 +1,3 @@
-// Package filetype tells pictures from the other files of a folder: by the endings of their names, and by their first bytes where
-// the name does not tell. It knows what systems leave beside pictures, and of kinds that are not read what one does with them.
+// Package filetype distinguishes images from other files, by extension, or by their first bytes if the name is inconclusive. It recognises the files
+// that operating systems leave next to images, and has advice for each unsupported format.
 package filetype

@@ -64,7 +64,7 @@ var advice = map[string]string{
 // Advice says of files with an ending what is to be done, since they are not read; "" where nothing is known.
 func Advice(ending string) string { return advice[kinds[strings.ToLower(ending)]] }
 
-// Foreign says of a file that is no picture that is read what it is and what is to be done; "" where its first bytes do not tell.
+// Foreign says of a file that is not a supported image what it is and what is to be done; "" where its first bytes are inconclusive.
 func Foreign(head []byte) string {
 	has := func(prefix string) bool { return bytes.HasPrefix(head, []byte(prefix)) }
 	text := strings.ToLower(string(bytes.TrimSpace(head[:min(len(head), HeadSize)])))
@@ -106,7 +106,7 @@ func Phone(head []byte) bool {
 	return len(head) >= 12 && string(head[4:8]) == "ftyp" && brand(head) != video
 }
 
-// brand tells the files of ISO/IEC 14496-12 apart: by the brands in their first box, of which the first is the major one.
+// brand distinguishes the files of ISO/IEC 14496-12: by the brands in their first box, of which the first is the major one.
 func brand(head []byte) string {
 	end := min(uint64(binary.BigEndian.Uint32(head)), uint64(len(head)))
 	var brands []string

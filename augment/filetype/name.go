@@ -33,13 +33,13 @@ func Ending(name string) string {
 	return strings.ToLower(ending)
 }
 
-// leftovers are files and folders that systems and their programs make beside pictures: thumbnails, indexes, bins. In lower case.
+// leftovers are files and folders that systems and their programs make next to pictures: thumbnails, indexes, bins. In lower case.
 var leftovers = []string{
 	"@eadir", "@recycle", "#recycle", "#snapshot", "$recycle.bin", "recycler", "system volume information", "lost+found", "__macosx",
 	"thumbs.db", "ehthumbs.db", "ehthumbs_vista.db", "desktop.ini", "picasa.ini", "icon\r",
 }
 
-// Leftover says whether a file or folder is no one's own: hidden, or made by a system for itself. name has one element.
+// Leftover says whether a file or folder is not the user's own: hidden, or made by a system for itself. name has one element.
 func Leftover(name string) bool {
 	return strings.HasPrefix(name, ".") || slices.Contains(leftovers, strings.ToLower(name))
 }
@@ -47,7 +47,7 @@ func Leftover(name string) bool {
 // Within says whether a path has an element that is a Leftover.
 func Within(name string) bool { return slices.ContainsFunc(strings.Split(name, "/"), Leftover) }
 
-// Opaque says whether the first bytes of a file must tell whether it is a picture, since its name does not.
+// Opaque says whether the first bytes of a file must reveal whether it is a picture, since its name does not.
 func Opaque(name string) bool {
 	ending := Ending(name)
 	return !slices.Contains(Endings, ending) && !slices.Contains(others, ending) && advice[kinds[ending]] == ""

@@ -41,7 +41,7 @@ func (d *decoder) block(c *component, coefficients *[64]int32) (last int, ok boo
 			d.bits.fill()
 			queue, n = d.bits.queue, d.bits.n
 		}
-		if e := ac.whole[queue>>(64-lookBits)]; e != 0 {
+		if e := ac.whole[queue>>(64-lookupBits)]; e != 0 {
 			queue, n = queue<<(e&63), n-int(e&63)
 			k += int(uint8(e >> 8))
 			if k > 63 {
@@ -83,7 +83,7 @@ func (d *decoder) block(c *component, coefficients *[64]int32) (last int, ok boo
 
 // next is the symbol that stands first in queue and the length of its code; 0: there is none.
 func (t *huffmanTable) next(queue uint64) (symbol uint8, length int) {
-	if e := t.look[queue>>(64-lookBits)]; e != 0 {
+	if e := t.lookup[queue>>(64-lookupBits)]; e != 0 {
 		return uint8(e >> 8), int(e & 0xff)
 	}
 	return t.slow(queue)

@@ -2,8 +2,8 @@ package jpeg
 
 import "encoding/binary"
 
-// lookBits is the length of the codes that are found by one look into a table.
-const lookBits = 10
+// lookupBits is the length of the codes that are found by one look into a table.
+const lookupBits = 10
 
 // endOfBlock is the run of an end of block: far more than the coefficients of a block.
 const endOfBlock = 128
@@ -11,11 +11,11 @@ const endOfBlock = 128
 // huffmanTable decodes the symbols of one table (F.2.2.3).
 type huffmanTable struct {
 	built bool
-	// look is, for the next lookBits bits, the symbol << 8 | the length of its code; 0: it is longer or there is none.
-	look [1 << lookBits]uint16
-	// whole is, for the next lookBits bits, a coefficient that they hold entirely: its value << 16 | the run of zeros
+	// lookup is, for the next lookupBits bits, the symbol << 8 | the length of its code; 0: it is longer or there is none.
+	lookup [1 << lookupBits]uint16
+	// whole is, for the next lookupBits bits, a coefficient that they hold entirely: its value << 16 | the run of zeros
 	// before it << 8 | the length of code and value; 0: they do not. Only of tables for AC coefficients.
-	whole [1 << lookBits]int32
+	whole [1 << lookupBits]int32
 	// limit[n] is one more than the last code of n bits, shifted to 16 bits; 0 where there is none.
 	limit   [17]int32
 	offset  [17]int32 // symbols[offset[n] + code] belongs to a code of n bits
@@ -34,10 +34,10 @@ func (t *huffmanTable) build(counts, symbols []byte, ac bool) bool {
 			return false
 		}
 		for i := range count {
-			if n <= lookBits {
-				first := (code + i) << (lookBits - n)
-				for j := range int32(1) << (lookBits - n) {
-					t.look[first+j] = uint16(t.symbols[k+i])<<8 | uint16(n)
+			if n <= lookupBits {
+				first := (code + i) << (lookupBits - n)
+				for j := range int32(1) << (lookupBits - n) {
+					t.lookup[first+j] = uint16(t.symbols[k+i])<<8 | uint16(n)
 				}
 			}
 		}
@@ -54,12 +54,12 @@ func (t *huffmanTable) build(counts, symbols []byte, ac bool) bool {
 }
 
 func (t *huffmanTable) buildWhole() {
-	for bits, e := range t.look {
+	for bits, e := range t.lookup {
 		length, run, size := int(e&0xff), int32(e>>12), int(e>>8&15)
 		switch {
-		case length == 0 || length+size > lookBits:
+		case length == 0 || length+size > lookupBits:
 		case size > 0:
-			v := extend(int32(bits>>(lookBits-length-size))&(1<<size-1), size)
+			v := extend(int32(bits>>(lookupBits-length-size))&(1<<size-1), size)
 			t.whole[bits] = v<<16 | run<<8 | int32(length+size)
 		case run == 0:
 			t.whole[bits] = endOfBlock<<8 | int32(length)

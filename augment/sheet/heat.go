@@ -27,7 +27,7 @@ func WriteHeat(w io.Writer, img *augment.Image, heat []float64, columns int, box
 			across := ((float64(x)+0.5)/float64(width) - box[0]) / (box[2] - box[0])
 			colour, opacity := [3]float64{}, 0.7
 			if min(across, down) >= 0 && max(across, down) <= 1 {
-				colour, opacity = glow(between(heat, columns, across, down))
+				colour, opacity = heatColour(between(heat, columns, across, down))
 			}
 			pixel := out.Pix[out.PixOffset(x, y):][:3]
 			grey := 0.3*float64(pixel[0]) + 0.59*float64(pixel[1]) + 0.11*float64(pixel[2])
@@ -39,8 +39,8 @@ func WriteHeat(w io.Writer, img *augment.Image, heat []float64, columns int, box
 	return jpeg.Encode(w, out, &jpeg.Options{Quality: 85})
 }
 
-// glow goes from nothing through red to yellow.
-func glow(heat float64) (colour [3]float64, opacity float64) {
+// heatColour goes from nothing through red to yellow.
+func heatColour(heat float64) (colour [3]float64, opacity float64) {
 	return [3]float64{255, 230 * max(0, 2.5*heat-1.5), 0}, 0.55 * min(1, 2*heat*heat)
 }
 

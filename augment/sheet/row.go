@@ -2,7 +2,7 @@ package sheet
 
 import "pupil/augment"
 
-// Row is one image and what is drawn beside it.
+// Row is one image and what is drawn next to it.
 type Row struct {
 	Name     string // of the sample
 	Original *augment.Image

@@ -26,7 +26,7 @@ const (
 // Measures in pixels.
 const (
 	largestCell  = 224 // larger views are made smaller
-	smallestCell = 112 // smaller ones are enlarged by a whole number, so that their pixels can be seen
+	smallestCell = 112 // smaller ones are enlarged by an integer factor, so that their pixels can be seen
 	margin       = 8
 	gap          = 4  // between views of one kind
 	groupGap     = 16 // between original, teacher and student

@@ -29,7 +29,7 @@ func DecodeConfig(r io.Reader) (image.Config, error) {
 	return c, rare(err)
 }
 
-// Size returns the size of an image from its header alone, wherever that lies; 0 x 0 when it cannot be told so.
+// Size returns the size of an image from its header alone, wherever that lies; 0 x 0 when it cannot be determined so.
 func Size(r io.ReaderAt) (width, height int) {
 	c, err := xtiff.DecodeConfig(io.NewSectionReader(r, 0, math.MaxInt64))
 	if err != nil {

@@ -1,5 +1,5 @@
-// Package tiff reads TIFF files of the kinds that golang.org/x/image/tiff refuses or misreads: colours in planes of their own, CMYK, JPEG
-// in TIFF, and channels beside the colours. It leaves the rest to that. [DecodeRaster] keeps the stored values, floats included.
+// Package tiff reads the TIFF variants that golang.org/x/image/tiff rejects or misreads: planar colours, CMYK, JPEG in TIFF, and extra channels. It
+// leaves the rest to that package. [DecodeRaster] keeps the stored values, including floats.
 //
 // The format is TIFF 6.0 with its Technical Notes 2 and 3; numbers of tags are its own.
 package tiff

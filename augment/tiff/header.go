@@ -45,7 +45,7 @@ type decoder struct {
 	photometric, predictor  uint32
 	fillOrder               uint32 // 2: the lowest bit of a byte comes first
 	twoWays                 bool   // lines of Group 3 may continue the one above
-	extra                   uint32 // of the first sample beside the colours: 1 alpha that is multiplied, 2 alpha
+	extra                   uint32 // of the first sample besides the colours: 1 alpha that is multiplied, 2 alpha
 	offsets, counts         []uint32
 	tables                  []byte // of JPEG
 	format                  uint32 // of the samples: unsigned, signed or floating
@@ -101,7 +101,7 @@ func (d *decoder) field(entry []byte, size uint64) ([]byte, bool) {
 	return d.data[at : at+n], true
 }
 
-// numbers returns the bytes of an entry of whole numbers, and how many each has: 0 for any other entry.
+// numbers returns the bytes of an entry of integers, and how many each has: 0 for any other entry.
 func (d *decoder) numbers(entry []byte) (raw []byte, size int) {
 	if entry == nil {
 		return nil, 0

@@ -168,7 +168,7 @@ func (c *Client) Broker(ctx context.Context, worker, session string) (*Broker, e
 }
 
 // Watch calls show with the cluster's status, now and after each change, until show returns an error, which it returns,
-// or ctx ends. It goes on when the leader changes.
+// or ctx ends. It continues when the leader changes.
 func (c *Client) Watch(ctx context.Context, show func(*Status) error) error {
 	return lines(ctx, c, func() string { return "/v1/watch" }, show)
 }
@@ -303,8 +303,8 @@ const answerTime = 3 * time.Second
 // errSilent says that a coordinator was not asked, for it does not answer.
 var errSilent = errors.New("it does not answer")
 
-// lives makes sure that a coordinator answers at all, so that the next one can be asked instead.
-func (c *Client) lives(ctx context.Context, address string) error {
+// ping makes sure that a coordinator answers at all, so that the next one can be asked instead.
+func (c *Client) ping(ctx context.Context, address string) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, answerTime, fmt.Errorf("no data for %s", answerTime))
 	defer cancel()
 	r, err := http.NewRequestWithContext(ctx, http.MethodGet, address+"/healthz", nil)
@@ -321,7 +321,7 @@ func (c *Client) lives(ctx context.Context, address string) error {
 
 func (c *Client) try(ctx context.Context, method, address, path, id string, data []byte) (*http.Response, error) {
 	address = strings.TrimSuffix(address, "/")
-	if err := c.lives(ctx, address); err != nil {
+	if err := c.ping(ctx, address); err != nil {
 		return nil, err
 	}
 	r, err := http.NewRequestWithContext(ctx, method, address+path, bytes.NewReader(data))

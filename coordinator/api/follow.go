@@ -18,7 +18,7 @@ func (s *Status) Find(run string) *Run {
 	return nil
 }
 
-// Report is the run's newest step, as its workers tell of it.
+// Report is the run's newest step, as its workers report it.
 func (r *Run) Report() wire.Report {
 	return wire.Report{
 		Step: r.Step, Total: r.Total, Loss: r.Loss, MutualInformation: r.MutualInformation, Seconds: r.StepSeconds,

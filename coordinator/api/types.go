@@ -36,7 +36,7 @@ type Run struct {
 
 	Committed   int    `json:"committed"`      // the most steps that were ever committed
 	Step        int    `json:"step"`           // committed steps of the newest generation
-	Total       int    `json:"total"`          // steps of the whole job; 0 while no worker has told
+	Total       int    `json:"total"`          // steps of the whole job; 0 while no worker has reported
 	Checkpoints []int  `json:"checkpoints"`    // steps, ascending
 	Weights     string `json:"weights_sha256"` // of the final weights; "" until the end
 
@@ -73,9 +73,9 @@ type Worker struct {
 	Build    string `json:"build"`    // version of its build
 	Numerics int    `json:"numerics"` // workers of a run have the same
 
-	Run      string `json:"run"`   // that it carries; "": none
+	Run      string `json:"run"`   // that it works on; "": none
 	Rank     int    `json:"rank"`  // in the run's plan; -1: none
-	Lanes    []int  `json:"lanes"` // that it carries
+	Lanes    []int  `json:"lanes"` // that it works on
 	Activity string `json:"activity"`
 	Step     int    `json:"step"` // that it knows to be committed
 
@@ -90,7 +90,7 @@ type Worker struct {
 	Exposed float64 `json:"exposed_seconds"`  // the part of it when its lanes had ended: the rest was hidden
 	Hidden  float64 `json:"hidden"`           // share of it that was hidden; 0 if nothing was under way
 
-	Idle string `json:"idle,omitempty"` // why it carries nothing
+	Idle string `json:"idle,omitempty"` // why it is idle
 
 	Joined time.Time `json:"joined"`
 	Heard  time.Time `json:"heard"` // its newest heartbeat
@@ -121,7 +121,7 @@ type Submission struct {
 	MinWorkers int       `json:"min_workers"` // with fewer the run waits; 0: 1
 	Workers    int       `json:"workers"`     // that it waits for at its beginning, for a while; 0: MinWorkers
 	MaxWorkers int       `json:"max_workers"` // that it takes, the others are for later runs; 0: as many as it has lanes
-	Resume     bool      `json:"resume"`      // go on with what is in the storage, or with a run that has ended
+	Resume     bool      `json:"resume"`      // resume what is in the storage, or with a run that has ended
 
 	DryRun bool `json:"dry_run,omitempty"` // only check it; the answer has the run's name and storage
 }

@@ -1,11 +1,11 @@
-// Package audit proves which sample was used in which step of a run. The samples of a step are a function of job and data
-// (dataset.Order), so the run's ledger of committed steps says it all:
+// Package audit verifies which sample was used in which step of a run. The samples of a step are a function of the job and the data (dataset.Order), so
+// the run's ledger of committed steps is all that it needs:
 //
 //	report, err := audit.Run(ctx, spec, ledger)
 //	err = report.Compare(spec, records)    // with what workers have really fed, where they kept a record
 //
-// Every sample must be used exactly once in each whole epoch, but for those that a short last batch leaves out, and at
-// most once in an epoch under way; and the committed steps must be without a gap.
+// Every sample must be used exactly once in each whole epoch, except those dropped with an incomplete last batch, and at most once in an unfinished
+// epoch. The committed steps must have no gaps.
 package audit
 
 import (
@@ -95,7 +95,7 @@ func Run(ctx context.Context, spec *job.Spec, l Ledger) (*Report, error) {
 	if err := r.count(ctx, o); err != nil {
 		return nil, err
 	}
-	r.judge()
+	r.conclude()
 	return r, nil
 }
 
@@ -193,7 +193,7 @@ func (r *Report) list(to *[]Use, u Use) {
 	*to = append(*to, u)
 }
 
-func (r *Report) judge() {
+func (r *Report) conclude() {
 	r.Gapless = len(r.Gaps) == 0
 	r.ExactlyOnce = r.Gapless && len(r.Missing) == 0 && len(r.Repeated) == 0 && (r.Fed == nil || r.Fed.Agrees)
 }

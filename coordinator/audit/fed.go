@@ -101,7 +101,7 @@ func (r *Report) Compare(ctx context.Context, spec *job.Spec, folder string) err
 	}
 	c.fed.Agrees = c.fed.Missing == 0 && len(c.fed.Differ) == 0
 	r.Fed = c.fed
-	r.judge()
+	r.conclude()
 	return nil
 }
 

@@ -1,6 +1,6 @@
-// Package authority issues the credentials with which the workers of one generation speak to each other: a certificate for
-// each rank, from an authority that exists for this generation alone, and a password. All are made of a secret of the
-// generation, so that coordinators which share it issue what fits together, whichever leads. Nothing of it is written down.
+// Package authority issues the credentials that the workers of one generation use with each other: a password, and a certificate for each rank from a CA
+// that exists only for that generation. All are derived from the generation's secret, so any coordinator that knows the secret issues compatible
+// credentials. Nothing is stored.
 package authority
 
 import (
@@ -17,7 +17,7 @@ import (
 )
 
 // validity is how long a certificate holds from its issue, and margin how far the workers' clocks may be behind. They are
-// looked at when a connection is opened: a generation that has run for longer could not mend a broken one.
+// looked at when a connection is opened: a generation that has run for longer could not repair a broken one.
 const (
 	validity = 366 * 24 * time.Hour
 	margin   = 24 * time.Hour
@@ -40,7 +40,7 @@ func NewSecret() []byte {
 }
 
 // New makes the authority of a generation. Its key, names and password are functions of secret and generation: what one process
-// has issued is good beside what another one has. The secret must be of this generation alone.
+// has issued is good alongside what another one has. The secret must be of this generation alone.
 func New(secret []byte, generation uint64, now time.Time) (*Authority, error) {
 	if len(secret) < sha256.Size {
 		return nil, fmt.Errorf("authority: a secret of %d bytes; it must have %d", len(secret), sha256.Size)

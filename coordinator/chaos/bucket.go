@@ -17,13 +17,13 @@ import (
 type bucket interface {
 	url(name string) string    // where a run of a name lies, as the site's processes see it
 	behind(name string) string // the same place, out of reach of faults
-	strike(context.Context, Kind) error
-	mend(Kind) error // ends what strike has begun
+	inject(context.Context, Kind) error
+	restore(Kind) error // undoes inject
 	close() error
 }
 
 // corrupt changes a byte in the middle of the largest part of a run's newest whole checkpoint, and names the part. An older one must
-// be whole, too: a run that has lost its only checkpoint and its workers has nothing to go on from.
+// be whole, too: a run that has lost its only checkpoint and its workers has nothing to continue from.
 func corrupt(ctx context.Context, run string) (string, error) {
 	b, err := location.Open(ctx, run)
 	if err != nil {

@@ -1,7 +1,7 @@
-// Package chaos runs a job in processes of its own, a broker, coordinators and workers, while it kills, stops and cuts
-// them off by a schedule, and beside it the same job in quiet. It says whether the weights are the same, whether each
-// sample was used exactly once, and how long each fault held the training up.
+// Package chaos runs a job on a cluster of local processes (broker, coordinators and workers) while it kills, stops and disconnects them on a schedule.
+// It also runs the same job without faults, and reports whether the weights are the same, whether each sample was used exactly once, and how long each
+// fault delayed training.
 //
-// The schedule is reproducible: of a file, or drawn from a seed. When a fault strikes is a matter of time, so the step that
-// it strikes in is not; the result must not depend on it.
+// The schedule is reproducible: it comes from a file or a seed. Faults are scheduled by time, so the step that a fault hits varies between runs; the
+// result must not depend on it.
 package chaos

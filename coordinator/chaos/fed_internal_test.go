@@ -38,7 +38,7 @@ func TestNewestFed(t *testing.T) {
 	}
 }
 
-// TestSeen: what workers record counts once, whoever tells it first.
+// TestSeen: what workers record counts once, whoever reports it first.
 func TestSeen(t *testing.T) {
 	line := &timeline{moved: make(chan struct{})}
 	now := time.Now()

@@ -74,8 +74,8 @@ func (b *folder) url(name string) string { return "file://" + filepath.Join(b.pa
 // behind implements bucket.
 func (b *folder) behind(name string) string { return b.url(name) }
 
-// strike makes writes fail, until mend.
-func (b *folder) strike(ctx context.Context, k Kind) error {
+// inject makes writes fail, until restore.
+func (b *folder) inject(ctx context.Context, k Kind) error {
 	switch {
 	case k == Full && b.mounted:
 		return again(ctx, b.fill)
@@ -89,8 +89,8 @@ func (b *folder) strike(ctx context.Context, k Kind) error {
 
 var errNeedsRoot = errors.New("only root can fill a file system; omit the fault full, or run as root")
 
-// mend ends what strike has begun.
-func (b *folder) mend(k Kind) error {
+// restore undoes inject.
+func (b *folder) restore(k Kind) error {
 	switch {
 	case k == Full:
 		return b.remount("size=50%")
@@ -163,9 +163,9 @@ func execute(argv ...string) (string, error) {
 	return string(out), nil
 }
 
-// canStrikeFolder says whether this process may: root needs to mount file systems, since it writes where nobody may, and others
+// canFillFolder says whether this process may: root needs to mount file systems, since it writes where nobody may, and others
 // can take their own right away, but leave no file system full.
-func canStrikeFolder(k Kind) bool {
+func canFillFolder(k Kind) bool {
 	if os.Geteuid() != 0 {
 		return k == Fail
 	}

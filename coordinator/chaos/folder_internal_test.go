@@ -15,7 +15,7 @@ import (
 func TestFolder(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "runs")
 	b, err := openFolder(path, true)
-	if os.Geteuid() == 0 && !canStrikeFolder(Fail) { // a container without the right to mount
+	if os.Geteuid() == 0 && !canFillFolder(Fail) { // a container without the right to mount
 		if err == nil {
 			t.Error("a bucket that cannot be struck was opened for it")
 		}
@@ -36,12 +36,12 @@ func TestFolder(t *testing.T) {
 	}
 	for _, k := range []Kind{Fail, Full} {
 		if k == Full && os.Geteuid() != 0 {
-			if err := b.strike(t.Context(), k); err == nil {
+			if err := b.inject(t.Context(), k); err == nil {
 				t.Error("who is not root has filled the file system")
 			}
 			continue
 		}
-		if err := b.strike(t.Context(), k); err != nil {
+		if err := b.inject(t.Context(), k); err != nil {
 			t.Fatal(err)
 		}
 		if err := write("run/while"); err == nil {
@@ -50,7 +50,7 @@ func TestFolder(t *testing.T) {
 		if data, err := storage.ReadAll(t.Context(), files, "run/before", 1<<20); err != nil || len(data) != 10_000 {
 			t.Errorf("%s: what was there is read as %d bytes, %v", k, len(data), err)
 		}
-		if err := b.mend(k); err != nil {
+		if err := b.restore(k); err != nil {
 			t.Fatal(err)
 		}
 		if err := write("run/after"); err != nil {
@@ -59,11 +59,11 @@ func TestFolder(t *testing.T) {
 	}
 }
 
-// TestFaultsEndTogether: the folder can be written again when all its faults are mended at the same moment.
+// TestFaultsEndTogether: the folder can be written again when all its faults are fixed at the same moment.
 func TestFaultsEndTogether(t *testing.T) {
 	var kinds []Kind
 	for _, k := range []Kind{Full, Fail} {
-		if canStrikeFolder(k) {
+		if canFillFolder(k) {
 			kinds = append(kinds, k)
 		}
 	}
@@ -74,14 +74,14 @@ func TestFaultsEndTogether(t *testing.T) {
 	}
 	for round := range 20 {
 		for _, k := range kinds {
-			if err := b.strike(t.Context(), k); err != nil {
+			if err := b.inject(t.Context(), k); err != nil {
 				t.Fatal(err)
 			}
 		}
 		var mends sync.WaitGroup
 		for _, k := range kinds {
 			mends.Go(func() {
-				if err := b.mend(k); err != nil {
+				if err := b.restore(k); err != nil {
 					t.Error(err)
 				}
 			})

@@ -34,7 +34,7 @@ type Injected struct {
 // injector makes the faults of a schedule.
 type injector struct {
 	site    *site
-	say     func(string)
+	report  func(string)
 	random  *random.Stream
 	place   string // URL of the run's storage, out of reach of faults
 	keep    func() // told after each fault; nil: nobody wants to know
@@ -59,7 +59,7 @@ func (in *injector) run(ctx context.Context, schedule Schedule, t *timeline) {
 		i := in.try(ctx, f, until)
 		i.Step, _ = t.now()
 		i.Seconds = i.at.Sub(begin).Seconds()
-		in.say(fmt.Sprintf("%6.1fs  step %-5d %d of %d: %s %s%s", i.Seconds, i.Step, k+1, len(schedule.Faults), f, i.Whom, skipped(i.Skipped)))
+		in.report(fmt.Sprintf("%6.1fs  step %-5d %d of %d: %s %s%s", i.Seconds, i.Step, k+1, len(schedule.Faults), f, i.Whom, skipped(i.Skipped)))
 		in.mu.Lock()
 		in.made = append(in.made, i)
 		n := len(in.made) - 1
@@ -103,7 +103,7 @@ func skipped(why string) string {
 	return ": skipped, " + why
 }
 
-var errNobody = errors.New("no such process is running without a fault")
+var errNoTarget = errors.New("no such process is running without a fault")
 
 // inject makes one fault, and lets it be over later.
 func (in *injector) inject(ctx context.Context, f Fault) (whom string, err error) {
@@ -115,16 +115,16 @@ func (in *injector) inject(ctx context.Context, f Fault) (whom string, err error
 	case f.Do == Part:
 		return in.part(ctx, f)
 	case f.Whom == runsBucket:
-		return "", in.strikeBucket(ctx, f)
+		return "", in.injectBucket(ctx, f)
 	case strings.HasPrefix(f.Whom, "worker"):
-		return in.strikeWorkers(ctx, f)
+		return in.injectWorkers(ctx, f)
 	}
 	targets := in.others(ctx, f.Whom)
 	if len(targets) == 0 {
-		return "", errNobody
+		return "", errNoTarget
 	}
 	for _, p := range targets {
-		if err := in.strike(ctx, p, f); err != nil {
+		if err := in.injectProcess(ctx, p, f); err != nil {
 			return names(targets), err
 		}
 	}
@@ -145,7 +145,7 @@ func (in *injector) awaitLeader(ctx context.Context, n int, was string) {
 	}
 	client, err := in.site.ask(others)
 	if err != nil {
-		in.say("find the leader: " + err.Error())
+		in.report("find the leader: " + err.Error())
 		return
 	}
 	defer client.Close()
@@ -172,8 +172,8 @@ func names(all []*process) string {
 	return strings.Join(out, ", ")
 }
 
-// strike strikes a process that is no worker, and brings it back after f.For.
-func (in *injector) strike(ctx context.Context, p *process, f Fault) error {
+// injectProcess injects a fault into a process other than a worker, and brings it back after f.For.
+func (in *injector) injectProcess(ctx context.Context, p *process, f Fault) error {
 	if err := hit(p, f.Do); err != nil {
 		return err
 	}
@@ -185,7 +185,7 @@ func (in *injector) strike(ctx context.Context, p *process, f Fault) error {
 		case Stop:
 			p.signal(syscall.SIGCONT)
 		default:
-			in.mended(p.link.set(condition{}))
+			in.reportRestore(p.link.set(condition{}))
 		}
 	})
 	return nil
@@ -206,10 +206,10 @@ func hit(p *process, k Kind) error {
 	return nil
 }
 
-// mended tells of a fault that could not be ended.
-func (in *injector) mended(err error) {
+// reportRestore reports a fault that could not be ended.
+func (in *injector) reportRestore(err error) {
 	if err != nil {
-		in.say("cannot undo a fault: " + err.Error())
+		in.report("cannot undo a fault: " + err.Error())
 	}
 }
 
@@ -233,13 +233,13 @@ func (in *injector) part(ctx context.Context, f Fault) (string, error) {
 	}
 	in.pending.Go(func() {
 		_ = sleep.For(ctx, f.For)
-		in.mended(in.site.network.part(nil))
+		in.reportRestore(in.site.network.part(nil))
 		in.pending.Go(func() { in.revive(ctx) })
 	})
 	return names(side), nil
 }
 
-// revive starts workers anew that were expelled while they were parted from the others, which ends their processes.
+// revive starts workers again that were expelled while they were parted from the others, which ends their processes.
 func (in *injector) revive(ctx context.Context) {
 	_ = sleep.For(ctx, 2*in.site.timeout)
 	in.mu.Lock()
@@ -251,14 +251,14 @@ func (in *injector) revive(ctx context.Context) {
 	}
 }
 
-// strikeBucket lets writes to the runs' storage fail.
-func (in *injector) strikeBucket(ctx context.Context, f Fault) error {
-	if err := in.site.bucket.strike(ctx, f.Do); err != nil {
+// injectBucket lets writes to the runs' storage fail.
+func (in *injector) injectBucket(ctx context.Context, f Fault) error {
+	if err := in.site.bucket.inject(ctx, f.Do); err != nil {
 		return err
 	}
 	in.pending.Go(func() {
 		_ = sleep.For(ctx, f.For)
-		in.mended(in.site.bucket.mend(f.Do))
+		in.reportRestore(in.site.bucket.restore(f.Do))
 	})
 	return nil
 }
@@ -268,15 +268,15 @@ func (in *injector) restart(p *process) {
 		return
 	}
 	if err := p.start(); err != nil {
-		in.say(err.Error())
+		in.report(err.Error())
 	}
 }
 
-// strikeWorkers strikes one worker or all.
-func (in *injector) strikeWorkers(ctx context.Context, f Fault) (string, error) {
+// injectWorkers strikes one worker or all.
+func (in *injector) injectWorkers(ctx context.Context, f Fault) (string, error) {
 	chosen := in.choose(f.Whom)
 	if len(chosen) == 0 {
-		return "", errNobody
+		return "", errNoTarget
 	}
 	var struck []*process
 	for _, w := range chosen {
@@ -284,7 +284,7 @@ func (in *injector) strikeWorkers(ctx context.Context, f Fault) (string, error) 
 		if err := hit(w.process, f.Do); err != nil {
 			return names(struck), err
 		}
-		in.pending.Go(func() { in.mend(ctx, w, f) })
+		in.pending.Go(func() { in.restore(ctx, w, f) })
 	}
 	return names(struck), nil
 }
@@ -292,22 +292,22 @@ func (in *injector) strikeWorkers(ctx context.Context, f Fault) (string, error) 
 // grace is the time that a worker which is asked to leave has for it.
 const grace = time.Minute
 
-// mend ends a worker's fault.
-func (in *injector) mend(ctx context.Context, w *seat, f Fault) {
+// restore ends a worker's fault.
+func (in *injector) restore(ctx context.Context, w *slot, f Fault) {
 	_ = sleep.For(ctx, f.For)
 	switch f.Do {
 	case Kill:
 		in.restart(w.process)
 	case Leave:
 		if !w.leave(grace) {
-			in.say(fmt.Sprintf("%s did not leave within %s", w.name, grace))
+			in.report(fmt.Sprintf("%s did not leave within %s", w.name, grace))
 		}
 		in.restart(w.process)
 	case Stop:
 		w.signal(syscall.SIGCONT)
 		in.again(ctx, w)
 	case Cut, Slow, Lose:
-		in.mended(w.link.set(condition{}))
+		in.reportRestore(w.link.set(condition{}))
 		in.again(ctx, w)
 	}
 	in.mu.Lock()
@@ -315,8 +315,8 @@ func (in *injector) mend(ctx context.Context, w *seat, f Fault) {
 	w.busy = false
 }
 
-// again starts a worker anew that was expelled while it was silent, which ends its process.
-func (in *injector) again(ctx context.Context, w *seat) {
+// again starts a worker again that was expelled while it was silent, which ends its process.
+func (in *injector) again(ctx context.Context, w *slot) {
 	t := time.NewTimer(2 * in.site.timeout)
 	defer t.Stop()
 	select {
@@ -329,10 +329,10 @@ func (in *injector) again(ctx context.Context, w *seat) {
 
 // choose takes workers that live and are not struck already. One stays untouched by random faults, so that the state is
 // somewhere.
-func (in *injector) choose(whom string) []*seat {
+func (in *injector) choose(whom string) []*slot {
 	in.mu.Lock()
 	defer in.mu.Unlock()
-	var able []*seat
+	var able []*slot
 	for _, w := range in.site.workers {
 		if !w.busy && w.running() && (whom == anyWorker || whom == allWorkers || w.name == whom) {
 			able = append(able, w)
@@ -366,13 +366,13 @@ func (in *injector) join(ctx context.Context, f Fault) (string, error) {
 	in.pending.Go(func() {
 		_ = sleep.For(ctx, f.For)
 		if !w.leave(grace) {
-			in.say(fmt.Sprintf("%s did not leave within %s", w.name, grace))
+			in.report(fmt.Sprintf("%s did not leave within %s", w.name, grace))
 		}
 	})
 	return w.name, nil
 }
 
-// brokers is the process of the broker, or a coordinator with the one that carries most of the workers, as far as that is known.
+// brokers is the process of the broker, or a coordinator with the one that has most of the workers, as far as that is known.
 func (in *injector) brokers() []*process {
 	if in.site.broker != nil {
 		return []*process{in.site.broker}

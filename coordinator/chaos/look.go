@@ -19,17 +19,19 @@ type Look struct {
 	Allowed  int `json:"allowed"`  // repeated images: a shard for each worker that these may have struck
 }
 
-// lookers notes what workers report of their shards.
-type lookers struct {
+// shardTracker notes what workers report of their shards.
+type shardTracker struct {
 	mu       sync.Mutex
 	images   int
 	computed map[uint64]int // by turn
 	begun    chan struct{}  // closed at the first report
 }
 
-func newLookers() *lookers { return &lookers{computed: map[uint64]int{}, begun: make(chan struct{})} }
+func newShardTracker() *shardTracker {
+	return &shardTracker{computed: map[uint64]int{}, begun: make(chan struct{})}
+}
 
-func (l *lookers) take(m wire.Looking) {
+func (l *shardTracker) take(m wire.Looking) {
 	if m.Turn == 0 {
 		return
 	}
@@ -42,7 +44,7 @@ func (l *lookers) take(m wire.Looking) {
 }
 
 // await waits until the look has begun, or ctx ends.
-func (l *lookers) await(ctx context.Context) error {
+func (l *shardTracker) await(ctx context.Context) error {
 	select {
 	case <-l.begun:
 		return nil
@@ -52,7 +54,7 @@ func (l *lookers) await(ctx context.Context) error {
 }
 
 // report is nil if there was no look. Workers is how many the run began with.
-func (l *lookers) report(made []Injected, workers int) *Look {
+func (l *shardTracker) report(made []Injected, workers int) *Look {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if len(l.computed) == 0 {

@@ -8,7 +8,7 @@ import (
 )
 
 func TestLookIsJudged(t *testing.T) {
-	l := newLookers()
+	l := newShardTracker()
 	if l.take(wire.Looking{}); l.report(nil, 2) != nil {
 		t.Error("a heartbeat without a shard begins a look")
 	}
@@ -23,8 +23,8 @@ func TestLookIsJudged(t *testing.T) {
 		96: {{fault: Fault{Do: Join}}, {fault: Fault{Do: Kill, Whom: allWorkers}}},
 	} {
 		r := Report{Look: l.report(made, 2)}
-		if r.Look.Repeated != 20 || r.Look.Allowed != allowed || strings.Contains(r.judge().Error(), "computed again") != (allowed == 0) {
-			t.Errorf("want %d allowed: %+v, %v", allowed, r.Look, r.judge())
+		if r.Look.Repeated != 20 || r.Look.Allowed != allowed || strings.Contains(r.conclude().Error(), "computed again") != (allowed == 0) {
+			t.Errorf("want %d allowed: %+v, %v", allowed, r.Look, r.conclude())
 		}
 	}
 }

@@ -92,9 +92,9 @@ type host struct {
 	*netns.Host
 	own string // address of this process
 
-	mu   sync.Mutex
-	now  condition
-	away []string // addresses that it is parted from
+	mu          sync.Mutex
+	now         condition
+	partitioned []string // addresses that it is parted from
 }
 
 // set implements link.
@@ -118,7 +118,7 @@ func (h *host) set(c condition) error {
 func (h *host) parted(away []string) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.away = away
+	h.partitioned = away
 	return h.filter()
 }
 
@@ -145,8 +145,8 @@ func (h *host) rules() string {
 		if h.now.cut {
 			b.WriteString("  drop\n")
 		}
-		if len(h.away) > 0 {
-			fmt.Fprintf(&b, "  ip %s { %s } drop\n", x.address, strings.Join(h.away, ", "))
+		if len(h.partitioned) > 0 {
+			fmt.Fprintf(&b, "  ip %s { %s } drop\n", x.address, strings.Join(h.partitioned, ", "))
 		}
 		if h.now.lose {
 			fmt.Fprintf(&b, "  numgen random mod 1000 < %d drop\n", int(lossShare*1000))

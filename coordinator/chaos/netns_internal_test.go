@@ -30,11 +30,11 @@ table inet pupil {
  }
 }
 `
-	h.now, h.away = condition{lose: true}, []string{"198.19.7.2", "198.19.7.3"}
+	h.now, h.partitioned = condition{lose: true}, []string{"198.19.7.2", "198.19.7.3"}
 	if got := h.rules(); got != want {
 		t.Errorf("rules:\n%s\nwant:\n%s", got, want)
 	}
-	h.now, h.away = condition{cut: true}, nil
+	h.now, h.partitioned = condition{cut: true}, nil
 	if got := h.rules(); strings.Count(got, "  drop\n") != 2 || strings.Contains(got, "numgen") {
 		t.Errorf("rules of a cut:\n%s", got)
 	}

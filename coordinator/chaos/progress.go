@@ -10,7 +10,7 @@ import (
 	"pupil/internal/sleep"
 )
 
-// progress tells how far a run is, from time to time: it may take an hour.
+// progress describes how far a run is, from time to time: it may take an hour.
 type progress struct {
 	name    string       // of the run
 	planned int          // faults
@@ -20,8 +20,8 @@ type progress struct {
 // progressEvery is the time between two lines.
 const progressEvery = 30 * time.Second
 
-// tell says a line from time to time until ctx ends.
-func (p *progress) tell(ctx context.Context, t *timeline, in *injector, say func(string)) {
+// report prints a line from time to time until ctx ends.
+func (p *progress) report(ctx context.Context, t *timeline, in *injector, say func(string)) {
 	if t.await(ctx, 1) != nil {
 		return
 	}

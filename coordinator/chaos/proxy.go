@@ -116,13 +116,13 @@ func (p *proxy) serve(ctx context.Context, c net.Conn) {
 	stop := context.AfterFunc(ctx, func() { _, _ = c.Close(), s.Close() })
 	defer stop()
 	var both sync.WaitGroup
-	both.Go(func() { p.carry(ctx, s, c); cancel() })
-	both.Go(func() { p.carry(ctx, c, s); cancel() })
+	both.Go(func() { p.forward(ctx, s, c); cancel() })
+	both.Go(func() { p.forward(ctx, c, s); cancel() })
 	both.Wait()
 }
 
-// carry copies from one connection to the other, as the condition allows.
-func (p *proxy) carry(ctx context.Context, to, from net.Conn) {
+// forward copies from one connection to the other, as the condition allows.
+func (p *proxy) forward(ctx context.Context, to, from net.Conn) {
 	dice := random.New(purposeChaos, p.seed, 2, p.streams.Add(1))
 	if p.raw {
 		_, _ = io.CopyBuffer(struct{ io.Writer }{&gate{ctx: ctx, proxy: p, to: to}}, struct{ io.Reader }{from}, make([]byte, 64<<10)) // both ends hear of the end

@@ -48,7 +48,7 @@ func TestLoadQuiet(t *testing.T) {
 		}
 	}
 	second := report(Config{}, *got, ended("a"))
-	if err := second.judge(); err != nil || second.Quiet != *got {
+	if err := second.conclude(); err != nil || second.Quiet != *got {
 		t.Errorf("compared with an earlier quiet run: %v, %+v", err, second.Quiet)
 	}
 }

@@ -68,7 +68,7 @@ type ByKind struct {
 	Steps int       `json:"steps_meanwhile"` // that were committed while these faults lasted
 }
 
-// notOver is the outcome of a run that goes on, or was broken off.
+// notOver is the outcome of a run that continues, or was broken off.
 const notOver = "not over"
 
 // report compares the run with faults, as far as it has come, with the quiet one.
@@ -123,14 +123,14 @@ func gap(quantile float64, stretches ...[]commit) float64 {
 	return gaps[int(quantile*float64(len(gaps)))]
 }
 
-// afterwards is how long a fault is felt after what was struck is back, or at most: a worker that starts again is prepared and taken in.
-const afterwards = 2 * time.Second
+// settleTime is how long a fault is felt after what was struck is back, or at most: a worker that starts again is prepared and taken in.
+const settleTime = 2 * time.Second
 
 // between are the stretches of a run in which no fault was on.
 func between(commits []commit, made []Injected) (stretches [][]commit) {
 	felt := func(at time.Time) bool {
 		return slices.ContainsFunc(made, func(f Injected) bool {
-			return f.Skipped == "" && !at.Before(f.at) && at.Before(f.at.Add(f.fault.For+afterwards))
+			return f.Skipped == "" && !at.Before(f.at) && at.Before(f.at.Add(f.fault.For+settleTime))
 		})
 	}
 	var now []commit
@@ -213,8 +213,8 @@ func quantiles(values []float64) Quantiles {
 	return Quantiles{P50: at(0.5), P99: at(0.99), Max: sorted[len(sorted)-1]}
 }
 
-// judge says what is wrong with the run with faults.
-func (r *Report) judge() error {
+// conclude says what is wrong with the run with faults.
+func (r *Report) conclude() error {
 	var errs []error
 	if r.Outcome != string(cluster.Finished) {
 		errs = append(errs, fmt.Errorf("the run has %s: %s", r.Outcome, r.Reason))

@@ -44,7 +44,7 @@ func TestReport(t *testing.T) {
 		{Fault: "join", fault: Fault{Do: Join}, at: at(790)}, // the run ended before it could be seen
 	}
 	r := report(Config{}, quiet.quiet("job"), struck)
-	if err := r.judge(); err != nil {
+	if err := r.conclude(); err != nil {
 		t.Error(err)
 	}
 	if r.Faults != 4 || r.Skipped != 1 || r.StepsLost != 0 || !r.HashEqual || r.StepSeconds != 0.1 || r.Goodput != 0.625 {
@@ -102,7 +102,7 @@ func TestReportNotOver(t *testing.T) {
 	if r.Faults != 1 || r.Skipped != 1 || r.NotMade != 3 || r.Planned != 5 || r.Recovery.Max != 250 {
 		t.Errorf("faults: %+v", r)
 	}
-	if err := r.judge(); !errors.Is(err, ErrDiffers) {
+	if err := r.conclude(); !errors.Is(err, ErrDiffers) {
 		t.Errorf("a run that is not over is not right: %v", err)
 	}
 }
@@ -197,14 +197,14 @@ func TestJudge(t *testing.T) {
 		o := ended("a")
 		o.audit.Batch, o.audit.Lanes = 8, 1
 		x.change(o)
-		if err := report(Config{}, quiet.quiet("job"), o).judge(); !errors.Is(err, ErrDiffers) || !strings.Contains(err.Error(), x.want) {
+		if err := report(Config{}, quiet.quiet("job"), o).conclude(); !errors.Is(err, ErrDiffers) || !strings.Contains(err.Error(), x.want) {
 			t.Errorf("%s: error %v, want one that says %q", name, err, x.want)
 		}
 	}
 	o := ended("a")
 	o.lost = 3
 	o.made = []Injected{{fault: Fault{Do: Kill, Whom: allWorkers}}}
-	if err := report(Config{}, quiet.quiet("job"), o).judge(); err != nil {
+	if err := report(Config{}, quiet.quiet("job"), o).conclude(); err != nil {
 		t.Errorf("all workers were killed, and the run went on from its checkpoint: %v", err)
 	}
 }

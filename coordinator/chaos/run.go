@@ -33,7 +33,7 @@ type Config struct {
 	External      bool           // a broker that runs by itself, in place of one in each coordinator
 	DataPlane     wire.DataPlane // which way the workers' sums go; "": as serve has it by default
 	Storage       string         // s3:// URL of an empty prefix for the runs; "": they are in Folder
-	Folder        string         // for the processes' state and logs; made anew
+	Folder        string         // for the processes' state and logs; made afresh
 	Binaries      Binaries
 	Say           func(string)  // what happens, a line each; called from several goroutines
 	Keep          func(*Report) // the report as it is after each fault, not complete; nil: nobody wants it
@@ -161,7 +161,7 @@ func Run(ctx context.Context, c Config) (*Report, error) {
 	if err != nil {
 		return r, fmt.Errorf("run with faults: %w", err)
 	}
-	return r, r.judge()
+	return r, r.conclude()
 }
 
 // checkEmpty makes sure that the store answers, and that nothing lies where the runs will.
@@ -271,7 +271,7 @@ func (s *site) train(ctx context.Context, c Config, schedule Schedule, keep func
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	in := &injector{
-		site: s, say: c.Say, random: random.New(purposeChaos, schedule.Seed, 1), place: s.bucket.behind(runName),
+		site: s, report: c.Say, random: random.New(purposeChaos, schedule.Seed, 1), place: s.bucket.behind(runName),
 	}
 	sofar := func() *outcome {
 		o := &outcome{made: in.list()}
@@ -283,8 +283,8 @@ func (s *site) train(ctx context.Context, c Config, schedule Schedule, keep func
 		in.keep = func() { keep(sofar()) }
 	}
 	p := &progress{name: filepath.Base(s.folder), planned: len(schedule.Faults)}
-	var beside sync.WaitGroup
-	beside.Go(func() {
+	var background sync.WaitGroup
+	background.Go(func() {
 		begun := func(ctx context.Context) error { return t.await(ctx, 1) }
 		if c.Spec.Looks() {
 			begun = t.look.await
@@ -293,10 +293,10 @@ func (s *site) train(ctx context.Context, c Config, schedule Schedule, keep func
 			in.run(ctx, schedule, t)
 		}
 	})
-	beside.Go(func() { p.tell(ctx, t, in, c.Say) })
+	background.Go(func() { p.report(ctx, t, in, c.Say) })
 	err = s.awaitEnd(ctx, p)
 	cancel() // whoever is away comes back
-	beside.Wait()
+	background.Wait()
 	if err != nil {
 		return sofar(), err
 	}

@@ -41,7 +41,7 @@ func Kinds() []Kind {
 	return []Kind{Kill, Stop, Leave, Join, Cut, Part, Slow, Lose, Full, Fail, Corrupt}
 }
 
-// The groups of processes that a fault may strike beside single ones (worker-0, coordinator-1).
+// The groups of processes that a fault may target besides single ones (worker-0, coordinator-1).
 const (
 	anyWorker       = "worker" // one of those that live, by the schedule's seed
 	allWorkers      = "workers"
@@ -263,5 +263,5 @@ func (s Schedule) onBucket() bool {
 // Able are the kinds that can be made on this machine by this user, but for what needs network namespaces. Runs on a store can be
 // struck in any way.
 func Able(onStore bool) []Kind {
-	return slices.DeleteFunc(Kinds(), func(k Kind) bool { return k.onBucket() && !onStore && !canStrikeFolder(k) })
+	return slices.DeleteFunc(Kinds(), func(k Kind) bool { return k.onBucket() && !onStore && !canFillFolder(k) })
 }

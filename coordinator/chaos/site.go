@@ -18,7 +18,7 @@ import (
 	"pupil/internal/freeport"
 )
 
-// site is coordinators with brokers within them, or beside a broker by itself, and workers on this machine, each a process of its own.
+// site is coordinators with brokers within them, or with a broker by itself, and workers on this machine, each a process of its own.
 type site struct {
 	folder       string
 	binaries     Binaries
@@ -28,7 +28,7 @@ type site struct {
 	broker       *process      // nil: each coordinator has one within it
 	coordinators []*process
 	addresses    []string       // of their APIs
-	workers      []*seat        // places of workers; one may be empty
+	workers      []*slot        // places of workers; one may be empty
 	network      *network       // nil: all is on loopback
 	dataPlane    wire.DataPlane // of coordinators
 	seed         uint64         // of what lossy links lose
@@ -40,8 +40,8 @@ type site struct {
 	parent       *parent // of all processes
 }
 
-// seat is a worker's place: its process, and on loopback the proxies that it reaches the brokers through, and others reach it.
-type seat struct {
+// slot is a worker's place: its process, and on loopback the proxies that it reaches the brokers through, and others reach it.
+type slot struct {
 	*process
 	proxies []*proxy // of brokers, in their order; none in network namespaces
 	ring    *proxy   // to its own server, for the others' sums; nil: none
@@ -215,13 +215,13 @@ func (s *site) startCoordinators(n int) error {
 }
 
 // addWorker makes a place and starts a worker in it.
-func (s *site) addWorker(ctx context.Context) (*seat, error) {
+func (s *site) addWorker(ctx context.Context) (*slot, error) {
 	id := "worker-" + strconv.Itoa(len(s.workers))
 	p, listen, err := s.place(id, s.binaries.Worker, 1)
 	if err != nil {
 		return nil, err
 	}
-	w, brokers := &seat{process: p}, s.brokers
+	w, brokers := &slot{process: p}, s.brokers
 	advertise := ""
 	if s.network == nil {
 		if err := w.connect(ctx, s, listen[0]); err != nil {
@@ -252,7 +252,7 @@ func urls(addresses []string) string { return "nats://" + strings.Join(addresses
 
 // connect makes the proxies between a worker of this machine, which listens at an address, and all others. They live as long as
 // the site.
-func (w *seat) connect(ctx context.Context, s *site, own string) (err error) {
+func (w *slot) connect(ctx context.Context, s *site, own string) (err error) {
 	ctx = context.WithoutCancel(ctx)
 	seed := s.seed + uint64(len(s.workers))<<32
 	var all links

@@ -33,9 +33,9 @@ type store struct {
 	seed   uint64
 	asked  atomic.Uint64 // requests
 
-	mu     sync.Mutex
-	now    Kind          // Full, Fail, Slow; "": none
-	mended chan struct{} // closed when the fault is over
+	mu       sync.Mutex
+	now      Kind          // Full, Fail, Slow; "": none
+	restored chan struct{} // closed when the fault is over
 }
 
 // ParseStore checks the URL of a prefix on a store for runs under faults. The signature of a request names the host that was
@@ -104,30 +104,30 @@ func (s *store) url(name string) string {
 	return u.String()
 }
 
-// strike implements bucket.
-func (s *store) strike(_ context.Context, k Kind) error {
+// inject implements bucket.
+func (s *store) inject(_ context.Context, k Kind) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.now != "" {
-		return errNobody
+		return errNoTarget
 	}
-	s.now, s.mended = k, make(chan struct{})
+	s.now, s.restored = k, make(chan struct{})
 	return nil
 }
 
-// mend implements bucket.
-func (s *store) mend(Kind) error {
+// restore implements bucket.
+func (s *store) restore(Kind) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.now = ""
-	close(s.mended)
+	close(s.restored)
 	return nil
 }
 
 // ServeHTTP implements http.Handler.
 func (s *store) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	s.mu.Lock()
-	now, mended := s.now, s.mended
+	now, mended := s.now, s.restored
 	s.mu.Unlock()
 	switch now {
 	case Full:
@@ -235,21 +235,21 @@ func (s *store) pass(w http.ResponseWriter, r *http.Request, p passing) {
 
 // body reads a body as it comes through.
 func (p passing) body(ctx context.Context, body io.ReadCloser, size int64) io.ReadCloser {
-	b := &struckBody{ReadCloser: body, ctx: ctx, slow: p.slow, left: -1}
+	b := &faultyBody{ReadCloser: body, ctx: ctx, slow: p.slow, left: -1}
 	if p.torn {
 		b.left = max(0, size/2)
 	}
 	return b
 }
 
-type struckBody struct {
+type faultyBody struct {
 	io.ReadCloser
 	ctx  context.Context // of the request, which a Reader has no other way to hear of
 	slow bool
 	left int64 // bytes until it is torn; -1: it is not
 }
 
-func (b *struckBody) Read(p []byte) (int, error) {
+func (b *faultyBody) Read(p []byte) (int, error) {
 	if b.left == 0 {
 		return 0, errTorn
 	}

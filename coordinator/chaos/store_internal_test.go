@@ -51,7 +51,7 @@ func checkObject(t *testing.T, b storage.Bucket, key string, arm func()) {
 	}
 }
 
-// TestStoreFailures: the client mends each way of failing once, and what it has written is whole.
+// TestStoreFailures: the client repairs each way of failing once, and what it has written is whole.
 func TestStoreFailures(t *testing.T) {
 	s := onStore(t)
 	for how := range failures {
@@ -87,10 +87,10 @@ func TestStore(t *testing.T) {
 	s := onStore(t)
 	b, direct := open(t, s.url("run")), open(t, s.behind("run"))
 	checkObject(t, b, "before", func() {})
-	if err := s.strike(t.Context(), Full); err != nil {
+	if err := s.inject(t.Context(), Full); err != nil {
 		t.Fatal(err)
 	}
-	if err := s.strike(t.Context(), Fail); err == nil {
+	if err := s.inject(t.Context(), Fail); err == nil {
 		t.Error("two faults at once")
 	}
 	if err := storage.WriteAll(t.Context(), b, "while", []byte("x")); err == nil || !strings.Contains(err.Error(), "XMinioStorageFull") {
@@ -99,17 +99,17 @@ func TestStore(t *testing.T) {
 	if data, err := storage.ReadAll(t.Context(), b, "before", 1<<30); err != nil || len(data) == 0 {
 		t.Errorf("a full store gives %d bytes, %v", len(data), err)
 	}
-	if err := s.mend(Full); err != nil {
+	if err := s.restore(Full); err != nil {
 		t.Fatal(err)
 	}
-	if err := s.strike(t.Context(), Slow); err != nil {
+	if err := s.inject(t.Context(), Slow); err != nil {
 		t.Fatal(err)
 	}
 	checkObject(t, b, "slow", func() {})
-	if err := s.mend(Slow); err != nil {
+	if err := s.restore(Slow); err != nil {
 		t.Fatal(err)
 	}
-	if err := s.strike(t.Context(), Fail); err != nil {
+	if err := s.inject(t.Context(), Fail); err != nil {
 		t.Fatal(err)
 	}
 	written := make(chan error, 1)
@@ -117,7 +117,7 @@ func TestStore(t *testing.T) {
 	if err := saveStep(t, direct, 10); err != nil {
 		t.Errorf("behind the proxy: %v", err)
 	}
-	if err := s.mend(Fail); err != nil {
+	if err := s.restore(Fail); err != nil {
 		t.Fatal(err)
 	}
 	if err := <-written; err != nil {

@@ -15,7 +15,7 @@ import (
 // the workers record of their feeding, which they do also while no coordinator and no broker lives.
 type timeline struct {
 	nc   *nats.Conn
-	look *lookers
+	look *shardTracker
 
 	mu     sync.Mutex
 	steps  []commit
@@ -33,7 +33,7 @@ type commit struct {
 
 // follow listens to a run's reports.
 func follow(s *site, run string) (*timeline, error) {
-	t := &timeline{moved: make(chan struct{}), look: newLookers()}
+	t := &timeline{moved: make(chan struct{}), look: newShardTracker()}
 	nc, err := nats.Connect(urls(s.brokers), nats.UserInfo("coordinator", s.credentials.Coordinator),
 		nats.Name("chaos"), nats.RetryOnFailedConnect(true), nats.MaxReconnects(-1), nats.ReconnectWait(50*time.Millisecond))
 	if err != nil {
@@ -51,8 +51,8 @@ func (t *timeline) close() { t.nc.Close() }
 
 // take notes reports of steps and of shards; other messages are not for it.
 func (t *timeline) take(m *nats.Msg, run string) {
-	said, _ := wire.Decode(m.Data) // nil after an error
-	switch r := said.(type) {
+	message, _ := wire.Decode(m.Data) // nil after an error
+	switch r := message.(type) {
 	case wire.Heartbeat:
 		t.look.take(r.Looking)
 	case wire.Looked:

@@ -1,5 +1,5 @@
-// Package check is `coordinator check`: it reads a user's pictures, has a network look at them, and tells what package review finds, as a summary,
-// as JSON and as a page. It writes nothing to where the pictures are.
+// Package check implements `coordinator check`. It reads a user's images, extracts their features, and reports the findings of package review as a
+// summary, JSON or HTML. It never writes to the image folder.
 package check
 
 import (
@@ -30,17 +30,17 @@ type Config struct {
 	Labels  string         // as in dataset.SourceOptions
 	Columns labels.Columns // of that file
 
-	WorkerBinary string // "": beside this executable
+	WorkerBinary string // "": next to this executable
 	Notice       func(text string)
 	Progress     func(what, unit string) task.Progress
 
-	// Elsewhere computes the features of images, [images, width], in place of a worker on this machine; may be nil.
-	Elsewhere func(context.Context, workercmd.Network, []dataset.Image) ([]float32, error)
+	// Remote computes the features of images, [images, width], in place of a worker on this machine; may be nil.
+	Remote func(context.Context, workercmd.Network, []dataset.Image) ([]float32, error)
 }
 
 // Result is what was found. Its JSON is that of --json.
 type Result struct {
-	Findings    []Finding     `json:"findings"` // by kind, the surest first
+	Findings    []Finding     `json:"findings"` // by kind, the most confident first
 	SameClasses []SameClasses `json:"same_classes"`
 	Accuracy    *Accuracy     `json:"accuracy,omitempty"`
 

@@ -28,8 +28,8 @@ type Collection struct {
 	shapes     picture.Shapes
 }
 
-// IsHeap says whether a folder among the classes holds pictures without one.
-func IsHeap(class string) bool {
+// IsUnlabelled says whether a folder among the classes holds pictures without one.
+func IsUnlabelled(class string) bool {
 	return strings.EqualFold(class, "unlabelled") || strings.EqualFold(class, "unlabeled")
 }
 
@@ -85,7 +85,7 @@ func (c *Collection) match(classes []string) []int {
 	}
 	for _, class := range classes {
 		label, ok := known[class]
-		if IsHeap(class) {
+		if IsUnlabelled(class) {
 			label = -1
 		} else if !ok {
 			label, c.Classes = len(c.Classes), append(c.Classes, class)

@@ -54,8 +54,8 @@ func (c Config) chooseModel(ctx context.Context, note func(string)) (*model, err
 // features returns those of images that can be decoded, [images, width]. They go through the feature cache.
 func (m *model) features(ctx context.Context, images []dataset.Image, whole bool, progress func(done, total int)) ([]float32, error) {
 	network := workercmd.Network{Address: m.address, Size: m.Size, Int8: m.int8, Whole: whole}
-	if m.Elsewhere != nil {
-		return m.Elsewhere(ctx, network, images)
+	if m.Remote != nil {
+		return m.Remote(ctx, network, images)
 	}
 	worker := workercmd.Command{Binary: m.WorkerBinary, Note: func(text string) {
 		if strings.HasPrefix(text, "the feature cache") {

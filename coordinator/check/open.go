@@ -52,7 +52,7 @@ func (c Config) open(ctx context.Context) (all parts, err error) {
 	return append(all, part{more[0], filepath.ToSlash(more[0].Place), false}), nil
 }
 
-// notes tell of files that are no pictures, and of classes whose names look the same.
+// notes report files that are not pictures, and classes whose names look the same.
 func (all parts) notes() (notes []string) {
 	others := map[string]int{}
 	for _, p := range all {

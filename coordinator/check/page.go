@@ -68,7 +68,7 @@ func (r *Result) WritePage(ctx context.Context, w io.Writer) error {
 		sections = append(sections, r.sameClasses())
 	}
 	for _, kind := range review.Kinds() {
-		if found := r.Of(kind); len(found) > 0 || r.sought(kind) {
+		if found := r.Of(kind); len(found) > 0 || r.searched(kind) {
 			sections = append(sections, r.section(kind, found))
 		}
 	}
@@ -86,8 +86,8 @@ func (r *Result) WritePage(ctx context.Context, w io.Writer) error {
 	}{r, plain.Text(location.Redact(r.place)), sections})
 }
 
-// sought says whether a count of 0 is news: such findings were looked for.
-func (r *Result) sought(kind review.Kind) bool {
+// searched says whether a count of 0 is news: such findings were looked for.
+func (r *Result) searched(kind review.Kind) bool {
 	switch kind {
 	case review.Label:
 		return r.Accuracy != nil

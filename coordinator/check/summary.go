@@ -27,8 +27,8 @@ func (r *Result) Subject() string {
 	return text + ", checked with " + plain.Text(r.Model)
 }
 
-// Gist has a line for each kind of trouble, with its surest example. It is safe for terminals.
-func (r *Result) Gist() (lines []string) {
+// Highlights has a line for each kind of trouble, with its strongest example. It is safe for terminals.
+func (r *Result) Highlights() (lines []string) {
 	add := func(format string, args ...any) {
 		lines = append(lines, plain.Short(plain.Text(fmt.Sprintf(format, args...))))
 	}
@@ -43,11 +43,11 @@ func (r *Result) Gist() (lines []string) {
 		add("%s may be wrong: %s looks like %s%s", plural.Count(len(found), "label"), found[0].Files[0], found[0].Suggested, etc(found))
 	}
 	if found := r.Of(review.Duplicate); len(found) > 0 {
-		torn := ""
+		conflicts := ""
 		if n := len(slices.DeleteFunc(slices.Clone(found), func(f Finding) bool { return !f.Conflict })); n > 0 {
-			torn = fmt.Sprintf(", %d with different labels", n)
+			conflicts = fmt.Sprintf(", %d with different labels", n)
 		}
-		add("%s duplicates%s: %s%s", plural.Count(len(found), "image")+plural.Word(len(found), " has", " have"), torn, strings.Join(found[0].Files[:2], " = "), etc(found))
+		add("%s duplicates%s: %s%s", plural.Count(len(found), "image")+plural.Word(len(found), " has", " have"), conflicts, strings.Join(found[0].Files[:2], " = "), etc(found))
 	}
 	if found := r.Of(review.Series); len(found) > 0 {
 		add("%d images are in %d series of the same scene or object", files(found), len(found))
@@ -64,8 +64,8 @@ func (r *Result) Gist() (lines []string) {
 	return lines
 }
 
-// Outlook says how well the classes can be told apart; "": that is not known.
-func (r *Result) Outlook() string {
+// AccuracyText says how well the classes can be distinguished; "": that is not known.
+func (r *Result) AccuracyText() string {
 	a := r.Accuracy
 	switch {
 	case a == nil:

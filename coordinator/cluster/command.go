@@ -12,7 +12,7 @@ import (
 
 // Command is something that has happened or was decided: Submit, Resume, Join, Lost, Draining, Leave, Preparing, Prepared, Planned,
 // Began, Measured, Noticed, Committed, Checkpointed, YieldRequested, Ended, StopRequested, Suspended, Concluded, Restarted,
-// TookOver, TokenAdded, TokenRemoved, Forgotten, ShardGiven or Looked.
+// TookOver, TokenAdded, TokenRemoved, Forgotten, ShardAssigned or Looked.
 type Command interface {
 	kind() string
 	// apply checks everything before it changes anything.
@@ -157,8 +157,8 @@ func decodeBody(e envelope) (Command, error) {
 		return body[TokenAdded](e)
 	case TokenRemoved{}.kind():
 		return body[TokenRemoved](e)
-	case ShardGiven{}.kind():
-		return body[ShardGiven](e)
+	case ShardAssigned{}.kind():
+		return body[ShardAssigned](e)
 	case Looked{}.kind():
 		return body[Looked](e)
 	}

@@ -109,7 +109,7 @@ func Decide(s *State, now time.Time, c Config) (Decision, string) {
 	return next, why
 }
 
-// decideWaiting decides about a run that nobody carries.
+// decideWaiting decides about a run that has no workers.
 func decideWaiting(s *State, r *Run, p *pool, now time.Time, c Config) (Decision, string) {
 	if r.StopAsked {
 		return r.conclude(Stopped, r.Reason)
@@ -153,7 +153,7 @@ func decideWaiting(s *State, r *Run, p *pool, now time.Time, c Config) (Decision
 	return s.replan(r, ids, r.spread, plural.Count(len(ids), "worker")+" to run it")
 }
 
-// decideRunning decides about a run that workers carry.
+// decideRunning decides about a run that has workers.
 func decideRunning(s *State, r *Run, p *pool, now time.Time, c Config) (Decision, string) {
 	var interrupted *Ended
 	for i, e := range r.Endings {
@@ -170,7 +170,7 @@ func decideRunning(s *State, r *Run, p *pool, now time.Time, c Config) (Decision
 		return decideEnded(r)
 	case len(r.Losses) > 0:
 		return s.replan(r, p.eligible(s, r, now, c), takeOver, describe(r.Losses[0]))
-	case interrupted != nil && r.Fruitless >= maxFruitless:
+	case interrupted != nil && r.Fruitless >= maxFailedGenerations:
 		return r.conclude(Failed, fmt.Sprintf("%d generations in a row broke before they had committed a step; worker %s: %s",
 			r.Fruitless+1, interrupted.Worker, interrupted.Error))
 	case interrupted != nil:
@@ -190,8 +190,8 @@ func decideRunning(s *State, r *Run, p *pool, now time.Time, c Config) (Decision
 	return decideMembers(s, r, p, now, c)
 }
 
-// maxFruitless bounds the generations in a row that break, without a loss, before they have committed a step.
-const maxFruitless = 8
+// maxFailedGenerations bounds the generations in a row that break, without a loss, before they have committed a step.
+const maxFailedGenerations = 8
 
 // done says whether all members have ended for good.
 func (r *Run) done() bool {
@@ -200,7 +200,7 @@ func (r *Run) done() bool {
 	})
 }
 
-// decideMembers decides whether other workers should carry a run that goes well: some of its own want to leave, or
+// decideMembers decides whether other workers should work on a run that goes well: some of its own want to leave, or
 // others have come.
 func decideMembers(s *State, r *Run, p *pool, now time.Time, c Config) (Decision, string) {
 	ids := p.eligible(s, r, now, c)
@@ -249,7 +249,7 @@ func decideMembers(s *State, r *Run, p *pool, now time.Time, c Config) (Decision
 	return Decision{Kind: DoNothing, Run: r.Run}, "the workers are training"
 }
 
-// replan gives the run's lanes to workers anew, or lets it wait when there are too few.
+// replan gives the run's lanes to workers again, or lets it wait when there are too few.
 func (s *State) replan(r *Run, ids []string, lanes func(int, []string, []Member) []Member, why string) (Decision, string) {
 	if len(ids) < r.MinWorkers {
 		why = why + "; " + ofWorkers(len(ids), r.MinWorkers, "is left", "are left")

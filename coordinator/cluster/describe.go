@@ -36,7 +36,7 @@ func CommandKinds() []string {
 		Prepared{},
 		Noticed{},
 		Forgotten{},
-		ShardGiven{},
+		ShardAssigned{},
 		Looked{},
 	} {
 		all = append(all, c.kind())

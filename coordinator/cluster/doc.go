@@ -1,5 +1,5 @@
-// Package cluster is what the coordinators agree on, as a pure state machine: runs, workers, the generation, the lane
-// plan, the committed step, checkpoints, events. It has no I/O, no goroutine and no clock.
+// Package cluster is the coordinators' replicated state, as a pure state machine: runs, workers, the generation, the lane plan, the committed step,
+// checkpoints and events. It has no I/O, no goroutines and no clock.
 //
 //	s := cluster.New()
 //	err := s.Apply(now, cluster.Join{Worker: ...})         // what has happened
@@ -17,7 +17,7 @@
 //  3. Tell each worker its Order, again and again until it is seen to follow it.
 //  4. Report a worker as Lost when its lease runs out. The state knows nothing of heartbeats.
 //
-// Runs are carried in the order of their submission, side by side as far as there are workers. The generation rises with every
+// Runs are processed in the order of their submission, side by side as far as there are workers. The generation rises with every
 // plan, over all runs; what a worker says about another generation than its run's is refused with ErrStale.
 //
 // # A run's phases
@@ -31,15 +31,15 @@
 //
 // # Generations
 //
-// A run is carried by one generation of workers after another. A new one is planned
+// A run is handled by one generation of workers after another. A new one is planned
 //
 //   - at once, when a member is lost or goes, or when the ring breaks: the others keep their lanes, and with them what
 //     they have computed of the current step, and those of the lost member go to the ones with the fewest;
 //   - at the end of a step, which the members are asked for, when workers have come or want to leave: then lanes are
 //     spread evenly, and as few as can be move.
 //
-// With fewer workers than the run needs it waits, and goes on from where those that are left stand, or from the newest
-// checkpoint. A run fails by an error of the job itself only, and when generation after generation breaks without a step.
+// A run with too few workers waits, and then continues from the state of the remaining workers or from the newest checkpoint. A run fails only on an
+// error in the job itself, or when several generations in a row break without committing a step.
 //
 // A member whose part has ended keeps it until the generation is over, since others may still ask it about the last step.
 package cluster

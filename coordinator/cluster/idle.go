@@ -14,11 +14,11 @@ import (
 // maxReasons is the number of runs for which a worker is told why they do not take it.
 const maxReasons = 3
 
-// NoRun is why a worker carries nothing when there is nothing to carry.
+// NoRun is why a worker is idle when there is nothing to do.
 const NoRun = "there is no run to work on"
 
 // Idle says what keeps runs and workers waiting when there is nothing to decide: for each run that waits, what for, and for each
-// worker that carries nothing, why the runs do not take it.
+// worker that is idle, why the runs do not take it.
 func (s *State) Idle(now time.Time, c Config) (runs, workers map[string]string) {
 	runs, workers = map[string]string{}, map[string]string{}
 	p := s.pool()

@@ -9,7 +9,7 @@ import (
 	"pupil/coordinator/job"
 )
 
-// TestIdle says for each kind of reason why a worker carries nothing.
+// TestIdle says for each kind of reason why a worker is idle.
 func TestIdle(t *testing.T) {
 	s, now, c := cluster.New(), time.Unix(1e9, 0), cluster.DefaultConfig()
 	c.Prepare = 0

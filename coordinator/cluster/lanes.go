@@ -7,10 +7,10 @@ import (
 )
 
 // planLanes spreads the lanes 0..lanes-1 over the workers, which come in the order of their ranks, so that the one that
-// takes the longest takes as short as can be: weights says how long each takes for a lane. With equal weights each carries
+// takes the longest takes as short as can be: weights says how long each takes for a lane. With equal weights each has
 // lanes/len(workers) of them, or one more; with more workers than lanes, one or none. As few lanes as can be change
-// their carrier from those of the previous plan: a worker keeps what it had up to its share, and those that had the
-// most get the larger shares. Lanes without a carrier go to the workers in order, so that a first plan has ranges.
+// their owner from those of the previous plan: a worker keeps what it had up to its share, and those that had the
+// most get the larger shares. Lanes without an owner go to the workers in order, so that a first plan has ranges.
 func planLanes(lanes int, workers []string, previous []Member, weights []float64) []Member {
 	had := make([][]int, len(workers))
 	for _, m := range previous {
@@ -20,19 +20,19 @@ func planLanes(lanes int, workers []string, previous []Member, weights []float64
 	}
 	share := shares(lanes, had, weights)
 	members := make([]Member, len(workers))
-	carried := make([]bool, lanes)
+	assigned := make([]bool, lanes)
 	for i, w := range workers {
 		kept := had[i][:min(len(had[i]), share[i])]
 		members[i] = Member{Worker: w, Lanes: append(make([]int, 0, share[i]), kept...)}
 		for _, l := range kept {
-			carried[l] = true
+			assigned[l] = true
 		}
 	}
 	next := 0
 	for i := range members {
 		m := &members[i]
 		for len(m.Lanes) < share[i] {
-			for carried[next] {
+			for assigned[next] {
 				next++
 			}
 			m.Lanes = append(m.Lanes, next)
@@ -43,11 +43,11 @@ func planLanes(lanes int, workers []string, previous []Member, weights []float64
 	return members
 }
 
-// takeOver gives the lanes that nobody of the previous plan's members carries any more to those that carry the fewest.
+// takeOver gives the lanes that nobody of the previous plan's members has any more to those that have the fewest.
 // The others stay where they are, so that what was computed for them in the current step counts.
 func takeOver(lanes int, workers []string, previous []Member) []Member {
 	members := make([]Member, len(workers))
-	carried := make([]bool, lanes)
+	assigned := make([]bool, lanes)
 	for i, w := range workers {
 		members[i] = Member{Worker: w, Lanes: []int{}}
 		for _, m := range previous {
@@ -56,11 +56,11 @@ func takeOver(lanes int, workers []string, previous []Member) []Member {
 			}
 		}
 		for _, l := range members[i].Lanes {
-			carried[l] = true
+			assigned[l] = true
 		}
 	}
-	for l := range carried {
-		if carried[l] {
+	for l := range assigned {
+		if assigned[l] {
 			continue
 		}
 		least := 0
@@ -86,7 +86,7 @@ func uneven(members []Member) bool {
 	return most > least+1
 }
 
-// moved is the number of lanes that have another carrier than before.
+// moved is the number of lanes that have another owner than before.
 func moved(before, now []Member) (n int) {
 	was := map[int]string{}
 	for _, m := range before {
@@ -104,7 +104,7 @@ func moved(before, now []Member) (n int) {
 	return n
 }
 
-// shares says how many lanes each worker carries: one lane after the other goes to the worker that would have it done
+// shares says how many lanes each worker has: one lane after the other goes to the worker that would have it done
 // first, of several to the one that had the most before. With lanes for all, each has one at least, so that its pace is
 // known.
 func shares(lanes int, had [][]int, weights []float64) []int {
@@ -128,7 +128,7 @@ func shares(lanes int, had [][]int, weights []float64) []int {
 	return share
 }
 
-// checkLanes says whether different members carry each of the lanes 0..lanes-1 exactly once.
+// checkLanes says whether different members run each of the lanes 0..lanes-1 exactly once.
 func checkLanes(lanes int, members []Member) error {
 	told := make([]wire.Member, len(members))
 	for i, m := range members {

@@ -3,7 +3,7 @@ package cluster
 import "time"
 
 // TookOver says that another coordinator, or the same one after a restart, leads from now on. Unlike after Restarted the
-// workers live on and know what they carry.
+// workers live on and know what they work on.
 type TookOver struct {
 	Coordinator string `json:"coordinator"`
 }

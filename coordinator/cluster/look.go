@@ -41,7 +41,7 @@ func (l *Look) size(shard int) int {
 	return min(size, max(0, l.Images-shard*size))
 }
 
-// due returns the shard that a free worker should get, beside those that others hold.
+// due returns the shard that a free worker should get, besides those that others hold.
 func (l *Look) due(held map[int]bool) (shard int, ok bool) {
 	if i := slices.IndexFunc(l.Open, func(shard int) bool { return !held[shard] }); i >= 0 {
 		return l.Open[i], true
@@ -68,7 +68,7 @@ func decideLook(s *State, r *Run, p *pool) (Decision, string) {
 	held := s.held(r)
 	_, free := p.candidates(r)
 	if shard, ok := r.Look.due(held); ok && len(free) > 0 && (r.MaxWorkers == 0 || len(held) < r.MaxWorkers) {
-		return Decision{Kind: DoLook, Run: r.Run, Command: ShardGiven{Worker: free[0], Run: r.Run, Shard: shard}}, "worker " + free[0] + " is free"
+		return Decision{Kind: DoLook, Run: r.Run, Command: ShardAssigned{Worker: free[0], Run: r.Run, Shard: shard}}, "worker " + free[0] + " is free"
 	}
 	if r.Look.Failure != "" && !slices.ContainsFunc(s.Workers, func(w Worker) bool { return r.suits(&w) }) {
 		return r.conclude(Failed, r.Look.Failure)
@@ -79,16 +79,16 @@ func decideLook(s *State, r *Run, p *pool) (Decision, string) {
 	return Decision{Kind: DoNothing, Run: r.Run}, "the teacher looks at the images"
 }
 
-// ShardGiven has a worker look at a shard. Decide makes it.
-type ShardGiven struct {
+// ShardAssigned has a worker look at a shard. Decide makes it.
+type ShardAssigned struct {
 	Worker string `json:"worker"`
 	Run    string `json:"run"`
 	Shard  int    `json:"shard"`
 }
 
-func (ShardGiven) kind() string { return "shard_given" }
+func (ShardAssigned) kind() string { return "shard_given" }
 
-func (c ShardGiven) apply(s *State, at time.Time) error {
+func (c ShardAssigned) apply(s *State, at time.Time) error {
 	w, r := s.Worker(c.Worker), s.Run(c.Run)
 	switch {
 	case w == nil:
@@ -112,7 +112,7 @@ func (c ShardGiven) apply(s *State, at time.Time) error {
 	return nil
 }
 
-// Looked is a worker's answer to ShardGiven. One that has failed is left out of the run, and its shard goes to another.
+// Looked is a worker's answer to ShardAssigned. One that has failed is left out of the run, and its shard goes to another.
 type Looked struct{ wire.Looked }
 
 func (Looked) kind() string { return "looked" }
@@ -129,7 +129,7 @@ func (c Looked) apply(s *State, at time.Time) error {
 	l := &r.Look
 	if w.Task, l.Failure = (Task{}), ""; c.Error != "" {
 		l.Failure = fmt.Sprintf("worker %s: %s", w.ID, c.Error)
-		s.setAside(w, r.Run)
+		s.exclude(w, r.Run)
 		s.event(at, r.Run, w.ID, "cannot look at the images, and is left out: %s", c.Error)
 		return nil
 	}
@@ -139,7 +139,7 @@ func (c Looked) apply(s *State, at time.Time) error {
 		return nil
 	}
 	l.Open, l.Seen, l.Done = nil, l.Images, true
-	s.lookAway(r.Run)
+	s.cancelShards(r.Run)
 	for _, note := range c.Notes {
 		s.event(at, r.Run, "", "%s", note)
 	}
@@ -147,8 +147,8 @@ func (c Looked) apply(s *State, at time.Time) error {
 	return nil
 }
 
-// lookAway takes a run's shards from its workers.
-func (s *State) lookAway(run string) {
+// cancelShards takes a run's shards from its workers.
+func (s *State) cancelShards(run string) {
 	for i := range s.Workers {
 		if w := &s.Workers[i]; w.Task.Run == run {
 			w.Task = Task{}

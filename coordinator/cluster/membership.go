@@ -152,7 +152,7 @@ func (Restarted) apply(s *State, at time.Time) error {
 	return nil
 }
 
-// remove takes a worker out, which is a loss to a run whose plan it carries.
+// remove takes a worker out, which is a loss to a run whose plan it works on.
 func (s *State) remove(w Worker, reason string) {
 	if r := s.Run(w.Run); r != nil && !r.Phase.Over() {
 		r.lose(w.ID, reason)

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// Noticed says that a worker has met something and goes on, such as a storage that fails. It is an event; said twice it is one.
+// Noticed says that a worker has met something and continues, such as a storage that fails. It is an event; said twice it is one.
 // With Generation 0 it is what the coordinator has noticed, such as a worker that no run takes; Worker and Run may then be "".
 type Noticed struct {
 	Worker     string `json:"worker"`
@@ -42,7 +42,7 @@ func (c Noticed) apply(s *State, at time.Time) error {
 	return nil
 }
 
-// pass tells of the checkpoints that a run cannot begin from.
+// pass reports the checkpoints that a run cannot begin from.
 func (s *State) pass(at time.Time, r *Run) {
 	for _, text := range r.Passed {
 		s.event(at, r.Run, "", "%s", text)

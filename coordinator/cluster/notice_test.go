@@ -10,7 +10,7 @@ import (
 	"pupil/coordinator/job"
 )
 
-// TestNotices tells operators of what a run goes on from: checkpoints that are passed over, and what workers notice.
+// TestNotices tells operators of what a run recovers from: checkpoints that are passed over, and what workers notice.
 func TestNotices(t *testing.T) {
 	s, at := cluster.New(), time.Unix(1e9, 0)
 	must := func(c cluster.Command) {

@@ -5,12 +5,12 @@ type Instruction string
 
 // The instructions.
 const (
-	Rest  Instruction = "rest"  // carry nothing; let go of what was carried
+	Rest  Instruction = "rest"  // stay idle; release the previous plan
 	Ready Instruction = "ready" // the same, and prepare for a run
 	See   Instruction = "see"   // the same, and look at a shard of a run's images
-	Train Instruction = "train" // carry the plan
-	Pause Instruction = "pause" // carry the plan, and end after a step: another generation follows
-	Halt  Instruction = "halt"  // carry the plan, and stop after a step, with a checkpoint
+	Train Instruction = "train" // work on the plan
+	Pause Instruction = "pause" // work on the plan, and end after a step: another generation follows
+	Halt  Instruction = "halt"  // work on the plan, and stop after a step, with a checkpoint
 )
 
 // Order is what a worker should be told.

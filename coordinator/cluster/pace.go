@@ -17,7 +17,7 @@ type Pace struct {
 // worth is how much sooner a step must end to be worth that lanes change hands.
 const worth = 0.2
 
-// Measured says how fast the members of a generation were over some steps. It is told when lanes should move (Uneven):
+// Measured says how fast the members of a generation were over some steps. It is reported when lanes should move (Uneven):
 // Decide has them move at the end of a step, and plans for the run go by it from then on. The result never depends on it.
 type Measured struct {
 	Run        string `json:"run"`

@@ -2,7 +2,7 @@ package cluster
 
 import "time"
 
-// Preparing asks a worker to prepare for a run that others carry: to open its data and its teacher, and to build the networks,
+// Preparing asks a worker to prepare for a run that others work on: to open its data and its teacher, and to build the networks,
 // before a generation takes it in, so that nobody waits for it. Decide makes it.
 type Preparing struct {
 	Worker string `json:"worker"`
@@ -48,7 +48,7 @@ func (c Prepared) apply(s *State, at time.Time) error {
 	case w.Run != "", w.Prepared, w.UnfitFor(c.Run): // it was taken in meanwhile, or has said so before
 		return nil
 	case c.Error != "":
-		s.setAside(w, c.Run)
+		s.exclude(w, c.Run)
 		s.event(at, c.Run, c.Worker, "cannot prepare, and is left out: %s; start the worker again when that is mended", c.Error)
 		return nil
 	}
@@ -63,7 +63,7 @@ func (w *Worker) ready(r *Run, now time.Time, c Config) bool {
 	return c.Prepare == 0 || w.Preparing == r.Run && (w.Prepared || !now.Before(w.Asked.Add(c.Prepare)))
 }
 
-// Share is how many lanes a worker would carry that the run took in beside those of the newest plan; at most, when all are
+// Share is how many lanes a worker would run that the run took in besides those of the newest plan; at most, when all are
 // equally fast.
 func (r *Run) Share() int {
 	members := 1

@@ -292,7 +292,7 @@ func (w *world) checkLedger(r cluster.Run) {
 	}
 }
 
-// TestLanePlans makes plans for changing sets of workers. Every lane has one carrier, shares differ by one at most, and
+// TestLanePlans makes plans for changing sets of workers. Every lane has one owner, shares differ by one at most, and
 // no plan with such shares moves fewer lanes (for few workers all shares are tried).
 func TestLanePlans(t *testing.T) {
 	for seed := range uint64(300) {

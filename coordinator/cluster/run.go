@@ -84,8 +84,8 @@ func (c Resume) apply(s *State, at time.Time) error {
 		next.Checkpoints = slices.Clone(r.Checkpoints[:kept])
 	}
 	s.pass(at, &next)
-	s.forgive(c.Run)
-	s.lookAway(c.Run)
+	s.clearExclusions(c.Run)
+	s.cancelShards(c.Run)
 	over := r.Phase.Over()
 	next.enter(Waiting, "", at)
 	if over { // it queues again, behind those that wait
@@ -140,7 +140,7 @@ func (c Planned) apply(s *State, at time.Time) error {
 	if r.Plan != nil && r.Begun {
 		text += fmt.Sprintf(", %d of them moved", moved(r.Plan.Members, c.Plan.Members))
 	}
-	s.setFailedAside(r, at)
+	s.excludeFailed(r, at)
 	r.plan(c.Plan, at)
 	s.Generation = c.Plan.Generation
 	s.free(r.Run, c.Plan.Members)
@@ -171,7 +171,7 @@ func (r *Run) plan(p Plan, at time.Time) {
 	}
 }
 
-// Began says that the workers of a generation have found their common step. The worker of rank 0 tells it, and each
+// Began says that the workers of a generation have found their common step. The worker of rank 0 reports it, and each
 // one that has taken the state from elsewhere.
 type Began struct {
 	Worker     string `json:"worker"`
@@ -209,7 +209,7 @@ func (r *Run) begin(generation uint64, step int) bool {
 	if n := len(r.Spans); n > 0 && r.Spans[n-1].Generation == generation {
 		return false
 	}
-	// What was committed after the step is not on the way any more; what was not told of is.
+	// What was committed after the step is not on the way any more; what was not reported is.
 	r.Spans = slices.DeleteFunc(r.Spans, func(s Span) bool { return s.From >= step })
 	if n := len(r.Spans); n > 0 {
 		r.Spans[n-1].To = step
@@ -354,7 +354,7 @@ func (c StopRequested) apply(s *State, at time.Time) error {
 	return nil
 }
 
-// YieldRequested asks a generation to end after a step, so that another one takes in workers that have come, or goes on
+// YieldRequested asks a generation to end after a step, so that another one takes in workers that have come, or continues
 // without some that want to leave. Decide makes it.
 type YieldRequested struct {
 	Run        string `json:"run"`
@@ -402,7 +402,7 @@ func (c Suspended) apply(s *State, at time.Time) error {
 }
 
 func (s *State) suspend(r *Run, reason string, at time.Time) {
-	s.setFailedAside(r, at)
+	s.excludeFailed(r, at)
 	s.free(r.Run, nil)
 	r.Losses, r.Endings, r.Yielding, r.Handover = nil, nil, "", false
 	if !r.StopAsked { // else the reason is that of the stop
@@ -440,7 +440,7 @@ func (c Concluded) apply(s *State, at time.Time) error {
 	r.Weights, r.EndedStep = c.Weights, c.Step
 	r.Yielding, r.Handover = "", false
 	s.free(r.Run, nil)
-	s.lookAway(r.Run)
+	s.cancelShards(r.Run)
 	text := string(c.Phase)
 	if c.Reason != "" {
 		text += ": " + c.Reason

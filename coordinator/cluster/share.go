@@ -28,8 +28,8 @@ func (s *State) waitsSince(r *Run) time.Time {
 
 // pool are the workers as the runs get them, one run after the other in the order of their submission.
 type pool struct {
-	own  map[string][]*Worker // by the run that they carry
-	free []*Worker            // those that carry nothing, and that no run before has claimed
+	own  map[string][]*Worker // by the run that they work on
+	free []*Worker            // those that are idle, and that no run before has claimed
 }
 
 func (s *State) pool() *pool {
@@ -45,7 +45,7 @@ func (s *State) pool() *pool {
 	return p
 }
 
-// candidates are the workers that carry a run, and those without one that could.
+// candidates are the workers that run a run, and those without one that could.
 func (p *pool) candidates(r *Run) (own, free []string) {
 	for _, w := range p.own[r.Run] {
 		if r.suits(w) {
@@ -60,7 +60,7 @@ func (p *pool) candidates(r *Run) (own, free []string) {
 	return own, free
 }
 
-// suits says whether a worker can carry a run, or go on with it.
+// suits says whether a worker can work on a run, or continue with it.
 func (r *Run) suits(w *Worker) bool {
 	switch {
 	case w.Leaving != "", r.pinned() && (w.Kernel != r.Kernel || w.Numerics != r.Numerics), r.hasFailed(w.ID):
@@ -89,8 +89,8 @@ func (p *pool) claim(s *State, r *Run, now time.Time, c Config) {
 	})
 }
 
-// eligible returns the workers that can carry a run, as many as it takes: its members and those that carry nothing and
-// that no earlier run takes, without those that want to leave, those with other kernels and, when others carry the run, those that are not prepared; by the rank that they had in
+// eligible returns the workers that can work on a run, as many as it takes: its members and those that are idle and
+// that no earlier run takes, without those that want to leave, those with other kernels and, when others work on the run, those that are not prepared; by the rank that they had in
 // the run's previous plan, the others behind them by id.
 func (p *pool) eligible(s *State, r *Run, now time.Time, c Config) []string {
 	own, free := p.candidates(r)

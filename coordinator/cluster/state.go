@@ -16,7 +16,7 @@ type State struct {
 	Workers     []Worker       `json:"workers"`           // those that live, by id
 	Events      []Event        `json:"events"`            // the newest MaxEvents, oldest first
 	Removed     []RemovedToken `json:"removed,omitempty"` // of late; likewise
-	Tokens      []Token        `json:"tokens,omitempty"`  // of the API, beside the cluster's; without any the state reads as before there were some
+	Tokens      []Token        `json:"tokens,omitempty"`  // of the API, besides the cluster's; without any the state reads as before there were some
 }
 
 // MaxEvents is the number of events that the state keeps.
@@ -35,7 +35,7 @@ const (
 	Failed   Phase = "failed"   // can be resumed
 )
 
-// What a member's part of a generation may end as, beside Finished, Stopped and Failed.
+// What a member's part of a generation may end as, besides Finished, Stopped and Failed.
 const (
 	Yielded     Phase = "yielded"     // it was asked to end after a step, for another generation
 	Interrupted Phase = "interrupted" // the ring broke: the job is not at fault, another generation may do
@@ -100,7 +100,7 @@ type Span struct {
 	To         int    `json:"to"`
 }
 
-// Plan says who carries what in a generation.
+// Plan says who has what in a generation.
 type Plan struct {
 	Generation uint64   `json:"generation"`
 	Restore    int      `json:"restore"` // step of the newest checkpoint, for workers without a newer state; -1: there is none
@@ -127,21 +127,21 @@ type Loss struct {
 // Worker is a registered worker process.
 type Worker struct {
 	ID         string    `json:"id"`
-	Session    string    `json:"session"` // tells the process from others with the same id
+	Session    string    `json:"session"` // distinguishes the process from others with the same id
 	Host       string    `json:"host"`
 	PID        int       `json:"pid"`
 	Threads    int       `json:"threads"`
 	Kernel     string    `json:"kernel"`             // all members of a plan have the same
 	Build      string    `json:"build,omitempty"`    // version of its build
 	Numerics   int       `json:"numerics,omitempty"` // version.Numerics of it; all members of a plan have the same
-	Run        string    `json:"run"`                // whose plan it carries, or has carried; "": none
+	Run        string    `json:"run"`                // whose plan it works on, or has worked on; "": none
 	Generation uint64    `json:"generation"`         // of that plan
 	Done       bool      `json:"done"`               // its part of the plan has ended
-	Leaving    string    `json:"leaving"`            // why it wants to leave, as soon as it carries nothing; "": it does not
+	Leaving    string    `json:"leaving"`            // why it wants to leave, as soon as it is idle; "": it does not
 	Joined     time.Time `json:"joined"`
 	Preparing  string    `json:"preparing"`            // run that it was asked to prepare for last; "": none
 	Prepared   bool      `json:"prepared"`             // it is, for that run
-	Unfit      string    `json:"unfit"`                // run that it cannot carry; "": none
+	Unfit      string    `json:"unfit"`                // run that it cannot work on; "": none
 	Asked      time.Time `json:"asked"`                // when it was asked to prepare, or was prepared
 	AlsoUnfit  string    `json:"also_unfit,omitempty"` // further ones, with spaces between them
 
@@ -150,7 +150,7 @@ type Worker struct {
 
 	JobKeys string `json:"job_keys,omitempty"` // those of job.Added that its build knows, with spaces between them
 
-	Task Task `json:"task,omitzero"` // its part in a run's Look; it carries no plan meanwhile
+	Task Task `json:"task,omitzero"` // its part in a run's Look; it works on no plan meanwhile
 }
 
 // Event is something worth telling an operator.

@@ -7,17 +7,17 @@ import (
 	"time"
 )
 
-// UnfitFor says whether a worker has found that it cannot carry a run: others may be able to.
+// UnfitFor says whether a worker has found that it cannot work on a run: others may be able to.
 func (w *Worker) UnfitFor(run string) bool {
 	return w.Unfit == run || slices.Contains(strings.Fields(w.AlsoUnfit), run)
 }
 
-// setAside keeps a worker away from a run until it joins anew, or the run is resumed.
-func (s *State) setAside(w *Worker, run string) {
+// exclude keeps a worker away from a run until it joins again, or the run is resumed.
+func (s *State) exclude(w *Worker, run string) {
 	w.setUnfit(append(s.unfit(w, run), run))
 }
 
-// unfit are the runs but one that a worker cannot carry, and that are not over.
+// unfit are the runs but one that a worker cannot work on, and that are not over.
 func (s *State) unfit(w *Worker, but string) []string {
 	return slices.DeleteFunc(append([]string{w.Unfit}, strings.Fields(w.AlsoUnfit)...), func(name string) bool {
 		r := s.Run(name)
@@ -32,18 +32,18 @@ func (w *Worker) setUnfit(runs []string) {
 	}
 }
 
-// setFailedAside does that to the members that have failed in the newest generation, before its end is forgotten.
-func (s *State) setFailedAside(r *Run, at time.Time) {
+// excludeFailed does that to the members that have failed in the newest generation, before its end is forgotten.
+func (s *State) excludeFailed(r *Run, at time.Time) {
 	for i := range s.Workers {
 		if w := &s.Workers[i]; r.hasFailed(w.ID) {
-			s.setAside(w, r.Run)
+			s.exclude(w, r.Run)
 			s.event(at, r.Run, w.ID, "is left out of this run; start the worker again when the reason is mended")
 		}
 	}
 }
 
-// forgive lets all workers try a run again.
-func (s *State) forgive(run string) {
+// clearExclusions lets all workers try a run again.
+func (s *State) clearExclusions(run string) {
 	for i := range s.Workers {
 		if w := &s.Workers[i]; w.UnfitFor(run) {
 			w.setUnfit(s.unfit(w, run))
@@ -51,8 +51,8 @@ func (s *State) forgive(run string) {
 	}
 }
 
-// fruitless says whether the newest generation has committed no step, as far as is known.
-func (r *Run) fruitless() bool {
+// noProgress says whether the newest generation has committed no step, as far as is known.
+func (r *Run) noProgress() bool {
 	n := len(r.Spans)
 	return n == 0 || r.Spans[n-1].Generation != r.generation() || r.Spans[n-1].To == r.Spans[n-1].From
 }
@@ -62,7 +62,7 @@ func (r *Run) fruitless() bool {
 func decideFailed(s *State, r *Run, e Ended, ids []string) (Decision, string) {
 	why := fmt.Sprintf("worker %s: %s", e.Worker, e.Error)
 	others := slices.ContainsFunc(s.Workers, func(w Worker) bool { return w.Leaving == "" && !w.UnfitFor(r.Run) && !r.hasFailed(w.ID) })
-	if !r.fruitless() || r.StopAsked || !others {
+	if !r.noProgress() || r.StopAsked || !others {
 		return r.conclude(Failed, why)
 	}
 	return s.replan(r, ids, takeOver, "left out: "+why)

@@ -152,7 +152,7 @@ func permissions(user string, now time.Time) (p *server.Permissions, until time.
 	}, until, true
 }
 
-// workerOf tells whose connection a user and the name that it gave itself belong to.
+// workerOf reports whose connection a user and the name that it gave itself belong to.
 func workerOf(user, name string) (worker, session string) {
 	id, given, _ := strings.Cut(name, " ")
 	parts := strings.Split(user, " ")

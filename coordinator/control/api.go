@@ -83,7 +83,7 @@ func (s *Service) RemoveToken(ctx context.Context, name string) error {
 	return s.call(ctx, func() error { return s.apply(cluster.TokenRemoved{Name: name}) })
 }
 
-// WorkerLost tells what a worker's parent process has seen: the process is gone. It is faster than a lease. A worker
+// WorkerLost reports what a worker's parent process has seen: the process is gone. It is faster than a lease. A worker
 // that has left is no matter; one that never came counts against a run that waits for workers.
 func (s *Service) WorkerLost(ctx context.Context, worker, reason string) error {
 	_, err := s.WorkerEnded(ctx, worker, reason, false)

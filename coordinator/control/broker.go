@@ -54,15 +54,15 @@ type Broker struct {
 // The broker's accounts. What is said in one is not heard in another.
 const (
 	account       = "PUPIL"       // coordinators and workers
-	ringAccount   = "PUPIL-RINGS" // the sums among workers; routes carry them beside what workers say, which shall not wait for them
+	ringAccount   = "PUPIL-RINGS" // the sums among workers; routes carry them alongside what workers say, which shall not wait for them
 	systemAccount = "SYSTEM"
 )
 
 const (
 	writeDeadline = 30 * time.Second
-	routePing     = 5 * time.Second // a route that answers none of routePings is closed, and made anew
+	routePing     = 5 * time.Second // a route that answers none of routePings is closed, and made again
 	routePings    = 3
-	routeRetries  = 1 << 30 // of routes that others have told of, as for ever as for Routes.Peers; there is one try a second
+	routeRetries  = 1 << 30 // of routes that others have reported, as for ever as for Routes.Peers; there is one try a second
 )
 
 // StartBroker starts a server and waits until it takes connections.

@@ -114,7 +114,7 @@ func TestBrokerAlone(t *testing.T) {
 }
 
 // TestBrokers has the leader at one broker and the workers at another. The death of a worker there is heard at once; the end of
-// that broker is nobody's death, and the run goes on in its generation.
+// that broker is nobody's death, and the run continues in its generation.
 func TestBrokers(t *testing.T) {
 	all := brokers(t, 3, control.NewCredentials(), nil)
 	s := apart(t, all[1])
@@ -153,7 +153,7 @@ func TestBrokers(t *testing.T) {
 	leave(t, s.ended(cluster.Stopped, w)...)
 }
 
-// TestRingWithoutItsBroker: workers that were told of one broker, and have lost it, open a ring over those that it has told of.
+// TestRingWithoutItsBroker: workers that were told of one broker, and have lost it, open a ring over those that it has announced.
 func TestRingWithoutItsBroker(t *testing.T) {
 	t.Parallel()
 	all := brokers(t, 3, control.NewCredentials(), nil)
@@ -178,7 +178,7 @@ func TestLeftBroker(t *testing.T) {
 	defer leader.end()
 	s.submit("a", 1)
 	w := s.join("w0", "s1")
-	w.hears(0, wire.Idle, isPlan)
+	w.probe(0, wire.Idle, isPlan)
 	old := w.nc
 	s.url = only(all[0])
 	w.nc, w.denied = s.connect("w0 s1")

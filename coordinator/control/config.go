@@ -28,7 +28,7 @@ type Config struct {
 	OnCommand   func(kind string) // called for each command that has come into the log, see cluster.CommandKind; may be nil
 	Logger      *slog.Logger      // nil: no logs
 
-	comeback time.Duration // that a worker whose connection has closed has to connect again; 0: comeback
+	reconnectTime time.Duration // that a worker whose connection has closed has to connect again; 0: reconnectTime
 }
 
 // DefaultConfig returns the defaults. Broker, Log and Version are still to be given.
@@ -66,15 +66,15 @@ func (c Config) Validate() error {
 	return errors.Join(errs...)
 }
 
-// comeback is the time that a worker has to connect again: it tries that after 100 to 150 ms.
-const comeback = 300 * time.Millisecond
+// reconnectTime is the time that a worker has to connect again: it tries that after 100 to 150 ms.
+const reconnectTime = 300 * time.Millisecond
 
 // comesBack is how long a worker is waited for whose connection has closed.
 func (c Config) comesBack() time.Duration {
-	if c.comeback > 0 {
-		return c.comeback
+	if c.reconnectTime > 0 {
+		return c.reconnectTime
 	}
-	return min(c.interval(), comeback)
+	return min(c.interval(), reconnectTime)
 }
 
 // interval is the time between a worker's heartbeats.

@@ -98,7 +98,7 @@ func TestStopAndResume(t *testing.T) {
 	}
 }
 
-// child is a worker process. It carries steps until it is killed.
+// child is a worker process. It runs steps until it is killed.
 func child(url string) int {
 	c := agent.Config{
 		URL: url, User: "worker child * 0", Password: os.Getenv(childVariable + "_PASSWORD"), ID: "child", Threads: 1,

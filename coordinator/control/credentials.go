@@ -38,7 +38,7 @@ func NewCredentials() Credentials {
 	return Credentials{Coordinator: NewSecret(), Worker: NewSecret(), Monitor: NewSecret()}
 }
 
-// DeriveCredentials makes passwords of the cluster's token: those who share it have the same ones. They do not tell the token.
+// DeriveCredentials makes passwords of the cluster's token: those who share it have the same ones. They do not reveal the token.
 func DeriveCredentials(token string) Credentials {
 	return Credentials{
 		Coordinator: keyed(token, "broker "+userCoordinator), Worker: keyed(token, "broker "+userWorker),

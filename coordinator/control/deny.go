@@ -6,7 +6,7 @@ import (
 	"github.com/nats-io/nats-server/v2/server"
 )
 
-// Mark tells, in a worker's user, which token has opened it: a code of the token's SHA-256 in hex, which does not tell that.
+// Mark records, in a worker's user, which token has opened it: a code of the token's SHA-256 in hex, which does not reveal that.
 func (c Credentials) Mark(hash string) string { return keyed(c.Worker, "token "+hash)[:markLength] }
 
 const markLength = 32 // of a code in hex

@@ -12,7 +12,7 @@ import (
 	"pupil/coordinator/wire"
 )
 
-// closings is the subject on which the system account tells of connections that close in an account.
+// closings is the subject on which the system account reports connections that close in an account.
 func closings(account string) string { return "$SYS.ACCOUNT." + account + ".DISCONNECT" }
 
 // accountOf is that of a connection's user.
@@ -62,15 +62,15 @@ func (r *Remote) lacks() (all []error) {
 	}
 	defer monitor.Close()
 	name := r.account(nc)
-	if err := r.hears(monitor, name); err != nil {
+	if err := r.probe(monitor, name); err != nil {
 		all = append(all, fmt.Errorf("the user %s (account %s) gets no disconnect events from the account %s, "+
 			"so a killed worker is detected only after --worker-timeout: %w; add that user to the server's system_account", userMonitor, r.account(monitor), name, errors.Join(err, denied)))
 	}
 	return all
 }
 
-// hears closes connections until the monitor is told of one.
-func (r *Remote) hears(monitor *nats.Conn, account string) error {
+// probe closes connections until the monitor is told of one.
+func (r *Remote) probe(monitor *nats.Conn, account string) error {
 	const tries, wait = 4, time.Second / 2
 	told, err := monitor.SubscribeSync(closings(account))
 	if err == nil {

@@ -69,7 +69,7 @@ func TestForeignNATS(t *testing.T) {
 	want(t, s.service.Submit(t.Context(), sub), "max_payload")
 }
 
-// TestForeignNATSLacks tells what a server lacks, and nothing of one that has all.
+// TestForeignNATSLacks reports what a server lacks, and nothing of one that has all.
 func TestForeignNATSLacks(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {

@@ -38,15 +38,15 @@ func TestTwoWitnesses(t *testing.T) {
 			s := start(t, t.TempDir(), forEver)
 			s.submit("a", 2)
 			w0, w1 := s.join("w0", "s0"), s.join("w1", "s1")
-			w0.hears(0, wire.Idle, isPlan)
-			w1.hears(0, wire.Idle, isPlan)
+			w0.probe(0, wire.Idle, isPlan)
+			w1.probe(0, wire.Idle, isPlan)
 			stranger := s.join("w2", "s2")
 			if brokerFirst {
 				w1.nc.Close()
 			}
 			stranger.misses(1, "w1", "w0") // of no generation
 			w0.misses(2, "w1")             // of another one
-			w0.misses(1, "w0", "w2", "w9") // itself, who carries nothing, nobody
+			w0.misses(1, "w0", "w2", "w9") // itself, who is idle, nobody
 			if !brokerFirst {
 				w0.misses(1, "w1")
 				w1.misses(1, "w0")        // the witnesses are against both
@@ -74,8 +74,8 @@ func TestLateHeartbeat(t *testing.T) {
 	s := start(t, t.TempDir(), forEver)
 	s.submit("a", 2)
 	w0, w1 := s.join("w0", "s0"), s.join("w1", "s1")
-	w0.hears(0, wire.Idle, isPlan)
-	w1.hears(0, wire.Idle, isPlan)
+	w0.probe(0, wire.Idle, isPlan)
+	w1.probe(0, wire.Idle, isPlan)
 	number, err := w1.nc.GetClientID()
 	if err != nil {
 		t.Fatal(err)
@@ -126,7 +126,7 @@ func TestKilledOverMesh(t *testing.T) {
 }
 
 // TestWronglyGone: a worker that lives, and sums straight with another, is given up; it is shut out of the next generation, joins again,
-// and both go on.
+// and both continue.
 func TestWronglyGone(t *testing.T) {
 	t.Parallel()
 	s := start(t, t.TempDir(), func(c *control.Config) {
@@ -150,7 +150,7 @@ func TestWronglyGone(t *testing.T) {
 	})
 }
 
-// isAck says whether a message is an acknowledgement, whatever it tells beside.
+// isAck says whether a message is an acknowledgement, whatever else it reports.
 func isAck(m wire.Message) bool {
 	_, ok := m.(wire.Ack)
 	return ok

@@ -146,7 +146,7 @@ func TestBrokerRestart(t *testing.T) {
 	})
 }
 
-// TestSideBySide carries two runs at a time by workers that go from one to the other.
+// TestSideBySide runs two jobs at a time on workers that go from one to the other.
 func TestSideBySide(t *testing.T) {
 	t.Parallel()
 	s := start(t, t.TempDir(), nil)

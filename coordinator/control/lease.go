@@ -25,8 +25,8 @@ type lease struct {
 	beat     wire.Heartbeat
 	beatAt   time.Time
 	told     cluster.Order // the newest order that was pushed
-	toldAt   time.Time
-	letGo    string // why it has nothing to carry any more
+	sentAt   time.Time
+	letGo    string // why it has nothing to do any more
 	mark     mark   // of measure
 }
 
@@ -100,7 +100,7 @@ func (s *Service) heartbeat(msg *nats.Msg, m wire.Heartbeat) {
 		s.missed(id, m)
 	}
 	s.measure(m.Worker)
-	if now.Sub(l.toldAt) >= s.config.interval() && (!followed(l.told, m) || s.prepares(m.Worker)) {
+	if now.Sub(l.sentAt) >= s.config.interval() && (!followed(l.told, m) || s.prepares(m.Worker)) {
 		s.give(m.Worker, l, l.told)
 	}
 	s.publish()

@@ -71,7 +71,7 @@ func (r *Remote) connect(user string, failed nats.ErrHandler) (*nats.Conn, error
 	return dial(r.url, r.users, user, failed, options...)
 }
 
-// secure says with which certificates, at each connection anew. A tls:// URL demands that they are used.
+// secure says with which certificates, at each connection again. A tls:// URL demands that they are used.
 func secure(s *certificate.Source) nats.Option {
 	return func(o *nats.Options) error {
 		if s != nil {

@@ -11,7 +11,7 @@ import (
 	"pupil/coordinator/wire"
 )
 
-// Listen gives take each report and distribution that workers send about runs, until ctx ends, which is no error. Any
+// Listen gives take each report and distribution that workers send about runs, until ctx ends, which is not an error. Any
 // coordinator may listen, whether it leads or not; it has to see for itself which of them count. take must return soon:
 // what comes while too much waits is lost.
 func Listen(ctx context.Context, link Link, logger *slog.Logger, take func(wire.Message)) error {

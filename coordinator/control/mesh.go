@@ -12,7 +12,7 @@ import (
 	"pupil/coordinator/wire"
 )
 
-// meshes holds what was issued for the newest generation of a run, by rank. A coordinator that takes over issues anew, from the
+// meshes holds what was issued for the newest generation of a run, by rank. A coordinator that takes over issues again, from the
 // same secret: so it does not matter of which one a worker has heard.
 type meshes struct {
 	generation uint64

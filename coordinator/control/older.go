@@ -8,7 +8,7 @@ import (
 	"pupil/internal/released"
 )
 
-// leaveOut keeps workers away from a run whose job has keys or values that their builds do not know: they could not carry it.
+// leaveOut keeps workers away from a run whose job has keys or values that their builds do not know: they could not work on it.
 func (s *Service) leaveOut() {
 	st := s.state
 	for i := range st.Runs {

@@ -13,7 +13,7 @@ import (
 	"pupil/coordinator/wire"
 )
 
-// TestOlderWorker: a run whose job has a key that a worker's build does not know is carried by others. The older worker hears nothing of it, and an
+// TestOlderWorker: a run whose job has a key that a worker's build does not know is handled by others. The older worker hears nothing of it, and an
 // event says why.
 func TestOlderWorker(t *testing.T) {
 	t.Parallel()
@@ -38,7 +38,7 @@ func TestOlderWorker(t *testing.T) {
 	if _, ok := newer.ask(wire.WorkerSubject("w1", "s2"), r).(wire.Registered); !ok {
 		t.Fatal("worker w1 is not taken in")
 	}
-	newer.hears(0, wire.Idle, func(m wire.Message) bool {
+	newer.probe(0, wire.Idle, func(m wire.Message) bool {
 		p, ok := m.(wire.Plan)
 		return ok && len(p.Members) == 1 && p.Spec.Views.Mix == 0.2
 	})

@@ -22,7 +22,7 @@ func (s *Service) order(worker string) {
 func (s *Service) give(worker string, l *lease, o cluster.Order) {
 	fresh := o.Generation != l.told.Generation
 	before := l.told
-	l.told, l.toldAt = o, time.Now()
+	l.told, l.sentAt = o, time.Now()
 	if o.Instruction == cluster.See {
 		r := s.state.Run(o.Run)
 		s.push(l.subject, wire.LookAt{Run: r.Run, Spec: r.Spec, Storage: r.Storage, Shard: o.Task.Shard, Turn: o.Task.Turn})
@@ -60,12 +60,12 @@ func (s *Service) give(worker string, l *lease, o cluster.Order) {
 	}
 }
 
-// planless says whether an order has the worker carry no plan.
+// planless says whether an order leaves the worker without a plan.
 func planless(o cluster.Order) bool {
 	return o.Instruction == cluster.Rest || o.Instruction == cluster.Ready || o.Instruction == cluster.See
 }
 
-// letGo says why a worker has nothing to carry any more.
+// letGo says why a worker has nothing to do any more.
 func (s *Service) letGo(before cluster.Order) string {
 	r := s.state.Run(before.Run)
 	switch {

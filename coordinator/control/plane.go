@@ -9,7 +9,7 @@ import (
 )
 
 // plane is the way of the sums of a run's newest generation: that of the configuration. With wire.AutoPlane it is a mesh if
-// all members can reach each other's servers, as far as their addresses tell. It follows from the log's state.
+// all members can reach each other's servers, as far as their addresses reveal. It follows from the log's state.
 func (s *Service) plane(r *cluster.Run) wire.DataPlane {
 	if s.config.DataPlane != wire.AutoPlane {
 		return s.config.DataPlane
@@ -43,8 +43,8 @@ func (s *Service) apart(r *cluster.Run) string {
 	return ""
 }
 
-// tellPlane puts into the events that a generation's sums go over the brokers, where they should not.
-func (s *Service) tellPlane(r *cluster.Run) {
+// reportPlane puts into the events that a generation's sums go over the brokers, where they should not.
+func (s *Service) reportPlane(r *cluster.Run) {
 	if s.config.DataPlane != wire.AutoPlane || len(r.Plan.Members) < 2 {
 		return
 	}

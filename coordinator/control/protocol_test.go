@@ -36,7 +36,7 @@ func (s *site) connect(name string) (*nats.Conn, chan error) {
 	return s.dial(as.User, as.Password, name, wire.InboxPrefix(id, session))
 }
 
-// dial opens a connection as a user. What it is not permitted to do is told by denied.
+// dial opens a connection as a user. What it is not permitted to do is reported by denied.
 func (s *site) dial(user, password, name, inbox string) (nc *nats.Conn, denied chan error) {
 	s.t.Helper()
 	denied = make(chan error, 100)
@@ -146,8 +146,8 @@ func (w *raw) order(generation uint64, a wire.Activity) wire.Message {
 	}
 }
 
-// hears waits for an order for which ok holds.
-func (w *raw) hears(generation uint64, a wire.Activity, ok func(wire.Message) bool) {
+// probe waits for an order for which ok holds.
+func (w *raw) probe(generation uint64, a wire.Activity, ok func(wire.Message) bool) {
 	w.s.t.Helper()
 	for !ok(w.order(generation, a)) {
 	}
@@ -180,18 +180,18 @@ func TestOrdersComeAgain(t *testing.T) {
 	s.submit("a", 1)
 	w := s.join("w0", "s1")
 	for range 3 {
-		w.hears(0, wire.Idle, isPlan)
+		w.probe(0, wire.Idle, isPlan)
 	}
 	if err := s.service.Stop(t.Context(), "enough"); err != nil {
 		t.Fatal(err)
 	}
 	stop := is(wire.Stop{Generation: 1, Reason: "enough"})
 	for range 3 {
-		w.hears(1, wire.Training, stop)
+		w.probe(1, wire.Training, stop)
 	}
 	// It forgets the plan, as one does that never got it.
-	w.hears(0, wire.Idle, isPlan)
-	w.hears(1, wire.Training, stop)
+	w.probe(0, wire.Idle, isPlan)
+	w.probe(1, wire.Training, stop)
 	subject := wire.WorkerSubject("w0", "s1")
 	end := wire.Ended{Worker: "w0", Run: "a", Generation: 1, Outcome: wire.Failed, Error: "no"}
 	for range 2 { // its answer may be lost
@@ -201,7 +201,7 @@ func TestOrdersComeAgain(t *testing.T) {
 	}
 	s.over(cluster.Failed)
 	for range 2 {
-		w.hears(1, wire.Done, is(wire.Abort{Generation: 1, Reason: "the run is failed: worker w0: no"}))
+		w.probe(1, wire.Done, is(wire.Abort{Generation: 1, Reason: "the run is failed: worker w0: no"}))
 	}
 	if m := w.ask(wire.WorkerSubject("w0", "s1"), wire.Leave{Worker: "w0", Session: "s1"}); m != wire.Message(wire.Ack{}) {
 		t.Errorf("answer %+v", m)
@@ -215,14 +215,14 @@ func TestPrepare(t *testing.T) {
 	s := start(t, t.TempDir(), func(c *control.Config) { c.Timeout = time.Minute })
 	s.submit("a", 1)
 	first := s.join("w0", "s1")
-	first.hears(0, wire.Idle, isPlan)
+	first.probe(0, wire.Idle, isPlan)
 	second := s.join("w1", "s2")
 	asked := func(m wire.Message) bool {
 		p, ok := m.(wire.Prepare)
 		return ok && p.Run == "a" && p.Spec != nil && p.Storage != "" && p.Digest != ""
 	}
 	for range 2 {
-		second.hears(0, wire.Idle, asked)
+		second.probe(0, wire.Idle, asked)
 	}
 	if st := s.service.Status(); st.State.Run("a").Yielding != "" {
 		t.Errorf("the others are to wait for a worker that is not prepared: %s", st.State.Run("a").Yielding)
@@ -233,7 +233,7 @@ func TestPrepare(t *testing.T) {
 			t.Errorf("answer %+v", m)
 		}
 	}
-	first.hears(1, wire.Training, is(wire.Pause{Generation: 1, Reason: "to take in w1"}))
+	first.probe(1, wire.Training, is(wire.Pause{Generation: 1, Reason: "to take in w1"}))
 	refused(t, second.ask(wire.WorkerSubject("w1", "s2"), wire.Prepared{Worker: "w1", Session: "s2", Run: "b"}), "was not asked to prepare")
 }
 
@@ -243,9 +243,9 @@ func TestSilentWorker(t *testing.T) {
 	s := start(t, t.TempDir(), fast)
 	s.submit("a", 2)
 	silent, other := s.join("w0", "s1"), s.join("w1", "s2")
-	other.hears(0, wire.Idle, isPlan)
+	other.probe(0, wire.Idle, isPlan)
 	var abort wire.Abort
-	other.hears(1, wire.Training, func(m wire.Message) (ok bool) {
+	other.probe(1, wire.Training, func(m wire.Message) (ok bool) {
 		abort, ok = m.(wire.Abort)
 		return ok
 	})
@@ -263,7 +263,7 @@ func TestConnectionComesBack(t *testing.T) {
 	s := start(t, t.TempDir(), nil)
 	s.submit("a", 1)
 	w := s.join("w0", "s1")
-	w.hears(0, wire.Idle, isPlan)
+	w.probe(0, wire.Idle, isPlan)
 	w.nc.Close()
 	w.nc, w.denied = s.connect("w0 s1")
 	ticker := time.NewTicker(20 * time.Millisecond)
@@ -284,7 +284,7 @@ func TestStrangeMessages(t *testing.T) {
 	s := start(t, t.TempDir(), nil)
 	s.submit("a", 1)
 	w := s.join("w0", "s1")
-	w.hears(0, wire.Idle, isPlan)
+	w.probe(0, wire.Idle, isPlan)
 	subject := wire.WorkerSubject("w0", "s1")
 	refused(t, w.askData(subject, []byte("{")), "decode message")
 	refused(t, w.askData(subject, []byte(`{"version":9}`)), "another version of the protocol: version 9 ")
@@ -462,7 +462,7 @@ func TestWatch(t *testing.T) {
 }
 
 // TestWorkersOfOtherBuilds refuses a worker whose protocol this build does not understand, and names both versions; it takes one
-// of another build that speaks the same, and does not let those that compute other bits carry a run together.
+// of another build that speaks the same, and does not let those that compute other bits work on a run together.
 func TestWorkersOfOtherBuilds(t *testing.T) {
 	t.Parallel()
 	s := start(t, t.TempDir(), nil)

@@ -47,17 +47,17 @@ type loop struct {
 	fatal    error
 
 	begun         time.Time         // the service
-	waiting, idle map[string]string // what runs wait for, and why workers carry nothing; replaced, not changed
-	lasting       map[subject]*lasting
+	waiting, idle map[string]string // what runs wait for, and why workers are idle; replaced, not changed
+	conditions    map[subject]*condition
 
 	inspections map[string]chan<- string // who waits for a worker's description, by request
 }
 
-// progress is what a run's rank 0 has told.
+// progress is what a run's rank 0 has reported.
 type progress struct {
 	report  *wire.Report // the newest of the generation
 	written int          // steps that the log knows
-	at      time.Time    // when it was told
+	at      time.Time    // when it was reported
 }
 
 // call is a call of the API, to be made by Run's goroutine.
@@ -84,8 +84,8 @@ func New(c Config) (*Service, error) {
 	return s, nil
 }
 
-// Run serves until ctx ends, which is no error, or the log or the broker fails; a coordinator that leads no more gets
-// raftlog.ErrNotLeader. It returns after all its goroutines have ended. Without Config.Leader workers that carry a run
+// Run serves until ctx ends, which is not an error, or the log or the broker fails; a coordinator that no longer leads gets
+// raftlog.ErrNotLeader. It returns after all its goroutines have ended. Without Config.Leader workers that work on a run
 // are told to let go of it. A service runs once.
 func (s *Service) Run(ctx context.Context) error {
 	if !s.started.CompareAndSwap(false, true) {
@@ -94,7 +94,7 @@ func (s *Service) Run(ctx context.Context) error {
 	defer close(s.ended)
 	defer s.watch.close()
 	s.leases, s.progress = make(map[string]*lease), make(map[string]*progress)
-	s.meshes, s.lasting, s.begun = make(map[string]meshes), make(map[subject]*lasting), time.Now()
+	s.meshes, s.conditions, s.begun = make(map[string]meshes), make(map[subject]*condition), time.Now()
 	s.messages, s.closings = make(chan *nats.Msg, room), make(chan *nats.Msg, room)
 	closeAll, err := s.connect()
 	if err != nil {
@@ -105,12 +105,12 @@ func (s *Service) Run(ctx context.Context) error {
 	s.lastTick, s.heard = time.Now(), time.Now()
 	s.begin()
 	s.settle()
-	ticker := time.NewTicker(min(s.config.interval()/2, comeback/6))
+	ticker := time.NewTicker(min(s.config.interval()/2, reconnectTime/6))
 	defer ticker.Stop()
 	for s.fatal == nil {
 		select {
 		case <-ctx.Done():
-			s.farewell()
+			s.announceShutdown()
 			return nil
 		case m := <-s.messages:
 			s.receive(m)
@@ -126,7 +126,7 @@ func (s *Service) Run(ctx context.Context) error {
 		}
 		s.settle()
 	}
-	s.farewell()
+	s.announceShutdown()
 	return s.fatal
 }
 
@@ -195,7 +195,7 @@ func (s *Service) apply(c cluster.Command) error {
 	return err
 }
 
-// settle decides until there is nothing to do, gives the workers their orders, and tells the watchers.
+// settle decides until there is nothing to do, gives the workers their orders, and notifies the watchers.
 func (s *Service) settle() {
 	if !s.dirty || s.fatal != nil {
 		return
@@ -217,7 +217,7 @@ func (s *Service) settle() {
 		if err := s.apply(d.Command); err != nil {
 			s.fatal = errors.Join(s.fatal, fmt.Errorf("apply the decision %s: %w", d.Kind, err))
 		} else if d.Kind == cluster.DoPlan {
-			s.tellPlane(s.state.Run(d.Run))
+			s.reportPlane(s.state.Run(d.Run))
 		}
 	}
 	s.waits(time.Now())
@@ -255,11 +255,11 @@ func (s *Service) tick(now time.Time) {
 	if !s.until.IsZero() && !now.Before(s.until) {
 		s.dirty = true
 	}
-	s.tellLasting(now)
+	s.reportConditions(now)
 }
 
-// farewell tells the workers that nobody looks after them any more, unless another coordinator will.
-func (s *Service) farewell() {
+// announceShutdown tells the workers that nobody looks after them any more, unless another coordinator will.
+func (s *Service) announceShutdown() {
 	s.flushProgress()
 	if s.config.Leader != "" {
 		return

@@ -325,7 +325,7 @@ func (s *site) ended(p cluster.Phase, workers []*worker) []*worker {
 	return workers
 }
 
-// leave lets workers hand over what they carry, and waits for their end.
+// leave lets workers hand over what they work on, and waits for their end.
 func leave(t *testing.T, workers ...*worker) {
 	t.Helper()
 	for _, w := range workers {

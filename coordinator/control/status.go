@@ -17,7 +17,7 @@ type Status struct {
 	Reason      string        // why the run failed or stopped
 	Generation  uint64        // of the run's newest plan; 0: none
 	Step        int           // committed steps of the newest generation
-	Total       int           // steps of the whole job; 0 while no worker has told
+	Total       int           // steps of the whole job; 0 while no worker has reported
 	Report      *wire.Report  // the newest of the generation; nil: none
 	Checkpoints []int         // steps, ascending
 	Weights     string        // SHA-256 of the final weights
@@ -33,8 +33,8 @@ type Status struct {
 // WorkerStatus is a live worker.
 type WorkerStatus struct {
 	cluster.Worker
-	Rank     int           // in the run's plan; -1: it carries nothing
-	Lanes    []int         // that it carries
+	Rank     int           // in the run's plan; -1: it is idle
+	Lanes    []int         // that it works on
 	Activity wire.Activity //
 	Step     int           // of its newest heartbeat
 	Times    wire.Times    // of its newest heartbeat: its last step
@@ -42,7 +42,7 @@ type WorkerStatus struct {
 	Total    wire.Times    // and where their time went
 	Looking  wire.Looking  // of its newest heartbeat
 	Heard    time.Time     // when that came
-	Idle     string        // why it carries nothing; "": it does
+	Idle     string        // why it is idle; "": it is not
 }
 
 // Status returns where things stand now.

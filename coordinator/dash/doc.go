@@ -1,4 +1,4 @@
-// Package dash is the web page of the coordinators: the embedded files of the page, and the endpoints that it reads. The
-// page shows nothing without a token: Page holds no data, and who serves the Endpoints checks the token first. That holds on
-// loopback too, which other users and pages of other sites in the same browser reach as well.
+// Package dash is the coordinators' dashboard: its embedded files and the endpoints that it reads. It shows nothing without a token: Page contains no
+// data, and the server of the Endpoints must check the token first. This applies on loopback too, since other users, and other sites in the same
+// browser, can reach it.
 package dash

@@ -57,7 +57,7 @@ func (s *Site) Keep(link control.Link, logger *slog.Logger) (end func()) {
 // Endpoint answers a request on the coordinator that leads. It returns an error as long as it has written nothing.
 type Endpoint func(w http.ResponseWriter, r *http.Request, leader *control.Service) error
 
-// Endpoints are what the page reads beside the status, by pattern. They only read.
+// Endpoints are what the page reads besides the status, by pattern. They only read.
 func (s *Site) Endpoints() map[string]Endpoint {
 	return map[string]Endpoint{
 		"GET /v1/stream":                 s.stream,

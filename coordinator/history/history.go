@@ -20,10 +20,10 @@ const Name = "history.json"
 
 // Times of Run, and the largest file that is read.
 const (
-	every    = 10 * time.Second // the storage is written at most
-	farewell = 5 * time.Second  // for the last write
-	idle     = time.Hour        // a run that is over and was not asked for is let go of
-	maxBytes = 8 << 20
+	every        = 10 * time.Second // the storage is written at most
+	flushTimeout = 5 * time.Second  // for the last write
+	idle         = time.Hour        // a run that is over and was not asked for is let go of
+	maxBytes     = 8 << 20
 
 	mostEarly = 256 // messages
 )
@@ -136,7 +136,7 @@ func (h *History) track(r *cluster.Run) *track {
 
 // load reads what the storage has. After an error the next touch tries again.
 func (h *History) load(t *track, url string) {
-	ctx, cancel := context.WithTimeout(context.Background(), farewell)
+	ctx, cancel := context.WithTimeout(context.Background(), flushTimeout)
 	defer cancel()
 	var f file
 	b, err := location.Open(ctx, url)
@@ -212,7 +212,7 @@ func (h *History) Run(ctx context.Context) {
 			h.write(ctx)
 			h.forget(time.Now())
 		case <-ctx.Done():
-			last, cancel := context.WithTimeout(context.WithoutCancel(ctx), farewell)
+			last, cancel := context.WithTimeout(context.WithoutCancel(ctx), flushTimeout)
 			defer cancel()
 			h.write(last)
 			return

@@ -34,7 +34,7 @@ func decode(t *testing.T, text string, overrides ...string) *job.Spec {
 	return s
 }
 
-// folder returns the absolute path of a file beside this test.
+// folder returns the absolute path of a file next to this test.
 func folder(t *testing.T, path string) string {
 	t.Helper()
 	abs, err := filepath.Abs(path)

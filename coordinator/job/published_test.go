@@ -10,7 +10,7 @@ import (
 	"pupil/internal/tools/testfile"
 )
 
-// TestPublishedWeights: a name stands for torchvision's weights, unless a folder beside the job file is called so.
+// TestPublishedWeights: a name stands for torchvision's weights, unless a folder next to the job file is called so.
 func TestPublishedWeights(t *testing.T) {
 	here := t.TempDir()
 	file := filepath.Join(here, "job.yaml")

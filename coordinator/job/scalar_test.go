@@ -6,7 +6,7 @@ import (
 	"pupil/coordinator/job"
 )
 
-// TestTextAndNumbersAsWritten: a text may look like a number or a date, and a whole number begin with zeros.
+// TestTextAndNumbersAsWritten: a text may look like a number or a date, and an integer begin with zeros.
 func TestTextAndNumbersAsWritten(t *testing.T) {
 	for name, want := range map[string]string{"007": "007", "1.10": "1.10", "2026-12-18": "2026-12-18", "true": "true", "0x1F": "0x1F"} {
 		file := "\xef\xbb\xbfname: " + name + "\ndataset: { train: 2024 }\nsteps: 010\nseed: 08\nbatch: 0x10\n"

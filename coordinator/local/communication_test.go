@@ -22,8 +22,8 @@ func TestCommunication(t *testing.T) {
 		t.Errorf("one worker: %+v", c)
 	}
 	var p progress
-	p.told([]control.WorkerStatus{worker("a", 1, 2, 1, 1), idle})
-	p.told([]control.WorkerStatus{worker("a", -1, 3, 1, 1)}) // the run has ended
+	p.keepTimings([]control.WorkerStatus{worker("a", 1, 2, 1, 1), idle})
+	p.keepTimings([]control.WorkerStatus{worker("a", -1, 3, 1, 1)}) // the run has ended
 	if a := p.workers["a"]; len(p.workers) != 2 || a.Rank != 1 || a.Timed != 3 {
 		t.Errorf("kept: %+v", p.workers)
 	}

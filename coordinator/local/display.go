@@ -35,7 +35,7 @@ func line(r wire.Report, rate float64, left time.Duration) string {
 	return fmt.Sprintf("step %d of %d  %.0f images/s  loss %.4f%s  %s", r.Step, r.Total, rate, r.Loss, information, end)
 }
 
-// Estimate smooths the speed that reports tell.
+// Estimate smooths the reported speed.
 type Estimate struct {
 	perStep float64 // seconds
 }
@@ -53,7 +53,7 @@ func (e *Estimate) Add(r wire.Report) (rate float64, left time.Duration) {
 	return rate, time.Duration(float64(r.Total-r.Step) * e.perStep * float64(time.Second))
 }
 
-// lines is the display of an output that is no terminal: about 20 lines for a job, and one every 10 seconds.
+// lines is the display of an output that is not a terminal: about 20 lines for a job, and one every 10 seconds.
 type lines struct {
 	mu     sync.Mutex
 	out    io.Writer

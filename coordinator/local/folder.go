@@ -27,7 +27,7 @@ import (
 	"pupil/storage/weights"
 )
 
-// The names in a run's storage, beside checkpoints/.
+// The names in a run's storage, next to checkpoints/.
 const (
 	trainedName = "trained.json" // the same before the evaluation
 	raftFolder  = "raft"         // the coordinator's durable log
@@ -35,7 +35,7 @@ const (
 )
 
 // ErrUsage says that a run cannot begin with what the user asked for: there is one in the storage already, there is none to
-// go on with, or it is one of another job.
+// resume, or it is one of another job.
 var ErrUsage = errors.New("usage error")
 
 // refusal is an ErrUsage whose message is only what follows.
@@ -127,7 +127,7 @@ func remoteFolder(name, url string) (string, error) {
 	return filepath.Abs(filepath.Join("runs", fmt.Sprintf("%s-of-%x", name, sum[:6])))
 }
 
-// defaultFolder is runs/NAME-DATE-TIME for a new run, and the newest of these for one that goes on.
+// defaultFolder is runs/NAME-DATE-TIME for a new run, and the newest of these for one that continues.
 func defaultFolder(name string, resume bool, now time.Time) (string, error) {
 	const parent = "runs"
 	if !resume {
@@ -185,7 +185,7 @@ func (r *run) record(ctx context.Context) (*wire.Record, error) {
 func (r *run) empty(ctx context.Context, logger *slog.Logger) (bool, error) {
 	raft := filepath.Join(r.folder, raftFolder)
 	if _, err := os.Stat(raft); err != nil {
-		return false, nil // it was begun elsewhere, where it may go on
+		return false, nil // it was begun elsewhere, where it may continue
 	}
 	if _, _, err := checkpoint.Latest(ctx, r.bucket); !errors.Is(err, checkpoint.ErrNone) {
 		return false, nil
@@ -219,7 +219,7 @@ func (r *run) put(ctx context.Context, name string, v any) error {
 	return r.bucket.Put(ctx, name, strings.NewReader(string(data)), int64(len(data)))
 }
 
-// sameJob says which keys differ when the job of a run that shall go on is another one.
+// sameJob says which keys differ when the job of a run that shall continue is another one.
 func sameJob(where string, have, want *job.Spec) error {
 	if have.Digest() == want.Digest() {
 		return nil

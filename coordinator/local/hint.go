@@ -10,7 +10,7 @@ import (
 	"pupil/internal/tracing"
 )
 
-// hint is the command that goes on with the run.
+// hint is the command that resumes the run.
 func (e *execution) hint() string {
 	c := e.config
 	words := []string{

@@ -28,7 +28,7 @@ func pin(ctx context.Context, c Config, earlier *job.Spec) (*job.Spec, error) {
 }
 
 // checkInputs looks at the data and the weights of a job before it starts, and asks a worker where it can see the same. run is the storage of a run
-// that goes on, or nil.
+// that continues, or nil.
 func checkInputs(ctx context.Context, c Config, run storage.Bucket) error {
 	s, notice := c.Spec, c.notice
 	options := func(sha256, folder string) weights.Options {

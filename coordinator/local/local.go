@@ -1,5 +1,5 @@
-// Package local runs a whole job on this machine: an embedded broker, a coordinator with its durable log, and worker
-// processes. What a run has reached lies in one folder, from which it goes on after a stop, a failure or a kill.
+// Package local runs a whole job on this machine, with an embedded broker, a coordinator with its durable log, and worker processes. A run's state is in
+// one folder, from which it resumes after a stop, a failure or a kill.
 package local
 
 import (
@@ -27,17 +27,17 @@ import (
 // Config says what to run, and how.
 type Config struct {
 	Spec         *job.Spec
-	Program      string         // as the user called it, for the hint on how to go on
+	Program      string         // as the user called it, for the hint on how to continue
 	LogLevel     string         // of the workers
-	JobFile      string         // as the user named it, for the hint on how to go on
+	JobFile      string         // as the user named it, for the hint on how to continue
 	Overrides    []string       // KEY=VALUE of --set, for the hint as well; they are in Spec already
 	Storage      string         // folder or URL of the run; "": a new one below runs/
-	Resume       bool           // go on with the run in Storage, or with the newest one of the job
+	Resume       bool           // resume the run in Storage, or with the newest one of the job
 	Workers      int            // processes; at least 1
 	MinWorkers   int            // with fewer the job waits; at least 1
 	Respawn      int            // how often a worker's process that has died is replaced by a new one, each
 	Threads      int            // of each worker; at least 1
-	WorkerBinary string         // "": beside this executable
+	WorkerBinary string         // "": next to this executable
 	DataPlane    wire.DataPlane // "": wire.LocalPlane
 	Page         string         // host:port of a web page about the run, on this machine; "": none
 	TeacherCache string         // folder in which the workers keep the teacher's outputs; "": none
@@ -59,18 +59,18 @@ type Display interface {
 	Close()                 // no more progress comes
 }
 
-// Failure is a run that ended before its last step. Its message says why and how to go on.
+// Failure is a run that ended before its last step. Its message says why and how to continue.
 type Failure struct {
 	Reason string
 	Step   int    // committed steps
-	Hint   string // the command that goes on
+	Hint   string // the command that resumes it
 }
 
 func (f *Failure) Error() string {
 	return fmt.Sprintf("the job failed after step %d: %s\nresume with: %s", f.Step, f.Reason, f.Hint)
 }
 
-// Run carries a job to its end. A close of stop lets it finish its step, save a checkpoint and end; the end of ctx ends
+// Run runs a job to its end. A close of stop lets it finish its step, save a checkpoint and end; the end of ctx ends
 // it at once. The Summary's outcome is "finished" or "stopped"; a run that failed gives a *Failure. When training is done
 // and only its evaluation failed or was interrupted, there are a Summary and an error.
 func Run(ctx context.Context, c Config, stop <-chan struct{}) (*Summary, error) {
@@ -197,13 +197,13 @@ func (e *execution) run(ctx context.Context, stop <-chan struct{}) (*Summary, er
 	if e.page != nil {
 		defer e.servePage(e.page, broker, log)()
 	}
-	summary, err := e.carry(ctx, broker, log, stop)
+	summary, err := e.train(ctx, broker, log, stop)
 	halt()
 	return summary, errors.Join(err, <-ended)
 }
 
-// carry starts the workers, submits the run and waits for its end.
-func (e *execution) carry(ctx context.Context, broker *control.Broker, log *raftlog.Log, stop <-chan struct{}) (*Summary, error) {
+// train starts the workers, submits the run and waits for its end.
+func (e *execution) train(ctx context.Context, broker *control.Broker, log *raftlog.Log, stop <-chan struct{}) (*Summary, error) {
 	finished, err := e.submit(ctx, log)
 	if finished != nil || err != nil {
 		return finished, err
@@ -212,11 +212,11 @@ func (e *execution) carry(ctx context.Context, broker *control.Broker, log *raft
 	if err != nil {
 		return nil, err
 	}
-	defer workers.dismiss()
+	defer workers.stopAll()
 	watch, cancel := context.WithCancel(ctx)
 	defer cancel()
 	changes := e.service.Watch(watch)
-	news, look := newNews(log.State()), LookNews{}
+	news, look := newEventReporter(log.State()), LookProgress{}
 	for {
 		select {
 		case <-workers.alone:
@@ -232,9 +232,9 @@ func (e *execution) carry(ctx context.Context, broker *control.Broker, log *raft
 			if !open {
 				return nil, fmt.Errorf("the coordinator stopped; resume with: %s", e.hint())
 			}
-			news.tell(s.Events, e.config.Display)
-			look.Tell(s.Look(s.State.Run(s.Run), time.Now()), e.config.Display)
-			e.progress.told(s.Workers)
+			news.report(s.Events, e.config.Display)
+			look.Report(s.Look(s.State.Run(s.Run), time.Now()), e.config.Display)
+			e.progress.keepTimings(s.Workers)
 			if s.Phase.Over() {
 				return e.conclude(s)
 			}
@@ -318,7 +318,7 @@ func (e *execution) conclude(s control.Status) (*Summary, error) {
 		out.Loss, out.MutualInformation, out.TotalSteps = last.Loss, last.MutualInformation, last.Total
 		out.UsedClasses, out.Health = int(last.Health["used_classes"]), e.progress.health
 	}
-	if out.TotalSteps == 0 { // no worker has told
+	if out.TotalSteps == 0 { // no worker has reported
 		out.TotalSteps = c.Spec.Steps
 	}
 	if len(s.Workers) > 0 {

@@ -104,9 +104,9 @@ func pageHandler(site *dash.Site, service *control.Service, token string) http.H
 }
 
 func fail(w http.ResponseWriter, err error) {
-	var said *api.Error
-	if !errors.As(err, &said) {
-		said = &api.Error{Code: api.Internal, Text: err.Error()}
+	var apiErr *api.Error
+	if !errors.As(err, &apiErr) {
+		apiErr = &api.Error{Code: api.Internal, Text: err.Error()}
 	}
-	said.Write(w)
+	apiErr.Write(w)
 }

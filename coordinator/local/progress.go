@@ -19,9 +19,9 @@ type progress struct {
 	workers       map[string]control.WorkerStatus
 }
 
-// told keeps the newest that each worker has told of where its time goes, with the rank that it had: when the run has
+// keepTimings keeps each worker's newest report of where its time goes, with the rank that it had: when the run has
 // ended, it has none.
-func (p *progress) told(workers []control.WorkerStatus) {
+func (p *progress) keepTimings(workers []control.WorkerStatus) {
 	if p.workers == nil {
 		p.workers = map[string]control.WorkerStatus{}
 	}

@@ -36,7 +36,7 @@ type Summary struct {
 
 	Communication *Communication `json:"communication,omitempty"` // nil: there was one worker
 
-	// Health are the newest values beside the loss: each term, entropies in nats, the effective rank when it was last
+	// Health are the newest values besides the loss: each term, entropies in nats, the effective rank when it was last
 	// measured, the gradient's norm.
 	Health map[string]float64 `json:"health"`
 
@@ -46,14 +46,14 @@ type Summary struct {
 	Folder    string `json:"folder"`
 	Student   string `json:"student"` // folder of model.safetensors and config.json; "" until the job is finished
 
-	Resume string `json:"resume,omitempty"` // the command that goes on, after a stop
+	Resume string `json:"resume,omitempty"` // the command that resumes it, after a stop
 
 	Ended time.Time `json:"ended"`
 }
 
 // Communication is where the workers' time went, in this start.
 type Communication struct {
-	// Hidden is the share of the gradients' way between the workers that went on while lanes computed. It is that of the
+	// Hidden is the share of the gradients' way between the workers that overlapped with the time when lanes computed. It is that of the
 	// worker whose sums came soonest after its lanes: the others had also to wait for it to compute.
 	Hidden  float64       `json:"hidden"`
 	Workers []WorkerTimes `json:"workers"` // by rank
@@ -67,7 +67,7 @@ type WorkerTimes struct {
 	Hidden float64 `json:"hidden"`
 }
 
-// communication is that of workers which have told where their time went, nil if fewer than two have.
+// communication is that of workers which have reported where their time went, nil if fewer than two have.
 func communication(workers []control.WorkerStatus) *Communication {
 	workers = slices.DeleteFunc(slices.Clone(workers), func(w control.WorkerStatus) bool { return w.Timed == 0 || w.Rank < 0 })
 	if len(workers) < 2 {

@@ -55,10 +55,10 @@ func supervise(ctx context.Context, e *execution, broker *control.Broker) (*supe
 		id := "worker-" + strconv.Itoa(i)
 		p, err := c.start(ctx, id)
 		if err != nil {
-			c.dismiss()
+			c.stopAll()
 			return nil, err
 		}
-		c.wait.Go(func() { c.look(ctx, p) })
+		c.wait.Go(func() { c.monitor(ctx, p) })
 	}
 	return c, nil
 }
@@ -75,8 +75,8 @@ func (c *supervisor) start(ctx context.Context, id string) (*process, error) {
 	return p, err
 }
 
-// look waits for a process's end and replaces it, until it has left of its own will or has died too often.
-func (c *supervisor) look(ctx context.Context, p *process) {
+// monitor waits for a process's end and replaces it, until it has left of its own will or has died too often.
+func (c *supervisor) monitor(ctx context.Context, p *process) {
 	for died := 1; ; died++ {
 		how, again := p.wait()
 		if ctx.Err() != nil { // the run is over
@@ -84,11 +84,11 @@ func (c *supervisor) look(ctx context.Context, p *process) {
 		}
 		reason := fmt.Sprintf("its process (pid %d) %s; log: %s", p.cmd.Process.Pid, how, p.logPath)
 		if !again || died > c.execution.config.Respawn {
-			c.tell(ctx, p, reason, false)
+			c.report(ctx, p, reason, false)
 			c.leaves(p.id + ": " + reason)
 			return
 		}
-		c.tell(ctx, p, reason, true)
+		c.report(ctx, p, reason, true)
 		if !pause(ctx, died) {
 			return
 		}
@@ -101,9 +101,9 @@ func (c *supervisor) look(ctx context.Context, p *process) {
 	}
 }
 
-// tell tells the coordinator of a death at once: sooner than the broker could. One that a new process follows is none
+// report tells the coordinator of a death at once: sooner than the broker could. One that a new process follows is none
 // to a run that still waits for its workers. Another worker may have seen it sooner; the user hears how it died in any case.
-func (c *supervisor) tell(ctx context.Context, p *process, reason string, follows bool) {
+func (c *supervisor) report(ctx context.Context, p *process, reason string, follows bool) {
 	known, err := c.execution.service.WorkerEnded(context.WithoutCancel(ctx), p.id, reason, follows)
 	if err != nil || known || p.cmd.ProcessState.Success() { // after the run's end nobody minds; a service that has ended neither
 		return
@@ -139,8 +139,8 @@ func (c *supervisor) leaves(how string) {
 	}
 }
 
-// dismiss ends the workers that are still there, and waits for them.
-func (c *supervisor) dismiss() {
+// stopAll ends the workers that are still there, and waits for them.
+func (c *supervisor) stopAll() {
 	c.end()
 	c.wait.Wait()
 }

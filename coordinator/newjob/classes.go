@@ -23,7 +23,7 @@ func checkClasses(pictures, classes int, sorts bool) error {
 // affordHead drops the default teacher where all pictures have labels, and so many classes that its head would take much of the time.
 func (m *maker) affordHead(w *recipe.Wish) error {
 	const share = 0.25 // of the minutes
-	if !w.Head || len(m.pile.heap) > 0 {
+	if !w.Head || len(m.inputs.unlabelled) > 0 {
 		return nil
 	}
 	tooLarge := job.CheckHeadSize(w.Pictures.Train, len(w.Pictures.Classes))

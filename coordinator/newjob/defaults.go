@@ -46,9 +46,9 @@ func (m *maker) fetch(ctx context.Context, role string, s stock.Model) (*recipe.
 
 // chooseNetworks gives a job the student and the first teacher that the user has left open, and decides how the teacher teaches.
 func (m *maker) chooseNetworks(ctx context.Context, w *recipe.Wish) (err error) {
-	heap, labelled := w.Head, len(w.Pictures.Classes) > 1
+	unlabelled, labelled := w.Head, len(w.Pictures.Classes) > 1
 	switch {
-	case heap && m.Teacher == None:
+	case unlabelled && m.Teacher == None:
 		return task.Usage(errors.New("unlabelled images need a teacher to label them; remove either --teacher none or the unlabelled images"))
 	case !labelled && w.Teacher == nil || w.Pictures.Train < 2: // the recipe will say what is missing
 		return nil
@@ -57,7 +57,7 @@ func (m *maker) chooseNetworks(ctx context.Context, w *recipe.Wish) (err error) 
 			return err
 		}
 	}
-	if m.Teacher == "" && (heap || w.Start != nil) { // a head's answers for labelled pictures are of no use to a student from random weights
+	if m.Teacher == "" && (unlabelled || w.Start != nil) { // a head's answers for labelled pictures are of no use to a student from random weights
 		first := stock.DINOv2
 		if m.Classes != nil {
 			first = stock.SigLIP
@@ -65,13 +65,13 @@ func (m *maker) chooseNetworks(ctx context.Context, w *recipe.Wish) (err error) 
 		switch w.Teacher, err = m.fetch(ctx, "the teacher", first); {
 		case ctx.Err() != nil:
 			return ctx.Err()
-		case err != nil && heap:
-			return fmt.Errorf("%w; %s", err, bring("--teacher", first))
+		case err != nil && unlabelled:
+			return fmt.Errorf("%w; %s", err, offlineAdvice("--teacher", first))
 		case err != nil:
-			m.warn("training on the labels only, without a teacher: %v. To use a teacher, %s", err, bring("--teacher", first))
+			m.warn("training on the labels only, without a teacher: %v. To use a teacher, %s", err, offlineAdvice("--teacher", first))
 		}
 	}
-	w.Head = heap || w.Teacher != nil && w.Start != nil && labelled && !w.Expert
+	w.Head = unlabelled || w.Teacher != nil && w.Start != nil && labelled && !w.Expert
 	return nil
 }
 
@@ -96,11 +96,11 @@ func (m *maker) chooseStudent(ctx context.Context, w *recipe.Wish) (err error) {
 		return nil
 	}
 	m.warn("the student starts from random weights: %v. With a few thousand photographs or fewer, that costs 10 points of accuracy or more. For pretrained "+
-		"weights, %s", err, bring("--start-from", all[0]))
+		"weights, %s", err, offlineAdvice("--start-from", all[0]))
 	return nil
 }
 
-// bring says how to get a model onto a machine without the hub.
-func bring(flag string, s stock.Model) string {
+// offlineAdvice says how to get a model onto a machine without the hub.
+func offlineAdvice(flag string, s stock.Model) string {
 	return fmt.Sprintf("copy the files of https://huggingface.co/%s into a folder, and pass it to %s", s.Name, flag)
 }

@@ -1,3 +1,3 @@
-// Package newjob makes a job from a folder of pictures: it looks at them, packs them, holds some out, measures how fast this
-// machine trains on them, and writes the job file that package recipe has chosen.
+// Package newjob creates a job from a folder of images. It analyses and packs them, holds some out, measures the training speed on this machine, and
+// writes the job file that package recipe chooses.
 package newjob

@@ -42,7 +42,7 @@ type Config struct {
 	Classes    []string // names that the teacher reads; folders with these names give labels
 	About      string   // what kind of things the Classes are, or a prompt with {}
 
-	WorkerBinary string // "": beside this executable
+	WorkerBinary string // "": next to this executable
 	Version      string // of this build
 	Notice       func(text string)
 	Progress     func(what, unit string) Progress
@@ -92,7 +92,7 @@ func Make(ctx context.Context, c Config) (*Result, error) {
 	if err := os.MkdirAll(parent, 0o755); err != nil {
 		return nil, fmt.Errorf("make %s: %w", c.Folder, err)
 	}
-	work, err := os.MkdirTemp(parent, "."+filepath.Base(folder)+"-") // beside the folder, so that it can be moved there
+	work, err := os.MkdirTemp(parent, "."+filepath.Base(folder)+"-") // next to the folder, so that it can be moved there
 	if err != nil {
 		return nil, fmt.Errorf("make %s: %w", c.Folder, err)
 	}

@@ -87,7 +87,7 @@ func TestExpert(t *testing.T) {
 		t.Fatalf("the teacher is %+v, error %v", teacher, err)
 	}
 	for classes, want := range map[string]bool{"Coat Bag": true, "Coat Bag Dress": false, "": false} {
-		teacher.Classes, m.work, m.pile = strings.Fields(classes), t.TempDir(), pile{}
+		teacher.Classes, m.work, m.inputs = strings.Fields(classes), t.TempDir(), inputs{}
 		w := recipe.Wish{Teacher: teacher}
 		if err := m.pack(t.Context(), &w); err != nil || w.Expert != want {
 			t.Errorf("with the classes %q: expert %t, error %v", classes, w.Expert, err)
@@ -133,7 +133,7 @@ func TestSeen(t *testing.T) {
 	}
 	for split, want := range map[string]bool{w.Test: false, dataset.SplitTrain: true} {
 		second.result.Warnings = nil
-		if err := second.tellSeen(t.Context(), "--teacher", w.Start, split); err != nil || (len(second.result.Warnings) > 0) != want {
+		if err := second.warnSeen(t.Context(), "--teacher", w.Start, split); err != nil || (len(second.result.Warnings) > 0) != want {
 			t.Errorf("with %s held out: warnings %q, error %v", split, second.result.Warnings, err)
 		}
 	}
@@ -154,7 +154,7 @@ func sums(t *testing.T, folder string) []string {
 	return out
 }
 
-// TestPackSplits: folders for training and tests are used as they are, and what only one of them has is told.
+// TestPackSplits: folders for training and tests are used as they are, and what only one of them has is reported.
 func TestPackSplits(t *testing.T) {
 	root := t.TempDir()
 	for i, name := range []string{"train/cat/1", "train/cat/2", "train/dog/3", "train/dog/4", "test/cat/5", "test/fox/6"} {

@@ -24,13 +24,13 @@ type maker struct {
 	result *Result
 	noHub  error     // why the hub is not asked again; nil: it is
 	until  time.Time // when the teachers' time is over
-	pile   pile
+	inputs inputs
 }
 
 func (m *maker) make(ctx context.Context, name string) error {
 	w := recipe.Wish{Name: name, Train: dataset.SplitTrain, Minutes: m.Minutes, Small: m.Small}
 	m.machines(&w)
-	defer m.pile.close()
+	defer m.inputs.close()
 	w.Cache = diskcache.New("", diskcache.DefaultSize, nil).Capacity()
 	var err error
 	if w.Teacher, err = m.open(ctx, "--teacher", m.Teacher, "teacher"); err != nil {
@@ -54,7 +54,7 @@ func (m *maker) make(ctx context.Context, name string) error {
 	if err := m.split(ctx, &w); err != nil { // with a teacher, few labels need no hold-out
 		return err
 	}
-	if err := errors.Join(m.tellSeen(ctx, "--teacher", w.Teacher, w.Test), m.tellSeen(ctx, "--start-from", w.Start, w.Test)); err != nil {
+	if err := errors.Join(m.warnSeen(ctx, "--teacher", w.Teacher, w.Test), m.warnSeen(ctx, "--start-from", w.Start, w.Test)); err != nil {
 		return err
 	}
 	if err := m.quantize(ctx, &w); err != nil {
@@ -77,7 +77,7 @@ func (m *maker) make(ctx context.Context, name string) error {
 		return err
 	}
 	m.result.Summary = r.Summary()
-	m.result.Minutes += m.looking(before) + w.HeadMinutes()
+	m.result.Minutes += m.extractionMinutes(before) + w.HeadMinutes()
 	for _, text := range r.Warnings() {
 		m.warn("%s", text)
 	}
@@ -107,29 +107,29 @@ func (m *maker) pack(ctx context.Context, w *recipe.Wish) error {
 		relabel(all, w.Teacher.Classes)
 		w.Expert = len(all.Classes) > 1
 	}
-	heap, err := m.separate(all)
+	unlabelled, err := m.separate(all)
 	if err != nil {
 		return err
 	}
 	if m.Unlabelled != "" {
-		more, err := m.openHeap(ctx)
+		more, err := m.openUnlabelled(ctx)
 		if err != nil {
 			return err
 		}
-		heap, all.Refused = append(heap, more.Images...), append(all.Refused, more.Refused...)
+		unlabelled, all.Refused = append(unlabelled, more.Images...), append(all.Refused, more.Refused...)
 	}
-	if err := checkClasses(len(all.Images)+len(heap), len(all.Classes), heap != nil); err != nil {
+	if err := checkClasses(len(all.Images)+len(unlabelled), len(all.Classes), unlabelled != nil); err != nil {
 		return err
 	}
-	w.Head, w.Prompt = heap != nil, m.prompt()
-	return m.packAll(ctx, parts, heap, w)
+	w.Head, w.Prompt = unlabelled != nil, m.prompt()
+	return m.packAll(ctx, parts, unlabelled, w)
 }
 
 // packAll packs the pictures to measure with, from the other splits or else from all, and those to train on.
-func (m *maker) packAll(ctx context.Context, parts dataset.Parts, heap []dataset.Image, w *recipe.Wish) (err error) {
-	p, all, folder := &m.pile, parts[0], check.Folder(parts, 0)
-	if p.labelled = all; len(all.Images) > 0 || len(heap) == 0 {
-		if p.survey, err = m.look(ctx, all, folder); err != nil {
+func (m *maker) packAll(ctx context.Context, parts dataset.Parts, unlabelled []dataset.Image, w *recipe.Wish) (err error) {
+	p, all, folder := &m.inputs, parts[0], check.Folder(parts, 0)
+	if p.labelled = all; len(all.Images) > 0 || len(unlabelled) == 0 {
+		if p.survey, err = m.inspect(ctx, all, folder); err != nil {
 			return err
 		}
 		w.Pictures.Side = p.survey.Side
@@ -149,7 +149,7 @@ func (m *maker) packAll(ctx context.Context, parts dataset.Parts, heap []dataset
 			return err
 		}
 	}
-	if err := m.addHeap(ctx, heap, folder, &w.Pictures); err != nil {
+	if err := m.addUnlabelled(ctx, unlabelled, folder, &w.Pictures); err != nil {
 		return err
 	}
 	w.Pictures.Long = p.all.Long()
@@ -170,13 +170,13 @@ func (m *maker) openLabelled(ctx context.Context) (dataset.Parts, error) {
 	for _, line := range parts.Describe() {
 		m.Notice(line)
 	}
-	if at := slices.IndexFunc(parts[0].Classes, check.IsHeap); at >= 0 {
+	if at := slices.IndexFunc(parts[0].Classes, check.IsUnlabelled); at >= 0 {
 		m.Notice(fmt.Sprintf("  %s is not a class: its images are unlabelled", parts[0].Classes[at]))
 	}
-	m.tellOthers(parts[0])
+	m.warnOtherFiles(parts[0])
 	useful := dataset.Parts{parts[0]}
 	for _, s := range parts[1:] {
-		if m.tellOthers(s); len(s.Classes) > 0 || len(parts[0].Classes) == 0 {
+		if m.warnOtherFiles(s); len(s.Classes) > 0 || len(parts[0].Classes) == 0 {
 			useful = append(useful, s)
 		} else {
 			m.warn("%s is left out, because it has no labels to evaluate with; to train on it, pass its folder to --unlabelled", s.Split)
@@ -194,7 +194,7 @@ func (m *maker) openPictures(ctx context.Context, place string, o dataset.Source
 	for _, s := range parts {
 		s.Smaller(enough)
 	}
-	m.pile.sources = append(m.pile.sources, parts...)
+	m.inputs.sources = append(m.inputs.sources, parts...)
 	return parts, nil
 }
 
@@ -209,11 +209,11 @@ func (m *maker) packTest(ctx context.Context, s *dataset.Source, name string, w 
 func (m *maker) survey(ctx context.Context, s *dataset.Source, folder string, test bool, unit string) (*dataset.Survey, error) {
 	bar := m.Progress("reading", unit)
 	defer bar.Close()
-	return m.pile.all.Add(ctx, s, folder, test, bar.Set)
+	return m.inputs.all.Add(ctx, s, folder, test, bar.Set)
 }
 
-// look surveys the pictures, and tells what their owner may want to know.
-func (m *maker) look(ctx context.Context, s *dataset.Source, folder string) (*dataset.Survey, error) {
+// inspect surveys the pictures, and reports what their owner may want to know.
+func (m *maker) inspect(ctx context.Context, s *dataset.Source, folder string) (*dataset.Survey, error) {
 	survey, err := m.survey(ctx, s, folder, false, "images")
 	if err != nil {
 		return nil, err
@@ -221,8 +221,8 @@ func (m *maker) look(ctx context.Context, s *dataset.Source, folder string) (*da
 	if n := s.Larger(); n > 0 {
 		m.Notice(fmt.Sprintf("large images (%d) are resized to %d pixels on the shorter side, which makes training much faster", n, enough))
 	}
-	m.tellTwins(survey.Twins)
-	m.tellCopies(survey)
+	m.reportDuplicates(survey.Twins)
+	m.reportNearDuplicates(survey)
 	return survey, nil
 }
 

@@ -31,17 +31,17 @@ func (m *maker) prepare(ctx context.Context, p *recipe.Pictures) error {
 	if err != nil {
 		return fmt.Errorf("analyse the images: %w", err)
 	}
-	m.tellUnread()
+	m.warnUnread()
 	m.fitShape(p, found)
 	m.chooseTones(p, found)
 	m.chooseMirroring(p, found, d.Manifest().Classes)
-	return m.refuseAlike(ctx, sample, found, p.Long)
+	return m.refuseIdentical(ctx, sample, found, p.Long)
 }
 
-// tellUnread warns of pages and channels that no network will see.
-func (m *maker) tellUnread() {
+// warnUnread warns of pages and channels that no network will see.
+func (m *maker) warnUnread() {
 	var pages, channels []string
-	for _, s := range m.pile.sources {
+	for _, s := range m.inputs.sources {
 		for _, image := range s.Images {
 			morePages, moreChannels := image.Unread()
 			if morePages > 0 {
@@ -52,13 +52,13 @@ func (m *maker) tellUnread() {
 			}
 		}
 	}
-	tell := func(files []string, what, advice string) {
+	warn := func(files []string, what, advice string) {
 		if n := len(files); n > 0 {
 			m.warn("%s %s %s, such as %s; %s", plural.Count(n, "image"), plural.Word(n, "has", "have"), what, plain.Text(files[0]), advice)
 		}
 	}
-	tell(pages, "several pages, of which only the first is read", "if the others matter, save a projection of them, or three of them as RGB")
-	tell(channels, "channels other than grey or RGB, which are dropped", "if they matter, save the three most informative ones as RGB")
+	warn(pages, "several pages, of which only the first is read", "if the others matter, save a projection of them, or three of them as RGB")
+	warn(channels, "channels other than grey or RGB, which are dropped", "if they matter, save the three most informative ones as RGB")
 }
 
 // fitShape reports what becomes of the ends of long pictures, and gives strips enough pixels.
@@ -66,7 +66,7 @@ func (m *maker) fitShape(p *recipe.Pictures, found appearance.Findings) {
 	if p.Long {
 		p.Side = max(p.Side, found.Length/4)
 		m.Notice("some images are far from square, so all are resized to squares instead of cropped (views.whole)")
-	} else if n := m.pile.all.Strips(); n > 0 {
+	} else if n := m.inputs.all.Strips(); n > 0 {
 		m.Notice(fmt.Sprintf("%s %s at least twice as long as wide, so the ends are cropped; set views.whole: true in the job to keep them",
 			plural.Count(n, "image"), plural.Word(n, "is", "are")))
 	}
@@ -98,8 +98,8 @@ func (m *maker) chooseMirroring(p *recipe.Pictures, found appearance.Findings, c
 	}
 }
 
-// refuseAlike returns an error if the pictures all give the same view, and draws some next to the job's folder.
-func (m *maker) refuseAlike(ctx context.Context, sample appearance.Sample, found appearance.Findings, whole bool) error {
+// refuseIdentical returns an error if the pictures all give the same view, and draws some next to the job's folder.
+func (m *maker) refuseIdentical(ctx context.Context, sample appearance.Sample, found appearance.Findings, whole bool) error {
 	const size = 224 // pixels of the largest student
 	view, err := augment.New(augment.Config{Size: size, Channels: 3, Tones: found.Tones, Crop: augment.Crop{Squash: whole}})
 	if err != nil {

@@ -22,7 +22,7 @@ func prepared(t *testing.T, count int, draw func(i int) image.Image) (m *maker, 
 	var notices []string
 	var w recipe.Wish
 	m = quiet(t, Config{Pictures: root, Folder: filepath.Join(t.TempDir(), "job")}, &notices)
-	defer m.pile.close()
+	defer m.inputs.close()
 	if err := m.pack(t.Context(), &w); err != nil {
 		t.Fatal(err)
 	}

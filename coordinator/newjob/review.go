@@ -21,13 +21,13 @@ const featuresFile = "features.jsonl"
 // review checks the pictures as `coordinator check` does, with the features that the teacher has computed anyway. It holds the series that these
 // show out whole, and leaves for the run what bears on its accuracies.
 func (m *maker) review(ctx context.Context, w *recipe.Wish) error {
-	p := &m.pile
+	p := &m.inputs
 	r, err := m.check(ctx)
 	if err != nil {
 		return err
 	}
-	m.result.Checked, m.result.Findings = r.Pictures, r.Gist()
-	if look := m.result.Look; p.ours && look != nil && look.Seen == look.Images && w.Labelled == 0 { // else the run would have to look at other pictures
+	m.result.Checked, m.result.Findings = r.Pictures, r.Highlights()
+	if look := m.result.Look; p.autoSplit && look != nil && look.Seen == look.Images && w.Labelled == 0 { // else the run would have to look at other pictures
 		p.survey.Join(r.Groups())
 		if err := m.split(ctx, w); err != nil {
 			return err
@@ -57,7 +57,7 @@ func (m *maker) review(ctx context.Context, w *recipe.Wish) error {
 
 // check reviews the pictures that the teacher has seen, or else all by their pixels.
 func (m *maker) check(ctx context.Context) (*check.Result, error) {
-	p := &m.pile
+	p := &m.inputs
 	features, err := takeFeatures(filepath.Join(m.work, featuresFile))
 	if err != nil {
 		return nil, fmt.Errorf("read the teacher's features: %w", err)
@@ -106,8 +106,8 @@ func (m *maker) leaks(ctx context.Context, folder string, r *check.Result) (dige
 		return "", 0, err
 	}
 	train, err := m.sums(ctx, dataset.SplitTrain)
-	if leaked = r.Leaks(train, held); m.pile.pixels != nil {
-		leaked = max(leaked, m.pile.pixels.Leaks(train, held))
+	if leaked = r.Leaks(train, held); m.inputs.pixels != nil {
+		leaked = max(leaked, m.inputs.pixels.Leaks(train, held))
 	}
 	return test.Digest(), leaked, err
 }

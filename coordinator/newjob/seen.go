@@ -14,7 +14,7 @@ import (
 )
 
 // seen finds the images that a student was trained on, and the students before it: to hold them out would give an accuracy that is too
-// good. What a run's folder does not tell is not known.
+// good. What a run's folder does not reveal is not known.
 func (m *maker) seen(ctx context.Context, student string) (map[string]bool, error) {
 	const longest = 1000 // students that were started from each other; a loop ends
 	sums := map[string]bool{}
@@ -40,8 +40,8 @@ func (m *maker) seen(ctx context.Context, student string) (map[string]bool, erro
 	return sums, nil
 }
 
-// tellSeen warns of held-out pictures that a trained network, which may be nil, has learned.
-func (m *maker) tellSeen(ctx context.Context, flag string, model *recipe.Model, test string) error {
+// warnSeen warns of held-out pictures that a trained network, which may be nil, has learned.
+func (m *maker) warnSeen(ctx context.Context, flag string, model *recipe.Model, test string) error {
 	if model == nil || test == "" {
 		return nil
 	}
@@ -86,7 +86,7 @@ func openDataset(ctx context.Context, url string) (*dataset.Dataset, error) {
 	return dataset.Open(ctx, b)
 }
 
-// recordOf is that of the run in whose folder a student lies; nil: it lies in none.
+// recordOf is that of the run in whose folder a student lies; nil: it is in none.
 func recordOf(ctx context.Context, student string) (*wire.Record, error) {
 	url, err := location.FromPath(student)
 	if err != nil {

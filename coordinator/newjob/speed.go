@@ -28,9 +28,9 @@ func (c Config) machines(w *recipe.Wish) {
 // measuring is the number of threads with which steps are measured.
 func (c Config) measuring() int { return min(cmp.Or(c.Cores, system.Cores()), system.Cores()) }
 
-// looking is the minutes that the run's teacher needs before the first step, if it needs so many more on this machine. Other machines lack what this one has
+// extractionMinutes is the minutes that the run's teacher needs before the first step, if it needs so many more on this machine. Other machines lack what this one has
 // cached, and share the work.
-func (m *maker) looking(here float64) float64 {
+func (m *maker) extractionMinutes(here float64) float64 {
 	r := m.result
 	if r.Look == nil || m.Workers <= 1 && m.Cores == 0 {
 		return here
@@ -79,7 +79,7 @@ func (m *maker) needs(ctx context.Context, r *recipe.Recipe) (recipe.Needs, erro
 		Peak      struct{ Lane int64 }
 	}
 	args := []string{"inspect"}
-	for _, override := range r.Untaught() {
+	for _, override := range r.WithoutTeacher() {
 		args = append(args, "--set", override)
 	}
 	var needs recipe.Needs

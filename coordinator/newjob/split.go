@@ -11,22 +11,22 @@ import (
 	"pupil/storage/dataset"
 )
 
-// pile is the user's pictures, which stay open until the job is made: what the teacher sees can change which ones are held out.
-type pile struct {
-	sources  []*dataset.Source
-	all      check.Collection
-	labelled *dataset.Source
-	survey   *dataset.Survey // of labelled; nil: it has no pictures
-	heap     []dataset.Image
-	ours     bool          // the user has held out no pictures, so some are chosen here
-	pixels   *check.Result // the review of labelled by its pixels, if ours
+// inputs is the user's pictures, which stay open until the job is made: what the teacher sees can change which ones are held out.
+type inputs struct {
+	sources    []*dataset.Source
+	all        check.Collection
+	labelled   *dataset.Source
+	survey     *dataset.Survey // of labelled; nil: it has no pictures
+	unlabelled []dataset.Image
+	autoSplit  bool          // the user has held out no pictures, so some are chosen here
+	pixels     *check.Result // the review of labelled by its pixels, if ours
 
 	held    []dataset.Image // as they are packed, if ours
 	splits  int             // how often that was done
 	leftOut int             // pictures that were left out before
 }
 
-func (p *pile) close() {
+func (p *inputs) close() {
 	for _, s := range p.sources {
 		s.Close() // temporary files only
 	}
@@ -35,15 +35,15 @@ func (p *pile) close() {
 // few says whether labels are too scarce to hold some out: cross-validation then measures with all of them, and the student learns from all.
 func (m *maker) few() bool {
 	const each, most = 20, 1000
-	labels := len(m.pile.labelled.Images)
-	return m.HoldOut == 0 && labels <= min(each*len(m.pile.labelled.Classes), most)
+	labels := len(m.inputs.labelled.Images)
+	return m.HoldOut == 0 && labels <= min(each*len(m.inputs.labelled.Classes), most)
 }
 
-// split packs the pictures to train on, and those to hold out unless the user has chosen them. Called again, it packs them anew if other ones are to be held out.
+// split packs the pictures to train on, and those to hold out unless the user has chosen them. Called again, it packs them again if other ones are to be held out.
 func (m *maker) split(ctx context.Context, w *recipe.Wish) error {
-	p := &m.pile
+	p := &m.inputs
 	train, held := new(*p.labelled), &dataset.Source{}
-	if p.ours && !(w.Head && m.few()) {
+	if p.autoSplit && !(w.Head && m.few()) {
 		share := m.HoldOut
 		if share == 0 {
 			share = usualShare(len(train.Images))
@@ -63,16 +63,16 @@ func (m *maker) split(ctx context.Context, w *recipe.Wish) error {
 			return err
 		}
 	}
-	train.Images = slices.Concat(train.Images, p.heap)
+	train.Images = slices.Concat(train.Images, p.unlabelled)
 	manifest, err := m.importInto(ctx, train, dataset.SplitTrain)
-	m.result.Train, m.result.Classes, m.result.Unlabelled = manifest.Count, manifest.Classes, min(len(p.heap), manifest.Count)
+	m.result.Train, m.result.Classes, m.result.Unlabelled = manifest.Count, manifest.Classes, min(len(p.unlabelled), manifest.Count)
 	w.Pictures.Train, w.Pictures.Classes, w.Pictures.Channels = manifest.Count, byClass(train), manifest.Channels
 	return err
 }
 
 // unpack undoes a split.
 func (m *maker) unpack(w *recipe.Wish) error {
-	m.result.HeldOut, m.result.LeftOut, w.Pictures.Held, w.Test = 0, m.result.LeftOut[:m.pile.leftOut], 0, ""
+	m.result.HeldOut, m.result.LeftOut, w.Pictures.Held, w.Test = 0, m.result.LeftOut[:m.inputs.leftOut], 0, ""
 	if err := os.RemoveAll(filepath.Join(m.work, dataset.SplitTest)); err != nil {
 		return err
 	}
@@ -81,13 +81,13 @@ func (m *maker) unpack(w *recipe.Wish) error {
 
 // prepareHoldOut tells the survey what must not be held out, or only together: what the weights to start from know, and the series that pixels show.
 func (m *maker) prepareHoldOut(ctx context.Context, start *recipe.Model) (err error) {
-	p := &m.pile
+	p := &m.inputs
 	if start != nil {
 		if p.survey.Seen, err = m.seen(ctx, m.place(start)); err != nil {
 			return err
 		}
 	}
-	if p.ours = true; len(p.all.Pictures) == 0 { // packing says why
+	if p.autoSplit = true; len(p.all.Pictures) == 0 { // packing says why
 		return nil
 	}
 	if p.pixels, err = p.all.Review(ctx, nil, 0); err == nil {

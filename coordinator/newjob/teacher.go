@@ -26,11 +26,11 @@ type Trial struct {
 
 // The choice of a teacher.
 const (
-	trialShare = 0.15 // of the minutes that the first teacher's trial may take
-	slower     = 2.5  // how many times as long SigLIP takes as DINOv2
-	worthIt    = 0.02 // of accuracy, that it must gain
-	plenty     = 2000 // labelled pictures that a teacher should have the time to see
-	compared   = 1000 // held-out pictures that it sees at the end of a run, at most
+	trialShare     = 0.15 // of the minutes that the first teacher's trial may take
+	slower         = 2.5  // how many times as long SigLIP takes as DINOv2
+	worthIt        = 0.02 // of accuracy, that it must gain
+	enoughLabelled = 2000 // labelled pictures that a teacher should have the time to see
+	compared       = 1000 // held-out pictures that it sees at the end of a run, at most
 )
 
 // teach prepares the teacher of a job with a head: it is chosen, and looks at the pictures, both within the job's minutes. It returns the minutes that the
@@ -51,7 +51,7 @@ func (m *maker) teach(ctx context.Context, w *recipe.Wish) (minutes float64, err
 	if each := pace(trial); float64(labelled+m.result.Unlabelled)*each > m.left() {
 		room := max(trial.Seen, int(m.left()/each)-m.result.Unlabelled)
 		if m.result.Unlabelled > 0 { // their answers are only as good as the head
-			room = max(room, plenty)
+			room = max(room, enoughLabelled)
 		}
 		if room < labelled {
 			w.Labelled = room
@@ -64,7 +64,7 @@ func (m *maker) teach(ctx context.Context, w *recipe.Wish) (minutes float64, err
 // left are the minutes that teachers may still take.
 func (m *maker) left() float64 { return max(time.Until(m.until).Minutes(), 0.001) }
 
-// pace is the minutes that a teacher takes for a picture; 0: it has found too many in the cache to tell.
+// pace is the minutes that a teacher takes for a picture; 0: it has found too many in the cache to measure it.
 func pace(look *wire.Look) float64 {
 	if computed := look.Seen - look.Cached; computed > look.Cached/10 {
 		return look.Seconds / 60 / float64(computed)
@@ -87,7 +87,7 @@ func (m *maker) challenge(ctx context.Context, w *recipe.Wish, first *wire.Look)
 		m.Notice(found + "; using it as the teacher, since " + fmt.Sprintf(why, args...))
 		return first, ctx.Err()
 	}
-	needed := m.result.Unlabelled + min(w.Pictures.Train-m.result.Unlabelled, plenty)
+	needed := m.result.Unlabelled + min(w.Pictures.Train-m.result.Unlabelled, enoughLabelled)
 	if first.Accuracy > 1-worthIt {
 		return keep("no other could do much better")
 	} else if minutes := slower * pace(first) * float64(needed); minutes > m.left() {
@@ -120,7 +120,7 @@ func (m *maker) challenge(ctx context.Context, w *recipe.Wish, first *wire.Look)
 	return second, nil
 }
 
-// sort has the teacher look at the pictures, which fills the feature cache for the run, and tells what it makes of them. each is its pace, if that is known.
+// sort has the teacher look at the pictures, which fills the feature cache for the run, and reports what it makes of them. each is its pace, if that is known.
 func (m *maker) sort(ctx context.Context, w *recipe.Wish, each float64) (minutes float64, err error) {
 	look, err := m.watch(ctx, *w, "extracting features from", m.left(), "--sheet", filepath.Join(m.work, SheetFile), "--features", filepath.Join(m.work, featuresFile))
 	if err != nil {

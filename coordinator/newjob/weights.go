@@ -25,7 +25,7 @@ import (
 )
 
 // open finds out what a trained network is that a flag names; nil: it names none. Files of this machine are copied into a folder of the job's;
-// a stock model needs none, and its licence has been told.
+// a stock model needs none, and its licence has been reported.
 func (m *maker) open(ctx context.Context, flag, address, folder string) (*recipe.Model, error) {
 	if address == "" || address == None {
 		return nil, nil

@@ -220,7 +220,7 @@ func TestReplay(t *testing.T) {
 	}
 }
 
-// TestRotation: connections go on while certificates are exchanged; new ones use what the files hold then.
+// TestRotation: connections continue while certificates are exchanged; new ones use what the files hold then.
 func TestRotation(t *testing.T) {
 	f := peertest.Certificates(t, "127.0.0.1")
 	a := listen(t, peer.Config{Token: "s", TLS: peertest.Open(t, f)})

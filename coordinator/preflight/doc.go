@@ -1,3 +1,2 @@
-// Package preflight looks at the data that a job names, before anything is started for it: what training would fail at, and what
-// it would do badly.
+// Package preflight checks a job's data before anything starts, for problems that would make training fail or give poor results.
 package preflight

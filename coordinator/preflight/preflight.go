@@ -31,7 +31,7 @@ func (f *Findings) warn(format string, args ...any) {
 	f.Warnings = append(f.Warnings, fmt.Sprintf(format, args...))
 }
 
-// Check looks at the job's data. Without stores only what lies on this machine is looked at, and nothing is sent anywhere.
+// Check looks at the job's data. Without stores only what is on this machine is looked at, and nothing is sent anywhere.
 func Check(ctx context.Context, s *job.Spec, stores bool) *Findings {
 	f := &Findings{}
 	open := func(key, url string) *dataset.Dataset {

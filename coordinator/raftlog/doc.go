@@ -1,5 +1,4 @@
-// Package raftlog keeps the cluster's state durable: a raft log of commands, snapshots, and the state that they lead
-// to.
+// Package raftlog makes the cluster's state durable, as a raft log of commands with snapshots.
 //
 // A Log lives in a folder:
 //
@@ -7,11 +6,10 @@
 //	wal/        the log's segments and wal-meta.db
 //	snapshots/  the newest two
 //
-// Apply returns after the command is on disk and applied, or refused. A process that is killed at any moment finds all
-// of that again. Apply costs an fsync, about a millisecond: what a worker does in every step does not belong here.
+// Apply returns after the command is on disk and applied, or refused. All of this survives a kill at any moment. Apply costs an fsync, about a
+// millisecond: what a worker does in every step does not belong here.
 //
-// Without Options.Group a Log is a group of one. With it, it is one of up to five, and Apply returns when most of them
-// have the command on disk:
+// Without Options.Group a Log is a group of one. With it, it is one of up to five, and Apply returns when a majority has the command on disk:
 //
 //	log, err := raftlog.Open(ctx, folder, raftlog.Options{Group: &raftlog.Group{ID: "a", Stream: stream, Peers: peers}})
 //	for {

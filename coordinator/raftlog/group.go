@@ -175,8 +175,8 @@ func (g *Group) transport(logger hclog.Logger) (transport, error) {
 		Stream: s, MaxPool: 2, Timeout: 10 * time.Second, Logger: logger, MsgpackUseNewTimeFormat: true,
 	}
 	if len(g.Peers) > 0 {
-		s.given = newGiven(g.Peers)
-		c.ServerAddressProvider = s.given
+		s.configured = newConfigured(g.Peers)
+		c.ServerAddressProvider = s.configured
 	}
 	return closing{raft.NewNetworkTransportWithConfig(c), s}, nil
 }

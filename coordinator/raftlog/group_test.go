@@ -188,7 +188,7 @@ func (w *network) note(c net.Conn, err error) (net.Conn, error) {
 	return c, nil
 }
 
-// set cuts the network or mends it.
+// set cuts the network or restores it.
 func (w *network) set(cut bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -392,7 +392,7 @@ func TestMovedMember(t *testing.T) {
 	}
 }
 
-// TestRecover: of three coordinators one is left, which goes on alone with what all had agreed on, and takes in others.
+// TestRecover: of three coordinators one is left, which continues alone with what all had agreed on, and takes in others.
 func TestRecover(t *testing.T) {
 	t.Parallel()
 	g := newGroup(t, 3)

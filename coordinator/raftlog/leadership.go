@@ -14,8 +14,8 @@ import (
 // leadership was lost meanwhile: its error says so.
 var ErrNotLeader = errors.New("this coordinator does not lead")
 
-// told puts raft's errors into ours.
-func told(what string, err error) error {
+// translate puts raft's errors into ours.
+func translate(what string, err error) error {
 	switch {
 	case errors.Is(err, raft.ErrRaftShutdown):
 		return ErrClosed
@@ -26,7 +26,7 @@ func told(what string, err error) error {
 	return fmt.Errorf("%s: %w", what, err)
 }
 
-// terms tells of the times in which this node leads.
+// terms reports the times in which this node leads.
 type terms struct {
 	mu      sync.Mutex
 	lost    chan struct{} // closed at the term's end; nil: it does not lead
@@ -87,7 +87,7 @@ func (l *Log) AwaitLeadership(ctx context.Context) (lost <-chan struct{}, err er
 			case errors.Is(err, raft.ErrRaftShutdown):
 				return nil, ErrClosed
 			}
-			// It has lost the leadership, or hands it over; the next change tells. Should the handing over fail, it
+			// It has lost the leadership, or hands it over; the next change shows which. Should the handing over fail, it
 			// leads on without a change.
 			if !errors.Is(err, raft.ErrLeadershipTransferInProgress) {
 				lost = nil
@@ -130,7 +130,7 @@ func (l *Log) Verify() error {
 		return ErrClosed
 	}
 	if err := l.raft.VerifyLeader().Error(); err != nil {
-		return told("verify the leadership", err)
+		return translate("verify the leadership", err)
 	}
 	return nil
 }

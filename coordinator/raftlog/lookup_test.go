@@ -122,7 +122,7 @@ func (r *impatient) LookupSRV(ctx context.Context, service, proto, name string) 
 	return host, records, err
 }
 
-// TestLookUpUnknown tells what the name server has said when nobody waits any longer.
+// TestLookUpUnknown reports what the name server has said when nobody waits any longer.
 func TestLookUpUnknown(t *testing.T) {
 	t.Parallel()
 	ctx, cancel := context.WithCancelCause(t.Context())

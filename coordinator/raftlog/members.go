@@ -22,7 +22,7 @@ func (l *Log) Members() ([]Peer, error) {
 func (l *Log) servers() ([]raft.Server, error) {
 	f := l.raft.GetConfiguration()
 	if err := f.Error(); err != nil {
-		return nil, told("read the group's members", err)
+		return nil, translate("read the group's members", err)
 	}
 	return f.Configuration().Servers, nil
 }
@@ -64,7 +64,7 @@ func (l *Log) AddMember(ctx context.Context, p Peer) error {
 	if !known {
 		f := l.raft.AddNonvoter(server.ID, server.Address, 0, wait(ctx))
 		if err := f.Error(); err != nil {
-			return told("add coordinator "+p.ID, err)
+			return translate("add coordinator "+p.ID, err)
 		}
 		if _, err := l.await(ctx, server, f.Index()); err != nil {
 			err = fmt.Errorf("add coordinator %s: it does not catch up, so it was removed again: %w", p.ID, err)
@@ -76,7 +76,7 @@ func (l *Log) AddMember(ctx context.Context, p Peer) error {
 
 func (l *Log) vote(ctx context.Context, s raft.Server) error {
 	if err := l.raft.AddVoter(s.ID, s.Address, 0, wait(ctx)).Error(); err != nil {
-		return told("add coordinator "+string(s.ID), err)
+		return translate("add coordinator "+string(s.ID), err)
 	}
 	return nil
 }
@@ -167,7 +167,7 @@ func (l *Log) HandOver() error {
 		return errors.New("transfer the leadership: no other coordinator answers")
 	}
 	if err := l.raft.LeadershipTransferToServer(best.ID, best.Address).Error(); err != nil {
-		return told("transfer the leadership", err)
+		return translate("transfer the leadership", err)
 	}
 	return nil
 }
@@ -190,7 +190,7 @@ func (l *Log) RemoveMember(ctx context.Context, id string) error {
 		return fmt.Errorf("remove coordinator %s: it is the last one", id)
 	}
 	if err := l.raft.RemoveServer(raft.ServerID(id), 0, wait(ctx)).Error(); err != nil {
-		return told("remove coordinator "+id, err)
+		return translate("remove coordinator "+id, err)
 	}
 	return nil
 }

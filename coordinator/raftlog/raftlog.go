@@ -155,7 +155,7 @@ func (l *Log) start(dir string, o Options) error {
 	return nil
 }
 
-// stores opens what lies in a folder.
+// stores opens what is in a folder.
 func (l *Log) stores(dir string, logger *slog.Logger) (*store, raft.SnapshotStore, error) {
 	logs, err := openStore(filepath.Join(dir, "wal"), systemFiles(), segmentSize, logger)
 	if err != nil {
@@ -210,7 +210,7 @@ func (l *Log) Apply(ctx context.Context, c cluster.Command) error {
 	}
 	f := l.raft.Apply(data, 0)
 	if err := f.Error(); err != nil {
-		return told("write to the coordinator's log", err)
+		return translate("write to the coordinator's log", err)
 	}
 	if err, ok := f.Response().(error); ok {
 		return err

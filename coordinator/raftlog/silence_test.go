@@ -69,7 +69,7 @@ func TestLostFolders(t *testing.T) {
 	}
 }
 
-// TestLostFolder: one of three coordinators has lost its folder for good. The others go on, and one with a new id takes its place, which then has
+// TestLostFolder: one of three coordinators has lost its folder for good. The others continue, and one with a new id takes its place, which then has
 // everything.
 func TestLostFolder(t *testing.T) {
 	t.Parallel()

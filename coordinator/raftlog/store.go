@@ -21,9 +21,9 @@ import (
 	"pupil/internal/disk"
 )
 
-// store keeps raft's entries and its few numbers in a write-ahead log (raft-wal), and mends what that leaves behind at a full disk:
+// store keeps raft's entries and its few numbers in a write-ahead log (raft-wal), and repairs what that leaves behind at a full disk:
 //
-//   - After a write that failed it takes no other one. The store opens it anew, and forgets what raft was not told to be there.
+//   - After a write that failed it takes no other one. The store opens it again, and forgets what raft was not told to be there.
 //   - A process that ends while the last file is closed with its index, or before the next one is begun, leaves a log that can be read and not
 //     continued ("segment is sealed"). The store copies it into a new one.
 type store struct {
@@ -33,7 +33,7 @@ type store struct {
 	logger  *slog.Logger
 	details hclog.Logger // the log's own, at debug level
 
-	mu     sync.RWMutex // held for writing while the log is opened anew
+	mu     sync.RWMutex // held for writing while the log is opened again
 	log    *wal.WAL
 	meta   *metadb.BoltMetaDB
 	failed atomic.Pointer[error] // why entries could not be written; nil: they could
@@ -99,7 +99,7 @@ func (s *store) openNewest() (sealed bool, err error) {
 	return sealed, disk.SyncFolder(filepath.Dir(s.folder))
 }
 
-// replace moves a folder to the place of another one beside it.
+// replace moves a folder to the place of another one next to it.
 func replace(from, to string) error {
 	if err := disk.SyncFolder(filepath.Dir(from)); err != nil { // else a power cut could undo the name of the only one that is left
 		return err
@@ -223,7 +223,7 @@ func (s *store) append(entries []*raft.Log) error {
 	return s.log.StoreLogs(entries)
 }
 
-// reopen opens the log anew, without the entries from next on.
+// reopen opens the log again, without the entries from next on.
 func (s *store) reopen(next uint64) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()

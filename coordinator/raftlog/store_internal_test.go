@@ -72,7 +72,7 @@ func holds(t *testing.T, s *store, last uint64) {
 	}
 }
 
-// TestFullDisk fills the disk while any byte of a file's end is written. What was there before stays, and the log goes on when there is room, in the same
+// TestFullDisk fills the disk while any byte of a file's end is written. What was there before stays, and the log continues when there is room, in the same
 // process and in the next one.
 func TestFullDisk(t *testing.T) {
 	const segment, first = 4 << 10, 1
@@ -103,7 +103,7 @@ func TestFullDisk(t *testing.T) {
 		}
 		holds(t, s, next-1)
 		d.left = -1
-		if room%2 == 0 { // else the process goes on
+		if room%2 == 0 { // else the process continues
 			if err := s.Close(); err != nil {
 				t.Fatal(err)
 			}

@@ -24,10 +24,10 @@ type transport interface {
 // stream lets raft use a Stream, and ends the connections that it was given: raft's transport leaves them open.
 type stream struct {
 	Stream
-	given  *given // nil: none
-	mu     sync.Mutex
-	open   map[*accepted]struct{}
-	closed bool
+	configured *configured // nil: none
+	mu         sync.Mutex
+	open       map[*accepted]struct{}
+	closed     bool
 }
 
 func newStream(s Stream) *stream { return &stream{Stream: s, open: make(map[*accepted]struct{})} }
@@ -40,7 +40,7 @@ func (s *stream) Dial(to raft.ServerAddress, timeout time.Duration) (net.Conn, e
 	defer cancel()
 	c, err := s.Stream.Dial(ctx, string(to))
 	if err != nil {
-		s.given.failed(to)
+		s.configured.failed(to)
 	}
 	return c, err
 }

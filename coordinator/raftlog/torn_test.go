@@ -14,7 +14,7 @@ import (
 )
 
 // TestTornRecord restarts from a log whose last record was cut at each of its bytes, as a loss of power leaves it: what
-// was written before is there, the last command is there whole or not at all, and the log goes on.
+// was written before is there, the last command is there whole or not at all, and the log continues.
 func TestTornRecord(t *testing.T) {
 	dir := t.TempDir()
 	l := open(t, dir, raftlog.Options{})
@@ -98,7 +98,7 @@ func rewrite(t *testing.T, path string, data []byte, at int64) {
 	}
 }
 
-// lastIndex opens the log alone. What recovery writes does not matter: the bytes are written anew for the next cut.
+// lastIndex opens the log alone. What recovery writes does not matter: the bytes are written afresh for the next cut.
 func lastIndex(t *testing.T, dir string) (last uint64) {
 	t.Helper()
 	editLog(t, dir, func(w *wal.WAL) (err error) {

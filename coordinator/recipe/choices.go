@@ -64,10 +64,10 @@ const (
 	many    = 10000
 )
 
-// write begins the file anew, with all that does not depend on the job's length.
+// write begins the file afresh, with all that does not depend on the job's length.
 func (r *Recipe) write() {
 	r.file = file{}
-	w, f := r.wish, &r.file
+	w, f := r.request, &r.file
 	f.set("name", w.Name, "")
 	f.set("dataset.train", w.Train, fmt.Sprintf("%d images%s", w.Pictures.Train, ofClasses(len(w.Pictures.Classes))))
 	if w.Test != "" {
@@ -113,7 +113,7 @@ func (r *Recipe) writeModel(key, hashKey string, m *Model, why string) {
 }
 
 func (r *Recipe) writeTeacher() {
-	w, f := r.wish, &r.file
+	w, f := r.request, &r.file
 	r.writeModel("teacher.model", "teacher.sha256", w.Teacher, "the trained network to learn from")
 	const reduced = 128 // pixels at which a network for ImageNet is nearly as good on small pictures (docs/loss.md)
 	size, why := w.Teacher.Size, "input size in pixels; it works best at the size that it was trained with"
@@ -142,11 +142,11 @@ func (r *Recipe) writeTeacher() {
 	}
 }
 
-// answers tells whether the student learns the teacher's classes, for want of labels. Otherwise it learns its features.
+// answers reports whether the student learns the teacher's classes, for want of labels. Otherwise it learns its features.
 func (w Wish) answers() bool { return len(w.Pictures.Classes) < 2 && w.Teacher.Outputs > 1 }
 
 func (r *Recipe) writeStudent() {
-	w, f := r.wish, &r.file
+	w, f := r.request, &r.file
 	why := "small and fast"
 	if r.net.architecture == "plain8" {
 		why = fmt.Sprintf("for small images: yours have about %d pixels", w.Pictures.Side)
@@ -173,7 +173,7 @@ func (r *Recipe) writeStudent() {
 }
 
 func (r *Recipe) writeViews() {
-	w, f := r.wish, &r.file
+	w, f := r.request, &r.file
 	if w.live() {
 		f.set("views.policy", job.PolicySame, "the student sees the same view as the teacher")
 	}
@@ -205,7 +205,7 @@ func (r *Recipe) writeViews() {
 	} else {
 		f.set(view+"flip", 0.5, "probability of a horizontal flip; use 0 if left and right matter")
 	}
-	measured := w.Pictures.Levels != [2]float64{} || w.Pictures.Faint != [2]float64{} // the exact values may be what tells classes apart
+	measured := w.Pictures.Levels != [2]float64{} || w.Pictures.Faint != [2]float64{} // the exact values may be what distinguishes classes
 	if !measured && (r.net.size > small || w.Pictures.Train < many) {                 // of many small pictures the colours vary enough: more only slows the learning down
 		f.set(view+"brightness", light, "random changes of brightness")
 		f.set(view+"contrast", light, "")
@@ -222,12 +222,12 @@ func (r *Recipe) writeViews() {
 
 // writeNormalisation sets that of a view whose network has these weights (nil: random ones), with a reason for keeping theirs ("": that needs no key).
 func (r *Recipe) writeNormalisation(view string, m *Model, why string) {
-	p := r.wish.Pictures
+	p := r.request.Pictures
 	set := func(mean, std []float64, why string) {
 		r.file.set("views."+view+".normalize.mean", mean, why)
 		r.file.set("views."+view+".normalize.std", std, "")
 	}
-	known, inherits := m != nil && len(m.Mean) > 0, m == nil && p.Faint == [2]float64{} && r.wish.Teacher != nil && len(r.wish.Teacher.Mean) > 0
+	known, inherits := m != nil && len(m.Mean) > 0, m == nil && p.Faint == [2]float64{} && r.request.Teacher != nil && len(r.request.Teacher.Mean) > 0
 	const usual = 0.15 // a deviation below this was made for faint pictures already
 	switch low, width := p.Faint[0], p.Faint[1]-p.Faint[0]; {
 	case known && width > 0 && slices.Min(m.Std) > usual:
@@ -251,7 +251,7 @@ func (r *Recipe) writeNormalisation(view string, m *Model, why string) {
 func short(v float64) float64 { return math.Round(v*1e5) / 1e5 }
 
 func (r *Recipe) writeLoss() {
-	w, f := r.wish, &r.file
+	w, f := r.request, &r.file
 	next := 0
 	term := func(name, why string) string {
 		path := fmt.Sprintf("loss.%d.", next)
@@ -292,21 +292,21 @@ func (r *Recipe) writeLoss() {
 func (r *Recipe) writeOptimizer() {
 	f := &r.file
 	name, why, rate := job.OptimizerMuon, "works best from random weights", 0.04
-	if r.wish.Start != nil {
+	if r.request.Start != nil {
 		name, why, rate = job.OptimizerAdamW, "", 0.001
 	}
-	if r.wish.transfers() {
+	if r.request.transfers() {
 		rate = 0.0003
 	}
 	f.set("optimizer.name", name, why)
 	why = "the peak, between warm-up and decay"
 	if factor := r.rateFactor(); factor > 1 {
-		why += fmt.Sprintf("; %g for a batch of %d, scaled by the square root of the batch size", rate, r.wish.smallest().batch())
+		why += fmt.Sprintf("; %g for a batch of %d, scaled by the square root of the batch size", rate, r.request.smallest().batch())
 		rate = short(rate * factor)
 	}
 	f.set("optimizer.learning_rate", rate, why)
 	f.set("optimizer.weight_decay", 0.05, "")
-	if r.wish.transfers() {
+	if r.request.transfers() {
 		f.set("schedule.warmup", 0.1, "fraction of the steps in which the learning rate rises")
 	}
 }

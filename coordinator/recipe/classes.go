@@ -39,9 +39,9 @@ func (w Wish) bank() int {
 // checkpoints is how many a job has.
 func (r *Recipe) checkpoints() int {
 	switch {
-	case len(r.wish.Pictures.Classes) > job.ManyClasses: // they are large, and slow to measure
+	case len(r.request.Pictures.Classes) > job.ManyClasses: // they are large, and slow to measure
 		return 4
-	case r.wish.transfers(): // its steps are so few that measuring each checkpoint would take a tenth of the time
+	case r.request.transfers(): // its steps are so few that measuring each checkpoint would take a tenth of the time
 		return 8
 	}
 	return 20
@@ -54,15 +54,15 @@ func (r *Recipe) evaluationMinutes(step float64) float64 {
 		forward = 1.0 / 3 // of a step
 		judged  = 1000    // pictures at each checkpoint
 	)
-	p, classes := r.wish.Pictures, len(r.wish.Pictures.Classes)
+	p, classes := r.request.Pictures, len(r.request.Pictures.Classes)
 	if classes <= job.ManyClasses {
 		return 0
 	}
-	plan := job.Evaluate{Quick: true, Bank: r.wish.bank()}.Plan(classes)
+	plan := job.Evaluate{Quick: true, Bank: r.request.bank()}.Plan(classes)
 	size := func(s job.Sample) int { return min(s.Training, p.Train) + min(s.Test, p.Held) }
 	pictures := r.checkpoints()*min(judged, p.Held) + size(plan.Student)
 	if plan.Covers(plan.Untrained, classes) {
 		pictures += size(plan.Untrained)
 	}
-	return forward * step * float64(pictures) / float64(r.wish.smallest().batch()) / 60
+	return forward * step * float64(pictures) / float64(r.request.smallest().batch()) / 60
 }

@@ -1,7 +1,7 @@
-// Package recipe chooses how to train on somebody's pictures, and says why: its result is a job file whose values have their reasons beside them. It
-// looks at nothing but what it is told, so that the same wish gives the same file.
+// Package recipe chooses the training settings for a user's images. The result is a job file with a comment that explains each value. It does no I/O, so
+// the same [Wish] always gives the same file.
 //
-// The values come from trials, each with one seed, top-1 on held-out pictures. CIFAR-10 as JPEG, 48,000 pictures, ± 0.5 points:
+// The values come from trials, each with one seed, top-1 on held-out images. CIFAR-10 as JPEG, 48,000 images, ± 0.5 points:
 //
 //	mobilenet_v2_cifar of half width    8 epochs    78.6    with AdamW, rate 0.005    81.2    with Muon, rate 0.04
 //	resnet20 of width 1.5               8 epochs    85.2
@@ -16,7 +16,7 @@
 //	plain8                    8 epochs    82.0
 //	plain8 of half width     16 epochs    81.0    in two thirds of the time
 //
-// Other colours only slow that down: 58.8 with them, 60.6 without (a mobilenet_v2_cifar in 10 epochs).
+// Colour jitter only slows that down: 58.8 with them, 60.6 without (a mobilenet_v2_cifar in 10 epochs).
 //
 // docs/loss.md compares what a teacher adds to the labels, by loss.
 //
@@ -34,6 +34,6 @@
 //	resnet10 of half width        72.2    with Muon     73.6    on 128 pixels
 //	from the weights above        76.0    with AdamW    69.0    with Muon     (128 pixels, 20 epochs)
 //
-// More time brings such a mobilenet_v2 nothing: 70.0 with all pictures in 80 epochs, 69.5 in 160 with mixup; with 30 photographs of each kind 57.8 in 300 epochs,
-// and 56.4 in 1,200.
+// Such a mobilenet_v2 gains nothing from more time: 70.0 with all images in 80 epochs, 69.5 in 160 with mixup; with 30 photographs of each kind 57.8 in
+// 300 epochs, and 56.4 in 1,200.
 package recipe

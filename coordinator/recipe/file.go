@@ -60,7 +60,7 @@ func (f *file) encode(heading string) ([]byte, error) {
 	return b.Bytes(), e.Close()
 }
 
-// enter returns what lies under a name, or under the number of a list's element, and makes it where it is missing.
+// enter returns what is under a name, or under the number of a list's element, and makes it where it is missing.
 func enter(at *yaml.Node, name string, list bool) *yaml.Node {
 	if at.Kind == yaml.SequenceNode {
 		for fmt.Sprint(len(at.Content)-1) != name {

@@ -7,7 +7,7 @@ import (
 	"slices"
 )
 
-// plan is how a step is shared: each of some machines carries the same number of lanes.
+// plan is how a step is shared: each of some machines has the same number of lanes.
 type plan struct {
 	machines int
 	each     int // lanes of a machine
@@ -89,7 +89,7 @@ func (r *Recipe) work(p plan, threads int) float64 {
 // step is the seconds of a step under a plan, if those of the probe were measured.
 func (r *Recipe) step(p plan, measured float64) float64 {
 	sent := 2 * float64(r.Needs.Gradients) * float64(p.machines-1) / float64(p.machines) // in a ring
-	return measured*(r.work(p, r.wish.Threads)/r.work(r.probe, r.wish.Measuring)) + sent/sumRate
+	return measured*(r.work(p, r.request.Threads)/r.work(r.probe, r.request.Measuring)) + sent/sumRate
 }
 
 // memory is the bytes that a machine needs under a plan.
@@ -98,13 +98,13 @@ func (r *Recipe) memory(p plan) int64 {
 }
 
 func (r *Recipe) fits(p plan) bool {
-	return r.wish.Memory == 0 || float64(r.memory(p)) <= usable*float64(r.wish.Memory)
+	return r.request.Memory == 0 || float64(r.memory(p)) <= usable*float64(r.request.Memory)
 }
 
 // choose finds the fastest plan that fits into memory and leaves the job enough steps. Of those that are nearly as fast on the same machines, it takes the
 // one that learns best: with the smallest batch, or the largest lanes if batch norms are trained.
 func (r *Recipe) choose(measured float64) {
-	w := r.wish
+	w := r.request
 	all := w.plans()
 	first, seconds := all[0], r.seconds(measured)
 	speed := func(p plan) float64 { return float64(p.batch()) / r.step(p, measured) }
@@ -136,14 +136,14 @@ func (r *Recipe) choose(measured float64) {
 // measuring threads compute at once. It leaves out the teacher's look. fresh says whether it differs from the probe before.
 func (r *Recipe) Probe() (overrides []string, fresh bool) {
 	before := r.probe
-	r.probe = plan{1, min(r.plan.each, max(2, r.wish.Measuring)), r.plan.pictures}
+	r.probe = plan{1, min(r.plan.each, max(2, r.request.Measuring)), r.plan.pictures}
 	overrides = []string{fmt.Sprint("batch=", r.probe.batch()), fmt.Sprint("lanes=", r.probe.lanes())}
-	return append(overrides, r.Untaught()...), r.probe != before
+	return append(overrides, r.WithoutTeacher()...), r.probe != before
 }
 
 // rateFactor is what the learning rate is multiplied by: the square root of the batch's growth, as is usual for Adam.
 func (r *Recipe) rateFactor() float64 {
-	return math.Sqrt(max(1, float64(r.plan.batch())/float64(r.wish.smallest().batch())))
+	return math.Sqrt(max(1, float64(r.plan.batch())/float64(r.request.smallest().batch())))
 }
 
 // Warnings say where the job and the machines do not suit each other.
@@ -151,9 +151,9 @@ func (r *Recipe) Warnings() (all []string) {
 	if !r.fits(r.plan) {
 		all = append(all, fmt.Sprintf("a worker needs up to %.1f GB for this job, but the machine has %.1f GB; if it runs out of memory, "+
 			"lower batch or student.size in the job file",
-			float64(r.memory(r.plan))/usable/1e9, float64(r.wish.Memory)/1e9))
+			float64(r.memory(r.plan))/usable/1e9, float64(r.request.Memory)/1e9))
 	}
-	if w := r.wish; r.plan.machines < w.Workers {
+	if w := r.request; r.plan.machines < w.Workers {
 		why := "more would need a larger batch, which leaves too few steps to learn well, or would lose their gain to communication"
 		if !w.transfers() {
 			why = "more would need smaller lanes, which costs accuracy when batch norms are trained, or would lose their gain to communication"

@@ -22,7 +22,7 @@ type Pictures struct {
 	Background string     // for views.background; "": they are opaque
 	Levels     [2]float64 // for views.levels; zeros: they need none
 	Mean, Std  float64    // of their values as networks see them; Std 0: the dataset's statistics will do
-	Faint      [2]float64 // the small part of 0..1 that their values lie in; zeros: they use more
+	Faint      [2]float64 // the small part of 0..1 that their values are in; zeros: they use more
 }
 
 // Model is a trained network, to learn from or to start from.
@@ -71,9 +71,9 @@ type Wish struct {
 type Recipe struct {
 	Needs Needs // of the job as it is; Fit plans with them
 
-	wish Wish
-	net  network
-	file file
+	request Wish
+	net     network
+	file    file
 
 	plan, probe plan // of the job, and of the steps that are measured
 
@@ -103,7 +103,7 @@ func Choose(w Wish) (*Recipe, error) {
 	}
 	w.Workers, w.Threads = max(1, w.Workers), max(1, w.Threads)
 	w.Measuring = cmp.Or(w.Measuring, w.Threads)
-	r := &Recipe{wish: w, net: networks(w)[0], plan: w.smallest(), probe: w.smallest()}
+	r := &Recipe{request: w, net: networks(w)[0], plan: w.smallest(), probe: w.smallest()}
 	r.write()
 	return r, nil
 }
@@ -118,7 +118,7 @@ func classes(n int) string {
 // seconds is the time that the steps may take, if one of the probe takes so long.
 func (r *Recipe) seconds(measured float64) float64 {
 	const training = 0.9 // share of the time that training may take; the rest is for start, checkpoints and evaluation
-	w := r.wish
+	w := r.request
 	reserved := w.Reserved + w.HeadMinutes() + r.evaluationMinutes(r.step(w.smallest(), measured))
 	return 60 * max(training*w.Minutes-reserved, w.Minutes/2)
 }
@@ -135,20 +135,20 @@ func (w Wish) mostEpochs() float64 {
 // takes a share. enough is false where a faster network would learn more in it: Faster chooses that.
 func (r *Recipe) Fit(measured, teacher float64) (enough bool) {
 	r.choose(measured)
-	step, most := r.step(r.plan, measured), r.wish.mostEpochs()
-	perEpoch := float64(max(1, r.wish.Pictures.Train/r.plan.batch()))
+	step, most := r.step(r.plan, measured), r.request.mostEpochs()
+	perEpoch := float64(max(1, r.request.Pictures.Train/r.plan.batch()))
 	budget := r.seconds(measured) / perEpoch // seconds of a step, times epochs
 	epochs := budget / step
 	views := epochs // in which the teacher computes
 	r.write()
 	switch {
-	case !r.wish.live() || epochs <= leastViews:
-	case epochs >= patient && r.wish.Start == nil:
+	case !r.request.live() || epochs <= leastViews:
+	case epochs >= patient && r.request.Start == nil:
 		r.file.set("views.mix", 0.5, "blends pairs of images, so that a long run keeps giving the teacher new inputs")
 	default:
 		round := step * (teacher + uses*(1-teacher)) // of a view, with all its uses
 		repeat := max(leastViews, math.Floor(min(budget/round, math.Ceil(most/uses))))
-		if !r.wish.cached(repeat) {
+		if !r.request.cached(repeat) {
 			break
 		}
 		views = repeat
@@ -176,15 +176,15 @@ func (w Wish) transfers() bool {
 // live says whether the teacher computes in the steps.
 func (w Wish) live() bool { return w.Teacher != nil && !w.Head }
 
-// Untaught are overrides of the job that spare it the teacher's look, and leave its steps as long as they are.
-func (r *Recipe) Untaught() []string {
-	if !r.wish.Head {
+// WithoutTeacher are overrides of the job that spare it the teacher's look, and leave its steps as long as they are.
+func (r *Recipe) WithoutTeacher() []string {
+	if !r.request.Head {
 		return nil
 	}
 	return []string{"teacher=null", "loss=[{name: " + job.TermCrossEntropy + "}]"}
 }
 
-// cached tells whether the teacher's outputs for so many views of each picture fit on the disk. What does not would be computed again.
+// cached reports whether the teacher's outputs for so many views of each picture fit on the disk. What does not would be computed again.
 func (w Wish) cached(views float64) bool {
 	values := w.Teacher.Features
 	if w.Expert {
@@ -202,9 +202,9 @@ const (
 	patient    = 30   // epochs from which mixup gains more than the time that repeated views save
 )
 
-// Faster goes on to the next smaller network, if there is one.
+// Faster moves on to the next smaller network, if there is one.
 func (r *Recipe) Faster() bool {
-	all := networks(r.wish)
+	all := networks(r.request)
 	for i, n := range all[:len(all)-1] {
 		if n == r.net {
 			r.net = all[i+1]
@@ -238,8 +238,8 @@ type Summary struct {
 // Summary is the recipe in short.
 func (r *Recipe) Summary() Summary {
 	s := Summary{Architecture: r.net.architecture, Size: r.net.size, Epochs: r.epochs, Minutes: r.minutes}
-	s.Machines, s.Cores, s.Batch, s.Lanes = r.plan.machines, r.wish.Threads, r.plan.batch(), r.plan.lanes()
-	if t := r.wish.Teacher; t != nil {
+	s.Machines, s.Cores, s.Batch, s.Lanes = r.plan.machines, r.request.Threads, r.plan.batch(), r.plan.lanes()
+	if t := r.request.Teacher; t != nil {
 		s.Teacher = t.Architecture
 	}
 	return s

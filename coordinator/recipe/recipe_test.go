@@ -220,7 +220,7 @@ func jobOf(t *testing.T, r *recipe.Recipe) *job.Spec {
 	return s
 }
 
-// A transformer sees a multiple of its patch, costs the student none of its size, and is no student itself.
+// A transformer sees a multiple of its patch, costs the student none of its size, and is not a student itself.
 func TestTransformers(t *testing.T) {
 	w := wishes["photographs"]
 	w.Name, w.Train, w.Minutes, w.Teacher = "t", "train", 10, &recipe.Model{Location: "dino", Architecture: "dinov2", Size: 224, Patch: 14, Features: 384}

@@ -8,7 +8,7 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// Setting is a key of a job file, with the reason that stands beside it.
+// Setting is a key of a job file, with the reason that stands next to it.
 type Setting struct {
 	Key   string `json:"key"` // as --set takes it
 	Value string `json:"value"`

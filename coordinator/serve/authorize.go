@@ -26,7 +26,7 @@ const clusterToken = "the cluster's token"
 // authorized lets only those through whose token has a role.
 func (s *server) authorized(role cluster.Role, next http.HandlerFunc) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if role != anybody {
+		if role != anonymous {
 			name, err := s.admit(r, role)
 			if err != nil {
 				fail(w, err)

@@ -35,7 +35,7 @@ func TestLostAnswer(t *testing.T) {
 	proxy := httputil.NewSingleHostReverseProxy(behind)
 	proxy.ModifyResponse = func(r *http.Response) error {
 		if r.StatusCode == http.StatusOK && r.Request.URL.Path != "/healthz" && lose.Swap(false) {
-			return errors.New("lost") // which the proxy tells as 502
+			return errors.New("lost") // which the proxy reports as 502
 		}
 		return nil
 	}
@@ -66,8 +66,8 @@ func TestLostAnswer(t *testing.T) {
 	if left, err := client.RemoveToken(t.Context(), "anna"); err != nil || len(left) != 0 {
 		t.Errorf("removed with a lost answer: %+v, error %v", left, err)
 	}
-	var said *api.Error
-	if _, err := client.RemoveToken(t.Context(), "anna"); !errors.As(err, &said) || said.Code != api.NotFound {
+	var apiErr *api.Error
+	if _, err := client.RemoveToken(t.Context(), "anna"); !errors.As(err, &apiErr) || apiErr.Code != api.NotFound {
 		t.Errorf("removed twice: error %v", err)
 	}
 }
@@ -112,7 +112,7 @@ func TestQuietEvents(t *testing.T) {
 	}
 }
 
-// TestEvents: all events of a command are told, each once, also to who follows them over connections that end after three.
+// TestEvents: all events of a command are reported, each once, also to who follows them over connections that end after three.
 func TestEvents(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, 1)
@@ -192,8 +192,8 @@ func TestResumeFindsItsRun(t *testing.T) {
 	}
 	never := c.submission("bert")
 	never.Resume = true
-	var said *api.Error
-	if _, err := c.client.Submit(t.Context(), never); !errors.As(err, &said) || !strings.Contains(said.Text, "has no run to resume") {
+	var apiErr *api.Error
+	if _, err := c.client.Submit(t.Context(), never); !errors.As(err, &apiErr) || !strings.Contains(apiErr.Text, "has no run to resume") {
 		t.Errorf("a run that never was: error %v", err)
 	}
 }

@@ -31,11 +31,11 @@ type Config struct {
 	Token       string              // of the cluster; required
 	TLS         *certificate.Source // of both ports; nil: plain
 	Insecure    bool                // let a plain port listen beyond this machine
-	WorkerToken string              // with the role worker, beside those of the state; "": none
+	WorkerToken string              // with the role worker, besides those of the state; "": none
 	Public      bool                // let anybody look who shows no token, as a viewer
 	Broker      control.Link        // required
 	Storage     string              // URL below which runs have their folders, unless they say where
-	Allow       []string            // URLs at or below which jobs may read and write, beside Storage; none: anywhere
+	Allow       []string            // URLs at or below which jobs may read and write, besides Storage; none: anywhere
 	Version     string              // of this build; required
 	Timeout     time.Duration       // a worker that is silent for so long is lost
 	KeepRuns    int                 // so many runs that are over are kept, the newest; 0: all
@@ -47,7 +47,7 @@ type Config struct {
 	Logger      *slog.Logger        // nil: no logs
 
 	Metrics      metrics.Endpoint  // a port for metrics alone; without Listen: none. The API has them too
-	Certificates map[string]string // files of certificates whose ends the metrics tell, by what they are for
+	Certificates map[string]string // files of certificates whose ends the metrics report, by what they are for
 
 	started func(Addresses) // for tests and the log; may be nil
 }

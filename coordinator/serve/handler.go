@@ -61,10 +61,10 @@ func refuse(code api.Code, text string) *api.Error { return &api.Error{Text: tex
 func fail(w http.ResponseWriter, err error) { classify(err).Write(w) }
 
 func classify(err error) *api.Error {
-	var said *api.Error
+	var apiErr *api.Error
 	switch {
-	case errors.As(err, &said):
-		return said
+	case errors.As(err, &apiErr):
+		return apiErr
 	case errors.Is(err, raftlog.ErrNotLeader), errors.Is(err, control.ErrClosed), errors.Is(err, raftlog.ErrClosed):
 		return errNoLeader
 	case errors.Is(err, cluster.ErrUnknown):
@@ -112,7 +112,7 @@ func (s *stream) send(v any) error {
 	return s.control.Flush()
 }
 
-// heartbeat is how often a stream sends an empty line when there is nothing to tell: proxies end connections that are silent for a minute, or less.
+// heartbeat is how often a stream sends an empty line when there is nothing to say: proxies end connections that are silent for a minute, or less.
 const heartbeat = 15 * time.Second
 
 // follow shows states as they come.
@@ -172,9 +172,9 @@ func (s *server) events(out *stream, r *http.Request, leader *control.Service) e
 	}
 	answered := false
 	err := out.follow(leader.Watch(r.Context()), func(st control.Status) error {
-		told := after // one command may have several events, all of its sequence
+		sent := after // one command may have several events, all of its sequence
 		for _, e := range st.Events {
-			if e.Sequence <= told {
+			if e.Sequence <= sent {
 				continue
 			}
 			if err := out.send(e); err != nil {
@@ -183,12 +183,12 @@ func (s *server) events(out *stream, r *http.Request, leader *control.Service) e
 			after = e.Sequence
 		}
 		if answered = true; !follow {
-			return errTold
+			return errSent
 		}
 		return nil
 	})
 	switch {
-	case errors.Is(err, errTold):
+	case errors.Is(err, errSent):
 		return nil
 	case err == nil && !follow && !answered:
 		return errNoLeader
@@ -196,5 +196,5 @@ func (s *server) events(out *stream, r *http.Request, leader *control.Service) e
 	return err
 }
 
-// errTold ends a stream that was to tell once.
-var errTold = errors.New("all events were sent")
+// errSent ends a stream that was to report once.
+var errSent = errors.New("all events were sent")

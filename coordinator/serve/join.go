@@ -50,7 +50,7 @@ func (s *server) join(ctx context.Context) (end func(), err error) {
 	var wg sync.WaitGroup
 	wg.Go(func() {
 		defer peers.Close()
-		told := false
+		sent := false
 		for pause := joinPause; ; pause = min(2*pause, joinPauseMost) {
 			if sleep.For(ctx, pause) != nil {
 				return
@@ -59,8 +59,8 @@ func (s *server) join(ctx context.Context) (end func(), err error) {
 			if done || ctx.Err() != nil {
 				return
 			}
-			if err != nil && !told {
-				told = true
+			if err != nil && !sent {
+				sent = true
 				s.logger.Warn("the cluster has not accepted this coordinator; retrying", "err", err)
 			}
 		}

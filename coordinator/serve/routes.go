@@ -13,8 +13,8 @@ import (
 	"pupil/internal/metrics"
 )
 
-// anybody is the role of those who show no token.
-const anybody cluster.Role = ""
+// anonymous is the role of those who show no token.
+const anonymous cluster.Role = ""
 
 // route is an endpoint, and who may use it.
 type route struct {
@@ -29,10 +29,10 @@ func (s *server) routes(streams context.Context) []route {
 	lines := func(f streamer) http.HandlerFunc { return s.stream(streams, f) }
 	page := dash.Page().ServeHTTP
 	all := []route{
-		{"GET /{$}", anybody, page},
-		{"GET /dash/", anybody, page},
-		{"GET /healthz", anybody, func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, "ok\n") }},
-		{"GET /readyz", anybody, s.ready},
+		{"GET /{$}", anonymous, page},
+		{"GET /dash/", anonymous, page},
+		{"GET /healthz", anonymous, func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, "ok\n") }},
+		{"GET /readyz", anonymous, s.ready},
 		{"GET /metrics", cluster.Viewer, metrics.Handler(s.metrics.Registry).ServeHTTP},
 		{"GET /v1/status", cluster.Viewer, one(s.status)},
 		{"GET /v1/runs", cluster.Viewer, one(s.runs)},

@@ -51,7 +51,7 @@ const (
 	drainTime    = 2 * time.Second
 )
 
-// Run serves until ctx ends, which is no error, or the log fails.
+// Run serves until ctx ends, which is not an error, or the log fails.
 func Run(ctx context.Context, c Config) (err error) {
 	if err := c.Validate(); err != nil {
 		return err

@@ -161,7 +161,7 @@ func (c *cluster3) work(id string, t agent.Trainer) {
 	c.t.Cleanup(func() { cancel(); wg.Wait() })
 }
 
-// TestLeaders carries a run over changes of the leader, and then over an end of all coordinators.
+// TestLeaders continues a run across changes of the leader, and then over an end of all coordinators.
 func TestLeaders(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, 3)
@@ -284,8 +284,8 @@ func TestRequests(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		var said *api.Error
-		if err := errorOf(stranger.Status(t.Context())); !errors.As(err, &said) || said.Code != api.Unauthorized || said.Status != 401 {
+		var apiErr *api.Error
+		if err := errorOf(stranger.Status(t.Context())); !errors.As(err, &apiErr) || apiErr.Code != api.Unauthorized || apiErr.Status != 401 {
 			t.Errorf("another token: error %v", err)
 		}
 		stranger.Close()
@@ -398,14 +398,14 @@ func TestJoin(t *testing.T) {
 		if _, err := c.client.RemoveMember(t.Context(), n.config.ID); err != nil {
 			t.Fatal(err)
 		}
-		told := &said{want: "members add " + n.config.ID + "=" + n.config.Raft, heard: make(chan struct{})}
-		n.config.Logger = slog.New(slog.NewTextHandler(told, nil))
+		sent := &said{want: "members add " + n.config.ID + "=" + n.config.Raft, heard: make(chan struct{})}
+		n.config.Logger = slog.New(slog.NewTextHandler(sent, nil))
 		c.up(n)
 		if n == lost {
 			c.member(n.config.ID, true)
 			continue
 		}
-		testlimit.Receive(t, told.heard, "the advice to add it")
+		testlimit.Receive(t, sent.heard, "the advice to add it")
 		c.member(n.config.ID, false)
 	}
 }

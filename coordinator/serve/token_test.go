@@ -70,17 +70,17 @@ func TestRoles(t *testing.T) {
 		path = strings.TrimSuffix(path, "{$}")
 		path = regexp.MustCompile(`\{\w+\}`).ReplaceAllString(path, "gone")
 		for name, secret := range secrets {
-			status, said := request(t, method, "http://"+c.nodes[0].config.Listen+path, secret)
+			status, apiErr := request(t, method, "http://"+c.nodes[0].config.Listen+path, secret)
 			refused := status == http.StatusUnauthorized || status == http.StatusForbidden
 			if refused == slices.Contains(may[role], name) {
-				t.Errorf("%s with the token %s: status %d, %+v", pattern, name, status, said)
+				t.Errorf("%s with the token %s: status %d, %+v", pattern, name, status, apiErr)
 			}
 			want := api.Forbidden
 			if slices.Contains([]string{"none", "unknown", "expired", "removed"}, name) {
 				want = api.Unauthorized
 			}
-			if refused && (said.Code != want || said.Text == "") {
-				t.Errorf("%s with the token %s: status %d, %+v; want the code %s", pattern, name, status, said, want)
+			if refused && (apiErr.Code != want || apiErr.Text == "") {
+				t.Errorf("%s with the token %s: status %d, %+v; want the code %s", pattern, name, status, apiErr, want)
 			}
 		}
 	}
@@ -101,7 +101,7 @@ func TestRoles(t *testing.T) {
 }
 
 // request makes one and returns its status, and what an error says.
-func request(t *testing.T, method, url, secret string) (status int, said api.Error) {
+func request(t *testing.T, method, url, secret string) (status int, apiErr api.Error) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context()) // ends a stream
 	defer cancel()
@@ -118,11 +118,11 @@ func request(t *testing.T, method, url, secret string) (status int, said api.Err
 	}
 	defer answer.Body.Close()
 	if answer.StatusCode >= 400 {
-		if err := json.NewDecoder(answer.Body).Decode(&said); err != nil {
+		if err := json.NewDecoder(answer.Body).Decode(&apiErr); err != nil {
 			t.Errorf("%s %s: an error that is no JSON: %v", method, url, err)
 		}
 	}
-	return answer.StatusCode, said
+	return answer.StatusCode, apiErr
 }
 
 // restart ends all coordinators and lets them begin again, until one leads.
@@ -177,8 +177,8 @@ func TestAnonymousViewer(t *testing.T) {
 		"GET /v1/status": 200, "GET /metrics": 200, "GET /v1/tokens": 401, "GET /v1/broker": 401, "POST /v1/runs": 401, "DELETE /v1/members/c0": 401,
 	} {
 		method, path, _ := strings.Cut(path, " ")
-		if status, said := request(t, method, url+path, ""); status != want {
-			t.Errorf("%s %s: status %d, %+v", method, path, status, said)
+		if status, apiErr := request(t, method, url+path, ""); status != want {
+			t.Errorf("%s %s: status %d, %+v", method, path, status, apiErr)
 		}
 	}
 	if status, _ := request(t, http.MethodGet, url+"/v1/status", "wrong"); status != http.StatusUnauthorized {
@@ -205,9 +205,9 @@ func TestAllowStorage(t *testing.T) {
 		in := c.submission("a")
 		change(&in)
 		_, err := c.client.Submit(t.Context(), in)
-		var said *api.Error
-		if !errors.As(err, &said) || said.Code != api.Invalid || !strings.Contains(said.Text, name+" is ") ||
-			!strings.Contains(said.Text, "s3://ours/team") {
+		var apiErr *api.Error
+		if !errors.As(err, &apiErr) || apiErr.Code != api.Invalid || !strings.Contains(apiErr.Text, name+" is ") ||
+			!strings.Contains(apiErr.Text, "s3://ours/team") {
 			t.Errorf("%s: error %v", name, err)
 		}
 	}

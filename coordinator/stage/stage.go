@@ -1,5 +1,5 @@
-// Package stage readies the models of the Hugging Face hub that a job names. It pins each to a commit and a SHA-256, which the run's record keeps, and
-// copies it into the run's storage, where workers find it without the internet.
+// Package stage prepares the Hugging Face models that a job names. It pins each to a commit and a SHA-256 in the run's record, and copies it to the
+// run's storage, so that workers need no internet access.
 package stage
 
 import (

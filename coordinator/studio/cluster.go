@@ -45,9 +45,9 @@ func (c *Cluster) workers(ctx context.Context) (workers, cores int, err error) {
 // sentFolder is where the pictures of a run lie, in its storage.
 const sentFolder = "pictures"
 
-// carryThere takes a training on the cluster from where it is to its end, and makes of it here what a run of this machine is. c is that
+// trainOnCluster takes a training on the cluster from where it is to its end, and makes of it here what a run of this machine is. c is that
 // run; place is the storage of the cluster's. Unless the studio ends meanwhile, no pictures are left there.
-func (s *Studio) carryThere(ctx context.Context, name, place string, c local.Config, stop <-chan struct{}) (err error) {
+func (s *Studio) trainOnCluster(ctx context.Context, name, place string, c local.Config, stop <-chan struct{}) (err error) {
 	there := s.config.Cluster
 	if there == nil {
 		return fmt.Errorf("this training runs on a cluster, as %s; to continue it, start the studio with --cluster again", name)
@@ -185,7 +185,7 @@ func (s *Studio) follow(ctx context.Context, run string, display local.Display, 
 			s.notice(r.Reason)
 		}
 		s.change(func(t *Training) { t.Stage, t.Doing = stageTraining, "" })
-		new(local.LookNews).Tell(r.Look, display)
+		new(local.LookProgress).Report(r.Look, display)
 	})
 	if s.closing() {
 		return nil, nil

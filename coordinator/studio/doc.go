@@ -1,7 +1,7 @@
-// Package studio is a web page on which people label pictures with a teacher's help, train a student, try it and export it. It does the work with the
-// code of the commands, and keeps everything in one folder, so that the commands can go on from there:
+// Package studio is a web page for labelling images with a teacher's help, and for training, trying out and exporting a student. It uses the same code
+// as the commands, and keeps everything in one folder that the commands can use too:
 //
-//	pictures/CLASS/NAME.jpg       the user's pictures; the class "unlabelled" is the heap
+//	pictures/CLASS/NAME.jpg       the user's pictures; the class "unlabelled" is the unlabelled set
 //	removed/                      those that were taken out
 //	studio.json                   what the user has chosen
 //	dismissed.json                findings that the user has rejected

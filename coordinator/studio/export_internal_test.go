@@ -21,7 +21,7 @@ func TestEachTargetIsOffered(t *testing.T) {
 // Students follow new names, also those that an earlier build has trained. In an export no two classes get the same one.
 func TestStudentsFollowNames(t *testing.T) {
 	p := openTest(t)
-	testfile.Write(t, p.training(1, wishFile), []byte(`{"made": {"classes": ["a", "b", "c"]}}`))
+	testfile.Write(t, p.training(1, requestFile), []byte(`{"made": {"classes": ["a", "b", "c"]}}`))
 	for _, class := range []string{"a", "b", "c"} {
 		testfile.Write(t, p.path(picturesFolder, class, "1.png"), []byte(class))
 	}
@@ -44,7 +44,7 @@ func TestBetter(t *testing.T) {
 	p := openTest(t)
 	for i, s := range [][2]string{{`"a", "b"`, "0.55"}, {`"a", "b"`, "0.49"}, {`"a", "b"`, "0.56"}, {`"a", "b", "c"`, "0.4"}, {`"a", "b"`, "null"}} {
 		for name, text := range map[string]string{
-			wishFile: `{"made": {"classes": [` + s[0] + `]}}`, "run/summary.json": `{"classifier": {"accuracy": ` + s[1] + `}}`, answersFile: "[]", "job/job.yaml": "name: x",
+			requestFile: `{"made": {"classes": [` + s[0] + `]}}`, "run/summary.json": `{"classifier": {"accuracy": ` + s[1] + `}}`, answersFile: "[]", "job/job.yaml": "name: x",
 		} {
 			testfile.Write(t, p.training(i+1, name), []byte(text))
 		}

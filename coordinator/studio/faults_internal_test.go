@@ -118,7 +118,7 @@ func TestFaultsInChoices(t *testing.T) {
 
 // TestFaultsInRemovingATraining: one that counts as finished has all its files.
 func TestFaultsInRemovingATraining(t *testing.T) {
-	files := testdisk.State{"training-1/" + answersFile: "", "training-1/" + wishFile: "", "training-1/run/student/config.json": "", "training-2/" + answersFile: ""}
+	files := testdisk.State{"training-1/" + answersFile: "", "training-1/" + requestFile: "", "training-1/run/student/config.json": "", "training-2/" + answersFile: ""}
 	faulty(t, files, func(t *testing.T, x *testdisk.Trial, p *Project) {
 		done := x.Do(func() error { return p.remove(1) })
 		if left := testdisk.Files(p.training(1)); p.finished(1) && len(left) < 3 || done && len(left) > 0 {

@@ -36,7 +36,7 @@ func (s *Studio) board(w http.ResponseWriter, r *http.Request) (any, error) {
 	revision := s.album.Revision()
 	sections, err := s.album.Board(r.Context(), q)
 	if errors.Is(err, album.ErrQuery) {
-		err = notTaken{err}
+		err = rejection{err}
 	}
 	return map[string]any{"revision": revision, "sections": append([]album.Section{}, sections...)}, err
 }
@@ -52,7 +52,7 @@ func (s *Studio) label(w http.ResponseWriter, r *http.Request) (any, error) {
 		if _, known := folders[m.To]; !known {
 			folder, err := s.project.folderFor(m.To)
 			if err != nil {
-				return nil, notTaken{err}
+				return nil, rejection{err}
 			}
 			folders[m.To] = folder
 		}

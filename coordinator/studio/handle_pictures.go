@@ -24,7 +24,7 @@ func (s *Studio) pictures(_ http.ResponseWriter, r *http.Request) (any, error) {
 // window is the part of a list that is asked for.
 func window(r *http.Request, total int) (from, to int) {
 	const most = 500
-	from, _ = strconv.Atoi(r.FormValue("from")) // 0 for what is no number
+	from, _ = strconv.Atoi(r.FormValue("from")) // 0 for what is not a number
 	count, _ := strconv.Atoi(r.FormValue("count"))
 	from = min(max(from, 0), total)
 	return from, min(from+min(max(count, 0), most), total)
@@ -59,10 +59,10 @@ func (s *Studio) renameClass(w http.ResponseWriter, r *http.Request) (any, error
 	return named(s.project.RenameClass(body.Class, body.Name))
 }
 
-// named tells an error of a name from others.
+// named distinguishes an error of a name from others.
 func named(name string, err error) (any, error) {
 	if _, bad := className(name); err != nil && bad != nil && !errors.Is(err, ErrMissing) {
-		return nil, notTaken{err}
+		return nil, rejection{err}
 	}
 	return name, err
 }
@@ -85,7 +85,7 @@ func (s *Studio) plan(w http.ResponseWriter, r *http.Request) (any, error) {
 	}
 	planned, err := Plan(body.Paths, body.Class)
 	if err != nil {
-		return nil, notTaken{err}
+		return nil, rejection{err}
 	}
 	return planned, nil
 }

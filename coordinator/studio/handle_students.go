@@ -145,13 +145,13 @@ func (s *Studio) try(_ http.ResponseWriter, r *http.Request) (any, error) {
 	}
 	data, err := picture.Shown.Read(r.Body, r.ContentLength)
 	if err != nil {
-		return nil, notTaken{err}
+		return nil, rejection{err}
 	}
 	if data, err = heif.Convert(r.Context(), data); err != nil {
-		return nil, notTaken{err}
+		return nil, rejection{err}
 	}
 	if err := legible(data); err != nil {
-		return nil, notTaken{err}
+		return nil, rejection{err}
 	}
 	select {
 	case s.trying <- struct{}{}:

@@ -120,7 +120,7 @@ func (p *Project) Move(pictures []Picture, class string) ([]string, error) {
 	return p.move(moves)
 }
 
-// move goes on after a picture that is missing, and then returns that error.
+// move continues after a picture that is missing, and then returns that error.
 func (p *Project) move(moves []move) ([]string, error) {
 	names := make([]string, len(moves))
 	return names, p.edit(titleOf(moves), func(e *edit) (lost error) {

@@ -59,7 +59,7 @@ func pictureName(below string) string {
 		ending = ""
 	}
 	stem := strings.TrimSuffix(name, ending)
-	if len(stem) > longestName { // the end tells more: it has the number
+	if len(stem) > longestName { // the end says more: it has the number
 		stem = strings.ToValidUTF8(stem[len(stem)-longestName:], "")
 	}
 	if stem == "" {
@@ -70,11 +70,11 @@ func pictureName(below string) string {
 
 // Planned is what becomes of a file that somebody wants to bring.
 type Planned struct {
-	Class   string `json:"class"`          // "": it has none yet
-	Name    string `json:"name"`           // in the class
-	Archive bool   `json:"archive"`        // its pictures are taken out of it
-	Refused string `json:"refused"`        // why it is not taken; "": it is
-	Heap    bool   `json:"heap,omitempty"` // of an archive: pictures outside its folders are unsorted, and not of a class with the archive's name
+	Class    string `json:"class"`          // "": it has none yet
+	Name     string `json:"name"`           // in the class
+	Archive  bool   `json:"archive"`        // its pictures are taken out of it
+	Refused  string `json:"refused"`        // why it is not taken; "": it is
+	Unsorted bool   `json:"heap,omitempty"` // of an archive: pictures outside its folders are unsorted, and not of a class with the archive's name
 }
 
 // Plan says what becomes of files with these paths: class is that of all, or "" where their folders name it. Files that systems have left among them
@@ -126,7 +126,7 @@ func dropped(path string) bool {
 	return (filetype.Picture(path) || heif.Named(path)) && !filetype.Within(path)
 }
 
-// rootOf is the folder in which the folders of classes lie: that which somebody has dropped, also where single pictures lie beside them.
+// rootOf is the folder in which the folders of classes lie: that which somebody has dropped, also where single pictures are next to them.
 func rootOf(paths []string) string {
 	root := dataset.CommonRoot(paths)
 	first, deeper := "", false
@@ -146,7 +146,7 @@ func rootOf(paths []string) string {
 	return root
 }
 
-// onlySplits says whether all pictures lie in folders such as train and test, in which their classes are.
+// onlySplits says whether all pictures are in folders such as train and test, in which their classes are.
 func onlySplits(paths []string, root string) bool {
 	found := false
 	for _, p := range paths {

@@ -113,7 +113,7 @@ func free(folder, name string) string {
 // markSize are the bytes at a file's beginning and end that its mark stands for.
 const markSize = 1 << 20
 
-// markOf tells files of the same size apart, also large ones, without reading all of them.
+// markOf distinguishes files of the same size, also large ones, without reading all of them.
 func markOf(r io.ReaderAt, size int64) (string, error) {
 	h := sha256.New()
 	for _, part := range [][2]int64{{0, min(size, markSize)}, {max(0, size-markSize), min(size, markSize)}} {

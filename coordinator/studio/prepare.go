@@ -17,8 +17,8 @@ import (
 	"pupil/storage/dataset"
 )
 
-// prepare makes the job, as coordinator init does. It works on links to the pictures, so that the user can go on labelling.
-func (s *Studio) prepare(ctx context.Context, number int, w *wish) error {
+// prepare makes the job, as coordinator init does. It works on links to the pictures, so that the user can continue labelling.
+func (s *Studio) prepare(ctx context.Context, number int, w *request) error {
 	p := s.project
 	folder, linked := p.training(number, jobFolder), p.training(number, picturesFolder)
 	if err := errors.Join(disk.RemoveAll(folder), disk.RemoveAll(linked)); err != nil { // left by a program that was killed
@@ -58,11 +58,11 @@ func (s *Studio) prepare(ctx context.Context, number int, w *wish) error {
 	for i, l := range w.Made.LeftOut {
 		w.Made.LeftOut[i].Picture = strings.TrimPrefix(l.Picture, linked+string(filepath.Separator))
 	}
-	return writeJSON(p.training(number, wishFile), w)
+	return writeJSON(p.training(number, requestFile), w)
 }
 
 // chooseNetworks gives a job the student that the user wants, and the teacher that the page shows. It reports whether the unsorted pictures take part.
-func (s *Studio) chooseNetworks(c *newjob.Config, w *wish, listing *album.Listing) (heap bool) {
+func (s *Studio) chooseNetworks(c *newjob.Config, w *request, listing *album.Listing) (unlabelled bool) {
 	switch {
 	case w.From > 0:
 		c.Start = s.project.training(w.From, runFolder, wire.StudentFolder)
@@ -92,9 +92,9 @@ func (s *Studio) chooseNetworks(c *newjob.Config, w *wish, listing *album.Listin
 }
 
 // link gives a training its own folder of the pictures as they are now, and notes the names of the classes.
-func (p *Project) link(number int, listing *album.Listing, heap bool) error {
+func (p *Project) link(number int, listing *album.Listing, unlabelled bool) error {
 	for _, f := range listing.Files {
-		if album.IsUnsorted(f.Class) && !heap {
+		if album.IsUnsorted(f.Class) && !unlabelled {
 			continue
 		}
 		below := filepath.Join(f.Class, filepath.FromSlash(f.Name))

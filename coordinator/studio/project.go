@@ -39,7 +39,7 @@ type Choices struct {
 	Minutes   float64           `json:"minutes"`         // that it may take
 	Known     bool              `json:"known"`           // it starts from pretrained weights
 	Overrides map[string]string `json:"overrides"`       // keys of the job, as --set takes them
-	Wanted    int               `json:"wanted"`          // number of the training that is to go on; 0: none
+	Wanted    int               `json:"wanted"`          // number of the training that is to continue; 0: none
 	Shown     int               `json:"shown,omitempty"` // number of the training whose student is in use; 0: the newest
 
 	Where string `json:"where,omitempty"` // the student must run: phone, browser, server or board; "": phone

@@ -24,8 +24,8 @@ func (p *Project) names(number int) (names, error) {
 	if !errors.Is(err, fs.ErrNotExist) {
 		return n, err
 	}
-	var w wish // an earlier build has made it
-	if err := readJSON(p.training(number, wishFile), &w); err == nil && w.Made != nil {
+	var w request // an earlier build has made it
+	if err := readJSON(p.training(number, requestFile), &w); err == nil && w.Made != nil {
 		for _, class := range w.Made.Classes {
 			n[class] = class
 		}

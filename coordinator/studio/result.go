@@ -103,9 +103,9 @@ func (s *Studio) classify(ctx context.Context, in io.Reader, student string, arg
 	return answers, lines.Err()
 }
 
-// judge asks a finished student about the pictures that were held out. Without a teacher, who finds wrong labels better, it also asks about those that
+// evaluate asks a finished student about the pictures that were held out. Without a teacher, who finds wrong labels better, it also asks about those that
 // it was trained on: where it still says another class, the label may be wrong.
-func (s *Studio) judge(ctx context.Context, number int, w wish) error {
+func (s *Studio) evaluate(ctx context.Context, number int, w request) error {
 	p := s.project
 	for _, of := range []struct{ split, file string }{{dataset.SplitTrain, suspectsFile}, {dataset.SplitTest, answersFile}} { // with the last one it is finished
 		packed := p.training(number, jobFolder, of.split)
@@ -117,7 +117,7 @@ func (s *Studio) judge(ctx context.Context, number int, w wish) error {
 			}
 		}
 		if of.file == suspectsFile {
-			answers = doubtful(answers)
+			answers = suspectLabels(answers)
 		}
 		if err := writeJSON(p.training(number, of.file), answers); err != nil {
 			return err
@@ -126,15 +126,15 @@ func (s *Studio) judge(ctx context.Context, number int, w wish) error {
 	return nil
 }
 
-// doubtful are the wrong answers about pictures that a student was trained on: none where there are so many that the student is to blame.
-func doubtful(answers []Answer) []Answer {
+// suspectLabels are the wrong answers about pictures that a student was trained on: none where there are so many that the student is to blame.
+func suspectLabels(answers []Answer) []Answer {
 	if out := wrong(answers); len(out) <= len(answers)/5 {
 		return out
 	}
 	return []Answer{}
 }
 
-// suspects are the pictures that a finished student was trained on and takes for another class, the surest first.
+// suspects are the pictures that a finished student was trained on and takes for another class, the most confident first.
 func (p *Project) suspects(number int) ([]Answer, error) {
 	answers, err := p.readAnswers(number, suspectsFile)
 	if errors.Is(err, fs.ErrNotExist) { // of an earlier build
@@ -154,7 +154,7 @@ func (p *Project) readAnswers(number int, file string) (answers []Answer, err er
 	return names.rename(answers), err
 }
 
-// wrong are the answers that are not the class that the picture had, the surest first.
+// wrong are the answers that are not the class that the picture had, the most confident first.
 func wrong(answers []Answer) []Answer {
 	answers = slices.DeleteFunc(slices.Clone(answers), func(a Answer) bool { return len(a.Guesses) == 0 || a.Guesses[0].Class == a.Class })
 	slices.SortStableFunc(answers, func(a, b Answer) int { return cmp.Compare(b.Guesses[0].Probability, a.Guesses[0].Probability) })
@@ -167,8 +167,8 @@ func (p *Project) Result(number int) (*Result, error) {
 	if err := readJSON(p.training(number, runFolder, wire.SummaryName), &summary); err != nil {
 		return nil, err
 	}
-	var w wish
-	if err := readJSON(p.training(number, wishFile), &w); err != nil {
+	var w request
+	if err := readJSON(p.training(number, requestFile), &w); err != nil {
 		return nil, err
 	}
 	answers, err := p.answers(number)

@@ -34,7 +34,7 @@ func (s *Studio) Serve(ctx context.Context, opened func(Address)) error {
 	select {
 	case err = <-served:
 	case <-ctx.Done():
-		_ = h.Close() // uploads go on when the studio is opened again
+		_ = h.Close() // uploads continue when the studio is opened again
 		err = <-served
 	}
 	if errors.Is(err, http.ErrServerClosed) {

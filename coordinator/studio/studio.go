@@ -49,10 +49,10 @@ type Studio struct {
 
 // The stages of a training.
 const (
-	stagePreparing = "preparing" // the job is made
-	stageTraining  = "training"
-	stageJudging   = "judging" // it is over, and the student is evaluated
-	stageFailed    = "failed"
+	stagePreparing  = "preparing" // the job is made
+	stageTraining   = "training"
+	stageEvaluating = "judging" // it is over, and the student is evaluated
+	stageFailed     = "failed"
 )
 
 // Training is one that is under way, or has failed.
@@ -79,7 +79,7 @@ type Point struct {
 	Accuracy float64 `json:"accuracy"`
 }
 
-// New opens a studio on a project, and goes on with what was under way.
+// New opens a studio on a project, and continues with what was under way.
 func New(p *Project, c Config) (*Studio, error) {
 	life, end := context.WithCancel(context.Background())
 	s := &Studio{
@@ -132,7 +132,7 @@ func (s *Studio) runAlbum() {
 	s.album.Run(ctx)
 }
 
-// Close ends the studio. A training saves what it has, and goes on when the project is opened again; the end of ctx ends it at once.
+// Close ends the studio. A training saves what it has, and continues when the project is opened again; the end of ctx ends it at once.
 func (s *Studio) Close(ctx context.Context) {
 	close(s.close)
 	done := make(chan struct{})

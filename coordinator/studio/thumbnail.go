@@ -53,7 +53,7 @@ func (t *thumbnails) of(ctx context.Context, file string) (data []byte, tag stri
 	defer func() { <-t.slots }()
 	encoded, err := picture.ReadFile(file, picture.Packed)
 	if bounded.Refused(err) {
-		return nil, "", notTaken{err}
+		return nil, "", rejection{err}
 	}
 	if err != nil {
 		return nil, "", missing(err)

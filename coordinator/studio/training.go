@@ -25,13 +25,13 @@ import (
 const (
 	jobFolder    = "job"
 	runFolder    = "run"
-	wishFile     = "training.json"
+	requestFile  = "training.json"
 	answersFile  = "answers.json"
 	suspectsFile = "suspects.json"
 )
 
-// wish is what a training was asked for, and what newjob has made of it.
-type wish struct {
+// request is what a training was asked for, and what newjob has made of it.
+type request struct {
 	Minutes   float64        `json:"minutes"`
 	Known     bool           `json:"known"` // it starts from pretrained weights
 	Where     string         `json:"where,omitempty"`
@@ -70,7 +70,7 @@ func (p *Project) finished(number int) bool {
 	return err == nil
 }
 
-// Train begins a training with the newest choices. further says that it goes on from the student that is in use.
+// Train begins a training with the newest choices. further says that it continues from the student that is in use.
 func (s *Studio) Train(further bool) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -82,7 +82,7 @@ func (s *Studio) Train(further bool) error {
 	if err != nil {
 		return err
 	}
-	w := wish{Minutes: c.Minutes, Known: c.Known, Where: c.Where, Words: c.words(), About: c.About}
+	w := request{Minutes: c.Minutes, Known: c.Known, Where: c.Where, Words: c.words(), About: c.About}
 	for _, key := range slices.Sorted(maps.Keys(c.Overrides)) {
 		w.Overrides = append(w.Overrides, key+"="+c.Overrides[key])
 	}
@@ -107,7 +107,7 @@ func (s *Studio) Train(further bool) error {
 	if err := disk.Mkdir(p.training(number), 0o755); err != nil {
 		return err
 	}
-	if err := writeJSON(p.training(number, wishFile), w); err != nil {
+	if err := writeJSON(p.training(number, requestFile), w); err != nil {
 		return err
 	}
 	if err := p.choose(func(c *Choices) { c.Wanted = number }); err != nil {
@@ -155,12 +155,12 @@ func (s *Studio) begin(number int) {
 		defer cancel()
 		before, err := s.project.shown()
 		if err == nil {
-			err = s.carry(ctx, number, stop)
+			err = s.execute(ctx, number, stop)
 		}
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		switch {
-		case s.closing(): // it goes on when the studio is opened again
+		case s.closing(): // it continues when the studio is opened again
 		case err == nil, ctx.Err() != nil:
 			s.now = nil
 			err = s.project.choose(func(c *Choices) {
@@ -190,7 +190,7 @@ func (s *Studio) Stop() error {
 		s.now = nil
 	case s.now.Stage == stagePreparing || s.now.Step == 0:
 		s.cancel()
-	case s.now.Stage == stageJudging:
+	case s.now.Stage == stageEvaluating:
 		return fmt.Errorf("%w: training has finished, and the student is being evaluated", ErrBusy)
 	case !s.now.Stopping:
 		s.now.Stopping = true
@@ -199,11 +199,11 @@ func (s *Studio) Stop() error {
 	return nil
 }
 
-// carry takes a training from where it is to its end.
-func (s *Studio) carry(ctx context.Context, number int, stop <-chan struct{}) error {
+// execute takes a training from where it is to its end.
+func (s *Studio) execute(ctx context.Context, number int, stop <-chan struct{}) error {
 	p := s.project
-	var w wish
-	if err := readJSON(p.training(number, wishFile), &w); err != nil {
+	var w request
+	if err := readJSON(p.training(number, requestFile), &w); err != nil {
 		return err
 	}
 	s.album.Pause(true)
@@ -237,23 +237,23 @@ func (s *Studio) carry(ctx context.Context, number int, stop <-chan struct{}) er
 	looked := make(chan struct{})
 	go func() {
 		defer close(looked)
-		s.lookOn(looking, number, place)
+		s.preview(looking, number, place)
 	}()
 	if w.Run == "" {
-		err = s.carryHere(ctx, c, stop)
+		err = s.trainLocally(ctx, c, stop)
 	} else {
-		err = s.carryThere(ctx, w.Run, place, c, stop)
+		err = s.trainOnCluster(ctx, w.Run, place, c, stop)
 	}
 	look()
 	<-looked
 	if err != nil || s.closing() {
 		return err
 	}
-	return s.judge(ctx, number, w)
+	return s.evaluate(ctx, number, w)
 }
 
-// carryHere takes a run on this machine to its end.
-func (s *Studio) carryHere(ctx context.Context, c local.Config, stop <-chan struct{}) error {
+// trainLocally takes a run on this machine to its end.
+func (s *Studio) trainLocally(ctx context.Context, c local.Config, stop <-chan struct{}) error {
 	ending, halt := s.ending(ctx, stop)
 	defer halt()
 	summary, err := local.Run(ctx, c, ending)
@@ -317,19 +317,19 @@ func (d *display) Look(l *wire.LookStatus) {
 }
 
 func (d *display) Close() {
-	d.studio.change(func(t *Training) { t.Stage, t.Left = stageJudging, 0 })
+	d.studio.change(func(t *Training) { t.Stage, t.Left = stageEvaluating, 0 })
 }
 
 func (d *display) Progress(r wire.Report) {
 	_, left := d.speed.Add(r)
 	d.studio.change(func(t *Training) { t.Step, t.Steps, t.Left = r.Step, r.Total, left.Seconds() })
 	if accuracy, judged := r.Health[job.MetricHeldOut]; judged {
-		d.studio.judged(r.Step, accuracy)
+		d.studio.addAccuracy(r.Step, accuracy)
 	}
 }
 
-// judged adds the accuracy at a step. Reports and checkpoints tell of the same ones.
-func (s *Studio) judged(step int, accuracy float64) {
+// addAccuracy adds the accuracy at a step. Reports and checkpoints repeat the same values.
+func (s *Studio) addAccuracy(step int, accuracy float64) {
 	s.change(func(t *Training) {
 		if n := len(t.Accuracies); n == 0 || t.Accuracies[n-1].Step < step {
 			t.Accuracies = append(slices.Clone(t.Accuracies), Point{step, accuracy})

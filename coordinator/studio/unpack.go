@@ -21,7 +21,7 @@ type Unpacking struct {
 	Done    int       `json:"done"`     // pictures
 	Total   int       `json:"total"`    // 0: not known yet
 	Added   int       `json:"added"`    // that were not here before
-	LeftOut []LeftOut `json:"left_out"` // with at most mostTold reasons
+	LeftOut []LeftOut `json:"left_out"` // with at most mostListed reasons
 	Notes   []string  `json:"notes"`
 	Error   string    `json:"error"` // why it could not be read
 	Over    bool      `json:"over"`
@@ -33,7 +33,7 @@ type LeftOut struct {
 	Reason  string `json:"reason"`
 }
 
-const mostTold = 100 // pictures that are named, of those left out
+const mostListed = 100 // pictures that are named, of those left out
 
 // The folder of an archive that is here as a whole has an ending that says so, and in it the file, under its name, and what it said of itself.
 const (
@@ -86,16 +86,16 @@ func archiveName(u Upload) string {
 	return u.Name
 }
 
-// unpack takes the pictures out of an archive, by the code of coordinator data import, and removes it. One that was interrupted begins anew: what
-// is here stays as it is. tell gets the news.
-func (p *Project) unpack(ctx context.Context, folder string, tell func(Unpacking)) error {
+// unpack takes the pictures out of an archive, by the code of coordinator data import, and removes it. One that was interrupted begins afresh: what
+// is here stays as it is. Progress goes to report.
+func (p *Project) unpack(ctx context.Context, folder string, report func(Unpacking)) error {
 	var u Upload
 	if err := readJSON(filepath.Join(folder, aboutFile), &u); err != nil {
 		return err
 	}
 	now := Unpacking{Name: u.Name, LeftOut: []LeftOut{}, Notes: []string{}}
-	tell(now)
-	err := p.takeOut(ctx, filepath.Join(folder, archiveName(u)), u, &now, tell)
+	report(now)
+	err := p.takeOut(ctx, filepath.Join(folder, archiveName(u)), u, &now, report)
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
@@ -103,7 +103,7 @@ func (p *Project) unpack(ctx context.Context, folder string, tell func(Unpacking
 	if err != nil {
 		now.Error = plain.Short(strings.ReplaceAll(err.Error(), folder+string(filepath.Separator), ""))
 	}
-	tell(now)
+	report(now)
 	loose := strings.TrimSuffix(folder, wholeEnding) + looseEnding
 	if err := disk.Rename(folder, loose); err != nil {
 		return err
@@ -111,13 +111,13 @@ func (p *Project) unpack(ctx context.Context, folder string, tell func(Unpacking
 	return disk.RemoveAll(loose)
 }
 
-func (p *Project) takeOut(ctx context.Context, archive string, u Upload, now *Unpacking, tell func(Unpacking)) (err error) {
-	options := dataset.SourceOptions{Loose: u.Heap}
+func (p *Project) takeOut(ctx context.Context, archive string, u Upload, now *Unpacking, report func(Unpacking)) (err error) {
+	options := dataset.SourceOptions{Loose: u.Unsorted}
 	if u.Class != "" { // the user has said what all of them are
 		options.Labels = dataset.LabelsNone
 	}
 	parts, err := dataset.OpenParts(ctx, archive, options)
-	if errors.Is(err, dataset.ErrNotClasses) && u.Heap { // the page has no flag to say what they are
+	if errors.Is(err, dataset.ErrNotClasses) && u.Unsorted { // the page has no flag to say what they are
 		now.Notes = append(now.Notes, "its folders do not look like classes, so its images are unsorted")
 		parts, err = dataset.OpenParts(ctx, archive, dataset.SourceOptions{Labels: dataset.LabelsNone})
 	}
@@ -126,16 +126,16 @@ func (p *Project) takeOut(ctx context.Context, archive string, u Upload, now *Un
 	}
 	defer func() { err = errors.Join(err, parts.Close()) }()
 	for _, part := range parts {
-		if err := p.takePart(ctx, part, filepath.Dir(archive), u, now, tell); err != nil {
+		if err := p.takePart(ctx, part, filepath.Dir(archive), u, now, report); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (p *Project) takePart(ctx context.Context, s *dataset.Source, folder string, u Upload, now *Unpacking, tell func(Unpacking)) error {
+func (p *Project) takePart(ctx context.Context, s *dataset.Source, folder string, u Upload, now *Unpacking, report func(Unpacking)) error {
 	leave := func(origin, reason string) {
-		if len(now.LeftOut) < mostTold {
+		if len(now.LeftOut) < mostListed {
 			now.LeftOut = append(now.LeftOut, LeftOut{plain.Short(strings.TrimPrefix(origin, folder+string(filepath.Separator))), plain.Short(reason)})
 		}
 	}
@@ -150,7 +150,7 @@ func (p *Project) takePart(ctx context.Context, s *dataset.Source, folder string
 		case class != "":
 		case m.Label >= 0:
 			class = s.Classes[m.Label]
-		case u.Heap:
+		case u.Unsorted:
 			class = album.Unsorted
 		default: // it has no folders: its own name says what the pictures show
 			class, _, _ = strings.Cut(u.Name, ".")
@@ -165,7 +165,7 @@ func (p *Project) takePart(ctx context.Context, s *dataset.Source, folder string
 			now.Added++
 		}
 		now.Done++
-		tell(*now)
+		report(*now)
 	}
 	return nil
 }
@@ -173,14 +173,14 @@ func (p *Project) takePart(ctx context.Context, s *dataset.Source, folder string
 // add puts a picture of an archive into its class.
 func (p *Project) add(ctx context.Context, class string, m dataset.Image) (added bool, err error) {
 	if class, err = className(class); err != nil {
-		return false, notTaken{err}
+		return false, rejection{err}
 	}
 	data, err := m.Read(ctx)
 	if err != nil {
 		return false, err
 	}
 	if err := legible(data); err != nil {
-		return false, notTaken{err}
+		return false, rejection{err}
 	}
 	mark, err := markOf(bytes.NewReader(data), int64(len(data)))
 	if err != nil {

@@ -47,11 +47,11 @@ type Arrival struct {
 // ErrNotTaken is about one file that cannot be taken, whatever is done. Test for it with errors.Is.
 var ErrNotTaken = errors.New("rejected")
 
-type notTaken struct{ error }
+type rejection struct{ error }
 
-func (notTaken) Is(target error) bool { return target == ErrNotTaken }
+func (rejection) Is(target error) bool { return target == ErrNotTaken }
 
-func refuse(format string, args ...any) error { return notTaken{fmt.Errorf(format, args...)} }
+func refuse(format string, args ...any) error { return rejection{fmt.Errorf(format, args...)} }
 
 var validMark = regexp.MustCompile(`^[0-9a-f]{64}$`)
 
@@ -187,7 +187,7 @@ func (p *Project) settle(u Upload, part string) (Arrival, error) {
 	return here, err
 }
 
-// convert refuses a file that is no picture, makes a JPEG or PNG of a HEIC or AVIF picture in its file, and returns what is there then.
+// convert refuses a file that is not a picture, makes a JPEG or PNG of a HEIC or AVIF picture in its file, and returns what is there then.
 func (u Upload) convert(file string) (Upload, error) {
 	data, err := picture.ReadFile(file, picture.Packed)
 	if err != nil {

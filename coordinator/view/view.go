@@ -1,4 +1,4 @@
-// Package view shows a coordinator's status in the types of the API.
+// Package view converts a coordinator's status to the types of the API.
 package view
 
 import (
@@ -93,7 +93,7 @@ func run(st control.Status, r *cluster.Run, workers []api.Worker) api.Run {
 	return v
 }
 
-// unsaved is what a worker has told of a storage that does not take a run's checkpoints; "" once it has taken one.
+// unsaved is what a worker has reported about a storage that does not take a run's checkpoints; "" once it has taken one.
 func unsaved(s *cluster.State, run string) string {
 	for _, e := range slices.Backward(s.Events) {
 		if e.Run == run && wire.IsUnsaved(e.Text) {

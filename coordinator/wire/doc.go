@@ -1,4 +1,4 @@
-// Package wire defines what a coordinator and its workers say to each other, and the NATS subjects that they say it on.
+// Package wire defines the messages between a coordinator and its workers, and their NATS subjects.
 //
 // A message is a JSON object {"version":3,"kind":"heartbeat","body":{...}}. An unknown kind, a value out of its
 // bounds, trailing bytes or a version of the protocol that this build does not understand is an error that says which. Unknown
@@ -16,7 +16,7 @@
 //	CheckpointSaved ->                 acknowledged
 //	                <-  Pause, Stop    pushed: end after a step
 //	Ended           ->                 acknowledged; the worker stays for what others may ask about the last step
-//	                <-  Abort          pushed when the generation is over and no other follows: carry nothing
+//	                <-  Abort          pushed when the generation is over and no other follows: stay idle
 //	Draining        ->                 acknowledged; a Plan without the worker follows, and an Abort for it
 //	Leave           ->                 acknowledged
 //	                <-  Inspect        pushed: describe your process
@@ -25,7 +25,7 @@
 // NATS delivers at most once. A sender repeats a request until it is answered; the coordinator repeats a push when a
 // heartbeat shows that the worker has not heard it. So every message may come twice.
 //
-// A session is a random name that a worker process gives itself: with it a process is told from an earlier one with the
-// same worker id. Subjects contain the session, so that a stale process talks past those that live. A worker's user at the
-// broker may use only its own subjects: nobody speaks for another, or hears what another is told.
+// A session is a random name that a worker process gives itself: with it a process is distinguished from an earlier one with the same worker id.
+// Subjects contain the session, so that a stale process cannot reach the live ones. A worker's user at the broker may use only its own subjects: nobody
+// speaks for another, or hears what another is told.
 package wire

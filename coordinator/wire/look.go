@@ -2,22 +2,22 @@ package wire
 
 // Look is how a teacher with a head sorts a job's training images: what worker look prints.
 type Look struct {
-	Images  int      `json:"images"` // that it is to see
-	Seen    int      `json:"seen"`   // fewer if the time was over
-	Cached  int      `json:"cached"` // of these, from the feature cache
-	Seconds float64  `json:"seconds"`
-	Classes []Caught `json:"classes"`
-	Strays  int      `json:"strays,omitempty"` // unlabelled images that seem to be of no class
-	Drawn   int      `json:"drawn,omitempty"`  // classes on the sheet
-	Notes   []string `json:"notes,omitempty"`
+	Images  int          `json:"images"` // that it is to see
+	Seen    int          `json:"seen"`   // fewer if the time was over
+	Cached  int          `json:"cached"` // of these, from the feature cache
+	Seconds float64      `json:"seconds"`
+	Classes []ClassCount `json:"classes"`
+	Strays  int          `json:"strays,omitempty"` // unlabelled images that seem to be of no class
+	Drawn   int          `json:"drawn,omitempty"`  // classes on the sheet
+	Notes   []string     `json:"notes,omitempty"`
 
 	// Of a trial, which sorts nothing:
 	Accuracy float64 `json:"accuracy,omitempty"` // on the labelled images, by cross-validation
 	Tried    int     `json:"tried,omitempty"`    // images that it was measured on
 }
 
-// Caught counts the unlabelled images that a teacher takes for a class.
-type Caught struct {
+// ClassCount counts the unlabelled images that a teacher takes for a class.
+type ClassCount struct {
 	Class  string `json:"class"`
 	Images int    `json:"images"`
 }

@@ -96,7 +96,7 @@ func (m *Refused) Error() string { return "the coordinator refused: " + m.Reason
 
 // Ack answers a request that needs no other answer.
 type Ack struct {
-	// Idle answers a heartbeat with the reason why the worker carries nothing; "": it does, or that is no news, or the coordinator does not tell.
+	// Idle answers a heartbeat with the reason why the worker is idle; "": it is not, or that is not news, or the coordinator does not say.
 	Idle string `json:"idle,omitempty"`
 }
 
@@ -109,12 +109,12 @@ type Activity string
 // The activities.
 const (
 	Idle     Activity = "idle"     // waits for a plan
-	Training Activity = "training" // carries a plan
-	Stopping Activity = "stopping" // carries a plan and has heard a Pause or a Stop
+	Training Activity = "training" // works on a plan
+	Stopping Activity = "stopping" // works on a plan and has heard a Pause or a Stop
 	Done     Activity = "done"     // its part of the plan has ended
 )
 
-// Heartbeat tells that a worker lives and how its last step went.
+// Heartbeat reports that a worker lives and how its last step went.
 type Heartbeat struct {
 	Worker     string   `json:"worker"`
 	Session    string   `json:"session"`
@@ -125,7 +125,7 @@ type Heartbeat struct {
 	Timed      int      `json:"timed"` // steps that it has timed
 	Total      Times    `json:"total"` // of these together
 
-	// Connection is that by which the heartbeat goes, see ConnectionName. "": of a worker that does not tell.
+	// Connection is that by which the heartbeat goes, see ConnectionName. "": of a worker that does not say.
 	Connection string `json:"connection,omitempty"`
 	// Gone are other members of the generation that were connected with the worker for the ring's data, and at whose address nobody
 	// listens any more.
@@ -158,7 +158,7 @@ func (m Heartbeat) validate() error {
 		checkText("connection", m.Connection, 128), m.Looking.validate())
 }
 
-// Times says where a worker's time in steps went, in seconds. The parts overlap: sums go on while lanes compute.
+// Times says where a worker's time in steps went, in seconds. The parts overlap: sums continue while lanes compute.
 type Times struct {
 	Compute float64 `json:"compute"` // of its lanes together
 	Wait    float64 `json:"wait"`    // for images, and when its lanes had ended, for sums
@@ -171,7 +171,7 @@ type Times struct {
 	Add      float64 `json:"add"`      // it checked and added messages
 }
 
-// Hidden is the share of the gradients' way that went on while lanes computed; 0 if nothing was on its way.
+// Hidden is the share of the gradients' way that was covered while lanes computed; 0 if nothing was on its way.
 func (t Times) Hidden() float64 {
 	if t.Exchange <= 0 {
 		return 0
@@ -209,7 +209,7 @@ func (t Times) validate() error {
 	return nil
 }
 
-// Draining tells that a worker wants to leave. It goes on until a new generation carries its lanes.
+// Draining reports that a worker wants to leave. It continues until a new generation takes over its lanes.
 type Draining struct {
 	Worker  string `json:"worker"`
 	Session string `json:"session"`
@@ -222,14 +222,14 @@ func (m Draining) validate() error {
 	return errors.Join(checkWorker(m.Worker, m.Session), checkReason(m.Reason))
 }
 
-// Prepare asks a worker that carries nothing to get ready for a run that others carry: to open what it names. It answers with
+// Prepare asks a worker that is idle to get ready for a run that others work on: to open what it names. It answers with
 // Prepared, and again when it is asked again.
 type Prepare struct {
 	Run     string    `json:"run"`
 	Spec    *job.Spec `json:"spec"`
 	Digest  string    `json:"digest"`          // of the job
 	Storage string    `json:"storage"`         // URL of the run's storage
-	Lanes   int       `json:"lanes,omitempty"` // that the worker is likely to carry; 0: not known
+	Lanes   int       `json:"lanes,omitempty"` // that the worker is likely to run; 0: not known
 }
 
 func (Prepare) kind() string { return "prepare" }
@@ -249,7 +249,7 @@ type Prepared struct {
 	Worker  string `json:"worker"`
 	Session string `json:"session"`
 	Run     string `json:"run"`
-	Error   string `json:"error"` // why the worker cannot carry the run; "": it is ready
+	Error   string `json:"error"` // why the worker cannot work on the run; "": it is ready
 }
 
 func (Prepared) kind() string { return "prepared" }
@@ -258,7 +258,7 @@ func (m Prepared) validate() error {
 	return errors.Join(checkWorker(m.Worker, m.Session), CheckName("run", m.Run), checkText("error", m.Error, maxReason))
 }
 
-// Leave tells that a worker goes of its own will.
+// Leave reports that a worker goes of its own will.
 type Leave struct {
 	Worker  string `json:"worker"`
 	Session string `json:"session"`

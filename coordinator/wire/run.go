@@ -76,12 +76,12 @@ func (m Plan) validate() error {
 	)
 }
 
-// CheckLanes says whether the members have different ids and carry each of the lanes 0..lanes-1 exactly once.
+// CheckLanes says whether the members have different ids and cover each of the lanes 0..lanes-1 exactly once.
 func CheckLanes(lanes int, members []Member) error {
 	if lanes < 1 || lanes > MaxLanes {
 		return fmt.Errorf("%d lanes; there must be 1 to %d", lanes, MaxLanes)
 	}
-	carrier := make([]string, lanes)
+	owner := make([]string, lanes)
 	seen := make(map[string]bool, len(members))
 	for _, m := range members {
 		if seen[m.ID] {
@@ -92,13 +92,13 @@ func CheckLanes(lanes int, members []Member) error {
 			if l < 0 || l >= lanes {
 				return fmt.Errorf("member %s has lane %d of %d", m.ID, l, lanes)
 			}
-			if carrier[l] != "" {
-				return fmt.Errorf("lane %d is assigned to both %s and %s", l, carrier[l], m.ID)
+			if owner[l] != "" {
+				return fmt.Errorf("lane %d is assigned to both %s and %s", l, owner[l], m.ID)
 			}
-			carrier[l] = m.ID
+			owner[l] = m.ID
 		}
 	}
-	if l := slices.Index(carrier, ""); l >= 0 {
+	if l := slices.Index(owner, ""); l >= 0 {
 		return fmt.Errorf("lane %d is not assigned", l)
 	}
 	return nil
@@ -124,7 +124,7 @@ func (Stop) kind() string { return "stop" }
 
 func (m Stop) validate() error { return checkReason(m.Reason) }
 
-// Abort ends a worker's part at once: the generation is over, or goes on without it. A part that has ended already is
+// Abort ends a worker's part at once: the generation is over, or continues without it. A part that has ended already is
 // let go of. Generation 0 ends the worker, whatever it does: the coordinator is ending.
 type Abort struct {
 	Generation uint64 `json:"generation"`
@@ -135,7 +135,7 @@ func (Abort) kind() string { return "abort" }
 
 func (m Abort) validate() error { return checkReason(m.Reason) }
 
-// Began tells that the workers of a generation have found their common step. Rank 0 tells it, and each worker that has
+// Began reports that the workers of a generation have found their common step. Rank 0 reports it, and each worker that has
 // taken its state from elsewhere.
 type Began struct {
 	Worker     string `json:"worker"`
@@ -152,7 +152,7 @@ func (m Began) validate() error {
 		checkText("from", m.From, 128))
 }
 
-// Noticed tells operators of something that a worker has met and goes on from, such as a storage that fails.
+// Noticed tells operators of something that a worker has met and recovers from, such as a storage that fails.
 type Noticed struct {
 	Worker     string `json:"worker"`
 	Run        string `json:"run"`
@@ -198,10 +198,10 @@ type Report struct {
 	NonFinite         []string           `json:"non_finite"` // see Finite
 }
 
-// ProcessorSeconds is the health value that tells the processor time which the worker of rank 0 took for the step, of all its threads together.
+// ProcessorSeconds is the health value that reports the processor time which the worker of rank 0 took for the step, of all its threads together.
 const ProcessorSeconds = "processor_seconds"
 
-// TeacherShare is the health value that tells which share of the computing was the teacher's.
+// TeacherShare is the health value that reports which share of the computing was the teacher's.
 const TeacherShare = "teacher_share"
 
 func (Report) kind() string { return "report" }
@@ -264,7 +264,7 @@ func (m Report) Finite() Report {
 	return m
 }
 
-// CheckpointSaved tells that a checkpoint is whole.
+// CheckpointSaved reports that a checkpoint is whole.
 type CheckpointSaved struct {
 	Worker     string `json:"worker"`
 	Run        string `json:"run"`
@@ -286,11 +286,11 @@ const (
 	Finished    Outcome = "finished"    // all steps of the job are done
 	Stopped     Outcome = "stopped"     // after a Stop; a checkpoint is saved
 	Yielded     Outcome = "yielded"     // after a Pause
-	Failed      Outcome = "failed"      // the job cannot go on; Ended.Error says why
+	Failed      Outcome = "failed"      // the job cannot continue; Ended.Error says why
 	Interrupted Outcome = "interrupted" // the ring broke; Ended.Error says why
 )
 
-// Ended tells how a worker's part of a plan ended.
+// Ended reports how a worker's part of a plan ended.
 type Ended struct {
 	Worker        string  `json:"worker"`
 	Run           string  `json:"run"`

@@ -26,7 +26,7 @@ type Classifier struct {
 	// PeerImages are the held-out images by which Untrained and Teacher were judged, when they are a sample (evaluate.quick); else 0.
 	PeerImages int `json:"peer_images,omitempty"`
 
-	Range          *Range           `json:"range,omitempty"`           // nil: nothing tells
+	Range          *Range           `json:"range,omitempty"`           // nil: nothing says
 	CrossValidated *CrossValidation `json:"cross_validated,omitempty"` // of a job with few labels, none of which is held out
 }
 
@@ -52,7 +52,7 @@ type CrossValidation struct {
 	Teacher   float64 `json:"teacher"`
 	Untrained float64 `json:"untrained"` // the student before its first step
 
-	Learned float64 `json:"learned"` // share of the labels that the trained student gets right, which is no accuracy
+	Learned float64 `json:"learned"` // share of the labels that the trained student gets right, which is not accuracy
 }
 
 // Text is the accuracy for a reader; "" without one.
@@ -66,7 +66,7 @@ func (c *Classifier) Text() string {
 // The sources of a Classifier.
 const (
 	OwnClassifier  = "own"  // the student's logits
-	HeadClassifier = "head" // head.safetensors beside the student
+	HeadClassifier = "head" // head.safetensors next to the student
 )
 
 // Verdict says in words what a run's figures mean, and what to do next.
@@ -84,7 +84,7 @@ type Verdict struct {
 
 	MissingClasses []string `json:"missing_classes"` // of the held-out images, which the training images lack
 	KnownImages    int      `json:"known_images"`    // held-out images that are training images, too, and do not count
-	Mistakes       string   `json:"mistakes"`        // a sheet of the surest mistakes; "": none was drawn
+	Mistakes       string   `json:"mistakes"`        // a sheet of the most confident mistakes; "": none was drawn
 }
 
 // Text is the verdict for a reader: a paragraph a finding, and a list of what to try.
@@ -120,7 +120,7 @@ const (
 
 // The states of a student after its training.
 const (
-	StateUnknown     = "unknown"     // there is nothing to tell by
+	StateUnknown     = "unknown"     // there is nothing to decide by
 	StateFailed      = "failed"      // no better than guessing, or worse than before its training
 	StateLearning    = "learning"    // it does not know its training images yet
 	StateOverfitting = "overfitting" // it knows its training images much better than new ones

@@ -1,5 +1,5 @@
-// Package check holds the tests of what runs Pupil elsewhere: the Helm chart, the container images, the compose file and the
-// systemd units. It is a module of its own, so that Helm's and Kubernetes' libraries are no dependencies of the programs.
+// Package check tests the deployment files: the Helm chart, the container images, the compose file and the systemd units. It is a separate module, so
+// that the programs do not depend on the Helm and Kubernetes libraries.
 //
 // The chart is rendered with Helm's engine for a matrix of values; each object is decoded strictly into the type of its
 // API, and held to rules: Kubernetes' restricted standard, limits, probes, selectors, hosts, certificates, and that what is named exists. The flags that it

@@ -45,7 +45,7 @@ func (n *node) apply(r release) {
 	}
 }
 
-// tried counts ports. They lie below those that Linux gives to whoever asks for any, which may come twice or go to a connection meanwhile.
+// tried counts ports. They are below those that Linux gives to whoever asks for any, which may come twice or go to a connection meanwhile.
 var tried atomic.Int64
 
 // address is where a host of the cluster is on this machine.

@@ -11,7 +11,7 @@ import (
 )
 
 // TestUpgradeKeeps wants what was drawn at the installation, and what Kubernetes lets nobody change, to be the same after an
-// upgrade with other values, and another installation to draw anew.
+// upgrade with other values, and another installation to draw again.
 func TestUpgradeKeeps(t *testing.T) {
 	first := render(t, "")
 	drawn := secrets(first)

@@ -1,5 +1,5 @@
-// Images packs the programs of the archives of a release into container images, without a container engine: for each program one
-// OCI layout in a tar file, whose index has an image for each kind of machine. The same archives give the same bytes.
+// Images builds container images from a release's archives, without a container engine. Each program gets one OCI layout in a tar file, whose index has
+// an image for each architecture. The same archives give the same bytes.
 //
 //	go run . FOLDER VERSION SECONDS
 //

@@ -36,11 +36,11 @@ type Settings struct {
 
 // Album is safe for concurrent use.
 type Album struct {
-	config                   Config
-	worker                   workercmd.Command
-	toLook, toSort, toReview signal // wake the goroutines
-	scanning                 sync.Mutex
-	describing               sync.Mutex
+	config                      Config
+	worker                      workercmd.Command
+	toExtract, toSort, toReview signal // wake the goroutines
+	scanning                    sync.Mutex
+	describing                  sync.Mutex
 
 	mu       sync.Mutex
 	listing  *Listing
@@ -49,10 +49,10 @@ type Album struct {
 	settings Settings
 	paused   bool
 
-	edits    int // counts changes of the listing and the settings
-	sights   int // counts new features
-	revision int // counts changes of what boards show
-	changed  chan struct{}
+	edits       int // counts changes of the listing and the settings
+	extractions int // counts new features
+	revision    int // counts changes of what boards show
+	changed     chan struct{}
 
 	pictures        map[uint64]*content // by stamp
 	teacher, reader *network
@@ -85,7 +85,7 @@ func (s signal) wait(ctx context.Context) bool {
 func Open(c Config, s Settings) (*Album, error) {
 	a := &Album{
 		config: c, settings: s, worker: workercmd.Command{Binary: c.Worker, Detached: true},
-		toLook: make(signal, 1), toSort: make(signal, 1), toReview: make(signal, 1),
+		toExtract: make(signal, 1), toSort: make(signal, 1), toReview: make(signal, 1),
 		listing: &Listing{}, changed: make(chan struct{}), pictures: map[uint64]*content{}, texts: map[string][]float32{},
 		teacher: newNetwork(c.Teacher, stock.DINOv2), reader: newNetwork(c.Reader, stock.SigLIP), sorted: &sorted{}, reviewed: &reviewed{},
 		interrupt: func() {}, outdate: func() {},
@@ -96,7 +96,7 @@ func Open(c Config, s Settings) (*Album, error) {
 // Run works until ctx ends.
 func (a *Album) Run(ctx context.Context) {
 	var all sync.WaitGroup
-	for _, loop := range []func(context.Context){a.lookLoop, a.sortLoop, a.reviewLoop} {
+	for _, loop := range []func(context.Context){a.extractLoop, a.sortLoop, a.reviewLoop} {
 		all.Go(func() { loop(ctx) })
 	}
 	all.Wait()
@@ -158,14 +158,14 @@ func (a *Album) Set(s Settings) {
 	a.edited()
 }
 
-// Pause stops the networks, or lets them go on: a training needs the cores.
+// Pause stops the networks, or lets them continue: a training needs the cores.
 func (a *Album) Pause(paused bool) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if a.paused = paused; paused {
 		a.interrupt()
 	}
-	a.toLook.raise()
+	a.toExtract.raise()
 }
 
 // Retry tries the networks again that have failed.
@@ -180,13 +180,13 @@ func (a *Album) Retry() {
 func (a *Album) edited() {
 	a.edits++
 	a.outdate()
-	a.toLook.raise()
+	a.toExtract.raise()
 	a.toSort.raise()
 	a.publish()
 }
 
 func (a *Album) seen() {
-	a.sights++
+	a.extractions++
 	a.toSort.raise()
 }
 
@@ -222,8 +222,8 @@ func (a *Album) Finish(ctx context.Context) { a.await(ctx, a.finished) }
 
 // finished needs a.mu.
 func (a *Album) finished() bool {
-	for _, result := range [][2]int{{a.sorted.edits, a.sorted.sights}, {a.reviewed.edits, a.reviewed.sights}} {
-		if result != [2]int{a.edits, a.sights} {
+	for _, result := range [][2]int{{a.sorted.edits, a.sorted.extractions}, {a.reviewed.edits, a.reviewed.extractions}} {
+		if result != [2]int{a.edits, a.extractions} {
 			return false
 		}
 	}

@@ -50,10 +50,10 @@ type Section struct {
 // Tile is a picture on a board.
 type Tile struct {
 	Path
-	Stamp string  `json:"stamp"` // the same for the same content
-	Guess string  `json:"guess,omitempty"`
-	Sure  float32 `json:"sure,omitempty"`
-	Note  string  `json:"note,omitempty"`
+	Stamp      string  `json:"stamp"` // the same for the same content
+	Guess      string  `json:"guess,omitempty"`
+	Confidence float32 `json:"sure,omitempty"`
+	Note       string  `json:"note,omitempty"`
 
 	rank float32 // the highest comes first
 }
@@ -111,7 +111,7 @@ func (v view) verdict(f File) verdict {
 func (v view) tile(f File) Tile {
 	t := Tile{Path: f.Path, Stamp: strconv.FormatUint(f.stamp, 36)}
 	if found := v.verdict(f); f.label < 0 && found.guess != "" {
-		t.Guess, t.Sure = found.guess, float32(int(100*found.sure))/100
+		t.Guess, t.Confidence = found.guess, float32(int(100*found.confidence))/100
 	}
 	if p := v.pictures[f.stamp]; p != nil && p.fault != "" {
 		t.Note = "cannot be read: " + p.fault
@@ -219,7 +219,7 @@ func (v view) guesses() []Section {
 			continue
 		}
 		found, t := v.verdict(f), v.tile(f)
-		switch t.rank = found.sure; {
+		switch t.rank = found.confidence; {
 		case !found.seen:
 			v.waiting(c, f)
 		case found.guess != "":

@@ -85,7 +85,7 @@ func (v view) copies(files []File) (tiles []Tile) {
 	slices.SortStableFunc(files, func(a, b File) int { return min(b.label, 0) - min(a.label, 0) })
 	for _, f := range files {
 		t := v.tile(f)
-		t.Guess, t.Sure = "", 0
+		t.Guess, t.Confidence = "", 0
 		tiles = append(tiles, t)
 	}
 	return tiles

@@ -15,7 +15,7 @@ import (
 	"pupil/internal/system"
 )
 
-// Unsorted is the folder of the pictures that have no label. `coordinator init` takes it for the heap.
+// Unsorted is the folder of the pictures that have no label. `coordinator init` takes it for the unlabelled set.
 const Unsorted = "unlabelled"
 
 // IsUnsorted reports whether a folder holds pictures without a label, in either spelling.

@@ -22,28 +22,28 @@ const (
 	longestRound = 512
 )
 
-// looker is the state of the goroutine that looks at pictures.
-type looker struct {
+// extractor is the state of the goroutine that looks at pictures.
+type extractor struct {
 	*Album
 	ledger *ledger // of the pictures, by their stamps; nil: it cannot be written
 }
 
-func (a *Album) lookLoop(ctx context.Context) {
-	l := looker{Album: a}
+func (a *Album) extractLoop(ctx context.Context) {
+	l := extractor{Album: a}
 	l.begin(ctx)
 	defer func() {
 		l.ledger.close()
 		a.teacher.ledger.close()
 		a.reader.ledger.close()
 	}()
-	for a.toLook.wait(ctx) {
+	for a.toExtract.wait(ctx) {
 		for ctx.Err() == nil && l.round(ctx) {
 		}
 	}
 }
 
 // begin reads what earlier runs have stored.
-func (l *looker) begin(ctx context.Context) {
+func (l *extractor) begin(ctx context.Context) {
 	pictures := map[uint64]*content{}
 	var err error
 	l.ledger, err = openLedger(filepath.Join(l.config.Cache, "pictures"), func(stamp uint64, value []byte) {
@@ -62,7 +62,7 @@ func (l *looker) begin(ctx context.Context) {
 }
 
 // round lets each network look at some pictures, and reports whether there was anything to do.
-func (l *looker) round(life context.Context) (worked bool) {
+func (l *extractor) round(life context.Context) (worked bool) {
 	ctx, cancel := context.WithCancel(life)
 	defer cancel()
 	l.mu.Lock()
@@ -79,7 +79,7 @@ func (l *looker) round(life context.Context) (worked bool) {
 		return len(l.prepare(ctx, batch)) > 0
 	}
 	for _, n := range wanted {
-		some, err := l.look(ctx, n)
+		some, err := l.extract(ctx, n)
 		worked = worked || some || err != nil
 		l.mu.Lock()
 		if err != nil && ctx.Err() == nil {
@@ -91,8 +91,8 @@ func (l *looker) round(life context.Context) (worked bool) {
 	return worked
 }
 
-// look is a network's part of a round.
-func (l *looker) look(ctx context.Context, n *network) (worked bool, err error) {
+// extract is a network's part of a round.
+func (l *extractor) extract(ctx context.Context, n *network) (worked bool, err error) {
 	if n.Address == "" {
 		if err := l.open(ctx, n); err != nil {
 			return false, err
@@ -134,7 +134,7 @@ func (l *looker) look(ctx context.Context, n *network) (worked bool, err error) 
 
 // whole reports whether a network should see pictures squashed, as init decides it: if many are far from square. A change of mind costs a second look at
 // all of them, so it waits until all are known.
-func (l *looker) whole(n *network) (whole, known bool) {
+func (l *extractor) whole(n *network) (whole, known bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	var shapes picture.Shapes
@@ -155,7 +155,7 @@ func (l *looker) whole(n *network) (whole, known bool) {
 
 // batch chooses among the files that need work, by a test that runs under a.mu: labelled ones first, and otherwise at random, so that what has been seen
 // stands for the whole.
-func (l *looker) batch(needs func(File) bool) (files []File) {
+func (l *extractor) batch(needs func(File) bool) (files []File) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.paused {
@@ -183,7 +183,7 @@ type prepared struct {
 }
 
 // prepare reads files, and notes what it learns of them.
-func (l *looker) prepare(ctx context.Context, files []File) []prepared {
+func (l *extractor) prepare(ctx context.Context, files []File) []prepared {
 	out := make([]prepared, len(files))
 	var group errgroup.Group
 	group.SetLimit(runtime.NumCPU())
@@ -213,7 +213,7 @@ func (l *looker) prepare(ctx context.Context, files []File) []prepared {
 }
 
 // moved reports whether a file has left its place since it was listed.
-func (l *looker) moved(f File) bool {
+func (l *extractor) moved(f File) bool {
 	_, err := os.Lstat(filepath.Join(l.config.Pictures, f.Class, filepath.FromSlash(f.Name)))
 	return errors.Is(err, fs.ErrNotExist)
 }
@@ -227,7 +227,7 @@ func reason(err error) string {
 }
 
 // note stores what is known of a file. Faults are not written down, since some pass.
-func (l *looker) note(f File, p *content) {
+func (l *extractor) note(f File, p *content) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if known := l.pictures[f.stamp]; known != nil && known.sum == p.sum && known.fault == p.fault {

@@ -16,8 +16,8 @@ import (
 
 // network is the teacher or the reader, with what it has seen. Album.mu guards its fields, but for the ledger, which is the look's.
 type network struct {
-	given string      // by the user; "": stock
-	stock stock.Model // the default
+	override string      // by the user; "": stock
+	stock    stock.Model // the default
 
 	workercmd.Network        // Address is "" until it is open
 	digest            string // of its weights
@@ -30,11 +30,11 @@ type network struct {
 }
 
 func newNetwork(given string, usual stock.Model) *network {
-	return &network{given: given, stock: usual}
+	return &network{override: given, stock: usual}
 }
 
 // usable reports whether the network can look at pictures, now or after a download.
-func (n *network) usable() bool { return n.given != None && n.failure == "" }
+func (n *network) usable() bool { return n.override != None && n.failure == "" }
 
 // The stages of a network.
 const (
@@ -62,8 +62,8 @@ func (p Progress) busy() bool { return p.Stage == Fetching || p.Stage == Looking
 // progress needs a.mu.
 func (a *Album) progress(n *network, wanted bool) Progress {
 	const mega = 1_000_000
-	p := Progress{Name: cmp.Or(n.given, n.stock.Name), Stage: Looking, Total: len(a.listing.Files), Error: n.failure}
-	if n.given == "" && !n.cached {
+	p := Progress{Name: cmp.Or(n.override, n.stock.Name), Stage: Looking, Total: len(a.listing.Files), Error: n.failure}
+	if n.override == "" && !n.cached {
 		p.Download = n.stock.Megabytes
 	}
 	for _, f := range a.listing.Files {
@@ -72,7 +72,7 @@ func (a *Album) progress(n *network, wanted bool) Progress {
 		}
 	}
 	switch {
-	case n.given == None:
+	case n.override == None:
 		p.Stage = Off
 	case n.failure != "":
 		p.Stage = Failed
@@ -101,11 +101,11 @@ func (a *Album) open(ctx context.Context, n *network) error {
 		defer a.mu.Unlock()
 		n.fetched, n.size = done, total
 	}
-	found, err := stock.Open(ctx, n.given, n.stock, progress)
+	found, err := stock.Open(ctx, n.override, n.stock, progress)
 	if err != nil {
 		return err
 	}
-	how := workercmd.Network{Address: cmp.Or(found.Pinned(), n.given), Int8: n.given == "" && transformer.QuantizingPays()} // as init has it
+	how := workercmd.Network{Address: cmp.Or(found.Pinned(), n.override), Int8: n.override == "" && transformer.QuantizingPays()} // as init has it
 	if n == a.reader {
 		described, err := a.worker.Describe(ctx, how.Address, nil)
 		if err != nil {

@@ -17,11 +17,11 @@ const (
 
 // reviewed is the result of one review. It is immutable.
 type reviewed struct {
-	edits, sights int // of the album, when it began
-	findings      []finding
-	begun         bool // the pictures to label next are the rest of an earlier list
-	twins         [][2]string
-	newScenes     float64
+	edits, extractions int // of the album, when it began
+	findings           []finding
+	begun              bool // the pictures to label next are the rest of an earlier list
+	twins              [][2]string
+	newScenes          float64
 }
 
 // finding is a [review.Finding] by paths. It holds for the files that are still there.
@@ -57,7 +57,7 @@ func (a *Album) reviewLoop(life context.Context) {
 func (a *Album) review(ctx context.Context, outdate context.CancelFunc) (*reviewed, error) {
 	a.mu.Lock()
 	a.outdate = outdate
-	r, classes := &reviewed{edits: a.edits, sights: a.sights}, a.listing.Classes
+	r, classes := &reviewed{edits: a.edits, extractions: a.extractions}, a.listing.Classes
 	set, files := a.reviewSet()
 	r.findings = a.view().stillNext()
 	r.begun = len(r.findings) > 0

@@ -17,22 +17,22 @@ const FewLabels = 3
 
 // sorted is the result of one sorting. It is immutable.
 type sorted struct {
-	edits, sights int                // of the album, when it began
-	verdicts      map[uint64]verdict // by sum
-	sums          []uint64           // of the pictures, ascending
-	members       []sorter.Member    // likewise
-	openGroups    int
-	estimate      *sorter.Estimate
-	byWords       bool
-	wordsError    string
+	edits, extractions int                // of the album, when it began
+	verdicts           map[uint64]verdict // by sum
+	sums               []uint64           // of the pictures, ascending
+	members            []sorter.Member    // likewise
+	openGroups         int
+	estimate           *sorter.Estimate
+	byWords            bool
+	wordsError         string
 }
 
 // verdict is what the teacher makes of a picture.
 type verdict struct {
-	seen  bool
-	guess string // "": none
-	sure  float32
-	stray bool // it looks like none of the classes
+	seen       bool
+	guess      string // "": none
+	confidence float32
+	stray      bool // it looks like none of the classes
 	sorter.Member
 }
 
@@ -84,7 +84,7 @@ func (a *Album) sortLoop(ctx context.Context) {
 
 func (a *Album) sort(ctx context.Context) (*sorted, error) {
 	a.mu.Lock()
-	s, before := &sorted{edits: a.edits, sights: a.sights, verdicts: map[uint64]verdict{}}, a.sorted
+	s, before := &sorted{edits: a.edits, extractions: a.extractions, verdicts: map[uint64]verdict{}}, a.sorted
 	listing, seen := a.listing, a.sampleOf(a.teacher)
 	a.mu.Unlock()
 	if len(seen.sums) == 0 {
@@ -116,7 +116,7 @@ func (a *Album) sort(ctx context.Context) (*sorted, error) {
 	for i, sum := range seen.sums {
 		v := verdict{seen: true, Member: s.members[i]}
 		if guesses != nil {
-			if v.sure, v.stray = guesses[i].Probability, guesses[i].Class < 0; !v.stray {
+			if v.confidence, v.stray = guesses[i].Probability, guesses[i].Class < 0; !v.stray {
 				v.guess = listing.Classes[guesses[i].Class]
 			}
 		}

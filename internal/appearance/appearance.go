@@ -45,7 +45,7 @@ func (s Sample) Survey(ctx context.Context) (Findings, error) {
 	if tones.Background = background(pictures); tones.Background != "" && tones.Background != augment.White {
 		err := s.each(ctx, func(i int, data []byte) {
 			if m := decode(data, tones); m != nil {
-				pictures[i].look(m)
+				pictures[i].analyse(m)
 			}
 		})
 		if err != nil {
@@ -96,7 +96,7 @@ func (p *picture) measure(data []byte, levels [2]float64) {
 	if m == nil {
 		return
 	}
-	if p.look(m); !p.deep {
+	if p.analyse(m); !p.deep {
 		p.span = m.Span()
 	}
 	if format, _, _, _ := augment.Describe(data); format != "JPEG" {
@@ -106,8 +106,8 @@ func (p *picture) measure(data []byte, levels [2]float64) {
 	}
 }
 
-// look takes the size, the moments and the shape.
-func (p *picture) look(m *augment.Image) {
+// analyse records the size, the moments and the shape.
+func (p *picture) analyse(m *augment.Image) {
 	m, p.length = m.Convert(1), max(m.Width, m.Height)
 	var sum, squares int64
 	for _, v := range m.Pix {

@@ -1,4 +1,4 @@
-// Package appearance finds out from a sample of pictures how they must be prepared so that a network sees what tells them apart.
+// Package appearance analyses a sample of images to choose the preprocessing that keeps their differences visible to a network.
 //
 //	sample, err := appearance.Of(ctx, dataset)
 //	found, err := sample.Survey(ctx)   // the background, the levels, and classes that are mirror images

@@ -1,4 +1,4 @@
-// Package bounded reads people's files within limits, and refuses what is beyond them before its memory is spent.
+// Package bounded reads users' files within size limits, and rejects larger ones before allocating memory for them.
 package bounded
 
 import (
@@ -92,7 +92,7 @@ type badHead struct{ error }
 
 func (b badHead) Unwrap() []error { return []error{ErrHead, b.error} }
 
-// fill appends to data until its capacity is used or r ends. Unlike io.ReadFull it tells the end from a reader's own io.ErrUnexpectedEOF.
+// fill appends to data until its capacity is used or r ends. Unlike io.ReadFull it distinguishes the end from a reader's own io.ErrUnexpectedEOF.
 func fill(r io.Reader, data []byte) (_ []byte, ended bool, err error) {
 	for len(data) < cap(data) && err == nil {
 		var n int

@@ -1,4 +1,4 @@
-// Package certificate makes a cluster's certificates, and uses them from files that may be exchanged while it runs.
+// Package certificate creates a cluster's certificates, and reloads them when their files change.
 //
 //	a, err := certificate.NewAuthority("cluster", time.Now(), certificate.AuthorityLife)
 //	pair, err := a.Issue(certificate.Request{Hosts: []string{"10.0.0.1"}}, time.Now())
@@ -7,7 +7,7 @@
 //	server := s.Server(tls.RequireAndVerifyClientCert)   // for as long as the process lives
 //	client := s.Client()                                 // for the next connection; ask anew for each
 //
-// A Source looks at its files at each handshake, and reads them again when they have changed. What cannot be used, such as
-// a key that has not followed its certificate yet, is told once in the log, and the pair before stays in use. So a renewed
-// certificate, and a bundle of an old and a new authority, take effect without a restart.
+// A Source checks its files at each handshake, and reloads them if they have changed. An unusable pair, such as a new certificate whose key has not been
+// replaced yet, is logged once, and the previous pair stays in use. So a renewed certificate, and a bundle of an old and a new authority, take effect
+// without a restart.
 package certificate

@@ -27,7 +27,7 @@ func authority(t *testing.T) (*certificate.Authority, certificate.Pair) {
 	return a, p
 }
 
-// source writes an authority's bundle and a new certificate, and tells its serial.
+// source writes an authority's bundle and a new certificate, and reports its serial.
 func source(t *testing.T, a *certificate.Authority, bundle []byte) (*certificate.Source, certificate.Files, *big.Int) {
 	t.Helper()
 	dir := t.TempDir()

@@ -22,26 +22,26 @@ type Files struct {
 	Authority   string // certificates of those who sign the certificates of all, several during a change; and lists of revoked ones
 }
 
-// Source is a process's certificates. It may be used from several goroutines; a nil Source is no TLS.
+// Source is a process's certificates. It may be used from several goroutines; a nil Source means no TLS.
 type Source struct {
 	files  Files
 	logger *slog.Logger
 
-	mu      sync.Mutex
-	stamps  [3]stamp
-	told    string // the newest trouble, so that it is told once
-	current held
+	mu       sync.Mutex
+	stamps   [3]stamp
+	reported string // the newest trouble, so that it is reported once
+	current  held
 }
 
 // held is what is in use.
 type held struct {
-	pair  *tls.Certificate // nil: none
-	roots *x509.CertPool
-	void  revoked
-	first time.Time // when the first of the certificates in use ends, the authorities' too if all of them do
+	pair        *tls.Certificate // nil: none
+	roots       *x509.CertPool
+	revocations revoked
+	first       time.Time // when the first of the certificates in use ends, the authorities' too if all of them do
 }
 
-// stamp tells a file from what stood in its place before.
+// stamp distinguishes a file from what stood in its place before.
 type stamp struct {
 	info os.FileInfo
 }
@@ -66,7 +66,7 @@ func Open(f Files, logger *slog.Logger) (*Source, error) {
 		logger = slog.New(slog.DiscardHandler)
 	}
 	s := &Source{files: f, logger: logger}
-	stamps, err := s.look()
+	stamps, err := s.stat()
 	if err != nil {
 		return nil, err
 	}
@@ -77,8 +77,8 @@ func Open(f Files, logger *slog.Logger) (*Source, error) {
 	return s, nil
 }
 
-// look asks the file system for the files' stamps.
-func (s *Source) look() (all [3]stamp, err error) {
+// stat asks the file system for the files' stamps.
+func (s *Source) stat() (all [3]stamp, err error) {
 	for i, name := range []string{s.files.Certificate, s.files.Key, s.files.Authority} {
 		if name == "" {
 			continue
@@ -106,7 +106,7 @@ func (s *Source) read() (h held, err error) {
 			h.first = c.NotAfter
 		}
 	}
-	if h.void, err = readRevoked(data, authorities); err != nil {
+	if h.revocations, err = readRevoked(data, authorities); err != nil {
 		return h, fmt.Errorf("%s: %w", s.files.Authority, err)
 	}
 	if s.files.Certificate == "" {
@@ -127,7 +127,7 @@ func (s *Source) read() (h held, err error) {
 func (s *Source) use() held {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	stamps, err := s.look()
+	stamps, err := s.stat()
 	changed := false
 	for i := range stamps {
 		changed = changed || (stamps[i].info != nil || s.stamps[i].info != nil) && !stamps[i].same(s.stamps[i])
@@ -138,13 +138,13 @@ func (s *Source) use() held {
 	if err == nil {
 		var next held
 		if next, err = s.read(); err == nil {
-			s.current, s.stamps, s.told = next, stamps, ""
+			s.current, s.stamps, s.reported = next, stamps, ""
 			s.logger.Info("certificates were reloaded", "certificate", s.files.Certificate, "until", day(next.first))
 			return next
 		}
 	}
-	if err.Error() != s.told {
-		s.told = err.Error()
+	if err.Error() != s.reported {
+		s.reported = err.Error()
 		s.logger.Warn("the changed certificates cannot be used; keeping the previous ones", "err", err)
 	}
 	return s.current
@@ -162,7 +162,7 @@ func (s *Source) Server(clients tls.ClientAuthType) *tls.Config {
 			NextProtos: []string{"http/1.1"}, // other protocols do not ask for one
 			// A ticket of before would carry a session over an exchange of the authority.
 			SessionTicketsDisabled: true,
-			VerifyConnection:       h.void.verify,
+			VerifyConnection:       h.revocations.verify,
 		}
 		if h.pair != nil {
 			c.Certificates = []tls.Certificate{*h.pair}
@@ -235,7 +235,7 @@ func (s *Source) Routes(hosts ...string) *tls.Config {
 }
 
 // verify refuses a connection to who shows a certificate that is revoked now.
-func (s *Source) verify(state tls.ConnectionState) error { return s.use().void.verify(state) }
+func (s *Source) verify(state tls.ConnectionState) error { return s.use().revocations.verify(state) }
 
 // DialTLS connects and makes the handshake, as http.Transport.DialTLSContext does.
 func (s *Source) DialTLS(ctx context.Context, network, address string) (net.Conn, error) {
@@ -272,12 +272,12 @@ func (s *Source) Watch(ctx context.Context) {
 	const often, daily = time.Minute, 24 * time.Hour
 	ticker := time.NewTicker(often)
 	defer ticker.Stop()
-	var told time.Time
+	var reported time.Time
 	for {
-		if now := time.Now(); now.Sub(told) >= daily {
+		if now := time.Now(); now.Sub(reported) >= daily {
 			if text := s.Ending(now); text != "" {
 				s.logger.Warn(text, "certificate", s.files.Certificate, "authority", s.files.Authority)
-				told = now
+				reported = now
 			}
 		}
 		s.use()

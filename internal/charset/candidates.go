@@ -13,13 +13,13 @@ const (
 	korean  = "euc-kr"
 )
 
-// sure is how many different characters are Korean when all can be: of the everyday ones of Chinese a third cannot.
-const sure = 12
+// enoughKorean is how many different characters are Korean when all can be: of the everyday ones of Chinese a third cannot.
+const enoughKorean = 12
 
-// candidate is an encoding that a text may be in, and how its letters tell.
+// candidate is an encoding that a text may be in, and how its letters are recognised.
 type candidate struct {
 	encoding string
-	// The letters beside a to z that a language has, in lower case, for each language.
+	// The letters besides a to z that a language has, in lower case, for each language.
 	alphabets []string
 	foreign   bool // the languages do not use a to z in their words
 	lower     bool // a text in capitals alone is rather one of another encoding
@@ -106,7 +106,7 @@ func (c candidate) sensible(data []byte, text string) bool {
 		return false
 	}
 	if c.common != nil {
-		return c.everyday(data) && !glued(text)
+		return c.mostlyCommon(data) && !glued(text)
 	}
 	if !c.shaped(text) {
 		return false
@@ -122,8 +122,8 @@ func (c candidate) sensible(data []byte, text string) bool {
 	return false
 }
 
-// everyday says whether most characters of two bytes are everyday ones.
-func (c candidate) everyday(data []byte) bool {
+// mostlyCommon says whether most characters of two bytes are everyday ones.
+func (c candidate) mostlyCommon(data []byte) bool {
 	common, rare := 0, 0
 	for len(data) > 0 {
 		if data[0] < 0x80 || len(data) == 1 {
@@ -169,13 +169,13 @@ func glued(text string) bool {
 
 func small(r rune) bool { return r >= 'a' && r <= 'z' }
 
-// free are signs that mean the same in most encodings, and so tell nothing: they may stand beside letters.
+// free are signs that mean the same in most encodings, and so reveal nothing: they may stand beside letters.
 const free = "«»„“”‘’‚‹›–—…•·°µ§¶©®™±†‡‰€\u00a0"
 
 // ends are letters that only end a word.
 const ends = "ךםןףץς"
 
-// shaped says whether words look like words: no sign within one, no capital after a small letter where one of both is no ASCII, no letters
+// shaped says whether words look like words: no sign within one, no capital after a small letter where one of both is not ASCII, no letters
 // of two scripts, and in Latin ones a letter of ASCII beside the others.
 func (c candidate) shaped(text string) bool {
 	last, lower := ' ', false
@@ -208,5 +208,5 @@ func (c candidate) shaped(text string) bool {
 
 func isLetter(r rune) bool { return (unicode.IsLetter(r) || unicode.IsMark(r)) && r != 'µ' }
 
-// isSign tells signs that depend on the encoding.
+// isSign distinguishes signs that depend on the encoding.
 func isSign(r rune) bool { return r >= 0x80 && !isLetter(r) && !strings.ContainsRune(free, r) }

@@ -13,7 +13,7 @@ import (
 	"golang.org/x/text/encoding/htmlindex"
 )
 
-// ErrEncoding is the reason for which Read refuses a text: its bytes do not tell their encoding, or are none of the one that is named.
+// ErrEncoding is the reason for which Read refuses a text: its bytes do not reveal their encoding, or are none of the one that is named.
 var ErrEncoding = errors.New("its text cannot be read")
 
 // errNothing is ErrEncoding of a text that makes sense in no encoding.
@@ -57,11 +57,11 @@ func Read(data []byte, encoding string) (Text, error) {
 	letters, strays := count(plain)
 	const most = 4 // letters for each stray byte, in a text that was put together of several
 	if letters >= most*strays {
-		return torn(plain), nil
+		return mixed(plain), nil
 	}
 	t, err := guess(sample(plain), windows)
 	if errors.Is(err, errNothing) && letters >= strays {
-		return torn(plain), nil
+		return mixed(plain), nil
 	}
 	if err == nil {
 		t.Content, err = decode(plain, t.Encoding)
@@ -94,8 +94,8 @@ func guess(data []byte, among []candidate) (Text, error) {
 	return t, nil
 }
 
-// torn is a text in UTF-8 with parts in Windows-1252.
-func torn(data []byte) Text {
+// mixed is a text in UTF-8 with parts in Windows-1252.
+func mixed(data []byte) Text {
 	t := Text{Content: UTF8(data), Encoding: western}
 	for line := range bytes.Lines(data) {
 		for cell := range bytes.FieldsFuncSeq(line, between) {
@@ -199,7 +199,7 @@ func readings(data []byte, among []candidate) []reading {
 		known[text] = true
 		found = append(found, reading{c.encoding, strings.FieldsFunc(text, between)})
 	}
-	if slices.ContainsFunc(found, func(r reading) bool { return r.encoding == korean }) && syllables(data) >= sure {
+	if slices.ContainsFunc(found, func(r reading) bool { return r.encoding == korean }) && syllables(data) >= enoughKorean {
 		found = slices.DeleteFunc(found, func(r reading) bool { return r.encoding == "gbk" || r.encoding == "big5" })
 	}
 	return found

@@ -137,7 +137,7 @@ func FuzzRead(f *testing.F) {
 	})
 }
 
-// Names of files are read together: one alone may tell too little.
+// Names of files are read together: one alone may reveal too little.
 func TestNames(t *testing.T) {
 	for name, tt := range map[string]struct {
 		raw   []string

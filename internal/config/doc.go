@@ -1,4 +1,4 @@
-// Package config lets every flag of the two programs be given in four ways, the first of which wins:
+// Package config lets every flag of the two programs be set in four ways, in this order of precedence:
 //
 //	--log-level debug              the flag itself
 //	PUPIL_LOG_LEVEL=debug          the environment: the flag's name in capitals, '-' written '_'

@@ -59,7 +59,7 @@ func Args(n int, what string) cobra.PositionalArgs {
 	}
 }
 
-// OutlivePipes lets a command that works for long go on when the reader of its output has ended: a write then gives an
+// OutlivePipes lets a command that works for long continue when the reader of its output has ended: a write then gives an
 // error, where the program would die at once. So Ctrl-C, which also ends a tee that the output goes to, leaves it the time
 // to save and to hand over.
 func OutlivePipes() { signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE) }

@@ -56,7 +56,7 @@ func takesText(f *pflag.Flag) bool {
 	return true
 }
 
-// whole says whether a text is a whole number in digits alone.
+// whole says whether a text is an integer in digits alone.
 func whole(text string) bool {
 	digits := strings.TrimLeft(text, "+-")
 	return digits != "" && strings.Trim(digits, "0123456789") == ""

@@ -11,7 +11,7 @@ import (
 const Patience = 15 * time.Second
 
 // Await waits, at most for Patience, until a file is there that another process makes at its first start, so that both may
-// be started at the same time. It says so when it must wait. Whoever reads the file tells when it did not come.
+// be started at the same time. It says so when it must wait. Whoever reads the file reports when it did not come.
 func Await(ctx context.Context, file string, logger *slog.Logger) {
 	const often = 100 * time.Millisecond
 	ctx, cancel := context.WithTimeout(ctx, Patience)

@@ -1,5 +1,5 @@
-// Package diagnose describes the process that it runs in, for somebody who looks for a fault: build, machine, memory,
-// goroutines. It tells no secret: no command line, and of the environment the names of Pupil's own variables alone.
+// Package diagnose describes the current process for troubleshooting: build, machine, memory and goroutines. It reveals no secrets: it omits the command
+// line, and lists only the names of Pupil's own environment variables.
 package diagnose
 
 import (
@@ -70,7 +70,7 @@ func Read(program, kernels string) Process {
 	return p
 }
 
-// system names the distribution and the kernel's release, as far as files tell.
+// system names the distribution and the kernel's release, as far as files reveal.
 func system() string {
 	var parts []string
 	if data, err := os.ReadFile("/etc/os-release"); err == nil {

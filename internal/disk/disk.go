@@ -1,7 +1,7 @@
-// Package disk changes the files that must outlive a failure.
+// Package disk updates files so that they survive a crash.
 //
-// Write, Create and Together put files in place whole or not at all. The other functions are those of package os, for changes of several steps.
-// Tests can fail each of them: see Inject, and internal/tools/testdisk.
+// Write, Create and Together replace files atomically. The other functions are those of package os, for changes of several steps. Tests can fail each of
+// them: see Inject, and internal/tools/testdisk.
 package disk
 
 import (

@@ -1,8 +1,8 @@
-// Package featurecache keeps vectors that are expensive to compute, such as a teacher's features of a picture, in a bounded folder that all commands and
+// Package featurecache keeps vectors that are expensive to compute, such as a teacher's features of an image, in a bounded folder that all commands and
 // processes share. It never fails its user: a damaged entry, or a folder that cannot be written, is a cache miss. A [Store] keeps such vectors in a bucket.
 //
 // An entry is a file of little-endian float32 values and their checksum, named by the SHA-256 of what they were computed from. The folder has 256
-// parts, each a diskcache with its share of the limit. A process lists a part before it first writes to it, so one new picture lists few of the entries.
+// parts, each a diskcache with its share of the limit. A process lists a part before it first writes to it, so one new image lists few of the entries.
 package featurecache
 
 import (
@@ -134,7 +134,7 @@ func (v *Vectors) Put(ctx context.Context, input []byte, values []float32) {
 		binary.LittleEndian.PutUint32(data[4*i:], math.Float32bits(x))
 	}
 	copy(data[size:], checksum(name, data[:size]))
-	stored := disk.MkdirAll(v.cache.folder, 0o700) == nil && part.Write(ctx, name, 0, data) // features tell much about a private picture
+	stored := disk.MkdirAll(v.cache.folder, 0o700) == nil && part.Write(ctx, name, 0, data) // features reveal much about a private picture
 	if !stored && ctx.Err() == nil {
 		v.cache.failed.Store(true)
 	}

@@ -52,7 +52,7 @@ type place struct {
 const (
 	keyBytes    = 8
 	recentPacks = 32
-	largestPack = 1 << 28 // bytes; anything larger is no pack
+	largestPack = 1 << 28 // bytes; anything larger is not a pack
 )
 
 // NewStore returns the store of a function in a bucket; see Cache.Of. The class of the kernels and the version of the numerics are added to the function,

@@ -1,7 +1,8 @@
 // Package fewshot fits a linear classifier to frozen features, from few labels or from guesses alone, with the help of unlabelled images.
 //
-// The classifier is fitted to the labels, and then also to the prior mutual information of the unlabelled images: its answers should be sure, and as
-// frequent as a prior says (TIM, Boudiaf et al. 2020). A wrong prior does harm, so it is learned from the answers; see [learnPrior].
+// The classifier is fitted to the labels, and then also to the prior mutual information of the unlabelled images: its predictions should be confident,
+// with class frequencies that match a prior (TIM, Boudiaf et al. 2020). A wrong prior does harm, so it is learned from the predictions; see
+// [learnPrior].
 //
 // The result has the same bits for any number of threads, on all machines of a kernel class.
 package fewshot
@@ -90,7 +91,7 @@ func descended(ctx context.Context, p Problem, without []bool) (*fit, error) {
 	if err != nil {
 		return nil, err
 	}
-	defer f.ws.Dismiss()
+	defer f.ws.Join()
 	var prior prior
 	for step := range opening + rounds*steps {
 		if err := ctx.Err(); err != nil {
@@ -281,7 +282,7 @@ func (f *fit) descend(prior prior) {
 
 // head restates the classifier for features as they are, and answers for all images.
 func (f *fit) head() (*Head, error) {
-	defer f.ws.Dismiss()
+	defer f.ws.Join()
 	h := &Head{Weights: make([]float32, len(f.weights.values)), Answers: make([]float32, len(f.Labels)*f.Classes)}
 	for k, b := range f.bias.values {
 		bias := float64(b)

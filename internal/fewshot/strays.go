@@ -8,7 +8,7 @@ import (
 )
 
 // strays marks the unlabelled images that are of no class: those that are far less like any class than most images are. Likeness is Problem.Likeness, or
-// the cosine to the nearest labelled image. If most of a heap is strays, few are found.
+// the cosine to the nearest labelled image. If most of an unlabelled set is strays, few are found.
 func strays(p Problem) (marks []bool, err error) {
 	likeness, share := p.Likeness, float32(0.1) // a class's name fits some of its images poorly
 	if likeness == nil {
@@ -58,7 +58,7 @@ func nearestLabelled(p Problem) ([]float32, error) {
 	normalise(units, p.Width)
 	var ws kernel.Workspace
 	ws.Share(make(chan struct{}, max(0, p.Threads-1)))
-	defer ws.Dismiss()
+	defer ws.Join()
 	nearest, cosines := make([]float32, 0, len(p.Labels)), make([]float32, batch*len(known))
 	err = p.batches(func(_, n int, rows []float32) {
 		normalise(rows, p.Width)

@@ -1,4 +1,4 @@
-// Package freeport finds addresses for servers whose ports must be known before they start, or stay theirs while they are away.
+// Package freeport finds ports for servers whose address must be known before they start, or must stay the same across a restart.
 package freeport
 
 import (

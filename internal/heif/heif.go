@@ -1,6 +1,5 @@
-// Package heif turns HEIC and AVIF pictures, as phones and browsers save them, into JPEG, or into PNG where they have an alpha channel, with a program
-// of this machine. No module reads them in plain Go as it should: what there is for AVIF gives empty pictures for some damaged files, and has
-// no limit on memory.
+// Package heif converts HEIC and AVIF images to JPEG, or to PNG if they have an alpha channel, using an installed program. No pure Go module reads them
+// reliably: the one for AVIF returns empty images for some damaged files, and has no memory limit.
 package heif
 
 import (

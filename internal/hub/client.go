@@ -1,7 +1,7 @@
 // Package hub reads models from the Hugging Face hub, through the cache that Python's huggingface_hub uses, so that both share downloads.
 //
-// [Client.Open] resolves a name to one commit and returns it as a read-only bucket, a [Snapshot]. Each file is downloaded when it is first read,
-// and held to the hash that the hub gives for it. The cache's layout is huggingface_hub's:
+// [Client.Open] resolves a name to one commit and returns it as a read-only bucket, a [Snapshot]. Each file is downloaded when it is first read, and
+// verified against the hub's hash. The cache's layout is huggingface_hub's:
 //
 //	models--OWNER--NAME/blobs/ETAG              SHA-256 of a large file, else git's SHA-1
 //	                    refs/BRANCH             the commit
@@ -9,7 +9,7 @@
 //	                    .no_exist/COMMIT/FILE
 //	.locks/models--OWNER--NAME/ETAG.lock
 //
-// What Pupil knows beyond that (a commit's files and licence, which files it has hashed) lies in a folder of its own, and may be deleted.
+// What Pupil knows beyond that (a commit's files and licence, which files it has hashed) is in a folder of its own, and may be deleted.
 package hub
 
 import (

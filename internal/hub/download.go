@@ -136,7 +136,7 @@ func (s *Snapshot) complete(ctx context.Context, file, part string, m metadata) 
 	if err != nil {
 		return unwritable(err)
 	}
-	defer f.File.Close() // Sync tells what is not written
+	defer f.File.Close() // Sync reports what is not written
 	t := &transfer{Snapshot: s, metadata: m, file: file, to: f}
 	if t.have, err = f.Seek(0, io.SeekEnd); err != nil {
 		return err
@@ -179,7 +179,7 @@ func (t *transfer) attempt(ctx context.Context) error {
 	defer response.Body.Close()
 	switch status := response.StatusCode; {
 	case status == http.StatusRequestedRangeNotSatisfiable && t.have > 0:
-		return nil // there is no more; the hash tells whether it is right
+		return nil // there is no more; the hash reports whether it is right
 	case status == http.StatusPartialContent && strings.HasPrefix(response.Header.Get("Content-Range"), fmt.Sprintf("bytes %d-", t.have)):
 	case status == http.StatusOK: // from the beginning
 		if t.have, err = t.to.Seek(0, io.SeekStart); err != nil {
@@ -224,7 +224,7 @@ func (t *transfer) receive(ctx context.Context, body io.Reader, total int64, ali
 	}
 }
 
-// report tells how far the download of a large file is.
+// report shows the progress of a large download.
 func (s *Snapshot) report(m metadata, done, total int64) {
 	if s.client.Progress != nil && (large(m.etag) || total > 1<<22) {
 		s.client.Progress(done, max(total, 0))

@@ -209,7 +209,7 @@ func TestWarmStart(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	testfile.Write(t, w.blob(), make([]byte, info.Size())) // which only a hash could tell
+	testfile.Write(t, w.blob(), make([]byte, info.Size())) // which only a hash could reveal
 	if err := os.Chtimes(w.blob(), time.Time{}, info.ModTime()); err != nil {
 		t.Fatal(err)
 	}

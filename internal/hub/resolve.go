@@ -54,7 +54,7 @@ func (c *Client) Open(ctx context.Context, ref hubref.Ref, wanted func(key strin
 	case !usable || ctx.Err() != nil || errors.Is(err, ErrNoRevision) && !ref.Pinned():
 		return nil, fmt.Errorf("%s: %w", ref, err)
 	default:
-		s.unasked = err
+		s.hubErr = err
 	}
 	if !c.Offline && !ref.Pinned() {
 		s.cache.markAsked(branch(ref))

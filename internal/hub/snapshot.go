@@ -23,8 +23,8 @@ type Snapshot struct {
 	ref     hubref.Ref // as it was asked for
 	cache   cache
 	commit  string
-	listing *listing // nil: only the cache tells which files there are
-	unasked error    // why the hub has not told; nil: it has, or was not needed
+	listing *listing // nil: only the cache knows which files there are
+	hubErr  error    // why the hub could not be asked; nil: it has, or was not needed
 }
 
 var _ storage.Bucket = (*Snapshot)(nil)
@@ -68,7 +68,7 @@ func (s *Snapshot) Has(key string) error {
 	case s.Cached(key), s.listing != nil && slices.Contains(s.listing.Files, s.file(key)):
 		return nil
 	case s.Uncertain(key):
-		return s.wrap(key, fmt.Errorf("%w: %w", storage.ErrNotFound, s.unasked))
+		return s.wrap(key, fmt.Errorf("%w: %w", storage.ErrNotFound, s.hubErr))
 	}
 	if marker := s.cache.absent(s.commit, s.file(key)); hubref.Safe(key) && !exists(marker) && s.started() {
 		writeSmall(marker, nil)
@@ -147,7 +147,7 @@ func (s *Snapshot) check(ctx context.Context, file string) (sha256 string, err e
 	if target, err := os.Readlink(pointer); etag == "" && err == nil && etagForm.MatchString(filepath.Base(target)) {
 		etag = filepath.Base(target)
 	}
-	if etag == "" && s.unasked == nil && !s.client.Offline {
+	if etag == "" && s.hubErr == nil && !s.client.Offline {
 		m, _ := s.describe(ctx, file, min(s.client.Timeout, s.client.Brief))
 		etag = m.etag
 	}

@@ -106,7 +106,7 @@ func Parse(address string) (Ref, error) {
 	return r, nil
 }
 
-// Within reports whether an address is in canonical form and lies at or below a prefix: hf://, hf://OWNER, or a name with or without a revision and a
+// Within reports whether an address is in canonical form and is at or below a prefix: hf://, hf://OWNER, or a name with or without a revision and a
 // path.
 func Within(address, prefix string) bool {
 	r, err := Parse(address)

@@ -49,7 +49,7 @@ func TestBottleneck(t *testing.T) {
 				y := output[float32](a, out*k)
 				ws.Share(make(chan struct{}, helpers))
 				kernel.BottleneckForward(b, x, y, &ws)
-				ws.Dismiss()
+				ws.Join()
 				same(t, fmt.Sprintf("y of %+v with %d helpers", g, helpers), y, want)
 			}
 		}

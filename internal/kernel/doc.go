@@ -14,7 +14,7 @@
 //     broken invariant and panics before anything is written; a longer one is used up to the length needed.
 //  2. Outputs may not overlap inputs, unless the function's comment allows it.
 //  3. A [Workspace] belongs to one goroutine at a time. Functions are otherwise pure and run on the calling goroutine. If the
-//     workspace is shared ([Workspace.Share]) others help; they have ended after [Workspace.Dismiss].
+//     workspace is shared ([Workspace.Share]) others help; they have ended after [Workspace.Join].
 //  4. Select, where it is used, is called before the first kernel.
 //
 // # Layers of a frozen network

@@ -104,7 +104,7 @@ func TestLastRow(t *testing.T) {
 		const m, k = 18, 700
 		var ws kernel.Workspace
 		ws.Share(make(chan struct{}, 2))
-		defer ws.Dismiss()
+		defer ws.Join()
 		for _, n := range []int{64, 127, 530} {
 			arena, next := newArena(t), normal(35, uint64(n))
 			a, b := input[float32](arena, m*k, next), kernel.Pack(k, n, input[float32](arena, k*n, next), n)

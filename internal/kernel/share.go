@@ -37,15 +37,15 @@ func (s some) of(c int) (from, to int) { return share(c, lineWidth, s.k, s.n) }
 // lineWidth is how many channels a line of the cache has.
 const lineWidth = 2 * stripWidth
 
-// Share lets the functions that are given the workspace share their work with other goroutines, up to Dismiss. Each of these
+// Share lets the functions that are given the workspace share their work with other goroutines, up to Join. Each of these
 // puts a value into places meanwhile; where there is no room, the calling goroutine, which is not counted, goes on alone. So
 // places, which several workspaces may have, bounds how many compute. No bit of a result depends on it.
 func (ws *Workspace) Share(places chan struct{}) {
 	ws.places, ws.polls = places, pollsPerCore*max(min(cap(places), runtime.GOMAXPROCS(0)), 1)
 }
 
-// Dismiss returns when the other goroutines have ended. They come again with the next call that is worth it.
-func (ws *Workspace) Dismiss() {
+// Join returns when the other goroutines have ended. They come again with the next call that is worth it.
+func (ws *Workspace) Join() {
 	if len(ws.helpers) == 0 {
 		return
 	}
@@ -243,7 +243,7 @@ func (ws *Workspace) together(t task, parts, abreast int) {
 	e.work(0, ws)
 	e.await(parts)
 	if f := e.failure.Load(); f != nil {
-		ws.Dismiss()
+		ws.Join()
 		panic(*f)
 	}
 }

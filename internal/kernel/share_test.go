@@ -45,7 +45,7 @@ func TestShare(t *testing.T) {
 				t.Run(fmt.Sprintf("%+v/%v", g, depthwise), func(t *testing.T) {
 					want := layerResults(g, depthwise, values, &alone)
 					for _, workers := range counts {
-						shared.Dismiss()
+						shared.Join()
 						for range most - workers {
 							places <- struct{}{}
 						}
@@ -57,7 +57,7 @@ func TestShare(t *testing.T) {
 							<-places
 						}
 					}
-					shared.Dismiss()
+					shared.Join()
 					if len(places) > 0 {
 						t.Errorf("%d places are still taken", len(places))
 					}
@@ -178,7 +178,7 @@ func TestDivide(t *testing.T) {
 				}
 			}
 		}
-		ws.Dismiss()
+		ws.Join()
 	}
 }
 
@@ -191,7 +191,7 @@ func TestSharedPanic(t *testing.T) {
 		if s, ok := recover().(string); !ok || !strings.Contains(s, "broken") {
 			t.Errorf("the panic is %v", s)
 		}
-		ws.Dismiss()
+		ws.Join()
 		if len(places) > 0 {
 			t.Errorf("%d places are still taken", len(places))
 		}

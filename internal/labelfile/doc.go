@@ -1,7 +1,7 @@
-// Package labelfile reads which class each picture has from a file of labels: a table as spreadsheets save it, a list with a name and a
+// Package labelfile reads which class each image has from a file of labels: a table as spreadsheets save it, a list with a name and a
 // class on each line, or the JSON or XML that a labelling tool exports.
 //
-// Every format becomes a sequence of entries: a picture's name, its classes and its split. Tables have their columns found (sheet.go), and
-// the exports of known tools are a list of paths (exports.go). [Read] then matches the entries with the pictures (index.go), and refuses
+// Every format becomes a sequence of entries: an image's name, its classes and its split. Tables have their columns found (sheet.go), and
+// the exports of known tools are a list of paths (exports.go). [Read] then matches the entries with the images (index.go), and refuses
 // labels that are not classes (task.go).
 package labelfile

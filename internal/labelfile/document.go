@@ -18,7 +18,7 @@ import (
 )
 
 // values are the documents in a file, as encoding/json decodes them: the elements of a JSON array, the lines of JSON Lines, or the one
-// object of a JSON or XML file. They are decoded anew each time, and an error is the last.
+// object of a JSON or XML file. They are decoded again each time, and an error is the last.
 type values = iter.Seq2[any, error]
 
 var (

@@ -129,7 +129,7 @@ func readDocuments(all values, pictures *Index, c Columns) (*reading, error) {
 var errNumber = errors.New("a class index is missing from its list of names")
 
 func (x export) read(all values, pictures *Index) *reading {
-	return &reading{index: pictures, format: x.tool, sure: true, entries: func(yield func(entry, error) bool) {
+	return &reading{index: pictures, format: x.tool, explicit: true, entries: func(yield func(entry, error) bool) {
 		for document, err := range all {
 			if err != nil {
 				yield(entry{}, err)

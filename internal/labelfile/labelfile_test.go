@@ -182,7 +182,7 @@ func TestOtherTasks(t *testing.T) {
 	}
 }
 
-// TestManyRows: a column of identifiers is no candidate for the classes, however long it is.
+// TestManyRows: a column of identifiers is not a candidate for the classes, however long it is.
 func TestManyRows(t *testing.T) {
 	text, names := "id,file,animal\n", []string(nil)
 	for i := range 300 {

@@ -188,7 +188,7 @@ func fold(header string) string {
 	}, key(header))
 }
 
-// What the column of classes is called, the surest first. vagueNames are also those of other columns.
+// What the column of classes is called, the most likely first. vagueNames are also those of other columns.
 var (
 	classNames = strings.Fields(`label class category target labelname classname labels classes categoryname breed species variety choice finelabel cls
 		idclass classid labelid categoryid labelgroup diagnosis dx groundtruth classification tags tag findinglabels
@@ -262,7 +262,7 @@ func bit(cell string) (set, ok bool) {
 	return false, false
 }
 
-// where lists the columns beside those of pictures and splits that have cells and pass a test.
+// where lists the columns besides those of pictures and splits that have cells and pass a test.
 func (s *sheet) where(test func(column) bool) (found []int) {
 	for i, c := range s.columns {
 		if c.filled > 0 && i != s.split && test(c) {
@@ -296,8 +296,8 @@ func (s *sheet) findClasses(wanted string, r *reading) (classesOf, error) {
 	if names == nil {
 		names = s.first()
 	}
-	take := func(i int, sure bool) (classesOf, error) {
-		r.format, r.column, r.sure = fmt.Sprintf("column %d", i+1), fold(cell(s.header, i)), sure
+	take := func(i int, explicit bool) (classesOf, error) {
+		r.format, r.column, r.explicit = fmt.Sprintf("column %d", i+1), fold(cell(s.header, i)), explicit
 		if r.column != "" {
 			r.format = fmt.Sprintf("column %.40q", s.header[i])
 		}
@@ -318,7 +318,7 @@ func (s *sheet) findClasses(wanted string, r *reading) (classesOf, error) {
 	others := s.where(func(column) bool { return true })
 	if bits := s.where(func(c column) bool { return c.bits == c.filled }); s.header != nil && len(bits) > 1 &&
 		(len(bits) == len(others) || s.exclusive(bits)) {
-		r.format, r.sure = "a column for each class", true
+		r.format, r.explicit = "a column for each class", true
 		return func(row []string) ([]string, bool) { return s.marked(row, bits), false }, nil
 	}
 	repeating := slices.DeleteFunc(slices.Clone(others), func(i int) bool {

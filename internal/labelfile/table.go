@@ -30,9 +30,9 @@ type Table struct {
 	Tags     map[int][]string // of the few pictures that have several classes
 	Named    int              // pictures that have one class
 	Missing  int              // entries that name no picture
-	Encoding string           // it is no UTF-8: what it was taken for, for people
+	Encoding string           // it is not UTF-8: what it was taken for, for people
 	Format   string           // the tool that wrote it, or the column of the classes, for people
-	Sure     bool             // the format or the header says that these are classes
+	Explicit bool             // the format or the header says that these are classes
 }
 
 // ErrUnrelated says that a file names none of the pictures. Test for it with errors.Is.
@@ -51,11 +51,11 @@ type entry struct {
 
 // reading is a file whose format is known.
 type reading struct {
-	entries iter.Seq2[entry, error]
-	index   *Index
-	format  string
-	column  string // the header of the classes, as fold has it
-	sure    bool
+	entries  iter.Seq2[entry, error]
+	index    *Index
+	format   string
+	column   string // the header of the classes, as fold has it
+	explicit bool
 
 	encoding string
 }
@@ -70,7 +70,7 @@ func Read(data []byte, pictures *Index, c Columns) (*Table, error) {
 	return r.table()
 }
 
-// recognise tells a file's format by its content.
+// recognise identifies a file's format by its content.
 func recognise(data []byte, pictures *Index, c Columns) (r *reading, encoding string, err error) {
 	if parquet.Is(data) {
 		r, err = readParquet(data, pictures, c)
@@ -100,7 +100,7 @@ func recognise(data []byte, pictures *Index, c Columns) (r *reading, encoding st
 // table gives the pictures their classes.
 func (r *reading) table() (*Table, error) {
 	n := len(r.index.pictures)
-	t := &Table{Classes: make([]string, n), Splits: make([]string, n), Tags: map[int][]string{}, Format: r.format, Sure: r.sure, Encoding: r.encoding}
+	t := &Table{Classes: make([]string, n), Splits: make([]string, n), Tags: map[int][]string{}, Format: r.format, Explicit: r.explicit, Encoding: r.encoding}
 	matched := make([]int, n) // how much of its path the best entry so far has named
 	first, found, boxed := "", "", 0
 	for e, err := range r.entries {

@@ -97,7 +97,7 @@ func (t *Table) measures(classes []string, column string) bool {
 		return len(values) > 10 || rare
 	}
 	sparse := slices.Max(values)-slices.Min(values) > 2*float64(len(values))
-	return rare && sparse && len(values) > 8 && !strings.HasSuffix(column, "id") && (column == "target" || column != "" && !t.Sure)
+	return rare && sparse && len(values) > 8 && !strings.HasSuffix(column, "id") && (column == "target" || column != "" && !t.Explicit)
 }
 
 // combinations finds the classes that are several tags in one cell, and returns these tags. Spaces and commas are also in ordinary names,

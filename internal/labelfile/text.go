@@ -45,7 +45,7 @@ func longRow(line int) error {
 	return fmt.Errorf("%w: the row in line %d has more than %d MB; write a row for each image, and close all quotes", bounded.ErrTooLarge, line, maxRow>>20)
 }
 
-// rows gives the cells of a table's rows that are not empty. They are split anew each time, since cells take many times the memory of their
+// rows gives the cells of a table's rows that are not empty. They are split again each time, since cells take many times the memory of their
 // text; a row is valid until the next one.
 type rows = iter.Seq[[]string]
 

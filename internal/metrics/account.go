@@ -17,7 +17,7 @@ const (
 	Input         Use = "input"         // images
 	Recovery      Use = "recovery"      // from one generation to the next, and what was lost with it
 	Start         Use = "start"         // a run is being opened
-	Wait          Use = "wait"          // there is nothing to carry
+	Wait          Use = "wait"          // there is nothing to do
 	inStep        Use = ""              // known when the step ends
 )
 

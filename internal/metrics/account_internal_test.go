@@ -27,7 +27,7 @@ func TestAccount(t *testing.T) {
 	a.enter(inStep)
 	after(2)
 	a.step(0, 0)
-	after(5) // of a step that goes on: nothing is known of it yet
+	after(5) // of a step that continues: nothing is known of it yet
 	a.Collect(make(chan prometheus.Metric, 16))
 	want := map[Use]float64{Wait: 3, Start: 2, Compute: 5 + 2, Input: 1, Communication: 4 + 6, Recovery: 7 + 1, inStep: 0}
 	sum := 0.

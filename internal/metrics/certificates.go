@@ -8,7 +8,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// Certificates tells when certificates end. It reads the files, which it knows by what they are for, at each scrape, so that
+// Certificates reports when certificates end. It reads the files, which it knows by what they are for, at each scrape, so that
 // new ones show at once.
 func Certificates(files map[string]string) prometheus.Collector {
 	return certificates{files, family("pupil_certificate_expiry_timestamp_seconds",
@@ -23,7 +23,7 @@ type certificates struct {
 // Describe implements prometheus.Collector.
 func (c certificates) Describe(to chan<- *prometheus.Desc) { to <- c.desc }
 
-// Collect implements prometheus.Collector. A file that cannot be read is not told of; the alert rules ask for absent ones.
+// Collect implements prometheus.Collector. A file that cannot be read is not reported; the alert rules ask for absent ones.
 func (c certificates) Collect(to chan<- prometheus.Metric) {
 	for name, file := range c.files {
 		data, err := os.ReadFile(file)

@@ -6,7 +6,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// Coordinator is what a coordinator tells.
+// Coordinator is what a coordinator reports.
 type Coordinator struct {
 	Registry *prometheus.Registry
 
@@ -42,7 +42,7 @@ type Vocabulary struct {
 	Over                         func(phase string) bool // of a run
 }
 
-// maxOver is the number of runs that are over of which is told.
+// maxOver is the number of runs that have ended and are still reported.
 const maxOver = 20
 
 // NewCoordinator returns the metrics of a coordinator. read is called at each scrape.

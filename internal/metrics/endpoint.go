@@ -20,11 +20,11 @@ import (
 	"pupil/internal/charset"
 )
 
-// Endpoint is a port for /metrics, and for the probes /healthz (the process lives) and /readyz (it can work), which tell
+// Endpoint is a port for /metrics, and for the probes /healthz (the process lives) and /readyz (it can work), which reveal
 // nothing that is secret and ask for no token.
 type Endpoint struct {
 	Listen    string       // host:port
-	TokenFile string       // with the bearer token that /metrics asks for, read anew at each request; "": none
+	TokenFile string       // with the bearer token that /metrics asks for, read again at each request; "": none
 	TLS       *tls.Config  // with the certificate to show; nil: plain HTTP
 	Insecure  bool         // let anybody read /metrics who reaches a port beyond this machine
 	Ready     func() error // nil, or why not

@@ -90,7 +90,7 @@ func TestTokenIsReadAnew(t *testing.T) {
 	want("/debug/pprof/", "", http.StatusNotFound)
 }
 
-// TestRunsAreForgotten tells only of the run that is carried: labels do not pile up.
+// TestRunsAreForgotten reports only the current run: labels do not pile up.
 func TestRunsAreForgotten(t *testing.T) {
 	m := metrics.NewWorker("generic")
 	for _, run := range []string{"one", "two"} {

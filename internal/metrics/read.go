@@ -15,19 +15,19 @@ func (c *cluster) Describe(to chan<- *prometheus.Desc) {
 
 // Collect implements prometheus.Collector.
 func (c *cluster) Collect(to chan<- prometheus.Metric) {
-	tell := func(name string, v float64, labels ...string) {
+	emit := func(name string, v float64, labels ...string) {
 		to <- prometheus.MustNewConstMetric(c.desc[name], prometheus.GaugeValue, v, labels...)
 	}
 	now := c.read()
-	tell("coordinator_leader", truth(now.Leads))
-	tell("coordinator_has_leader", truth(now.HasLeader))
-	tell("coordinator_term", float64(now.Term))
-	tell("coordinator_members", float64(now.Members))
+	emit("coordinator_leader", truth(now.Leads))
+	emit("coordinator_has_leader", truth(now.HasLeader))
+	emit("coordinator_term", float64(now.Term))
+	emit("coordinator_members", float64(now.Members))
 	if !now.Leads {
 		return
 	}
 	for _, a := range c.words.Activities {
-		tell("cluster_workers", float64(now.Workers[a]), a)
+		emit("cluster_workers", float64(now.Workers[a]), a)
 	}
 	phases, over := map[string]int{}, 0
 	for _, r := range now.Runs {
@@ -37,20 +37,20 @@ func (c *cluster) Collect(to chan<- prometheus.Metric) {
 		}
 	}
 	for _, p := range c.words.Phases {
-		tell("cluster_runs", float64(phases[p]), p)
+		emit("cluster_runs", float64(phases[p]), p)
 	}
-	tell("cluster_events", float64(now.Events))
+	emit("cluster_events", float64(now.Events))
 	for _, r := range now.Runs {
 		if c.words.Over(r.Phase) {
 			if over--; over >= maxOver { // an old one
 				continue
 			}
 		}
-		c.run(tell, r)
+		c.run(emit, r)
 	}
 }
 
-func (c *cluster) run(tell func(name string, v float64, labels ...string), r Run) {
+func (c *cluster) run(emit func(name string, v float64, labels ...string), r Run) {
 	for _, x := range []struct {
 		name  string
 		value float64
@@ -68,14 +68,14 @@ func (c *cluster) run(tell func(name string, v float64, labels ...string), r Run
 		{"run_remaining_seconds", r.ETASeconds},
 		{"run_unsaved_steps", float64(max(0, r.Step-max(0, r.Checkpoint)))},
 	} {
-		tell(x.name, x.value, r.Run)
+		emit(x.name, x.value, r.Run)
 	}
-	tell("run_phase", 1, r.Run, r.Phase)
+	emit("run_phase", 1, r.Run, r.Phase)
 	if !r.Checkpointed.IsZero() {
-		tell("run_checkpoint_timestamp_seconds", float64(r.Checkpointed.UnixMilli())/1000, r.Run)
+		emit("run_checkpoint_timestamp_seconds", float64(r.Checkpointed.UnixMilli())/1000, r.Run)
 	}
 	if r.SlowWorker != "" {
-		tell("run_slow_worker", 1, r.Run, r.SlowWorker, strconv.Itoa(r.SlowRank), r.SlowCause)
+		emit("run_slow_worker", 1, r.Run, r.SlowWorker, strconv.Itoa(r.SlowRank), r.SlowCause)
 	}
 }
 

@@ -11,7 +11,7 @@ import (
 	"pupil/internal/version"
 )
 
-// NewRegistry returns a registry with what all programs tell: the build, the Go runtime and the process. program is the
+// NewRegistry returns a registry with what all programs report: the build, the Go runtime and the process. program is the
 // binary's name and kernel that of the kernels it computes with; "": none.
 func NewRegistry(program, kernel string) *prometheus.Registry {
 	r := prometheus.NewRegistry()

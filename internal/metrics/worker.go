@@ -9,7 +9,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// Worker is what a worker tells. A nil Worker takes everything and tells nothing. Its methods may be called from several
+// Worker is what a worker reports. A nil Worker takes everything and reports nothing. Its methods may be called from several
 // goroutines.
 type Worker struct {
 	Registry *prometheus.Registry
@@ -21,13 +21,13 @@ type Worker struct {
 	trouble, phases, generations, failures                                 *prometheus.CounterVec
 	duration                                                               prometheus.Histogram
 	rank, lanes, generation, up                                            prometheus.Gauge
-	run                                                                    map[string]*prometheus.GaugeVec // by name; of the run that is carried
+	run                                                                    map[string]*prometheus.GaugeVec // by name; of the run that is current
 	terms, weights                                                         *prometheus.GaugeVec
 
-	mu     sync.Mutex
-	of     string // run that is carried
-	ring   Ring   // what is counted already
-	unkept int    // failed saves that are counted already
+	mu          sync.Mutex
+	of          string // run that is current
+	ring        Ring   // what is counted already
+	failedSaves int    // failed saves that are counted already
 }
 
 // Step is a committed step.
@@ -60,7 +60,7 @@ type Ring struct {
 	Asked, Resent, Duplicates, Corrupt, Stale, Dropped int64 // messages
 }
 
-// The gauges of the run that a worker carries. All its workers have the same values.
+// The gauges of the run that a worker works on. All its workers have the same values.
 var runGauges = []struct{ name, help string }{
 	{"step", "Committed steps of the run, as known to this worker."},
 	{"steps", "Steps of the whole job."},
@@ -139,7 +139,7 @@ func NewWorker(kernel string) *Worker {
 	return w
 }
 
-// Joined tells whether a coordinator has taken the worker in.
+// Joined reports whether a coordinator has taken the worker in.
 func (w *Worker) Joined(yes bool) {
 	if w == nil {
 		return
@@ -159,7 +159,7 @@ func (w *Worker) Ready() error {
 	return nil
 }
 
-// Part tells that the worker gets a part of a generation.
+// Part reports that the worker gets a part of a generation.
 func (w *Worker) Part(run string, generation uint64, rank, lanes int) {
 	if w == nil {
 		return
@@ -170,7 +170,7 @@ func (w *Worker) Part(run string, generation uint64, rank, lanes int) {
 	if run != w.of {
 		use = Start
 		w.forget()
-		w.of, w.unkept = run, 0
+		w.of, w.failedSaves = run, 0
 	}
 	w.ring = Ring{Generation: generation}
 	w.time.enter(use)
@@ -179,7 +179,7 @@ func (w *Worker) Part(run string, generation uint64, rank, lanes int) {
 	w.generation.Set(float64(generation))
 }
 
-// forget takes back what was told of the run; the lock is held.
+// forget takes back what was reported about the run; the lock is held.
 func (w *Worker) forget() {
 	for _, g := range w.run {
 		g.Reset()
@@ -188,7 +188,7 @@ func (w *Worker) forget() {
 	w.weights.Reset()
 }
 
-// Began tells that the steps of a generation begin, with a state from elsewhere unless from is "".
+// Began reports that the steps of a generation begin, with a state from elsewhere unless from is "".
 func (w *Worker) Began(from string) {
 	if w == nil {
 		return
@@ -200,7 +200,7 @@ func (w *Worker) Began(from string) {
 	w.time.enter(inStep)
 }
 
-// Left tells that the worker's part of a generation has ended. interrupted says that another generation may go on, failed
+// Left reports that the worker's part of a generation has ended. interrupted says that another generation may continue, failed
 // that the run itself broke.
 func (w *Worker) Left(interrupted, yielded, failed bool) {
 	if w == nil {
@@ -221,7 +221,7 @@ func (w *Worker) Left(interrupted, yielded, failed bool) {
 	w.lanes.Set(0)
 }
 
-// Committed tells of a step.
+// Committed reports a step.
 func (w *Worker) Committed(s Step) {
 	if w == nil {
 		return
@@ -252,15 +252,15 @@ func (w *Worker) Committed(s Step) {
 	} else {
 		w.run["unsaved_steps"].Reset()
 	}
-	w.failures.WithLabelValues("checkpoint").Add(float64(max(0, s.FailedSaves-w.unkept)))
-	w.unkept = max(w.unkept, s.FailedSaves)
+	w.failures.WithLabelValues("checkpoint").Add(float64(max(0, s.FailedSaves-w.failedSaves)))
+	w.failedSaves = max(w.failedSaves, s.FailedSaves)
 	for _, t := range s.Terms {
 		w.terms.WithLabelValues(w.of, t.Name).Set(t.Value)
 		w.weights.WithLabelValues(w.of, t.Name).Set(t.Weight)
 	}
 }
 
-// Ring tells what the generation's all-reduce has done so far.
+// Ring reports what the generation's all-reduce has done so far.
 func (w *Worker) Ring(r Ring) {
 	if w == nil {
 		return
@@ -282,7 +282,7 @@ func (w *Worker) Ring(r Ring) {
 	}
 }
 
-// Checkpointed tells that this worker has made a checkpoint whole.
+// Checkpointed reports that this worker has made a checkpoint whole.
 func (w *Worker) Checkpointed() {
 	if w == nil {
 		return

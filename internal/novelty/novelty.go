@@ -1,12 +1,12 @@
-// Package novelty tells pictures of something else from pictures like those that a classifier has learned from, by their pooled features alone. It needs
-// no labels and no examples of other things.
+// Package novelty detects out-of-distribution images: those unlike a classifier's training images. It uses only their pooled features, and needs no
+// labels or negative examples.
 //
-// The features of known pictures lie near a subspace of few dimensions. For features x and an orthonormal basis B of that subspace the score is
+// The features of known images lie near a subspace of few dimensions. For features x and an orthonormal basis B of that subspace the score is
 //
 //	(|x|² - |x B|²) / |x|^1.5 / limit
 //
-// The numerator is the squared residual, as in ViM (Wang et al. 2022). Dividing by |x|² would leave the angle alone, which misses strange pictures with
-// large features; not dividing misses those with small ones. The limit is chosen so that 95% of new pictures of the known kind score at most 1.
+// The numerator is the squared residual, as in ViM (Wang et al. 2022). Dividing by |x|² would leave the angle alone, which misses strange images with
+// large features; not dividing misses those with small ones. The limit is chosen so that 95% of new images of the known kind score at most 1.
 package novelty
 
 import (

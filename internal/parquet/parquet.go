@@ -1,5 +1,5 @@
-// Package parquet reads the rows of a Parquet file as text, with the picture that each may hold. It knows how Hugging Face's datasets stores
-// pictures and the names of classes.
+// Package parquet reads the rows of a Parquet file as text, with the image that each may hold. It knows how Hugging Face's datasets stores
+// images and the names of classes.
 package parquet
 
 import (
@@ -147,7 +147,7 @@ func readGroup(group parquet.RowGroup, columns []column, header []string, use fu
 
 // text is the cell of some values.
 func (c column) text(values []parquet.Value) string {
-	const most = 16 // elements of a list: enough to tell tags from one class
+	const most = 16 // elements of a list: enough to distinguish tags from one class
 	texts := []string{}
 	for _, v := range values[:min(most, len(values))] {
 		text := v.String()

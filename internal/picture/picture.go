@@ -1,4 +1,4 @@
-// Package picture says how large the files of pictures may be, and refuses a large one that is no use by its header.
+// Package picture defines the size limits of image files, and rejects a large file early if its header shows that it is unusable.
 package picture
 
 import (

@@ -1,5 +1,4 @@
-// Package plain keeps what others have written, such as names of files and reasons of failures, from commanding a terminal or looking like
-// lines of our own.
+// Package plain sanitises untrusted text, such as file names and error messages, so that it cannot control a terminal or pass for our own output.
 package plain
 
 import (

@@ -1,4 +1,4 @@
-// Package plural puts counts into English.
+// Package plural formats counts with English plurals.
 package plural
 
 import (

@@ -1,4 +1,4 @@
-// Package released says what other builds know of a job: its keys, and as KEY=VALUE the values of keys that have only some.
+// Package released records which job keys the released builds know, and for keys with a fixed set of values, which values (as KEY=VALUE).
 //
 // A build announces all that it has beyond the first release (job.Added). Two releases do not: 890fa17 announces nothing, and b87f006 leaves
 // out most architectures and a metric. Their files here list what came with each of them, as job.Fields had it. They never change, and later
@@ -23,7 +23,7 @@ var (
 // secondMark is the last thing that came before b87f006. A build that announces it has all of that release.
 const secondMark = "loss.*.features=map"
 
-// Unknown returns those of some keys and values that a build does not know. build is its version, or "" if that is not known: it tells where
+// Unknown returns those of some keys and values that a build does not know. build is its version, or "" if that is not known: it decides where
 // the announcement is lost, as with a worker that joined a coordinator of 890fa17.
 func Unknown(keys []string, build string, announced []string) []string {
 	hasSecond := build == "b87f006" || slices.Contains(announced, secondMark)

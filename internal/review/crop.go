@@ -8,12 +8,12 @@ import (
 // Features say that two pictures are similar; only pixels can tell a copy from a second photograph. So the window of one thumbnail that is most
 // like the other is searched for, on a coarse grid and then on a fine one, and the edges of the two are compared.
 const (
-	coarseGrid = 8
-	fineGrid   = 16
-	smallest   = 0.5  // side of a crop, as a share of the picture's
-	promising  = 0.85 // correlation on the coarse grid that is worth the fine search
-	sameEdges  = 0.95 // correlation of the edges of copies
-	surelySame = 0.97 // the same where neither features nor labels support it: round things on white are all alike
+	coarseGrid   = 8
+	fineGrid     = 16
+	smallest     = 0.5  // side of a crop, as a share of the picture's
+	coarseMatch  = 0.85 // correlation on the coarse grid that is worth the fine search
+	sameEdges    = 0.95 // correlation of the edges of copies
+	certainMatch = 0.97 // the same where neither features nor labels support it: round things on white are all alike
 )
 
 // window is a part of a picture: left, top, right and bottom, from 0 to 1.
@@ -105,7 +105,7 @@ func likeness(a, b *Pixels, crops bool) float32 {
 func findIn(picture, part *Pixels) float32 {
 	t, other := newTable(picture), newTable(part)
 	w, view, correlation := t.scan(other, part.aspect/picture.aspect)
-	if correlation < promising {
+	if correlation < coarseMatch {
 		return 0
 	}
 	wanted, cells := make([]float32, fineGrid*fineGrid), make([]float32, fineGrid*fineGrid)

@@ -100,8 +100,8 @@ func (s *space) crossValidate(ctx context.Context, folds []int, visit func(pictu
 
 func argmax(v []float32) int { return slices.Index(v, slices.Max(v)) }
 
-// dealt deals the groups of each class out to the folds in turn.
-func (s *space) dealt(groups partition) []int {
+// assignFolds deals the groups of each class out to the folds in turn.
+func (s *space) assignFolds(groups partition) []int {
 	turn, r := 0, random.New(random.PurposeReview)
 	return s.folds(groups, func(parts [][]int) []int {
 		folds := make([]int, len(parts))

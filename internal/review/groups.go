@@ -8,10 +8,10 @@ import (
 )
 
 const (
-	sameScene  = 0.85   // cosine from which on two pictures of a class show one scene
-	mostCrops  = 40_000 // pairs, the most similar ones, in which crops are searched for
-	mostEdits  = 6      // different files of one picture; a longer chain of near copies is a clip
-	flattering = 0.25   // share of the pictures in series from which on a random split flatters
+	sameScene   = 0.85   // cosine from which on two pictures of a class show one scene
+	mostCrops   = 40_000 // pairs, the most similar ones, in which crops are searched for
+	mostEdits   = 6      // different files of one picture; a longer chain of near copies is a clip
+	seriesShare = 0.25   // share of the pictures in series from which on a random split flatters
 )
 
 // link joins two pictures.
@@ -122,7 +122,7 @@ func (s *space) edits(ctx context.Context, files partition) ([]link, error) {
 		pairs[i].strength = min(likeness(s.pictures[pairs[i].a].Pixels, s.pictures[pairs[i].b].Pixels, i < crops), 0.999)
 	})
 	return slices.DeleteFunc(pairs, func(l link) bool {
-		return l.strength < sameEdges || l.strength < surelySame && (!s.semantic || s.pictures[l.a].Label != s.pictures[l.b].Label)
+		return l.strength < sameEdges || l.strength < certainMatch && (!s.semantic || s.pictures[l.a].Label != s.pictures[l.b].Label)
 	}), err
 }
 
@@ -190,5 +190,5 @@ func (r *Report) count(copies, series partition) {
 		}
 	}
 	sampled := float64(len(pictures)) / float64(len(pictures)+r.space.omitted) // in a sample, many pictures have lost the rest of their series
-	r.InSeries = float64(serial) >= flattering*max(math.Sqrt(sampled), 1.0/3)*float64(len(pictures))
+	r.InSeries = float64(serial) >= seriesShare*max(math.Sqrt(sampled), 1.0/3)*float64(len(pictures))
 }

@@ -7,10 +7,10 @@ import (
 )
 
 const (
-	rivals   = 8    // likeliest classes that are kept of a picture, besides its own
-	fewest   = 4    // pictures of a class whose labels can be judged
-	doubtful = 0.4  // probability of a wrong label from which on it is reported
-	nearness = 0.05 // a neighbour's vote falls by e with each such step of the cosine
+	topClasses = 8    // likeliest classes that are kept of a picture, besides its own
+	fewest     = 4    // pictures of a class whose labels can be judged
+	wrongLabel = 0.4  // probability of a wrong label from which on it is reported
+	nearness   = 0.05 // a neighbour's vote falls by e with each such step of the cosine
 )
 
 // guess is the evidence that a picture is of a class.
@@ -20,14 +20,14 @@ type guess struct {
 	votes float32 // share of its neighbours'
 }
 
-// judgeLabels fills in Accuracy and Twins, and reports wrong labels.
-func (r *Report) judgeLabels(ctx context.Context, copies, groups partition) error {
+// checkLabels fills in Accuracy and Twins, and reports wrong labels.
+func (r *Report) checkLabels(ctx context.Context, copies, groups partition) error {
 	s, members := r.space, r.space.byClass()
 	if !s.sortable() {
 		return nil
 	}
 	guesses := make([][]guess, len(s.pictures)) // the first is the label
-	alike, measured, err := s.crossValidate(ctx, s.dealt(copies), func(i int, logits []float32) { guesses[i] = likeliest(logits, s.pictures[i].Label) })
+	alike, measured, err := s.crossValidate(ctx, s.assignFolds(copies), func(i int, logits []float32) { guesses[i] = likeliest(logits, s.pictures[i].Label) })
 	if err != nil || measured == 0 {
 		return err
 	}
@@ -65,15 +65,15 @@ func (s *space) sortable() bool {
 
 // likeliest returns the label and its rivals, these from the likeliest on.
 func likeliest(logits []float32, label int) []guess {
-	all := append(make([]guess, 0, rivals+2), guess{class: label, logit: logits[label]})
+	all := append(make([]guess, 0, topClasses+2), guess{class: label, logit: logits[label]})
 	for class, logit := range logits {
 		at := len(all)
 		for at > 1 && all[at-1].logit < logit {
 			at--
 		}
-		if class != label && at <= rivals {
+		if class != label && at <= topClasses {
 			all = slices.Insert(all, at, guess{class: class, logit: logit})
-			all = all[:min(len(all), rivals+1)]
+			all = all[:min(len(all), topClasses+1)]
 		}
 	}
 	return all
@@ -106,7 +106,7 @@ func wrongLabels(guesses [][]guess, classes int) (found []Finding) {
 		}
 		_, a := paired.explain(g)
 		_, b := even.explain(g)
-		if 1-min(a[0], b[0]) >= doubtful {
+		if 1-min(a[0], b[0]) >= wrongLabel {
 			others := b[1:len(g)]
 			suggested := g[1+slices.Index(others, slices.Max(others))].class
 			found = append(found, Finding{Kind: Label, Pictures: []int{i}, Suggested: suggested, Score: 1 - (a[0]+b[0])/2, Reason: "looks like another class"})

@@ -16,7 +16,7 @@ const MaxNext = 2000
 const poolSize = 5000
 
 // next chooses unlabelled pictures one by one, each time the one that brings the others closest to a labelled picture: greedy facility location.
-// Without labels these are the centres of clusters. With labels, pictures count by how unsure a head is of them.
+// Without labels these are the centres of clusters. With labels, pictures count by how uncertain a head is of them.
 func (s *space) next(ctx context.Context, n int, unfit []bool, copies partition) ([]Finding, error) {
 	var pool []int
 	for _, part := range copies.parts(upTo(len(s.pictures))) {
@@ -32,12 +32,12 @@ func (s *space) next(ctx context.Context, n int, unfit []bool, copies partition)
 		order[i] = pool[at]
 	}
 	pool = order
-	doubts, guesses, err := s.doubts(ctx, pool)
+	uncertainty, guesses, err := s.uncertainty(ctx, pool)
 	if err != nil {
 		return nil, err
 	}
 	rows, ws := s.rows(nil, pool), new(kernel.Workspace)
-	c := coverage{cosines: s.products(nil, rows, rows, ws), weights: doubts, covered: make([]float32, len(pool))}
+	c := coverage{cosines: s.products(nil, rows, rows, ws), weights: uncertainty, covered: make([]float32, len(pool))}
 	labelled := slices.DeleteFunc(upTo(len(s.pictures)), func(i int) bool { return s.pictures[i].Label < 0 || s.pictures[i].Test })
 	var cosines []float32
 	for some := range slices.Chunk(spread(labelled, 4*poolSize), 256) {
@@ -54,11 +54,11 @@ func (s *space) next(ctx context.Context, n int, unfit []bool, copies partition)
 	return found, ctx.Err()
 }
 
-// doubts returns how unsure a head is of each picture, from 0 to 1, and its answer. Without a head all are 1 and -1.
-func (s *space) doubts(ctx context.Context, pool []int) (doubts []float32, guesses []int, err error) {
-	doubts, guesses = slices.Repeat([]float32{1}, len(pool)), slices.Repeat([]int{-1}, len(pool))
+// uncertainty returns how uncertain a head is of each picture, from 0 to 1, and its answer. Without a head all are 1 and -1.
+func (s *space) uncertainty(ctx context.Context, pool []int) (uncertainty []float32, guesses []int, err error) {
+	uncertainty, guesses = slices.Repeat([]float32{1}, len(pool)), slices.Repeat([]int{-1}, len(pool))
 	if !s.semantic || !s.sortable() {
-		return doubts, guesses, nil
+		return uncertainty, guesses, nil
 	}
 	h, err := s.fit(ctx, func(int) bool { return true })
 	if err != nil {
@@ -68,7 +68,7 @@ func (s *space) doubts(ctx context.Context, pool []int) (doubts []float32, guess
 	for at, i := range pool {
 		place[i] = at
 	}
-	return doubts, guesses, s.predict(ctx, h, pool, func(i int, logits []float32) {
+	return uncertainty, guesses, s.predict(ctx, h, pool, func(i int, logits []float32) {
 		best, second, sum := argmax(logits), 0.0, 0.0
 		for k, logit := range logits {
 			p := math.Exp(float64(logit - logits[best]))
@@ -77,7 +77,7 @@ func (s *space) doubts(ctx context.Context, pool []int) (doubts []float32, guess
 			}
 		}
 		margin := (1 - second) / sum
-		doubts[place[i]], guesses[place[i]] = float32((1-margin)*(1-margin)), best
+		uncertainty[place[i]], guesses[place[i]] = float32((1-margin)*(1-margin)), best
 	})
 }
 

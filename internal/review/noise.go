@@ -45,7 +45,7 @@ func (n *noise) confusion(class, label int) float64 {
 }
 
 // explain returns the probabilities of a picture's guesses, before and after its label is known.
-func (n *noise) explain(guesses []guess) (before, after [rivals + 1]float64) {
+func (n *noise) explain(guesses []guess) (before, after [topClasses + 1]float64) {
 	top, sumBefore, sumAfter := math.Inf(-1), 0.0, 0.0
 	for k, g := range guesses {
 		e := g.evidence()

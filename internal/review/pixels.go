@@ -112,7 +112,7 @@ func (p *Pixels) vector() []float32 {
 
 func (p *Pixels) blank() bool { return p.light-p.dark <= 8 }
 
-// poorQuality finds pictures that show little. What is usual in the collection is no fault: the night sky is dark, and icons are small.
+// poorQuality finds pictures that show little. What is usual in the collection is not a fault: the night sky is dark, and icons are small.
 func poorQuality(pictures []Picture) (found []Finding) {
 	var lights, contrasts, sharpnesses, sides []float64
 	for _, picture := range pictures {

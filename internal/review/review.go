@@ -1,7 +1,7 @@
-// Package review finds what is wrong with a collection of pictures, from their features and a few facts about each: wrong labels, classes that are one
-// class under two names, duplicates, series, outliers and pictures of poor quality. It also estimates accuracies, and chooses what to label next.
+// Package review finds what is wrong with a collection of images, from their features and a few facts about each: wrong labels, classes that are one
+// class under two names, duplicates, series, outliers and images of poor quality. It also estimates accuracies, and chooses what to label next.
 //
-// It reads no file and runs no network. Time grows as n log n with the number of pictures, and the result does not depend on the number of threads.
+// It reads no file and runs no network. Time grows as n log n with the number of images, and the result does not depend on the number of threads.
 // The constants were chosen on four sets of photographs with DINOv2-small's features; docs/check.md has the figures.
 package review
 
@@ -66,8 +66,8 @@ type Finding struct {
 
 // Report is the result of a review.
 type Report struct {
-	Findings []Finding // by kind, the surest first
-	Twins    []Twins   // the surest first
+	Findings []Finding // by kind, the most confident first
+	Twins    []Twins   // the most confident first
 	Accuracy *Accuracy // nil without features, or with too few labels
 
 	// Groups are the pictures that belong on one side of a split: duplicates and series, but no series that is nearly all of its class.
@@ -99,7 +99,7 @@ func Run(ctx context.Context, set Set, o Options) (*Report, error) {
 	}
 	if s.semantic {
 		r.Findings = append(r.Findings, s.outliers(r.unfit())...)
-		if err := r.judgeLabels(ctx, copies, series); err != nil {
+		if err := r.checkLabels(ctx, copies, series); err != nil {
 			return nil, err
 		}
 	}

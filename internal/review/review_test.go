@@ -87,7 +87,7 @@ func TestWrongLabels(t *testing.T) {
 	}
 }
 
-// TestLabelsThatSayNothing: where features cannot tell classes apart, no label is blamed.
+// TestLabelsThatSayNothing: where features cannot distinguish classes, no label is blamed.
 func TestLabelsThatSayNothing(t *testing.T) {
 	s := review.Set{Classes: 3}
 	for i := range 200 {
@@ -145,7 +145,7 @@ func TestSeriesInASample(t *testing.T) {
 	}
 }
 
-// TestClassOfOneScene: such a series is told of, but cannot be held out.
+// TestClassOfOneScene: such a series is reported, but cannot be held out.
 func TestClassOfOneScene(t *testing.T) {
 	s := clouds(2, 30)
 	s.Classes++

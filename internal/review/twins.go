@@ -6,7 +6,7 @@ import (
 	"slices"
 )
 
-// Twins are two classes that the features cannot tell apart: probably one class under two names.
+// Twins are two classes that the features cannot distinguish: probably one class under two names.
 type Twins struct {
 	Classes [2]int  // ascending
 	Score   float64 // 1: no better than chance
@@ -57,7 +57,7 @@ func leads(guesses [][]guess, pictures []int, other int) (leads []float64) {
 
 // separation is the area under the ROC curve of two classes, from their leads over each other, and its standard deviation by chance (Mann and Whitney).
 func separation(a, b []float64) (area, deviation float64) {
-	if min(len(a), len(b)) < 10 { // a head on so few cannot tell similar classes apart either
+	if min(len(a), len(b)) < 10 { // a head on so few cannot distinguish similar classes either
 		return 1, 0
 	}
 	pairs := float64(len(a)) * float64(len(b))

@@ -1,5 +1,5 @@
-// Package schema reads the JSON of files and messages that another build may have written, by the rule of docs/guarantees.md: fields that
-// this build does not know are left out, and versions that it does not know are refused.
+// Package schema reads JSON files and messages that another build may have written. As docs/guarantees.md specifies, it ignores unknown fields and
+// rejects unknown versions.
 package schema
 
 import (

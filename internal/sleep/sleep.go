@@ -1,4 +1,4 @@
-// Package sleep waits for a time that a context can end.
+// Package sleep is a sleep that a context can cancel.
 package sleep
 
 import (

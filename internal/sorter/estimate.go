@@ -91,11 +91,11 @@ func calibrate(tried []held) float64 {
 	target := right * (1 - 1/float64(len(tried)+2))
 	low, high := 0.05, 20.0
 	for range 12 {
-		middle, sure := math.Sqrt(low*high), 0.0
+		middle, confidence := math.Sqrt(low*high), 0.0
 		for _, h := range tried {
-			sure += slices.Max(softmax(h.logits, middle))
+			confidence += slices.Max(softmax(h.logits, middle))
 		}
-		if sure < target {
+		if confidence < target {
 			low = middle
 		} else {
 			high = middle

@@ -1,5 +1,5 @@
-// Package sorter sorts a collection of pictures by their features, fast enough to follow someone who is labelling them. It guesses the class of each
-// picture, estimates how many guesses are right, and groups similar pictures.
+// Package sorter sorts a collection of images by their features, fast enough to follow someone who is labelling them. It guesses the class of each
+// image, estimates how many guesses are right, and groups similar images.
 //
 // Fits use samples of bounded size, so time grows linearly with the collection.
 package sorter

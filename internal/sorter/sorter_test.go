@@ -74,7 +74,7 @@ func TestWords(t *testing.T) {
 	}
 }
 
-// The estimate holds for easy and hard collections, also if only the surest guesses were accepted as labels.
+// The estimate holds for easy and hard collections, also if only the most confident guesses were accepted as labels.
 func TestEstimate(t *testing.T) {
 	for _, noise := range []float64{1, 2.5} {
 		set := blobs(1200, 4, 32, noise)

@@ -164,7 +164,7 @@ func TestMembersOfSamples(t *testing.T) {
 	}
 }
 
-// TestNamesOfOldArchives: classes that Polish programs have written are Polish, in a zip archive from Windows and beside images in a tar file.
+// TestNamesOfOldArchives: classes that Polish programs have written are Polish, in a zip archive from Windows and next to images in a tar file.
 func TestNamesOfOldArchives(t *testing.T) {
 	photo := string(grey(t, 3, 1))
 	for name, data := range map[string][]byte{

@@ -16,11 +16,11 @@ import (
 
 // What the names of folders say about them. None of these is taken for a class without a second look.
 var (
-	containerName = regexp.MustCompile(`(?i)^(all|raw|jpe?g|png)?[ _-]?(images?|imgs?|pictures|photos|data|dataset|files|obj_\w+_data)$`)
-	maskName      = regexp.MustCompile(`(?i)^(masks?|labels?|annotations?|ann|ground[ _-]?truths?|gt|segmentation\w*|trimaps)$`)
-	heapName      = regexp.MustCompile(`(?i)unlabell?ed|predict|inference|^samples?$`)
-	partName      = regexp.MustCompile(`(?i)^(\w+[ _-])?(fold|part|batch|split|shard|chunk|subset|images|data)[ _-]?\d+$`)
-	seriesName    = regexp.MustCompile(`^((?i:video|vid|clip|session|day|week|cam|camera|site|take|run|trip|seq|set)[ _-]?\d+|` +
+	containerName  = regexp.MustCompile(`(?i)^(all|raw|jpe?g|png)?[ _-]?(images?|imgs?|pictures|photos|data|dataset|files|obj_\w+_data)$`)
+	maskName       = regexp.MustCompile(`(?i)^(masks?|labels?|annotations?|ann|ground[ _-]?truths?|gt|segmentation\w*|trimaps)$`)
+	unlabelledName = regexp.MustCompile(`(?i)unlabell?ed|predict|inference|^samples?$`)
+	partName       = regexp.MustCompile(`(?i)^(\w+[ _-])?(fold|part|batch|split|shard|chunk|subset|images|data)[ _-]?\d+$`)
+	seriesName     = regexp.MustCompile(`^((?i:video|vid|clip|session|day|week|cam|camera|site|take|run|trip|seq|set)[ _-]?\d+|` +
 		`(19|20)\d\d([ ._-]?\d\d){0,2}|\d{3}[A-Z_]{5})$`)
 )
 
@@ -171,7 +171,7 @@ func (c *contents) arranged(o Options) []*contents {
 	return views
 }
 
-// splitFolders finds train beside val or test, under such names as seg_train and Test Set too. Other folders are left out.
+// splitFolders finds train next to val or test, under such names as seg_train and Test Set too. Other folders are left out.
 func (c *contents) splitFolders() (views []*contents) {
 	tops, loose := c.tops()
 	folders, others := map[string][]string{}, []top(nil)
@@ -183,8 +183,8 @@ func (c *contents) splitFolders() (views []*contents) {
 			others = append(others, t)
 		}
 	}
-	if train == nil || len(folders) < 2 && (kind != "" || !train.nested() || !all(namesOf(others), heapName.MatchString)) {
-		return nil // train may be a class, beside bus and car
+	if train == nil || len(folders) < 2 && (kind != "" || !train.nested() || !all(namesOf(others), unlabelledName.MatchString)) {
+		return nil // train may be a class, like bus and car
 	}
 	var known []string
 	for _, split := range splitNames {
@@ -247,7 +247,7 @@ func merged(views []*contents) *contents {
 	return m
 }
 
-// splitsInClasses finds cat/train and cat/test beside dog/train and dog/test.
+// splitsInClasses finds cat/train and cat/test next to dog/train and dog/test.
 func (c *contents) splitsInClasses() (views []*contents) {
 	tops, loose := c.tops()
 	if loose > 0 || !all(tops, func(t top) bool { return t.direct == 0 && all(t.folders, labelfile.IsSplit) }) ||
@@ -289,13 +289,13 @@ func (c *contents) withoutBatches() *contents {
 // ErrNotClasses says that folders are unlikely to be meant as classes. Test for it with errors.Is.
 var ErrNotClasses = errors.New("use --labels folders to treat them as classes anyway, or --labels none for no classes")
 
-// doubt returns ErrNotClasses for folders that are named like parts of a dataset, or that hold only further folders.
-func (c *contents) doubt() error {
+// checkClassFolders returns ErrNotClasses for folders that are named like parts of a dataset, or that hold only further folders.
+func (c *contents) checkClassFolders() error {
 	tops, _ := c.tops()
 	named := slices.DeleteFunc(slices.Clone(tops), func(t top) bool {
 		return !labelfile.IsSplit(t.name) && !partName.MatchString(t.name) || strings.EqualFold(t.name, "train") && t.direct > 0
 	})
-	nested := slices.DeleteFunc(slices.Clone(tops), func(t top) bool { return !t.nested() || heapName.MatchString(t.name) })
+	nested := slices.DeleteFunc(slices.Clone(tops), func(t top) bool { return !t.nested() || unlabelledName.MatchString(t.name) })
 	switch {
 	case c.merged:
 	case len(nested) > 0:

@@ -41,7 +41,7 @@ func readable(name string) string {
 	return string(charset.UTF8([]byte(name)))
 }
 
-// Lookalikes tells of classes whose names people take for the same.
+// Lookalikes reports classes whose names people take for the same.
 func Lookalikes(classes []string) []string {
 	var notes []string
 	first := map[string]string{}

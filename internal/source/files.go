@@ -19,10 +19,10 @@ import (
 	"pupil/storage/archive"
 )
 
-// isImage tells whether a file's name is that of an image that is read here.
+// isImage reports whether a file's name is that of an image that is read here.
 func isImage(file string) bool { return filetype.Picture(file) || heif.Named(file) }
 
-// isContent tells the same of a file's first bytes.
+// isContent reports the same for a file's first bytes.
 func isContent(head []byte) bool {
 	return filetype.Recognise(head) || filetype.Phone(head) && heif.Program() != ""
 }
@@ -192,7 +192,7 @@ type File struct {
 	Read func(ctx context.Context) ([]byte, error)
 }
 
-// Listing is what lies below a place.
+// Listing is what is below a place.
 type Listing struct {
 	Pictures []File         // sorted by the elements of their paths
 	Refused  []Refusal      // what cannot be followed or listed

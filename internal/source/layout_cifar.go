@@ -76,7 +76,7 @@ func (b *batch) draw(i int) image.Image {
 	return m
 }
 
-// fromCIFAR makes a source of a file of CIFAR, and of the other batches beside it.
+// fromCIFAR makes a source of a file of CIFAR, and of the other batches next to it.
 func fromCIFAR(ctx context.Context, t tree, name string, o Options) (*Source, error) {
 	folder, base := path.Split(name)
 	files := []string{name}

@@ -168,7 +168,7 @@ func arrayOf(v any) (array, error) {
 	return a, nil
 }
 
-// steps are how many elements lie between neighbours of each dimension.
+// steps are how many elements are between neighbours of each dimension.
 func (a array) steps() []int {
 	steps := make([]int, len(a.shape))
 	step := 1

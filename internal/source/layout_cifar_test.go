@@ -144,7 +144,7 @@ func TestVersionsOfCIFAR(t *testing.T) {
 	}
 }
 
-// What is wrong with a pickle is told, and nothing that is in it runs.
+// What is wrong with a pickle is reported, and nothing that is in it runs.
 func TestPickledBatchRefuses(t *testing.T) {
 	made := filepath.Join(t.TempDir(), "made")
 	one := strings.Repeat("\x01", 3072)

@@ -9,7 +9,7 @@ import (
 	"strings"
 )
 
-// fromClassFolders makes a source of the images of ROOT/CLASS/... with the class as label, or, when no image lies in a folder of its own,
+// fromClassFolders makes a source of the images of ROOT/CLASS/... with the class as label, or, when no image is in a folder of its own,
 // of those of ROOT without labels. Classes are sorted by name unless they are given.
 func fromClassFolders(_ context.Context, c *contents, o Options) (*Source, error) {
 	c.source.Layout = "a folder for each class"
@@ -19,7 +19,7 @@ func fromClassFolders(_ context.Context, c *contents, o Options) (*Source, error
 		c.source.Layout += ", in " + c.folder
 	}
 	if o.divide && o.from == "" && c.train == nil {
-		if err := c.doubt(); err != nil {
+		if err := c.checkClassFolders(); err != nil {
 			return nil, err
 		}
 	}
@@ -57,7 +57,7 @@ func fromSubfolders(_ context.Context, c *contents, o Options) (*Source, error) 
 	})
 }
 
-// labelled gives images that lie in folders of classes their labels and names. paths are below the source's root, in UTF-8, and raw as they are
+// labelled gives images that are in folders of classes their labels and names. paths are below the source's root, in UTF-8, and raw as they are
 // there.
 func labelled(paths, raw, classes []string) (names []string, labels []int, all []string, err error) {
 	inside, err := hasClasses(paths)
@@ -88,7 +88,7 @@ func labelled(paths, raw, classes []string) (names []string, labels []int, all [
 	return names, labels, classes, nil
 }
 
-// hasClasses tells whether the images lie in folders of classes. All must, or none.
+// hasClasses reports whether the images are in folders of classes. All must, or none.
 func hasClasses(paths []string) (bool, error) {
 	inFolder := func(p string) bool { return strings.Contains(p, "/") }
 	first := slices.IndexFunc(paths, inFolder)

@@ -94,7 +94,7 @@ type Example struct {
 }
 
 // All gives the examples in the order of the files, each with an image of its own. An error is the last that it gives:
-// a file that ends early, or goes on after the last image. It can be used once.
+// a file that ends early, or has extra data after the last image. It can be used once.
 func (x *IDX) All() iter.Seq2[Example, error] {
 	return func(yield func(Example, error) bool) {
 		for i := range x.Count {
@@ -171,15 +171,15 @@ func fromIDX(ctx context.Context, t tree, name string, o Options) (_ *Source, er
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, in.Close()) }()
-	labels, beside := o.Labels, ""
+	labels, sibling := o.Labels, ""
 	if labels == "" {
-		beside = labelsBeside(ctx, t, name)
+		sibling = findIDXLabels(ctx, t, name)
 	}
 	var labelReader io.Reader // stays nil without labels
-	if labels != "" || beside != "" {
-		data, err := readLabels(ctx, t, beside, labels)
+	if labels != "" || sibling != "" {
+		data, err := readLabels(ctx, t, sibling, labels)
 		if err != nil {
-			return nil, fmt.Errorf("labels %s: %w", location.Redact(cmp.Or(labels, beside)), Reason(err))
+			return nil, fmt.Errorf("labels %s: %w", location.Redact(cmp.Or(labels, sibling)), Reason(err))
 		}
 		labelReader = bytes.NewReader(data)
 	} else if len(o.Classes) > 0 {
@@ -212,7 +212,7 @@ func readLabels(ctx context.Context, t tree, name, place string) (_ []byte, err 
 // idxLabels are what the files of MNIST's kind call the labels of images: train-images-idx3-ubyte, train-images.idx3-ubyte, images.idx.
 var idxLabels = strings.NewReplacer("images", "labels", "Images", "Labels", "IMAGES", "LABELS", "idx3", "idx1")
 
-// labelFiles are the files that the labels of IDX images can be in: beside these, compressed or not.
+// labelFiles are the files that the labels of IDX images can be in: next to these, compressed or not.
 func labelFiles(name string) []string {
 	folder, base := path.Split(name)
 	labels := idxLabels.Replace(base)
@@ -227,8 +227,8 @@ func labelFiles(name string) []string {
 	return files
 }
 
-// labelsBeside finds the file of labels beside IDX images; "" when there is none.
-func labelsBeside(ctx context.Context, t tree, name string) string {
+// findIDXLabels finds the file of labels next to IDX images; "" when there is none.
+func findIDXLabels(ctx context.Context, t tree, name string) string {
 	for _, candidate := range labelFiles(name) {
 		if size, err := t.size(ctx, candidate); err == nil && size > 0 {
 			return candidate
@@ -237,7 +237,7 @@ func labelsBeside(ctx context.Context, t tree, name string) string {
 	return ""
 }
 
-// An example takes some hundred bytes beside its pixels, so that many tiny ones would need a hundred times their file's size.
+// An example takes some hundred bytes besides its pixels, so that many tiny ones would need a hundred times their file's size.
 const (
 	manyExamples = 200_000
 	fewPixels    = 64

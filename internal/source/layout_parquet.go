@@ -153,7 +153,7 @@ func (x *extraction) label(o Options) error {
 	}
 	found, err := x.table.Read(labelfile.NewIndex(x.paths), labelfile.Columns{Image: pictureColumn, Label: cmp.Or(o.Columns.Label, x.column)})
 	if err == nil {
-		err = unconvincing(found)
+		err = checkLabelTable(found)
 	}
 	switch {
 	case o.from == None:

@@ -36,7 +36,7 @@ func fromTable(_ context.Context, c *contents, o Options) (*Source, error) {
 	case len(tops) > 1 && c.agrees():
 		t.agrees = true
 		return nil, nil
-	case len(tops) > 1 && !t.Sure && c.wrapper == "" && c.doubt() == nil:
+	case len(tops) > 1 && !t.Explicit && c.wrapper == "" && c.checkClassFolders() == nil:
 		t.unused = fmt.Sprintf("the folders also look like classes, and its %s is not called label or class", t.Format)
 		return nil, nil
 	case len(tops) > 1:

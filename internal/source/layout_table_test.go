@@ -13,7 +13,7 @@ import (
 	"pupil/storage/labels"
 )
 
-// TestTablesOfLabels: images that lie in one folder have the classes of a table, which is named or lies where data sets have it.
+// TestTablesOfLabels: images that are in one folder have the classes of a table, which is named or lies where data sets have it.
 func TestTablesOfLabels(t *testing.T) {
 	a := grey(t, 3, 1)
 	table := "id,label\n1,cat\n2,dog\n3,cat\n4,dog\n"
@@ -48,7 +48,7 @@ func TestTablesOfLabels(t *testing.T) {
 	}
 }
 
-// TestEncodingsOfTables: a table that is found beside images is not passed over because its text cannot be read; a note of anybody's is.
+// TestEncodingsOfTables: a table that is found next to images is not passed over because its text cannot be read; a note of anybody's is.
 func TestEncodingsOfTables(t *testing.T) {
 	root := t.TempDir()
 	for _, n := range []string{"1", "2", "3", "4"} {

@@ -13,7 +13,7 @@ import (
 	"pupil/internal/charset"
 )
 
-// IsTar tells whether a file's name is that of a tar file, compressed or not.
+// IsTar reports whether a file's name is that of a tar file, compressed or not.
 func IsTar(file string) bool {
 	base := lowerBase(file)
 	return !strings.HasPrefix(base, ".") && tarStem(base) != base
@@ -48,7 +48,7 @@ func fromTarFolder(ctx context.Context, c *contents, o Options) (*Source, error)
 	return fromTars(ctx, c.tree, tars, o)
 }
 
-// fromTars makes a source of tar files: their images with the classes that stand beside them (WebDataset), else with the folders in the
+// fromTars makes a source of tar files: their images with the classes that stand next to them (WebDataset), else with the folders in the
 // tar files as classes, as in a folder of images, else with the tar files themselves, as ImageNet has them. Where the options divide, a tar file is left to be
 // read as a folder, unless it is a WebDataset.
 func fromTars(ctx context.Context, t tree, tars []string, o Options) (_ *Source, err error) {
@@ -137,7 +137,7 @@ var (
 	wordNet  = regexp.MustCompile(`^n\d{8}$`)
 )
 
-// classesAreTars tells whether tar files whose images lie in no folder are classes, as cats.tar and dogs.tar, or parts of one set, as
+// classesAreTars reports whether tar files whose images are in no folder are classes, as cats.tar and dogs.tar, or parts of one set, as
 // shard-00000.tar and shard-00001.tar: numbers that follow each other, but not those of WordNet, which ImageNet's classes have.
 func classesAreTars(tars, paths []string) bool {
 	if slices.ContainsFunc(paths, func(p string) bool { return strings.Contains(p, "/") }) {

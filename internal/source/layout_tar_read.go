@@ -15,7 +15,7 @@ import (
 	"pupil/internal/picture"
 )
 
-// record is an image of a tar file and the class that stands beside it.
+// record is an image of a tar file and the class that stands next to it.
 type record struct {
 	tar          string // of the tree
 	name         string // of the entry
@@ -73,7 +73,7 @@ func readTar(ctx context.Context, u *unpacked, name string, others map[string]in
 	return d, nil
 }
 
-// read goes through a tar file, or through one in it, whose images lie in a folder of its name.
+// read goes through a tar file, or through one in it, whose images are in a folder of its name.
 func (d *directory) read(ctx context.Context, r io.Reader, folder string) error {
 	archive := tar.NewReader(r)
 	for {

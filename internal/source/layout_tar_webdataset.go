@@ -17,7 +17,7 @@ import (
 // The members of a sample of WebDataset have one name and different endings: 0.jpg, 0.cls, 0.seg.png. Names may have dots of their own,
 // where WebDataset itself cuts at the first one: 2024.05.01-a.jpg and 2024.05.01-b.jpg are two samples.
 
-// classEndings are those of members that hold a class, the surest first.
+// classEndings are those of members that hold a class, the most likely first.
 var classEndings = []string{".cls", ".cls.txt", ".class", ".json", ".txt"}
 
 // certain is how many of classEndings hold nothing else.
@@ -80,7 +80,7 @@ func jsonClass(text string) string {
 	return ""
 }
 
-// assign gives images the classes that stand beside them, and takes off masks and thumbnails, which belong to another image: their name
+// assign gives images the classes that stand next to them, and takes off masks and thumbnails, which belong to another image: their name
 // is its name and more. others counts them by what follows.
 func (m *members) assign(records []record, others map[string]int) []record {
 	inFolders := slices.ContainsFunc(records, func(r record) bool { return strings.Contains(r.name, "/") })
@@ -150,7 +150,7 @@ func cuts(name string) iter.Seq[string] {
 	}
 }
 
-// repeated tells classes from captions, which are all different.
+// repeated distinguishes classes from captions, which are all different.
 func repeated(classes map[string]string) bool {
 	return 2*len(slices.Compact(slices.Sorted(maps.Values(classes)))) <= len(classes)
 }

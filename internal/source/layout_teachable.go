@@ -6,7 +6,7 @@ import (
 )
 
 // teachable puts the pictures of a project that Teachable Machine has saved into folders of classes. Its archive has none: they are
-// called CLASS-!-NUMBER.jpg, beside a manifest.json.
+// called CLASS-!-NUMBER.jpg, next to a manifest.json.
 func teachable(paths []string) {
 	const manifest, between = "manifest.json", "-!-"
 	if !slices.Contains(paths, manifest) {

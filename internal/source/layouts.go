@@ -17,10 +17,10 @@ import (
 type layout struct {
 	// name is what Source.Layout says of a file, unless fromFile has more to say.
 	name string
-	// isFile tells by a file's name and its first bytes, unpacked, whether fromFile reads it.
+	// isFile reports by a file's name and its first bytes, unpacked, whether fromFile reads it.
 	isFile   func(name string, head []byte) bool
 	fromFile func(ctx context.Context, t tree, name string, o Options) (*Source, error)
-	// isSet tells whether a file of a folder stands for a set of images; head is nil where its ending says enough.
+	// isSet reports whether a file of a folder stands for a set of images; head is nil where its ending says enough.
 	isSet func(name string, head []byte) bool
 	// setFiles are the names, in lower case, of the files that such a set is made of, if it is also read from a tar file.
 	setFiles *regexp.Regexp
@@ -154,7 +154,7 @@ func (c *contents) read(ctx context.Context, o Options) error {
 	return nil // the last layout takes all
 }
 
-// fromFile makes a source of one file: its first bytes tell what it is, and its name where they do not.
+// fromFile makes a source of one file: its first bytes reveal what it is, and its name where they do not.
 func fromFile(ctx context.Context, t tree, name string, o Options) (*Source, error) {
 	head, err := contentHead(ctx, t, name)
 	if err != nil {

@@ -11,7 +11,7 @@ import (
 	"pupil/internal/tools/teststore"
 )
 
-// TestOddKeys: an image whose key no dataset can have is told, not passed over; so is a zip archive in a bucket a folder.
+// TestOddKeys: an image whose key no dataset can have is reported, not passed over; so is a zip archive in a bucket a folder.
 func TestOddKeys(t *testing.T) {
 	teststore.SetEnvironment(t)
 	server := teststore.Versity(t)

@@ -18,15 +18,15 @@ import (
 	"pupil/storage/archive"
 )
 
-// Sets of images that lie in a few files of a format of their own, as MNIST's (IDX) and CIFAR's.
+// Sets of images that are in a few files of a format of their own, as MNIST's (IDX) and CIFAR's.
 
-// isSet tells whether a file stands for a set of any layout.
+// isSet reports whether a file stands for a set of any layout.
 func isSet(name string, head []byte) bool {
 	return slices.ContainsFunc(layouts(), func(l layout) bool { return l.isSet != nil && l.isSet(name, head) })
 }
 
 // rawSets finds the files that stand for such sets in a folder, by split: of IDX the images, of CIFAR the first batch, and tables of
-// pixels. Kaggle's MNIST has each file twice, once in a folder of its own; those count that have their labels beside them.
+// pixels. Kaggle's MNIST has each file twice, once in a folder of its own; those count that have their labels next to them.
 func rawSets(leaves []leaf) map[string]string {
 	sets, files := map[string]string{}, map[string]bool{}
 	for _, l := range leaves {

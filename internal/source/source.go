@@ -81,12 +81,12 @@ const (
 	None       = "none"
 )
 
-// Options say what a place does not tell by itself.
+// Options say what a place does not reveal by itself.
 type Options struct {
 	Labels  string         // path or URL of a file of labels, or one of the constants above; "" finds the classes
 	Columns labels.Columns // of the table
 	Classes []string       // names by label; nil for those of the source
-	Loose   bool           // images beside the folders of classes, or that a table leaves out, have no label; else they are an error
+	Loose   bool           // images outside the folders of classes, or that a table leaves out, have no label; else they are an error
 	Shown   bool           // the images are for a network, and have its limit; else that of packing
 
 	from   string // Labels, where it is a constant

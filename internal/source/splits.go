@@ -35,7 +35,7 @@ var splitFolders = map[string]string{
 // SplitOf is the split that a folder of that name has; "" for none.
 func SplitOf(folder string) string { return splitFolders[strings.ToLower(folder)] }
 
-// Splits finds the splits of a folder, in the order train, val, test. There are none unless all images lie in folders that are named as
+// Splits finds the splits of a folder, in the order train, val, test. There are none unless all images are in folders that are named as
 // splits are, one of them as that of training is, and each of them at most once: "train" and "bus" are classes.
 func Splits(ctx context.Context, place string) ([]Split, error) {
 	t, err := openTree(ctx, place)

@@ -39,7 +39,7 @@ func TestSplits(t *testing.T) {
 	}
 }
 
-// TestKaggleMNIST: that archive has each file twice, once in a folder of its own, where the labels are not beside the images.
+// TestKaggleMNIST: that archive has each file twice, once in a folder of its own, where the labels are not next to the images.
 func TestKaggleMNIST(t *testing.T) {
 	images, labels := idxFiles(t, 6)
 	root := t.TempDir()

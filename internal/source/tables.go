@@ -75,7 +75,7 @@ func (c *contents) findLabels(ctx context.Context, views []*contents, o Options)
 		}
 		s.merge(f)
 	} else if s.try(ctx, c.labelFiles()); s.merged == nil {
-		s.try(ctx, c.labelFilesBeside(ctx))
+		s.try(ctx, c.siblingLabelFiles(ctx))
 	}
 	if s.merged != nil && len(o.Classes) == 0 {
 		s.nameClasses(ctx)
@@ -85,30 +85,30 @@ func (c *contents) findLabels(ctx context.Context, views []*contents, o Options)
 
 // try reads files, and merges the one that labels most pictures with those that label others.
 func (s *search) try(ctx context.Context, files []file) {
-	var good, doubtful []finding
+	var good, uncertain []finding
 	for _, candidate := range files {
 		switch f, err := s.open(ctx, candidate); {
 		case err != nil:
 			s.pass(ctx, candidate, err)
 		case predictions.MatchString(path.Base(f.name)):
 			s.pass(ctx, candidate, errors.New("its name suggests predictions"))
-		case unconvincing(f.Table) != nil:
-			doubtful = append(doubtful, f)
+		case checkLabelTable(f.Table) != nil:
+			uncertain = append(uncertain, f)
 		default:
 			good = append(good, f)
 		}
 	}
 	rank := func(f finding) int {
-		if f.Sure {
+		if f.Explicit {
 			return 3 * f.Named
 		}
 		return 2 * f.Named
 	}
 	slices.SortStableFunc(good, func(a, b finding) int { return cmp.Compare(rank(b), rank(a)) })
 	known := map[string]bool{}
-	for _, f := range slices.Concat(good, doubtful) {
+	for _, f := range slices.Concat(good, uncertain) {
 		classes := f.Distinct()
-		switch why := unconvincing(f.Table); {
+		switch why := checkLabelTable(f.Table); {
 		case why != nil && !all(classes, func(class string) bool { return known[class] }): // a small split may have each class once
 			s.pass(ctx, f.file, why)
 		case s.merged != nil && 2*s.overlap(f) > f.Named:
@@ -122,10 +122,10 @@ func (s *search) try(ctx context.Context, files []file) {
 	}
 }
 
-// unconvincing says why a table that nobody has named is not taken for one of classes.
-func unconvincing(t *labelfile.Table) error {
+// checkLabelTable says why a table that nobody has named is not taken for one of classes.
+func checkLabelTable(t *labelfile.Table) error {
 	switch different := len(t.Distinct()); {
-	case t.Sure:
+	case t.Explicit:
 	case different < 2:
 		return fmt.Errorf("its %s has the same value for all images", t.Format)
 	case 2*different > t.Named:
@@ -139,7 +139,7 @@ func (s *search) pass(ctx context.Context, f file, why error) {
 	if errors.Is(why, charset.ErrEncoding) {
 		any := *s
 		any.o.Columns.Encoding = "x-user-defined" // in which all bytes are something
-		if other, err := any.open(ctx, f); err == nil && unconvincing(other.Table) == nil {
+		if other, err := any.open(ctx, f); err == nil && checkLabelTable(other.Table) == nil {
 			s.fatal = cmp.Or(s.fatal, fmt.Errorf("labels %s: %w", f, why))
 		}
 	}
@@ -239,7 +239,7 @@ func (s *search) merge(f finding) {
 		n := len(s.full)
 		s.merged = &classTable{Table: &labelfile.Table{
 			Classes: make([]string, n), Splits: make([]string, n), Tags: map[int][]string{}, Format: f.Format,
-			Sure: f.Sure || labelName.MatchString(path.Base(f.name)),
+			Explicit: f.Explicit || labelName.MatchString(path.Base(f.name)),
 		}}
 	}
 	t, split := s.merged, splitInPath(f.name)

@@ -65,8 +65,8 @@ func (c *contents) labelFiles() (files []file) {
 	return files[:min(most, len(files))]
 }
 
-// labelFilesBeside lists files of usual names beside a folder without classes, such as train.csv beside train/.
-func (c *contents) labelFilesBeside(ctx context.Context) []file {
+// siblingLabelFiles lists files of usual names next to a folder without classes, such as train.csv next to train/.
+func (c *contents) siblingLabelFiles(ctx context.Context) []file {
 	if tops, _ := c.tops(); len(tops) > 1 {
 		return nil
 	}

@@ -18,7 +18,7 @@ import (
 	"pupil/storage/archive"
 )
 
-// archiveTree is a tree in an archive, which lies in another tree. A folder that holds all others is the root.
+// archiveTree is a tree in an archive, which is in another tree. A folder that holds all others is the root.
 type archiveTree struct {
 	within tree
 	name   string // of the archive

@@ -16,7 +16,7 @@ import (
 	"pupil/internal/picture"
 )
 
-// folder is a tree on this machine. Symbolic links are followed, but not into a folder that they lie in.
+// folder is a tree on this machine. Symbolic links are followed, but not into a folder that they are in.
 type folder struct{ root, file string } // file is set when the tree is one file in root
 
 func newFolder(root string) (*folder, error) {
@@ -65,7 +65,7 @@ func (f *folder) read(_ context.Context, name string, l bounded.Limit) ([]byte, 
 	return data, nil
 }
 
-// bare takes the path off an error, which is named beside it.
+// bare takes the path off an error, which is named next to it.
 func bare(err error) error {
 	var p *fs.PathError
 	if errors.As(err, &p) {
@@ -92,7 +92,7 @@ type walk struct {
 	refused []Refusal
 }
 
-// enter lists a folder. above are the folders that it lies in, itself the last.
+// enter lists a folder. above are the folders that it is in, itself the last.
 func (w *walk) enter(ctx context.Context, prefix string, above []os.FileInfo) error {
 	if err := ctx.Err(); err != nil {
 		return err

@@ -23,7 +23,7 @@ type unpacked struct {
 	packed, grown int64 // bytes of all these files where they lie, and here
 }
 
-// unpack makes a temporary file of one that is compressed, or that lies in a zip archive.
+// unpack makes a temporary file of one that is compressed, or that is in a zip archive.
 func (u *unpacked) unpack(ctx context.Context, name string) error {
 	head, err := readHead(ctx, u.tree, &leaf{path: name, size: filetype.HeadSize})
 	if err != nil {

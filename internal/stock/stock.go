@@ -41,7 +41,7 @@ var (
 // Weights is the large file of each Model.
 const Weights = "model.safetensors"
 
-// Patience is how long the hub may be silent before Pupil goes on without a Model.
+// Patience is how long the hub may be silent before Pupil continues without a Model.
 const Patience = 8 * time.Second
 
 // Address is the model's name as weights.Open takes it.
@@ -82,7 +82,7 @@ func Open(ctx context.Context, named string, usual Model, progress func(done, to
 	return found, err
 }
 
-// Check returns an error if there is certainly no model of a name, without downloading it. A hub that does not answer within Patience is no error.
+// Check returns an error if there is certainly no model of a name, without downloading it. A hub that does not answer within Patience is not an error.
 func Check(ctx context.Context, named string) error {
 	if weights.Name(strings.TrimPrefix(named, weights.Scheme)) { // Locate would download it
 		return nil

@@ -1,4 +1,4 @@
-// Package system has what differs from one operating system to another: paths, files and their locks, processes, and what they use.
+// Package system hides the differences between operating systems: paths, files and locks, processes, and resource usage.
 package system
 
 import "errors"

@@ -78,7 +78,7 @@ func Taken(info fs.FileInfo) int64 {
 // FileName makes of a name without a slash one that a file can have.
 func FileName(name string) string { return name }
 
-// FileNumber tells a file from others on its disk, and stays the same when the file is moved there. It is 0 where a listing does not have it.
+// FileNumber distinguishes a file from others on its disk, and stays the same when the file is moved there. It is 0 where a listing does not have it.
 func FileNumber(info fs.FileInfo) uint64 {
 	if stat, ok := info.Sys().(*syscall.Stat_t); ok {
 		return stat.Ino

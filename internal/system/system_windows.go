@@ -125,5 +125,5 @@ func FileName(name string) string {
 	return name
 }
 
-// FileNumber tells a file from others on its disk, and stays the same when the file is moved there. It is 0 where a listing does not have it.
+// FileNumber distinguishes a file from others on its disk, and stays the same when the file is moved there. It is 0 where a listing does not have it.
 func FileNumber(fs.FileInfo) uint64 { return 0 }

@@ -1,4 +1,4 @@
-// Package task has what the coordinator's long commands share with whoever shows them: their progress, and the errors that are the user's to mend.
+// Package task defines what the coordinator's long-running commands pass to their user interface: progress and usage errors.
 package task
 
 import "errors"

@@ -8,7 +8,7 @@ import (
 	"golang.org/x/text/language"
 )
 
-// siglip is transformers' SiglipTokenizer, which reads spiece.model. The tokenizer.json beside that file keeps "/", "<" and ">", and is not what
+// siglip is transformers' SiglipTokenizer, which reads spiece.model. The tokenizer.json next to that file keeps "/", "<" and ">", and is not what
 // AutoTokenizer reads.
 type siglip struct {
 	*config

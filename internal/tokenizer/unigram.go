@@ -9,7 +9,7 @@ import (
 // wordStart stands for a space in SentencePiece's vocabularies.
 const wordStart = "\u2581"
 
-// unknownPenalty is how far the score of an unknown character lies below the lowest of the vocabulary.
+// unknownPenalty is how far the score of an unknown character is below the lowest of the vocabulary.
 const unknownPenalty = 10
 
 // unigram is SentencePiece's unigram model (Kudo 2018): a text is cut into the pieces with the highest sum of log probabilities.

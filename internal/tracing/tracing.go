@@ -36,10 +36,10 @@ const DefaultEvery = 100
 // standardPath is where collectors take traces.
 const standardPath = "/v1/traces"
 
-// farewell bounds the time that Close waits for the collector.
-const farewell = 5 * time.Second
+// flushTimeout bounds the time that Close waits for the collector.
+const flushTimeout = 5 * time.Second
 
-// complaints are told once in so long.
+// complaints are reported once in so long.
 const complaints = time.Minute
 
 // enabled says whether there is a collector.
@@ -127,7 +127,7 @@ func (t *Tracer) Close() {
 	if t == nil {
 		return
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), farewell)
+	ctx, cancel := context.WithTimeout(context.Background(), flushTimeout)
 	defer cancel()
 	if err := t.provider.Shutdown(ctx); err != nil {
 		otel.Handle(err)
@@ -136,19 +136,19 @@ func (t *Tracer) Close() {
 
 // complaint tells the log now and then that traces are lost.
 type complaint struct {
-	logger *slog.Logger
-	mu     sync.Mutex
-	told   time.Time
+	logger   *slog.Logger
+	mu       sync.Mutex
+	reported time.Time
 }
 
 // Handle implements otel.ErrorHandler.
 func (c *complaint) Handle(err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if time.Since(c.told) < complaints {
+	if time.Since(c.reported) < complaints {
 		return
 	}
-	c.told = time.Now()
+	c.reported = time.Now()
 	const most = 300
 	text := err.Error()
 	if len(text) > most {

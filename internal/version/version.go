@@ -34,7 +34,7 @@ func String() string {
 // workers do not understand each other's sums or states. The linker sets it in tests.
 var numerics = "2"
 
-// Numerics says which builds can carry a run together, and give the same result: those with the same number. All other
+// Numerics says which builds can work on a run together, and give the same result: those with the same number. All other
 // differences between builds do not matter to a result.
 func Numerics() int {
 	n, err := strconv.Atoi(numerics)
@@ -64,7 +64,7 @@ var Executable = sync.OnceValues(func() (string, error) {
 	return hex.EncodeToString(h.Sum(nil)), nil
 })
 
-// Fingerprint tells programs apart as Executable does, without reading all of one: it is the build ID that the go command writes near a program's start,
+// Fingerprint distinguishes programs as Executable does, without reading all of one: it is the build ID that the go command writes near a program's start,
 // which ends with a hash of its content. Of a program without one it is Executable.
 var Fingerprint = sync.OnceValues(func() (string, error) {
 	f, err := openExecutable()

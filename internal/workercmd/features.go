@@ -74,7 +74,7 @@ func writeTar(to io.Writer, pictures iter.Seq2[[]byte, error]) (number int, err 
 		if err != nil {
 			return number, err
 		}
-		if err = archive.WriteHeader(&tar.Header{Name: fmt.Sprintf("%d.jpg", number), Size: int64(len(data))}); err == nil { // the content tells the format
+		if err = archive.WriteHeader(&tar.Header{Name: fmt.Sprintf("%d.jpg", number), Size: int64(len(data))}); err == nil { // the content identifies the format
 			_, err = archive.Write(data)
 		}
 		if number++; err != nil {

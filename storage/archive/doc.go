@@ -1,3 +1,3 @@
-// Package archive reads what people pack pictures into: files of any usual compression, and zip archives, also of a store that gives
-// ranges of an object.
+// Package archive reads the archives that images come in: files with any common compression, and zip archives, including remote ones through range
+// requests.
 package archive

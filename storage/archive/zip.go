@@ -63,7 +63,7 @@ func Zip(r io.ReaderAt, size int64) ([]File, error) {
 }
 
 // unicodePath is a file's name in UTF-8 where Info-ZIP's extra field has it (APPNOTE.TXT, 4.6.9), and else as it is stored. The field has a
-// version and the CRC-32 of the stored name, which tells whether a program has renamed the file since.
+// version and the CRC-32 of the stored name, which reports whether a program has renamed the file since.
 func unicodePath(f *zip.File) string {
 	const id, head = 0x7075, 5
 	for extra := f.Extra; len(extra) >= 4; {

@@ -28,7 +28,7 @@ func buckets(t *testing.T, test func(t *testing.T, open func() storage.Bucket)) 
 	})
 }
 
-// state makes the parts of a checkpoint whose values tell which it is.
+// state makes the parts of a checkpoint whose values reveal which it is.
 func state(value float32) map[string]*safetensors.File {
 	return map[string]*safetensors.File{
 		"params":    {Tensors: []safetensors.Tensor{safetensors.FromFloat32("w", []int{3}, []float32{value, 2, 3})}},

@@ -144,7 +144,7 @@ func TestSharedWriting(t *testing.T) {
 	check(t, b, 5, 1)
 }
 
-// TestRandomCrashes lets a run save and prune, die at a random operation in a random way, and go on, 1,000 times. Whatever
+// TestRandomCrashes lets a run save and prune, die at a random operation in a random way, and continue, 1,000 times. Whatever
 // happens there is a whole checkpoint, at least as new as the last one whose Save returned.
 func TestRandomCrashes(t *testing.T) {
 	r := random.New(random.PurposeTest, 7)

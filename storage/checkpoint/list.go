@@ -12,7 +12,7 @@ import (
 	"pupil/storage"
 )
 
-// Info is what List tells of the files of a step.
+// Info is what List reports about the files of a step.
 type Info struct {
 	Step     int
 	Manifest *Manifest // nil: there is none, or it is damaged

@@ -21,7 +21,7 @@ var ErrNone = errors.New("no checkpoint")
 // ErrDamaged says that a checkpoint is not what was saved. Test for it with errors.Is.
 var ErrDamaged = errors.New("checkpoint is damaged")
 
-// Fallback tells why a checkpoint was passed over.
+// Fallback reports why a checkpoint was passed over.
 type Fallback struct {
 	Step   int
 	Reason string // a sentence that names the file

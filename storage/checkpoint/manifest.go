@@ -37,11 +37,11 @@ type Manifest struct {
 	Teacher     string `json:"teacher"`            // digest of the teacher; "" without one
 	Kernel      string `json:"kernel"`             // kernels that computed the state
 	CodeVersion string `json:"code_version"`       // build that wrote it
-	Numerics    int    `json:"numerics,omitempty"` // version.Numerics of that build; 0: not told
+	Numerics    int    `json:"numerics,omitempty"` // version.Numerics of that build; 0: not reported
 	Parts       []Part `json:"parts"`              // sorted by name; Save sets it
 	// Metrics are what the run had measured at the step, for Retention. Values that are not finite are left out.
 	Metrics map[string]float64 `json:"metrics,omitempty"`
-	Meta    json.RawMessage    `json:"meta"` // small state that is no tensor: JSON, kept in its compact form
+	Meta    json.RawMessage    `json:"meta"` // small state that is not a tensor: JSON, kept in its compact form
 }
 
 // Part is one file of a checkpoint.

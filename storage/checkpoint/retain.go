@@ -42,7 +42,7 @@ func (r Retention) validate() error {
 // Removal is what Prune deletes of a step, and why.
 type Removal struct {
 	Step   int
-	Whole  bool // the whole checkpoint; else what unfinished saves left beside it
+	Whole  bool // the whole checkpoint; else what unfinished saves left next to it
 	Reason string
 	keys   []string // the manifest first
 }
@@ -154,7 +154,7 @@ func (r Retention) choose(all []*candidate) (last int) {
 }
 
 // removal is what goes of a step: all, or the files that no manifest names. abandoned is the time before which a file that
-// belongs to no manifest was given up; old says that the step lies behind the newest that stay.
+// belongs to no manifest was given up; old says that the step is later than the newest that stay.
 func (c *candidate) removal(abandoned time.Time, old bool) Removal {
 	_, finished := c.files[manifestName]
 	x := Removal{Step: c.step}

@@ -120,7 +120,7 @@ func (d *Draft) Begin(ctx context.Context, b storage.Bucket) (Before, error) {
 	return Before{}, d.wrap(err)
 }
 
-// agrees tells whether a manifest stands for the same objects.
+// agrees reports whether a manifest stands for the same objects.
 func (d *Draft) agrees(old *Manifest) bool {
 	return old.Version == d.manifest.Version && slices.Equal(old.Parts, d.manifest.Parts)
 }

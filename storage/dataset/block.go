@@ -17,7 +17,7 @@ type listing struct {
 	raw     int64
 }
 
-// entryBytes is about what an entry of an index takes in memory, beside its texts.
+// entryBytes is about what an entry of an index takes in memory, besides its texts.
 const entryBytes = 96
 
 func (l *listing) bytes() int64 { return l.raw + int64(len(l.entries))*entryBytes }

@@ -41,7 +41,7 @@ func newCache[K comparable, V sized](limit int64, load func(context.Context, K) 
 	return &cache[K, V]{limit: limit, load: load, recent: list.New(), loaded: map[K]*list.Element{}, flight: map[K]*flight[V]{}}
 }
 
-// get returns a value; spent tells that it will not be wanted again soon. A load that failed is not kept: the next get tries
+// get returns a value; spent reports that it will not be wanted again soon. A load that failed is not kept: the next get tries
 // again. A caller that waits for the load of another whose context ends takes the load over.
 func (c *cache[K, V]) get(ctx context.Context, key K, spent bool) (V, error) {
 	for {
@@ -132,7 +132,7 @@ func (c *cache[K, V]) resolve(key K, f *flight[V], v V, err error, spent bool) {
 	close(f.done)
 }
 
-// room tells whether n more bytes can be kept without dropping any.
+// room reports whether n more bytes can be kept without dropping any.
 func (c *cache[K, V]) room(n int64) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()

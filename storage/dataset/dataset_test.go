@@ -95,7 +95,7 @@ func TestMemoryIsBounded(t *testing.T) {
 			t.Errorf("%s: %d bytes were fetched, want %d to %d", kind, got, images, tt.most)
 		}
 	}
-	// Another process of the same machine fetches the indexes alone; damage on the disk is found and mended.
+	// Another process of the same machine fetches the indexes alone; damage on the disk is found and repaired.
 	for _, limit := range []int64{1, 1 << 20} {
 		d := openDataset(t, b, dataset.CacheBytes(limit), dataset.Block(8), dataset.Disk(diskcache.New(folder, 1<<20, nil)))
 		if err := each(t, d); err != nil || d.Fetched() != indexes {

@@ -1,4 +1,4 @@
-// Package dataset keeps many encoded images in few objects of a bucket, and says which of them a training step uses.
+// Package dataset packs many encoded images into a few objects in a bucket, and determines which of them each training step uses.
 //
 // A packed dataset is
 //
@@ -11,7 +11,7 @@
 // the SHA-256 of the manifest, [Dataset.Digest], therefore stands for the whole dataset.
 //
 // [Order] is the other half: a pure function from (seed, epoch, step, lane) to the samples of that lane in that step,
-// the ledger by which each sample is used at most once in an epoch whoever carries the lanes.
+// the ledger by which each sample is used at most once in an epoch whoever runs the lanes.
 //
 // [OpenSourceWith] makes a [Source] of what people have: folders, archives, tar files, tables of labels, and the files of MNIST and CIFAR.
 // Package internal/source finds them. [Source.Survey] looks at all images before somebody trains on them: how large they are, and which are there twice.

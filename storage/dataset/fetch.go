@@ -13,7 +13,7 @@ func (d *Dataset) blockOf(l *listing, i int) blockKey {
 	return blockKey{l.shard, i / d.blockSize}
 }
 
-// span is where the blocks from first to end-1 lie in their shard, and their images.
+// span is where the blocks from first to end-1 are in their shard, and their images.
 func (d *Dataset) span(l *listing, first, end int) (images []entry, offset, length int64) {
 	images = l.entries[first*d.blockSize : min(end*d.blockSize, len(l.entries))]
 	last := images[len(images)-1]
@@ -51,9 +51,9 @@ func (d *Dataset) reserve(l *listing, blocks []int) reservations {
 	return out
 }
 
-// beside are the blocks that are worth a fetch together with one: the group of it, as large as a request may be, that
-// lies in one segment. Without a place to keep them there are none.
-func (d *Dataset) beside(l *listing, block int) (blocks []int) {
+// neighbours are the blocks that are worth a fetch together with one: the group of it, as large as a request may be, that
+// is in one segment. Without a place to keep them there are none.
+func (d *Dataset) neighbours(l *listing, block int) (blocks []int) {
 	if d.disk == nil || d.blockSize > 1 || !d.readahead.welcome() {
 		return nil
 	}
@@ -72,7 +72,7 @@ func (d *Dataset) beside(l *listing, block int) (blocks []int) {
 }
 
 // ready ends the reservations of blocks that are wanted. They come from the cache on disk where it has them; the others are fetched,
-// with what lies beside them: a request for each span of neighbours. It tells whether a request was for more than one block.
+// with what is next to them: a request for each span of neighbours. It reports whether a request was for more than one block.
 func (d *Dataset) ready(ctx context.Context, l *listing, wanted reservations) (shared bool) {
 	for block, resolve := range wanted {
 		if found := d.recall(l, block); found != nil {
@@ -82,7 +82,7 @@ func (d *Dataset) ready(ctx context.Context, l *listing, wanted reservations) (s
 	}
 	all := maps.Clone(wanted)
 	for block := range wanted {
-		for neighbour, resolve := range d.reserve(l, d.beside(l, block)) {
+		for neighbour, resolve := range d.reserve(l, d.neighbours(l, block)) {
 			if d.stored(l, neighbour) {
 				resolve(nil, errReleased) // it is on the disk for when it is wanted
 				continue
@@ -124,7 +124,7 @@ func (d *Dataset) recall(l *listing, block int) *content {
 	return &content{number: l.shard, offset: offset, data: data}
 }
 
-// stored tells whether somebody has written a block into the cache on disk; whether it is right, recall finds out.
+// stored reports whether somebody has written a block into the cache on disk; whether it is right, recall finds out.
 func (d *Dataset) stored(l *listing, block int) bool {
 	_, _, length := d.span(l, block, block+1)
 	name, at := d.place(l, block)
@@ -136,7 +136,7 @@ func (d *Dataset) stored(l *listing, block int) bool {
 // did would be fetched whenever it is needed.
 const holeBytes = 16
 
-// hole tells whether a block that was read from the cache on disk was never written there.
+// hole reports whether a block that was read from the cache on disk was never written there.
 func hole(data []byte) bool {
 	var zeros [holeBytes]byte
 	n := min(len(data), holeBytes)
@@ -200,7 +200,7 @@ func (d *Dataset) fetchRange(ctx context.Context, l *listing, first, end int, c,
 	}
 }
 
-// keep writes a span into the cache on disk, a part for each segment, and tells whether it could.
+// keep writes a span into the cache on disk, a part for each segment, and reports whether it could.
 func (d *Dataset) keep(ctx context.Context, l *listing, first, end int, data []byte) bool {
 	_, start, _ := d.span(l, first, end)
 	kept := true
@@ -214,7 +214,7 @@ func (d *Dataset) keep(ctx context.Context, l *listing, first, end int, data []b
 	return kept
 }
 
-// check compares images, which lie in data from offset, with the hashes of the index.
+// check compares images, which are in data from offset, with the hashes of the index.
 func (d *Dataset) check(shard int, images []entry, offset int64, data []byte) error {
 	for _, e := range images {
 		if err := d.checkImage(shard, e, data[e.Offset-offset:][:e.Size]); err != nil {

@@ -39,7 +39,7 @@ type File struct {
 	Read func(ctx context.Context) ([]byte, error)
 }
 
-// Listing is what lies below a place.
+// Listing is what is below a place.
 type Listing struct {
 	Pictures []File         // sorted by the elements of their paths
 	Refused  []Refusal      // what cannot be followed or listed
@@ -81,7 +81,7 @@ type Example struct {
 }
 
 // All gives the examples in the order of the files, each with an image of its own. An error is the last that it gives:
-// a file that ends early, or goes on after the last image. It can be used once.
+// a file that ends early, or has extra data after the last image. It can be used once.
 func (x *IDX) All() iter.Seq2[Example, error] {
 	return func(yield func(Example, error) bool) {
 		x.files.Count, x.files.Width, x.files.Height = x.Count, x.Width, x.Height
@@ -89,7 +89,7 @@ func (x *IDX) All() iter.Seq2[Example, error] {
 	}
 }
 
-// IsTar tells whether a file's name is that of a tar file, compressed or not.
+// IsTar reports whether a file's name is that of a tar file, compressed or not.
 func IsTar(file string) bool { return source.IsTar(file) }
 
 // CommonRoot is the folder in which an archive has folders of classes: "photos/" of photos/cat/1.jpg and photos/dog/1.jpg. "" when there is none.
@@ -98,5 +98,5 @@ func CommonRoot(names []string) string { return source.CommonRoot(names) }
 // ClassName is the form of a class's name in which equal names are equal bytes: UTF-8 in Unicode's normal form C.
 func ClassName(name string) string { return source.ClassName(name) }
 
-// Lookalikes tells of classes whose names people take for the same.
+// Lookalikes reports classes whose names people take for the same.
 func Lookalikes(classes []string) []string { return source.Lookalikes(classes) }

@@ -29,8 +29,8 @@ func (o ImportOptions) validate() error {
 }
 
 // Import packs a source into an empty place and returns the manifest and what was left out. The same source and options give
-// the same bytes, whatever the number of workers. An import that was interrupted goes on after the last whole shard when it
-// is called again, unless the source or the options have changed; then it begins anew.
+// the same bytes, whatever the number of workers. An import that was interrupted continues after the last whole shard when it
+// is called again, unless the source or the options have changed; then it begins afresh.
 //
 // Every image is decoded as training will decode it. One that cannot be gives ErrImage, or is left out with KeepGoing.
 func Import(ctx context.Context, dst storage.Bucket, s *Source, o ImportOptions) (Manifest, []Refusal, error) {

@@ -41,7 +41,7 @@ type Side struct {
 	Count  int `json:"count"`
 }
 
-// finding is what one shard tells.
+// finding is what one shard reports.
 type finding struct {
 	shard   int
 	damaged error
@@ -79,7 +79,7 @@ func (d *Dataset) Inspect(ctx context.Context, o InspectOptions) (*Summary, erro
 		wg.Go(func() {
 			for i := range numbers {
 				select {
-				case results <- d.look(ctx, i, o.Decode):
+				case results <- d.inspect(ctx, i, o.Decode):
 				case <-ctx.Done():
 					return
 				}
@@ -104,8 +104,8 @@ func (d *Dataset) Inspect(ctx context.Context, o InspectOptions) (*Summary, erro
 	return d.summary(found), nil
 }
 
-// look reads and checks one shard.
-func (d *Dataset) look(ctx context.Context, number int, decode bool) *finding {
+// inspect reads and checks one shard.
+func (d *Dataset) inspect(ctx context.Context, number int, decode bool) *finding {
 	f := &finding{shard: number, formats: map[string]int{}}
 	c, err := d.load(ctx, number)
 	if err == nil {
@@ -136,7 +136,7 @@ func (d *Dataset) look(ctx context.Context, number int, decode bool) *finding {
 	return f
 }
 
-// summary adds up what the shards tell, in their order.
+// summary adds up what the shards reveal, in their order.
 func (d *Dataset) summary(found []*finding) *Summary {
 	s := &Summary{Labels: make([]int, len(d.manifest.Classes)), Formats: map[string]int{}}
 	var sides [64]int

@@ -15,7 +15,7 @@ import (
 // journalFolder holds an object for each whole shard of an import that has not ended.
 const journalFolder = "importing/"
 
-// journal is how far an import has come. It is stored after each shard, so that an interrupted import goes on there.
+// journal is how far an import has come. It is stored after each shard, so that an interrupted import continues there.
 type journal struct {
 	bucket  storage.Bucket
 	source  string // fingerprint of images and options
@@ -92,7 +92,7 @@ func (j *journal) page(ctx context.Context, shard int) (page, error) {
 		return p, nil
 	}
 	if err == nil && json.Unmarshal(data, &p) != nil {
-		p = page{} // it begins anew here
+		p = page{} // it begins afresh here
 	}
 	return p, err
 }

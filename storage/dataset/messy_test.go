@@ -39,7 +39,7 @@ func sized(width, height uint32) []byte {
 }
 
 // TestMessyFolder imports what people really have: good images of every kind that must come in, and bad ones that must be
-// told, each with its reason, and cost nothing else.
+// reported, each with its reason, and cost nothing else.
 func TestMessyFolder(t *testing.T) {
 	root := t.TempDir()
 	photo := photograph(t)

@@ -52,7 +52,7 @@ func (d *Dataset) Plan(numbers []int, parallel int) [][]int {
 	return out
 }
 
-// Prefetch makes images ready, as far as nobody does so already. Sample tells what is wrong with them.
+// Prefetch makes images ready, as far as nobody does so already. Sample reports what is wrong with them.
 func (d *Dataset) Prefetch(ctx context.Context, numbers ...int) {
 	wanted := map[int][]int{} // by shard
 	var shards []int

@@ -6,10 +6,10 @@ import "sync"
 // they were wanted. A cache on disk that is too small for a worker's part of the dataset, or cannot be written, loses them: then
 // to let more come along would fetch many times what is needed. It is safe for concurrent use.
 type readahead struct {
-	mu    sync.Mutex
-	came  map[int][]uint64 // by shard: a bit for each image that was fetched
-	along int              // images that came along
-	lost  int              // of these that were gone when they were wanted
+	mu     sync.Mutex
+	loaded map[int][]uint64 // by shard: a bit for each image that was fetched
+	along  int              // images that came along
+	lost   int              // of these that were gone when they were wanted
 }
 
 // Losses that are not taken as a sign: some, and a share, for what others may have pushed out of a cache that is shared.
@@ -18,14 +18,14 @@ const (
 	lossShare  = 4096
 )
 
-// welcome tells whether images may come along.
+// welcome reports whether images may come along.
 func (c *readahead) welcome() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.lost <= someLosses+c.along/lossShare
 }
 
-// has tells whether an image was fetched before.
+// has reports whether an image was fetched before.
 func (c *readahead) has(shard, image int) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -33,7 +33,7 @@ func (c *readahead) has(shard, image int) bool {
 }
 
 func (c *readahead) bit(shard, image int) bool {
-	bits := c.came[shard]
+	bits := c.loaded[shard]
 	return image/64 < len(bits) && bits[image/64]>>(image%64)&1 == 1
 }
 
@@ -48,15 +48,15 @@ func (c *readahead) fetched(shard, image int, wanted bool) {
 	case c.bit(shard, image):
 		c.lost++
 	}
-	if c.came == nil {
-		c.came = map[int][]uint64{}
+	if c.loaded == nil {
+		c.loaded = map[int][]uint64{}
 	}
-	bits := c.came[shard]
+	bits := c.loaded[shard]
 	for len(bits) <= image/64 {
 		bits = append(bits, 0)
 	}
 	bits[image/64] |= 1 << (image % 64)
-	c.came[shard] = bits
+	c.loaded[shard] = bits
 }
 
 // refused notes that images which came along could not be stored.

@@ -28,7 +28,7 @@ func (p *requestSize) most() int64 {
 }
 
 // learn takes in how long an answer of n bytes took to begin, and from then to its end. One that is much smaller than it
-// might be tells nothing.
+// might be says nothing.
 func (p *requestSize) learn(n int64, begin, rest time.Duration) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

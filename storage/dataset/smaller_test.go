@@ -14,7 +14,7 @@ import (
 	"pupil/storage/mem"
 )
 
-// TestSmaller: large images are packed in the size that was asked for, also when an import goes on that had begun with another one.
+// TestSmaller: large images are packed in the size that was asked for, also when an import continues that had begun with another one.
 func TestSmaller(t *testing.T) {
 	root := t.TempDir()
 	var large bytes.Buffer

@@ -62,12 +62,12 @@ func Sum(data []byte) string { return firstDigits(sha256.Sum256(data)) }
 
 func firstDigits(sum [32]byte) string { return hex.EncodeToString(sum[:8]) }
 
-// SourceOptions say what a place does not tell by itself.
+// SourceOptions say what a place does not reveal by itself.
 type SourceOptions struct {
 	Labels  string         // path or URL of a table of the images' classes, or of IDX labels; or one of the constants Labels...; "" finds the classes
 	Columns labels.Columns // of the table
 	Classes []string       // names by label; nil for those of the source
-	Loose   bool           // images beside the folders of classes have no label; else they are an error
+	Loose   bool           // images outside the folders of classes have no label; else they are an error
 	Shown   bool           // the images are for a network, and have its limit on bytes; else that of packing
 }
 
@@ -79,7 +79,7 @@ func OpenSource(ctx context.Context, place, labels string, classes []string) (*S
 	return OpenSourceWith(ctx, place, SourceOptions{Labels: labels, Classes: classes})
 }
 
-// OpenSourceWith finds out what lies at a path or URL: a folder of images or a zip archive of one, tar files (one, or a folder of them), or files of
+// OpenSourceWith finds out what is at a path or URL: a folder of images or a zip archive of one, tar files (one, or a folder of them), or files of
 // a set such as MNIST, of which the images are named.
 func OpenSourceWith(ctx context.Context, place string, o SourceOptions) (*Source, error) {
 	found, err := source.Open(ctx, place, o.inner())
@@ -115,5 +115,5 @@ func mapped[A, B any](in []A, convert func(A) B) []B {
 	return out
 }
 
-// Unread tells of the files that are no images: a line with their endings, and one for each kind of which something is to be done.
+// Unread lists the files that are not images: a line with their endings, and one for each kind of which something is to be done.
 func (s *Source) Unread() []string { return Unread(s.Others) }

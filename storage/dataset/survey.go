@@ -28,9 +28,9 @@ type Survey struct {
 	// Seen are images that a network knows already, by what Sum gives for them: HoldOut leaves them, and what looks like them, in the training part.
 	Seen map[string]bool
 
-	sums   [][32]byte // SHA-256 of Source.Images, in their order; zero: it could not be read
-	looks  []look     // in the same order
-	groups [][][]int  // by label + 1: different images, those together that must not be torn apart
+	sums       [][32]byte  // SHA-256 of Source.Images, in their order; zero: it could not be read
+	signatures []signature // in the same order
+	groups     [][][]int   // by label + 1: different images, those together that must not be torn apart
 }
 
 // Twins are images with the same bytes.
@@ -48,7 +48,7 @@ func (s *Source) Survey(ctx context.Context, progress func(done, total int)) (*S
 // SurveyWith is Survey that also hands each image to visit, from several goroutines: its bytes and when it was taken (zero: not known), or why it
 // cannot be read.
 func (s *Source) SurveyWith(ctx context.Context, progress func(done, total int), visit func(image int, data []byte, taken time.Time, err error)) (*Survey, error) {
-	v := &Survey{sums: make([][32]byte, len(s.Images)), looks: make([]look, len(s.Images))}
+	v := &Survey{sums: make([][32]byte, len(s.Images)), signatures: make([]signature, len(s.Images))}
 	sides := make([]int, len(s.Images)) // 0: not known
 	var mu sync.Mutex
 	done := 0
@@ -67,7 +67,7 @@ func (s *Source) SurveyWith(ctx context.Context, progress func(done, total int),
 				var width, height int
 				if _, width, height, err = augment.Describe(data); err == nil {
 					sides[i] = min(width, height)
-					v.looks[i], _ = lookAt(data) // what cannot be decoded is like no other
+					v.signatures[i], _ = signatureOf(data) // what cannot be decoded is like no other
 				}
 			case !errors.Is(err, ErrImage):
 				return fmt.Errorf("inspect %s: %w", m.Origin, err)

@@ -69,7 +69,7 @@ func (w *walk) folder(path, parent string) error {
 func (w *walk) file(path, key string) error {
 	info, err := os.Stat(path)
 	if err != nil {
-		return err // a file that has gone since is no object
+		return err // a file that has gone since is not an object
 	}
 	if info.Mode().IsRegular() && storage.ValidateKey(key) == nil {
 		w.found = append(w.found, storage.Object{Key: key, Size: info.Size(), Modified: info.ModTime()})

@@ -1,10 +1,10 @@
 // Package diskcache keeps pieces of remote objects in a folder of this machine, up to a size, for all processes that use the
 // folder.
 //
-// Add writes a piece beside its place and renames it into it, so that a crash leaves no half of one. Write puts parts into a piece
-// one by one: what nobody has written yet is a hole, which takes no room and reads as zeros. The pieces that were not used for
-// longest go first. A cache never fails its user: a folder that cannot be written, or a full disk, only costs the next use another
-// download. It does not know what a piece must hold: its user checks that, and calls Drop, or writes again, where it is damaged.
+// Add writes a piece to a temporary file and renames it, so that a crash never leaves a partial piece. Write puts parts into a piece one by one: what
+// nobody has written yet is a hole, which takes no room and reads as zeros. The least recently used pieces are evicted first. A cache never fails its
+// user: a folder that cannot be written, or a full disk, only costs the next use another download. It does not know what a piece must hold: its user
+// checks that, and calls Drop, or writes again, where it is damaged.
 package diskcache
 
 import (
@@ -49,10 +49,10 @@ type Cache struct {
 
 	full atomic.Bool // of pinned pieces, when the folder was last measured
 
-	mu    sync.Mutex
-	added int64 // bytes, since the folder was last measured
-	ready bool  // it was measured once
-	told  bool  // that something is wrong with the folder
+	mu     sync.Mutex
+	added  int64 // bytes, since the folder was last measured
+	ready  bool  // it was measured once
+	warned bool  // that something is wrong with the folder
 }
 
 // New returns the cache in a folder, which is made when it is first used, with a limit in bytes. logger may be nil.
@@ -135,7 +135,7 @@ func (c *Cache) Add(ctx context.Context, name string, data []byte) {
 }
 
 // Write stores data at an offset of a piece, if it can, and makes room. The rest of the piece stays as it is. A crash, or a disk
-// that is full, can leave a part of data. It tells whether all was stored.
+// that is full, can leave a part of data. It reports whether all was stored.
 func (c *Cache) Write(ctx context.Context, name string, offset int64, data []byte) bool {
 	return c.store(ctx, data, func() error {
 		f, err := disk.OpenFile(c.path(name), os.O_CREATE|os.O_WRONLY, 0o644)
@@ -147,7 +147,7 @@ func (c *Cache) Write(ctx context.Context, name string, offset int64, data []byt
 	})
 }
 
-// store makes room for data and writes it, and tells whether it could.
+// store makes room for data and writes it, and reports whether it could.
 func (c *Cache) store(ctx context.Context, data []byte, write func() error) bool {
 	n := int64(len(data))
 	if n > c.limit || ctx.Err() != nil {
@@ -167,7 +167,7 @@ func (c *Cache) store(ctx context.Context, data []byte, write func() error) bool
 		if errors.Is(err, syscall.ENOSPC) {
 			c.shrink(c.limit/2, c.limit/2) // others fill the disk as well: leave it some room
 		}
-		c.tell(err)
+		c.warn(err)
 	}
 	return err == nil
 }
@@ -186,7 +186,7 @@ func (c *Cache) add(name string, data []byte) error {
 // share is the part of the limit that a user adds before it measures the folder again: so far over the limit can each go.
 const share = 50
 
-// grow counts what is added, and tells whether the folder must be measured.
+// grow counts what is added, and reports whether the folder must be measured.
 func (c *Cache) grow(n int64) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -203,12 +203,12 @@ func (c *Cache) Drop(name string) { _ = os.Remove(c.path(name)) }
 
 func (c *Cache) path(name string) string { return filepath.Join(c.folder, name+suffix) }
 
-// tell logs what is wrong with the folder, once.
-func (c *Cache) tell(err error) {
+// warn logs what is wrong with the folder, once.
+func (c *Cache) warn(err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if !c.told {
-		c.told = true
+	if !c.warned {
+		c.warned = true
 		c.logger.Warn("cannot write the disk cache; data will be downloaded again when needed", "folder", c.folder, "err", err)
 	}
 }
@@ -218,17 +218,17 @@ func (c *Cache) tell(err error) {
 func (c *Cache) shrink(target, pinnedTarget int64) {
 	lock, err := os.OpenFile(filepath.Join(c.folder, lockName), os.O_CREATE|os.O_RDWR, 0o644)
 	if err != nil {
-		c.tell(err)
+		c.warn(err)
 		return
 	}
 	defer lock.Close() // which releases it
 	if err := system.Lock(lock, true); err != nil {
-		c.tell(err)
+		c.warn(err)
 		return
 	}
 	entries, err := os.ReadDir(c.folder)
 	if err != nil {
-		c.tell(err)
+		c.warn(err)
 		return
 	}
 	var pieces, pinned []fs.FileInfo

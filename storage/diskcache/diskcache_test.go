@@ -33,7 +33,7 @@ func size(t *testing.T, folder string) (total int64, names []string) {
 	return total, names
 }
 
-// has tells whether there is a piece of a size.
+// has reports whether there is a piece of a size.
 func has(c *diskcache.Cache, name string, size int64) bool {
 	_, whole := c.Read(name, 0, size)
 	_, more := c.Read(name, 0, size+1)
@@ -229,7 +229,7 @@ func TestFaults(t *testing.T) {
 	testdisk.Each(t, func(t *testing.T, x *testdisk.Trial) {
 		c := diskcache.New(x.Folder, 10, nil)
 		c.Add(t.Context(), "old", []byte("12345678"))
-		_ = x.Try(func() error { // a cache tells of no failure
+		_ = x.Try(func() error { // a cache reports no failure
 			c.Add(t.Context(), "new", []byte("abcdefgh"))
 			return nil
 		})

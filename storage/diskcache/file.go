@@ -54,7 +54,7 @@ func (c *Cache) AddFile(size int64, content func(io.Writer) (name string, err er
 		}
 	}
 	if err != nil {
-		c.tell(err)
+		c.warn(err)
 		return "", errors.Join(ErrNoRoom, err)
 	}
 	return c.path(name), nil

@@ -19,7 +19,7 @@ type Table struct {
 	Classes  []string // by the pictures' numbers; "" for those that it gives no class, or several
 	Named    int      // pictures that have a class
 	Missing  int      // rows that name no picture
-	Encoding string   // it is no UTF-8: what it was taken for, for people
+	Encoding string   // it is not UTF-8: what it was taken for, for people
 }
 
 // Read reads a table about pictures, which are named by their paths: a cell may have the whole of one or its end, with or without the

@@ -1,4 +1,4 @@
-// Package location opens a bucket by its URL, the one place that knows which kinds of buckets there are.
+// Package location opens a bucket by its URL. It is the only package that knows all kinds of buckets.
 //
 //	file:///abs/path     a folder (package dir); the first Put makes it
 //	s3://bucket/prefix   an S3-compatible store (package s3, which has the parameters that may follow a '?')
@@ -23,7 +23,7 @@ import (
 // ErrScheme says that a URL names no kind of bucket that this build supports.
 var ErrScheme = errors.New("unsupported kind of storage")
 
-// Open returns the bucket of a URL. What it needs beside, such as the keys of a store, comes from the environment.
+// Open returns the bucket of a URL. What it needs in addition, such as the keys of a store, comes from the environment.
 func Open(ctx context.Context, address string) (storage.Bucket, error) {
 	b, err := open(ctx, address)
 	if err != nil {
@@ -136,7 +136,7 @@ func openFile(u *url.URL) (storage.Bucket, error) {
 	return dir.New(system.FilePath(u.Path))
 }
 
-// Local tells whether a URL names a place on this machine.
+// Local reports whether a URL names a place on this machine.
 func Local(address string) bool { return strings.HasPrefix(address, "file:") }
 
 // FromPath returns the URL of a folder given as a path, made absolute from the working directory. An argument that is
@@ -163,7 +163,7 @@ func Below(place, name string) (string, error) {
 	return filepath.Join(place, name), nil
 }
 
-// isURL tells a URL from a path.
+// isURL distinguishes a URL from a path.
 func isURL(place string) bool {
 	scheme, _, ok := strings.Cut(place, "://")
 	return ok && !strings.ContainsAny(scheme, "/.")

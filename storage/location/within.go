@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// Within says whether a URL lies at or below another one: the same scheme, host and parameters, and a path below. A path with
+// Within says whether a URL is at or below another one: the same scheme, host and parameters, and a path below. A path with
 // ".." in it lies nowhere.
 func Within(address, prefix string) (bool, error) {
 	u, err := parse(address)

@@ -1,5 +1,5 @@
-// Package mem keeps a bucket in memory: for tests, and for runs that leave nothing behind. It holds every promise of
-// storage.Bucket but one: its objects end with the process.
+// Package mem keeps a bucket in memory, for tests and for runs that leave nothing behind. It meets the contract of storage.Bucket, except that its
+// objects are lost when the process exits.
 package mem
 
 import (

@@ -14,7 +14,7 @@ const maxSteps = 2 << 20
 // maxLine bounds an argument that is a line of text, in bytes.
 const maxLine = 1 << 16
 
-// The values of a pickle beside nil, bool, int64, float64 and string. Bytes are strings, too.
+// The values of a pickle besides nil, bool, int64, float64 and string. Bytes are strings, too.
 type (
 	// Tuple is a tuple.
 	Tuple []any

@@ -1,8 +1,8 @@
-// Package pretrained finds the weights that torchvision publishes, by the names of their networks: in Pupil's cache, in
-// PyTorch's, and else at torchvision's public address or a mirror of it.
+// Package pretrained finds torchvision's published weights by network name: in Pupil's cache, in PyTorch's, or else at torchvision's public address or a
+// mirror.
 //
-// What is fetched goes to pupil/weights below the user's folder of caches. A download that breaks off is taken up where it was,
-// and is used only when its SHA-256 begins as its name says. Processes that want one file at the same time fetch it once.
+// Downloads go to pupil/weights in the user's cache folder. An interrupted download is resumed, and a file is used only if its SHA-256 starts with the
+// prefix in its name. Concurrent processes download a file only once.
 //
 //	PUPIL_WEIGHTS_MIRROR   URL below which the files lie, instead of torchvision's
 //	TORCH_HOME             PyTorch's folder; its cache is hub/checkpoints there (default: torch in XDG_CACHE_HOME or ~/.cache)

@@ -35,7 +35,7 @@ var ErrUnknown = errors.New("no weights are published under that name")
 // Names lists the names that Find takes, sorted.
 func Names() []string { return slices.Sorted(maps.Keys(files)) }
 
-// Known tells whether Find takes a name.
+// Known reports whether Find takes a name.
 func Known(name string) bool { return files[name] != "" }
 
 // Progress is told how many of a file's bytes are there, and how many it has; 0: not known.

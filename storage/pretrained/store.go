@@ -92,7 +92,7 @@ func (s *Store) fetch(ctx context.Context, file, part string, progress Progress)
 	if err != nil {
 		return err
 	}
-	defer f.File.Close() // Sync tells what is not written
+	defer f.File.Close() // Sync reports what is not written
 	for failed := 0; ; {
 		before, err := f.Seek(0, io.SeekEnd)
 		if err != nil {
@@ -145,7 +145,7 @@ func (s *Store) attempt(ctx context.Context, file string, f disk.File, have int6
 	defer response.Body.Close()
 	switch {
 	case response.StatusCode == http.StatusRequestedRangeNotSatisfiable:
-		return false, nil // all is there; the check tells
+		return false, nil // all is there; the check decides
 	case response.StatusCode == http.StatusPartialContent &&
 		strings.HasPrefix(response.Header.Get("Content-Range"), fmt.Sprintf("bytes %d-", have)):
 	case response.StatusCode == http.StatusOK: // from the beginning
@@ -169,7 +169,7 @@ func (s *Store) attempt(ctx context.Context, file string, f disk.File, have int6
 	return false, nil
 }
 
-// counter writes to a file, and tells how far it is.
+// counter writes to a file, and reports how far it is.
 type counter struct {
 	file        disk.File
 	done, total int64

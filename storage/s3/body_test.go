@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// keeping is a transport that answers before it has the body, and goes on with that later.
+// keeping is a transport that answers before it has the body, and continues with that later.
 type keeping struct{ body io.ReadCloser }
 
 func (k *keeping) RoundTrip(r *http.Request) (*http.Response, error) {

@@ -18,7 +18,7 @@ import (
 )
 
 // Some stores do not honour If-None-Match when an object is put: they write over what there is, or refuse the header. There the writers
-// of an object agree by claims, small objects beside it. The first claim by the store's clock has the object; when it is written, the claim
+// of an object agree by claims, small objects next to it. The first claim by the store's clock has the object; when it is written, the claim
 // goes, and who comes later finds the object. This relies on a store whose lists have what was put before, and on clocks of its
 // machines that differ by less than claimTime.
 const (

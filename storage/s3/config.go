@@ -24,7 +24,7 @@ type Config struct {
 	Endpoint  string // scheme://host[:port] of the store; default AWS
 	Region    string // default: us-east-1 for an endpoint that is not AWS's; of AWS, the bucket's
 	PathStyle *bool  // bucket in the path (true) or in the host's name; nil: path for all but AWS
-	CA        string // file of PEM certificates that the store's may be signed by, beside the system's
+	CA        string // file of PEM certificates that the store's may be signed by, besides the system's
 
 	Credentials string // where keys come from: one of the constants below; default auto
 	AccessKey   string // from the environment; never from a URL
@@ -73,7 +73,7 @@ var parameters = map[string][]string{
 	"sts":              {"PUPIL_S3_STS", "AWS_ENDPOINT_URL_STS"},
 }
 
-// Parameter tells whether a URL's query may hold a parameter of that name. None of these is a secret.
+// Parameter reports whether a URL's query may hold a parameter of that name. None of these is a secret.
 func Parameter(name string) bool { return parameters[name] != nil }
 
 // Parse reads a URL; getenv is os.Getenv but in tests. Its errors never repeat the value of a parameter that it does not

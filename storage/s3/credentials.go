@@ -14,7 +14,7 @@ import (
 
 var errKeys = errors.New("no keys for the store")
 
-// keyring returns where requests take their keys from, after it was tried once, so that missing keys are told at the start.
+// keyring returns where requests take their keys from, after it was tried once, so that missing keys are reported at the start.
 func (c Config) keyring(client *http.Client) (*credentials.Credentials, error) {
 	if c.Credentials == Anonymous {
 		return credentials.NewStatic("", "", "", credentials.SignatureAnonymous), nil

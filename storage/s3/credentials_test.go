@@ -39,7 +39,7 @@ func TestCredentialsFile(t *testing.T) {
 	}
 }
 
-// works tells whether a bucket can be opened and written.
+// works reports whether a bucket can be opened and written.
 func works(t *testing.T, c s3.Config) bool {
 	t.Helper()
 	b, err := s3.Open(t.Context(), c)

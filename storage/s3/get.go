@@ -13,10 +13,10 @@ import (
 	"pupil/storage"
 )
 
-// resumes is how often a reader whose connection breaks goes on without having got a byte in between.
+// resumes is how often a reader whose connection breaks continues without having got a byte in between.
 const resumes = 5
 
-// Get implements storage.Bucket. The reader goes on by itself when its connection breaks, with the version of the object
+// Get implements storage.Bucket. The reader continues by itself when its connection breaks, with the version of the object
 // that it began with; when the object was replaced meanwhile, it fails.
 func (b *Bucket) Get(ctx context.Context, key string, offset, length int64) (io.ReadCloser, error) {
 	name, err := b.name(ctx, key)

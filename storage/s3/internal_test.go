@@ -36,7 +36,7 @@ func TestAddressing(t *testing.T) {
 	}
 }
 
-// TestCloud: AWS' own endpoints tell their region, and only there is a machine's role looked for without being told to.
+// TestCloud: AWS' own endpoints reveal their region, and only there is a machine's role looked for without being told to.
 func TestCloud(t *testing.T) {
 	for _, name := range []string{"AWS_WEB_IDENTITY_TOKEN_FILE", "AWS_CONTAINER_CREDENTIALS_RELATIVE_URI", "AWS_CONTAINER_CREDENTIALS_FULL_URI"} {
 		t.Setenv(name, "")

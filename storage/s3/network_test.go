@@ -169,7 +169,7 @@ func TestRequestsAreRepeated(t *testing.T) {
 	}
 }
 
-// TestReaderResumes cuts every answer in the middle: the reader goes on where it was.
+// TestReaderResumes cuts every answer in the middle: the reader continues where it was.
 func TestReaderResumes(t *testing.T) {
 	server := teststore.Versity(t)
 	n := between(t, server, false)

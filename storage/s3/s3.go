@@ -178,19 +178,19 @@ func (b *Bucket) wrap(operation, key string, err error) error {
 	return fmt.Errorf("%s %s/%s: %w", operation, b.URL(), key, explain(err))
 }
 
-// missing tells whether an object does not exist.
+// missing reports whether an object does not exist.
 func missing(err error) bool {
 	r := minio.ToErrorResponse(err)
 	return r.Code == minio.NoSuchKey || r.Code == "NoSuchObject" || r.Code != minio.NoSuchBucket && r.StatusCode == http.StatusNotFound
 }
 
-// isFolder tells whether a store that keeps objects in folders found one under a key: there is no such object.
+// isFolder reports whether a store that keeps objects in folders found one under a key: there is no such object.
 func isFolder(err error) bool {
 	code := minio.ToErrorResponse(err).Code
 	return code == "DirectoryNotEmpty" || code == "ExistingObjectIsDirectory" || code == "ObjectParentIsFile" || code == "XMinioParentIsObject"
 }
 
-// hints say what to do about the errors that a user can mend.
+// hints say what to do about the errors that a user can fix.
 var hints = map[string]string{
 	"AccessDenied":                 "the keys do not allow it; check the bucket's policy",
 	"InvalidAccessKeyId":           "the store does not know the access key; check PUPIL_S3_ACCESS_KEY or the credentials file",
@@ -201,7 +201,7 @@ var hints = map[string]string{
 	"AuthorizationHeaderMalformed": "the region is probably wrong; set PUPIL_S3_REGION",
 }
 
-// explain adds what to do about an error, and makes a bare response tell its code.
+// explain adds what to do about an error, and makes a bare response report its code.
 func explain(err error) error {
 	var r minio.ErrorResponse
 	if !errors.As(err, &r) {

@@ -36,7 +36,7 @@ func (c Config) transport() (*http.Transport, error) {
 			if err != nil {
 				return nil, err
 			}
-			return &lively{conn, c.Stall}, nil
+			return &stallConn{conn, c.Stall}, nil
 		},
 		TLSClientConfig: config, TLSHandshakeTimeout: 10 * time.Second,
 		MaxIdleConnsPerHost: 64, IdleConnTimeout: c.Stall / 2,
@@ -45,20 +45,20 @@ func (c Config) transport() (*http.Transport, error) {
 	}, nil
 }
 
-// lively is a connection on which a Read or Write that makes no progress for stall fails.
-type lively struct {
+// stallConn is a connection on which a Read or Write that makes no progress for stall fails.
+type stallConn struct {
 	net.Conn
 	stall time.Duration
 }
 
-func (l *lively) Read(p []byte) (int, error) {
+func (l *stallConn) Read(p []byte) (int, error) {
 	if err := l.SetReadDeadline(time.Now().Add(l.stall)); err != nil {
 		return 0, err
 	}
 	return l.Conn.Read(p)
 }
 
-func (l *lively) Write(p []byte) (int, error) {
+func (l *stallConn) Write(p []byte) (int, error) {
 	if err := l.SetWriteDeadline(time.Now().Add(l.stall)); err != nil {
 		return 0, err
 	}

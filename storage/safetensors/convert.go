@@ -9,7 +9,7 @@ import (
 	"unsafe"
 )
 
-// littleEndian tells whether this machine keeps numbers as the format does, so that they can be copied as they are: a
+// littleEndian reports whether this machine keeps numbers as the format does, so that they can be copied as they are: a
 // checkpoint holds training up for no more than that.
 var littleEndian = binary.NativeEndian.Uint16([]byte{1, 0}) == 1
 

@@ -14,7 +14,7 @@ var ErrFormat = errors.New("not a valid safetensors file")
 // MaxHeader is the format's limit on the length of the header, in bytes.
 const MaxHeader = 100_000_000
 
-// metadataKey is the header's entry that is no tensor.
+// metadataKey is the header's entry that is not a tensor.
 const metadataKey = "__metadata__"
 
 // DType is the type of a tensor's elements, by the format's names.
@@ -114,7 +114,7 @@ func (f *File) Lookup(name string) (Tensor, bool) {
 	return f.Tensors[i], true
 }
 
-// Equal tells whether two files hold the same tensors in the same order, and the same metadata.
+// Equal reports whether two files hold the same tensors in the same order, and the same metadata.
 func (f *File) Equal(g *File) bool {
 	if len(f.Metadata) != len(g.Metadata) {
 		return false

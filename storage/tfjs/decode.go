@@ -9,7 +9,7 @@ import (
 	"path"
 )
 
-// ErrFormat says that a file is no layers model, or a damaged one. Every error of Decode wraps it, but for those of reading files.
+// ErrFormat says that a file is not a layers model, or a damaged one. Every error of Decode wraps it, but for those of reading files.
 var ErrFormat = errors.New("not a TensorFlow.js network")
 
 // Model is a network as it was saved.
@@ -45,7 +45,7 @@ type Config struct {
 	MaxValue   *float64        `json:"max_value"`
 }
 
-// Is tells whether a file is the model.json of a network, of whatever kind.
+// Is reports whether a file is the model.json of a network, of whatever kind.
 func Is(data []byte) bool {
 	var m struct {
 		Topology json.RawMessage `json:"modelTopology"`
@@ -62,7 +62,7 @@ type node struct {
 	Inbound json.RawMessage `json:"inbound_nodes"`
 }
 
-// Decode reads model.json. read gives the files that it names, which lie beside it.
+// Decode reads model.json. read gives the files that it names, which are next to it.
 func Decode(data []byte, read func(name string) ([]byte, error)) (*Model, error) {
 	var file struct {
 		Topology struct {
@@ -94,7 +94,7 @@ func Decode(data []byte, read func(name string) ([]byte, error)) (*Model, error)
 	return m, nil
 }
 
-// deepest is how many models may lie within each other.
+// deepest is how many models may be nested.
 const deepest = 8
 
 // add lists a layer, or those of a model.
@@ -125,7 +125,7 @@ func (m *Model) add(n node, depth int) error {
 			var c struct {
 				Name string `json:"name"`
 			}
-			_ = json.Unmarshal(l.Config, &c) // add tells what is wrong with it
+			_ = json.Unmarshal(l.Config, &c) // add reports what is wrong with it
 			l.Name = c.Name
 		}
 		if err := m.add(l, depth+1); err != nil {
@@ -150,8 +150,8 @@ func inputs(inbound json.RawMessage) (names []string) {
 	return names
 }
 
-// beside is the name of a file beside model.json, as it may be written there: ./weights.bin.
-func beside(name string) (string, error) {
+// siblingName is the name of a file next to model.json, as it may be written there: ./weights.bin.
+func siblingName(name string) (string, error) {
 	clean := path.Clean(name)
 	if !fs.ValidPath(clean) || clean == "." {
 		return "", fmt.Errorf("%w: its weights should be in %.80q, which is not in the same folder", ErrFormat, name)

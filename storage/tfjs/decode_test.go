@@ -10,7 +10,7 @@ import (
 	"pupil/storage/tfjs"
 )
 
-// dense is a network of one layer, whose weights lie in w.bin.
+// dense is a network of one layer, whose weights are in w.bin.
 const dense = `{"modelTopology": {"class_name": "Sequential", "config": {"name": "all", "layers": [
 	{"class_name": "Dense", "config": {"name": "answer", "activation": "softmax", "use_bias": false}}]}},
 	"weightsManifest": [{"paths": ["./w.bin"], "weights": [

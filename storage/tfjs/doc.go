@@ -1,3 +1,3 @@
-// Package tfjs reads networks that TensorFlow.js has saved as a layers model: model.json, which has the layers and says what lies
-// where, and files of weights beside it. Nothing in them runs.
+// Package tfjs reads TensorFlow.js layers models: model.json, which describes the layers and the layout of the weights, and the weights files next to
+// it. It executes nothing from them.
 package tfjs

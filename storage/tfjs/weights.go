@@ -37,7 +37,7 @@ var (
 func (m *Model) load(g group, read func(name string) ([]byte, error)) error {
 	var data []byte
 	for _, p := range g.Paths {
-		name, err := beside(p)
+		name, err := siblingName(p)
 		if err != nil {
 			return err
 		}

@@ -18,7 +18,7 @@ var ErrFormat = errors.New("not PyTorch weights")
 // magic begins the older format: a pickle of protocol 2 or later that holds the number 0x1950a86a20f9469cfc6c.
 const magic = "\x8a\x0a\x6c\xfc\x9c\x46\xf9\x20\x6a\xa8\x50\x19."
 
-// Is tells whether a file begins as one of torch.save does: a zip archive, or a pickle with the magic number. The first 32
+// Is reports whether a file begins as one of torch.save does: a zip archive, or a pickle with the magic number. The first 32
 // bytes are enough.
 func Is(data []byte) bool {
 	if len(data) < 11 || data[0] != 0x80 {

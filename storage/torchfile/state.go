@@ -160,7 +160,7 @@ func (s *search) module(d *pickle.Dict, prefix string, depth int) error {
 	return nil
 }
 
-// has tells whether a set holds a text.
+// has reports whether a set holds a text.
 func has(d *pickle.Dict, name string) bool {
 	for _, k := range d.Keys {
 		if k == any(name) {

@@ -188,7 +188,7 @@ func (a *array) tensor(name string, budget *int) (safetensors.Tensor, error) {
 	return t, nil
 }
 
-// ordered tells whether the elements follow each other row by row.
+// ordered reports whether the elements follow each other row by row.
 func (a *array) ordered() bool {
 	want := 1
 	for i := len(a.shape) - 1; i >= 0; i-- {

@@ -17,7 +17,7 @@ import (
 	"pupil/storage/diskcache"
 )
 
-// cached is a folder of a remote store whose weights are read from this machine's cache on disk. They lie there under their SHA-256, so all
+// cached is a folder of a remote store whose weights are read from this machine's cache on disk. They are there under their SHA-256, so all
 // processes map the same file, and each checks it once.
 type cached struct {
 	storage.Bucket
@@ -121,7 +121,7 @@ func (c *cached) find(ctx context.Context, o storage.Object) (path, sum string) 
 }
 
 func (c *cached) download(ctx context.Context, o storage.Object) (path, sum string, err error) {
-	// Stores tell times in seconds, so an object as new as this could be replaced by one with the same alias.
+	// Stores give times in seconds, so an object as new as this could be replaced by one with the same alias.
 	settled := time.Since(o.Modified) > 2*time.Second
 	path, err = c.cache.AddFile(o.Size, func(w io.Writer) (string, error) {
 		r, err := c.Bucket.Get(ctx, o.Key, 0, -1)

@@ -50,7 +50,7 @@ func (n *Normalize) Like(mean, std []float64) bool {
 	return true
 }
 
-// imageNetSize is that of the images where nothing tells it.
+// imageNetSize is that of the images where nothing says it.
 const imageNetSize = 224
 
 // imageNet is the mean and the deviation of ImageNet's images, which the networks of torchvision were trained with.
@@ -79,8 +79,8 @@ func (c *Config) resized(size int) {
 	c.Size, c.Resize = size, c.Resize*size/c.Size
 }
 
-// doubt says that the normalisation beside the weights is most likely wrong: the network would see nearly constant images.
-func (c *Config) doubt() string {
+// normalisationWarning says that the normalisation next to the weights is most likely wrong: the network would see nearly constant images.
+func (c *Config) normalisationWarning() string {
 	n := c.Normalize
 	if n == nil || !slices.ContainsFunc(n.Mean, func(v float64) bool { return v > 1 }) {
 		return ""

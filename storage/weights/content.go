@@ -74,7 +74,7 @@ func mapTransformer(path, sum string, limit int64) (c content, ok bool) {
 	return c, true
 }
 
-// mappings last as long as the process, since nothing tells when the last tensor of one has been dropped. So each file is mapped only once.
+// mappings last as long as the process, since nothing says when the last tensor of one has been dropped. So each file is mapped only once.
 var mappings mappedFiles
 
 type mappedFiles struct {

@@ -11,10 +11,10 @@ import (
 	"pupil/storage/torchfile"
 )
 
-// ErrFormat says that a file is none of weights. The error says what it is instead, where that can be told.
+// ErrFormat says that a file is none of weights. The error says what it is instead, where that can be determined.
 var ErrFormat = errors.New("not a weights file")
 
-// What Teachable Machine and Keras export beside what is read.
+// What Teachable Machine and Keras export besides what is read.
 const (
 	keras5         = "a Keras file (HDF5), which is not supported; export the network for TensorFlow.js (in Teachable Machine: Export Model, Tensorflow.js, Download)"
 	tensorFlowLite = "a TensorFlow Lite file, which is compiled and cannot be imported; export the network for TensorFlow.js (in Teachable Machine: " +
@@ -30,7 +30,7 @@ var strangers = []struct{ begin, what string }{
 	{"\x1f\x8b", "compressed (gzip); unpack it first"},
 }
 
-// Decode reads a file of weights, safetensors or PyTorch's, which it tells apart by what is in them. The tensors' data alias the
+// Decode reads a file of weights, safetensors or PyTorch's, which it distinguishes by what is in them. The tensors' data alias the
 // argument, which must not change while they are used.
 func Decode(data []byte) (*safetensors.File, error) {
 	text := bytes.TrimLeft(data[:min(len(data), 512)], " \t\r\n")
@@ -62,7 +62,7 @@ func Decode(data []byte) (*safetensors.File, error) {
 	return nil, err
 }
 
-// packed says what of the strangers lies in a zip archive.
+// packed says what of the strangers is in a zip archive.
 func packed(data []byte) string {
 	if !archive.IsZip(data) {
 		return ""

@@ -16,15 +16,15 @@ import (
 // ConfigMetadata is the key of a student's config.json in the metadata of its weights.
 const ConfigMetadata = "pupil.config"
 
-// beside are texts that lie beside weights and describe them; nil: there is none.
-type beside struct {
+// sidecars are texts that are next to weights and describe them; nil: there is none.
+type sidecars struct {
 	config, preprocessor []byte
 	preprocessorName     string // of its file, if that is not preprocessorFile
 	parts                string // files with the weights, where these are cut in several, as sha256sum prints them
 }
 
-// or adds the config.json that the weights' own file may have, where none lies beside them.
-func (b beside) or(metadata map[string]string) beside {
+// or adds the config.json that the weights' own file may have, where none is next to them.
+func (b sidecars) or(metadata map[string]string) sidecars {
 	if text, ok := metadata[ConfigMetadata]; ok && b.config == nil {
 		b.config = []byte(text)
 	}
@@ -32,7 +32,7 @@ func (b beside) or(metadata map[string]string) beside {
 }
 
 // digest names the bytes that a model was made of.
-func (b beside) digest(m *Model, sum string) string {
+func (b sidecars) digest(m *Model, sum string) string {
 	list := ""
 	if b.config != nil {
 		list += fmt.Sprintf("%x  %s\n", sha256.Sum256(b.config), ConfigFile)
@@ -49,8 +49,8 @@ func (b beside) digest(m *Model, sum string) string {
 // unmarked is a text without the byte-order mark that editors of Windows begin it with.
 func unmarked(text []byte) []byte { return bytes.TrimPrefix(text, []byte("\ufeff")) }
 
-// describe says what the network is, by its weights and by what lies beside them.
-func (m *Model) describe(match arch.Match, unknown error, b beside, o Options) (err error) {
+// describe says what the network is, by its weights and by what is next to them.
+func (m *Model) describe(match arch.Match, unknown error, b sidecars, o Options) (err error) {
 	b.config, b.preprocessor = unmarked(b.config), unmarked(b.preprocessor)
 	hints, f, err := m.hints(b)
 	if err != nil && !o.Bare {
@@ -84,7 +84,7 @@ func (m *Model) describe(match arch.Match, unknown error, b beside, o Options) (
 }
 
 // hints are what a config.json says of the network. The foreign one is nil if the file is Pupil's, or missing.
-func (m *Model) hints(b beside) (h arch.Hints, f *foreign, err error) {
+func (m *Model) hints(b sidecars) (h arch.Hints, f *foreign, err error) {
 	var named struct{ Architecture string } // timm's, or ours
 	if b.config != nil {
 		f, err = decodeForeign(unmarked(b.config))
@@ -106,14 +106,14 @@ func (m *Model) warn(f *foreign) {
 	if f != nil && f.Problem == "multi_label_classification" {
 		m.Notes = append(m.Notes, ConfigFile+" has problem_type multi_label_classification, but probabilities here add up to 1: rely on their order only")
 	}
-	if note := m.Config.doubt(); note != "" {
+	if note := m.Config.normalisationWarning(); note != "" {
 		m.Notes = append(m.Notes, note)
 	}
 }
 
-// prepare finds out how the network's images are prepared: as the files beside the weights say, and where they do not, as the library does
+// prepare finds out how the network's images are prepared: as the files next to the weights say, and where they do not, as the library does
 // that wrote them.
-func (m *Model) prepare(from *arch.Match, f *foreign, b beside, o Options) error {
+func (m *Model) prepare(from *arch.Match, f *foreign, b sidecars, o Options) error {
 	c, ours := &m.Config, b.config != nil && f == nil
 	var given Config // by the user's own file
 	if ours {
@@ -221,12 +221,12 @@ func (m *Model) assume(from *arch.Match, given Config, o Options) {
 }
 
 // revise describes the model as this build does, or with Options.Earlier as those up to b87f006 did, and sets Revised if the two differ.
-func (m *Model) revise(f *safetensors.File, b beside, sum string, o Options) error {
+func (m *Model) revise(f *safetensors.File, b sidecars, sum string, o Options) error {
 	match, unknown := m.recognise(f.Tensors, o.Bare)
 	metadata := f.Metadata
 	read := b // by the earlier builds
 	if !m.folder {
-		if read = (beside{parts: b.parts}); metadata[ConfigMetadata] != "" {
+		if read = (sidecars{parts: b.parts}); metadata[ConfigMetadata] != "" {
 			b = read
 		}
 	}
@@ -248,7 +248,7 @@ func (m *Model) revise(f *safetensors.File, b beside, sum string, o Options) err
 	return nil
 }
 
-// computation is all that features depend on, beside the weights.
+// computation is all that features depend on, besides the weights.
 func (m *Model) computation() string {
 	c := m.Config
 	return fmt.Sprintln(c.Architecture, m.Epsilon, c.Size, c.Resize, c.Rounded, c.Interpolation, c.Crop, c.Normalize)

@@ -16,7 +16,7 @@ import (
 	"pupil/storage/tfjs"
 )
 
-// Files of an export for TensorFlow.js. Teachable Machine writes the second beside the first.
+// Files of an export for TensorFlow.js. Teachable Machine writes the second next to the first.
 const (
 	exportFile   = "model.json"
 	metadataFile = "metadata.json"
@@ -33,7 +33,7 @@ type export struct {
 	sums  string // of the files that were read, as sha256sum prints them
 }
 
-// exported is the export that a file is, or that lies in it; nil: it is none.
+// exported is the export that a file is, or that is in it; nil: it is none.
 func (m *Model) exported(ctx context.Context, data []byte) *export {
 	if tfjs.Is(unmarked(data)) {
 		e := &export{model: data, left: maxExport, open: func(name string, limit int64) ([]byte, error) {

@@ -61,7 +61,7 @@ func (f *foreign) classes(outputs int) []string {
 	return names
 }
 
-// timm tells whether the file is timm's, which transformers can wrap.
+// timm identifies whether the file is timm's, which transformers can wrap.
 func (f *foreign) timm() bool {
 	return f.Type == "timm_wrapper" || f.Type == "" && f.keys["architectures"] == nil
 }

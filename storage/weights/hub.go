@@ -54,7 +54,7 @@ func locateOnHub(ctx context.Context, address string, o Options) (*Model, error)
 	return m, nil
 }
 
-// LicenceNote tells the licence of a model of the hub in a sentence; "": it is not known.
+// LicenceNote reports the licence of a model of the hub in a sentence; "": it is not known.
 func (m *Model) LicenceNote() string {
 	ref, err := hubref.Parse(m.pinned)
 	if err != nil || m.Licence == "" {

@@ -6,7 +6,7 @@ import (
 )
 
 // imageNetNames has a line for each class of ImageNet-1k (Russakovsky et al., 2015), in the order of their WordNet ids: the words that WordNet 3.0
-// (Princeton University) has for it. The two cranes are told apart.
+// (Princeton University) has for it. The two cranes are distinguished.
 //
 //go:embed imagenet.txt
 var imageNetNames string

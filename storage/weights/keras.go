@@ -16,7 +16,7 @@ const kerasArchitecture = "mobilenet_v2_tf"
 // kerasStrides are those of the blocks of MobileNetV2.
 var kerasStrides = []int{1, 2, 1, 2, 1, 1, 2, 1, 1, 1, 1, 1, 1, 2, 1, 1, 1}
 
-// kerasMobileNet takes the weights of Keras' MobileNetV2, and tells its images' size. Each layer is compared with that network's:
+// kerasMobileNet takes the weights of Keras' MobileNetV2, and reports its images' size. Each layer is compared with that network's:
 // with another activation or padding it would compute something else.
 func (m *Model) kerasMobileNet(network *tfjs.Model) (size int, err error) {
 	k := keras{model: network, layers: network.Layers, size: imageNetSize}
@@ -108,7 +108,7 @@ func (k *keras) conv(name, norm, class string, taps, stride int, active bool) in
 
 func linearly(c tfjs.Config) bool { return c.Activation == "" || c.Activation == "linear" }
 
-// padded tells whether zeros lie around the map as TensorFlow lays them: by the convolution itself, or by a layer before it.
+// padded reports whether zeros lie around the map as TensorFlow lays them: by the convolution itself, or by a layer before it.
 func (k *keras) padded(pad *tfjs.Layer, c tfjs.Config, taps, stride int) bool {
 	var text string
 	if json.Unmarshal(c.Padding, &text) != nil {

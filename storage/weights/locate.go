@@ -26,7 +26,7 @@ var candidates = []string{
 	"model.safetensors", "pytorch_model.bin", "model.pth", "model.pt", "model.safetensors.index.json", "pytorch_model.bin.index.json", exportFile,
 }
 
-// headFile is the classifier that worker fit-head leaves beside weights.
+// headFile is the classifier that worker fit-head leaves next to weights.
 const headFile = "head.safetensors"
 
 // extensions are those of files of weights, also of some that Decode names and refuses.
@@ -100,7 +100,7 @@ func (m *Model) has(ctx context.Context, key string) error {
 	return r.Close()
 }
 
-// Name tells whether an address is the name of published weights: one that is known, where no file or folder has it.
+// Name reports whether an address is the name of published weights: one that is known, where no file or folder has it.
 func Name(address string) bool {
 	if !pretrained.Known(address) {
 		return false
@@ -109,7 +109,7 @@ func Name(address string) bool {
 	return errors.Is(err, os.ErrNotExist)
 }
 
-// single tells a file from a folder: on this machine by looking at it, in a store by its extension.
+// single distinguishes a file from a folder: on this machine by looking at it, in a store by its extension.
 func single(place string) bool {
 	u, err := url.Parse(place)
 	if err != nil {
@@ -124,7 +124,7 @@ func single(place string) bool {
 	return isFile(u.Path)
 }
 
-// isFile tells by its name whether a path is that of a file of weights.
+// isFile reports by its name whether a path is that of a file of weights.
 func isFile(name string) bool {
 	return slices.Contains(candidates, path.Base(name)) || slices.Contains(extensions, strings.ToLower(path.Ext(name)))
 }

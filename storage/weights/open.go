@@ -25,16 +25,16 @@ const (
 
 // Options are what Open may be told. The zero value is right for most uses.
 type Options struct {
-	Size     int                 // of the images, where nothing tells it; 0: 224, or 32 of networks for small images
+	Size     int                 // of the images, where nothing says it; 0: 224, or 32 of networks for small images
 	Progress pretrained.Progress // of a download; nil: nobody is told
-	Bare     bool                // only the tensors are wanted: a network that is not known is no error
+	Bare     bool                // only the tensors are wanted: a network that is not known is not an error
 
 	SHA256 string           // that the file of the weights must have, in hex, else ErrOther; "": any
 	Copy   storage.Bucket   // a folder in which Copy may have put a model of the hub, which is then read from there; nil: none
 	Cache  *diskcache.Cache // through which weights of a remote store are read; nil: none
 
 	// Earlier prepares images as the builds up to b87f006 did, for the heads and galleries that they made: always bilinear, without the defaults of the
-	// weights' library, and without what lies beside a file that is named.
+	// weights' library, and without what is next to a file that is named.
 	Earlier bool
 }
 
@@ -104,8 +104,8 @@ func Open(ctx context.Context, address string, o Options) (*Model, error) {
 	return m, nil
 }
 
-// read returns what lies beside the weights, and the weights.
-func (m *Model) read(ctx context.Context) (b beside, c content, err error) {
+// read returns what is next to the weights, and the weights.
+func (m *Model) read(ctx context.Context) (b sidecars, c content, err error) {
 	if m.folder || slices.Contains(candidates, m.File) && m.File != exportFile { // as a hub's client returns it
 		for name, text := range map[string]*[]byte{ConfigFile: &b.config, preprocessorFile: &b.preprocessor} {
 			if *text, err = m.readFile(ctx, name, maxConfig); err != nil && !errors.Is(err, storage.ErrNotFound) {

@@ -190,7 +190,7 @@ func (p processor) check(whole bool, size, resize int) error {
 	}{
 		{!p.Resize, "do_resize is false"},
 		{!p.Centre && !whole && p.Share == 0, "do_center_crop is false, so images keep their shape"},
-		{p.Size.oblong || p.Crop.oblong && p.Centre, "size or crop_size is not square"},
+		{p.Size.nonSquare || p.Crop.nonSquare && p.Centre, "size or crop_size is not square"},
 		{p.Share > 0 && p.Centre && p.Crop.length > 0 && p.Crop.length != size, "crop_pct and crop_size both crop the image"},
 		{resize > 0 && resize < size, "crop_size is larger than size"},
 		{p.Filter != pilBilinear && p.Filter != pilBicubic, fmt.Sprintf("resample is %d, neither bilinear (2) nor bicubic (3)", p.Filter)},
@@ -232,7 +232,7 @@ func (c *channels) UnmarshalJSON(data []byte) error {
 
 func (c channels) of(i int) float64 { return c[min(i, len(c)-1)] }
 
-// short tells whether there are several values, but too few.
+// short reports whether there are several values, but too few.
 func (c channels) short(count int) bool { return len(c) > 1 && len(c) < count }
 
 func (c channels) or(usual channels) channels {
@@ -244,8 +244,8 @@ func (c channels) or(usual channels) channels {
 
 // edge is the length of an image's shorter side, or of both.
 type edge struct {
-	length       int
-	both, oblong bool
+	length          int
+	both, nonSquare bool
 }
 
 // UnmarshalJSON reads a number, whose meaning is the default's, or what newer versions write: {"shortest_edge": 224} or {"height": 224, "width": 224}.

@@ -15,7 +15,7 @@ import (
 
 // decode reads the weights, which may be cut in several files: then data is the index that transformers writes, with the file of
 // each tensor.
-func (m *Model) decode(ctx context.Context, data []byte, b *beside) (*safetensors.File, error) {
+func (m *Model) decode(ctx context.Context, data []byte, b *sidecars) (*safetensors.File, error) {
 	var index struct {
 		Files map[string]string `json:"weight_map"`
 	}

@@ -19,7 +19,7 @@ import (
 const usualSize = 224
 
 // describeTransformer is describe for a vision transformer. If the tensors are none, or have Pupil's own names, it changes nothing and returns false.
-func (m *Model) describeTransformer(ctx context.Context, file *safetensors.File, b *beside) (bool, error) {
+func (m *Model) describeTransformer(ctx context.Context, file *safetensors.File, b *sidecars) (bool, error) {
 	hints, f, broken := m.hints(*b)
 	e, err := arch.RecogniseTransformer(shapesOf(file.Tensors), hints)
 	switch {
@@ -51,7 +51,7 @@ func (m *Model) describeTransformer(ctx context.Context, file *safetensors.File,
 }
 
 // readProcessor reads the file in which transformers 5 saves the preparation of a model that has a tokenizer too.
-func (m *Model) readProcessor(ctx context.Context, b *beside) error {
+func (m *Model) readProcessor(ctx context.Context, b *sidecars) error {
 	const name = "processor_config.json"
 	data, err := m.readFile(ctx, name, maxConfig)
 	if errors.Is(err, storage.ErrNotFound) {
@@ -116,8 +116,8 @@ func gather(file *safetensors.File, sources []arch.Source) ([]safetensors.Tensor
 	return tensors, nil
 }
 
-// prepareTransformer finds out how the pictures are prepared: as the files beside the weights say, else as is usual for the kind.
-func (m *Model) prepareTransformer(e *arch.Encoder, f *foreign, b beside) error {
+// prepareTransformer finds out how the pictures are prepared: as the files next to the weights say, else as is usual for the kind.
+func (m *Model) prepareTransformer(e *arch.Encoder, f *foreign, b sidecars) error {
 	c, in := &m.Config, e.Input
 	if c.Rounded = true; f != nil {
 		m.label(f)

@@ -5,16 +5,16 @@ import (
 	"time"
 )
 
-// absence is the time in which no coordinator answers. A worker bears it while its steps go on, as they do when the sums need no broker of a
+// absence is the time in which no coordinator answers. A worker bears it while its steps continue, as they do when the sums need no broker of a
 // coordinator, and then for its patience.
 type absence struct {
 	timeout  time.Duration // after so long it is worth a word
 	patience time.Duration // 0: for ever
 
-	silent time.Duration // since a coordinator has answered
-	idle   time.Duration // of that, since a step was made
-	made   int           // steps, as they were counted last
-	told   time.Duration // of silent, when it was told last
+	silent   time.Duration // since a coordinator has answered
+	idle     time.Duration // of that, since a step was made
+	made     int           // steps, as they were counted last
+	reported time.Duration // of silent, when it was reported last
 }
 
 // absenceEvery is the time between two words about it.
@@ -27,20 +27,20 @@ func (s *absence) pass(d time.Duration, made int) (say, over bool) {
 	if made != s.made {
 		s.made, s.idle = made, 0
 	}
-	if s.told == 0 && s.silent > s.timeout || s.told > 0 && s.silent-s.told >= absenceEvery {
-		s.told, say = s.silent, true
+	if s.reported == 0 && s.silent > s.timeout || s.reported > 0 && s.silent-s.reported >= absenceEvery {
+		s.reported, say = s.silent, true
 	}
 	return say, s.patience > 0 && s.idle > s.patience
 }
 
 // end is an answer. was: it was told that there is none.
 func (s *absence) end() (was bool) {
-	was = s.told > 0
-	s.silent, s.idle, s.told = 0, 0, 0
+	was = s.reported > 0
+	s.silent, s.idle, s.reported = 0, 0, 0
 	return was
 }
 
-// wait lets time pass, tells of it, and ends a session that has waited for too long.
+// wait lets time pass, reports the wait, and ends a session that has waited for too long.
 func (a *agent) wait(s *absence, d time.Duration) {
 	a.mu.Lock()
 	b := a.beat

@@ -44,12 +44,12 @@ func TestSolitude(t *testing.T) {
 	}
 }
 
-// TestUntold: notices are told in order, of too many the oldest are left out, and after the end nobody waits for any.
+// TestUntold: notices are reported in order, of too many the oldest are left out, and after the end nobody waits for any.
 func TestUntold(t *testing.T) {
-	u := newUntold()
-	for i := range mostUntold + 2 {
+	u := newNoticeQueue()
+	for i := range maxNotices + 2 {
 		dropped := u.add(notice{generation: uint64(i)})
-		if full := i >= mostUntold; full != (len(dropped) == 1) || full && dropped[0].generation != uint64(i-mostUntold) {
+		if full := i >= maxNotices; full != (len(dropped) == 1) || full && dropped[0].generation != uint64(i-maxNotices) {
 			t.Fatalf("notice %d: left out %v", i, dropped)
 		}
 	}
@@ -58,7 +58,7 @@ func TestUntold(t *testing.T) {
 			t.Fatalf("%+v, %v; want that of generation %d", n, ok, want)
 		}
 	}
-	if left := u.end(); len(left) != mostUntold-3 {
+	if left := u.end(); len(left) != maxNotices-3 {
 		t.Errorf("%d are left", len(left))
 	}
 	if dropped := u.add(notice{generation: 9}); len(dropped) != 1 || dropped[0].generation != 9 {

@@ -21,7 +21,7 @@ type access struct {
 }
 
 const (
-	renewTime  = 24 * time.Hour          // after so long a connection that is opened anew asks for a new user first
+	renewTime  = 24 * time.Hour          // after so long a connection that is opened again asks for a new user first
 	accessTime = 1500 * time.Millisecond // within the 2 s that a new connection to the broker may take in all
 )
 
@@ -57,15 +57,15 @@ func (a *agent) user() (user, password string) {
 	return c.user, c.password
 }
 
-// ringConnection opens a connection for a ring, as a user that has its subjects alone. What it returns beside it closes it.
+// ringConnection opens a connection for a ring, as a user that has its subjects alone. What it returns next to it closes it.
 func (a *agent) ringConnection(ctx context.Context, as wire.Access) (*nats.Conn, func(), error) {
 	for {
 		// Of several brokers the one that the worker was told of may be gone. The session has heard of the others.
 		nc, end, err := a.dialRing(strings.Join(a.nc.Servers(), ","), as)
-		if err != nil && !away(err) { // as with certificates that hold for the configured name alone
+		if err != nil && !unreachable(err) { // as with certificates that hold for the configured name alone
 			nc, end, err = a.dialRing(a.config.URL, as)
 		}
-		if err == nil || !away(err) {
+		if err == nil || !unreachable(err) {
 			return nc, end, err
 		}
 		if ended := sleep.For(ctx, reconnectWait); ended != nil {

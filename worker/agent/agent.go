@@ -39,13 +39,13 @@ type agent struct {
 
 	interval, timeout time.Duration // of heartbeats, once registered
 
-	plans   chan *part // the newest one that is not carried yet
+	plans   chan *part // the newest one that is not handled yet
 	prepare chan wire.Prepare
 	shards  chan wire.LookAt // the newest order that is not followed yet
 	drained chan struct{}    // closed when the coordinator knows that the worker leaves
 
 	notices sync.WaitGroup // of preparations
-	untold  *untold        // notices of all parts
+	pending *noticeQueue   // notices of all parts
 
 	mu   sync.Mutex
 	part *part          // of the newest plan; nil: none
@@ -55,7 +55,7 @@ type agent struct {
 // errForgotten says that the coordinator does not know the session any more.
 var errForgotten = errors.New("the coordinator has dropped this worker")
 
-// Run joins the coordinator and carries plans until ctx ends, Config.Drain is closed and the worker's lanes are handed
+// Run joins the coordinator and works on plans until ctx ends, Config.Drain is closed and the worker's lanes are handed
 // over, or the coordinator is gone. A worker that the coordinator has given up, as one that stood still for too long,
 // joins again.
 func Run(ctx context.Context, c Config, t Trainer) error {
@@ -94,7 +94,7 @@ func runSession(ctx context.Context, c Config, t Trainer) error {
 	a := &agent{
 		config: c, logger: c.Logger, session: randomName(), gone: gone,
 		beatNow: make(chan struct{}, 1), plans: make(chan *part, 1), prepare: make(chan wire.Prepare, 1), drained: make(chan struct{}),
-		shards: make(chan wire.LookAt, 1), untold: newUntold(),
+		shards: make(chan wire.LookAt, 1), pending: newNoticeQueue(),
 	}
 	a.beat = wire.Heartbeat{Worker: c.ID, Session: a.session, Activity: wire.Idle}
 	if err := a.obtain(ctx); err != nil {
@@ -127,7 +127,7 @@ func runSession(ctx context.Context, c Config, t Trainer) error {
 	wg.Go(func() { a.takeOrders(living, orders) })
 	wg.Go(func() { a.looks(living, t) })
 	wg.Go(func() { a.drain(living) })
-	wg.Go(func() { a.tellNotices(living) })
+	wg.Go(func() { a.sendNotices(living) })
 	err := a.serve(ctx, t)
 	end() // before the goodbye: a heartbeat after it would be refused
 	wg.Wait()
@@ -163,7 +163,7 @@ func (a *agent) register(ctx context.Context) error {
 	return nil
 }
 
-// serve carries one plan after the other. It returns nil when the worker has handed over its lanes.
+// serve works on one plan after the other. It returns nil when the worker has handed over its lanes.
 func (a *agent) serve(ctx context.Context, t Trainer) error {
 	for {
 		if ctx.Err() != nil {
@@ -171,13 +171,13 @@ func (a *agent) serve(ctx context.Context, t Trainer) error {
 		}
 		select { // a plan that came before the word that the worker leaves is carried
 		case p := <-a.plans:
-			a.carry(ctx, t, p)
+			a.execute(ctx, t, p)
 			continue
 		default:
 		}
 		select {
 		case p := <-a.plans:
-			a.carry(ctx, t, p)
+			a.execute(ctx, t, p)
 		case m := <-a.prepare:
 			a.getReady(ctx, t, m)
 		case <-a.drained:
@@ -188,11 +188,11 @@ func (a *agent) serve(ctx context.Context, t Trainer) error {
 	}
 }
 
-// carry does a plan's part, tells how it ended, and lets go of it when the coordinator says so: others may still ask
+// execute does a plan's part, reports how it ended, and lets go of it when the coordinator says so: others may still ask
 // this worker's ring about the last step.
-func (a *agent) carry(ctx context.Context, t Trainer, p *part) {
+func (a *agent) execute(ctx context.Context, t Trainer, p *part) {
 	defer p.close()
-	if end, ok := p.carry(t); ok {
+	if end, ok := p.execute(t); ok {
 		p.logEnd(end)
 		a.setActivity(p, wire.Done)
 		// Until another generation makes the word idle: the part's own context may have ended with the ring.
@@ -205,9 +205,9 @@ func (a *agent) carry(ctx context.Context, t Trainer, p *part) {
 	a.setActivity(p, wire.Idle)
 }
 
-// getReady prepares for a run, beside all else, and tells how that ended.
+// getReady prepares for a run, alongside all else, and reports how that ended.
 func (a *agent) getReady(ctx context.Context, t Trainer, m wire.Prepare) {
-	tell := func(err error) {
+	report := func(err error) {
 		answer := wire.Prepared{Worker: a.config.ID, Session: a.session, Run: m.Run}
 		if err != nil {
 			answer.Error = wire.Clip(err.Error())
@@ -219,10 +219,10 @@ func (a *agent) getReady(ctx context.Context, t Trainer, m wire.Prepare) {
 		}
 	}
 	if p, ok := t.(Preparer); ok {
-		p.Prepare(m, tell)
+		p.Prepare(m, report)
 		return
 	}
-	a.notices.Go(func() { tell(nil) })
+	a.notices.Go(func() { report(nil) })
 }
 
 // randomName returns 128 random bits in hex.

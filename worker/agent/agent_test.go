@@ -277,7 +277,7 @@ func TestConversation(t *testing.T) {
 	c.send(c.push, wire.Abort{Generation: 7, Reason: "the run is stopped"})
 	hear(c, func(m wire.Heartbeat) bool { return m.Activity == wire.Idle && m.Generation == 7 })
 
-	// The next plan is carried by the same session; then the worker is asked to leave.
+	// The next plan is handled by the same session; then the worker is asked to leave.
 	next := plan()
 	next.Generation = 8
 	c.send(c.push, next)
@@ -370,8 +370,8 @@ func TestSilence(t *testing.T) {
 }
 
 // TestNextGeneration: a plan of a newer generation ends the part at once, without a word about it. An error of the
-// trainer's own fails the job; one that follows from something else is told as an interruption, unless the coordinator
-// says what lies behind it.
+// trainer's own fails the job; one that follows from something else is reported as an interruption, unless the coordinator
+// says what caused it.
 func TestNextGeneration(t *testing.T) {
 	fails := func(err error) train {
 		return func(context.Context, agent.Assignment, agent.Session) (agent.Outcome, error) {

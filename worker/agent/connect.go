@@ -33,7 +33,7 @@ func (a *agent) connect(ctx context.Context) error {
 		if errors.Is(err, nats.ErrTLS) && !a.config.TLS.HasCertificate() {
 			return fmt.Errorf("%w; a broker with TLS requires a certificate from this worker: give --tls-cert and --tls-key", err)
 		}
-		if !away(err) || time.Now().After(until) {
+		if !unreachable(err) || time.Now().After(until) {
 			return err
 		}
 		if !tried {
@@ -45,8 +45,8 @@ func (a *agent) connect(ctx context.Context) error {
 	}
 }
 
-// away says whether an error of a connection means that nobody is there, who may come back.
-func away(err error) bool {
+// unreachable says whether an error of a connection means that nobody is there, who may come back.
+func unreachable(err error) bool {
 	var network *net.OpError
 	return errors.Is(err, nats.ErrNoServers) || errors.Is(err, nats.ErrTimeout) || errors.Is(err, io.EOF) ||
 		errors.As(err, &network) && (network.Op == "dial" || network.Op == "read")
@@ -129,7 +129,7 @@ const leastWait = 5 * time.Second
 // answered notes that a coordinator has said something.
 func (a *agent) answered() { a.heard.Store(time.Now().UnixNano()) }
 
-// secure says with which certificates, at each connection anew. A tls:// URL demands that they are used.
+// secure says with which certificates, at each connection again. A tls:// URL demands that they are used.
 func secure(s *certificate.Source) nats.Option {
 	return func(o *nats.Options) error {
 		if s != nil {

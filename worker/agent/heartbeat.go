@@ -122,7 +122,7 @@ func (a *agent) wake() {
 	}
 }
 
-// setActivity changes what heartbeats tell while p is the newest part, and sends one.
+// setActivity changes what heartbeats report while p is the newest part, and sends one.
 func (a *agent) setActivity(p *part, v wire.Activity) {
 	a.mu.Lock()
 	if a.part == p {

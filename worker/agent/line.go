@@ -12,7 +12,7 @@ import (
 	"pupil/internal/hostport"
 )
 
-// line is what lies under a connection to one of several brokers. It knows when something came last, and can be cut: the
+// line is what is under a connection to one of several brokers. It knows when something came last, and can be cut: the
 // connection then goes to another broker. So a host that has gone without a word, or stands still, is left before the worker is
 // given up for that; TCP alone would wait for minutes. While there is one broker alone it is waited for.
 type line struct {
@@ -27,7 +27,7 @@ type line struct {
 const (
 	dialTime = 2 * time.Second
 	pingTime = 250 * time.Millisecond // the broker answers so often, if it can
-	stale    = 4 * time.Minute        // without any answer; then a single broker is dialled anew
+	stale    = 4 * time.Minute        // without any answer; then a single broker is dialled again
 	// leastQuiet is the shortest time without a word from a broker after which another one is tried.
 	leastQuiet = 3 * pingTime
 	// joinQuiet is that time before the worker knows its timeout.
@@ -70,7 +70,7 @@ func (l *line) Dial(network, address string) (net.Conn, error) {
 
 func (l *line) hear() { l.heard.Store(time.Now().UnixNano()) }
 
-// cut closes what is open. Whoever writes to it or waits for it gets an error, and the connection is made anew.
+// cut closes what is open. Whoever writes to it or waits for it gets an error, and the connection is made again.
 func (l *line) cut() {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -13,7 +13,7 @@ import (
 	"pupil/worker/agent"
 )
 
-// TestSilentBroker: of two brokers the one that a worker uses stands still. Its session goes on over the
+// TestSilentBroker: of two brokers the one that a worker uses stands still. Its session continues over the
 // one that is left.
 func TestSilentBroker(t *testing.T) {
 	c := newCoordinator(t)

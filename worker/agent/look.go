@@ -8,7 +8,7 @@ import (
 	"pupil/coordinator/wire"
 )
 
-// Looker is a Trainer that takes part in the looks of teachers. Its methods are called by one goroutine at a time, beside the Trainer's.
+// Looker is a Trainer that takes part in the looks of teachers. Its methods are called by one goroutine at a time, alongside the Trainer's.
 type Looker interface {
 	// Look does what an order says, and may call progress from any goroutine. Worker, session and turn are filled in.
 	Look(ctx context.Context, m wire.LookAt, progress func(wire.Looking)) (wire.Looked, error)
@@ -82,7 +82,7 @@ func (a *agent) setLooking(p wire.Looking) {
 	a.beat.Looking = p
 }
 
-// blind stands in for a Trainer that is no Looker.
+// blind stands in for a Trainer that is not a Looker.
 type blind struct{}
 
 func (blind) LookAway() {}

@@ -19,28 +19,28 @@ type notice struct {
 	done       func() // called when it was heard, refused or given up
 }
 
-// mostUntold bounds the notices that wait. Those that are newer count for more.
-const mostUntold = 256
+// maxNotices bounds the notices that wait. Those that are newer count for more.
+const maxNotices = 256
 
-// untold are the notices that wait, in their order.
-type untold struct {
+// noticeQueue are the notices that wait, in their order.
+type noticeQueue struct {
 	mu    sync.Mutex
 	list  []notice
 	ended bool
 	more  chan struct{} // something has come
 }
 
-func newUntold() *untold { return &untold{more: make(chan struct{}, 1)} }
+func newNoticeQueue() *noticeQueue { return &noticeQueue{more: make(chan struct{}, 1)} }
 
 // add puts a notice behind the others, in place of the oldest one if there are too many. It returns what nobody will hear: that
 // one, or after the end the notice itself.
-func (u *untold) add(n notice) (dropped []notice) {
+func (u *noticeQueue) add(n notice) (dropped []notice) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	if u.ended {
 		return []notice{n}
 	}
-	if u.list = append(u.list, n); len(u.list) > mostUntold {
+	if u.list = append(u.list, n); len(u.list) > maxNotices {
 		dropped, u.list = slices.Clone(u.list[:1]), slices.Delete(u.list, 0, 1)
 	}
 	select {
@@ -51,7 +51,7 @@ func (u *untold) add(n notice) (dropped []notice) {
 }
 
 // next takes the oldest notice.
-func (u *untold) next() (n notice, ok bool) {
+func (u *noticeQueue) next() (n notice, ok bool) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	if len(u.list) == 0 {
@@ -62,7 +62,7 @@ func (u *untold) next() (n notice, ok bool) {
 }
 
 // end returns what is left. Nothing more is taken.
-func (u *untold) end() (left []notice) {
+func (u *noticeQueue) end() (left []notice) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	u.ended = true
@@ -78,8 +78,8 @@ func (a *agent) giveUp(all []notice) {
 	}
 }
 
-// tellNotices tells one after the other until ctx ends, and then what is left, within the timeout.
-func (a *agent) tellNotices(ctx context.Context) {
+// sendNotices sends one after the other until ctx ends, and then what is left, within the timeout.
+func (a *agent) sendNotices(ctx context.Context) {
 	words, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancel()
 	defer context.AfterFunc(ctx, func() {
@@ -90,22 +90,22 @@ func (a *agent) tellNotices(ctx context.Context) {
 		time.AfterFunc(a.timeout, cancel)
 	})()
 	for words.Err() == nil {
-		if n, ok := a.untold.next(); ok {
-			a.tell(words, n)
+		if n, ok := a.pending.next(); ok {
+			a.report(words, n)
 			continue
 		}
 		if ctx.Err() != nil {
 			break
 		}
 		select {
-		case <-a.untold.more:
+		case <-a.pending.more:
 		case <-ctx.Done():
 		}
 	}
-	a.giveUp(a.untold.end())
+	a.giveUp(a.pending.end())
 }
 
-func (a *agent) tell(ctx context.Context, n notice) {
+func (a *agent) report(ctx context.Context, n notice) {
 	defer n.done()
 	_, err := request[wire.Ack](ctx, a.nc, wire.WorkerSubject(a.config.ID, a.session), n.message, a.interval)
 	if err != nil {

@@ -13,7 +13,7 @@ import (
 	"pupil/loss"
 )
 
-// part is a plan's part that this worker carries. It is a Session.
+// part is a plan's part that this worker works on. It is a Session.
 type part struct {
 	agent     *agent
 	plan      wire.Plan
@@ -44,9 +44,9 @@ func (p *part) abandon(reason string) {
 	p.endOver()
 }
 
-// carry opens the ring and lets the trainer work. The ring stays open until close. ok says that there is an end to
-// tell of: not when the coordinator, or the process, has ended the part.
-func (p *part) carry(t Trainer) (end wire.Ended, ok bool) {
+// execute opens the ring and lets the trainer work. The ring stays open until close. ok says that there is an end to
+// report: not when the coordinator, or the process, has ended the part.
+func (p *part) execute(t Trainer) (end wire.Ended, ok bool) {
 	end = wire.Ended{Worker: p.agent.config.ID, Run: p.plan.Run, Generation: p.plan.Generation}
 	out, err := p.train(t)
 	if err == nil {
@@ -72,7 +72,7 @@ func (p *part) carry(t Trainer) (end wire.Ended, ok bool) {
 	return end, true
 }
 
-// awaitNotices waits until the coordinator has heard what was told, or the part is over.
+// awaitNotices waits until the coordinator has heard what was reported, or the part is over.
 func (p *part) awaitNotices() {
 	heard := make(chan struct{})
 	go func() { // ends with the session, at the latest
@@ -93,12 +93,12 @@ func (p *part) logEnd(end wire.Ended) {
 	log("part ended", "job", end.Run, "generation", end.Generation, "outcome", end.Outcome, "step", end.Step, "err", end.Error)
 }
 
-// ErrInterrupted marks an error of a trainer after which another generation may go on, and of which the coordinator shall
+// ErrInterrupted marks an error of a trainer after which another generation may continue, and of which the coordinator shall
 // hear at once.
 var ErrInterrupted = errors.New("interrupted")
 
 // Interruption says whether an error follows from something else, in general on another worker: then the job is not at
-// fault, and another generation may go on.
+// fault, and another generation may continue.
 func Interruption(err error) bool {
 	for _, e := range []error{
 		context.Canceled, context.DeadlineExceeded, allreduce.ErrAborted, allreduce.ErrDeadline, allreduce.ErrMismatch,
@@ -111,7 +111,7 @@ func Interruption(err error) bool {
 	return false
 }
 
-// awaitCause gives the coordinator a moment to tell of what lies behind an interruption.
+// awaitCause gives the coordinator a moment to report what caused an interruption.
 func (p *part) awaitCause() (told bool) {
 	timer := time.NewTimer(2 * p.agent.interval)
 	defer timer.Stop()
@@ -189,7 +189,7 @@ func (p *part) Requested() Request { return Request(p.requested.Load()) }
 
 // Began implements Session.
 func (p *part) Began(step int, from string) {
-	p.tell("where a generation begins", wire.Began{
+	p.report("where a generation begins", wire.Began{
 		Worker: p.agent.config.ID, Run: p.plan.Run, Generation: p.plan.Generation, Step: step, From: from,
 	})
 }
@@ -212,7 +212,7 @@ func (p *part) Report(r wire.Report) {
 	if err == nil {
 		err = p.agent.nc.Publish(wire.WorkerSubject(p.agent.config.ID, p.agent.session), data)
 	}
-	if err != nil { // the next one says all that this would have; that there is no coordinator is told elsewhere
+	if err != nil { // the next one says all that this would have; that there is no coordinator is reported elsewhere
 		p.agent.logger.Debug("could not report a step", "step", r.Step, "err", err)
 	}
 }
@@ -231,21 +231,21 @@ func (p *part) Draw(d wire.Distributions) {
 
 // Checkpointed implements Session. Train's end waits until the coordinator has heard it.
 func (p *part) Checkpointed(step int) {
-	p.tell("a checkpoint", wire.CheckpointSaved{
+	p.report("a checkpoint", wire.CheckpointSaved{
 		Worker: p.agent.config.ID, Run: p.plan.Run, Generation: p.plan.Generation, Step: step,
 	})
 }
 
 // Notice implements Session.
 func (p *part) Notice(text string) {
-	p.tell("a notice", wire.Noticed{
+	p.report("a notice", wire.Noticed{
 		Worker: p.agent.config.ID, Run: p.plan.Run, Generation: p.plan.Generation, Text: wire.Clip(text),
 	})
 }
 
-// tell lets the coordinator hear a message about the run, after those before it.
-func (p *part) tell(what string, m wire.Message) {
+// report sends the coordinator a message about the run, after those before it.
+func (p *part) report(what string, m wire.Message) {
 	p.notices.Add(1)
 	n := notice{what: what, message: m, generation: p.plan.Generation, done: p.notices.Done}
-	p.agent.giveUp(p.agent.untold.add(n))
+	p.agent.giveUp(p.agent.pending.add(n))
 }

@@ -11,7 +11,7 @@ import (
 	"pupil/worker/agent"
 )
 
-// TestMeshWithoutServer tells the coordinator of a plan that this worker cannot carry.
+// TestMeshWithoutServer tells the coordinator of a plan that this worker cannot work on.
 func TestMeshWithoutServer(t *testing.T) {
 	c := newCoordinator(t)
 	ended := c.registered(train(block))

@@ -7,7 +7,7 @@ import (
 	"pupil/coordinator/wire"
 )
 
-// Trainer carries a worker's part of one plan after the other.
+// Trainer works on a worker's part of one plan after the other.
 type Trainer interface {
 	// Train returns when the part has ended. When ctx ends it returns soon, with context.Cause(ctx) or an error that
 	// wraps it. When s.Requested says so on any worker, all agree on a step, and end after it as wire.Yielded, or save a
@@ -55,16 +55,16 @@ type Session interface {
 	Ring() *allreduce.Ring
 	// Requested is what the coordinator has asked for.
 	Requested() Request
-	// Began tells where the generation begins. Rank 0 calls it, and who has taken its state from elsewhere.
+	// Began reports where the generation begins. Rank 0 calls it, and who has taken its state from elsewhere.
 	Began(step int, from string)
 	// SetTimes puts a step and where its time went into the next heartbeats.
 	SetTimes(step int, t wire.Times)
-	// Report tells of a committed step. Rank 0 calls it after each, in order. Worker, run and generation are filled in.
+	// Report records a committed step. Rank 0 calls it after each, in order. Worker, run and generation are filled in.
 	Report(r wire.Report)
 	// Draw shows a step's distributions to people. Rank 0 calls it now and then. Worker, run and generation are filled in.
 	Draw(d wire.Distributions)
-	// Notice tells operators of something that the worker goes on from.
+	// Notice tells operators of something that the worker recovers from.
 	Notice(text string)
-	// Checkpointed tells that the checkpoint of a step is whole.
+	// Checkpointed reports that the checkpoint of a step is whole.
 	Checkpointed(step int)
 }

@@ -1,6 +1,5 @@
-// Package carry turns assignments of the coordinator into a running trainer: it opens what the job names, trains, and
-// leaves the student where a user finds it. What it has opened, the state and the lanes' graphs stay from one generation
-// of a run to the next.
+// Package carry runs the coordinator's assignments: it opens what the job names, trains, and writes the student. The opened data, the training state and
+// the lanes' graphs are kept from one generation of a run to the next.
 package carry
 
 import (
@@ -26,7 +25,7 @@ import (
 	"pupil/worker/train"
 )
 
-// Trainer carries lanes for the agent. It implements agent.Trainer.
+// Trainer runs lanes for the agent. It implements agent.Trainer.
 type Trainer struct {
 	Threads int    // lanes that compute at the same time; at least 1
 	Version string // of this build, for the checkpoints
@@ -41,7 +40,7 @@ type Trainer struct {
 
 	FeatureCache *featurecache.Cache // for jobs with teacher.head; nil: none
 
-	opening *opening // of the run that was carried last; nil: none
+	opening *opening // of the run that was worked on last; nil: none
 	look    *look    // of the agent's goroutine for looks; nil: none
 }
 
@@ -72,7 +71,7 @@ func (t *Trainer) train(ctx context.Context, a agent.Assignment, s agent.Session
 	case errors.Is(err, train.ErrOtherDiverged):
 		return agent.Outcome{}, fmt.Errorf("%w: %w", allreduce.ErrMismatch, err)
 	case err != nil:
-		if ctx.Err() == nil && !agent.Interruption(err) { // what is left may lie in the middle of an update
+		if ctx.Err() == nil && !agent.Interruption(err) { // what is left may be in the middle of an update
 			t.Close()
 		}
 		return agent.Outcome{}, err
@@ -102,7 +101,7 @@ func (t *Trainer) Close() {
 	}
 }
 
-// open returns the run of an assignment: the one that was carried before, or one that is opened now. It goes on opening
+// open returns the run of an assignment: the one that was handled before, or one that is opened now. It continues opening
 // when ctx ends, for the next generation.
 func (t *Trainer) open(ctx context.Context, a agent.Assignment) (*run, error) {
 	if t.opening != nil && !t.opening.is(a) {
@@ -123,7 +122,7 @@ func (t *Trainer) open(ctx context.Context, a agent.Assignment) (*run, error) {
 	return o.run, o.err
 }
 
-// Prepare opens a run beside all else, so that Train begins at once. It implements agent.Preparer.
+// Prepare opens a run alongside all else, so that Train begins at once. It implements agent.Preparer.
 func (t *Trainer) Prepare(m wire.Prepare, done func(error)) {
 	a := agent.Assignment{Plan: wire.Plan{Run: m.Run, Spec: m.Spec, Digest: m.Digest, Storage: m.Storage}}
 	if t.opening != nil && (!t.opening.is(a) || t.opening.failed()) {
@@ -133,10 +132,10 @@ func (t *Trainer) Prepare(m wire.Prepare, done func(error)) {
 		t.Logger.Info("preparing", "job", m.Run)
 		t.opening = begin(a, func(ctx context.Context) (*run, error) { return t.prepareRun(ctx, a, m.Lanes) })
 	}
-	t.opening.tell(done)
+	t.opening.report(done)
 }
 
-// finish tells how training ended; rank 0 also writes the finished student.
+// finish reports how training ended; rank 0 also writes the finished student.
 func finish(ctx context.Context, logger *slog.Logger, run storage.Bucket, j *setup.Job, state *train.State, rank int, o train.Outcome,
 ) (agent.Outcome, error) {
 	digest, err := state.Digest()

@@ -30,7 +30,7 @@ type place struct {
 	session agent.Session
 	rank    int
 
-	lanes      int // that this worker carries
+	lanes      int // that this worker works on
 	generation uint64
 }
 

@@ -48,7 +48,7 @@ type KeeperConfig struct {
 	Logger *slog.Logger
 }
 
-// Keeper stores a run's checkpoints beside the training. A storage that fails for a while does not hold the training up: the
+// Keeper stores a run's checkpoints alongside the training. A storage that fails for a while does not hold the training up: the
 // newest state is tried again until it is stored, and only when too many steps are without a checkpoint does Save fail. All
 // ranks can share the writing: each stores some parts, and rank 0 the manifest when all are there.
 //
@@ -86,7 +86,7 @@ func NewKeeper(c KeeperConfig) *Keeper {
 	return k
 }
 
-// Measured tells what the run has measured at the newest step, for the next checkpoint's manifest.
+// Measured reports what the run has measured at the newest step, for the next checkpoint's manifest.
 func (k *Keeper) Measured(metrics map[string]float64) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -279,7 +279,7 @@ func (k *Keeper) work() {
 	}
 }
 
-// final tells whether to try again is of no use.
+// final reports whether to try again is of no use.
 func final(err error) bool { return errors.Is(err, checkpoint.ErrConflict) }
 
 // store writes this rank's share of a checkpoint once; rank 0 also completes it.

@@ -36,7 +36,7 @@ func sized(step, n int) train.Snapshot {
 	}, Meta: []byte("{}")}
 }
 
-// keeper returns a Keeper, and the steps that it has told of.
+// keeper returns a Keeper, and the steps that it has reported.
 func keeper(b storage.Bucket, saved *[]int) *carry.Keeper {
 	return carry.NewKeeper(carry.KeeperConfig{
 		Bucket: b, Retention: checkpoint.Retention{Last: 2, Grace: time.Hour}, Unsaved: 50,
@@ -81,8 +81,8 @@ func TestKeeper(t *testing.T) {
 	}
 }
 
-// TestStoreFailsForAWhile has a store that fails for some minutes: training goes on, the newest state is stored when the store
-// comes back, and what lies in between is not.
+// TestStoreFailsForAWhile has a store that fails for some minutes: training continues, the newest state is stored when the store
+// comes back, and what is in between is not.
 func TestStoreFailsForAWhile(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		inside := mem.New()
@@ -158,7 +158,7 @@ func (s silent) List(ctx context.Context, prefix string) ([]storage.Object, erro
 	return objects, errors.Join(err, context.DeadlineExceeded)
 }
 
-// TestTooManyUnsavedSteps has a store that does not come back: its requests are out of time, which is no interruption for that.
+// TestTooManyUnsavedSteps has a store that does not come back: its requests are out of time, which is not an interruption for that.
 func TestTooManyUnsavedSteps(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		inside := mem.New()

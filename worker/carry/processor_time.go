@@ -2,7 +2,7 @@ package carry
 
 import "pupil/internal/system"
 
-// processorTime tells how much of it this process takes.
+// processorTime reports how much of it this process takes.
 type processorTime struct{ before float64 }
 
 // lap is the time since the last call, in seconds, of all processors together.

@@ -14,7 +14,7 @@ import (
 	"pupil/worker/train"
 )
 
-// described is config.json of the student of a job after some steps, with what made it; average tells that the weights are
+// described is config.json of the student of a job after some steps, with what made it; average reports that the weights are
 // the moving average, and weights is their digest.
 func described(j *setup.Job, step int, average bool, weights string) nn.ModelConfig {
 	c := j.StudentConfig

@@ -29,11 +29,11 @@ type opening struct {
 	name, digest, storage string
 	cancel                context.CancelFunc
 
-	telling sync.WaitGroup
-	waited  atomic.Bool
-	done    chan struct{} // closed when run and err are set
-	run     *run
-	err     error
+	reporting sync.WaitGroup
+	waited    atomic.Bool
+	done      chan struct{} // closed when run and err are set
+	run       *run
+	err       error
 }
 
 func begin(a agent.Assignment, open func(ctx context.Context) (*run, error)) *opening {
@@ -46,13 +46,13 @@ func begin(a agent.Assignment, open func(ctx context.Context) (*run, error)) *op
 	return o
 }
 
-// tell lets done hear, from a goroutine that ends soon after the opening, how it ended; but not when it was given up, nor when
+// report lets done hear, from a goroutine that ends soon after the opening, how it ended; but not when it was given up, nor when
 // somebody waits to hear it already.
-func (o *opening) tell(done func(error)) {
+func (o *opening) report(done func(error)) {
 	if !o.waited.CompareAndSwap(false, true) {
 		return
 	}
-	o.telling.Go(func() {
+	o.reporting.Go(func() {
 		defer o.waited.Store(false)
 		<-o.done
 		if o.err == nil || !errors.Is(o.err, context.Canceled) {
@@ -78,7 +78,7 @@ func (o *opening) is(a agent.Assignment) bool {
 func (o *opening) close(logger *slog.Logger) {
 	o.cancel()
 	<-o.done
-	o.telling.Wait()
+	o.reporting.Wait()
 	if o.run != nil {
 		o.run.close(logger.With("job", o.name))
 	}
@@ -97,7 +97,7 @@ type run struct {
 	trainer  *train.Trainer
 	control  *control
 	logger   *slog.Logger
-	noted    bool // the job's notes were told
+	noted    bool // the job's notes were reported
 }
 
 // newRun opens what an assignment names. A store that does not answer is asked again: other workers may train, and wait for this one.
@@ -131,7 +131,7 @@ func (t *Trainer) openRun(ctx context.Context, a agent.Assignment) (*run, error)
 		Job: a.Digest, Dataset: j.Data.Digest(), Teacher: j.TeacherDigest, Kernel: kernel.Class(), CodeVersion: t.Version,
 		Numerics: version.Numerics(),
 	}
-	judge, err := newJudge(ctx, j)
+	judge, err := newValidator(ctx, j)
 	if err != nil {
 		return nil, err
 	}
@@ -167,7 +167,7 @@ func (t *Trainer) openRun(ctx context.Context, a agent.Assignment) (*run, error)
 }
 
 // openKeeper makes ready what stores the checkpoints.
-func (t *Trainer) openKeeper(ctx context.Context, r *run, judge *judge) error {
+func (t *Trainer) openKeeper(ctx context.Context, r *run, judge *validator) error {
 	judging, err := r.checkpoints(ctx, judge)
 	if err != nil {
 		return err
@@ -219,7 +219,7 @@ func (t *Trainer) openSource(r *run, a agent.Assignment, answers []float32) (tra
 	return r.record, nil
 }
 
-// prepareRun is newRun for a worker that will carry so many lanes.
+// prepareRun is newRun for a worker that will run so many lanes.
 func (t *Trainer) prepareRun(ctx context.Context, a agent.Assignment, lanes int) (*run, error) {
 	r, err := t.newRun(ctx, a)
 	if err != nil {

@@ -16,7 +16,7 @@ import (
 	"pupil/worker/nn"
 )
 
-// Config says what is written beside the network's features.
+// Config says what is written besides the network's features.
 type Config struct {
 	Model   nn.ModelConfig
 	Student string // digest of the model's folder

@@ -15,11 +15,11 @@ type Target struct {
 	Name    string // as a user names it
 	About   string // what it is
 	Ending  string // of its file; "": it is a folder
-	Labels  string // the file beside it with the classes' names, one a line; * stands for the file's own name
+	Labels  string // the file next to it with the classes' names, one a line; * stands for the file's own name
 	Loaded  string // the only file's name that Labels are for, since the program looks for both; those of others are in *.txt. "": any
 	OpenCV  bool   // see Config
 	form    form
-	Shorter []Precision // beside float32
+	Shorter []Precision // besides float32
 	encode  func(*nn.Network, *nn.State, Config) ([]byte, error)
 	files   func(*nn.Network, *nn.State, Config) ([]File, error) // of a folder
 	usage   func(c *Config, file, names string) string           // names is Python for the list of classes
@@ -65,7 +65,7 @@ func (t *Target) Adapt(c Config) Config {
 	return c
 }
 
-// Files are what the target takes: a file of the name, with the classes' names in another one beside it, or the files of a folder.
+// Files are what the target takes: a file of the name, with the classes' names in another one next to it, or the files of a folder.
 func (t *Target) Files(name string, n *nn.Network, s *nn.State, c Config) ([]File, error) {
 	if t.form.photoPrism && c.Model.Channels != 3 {
 		return nil, errors.New("export: PhotoPrism supplies colour images, but this student takes grey ones")
@@ -85,7 +85,7 @@ func (t *Target) Files(name string, n *nn.Network, s *nn.State, c Config) ([]Fil
 // Unfolds says whether the target takes batch norms apart from the convolutions (see Config.Fold).
 func (t *Target) Unfolds() bool { return t.Ending == ".onnx" }
 
-// LabelsOf is the name of the file of names that lies beside a file.
+// LabelsOf is the name of the file of names that is next to a file.
 func (t *Target) LabelsOf(file string) string {
 	folder, name := path.Split(file)
 	labels := t.Labels

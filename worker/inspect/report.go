@@ -45,10 +45,10 @@ type Change struct {
 	Worst    float64 `json:"worst"`
 }
 
-// program is what a worker takes without a network, and looseness the memory beside what is in use, in percent: see garbage in worker/join.go.
+// program is what a worker takes without a network, and slack the memory besides what is in use, in percent: see garbage in worker/join.go.
 const (
-	program   = 70 << 20
-	looseness = 20
+	program = 70 << 20
+	slack   = 20
 )
 
 // Peak is the most memory in bytes that a worker needs at one time for the network: in training if it is trained, with the program and a
@@ -113,7 +113,7 @@ func Of(n *nn.Network, c Config) (*Report, error) {
 	}
 	r.Peak = Peak{Lane: lane + shared, Lanes: int64(r.Lanes)*lane + shared}
 	if r.Training != nil {
-		whole := func(bytes int64) int64 { return program + bytes + bytes*looseness/100 }
+		whole := func(bytes int64) int64 { return program + bytes + bytes*slack/100 }
 		r.Peak = Peak{Lane: whole(r.Peak.Lane), Lanes: whole(r.Peak.Lanes)}
 	}
 	return r, nil

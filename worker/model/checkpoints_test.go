@@ -16,7 +16,7 @@ import (
 	"pupil/worker/nn"
 )
 
-// TestWhatElseIsInACheckpoint: another network and the state of a loss beside the network's tensors are left out, and that is said.
+// TestWhatElseIsInACheckpoint: another network and the state of a loss besides the network's tensors are left out, and that is said.
 func TestWhatElseIsInACheckpoint(t *testing.T) {
 	c := nn.Config{Architecture: "resnet10", Width: 0.125, Outputs: 2, Size: 64, Channels: 3}
 	n, s, f := network(t, c)
@@ -52,7 +52,7 @@ func TestWhatElseIsInACheckpoint(t *testing.T) {
 	}
 }
 
-// TestClassifierOfItsOwn: what lies between its layers does not show, so only the features are used.
+// TestClassifierOfItsOwn: what is between its layers does not show, so only the features are used.
 func TestClassifierOfItsOwn(t *testing.T) {
 	for _, x := range []struct{ architecture, classifier, layer string }{
 		{"resnet10", "fc", "fc"}, {"mobilenet_v2", "classifier", "classifier.1"},

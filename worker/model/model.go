@@ -78,7 +78,7 @@ func (m *Model) Resize(size int) error {
 	return nil
 }
 
-// configOf is the config.json of a model: the one beside the weights, if it is whole, else what was found out.
+// configOf is the config.json of a model: the one next to the weights, if it is whole, else what was found out.
 func configOf(m *weights.Model) (nn.ModelConfig, error) {
 	if m.Written != nil {
 		return nn.DecodeModelConfig(m.Written)

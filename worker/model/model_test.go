@@ -47,7 +47,7 @@ var mobile = regexp.MustCompile(`^mobilenet.*_(cifar|tf)$`)
 // small are the networks for the images of CIFAR.
 var small = regexp.MustCompile(`_cifar$|^plain8$|^resnet(20|32|44|56|110)$`)
 
-// TestEveryArchitectureIsRecognised: weights alone tell the network, but for MobileNets' strides and padding, which do not show.
+// TestEveryArchitectureIsRecognised: weights alone reveal the network, but for MobileNets' strides and padding, which do not show.
 func TestEveryArchitectureIsRecognised(t *testing.T) {
 	for _, name := range nn.Architectures() {
 		widths := []float64{0.125}

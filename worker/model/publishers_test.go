@@ -19,7 +19,7 @@ import (
 	"pupil/worker/setup"
 )
 
-// folderOf writes weights with files beside them.
+// folderOf writes weights with files next to them.
 func folderOf(t *testing.T, f *safetensors.File, files ...string) string {
 	t.Helper()
 	folder := t.TempDir()

@@ -1,4 +1,4 @@
-// Package nn is the front of the image networks in internal/net, and reads and writes their weights.
+// Package nn is the public interface to the image networks in internal/net, and reads and writes their weights.
 //
 // Names, shapes, order and layouts of parameters are torchvision's or timm's outside (Import, Export, config.json), so that a
 // PyTorch checkpoint is a teacher here and a student is a checkpoint there. Inside, activations are NHWC and weights

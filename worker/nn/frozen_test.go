@@ -144,7 +144,7 @@ func TestWinogradOfTrainedStrides(t *testing.T) {
 	})
 }
 
-// What an image gives depends neither on the images beside it nor on threads.
+// What an image gives depends neither on the other images in its batch nor on threads.
 func TestInferenceOfAnImageIsItsOwn(t *testing.T) {
 	for _, c := range []nn.Config{
 		{Architecture: "resnet10_cifar", Width: 0.25, Outputs: 3, Size: 28, Channels: 1},

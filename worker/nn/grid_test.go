@@ -43,7 +43,7 @@ func TestProjectedMapHasTheProjectionAsItsMean(t *testing.T) {
 	}
 }
 
-// Central differences along the gradient of each of the last tensors, with cells that are pixels and with cells that overlap, and beside the
+// Central differences along the gradient of each of the last tensors, with cells that are pixels and with cells that overlap, and alongside the
 // logits, whose gradient meets theirs.
 func TestGradientOfTheProjectedMap(t *testing.T) {
 	for _, size := range []int{24, 56} {

@@ -34,13 +34,13 @@ func (n *Network) FrozenBytes(c FreezeConfig) int64 {
 // Network is what was frozen.
 func (f *Frozen) Network() *Network { return f.network }
 
-// InferenceConfig is what an Inference needs beside the frozen network.
+// InferenceConfig is what an Inference needs besides the frozen network.
 type InferenceConfig struct {
 	Batch  int           // images of a run
 	Places chan struct{} // bounds how many goroutines compute, as in training; nil: one does
-	Also   []Output      // what is wanted beside logits, pooled features and projection: the FeatureMap
+	Also   []Output      // what is wanted besides logits, pooled features and projection: the FeatureMap
 
-	// Threads is how many of the places a run can count on; 0: all. There is a part of the batch for each, and each part reads the weights anew.
+	// Threads is how many of the places a run can count on; 0: all. There is a part of the batch for each, and each part reads the weights again.
 	Threads int
 }
 
@@ -50,7 +50,7 @@ func (f *Frozen) NewInference(c InferenceConfig) (*Inference, error) {
 	if err != nil {
 		return nil, err
 	}
-	i, err := infer.New(f.frozen, infer.Config{Batch: c.Batch, Values: values, Places: c.Places, Threads: c.Threads})
+	i, err := infer.New(f.frozen, infer.Config{Batch: c.Batch, Values: values, Slots: c.Places, Threads: c.Threads})
 	if err != nil {
 		return nil, err
 	}

@@ -115,7 +115,7 @@ func TestHiddenLayer(t *testing.T) {
 	}
 }
 
-// TestStartWithAnotherClassifier: one of other layers is left out as a whole, and ours begins anew.
+// TestStartWithAnotherClassifier: one of other layers is left out as a whole, and ours begins afresh.
 func TestStartWithAnotherClassifier(t *testing.T) {
 	for name, theirs := range map[string]nn.Config{
 		"mobilenet_v2":       {Hidden: 5},

@@ -11,7 +11,7 @@ import (
 // error ends the run.
 type Criterion func(features, gradients [][]float32) (loss float64, err error)
 
-// TrainingConfig is what a lane's graph needs beside the network and its state.
+// TrainingConfig is what a lane's graph needs besides the network and its state.
 type TrainingConfig struct {
 	Batch   int       // images of a run
 	Outputs []Output  // what Loss sees: one or more, each once
@@ -43,7 +43,7 @@ type Training struct{ training *train.Training }
 func (n *Network) NewTraining(s *State, c TrainingConfig) (*Training, error) {
 	t, err := train.New(n.graph, (*graph.State)(s), train.Config{
 		Batch: c.Batch, Freeze: c.Freeze, FreezeNorms: c.FreezeNorms, Outputs: inner(c.Outputs), Loss: c.Loss,
-		Gradients: c.Gradients, Statistics: c.Statistics, Places: c.Places, OnGradient: c.OnGradient,
+		Gradients: c.Gradients, Statistics: c.Statistics, Slots: c.Places, OnGradient: c.OnGradient,
 	})
 	if err != nil {
 		return nil, err

@@ -78,7 +78,7 @@ func (n *Network) Start(s *State, f *safetensors.File) (left []string, err error
 	})
 }
 
-// otherLayers tells whether a file's head takes this network's features, and has other layers than the network's.
+// otherLayers reports whether a file's head takes this network's features, and has other layers than the network's.
 func (n *Network) otherLayers(head string, given map[string]safetensors.Tensor) bool {
 	inputs := map[string]int{}
 	for _, p := range n.graph.Params {

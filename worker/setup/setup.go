@@ -1,5 +1,5 @@
-// Package setup turns a job into the things that it names: data, networks, views, loss, optimiser. Training and
-// evaluation begin with it, so both see the same student.
+// Package setup builds what a job describes: data, networks, views, loss and optimiser. Training and evaluation both start here, so they see the same
+// student.
 package setup
 
 import (

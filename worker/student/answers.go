@@ -26,9 +26,9 @@ type Answers struct {
 	Probabilities []float32 // [images, classes], in the dataset's order
 
 	// Of answers that were computed, not read:
-	*Sight
-	Caught [][]int // for each class the unlabelled images that it gets, the surest first
-	Strays []int   // unlabelled images that seem to be of no class
+	*Extraction
+	Assigned [][]int // for each class the unlabelled images that it gets, the most confident first
+	Strays   []int   // unlabelled images that seem to be of no class
 }
 
 // AnswersOf reads the answers from the job's run if they are there, and else computes them alone, in memory; see Looker.
@@ -48,13 +48,13 @@ func AnswersOf(ctx context.Context, j *setup.Job, c LookConfig) (*Answers, error
 }
 
 // answers fits a head to what was seen. The labels are those of all images.
-func (s *Sight) answers(ctx context.Context, j *setup.Job, labels []int) (*Answers, error) {
+func (s *Extraction) answers(ctx context.Context, j *setup.Job, labels []int) (*Answers, error) {
 	fit, err := fewshot.Fit(ctx, s.problem)
 	if err != nil {
 		return nil, err
 	}
 	classes := j.Data.Manifest().Classes
-	a := &Answers{Sight: s, Probabilities: smoothed(labels, len(classes))}
+	a := &Answers{Extraction: s, Probabilities: smoothed(labels, len(classes))}
 	a.Head = &Head{Classes: classes, Width: s.problem.Width, Weights: fit.Weights, Bias: fit.Bias, Student: j.TeacherDigest}
 	a.take(fit, labels)
 	return a, nil
@@ -89,17 +89,17 @@ func smoothed(labels []int, classes int) []float32 {
 // take puts the answers of a fit in their places, and sorts the unlabelled images by them.
 func (a *Answers) take(fit *fewshot.Head, labels []int) {
 	classes := len(a.Head.Classes)
-	a.Caught = make([][]int, classes)
+	a.Assigned = make([][]int, classes)
 	for i, image := range a.numbers {
 		row := fit.Answers[i*classes:][:classes]
 		copy(a.Probabilities[image*classes:], row)
 		if class := slices.Index(row, slices.Max(row)); fit.Strays[i] {
 			a.Strays = append(a.Strays, image)
 		} else if labels[image] < 0 && class >= 0 {
-			a.Caught[class] = append(a.Caught[class], image)
+			a.Assigned[class] = append(a.Assigned[class], image)
 		}
 	}
-	for class, images := range a.Caught {
+	for class, images := range a.Assigned {
 		slices.SortStableFunc(images, func(x, y int) int {
 			return cmp.Compare(a.Probabilities[y*classes+class], a.Probabilities[x*classes+class])
 		})
@@ -113,7 +113,7 @@ func answersIdentity(j *setup.Job) map[string]string {
 
 // Save stores computed answers in the job's run, for workers that join and for a resume.
 func (a *Answers) Save(ctx context.Context, j *setup.Job) error {
-	if a.Sight == nil {
+	if a.Extraction == nil {
 		return nil
 	}
 	classes := len(a.Head.Classes)

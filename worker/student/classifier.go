@@ -15,7 +15,7 @@ import (
 type Classifier struct {
 	Classes []string
 
-	// Detector tells pictures of something else; nil: there is none. That of a head comes with it, and Model.OwnDetector reads the network's own.
+	// Detector distinguishes pictures of something else; nil: there is none. That of a head comes with it, and Model.OwnDetector reads the network's own.
 	Detector *novelty.Detector
 
 	head  *Head
@@ -40,7 +40,7 @@ func (m *Model) Classifier(h *Head) (*Classifier, error) {
 	return nil, fmt.Errorf("%w: there is no %s, and %s names no classes; %s", ErrNoClassifier, HeadFile, nn.ConfigFile, advice)
 }
 
-// Present is the classifier that the student's folder has: the head beside it, or its own. There may be none: nil.
+// Present is the classifier that the student's folder has: the head next to it, or its own. There may be none: nil.
 func (m *Model) Present(ctx context.Context) (*Classifier, error) {
 	var h *Head
 	if m.Folder != nil {

@@ -10,7 +10,7 @@ import (
 	"pupil/worker/student/verdict"
 )
 
-// conclude tells how good the classifier is that the run leaves, and what that means.
+// conclude reports how good the classifier is that the run leaves, and what that means.
 func (e *evaluation) conclude(ctx context.Context, m *Model, present *Classifier, trained measured, r *Report) error {
 	e.network = "the student"
 	e.report("its classifier")
@@ -52,7 +52,7 @@ func (e *evaluation) conclude(ctx context.Context, m *Model, present *Classifier
 		}
 	}
 	f.Classifier = *w
-	if err := e.outlook(ctx, m, c, &f); err != nil {
+	if err := e.addEstimates(ctx, m, c, &f); err != nil {
 		return err
 	}
 	f.Classifier.Range = verdict.Range(f)
@@ -110,7 +110,7 @@ func (e *evaluation) fitHead(m *Model, training Features) (*Head, error) {
 	return h, nil
 }
 
-// saveThreshold keeps what the classifier needs to say "none of these": with a head that was fitted now, or beside the student.
+// saveThreshold keeps what the classifier needs to say "none of these": with a head that was fitted now, or next to the student.
 func (e *evaluation) saveThreshold(ctx context.Context, m *Model, c *Classifier, t *Threshold) error {
 	switch {
 	case t == nil:

@@ -32,7 +32,7 @@ type Copy struct {
 }
 
 // PlanCopy finds which of the model's files a folder lacks, and writes nothing. The folder may be new or empty, hold a copy that was interrupted, or hold
-// the model and anything beside it.
+// the model and anything besides it.
 func (m *Model) PlanCopy(ctx context.Context, to storage.Bucket) (*Copy, error) {
 	if m.source == nil {
 		return nil, errors.New("the model was not opened from files")
@@ -64,7 +64,7 @@ func (m *Model) PlanCopy(ctx context.Context, to storage.Bucket) (*Copy, error) 
 	return c, err
 }
 
-// allFiles are those that the model was read from, and those beside them that other commands read. The weights are last.
+// allFiles are those that the model was read from, and those next to them that other commands read. The weights are last.
 func (m *Model) allFiles(ctx context.Context) ([]string, error) {
 	names := slices.DeleteFunc(slices.Clone(m.source.Files), func(name string) bool { return name == m.source.File })
 	for _, name := range slices.Concat(tokenizer.Files, []string{nn.PriorFile, ThresholdFile, NoveltyFile}) {
@@ -116,7 +116,7 @@ func (c *Copy) Write(ctx context.Context, h *Head) error {
 			return fmt.Errorf("copy %s to %s: %w", name, c.to.URL(), err)
 		}
 	}
-	// The digest of weights that were named as a file leaves out what lies beside them. That of their folder does not.
+	// The digest of weights that were named as a file leaves out what is next to them. That of their folder does not.
 	copied, err := OpenWith(ctx, c.to.URL(), weights.Options{})
 	if err == nil && c.model.Digest != c.model.base {
 		err = copied.Resize(c.model.Config.Size)

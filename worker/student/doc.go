@@ -1,2 +1,2 @@
-// Package student uses and judges trained networks: features of images, and how well they tell classes apart.
+// Package student runs and evaluates trained networks: it extracts features from images, and measures how well they separate the classes.
 package student

@@ -43,8 +43,8 @@ type EvaluateConfig struct {
 	Cache    *featurecache.Cache  // see Model.Cache
 	Progress *func(status string) // is told what the evaluation is doing, after each batch of images; may be nil. A pointer keeps configs comparable
 
-	// Run gets what a finished run leaves for its user and does not have yet: a classifier beside the student, and the sheet of the
-	// surest mistakes. nil: nothing is written.
+	// Run gets what a finished run leaves for its user and does not have yet: a classifier next to the student, and the sheet of the
+	// most confident mistakes. nil: nothing is written.
 	Run   storage.Bucket
 	Place string // of the run, as its user names it
 }
@@ -73,7 +73,7 @@ func EvaluateRun(ctx context.Context, j *setup.Job, folder storage.Bucket, c Eva
 	if err := e.open(ctx); err != nil {
 		return nil, err
 	}
-	if e.judges() && j.Spec.Evaluate.Baselines {
+	if e.measurable() && j.Spec.Evaluate.Baselines {
 		if err := e.baselines(ctx, r); err != nil {
 			return nil, err
 		}
@@ -92,13 +92,13 @@ func EvaluateRun(ctx context.Context, j *setup.Job, folder storage.Bucket, c Eva
 		const each = 5
 		sample.Training = max(sample.Training, each*len(e.classes))
 	}
-	if e.judges() || headless { // else there is nothing to learn from the images
+	if e.measurable() || headless { // else there is nothing to learn from the images
 		e.network = "the student"
 		if trained, err = e.measure(ctx, m, sample); err != nil {
 			return nil, fmt.Errorf("evaluate the student: %w", err)
 		}
 	}
-	if e.judges() {
+	if e.measurable() {
 		r.KNN.Student, r.Probe.Student, r.Accuracy = trained.knn, trained.probe, trained.top
 	}
 	r.Cached = e.cached
@@ -180,7 +180,7 @@ type evaluation struct {
 	known   int              // held-out images that are training images, too
 	seen    map[string]bool  // sums of the training images
 	numbers map[string]int   // of the held-out images that are none, by their sums
-	fitted  bool             // the classifier beside the student is one that this evaluation has fitted
+	fitted  bool             // the classifier next to the student is one that this evaluation has fitted
 	cached  int              // results that came from the cache
 
 	model              *Model   // of the teacher, once it is open
@@ -251,12 +251,12 @@ func (e *evaluation) compareImages(ctx context.Context) error {
 	return nil
 }
 
-// judges says whether any held-out image has a class of the training images.
-func (e *evaluation) judges() bool {
+// measurable says whether any held-out image has a class of the training images.
+func (e *evaluation) measurable() bool {
 	return slices.ContainsFunc(e.labels, func(l int) bool { return l >= 0 })
 }
 
-// report tells what is being done with the network that is measured.
+// report shows what is being done with the network that is measured.
 func (e *evaluation) report(format string, args ...any) {
 	if e.Progress != nil {
 		(*e.Progress)("evaluating " + e.network + ": " + fmt.Sprintf(format, args...))
@@ -293,13 +293,13 @@ type measured struct {
 }
 
 func (e *evaluation) measure(ctx context.Context, model *Model, n job.Sample) (m measured, err error) {
-	if m.training, err = e.features(ctx, model, e.job.Data, n.Training); err != nil || !e.judges() {
+	if m.training, err = e.features(ctx, model, e.job.Data, n.Training); err != nil || !e.measurable() {
 		return m, err
 	}
 	if m.test, err = e.features(ctx, model, e.test, n.Test); err != nil {
 		return m, err
 	}
-	if own, err := model.Classifier(nil); err == nil && own.Knows(e.met()) {
+	if own, err := model.Classifier(nil); err == nil && own.Knows(e.presentClasses()) {
 		share := float64(Right(own.Guesses(m.test), m.test, e.classes)) / float64(len(m.test.Labels))
 		m.top = &share
 	}
@@ -338,7 +338,7 @@ func (e *evaluation) teacherWithHead(ctx context.Context) error {
 }
 
 // withHead is the accuracy of a classifier that is fitted as a student's is. The probe's fixed penalty overfits many features of few images:
-// beside it, even a student that has learned nothing would look better.
+// compared with it, even a student that has learned nothing would look better.
 func (e *evaluation) withHead(m measured) (*float64, error) {
 	const enough = 1000 // images to choose the penalty by
 	if m.knn == nil {
@@ -368,8 +368,8 @@ func (e *evaluation) withHead(m measured) (*float64, error) {
 	return &accuracy, err
 }
 
-// met are the classes of the held-out images that can be judged.
-func (e *evaluation) met() []string {
+// presentClasses are the classes of the held-out images that can be judged.
+func (e *evaluation) presentClasses() []string {
 	labels := slices.Compact(slices.Sorted(slices.Values(e.labels)))
 	var names []string
 	for _, l := range labels {

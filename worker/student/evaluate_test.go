@@ -25,7 +25,7 @@ import (
 	"pupil/worker/student"
 )
 
-// colours are classes that any network tells apart.
+// colours are classes that any network distinguishes.
 var colours = map[string]color.RGBA{
 	"apple": {200, 20, 20, 255}, "banana": {210, 200, 30, 255}, "grape": {90, 20, 150, 255}, "lime": {30, 180, 30, 255}, "plum": {20, 30, 120, 255},
 }

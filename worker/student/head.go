@@ -16,7 +16,7 @@ import (
 	"pupil/storage/safetensors"
 )
 
-// HeadFile is the name of a head beside its student.
+// HeadFile is the name of a head next to its student.
 const HeadFile = "head.safetensors"
 
 // Head is a fully connected classifier: a softmax of logits = features W^T + b. It is fitted on the pooled features of one

@@ -81,7 +81,7 @@ type Training struct {
 // ErrNoTraining says that it is not known which images a student was trained on. Test for it with errors.Is.
 var ErrNoTraining = errors.New("the student's training images are unknown")
 
-// Training finds out which images a student was trained on. Its run knows them, as long as the student lies in the run's folder and the
+// Training finds out which images a student was trained on. Its run knows them, as long as the student is in the run's folder and the
 // training images where they were. Else it is ErrNoTraining.
 func (m *Model) Training(ctx context.Context) (*Training, error) {
 	unknown := func(format string, args ...any) (*Training, error) {

@@ -24,8 +24,8 @@ type LookConfig struct {
 	Until    time.Time             // after which it looks at no more images; zero: it takes its time
 }
 
-// Sight is what a teacher has seen of a job's images.
-type Sight struct {
+// Extraction is what a teacher has seen of a job's images.
+type Extraction struct {
 	Wanted int      // images that the job lets it see
 	Seen   int      // of these; fewer if the time was over
 	Cached int      // of these, from the feature cache
@@ -80,10 +80,10 @@ func lookingTeacher(j *setup.Job, cache *featurecache.Cache) (*Model, error) {
 	return teacher, err
 }
 
-// newSight has seen no image yet. Words is the classifier by the names of the classes; nil without a prompt.
-func newSight(ctx context.Context, j *setup.Job, teacher *Model, threads int) (s *Sight, words *Classifier, err error) {
+// newExtraction has seen no image yet. Words is the classifier by the names of the classes; nil without a prompt.
+func newExtraction(ctx context.Context, j *setup.Job, teacher *Model, threads int) (s *Extraction, words *Classifier, err error) {
 	head, classes := j.Spec.Teacher.Head, j.Data.Manifest().Classes
-	s = &Sight{problem: fewshot.Problem{Width: j.Teacher.Features(), Classes: len(classes), Information: head.Information, Threads: threads}}
+	s = &Extraction{problem: fewshot.Problem{Width: j.Teacher.Features(), Classes: len(classes), Information: head.Information, Threads: threads}}
 	if head.Prompt != "" {
 		words, s.Notes, err = teacher.Describe(ctx, Words{Classes: classes, Prompts: []string{head.Prompt}, Threads: threads})
 	}
@@ -91,12 +91,12 @@ func newSight(ctx context.Context, j *setup.Job, teacher *Model, threads int) (s
 }
 
 // look computes the features of some of a job's images, and what the names of the classes say of them. Broken images are left out.
-func look(ctx context.Context, j *setup.Job, numbers []int, c LookConfig) (*Sight, error) {
+func look(ctx context.Context, j *setup.Job, numbers []int, c LookConfig) (*Extraction, error) {
 	teacher, err := lookingTeacher(j, c.Cache)
 	if err != nil {
 		return nil, err
 	}
-	s, words, err := newSight(ctx, j, teacher, c.Threads)
+	s, words, err := newExtraction(ctx, j, teacher, c.Threads)
 	if err != nil {
 		return nil, err
 	}
@@ -121,7 +121,7 @@ func look(ctx context.Context, j *setup.Job, numbers []int, c LookConfig) (*Sigh
 	return s, nil
 }
 
-func (s *Sight) add(number int, r Result, words *Classifier) {
+func (s *Extraction) add(number int, r Result, words *Classifier) {
 	if s.Seen++; r.Cached {
 		s.Cached++
 	}
@@ -136,14 +136,14 @@ func (s *Sight) add(number int, r Result, words *Classifier) {
 }
 
 // hint adds what the names of the classes say of the next image.
-func (s *Sight) hint(words *Classifier, features []float32) {
+func (s *Extraction) hint(words *Classifier, features []float32) {
 	p, logits := &s.problem, words.words.logits(features)
 	p.Likeness, p.Hints = append(p.Likeness, float32(slices.Max(logits))), append(p.Hints, Softmax(logits)...)
 }
 
-// Trial is how well a teacher's features tell the labelled images of a job apart, by cross-validation.
+// Trial is how well a teacher's features distinguish the labelled images of a job, by cross-validation.
 type Trial struct {
-	*Sight
+	*Extraction
 	Accuracy float64
 	Tried    int // images; 0: no class has two
 }
@@ -158,7 +158,7 @@ func Try(ctx context.Context, j *setup.Job, c LookConfig) (t Trial, err error) {
 	if len(labelled) == 0 {
 		return t, fmt.Errorf("%s has no labelled image to try the teacher on", j.Spec.Dataset.Train)
 	}
-	if t.Sight, err = look(ctx, j, labelled, c); err != nil {
+	if t.Extraction, err = look(ctx, j, labelled, c); err != nil {
 		return t, err
 	}
 	order, all := make([]int, len(t.names)), t.problem

@@ -182,7 +182,7 @@ func (l *Looker) each(ctx context.Context, numbers []int, visit func(image int, 
 
 // Answers fits the head to the stored features, and saves its answers in the run. They have the bits of AnswersOf.
 func (l *Looker) Answers(ctx context.Context) (*Answers, error) {
-	s, words, err := newSight(ctx, l.job, l.teacher, l.threads)
+	s, words, err := newExtraction(ctx, l.job, l.teacher, l.threads)
 	if err != nil {
 		return nil, err
 	}

@@ -15,13 +15,13 @@ import (
 	"pupil/storage/location"
 )
 
-// MistakesFile is the sheet of a run's surest mistakes, in its folder.
+// MistakesFile is the sheet of a run's most confident mistakes, in its folder.
 const MistakesFile = "mistakes.png"
 
 // drawn is how many mistakes are drawn.
 const drawn = 40
 
-// drawMistakes draws the held-out images that a classifier gets wrong into the run's folder, the surest first, and returns where
+// drawMistakes draws the held-out images that a classifier gets wrong into the run's folder, the most confident first, and returns where
 // the sheet lies; "" when there is nothing to draw, or no run to draw it for.
 func (e *evaluation) drawMistakes(ctx context.Context, test Features, guesses []Guess) (string, error) {
 	var wrong []int

@@ -13,10 +13,10 @@ import (
 	"pupil/worker/student/images"
 )
 
-// NoveltyFile lies beside a student, and lets its own classifier say "none of these". A head has the same in its own file.
+// NoveltyFile is in a student's folder, and lets its own classifier say "none of these". A head has the same in its own file.
 const NoveltyFile = "novelty.safetensors"
 
-// Novelty is how unlike a picture is to those that the classifier has learned from: above 1 it shows none of the classes. nil: the classifier cannot tell.
+// Novelty is how unlike a picture is to those that the classifier has learned from: above 1 it shows none of the classes. nil: the classifier cannot decide.
 func (c *Classifier) Novelty(pooled []float32) *float64 {
 	if c.Detector == nil {
 		return nil

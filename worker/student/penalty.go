@@ -8,7 +8,7 @@ import (
 	"pupil/storage/dataset"
 )
 
-// Validated is what cross-validation tells of a probe: each image is judged by a probe that was fitted to others.
+// Validated is what cross-validation reports about a probe: each image is judged by a probe that was fitted to others.
 type Validated struct {
 	C        float64 // inverse strength of the penalty
 	Loss     float64 // mean cross-entropy, in nat

@@ -44,7 +44,7 @@ func (c ProbeConfig) Validate() error {
 }
 
 // LinearProbe is multinomial logistic regression on frozen features, the usual measure of how well a linear classifier
-// tells classes apart by them. Features are standardised by the mean and deviation of the training images.
+// separates classes by them. Features are standardised by the mean and deviation of the training images.
 type LinearProbe struct {
 	Classes    []int     // the labels that the training images have, ascending
 	Weights    []float64 // [len(Classes), width], of the standardised features

@@ -43,7 +43,7 @@ func standardOf(f Features) (standard, error) {
 		if math.IsNaN(deviation) || math.IsInf(deviation, 0) {
 			return standard{}, fmt.Errorf("feature %d has standard deviation %v", j, deviation)
 		}
-		// A mean of equal numbers may miss them by their rounding, which is no deviation.
+		// A mean of equal numbers may miss them by their rounding, which is not a deviation.
 		if s.scale[j] = 1 / deviation; deviation <= 1e-12*math.Abs(s.mean[j]) {
 			s.scale[j] = 0
 		}

@@ -119,7 +119,7 @@ func (m *Model) Decode(to []float32, data []byte, key augment.Key) error {
 	return err
 }
 
-// decode also returns the upright image, and says whether every decoding gives these pixels, which only the interpolated one can tell.
+// decode also returns the upright image, and says whether every decoding gives these pixels, which only the interpolated one can decide.
 func (m *Model) decode(to []float32, data []byte, key augment.Key, by augment.Decoding) (img *augment.Image, shared bool, err error) {
 	channels := m.view.Config().Channels
 	img, shared, err = m.view.Decode(augment.Interpolated, data, channels, m.MaxPixels)

@@ -63,7 +63,7 @@ func HeadSize(ctx context.Context, folder storage.Bucket, digest string) int {
 	return sizeOf(digest, h.Student)
 }
 
-// FollowHead takes the size of the head beside the model, unless Resize or Match has decided. So a folder's head, galleries and features go together.
+// FollowHead takes the size of the head next to the model, unless Resize or Match has decided. So a folder's head, galleries and features go together.
 func (m *Model) FollowHead(ctx context.Context) error {
 	if m.settled.Load() || m.Folder == nil {
 		return nil

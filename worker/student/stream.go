@@ -23,7 +23,7 @@ var ErrBroken = errors.New("broken image")
 type StreamConfig struct {
 	Batch      int            // images that go through the network at once; 0: Model.Batch
 	Threads    int            // batches that are computed at the same time; 0: 1
-	SkipBroken bool           // an image that cannot be decoded is told of and left out; else it ends the stream
+	SkipBroken bool           // an image that cannot be decoded is reported and left out; else it ends the stream
 	Progress   func(done int) // called in order; nil: nobody
 	Explain    *Explainer     // gives each Result an Explanation and an Overlay, without the cache; nil: none
 }

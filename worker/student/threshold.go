@@ -14,11 +14,11 @@ import (
 // serves older builds, and classifiers without a Detector, which finds far more.
 type Threshold struct {
 	Probability float64 `json:"probability"`
-	Refused     float64 `json:"refused"` // share of the held-out images, which do show one of the classes, that lie below it
+	Refused     float64 `json:"refused"` // share of the held-out images, which do show one of the classes, that are below it
 	Images      int     `json:"images"`  // held out
 }
 
-// refused is the share of the images of known classes that a threshold may take for strange ones, and leastImages what it takes to tell.
+// refused is the share of the images of known classes that a threshold may take for strange ones, and leastImages what it takes to decide.
 const (
 	refused     = 0.05
 	leastImages = 20
@@ -51,7 +51,7 @@ func (t *Threshold) check() error {
 	return nil
 }
 
-// ThresholdFile is where the threshold of a student's own classifier lies, beside the student; that of a head is in its file.
+// ThresholdFile is where the threshold of a student's own classifier lies, next to the student; that of a head is in its file.
 const ThresholdFile = "threshold.json"
 
 // ownThreshold is what ThresholdFile has.

@@ -69,14 +69,14 @@ func Verify(ctx context.Context, folder, run storage.Bucket) (*Verified, error) 
 	return v, nil
 }
 
-// Foreign tells whether a folder has the config.json of transformers or timm.
+// Foreign reports whether a folder has the config.json of transformers or timm.
 func Foreign(ctx context.Context, folder storage.Bucket) bool {
 	var keys map[string]json.RawMessage
 	data, err := storage.ReadAll(ctx, folder, nn.ConfigFile, 16<<20)
 	return err == nil && json.Unmarshal(data, &keys) == nil && (keys["model_type"] != nil || keys["pretrained_cfg"] != nil)
 }
 
-// VerifyHead is Verify for a Foreign model, whose files name no digest: only the head beside them does, if there is one.
+// VerifyHead is Verify for a Foreign model, whose files name no digest: only the head next to them does, if there is one.
 func (m *Model) VerifyHead(ctx context.Context) (*Verified, error) {
 	v := &Verified{Weights: m.Digest, Agreed: []string{}}
 	data, err := storage.ReadAll(ctx, m.Folder, HeadFile, maxHeadBytes)

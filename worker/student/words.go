@@ -182,7 +182,7 @@ func (m *Model) openText(ctx context.Context) (*texttower.Tower, *tokenizer.Toke
 	return tower, spelling, nil
 }
 
-// spell returns the token ids of each class's texts, and refuses what the model cannot read or tell apart.
+// spell returns the token ids of each class's texts, and refuses what the model cannot read or distinguish.
 func (w Words) spell(t *tokenizer.Tokenizer, most int) (all [][][]int, notes []string, err error) {
 	spelt := map[string]string{}
 	for _, class := range w.Classes {

@@ -1,6 +1,6 @@
-// Package teachercache keeps what a teacher makes of a lane's batches on disk, for other runs that show it the same views:
-// trials of a loss, of a student or of an optimiser. What a teacher sees is a function of the job, the data and the code
-// (package feed), so the outputs that come back are the bits that the teacher would compute again.
+// Package teachercache caches a teacher's outputs for each lane's batches on disk, for other runs with the same views, such as experiments with another
+// loss, student or optimiser. The teacher's input is a function of the job, the data and the code (package feed), so cached outputs are bit-identical to
+// recomputed ones.
 //
 // An entry is one lane's outputs of one step. Its name has the digest of an Identity, and its content ends with a checksum:
 // an entry that is damaged, cut off or of something else is dropped, and computed again. The folder has a limit, and is safe

@@ -13,7 +13,7 @@ func (t *Trainer) update(result *loss.Result, rate float64) (norm float64, satur
 	s := t.state
 	t.places <- struct{}{} // no lane computes
 	defer func() { <-t.places }()
-	defer t.workspace.Dismiss()
+	defer t.workspace.Join()
 	threads := optim.Threads(t.workspace.Divide)
 	t.exchange.result(t.gradients, t.statistics, t.largest, t.saturated, threads)
 	for i := range t.statistics { // the mean over lanes

@@ -1,4 +1,4 @@
-// Package bufpool keeps the memory of a link's messages that nobody uses any more, for others.
+// Package bufpool recycles the buffers of a link's messages.
 package bufpool
 
 import (

@@ -7,7 +7,7 @@ import (
 )
 
 // Add adds the little-endian integers of src to those of dst, element by element, modulo 2^16, 2^32 or 2^64:
-// dst[i] += src[i]. Both have the same length, a multiple of the element's size. overflow tells that a sum of int16 is
+// dst[i] += src[i]. Both have the same length, a multiple of the element's size. overflow reports that a sum of int16 is
 // beyond 16 bits; wider sums are not looked at.
 func Add(t DType, dst, src []byte) (overflow bool) {
 	switch t {

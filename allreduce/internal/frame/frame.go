@@ -181,11 +181,11 @@ func (f Frame) Encode() []byte {
 	return b
 }
 
-// ErrCorrupt tells of a message that is damaged, cut short, or none of ours. It is to be dropped: what it held is asked
+// ErrCorrupt reports a message that is damaged, cut short, or none of ours. It is to be dropped: what it held is asked
 // for again.
 var ErrCorrupt = errors.New("damaged message")
 
-// ErrVersion tells of a whole message in another version's format.
+// ErrVersion reports a whole message in another version's format.
 var ErrVersion = errors.New("message from another protocol version")
 
 // Decode checks a message and returns it as a frame whose buffer is msg itself. Errors are ErrCorrupt and ErrVersion.
@@ -219,7 +219,7 @@ func Decode(msg []byte) (Frame, error) {
 	return f, nil
 }
 
-// check tells whether the fields agree with each other and with the payload's length.
+// check reports whether the fields agree with each other and with the payload's length.
 func (f Frame) check() error {
 	unit := 1
 	switch f.Kind {

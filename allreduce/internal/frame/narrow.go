@@ -15,7 +15,7 @@ import (
 // packed is how many elements Narrow packs before it looks whether they fit.
 const packed = 4096
 
-// Narrow writes the int32s of src to dst in 24 bits each, and tells whether all fit. If not, what dst holds has no meaning.
+// Narrow writes the int32s of src to dst in 24 bits each, and reports whether all fit. If not, what dst holds has no meaning.
 func Narrow(dst, src []byte) (fits bool) {
 	fits = true
 	for len(src) > 0 && fits {
@@ -32,7 +32,7 @@ func Narrow(dst, src []byte) (fits bool) {
 	return fits
 }
 
-// AddNarrow adds the int32s of src to the 24-bit integers of dst, and tells whether all sums have 24 bits. If not, Widen makes of
+// AddNarrow adds the int32s of src to the 24-bit integers of dst, and reports whether all sums have 24 bits. If not, Widen makes of
 // dst what it must be.
 func AddNarrow(dst, src []byte) (fits bool) {
 	if v, ok := elements[int32](src); ok {
@@ -72,7 +72,7 @@ func get24(b []byte) int32 {
 	return int32(uint32(b[0])<<8|uint32(b[1])<<16|uint32(b[2])<<24) >> 8
 }
 
-// put24 writes the lower 24 bits of x, and tells whether that is all of it.
+// put24 writes the lower 24 bits of x, and reports whether that is all of it.
 func put24(b []byte, x int32) (fits bool) {
 	b[0], b[1], b[2] = byte(x), byte(x>>8), byte(x>>16)
 	return x<<8>>8 == x

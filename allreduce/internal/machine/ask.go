@@ -2,10 +2,10 @@ package machine
 
 import "time"
 
-// asker says when to ask again for what does not come. Waiting is doubled after every question without progress, up to
-// Deadline/32: a question costs next to nothing when there is no answer yet. What the answers tell changes the first
+// retransmitter says when to ask again for what does not come. Waiting is doubled after every question without progress, up to
+// Deadline/32: a question costs next to nothing when there is no answer yet. The answers change the first
 // wait, see Machine.learn.
-type asker struct {
+type retransmitter struct {
 	at      time.Duration
 	level   int   // questions since the last progress
 	attempt uint8 // the same, for the header
@@ -23,13 +23,13 @@ func (m *Machine) wait(level, patience int) time.Duration {
 }
 
 // restart makes an asker wait from now on.
-func (m *Machine) restart(a *asker) {
+func (m *Machine) restart(a *retransmitter) {
 	a.level, a.attempt = 0, 0
 	a.at = m.now + m.wait(0, m.patience)
 }
 
 // again notes that a question was asked.
-func (m *Machine) again(a *asker, patience int) {
+func (m *Machine) again(a *retransmitter, patience int) {
 	m.stats.Asked++
 	a.asked, a.learned = true, false
 	a.level++
@@ -45,7 +45,7 @@ func (m *Machine) moved(b *bucket) {
 // learn changes the first wait, and how many answers the next question wants, by the first answer to a question. One that came twice
 // shows that the question was too early, as on a slow network: the wait is doubled, up to Deadline/16, and half as many are wanted. One
 // that brought what was missing shows a loss: the wait is halved, and twice as many are wanted. So what an early question costs on a
-// slow network is one chunk, and many lost chunks are mended by a few questions.
+// slow network is one chunk, and many lost chunks are repaired by a few questions.
 func (m *Machine) learn(b *bucket, attempt uint8, twice bool) {
 	if attempt == 0 || b.ask.learned {
 		return
@@ -62,8 +62,8 @@ func (m *Machine) learn(b *bucket, attempt uint8, twice bool) {
 	m.answers = max(1, m.answers/2)
 }
 
-// hear notes an answer that has brought nothing: others may be on their way, for as long as until a question would be asked.
-func (m *Machine) hear(b *bucket, attempt uint8) {
+// postpone notes an answer that has brought nothing: others may be on their way, for as long as until a question would be asked.
+func (m *Machine) postpone(b *bucket, attempt uint8) {
 	if attempt > 0 {
 		b.ask.at = max(b.ask.at, m.now+m.wait(b.ask.level, m.patience))
 	}

@@ -31,7 +31,7 @@ type bucket struct {
 	bytes   int           // of data
 	elems   int           // of a chunk, but for a shorter last one
 	started time.Duration
-	ask     asker
+	ask     retransmitter
 
 	state   []chunkState  // by chunk
 	kept    []frame.Frame // by chunk: what this rank can send again, the partial sum or the total
@@ -221,7 +221,7 @@ func (m *Machine) receiveData(f frame.Frame) {
 	if b.state[i] == total || b.state[i] == contributed && !whole {
 		m.stats.Duplicates++
 		m.learn(b, f.Attempt, true)
-		m.hear(b, f.Attempt)
+		m.postpone(b, f.Attempt)
 		return
 	}
 	m.learn(b, f.Attempt, false)
@@ -233,7 +233,7 @@ func (m *Machine) receiveData(f frame.Frame) {
 	m.contribute(b, i, f)
 }
 
-// checkData tells whether a chunk is what the sender, at its place in the ring, must send.
+// checkData reports whether a chunk is what the sender, at its place in the ring, must send.
 func (m *Machine) checkData(b *bucket, f frame.Frame) error {
 	if b.share != nil {
 		return fmt.Errorf("%w: step %d: rank %d sums bucket %d, which is a state here",
@@ -255,7 +255,7 @@ func (m *Machine) checkData(b *bucket, f frame.Frame) error {
 	return fmt.Errorf("%w: step %d, bucket %d: %s", ErrMismatch, f.Step, f.Bucket, what)
 }
 
-// canBe tells whether a chunk's contributors are all ranks, this one too, or those from the origin up to this one.
+// canBe reports whether a chunk's contributors are all ranks, this one too, or those from the origin up to this one.
 func (m *Machine) canBe(b *bucket, f frame.Frame) bool {
 	origin := b.origin(int(f.Chunk), m.c.Size)
 	if f.Contributors == m.everyone[origin] {
@@ -352,7 +352,7 @@ func (m *Machine) complete(b *bucket) {
 	m.out.Completed = append(m.out.Completed, Completion{Step: m.step, Bucket: b.id})
 }
 
-// describe tells what a bucket waits for.
+// describe describes what a bucket waits for.
 func (m *Machine) describe(b *bucket) string {
 	if b.share != nil && !b.share.known {
 		return fmt.Sprintf("step %d: nothing of state %d came from rank %d; some rank must have it",

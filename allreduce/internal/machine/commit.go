@@ -21,7 +21,7 @@ type digest [sha256.Size]byte
 type commit struct {
 	digest  digest
 	started time.Duration
-	ask     asker
+	ask     retransmitter
 }
 
 // peerDone is what a rank has said of the open step's end.
@@ -110,7 +110,7 @@ func (m *Machine) answer(to int, step uint64, d digest, over bool) {
 }
 
 // receiveDone takes a DONE of the open step. It cannot be taken back: a rank that has said it serves its neighbours and
-// answers, and never reduces anew.
+// answers, and never reduces again.
 func (m *Machine) receiveDone(f frame.Frame) {
 	if len(f.Payload()) != doneSize {
 		m.mismatch("rank %d says that step %d is done in %d bytes; there must be %d", f.Sender, f.Step, f.Count, doneSize)

@@ -37,7 +37,7 @@ type Send struct {
 	Frame frame.Frame
 }
 
-// Completion tells that a call has ended well.
+// Completion reports that a call has ended well.
 type Completion struct {
 	Step   uint64
 	Bucket uint32

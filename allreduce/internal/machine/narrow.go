@@ -34,7 +34,7 @@ func (m *Machine) offer() frame.DType {
 	return frame.Int24
 }
 
-// fills tells whether a message's elements can be those of a chunk.
+// fills reports whether a message's elements can be those of a chunk.
 func (m *Machine) fills(b *bucket, f frame.Frame) bool {
 	return f.DType == b.dtype || f.DType == frame.Int24 && b.dtype == frame.Int32 && !m.c.Wide
 }

@@ -27,7 +27,7 @@ const (
 	deaf         // what the rank before it sends to the rank is lost from from on
 )
 
-// cuts tells whether a message to a rank is lost now.
+// cuts reports whether a message to a rank is lost now.
 func (f faults) cuts(now time.Duration, from, to, size int) bool {
 	switch f.once {
 	case restart:

@@ -121,7 +121,7 @@ func (m *Machine) replay() {
 	}
 }
 
-// isEarly tells whether a message is for a step or bucket that was not started here.
+// isEarly reports whether a message is for a step or bucket that was not started here.
 func (m *Machine) isEarly(f frame.Frame) bool {
 	switch {
 	case m.committed && f.Step <= m.last:

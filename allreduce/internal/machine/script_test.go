@@ -293,7 +293,7 @@ func (q queued) String() string {
 	return text
 }
 
-// matches tells whether a message is of FROM>TO, KIND and CHUNK, as far as they are given.
+// matches reports whether a message is of FROM>TO, KIND and CHUNK, as far as they are given.
 func (q queued) matches(f []string) bool {
 	fields := strings.Fields(q.String())
 	switch {

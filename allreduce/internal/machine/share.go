@@ -24,7 +24,7 @@ type share struct {
 	first  bool   // the next rank waits for the first piece, before it is known how many there are
 }
 
-// pieceBytes is how much of a state a PART holds beside the hash.
+// pieceBytes is how much of a state a PART holds besides the hash.
 func pieceBytes(c Config) int { return max(c.ChunkBytes, 2*sha256.Size) - sha256.Size }
 
 // MaxState bounds a state, in bytes.
@@ -70,7 +70,7 @@ func (m *Machine) Shared(id uint32) (state []byte, hash [sha256.Size]byte) {
 	return nil, hash
 }
 
-// learnState sets a state's memory and hash. Even an empty state is a piece, so that its hash is told.
+// learnState sets a state's memory and hash. Even an empty state is a piece, so that its hash is known.
 func (b *bucket) learnState(data []byte, hash [sha256.Size]byte) {
 	pieces := max(1, (len(data)+b.elems-1)/b.elems)
 	b.data, b.bytes, b.state, b.missing = data, len(data), make([]chunkState, pieces), pieces
@@ -88,7 +88,7 @@ func (m *Machine) request(b *bucket) {
 	if s.under > m.c.Window/2 {
 		return
 	}
-	if !s.known { // the first piece tells how many there are
+	if !s.known { // the first piece reports how many there are
 		if s.next == 0 {
 			s.next, s.under, s.asked = 1, 1, []bool{true}
 			m.askPieces(b, []int{0}, 0)
@@ -199,7 +199,7 @@ func (m *Machine) receivePart(f frame.Frame) {
 	if b.state[i] == total {
 		m.stats.Duplicates++
 		m.learn(b, f.Attempt, true)
-		m.hear(b, f.Attempt)
+		m.postpone(b, f.Attempt)
 		return
 	}
 	m.learn(b, f.Attempt, false)
@@ -221,7 +221,7 @@ func (m *Machine) receivePart(f frame.Frame) {
 	m.settle(b)
 }
 
-// checkPart tells whether a piece can be one of the state that the bucket is about.
+// checkPart reports whether a piece can be one of the state that the bucket is about.
 func (m *Machine) checkPart(b *bucket, f frame.Frame) error {
 	s := b.share
 	var what string

@@ -91,10 +91,10 @@ func hand(t *testing.T, m *machine.Machine, f frame.Frame) {
 	m.Receive(2, d)
 }
 
-// ALIVE is progress when it tells of more pieces than before, and only then: who repeats it is given up.
+// ALIVE is progress when it reports more pieces than before, and only then: who repeats it is given up.
 func TestAlive(t *testing.T) {
 	for _, test := range []struct {
-		pieces []uint32 // told every 600 ms, of a deadline of 1 s
+		pieces []uint32 // reported every 600 ms, of a deadline of 1 s
 		fails  bool
 	}{{[]uint32{1, 2, 3, 4}, false}, {[]uint32{1, 1, 1, 1}, true}, {[]uint32{4, 3, 2, 1}, true}} {
 		m := machine.New(machine.Config{

@@ -1,5 +1,4 @@
-// Package meter adds up where a rank's time goes, step by step, so that a slow rank or a slow network can be told from
-// a fast one that waits for it.
+// Package meter records where a rank's time goes in each step, to distinguish a slow rank or network from a fast one that is waiting for it.
 package meter
 
 import (
@@ -7,7 +6,7 @@ import (
 	"time"
 )
 
-// Times is where one rank's time went. The parts may overlap: sending goes on beside all else.
+// Times is where one rank's time went. The parts may overlap: sending continues alongside all else.
 type Times struct {
 	Steps  int           // committed
 	Wait   time.Duration // a vector was under way, and nothing had come from the previous rank

@@ -94,7 +94,7 @@ function forget() {
   picture = "";
 }
 
-// take adds events; a stream that begins anew may repeat some.
+// take adds events; a stream that restarts may repeat some.
 function take(list) {
   const key = (e) => `${e.sequence} ${e.run} ${e.worker} ${e.text}`, known = new Set(events.map(key));
   events = events.concat(list.filter((e) => !known.has(key(e)))).slice(-1000);

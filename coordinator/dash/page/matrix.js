@@ -1,4 +1,4 @@
-// The joint distribution as a heat map, and the prior beside the student's marginal.
+// The joint distribution as a heat map, and the prior next to the student's marginal.
 
 import { color, fill, get, make, number, say, whole } from "/dash/dom.js";
 

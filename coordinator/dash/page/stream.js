@@ -1,5 +1,5 @@
 // Reads server-sent events with a token, which EventSource cannot send. It connects again when a stream breaks or falls
-// silent, as when another coordinator begins to lead, and goes on after the event that came last.
+// silent, as when another coordinator begins to lead, and resumes after the last event.
 
 const silence = 30_000, pause = 1_000; // milliseconds
 

@@ -171,16 +171,16 @@ function tile(p) {
 
 // drawFrame draws what is around the grid.
 function drawFrame(sections) {
-  const board = boards[query.show], { album } = state, heap = board.title === "Unsorted", bare = !album.pictures && query.show !== "class";
+  const board = boards[query.show], { album } = state, unsortedView = board.title === "Unsorted", bare = !album.pictures && query.show !== "class";
   say(get("title"), board.title ?? query.class ?? `“${query.text}”`);
   const ready = query.show === "groups" && automatic(state) === "guesses" ? "The teacher now has a guess for each image: see Guesses." : "";
-  say(get("hint"), sections.length && !(heap && ["off", "failed"].includes(album.teacher.stage)) ? ready || board.hint || "" : "");
+  say(get("hint"), sections.length && !(unsortedView && ["off", "failed"].includes(album.teacher.stage)) ? ready || board.hint || "" : "");
   get("welcome").hidden = !bare;
   get("toolbar").hidden = bare && !state.redo;
   get("grid").hidden = get("bar").hidden = !sections.length;
   get("empty").hidden = bare || sections.length > 0 || loaded.pending;
   redraw(get("empty"), [query, loaded.error, album.unsorted], () => [make("p", { className: "quiet", text: loaded.error || (query.show === "next" && !album.unsorted ? boards.groups : board).none })]);
-  get("arrange").hidden = !heap || !Object.keys(album.guesses).length;
+  get("arrange").hidden = !unsortedView || !Object.keys(album.guesses).length;
   get("class-tools").hidden = query.show !== "class";
   get("search").hidden = album.reader.stage === "off" || album.teacher.stage === "failed";
   for (const show of ["groups", "guesses"]) get(`by-${show}`).setAttribute("aria-pressed", query.show === show);

@@ -23,11 +23,11 @@ function entry(key, name, number, q, current, ...more) {
 function drawBoards({ album }) {
   const shown = query.show, found = ["next", "wrong", "duplicates", "odd"].filter((show) => album.findings[show] || show === shown);
   redraw(get("boards"), [shown, album.pictures, album.unsorted, album.findings], () => {
-    const heap = entry("unsorted", "Unsorted", album.unsorted, undefined, shown === "groups" || shown === "guesses");
-    takesPictures(heap, unsorted);
-    droppable(heap, (files) => add(files, unsorted));
+    const inbox = entry("unsorted", "Unsorted", album.unsorted, undefined, shown === "groups" || shown === "guesses");
+    takesPictures(inbox, unsorted);
+    droppable(inbox, (files) => add(files, unsorted));
     return [
-      make("li", {}, entry("all", boards.all.title, album.pictures, { show: "all" }, shown === "all")), make("li", {}, heap),
+      make("li", {}, entry("all", boards.all.title, album.pictures, { show: "all" }, shown === "all")), make("li", {}, inbox),
       ...found.map((show) => make("li", { className: show === "next" ? "" : "alert" }, entry(show, boards[show].title, album.findings[show] ?? 0, { show }, show === shown))),
     ];
   });

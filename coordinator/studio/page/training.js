@@ -42,8 +42,8 @@ export function plan(start) {
   get("start").value = start ?? (choices.known ? "known" : "random");
   form.elements.where.value = choices.where || "phone";
   get("where").disabled = get("start").value !== "known";
-  const heap = album.unsorted && !["off", "failed"].includes(album.teacher.stage) ? `, and from the teacher's guesses for ${count(album.unsorted, "unsorted image")}` : "";
-  say(get("from"), `It learns from ${count(labels, "label")}${heap}. ${cluster ? `The cluster at ${cluster} trains it.` : "You can keep labelling in the meantime."}`);
+  const guesses = album.unsorted && !["off", "failed"].includes(album.teacher.stage) ? `, and from the teacher's guesses for ${count(album.unsorted, "unsorted image")}` : "";
+  say(get("from"), `It learns from ${count(labels, "label")}${guesses}. ${cluster ? `The cluster at ${cluster} trains it.` : "You can keep labelling in the meantime."}`);
   say(get("plan-error"), lacking(state));
   get("start-training").disabled = Boolean(lacking(state));
   get("plan").showModal();

@@ -41,7 +41,7 @@ export function chosen(input) {
   return files;
 }
 
-// markOf is what the studio knows a file by, beside its name and size.
+// markOf is what the studio knows a file by, besides its name and size.
 async function markOf(file) {
   const ends = new Blob([file.slice(0, edge), file.slice(Math.max(0, file.size - edge))]);
   const sum = new Uint8Array(await crypto.subtle.digest("SHA-256", await ends.arrayBuffer()));

@@ -24,7 +24,7 @@ export function bar(share) {
 
 const drawn = new WeakMap();
 
-// redraw fills an element anew only if what it shows has changed, so that polling takes away neither the focus nor a click.
+// redraw refills an element only if what it shows has changed, so that polling takes away neither the focus nor a click.
 export function redraw(element, shown, children) {
   const key = JSON.stringify(shown);
   if (drawn.get(element) === key) return;

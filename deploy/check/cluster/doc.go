@@ -1,5 +1,5 @@
-// Package cluster holds the test of the Helm chart on a real Kubernetes API server, with etcd and Helm's own program, each a process on
-// loopback. Nothing acts on the objects: what becomes of the pods, package check tries with the programs themselves.
+// Package cluster tests the Helm chart on a real Kubernetes API server, with etcd and Helm running as processes on loopback. No controller acts on the
+// objects; package check tests what the pods would do, with the real programs.
 //
 // It is a module of its own: go.mod lists the programs as tools, all of one set of versions, so that they are built together and
 // share what is compiled.

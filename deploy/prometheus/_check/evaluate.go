@@ -30,7 +30,7 @@ type scrapes struct {
 	at     time.Time                 // of the newest
 }
 
-// readScrapes reads what processes have told: files INSTANCE-before.prom and INSTANCE-after.prom of a folder.
+// readScrapes reads what processes have reported: files INSTANCE-before.prom and INSTANCE-after.prom of a folder.
 func readScrapes(folder string) (*scrapes, error) {
 	files, err := filepath.Glob(filepath.Join(folder, "*.prom"))
 	if err != nil || len(files) == 0 {

@@ -1,5 +1,5 @@
-// Check reads alert rules and a Grafana dashboard with Prometheus' own parsers, and says what is wrong with them. It is a
-// module of its own, since Prometheus is a large dependency.
+// Check validates the alert rules and the Grafana dashboard with Prometheus' own parsers. It is a separate module, since Prometheus is a large
+// dependency.
 //
 //	go run . RULES.yaml DASHBOARD.json [SCRAPES]
 //

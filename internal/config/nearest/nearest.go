@@ -1,5 +1,4 @@
-// Package nearest finds the known word that a user most likely meant by an unknown one: a misspelling, an abbreviation,
-// the initials.
+// Package nearest suggests the known word that a user most likely meant by a misspelling, an abbreviation or initials.
 package nearest
 
 import "strings"

@@ -105,7 +105,7 @@ func near(t *testing.T, width int, x, got []float32, want []float64, tolerance f
 func threads(t *testing.T) *transformer.Workspace {
 	ws := new(kernel.Workspace)
 	ws.Share(make(chan struct{}, 2))
-	t.Cleanup(ws.Dismiss)
+	t.Cleanup(ws.Join)
 	return &transformer.Workspace{Threads: ws}
 }
 

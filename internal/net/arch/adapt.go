@@ -9,7 +9,7 @@ import (
 	"strings"
 )
 
-// Hints are what is known of weights beside their tensors.
+// Hints are what is known of weights besides their tensors.
 type Hints struct {
 	File         string         // its name
 	Architecture string         // as a config.json names it

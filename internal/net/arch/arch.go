@@ -121,7 +121,7 @@ type Config struct {
 	Size         int     `json:"size"`         // height and width of the images, in pixels
 	Channels     int     `json:"channels"`     // of the images: 1 or 3
 
-	// Projection is the width of a linear layer on the pooled features, beside the classifier; 0: none, as in other libraries.
+	// Projection is the width of a linear layer on the pooled features, besides the classifier; 0: none, as in other libraries.
 	Projection int `json:"projection,omitempty"`
 
 	// Hidden is the width of a layer with ReLU between the pooled features and the classifier of a MobileNetV2; 0: none, as in

@@ -167,7 +167,7 @@ func dimension(shape []int, i int) int {
 	return 0
 }
 
-// findClassifier sets Outputs and Hidden, or Strange, and tells whether the variant can have its width.
+// findClassifier sets Outputs and Hidden, or Strange, and reports whether the variant can have its width.
 func (m *Match) findClassifier(local Shapes, v variant, n naming) bool {
 	c := m.Config
 	for c.Outputs, c.Hidden = 1, 0; c.Hidden == 0 || c.Hidden == 1 && m.family.hidden; c.Hidden++ {
@@ -244,7 +244,7 @@ func pointwise(shape []int) []int {
 
 func moduleOf(tensor string) string { return tensor[:max(0, strings.LastIndex(tensor, "."))] }
 
-// IsStrange tells whether a tensor, by its local name, is one of a Strange layer.
+// IsStrange reports whether a tensor, by its local name, is one of a Strange layer.
 func (m *Match) IsStrange(name string) bool { return slices.Contains(m.Strange, moduleOf(name)) }
 
 // Rename returns Pupil's name and shape of a tensor, from its local name.

@@ -24,7 +24,7 @@ type Encoder struct {
 	keys  map[string]any
 }
 
-// MayBeTransformer tells by the name of a tensor whether RecogniseTransformer is worth a try.
+// MayBeTransformer reports by the name of a tensor whether RecogniseTransformer is worth a try.
 func MayBeTransformer(tensor string) bool {
 	return strings.Contains(tensor, "attn.") || strings.Contains(tensor, "attention.")
 }

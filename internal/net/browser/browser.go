@@ -1,4 +1,4 @@
-// Package browser writes a lowered graph as a page that classifies pictures without a server.
+// Package browser writes a lowered graph as a page that classifies images without a server.
 package browser
 
 import (
@@ -42,7 +42,7 @@ type layer struct {
 	Weights    []int            `json:"weights,omitempty"`
 }
 
-// About is what the page knows beside the network.
+// About is what the page knows besides the network.
 type About struct {
 	Student   string // its digest
 	Classes   []string
@@ -54,7 +54,7 @@ type About struct {
 	Levels     [2]float64 // the values of a 16-bit picture that are black and white; zeros: 0 and 65535
 }
 
-// Model returns model.js, which goes beside the Page and the Engine. It is a script, since a page that is opened as a file may not read others.
+// Model returns model.js, which goes next to the Page and the Engine. It is a script, since a page that is opened as a file may not read others.
 func Model(g *graph.Graph, about About) ([]byte, error) {
 	if g.Value(graph.Logits) < 0 {
 		return nil, errors.New("a web page requires a classifier, and the student has none; fit one with worker fit-head")

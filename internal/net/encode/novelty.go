@@ -9,7 +9,7 @@ import (
 // Novelty is the name of the output that is above 1 for a picture of something else.
 const Novelty = "novelty"
 
-// Refusal says how a file tells pictures of something else. Its zero value leaves that out.
+// Refusal says how a file distinguishes pictures of something else. Its zero value leaves that out.
 type Refusal struct {
 	Detector *novelty.Detector
 	Class    bool // by one more class, the last; else by one more output, the last

@@ -1,4 +1,4 @@
-// Package graph describes a network as plain data: operations between numbered values, named tensors, and how pictures are prepared. It computes
+// Package graph describes a network as plain data: operations between numbered values, named tensors, and how images are prepared. It computes
 // nothing. Package arch builds graphs; inference, training and the exports each have a [Table] of the operations that they know.
 //
 // A graph is immutable. A pass, such as [Graph.Fold] or [Graph.Fuse], returns another one.
@@ -193,7 +193,7 @@ func (g *Graph) Epsilon() (epsilon float32) {
 	return epsilon
 }
 
-// Signed tells whether a value may be below 0.
+// Signed reports whether a value may be below 0.
 func (g *Graph) Signed(value int) bool {
 	o := g.Maker(value)
 	if o.Type == MaxPool || o.Type == Mean || o.Type == Shortcut {

@@ -17,7 +17,7 @@ func (g *Graph) Classify(weights, bias []float32) *Graph {
 }
 
 // Lower rewrites a folded graph with the few operations that small runtimes have, also in int8. It takes pixels from 0 to 255 and ends with one
-// output, beside which it names the pooled features. Operation i makes value i+1. Linear layers and shortcuts become convolutions, and
+// output, besides which it names the pooled features. Operation i makes value i+1. Linear layers and shortcuts become convolutions, and
 // the only activations are ReLU and ReLU6.
 func (g *Graph) Lower(output Output) *Graph {
 	image := g.Values[0]

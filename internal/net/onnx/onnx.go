@@ -1,7 +1,7 @@
 // Package onnx writes a graph as an ONNX file.
 //
-// A rounded graph is written as ONNX Runtime's own quantizer does it: each value goes through QuantizeLinear and DequantizeLinear, and the runtime
-// makes integer operators of what is between them. Its activations need no node, since QuantizeLinear ends at the ends of its range.
+// A rounded graph is written as ONNX Runtime's own quantizer does it: each value goes through QuantizeLinear and DequantizeLinear, and the runtime makes
+// integer operators of what is between them. Its activations need no node, since QuantizeLinear clamps to its range.
 package onnx
 
 import (

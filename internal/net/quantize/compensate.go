@@ -138,7 +138,7 @@ func (b *block) factor(count float64) []float64 {
 	return l
 }
 
-// compensate rounds the weights of the rounded graph anew, in the steps that it has. Each weight makes up for the errors of those rounded before it, as far
+// compensate rounds the weights of the rounded graph afresh, in the steps that it has. Each weight makes up for the errors of those rounded before it, as far
 // as their inputs are correlated (Frantar et al., "GPTQ", 2022), and the bias for the mean error that is left.
 func (m *moments) compensate(rounded *graph.Graph, most float32) {
 	m.each(func(i int, o graph.Op) {

@@ -1,8 +1,8 @@
-// Package quantize turns a lowered graph into one for runtimes that compute in int8 alone, with the help of some pictures.
+// Package quantize turns a lowered graph into one for runtimes that compute in int8 alone, with the help of some images.
 //
 // Such runtimes give all channels of a value the same 256 steps. In pretrained MobileNets some channels reach 100, while others, which count as much, stay
 // within the 0.4 below zero that hard swish has. So the graph is first rewritten to an equal one whose channels have like ranges (balance.go). Then weights
-// are rounded so that their errors cancel on the pictures (compensate.go). Where that is not enough, the first layers compute in float32 (spare.go).
+// are rounded so that their errors cancel on the images (compensate.go). Where that is not enough, the first layers compute in float32 (spare.go).
 package quantize
 
 import (

@@ -9,7 +9,7 @@ import (
 	"pupil/internal/net/graph"
 )
 
-// Options say what a file holds beside the graph.
+// Options say what a file holds besides the graph.
 type Options struct {
 	Half        bool           // weights are float16
 	Refusal     encode.Refusal // of a graph with logits

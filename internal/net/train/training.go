@@ -33,7 +33,7 @@ type Config struct {
 	Outputs               []graph.Output
 	Loss                  func(features, gradients [][]float32) (loss float64, err error)
 	Gradients, Statistics []float32
-	Places                chan struct{}
+	Slots                 chan struct{}
 	OnGradient            func(param int)
 }
 
@@ -85,7 +85,7 @@ func build(n *graph.Graph, s *graph.State, c Config) (*Training, error) {
 // build adds the whole graph of a step. It may be called more than once.
 func (t *Training) build(g *tape, outputs []int) error {
 	t.tape, t.nodes, t.wrt = g, map[int]symbol{}, nil
-	g.ws.Share(t.config.Places)
+	g.ws.Share(t.config.Slots)
 	if err := g.forward(outputs); err != nil {
 		return err
 	}
@@ -119,7 +119,7 @@ func checkOutputs(n *graph.Graph, outputs []graph.Output) error {
 
 // Run computes loss, gradients and batch statistics of images [batch, height, width, channels].
 func (t *Training) Run(images []float32) error {
-	defer t.tape.ws.Dismiss()
+	defer t.tape.ws.Join()
 	return t.tape.run(images)
 }
 

@@ -1,4 +1,4 @@
-// Package elementary has the elementary functions that results are made with: functions of their argument's bits alone.
+// Package elementary has the elementary functions that training results depend on. Each result depends only on the bits of the argument.
 //
 // Those of package math are not. They are assembly on some architectures and plain Go on others, and plain Go may fuse
 // a product and a sum where the processor can. A weight or a crop that differs in its last bit between two

@@ -18,12 +18,12 @@ func next(name string, f *stored.Features) error {
 	var chosen, drawn [2*rounds + 1]float64 // by rounds
 	for draw := range *draws {
 		order := random.New(random.PurposeTest, uint64(draw)).Perm(len(f.Labels))
-		test, heap := order[:len(order)/4], order[len(order)/4:]
+		test, unlabelled := order[:len(order)/4], order[len(order)/4:]
 		var features []float32
-		for _, i := range heap {
+		for _, i := range unlabelled {
 			features = append(features, f.Row(i)...)
 		}
-		known, labelled := slices.Repeat([]int{-1}, len(heap)), []int{}
+		known, labelled := slices.Repeat([]int{-1}, len(unlabelled)), []int{}
 		for n := 1; n <= rounds; n++ {
 			r, err := run(features, known, f.Classes, round)
 			if err != nil {
@@ -31,14 +31,14 @@ func next(name string, f *stored.Features) error {
 			}
 			for _, finding := range r.Of(review.Next) {
 				at := finding.Pictures[0]
-				known[at], labelled = f.Labels[heap[at]], append(labelled, heap[at])
+				known[at], labelled = f.Labels[unlabelled[at]], append(labelled, unlabelled[at])
 			}
 			if err := addAccuracy(&chosen[n], f, labelled, test); err != nil {
 				return err
 			}
 		}
 		for n := 1; n <= 2*rounds; n *= 2 {
-			if err := addAccuracy(&drawn[n], f, heap[:min(len(heap), n*round)], test); err != nil {
+			if err := addAccuracy(&drawn[n], f, unlabelled[:min(len(unlabelled), n*round)], test); err != nil {
 				return err
 			}
 		}

@@ -54,7 +54,7 @@ func sorting(name string, f *stored.Features) error {
 		err = label("then the least sure", 48, func(int) int { return 0 }, func(i int) float32 { return -guesses[i].Probability })
 	}
 	if err == nil {
-		err = label("then the surest of each class", max(4, 200/f.Classes), func(i int) int { return guesses[i].Class }, func(i int) float32 { return guesses[i].Probability })
+		err = label("then the most confident of each class", max(4, 200/f.Classes), func(i int) int { return guesses[i].Class }, func(i int) float32 { return guesses[i].Probability })
 	}
 	return err
 }

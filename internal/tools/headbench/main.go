@@ -1,9 +1,9 @@
-// Headbench measures what unlabelled pictures add to a head that has few labels, on stored features. docs/few-labels.md has the result.
+// Headbench measures what unlabelled images add to a head that has few labels, on stored features. docs/few-labels.md has the result.
 //
 //	worker extract MODEL cats/train --out cats.npy
 //	go run ./internal/tools/headbench cats.npy ...
 //
-// Each draw sets a fifth of the pictures aside as new ones, labels a few of each class, and leaves the rest as a heap.
+// Each draw sets a fifth of the images aside as new ones, labels a few of each class, and leaves the rest as an unlabelled set.
 package main
 
 import (
@@ -58,7 +58,7 @@ func measure(file string, labels, draws int) error {
 	return nil
 }
 
-// trial returns the accuracy on new pictures. Among these and in the heap, the classes are thinned out by factors from 1 to skew.
+// trial returns the accuracy on new pictures. Among these and in the unlabelled set, the classes are thinned out by factors from 1 to skew.
 func trial(f *stored.Features, labels int, skew, information float64, seed int) (float64, error) {
 	r, classes := random.New(random.PurposeTest, uint64(seed)), f.Classes
 	order, ranks := r.Perm(len(f.Labels)), r.Perm(classes)

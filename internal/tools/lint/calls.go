@@ -54,7 +54,7 @@ var panickers = []string{"internal/kernel/...", "internal/random/..."}
 var panicFiles = []exception{
 	{"augment/image.go", "an image that Decode did not make whole is a bug of the caller's, as in a kernel"},
 	{"augment/pipeline.go", "a buffer of another length than Len is a bug of the caller's, as in a kernel"},
-	{"worker/student/gallery/fault.go", "what is no fault of a mapped file goes on as it was"},
+	{"worker/student/gallery/fault.go", "a panic other than a fault in a mapped file is passed on unchanged"},
 	{"internal/tools/testlimit/stuck.go", "a test that stands still ends in no other way"},
 }
 

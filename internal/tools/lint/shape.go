@@ -50,7 +50,7 @@ func checkSize(t *Tree) []Finding {
 	for _, f := range t.Files {
 		if f.Lines > maxLines && !ast.IsGenerated(f.AST) {
 			found = append(found, Finding{
-				Path: f.Path, Line: maxLines + 1, Message: "the file goes on past 500 lines; split it by idea",
+				Path: f.Path, Line: maxLines + 1, Message: "the file has more than 500 lines; split it by idea",
 			})
 		}
 	}

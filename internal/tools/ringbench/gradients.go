@@ -10,7 +10,7 @@ import (
 )
 
 // What is summed is like gradients: a job of eight lanes, shared among the ranks, whose values are normally distributed and
-// independent, with another deviation in each tensor; in the fixed point that a step has when an earlier one has told how large sums
+// independent, with another deviation in each tensor; in the fixed point that a step has when an earlier one has reported how large sums
 // are. So integers are as long as those of a training. A pattern of some tensors is repeated over the vector.
 const (
 	jobLanes      = 8
@@ -52,7 +52,7 @@ func pattern(rank, ranks int, format string) (any, error) {
 	return sumLanes32(lanes, rank, ranks, scaler), nil
 }
 
-// sumLanes32 is the sum of the lanes that a rank carries: one in so many.
+// sumLanes32 is the sum of the lanes that a rank runs: one in so many.
 func sumLanes32(lanes [][]float32, rank, ranks int, s *allreduce.Scaler) []int32 {
 	sum, part := make([]int32, patternLength), make([]int32, tensorLength)
 	for l := rank; l < len(lanes); l += ranks {

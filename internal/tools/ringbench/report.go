@@ -73,7 +73,7 @@ func (r *result) line() string {
 	return fmt.Sprintf("%s\t%.5f s\t%.5f s\t%.2f\t%.2f\t%.2f", r.Name, r.Ours, r.Peer, r.Ratio, r.Lowest, r.Highest)
 }
 
-// words tell what the line does not.
+// words reveal what the line does not.
 func (r *result) words() string {
 	return fmt.Sprintf("%s: %d pairs, bus bandwidth %.0f MB/s, gloo %.0f MB/s; CPU %.2f ms a MB, gloo %.2f, median ratio %.2f",
 		r.Name, len(r.Pairs), r.Bus.Ours, r.Bus.Peer, r.CPU.Ours, r.CPU.Peer, r.CPURatio)

@@ -21,7 +21,7 @@ type Features struct {
 // Row returns a picture's features.
 func (f *Features) Row(i int) []float32 { return f.Values[i*f.Width:][:f.Width] }
 
-// Read reads a file, and the names beside it.
+// Read reads a file, and the names next to it.
 func Read(file string) (*Features, error) {
 	names, err := os.ReadFile(strings.TrimSuffix(file, ".npy") + ".names.txt")
 	if err != nil {

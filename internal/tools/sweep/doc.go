@@ -1,5 +1,5 @@
-// Sweep compares ways to train: it runs one job with each setting of a sweep file and each seed, and keeps what every run has reached
-// in a file beside it. It can be interrupted, and goes on where it was.
+// Sweep compares training settings. It runs one job with each setting of a sweep file and each seed, and records the results in a file next to it. An
+// interrupted sweep resumes where it stopped.
 //
 // A sweep file names the base job, and what each setting changes in it:
 //

@@ -34,8 +34,9 @@ func command() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "sweep FILE.yaml",
 		Short: "Train with each setting of a sweep file, and compare the accuracies",
-		Long: "Sweep runs the job of a sweep file with each of its settings and seeds, one run after the other, and keeps each result in a\n" +
-			"file beside it. What is there is not run again. Ctrl-C saves a checkpoint, from which the same command goes on.",
+		Long: "Sweep runs the job of a sweep file with each of its settings and seeds, one run at a time, and records each\n" +
+			"result in a file next to it. Finished runs are not repeated. Ctrl-C saves a checkpoint, from which the same\n" +
+			"command resumes.",
 		Example: "  make sweep SWEEP=internal/tools/sweep/cifar10.yaml PICTURES=cifar10/train TEACHER=run/student\n" +
 			"  make sweep ARGS=--table",
 		Args: config.Args(1, "the sweep file"),
@@ -46,9 +47,9 @@ func command() *cobra.Command {
 	to.StringVar(&f.pictures, "pictures", "", "folder of pictures: each seed is measured on a fold of them, and trains on the others")
 	to.StringVar(&f.data, "data", "", "folder with the datasets train and test, as coordinator init packs them (default: those of the job)")
 	to.StringVar(&f.teacher, "teacher", "", "another teacher than the job's")
-	to.StringVar(&f.results, "results", "", "file of the results, one JSON object a line (default: beside the sweep file)")
+	to.StringVar(&f.results, "results", "", "results file, one JSON object per line (default: next to the sweep file)")
 	to.StringVar(&f.folder, "folder", "", "folder for the runs (default: pupil/sweep in the user's cache folder)")
-	to.StringVar(&f.coordinator, "coordinator", "bin/coordinator", "the coordinator's executable, with worker beside it")
+	to.StringVar(&f.coordinator, "coordinator", "bin/coordinator", "the coordinator executable; worker must be in the same folder")
 	to.StringVar(&f.only, "only", "", "regular expression: settings with such names (default: all)")
 	to.IntSliceVar(&f.seeds, "seeds", nil, "only these of the file's seeds, as in 2,3 (default: all)")
 	to.BoolVar(&f.table, "table", false, "print a table of the results, and end")

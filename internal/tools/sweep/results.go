@@ -9,7 +9,7 @@ import (
 	"os"
 )
 
-// key tells runs apart: with another job, other pictures or another teacher a setting runs anew.
+// key distinguishes runs: with another job, other pictures or another teacher a setting runs again.
 type key struct {
 	JobDigest string `json:"job_digest"`
 	Inputs    string `json:"inputs"` // see readInputs
@@ -44,7 +44,7 @@ func load(path string) (results, error) {
 		}
 		var r result
 		if err := json.Unmarshal(line, &r); err != nil || r.JobDigest == "" {
-			return nil, fmt.Errorf("%s:%d: this is no result (%w); mend or delete the line", path, number, errors.Join(err, errors.New("or it has no job_digest")))
+			return nil, fmt.Errorf("%s:%d: this is not a result (%w); fix or delete the line", path, number, errors.Join(err, errors.New("or it has no job_digest")))
 		}
 		all[r.key] = r
 		data = rest

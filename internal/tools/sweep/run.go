@@ -50,7 +50,7 @@ func (r *runner) all(ctx context.Context, tasks []task) error {
 		r.say("[%d/%d] %s, seed %d", i+1, len(missing), t.setting, t.seed)
 		result, err := r.one(ctx, t)
 		if ctx.Err() != nil {
-			return errors.New("interrupted; the same command goes on from the newest checkpoint")
+			return errors.New("interrupted; the same command resumes from the newest checkpoint")
 		}
 		if err != nil {
 			failed = append(failed, fmt.Sprintf("%s, seed %d", t.setting, t.seed))

@@ -34,7 +34,7 @@ type setting struct {
 	teacher   string   // the setting whose student teaches it; "": none
 }
 
-// taughtBy is the one key of a setting that is no key of a job.
+// taughtBy is the one key of a setting that is not a key of a job.
 const taughtBy = "taught_by"
 
 // measure is an accuracy that a run ends with.

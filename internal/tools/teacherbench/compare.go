@@ -98,9 +98,9 @@ func ours(m *student.Model, freeze nn.FreezeConfig, images []float32, o options)
 	if err != nil {
 		return nil, err
 	}
-	places := make(chan struct{}, o.threads)
-	places <- struct{}{} // of the one that calls Run
-	inference, err := frozen.NewInference(nn.InferenceConfig{Batch: o.batch, Places: places})
+	slots := make(chan struct{}, o.threads)
+	slots <- struct{}{} // of the one that calls Run
+	inference, err := frozen.NewInference(nn.InferenceConfig{Batch: o.batch, Places: slots})
 	return func() (answer, error) {
 		start := time.Now()
 		pooled, _, err := inference.Run(images)

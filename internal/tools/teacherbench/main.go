@@ -1,5 +1,5 @@
-// Teacherbench times vision transformers here, in float32 and quantized, beside PyTorch, onnxruntime and OpenVINO. All take turns on one batch, and
-// their pooled features are compared with PyTorch's. `make bench-teacher` runs it.
+// Teacherbench compares the speed of vision transformers in Pupil, in float32 and quantized, with PyTorch, onnxruntime and OpenVINO. All take turns on
+// one batch, and their pooled features are compared with PyTorch's. `make bench-teacher` runs it.
 package main
 
 import (

@@ -1,4 +1,4 @@
-// Package testbucket has the buckets and objects of tests. What goes wrong ends the test.
+// Package testbucket provides buckets and objects for tests. Any error fails the test.
 package testbucket
 
 import (

@@ -16,7 +16,7 @@ import (
 	"pupil/internal/tools/testfile"
 )
 
-// conditional are metrics that a quiet cluster on loopback has no reason to tell.
+// conditional are metrics that a quiet cluster on loopback has no reason to report.
 var conditional = []string{"pupil_certificate_expiry_timestamp_seconds", "pupil_run_slow_worker"}
 
 var (

@@ -15,7 +15,7 @@ import (
 	"pupil/internal/tools/testlimit"
 )
 
-// TestCoordinatorsGone kills all three coordinators at once, and with them all brokers, while a run is under way. The workers go on
+// TestCoordinatorsGone kills all three coordinators at once, and with them all brokers, while a run is under way. The workers continue
 // meanwhile, as their own records show; then the coordinators come back with their folders and are told of what was done. Nobody
 // was given up, no step made again: the weights are those of the quiet run, in its first generation.
 func TestCoordinatorsGone(t *testing.T) {

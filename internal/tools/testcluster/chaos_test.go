@@ -68,7 +68,7 @@ faults:
 	}
 }
 
-// TestDemoChaosStore strikes a run whose checkpoints lie on an S3-compatible store, and the way to it. Then it strikes one in a folder,
+// TestDemoChaosStore strikes a run whose checkpoints are on an S3-compatible store, and the way to it. Then it strikes one in a folder,
 // which is compared with the same quiet run.
 func TestDemoChaosStore(t *testing.T) {
 	teststore.SetEnvironment(t)

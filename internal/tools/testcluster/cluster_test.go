@@ -75,7 +75,7 @@ func TestClusterUse(t *testing.T) {
 	}
 	c.StartWorker("w0")
 	until(t, c, func(s status) bool { return len(s.Workers) == 1 && s.Workers[0].ID == "w0" })
-	// A run that waits for workers ends at once, and goes on by --resume.
+	// A run that waits for workers ends at once, and continues with --resume.
 	var run struct{ Phase, Reason string }
 	submit := []string{"submit", demo, "--run", "a", "--min-workers", "2", "--set", "steps=3"}
 	if c.JSON(&run, submit...); run.Phase != "waiting" {

@@ -52,7 +52,7 @@ func clothes(t *testing.T, labels int) string {
 	return folder
 }
 
-// TestFewLabels: from two labels a class and a heap, init makes a job whose student learns what the teacher has sorted, with the same weights from one
+// TestFewLabels: from two labels a class and an unlabelled set, init makes a job whose student learns what the teacher has sorted, with the same weights from one
 // worker or two.
 func TestFewLabels(t *testing.T) {
 	t.Parallel()

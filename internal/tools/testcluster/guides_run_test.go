@@ -124,7 +124,7 @@ func (r *reader) run(t *testing.T, steps []step) {
 // writeImages writes what the guides expect a reader to have: photos, few, many, sample and new.jpg.
 func writeImages(t *testing.T, folder string) {
 	all := t.TempDir()
-	classes, counts := makeHeap(t, all), map[string]int{}
+	classes, counts := makeUnlabelled(t, all), map[string]int{}
 	for _, name := range slices.Sorted(maps.Keys(classes)) {
 		class, data := classes[name], testfile.Read(t, filepath.Join(all, name))
 		place := "many"

@@ -76,7 +76,7 @@ func TestDataPlanes(t *testing.T) {
 }
 
 // pooled is a loss of several terms over two heads: mutual information of standardised pooled features in permuted groups
-// through a projection, beside L2, KL and labels, with a ramp, an average of the weights and nested views.
+// through a projection, alongside L2, KL and labels, with a ramp, an average of the weights and nested views.
 var pooled = []string{
 	"--set", `loss=[{features: pooled, feature_groups: 16, feature_order: permuted, posterior: mixture},
 		{name: l2, features: pooled, ramp: {from: 0, end: 0.5}}, {name: kl}, {name: cross_entropy, weight: 0.1}]`,
@@ -110,7 +110,7 @@ func TestResumeGivesTheSameWeights(t *testing.T) {
 	}
 }
 
-// Proof 6: a worker that is killed does no harm. The others go on with its lanes, a new process joins the run in its
+// Proof 6: a worker that is killed does no harm. The others continue with its lanes, a new process joins the run in its
 // place, and the weights are those of the quiet run. When none is left and none shall follow, the job ends with a clear
 // message, and can be resumed.
 func TestKilledWorker(t *testing.T) {

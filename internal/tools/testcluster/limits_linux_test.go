@@ -19,7 +19,7 @@ import (
 	"pupil/internal/tools/testlimit"
 )
 
-// capped runs a command of either program in a folder, with 300 MB for its heap beside the 100 that Go's runtime maps and hardly touches.
+// capped runs a command of either program in a folder, with 300 MB for its heap besides the 100 that Go's runtime maps and hardly touches.
 func capped(t *testing.T, folder string, stdin io.Reader, command string) (output string, code int) {
 	t.Helper()
 	args, program := strings.Fields(command), testcluster.Build(t).Worker
@@ -107,7 +107,7 @@ func oversized(t *testing.T) (root string) {
 	for _, name := range []string{"flat/1.png", "flat/2.png", "found/1.png"} {
 		testfile.Write(t, at(name), png)
 	}
-	const tiff = "II*\x00\x08\x00\x20\x00" // whose tags lie behind 2 MB
+	const tiff = "II*\x00\x08\x00\x20\x00" // whose tags come after 2 MB
 	tags := "\x04\x00" + "\x00\x01\x03\x00\x01\x00\x00\x00\x30\x75\x00\x00" + "\x01\x01\x03\x00\x01\x00\x00\x00\x30\x75\x00\x00" +
 		"\x02\x01\x03\x00\x01\x00\x00\x00\x08\x00\x00\x00" + "\x06\x01\x03\x00\x01\x00\x00\x00\x01\x00\x00\x00"
 	for _, class := range []string{"a", "b"} {

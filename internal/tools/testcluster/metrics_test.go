@@ -120,7 +120,7 @@ func metricsURL(t *testing.T, p *testcluster.Process) string {
 	}
 }
 
-// TestMetrics scrapes a cluster that trains: each process tells what it does, by Prometheus' rules, and only to those who
+// TestMetrics scrapes a cluster that trains: each process reports what it does, by Prometheus' rules, and only to those who
 // have the token. What the alert rules ask for is there.
 func TestMetrics(t *testing.T) {
 	const steps = 12

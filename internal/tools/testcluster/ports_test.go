@@ -118,7 +118,7 @@ func strange(t *testing.T, address string) {
 	}
 }
 
-// tell sends words and returns what comes back until the other side closes.
+// forward sends words and returns what comes back until the other side closes.
 func tell(t *testing.T, address, words string) string {
 	t.Helper()
 	var d net.Dialer

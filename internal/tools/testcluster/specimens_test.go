@@ -32,7 +32,7 @@ const specimens = "testdata/released"
 
 // releases are what is special about each one's specimens.
 var releases = map[string]struct {
-	job       string              // keys of the job, beside those that all have
+	job       string              // keys of the job, besides those that all have
 	questions map[string][]string // beside those about all
 }{
 	"890fa17": {job: "student: { architecture: resnet10_cifar, width: 0.015625, size: 28, channels: 1 }\noptimizer: { name: adamw, learning_rate: 0.01 }\n" +
@@ -88,7 +88,7 @@ func copyOf(t *testing.T, release string) string {
 	return folder
 }
 
-// TestSpecimens: this build reads all that the releases have stored, says the same of it, and goes on with it.
+// TestSpecimens: this build reads all that the releases have stored, says the same of it, and continues with it.
 func TestSpecimens(t *testing.T) {
 	t.Setenv("PUPIL_KERNEL", "generic") // they give the same bits on all machines
 	b := testcluster.Build(t)
@@ -129,7 +129,7 @@ func TestSpecimenOfStudio(t *testing.T) {
 	}
 }
 
-// resumes goes on from the release's checkpoint, to the weights that the release has reached.
+// resumes continues from the release's checkpoint, to the weights that the release has reached.
 func resumes(t *testing.T, b testcluster.Binaries, folder string) {
 	t.Helper()
 	var then, now testcluster.Summary

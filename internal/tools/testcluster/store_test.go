@@ -25,7 +25,7 @@ import (
 	"pupil/worker/student"
 )
 
-// jobOnStore runs a job of two workers whose images, teacher and run lie on a store: it is killed, and goes on on what could
+// jobOnStore runs a job of two workers whose images, teacher and run are on a store: it is killed, and continues on what could
 // be another machine, with the log of the first gone. The weights are those of a run in a folder, and no key is shown.
 func jobOnStore(t *testing.T, server *teststore.Server) {
 	const steps = 12

@@ -36,12 +36,12 @@ func download(t *testing.T, models ...stock.Model) {
 	}
 }
 
-// TestStudioWithTeacher plays a user who has one unsorted heap, with the real DINOv2 and SigLIP. The heap is some of the example's clothes, or with
+// TestStudioWithTeacher plays a user who has one unsorted unsorted set, with the real DINOv2 and SigLIP. The unlabelled set is some of the example's clothes, or with
 // PICTURES=FOLDER those of a folder with a subfolder for each class. With SHOTS it also trains a student, for its screenshots.
 func TestStudioWithTeacher(t *testing.T) {
 	t.Parallel()
 	heap, project := t.TempDir(), filepath.Join(t.TempDir(), "my pictures")
-	truth := makeHeap(t, heap)
+	truth := makeUnlabelled(t, heap)
 	download(t, stock.DINOv2, stock.SigLIP)
 	_, url := startStudioIn(t, withHub, project)
 	page := startBrowser(t)
@@ -79,8 +79,8 @@ func TestStudioWithTeacher(t *testing.T) {
 	page.close()
 }
 
-// makeHeap writes pictures under names that tell nothing, and returns their classes.
-func makeHeap(t testing.TB, heap string) map[string]string {
+// makeUnlabelled writes pictures under names that reveal nothing, and returns their classes.
+func makeUnlabelled(t testing.TB, heap string) map[string]string {
 	t.Helper()
 	truth := map[string]string{}
 	add := func(file string, data []byte) {
@@ -130,7 +130,7 @@ func plant(t *testing.T, pictures string, truth map[string]string) (planted []st
 // BenchmarkStudio opens 50,000 pictures in the browser, and scrolls through them.
 func BenchmarkStudio(b *testing.B) {
 	heap, project := b.TempDir(), b.TempDir()
-	names := slices.Sorted(maps.Keys(makeHeap(b, heap)))
+	names := slices.Sorted(maps.Keys(makeUnlabelled(b, heap)))
 	for i := range 50_000 {
 		name := names[i%len(names)]
 		testfile.Write(b, filepath.Join(project, "pictures", fmt.Sprint("class ", i%10), fmt.Sprint(i, name)), testfile.Read(b, filepath.Join(heap, name)))
@@ -143,7 +143,7 @@ func BenchmarkStudio(b *testing.B) {
 		studio, url := startStudio(b, project, "--teacher", "none")
 		b.ReportMetric(float64((b.Elapsed() - began).Milliseconds()), "ms/start")
 		page.step(map[string]any{"step": "scroll", "url": url}, &seen)
-		_ = studio.Process.Kill() // Wait tells
+		_ = studio.Process.Kill() // Wait reports the error
 		_ = studio.Wait()
 	}
 	for unit, v := range map[string]float64{"ms/open": seen.Opened, "ms/frame": seen.Frame, "ms/frame-p99": seen.WorstFrame, "tiles": seen.Tiles} {

@@ -14,7 +14,7 @@ import (
 const labelled = "deploy/examples/fashion-teacher.yaml"
 
 // TestSupervised trains networks on labels, without a teacher, with each kind of optimiser and schedule that the demo does not have,
-// clipping and an average of the weights: as one worker, and as two that are stopped and go on as three. The same weights. What
+// clipping and an average of the weights: as one worker, and as two that are stopped and continue as three. The same weights. What
 // they have trained is then a teacher.
 func TestSupervised(t *testing.T) {
 	t.Parallel()

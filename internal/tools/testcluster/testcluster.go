@@ -71,7 +71,7 @@ func Clean() {
 
 // Root is the repository's folder: the first one with go.mod, from a test's own upwards.
 var Root = sync.OnceValue(func() string {
-	folder, _ := os.Getwd() // without one nothing is found, which tests tell of
+	folder, _ := os.Getwd() // without one nothing is found, which the tests report
 	for ; filepath.Dir(folder) != folder; folder = filepath.Dir(folder) {
 		if _, err := os.Stat(filepath.Join(folder, "go.mod")); err == nil {
 			break

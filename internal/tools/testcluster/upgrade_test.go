@@ -38,7 +38,7 @@ var quietRuns = struct {
 	weights map[string]string
 }{weights: map[string]string{}}
 
-// upgrade is a cluster whose processes are replaced by those of another build while a run goes on.
+// upgrade is a cluster whose processes are replaced by those of another build while a run continues.
 type upgrade struct {
 	*testcluster.Cluster
 	t       *testing.T
@@ -87,7 +87,7 @@ func (u *upgrade) worker(id string, b testcluster.Binaries) {
 	u.goesOn("after worker " + id)
 }
 
-// goesOn wants two workers to carry the run, and steps of theirs.
+// goesOn wants two workers to work on the run, and steps of theirs.
 func (u *upgrade) goesOn(when string) {
 	u.t.Helper()
 	from, generation := 0, -1
@@ -105,7 +105,7 @@ func (u *upgrade) goesOn(when string) {
 	}
 }
 
-// TestRollingUpgrade replaces each release's programs by this tree's while a run goes on, so that workers of both meet coordinators of both; with
+// TestRollingUpgrade replaces each release's programs by this tree's while a run continues, so that workers of both meet coordinators of both; with
 // PUPIL_SOAK set also in the other orders, and back. The run's checkpoints are those of a run that nothing disturbs.
 func TestRollingUpgrade(t *testing.T) { testcluster.EachPrevious(t, rollingUpgrade) }
 

@@ -155,7 +155,7 @@ func (x *Trial) Set(s State) {
 }
 
 // Replaces makes a change of the files before into those after, and wants the one or the other, and no temporary file where it could be removed.
-// Only a process that dies among several files may leave some of either, if all old ones are beside them.
+// Only a process that dies among several files may leave some of either, if all old ones are next to them.
 func (x *Trial) Replaces(before, after State, change func() error) {
 	x.t.Helper()
 	x.Set(before)

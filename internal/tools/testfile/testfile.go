@@ -1,4 +1,4 @@
-// Package testfile has the files that tests write and read. What goes wrong ends the test.
+// Package testfile reads and writes files for tests. Any error fails the test.
 package testfile
 
 import (

@@ -1,4 +1,4 @@
-// Package testlimit bounds what a test waits for. A test that stands still then fails by itself, and says what did not come:
+// Package testlimit bounds how long a test waits. A test that hangs then fails by itself, and says what it was waiting for:
 //
 //	ctx := testlimit.For(t, "the run to end")
 //	select {

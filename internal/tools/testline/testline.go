@@ -1,5 +1,4 @@
-// Package testline stands between the clients and the server of a test. It can break their connections, let them stand still, and carry
-// slowly.
+// Package testline is a proxy between a test's clients and its server. It can break, freeze and throttle their connections.
 package testline
 
 import (
@@ -87,11 +86,11 @@ func (l *Line) serve() {
 		if err != nil {
 			return
 		}
-		l.all.Go(func() { l.carry(client) })
+		l.all.Go(func() { l.forward(client) })
 	}
 }
 
-func (l *Line) carry(client net.Conn) {
+func (l *Line) forward(client net.Conn) {
 	defer client.Close()
 	l.came.Add(1)
 	var server net.Conn

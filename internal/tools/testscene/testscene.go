@@ -1,4 +1,4 @@
-// Package testscene gives tests pictures that behave like photographs of a scene: they can be cropped, resized and taken from a moving camera.
+// Package testscene gives tests images that behave like photographs of a scene: they can be cropped, resized and taken from a moving camera.
 package testscene
 
 import (

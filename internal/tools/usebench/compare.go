@@ -15,7 +15,7 @@ import (
 	"pupil/worker/student"
 )
 
-// program computes batches and tells the seconds of each.
+// program computes batches and reports the seconds of each.
 type program interface {
 	run(batch, times int) ([]float64, error)
 	Close()
@@ -136,9 +136,9 @@ func ours(m *student.Model, freeze nn.FreezeConfig, threads int) (*own, error) {
 	}
 	o := &own{map[int]*nn.Inference{}}
 	for _, c := range cases {
-		places := make(chan struct{}, threads)
-		places <- struct{}{} // of the one that calls Run
-		if o.graphs[c.batch], err = frozen.NewInference(nn.InferenceConfig{Batch: c.batch, Places: places}); err != nil {
+		slots := make(chan struct{}, threads)
+		slots <- struct{}{} // of the one that calls Run
+		if o.graphs[c.batch], err = frozen.NewInference(nn.InferenceConfig{Batch: c.batch, Places: slots}); err != nil {
 			return nil, err
 		}
 	}

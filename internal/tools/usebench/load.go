@@ -33,7 +33,7 @@ func load(ctx context.Context, w io.Writer, m *student.Model, requests, connecti
 	fmt.Fprintf(w, "worker serve, %s at %d x %[2]d, 2 threads, JPEG of 256 x 256 (%d bytes), %d connections\n", m.Config.Architecture,
 		m.Config.Size, len(photo), connections)
 	c := serve.DefaultConfig()
-	c.Threads, c.Timeout = 2, time.Minute // a busy machine is slow, which is no error
+	c.Threads, c.Timeout = 2, time.Minute // a busy machine is slow, which is not an error
 	if err := attack(ctx, w, "within the limit of 128", m, nil, c, photo, requests, connections); err != nil {
 		return err
 	}

@@ -1,6 +1,5 @@
-// Usebench times a student in use beside others, in one run: mobilenet_v2 at 224 x 224 here, in onnxruntime,
-// LiteRT and PyTorch, in float32 and int8; and worker serve of this network, and of a small one, under load. `make bench-student`
-// runs it.
+// Usebench compares a student's inference speed with other runtimes in one run: mobilenet_v2 at 224 x 224 in Pupil, onnxruntime, LiteRT and PyTorch, in
+// float32 and int8. It also measures worker serve under load, with this network and a small one. `make bench-student` runs it.
 package main
 
 import (

@@ -24,7 +24,7 @@ func made(person, image int) []float32 {
 	return v
 }
 
-// BenchmarkGallery has four images of each person. It tells the processor time beside the time, since machines are busy.
+// BenchmarkGallery has four images of each person. It reports the processor time besides the time, since machines are busy.
 func BenchmarkGallery(b *testing.B) {
 	const images, portion = 4, 250_000
 	for _, entries := range []int{200_000, 1_000_000} {

@@ -15,7 +15,7 @@ import (
 const calibrated = 4096
 
 // calibration is what choosing a threshold has found of the first entries. A large gallery keeps it, so that each further entry is compared
-// with the probes alone, and the threshold is what it would be if all were compared anew.
+// with the probes alone, and the threshold is what it would be if all were compared afresh.
 type calibration struct {
 	entries   int // that all probes were compared with
 	sampled   []probe
@@ -38,7 +38,7 @@ func newProbe(entry int) probe { return probe{entry, math.Inf(-1), math.Inf(-1)}
 // entries so many are compared, always the same of the same entries. With fewer than two identities there is no threshold.
 func (g *Gallery) Calibrate(falseAccept float64) { g.calibrate(falseAccept, evidence{}) }
 
-// Recalibrate chooses the threshold anew after Remove and Rename, as it was chosen before. Where it took other images that are not at hand, what
+// Recalibrate chooses the threshold again after Remove and Rename, as it was chosen before. Where it took other images that are not at hand, what
 // they asked for stays, so that no more strangers pass. A threshold that can no longer be chosen stays, too.
 func (g *Gallery) Recalibrate() {
 	if before := g.Threshold; before != nil {
@@ -63,7 +63,7 @@ func (g *Gallery) CalibrateBy(falseAccept float64, others student.Features, name
 	return err
 }
 
-// probesOf are the unit rows and the identities of images beside the entries.
+// probesOf are the unit rows and the identities of images besides the entries.
 func (g *Gallery) probesOf(others student.Features, names []string) ([]float32, []string, error) {
 	if others.Width != g.Width {
 		return nil, nil, fmt.Errorf("%w: it has %d features, but its calibration data has %d", ErrGallery, g.Width, others.Width)
@@ -92,8 +92,8 @@ func (g *Gallery) calibrate(falseAccept float64, by evidence) {
 	g.compareSampled()
 	g.compareStrangers(by.features, by.names)
 	c.entries = g.Len()
-	t, beside := &Threshold{FalseAccept: falseAccept}, c.beside(by.unseen)
-	if !several && len(beside) < Needed(falseAccept) {
+	t, impostors := &Threshold{FalseAccept: falseAccept}, c.impostors(by.unseen)
+	if !several && len(impostors) < Needed(falseAccept) {
 		return
 	}
 	var unlike []float64
@@ -103,8 +103,8 @@ func (g *Gallery) calibrate(falseAccept float64, by evidence) {
 		}
 	}
 	t.Cosine, t.Unknown = above(unlike, falseAccept), len(unlike)
-	if len(beside) > 0 {
-		t.Strangers, t.StrangersCosine, t.StrangersUnseen = len(beside), above(beside, falseAccept), by.unseen
+	if len(impostors) > 0 {
+		t.Strangers, t.StrangersCosine, t.StrangersUnseen = len(impostors), above(impostors, falseAccept), by.unseen
 	} else if before := by.before; before != nil && before.Strangers > 0 {
 		t.Strangers, t.StrangersCosine = before.Strangers, cmp.Or(before.StrangersCosine, before.Cosine)
 	}
@@ -112,7 +112,7 @@ func (g *Gallery) calibrate(falseAccept float64, by evidence) {
 		t.Cosine = max(t.Cosine, t.StrangersCosine)
 	}
 	if by.judged {
-		t.judge(c.sampled, unlike, beside, g.Unseen)
+		t.calibrate(c.sampled, unlike, impostors, g.Unseen)
 	}
 	t.recognise(c.sampled)
 	g.Threshold = t
@@ -177,7 +177,7 @@ func (g *Gallery) featuresOf(probes []probe) (features []float32, names []string
 	return g.rows(make([]float32, len(entries)*g.Width), entries), names
 }
 
-// compareStrangers brings the probes beside the entries up to date. Other images than before are compared with all.
+// compareStrangers brings the probes besides the entries up to date. Other images than before are compared with all.
 func (g *Gallery) compareStrangers(features []float32, names []string) {
 	c, from := &g.calibration, g.calibration.entries
 	if !slices.Equal(c.features, features) || !slices.Equal(c.names, names) || len(c.strangers) != len(names) {

@@ -1,4 +1,4 @@
-// Package gallery keeps the features of known identities, and finds to whom an image belongs, or that it is unknown.
+// Package gallery stores the features of known identities, and matches an image to one of them or reports it as unknown.
 //
 //	g := gallery.New(model.Digest, model.Network.Features())
 //	added, err := g.Add("anna", "anna/1.jpg", features)
@@ -9,6 +9,6 @@
 // threshold, the student's digest, and a SHA-256 over all of these: a damaged file is refused. It is written whole or not at
 // all; Update holds a lock from reading to writing, so that nobody's entries are lost.
 //
-// From 10,000 entries on a gallery is a large one: its file has the features in half precision, a sketch of each entry (see sketchWidth),
-// by which the nearest are found, and what has chosen the threshold (see calibration). The file is mapped, so that memory holds what is used.
+// With 10,000 entries or more, a gallery uses the large format, which has the features in half precision, a sketch of each entry (see sketchWidth), by
+// which the nearest are found, and what has chosen the threshold (see calibration). The file is mapped, so that memory holds what is used.
 package gallery

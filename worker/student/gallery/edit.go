@@ -42,7 +42,7 @@ func without(list []string, places []int) []string {
 	return append(out, list[from:]...)
 }
 
-// forget drops the probes among entries that go, and those that one of these was the nearest to: they will be compared anew.
+// forget drops the probes among entries that go, and those that one of these was the nearest to: they will be compared afresh.
 func (c *calibration) forget(g *Gallery, entries []int) {
 	const near = 1e-5 // products in float32 differ by less
 	going := &Gallery{Width: g.Width, Values: g.rows(make([]float32, len(entries)*g.Width), entries)}

@@ -20,8 +20,8 @@ var ErrEmpty = errors.New("the gallery is empty; add images with worker enroll")
 // ErrThreshold says that a gallery has no threshold. Test for it with errors.Is.
 var ErrThreshold = errors.New("the gallery has no threshold for unknown images, which requires at least two identities; enroll them, or give a threshold")
 
-// looked is how many entries of a large gallery are compared with an image by all their features.
-const looked = 1024
+// shortlist is how many entries of a large gallery are compared with an image by all their features.
+const shortlist = 1024
 
 // Gallery is a set of entries: an identity and the features of one image of it. It is not safe for concurrent use while it
 // changes.
@@ -161,7 +161,7 @@ func (g *Gallery) nearest(probe []float32, k int) []Candidate {
 		return g.among(probe, spread(g.Len(), g.Len()))
 	}
 	defer runtime.KeepAlive(g.large.file)
-	for n := looked; ; n *= 4 {
+	for n := shortlist; ; n *= 4 {
 		entries := g.large.likeliest(probe, n)
 		for i := g.large.len(); i < g.Len(); i++ {
 			entries = append(entries, i)

@@ -80,7 +80,7 @@ func TestCalibrateBy(t *testing.T) {
 	}
 	g.Calibrate(0)
 	alone := g.Threshold.Cosine
-	// The first is nobody's; the second is one of anna, and counts only beside bert.
+	// The first is nobody's; the second is one of anna, and counts only against bert.
 	others := student.Features{Width: 3, Values: []float32{1, 0, 0.5, 1, 0.05, 0}, Labels: []int{0, 1}}
 	if err := g.CalibrateBy(0, others, []string{"plum", "anna"}); err != nil {
 		t.Fatal(err)
@@ -132,7 +132,7 @@ func TestCalibrate(t *testing.T) {
 }
 
 // One person under two names makes the threshold so high that hardly anybody is known. When they have become one it is what it would have been,
-// but for what images beside the gallery ask for, which are not at hand any more.
+// but for what images besides the gallery ask for, which are not at hand any more.
 func TestRecalibrate(t *testing.T) {
 	split := func() *gallery.Gallery {
 		g := filled(t, 8, 4, 0.1)
@@ -159,11 +159,11 @@ func TestRecalibrate(t *testing.T) {
 	if err := g.CalibrateBy(0.01, held, []string{"ann"}); err != nil {
 		t.Fatal(err)
 	}
-	beside := g.Threshold.StrangersCosine
+	impostors := g.Threshold.StrangersCosine
 	g.Remove(func(identity, _ string) bool { return identity == "ann" })
 	g = again(t, g)
-	if g.Recalibrate(); g.Threshold.Strangers != len(held.Labels) || g.Threshold.Cosine < beside || beside == 0 {
-		t.Errorf("%+v; strangers ask for %v", *g.Threshold, beside)
+	if g.Recalibrate(); g.Threshold.Strangers != len(held.Labels) || g.Threshold.Cosine < impostors || impostors == 0 {
+		t.Errorf("%+v; strangers ask for %v", *g.Threshold, impostors)
 	}
 	last := *g.Threshold
 	g.Remove(func(identity, _ string) bool { return identity != g.Identities[0] })

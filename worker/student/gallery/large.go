@@ -15,11 +15,11 @@ import (
 const (
 	many      = 10_000 // entries from which on a gallery is a large one
 	blockRows = 1 << 14
-	growth    = 4 // times the entries by which the axes were chosen: from there on they are chosen anew
+	growth    = 4 // times the entries by which the axes were chosen: from there on they are chosen afresh
 )
 
 // large are the entries that a large gallery keeps in half precision, with their sketches, as its file has them: of a million entries
-// what is looked at lies in memory, and what is written again is what has changed. Blocks are replaced, never changed.
+// what is looked at is in memory, and what is written again is what has changed. Blocks are replaced, never changed.
 type large struct {
 	blocks   []block
 	starts   []int // the first entry of each block, and how many entries there are
@@ -44,7 +44,7 @@ func keep(release func() error) *file {
 	return f
 }
 
-// len is how many entries lie in blocks.
+// len is how many entries are in blocks.
 func (l *large) len() int {
 	if len(l.starts) == 0 {
 		return 0
@@ -68,7 +68,7 @@ func (l *large) half(i int) []byte {
 
 func halves(v []float32) []byte { return safetensors.FromFloat32AsHalf("", nil, v).Data }
 
-// row is the features of an entry. What lies in blocks is written to room.
+// row is the features of an entry. What is in blocks is written to room.
 func (g *Gallery) row(i int, room []float32) []float32 {
 	if i < g.large.len() {
 		kernel.FromHalf(room[:g.Width], g.large.half(i))

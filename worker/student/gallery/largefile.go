@@ -14,7 +14,7 @@ import (
 	"pupil/storage/safetensors"
 )
 
-// largeVersion is that of a large gallery's file. Its tensors are, beside features and sketches of each block, lists of texts one after the
+// largeVersion is that of a large gallery's file. Its tensors are, besides features and sketches of each block, lists of texts one after the
 // other with their ends, and what calibrates it. The metadata have the SHA-256 of each, so that what has not changed is not summed again.
 const largeVersion = 2
 

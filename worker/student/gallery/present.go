@@ -21,7 +21,7 @@ func hashOf(identity string, half []byte) uint64 {
 	return h.Sum64()
 }
 
-// has tells whether there is an entry of an identity with these features.
+// has reports whether there is an entry of an identity with these features.
 func (g *Gallery) has(identity string, row []float32) bool {
 	p := &g.present
 	if p.last == nil || len(p.other) > g.Len() {

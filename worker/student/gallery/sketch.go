@@ -10,7 +10,7 @@ import (
 	"pupil/internal/random"
 )
 
-// A sketch is the projection of an entry to the axes along which entries differ most, in whole numbers of 8 bits. Its products with that
+// A sketch is the projection of an entry to the axes along which entries differ most, in int8. Its products with that
 // of an image say which entries are worth a look at all their features. Reading all sketches is what finding an image costs, so that
 // nothing need be known of how entries lie together.
 const (

@@ -35,7 +35,7 @@ func (g *Gallery) Choose(falseAccept float64, o Others) error {
 	return nil
 }
 
-// evidence is what a threshold is chosen by, beside the entries.
+// evidence is what a threshold is chosen by, besides the entries.
 type evidence struct {
 	features []float32 // of other images, unit rows
 	names    []string  // of their identities; "": not known
@@ -53,12 +53,12 @@ func Needed(falseAccept float64) int {
 	return int(math.Ceil(min(1/cmp.Or(falseAccept, 0.01), math.MaxInt32)))
 }
 
-// judge says what the threshold was measured on, and raises it where that is too little. It takes the largest cosines with other identities, of the
-// sampled entries and of the images beside them.
-func (t *Threshold) judge(sampled []probe, entries, beside []float64, entriesUnseen bool) {
+// calibrate says what the threshold was measured on, and raises it where that is too little. It takes the largest cosines with other identities, of the
+// sampled entries and of the images besides them.
+func (t *Threshold) calibrate(sampled []probe, entries, impostors []float64, entriesUnseen bool) {
 	var measured []float64
 	if t.StrangersUnseen {
-		measured = append(measured, beside...)
+		measured = append(measured, impostors...)
 	}
 	if entriesUnseen {
 		measured = append(measured, entries...)
@@ -91,9 +91,9 @@ func cautious(seen float64, entries []probe) float64 {
 	return min(max((1+seen)/2, above(own, 0.75)), (3+seen)/4)
 }
 
-// beside are the largest cosines of the images beside the entries with other identities than their own. A stranger who has been enrolled since, under
+// impostors are the largest cosines of the images besides the entries with other identities than their own. A stranger who has been enrolled since, under
 // whatever name, is none any more.
-func (c *calibration) beside(strangers bool) (cosines []float64) {
+func (c *calibration) impostors(strangers bool) (cosines []float64) {
 	const same = 0.9999 // the cosine of an image with itself, also in half precision
 	enrolled := map[string]bool{}
 	for i, p := range c.strangers {

@@ -54,7 +54,7 @@ type Set struct {
 	Classes []string // names by label
 	Count   int      // images; -1: not known before all are read
 
-	// Others are how many files beside the images are none, by their ending in lower case: see dataset.Unread.
+	// Others are how many files among the images are none, by their ending in lower case: see dataset.Unread.
 	Others map[string]int
 
 	parts  []part
@@ -64,10 +64,10 @@ type Set struct {
 // part are the images of one argument. Its labels are indices of its own classes.
 type part struct {
 	name    string
-	folder  string // that the images lie in, if it is one folder; "": there is none
+	folder  string // that the images are in, if it is one folder; "": there is none
 	classes []string
 	count   int            // -1: not known
-	others  map[string]int // files beside the images that are none, by ending
+	others  map[string]int // files among the images that are none, by ending
 	all     func(ctx context.Context) iter.Seq2[Item, error]
 	labels  func(ctx context.Context) ([]int, error) // of a whole dataset, where all would read its images; else nil
 }
@@ -168,7 +168,7 @@ func (s *Set) As(classes []string) *Set {
 	return other
 }
 
-// ByFolder is the set in which images without a class have that of their folder, where all of an argument lie in one.
+// ByFolder is the set in which images without a class have that of their folder, where all of an argument are in one.
 // It fails for arguments whose images have no class then.
 func (s *Set) ByFolder() (*Set, error) {
 	other := &Set{Classes: slices.Clone(s.Classes), Count: s.Count, Others: s.Others, parts: slices.Clone(s.parts), opened: s.opened}

@@ -136,7 +136,7 @@ func openURL(ctx context.Context, address string) (part, error) {
 	return part{name: name, folder: path.Base(below(parent)), count: 1, all: list([]Item{object(b, name, base, -1)})}, nil
 }
 
-// below is a URL without what follows its path, for the names of what lies there.
+// below is a URL without what follows its path, for the names of what is there.
 func below(address string) string {
 	name, _, _ := strings.Cut(address, "?")
 	return strings.TrimSuffix(name, "/")
@@ -172,7 +172,7 @@ func openZip(ctx context.Context, place string) (part, error) {
 	})
 }
 
-// isZip says whether a file of this machine is a zip archive: its first bytes tell.
+// isZip says whether a file of this machine is a zip archive, by its first bytes.
 func isZip(name string) bool {
 	f, err := os.Open(name)
 	if err != nil {
@@ -218,7 +218,7 @@ func object(b storage.Bucket, name, key string, size int64) Item {
 	}}
 }
 
-// folderOf is the name of the folder that files lie in; "": a pattern may stand for several.
+// folderOf is the name of the folder that files are in; "": a pattern may stand for several.
 func folderOf(files string) string {
 	folder := filepath.Base(filepath.Dir(absolute(files)))
 	if hasMeta(filepath.Dir(files)) || folder == string(filepath.Separator) {
@@ -235,7 +235,7 @@ func absolute(name string) string {
 	return name
 }
 
-// sorted makes a part of the images below a folder, which has a name. Folders are classes when every image lies in one.
+// sorted makes a part of the images below a folder, which has a name. Folders are classes when every image is in one.
 func sorted(where, folder string, found *dataset.Listing, item func(f dataset.File, label int) Item) (part, error) {
 	if len(found.Pictures) == 0 {
 		return part{}, fmt.Errorf("%w below %s", ErrNone, strings.Join(append([]string{where}, dataset.Unread(found.Others)...), "; "))

@@ -15,7 +15,7 @@ import (
 	"pupil/storage/archive"
 )
 
-// openStdin takes one encoded image or a tar file of images, plain or compressed: the first bytes tell.
+// openStdin takes one encoded image or a tar file of images, plain or compressed, as its first bytes show.
 func openStdin(stdin io.Reader) (part, error) {
 	const name = "standard input"
 	r := bufio.NewReader(stdin)
@@ -38,7 +38,7 @@ func openStdin(stdin io.Reader) (part, error) {
 
 const tarBlock = 512
 
-// looksLikeTar tells POSIX and GNU tar files by their magic.
+// looksLikeTar distinguishes POSIX and GNU tar files by their magic.
 func looksLikeTar(head []byte) bool {
 	return len(head) == tarBlock && bytes.HasPrefix(head[257:], []byte("ustar"))
 }
@@ -86,7 +86,7 @@ func entries(ctx context.Context, f io.Reader, take func(Item) bool) (n int, err
 			return n, err
 		}
 		data, err := picture.Shown.Read(t, h.Size)
-		if err != nil && !errors.Is(err, bounded.ErrHead) { // the next image lies behind all of one that is too large
+		if err != nil && !errors.Is(err, bounded.ErrHead) { // the next image comes after all of one that is too large
 			return n, fmt.Errorf("%s: %w", h.Name, err)
 		}
 		n++

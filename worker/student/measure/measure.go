@@ -1,5 +1,4 @@
-// Package measure says how good features are: by neighbours, a linear classifier, retrieval, verification of pairs and
-// clusters, and under corruptions.
+// Package measure evaluates features by k-NN, linear probe, retrieval, pair verification, clustering, and robustness to corruptions.
 //
 //	m, err := measure.Of(train, test, measure.Config{Classes: names, Threads: 2})
 //	fmt.Println(m.KNN[1].Top1, m.Probe.Top1, m.Retrieval, m.Verification.Accepted)

@@ -71,7 +71,7 @@ func averagePrecision(cosines []float32, labels []int, query int, order []int) f
 	return sum / float64(found)
 }
 
-// Verification is how well a threshold of the cosine tells pairs of one label from pairs of two.
+// Verification is how well a threshold of the cosine distinguishes pairs of one label from pairs of two.
 type Verification struct {
 	Same        int          `json:"same"`         // pairs of one label
 	Different   int          `json:"different"`    // pairs of two labels

@@ -19,7 +19,7 @@ type chart struct {
 	SVG   template.HTML
 }
 
-// colours of the networks, told apart by the colour-blind (Okabe and Ito 2008).
+// colours of the networks, distinguishable with colour blindness (Okabe and Ito 2008).
 var colours = []color.Color{
 	color.RGBA{0, 114, 178, 255}, color.RGBA{213, 94, 0, 255}, color.RGBA{0, 158, 115, 255}, color.RGBA{204, 121, 167, 255},
 }

@@ -1,5 +1,4 @@
-// Package report shows what networks reach on the same images, side by side: as text, and as one HTML page with plots that
-// needs nothing else to be looked at.
+// Package report compares networks on the same images, as text or as a self-contained HTML page with plots.
 //
 //	r := report.Report{Title: "student and teacher", Classes: names, Networks: networks}
 //	err := r.HTML(f)

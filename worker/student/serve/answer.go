@@ -15,7 +15,7 @@ import (
 	"pupil/worker/student/gallery"
 )
 
-// gone is the status of a request whose client has left, as nginx counts them: nobody reads it, and it is no error of the server.
+// gone is the status of a request whose client has left, as nginx counts them: nobody reads it, and it is not an error of the server.
 const gone = 499
 
 // responder makes the result of one picture.

@@ -149,7 +149,7 @@ func (s *Server) guarded(next http.HandlerFunc) http.Handler {
 		if tokens := *s.tokens.Load(); len(tokens) > 0 {
 			scheme, token, ok := strings.Cut(r.Header.Get("Authorization"), " ")
 			ok = ok && strings.EqualFold(scheme, "Bearer") // RFC 9110: in any case
-			// Digests are looked up, so that the time tells nothing of the tokens.
+			// Digests are looked up, so that the time reveals nothing of the tokens.
 			if !ok || !tokens[sha256.Sum256([]byte(token))] {
 				w.Header().Set("WWW-Authenticate", `Bearer realm="pupil"`)
 				fail(w, &failure{http.StatusUnauthorized, "unauthorized", "send a valid token: Authorization: Bearer TOKEN"})
@@ -173,7 +173,7 @@ func top(r *http.Request, usual int) (int, error) {
 	return k, nil
 }
 
-// information is what /v1/info tells.
+// information is what /v1/info reports.
 type information struct {
 	Student      string   `json:"student"`        // digest
 	Head         string   `json:"head,omitempty"` // digest of the classifier's file
@@ -201,7 +201,7 @@ func (s *Server) info(w http.ResponseWriter, _ *http.Request) {
 	write(w, http.StatusOK, i)
 }
 
-// failure is an answer that is no result.
+// failure is an answer that is not a result.
 type failure struct {
 	code    int
 	Code    string `json:"code"`

@@ -155,7 +155,7 @@ func TestSlowClient(t *testing.T) {
 	}
 }
 
-// A path that is none, and a method that a path does not take, are told in JSON as every other refusal.
+// A path that is none, and a method that a path does not take, are reported in JSON as every other refusal.
 func TestNoSuchPath(t *testing.T) {
 	r := start(t, nil)
 	for _, c := range []struct {
@@ -255,7 +255,7 @@ func TestNotReadyBeforeItEnds(t *testing.T) {
 	}
 }
 
-// A client that hangs up is no error of the server's, and each request has an id in the answer and in the log.
+// A client that hangs up is not an error of the server's, and each request has an id in the answer and in the log.
 func TestRequestsAreLogged(t *testing.T) {
 	var log lockedBuffer
 	r := idle(t, func(c *serve.Config) {

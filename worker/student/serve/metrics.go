@@ -5,7 +5,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/collectors"
 )
 
-// metrics are what /metrics tells.
+// metrics are what /metrics reports.
 type metrics struct {
 	registry *prometheus.Registry
 	requests *prometheus.CounterVec

@@ -91,13 +91,13 @@ func (s *Server) compute(worker int, batch []*task) {
 }
 
 // Run serves a listener until ctx ends. Then the server is not ready any more, takes no new connection, and has Config.Drain
-// to answer what has begun. Where somebody asks whether it is ready, it first goes on for half of that, so that nobody is sent to it
+// to answer what has begun. Where somebody asks whether it is ready, it first continues for half of that, so that nobody is sent to it
 // any more when it ends. It closes the listener.
 func (s *Server) Run(ctx context.Context, l net.Listener) error {
 	web := &http.Server{
 		Handler:           s.Handler(),
 		ReadHeaderTimeout: s.config.Timeout,
-		WriteTimeout:      2*s.config.Timeout + time.Second, // it starts when the header has been read, and anew while the body comes
+		WriteTimeout:      2*s.config.Timeout + time.Second, // it starts when the header has been read, and afresh while the body comes
 		IdleTimeout:       time.Minute,
 		MaxHeaderBytes:    16 << 10,
 		ErrorLog:          slog.NewLogLogger(s.logger.Handler(), slog.LevelDebug),

@@ -1,4 +1,4 @@
-// Package table writes rows of features to files that other programs read: NumPy's .npy with a file of names beside it,
+// Package table writes rows of features to files that other programs read: NumPy's .npy with a file of names next to it,
 // JSON lines, and CSV.
 //
 //	w, err := table.New(f, table.CSV, 64)
@@ -32,7 +32,7 @@ const (
 // Formats lists the formats.
 func Formats() []string { return []string{string(NPY), string(JSONL), string(CSV)} }
 
-// FormatOf tells the format by a file's name.
+// FormatOf identifies the format by a file's name.
 func FormatOf(name string) (Format, error) {
 	for _, f := range Formats() {
 		if strings.HasSuffix(name, "."+f) {

@@ -13,7 +13,7 @@ const fewest = 10
 // scarce says whether the classes have fewer than that on average.
 func (f Figures) scarce() bool { return f.Trained < fewest*f.Classes }
 
-// atChance says whether nothing shows that the classes can be told apart: the student is no better than guessing or, where no image was held out,
+// atChance says whether nothing shows that the classes can be distinguished: the student is no better than guessing or, where no image was held out,
 // neither head of the cross-validation is.
 func atChance(f Figures, v *wire.Verdict) bool {
 	if c := f.Classifier.CrossValidated; f.Classifier.Accuracy == nil {

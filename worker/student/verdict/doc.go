@@ -1,9 +1,9 @@
-// Package verdict says in plain words what the figures of a trained student mean, and what to do next.
+// Package verdict explains in plain words what a trained student's results mean, and what to try next.
 //
 //	v := verdict.Of(verdict.Figures{Classifier: c, Spec: spec, Confused: pairs})
 //	for _, sentence := range v.Findings {
 //		fmt.Println(sentence)
 //	}
 //
-// A difference counts only where it is larger than what the number of held-out images can tell.
+// A difference counts only if it exceeds the margin of error on the held-out images.
 package verdict

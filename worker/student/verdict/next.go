@@ -43,7 +43,7 @@ func next(f Figures, v *wire.Verdict) []string {
 		"Fit a new classifier on this student's features with worker fit-head: it reaches %s.", percent(deref(f.Fitted)))
 	add(f.Taught && !s.Uses(job.FeaturesLogits) && v.Compared["teacher"] == worse,
 		"Match the teacher's predictions instead of its features: --set 'loss=[{name: kl, features: logits, teacher_temperature: 4, student_temperature: 4}]'")
-	if i := besideLabels(s); i >= 0 && v.State != wire.StateFailed { // docs/loss.md has the figures
+	if i := termWithLabels(s); i >= 0 && v.State != wire.StateFailed { // docs/loss.md has the figures
 		keys := closer(s, i)
 		add(f.Taught && v.Compared["teacher"] == worse && keys != "", "Make the student follow its teacher more closely:%s", keys)
 		add(f.Taught && v.Compared["teacher"] == alike && s.Loss[i].Weight >= heavy,
@@ -83,8 +83,8 @@ func slowStart(s job.Student) bool {
 	return strings.HasPrefix(s.Architecture, "mobilenet_v2") && s.Init == "" && !s.IdentityInit
 }
 
-// besideLabels is the number of the term of mutual information in a job that also learns from labels, or -1.
-func besideLabels(s *job.Spec) int {
+// termWithLabels is the number of the term of mutual information in a job that also learns from labels, or -1.
+func termWithLabels(s *job.Spec) int {
 	term := func(name string) int {
 		return slices.IndexFunc(s.Loss, func(t job.Term) bool { return t.Name == name })
 	}

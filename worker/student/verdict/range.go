@@ -22,7 +22,7 @@ const fineTuning = 0.03
 // leaky says whether so many held-out images have their like among the training images that it shows in the accuracy.
 func (f Figures) leaky() bool { return 20*f.Review.Leaked > f.Classifier.Images }
 
-// Range is the accuracy to expect on new pictures; nil: nothing tells.
+// Range is the accuracy to expect on new pictures; nil: nothing says.
 //
 // It is the interval of the held-out accuracy, or else spans those of the cross-validated heads. For pictures in series it is widened by what the teacher's
 // features show: the student is taken to lose as large a share of its right answers on new scenes, and of its mistakes on pictures like these.

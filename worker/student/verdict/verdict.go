@@ -50,7 +50,7 @@ const (
 	worse  = "worse"
 )
 
-// compare says how a share of n images stands to one of m images. What the images cannot tell apart is alike.
+// compare says how a share of n images stands to one of m images. What the images cannot distinguish is alike.
 func compare(a float64, n int, b float64, m int) string {
 	switch margin := math.Hypot(Margin(a, n), Margin(b, m)); {
 	case a > b+margin:

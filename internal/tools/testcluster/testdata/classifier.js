@@ -1,6 +1,6 @@
 // Opens pages of `worker export --for browser` as files, as a double click does: node classifier.js MODULES CHROMIUM PICTURE BROKEN FOLDER... It
 // prints as JSON, for each page: the classes of PICTURE, the rows that the page shows for it, whether it shows any for the (simulated) camera, what it says of
-// BROKEN, which is no picture, how long a picture takes, what it asked for beside its folder, and its errors.
+// BROKEN, which is not an image, how long a picture takes, what it asked for outside its folder, and its errors.
 const [modules, executablePath, picture, broken, ...folders] = process.argv.slice(2);
 const { pathToFileURL } = require("url");
 const { chromium } = require(modules + "/node_modules/playwright-core");

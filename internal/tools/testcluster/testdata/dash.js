@@ -1,5 +1,5 @@
 // Follows a run on the page of a coordinator in a real browser: node dash.js MODULES CHROMIUM URL TOKEN REPORT [FOLDER]. It
-// prints a line of JSON for each thing that it has seen, and reads lines from standard input that let it go on: the test
+// prints a line of JSON for each thing that it has seen, and reads lines from standard input that let it continue: the test
 // kills the leader in between. REPORT is a report of coordinator chaos. FOLDER gets the docs' pictures.
 const [modules, executablePath, url, token, report, folder] = process.argv.slice(2);
 const { chromium } = require(modules + "/node_modules/playwright-core");
@@ -57,7 +57,7 @@ const charts = ["#chart-loss canvas", "#chart-information canvas", "#chart-throu
     await page.keyboard.type(token);
     await page.keyboard.press("Enter");
 
-    // It draws, while the run goes on.
+    // It draws, while the run continues.
     await until(page, () => /^\d+ of/.test(document.querySelector("#figures dd")?.textContent ?? "") && parseInt(document.querySelector("#figures dd").textContent) >= 3);
     await page.waitForSelector("#chart-loss canvas");
     await page.waitForSelector("#distributions:not([hidden])");

@@ -1,5 +1,5 @@
 // Drops an image on the page of worker serve in a real browser: node page.js MODULES CHROMIUM URL IMAGE BROKEN PICTURE. It prints as
-// JSON what the page says about the server, about IMAGE, about BROKEN (no image), what it asked for beside the server, and
+// JSON what the page says about the server, about IMAGE, about BROKEN (no image), what it asked for from other servers, and
 // its errors; PICTURE is a screenshot.
 const [modules, executablePath, url, image, broken, picture] = process.argv.slice(2);
 const fs = require("fs");

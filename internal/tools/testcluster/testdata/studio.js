@@ -41,7 +41,7 @@ async function until(holds) {
   }
 }
 
-// changes does something that loads the board anew, and waits for that.
+// changes does something that reloads the board, and waits for that.
 async function changes(work) {
   const [answer] = await Promise.all([page.waitForResponse("**/board"), work()]);
   await answer.finished();
@@ -73,7 +73,7 @@ async function accuracy(truth) {
   return pictures.filter((p) => p.guess === truth[p.name]).length / pictures.length;
 }
 
-async function dropHeap(url, pictures, truth) {
+async function dropUnsorted(url, pictures, truth) {
   await open(url);
   await page.setInputFiles("#choose-folder", pictures);
   await page.click("text=No, add as unsorted");
@@ -168,7 +168,7 @@ const steps = {
     return { says: await saved.textContent("#answer .row") };
   },
 
-  // play labels a heap as the page suggests, and counts clicks and keys. A class's name counts as one.
+  // play labels unsorted images as the page suggests, and counts clicks and keys. A class's name counts as one.
   async play({ url, pictures, truth }) {
     const budget = 100, classes = [];
     let actions = 3; // to choose the folder
@@ -183,7 +183,7 @@ const steps = {
       await page.keyboard.type(name);
       return press("Enter");
     });
-    await dropHeap(url, pictures, truth);
+    await dropUnsorted(url, pictures, truth);
     await changes(() => page.click("#boards >> text=Unsorted"));
     await inspect("groups");
 
@@ -289,7 +289,7 @@ const steps = {
   // words types the names of the classes, and searches for the first.
   async words({ url, pictures, truth, about }) {
     const classes = [...new Set(Object.values(truth))].sort();
-    await dropHeap(url, pictures, truth);
+    await dropUnsorted(url, pictures, truth);
     await page.fill("#class-name", classes.join(", "));
     await page.keyboard.press("Enter");
     await page.fill("#about", about);

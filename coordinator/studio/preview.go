@@ -16,8 +16,8 @@ import (
 	"pupil/storage/location"
 )
 
-// lookOn shows with each new checkpoint of a run, whose storage is at a place, what its student says to some pictures that were held out.
-func (s *Studio) lookOn(ctx context.Context, number int, place string) {
+// preview shows with each new checkpoint of a run, whose storage is at a place, what its student says to some pictures that were held out.
+func (s *Studio) preview(ctx context.Context, number int, place string) {
 	const (
 		often    = 2 * time.Second
 		pictures = 12
@@ -44,7 +44,7 @@ func (s *Studio) lookOn(ctx context.Context, number int, place string) {
 		}
 		last = infos[at].Step
 		if accuracy, judged := infos[at].Manifest.Metrics[job.MetricHeldOut]; judged {
-			s.judged(last, accuracy)
+			s.addAccuracy(last, accuracy)
 		}
 		if answers, err := s.soFar(ctx, number, run, last, files); err == nil && len(answers) == len(shown) {
 			for i := range answers {

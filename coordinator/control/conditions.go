@@ -10,12 +10,12 @@ import (
 	"pupil/coordinator/wire"
 )
 
-// lastingTime is how long something is as it is before the events say so: between two generations a worker has nothing to carry, and a
-// coordinator that is started anew does not answer for a moment.
-const lastingTime = 2 * time.Second
+// conditionDelay is how long something is as it is before the events say so: between two generations a worker has nothing to do, and a
+// coordinator that is started again does not answer for a moment.
+const conditionDelay = 2 * time.Second
 
-// lasting is what an operator should hear of if it lasts: what a run or a worker waits for, and that a coordinator does not answer.
-type lasting struct {
+// condition is what an operator should hear of if it lasts: what a run or a worker waits for, and that a coordinator does not answer.
+type condition struct {
 	subject
 	text  string
 	since time.Time
@@ -25,7 +25,7 @@ type lasting struct {
 // subject is whom it is about; one of them is set.
 type subject struct{ run, worker, coordinator string }
 
-// waits says anew what runs and workers wait for. To be called when the state has changed.
+// waits says again what runs and workers wait for. To be called when the state has changed.
 func (s *Service) waits(now time.Time) {
 	s.waiting, s.idle = s.state.Idle(now, s.config.Decide)
 	texts := map[subject]string{}
@@ -43,24 +43,24 @@ func (s *Service) waits(now time.Time) {
 
 // last notes what those subjects are like now.
 func (s *Service) last(now time.Time, texts map[subject]string, those func(subject) bool) {
-	maps.DeleteFunc(s.lasting, func(x subject, l *lasting) bool { return those(x) && texts[x] != l.text })
+	maps.DeleteFunc(s.conditions, func(x subject, l *condition) bool { return those(x) && texts[x] != l.text })
 	for x, text := range texts {
-		if s.lasting[x] == nil {
-			s.lasting[x] = &lasting{subject: x, text: text, since: now}
+		if s.conditions[x] == nil {
+			s.conditions[x] = &condition{subject: x, text: text, since: now}
 		}
 	}
 }
 
-// tellLasting puts what lasts into the events, once.
-func (s *Service) tellLasting(now time.Time) {
-	s.lookForCoordinators(now)
-	var due []*lasting
-	for _, l := range s.lasting {
-		if !l.told && now.Sub(l.since) >= lastingTime {
+// reportConditions records each persistent condition as an event, once.
+func (s *Service) reportConditions(now time.Time) {
+	s.checkCoordinators(now)
+	var due []*condition
+	for _, l := range s.conditions {
+		if !l.told && now.Sub(l.since) >= conditionDelay {
 			due = append(due, l)
 		}
 	}
-	slices.SortFunc(due, func(a, b *lasting) int { return strings.Compare(a.worker, b.worker) })
+	slices.SortFunc(due, func(a, b *condition) int { return strings.Compare(a.worker, b.worker) })
 	workers := map[string][]string{} // by why they are idle
 	for _, l := range due {
 		l.told = true
@@ -82,13 +82,13 @@ func (s *Service) tellLasting(now time.Time) {
 	}
 }
 
-// lookForCoordinators sees which coordinators do not answer.
-func (s *Service) lookForCoordinators(now time.Time) {
+// checkCoordinators sees which coordinators do not answer.
+func (s *Service) checkCoordinators(now time.Time) {
 	texts := map[subject]string{}
 	for _, id := range s.config.Log.Silent() {
 		texts[subject{coordinator: id}] = "coordinator " + id + " does not answer"
 	}
-	for x, l := range s.lasting {
+	for x, l := range s.conditions {
 		if x.coordinator != "" && l.told && texts[x] == "" {
 			s.notice(cluster.Noticed{Text: "coordinator " + x.coordinator + " answers again"})
 		}
@@ -98,7 +98,7 @@ func (s *Service) lookForCoordinators(now time.Time) {
 
 // notice makes an event, unless the coordinator that led before has made it.
 func (s *Service) notice(n cluster.Noticed) {
-	if time.Since(s.begun) < 2*lastingTime && slices.ContainsFunc(s.state.Events, func(e cluster.Event) bool {
+	if time.Since(s.begun) < 2*conditionDelay && slices.ContainsFunc(s.state.Events, func(e cluster.Event) bool {
 		return e.Run == n.Run && e.Worker == n.Worker && e.Text == n.Text
 	}) {
 		return
@@ -108,7 +108,7 @@ func (s *Service) notice(n cluster.Noticed) {
 
 // why says to an idle worker what it waits for, once that lasts.
 func (s *Service) why(worker string) string {
-	if l := s.lasting[subject{worker: worker}]; l != nil && l.told {
+	if l := s.conditions[subject{worker: worker}]; l != nil && l.told {
 		return wire.Clip(l.text)
 	}
 	return ""

@@ -16,7 +16,7 @@ import (
 )
 
 // Features hands on the features that the teacher has computed, each with the sum of its image.
-func (s *Sight) Features(take func(sum string, features []float32) error) error {
+func (s *Extraction) Features(take func(sum string, features []float32) error) error {
 	for i, sum := range s.sums {
 		if err := take(sum, s.problem.Features[i*s.problem.Width:][:s.problem.Width]); err != nil {
 			return err
@@ -52,8 +52,8 @@ func LookAt(ctx context.Context, j *setup.Job, set *images.Set, c LookConfig, ta
 	return err
 }
 
-// outlook adds to the figures what the run knows of new pictures besides the held-out ones.
-func (e *evaluation) outlook(ctx context.Context, m *Model, c *Classifier, f *verdict.Figures) (err error) {
+// addEstimates adds to the figures what the run knows of new pictures besides the held-out ones.
+func (e *evaluation) addEstimates(ctx context.Context, m *Model, c *Classifier, f *verdict.Figures) (err error) {
 	const most = 1000 // labels that are cross-validated; with more, some should be held out
 	if f.Review, err = e.job.Data.Review(ctx, e.test); err != nil || e.test != nil || !e.job.Spec.FitsHead() {
 		return err

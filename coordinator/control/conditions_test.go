@@ -16,7 +16,7 @@ import (
 	"pupil/worker/agent"
 )
 
-// heard is a log that tells of a line with a text.
+// heard is a log that reports a line with a text.
 type heard struct {
 	mu   sync.Mutex
 	text string
@@ -35,7 +35,7 @@ func (h *heard) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// TestWhyIdle: status, events and the worker's own log say why a worker carries nothing, and what a run waits for.
+// TestWhyIdle: status, events and the worker's own log say why a worker is idle, and what a run waits for.
 func TestWhyIdle(t *testing.T) {
 	t.Parallel()
 	s := start(t, t.TempDir(), nil)
@@ -73,7 +73,7 @@ func (lacking) Train(context.Context, agent.Assignment, agent.Session) (agent.Ou
 	return agent.Outcome{}, errors.New("dataset.train: no such folder")
 }
 
-// TestLeftOut: a worker that cannot begin a run is left out of it, says so, and another one carries it to the end.
+// TestLeftOut: a worker that cannot begin a run is left out of it, says so, and another one works on it to the end.
 func TestLeftOut(t *testing.T) {
 	t.Parallel()
 	s := start(t, t.TempDir(), nil)

@@ -7,9 +7,9 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// given are the addresses that this coordinator was started with. The group's own may be newer, after AddMember, or older, after a move of all: when nobody
+// configured are the addresses that this coordinator was started with. The group's own may be newer, after AddMember, or older, after a move of all: when nobody
 // answers at the one, the other is tried.
-type given struct {
+type configured struct {
 	mu    sync.Mutex
 	peers map[raft.ServerID]*place
 }
@@ -19,10 +19,10 @@ type place struct {
 	passed  bool // the group's address is tried now
 }
 
-var _ raft.ServerAddressProvider = (*given)(nil)
+var _ raft.ServerAddressProvider = (*configured)(nil)
 
-func newGiven(peers []Peer) *given {
-	g := &given{peers: map[raft.ServerID]*place{}}
+func newConfigured(peers []Peer) *configured {
+	g := &configured{peers: map[raft.ServerID]*place{}}
 	for _, p := range peers {
 		g.peers[raft.ServerID(p.ID)] = &place{address: raft.ServerAddress(p.Address)}
 	}
@@ -32,7 +32,7 @@ func newGiven(peers []Peer) *given {
 var errOfTheGroup = errors.New("the group's address is in use")
 
 // ServerAddr is asked before each message. After an error raft takes the group's address.
-func (g *given) ServerAddr(id raft.ServerID) (raft.ServerAddress, error) {
+func (g *configured) ServerAddr(id raft.ServerID) (raft.ServerAddress, error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if p := g.peers[id]; p != nil && !p.passed {
@@ -42,7 +42,7 @@ func (g *given) ServerAddr(id raft.ServerID) (raft.ServerAddress, error) {
 }
 
 // failed hears that nobody has answered at an address. One that is not given is the group's, of a coordinator that was passed.
-func (g *given) failed(address raft.ServerAddress) {
+func (g *configured) failed(address raft.ServerAddress) {
 	if g == nil {
 		return
 	}

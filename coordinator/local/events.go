@@ -9,22 +9,22 @@ import (
 	"pupil/coordinator/wire"
 )
 
-// news tells the user of what happens to a run's workers.
-type news struct{ told uint64 }
+// eventReporter tells the user of what happens to a run's workers.
+type eventReporter struct{ reported uint64 }
 
-// newNews begins after what has happened already.
-func newNews(s *cluster.State) *news { return &news{told: s.Sequence} }
+// newEventReporter begins after what has happened already.
+func newEventReporter(s *cluster.State) *eventReporter { return &eventReporter{reported: s.Sequence} }
 
 // routine begins what every run's events say, and a user need not read.
 var routine = []string{"joined from", "submitted", "resumed", "generation 1:", "generation 1 goes", "checkpoint of", "finished", "stopped", "yielded", "asked to stop", "the coordinator", "failed", "waits for workers: 0 of"}
 
-func (n *news) tell(events []cluster.Event, to Display) {
-	before := n.told
+func (n *eventReporter) report(events []cluster.Event, to Display) {
+	before := n.reported
 	for _, e := range events {
 		if e.Sequence <= before {
 			continue
 		}
-		n.told = e.Sequence // one command may have several events
+		n.reported = e.Sequence // one command may have several events
 		if slices.ContainsFunc(routine, func(begin string) bool { return strings.HasPrefix(e.Text, begin) }) {
 			continue
 		}
@@ -36,11 +36,11 @@ func (n *news) tell(events []cluster.Event, to Display) {
 	}
 }
 
-// LookNews shows the progress of a teacher's look: a line every 10 seconds. The zero value is ready.
-type LookNews struct{ last time.Time }
+// LookProgress shows the progress of a teacher's look: a line every 10 seconds. The zero value is ready.
+type LookProgress struct{ last time.Time }
 
-// Tell takes the newest status, which may be nil. A display with the method Look gets each one instead of lines.
-func (n *LookNews) Tell(l *wire.LookStatus, to Display) {
+// Report takes the newest status, which may be nil. A display with the method Look gets each one instead of lines.
+func (n *LookProgress) Report(l *wire.LookStatus, to Display) {
 	const often = 10 * time.Second
 	if bar, ok := to.(interface{ Look(*wire.LookStatus) }); ok && l != nil {
 		bar.Look(l)

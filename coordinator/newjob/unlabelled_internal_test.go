@@ -37,7 +37,7 @@ func TestHeaps(t *testing.T) {
 		pictures, unlabelled folders
 		classes              []string
 		labelled             []int
-		heap, held           int
+		pool, held           int
 		said                 string
 	}{
 		"beside the labels": {folders{"a": {0, 5}, "b": {5, 10}}, folders{"x": {10, 13}, "a": {13, 17}}, nil, []int{5, 5}, 7, 0, ""},
@@ -57,8 +57,8 @@ func TestHeaps(t *testing.T) {
 				t.Fatal(err)
 			}
 			r := m.result
-			if !w.Head || !slices.Equal(w.Pictures.Classes, c.labelled) || r.Unlabelled != c.heap || r.HeldOut != c.held || len(r.LeftOut) > 0 ||
-				r.Train != c.heap+c.labelled[0]+c.labelled[1] || (w.Prompt != "") != (c.classes != nil) || !strings.Contains(fmt.Sprint(notices), c.said) {
+			if !w.Head || !slices.Equal(w.Pictures.Classes, c.labelled) || r.Unlabelled != c.pool || r.HeldOut != c.held || len(r.LeftOut) > 0 ||
+				r.Train != c.pool+c.labelled[0]+c.labelled[1] || (w.Prompt != "") != (c.classes != nil) || !strings.Contains(fmt.Sprint(notices), c.said) {
 				t.Errorf("%+v\n%+v\n%q", r, w, notices)
 			}
 		})
@@ -67,8 +67,8 @@ func TestHeaps(t *testing.T) {
 
 func TestAHeapNeedsClasses(t *testing.T) {
 	var notices []string
-	heap := album(t, map[string][2]int{"": {0, 4}})
-	if err := quiet(t, Config{Pictures: heap, Unlabelled: heap}, &notices).pack(t.Context(), &recipe.Wish{}); !errors.Is(err, ErrUsage) {
+	unlabelled := album(t, map[string][2]int{"": {0, 4}})
+	if err := quiet(t, Config{Pictures: unlabelled, Unlabelled: unlabelled}, &notices).pack(t.Context(), &recipe.Wish{}); !errors.Is(err, ErrUsage) {
 		t.Errorf("without classes: %v", err)
 	}
 }

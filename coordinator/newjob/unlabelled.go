@@ -34,9 +34,9 @@ func relabel(s *dataset.Source, classes []string) {
 	s.Classes = classes
 }
 
-// separate takes the pictures without a label out of a source, if the user has asked to learn from such; else heap is nil.
-func (m *maker) separate(s *dataset.Source) (heap []dataset.Image, err error) {
-	classes := slices.DeleteFunc(slices.Clone(s.Classes), check.IsHeap)
+// separate takes the pictures without a label out of a source, if the user has asked to learn from such; else unlabelled is nil.
+func (m *maker) separate(s *dataset.Source) (unlabelled []dataset.Image, err error) {
+	classes := slices.DeleteFunc(slices.Clone(s.Classes), check.IsUnlabelled)
 	if m.Classes != nil {
 		if others := slices.DeleteFunc(classes, func(c string) bool { return slices.Contains(m.Classes, c) }); len(others) > 0 {
 			m.warn("images in folders that are not in --classes count as unlabelled: %s", some(others))
@@ -50,14 +50,14 @@ func (m *maker) separate(s *dataset.Source) (heap []dataset.Image, err error) {
 			"it, or name the classes with --classes"))
 	}
 	relabel(s, classes)
-	heap = []dataset.Image{}
+	unlabelled = []dataset.Image{}
 	s.Images = slices.DeleteFunc(s.Images, func(image dataset.Image) bool {
 		if image.Label < 0 {
-			heap = append(heap, image)
+			unlabelled = append(unlabelled, image)
 		}
 		return image.Label < 0
 	})
-	return heap, nil
+	return unlabelled, nil
 }
 
 // some lists the first of many names.
@@ -69,28 +69,28 @@ func some(names []string) string {
 	return fmt.Sprintf("%s and %d more", strings.Join(names[:most], ", "), len(names)-most)
 }
 
-// addHeap adds the unlabelled pictures to those to train on, but for copies of these and of the held-out ones. It tells p their shape.
-func (m *maker) addHeap(ctx context.Context, heap []dataset.Image, folder string, p *recipe.Pictures) error {
-	if len(heap) == 0 {
+// addUnlabelled adds the unlabelled pictures to those to train on, but for copies of these and of the held-out ones. It tells p their shape.
+func (m *maker) addUnlabelled(ctx context.Context, unlabelled []dataset.Image, folder string, p *recipe.Pictures) error {
+	if len(unlabelled) == 0 {
 		return nil
 	}
 	known := map[string]bool{}
-	for _, picture := range m.pile.all.Pictures {
+	for _, picture := range m.inputs.all.Pictures {
 		known[picture.Sum] = true
 	}
-	survey, err := m.survey(ctx, &dataset.Source{Place: m.pile.labelled.Place, Images: heap}, folder, false, "unlabelled images")
+	survey, err := m.survey(ctx, &dataset.Source{Place: m.inputs.labelled.Place, Images: unlabelled}, folder, false, "unlabelled images")
 	if err != nil {
 		return err
 	}
 	p.Side = survey.Side
 	copies := 0
-	for i, image := range heap {
+	for i, image := range unlabelled {
 		sum := survey.Sum(i)
 		if known[sum] && sum != "" {
 			copies++
 			continue
 		}
-		known[sum], m.pile.heap = true, append(m.pile.heap, image)
+		known[sum], m.inputs.unlabelled = true, append(m.inputs.unlabelled, image)
 	}
 	if copies > 0 {
 		m.Notice(fmt.Sprintf("left out of the unlabelled images: %s of other images", plural.Count(copies, "duplicate")))
@@ -98,8 +98,8 @@ func (m *maker) addHeap(ctx context.Context, heap []dataset.Image, folder string
 	return nil
 }
 
-// openHeap finds the pictures of --unlabelled, whatever folders they are in.
-func (m *maker) openHeap(ctx context.Context) (*dataset.Source, error) {
+// openUnlabelled finds the pictures of --unlabelled, whatever folders they are in.
+func (m *maker) openUnlabelled(ctx context.Context) (*dataset.Source, error) {
 	parts, err := m.openPictures(ctx, m.Unlabelled, dataset.SourceOptions{Labels: dataset.LabelsNone})
 	if err != nil {
 		return nil, fmt.Errorf("--unlabelled: %w", err)
@@ -108,7 +108,7 @@ func (m *maker) openHeap(ctx context.Context) (*dataset.Source, error) {
 	for i := range s.Images {
 		s.Images[i].Name = path.Join("--unlabelled", s.Images[i].Name) // so that it cannot be the name of another picture
 	}
-	m.tellOthers(s)
+	m.warnOtherFiles(s)
 	for _, text := range s.Notes {
 		m.Notice("note: " + text)
 	}

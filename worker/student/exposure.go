@@ -7,23 +7,23 @@ import (
 	"strings"
 )
 
-// Experience is what a model was trained on, as far as its files and its run tell. They do not tell of an identity that it saw in other images under
+// Exposure is what a model was trained on, as far as its files and its run reveal. They do not reveal an identity that it saw in other images under
 // another name, or under none.
-type Experience struct {
+type Exposure struct {
 	Training *Training // nil: not known
 	Outside  bool      // it was published by others, so a user's images are new to it
 
 	classes map[string]bool // in lower case
 }
 
-// Experience finds that out.
-func (m *Model) Experience(ctx context.Context, published bool) (*Experience, error) {
+// Exposure finds that out.
+func (m *Model) Exposure(ctx context.Context, published bool) (*Exposure, error) {
 	const imageNet = 1000
 	t, err := m.Training(ctx)
 	if err != nil && !errors.Is(err, ErrNoTraining) {
 		return nil, err
 	}
-	e := &Experience{Training: t, classes: map[string]bool{}}
+	e := &Exposure{Training: t, classes: map[string]bool{}}
 	e.Outside = m.Config.Provenance == nil && (published || m.Config.Outputs == imageNet || m.Folder != nil && Foreign(ctx, m.Folder))
 	classes := m.Config.Classes
 	if t != nil {
@@ -38,15 +38,15 @@ func (m *Model) Experience(ctx context.Context, published bool) (*Experience, er
 }
 
 // Known says whether it is known what the model was trained on.
-func (e *Experience) Known() bool { return e.Training != nil || e.Outside }
+func (e *Exposure) Known() bool { return e.Training != nil || e.Outside }
 
 // Saw says whether the model is known to have been trained on an image, or on its identity.
-func (e *Experience) Saw(identity, sum string) bool {
+func (e *Exposure) Saw(identity, sum string) bool {
 	return e.classes[strings.ToLower(identity)] || e.Training != nil && e.Training.Images.Has(sum)
 }
 
 // Unseen are the images that the model did not see, without all those of an identity of which it saw one. names are those of the labels.
-func (e *Experience) Unseen(f Features, names []string) Features {
+func (e *Exposure) Unseen(f Features, names []string) Features {
 	seen := map[int]bool{}
 	saw := func(i int) bool {
 		if f.Labels[i] < 0 {

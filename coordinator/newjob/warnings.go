@@ -8,7 +8,7 @@ import (
 	"pupil/storage/dataset"
 )
 
-// warn tells something that the user may want to look into, once.
+// warn reports something that the user may want to look into, once.
 func (m *maker) warn(format string, args ...any) {
 	text := fmt.Sprintf(format, args...)
 	if slices.Contains(m.result.Warnings, text) {
@@ -18,30 +18,30 @@ func (m *maker) warn(format string, args ...any) {
 	m.Notice("warning: " + text)
 }
 
-// tellOthers warns of files that are no pictures.
-func (m *maker) tellOthers(s *dataset.Source) {
+// warnOtherFiles warns of files that are no pictures.
+func (m *maker) warnOtherFiles(s *dataset.Source) {
 	for _, text := range s.Unread() {
 		m.warn("%s", text)
 	}
 }
 
-// tellTwins tells of pictures that are there several times, those under different classes by name.
-func (m *maker) tellTwins(all []dataset.Twins) {
+// reportDuplicates reports pictures that are there several times, those under different classes by name.
+func (m *maker) reportDuplicates(all []dataset.Twins) {
 	const most = 5 // that are named
-	torn := slices.DeleteFunc(slices.Clone(all), func(t dataset.Twins) bool { return !t.Torn })
-	if len(all) > len(torn) {
-		m.Notice(fmt.Sprintf("%s more than once; copies are kept in the same split", areThere(len(all)-len(torn))))
+	conflicts := slices.DeleteFunc(slices.Clone(all), func(t dataset.Twins) bool { return !t.Torn })
+	if len(all) > len(conflicts) {
+		m.Notice(fmt.Sprintf("%s more than once; copies are kept in the same split", areThere(len(all)-len(conflicts))))
 	}
-	for _, t := range torn[:min(most, len(torn))] {
+	for _, t := range conflicts[:min(most, len(conflicts))] {
 		m.warn("the same image appears in different classes: %s", strings.Join(t.Origins, " and "))
 	}
-	if len(torn) > most {
-		m.warn("%s in different classes too", areThere(len(torn)-most))
+	if len(conflicts) > most {
+		m.warn("%s in different classes too", areThere(len(conflicts)-most))
 	}
 }
 
-// tellCopies tells of pictures that only look like others.
-func (m *maker) tellCopies(survey *dataset.Survey) {
+// reportNearDuplicates reports pictures that only look like others.
+func (m *maker) reportNearDuplicates(survey *dataset.Survey) {
 	if survey.Copies > 0 {
 		m.Notice(fmt.Sprintf("%s again in another size or quality; these copies are kept in the same split", areThere(survey.Copies)))
 	}
@@ -58,7 +58,7 @@ func areThere(pictures int) string {
 	return fmt.Sprintf("%d images appear", pictures)
 }
 
-// compareClasses tells of classes that only one of two splits has.
+// compareClasses reports classes that only one of two splits has.
 func (m *maker) compareClasses(split string, train, other []string) {
 	without := func(a, b []string) string {
 		return strings.Join(slices.DeleteFunc(slices.Clone(a), func(name string) bool { return slices.Contains(b, name) }), ", ")

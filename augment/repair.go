@@ -8,9 +8,9 @@ import (
 // Some files are whole to every browser, and lack what the decoders ask for. They are rewritten before they are decoded, or, where a file
 // may be in order as it is, after the decoder has refused it: so no image changes that was read before.
 
-// mendJPEG gives a JPEG that was refused what it may lack: the marker at its end, and Adobe's, without which the colours of four
+// repairJPEG gives a JPEG that was refused what it may lack: the marker at its end, and Adobe's, without which the colours of four
 // components are not known (they are then CMYK, inverted, as libjpeg's users take them). nil when it lacks neither.
-func mendJPEG(data []byte) []byte {
+func repairJPEG(data []byte) []byte {
 	scans, ends := outline(data)
 	marked := !fourComponents(data)
 	if ends && marked || scans == 0 {

@@ -13,18 +13,18 @@ import (
 	"pupil/worker/train"
 )
 
-// judge counts the held-out images that a student classifies correctly while it is in training.
-type judge struct {
+// validator counts the held-out images that a student classifies correctly while it is in training.
+type validator struct {
 	job     *setup.Job
 	images  *images.Set
 	classes []string // of the images
 }
 
-// judged is the number of held-out images that are looked at: enough for 1.5 points, and soon done.
-const judged = 1000
+// validationImages is the number of held-out images that are looked at: enough for 1.5 points, and soon done.
+const validationImages = 1000
 
-// newJudge returns nil for a job that does not ask for it (checkpoint.metric, plateau), or has nothing to measure.
-func newJudge(ctx context.Context, j *setup.Job) (*judge, error) {
+// newValidator returns nil for a job that does not ask for it (checkpoint.metric, plateau), or has nothing to measure.
+func newValidator(ctx context.Context, j *setup.Job) (*validator, error) {
 	ends := j.Spec.Plateau.Patience > 0
 	if !ends && j.Spec.Checkpoint.Metric != job.MetricHeldOut {
 		return nil, nil
@@ -39,11 +39,11 @@ func newJudge(ctx context.Context, j *setup.Job) (*judge, error) {
 	if d == nil || err != nil {
 		return nil, err
 	}
-	return &judge{j, images.FromDataset(d, judged), d.Manifest().Classes}, nil
+	return &validator{j, images.FromDataset(d, validationImages), d.Manifest().Classes}, nil
 }
 
 // count looks at a student's weights. The same weights give the same answer on any worker.
-func (j *judge) count(ctx context.Context, weights *nn.State) (right, of int, err error) {
+func (j *validator) count(ctx context.Context, weights *nn.State) (right, of int, err error) {
 	m, err := student.NewModel(j.job.Student, weights, j.job.StudentConfig)
 	if err != nil {
 		return 0, 0, err
@@ -62,8 +62,8 @@ func (j *judge) count(ctx context.Context, weights *nn.State) (right, of int, er
 	return student.Right(c.Guesses(f), f, j.classes), len(f.Labels), nil
 }
 
-// checkpoints judges those of a run beside its training; nil: the job does not ask for it.
-func (r *run) checkpoints(ctx context.Context, j *judge) (func(context.Context, train.Snapshot) (map[string]float64, error), error) {
+// checkpoints judges those of a run alongside its training; nil: the job does not ask for it.
+func (r *run) checkpoints(ctx context.Context, j *validator) (func(context.Context, train.Snapshot) (map[string]float64, error), error) {
 	if j == nil || r.job.Spec.Checkpoint.Metric != job.MetricHeldOut {
 		return nil, nil
 	}
@@ -79,12 +79,12 @@ func (r *run) checkpoints(ctx context.Context, j *judge) (func(context.Context, 
 		if err != nil {
 			return nil, err
 		}
-		return map[string]float64{job.MetricHeldOut: r.tell(s.Step, right, of)}, nil
+		return map[string]float64{job.MetricHeldOut: r.report(s.Step, right, of)}, nil
 	}, nil
 }
 
 // plateau is when the run ends early.
-func (r *run) plateau(j *judge) train.Plateau {
+func (r *run) plateau(j *validator) train.Plateau {
 	p := r.job.Spec.Plateau
 	if p.Patience == 0 {
 		return train.Plateau{}
@@ -96,14 +96,14 @@ func (r *run) plateau(j *judge) train.Plateau {
 	return train.Plateau{Patience: p.Patience, Every: p.Every, Right: func(ctx context.Context, step int, weights *nn.State) (int, error) {
 		right, of, err := j.count(ctx, weights)
 		if now := r.control.now.Load(); err == nil && now.rank == 0 {
-			r.tell(step, right, of)
+			r.report(step, right, of)
 		}
 		return right, err
 	}}
 }
 
-// tell shows what was found at a step, and returns the share.
-func (r *run) tell(step, right, of int) float64 {
+// report shows what was found at a step, and returns the share.
+func (r *run) report(step, right, of int) float64 {
 	accuracy := float64(right) / float64(of)
 	r.control.heldOut.Store(&accuracy)
 	r.control.now.Load().session.Notice(fmt.Sprintf("after step %d: %.1f%% of the held-out images are classified correctly", step, 100*accuracy))
