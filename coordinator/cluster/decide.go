@@ -79,7 +79,7 @@ type Decision struct {
 // Decide says what to do next, and why. It looks at the runs in the order of their submission, and decides about the
 // first for which there is something to do. With nothing to do at all it says when to decide again.
 func Decide(s *State, now time.Time, c Config) (Decision, string) {
-	next, why := Decision{Kind: DoNothing}, "there is no run to work on"
+	next, why := Decision{Kind: DoNothing}, "there is no run to carry"
 	pool := s.pool()
 	for i := range s.Runs {
 		r := &s.Runs[i]

@@ -15,7 +15,7 @@ import (
 const maxReasons = 3
 
 // NoRun is why a worker is idle when there is nothing to do.
-const NoRun = "there is no run to work on"
+const NoRun = "there is no run to carry"
 
 // Idle says what keeps runs and workers waiting when there is nothing to decide: for each run that waits, what for, and for each
 // worker that is idle, why the runs do not take it.
