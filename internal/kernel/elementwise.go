@@ -80,6 +80,6 @@ func ScaleChannelsBackward(n, hw, c int, x, s, dy, dx, ds []float32) {
 				ds[i*c+c0+j] = float32(v)
 			}
 		}
+		ScaleChannels(1, hw, c, dy[i*hw*c:], s[i*c:], dx[i*hw*c:]) // while the image is in the cache
 	}
-	ScaleChannels(n, hw, c, dy, s, dx)
 }
