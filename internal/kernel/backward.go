@@ -107,7 +107,7 @@ type pointwiseBackward struct {
 	g      Conv
 	pixels int
 	panels []float32 // the filters, for the data gradient
-	call   int       // tells its tables from those of others
+	call   int       // distinguishes its tables from those of others
 }
 
 func (p *pointwiseBackward) part(i int, ws *Workspace) {
@@ -198,7 +198,7 @@ type bandedBackward struct {
 	g       Conv
 	filters []float32 // for the data gradient
 	total   []float32 // of the weight gradient, in blocks as a band has them
-	call    int       // tells its bands from those of others
+	call    int       // distinguishes its bands from those of others
 }
 
 // part goes over an image, by a few rows of the output's gradient at a time.

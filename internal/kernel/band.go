@@ -1,14 +1,14 @@
 package kernel
 
-// bandLanes is how many channels a band has beside each other, or twice as many where bandWidth says so.
+// bandLanes is how many channels a band has next to each other, or twice as many where bandWidth says so.
 const bandLanes = 8
 
 // bandLineValues is how many values a line of the cache has.
 const bandLineValues = 16
 
 // band holds some rows of an image for a depthwise convolution, in the order in which that reads them: blocks of eight or 16
-// channels, in each rows, in each the pixels with zeros on both sides. Row r lies in slot r modulo their number; behind the
-// last slot is a row of zeros. So no output needs a case of its own at a border, and what an output reads lies close
+// channels, in each rows, in each the pixels with zeros on both sides. Row r is in slot r modulo their number; behind the
+// last slot is a row of zeros. So no output needs a case of its own at a border, and what an output reads is close
 // together however many channels there are.
 type band struct {
 	values               []float32
@@ -45,7 +45,7 @@ func (b *band) upTo(to int, lay func(r int, y []float32)) {
 	}
 }
 
-// coming are the rows of an image before `to` that are not in the band yet. They are fetched as they lie in memory, before
+// coming are the rows of an image before `to` that are not in the band yet. They are fetched as they are in memory, before
 // they are read eight or sixteen channels at a time. To fetch the rows that will be written, too, gains nothing.
 func (b *band) coming(to int, image []float32) []float32 {
 	row := b.cols * b.channels
@@ -129,7 +129,7 @@ func (g Conv) inputTable(b *band, first, rows int, ws *Workspace) []int {
 // farValues is how many values of a tensor are so many that the first have left the last cache before they are read again.
 const farValues = 3 << 20
 
-// far tells whether a tensor should be written past the caches: else each line of it is read before it is written. That pays for
+// far reports whether a tensor should be written past the caches: else each line of it is read before it is written. That pays for
 // depthwise convolutions. Outputs of 1 x 1 convolutions that widen, and input gradients of those that narrow, took longer so.
 func far(y []float32) bool { return len(y) >= farValues }
 
@@ -155,7 +155,7 @@ type bands struct {
 	y       []float32
 	moments *Moments // of y, or nil
 	aside   bool     // y is written past the caches
-	call    int      // tells its bands from those of others
+	call    int      // distinguishes its bands from those of others
 }
 
 func (p *bands) part(n int, ws *Workspace) {

@@ -2,7 +2,7 @@
 
 package kernel
 
-// bandWidth is how many of c channels a band has beside each other: with AVX-512 a register's, where all blocks have as many.
+// bandWidth is how many of c channels a band has next to each other: with AVX-512 a register's, where all blocks have as many.
 func bandWidth(c int) int {
 	if chosen == avx512 && c%(2*bandLanes) == 0 {
 		return 2 * bandLanes

@@ -1,6 +1,6 @@
 package kernel
 
-// These kernels work on n channels, of as many strips as they need, in rows that lie stride values apart.
+// These kernels work on n channels, of as many strips as they need, in rows that are stride values apart.
 
 // groupRows is how many rows are summed in float32, as (0 + 1) + (2 + 3), before that is added to float64 sums. Rows behind
 // the last whole group are added by themselves.

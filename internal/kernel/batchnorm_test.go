@@ -116,7 +116,7 @@ func wide(v []float32) []float64 {
 	return w
 }
 
-// kink tells whether an activation's input lies so close to a kink that rounding may choose its side.
+// kink reports whether an activation's input is so close to a kink that rounding may choose its side.
 func (n *norm) kink(i int) bool {
 	for _, k := range []float64{-3, 0, 3, 6} {
 		if math.Abs(n.z[i]-k) < 1e-4 {

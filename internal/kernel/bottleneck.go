@@ -12,7 +12,7 @@ type Bottleneck struct {
 	Expanded, Filtered, Projected Epilogue // only the last one may have a residual
 }
 
-// BottleneckPays tells whether BottleneckForward around this depthwise convolution is faster than three calls: if an expanded image does not fit into
+// BottleneckPays reports whether BottleneckForward around this depthwise convolution is faster than three calls: if an expanded image does not fit into
 // the second cache, and each goroutine gets several rows, since neighbours both expand those between them.
 func (g Conv) BottleneckPays(ws *Workspace) bool {
 	const cached, rows = 1 << 17, 4

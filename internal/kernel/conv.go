@@ -45,7 +45,7 @@ func (g Conv) checkDense(function, in, filter, out string, x, w, y []float32) {
 //	y[n, i, j, k] = sum_rsc x[n, i*Stride+r-Pad, j*Stride+s-Pad, c] * w[r, s, c, k]
 //
 // where pixels outside of the image are 0. It is one product of matrices whose left side is never built: a table says
-// where the pixels of each filter tap lie (Dukhan, "The Indirect Convolution Algorithm", 2019).
+// where the pixels of each filter tap are (Dukhan, "The Indirect Convolution Algorithm", 2019).
 func ConvForward(g Conv, x, w, y []float32, ws *Workspace) {
 	g.checkDense("ConvForward", "x", "w", "y", x, w, y)
 	l, x := g.forward(x, ws)
@@ -81,7 +81,7 @@ func ConvBackwardWeights(g Conv, x, dy, dw []float32, ws *Workspace) {
 }
 
 // forward describes the rows of the left matrix of a convolution: its output pixels. With few channels the image is
-// copied to where zeros surround it, and the taps of a filter row, which lie beside each other, become one.
+// copied to where zeros surround it, and the taps of a filter row, which are next to each other, become one.
 func (g Conv) forward(x []float32, ws *Workspace) (lattice, []float32) {
 	if g.Pointwise() || g.C >= fewChannels || g.S == 1 {
 		return g.tapped(ws), x

@@ -147,7 +147,7 @@ func TestDepthwise(t *testing.T) {
 	})
 }
 
-// TestConvImages holds that an image's result does not depend on the images beside it, nor on what a Workspace was used
+// TestConvImages holds that an image's result does not depend on the other images of its batch, nor on what a Workspace was used
 // for before.
 func TestConvImages(t *testing.T) {
 	each(t, func(t *testing.T) {

@@ -2,7 +2,7 @@
 
 package kernel
 
-// tiled tells whether the geometry allows tiles.
+// tiled reports whether the geometry allows tiles.
 func (d *frozenDepthwise) tiled() bool {
 	return chosen != generic && d.R == 3 && d.S == 3 && d.Stride <= 2 && d.Pad+d.PadEnd <= 1 && d.outCols >= 4 && d.shift != nil
 }

@@ -29,7 +29,7 @@ var (
 	_ [3 * 4]struct{} = [unsafe.Offsetof(Momentum{}.Rate)]struct{}{}
 )
 
-// implementations lists what this CPU can run, the best first. What x/sys/cpu tells of AVX-512 includes that the operating
+// implementations lists what this CPU can run, the best first. For AVX-512, x/sys/cpu also checks that the operating
 // system keeps its registers.
 func implementations() []string {
 	list := []string{generic}
@@ -51,13 +51,13 @@ func productPanels() int {
 	return 1
 }
 
-// wideTiles tells whether AVX-512 does some columns of some tiles; AVX2 gives the same bits. For a panel or a tile alone registers of 512 bits
+// wideTiles reports whether AVX-512 does some columns of some tiles; AVX2 gives the same bits. For a panel or a tile alone registers of 512 bits
 // gain nothing on Zen 4, where one is two halves.
 func wideTiles(tiles, cols int) bool {
 	return chosen == avx512 && (tiles > 1 && cols > tileCols || wholeRegisters && cols > tileCols/2)
 }
 
-// wholeRegisters tells whether a CPU with AVX-512 computes with 512 bits at once. No flag says so, but these tell Zen 4, which does not, from
+// wholeRegisters reports whether a CPU with AVX-512 computes with 512 bits at once. No flag says so, but these distinguish Zen 4, which does not, from
 // Intel's and from Zen 5.
 var wholeRegisters = cpu.X86.HasAVXVNNI || !cpu.X86.HasAVX512BF16 || !cpu.X86.HasAVX512VBMI
 
@@ -80,7 +80,7 @@ func multiplyRows(
 	}
 }
 
-// crowded tells whether rows lie such powers of two apart that all compete for the same eight places of the nearest cache,
+// crowded reports whether rows are such powers of two apart that all compete for the same eight places of the nearest cache,
 // where those of one tile find place, and those of two do not. Whole registers gain more than that costs.
 func crowded(offsets []int) bool {
 	if wholeRegisters {
@@ -102,7 +102,7 @@ func from(v []float32, j int) []float32 {
 	return v[j:]
 }
 
-// multiplyColumns is multiplyColumnsGeneric in the same way; a second panel lies `beside` values behind the first.
+// multiplyColumns is multiplyColumnsGeneric in the same way; a second panel is `beside` values behind the first.
 func multiplyColumns(
 	tiles int, x, zero []float32, offsets, starts []int, panel []float32, ld, beside, cols int, old, y, waste []float32,
 	outputs []int, ahead []float32,
@@ -196,7 +196,7 @@ func winogradOutput2(
 	winogradOutput2AVX2(k, m, step, shift, old, y, row, uint8(act), scratch)
 }
 
-// fills tells whether the last register of 16 channels would be more than half full.
+// fills reports whether the last register of 16 channels would be more than half full.
 func fills(c int) bool { return (c-1)%16 >= 8 }
 
 func depthwiseRun(

@@ -68,7 +68,7 @@ func touch([]float32) {}
 
 func stream(x, y []float32) { streamGeneric(x, y) }
 
-// bandWidth is how many of c channels a band has beside each other.
+// bandWidth is how many of c channels a band has next to each other.
 func bandWidth(int) int { return bandLanes }
 
 func normBand(cols, n, stride int, x []float32, s []strip, act Activation, y []float32, block int) {

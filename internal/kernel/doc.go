@@ -25,13 +25,13 @@
 //
 // # Layers in training
 //
-// What a batch norm gives need not lie in memory where convolutions alone read it. [ConvForwardNorm] and
+// What a batch norm gives need not be in memory where convolutions alone read it. [ConvForwardNorm] and
 // [DepthwiseForwardNorm] gather the [Moments] of their output; [Moments.Norm] makes a [Norm] of them, which the next
 // layer's functions apply to that output as they read. Backward, a [NormGradient] gathers the sums of a norm's backward
 // pass, and [ConvBackward] and [DepthwiseBackward] do all of a convolution's in one pass over its tensors: they make the
 // gradient of its output as they read it, give that of the weights, and hand that of the input, through the norm before,
 // to the next NormGradient. Geometries that are not [Conv.Fused] have functions for each part, with Norm in their names.
-// [WinogradForwardNorm] and its like compute 3 x 3 convolutions by Winograd's algorithm, whose filters are transformed anew in each step.
+// [WinogradForwardNorm] and its like compute 3 x 3 convolutions by Winograd's algorithm, whose filters are transformed again in each step.
 //
 // # Exactness
 //

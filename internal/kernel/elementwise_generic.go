@@ -35,7 +35,7 @@ func maximumAtGeneric(pixel int32, x, y []float32, at []int32) {
 	}
 }
 
-// sumRowsGeneric adds n neighbouring channels of rows that lie stride values apart to sums.
+// sumRowsGeneric adds n neighbouring channels of rows that are stride values apart to sums.
 func sumRowsGeneric(rows, n, stride int, x []float32, sums *[sumsWidth]float64) {
 	for r := range rows {
 		for i, v := range x[r*stride:][:n] {

@@ -41,14 +41,14 @@ func FromFixed32(dst []float32, src []int32, exponent int) {
 	fromFixed32(dst[:len(src)], src, powerOfTwo("FromFixed32", exponent))
 }
 
-// PackFixed24 writes integers as 24 bits each, little-endian, to dst, which has 3 bytes for each of src. fits tells whether all
+// PackFixed24 writes integers as 24 bits each, little-endian, to dst, which has 3 bytes for each of src. fits reports whether all
 // are within [-2^23, 2^23 - 1]; if not, dst holds their lower 24 bits.
 func PackFixed24(dst []byte, src []int32) (fits bool) {
 	checkLen("PackFixed24", "dst", len(dst), 3*len(src))
 	return packFixed24(dst, src)
 }
 
-// AddFixed24 computes dst += src, modulo 2^24, where dst holds 24-bit integers of PackFixed24, as many as src. fits tells whether
+// AddFixed24 computes dst += src, modulo 2^24, where dst holds 24-bit integers of PackFixed24, as many as src. fits reports whether
 // no sum is beyond 24 bits.
 func AddFixed24(dst []byte, src []int32) (fits bool) {
 	checkLen("AddFixed24", "dst", len(dst), 3*len(src))
@@ -79,7 +79,7 @@ func ToFixed16(dst []int16, after, src, before []float32, exponent int, limit in
 	return toFixed16(dst[:len(src)], after[:len(src)], src, before[:len(src)], scale, unit, limit)
 }
 
-// AddFixed16 computes dst += src. A sum beyond 16 bits wraps around, and overflow tells of it.
+// AddFixed16 computes dst += src. A sum beyond 16 bits wraps around, and overflow reports it.
 func AddFixed16(dst, src []int16) (overflow bool) {
 	checkLen("AddFixed16", "dst", len(dst), len(src))
 	return addFixed16(dst[:len(src)], src)

@@ -60,7 +60,7 @@ func toFixed16Generic(dst []int16, after, src, before []float32, scale, unit flo
 	return saturated
 }
 
-// addFixed16Generic computes dst += src, and tells of sums beyond 16 bits. A sum overflows when both terms have one sign and
+// addFixed16Generic computes dst += src, and reports sums beyond 16 bits. A sum overflows when both terms have one sign and
 // it has the other (Warren, Hacker's Delight, section 2-13).
 func addFixed16Generic(dst, src []int16) (overflow bool) {
 	dst = dst[:len(src)]

@@ -61,7 +61,7 @@ func (p *transposedProduct) part(i int, ws *Workspace) {
 	transposedLeft{p.a[from:], offsets, to - from}.multiply(p.b, p.n, p.accumulate, p.c[from*p.ldc:], p.ldc, ws)
 }
 
-// at is where element (i, j) of a matrix lies.
+// at is where element (i, j) of a matrix is.
 func at(i, j, ld int, transposed bool) int {
 	if transposed {
 		i, j = j, i

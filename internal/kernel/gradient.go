@@ -30,7 +30,7 @@ type weightGradient struct {
 	x, dy, dw    []float32
 	columns      int // of the product
 	group, count int // images of a group, and pixels of a block
-	call         int // tells its tables from those of others
+	call         int // distinguishes its tables from those of others
 }
 
 // each is how many blocks a group has.
@@ -91,7 +91,7 @@ func (g *weightRows) part(i int, ws *Workspace) {
 	}
 }
 
-// transposedLeft is a left matrix of m rows by its columns: column k lies at values[offsets[k]:], or is zeros for -1.
+// transposedLeft is a left matrix of m rows by its columns: column k is at values[offsets[k]:], or is zeros for -1.
 type transposedLeft struct {
 	values  []float32
 	offsets []int
@@ -136,7 +136,7 @@ func (a transposedLeft) multiply(w right, cols int, accumulate bool, c []float32
 // packColumnsFrom is the number of columns of the product from which on packing the left matrix pays, if it is crowded.
 const packColumnsFrom = 8 * tileCols
 
-// crowded tells whether the columns of the matrix lie such powers of two apart that they compete for few places of the
+// crowded reports whether the columns of the matrix are such powers of two apart that they compete for few places of the
 // cache.
 func (a transposedLeft) crowded() bool {
 	for k := 1; k < len(a.offsets); k++ {
@@ -147,7 +147,7 @@ func (a transposedLeft) crowded() bool {
 	return false
 }
 
-// pack returns a copy in which the tiles that tiling laid out lie one after the other: [tile][column][6].
+// pack returns a copy in which the tiles that tiling laid out are one after the other: [tile][column][6].
 func (a transposedLeft) pack(tiles int, ws *Workspace) transposedLeft {
 	one := len(a.offsets) * tileRows
 	values := grow(&ws.gathered, tiles*one)
@@ -170,7 +170,7 @@ func (a transposedLeft) pack(tiles int, ws *Workspace) transposedLeft {
 	return transposedLeft{values, offsets, a.m}
 }
 
-// tiling writes where tiles start in a column, and where their rows lie in the product. The last tile is moved back
+// tiling writes where tiles start in a column, and where their rows are in the product. The last tile is moved back
 // into the matrix; the rows that it has in common with the one before go to waste.
 func (a transposedLeft) tiling(tiles, ldc int, ws *Workspace) {
 	starts, outputs := grow(&ws.starts, tiles), grow(&ws.outputs, tiles*tileRows)

@@ -142,7 +142,7 @@ func (s *sum) add(v float64) {
 	s.terms++
 }
 
-// close tells whether a float32 sum is what it should be: rounding errors add up like a random walk.
+// close reports whether a float32 sum is what it should be: rounding errors add up like a random walk.
 func (s *sum) close(got float32) bool {
 	const epsilon = 0x1p-24
 	bound := s.magnitude*epsilon*(4+4*math.Sqrt(float64(s.terms))) + 1e-37

@@ -37,7 +37,7 @@ const (
 // int16Levels is the largest magnitude of an input in Int16.
 const int16Levels = 1<<12 - 1
 
-// Quantizes tells whether a convolution can have a format. With few channels it would gain nothing.
+// Quantizes reports whether a convolution can have a format. With few channels it would gain nothing.
 func (g Conv) Quantizes(f Format) bool {
 	if f == Int16 && (g.R*g.S > 1 || g.Pad+g.PadEnd > 0 || g.C > 1<<12) {
 		return false
@@ -45,10 +45,10 @@ func (g Conv) Quantizes(f Format) bool {
 	return g.C%4 == 0 && g.C >= 16 && g.R*g.S*g.C <= 1<<16
 }
 
-// QuantizingPays tells whether ConvForwardQuantized is faster than ConvForwardPacked on this CPU.
+// QuantizingPays reports whether ConvForwardQuantized is faster than ConvForwardPacked on this CPU.
 func QuantizingPays() bool { return int8Pays() }
 
-// Quantize rounds and arranges the filters w [R, S, C, K] of a convolution that Quantizes. signed tells whether its inputs may be below 0.
+// Quantize rounds and arranges the filters w [R, S, C, K] of a convolution that Quantizes. signed reports whether its inputs may be below 0.
 func Quantize(g Conv, w []float32, f Format, signed bool) *Quantized {
 	g.check("Quantize")
 	checkLen("Quantize", "w", len(w), g.R*g.S*g.C*g.K)
@@ -131,9 +131,9 @@ func levels(largest uint32, count float32) (factor, scale float32) {
 	return count / v, v / count
 }
 
-// nearest rounds a product below 2^22 to a whole number, halves to the even one.
+// nearest rounds a product below 2^22 to an integer, halves to the even one.
 func nearest(v, factor float32) float32 {
-	const shift = 3 << 22 // from here on float32 has whole numbers only
+	const shift = 3 << 22 // from here on float32 has integers only
 	return float32(float32(v*factor)+shift) - shift
 }
 
@@ -154,13 +154,13 @@ func ConvForwardQuantized(g Conv, x []float32, w *Quantized, e Epilogue, y []flo
 	w.packed.convolve(g, x[:g.N*g.H*g.W*g.C], w, e.follow(g.K, ws), y[:g.N*oh*ow*g.K], ws)
 }
 
-// wholeNumbers are a Quantized's filters for kernels that know float32 only, which adds up whole numbers exactly as long as they are below 2^24.
-type wholeNumbers struct{ filters []float32 }
+// integerFilters are a Quantized's filters for kernels that know float32 only, which adds up integers exactly as long as they are below 2^24.
+type integerFilters struct{ filters []float32 }
 
 // exactDepth is how many products may be added up: 512 * 255 * 127 < 2^24.
 const exactDepth = 512
 
-func (p *wholeNumbers) convolve(g Conv, x []float32, w *Quantized, e follow, y []float32, ws *Workspace) {
+func (p *integerFilters) convolve(g Conv, x []float32, w *Quantized, e follow, y []float32, ws *Workspace) {
 	image := len(x) / g.N
 	whole, scales := grow(&ws.whole, len(x)), grow(&ws.scales, g.N)
 	for n := range g.N {
@@ -195,7 +195,7 @@ func (p *wholeNumbers) convolve(g Conv, x []float32, w *Quantized, e follow, y [
 }
 
 // sumInt8 adds the products of a convolution to sums, in parts that float32 holds exactly.
-func (p *wholeNumbers) sumInt8(g Conv, x []float32, sums []int32, part []float32, ws *Workspace) {
+func (p *integerFilters) sumInt8(g Conv, x []float32, sums []int32, part []float32, ws *Workspace) {
 	l := g.tapped(ws)
 	taps, depth := l.taps, min(l.depth, exactDepth)
 	for first := 0; first < len(taps); first += exactDepth / depth {
@@ -211,7 +211,7 @@ func (p *wholeNumbers) sumInt8(g Conv, x []float32, sums []int32, part []float32
 }
 
 // sumInt16 adds those of a convolution of 1 x 1, which float32 does not hold.
-func (p *wholeNumbers) sumInt16(g Conv, x []float32, sums []int32) {
+func (p *integerFilters) sumInt16(g Conv, x []float32, sums []int32) {
 	oh, ow := g.Out()
 	for i := range g.N * oh * ow {
 		pixel, row := (i/(oh*ow)*g.H+i/ow%oh*g.Stride)*g.W+i%ow*g.Stride, sums[i*g.K:][:g.K]

@@ -9,11 +9,11 @@ import (
 	"golang.org/x/sys/cpu"
 )
 
-// dotProducts are the instructions that multiply whole numbers.
+// dotProducts are the instructions that multiply integers.
 type dotProducts int
 
 const (
-	noDotProducts dotProducts = iota // plain Go: wholeNumbers
+	noDotProducts dotProducts = iota // plain Go: integerFilters
 	pairsAVX2                        // of numbers of 16 bits; what AVX2 has for 8 bits saturates
 	pairsAVX512
 	pairsVNNI512
@@ -40,12 +40,12 @@ func bestDotProducts(f Format) dotProducts {
 // int8Pays leaves out AVX-512 without VNNI, which needs two instructions for twice as many products as one makes of float32.
 func int8Pays() bool { return chosen == avx2 || bestDotProducts(Int8) == foursAVX512 }
 
-// pairs tells whether numbers have 16 bits, and wide whether registers have 512.
+// pairs reports whether numbers have 16 bits, and wide whether registers have 512.
 func (d dotProducts) pairs() bool { return d == pairsAVX2 || d == pairsAVX512 || d == pairsVNNI512 }
 
 func (d dotProducts) wide() bool { return d == pairsAVX512 || d == pairsVNNI512 || d == foursAVX512 }
 
-// numbers is how many lie in the place of a float32.
+// numbers is how many are in the place of a float32.
 func (d dotProducts) numbers() int {
 	if d.pairs() {
 		return 2
@@ -55,7 +55,7 @@ func (d dotProducts) numbers() int {
 
 // packedInt8 are filters for dotProducts.
 type packedInt8 struct {
-	wholeNumbers
+	integerFilters
 	dot      dotProducts
 	winograd bool      // panels are those of packWinogradInt16
 	panels   []float32 // [K/16][R*S*C/numbers][16]
@@ -66,7 +66,7 @@ type packedInt8 struct {
 func packInt8(g Conv, whole []float32, f Format, signed bool) packedInt8 {
 	dot := bestDotProducts(f)
 	if dot == noDotProducts {
-		return packedInt8{wholeNumbers: wholeNumbers{whole}}
+		return packedInt8{integerFilters: integerFilters{whole}}
 	}
 	p := packedInt8{dot: dot, start: make([]int32, panelsOf(g.K)*tileCols)}
 	if dot.winograd(g) && winogradExact(g, whole) {
@@ -121,7 +121,7 @@ type int8Tasks struct {
 
 func (p *packedInt8) convolve(g Conv, x []float32, w *Quantized, e follow, y []float32, ws *Workspace) {
 	if p.dot == noDotProducts {
-		p.wholeNumbers.convolve(g, x, w, e, y, ws)
+		p.integerFilters.convolve(g, x, w, e, y, ws)
 		return
 	}
 	t, whole, scales := &ws.int8, grow(&ws.whole, len(x)/p.dot.numbers()), grow(&ws.scales, g.N)
@@ -145,7 +145,7 @@ func (p *packedInt8) convolve(g Conv, x []float32, w *Quantized, e follow, y []f
 	*t = int8Tasks{}
 }
 
-// productInt8 is a product of whole numbers, whose left matrix has several of them in each value.
+// productInt8 is a product of integers, whose left matrix has several of them in each value.
 type productInt8 struct {
 	product
 	filters *Quantized

@@ -73,7 +73,7 @@ func TestInt8(t *testing.T) {
 	}
 }
 
-// TestInt8Extremes holds that sums are exact at the bounds of Winograd's algorithm in whole numbers: with the largest transformed values, with
+// TestInt8Extremes holds that sums are exact at the bounds of Winograd's algorithm in integers: with the largest transformed values, with
 // the most channels at which its sums have room, and with more.
 func TestInt8Extremes(t *testing.T) {
 	for _, channels := range []int{112, 116} {

@@ -2,7 +2,7 @@
 
 package kernel
 
-// Winograd's F(4x4, 3x3) is exact in whole numbers, so it gives the bits of the direct convolution with a quarter of the products.
+// Winograd's F(4x4, 3x3) is exact in integers, so it gives the bits of the direct convolution with a quarter of the products.
 //
 // A transformed tile of inputs up to 255 has values up to 25,500. With 24 times the filter's matrix, a transformed filter of weights up to 127
 // has whole values up to 18,288, if the last row leaves a factor of 4 to the output's transform. So both fit 16 bits. All that follows wraps
@@ -16,13 +16,13 @@ var wholeWinograd = newWinogradForm(1, [][3]float64{
 	{0, 0, 6},
 })
 
-// winograd tells whether Winograd's algorithm is faster, for a usual batch.
+// winograd reports whether Winograd's algorithm is faster, for a usual batch.
 func (d dotProducts) winograd(g Conv) bool {
 	g.N = 8
 	return d.pairs() && g.Stride == 1 && g.WinogradPays()
 }
 
-// winogradExact tells whether no input can give a sum of more than 26 bits with these filters.
+// winogradExact reports whether no input can give a sum of more than 26 bits with these filters.
 func winogradExact(g Conv, whole []float32) bool {
 	sums := make([]struct{ above, below int }, g.K)
 	for ; len(whole) > 0; whole = whole[g.K:] {
@@ -49,7 +49,7 @@ func packWinogradInt16(g Conv, whole []float32) []float32 {
 	return panels
 }
 
-// winogradInt16 are the winogradKernels of whole numbers.
+// winogradInt16 are the winogradKernels of integers.
 type winogradInt16 struct {
 	filters *Quantized
 	scales  []float32 // of each image

@@ -1,7 +1,7 @@
 package kernel
 
 // The left matrix of every product here is indirect: row m is the concatenation, over taps, of `depth` consecutive
-// values of an input, and a table says where each piece lies. A plain matrix has one tap and one row an "image".
+// values of an input, and a table says where each piece is. A plain matrix has one tap and one row an "image".
 
 // The tile of the micro-kernels: rows times columns of the product that are held in registers.
 const (
@@ -24,7 +24,7 @@ const (
 type tap struct{ row, col, filter int }
 
 // lattice is a grid of output pixels over a grid of input pixels. Output pixel (i, j) reads, for each tap, depth values
-// from input pixel (i*step + tap.row, j*step + tap.col), which is all zeros when it lies outside.
+// from input pixel (i*step + tap.row, j*step + tap.col), which is all zeros when it is outside.
 type lattice struct {
 	images, rows, cols int // output pixels
 	step               int
@@ -37,7 +37,7 @@ type lattice struct {
 	out, outImage, outRow, outCol int
 }
 
-// matrix describes a plain matrix of m rows of k values that lie lda apart, and a product whose rows lie ldc apart.
+// matrix describes a plain matrix of m rows of k values that are lda apart, and a product whose rows are ldc apart.
 func matrix(m, k, lda, ldc int, taps []tap) lattice {
 	return lattice{
 		images: m, rows: 1, cols: 1, step: 1, inRows: 1, inCols: 1, inWidth: lda, inImage: lda, depth: k, taps: taps,
@@ -102,7 +102,7 @@ func (l *lattice) pixels() int { return l.images * l.rows * l.cols }
 // work is how many multiplications take as long as a product with some columns. Fewer rows than a tile has wait for the right matrix.
 func (l *lattice) work(cols int) int { return max(l.pixels(), tileRows) * len(l.taps) * l.depth * cols }
 
-// plain tells whether the left matrix and a product of cols columns lie in memory row by row without gaps.
+// plain reports whether the left matrix and a product of cols columns are in memory row by row without gaps.
 func (l *lattice) plain(cols int) bool {
 	return l.rows*l.cols == 1 && len(l.taps) == 1 && l.inImage == l.depth && l.outImage == cols
 }

@@ -24,7 +24,7 @@ func (m *Moments) begin(c int, y []float32) {
 
 func (m *Moments) add(first, rows int, s some) { m.addFrom(m.y[first*m.c:][:rows*m.c], s) }
 
-// addFrom adds rows that lie in y. The first one is what all others are compared with.
+// addFrom adds rows that are in y. The first one is what all others are compared with.
 func (m *Moments) addFrom(y []float32, s some) {
 	rows := len(y) / m.c
 	from, to := s.of(m.c)
@@ -126,7 +126,7 @@ func (n *Norm) check(function string, c int) {
 	}
 }
 
-// Pointwise tells whether each output pixel sees the one input pixel at its place.
+// Pointwise reports whether each output pixel sees the one input pixel at its place.
 func (g Conv) Pointwise() bool {
 	return g.R == 1 && g.S == 1 && g.Stride == 1 && g.Pad == 0 && g.PadEnd == 0
 }

@@ -10,7 +10,7 @@ type Packed struct {
 	winograd int       // the stride for which PackWinograd made it, one such matrix for each value of a tile; or 0
 }
 
-// Pack arranges a matrix b [k, n], whose rows lie ldb values apart.
+// Pack arranges a matrix b [k, n], whose rows are ldb values apart.
 func Pack(k, n int, b []float32, ldb int) *Packed {
 	if k < 1 || n < 1 || ldb < n {
 		panic(fmt.Sprintf("kernel: Pack: impossible matrix of %d x %d in rows of %d", k, n, ldb))
@@ -79,7 +79,7 @@ func (e Epilogue) follow(channels int, ws *Workspace) follow {
 	return f
 }
 
-// GemmPacked computes the product of a [m, k] and b [k, n] with its epilogue into c [m, n]. Rows of a lie lda values
+// GemmPacked computes the product of a [m, k] and b [k, n] with its epilogue into c [m, n]. Rows of a are lda values
 // apart, those of c (and of the epilogue's residual) ldc. The sum over k starts with the shift and is not blocked; it
 // does not depend on m and n. c does not overlap a.
 func GemmPacked(m int, a []float32, lda int, b *Packed, e Epilogue, c []float32, ldc int, ws *Workspace) {

@@ -246,7 +246,7 @@ func (e followed) compareRMS(t *testing.T, y []float32, want []sum) {
 	}
 }
 
-// TestPackedImages holds that an image's result does not depend on the images beside it, nor on what a Workspace was
+// TestPackedImages holds that an image's result does not depend on the other images of its batch, nor on what a Workspace was
 // used for before.
 func TestPackedImages(t *testing.T) {
 	each(t, func(t *testing.T) {

@@ -44,7 +44,7 @@ func turnHueGeneric(v []float32, sixths float64) {
 		for h < 0 {
 			h += 6
 		}
-		for c := range 3 { // the peak of channel c lies at 2c sixths
+		for c := range 3 { // the peak of channel c is at 2c sixths
 			away := math.Abs(h - float64(2*c))
 			away = min(away, 6-away)
 			v[c] = low + float32(span*float32(min(max(2-away, 0), 1)))
@@ -58,7 +58,7 @@ func normalizeGeneric(v []float32, mean, inverse *[3]float32) {
 	}
 }
 
-// combineRowsGeneric is CombineRows of rows that lie stride values apart.
+// combineRowsGeneric is CombineRows of rows that are stride values apart.
 func combineRowsGeneric(out, src []float32, stride int, weights []float32) {
 	for i, x := range src[:len(out)] {
 		out[i] = weights[0] * x

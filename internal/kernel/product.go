@@ -8,7 +8,7 @@ type product struct {
 	columns, first, n int // columns of the right matrix: all, and those that are packed
 	group, count      int // images of a group, and rows of a block
 	slices            int // of the packed columns
-	call              int // tells its tables from those of others
+	call              int // distinguishes its tables from those of others
 }
 
 func (p *product) groups() int { return (p.images + p.group - 1) / p.group }

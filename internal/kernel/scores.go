@@ -3,7 +3,7 @@ package kernel
 // ScoreWidth is what the width of rows for Scores is a multiple of.
 const ScoreWidth = 16
 
-// Scores computes the products of rows with one vector, in whole numbers:
+// Scores computes the products of rows with one vector, in integers:
 //
 //	scores[i] = sum over j of rows[i, j] * v[j]
 //

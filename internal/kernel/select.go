@@ -29,7 +29,7 @@ func initial() string {
 func Name() string { return chosen }
 
 // Class names the results of the implementation in use: those of one class give the same bits, those of different classes
-// differ in the last ones. "avx2" and "avx512" are of the class "avx2". It is what is recorded beside results, and may be
+// differ in the last ones. "avx2" and "avx512" are of the class "avx2". It is what is recorded with results, and may be
 // given to Select.
 func Class() string {
 	if chosen == avx512 {
@@ -40,7 +40,7 @@ func Class() string {
 
 // Select chooses the implementation by name. "auto" or "" chooses the best one that the CPU can run, as a start
 // without Select does; the environment variable PUPIL_KERNEL is obeyed at start in the same way. Select is for mains
-// and tests: it must not run beside a kernel.
+// and tests: it must not run at the same time as a kernel.
 func Select(name string) error {
 	name, err := resolve(name)
 	if err == nil {

@@ -38,7 +38,7 @@ func (s some) of(c int) (from, to int) { return share(c, lineWidth, s.k, s.n) }
 const lineWidth = 2 * stripWidth
 
 // Share lets the functions that are given the workspace share their work with other goroutines, up to Join. Each of these
-// puts a value into places meanwhile; where there is no room, the calling goroutine, which is not counted, goes on alone. So
+// puts a value into places meanwhile; where there is no room, the calling goroutine, which is not counted, continues alone. So
 // places, which several workspaces may have, bounds how many compute. No bit of a result depends on it.
 func (ws *Workspace) Share(places chan struct{}) {
 	ws.places, ws.polls = places, pollsPerCore*max(min(cap(places), runtime.GOMAXPROCS(0)), 1)
@@ -204,7 +204,7 @@ func (ws *Workspace) do(t task, parts, work int) {
 	ws.together(t, parts, 1+ws.call(parts-1, work))
 }
 
-// divide does a task that has a part for each goroutine: ws.abreast tells how many.
+// divide does a task that has a part for each goroutine: ws.abreast says how many.
 func (ws *Workspace) divide(t task, most, work int) {
 	n := 1 + ws.call(most-1, work)
 	ws.together(t, n, n)
@@ -309,7 +309,7 @@ func (e *sharedTask) follow(s some) {
 	}
 }
 
-// done tells whether so many parts are finished, with their sequels.
+// done reports whether so many parts are finished, with their sequels.
 func (e *sharedTask) done(parts int) bool {
 	for k := range e.chains {
 		if int(e.chains[k].finished.Load()) < parts {
@@ -319,7 +319,7 @@ func (e *sharedTask) done(parts int) bool {
 	return e.sequel != nil || int(e.finished.Load()) >= parts
 }
 
-// await waits until so many parts are finished, and tells whether that will be.
+// await waits until so many parts are finished, and reports whether that will be.
 func (e *sharedTask) await(parts int) bool {
 	for p := (polling{between: e.polls}); p.again(); {
 		if e.done(parts) || e.failure.Load() != nil {

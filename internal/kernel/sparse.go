@@ -40,7 +40,7 @@ func (m sparse) transposed(columns int) sparse {
 // sparseColumns is how many columns of the right matrix stay in the nearest cache while all rows of the product are made of them.
 const sparseColumns = 256
 
-// multiply computes y = m x for n columns, with the bits that Gemm gives. Rows lie ldx and ldy values apart.
+// multiply computes y = m x for n columns, with the bits that Gemm gives. Rows are ldx and ldy values apart.
 func (m sparse) multiply(n int, x []float32, ldx int, y []float32, ldy int) {
 	for j := 0; j < n; j += sparseColumns {
 		for i, row := range m {
@@ -67,7 +67,7 @@ func (p *sparseProduct) part(i int, ws *Workspace) {
 	p.multiply(to-from, p.x[from:], p.ldx, p.y[from:], p.ldy)
 }
 
-// sparseRowGeneric multiplies a row, which is not empty, with a matrix x whose rows lie ld values apart.
+// sparseRowGeneric multiplies a row, which is not empty, with a matrix x whose rows are ld values apart.
 func sparseRowGeneric(row []element, x []float32, ld int, y []float32) {
 	clear(y)
 	for _, e := range row {

@@ -1,6 +1,6 @@
 package kernel
 
-// table writes where the rows of b lie: offsets [tile][tap][row of tile] relative to the first image of the group, -1
+// table writes where the rows of b are: offsets [tile][tap][row of tile] relative to the first image of the group, -1
 // for zeros, and outputs [tile][row of tile], -1 for rows that only fill the last pair of tiles.
 func (l *lattice) table(b block, ws *Workspace) {
 	l.emptyTable(b.count, ws)
@@ -16,7 +16,7 @@ func (l *lattice) table(b block, ws *Workspace) {
 	}
 }
 
-// borderTable is table with the rows in another order: pixels at the same border of their images lie together. The micro-kernel passes over a
+// borderTable is table with the rows in another order: pixels at the same border of their images are together. The micro-kernel passes over a
 // tap that is padding in all rows of a tile; on a map of 4 x 4 pixels that is up to 31% of the work.
 func (l *lattice) borderTable(b block, ws *Workspace) {
 	if len(l.taps) < 2 || min(l.rows, l.cols) < 2 || b.count != b.images*l.rows*l.cols {
@@ -67,7 +67,7 @@ func (l *lattice) enter(m, n, i, from, to int, ws *Workspace) int {
 	return m
 }
 
-// pixelTable writes where the pixels of b lie, for each tap: offsets [tap][pixel] relative to the first image of the
+// pixelTable writes where the pixels of b are, for each tap: offsets [tap][pixel] relative to the first image of the
 // group, -1 for zeros.
 func (l *lattice) pixelTable(b block, ws *Workspace) {
 	offsets := grow(&ws.offsets, len(l.taps)*b.count)
@@ -102,7 +102,7 @@ func (l *lattice) line(n, i int, p tap) line {
 	return line{n*l.inImage + h*l.inCols*l.inWidth, l.inCols, l.inWidth}
 }
 
-// at is where a pixel lies, or -1.
+// at is where a pixel is, or -1.
 func (l line) at(pixel int) int {
 	if uint(pixel) >= uint(l.pixels) {
 		return -1

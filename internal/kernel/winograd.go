@@ -89,17 +89,17 @@ func (f *winogradForm) eachFilter(g Conv, w []float32, keep func(c, k int, value
 	}
 }
 
-// Winograd tells whether Winograd's algorithm can compute a convolution: a filter of 3 x 3 and stride 1 or 2.
+// Winograd reports whether Winograd's algorithm can compute a convolution: a filter of 3 x 3 and stride 1 or 2.
 func (g Conv) Winograd() bool { return g.R == 3 && g.S == 3 && g.Stride <= 2 }
 
-// What Winograd's algorithm costs beside its products, in products, as measured: the transforms of one channel of a tile
+// What Winograd's algorithm costs besides its products, in products, as measured: the transforms of one channel of a tile
 // in channels of the other side, and the reading of one transformed filter value from memory.
 const (
 	winogradTransform = 12
 	winogradReading   = 16
 )
 
-// WinogradPays tells whether Winograd's algorithm can compute a convolution, and is expected to be faster than the
+// WinogradPays reports whether Winograd's algorithm can compute a convolution, and is expected to be faster than the
 // direct one: with enough channels, a map of which tiles of 4 x 4 pixels do not waste too much, and enough tiles for the
 // filter values, of which there are four or, with stride 2, nine times as many. g.N counts: it is the batch that will be
 // run.
@@ -263,7 +263,7 @@ func (w *winograd) input(t int, x, v []float32, ws *Workspace) {
 	w.kernels.input(w.C, image, w.W*w.C, ws.zero(w.C), pixels, v, w.inStep, w.scratch(ws))
 }
 
-// pixels writes where the pixels of a tile lie in an image, the first of which is (i, j): -1 outside.
+// pixels writes where the pixels of a tile are in an image, the first of which is (i, j): -1 outside.
 func (w *winograd) pixels(i, j int, offsets []int) []int {
 	for r := range w.reads {
 		row := offsets[r*w.reads:][:w.reads]
@@ -305,7 +305,7 @@ func (w *winograd) multiply(count, from, to int, in, panels, out []float32, ws *
 	}
 }
 
-// table writes where the values of a point lie, [tile][value][row of tile], from its first one.
+// table writes where the values of a point are, [tile][value][row of tile], from its first one.
 func (w *winograd) table(count, tiles int, p winogradPoint, ws *Workspace) {
 	taps := p.rows * p.cols
 	offsets := grow(&ws.offsets, tiles*taps*tileRows)
@@ -318,7 +318,7 @@ func (w *winograd) table(count, tiles int, p winogradPoint, ws *Workspace) {
 	}
 }
 
-// output transforms a tile of products to the pixels that lie within the map.
+// output transforms a tile of products to the pixels that are within the map.
 func (w *winograd) output(t int, m []float32, e follow, y []float32, ws *Workspace) {
 	n, i, j := w.place(t)
 	row, at := w.ow*w.K, ((n*w.oh+i)*w.ow+j)*w.K

@@ -32,7 +32,7 @@ func transformInput(d [winogradTile]float32) [winogradTile]float32 {
 }
 
 // winogradInputGeneric transforms a tile of 6 x 6 pixels of c channels, rows of pixels lying row values apart, with B
-// from above. With pixels [36] each pixel lies where that says in x instead, or is zero [c] for -1: v[(6i+j)*step + channel] = (B x B^T)[i, j]. scratch [36*16] is for the kernel's own use.
+// from above. With pixels [36] each pixel is where that says in x instead, or is zero [c] for -1: v[(6i+j)*step + channel] = (B x B^T)[i, j]. scratch [36*16] is for the kernel's own use.
 func winogradInputGeneric(c int, x []float32, row int, zero []float32, pixels []int, v []float32, step int, _ []float32) {
 	for k := range c {
 		var columns [winogradTile][winogradTile]float32
@@ -55,7 +55,7 @@ func winogradInputGeneric(c int, x []float32, row int, zero []float32, pixels []
 	}
 }
 
-// pixel gives channel k of a pixel that lies at x[at:], or where pixels[n] says.
+// pixel gives channel k of a pixel that is at x[at:], or where pixels[n] says.
 func pixel(x []float32, at int, zero []float32, pixels []int, n, k int) float32 {
 	if pixels != nil {
 		at = pixels[n]
@@ -83,7 +83,7 @@ func transformOutput(m [winogradTile]float32) [winogradStep]float32 {
 }
 
 // winogradOutputGeneric transforms a tile of products of k channels, m[(6i+j)*step + channel], to 4 x 4 pixels, rows of
-// which lie row values apart, with A from above: y[i*row + j*k + channel] = act((A m A^T)[i, j] + shift[channel] + old),
+// which are row values apart, with A from above: y[i*row + j*k + channel] = act((A m A^T)[i, j] + shift[channel] + old),
 // old lying as y does; nil is none. scratch [24*16] is for the kernel's own use.
 func winogradOutputGeneric(
 	k int, m []float32, step int, shift, old, y []float32, row int, act Activation, _ []float32,
@@ -197,7 +197,7 @@ func winogradOutput2Generic(
 	}
 }
 
-// finishRow adds shift and old to a row of outputs of a channel, which lie k values apart from at on, and writes them.
+// finishRow adds shift and old to a row of outputs of a channel, which are k values apart from at on, and writes them.
 func finishRow(out [winogradStep]float32, shift float32, old, y []float32, at, k int, act Activation) {
 	for j := range out {
 		out[j] += shift

@@ -16,7 +16,7 @@ var (
 	})
 )
 
-// WinogradTrains tells whether Winograd's algorithm can compute the three products of a convolution's training: a filter of 3 x 3, stride 1 and up to two pixels of
+// WinogradTrains reports whether Winograd's algorithm can compute the three products of a convolution's training: a filter of 3 x 3, stride 1 and up to two pixels of
 // padding, the same on all sides.
 func (g Conv) WinogradTrains() bool {
 	return g.Winograd() && g.Stride == 1 && g.Pad <= 2 && g.PadEnd == 0
@@ -59,7 +59,7 @@ func WinogradBackwardDataNorm(g Conv, dy, w []float32, n *Norm, x, dz []float32,
 	s.gather(s.dz, ws)
 }
 
-// transformed is PackWinograd of filters w [3, 3, C, K], or turned, for the data gradient. It is a product of matrices, since it comes anew in each step.
+// transformed is PackWinograd of filters w [3, 3, C, K], or turned, for the data gradient. It is a product of matrices, since it is recomputed in each step.
 func (g Conv) transformed(w []float32, turned bool, ws *Workspace) []float32 {
 	rows, cols := g.C, g.K
 	if turned {

@@ -13,8 +13,8 @@ type Workspace struct {
 	input           []float32 // images with their padding
 	zeros           []float32 // never written
 	dump            []float32 // what padding rows of a tile compute, never read
-	offsets         []int     // where the rows of tiles lie in the left matrix
-	outputs         []int     // where the rows of tiles lie in the product
+	offsets         []int     // where the rows of tiles are in the left matrix
+	outputs         []int     // where the rows of tiles are in the product
 	starts          []int     // the first rows of tiles
 	gathered        []float32 // a transposed left matrix of few rows
 	gatheredOffsets []int
@@ -26,22 +26,22 @@ type Workspace struct {
 	strips          []strip
 	normed          []float32 // inputs with their norm applied
 	gradient        []float32 // gradients of a norm's input
-	filters         []float32 // packed columns, beside panels
+	filters         []float32 // packed columns, in addition to panels
 	otherOffsets    []int     // offsets and outputs of a second product
 	otherOutputs    []int
 	ahead           [4][]float32 // memory that will be read or written next
 	aside           []float32    // some rows of a far output
 	patch           []float32    // one tile of the output at an edge
-	pixels          []int        // where the pixels of a tile at an edge lie
+	pixels          []int        // where the pixels of a tile at an edge are
 	scratch         []float32    // a transform's own
 	runs            []run
 	kept            [][]float32 // what parts leave for their sequels
-	whole           []float32   // whole numbers: inputs, or two or four of them in each
-	sums            []int32     // of whole numbers
+	whole           []float32   // integers: inputs, or two or four of them in each
+	sums            []int32     // of integers
 	exact           []float32   // the same of some of them
-	scales          []float32   // of each image's whole numbers
+	scales          []float32   // of each image's integers
 	factors         []float32   // the same for each row
-	middles         []float32   // zeros of whole numbers with an offset
+	middles         []float32   // zeros of integers with an offset
 
 	// Of work that several goroutines may share.
 	places  chan struct{} // nil: it is not shared

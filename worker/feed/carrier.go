@@ -41,7 +41,7 @@ func NewCarrier(c Config, lastStep int) (*Carrier, error) {
 	return r, nil
 }
 
-// Carry lets go of the lanes that are not among those given.
+// Carry releases the lanes that are not among those given.
 func (r *Carrier) Carry(lanes []int) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -58,7 +58,7 @@ func (r *Carrier) Carry(lanes []int) error {
 }
 
 // Next returns a lane's batch of a step. In general it is the one after the batch that was taken before, and is made
-// already; for another step the lane begins anew there. Errors are those of Feed.Next. A lane's calls must not overlap.
+// already; for another step the lane begins again there. Errors are those of Feed.Next. A lane's calls must not overlap.
 func (r *Carrier) Next(ctx context.Context, lane, step int) (*Batch, error) {
 	l, err := r.at(lane, step)
 	if err != nil {
@@ -92,7 +92,7 @@ func (r *Carrier) at(lane, step int) (*carried, error) {
 	ctx, end := context.WithCancel(r.living)
 	l = &carried{feed: f, next: step, end: end}
 	r.lanes[lane] = l
-	r.ended.Go(func() { _ = f.Run(ctx) }) // Next tells of a failure
+	r.ended.Go(func() { _ = f.Run(ctx) }) // Next reports a failure
 	return l, nil
 }
 

@@ -67,7 +67,7 @@ func (c Config) validate(lanes []int, firstStep, lastStep int) error {
 	fault(c.Views != nil, "there are no views")
 	fault(c.Channels == 1 || c.Channels == 3, "channels is %d; it must be 1 or 3", c.Channels)
 	fault(c.Mix >= 0 && c.Mix <= 0.5, "mix is %g; it must be a share up to 0.5", c.Mix)
-	fault(c.ImageCache == nil || c.TeacherCache == nil && c.Mix == 0, "the outputs of single images are no use beside those of batches, or of blended images")
+	fault(c.ImageCache == nil || c.TeacherCache == nil && c.Mix == 0, "an image cache cannot be combined with a teacher cache or with mixup")
 	fault(c.Prefetch >= 1, "prefetch is %d; it must be 1 batch or more", c.Prefetch)
 	fault(c.Ahead >= 1, "ahead is %d; it must be 1 batch or more", c.Ahead)
 	fault(c.Workers >= 1, "workers is %d; it must be 1 goroutine or more", c.Workers)

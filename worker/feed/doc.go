@@ -23,5 +23,5 @@
 //
 // A batch is a function of the dataset, the order, the pipelines, the seed, the step and the lane. It does not depend
 // on the number of goroutines, on how far they are ahead, or on the step that the feed began with. Nothing is kept of a
-// sample from one epoch to the next: it is decoded and augmented anew for every use.
+// sample from one epoch to the next: it is decoded and augmented again for every use.
 package feed

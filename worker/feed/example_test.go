@@ -54,7 +54,7 @@ func Example() {
 		fmt.Println(err)
 		return
 	}
-	// Two lanes share batches of 4; this worker carries lane 1, for the 2 steps of the first epoch.
+	// Two lanes share batches of 4; this worker runs lane 1, for the 2 steps of the first epoch.
 	f, err := feed.New(feed.Config{
 		Data: data, Views: both, Seed: 1,
 		Order: dataset.Order{

@@ -141,7 +141,7 @@ func TestBatchesAreTheDefinition(t *testing.T) {
 	}
 }
 
-// TestMix: images i and n-1-i are blended, in both views by the same share, which is drawn anew for each pair and step; the one in the middle stays.
+// TestMix: images i and n-1-i are blended, in both views by the same share, which is drawn again for each pair and step; the one in the middle stays.
 func TestMix(t *testing.T) {
 	_, d := pack(t, 50, 7)
 	c := feed.Config{Data: d, Order: order(d, 20, 4, 5), Views: views(t, weak(t), strong(t)), Seed: 5, Mix: 0.5}

@@ -14,7 +14,7 @@ const fetchers = 8
 // help alone: what it did not get to is fetched when it is needed.
 type prefetcher struct {
 	config Config
-	wanted chan []int // numbers of images that lie side by side
+	wanted chan []int // numbers of images that are side by side
 }
 
 // newPrefetcher has room for all that some lanes want at a time, also of batches that are made already.

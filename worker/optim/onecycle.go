@@ -7,7 +7,7 @@ package optim
 //	i <= top    from Peak / DivFactor to Peak, along half a cosine, done = i / top
 //	i > top     from Peak to Peak / DivFactor / FinalDivFactor, along half a cosine, done = (i - top) / (n - 1 - top)
 //
-// top need not be a whole number, nor be positive. Where PyTorch divides 0 by 0, in a phase of no length, done is 1.
+// top need not be an integer, nor be positive. Where PyTorch divides 0 by 0, in a phase of no length, done is 1.
 func (s Schedule) oneCycle(i, n int) float64 {
 	begin := s.Peak / s.DivFactor
 	top := float64(s.PctStart*float64(n)) - 1

@@ -40,7 +40,7 @@ func (c Collapse) watch(n *Collapsing, step int, h loss.Health, rank float64, me
 		// Rounded, so that processors whose last bits differ come to the same verdict.
 		count(&n.Rank, math.Round(rank*1e6)/1e6 < c.EffectiveRank, passed)
 	}
-	const advice = "keep a KL term beside the mutual information (start.kl of its term), lower the learning rate, or lower"
+	const advice = "keep a KL term with the mutual information (start.kl of its term), lower the learning rate, or lower"
 	switch {
 	case c.Patience < 1:
 	case n.Classes >= c.Patience:
@@ -56,7 +56,7 @@ func (c Collapse) watch(n *Collapsing, step int, h loss.Health, rank float64, me
 	return nil
 }
 
-// count adds steps while something is low, and begins anew when it is not.
+// count adds steps while something is low, and begins again when it is not.
 func count(n *int, low bool, steps int) {
 	if low {
 		*n += steps

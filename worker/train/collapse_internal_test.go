@@ -8,7 +8,7 @@ import (
 	"pupil/loss"
 )
 
-// Each bound stops after Patience steps in a row, and a step above it begins anew.
+// Each bound stops after Patience steps in a row, and a step above it begins again.
 func TestCollapseBounds(t *testing.T) {
 	good := loss.Health{Measured: true, UsedClasses: 10, TeacherUsedClasses: 10, MutualInformation: 1, LogClasses: 2}
 	merged, empty := good, good

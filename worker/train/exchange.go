@@ -10,8 +10,8 @@ import (
 )
 
 // exchange is where the lanes' parts of one step meet: each vector is summed over the lanes of this worker, and as soon
-// as the last lane has given its part, over all workers. The step may go on in another generation: then what the lanes
-// have given stays, and is summed anew over the workers that are there.
+// as the last lane has given its part, over all workers. The step may continue in another generation: then what the lanes
+// have given stays, and is summed again over the workers that are there.
 type exchange struct {
 	layout    *layout
 	scales    Scales

@@ -12,7 +12,7 @@ import (
 
 // Feedback is the error feedback of sums of 16 bits: by lane, what its gradients lost when they were rounded, which it
 // adds to the next ones. It is the only part of the state that belongs to a lane: a worker knows it for the lanes that
-// it has carried, and for all after a restore or State.GatherFeedback. A lane must not be carried without it.
+// it has run, and for all after a restore or State.GatherFeedback. A lane must not run without it.
 //
 // What a lane makes of a step becomes part of the state when the step is committed. So a step that was not can be done
 // again, by the same worker or another.
@@ -83,17 +83,17 @@ func (f *Feedback) commit() {
 }
 
 // LostFeedbackError says that no worker has the error feedback of some lanes, because those that did have died. The job
-// goes on from a checkpoint, which has that of all lanes. Test with errors.As.
+// continues from a checkpoint, which has that of all lanes. Test with errors.As.
 type LostFeedbackError struct{ Lanes []int }
 
 // Error names the lanes.
 func (e *LostFeedbackError) Error() string {
-	return fmt.Sprintf("the error feedback of lanes %v was lost with the workers that carried them; go on from a checkpoint",
+	return fmt.Sprintf("the error feedback of lanes %v was lost with the workers that ran them; resume from a checkpoint",
 		e.Lanes)
 }
 
 // GatherFeedback gives every worker the error feedback of all lanes, from the workers that know it, so that any can
-// carry any lane. Every worker of a ring calls it with states of the same step, in a ring's step in which nothing else
+// run any lane. Every worker of a ring calls it with states of the same step, in a ring's step in which nothing else
 // is summed and no step is under way; it comes before the ring's Commit. It does nothing in jobs without feedback. All
 // workers get LostFeedbackError if a lane's is nowhere.
 func (s *State) GatherFeedback(ctx context.Context, r Reducer, ringStep uint64) error {
@@ -183,7 +183,7 @@ func (f *Feedback) decode(b []byte) ([]float32, error) {
 	return v, nil
 }
 
-// export is the part of a checkpoint. The error tells of lanes that are not known here.
+// export is the part of a checkpoint. The error reports lanes that are not known here.
 func (f *Feedback) export() (*safetensors.File, error) {
 	part := &safetensors.File{}
 	for i, l := range f.lanes {

@@ -13,13 +13,13 @@ import (
 
 var errNonFinite = errors.New("a value is not finite")
 
-// Trainer carries a worker's lanes through a job's steps, from generation to generation.
+// Trainer runs a worker's lanes through a job's steps, from generation to generation.
 type Trainer struct {
 	config     Config
 	state      *State
 	layout     *layout
 	exchange   *exchange
-	lanes      map[int]*lane // those carried
+	lanes      map[int]*lane // that it runs
 	spare      []*lane       // graphs that no lane has now
 	idle       *loss.Lane    // takes part in the loss's sums for a worker without lanes
 	idleResult evaluated     // its result
@@ -79,9 +79,9 @@ func (t *Trainer) drop() {
 	}
 }
 
-// Run carries a part until the job is done, a stop or the generation's end is asked for, or an error ends it. After an
+// Run trains a part until the job is done, a stop or the generation's end is asked for, or an error ends it. After an
 // error of the reducer, or the end of ctx, Run can be called again with the part of another generation. After other
-// errors the state must not be used: it lies in the middle of an update, or the job itself is at fault.
+// errors the state must not be used: it is in the middle of an update, or the job itself is at fault.
 func (t *Trainer) Run(ctx context.Context, part Part) (Outcome, error) {
 	from, err := t.meet(ctx, part)
 	if err != nil {
@@ -134,7 +134,7 @@ func (t *Trainer) saves(done int, agreed votes) bool {
 	return agreed.stop || done == t.config.Steps || t.saver.due(done, t.config.CheckpointStep)
 }
 
-// Prepare builds the graphs of some lanes, and computes once with each, so that the first part that carries so many begins
+// Prepare builds the graphs of some lanes, and computes once with each, so that the first part that runs so many begins
 // without delay. Nothing of the state is changed. It ends early, between two lanes, when ctx does.
 func (t *Trainer) Prepare(ctx context.Context, lanes int) error {
 	for range lanes {
@@ -156,7 +156,7 @@ func (t *Trainer) Prepare(ctx context.Context, lanes int) error {
 	return nil
 }
 
-// carry gives each lane that is new to this worker a graph. Those of lanes that others carry now are kept for lanes to come.
+// carry gives each lane that is new to this worker a graph. Those of lanes that others run now are kept for lanes to come.
 func (t *Trainer) carry(lanes []int) error {
 	if err := t.config.Source.Carry(lanes); err != nil {
 		return err
@@ -205,7 +205,7 @@ func (t *Trainer) carry(lanes []int) error {
 // progress is the share of the job's steps that are done.
 func (t *Trainer) progress() float64 { return float64(t.state.Step) / float64(t.config.Steps) }
 
-// begin lets the lanes that this worker carries compute their part of the next step, unless they do already. What they give
+// begin lets the lanes that this worker runs compute their part of the next step, unless they do already. What they give
 // is summed as soon as the step enters a generation.
 func (t *Trainer) begin(carried []int) *pending {
 	if t.pending == nil {
@@ -268,7 +268,7 @@ func (t *Trainer) takePart(ctx context.Context) (err error) {
 	return err
 }
 
-// finish applies the sums of the step, which all workers have, and tells of it.
+// finish applies the sums of the step, which all workers have, and reports it.
 func (t *Trainer) finish() error {
 	p, reduced := t.pending, time.Now()
 	t.pending = nil

@@ -95,7 +95,7 @@ func (t *Trainer) meetAlone(ctx context.Context, part Part) (Origin, error) {
 	return FromCheckpoint, t.load(ctx, part)
 }
 
-// gather hands the lanes' error feedback to all. It tells when that of some is lost.
+// gather hands the lanes' error feedback to all. It reports when that of some is lost.
 func (t *Trainer) gather(ctx context.Context, r Reducer) (lost bool, err error) {
 	if t.state.Feedback == nil {
 		return false, nil

@@ -6,7 +6,7 @@ import (
 )
 
 // overlap adds up the time in which gradients are under way between the workers, from the first bucket that leaves to
-// the last that has come, without gaps. What of it lies after the computing is not hidden.
+// the last that has come, without gaps. What of it is after the computing is not hidden.
 type overlap struct {
 	mu    sync.Mutex
 	under int           // buckets
@@ -34,7 +34,7 @@ func (o *overlap) begin() (end func()) {
 	}
 }
 
-// take returns the time under way, and the part of it after the computing had ended, and begins anew. Nothing may be
+// take returns the time under way, and the part of it after the computing had ended, and begins again. Nothing may be
 // under way.
 func (o *overlap) take(computed time.Time) (total, exposed time.Duration) {
 	o.mu.Lock()

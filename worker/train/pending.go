@@ -61,7 +61,7 @@ func (p *pending) compute(f func(ctx context.Context) error) {
 	defer p.mu.Unlock()
 	switch {
 	case err == nil:
-	case errors.Is(err, loss.ErrElsewhere): // that worker's own error tells more
+	case errors.Is(err, loss.ErrElsewhere): // that worker's own error says more
 		p.elsewhere = err
 	default:
 		p.cancel(err)
@@ -72,7 +72,7 @@ func (p *pending) compute(f func(ctx context.Context) error) {
 	}
 }
 
-// wait returns when all lanes have ended, with the first error of one, or when ctx ends; then the lanes go on.
+// wait returns when all lanes have ended, with the first error of one, or when ctx ends; then the lanes continue.
 func (p *pending) wait(ctx context.Context) error {
 	p.mu.Lock()
 	ended := p.ended
@@ -103,7 +103,7 @@ func (p *pending) discard() {
 	<-ended
 }
 
-// continues says whether the lanes that have begun are among those carried, so that the step can go on.
+// continues says whether the lanes that have begun are among those that the worker runs, so that the step can continue.
 func (p *pending) continues(carried []int) bool {
 	for _, l := range p.started {
 		if !slices.Contains(carried, l) {

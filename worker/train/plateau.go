@@ -9,7 +9,7 @@ import (
 
 // Plateau ends a job that learns no more. All workers measure the same state by themselves, and so come to the same end.
 type Plateau struct {
-	Patience int // measurements in a row without a new best; 0: the job goes on to its last step
+	Patience int // measurements in a row without a new best; 0: the job continues to its last step
 	Every    int // steps from one to the next
 
 	// Right counts the held-out images that a student classifies correctly.

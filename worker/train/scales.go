@@ -13,7 +13,7 @@ type Scales struct {
 }
 
 // SetWire gives a state before the first step its scales, and for sums of 16 bits the lanes' error feedback. The error
-// tells of too many lanes for the format.
+// reports too many lanes for the format.
 func (s *State) SetWire(f allreduce.Format, lanes int) error {
 	params, buffers := len(s.Network.Params()), len(s.Network.Buffers())
 	// A few batch means saturate in the first steps: they are almost 0 until the shifts before them have moved. That does no harm: only

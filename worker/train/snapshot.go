@@ -81,7 +81,7 @@ func DecodeSnapshot(data []byte) (s Snapshot, err error) {
 }
 
 // Fingerprint is a checksum of what the next step computes with: weights, running statistics, prior, and the step
-// itself. Replicas compare it. It tells any single flipped bit, and other differences but for one in 2^32.
+// itself. Replicas compare it. It detects any single flipped bit, and other differences but for one in 2^32.
 func (s *State) Fingerprint() uint64 {
 	weights := crc32.Update(0, castagnoli, bytesOf(s.Model.Params))
 	rest := crc32.Update(uint32(s.Step), castagnoli, bytesOf(s.Model.Buffers))

@@ -25,7 +25,7 @@ type State struct {
 	Learning   Learning
 }
 
-// The parts of a checkpoint. The student is the raw model; its average, if there is one, is beside the optimiser's moments.
+// The parts of a checkpoint. The student is the raw model; its average, if there is one, is stored with the optimiser's moments.
 const (
 	PartStudent   = "student"
 	PartPrior     = "prior"

@@ -9,7 +9,7 @@ import (
 )
 
 // taskGroup runs the goroutines of one step. The first error cancels the others, but for one that only says that another
-// lane is at fault (loss.ErrElsewhere): that lane's own comes too, and tells more.
+// lane is at fault (loss.ErrElsewhere): that lane's own comes too, and says more.
 type taskGroup struct {
 	ctx    context.Context
 	cancel context.CancelCauseFunc

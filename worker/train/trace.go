@@ -47,7 +47,7 @@ func (t *Trainer) traced() {
 	t.trace, t.exchange.trace = nil, nil
 }
 
-// span tells of something of the worker's that has ended now.
+// span reports something of the worker's that has ended now.
 func (t *Trainer) span(name string, bytes int, begun time.Time) {
 	if t.trace != nil {
 		t.trace.Span(Span{Name: name, Lane: -1, Bucket: -1, Bytes: bytes, Begun: begun, Ended: time.Now()})

@@ -4,13 +4,13 @@
 // the joint distribution over all lanes (and workers) in the middle of the forward pass; the backward pass follows, and
 // gradients leave in buckets while it runs, as fixed-point integers whose sum does not depend on any order; when all
 // have come back, every worker applies the same update. So a worker's state after a step is a function of the job and
-// the data, whatever lanes it carried.
+// the data, whatever lanes it ran.
 //
 // # Generations
 //
 // A Trainer outlives the generations of its run: New once, then Run with the Part of each. A Run begins with a roll call:
 // the workers tell each other at which step they stand, and those that are behind take the state of the others (meet.go).
-// When a generation ends in the middle of a step, the lanes go on computing, and what they have given to the step's sums
+// When a generation ends in the middle of a step, the lanes continue computing, and what they have given to the step's sums
 // stays: in the next generation only the lanes of workers that are gone are computed again (pending.go, exchange.go).
 //
 // The loop knows neither storage, nor NATS, nor the coordinator: it declares what it needs of them here.
@@ -48,7 +48,7 @@ type Reducer interface {
 	Commit(ctx context.Context, step uint64) error
 }
 
-// ErrUnsaved is a Saver's refusal to go on: too many steps are without a checkpoint. It ends the training. Test for it with
+// ErrUnsaved is a Saver's refusal to continue: too many steps are without a checkpoint. It ends the training. Test for it with
 // errors.Is.
 var ErrUnsaved = errors.New("the job cannot be saved")
 
@@ -71,9 +71,9 @@ const (
 // Control is the loop's view of the coordinator. Its methods return at once.
 type Control interface {
 	Requested() Request
-	// Began tells that all workers of the generation stand at a step, and whence this one has its state.
+	// Began reports that all workers of the generation stand at a step, and where this one got its state.
 	Began(step int, from Origin)
-	// Committed tells of a step after its update. The progress, and what it points to, is valid during the call.
+	// Committed reports a step after its update. The progress, and what it points to, is valid during the call.
 	Committed(p Progress)
 }
 
@@ -163,13 +163,13 @@ type Config struct {
 
 // Part is what a worker does in a generation.
 type Part struct {
-	Carried    []int // the lanes that this worker carries; may be empty
+	Carried    []int // the lanes that this worker runs; may be empty
 	Rank, Size int   // this worker's place among those of the generation
 	Reducer    Reducer
 	Saver      Saver // nil: another worker saves
 	Saved      int   // step of the newest checkpoint, of which all workers have heard; -1: there is none
 	// Load reads the newest whole checkpoint, or makes the state before the first step when there is none. Rank 0 calls it
-	// when no worker has what is needed to go on.
+	// when no worker has what is needed to continue.
 	Load func(ctx context.Context) (Snapshot, error)
 }
 
@@ -192,7 +192,7 @@ type Outcome int
 const (
 	Finished Outcome = iota + 1 // all steps are done, or the Plateau says that they are enough
 	Stopped                     // a stop was asked for; a checkpoint of the last step is saved
-	Yielded                     // the generation was asked to end; the next one goes on from here
+	Yielded                     // the generation was asked to end; the next one continues from here
 )
 
 // The buckets that are no gradients. Gradient buckets count from 0.

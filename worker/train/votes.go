@@ -63,7 +63,7 @@ func (t *Trainer) compare(digests []int64, rank int) error {
 			ErrDiverged, len(digests), len(votes))
 	}
 	if digests[rank] != most {
-		return fmt.Errorf("%w: the weights of this worker are not those of %s; it is filled anew from them",
+		return fmt.Errorf("%w: the weights of this worker are not those of %s; it will copy their state",
 			ErrDiverged, plural.Count(votes[most], "other"))
 	}
 	return fmt.Errorf("%w: the weights of %d of %d workers", ErrOtherDiverged, odd, len(digests))

@@ -11,9 +11,9 @@ import (
 // pixelBytes is the size of a pixel's channels in a band.
 func pixelBytes() int { return 4 * lanes }
 
-// bandLoop emits a loop that lays pixels, their channels beside each other in the slices of sources, into a band: over
+// bandLoop emits a loop that lays pixels, their channels next to each other in the slices of sources, into a band: over
 // channels, 16 at a time (which fill a line of the cache), then 8; and in it one over pixels, so that what is written
-// lies together.
+// is contiguous.
 func bandLoop(l labels, sources []string, make func(s Mem) func(at []Mem) VecVirtual) {
 	var p []Register
 	for _, m := range sources {

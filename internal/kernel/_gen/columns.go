@@ -8,7 +8,7 @@ import (
 	. "github.com/mmcloughlin/avo/reg"
 )
 
-// columnForms multiply a panel alone with four tiles: each step has to read less beside the values of their rows.
+// columnForms multiply a panel alone with four tiles: each step has to read less besides the values of their rows.
 func columnForms() [][]*tile {
 	all := anyForms()
 	if set == avx512 {

@@ -237,7 +237,7 @@ func length(parameter string) Register { return Load(Param(parameter).Len(), GP6
 
 func integer(parameter string) Register { return Load(Param(parameter), GP64()) }
 
-// baseOf and lengthOf are where a slice's address and length lie on the stack.
+// baseOf and lengthOf are where a slice's address and length are on the stack.
 func baseOf(parameter string) Mem   { return resolved(Param(parameter).Base()) }
 func lengthOf(parameter string) Mem { return resolved(Param(parameter).Len()) }
 
@@ -249,7 +249,7 @@ func resolved(c gotypes.Component) Mem {
 	return b.Addr
 }
 
-// address is where a parameter lies on the stack, to compare with.
+// address is where a parameter is on the stack, to compare with.
 func address(parameter string) Mem { return resolved(Param(parameter)) }
 
 func broadcast(m Mem) VecVirtual {

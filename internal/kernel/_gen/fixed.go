@@ -208,7 +208,7 @@ func fromFixed16() {
 // Tables of 24-bit integers, eight in a register of 256 bits; 0x80 makes a byte zero.
 var (
 	packBytes, unpackBytes Mem // for VPSHUFB, in each half: three bytes of each integer, and the top three from them
-	packWords              Mem // for VPERMD: what the halves have packed, beside each other
+	packWords              Mem // for VPERMD: what the halves have packed, next to each other
 )
 
 func makeTables24() {

@@ -206,7 +206,7 @@ func (t *tile) eachWidth(part string, last Register, emit func(l lane)) {
 	Label(t.name(part + "_end"))
 }
 
-// eachRegister visits the registers of the tile and where they lie in a matrix; l is the lane of the last part.
+// eachRegister visits the registers of the tile and where they are in a matrix; l is the lane of the last part.
 func (t *tile) eachRegister(outputs, matrix, waste Register, l lane, visit func(l lane, v VecVirtual, m Mem)) {
 	for i := range t.sums {
 		at := GP64()

@@ -6,7 +6,7 @@ import (
 	. "github.com/mmcloughlin/avo/reg"
 )
 
-// int8Products are the functions for whole numbers. Four of 8 bits, or two of 16, lie where other products have a float32.
+// int8Products are the functions for integers. Four of 8 bits, or two of 16, are where other products have a float32.
 func int8Products() {
 	wide(func() {
 		multiplyWhole("multiplyInt8", "8 bits, those of x without a sign", VPDPBUSD)
@@ -51,7 +51,7 @@ func multiplyWhole(name, numbers string, multiply func(...Op)) {
 	})
 }
 
-// scale turns sums of whole numbers into values.
+// scale turns sums of integers into values.
 func (t *tile) scale() {
 	factors, scales, shift := pointer("factors"), pointer("scales"), pointer("shift")
 	TESTQ(factors, factors)

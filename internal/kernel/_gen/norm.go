@@ -8,7 +8,7 @@ import (
 	. "github.com/mmcloughlin/avo/reg"
 )
 
-// Where the parts of type strip lie.
+// Where the parts of type strip are.
 const (
 	stripLanes    = 8
 	stripMean     = 4 * stripLanes * 0
@@ -58,7 +58,7 @@ func (p pair) fma(a, b pair) {
 	}
 }
 
-// step is the code for eight channels of some neighbouring rows: s is where their strip or other structure lies, at[i][r]
+// step is the code for eight channels of some neighbouring rows: s is where their strip or other structure is, at[i][r]
 // where the values of slice i and row r are.
 type step func(v lane, s Mem, at [][]Mem)
 
@@ -76,7 +76,7 @@ type rowsLoop struct {
 
 const groupRows = 4 // that are summed in float32
 
-// single emits a loop over single rows, in the order in which they lie in memory: the hardware fetches ahead of that. Two rows at a
+// single emits a loop over single rows, in the order in which they are in memory: the hardware fetches ahead of that. Two rows at a
 // time were 20% faster from the second cache, and 25% slower from memory.
 func (l rowsLoop) single() {
 	l.begin()
@@ -158,7 +158,7 @@ func (l rowsLoop) channels(part, left Register, rows, n int) {
 	ADDQ(U32(lanes*n), left)
 }
 
-// at is where eight channels lie, n times eight behind the pointers, of each slice and row of a group.
+// at is where eight channels are, n times eight behind the pointers, of each slice and row of a group.
 func (l rowsLoop) at(rows, n int) (at [][]Mem) {
 	for _, r := range l.p {
 		m := []Mem{

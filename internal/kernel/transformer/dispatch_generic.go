@@ -24,7 +24,7 @@ func multiplyLines(x, by []float32, step int) { multiplyLinesGeneric(x, by, step
 
 func spreadLines(y, x []float32, stride int) { spreadLinesGeneric(y, x, stride) }
 
-// QuantizingPays tells whether quantized layers are faster here. Where they would not be, they compute in float32.
+// QuantizingPays reports whether quantized layers are faster here. Where they would not be, they compute in float32.
 func QuantizingPays() bool { return false }
 
 // No layer is quantized, so none of these is called.

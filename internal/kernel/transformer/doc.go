@@ -2,7 +2,7 @@
 //
 // # Layout
 //
-// Inputs and outputs are [tokens, width]. Inside a sublayer tokens lie in the lanes of the vector registers, in strips of 16: [strip, channel, 16].
+// Inputs and outputs are [tokens, width]. Inside a sublayer tokens are in the lanes of the vector registers, in strips of 16: [strip, channel, 16].
 // Weights are then the operand that products broadcast, so float32 reads them in place, in PyTorch's layout and at any alignment: they may be a
 // read-only mapping of their file. LayerNorm, softmax and quantization need no sums across lanes. Memory is linear in the number of tokens.
 //

@@ -8,7 +8,7 @@ import (
 	"pupil/internal/kernel"
 )
 
-// QuantizingPays tells whether quantized layers are faster here. Where they would not be, they compute in float32.
+// QuantizingPays reports whether quantized layers are faster here. Where they would not be, they compute in float32.
 func QuantizingPays() bool { return kernel.Name() != generic }
 
 func hadamard(y, x, factors, offsets []float32) {

@@ -54,7 +54,7 @@ func plainInput(channels int) input {
 // reader is a layer that reads an input.
 type reader struct {
 	*linear
-	weight float32   // how much its errors matter, beside those of the other readers
+	weight float32   // how much its errors matter, compared with those of the other readers
 	gain   []float32 // what its outputs are multiplied by
 }
 

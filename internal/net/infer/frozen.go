@@ -119,7 +119,7 @@ func (f *Frozen) weightBytes(ops []graph.Op) (bytes int) {
 func (f *Frozen) Bytes() int64 { return int64(f.weightBytes(f.net.Ops)) }
 
 // winogradBatch is the batch for which the algorithm of a convolution is chosen, whatever the batch is: so what an image
-// gives does not depend on the images beside it.
+// gives does not depend on the other images of its batch.
 const winogradBatch = 8
 
 func (f *Frozen) winograd(o *graph.Op) bool {

@@ -31,7 +31,7 @@ type segment struct {
 	crew    *crew           // fills the input instead of a stage before; nil: there is one, or none is needed
 }
 
-// Config is what an Inference needs beside the frozen network.
+// Config is what an Inference needs besides the frozen network.
 type Config struct {
 	Batch   int           // images of a run
 	Values  []int         // that it gives, each once

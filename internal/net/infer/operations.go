@@ -166,7 +166,7 @@ func (p *program) run(input []float32) error {
 	return nil
 }
 
-// bottleneck tells whether the first three operations are a block of a MobileNet that is best computed as one.
+// bottleneck reports whether the first three operations are a block of a MobileNet that is best computed as one.
 func (p *program) bottleneck(ops []graph.Op, into map[int]*backend.Memory) bool {
 	if len(ops) < 3 {
 		return false

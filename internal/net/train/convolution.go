@@ -47,7 +47,7 @@ func (c convolution) backwardData(dy, w, dx []float32) {
 	}
 }
 
-// backwardThrough is backwardData where the input was x behind a norm: it goes on to what the norm gives its activation,
+// backwardThrough is backwardData where the input was x behind a norm: it continues to what the norm gives its activation,
 // and gathers that.
 func (c convolution) backwardThrough(dy, w []float32, in *kernel.Norm, x, dz []float32, s *kernel.NormGradient) {
 	switch {
@@ -120,7 +120,7 @@ func (g *tape) convNorm(l *graph.Op) error {
 
 // convGradient makes dW and dX, in one operation where the kernels can, and no dX where the input needs none. Where a
 // batch norm made the input, dW applies it again to what the norm was given, so that only this lives until the backward
-// pass; dX goes on through a norm that the convolution has applied.
+// pass; dX continues through a norm that the convolution has applied.
 func (g *tape) convGradient(b *batchNorm, x operand, inputs symbols, grad symbol) (symbols, error) {
 	l, from, norm := b.layer, inputs[0], (*kernel.Norm)(nil)
 	if x.norm != nil {

@@ -95,7 +95,7 @@ func (g *tape) addGradients(x, y symbol, shape []int) (symbol, error) {
 	return g.apply(o, x, y)
 }
 
-// join adds activation(x + y). The activation is ReLU, whose gradient can be told from its output, or none.
+// join adds activation(x + y). The activation is ReLU, whose gradient can be derived from its output, or none.
 func (g *tape) join(l *graph.Op) error {
 	x, y := g.operand(l.In[0]), g.operand(l.In[1])
 	// The sum may be written over x or y: each element is read before it is written.

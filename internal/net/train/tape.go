@@ -252,7 +252,7 @@ func (g *tape) forward(to []int) error {
 }
 
 // plan counts the consumers of each value, the reader of the values that the graph leads to being one, and says which
-// the backward pass reads in any case: beside these, convolutions read what made the value where a batch norm did.
+// the backward pass reads in any case: besides these, convolutions read what made the value where a batch norm did.
 func (g *tape) plan(layers []graph.Op, to []int) {
 	g.values = make([]activation, len(g.net.Values))
 	g.values[0] = activation{node: g.images, constant: true}

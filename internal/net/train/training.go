@@ -26,7 +26,7 @@ func Check(n *graph.Graph) error {
 	return nil
 }
 
-// Config is what a lane's graph needs beside the network and its state; nn.TrainingConfig describes the fields.
+// Config is what a lane's graph needs besides the network and its state; nn.TrainingConfig describes the fields.
 type Config struct {
 	Batch, Freeze         int
 	FreezeNorms           bool

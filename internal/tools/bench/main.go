@@ -30,7 +30,7 @@ func main() {
 	os.Exit(config.Execute(context.Background(), command(), selectKernel))
 }
 
-// selectKernel tells of a PUPIL_KERNEL that cannot be obeyed.
+// selectKernel reports a PUPIL_KERNEL that cannot be obeyed.
 func selectKernel() error { return config.Usage(kernel.Select(os.Getenv("PUPIL_KERNEL"))) }
 
 func command() *cobra.Command {

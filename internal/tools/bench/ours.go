@@ -151,7 +151,7 @@ func newSource(m *models, lanes int) *source {
 	return s
 }
 
-// remember keeps the teacher's outputs in memory. A job reads them from disk, beside the images.
+// remember keeps the teacher's outputs in memory. A job reads them from disk, like the images.
 func (s *source) remember(teacher *nn.Frozen, every int) error {
 	inference, err := teacher.NewInference(nn.InferenceConfig{Batch: len(s.batches[0].Labels)})
 	if err != nil {

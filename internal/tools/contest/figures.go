@@ -9,7 +9,7 @@ import (
 	"strings"
 )
 
-// CPUModel is the name of the processor, if the system tells it.
+// CPUModel is the name of the processor, if the system reports it.
 func CPUModel() string {
 	data, err := os.ReadFile("/proc/cpuinfo")
 	if err != nil {

@@ -110,7 +110,7 @@ func (p *Process) Close() {
 }
 
 // KeepMemory is the environment in which the C library keeps what PyTorch frees, for its next tensor. Else it gives large pieces back to the
-// system, which then clears and maps every page anew.
+// system, which then clears and maps every page again.
 func KeepMemory() []string {
 	return []string{"MALLOC_MMAP_THRESHOLD_=8589934592", "MALLOC_TRIM_THRESHOLD_=17179869184"}
 }
