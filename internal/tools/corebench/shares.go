@@ -26,7 +26,7 @@ var markers = [kinds][]string{
 	divided: {"kernel.(*Workspace).together", "kernel.(*sharedTask).work"},
 	images:  {"pupil/worker/feed.(*Feed)", "pupil/worker/feed.(*lane)", "pupil/worker/feed.(*prefetcher)"},
 	ring:    {"pupil/allreduce", "github.com/nats-io/", "pupil/worker/train.launch"},
-	waiting: {"kernel.(*helper).help", "runtime.mcall", "runtime.gcBgMarkWorker", "runtime.bgsweep", "runtime.bgscavenge", "runtime.sysmon", "runtime/pprof."},
+	waiting: {"kernel.(*helper).help", "runtime.mcall", "runtime.morestack", "runtime.gcBgMarkWorker", "runtime.bgsweep", "runtime.bgscavenge", "runtime.sysmon", "runtime/pprof."},
 	perLane: {"pupil/worker/train.(*lane)", "gorgonia.org/gorgonia."},
 }
 
