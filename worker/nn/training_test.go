@@ -344,8 +344,14 @@ func TestFrozenStagesAndNorms(t *testing.T) {
 			copy(s.Buffers, calibrate().Statistics)
 			got, want := frozen(), whole()
 			first := slices.IndexFunc(got.Gradients, func(g float32) bool { return g != 0 })
-			if d := testmodel.Distance(got.Gradients[first:], want.Gradients[first:]); first < 1_000 || d > 0.02 || !slices.Equal(got.Statistics, s.Buffers) {
-				t.Errorf("%s, seed %d: the gradients from %d on differ by %g, or the statistics are others", architecture, seed, first, d)
+			if first < 1_000 || !slices.Equal(got.Statistics, s.Buffers) {
+				t.Fatalf("%s, seed %d: gradient %d is not 0, or the statistics have changed", architecture, seed, first)
+			}
+			// The gradient of the last bias is the sum of the logits. The others jump wherever rounding moves a value across the kink of a ReLU.
+			for from, tolerance := range map[int]float64{len(s.Params) - 3: 1e-3, first: 0.1} {
+				if d := testmodel.Distance(got.Gradients[from:], want.Gradients[from:]); d > tolerance {
+					t.Errorf("%s, seed %d: the gradients from %d on differ by %g", architecture, seed, from, d)
+				}
 			}
 		}
 	}

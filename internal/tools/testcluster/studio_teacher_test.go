@@ -36,7 +36,7 @@ func download(t *testing.T, models ...stock.Model) {
 	}
 }
 
-// TestStudioWithTeacher plays a user who has one unsorted unsorted set, with the real DINOv2 and SigLIP. The unlabelled set is some of the example's clothes, or with
+// TestStudioWithTeacher plays a user who has only unlabelled images, with the real DINOv2 and SigLIP. They are some of the example's clothes, or with
 // PICTURES=FOLDER those of a folder with a subfolder for each class. With SHOTS it also trains a student, for its screenshots.
 func TestStudioWithTeacher(t *testing.T) {
 	t.Parallel()
