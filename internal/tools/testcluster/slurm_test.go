@@ -27,7 +27,10 @@ func TestSlurm(t *testing.T) {
 
 	var tokens []string
 	for start := 1; start <= 2; start++ {
-		s.await("both workers to train", func() bool { return strings.Count(s.log(id), " is running") >= start })
+		s.await("both workers to train", func() bool { // a run is running before its ring is open
+			starts := strings.Split(s.log(id), " is running")
+			return len(starts) > start && strings.Contains(starts[start], "images/s")
+		})
 		worker := s.must("pgrep", "--full", "^worker join --id node2")
 		s.must("kill", "-STOP", worker) // Slurm checks time limits only twice a minute, and the run must last until then
 		tokens = append(tokens, s.checkSecrets(worker)...)
