@@ -53,9 +53,10 @@ serve() {
 
 # Runs on each node. The worker's secrets arrive as an archive on standard input.
 work() {
-	trap : TERM # the worker gets it too, and leaves first
+	trap '' TERM # it must interrupt neither mktemp nor rm, which would leave the folder; stop sends it again
 	secrets=$(mktemp -d) || exit
-	trap 'rm -rf "$secrets"' EXIT
+	trap 'trap "" TERM; rm -rf "$secrets"' EXIT
+	trap : TERM # the worker gets it too, and leaves first
 	tar -x -C "$secrets" || exit
 	worker join --id "$SLURMD_NODENAME" --threads "$SLURM_CPUS_ON_NODE" --log-level warn --token-file "$secrets/worker.token" \
 		--tls-cert "$secrets/worker.pem" --tls-key "$secrets/worker.key" --tls-ca "$secrets/ca.pem"
@@ -81,6 +82,7 @@ train() {
 requeue() {
 	[[ $(checkpoints) != "$before" ]] || fail "time ran out before a new checkpoint was saved; submit the job again with a longer --time"
 	say "requeueing"
+	rm -rf "$private" # now, since Slurm kills the script while it exits
 	scontrol requeue "$SLURM_JOB_ID" || fail "this cluster does not requeue the job; submit it again to continue"
 }
 
@@ -107,7 +109,7 @@ job=$1 run=$2 name=slurm-$SLURM_JOB_ID late=false
 shift 2
 
 private=$(mktemp -d) # only this user can enter it
-trap 'rm -rf "$private"' EXIT
+trap 'trap "" TERM; rm -rf "$private"' EXIT
 trap 'late=true; say "time is nearly up"' USR1
 unset PUPIL_TOKEN PUPIL_TLS_CERT PUPIL_TLS_KEY PUPIL_CONFIG # those of another cluster
 export PUPIL_TOKEN_FILE=$private/token PUPIL_TLS_CA=$private/ca.pem
