@@ -25,6 +25,9 @@ func (a Activation) String() string {
 	return fmt.Sprintf("Activation(%d)", uint8(a))
 }
 
+// Clamps reports whether the activation only limits its input to a range, so that its output shows its derivative.
+func (a Activation) Clamps() bool { return a <= ReLU6 }
+
 func (a Activation) check(function string) {
 	if a >= activations {
 		panic("kernel: " + function + ": unknown " + a.String())

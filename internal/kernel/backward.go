@@ -12,23 +12,22 @@ type Backward struct {
 
 	W []float32
 	// DX is overwritten by the gradient of the convolution's input, with S of what In gives to its activation. Where it has
-	// the shape of the output (at stride 1), it may take the place of the dz of After, or of what that norm was given.
+	// the shape of the output (at stride 1), it may take the place of the dz of After, or of what that norm was given, unless a Sandwich made dz.
 	DX []float32
 	S  *NormGradient // overwritten by the sums of In; nil: they are not wanted
 	DW []float32     // overwritten
 }
 
-// Fused reports whether ConvBackward, or DepthwiseBackward, handles the geometry, before a norm whose statistics are fixed or not. Others need
-// the gradient of the convolution's output in memory.
-func (g Conv) Fused(depthwise, fixed bool) bool {
+// Fused reports whether ConvBackward, or DepthwiseBackward, handles the geometry. Others need the gradient of the convolution's output in memory.
+func (g Conv) Fused(depthwise bool) bool {
 	if depthwise {
-		return g.banded(fixed)
+		return g.banded()
 	}
 	return g.Pointwise()
 }
 
 func (b *Backward) check(function string, g Conv, depthwise bool) {
-	if !g.Fused(depthwise, b.After.fixed) || b.After.c != g.K || b.S != nil && b.In == nil {
+	if !g.Fused(depthwise) || b.After.c != g.K || b.S != nil && b.In == nil {
 		panic(fmt.Sprintf("kernel: %s: not for the geometry %+v with a norm of %d channels", function, g, b.After.c))
 	}
 	b.In.check(function, g.C)
@@ -119,22 +118,17 @@ func (p *pointwiseBackward) part(i int, ws *Workspace) {
 		ws.swapTables()
 		ws.tabled = key
 	}
-	dy := grow(&ws.gradient, rows*g.K)
-	p.After.ApplyRows(first, rows, dy)
+	dy := p.After.rows(first, rows, ws)
 	x := p.X[first*g.C:][:rows*g.C]
 	if p.In != nil {
 		x = p.In.block(x, ws)
-	}
-	offsets := grow(&ws.offsets, rows)
-	for i := range offsets {
-		offsets[i] = i * g.C
 	}
 	dw, accumulate := p.DW, first > 0
 	if ws.abreast > 1 { // then adds it
 		dw, accumulate = ws.keep(i, g.C*g.K), false
 	}
 	ws.ahead = p.coming(g, first+ws.abreast*pixelBlock, rows)
-	transposedLeft{x, offsets, g.C}.multiply(right{values: dy, ld: g.K}, g.K, accumulate, dw, g.K, ws)
+	transposedMatrix(x, g.C, rows, g.C, &ws.offsets).multiply(right{values: dy, ld: g.K}, g.K, accumulate, dw, g.K, ws)
 	ws.swapTables()
 	data.pass(block{rows, 0, rows}, 0, g.C, dy, p.panels, follow{}, p.DX, first*g.C, ws)
 	ws.swapTables()
@@ -178,18 +172,14 @@ func DepthwiseBackward(g Conv, b *Backward, ws *Workspace) {
 	taps := g.R * g.S
 	checkLen(function, "W", len(b.W), taps*g.C)
 	checkLen(function, "DW", len(b.DW), taps*g.C)
-	filters, total := g.filterBlocks(b.W, g.Stride == 1, ws), grow(&ws.gathered, taps*g.C)
+	filters, total := g.filterBlocks(bandWidth(g.C), b.W, g.Stride == 1, ws), grow(&ws.gathered, taps*g.C)
 	clear(total)
 	ws.calls++
 	ws.bandedBackward = bandedBackward{Backward: *b, g: g, filters: filters, total: total, call: ws.calls}
 	oh, ow := g.Out()
 	ws.do(&ws.bandedBackward, g.N, 2*g.N*oh*ow*taps*g.C)
 	ws.bandedBackward = bandedBackward{}
-	for t := range taps {
-		for c := 0; c < g.C; c += bandLanes {
-			*eightAt(b.DW, t*g.C+c) = *eightAt(total, g.blockAt(c, t))
-		}
-	}
+	g.filterOf(bandWidth(g.C), total, b.DW)
 }
 
 // bandedBackward is DepthwiseBackward by bands, image by image.
@@ -224,7 +214,7 @@ func (p *bandedBackward) part(n int, ws *Workspace) {
 		for i := range dyRows {
 			dyRows[i] = out.at(o+i) + out.margin
 		}
-		depthwiseBandSums(g.R, c/out.lanes, count, ow, in.values, g.inputTable(in, o, count, ws), in.block, g.Stride,
+		depthwiseBandSums(g.R, c/out.lanes, count, ow, in.values, g.inputTable(in, o, count, &ws.offsets), in.block, g.Stride,
 			out.values, dyRows, out.block, sums, in.next(p.X, n*g.H*g.W, rows*g.Stride))
 		to := (o+count)*g.Stride - g.Pad // rows that need no later gradient
 		if o+count == oh {
@@ -254,7 +244,7 @@ func (p *bandedBackward) dataRows(out *band, n, first, to int, ws *Workspace) {
 	pixel, coming := n*out.rows*out.cols, p.g.bandRows()
 	dz, x := out.next(p.After.dz, pixel, coming), out.next(p.After.x, pixel, coming)
 	if p.g.Stride == 1 {
-		table := p.g.inputTable(out, first, rows, ws)
+		table := p.g.inputTable(out, first, rows, &ws.offsets)
 		depthwiseBand(p.g.R, c/out.lanes, rows, p.g.W, out.values, table, out.block, 1, p.filters, p.DX[at:], p.g.W*c, c, dz, x)
 		return
 	}

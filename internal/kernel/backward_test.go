@@ -39,7 +39,6 @@ func fusedShapes() (pointwise, depthwise []kernel.Conv) {
 				N: s[0], H: s[1], W: s[2], C: s[3], K: s[3], R: 3, S: 3, Stride: stride, Pad: 1,
 			})
 		}
-		depthwise = append(depthwise, kernel.Conv{N: s[0], H: s[1], W: s[2], C: s[3], K: s[3], R: 5, S: 5, Stride: 1, Pad: 2})
 	}
 	return pointwise, depthwise
 }
@@ -108,31 +107,9 @@ func newBackwardCheck(
 		}
 		dz := output[float32](a, len(c.dz))
 		way.sums.Gather(&c.after, c.y, c.dz, dz, ws)
-		c.finish(&way.sums, way.dgamma[1], way.dbeta[1])
+		way.sums.Finish(c.invStd[1], way.dgamma[1], way.dbeta[1])
 	}
 	return c
-}
-
-// fixed reports whether the norm behind has fixed statistics, which a fused filter of 5 x 5 requires.
-func (c *backwardCheck) fixed() bool { return c.g.R == 5 }
-
-func (c *backwardCheck) finish(sums *kernel.NormGradient, dgamma, dbeta []float32) {
-	if c.fixed() {
-		sums.FinishFixed(c.invStd[1], dgamma, dbeta)
-	} else {
-		sums.Finish(c.invStd[1], dgamma, dbeta)
-	}
-}
-
-// forward compares the convolution by bands with the plain one.
-func (c *backwardCheck) forward(t *testing.T) {
-	t.Helper()
-	a := newArena(t)
-	x, got, want := output[float32](a, len(c.x)), output[float32](a, len(c.y)), output[float32](a, len(c.y))
-	c.before.Apply(c.x, x)
-	kernel.DepthwiseForward(c.g, x, c.w, want, c.ws)
-	kernel.DepthwiseForwardNorm(c.g, c.x, &c.before, c.w, got, nil, c.ws)
-	near(t, "y", got, wide(want), 1e-5)
 }
 
 // normOf makes a norm of values with the statistics of these, and returns their invStd.
@@ -179,15 +156,7 @@ func (c *backwardCheck) run(t *testing.T) {
 		kernel.ConvBackwardWeightsNorm(c.g, c.x, in, dy, c.apart.dw, c.ws)
 		kernel.ConvBackwardData(c.g, dy, c.w, c.apart.dx, c.ws)
 	}
-	equal := same[float32]
-	if c.fixed() { // taps are summed in another order
-		equal = func(t *testing.T, name string, got, want []float32) {
-			t.Helper()
-			near(t, name, got, wide(want), 1e-5*math.Sqrt(float64(1+len(c.x)/max(len(got), 1))))
-		}
-		c.forward(t)
-	}
-	equal(t, "dx", c.fused.dx, c.apart.dx)
+	same(t, "dx", c.fused.dx, c.apart.dx)
 	if c.depthwise { // pixels are summed in another order
 		near(t, "dw", c.fused.dw, wide(c.apart.dw), 1e-6*math.Sqrt(float64(1+len(c.x)/c.g.C)))
 	} else {
@@ -199,27 +168,26 @@ func (c *backwardCheck) run(t *testing.T) {
 	if sums {
 		c.fused.s.Finish(c.invStd[0], c.fused.dgamma[0], c.fused.dbeta[0])
 		c.apart.s.Finish(c.invStd[0], c.apart.dgamma[0], c.apart.dbeta[0])
-		equal(t, "dgamma", c.fused.dgamma[0], c.apart.dgamma[0])
-		equal(t, "dbeta", c.fused.dbeta[0], c.apart.dbeta[0])
+		same(t, "dgamma", c.fused.dgamma[0], c.apart.dgamma[0])
+		same(t, "dbeta", c.fused.dbeta[0], c.apart.dbeta[0])
 	}
 }
 
 // over lets dx take the place of what the norm behind is given, and then of the gradient that it gives.
 func (c *backwardCheck) over(t *testing.T, b *kernel.Backward) {
 	t.Helper()
-	want := slices.Clone(c.fused.dx)
 	for _, what := range []string{"z", "dz"} {
 		dz, y := slices.Clone(c.dz), slices.Clone(c.y)
 		var sums kernel.NormGradient
 		sums.Gather(&c.after, y, dz, dz, c.ws)
-		c.finish(&sums, c.fused.dgamma[1], c.fused.dbeta[1])
+		sums.Finish(c.invStd[1], c.fused.dgamma[1], c.fused.dbeta[1])
 		b.After, b.DX = &sums, map[string][]float32{"z": y, "dz": dz}[what]
 		if c.depthwise {
 			kernel.DepthwiseBackward(c.g, b, c.ws)
 		} else {
 			kernel.ConvBackward(c.g, b, c.ws)
 		}
-		same(t, "dx over "+what, b.DX, want)
+		same(t, "dx over "+what, b.DX, c.apart.dx)
 	}
 }
 
@@ -234,12 +202,9 @@ func TestFused(t *testing.T) {
 		depthwise bool
 		want      bool
 	}{{point, false, true}, {three, false, false}, {three, true, true}, {five, true, false}, {odd, true, false}, {far, true, false}} {
-		if got := test.g.Fused(test.depthwise, false); got != test.want {
+		if got := test.g.Fused(test.depthwise); got != test.want {
 			t.Errorf("%+v, depthwise %v: %v", test.g, test.depthwise, got)
 		}
-	}
-	if five.Stride = 1; !five.Fused(true, true) || five.Fused(true, false) {
-		t.Error("a filter of 5 x 5 is fused before a norm with fixed statistics, and only there")
 	}
 	defer func() {
 		if recover() == nil {

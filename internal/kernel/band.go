@@ -7,8 +7,8 @@ const bandLanes = 8
 const bandLineValues = 16
 
 // band holds some rows of an image for a depthwise convolution, in the order in which that reads them: blocks of eight or 16
-// channels, in each rows, in each the pixels with zeros on both sides. Row r is in slot r modulo their number; behind the
-// last slot is a row of zeros. So no output needs a case of its own at a border, and what an output reads is close
+// channels, in each rows, in each the pixels with zeros on both sides. Row r is in slot r modulo their number; before the
+// first slot is a row of zeros. So no output needs a case of its own at a border, and what an output reads is close
 // together however many channels there are.
 type band struct {
 	values               []float32
@@ -33,9 +33,9 @@ func (g Conv) newBand(buffer *[]float32, slots, rows, cols int) band {
 // at is where row r begins, its first zeros included: those of the row of zeros where it is outside of the image.
 func (b *band) at(r int) int {
 	if r < 0 || r >= b.rows {
-		return b.slots * b.slot
+		return 0
 	}
-	return r % b.slots * b.slot
+	return (1 + r%b.slots) * b.slot
 }
 
 // upTo calls lay with the rows before `to` that are not there yet, and where they are to be laid.
@@ -76,11 +76,13 @@ func (b *band) layGradient(to, first int, s *NormGradient) {
 	})
 }
 
-// banded reports whether a depthwise convolution goes by bands. One of 5 x 5 does so only before a norm with fixed statistics: bands sum
-// its taps in another order than runs, and released builds train other networks with runs.
-func (g Conv) banded(fixed bool) bool {
-	same := g.C%bandLanes == 0 && g.R == g.S && g.Pad == g.R/2 && g.PadEnd == 0
-	return same && (g.R == 3 && g.Stride <= 2 || g.R == 5 && g.Stride == 1 && fixed)
+// banded reports whether a depthwise convolution goes by bands. One of 5 x 5 does so only in a Sandwich: bands sum its taps in
+// another order than runs, with which released builds train it.
+func (g Conv) banded() bool { return g.centred() && g.R == 3 }
+
+// centred reports whether bands can hold what a depthwise convolution reads.
+func (g Conv) centred() bool {
+	return g.C%bandLanes == 0 && g.R == g.S && g.Pad == g.R/2 && g.PadEnd == 0 && g.Stride <= 2
 }
 
 // bandPixels is about how many pixels of an output are computed at a time.
@@ -92,32 +94,49 @@ func (g Conv) bandRows() int {
 	return min(max(bandPixels/ow, 1), oh)
 }
 
-// filterBlocks copies a filter w [R, S, C] to [C/8][R][S][8], or to blocks of 16 as a band has them, turned by half a turn if
-// that is wanted.
-func (g Conv) filterBlocks(w []float32, turned bool, ws *Workspace) []float32 {
-	taps := g.R * g.S
-	blocks := grow(&ws.filters, taps*g.C)
-	for t := range taps {
-		from := t
-		if turned {
-			from = taps - 1 - t
-		}
-		for k := 0; k < g.C; k += bandLanes {
-			*eightAt(blocks, g.blockAt(k, t)) = *eightAt(w, from*g.C+k)
-		}
+// eachFilterBlock calls f with each block of a filter's channels: where it is in w [R, S, C] and in blocks [C/lanes][R][S][lanes].
+// The channels behind the last multiple of lanes are a block of eight.
+func (g Conv) eachFilterBlock(lanes int, w, blocks []float32, f func(lanes int, w, block []float32)) {
+	for c := 0; c < g.C; c += lanes {
+		lanes = min(lanes, g.C-c)
+		f(lanes, w[c:], blocks[c*g.R*g.S:][:lanes*g.R*g.S])
 	}
+}
+
+// filterBlocks copies a filter w to blocks, turned by half a turn if that is wanted.
+func (g Conv) filterBlocks(lanes int, w []float32, turned bool, ws *Workspace) []float32 {
+	blocks, first, step := grow(&ws.filters, g.R*g.S*g.C), 0, g.C
+	if turned {
+		first, step = len(blocks)-g.C, -g.C
+	}
+	g.eachFilterBlock(lanes, w, blocks, func(lanes int, w, block []float32) {
+		for at, from := 0, first; at < len(block); at, from = at+lanes, from+step {
+			copyLanes(block[at:], w[from:], lanes)
+		}
+	})
 	return blocks
 }
 
-// blockAt is where channel k has tap t in the blocks of a filter.
-func (g Conv) blockAt(k, t int) int {
-	lanes := bandWidth(g.C)
-	return k/lanes*lanes*g.R*g.S + t*lanes + k%lanes
+// filterOf is the inverse of filterBlocks: it overwrites w.
+func (g Conv) filterOf(lanes int, blocks, w []float32) {
+	g.eachFilterBlock(lanes, w, blocks, func(lanes int, w, block []float32) {
+		for at, to := 0, 0; at < len(block); at, to = at+lanes, to+g.C {
+			copyLanes(w[to:], block[at:], lanes)
+		}
+	})
+}
+
+// copyLanes copies 8 or 16 values without a call.
+func copyLanes(to, from []float32, lanes int) {
+	for c := 0; c < lanes; c += bandLanes {
+		v := *eightAt(from, c)
+		*eightAt(to, c) = v
+	}
 }
 
 // inputTable lists, for each of some output rows, where the R rows of a band are that it reads.
-func (g Conv) inputTable(b *band, first, rows int, ws *Workspace) []int {
-	table := grow(&ws.offsets, g.R*rows)
+func (g Conv) inputTable(b *band, first, rows int, buffer *[]int) []int {
+	table := grow(buffer, g.R*rows)
 	for i := range rows {
 		for r := range g.R {
 			table[g.R*i+r] = b.at((first+i)*g.Stride + r - g.Pad)
@@ -136,7 +155,7 @@ func far(y []float32) bool { return len(y) >= farValues }
 // bandForward is DepthwiseForwardNorm by bands.
 func (g Conv) bandForward(x []float32, in *Norm, w, y []float32, m *Moments, ws *Workspace) {
 	oh, ow := g.Out()
-	filters := g.filterBlocks(w, false, ws)
+	filters := g.filterBlocks(bandWidth(g.C), w, false, ws)
 	ws.calls++
 	ws.bands = bands{
 		g: g, x: x, in: in, filters: filters, y: y, moments: m, call: ws.calls,
@@ -177,7 +196,7 @@ func (p *bands) part(n int, ws *Workspace) {
 		if p.aside && alone {
 			to = grow(&ws.aside, len(to))
 		}
-		depthwiseBand(g.R, c/b.lanes, count, ow, b.values, g.inputTable(b, o, count, ws), b.block, g.Stride, p.filters,
+		depthwiseBand(g.R, c/b.lanes, count, ow, b.values, g.inputTable(b, o, count, &ws.offsets), b.block, g.Stride, p.filters,
 			to, ow*c, c, b.next(p.x, n*g.H*g.W, rows*g.Stride), nil)
 		switch {
 		case m == nil || !alone:

@@ -37,17 +37,13 @@ func normBackwardBand(cols, n, stride int, x, dz []float32, s []strip, y []float
 func depthwiseBand(
 	size, blocks, rows, cols int, x []float32, table []int, block, step int, w, y []float32, yRow, yCol int, ahead, beside []float32,
 ) {
-	switch wide := bandWidth(len(w)/(size*size)) > bandLanes; {
+	switch {
 	case chosen == generic:
 		depthwiseBandGeneric(size, blocks, rows, cols, x, table, block, step, w, y, yRow, yCol)
-	case size == 5 && wide:
-		depthwiseBand5AVX512(blocks, rows, cols, x, table, block, w, y, yRow, yCol, ahead, beside)
-	case size == 5:
-		depthwiseBand5AVX2(blocks, rows, cols, x, table, block, w, y, yRow, yCol, ahead, beside)
-	case wide:
-		depthwiseBandAVX512(blocks, rows, cols, x, table, block, step, w, y, yRow, yCol, ahead, beside)
+	case bandWidth(len(w)/(size*size)) > bandLanes:
+		depthwiseBandAVX512(size, blocks, rows, cols, x, table, block, step, w, y, yRow, yCol, ahead, beside)
 	default:
-		depthwiseBandAVX2(blocks, rows, cols, x, table, block, step, w, y, yRow, yCol, ahead, beside)
+		depthwiseBandAVX2(size, blocks, rows, cols, x, table, block, step, w, y, yRow, yCol, ahead, beside)
 	}
 }
 
@@ -55,17 +51,13 @@ func depthwiseBandSums(
 	size, blocks, rows, cols int, x []float32, table []int, block, step int, dy []float32, dyTable []int, dyBlock int,
 	sums, ahead []float32,
 ) {
-	switch wide := bandWidth(len(sums)/(size*size)) > bandLanes; {
+	switch {
 	case chosen == generic:
 		depthwiseBandSumsGeneric(size, blocks, rows, cols, x, table, block, step, dy, dyTable, dyBlock, sums)
-	case size == 5 && wide:
-		depthwiseBandSums5AVX512(blocks, rows, cols, x, table, block, dy, dyTable, dyBlock, sums, ahead)
-	case size == 5:
-		depthwiseBandSums5AVX2(blocks, rows, cols, x, table, block, dy, dyTable, dyBlock, sums, ahead)
-	case wide:
-		depthwiseBandSumsAVX512(blocks, rows, cols, x, table, block, step, dy, dyTable, dyBlock, sums, ahead)
+	case bandWidth(len(sums)/(size*size)) > bandLanes:
+		depthwiseBandSumsAVX512(size, blocks, rows, cols, x, table, block, step, dy, dyTable, dyBlock, sums, ahead)
 	default:
-		depthwiseBandSumsAVX2(blocks, rows, cols, x, table, block, step, dy, dyTable, dyBlock, sums, ahead)
+		depthwiseBandSumsAVX2(size, blocks, rows, cols, x, table, block, step, dy, dyTable, dyBlock, sums, ahead)
 	}
 }
 
@@ -81,4 +73,37 @@ func depthwiseBandSpread(
 		return
 	}
 	depthwiseBandSpreadAVX2(blocks, rows, cols, x, table, block, w, y, yRow, yCol, ahead, beside)
+}
+
+func normPlanes(e extent, s []strip, act Activation, x, y planes, sums []float32) {
+	switch {
+	case chosen == generic:
+		normPlanesGeneric(e, s, act, x, y, sums)
+	case e.lanes > bandLanes:
+		normPlanesAVX512(e, &s[0].mean[0], uint8(act), x, y, sums)
+	default:
+		normPlanesAVX2(e, &s[0].mean[0], uint8(act), x, y, sums)
+	}
+}
+
+func dotPlanes(e extent, s []strip, act Activation, x, y planes, sums []float32) {
+	switch {
+	case chosen == generic:
+		dotPlanesGeneric(e, s, act, x, y, sums)
+	case e.lanes > bandLanes:
+		dotPlanesAVX512(e, &s[0].mean[0], uint8(act), x, y, sums)
+	default:
+		dotPlanesAVX2(e, &s[0].mean[0], uint8(act), x, y, sums)
+	}
+}
+
+func normBackwardPlanes(e extent, s []strip, act Activation, x, dy, dx planes, factor, addend, sums, products []float32) {
+	switch {
+	case chosen == generic:
+		normBackwardPlanesGeneric(e, s, act, x, dy, dx, factor, addend, sums, products)
+	case e.lanes > bandLanes:
+		normBackwardPlanesAVX512(e, &s[0].mean[0], uint8(act), x, dy, dx, factor, addend, sums, products)
+	default:
+		normBackwardPlanesAVX2(e, &s[0].mean[0], uint8(act), x, dy, dx, factor, addend, sums, products)
+	}
 }

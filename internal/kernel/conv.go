@@ -83,7 +83,7 @@ func ConvBackwardWeights(g Conv, x, dy, dw []float32, ws *Workspace) {
 // forward describes the rows of the left matrix of a convolution: its output pixels. With few channels the image is
 // copied to where zeros surround it, and the taps of a filter row, which are next to each other, become one.
 func (g Conv) forward(x []float32, ws *Workspace) (lattice, []float32) {
-	if g.Pointwise() || g.C >= fewChannels || g.S == 1 {
+	if !g.surrounded() {
 		return g.tapped(ws), x
 	}
 	x = g.surround(x, ws)
@@ -118,6 +118,8 @@ func (g Conv) tapped(ws *Workspace) lattice {
 
 // fewChannels is where copying an image costs less than handling each filter tap by itself.
 const fewChannels = 8
+
+func (g Conv) surrounded() bool { return g.C < fewChannels && g.S > 1 }
 
 // surround copies images x [N, H, W, C] to [N, H+2Pad+PadEnd, W+2Pad+PadEnd, C] with zeros around them.
 func (g Conv) surround(x []float32, ws *Workspace) []float32 {

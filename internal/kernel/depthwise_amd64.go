@@ -4,7 +4,10 @@ package kernel
 
 // tiled reports whether the geometry allows tiles.
 func (d *frozenDepthwise) tiled() bool {
-	return chosen != generic && d.R == 3 && d.S == 3 && d.Stride <= 2 && d.Pad+d.PadEnd <= 1 && d.outCols >= 4 && d.shift != nil
+	if chosen == generic || d.R != d.S || d.Stride > 2 || d.outCols < 4 || d.shift == nil {
+		return false
+	}
+	return d.R == 3 && d.Pad+d.PadEnd <= 1 || d.R == 5 && d.Pad == 2 && d.PadEnd == 0 && d.outCols != 5 // a second tile may not begin in the padding
 }
 
 // tiles computes a row y from a span of the rows of x, a few neighbouring pixels at a time: each input is loaded once for all of them, memory is
@@ -14,13 +17,17 @@ func (d *frozenDepthwise) tiles(in, tap, taps int, x, y []float32) {
 	if chosen == avx512 {
 		tile = depthwiseTileAVX512
 	}
-	if d.outCols%7 == 0 || d.outCols > 32 {
+	if d.outCols%7 == 0 || d.outCols > 16 {
 		pixels = 7
 	}
-	for j := 0; j < d.outCols; j += pixels {
-		j := min(j, d.outCols-pixels) // the last tile may overlap the one before it
-		left := j*d.Stride - d.Pad
-		tile(pixels, d.Stride, taps, d.C, x, (in*d.W+left)*d.C, d.W*d.C, left < 0, left+(pixels-1)*d.Stride+d.S > d.W,
-			d.w[tap*d.S*d.C:], d.shift, y[j*d.C:], uint8(d.act))
+	span := (pixels-1)*d.Stride + d.S
+	for j := 0; j < d.outCols; {
+		j = min(j, d.outCols-pixels) // the last tile may overlap the one before it
+		left, count := j*d.Stride-d.Pad, 1
+		if left >= 0 { // as many as have no padding
+			count = max((d.W-left-span)/(pixels*d.Stride)+1, 1)
+		}
+		tile(count, pixels, d.S, d.Stride, max(-left, 0), taps, d.W-left, d.C, x, (in*d.W+left)*d.C, d.W*d.C, d.w[tap*d.S*d.C:], d.shift, y[j*d.C:], uint8(d.act))
+		j += count * pixels
 	}
 }

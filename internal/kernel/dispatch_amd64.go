@@ -80,6 +80,16 @@ func multiplyRows(
 	}
 }
 
+// multiplyMatrix is multiplyRows for some rows of a plain matrix. It returns how many it has done, from the first on.
+func multiplyMatrix(rows, depth int, x []float32, ldx int, panel, shift, old, y []float32, ldy, cols int, act Activation, ahead []float32) int {
+	pairs := rows / (2 * tileRows)
+	if pairs == 0 || !wideTiles(2, cols) || !wholeRegisters && ldx%1024 == 0 {
+		return 0
+	}
+	multiplyMatrixAVX512(pairs, depth, x, ldx, panel, shift, old, y, ldy, cols, uint8(act), ahead)
+	return pairs * 2 * tileRows
+}
+
 // crowded reports whether rows are such powers of two apart that all compete for the same eight places of the nearest cache,
 // where those of one tile find place, and those of two do not. Whole registers gain more than that costs.
 func crowded(offsets []int) bool {
@@ -119,6 +129,17 @@ func multiplyColumns(
 		multiplyColumnsAVX2(tiles, x, offsets, starts, panel[j/tileCols*beside:], ld, min(tileCols, cols-j), from(old, j), y[j:],
 			waste, outputs, ahead)
 	}
+}
+
+// multiplyTransposed is multiplyColumns for a plain matrix. It reports whether this CPU has a kernel for it.
+func multiplyTransposed(
+	tiles, depth int, x []float32, ldx int, starts []int, panel []float32, ld, beside, cols int, old, y, waste []float32, outputs []int, ahead []float32,
+) bool {
+	if !wideTiles(tiles, cols) {
+		return false
+	}
+	multiplyTransposedAVX512(tiles, depth, x, ldx, starts, panel, ld, beside, cols, old, y, waste, outputs, ahead)
+	return true
 }
 
 func sparseRow(row []element, x []float32, ld int, y []float32) {

@@ -214,3 +214,23 @@ func sumSquares(x []float32, sums *[4]float64) { sumSquaresGeneric(x, sums) }
 func copyPanels(rows, panels int, x []float32, ld int, y []float32, beside int) {
 	copyPanelsGeneric(rows, panels, x, ld, y, beside)
 }
+
+func normPlanes(e extent, s []strip, act Activation, x, y planes, sums []float32) {
+	normPlanesGeneric(e, s, act, x, y, sums)
+}
+
+func dotPlanes(e extent, s []strip, act Activation, x, y planes, sums []float32) {
+	dotPlanesGeneric(e, s, act, x, y, sums)
+}
+
+func normBackwardPlanes(e extent, s []strip, act Activation, x, dy, dx planes, factor, addend, sums, products []float32) {
+	normBackwardPlanesGeneric(e, s, act, x, dy, dx, factor, addend, sums, products)
+}
+
+func multiplyMatrix(_, _ int, _ []float32, _ int, _, _, _, _ []float32, _, _ int, _ Activation, _ []float32) int {
+	return 0
+}
+
+func multiplyTransposed(_, _ int, _ []float32, _ int, _ []int, _ []float32, _, _, _ int, _, _, _ []float32, _ []int, _ []float32) bool {
+	return false
+}

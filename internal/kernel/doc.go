@@ -31,6 +31,7 @@
 // pass, and [ConvBackward] and [DepthwiseBackward] do all of a convolution's in one pass over its tensors: they make the
 // gradient of its output as they read it, give that of the weights, and hand that of the input, through the norm before,
 // to the next NormGradient. Geometries that are not [Conv.Fused] have functions for each part, with Norm in their names.
+// Between norms with fixed statistics, a [Sandwich] does the work of both for a depthwise convolution.
 // [WinogradForwardNorm] and its like compute 3 x 3 convolutions by Winograd's algorithm, whose filters are transformed again in each step.
 //
 // # Exactness

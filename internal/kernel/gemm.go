@@ -22,6 +22,17 @@ func Gemm(
 			clear(c[i*ldc:][:n])
 		}
 	}
+	if !transA && transB && !accumulate && m <= fewRows && n > 4*m {
+		// The transpose of c is the product of b as it is stored, so the large matrix need not be packed.
+		t := grow(&ws.transposedC, n*m)
+		Gemm(false, true, n, m, k, b, ldb, a, lda, false, t, m, ws)
+		for i := range m {
+			for j := range c[i*ldc:][:n] {
+				c[i*ldc+j] = t[j*m+i]
+			}
+		}
+		return
+	}
 	blockDepth := depthBlock
 	if transA {
 		blockDepth = pixelBlock
@@ -44,6 +55,9 @@ func Gemm(
 	}
 }
 
+// fewRows is the batch up to which a linear layer waits for the memory of its weights.
+const fewRows = 32
+
 // transposedProduct is a block of Gemm with transA. Goroutines divide the rows of c.
 type transposedProduct struct {
 	a, c                  []float32
@@ -53,12 +67,19 @@ type transposedProduct struct {
 }
 
 func (p *transposedProduct) part(i int, ws *Workspace) {
-	offsets := grow(&ws.offsets, p.depth)
-	for k := range offsets {
-		offsets[k] = k * p.lda
-	}
 	from, to := share(p.m, tileRows, i, ws.abreast)
-	transposedLeft{p.a[from:], offsets, to - from}.multiply(p.b, p.n, p.accumulate, p.c[from*p.ldc:], p.ldc, ws)
+	step := p.m
+	if p.depth <= fewRows && !p.b.transposed { // writing c takes longer than computing it, unless a few rows at a time are fetched in advance
+		step = max(blockValues/2/p.ldc/(2*tileRows), 1) * 2 * tileRows
+	}
+	for ; from < to; from += step {
+		next := min(from+step, to)
+		if next < to {
+			ws.ahead[0] = p.c[next*p.ldc : (min(next+step, to)-1)*p.ldc]
+		}
+		transposedMatrix(p.a[from:], next-from, p.depth, p.lda, &ws.offsets).multiply(p.b, p.n, p.accumulate, p.c[from*p.ldc:], p.ldc, ws)
+		ws.ahead[0] = nil
+	}
 }
 
 // at is where element (i, j) of a matrix is.

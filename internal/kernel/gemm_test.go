@@ -106,17 +106,15 @@ func TestGemmRows(t *testing.T) {
 		next := normal(7)
 		arena := newArena(t)
 		a, b := input[float32](arena, m*k, next), input[float32](arena, k*n, next)
-		for _, trans := range []bool{false, true} {
+		for form := range 4 {
 			var ws kernel.Workspace
-			c := make([]float32, m*n)
-			lda, ldb := k, n
-			if trans {
-				lda, ldb = m, k
-			}
-			kernel.Gemm(trans, trans, m, n, k, a, lda, b, ldb, false, c, n, &ws)
-			for _, part := range [][2]int{{1, n}, {11, 5}, {m, 9}, {2, 24}} {
+			c, transA, transB := make([]float32, m*n), form&1 != 0, form&2 != 0
+			lda, _ := stored(m, k, 0, transA)
+			ldb, _ := stored(k, n, 0, transB)
+			kernel.Gemm(transA, transB, m, n, k, a, lda, b, ldb, false, c, n, &ws)
+			for _, part := range [][2]int{{1, n}, {11, 5}, {13, n}, {m, 9}, {2, 24}} {
 				few := make([]float32, part[0]*part[1])
-				kernel.Gemm(trans, trans, part[0], part[1], k, a, lda, b, ldb, false, few, part[1], &ws)
+				kernel.Gemm(transA, transB, part[0], part[1], k, a, lda, b, ldb, false, few, part[1], &ws)
 				for i := range part[0] {
 					same(t, fmt.Sprint("row ", i), few[i*part[1]:][:part[1]], c[i*n:][:part[1]])
 				}

@@ -61,7 +61,10 @@ func (g *weightGradient) add(i, from, to int, accumulate bool, dw []float32, ws 
 	}
 	pixels := g.dy[(image*g.rows*g.cols+first)*g.columns:][:b.count*g.columns]
 	for t, p := range g.taps {
-		left := transposedLeft{input[from:], ws.offsets[t*b.count:][:b.count], to - from}
+		left := transposedLeft{values: input[from:], offsets: ws.offsets[t*b.count:][:b.count], m: to - from}
+		if g.matrix() {
+			left.ld = g.inImage
+		}
 		left.multiply(right{values: pixels, ld: g.columns}, g.columns, accumulate, dw[p.filter+from*g.columns:], g.columns, ws)
 	}
 }
@@ -96,11 +99,24 @@ type transposedLeft struct {
 	values  []float32
 	offsets []int
 	m       int
+	ld      int // if it is not 0, offsets[k] is k * ld
+}
+
+// transposedMatrix is the transpose of a plain matrix of depth rows, which are ld apart.
+func transposedMatrix(values []float32, m, depth, ld int, buffer *[]int) transposedLeft {
+	offsets := grow(buffer, depth)
+	for k := range offsets {
+		offsets[k] = k * ld
+	}
+	return transposedLeft{values, offsets, m, ld}
 }
 
 // packRowsFrom is the number of rows of the left matrix from which on packing the right one pays: its rows, often a
 // power of two apart, compete for the same places of the cache.
 const packRowsFrom = 256
+
+// narrowCols is the width up to which it does not pay with AVX-512, whose two panels do not fit into the nearest cache anyway.
+const narrowCols = 320
 
 // multiply computes the product with w, which has as many rows as the left matrix has columns.
 func (a transposedLeft) multiply(w right, cols int, accumulate bool, c []float32, ldc int, ws *Workspace) {
@@ -117,7 +133,7 @@ func (a transposedLeft) multiply(w right, cols int, accumulate bool, c []float32
 	for j := 0; j < cols; j += step {
 		n := min(step, cols-j)
 		b, ld, beside := w.values, w.ld, tileCols
-		if w.transposed || a.m >= packRowsFrom || n%(tileCols/2) != 0 {
+		if w.transposed || a.m >= packRowsFrom && (productPanels() == 1 || w.ld > narrowCols) || n%(tileCols/2) != 0 {
 			ld, beside = tileCols, depth*tileCols
 			b = grow(&ws.panels, panelsOf(n)*beside)
 			w.pack([]tap{{}}, depth, j, n, b)
@@ -129,7 +145,9 @@ func (a transposedLeft) multiply(w right, cols int, accumulate bool, c []float32
 			old = c[j:]
 		}
 		ahead := ws.next(tiles * depth * panelsOf(n))
-		multiplyColumns(tiles, a.values, zero, a.offsets, ws.starts, b, ld, beside, n, old, c[j:], waste, ws.outputs, ahead)
+		if a.ld == 0 || !multiplyTransposed(tiles, depth, a.values, a.ld, ws.starts, b, ld, beside, n, old, c[j:], waste, ws.outputs, ahead) {
+			multiplyColumns(tiles, a.values, zero, a.offsets, ws.starts, b, ld, beside, n, old, c[j:], waste, ws.outputs, ahead)
+		}
 	}
 }
 
@@ -163,11 +181,7 @@ func (a transposedLeft) pack(tiles int, ws *Workspace) transposedLeft {
 		}
 		ws.starts[t] = t * one
 	}
-	offsets := grow(&ws.gatheredOffsets, len(a.offsets))
-	for k := range offsets {
-		offsets[k] = k * tileRows
-	}
-	return transposedLeft{values, offsets, a.m}
+	return transposedMatrix(values, a.m, len(a.offsets), tileRows, &ws.gatheredOffsets)
 }
 
 // tiling writes where tiles start in a column, and where their rows are in the product. The last tile is moved back
@@ -189,14 +203,12 @@ func (a transposedLeft) tiling(tiles, ldc int, ws *Workspace) {
 // gather returns a copy of a matrix of fewer than tileRows rows in which a whole tile can be read.
 func (a transposedLeft) gather(ws *Workspace) transposedLeft {
 	values := grow(&ws.gathered, len(a.offsets)*tileRows)
-	offsets := grow(&ws.gatheredOffsets, len(a.offsets))
 	for k, at := range a.offsets {
-		offsets[k] = k * tileRows
 		column := values[k*tileRows:][:tileRows]
 		if at >= 0 {
 			column = column[copy(column, a.values[at:][:a.m]):]
 		}
 		clear(column)
 	}
-	return transposedLeft{values, offsets, a.m}
+	return transposedMatrix(values, a.m, len(a.offsets), tileRows, &ws.gatheredOffsets)
 }

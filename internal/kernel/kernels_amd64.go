@@ -44,10 +44,10 @@ func winogradOutput2AVX2(k int, m []float32, step int, shift []float32, old []fl
 //go:noescape
 func depthwiseRunAVX2(rows int, cols int, c int, count int, x []float32, x0 int, xRow int, xStep int, w []float32, w0 int, wRow int, wCol int, y []float32, yStep int, accumulate bool)
 
-// depthwiseTileAVX2 computes 4 or 7 neighbouring pixels of DepthwiseForwardThen, from some rows of a filter of three columns. The first input pixel lies at x0; that column and the last one are not read where they are padding.
+// depthwiseTileAVX2 computes neighbouring tiles of 4 or 7 pixels of DepthwiseForwardThen, from some rows of a filter. The first tile's input begins at x0. Of its columns, the first are padding, and so are those from columns on.
 //
 //go:noescape
-func depthwiseTileAVX2(pixels int, stride int, rows int, c int, x []float32, x0 int, xRow int, padLeft bool, padRight bool, w []float32, shift []float32, y []float32, act uint8)
+func depthwiseTileAVX2(tiles int, pixels int, size int, stride int, padding int, rows int, columns int, c int, x []float32, x0 int, xRow int, w []float32, shift []float32, y []float32, act uint8)
 
 // depthwiseSumsAVX2 is depthwiseSumsGeneric, but sums the pixels first and adds that to dw.
 //
@@ -94,15 +94,25 @@ func winogradOutput2AVX512(k int, m []float32, step int, shift []float32, old []
 //go:noescape
 func depthwiseRunAVX512(rows int, cols int, c int, count int, x []float32, x0 int, xRow int, xStep int, w []float32, w0 int, wRow int, wCol int, y []float32, yStep int, accumulate bool)
 
-// depthwiseTileAVX512 computes 4 or 7 neighbouring pixels of DepthwiseForwardThen, from some rows of a filter of three columns. The first input pixel lies at x0; that column and the last one are not read where they are padding.
+// depthwiseTileAVX512 computes neighbouring tiles of 4 or 7 pixels of DepthwiseForwardThen, from some rows of a filter. The first tile's input begins at x0. Of its columns, the first are padding, and so are those from columns on.
 //
 //go:noescape
-func depthwiseTileAVX512(pixels int, stride int, rows int, c int, x []float32, x0 int, xRow int, padLeft bool, padRight bool, w []float32, shift []float32, y []float32, act uint8)
+func depthwiseTileAVX512(tiles int, pixels int, size int, stride int, padding int, rows int, columns int, c int, x []float32, x0 int, xRow int, w []float32, shift []float32, y []float32, act uint8)
 
 // depthwiseSumsAVX512 is depthwiseSumsGeneric, but sums the pixels first and adds that to dw.
 //
 //go:noescape
 func depthwiseSumsAVX512(rows int, cols int, c int, count int, x []float32, x0 int, xRow int, xStep int, dy []float32, dw []float32, w0 int, wRow int)
+
+// multiplyMatrixAVX512 is multiplyRows for pairs of tiles of one tap, whose rows are ldx apart in x and ldy in old and y, and fetches lines of ahead to the second cache meanwhile.
+//
+//go:noescape
+func multiplyMatrixAVX512(tiles int, depth int, x []float32, ldx int, panel []float32, shift []float32, old []float32, y []float32, ldy int, cols int, act uint8, ahead []float32)
+
+// multiplyTransposedAVX512 is multiplyColumns for columns that are ldx apart, and fetches lines of ahead to the second cache meanwhile.
+//
+//go:noescape
+func multiplyTransposedAVX512(tiles int, depth int, x []float32, ldx int, starts []int, panel []float32, ld int, beside int, cols int, old []float32, y []float32, waste []float32, outputs []int, ahead []float32)
 
 // multiplyInt8AVX512 is multiplyRowsAVX512 for numbers of 8 bits, those of x without a sign. A sum of products begins with start [column], and is multiplied by factors [row] and scales [column] before the shift is added. Without factors it stays an int32.
 //
@@ -192,27 +202,82 @@ func normBackwardBandAVX2(cols int, n int, stride int, x []float32, dz []float32
 // depthwiseBandAVX2 is depthwiseBandGeneric, and fetches lines of ahead and beside to the second cache meanwhile.
 //
 //go:noescape
-func depthwiseBandAVX2(blocks int, rows int, cols int, x []float32, table []int, block int, step int, w []float32, y []float32, yRow int, yCol int, ahead []float32, beside []float32)
+func depthwiseBandAVX2(size int, blocks int, rows int, cols int, x []float32, table []int, block int, step int, w []float32, y []float32, yRow int, yCol int, ahead []float32, beside []float32)
 
 // depthwiseBandSumsAVX2 is depthwiseBandSumsGeneric, but sums all pixels first and adds that to sums, and fetches lines of ahead to the second cache meanwhile.
 //
 //go:noescape
-func depthwiseBandSumsAVX2(blocks int, rows int, cols int, x []float32, table []int, block int, step int, dy []float32, dyTable []int, dyBlock int, sums []float32, ahead []float32)
+func depthwiseBandSumsAVX2(size int, blocks int, rows int, cols int, x []float32, table []int, block int, step int, dy []float32, dyTable []int, dyBlock int, sums []float32, ahead []float32)
 
 // depthwiseBandSpreadAVX2 is depthwiseBandSpreadGeneric, and fetches lines of ahead and beside to the second cache meanwhile.
 //
 //go:noescape
 func depthwiseBandSpreadAVX2(blocks int, rows int, cols int, x []float32, table []int, block int, w []float32, y []float32, yRow int, yCol int, ahead []float32, beside []float32)
 
-// depthwiseBand5AVX2 is depthwiseBandGeneric for a filter of 5 x 5 and a step of 1, and fetches lines of ahead and beside to the second cache meanwhile.
+// normPlanesAVX2 is normPlanesGeneric.
 //
 //go:noescape
-func depthwiseBand5AVX2(blocks int, rows int, cols int, x []float32, table []int, block int, w []float32, y []float32, yRow int, yCol int, ahead []float32, beside []float32)
+func normPlanesAVX2(e struct {
+	lanes  int
+	blocks int
+	rows   int
+	cols   int
+}, s *float32, act uint8, x struct {
+	values []float32
+	block  int
+	row    int
+	col    int
+}, y struct {
+	values []float32
+	block  int
+	row    int
+	col    int
+}, sums []float32)
 
-// depthwiseBandSums5AVX2 is depthwiseBandSumsGeneric for a filter of 5 x 5 and a step of 1, but sums the even and the odd columns first and adds both to sums, and fetches lines of ahead to the second cache meanwhile.
+// dotPlanesAVX2 is dotPlanesGeneric.
 //
 //go:noescape
-func depthwiseBandSums5AVX2(blocks int, rows int, cols int, x []float32, table []int, block int, dy []float32, dyTable []int, dyBlock int, sums []float32, ahead []float32)
+func dotPlanesAVX2(e struct {
+	lanes  int
+	blocks int
+	rows   int
+	cols   int
+}, s *float32, act uint8, x struct {
+	values []float32
+	block  int
+	row    int
+	col    int
+}, y struct {
+	values []float32
+	block  int
+	row    int
+	col    int
+}, sums []float32)
+
+// normBackwardPlanesAVX2 is normBackwardPlanesGeneric.
+//
+//go:noescape
+func normBackwardPlanesAVX2(e struct {
+	lanes  int
+	blocks int
+	rows   int
+	cols   int
+}, s *float32, act uint8, x struct {
+	values []float32
+	block  int
+	row    int
+	col    int
+}, dy struct {
+	values []float32
+	block  int
+	row    int
+	col    int
+}, dx struct {
+	values []float32
+	block  int
+	row    int
+	col    int
+}, factor []float32, addend []float32, sums []float32, products []float32)
 
 // normBandAVX512 is normBandGeneric.
 //
@@ -227,27 +292,82 @@ func normBackwardBandAVX512(cols int, n int, stride int, x []float32, dz []float
 // depthwiseBandAVX512 is depthwiseBandGeneric, and fetches lines of ahead and beside to the second cache meanwhile.
 //
 //go:noescape
-func depthwiseBandAVX512(blocks int, rows int, cols int, x []float32, table []int, block int, step int, w []float32, y []float32, yRow int, yCol int, ahead []float32, beside []float32)
+func depthwiseBandAVX512(size int, blocks int, rows int, cols int, x []float32, table []int, block int, step int, w []float32, y []float32, yRow int, yCol int, ahead []float32, beside []float32)
 
 // depthwiseBandSumsAVX512 is depthwiseBandSumsGeneric, but sums all pixels first and adds that to sums, and fetches lines of ahead to the second cache meanwhile.
 //
 //go:noescape
-func depthwiseBandSumsAVX512(blocks int, rows int, cols int, x []float32, table []int, block int, step int, dy []float32, dyTable []int, dyBlock int, sums []float32, ahead []float32)
+func depthwiseBandSumsAVX512(size int, blocks int, rows int, cols int, x []float32, table []int, block int, step int, dy []float32, dyTable []int, dyBlock int, sums []float32, ahead []float32)
 
 // depthwiseBandSpreadAVX512 is depthwiseBandSpreadGeneric, and fetches lines of ahead and beside to the second cache meanwhile.
 //
 //go:noescape
 func depthwiseBandSpreadAVX512(blocks int, rows int, cols int, x []float32, table []int, block int, w []float32, y []float32, yRow int, yCol int, ahead []float32, beside []float32)
 
-// depthwiseBand5AVX512 is depthwiseBandGeneric for a filter of 5 x 5 and a step of 1, and fetches lines of ahead and beside to the second cache meanwhile.
+// normPlanesAVX512 is normPlanesGeneric.
 //
 //go:noescape
-func depthwiseBand5AVX512(blocks int, rows int, cols int, x []float32, table []int, block int, w []float32, y []float32, yRow int, yCol int, ahead []float32, beside []float32)
+func normPlanesAVX512(e struct {
+	lanes  int
+	blocks int
+	rows   int
+	cols   int
+}, s *float32, act uint8, x struct {
+	values []float32
+	block  int
+	row    int
+	col    int
+}, y struct {
+	values []float32
+	block  int
+	row    int
+	col    int
+}, sums []float32)
 
-// depthwiseBandSums5AVX512 is depthwiseBandSumsGeneric for a filter of 5 x 5 and a step of 1, but sums the even and the odd columns first and adds both to sums, and fetches lines of ahead to the second cache meanwhile.
+// dotPlanesAVX512 is dotPlanesGeneric.
 //
 //go:noescape
-func depthwiseBandSums5AVX512(blocks int, rows int, cols int, x []float32, table []int, block int, dy []float32, dyTable []int, dyBlock int, sums []float32, ahead []float32)
+func dotPlanesAVX512(e struct {
+	lanes  int
+	blocks int
+	rows   int
+	cols   int
+}, s *float32, act uint8, x struct {
+	values []float32
+	block  int
+	row    int
+	col    int
+}, y struct {
+	values []float32
+	block  int
+	row    int
+	col    int
+}, sums []float32)
+
+// normBackwardPlanesAVX512 is normBackwardPlanesGeneric.
+//
+//go:noescape
+func normBackwardPlanesAVX512(e struct {
+	lanes  int
+	blocks int
+	rows   int
+	cols   int
+}, s *float32, act uint8, x struct {
+	values []float32
+	block  int
+	row    int
+	col    int
+}, dy struct {
+	values []float32
+	block  int
+	row    int
+	col    int
+}, dx struct {
+	values []float32
+	block  int
+	row    int
+	col    int
+}, factor []float32, addend []float32, sums []float32, products []float32)
 
 // activateAVX2 is activateGeneric.
 //

@@ -102,6 +102,9 @@ func (l *lattice) pixels() int { return l.images * l.rows * l.cols }
 // work is how many multiplications take as long as a product with some columns. Fewer rows than a tile has wait for the right matrix.
 func (l *lattice) work(cols int) int { return max(l.pixels(), tileRows) * len(l.taps) * l.depth * cols }
 
+// matrix reports whether the left matrix is a plain one: each of its rows is an image.
+func (l *lattice) matrix() bool { return l.rows*l.cols == 1 && len(l.taps) == 1 && l.taps[0] == tap{} }
+
 // plain reports whether the left matrix and a product of cols columns are in memory row by row without gaps.
 func (l *lattice) plain(cols int) bool {
 	return l.rows*l.cols == 1 && len(l.taps) == 1 && l.inImage == l.depth && l.outImage == cols
@@ -143,8 +146,15 @@ func (l *lattice) pass(
 		if len(ahead) == 0 {
 			ahead = nextPanels(panels, depth, j+step, min(j+2*step, n))
 		}
-		multiplyRows(tiles, len(l.taps), l.depth, x, zero, ws.offsets, panels[j*depth:], shift, old, y[at:], waste,
-			ws.outputs, cols, e.act, ahead)
+		even := 0 // rows that need no table
+		if l.matrix() {
+			even = multiplyMatrix(b.count, l.depth, x, l.inImage, panels[j*depth:], shift, old, y[at:], l.outImage, cols, e.act, ahead)
+		}
+		if even > 0 {
+			tiles, ahead = tiles-even/tileRows, nil
+		}
+		multiplyRows(tiles, len(l.taps), l.depth, x, zero, ws.offsets[even:], panels[j*depth:], shift, old, y[at:], waste,
+			ws.outputs[even:], cols, e.act, ahead)
 	}
 }
 

@@ -177,8 +177,7 @@ func ConvBackwardWeightsNorm(g Conv, x []float32, in *Norm, dy, dw []float32, ws
 }
 
 // DepthwiseForwardNorm is DepthwiseForward of in(x), and overwrites m by the sums over the pixels of y. in and m may be
-// nil. The results are those of Apply, DepthwiseForward and BatchNormForward: bit for bit, except that a filter of 5 x 5 without m may sum
-// its taps in another order.
+// nil. The results are those of Apply, DepthwiseForward and BatchNormForward, bit for bit.
 func DepthwiseForwardNorm(g Conv, x []float32, in *Norm, w, y []float32, m *Moments, ws *Workspace) {
 	const function = "DepthwiseForwardNorm"
 	g.checkDepthwise(function, "x", "w", "y", x, w, y)
@@ -190,7 +189,7 @@ func DepthwiseForwardNorm(g Conv, x []float32, in *Norm, w, y []float32, m *Mome
 		m.begin(g.C, y[:d.images*d.outRows*d.outCols*g.C])
 		s = m
 	}
-	if in != nil && g.banded(m == nil) {
+	if in != nil && g.banded() {
 		g.bandForward(x, in, w, y, m, ws)
 		return
 	}

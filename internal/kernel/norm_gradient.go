@@ -10,7 +10,8 @@ type NormGradient struct {
 	act    Activation
 	strips []strip
 	x, dz  []float32
-	fixed  bool // FinishFixed has finished it
+
+	applied bool // dz is the gradient of the norm's input already
 }
 
 // begin starts the sums of a norm whose input was x; dz is where the gradient of its output appears.
@@ -23,7 +24,7 @@ func (s *NormGradient) begin(function string, n *Norm, rows, c int, x, dz []floa
 	for i := range s.strips {
 		s.strips[i].sums, s.strips[i].products = [stripWidth]float64{}, [stripWidth]float64{}
 	}
-	s.c, s.act, s.fixed = c, n.act, false
+	s.c, s.act, s.applied = c, n.act, false
 	clear(grow(&s.done, max(c/lineWidth, 1)))
 	s.x, s.dz = x[:rows*c], dz[:rows*c]
 }
@@ -129,8 +130,11 @@ func (s *NormGradient) FinishFixed(invStd, dgamma, dbeta []float32) {
 	for i := range s.strips {
 		clear(s.strips[i].slope[:])
 		clear(s.strips[i].offset[:])
+		if s.applied {
+			s.strips[i].scale = noNorm[0].scale
+		}
 	}
-	s.fixed, s.x = true, s.dz // x is multiplied by 0 now, so it need not come from memory
+	s.x = s.dz // x is multiplied by 0 now, so it need not come from memory
 }
 
 // Apply overwrites dx, which may be dz, by the gradient of the norm's input.
@@ -147,4 +151,14 @@ func (s *NormGradient) ApplyRows(first, rows int, dx []float32) {
 		at := (first + r) * s.c
 		normBackwardApply(min(block, rows-r), s.c, s.c, s.x[at:], s.dz[at:], s.strips, dx[r*s.c:])
 	}
+}
+
+// rows returns some rows of the gradient of the norm's input.
+func (s *NormGradient) rows(first, rows int, ws *Workspace) []float32 {
+	if s.applied {
+		return s.dz[first*s.c:][:rows*s.c]
+	}
+	dx := grow(&ws.gradient, rows*s.c)
+	s.ApplyRows(first, rows, dx)
+	return dx
 }

@@ -118,6 +118,26 @@ func ConvForwardPacked(g Conv, x []float32, w *Packed, e Epilogue, y []float32, 
 		g.winograd().run(x, w.panels, e.follow(g.K, ws), y, ws)
 		return
 	}
+	if g.surrounded() && oh*ow > tableEntries/g.R {
+		g.byRows(x, w, e, y, ws)
+		return
+	}
 	l, x := g.forward(x, ws)
 	l.multiply(x, right{panels: w.panels}, g.K, e.follow(g.K, ws), y, ws)
+}
+
+// byRows is ConvForwardPacked for large images of few channels, whose tables would take as long as their products. With zeros around an image
+// all rows of the output read alike, so it treats each as an image, and one table serves for all.
+func (g Conv) byRows(x []float32, w *Packed, e Epilogue, y []float32, ws *Workspace) {
+	images, f := g.N, e.follow(g.K, ws)
+	g.N = 1
+	for n := range images {
+		l, image := g.forward(x[n*g.H*g.W*g.C:], ws)
+		at := n * l.outImage
+		if e.Residual != nil {
+			f.old = e.Residual[at:]
+		}
+		l.images, l.rows, l.inImage, l.outImage = l.rows, 1, g.Stride*l.inCols*g.C, l.outRow
+		l.multiply(image, right{panels: w.panels}, g.K, f, y[at:], ws)
+	}
 }

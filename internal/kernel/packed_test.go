@@ -305,12 +305,13 @@ func TestWinogradPays(t *testing.T) {
 func TestDepthwiseTiles(t *testing.T) {
 	each(t, func(t *testing.T) {
 		var ws kernel.Workspace
-		for _, width := range []int{4, 5, 7, 8, 9, 13, 14, 16, 33, 70} {
-			for form := range 6 {
-				g := kernel.Conv{N: 2, H: 4, W: width, C: 21, K: 21, R: 3, S: 3, Stride: 1 + form/3, Pad: form % 3 % 2, PadEnd: form % 3 / 2}
+		for _, width := range []int{4, 5, 6, 7, 8, 9, 11, 13, 14, 16, 17, 22, 33, 70} {
+			for form := range 8 {
+				f := []struct{ size, pad, padEnd int }{{3, 0, 0}, {3, 1, 0}, {3, 0, 1}, {5, 2, 0}}[form/2]
+				g := kernel.Conv{N: 2, H: 6, W: width, C: 21, K: 21, R: f.size, S: f.size, Stride: 1 + form%2, Pad: f.pad, PadEnd: f.padEnd}
 				a, next := newArena(t), normal(33, uint64(width))
 				oh, ow := g.Out()
-				x, w, shift := input[float32](a, g.N*g.H*g.W*g.C, next), input[float32](a, 9*g.C, next), input[float32](a, g.C, next)
+				x, w, shift := input[float32](a, g.N*g.H*g.W*g.C, next), input[float32](a, g.R*g.S*g.C, next), input[float32](a, g.C, next)
 				y, want := output[float32](a, g.N*oh*ow*g.C), output[float32](a, g.N*oh*ow*g.C)
 				kernel.DepthwiseForward(g, x, w, want, &ws)
 				for i, v := range want {
@@ -319,6 +320,28 @@ func TestDepthwiseTiles(t *testing.T) {
 				kernel.DepthwiseForwardThen(g, x, w, shift, kernel.ReLU6, y, &ws)
 				same(t, fmt.Sprintf("y of %+v", g), y, want)
 			}
+		}
+	})
+}
+
+// TestLargeStems holds that a frozen convolution of large images with few channels has the bits of a plain one.
+func TestLargeStems(t *testing.T) {
+	each(t, func(t *testing.T) {
+		var ws kernel.Workspace
+		for i, g := range []kernel.Conv{
+			{N: 2, H: 81, W: 90, C: 3, K: 16, R: 3, S: 3, Stride: 2, Pad: 1},
+			{N: 2, H: 80, W: 80, C: 3, K: 8, R: 3, S: 3, Stride: 2, PadEnd: 1},
+			{N: 2, H: 64, W: 60, C: 1, K: 20, R: 7, S: 7, Stride: 2, Pad: 3},
+			{N: 1, H: 4, W: 1500, C: 3, K: 8, R: 3, S: 3, Stride: 1},
+		} {
+			a, next := newArena(t), normal(36, uint64(i))
+			oh, ow := g.Out()
+			x, w, residual := input[float32](a, g.N*g.H*g.W*g.C, next), input[float32](a, g.R*g.S*g.C*g.K, next), input[float32](a, g.N*oh*ow*g.K, next)
+			y, want := output[float32](a, len(residual)), output[float32](a, len(residual))
+			kernel.ConvForward(g, x, w, want, &ws)
+			kernel.Add(want, residual, want)
+			kernel.ConvForwardPacked(g, x, kernel.PackConv(g, w), kernel.Epilogue{Residual: residual}, y, &ws)
+			same(t, fmt.Sprintf("y of %+v", g), y, want)
 		}
 	})
 }

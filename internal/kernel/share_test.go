@@ -139,12 +139,7 @@ func layerResults(g kernel.Conv, depthwise bool, values []float32, ws *kernel.Wo
 	dz, dx := out("dz", len(dy)), out("dx", len(x))
 	sums.Gather(&after, y, dy, dz, ws)
 	sums.Finish(invStd[1], out("dgamma", g.K), out("dbeta", g.K))
-	fixed := g.R == 5 // such filters are fused only then
-	if fixed {
-		sums.FinishFixed(invStd[1], out("dgamma", g.K), out("dbeta", g.K))
-		kernel.DepthwiseForwardNorm(g, x, &before, w, out("y without moments", len(y)), nil, ws)
-	}
-	if g.Fused(depthwise, fixed) {
+	if g.Fused(depthwise) {
 		b := kernel.Backward{After: &sums, X: x, In: &before, W: w, DX: dx, S: &s, DW: out("dw", taps)}
 		if depthwise {
 			kernel.DepthwiseBackward(g, &b, ws)

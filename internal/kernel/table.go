@@ -4,7 +4,7 @@ package kernel
 // for zeros, and outputs [tile][row of tile], -1 for rows that only fill the last pair of tiles.
 func (l *lattice) table(b block, ws *Workspace) {
 	l.emptyTable(b.count, ws)
-	if l.rows*l.cols == 1 && len(l.taps) == 1 && l.taps[0] == (tap{}) {
+	if l.matrix() {
 		for m := range b.count {
 			ws.offsets[m], ws.outputs[m] = m*l.inImage, m*l.outImage
 		}

@@ -124,12 +124,8 @@ type winogradGradient struct {
 
 func (g *winogradGradient) part(i int, ws *Workspace) {
 	from, to := share(g.reads*g.reads, 1, i, ws.abreast)
-	offsets := grow(&ws.offsets, g.block)
-	for t := range offsets {
-		offsets[t] = t * g.C
-	}
 	for v := from; v < to; v++ {
-		left, w := transposedLeft{g.in[v*g.inStep:], offsets, g.C}, right{values: g.out[v*g.outStep:], ld: g.K}
+		left, w := transposedMatrix(g.in[v*g.inStep:], g.C, g.block, g.C, &ws.offsets), right{values: g.out[v*g.outStep:], ld: g.K}
 		left.multiply(w, g.K, g.from > 0, g.sums[v*g.sumStep:], g.K, ws)
 	}
 }

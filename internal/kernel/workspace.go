@@ -11,6 +11,7 @@ import (
 type Workspace struct {
 	panels          []float32 // packed columns of the right matrix
 	input           []float32 // images with their padding
+	transposedC     []float32 // a product of few rows
 	zeros           []float32 // never written
 	dump            []float32 // what padding rows of a tile compute, never read
 	offsets         []int     // where the rows of tiles are in the left matrix
@@ -54,6 +55,7 @@ type Workspace struct {
 	calls   int
 	tabled  tabled // what the tables of offsets and outputs, or the bands, are of
 	in, out band
+	groups  [2]channelGroup
 	nested  *Workspace
 
 	// Tasks, kept here so that none is allocated.
@@ -69,6 +71,9 @@ type Workspace struct {
 	mapsGradient      mapsGradient
 	bands             bands
 	bandedBackward    bandedBackward
+	sandwichForward   sandwichForward
+	sandwichGates     sandwichGates
+	sandwichBackward  sandwichBackward
 	pointwiseBackward pointwiseBackward
 	backwardInputs    backwardInputs
 	weightGradient    weightGradient

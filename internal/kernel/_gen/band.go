@@ -117,6 +117,14 @@ func loadTaps(w Register) (t taps3) {
 	return t
 }
 
+// bandRow is the address of a row of a band that a table lists.
+func bandRow(x Register, entry Mem) GPVirtual {
+	r := GP64()
+	MOVQ(entry, r)
+	LEAQ(Mem{Base: x, Index: r, Scale: 4}, r)
+	return r
+}
+
 // rowPointers reads the offsets of n rows from a table, which moves on.
 func rowPointers(x, table Register, n int) []GPVirtual {
 	var p []GPVirtual
@@ -127,33 +135,18 @@ func rowPointers(x, table Register, n int) []GPVirtual {
 	return p
 }
 
-// slide calls use with each of the pixels that n neighbouring outputs of stride 1 read: output i meets it as tap s.
-func slide(row GPVirtual, n, size int, use func(x VecVirtual, i, s int)) {
-	for k := range n + size - 1 {
-		x := vector()
-		VMOVUPS(Mem{Base: row, Disp: pixelBytes() * k}, x)
-		for i := range n {
-			if s := k - i; s >= 0 && s < size {
-				use(x, i, s)
-			}
-		}
-	}
-}
-
-const bandUnroll = 4 // outputs of a row at a time
-
 // eachBand emits loops over blocks of channels and, in each, over rows: first and last are around the rows.
-func eachBand(first, row, last func()) {
-	Label("block")
+func eachBand(l labels, first, row, last func()) {
+	Label(l.name("block"))
 	first()
 	rows := integer("rows")
-	Label("row")
+	Label(l.name("row"))
 	row()
 	DECQ(rows)
-	JNZ(LabelRef("row"))
+	JNZ(LabelRef(l.name("row")))
 	last()
 	DECQ(address("blocks")) // registers are short
-	JNZ(LabelRef("block"))
+	JNZ(LabelRef(l.name("block")))
 	end()
 }
 
@@ -161,150 +154,6 @@ func advance(p []GPVirtual, by Op) {
 	for _, r := range p {
 		ADDQ(by, r)
 	}
-}
-
-func depthwiseBand() {
-	begin("depthwiseBand",
-		"(blocks, rows, cols int, x []float32, table []int, block, step int, w, y []float32, yRow, yCol int, "+
-			"ahead, beside []float32)",
-		"depthwiseBand"+set+" is depthwiseBandGeneric"+fetching("ahead and beside"))
-	fetched("ahead", "beside")
-	x, w, y := pointer("x"), pointer("w"), pointer("y")
-	yCol := bytes("yCol")
-	third := GP64()
-	LEAQ(Mem{Base: yCol, Index: yCol, Scale: 2}, third)
-	var t taps3
-	table, line := GP64(), GP64()
-	eachBand(func() {
-		t = loadTaps(w)
-		Load(Param("table").Base(), table)
-		MOVQ(y, line)
-	}, func() {
-		p := rowPointers(x, table, 3)
-		to, cols := GP64(), integer("cols")
-		MOVQ(line, to)
-		SUBQ(U32(bandUnroll), cols)
-		JLT(LabelRef("rest"))
-		CMPQ(address("step"), U32(1))
-		JNE(LabelRef("rest"))
-		Label("four")
-		fetchNext("ahead", 2)
-		fetchNext("beside", 2)
-		var sums [bandUnroll]VecVirtual
-		for i := range sums {
-			sums[i] = zero()
-		}
-		for r := range p {
-			slide(p[r], bandUnroll, 3, func(v VecVirtual, i, s int) { VFMADD231PS(v, t[r][s], sums[i]) })
-		}
-		VMOVUPS(sums[0], Mem{Base: to})
-		VMOVUPS(sums[1], Mem{Base: to, Index: yCol, Scale: 1})
-		VMOVUPS(sums[2], Mem{Base: to, Index: yCol, Scale: 2})
-		VMOVUPS(sums[3], Mem{Base: to, Index: third, Scale: 1})
-		advance(p, U32(bandUnroll*pixelBytes()))
-		LEAQ(Mem{Base: to, Index: yCol, Scale: 4}, to)
-		SUBQ(U32(bandUnroll), cols)
-		JGE(LabelRef("four"))
-		Label("rest")
-		ADDQ(U32(bandUnroll), cols)
-		JZ(LabelRef("next"))
-		step := integer("step")
-		IMUL3Q(U32(pixelBytes()), step, step)
-		Label("pixel")
-		fetchNext("ahead", 2)
-		fetchNext("beside", 1)
-		sum := zero()
-		for r := range p {
-			for s := range 3 {
-				VFMADD231PS(Mem{Base: p[r], Disp: pixelBytes() * s}, t[r][s], sum)
-			}
-		}
-		VMOVUPS(sum, Mem{Base: to})
-		advance(p, step)
-		ADDQ(yCol, to)
-		DECQ(cols)
-		JNZ(LabelRef("pixel"))
-		Label("next")
-		yRow := bytes("yRow")
-		ADDQ(yRow, line)
-	}, func() {
-		size := bytes("block")
-		ADDQ(size, x)
-		ADDQ(U32(9*pixelBytes()), w)
-		ADDQ(U32(4*lanes), y)
-	})
-}
-
-func depthwiseBandSums() {
-	begin("depthwiseBandSums",
-		"(blocks, rows, cols int, x []float32, table []int, block, step int, dy []float32, dyTable []int, dyBlock int, "+
-			"sums, ahead []float32)",
-		"depthwiseBandSums"+set+" is depthwiseBandSumsGeneric, but sums all pixels first and adds that to sums"+fetching("ahead"))
-	fetched("ahead")
-	x, dy, dw := pointer("x"), pointer("dy"), pointer("sums")
-	var t taps3
-	table, dyTable := GP64(), GP64()
-	eachBand(func() {
-		for r := range t {
-			for s := range t[r] {
-				t[r][s] = zero()
-			}
-		}
-		Load(Param("table").Base(), table)
-		Load(Param("dyTable").Base(), dyTable)
-	}, func() {
-		p := rowPointers(x, table, 3)
-		q := rowPointers(dy, dyTable, 1)
-		cols := integer("cols")
-		SUBQ(U32(bandUnroll), cols)
-		JLT(LabelRef("rest"))
-		CMPQ(address("step"), U32(1))
-		JNE(LabelRef("rest"))
-		Label("four")
-		fetchNext("ahead", 2)
-		var d [bandUnroll]VecVirtual
-		for i := range d {
-			d[i] = vector()
-			VMOVUPS(Mem{Base: q[0], Disp: pixelBytes() * i}, d[i])
-		}
-		for r := range p {
-			slide(p[r], bandUnroll, 3, func(v VecVirtual, i, s int) { VFMADD231PS(v, d[i], t[r][s]) })
-		}
-		advance(append(p[:3:3], q...), U32(bandUnroll*pixelBytes()))
-		SUBQ(U32(bandUnroll), cols)
-		JGE(LabelRef("four"))
-		Label("rest")
-		ADDQ(U32(bandUnroll), cols)
-		JZ(LabelRef("next"))
-		step := integer("step")
-		IMUL3Q(U32(pixelBytes()), step, step)
-		Label("pixel")
-		fetchNext("ahead", 2)
-		v := vector()
-		VMOVUPS(Mem{Base: q[0]}, v)
-		for r := range p {
-			for s := range 3 {
-				VFMADD231PS(Mem{Base: p[r], Disp: pixelBytes() * s}, v, t[r][s])
-			}
-		}
-		advance(p, step)
-		ADDQ(U32(pixelBytes()), q[0])
-		DECQ(cols)
-		JNZ(LabelRef("pixel"))
-		Label("next")
-	}, func() {
-		for r := range t {
-			for s := range t[r] {
-				m := Mem{Base: dw, Disp: pixelBytes() * (3*r + s)}
-				VADDPS(m, t[r][s], t[r][s])
-				VMOVUPS(t[r][s], m)
-			}
-		}
-		size, dySize := bytes("block"), bytes("dyBlock")
-		ADDQ(size, x)
-		ADDQ(dySize, dy)
-		ADDQ(U32(9*pixelBytes()), dw)
-	})
 }
 
 func depthwiseBandSpread() {
@@ -317,7 +166,7 @@ func depthwiseBandSpread() {
 	yCol := bytes("yCol")
 	var t taps3
 	table, line := GP64(), GP64()
-	eachBand(func() {
+	eachBand("band", func() {
 		t = loadTaps(w)
 		Load(Param("table").Base(), table)
 		MOVQ(y, line)

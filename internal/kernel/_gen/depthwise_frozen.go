@@ -8,72 +8,79 @@ import (
 	. "github.com/mmcloughlin/avo/reg"
 )
 
+// pixelTile is one copy of depthwiseTile.
+type pixelTile struct {
+	labels
+	pixels, size, stride int
+	padding              int // columns before the image that the first pixel's filter covers
+}
+
 func depthwiseTile() {
-	begin("depthwiseTile", "(pixels, stride, rows, c int, x []float32, x0, xRow int, padLeft, padRight bool, w, shift, y []float32, act uint8)",
-		"depthwiseTile"+set+" computes 4 or 7 neighbouring pixels of DepthwiseForwardThen, from some rows of a filter of three columns. The first "+
-			"input pixel lies at x0; that column and the last one are not read where they are padding.")
-	for _, pixels := range []int{7, 4} {
-		for _, stride := range []int{1, 2} {
-			l := labels(fmt.Sprintf("pixels%d_stride%d", pixels, stride))
-			CMPQ(address("pixels"), U32(pixels))
-			JNE(LabelRef(l.name("other")))
-			CMPQ(address("stride"), U32(stride))
-			JNE(LabelRef(l.name("other")))
-			depthwisePixels(l, pixels, stride)
-			Label(l.name("other"))
+	begin("depthwiseTile", "(tiles, pixels, size, stride, padding, rows, columns, c int, x []float32, x0, xRow int, w, shift, y []float32, act uint8)",
+		"depthwiseTile"+set+" computes neighbouring tiles of 4 or 7 pixels of DepthwiseForwardThen, from some rows of a filter. The first tile's input "+
+			"begins at x0. Of its columns, the first are padding, and so are those from columns on.")
+	for _, t := range pixelTiles() {
+		for _, p := range []struct {
+			name  string
+			value int
+		}{{"size", t.size}, {"stride", t.stride}, {"pixels", t.pixels}, {"padding", t.padding}} {
+			CMPQ(address(p.name), U32(p.value))
+			JNE(LabelRef(t.name("other")))
 		}
+		Label(t.name("tile"))
+		t.emit()
+		step := integer("c")
+		IMUL3Q(U32(t.pixels), step, step)
+		for range t.stride {
+			ADDQ(step, address("x0"))
+		}
+		SHLQ(U8(2), step)
+		ADDQ(step, baseOf("y"))
+		DECQ(address("tiles"))
+		JNZ(LabelRef(t.name("tile")))
+		end()
+		Label(t.name("other"))
 	}
 	end()
 }
 
-func depthwisePixels(l labels, pixels, stride int) {
-	x, w, shift, y, col, row := from("x", "x0"), pointer("w"), pointer("shift"), pointer("y"), bytes("c"), bytes("xRow")
-	channels(l, "c", func(l labels, v lane) {
-		t := tile{labels: l, parts: []int{lanes}}
-		for range pixels {
-			t.sums = append(t.sums, []VecVirtual{zero()})
-		}
-		line, filter, rows, at := GP64(), GP64(), integer("rows"), GP64()
-		load := func(p Register) VecVirtual {
-			value := vector()
-			v.load(Mem{Base: p}, value)
-			return value
-		}
-		MOVQ(x, line)
-		MOVQ(w, filter)
-		Label(l.name("row"))
-		var weights [maxTaps]VecVirtual
-		for s := range weights {
-			weights[s] = load(filter)
-			ADDQ(col, filter)
-		}
-		MOVQ(line, at)
-		last := (pixels-1)*stride + maxTaps - 1
-		for j := range last + 1 {
-			skipped := l.name(fmt.Sprint("column", j))
-			if padding, ok := map[int]string{0: "padLeft", last: "padRight"}[j]; ok {
-				CMPB(address(padding), U8(0))
-				JNE(LabelRef(skipped))
-			}
-			value := load(at)
-			for i, sum := range t.sums {
-				if s := j - i*stride; s >= 0 && s < maxTaps {
-					VFMADD231PS(value, weights[s], sum[0])
+func pixelTiles() (all []pixelTile) {
+	for _, size := range []int{3, 5} {
+		for _, stride := range []int{1, 2} {
+			for _, pixels := range []int{7, 4} {
+				for _, padding := range []int{0, size / 2} {
+					all = append(all, pixelTile{labels(fmt.Sprintf("size%d_stride%d_pixels%d_padding%d", size, stride, pixels, padding)), pixels, size, stride, padding})
 				}
 			}
-			Label(skipped)
-			ADDQ(col, at)
 		}
-		ADDQ(row, line)
-		DECQ(rows)
-		JNZ(LabelRef(l.name("row")))
-		bias := load(shift)
-		for _, sum := range t.sums {
+	}
+	return all
+}
+
+// emit computes a tile as runs do: by pieces of 3 x 3 taps at most, which begin with the first tap of each pixel that is not padding.
+func (t pixelTile) emit() {
+	x, w, shift, y, col := from("x", "x0"), pointer("w"), pointer("shift"), pointer("y"), bytes("c")
+	channels(t.labels, "c", func(l labels, v lane) {
+		sums := tile{labels: l, parts: []int{lanes}}
+		for range t.pixels {
+			sums.sums = append(sums.sums, []VecVirtual{zero()})
+		}
+		first := GP64() // row of a piece
+		XORQ(first, first)
+		Label(l.name("pieces"))
+		for piece := 0; piece*maxTaps < t.size; piece++ {
+			t.piece(labels(l.name(fmt.Sprint("piece", piece))), v, piece, first, x, w, col, sums.sums)
+		}
+		ADDQ(U32(maxTaps), first)
+		CMPQ(first, address("rows"))
+		JLT(LabelRef(l.name("pieces")))
+		bias, at := v.loaded(shift), GP64()
+		for _, sum := range sums.sums {
 			VADDPS(bias, sum[0], sum[0])
 		}
-		t.activate()
+		sums.activate()
 		MOVQ(y, at)
-		for _, sum := range t.sums {
+		for _, sum := range sums.sums {
 			v.store(sum[0], Mem{Base: at})
 			ADDQ(col, at)
 		}
@@ -81,4 +88,59 @@ func depthwisePixels(l labels, pixels, stride int) {
 			ADDQ(U32(4*lanes), p)
 		}
 	})
+}
+
+// piece adds the products of up to three rows from the first on. Each input is loaded once for all pixels that meet it in this piece.
+func (t pixelTile) piece(l labels, v lane, piece int, first, x, w, col Register, sums [][]VecVirtual) {
+	row, line, filter := GP64(), integer("xRow"), GP64()
+	MOVQ(first, row)
+	IMULQ(row, line)
+	LEAQ(Mem{Base: x, Index: line, Scale: 4}, line)
+	IMUL3Q(U32(t.size), row, filter)
+	IMULQ(col, filter)
+	ADDQ(w, filter)
+	Label(l.name("row"))
+	meets := func(i, s int) bool {
+		return s >= 0 && s < t.size && s+i*t.stride >= t.padding && (s-max(t.padding-i*t.stride, 0))/maxTaps == piece
+	}
+	weights := make([]VecVirtual, t.size)
+	for s := range weights {
+		if meets(0, s) || meets(1, s) || meets(t.pixels-1, s) {
+			weights[s] = v.loaded(filter)
+		}
+		ADDQ(col, filter)
+	}
+	at, columns := GP64(), (t.pixels-1)*t.stride+t.size
+	MOVQ(line, at)
+	for j := range columns {
+		if j >= columns-t.size/2 {
+			CMPQ(address("columns"), U32(j))
+			JLE(LabelRef(l.name("next")))
+		}
+		var value VecVirtual
+		for i, sum := range sums {
+			if s := j - i*t.stride; meets(i, s) {
+				if value == nil {
+					value = v.loaded(at)
+				}
+				VFMADD231PS(value, weights[s], sum[0])
+			}
+		}
+		ADDQ(col, at)
+	}
+	Label(l.name("next"))
+	ADDQ(bytes("xRow"), line)
+	INCQ(row)
+	CMPQ(row, U32(maxTaps))
+	JEQ(LabelRef(l.name("end")))
+	CMPQ(row, address("rows"))
+	JLT(LabelRef(l.name("row")))
+	Label(l.name("end"))
+}
+
+// loaded is a new register with the values at p.
+func (l lane) loaded(p Register) VecVirtual {
+	v := vector()
+	l.load(Mem{Base: p}, v)
+	return v
 }

@@ -123,6 +123,8 @@ func (a activation) slope(v VecVirtual) Register {
 // backward512 is backward with AVX-512.
 func (a activation) backward512(v, d VecVirtual) {
 	switch a.kind {
+	case identity:
+		return
 	case hardSigmoid:
 		VMULPS(constant(1.0/6), d, d)
 	case hardSwish:

@@ -26,7 +26,9 @@ type tile struct {
 	parts []int // lanes of the registers of a row
 	sums  [][]VecVirtual
 
-	multiply func(...Op) // adds the product of a value's register and a column's to a sum
+	place    func(matrix string) func(row int) Mem // of the tile's rows in old or y; nil: the table of outputs says
+	embedded bool                                  // a panel alone is multiplied with values straight from memory, which halves the instructions
+	multiply func(...Op)                           // adds the product of a value's register and a column's to a sum
 }
 
 // forms are the tiles of a set, by columns: for the most first, the last part of which may be few. The last part is as narrow
@@ -117,6 +119,11 @@ func (t *tile) begin(start func(part int) VecVirtual) {
 	})
 }
 
+func (t *tile) beginWithShift() {
+	shift := pointer("shift")
+	t.begin(func(part int) VecVirtual { return result(VMOVUPS, Mem{Base: shift, Disp: 4 * t.first(part)}) })
+}
+
 // step adds the products of one value of each row, read by a, with the columns at a row of the panel; the next panel's
 // is so many bytes further on.
 func (t *tile) step(a func(row int) Mem, panel Mem, beside Register) {
@@ -130,6 +137,10 @@ func (t *tile) step(a func(row int) Mem, panel Mem, beside Register) {
 		right = append(right, v)
 	})
 	for i := range t.sums {
+		if t.embedded && len(right) == 1 {
+			VFMADD231PS_BCST(a(i), right[0], t.sums[i][0])
+			continue
+		}
 		var value VecVirtual
 		registers(t.parts[0], func() { value = vector() })
 		VBROADCASTSS(a(i), value)
@@ -151,33 +162,44 @@ const fetchLines = 2
 
 // expect fetches what finish will read of the old product, to the second cache, while the sums are made.
 func (t *tile) expect() {
-	old, outputs := pointer("old"), pointer("outputs")
-	TESTQ(old, old)
-	JZ(LabelRef(t.name("expected")))
+	CMPQ(baseOf("old"), U32(0))
+	JEQ(LabelRef(t.name("expected")))
+	row := t.rowsOf("old")
 	for i := range t.rows() {
-		at := GP64()
-		MOVQ(Mem{Base: outputs, Disp: 8 * i}, at)
-		selectRow(at, old, old)
+		at := row(i)
 		for column := 0; column < t.columns(); column += columns {
-			PREFETCHT1(Mem{Base: at, Disp: 4 * column})
+			PREFETCHT1(at.Offset(4 * column))
 		}
 	}
 	Label(t.name("expected"))
+}
+
+// rowsOf returns where the tile's rows are in a matrix, as the code asks for them.
+func (t *tile) rowsOf(matrix string) func(row int) Mem {
+	if t.place != nil {
+		return t.place(matrix)
+	}
+	outputs, base, waste := pointer("outputs"), pointer(matrix), pointer("waste")
+	return func(row int) Mem {
+		at := GP64()
+		MOVQ(Mem{Base: outputs, Disp: 8 * row}, at)
+		selectRow(at, base, waste)
+		return Mem{Base: at}
+	}
 }
 
 // finish makes the tile's values out of its sums and writes them to the rows of y that outputs gives: where there is an
 // old product it is added, and with an activation that follows. Columns beyond cols are left alone.
 func (t *tile) finish(activations bool) {
 	Comment("How many columns the last part has.")
-	last, outputs := integer("cols"), pointer("outputs")
+	last := integer("cols")
 	if n := t.first(len(t.parts) - 1); n > 0 {
 		SUBQ(U32(n), last)
 	}
-	old, waste := pointer("old"), pointer("waste")
-	TESTQ(old, old)
-	JZ(LabelRef(t.name("added")))
+	CMPQ(baseOf("old"), U32(0))
+	JEQ(LabelRef(t.name("added")))
 	t.eachWidth("add", last, func(l lane) {
-		t.eachRegister(outputs, old, waste, l, func(l lane, v VecVirtual, m Mem) {
+		t.eachRegister("old", l, func(l lane, v VecVirtual, m Mem) {
 			before := vector()
 			l.load(m, before)
 			VADDPS(before, v, v)
@@ -187,11 +209,12 @@ func (t *tile) finish(activations bool) {
 	if activations {
 		t.activate()
 	}
-	y := pointer("y")
 	t.eachWidth("store", last, func(l lane) {
-		t.eachRegister(outputs, y, waste, l, func(l lane, v VecVirtual, m Mem) { l.store(v, m) })
+		t.eachRegister("y", l, func(l lane, v VecVirtual, m Mem) { l.store(v, m) })
 	})
-	ADDQ(U32(8*t.rows()), baseOf("outputs"))
+	if t.place == nil {
+		ADDQ(U32(8*t.rows()), baseOf("outputs"))
+	}
 }
 
 // eachWidth emits a copy for tiles whose last part is full, and one for others.
@@ -207,17 +230,16 @@ func (t *tile) eachWidth(part string, last Register, emit func(l lane)) {
 }
 
 // eachRegister visits the registers of the tile and where they are in a matrix; l is the lane of the last part.
-func (t *tile) eachRegister(outputs, matrix, waste Register, l lane, visit func(l lane, v VecVirtual, m Mem)) {
+func (t *tile) eachRegister(matrix string, l lane, visit func(l lane, v VecVirtual, m Mem)) {
+	row := t.rowsOf(matrix)
 	for i := range t.sums {
-		at := GP64()
-		MOVQ(Mem{Base: outputs, Disp: 8 * i}, at)
-		selectRow(at, matrix, waste)
+		at := row(i)
 		t.eachPart(func(part int) {
 			mask := lane{}
 			if part == len(t.parts)-1 {
 				mask = l
 			}
-			visit(mask, t.sums[i][part], Mem{Base: at, Disp: 4 * t.first(part)})
+			visit(mask, t.sums[i][part], at.Offset(4*t.first(part)))
 		})
 	}
 }
@@ -264,12 +286,7 @@ func multiplyRows() {
 	v := productLoop{panel: AllocLocal(8), taps: AllocLocal(8), depth: AllocLocal(8)}
 	eachForm(anyForms(), func(t *tile) {
 		t.expect()
-		shift := pointer("shift")
-		t.begin(func(part int) VecVirtual {
-			v := vector()
-			VMOVUPS(Mem{Base: shift, Disp: 4 * t.first(part)}, v)
-			return v
-		})
+		t.beginWithShift()
 		v.sum(t)
 		t.finish(true)
 	})

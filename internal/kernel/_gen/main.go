@@ -29,6 +29,8 @@ func kernel() {
 	makeMasks()
 	products()
 	wide(products)
+	wide(multiplyMatrix)
+	wide(multiplyTransposed)
 	int8Products()
 	transpose()
 	touch()
@@ -81,8 +83,9 @@ func bands() {
 	depthwiseBand()
 	depthwiseBandSums()
 	depthwiseBandSpread()
-	depthwiseBand5()
-	depthwiseBandSums5()
+	normPlanes()
+	dotPlanes()
+	normBackwardPlanes()
 }
 
 // norms are those of a batch norm.

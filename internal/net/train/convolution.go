@@ -89,11 +89,13 @@ func (g *tape) convNorm(l *graph.Op) error {
 		return fmt.Errorf("nn: %s: batch statistics need at least 2 values a channel, there is %d: "+
 			"use a larger batch or larger images", l.Norm.Scale.Name, rows)
 	}
-	x := g.operand(l.In[0])
-	z := g.output(l.Out)
+	x, b := g.operand(l.In[0]), newBatchNorm(l, rows)
 	conv, shape := g.convolution(l), g.shape(l.Out)
-	b := newBatchNorm(l, rows)
-	b.fused = x.route != nowhere && conv.Fused(conv.depthwise, g.train.config.FreezeNorms) && (x.thin || !conv.depthwise)
+	if g.train.config.FreezeNorms && !g.frozen && x.thin && conv.depthwise && conv.Sandwiches() {
+		return g.sandwich(b, x)
+	}
+	z := g.output(l.Out)
+	b.fused = x.route != nowhere && conv.Fused(conv.depthwise) && (x.thin || !conv.depthwise)
 	var in *kernel.Norm
 	if x.thin {
 		in = &x.norm.norm
@@ -164,7 +166,11 @@ func (g *tape) fusedGradient(
 	b *batchNorm, x operand, from symbol, norm *kernel.Norm, weights, grad symbol,
 ) (symbols, error) {
 	l, conv, shape := b.layer, g.convolution(b.layer), g.shape(b.layer.In[0])
-	dx := g.memory.Reserve(product(shape), memoryOf(grad), memoryOf(b.before))
+	over := []*backend.Memory{memoryOf(grad), memoryOf(b.before)}
+	if b.sandwiched { // grad is read where it is, while dx is written
+		over = over[1:]
+	}
+	dx := g.memory.Reserve(product(shape), over...)
 	pass := &kernel.Backward{After: &b.sums, In: norm, DW: g.gradientOf(l.Weight)}
 	if x.thin {
 		pass.S = &x.norm.sums
@@ -179,11 +185,11 @@ func (g *tape) fusedGradient(
 	if err != nil {
 		return nil, err
 	}
-	dw, err := g.gradient(l.Weight, func([][]float32, []float32) {}, node)
+	gradients, err := g.handOn(node, l.Weight)
 	if err != nil {
 		return nil, err
 	}
-	return symbols{x.deliver(node), dw}, nil
+	return symbols{x.deliver(node), gradients[1]}, nil
 }
 
 // batchNorm is what a batch norm's forward pass leaves for its backward pass.
@@ -192,12 +198,13 @@ type batchNorm struct {
 	rows, c      int
 	mean, invStd []float32
 
-	before  symbol         // what it is given
-	thin    bool           // the layer that reads its output applies it
-	fused   bool           // the convolution before it makes the gradient of its own output
-	moments kernel.Moments // of what it is given
-	norm    kernel.Norm
-	sums    kernel.NormGradient
+	before     symbol         // what it is given
+	thin       bool           // the layer that reads its output applies it
+	fused      bool           // the convolution before it makes the gradient of its own output
+	sandwiched bool           // a sandwich applies it, forward and backward
+	moments    kernel.Moments // of what it is given
+	norm       kernel.Norm
+	sums       kernel.NormGradient
 }
 
 func newBatchNorm(l *graph.Op, rows int) *batchNorm {
@@ -214,22 +221,12 @@ func (g *tape) norm(b *batchNorm) error {
 	if !b.thin {
 		y = g.output(l.Out)
 	}
-	act := backend.Activations[l.Act]
-	toMean, toVariance := g.statistic(l.Norm.Mean), g.statistic(l.Norm.Variance)
 	o := g.newOp("batch norm", y, g.shape(l.Out)...)
 	apply := backend.OverRows(g.ws, b.rows, b.c, func(in [][]float32, from, to int) {
 		b.norm.Apply(in[0][from*b.c:to*b.c], y.Data[from*b.c:to*b.c])
 	})
 	o.run = func(in [][]float32) error {
-		if running := g.train.state.Buffers; g.train.config.FreezeNorms {
-			copy(b.mean, l.Norm.Mean.Of(running))
-			copy(toVariance, l.Norm.Variance.Of(running))
-			b.norm.Fix(in[1], in[2], b.mean, toVariance, l.Norm.Epsilon, act, b.invStd)
-		} else {
-			b.moments.Norm(in[1], in[2], l.Norm.Epsilon, act, b.mean, b.invStd, toVariance, &b.norm)
-		}
-		copy(toMean, b.mean)
-		if b.thin {
+		if g.statistics(b, in[1], in[2]); b.thin {
 			return nil
 		}
 		return apply(in)
@@ -243,6 +240,19 @@ func (g *tape) norm(b *batchNorm) error {
 		return err
 	}
 	return g.produce(l.Out, n)
+}
+
+// statistics makes a norm ready to be applied, and hands on its statistics.
+func (g *tape) statistics(b *batchNorm, gamma, beta []float32) {
+	n, act := b.layer.Norm, backend.Activations[b.layer.Act]
+	if running, variance := g.train.state.Buffers, g.statistic(n.Variance); g.train.config.FreezeNorms {
+		copy(b.mean, n.Mean.Of(running))
+		copy(variance, n.Variance.Of(running))
+		b.norm.Fix(gamma, beta, b.mean, variance, n.Epsilon, act, b.invStd)
+	} else {
+		b.moments.Norm(gamma, beta, n.Epsilon, act, b.mean, b.invStd, variance, &b.norm)
+	}
+	copy(g.statistic(n.Mean), b.mean)
 }
 
 // normGradient makes one operation that computes all three gradients, and one for each parameter that hands on its
@@ -271,7 +281,7 @@ func (g *tape) normGradient(b *batchNorm, inputs symbols, grad symbol) (symbols,
 		} else {
 			b.sums.Finish(b.invStd, toGamma, toBeta)
 		}
-		if b.fused {
+		if b.fused || b.sandwiched {
 			return nil
 		}
 		return apply(in)
@@ -280,14 +290,5 @@ func (g *tape) normGradient(b *batchNorm, inputs symbols, grad symbol) (symbols,
 	if err != nil {
 		return nil, err
 	}
-	written := func([][]float32, []float32) {} // by the operation above
-	beta, err := g.gradient(l.Norm.Shift, written, node)
-	if err != nil {
-		return nil, err
-	}
-	gamma, err := g.gradient(l.Norm.Scale, written, node)
-	if err != nil {
-		return nil, err
-	}
-	return symbols{node, gamma, beta}, nil
+	return g.handOn(node, l.Norm.Scale, l.Norm.Shift)
 }

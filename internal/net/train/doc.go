@@ -13,7 +13,8 @@
 // with its batch norm the backward pass keeps what the convolution gave; where a later convolution needs the norm's
 // output for its weight gradient, the norm is applied again as that is read.
 //
-// With frozen statistics, frozen stages are computed by package infer (see prefix).
+// With frozen statistics, frozen stages are computed by package infer (see prefix), and a depthwise layer takes over the norms
+// on both its sides (see sandwich).
 //
 // A criterion sees one output or several: logits, pooled features, and a projection of them or of the last feature map. The pooled
 // features feed the classifier, the projection and the criterion; the three gradients are summed in a fixed order.

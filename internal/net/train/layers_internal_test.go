@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
 	"strings"
 	"testing"
 
@@ -101,6 +102,39 @@ func TestGradientsAreCentralDifferences(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			newLayerCheck(t, test.seed, test.leaves, func(b *graph.Builder) []int { return []int{test.build(b)} }).compare(t)
 		})
+	}
+}
+
+// With frozen statistics, a depthwise layer behind a norm is a sandwich, which takes over a part of squeeze-and-excitation.
+func TestGradientsOfSandwichesAreCentralDifferences(t *testing.T) {
+	for _, test := range []struct {
+		seed                uint64
+		size, stride, input int // with as many channels as are expanded, gradients may take each other's memory
+		act                 graph.Activation
+		excited             bool
+	}{{3, 3, 1, 8, graph.ReLU6, false}, {1, 5, 2, 3, graph.HardSwish, false}, {4, 5, 1, 3, graph.HardSwish, true}, {3, 3, 2, 3, graph.ReLU, true}} {
+		t.Run(fmt.Sprintf("%+v", test), func(t *testing.T) {
+			c := newLayerCheck(t, test.seed, []graph.Shape{{H: 3, W: 2, C: test.input}}, func(b *graph.Builder) []int {
+				x := b.Conv(1, graph.Filter{Name: "expand", Norm: "n1", Outputs: 8, Size: 1, Stride: 1, Act: test.act})
+				x = b.Conv(x, graph.Filter{Name: "filter", Norm: "n2", Outputs: 8, Size: test.size, Stride: test.stride, Depthwise: true, Act: test.act})
+				if test.excited {
+					x = b.Scale(x, b.Linear(b.Mean(x), "excite", 8, graph.HardSigmoid, graph.Init{}, graph.Init{}, 1, 1))
+				}
+				return []int{b.Conv(x, graph.Filter{Name: "project", Norm: "n3", Outputs: 3, Size: 1, Stride: 1})}
+			}, freezeNorms)
+			if !slices.ContainsFunc(c.training.tape.made, func(o *op) bool { return o.name == "sandwich gradients" }) {
+				t.Fatal("there is no sandwich")
+			}
+			c.compare(t)
+		})
+	}
+}
+
+// freezeNorms gives the norms statistics of 1 to 5.
+func freezeNorms(t *Training) {
+	t.config.FreezeNorms = true
+	for i := range t.state.Buffers {
+		t.state.Buffers[i] = float32(1 + i%5)
 	}
 }
 
@@ -223,7 +257,7 @@ type layerCheck struct {
 
 const layerBatch = 3
 
-func newLayerCheck(t *testing.T, seed uint64, leaves []graph.Shape, build func(b *graph.Builder) []int) *layerCheck {
+func newLayerCheck(t *testing.T, seed uint64, leaves []graph.Shape, build func(b *graph.Builder) []int, changes ...func(*Training)) *layerCheck {
 	t.Helper()
 	b := graph.NewBuilder(1, 1)
 	names := []string{"x", "s"}
@@ -258,6 +292,9 @@ func newLayerCheck(t *testing.T, seed uint64, leaves []graph.Shape, build func(b
 			return c.loss, nil
 		},
 	}}
+	for _, change := range changes {
+		change(c.training)
+	}
 	var err error
 	c.training.tape, err = newTape(b.Graph, layerBatch, c.training, false, func(g *tape) error {
 		return c.build(g, len(leaves), outputs)

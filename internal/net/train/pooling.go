@@ -38,6 +38,9 @@ func (g *tape) unary(l *graph.Op, name string, forward, backward func(first, ima
 
 // averagePool adds the mean over all pixels: [n,h,w,c] to [n,1,1,c].
 func (g *tape) averagePool(l *graph.Op) error {
+	if s := g.values[l.In[0]].excited; s != nil {
+		return s.squeeze(l)
+	}
 	in := g.net.Values[l.In[0]]
 	pixels := in.H * in.W
 	return g.unary(l, "average pool", func(_, images int, x, y []float32) {

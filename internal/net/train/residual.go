@@ -156,6 +156,9 @@ func (g *tape) gate(l *graph.Op) error {
 		}
 		return symbols{x.deliver(dx), s.deliver(ds)}, nil
 	}
+	if excited := g.values[l.In[0]].excited; excited != nil {
+		excited.excite(o, s)
+	}
 	n, err := g.apply(o, x.node, s.node)
 	if err != nil {
 		return err

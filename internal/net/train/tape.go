@@ -49,13 +49,16 @@ type tape struct {
 
 // activation is a value of the network in the graph.
 type activation struct {
-	node symbol
-	dst  *backend.Memory
-	uses int        // consumers
-	kept bool       // the backward pass reads it
-	thin bool       // only a convolution reads it, which can apply the norm itself: it is not in memory
-	norm *batchNorm // that made it from its convolution's output, in training
-	fork *fork      // when the value has several consumers whose gradients must be summed
+	node    symbol
+	dst     *backend.Memory
+	uses    int          // consumers
+	readers []graph.Type // those of them that are layers
+	kept    bool         // the backward pass reads it
+	thin    bool         // only a convolution reads it, which can apply the norm itself: it is not in memory
+	norm    *batchNorm   // that made it from its convolution's output, in training
+	fork    *fork        // when the value has several consumers whose gradients must be summed
+
+	excited *sandwich // that made it, if squeeze-and-excitation alone reads it
 
 	constant bool // no weight that learns has a part in it, so it needs no gradient
 }
@@ -261,6 +264,7 @@ func (g *tape) plan(layers []graph.Op, to []int) {
 		for _, v := range l.In {
 			a := &g.values[v]
 			a.uses++
+			a.readers = append(a.readers, l.Type)
 			a.kept = a.kept || l.Type == graph.Linear || l.Type == graph.Scale
 			a.thin = a.uses == 1 && (l.Type == graph.Depthwise || l.Type == graph.Conv && backend.Geometry(g.net, l, 1).Pointwise())
 		}

@@ -191,6 +191,17 @@ func (g *tape) gradient(
 	return g.apply(o, children...)
 }
 
+// handOn returns a node, followed by the gradients of parameters that its operation has written as well. They are completed from the last to the first.
+func (g *tape) handOn(node symbol, params ...*graph.Param) (_ symbols, err error) {
+	nodes := append(symbols{node}, make(symbols, len(params))...)
+	for i, p := range slices.Backward(params) {
+		if nodes[1+i], err = g.gradient(p, func([][]float32, []float32) {}, node); err != nil {
+			return nil, err
+		}
+	}
+	return nodes, nil
+}
+
 func (t *Training) written(param int) {
 	if t.config.OnGradient != nil {
 		t.config.OnGradient(param)
