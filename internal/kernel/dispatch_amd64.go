@@ -83,7 +83,7 @@ func multiplyRows(
 // multiplyMatrix is multiplyRows for some rows of a plain matrix. It returns how many it has done, from the first on.
 func multiplyMatrix(rows, depth int, x []float32, ldx int, panel, shift, old, y []float32, ldy, cols int, act Activation, ahead []float32) int {
 	pairs := rows / (2 * tileRows)
-	if pairs == 0 || !wideTiles(2, cols) || !wholeRegisters && ldx%1024 == 0 {
+	if chosen != avx512 || pairs == 0 || !wholeRegisters && (cols <= tileCols || ldx%1024 == 0) { // see wideTiles and crowded
 		return 0
 	}
 	multiplyMatrixAVX512(pairs, depth, x, ldx, panel, shift, old, y, ldy, cols, uint8(act), ahead)

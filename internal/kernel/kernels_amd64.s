@@ -19400,8 +19400,9 @@ size3_stride1_pixels7_padding0_tile:
 	MOVQ y_base+152(FP), BX
 	MOVQ c+56(FP), SI
 	SHLQ $0x02, SI
-	MOVQ c+56(FP), DI
-	SUBQ $0x00000008, DI
+	LEAQ (SI)(SI*2), DI
+	MOVQ c+56(FP), R8
+	SUBQ $0x00000008, R8
 	JLT  size3_stride1_pixels7_padding0_tail
 
 size3_stride1_pixels7_padding0_channels:
@@ -19412,80 +19413,72 @@ size3_stride1_pixels7_padding0_channels:
 	VXORPS Y4, Y4, Y4
 	VXORPS Y5, Y5, Y5
 	VXORPS Y6, Y6, Y6
-	XORQ   R8, R8
+	XORQ   R9, R9
 
 size3_stride1_pixels7_padding0_all_pieces:
-	MOVQ   xRow+96(FP), R10
-	MOVQ   R8, R9
-	IMULQ  R9, R10
-	LEAQ   (AX)(R10*4), R10
-	IMUL3Q $0x00000003, R9, R11
-	IMULQ  SI, R11
-	ADDQ   CX, R11
+	MOVQ   xRow+96(FP), R11
+	MOVQ   R9, R10
+	IMULQ  R10, R11
+	LEAQ   (AX)(R11*4), R11
+	IMUL3Q $0x00000003, R10, R12
+	IMULQ  SI, R12
+	ADDQ   CX, R12
 
 size3_stride1_pixels7_padding0_all_piece0_row:
-	VMOVUPS     (R11), Y7
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Y8
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Y9
-	ADDQ        SI, R11
-	MOVQ        R10, R12
-	VMOVUPS     (R12), Y10
-	VFMADD231PS Y10, Y7, Y0
+	VMOVUPS     (R12), Y7
 	ADDQ        SI, R12
-	VMOVUPS     (R12), Y10
+	VMOVUPS     (R12), Y8
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Y9
+	ADDQ        SI, R12
+	VMOVUPS     (R11), Y10
+	VFMADD231PS Y10, Y7, Y0
+	VMOVUPS     (R11)(SI*1), Y10
 	VFMADD231PS Y10, Y8, Y0
 	VFMADD231PS Y10, Y7, Y1
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y10
+	VMOVUPS     (R11)(SI*2), Y10
 	VFMADD231PS Y10, Y9, Y0
 	VFMADD231PS Y10, Y8, Y1
 	VFMADD231PS Y10, Y7, Y2
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y10
+	VMOVUPS     (R11)(DI*1), Y10
 	VFMADD231PS Y10, Y9, Y1
 	VFMADD231PS Y10, Y8, Y2
 	VFMADD231PS Y10, Y7, Y3
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y10
+	LEAQ        (R11)(SI*4), R13
+	VMOVUPS     (R13), Y10
 	VFMADD231PS Y10, Y9, Y2
 	VFMADD231PS Y10, Y8, Y3
 	VFMADD231PS Y10, Y7, Y4
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y10
+	VMOVUPS     (R13)(SI*1), Y10
 	VFMADD231PS Y10, Y9, Y3
 	VFMADD231PS Y10, Y8, Y4
 	VFMADD231PS Y10, Y7, Y5
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y10
+	VMOVUPS     (R13)(SI*2), Y10
 	VFMADD231PS Y10, Y9, Y4
 	VFMADD231PS Y10, Y8, Y5
 	VFMADD231PS Y10, Y7, Y6
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y7
+	VMOVUPS     (R13)(DI*1), Y7
 	VFMADD231PS Y7, Y9, Y5
 	VFMADD231PS Y7, Y8, Y6
-	ADDQ        SI, R12
 	CMPQ        columns+48(FP), $0x00000008
 	JLE         size3_stride1_pixels7_padding0_all_piece0_next
-	VMOVUPS     (R12), Y7
+	LEAQ        (R13)(SI*4), R13
+	VMOVUPS     (R13), Y7
 	VFMADD231PS Y7, Y9, Y6
-	ADDQ        SI, R12
 
 size3_stride1_pixels7_padding0_all_piece0_next:
-	MOVQ xRow+96(FP), R12
-	SHLQ $0x02, R12
-	ADDQ R12, R10
-	INCQ R9
-	CMPQ R9, $0x00000003
+	MOVQ xRow+96(FP), R13
+	SHLQ $0x02, R13
+	ADDQ R13, R11
+	INCQ R10
+	CMPQ R10, $0x00000003
 	JEQ  size3_stride1_pixels7_padding0_all_piece0_end
-	CMPQ R9, rows+40(FP)
+	CMPQ R10, rows+40(FP)
 	JLT  size3_stride1_pixels7_padding0_all_piece0_row
 
 size3_stride1_pixels7_padding0_all_piece0_end:
-	ADDQ    $0x00000003, R8
-	CMPQ    R8, rows+40(FP)
+	ADDQ    $0x00000003, R9
+	CMPQ    R9, rows+40(FP)
 	JLT     size3_stride1_pixels7_padding0_all_pieces
 	VMOVUPS (DX), Y7
 	VADDPS  Y7, Y0, Y0
@@ -19495,11 +19488,11 @@ size3_stride1_pixels7_padding0_all_piece0_end:
 	VADDPS  Y7, Y4, Y4
 	VADDPS  Y7, Y5, Y5
 	VADDPS  Y7, Y6, Y6
-	MOVB    act+176(FP), R8
-	MOVBLZX R8, R8
-	TESTL   R8, R8
+	MOVB    act+176(FP), R9
+	MOVBLZX R9, R9
+	TESTL   R9, R9
 	JZ      size3_stride1_pixels7_padding0_all_activated
-	CMPL    R8, $0x00000001
+	CMPL    R9, $0x00000001
 	JNE     size3_stride1_pixels7_padding0_all_act2
 	VXORPS  Y7, Y7, Y7
 	VMAXPS  Y0, Y7, Y0
@@ -19512,7 +19505,7 @@ size3_stride1_pixels7_padding0_all_piece0_end:
 	JMP     size3_stride1_pixels7_padding0_all_activated
 
 size3_stride1_pixels7_padding0_all_act2:
-	CMPL         R8, $0x00000002
+	CMPL         R9, $0x00000002
 	JNE          size3_stride1_pixels7_padding0_all_act3
 	VXORPS       Y7, Y7, Y7
 	VBROADCASTSS constant0<>+0(SB), Y8
@@ -19533,7 +19526,7 @@ size3_stride1_pixels7_padding0_all_act2:
 	JMP          size3_stride1_pixels7_padding0_all_activated
 
 size3_stride1_pixels7_padding0_all_act3:
-	CMPL         R8, $0x00000003
+	CMPL         R9, $0x00000003
 	JNE          size3_stride1_pixels7_padding0_all_act4
 	VBROADCASTSS constant1<>+0(SB), Y7
 	VADDPS       Y7, Y0, Y7
@@ -19659,35 +19652,28 @@ size3_stride1_pixels7_padding0_all_act4:
 	VMULPS       Y7, Y6, Y6
 
 size3_stride1_pixels7_padding0_all_activated:
-	MOVQ    BX, R8
-	VMOVUPS Y0, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Y1, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Y2, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Y3, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Y4, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Y5, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Y6, (R8)
-	ADDQ    SI, R8
+	VMOVUPS Y0, (BX)
+	VMOVUPS Y1, (BX)(SI*1)
+	VMOVUPS Y2, (BX)(SI*2)
+	VMOVUPS Y3, (BX)(DI*1)
+	LEAQ    (BX)(SI*4), R9
+	VMOVUPS Y4, (R9)
+	VMOVUPS Y5, (R9)(SI*1)
+	VMOVUPS Y6, (R9)(SI*2)
 	ADDQ    $0x00000020, AX
 	ADDQ    $0x00000020, CX
 	ADDQ    $0x00000020, DX
 	ADDQ    $0x00000020, BX
-	SUBQ    $0x00000008, DI
+	SUBQ    $0x00000008, R8
 	JGE     size3_stride1_pixels7_padding0_channels
 
 size3_stride1_pixels7_padding0_tail:
-	ADDQ    $0x00000008, DI
+	ADDQ    $0x00000008, R8
 	JZ      size3_stride1_pixels7_padding0_end
-	MOVQ    $0x00000008, R8
-	SUBQ    DI, R8
-	LEAQ    masks<>+0(SB), DI
-	VMOVUPS (DI)(R8*4), Y0
+	MOVQ    $0x00000008, R9
+	SUBQ    R8, R9
+	LEAQ    masks<>+0(SB), R8
+	VMOVUPS (R8)(R9*4), Y0
 	VXORPS  Y1, Y1, Y1
 	VXORPS  Y2, Y2, Y2
 	VXORPS  Y3, Y3, Y3
@@ -19695,80 +19681,72 @@ size3_stride1_pixels7_padding0_tail:
 	VXORPS  Y5, Y5, Y5
 	VXORPS  Y6, Y6, Y6
 	VXORPS  Y7, Y7, Y7
-	XORQ    DI, DI
+	XORQ    R8, R8
 
 size3_stride1_pixels7_padding0_few_pieces:
-	MOVQ   xRow+96(FP), R9
-	MOVQ   DI, R8
-	IMULQ  R8, R9
-	LEAQ   (AX)(R9*4), R9
-	IMUL3Q $0x00000003, R8, R10
-	IMULQ  SI, R10
-	ADDQ   CX, R10
+	MOVQ   xRow+96(FP), R10
+	MOVQ   R8, R9
+	IMULQ  R9, R10
+	LEAQ   (AX)(R10*4), R10
+	IMUL3Q $0x00000003, R9, R11
+	IMULQ  SI, R11
+	ADDQ   CX, R11
 
 size3_stride1_pixels7_padding0_few_piece0_row:
-	VMASKMOVPS  (R10), Y0, Y8
-	ADDQ        SI, R10
-	VMASKMOVPS  (R10), Y0, Y9
-	ADDQ        SI, R10
-	VMASKMOVPS  (R10), Y0, Y10
-	ADDQ        SI, R10
-	MOVQ        R9, R11
-	VMASKMOVPS  (R11), Y0, Y11
-	VFMADD231PS Y11, Y8, Y1
+	VMASKMOVPS  (R11), Y0, Y8
 	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y11
+	VMASKMOVPS  (R11), Y0, Y9
+	ADDQ        SI, R11
+	VMASKMOVPS  (R11), Y0, Y10
+	ADDQ        SI, R11
+	VMASKMOVPS  (R10), Y0, Y11
+	VFMADD231PS Y11, Y8, Y1
+	VMASKMOVPS  (R10)(SI*1), Y0, Y11
 	VFMADD231PS Y11, Y9, Y1
 	VFMADD231PS Y11, Y8, Y2
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y11
+	VMASKMOVPS  (R10)(SI*2), Y0, Y11
 	VFMADD231PS Y11, Y10, Y1
 	VFMADD231PS Y11, Y9, Y2
 	VFMADD231PS Y11, Y8, Y3
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y11
+	VMASKMOVPS  (R10)(DI*1), Y0, Y11
 	VFMADD231PS Y11, Y10, Y2
 	VFMADD231PS Y11, Y9, Y3
 	VFMADD231PS Y11, Y8, Y4
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y11
+	LEAQ        (R10)(SI*4), R12
+	VMASKMOVPS  (R12), Y0, Y11
 	VFMADD231PS Y11, Y10, Y3
 	VFMADD231PS Y11, Y9, Y4
 	VFMADD231PS Y11, Y8, Y5
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y11
+	VMASKMOVPS  (R12)(SI*1), Y0, Y11
 	VFMADD231PS Y11, Y10, Y4
 	VFMADD231PS Y11, Y9, Y5
 	VFMADD231PS Y11, Y8, Y6
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y11
+	VMASKMOVPS  (R12)(SI*2), Y0, Y11
 	VFMADD231PS Y11, Y10, Y5
 	VFMADD231PS Y11, Y9, Y6
 	VFMADD231PS Y11, Y8, Y7
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y8
+	VMASKMOVPS  (R12)(DI*1), Y0, Y8
 	VFMADD231PS Y8, Y10, Y6
 	VFMADD231PS Y8, Y9, Y7
-	ADDQ        SI, R11
 	CMPQ        columns+48(FP), $0x00000008
 	JLE         size3_stride1_pixels7_padding0_few_piece0_next
-	VMASKMOVPS  (R11), Y0, Y8
+	LEAQ        (R12)(SI*4), R12
+	VMASKMOVPS  (R12), Y0, Y8
 	VFMADD231PS Y8, Y10, Y7
-	ADDQ        SI, R11
 
 size3_stride1_pixels7_padding0_few_piece0_next:
-	MOVQ xRow+96(FP), R11
-	SHLQ $0x02, R11
-	ADDQ R11, R9
-	INCQ R8
-	CMPQ R8, $0x00000003
+	MOVQ xRow+96(FP), R12
+	SHLQ $0x02, R12
+	ADDQ R12, R10
+	INCQ R9
+	CMPQ R9, $0x00000003
 	JEQ  size3_stride1_pixels7_padding0_few_piece0_end
-	CMPQ R8, rows+40(FP)
+	CMPQ R9, rows+40(FP)
 	JLT  size3_stride1_pixels7_padding0_few_piece0_row
 
 size3_stride1_pixels7_padding0_few_piece0_end:
-	ADDQ       $0x00000003, DI
-	CMPQ       DI, rows+40(FP)
+	ADDQ       $0x00000003, R8
+	CMPQ       R8, rows+40(FP)
 	JLT        size3_stride1_pixels7_padding0_few_pieces
 	VMASKMOVPS (DX), Y0, Y8
 	VADDPS     Y8, Y1, Y1
@@ -19778,11 +19756,11 @@ size3_stride1_pixels7_padding0_few_piece0_end:
 	VADDPS     Y8, Y5, Y5
 	VADDPS     Y8, Y6, Y6
 	VADDPS     Y8, Y7, Y7
-	MOVB       act+176(FP), DI
-	MOVBLZX    DI, DI
-	TESTL      DI, DI
+	MOVB       act+176(FP), R8
+	MOVBLZX    R8, R8
+	TESTL      R8, R8
 	JZ         size3_stride1_pixels7_padding0_few_activated
-	CMPL       DI, $0x00000001
+	CMPL       R8, $0x00000001
 	JNE        size3_stride1_pixels7_padding0_few_act2
 	VXORPS     Y8, Y8, Y8
 	VMAXPS     Y1, Y8, Y1
@@ -19795,7 +19773,7 @@ size3_stride1_pixels7_padding0_few_piece0_end:
 	JMP        size3_stride1_pixels7_padding0_few_activated
 
 size3_stride1_pixels7_padding0_few_act2:
-	CMPL         DI, $0x00000002
+	CMPL         R8, $0x00000002
 	JNE          size3_stride1_pixels7_padding0_few_act3
 	VXORPS       Y8, Y8, Y8
 	VBROADCASTSS constant0<>+0(SB), Y9
@@ -19816,7 +19794,7 @@ size3_stride1_pixels7_padding0_few_act2:
 	JMP          size3_stride1_pixels7_padding0_few_activated
 
 size3_stride1_pixels7_padding0_few_act3:
-	CMPL         DI, $0x00000003
+	CMPL         R8, $0x00000003
 	JNE          size3_stride1_pixels7_padding0_few_act4
 	VBROADCASTSS constant1<>+0(SB), Y8
 	VADDPS       Y8, Y1, Y8
@@ -19942,21 +19920,14 @@ size3_stride1_pixels7_padding0_few_act4:
 	VMULPS       Y8, Y7, Y7
 
 size3_stride1_pixels7_padding0_few_activated:
-	MOVQ       BX, DI
-	VMASKMOVPS Y1, Y0, (DI)
-	ADDQ       SI, DI
-	VMASKMOVPS Y2, Y0, (DI)
-	ADDQ       SI, DI
-	VMASKMOVPS Y3, Y0, (DI)
-	ADDQ       SI, DI
-	VMASKMOVPS Y4, Y0, (DI)
-	ADDQ       SI, DI
+	VMASKMOVPS Y1, Y0, (BX)
+	VMASKMOVPS Y2, Y0, (BX)(SI*1)
+	VMASKMOVPS Y3, Y0, (BX)(SI*2)
+	VMASKMOVPS Y4, Y0, (BX)(DI*1)
+	LEAQ       (BX)(SI*4), DI
 	VMASKMOVPS Y5, Y0, (DI)
-	ADDQ       SI, DI
-	VMASKMOVPS Y6, Y0, (DI)
-	ADDQ       SI, DI
-	VMASKMOVPS Y7, Y0, (DI)
-	ADDQ       SI, DI
+	VMASKMOVPS Y6, Y0, (DI)(SI*1)
+	VMASKMOVPS Y7, Y0, (DI)(SI*2)
 	ADDQ       $0x00000020, AX
 	ADDQ       $0x00000020, CX
 	ADDQ       $0x00000020, DX
@@ -19992,8 +19963,9 @@ size3_stride1_pixels7_padding1_tile:
 	MOVQ y_base+152(FP), BX
 	MOVQ c+56(FP), SI
 	SHLQ $0x02, SI
-	MOVQ c+56(FP), DI
-	SUBQ $0x00000008, DI
+	LEAQ (SI)(SI*2), DI
+	MOVQ c+56(FP), R8
+	SUBQ $0x00000008, R8
 	JLT  size3_stride1_pixels7_padding1_tail
 
 size3_stride1_pixels7_padding1_channels:
@@ -20004,78 +19976,70 @@ size3_stride1_pixels7_padding1_channels:
 	VXORPS Y4, Y4, Y4
 	VXORPS Y5, Y5, Y5
 	VXORPS Y6, Y6, Y6
-	XORQ   R8, R8
+	XORQ   R9, R9
 
 size3_stride1_pixels7_padding1_all_pieces:
-	MOVQ   xRow+96(FP), R10
-	MOVQ   R8, R9
-	IMULQ  R9, R10
-	LEAQ   (AX)(R10*4), R10
-	IMUL3Q $0x00000003, R9, R11
-	IMULQ  SI, R11
-	ADDQ   CX, R11
+	MOVQ   xRow+96(FP), R11
+	MOVQ   R9, R10
+	IMULQ  R10, R11
+	LEAQ   (AX)(R11*4), R11
+	IMUL3Q $0x00000003, R10, R12
+	IMULQ  SI, R12
+	ADDQ   CX, R12
 
 size3_stride1_pixels7_padding1_all_piece0_row:
-	VMOVUPS     (R11), Y7
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Y8
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Y9
-	ADDQ        SI, R11
-	MOVQ        R10, R12
+	VMOVUPS     (R12), Y7
 	ADDQ        SI, R12
-	VMOVUPS     (R12), Y10
+	VMOVUPS     (R12), Y8
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Y9
+	ADDQ        SI, R12
+	VMOVUPS     (R11)(SI*1), Y10
 	VFMADD231PS Y10, Y8, Y0
 	VFMADD231PS Y10, Y7, Y1
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y10
+	VMOVUPS     (R11)(SI*2), Y10
 	VFMADD231PS Y10, Y9, Y0
 	VFMADD231PS Y10, Y8, Y1
 	VFMADD231PS Y10, Y7, Y2
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y10
+	VMOVUPS     (R11)(DI*1), Y10
 	VFMADD231PS Y10, Y9, Y1
 	VFMADD231PS Y10, Y8, Y2
 	VFMADD231PS Y10, Y7, Y3
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y10
+	LEAQ        (R11)(SI*4), R13
+	VMOVUPS     (R13), Y10
 	VFMADD231PS Y10, Y9, Y2
 	VFMADD231PS Y10, Y8, Y3
 	VFMADD231PS Y10, Y7, Y4
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y10
+	VMOVUPS     (R13)(SI*1), Y10
 	VFMADD231PS Y10, Y9, Y3
 	VFMADD231PS Y10, Y8, Y4
 	VFMADD231PS Y10, Y7, Y5
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y10
+	VMOVUPS     (R13)(SI*2), Y10
 	VFMADD231PS Y10, Y9, Y4
 	VFMADD231PS Y10, Y8, Y5
 	VFMADD231PS Y10, Y7, Y6
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y7
+	VMOVUPS     (R13)(DI*1), Y7
 	VFMADD231PS Y7, Y9, Y5
 	VFMADD231PS Y7, Y8, Y6
-	ADDQ        SI, R12
 	CMPQ        columns+48(FP), $0x00000008
 	JLE         size3_stride1_pixels7_padding1_all_piece0_next
-	VMOVUPS     (R12), Y7
+	LEAQ        (R13)(SI*4), R13
+	VMOVUPS     (R13), Y7
 	VFMADD231PS Y7, Y9, Y6
-	ADDQ        SI, R12
 
 size3_stride1_pixels7_padding1_all_piece0_next:
-	MOVQ xRow+96(FP), R12
-	SHLQ $0x02, R12
-	ADDQ R12, R10
-	INCQ R9
-	CMPQ R9, $0x00000003
+	MOVQ xRow+96(FP), R13
+	SHLQ $0x02, R13
+	ADDQ R13, R11
+	INCQ R10
+	CMPQ R10, $0x00000003
 	JEQ  size3_stride1_pixels7_padding1_all_piece0_end
-	CMPQ R9, rows+40(FP)
+	CMPQ R10, rows+40(FP)
 	JLT  size3_stride1_pixels7_padding1_all_piece0_row
 
 size3_stride1_pixels7_padding1_all_piece0_end:
-	ADDQ    $0x00000003, R8
-	CMPQ    R8, rows+40(FP)
+	ADDQ    $0x00000003, R9
+	CMPQ    R9, rows+40(FP)
 	JLT     size3_stride1_pixels7_padding1_all_pieces
 	VMOVUPS (DX), Y7
 	VADDPS  Y7, Y0, Y0
@@ -20085,11 +20049,11 @@ size3_stride1_pixels7_padding1_all_piece0_end:
 	VADDPS  Y7, Y4, Y4
 	VADDPS  Y7, Y5, Y5
 	VADDPS  Y7, Y6, Y6
-	MOVB    act+176(FP), R8
-	MOVBLZX R8, R8
-	TESTL   R8, R8
+	MOVB    act+176(FP), R9
+	MOVBLZX R9, R9
+	TESTL   R9, R9
 	JZ      size3_stride1_pixels7_padding1_all_activated
-	CMPL    R8, $0x00000001
+	CMPL    R9, $0x00000001
 	JNE     size3_stride1_pixels7_padding1_all_act2
 	VXORPS  Y7, Y7, Y7
 	VMAXPS  Y0, Y7, Y0
@@ -20102,7 +20066,7 @@ size3_stride1_pixels7_padding1_all_piece0_end:
 	JMP     size3_stride1_pixels7_padding1_all_activated
 
 size3_stride1_pixels7_padding1_all_act2:
-	CMPL         R8, $0x00000002
+	CMPL         R9, $0x00000002
 	JNE          size3_stride1_pixels7_padding1_all_act3
 	VXORPS       Y7, Y7, Y7
 	VBROADCASTSS constant0<>+0(SB), Y8
@@ -20123,7 +20087,7 @@ size3_stride1_pixels7_padding1_all_act2:
 	JMP          size3_stride1_pixels7_padding1_all_activated
 
 size3_stride1_pixels7_padding1_all_act3:
-	CMPL         R8, $0x00000003
+	CMPL         R9, $0x00000003
 	JNE          size3_stride1_pixels7_padding1_all_act4
 	VBROADCASTSS constant1<>+0(SB), Y7
 	VADDPS       Y7, Y0, Y7
@@ -20249,35 +20213,28 @@ size3_stride1_pixels7_padding1_all_act4:
 	VMULPS       Y7, Y6, Y6
 
 size3_stride1_pixels7_padding1_all_activated:
-	MOVQ    BX, R8
-	VMOVUPS Y0, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Y1, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Y2, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Y3, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Y4, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Y5, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Y6, (R8)
-	ADDQ    SI, R8
+	VMOVUPS Y0, (BX)
+	VMOVUPS Y1, (BX)(SI*1)
+	VMOVUPS Y2, (BX)(SI*2)
+	VMOVUPS Y3, (BX)(DI*1)
+	LEAQ    (BX)(SI*4), R9
+	VMOVUPS Y4, (R9)
+	VMOVUPS Y5, (R9)(SI*1)
+	VMOVUPS Y6, (R9)(SI*2)
 	ADDQ    $0x00000020, AX
 	ADDQ    $0x00000020, CX
 	ADDQ    $0x00000020, DX
 	ADDQ    $0x00000020, BX
-	SUBQ    $0x00000008, DI
+	SUBQ    $0x00000008, R8
 	JGE     size3_stride1_pixels7_padding1_channels
 
 size3_stride1_pixels7_padding1_tail:
-	ADDQ    $0x00000008, DI
+	ADDQ    $0x00000008, R8
 	JZ      size3_stride1_pixels7_padding1_end
-	MOVQ    $0x00000008, R8
-	SUBQ    DI, R8
-	LEAQ    masks<>+0(SB), DI
-	VMOVUPS (DI)(R8*4), Y0
+	MOVQ    $0x00000008, R9
+	SUBQ    R8, R9
+	LEAQ    masks<>+0(SB), R8
+	VMOVUPS (R8)(R9*4), Y0
 	VXORPS  Y1, Y1, Y1
 	VXORPS  Y2, Y2, Y2
 	VXORPS  Y3, Y3, Y3
@@ -20285,78 +20242,70 @@ size3_stride1_pixels7_padding1_tail:
 	VXORPS  Y5, Y5, Y5
 	VXORPS  Y6, Y6, Y6
 	VXORPS  Y7, Y7, Y7
-	XORQ    DI, DI
+	XORQ    R8, R8
 
 size3_stride1_pixels7_padding1_few_pieces:
-	MOVQ   xRow+96(FP), R9
-	MOVQ   DI, R8
-	IMULQ  R8, R9
-	LEAQ   (AX)(R9*4), R9
-	IMUL3Q $0x00000003, R8, R10
-	IMULQ  SI, R10
-	ADDQ   CX, R10
+	MOVQ   xRow+96(FP), R10
+	MOVQ   R8, R9
+	IMULQ  R9, R10
+	LEAQ   (AX)(R10*4), R10
+	IMUL3Q $0x00000003, R9, R11
+	IMULQ  SI, R11
+	ADDQ   CX, R11
 
 size3_stride1_pixels7_padding1_few_piece0_row:
-	VMASKMOVPS  (R10), Y0, Y8
-	ADDQ        SI, R10
-	VMASKMOVPS  (R10), Y0, Y9
-	ADDQ        SI, R10
-	VMASKMOVPS  (R10), Y0, Y10
-	ADDQ        SI, R10
-	MOVQ        R9, R11
+	VMASKMOVPS  (R11), Y0, Y8
 	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y11
+	VMASKMOVPS  (R11), Y0, Y9
+	ADDQ        SI, R11
+	VMASKMOVPS  (R11), Y0, Y10
+	ADDQ        SI, R11
+	VMASKMOVPS  (R10)(SI*1), Y0, Y11
 	VFMADD231PS Y11, Y9, Y1
 	VFMADD231PS Y11, Y8, Y2
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y11
+	VMASKMOVPS  (R10)(SI*2), Y0, Y11
 	VFMADD231PS Y11, Y10, Y1
 	VFMADD231PS Y11, Y9, Y2
 	VFMADD231PS Y11, Y8, Y3
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y11
+	VMASKMOVPS  (R10)(DI*1), Y0, Y11
 	VFMADD231PS Y11, Y10, Y2
 	VFMADD231PS Y11, Y9, Y3
 	VFMADD231PS Y11, Y8, Y4
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y11
+	LEAQ        (R10)(SI*4), R12
+	VMASKMOVPS  (R12), Y0, Y11
 	VFMADD231PS Y11, Y10, Y3
 	VFMADD231PS Y11, Y9, Y4
 	VFMADD231PS Y11, Y8, Y5
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y11
+	VMASKMOVPS  (R12)(SI*1), Y0, Y11
 	VFMADD231PS Y11, Y10, Y4
 	VFMADD231PS Y11, Y9, Y5
 	VFMADD231PS Y11, Y8, Y6
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y11
+	VMASKMOVPS  (R12)(SI*2), Y0, Y11
 	VFMADD231PS Y11, Y10, Y5
 	VFMADD231PS Y11, Y9, Y6
 	VFMADD231PS Y11, Y8, Y7
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y8
+	VMASKMOVPS  (R12)(DI*1), Y0, Y8
 	VFMADD231PS Y8, Y10, Y6
 	VFMADD231PS Y8, Y9, Y7
-	ADDQ        SI, R11
 	CMPQ        columns+48(FP), $0x00000008
 	JLE         size3_stride1_pixels7_padding1_few_piece0_next
-	VMASKMOVPS  (R11), Y0, Y8
+	LEAQ        (R12)(SI*4), R12
+	VMASKMOVPS  (R12), Y0, Y8
 	VFMADD231PS Y8, Y10, Y7
-	ADDQ        SI, R11
 
 size3_stride1_pixels7_padding1_few_piece0_next:
-	MOVQ xRow+96(FP), R11
-	SHLQ $0x02, R11
-	ADDQ R11, R9
-	INCQ R8
-	CMPQ R8, $0x00000003
+	MOVQ xRow+96(FP), R12
+	SHLQ $0x02, R12
+	ADDQ R12, R10
+	INCQ R9
+	CMPQ R9, $0x00000003
 	JEQ  size3_stride1_pixels7_padding1_few_piece0_end
-	CMPQ R8, rows+40(FP)
+	CMPQ R9, rows+40(FP)
 	JLT  size3_stride1_pixels7_padding1_few_piece0_row
 
 size3_stride1_pixels7_padding1_few_piece0_end:
-	ADDQ       $0x00000003, DI
-	CMPQ       DI, rows+40(FP)
+	ADDQ       $0x00000003, R8
+	CMPQ       R8, rows+40(FP)
 	JLT        size3_stride1_pixels7_padding1_few_pieces
 	VMASKMOVPS (DX), Y0, Y8
 	VADDPS     Y8, Y1, Y1
@@ -20366,11 +20315,11 @@ size3_stride1_pixels7_padding1_few_piece0_end:
 	VADDPS     Y8, Y5, Y5
 	VADDPS     Y8, Y6, Y6
 	VADDPS     Y8, Y7, Y7
-	MOVB       act+176(FP), DI
-	MOVBLZX    DI, DI
-	TESTL      DI, DI
+	MOVB       act+176(FP), R8
+	MOVBLZX    R8, R8
+	TESTL      R8, R8
 	JZ         size3_stride1_pixels7_padding1_few_activated
-	CMPL       DI, $0x00000001
+	CMPL       R8, $0x00000001
 	JNE        size3_stride1_pixels7_padding1_few_act2
 	VXORPS     Y8, Y8, Y8
 	VMAXPS     Y1, Y8, Y1
@@ -20383,7 +20332,7 @@ size3_stride1_pixels7_padding1_few_piece0_end:
 	JMP        size3_stride1_pixels7_padding1_few_activated
 
 size3_stride1_pixels7_padding1_few_act2:
-	CMPL         DI, $0x00000002
+	CMPL         R8, $0x00000002
 	JNE          size3_stride1_pixels7_padding1_few_act3
 	VXORPS       Y8, Y8, Y8
 	VBROADCASTSS constant0<>+0(SB), Y9
@@ -20404,7 +20353,7 @@ size3_stride1_pixels7_padding1_few_act2:
 	JMP          size3_stride1_pixels7_padding1_few_activated
 
 size3_stride1_pixels7_padding1_few_act3:
-	CMPL         DI, $0x00000003
+	CMPL         R8, $0x00000003
 	JNE          size3_stride1_pixels7_padding1_few_act4
 	VBROADCASTSS constant1<>+0(SB), Y8
 	VADDPS       Y8, Y1, Y8
@@ -20530,21 +20479,14 @@ size3_stride1_pixels7_padding1_few_act4:
 	VMULPS       Y8, Y7, Y7
 
 size3_stride1_pixels7_padding1_few_activated:
-	MOVQ       BX, DI
-	VMASKMOVPS Y1, Y0, (DI)
-	ADDQ       SI, DI
-	VMASKMOVPS Y2, Y0, (DI)
-	ADDQ       SI, DI
-	VMASKMOVPS Y3, Y0, (DI)
-	ADDQ       SI, DI
-	VMASKMOVPS Y4, Y0, (DI)
-	ADDQ       SI, DI
+	VMASKMOVPS Y1, Y0, (BX)
+	VMASKMOVPS Y2, Y0, (BX)(SI*1)
+	VMASKMOVPS Y3, Y0, (BX)(SI*2)
+	VMASKMOVPS Y4, Y0, (BX)(DI*1)
+	LEAQ       (BX)(SI*4), DI
 	VMASKMOVPS Y5, Y0, (DI)
-	ADDQ       SI, DI
-	VMASKMOVPS Y6, Y0, (DI)
-	ADDQ       SI, DI
-	VMASKMOVPS Y7, Y0, (DI)
-	ADDQ       SI, DI
+	VMASKMOVPS Y6, Y0, (DI)(SI*1)
+	VMASKMOVPS Y7, Y0, (DI)(SI*2)
 	ADDQ       $0x00000020, AX
 	ADDQ       $0x00000020, CX
 	ADDQ       $0x00000020, DX
@@ -20580,8 +20522,9 @@ size3_stride1_pixels4_padding0_tile:
 	MOVQ y_base+152(FP), BX
 	MOVQ c+56(FP), SI
 	SHLQ $0x02, SI
-	MOVQ c+56(FP), DI
-	SUBQ $0x00000008, DI
+	LEAQ (SI)(SI*2), DI
+	MOVQ c+56(FP), R8
+	SUBQ $0x00000008, R8
 	JLT  size3_stride1_pixels4_padding0_tail
 
 size3_stride1_pixels4_padding0_channels:
@@ -20589,76 +20532,70 @@ size3_stride1_pixels4_padding0_channels:
 	VXORPS Y1, Y1, Y1
 	VXORPS Y2, Y2, Y2
 	VXORPS Y3, Y3, Y3
-	XORQ   R8, R8
+	XORQ   R9, R9
 
 size3_stride1_pixels4_padding0_all_pieces:
-	MOVQ   xRow+96(FP), R10
-	MOVQ   R8, R9
-	IMULQ  R9, R10
-	LEAQ   (AX)(R10*4), R10
-	IMUL3Q $0x00000003, R9, R11
-	IMULQ  SI, R11
-	ADDQ   CX, R11
+	MOVQ   xRow+96(FP), R11
+	MOVQ   R9, R10
+	IMULQ  R10, R11
+	LEAQ   (AX)(R11*4), R11
+	IMUL3Q $0x00000003, R10, R12
+	IMULQ  SI, R12
+	ADDQ   CX, R12
 
 size3_stride1_pixels4_padding0_all_piece0_row:
-	VMOVUPS     (R11), Y4
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Y5
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Y6
-	ADDQ        SI, R11
-	MOVQ        R10, R12
-	VMOVUPS     (R12), Y7
-	VFMADD231PS Y7, Y4, Y0
+	VMOVUPS     (R12), Y4
 	ADDQ        SI, R12
-	VMOVUPS     (R12), Y7
+	VMOVUPS     (R12), Y5
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Y6
+	ADDQ        SI, R12
+	VMOVUPS     (R11), Y7
+	VFMADD231PS Y7, Y4, Y0
+	VMOVUPS     (R11)(SI*1), Y7
 	VFMADD231PS Y7, Y5, Y0
 	VFMADD231PS Y7, Y4, Y1
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y7
+	VMOVUPS     (R11)(SI*2), Y7
 	VFMADD231PS Y7, Y6, Y0
 	VFMADD231PS Y7, Y5, Y1
 	VFMADD231PS Y7, Y4, Y2
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y7
+	VMOVUPS     (R11)(DI*1), Y7
 	VFMADD231PS Y7, Y6, Y1
 	VFMADD231PS Y7, Y5, Y2
 	VFMADD231PS Y7, Y4, Y3
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y4
+	LEAQ        (R11)(SI*4), R13
+	VMOVUPS     (R13), Y4
 	VFMADD231PS Y4, Y6, Y2
 	VFMADD231PS Y4, Y5, Y3
-	ADDQ        SI, R12
 	CMPQ        columns+48(FP), $0x00000005
 	JLE         size3_stride1_pixels4_padding0_all_piece0_next
-	VMOVUPS     (R12), Y4
+	VMOVUPS     (R13)(SI*1), Y4
 	VFMADD231PS Y4, Y6, Y3
-	ADDQ        SI, R12
 
 size3_stride1_pixels4_padding0_all_piece0_next:
-	MOVQ xRow+96(FP), R12
-	SHLQ $0x02, R12
-	ADDQ R12, R10
-	INCQ R9
-	CMPQ R9, $0x00000003
+	MOVQ xRow+96(FP), R13
+	SHLQ $0x02, R13
+	ADDQ R13, R11
+	INCQ R10
+	CMPQ R10, $0x00000003
 	JEQ  size3_stride1_pixels4_padding0_all_piece0_end
-	CMPQ R9, rows+40(FP)
+	CMPQ R10, rows+40(FP)
 	JLT  size3_stride1_pixels4_padding0_all_piece0_row
 
 size3_stride1_pixels4_padding0_all_piece0_end:
-	ADDQ    $0x00000003, R8
-	CMPQ    R8, rows+40(FP)
+	ADDQ    $0x00000003, R9
+	CMPQ    R9, rows+40(FP)
 	JLT     size3_stride1_pixels4_padding0_all_pieces
 	VMOVUPS (DX), Y4
 	VADDPS  Y4, Y0, Y0
 	VADDPS  Y4, Y1, Y1
 	VADDPS  Y4, Y2, Y2
 	VADDPS  Y4, Y3, Y3
-	MOVB    act+176(FP), R8
-	MOVBLZX R8, R8
-	TESTL   R8, R8
+	MOVB    act+176(FP), R9
+	MOVBLZX R9, R9
+	TESTL   R9, R9
 	JZ      size3_stride1_pixels4_padding0_all_activated
-	CMPL    R8, $0x00000001
+	CMPL    R9, $0x00000001
 	JNE     size3_stride1_pixels4_padding0_all_act2
 	VXORPS  Y4, Y4, Y4
 	VMAXPS  Y0, Y4, Y0
@@ -20668,7 +20605,7 @@ size3_stride1_pixels4_padding0_all_piece0_end:
 	JMP     size3_stride1_pixels4_padding0_all_activated
 
 size3_stride1_pixels4_padding0_all_act2:
-	CMPL         R8, $0x00000002
+	CMPL         R9, $0x00000002
 	JNE          size3_stride1_pixels4_padding0_all_act3
 	VXORPS       Y4, Y4, Y4
 	VBROADCASTSS constant0<>+0(SB), Y5
@@ -20683,7 +20620,7 @@ size3_stride1_pixels4_padding0_all_act2:
 	JMP          size3_stride1_pixels4_padding0_all_activated
 
 size3_stride1_pixels4_padding0_all_act3:
-	CMPL         R8, $0x00000003
+	CMPL         R9, $0x00000003
 	JNE          size3_stride1_pixels4_padding0_all_act4
 	VBROADCASTSS constant1<>+0(SB), Y4
 	VADDPS       Y4, Y0, Y4
@@ -20758,103 +20695,92 @@ size3_stride1_pixels4_padding0_all_act4:
 	VMULPS       Y4, Y3, Y3
 
 size3_stride1_pixels4_padding0_all_activated:
-	MOVQ    BX, R8
-	VMOVUPS Y0, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Y1, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Y2, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Y3, (R8)
-	ADDQ    SI, R8
+	VMOVUPS Y0, (BX)
+	VMOVUPS Y1, (BX)(SI*1)
+	VMOVUPS Y2, (BX)(SI*2)
+	VMOVUPS Y3, (BX)(DI*1)
 	ADDQ    $0x00000020, AX
 	ADDQ    $0x00000020, CX
 	ADDQ    $0x00000020, DX
 	ADDQ    $0x00000020, BX
-	SUBQ    $0x00000008, DI
+	SUBQ    $0x00000008, R8
 	JGE     size3_stride1_pixels4_padding0_channels
 
 size3_stride1_pixels4_padding0_tail:
-	ADDQ    $0x00000008, DI
+	ADDQ    $0x00000008, R8
 	JZ      size3_stride1_pixels4_padding0_end
-	MOVQ    $0x00000008, R8
-	SUBQ    DI, R8
-	LEAQ    masks<>+0(SB), DI
-	VMOVUPS (DI)(R8*4), Y0
+	MOVQ    $0x00000008, R9
+	SUBQ    R8, R9
+	LEAQ    masks<>+0(SB), R8
+	VMOVUPS (R8)(R9*4), Y0
 	VXORPS  Y1, Y1, Y1
 	VXORPS  Y2, Y2, Y2
 	VXORPS  Y3, Y3, Y3
 	VXORPS  Y4, Y4, Y4
-	XORQ    DI, DI
+	XORQ    R8, R8
 
 size3_stride1_pixels4_padding0_few_pieces:
-	MOVQ   xRow+96(FP), R9
-	MOVQ   DI, R8
-	IMULQ  R8, R9
-	LEAQ   (AX)(R9*4), R9
-	IMUL3Q $0x00000003, R8, R10
-	IMULQ  SI, R10
-	ADDQ   CX, R10
+	MOVQ   xRow+96(FP), R10
+	MOVQ   R8, R9
+	IMULQ  R9, R10
+	LEAQ   (AX)(R10*4), R10
+	IMUL3Q $0x00000003, R9, R11
+	IMULQ  SI, R11
+	ADDQ   CX, R11
 
 size3_stride1_pixels4_padding0_few_piece0_row:
-	VMASKMOVPS  (R10), Y0, Y5
-	ADDQ        SI, R10
-	VMASKMOVPS  (R10), Y0, Y6
-	ADDQ        SI, R10
-	VMASKMOVPS  (R10), Y0, Y7
-	ADDQ        SI, R10
-	MOVQ        R9, R11
-	VMASKMOVPS  (R11), Y0, Y8
-	VFMADD231PS Y8, Y5, Y1
+	VMASKMOVPS  (R11), Y0, Y5
 	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y8
+	VMASKMOVPS  (R11), Y0, Y6
+	ADDQ        SI, R11
+	VMASKMOVPS  (R11), Y0, Y7
+	ADDQ        SI, R11
+	VMASKMOVPS  (R10), Y0, Y8
+	VFMADD231PS Y8, Y5, Y1
+	VMASKMOVPS  (R10)(SI*1), Y0, Y8
 	VFMADD231PS Y8, Y6, Y1
 	VFMADD231PS Y8, Y5, Y2
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y8
+	VMASKMOVPS  (R10)(SI*2), Y0, Y8
 	VFMADD231PS Y8, Y7, Y1
 	VFMADD231PS Y8, Y6, Y2
 	VFMADD231PS Y8, Y5, Y3
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y8
+	VMASKMOVPS  (R10)(DI*1), Y0, Y8
 	VFMADD231PS Y8, Y7, Y2
 	VFMADD231PS Y8, Y6, Y3
 	VFMADD231PS Y8, Y5, Y4
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y5
+	LEAQ        (R10)(SI*4), R12
+	VMASKMOVPS  (R12), Y0, Y5
 	VFMADD231PS Y5, Y7, Y3
 	VFMADD231PS Y5, Y6, Y4
-	ADDQ        SI, R11
 	CMPQ        columns+48(FP), $0x00000005
 	JLE         size3_stride1_pixels4_padding0_few_piece0_next
-	VMASKMOVPS  (R11), Y0, Y5
+	VMASKMOVPS  (R12)(SI*1), Y0, Y5
 	VFMADD231PS Y5, Y7, Y4
-	ADDQ        SI, R11
 
 size3_stride1_pixels4_padding0_few_piece0_next:
-	MOVQ xRow+96(FP), R11
-	SHLQ $0x02, R11
-	ADDQ R11, R9
-	INCQ R8
-	CMPQ R8, $0x00000003
+	MOVQ xRow+96(FP), R12
+	SHLQ $0x02, R12
+	ADDQ R12, R10
+	INCQ R9
+	CMPQ R9, $0x00000003
 	JEQ  size3_stride1_pixels4_padding0_few_piece0_end
-	CMPQ R8, rows+40(FP)
+	CMPQ R9, rows+40(FP)
 	JLT  size3_stride1_pixels4_padding0_few_piece0_row
 
 size3_stride1_pixels4_padding0_few_piece0_end:
-	ADDQ       $0x00000003, DI
-	CMPQ       DI, rows+40(FP)
+	ADDQ       $0x00000003, R8
+	CMPQ       R8, rows+40(FP)
 	JLT        size3_stride1_pixels4_padding0_few_pieces
 	VMASKMOVPS (DX), Y0, Y5
 	VADDPS     Y5, Y1, Y1
 	VADDPS     Y5, Y2, Y2
 	VADDPS     Y5, Y3, Y3
 	VADDPS     Y5, Y4, Y4
-	MOVB       act+176(FP), DI
-	MOVBLZX    DI, DI
-	TESTL      DI, DI
+	MOVB       act+176(FP), R8
+	MOVBLZX    R8, R8
+	TESTL      R8, R8
 	JZ         size3_stride1_pixels4_padding0_few_activated
-	CMPL       DI, $0x00000001
+	CMPL       R8, $0x00000001
 	JNE        size3_stride1_pixels4_padding0_few_act2
 	VXORPS     Y5, Y5, Y5
 	VMAXPS     Y1, Y5, Y1
@@ -20864,7 +20790,7 @@ size3_stride1_pixels4_padding0_few_piece0_end:
 	JMP        size3_stride1_pixels4_padding0_few_activated
 
 size3_stride1_pixels4_padding0_few_act2:
-	CMPL         DI, $0x00000002
+	CMPL         R8, $0x00000002
 	JNE          size3_stride1_pixels4_padding0_few_act3
 	VXORPS       Y5, Y5, Y5
 	VBROADCASTSS constant0<>+0(SB), Y6
@@ -20879,7 +20805,7 @@ size3_stride1_pixels4_padding0_few_act2:
 	JMP          size3_stride1_pixels4_padding0_few_activated
 
 size3_stride1_pixels4_padding0_few_act3:
-	CMPL         DI, $0x00000003
+	CMPL         R8, $0x00000003
 	JNE          size3_stride1_pixels4_padding0_few_act4
 	VBROADCASTSS constant1<>+0(SB), Y5
 	VADDPS       Y5, Y1, Y5
@@ -20954,15 +20880,10 @@ size3_stride1_pixels4_padding0_few_act4:
 	VMULPS       Y5, Y4, Y4
 
 size3_stride1_pixels4_padding0_few_activated:
-	MOVQ       BX, DI
-	VMASKMOVPS Y1, Y0, (DI)
-	ADDQ       SI, DI
-	VMASKMOVPS Y2, Y0, (DI)
-	ADDQ       SI, DI
-	VMASKMOVPS Y3, Y0, (DI)
-	ADDQ       SI, DI
-	VMASKMOVPS Y4, Y0, (DI)
-	ADDQ       SI, DI
+	VMASKMOVPS Y1, Y0, (BX)
+	VMASKMOVPS Y2, Y0, (BX)(SI*1)
+	VMASKMOVPS Y3, Y0, (BX)(SI*2)
+	VMASKMOVPS Y4, Y0, (BX)(DI*1)
 	ADDQ       $0x00000020, AX
 	ADDQ       $0x00000020, CX
 	ADDQ       $0x00000020, DX
@@ -20998,8 +20919,9 @@ size3_stride1_pixels4_padding1_tile:
 	MOVQ y_base+152(FP), BX
 	MOVQ c+56(FP), SI
 	SHLQ $0x02, SI
-	MOVQ c+56(FP), DI
-	SUBQ $0x00000008, DI
+	LEAQ (SI)(SI*2), DI
+	MOVQ c+56(FP), R8
+	SUBQ $0x00000008, R8
 	JLT  size3_stride1_pixels4_padding1_tail
 
 size3_stride1_pixels4_padding1_channels:
@@ -21007,74 +20929,68 @@ size3_stride1_pixels4_padding1_channels:
 	VXORPS Y1, Y1, Y1
 	VXORPS Y2, Y2, Y2
 	VXORPS Y3, Y3, Y3
-	XORQ   R8, R8
+	XORQ   R9, R9
 
 size3_stride1_pixels4_padding1_all_pieces:
-	MOVQ   xRow+96(FP), R10
-	MOVQ   R8, R9
-	IMULQ  R9, R10
-	LEAQ   (AX)(R10*4), R10
-	IMUL3Q $0x00000003, R9, R11
-	IMULQ  SI, R11
-	ADDQ   CX, R11
+	MOVQ   xRow+96(FP), R11
+	MOVQ   R9, R10
+	IMULQ  R10, R11
+	LEAQ   (AX)(R11*4), R11
+	IMUL3Q $0x00000003, R10, R12
+	IMULQ  SI, R12
+	ADDQ   CX, R12
 
 size3_stride1_pixels4_padding1_all_piece0_row:
-	VMOVUPS     (R11), Y4
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Y5
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Y6
-	ADDQ        SI, R11
-	MOVQ        R10, R12
+	VMOVUPS     (R12), Y4
 	ADDQ        SI, R12
-	VMOVUPS     (R12), Y7
+	VMOVUPS     (R12), Y5
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Y6
+	ADDQ        SI, R12
+	VMOVUPS     (R11)(SI*1), Y7
 	VFMADD231PS Y7, Y5, Y0
 	VFMADD231PS Y7, Y4, Y1
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y7
+	VMOVUPS     (R11)(SI*2), Y7
 	VFMADD231PS Y7, Y6, Y0
 	VFMADD231PS Y7, Y5, Y1
 	VFMADD231PS Y7, Y4, Y2
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y7
+	VMOVUPS     (R11)(DI*1), Y7
 	VFMADD231PS Y7, Y6, Y1
 	VFMADD231PS Y7, Y5, Y2
 	VFMADD231PS Y7, Y4, Y3
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y4
+	LEAQ        (R11)(SI*4), R13
+	VMOVUPS     (R13), Y4
 	VFMADD231PS Y4, Y6, Y2
 	VFMADD231PS Y4, Y5, Y3
-	ADDQ        SI, R12
 	CMPQ        columns+48(FP), $0x00000005
 	JLE         size3_stride1_pixels4_padding1_all_piece0_next
-	VMOVUPS     (R12), Y4
+	VMOVUPS     (R13)(SI*1), Y4
 	VFMADD231PS Y4, Y6, Y3
-	ADDQ        SI, R12
 
 size3_stride1_pixels4_padding1_all_piece0_next:
-	MOVQ xRow+96(FP), R12
-	SHLQ $0x02, R12
-	ADDQ R12, R10
-	INCQ R9
-	CMPQ R9, $0x00000003
+	MOVQ xRow+96(FP), R13
+	SHLQ $0x02, R13
+	ADDQ R13, R11
+	INCQ R10
+	CMPQ R10, $0x00000003
 	JEQ  size3_stride1_pixels4_padding1_all_piece0_end
-	CMPQ R9, rows+40(FP)
+	CMPQ R10, rows+40(FP)
 	JLT  size3_stride1_pixels4_padding1_all_piece0_row
 
 size3_stride1_pixels4_padding1_all_piece0_end:
-	ADDQ    $0x00000003, R8
-	CMPQ    R8, rows+40(FP)
+	ADDQ    $0x00000003, R9
+	CMPQ    R9, rows+40(FP)
 	JLT     size3_stride1_pixels4_padding1_all_pieces
 	VMOVUPS (DX), Y4
 	VADDPS  Y4, Y0, Y0
 	VADDPS  Y4, Y1, Y1
 	VADDPS  Y4, Y2, Y2
 	VADDPS  Y4, Y3, Y3
-	MOVB    act+176(FP), R8
-	MOVBLZX R8, R8
-	TESTL   R8, R8
+	MOVB    act+176(FP), R9
+	MOVBLZX R9, R9
+	TESTL   R9, R9
 	JZ      size3_stride1_pixels4_padding1_all_activated
-	CMPL    R8, $0x00000001
+	CMPL    R9, $0x00000001
 	JNE     size3_stride1_pixels4_padding1_all_act2
 	VXORPS  Y4, Y4, Y4
 	VMAXPS  Y0, Y4, Y0
@@ -21084,7 +21000,7 @@ size3_stride1_pixels4_padding1_all_piece0_end:
 	JMP     size3_stride1_pixels4_padding1_all_activated
 
 size3_stride1_pixels4_padding1_all_act2:
-	CMPL         R8, $0x00000002
+	CMPL         R9, $0x00000002
 	JNE          size3_stride1_pixels4_padding1_all_act3
 	VXORPS       Y4, Y4, Y4
 	VBROADCASTSS constant0<>+0(SB), Y5
@@ -21099,7 +21015,7 @@ size3_stride1_pixels4_padding1_all_act2:
 	JMP          size3_stride1_pixels4_padding1_all_activated
 
 size3_stride1_pixels4_padding1_all_act3:
-	CMPL         R8, $0x00000003
+	CMPL         R9, $0x00000003
 	JNE          size3_stride1_pixels4_padding1_all_act4
 	VBROADCASTSS constant1<>+0(SB), Y4
 	VADDPS       Y4, Y0, Y4
@@ -21174,101 +21090,90 @@ size3_stride1_pixels4_padding1_all_act4:
 	VMULPS       Y4, Y3, Y3
 
 size3_stride1_pixels4_padding1_all_activated:
-	MOVQ    BX, R8
-	VMOVUPS Y0, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Y1, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Y2, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Y3, (R8)
-	ADDQ    SI, R8
+	VMOVUPS Y0, (BX)
+	VMOVUPS Y1, (BX)(SI*1)
+	VMOVUPS Y2, (BX)(SI*2)
+	VMOVUPS Y3, (BX)(DI*1)
 	ADDQ    $0x00000020, AX
 	ADDQ    $0x00000020, CX
 	ADDQ    $0x00000020, DX
 	ADDQ    $0x00000020, BX
-	SUBQ    $0x00000008, DI
+	SUBQ    $0x00000008, R8
 	JGE     size3_stride1_pixels4_padding1_channels
 
 size3_stride1_pixels4_padding1_tail:
-	ADDQ    $0x00000008, DI
+	ADDQ    $0x00000008, R8
 	JZ      size3_stride1_pixels4_padding1_end
-	MOVQ    $0x00000008, R8
-	SUBQ    DI, R8
-	LEAQ    masks<>+0(SB), DI
-	VMOVUPS (DI)(R8*4), Y0
+	MOVQ    $0x00000008, R9
+	SUBQ    R8, R9
+	LEAQ    masks<>+0(SB), R8
+	VMOVUPS (R8)(R9*4), Y0
 	VXORPS  Y1, Y1, Y1
 	VXORPS  Y2, Y2, Y2
 	VXORPS  Y3, Y3, Y3
 	VXORPS  Y4, Y4, Y4
-	XORQ    DI, DI
+	XORQ    R8, R8
 
 size3_stride1_pixels4_padding1_few_pieces:
-	MOVQ   xRow+96(FP), R9
-	MOVQ   DI, R8
-	IMULQ  R8, R9
-	LEAQ   (AX)(R9*4), R9
-	IMUL3Q $0x00000003, R8, R10
-	IMULQ  SI, R10
-	ADDQ   CX, R10
+	MOVQ   xRow+96(FP), R10
+	MOVQ   R8, R9
+	IMULQ  R9, R10
+	LEAQ   (AX)(R10*4), R10
+	IMUL3Q $0x00000003, R9, R11
+	IMULQ  SI, R11
+	ADDQ   CX, R11
 
 size3_stride1_pixels4_padding1_few_piece0_row:
-	VMASKMOVPS  (R10), Y0, Y5
-	ADDQ        SI, R10
-	VMASKMOVPS  (R10), Y0, Y6
-	ADDQ        SI, R10
-	VMASKMOVPS  (R10), Y0, Y7
-	ADDQ        SI, R10
-	MOVQ        R9, R11
+	VMASKMOVPS  (R11), Y0, Y5
 	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y8
+	VMASKMOVPS  (R11), Y0, Y6
+	ADDQ        SI, R11
+	VMASKMOVPS  (R11), Y0, Y7
+	ADDQ        SI, R11
+	VMASKMOVPS  (R10)(SI*1), Y0, Y8
 	VFMADD231PS Y8, Y6, Y1
 	VFMADD231PS Y8, Y5, Y2
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y8
+	VMASKMOVPS  (R10)(SI*2), Y0, Y8
 	VFMADD231PS Y8, Y7, Y1
 	VFMADD231PS Y8, Y6, Y2
 	VFMADD231PS Y8, Y5, Y3
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y8
+	VMASKMOVPS  (R10)(DI*1), Y0, Y8
 	VFMADD231PS Y8, Y7, Y2
 	VFMADD231PS Y8, Y6, Y3
 	VFMADD231PS Y8, Y5, Y4
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y5
+	LEAQ        (R10)(SI*4), R12
+	VMASKMOVPS  (R12), Y0, Y5
 	VFMADD231PS Y5, Y7, Y3
 	VFMADD231PS Y5, Y6, Y4
-	ADDQ        SI, R11
 	CMPQ        columns+48(FP), $0x00000005
 	JLE         size3_stride1_pixels4_padding1_few_piece0_next
-	VMASKMOVPS  (R11), Y0, Y5
+	VMASKMOVPS  (R12)(SI*1), Y0, Y5
 	VFMADD231PS Y5, Y7, Y4
-	ADDQ        SI, R11
 
 size3_stride1_pixels4_padding1_few_piece0_next:
-	MOVQ xRow+96(FP), R11
-	SHLQ $0x02, R11
-	ADDQ R11, R9
-	INCQ R8
-	CMPQ R8, $0x00000003
+	MOVQ xRow+96(FP), R12
+	SHLQ $0x02, R12
+	ADDQ R12, R10
+	INCQ R9
+	CMPQ R9, $0x00000003
 	JEQ  size3_stride1_pixels4_padding1_few_piece0_end
-	CMPQ R8, rows+40(FP)
+	CMPQ R9, rows+40(FP)
 	JLT  size3_stride1_pixels4_padding1_few_piece0_row
 
 size3_stride1_pixels4_padding1_few_piece0_end:
-	ADDQ       $0x00000003, DI
-	CMPQ       DI, rows+40(FP)
+	ADDQ       $0x00000003, R8
+	CMPQ       R8, rows+40(FP)
 	JLT        size3_stride1_pixels4_padding1_few_pieces
 	VMASKMOVPS (DX), Y0, Y5
 	VADDPS     Y5, Y1, Y1
 	VADDPS     Y5, Y2, Y2
 	VADDPS     Y5, Y3, Y3
 	VADDPS     Y5, Y4, Y4
-	MOVB       act+176(FP), DI
-	MOVBLZX    DI, DI
-	TESTL      DI, DI
+	MOVB       act+176(FP), R8
+	MOVBLZX    R8, R8
+	TESTL      R8, R8
 	JZ         size3_stride1_pixels4_padding1_few_activated
-	CMPL       DI, $0x00000001
+	CMPL       R8, $0x00000001
 	JNE        size3_stride1_pixels4_padding1_few_act2
 	VXORPS     Y5, Y5, Y5
 	VMAXPS     Y1, Y5, Y1
@@ -21278,7 +21183,7 @@ size3_stride1_pixels4_padding1_few_piece0_end:
 	JMP        size3_stride1_pixels4_padding1_few_activated
 
 size3_stride1_pixels4_padding1_few_act2:
-	CMPL         DI, $0x00000002
+	CMPL         R8, $0x00000002
 	JNE          size3_stride1_pixels4_padding1_few_act3
 	VXORPS       Y5, Y5, Y5
 	VBROADCASTSS constant0<>+0(SB), Y6
@@ -21293,7 +21198,7 @@ size3_stride1_pixels4_padding1_few_act2:
 	JMP          size3_stride1_pixels4_padding1_few_activated
 
 size3_stride1_pixels4_padding1_few_act3:
-	CMPL         DI, $0x00000003
+	CMPL         R8, $0x00000003
 	JNE          size3_stride1_pixels4_padding1_few_act4
 	VBROADCASTSS constant1<>+0(SB), Y5
 	VADDPS       Y5, Y1, Y5
@@ -21368,15 +21273,10 @@ size3_stride1_pixels4_padding1_few_act4:
 	VMULPS       Y5, Y4, Y4
 
 size3_stride1_pixels4_padding1_few_activated:
-	MOVQ       BX, DI
-	VMASKMOVPS Y1, Y0, (DI)
-	ADDQ       SI, DI
-	VMASKMOVPS Y2, Y0, (DI)
-	ADDQ       SI, DI
-	VMASKMOVPS Y3, Y0, (DI)
-	ADDQ       SI, DI
-	VMASKMOVPS Y4, Y0, (DI)
-	ADDQ       SI, DI
+	VMASKMOVPS Y1, Y0, (BX)
+	VMASKMOVPS Y2, Y0, (BX)(SI*1)
+	VMASKMOVPS Y3, Y0, (BX)(SI*2)
+	VMASKMOVPS Y4, Y0, (BX)(DI*1)
 	ADDQ       $0x00000020, AX
 	ADDQ       $0x00000020, CX
 	ADDQ       $0x00000020, DX
@@ -21412,8 +21312,9 @@ size3_stride2_pixels7_padding0_tile:
 	MOVQ y_base+152(FP), BX
 	MOVQ c+56(FP), SI
 	SHLQ $0x02, SI
-	MOVQ c+56(FP), DI
-	SUBQ $0x00000008, DI
+	LEAQ (SI)(SI*2), DI
+	MOVQ c+56(FP), R8
+	SUBQ $0x00000008, R8
 	JLT  size3_stride2_pixels7_padding0_tail
 
 size3_stride2_pixels7_padding0_channels:
@@ -21424,92 +21325,79 @@ size3_stride2_pixels7_padding0_channels:
 	VXORPS Y4, Y4, Y4
 	VXORPS Y5, Y5, Y5
 	VXORPS Y6, Y6, Y6
-	XORQ   R8, R8
+	XORQ   R9, R9
 
 size3_stride2_pixels7_padding0_all_pieces:
-	MOVQ   xRow+96(FP), R10
-	MOVQ   R8, R9
-	IMULQ  R9, R10
-	LEAQ   (AX)(R10*4), R10
-	IMUL3Q $0x00000003, R9, R11
-	IMULQ  SI, R11
-	ADDQ   CX, R11
+	MOVQ   xRow+96(FP), R11
+	MOVQ   R9, R10
+	IMULQ  R10, R11
+	LEAQ   (AX)(R11*4), R11
+	IMUL3Q $0x00000003, R10, R12
+	IMULQ  SI, R12
+	ADDQ   CX, R12
 
 size3_stride2_pixels7_padding0_all_piece0_row:
-	VMOVUPS     (R11), Y7
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Y8
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Y9
-	ADDQ        SI, R11
-	MOVQ        R10, R12
-	VMOVUPS     (R12), Y10
+	VMOVUPS     (R12), Y7
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Y8
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Y9
+	ADDQ        SI, R12
+	VMOVUPS     (R11), Y10
 	VFMADD231PS Y10, Y7, Y0
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y10
+	VMOVUPS     (R11)(SI*1), Y10
 	VFMADD231PS Y10, Y8, Y0
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y10
+	VMOVUPS     (R11)(SI*2), Y10
 	VFMADD231PS Y10, Y9, Y0
 	VFMADD231PS Y10, Y7, Y1
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y10
+	VMOVUPS     (R11)(DI*1), Y10
 	VFMADD231PS Y10, Y8, Y1
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y10
+	LEAQ        (R11)(SI*4), R13
+	VMOVUPS     (R13), Y10
 	VFMADD231PS Y10, Y9, Y1
 	VFMADD231PS Y10, Y7, Y2
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y10
+	VMOVUPS     (R13)(SI*1), Y10
 	VFMADD231PS Y10, Y8, Y2
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y10
+	VMOVUPS     (R13)(SI*2), Y10
 	VFMADD231PS Y10, Y9, Y2
 	VFMADD231PS Y10, Y7, Y3
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y10
+	VMOVUPS     (R13)(DI*1), Y10
 	VFMADD231PS Y10, Y8, Y3
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y10
+	LEAQ        (R13)(SI*4), R13
+	VMOVUPS     (R13), Y10
 	VFMADD231PS Y10, Y9, Y3
 	VFMADD231PS Y10, Y7, Y4
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y10
+	VMOVUPS     (R13)(SI*1), Y10
 	VFMADD231PS Y10, Y8, Y4
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y10
+	VMOVUPS     (R13)(SI*2), Y10
 	VFMADD231PS Y10, Y9, Y4
 	VFMADD231PS Y10, Y7, Y5
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y10
+	VMOVUPS     (R13)(DI*1), Y10
 	VFMADD231PS Y10, Y8, Y5
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y10
+	LEAQ        (R13)(SI*4), R13
+	VMOVUPS     (R13), Y10
 	VFMADD231PS Y10, Y9, Y5
 	VFMADD231PS Y10, Y7, Y6
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y7
+	VMOVUPS     (R13)(SI*1), Y7
 	VFMADD231PS Y7, Y8, Y6
-	ADDQ        SI, R12
 	CMPQ        columns+48(FP), $0x0000000e
 	JLE         size3_stride2_pixels7_padding0_all_piece0_next
-	VMOVUPS     (R12), Y7
+	VMOVUPS     (R13)(SI*2), Y7
 	VFMADD231PS Y7, Y9, Y6
-	ADDQ        SI, R12
 
 size3_stride2_pixels7_padding0_all_piece0_next:
-	MOVQ xRow+96(FP), R12
-	SHLQ $0x02, R12
-	ADDQ R12, R10
-	INCQ R9
-	CMPQ R9, $0x00000003
+	MOVQ xRow+96(FP), R13
+	SHLQ $0x02, R13
+	ADDQ R13, R11
+	INCQ R10
+	CMPQ R10, $0x00000003
 	JEQ  size3_stride2_pixels7_padding0_all_piece0_end
-	CMPQ R9, rows+40(FP)
+	CMPQ R10, rows+40(FP)
 	JLT  size3_stride2_pixels7_padding0_all_piece0_row
 
 size3_stride2_pixels7_padding0_all_piece0_end:
-	ADDQ    $0x00000003, R8
-	CMPQ    R8, rows+40(FP)
+	ADDQ    $0x00000003, R9
+	CMPQ    R9, rows+40(FP)
 	JLT     size3_stride2_pixels7_padding0_all_pieces
 	VMOVUPS (DX), Y7
 	VADDPS  Y7, Y0, Y0
@@ -21519,11 +21407,11 @@ size3_stride2_pixels7_padding0_all_piece0_end:
 	VADDPS  Y7, Y4, Y4
 	VADDPS  Y7, Y5, Y5
 	VADDPS  Y7, Y6, Y6
-	MOVB    act+176(FP), R8
-	MOVBLZX R8, R8
-	TESTL   R8, R8
+	MOVB    act+176(FP), R9
+	MOVBLZX R9, R9
+	TESTL   R9, R9
 	JZ      size3_stride2_pixels7_padding0_all_activated
-	CMPL    R8, $0x00000001
+	CMPL    R9, $0x00000001
 	JNE     size3_stride2_pixels7_padding0_all_act2
 	VXORPS  Y7, Y7, Y7
 	VMAXPS  Y0, Y7, Y0
@@ -21536,7 +21424,7 @@ size3_stride2_pixels7_padding0_all_piece0_end:
 	JMP     size3_stride2_pixels7_padding0_all_activated
 
 size3_stride2_pixels7_padding0_all_act2:
-	CMPL         R8, $0x00000002
+	CMPL         R9, $0x00000002
 	JNE          size3_stride2_pixels7_padding0_all_act3
 	VXORPS       Y7, Y7, Y7
 	VBROADCASTSS constant0<>+0(SB), Y8
@@ -21557,7 +21445,7 @@ size3_stride2_pixels7_padding0_all_act2:
 	JMP          size3_stride2_pixels7_padding0_all_activated
 
 size3_stride2_pixels7_padding0_all_act3:
-	CMPL         R8, $0x00000003
+	CMPL         R9, $0x00000003
 	JNE          size3_stride2_pixels7_padding0_all_act4
 	VBROADCASTSS constant1<>+0(SB), Y7
 	VADDPS       Y7, Y0, Y7
@@ -21683,35 +21571,28 @@ size3_stride2_pixels7_padding0_all_act4:
 	VMULPS       Y7, Y6, Y6
 
 size3_stride2_pixels7_padding0_all_activated:
-	MOVQ    BX, R8
-	VMOVUPS Y0, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Y1, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Y2, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Y3, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Y4, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Y5, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Y6, (R8)
-	ADDQ    SI, R8
+	VMOVUPS Y0, (BX)
+	VMOVUPS Y1, (BX)(SI*1)
+	VMOVUPS Y2, (BX)(SI*2)
+	VMOVUPS Y3, (BX)(DI*1)
+	LEAQ    (BX)(SI*4), R9
+	VMOVUPS Y4, (R9)
+	VMOVUPS Y5, (R9)(SI*1)
+	VMOVUPS Y6, (R9)(SI*2)
 	ADDQ    $0x00000020, AX
 	ADDQ    $0x00000020, CX
 	ADDQ    $0x00000020, DX
 	ADDQ    $0x00000020, BX
-	SUBQ    $0x00000008, DI
+	SUBQ    $0x00000008, R8
 	JGE     size3_stride2_pixels7_padding0_channels
 
 size3_stride2_pixels7_padding0_tail:
-	ADDQ    $0x00000008, DI
+	ADDQ    $0x00000008, R8
 	JZ      size3_stride2_pixels7_padding0_end
-	MOVQ    $0x00000008, R8
-	SUBQ    DI, R8
-	LEAQ    masks<>+0(SB), DI
-	VMOVUPS (DI)(R8*4), Y0
+	MOVQ    $0x00000008, R9
+	SUBQ    R8, R9
+	LEAQ    masks<>+0(SB), R8
+	VMOVUPS (R8)(R9*4), Y0
 	VXORPS  Y1, Y1, Y1
 	VXORPS  Y2, Y2, Y2
 	VXORPS  Y3, Y3, Y3
@@ -21719,92 +21600,79 @@ size3_stride2_pixels7_padding0_tail:
 	VXORPS  Y5, Y5, Y5
 	VXORPS  Y6, Y6, Y6
 	VXORPS  Y7, Y7, Y7
-	XORQ    DI, DI
+	XORQ    R8, R8
 
 size3_stride2_pixels7_padding0_few_pieces:
-	MOVQ   xRow+96(FP), R9
-	MOVQ   DI, R8
-	IMULQ  R8, R9
-	LEAQ   (AX)(R9*4), R9
-	IMUL3Q $0x00000003, R8, R10
-	IMULQ  SI, R10
-	ADDQ   CX, R10
+	MOVQ   xRow+96(FP), R10
+	MOVQ   R8, R9
+	IMULQ  R9, R10
+	LEAQ   (AX)(R10*4), R10
+	IMUL3Q $0x00000003, R9, R11
+	IMULQ  SI, R11
+	ADDQ   CX, R11
 
 size3_stride2_pixels7_padding0_few_piece0_row:
-	VMASKMOVPS  (R10), Y0, Y8
-	ADDQ        SI, R10
-	VMASKMOVPS  (R10), Y0, Y9
-	ADDQ        SI, R10
-	VMASKMOVPS  (R10), Y0, Y10
-	ADDQ        SI, R10
-	MOVQ        R9, R11
-	VMASKMOVPS  (R11), Y0, Y11
+	VMASKMOVPS  (R11), Y0, Y8
+	ADDQ        SI, R11
+	VMASKMOVPS  (R11), Y0, Y9
+	ADDQ        SI, R11
+	VMASKMOVPS  (R11), Y0, Y10
+	ADDQ        SI, R11
+	VMASKMOVPS  (R10), Y0, Y11
 	VFMADD231PS Y11, Y8, Y1
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y11
+	VMASKMOVPS  (R10)(SI*1), Y0, Y11
 	VFMADD231PS Y11, Y9, Y1
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y11
+	VMASKMOVPS  (R10)(SI*2), Y0, Y11
 	VFMADD231PS Y11, Y10, Y1
 	VFMADD231PS Y11, Y8, Y2
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y11
+	VMASKMOVPS  (R10)(DI*1), Y0, Y11
 	VFMADD231PS Y11, Y9, Y2
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y11
+	LEAQ        (R10)(SI*4), R12
+	VMASKMOVPS  (R12), Y0, Y11
 	VFMADD231PS Y11, Y10, Y2
 	VFMADD231PS Y11, Y8, Y3
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y11
+	VMASKMOVPS  (R12)(SI*1), Y0, Y11
 	VFMADD231PS Y11, Y9, Y3
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y11
+	VMASKMOVPS  (R12)(SI*2), Y0, Y11
 	VFMADD231PS Y11, Y10, Y3
 	VFMADD231PS Y11, Y8, Y4
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y11
+	VMASKMOVPS  (R12)(DI*1), Y0, Y11
 	VFMADD231PS Y11, Y9, Y4
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y11
+	LEAQ        (R12)(SI*4), R12
+	VMASKMOVPS  (R12), Y0, Y11
 	VFMADD231PS Y11, Y10, Y4
 	VFMADD231PS Y11, Y8, Y5
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y11
+	VMASKMOVPS  (R12)(SI*1), Y0, Y11
 	VFMADD231PS Y11, Y9, Y5
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y11
+	VMASKMOVPS  (R12)(SI*2), Y0, Y11
 	VFMADD231PS Y11, Y10, Y5
 	VFMADD231PS Y11, Y8, Y6
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y11
+	VMASKMOVPS  (R12)(DI*1), Y0, Y11
 	VFMADD231PS Y11, Y9, Y6
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y11
+	LEAQ        (R12)(SI*4), R12
+	VMASKMOVPS  (R12), Y0, Y11
 	VFMADD231PS Y11, Y10, Y6
 	VFMADD231PS Y11, Y8, Y7
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y8
+	VMASKMOVPS  (R12)(SI*1), Y0, Y8
 	VFMADD231PS Y8, Y9, Y7
-	ADDQ        SI, R11
 	CMPQ        columns+48(FP), $0x0000000e
 	JLE         size3_stride2_pixels7_padding0_few_piece0_next
-	VMASKMOVPS  (R11), Y0, Y8
+	VMASKMOVPS  (R12)(SI*2), Y0, Y8
 	VFMADD231PS Y8, Y10, Y7
-	ADDQ        SI, R11
 
 size3_stride2_pixels7_padding0_few_piece0_next:
-	MOVQ xRow+96(FP), R11
-	SHLQ $0x02, R11
-	ADDQ R11, R9
-	INCQ R8
-	CMPQ R8, $0x00000003
+	MOVQ xRow+96(FP), R12
+	SHLQ $0x02, R12
+	ADDQ R12, R10
+	INCQ R9
+	CMPQ R9, $0x00000003
 	JEQ  size3_stride2_pixels7_padding0_few_piece0_end
-	CMPQ R8, rows+40(FP)
+	CMPQ R9, rows+40(FP)
 	JLT  size3_stride2_pixels7_padding0_few_piece0_row
 
 size3_stride2_pixels7_padding0_few_piece0_end:
-	ADDQ       $0x00000003, DI
-	CMPQ       DI, rows+40(FP)
+	ADDQ       $0x00000003, R8
+	CMPQ       R8, rows+40(FP)
 	JLT        size3_stride2_pixels7_padding0_few_pieces
 	VMASKMOVPS (DX), Y0, Y8
 	VADDPS     Y8, Y1, Y1
@@ -21814,11 +21682,11 @@ size3_stride2_pixels7_padding0_few_piece0_end:
 	VADDPS     Y8, Y5, Y5
 	VADDPS     Y8, Y6, Y6
 	VADDPS     Y8, Y7, Y7
-	MOVB       act+176(FP), DI
-	MOVBLZX    DI, DI
-	TESTL      DI, DI
+	MOVB       act+176(FP), R8
+	MOVBLZX    R8, R8
+	TESTL      R8, R8
 	JZ         size3_stride2_pixels7_padding0_few_activated
-	CMPL       DI, $0x00000001
+	CMPL       R8, $0x00000001
 	JNE        size3_stride2_pixels7_padding0_few_act2
 	VXORPS     Y8, Y8, Y8
 	VMAXPS     Y1, Y8, Y1
@@ -21831,7 +21699,7 @@ size3_stride2_pixels7_padding0_few_piece0_end:
 	JMP        size3_stride2_pixels7_padding0_few_activated
 
 size3_stride2_pixels7_padding0_few_act2:
-	CMPL         DI, $0x00000002
+	CMPL         R8, $0x00000002
 	JNE          size3_stride2_pixels7_padding0_few_act3
 	VXORPS       Y8, Y8, Y8
 	VBROADCASTSS constant0<>+0(SB), Y9
@@ -21852,7 +21720,7 @@ size3_stride2_pixels7_padding0_few_act2:
 	JMP          size3_stride2_pixels7_padding0_few_activated
 
 size3_stride2_pixels7_padding0_few_act3:
-	CMPL         DI, $0x00000003
+	CMPL         R8, $0x00000003
 	JNE          size3_stride2_pixels7_padding0_few_act4
 	VBROADCASTSS constant1<>+0(SB), Y8
 	VADDPS       Y8, Y1, Y8
@@ -21978,21 +21846,14 @@ size3_stride2_pixels7_padding0_few_act4:
 	VMULPS       Y8, Y7, Y7
 
 size3_stride2_pixels7_padding0_few_activated:
-	MOVQ       BX, DI
-	VMASKMOVPS Y1, Y0, (DI)
-	ADDQ       SI, DI
-	VMASKMOVPS Y2, Y0, (DI)
-	ADDQ       SI, DI
-	VMASKMOVPS Y3, Y0, (DI)
-	ADDQ       SI, DI
-	VMASKMOVPS Y4, Y0, (DI)
-	ADDQ       SI, DI
+	VMASKMOVPS Y1, Y0, (BX)
+	VMASKMOVPS Y2, Y0, (BX)(SI*1)
+	VMASKMOVPS Y3, Y0, (BX)(SI*2)
+	VMASKMOVPS Y4, Y0, (BX)(DI*1)
+	LEAQ       (BX)(SI*4), DI
 	VMASKMOVPS Y5, Y0, (DI)
-	ADDQ       SI, DI
-	VMASKMOVPS Y6, Y0, (DI)
-	ADDQ       SI, DI
-	VMASKMOVPS Y7, Y0, (DI)
-	ADDQ       SI, DI
+	VMASKMOVPS Y6, Y0, (DI)(SI*1)
+	VMASKMOVPS Y7, Y0, (DI)(SI*2)
 	ADDQ       $0x00000020, AX
 	ADDQ       $0x00000020, CX
 	ADDQ       $0x00000020, DX
@@ -22029,8 +21890,9 @@ size3_stride2_pixels7_padding1_tile:
 	MOVQ y_base+152(FP), BX
 	MOVQ c+56(FP), SI
 	SHLQ $0x02, SI
-	MOVQ c+56(FP), DI
-	SUBQ $0x00000008, DI
+	LEAQ (SI)(SI*2), DI
+	MOVQ c+56(FP), R8
+	SUBQ $0x00000008, R8
 	JLT  size3_stride2_pixels7_padding1_tail
 
 size3_stride2_pixels7_padding1_channels:
@@ -22041,90 +21903,77 @@ size3_stride2_pixels7_padding1_channels:
 	VXORPS Y4, Y4, Y4
 	VXORPS Y5, Y5, Y5
 	VXORPS Y6, Y6, Y6
-	XORQ   R8, R8
+	XORQ   R9, R9
 
 size3_stride2_pixels7_padding1_all_pieces:
-	MOVQ   xRow+96(FP), R10
-	MOVQ   R8, R9
-	IMULQ  R9, R10
-	LEAQ   (AX)(R10*4), R10
-	IMUL3Q $0x00000003, R9, R11
-	IMULQ  SI, R11
-	ADDQ   CX, R11
+	MOVQ   xRow+96(FP), R11
+	MOVQ   R9, R10
+	IMULQ  R10, R11
+	LEAQ   (AX)(R11*4), R11
+	IMUL3Q $0x00000003, R10, R12
+	IMULQ  SI, R12
+	ADDQ   CX, R12
 
 size3_stride2_pixels7_padding1_all_piece0_row:
-	VMOVUPS     (R11), Y7
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Y8
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Y9
-	ADDQ        SI, R11
-	MOVQ        R10, R12
+	VMOVUPS     (R12), Y7
 	ADDQ        SI, R12
-	VMOVUPS     (R12), Y10
+	VMOVUPS     (R12), Y8
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Y9
+	ADDQ        SI, R12
+	VMOVUPS     (R11)(SI*1), Y10
 	VFMADD231PS Y10, Y8, Y0
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y10
+	VMOVUPS     (R11)(SI*2), Y10
 	VFMADD231PS Y10, Y9, Y0
 	VFMADD231PS Y10, Y7, Y1
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y10
+	VMOVUPS     (R11)(DI*1), Y10
 	VFMADD231PS Y10, Y8, Y1
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y10
+	LEAQ        (R11)(SI*4), R13
+	VMOVUPS     (R13), Y10
 	VFMADD231PS Y10, Y9, Y1
 	VFMADD231PS Y10, Y7, Y2
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y10
+	VMOVUPS     (R13)(SI*1), Y10
 	VFMADD231PS Y10, Y8, Y2
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y10
+	VMOVUPS     (R13)(SI*2), Y10
 	VFMADD231PS Y10, Y9, Y2
 	VFMADD231PS Y10, Y7, Y3
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y10
+	VMOVUPS     (R13)(DI*1), Y10
 	VFMADD231PS Y10, Y8, Y3
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y10
+	LEAQ        (R13)(SI*4), R13
+	VMOVUPS     (R13), Y10
 	VFMADD231PS Y10, Y9, Y3
 	VFMADD231PS Y10, Y7, Y4
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y10
+	VMOVUPS     (R13)(SI*1), Y10
 	VFMADD231PS Y10, Y8, Y4
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y10
+	VMOVUPS     (R13)(SI*2), Y10
 	VFMADD231PS Y10, Y9, Y4
 	VFMADD231PS Y10, Y7, Y5
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y10
+	VMOVUPS     (R13)(DI*1), Y10
 	VFMADD231PS Y10, Y8, Y5
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y10
+	LEAQ        (R13)(SI*4), R13
+	VMOVUPS     (R13), Y10
 	VFMADD231PS Y10, Y9, Y5
 	VFMADD231PS Y10, Y7, Y6
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y7
+	VMOVUPS     (R13)(SI*1), Y7
 	VFMADD231PS Y7, Y8, Y6
-	ADDQ        SI, R12
 	CMPQ        columns+48(FP), $0x0000000e
 	JLE         size3_stride2_pixels7_padding1_all_piece0_next
-	VMOVUPS     (R12), Y7
+	VMOVUPS     (R13)(SI*2), Y7
 	VFMADD231PS Y7, Y9, Y6
-	ADDQ        SI, R12
 
 size3_stride2_pixels7_padding1_all_piece0_next:
-	MOVQ xRow+96(FP), R12
-	SHLQ $0x02, R12
-	ADDQ R12, R10
-	INCQ R9
-	CMPQ R9, $0x00000003
+	MOVQ xRow+96(FP), R13
+	SHLQ $0x02, R13
+	ADDQ R13, R11
+	INCQ R10
+	CMPQ R10, $0x00000003
 	JEQ  size3_stride2_pixels7_padding1_all_piece0_end
-	CMPQ R9, rows+40(FP)
+	CMPQ R10, rows+40(FP)
 	JLT  size3_stride2_pixels7_padding1_all_piece0_row
 
 size3_stride2_pixels7_padding1_all_piece0_end:
-	ADDQ    $0x00000003, R8
-	CMPQ    R8, rows+40(FP)
+	ADDQ    $0x00000003, R9
+	CMPQ    R9, rows+40(FP)
 	JLT     size3_stride2_pixels7_padding1_all_pieces
 	VMOVUPS (DX), Y7
 	VADDPS  Y7, Y0, Y0
@@ -22134,11 +21983,11 @@ size3_stride2_pixels7_padding1_all_piece0_end:
 	VADDPS  Y7, Y4, Y4
 	VADDPS  Y7, Y5, Y5
 	VADDPS  Y7, Y6, Y6
-	MOVB    act+176(FP), R8
-	MOVBLZX R8, R8
-	TESTL   R8, R8
+	MOVB    act+176(FP), R9
+	MOVBLZX R9, R9
+	TESTL   R9, R9
 	JZ      size3_stride2_pixels7_padding1_all_activated
-	CMPL    R8, $0x00000001
+	CMPL    R9, $0x00000001
 	JNE     size3_stride2_pixels7_padding1_all_act2
 	VXORPS  Y7, Y7, Y7
 	VMAXPS  Y0, Y7, Y0
@@ -22151,7 +22000,7 @@ size3_stride2_pixels7_padding1_all_piece0_end:
 	JMP     size3_stride2_pixels7_padding1_all_activated
 
 size3_stride2_pixels7_padding1_all_act2:
-	CMPL         R8, $0x00000002
+	CMPL         R9, $0x00000002
 	JNE          size3_stride2_pixels7_padding1_all_act3
 	VXORPS       Y7, Y7, Y7
 	VBROADCASTSS constant0<>+0(SB), Y8
@@ -22172,7 +22021,7 @@ size3_stride2_pixels7_padding1_all_act2:
 	JMP          size3_stride2_pixels7_padding1_all_activated
 
 size3_stride2_pixels7_padding1_all_act3:
-	CMPL         R8, $0x00000003
+	CMPL         R9, $0x00000003
 	JNE          size3_stride2_pixels7_padding1_all_act4
 	VBROADCASTSS constant1<>+0(SB), Y7
 	VADDPS       Y7, Y0, Y7
@@ -22298,35 +22147,28 @@ size3_stride2_pixels7_padding1_all_act4:
 	VMULPS       Y7, Y6, Y6
 
 size3_stride2_pixels7_padding1_all_activated:
-	MOVQ    BX, R8
-	VMOVUPS Y0, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Y1, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Y2, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Y3, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Y4, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Y5, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Y6, (R8)
-	ADDQ    SI, R8
+	VMOVUPS Y0, (BX)
+	VMOVUPS Y1, (BX)(SI*1)
+	VMOVUPS Y2, (BX)(SI*2)
+	VMOVUPS Y3, (BX)(DI*1)
+	LEAQ    (BX)(SI*4), R9
+	VMOVUPS Y4, (R9)
+	VMOVUPS Y5, (R9)(SI*1)
+	VMOVUPS Y6, (R9)(SI*2)
 	ADDQ    $0x00000020, AX
 	ADDQ    $0x00000020, CX
 	ADDQ    $0x00000020, DX
 	ADDQ    $0x00000020, BX
-	SUBQ    $0x00000008, DI
+	SUBQ    $0x00000008, R8
 	JGE     size3_stride2_pixels7_padding1_channels
 
 size3_stride2_pixels7_padding1_tail:
-	ADDQ    $0x00000008, DI
+	ADDQ    $0x00000008, R8
 	JZ      size3_stride2_pixels7_padding1_end
-	MOVQ    $0x00000008, R8
-	SUBQ    DI, R8
-	LEAQ    masks<>+0(SB), DI
-	VMOVUPS (DI)(R8*4), Y0
+	MOVQ    $0x00000008, R9
+	SUBQ    R8, R9
+	LEAQ    masks<>+0(SB), R8
+	VMOVUPS (R8)(R9*4), Y0
 	VXORPS  Y1, Y1, Y1
 	VXORPS  Y2, Y2, Y2
 	VXORPS  Y3, Y3, Y3
@@ -22334,90 +22176,77 @@ size3_stride2_pixels7_padding1_tail:
 	VXORPS  Y5, Y5, Y5
 	VXORPS  Y6, Y6, Y6
 	VXORPS  Y7, Y7, Y7
-	XORQ    DI, DI
+	XORQ    R8, R8
 
 size3_stride2_pixels7_padding1_few_pieces:
-	MOVQ   xRow+96(FP), R9
-	MOVQ   DI, R8
-	IMULQ  R8, R9
-	LEAQ   (AX)(R9*4), R9
-	IMUL3Q $0x00000003, R8, R10
-	IMULQ  SI, R10
-	ADDQ   CX, R10
+	MOVQ   xRow+96(FP), R10
+	MOVQ   R8, R9
+	IMULQ  R9, R10
+	LEAQ   (AX)(R10*4), R10
+	IMUL3Q $0x00000003, R9, R11
+	IMULQ  SI, R11
+	ADDQ   CX, R11
 
 size3_stride2_pixels7_padding1_few_piece0_row:
-	VMASKMOVPS  (R10), Y0, Y8
-	ADDQ        SI, R10
-	VMASKMOVPS  (R10), Y0, Y9
-	ADDQ        SI, R10
-	VMASKMOVPS  (R10), Y0, Y10
-	ADDQ        SI, R10
-	MOVQ        R9, R11
+	VMASKMOVPS  (R11), Y0, Y8
 	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y11
+	VMASKMOVPS  (R11), Y0, Y9
+	ADDQ        SI, R11
+	VMASKMOVPS  (R11), Y0, Y10
+	ADDQ        SI, R11
+	VMASKMOVPS  (R10)(SI*1), Y0, Y11
 	VFMADD231PS Y11, Y9, Y1
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y11
+	VMASKMOVPS  (R10)(SI*2), Y0, Y11
 	VFMADD231PS Y11, Y10, Y1
 	VFMADD231PS Y11, Y8, Y2
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y11
+	VMASKMOVPS  (R10)(DI*1), Y0, Y11
 	VFMADD231PS Y11, Y9, Y2
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y11
+	LEAQ        (R10)(SI*4), R12
+	VMASKMOVPS  (R12), Y0, Y11
 	VFMADD231PS Y11, Y10, Y2
 	VFMADD231PS Y11, Y8, Y3
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y11
+	VMASKMOVPS  (R12)(SI*1), Y0, Y11
 	VFMADD231PS Y11, Y9, Y3
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y11
+	VMASKMOVPS  (R12)(SI*2), Y0, Y11
 	VFMADD231PS Y11, Y10, Y3
 	VFMADD231PS Y11, Y8, Y4
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y11
+	VMASKMOVPS  (R12)(DI*1), Y0, Y11
 	VFMADD231PS Y11, Y9, Y4
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y11
+	LEAQ        (R12)(SI*4), R12
+	VMASKMOVPS  (R12), Y0, Y11
 	VFMADD231PS Y11, Y10, Y4
 	VFMADD231PS Y11, Y8, Y5
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y11
+	VMASKMOVPS  (R12)(SI*1), Y0, Y11
 	VFMADD231PS Y11, Y9, Y5
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y11
+	VMASKMOVPS  (R12)(SI*2), Y0, Y11
 	VFMADD231PS Y11, Y10, Y5
 	VFMADD231PS Y11, Y8, Y6
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y11
+	VMASKMOVPS  (R12)(DI*1), Y0, Y11
 	VFMADD231PS Y11, Y9, Y6
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y11
+	LEAQ        (R12)(SI*4), R12
+	VMASKMOVPS  (R12), Y0, Y11
 	VFMADD231PS Y11, Y10, Y6
 	VFMADD231PS Y11, Y8, Y7
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y8
+	VMASKMOVPS  (R12)(SI*1), Y0, Y8
 	VFMADD231PS Y8, Y9, Y7
-	ADDQ        SI, R11
 	CMPQ        columns+48(FP), $0x0000000e
 	JLE         size3_stride2_pixels7_padding1_few_piece0_next
-	VMASKMOVPS  (R11), Y0, Y8
+	VMASKMOVPS  (R12)(SI*2), Y0, Y8
 	VFMADD231PS Y8, Y10, Y7
-	ADDQ        SI, R11
 
 size3_stride2_pixels7_padding1_few_piece0_next:
-	MOVQ xRow+96(FP), R11
-	SHLQ $0x02, R11
-	ADDQ R11, R9
-	INCQ R8
-	CMPQ R8, $0x00000003
+	MOVQ xRow+96(FP), R12
+	SHLQ $0x02, R12
+	ADDQ R12, R10
+	INCQ R9
+	CMPQ R9, $0x00000003
 	JEQ  size3_stride2_pixels7_padding1_few_piece0_end
-	CMPQ R8, rows+40(FP)
+	CMPQ R9, rows+40(FP)
 	JLT  size3_stride2_pixels7_padding1_few_piece0_row
 
 size3_stride2_pixels7_padding1_few_piece0_end:
-	ADDQ       $0x00000003, DI
-	CMPQ       DI, rows+40(FP)
+	ADDQ       $0x00000003, R8
+	CMPQ       R8, rows+40(FP)
 	JLT        size3_stride2_pixels7_padding1_few_pieces
 	VMASKMOVPS (DX), Y0, Y8
 	VADDPS     Y8, Y1, Y1
@@ -22427,11 +22256,11 @@ size3_stride2_pixels7_padding1_few_piece0_end:
 	VADDPS     Y8, Y5, Y5
 	VADDPS     Y8, Y6, Y6
 	VADDPS     Y8, Y7, Y7
-	MOVB       act+176(FP), DI
-	MOVBLZX    DI, DI
-	TESTL      DI, DI
+	MOVB       act+176(FP), R8
+	MOVBLZX    R8, R8
+	TESTL      R8, R8
 	JZ         size3_stride2_pixels7_padding1_few_activated
-	CMPL       DI, $0x00000001
+	CMPL       R8, $0x00000001
 	JNE        size3_stride2_pixels7_padding1_few_act2
 	VXORPS     Y8, Y8, Y8
 	VMAXPS     Y1, Y8, Y1
@@ -22444,7 +22273,7 @@ size3_stride2_pixels7_padding1_few_piece0_end:
 	JMP        size3_stride2_pixels7_padding1_few_activated
 
 size3_stride2_pixels7_padding1_few_act2:
-	CMPL         DI, $0x00000002
+	CMPL         R8, $0x00000002
 	JNE          size3_stride2_pixels7_padding1_few_act3
 	VXORPS       Y8, Y8, Y8
 	VBROADCASTSS constant0<>+0(SB), Y9
@@ -22465,7 +22294,7 @@ size3_stride2_pixels7_padding1_few_act2:
 	JMP          size3_stride2_pixels7_padding1_few_activated
 
 size3_stride2_pixels7_padding1_few_act3:
-	CMPL         DI, $0x00000003
+	CMPL         R8, $0x00000003
 	JNE          size3_stride2_pixels7_padding1_few_act4
 	VBROADCASTSS constant1<>+0(SB), Y8
 	VADDPS       Y8, Y1, Y8
@@ -22591,21 +22420,14 @@ size3_stride2_pixels7_padding1_few_act4:
 	VMULPS       Y8, Y7, Y7
 
 size3_stride2_pixels7_padding1_few_activated:
-	MOVQ       BX, DI
-	VMASKMOVPS Y1, Y0, (DI)
-	ADDQ       SI, DI
-	VMASKMOVPS Y2, Y0, (DI)
-	ADDQ       SI, DI
-	VMASKMOVPS Y3, Y0, (DI)
-	ADDQ       SI, DI
-	VMASKMOVPS Y4, Y0, (DI)
-	ADDQ       SI, DI
+	VMASKMOVPS Y1, Y0, (BX)
+	VMASKMOVPS Y2, Y0, (BX)(SI*1)
+	VMASKMOVPS Y3, Y0, (BX)(SI*2)
+	VMASKMOVPS Y4, Y0, (BX)(DI*1)
+	LEAQ       (BX)(SI*4), DI
 	VMASKMOVPS Y5, Y0, (DI)
-	ADDQ       SI, DI
-	VMASKMOVPS Y6, Y0, (DI)
-	ADDQ       SI, DI
-	VMASKMOVPS Y7, Y0, (DI)
-	ADDQ       SI, DI
+	VMASKMOVPS Y6, Y0, (DI)(SI*1)
+	VMASKMOVPS Y7, Y0, (DI)(SI*2)
 	ADDQ       $0x00000020, AX
 	ADDQ       $0x00000020, CX
 	ADDQ       $0x00000020, DX
@@ -22642,8 +22464,9 @@ size3_stride2_pixels4_padding0_tile:
 	MOVQ y_base+152(FP), BX
 	MOVQ c+56(FP), SI
 	SHLQ $0x02, SI
-	MOVQ c+56(FP), DI
-	SUBQ $0x00000008, DI
+	LEAQ (SI)(SI*2), DI
+	MOVQ c+56(FP), R8
+	SUBQ $0x00000008, R8
 	JLT  size3_stride2_pixels4_padding0_tail
 
 size3_stride2_pixels4_padding0_channels:
@@ -22651,82 +22474,74 @@ size3_stride2_pixels4_padding0_channels:
 	VXORPS Y1, Y1, Y1
 	VXORPS Y2, Y2, Y2
 	VXORPS Y3, Y3, Y3
-	XORQ   R8, R8
+	XORQ   R9, R9
 
 size3_stride2_pixels4_padding0_all_pieces:
-	MOVQ   xRow+96(FP), R10
-	MOVQ   R8, R9
-	IMULQ  R9, R10
-	LEAQ   (AX)(R10*4), R10
-	IMUL3Q $0x00000003, R9, R11
-	IMULQ  SI, R11
-	ADDQ   CX, R11
+	MOVQ   xRow+96(FP), R11
+	MOVQ   R9, R10
+	IMULQ  R10, R11
+	LEAQ   (AX)(R11*4), R11
+	IMUL3Q $0x00000003, R10, R12
+	IMULQ  SI, R12
+	ADDQ   CX, R12
 
 size3_stride2_pixels4_padding0_all_piece0_row:
-	VMOVUPS     (R11), Y4
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Y5
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Y6
-	ADDQ        SI, R11
-	MOVQ        R10, R12
-	VMOVUPS     (R12), Y7
+	VMOVUPS     (R12), Y4
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Y5
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Y6
+	ADDQ        SI, R12
+	VMOVUPS     (R11), Y7
 	VFMADD231PS Y7, Y4, Y0
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y7
+	VMOVUPS     (R11)(SI*1), Y7
 	VFMADD231PS Y7, Y5, Y0
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y7
+	VMOVUPS     (R11)(SI*2), Y7
 	VFMADD231PS Y7, Y6, Y0
 	VFMADD231PS Y7, Y4, Y1
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y7
+	VMOVUPS     (R11)(DI*1), Y7
 	VFMADD231PS Y7, Y5, Y1
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y7
+	LEAQ        (R11)(SI*4), R13
+	VMOVUPS     (R13), Y7
 	VFMADD231PS Y7, Y6, Y1
 	VFMADD231PS Y7, Y4, Y2
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y7
+	VMOVUPS     (R13)(SI*1), Y7
 	VFMADD231PS Y7, Y5, Y2
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y7
+	VMOVUPS     (R13)(SI*2), Y7
 	VFMADD231PS Y7, Y6, Y2
 	VFMADD231PS Y7, Y4, Y3
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y4
+	VMOVUPS     (R13)(DI*1), Y4
 	VFMADD231PS Y4, Y5, Y3
-	ADDQ        SI, R12
 	CMPQ        columns+48(FP), $0x00000008
 	JLE         size3_stride2_pixels4_padding0_all_piece0_next
-	VMOVUPS     (R12), Y4
+	LEAQ        (R13)(SI*4), R13
+	VMOVUPS     (R13), Y4
 	VFMADD231PS Y4, Y6, Y3
-	ADDQ        SI, R12
 
 size3_stride2_pixels4_padding0_all_piece0_next:
-	MOVQ xRow+96(FP), R12
-	SHLQ $0x02, R12
-	ADDQ R12, R10
-	INCQ R9
-	CMPQ R9, $0x00000003
+	MOVQ xRow+96(FP), R13
+	SHLQ $0x02, R13
+	ADDQ R13, R11
+	INCQ R10
+	CMPQ R10, $0x00000003
 	JEQ  size3_stride2_pixels4_padding0_all_piece0_end
-	CMPQ R9, rows+40(FP)
+	CMPQ R10, rows+40(FP)
 	JLT  size3_stride2_pixels4_padding0_all_piece0_row
 
 size3_stride2_pixels4_padding0_all_piece0_end:
-	ADDQ    $0x00000003, R8
-	CMPQ    R8, rows+40(FP)
+	ADDQ    $0x00000003, R9
+	CMPQ    R9, rows+40(FP)
 	JLT     size3_stride2_pixels4_padding0_all_pieces
 	VMOVUPS (DX), Y4
 	VADDPS  Y4, Y0, Y0
 	VADDPS  Y4, Y1, Y1
 	VADDPS  Y4, Y2, Y2
 	VADDPS  Y4, Y3, Y3
-	MOVB    act+176(FP), R8
-	MOVBLZX R8, R8
-	TESTL   R8, R8
+	MOVB    act+176(FP), R9
+	MOVBLZX R9, R9
+	TESTL   R9, R9
 	JZ      size3_stride2_pixels4_padding0_all_activated
-	CMPL    R8, $0x00000001
+	CMPL    R9, $0x00000001
 	JNE     size3_stride2_pixels4_padding0_all_act2
 	VXORPS  Y4, Y4, Y4
 	VMAXPS  Y0, Y4, Y0
@@ -22736,7 +22551,7 @@ size3_stride2_pixels4_padding0_all_piece0_end:
 	JMP     size3_stride2_pixels4_padding0_all_activated
 
 size3_stride2_pixels4_padding0_all_act2:
-	CMPL         R8, $0x00000002
+	CMPL         R9, $0x00000002
 	JNE          size3_stride2_pixels4_padding0_all_act3
 	VXORPS       Y4, Y4, Y4
 	VBROADCASTSS constant0<>+0(SB), Y5
@@ -22751,7 +22566,7 @@ size3_stride2_pixels4_padding0_all_act2:
 	JMP          size3_stride2_pixels4_padding0_all_activated
 
 size3_stride2_pixels4_padding0_all_act3:
-	CMPL         R8, $0x00000003
+	CMPL         R9, $0x00000003
 	JNE          size3_stride2_pixels4_padding0_all_act4
 	VBROADCASTSS constant1<>+0(SB), Y4
 	VADDPS       Y4, Y0, Y4
@@ -22826,109 +22641,96 @@ size3_stride2_pixels4_padding0_all_act4:
 	VMULPS       Y4, Y3, Y3
 
 size3_stride2_pixels4_padding0_all_activated:
-	MOVQ    BX, R8
-	VMOVUPS Y0, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Y1, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Y2, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Y3, (R8)
-	ADDQ    SI, R8
+	VMOVUPS Y0, (BX)
+	VMOVUPS Y1, (BX)(SI*1)
+	VMOVUPS Y2, (BX)(SI*2)
+	VMOVUPS Y3, (BX)(DI*1)
 	ADDQ    $0x00000020, AX
 	ADDQ    $0x00000020, CX
 	ADDQ    $0x00000020, DX
 	ADDQ    $0x00000020, BX
-	SUBQ    $0x00000008, DI
+	SUBQ    $0x00000008, R8
 	JGE     size3_stride2_pixels4_padding0_channels
 
 size3_stride2_pixels4_padding0_tail:
-	ADDQ    $0x00000008, DI
+	ADDQ    $0x00000008, R8
 	JZ      size3_stride2_pixels4_padding0_end
-	MOVQ    $0x00000008, R8
-	SUBQ    DI, R8
-	LEAQ    masks<>+0(SB), DI
-	VMOVUPS (DI)(R8*4), Y0
+	MOVQ    $0x00000008, R9
+	SUBQ    R8, R9
+	LEAQ    masks<>+0(SB), R8
+	VMOVUPS (R8)(R9*4), Y0
 	VXORPS  Y1, Y1, Y1
 	VXORPS  Y2, Y2, Y2
 	VXORPS  Y3, Y3, Y3
 	VXORPS  Y4, Y4, Y4
-	XORQ    DI, DI
+	XORQ    R8, R8
 
 size3_stride2_pixels4_padding0_few_pieces:
-	MOVQ   xRow+96(FP), R9
-	MOVQ   DI, R8
-	IMULQ  R8, R9
-	LEAQ   (AX)(R9*4), R9
-	IMUL3Q $0x00000003, R8, R10
-	IMULQ  SI, R10
-	ADDQ   CX, R10
+	MOVQ   xRow+96(FP), R10
+	MOVQ   R8, R9
+	IMULQ  R9, R10
+	LEAQ   (AX)(R10*4), R10
+	IMUL3Q $0x00000003, R9, R11
+	IMULQ  SI, R11
+	ADDQ   CX, R11
 
 size3_stride2_pixels4_padding0_few_piece0_row:
-	VMASKMOVPS  (R10), Y0, Y5
-	ADDQ        SI, R10
-	VMASKMOVPS  (R10), Y0, Y6
-	ADDQ        SI, R10
-	VMASKMOVPS  (R10), Y0, Y7
-	ADDQ        SI, R10
-	MOVQ        R9, R11
-	VMASKMOVPS  (R11), Y0, Y8
+	VMASKMOVPS  (R11), Y0, Y5
+	ADDQ        SI, R11
+	VMASKMOVPS  (R11), Y0, Y6
+	ADDQ        SI, R11
+	VMASKMOVPS  (R11), Y0, Y7
+	ADDQ        SI, R11
+	VMASKMOVPS  (R10), Y0, Y8
 	VFMADD231PS Y8, Y5, Y1
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y8
+	VMASKMOVPS  (R10)(SI*1), Y0, Y8
 	VFMADD231PS Y8, Y6, Y1
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y8
+	VMASKMOVPS  (R10)(SI*2), Y0, Y8
 	VFMADD231PS Y8, Y7, Y1
 	VFMADD231PS Y8, Y5, Y2
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y8
+	VMASKMOVPS  (R10)(DI*1), Y0, Y8
 	VFMADD231PS Y8, Y6, Y2
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y8
+	LEAQ        (R10)(SI*4), R12
+	VMASKMOVPS  (R12), Y0, Y8
 	VFMADD231PS Y8, Y7, Y2
 	VFMADD231PS Y8, Y5, Y3
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y8
+	VMASKMOVPS  (R12)(SI*1), Y0, Y8
 	VFMADD231PS Y8, Y6, Y3
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y8
+	VMASKMOVPS  (R12)(SI*2), Y0, Y8
 	VFMADD231PS Y8, Y7, Y3
 	VFMADD231PS Y8, Y5, Y4
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y5
+	VMASKMOVPS  (R12)(DI*1), Y0, Y5
 	VFMADD231PS Y5, Y6, Y4
-	ADDQ        SI, R11
 	CMPQ        columns+48(FP), $0x00000008
 	JLE         size3_stride2_pixels4_padding0_few_piece0_next
-	VMASKMOVPS  (R11), Y0, Y5
+	LEAQ        (R12)(SI*4), R12
+	VMASKMOVPS  (R12), Y0, Y5
 	VFMADD231PS Y5, Y7, Y4
-	ADDQ        SI, R11
 
 size3_stride2_pixels4_padding0_few_piece0_next:
-	MOVQ xRow+96(FP), R11
-	SHLQ $0x02, R11
-	ADDQ R11, R9
-	INCQ R8
-	CMPQ R8, $0x00000003
+	MOVQ xRow+96(FP), R12
+	SHLQ $0x02, R12
+	ADDQ R12, R10
+	INCQ R9
+	CMPQ R9, $0x00000003
 	JEQ  size3_stride2_pixels4_padding0_few_piece0_end
-	CMPQ R8, rows+40(FP)
+	CMPQ R9, rows+40(FP)
 	JLT  size3_stride2_pixels4_padding0_few_piece0_row
 
 size3_stride2_pixels4_padding0_few_piece0_end:
-	ADDQ       $0x00000003, DI
-	CMPQ       DI, rows+40(FP)
+	ADDQ       $0x00000003, R8
+	CMPQ       R8, rows+40(FP)
 	JLT        size3_stride2_pixels4_padding0_few_pieces
 	VMASKMOVPS (DX), Y0, Y5
 	VADDPS     Y5, Y1, Y1
 	VADDPS     Y5, Y2, Y2
 	VADDPS     Y5, Y3, Y3
 	VADDPS     Y5, Y4, Y4
-	MOVB       act+176(FP), DI
-	MOVBLZX    DI, DI
-	TESTL      DI, DI
+	MOVB       act+176(FP), R8
+	MOVBLZX    R8, R8
+	TESTL      R8, R8
 	JZ         size3_stride2_pixels4_padding0_few_activated
-	CMPL       DI, $0x00000001
+	CMPL       R8, $0x00000001
 	JNE        size3_stride2_pixels4_padding0_few_act2
 	VXORPS     Y5, Y5, Y5
 	VMAXPS     Y1, Y5, Y1
@@ -22938,7 +22740,7 @@ size3_stride2_pixels4_padding0_few_piece0_end:
 	JMP        size3_stride2_pixels4_padding0_few_activated
 
 size3_stride2_pixels4_padding0_few_act2:
-	CMPL         DI, $0x00000002
+	CMPL         R8, $0x00000002
 	JNE          size3_stride2_pixels4_padding0_few_act3
 	VXORPS       Y5, Y5, Y5
 	VBROADCASTSS constant0<>+0(SB), Y6
@@ -22953,7 +22755,7 @@ size3_stride2_pixels4_padding0_few_act2:
 	JMP          size3_stride2_pixels4_padding0_few_activated
 
 size3_stride2_pixels4_padding0_few_act3:
-	CMPL         DI, $0x00000003
+	CMPL         R8, $0x00000003
 	JNE          size3_stride2_pixels4_padding0_few_act4
 	VBROADCASTSS constant1<>+0(SB), Y5
 	VADDPS       Y5, Y1, Y5
@@ -23028,15 +22830,10 @@ size3_stride2_pixels4_padding0_few_act4:
 	VMULPS       Y5, Y4, Y4
 
 size3_stride2_pixels4_padding0_few_activated:
-	MOVQ       BX, DI
-	VMASKMOVPS Y1, Y0, (DI)
-	ADDQ       SI, DI
-	VMASKMOVPS Y2, Y0, (DI)
-	ADDQ       SI, DI
-	VMASKMOVPS Y3, Y0, (DI)
-	ADDQ       SI, DI
-	VMASKMOVPS Y4, Y0, (DI)
-	ADDQ       SI, DI
+	VMASKMOVPS Y1, Y0, (BX)
+	VMASKMOVPS Y2, Y0, (BX)(SI*1)
+	VMASKMOVPS Y3, Y0, (BX)(SI*2)
+	VMASKMOVPS Y4, Y0, (BX)(DI*1)
 	ADDQ       $0x00000020, AX
 	ADDQ       $0x00000020, CX
 	ADDQ       $0x00000020, DX
@@ -23073,8 +22870,9 @@ size3_stride2_pixels4_padding1_tile:
 	MOVQ y_base+152(FP), BX
 	MOVQ c+56(FP), SI
 	SHLQ $0x02, SI
-	MOVQ c+56(FP), DI
-	SUBQ $0x00000008, DI
+	LEAQ (SI)(SI*2), DI
+	MOVQ c+56(FP), R8
+	SUBQ $0x00000008, R8
 	JLT  size3_stride2_pixels4_padding1_tail
 
 size3_stride2_pixels4_padding1_channels:
@@ -23082,80 +22880,72 @@ size3_stride2_pixels4_padding1_channels:
 	VXORPS Y1, Y1, Y1
 	VXORPS Y2, Y2, Y2
 	VXORPS Y3, Y3, Y3
-	XORQ   R8, R8
+	XORQ   R9, R9
 
 size3_stride2_pixels4_padding1_all_pieces:
-	MOVQ   xRow+96(FP), R10
-	MOVQ   R8, R9
-	IMULQ  R9, R10
-	LEAQ   (AX)(R10*4), R10
-	IMUL3Q $0x00000003, R9, R11
-	IMULQ  SI, R11
-	ADDQ   CX, R11
+	MOVQ   xRow+96(FP), R11
+	MOVQ   R9, R10
+	IMULQ  R10, R11
+	LEAQ   (AX)(R11*4), R11
+	IMUL3Q $0x00000003, R10, R12
+	IMULQ  SI, R12
+	ADDQ   CX, R12
 
 size3_stride2_pixels4_padding1_all_piece0_row:
-	VMOVUPS     (R11), Y4
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Y5
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Y6
-	ADDQ        SI, R11
-	MOVQ        R10, R12
+	VMOVUPS     (R12), Y4
 	ADDQ        SI, R12
-	VMOVUPS     (R12), Y7
+	VMOVUPS     (R12), Y5
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Y6
+	ADDQ        SI, R12
+	VMOVUPS     (R11)(SI*1), Y7
 	VFMADD231PS Y7, Y5, Y0
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y7
+	VMOVUPS     (R11)(SI*2), Y7
 	VFMADD231PS Y7, Y6, Y0
 	VFMADD231PS Y7, Y4, Y1
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y7
+	VMOVUPS     (R11)(DI*1), Y7
 	VFMADD231PS Y7, Y5, Y1
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y7
+	LEAQ        (R11)(SI*4), R13
+	VMOVUPS     (R13), Y7
 	VFMADD231PS Y7, Y6, Y1
 	VFMADD231PS Y7, Y4, Y2
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y7
+	VMOVUPS     (R13)(SI*1), Y7
 	VFMADD231PS Y7, Y5, Y2
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y7
+	VMOVUPS     (R13)(SI*2), Y7
 	VFMADD231PS Y7, Y6, Y2
 	VFMADD231PS Y7, Y4, Y3
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y4
+	VMOVUPS     (R13)(DI*1), Y4
 	VFMADD231PS Y4, Y5, Y3
-	ADDQ        SI, R12
 	CMPQ        columns+48(FP), $0x00000008
 	JLE         size3_stride2_pixels4_padding1_all_piece0_next
-	VMOVUPS     (R12), Y4
+	LEAQ        (R13)(SI*4), R13
+	VMOVUPS     (R13), Y4
 	VFMADD231PS Y4, Y6, Y3
-	ADDQ        SI, R12
 
 size3_stride2_pixels4_padding1_all_piece0_next:
-	MOVQ xRow+96(FP), R12
-	SHLQ $0x02, R12
-	ADDQ R12, R10
-	INCQ R9
-	CMPQ R9, $0x00000003
+	MOVQ xRow+96(FP), R13
+	SHLQ $0x02, R13
+	ADDQ R13, R11
+	INCQ R10
+	CMPQ R10, $0x00000003
 	JEQ  size3_stride2_pixels4_padding1_all_piece0_end
-	CMPQ R9, rows+40(FP)
+	CMPQ R10, rows+40(FP)
 	JLT  size3_stride2_pixels4_padding1_all_piece0_row
 
 size3_stride2_pixels4_padding1_all_piece0_end:
-	ADDQ    $0x00000003, R8
-	CMPQ    R8, rows+40(FP)
+	ADDQ    $0x00000003, R9
+	CMPQ    R9, rows+40(FP)
 	JLT     size3_stride2_pixels4_padding1_all_pieces
 	VMOVUPS (DX), Y4
 	VADDPS  Y4, Y0, Y0
 	VADDPS  Y4, Y1, Y1
 	VADDPS  Y4, Y2, Y2
 	VADDPS  Y4, Y3, Y3
-	MOVB    act+176(FP), R8
-	MOVBLZX R8, R8
-	TESTL   R8, R8
+	MOVB    act+176(FP), R9
+	MOVBLZX R9, R9
+	TESTL   R9, R9
 	JZ      size3_stride2_pixels4_padding1_all_activated
-	CMPL    R8, $0x00000001
+	CMPL    R9, $0x00000001
 	JNE     size3_stride2_pixels4_padding1_all_act2
 	VXORPS  Y4, Y4, Y4
 	VMAXPS  Y0, Y4, Y0
@@ -23165,7 +22955,7 @@ size3_stride2_pixels4_padding1_all_piece0_end:
 	JMP     size3_stride2_pixels4_padding1_all_activated
 
 size3_stride2_pixels4_padding1_all_act2:
-	CMPL         R8, $0x00000002
+	CMPL         R9, $0x00000002
 	JNE          size3_stride2_pixels4_padding1_all_act3
 	VXORPS       Y4, Y4, Y4
 	VBROADCASTSS constant0<>+0(SB), Y5
@@ -23180,7 +22970,7 @@ size3_stride2_pixels4_padding1_all_act2:
 	JMP          size3_stride2_pixels4_padding1_all_activated
 
 size3_stride2_pixels4_padding1_all_act3:
-	CMPL         R8, $0x00000003
+	CMPL         R9, $0x00000003
 	JNE          size3_stride2_pixels4_padding1_all_act4
 	VBROADCASTSS constant1<>+0(SB), Y4
 	VADDPS       Y4, Y0, Y4
@@ -23255,107 +23045,94 @@ size3_stride2_pixels4_padding1_all_act4:
 	VMULPS       Y4, Y3, Y3
 
 size3_stride2_pixels4_padding1_all_activated:
-	MOVQ    BX, R8
-	VMOVUPS Y0, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Y1, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Y2, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Y3, (R8)
-	ADDQ    SI, R8
+	VMOVUPS Y0, (BX)
+	VMOVUPS Y1, (BX)(SI*1)
+	VMOVUPS Y2, (BX)(SI*2)
+	VMOVUPS Y3, (BX)(DI*1)
 	ADDQ    $0x00000020, AX
 	ADDQ    $0x00000020, CX
 	ADDQ    $0x00000020, DX
 	ADDQ    $0x00000020, BX
-	SUBQ    $0x00000008, DI
+	SUBQ    $0x00000008, R8
 	JGE     size3_stride2_pixels4_padding1_channels
 
 size3_stride2_pixels4_padding1_tail:
-	ADDQ    $0x00000008, DI
+	ADDQ    $0x00000008, R8
 	JZ      size3_stride2_pixels4_padding1_end
-	MOVQ    $0x00000008, R8
-	SUBQ    DI, R8
-	LEAQ    masks<>+0(SB), DI
-	VMOVUPS (DI)(R8*4), Y0
+	MOVQ    $0x00000008, R9
+	SUBQ    R8, R9
+	LEAQ    masks<>+0(SB), R8
+	VMOVUPS (R8)(R9*4), Y0
 	VXORPS  Y1, Y1, Y1
 	VXORPS  Y2, Y2, Y2
 	VXORPS  Y3, Y3, Y3
 	VXORPS  Y4, Y4, Y4
-	XORQ    DI, DI
+	XORQ    R8, R8
 
 size3_stride2_pixels4_padding1_few_pieces:
-	MOVQ   xRow+96(FP), R9
-	MOVQ   DI, R8
-	IMULQ  R8, R9
-	LEAQ   (AX)(R9*4), R9
-	IMUL3Q $0x00000003, R8, R10
-	IMULQ  SI, R10
-	ADDQ   CX, R10
+	MOVQ   xRow+96(FP), R10
+	MOVQ   R8, R9
+	IMULQ  R9, R10
+	LEAQ   (AX)(R10*4), R10
+	IMUL3Q $0x00000003, R9, R11
+	IMULQ  SI, R11
+	ADDQ   CX, R11
 
 size3_stride2_pixels4_padding1_few_piece0_row:
-	VMASKMOVPS  (R10), Y0, Y5
-	ADDQ        SI, R10
-	VMASKMOVPS  (R10), Y0, Y6
-	ADDQ        SI, R10
-	VMASKMOVPS  (R10), Y0, Y7
-	ADDQ        SI, R10
-	MOVQ        R9, R11
+	VMASKMOVPS  (R11), Y0, Y5
 	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y8
+	VMASKMOVPS  (R11), Y0, Y6
+	ADDQ        SI, R11
+	VMASKMOVPS  (R11), Y0, Y7
+	ADDQ        SI, R11
+	VMASKMOVPS  (R10)(SI*1), Y0, Y8
 	VFMADD231PS Y8, Y6, Y1
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y8
+	VMASKMOVPS  (R10)(SI*2), Y0, Y8
 	VFMADD231PS Y8, Y7, Y1
 	VFMADD231PS Y8, Y5, Y2
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y8
+	VMASKMOVPS  (R10)(DI*1), Y0, Y8
 	VFMADD231PS Y8, Y6, Y2
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y8
+	LEAQ        (R10)(SI*4), R12
+	VMASKMOVPS  (R12), Y0, Y8
 	VFMADD231PS Y8, Y7, Y2
 	VFMADD231PS Y8, Y5, Y3
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y8
+	VMASKMOVPS  (R12)(SI*1), Y0, Y8
 	VFMADD231PS Y8, Y6, Y3
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y8
+	VMASKMOVPS  (R12)(SI*2), Y0, Y8
 	VFMADD231PS Y8, Y7, Y3
 	VFMADD231PS Y8, Y5, Y4
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y5
+	VMASKMOVPS  (R12)(DI*1), Y0, Y5
 	VFMADD231PS Y5, Y6, Y4
-	ADDQ        SI, R11
 	CMPQ        columns+48(FP), $0x00000008
 	JLE         size3_stride2_pixels4_padding1_few_piece0_next
-	VMASKMOVPS  (R11), Y0, Y5
+	LEAQ        (R12)(SI*4), R12
+	VMASKMOVPS  (R12), Y0, Y5
 	VFMADD231PS Y5, Y7, Y4
-	ADDQ        SI, R11
 
 size3_stride2_pixels4_padding1_few_piece0_next:
-	MOVQ xRow+96(FP), R11
-	SHLQ $0x02, R11
-	ADDQ R11, R9
-	INCQ R8
-	CMPQ R8, $0x00000003
+	MOVQ xRow+96(FP), R12
+	SHLQ $0x02, R12
+	ADDQ R12, R10
+	INCQ R9
+	CMPQ R9, $0x00000003
 	JEQ  size3_stride2_pixels4_padding1_few_piece0_end
-	CMPQ R8, rows+40(FP)
+	CMPQ R9, rows+40(FP)
 	JLT  size3_stride2_pixels4_padding1_few_piece0_row
 
 size3_stride2_pixels4_padding1_few_piece0_end:
-	ADDQ       $0x00000003, DI
-	CMPQ       DI, rows+40(FP)
+	ADDQ       $0x00000003, R8
+	CMPQ       R8, rows+40(FP)
 	JLT        size3_stride2_pixels4_padding1_few_pieces
 	VMASKMOVPS (DX), Y0, Y5
 	VADDPS     Y5, Y1, Y1
 	VADDPS     Y5, Y2, Y2
 	VADDPS     Y5, Y3, Y3
 	VADDPS     Y5, Y4, Y4
-	MOVB       act+176(FP), DI
-	MOVBLZX    DI, DI
-	TESTL      DI, DI
+	MOVB       act+176(FP), R8
+	MOVBLZX    R8, R8
+	TESTL      R8, R8
 	JZ         size3_stride2_pixels4_padding1_few_activated
-	CMPL       DI, $0x00000001
+	CMPL       R8, $0x00000001
 	JNE        size3_stride2_pixels4_padding1_few_act2
 	VXORPS     Y5, Y5, Y5
 	VMAXPS     Y1, Y5, Y1
@@ -23365,7 +23142,7 @@ size3_stride2_pixels4_padding1_few_piece0_end:
 	JMP        size3_stride2_pixels4_padding1_few_activated
 
 size3_stride2_pixels4_padding1_few_act2:
-	CMPL         DI, $0x00000002
+	CMPL         R8, $0x00000002
 	JNE          size3_stride2_pixels4_padding1_few_act3
 	VXORPS       Y5, Y5, Y5
 	VBROADCASTSS constant0<>+0(SB), Y6
@@ -23380,7 +23157,7 @@ size3_stride2_pixels4_padding1_few_act2:
 	JMP          size3_stride2_pixels4_padding1_few_activated
 
 size3_stride2_pixels4_padding1_few_act3:
-	CMPL         DI, $0x00000003
+	CMPL         R8, $0x00000003
 	JNE          size3_stride2_pixels4_padding1_few_act4
 	VBROADCASTSS constant1<>+0(SB), Y5
 	VADDPS       Y5, Y1, Y5
@@ -23455,15 +23232,10 @@ size3_stride2_pixels4_padding1_few_act4:
 	VMULPS       Y5, Y4, Y4
 
 size3_stride2_pixels4_padding1_few_activated:
-	MOVQ       BX, DI
-	VMASKMOVPS Y1, Y0, (DI)
-	ADDQ       SI, DI
-	VMASKMOVPS Y2, Y0, (DI)
-	ADDQ       SI, DI
-	VMASKMOVPS Y3, Y0, (DI)
-	ADDQ       SI, DI
-	VMASKMOVPS Y4, Y0, (DI)
-	ADDQ       SI, DI
+	VMASKMOVPS Y1, Y0, (BX)
+	VMASKMOVPS Y2, Y0, (BX)(SI*1)
+	VMASKMOVPS Y3, Y0, (BX)(SI*2)
+	VMASKMOVPS Y4, Y0, (BX)(DI*1)
 	ADDQ       $0x00000020, AX
 	ADDQ       $0x00000020, CX
 	ADDQ       $0x00000020, DX
@@ -23500,8 +23272,9 @@ size5_stride1_pixels7_padding0_tile:
 	MOVQ y_base+152(FP), BX
 	MOVQ c+56(FP), SI
 	SHLQ $0x02, SI
-	MOVQ c+56(FP), DI
-	SUBQ $0x00000008, DI
+	LEAQ (SI)(SI*2), DI
+	MOVQ c+56(FP), R8
+	SUBQ $0x00000008, R8
 	JLT  size5_stride1_pixels7_padding0_tail
 
 size5_stride1_pixels7_padding0_channels:
@@ -23512,152 +23285,132 @@ size5_stride1_pixels7_padding0_channels:
 	VXORPS Y4, Y4, Y4
 	VXORPS Y5, Y5, Y5
 	VXORPS Y6, Y6, Y6
-	XORQ   R8, R8
+	XORQ   R9, R9
 
 size5_stride1_pixels7_padding0_all_pieces:
-	MOVQ   xRow+96(FP), R10
-	MOVQ   R8, R9
-	IMULQ  R9, R10
-	LEAQ   (AX)(R10*4), R10
-	IMUL3Q $0x00000005, R9, R11
-	IMULQ  SI, R11
-	ADDQ   CX, R11
+	MOVQ   xRow+96(FP), R11
+	MOVQ   R9, R10
+	IMULQ  R10, R11
+	LEAQ   (AX)(R11*4), R11
+	IMUL3Q $0x00000005, R10, R12
+	IMULQ  SI, R12
+	ADDQ   CX, R12
 
 size5_stride1_pixels7_padding0_all_piece0_row:
-	VMOVUPS     (R11), Y7
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Y8
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Y9
-	ADDQ        SI, R11
-	ADDQ        SI, R11
-	ADDQ        SI, R11
-	MOVQ        R10, R12
-	VMOVUPS     (R12), Y10
-	VFMADD231PS Y10, Y7, Y0
+	VMOVUPS     (R12), Y7
 	ADDQ        SI, R12
-	VMOVUPS     (R12), Y10
+	VMOVUPS     (R12), Y8
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Y9
+	ADDQ        SI, R12
+	ADDQ        SI, R12
+	ADDQ        SI, R12
+	VMOVUPS     (R11), Y10
+	VFMADD231PS Y10, Y7, Y0
+	VMOVUPS     (R11)(SI*1), Y10
 	VFMADD231PS Y10, Y8, Y0
 	VFMADD231PS Y10, Y7, Y1
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y10
+	VMOVUPS     (R11)(SI*2), Y10
 	VFMADD231PS Y10, Y9, Y0
 	VFMADD231PS Y10, Y8, Y1
 	VFMADD231PS Y10, Y7, Y2
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y10
+	VMOVUPS     (R11)(DI*1), Y10
 	VFMADD231PS Y10, Y9, Y1
 	VFMADD231PS Y10, Y8, Y2
 	VFMADD231PS Y10, Y7, Y3
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y10
+	LEAQ        (R11)(SI*4), R13
+	VMOVUPS     (R13), Y10
 	VFMADD231PS Y10, Y9, Y2
 	VFMADD231PS Y10, Y8, Y3
 	VFMADD231PS Y10, Y7, Y4
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y10
+	VMOVUPS     (R13)(SI*1), Y10
 	VFMADD231PS Y10, Y9, Y3
 	VFMADD231PS Y10, Y8, Y4
 	VFMADD231PS Y10, Y7, Y5
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y10
+	VMOVUPS     (R13)(SI*2), Y10
 	VFMADD231PS Y10, Y9, Y4
 	VFMADD231PS Y10, Y8, Y5
 	VFMADD231PS Y10, Y7, Y6
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y7
+	VMOVUPS     (R13)(DI*1), Y7
 	VFMADD231PS Y7, Y9, Y5
 	VFMADD231PS Y7, Y8, Y6
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y7
+	LEAQ        (R13)(SI*4), R13
+	VMOVUPS     (R13), Y7
 	VFMADD231PS Y7, Y9, Y6
-	ADDQ        SI, R12
 	CMPQ        columns+48(FP), $0x00000009
 	JLE         size5_stride1_pixels7_padding0_all_piece0_next
-	ADDQ        SI, R12
 	CMPQ        columns+48(FP), $0x0000000a
 	JLE         size5_stride1_pixels7_padding0_all_piece0_next
-	ADDQ        SI, R12
 
 size5_stride1_pixels7_padding0_all_piece0_next:
-	MOVQ xRow+96(FP), R12
-	SHLQ $0x02, R12
-	ADDQ R12, R10
-	INCQ R9
-	CMPQ R9, $0x00000003
+	MOVQ xRow+96(FP), R13
+	SHLQ $0x02, R13
+	ADDQ R13, R11
+	INCQ R10
+	CMPQ R10, $0x00000003
 	JEQ  size5_stride1_pixels7_padding0_all_piece0_end
-	CMPQ R9, rows+40(FP)
+	CMPQ R10, rows+40(FP)
 	JLT  size5_stride1_pixels7_padding0_all_piece0_row
 
 size5_stride1_pixels7_padding0_all_piece0_end:
-	MOVQ   xRow+96(FP), R10
-	MOVQ   R8, R9
-	IMULQ  R9, R10
-	LEAQ   (AX)(R10*4), R10
-	IMUL3Q $0x00000005, R9, R11
-	IMULQ  SI, R11
-	ADDQ   CX, R11
+	MOVQ   xRow+96(FP), R11
+	MOVQ   R9, R10
+	IMULQ  R10, R11
+	LEAQ   (AX)(R11*4), R11
+	IMUL3Q $0x00000005, R10, R12
+	IMULQ  SI, R12
+	ADDQ   CX, R12
 
 size5_stride1_pixels7_padding0_all_piece1_row:
-	ADDQ        SI, R11
-	ADDQ        SI, R11
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Y7
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Y8
-	ADDQ        SI, R11
-	MOVQ        R10, R12
 	ADDQ        SI, R12
 	ADDQ        SI, R12
 	ADDQ        SI, R12
-	VMOVUPS     (R12), Y9
+	VMOVUPS     (R12), Y7
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Y8
+	ADDQ        SI, R12
+	VMOVUPS     (R11)(DI*1), Y9
 	VFMADD231PS Y9, Y7, Y0
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y9
+	LEAQ        (R11)(SI*4), R13
+	VMOVUPS     (R13), Y9
 	VFMADD231PS Y9, Y8, Y0
 	VFMADD231PS Y9, Y7, Y1
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y9
+	VMOVUPS     (R13)(SI*1), Y9
 	VFMADD231PS Y9, Y8, Y1
 	VFMADD231PS Y9, Y7, Y2
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y9
+	VMOVUPS     (R13)(SI*2), Y9
 	VFMADD231PS Y9, Y8, Y2
 	VFMADD231PS Y9, Y7, Y3
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y9
+	VMOVUPS     (R13)(DI*1), Y9
 	VFMADD231PS Y9, Y8, Y3
 	VFMADD231PS Y9, Y7, Y4
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y9
+	LEAQ        (R13)(SI*4), R13
+	VMOVUPS     (R13), Y9
 	VFMADD231PS Y9, Y8, Y4
 	VFMADD231PS Y9, Y7, Y5
-	ADDQ        SI, R12
 	CMPQ        columns+48(FP), $0x00000009
 	JLE         size5_stride1_pixels7_padding0_all_piece1_next
-	VMOVUPS     (R12), Y9
+	VMOVUPS     (R13)(SI*1), Y9
 	VFMADD231PS Y9, Y8, Y5
 	VFMADD231PS Y9, Y7, Y6
-	ADDQ        SI, R12
 	CMPQ        columns+48(FP), $0x0000000a
 	JLE         size5_stride1_pixels7_padding0_all_piece1_next
-	VMOVUPS     (R12), Y7
+	VMOVUPS     (R13)(SI*2), Y7
 	VFMADD231PS Y7, Y8, Y6
-	ADDQ        SI, R12
 
 size5_stride1_pixels7_padding0_all_piece1_next:
-	MOVQ xRow+96(FP), R12
-	SHLQ $0x02, R12
-	ADDQ R12, R10
-	INCQ R9
-	CMPQ R9, $0x00000003
+	MOVQ xRow+96(FP), R13
+	SHLQ $0x02, R13
+	ADDQ R13, R11
+	INCQ R10
+	CMPQ R10, $0x00000003
 	JEQ  size5_stride1_pixels7_padding0_all_piece1_end
-	CMPQ R9, rows+40(FP)
+	CMPQ R10, rows+40(FP)
 	JLT  size5_stride1_pixels7_padding0_all_piece1_row
 
 size5_stride1_pixels7_padding0_all_piece1_end:
-	ADDQ    $0x00000003, R8
-	CMPQ    R8, rows+40(FP)
+	ADDQ    $0x00000003, R9
+	CMPQ    R9, rows+40(FP)
 	JLT     size5_stride1_pixels7_padding0_all_pieces
 	VMOVUPS (DX), Y7
 	VADDPS  Y7, Y0, Y0
@@ -23667,11 +23420,11 @@ size5_stride1_pixels7_padding0_all_piece1_end:
 	VADDPS  Y7, Y4, Y4
 	VADDPS  Y7, Y5, Y5
 	VADDPS  Y7, Y6, Y6
-	MOVB    act+176(FP), R8
-	MOVBLZX R8, R8
-	TESTL   R8, R8
+	MOVB    act+176(FP), R9
+	MOVBLZX R9, R9
+	TESTL   R9, R9
 	JZ      size5_stride1_pixels7_padding0_all_activated
-	CMPL    R8, $0x00000001
+	CMPL    R9, $0x00000001
 	JNE     size5_stride1_pixels7_padding0_all_act2
 	VXORPS  Y7, Y7, Y7
 	VMAXPS  Y0, Y7, Y0
@@ -23684,7 +23437,7 @@ size5_stride1_pixels7_padding0_all_piece1_end:
 	JMP     size5_stride1_pixels7_padding0_all_activated
 
 size5_stride1_pixels7_padding0_all_act2:
-	CMPL         R8, $0x00000002
+	CMPL         R9, $0x00000002
 	JNE          size5_stride1_pixels7_padding0_all_act3
 	VXORPS       Y7, Y7, Y7
 	VBROADCASTSS constant0<>+0(SB), Y8
@@ -23705,7 +23458,7 @@ size5_stride1_pixels7_padding0_all_act2:
 	JMP          size5_stride1_pixels7_padding0_all_activated
 
 size5_stride1_pixels7_padding0_all_act3:
-	CMPL         R8, $0x00000003
+	CMPL         R9, $0x00000003
 	JNE          size5_stride1_pixels7_padding0_all_act4
 	VBROADCASTSS constant1<>+0(SB), Y7
 	VADDPS       Y7, Y0, Y7
@@ -23831,35 +23584,28 @@ size5_stride1_pixels7_padding0_all_act4:
 	VMULPS       Y7, Y6, Y6
 
 size5_stride1_pixels7_padding0_all_activated:
-	MOVQ    BX, R8
-	VMOVUPS Y0, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Y1, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Y2, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Y3, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Y4, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Y5, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Y6, (R8)
-	ADDQ    SI, R8
+	VMOVUPS Y0, (BX)
+	VMOVUPS Y1, (BX)(SI*1)
+	VMOVUPS Y2, (BX)(SI*2)
+	VMOVUPS Y3, (BX)(DI*1)
+	LEAQ    (BX)(SI*4), R9
+	VMOVUPS Y4, (R9)
+	VMOVUPS Y5, (R9)(SI*1)
+	VMOVUPS Y6, (R9)(SI*2)
 	ADDQ    $0x00000020, AX
 	ADDQ    $0x00000020, CX
 	ADDQ    $0x00000020, DX
 	ADDQ    $0x00000020, BX
-	SUBQ    $0x00000008, DI
+	SUBQ    $0x00000008, R8
 	JGE     size5_stride1_pixels7_padding0_channels
 
 size5_stride1_pixels7_padding0_tail:
-	ADDQ    $0x00000008, DI
+	ADDQ    $0x00000008, R8
 	JZ      size5_stride1_pixels7_padding0_end
-	MOVQ    $0x00000008, R8
-	SUBQ    DI, R8
-	LEAQ    masks<>+0(SB), DI
-	VMOVUPS (DI)(R8*4), Y0
+	MOVQ    $0x00000008, R9
+	SUBQ    R8, R9
+	LEAQ    masks<>+0(SB), R8
+	VMOVUPS (R8)(R9*4), Y0
 	VXORPS  Y1, Y1, Y1
 	VXORPS  Y2, Y2, Y2
 	VXORPS  Y3, Y3, Y3
@@ -23867,152 +23613,132 @@ size5_stride1_pixels7_padding0_tail:
 	VXORPS  Y5, Y5, Y5
 	VXORPS  Y6, Y6, Y6
 	VXORPS  Y7, Y7, Y7
-	XORQ    DI, DI
+	XORQ    R8, R8
 
 size5_stride1_pixels7_padding0_few_pieces:
-	MOVQ   xRow+96(FP), R9
-	MOVQ   DI, R8
-	IMULQ  R8, R9
-	LEAQ   (AX)(R9*4), R9
-	IMUL3Q $0x00000005, R8, R10
-	IMULQ  SI, R10
-	ADDQ   CX, R10
+	MOVQ   xRow+96(FP), R10
+	MOVQ   R8, R9
+	IMULQ  R9, R10
+	LEAQ   (AX)(R10*4), R10
+	IMUL3Q $0x00000005, R9, R11
+	IMULQ  SI, R11
+	ADDQ   CX, R11
 
 size5_stride1_pixels7_padding0_few_piece0_row:
-	VMASKMOVPS  (R10), Y0, Y8
-	ADDQ        SI, R10
-	VMASKMOVPS  (R10), Y0, Y9
-	ADDQ        SI, R10
-	VMASKMOVPS  (R10), Y0, Y10
-	ADDQ        SI, R10
-	ADDQ        SI, R10
-	ADDQ        SI, R10
-	MOVQ        R9, R11
-	VMASKMOVPS  (R11), Y0, Y11
-	VFMADD231PS Y11, Y8, Y1
+	VMASKMOVPS  (R11), Y0, Y8
 	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y11
+	VMASKMOVPS  (R11), Y0, Y9
+	ADDQ        SI, R11
+	VMASKMOVPS  (R11), Y0, Y10
+	ADDQ        SI, R11
+	ADDQ        SI, R11
+	ADDQ        SI, R11
+	VMASKMOVPS  (R10), Y0, Y11
+	VFMADD231PS Y11, Y8, Y1
+	VMASKMOVPS  (R10)(SI*1), Y0, Y11
 	VFMADD231PS Y11, Y9, Y1
 	VFMADD231PS Y11, Y8, Y2
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y11
+	VMASKMOVPS  (R10)(SI*2), Y0, Y11
 	VFMADD231PS Y11, Y10, Y1
 	VFMADD231PS Y11, Y9, Y2
 	VFMADD231PS Y11, Y8, Y3
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y11
+	VMASKMOVPS  (R10)(DI*1), Y0, Y11
 	VFMADD231PS Y11, Y10, Y2
 	VFMADD231PS Y11, Y9, Y3
 	VFMADD231PS Y11, Y8, Y4
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y11
+	LEAQ        (R10)(SI*4), R12
+	VMASKMOVPS  (R12), Y0, Y11
 	VFMADD231PS Y11, Y10, Y3
 	VFMADD231PS Y11, Y9, Y4
 	VFMADD231PS Y11, Y8, Y5
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y11
+	VMASKMOVPS  (R12)(SI*1), Y0, Y11
 	VFMADD231PS Y11, Y10, Y4
 	VFMADD231PS Y11, Y9, Y5
 	VFMADD231PS Y11, Y8, Y6
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y11
+	VMASKMOVPS  (R12)(SI*2), Y0, Y11
 	VFMADD231PS Y11, Y10, Y5
 	VFMADD231PS Y11, Y9, Y6
 	VFMADD231PS Y11, Y8, Y7
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y8
+	VMASKMOVPS  (R12)(DI*1), Y0, Y8
 	VFMADD231PS Y8, Y10, Y6
 	VFMADD231PS Y8, Y9, Y7
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y8
+	LEAQ        (R12)(SI*4), R12
+	VMASKMOVPS  (R12), Y0, Y8
 	VFMADD231PS Y8, Y10, Y7
-	ADDQ        SI, R11
 	CMPQ        columns+48(FP), $0x00000009
 	JLE         size5_stride1_pixels7_padding0_few_piece0_next
-	ADDQ        SI, R11
 	CMPQ        columns+48(FP), $0x0000000a
 	JLE         size5_stride1_pixels7_padding0_few_piece0_next
-	ADDQ        SI, R11
 
 size5_stride1_pixels7_padding0_few_piece0_next:
-	MOVQ xRow+96(FP), R11
-	SHLQ $0x02, R11
-	ADDQ R11, R9
-	INCQ R8
-	CMPQ R8, $0x00000003
+	MOVQ xRow+96(FP), R12
+	SHLQ $0x02, R12
+	ADDQ R12, R10
+	INCQ R9
+	CMPQ R9, $0x00000003
 	JEQ  size5_stride1_pixels7_padding0_few_piece0_end
-	CMPQ R8, rows+40(FP)
+	CMPQ R9, rows+40(FP)
 	JLT  size5_stride1_pixels7_padding0_few_piece0_row
 
 size5_stride1_pixels7_padding0_few_piece0_end:
-	MOVQ   xRow+96(FP), R9
-	MOVQ   DI, R8
-	IMULQ  R8, R9
-	LEAQ   (AX)(R9*4), R9
-	IMUL3Q $0x00000005, R8, R10
-	IMULQ  SI, R10
-	ADDQ   CX, R10
+	MOVQ   xRow+96(FP), R10
+	MOVQ   R8, R9
+	IMULQ  R9, R10
+	LEAQ   (AX)(R10*4), R10
+	IMUL3Q $0x00000005, R9, R11
+	IMULQ  SI, R11
+	ADDQ   CX, R11
 
 size5_stride1_pixels7_padding0_few_piece1_row:
-	ADDQ        SI, R10
-	ADDQ        SI, R10
-	ADDQ        SI, R10
-	VMASKMOVPS  (R10), Y0, Y8
-	ADDQ        SI, R10
-	VMASKMOVPS  (R10), Y0, Y9
-	ADDQ        SI, R10
-	MOVQ        R9, R11
 	ADDQ        SI, R11
 	ADDQ        SI, R11
 	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y10
+	VMASKMOVPS  (R11), Y0, Y8
+	ADDQ        SI, R11
+	VMASKMOVPS  (R11), Y0, Y9
+	ADDQ        SI, R11
+	VMASKMOVPS  (R10)(DI*1), Y0, Y10
 	VFMADD231PS Y10, Y8, Y1
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y10
+	LEAQ        (R10)(SI*4), R12
+	VMASKMOVPS  (R12), Y0, Y10
 	VFMADD231PS Y10, Y9, Y1
 	VFMADD231PS Y10, Y8, Y2
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y10
+	VMASKMOVPS  (R12)(SI*1), Y0, Y10
 	VFMADD231PS Y10, Y9, Y2
 	VFMADD231PS Y10, Y8, Y3
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y10
+	VMASKMOVPS  (R12)(SI*2), Y0, Y10
 	VFMADD231PS Y10, Y9, Y3
 	VFMADD231PS Y10, Y8, Y4
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y10
+	VMASKMOVPS  (R12)(DI*1), Y0, Y10
 	VFMADD231PS Y10, Y9, Y4
 	VFMADD231PS Y10, Y8, Y5
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y10
+	LEAQ        (R12)(SI*4), R12
+	VMASKMOVPS  (R12), Y0, Y10
 	VFMADD231PS Y10, Y9, Y5
 	VFMADD231PS Y10, Y8, Y6
-	ADDQ        SI, R11
 	CMPQ        columns+48(FP), $0x00000009
 	JLE         size5_stride1_pixels7_padding0_few_piece1_next
-	VMASKMOVPS  (R11), Y0, Y10
+	VMASKMOVPS  (R12)(SI*1), Y0, Y10
 	VFMADD231PS Y10, Y9, Y6
 	VFMADD231PS Y10, Y8, Y7
-	ADDQ        SI, R11
 	CMPQ        columns+48(FP), $0x0000000a
 	JLE         size5_stride1_pixels7_padding0_few_piece1_next
-	VMASKMOVPS  (R11), Y0, Y8
+	VMASKMOVPS  (R12)(SI*2), Y0, Y8
 	VFMADD231PS Y8, Y9, Y7
-	ADDQ        SI, R11
 
 size5_stride1_pixels7_padding0_few_piece1_next:
-	MOVQ xRow+96(FP), R11
-	SHLQ $0x02, R11
-	ADDQ R11, R9
-	INCQ R8
-	CMPQ R8, $0x00000003
+	MOVQ xRow+96(FP), R12
+	SHLQ $0x02, R12
+	ADDQ R12, R10
+	INCQ R9
+	CMPQ R9, $0x00000003
 	JEQ  size5_stride1_pixels7_padding0_few_piece1_end
-	CMPQ R8, rows+40(FP)
+	CMPQ R9, rows+40(FP)
 	JLT  size5_stride1_pixels7_padding0_few_piece1_row
 
 size5_stride1_pixels7_padding0_few_piece1_end:
-	ADDQ       $0x00000003, DI
-	CMPQ       DI, rows+40(FP)
+	ADDQ       $0x00000003, R8
+	CMPQ       R8, rows+40(FP)
 	JLT        size5_stride1_pixels7_padding0_few_pieces
 	VMASKMOVPS (DX), Y0, Y8
 	VADDPS     Y8, Y1, Y1
@@ -24022,11 +23748,11 @@ size5_stride1_pixels7_padding0_few_piece1_end:
 	VADDPS     Y8, Y5, Y5
 	VADDPS     Y8, Y6, Y6
 	VADDPS     Y8, Y7, Y7
-	MOVB       act+176(FP), DI
-	MOVBLZX    DI, DI
-	TESTL      DI, DI
+	MOVB       act+176(FP), R8
+	MOVBLZX    R8, R8
+	TESTL      R8, R8
 	JZ         size5_stride1_pixels7_padding0_few_activated
-	CMPL       DI, $0x00000001
+	CMPL       R8, $0x00000001
 	JNE        size5_stride1_pixels7_padding0_few_act2
 	VXORPS     Y8, Y8, Y8
 	VMAXPS     Y1, Y8, Y1
@@ -24039,7 +23765,7 @@ size5_stride1_pixels7_padding0_few_piece1_end:
 	JMP        size5_stride1_pixels7_padding0_few_activated
 
 size5_stride1_pixels7_padding0_few_act2:
-	CMPL         DI, $0x00000002
+	CMPL         R8, $0x00000002
 	JNE          size5_stride1_pixels7_padding0_few_act3
 	VXORPS       Y8, Y8, Y8
 	VBROADCASTSS constant0<>+0(SB), Y9
@@ -24060,7 +23786,7 @@ size5_stride1_pixels7_padding0_few_act2:
 	JMP          size5_stride1_pixels7_padding0_few_activated
 
 size5_stride1_pixels7_padding0_few_act3:
-	CMPL         DI, $0x00000003
+	CMPL         R8, $0x00000003
 	JNE          size5_stride1_pixels7_padding0_few_act4
 	VBROADCASTSS constant1<>+0(SB), Y8
 	VADDPS       Y8, Y1, Y8
@@ -24186,21 +23912,14 @@ size5_stride1_pixels7_padding0_few_act4:
 	VMULPS       Y8, Y7, Y7
 
 size5_stride1_pixels7_padding0_few_activated:
-	MOVQ       BX, DI
-	VMASKMOVPS Y1, Y0, (DI)
-	ADDQ       SI, DI
-	VMASKMOVPS Y2, Y0, (DI)
-	ADDQ       SI, DI
-	VMASKMOVPS Y3, Y0, (DI)
-	ADDQ       SI, DI
-	VMASKMOVPS Y4, Y0, (DI)
-	ADDQ       SI, DI
+	VMASKMOVPS Y1, Y0, (BX)
+	VMASKMOVPS Y2, Y0, (BX)(SI*1)
+	VMASKMOVPS Y3, Y0, (BX)(SI*2)
+	VMASKMOVPS Y4, Y0, (BX)(DI*1)
+	LEAQ       (BX)(SI*4), DI
 	VMASKMOVPS Y5, Y0, (DI)
-	ADDQ       SI, DI
-	VMASKMOVPS Y6, Y0, (DI)
-	ADDQ       SI, DI
-	VMASKMOVPS Y7, Y0, (DI)
-	ADDQ       SI, DI
+	VMASKMOVPS Y6, Y0, (DI)(SI*1)
+	VMASKMOVPS Y7, Y0, (DI)(SI*2)
 	ADDQ       $0x00000020, AX
 	ADDQ       $0x00000020, CX
 	ADDQ       $0x00000020, DX
@@ -24236,8 +23955,9 @@ size5_stride1_pixels7_padding2_tile:
 	MOVQ y_base+152(FP), BX
 	MOVQ c+56(FP), SI
 	SHLQ $0x02, SI
-	MOVQ c+56(FP), DI
-	SUBQ $0x00000008, DI
+	LEAQ (SI)(SI*2), DI
+	MOVQ c+56(FP), R8
+	SUBQ $0x00000008, R8
 	JLT  size5_stride1_pixels7_padding2_tail
 
 size5_stride1_pixels7_padding2_channels:
@@ -24248,147 +23968,127 @@ size5_stride1_pixels7_padding2_channels:
 	VXORPS Y4, Y4, Y4
 	VXORPS Y5, Y5, Y5
 	VXORPS Y6, Y6, Y6
-	XORQ   R8, R8
+	XORQ   R9, R9
 
 size5_stride1_pixels7_padding2_all_pieces:
-	MOVQ   xRow+96(FP), R10
-	MOVQ   R8, R9
-	IMULQ  R9, R10
-	LEAQ   (AX)(R10*4), R10
-	IMUL3Q $0x00000005, R9, R11
-	IMULQ  SI, R11
-	ADDQ   CX, R11
+	MOVQ   xRow+96(FP), R11
+	MOVQ   R9, R10
+	IMULQ  R10, R11
+	LEAQ   (AX)(R11*4), R11
+	IMUL3Q $0x00000005, R10, R12
+	IMULQ  SI, R12
+	ADDQ   CX, R12
 
 size5_stride1_pixels7_padding2_all_piece0_row:
-	VMOVUPS     (R11), Y7
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Y8
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Y9
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Y10
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Y11
-	ADDQ        SI, R11
-	MOVQ        R10, R12
+	VMOVUPS     (R12), Y7
 	ADDQ        SI, R12
+	VMOVUPS     (R12), Y8
 	ADDQ        SI, R12
-	VMOVUPS     (R12), Y12
+	VMOVUPS     (R12), Y9
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Y10
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Y11
+	ADDQ        SI, R12
+	VMOVUPS     (R11)(SI*2), Y12
 	VFMADD231PS Y12, Y9, Y0
 	VFMADD231PS Y12, Y8, Y1
 	VFMADD231PS Y12, Y7, Y2
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y12
+	VMOVUPS     (R11)(DI*1), Y12
 	VFMADD231PS Y12, Y10, Y0
 	VFMADD231PS Y12, Y9, Y1
 	VFMADD231PS Y12, Y8, Y2
 	VFMADD231PS Y12, Y7, Y3
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y12
+	LEAQ        (R11)(SI*4), R13
+	VMOVUPS     (R13), Y12
 	VFMADD231PS Y12, Y11, Y0
 	VFMADD231PS Y12, Y10, Y1
 	VFMADD231PS Y12, Y9, Y2
 	VFMADD231PS Y12, Y8, Y3
 	VFMADD231PS Y12, Y7, Y4
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y10
+	VMOVUPS     (R13)(SI*1), Y10
 	VFMADD231PS Y10, Y9, Y3
 	VFMADD231PS Y10, Y8, Y4
 	VFMADD231PS Y10, Y7, Y5
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y10
+	VMOVUPS     (R13)(SI*2), Y10
 	VFMADD231PS Y10, Y9, Y4
 	VFMADD231PS Y10, Y8, Y5
 	VFMADD231PS Y10, Y7, Y6
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y7
+	VMOVUPS     (R13)(DI*1), Y7
 	VFMADD231PS Y7, Y9, Y5
 	VFMADD231PS Y7, Y8, Y6
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y7
+	LEAQ        (R13)(SI*4), R13
+	VMOVUPS     (R13), Y7
 	VFMADD231PS Y7, Y9, Y6
-	ADDQ        SI, R12
 	CMPQ        columns+48(FP), $0x00000009
 	JLE         size5_stride1_pixels7_padding2_all_piece0_next
-	ADDQ        SI, R12
 	CMPQ        columns+48(FP), $0x0000000a
 	JLE         size5_stride1_pixels7_padding2_all_piece0_next
-	ADDQ        SI, R12
 
 size5_stride1_pixels7_padding2_all_piece0_next:
-	MOVQ xRow+96(FP), R12
-	SHLQ $0x02, R12
-	ADDQ R12, R10
-	INCQ R9
-	CMPQ R9, $0x00000003
+	MOVQ xRow+96(FP), R13
+	SHLQ $0x02, R13
+	ADDQ R13, R11
+	INCQ R10
+	CMPQ R10, $0x00000003
 	JEQ  size5_stride1_pixels7_padding2_all_piece0_end
-	CMPQ R9, rows+40(FP)
+	CMPQ R10, rows+40(FP)
 	JLT  size5_stride1_pixels7_padding2_all_piece0_row
 
 size5_stride1_pixels7_padding2_all_piece0_end:
-	MOVQ   xRow+96(FP), R10
-	MOVQ   R8, R9
-	IMULQ  R9, R10
-	LEAQ   (AX)(R10*4), R10
-	IMUL3Q $0x00000005, R9, R11
-	IMULQ  SI, R11
-	ADDQ   CX, R11
+	MOVQ   xRow+96(FP), R11
+	MOVQ   R9, R10
+	IMULQ  R10, R11
+	LEAQ   (AX)(R11*4), R11
+	IMUL3Q $0x00000005, R10, R12
+	IMULQ  SI, R12
+	ADDQ   CX, R12
 
 size5_stride1_pixels7_padding2_all_piece1_row:
-	ADDQ        SI, R11
-	ADDQ        SI, R11
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Y7
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Y8
-	ADDQ        SI, R11
-	MOVQ        R10, R12
 	ADDQ        SI, R12
 	ADDQ        SI, R12
 	ADDQ        SI, R12
+	VMOVUPS     (R12), Y7
 	ADDQ        SI, R12
+	VMOVUPS     (R12), Y8
 	ADDQ        SI, R12
-	VMOVUPS     (R12), Y9
+	LEAQ        (R11)(SI*4), R13
+	VMOVUPS     (R13)(SI*1), Y9
 	VFMADD231PS Y9, Y8, Y1
 	VFMADD231PS Y9, Y7, Y2
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y9
+	VMOVUPS     (R13)(SI*2), Y9
 	VFMADD231PS Y9, Y8, Y2
 	VFMADD231PS Y9, Y7, Y3
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y9
+	VMOVUPS     (R13)(DI*1), Y9
 	VFMADD231PS Y9, Y8, Y3
 	VFMADD231PS Y9, Y7, Y4
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y9
+	LEAQ        (R13)(SI*4), R13
+	VMOVUPS     (R13), Y9
 	VFMADD231PS Y9, Y8, Y4
 	VFMADD231PS Y9, Y7, Y5
-	ADDQ        SI, R12
 	CMPQ        columns+48(FP), $0x00000009
 	JLE         size5_stride1_pixels7_padding2_all_piece1_next
-	VMOVUPS     (R12), Y9
+	VMOVUPS     (R13)(SI*1), Y9
 	VFMADD231PS Y9, Y8, Y5
 	VFMADD231PS Y9, Y7, Y6
-	ADDQ        SI, R12
 	CMPQ        columns+48(FP), $0x0000000a
 	JLE         size5_stride1_pixels7_padding2_all_piece1_next
-	VMOVUPS     (R12), Y7
+	VMOVUPS     (R13)(SI*2), Y7
 	VFMADD231PS Y7, Y8, Y6
-	ADDQ        SI, R12
 
 size5_stride1_pixels7_padding2_all_piece1_next:
-	MOVQ xRow+96(FP), R12
-	SHLQ $0x02, R12
-	ADDQ R12, R10
-	INCQ R9
-	CMPQ R9, $0x00000003
+	MOVQ xRow+96(FP), R13
+	SHLQ $0x02, R13
+	ADDQ R13, R11
+	INCQ R10
+	CMPQ R10, $0x00000003
 	JEQ  size5_stride1_pixels7_padding2_all_piece1_end
-	CMPQ R9, rows+40(FP)
+	CMPQ R10, rows+40(FP)
 	JLT  size5_stride1_pixels7_padding2_all_piece1_row
 
 size5_stride1_pixels7_padding2_all_piece1_end:
-	ADDQ    $0x00000003, R8
-	CMPQ    R8, rows+40(FP)
+	ADDQ    $0x00000003, R9
+	CMPQ    R9, rows+40(FP)
 	JLT     size5_stride1_pixels7_padding2_all_pieces
 	VMOVUPS (DX), Y7
 	VADDPS  Y7, Y0, Y0
@@ -24398,11 +24098,11 @@ size5_stride1_pixels7_padding2_all_piece1_end:
 	VADDPS  Y7, Y4, Y4
 	VADDPS  Y7, Y5, Y5
 	VADDPS  Y7, Y6, Y6
-	MOVB    act+176(FP), R8
-	MOVBLZX R8, R8
-	TESTL   R8, R8
+	MOVB    act+176(FP), R9
+	MOVBLZX R9, R9
+	TESTL   R9, R9
 	JZ      size5_stride1_pixels7_padding2_all_activated
-	CMPL    R8, $0x00000001
+	CMPL    R9, $0x00000001
 	JNE     size5_stride1_pixels7_padding2_all_act2
 	VXORPS  Y7, Y7, Y7
 	VMAXPS  Y0, Y7, Y0
@@ -24415,7 +24115,7 @@ size5_stride1_pixels7_padding2_all_piece1_end:
 	JMP     size5_stride1_pixels7_padding2_all_activated
 
 size5_stride1_pixels7_padding2_all_act2:
-	CMPL         R8, $0x00000002
+	CMPL         R9, $0x00000002
 	JNE          size5_stride1_pixels7_padding2_all_act3
 	VXORPS       Y7, Y7, Y7
 	VBROADCASTSS constant0<>+0(SB), Y8
@@ -24436,7 +24136,7 @@ size5_stride1_pixels7_padding2_all_act2:
 	JMP          size5_stride1_pixels7_padding2_all_activated
 
 size5_stride1_pixels7_padding2_all_act3:
-	CMPL         R8, $0x00000003
+	CMPL         R9, $0x00000003
 	JNE          size5_stride1_pixels7_padding2_all_act4
 	VBROADCASTSS constant1<>+0(SB), Y7
 	VADDPS       Y7, Y0, Y7
@@ -24562,35 +24262,28 @@ size5_stride1_pixels7_padding2_all_act4:
 	VMULPS       Y7, Y6, Y6
 
 size5_stride1_pixels7_padding2_all_activated:
-	MOVQ    BX, R8
-	VMOVUPS Y0, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Y1, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Y2, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Y3, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Y4, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Y5, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Y6, (R8)
-	ADDQ    SI, R8
+	VMOVUPS Y0, (BX)
+	VMOVUPS Y1, (BX)(SI*1)
+	VMOVUPS Y2, (BX)(SI*2)
+	VMOVUPS Y3, (BX)(DI*1)
+	LEAQ    (BX)(SI*4), R9
+	VMOVUPS Y4, (R9)
+	VMOVUPS Y5, (R9)(SI*1)
+	VMOVUPS Y6, (R9)(SI*2)
 	ADDQ    $0x00000020, AX
 	ADDQ    $0x00000020, CX
 	ADDQ    $0x00000020, DX
 	ADDQ    $0x00000020, BX
-	SUBQ    $0x00000008, DI
+	SUBQ    $0x00000008, R8
 	JGE     size5_stride1_pixels7_padding2_channels
 
 size5_stride1_pixels7_padding2_tail:
-	ADDQ    $0x00000008, DI
+	ADDQ    $0x00000008, R8
 	JZ      size5_stride1_pixels7_padding2_end
-	MOVQ    $0x00000008, R8
-	SUBQ    DI, R8
-	LEAQ    masks<>+0(SB), DI
-	VMOVUPS (DI)(R8*4), Y0
+	MOVQ    $0x00000008, R9
+	SUBQ    R8, R9
+	LEAQ    masks<>+0(SB), R8
+	VMOVUPS (R8)(R9*4), Y0
 	VXORPS  Y1, Y1, Y1
 	VXORPS  Y2, Y2, Y2
 	VXORPS  Y3, Y3, Y3
@@ -24598,147 +24291,127 @@ size5_stride1_pixels7_padding2_tail:
 	VXORPS  Y5, Y5, Y5
 	VXORPS  Y6, Y6, Y6
 	VXORPS  Y7, Y7, Y7
-	XORQ    DI, DI
+	XORQ    R8, R8
 
 size5_stride1_pixels7_padding2_few_pieces:
-	MOVQ   xRow+96(FP), R9
-	MOVQ   DI, R8
-	IMULQ  R8, R9
-	LEAQ   (AX)(R9*4), R9
-	IMUL3Q $0x00000005, R8, R10
-	IMULQ  SI, R10
-	ADDQ   CX, R10
+	MOVQ   xRow+96(FP), R10
+	MOVQ   R8, R9
+	IMULQ  R9, R10
+	LEAQ   (AX)(R10*4), R10
+	IMUL3Q $0x00000005, R9, R11
+	IMULQ  SI, R11
+	ADDQ   CX, R11
 
 size5_stride1_pixels7_padding2_few_piece0_row:
-	VMASKMOVPS  (R10), Y0, Y8
-	ADDQ        SI, R10
-	VMASKMOVPS  (R10), Y0, Y9
-	ADDQ        SI, R10
-	VMASKMOVPS  (R10), Y0, Y10
-	ADDQ        SI, R10
-	VMASKMOVPS  (R10), Y0, Y11
-	ADDQ        SI, R10
-	VMASKMOVPS  (R10), Y0, Y12
-	ADDQ        SI, R10
-	MOVQ        R9, R11
+	VMASKMOVPS  (R11), Y0, Y8
 	ADDQ        SI, R11
+	VMASKMOVPS  (R11), Y0, Y9
 	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y13
+	VMASKMOVPS  (R11), Y0, Y10
+	ADDQ        SI, R11
+	VMASKMOVPS  (R11), Y0, Y11
+	ADDQ        SI, R11
+	VMASKMOVPS  (R11), Y0, Y12
+	ADDQ        SI, R11
+	VMASKMOVPS  (R10)(SI*2), Y0, Y13
 	VFMADD231PS Y13, Y10, Y1
 	VFMADD231PS Y13, Y9, Y2
 	VFMADD231PS Y13, Y8, Y3
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y13
+	VMASKMOVPS  (R10)(DI*1), Y0, Y13
 	VFMADD231PS Y13, Y11, Y1
 	VFMADD231PS Y13, Y10, Y2
 	VFMADD231PS Y13, Y9, Y3
 	VFMADD231PS Y13, Y8, Y4
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y13
+	LEAQ        (R10)(SI*4), R12
+	VMASKMOVPS  (R12), Y0, Y13
 	VFMADD231PS Y13, Y12, Y1
 	VFMADD231PS Y13, Y11, Y2
 	VFMADD231PS Y13, Y10, Y3
 	VFMADD231PS Y13, Y9, Y4
 	VFMADD231PS Y13, Y8, Y5
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y11
+	VMASKMOVPS  (R12)(SI*1), Y0, Y11
 	VFMADD231PS Y11, Y10, Y4
 	VFMADD231PS Y11, Y9, Y5
 	VFMADD231PS Y11, Y8, Y6
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y11
+	VMASKMOVPS  (R12)(SI*2), Y0, Y11
 	VFMADD231PS Y11, Y10, Y5
 	VFMADD231PS Y11, Y9, Y6
 	VFMADD231PS Y11, Y8, Y7
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y8
+	VMASKMOVPS  (R12)(DI*1), Y0, Y8
 	VFMADD231PS Y8, Y10, Y6
 	VFMADD231PS Y8, Y9, Y7
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y8
+	LEAQ        (R12)(SI*4), R12
+	VMASKMOVPS  (R12), Y0, Y8
 	VFMADD231PS Y8, Y10, Y7
-	ADDQ        SI, R11
 	CMPQ        columns+48(FP), $0x00000009
 	JLE         size5_stride1_pixels7_padding2_few_piece0_next
-	ADDQ        SI, R11
 	CMPQ        columns+48(FP), $0x0000000a
 	JLE         size5_stride1_pixels7_padding2_few_piece0_next
-	ADDQ        SI, R11
 
 size5_stride1_pixels7_padding2_few_piece0_next:
-	MOVQ xRow+96(FP), R11
-	SHLQ $0x02, R11
-	ADDQ R11, R9
-	INCQ R8
-	CMPQ R8, $0x00000003
+	MOVQ xRow+96(FP), R12
+	SHLQ $0x02, R12
+	ADDQ R12, R10
+	INCQ R9
+	CMPQ R9, $0x00000003
 	JEQ  size5_stride1_pixels7_padding2_few_piece0_end
-	CMPQ R8, rows+40(FP)
+	CMPQ R9, rows+40(FP)
 	JLT  size5_stride1_pixels7_padding2_few_piece0_row
 
 size5_stride1_pixels7_padding2_few_piece0_end:
-	MOVQ   xRow+96(FP), R9
-	MOVQ   DI, R8
-	IMULQ  R8, R9
-	LEAQ   (AX)(R9*4), R9
-	IMUL3Q $0x00000005, R8, R10
-	IMULQ  SI, R10
-	ADDQ   CX, R10
+	MOVQ   xRow+96(FP), R10
+	MOVQ   R8, R9
+	IMULQ  R9, R10
+	LEAQ   (AX)(R10*4), R10
+	IMUL3Q $0x00000005, R9, R11
+	IMULQ  SI, R11
+	ADDQ   CX, R11
 
 size5_stride1_pixels7_padding2_few_piece1_row:
-	ADDQ        SI, R10
-	ADDQ        SI, R10
-	ADDQ        SI, R10
-	VMASKMOVPS  (R10), Y0, Y8
-	ADDQ        SI, R10
-	VMASKMOVPS  (R10), Y0, Y9
-	ADDQ        SI, R10
-	MOVQ        R9, R11
 	ADDQ        SI, R11
 	ADDQ        SI, R11
 	ADDQ        SI, R11
+	VMASKMOVPS  (R11), Y0, Y8
 	ADDQ        SI, R11
+	VMASKMOVPS  (R11), Y0, Y9
 	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y10
+	LEAQ        (R10)(SI*4), R12
+	VMASKMOVPS  (R12)(SI*1), Y0, Y10
 	VFMADD231PS Y10, Y9, Y2
 	VFMADD231PS Y10, Y8, Y3
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y10
+	VMASKMOVPS  (R12)(SI*2), Y0, Y10
 	VFMADD231PS Y10, Y9, Y3
 	VFMADD231PS Y10, Y8, Y4
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y10
+	VMASKMOVPS  (R12)(DI*1), Y0, Y10
 	VFMADD231PS Y10, Y9, Y4
 	VFMADD231PS Y10, Y8, Y5
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y10
+	LEAQ        (R12)(SI*4), R12
+	VMASKMOVPS  (R12), Y0, Y10
 	VFMADD231PS Y10, Y9, Y5
 	VFMADD231PS Y10, Y8, Y6
-	ADDQ        SI, R11
 	CMPQ        columns+48(FP), $0x00000009
 	JLE         size5_stride1_pixels7_padding2_few_piece1_next
-	VMASKMOVPS  (R11), Y0, Y10
+	VMASKMOVPS  (R12)(SI*1), Y0, Y10
 	VFMADD231PS Y10, Y9, Y6
 	VFMADD231PS Y10, Y8, Y7
-	ADDQ        SI, R11
 	CMPQ        columns+48(FP), $0x0000000a
 	JLE         size5_stride1_pixels7_padding2_few_piece1_next
-	VMASKMOVPS  (R11), Y0, Y8
+	VMASKMOVPS  (R12)(SI*2), Y0, Y8
 	VFMADD231PS Y8, Y9, Y7
-	ADDQ        SI, R11
 
 size5_stride1_pixels7_padding2_few_piece1_next:
-	MOVQ xRow+96(FP), R11
-	SHLQ $0x02, R11
-	ADDQ R11, R9
-	INCQ R8
-	CMPQ R8, $0x00000003
+	MOVQ xRow+96(FP), R12
+	SHLQ $0x02, R12
+	ADDQ R12, R10
+	INCQ R9
+	CMPQ R9, $0x00000003
 	JEQ  size5_stride1_pixels7_padding2_few_piece1_end
-	CMPQ R8, rows+40(FP)
+	CMPQ R9, rows+40(FP)
 	JLT  size5_stride1_pixels7_padding2_few_piece1_row
 
 size5_stride1_pixels7_padding2_few_piece1_end:
-	ADDQ       $0x00000003, DI
-	CMPQ       DI, rows+40(FP)
+	ADDQ       $0x00000003, R8
+	CMPQ       R8, rows+40(FP)
 	JLT        size5_stride1_pixels7_padding2_few_pieces
 	VMASKMOVPS (DX), Y0, Y8
 	VADDPS     Y8, Y1, Y1
@@ -24748,11 +24421,11 @@ size5_stride1_pixels7_padding2_few_piece1_end:
 	VADDPS     Y8, Y5, Y5
 	VADDPS     Y8, Y6, Y6
 	VADDPS     Y8, Y7, Y7
-	MOVB       act+176(FP), DI
-	MOVBLZX    DI, DI
-	TESTL      DI, DI
+	MOVB       act+176(FP), R8
+	MOVBLZX    R8, R8
+	TESTL      R8, R8
 	JZ         size5_stride1_pixels7_padding2_few_activated
-	CMPL       DI, $0x00000001
+	CMPL       R8, $0x00000001
 	JNE        size5_stride1_pixels7_padding2_few_act2
 	VXORPS     Y8, Y8, Y8
 	VMAXPS     Y1, Y8, Y1
@@ -24765,7 +24438,7 @@ size5_stride1_pixels7_padding2_few_piece1_end:
 	JMP        size5_stride1_pixels7_padding2_few_activated
 
 size5_stride1_pixels7_padding2_few_act2:
-	CMPL         DI, $0x00000002
+	CMPL         R8, $0x00000002
 	JNE          size5_stride1_pixels7_padding2_few_act3
 	VXORPS       Y8, Y8, Y8
 	VBROADCASTSS constant0<>+0(SB), Y9
@@ -24786,7 +24459,7 @@ size5_stride1_pixels7_padding2_few_act2:
 	JMP          size5_stride1_pixels7_padding2_few_activated
 
 size5_stride1_pixels7_padding2_few_act3:
-	CMPL         DI, $0x00000003
+	CMPL         R8, $0x00000003
 	JNE          size5_stride1_pixels7_padding2_few_act4
 	VBROADCASTSS constant1<>+0(SB), Y8
 	VADDPS       Y8, Y1, Y8
@@ -24912,21 +24585,14 @@ size5_stride1_pixels7_padding2_few_act4:
 	VMULPS       Y8, Y7, Y7
 
 size5_stride1_pixels7_padding2_few_activated:
-	MOVQ       BX, DI
-	VMASKMOVPS Y1, Y0, (DI)
-	ADDQ       SI, DI
-	VMASKMOVPS Y2, Y0, (DI)
-	ADDQ       SI, DI
-	VMASKMOVPS Y3, Y0, (DI)
-	ADDQ       SI, DI
-	VMASKMOVPS Y4, Y0, (DI)
-	ADDQ       SI, DI
+	VMASKMOVPS Y1, Y0, (BX)
+	VMASKMOVPS Y2, Y0, (BX)(SI*1)
+	VMASKMOVPS Y3, Y0, (BX)(SI*2)
+	VMASKMOVPS Y4, Y0, (BX)(DI*1)
+	LEAQ       (BX)(SI*4), DI
 	VMASKMOVPS Y5, Y0, (DI)
-	ADDQ       SI, DI
-	VMASKMOVPS Y6, Y0, (DI)
-	ADDQ       SI, DI
-	VMASKMOVPS Y7, Y0, (DI)
-	ADDQ       SI, DI
+	VMASKMOVPS Y6, Y0, (DI)(SI*1)
+	VMASKMOVPS Y7, Y0, (DI)(SI*2)
 	ADDQ       $0x00000020, AX
 	ADDQ       $0x00000020, CX
 	ADDQ       $0x00000020, DX
@@ -24962,8 +24628,9 @@ size5_stride1_pixels4_padding0_tile:
 	MOVQ y_base+152(FP), BX
 	MOVQ c+56(FP), SI
 	SHLQ $0x02, SI
-	MOVQ c+56(FP), DI
-	SUBQ $0x00000008, DI
+	LEAQ (SI)(SI*2), DI
+	MOVQ c+56(FP), R8
+	SUBQ $0x00000008, R8
 	JLT  size5_stride1_pixels4_padding0_tail
 
 size5_stride1_pixels4_padding0_channels:
@@ -24971,136 +24638,120 @@ size5_stride1_pixels4_padding0_channels:
 	VXORPS Y1, Y1, Y1
 	VXORPS Y2, Y2, Y2
 	VXORPS Y3, Y3, Y3
-	XORQ   R8, R8
+	XORQ   R9, R9
 
 size5_stride1_pixels4_padding0_all_pieces:
-	MOVQ   xRow+96(FP), R10
-	MOVQ   R8, R9
-	IMULQ  R9, R10
-	LEAQ   (AX)(R10*4), R10
-	IMUL3Q $0x00000005, R9, R11
-	IMULQ  SI, R11
-	ADDQ   CX, R11
+	MOVQ   xRow+96(FP), R11
+	MOVQ   R9, R10
+	IMULQ  R10, R11
+	LEAQ   (AX)(R11*4), R11
+	IMUL3Q $0x00000005, R10, R12
+	IMULQ  SI, R12
+	ADDQ   CX, R12
 
 size5_stride1_pixels4_padding0_all_piece0_row:
-	VMOVUPS     (R11), Y4
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Y5
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Y6
-	ADDQ        SI, R11
-	ADDQ        SI, R11
-	ADDQ        SI, R11
-	MOVQ        R10, R12
-	VMOVUPS     (R12), Y7
-	VFMADD231PS Y7, Y4, Y0
+	VMOVUPS     (R12), Y4
 	ADDQ        SI, R12
-	VMOVUPS     (R12), Y7
+	VMOVUPS     (R12), Y5
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Y6
+	ADDQ        SI, R12
+	ADDQ        SI, R12
+	ADDQ        SI, R12
+	VMOVUPS     (R11), Y7
+	VFMADD231PS Y7, Y4, Y0
+	VMOVUPS     (R11)(SI*1), Y7
 	VFMADD231PS Y7, Y5, Y0
 	VFMADD231PS Y7, Y4, Y1
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y7
+	VMOVUPS     (R11)(SI*2), Y7
 	VFMADD231PS Y7, Y6, Y0
 	VFMADD231PS Y7, Y5, Y1
 	VFMADD231PS Y7, Y4, Y2
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y7
+	VMOVUPS     (R11)(DI*1), Y7
 	VFMADD231PS Y7, Y6, Y1
 	VFMADD231PS Y7, Y5, Y2
 	VFMADD231PS Y7, Y4, Y3
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y4
+	LEAQ        (R11)(SI*4), R13
+	VMOVUPS     (R13), Y4
 	VFMADD231PS Y4, Y6, Y2
 	VFMADD231PS Y4, Y5, Y3
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y4
+	VMOVUPS     (R13)(SI*1), Y4
 	VFMADD231PS Y4, Y6, Y3
-	ADDQ        SI, R12
 	CMPQ        columns+48(FP), $0x00000006
 	JLE         size5_stride1_pixels4_padding0_all_piece0_next
-	ADDQ        SI, R12
 	CMPQ        columns+48(FP), $0x00000007
 	JLE         size5_stride1_pixels4_padding0_all_piece0_next
-	ADDQ        SI, R12
 
 size5_stride1_pixels4_padding0_all_piece0_next:
-	MOVQ xRow+96(FP), R12
-	SHLQ $0x02, R12
-	ADDQ R12, R10
-	INCQ R9
-	CMPQ R9, $0x00000003
+	MOVQ xRow+96(FP), R13
+	SHLQ $0x02, R13
+	ADDQ R13, R11
+	INCQ R10
+	CMPQ R10, $0x00000003
 	JEQ  size5_stride1_pixels4_padding0_all_piece0_end
-	CMPQ R9, rows+40(FP)
+	CMPQ R10, rows+40(FP)
 	JLT  size5_stride1_pixels4_padding0_all_piece0_row
 
 size5_stride1_pixels4_padding0_all_piece0_end:
-	MOVQ   xRow+96(FP), R10
-	MOVQ   R8, R9
-	IMULQ  R9, R10
-	LEAQ   (AX)(R10*4), R10
-	IMUL3Q $0x00000005, R9, R11
-	IMULQ  SI, R11
-	ADDQ   CX, R11
+	MOVQ   xRow+96(FP), R11
+	MOVQ   R9, R10
+	IMULQ  R10, R11
+	LEAQ   (AX)(R11*4), R11
+	IMUL3Q $0x00000005, R10, R12
+	IMULQ  SI, R12
+	ADDQ   CX, R12
 
 size5_stride1_pixels4_padding0_all_piece1_row:
-	ADDQ        SI, R11
-	ADDQ        SI, R11
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Y4
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Y5
-	ADDQ        SI, R11
-	MOVQ        R10, R12
 	ADDQ        SI, R12
 	ADDQ        SI, R12
 	ADDQ        SI, R12
-	VMOVUPS     (R12), Y6
+	VMOVUPS     (R12), Y4
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Y5
+	ADDQ        SI, R12
+	VMOVUPS     (R11)(DI*1), Y6
 	VFMADD231PS Y6, Y4, Y0
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y6
+	LEAQ        (R11)(SI*4), R13
+	VMOVUPS     (R13), Y6
 	VFMADD231PS Y6, Y5, Y0
 	VFMADD231PS Y6, Y4, Y1
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y6
+	VMOVUPS     (R13)(SI*1), Y6
 	VFMADD231PS Y6, Y5, Y1
 	VFMADD231PS Y6, Y4, Y2
-	ADDQ        SI, R12
 	CMPQ        columns+48(FP), $0x00000006
 	JLE         size5_stride1_pixels4_padding0_all_piece1_next
-	VMOVUPS     (R12), Y6
+	VMOVUPS     (R13)(SI*2), Y6
 	VFMADD231PS Y6, Y5, Y2
 	VFMADD231PS Y6, Y4, Y3
-	ADDQ        SI, R12
 	CMPQ        columns+48(FP), $0x00000007
 	JLE         size5_stride1_pixels4_padding0_all_piece1_next
-	VMOVUPS     (R12), Y4
+	VMOVUPS     (R13)(DI*1), Y4
 	VFMADD231PS Y4, Y5, Y3
-	ADDQ        SI, R12
 
 size5_stride1_pixels4_padding0_all_piece1_next:
-	MOVQ xRow+96(FP), R12
-	SHLQ $0x02, R12
-	ADDQ R12, R10
-	INCQ R9
-	CMPQ R9, $0x00000003
+	MOVQ xRow+96(FP), R13
+	SHLQ $0x02, R13
+	ADDQ R13, R11
+	INCQ R10
+	CMPQ R10, $0x00000003
 	JEQ  size5_stride1_pixels4_padding0_all_piece1_end
-	CMPQ R9, rows+40(FP)
+	CMPQ R10, rows+40(FP)
 	JLT  size5_stride1_pixels4_padding0_all_piece1_row
 
 size5_stride1_pixels4_padding0_all_piece1_end:
-	ADDQ    $0x00000003, R8
-	CMPQ    R8, rows+40(FP)
+	ADDQ    $0x00000003, R9
+	CMPQ    R9, rows+40(FP)
 	JLT     size5_stride1_pixels4_padding0_all_pieces
 	VMOVUPS (DX), Y4
 	VADDPS  Y4, Y0, Y0
 	VADDPS  Y4, Y1, Y1
 	VADDPS  Y4, Y2, Y2
 	VADDPS  Y4, Y3, Y3
-	MOVB    act+176(FP), R8
-	MOVBLZX R8, R8
-	TESTL   R8, R8
+	MOVB    act+176(FP), R9
+	MOVBLZX R9, R9
+	TESTL   R9, R9
 	JZ      size5_stride1_pixels4_padding0_all_activated
-	CMPL    R8, $0x00000001
+	CMPL    R9, $0x00000001
 	JNE     size5_stride1_pixels4_padding0_all_act2
 	VXORPS  Y4, Y4, Y4
 	VMAXPS  Y0, Y4, Y0
@@ -25110,7 +24761,7 @@ size5_stride1_pixels4_padding0_all_piece1_end:
 	JMP     size5_stride1_pixels4_padding0_all_activated
 
 size5_stride1_pixels4_padding0_all_act2:
-	CMPL         R8, $0x00000002
+	CMPL         R9, $0x00000002
 	JNE          size5_stride1_pixels4_padding0_all_act3
 	VXORPS       Y4, Y4, Y4
 	VBROADCASTSS constant0<>+0(SB), Y5
@@ -25125,7 +24776,7 @@ size5_stride1_pixels4_padding0_all_act2:
 	JMP          size5_stride1_pixels4_padding0_all_activated
 
 size5_stride1_pixels4_padding0_all_act3:
-	CMPL         R8, $0x00000003
+	CMPL         R9, $0x00000003
 	JNE          size5_stride1_pixels4_padding0_all_act4
 	VBROADCASTSS constant1<>+0(SB), Y4
 	VADDPS       Y4, Y0, Y4
@@ -25200,163 +24851,142 @@ size5_stride1_pixels4_padding0_all_act4:
 	VMULPS       Y4, Y3, Y3
 
 size5_stride1_pixels4_padding0_all_activated:
-	MOVQ    BX, R8
-	VMOVUPS Y0, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Y1, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Y2, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Y3, (R8)
-	ADDQ    SI, R8
+	VMOVUPS Y0, (BX)
+	VMOVUPS Y1, (BX)(SI*1)
+	VMOVUPS Y2, (BX)(SI*2)
+	VMOVUPS Y3, (BX)(DI*1)
 	ADDQ    $0x00000020, AX
 	ADDQ    $0x00000020, CX
 	ADDQ    $0x00000020, DX
 	ADDQ    $0x00000020, BX
-	SUBQ    $0x00000008, DI
+	SUBQ    $0x00000008, R8
 	JGE     size5_stride1_pixels4_padding0_channels
 
 size5_stride1_pixels4_padding0_tail:
-	ADDQ    $0x00000008, DI
+	ADDQ    $0x00000008, R8
 	JZ      size5_stride1_pixels4_padding0_end
-	MOVQ    $0x00000008, R8
-	SUBQ    DI, R8
-	LEAQ    masks<>+0(SB), DI
-	VMOVUPS (DI)(R8*4), Y0
+	MOVQ    $0x00000008, R9
+	SUBQ    R8, R9
+	LEAQ    masks<>+0(SB), R8
+	VMOVUPS (R8)(R9*4), Y0
 	VXORPS  Y1, Y1, Y1
 	VXORPS  Y2, Y2, Y2
 	VXORPS  Y3, Y3, Y3
 	VXORPS  Y4, Y4, Y4
-	XORQ    DI, DI
+	XORQ    R8, R8
 
 size5_stride1_pixels4_padding0_few_pieces:
-	MOVQ   xRow+96(FP), R9
-	MOVQ   DI, R8
-	IMULQ  R8, R9
-	LEAQ   (AX)(R9*4), R9
-	IMUL3Q $0x00000005, R8, R10
-	IMULQ  SI, R10
-	ADDQ   CX, R10
+	MOVQ   xRow+96(FP), R10
+	MOVQ   R8, R9
+	IMULQ  R9, R10
+	LEAQ   (AX)(R10*4), R10
+	IMUL3Q $0x00000005, R9, R11
+	IMULQ  SI, R11
+	ADDQ   CX, R11
 
 size5_stride1_pixels4_padding0_few_piece0_row:
-	VMASKMOVPS  (R10), Y0, Y5
-	ADDQ        SI, R10
-	VMASKMOVPS  (R10), Y0, Y6
-	ADDQ        SI, R10
-	VMASKMOVPS  (R10), Y0, Y7
-	ADDQ        SI, R10
-	ADDQ        SI, R10
-	ADDQ        SI, R10
-	MOVQ        R9, R11
-	VMASKMOVPS  (R11), Y0, Y8
-	VFMADD231PS Y8, Y5, Y1
+	VMASKMOVPS  (R11), Y0, Y5
 	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y8
+	VMASKMOVPS  (R11), Y0, Y6
+	ADDQ        SI, R11
+	VMASKMOVPS  (R11), Y0, Y7
+	ADDQ        SI, R11
+	ADDQ        SI, R11
+	ADDQ        SI, R11
+	VMASKMOVPS  (R10), Y0, Y8
+	VFMADD231PS Y8, Y5, Y1
+	VMASKMOVPS  (R10)(SI*1), Y0, Y8
 	VFMADD231PS Y8, Y6, Y1
 	VFMADD231PS Y8, Y5, Y2
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y8
+	VMASKMOVPS  (R10)(SI*2), Y0, Y8
 	VFMADD231PS Y8, Y7, Y1
 	VFMADD231PS Y8, Y6, Y2
 	VFMADD231PS Y8, Y5, Y3
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y8
+	VMASKMOVPS  (R10)(DI*1), Y0, Y8
 	VFMADD231PS Y8, Y7, Y2
 	VFMADD231PS Y8, Y6, Y3
 	VFMADD231PS Y8, Y5, Y4
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y5
+	LEAQ        (R10)(SI*4), R12
+	VMASKMOVPS  (R12), Y0, Y5
 	VFMADD231PS Y5, Y7, Y3
 	VFMADD231PS Y5, Y6, Y4
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y5
+	VMASKMOVPS  (R12)(SI*1), Y0, Y5
 	VFMADD231PS Y5, Y7, Y4
-	ADDQ        SI, R11
 	CMPQ        columns+48(FP), $0x00000006
 	JLE         size5_stride1_pixels4_padding0_few_piece0_next
-	ADDQ        SI, R11
 	CMPQ        columns+48(FP), $0x00000007
 	JLE         size5_stride1_pixels4_padding0_few_piece0_next
-	ADDQ        SI, R11
 
 size5_stride1_pixels4_padding0_few_piece0_next:
-	MOVQ xRow+96(FP), R11
-	SHLQ $0x02, R11
-	ADDQ R11, R9
-	INCQ R8
-	CMPQ R8, $0x00000003
+	MOVQ xRow+96(FP), R12
+	SHLQ $0x02, R12
+	ADDQ R12, R10
+	INCQ R9
+	CMPQ R9, $0x00000003
 	JEQ  size5_stride1_pixels4_padding0_few_piece0_end
-	CMPQ R8, rows+40(FP)
+	CMPQ R9, rows+40(FP)
 	JLT  size5_stride1_pixels4_padding0_few_piece0_row
 
 size5_stride1_pixels4_padding0_few_piece0_end:
-	MOVQ   xRow+96(FP), R9
-	MOVQ   DI, R8
-	IMULQ  R8, R9
-	LEAQ   (AX)(R9*4), R9
-	IMUL3Q $0x00000005, R8, R10
-	IMULQ  SI, R10
-	ADDQ   CX, R10
+	MOVQ   xRow+96(FP), R10
+	MOVQ   R8, R9
+	IMULQ  R9, R10
+	LEAQ   (AX)(R10*4), R10
+	IMUL3Q $0x00000005, R9, R11
+	IMULQ  SI, R11
+	ADDQ   CX, R11
 
 size5_stride1_pixels4_padding0_few_piece1_row:
-	ADDQ        SI, R10
-	ADDQ        SI, R10
-	ADDQ        SI, R10
-	VMASKMOVPS  (R10), Y0, Y5
-	ADDQ        SI, R10
-	VMASKMOVPS  (R10), Y0, Y6
-	ADDQ        SI, R10
-	MOVQ        R9, R11
 	ADDQ        SI, R11
 	ADDQ        SI, R11
 	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y7
+	VMASKMOVPS  (R11), Y0, Y5
+	ADDQ        SI, R11
+	VMASKMOVPS  (R11), Y0, Y6
+	ADDQ        SI, R11
+	VMASKMOVPS  (R10)(DI*1), Y0, Y7
 	VFMADD231PS Y7, Y5, Y1
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y7
+	LEAQ        (R10)(SI*4), R12
+	VMASKMOVPS  (R12), Y0, Y7
 	VFMADD231PS Y7, Y6, Y1
 	VFMADD231PS Y7, Y5, Y2
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y7
+	VMASKMOVPS  (R12)(SI*1), Y0, Y7
 	VFMADD231PS Y7, Y6, Y2
 	VFMADD231PS Y7, Y5, Y3
-	ADDQ        SI, R11
 	CMPQ        columns+48(FP), $0x00000006
 	JLE         size5_stride1_pixels4_padding0_few_piece1_next
-	VMASKMOVPS  (R11), Y0, Y7
+	VMASKMOVPS  (R12)(SI*2), Y0, Y7
 	VFMADD231PS Y7, Y6, Y3
 	VFMADD231PS Y7, Y5, Y4
-	ADDQ        SI, R11
 	CMPQ        columns+48(FP), $0x00000007
 	JLE         size5_stride1_pixels4_padding0_few_piece1_next
-	VMASKMOVPS  (R11), Y0, Y5
+	VMASKMOVPS  (R12)(DI*1), Y0, Y5
 	VFMADD231PS Y5, Y6, Y4
-	ADDQ        SI, R11
 
 size5_stride1_pixels4_padding0_few_piece1_next:
-	MOVQ xRow+96(FP), R11
-	SHLQ $0x02, R11
-	ADDQ R11, R9
-	INCQ R8
-	CMPQ R8, $0x00000003
+	MOVQ xRow+96(FP), R12
+	SHLQ $0x02, R12
+	ADDQ R12, R10
+	INCQ R9
+	CMPQ R9, $0x00000003
 	JEQ  size5_stride1_pixels4_padding0_few_piece1_end
-	CMPQ R8, rows+40(FP)
+	CMPQ R9, rows+40(FP)
 	JLT  size5_stride1_pixels4_padding0_few_piece1_row
 
 size5_stride1_pixels4_padding0_few_piece1_end:
-	ADDQ       $0x00000003, DI
-	CMPQ       DI, rows+40(FP)
+	ADDQ       $0x00000003, R8
+	CMPQ       R8, rows+40(FP)
 	JLT        size5_stride1_pixels4_padding0_few_pieces
 	VMASKMOVPS (DX), Y0, Y5
 	VADDPS     Y5, Y1, Y1
 	VADDPS     Y5, Y2, Y2
 	VADDPS     Y5, Y3, Y3
 	VADDPS     Y5, Y4, Y4
-	MOVB       act+176(FP), DI
-	MOVBLZX    DI, DI
-	TESTL      DI, DI
+	MOVB       act+176(FP), R8
+	MOVBLZX    R8, R8
+	TESTL      R8, R8
 	JZ         size5_stride1_pixels4_padding0_few_activated
-	CMPL       DI, $0x00000001
+	CMPL       R8, $0x00000001
 	JNE        size5_stride1_pixels4_padding0_few_act2
 	VXORPS     Y5, Y5, Y5
 	VMAXPS     Y1, Y5, Y1
@@ -25366,7 +24996,7 @@ size5_stride1_pixels4_padding0_few_piece1_end:
 	JMP        size5_stride1_pixels4_padding0_few_activated
 
 size5_stride1_pixels4_padding0_few_act2:
-	CMPL         DI, $0x00000002
+	CMPL         R8, $0x00000002
 	JNE          size5_stride1_pixels4_padding0_few_act3
 	VXORPS       Y5, Y5, Y5
 	VBROADCASTSS constant0<>+0(SB), Y6
@@ -25381,7 +25011,7 @@ size5_stride1_pixels4_padding0_few_act2:
 	JMP          size5_stride1_pixels4_padding0_few_activated
 
 size5_stride1_pixels4_padding0_few_act3:
-	CMPL         DI, $0x00000003
+	CMPL         R8, $0x00000003
 	JNE          size5_stride1_pixels4_padding0_few_act4
 	VBROADCASTSS constant1<>+0(SB), Y5
 	VADDPS       Y5, Y1, Y5
@@ -25456,15 +25086,10 @@ size5_stride1_pixels4_padding0_few_act4:
 	VMULPS       Y5, Y4, Y4
 
 size5_stride1_pixels4_padding0_few_activated:
-	MOVQ       BX, DI
-	VMASKMOVPS Y1, Y0, (DI)
-	ADDQ       SI, DI
-	VMASKMOVPS Y2, Y0, (DI)
-	ADDQ       SI, DI
-	VMASKMOVPS Y3, Y0, (DI)
-	ADDQ       SI, DI
-	VMASKMOVPS Y4, Y0, (DI)
-	ADDQ       SI, DI
+	VMASKMOVPS Y1, Y0, (BX)
+	VMASKMOVPS Y2, Y0, (BX)(SI*1)
+	VMASKMOVPS Y3, Y0, (BX)(SI*2)
+	VMASKMOVPS Y4, Y0, (BX)(DI*1)
 	ADDQ       $0x00000020, AX
 	ADDQ       $0x00000020, CX
 	ADDQ       $0x00000020, DX
@@ -25500,8 +25125,9 @@ size5_stride1_pixels4_padding2_tile:
 	MOVQ y_base+152(FP), BX
 	MOVQ c+56(FP), SI
 	SHLQ $0x02, SI
-	MOVQ c+56(FP), DI
-	SUBQ $0x00000008, DI
+	LEAQ (SI)(SI*2), DI
+	MOVQ c+56(FP), R8
+	SUBQ $0x00000008, R8
 	JLT  size5_stride1_pixels4_padding2_tail
 
 size5_stride1_pixels4_padding2_channels:
@@ -25509,131 +25135,115 @@ size5_stride1_pixels4_padding2_channels:
 	VXORPS Y1, Y1, Y1
 	VXORPS Y2, Y2, Y2
 	VXORPS Y3, Y3, Y3
-	XORQ   R8, R8
+	XORQ   R9, R9
 
 size5_stride1_pixels4_padding2_all_pieces:
-	MOVQ   xRow+96(FP), R10
-	MOVQ   R8, R9
-	IMULQ  R9, R10
-	LEAQ   (AX)(R10*4), R10
-	IMUL3Q $0x00000005, R9, R11
-	IMULQ  SI, R11
-	ADDQ   CX, R11
+	MOVQ   xRow+96(FP), R11
+	MOVQ   R9, R10
+	IMULQ  R10, R11
+	LEAQ   (AX)(R11*4), R11
+	IMUL3Q $0x00000005, R10, R12
+	IMULQ  SI, R12
+	ADDQ   CX, R12
 
 size5_stride1_pixels4_padding2_all_piece0_row:
-	VMOVUPS     (R11), Y4
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Y5
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Y6
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Y7
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Y8
-	ADDQ        SI, R11
-	MOVQ        R10, R12
+	VMOVUPS     (R12), Y4
 	ADDQ        SI, R12
+	VMOVUPS     (R12), Y5
 	ADDQ        SI, R12
-	VMOVUPS     (R12), Y9
+	VMOVUPS     (R12), Y6
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Y7
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Y8
+	ADDQ        SI, R12
+	VMOVUPS     (R11)(SI*2), Y9
 	VFMADD231PS Y9, Y6, Y0
 	VFMADD231PS Y9, Y5, Y1
 	VFMADD231PS Y9, Y4, Y2
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y9
+	VMOVUPS     (R11)(DI*1), Y9
 	VFMADD231PS Y9, Y7, Y0
 	VFMADD231PS Y9, Y6, Y1
 	VFMADD231PS Y9, Y5, Y2
 	VFMADD231PS Y9, Y4, Y3
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y4
+	LEAQ        (R11)(SI*4), R13
+	VMOVUPS     (R13), Y4
 	VFMADD231PS Y4, Y8, Y0
 	VFMADD231PS Y4, Y7, Y1
 	VFMADD231PS Y4, Y6, Y2
 	VFMADD231PS Y4, Y5, Y3
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y4
+	VMOVUPS     (R13)(SI*1), Y4
 	VFMADD231PS Y4, Y6, Y3
-	ADDQ        SI, R12
 	CMPQ        columns+48(FP), $0x00000006
 	JLE         size5_stride1_pixels4_padding2_all_piece0_next
-	ADDQ        SI, R12
 	CMPQ        columns+48(FP), $0x00000007
 	JLE         size5_stride1_pixels4_padding2_all_piece0_next
-	ADDQ        SI, R12
 
 size5_stride1_pixels4_padding2_all_piece0_next:
-	MOVQ xRow+96(FP), R12
-	SHLQ $0x02, R12
-	ADDQ R12, R10
-	INCQ R9
-	CMPQ R9, $0x00000003
+	MOVQ xRow+96(FP), R13
+	SHLQ $0x02, R13
+	ADDQ R13, R11
+	INCQ R10
+	CMPQ R10, $0x00000003
 	JEQ  size5_stride1_pixels4_padding2_all_piece0_end
-	CMPQ R9, rows+40(FP)
+	CMPQ R10, rows+40(FP)
 	JLT  size5_stride1_pixels4_padding2_all_piece0_row
 
 size5_stride1_pixels4_padding2_all_piece0_end:
-	MOVQ   xRow+96(FP), R10
-	MOVQ   R8, R9
-	IMULQ  R9, R10
-	LEAQ   (AX)(R10*4), R10
-	IMUL3Q $0x00000005, R9, R11
-	IMULQ  SI, R11
-	ADDQ   CX, R11
+	MOVQ   xRow+96(FP), R11
+	MOVQ   R9, R10
+	IMULQ  R10, R11
+	LEAQ   (AX)(R11*4), R11
+	IMUL3Q $0x00000005, R10, R12
+	IMULQ  SI, R12
+	ADDQ   CX, R12
 
 size5_stride1_pixels4_padding2_all_piece1_row:
-	ADDQ        SI, R11
-	ADDQ        SI, R11
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Y4
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Y5
-	ADDQ        SI, R11
-	MOVQ        R10, R12
 	ADDQ        SI, R12
 	ADDQ        SI, R12
 	ADDQ        SI, R12
+	VMOVUPS     (R12), Y4
 	ADDQ        SI, R12
+	VMOVUPS     (R12), Y5
 	ADDQ        SI, R12
-	VMOVUPS     (R12), Y6
+	LEAQ        (R11)(SI*4), R13
+	VMOVUPS     (R13)(SI*1), Y6
 	VFMADD231PS Y6, Y5, Y1
 	VFMADD231PS Y6, Y4, Y2
-	ADDQ        SI, R12
 	CMPQ        columns+48(FP), $0x00000006
 	JLE         size5_stride1_pixels4_padding2_all_piece1_next
-	VMOVUPS     (R12), Y6
+	VMOVUPS     (R13)(SI*2), Y6
 	VFMADD231PS Y6, Y5, Y2
 	VFMADD231PS Y6, Y4, Y3
-	ADDQ        SI, R12
 	CMPQ        columns+48(FP), $0x00000007
 	JLE         size5_stride1_pixels4_padding2_all_piece1_next
-	VMOVUPS     (R12), Y4
+	VMOVUPS     (R13)(DI*1), Y4
 	VFMADD231PS Y4, Y5, Y3
-	ADDQ        SI, R12
 
 size5_stride1_pixels4_padding2_all_piece1_next:
-	MOVQ xRow+96(FP), R12
-	SHLQ $0x02, R12
-	ADDQ R12, R10
-	INCQ R9
-	CMPQ R9, $0x00000003
+	MOVQ xRow+96(FP), R13
+	SHLQ $0x02, R13
+	ADDQ R13, R11
+	INCQ R10
+	CMPQ R10, $0x00000003
 	JEQ  size5_stride1_pixels4_padding2_all_piece1_end
-	CMPQ R9, rows+40(FP)
+	CMPQ R10, rows+40(FP)
 	JLT  size5_stride1_pixels4_padding2_all_piece1_row
 
 size5_stride1_pixels4_padding2_all_piece1_end:
-	ADDQ    $0x00000003, R8
-	CMPQ    R8, rows+40(FP)
+	ADDQ    $0x00000003, R9
+	CMPQ    R9, rows+40(FP)
 	JLT     size5_stride1_pixels4_padding2_all_pieces
 	VMOVUPS (DX), Y4
 	VADDPS  Y4, Y0, Y0
 	VADDPS  Y4, Y1, Y1
 	VADDPS  Y4, Y2, Y2
 	VADDPS  Y4, Y3, Y3
-	MOVB    act+176(FP), R8
-	MOVBLZX R8, R8
-	TESTL   R8, R8
+	MOVB    act+176(FP), R9
+	MOVBLZX R9, R9
+	TESTL   R9, R9
 	JZ      size5_stride1_pixels4_padding2_all_activated
-	CMPL    R8, $0x00000001
+	CMPL    R9, $0x00000001
 	JNE     size5_stride1_pixels4_padding2_all_act2
 	VXORPS  Y4, Y4, Y4
 	VMAXPS  Y0, Y4, Y0
@@ -25643,7 +25253,7 @@ size5_stride1_pixels4_padding2_all_piece1_end:
 	JMP     size5_stride1_pixels4_padding2_all_activated
 
 size5_stride1_pixels4_padding2_all_act2:
-	CMPL         R8, $0x00000002
+	CMPL         R9, $0x00000002
 	JNE          size5_stride1_pixels4_padding2_all_act3
 	VXORPS       Y4, Y4, Y4
 	VBROADCASTSS constant0<>+0(SB), Y5
@@ -25658,7 +25268,7 @@ size5_stride1_pixels4_padding2_all_act2:
 	JMP          size5_stride1_pixels4_padding2_all_activated
 
 size5_stride1_pixels4_padding2_all_act3:
-	CMPL         R8, $0x00000003
+	CMPL         R9, $0x00000003
 	JNE          size5_stride1_pixels4_padding2_all_act4
 	VBROADCASTSS constant1<>+0(SB), Y4
 	VADDPS       Y4, Y0, Y4
@@ -25733,158 +25343,137 @@ size5_stride1_pixels4_padding2_all_act4:
 	VMULPS       Y4, Y3, Y3
 
 size5_stride1_pixels4_padding2_all_activated:
-	MOVQ    BX, R8
-	VMOVUPS Y0, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Y1, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Y2, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Y3, (R8)
-	ADDQ    SI, R8
+	VMOVUPS Y0, (BX)
+	VMOVUPS Y1, (BX)(SI*1)
+	VMOVUPS Y2, (BX)(SI*2)
+	VMOVUPS Y3, (BX)(DI*1)
 	ADDQ    $0x00000020, AX
 	ADDQ    $0x00000020, CX
 	ADDQ    $0x00000020, DX
 	ADDQ    $0x00000020, BX
-	SUBQ    $0x00000008, DI
+	SUBQ    $0x00000008, R8
 	JGE     size5_stride1_pixels4_padding2_channels
 
 size5_stride1_pixels4_padding2_tail:
-	ADDQ    $0x00000008, DI
+	ADDQ    $0x00000008, R8
 	JZ      size5_stride1_pixels4_padding2_end
-	MOVQ    $0x00000008, R8
-	SUBQ    DI, R8
-	LEAQ    masks<>+0(SB), DI
-	VMOVUPS (DI)(R8*4), Y0
+	MOVQ    $0x00000008, R9
+	SUBQ    R8, R9
+	LEAQ    masks<>+0(SB), R8
+	VMOVUPS (R8)(R9*4), Y0
 	VXORPS  Y1, Y1, Y1
 	VXORPS  Y2, Y2, Y2
 	VXORPS  Y3, Y3, Y3
 	VXORPS  Y4, Y4, Y4
-	XORQ    DI, DI
+	XORQ    R8, R8
 
 size5_stride1_pixels4_padding2_few_pieces:
-	MOVQ   xRow+96(FP), R9
-	MOVQ   DI, R8
-	IMULQ  R8, R9
-	LEAQ   (AX)(R9*4), R9
-	IMUL3Q $0x00000005, R8, R10
-	IMULQ  SI, R10
-	ADDQ   CX, R10
+	MOVQ   xRow+96(FP), R10
+	MOVQ   R8, R9
+	IMULQ  R9, R10
+	LEAQ   (AX)(R10*4), R10
+	IMUL3Q $0x00000005, R9, R11
+	IMULQ  SI, R11
+	ADDQ   CX, R11
 
 size5_stride1_pixels4_padding2_few_piece0_row:
-	VMASKMOVPS  (R10), Y0, Y5
-	ADDQ        SI, R10
-	VMASKMOVPS  (R10), Y0, Y6
-	ADDQ        SI, R10
-	VMASKMOVPS  (R10), Y0, Y7
-	ADDQ        SI, R10
-	VMASKMOVPS  (R10), Y0, Y8
-	ADDQ        SI, R10
-	VMASKMOVPS  (R10), Y0, Y9
-	ADDQ        SI, R10
-	MOVQ        R9, R11
+	VMASKMOVPS  (R11), Y0, Y5
 	ADDQ        SI, R11
+	VMASKMOVPS  (R11), Y0, Y6
 	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y10
+	VMASKMOVPS  (R11), Y0, Y7
+	ADDQ        SI, R11
+	VMASKMOVPS  (R11), Y0, Y8
+	ADDQ        SI, R11
+	VMASKMOVPS  (R11), Y0, Y9
+	ADDQ        SI, R11
+	VMASKMOVPS  (R10)(SI*2), Y0, Y10
 	VFMADD231PS Y10, Y7, Y1
 	VFMADD231PS Y10, Y6, Y2
 	VFMADD231PS Y10, Y5, Y3
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y10
+	VMASKMOVPS  (R10)(DI*1), Y0, Y10
 	VFMADD231PS Y10, Y8, Y1
 	VFMADD231PS Y10, Y7, Y2
 	VFMADD231PS Y10, Y6, Y3
 	VFMADD231PS Y10, Y5, Y4
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y5
+	LEAQ        (R10)(SI*4), R12
+	VMASKMOVPS  (R12), Y0, Y5
 	VFMADD231PS Y5, Y9, Y1
 	VFMADD231PS Y5, Y8, Y2
 	VFMADD231PS Y5, Y7, Y3
 	VFMADD231PS Y5, Y6, Y4
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y5
+	VMASKMOVPS  (R12)(SI*1), Y0, Y5
 	VFMADD231PS Y5, Y7, Y4
-	ADDQ        SI, R11
 	CMPQ        columns+48(FP), $0x00000006
 	JLE         size5_stride1_pixels4_padding2_few_piece0_next
-	ADDQ        SI, R11
 	CMPQ        columns+48(FP), $0x00000007
 	JLE         size5_stride1_pixels4_padding2_few_piece0_next
-	ADDQ        SI, R11
 
 size5_stride1_pixels4_padding2_few_piece0_next:
-	MOVQ xRow+96(FP), R11
-	SHLQ $0x02, R11
-	ADDQ R11, R9
-	INCQ R8
-	CMPQ R8, $0x00000003
+	MOVQ xRow+96(FP), R12
+	SHLQ $0x02, R12
+	ADDQ R12, R10
+	INCQ R9
+	CMPQ R9, $0x00000003
 	JEQ  size5_stride1_pixels4_padding2_few_piece0_end
-	CMPQ R8, rows+40(FP)
+	CMPQ R9, rows+40(FP)
 	JLT  size5_stride1_pixels4_padding2_few_piece0_row
 
 size5_stride1_pixels4_padding2_few_piece0_end:
-	MOVQ   xRow+96(FP), R9
-	MOVQ   DI, R8
-	IMULQ  R8, R9
-	LEAQ   (AX)(R9*4), R9
-	IMUL3Q $0x00000005, R8, R10
-	IMULQ  SI, R10
-	ADDQ   CX, R10
+	MOVQ   xRow+96(FP), R10
+	MOVQ   R8, R9
+	IMULQ  R9, R10
+	LEAQ   (AX)(R10*4), R10
+	IMUL3Q $0x00000005, R9, R11
+	IMULQ  SI, R11
+	ADDQ   CX, R11
 
 size5_stride1_pixels4_padding2_few_piece1_row:
-	ADDQ        SI, R10
-	ADDQ        SI, R10
-	ADDQ        SI, R10
-	VMASKMOVPS  (R10), Y0, Y5
-	ADDQ        SI, R10
-	VMASKMOVPS  (R10), Y0, Y6
-	ADDQ        SI, R10
-	MOVQ        R9, R11
 	ADDQ        SI, R11
 	ADDQ        SI, R11
 	ADDQ        SI, R11
+	VMASKMOVPS  (R11), Y0, Y5
 	ADDQ        SI, R11
+	VMASKMOVPS  (R11), Y0, Y6
 	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y7
+	LEAQ        (R10)(SI*4), R12
+	VMASKMOVPS  (R12)(SI*1), Y0, Y7
 	VFMADD231PS Y7, Y6, Y2
 	VFMADD231PS Y7, Y5, Y3
-	ADDQ        SI, R11
 	CMPQ        columns+48(FP), $0x00000006
 	JLE         size5_stride1_pixels4_padding2_few_piece1_next
-	VMASKMOVPS  (R11), Y0, Y7
+	VMASKMOVPS  (R12)(SI*2), Y0, Y7
 	VFMADD231PS Y7, Y6, Y3
 	VFMADD231PS Y7, Y5, Y4
-	ADDQ        SI, R11
 	CMPQ        columns+48(FP), $0x00000007
 	JLE         size5_stride1_pixels4_padding2_few_piece1_next
-	VMASKMOVPS  (R11), Y0, Y5
+	VMASKMOVPS  (R12)(DI*1), Y0, Y5
 	VFMADD231PS Y5, Y6, Y4
-	ADDQ        SI, R11
 
 size5_stride1_pixels4_padding2_few_piece1_next:
-	MOVQ xRow+96(FP), R11
-	SHLQ $0x02, R11
-	ADDQ R11, R9
-	INCQ R8
-	CMPQ R8, $0x00000003
+	MOVQ xRow+96(FP), R12
+	SHLQ $0x02, R12
+	ADDQ R12, R10
+	INCQ R9
+	CMPQ R9, $0x00000003
 	JEQ  size5_stride1_pixels4_padding2_few_piece1_end
-	CMPQ R8, rows+40(FP)
+	CMPQ R9, rows+40(FP)
 	JLT  size5_stride1_pixels4_padding2_few_piece1_row
 
 size5_stride1_pixels4_padding2_few_piece1_end:
-	ADDQ       $0x00000003, DI
-	CMPQ       DI, rows+40(FP)
+	ADDQ       $0x00000003, R8
+	CMPQ       R8, rows+40(FP)
 	JLT        size5_stride1_pixels4_padding2_few_pieces
 	VMASKMOVPS (DX), Y0, Y5
 	VADDPS     Y5, Y1, Y1
 	VADDPS     Y5, Y2, Y2
 	VADDPS     Y5, Y3, Y3
 	VADDPS     Y5, Y4, Y4
-	MOVB       act+176(FP), DI
-	MOVBLZX    DI, DI
-	TESTL      DI, DI
+	MOVB       act+176(FP), R8
+	MOVBLZX    R8, R8
+	TESTL      R8, R8
 	JZ         size5_stride1_pixels4_padding2_few_activated
-	CMPL       DI, $0x00000001
+	CMPL       R8, $0x00000001
 	JNE        size5_stride1_pixels4_padding2_few_act2
 	VXORPS     Y5, Y5, Y5
 	VMAXPS     Y1, Y5, Y1
@@ -25894,7 +25483,7 @@ size5_stride1_pixels4_padding2_few_piece1_end:
 	JMP        size5_stride1_pixels4_padding2_few_activated
 
 size5_stride1_pixels4_padding2_few_act2:
-	CMPL         DI, $0x00000002
+	CMPL         R8, $0x00000002
 	JNE          size5_stride1_pixels4_padding2_few_act3
 	VXORPS       Y5, Y5, Y5
 	VBROADCASTSS constant0<>+0(SB), Y6
@@ -25909,7 +25498,7 @@ size5_stride1_pixels4_padding2_few_act2:
 	JMP          size5_stride1_pixels4_padding2_few_activated
 
 size5_stride1_pixels4_padding2_few_act3:
-	CMPL         DI, $0x00000003
+	CMPL         R8, $0x00000003
 	JNE          size5_stride1_pixels4_padding2_few_act4
 	VBROADCASTSS constant1<>+0(SB), Y5
 	VADDPS       Y5, Y1, Y5
@@ -25984,15 +25573,10 @@ size5_stride1_pixels4_padding2_few_act4:
 	VMULPS       Y5, Y4, Y4
 
 size5_stride1_pixels4_padding2_few_activated:
-	MOVQ       BX, DI
-	VMASKMOVPS Y1, Y0, (DI)
-	ADDQ       SI, DI
-	VMASKMOVPS Y2, Y0, (DI)
-	ADDQ       SI, DI
-	VMASKMOVPS Y3, Y0, (DI)
-	ADDQ       SI, DI
-	VMASKMOVPS Y4, Y0, (DI)
-	ADDQ       SI, DI
+	VMASKMOVPS Y1, Y0, (BX)
+	VMASKMOVPS Y2, Y0, (BX)(SI*1)
+	VMASKMOVPS Y3, Y0, (BX)(SI*2)
+	VMASKMOVPS Y4, Y0, (BX)(DI*1)
 	ADDQ       $0x00000020, AX
 	ADDQ       $0x00000020, CX
 	ADDQ       $0x00000020, DX
@@ -26028,8 +25612,9 @@ size5_stride2_pixels7_padding0_tile:
 	MOVQ y_base+152(FP), BX
 	MOVQ c+56(FP), SI
 	SHLQ $0x02, SI
-	MOVQ c+56(FP), DI
-	SUBQ $0x00000008, DI
+	LEAQ (SI)(SI*2), DI
+	MOVQ c+56(FP), R8
+	SUBQ $0x00000008, R8
 	JLT  size5_stride2_pixels7_padding0_tail
 
 size5_stride2_pixels7_padding0_channels:
@@ -26040,176 +25625,147 @@ size5_stride2_pixels7_padding0_channels:
 	VXORPS Y4, Y4, Y4
 	VXORPS Y5, Y5, Y5
 	VXORPS Y6, Y6, Y6
-	XORQ   R8, R8
+	XORQ   R9, R9
 
 size5_stride2_pixels7_padding0_all_pieces:
-	MOVQ   xRow+96(FP), R10
-	MOVQ   R8, R9
-	IMULQ  R9, R10
-	LEAQ   (AX)(R10*4), R10
-	IMUL3Q $0x00000005, R9, R11
-	IMULQ  SI, R11
-	ADDQ   CX, R11
+	MOVQ   xRow+96(FP), R11
+	MOVQ   R9, R10
+	IMULQ  R10, R11
+	LEAQ   (AX)(R11*4), R11
+	IMUL3Q $0x00000005, R10, R12
+	IMULQ  SI, R12
+	ADDQ   CX, R12
 
 size5_stride2_pixels7_padding0_all_piece0_row:
-	VMOVUPS     (R11), Y7
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Y8
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Y9
-	ADDQ        SI, R11
-	ADDQ        SI, R11
-	ADDQ        SI, R11
-	MOVQ        R10, R12
-	VMOVUPS     (R12), Y10
+	VMOVUPS     (R12), Y7
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Y8
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Y9
+	ADDQ        SI, R12
+	ADDQ        SI, R12
+	ADDQ        SI, R12
+	VMOVUPS     (R11), Y10
 	VFMADD231PS Y10, Y7, Y0
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y10
+	VMOVUPS     (R11)(SI*1), Y10
 	VFMADD231PS Y10, Y8, Y0
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y10
+	VMOVUPS     (R11)(SI*2), Y10
 	VFMADD231PS Y10, Y9, Y0
 	VFMADD231PS Y10, Y7, Y1
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y10
+	VMOVUPS     (R11)(DI*1), Y10
 	VFMADD231PS Y10, Y8, Y1
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y10
+	LEAQ        (R11)(SI*4), R13
+	VMOVUPS     (R13), Y10
 	VFMADD231PS Y10, Y9, Y1
 	VFMADD231PS Y10, Y7, Y2
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y10
+	VMOVUPS     (R13)(SI*1), Y10
 	VFMADD231PS Y10, Y8, Y2
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y10
+	VMOVUPS     (R13)(SI*2), Y10
 	VFMADD231PS Y10, Y9, Y2
 	VFMADD231PS Y10, Y7, Y3
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y10
+	VMOVUPS     (R13)(DI*1), Y10
 	VFMADD231PS Y10, Y8, Y3
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y10
+	LEAQ        (R13)(SI*4), R13
+	VMOVUPS     (R13), Y10
 	VFMADD231PS Y10, Y9, Y3
 	VFMADD231PS Y10, Y7, Y4
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y10
+	VMOVUPS     (R13)(SI*1), Y10
 	VFMADD231PS Y10, Y8, Y4
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y10
+	VMOVUPS     (R13)(SI*2), Y10
 	VFMADD231PS Y10, Y9, Y4
 	VFMADD231PS Y10, Y7, Y5
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y10
+	VMOVUPS     (R13)(DI*1), Y10
 	VFMADD231PS Y10, Y8, Y5
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y10
+	LEAQ        (R13)(SI*4), R13
+	VMOVUPS     (R13), Y10
 	VFMADD231PS Y10, Y9, Y5
 	VFMADD231PS Y10, Y7, Y6
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y7
+	VMOVUPS     (R13)(SI*1), Y7
 	VFMADD231PS Y7, Y8, Y6
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y7
+	VMOVUPS     (R13)(SI*2), Y7
 	VFMADD231PS Y7, Y9, Y6
-	ADDQ        SI, R12
 	CMPQ        columns+48(FP), $0x0000000f
 	JLE         size5_stride2_pixels7_padding0_all_piece0_next
-	ADDQ        SI, R12
 	CMPQ        columns+48(FP), $0x00000010
 	JLE         size5_stride2_pixels7_padding0_all_piece0_next
-	ADDQ        SI, R12
 
 size5_stride2_pixels7_padding0_all_piece0_next:
-	MOVQ xRow+96(FP), R12
-	SHLQ $0x02, R12
-	ADDQ R12, R10
-	INCQ R9
-	CMPQ R9, $0x00000003
+	MOVQ xRow+96(FP), R13
+	SHLQ $0x02, R13
+	ADDQ R13, R11
+	INCQ R10
+	CMPQ R10, $0x00000003
 	JEQ  size5_stride2_pixels7_padding0_all_piece0_end
-	CMPQ R9, rows+40(FP)
+	CMPQ R10, rows+40(FP)
 	JLT  size5_stride2_pixels7_padding0_all_piece0_row
 
 size5_stride2_pixels7_padding0_all_piece0_end:
-	MOVQ   xRow+96(FP), R10
-	MOVQ   R8, R9
-	IMULQ  R9, R10
-	LEAQ   (AX)(R10*4), R10
-	IMUL3Q $0x00000005, R9, R11
-	IMULQ  SI, R11
-	ADDQ   CX, R11
+	MOVQ   xRow+96(FP), R11
+	MOVQ   R9, R10
+	IMULQ  R10, R11
+	LEAQ   (AX)(R11*4), R11
+	IMUL3Q $0x00000005, R10, R12
+	IMULQ  SI, R12
+	ADDQ   CX, R12
 
 size5_stride2_pixels7_padding0_all_piece1_row:
-	ADDQ        SI, R11
-	ADDQ        SI, R11
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Y7
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Y8
-	ADDQ        SI, R11
-	MOVQ        R10, R12
 	ADDQ        SI, R12
 	ADDQ        SI, R12
 	ADDQ        SI, R12
-	VMOVUPS     (R12), Y9
+	VMOVUPS     (R12), Y7
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Y8
+	ADDQ        SI, R12
+	VMOVUPS     (R11)(DI*1), Y9
 	VFMADD231PS Y9, Y7, Y0
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y9
+	LEAQ        (R11)(SI*4), R13
+	VMOVUPS     (R13), Y9
 	VFMADD231PS Y9, Y8, Y0
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y9
+	VMOVUPS     (R13)(SI*1), Y9
 	VFMADD231PS Y9, Y7, Y1
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y9
+	VMOVUPS     (R13)(SI*2), Y9
 	VFMADD231PS Y9, Y8, Y1
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y9
+	VMOVUPS     (R13)(DI*1), Y9
 	VFMADD231PS Y9, Y7, Y2
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y9
+	LEAQ        (R13)(SI*4), R13
+	VMOVUPS     (R13), Y9
 	VFMADD231PS Y9, Y8, Y2
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y9
+	VMOVUPS     (R13)(SI*1), Y9
 	VFMADD231PS Y9, Y7, Y3
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y9
+	VMOVUPS     (R13)(SI*2), Y9
 	VFMADD231PS Y9, Y8, Y3
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y9
+	VMOVUPS     (R13)(DI*1), Y9
 	VFMADD231PS Y9, Y7, Y4
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y9
+	LEAQ        (R13)(SI*4), R13
+	VMOVUPS     (R13), Y9
 	VFMADD231PS Y9, Y8, Y4
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y9
+	VMOVUPS     (R13)(SI*1), Y9
 	VFMADD231PS Y9, Y7, Y5
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y9
+	VMOVUPS     (R13)(SI*2), Y9
 	VFMADD231PS Y9, Y8, Y5
-	ADDQ        SI, R12
 	CMPQ        columns+48(FP), $0x0000000f
 	JLE         size5_stride2_pixels7_padding0_all_piece1_next
-	VMOVUPS     (R12), Y9
+	VMOVUPS     (R13)(DI*1), Y9
 	VFMADD231PS Y9, Y7, Y6
-	ADDQ        SI, R12
 	CMPQ        columns+48(FP), $0x00000010
 	JLE         size5_stride2_pixels7_padding0_all_piece1_next
-	VMOVUPS     (R12), Y7
+	LEAQ        (R13)(SI*4), R13
+	VMOVUPS     (R13), Y7
 	VFMADD231PS Y7, Y8, Y6
-	ADDQ        SI, R12
 
 size5_stride2_pixels7_padding0_all_piece1_next:
-	MOVQ xRow+96(FP), R12
-	SHLQ $0x02, R12
-	ADDQ R12, R10
-	INCQ R9
-	CMPQ R9, $0x00000003
+	MOVQ xRow+96(FP), R13
+	SHLQ $0x02, R13
+	ADDQ R13, R11
+	INCQ R10
+	CMPQ R10, $0x00000003
 	JEQ  size5_stride2_pixels7_padding0_all_piece1_end
-	CMPQ R9, rows+40(FP)
+	CMPQ R10, rows+40(FP)
 	JLT  size5_stride2_pixels7_padding0_all_piece1_row
 
 size5_stride2_pixels7_padding0_all_piece1_end:
-	ADDQ    $0x00000003, R8
-	CMPQ    R8, rows+40(FP)
+	ADDQ    $0x00000003, R9
+	CMPQ    R9, rows+40(FP)
 	JLT     size5_stride2_pixels7_padding0_all_pieces
 	VMOVUPS (DX), Y7
 	VADDPS  Y7, Y0, Y0
@@ -26219,11 +25775,11 @@ size5_stride2_pixels7_padding0_all_piece1_end:
 	VADDPS  Y7, Y4, Y4
 	VADDPS  Y7, Y5, Y5
 	VADDPS  Y7, Y6, Y6
-	MOVB    act+176(FP), R8
-	MOVBLZX R8, R8
-	TESTL   R8, R8
+	MOVB    act+176(FP), R9
+	MOVBLZX R9, R9
+	TESTL   R9, R9
 	JZ      size5_stride2_pixels7_padding0_all_activated
-	CMPL    R8, $0x00000001
+	CMPL    R9, $0x00000001
 	JNE     size5_stride2_pixels7_padding0_all_act2
 	VXORPS  Y7, Y7, Y7
 	VMAXPS  Y0, Y7, Y0
@@ -26236,7 +25792,7 @@ size5_stride2_pixels7_padding0_all_piece1_end:
 	JMP     size5_stride2_pixels7_padding0_all_activated
 
 size5_stride2_pixels7_padding0_all_act2:
-	CMPL         R8, $0x00000002
+	CMPL         R9, $0x00000002
 	JNE          size5_stride2_pixels7_padding0_all_act3
 	VXORPS       Y7, Y7, Y7
 	VBROADCASTSS constant0<>+0(SB), Y8
@@ -26257,7 +25813,7 @@ size5_stride2_pixels7_padding0_all_act2:
 	JMP          size5_stride2_pixels7_padding0_all_activated
 
 size5_stride2_pixels7_padding0_all_act3:
-	CMPL         R8, $0x00000003
+	CMPL         R9, $0x00000003
 	JNE          size5_stride2_pixels7_padding0_all_act4
 	VBROADCASTSS constant1<>+0(SB), Y7
 	VADDPS       Y7, Y0, Y7
@@ -26383,35 +25939,28 @@ size5_stride2_pixels7_padding0_all_act4:
 	VMULPS       Y7, Y6, Y6
 
 size5_stride2_pixels7_padding0_all_activated:
-	MOVQ    BX, R8
-	VMOVUPS Y0, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Y1, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Y2, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Y3, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Y4, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Y5, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Y6, (R8)
-	ADDQ    SI, R8
+	VMOVUPS Y0, (BX)
+	VMOVUPS Y1, (BX)(SI*1)
+	VMOVUPS Y2, (BX)(SI*2)
+	VMOVUPS Y3, (BX)(DI*1)
+	LEAQ    (BX)(SI*4), R9
+	VMOVUPS Y4, (R9)
+	VMOVUPS Y5, (R9)(SI*1)
+	VMOVUPS Y6, (R9)(SI*2)
 	ADDQ    $0x00000020, AX
 	ADDQ    $0x00000020, CX
 	ADDQ    $0x00000020, DX
 	ADDQ    $0x00000020, BX
-	SUBQ    $0x00000008, DI
+	SUBQ    $0x00000008, R8
 	JGE     size5_stride2_pixels7_padding0_channels
 
 size5_stride2_pixels7_padding0_tail:
-	ADDQ    $0x00000008, DI
+	ADDQ    $0x00000008, R8
 	JZ      size5_stride2_pixels7_padding0_end
-	MOVQ    $0x00000008, R8
-	SUBQ    DI, R8
-	LEAQ    masks<>+0(SB), DI
-	VMOVUPS (DI)(R8*4), Y0
+	MOVQ    $0x00000008, R9
+	SUBQ    R8, R9
+	LEAQ    masks<>+0(SB), R8
+	VMOVUPS (R8)(R9*4), Y0
 	VXORPS  Y1, Y1, Y1
 	VXORPS  Y2, Y2, Y2
 	VXORPS  Y3, Y3, Y3
@@ -26419,176 +25968,147 @@ size5_stride2_pixels7_padding0_tail:
 	VXORPS  Y5, Y5, Y5
 	VXORPS  Y6, Y6, Y6
 	VXORPS  Y7, Y7, Y7
-	XORQ    DI, DI
+	XORQ    R8, R8
 
 size5_stride2_pixels7_padding0_few_pieces:
-	MOVQ   xRow+96(FP), R9
-	MOVQ   DI, R8
-	IMULQ  R8, R9
-	LEAQ   (AX)(R9*4), R9
-	IMUL3Q $0x00000005, R8, R10
-	IMULQ  SI, R10
-	ADDQ   CX, R10
+	MOVQ   xRow+96(FP), R10
+	MOVQ   R8, R9
+	IMULQ  R9, R10
+	LEAQ   (AX)(R10*4), R10
+	IMUL3Q $0x00000005, R9, R11
+	IMULQ  SI, R11
+	ADDQ   CX, R11
 
 size5_stride2_pixels7_padding0_few_piece0_row:
-	VMASKMOVPS  (R10), Y0, Y8
-	ADDQ        SI, R10
-	VMASKMOVPS  (R10), Y0, Y9
-	ADDQ        SI, R10
-	VMASKMOVPS  (R10), Y0, Y10
-	ADDQ        SI, R10
-	ADDQ        SI, R10
-	ADDQ        SI, R10
-	MOVQ        R9, R11
-	VMASKMOVPS  (R11), Y0, Y11
+	VMASKMOVPS  (R11), Y0, Y8
+	ADDQ        SI, R11
+	VMASKMOVPS  (R11), Y0, Y9
+	ADDQ        SI, R11
+	VMASKMOVPS  (R11), Y0, Y10
+	ADDQ        SI, R11
+	ADDQ        SI, R11
+	ADDQ        SI, R11
+	VMASKMOVPS  (R10), Y0, Y11
 	VFMADD231PS Y11, Y8, Y1
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y11
+	VMASKMOVPS  (R10)(SI*1), Y0, Y11
 	VFMADD231PS Y11, Y9, Y1
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y11
+	VMASKMOVPS  (R10)(SI*2), Y0, Y11
 	VFMADD231PS Y11, Y10, Y1
 	VFMADD231PS Y11, Y8, Y2
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y11
+	VMASKMOVPS  (R10)(DI*1), Y0, Y11
 	VFMADD231PS Y11, Y9, Y2
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y11
+	LEAQ        (R10)(SI*4), R12
+	VMASKMOVPS  (R12), Y0, Y11
 	VFMADD231PS Y11, Y10, Y2
 	VFMADD231PS Y11, Y8, Y3
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y11
+	VMASKMOVPS  (R12)(SI*1), Y0, Y11
 	VFMADD231PS Y11, Y9, Y3
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y11
+	VMASKMOVPS  (R12)(SI*2), Y0, Y11
 	VFMADD231PS Y11, Y10, Y3
 	VFMADD231PS Y11, Y8, Y4
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y11
+	VMASKMOVPS  (R12)(DI*1), Y0, Y11
 	VFMADD231PS Y11, Y9, Y4
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y11
+	LEAQ        (R12)(SI*4), R12
+	VMASKMOVPS  (R12), Y0, Y11
 	VFMADD231PS Y11, Y10, Y4
 	VFMADD231PS Y11, Y8, Y5
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y11
+	VMASKMOVPS  (R12)(SI*1), Y0, Y11
 	VFMADD231PS Y11, Y9, Y5
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y11
+	VMASKMOVPS  (R12)(SI*2), Y0, Y11
 	VFMADD231PS Y11, Y10, Y5
 	VFMADD231PS Y11, Y8, Y6
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y11
+	VMASKMOVPS  (R12)(DI*1), Y0, Y11
 	VFMADD231PS Y11, Y9, Y6
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y11
+	LEAQ        (R12)(SI*4), R12
+	VMASKMOVPS  (R12), Y0, Y11
 	VFMADD231PS Y11, Y10, Y6
 	VFMADD231PS Y11, Y8, Y7
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y8
+	VMASKMOVPS  (R12)(SI*1), Y0, Y8
 	VFMADD231PS Y8, Y9, Y7
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y8
+	VMASKMOVPS  (R12)(SI*2), Y0, Y8
 	VFMADD231PS Y8, Y10, Y7
-	ADDQ        SI, R11
 	CMPQ        columns+48(FP), $0x0000000f
 	JLE         size5_stride2_pixels7_padding0_few_piece0_next
-	ADDQ        SI, R11
 	CMPQ        columns+48(FP), $0x00000010
 	JLE         size5_stride2_pixels7_padding0_few_piece0_next
-	ADDQ        SI, R11
 
 size5_stride2_pixels7_padding0_few_piece0_next:
-	MOVQ xRow+96(FP), R11
-	SHLQ $0x02, R11
-	ADDQ R11, R9
-	INCQ R8
-	CMPQ R8, $0x00000003
+	MOVQ xRow+96(FP), R12
+	SHLQ $0x02, R12
+	ADDQ R12, R10
+	INCQ R9
+	CMPQ R9, $0x00000003
 	JEQ  size5_stride2_pixels7_padding0_few_piece0_end
-	CMPQ R8, rows+40(FP)
+	CMPQ R9, rows+40(FP)
 	JLT  size5_stride2_pixels7_padding0_few_piece0_row
 
 size5_stride2_pixels7_padding0_few_piece0_end:
-	MOVQ   xRow+96(FP), R9
-	MOVQ   DI, R8
-	IMULQ  R8, R9
-	LEAQ   (AX)(R9*4), R9
-	IMUL3Q $0x00000005, R8, R10
-	IMULQ  SI, R10
-	ADDQ   CX, R10
+	MOVQ   xRow+96(FP), R10
+	MOVQ   R8, R9
+	IMULQ  R9, R10
+	LEAQ   (AX)(R10*4), R10
+	IMUL3Q $0x00000005, R9, R11
+	IMULQ  SI, R11
+	ADDQ   CX, R11
 
 size5_stride2_pixels7_padding0_few_piece1_row:
-	ADDQ        SI, R10
-	ADDQ        SI, R10
-	ADDQ        SI, R10
-	VMASKMOVPS  (R10), Y0, Y8
-	ADDQ        SI, R10
-	VMASKMOVPS  (R10), Y0, Y9
-	ADDQ        SI, R10
-	MOVQ        R9, R11
 	ADDQ        SI, R11
 	ADDQ        SI, R11
 	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y10
+	VMASKMOVPS  (R11), Y0, Y8
+	ADDQ        SI, R11
+	VMASKMOVPS  (R11), Y0, Y9
+	ADDQ        SI, R11
+	VMASKMOVPS  (R10)(DI*1), Y0, Y10
 	VFMADD231PS Y10, Y8, Y1
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y10
+	LEAQ        (R10)(SI*4), R12
+	VMASKMOVPS  (R12), Y0, Y10
 	VFMADD231PS Y10, Y9, Y1
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y10
+	VMASKMOVPS  (R12)(SI*1), Y0, Y10
 	VFMADD231PS Y10, Y8, Y2
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y10
+	VMASKMOVPS  (R12)(SI*2), Y0, Y10
 	VFMADD231PS Y10, Y9, Y2
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y10
+	VMASKMOVPS  (R12)(DI*1), Y0, Y10
 	VFMADD231PS Y10, Y8, Y3
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y10
+	LEAQ        (R12)(SI*4), R12
+	VMASKMOVPS  (R12), Y0, Y10
 	VFMADD231PS Y10, Y9, Y3
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y10
+	VMASKMOVPS  (R12)(SI*1), Y0, Y10
 	VFMADD231PS Y10, Y8, Y4
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y10
+	VMASKMOVPS  (R12)(SI*2), Y0, Y10
 	VFMADD231PS Y10, Y9, Y4
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y10
+	VMASKMOVPS  (R12)(DI*1), Y0, Y10
 	VFMADD231PS Y10, Y8, Y5
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y10
+	LEAQ        (R12)(SI*4), R12
+	VMASKMOVPS  (R12), Y0, Y10
 	VFMADD231PS Y10, Y9, Y5
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y10
+	VMASKMOVPS  (R12)(SI*1), Y0, Y10
 	VFMADD231PS Y10, Y8, Y6
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y10
+	VMASKMOVPS  (R12)(SI*2), Y0, Y10
 	VFMADD231PS Y10, Y9, Y6
-	ADDQ        SI, R11
 	CMPQ        columns+48(FP), $0x0000000f
 	JLE         size5_stride2_pixels7_padding0_few_piece1_next
-	VMASKMOVPS  (R11), Y0, Y10
+	VMASKMOVPS  (R12)(DI*1), Y0, Y10
 	VFMADD231PS Y10, Y8, Y7
-	ADDQ        SI, R11
 	CMPQ        columns+48(FP), $0x00000010
 	JLE         size5_stride2_pixels7_padding0_few_piece1_next
-	VMASKMOVPS  (R11), Y0, Y8
+	LEAQ        (R12)(SI*4), R12
+	VMASKMOVPS  (R12), Y0, Y8
 	VFMADD231PS Y8, Y9, Y7
-	ADDQ        SI, R11
 
 size5_stride2_pixels7_padding0_few_piece1_next:
-	MOVQ xRow+96(FP), R11
-	SHLQ $0x02, R11
-	ADDQ R11, R9
-	INCQ R8
-	CMPQ R8, $0x00000003
+	MOVQ xRow+96(FP), R12
+	SHLQ $0x02, R12
+	ADDQ R12, R10
+	INCQ R9
+	CMPQ R9, $0x00000003
 	JEQ  size5_stride2_pixels7_padding0_few_piece1_end
-	CMPQ R8, rows+40(FP)
+	CMPQ R9, rows+40(FP)
 	JLT  size5_stride2_pixels7_padding0_few_piece1_row
 
 size5_stride2_pixels7_padding0_few_piece1_end:
-	ADDQ       $0x00000003, DI
-	CMPQ       DI, rows+40(FP)
+	ADDQ       $0x00000003, R8
+	CMPQ       R8, rows+40(FP)
 	JLT        size5_stride2_pixels7_padding0_few_pieces
 	VMASKMOVPS (DX), Y0, Y8
 	VADDPS     Y8, Y1, Y1
@@ -26598,11 +26118,11 @@ size5_stride2_pixels7_padding0_few_piece1_end:
 	VADDPS     Y8, Y5, Y5
 	VADDPS     Y8, Y6, Y6
 	VADDPS     Y8, Y7, Y7
-	MOVB       act+176(FP), DI
-	MOVBLZX    DI, DI
-	TESTL      DI, DI
+	MOVB       act+176(FP), R8
+	MOVBLZX    R8, R8
+	TESTL      R8, R8
 	JZ         size5_stride2_pixels7_padding0_few_activated
-	CMPL       DI, $0x00000001
+	CMPL       R8, $0x00000001
 	JNE        size5_stride2_pixels7_padding0_few_act2
 	VXORPS     Y8, Y8, Y8
 	VMAXPS     Y1, Y8, Y1
@@ -26615,7 +26135,7 @@ size5_stride2_pixels7_padding0_few_piece1_end:
 	JMP        size5_stride2_pixels7_padding0_few_activated
 
 size5_stride2_pixels7_padding0_few_act2:
-	CMPL         DI, $0x00000002
+	CMPL         R8, $0x00000002
 	JNE          size5_stride2_pixels7_padding0_few_act3
 	VXORPS       Y8, Y8, Y8
 	VBROADCASTSS constant0<>+0(SB), Y9
@@ -26636,7 +26156,7 @@ size5_stride2_pixels7_padding0_few_act2:
 	JMP          size5_stride2_pixels7_padding0_few_activated
 
 size5_stride2_pixels7_padding0_few_act3:
-	CMPL         DI, $0x00000003
+	CMPL         R8, $0x00000003
 	JNE          size5_stride2_pixels7_padding0_few_act4
 	VBROADCASTSS constant1<>+0(SB), Y8
 	VADDPS       Y8, Y1, Y8
@@ -26762,21 +26282,14 @@ size5_stride2_pixels7_padding0_few_act4:
 	VMULPS       Y8, Y7, Y7
 
 size5_stride2_pixels7_padding0_few_activated:
-	MOVQ       BX, DI
-	VMASKMOVPS Y1, Y0, (DI)
-	ADDQ       SI, DI
-	VMASKMOVPS Y2, Y0, (DI)
-	ADDQ       SI, DI
-	VMASKMOVPS Y3, Y0, (DI)
-	ADDQ       SI, DI
-	VMASKMOVPS Y4, Y0, (DI)
-	ADDQ       SI, DI
+	VMASKMOVPS Y1, Y0, (BX)
+	VMASKMOVPS Y2, Y0, (BX)(SI*1)
+	VMASKMOVPS Y3, Y0, (BX)(SI*2)
+	VMASKMOVPS Y4, Y0, (BX)(DI*1)
+	LEAQ       (BX)(SI*4), DI
 	VMASKMOVPS Y5, Y0, (DI)
-	ADDQ       SI, DI
-	VMASKMOVPS Y6, Y0, (DI)
-	ADDQ       SI, DI
-	VMASKMOVPS Y7, Y0, (DI)
-	ADDQ       SI, DI
+	VMASKMOVPS Y6, Y0, (DI)(SI*1)
+	VMASKMOVPS Y7, Y0, (DI)(SI*2)
 	ADDQ       $0x00000020, AX
 	ADDQ       $0x00000020, CX
 	ADDQ       $0x00000020, DX
@@ -26813,8 +26326,9 @@ size5_stride2_pixels7_padding2_tile:
 	MOVQ y_base+152(FP), BX
 	MOVQ c+56(FP), SI
 	SHLQ $0x02, SI
-	MOVQ c+56(FP), DI
-	SUBQ $0x00000008, DI
+	LEAQ (SI)(SI*2), DI
+	MOVQ c+56(FP), R8
+	SUBQ $0x00000008, R8
 	JLT  size5_stride2_pixels7_padding2_tail
 
 size5_stride2_pixels7_padding2_channels:
@@ -26825,172 +26339,143 @@ size5_stride2_pixels7_padding2_channels:
 	VXORPS Y4, Y4, Y4
 	VXORPS Y5, Y5, Y5
 	VXORPS Y6, Y6, Y6
-	XORQ   R8, R8
+	XORQ   R9, R9
 
 size5_stride2_pixels7_padding2_all_pieces:
-	MOVQ   xRow+96(FP), R10
-	MOVQ   R8, R9
-	IMULQ  R9, R10
-	LEAQ   (AX)(R10*4), R10
-	IMUL3Q $0x00000005, R9, R11
-	IMULQ  SI, R11
-	ADDQ   CX, R11
+	MOVQ   xRow+96(FP), R11
+	MOVQ   R9, R10
+	IMULQ  R10, R11
+	LEAQ   (AX)(R11*4), R11
+	IMUL3Q $0x00000005, R10, R12
+	IMULQ  SI, R12
+	ADDQ   CX, R12
 
 size5_stride2_pixels7_padding2_all_piece0_row:
-	VMOVUPS     (R11), Y7
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Y8
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Y9
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Y10
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Y11
-	ADDQ        SI, R11
-	MOVQ        R10, R12
+	VMOVUPS     (R12), Y7
 	ADDQ        SI, R12
+	VMOVUPS     (R12), Y8
 	ADDQ        SI, R12
-	VMOVUPS     (R12), Y12
-	VFMADD231PS Y12, Y9, Y0
-	VFMADD231PS Y12, Y7, Y1
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y12
-	VFMADD231PS Y12, Y10, Y0
-	VFMADD231PS Y12, Y8, Y1
+	VMOVUPS     (R12), Y9
 	ADDQ        SI, R12
 	VMOVUPS     (R12), Y10
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Y11
+	ADDQ        SI, R12
+	VMOVUPS     (R11)(SI*2), Y12
+	VFMADD231PS Y12, Y9, Y0
+	VFMADD231PS Y12, Y7, Y1
+	VMOVUPS     (R11)(DI*1), Y12
+	VFMADD231PS Y12, Y10, Y0
+	VFMADD231PS Y12, Y8, Y1
+	LEAQ        (R11)(SI*4), R13
+	VMOVUPS     (R13), Y10
 	VFMADD231PS Y10, Y11, Y0
 	VFMADD231PS Y10, Y9, Y1
 	VFMADD231PS Y10, Y7, Y2
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y10
+	VMOVUPS     (R13)(SI*1), Y10
 	VFMADD231PS Y10, Y8, Y2
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y10
+	VMOVUPS     (R13)(SI*2), Y10
 	VFMADD231PS Y10, Y9, Y2
 	VFMADD231PS Y10, Y7, Y3
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y10
+	VMOVUPS     (R13)(DI*1), Y10
 	VFMADD231PS Y10, Y8, Y3
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y10
+	LEAQ        (R13)(SI*4), R13
+	VMOVUPS     (R13), Y10
 	VFMADD231PS Y10, Y9, Y3
 	VFMADD231PS Y10, Y7, Y4
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y10
+	VMOVUPS     (R13)(SI*1), Y10
 	VFMADD231PS Y10, Y8, Y4
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y10
+	VMOVUPS     (R13)(SI*2), Y10
 	VFMADD231PS Y10, Y9, Y4
 	VFMADD231PS Y10, Y7, Y5
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y10
+	VMOVUPS     (R13)(DI*1), Y10
 	VFMADD231PS Y10, Y8, Y5
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y10
+	LEAQ        (R13)(SI*4), R13
+	VMOVUPS     (R13), Y10
 	VFMADD231PS Y10, Y9, Y5
 	VFMADD231PS Y10, Y7, Y6
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y7
+	VMOVUPS     (R13)(SI*1), Y7
 	VFMADD231PS Y7, Y8, Y6
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y7
+	VMOVUPS     (R13)(SI*2), Y7
 	VFMADD231PS Y7, Y9, Y6
-	ADDQ        SI, R12
 	CMPQ        columns+48(FP), $0x0000000f
 	JLE         size5_stride2_pixels7_padding2_all_piece0_next
-	ADDQ        SI, R12
 	CMPQ        columns+48(FP), $0x00000010
 	JLE         size5_stride2_pixels7_padding2_all_piece0_next
-	ADDQ        SI, R12
 
 size5_stride2_pixels7_padding2_all_piece0_next:
-	MOVQ xRow+96(FP), R12
-	SHLQ $0x02, R12
-	ADDQ R12, R10
-	INCQ R9
-	CMPQ R9, $0x00000003
+	MOVQ xRow+96(FP), R13
+	SHLQ $0x02, R13
+	ADDQ R13, R11
+	INCQ R10
+	CMPQ R10, $0x00000003
 	JEQ  size5_stride2_pixels7_padding2_all_piece0_end
-	CMPQ R9, rows+40(FP)
+	CMPQ R10, rows+40(FP)
 	JLT  size5_stride2_pixels7_padding2_all_piece0_row
 
 size5_stride2_pixels7_padding2_all_piece0_end:
-	MOVQ   xRow+96(FP), R10
-	MOVQ   R8, R9
-	IMULQ  R9, R10
-	LEAQ   (AX)(R10*4), R10
-	IMUL3Q $0x00000005, R9, R11
-	IMULQ  SI, R11
-	ADDQ   CX, R11
+	MOVQ   xRow+96(FP), R11
+	MOVQ   R9, R10
+	IMULQ  R10, R11
+	LEAQ   (AX)(R11*4), R11
+	IMUL3Q $0x00000005, R10, R12
+	IMULQ  SI, R12
+	ADDQ   CX, R12
 
 size5_stride2_pixels7_padding2_all_piece1_row:
-	ADDQ        SI, R11
-	ADDQ        SI, R11
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Y7
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Y8
-	ADDQ        SI, R11
-	MOVQ        R10, R12
 	ADDQ        SI, R12
 	ADDQ        SI, R12
 	ADDQ        SI, R12
+	VMOVUPS     (R12), Y7
 	ADDQ        SI, R12
+	VMOVUPS     (R12), Y8
 	ADDQ        SI, R12
-	VMOVUPS     (R12), Y9
+	LEAQ        (R11)(SI*4), R13
+	VMOVUPS     (R13)(SI*1), Y9
 	VFMADD231PS Y9, Y7, Y1
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y9
+	VMOVUPS     (R13)(SI*2), Y9
 	VFMADD231PS Y9, Y8, Y1
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y9
+	VMOVUPS     (R13)(DI*1), Y9
 	VFMADD231PS Y9, Y7, Y2
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y9
+	LEAQ        (R13)(SI*4), R13
+	VMOVUPS     (R13), Y9
 	VFMADD231PS Y9, Y8, Y2
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y9
+	VMOVUPS     (R13)(SI*1), Y9
 	VFMADD231PS Y9, Y7, Y3
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y9
+	VMOVUPS     (R13)(SI*2), Y9
 	VFMADD231PS Y9, Y8, Y3
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y9
+	VMOVUPS     (R13)(DI*1), Y9
 	VFMADD231PS Y9, Y7, Y4
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y9
+	LEAQ        (R13)(SI*4), R13
+	VMOVUPS     (R13), Y9
 	VFMADD231PS Y9, Y8, Y4
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y9
+	VMOVUPS     (R13)(SI*1), Y9
 	VFMADD231PS Y9, Y7, Y5
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y9
+	VMOVUPS     (R13)(SI*2), Y9
 	VFMADD231PS Y9, Y8, Y5
-	ADDQ        SI, R12
 	CMPQ        columns+48(FP), $0x0000000f
 	JLE         size5_stride2_pixels7_padding2_all_piece1_next
-	VMOVUPS     (R12), Y9
+	VMOVUPS     (R13)(DI*1), Y9
 	VFMADD231PS Y9, Y7, Y6
-	ADDQ        SI, R12
 	CMPQ        columns+48(FP), $0x00000010
 	JLE         size5_stride2_pixels7_padding2_all_piece1_next
-	VMOVUPS     (R12), Y7
+	LEAQ        (R13)(SI*4), R13
+	VMOVUPS     (R13), Y7
 	VFMADD231PS Y7, Y8, Y6
-	ADDQ        SI, R12
 
 size5_stride2_pixels7_padding2_all_piece1_next:
-	MOVQ xRow+96(FP), R12
-	SHLQ $0x02, R12
-	ADDQ R12, R10
-	INCQ R9
-	CMPQ R9, $0x00000003
+	MOVQ xRow+96(FP), R13
+	SHLQ $0x02, R13
+	ADDQ R13, R11
+	INCQ R10
+	CMPQ R10, $0x00000003
 	JEQ  size5_stride2_pixels7_padding2_all_piece1_end
-	CMPQ R9, rows+40(FP)
+	CMPQ R10, rows+40(FP)
 	JLT  size5_stride2_pixels7_padding2_all_piece1_row
 
 size5_stride2_pixels7_padding2_all_piece1_end:
-	ADDQ    $0x00000003, R8
-	CMPQ    R8, rows+40(FP)
+	ADDQ    $0x00000003, R9
+	CMPQ    R9, rows+40(FP)
 	JLT     size5_stride2_pixels7_padding2_all_pieces
 	VMOVUPS (DX), Y7
 	VADDPS  Y7, Y0, Y0
@@ -27000,11 +26485,11 @@ size5_stride2_pixels7_padding2_all_piece1_end:
 	VADDPS  Y7, Y4, Y4
 	VADDPS  Y7, Y5, Y5
 	VADDPS  Y7, Y6, Y6
-	MOVB    act+176(FP), R8
-	MOVBLZX R8, R8
-	TESTL   R8, R8
+	MOVB    act+176(FP), R9
+	MOVBLZX R9, R9
+	TESTL   R9, R9
 	JZ      size5_stride2_pixels7_padding2_all_activated
-	CMPL    R8, $0x00000001
+	CMPL    R9, $0x00000001
 	JNE     size5_stride2_pixels7_padding2_all_act2
 	VXORPS  Y7, Y7, Y7
 	VMAXPS  Y0, Y7, Y0
@@ -27017,7 +26502,7 @@ size5_stride2_pixels7_padding2_all_piece1_end:
 	JMP     size5_stride2_pixels7_padding2_all_activated
 
 size5_stride2_pixels7_padding2_all_act2:
-	CMPL         R8, $0x00000002
+	CMPL         R9, $0x00000002
 	JNE          size5_stride2_pixels7_padding2_all_act3
 	VXORPS       Y7, Y7, Y7
 	VBROADCASTSS constant0<>+0(SB), Y8
@@ -27038,7 +26523,7 @@ size5_stride2_pixels7_padding2_all_act2:
 	JMP          size5_stride2_pixels7_padding2_all_activated
 
 size5_stride2_pixels7_padding2_all_act3:
-	CMPL         R8, $0x00000003
+	CMPL         R9, $0x00000003
 	JNE          size5_stride2_pixels7_padding2_all_act4
 	VBROADCASTSS constant1<>+0(SB), Y7
 	VADDPS       Y7, Y0, Y7
@@ -27164,35 +26649,28 @@ size5_stride2_pixels7_padding2_all_act4:
 	VMULPS       Y7, Y6, Y6
 
 size5_stride2_pixels7_padding2_all_activated:
-	MOVQ    BX, R8
-	VMOVUPS Y0, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Y1, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Y2, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Y3, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Y4, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Y5, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Y6, (R8)
-	ADDQ    SI, R8
+	VMOVUPS Y0, (BX)
+	VMOVUPS Y1, (BX)(SI*1)
+	VMOVUPS Y2, (BX)(SI*2)
+	VMOVUPS Y3, (BX)(DI*1)
+	LEAQ    (BX)(SI*4), R9
+	VMOVUPS Y4, (R9)
+	VMOVUPS Y5, (R9)(SI*1)
+	VMOVUPS Y6, (R9)(SI*2)
 	ADDQ    $0x00000020, AX
 	ADDQ    $0x00000020, CX
 	ADDQ    $0x00000020, DX
 	ADDQ    $0x00000020, BX
-	SUBQ    $0x00000008, DI
+	SUBQ    $0x00000008, R8
 	JGE     size5_stride2_pixels7_padding2_channels
 
 size5_stride2_pixels7_padding2_tail:
-	ADDQ    $0x00000008, DI
+	ADDQ    $0x00000008, R8
 	JZ      size5_stride2_pixels7_padding2_end
-	MOVQ    $0x00000008, R8
-	SUBQ    DI, R8
-	LEAQ    masks<>+0(SB), DI
-	VMOVUPS (DI)(R8*4), Y0
+	MOVQ    $0x00000008, R9
+	SUBQ    R8, R9
+	LEAQ    masks<>+0(SB), R8
+	VMOVUPS (R8)(R9*4), Y0
 	VXORPS  Y1, Y1, Y1
 	VXORPS  Y2, Y2, Y2
 	VXORPS  Y3, Y3, Y3
@@ -27200,172 +26678,143 @@ size5_stride2_pixels7_padding2_tail:
 	VXORPS  Y5, Y5, Y5
 	VXORPS  Y6, Y6, Y6
 	VXORPS  Y7, Y7, Y7
-	XORQ    DI, DI
+	XORQ    R8, R8
 
 size5_stride2_pixels7_padding2_few_pieces:
-	MOVQ   xRow+96(FP), R9
-	MOVQ   DI, R8
-	IMULQ  R8, R9
-	LEAQ   (AX)(R9*4), R9
-	IMUL3Q $0x00000005, R8, R10
-	IMULQ  SI, R10
-	ADDQ   CX, R10
+	MOVQ   xRow+96(FP), R10
+	MOVQ   R8, R9
+	IMULQ  R9, R10
+	LEAQ   (AX)(R10*4), R10
+	IMUL3Q $0x00000005, R9, R11
+	IMULQ  SI, R11
+	ADDQ   CX, R11
 
 size5_stride2_pixels7_padding2_few_piece0_row:
-	VMASKMOVPS  (R10), Y0, Y8
-	ADDQ        SI, R10
-	VMASKMOVPS  (R10), Y0, Y9
-	ADDQ        SI, R10
-	VMASKMOVPS  (R10), Y0, Y10
-	ADDQ        SI, R10
-	VMASKMOVPS  (R10), Y0, Y11
-	ADDQ        SI, R10
-	VMASKMOVPS  (R10), Y0, Y12
-	ADDQ        SI, R10
-	MOVQ        R9, R11
+	VMASKMOVPS  (R11), Y0, Y8
 	ADDQ        SI, R11
+	VMASKMOVPS  (R11), Y0, Y9
 	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y13
-	VFMADD231PS Y13, Y10, Y1
-	VFMADD231PS Y13, Y8, Y2
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y13
-	VFMADD231PS Y13, Y11, Y1
-	VFMADD231PS Y13, Y9, Y2
+	VMASKMOVPS  (R11), Y0, Y10
 	ADDQ        SI, R11
 	VMASKMOVPS  (R11), Y0, Y11
+	ADDQ        SI, R11
+	VMASKMOVPS  (R11), Y0, Y12
+	ADDQ        SI, R11
+	VMASKMOVPS  (R10)(SI*2), Y0, Y13
+	VFMADD231PS Y13, Y10, Y1
+	VFMADD231PS Y13, Y8, Y2
+	VMASKMOVPS  (R10)(DI*1), Y0, Y13
+	VFMADD231PS Y13, Y11, Y1
+	VFMADD231PS Y13, Y9, Y2
+	LEAQ        (R10)(SI*4), R12
+	VMASKMOVPS  (R12), Y0, Y11
 	VFMADD231PS Y11, Y12, Y1
 	VFMADD231PS Y11, Y10, Y2
 	VFMADD231PS Y11, Y8, Y3
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y11
+	VMASKMOVPS  (R12)(SI*1), Y0, Y11
 	VFMADD231PS Y11, Y9, Y3
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y11
+	VMASKMOVPS  (R12)(SI*2), Y0, Y11
 	VFMADD231PS Y11, Y10, Y3
 	VFMADD231PS Y11, Y8, Y4
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y11
+	VMASKMOVPS  (R12)(DI*1), Y0, Y11
 	VFMADD231PS Y11, Y9, Y4
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y11
+	LEAQ        (R12)(SI*4), R12
+	VMASKMOVPS  (R12), Y0, Y11
 	VFMADD231PS Y11, Y10, Y4
 	VFMADD231PS Y11, Y8, Y5
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y11
+	VMASKMOVPS  (R12)(SI*1), Y0, Y11
 	VFMADD231PS Y11, Y9, Y5
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y11
+	VMASKMOVPS  (R12)(SI*2), Y0, Y11
 	VFMADD231PS Y11, Y10, Y5
 	VFMADD231PS Y11, Y8, Y6
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y11
+	VMASKMOVPS  (R12)(DI*1), Y0, Y11
 	VFMADD231PS Y11, Y9, Y6
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y11
+	LEAQ        (R12)(SI*4), R12
+	VMASKMOVPS  (R12), Y0, Y11
 	VFMADD231PS Y11, Y10, Y6
 	VFMADD231PS Y11, Y8, Y7
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y8
+	VMASKMOVPS  (R12)(SI*1), Y0, Y8
 	VFMADD231PS Y8, Y9, Y7
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y8
+	VMASKMOVPS  (R12)(SI*2), Y0, Y8
 	VFMADD231PS Y8, Y10, Y7
-	ADDQ        SI, R11
 	CMPQ        columns+48(FP), $0x0000000f
 	JLE         size5_stride2_pixels7_padding2_few_piece0_next
-	ADDQ        SI, R11
 	CMPQ        columns+48(FP), $0x00000010
 	JLE         size5_stride2_pixels7_padding2_few_piece0_next
-	ADDQ        SI, R11
 
 size5_stride2_pixels7_padding2_few_piece0_next:
-	MOVQ xRow+96(FP), R11
-	SHLQ $0x02, R11
-	ADDQ R11, R9
-	INCQ R8
-	CMPQ R8, $0x00000003
+	MOVQ xRow+96(FP), R12
+	SHLQ $0x02, R12
+	ADDQ R12, R10
+	INCQ R9
+	CMPQ R9, $0x00000003
 	JEQ  size5_stride2_pixels7_padding2_few_piece0_end
-	CMPQ R8, rows+40(FP)
+	CMPQ R9, rows+40(FP)
 	JLT  size5_stride2_pixels7_padding2_few_piece0_row
 
 size5_stride2_pixels7_padding2_few_piece0_end:
-	MOVQ   xRow+96(FP), R9
-	MOVQ   DI, R8
-	IMULQ  R8, R9
-	LEAQ   (AX)(R9*4), R9
-	IMUL3Q $0x00000005, R8, R10
-	IMULQ  SI, R10
-	ADDQ   CX, R10
+	MOVQ   xRow+96(FP), R10
+	MOVQ   R8, R9
+	IMULQ  R9, R10
+	LEAQ   (AX)(R10*4), R10
+	IMUL3Q $0x00000005, R9, R11
+	IMULQ  SI, R11
+	ADDQ   CX, R11
 
 size5_stride2_pixels7_padding2_few_piece1_row:
-	ADDQ        SI, R10
-	ADDQ        SI, R10
-	ADDQ        SI, R10
-	VMASKMOVPS  (R10), Y0, Y8
-	ADDQ        SI, R10
-	VMASKMOVPS  (R10), Y0, Y9
-	ADDQ        SI, R10
-	MOVQ        R9, R11
 	ADDQ        SI, R11
 	ADDQ        SI, R11
 	ADDQ        SI, R11
+	VMASKMOVPS  (R11), Y0, Y8
 	ADDQ        SI, R11
+	VMASKMOVPS  (R11), Y0, Y9
 	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y10
+	LEAQ        (R10)(SI*4), R12
+	VMASKMOVPS  (R12)(SI*1), Y0, Y10
 	VFMADD231PS Y10, Y8, Y2
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y10
+	VMASKMOVPS  (R12)(SI*2), Y0, Y10
 	VFMADD231PS Y10, Y9, Y2
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y10
+	VMASKMOVPS  (R12)(DI*1), Y0, Y10
 	VFMADD231PS Y10, Y8, Y3
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y10
+	LEAQ        (R12)(SI*4), R12
+	VMASKMOVPS  (R12), Y0, Y10
 	VFMADD231PS Y10, Y9, Y3
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y10
+	VMASKMOVPS  (R12)(SI*1), Y0, Y10
 	VFMADD231PS Y10, Y8, Y4
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y10
+	VMASKMOVPS  (R12)(SI*2), Y0, Y10
 	VFMADD231PS Y10, Y9, Y4
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y10
+	VMASKMOVPS  (R12)(DI*1), Y0, Y10
 	VFMADD231PS Y10, Y8, Y5
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y10
+	LEAQ        (R12)(SI*4), R12
+	VMASKMOVPS  (R12), Y0, Y10
 	VFMADD231PS Y10, Y9, Y5
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y10
+	VMASKMOVPS  (R12)(SI*1), Y0, Y10
 	VFMADD231PS Y10, Y8, Y6
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y10
+	VMASKMOVPS  (R12)(SI*2), Y0, Y10
 	VFMADD231PS Y10, Y9, Y6
-	ADDQ        SI, R11
 	CMPQ        columns+48(FP), $0x0000000f
 	JLE         size5_stride2_pixels7_padding2_few_piece1_next
-	VMASKMOVPS  (R11), Y0, Y10
+	VMASKMOVPS  (R12)(DI*1), Y0, Y10
 	VFMADD231PS Y10, Y8, Y7
-	ADDQ        SI, R11
 	CMPQ        columns+48(FP), $0x00000010
 	JLE         size5_stride2_pixels7_padding2_few_piece1_next
-	VMASKMOVPS  (R11), Y0, Y8
+	LEAQ        (R12)(SI*4), R12
+	VMASKMOVPS  (R12), Y0, Y8
 	VFMADD231PS Y8, Y9, Y7
-	ADDQ        SI, R11
 
 size5_stride2_pixels7_padding2_few_piece1_next:
-	MOVQ xRow+96(FP), R11
-	SHLQ $0x02, R11
-	ADDQ R11, R9
-	INCQ R8
-	CMPQ R8, $0x00000003
+	MOVQ xRow+96(FP), R12
+	SHLQ $0x02, R12
+	ADDQ R12, R10
+	INCQ R9
+	CMPQ R9, $0x00000003
 	JEQ  size5_stride2_pixels7_padding2_few_piece1_end
-	CMPQ R8, rows+40(FP)
+	CMPQ R9, rows+40(FP)
 	JLT  size5_stride2_pixels7_padding2_few_piece1_row
 
 size5_stride2_pixels7_padding2_few_piece1_end:
-	ADDQ       $0x00000003, DI
-	CMPQ       DI, rows+40(FP)
+	ADDQ       $0x00000003, R8
+	CMPQ       R8, rows+40(FP)
 	JLT        size5_stride2_pixels7_padding2_few_pieces
 	VMASKMOVPS (DX), Y0, Y8
 	VADDPS     Y8, Y1, Y1
@@ -27375,11 +26824,11 @@ size5_stride2_pixels7_padding2_few_piece1_end:
 	VADDPS     Y8, Y5, Y5
 	VADDPS     Y8, Y6, Y6
 	VADDPS     Y8, Y7, Y7
-	MOVB       act+176(FP), DI
-	MOVBLZX    DI, DI
-	TESTL      DI, DI
+	MOVB       act+176(FP), R8
+	MOVBLZX    R8, R8
+	TESTL      R8, R8
 	JZ         size5_stride2_pixels7_padding2_few_activated
-	CMPL       DI, $0x00000001
+	CMPL       R8, $0x00000001
 	JNE        size5_stride2_pixels7_padding2_few_act2
 	VXORPS     Y8, Y8, Y8
 	VMAXPS     Y1, Y8, Y1
@@ -27392,7 +26841,7 @@ size5_stride2_pixels7_padding2_few_piece1_end:
 	JMP        size5_stride2_pixels7_padding2_few_activated
 
 size5_stride2_pixels7_padding2_few_act2:
-	CMPL         DI, $0x00000002
+	CMPL         R8, $0x00000002
 	JNE          size5_stride2_pixels7_padding2_few_act3
 	VXORPS       Y8, Y8, Y8
 	VBROADCASTSS constant0<>+0(SB), Y9
@@ -27413,7 +26862,7 @@ size5_stride2_pixels7_padding2_few_act2:
 	JMP          size5_stride2_pixels7_padding2_few_activated
 
 size5_stride2_pixels7_padding2_few_act3:
-	CMPL         DI, $0x00000003
+	CMPL         R8, $0x00000003
 	JNE          size5_stride2_pixels7_padding2_few_act4
 	VBROADCASTSS constant1<>+0(SB), Y8
 	VADDPS       Y8, Y1, Y8
@@ -27539,21 +26988,14 @@ size5_stride2_pixels7_padding2_few_act4:
 	VMULPS       Y8, Y7, Y7
 
 size5_stride2_pixels7_padding2_few_activated:
-	MOVQ       BX, DI
-	VMASKMOVPS Y1, Y0, (DI)
-	ADDQ       SI, DI
-	VMASKMOVPS Y2, Y0, (DI)
-	ADDQ       SI, DI
-	VMASKMOVPS Y3, Y0, (DI)
-	ADDQ       SI, DI
-	VMASKMOVPS Y4, Y0, (DI)
-	ADDQ       SI, DI
+	VMASKMOVPS Y1, Y0, (BX)
+	VMASKMOVPS Y2, Y0, (BX)(SI*1)
+	VMASKMOVPS Y3, Y0, (BX)(SI*2)
+	VMASKMOVPS Y4, Y0, (BX)(DI*1)
+	LEAQ       (BX)(SI*4), DI
 	VMASKMOVPS Y5, Y0, (DI)
-	ADDQ       SI, DI
-	VMASKMOVPS Y6, Y0, (DI)
-	ADDQ       SI, DI
-	VMASKMOVPS Y7, Y0, (DI)
-	ADDQ       SI, DI
+	VMASKMOVPS Y6, Y0, (DI)(SI*1)
+	VMASKMOVPS Y7, Y0, (DI)(SI*2)
 	ADDQ       $0x00000020, AX
 	ADDQ       $0x00000020, CX
 	ADDQ       $0x00000020, DX
@@ -27590,8 +27032,9 @@ size5_stride2_pixels4_padding0_tile:
 	MOVQ y_base+152(FP), BX
 	MOVQ c+56(FP), SI
 	SHLQ $0x02, SI
-	MOVQ c+56(FP), DI
-	SUBQ $0x00000008, DI
+	LEAQ (SI)(SI*2), DI
+	MOVQ c+56(FP), R8
+	SUBQ $0x00000008, R8
 	JLT  size5_stride2_pixels4_padding0_tail
 
 size5_stride2_pixels4_padding0_channels:
@@ -27599,148 +27042,128 @@ size5_stride2_pixels4_padding0_channels:
 	VXORPS Y1, Y1, Y1
 	VXORPS Y2, Y2, Y2
 	VXORPS Y3, Y3, Y3
-	XORQ   R8, R8
+	XORQ   R9, R9
 
 size5_stride2_pixels4_padding0_all_pieces:
-	MOVQ   xRow+96(FP), R10
-	MOVQ   R8, R9
-	IMULQ  R9, R10
-	LEAQ   (AX)(R10*4), R10
-	IMUL3Q $0x00000005, R9, R11
-	IMULQ  SI, R11
-	ADDQ   CX, R11
+	MOVQ   xRow+96(FP), R11
+	MOVQ   R9, R10
+	IMULQ  R10, R11
+	LEAQ   (AX)(R11*4), R11
+	IMUL3Q $0x00000005, R10, R12
+	IMULQ  SI, R12
+	ADDQ   CX, R12
 
 size5_stride2_pixels4_padding0_all_piece0_row:
-	VMOVUPS     (R11), Y4
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Y5
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Y6
-	ADDQ        SI, R11
-	ADDQ        SI, R11
-	ADDQ        SI, R11
-	MOVQ        R10, R12
-	VMOVUPS     (R12), Y7
+	VMOVUPS     (R12), Y4
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Y5
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Y6
+	ADDQ        SI, R12
+	ADDQ        SI, R12
+	ADDQ        SI, R12
+	VMOVUPS     (R11), Y7
 	VFMADD231PS Y7, Y4, Y0
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y7
+	VMOVUPS     (R11)(SI*1), Y7
 	VFMADD231PS Y7, Y5, Y0
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y7
+	VMOVUPS     (R11)(SI*2), Y7
 	VFMADD231PS Y7, Y6, Y0
 	VFMADD231PS Y7, Y4, Y1
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y7
+	VMOVUPS     (R11)(DI*1), Y7
 	VFMADD231PS Y7, Y5, Y1
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y7
+	LEAQ        (R11)(SI*4), R13
+	VMOVUPS     (R13), Y7
 	VFMADD231PS Y7, Y6, Y1
 	VFMADD231PS Y7, Y4, Y2
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y7
+	VMOVUPS     (R13)(SI*1), Y7
 	VFMADD231PS Y7, Y5, Y2
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y7
+	VMOVUPS     (R13)(SI*2), Y7
 	VFMADD231PS Y7, Y6, Y2
 	VFMADD231PS Y7, Y4, Y3
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y4
+	VMOVUPS     (R13)(DI*1), Y4
 	VFMADD231PS Y4, Y5, Y3
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y4
+	LEAQ        (R13)(SI*4), R13
+	VMOVUPS     (R13), Y4
 	VFMADD231PS Y4, Y6, Y3
-	ADDQ        SI, R12
 	CMPQ        columns+48(FP), $0x00000009
 	JLE         size5_stride2_pixels4_padding0_all_piece0_next
-	ADDQ        SI, R12
 	CMPQ        columns+48(FP), $0x0000000a
 	JLE         size5_stride2_pixels4_padding0_all_piece0_next
-	ADDQ        SI, R12
 
 size5_stride2_pixels4_padding0_all_piece0_next:
-	MOVQ xRow+96(FP), R12
-	SHLQ $0x02, R12
-	ADDQ R12, R10
-	INCQ R9
-	CMPQ R9, $0x00000003
+	MOVQ xRow+96(FP), R13
+	SHLQ $0x02, R13
+	ADDQ R13, R11
+	INCQ R10
+	CMPQ R10, $0x00000003
 	JEQ  size5_stride2_pixels4_padding0_all_piece0_end
-	CMPQ R9, rows+40(FP)
+	CMPQ R10, rows+40(FP)
 	JLT  size5_stride2_pixels4_padding0_all_piece0_row
 
 size5_stride2_pixels4_padding0_all_piece0_end:
-	MOVQ   xRow+96(FP), R10
-	MOVQ   R8, R9
-	IMULQ  R9, R10
-	LEAQ   (AX)(R10*4), R10
-	IMUL3Q $0x00000005, R9, R11
-	IMULQ  SI, R11
-	ADDQ   CX, R11
+	MOVQ   xRow+96(FP), R11
+	MOVQ   R9, R10
+	IMULQ  R10, R11
+	LEAQ   (AX)(R11*4), R11
+	IMUL3Q $0x00000005, R10, R12
+	IMULQ  SI, R12
+	ADDQ   CX, R12
 
 size5_stride2_pixels4_padding0_all_piece1_row:
-	ADDQ        SI, R11
-	ADDQ        SI, R11
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Y4
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Y5
-	ADDQ        SI, R11
-	MOVQ        R10, R12
 	ADDQ        SI, R12
 	ADDQ        SI, R12
 	ADDQ        SI, R12
-	VMOVUPS     (R12), Y6
+	VMOVUPS     (R12), Y4
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Y5
+	ADDQ        SI, R12
+	VMOVUPS     (R11)(DI*1), Y6
 	VFMADD231PS Y6, Y4, Y0
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y6
+	LEAQ        (R11)(SI*4), R13
+	VMOVUPS     (R13), Y6
 	VFMADD231PS Y6, Y5, Y0
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y6
+	VMOVUPS     (R13)(SI*1), Y6
 	VFMADD231PS Y6, Y4, Y1
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y6
+	VMOVUPS     (R13)(SI*2), Y6
 	VFMADD231PS Y6, Y5, Y1
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y6
+	VMOVUPS     (R13)(DI*1), Y6
 	VFMADD231PS Y6, Y4, Y2
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y6
+	LEAQ        (R13)(SI*4), R13
+	VMOVUPS     (R13), Y6
 	VFMADD231PS Y6, Y5, Y2
-	ADDQ        SI, R12
 	CMPQ        columns+48(FP), $0x00000009
 	JLE         size5_stride2_pixels4_padding0_all_piece1_next
-	VMOVUPS     (R12), Y6
+	VMOVUPS     (R13)(SI*1), Y6
 	VFMADD231PS Y6, Y4, Y3
-	ADDQ        SI, R12
 	CMPQ        columns+48(FP), $0x0000000a
 	JLE         size5_stride2_pixels4_padding0_all_piece1_next
-	VMOVUPS     (R12), Y4
+	VMOVUPS     (R13)(SI*2), Y4
 	VFMADD231PS Y4, Y5, Y3
-	ADDQ        SI, R12
 
 size5_stride2_pixels4_padding0_all_piece1_next:
-	MOVQ xRow+96(FP), R12
-	SHLQ $0x02, R12
-	ADDQ R12, R10
-	INCQ R9
-	CMPQ R9, $0x00000003
+	MOVQ xRow+96(FP), R13
+	SHLQ $0x02, R13
+	ADDQ R13, R11
+	INCQ R10
+	CMPQ R10, $0x00000003
 	JEQ  size5_stride2_pixels4_padding0_all_piece1_end
-	CMPQ R9, rows+40(FP)
+	CMPQ R10, rows+40(FP)
 	JLT  size5_stride2_pixels4_padding0_all_piece1_row
 
 size5_stride2_pixels4_padding0_all_piece1_end:
-	ADDQ    $0x00000003, R8
-	CMPQ    R8, rows+40(FP)
+	ADDQ    $0x00000003, R9
+	CMPQ    R9, rows+40(FP)
 	JLT     size5_stride2_pixels4_padding0_all_pieces
 	VMOVUPS (DX), Y4
 	VADDPS  Y4, Y0, Y0
 	VADDPS  Y4, Y1, Y1
 	VADDPS  Y4, Y2, Y2
 	VADDPS  Y4, Y3, Y3
-	MOVB    act+176(FP), R8
-	MOVBLZX R8, R8
-	TESTL   R8, R8
+	MOVB    act+176(FP), R9
+	MOVBLZX R9, R9
+	TESTL   R9, R9
 	JZ      size5_stride2_pixels4_padding0_all_activated
-	CMPL    R8, $0x00000001
+	CMPL    R9, $0x00000001
 	JNE     size5_stride2_pixels4_padding0_all_act2
 	VXORPS  Y4, Y4, Y4
 	VMAXPS  Y0, Y4, Y0
@@ -27750,7 +27173,7 @@ size5_stride2_pixels4_padding0_all_piece1_end:
 	JMP     size5_stride2_pixels4_padding0_all_activated
 
 size5_stride2_pixels4_padding0_all_act2:
-	CMPL         R8, $0x00000002
+	CMPL         R9, $0x00000002
 	JNE          size5_stride2_pixels4_padding0_all_act3
 	VXORPS       Y4, Y4, Y4
 	VBROADCASTSS constant0<>+0(SB), Y5
@@ -27765,7 +27188,7 @@ size5_stride2_pixels4_padding0_all_act2:
 	JMP          size5_stride2_pixels4_padding0_all_activated
 
 size5_stride2_pixels4_padding0_all_act3:
-	CMPL         R8, $0x00000003
+	CMPL         R9, $0x00000003
 	JNE          size5_stride2_pixels4_padding0_all_act4
 	VBROADCASTSS constant1<>+0(SB), Y4
 	VADDPS       Y4, Y0, Y4
@@ -27840,175 +27263,150 @@ size5_stride2_pixels4_padding0_all_act4:
 	VMULPS       Y4, Y3, Y3
 
 size5_stride2_pixels4_padding0_all_activated:
-	MOVQ    BX, R8
-	VMOVUPS Y0, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Y1, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Y2, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Y3, (R8)
-	ADDQ    SI, R8
+	VMOVUPS Y0, (BX)
+	VMOVUPS Y1, (BX)(SI*1)
+	VMOVUPS Y2, (BX)(SI*2)
+	VMOVUPS Y3, (BX)(DI*1)
 	ADDQ    $0x00000020, AX
 	ADDQ    $0x00000020, CX
 	ADDQ    $0x00000020, DX
 	ADDQ    $0x00000020, BX
-	SUBQ    $0x00000008, DI
+	SUBQ    $0x00000008, R8
 	JGE     size5_stride2_pixels4_padding0_channels
 
 size5_stride2_pixels4_padding0_tail:
-	ADDQ    $0x00000008, DI
+	ADDQ    $0x00000008, R8
 	JZ      size5_stride2_pixels4_padding0_end
-	MOVQ    $0x00000008, R8
-	SUBQ    DI, R8
-	LEAQ    masks<>+0(SB), DI
-	VMOVUPS (DI)(R8*4), Y0
+	MOVQ    $0x00000008, R9
+	SUBQ    R8, R9
+	LEAQ    masks<>+0(SB), R8
+	VMOVUPS (R8)(R9*4), Y0
 	VXORPS  Y1, Y1, Y1
 	VXORPS  Y2, Y2, Y2
 	VXORPS  Y3, Y3, Y3
 	VXORPS  Y4, Y4, Y4
-	XORQ    DI, DI
+	XORQ    R8, R8
 
 size5_stride2_pixels4_padding0_few_pieces:
-	MOVQ   xRow+96(FP), R9
-	MOVQ   DI, R8
-	IMULQ  R8, R9
-	LEAQ   (AX)(R9*4), R9
-	IMUL3Q $0x00000005, R8, R10
-	IMULQ  SI, R10
-	ADDQ   CX, R10
+	MOVQ   xRow+96(FP), R10
+	MOVQ   R8, R9
+	IMULQ  R9, R10
+	LEAQ   (AX)(R10*4), R10
+	IMUL3Q $0x00000005, R9, R11
+	IMULQ  SI, R11
+	ADDQ   CX, R11
 
 size5_stride2_pixels4_padding0_few_piece0_row:
-	VMASKMOVPS  (R10), Y0, Y5
-	ADDQ        SI, R10
-	VMASKMOVPS  (R10), Y0, Y6
-	ADDQ        SI, R10
-	VMASKMOVPS  (R10), Y0, Y7
-	ADDQ        SI, R10
-	ADDQ        SI, R10
-	ADDQ        SI, R10
-	MOVQ        R9, R11
-	VMASKMOVPS  (R11), Y0, Y8
+	VMASKMOVPS  (R11), Y0, Y5
+	ADDQ        SI, R11
+	VMASKMOVPS  (R11), Y0, Y6
+	ADDQ        SI, R11
+	VMASKMOVPS  (R11), Y0, Y7
+	ADDQ        SI, R11
+	ADDQ        SI, R11
+	ADDQ        SI, R11
+	VMASKMOVPS  (R10), Y0, Y8
 	VFMADD231PS Y8, Y5, Y1
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y8
+	VMASKMOVPS  (R10)(SI*1), Y0, Y8
 	VFMADD231PS Y8, Y6, Y1
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y8
+	VMASKMOVPS  (R10)(SI*2), Y0, Y8
 	VFMADD231PS Y8, Y7, Y1
 	VFMADD231PS Y8, Y5, Y2
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y8
+	VMASKMOVPS  (R10)(DI*1), Y0, Y8
 	VFMADD231PS Y8, Y6, Y2
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y8
+	LEAQ        (R10)(SI*4), R12
+	VMASKMOVPS  (R12), Y0, Y8
 	VFMADD231PS Y8, Y7, Y2
 	VFMADD231PS Y8, Y5, Y3
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y8
+	VMASKMOVPS  (R12)(SI*1), Y0, Y8
 	VFMADD231PS Y8, Y6, Y3
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y8
+	VMASKMOVPS  (R12)(SI*2), Y0, Y8
 	VFMADD231PS Y8, Y7, Y3
 	VFMADD231PS Y8, Y5, Y4
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y5
+	VMASKMOVPS  (R12)(DI*1), Y0, Y5
 	VFMADD231PS Y5, Y6, Y4
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y5
+	LEAQ        (R12)(SI*4), R12
+	VMASKMOVPS  (R12), Y0, Y5
 	VFMADD231PS Y5, Y7, Y4
-	ADDQ        SI, R11
 	CMPQ        columns+48(FP), $0x00000009
 	JLE         size5_stride2_pixels4_padding0_few_piece0_next
-	ADDQ        SI, R11
 	CMPQ        columns+48(FP), $0x0000000a
 	JLE         size5_stride2_pixels4_padding0_few_piece0_next
-	ADDQ        SI, R11
 
 size5_stride2_pixels4_padding0_few_piece0_next:
-	MOVQ xRow+96(FP), R11
-	SHLQ $0x02, R11
-	ADDQ R11, R9
-	INCQ R8
-	CMPQ R8, $0x00000003
+	MOVQ xRow+96(FP), R12
+	SHLQ $0x02, R12
+	ADDQ R12, R10
+	INCQ R9
+	CMPQ R9, $0x00000003
 	JEQ  size5_stride2_pixels4_padding0_few_piece0_end
-	CMPQ R8, rows+40(FP)
+	CMPQ R9, rows+40(FP)
 	JLT  size5_stride2_pixels4_padding0_few_piece0_row
 
 size5_stride2_pixels4_padding0_few_piece0_end:
-	MOVQ   xRow+96(FP), R9
-	MOVQ   DI, R8
-	IMULQ  R8, R9
-	LEAQ   (AX)(R9*4), R9
-	IMUL3Q $0x00000005, R8, R10
-	IMULQ  SI, R10
-	ADDQ   CX, R10
+	MOVQ   xRow+96(FP), R10
+	MOVQ   R8, R9
+	IMULQ  R9, R10
+	LEAQ   (AX)(R10*4), R10
+	IMUL3Q $0x00000005, R9, R11
+	IMULQ  SI, R11
+	ADDQ   CX, R11
 
 size5_stride2_pixels4_padding0_few_piece1_row:
-	ADDQ        SI, R10
-	ADDQ        SI, R10
-	ADDQ        SI, R10
-	VMASKMOVPS  (R10), Y0, Y5
-	ADDQ        SI, R10
-	VMASKMOVPS  (R10), Y0, Y6
-	ADDQ        SI, R10
-	MOVQ        R9, R11
 	ADDQ        SI, R11
 	ADDQ        SI, R11
 	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y7
+	VMASKMOVPS  (R11), Y0, Y5
+	ADDQ        SI, R11
+	VMASKMOVPS  (R11), Y0, Y6
+	ADDQ        SI, R11
+	VMASKMOVPS  (R10)(DI*1), Y0, Y7
 	VFMADD231PS Y7, Y5, Y1
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y7
+	LEAQ        (R10)(SI*4), R12
+	VMASKMOVPS  (R12), Y0, Y7
 	VFMADD231PS Y7, Y6, Y1
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y7
+	VMASKMOVPS  (R12)(SI*1), Y0, Y7
 	VFMADD231PS Y7, Y5, Y2
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y7
+	VMASKMOVPS  (R12)(SI*2), Y0, Y7
 	VFMADD231PS Y7, Y6, Y2
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y7
+	VMASKMOVPS  (R12)(DI*1), Y0, Y7
 	VFMADD231PS Y7, Y5, Y3
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y7
+	LEAQ        (R12)(SI*4), R12
+	VMASKMOVPS  (R12), Y0, Y7
 	VFMADD231PS Y7, Y6, Y3
-	ADDQ        SI, R11
 	CMPQ        columns+48(FP), $0x00000009
 	JLE         size5_stride2_pixels4_padding0_few_piece1_next
-	VMASKMOVPS  (R11), Y0, Y7
+	VMASKMOVPS  (R12)(SI*1), Y0, Y7
 	VFMADD231PS Y7, Y5, Y4
-	ADDQ        SI, R11
 	CMPQ        columns+48(FP), $0x0000000a
 	JLE         size5_stride2_pixels4_padding0_few_piece1_next
-	VMASKMOVPS  (R11), Y0, Y5
+	VMASKMOVPS  (R12)(SI*2), Y0, Y5
 	VFMADD231PS Y5, Y6, Y4
-	ADDQ        SI, R11
 
 size5_stride2_pixels4_padding0_few_piece1_next:
-	MOVQ xRow+96(FP), R11
-	SHLQ $0x02, R11
-	ADDQ R11, R9
-	INCQ R8
-	CMPQ R8, $0x00000003
+	MOVQ xRow+96(FP), R12
+	SHLQ $0x02, R12
+	ADDQ R12, R10
+	INCQ R9
+	CMPQ R9, $0x00000003
 	JEQ  size5_stride2_pixels4_padding0_few_piece1_end
-	CMPQ R8, rows+40(FP)
+	CMPQ R9, rows+40(FP)
 	JLT  size5_stride2_pixels4_padding0_few_piece1_row
 
 size5_stride2_pixels4_padding0_few_piece1_end:
-	ADDQ       $0x00000003, DI
-	CMPQ       DI, rows+40(FP)
+	ADDQ       $0x00000003, R8
+	CMPQ       R8, rows+40(FP)
 	JLT        size5_stride2_pixels4_padding0_few_pieces
 	VMASKMOVPS (DX), Y0, Y5
 	VADDPS     Y5, Y1, Y1
 	VADDPS     Y5, Y2, Y2
 	VADDPS     Y5, Y3, Y3
 	VADDPS     Y5, Y4, Y4
-	MOVB       act+176(FP), DI
-	MOVBLZX    DI, DI
-	TESTL      DI, DI
+	MOVB       act+176(FP), R8
+	MOVBLZX    R8, R8
+	TESTL      R8, R8
 	JZ         size5_stride2_pixels4_padding0_few_activated
-	CMPL       DI, $0x00000001
+	CMPL       R8, $0x00000001
 	JNE        size5_stride2_pixels4_padding0_few_act2
 	VXORPS     Y5, Y5, Y5
 	VMAXPS     Y1, Y5, Y1
@@ -28018,7 +27416,7 @@ size5_stride2_pixels4_padding0_few_piece1_end:
 	JMP        size5_stride2_pixels4_padding0_few_activated
 
 size5_stride2_pixels4_padding0_few_act2:
-	CMPL         DI, $0x00000002
+	CMPL         R8, $0x00000002
 	JNE          size5_stride2_pixels4_padding0_few_act3
 	VXORPS       Y5, Y5, Y5
 	VBROADCASTSS constant0<>+0(SB), Y6
@@ -28033,7 +27431,7 @@ size5_stride2_pixels4_padding0_few_act2:
 	JMP          size5_stride2_pixels4_padding0_few_activated
 
 size5_stride2_pixels4_padding0_few_act3:
-	CMPL         DI, $0x00000003
+	CMPL         R8, $0x00000003
 	JNE          size5_stride2_pixels4_padding0_few_act4
 	VBROADCASTSS constant1<>+0(SB), Y5
 	VADDPS       Y5, Y1, Y5
@@ -28108,15 +27506,10 @@ size5_stride2_pixels4_padding0_few_act4:
 	VMULPS       Y5, Y4, Y4
 
 size5_stride2_pixels4_padding0_few_activated:
-	MOVQ       BX, DI
-	VMASKMOVPS Y1, Y0, (DI)
-	ADDQ       SI, DI
-	VMASKMOVPS Y2, Y0, (DI)
-	ADDQ       SI, DI
-	VMASKMOVPS Y3, Y0, (DI)
-	ADDQ       SI, DI
-	VMASKMOVPS Y4, Y0, (DI)
-	ADDQ       SI, DI
+	VMASKMOVPS Y1, Y0, (BX)
+	VMASKMOVPS Y2, Y0, (BX)(SI*1)
+	VMASKMOVPS Y3, Y0, (BX)(SI*2)
+	VMASKMOVPS Y4, Y0, (BX)(DI*1)
 	ADDQ       $0x00000020, AX
 	ADDQ       $0x00000020, CX
 	ADDQ       $0x00000020, DX
@@ -28153,8 +27546,9 @@ size5_stride2_pixels4_padding2_tile:
 	MOVQ y_base+152(FP), BX
 	MOVQ c+56(FP), SI
 	SHLQ $0x02, SI
-	MOVQ c+56(FP), DI
-	SUBQ $0x00000008, DI
+	LEAQ (SI)(SI*2), DI
+	MOVQ c+56(FP), R8
+	SUBQ $0x00000008, R8
 	JLT  size5_stride2_pixels4_padding2_tail
 
 size5_stride2_pixels4_padding2_channels:
@@ -28162,144 +27556,124 @@ size5_stride2_pixels4_padding2_channels:
 	VXORPS Y1, Y1, Y1
 	VXORPS Y2, Y2, Y2
 	VXORPS Y3, Y3, Y3
-	XORQ   R8, R8
+	XORQ   R9, R9
 
 size5_stride2_pixels4_padding2_all_pieces:
-	MOVQ   xRow+96(FP), R10
-	MOVQ   R8, R9
-	IMULQ  R9, R10
-	LEAQ   (AX)(R10*4), R10
-	IMUL3Q $0x00000005, R9, R11
-	IMULQ  SI, R11
-	ADDQ   CX, R11
+	MOVQ   xRow+96(FP), R11
+	MOVQ   R9, R10
+	IMULQ  R10, R11
+	LEAQ   (AX)(R11*4), R11
+	IMUL3Q $0x00000005, R10, R12
+	IMULQ  SI, R12
+	ADDQ   CX, R12
 
 size5_stride2_pixels4_padding2_all_piece0_row:
-	VMOVUPS     (R11), Y4
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Y5
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Y6
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Y7
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Y8
-	ADDQ        SI, R11
-	MOVQ        R10, R12
+	VMOVUPS     (R12), Y4
 	ADDQ        SI, R12
+	VMOVUPS     (R12), Y5
 	ADDQ        SI, R12
-	VMOVUPS     (R12), Y9
-	VFMADD231PS Y9, Y6, Y0
-	VFMADD231PS Y9, Y4, Y1
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y9
-	VFMADD231PS Y9, Y7, Y0
-	VFMADD231PS Y9, Y5, Y1
+	VMOVUPS     (R12), Y6
 	ADDQ        SI, R12
 	VMOVUPS     (R12), Y7
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Y8
+	ADDQ        SI, R12
+	VMOVUPS     (R11)(SI*2), Y9
+	VFMADD231PS Y9, Y6, Y0
+	VFMADD231PS Y9, Y4, Y1
+	VMOVUPS     (R11)(DI*1), Y9
+	VFMADD231PS Y9, Y7, Y0
+	VFMADD231PS Y9, Y5, Y1
+	LEAQ        (R11)(SI*4), R13
+	VMOVUPS     (R13), Y7
 	VFMADD231PS Y7, Y8, Y0
 	VFMADD231PS Y7, Y6, Y1
 	VFMADD231PS Y7, Y4, Y2
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y7
+	VMOVUPS     (R13)(SI*1), Y7
 	VFMADD231PS Y7, Y5, Y2
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y7
+	VMOVUPS     (R13)(SI*2), Y7
 	VFMADD231PS Y7, Y6, Y2
 	VFMADD231PS Y7, Y4, Y3
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y4
+	VMOVUPS     (R13)(DI*1), Y4
 	VFMADD231PS Y4, Y5, Y3
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y4
+	LEAQ        (R13)(SI*4), R13
+	VMOVUPS     (R13), Y4
 	VFMADD231PS Y4, Y6, Y3
-	ADDQ        SI, R12
 	CMPQ        columns+48(FP), $0x00000009
 	JLE         size5_stride2_pixels4_padding2_all_piece0_next
-	ADDQ        SI, R12
 	CMPQ        columns+48(FP), $0x0000000a
 	JLE         size5_stride2_pixels4_padding2_all_piece0_next
-	ADDQ        SI, R12
 
 size5_stride2_pixels4_padding2_all_piece0_next:
-	MOVQ xRow+96(FP), R12
-	SHLQ $0x02, R12
-	ADDQ R12, R10
-	INCQ R9
-	CMPQ R9, $0x00000003
+	MOVQ xRow+96(FP), R13
+	SHLQ $0x02, R13
+	ADDQ R13, R11
+	INCQ R10
+	CMPQ R10, $0x00000003
 	JEQ  size5_stride2_pixels4_padding2_all_piece0_end
-	CMPQ R9, rows+40(FP)
+	CMPQ R10, rows+40(FP)
 	JLT  size5_stride2_pixels4_padding2_all_piece0_row
 
 size5_stride2_pixels4_padding2_all_piece0_end:
-	MOVQ   xRow+96(FP), R10
-	MOVQ   R8, R9
-	IMULQ  R9, R10
-	LEAQ   (AX)(R10*4), R10
-	IMUL3Q $0x00000005, R9, R11
-	IMULQ  SI, R11
-	ADDQ   CX, R11
+	MOVQ   xRow+96(FP), R11
+	MOVQ   R9, R10
+	IMULQ  R10, R11
+	LEAQ   (AX)(R11*4), R11
+	IMUL3Q $0x00000005, R10, R12
+	IMULQ  SI, R12
+	ADDQ   CX, R12
 
 size5_stride2_pixels4_padding2_all_piece1_row:
-	ADDQ        SI, R11
-	ADDQ        SI, R11
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Y4
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Y5
-	ADDQ        SI, R11
-	MOVQ        R10, R12
 	ADDQ        SI, R12
 	ADDQ        SI, R12
 	ADDQ        SI, R12
+	VMOVUPS     (R12), Y4
 	ADDQ        SI, R12
+	VMOVUPS     (R12), Y5
 	ADDQ        SI, R12
-	VMOVUPS     (R12), Y6
+	LEAQ        (R11)(SI*4), R13
+	VMOVUPS     (R13)(SI*1), Y6
 	VFMADD231PS Y6, Y4, Y1
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y6
+	VMOVUPS     (R13)(SI*2), Y6
 	VFMADD231PS Y6, Y5, Y1
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y6
+	VMOVUPS     (R13)(DI*1), Y6
 	VFMADD231PS Y6, Y4, Y2
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Y6
+	LEAQ        (R13)(SI*4), R13
+	VMOVUPS     (R13), Y6
 	VFMADD231PS Y6, Y5, Y2
-	ADDQ        SI, R12
 	CMPQ        columns+48(FP), $0x00000009
 	JLE         size5_stride2_pixels4_padding2_all_piece1_next
-	VMOVUPS     (R12), Y6
+	VMOVUPS     (R13)(SI*1), Y6
 	VFMADD231PS Y6, Y4, Y3
-	ADDQ        SI, R12
 	CMPQ        columns+48(FP), $0x0000000a
 	JLE         size5_stride2_pixels4_padding2_all_piece1_next
-	VMOVUPS     (R12), Y4
+	VMOVUPS     (R13)(SI*2), Y4
 	VFMADD231PS Y4, Y5, Y3
-	ADDQ        SI, R12
 
 size5_stride2_pixels4_padding2_all_piece1_next:
-	MOVQ xRow+96(FP), R12
-	SHLQ $0x02, R12
-	ADDQ R12, R10
-	INCQ R9
-	CMPQ R9, $0x00000003
+	MOVQ xRow+96(FP), R13
+	SHLQ $0x02, R13
+	ADDQ R13, R11
+	INCQ R10
+	CMPQ R10, $0x00000003
 	JEQ  size5_stride2_pixels4_padding2_all_piece1_end
-	CMPQ R9, rows+40(FP)
+	CMPQ R10, rows+40(FP)
 	JLT  size5_stride2_pixels4_padding2_all_piece1_row
 
 size5_stride2_pixels4_padding2_all_piece1_end:
-	ADDQ    $0x00000003, R8
-	CMPQ    R8, rows+40(FP)
+	ADDQ    $0x00000003, R9
+	CMPQ    R9, rows+40(FP)
 	JLT     size5_stride2_pixels4_padding2_all_pieces
 	VMOVUPS (DX), Y4
 	VADDPS  Y4, Y0, Y0
 	VADDPS  Y4, Y1, Y1
 	VADDPS  Y4, Y2, Y2
 	VADDPS  Y4, Y3, Y3
-	MOVB    act+176(FP), R8
-	MOVBLZX R8, R8
-	TESTL   R8, R8
+	MOVB    act+176(FP), R9
+	MOVBLZX R9, R9
+	TESTL   R9, R9
 	JZ      size5_stride2_pixels4_padding2_all_activated
-	CMPL    R8, $0x00000001
+	CMPL    R9, $0x00000001
 	JNE     size5_stride2_pixels4_padding2_all_act2
 	VXORPS  Y4, Y4, Y4
 	VMAXPS  Y0, Y4, Y0
@@ -28309,7 +27683,7 @@ size5_stride2_pixels4_padding2_all_piece1_end:
 	JMP     size5_stride2_pixels4_padding2_all_activated
 
 size5_stride2_pixels4_padding2_all_act2:
-	CMPL         R8, $0x00000002
+	CMPL         R9, $0x00000002
 	JNE          size5_stride2_pixels4_padding2_all_act3
 	VXORPS       Y4, Y4, Y4
 	VBROADCASTSS constant0<>+0(SB), Y5
@@ -28324,7 +27698,7 @@ size5_stride2_pixels4_padding2_all_act2:
 	JMP          size5_stride2_pixels4_padding2_all_activated
 
 size5_stride2_pixels4_padding2_all_act3:
-	CMPL         R8, $0x00000003
+	CMPL         R9, $0x00000003
 	JNE          size5_stride2_pixels4_padding2_all_act4
 	VBROADCASTSS constant1<>+0(SB), Y4
 	VADDPS       Y4, Y0, Y4
@@ -28399,171 +27773,146 @@ size5_stride2_pixels4_padding2_all_act4:
 	VMULPS       Y4, Y3, Y3
 
 size5_stride2_pixels4_padding2_all_activated:
-	MOVQ    BX, R8
-	VMOVUPS Y0, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Y1, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Y2, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Y3, (R8)
-	ADDQ    SI, R8
+	VMOVUPS Y0, (BX)
+	VMOVUPS Y1, (BX)(SI*1)
+	VMOVUPS Y2, (BX)(SI*2)
+	VMOVUPS Y3, (BX)(DI*1)
 	ADDQ    $0x00000020, AX
 	ADDQ    $0x00000020, CX
 	ADDQ    $0x00000020, DX
 	ADDQ    $0x00000020, BX
-	SUBQ    $0x00000008, DI
+	SUBQ    $0x00000008, R8
 	JGE     size5_stride2_pixels4_padding2_channels
 
 size5_stride2_pixels4_padding2_tail:
-	ADDQ    $0x00000008, DI
+	ADDQ    $0x00000008, R8
 	JZ      size5_stride2_pixels4_padding2_end
-	MOVQ    $0x00000008, R8
-	SUBQ    DI, R8
-	LEAQ    masks<>+0(SB), DI
-	VMOVUPS (DI)(R8*4), Y0
+	MOVQ    $0x00000008, R9
+	SUBQ    R8, R9
+	LEAQ    masks<>+0(SB), R8
+	VMOVUPS (R8)(R9*4), Y0
 	VXORPS  Y1, Y1, Y1
 	VXORPS  Y2, Y2, Y2
 	VXORPS  Y3, Y3, Y3
 	VXORPS  Y4, Y4, Y4
-	XORQ    DI, DI
+	XORQ    R8, R8
 
 size5_stride2_pixels4_padding2_few_pieces:
-	MOVQ   xRow+96(FP), R9
-	MOVQ   DI, R8
-	IMULQ  R8, R9
-	LEAQ   (AX)(R9*4), R9
-	IMUL3Q $0x00000005, R8, R10
-	IMULQ  SI, R10
-	ADDQ   CX, R10
+	MOVQ   xRow+96(FP), R10
+	MOVQ   R8, R9
+	IMULQ  R9, R10
+	LEAQ   (AX)(R10*4), R10
+	IMUL3Q $0x00000005, R9, R11
+	IMULQ  SI, R11
+	ADDQ   CX, R11
 
 size5_stride2_pixels4_padding2_few_piece0_row:
-	VMASKMOVPS  (R10), Y0, Y5
-	ADDQ        SI, R10
-	VMASKMOVPS  (R10), Y0, Y6
-	ADDQ        SI, R10
-	VMASKMOVPS  (R10), Y0, Y7
-	ADDQ        SI, R10
-	VMASKMOVPS  (R10), Y0, Y8
-	ADDQ        SI, R10
-	VMASKMOVPS  (R10), Y0, Y9
-	ADDQ        SI, R10
-	MOVQ        R9, R11
+	VMASKMOVPS  (R11), Y0, Y5
 	ADDQ        SI, R11
+	VMASKMOVPS  (R11), Y0, Y6
 	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y10
-	VFMADD231PS Y10, Y7, Y1
-	VFMADD231PS Y10, Y5, Y2
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y10
-	VFMADD231PS Y10, Y8, Y1
-	VFMADD231PS Y10, Y6, Y2
+	VMASKMOVPS  (R11), Y0, Y7
 	ADDQ        SI, R11
 	VMASKMOVPS  (R11), Y0, Y8
+	ADDQ        SI, R11
+	VMASKMOVPS  (R11), Y0, Y9
+	ADDQ        SI, R11
+	VMASKMOVPS  (R10)(SI*2), Y0, Y10
+	VFMADD231PS Y10, Y7, Y1
+	VFMADD231PS Y10, Y5, Y2
+	VMASKMOVPS  (R10)(DI*1), Y0, Y10
+	VFMADD231PS Y10, Y8, Y1
+	VFMADD231PS Y10, Y6, Y2
+	LEAQ        (R10)(SI*4), R12
+	VMASKMOVPS  (R12), Y0, Y8
 	VFMADD231PS Y8, Y9, Y1
 	VFMADD231PS Y8, Y7, Y2
 	VFMADD231PS Y8, Y5, Y3
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y8
+	VMASKMOVPS  (R12)(SI*1), Y0, Y8
 	VFMADD231PS Y8, Y6, Y3
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y8
+	VMASKMOVPS  (R12)(SI*2), Y0, Y8
 	VFMADD231PS Y8, Y7, Y3
 	VFMADD231PS Y8, Y5, Y4
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y5
+	VMASKMOVPS  (R12)(DI*1), Y0, Y5
 	VFMADD231PS Y5, Y6, Y4
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y5
+	LEAQ        (R12)(SI*4), R12
+	VMASKMOVPS  (R12), Y0, Y5
 	VFMADD231PS Y5, Y7, Y4
-	ADDQ        SI, R11
 	CMPQ        columns+48(FP), $0x00000009
 	JLE         size5_stride2_pixels4_padding2_few_piece0_next
-	ADDQ        SI, R11
 	CMPQ        columns+48(FP), $0x0000000a
 	JLE         size5_stride2_pixels4_padding2_few_piece0_next
-	ADDQ        SI, R11
 
 size5_stride2_pixels4_padding2_few_piece0_next:
-	MOVQ xRow+96(FP), R11
-	SHLQ $0x02, R11
-	ADDQ R11, R9
-	INCQ R8
-	CMPQ R8, $0x00000003
+	MOVQ xRow+96(FP), R12
+	SHLQ $0x02, R12
+	ADDQ R12, R10
+	INCQ R9
+	CMPQ R9, $0x00000003
 	JEQ  size5_stride2_pixels4_padding2_few_piece0_end
-	CMPQ R8, rows+40(FP)
+	CMPQ R9, rows+40(FP)
 	JLT  size5_stride2_pixels4_padding2_few_piece0_row
 
 size5_stride2_pixels4_padding2_few_piece0_end:
-	MOVQ   xRow+96(FP), R9
-	MOVQ   DI, R8
-	IMULQ  R8, R9
-	LEAQ   (AX)(R9*4), R9
-	IMUL3Q $0x00000005, R8, R10
-	IMULQ  SI, R10
-	ADDQ   CX, R10
+	MOVQ   xRow+96(FP), R10
+	MOVQ   R8, R9
+	IMULQ  R9, R10
+	LEAQ   (AX)(R10*4), R10
+	IMUL3Q $0x00000005, R9, R11
+	IMULQ  SI, R11
+	ADDQ   CX, R11
 
 size5_stride2_pixels4_padding2_few_piece1_row:
-	ADDQ        SI, R10
-	ADDQ        SI, R10
-	ADDQ        SI, R10
-	VMASKMOVPS  (R10), Y0, Y5
-	ADDQ        SI, R10
-	VMASKMOVPS  (R10), Y0, Y6
-	ADDQ        SI, R10
-	MOVQ        R9, R11
 	ADDQ        SI, R11
 	ADDQ        SI, R11
 	ADDQ        SI, R11
+	VMASKMOVPS  (R11), Y0, Y5
 	ADDQ        SI, R11
+	VMASKMOVPS  (R11), Y0, Y6
 	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y7
+	LEAQ        (R10)(SI*4), R12
+	VMASKMOVPS  (R12)(SI*1), Y0, Y7
 	VFMADD231PS Y7, Y5, Y2
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y7
+	VMASKMOVPS  (R12)(SI*2), Y0, Y7
 	VFMADD231PS Y7, Y6, Y2
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y7
+	VMASKMOVPS  (R12)(DI*1), Y0, Y7
 	VFMADD231PS Y7, Y5, Y3
-	ADDQ        SI, R11
-	VMASKMOVPS  (R11), Y0, Y7
+	LEAQ        (R12)(SI*4), R12
+	VMASKMOVPS  (R12), Y0, Y7
 	VFMADD231PS Y7, Y6, Y3
-	ADDQ        SI, R11
 	CMPQ        columns+48(FP), $0x00000009
 	JLE         size5_stride2_pixels4_padding2_few_piece1_next
-	VMASKMOVPS  (R11), Y0, Y7
+	VMASKMOVPS  (R12)(SI*1), Y0, Y7
 	VFMADD231PS Y7, Y5, Y4
-	ADDQ        SI, R11
 	CMPQ        columns+48(FP), $0x0000000a
 	JLE         size5_stride2_pixels4_padding2_few_piece1_next
-	VMASKMOVPS  (R11), Y0, Y5
+	VMASKMOVPS  (R12)(SI*2), Y0, Y5
 	VFMADD231PS Y5, Y6, Y4
-	ADDQ        SI, R11
 
 size5_stride2_pixels4_padding2_few_piece1_next:
-	MOVQ xRow+96(FP), R11
-	SHLQ $0x02, R11
-	ADDQ R11, R9
-	INCQ R8
-	CMPQ R8, $0x00000003
+	MOVQ xRow+96(FP), R12
+	SHLQ $0x02, R12
+	ADDQ R12, R10
+	INCQ R9
+	CMPQ R9, $0x00000003
 	JEQ  size5_stride2_pixels4_padding2_few_piece1_end
-	CMPQ R8, rows+40(FP)
+	CMPQ R9, rows+40(FP)
 	JLT  size5_stride2_pixels4_padding2_few_piece1_row
 
 size5_stride2_pixels4_padding2_few_piece1_end:
-	ADDQ       $0x00000003, DI
-	CMPQ       DI, rows+40(FP)
+	ADDQ       $0x00000003, R8
+	CMPQ       R8, rows+40(FP)
 	JLT        size5_stride2_pixels4_padding2_few_pieces
 	VMASKMOVPS (DX), Y0, Y5
 	VADDPS     Y5, Y1, Y1
 	VADDPS     Y5, Y2, Y2
 	VADDPS     Y5, Y3, Y3
 	VADDPS     Y5, Y4, Y4
-	MOVB       act+176(FP), DI
-	MOVBLZX    DI, DI
-	TESTL      DI, DI
+	MOVB       act+176(FP), R8
+	MOVBLZX    R8, R8
+	TESTL      R8, R8
 	JZ         size5_stride2_pixels4_padding2_few_activated
-	CMPL       DI, $0x00000001
+	CMPL       R8, $0x00000001
 	JNE        size5_stride2_pixels4_padding2_few_act2
 	VXORPS     Y5, Y5, Y5
 	VMAXPS     Y1, Y5, Y1
@@ -28573,7 +27922,7 @@ size5_stride2_pixels4_padding2_few_piece1_end:
 	JMP        size5_stride2_pixels4_padding2_few_activated
 
 size5_stride2_pixels4_padding2_few_act2:
-	CMPL         DI, $0x00000002
+	CMPL         R8, $0x00000002
 	JNE          size5_stride2_pixels4_padding2_few_act3
 	VXORPS       Y5, Y5, Y5
 	VBROADCASTSS constant0<>+0(SB), Y6
@@ -28588,7 +27937,7 @@ size5_stride2_pixels4_padding2_few_act2:
 	JMP          size5_stride2_pixels4_padding2_few_activated
 
 size5_stride2_pixels4_padding2_few_act3:
-	CMPL         DI, $0x00000003
+	CMPL         R8, $0x00000003
 	JNE          size5_stride2_pixels4_padding2_few_act4
 	VBROADCASTSS constant1<>+0(SB), Y5
 	VADDPS       Y5, Y1, Y5
@@ -28663,15 +28012,10 @@ size5_stride2_pixels4_padding2_few_act4:
 	VMULPS       Y5, Y4, Y4
 
 size5_stride2_pixels4_padding2_few_activated:
-	MOVQ       BX, DI
-	VMASKMOVPS Y1, Y0, (DI)
-	ADDQ       SI, DI
-	VMASKMOVPS Y2, Y0, (DI)
-	ADDQ       SI, DI
-	VMASKMOVPS Y3, Y0, (DI)
-	ADDQ       SI, DI
-	VMASKMOVPS Y4, Y0, (DI)
-	ADDQ       SI, DI
+	VMASKMOVPS Y1, Y0, (BX)
+	VMASKMOVPS Y2, Y0, (BX)(SI*1)
+	VMASKMOVPS Y3, Y0, (BX)(SI*2)
+	VMASKMOVPS Y4, Y0, (BX)(DI*1)
 	ADDQ       $0x00000020, AX
 	ADDQ       $0x00000020, CX
 	ADDQ       $0x00000020, DX
@@ -54474,8 +53818,9 @@ size3_stride1_pixels7_padding0_tile:
 	MOVQ y_base+152(FP), BX
 	MOVQ c+56(FP), SI
 	SHLQ $0x02, SI
-	MOVQ c+56(FP), DI
-	SUBQ $0x00000010, DI
+	LEAQ (SI)(SI*2), DI
+	MOVQ c+56(FP), R8
+	SUBQ $0x00000010, R8
 	JLT  size3_stride1_pixels7_padding0_tail
 
 size3_stride1_pixels7_padding0_channels:
@@ -54486,80 +53831,72 @@ size3_stride1_pixels7_padding0_channels:
 	VXORPS Z4, Z4, Z4
 	VXORPS Z5, Z5, Z5
 	VXORPS Z6, Z6, Z6
-	XORQ   R8, R8
+	XORQ   R9, R9
 
 size3_stride1_pixels7_padding0_all_pieces:
-	MOVQ   xRow+96(FP), R10
-	MOVQ   R8, R9
-	IMULQ  R9, R10
-	LEAQ   (AX)(R10*4), R10
-	IMUL3Q $0x00000003, R9, R11
-	IMULQ  SI, R11
-	ADDQ   CX, R11
+	MOVQ   xRow+96(FP), R11
+	MOVQ   R9, R10
+	IMULQ  R10, R11
+	LEAQ   (AX)(R11*4), R11
+	IMUL3Q $0x00000003, R10, R12
+	IMULQ  SI, R12
+	ADDQ   CX, R12
 
 size3_stride1_pixels7_padding0_all_piece0_row:
-	VMOVUPS     (R11), Z7
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Z8
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Z9
-	ADDQ        SI, R11
-	MOVQ        R10, R12
-	VMOVUPS     (R12), Z10
-	VFMADD231PS Z10, Z7, Z0
+	VMOVUPS     (R12), Z7
 	ADDQ        SI, R12
-	VMOVUPS     (R12), Z10
+	VMOVUPS     (R12), Z8
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Z9
+	ADDQ        SI, R12
+	VMOVUPS     (R11), Z10
+	VFMADD231PS Z10, Z7, Z0
+	VMOVUPS     (R11)(SI*1), Z10
 	VFMADD231PS Z10, Z8, Z0
 	VFMADD231PS Z10, Z7, Z1
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z10
+	VMOVUPS     (R11)(SI*2), Z10
 	VFMADD231PS Z10, Z9, Z0
 	VFMADD231PS Z10, Z8, Z1
 	VFMADD231PS Z10, Z7, Z2
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z10
+	VMOVUPS     (R11)(DI*1), Z10
 	VFMADD231PS Z10, Z9, Z1
 	VFMADD231PS Z10, Z8, Z2
 	VFMADD231PS Z10, Z7, Z3
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z10
+	LEAQ        (R11)(SI*4), R13
+	VMOVUPS     (R13), Z10
 	VFMADD231PS Z10, Z9, Z2
 	VFMADD231PS Z10, Z8, Z3
 	VFMADD231PS Z10, Z7, Z4
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z10
+	VMOVUPS     (R13)(SI*1), Z10
 	VFMADD231PS Z10, Z9, Z3
 	VFMADD231PS Z10, Z8, Z4
 	VFMADD231PS Z10, Z7, Z5
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z10
+	VMOVUPS     (R13)(SI*2), Z10
 	VFMADD231PS Z10, Z9, Z4
 	VFMADD231PS Z10, Z8, Z5
 	VFMADD231PS Z10, Z7, Z6
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z7
+	VMOVUPS     (R13)(DI*1), Z7
 	VFMADD231PS Z7, Z9, Z5
 	VFMADD231PS Z7, Z8, Z6
-	ADDQ        SI, R12
 	CMPQ        columns+48(FP), $0x00000008
 	JLE         size3_stride1_pixels7_padding0_all_piece0_next
-	VMOVUPS     (R12), Z7
+	LEAQ        (R13)(SI*4), R13
+	VMOVUPS     (R13), Z7
 	VFMADD231PS Z7, Z9, Z6
-	ADDQ        SI, R12
 
 size3_stride1_pixels7_padding0_all_piece0_next:
-	MOVQ xRow+96(FP), R12
-	SHLQ $0x02, R12
-	ADDQ R12, R10
-	INCQ R9
-	CMPQ R9, $0x00000003
+	MOVQ xRow+96(FP), R13
+	SHLQ $0x02, R13
+	ADDQ R13, R11
+	INCQ R10
+	CMPQ R10, $0x00000003
 	JEQ  size3_stride1_pixels7_padding0_all_piece0_end
-	CMPQ R9, rows+40(FP)
+	CMPQ R10, rows+40(FP)
 	JLT  size3_stride1_pixels7_padding0_all_piece0_row
 
 size3_stride1_pixels7_padding0_all_piece0_end:
-	ADDQ    $0x00000003, R8
-	CMPQ    R8, rows+40(FP)
+	ADDQ    $0x00000003, R9
+	CMPQ    R9, rows+40(FP)
 	JLT     size3_stride1_pixels7_padding0_all_pieces
 	VMOVUPS (DX), Z7
 	VADDPS  Z7, Z0, Z0
@@ -54569,11 +53906,11 @@ size3_stride1_pixels7_padding0_all_piece0_end:
 	VADDPS  Z7, Z4, Z4
 	VADDPS  Z7, Z5, Z5
 	VADDPS  Z7, Z6, Z6
-	MOVB    act+176(FP), R8
-	MOVBLZX R8, R8
-	TESTL   R8, R8
+	MOVB    act+176(FP), R9
+	MOVBLZX R9, R9
+	TESTL   R9, R9
 	JZ      size3_stride1_pixels7_padding0_all_activated
-	CMPL    R8, $0x00000001
+	CMPL    R9, $0x00000001
 	JNE     size3_stride1_pixels7_padding0_all_act2
 	VXORPS  Z7, Z7, Z7
 	VMAXPS  Z0, Z7, Z0
@@ -54586,7 +53923,7 @@ size3_stride1_pixels7_padding0_all_piece0_end:
 	JMP     size3_stride1_pixels7_padding0_all_activated
 
 size3_stride1_pixels7_padding0_all_act2:
-	CMPL         R8, $0x00000002
+	CMPL         R9, $0x00000002
 	JNE          size3_stride1_pixels7_padding0_all_act3
 	VXORPS       Z7, Z7, Z7
 	VBROADCASTSS constant0<>+0(SB), Z8
@@ -54607,7 +53944,7 @@ size3_stride1_pixels7_padding0_all_act2:
 	JMP          size3_stride1_pixels7_padding0_all_activated
 
 size3_stride1_pixels7_padding0_all_act3:
-	CMPL         R8, $0x00000003
+	CMPL         R9, $0x00000003
 	JNE          size3_stride1_pixels7_padding0_all_act4
 	VBROADCASTSS constant1<>+0(SB), Z7
 	VADDPS       Z7, Z0, Z7
@@ -54733,34 +54070,27 @@ size3_stride1_pixels7_padding0_all_act4:
 	VMULPS       Z7, Z6, Z6
 
 size3_stride1_pixels7_padding0_all_activated:
-	MOVQ    BX, R8
-	VMOVUPS Z0, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Z1, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Z2, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Z3, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Z4, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Z5, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Z6, (R8)
-	ADDQ    SI, R8
+	VMOVUPS Z0, (BX)
+	VMOVUPS Z1, (BX)(SI*1)
+	VMOVUPS Z2, (BX)(SI*2)
+	VMOVUPS Z3, (BX)(DI*1)
+	LEAQ    (BX)(SI*4), R9
+	VMOVUPS Z4, (R9)
+	VMOVUPS Z5, (R9)(SI*1)
+	VMOVUPS Z6, (R9)(SI*2)
 	ADDQ    $0x00000040, AX
 	ADDQ    $0x00000040, CX
 	ADDQ    $0x00000040, DX
 	ADDQ    $0x00000040, BX
-	SUBQ    $0x00000010, DI
+	SUBQ    $0x00000010, R8
 	JGE     size3_stride1_pixels7_padding0_channels
 
 size3_stride1_pixels7_padding0_tail:
-	ADDQ   $0x00000010, DI
+	ADDQ   $0x00000010, R8
 	JZ     size3_stride1_pixels7_padding0_end
-	MOVL   $0xffffffff, R8
-	BZHIL  DI, R8, R8
-	KMOVW  R8, K1
+	MOVL   $0xffffffff, R9
+	BZHIL  R8, R9, R9
+	KMOVW  R9, K1
 	VXORPS Z0, Z0, Z0
 	VXORPS Z1, Z1, Z1
 	VXORPS Z2, Z2, Z2
@@ -54768,80 +54098,72 @@ size3_stride1_pixels7_padding0_tail:
 	VXORPS Z4, Z4, Z4
 	VXORPS Z5, Z5, Z5
 	VXORPS Z6, Z6, Z6
-	XORQ   DI, DI
+	XORQ   R8, R8
 
 size3_stride1_pixels7_padding0_few_pieces:
-	MOVQ   xRow+96(FP), R9
-	MOVQ   DI, R8
-	IMULQ  R8, R9
-	LEAQ   (AX)(R9*4), R9
-	IMUL3Q $0x00000003, R8, R10
-	IMULQ  SI, R10
-	ADDQ   CX, R10
+	MOVQ   xRow+96(FP), R10
+	MOVQ   R8, R9
+	IMULQ  R9, R10
+	LEAQ   (AX)(R10*4), R10
+	IMUL3Q $0x00000003, R9, R11
+	IMULQ  SI, R11
+	ADDQ   CX, R11
 
 size3_stride1_pixels7_padding0_few_piece0_row:
-	VMOVUPS.Z   (R10), K1, Z7
-	ADDQ        SI, R10
-	VMOVUPS.Z   (R10), K1, Z8
-	ADDQ        SI, R10
-	VMOVUPS.Z   (R10), K1, Z9
-	ADDQ        SI, R10
-	MOVQ        R9, R11
-	VMOVUPS.Z   (R11), K1, Z10
-	VFMADD231PS Z10, Z7, Z0
+	VMOVUPS.Z   (R11), K1, Z7
 	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z10
+	VMOVUPS.Z   (R11), K1, Z8
+	ADDQ        SI, R11
+	VMOVUPS.Z   (R11), K1, Z9
+	ADDQ        SI, R11
+	VMOVUPS.Z   (R10), K1, Z10
+	VFMADD231PS Z10, Z7, Z0
+	VMOVUPS.Z   (R10)(SI*1), K1, Z10
 	VFMADD231PS Z10, Z8, Z0
 	VFMADD231PS Z10, Z7, Z1
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z10
+	VMOVUPS.Z   (R10)(SI*2), K1, Z10
 	VFMADD231PS Z10, Z9, Z0
 	VFMADD231PS Z10, Z8, Z1
 	VFMADD231PS Z10, Z7, Z2
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z10
+	VMOVUPS.Z   (R10)(DI*1), K1, Z10
 	VFMADD231PS Z10, Z9, Z1
 	VFMADD231PS Z10, Z8, Z2
 	VFMADD231PS Z10, Z7, Z3
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z10
+	LEAQ        (R10)(SI*4), R12
+	VMOVUPS.Z   (R12), K1, Z10
 	VFMADD231PS Z10, Z9, Z2
 	VFMADD231PS Z10, Z8, Z3
 	VFMADD231PS Z10, Z7, Z4
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z10
+	VMOVUPS.Z   (R12)(SI*1), K1, Z10
 	VFMADD231PS Z10, Z9, Z3
 	VFMADD231PS Z10, Z8, Z4
 	VFMADD231PS Z10, Z7, Z5
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z10
+	VMOVUPS.Z   (R12)(SI*2), K1, Z10
 	VFMADD231PS Z10, Z9, Z4
 	VFMADD231PS Z10, Z8, Z5
 	VFMADD231PS Z10, Z7, Z6
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z7
+	VMOVUPS.Z   (R12)(DI*1), K1, Z7
 	VFMADD231PS Z7, Z9, Z5
 	VFMADD231PS Z7, Z8, Z6
-	ADDQ        SI, R11
 	CMPQ        columns+48(FP), $0x00000008
 	JLE         size3_stride1_pixels7_padding0_few_piece0_next
-	VMOVUPS.Z   (R11), K1, Z7
+	LEAQ        (R12)(SI*4), R12
+	VMOVUPS.Z   (R12), K1, Z7
 	VFMADD231PS Z7, Z9, Z6
-	ADDQ        SI, R11
 
 size3_stride1_pixels7_padding0_few_piece0_next:
-	MOVQ xRow+96(FP), R11
-	SHLQ $0x02, R11
-	ADDQ R11, R9
-	INCQ R8
-	CMPQ R8, $0x00000003
+	MOVQ xRow+96(FP), R12
+	SHLQ $0x02, R12
+	ADDQ R12, R10
+	INCQ R9
+	CMPQ R9, $0x00000003
 	JEQ  size3_stride1_pixels7_padding0_few_piece0_end
-	CMPQ R8, rows+40(FP)
+	CMPQ R9, rows+40(FP)
 	JLT  size3_stride1_pixels7_padding0_few_piece0_row
 
 size3_stride1_pixels7_padding0_few_piece0_end:
-	ADDQ      $0x00000003, DI
-	CMPQ      DI, rows+40(FP)
+	ADDQ      $0x00000003, R8
+	CMPQ      R8, rows+40(FP)
 	JLT       size3_stride1_pixels7_padding0_few_pieces
 	VMOVUPS.Z (DX), K1, Z7
 	VADDPS    Z7, Z0, Z0
@@ -54851,11 +54173,11 @@ size3_stride1_pixels7_padding0_few_piece0_end:
 	VADDPS    Z7, Z4, Z4
 	VADDPS    Z7, Z5, Z5
 	VADDPS    Z7, Z6, Z6
-	MOVB      act+176(FP), DI
-	MOVBLZX   DI, DI
-	TESTL     DI, DI
+	MOVB      act+176(FP), R8
+	MOVBLZX   R8, R8
+	TESTL     R8, R8
 	JZ        size3_stride1_pixels7_padding0_few_activated
-	CMPL      DI, $0x00000001
+	CMPL      R8, $0x00000001
 	JNE       size3_stride1_pixels7_padding0_few_act2
 	VXORPS    Z7, Z7, Z7
 	VMAXPS    Z0, Z7, Z0
@@ -54868,7 +54190,7 @@ size3_stride1_pixels7_padding0_few_piece0_end:
 	JMP       size3_stride1_pixels7_padding0_few_activated
 
 size3_stride1_pixels7_padding0_few_act2:
-	CMPL         DI, $0x00000002
+	CMPL         R8, $0x00000002
 	JNE          size3_stride1_pixels7_padding0_few_act3
 	VXORPS       Z7, Z7, Z7
 	VBROADCASTSS constant0<>+0(SB), Z8
@@ -54889,7 +54211,7 @@ size3_stride1_pixels7_padding0_few_act2:
 	JMP          size3_stride1_pixels7_padding0_few_activated
 
 size3_stride1_pixels7_padding0_few_act3:
-	CMPL         DI, $0x00000003
+	CMPL         R8, $0x00000003
 	JNE          size3_stride1_pixels7_padding0_few_act4
 	VBROADCASTSS constant1<>+0(SB), Z7
 	VADDPS       Z7, Z0, Z7
@@ -55015,21 +54337,14 @@ size3_stride1_pixels7_padding0_few_act4:
 	VMULPS       Z7, Z6, Z6
 
 size3_stride1_pixels7_padding0_few_activated:
-	MOVQ    BX, DI
-	VMOVUPS Z0, K1, (DI)
-	ADDQ    SI, DI
-	VMOVUPS Z1, K1, (DI)
-	ADDQ    SI, DI
-	VMOVUPS Z2, K1, (DI)
-	ADDQ    SI, DI
-	VMOVUPS Z3, K1, (DI)
-	ADDQ    SI, DI
+	VMOVUPS Z0, K1, (BX)
+	VMOVUPS Z1, K1, (BX)(SI*1)
+	VMOVUPS Z2, K1, (BX)(SI*2)
+	VMOVUPS Z3, K1, (BX)(DI*1)
+	LEAQ    (BX)(SI*4), DI
 	VMOVUPS Z4, K1, (DI)
-	ADDQ    SI, DI
-	VMOVUPS Z5, K1, (DI)
-	ADDQ    SI, DI
-	VMOVUPS Z6, K1, (DI)
-	ADDQ    SI, DI
+	VMOVUPS Z5, K1, (DI)(SI*1)
+	VMOVUPS Z6, K1, (DI)(SI*2)
 	ADDQ    $0x00000040, AX
 	ADDQ    $0x00000040, CX
 	ADDQ    $0x00000040, DX
@@ -55065,8 +54380,9 @@ size3_stride1_pixels7_padding1_tile:
 	MOVQ y_base+152(FP), BX
 	MOVQ c+56(FP), SI
 	SHLQ $0x02, SI
-	MOVQ c+56(FP), DI
-	SUBQ $0x00000010, DI
+	LEAQ (SI)(SI*2), DI
+	MOVQ c+56(FP), R8
+	SUBQ $0x00000010, R8
 	JLT  size3_stride1_pixels7_padding1_tail
 
 size3_stride1_pixels7_padding1_channels:
@@ -55077,78 +54393,70 @@ size3_stride1_pixels7_padding1_channels:
 	VXORPS Z4, Z4, Z4
 	VXORPS Z5, Z5, Z5
 	VXORPS Z6, Z6, Z6
-	XORQ   R8, R8
+	XORQ   R9, R9
 
 size3_stride1_pixels7_padding1_all_pieces:
-	MOVQ   xRow+96(FP), R10
-	MOVQ   R8, R9
-	IMULQ  R9, R10
-	LEAQ   (AX)(R10*4), R10
-	IMUL3Q $0x00000003, R9, R11
-	IMULQ  SI, R11
-	ADDQ   CX, R11
+	MOVQ   xRow+96(FP), R11
+	MOVQ   R9, R10
+	IMULQ  R10, R11
+	LEAQ   (AX)(R11*4), R11
+	IMUL3Q $0x00000003, R10, R12
+	IMULQ  SI, R12
+	ADDQ   CX, R12
 
 size3_stride1_pixels7_padding1_all_piece0_row:
-	VMOVUPS     (R11), Z7
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Z8
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Z9
-	ADDQ        SI, R11
-	MOVQ        R10, R12
+	VMOVUPS     (R12), Z7
 	ADDQ        SI, R12
-	VMOVUPS     (R12), Z10
+	VMOVUPS     (R12), Z8
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Z9
+	ADDQ        SI, R12
+	VMOVUPS     (R11)(SI*1), Z10
 	VFMADD231PS Z10, Z8, Z0
 	VFMADD231PS Z10, Z7, Z1
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z10
+	VMOVUPS     (R11)(SI*2), Z10
 	VFMADD231PS Z10, Z9, Z0
 	VFMADD231PS Z10, Z8, Z1
 	VFMADD231PS Z10, Z7, Z2
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z10
+	VMOVUPS     (R11)(DI*1), Z10
 	VFMADD231PS Z10, Z9, Z1
 	VFMADD231PS Z10, Z8, Z2
 	VFMADD231PS Z10, Z7, Z3
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z10
+	LEAQ        (R11)(SI*4), R13
+	VMOVUPS     (R13), Z10
 	VFMADD231PS Z10, Z9, Z2
 	VFMADD231PS Z10, Z8, Z3
 	VFMADD231PS Z10, Z7, Z4
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z10
+	VMOVUPS     (R13)(SI*1), Z10
 	VFMADD231PS Z10, Z9, Z3
 	VFMADD231PS Z10, Z8, Z4
 	VFMADD231PS Z10, Z7, Z5
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z10
+	VMOVUPS     (R13)(SI*2), Z10
 	VFMADD231PS Z10, Z9, Z4
 	VFMADD231PS Z10, Z8, Z5
 	VFMADD231PS Z10, Z7, Z6
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z7
+	VMOVUPS     (R13)(DI*1), Z7
 	VFMADD231PS Z7, Z9, Z5
 	VFMADD231PS Z7, Z8, Z6
-	ADDQ        SI, R12
 	CMPQ        columns+48(FP), $0x00000008
 	JLE         size3_stride1_pixels7_padding1_all_piece0_next
-	VMOVUPS     (R12), Z7
+	LEAQ        (R13)(SI*4), R13
+	VMOVUPS     (R13), Z7
 	VFMADD231PS Z7, Z9, Z6
-	ADDQ        SI, R12
 
 size3_stride1_pixels7_padding1_all_piece0_next:
-	MOVQ xRow+96(FP), R12
-	SHLQ $0x02, R12
-	ADDQ R12, R10
-	INCQ R9
-	CMPQ R9, $0x00000003
+	MOVQ xRow+96(FP), R13
+	SHLQ $0x02, R13
+	ADDQ R13, R11
+	INCQ R10
+	CMPQ R10, $0x00000003
 	JEQ  size3_stride1_pixels7_padding1_all_piece0_end
-	CMPQ R9, rows+40(FP)
+	CMPQ R10, rows+40(FP)
 	JLT  size3_stride1_pixels7_padding1_all_piece0_row
 
 size3_stride1_pixels7_padding1_all_piece0_end:
-	ADDQ    $0x00000003, R8
-	CMPQ    R8, rows+40(FP)
+	ADDQ    $0x00000003, R9
+	CMPQ    R9, rows+40(FP)
 	JLT     size3_stride1_pixels7_padding1_all_pieces
 	VMOVUPS (DX), Z7
 	VADDPS  Z7, Z0, Z0
@@ -55158,11 +54466,11 @@ size3_stride1_pixels7_padding1_all_piece0_end:
 	VADDPS  Z7, Z4, Z4
 	VADDPS  Z7, Z5, Z5
 	VADDPS  Z7, Z6, Z6
-	MOVB    act+176(FP), R8
-	MOVBLZX R8, R8
-	TESTL   R8, R8
+	MOVB    act+176(FP), R9
+	MOVBLZX R9, R9
+	TESTL   R9, R9
 	JZ      size3_stride1_pixels7_padding1_all_activated
-	CMPL    R8, $0x00000001
+	CMPL    R9, $0x00000001
 	JNE     size3_stride1_pixels7_padding1_all_act2
 	VXORPS  Z7, Z7, Z7
 	VMAXPS  Z0, Z7, Z0
@@ -55175,7 +54483,7 @@ size3_stride1_pixels7_padding1_all_piece0_end:
 	JMP     size3_stride1_pixels7_padding1_all_activated
 
 size3_stride1_pixels7_padding1_all_act2:
-	CMPL         R8, $0x00000002
+	CMPL         R9, $0x00000002
 	JNE          size3_stride1_pixels7_padding1_all_act3
 	VXORPS       Z7, Z7, Z7
 	VBROADCASTSS constant0<>+0(SB), Z8
@@ -55196,7 +54504,7 @@ size3_stride1_pixels7_padding1_all_act2:
 	JMP          size3_stride1_pixels7_padding1_all_activated
 
 size3_stride1_pixels7_padding1_all_act3:
-	CMPL         R8, $0x00000003
+	CMPL         R9, $0x00000003
 	JNE          size3_stride1_pixels7_padding1_all_act4
 	VBROADCASTSS constant1<>+0(SB), Z7
 	VADDPS       Z7, Z0, Z7
@@ -55322,34 +54630,27 @@ size3_stride1_pixels7_padding1_all_act4:
 	VMULPS       Z7, Z6, Z6
 
 size3_stride1_pixels7_padding1_all_activated:
-	MOVQ    BX, R8
-	VMOVUPS Z0, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Z1, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Z2, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Z3, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Z4, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Z5, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Z6, (R8)
-	ADDQ    SI, R8
+	VMOVUPS Z0, (BX)
+	VMOVUPS Z1, (BX)(SI*1)
+	VMOVUPS Z2, (BX)(SI*2)
+	VMOVUPS Z3, (BX)(DI*1)
+	LEAQ    (BX)(SI*4), R9
+	VMOVUPS Z4, (R9)
+	VMOVUPS Z5, (R9)(SI*1)
+	VMOVUPS Z6, (R9)(SI*2)
 	ADDQ    $0x00000040, AX
 	ADDQ    $0x00000040, CX
 	ADDQ    $0x00000040, DX
 	ADDQ    $0x00000040, BX
-	SUBQ    $0x00000010, DI
+	SUBQ    $0x00000010, R8
 	JGE     size3_stride1_pixels7_padding1_channels
 
 size3_stride1_pixels7_padding1_tail:
-	ADDQ   $0x00000010, DI
+	ADDQ   $0x00000010, R8
 	JZ     size3_stride1_pixels7_padding1_end
-	MOVL   $0xffffffff, R8
-	BZHIL  DI, R8, R8
-	KMOVW  R8, K1
+	MOVL   $0xffffffff, R9
+	BZHIL  R8, R9, R9
+	KMOVW  R9, K1
 	VXORPS Z0, Z0, Z0
 	VXORPS Z1, Z1, Z1
 	VXORPS Z2, Z2, Z2
@@ -55357,78 +54658,70 @@ size3_stride1_pixels7_padding1_tail:
 	VXORPS Z4, Z4, Z4
 	VXORPS Z5, Z5, Z5
 	VXORPS Z6, Z6, Z6
-	XORQ   DI, DI
+	XORQ   R8, R8
 
 size3_stride1_pixels7_padding1_few_pieces:
-	MOVQ   xRow+96(FP), R9
-	MOVQ   DI, R8
-	IMULQ  R8, R9
-	LEAQ   (AX)(R9*4), R9
-	IMUL3Q $0x00000003, R8, R10
-	IMULQ  SI, R10
-	ADDQ   CX, R10
+	MOVQ   xRow+96(FP), R10
+	MOVQ   R8, R9
+	IMULQ  R9, R10
+	LEAQ   (AX)(R10*4), R10
+	IMUL3Q $0x00000003, R9, R11
+	IMULQ  SI, R11
+	ADDQ   CX, R11
 
 size3_stride1_pixels7_padding1_few_piece0_row:
-	VMOVUPS.Z   (R10), K1, Z7
-	ADDQ        SI, R10
-	VMOVUPS.Z   (R10), K1, Z8
-	ADDQ        SI, R10
-	VMOVUPS.Z   (R10), K1, Z9
-	ADDQ        SI, R10
-	MOVQ        R9, R11
+	VMOVUPS.Z   (R11), K1, Z7
 	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z10
+	VMOVUPS.Z   (R11), K1, Z8
+	ADDQ        SI, R11
+	VMOVUPS.Z   (R11), K1, Z9
+	ADDQ        SI, R11
+	VMOVUPS.Z   (R10)(SI*1), K1, Z10
 	VFMADD231PS Z10, Z8, Z0
 	VFMADD231PS Z10, Z7, Z1
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z10
+	VMOVUPS.Z   (R10)(SI*2), K1, Z10
 	VFMADD231PS Z10, Z9, Z0
 	VFMADD231PS Z10, Z8, Z1
 	VFMADD231PS Z10, Z7, Z2
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z10
+	VMOVUPS.Z   (R10)(DI*1), K1, Z10
 	VFMADD231PS Z10, Z9, Z1
 	VFMADD231PS Z10, Z8, Z2
 	VFMADD231PS Z10, Z7, Z3
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z10
+	LEAQ        (R10)(SI*4), R12
+	VMOVUPS.Z   (R12), K1, Z10
 	VFMADD231PS Z10, Z9, Z2
 	VFMADD231PS Z10, Z8, Z3
 	VFMADD231PS Z10, Z7, Z4
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z10
+	VMOVUPS.Z   (R12)(SI*1), K1, Z10
 	VFMADD231PS Z10, Z9, Z3
 	VFMADD231PS Z10, Z8, Z4
 	VFMADD231PS Z10, Z7, Z5
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z10
+	VMOVUPS.Z   (R12)(SI*2), K1, Z10
 	VFMADD231PS Z10, Z9, Z4
 	VFMADD231PS Z10, Z8, Z5
 	VFMADD231PS Z10, Z7, Z6
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z7
+	VMOVUPS.Z   (R12)(DI*1), K1, Z7
 	VFMADD231PS Z7, Z9, Z5
 	VFMADD231PS Z7, Z8, Z6
-	ADDQ        SI, R11
 	CMPQ        columns+48(FP), $0x00000008
 	JLE         size3_stride1_pixels7_padding1_few_piece0_next
-	VMOVUPS.Z   (R11), K1, Z7
+	LEAQ        (R12)(SI*4), R12
+	VMOVUPS.Z   (R12), K1, Z7
 	VFMADD231PS Z7, Z9, Z6
-	ADDQ        SI, R11
 
 size3_stride1_pixels7_padding1_few_piece0_next:
-	MOVQ xRow+96(FP), R11
-	SHLQ $0x02, R11
-	ADDQ R11, R9
-	INCQ R8
-	CMPQ R8, $0x00000003
+	MOVQ xRow+96(FP), R12
+	SHLQ $0x02, R12
+	ADDQ R12, R10
+	INCQ R9
+	CMPQ R9, $0x00000003
 	JEQ  size3_stride1_pixels7_padding1_few_piece0_end
-	CMPQ R8, rows+40(FP)
+	CMPQ R9, rows+40(FP)
 	JLT  size3_stride1_pixels7_padding1_few_piece0_row
 
 size3_stride1_pixels7_padding1_few_piece0_end:
-	ADDQ      $0x00000003, DI
-	CMPQ      DI, rows+40(FP)
+	ADDQ      $0x00000003, R8
+	CMPQ      R8, rows+40(FP)
 	JLT       size3_stride1_pixels7_padding1_few_pieces
 	VMOVUPS.Z (DX), K1, Z7
 	VADDPS    Z7, Z0, Z0
@@ -55438,11 +54731,11 @@ size3_stride1_pixels7_padding1_few_piece0_end:
 	VADDPS    Z7, Z4, Z4
 	VADDPS    Z7, Z5, Z5
 	VADDPS    Z7, Z6, Z6
-	MOVB      act+176(FP), DI
-	MOVBLZX   DI, DI
-	TESTL     DI, DI
+	MOVB      act+176(FP), R8
+	MOVBLZX   R8, R8
+	TESTL     R8, R8
 	JZ        size3_stride1_pixels7_padding1_few_activated
-	CMPL      DI, $0x00000001
+	CMPL      R8, $0x00000001
 	JNE       size3_stride1_pixels7_padding1_few_act2
 	VXORPS    Z7, Z7, Z7
 	VMAXPS    Z0, Z7, Z0
@@ -55455,7 +54748,7 @@ size3_stride1_pixels7_padding1_few_piece0_end:
 	JMP       size3_stride1_pixels7_padding1_few_activated
 
 size3_stride1_pixels7_padding1_few_act2:
-	CMPL         DI, $0x00000002
+	CMPL         R8, $0x00000002
 	JNE          size3_stride1_pixels7_padding1_few_act3
 	VXORPS       Z7, Z7, Z7
 	VBROADCASTSS constant0<>+0(SB), Z8
@@ -55476,7 +54769,7 @@ size3_stride1_pixels7_padding1_few_act2:
 	JMP          size3_stride1_pixels7_padding1_few_activated
 
 size3_stride1_pixels7_padding1_few_act3:
-	CMPL         DI, $0x00000003
+	CMPL         R8, $0x00000003
 	JNE          size3_stride1_pixels7_padding1_few_act4
 	VBROADCASTSS constant1<>+0(SB), Z7
 	VADDPS       Z7, Z0, Z7
@@ -55602,21 +54895,14 @@ size3_stride1_pixels7_padding1_few_act4:
 	VMULPS       Z7, Z6, Z6
 
 size3_stride1_pixels7_padding1_few_activated:
-	MOVQ    BX, DI
-	VMOVUPS Z0, K1, (DI)
-	ADDQ    SI, DI
-	VMOVUPS Z1, K1, (DI)
-	ADDQ    SI, DI
-	VMOVUPS Z2, K1, (DI)
-	ADDQ    SI, DI
-	VMOVUPS Z3, K1, (DI)
-	ADDQ    SI, DI
+	VMOVUPS Z0, K1, (BX)
+	VMOVUPS Z1, K1, (BX)(SI*1)
+	VMOVUPS Z2, K1, (BX)(SI*2)
+	VMOVUPS Z3, K1, (BX)(DI*1)
+	LEAQ    (BX)(SI*4), DI
 	VMOVUPS Z4, K1, (DI)
-	ADDQ    SI, DI
-	VMOVUPS Z5, K1, (DI)
-	ADDQ    SI, DI
-	VMOVUPS Z6, K1, (DI)
-	ADDQ    SI, DI
+	VMOVUPS Z5, K1, (DI)(SI*1)
+	VMOVUPS Z6, K1, (DI)(SI*2)
 	ADDQ    $0x00000040, AX
 	ADDQ    $0x00000040, CX
 	ADDQ    $0x00000040, DX
@@ -55652,8 +54938,9 @@ size3_stride1_pixels4_padding0_tile:
 	MOVQ y_base+152(FP), BX
 	MOVQ c+56(FP), SI
 	SHLQ $0x02, SI
-	MOVQ c+56(FP), DI
-	SUBQ $0x00000010, DI
+	LEAQ (SI)(SI*2), DI
+	MOVQ c+56(FP), R8
+	SUBQ $0x00000010, R8
 	JLT  size3_stride1_pixels4_padding0_tail
 
 size3_stride1_pixels4_padding0_channels:
@@ -55661,76 +54948,70 @@ size3_stride1_pixels4_padding0_channels:
 	VXORPS Z1, Z1, Z1
 	VXORPS Z2, Z2, Z2
 	VXORPS Z3, Z3, Z3
-	XORQ   R8, R8
+	XORQ   R9, R9
 
 size3_stride1_pixels4_padding0_all_pieces:
-	MOVQ   xRow+96(FP), R10
-	MOVQ   R8, R9
-	IMULQ  R9, R10
-	LEAQ   (AX)(R10*4), R10
-	IMUL3Q $0x00000003, R9, R11
-	IMULQ  SI, R11
-	ADDQ   CX, R11
+	MOVQ   xRow+96(FP), R11
+	MOVQ   R9, R10
+	IMULQ  R10, R11
+	LEAQ   (AX)(R11*4), R11
+	IMUL3Q $0x00000003, R10, R12
+	IMULQ  SI, R12
+	ADDQ   CX, R12
 
 size3_stride1_pixels4_padding0_all_piece0_row:
-	VMOVUPS     (R11), Z4
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Z5
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Z6
-	ADDQ        SI, R11
-	MOVQ        R10, R12
-	VMOVUPS     (R12), Z7
-	VFMADD231PS Z7, Z4, Z0
+	VMOVUPS     (R12), Z4
 	ADDQ        SI, R12
-	VMOVUPS     (R12), Z7
+	VMOVUPS     (R12), Z5
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Z6
+	ADDQ        SI, R12
+	VMOVUPS     (R11), Z7
+	VFMADD231PS Z7, Z4, Z0
+	VMOVUPS     (R11)(SI*1), Z7
 	VFMADD231PS Z7, Z5, Z0
 	VFMADD231PS Z7, Z4, Z1
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z7
+	VMOVUPS     (R11)(SI*2), Z7
 	VFMADD231PS Z7, Z6, Z0
 	VFMADD231PS Z7, Z5, Z1
 	VFMADD231PS Z7, Z4, Z2
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z7
+	VMOVUPS     (R11)(DI*1), Z7
 	VFMADD231PS Z7, Z6, Z1
 	VFMADD231PS Z7, Z5, Z2
 	VFMADD231PS Z7, Z4, Z3
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z4
+	LEAQ        (R11)(SI*4), R13
+	VMOVUPS     (R13), Z4
 	VFMADD231PS Z4, Z6, Z2
 	VFMADD231PS Z4, Z5, Z3
-	ADDQ        SI, R12
 	CMPQ        columns+48(FP), $0x00000005
 	JLE         size3_stride1_pixels4_padding0_all_piece0_next
-	VMOVUPS     (R12), Z4
+	VMOVUPS     (R13)(SI*1), Z4
 	VFMADD231PS Z4, Z6, Z3
-	ADDQ        SI, R12
 
 size3_stride1_pixels4_padding0_all_piece0_next:
-	MOVQ xRow+96(FP), R12
-	SHLQ $0x02, R12
-	ADDQ R12, R10
-	INCQ R9
-	CMPQ R9, $0x00000003
+	MOVQ xRow+96(FP), R13
+	SHLQ $0x02, R13
+	ADDQ R13, R11
+	INCQ R10
+	CMPQ R10, $0x00000003
 	JEQ  size3_stride1_pixels4_padding0_all_piece0_end
-	CMPQ R9, rows+40(FP)
+	CMPQ R10, rows+40(FP)
 	JLT  size3_stride1_pixels4_padding0_all_piece0_row
 
 size3_stride1_pixels4_padding0_all_piece0_end:
-	ADDQ    $0x00000003, R8
-	CMPQ    R8, rows+40(FP)
+	ADDQ    $0x00000003, R9
+	CMPQ    R9, rows+40(FP)
 	JLT     size3_stride1_pixels4_padding0_all_pieces
 	VMOVUPS (DX), Z4
 	VADDPS  Z4, Z0, Z0
 	VADDPS  Z4, Z1, Z1
 	VADDPS  Z4, Z2, Z2
 	VADDPS  Z4, Z3, Z3
-	MOVB    act+176(FP), R8
-	MOVBLZX R8, R8
-	TESTL   R8, R8
+	MOVB    act+176(FP), R9
+	MOVBLZX R9, R9
+	TESTL   R9, R9
 	JZ      size3_stride1_pixels4_padding0_all_activated
-	CMPL    R8, $0x00000001
+	CMPL    R9, $0x00000001
 	JNE     size3_stride1_pixels4_padding0_all_act2
 	VXORPS  Z4, Z4, Z4
 	VMAXPS  Z0, Z4, Z0
@@ -55740,7 +55021,7 @@ size3_stride1_pixels4_padding0_all_piece0_end:
 	JMP     size3_stride1_pixels4_padding0_all_activated
 
 size3_stride1_pixels4_padding0_all_act2:
-	CMPL         R8, $0x00000002
+	CMPL         R9, $0x00000002
 	JNE          size3_stride1_pixels4_padding0_all_act3
 	VXORPS       Z4, Z4, Z4
 	VBROADCASTSS constant0<>+0(SB), Z5
@@ -55755,7 +55036,7 @@ size3_stride1_pixels4_padding0_all_act2:
 	JMP          size3_stride1_pixels4_padding0_all_activated
 
 size3_stride1_pixels4_padding0_all_act3:
-	CMPL         R8, $0x00000003
+	CMPL         R9, $0x00000003
 	JNE          size3_stride1_pixels4_padding0_all_act4
 	VBROADCASTSS constant1<>+0(SB), Z4
 	VADDPS       Z4, Z0, Z4
@@ -55830,102 +55111,91 @@ size3_stride1_pixels4_padding0_all_act4:
 	VMULPS       Z4, Z3, Z3
 
 size3_stride1_pixels4_padding0_all_activated:
-	MOVQ    BX, R8
-	VMOVUPS Z0, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Z1, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Z2, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Z3, (R8)
-	ADDQ    SI, R8
+	VMOVUPS Z0, (BX)
+	VMOVUPS Z1, (BX)(SI*1)
+	VMOVUPS Z2, (BX)(SI*2)
+	VMOVUPS Z3, (BX)(DI*1)
 	ADDQ    $0x00000040, AX
 	ADDQ    $0x00000040, CX
 	ADDQ    $0x00000040, DX
 	ADDQ    $0x00000040, BX
-	SUBQ    $0x00000010, DI
+	SUBQ    $0x00000010, R8
 	JGE     size3_stride1_pixels4_padding0_channels
 
 size3_stride1_pixels4_padding0_tail:
-	ADDQ   $0x00000010, DI
+	ADDQ   $0x00000010, R8
 	JZ     size3_stride1_pixels4_padding0_end
-	MOVL   $0xffffffff, R8
-	BZHIL  DI, R8, R8
-	KMOVW  R8, K1
+	MOVL   $0xffffffff, R9
+	BZHIL  R8, R9, R9
+	KMOVW  R9, K1
 	VXORPS Z0, Z0, Z0
 	VXORPS Z1, Z1, Z1
 	VXORPS Z2, Z2, Z2
 	VXORPS Z3, Z3, Z3
-	XORQ   DI, DI
+	XORQ   R8, R8
 
 size3_stride1_pixels4_padding0_few_pieces:
-	MOVQ   xRow+96(FP), R9
-	MOVQ   DI, R8
-	IMULQ  R8, R9
-	LEAQ   (AX)(R9*4), R9
-	IMUL3Q $0x00000003, R8, R10
-	IMULQ  SI, R10
-	ADDQ   CX, R10
+	MOVQ   xRow+96(FP), R10
+	MOVQ   R8, R9
+	IMULQ  R9, R10
+	LEAQ   (AX)(R10*4), R10
+	IMUL3Q $0x00000003, R9, R11
+	IMULQ  SI, R11
+	ADDQ   CX, R11
 
 size3_stride1_pixels4_padding0_few_piece0_row:
-	VMOVUPS.Z   (R10), K1, Z4
-	ADDQ        SI, R10
-	VMOVUPS.Z   (R10), K1, Z5
-	ADDQ        SI, R10
-	VMOVUPS.Z   (R10), K1, Z6
-	ADDQ        SI, R10
-	MOVQ        R9, R11
-	VMOVUPS.Z   (R11), K1, Z7
-	VFMADD231PS Z7, Z4, Z0
+	VMOVUPS.Z   (R11), K1, Z4
 	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z7
+	VMOVUPS.Z   (R11), K1, Z5
+	ADDQ        SI, R11
+	VMOVUPS.Z   (R11), K1, Z6
+	ADDQ        SI, R11
+	VMOVUPS.Z   (R10), K1, Z7
+	VFMADD231PS Z7, Z4, Z0
+	VMOVUPS.Z   (R10)(SI*1), K1, Z7
 	VFMADD231PS Z7, Z5, Z0
 	VFMADD231PS Z7, Z4, Z1
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z7
+	VMOVUPS.Z   (R10)(SI*2), K1, Z7
 	VFMADD231PS Z7, Z6, Z0
 	VFMADD231PS Z7, Z5, Z1
 	VFMADD231PS Z7, Z4, Z2
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z7
+	VMOVUPS.Z   (R10)(DI*1), K1, Z7
 	VFMADD231PS Z7, Z6, Z1
 	VFMADD231PS Z7, Z5, Z2
 	VFMADD231PS Z7, Z4, Z3
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z4
+	LEAQ        (R10)(SI*4), R12
+	VMOVUPS.Z   (R12), K1, Z4
 	VFMADD231PS Z4, Z6, Z2
 	VFMADD231PS Z4, Z5, Z3
-	ADDQ        SI, R11
 	CMPQ        columns+48(FP), $0x00000005
 	JLE         size3_stride1_pixels4_padding0_few_piece0_next
-	VMOVUPS.Z   (R11), K1, Z4
+	VMOVUPS.Z   (R12)(SI*1), K1, Z4
 	VFMADD231PS Z4, Z6, Z3
-	ADDQ        SI, R11
 
 size3_stride1_pixels4_padding0_few_piece0_next:
-	MOVQ xRow+96(FP), R11
-	SHLQ $0x02, R11
-	ADDQ R11, R9
-	INCQ R8
-	CMPQ R8, $0x00000003
+	MOVQ xRow+96(FP), R12
+	SHLQ $0x02, R12
+	ADDQ R12, R10
+	INCQ R9
+	CMPQ R9, $0x00000003
 	JEQ  size3_stride1_pixels4_padding0_few_piece0_end
-	CMPQ R8, rows+40(FP)
+	CMPQ R9, rows+40(FP)
 	JLT  size3_stride1_pixels4_padding0_few_piece0_row
 
 size3_stride1_pixels4_padding0_few_piece0_end:
-	ADDQ      $0x00000003, DI
-	CMPQ      DI, rows+40(FP)
+	ADDQ      $0x00000003, R8
+	CMPQ      R8, rows+40(FP)
 	JLT       size3_stride1_pixels4_padding0_few_pieces
 	VMOVUPS.Z (DX), K1, Z4
 	VADDPS    Z4, Z0, Z0
 	VADDPS    Z4, Z1, Z1
 	VADDPS    Z4, Z2, Z2
 	VADDPS    Z4, Z3, Z3
-	MOVB      act+176(FP), DI
-	MOVBLZX   DI, DI
-	TESTL     DI, DI
+	MOVB      act+176(FP), R8
+	MOVBLZX   R8, R8
+	TESTL     R8, R8
 	JZ        size3_stride1_pixels4_padding0_few_activated
-	CMPL      DI, $0x00000001
+	CMPL      R8, $0x00000001
 	JNE       size3_stride1_pixels4_padding0_few_act2
 	VXORPS    Z4, Z4, Z4
 	VMAXPS    Z0, Z4, Z0
@@ -55935,7 +55205,7 @@ size3_stride1_pixels4_padding0_few_piece0_end:
 	JMP       size3_stride1_pixels4_padding0_few_activated
 
 size3_stride1_pixels4_padding0_few_act2:
-	CMPL         DI, $0x00000002
+	CMPL         R8, $0x00000002
 	JNE          size3_stride1_pixels4_padding0_few_act3
 	VXORPS       Z4, Z4, Z4
 	VBROADCASTSS constant0<>+0(SB), Z5
@@ -55950,7 +55220,7 @@ size3_stride1_pixels4_padding0_few_act2:
 	JMP          size3_stride1_pixels4_padding0_few_activated
 
 size3_stride1_pixels4_padding0_few_act3:
-	CMPL         DI, $0x00000003
+	CMPL         R8, $0x00000003
 	JNE          size3_stride1_pixels4_padding0_few_act4
 	VBROADCASTSS constant1<>+0(SB), Z4
 	VADDPS       Z4, Z0, Z4
@@ -56025,15 +55295,10 @@ size3_stride1_pixels4_padding0_few_act4:
 	VMULPS       Z4, Z3, Z3
 
 size3_stride1_pixels4_padding0_few_activated:
-	MOVQ    BX, DI
-	VMOVUPS Z0, K1, (DI)
-	ADDQ    SI, DI
-	VMOVUPS Z1, K1, (DI)
-	ADDQ    SI, DI
-	VMOVUPS Z2, K1, (DI)
-	ADDQ    SI, DI
-	VMOVUPS Z3, K1, (DI)
-	ADDQ    SI, DI
+	VMOVUPS Z0, K1, (BX)
+	VMOVUPS Z1, K1, (BX)(SI*1)
+	VMOVUPS Z2, K1, (BX)(SI*2)
+	VMOVUPS Z3, K1, (BX)(DI*1)
 	ADDQ    $0x00000040, AX
 	ADDQ    $0x00000040, CX
 	ADDQ    $0x00000040, DX
@@ -56069,8 +55334,9 @@ size3_stride1_pixels4_padding1_tile:
 	MOVQ y_base+152(FP), BX
 	MOVQ c+56(FP), SI
 	SHLQ $0x02, SI
-	MOVQ c+56(FP), DI
-	SUBQ $0x00000010, DI
+	LEAQ (SI)(SI*2), DI
+	MOVQ c+56(FP), R8
+	SUBQ $0x00000010, R8
 	JLT  size3_stride1_pixels4_padding1_tail
 
 size3_stride1_pixels4_padding1_channels:
@@ -56078,74 +55344,68 @@ size3_stride1_pixels4_padding1_channels:
 	VXORPS Z1, Z1, Z1
 	VXORPS Z2, Z2, Z2
 	VXORPS Z3, Z3, Z3
-	XORQ   R8, R8
+	XORQ   R9, R9
 
 size3_stride1_pixels4_padding1_all_pieces:
-	MOVQ   xRow+96(FP), R10
-	MOVQ   R8, R9
-	IMULQ  R9, R10
-	LEAQ   (AX)(R10*4), R10
-	IMUL3Q $0x00000003, R9, R11
-	IMULQ  SI, R11
-	ADDQ   CX, R11
+	MOVQ   xRow+96(FP), R11
+	MOVQ   R9, R10
+	IMULQ  R10, R11
+	LEAQ   (AX)(R11*4), R11
+	IMUL3Q $0x00000003, R10, R12
+	IMULQ  SI, R12
+	ADDQ   CX, R12
 
 size3_stride1_pixels4_padding1_all_piece0_row:
-	VMOVUPS     (R11), Z4
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Z5
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Z6
-	ADDQ        SI, R11
-	MOVQ        R10, R12
+	VMOVUPS     (R12), Z4
 	ADDQ        SI, R12
-	VMOVUPS     (R12), Z7
+	VMOVUPS     (R12), Z5
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Z6
+	ADDQ        SI, R12
+	VMOVUPS     (R11)(SI*1), Z7
 	VFMADD231PS Z7, Z5, Z0
 	VFMADD231PS Z7, Z4, Z1
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z7
+	VMOVUPS     (R11)(SI*2), Z7
 	VFMADD231PS Z7, Z6, Z0
 	VFMADD231PS Z7, Z5, Z1
 	VFMADD231PS Z7, Z4, Z2
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z7
+	VMOVUPS     (R11)(DI*1), Z7
 	VFMADD231PS Z7, Z6, Z1
 	VFMADD231PS Z7, Z5, Z2
 	VFMADD231PS Z7, Z4, Z3
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z4
+	LEAQ        (R11)(SI*4), R13
+	VMOVUPS     (R13), Z4
 	VFMADD231PS Z4, Z6, Z2
 	VFMADD231PS Z4, Z5, Z3
-	ADDQ        SI, R12
 	CMPQ        columns+48(FP), $0x00000005
 	JLE         size3_stride1_pixels4_padding1_all_piece0_next
-	VMOVUPS     (R12), Z4
+	VMOVUPS     (R13)(SI*1), Z4
 	VFMADD231PS Z4, Z6, Z3
-	ADDQ        SI, R12
 
 size3_stride1_pixels4_padding1_all_piece0_next:
-	MOVQ xRow+96(FP), R12
-	SHLQ $0x02, R12
-	ADDQ R12, R10
-	INCQ R9
-	CMPQ R9, $0x00000003
+	MOVQ xRow+96(FP), R13
+	SHLQ $0x02, R13
+	ADDQ R13, R11
+	INCQ R10
+	CMPQ R10, $0x00000003
 	JEQ  size3_stride1_pixels4_padding1_all_piece0_end
-	CMPQ R9, rows+40(FP)
+	CMPQ R10, rows+40(FP)
 	JLT  size3_stride1_pixels4_padding1_all_piece0_row
 
 size3_stride1_pixels4_padding1_all_piece0_end:
-	ADDQ    $0x00000003, R8
-	CMPQ    R8, rows+40(FP)
+	ADDQ    $0x00000003, R9
+	CMPQ    R9, rows+40(FP)
 	JLT     size3_stride1_pixels4_padding1_all_pieces
 	VMOVUPS (DX), Z4
 	VADDPS  Z4, Z0, Z0
 	VADDPS  Z4, Z1, Z1
 	VADDPS  Z4, Z2, Z2
 	VADDPS  Z4, Z3, Z3
-	MOVB    act+176(FP), R8
-	MOVBLZX R8, R8
-	TESTL   R8, R8
+	MOVB    act+176(FP), R9
+	MOVBLZX R9, R9
+	TESTL   R9, R9
 	JZ      size3_stride1_pixels4_padding1_all_activated
-	CMPL    R8, $0x00000001
+	CMPL    R9, $0x00000001
 	JNE     size3_stride1_pixels4_padding1_all_act2
 	VXORPS  Z4, Z4, Z4
 	VMAXPS  Z0, Z4, Z0
@@ -56155,7 +55415,7 @@ size3_stride1_pixels4_padding1_all_piece0_end:
 	JMP     size3_stride1_pixels4_padding1_all_activated
 
 size3_stride1_pixels4_padding1_all_act2:
-	CMPL         R8, $0x00000002
+	CMPL         R9, $0x00000002
 	JNE          size3_stride1_pixels4_padding1_all_act3
 	VXORPS       Z4, Z4, Z4
 	VBROADCASTSS constant0<>+0(SB), Z5
@@ -56170,7 +55430,7 @@ size3_stride1_pixels4_padding1_all_act2:
 	JMP          size3_stride1_pixels4_padding1_all_activated
 
 size3_stride1_pixels4_padding1_all_act3:
-	CMPL         R8, $0x00000003
+	CMPL         R9, $0x00000003
 	JNE          size3_stride1_pixels4_padding1_all_act4
 	VBROADCASTSS constant1<>+0(SB), Z4
 	VADDPS       Z4, Z0, Z4
@@ -56245,100 +55505,89 @@ size3_stride1_pixels4_padding1_all_act4:
 	VMULPS       Z4, Z3, Z3
 
 size3_stride1_pixels4_padding1_all_activated:
-	MOVQ    BX, R8
-	VMOVUPS Z0, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Z1, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Z2, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Z3, (R8)
-	ADDQ    SI, R8
+	VMOVUPS Z0, (BX)
+	VMOVUPS Z1, (BX)(SI*1)
+	VMOVUPS Z2, (BX)(SI*2)
+	VMOVUPS Z3, (BX)(DI*1)
 	ADDQ    $0x00000040, AX
 	ADDQ    $0x00000040, CX
 	ADDQ    $0x00000040, DX
 	ADDQ    $0x00000040, BX
-	SUBQ    $0x00000010, DI
+	SUBQ    $0x00000010, R8
 	JGE     size3_stride1_pixels4_padding1_channels
 
 size3_stride1_pixels4_padding1_tail:
-	ADDQ   $0x00000010, DI
+	ADDQ   $0x00000010, R8
 	JZ     size3_stride1_pixels4_padding1_end
-	MOVL   $0xffffffff, R8
-	BZHIL  DI, R8, R8
-	KMOVW  R8, K1
+	MOVL   $0xffffffff, R9
+	BZHIL  R8, R9, R9
+	KMOVW  R9, K1
 	VXORPS Z0, Z0, Z0
 	VXORPS Z1, Z1, Z1
 	VXORPS Z2, Z2, Z2
 	VXORPS Z3, Z3, Z3
-	XORQ   DI, DI
+	XORQ   R8, R8
 
 size3_stride1_pixels4_padding1_few_pieces:
-	MOVQ   xRow+96(FP), R9
-	MOVQ   DI, R8
-	IMULQ  R8, R9
-	LEAQ   (AX)(R9*4), R9
-	IMUL3Q $0x00000003, R8, R10
-	IMULQ  SI, R10
-	ADDQ   CX, R10
+	MOVQ   xRow+96(FP), R10
+	MOVQ   R8, R9
+	IMULQ  R9, R10
+	LEAQ   (AX)(R10*4), R10
+	IMUL3Q $0x00000003, R9, R11
+	IMULQ  SI, R11
+	ADDQ   CX, R11
 
 size3_stride1_pixels4_padding1_few_piece0_row:
-	VMOVUPS.Z   (R10), K1, Z4
-	ADDQ        SI, R10
-	VMOVUPS.Z   (R10), K1, Z5
-	ADDQ        SI, R10
-	VMOVUPS.Z   (R10), K1, Z6
-	ADDQ        SI, R10
-	MOVQ        R9, R11
+	VMOVUPS.Z   (R11), K1, Z4
 	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z7
+	VMOVUPS.Z   (R11), K1, Z5
+	ADDQ        SI, R11
+	VMOVUPS.Z   (R11), K1, Z6
+	ADDQ        SI, R11
+	VMOVUPS.Z   (R10)(SI*1), K1, Z7
 	VFMADD231PS Z7, Z5, Z0
 	VFMADD231PS Z7, Z4, Z1
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z7
+	VMOVUPS.Z   (R10)(SI*2), K1, Z7
 	VFMADD231PS Z7, Z6, Z0
 	VFMADD231PS Z7, Z5, Z1
 	VFMADD231PS Z7, Z4, Z2
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z7
+	VMOVUPS.Z   (R10)(DI*1), K1, Z7
 	VFMADD231PS Z7, Z6, Z1
 	VFMADD231PS Z7, Z5, Z2
 	VFMADD231PS Z7, Z4, Z3
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z4
+	LEAQ        (R10)(SI*4), R12
+	VMOVUPS.Z   (R12), K1, Z4
 	VFMADD231PS Z4, Z6, Z2
 	VFMADD231PS Z4, Z5, Z3
-	ADDQ        SI, R11
 	CMPQ        columns+48(FP), $0x00000005
 	JLE         size3_stride1_pixels4_padding1_few_piece0_next
-	VMOVUPS.Z   (R11), K1, Z4
+	VMOVUPS.Z   (R12)(SI*1), K1, Z4
 	VFMADD231PS Z4, Z6, Z3
-	ADDQ        SI, R11
 
 size3_stride1_pixels4_padding1_few_piece0_next:
-	MOVQ xRow+96(FP), R11
-	SHLQ $0x02, R11
-	ADDQ R11, R9
-	INCQ R8
-	CMPQ R8, $0x00000003
+	MOVQ xRow+96(FP), R12
+	SHLQ $0x02, R12
+	ADDQ R12, R10
+	INCQ R9
+	CMPQ R9, $0x00000003
 	JEQ  size3_stride1_pixels4_padding1_few_piece0_end
-	CMPQ R8, rows+40(FP)
+	CMPQ R9, rows+40(FP)
 	JLT  size3_stride1_pixels4_padding1_few_piece0_row
 
 size3_stride1_pixels4_padding1_few_piece0_end:
-	ADDQ      $0x00000003, DI
-	CMPQ      DI, rows+40(FP)
+	ADDQ      $0x00000003, R8
+	CMPQ      R8, rows+40(FP)
 	JLT       size3_stride1_pixels4_padding1_few_pieces
 	VMOVUPS.Z (DX), K1, Z4
 	VADDPS    Z4, Z0, Z0
 	VADDPS    Z4, Z1, Z1
 	VADDPS    Z4, Z2, Z2
 	VADDPS    Z4, Z3, Z3
-	MOVB      act+176(FP), DI
-	MOVBLZX   DI, DI
-	TESTL     DI, DI
+	MOVB      act+176(FP), R8
+	MOVBLZX   R8, R8
+	TESTL     R8, R8
 	JZ        size3_stride1_pixels4_padding1_few_activated
-	CMPL      DI, $0x00000001
+	CMPL      R8, $0x00000001
 	JNE       size3_stride1_pixels4_padding1_few_act2
 	VXORPS    Z4, Z4, Z4
 	VMAXPS    Z0, Z4, Z0
@@ -56348,7 +55597,7 @@ size3_stride1_pixels4_padding1_few_piece0_end:
 	JMP       size3_stride1_pixels4_padding1_few_activated
 
 size3_stride1_pixels4_padding1_few_act2:
-	CMPL         DI, $0x00000002
+	CMPL         R8, $0x00000002
 	JNE          size3_stride1_pixels4_padding1_few_act3
 	VXORPS       Z4, Z4, Z4
 	VBROADCASTSS constant0<>+0(SB), Z5
@@ -56363,7 +55612,7 @@ size3_stride1_pixels4_padding1_few_act2:
 	JMP          size3_stride1_pixels4_padding1_few_activated
 
 size3_stride1_pixels4_padding1_few_act3:
-	CMPL         DI, $0x00000003
+	CMPL         R8, $0x00000003
 	JNE          size3_stride1_pixels4_padding1_few_act4
 	VBROADCASTSS constant1<>+0(SB), Z4
 	VADDPS       Z4, Z0, Z4
@@ -56438,15 +55687,10 @@ size3_stride1_pixels4_padding1_few_act4:
 	VMULPS       Z4, Z3, Z3
 
 size3_stride1_pixels4_padding1_few_activated:
-	MOVQ    BX, DI
-	VMOVUPS Z0, K1, (DI)
-	ADDQ    SI, DI
-	VMOVUPS Z1, K1, (DI)
-	ADDQ    SI, DI
-	VMOVUPS Z2, K1, (DI)
-	ADDQ    SI, DI
-	VMOVUPS Z3, K1, (DI)
-	ADDQ    SI, DI
+	VMOVUPS Z0, K1, (BX)
+	VMOVUPS Z1, K1, (BX)(SI*1)
+	VMOVUPS Z2, K1, (BX)(SI*2)
+	VMOVUPS Z3, K1, (BX)(DI*1)
 	ADDQ    $0x00000040, AX
 	ADDQ    $0x00000040, CX
 	ADDQ    $0x00000040, DX
@@ -56482,8 +55726,9 @@ size3_stride2_pixels7_padding0_tile:
 	MOVQ y_base+152(FP), BX
 	MOVQ c+56(FP), SI
 	SHLQ $0x02, SI
-	MOVQ c+56(FP), DI
-	SUBQ $0x00000010, DI
+	LEAQ (SI)(SI*2), DI
+	MOVQ c+56(FP), R8
+	SUBQ $0x00000010, R8
 	JLT  size3_stride2_pixels7_padding0_tail
 
 size3_stride2_pixels7_padding0_channels:
@@ -56494,92 +55739,79 @@ size3_stride2_pixels7_padding0_channels:
 	VXORPS Z4, Z4, Z4
 	VXORPS Z5, Z5, Z5
 	VXORPS Z6, Z6, Z6
-	XORQ   R8, R8
+	XORQ   R9, R9
 
 size3_stride2_pixels7_padding0_all_pieces:
-	MOVQ   xRow+96(FP), R10
-	MOVQ   R8, R9
-	IMULQ  R9, R10
-	LEAQ   (AX)(R10*4), R10
-	IMUL3Q $0x00000003, R9, R11
-	IMULQ  SI, R11
-	ADDQ   CX, R11
+	MOVQ   xRow+96(FP), R11
+	MOVQ   R9, R10
+	IMULQ  R10, R11
+	LEAQ   (AX)(R11*4), R11
+	IMUL3Q $0x00000003, R10, R12
+	IMULQ  SI, R12
+	ADDQ   CX, R12
 
 size3_stride2_pixels7_padding0_all_piece0_row:
-	VMOVUPS     (R11), Z7
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Z8
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Z9
-	ADDQ        SI, R11
-	MOVQ        R10, R12
-	VMOVUPS     (R12), Z10
+	VMOVUPS     (R12), Z7
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Z8
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Z9
+	ADDQ        SI, R12
+	VMOVUPS     (R11), Z10
 	VFMADD231PS Z10, Z7, Z0
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z10
+	VMOVUPS     (R11)(SI*1), Z10
 	VFMADD231PS Z10, Z8, Z0
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z10
+	VMOVUPS     (R11)(SI*2), Z10
 	VFMADD231PS Z10, Z9, Z0
 	VFMADD231PS Z10, Z7, Z1
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z10
+	VMOVUPS     (R11)(DI*1), Z10
 	VFMADD231PS Z10, Z8, Z1
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z10
+	LEAQ        (R11)(SI*4), R13
+	VMOVUPS     (R13), Z10
 	VFMADD231PS Z10, Z9, Z1
 	VFMADD231PS Z10, Z7, Z2
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z10
+	VMOVUPS     (R13)(SI*1), Z10
 	VFMADD231PS Z10, Z8, Z2
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z10
+	VMOVUPS     (R13)(SI*2), Z10
 	VFMADD231PS Z10, Z9, Z2
 	VFMADD231PS Z10, Z7, Z3
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z10
+	VMOVUPS     (R13)(DI*1), Z10
 	VFMADD231PS Z10, Z8, Z3
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z10
+	LEAQ        (R13)(SI*4), R13
+	VMOVUPS     (R13), Z10
 	VFMADD231PS Z10, Z9, Z3
 	VFMADD231PS Z10, Z7, Z4
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z10
+	VMOVUPS     (R13)(SI*1), Z10
 	VFMADD231PS Z10, Z8, Z4
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z10
+	VMOVUPS     (R13)(SI*2), Z10
 	VFMADD231PS Z10, Z9, Z4
 	VFMADD231PS Z10, Z7, Z5
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z10
+	VMOVUPS     (R13)(DI*1), Z10
 	VFMADD231PS Z10, Z8, Z5
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z10
+	LEAQ        (R13)(SI*4), R13
+	VMOVUPS     (R13), Z10
 	VFMADD231PS Z10, Z9, Z5
 	VFMADD231PS Z10, Z7, Z6
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z7
+	VMOVUPS     (R13)(SI*1), Z7
 	VFMADD231PS Z7, Z8, Z6
-	ADDQ        SI, R12
 	CMPQ        columns+48(FP), $0x0000000e
 	JLE         size3_stride2_pixels7_padding0_all_piece0_next
-	VMOVUPS     (R12), Z7
+	VMOVUPS     (R13)(SI*2), Z7
 	VFMADD231PS Z7, Z9, Z6
-	ADDQ        SI, R12
 
 size3_stride2_pixels7_padding0_all_piece0_next:
-	MOVQ xRow+96(FP), R12
-	SHLQ $0x02, R12
-	ADDQ R12, R10
-	INCQ R9
-	CMPQ R9, $0x00000003
+	MOVQ xRow+96(FP), R13
+	SHLQ $0x02, R13
+	ADDQ R13, R11
+	INCQ R10
+	CMPQ R10, $0x00000003
 	JEQ  size3_stride2_pixels7_padding0_all_piece0_end
-	CMPQ R9, rows+40(FP)
+	CMPQ R10, rows+40(FP)
 	JLT  size3_stride2_pixels7_padding0_all_piece0_row
 
 size3_stride2_pixels7_padding0_all_piece0_end:
-	ADDQ    $0x00000003, R8
-	CMPQ    R8, rows+40(FP)
+	ADDQ    $0x00000003, R9
+	CMPQ    R9, rows+40(FP)
 	JLT     size3_stride2_pixels7_padding0_all_pieces
 	VMOVUPS (DX), Z7
 	VADDPS  Z7, Z0, Z0
@@ -56589,11 +55821,11 @@ size3_stride2_pixels7_padding0_all_piece0_end:
 	VADDPS  Z7, Z4, Z4
 	VADDPS  Z7, Z5, Z5
 	VADDPS  Z7, Z6, Z6
-	MOVB    act+176(FP), R8
-	MOVBLZX R8, R8
-	TESTL   R8, R8
+	MOVB    act+176(FP), R9
+	MOVBLZX R9, R9
+	TESTL   R9, R9
 	JZ      size3_stride2_pixels7_padding0_all_activated
-	CMPL    R8, $0x00000001
+	CMPL    R9, $0x00000001
 	JNE     size3_stride2_pixels7_padding0_all_act2
 	VXORPS  Z7, Z7, Z7
 	VMAXPS  Z0, Z7, Z0
@@ -56606,7 +55838,7 @@ size3_stride2_pixels7_padding0_all_piece0_end:
 	JMP     size3_stride2_pixels7_padding0_all_activated
 
 size3_stride2_pixels7_padding0_all_act2:
-	CMPL         R8, $0x00000002
+	CMPL         R9, $0x00000002
 	JNE          size3_stride2_pixels7_padding0_all_act3
 	VXORPS       Z7, Z7, Z7
 	VBROADCASTSS constant0<>+0(SB), Z8
@@ -56627,7 +55859,7 @@ size3_stride2_pixels7_padding0_all_act2:
 	JMP          size3_stride2_pixels7_padding0_all_activated
 
 size3_stride2_pixels7_padding0_all_act3:
-	CMPL         R8, $0x00000003
+	CMPL         R9, $0x00000003
 	JNE          size3_stride2_pixels7_padding0_all_act4
 	VBROADCASTSS constant1<>+0(SB), Z7
 	VADDPS       Z7, Z0, Z7
@@ -56753,34 +55985,27 @@ size3_stride2_pixels7_padding0_all_act4:
 	VMULPS       Z7, Z6, Z6
 
 size3_stride2_pixels7_padding0_all_activated:
-	MOVQ    BX, R8
-	VMOVUPS Z0, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Z1, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Z2, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Z3, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Z4, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Z5, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Z6, (R8)
-	ADDQ    SI, R8
+	VMOVUPS Z0, (BX)
+	VMOVUPS Z1, (BX)(SI*1)
+	VMOVUPS Z2, (BX)(SI*2)
+	VMOVUPS Z3, (BX)(DI*1)
+	LEAQ    (BX)(SI*4), R9
+	VMOVUPS Z4, (R9)
+	VMOVUPS Z5, (R9)(SI*1)
+	VMOVUPS Z6, (R9)(SI*2)
 	ADDQ    $0x00000040, AX
 	ADDQ    $0x00000040, CX
 	ADDQ    $0x00000040, DX
 	ADDQ    $0x00000040, BX
-	SUBQ    $0x00000010, DI
+	SUBQ    $0x00000010, R8
 	JGE     size3_stride2_pixels7_padding0_channels
 
 size3_stride2_pixels7_padding0_tail:
-	ADDQ   $0x00000010, DI
+	ADDQ   $0x00000010, R8
 	JZ     size3_stride2_pixels7_padding0_end
-	MOVL   $0xffffffff, R8
-	BZHIL  DI, R8, R8
-	KMOVW  R8, K1
+	MOVL   $0xffffffff, R9
+	BZHIL  R8, R9, R9
+	KMOVW  R9, K1
 	VXORPS Z0, Z0, Z0
 	VXORPS Z1, Z1, Z1
 	VXORPS Z2, Z2, Z2
@@ -56788,92 +56013,79 @@ size3_stride2_pixels7_padding0_tail:
 	VXORPS Z4, Z4, Z4
 	VXORPS Z5, Z5, Z5
 	VXORPS Z6, Z6, Z6
-	XORQ   DI, DI
+	XORQ   R8, R8
 
 size3_stride2_pixels7_padding0_few_pieces:
-	MOVQ   xRow+96(FP), R9
-	MOVQ   DI, R8
-	IMULQ  R8, R9
-	LEAQ   (AX)(R9*4), R9
-	IMUL3Q $0x00000003, R8, R10
-	IMULQ  SI, R10
-	ADDQ   CX, R10
+	MOVQ   xRow+96(FP), R10
+	MOVQ   R8, R9
+	IMULQ  R9, R10
+	LEAQ   (AX)(R10*4), R10
+	IMUL3Q $0x00000003, R9, R11
+	IMULQ  SI, R11
+	ADDQ   CX, R11
 
 size3_stride2_pixels7_padding0_few_piece0_row:
-	VMOVUPS.Z   (R10), K1, Z7
-	ADDQ        SI, R10
-	VMOVUPS.Z   (R10), K1, Z8
-	ADDQ        SI, R10
-	VMOVUPS.Z   (R10), K1, Z9
-	ADDQ        SI, R10
-	MOVQ        R9, R11
-	VMOVUPS.Z   (R11), K1, Z10
+	VMOVUPS.Z   (R11), K1, Z7
+	ADDQ        SI, R11
+	VMOVUPS.Z   (R11), K1, Z8
+	ADDQ        SI, R11
+	VMOVUPS.Z   (R11), K1, Z9
+	ADDQ        SI, R11
+	VMOVUPS.Z   (R10), K1, Z10
 	VFMADD231PS Z10, Z7, Z0
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z10
+	VMOVUPS.Z   (R10)(SI*1), K1, Z10
 	VFMADD231PS Z10, Z8, Z0
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z10
+	VMOVUPS.Z   (R10)(SI*2), K1, Z10
 	VFMADD231PS Z10, Z9, Z0
 	VFMADD231PS Z10, Z7, Z1
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z10
+	VMOVUPS.Z   (R10)(DI*1), K1, Z10
 	VFMADD231PS Z10, Z8, Z1
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z10
+	LEAQ        (R10)(SI*4), R12
+	VMOVUPS.Z   (R12), K1, Z10
 	VFMADD231PS Z10, Z9, Z1
 	VFMADD231PS Z10, Z7, Z2
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z10
+	VMOVUPS.Z   (R12)(SI*1), K1, Z10
 	VFMADD231PS Z10, Z8, Z2
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z10
+	VMOVUPS.Z   (R12)(SI*2), K1, Z10
 	VFMADD231PS Z10, Z9, Z2
 	VFMADD231PS Z10, Z7, Z3
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z10
+	VMOVUPS.Z   (R12)(DI*1), K1, Z10
 	VFMADD231PS Z10, Z8, Z3
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z10
+	LEAQ        (R12)(SI*4), R12
+	VMOVUPS.Z   (R12), K1, Z10
 	VFMADD231PS Z10, Z9, Z3
 	VFMADD231PS Z10, Z7, Z4
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z10
+	VMOVUPS.Z   (R12)(SI*1), K1, Z10
 	VFMADD231PS Z10, Z8, Z4
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z10
+	VMOVUPS.Z   (R12)(SI*2), K1, Z10
 	VFMADD231PS Z10, Z9, Z4
 	VFMADD231PS Z10, Z7, Z5
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z10
+	VMOVUPS.Z   (R12)(DI*1), K1, Z10
 	VFMADD231PS Z10, Z8, Z5
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z10
+	LEAQ        (R12)(SI*4), R12
+	VMOVUPS.Z   (R12), K1, Z10
 	VFMADD231PS Z10, Z9, Z5
 	VFMADD231PS Z10, Z7, Z6
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z7
+	VMOVUPS.Z   (R12)(SI*1), K1, Z7
 	VFMADD231PS Z7, Z8, Z6
-	ADDQ        SI, R11
 	CMPQ        columns+48(FP), $0x0000000e
 	JLE         size3_stride2_pixels7_padding0_few_piece0_next
-	VMOVUPS.Z   (R11), K1, Z7
+	VMOVUPS.Z   (R12)(SI*2), K1, Z7
 	VFMADD231PS Z7, Z9, Z6
-	ADDQ        SI, R11
 
 size3_stride2_pixels7_padding0_few_piece0_next:
-	MOVQ xRow+96(FP), R11
-	SHLQ $0x02, R11
-	ADDQ R11, R9
-	INCQ R8
-	CMPQ R8, $0x00000003
+	MOVQ xRow+96(FP), R12
+	SHLQ $0x02, R12
+	ADDQ R12, R10
+	INCQ R9
+	CMPQ R9, $0x00000003
 	JEQ  size3_stride2_pixels7_padding0_few_piece0_end
-	CMPQ R8, rows+40(FP)
+	CMPQ R9, rows+40(FP)
 	JLT  size3_stride2_pixels7_padding0_few_piece0_row
 
 size3_stride2_pixels7_padding0_few_piece0_end:
-	ADDQ      $0x00000003, DI
-	CMPQ      DI, rows+40(FP)
+	ADDQ      $0x00000003, R8
+	CMPQ      R8, rows+40(FP)
 	JLT       size3_stride2_pixels7_padding0_few_pieces
 	VMOVUPS.Z (DX), K1, Z7
 	VADDPS    Z7, Z0, Z0
@@ -56883,11 +56095,11 @@ size3_stride2_pixels7_padding0_few_piece0_end:
 	VADDPS    Z7, Z4, Z4
 	VADDPS    Z7, Z5, Z5
 	VADDPS    Z7, Z6, Z6
-	MOVB      act+176(FP), DI
-	MOVBLZX   DI, DI
-	TESTL     DI, DI
+	MOVB      act+176(FP), R8
+	MOVBLZX   R8, R8
+	TESTL     R8, R8
 	JZ        size3_stride2_pixels7_padding0_few_activated
-	CMPL      DI, $0x00000001
+	CMPL      R8, $0x00000001
 	JNE       size3_stride2_pixels7_padding0_few_act2
 	VXORPS    Z7, Z7, Z7
 	VMAXPS    Z0, Z7, Z0
@@ -56900,7 +56112,7 @@ size3_stride2_pixels7_padding0_few_piece0_end:
 	JMP       size3_stride2_pixels7_padding0_few_activated
 
 size3_stride2_pixels7_padding0_few_act2:
-	CMPL         DI, $0x00000002
+	CMPL         R8, $0x00000002
 	JNE          size3_stride2_pixels7_padding0_few_act3
 	VXORPS       Z7, Z7, Z7
 	VBROADCASTSS constant0<>+0(SB), Z8
@@ -56921,7 +56133,7 @@ size3_stride2_pixels7_padding0_few_act2:
 	JMP          size3_stride2_pixels7_padding0_few_activated
 
 size3_stride2_pixels7_padding0_few_act3:
-	CMPL         DI, $0x00000003
+	CMPL         R8, $0x00000003
 	JNE          size3_stride2_pixels7_padding0_few_act4
 	VBROADCASTSS constant1<>+0(SB), Z7
 	VADDPS       Z7, Z0, Z7
@@ -57047,21 +56259,14 @@ size3_stride2_pixels7_padding0_few_act4:
 	VMULPS       Z7, Z6, Z6
 
 size3_stride2_pixels7_padding0_few_activated:
-	MOVQ    BX, DI
-	VMOVUPS Z0, K1, (DI)
-	ADDQ    SI, DI
-	VMOVUPS Z1, K1, (DI)
-	ADDQ    SI, DI
-	VMOVUPS Z2, K1, (DI)
-	ADDQ    SI, DI
-	VMOVUPS Z3, K1, (DI)
-	ADDQ    SI, DI
+	VMOVUPS Z0, K1, (BX)
+	VMOVUPS Z1, K1, (BX)(SI*1)
+	VMOVUPS Z2, K1, (BX)(SI*2)
+	VMOVUPS Z3, K1, (BX)(DI*1)
+	LEAQ    (BX)(SI*4), DI
 	VMOVUPS Z4, K1, (DI)
-	ADDQ    SI, DI
-	VMOVUPS Z5, K1, (DI)
-	ADDQ    SI, DI
-	VMOVUPS Z6, K1, (DI)
-	ADDQ    SI, DI
+	VMOVUPS Z5, K1, (DI)(SI*1)
+	VMOVUPS Z6, K1, (DI)(SI*2)
 	ADDQ    $0x00000040, AX
 	ADDQ    $0x00000040, CX
 	ADDQ    $0x00000040, DX
@@ -57098,8 +56303,9 @@ size3_stride2_pixels7_padding1_tile:
 	MOVQ y_base+152(FP), BX
 	MOVQ c+56(FP), SI
 	SHLQ $0x02, SI
-	MOVQ c+56(FP), DI
-	SUBQ $0x00000010, DI
+	LEAQ (SI)(SI*2), DI
+	MOVQ c+56(FP), R8
+	SUBQ $0x00000010, R8
 	JLT  size3_stride2_pixels7_padding1_tail
 
 size3_stride2_pixels7_padding1_channels:
@@ -57110,90 +56316,77 @@ size3_stride2_pixels7_padding1_channels:
 	VXORPS Z4, Z4, Z4
 	VXORPS Z5, Z5, Z5
 	VXORPS Z6, Z6, Z6
-	XORQ   R8, R8
+	XORQ   R9, R9
 
 size3_stride2_pixels7_padding1_all_pieces:
-	MOVQ   xRow+96(FP), R10
-	MOVQ   R8, R9
-	IMULQ  R9, R10
-	LEAQ   (AX)(R10*4), R10
-	IMUL3Q $0x00000003, R9, R11
-	IMULQ  SI, R11
-	ADDQ   CX, R11
+	MOVQ   xRow+96(FP), R11
+	MOVQ   R9, R10
+	IMULQ  R10, R11
+	LEAQ   (AX)(R11*4), R11
+	IMUL3Q $0x00000003, R10, R12
+	IMULQ  SI, R12
+	ADDQ   CX, R12
 
 size3_stride2_pixels7_padding1_all_piece0_row:
-	VMOVUPS     (R11), Z7
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Z8
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Z9
-	ADDQ        SI, R11
-	MOVQ        R10, R12
+	VMOVUPS     (R12), Z7
 	ADDQ        SI, R12
-	VMOVUPS     (R12), Z10
+	VMOVUPS     (R12), Z8
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Z9
+	ADDQ        SI, R12
+	VMOVUPS     (R11)(SI*1), Z10
 	VFMADD231PS Z10, Z8, Z0
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z10
+	VMOVUPS     (R11)(SI*2), Z10
 	VFMADD231PS Z10, Z9, Z0
 	VFMADD231PS Z10, Z7, Z1
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z10
+	VMOVUPS     (R11)(DI*1), Z10
 	VFMADD231PS Z10, Z8, Z1
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z10
+	LEAQ        (R11)(SI*4), R13
+	VMOVUPS     (R13), Z10
 	VFMADD231PS Z10, Z9, Z1
 	VFMADD231PS Z10, Z7, Z2
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z10
+	VMOVUPS     (R13)(SI*1), Z10
 	VFMADD231PS Z10, Z8, Z2
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z10
+	VMOVUPS     (R13)(SI*2), Z10
 	VFMADD231PS Z10, Z9, Z2
 	VFMADD231PS Z10, Z7, Z3
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z10
+	VMOVUPS     (R13)(DI*1), Z10
 	VFMADD231PS Z10, Z8, Z3
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z10
+	LEAQ        (R13)(SI*4), R13
+	VMOVUPS     (R13), Z10
 	VFMADD231PS Z10, Z9, Z3
 	VFMADD231PS Z10, Z7, Z4
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z10
+	VMOVUPS     (R13)(SI*1), Z10
 	VFMADD231PS Z10, Z8, Z4
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z10
+	VMOVUPS     (R13)(SI*2), Z10
 	VFMADD231PS Z10, Z9, Z4
 	VFMADD231PS Z10, Z7, Z5
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z10
+	VMOVUPS     (R13)(DI*1), Z10
 	VFMADD231PS Z10, Z8, Z5
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z10
+	LEAQ        (R13)(SI*4), R13
+	VMOVUPS     (R13), Z10
 	VFMADD231PS Z10, Z9, Z5
 	VFMADD231PS Z10, Z7, Z6
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z7
+	VMOVUPS     (R13)(SI*1), Z7
 	VFMADD231PS Z7, Z8, Z6
-	ADDQ        SI, R12
 	CMPQ        columns+48(FP), $0x0000000e
 	JLE         size3_stride2_pixels7_padding1_all_piece0_next
-	VMOVUPS     (R12), Z7
+	VMOVUPS     (R13)(SI*2), Z7
 	VFMADD231PS Z7, Z9, Z6
-	ADDQ        SI, R12
 
 size3_stride2_pixels7_padding1_all_piece0_next:
-	MOVQ xRow+96(FP), R12
-	SHLQ $0x02, R12
-	ADDQ R12, R10
-	INCQ R9
-	CMPQ R9, $0x00000003
+	MOVQ xRow+96(FP), R13
+	SHLQ $0x02, R13
+	ADDQ R13, R11
+	INCQ R10
+	CMPQ R10, $0x00000003
 	JEQ  size3_stride2_pixels7_padding1_all_piece0_end
-	CMPQ R9, rows+40(FP)
+	CMPQ R10, rows+40(FP)
 	JLT  size3_stride2_pixels7_padding1_all_piece0_row
 
 size3_stride2_pixels7_padding1_all_piece0_end:
-	ADDQ    $0x00000003, R8
-	CMPQ    R8, rows+40(FP)
+	ADDQ    $0x00000003, R9
+	CMPQ    R9, rows+40(FP)
 	JLT     size3_stride2_pixels7_padding1_all_pieces
 	VMOVUPS (DX), Z7
 	VADDPS  Z7, Z0, Z0
@@ -57203,11 +56396,11 @@ size3_stride2_pixels7_padding1_all_piece0_end:
 	VADDPS  Z7, Z4, Z4
 	VADDPS  Z7, Z5, Z5
 	VADDPS  Z7, Z6, Z6
-	MOVB    act+176(FP), R8
-	MOVBLZX R8, R8
-	TESTL   R8, R8
+	MOVB    act+176(FP), R9
+	MOVBLZX R9, R9
+	TESTL   R9, R9
 	JZ      size3_stride2_pixels7_padding1_all_activated
-	CMPL    R8, $0x00000001
+	CMPL    R9, $0x00000001
 	JNE     size3_stride2_pixels7_padding1_all_act2
 	VXORPS  Z7, Z7, Z7
 	VMAXPS  Z0, Z7, Z0
@@ -57220,7 +56413,7 @@ size3_stride2_pixels7_padding1_all_piece0_end:
 	JMP     size3_stride2_pixels7_padding1_all_activated
 
 size3_stride2_pixels7_padding1_all_act2:
-	CMPL         R8, $0x00000002
+	CMPL         R9, $0x00000002
 	JNE          size3_stride2_pixels7_padding1_all_act3
 	VXORPS       Z7, Z7, Z7
 	VBROADCASTSS constant0<>+0(SB), Z8
@@ -57241,7 +56434,7 @@ size3_stride2_pixels7_padding1_all_act2:
 	JMP          size3_stride2_pixels7_padding1_all_activated
 
 size3_stride2_pixels7_padding1_all_act3:
-	CMPL         R8, $0x00000003
+	CMPL         R9, $0x00000003
 	JNE          size3_stride2_pixels7_padding1_all_act4
 	VBROADCASTSS constant1<>+0(SB), Z7
 	VADDPS       Z7, Z0, Z7
@@ -57367,34 +56560,27 @@ size3_stride2_pixels7_padding1_all_act4:
 	VMULPS       Z7, Z6, Z6
 
 size3_stride2_pixels7_padding1_all_activated:
-	MOVQ    BX, R8
-	VMOVUPS Z0, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Z1, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Z2, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Z3, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Z4, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Z5, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Z6, (R8)
-	ADDQ    SI, R8
+	VMOVUPS Z0, (BX)
+	VMOVUPS Z1, (BX)(SI*1)
+	VMOVUPS Z2, (BX)(SI*2)
+	VMOVUPS Z3, (BX)(DI*1)
+	LEAQ    (BX)(SI*4), R9
+	VMOVUPS Z4, (R9)
+	VMOVUPS Z5, (R9)(SI*1)
+	VMOVUPS Z6, (R9)(SI*2)
 	ADDQ    $0x00000040, AX
 	ADDQ    $0x00000040, CX
 	ADDQ    $0x00000040, DX
 	ADDQ    $0x00000040, BX
-	SUBQ    $0x00000010, DI
+	SUBQ    $0x00000010, R8
 	JGE     size3_stride2_pixels7_padding1_channels
 
 size3_stride2_pixels7_padding1_tail:
-	ADDQ   $0x00000010, DI
+	ADDQ   $0x00000010, R8
 	JZ     size3_stride2_pixels7_padding1_end
-	MOVL   $0xffffffff, R8
-	BZHIL  DI, R8, R8
-	KMOVW  R8, K1
+	MOVL   $0xffffffff, R9
+	BZHIL  R8, R9, R9
+	KMOVW  R9, K1
 	VXORPS Z0, Z0, Z0
 	VXORPS Z1, Z1, Z1
 	VXORPS Z2, Z2, Z2
@@ -57402,90 +56588,77 @@ size3_stride2_pixels7_padding1_tail:
 	VXORPS Z4, Z4, Z4
 	VXORPS Z5, Z5, Z5
 	VXORPS Z6, Z6, Z6
-	XORQ   DI, DI
+	XORQ   R8, R8
 
 size3_stride2_pixels7_padding1_few_pieces:
-	MOVQ   xRow+96(FP), R9
-	MOVQ   DI, R8
-	IMULQ  R8, R9
-	LEAQ   (AX)(R9*4), R9
-	IMUL3Q $0x00000003, R8, R10
-	IMULQ  SI, R10
-	ADDQ   CX, R10
+	MOVQ   xRow+96(FP), R10
+	MOVQ   R8, R9
+	IMULQ  R9, R10
+	LEAQ   (AX)(R10*4), R10
+	IMUL3Q $0x00000003, R9, R11
+	IMULQ  SI, R11
+	ADDQ   CX, R11
 
 size3_stride2_pixels7_padding1_few_piece0_row:
-	VMOVUPS.Z   (R10), K1, Z7
-	ADDQ        SI, R10
-	VMOVUPS.Z   (R10), K1, Z8
-	ADDQ        SI, R10
-	VMOVUPS.Z   (R10), K1, Z9
-	ADDQ        SI, R10
-	MOVQ        R9, R11
+	VMOVUPS.Z   (R11), K1, Z7
 	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z10
+	VMOVUPS.Z   (R11), K1, Z8
+	ADDQ        SI, R11
+	VMOVUPS.Z   (R11), K1, Z9
+	ADDQ        SI, R11
+	VMOVUPS.Z   (R10)(SI*1), K1, Z10
 	VFMADD231PS Z10, Z8, Z0
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z10
+	VMOVUPS.Z   (R10)(SI*2), K1, Z10
 	VFMADD231PS Z10, Z9, Z0
 	VFMADD231PS Z10, Z7, Z1
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z10
+	VMOVUPS.Z   (R10)(DI*1), K1, Z10
 	VFMADD231PS Z10, Z8, Z1
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z10
+	LEAQ        (R10)(SI*4), R12
+	VMOVUPS.Z   (R12), K1, Z10
 	VFMADD231PS Z10, Z9, Z1
 	VFMADD231PS Z10, Z7, Z2
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z10
+	VMOVUPS.Z   (R12)(SI*1), K1, Z10
 	VFMADD231PS Z10, Z8, Z2
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z10
+	VMOVUPS.Z   (R12)(SI*2), K1, Z10
 	VFMADD231PS Z10, Z9, Z2
 	VFMADD231PS Z10, Z7, Z3
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z10
+	VMOVUPS.Z   (R12)(DI*1), K1, Z10
 	VFMADD231PS Z10, Z8, Z3
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z10
+	LEAQ        (R12)(SI*4), R12
+	VMOVUPS.Z   (R12), K1, Z10
 	VFMADD231PS Z10, Z9, Z3
 	VFMADD231PS Z10, Z7, Z4
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z10
+	VMOVUPS.Z   (R12)(SI*1), K1, Z10
 	VFMADD231PS Z10, Z8, Z4
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z10
+	VMOVUPS.Z   (R12)(SI*2), K1, Z10
 	VFMADD231PS Z10, Z9, Z4
 	VFMADD231PS Z10, Z7, Z5
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z10
+	VMOVUPS.Z   (R12)(DI*1), K1, Z10
 	VFMADD231PS Z10, Z8, Z5
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z10
+	LEAQ        (R12)(SI*4), R12
+	VMOVUPS.Z   (R12), K1, Z10
 	VFMADD231PS Z10, Z9, Z5
 	VFMADD231PS Z10, Z7, Z6
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z7
+	VMOVUPS.Z   (R12)(SI*1), K1, Z7
 	VFMADD231PS Z7, Z8, Z6
-	ADDQ        SI, R11
 	CMPQ        columns+48(FP), $0x0000000e
 	JLE         size3_stride2_pixels7_padding1_few_piece0_next
-	VMOVUPS.Z   (R11), K1, Z7
+	VMOVUPS.Z   (R12)(SI*2), K1, Z7
 	VFMADD231PS Z7, Z9, Z6
-	ADDQ        SI, R11
 
 size3_stride2_pixels7_padding1_few_piece0_next:
-	MOVQ xRow+96(FP), R11
-	SHLQ $0x02, R11
-	ADDQ R11, R9
-	INCQ R8
-	CMPQ R8, $0x00000003
+	MOVQ xRow+96(FP), R12
+	SHLQ $0x02, R12
+	ADDQ R12, R10
+	INCQ R9
+	CMPQ R9, $0x00000003
 	JEQ  size3_stride2_pixels7_padding1_few_piece0_end
-	CMPQ R8, rows+40(FP)
+	CMPQ R9, rows+40(FP)
 	JLT  size3_stride2_pixels7_padding1_few_piece0_row
 
 size3_stride2_pixels7_padding1_few_piece0_end:
-	ADDQ      $0x00000003, DI
-	CMPQ      DI, rows+40(FP)
+	ADDQ      $0x00000003, R8
+	CMPQ      R8, rows+40(FP)
 	JLT       size3_stride2_pixels7_padding1_few_pieces
 	VMOVUPS.Z (DX), K1, Z7
 	VADDPS    Z7, Z0, Z0
@@ -57495,11 +56668,11 @@ size3_stride2_pixels7_padding1_few_piece0_end:
 	VADDPS    Z7, Z4, Z4
 	VADDPS    Z7, Z5, Z5
 	VADDPS    Z7, Z6, Z6
-	MOVB      act+176(FP), DI
-	MOVBLZX   DI, DI
-	TESTL     DI, DI
+	MOVB      act+176(FP), R8
+	MOVBLZX   R8, R8
+	TESTL     R8, R8
 	JZ        size3_stride2_pixels7_padding1_few_activated
-	CMPL      DI, $0x00000001
+	CMPL      R8, $0x00000001
 	JNE       size3_stride2_pixels7_padding1_few_act2
 	VXORPS    Z7, Z7, Z7
 	VMAXPS    Z0, Z7, Z0
@@ -57512,7 +56685,7 @@ size3_stride2_pixels7_padding1_few_piece0_end:
 	JMP       size3_stride2_pixels7_padding1_few_activated
 
 size3_stride2_pixels7_padding1_few_act2:
-	CMPL         DI, $0x00000002
+	CMPL         R8, $0x00000002
 	JNE          size3_stride2_pixels7_padding1_few_act3
 	VXORPS       Z7, Z7, Z7
 	VBROADCASTSS constant0<>+0(SB), Z8
@@ -57533,7 +56706,7 @@ size3_stride2_pixels7_padding1_few_act2:
 	JMP          size3_stride2_pixels7_padding1_few_activated
 
 size3_stride2_pixels7_padding1_few_act3:
-	CMPL         DI, $0x00000003
+	CMPL         R8, $0x00000003
 	JNE          size3_stride2_pixels7_padding1_few_act4
 	VBROADCASTSS constant1<>+0(SB), Z7
 	VADDPS       Z7, Z0, Z7
@@ -57659,21 +56832,14 @@ size3_stride2_pixels7_padding1_few_act4:
 	VMULPS       Z7, Z6, Z6
 
 size3_stride2_pixels7_padding1_few_activated:
-	MOVQ    BX, DI
-	VMOVUPS Z0, K1, (DI)
-	ADDQ    SI, DI
-	VMOVUPS Z1, K1, (DI)
-	ADDQ    SI, DI
-	VMOVUPS Z2, K1, (DI)
-	ADDQ    SI, DI
-	VMOVUPS Z3, K1, (DI)
-	ADDQ    SI, DI
+	VMOVUPS Z0, K1, (BX)
+	VMOVUPS Z1, K1, (BX)(SI*1)
+	VMOVUPS Z2, K1, (BX)(SI*2)
+	VMOVUPS Z3, K1, (BX)(DI*1)
+	LEAQ    (BX)(SI*4), DI
 	VMOVUPS Z4, K1, (DI)
-	ADDQ    SI, DI
-	VMOVUPS Z5, K1, (DI)
-	ADDQ    SI, DI
-	VMOVUPS Z6, K1, (DI)
-	ADDQ    SI, DI
+	VMOVUPS Z5, K1, (DI)(SI*1)
+	VMOVUPS Z6, K1, (DI)(SI*2)
 	ADDQ    $0x00000040, AX
 	ADDQ    $0x00000040, CX
 	ADDQ    $0x00000040, DX
@@ -57710,8 +56876,9 @@ size3_stride2_pixels4_padding0_tile:
 	MOVQ y_base+152(FP), BX
 	MOVQ c+56(FP), SI
 	SHLQ $0x02, SI
-	MOVQ c+56(FP), DI
-	SUBQ $0x00000010, DI
+	LEAQ (SI)(SI*2), DI
+	MOVQ c+56(FP), R8
+	SUBQ $0x00000010, R8
 	JLT  size3_stride2_pixels4_padding0_tail
 
 size3_stride2_pixels4_padding0_channels:
@@ -57719,82 +56886,74 @@ size3_stride2_pixels4_padding0_channels:
 	VXORPS Z1, Z1, Z1
 	VXORPS Z2, Z2, Z2
 	VXORPS Z3, Z3, Z3
-	XORQ   R8, R8
+	XORQ   R9, R9
 
 size3_stride2_pixels4_padding0_all_pieces:
-	MOVQ   xRow+96(FP), R10
-	MOVQ   R8, R9
-	IMULQ  R9, R10
-	LEAQ   (AX)(R10*4), R10
-	IMUL3Q $0x00000003, R9, R11
-	IMULQ  SI, R11
-	ADDQ   CX, R11
+	MOVQ   xRow+96(FP), R11
+	MOVQ   R9, R10
+	IMULQ  R10, R11
+	LEAQ   (AX)(R11*4), R11
+	IMUL3Q $0x00000003, R10, R12
+	IMULQ  SI, R12
+	ADDQ   CX, R12
 
 size3_stride2_pixels4_padding0_all_piece0_row:
-	VMOVUPS     (R11), Z4
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Z5
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Z6
-	ADDQ        SI, R11
-	MOVQ        R10, R12
-	VMOVUPS     (R12), Z7
+	VMOVUPS     (R12), Z4
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Z5
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Z6
+	ADDQ        SI, R12
+	VMOVUPS     (R11), Z7
 	VFMADD231PS Z7, Z4, Z0
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z7
+	VMOVUPS     (R11)(SI*1), Z7
 	VFMADD231PS Z7, Z5, Z0
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z7
+	VMOVUPS     (R11)(SI*2), Z7
 	VFMADD231PS Z7, Z6, Z0
 	VFMADD231PS Z7, Z4, Z1
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z7
+	VMOVUPS     (R11)(DI*1), Z7
 	VFMADD231PS Z7, Z5, Z1
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z7
+	LEAQ        (R11)(SI*4), R13
+	VMOVUPS     (R13), Z7
 	VFMADD231PS Z7, Z6, Z1
 	VFMADD231PS Z7, Z4, Z2
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z7
+	VMOVUPS     (R13)(SI*1), Z7
 	VFMADD231PS Z7, Z5, Z2
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z7
+	VMOVUPS     (R13)(SI*2), Z7
 	VFMADD231PS Z7, Z6, Z2
 	VFMADD231PS Z7, Z4, Z3
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z4
+	VMOVUPS     (R13)(DI*1), Z4
 	VFMADD231PS Z4, Z5, Z3
-	ADDQ        SI, R12
 	CMPQ        columns+48(FP), $0x00000008
 	JLE         size3_stride2_pixels4_padding0_all_piece0_next
-	VMOVUPS     (R12), Z4
+	LEAQ        (R13)(SI*4), R13
+	VMOVUPS     (R13), Z4
 	VFMADD231PS Z4, Z6, Z3
-	ADDQ        SI, R12
 
 size3_stride2_pixels4_padding0_all_piece0_next:
-	MOVQ xRow+96(FP), R12
-	SHLQ $0x02, R12
-	ADDQ R12, R10
-	INCQ R9
-	CMPQ R9, $0x00000003
+	MOVQ xRow+96(FP), R13
+	SHLQ $0x02, R13
+	ADDQ R13, R11
+	INCQ R10
+	CMPQ R10, $0x00000003
 	JEQ  size3_stride2_pixels4_padding0_all_piece0_end
-	CMPQ R9, rows+40(FP)
+	CMPQ R10, rows+40(FP)
 	JLT  size3_stride2_pixels4_padding0_all_piece0_row
 
 size3_stride2_pixels4_padding0_all_piece0_end:
-	ADDQ    $0x00000003, R8
-	CMPQ    R8, rows+40(FP)
+	ADDQ    $0x00000003, R9
+	CMPQ    R9, rows+40(FP)
 	JLT     size3_stride2_pixels4_padding0_all_pieces
 	VMOVUPS (DX), Z4
 	VADDPS  Z4, Z0, Z0
 	VADDPS  Z4, Z1, Z1
 	VADDPS  Z4, Z2, Z2
 	VADDPS  Z4, Z3, Z3
-	MOVB    act+176(FP), R8
-	MOVBLZX R8, R8
-	TESTL   R8, R8
+	MOVB    act+176(FP), R9
+	MOVBLZX R9, R9
+	TESTL   R9, R9
 	JZ      size3_stride2_pixels4_padding0_all_activated
-	CMPL    R8, $0x00000001
+	CMPL    R9, $0x00000001
 	JNE     size3_stride2_pixels4_padding0_all_act2
 	VXORPS  Z4, Z4, Z4
 	VMAXPS  Z0, Z4, Z0
@@ -57804,7 +56963,7 @@ size3_stride2_pixels4_padding0_all_piece0_end:
 	JMP     size3_stride2_pixels4_padding0_all_activated
 
 size3_stride2_pixels4_padding0_all_act2:
-	CMPL         R8, $0x00000002
+	CMPL         R9, $0x00000002
 	JNE          size3_stride2_pixels4_padding0_all_act3
 	VXORPS       Z4, Z4, Z4
 	VBROADCASTSS constant0<>+0(SB), Z5
@@ -57819,7 +56978,7 @@ size3_stride2_pixels4_padding0_all_act2:
 	JMP          size3_stride2_pixels4_padding0_all_activated
 
 size3_stride2_pixels4_padding0_all_act3:
-	CMPL         R8, $0x00000003
+	CMPL         R9, $0x00000003
 	JNE          size3_stride2_pixels4_padding0_all_act4
 	VBROADCASTSS constant1<>+0(SB), Z4
 	VADDPS       Z4, Z0, Z4
@@ -57894,108 +57053,95 @@ size3_stride2_pixels4_padding0_all_act4:
 	VMULPS       Z4, Z3, Z3
 
 size3_stride2_pixels4_padding0_all_activated:
-	MOVQ    BX, R8
-	VMOVUPS Z0, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Z1, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Z2, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Z3, (R8)
-	ADDQ    SI, R8
+	VMOVUPS Z0, (BX)
+	VMOVUPS Z1, (BX)(SI*1)
+	VMOVUPS Z2, (BX)(SI*2)
+	VMOVUPS Z3, (BX)(DI*1)
 	ADDQ    $0x00000040, AX
 	ADDQ    $0x00000040, CX
 	ADDQ    $0x00000040, DX
 	ADDQ    $0x00000040, BX
-	SUBQ    $0x00000010, DI
+	SUBQ    $0x00000010, R8
 	JGE     size3_stride2_pixels4_padding0_channels
 
 size3_stride2_pixels4_padding0_tail:
-	ADDQ   $0x00000010, DI
+	ADDQ   $0x00000010, R8
 	JZ     size3_stride2_pixels4_padding0_end
-	MOVL   $0xffffffff, R8
-	BZHIL  DI, R8, R8
-	KMOVW  R8, K1
+	MOVL   $0xffffffff, R9
+	BZHIL  R8, R9, R9
+	KMOVW  R9, K1
 	VXORPS Z0, Z0, Z0
 	VXORPS Z1, Z1, Z1
 	VXORPS Z2, Z2, Z2
 	VXORPS Z3, Z3, Z3
-	XORQ   DI, DI
+	XORQ   R8, R8
 
 size3_stride2_pixels4_padding0_few_pieces:
-	MOVQ   xRow+96(FP), R9
-	MOVQ   DI, R8
-	IMULQ  R8, R9
-	LEAQ   (AX)(R9*4), R9
-	IMUL3Q $0x00000003, R8, R10
-	IMULQ  SI, R10
-	ADDQ   CX, R10
+	MOVQ   xRow+96(FP), R10
+	MOVQ   R8, R9
+	IMULQ  R9, R10
+	LEAQ   (AX)(R10*4), R10
+	IMUL3Q $0x00000003, R9, R11
+	IMULQ  SI, R11
+	ADDQ   CX, R11
 
 size3_stride2_pixels4_padding0_few_piece0_row:
-	VMOVUPS.Z   (R10), K1, Z4
-	ADDQ        SI, R10
-	VMOVUPS.Z   (R10), K1, Z5
-	ADDQ        SI, R10
-	VMOVUPS.Z   (R10), K1, Z6
-	ADDQ        SI, R10
-	MOVQ        R9, R11
-	VMOVUPS.Z   (R11), K1, Z7
+	VMOVUPS.Z   (R11), K1, Z4
+	ADDQ        SI, R11
+	VMOVUPS.Z   (R11), K1, Z5
+	ADDQ        SI, R11
+	VMOVUPS.Z   (R11), K1, Z6
+	ADDQ        SI, R11
+	VMOVUPS.Z   (R10), K1, Z7
 	VFMADD231PS Z7, Z4, Z0
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z7
+	VMOVUPS.Z   (R10)(SI*1), K1, Z7
 	VFMADD231PS Z7, Z5, Z0
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z7
+	VMOVUPS.Z   (R10)(SI*2), K1, Z7
 	VFMADD231PS Z7, Z6, Z0
 	VFMADD231PS Z7, Z4, Z1
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z7
+	VMOVUPS.Z   (R10)(DI*1), K1, Z7
 	VFMADD231PS Z7, Z5, Z1
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z7
+	LEAQ        (R10)(SI*4), R12
+	VMOVUPS.Z   (R12), K1, Z7
 	VFMADD231PS Z7, Z6, Z1
 	VFMADD231PS Z7, Z4, Z2
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z7
+	VMOVUPS.Z   (R12)(SI*1), K1, Z7
 	VFMADD231PS Z7, Z5, Z2
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z7
+	VMOVUPS.Z   (R12)(SI*2), K1, Z7
 	VFMADD231PS Z7, Z6, Z2
 	VFMADD231PS Z7, Z4, Z3
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z4
+	VMOVUPS.Z   (R12)(DI*1), K1, Z4
 	VFMADD231PS Z4, Z5, Z3
-	ADDQ        SI, R11
 	CMPQ        columns+48(FP), $0x00000008
 	JLE         size3_stride2_pixels4_padding0_few_piece0_next
-	VMOVUPS.Z   (R11), K1, Z4
+	LEAQ        (R12)(SI*4), R12
+	VMOVUPS.Z   (R12), K1, Z4
 	VFMADD231PS Z4, Z6, Z3
-	ADDQ        SI, R11
 
 size3_stride2_pixels4_padding0_few_piece0_next:
-	MOVQ xRow+96(FP), R11
-	SHLQ $0x02, R11
-	ADDQ R11, R9
-	INCQ R8
-	CMPQ R8, $0x00000003
+	MOVQ xRow+96(FP), R12
+	SHLQ $0x02, R12
+	ADDQ R12, R10
+	INCQ R9
+	CMPQ R9, $0x00000003
 	JEQ  size3_stride2_pixels4_padding0_few_piece0_end
-	CMPQ R8, rows+40(FP)
+	CMPQ R9, rows+40(FP)
 	JLT  size3_stride2_pixels4_padding0_few_piece0_row
 
 size3_stride2_pixels4_padding0_few_piece0_end:
-	ADDQ      $0x00000003, DI
-	CMPQ      DI, rows+40(FP)
+	ADDQ      $0x00000003, R8
+	CMPQ      R8, rows+40(FP)
 	JLT       size3_stride2_pixels4_padding0_few_pieces
 	VMOVUPS.Z (DX), K1, Z4
 	VADDPS    Z4, Z0, Z0
 	VADDPS    Z4, Z1, Z1
 	VADDPS    Z4, Z2, Z2
 	VADDPS    Z4, Z3, Z3
-	MOVB      act+176(FP), DI
-	MOVBLZX   DI, DI
-	TESTL     DI, DI
+	MOVB      act+176(FP), R8
+	MOVBLZX   R8, R8
+	TESTL     R8, R8
 	JZ        size3_stride2_pixels4_padding0_few_activated
-	CMPL      DI, $0x00000001
+	CMPL      R8, $0x00000001
 	JNE       size3_stride2_pixels4_padding0_few_act2
 	VXORPS    Z4, Z4, Z4
 	VMAXPS    Z0, Z4, Z0
@@ -58005,7 +57151,7 @@ size3_stride2_pixels4_padding0_few_piece0_end:
 	JMP       size3_stride2_pixels4_padding0_few_activated
 
 size3_stride2_pixels4_padding0_few_act2:
-	CMPL         DI, $0x00000002
+	CMPL         R8, $0x00000002
 	JNE          size3_stride2_pixels4_padding0_few_act3
 	VXORPS       Z4, Z4, Z4
 	VBROADCASTSS constant0<>+0(SB), Z5
@@ -58020,7 +57166,7 @@ size3_stride2_pixels4_padding0_few_act2:
 	JMP          size3_stride2_pixels4_padding0_few_activated
 
 size3_stride2_pixels4_padding0_few_act3:
-	CMPL         DI, $0x00000003
+	CMPL         R8, $0x00000003
 	JNE          size3_stride2_pixels4_padding0_few_act4
 	VBROADCASTSS constant1<>+0(SB), Z4
 	VADDPS       Z4, Z0, Z4
@@ -58095,15 +57241,10 @@ size3_stride2_pixels4_padding0_few_act4:
 	VMULPS       Z4, Z3, Z3
 
 size3_stride2_pixels4_padding0_few_activated:
-	MOVQ    BX, DI
-	VMOVUPS Z0, K1, (DI)
-	ADDQ    SI, DI
-	VMOVUPS Z1, K1, (DI)
-	ADDQ    SI, DI
-	VMOVUPS Z2, K1, (DI)
-	ADDQ    SI, DI
-	VMOVUPS Z3, K1, (DI)
-	ADDQ    SI, DI
+	VMOVUPS Z0, K1, (BX)
+	VMOVUPS Z1, K1, (BX)(SI*1)
+	VMOVUPS Z2, K1, (BX)(SI*2)
+	VMOVUPS Z3, K1, (BX)(DI*1)
 	ADDQ    $0x00000040, AX
 	ADDQ    $0x00000040, CX
 	ADDQ    $0x00000040, DX
@@ -58140,8 +57281,9 @@ size3_stride2_pixels4_padding1_tile:
 	MOVQ y_base+152(FP), BX
 	MOVQ c+56(FP), SI
 	SHLQ $0x02, SI
-	MOVQ c+56(FP), DI
-	SUBQ $0x00000010, DI
+	LEAQ (SI)(SI*2), DI
+	MOVQ c+56(FP), R8
+	SUBQ $0x00000010, R8
 	JLT  size3_stride2_pixels4_padding1_tail
 
 size3_stride2_pixels4_padding1_channels:
@@ -58149,80 +57291,72 @@ size3_stride2_pixels4_padding1_channels:
 	VXORPS Z1, Z1, Z1
 	VXORPS Z2, Z2, Z2
 	VXORPS Z3, Z3, Z3
-	XORQ   R8, R8
+	XORQ   R9, R9
 
 size3_stride2_pixels4_padding1_all_pieces:
-	MOVQ   xRow+96(FP), R10
-	MOVQ   R8, R9
-	IMULQ  R9, R10
-	LEAQ   (AX)(R10*4), R10
-	IMUL3Q $0x00000003, R9, R11
-	IMULQ  SI, R11
-	ADDQ   CX, R11
+	MOVQ   xRow+96(FP), R11
+	MOVQ   R9, R10
+	IMULQ  R10, R11
+	LEAQ   (AX)(R11*4), R11
+	IMUL3Q $0x00000003, R10, R12
+	IMULQ  SI, R12
+	ADDQ   CX, R12
 
 size3_stride2_pixels4_padding1_all_piece0_row:
-	VMOVUPS     (R11), Z4
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Z5
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Z6
-	ADDQ        SI, R11
-	MOVQ        R10, R12
+	VMOVUPS     (R12), Z4
 	ADDQ        SI, R12
-	VMOVUPS     (R12), Z7
+	VMOVUPS     (R12), Z5
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Z6
+	ADDQ        SI, R12
+	VMOVUPS     (R11)(SI*1), Z7
 	VFMADD231PS Z7, Z5, Z0
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z7
+	VMOVUPS     (R11)(SI*2), Z7
 	VFMADD231PS Z7, Z6, Z0
 	VFMADD231PS Z7, Z4, Z1
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z7
+	VMOVUPS     (R11)(DI*1), Z7
 	VFMADD231PS Z7, Z5, Z1
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z7
+	LEAQ        (R11)(SI*4), R13
+	VMOVUPS     (R13), Z7
 	VFMADD231PS Z7, Z6, Z1
 	VFMADD231PS Z7, Z4, Z2
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z7
+	VMOVUPS     (R13)(SI*1), Z7
 	VFMADD231PS Z7, Z5, Z2
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z7
+	VMOVUPS     (R13)(SI*2), Z7
 	VFMADD231PS Z7, Z6, Z2
 	VFMADD231PS Z7, Z4, Z3
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z4
+	VMOVUPS     (R13)(DI*1), Z4
 	VFMADD231PS Z4, Z5, Z3
-	ADDQ        SI, R12
 	CMPQ        columns+48(FP), $0x00000008
 	JLE         size3_stride2_pixels4_padding1_all_piece0_next
-	VMOVUPS     (R12), Z4
+	LEAQ        (R13)(SI*4), R13
+	VMOVUPS     (R13), Z4
 	VFMADD231PS Z4, Z6, Z3
-	ADDQ        SI, R12
 
 size3_stride2_pixels4_padding1_all_piece0_next:
-	MOVQ xRow+96(FP), R12
-	SHLQ $0x02, R12
-	ADDQ R12, R10
-	INCQ R9
-	CMPQ R9, $0x00000003
+	MOVQ xRow+96(FP), R13
+	SHLQ $0x02, R13
+	ADDQ R13, R11
+	INCQ R10
+	CMPQ R10, $0x00000003
 	JEQ  size3_stride2_pixels4_padding1_all_piece0_end
-	CMPQ R9, rows+40(FP)
+	CMPQ R10, rows+40(FP)
 	JLT  size3_stride2_pixels4_padding1_all_piece0_row
 
 size3_stride2_pixels4_padding1_all_piece0_end:
-	ADDQ    $0x00000003, R8
-	CMPQ    R8, rows+40(FP)
+	ADDQ    $0x00000003, R9
+	CMPQ    R9, rows+40(FP)
 	JLT     size3_stride2_pixels4_padding1_all_pieces
 	VMOVUPS (DX), Z4
 	VADDPS  Z4, Z0, Z0
 	VADDPS  Z4, Z1, Z1
 	VADDPS  Z4, Z2, Z2
 	VADDPS  Z4, Z3, Z3
-	MOVB    act+176(FP), R8
-	MOVBLZX R8, R8
-	TESTL   R8, R8
+	MOVB    act+176(FP), R9
+	MOVBLZX R9, R9
+	TESTL   R9, R9
 	JZ      size3_stride2_pixels4_padding1_all_activated
-	CMPL    R8, $0x00000001
+	CMPL    R9, $0x00000001
 	JNE     size3_stride2_pixels4_padding1_all_act2
 	VXORPS  Z4, Z4, Z4
 	VMAXPS  Z0, Z4, Z0
@@ -58232,7 +57366,7 @@ size3_stride2_pixels4_padding1_all_piece0_end:
 	JMP     size3_stride2_pixels4_padding1_all_activated
 
 size3_stride2_pixels4_padding1_all_act2:
-	CMPL         R8, $0x00000002
+	CMPL         R9, $0x00000002
 	JNE          size3_stride2_pixels4_padding1_all_act3
 	VXORPS       Z4, Z4, Z4
 	VBROADCASTSS constant0<>+0(SB), Z5
@@ -58247,7 +57381,7 @@ size3_stride2_pixels4_padding1_all_act2:
 	JMP          size3_stride2_pixels4_padding1_all_activated
 
 size3_stride2_pixels4_padding1_all_act3:
-	CMPL         R8, $0x00000003
+	CMPL         R9, $0x00000003
 	JNE          size3_stride2_pixels4_padding1_all_act4
 	VBROADCASTSS constant1<>+0(SB), Z4
 	VADDPS       Z4, Z0, Z4
@@ -58322,106 +57456,93 @@ size3_stride2_pixels4_padding1_all_act4:
 	VMULPS       Z4, Z3, Z3
 
 size3_stride2_pixels4_padding1_all_activated:
-	MOVQ    BX, R8
-	VMOVUPS Z0, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Z1, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Z2, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Z3, (R8)
-	ADDQ    SI, R8
+	VMOVUPS Z0, (BX)
+	VMOVUPS Z1, (BX)(SI*1)
+	VMOVUPS Z2, (BX)(SI*2)
+	VMOVUPS Z3, (BX)(DI*1)
 	ADDQ    $0x00000040, AX
 	ADDQ    $0x00000040, CX
 	ADDQ    $0x00000040, DX
 	ADDQ    $0x00000040, BX
-	SUBQ    $0x00000010, DI
+	SUBQ    $0x00000010, R8
 	JGE     size3_stride2_pixels4_padding1_channels
 
 size3_stride2_pixels4_padding1_tail:
-	ADDQ   $0x00000010, DI
+	ADDQ   $0x00000010, R8
 	JZ     size3_stride2_pixels4_padding1_end
-	MOVL   $0xffffffff, R8
-	BZHIL  DI, R8, R8
-	KMOVW  R8, K1
+	MOVL   $0xffffffff, R9
+	BZHIL  R8, R9, R9
+	KMOVW  R9, K1
 	VXORPS Z0, Z0, Z0
 	VXORPS Z1, Z1, Z1
 	VXORPS Z2, Z2, Z2
 	VXORPS Z3, Z3, Z3
-	XORQ   DI, DI
+	XORQ   R8, R8
 
 size3_stride2_pixels4_padding1_few_pieces:
-	MOVQ   xRow+96(FP), R9
-	MOVQ   DI, R8
-	IMULQ  R8, R9
-	LEAQ   (AX)(R9*4), R9
-	IMUL3Q $0x00000003, R8, R10
-	IMULQ  SI, R10
-	ADDQ   CX, R10
+	MOVQ   xRow+96(FP), R10
+	MOVQ   R8, R9
+	IMULQ  R9, R10
+	LEAQ   (AX)(R10*4), R10
+	IMUL3Q $0x00000003, R9, R11
+	IMULQ  SI, R11
+	ADDQ   CX, R11
 
 size3_stride2_pixels4_padding1_few_piece0_row:
-	VMOVUPS.Z   (R10), K1, Z4
-	ADDQ        SI, R10
-	VMOVUPS.Z   (R10), K1, Z5
-	ADDQ        SI, R10
-	VMOVUPS.Z   (R10), K1, Z6
-	ADDQ        SI, R10
-	MOVQ        R9, R11
+	VMOVUPS.Z   (R11), K1, Z4
 	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z7
+	VMOVUPS.Z   (R11), K1, Z5
+	ADDQ        SI, R11
+	VMOVUPS.Z   (R11), K1, Z6
+	ADDQ        SI, R11
+	VMOVUPS.Z   (R10)(SI*1), K1, Z7
 	VFMADD231PS Z7, Z5, Z0
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z7
+	VMOVUPS.Z   (R10)(SI*2), K1, Z7
 	VFMADD231PS Z7, Z6, Z0
 	VFMADD231PS Z7, Z4, Z1
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z7
+	VMOVUPS.Z   (R10)(DI*1), K1, Z7
 	VFMADD231PS Z7, Z5, Z1
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z7
+	LEAQ        (R10)(SI*4), R12
+	VMOVUPS.Z   (R12), K1, Z7
 	VFMADD231PS Z7, Z6, Z1
 	VFMADD231PS Z7, Z4, Z2
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z7
+	VMOVUPS.Z   (R12)(SI*1), K1, Z7
 	VFMADD231PS Z7, Z5, Z2
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z7
+	VMOVUPS.Z   (R12)(SI*2), K1, Z7
 	VFMADD231PS Z7, Z6, Z2
 	VFMADD231PS Z7, Z4, Z3
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z4
+	VMOVUPS.Z   (R12)(DI*1), K1, Z4
 	VFMADD231PS Z4, Z5, Z3
-	ADDQ        SI, R11
 	CMPQ        columns+48(FP), $0x00000008
 	JLE         size3_stride2_pixels4_padding1_few_piece0_next
-	VMOVUPS.Z   (R11), K1, Z4
+	LEAQ        (R12)(SI*4), R12
+	VMOVUPS.Z   (R12), K1, Z4
 	VFMADD231PS Z4, Z6, Z3
-	ADDQ        SI, R11
 
 size3_stride2_pixels4_padding1_few_piece0_next:
-	MOVQ xRow+96(FP), R11
-	SHLQ $0x02, R11
-	ADDQ R11, R9
-	INCQ R8
-	CMPQ R8, $0x00000003
+	MOVQ xRow+96(FP), R12
+	SHLQ $0x02, R12
+	ADDQ R12, R10
+	INCQ R9
+	CMPQ R9, $0x00000003
 	JEQ  size3_stride2_pixels4_padding1_few_piece0_end
-	CMPQ R8, rows+40(FP)
+	CMPQ R9, rows+40(FP)
 	JLT  size3_stride2_pixels4_padding1_few_piece0_row
 
 size3_stride2_pixels4_padding1_few_piece0_end:
-	ADDQ      $0x00000003, DI
-	CMPQ      DI, rows+40(FP)
+	ADDQ      $0x00000003, R8
+	CMPQ      R8, rows+40(FP)
 	JLT       size3_stride2_pixels4_padding1_few_pieces
 	VMOVUPS.Z (DX), K1, Z4
 	VADDPS    Z4, Z0, Z0
 	VADDPS    Z4, Z1, Z1
 	VADDPS    Z4, Z2, Z2
 	VADDPS    Z4, Z3, Z3
-	MOVB      act+176(FP), DI
-	MOVBLZX   DI, DI
-	TESTL     DI, DI
+	MOVB      act+176(FP), R8
+	MOVBLZX   R8, R8
+	TESTL     R8, R8
 	JZ        size3_stride2_pixels4_padding1_few_activated
-	CMPL      DI, $0x00000001
+	CMPL      R8, $0x00000001
 	JNE       size3_stride2_pixels4_padding1_few_act2
 	VXORPS    Z4, Z4, Z4
 	VMAXPS    Z0, Z4, Z0
@@ -58431,7 +57552,7 @@ size3_stride2_pixels4_padding1_few_piece0_end:
 	JMP       size3_stride2_pixels4_padding1_few_activated
 
 size3_stride2_pixels4_padding1_few_act2:
-	CMPL         DI, $0x00000002
+	CMPL         R8, $0x00000002
 	JNE          size3_stride2_pixels4_padding1_few_act3
 	VXORPS       Z4, Z4, Z4
 	VBROADCASTSS constant0<>+0(SB), Z5
@@ -58446,7 +57567,7 @@ size3_stride2_pixels4_padding1_few_act2:
 	JMP          size3_stride2_pixels4_padding1_few_activated
 
 size3_stride2_pixels4_padding1_few_act3:
-	CMPL         DI, $0x00000003
+	CMPL         R8, $0x00000003
 	JNE          size3_stride2_pixels4_padding1_few_act4
 	VBROADCASTSS constant1<>+0(SB), Z4
 	VADDPS       Z4, Z0, Z4
@@ -58521,15 +57642,10 @@ size3_stride2_pixels4_padding1_few_act4:
 	VMULPS       Z4, Z3, Z3
 
 size3_stride2_pixels4_padding1_few_activated:
-	MOVQ    BX, DI
-	VMOVUPS Z0, K1, (DI)
-	ADDQ    SI, DI
-	VMOVUPS Z1, K1, (DI)
-	ADDQ    SI, DI
-	VMOVUPS Z2, K1, (DI)
-	ADDQ    SI, DI
-	VMOVUPS Z3, K1, (DI)
-	ADDQ    SI, DI
+	VMOVUPS Z0, K1, (BX)
+	VMOVUPS Z1, K1, (BX)(SI*1)
+	VMOVUPS Z2, K1, (BX)(SI*2)
+	VMOVUPS Z3, K1, (BX)(DI*1)
 	ADDQ    $0x00000040, AX
 	ADDQ    $0x00000040, CX
 	ADDQ    $0x00000040, DX
@@ -58566,8 +57682,9 @@ size5_stride1_pixels7_padding0_tile:
 	MOVQ y_base+152(FP), BX
 	MOVQ c+56(FP), SI
 	SHLQ $0x02, SI
-	MOVQ c+56(FP), DI
-	SUBQ $0x00000010, DI
+	LEAQ (SI)(SI*2), DI
+	MOVQ c+56(FP), R8
+	SUBQ $0x00000010, R8
 	JLT  size5_stride1_pixels7_padding0_tail
 
 size5_stride1_pixels7_padding0_channels:
@@ -58578,152 +57695,132 @@ size5_stride1_pixels7_padding0_channels:
 	VXORPS Z4, Z4, Z4
 	VXORPS Z5, Z5, Z5
 	VXORPS Z6, Z6, Z6
-	XORQ   R8, R8
+	XORQ   R9, R9
 
 size5_stride1_pixels7_padding0_all_pieces:
-	MOVQ   xRow+96(FP), R10
-	MOVQ   R8, R9
-	IMULQ  R9, R10
-	LEAQ   (AX)(R10*4), R10
-	IMUL3Q $0x00000005, R9, R11
-	IMULQ  SI, R11
-	ADDQ   CX, R11
+	MOVQ   xRow+96(FP), R11
+	MOVQ   R9, R10
+	IMULQ  R10, R11
+	LEAQ   (AX)(R11*4), R11
+	IMUL3Q $0x00000005, R10, R12
+	IMULQ  SI, R12
+	ADDQ   CX, R12
 
 size5_stride1_pixels7_padding0_all_piece0_row:
-	VMOVUPS     (R11), Z7
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Z8
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Z9
-	ADDQ        SI, R11
-	ADDQ        SI, R11
-	ADDQ        SI, R11
-	MOVQ        R10, R12
-	VMOVUPS     (R12), Z10
-	VFMADD231PS Z10, Z7, Z0
+	VMOVUPS     (R12), Z7
 	ADDQ        SI, R12
-	VMOVUPS     (R12), Z10
+	VMOVUPS     (R12), Z8
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Z9
+	ADDQ        SI, R12
+	ADDQ        SI, R12
+	ADDQ        SI, R12
+	VMOVUPS     (R11), Z10
+	VFMADD231PS Z10, Z7, Z0
+	VMOVUPS     (R11)(SI*1), Z10
 	VFMADD231PS Z10, Z8, Z0
 	VFMADD231PS Z10, Z7, Z1
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z10
+	VMOVUPS     (R11)(SI*2), Z10
 	VFMADD231PS Z10, Z9, Z0
 	VFMADD231PS Z10, Z8, Z1
 	VFMADD231PS Z10, Z7, Z2
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z10
+	VMOVUPS     (R11)(DI*1), Z10
 	VFMADD231PS Z10, Z9, Z1
 	VFMADD231PS Z10, Z8, Z2
 	VFMADD231PS Z10, Z7, Z3
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z10
+	LEAQ        (R11)(SI*4), R13
+	VMOVUPS     (R13), Z10
 	VFMADD231PS Z10, Z9, Z2
 	VFMADD231PS Z10, Z8, Z3
 	VFMADD231PS Z10, Z7, Z4
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z10
+	VMOVUPS     (R13)(SI*1), Z10
 	VFMADD231PS Z10, Z9, Z3
 	VFMADD231PS Z10, Z8, Z4
 	VFMADD231PS Z10, Z7, Z5
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z10
+	VMOVUPS     (R13)(SI*2), Z10
 	VFMADD231PS Z10, Z9, Z4
 	VFMADD231PS Z10, Z8, Z5
 	VFMADD231PS Z10, Z7, Z6
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z7
+	VMOVUPS     (R13)(DI*1), Z7
 	VFMADD231PS Z7, Z9, Z5
 	VFMADD231PS Z7, Z8, Z6
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z7
+	LEAQ        (R13)(SI*4), R13
+	VMOVUPS     (R13), Z7
 	VFMADD231PS Z7, Z9, Z6
-	ADDQ        SI, R12
 	CMPQ        columns+48(FP), $0x00000009
 	JLE         size5_stride1_pixels7_padding0_all_piece0_next
-	ADDQ        SI, R12
 	CMPQ        columns+48(FP), $0x0000000a
 	JLE         size5_stride1_pixels7_padding0_all_piece0_next
-	ADDQ        SI, R12
 
 size5_stride1_pixels7_padding0_all_piece0_next:
-	MOVQ xRow+96(FP), R12
-	SHLQ $0x02, R12
-	ADDQ R12, R10
-	INCQ R9
-	CMPQ R9, $0x00000003
+	MOVQ xRow+96(FP), R13
+	SHLQ $0x02, R13
+	ADDQ R13, R11
+	INCQ R10
+	CMPQ R10, $0x00000003
 	JEQ  size5_stride1_pixels7_padding0_all_piece0_end
-	CMPQ R9, rows+40(FP)
+	CMPQ R10, rows+40(FP)
 	JLT  size5_stride1_pixels7_padding0_all_piece0_row
 
 size5_stride1_pixels7_padding0_all_piece0_end:
-	MOVQ   xRow+96(FP), R10
-	MOVQ   R8, R9
-	IMULQ  R9, R10
-	LEAQ   (AX)(R10*4), R10
-	IMUL3Q $0x00000005, R9, R11
-	IMULQ  SI, R11
-	ADDQ   CX, R11
+	MOVQ   xRow+96(FP), R11
+	MOVQ   R9, R10
+	IMULQ  R10, R11
+	LEAQ   (AX)(R11*4), R11
+	IMUL3Q $0x00000005, R10, R12
+	IMULQ  SI, R12
+	ADDQ   CX, R12
 
 size5_stride1_pixels7_padding0_all_piece1_row:
-	ADDQ        SI, R11
-	ADDQ        SI, R11
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Z7
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Z8
-	ADDQ        SI, R11
-	MOVQ        R10, R12
 	ADDQ        SI, R12
 	ADDQ        SI, R12
 	ADDQ        SI, R12
-	VMOVUPS     (R12), Z9
+	VMOVUPS     (R12), Z7
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Z8
+	ADDQ        SI, R12
+	VMOVUPS     (R11)(DI*1), Z9
 	VFMADD231PS Z9, Z7, Z0
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z9
+	LEAQ        (R11)(SI*4), R13
+	VMOVUPS     (R13), Z9
 	VFMADD231PS Z9, Z8, Z0
 	VFMADD231PS Z9, Z7, Z1
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z9
+	VMOVUPS     (R13)(SI*1), Z9
 	VFMADD231PS Z9, Z8, Z1
 	VFMADD231PS Z9, Z7, Z2
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z9
+	VMOVUPS     (R13)(SI*2), Z9
 	VFMADD231PS Z9, Z8, Z2
 	VFMADD231PS Z9, Z7, Z3
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z9
+	VMOVUPS     (R13)(DI*1), Z9
 	VFMADD231PS Z9, Z8, Z3
 	VFMADD231PS Z9, Z7, Z4
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z9
+	LEAQ        (R13)(SI*4), R13
+	VMOVUPS     (R13), Z9
 	VFMADD231PS Z9, Z8, Z4
 	VFMADD231PS Z9, Z7, Z5
-	ADDQ        SI, R12
 	CMPQ        columns+48(FP), $0x00000009
 	JLE         size5_stride1_pixels7_padding0_all_piece1_next
-	VMOVUPS     (R12), Z9
+	VMOVUPS     (R13)(SI*1), Z9
 	VFMADD231PS Z9, Z8, Z5
 	VFMADD231PS Z9, Z7, Z6
-	ADDQ        SI, R12
 	CMPQ        columns+48(FP), $0x0000000a
 	JLE         size5_stride1_pixels7_padding0_all_piece1_next
-	VMOVUPS     (R12), Z7
+	VMOVUPS     (R13)(SI*2), Z7
 	VFMADD231PS Z7, Z8, Z6
-	ADDQ        SI, R12
 
 size5_stride1_pixels7_padding0_all_piece1_next:
-	MOVQ xRow+96(FP), R12
-	SHLQ $0x02, R12
-	ADDQ R12, R10
-	INCQ R9
-	CMPQ R9, $0x00000003
+	MOVQ xRow+96(FP), R13
+	SHLQ $0x02, R13
+	ADDQ R13, R11
+	INCQ R10
+	CMPQ R10, $0x00000003
 	JEQ  size5_stride1_pixels7_padding0_all_piece1_end
-	CMPQ R9, rows+40(FP)
+	CMPQ R10, rows+40(FP)
 	JLT  size5_stride1_pixels7_padding0_all_piece1_row
 
 size5_stride1_pixels7_padding0_all_piece1_end:
-	ADDQ    $0x00000003, R8
-	CMPQ    R8, rows+40(FP)
+	ADDQ    $0x00000003, R9
+	CMPQ    R9, rows+40(FP)
 	JLT     size5_stride1_pixels7_padding0_all_pieces
 	VMOVUPS (DX), Z7
 	VADDPS  Z7, Z0, Z0
@@ -58733,11 +57830,11 @@ size5_stride1_pixels7_padding0_all_piece1_end:
 	VADDPS  Z7, Z4, Z4
 	VADDPS  Z7, Z5, Z5
 	VADDPS  Z7, Z6, Z6
-	MOVB    act+176(FP), R8
-	MOVBLZX R8, R8
-	TESTL   R8, R8
+	MOVB    act+176(FP), R9
+	MOVBLZX R9, R9
+	TESTL   R9, R9
 	JZ      size5_stride1_pixels7_padding0_all_activated
-	CMPL    R8, $0x00000001
+	CMPL    R9, $0x00000001
 	JNE     size5_stride1_pixels7_padding0_all_act2
 	VXORPS  Z7, Z7, Z7
 	VMAXPS  Z0, Z7, Z0
@@ -58750,7 +57847,7 @@ size5_stride1_pixels7_padding0_all_piece1_end:
 	JMP     size5_stride1_pixels7_padding0_all_activated
 
 size5_stride1_pixels7_padding0_all_act2:
-	CMPL         R8, $0x00000002
+	CMPL         R9, $0x00000002
 	JNE          size5_stride1_pixels7_padding0_all_act3
 	VXORPS       Z7, Z7, Z7
 	VBROADCASTSS constant0<>+0(SB), Z8
@@ -58771,7 +57868,7 @@ size5_stride1_pixels7_padding0_all_act2:
 	JMP          size5_stride1_pixels7_padding0_all_activated
 
 size5_stride1_pixels7_padding0_all_act3:
-	CMPL         R8, $0x00000003
+	CMPL         R9, $0x00000003
 	JNE          size5_stride1_pixels7_padding0_all_act4
 	VBROADCASTSS constant1<>+0(SB), Z7
 	VADDPS       Z7, Z0, Z7
@@ -58897,34 +57994,27 @@ size5_stride1_pixels7_padding0_all_act4:
 	VMULPS       Z7, Z6, Z6
 
 size5_stride1_pixels7_padding0_all_activated:
-	MOVQ    BX, R8
-	VMOVUPS Z0, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Z1, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Z2, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Z3, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Z4, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Z5, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Z6, (R8)
-	ADDQ    SI, R8
+	VMOVUPS Z0, (BX)
+	VMOVUPS Z1, (BX)(SI*1)
+	VMOVUPS Z2, (BX)(SI*2)
+	VMOVUPS Z3, (BX)(DI*1)
+	LEAQ    (BX)(SI*4), R9
+	VMOVUPS Z4, (R9)
+	VMOVUPS Z5, (R9)(SI*1)
+	VMOVUPS Z6, (R9)(SI*2)
 	ADDQ    $0x00000040, AX
 	ADDQ    $0x00000040, CX
 	ADDQ    $0x00000040, DX
 	ADDQ    $0x00000040, BX
-	SUBQ    $0x00000010, DI
+	SUBQ    $0x00000010, R8
 	JGE     size5_stride1_pixels7_padding0_channels
 
 size5_stride1_pixels7_padding0_tail:
-	ADDQ   $0x00000010, DI
+	ADDQ   $0x00000010, R8
 	JZ     size5_stride1_pixels7_padding0_end
-	MOVL   $0xffffffff, R8
-	BZHIL  DI, R8, R8
-	KMOVW  R8, K1
+	MOVL   $0xffffffff, R9
+	BZHIL  R8, R9, R9
+	KMOVW  R9, K1
 	VXORPS Z0, Z0, Z0
 	VXORPS Z1, Z1, Z1
 	VXORPS Z2, Z2, Z2
@@ -58932,152 +58022,132 @@ size5_stride1_pixels7_padding0_tail:
 	VXORPS Z4, Z4, Z4
 	VXORPS Z5, Z5, Z5
 	VXORPS Z6, Z6, Z6
-	XORQ   DI, DI
+	XORQ   R8, R8
 
 size5_stride1_pixels7_padding0_few_pieces:
-	MOVQ   xRow+96(FP), R9
-	MOVQ   DI, R8
-	IMULQ  R8, R9
-	LEAQ   (AX)(R9*4), R9
-	IMUL3Q $0x00000005, R8, R10
-	IMULQ  SI, R10
-	ADDQ   CX, R10
+	MOVQ   xRow+96(FP), R10
+	MOVQ   R8, R9
+	IMULQ  R9, R10
+	LEAQ   (AX)(R10*4), R10
+	IMUL3Q $0x00000005, R9, R11
+	IMULQ  SI, R11
+	ADDQ   CX, R11
 
 size5_stride1_pixels7_padding0_few_piece0_row:
-	VMOVUPS.Z   (R10), K1, Z7
-	ADDQ        SI, R10
-	VMOVUPS.Z   (R10), K1, Z8
-	ADDQ        SI, R10
-	VMOVUPS.Z   (R10), K1, Z9
-	ADDQ        SI, R10
-	ADDQ        SI, R10
-	ADDQ        SI, R10
-	MOVQ        R9, R11
-	VMOVUPS.Z   (R11), K1, Z10
-	VFMADD231PS Z10, Z7, Z0
+	VMOVUPS.Z   (R11), K1, Z7
 	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z10
+	VMOVUPS.Z   (R11), K1, Z8
+	ADDQ        SI, R11
+	VMOVUPS.Z   (R11), K1, Z9
+	ADDQ        SI, R11
+	ADDQ        SI, R11
+	ADDQ        SI, R11
+	VMOVUPS.Z   (R10), K1, Z10
+	VFMADD231PS Z10, Z7, Z0
+	VMOVUPS.Z   (R10)(SI*1), K1, Z10
 	VFMADD231PS Z10, Z8, Z0
 	VFMADD231PS Z10, Z7, Z1
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z10
+	VMOVUPS.Z   (R10)(SI*2), K1, Z10
 	VFMADD231PS Z10, Z9, Z0
 	VFMADD231PS Z10, Z8, Z1
 	VFMADD231PS Z10, Z7, Z2
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z10
+	VMOVUPS.Z   (R10)(DI*1), K1, Z10
 	VFMADD231PS Z10, Z9, Z1
 	VFMADD231PS Z10, Z8, Z2
 	VFMADD231PS Z10, Z7, Z3
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z10
+	LEAQ        (R10)(SI*4), R12
+	VMOVUPS.Z   (R12), K1, Z10
 	VFMADD231PS Z10, Z9, Z2
 	VFMADD231PS Z10, Z8, Z3
 	VFMADD231PS Z10, Z7, Z4
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z10
+	VMOVUPS.Z   (R12)(SI*1), K1, Z10
 	VFMADD231PS Z10, Z9, Z3
 	VFMADD231PS Z10, Z8, Z4
 	VFMADD231PS Z10, Z7, Z5
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z10
+	VMOVUPS.Z   (R12)(SI*2), K1, Z10
 	VFMADD231PS Z10, Z9, Z4
 	VFMADD231PS Z10, Z8, Z5
 	VFMADD231PS Z10, Z7, Z6
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z7
+	VMOVUPS.Z   (R12)(DI*1), K1, Z7
 	VFMADD231PS Z7, Z9, Z5
 	VFMADD231PS Z7, Z8, Z6
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z7
+	LEAQ        (R12)(SI*4), R12
+	VMOVUPS.Z   (R12), K1, Z7
 	VFMADD231PS Z7, Z9, Z6
-	ADDQ        SI, R11
 	CMPQ        columns+48(FP), $0x00000009
 	JLE         size5_stride1_pixels7_padding0_few_piece0_next
-	ADDQ        SI, R11
 	CMPQ        columns+48(FP), $0x0000000a
 	JLE         size5_stride1_pixels7_padding0_few_piece0_next
-	ADDQ        SI, R11
 
 size5_stride1_pixels7_padding0_few_piece0_next:
-	MOVQ xRow+96(FP), R11
-	SHLQ $0x02, R11
-	ADDQ R11, R9
-	INCQ R8
-	CMPQ R8, $0x00000003
+	MOVQ xRow+96(FP), R12
+	SHLQ $0x02, R12
+	ADDQ R12, R10
+	INCQ R9
+	CMPQ R9, $0x00000003
 	JEQ  size5_stride1_pixels7_padding0_few_piece0_end
-	CMPQ R8, rows+40(FP)
+	CMPQ R9, rows+40(FP)
 	JLT  size5_stride1_pixels7_padding0_few_piece0_row
 
 size5_stride1_pixels7_padding0_few_piece0_end:
-	MOVQ   xRow+96(FP), R9
-	MOVQ   DI, R8
-	IMULQ  R8, R9
-	LEAQ   (AX)(R9*4), R9
-	IMUL3Q $0x00000005, R8, R10
-	IMULQ  SI, R10
-	ADDQ   CX, R10
+	MOVQ   xRow+96(FP), R10
+	MOVQ   R8, R9
+	IMULQ  R9, R10
+	LEAQ   (AX)(R10*4), R10
+	IMUL3Q $0x00000005, R9, R11
+	IMULQ  SI, R11
+	ADDQ   CX, R11
 
 size5_stride1_pixels7_padding0_few_piece1_row:
-	ADDQ        SI, R10
-	ADDQ        SI, R10
-	ADDQ        SI, R10
-	VMOVUPS.Z   (R10), K1, Z7
-	ADDQ        SI, R10
-	VMOVUPS.Z   (R10), K1, Z8
-	ADDQ        SI, R10
-	MOVQ        R9, R11
 	ADDQ        SI, R11
 	ADDQ        SI, R11
 	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z9
+	VMOVUPS.Z   (R11), K1, Z7
+	ADDQ        SI, R11
+	VMOVUPS.Z   (R11), K1, Z8
+	ADDQ        SI, R11
+	VMOVUPS.Z   (R10)(DI*1), K1, Z9
 	VFMADD231PS Z9, Z7, Z0
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z9
+	LEAQ        (R10)(SI*4), R12
+	VMOVUPS.Z   (R12), K1, Z9
 	VFMADD231PS Z9, Z8, Z0
 	VFMADD231PS Z9, Z7, Z1
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z9
+	VMOVUPS.Z   (R12)(SI*1), K1, Z9
 	VFMADD231PS Z9, Z8, Z1
 	VFMADD231PS Z9, Z7, Z2
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z9
+	VMOVUPS.Z   (R12)(SI*2), K1, Z9
 	VFMADD231PS Z9, Z8, Z2
 	VFMADD231PS Z9, Z7, Z3
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z9
+	VMOVUPS.Z   (R12)(DI*1), K1, Z9
 	VFMADD231PS Z9, Z8, Z3
 	VFMADD231PS Z9, Z7, Z4
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z9
+	LEAQ        (R12)(SI*4), R12
+	VMOVUPS.Z   (R12), K1, Z9
 	VFMADD231PS Z9, Z8, Z4
 	VFMADD231PS Z9, Z7, Z5
-	ADDQ        SI, R11
 	CMPQ        columns+48(FP), $0x00000009
 	JLE         size5_stride1_pixels7_padding0_few_piece1_next
-	VMOVUPS.Z   (R11), K1, Z9
+	VMOVUPS.Z   (R12)(SI*1), K1, Z9
 	VFMADD231PS Z9, Z8, Z5
 	VFMADD231PS Z9, Z7, Z6
-	ADDQ        SI, R11
 	CMPQ        columns+48(FP), $0x0000000a
 	JLE         size5_stride1_pixels7_padding0_few_piece1_next
-	VMOVUPS.Z   (R11), K1, Z7
+	VMOVUPS.Z   (R12)(SI*2), K1, Z7
 	VFMADD231PS Z7, Z8, Z6
-	ADDQ        SI, R11
 
 size5_stride1_pixels7_padding0_few_piece1_next:
-	MOVQ xRow+96(FP), R11
-	SHLQ $0x02, R11
-	ADDQ R11, R9
-	INCQ R8
-	CMPQ R8, $0x00000003
+	MOVQ xRow+96(FP), R12
+	SHLQ $0x02, R12
+	ADDQ R12, R10
+	INCQ R9
+	CMPQ R9, $0x00000003
 	JEQ  size5_stride1_pixels7_padding0_few_piece1_end
-	CMPQ R8, rows+40(FP)
+	CMPQ R9, rows+40(FP)
 	JLT  size5_stride1_pixels7_padding0_few_piece1_row
 
 size5_stride1_pixels7_padding0_few_piece1_end:
-	ADDQ      $0x00000003, DI
-	CMPQ      DI, rows+40(FP)
+	ADDQ      $0x00000003, R8
+	CMPQ      R8, rows+40(FP)
 	JLT       size5_stride1_pixels7_padding0_few_pieces
 	VMOVUPS.Z (DX), K1, Z7
 	VADDPS    Z7, Z0, Z0
@@ -59087,11 +58157,11 @@ size5_stride1_pixels7_padding0_few_piece1_end:
 	VADDPS    Z7, Z4, Z4
 	VADDPS    Z7, Z5, Z5
 	VADDPS    Z7, Z6, Z6
-	MOVB      act+176(FP), DI
-	MOVBLZX   DI, DI
-	TESTL     DI, DI
+	MOVB      act+176(FP), R8
+	MOVBLZX   R8, R8
+	TESTL     R8, R8
 	JZ        size5_stride1_pixels7_padding0_few_activated
-	CMPL      DI, $0x00000001
+	CMPL      R8, $0x00000001
 	JNE       size5_stride1_pixels7_padding0_few_act2
 	VXORPS    Z7, Z7, Z7
 	VMAXPS    Z0, Z7, Z0
@@ -59104,7 +58174,7 @@ size5_stride1_pixels7_padding0_few_piece1_end:
 	JMP       size5_stride1_pixels7_padding0_few_activated
 
 size5_stride1_pixels7_padding0_few_act2:
-	CMPL         DI, $0x00000002
+	CMPL         R8, $0x00000002
 	JNE          size5_stride1_pixels7_padding0_few_act3
 	VXORPS       Z7, Z7, Z7
 	VBROADCASTSS constant0<>+0(SB), Z8
@@ -59125,7 +58195,7 @@ size5_stride1_pixels7_padding0_few_act2:
 	JMP          size5_stride1_pixels7_padding0_few_activated
 
 size5_stride1_pixels7_padding0_few_act3:
-	CMPL         DI, $0x00000003
+	CMPL         R8, $0x00000003
 	JNE          size5_stride1_pixels7_padding0_few_act4
 	VBROADCASTSS constant1<>+0(SB), Z7
 	VADDPS       Z7, Z0, Z7
@@ -59251,21 +58321,14 @@ size5_stride1_pixels7_padding0_few_act4:
 	VMULPS       Z7, Z6, Z6
 
 size5_stride1_pixels7_padding0_few_activated:
-	MOVQ    BX, DI
-	VMOVUPS Z0, K1, (DI)
-	ADDQ    SI, DI
-	VMOVUPS Z1, K1, (DI)
-	ADDQ    SI, DI
-	VMOVUPS Z2, K1, (DI)
-	ADDQ    SI, DI
-	VMOVUPS Z3, K1, (DI)
-	ADDQ    SI, DI
+	VMOVUPS Z0, K1, (BX)
+	VMOVUPS Z1, K1, (BX)(SI*1)
+	VMOVUPS Z2, K1, (BX)(SI*2)
+	VMOVUPS Z3, K1, (BX)(DI*1)
+	LEAQ    (BX)(SI*4), DI
 	VMOVUPS Z4, K1, (DI)
-	ADDQ    SI, DI
-	VMOVUPS Z5, K1, (DI)
-	ADDQ    SI, DI
-	VMOVUPS Z6, K1, (DI)
-	ADDQ    SI, DI
+	VMOVUPS Z5, K1, (DI)(SI*1)
+	VMOVUPS Z6, K1, (DI)(SI*2)
 	ADDQ    $0x00000040, AX
 	ADDQ    $0x00000040, CX
 	ADDQ    $0x00000040, DX
@@ -59301,8 +58364,9 @@ size5_stride1_pixels7_padding2_tile:
 	MOVQ y_base+152(FP), BX
 	MOVQ c+56(FP), SI
 	SHLQ $0x02, SI
-	MOVQ c+56(FP), DI
-	SUBQ $0x00000010, DI
+	LEAQ (SI)(SI*2), DI
+	MOVQ c+56(FP), R8
+	SUBQ $0x00000010, R8
 	JLT  size5_stride1_pixels7_padding2_tail
 
 size5_stride1_pixels7_padding2_channels:
@@ -59313,147 +58377,127 @@ size5_stride1_pixels7_padding2_channels:
 	VXORPS Z4, Z4, Z4
 	VXORPS Z5, Z5, Z5
 	VXORPS Z6, Z6, Z6
-	XORQ   R8, R8
+	XORQ   R9, R9
 
 size5_stride1_pixels7_padding2_all_pieces:
-	MOVQ   xRow+96(FP), R10
-	MOVQ   R8, R9
-	IMULQ  R9, R10
-	LEAQ   (AX)(R10*4), R10
-	IMUL3Q $0x00000005, R9, R11
-	IMULQ  SI, R11
-	ADDQ   CX, R11
+	MOVQ   xRow+96(FP), R11
+	MOVQ   R9, R10
+	IMULQ  R10, R11
+	LEAQ   (AX)(R11*4), R11
+	IMUL3Q $0x00000005, R10, R12
+	IMULQ  SI, R12
+	ADDQ   CX, R12
 
 size5_stride1_pixels7_padding2_all_piece0_row:
-	VMOVUPS     (R11), Z7
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Z8
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Z9
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Z10
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Z11
-	ADDQ        SI, R11
-	MOVQ        R10, R12
+	VMOVUPS     (R12), Z7
 	ADDQ        SI, R12
+	VMOVUPS     (R12), Z8
 	ADDQ        SI, R12
-	VMOVUPS     (R12), Z12
+	VMOVUPS     (R12), Z9
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Z10
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Z11
+	ADDQ        SI, R12
+	VMOVUPS     (R11)(SI*2), Z12
 	VFMADD231PS Z12, Z9, Z0
 	VFMADD231PS Z12, Z8, Z1
 	VFMADD231PS Z12, Z7, Z2
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z12
+	VMOVUPS     (R11)(DI*1), Z12
 	VFMADD231PS Z12, Z10, Z0
 	VFMADD231PS Z12, Z9, Z1
 	VFMADD231PS Z12, Z8, Z2
 	VFMADD231PS Z12, Z7, Z3
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z12
+	LEAQ        (R11)(SI*4), R13
+	VMOVUPS     (R13), Z12
 	VFMADD231PS Z12, Z11, Z0
 	VFMADD231PS Z12, Z10, Z1
 	VFMADD231PS Z12, Z9, Z2
 	VFMADD231PS Z12, Z8, Z3
 	VFMADD231PS Z12, Z7, Z4
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z10
+	VMOVUPS     (R13)(SI*1), Z10
 	VFMADD231PS Z10, Z9, Z3
 	VFMADD231PS Z10, Z8, Z4
 	VFMADD231PS Z10, Z7, Z5
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z10
+	VMOVUPS     (R13)(SI*2), Z10
 	VFMADD231PS Z10, Z9, Z4
 	VFMADD231PS Z10, Z8, Z5
 	VFMADD231PS Z10, Z7, Z6
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z7
+	VMOVUPS     (R13)(DI*1), Z7
 	VFMADD231PS Z7, Z9, Z5
 	VFMADD231PS Z7, Z8, Z6
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z7
+	LEAQ        (R13)(SI*4), R13
+	VMOVUPS     (R13), Z7
 	VFMADD231PS Z7, Z9, Z6
-	ADDQ        SI, R12
 	CMPQ        columns+48(FP), $0x00000009
 	JLE         size5_stride1_pixels7_padding2_all_piece0_next
-	ADDQ        SI, R12
 	CMPQ        columns+48(FP), $0x0000000a
 	JLE         size5_stride1_pixels7_padding2_all_piece0_next
-	ADDQ        SI, R12
 
 size5_stride1_pixels7_padding2_all_piece0_next:
-	MOVQ xRow+96(FP), R12
-	SHLQ $0x02, R12
-	ADDQ R12, R10
-	INCQ R9
-	CMPQ R9, $0x00000003
+	MOVQ xRow+96(FP), R13
+	SHLQ $0x02, R13
+	ADDQ R13, R11
+	INCQ R10
+	CMPQ R10, $0x00000003
 	JEQ  size5_stride1_pixels7_padding2_all_piece0_end
-	CMPQ R9, rows+40(FP)
+	CMPQ R10, rows+40(FP)
 	JLT  size5_stride1_pixels7_padding2_all_piece0_row
 
 size5_stride1_pixels7_padding2_all_piece0_end:
-	MOVQ   xRow+96(FP), R10
-	MOVQ   R8, R9
-	IMULQ  R9, R10
-	LEAQ   (AX)(R10*4), R10
-	IMUL3Q $0x00000005, R9, R11
-	IMULQ  SI, R11
-	ADDQ   CX, R11
+	MOVQ   xRow+96(FP), R11
+	MOVQ   R9, R10
+	IMULQ  R10, R11
+	LEAQ   (AX)(R11*4), R11
+	IMUL3Q $0x00000005, R10, R12
+	IMULQ  SI, R12
+	ADDQ   CX, R12
 
 size5_stride1_pixels7_padding2_all_piece1_row:
-	ADDQ        SI, R11
-	ADDQ        SI, R11
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Z7
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Z8
-	ADDQ        SI, R11
-	MOVQ        R10, R12
 	ADDQ        SI, R12
 	ADDQ        SI, R12
 	ADDQ        SI, R12
+	VMOVUPS     (R12), Z7
 	ADDQ        SI, R12
+	VMOVUPS     (R12), Z8
 	ADDQ        SI, R12
-	VMOVUPS     (R12), Z9
+	LEAQ        (R11)(SI*4), R13
+	VMOVUPS     (R13)(SI*1), Z9
 	VFMADD231PS Z9, Z8, Z1
 	VFMADD231PS Z9, Z7, Z2
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z9
+	VMOVUPS     (R13)(SI*2), Z9
 	VFMADD231PS Z9, Z8, Z2
 	VFMADD231PS Z9, Z7, Z3
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z9
+	VMOVUPS     (R13)(DI*1), Z9
 	VFMADD231PS Z9, Z8, Z3
 	VFMADD231PS Z9, Z7, Z4
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z9
+	LEAQ        (R13)(SI*4), R13
+	VMOVUPS     (R13), Z9
 	VFMADD231PS Z9, Z8, Z4
 	VFMADD231PS Z9, Z7, Z5
-	ADDQ        SI, R12
 	CMPQ        columns+48(FP), $0x00000009
 	JLE         size5_stride1_pixels7_padding2_all_piece1_next
-	VMOVUPS     (R12), Z9
+	VMOVUPS     (R13)(SI*1), Z9
 	VFMADD231PS Z9, Z8, Z5
 	VFMADD231PS Z9, Z7, Z6
-	ADDQ        SI, R12
 	CMPQ        columns+48(FP), $0x0000000a
 	JLE         size5_stride1_pixels7_padding2_all_piece1_next
-	VMOVUPS     (R12), Z7
+	VMOVUPS     (R13)(SI*2), Z7
 	VFMADD231PS Z7, Z8, Z6
-	ADDQ        SI, R12
 
 size5_stride1_pixels7_padding2_all_piece1_next:
-	MOVQ xRow+96(FP), R12
-	SHLQ $0x02, R12
-	ADDQ R12, R10
-	INCQ R9
-	CMPQ R9, $0x00000003
+	MOVQ xRow+96(FP), R13
+	SHLQ $0x02, R13
+	ADDQ R13, R11
+	INCQ R10
+	CMPQ R10, $0x00000003
 	JEQ  size5_stride1_pixels7_padding2_all_piece1_end
-	CMPQ R9, rows+40(FP)
+	CMPQ R10, rows+40(FP)
 	JLT  size5_stride1_pixels7_padding2_all_piece1_row
 
 size5_stride1_pixels7_padding2_all_piece1_end:
-	ADDQ    $0x00000003, R8
-	CMPQ    R8, rows+40(FP)
+	ADDQ    $0x00000003, R9
+	CMPQ    R9, rows+40(FP)
 	JLT     size5_stride1_pixels7_padding2_all_pieces
 	VMOVUPS (DX), Z7
 	VADDPS  Z7, Z0, Z0
@@ -59463,11 +58507,11 @@ size5_stride1_pixels7_padding2_all_piece1_end:
 	VADDPS  Z7, Z4, Z4
 	VADDPS  Z7, Z5, Z5
 	VADDPS  Z7, Z6, Z6
-	MOVB    act+176(FP), R8
-	MOVBLZX R8, R8
-	TESTL   R8, R8
+	MOVB    act+176(FP), R9
+	MOVBLZX R9, R9
+	TESTL   R9, R9
 	JZ      size5_stride1_pixels7_padding2_all_activated
-	CMPL    R8, $0x00000001
+	CMPL    R9, $0x00000001
 	JNE     size5_stride1_pixels7_padding2_all_act2
 	VXORPS  Z7, Z7, Z7
 	VMAXPS  Z0, Z7, Z0
@@ -59480,7 +58524,7 @@ size5_stride1_pixels7_padding2_all_piece1_end:
 	JMP     size5_stride1_pixels7_padding2_all_activated
 
 size5_stride1_pixels7_padding2_all_act2:
-	CMPL         R8, $0x00000002
+	CMPL         R9, $0x00000002
 	JNE          size5_stride1_pixels7_padding2_all_act3
 	VXORPS       Z7, Z7, Z7
 	VBROADCASTSS constant0<>+0(SB), Z8
@@ -59501,7 +58545,7 @@ size5_stride1_pixels7_padding2_all_act2:
 	JMP          size5_stride1_pixels7_padding2_all_activated
 
 size5_stride1_pixels7_padding2_all_act3:
-	CMPL         R8, $0x00000003
+	CMPL         R9, $0x00000003
 	JNE          size5_stride1_pixels7_padding2_all_act4
 	VBROADCASTSS constant1<>+0(SB), Z7
 	VADDPS       Z7, Z0, Z7
@@ -59627,34 +58671,27 @@ size5_stride1_pixels7_padding2_all_act4:
 	VMULPS       Z7, Z6, Z6
 
 size5_stride1_pixels7_padding2_all_activated:
-	MOVQ    BX, R8
-	VMOVUPS Z0, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Z1, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Z2, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Z3, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Z4, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Z5, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Z6, (R8)
-	ADDQ    SI, R8
+	VMOVUPS Z0, (BX)
+	VMOVUPS Z1, (BX)(SI*1)
+	VMOVUPS Z2, (BX)(SI*2)
+	VMOVUPS Z3, (BX)(DI*1)
+	LEAQ    (BX)(SI*4), R9
+	VMOVUPS Z4, (R9)
+	VMOVUPS Z5, (R9)(SI*1)
+	VMOVUPS Z6, (R9)(SI*2)
 	ADDQ    $0x00000040, AX
 	ADDQ    $0x00000040, CX
 	ADDQ    $0x00000040, DX
 	ADDQ    $0x00000040, BX
-	SUBQ    $0x00000010, DI
+	SUBQ    $0x00000010, R8
 	JGE     size5_stride1_pixels7_padding2_channels
 
 size5_stride1_pixels7_padding2_tail:
-	ADDQ   $0x00000010, DI
+	ADDQ   $0x00000010, R8
 	JZ     size5_stride1_pixels7_padding2_end
-	MOVL   $0xffffffff, R8
-	BZHIL  DI, R8, R8
-	KMOVW  R8, K1
+	MOVL   $0xffffffff, R9
+	BZHIL  R8, R9, R9
+	KMOVW  R9, K1
 	VXORPS Z0, Z0, Z0
 	VXORPS Z1, Z1, Z1
 	VXORPS Z2, Z2, Z2
@@ -59662,147 +58699,127 @@ size5_stride1_pixels7_padding2_tail:
 	VXORPS Z4, Z4, Z4
 	VXORPS Z5, Z5, Z5
 	VXORPS Z6, Z6, Z6
-	XORQ   DI, DI
+	XORQ   R8, R8
 
 size5_stride1_pixels7_padding2_few_pieces:
-	MOVQ   xRow+96(FP), R9
-	MOVQ   DI, R8
-	IMULQ  R8, R9
-	LEAQ   (AX)(R9*4), R9
-	IMUL3Q $0x00000005, R8, R10
-	IMULQ  SI, R10
-	ADDQ   CX, R10
+	MOVQ   xRow+96(FP), R10
+	MOVQ   R8, R9
+	IMULQ  R9, R10
+	LEAQ   (AX)(R10*4), R10
+	IMUL3Q $0x00000005, R9, R11
+	IMULQ  SI, R11
+	ADDQ   CX, R11
 
 size5_stride1_pixels7_padding2_few_piece0_row:
-	VMOVUPS.Z   (R10), K1, Z7
-	ADDQ        SI, R10
-	VMOVUPS.Z   (R10), K1, Z8
-	ADDQ        SI, R10
-	VMOVUPS.Z   (R10), K1, Z9
-	ADDQ        SI, R10
-	VMOVUPS.Z   (R10), K1, Z10
-	ADDQ        SI, R10
-	VMOVUPS.Z   (R10), K1, Z11
-	ADDQ        SI, R10
-	MOVQ        R9, R11
+	VMOVUPS.Z   (R11), K1, Z7
 	ADDQ        SI, R11
+	VMOVUPS.Z   (R11), K1, Z8
 	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z12
+	VMOVUPS.Z   (R11), K1, Z9
+	ADDQ        SI, R11
+	VMOVUPS.Z   (R11), K1, Z10
+	ADDQ        SI, R11
+	VMOVUPS.Z   (R11), K1, Z11
+	ADDQ        SI, R11
+	VMOVUPS.Z   (R10)(SI*2), K1, Z12
 	VFMADD231PS Z12, Z9, Z0
 	VFMADD231PS Z12, Z8, Z1
 	VFMADD231PS Z12, Z7, Z2
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z12
+	VMOVUPS.Z   (R10)(DI*1), K1, Z12
 	VFMADD231PS Z12, Z10, Z0
 	VFMADD231PS Z12, Z9, Z1
 	VFMADD231PS Z12, Z8, Z2
 	VFMADD231PS Z12, Z7, Z3
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z12
+	LEAQ        (R10)(SI*4), R12
+	VMOVUPS.Z   (R12), K1, Z12
 	VFMADD231PS Z12, Z11, Z0
 	VFMADD231PS Z12, Z10, Z1
 	VFMADD231PS Z12, Z9, Z2
 	VFMADD231PS Z12, Z8, Z3
 	VFMADD231PS Z12, Z7, Z4
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z10
+	VMOVUPS.Z   (R12)(SI*1), K1, Z10
 	VFMADD231PS Z10, Z9, Z3
 	VFMADD231PS Z10, Z8, Z4
 	VFMADD231PS Z10, Z7, Z5
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z10
+	VMOVUPS.Z   (R12)(SI*2), K1, Z10
 	VFMADD231PS Z10, Z9, Z4
 	VFMADD231PS Z10, Z8, Z5
 	VFMADD231PS Z10, Z7, Z6
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z7
+	VMOVUPS.Z   (R12)(DI*1), K1, Z7
 	VFMADD231PS Z7, Z9, Z5
 	VFMADD231PS Z7, Z8, Z6
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z7
+	LEAQ        (R12)(SI*4), R12
+	VMOVUPS.Z   (R12), K1, Z7
 	VFMADD231PS Z7, Z9, Z6
-	ADDQ        SI, R11
 	CMPQ        columns+48(FP), $0x00000009
 	JLE         size5_stride1_pixels7_padding2_few_piece0_next
-	ADDQ        SI, R11
 	CMPQ        columns+48(FP), $0x0000000a
 	JLE         size5_stride1_pixels7_padding2_few_piece0_next
-	ADDQ        SI, R11
 
 size5_stride1_pixels7_padding2_few_piece0_next:
-	MOVQ xRow+96(FP), R11
-	SHLQ $0x02, R11
-	ADDQ R11, R9
-	INCQ R8
-	CMPQ R8, $0x00000003
+	MOVQ xRow+96(FP), R12
+	SHLQ $0x02, R12
+	ADDQ R12, R10
+	INCQ R9
+	CMPQ R9, $0x00000003
 	JEQ  size5_stride1_pixels7_padding2_few_piece0_end
-	CMPQ R8, rows+40(FP)
+	CMPQ R9, rows+40(FP)
 	JLT  size5_stride1_pixels7_padding2_few_piece0_row
 
 size5_stride1_pixels7_padding2_few_piece0_end:
-	MOVQ   xRow+96(FP), R9
-	MOVQ   DI, R8
-	IMULQ  R8, R9
-	LEAQ   (AX)(R9*4), R9
-	IMUL3Q $0x00000005, R8, R10
-	IMULQ  SI, R10
-	ADDQ   CX, R10
+	MOVQ   xRow+96(FP), R10
+	MOVQ   R8, R9
+	IMULQ  R9, R10
+	LEAQ   (AX)(R10*4), R10
+	IMUL3Q $0x00000005, R9, R11
+	IMULQ  SI, R11
+	ADDQ   CX, R11
 
 size5_stride1_pixels7_padding2_few_piece1_row:
-	ADDQ        SI, R10
-	ADDQ        SI, R10
-	ADDQ        SI, R10
-	VMOVUPS.Z   (R10), K1, Z7
-	ADDQ        SI, R10
-	VMOVUPS.Z   (R10), K1, Z8
-	ADDQ        SI, R10
-	MOVQ        R9, R11
 	ADDQ        SI, R11
 	ADDQ        SI, R11
 	ADDQ        SI, R11
+	VMOVUPS.Z   (R11), K1, Z7
 	ADDQ        SI, R11
+	VMOVUPS.Z   (R11), K1, Z8
 	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z9
+	LEAQ        (R10)(SI*4), R12
+	VMOVUPS.Z   (R12)(SI*1), K1, Z9
 	VFMADD231PS Z9, Z8, Z1
 	VFMADD231PS Z9, Z7, Z2
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z9
+	VMOVUPS.Z   (R12)(SI*2), K1, Z9
 	VFMADD231PS Z9, Z8, Z2
 	VFMADD231PS Z9, Z7, Z3
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z9
+	VMOVUPS.Z   (R12)(DI*1), K1, Z9
 	VFMADD231PS Z9, Z8, Z3
 	VFMADD231PS Z9, Z7, Z4
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z9
+	LEAQ        (R12)(SI*4), R12
+	VMOVUPS.Z   (R12), K1, Z9
 	VFMADD231PS Z9, Z8, Z4
 	VFMADD231PS Z9, Z7, Z5
-	ADDQ        SI, R11
 	CMPQ        columns+48(FP), $0x00000009
 	JLE         size5_stride1_pixels7_padding2_few_piece1_next
-	VMOVUPS.Z   (R11), K1, Z9
+	VMOVUPS.Z   (R12)(SI*1), K1, Z9
 	VFMADD231PS Z9, Z8, Z5
 	VFMADD231PS Z9, Z7, Z6
-	ADDQ        SI, R11
 	CMPQ        columns+48(FP), $0x0000000a
 	JLE         size5_stride1_pixels7_padding2_few_piece1_next
-	VMOVUPS.Z   (R11), K1, Z7
+	VMOVUPS.Z   (R12)(SI*2), K1, Z7
 	VFMADD231PS Z7, Z8, Z6
-	ADDQ        SI, R11
 
 size5_stride1_pixels7_padding2_few_piece1_next:
-	MOVQ xRow+96(FP), R11
-	SHLQ $0x02, R11
-	ADDQ R11, R9
-	INCQ R8
-	CMPQ R8, $0x00000003
+	MOVQ xRow+96(FP), R12
+	SHLQ $0x02, R12
+	ADDQ R12, R10
+	INCQ R9
+	CMPQ R9, $0x00000003
 	JEQ  size5_stride1_pixels7_padding2_few_piece1_end
-	CMPQ R8, rows+40(FP)
+	CMPQ R9, rows+40(FP)
 	JLT  size5_stride1_pixels7_padding2_few_piece1_row
 
 size5_stride1_pixels7_padding2_few_piece1_end:
-	ADDQ      $0x00000003, DI
-	CMPQ      DI, rows+40(FP)
+	ADDQ      $0x00000003, R8
+	CMPQ      R8, rows+40(FP)
 	JLT       size5_stride1_pixels7_padding2_few_pieces
 	VMOVUPS.Z (DX), K1, Z7
 	VADDPS    Z7, Z0, Z0
@@ -59812,11 +58829,11 @@ size5_stride1_pixels7_padding2_few_piece1_end:
 	VADDPS    Z7, Z4, Z4
 	VADDPS    Z7, Z5, Z5
 	VADDPS    Z7, Z6, Z6
-	MOVB      act+176(FP), DI
-	MOVBLZX   DI, DI
-	TESTL     DI, DI
+	MOVB      act+176(FP), R8
+	MOVBLZX   R8, R8
+	TESTL     R8, R8
 	JZ        size5_stride1_pixels7_padding2_few_activated
-	CMPL      DI, $0x00000001
+	CMPL      R8, $0x00000001
 	JNE       size5_stride1_pixels7_padding2_few_act2
 	VXORPS    Z7, Z7, Z7
 	VMAXPS    Z0, Z7, Z0
@@ -59829,7 +58846,7 @@ size5_stride1_pixels7_padding2_few_piece1_end:
 	JMP       size5_stride1_pixels7_padding2_few_activated
 
 size5_stride1_pixels7_padding2_few_act2:
-	CMPL         DI, $0x00000002
+	CMPL         R8, $0x00000002
 	JNE          size5_stride1_pixels7_padding2_few_act3
 	VXORPS       Z7, Z7, Z7
 	VBROADCASTSS constant0<>+0(SB), Z8
@@ -59850,7 +58867,7 @@ size5_stride1_pixels7_padding2_few_act2:
 	JMP          size5_stride1_pixels7_padding2_few_activated
 
 size5_stride1_pixels7_padding2_few_act3:
-	CMPL         DI, $0x00000003
+	CMPL         R8, $0x00000003
 	JNE          size5_stride1_pixels7_padding2_few_act4
 	VBROADCASTSS constant1<>+0(SB), Z7
 	VADDPS       Z7, Z0, Z7
@@ -59976,21 +58993,14 @@ size5_stride1_pixels7_padding2_few_act4:
 	VMULPS       Z7, Z6, Z6
 
 size5_stride1_pixels7_padding2_few_activated:
-	MOVQ    BX, DI
-	VMOVUPS Z0, K1, (DI)
-	ADDQ    SI, DI
-	VMOVUPS Z1, K1, (DI)
-	ADDQ    SI, DI
-	VMOVUPS Z2, K1, (DI)
-	ADDQ    SI, DI
-	VMOVUPS Z3, K1, (DI)
-	ADDQ    SI, DI
+	VMOVUPS Z0, K1, (BX)
+	VMOVUPS Z1, K1, (BX)(SI*1)
+	VMOVUPS Z2, K1, (BX)(SI*2)
+	VMOVUPS Z3, K1, (BX)(DI*1)
+	LEAQ    (BX)(SI*4), DI
 	VMOVUPS Z4, K1, (DI)
-	ADDQ    SI, DI
-	VMOVUPS Z5, K1, (DI)
-	ADDQ    SI, DI
-	VMOVUPS Z6, K1, (DI)
-	ADDQ    SI, DI
+	VMOVUPS Z5, K1, (DI)(SI*1)
+	VMOVUPS Z6, K1, (DI)(SI*2)
 	ADDQ    $0x00000040, AX
 	ADDQ    $0x00000040, CX
 	ADDQ    $0x00000040, DX
@@ -60026,8 +59036,9 @@ size5_stride1_pixels4_padding0_tile:
 	MOVQ y_base+152(FP), BX
 	MOVQ c+56(FP), SI
 	SHLQ $0x02, SI
-	MOVQ c+56(FP), DI
-	SUBQ $0x00000010, DI
+	LEAQ (SI)(SI*2), DI
+	MOVQ c+56(FP), R8
+	SUBQ $0x00000010, R8
 	JLT  size5_stride1_pixels4_padding0_tail
 
 size5_stride1_pixels4_padding0_channels:
@@ -60035,136 +59046,120 @@ size5_stride1_pixels4_padding0_channels:
 	VXORPS Z1, Z1, Z1
 	VXORPS Z2, Z2, Z2
 	VXORPS Z3, Z3, Z3
-	XORQ   R8, R8
+	XORQ   R9, R9
 
 size5_stride1_pixels4_padding0_all_pieces:
-	MOVQ   xRow+96(FP), R10
-	MOVQ   R8, R9
-	IMULQ  R9, R10
-	LEAQ   (AX)(R10*4), R10
-	IMUL3Q $0x00000005, R9, R11
-	IMULQ  SI, R11
-	ADDQ   CX, R11
+	MOVQ   xRow+96(FP), R11
+	MOVQ   R9, R10
+	IMULQ  R10, R11
+	LEAQ   (AX)(R11*4), R11
+	IMUL3Q $0x00000005, R10, R12
+	IMULQ  SI, R12
+	ADDQ   CX, R12
 
 size5_stride1_pixels4_padding0_all_piece0_row:
-	VMOVUPS     (R11), Z4
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Z5
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Z6
-	ADDQ        SI, R11
-	ADDQ        SI, R11
-	ADDQ        SI, R11
-	MOVQ        R10, R12
-	VMOVUPS     (R12), Z7
-	VFMADD231PS Z7, Z4, Z0
+	VMOVUPS     (R12), Z4
 	ADDQ        SI, R12
-	VMOVUPS     (R12), Z7
+	VMOVUPS     (R12), Z5
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Z6
+	ADDQ        SI, R12
+	ADDQ        SI, R12
+	ADDQ        SI, R12
+	VMOVUPS     (R11), Z7
+	VFMADD231PS Z7, Z4, Z0
+	VMOVUPS     (R11)(SI*1), Z7
 	VFMADD231PS Z7, Z5, Z0
 	VFMADD231PS Z7, Z4, Z1
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z7
+	VMOVUPS     (R11)(SI*2), Z7
 	VFMADD231PS Z7, Z6, Z0
 	VFMADD231PS Z7, Z5, Z1
 	VFMADD231PS Z7, Z4, Z2
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z7
+	VMOVUPS     (R11)(DI*1), Z7
 	VFMADD231PS Z7, Z6, Z1
 	VFMADD231PS Z7, Z5, Z2
 	VFMADD231PS Z7, Z4, Z3
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z4
+	LEAQ        (R11)(SI*4), R13
+	VMOVUPS     (R13), Z4
 	VFMADD231PS Z4, Z6, Z2
 	VFMADD231PS Z4, Z5, Z3
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z4
+	VMOVUPS     (R13)(SI*1), Z4
 	VFMADD231PS Z4, Z6, Z3
-	ADDQ        SI, R12
 	CMPQ        columns+48(FP), $0x00000006
 	JLE         size5_stride1_pixels4_padding0_all_piece0_next
-	ADDQ        SI, R12
 	CMPQ        columns+48(FP), $0x00000007
 	JLE         size5_stride1_pixels4_padding0_all_piece0_next
-	ADDQ        SI, R12
 
 size5_stride1_pixels4_padding0_all_piece0_next:
-	MOVQ xRow+96(FP), R12
-	SHLQ $0x02, R12
-	ADDQ R12, R10
-	INCQ R9
-	CMPQ R9, $0x00000003
+	MOVQ xRow+96(FP), R13
+	SHLQ $0x02, R13
+	ADDQ R13, R11
+	INCQ R10
+	CMPQ R10, $0x00000003
 	JEQ  size5_stride1_pixels4_padding0_all_piece0_end
-	CMPQ R9, rows+40(FP)
+	CMPQ R10, rows+40(FP)
 	JLT  size5_stride1_pixels4_padding0_all_piece0_row
 
 size5_stride1_pixels4_padding0_all_piece0_end:
-	MOVQ   xRow+96(FP), R10
-	MOVQ   R8, R9
-	IMULQ  R9, R10
-	LEAQ   (AX)(R10*4), R10
-	IMUL3Q $0x00000005, R9, R11
-	IMULQ  SI, R11
-	ADDQ   CX, R11
+	MOVQ   xRow+96(FP), R11
+	MOVQ   R9, R10
+	IMULQ  R10, R11
+	LEAQ   (AX)(R11*4), R11
+	IMUL3Q $0x00000005, R10, R12
+	IMULQ  SI, R12
+	ADDQ   CX, R12
 
 size5_stride1_pixels4_padding0_all_piece1_row:
-	ADDQ        SI, R11
-	ADDQ        SI, R11
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Z4
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Z5
-	ADDQ        SI, R11
-	MOVQ        R10, R12
 	ADDQ        SI, R12
 	ADDQ        SI, R12
 	ADDQ        SI, R12
-	VMOVUPS     (R12), Z6
+	VMOVUPS     (R12), Z4
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Z5
+	ADDQ        SI, R12
+	VMOVUPS     (R11)(DI*1), Z6
 	VFMADD231PS Z6, Z4, Z0
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z6
+	LEAQ        (R11)(SI*4), R13
+	VMOVUPS     (R13), Z6
 	VFMADD231PS Z6, Z5, Z0
 	VFMADD231PS Z6, Z4, Z1
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z6
+	VMOVUPS     (R13)(SI*1), Z6
 	VFMADD231PS Z6, Z5, Z1
 	VFMADD231PS Z6, Z4, Z2
-	ADDQ        SI, R12
 	CMPQ        columns+48(FP), $0x00000006
 	JLE         size5_stride1_pixels4_padding0_all_piece1_next
-	VMOVUPS     (R12), Z6
+	VMOVUPS     (R13)(SI*2), Z6
 	VFMADD231PS Z6, Z5, Z2
 	VFMADD231PS Z6, Z4, Z3
-	ADDQ        SI, R12
 	CMPQ        columns+48(FP), $0x00000007
 	JLE         size5_stride1_pixels4_padding0_all_piece1_next
-	VMOVUPS     (R12), Z4
+	VMOVUPS     (R13)(DI*1), Z4
 	VFMADD231PS Z4, Z5, Z3
-	ADDQ        SI, R12
 
 size5_stride1_pixels4_padding0_all_piece1_next:
-	MOVQ xRow+96(FP), R12
-	SHLQ $0x02, R12
-	ADDQ R12, R10
-	INCQ R9
-	CMPQ R9, $0x00000003
+	MOVQ xRow+96(FP), R13
+	SHLQ $0x02, R13
+	ADDQ R13, R11
+	INCQ R10
+	CMPQ R10, $0x00000003
 	JEQ  size5_stride1_pixels4_padding0_all_piece1_end
-	CMPQ R9, rows+40(FP)
+	CMPQ R10, rows+40(FP)
 	JLT  size5_stride1_pixels4_padding0_all_piece1_row
 
 size5_stride1_pixels4_padding0_all_piece1_end:
-	ADDQ    $0x00000003, R8
-	CMPQ    R8, rows+40(FP)
+	ADDQ    $0x00000003, R9
+	CMPQ    R9, rows+40(FP)
 	JLT     size5_stride1_pixels4_padding0_all_pieces
 	VMOVUPS (DX), Z4
 	VADDPS  Z4, Z0, Z0
 	VADDPS  Z4, Z1, Z1
 	VADDPS  Z4, Z2, Z2
 	VADDPS  Z4, Z3, Z3
-	MOVB    act+176(FP), R8
-	MOVBLZX R8, R8
-	TESTL   R8, R8
+	MOVB    act+176(FP), R9
+	MOVBLZX R9, R9
+	TESTL   R9, R9
 	JZ      size5_stride1_pixels4_padding0_all_activated
-	CMPL    R8, $0x00000001
+	CMPL    R9, $0x00000001
 	JNE     size5_stride1_pixels4_padding0_all_act2
 	VXORPS  Z4, Z4, Z4
 	VMAXPS  Z0, Z4, Z0
@@ -60174,7 +59169,7 @@ size5_stride1_pixels4_padding0_all_piece1_end:
 	JMP     size5_stride1_pixels4_padding0_all_activated
 
 size5_stride1_pixels4_padding0_all_act2:
-	CMPL         R8, $0x00000002
+	CMPL         R9, $0x00000002
 	JNE          size5_stride1_pixels4_padding0_all_act3
 	VXORPS       Z4, Z4, Z4
 	VBROADCASTSS constant0<>+0(SB), Z5
@@ -60189,7 +59184,7 @@ size5_stride1_pixels4_padding0_all_act2:
 	JMP          size5_stride1_pixels4_padding0_all_activated
 
 size5_stride1_pixels4_padding0_all_act3:
-	CMPL         R8, $0x00000003
+	CMPL         R9, $0x00000003
 	JNE          size5_stride1_pixels4_padding0_all_act4
 	VBROADCASTSS constant1<>+0(SB), Z4
 	VADDPS       Z4, Z0, Z4
@@ -60264,162 +59259,141 @@ size5_stride1_pixels4_padding0_all_act4:
 	VMULPS       Z4, Z3, Z3
 
 size5_stride1_pixels4_padding0_all_activated:
-	MOVQ    BX, R8
-	VMOVUPS Z0, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Z1, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Z2, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Z3, (R8)
-	ADDQ    SI, R8
+	VMOVUPS Z0, (BX)
+	VMOVUPS Z1, (BX)(SI*1)
+	VMOVUPS Z2, (BX)(SI*2)
+	VMOVUPS Z3, (BX)(DI*1)
 	ADDQ    $0x00000040, AX
 	ADDQ    $0x00000040, CX
 	ADDQ    $0x00000040, DX
 	ADDQ    $0x00000040, BX
-	SUBQ    $0x00000010, DI
+	SUBQ    $0x00000010, R8
 	JGE     size5_stride1_pixels4_padding0_channels
 
 size5_stride1_pixels4_padding0_tail:
-	ADDQ   $0x00000010, DI
+	ADDQ   $0x00000010, R8
 	JZ     size5_stride1_pixels4_padding0_end
-	MOVL   $0xffffffff, R8
-	BZHIL  DI, R8, R8
-	KMOVW  R8, K1
+	MOVL   $0xffffffff, R9
+	BZHIL  R8, R9, R9
+	KMOVW  R9, K1
 	VXORPS Z0, Z0, Z0
 	VXORPS Z1, Z1, Z1
 	VXORPS Z2, Z2, Z2
 	VXORPS Z3, Z3, Z3
-	XORQ   DI, DI
+	XORQ   R8, R8
 
 size5_stride1_pixels4_padding0_few_pieces:
-	MOVQ   xRow+96(FP), R9
-	MOVQ   DI, R8
-	IMULQ  R8, R9
-	LEAQ   (AX)(R9*4), R9
-	IMUL3Q $0x00000005, R8, R10
-	IMULQ  SI, R10
-	ADDQ   CX, R10
+	MOVQ   xRow+96(FP), R10
+	MOVQ   R8, R9
+	IMULQ  R9, R10
+	LEAQ   (AX)(R10*4), R10
+	IMUL3Q $0x00000005, R9, R11
+	IMULQ  SI, R11
+	ADDQ   CX, R11
 
 size5_stride1_pixels4_padding0_few_piece0_row:
-	VMOVUPS.Z   (R10), K1, Z4
-	ADDQ        SI, R10
-	VMOVUPS.Z   (R10), K1, Z5
-	ADDQ        SI, R10
-	VMOVUPS.Z   (R10), K1, Z6
-	ADDQ        SI, R10
-	ADDQ        SI, R10
-	ADDQ        SI, R10
-	MOVQ        R9, R11
-	VMOVUPS.Z   (R11), K1, Z7
-	VFMADD231PS Z7, Z4, Z0
+	VMOVUPS.Z   (R11), K1, Z4
 	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z7
+	VMOVUPS.Z   (R11), K1, Z5
+	ADDQ        SI, R11
+	VMOVUPS.Z   (R11), K1, Z6
+	ADDQ        SI, R11
+	ADDQ        SI, R11
+	ADDQ        SI, R11
+	VMOVUPS.Z   (R10), K1, Z7
+	VFMADD231PS Z7, Z4, Z0
+	VMOVUPS.Z   (R10)(SI*1), K1, Z7
 	VFMADD231PS Z7, Z5, Z0
 	VFMADD231PS Z7, Z4, Z1
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z7
+	VMOVUPS.Z   (R10)(SI*2), K1, Z7
 	VFMADD231PS Z7, Z6, Z0
 	VFMADD231PS Z7, Z5, Z1
 	VFMADD231PS Z7, Z4, Z2
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z7
+	VMOVUPS.Z   (R10)(DI*1), K1, Z7
 	VFMADD231PS Z7, Z6, Z1
 	VFMADD231PS Z7, Z5, Z2
 	VFMADD231PS Z7, Z4, Z3
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z4
+	LEAQ        (R10)(SI*4), R12
+	VMOVUPS.Z   (R12), K1, Z4
 	VFMADD231PS Z4, Z6, Z2
 	VFMADD231PS Z4, Z5, Z3
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z4
+	VMOVUPS.Z   (R12)(SI*1), K1, Z4
 	VFMADD231PS Z4, Z6, Z3
-	ADDQ        SI, R11
 	CMPQ        columns+48(FP), $0x00000006
 	JLE         size5_stride1_pixels4_padding0_few_piece0_next
-	ADDQ        SI, R11
 	CMPQ        columns+48(FP), $0x00000007
 	JLE         size5_stride1_pixels4_padding0_few_piece0_next
-	ADDQ        SI, R11
 
 size5_stride1_pixels4_padding0_few_piece0_next:
-	MOVQ xRow+96(FP), R11
-	SHLQ $0x02, R11
-	ADDQ R11, R9
-	INCQ R8
-	CMPQ R8, $0x00000003
+	MOVQ xRow+96(FP), R12
+	SHLQ $0x02, R12
+	ADDQ R12, R10
+	INCQ R9
+	CMPQ R9, $0x00000003
 	JEQ  size5_stride1_pixels4_padding0_few_piece0_end
-	CMPQ R8, rows+40(FP)
+	CMPQ R9, rows+40(FP)
 	JLT  size5_stride1_pixels4_padding0_few_piece0_row
 
 size5_stride1_pixels4_padding0_few_piece0_end:
-	MOVQ   xRow+96(FP), R9
-	MOVQ   DI, R8
-	IMULQ  R8, R9
-	LEAQ   (AX)(R9*4), R9
-	IMUL3Q $0x00000005, R8, R10
-	IMULQ  SI, R10
-	ADDQ   CX, R10
+	MOVQ   xRow+96(FP), R10
+	MOVQ   R8, R9
+	IMULQ  R9, R10
+	LEAQ   (AX)(R10*4), R10
+	IMUL3Q $0x00000005, R9, R11
+	IMULQ  SI, R11
+	ADDQ   CX, R11
 
 size5_stride1_pixels4_padding0_few_piece1_row:
-	ADDQ        SI, R10
-	ADDQ        SI, R10
-	ADDQ        SI, R10
-	VMOVUPS.Z   (R10), K1, Z4
-	ADDQ        SI, R10
-	VMOVUPS.Z   (R10), K1, Z5
-	ADDQ        SI, R10
-	MOVQ        R9, R11
 	ADDQ        SI, R11
 	ADDQ        SI, R11
 	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z6
+	VMOVUPS.Z   (R11), K1, Z4
+	ADDQ        SI, R11
+	VMOVUPS.Z   (R11), K1, Z5
+	ADDQ        SI, R11
+	VMOVUPS.Z   (R10)(DI*1), K1, Z6
 	VFMADD231PS Z6, Z4, Z0
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z6
+	LEAQ        (R10)(SI*4), R12
+	VMOVUPS.Z   (R12), K1, Z6
 	VFMADD231PS Z6, Z5, Z0
 	VFMADD231PS Z6, Z4, Z1
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z6
+	VMOVUPS.Z   (R12)(SI*1), K1, Z6
 	VFMADD231PS Z6, Z5, Z1
 	VFMADD231PS Z6, Z4, Z2
-	ADDQ        SI, R11
 	CMPQ        columns+48(FP), $0x00000006
 	JLE         size5_stride1_pixels4_padding0_few_piece1_next
-	VMOVUPS.Z   (R11), K1, Z6
+	VMOVUPS.Z   (R12)(SI*2), K1, Z6
 	VFMADD231PS Z6, Z5, Z2
 	VFMADD231PS Z6, Z4, Z3
-	ADDQ        SI, R11
 	CMPQ        columns+48(FP), $0x00000007
 	JLE         size5_stride1_pixels4_padding0_few_piece1_next
-	VMOVUPS.Z   (R11), K1, Z4
+	VMOVUPS.Z   (R12)(DI*1), K1, Z4
 	VFMADD231PS Z4, Z5, Z3
-	ADDQ        SI, R11
 
 size5_stride1_pixels4_padding0_few_piece1_next:
-	MOVQ xRow+96(FP), R11
-	SHLQ $0x02, R11
-	ADDQ R11, R9
-	INCQ R8
-	CMPQ R8, $0x00000003
+	MOVQ xRow+96(FP), R12
+	SHLQ $0x02, R12
+	ADDQ R12, R10
+	INCQ R9
+	CMPQ R9, $0x00000003
 	JEQ  size5_stride1_pixels4_padding0_few_piece1_end
-	CMPQ R8, rows+40(FP)
+	CMPQ R9, rows+40(FP)
 	JLT  size5_stride1_pixels4_padding0_few_piece1_row
 
 size5_stride1_pixels4_padding0_few_piece1_end:
-	ADDQ      $0x00000003, DI
-	CMPQ      DI, rows+40(FP)
+	ADDQ      $0x00000003, R8
+	CMPQ      R8, rows+40(FP)
 	JLT       size5_stride1_pixels4_padding0_few_pieces
 	VMOVUPS.Z (DX), K1, Z4
 	VADDPS    Z4, Z0, Z0
 	VADDPS    Z4, Z1, Z1
 	VADDPS    Z4, Z2, Z2
 	VADDPS    Z4, Z3, Z3
-	MOVB      act+176(FP), DI
-	MOVBLZX   DI, DI
-	TESTL     DI, DI
+	MOVB      act+176(FP), R8
+	MOVBLZX   R8, R8
+	TESTL     R8, R8
 	JZ        size5_stride1_pixels4_padding0_few_activated
-	CMPL      DI, $0x00000001
+	CMPL      R8, $0x00000001
 	JNE       size5_stride1_pixels4_padding0_few_act2
 	VXORPS    Z4, Z4, Z4
 	VMAXPS    Z0, Z4, Z0
@@ -60429,7 +59403,7 @@ size5_stride1_pixels4_padding0_few_piece1_end:
 	JMP       size5_stride1_pixels4_padding0_few_activated
 
 size5_stride1_pixels4_padding0_few_act2:
-	CMPL         DI, $0x00000002
+	CMPL         R8, $0x00000002
 	JNE          size5_stride1_pixels4_padding0_few_act3
 	VXORPS       Z4, Z4, Z4
 	VBROADCASTSS constant0<>+0(SB), Z5
@@ -60444,7 +59418,7 @@ size5_stride1_pixels4_padding0_few_act2:
 	JMP          size5_stride1_pixels4_padding0_few_activated
 
 size5_stride1_pixels4_padding0_few_act3:
-	CMPL         DI, $0x00000003
+	CMPL         R8, $0x00000003
 	JNE          size5_stride1_pixels4_padding0_few_act4
 	VBROADCASTSS constant1<>+0(SB), Z4
 	VADDPS       Z4, Z0, Z4
@@ -60519,15 +59493,10 @@ size5_stride1_pixels4_padding0_few_act4:
 	VMULPS       Z4, Z3, Z3
 
 size5_stride1_pixels4_padding0_few_activated:
-	MOVQ    BX, DI
-	VMOVUPS Z0, K1, (DI)
-	ADDQ    SI, DI
-	VMOVUPS Z1, K1, (DI)
-	ADDQ    SI, DI
-	VMOVUPS Z2, K1, (DI)
-	ADDQ    SI, DI
-	VMOVUPS Z3, K1, (DI)
-	ADDQ    SI, DI
+	VMOVUPS Z0, K1, (BX)
+	VMOVUPS Z1, K1, (BX)(SI*1)
+	VMOVUPS Z2, K1, (BX)(SI*2)
+	VMOVUPS Z3, K1, (BX)(DI*1)
 	ADDQ    $0x00000040, AX
 	ADDQ    $0x00000040, CX
 	ADDQ    $0x00000040, DX
@@ -60563,8 +59532,9 @@ size5_stride1_pixels4_padding2_tile:
 	MOVQ y_base+152(FP), BX
 	MOVQ c+56(FP), SI
 	SHLQ $0x02, SI
-	MOVQ c+56(FP), DI
-	SUBQ $0x00000010, DI
+	LEAQ (SI)(SI*2), DI
+	MOVQ c+56(FP), R8
+	SUBQ $0x00000010, R8
 	JLT  size5_stride1_pixels4_padding2_tail
 
 size5_stride1_pixels4_padding2_channels:
@@ -60572,131 +59542,115 @@ size5_stride1_pixels4_padding2_channels:
 	VXORPS Z1, Z1, Z1
 	VXORPS Z2, Z2, Z2
 	VXORPS Z3, Z3, Z3
-	XORQ   R8, R8
+	XORQ   R9, R9
 
 size5_stride1_pixels4_padding2_all_pieces:
-	MOVQ   xRow+96(FP), R10
-	MOVQ   R8, R9
-	IMULQ  R9, R10
-	LEAQ   (AX)(R10*4), R10
-	IMUL3Q $0x00000005, R9, R11
-	IMULQ  SI, R11
-	ADDQ   CX, R11
+	MOVQ   xRow+96(FP), R11
+	MOVQ   R9, R10
+	IMULQ  R10, R11
+	LEAQ   (AX)(R11*4), R11
+	IMUL3Q $0x00000005, R10, R12
+	IMULQ  SI, R12
+	ADDQ   CX, R12
 
 size5_stride1_pixels4_padding2_all_piece0_row:
-	VMOVUPS     (R11), Z4
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Z5
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Z6
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Z7
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Z8
-	ADDQ        SI, R11
-	MOVQ        R10, R12
+	VMOVUPS     (R12), Z4
 	ADDQ        SI, R12
+	VMOVUPS     (R12), Z5
 	ADDQ        SI, R12
-	VMOVUPS     (R12), Z9
+	VMOVUPS     (R12), Z6
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Z7
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Z8
+	ADDQ        SI, R12
+	VMOVUPS     (R11)(SI*2), Z9
 	VFMADD231PS Z9, Z6, Z0
 	VFMADD231PS Z9, Z5, Z1
 	VFMADD231PS Z9, Z4, Z2
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z9
+	VMOVUPS     (R11)(DI*1), Z9
 	VFMADD231PS Z9, Z7, Z0
 	VFMADD231PS Z9, Z6, Z1
 	VFMADD231PS Z9, Z5, Z2
 	VFMADD231PS Z9, Z4, Z3
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z4
+	LEAQ        (R11)(SI*4), R13
+	VMOVUPS     (R13), Z4
 	VFMADD231PS Z4, Z8, Z0
 	VFMADD231PS Z4, Z7, Z1
 	VFMADD231PS Z4, Z6, Z2
 	VFMADD231PS Z4, Z5, Z3
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z4
+	VMOVUPS     (R13)(SI*1), Z4
 	VFMADD231PS Z4, Z6, Z3
-	ADDQ        SI, R12
 	CMPQ        columns+48(FP), $0x00000006
 	JLE         size5_stride1_pixels4_padding2_all_piece0_next
-	ADDQ        SI, R12
 	CMPQ        columns+48(FP), $0x00000007
 	JLE         size5_stride1_pixels4_padding2_all_piece0_next
-	ADDQ        SI, R12
 
 size5_stride1_pixels4_padding2_all_piece0_next:
-	MOVQ xRow+96(FP), R12
-	SHLQ $0x02, R12
-	ADDQ R12, R10
-	INCQ R9
-	CMPQ R9, $0x00000003
+	MOVQ xRow+96(FP), R13
+	SHLQ $0x02, R13
+	ADDQ R13, R11
+	INCQ R10
+	CMPQ R10, $0x00000003
 	JEQ  size5_stride1_pixels4_padding2_all_piece0_end
-	CMPQ R9, rows+40(FP)
+	CMPQ R10, rows+40(FP)
 	JLT  size5_stride1_pixels4_padding2_all_piece0_row
 
 size5_stride1_pixels4_padding2_all_piece0_end:
-	MOVQ   xRow+96(FP), R10
-	MOVQ   R8, R9
-	IMULQ  R9, R10
-	LEAQ   (AX)(R10*4), R10
-	IMUL3Q $0x00000005, R9, R11
-	IMULQ  SI, R11
-	ADDQ   CX, R11
+	MOVQ   xRow+96(FP), R11
+	MOVQ   R9, R10
+	IMULQ  R10, R11
+	LEAQ   (AX)(R11*4), R11
+	IMUL3Q $0x00000005, R10, R12
+	IMULQ  SI, R12
+	ADDQ   CX, R12
 
 size5_stride1_pixels4_padding2_all_piece1_row:
-	ADDQ        SI, R11
-	ADDQ        SI, R11
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Z4
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Z5
-	ADDQ        SI, R11
-	MOVQ        R10, R12
 	ADDQ        SI, R12
 	ADDQ        SI, R12
 	ADDQ        SI, R12
+	VMOVUPS     (R12), Z4
 	ADDQ        SI, R12
+	VMOVUPS     (R12), Z5
 	ADDQ        SI, R12
-	VMOVUPS     (R12), Z6
+	LEAQ        (R11)(SI*4), R13
+	VMOVUPS     (R13)(SI*1), Z6
 	VFMADD231PS Z6, Z5, Z1
 	VFMADD231PS Z6, Z4, Z2
-	ADDQ        SI, R12
 	CMPQ        columns+48(FP), $0x00000006
 	JLE         size5_stride1_pixels4_padding2_all_piece1_next
-	VMOVUPS     (R12), Z6
+	VMOVUPS     (R13)(SI*2), Z6
 	VFMADD231PS Z6, Z5, Z2
 	VFMADD231PS Z6, Z4, Z3
-	ADDQ        SI, R12
 	CMPQ        columns+48(FP), $0x00000007
 	JLE         size5_stride1_pixels4_padding2_all_piece1_next
-	VMOVUPS     (R12), Z4
+	VMOVUPS     (R13)(DI*1), Z4
 	VFMADD231PS Z4, Z5, Z3
-	ADDQ        SI, R12
 
 size5_stride1_pixels4_padding2_all_piece1_next:
-	MOVQ xRow+96(FP), R12
-	SHLQ $0x02, R12
-	ADDQ R12, R10
-	INCQ R9
-	CMPQ R9, $0x00000003
+	MOVQ xRow+96(FP), R13
+	SHLQ $0x02, R13
+	ADDQ R13, R11
+	INCQ R10
+	CMPQ R10, $0x00000003
 	JEQ  size5_stride1_pixels4_padding2_all_piece1_end
-	CMPQ R9, rows+40(FP)
+	CMPQ R10, rows+40(FP)
 	JLT  size5_stride1_pixels4_padding2_all_piece1_row
 
 size5_stride1_pixels4_padding2_all_piece1_end:
-	ADDQ    $0x00000003, R8
-	CMPQ    R8, rows+40(FP)
+	ADDQ    $0x00000003, R9
+	CMPQ    R9, rows+40(FP)
 	JLT     size5_stride1_pixels4_padding2_all_pieces
 	VMOVUPS (DX), Z4
 	VADDPS  Z4, Z0, Z0
 	VADDPS  Z4, Z1, Z1
 	VADDPS  Z4, Z2, Z2
 	VADDPS  Z4, Z3, Z3
-	MOVB    act+176(FP), R8
-	MOVBLZX R8, R8
-	TESTL   R8, R8
+	MOVB    act+176(FP), R9
+	MOVBLZX R9, R9
+	TESTL   R9, R9
 	JZ      size5_stride1_pixels4_padding2_all_activated
-	CMPL    R8, $0x00000001
+	CMPL    R9, $0x00000001
 	JNE     size5_stride1_pixels4_padding2_all_act2
 	VXORPS  Z4, Z4, Z4
 	VMAXPS  Z0, Z4, Z0
@@ -60706,7 +59660,7 @@ size5_stride1_pixels4_padding2_all_piece1_end:
 	JMP     size5_stride1_pixels4_padding2_all_activated
 
 size5_stride1_pixels4_padding2_all_act2:
-	CMPL         R8, $0x00000002
+	CMPL         R9, $0x00000002
 	JNE          size5_stride1_pixels4_padding2_all_act3
 	VXORPS       Z4, Z4, Z4
 	VBROADCASTSS constant0<>+0(SB), Z5
@@ -60721,7 +59675,7 @@ size5_stride1_pixels4_padding2_all_act2:
 	JMP          size5_stride1_pixels4_padding2_all_activated
 
 size5_stride1_pixels4_padding2_all_act3:
-	CMPL         R8, $0x00000003
+	CMPL         R9, $0x00000003
 	JNE          size5_stride1_pixels4_padding2_all_act4
 	VBROADCASTSS constant1<>+0(SB), Z4
 	VADDPS       Z4, Z0, Z4
@@ -60796,157 +59750,136 @@ size5_stride1_pixels4_padding2_all_act4:
 	VMULPS       Z4, Z3, Z3
 
 size5_stride1_pixels4_padding2_all_activated:
-	MOVQ    BX, R8
-	VMOVUPS Z0, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Z1, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Z2, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Z3, (R8)
-	ADDQ    SI, R8
+	VMOVUPS Z0, (BX)
+	VMOVUPS Z1, (BX)(SI*1)
+	VMOVUPS Z2, (BX)(SI*2)
+	VMOVUPS Z3, (BX)(DI*1)
 	ADDQ    $0x00000040, AX
 	ADDQ    $0x00000040, CX
 	ADDQ    $0x00000040, DX
 	ADDQ    $0x00000040, BX
-	SUBQ    $0x00000010, DI
+	SUBQ    $0x00000010, R8
 	JGE     size5_stride1_pixels4_padding2_channels
 
 size5_stride1_pixels4_padding2_tail:
-	ADDQ   $0x00000010, DI
+	ADDQ   $0x00000010, R8
 	JZ     size5_stride1_pixels4_padding2_end
-	MOVL   $0xffffffff, R8
-	BZHIL  DI, R8, R8
-	KMOVW  R8, K1
+	MOVL   $0xffffffff, R9
+	BZHIL  R8, R9, R9
+	KMOVW  R9, K1
 	VXORPS Z0, Z0, Z0
 	VXORPS Z1, Z1, Z1
 	VXORPS Z2, Z2, Z2
 	VXORPS Z3, Z3, Z3
-	XORQ   DI, DI
+	XORQ   R8, R8
 
 size5_stride1_pixels4_padding2_few_pieces:
-	MOVQ   xRow+96(FP), R9
-	MOVQ   DI, R8
-	IMULQ  R8, R9
-	LEAQ   (AX)(R9*4), R9
-	IMUL3Q $0x00000005, R8, R10
-	IMULQ  SI, R10
-	ADDQ   CX, R10
+	MOVQ   xRow+96(FP), R10
+	MOVQ   R8, R9
+	IMULQ  R9, R10
+	LEAQ   (AX)(R10*4), R10
+	IMUL3Q $0x00000005, R9, R11
+	IMULQ  SI, R11
+	ADDQ   CX, R11
 
 size5_stride1_pixels4_padding2_few_piece0_row:
-	VMOVUPS.Z   (R10), K1, Z4
-	ADDQ        SI, R10
-	VMOVUPS.Z   (R10), K1, Z5
-	ADDQ        SI, R10
-	VMOVUPS.Z   (R10), K1, Z6
-	ADDQ        SI, R10
-	VMOVUPS.Z   (R10), K1, Z7
-	ADDQ        SI, R10
-	VMOVUPS.Z   (R10), K1, Z8
-	ADDQ        SI, R10
-	MOVQ        R9, R11
+	VMOVUPS.Z   (R11), K1, Z4
 	ADDQ        SI, R11
+	VMOVUPS.Z   (R11), K1, Z5
 	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z9
+	VMOVUPS.Z   (R11), K1, Z6
+	ADDQ        SI, R11
+	VMOVUPS.Z   (R11), K1, Z7
+	ADDQ        SI, R11
+	VMOVUPS.Z   (R11), K1, Z8
+	ADDQ        SI, R11
+	VMOVUPS.Z   (R10)(SI*2), K1, Z9
 	VFMADD231PS Z9, Z6, Z0
 	VFMADD231PS Z9, Z5, Z1
 	VFMADD231PS Z9, Z4, Z2
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z9
+	VMOVUPS.Z   (R10)(DI*1), K1, Z9
 	VFMADD231PS Z9, Z7, Z0
 	VFMADD231PS Z9, Z6, Z1
 	VFMADD231PS Z9, Z5, Z2
 	VFMADD231PS Z9, Z4, Z3
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z4
+	LEAQ        (R10)(SI*4), R12
+	VMOVUPS.Z   (R12), K1, Z4
 	VFMADD231PS Z4, Z8, Z0
 	VFMADD231PS Z4, Z7, Z1
 	VFMADD231PS Z4, Z6, Z2
 	VFMADD231PS Z4, Z5, Z3
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z4
+	VMOVUPS.Z   (R12)(SI*1), K1, Z4
 	VFMADD231PS Z4, Z6, Z3
-	ADDQ        SI, R11
 	CMPQ        columns+48(FP), $0x00000006
 	JLE         size5_stride1_pixels4_padding2_few_piece0_next
-	ADDQ        SI, R11
 	CMPQ        columns+48(FP), $0x00000007
 	JLE         size5_stride1_pixels4_padding2_few_piece0_next
-	ADDQ        SI, R11
 
 size5_stride1_pixels4_padding2_few_piece0_next:
-	MOVQ xRow+96(FP), R11
-	SHLQ $0x02, R11
-	ADDQ R11, R9
-	INCQ R8
-	CMPQ R8, $0x00000003
+	MOVQ xRow+96(FP), R12
+	SHLQ $0x02, R12
+	ADDQ R12, R10
+	INCQ R9
+	CMPQ R9, $0x00000003
 	JEQ  size5_stride1_pixels4_padding2_few_piece0_end
-	CMPQ R8, rows+40(FP)
+	CMPQ R9, rows+40(FP)
 	JLT  size5_stride1_pixels4_padding2_few_piece0_row
 
 size5_stride1_pixels4_padding2_few_piece0_end:
-	MOVQ   xRow+96(FP), R9
-	MOVQ   DI, R8
-	IMULQ  R8, R9
-	LEAQ   (AX)(R9*4), R9
-	IMUL3Q $0x00000005, R8, R10
-	IMULQ  SI, R10
-	ADDQ   CX, R10
+	MOVQ   xRow+96(FP), R10
+	MOVQ   R8, R9
+	IMULQ  R9, R10
+	LEAQ   (AX)(R10*4), R10
+	IMUL3Q $0x00000005, R9, R11
+	IMULQ  SI, R11
+	ADDQ   CX, R11
 
 size5_stride1_pixels4_padding2_few_piece1_row:
-	ADDQ        SI, R10
-	ADDQ        SI, R10
-	ADDQ        SI, R10
-	VMOVUPS.Z   (R10), K1, Z4
-	ADDQ        SI, R10
-	VMOVUPS.Z   (R10), K1, Z5
-	ADDQ        SI, R10
-	MOVQ        R9, R11
 	ADDQ        SI, R11
 	ADDQ        SI, R11
 	ADDQ        SI, R11
+	VMOVUPS.Z   (R11), K1, Z4
 	ADDQ        SI, R11
+	VMOVUPS.Z   (R11), K1, Z5
 	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z6
+	LEAQ        (R10)(SI*4), R12
+	VMOVUPS.Z   (R12)(SI*1), K1, Z6
 	VFMADD231PS Z6, Z5, Z1
 	VFMADD231PS Z6, Z4, Z2
-	ADDQ        SI, R11
 	CMPQ        columns+48(FP), $0x00000006
 	JLE         size5_stride1_pixels4_padding2_few_piece1_next
-	VMOVUPS.Z   (R11), K1, Z6
+	VMOVUPS.Z   (R12)(SI*2), K1, Z6
 	VFMADD231PS Z6, Z5, Z2
 	VFMADD231PS Z6, Z4, Z3
-	ADDQ        SI, R11
 	CMPQ        columns+48(FP), $0x00000007
 	JLE         size5_stride1_pixels4_padding2_few_piece1_next
-	VMOVUPS.Z   (R11), K1, Z4
+	VMOVUPS.Z   (R12)(DI*1), K1, Z4
 	VFMADD231PS Z4, Z5, Z3
-	ADDQ        SI, R11
 
 size5_stride1_pixels4_padding2_few_piece1_next:
-	MOVQ xRow+96(FP), R11
-	SHLQ $0x02, R11
-	ADDQ R11, R9
-	INCQ R8
-	CMPQ R8, $0x00000003
+	MOVQ xRow+96(FP), R12
+	SHLQ $0x02, R12
+	ADDQ R12, R10
+	INCQ R9
+	CMPQ R9, $0x00000003
 	JEQ  size5_stride1_pixels4_padding2_few_piece1_end
-	CMPQ R8, rows+40(FP)
+	CMPQ R9, rows+40(FP)
 	JLT  size5_stride1_pixels4_padding2_few_piece1_row
 
 size5_stride1_pixels4_padding2_few_piece1_end:
-	ADDQ      $0x00000003, DI
-	CMPQ      DI, rows+40(FP)
+	ADDQ      $0x00000003, R8
+	CMPQ      R8, rows+40(FP)
 	JLT       size5_stride1_pixels4_padding2_few_pieces
 	VMOVUPS.Z (DX), K1, Z4
 	VADDPS    Z4, Z0, Z0
 	VADDPS    Z4, Z1, Z1
 	VADDPS    Z4, Z2, Z2
 	VADDPS    Z4, Z3, Z3
-	MOVB      act+176(FP), DI
-	MOVBLZX   DI, DI
-	TESTL     DI, DI
+	MOVB      act+176(FP), R8
+	MOVBLZX   R8, R8
+	TESTL     R8, R8
 	JZ        size5_stride1_pixels4_padding2_few_activated
-	CMPL      DI, $0x00000001
+	CMPL      R8, $0x00000001
 	JNE       size5_stride1_pixels4_padding2_few_act2
 	VXORPS    Z4, Z4, Z4
 	VMAXPS    Z0, Z4, Z0
@@ -60956,7 +59889,7 @@ size5_stride1_pixels4_padding2_few_piece1_end:
 	JMP       size5_stride1_pixels4_padding2_few_activated
 
 size5_stride1_pixels4_padding2_few_act2:
-	CMPL         DI, $0x00000002
+	CMPL         R8, $0x00000002
 	JNE          size5_stride1_pixels4_padding2_few_act3
 	VXORPS       Z4, Z4, Z4
 	VBROADCASTSS constant0<>+0(SB), Z5
@@ -60971,7 +59904,7 @@ size5_stride1_pixels4_padding2_few_act2:
 	JMP          size5_stride1_pixels4_padding2_few_activated
 
 size5_stride1_pixels4_padding2_few_act3:
-	CMPL         DI, $0x00000003
+	CMPL         R8, $0x00000003
 	JNE          size5_stride1_pixels4_padding2_few_act4
 	VBROADCASTSS constant1<>+0(SB), Z4
 	VADDPS       Z4, Z0, Z4
@@ -61046,15 +59979,10 @@ size5_stride1_pixels4_padding2_few_act4:
 	VMULPS       Z4, Z3, Z3
 
 size5_stride1_pixels4_padding2_few_activated:
-	MOVQ    BX, DI
-	VMOVUPS Z0, K1, (DI)
-	ADDQ    SI, DI
-	VMOVUPS Z1, K1, (DI)
-	ADDQ    SI, DI
-	VMOVUPS Z2, K1, (DI)
-	ADDQ    SI, DI
-	VMOVUPS Z3, K1, (DI)
-	ADDQ    SI, DI
+	VMOVUPS Z0, K1, (BX)
+	VMOVUPS Z1, K1, (BX)(SI*1)
+	VMOVUPS Z2, K1, (BX)(SI*2)
+	VMOVUPS Z3, K1, (BX)(DI*1)
 	ADDQ    $0x00000040, AX
 	ADDQ    $0x00000040, CX
 	ADDQ    $0x00000040, DX
@@ -61090,8 +60018,9 @@ size5_stride2_pixels7_padding0_tile:
 	MOVQ y_base+152(FP), BX
 	MOVQ c+56(FP), SI
 	SHLQ $0x02, SI
-	MOVQ c+56(FP), DI
-	SUBQ $0x00000010, DI
+	LEAQ (SI)(SI*2), DI
+	MOVQ c+56(FP), R8
+	SUBQ $0x00000010, R8
 	JLT  size5_stride2_pixels7_padding0_tail
 
 size5_stride2_pixels7_padding0_channels:
@@ -61102,176 +60031,147 @@ size5_stride2_pixels7_padding0_channels:
 	VXORPS Z4, Z4, Z4
 	VXORPS Z5, Z5, Z5
 	VXORPS Z6, Z6, Z6
-	XORQ   R8, R8
+	XORQ   R9, R9
 
 size5_stride2_pixels7_padding0_all_pieces:
-	MOVQ   xRow+96(FP), R10
-	MOVQ   R8, R9
-	IMULQ  R9, R10
-	LEAQ   (AX)(R10*4), R10
-	IMUL3Q $0x00000005, R9, R11
-	IMULQ  SI, R11
-	ADDQ   CX, R11
+	MOVQ   xRow+96(FP), R11
+	MOVQ   R9, R10
+	IMULQ  R10, R11
+	LEAQ   (AX)(R11*4), R11
+	IMUL3Q $0x00000005, R10, R12
+	IMULQ  SI, R12
+	ADDQ   CX, R12
 
 size5_stride2_pixels7_padding0_all_piece0_row:
-	VMOVUPS     (R11), Z7
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Z8
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Z9
-	ADDQ        SI, R11
-	ADDQ        SI, R11
-	ADDQ        SI, R11
-	MOVQ        R10, R12
-	VMOVUPS     (R12), Z10
+	VMOVUPS     (R12), Z7
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Z8
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Z9
+	ADDQ        SI, R12
+	ADDQ        SI, R12
+	ADDQ        SI, R12
+	VMOVUPS     (R11), Z10
 	VFMADD231PS Z10, Z7, Z0
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z10
+	VMOVUPS     (R11)(SI*1), Z10
 	VFMADD231PS Z10, Z8, Z0
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z10
+	VMOVUPS     (R11)(SI*2), Z10
 	VFMADD231PS Z10, Z9, Z0
 	VFMADD231PS Z10, Z7, Z1
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z10
+	VMOVUPS     (R11)(DI*1), Z10
 	VFMADD231PS Z10, Z8, Z1
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z10
+	LEAQ        (R11)(SI*4), R13
+	VMOVUPS     (R13), Z10
 	VFMADD231PS Z10, Z9, Z1
 	VFMADD231PS Z10, Z7, Z2
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z10
+	VMOVUPS     (R13)(SI*1), Z10
 	VFMADD231PS Z10, Z8, Z2
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z10
+	VMOVUPS     (R13)(SI*2), Z10
 	VFMADD231PS Z10, Z9, Z2
 	VFMADD231PS Z10, Z7, Z3
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z10
+	VMOVUPS     (R13)(DI*1), Z10
 	VFMADD231PS Z10, Z8, Z3
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z10
+	LEAQ        (R13)(SI*4), R13
+	VMOVUPS     (R13), Z10
 	VFMADD231PS Z10, Z9, Z3
 	VFMADD231PS Z10, Z7, Z4
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z10
+	VMOVUPS     (R13)(SI*1), Z10
 	VFMADD231PS Z10, Z8, Z4
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z10
+	VMOVUPS     (R13)(SI*2), Z10
 	VFMADD231PS Z10, Z9, Z4
 	VFMADD231PS Z10, Z7, Z5
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z10
+	VMOVUPS     (R13)(DI*1), Z10
 	VFMADD231PS Z10, Z8, Z5
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z10
+	LEAQ        (R13)(SI*4), R13
+	VMOVUPS     (R13), Z10
 	VFMADD231PS Z10, Z9, Z5
 	VFMADD231PS Z10, Z7, Z6
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z7
+	VMOVUPS     (R13)(SI*1), Z7
 	VFMADD231PS Z7, Z8, Z6
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z7
+	VMOVUPS     (R13)(SI*2), Z7
 	VFMADD231PS Z7, Z9, Z6
-	ADDQ        SI, R12
 	CMPQ        columns+48(FP), $0x0000000f
 	JLE         size5_stride2_pixels7_padding0_all_piece0_next
-	ADDQ        SI, R12
 	CMPQ        columns+48(FP), $0x00000010
 	JLE         size5_stride2_pixels7_padding0_all_piece0_next
-	ADDQ        SI, R12
 
 size5_stride2_pixels7_padding0_all_piece0_next:
-	MOVQ xRow+96(FP), R12
-	SHLQ $0x02, R12
-	ADDQ R12, R10
-	INCQ R9
-	CMPQ R9, $0x00000003
+	MOVQ xRow+96(FP), R13
+	SHLQ $0x02, R13
+	ADDQ R13, R11
+	INCQ R10
+	CMPQ R10, $0x00000003
 	JEQ  size5_stride2_pixels7_padding0_all_piece0_end
-	CMPQ R9, rows+40(FP)
+	CMPQ R10, rows+40(FP)
 	JLT  size5_stride2_pixels7_padding0_all_piece0_row
 
 size5_stride2_pixels7_padding0_all_piece0_end:
-	MOVQ   xRow+96(FP), R10
-	MOVQ   R8, R9
-	IMULQ  R9, R10
-	LEAQ   (AX)(R10*4), R10
-	IMUL3Q $0x00000005, R9, R11
-	IMULQ  SI, R11
-	ADDQ   CX, R11
+	MOVQ   xRow+96(FP), R11
+	MOVQ   R9, R10
+	IMULQ  R10, R11
+	LEAQ   (AX)(R11*4), R11
+	IMUL3Q $0x00000005, R10, R12
+	IMULQ  SI, R12
+	ADDQ   CX, R12
 
 size5_stride2_pixels7_padding0_all_piece1_row:
-	ADDQ        SI, R11
-	ADDQ        SI, R11
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Z7
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Z8
-	ADDQ        SI, R11
-	MOVQ        R10, R12
 	ADDQ        SI, R12
 	ADDQ        SI, R12
 	ADDQ        SI, R12
-	VMOVUPS     (R12), Z9
+	VMOVUPS     (R12), Z7
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Z8
+	ADDQ        SI, R12
+	VMOVUPS     (R11)(DI*1), Z9
 	VFMADD231PS Z9, Z7, Z0
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z9
+	LEAQ        (R11)(SI*4), R13
+	VMOVUPS     (R13), Z9
 	VFMADD231PS Z9, Z8, Z0
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z9
+	VMOVUPS     (R13)(SI*1), Z9
 	VFMADD231PS Z9, Z7, Z1
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z9
+	VMOVUPS     (R13)(SI*2), Z9
 	VFMADD231PS Z9, Z8, Z1
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z9
+	VMOVUPS     (R13)(DI*1), Z9
 	VFMADD231PS Z9, Z7, Z2
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z9
+	LEAQ        (R13)(SI*4), R13
+	VMOVUPS     (R13), Z9
 	VFMADD231PS Z9, Z8, Z2
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z9
+	VMOVUPS     (R13)(SI*1), Z9
 	VFMADD231PS Z9, Z7, Z3
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z9
+	VMOVUPS     (R13)(SI*2), Z9
 	VFMADD231PS Z9, Z8, Z3
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z9
+	VMOVUPS     (R13)(DI*1), Z9
 	VFMADD231PS Z9, Z7, Z4
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z9
+	LEAQ        (R13)(SI*4), R13
+	VMOVUPS     (R13), Z9
 	VFMADD231PS Z9, Z8, Z4
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z9
+	VMOVUPS     (R13)(SI*1), Z9
 	VFMADD231PS Z9, Z7, Z5
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z9
+	VMOVUPS     (R13)(SI*2), Z9
 	VFMADD231PS Z9, Z8, Z5
-	ADDQ        SI, R12
 	CMPQ        columns+48(FP), $0x0000000f
 	JLE         size5_stride2_pixels7_padding0_all_piece1_next
-	VMOVUPS     (R12), Z9
+	VMOVUPS     (R13)(DI*1), Z9
 	VFMADD231PS Z9, Z7, Z6
-	ADDQ        SI, R12
 	CMPQ        columns+48(FP), $0x00000010
 	JLE         size5_stride2_pixels7_padding0_all_piece1_next
-	VMOVUPS     (R12), Z7
+	LEAQ        (R13)(SI*4), R13
+	VMOVUPS     (R13), Z7
 	VFMADD231PS Z7, Z8, Z6
-	ADDQ        SI, R12
 
 size5_stride2_pixels7_padding0_all_piece1_next:
-	MOVQ xRow+96(FP), R12
-	SHLQ $0x02, R12
-	ADDQ R12, R10
-	INCQ R9
-	CMPQ R9, $0x00000003
+	MOVQ xRow+96(FP), R13
+	SHLQ $0x02, R13
+	ADDQ R13, R11
+	INCQ R10
+	CMPQ R10, $0x00000003
 	JEQ  size5_stride2_pixels7_padding0_all_piece1_end
-	CMPQ R9, rows+40(FP)
+	CMPQ R10, rows+40(FP)
 	JLT  size5_stride2_pixels7_padding0_all_piece1_row
 
 size5_stride2_pixels7_padding0_all_piece1_end:
-	ADDQ    $0x00000003, R8
-	CMPQ    R8, rows+40(FP)
+	ADDQ    $0x00000003, R9
+	CMPQ    R9, rows+40(FP)
 	JLT     size5_stride2_pixels7_padding0_all_pieces
 	VMOVUPS (DX), Z7
 	VADDPS  Z7, Z0, Z0
@@ -61281,11 +60181,11 @@ size5_stride2_pixels7_padding0_all_piece1_end:
 	VADDPS  Z7, Z4, Z4
 	VADDPS  Z7, Z5, Z5
 	VADDPS  Z7, Z6, Z6
-	MOVB    act+176(FP), R8
-	MOVBLZX R8, R8
-	TESTL   R8, R8
+	MOVB    act+176(FP), R9
+	MOVBLZX R9, R9
+	TESTL   R9, R9
 	JZ      size5_stride2_pixels7_padding0_all_activated
-	CMPL    R8, $0x00000001
+	CMPL    R9, $0x00000001
 	JNE     size5_stride2_pixels7_padding0_all_act2
 	VXORPS  Z7, Z7, Z7
 	VMAXPS  Z0, Z7, Z0
@@ -61298,7 +60198,7 @@ size5_stride2_pixels7_padding0_all_piece1_end:
 	JMP     size5_stride2_pixels7_padding0_all_activated
 
 size5_stride2_pixels7_padding0_all_act2:
-	CMPL         R8, $0x00000002
+	CMPL         R9, $0x00000002
 	JNE          size5_stride2_pixels7_padding0_all_act3
 	VXORPS       Z7, Z7, Z7
 	VBROADCASTSS constant0<>+0(SB), Z8
@@ -61319,7 +60219,7 @@ size5_stride2_pixels7_padding0_all_act2:
 	JMP          size5_stride2_pixels7_padding0_all_activated
 
 size5_stride2_pixels7_padding0_all_act3:
-	CMPL         R8, $0x00000003
+	CMPL         R9, $0x00000003
 	JNE          size5_stride2_pixels7_padding0_all_act4
 	VBROADCASTSS constant1<>+0(SB), Z7
 	VADDPS       Z7, Z0, Z7
@@ -61445,34 +60345,27 @@ size5_stride2_pixels7_padding0_all_act4:
 	VMULPS       Z7, Z6, Z6
 
 size5_stride2_pixels7_padding0_all_activated:
-	MOVQ    BX, R8
-	VMOVUPS Z0, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Z1, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Z2, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Z3, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Z4, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Z5, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Z6, (R8)
-	ADDQ    SI, R8
+	VMOVUPS Z0, (BX)
+	VMOVUPS Z1, (BX)(SI*1)
+	VMOVUPS Z2, (BX)(SI*2)
+	VMOVUPS Z3, (BX)(DI*1)
+	LEAQ    (BX)(SI*4), R9
+	VMOVUPS Z4, (R9)
+	VMOVUPS Z5, (R9)(SI*1)
+	VMOVUPS Z6, (R9)(SI*2)
 	ADDQ    $0x00000040, AX
 	ADDQ    $0x00000040, CX
 	ADDQ    $0x00000040, DX
 	ADDQ    $0x00000040, BX
-	SUBQ    $0x00000010, DI
+	SUBQ    $0x00000010, R8
 	JGE     size5_stride2_pixels7_padding0_channels
 
 size5_stride2_pixels7_padding0_tail:
-	ADDQ   $0x00000010, DI
+	ADDQ   $0x00000010, R8
 	JZ     size5_stride2_pixels7_padding0_end
-	MOVL   $0xffffffff, R8
-	BZHIL  DI, R8, R8
-	KMOVW  R8, K1
+	MOVL   $0xffffffff, R9
+	BZHIL  R8, R9, R9
+	KMOVW  R9, K1
 	VXORPS Z0, Z0, Z0
 	VXORPS Z1, Z1, Z1
 	VXORPS Z2, Z2, Z2
@@ -61480,176 +60373,147 @@ size5_stride2_pixels7_padding0_tail:
 	VXORPS Z4, Z4, Z4
 	VXORPS Z5, Z5, Z5
 	VXORPS Z6, Z6, Z6
-	XORQ   DI, DI
+	XORQ   R8, R8
 
 size5_stride2_pixels7_padding0_few_pieces:
-	MOVQ   xRow+96(FP), R9
-	MOVQ   DI, R8
-	IMULQ  R8, R9
-	LEAQ   (AX)(R9*4), R9
-	IMUL3Q $0x00000005, R8, R10
-	IMULQ  SI, R10
-	ADDQ   CX, R10
+	MOVQ   xRow+96(FP), R10
+	MOVQ   R8, R9
+	IMULQ  R9, R10
+	LEAQ   (AX)(R10*4), R10
+	IMUL3Q $0x00000005, R9, R11
+	IMULQ  SI, R11
+	ADDQ   CX, R11
 
 size5_stride2_pixels7_padding0_few_piece0_row:
-	VMOVUPS.Z   (R10), K1, Z7
-	ADDQ        SI, R10
-	VMOVUPS.Z   (R10), K1, Z8
-	ADDQ        SI, R10
-	VMOVUPS.Z   (R10), K1, Z9
-	ADDQ        SI, R10
-	ADDQ        SI, R10
-	ADDQ        SI, R10
-	MOVQ        R9, R11
-	VMOVUPS.Z   (R11), K1, Z10
+	VMOVUPS.Z   (R11), K1, Z7
+	ADDQ        SI, R11
+	VMOVUPS.Z   (R11), K1, Z8
+	ADDQ        SI, R11
+	VMOVUPS.Z   (R11), K1, Z9
+	ADDQ        SI, R11
+	ADDQ        SI, R11
+	ADDQ        SI, R11
+	VMOVUPS.Z   (R10), K1, Z10
 	VFMADD231PS Z10, Z7, Z0
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z10
+	VMOVUPS.Z   (R10)(SI*1), K1, Z10
 	VFMADD231PS Z10, Z8, Z0
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z10
+	VMOVUPS.Z   (R10)(SI*2), K1, Z10
 	VFMADD231PS Z10, Z9, Z0
 	VFMADD231PS Z10, Z7, Z1
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z10
+	VMOVUPS.Z   (R10)(DI*1), K1, Z10
 	VFMADD231PS Z10, Z8, Z1
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z10
+	LEAQ        (R10)(SI*4), R12
+	VMOVUPS.Z   (R12), K1, Z10
 	VFMADD231PS Z10, Z9, Z1
 	VFMADD231PS Z10, Z7, Z2
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z10
+	VMOVUPS.Z   (R12)(SI*1), K1, Z10
 	VFMADD231PS Z10, Z8, Z2
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z10
+	VMOVUPS.Z   (R12)(SI*2), K1, Z10
 	VFMADD231PS Z10, Z9, Z2
 	VFMADD231PS Z10, Z7, Z3
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z10
+	VMOVUPS.Z   (R12)(DI*1), K1, Z10
 	VFMADD231PS Z10, Z8, Z3
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z10
+	LEAQ        (R12)(SI*4), R12
+	VMOVUPS.Z   (R12), K1, Z10
 	VFMADD231PS Z10, Z9, Z3
 	VFMADD231PS Z10, Z7, Z4
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z10
+	VMOVUPS.Z   (R12)(SI*1), K1, Z10
 	VFMADD231PS Z10, Z8, Z4
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z10
+	VMOVUPS.Z   (R12)(SI*2), K1, Z10
 	VFMADD231PS Z10, Z9, Z4
 	VFMADD231PS Z10, Z7, Z5
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z10
+	VMOVUPS.Z   (R12)(DI*1), K1, Z10
 	VFMADD231PS Z10, Z8, Z5
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z10
+	LEAQ        (R12)(SI*4), R12
+	VMOVUPS.Z   (R12), K1, Z10
 	VFMADD231PS Z10, Z9, Z5
 	VFMADD231PS Z10, Z7, Z6
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z7
+	VMOVUPS.Z   (R12)(SI*1), K1, Z7
 	VFMADD231PS Z7, Z8, Z6
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z7
+	VMOVUPS.Z   (R12)(SI*2), K1, Z7
 	VFMADD231PS Z7, Z9, Z6
-	ADDQ        SI, R11
 	CMPQ        columns+48(FP), $0x0000000f
 	JLE         size5_stride2_pixels7_padding0_few_piece0_next
-	ADDQ        SI, R11
 	CMPQ        columns+48(FP), $0x00000010
 	JLE         size5_stride2_pixels7_padding0_few_piece0_next
-	ADDQ        SI, R11
 
 size5_stride2_pixels7_padding0_few_piece0_next:
-	MOVQ xRow+96(FP), R11
-	SHLQ $0x02, R11
-	ADDQ R11, R9
-	INCQ R8
-	CMPQ R8, $0x00000003
+	MOVQ xRow+96(FP), R12
+	SHLQ $0x02, R12
+	ADDQ R12, R10
+	INCQ R9
+	CMPQ R9, $0x00000003
 	JEQ  size5_stride2_pixels7_padding0_few_piece0_end
-	CMPQ R8, rows+40(FP)
+	CMPQ R9, rows+40(FP)
 	JLT  size5_stride2_pixels7_padding0_few_piece0_row
 
 size5_stride2_pixels7_padding0_few_piece0_end:
-	MOVQ   xRow+96(FP), R9
-	MOVQ   DI, R8
-	IMULQ  R8, R9
-	LEAQ   (AX)(R9*4), R9
-	IMUL3Q $0x00000005, R8, R10
-	IMULQ  SI, R10
-	ADDQ   CX, R10
+	MOVQ   xRow+96(FP), R10
+	MOVQ   R8, R9
+	IMULQ  R9, R10
+	LEAQ   (AX)(R10*4), R10
+	IMUL3Q $0x00000005, R9, R11
+	IMULQ  SI, R11
+	ADDQ   CX, R11
 
 size5_stride2_pixels7_padding0_few_piece1_row:
-	ADDQ        SI, R10
-	ADDQ        SI, R10
-	ADDQ        SI, R10
-	VMOVUPS.Z   (R10), K1, Z7
-	ADDQ        SI, R10
-	VMOVUPS.Z   (R10), K1, Z8
-	ADDQ        SI, R10
-	MOVQ        R9, R11
 	ADDQ        SI, R11
 	ADDQ        SI, R11
 	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z9
+	VMOVUPS.Z   (R11), K1, Z7
+	ADDQ        SI, R11
+	VMOVUPS.Z   (R11), K1, Z8
+	ADDQ        SI, R11
+	VMOVUPS.Z   (R10)(DI*1), K1, Z9
 	VFMADD231PS Z9, Z7, Z0
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z9
+	LEAQ        (R10)(SI*4), R12
+	VMOVUPS.Z   (R12), K1, Z9
 	VFMADD231PS Z9, Z8, Z0
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z9
+	VMOVUPS.Z   (R12)(SI*1), K1, Z9
 	VFMADD231PS Z9, Z7, Z1
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z9
+	VMOVUPS.Z   (R12)(SI*2), K1, Z9
 	VFMADD231PS Z9, Z8, Z1
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z9
+	VMOVUPS.Z   (R12)(DI*1), K1, Z9
 	VFMADD231PS Z9, Z7, Z2
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z9
+	LEAQ        (R12)(SI*4), R12
+	VMOVUPS.Z   (R12), K1, Z9
 	VFMADD231PS Z9, Z8, Z2
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z9
+	VMOVUPS.Z   (R12)(SI*1), K1, Z9
 	VFMADD231PS Z9, Z7, Z3
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z9
+	VMOVUPS.Z   (R12)(SI*2), K1, Z9
 	VFMADD231PS Z9, Z8, Z3
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z9
+	VMOVUPS.Z   (R12)(DI*1), K1, Z9
 	VFMADD231PS Z9, Z7, Z4
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z9
+	LEAQ        (R12)(SI*4), R12
+	VMOVUPS.Z   (R12), K1, Z9
 	VFMADD231PS Z9, Z8, Z4
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z9
+	VMOVUPS.Z   (R12)(SI*1), K1, Z9
 	VFMADD231PS Z9, Z7, Z5
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z9
+	VMOVUPS.Z   (R12)(SI*2), K1, Z9
 	VFMADD231PS Z9, Z8, Z5
-	ADDQ        SI, R11
 	CMPQ        columns+48(FP), $0x0000000f
 	JLE         size5_stride2_pixels7_padding0_few_piece1_next
-	VMOVUPS.Z   (R11), K1, Z9
+	VMOVUPS.Z   (R12)(DI*1), K1, Z9
 	VFMADD231PS Z9, Z7, Z6
-	ADDQ        SI, R11
 	CMPQ        columns+48(FP), $0x00000010
 	JLE         size5_stride2_pixels7_padding0_few_piece1_next
-	VMOVUPS.Z   (R11), K1, Z7
+	LEAQ        (R12)(SI*4), R12
+	VMOVUPS.Z   (R12), K1, Z7
 	VFMADD231PS Z7, Z8, Z6
-	ADDQ        SI, R11
 
 size5_stride2_pixels7_padding0_few_piece1_next:
-	MOVQ xRow+96(FP), R11
-	SHLQ $0x02, R11
-	ADDQ R11, R9
-	INCQ R8
-	CMPQ R8, $0x00000003
+	MOVQ xRow+96(FP), R12
+	SHLQ $0x02, R12
+	ADDQ R12, R10
+	INCQ R9
+	CMPQ R9, $0x00000003
 	JEQ  size5_stride2_pixels7_padding0_few_piece1_end
-	CMPQ R8, rows+40(FP)
+	CMPQ R9, rows+40(FP)
 	JLT  size5_stride2_pixels7_padding0_few_piece1_row
 
 size5_stride2_pixels7_padding0_few_piece1_end:
-	ADDQ      $0x00000003, DI
-	CMPQ      DI, rows+40(FP)
+	ADDQ      $0x00000003, R8
+	CMPQ      R8, rows+40(FP)
 	JLT       size5_stride2_pixels7_padding0_few_pieces
 	VMOVUPS.Z (DX), K1, Z7
 	VADDPS    Z7, Z0, Z0
@@ -61659,11 +60523,11 @@ size5_stride2_pixels7_padding0_few_piece1_end:
 	VADDPS    Z7, Z4, Z4
 	VADDPS    Z7, Z5, Z5
 	VADDPS    Z7, Z6, Z6
-	MOVB      act+176(FP), DI
-	MOVBLZX   DI, DI
-	TESTL     DI, DI
+	MOVB      act+176(FP), R8
+	MOVBLZX   R8, R8
+	TESTL     R8, R8
 	JZ        size5_stride2_pixels7_padding0_few_activated
-	CMPL      DI, $0x00000001
+	CMPL      R8, $0x00000001
 	JNE       size5_stride2_pixels7_padding0_few_act2
 	VXORPS    Z7, Z7, Z7
 	VMAXPS    Z0, Z7, Z0
@@ -61676,7 +60540,7 @@ size5_stride2_pixels7_padding0_few_piece1_end:
 	JMP       size5_stride2_pixels7_padding0_few_activated
 
 size5_stride2_pixels7_padding0_few_act2:
-	CMPL         DI, $0x00000002
+	CMPL         R8, $0x00000002
 	JNE          size5_stride2_pixels7_padding0_few_act3
 	VXORPS       Z7, Z7, Z7
 	VBROADCASTSS constant0<>+0(SB), Z8
@@ -61697,7 +60561,7 @@ size5_stride2_pixels7_padding0_few_act2:
 	JMP          size5_stride2_pixels7_padding0_few_activated
 
 size5_stride2_pixels7_padding0_few_act3:
-	CMPL         DI, $0x00000003
+	CMPL         R8, $0x00000003
 	JNE          size5_stride2_pixels7_padding0_few_act4
 	VBROADCASTSS constant1<>+0(SB), Z7
 	VADDPS       Z7, Z0, Z7
@@ -61823,21 +60687,14 @@ size5_stride2_pixels7_padding0_few_act4:
 	VMULPS       Z7, Z6, Z6
 
 size5_stride2_pixels7_padding0_few_activated:
-	MOVQ    BX, DI
-	VMOVUPS Z0, K1, (DI)
-	ADDQ    SI, DI
-	VMOVUPS Z1, K1, (DI)
-	ADDQ    SI, DI
-	VMOVUPS Z2, K1, (DI)
-	ADDQ    SI, DI
-	VMOVUPS Z3, K1, (DI)
-	ADDQ    SI, DI
+	VMOVUPS Z0, K1, (BX)
+	VMOVUPS Z1, K1, (BX)(SI*1)
+	VMOVUPS Z2, K1, (BX)(SI*2)
+	VMOVUPS Z3, K1, (BX)(DI*1)
+	LEAQ    (BX)(SI*4), DI
 	VMOVUPS Z4, K1, (DI)
-	ADDQ    SI, DI
-	VMOVUPS Z5, K1, (DI)
-	ADDQ    SI, DI
-	VMOVUPS Z6, K1, (DI)
-	ADDQ    SI, DI
+	VMOVUPS Z5, K1, (DI)(SI*1)
+	VMOVUPS Z6, K1, (DI)(SI*2)
 	ADDQ    $0x00000040, AX
 	ADDQ    $0x00000040, CX
 	ADDQ    $0x00000040, DX
@@ -61874,8 +60731,9 @@ size5_stride2_pixels7_padding2_tile:
 	MOVQ y_base+152(FP), BX
 	MOVQ c+56(FP), SI
 	SHLQ $0x02, SI
-	MOVQ c+56(FP), DI
-	SUBQ $0x00000010, DI
+	LEAQ (SI)(SI*2), DI
+	MOVQ c+56(FP), R8
+	SUBQ $0x00000010, R8
 	JLT  size5_stride2_pixels7_padding2_tail
 
 size5_stride2_pixels7_padding2_channels:
@@ -61886,172 +60744,143 @@ size5_stride2_pixels7_padding2_channels:
 	VXORPS Z4, Z4, Z4
 	VXORPS Z5, Z5, Z5
 	VXORPS Z6, Z6, Z6
-	XORQ   R8, R8
+	XORQ   R9, R9
 
 size5_stride2_pixels7_padding2_all_pieces:
-	MOVQ   xRow+96(FP), R10
-	MOVQ   R8, R9
-	IMULQ  R9, R10
-	LEAQ   (AX)(R10*4), R10
-	IMUL3Q $0x00000005, R9, R11
-	IMULQ  SI, R11
-	ADDQ   CX, R11
+	MOVQ   xRow+96(FP), R11
+	MOVQ   R9, R10
+	IMULQ  R10, R11
+	LEAQ   (AX)(R11*4), R11
+	IMUL3Q $0x00000005, R10, R12
+	IMULQ  SI, R12
+	ADDQ   CX, R12
 
 size5_stride2_pixels7_padding2_all_piece0_row:
-	VMOVUPS     (R11), Z7
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Z8
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Z9
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Z10
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Z11
-	ADDQ        SI, R11
-	MOVQ        R10, R12
+	VMOVUPS     (R12), Z7
 	ADDQ        SI, R12
+	VMOVUPS     (R12), Z8
 	ADDQ        SI, R12
-	VMOVUPS     (R12), Z12
-	VFMADD231PS Z12, Z9, Z0
-	VFMADD231PS Z12, Z7, Z1
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z12
-	VFMADD231PS Z12, Z10, Z0
-	VFMADD231PS Z12, Z8, Z1
+	VMOVUPS     (R12), Z9
 	ADDQ        SI, R12
 	VMOVUPS     (R12), Z10
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Z11
+	ADDQ        SI, R12
+	VMOVUPS     (R11)(SI*2), Z12
+	VFMADD231PS Z12, Z9, Z0
+	VFMADD231PS Z12, Z7, Z1
+	VMOVUPS     (R11)(DI*1), Z12
+	VFMADD231PS Z12, Z10, Z0
+	VFMADD231PS Z12, Z8, Z1
+	LEAQ        (R11)(SI*4), R13
+	VMOVUPS     (R13), Z10
 	VFMADD231PS Z10, Z11, Z0
 	VFMADD231PS Z10, Z9, Z1
 	VFMADD231PS Z10, Z7, Z2
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z10
+	VMOVUPS     (R13)(SI*1), Z10
 	VFMADD231PS Z10, Z8, Z2
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z10
+	VMOVUPS     (R13)(SI*2), Z10
 	VFMADD231PS Z10, Z9, Z2
 	VFMADD231PS Z10, Z7, Z3
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z10
+	VMOVUPS     (R13)(DI*1), Z10
 	VFMADD231PS Z10, Z8, Z3
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z10
+	LEAQ        (R13)(SI*4), R13
+	VMOVUPS     (R13), Z10
 	VFMADD231PS Z10, Z9, Z3
 	VFMADD231PS Z10, Z7, Z4
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z10
+	VMOVUPS     (R13)(SI*1), Z10
 	VFMADD231PS Z10, Z8, Z4
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z10
+	VMOVUPS     (R13)(SI*2), Z10
 	VFMADD231PS Z10, Z9, Z4
 	VFMADD231PS Z10, Z7, Z5
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z10
+	VMOVUPS     (R13)(DI*1), Z10
 	VFMADD231PS Z10, Z8, Z5
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z10
+	LEAQ        (R13)(SI*4), R13
+	VMOVUPS     (R13), Z10
 	VFMADD231PS Z10, Z9, Z5
 	VFMADD231PS Z10, Z7, Z6
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z7
+	VMOVUPS     (R13)(SI*1), Z7
 	VFMADD231PS Z7, Z8, Z6
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z7
+	VMOVUPS     (R13)(SI*2), Z7
 	VFMADD231PS Z7, Z9, Z6
-	ADDQ        SI, R12
 	CMPQ        columns+48(FP), $0x0000000f
 	JLE         size5_stride2_pixels7_padding2_all_piece0_next
-	ADDQ        SI, R12
 	CMPQ        columns+48(FP), $0x00000010
 	JLE         size5_stride2_pixels7_padding2_all_piece0_next
-	ADDQ        SI, R12
 
 size5_stride2_pixels7_padding2_all_piece0_next:
-	MOVQ xRow+96(FP), R12
-	SHLQ $0x02, R12
-	ADDQ R12, R10
-	INCQ R9
-	CMPQ R9, $0x00000003
+	MOVQ xRow+96(FP), R13
+	SHLQ $0x02, R13
+	ADDQ R13, R11
+	INCQ R10
+	CMPQ R10, $0x00000003
 	JEQ  size5_stride2_pixels7_padding2_all_piece0_end
-	CMPQ R9, rows+40(FP)
+	CMPQ R10, rows+40(FP)
 	JLT  size5_stride2_pixels7_padding2_all_piece0_row
 
 size5_stride2_pixels7_padding2_all_piece0_end:
-	MOVQ   xRow+96(FP), R10
-	MOVQ   R8, R9
-	IMULQ  R9, R10
-	LEAQ   (AX)(R10*4), R10
-	IMUL3Q $0x00000005, R9, R11
-	IMULQ  SI, R11
-	ADDQ   CX, R11
+	MOVQ   xRow+96(FP), R11
+	MOVQ   R9, R10
+	IMULQ  R10, R11
+	LEAQ   (AX)(R11*4), R11
+	IMUL3Q $0x00000005, R10, R12
+	IMULQ  SI, R12
+	ADDQ   CX, R12
 
 size5_stride2_pixels7_padding2_all_piece1_row:
-	ADDQ        SI, R11
-	ADDQ        SI, R11
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Z7
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Z8
-	ADDQ        SI, R11
-	MOVQ        R10, R12
 	ADDQ        SI, R12
 	ADDQ        SI, R12
 	ADDQ        SI, R12
+	VMOVUPS     (R12), Z7
 	ADDQ        SI, R12
+	VMOVUPS     (R12), Z8
 	ADDQ        SI, R12
-	VMOVUPS     (R12), Z9
+	LEAQ        (R11)(SI*4), R13
+	VMOVUPS     (R13)(SI*1), Z9
 	VFMADD231PS Z9, Z7, Z1
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z9
+	VMOVUPS     (R13)(SI*2), Z9
 	VFMADD231PS Z9, Z8, Z1
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z9
+	VMOVUPS     (R13)(DI*1), Z9
 	VFMADD231PS Z9, Z7, Z2
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z9
+	LEAQ        (R13)(SI*4), R13
+	VMOVUPS     (R13), Z9
 	VFMADD231PS Z9, Z8, Z2
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z9
+	VMOVUPS     (R13)(SI*1), Z9
 	VFMADD231PS Z9, Z7, Z3
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z9
+	VMOVUPS     (R13)(SI*2), Z9
 	VFMADD231PS Z9, Z8, Z3
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z9
+	VMOVUPS     (R13)(DI*1), Z9
 	VFMADD231PS Z9, Z7, Z4
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z9
+	LEAQ        (R13)(SI*4), R13
+	VMOVUPS     (R13), Z9
 	VFMADD231PS Z9, Z8, Z4
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z9
+	VMOVUPS     (R13)(SI*1), Z9
 	VFMADD231PS Z9, Z7, Z5
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z9
+	VMOVUPS     (R13)(SI*2), Z9
 	VFMADD231PS Z9, Z8, Z5
-	ADDQ        SI, R12
 	CMPQ        columns+48(FP), $0x0000000f
 	JLE         size5_stride2_pixels7_padding2_all_piece1_next
-	VMOVUPS     (R12), Z9
+	VMOVUPS     (R13)(DI*1), Z9
 	VFMADD231PS Z9, Z7, Z6
-	ADDQ        SI, R12
 	CMPQ        columns+48(FP), $0x00000010
 	JLE         size5_stride2_pixels7_padding2_all_piece1_next
-	VMOVUPS     (R12), Z7
+	LEAQ        (R13)(SI*4), R13
+	VMOVUPS     (R13), Z7
 	VFMADD231PS Z7, Z8, Z6
-	ADDQ        SI, R12
 
 size5_stride2_pixels7_padding2_all_piece1_next:
-	MOVQ xRow+96(FP), R12
-	SHLQ $0x02, R12
-	ADDQ R12, R10
-	INCQ R9
-	CMPQ R9, $0x00000003
+	MOVQ xRow+96(FP), R13
+	SHLQ $0x02, R13
+	ADDQ R13, R11
+	INCQ R10
+	CMPQ R10, $0x00000003
 	JEQ  size5_stride2_pixels7_padding2_all_piece1_end
-	CMPQ R9, rows+40(FP)
+	CMPQ R10, rows+40(FP)
 	JLT  size5_stride2_pixels7_padding2_all_piece1_row
 
 size5_stride2_pixels7_padding2_all_piece1_end:
-	ADDQ    $0x00000003, R8
-	CMPQ    R8, rows+40(FP)
+	ADDQ    $0x00000003, R9
+	CMPQ    R9, rows+40(FP)
 	JLT     size5_stride2_pixels7_padding2_all_pieces
 	VMOVUPS (DX), Z7
 	VADDPS  Z7, Z0, Z0
@@ -62061,11 +60890,11 @@ size5_stride2_pixels7_padding2_all_piece1_end:
 	VADDPS  Z7, Z4, Z4
 	VADDPS  Z7, Z5, Z5
 	VADDPS  Z7, Z6, Z6
-	MOVB    act+176(FP), R8
-	MOVBLZX R8, R8
-	TESTL   R8, R8
+	MOVB    act+176(FP), R9
+	MOVBLZX R9, R9
+	TESTL   R9, R9
 	JZ      size5_stride2_pixels7_padding2_all_activated
-	CMPL    R8, $0x00000001
+	CMPL    R9, $0x00000001
 	JNE     size5_stride2_pixels7_padding2_all_act2
 	VXORPS  Z7, Z7, Z7
 	VMAXPS  Z0, Z7, Z0
@@ -62078,7 +60907,7 @@ size5_stride2_pixels7_padding2_all_piece1_end:
 	JMP     size5_stride2_pixels7_padding2_all_activated
 
 size5_stride2_pixels7_padding2_all_act2:
-	CMPL         R8, $0x00000002
+	CMPL         R9, $0x00000002
 	JNE          size5_stride2_pixels7_padding2_all_act3
 	VXORPS       Z7, Z7, Z7
 	VBROADCASTSS constant0<>+0(SB), Z8
@@ -62099,7 +60928,7 @@ size5_stride2_pixels7_padding2_all_act2:
 	JMP          size5_stride2_pixels7_padding2_all_activated
 
 size5_stride2_pixels7_padding2_all_act3:
-	CMPL         R8, $0x00000003
+	CMPL         R9, $0x00000003
 	JNE          size5_stride2_pixels7_padding2_all_act4
 	VBROADCASTSS constant1<>+0(SB), Z7
 	VADDPS       Z7, Z0, Z7
@@ -62225,34 +61054,27 @@ size5_stride2_pixels7_padding2_all_act4:
 	VMULPS       Z7, Z6, Z6
 
 size5_stride2_pixels7_padding2_all_activated:
-	MOVQ    BX, R8
-	VMOVUPS Z0, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Z1, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Z2, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Z3, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Z4, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Z5, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Z6, (R8)
-	ADDQ    SI, R8
+	VMOVUPS Z0, (BX)
+	VMOVUPS Z1, (BX)(SI*1)
+	VMOVUPS Z2, (BX)(SI*2)
+	VMOVUPS Z3, (BX)(DI*1)
+	LEAQ    (BX)(SI*4), R9
+	VMOVUPS Z4, (R9)
+	VMOVUPS Z5, (R9)(SI*1)
+	VMOVUPS Z6, (R9)(SI*2)
 	ADDQ    $0x00000040, AX
 	ADDQ    $0x00000040, CX
 	ADDQ    $0x00000040, DX
 	ADDQ    $0x00000040, BX
-	SUBQ    $0x00000010, DI
+	SUBQ    $0x00000010, R8
 	JGE     size5_stride2_pixels7_padding2_channels
 
 size5_stride2_pixels7_padding2_tail:
-	ADDQ   $0x00000010, DI
+	ADDQ   $0x00000010, R8
 	JZ     size5_stride2_pixels7_padding2_end
-	MOVL   $0xffffffff, R8
-	BZHIL  DI, R8, R8
-	KMOVW  R8, K1
+	MOVL   $0xffffffff, R9
+	BZHIL  R8, R9, R9
+	KMOVW  R9, K1
 	VXORPS Z0, Z0, Z0
 	VXORPS Z1, Z1, Z1
 	VXORPS Z2, Z2, Z2
@@ -62260,172 +61082,143 @@ size5_stride2_pixels7_padding2_tail:
 	VXORPS Z4, Z4, Z4
 	VXORPS Z5, Z5, Z5
 	VXORPS Z6, Z6, Z6
-	XORQ   DI, DI
+	XORQ   R8, R8
 
 size5_stride2_pixels7_padding2_few_pieces:
-	MOVQ   xRow+96(FP), R9
-	MOVQ   DI, R8
-	IMULQ  R8, R9
-	LEAQ   (AX)(R9*4), R9
-	IMUL3Q $0x00000005, R8, R10
-	IMULQ  SI, R10
-	ADDQ   CX, R10
+	MOVQ   xRow+96(FP), R10
+	MOVQ   R8, R9
+	IMULQ  R9, R10
+	LEAQ   (AX)(R10*4), R10
+	IMUL3Q $0x00000005, R9, R11
+	IMULQ  SI, R11
+	ADDQ   CX, R11
 
 size5_stride2_pixels7_padding2_few_piece0_row:
-	VMOVUPS.Z   (R10), K1, Z7
-	ADDQ        SI, R10
-	VMOVUPS.Z   (R10), K1, Z8
-	ADDQ        SI, R10
-	VMOVUPS.Z   (R10), K1, Z9
-	ADDQ        SI, R10
-	VMOVUPS.Z   (R10), K1, Z10
-	ADDQ        SI, R10
-	VMOVUPS.Z   (R10), K1, Z11
-	ADDQ        SI, R10
-	MOVQ        R9, R11
+	VMOVUPS.Z   (R11), K1, Z7
 	ADDQ        SI, R11
+	VMOVUPS.Z   (R11), K1, Z8
 	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z12
-	VFMADD231PS Z12, Z9, Z0
-	VFMADD231PS Z12, Z7, Z1
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z12
-	VFMADD231PS Z12, Z10, Z0
-	VFMADD231PS Z12, Z8, Z1
+	VMOVUPS.Z   (R11), K1, Z9
 	ADDQ        SI, R11
 	VMOVUPS.Z   (R11), K1, Z10
+	ADDQ        SI, R11
+	VMOVUPS.Z   (R11), K1, Z11
+	ADDQ        SI, R11
+	VMOVUPS.Z   (R10)(SI*2), K1, Z12
+	VFMADD231PS Z12, Z9, Z0
+	VFMADD231PS Z12, Z7, Z1
+	VMOVUPS.Z   (R10)(DI*1), K1, Z12
+	VFMADD231PS Z12, Z10, Z0
+	VFMADD231PS Z12, Z8, Z1
+	LEAQ        (R10)(SI*4), R12
+	VMOVUPS.Z   (R12), K1, Z10
 	VFMADD231PS Z10, Z11, Z0
 	VFMADD231PS Z10, Z9, Z1
 	VFMADD231PS Z10, Z7, Z2
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z10
+	VMOVUPS.Z   (R12)(SI*1), K1, Z10
 	VFMADD231PS Z10, Z8, Z2
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z10
+	VMOVUPS.Z   (R12)(SI*2), K1, Z10
 	VFMADD231PS Z10, Z9, Z2
 	VFMADD231PS Z10, Z7, Z3
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z10
+	VMOVUPS.Z   (R12)(DI*1), K1, Z10
 	VFMADD231PS Z10, Z8, Z3
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z10
+	LEAQ        (R12)(SI*4), R12
+	VMOVUPS.Z   (R12), K1, Z10
 	VFMADD231PS Z10, Z9, Z3
 	VFMADD231PS Z10, Z7, Z4
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z10
+	VMOVUPS.Z   (R12)(SI*1), K1, Z10
 	VFMADD231PS Z10, Z8, Z4
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z10
+	VMOVUPS.Z   (R12)(SI*2), K1, Z10
 	VFMADD231PS Z10, Z9, Z4
 	VFMADD231PS Z10, Z7, Z5
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z10
+	VMOVUPS.Z   (R12)(DI*1), K1, Z10
 	VFMADD231PS Z10, Z8, Z5
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z10
+	LEAQ        (R12)(SI*4), R12
+	VMOVUPS.Z   (R12), K1, Z10
 	VFMADD231PS Z10, Z9, Z5
 	VFMADD231PS Z10, Z7, Z6
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z7
+	VMOVUPS.Z   (R12)(SI*1), K1, Z7
 	VFMADD231PS Z7, Z8, Z6
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z7
+	VMOVUPS.Z   (R12)(SI*2), K1, Z7
 	VFMADD231PS Z7, Z9, Z6
-	ADDQ        SI, R11
 	CMPQ        columns+48(FP), $0x0000000f
 	JLE         size5_stride2_pixels7_padding2_few_piece0_next
-	ADDQ        SI, R11
 	CMPQ        columns+48(FP), $0x00000010
 	JLE         size5_stride2_pixels7_padding2_few_piece0_next
-	ADDQ        SI, R11
 
 size5_stride2_pixels7_padding2_few_piece0_next:
-	MOVQ xRow+96(FP), R11
-	SHLQ $0x02, R11
-	ADDQ R11, R9
-	INCQ R8
-	CMPQ R8, $0x00000003
+	MOVQ xRow+96(FP), R12
+	SHLQ $0x02, R12
+	ADDQ R12, R10
+	INCQ R9
+	CMPQ R9, $0x00000003
 	JEQ  size5_stride2_pixels7_padding2_few_piece0_end
-	CMPQ R8, rows+40(FP)
+	CMPQ R9, rows+40(FP)
 	JLT  size5_stride2_pixels7_padding2_few_piece0_row
 
 size5_stride2_pixels7_padding2_few_piece0_end:
-	MOVQ   xRow+96(FP), R9
-	MOVQ   DI, R8
-	IMULQ  R8, R9
-	LEAQ   (AX)(R9*4), R9
-	IMUL3Q $0x00000005, R8, R10
-	IMULQ  SI, R10
-	ADDQ   CX, R10
+	MOVQ   xRow+96(FP), R10
+	MOVQ   R8, R9
+	IMULQ  R9, R10
+	LEAQ   (AX)(R10*4), R10
+	IMUL3Q $0x00000005, R9, R11
+	IMULQ  SI, R11
+	ADDQ   CX, R11
 
 size5_stride2_pixels7_padding2_few_piece1_row:
-	ADDQ        SI, R10
-	ADDQ        SI, R10
-	ADDQ        SI, R10
-	VMOVUPS.Z   (R10), K1, Z7
-	ADDQ        SI, R10
-	VMOVUPS.Z   (R10), K1, Z8
-	ADDQ        SI, R10
-	MOVQ        R9, R11
 	ADDQ        SI, R11
 	ADDQ        SI, R11
 	ADDQ        SI, R11
+	VMOVUPS.Z   (R11), K1, Z7
 	ADDQ        SI, R11
+	VMOVUPS.Z   (R11), K1, Z8
 	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z9
+	LEAQ        (R10)(SI*4), R12
+	VMOVUPS.Z   (R12)(SI*1), K1, Z9
 	VFMADD231PS Z9, Z7, Z1
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z9
+	VMOVUPS.Z   (R12)(SI*2), K1, Z9
 	VFMADD231PS Z9, Z8, Z1
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z9
+	VMOVUPS.Z   (R12)(DI*1), K1, Z9
 	VFMADD231PS Z9, Z7, Z2
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z9
+	LEAQ        (R12)(SI*4), R12
+	VMOVUPS.Z   (R12), K1, Z9
 	VFMADD231PS Z9, Z8, Z2
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z9
+	VMOVUPS.Z   (R12)(SI*1), K1, Z9
 	VFMADD231PS Z9, Z7, Z3
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z9
+	VMOVUPS.Z   (R12)(SI*2), K1, Z9
 	VFMADD231PS Z9, Z8, Z3
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z9
+	VMOVUPS.Z   (R12)(DI*1), K1, Z9
 	VFMADD231PS Z9, Z7, Z4
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z9
+	LEAQ        (R12)(SI*4), R12
+	VMOVUPS.Z   (R12), K1, Z9
 	VFMADD231PS Z9, Z8, Z4
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z9
+	VMOVUPS.Z   (R12)(SI*1), K1, Z9
 	VFMADD231PS Z9, Z7, Z5
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z9
+	VMOVUPS.Z   (R12)(SI*2), K1, Z9
 	VFMADD231PS Z9, Z8, Z5
-	ADDQ        SI, R11
 	CMPQ        columns+48(FP), $0x0000000f
 	JLE         size5_stride2_pixels7_padding2_few_piece1_next
-	VMOVUPS.Z   (R11), K1, Z9
+	VMOVUPS.Z   (R12)(DI*1), K1, Z9
 	VFMADD231PS Z9, Z7, Z6
-	ADDQ        SI, R11
 	CMPQ        columns+48(FP), $0x00000010
 	JLE         size5_stride2_pixels7_padding2_few_piece1_next
-	VMOVUPS.Z   (R11), K1, Z7
+	LEAQ        (R12)(SI*4), R12
+	VMOVUPS.Z   (R12), K1, Z7
 	VFMADD231PS Z7, Z8, Z6
-	ADDQ        SI, R11
 
 size5_stride2_pixels7_padding2_few_piece1_next:
-	MOVQ xRow+96(FP), R11
-	SHLQ $0x02, R11
-	ADDQ R11, R9
-	INCQ R8
-	CMPQ R8, $0x00000003
+	MOVQ xRow+96(FP), R12
+	SHLQ $0x02, R12
+	ADDQ R12, R10
+	INCQ R9
+	CMPQ R9, $0x00000003
 	JEQ  size5_stride2_pixels7_padding2_few_piece1_end
-	CMPQ R8, rows+40(FP)
+	CMPQ R9, rows+40(FP)
 	JLT  size5_stride2_pixels7_padding2_few_piece1_row
 
 size5_stride2_pixels7_padding2_few_piece1_end:
-	ADDQ      $0x00000003, DI
-	CMPQ      DI, rows+40(FP)
+	ADDQ      $0x00000003, R8
+	CMPQ      R8, rows+40(FP)
 	JLT       size5_stride2_pixels7_padding2_few_pieces
 	VMOVUPS.Z (DX), K1, Z7
 	VADDPS    Z7, Z0, Z0
@@ -62435,11 +61228,11 @@ size5_stride2_pixels7_padding2_few_piece1_end:
 	VADDPS    Z7, Z4, Z4
 	VADDPS    Z7, Z5, Z5
 	VADDPS    Z7, Z6, Z6
-	MOVB      act+176(FP), DI
-	MOVBLZX   DI, DI
-	TESTL     DI, DI
+	MOVB      act+176(FP), R8
+	MOVBLZX   R8, R8
+	TESTL     R8, R8
 	JZ        size5_stride2_pixels7_padding2_few_activated
-	CMPL      DI, $0x00000001
+	CMPL      R8, $0x00000001
 	JNE       size5_stride2_pixels7_padding2_few_act2
 	VXORPS    Z7, Z7, Z7
 	VMAXPS    Z0, Z7, Z0
@@ -62452,7 +61245,7 @@ size5_stride2_pixels7_padding2_few_piece1_end:
 	JMP       size5_stride2_pixels7_padding2_few_activated
 
 size5_stride2_pixels7_padding2_few_act2:
-	CMPL         DI, $0x00000002
+	CMPL         R8, $0x00000002
 	JNE          size5_stride2_pixels7_padding2_few_act3
 	VXORPS       Z7, Z7, Z7
 	VBROADCASTSS constant0<>+0(SB), Z8
@@ -62473,7 +61266,7 @@ size5_stride2_pixels7_padding2_few_act2:
 	JMP          size5_stride2_pixels7_padding2_few_activated
 
 size5_stride2_pixels7_padding2_few_act3:
-	CMPL         DI, $0x00000003
+	CMPL         R8, $0x00000003
 	JNE          size5_stride2_pixels7_padding2_few_act4
 	VBROADCASTSS constant1<>+0(SB), Z7
 	VADDPS       Z7, Z0, Z7
@@ -62599,21 +61392,14 @@ size5_stride2_pixels7_padding2_few_act4:
 	VMULPS       Z7, Z6, Z6
 
 size5_stride2_pixels7_padding2_few_activated:
-	MOVQ    BX, DI
-	VMOVUPS Z0, K1, (DI)
-	ADDQ    SI, DI
-	VMOVUPS Z1, K1, (DI)
-	ADDQ    SI, DI
-	VMOVUPS Z2, K1, (DI)
-	ADDQ    SI, DI
-	VMOVUPS Z3, K1, (DI)
-	ADDQ    SI, DI
+	VMOVUPS Z0, K1, (BX)
+	VMOVUPS Z1, K1, (BX)(SI*1)
+	VMOVUPS Z2, K1, (BX)(SI*2)
+	VMOVUPS Z3, K1, (BX)(DI*1)
+	LEAQ    (BX)(SI*4), DI
 	VMOVUPS Z4, K1, (DI)
-	ADDQ    SI, DI
-	VMOVUPS Z5, K1, (DI)
-	ADDQ    SI, DI
-	VMOVUPS Z6, K1, (DI)
-	ADDQ    SI, DI
+	VMOVUPS Z5, K1, (DI)(SI*1)
+	VMOVUPS Z6, K1, (DI)(SI*2)
 	ADDQ    $0x00000040, AX
 	ADDQ    $0x00000040, CX
 	ADDQ    $0x00000040, DX
@@ -62650,8 +61436,9 @@ size5_stride2_pixels4_padding0_tile:
 	MOVQ y_base+152(FP), BX
 	MOVQ c+56(FP), SI
 	SHLQ $0x02, SI
-	MOVQ c+56(FP), DI
-	SUBQ $0x00000010, DI
+	LEAQ (SI)(SI*2), DI
+	MOVQ c+56(FP), R8
+	SUBQ $0x00000010, R8
 	JLT  size5_stride2_pixels4_padding0_tail
 
 size5_stride2_pixels4_padding0_channels:
@@ -62659,148 +61446,128 @@ size5_stride2_pixels4_padding0_channels:
 	VXORPS Z1, Z1, Z1
 	VXORPS Z2, Z2, Z2
 	VXORPS Z3, Z3, Z3
-	XORQ   R8, R8
+	XORQ   R9, R9
 
 size5_stride2_pixels4_padding0_all_pieces:
-	MOVQ   xRow+96(FP), R10
-	MOVQ   R8, R9
-	IMULQ  R9, R10
-	LEAQ   (AX)(R10*4), R10
-	IMUL3Q $0x00000005, R9, R11
-	IMULQ  SI, R11
-	ADDQ   CX, R11
+	MOVQ   xRow+96(FP), R11
+	MOVQ   R9, R10
+	IMULQ  R10, R11
+	LEAQ   (AX)(R11*4), R11
+	IMUL3Q $0x00000005, R10, R12
+	IMULQ  SI, R12
+	ADDQ   CX, R12
 
 size5_stride2_pixels4_padding0_all_piece0_row:
-	VMOVUPS     (R11), Z4
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Z5
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Z6
-	ADDQ        SI, R11
-	ADDQ        SI, R11
-	ADDQ        SI, R11
-	MOVQ        R10, R12
-	VMOVUPS     (R12), Z7
+	VMOVUPS     (R12), Z4
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Z5
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Z6
+	ADDQ        SI, R12
+	ADDQ        SI, R12
+	ADDQ        SI, R12
+	VMOVUPS     (R11), Z7
 	VFMADD231PS Z7, Z4, Z0
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z7
+	VMOVUPS     (R11)(SI*1), Z7
 	VFMADD231PS Z7, Z5, Z0
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z7
+	VMOVUPS     (R11)(SI*2), Z7
 	VFMADD231PS Z7, Z6, Z0
 	VFMADD231PS Z7, Z4, Z1
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z7
+	VMOVUPS     (R11)(DI*1), Z7
 	VFMADD231PS Z7, Z5, Z1
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z7
+	LEAQ        (R11)(SI*4), R13
+	VMOVUPS     (R13), Z7
 	VFMADD231PS Z7, Z6, Z1
 	VFMADD231PS Z7, Z4, Z2
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z7
+	VMOVUPS     (R13)(SI*1), Z7
 	VFMADD231PS Z7, Z5, Z2
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z7
+	VMOVUPS     (R13)(SI*2), Z7
 	VFMADD231PS Z7, Z6, Z2
 	VFMADD231PS Z7, Z4, Z3
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z4
+	VMOVUPS     (R13)(DI*1), Z4
 	VFMADD231PS Z4, Z5, Z3
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z4
+	LEAQ        (R13)(SI*4), R13
+	VMOVUPS     (R13), Z4
 	VFMADD231PS Z4, Z6, Z3
-	ADDQ        SI, R12
 	CMPQ        columns+48(FP), $0x00000009
 	JLE         size5_stride2_pixels4_padding0_all_piece0_next
-	ADDQ        SI, R12
 	CMPQ        columns+48(FP), $0x0000000a
 	JLE         size5_stride2_pixels4_padding0_all_piece0_next
-	ADDQ        SI, R12
 
 size5_stride2_pixels4_padding0_all_piece0_next:
-	MOVQ xRow+96(FP), R12
-	SHLQ $0x02, R12
-	ADDQ R12, R10
-	INCQ R9
-	CMPQ R9, $0x00000003
+	MOVQ xRow+96(FP), R13
+	SHLQ $0x02, R13
+	ADDQ R13, R11
+	INCQ R10
+	CMPQ R10, $0x00000003
 	JEQ  size5_stride2_pixels4_padding0_all_piece0_end
-	CMPQ R9, rows+40(FP)
+	CMPQ R10, rows+40(FP)
 	JLT  size5_stride2_pixels4_padding0_all_piece0_row
 
 size5_stride2_pixels4_padding0_all_piece0_end:
-	MOVQ   xRow+96(FP), R10
-	MOVQ   R8, R9
-	IMULQ  R9, R10
-	LEAQ   (AX)(R10*4), R10
-	IMUL3Q $0x00000005, R9, R11
-	IMULQ  SI, R11
-	ADDQ   CX, R11
+	MOVQ   xRow+96(FP), R11
+	MOVQ   R9, R10
+	IMULQ  R10, R11
+	LEAQ   (AX)(R11*4), R11
+	IMUL3Q $0x00000005, R10, R12
+	IMULQ  SI, R12
+	ADDQ   CX, R12
 
 size5_stride2_pixels4_padding0_all_piece1_row:
-	ADDQ        SI, R11
-	ADDQ        SI, R11
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Z4
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Z5
-	ADDQ        SI, R11
-	MOVQ        R10, R12
 	ADDQ        SI, R12
 	ADDQ        SI, R12
 	ADDQ        SI, R12
-	VMOVUPS     (R12), Z6
+	VMOVUPS     (R12), Z4
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Z5
+	ADDQ        SI, R12
+	VMOVUPS     (R11)(DI*1), Z6
 	VFMADD231PS Z6, Z4, Z0
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z6
+	LEAQ        (R11)(SI*4), R13
+	VMOVUPS     (R13), Z6
 	VFMADD231PS Z6, Z5, Z0
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z6
+	VMOVUPS     (R13)(SI*1), Z6
 	VFMADD231PS Z6, Z4, Z1
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z6
+	VMOVUPS     (R13)(SI*2), Z6
 	VFMADD231PS Z6, Z5, Z1
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z6
+	VMOVUPS     (R13)(DI*1), Z6
 	VFMADD231PS Z6, Z4, Z2
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z6
+	LEAQ        (R13)(SI*4), R13
+	VMOVUPS     (R13), Z6
 	VFMADD231PS Z6, Z5, Z2
-	ADDQ        SI, R12
 	CMPQ        columns+48(FP), $0x00000009
 	JLE         size5_stride2_pixels4_padding0_all_piece1_next
-	VMOVUPS     (R12), Z6
+	VMOVUPS     (R13)(SI*1), Z6
 	VFMADD231PS Z6, Z4, Z3
-	ADDQ        SI, R12
 	CMPQ        columns+48(FP), $0x0000000a
 	JLE         size5_stride2_pixels4_padding0_all_piece1_next
-	VMOVUPS     (R12), Z4
+	VMOVUPS     (R13)(SI*2), Z4
 	VFMADD231PS Z4, Z5, Z3
-	ADDQ        SI, R12
 
 size5_stride2_pixels4_padding0_all_piece1_next:
-	MOVQ xRow+96(FP), R12
-	SHLQ $0x02, R12
-	ADDQ R12, R10
-	INCQ R9
-	CMPQ R9, $0x00000003
+	MOVQ xRow+96(FP), R13
+	SHLQ $0x02, R13
+	ADDQ R13, R11
+	INCQ R10
+	CMPQ R10, $0x00000003
 	JEQ  size5_stride2_pixels4_padding0_all_piece1_end
-	CMPQ R9, rows+40(FP)
+	CMPQ R10, rows+40(FP)
 	JLT  size5_stride2_pixels4_padding0_all_piece1_row
 
 size5_stride2_pixels4_padding0_all_piece1_end:
-	ADDQ    $0x00000003, R8
-	CMPQ    R8, rows+40(FP)
+	ADDQ    $0x00000003, R9
+	CMPQ    R9, rows+40(FP)
 	JLT     size5_stride2_pixels4_padding0_all_pieces
 	VMOVUPS (DX), Z4
 	VADDPS  Z4, Z0, Z0
 	VADDPS  Z4, Z1, Z1
 	VADDPS  Z4, Z2, Z2
 	VADDPS  Z4, Z3, Z3
-	MOVB    act+176(FP), R8
-	MOVBLZX R8, R8
-	TESTL   R8, R8
+	MOVB    act+176(FP), R9
+	MOVBLZX R9, R9
+	TESTL   R9, R9
 	JZ      size5_stride2_pixels4_padding0_all_activated
-	CMPL    R8, $0x00000001
+	CMPL    R9, $0x00000001
 	JNE     size5_stride2_pixels4_padding0_all_act2
 	VXORPS  Z4, Z4, Z4
 	VMAXPS  Z0, Z4, Z0
@@ -62810,7 +61577,7 @@ size5_stride2_pixels4_padding0_all_piece1_end:
 	JMP     size5_stride2_pixels4_padding0_all_activated
 
 size5_stride2_pixels4_padding0_all_act2:
-	CMPL         R8, $0x00000002
+	CMPL         R9, $0x00000002
 	JNE          size5_stride2_pixels4_padding0_all_act3
 	VXORPS       Z4, Z4, Z4
 	VBROADCASTSS constant0<>+0(SB), Z5
@@ -62825,7 +61592,7 @@ size5_stride2_pixels4_padding0_all_act2:
 	JMP          size5_stride2_pixels4_padding0_all_activated
 
 size5_stride2_pixels4_padding0_all_act3:
-	CMPL         R8, $0x00000003
+	CMPL         R9, $0x00000003
 	JNE          size5_stride2_pixels4_padding0_all_act4
 	VBROADCASTSS constant1<>+0(SB), Z4
 	VADDPS       Z4, Z0, Z4
@@ -62900,174 +61667,149 @@ size5_stride2_pixels4_padding0_all_act4:
 	VMULPS       Z4, Z3, Z3
 
 size5_stride2_pixels4_padding0_all_activated:
-	MOVQ    BX, R8
-	VMOVUPS Z0, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Z1, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Z2, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Z3, (R8)
-	ADDQ    SI, R8
+	VMOVUPS Z0, (BX)
+	VMOVUPS Z1, (BX)(SI*1)
+	VMOVUPS Z2, (BX)(SI*2)
+	VMOVUPS Z3, (BX)(DI*1)
 	ADDQ    $0x00000040, AX
 	ADDQ    $0x00000040, CX
 	ADDQ    $0x00000040, DX
 	ADDQ    $0x00000040, BX
-	SUBQ    $0x00000010, DI
+	SUBQ    $0x00000010, R8
 	JGE     size5_stride2_pixels4_padding0_channels
 
 size5_stride2_pixels4_padding0_tail:
-	ADDQ   $0x00000010, DI
+	ADDQ   $0x00000010, R8
 	JZ     size5_stride2_pixels4_padding0_end
-	MOVL   $0xffffffff, R8
-	BZHIL  DI, R8, R8
-	KMOVW  R8, K1
+	MOVL   $0xffffffff, R9
+	BZHIL  R8, R9, R9
+	KMOVW  R9, K1
 	VXORPS Z0, Z0, Z0
 	VXORPS Z1, Z1, Z1
 	VXORPS Z2, Z2, Z2
 	VXORPS Z3, Z3, Z3
-	XORQ   DI, DI
+	XORQ   R8, R8
 
 size5_stride2_pixels4_padding0_few_pieces:
-	MOVQ   xRow+96(FP), R9
-	MOVQ   DI, R8
-	IMULQ  R8, R9
-	LEAQ   (AX)(R9*4), R9
-	IMUL3Q $0x00000005, R8, R10
-	IMULQ  SI, R10
-	ADDQ   CX, R10
+	MOVQ   xRow+96(FP), R10
+	MOVQ   R8, R9
+	IMULQ  R9, R10
+	LEAQ   (AX)(R10*4), R10
+	IMUL3Q $0x00000005, R9, R11
+	IMULQ  SI, R11
+	ADDQ   CX, R11
 
 size5_stride2_pixels4_padding0_few_piece0_row:
-	VMOVUPS.Z   (R10), K1, Z4
-	ADDQ        SI, R10
-	VMOVUPS.Z   (R10), K1, Z5
-	ADDQ        SI, R10
-	VMOVUPS.Z   (R10), K1, Z6
-	ADDQ        SI, R10
-	ADDQ        SI, R10
-	ADDQ        SI, R10
-	MOVQ        R9, R11
-	VMOVUPS.Z   (R11), K1, Z7
+	VMOVUPS.Z   (R11), K1, Z4
+	ADDQ        SI, R11
+	VMOVUPS.Z   (R11), K1, Z5
+	ADDQ        SI, R11
+	VMOVUPS.Z   (R11), K1, Z6
+	ADDQ        SI, R11
+	ADDQ        SI, R11
+	ADDQ        SI, R11
+	VMOVUPS.Z   (R10), K1, Z7
 	VFMADD231PS Z7, Z4, Z0
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z7
+	VMOVUPS.Z   (R10)(SI*1), K1, Z7
 	VFMADD231PS Z7, Z5, Z0
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z7
+	VMOVUPS.Z   (R10)(SI*2), K1, Z7
 	VFMADD231PS Z7, Z6, Z0
 	VFMADD231PS Z7, Z4, Z1
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z7
+	VMOVUPS.Z   (R10)(DI*1), K1, Z7
 	VFMADD231PS Z7, Z5, Z1
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z7
+	LEAQ        (R10)(SI*4), R12
+	VMOVUPS.Z   (R12), K1, Z7
 	VFMADD231PS Z7, Z6, Z1
 	VFMADD231PS Z7, Z4, Z2
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z7
+	VMOVUPS.Z   (R12)(SI*1), K1, Z7
 	VFMADD231PS Z7, Z5, Z2
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z7
+	VMOVUPS.Z   (R12)(SI*2), K1, Z7
 	VFMADD231PS Z7, Z6, Z2
 	VFMADD231PS Z7, Z4, Z3
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z4
+	VMOVUPS.Z   (R12)(DI*1), K1, Z4
 	VFMADD231PS Z4, Z5, Z3
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z4
+	LEAQ        (R12)(SI*4), R12
+	VMOVUPS.Z   (R12), K1, Z4
 	VFMADD231PS Z4, Z6, Z3
-	ADDQ        SI, R11
 	CMPQ        columns+48(FP), $0x00000009
 	JLE         size5_stride2_pixels4_padding0_few_piece0_next
-	ADDQ        SI, R11
 	CMPQ        columns+48(FP), $0x0000000a
 	JLE         size5_stride2_pixels4_padding0_few_piece0_next
-	ADDQ        SI, R11
 
 size5_stride2_pixels4_padding0_few_piece0_next:
-	MOVQ xRow+96(FP), R11
-	SHLQ $0x02, R11
-	ADDQ R11, R9
-	INCQ R8
-	CMPQ R8, $0x00000003
+	MOVQ xRow+96(FP), R12
+	SHLQ $0x02, R12
+	ADDQ R12, R10
+	INCQ R9
+	CMPQ R9, $0x00000003
 	JEQ  size5_stride2_pixels4_padding0_few_piece0_end
-	CMPQ R8, rows+40(FP)
+	CMPQ R9, rows+40(FP)
 	JLT  size5_stride2_pixels4_padding0_few_piece0_row
 
 size5_stride2_pixels4_padding0_few_piece0_end:
-	MOVQ   xRow+96(FP), R9
-	MOVQ   DI, R8
-	IMULQ  R8, R9
-	LEAQ   (AX)(R9*4), R9
-	IMUL3Q $0x00000005, R8, R10
-	IMULQ  SI, R10
-	ADDQ   CX, R10
+	MOVQ   xRow+96(FP), R10
+	MOVQ   R8, R9
+	IMULQ  R9, R10
+	LEAQ   (AX)(R10*4), R10
+	IMUL3Q $0x00000005, R9, R11
+	IMULQ  SI, R11
+	ADDQ   CX, R11
 
 size5_stride2_pixels4_padding0_few_piece1_row:
-	ADDQ        SI, R10
-	ADDQ        SI, R10
-	ADDQ        SI, R10
-	VMOVUPS.Z   (R10), K1, Z4
-	ADDQ        SI, R10
-	VMOVUPS.Z   (R10), K1, Z5
-	ADDQ        SI, R10
-	MOVQ        R9, R11
 	ADDQ        SI, R11
 	ADDQ        SI, R11
 	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z6
+	VMOVUPS.Z   (R11), K1, Z4
+	ADDQ        SI, R11
+	VMOVUPS.Z   (R11), K1, Z5
+	ADDQ        SI, R11
+	VMOVUPS.Z   (R10)(DI*1), K1, Z6
 	VFMADD231PS Z6, Z4, Z0
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z6
+	LEAQ        (R10)(SI*4), R12
+	VMOVUPS.Z   (R12), K1, Z6
 	VFMADD231PS Z6, Z5, Z0
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z6
+	VMOVUPS.Z   (R12)(SI*1), K1, Z6
 	VFMADD231PS Z6, Z4, Z1
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z6
+	VMOVUPS.Z   (R12)(SI*2), K1, Z6
 	VFMADD231PS Z6, Z5, Z1
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z6
+	VMOVUPS.Z   (R12)(DI*1), K1, Z6
 	VFMADD231PS Z6, Z4, Z2
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z6
+	LEAQ        (R12)(SI*4), R12
+	VMOVUPS.Z   (R12), K1, Z6
 	VFMADD231PS Z6, Z5, Z2
-	ADDQ        SI, R11
 	CMPQ        columns+48(FP), $0x00000009
 	JLE         size5_stride2_pixels4_padding0_few_piece1_next
-	VMOVUPS.Z   (R11), K1, Z6
+	VMOVUPS.Z   (R12)(SI*1), K1, Z6
 	VFMADD231PS Z6, Z4, Z3
-	ADDQ        SI, R11
 	CMPQ        columns+48(FP), $0x0000000a
 	JLE         size5_stride2_pixels4_padding0_few_piece1_next
-	VMOVUPS.Z   (R11), K1, Z4
+	VMOVUPS.Z   (R12)(SI*2), K1, Z4
 	VFMADD231PS Z4, Z5, Z3
-	ADDQ        SI, R11
 
 size5_stride2_pixels4_padding0_few_piece1_next:
-	MOVQ xRow+96(FP), R11
-	SHLQ $0x02, R11
-	ADDQ R11, R9
-	INCQ R8
-	CMPQ R8, $0x00000003
+	MOVQ xRow+96(FP), R12
+	SHLQ $0x02, R12
+	ADDQ R12, R10
+	INCQ R9
+	CMPQ R9, $0x00000003
 	JEQ  size5_stride2_pixels4_padding0_few_piece1_end
-	CMPQ R8, rows+40(FP)
+	CMPQ R9, rows+40(FP)
 	JLT  size5_stride2_pixels4_padding0_few_piece1_row
 
 size5_stride2_pixels4_padding0_few_piece1_end:
-	ADDQ      $0x00000003, DI
-	CMPQ      DI, rows+40(FP)
+	ADDQ      $0x00000003, R8
+	CMPQ      R8, rows+40(FP)
 	JLT       size5_stride2_pixels4_padding0_few_pieces
 	VMOVUPS.Z (DX), K1, Z4
 	VADDPS    Z4, Z0, Z0
 	VADDPS    Z4, Z1, Z1
 	VADDPS    Z4, Z2, Z2
 	VADDPS    Z4, Z3, Z3
-	MOVB      act+176(FP), DI
-	MOVBLZX   DI, DI
-	TESTL     DI, DI
+	MOVB      act+176(FP), R8
+	MOVBLZX   R8, R8
+	TESTL     R8, R8
 	JZ        size5_stride2_pixels4_padding0_few_activated
-	CMPL      DI, $0x00000001
+	CMPL      R8, $0x00000001
 	JNE       size5_stride2_pixels4_padding0_few_act2
 	VXORPS    Z4, Z4, Z4
 	VMAXPS    Z0, Z4, Z0
@@ -63077,7 +61819,7 @@ size5_stride2_pixels4_padding0_few_piece1_end:
 	JMP       size5_stride2_pixels4_padding0_few_activated
 
 size5_stride2_pixels4_padding0_few_act2:
-	CMPL         DI, $0x00000002
+	CMPL         R8, $0x00000002
 	JNE          size5_stride2_pixels4_padding0_few_act3
 	VXORPS       Z4, Z4, Z4
 	VBROADCASTSS constant0<>+0(SB), Z5
@@ -63092,7 +61834,7 @@ size5_stride2_pixels4_padding0_few_act2:
 	JMP          size5_stride2_pixels4_padding0_few_activated
 
 size5_stride2_pixels4_padding0_few_act3:
-	CMPL         DI, $0x00000003
+	CMPL         R8, $0x00000003
 	JNE          size5_stride2_pixels4_padding0_few_act4
 	VBROADCASTSS constant1<>+0(SB), Z4
 	VADDPS       Z4, Z0, Z4
@@ -63167,15 +61909,10 @@ size5_stride2_pixels4_padding0_few_act4:
 	VMULPS       Z4, Z3, Z3
 
 size5_stride2_pixels4_padding0_few_activated:
-	MOVQ    BX, DI
-	VMOVUPS Z0, K1, (DI)
-	ADDQ    SI, DI
-	VMOVUPS Z1, K1, (DI)
-	ADDQ    SI, DI
-	VMOVUPS Z2, K1, (DI)
-	ADDQ    SI, DI
-	VMOVUPS Z3, K1, (DI)
-	ADDQ    SI, DI
+	VMOVUPS Z0, K1, (BX)
+	VMOVUPS Z1, K1, (BX)(SI*1)
+	VMOVUPS Z2, K1, (BX)(SI*2)
+	VMOVUPS Z3, K1, (BX)(DI*1)
 	ADDQ    $0x00000040, AX
 	ADDQ    $0x00000040, CX
 	ADDQ    $0x00000040, DX
@@ -63212,8 +61949,9 @@ size5_stride2_pixels4_padding2_tile:
 	MOVQ y_base+152(FP), BX
 	MOVQ c+56(FP), SI
 	SHLQ $0x02, SI
-	MOVQ c+56(FP), DI
-	SUBQ $0x00000010, DI
+	LEAQ (SI)(SI*2), DI
+	MOVQ c+56(FP), R8
+	SUBQ $0x00000010, R8
 	JLT  size5_stride2_pixels4_padding2_tail
 
 size5_stride2_pixels4_padding2_channels:
@@ -63221,144 +61959,124 @@ size5_stride2_pixels4_padding2_channels:
 	VXORPS Z1, Z1, Z1
 	VXORPS Z2, Z2, Z2
 	VXORPS Z3, Z3, Z3
-	XORQ   R8, R8
+	XORQ   R9, R9
 
 size5_stride2_pixels4_padding2_all_pieces:
-	MOVQ   xRow+96(FP), R10
-	MOVQ   R8, R9
-	IMULQ  R9, R10
-	LEAQ   (AX)(R10*4), R10
-	IMUL3Q $0x00000005, R9, R11
-	IMULQ  SI, R11
-	ADDQ   CX, R11
+	MOVQ   xRow+96(FP), R11
+	MOVQ   R9, R10
+	IMULQ  R10, R11
+	LEAQ   (AX)(R11*4), R11
+	IMUL3Q $0x00000005, R10, R12
+	IMULQ  SI, R12
+	ADDQ   CX, R12
 
 size5_stride2_pixels4_padding2_all_piece0_row:
-	VMOVUPS     (R11), Z4
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Z5
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Z6
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Z7
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Z8
-	ADDQ        SI, R11
-	MOVQ        R10, R12
+	VMOVUPS     (R12), Z4
 	ADDQ        SI, R12
+	VMOVUPS     (R12), Z5
 	ADDQ        SI, R12
-	VMOVUPS     (R12), Z9
-	VFMADD231PS Z9, Z6, Z0
-	VFMADD231PS Z9, Z4, Z1
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z9
-	VFMADD231PS Z9, Z7, Z0
-	VFMADD231PS Z9, Z5, Z1
+	VMOVUPS     (R12), Z6
 	ADDQ        SI, R12
 	VMOVUPS     (R12), Z7
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Z8
+	ADDQ        SI, R12
+	VMOVUPS     (R11)(SI*2), Z9
+	VFMADD231PS Z9, Z6, Z0
+	VFMADD231PS Z9, Z4, Z1
+	VMOVUPS     (R11)(DI*1), Z9
+	VFMADD231PS Z9, Z7, Z0
+	VFMADD231PS Z9, Z5, Z1
+	LEAQ        (R11)(SI*4), R13
+	VMOVUPS     (R13), Z7
 	VFMADD231PS Z7, Z8, Z0
 	VFMADD231PS Z7, Z6, Z1
 	VFMADD231PS Z7, Z4, Z2
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z7
+	VMOVUPS     (R13)(SI*1), Z7
 	VFMADD231PS Z7, Z5, Z2
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z7
+	VMOVUPS     (R13)(SI*2), Z7
 	VFMADD231PS Z7, Z6, Z2
 	VFMADD231PS Z7, Z4, Z3
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z4
+	VMOVUPS     (R13)(DI*1), Z4
 	VFMADD231PS Z4, Z5, Z3
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z4
+	LEAQ        (R13)(SI*4), R13
+	VMOVUPS     (R13), Z4
 	VFMADD231PS Z4, Z6, Z3
-	ADDQ        SI, R12
 	CMPQ        columns+48(FP), $0x00000009
 	JLE         size5_stride2_pixels4_padding2_all_piece0_next
-	ADDQ        SI, R12
 	CMPQ        columns+48(FP), $0x0000000a
 	JLE         size5_stride2_pixels4_padding2_all_piece0_next
-	ADDQ        SI, R12
 
 size5_stride2_pixels4_padding2_all_piece0_next:
-	MOVQ xRow+96(FP), R12
-	SHLQ $0x02, R12
-	ADDQ R12, R10
-	INCQ R9
-	CMPQ R9, $0x00000003
+	MOVQ xRow+96(FP), R13
+	SHLQ $0x02, R13
+	ADDQ R13, R11
+	INCQ R10
+	CMPQ R10, $0x00000003
 	JEQ  size5_stride2_pixels4_padding2_all_piece0_end
-	CMPQ R9, rows+40(FP)
+	CMPQ R10, rows+40(FP)
 	JLT  size5_stride2_pixels4_padding2_all_piece0_row
 
 size5_stride2_pixels4_padding2_all_piece0_end:
-	MOVQ   xRow+96(FP), R10
-	MOVQ   R8, R9
-	IMULQ  R9, R10
-	LEAQ   (AX)(R10*4), R10
-	IMUL3Q $0x00000005, R9, R11
-	IMULQ  SI, R11
-	ADDQ   CX, R11
+	MOVQ   xRow+96(FP), R11
+	MOVQ   R9, R10
+	IMULQ  R10, R11
+	LEAQ   (AX)(R11*4), R11
+	IMUL3Q $0x00000005, R10, R12
+	IMULQ  SI, R12
+	ADDQ   CX, R12
 
 size5_stride2_pixels4_padding2_all_piece1_row:
-	ADDQ        SI, R11
-	ADDQ        SI, R11
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Z4
-	ADDQ        SI, R11
-	VMOVUPS     (R11), Z5
-	ADDQ        SI, R11
-	MOVQ        R10, R12
 	ADDQ        SI, R12
 	ADDQ        SI, R12
 	ADDQ        SI, R12
+	VMOVUPS     (R12), Z4
 	ADDQ        SI, R12
+	VMOVUPS     (R12), Z5
 	ADDQ        SI, R12
-	VMOVUPS     (R12), Z6
+	LEAQ        (R11)(SI*4), R13
+	VMOVUPS     (R13)(SI*1), Z6
 	VFMADD231PS Z6, Z4, Z1
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z6
+	VMOVUPS     (R13)(SI*2), Z6
 	VFMADD231PS Z6, Z5, Z1
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z6
+	VMOVUPS     (R13)(DI*1), Z6
 	VFMADD231PS Z6, Z4, Z2
-	ADDQ        SI, R12
-	VMOVUPS     (R12), Z6
+	LEAQ        (R13)(SI*4), R13
+	VMOVUPS     (R13), Z6
 	VFMADD231PS Z6, Z5, Z2
-	ADDQ        SI, R12
 	CMPQ        columns+48(FP), $0x00000009
 	JLE         size5_stride2_pixels4_padding2_all_piece1_next
-	VMOVUPS     (R12), Z6
+	VMOVUPS     (R13)(SI*1), Z6
 	VFMADD231PS Z6, Z4, Z3
-	ADDQ        SI, R12
 	CMPQ        columns+48(FP), $0x0000000a
 	JLE         size5_stride2_pixels4_padding2_all_piece1_next
-	VMOVUPS     (R12), Z4
+	VMOVUPS     (R13)(SI*2), Z4
 	VFMADD231PS Z4, Z5, Z3
-	ADDQ        SI, R12
 
 size5_stride2_pixels4_padding2_all_piece1_next:
-	MOVQ xRow+96(FP), R12
-	SHLQ $0x02, R12
-	ADDQ R12, R10
-	INCQ R9
-	CMPQ R9, $0x00000003
+	MOVQ xRow+96(FP), R13
+	SHLQ $0x02, R13
+	ADDQ R13, R11
+	INCQ R10
+	CMPQ R10, $0x00000003
 	JEQ  size5_stride2_pixels4_padding2_all_piece1_end
-	CMPQ R9, rows+40(FP)
+	CMPQ R10, rows+40(FP)
 	JLT  size5_stride2_pixels4_padding2_all_piece1_row
 
 size5_stride2_pixels4_padding2_all_piece1_end:
-	ADDQ    $0x00000003, R8
-	CMPQ    R8, rows+40(FP)
+	ADDQ    $0x00000003, R9
+	CMPQ    R9, rows+40(FP)
 	JLT     size5_stride2_pixels4_padding2_all_pieces
 	VMOVUPS (DX), Z4
 	VADDPS  Z4, Z0, Z0
 	VADDPS  Z4, Z1, Z1
 	VADDPS  Z4, Z2, Z2
 	VADDPS  Z4, Z3, Z3
-	MOVB    act+176(FP), R8
-	MOVBLZX R8, R8
-	TESTL   R8, R8
+	MOVB    act+176(FP), R9
+	MOVBLZX R9, R9
+	TESTL   R9, R9
 	JZ      size5_stride2_pixels4_padding2_all_activated
-	CMPL    R8, $0x00000001
+	CMPL    R9, $0x00000001
 	JNE     size5_stride2_pixels4_padding2_all_act2
 	VXORPS  Z4, Z4, Z4
 	VMAXPS  Z0, Z4, Z0
@@ -63368,7 +62086,7 @@ size5_stride2_pixels4_padding2_all_piece1_end:
 	JMP     size5_stride2_pixels4_padding2_all_activated
 
 size5_stride2_pixels4_padding2_all_act2:
-	CMPL         R8, $0x00000002
+	CMPL         R9, $0x00000002
 	JNE          size5_stride2_pixels4_padding2_all_act3
 	VXORPS       Z4, Z4, Z4
 	VBROADCASTSS constant0<>+0(SB), Z5
@@ -63383,7 +62101,7 @@ size5_stride2_pixels4_padding2_all_act2:
 	JMP          size5_stride2_pixels4_padding2_all_activated
 
 size5_stride2_pixels4_padding2_all_act3:
-	CMPL         R8, $0x00000003
+	CMPL         R9, $0x00000003
 	JNE          size5_stride2_pixels4_padding2_all_act4
 	VBROADCASTSS constant1<>+0(SB), Z4
 	VADDPS       Z4, Z0, Z4
@@ -63458,170 +62176,145 @@ size5_stride2_pixels4_padding2_all_act4:
 	VMULPS       Z4, Z3, Z3
 
 size5_stride2_pixels4_padding2_all_activated:
-	MOVQ    BX, R8
-	VMOVUPS Z0, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Z1, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Z2, (R8)
-	ADDQ    SI, R8
-	VMOVUPS Z3, (R8)
-	ADDQ    SI, R8
+	VMOVUPS Z0, (BX)
+	VMOVUPS Z1, (BX)(SI*1)
+	VMOVUPS Z2, (BX)(SI*2)
+	VMOVUPS Z3, (BX)(DI*1)
 	ADDQ    $0x00000040, AX
 	ADDQ    $0x00000040, CX
 	ADDQ    $0x00000040, DX
 	ADDQ    $0x00000040, BX
-	SUBQ    $0x00000010, DI
+	SUBQ    $0x00000010, R8
 	JGE     size5_stride2_pixels4_padding2_channels
 
 size5_stride2_pixels4_padding2_tail:
-	ADDQ   $0x00000010, DI
+	ADDQ   $0x00000010, R8
 	JZ     size5_stride2_pixels4_padding2_end
-	MOVL   $0xffffffff, R8
-	BZHIL  DI, R8, R8
-	KMOVW  R8, K1
+	MOVL   $0xffffffff, R9
+	BZHIL  R8, R9, R9
+	KMOVW  R9, K1
 	VXORPS Z0, Z0, Z0
 	VXORPS Z1, Z1, Z1
 	VXORPS Z2, Z2, Z2
 	VXORPS Z3, Z3, Z3
-	XORQ   DI, DI
+	XORQ   R8, R8
 
 size5_stride2_pixels4_padding2_few_pieces:
-	MOVQ   xRow+96(FP), R9
-	MOVQ   DI, R8
-	IMULQ  R8, R9
-	LEAQ   (AX)(R9*4), R9
-	IMUL3Q $0x00000005, R8, R10
-	IMULQ  SI, R10
-	ADDQ   CX, R10
+	MOVQ   xRow+96(FP), R10
+	MOVQ   R8, R9
+	IMULQ  R9, R10
+	LEAQ   (AX)(R10*4), R10
+	IMUL3Q $0x00000005, R9, R11
+	IMULQ  SI, R11
+	ADDQ   CX, R11
 
 size5_stride2_pixels4_padding2_few_piece0_row:
-	VMOVUPS.Z   (R10), K1, Z4
-	ADDQ        SI, R10
-	VMOVUPS.Z   (R10), K1, Z5
-	ADDQ        SI, R10
-	VMOVUPS.Z   (R10), K1, Z6
-	ADDQ        SI, R10
-	VMOVUPS.Z   (R10), K1, Z7
-	ADDQ        SI, R10
-	VMOVUPS.Z   (R10), K1, Z8
-	ADDQ        SI, R10
-	MOVQ        R9, R11
+	VMOVUPS.Z   (R11), K1, Z4
 	ADDQ        SI, R11
+	VMOVUPS.Z   (R11), K1, Z5
 	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z9
-	VFMADD231PS Z9, Z6, Z0
-	VFMADD231PS Z9, Z4, Z1
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z9
-	VFMADD231PS Z9, Z7, Z0
-	VFMADD231PS Z9, Z5, Z1
+	VMOVUPS.Z   (R11), K1, Z6
 	ADDQ        SI, R11
 	VMOVUPS.Z   (R11), K1, Z7
+	ADDQ        SI, R11
+	VMOVUPS.Z   (R11), K1, Z8
+	ADDQ        SI, R11
+	VMOVUPS.Z   (R10)(SI*2), K1, Z9
+	VFMADD231PS Z9, Z6, Z0
+	VFMADD231PS Z9, Z4, Z1
+	VMOVUPS.Z   (R10)(DI*1), K1, Z9
+	VFMADD231PS Z9, Z7, Z0
+	VFMADD231PS Z9, Z5, Z1
+	LEAQ        (R10)(SI*4), R12
+	VMOVUPS.Z   (R12), K1, Z7
 	VFMADD231PS Z7, Z8, Z0
 	VFMADD231PS Z7, Z6, Z1
 	VFMADD231PS Z7, Z4, Z2
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z7
+	VMOVUPS.Z   (R12)(SI*1), K1, Z7
 	VFMADD231PS Z7, Z5, Z2
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z7
+	VMOVUPS.Z   (R12)(SI*2), K1, Z7
 	VFMADD231PS Z7, Z6, Z2
 	VFMADD231PS Z7, Z4, Z3
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z4
+	VMOVUPS.Z   (R12)(DI*1), K1, Z4
 	VFMADD231PS Z4, Z5, Z3
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z4
+	LEAQ        (R12)(SI*4), R12
+	VMOVUPS.Z   (R12), K1, Z4
 	VFMADD231PS Z4, Z6, Z3
-	ADDQ        SI, R11
 	CMPQ        columns+48(FP), $0x00000009
 	JLE         size5_stride2_pixels4_padding2_few_piece0_next
-	ADDQ        SI, R11
 	CMPQ        columns+48(FP), $0x0000000a
 	JLE         size5_stride2_pixels4_padding2_few_piece0_next
-	ADDQ        SI, R11
 
 size5_stride2_pixels4_padding2_few_piece0_next:
-	MOVQ xRow+96(FP), R11
-	SHLQ $0x02, R11
-	ADDQ R11, R9
-	INCQ R8
-	CMPQ R8, $0x00000003
+	MOVQ xRow+96(FP), R12
+	SHLQ $0x02, R12
+	ADDQ R12, R10
+	INCQ R9
+	CMPQ R9, $0x00000003
 	JEQ  size5_stride2_pixels4_padding2_few_piece0_end
-	CMPQ R8, rows+40(FP)
+	CMPQ R9, rows+40(FP)
 	JLT  size5_stride2_pixels4_padding2_few_piece0_row
 
 size5_stride2_pixels4_padding2_few_piece0_end:
-	MOVQ   xRow+96(FP), R9
-	MOVQ   DI, R8
-	IMULQ  R8, R9
-	LEAQ   (AX)(R9*4), R9
-	IMUL3Q $0x00000005, R8, R10
-	IMULQ  SI, R10
-	ADDQ   CX, R10
+	MOVQ   xRow+96(FP), R10
+	MOVQ   R8, R9
+	IMULQ  R9, R10
+	LEAQ   (AX)(R10*4), R10
+	IMUL3Q $0x00000005, R9, R11
+	IMULQ  SI, R11
+	ADDQ   CX, R11
 
 size5_stride2_pixels4_padding2_few_piece1_row:
-	ADDQ        SI, R10
-	ADDQ        SI, R10
-	ADDQ        SI, R10
-	VMOVUPS.Z   (R10), K1, Z4
-	ADDQ        SI, R10
-	VMOVUPS.Z   (R10), K1, Z5
-	ADDQ        SI, R10
-	MOVQ        R9, R11
 	ADDQ        SI, R11
 	ADDQ        SI, R11
 	ADDQ        SI, R11
+	VMOVUPS.Z   (R11), K1, Z4
 	ADDQ        SI, R11
+	VMOVUPS.Z   (R11), K1, Z5
 	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z6
+	LEAQ        (R10)(SI*4), R12
+	VMOVUPS.Z   (R12)(SI*1), K1, Z6
 	VFMADD231PS Z6, Z4, Z1
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z6
+	VMOVUPS.Z   (R12)(SI*2), K1, Z6
 	VFMADD231PS Z6, Z5, Z1
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z6
+	VMOVUPS.Z   (R12)(DI*1), K1, Z6
 	VFMADD231PS Z6, Z4, Z2
-	ADDQ        SI, R11
-	VMOVUPS.Z   (R11), K1, Z6
+	LEAQ        (R12)(SI*4), R12
+	VMOVUPS.Z   (R12), K1, Z6
 	VFMADD231PS Z6, Z5, Z2
-	ADDQ        SI, R11
 	CMPQ        columns+48(FP), $0x00000009
 	JLE         size5_stride2_pixels4_padding2_few_piece1_next
-	VMOVUPS.Z   (R11), K1, Z6
+	VMOVUPS.Z   (R12)(SI*1), K1, Z6
 	VFMADD231PS Z6, Z4, Z3
-	ADDQ        SI, R11
 	CMPQ        columns+48(FP), $0x0000000a
 	JLE         size5_stride2_pixels4_padding2_few_piece1_next
-	VMOVUPS.Z   (R11), K1, Z4
+	VMOVUPS.Z   (R12)(SI*2), K1, Z4
 	VFMADD231PS Z4, Z5, Z3
-	ADDQ        SI, R11
 
 size5_stride2_pixels4_padding2_few_piece1_next:
-	MOVQ xRow+96(FP), R11
-	SHLQ $0x02, R11
-	ADDQ R11, R9
-	INCQ R8
-	CMPQ R8, $0x00000003
+	MOVQ xRow+96(FP), R12
+	SHLQ $0x02, R12
+	ADDQ R12, R10
+	INCQ R9
+	CMPQ R9, $0x00000003
 	JEQ  size5_stride2_pixels4_padding2_few_piece1_end
-	CMPQ R8, rows+40(FP)
+	CMPQ R9, rows+40(FP)
 	JLT  size5_stride2_pixels4_padding2_few_piece1_row
 
 size5_stride2_pixels4_padding2_few_piece1_end:
-	ADDQ      $0x00000003, DI
-	CMPQ      DI, rows+40(FP)
+	ADDQ      $0x00000003, R8
+	CMPQ      R8, rows+40(FP)
 	JLT       size5_stride2_pixels4_padding2_few_pieces
 	VMOVUPS.Z (DX), K1, Z4
 	VADDPS    Z4, Z0, Z0
 	VADDPS    Z4, Z1, Z1
 	VADDPS    Z4, Z2, Z2
 	VADDPS    Z4, Z3, Z3
-	MOVB      act+176(FP), DI
-	MOVBLZX   DI, DI
-	TESTL     DI, DI
+	MOVB      act+176(FP), R8
+	MOVBLZX   R8, R8
+	TESTL     R8, R8
 	JZ        size5_stride2_pixels4_padding2_few_activated
-	CMPL      DI, $0x00000001
+	CMPL      R8, $0x00000001
 	JNE       size5_stride2_pixels4_padding2_few_act2
 	VXORPS    Z4, Z4, Z4
 	VMAXPS    Z0, Z4, Z0
@@ -63631,7 +62324,7 @@ size5_stride2_pixels4_padding2_few_piece1_end:
 	JMP       size5_stride2_pixels4_padding2_few_activated
 
 size5_stride2_pixels4_padding2_few_act2:
-	CMPL         DI, $0x00000002
+	CMPL         R8, $0x00000002
 	JNE          size5_stride2_pixels4_padding2_few_act3
 	VXORPS       Z4, Z4, Z4
 	VBROADCASTSS constant0<>+0(SB), Z5
@@ -63646,7 +62339,7 @@ size5_stride2_pixels4_padding2_few_act2:
 	JMP          size5_stride2_pixels4_padding2_few_activated
 
 size5_stride2_pixels4_padding2_few_act3:
-	CMPL         DI, $0x00000003
+	CMPL         R8, $0x00000003
 	JNE          size5_stride2_pixels4_padding2_few_act4
 	VBROADCASTSS constant1<>+0(SB), Z4
 	VADDPS       Z4, Z0, Z4
@@ -63721,15 +62414,10 @@ size5_stride2_pixels4_padding2_few_act4:
 	VMULPS       Z4, Z3, Z3
 
 size5_stride2_pixels4_padding2_few_activated:
-	MOVQ    BX, DI
-	VMOVUPS Z0, K1, (DI)
-	ADDQ    SI, DI
-	VMOVUPS Z1, K1, (DI)
-	ADDQ    SI, DI
-	VMOVUPS Z2, K1, (DI)
-	ADDQ    SI, DI
-	VMOVUPS Z3, K1, (DI)
-	ADDQ    SI, DI
+	VMOVUPS Z0, K1, (BX)
+	VMOVUPS Z1, K1, (BX)(SI*1)
+	VMOVUPS Z2, K1, (BX)(SI*2)
+	VMOVUPS Z3, K1, (BX)(DI*1)
 	ADDQ    $0x00000040, AX
 	ADDQ    $0x00000040, CX
 	ADDQ    $0x00000040, DX
@@ -64897,36 +63585,36 @@ TEXT ·multiplyMatrixAVX512(SB), NOSPLIT, $0-192
 two_tile:
 	CMPQ       old_base+96(FP), $0x00000000
 	JEQ        two_expected
-	MOVQ       old_base+96(FP), AX
-	MOVQ       ldy+144(FP), CX
-	SHLQ       $0x02, CX
-	LEAQ       (CX)(CX*2), DX
-	LEAQ       (AX)(CX*4), BX
-	LEAQ       (BX)(CX*4), SI
-	PREFETCHT1 (AX)
-	PREFETCHT1 64(AX)
-	PREFETCHT1 (AX)(CX*1)
-	PREFETCHT1 64(AX)(CX*1)
-	PREFETCHT1 (AX)(CX*2)
-	PREFETCHT1 64(AX)(CX*2)
-	PREFETCHT1 (AX)(DX*1)
-	PREFETCHT1 64(AX)(DX*1)
-	PREFETCHT1 (BX)
-	PREFETCHT1 64(BX)
-	PREFETCHT1 (BX)(CX*1)
-	PREFETCHT1 64(BX)(CX*1)
-	PREFETCHT1 (BX)(CX*2)
-	PREFETCHT1 64(BX)(CX*2)
-	PREFETCHT1 (BX)(DX*1)
-	PREFETCHT1 64(BX)(DX*1)
-	PREFETCHT1 (SI)
-	PREFETCHT1 64(SI)
-	PREFETCHT1 (SI)(CX*1)
-	PREFETCHT1 64(SI)(CX*1)
-	PREFETCHT1 (SI)(CX*2)
-	PREFETCHT1 64(SI)(CX*2)
-	PREFETCHT1 (SI)(DX*1)
-	PREFETCHT1 64(SI)(DX*1)
+	MOVQ       ldy+144(FP), AX
+	SHLQ       $0x02, AX
+	LEAQ       (AX)(AX*2), CX
+	MOVQ       old_base+96(FP), DX
+	PREFETCHT1 (DX)
+	PREFETCHT1 64(DX)
+	PREFETCHT1 (DX)(AX*1)
+	PREFETCHT1 64(DX)(AX*1)
+	PREFETCHT1 (DX)(AX*2)
+	PREFETCHT1 64(DX)(AX*2)
+	PREFETCHT1 (DX)(CX*1)
+	PREFETCHT1 64(DX)(CX*1)
+	LEAQ       (DX)(AX*4), DX
+	PREFETCHT1 (DX)
+	PREFETCHT1 64(DX)
+	PREFETCHT1 (DX)(AX*1)
+	PREFETCHT1 64(DX)(AX*1)
+	PREFETCHT1 (DX)(AX*2)
+	PREFETCHT1 64(DX)(AX*2)
+	PREFETCHT1 (DX)(CX*1)
+	PREFETCHT1 64(DX)(CX*1)
+	LEAQ       (DX)(AX*4), DX
+	PREFETCHT1 (DX)
+	PREFETCHT1 64(DX)
+	PREFETCHT1 (DX)(AX*1)
+	PREFETCHT1 64(DX)(AX*1)
+	PREFETCHT1 (DX)(AX*2)
+	PREFETCHT1 64(DX)(AX*2)
+	PREFETCHT1 (DX)(CX*1)
+	PREFETCHT1 64(DX)(CX*1)
 
 two_expected:
 	MOVQ    shift_base+72(FP), AX
@@ -64958,9 +63646,9 @@ two_expected:
 	MOVQ    ldx+40(FP), CX
 	SHLQ    $0x02, CX
 	LEAQ    (CX)(CX*2), DX
-	LEAQ    (AX)(CX*4), BX
-	LEAQ    (BX)(CX*4), SI
-	MOVQ    panel_base+48(FP), DI
+	MOVQ    panel_base+48(FP), BX
+	LEAQ    (AX)(CX*4), SI
+	LEAQ    (SI)(CX*4), DI
 	MOVQ    depth+8(FP), R8
 	IMUL3Q  $0x00000040, R8, R8
 	MOVQ    depth+8(FP), R9
@@ -64982,215 +63670,185 @@ two_depth:
 	ADDQ       $0x00000200, R10
 
 fetched20:
-	VMOVUPS      (DI), Z24
-	VMOVUPS      (DI)(R8*1), Z25
-	VBROADCASTSS (AX), Z26
-	VFMADD231PS  Z24, Z26, Z0
-	VFMADD231PS  Z25, Z26, Z12
-	VBROADCASTSS (AX)(CX*1), Z26
-	VFMADD231PS  Z24, Z26, Z1
-	VFMADD231PS  Z25, Z26, Z13
-	VBROADCASTSS (AX)(CX*2), Z26
-	VFMADD231PS  Z24, Z26, Z2
-	VFMADD231PS  Z25, Z26, Z14
-	VBROADCASTSS (AX)(DX*1), Z26
-	VFMADD231PS  Z24, Z26, Z3
-	VFMADD231PS  Z25, Z26, Z15
-	VBROADCASTSS (BX), Z26
-	VFMADD231PS  Z24, Z26, Z4
-	VFMADD231PS  Z25, Z26, Z16
-	VBROADCASTSS (BX)(CX*1), Z26
-	VFMADD231PS  Z24, Z26, Z5
-	VFMADD231PS  Z25, Z26, Z17
-	VBROADCASTSS (BX)(CX*2), Z26
-	VFMADD231PS  Z24, Z26, Z6
-	VFMADD231PS  Z25, Z26, Z18
-	VBROADCASTSS (BX)(DX*1), Z26
-	VFMADD231PS  Z24, Z26, Z7
-	VFMADD231PS  Z25, Z26, Z19
-	VBROADCASTSS (SI), Z26
-	VFMADD231PS  Z24, Z26, Z8
-	VFMADD231PS  Z25, Z26, Z20
-	VBROADCASTSS (SI)(CX*1), Z26
-	VFMADD231PS  Z24, Z26, Z9
-	VFMADD231PS  Z25, Z26, Z21
-	VBROADCASTSS (SI)(CX*2), Z26
-	VFMADD231PS  Z24, Z26, Z10
-	VFMADD231PS  Z25, Z26, Z22
-	VBROADCASTSS (SI)(DX*1), Z26
-	VFMADD231PS  Z24, Z26, Z11
-	VFMADD231PS  Z25, Z26, Z23
-	VMOVUPS      64(DI), Z24
-	VMOVUPS      64(DI)(R8*1), Z25
-	VBROADCASTSS 4(AX), Z26
-	VFMADD231PS  Z24, Z26, Z0
-	VFMADD231PS  Z25, Z26, Z12
-	VBROADCASTSS 4(AX)(CX*1), Z26
-	VFMADD231PS  Z24, Z26, Z1
-	VFMADD231PS  Z25, Z26, Z13
-	VBROADCASTSS 4(AX)(CX*2), Z26
-	VFMADD231PS  Z24, Z26, Z2
-	VFMADD231PS  Z25, Z26, Z14
-	VBROADCASTSS 4(AX)(DX*1), Z26
-	VFMADD231PS  Z24, Z26, Z3
-	VFMADD231PS  Z25, Z26, Z15
-	VBROADCASTSS 4(BX), Z26
-	VFMADD231PS  Z24, Z26, Z4
-	VFMADD231PS  Z25, Z26, Z16
-	VBROADCASTSS 4(BX)(CX*1), Z26
-	VFMADD231PS  Z24, Z26, Z5
-	VFMADD231PS  Z25, Z26, Z17
-	VBROADCASTSS 4(BX)(CX*2), Z26
-	VFMADD231PS  Z24, Z26, Z6
-	VFMADD231PS  Z25, Z26, Z18
-	VBROADCASTSS 4(BX)(DX*1), Z26
-	VFMADD231PS  Z24, Z26, Z7
-	VFMADD231PS  Z25, Z26, Z19
-	VBROADCASTSS 4(SI), Z26
-	VFMADD231PS  Z24, Z26, Z8
-	VFMADD231PS  Z25, Z26, Z20
-	VBROADCASTSS 4(SI)(CX*1), Z26
-	VFMADD231PS  Z24, Z26, Z9
-	VFMADD231PS  Z25, Z26, Z21
-	VBROADCASTSS 4(SI)(CX*2), Z26
-	VFMADD231PS  Z24, Z26, Z10
-	VFMADD231PS  Z25, Z26, Z22
-	VBROADCASTSS 4(SI)(DX*1), Z26
-	VFMADD231PS  Z24, Z26, Z11
-	VFMADD231PS  Z25, Z26, Z23
-	VMOVUPS      128(DI), Z24
-	VMOVUPS      128(DI)(R8*1), Z25
-	VBROADCASTSS 8(AX), Z26
-	VFMADD231PS  Z24, Z26, Z0
-	VFMADD231PS  Z25, Z26, Z12
-	VBROADCASTSS 8(AX)(CX*1), Z26
-	VFMADD231PS  Z24, Z26, Z1
-	VFMADD231PS  Z25, Z26, Z13
-	VBROADCASTSS 8(AX)(CX*2), Z26
-	VFMADD231PS  Z24, Z26, Z2
-	VFMADD231PS  Z25, Z26, Z14
-	VBROADCASTSS 8(AX)(DX*1), Z26
-	VFMADD231PS  Z24, Z26, Z3
-	VFMADD231PS  Z25, Z26, Z15
-	VBROADCASTSS 8(BX), Z26
-	VFMADD231PS  Z24, Z26, Z4
-	VFMADD231PS  Z25, Z26, Z16
-	VBROADCASTSS 8(BX)(CX*1), Z26
-	VFMADD231PS  Z24, Z26, Z5
-	VFMADD231PS  Z25, Z26, Z17
-	VBROADCASTSS 8(BX)(CX*2), Z26
-	VFMADD231PS  Z24, Z26, Z6
-	VFMADD231PS  Z25, Z26, Z18
-	VBROADCASTSS 8(BX)(DX*1), Z26
-	VFMADD231PS  Z24, Z26, Z7
-	VFMADD231PS  Z25, Z26, Z19
-	VBROADCASTSS 8(SI), Z26
-	VFMADD231PS  Z24, Z26, Z8
-	VFMADD231PS  Z25, Z26, Z20
-	VBROADCASTSS 8(SI)(CX*1), Z26
-	VFMADD231PS  Z24, Z26, Z9
-	VFMADD231PS  Z25, Z26, Z21
-	VBROADCASTSS 8(SI)(CX*2), Z26
-	VFMADD231PS  Z24, Z26, Z10
-	VFMADD231PS  Z25, Z26, Z22
-	VBROADCASTSS 8(SI)(DX*1), Z26
-	VFMADD231PS  Z24, Z26, Z11
-	VFMADD231PS  Z25, Z26, Z23
-	VMOVUPS      192(DI), Z24
-	VMOVUPS      192(DI)(R8*1), Z25
-	VBROADCASTSS 12(AX), Z26
-	VFMADD231PS  Z24, Z26, Z0
-	VFMADD231PS  Z25, Z26, Z12
-	VBROADCASTSS 12(AX)(CX*1), Z26
-	VFMADD231PS  Z24, Z26, Z1
-	VFMADD231PS  Z25, Z26, Z13
-	VBROADCASTSS 12(AX)(CX*2), Z26
-	VFMADD231PS  Z24, Z26, Z2
-	VFMADD231PS  Z25, Z26, Z14
-	VBROADCASTSS 12(AX)(DX*1), Z26
-	VFMADD231PS  Z24, Z26, Z3
-	VFMADD231PS  Z25, Z26, Z15
-	VBROADCASTSS 12(BX), Z26
-	VFMADD231PS  Z24, Z26, Z4
-	VFMADD231PS  Z25, Z26, Z16
-	VBROADCASTSS 12(BX)(CX*1), Z26
-	VFMADD231PS  Z24, Z26, Z5
-	VFMADD231PS  Z25, Z26, Z17
-	VBROADCASTSS 12(BX)(CX*2), Z26
-	VFMADD231PS  Z24, Z26, Z6
-	VFMADD231PS  Z25, Z26, Z18
-	VBROADCASTSS 12(BX)(DX*1), Z26
-	VFMADD231PS  Z24, Z26, Z7
-	VFMADD231PS  Z25, Z26, Z19
-	VBROADCASTSS 12(SI), Z26
-	VFMADD231PS  Z24, Z26, Z8
-	VFMADD231PS  Z25, Z26, Z20
-	VBROADCASTSS 12(SI)(CX*1), Z26
-	VFMADD231PS  Z24, Z26, Z9
-	VFMADD231PS  Z25, Z26, Z21
-	VBROADCASTSS 12(SI)(CX*2), Z26
-	VFMADD231PS  Z24, Z26, Z10
-	VFMADD231PS  Z25, Z26, Z22
-	VBROADCASTSS 12(SI)(DX*1), Z26
-	VFMADD231PS  Z24, Z26, Z11
-	VFMADD231PS  Z25, Z26, Z23
-	ADDQ         $0x00000010, AX
-	ADDQ         $0x00000010, BX
-	ADDQ         $0x00000010, SI
-	ADDQ         $0x00000100, DI
-	SUBQ         $0x00000004, R9
-	JGE          two_depth
-	MOVQ         R10, ahead_base+168(FP)
+	VMOVUPS          (BX), Z24
+	VMOVUPS          (BX)(R8*1), Z25
+	VFMADD231PS.BCST (AX), Z24, Z0
+	VFMADD231PS.BCST (AX), Z25, Z12
+	VBROADCASTSS     (AX)(CX*1), Z26
+	VFMADD231PS      Z24, Z26, Z1
+	VFMADD231PS      Z25, Z26, Z13
+	VFMADD231PS.BCST (AX)(CX*2), Z24, Z2
+	VFMADD231PS.BCST (AX)(CX*2), Z25, Z14
+	VBROADCASTSS     (AX)(DX*1), Z26
+	VFMADD231PS      Z24, Z26, Z3
+	VFMADD231PS      Z25, Z26, Z15
+	VFMADD231PS.BCST (SI), Z24, Z4
+	VFMADD231PS.BCST (SI), Z25, Z16
+	VBROADCASTSS     (SI)(CX*1), Z26
+	VFMADD231PS      Z24, Z26, Z5
+	VFMADD231PS      Z25, Z26, Z17
+	VFMADD231PS.BCST (SI)(CX*2), Z24, Z6
+	VFMADD231PS.BCST (SI)(CX*2), Z25, Z18
+	VBROADCASTSS     (SI)(DX*1), Z26
+	VFMADD231PS      Z24, Z26, Z7
+	VFMADD231PS      Z25, Z26, Z19
+	VFMADD231PS.BCST (DI), Z24, Z8
+	VFMADD231PS.BCST (DI), Z25, Z20
+	VBROADCASTSS     (DI)(CX*1), Z26
+	VFMADD231PS      Z24, Z26, Z9
+	VFMADD231PS      Z25, Z26, Z21
+	VFMADD231PS.BCST (DI)(CX*2), Z24, Z10
+	VFMADD231PS.BCST (DI)(CX*2), Z25, Z22
+	VBROADCASTSS     (DI)(DX*1), Z26
+	VFMADD231PS      Z24, Z26, Z11
+	VFMADD231PS      Z25, Z26, Z23
+	VMOVUPS          64(BX), Z24
+	VMOVUPS          64(BX)(R8*1), Z25
+	VFMADD231PS.BCST 4(AX), Z24, Z0
+	VFMADD231PS.BCST 4(AX), Z25, Z12
+	VBROADCASTSS     4(AX)(CX*1), Z26
+	VFMADD231PS      Z24, Z26, Z1
+	VFMADD231PS      Z25, Z26, Z13
+	VFMADD231PS.BCST 4(AX)(CX*2), Z24, Z2
+	VFMADD231PS.BCST 4(AX)(CX*2), Z25, Z14
+	VBROADCASTSS     4(AX)(DX*1), Z26
+	VFMADD231PS      Z24, Z26, Z3
+	VFMADD231PS      Z25, Z26, Z15
+	VFMADD231PS.BCST 4(SI), Z24, Z4
+	VFMADD231PS.BCST 4(SI), Z25, Z16
+	VBROADCASTSS     4(SI)(CX*1), Z26
+	VFMADD231PS      Z24, Z26, Z5
+	VFMADD231PS      Z25, Z26, Z17
+	VFMADD231PS.BCST 4(SI)(CX*2), Z24, Z6
+	VFMADD231PS.BCST 4(SI)(CX*2), Z25, Z18
+	VBROADCASTSS     4(SI)(DX*1), Z26
+	VFMADD231PS      Z24, Z26, Z7
+	VFMADD231PS      Z25, Z26, Z19
+	VFMADD231PS.BCST 4(DI), Z24, Z8
+	VFMADD231PS.BCST 4(DI), Z25, Z20
+	VBROADCASTSS     4(DI)(CX*1), Z26
+	VFMADD231PS      Z24, Z26, Z9
+	VFMADD231PS      Z25, Z26, Z21
+	VFMADD231PS.BCST 4(DI)(CX*2), Z24, Z10
+	VFMADD231PS.BCST 4(DI)(CX*2), Z25, Z22
+	VBROADCASTSS     4(DI)(DX*1), Z26
+	VFMADD231PS      Z24, Z26, Z11
+	VFMADD231PS      Z25, Z26, Z23
+	VMOVUPS          128(BX), Z24
+	VMOVUPS          128(BX)(R8*1), Z25
+	VFMADD231PS.BCST 8(AX), Z24, Z0
+	VFMADD231PS.BCST 8(AX), Z25, Z12
+	VBROADCASTSS     8(AX)(CX*1), Z26
+	VFMADD231PS      Z24, Z26, Z1
+	VFMADD231PS      Z25, Z26, Z13
+	VFMADD231PS.BCST 8(AX)(CX*2), Z24, Z2
+	VFMADD231PS.BCST 8(AX)(CX*2), Z25, Z14
+	VBROADCASTSS     8(AX)(DX*1), Z26
+	VFMADD231PS      Z24, Z26, Z3
+	VFMADD231PS      Z25, Z26, Z15
+	VFMADD231PS.BCST 8(SI), Z24, Z4
+	VFMADD231PS.BCST 8(SI), Z25, Z16
+	VBROADCASTSS     8(SI)(CX*1), Z26
+	VFMADD231PS      Z24, Z26, Z5
+	VFMADD231PS      Z25, Z26, Z17
+	VFMADD231PS.BCST 8(SI)(CX*2), Z24, Z6
+	VFMADD231PS.BCST 8(SI)(CX*2), Z25, Z18
+	VBROADCASTSS     8(SI)(DX*1), Z26
+	VFMADD231PS      Z24, Z26, Z7
+	VFMADD231PS      Z25, Z26, Z19
+	VFMADD231PS.BCST 8(DI), Z24, Z8
+	VFMADD231PS.BCST 8(DI), Z25, Z20
+	VBROADCASTSS     8(DI)(CX*1), Z26
+	VFMADD231PS      Z24, Z26, Z9
+	VFMADD231PS      Z25, Z26, Z21
+	VFMADD231PS.BCST 8(DI)(CX*2), Z24, Z10
+	VFMADD231PS.BCST 8(DI)(CX*2), Z25, Z22
+	VBROADCASTSS     8(DI)(DX*1), Z26
+	VFMADD231PS      Z24, Z26, Z11
+	VFMADD231PS      Z25, Z26, Z23
+	VMOVUPS          192(BX), Z24
+	VMOVUPS          192(BX)(R8*1), Z25
+	VFMADD231PS.BCST 12(AX), Z24, Z0
+	VFMADD231PS.BCST 12(AX), Z25, Z12
+	VBROADCASTSS     12(AX)(CX*1), Z26
+	VFMADD231PS      Z24, Z26, Z1
+	VFMADD231PS      Z25, Z26, Z13
+	VFMADD231PS.BCST 12(AX)(CX*2), Z24, Z2
+	VFMADD231PS.BCST 12(AX)(CX*2), Z25, Z14
+	VBROADCASTSS     12(AX)(DX*1), Z26
+	VFMADD231PS      Z24, Z26, Z3
+	VFMADD231PS      Z25, Z26, Z15
+	VFMADD231PS.BCST 12(SI), Z24, Z4
+	VFMADD231PS.BCST 12(SI), Z25, Z16
+	VBROADCASTSS     12(SI)(CX*1), Z26
+	VFMADD231PS      Z24, Z26, Z5
+	VFMADD231PS      Z25, Z26, Z17
+	VFMADD231PS.BCST 12(SI)(CX*2), Z24, Z6
+	VFMADD231PS.BCST 12(SI)(CX*2), Z25, Z18
+	VBROADCASTSS     12(SI)(DX*1), Z26
+	VFMADD231PS      Z24, Z26, Z7
+	VFMADD231PS      Z25, Z26, Z19
+	VFMADD231PS.BCST 12(DI), Z24, Z8
+	VFMADD231PS.BCST 12(DI), Z25, Z20
+	VBROADCASTSS     12(DI)(CX*1), Z26
+	VFMADD231PS      Z24, Z26, Z9
+	VFMADD231PS      Z25, Z26, Z21
+	VFMADD231PS.BCST 12(DI)(CX*2), Z24, Z10
+	VFMADD231PS.BCST 12(DI)(CX*2), Z25, Z22
+	VBROADCASTSS     12(DI)(DX*1), Z26
+	VFMADD231PS      Z24, Z26, Z11
+	VFMADD231PS      Z25, Z26, Z23
+	ADDQ             $0x00000010, AX
+	ADDQ             $0x00000010, SI
+	ADDQ             $0x00000010, DI
+	ADDQ             $0x00000100, BX
+	SUBQ             $0x00000004, R9
+	JGE              two_depth
+	MOVQ             R10, ahead_base+168(FP)
 
 two_rest:
 	ADDQ $0x00000004, R9
 	JZ   two_summed
 
 two_single:
-	VMOVUPS      (DI), Z24
-	VMOVUPS      (DI)(R8*1), Z25
-	VBROADCASTSS (AX), Z26
-	VFMADD231PS  Z24, Z26, Z0
-	VFMADD231PS  Z25, Z26, Z12
-	VBROADCASTSS (AX)(CX*1), Z26
-	VFMADD231PS  Z24, Z26, Z1
-	VFMADD231PS  Z25, Z26, Z13
-	VBROADCASTSS (AX)(CX*2), Z26
-	VFMADD231PS  Z24, Z26, Z2
-	VFMADD231PS  Z25, Z26, Z14
-	VBROADCASTSS (AX)(DX*1), Z26
-	VFMADD231PS  Z24, Z26, Z3
-	VFMADD231PS  Z25, Z26, Z15
-	VBROADCASTSS (BX), Z26
-	VFMADD231PS  Z24, Z26, Z4
-	VFMADD231PS  Z25, Z26, Z16
-	VBROADCASTSS (BX)(CX*1), Z26
-	VFMADD231PS  Z24, Z26, Z5
-	VFMADD231PS  Z25, Z26, Z17
-	VBROADCASTSS (BX)(CX*2), Z26
-	VFMADD231PS  Z24, Z26, Z6
-	VFMADD231PS  Z25, Z26, Z18
-	VBROADCASTSS (BX)(DX*1), Z26
-	VFMADD231PS  Z24, Z26, Z7
-	VFMADD231PS  Z25, Z26, Z19
-	VBROADCASTSS (SI), Z26
-	VFMADD231PS  Z24, Z26, Z8
-	VFMADD231PS  Z25, Z26, Z20
-	VBROADCASTSS (SI)(CX*1), Z26
-	VFMADD231PS  Z24, Z26, Z9
-	VFMADD231PS  Z25, Z26, Z21
-	VBROADCASTSS (SI)(CX*2), Z26
-	VFMADD231PS  Z24, Z26, Z10
-	VFMADD231PS  Z25, Z26, Z22
-	VBROADCASTSS (SI)(DX*1), Z26
-	VFMADD231PS  Z24, Z26, Z11
-	VFMADD231PS  Z25, Z26, Z23
-	ADDQ         $0x00000004, AX
-	ADDQ         $0x00000004, BX
-	ADDQ         $0x00000004, SI
-	ADDQ         $0x00000040, DI
-	DECQ         R9
-	JNZ          two_single
+	VMOVUPS          (BX), Z24
+	VMOVUPS          (BX)(R8*1), Z25
+	VFMADD231PS.BCST (AX), Z24, Z0
+	VFMADD231PS.BCST (AX), Z25, Z12
+	VBROADCASTSS     (AX)(CX*1), Z26
+	VFMADD231PS      Z24, Z26, Z1
+	VFMADD231PS      Z25, Z26, Z13
+	VFMADD231PS.BCST (AX)(CX*2), Z24, Z2
+	VFMADD231PS.BCST (AX)(CX*2), Z25, Z14
+	VBROADCASTSS     (AX)(DX*1), Z26
+	VFMADD231PS      Z24, Z26, Z3
+	VFMADD231PS      Z25, Z26, Z15
+	VFMADD231PS.BCST (SI), Z24, Z4
+	VFMADD231PS.BCST (SI), Z25, Z16
+	VBROADCASTSS     (SI)(CX*1), Z26
+	VFMADD231PS      Z24, Z26, Z5
+	VFMADD231PS      Z25, Z26, Z17
+	VFMADD231PS.BCST (SI)(CX*2), Z24, Z6
+	VFMADD231PS.BCST (SI)(CX*2), Z25, Z18
+	VBROADCASTSS     (SI)(DX*1), Z26
+	VFMADD231PS      Z24, Z26, Z7
+	VFMADD231PS      Z25, Z26, Z19
+	VFMADD231PS.BCST (DI), Z24, Z8
+	VFMADD231PS.BCST (DI), Z25, Z20
+	VBROADCASTSS     (DI)(CX*1), Z26
+	VFMADD231PS      Z24, Z26, Z9
+	VFMADD231PS      Z25, Z26, Z21
+	VFMADD231PS.BCST (DI)(CX*2), Z24, Z10
+	VFMADD231PS.BCST (DI)(CX*2), Z25, Z22
+	VBROADCASTSS     (DI)(DX*1), Z26
+	VFMADD231PS      Z24, Z26, Z11
+	VFMADD231PS      Z25, Z26, Z23
+	ADDQ             $0x00000004, AX
+	ADDQ             $0x00000004, SI
+	ADDQ             $0x00000004, DI
+	ADDQ             $0x00000040, BX
+	DECQ             R9
+	JNZ              two_single
 
 two_summed:
 	// How many columns the last part has.
@@ -65200,59 +63858,59 @@ two_summed:
 	JEQ     two_added
 	CMPQ    AX, $0x00000010
 	JNE     two_add_few
-	MOVQ    old_base+96(FP), CX
-	MOVQ    ldy+144(FP), DX
-	SHLQ    $0x02, DX
-	LEAQ    (DX)(DX*2), BX
-	LEAQ    (CX)(DX*4), SI
-	LEAQ    (SI)(DX*4), DI
-	VMOVUPS (CX), Z24
+	MOVQ    ldy+144(FP), CX
+	SHLQ    $0x02, CX
+	LEAQ    (CX)(CX*2), DX
+	MOVQ    old_base+96(FP), BX
+	VMOVUPS (BX), Z24
 	VADDPS  Z24, Z0, Z0
-	VMOVUPS 64(CX), Z24
+	VMOVUPS 64(BX), Z24
 	VADDPS  Z24, Z12, Z12
-	VMOVUPS (CX)(DX*1), Z24
+	VMOVUPS (BX)(CX*1), Z24
 	VADDPS  Z24, Z1, Z1
-	VMOVUPS 64(CX)(DX*1), Z24
+	VMOVUPS 64(BX)(CX*1), Z24
 	VADDPS  Z24, Z13, Z13
-	VMOVUPS (CX)(DX*2), Z24
+	VMOVUPS (BX)(CX*2), Z24
 	VADDPS  Z24, Z2, Z2
-	VMOVUPS 64(CX)(DX*2), Z24
+	VMOVUPS 64(BX)(CX*2), Z24
 	VADDPS  Z24, Z14, Z14
-	VMOVUPS (CX)(BX*1), Z24
+	VMOVUPS (BX)(DX*1), Z24
 	VADDPS  Z24, Z3, Z3
-	VMOVUPS 64(CX)(BX*1), Z24
+	VMOVUPS 64(BX)(DX*1), Z24
 	VADDPS  Z24, Z15, Z15
-	VMOVUPS (SI), Z24
+	LEAQ    (BX)(CX*4), BX
+	VMOVUPS (BX), Z24
 	VADDPS  Z24, Z4, Z4
-	VMOVUPS 64(SI), Z24
+	VMOVUPS 64(BX), Z24
 	VADDPS  Z24, Z16, Z16
-	VMOVUPS (SI)(DX*1), Z24
+	VMOVUPS (BX)(CX*1), Z24
 	VADDPS  Z24, Z5, Z5
-	VMOVUPS 64(SI)(DX*1), Z24
+	VMOVUPS 64(BX)(CX*1), Z24
 	VADDPS  Z24, Z17, Z17
-	VMOVUPS (SI)(DX*2), Z24
+	VMOVUPS (BX)(CX*2), Z24
 	VADDPS  Z24, Z6, Z6
-	VMOVUPS 64(SI)(DX*2), Z24
+	VMOVUPS 64(BX)(CX*2), Z24
 	VADDPS  Z24, Z18, Z18
-	VMOVUPS (SI)(BX*1), Z24
+	VMOVUPS (BX)(DX*1), Z24
 	VADDPS  Z24, Z7, Z7
-	VMOVUPS 64(SI)(BX*1), Z24
+	VMOVUPS 64(BX)(DX*1), Z24
 	VADDPS  Z24, Z19, Z19
-	VMOVUPS (DI), Z24
+	LEAQ    (BX)(CX*4), BX
+	VMOVUPS (BX), Z24
 	VADDPS  Z24, Z8, Z8
-	VMOVUPS 64(DI), Z24
+	VMOVUPS 64(BX), Z24
 	VADDPS  Z24, Z20, Z20
-	VMOVUPS (DI)(DX*1), Z24
+	VMOVUPS (BX)(CX*1), Z24
 	VADDPS  Z24, Z9, Z9
-	VMOVUPS 64(DI)(DX*1), Z24
+	VMOVUPS 64(BX)(CX*1), Z24
 	VADDPS  Z24, Z21, Z21
-	VMOVUPS (DI)(DX*2), Z24
+	VMOVUPS (BX)(CX*2), Z24
 	VADDPS  Z24, Z10, Z10
-	VMOVUPS 64(DI)(DX*2), Z24
+	VMOVUPS 64(BX)(CX*2), Z24
 	VADDPS  Z24, Z22, Z22
-	VMOVUPS (DI)(BX*1), Z24
+	VMOVUPS (BX)(DX*1), Z24
 	VADDPS  Z24, Z11, Z11
-	VMOVUPS 64(DI)(BX*1), Z24
+	VMOVUPS 64(BX)(DX*1), Z24
 	VADDPS  Z24, Z23, Z23
 	JMP     two_add_end
 
@@ -65260,59 +63918,59 @@ two_add_few:
 	MOVL      $0xffffffff, CX
 	BZHIL     AX, CX, CX
 	KMOVW     CX, K1
-	MOVQ      old_base+96(FP), CX
-	MOVQ      ldy+144(FP), DX
-	SHLQ      $0x02, DX
-	LEAQ      (DX)(DX*2), BX
-	LEAQ      (CX)(DX*4), SI
-	LEAQ      (SI)(DX*4), DI
-	VMOVUPS   (CX), Z24
+	MOVQ      ldy+144(FP), CX
+	SHLQ      $0x02, CX
+	LEAQ      (CX)(CX*2), DX
+	MOVQ      old_base+96(FP), BX
+	VMOVUPS   (BX), Z24
 	VADDPS    Z24, Z0, Z0
-	VMOVUPS.Z 64(CX), K1, Z24
+	VMOVUPS.Z 64(BX), K1, Z24
 	VADDPS    Z24, Z12, Z12
-	VMOVUPS   (CX)(DX*1), Z24
+	VMOVUPS   (BX)(CX*1), Z24
 	VADDPS    Z24, Z1, Z1
-	VMOVUPS.Z 64(CX)(DX*1), K1, Z24
+	VMOVUPS.Z 64(BX)(CX*1), K1, Z24
 	VADDPS    Z24, Z13, Z13
-	VMOVUPS   (CX)(DX*2), Z24
+	VMOVUPS   (BX)(CX*2), Z24
 	VADDPS    Z24, Z2, Z2
-	VMOVUPS.Z 64(CX)(DX*2), K1, Z24
+	VMOVUPS.Z 64(BX)(CX*2), K1, Z24
 	VADDPS    Z24, Z14, Z14
-	VMOVUPS   (CX)(BX*1), Z24
+	VMOVUPS   (BX)(DX*1), Z24
 	VADDPS    Z24, Z3, Z3
-	VMOVUPS.Z 64(CX)(BX*1), K1, Z24
+	VMOVUPS.Z 64(BX)(DX*1), K1, Z24
 	VADDPS    Z24, Z15, Z15
-	VMOVUPS   (SI), Z24
+	LEAQ      (BX)(CX*4), BX
+	VMOVUPS   (BX), Z24
 	VADDPS    Z24, Z4, Z4
-	VMOVUPS.Z 64(SI), K1, Z24
+	VMOVUPS.Z 64(BX), K1, Z24
 	VADDPS    Z24, Z16, Z16
-	VMOVUPS   (SI)(DX*1), Z24
+	VMOVUPS   (BX)(CX*1), Z24
 	VADDPS    Z24, Z5, Z5
-	VMOVUPS.Z 64(SI)(DX*1), K1, Z24
+	VMOVUPS.Z 64(BX)(CX*1), K1, Z24
 	VADDPS    Z24, Z17, Z17
-	VMOVUPS   (SI)(DX*2), Z24
+	VMOVUPS   (BX)(CX*2), Z24
 	VADDPS    Z24, Z6, Z6
-	VMOVUPS.Z 64(SI)(DX*2), K1, Z24
+	VMOVUPS.Z 64(BX)(CX*2), K1, Z24
 	VADDPS    Z24, Z18, Z18
-	VMOVUPS   (SI)(BX*1), Z24
+	VMOVUPS   (BX)(DX*1), Z24
 	VADDPS    Z24, Z7, Z7
-	VMOVUPS.Z 64(SI)(BX*1), K1, Z24
+	VMOVUPS.Z 64(BX)(DX*1), K1, Z24
 	VADDPS    Z24, Z19, Z19
-	VMOVUPS   (DI), Z24
+	LEAQ      (BX)(CX*4), BX
+	VMOVUPS   (BX), Z24
 	VADDPS    Z24, Z8, Z8
-	VMOVUPS.Z 64(DI), K1, Z24
+	VMOVUPS.Z 64(BX), K1, Z24
 	VADDPS    Z24, Z20, Z20
-	VMOVUPS   (DI)(DX*1), Z24
+	VMOVUPS   (BX)(CX*1), Z24
 	VADDPS    Z24, Z9, Z9
-	VMOVUPS.Z 64(DI)(DX*1), K1, Z24
+	VMOVUPS.Z 64(BX)(CX*1), K1, Z24
 	VADDPS    Z24, Z21, Z21
-	VMOVUPS   (DI)(DX*2), Z24
+	VMOVUPS   (BX)(CX*2), Z24
 	VADDPS    Z24, Z10, Z10
-	VMOVUPS.Z 64(DI)(DX*2), K1, Z24
+	VMOVUPS.Z 64(BX)(CX*2), K1, Z24
 	VADDPS    Z24, Z22, Z22
-	VMOVUPS   (DI)(BX*1), Z24
+	VMOVUPS   (BX)(DX*1), Z24
 	VADDPS    Z24, Z11, Z11
-	VMOVUPS.Z 64(DI)(BX*1), K1, Z24
+	VMOVUPS.Z 64(BX)(DX*1), K1, Z24
 	VADDPS    Z24, Z23, Z23
 
 two_add_end:
@@ -65823,72 +64481,72 @@ two_act4:
 two_activated:
 	CMPQ    AX, $0x00000010
 	JNE     two_store_few
-	MOVQ    y_base+120(FP), AX
-	MOVQ    ldy+144(FP), CX
-	SHLQ    $0x02, CX
-	LEAQ    (CX)(CX*2), DX
-	LEAQ    (AX)(CX*4), BX
-	LEAQ    (BX)(CX*4), SI
-	VMOVUPS Z0, (AX)
-	VMOVUPS Z12, 64(AX)
-	VMOVUPS Z1, (AX)(CX*1)
-	VMOVUPS Z13, 64(AX)(CX*1)
-	VMOVUPS Z2, (AX)(CX*2)
-	VMOVUPS Z14, 64(AX)(CX*2)
-	VMOVUPS Z3, (AX)(DX*1)
-	VMOVUPS Z15, 64(AX)(DX*1)
-	VMOVUPS Z4, (BX)
-	VMOVUPS Z16, 64(BX)
-	VMOVUPS Z5, (BX)(CX*1)
-	VMOVUPS Z17, 64(BX)(CX*1)
-	VMOVUPS Z6, (BX)(CX*2)
-	VMOVUPS Z18, 64(BX)(CX*2)
-	VMOVUPS Z7, (BX)(DX*1)
-	VMOVUPS Z19, 64(BX)(DX*1)
-	VMOVUPS Z8, (SI)
-	VMOVUPS Z20, 64(SI)
-	VMOVUPS Z9, (SI)(CX*1)
-	VMOVUPS Z21, 64(SI)(CX*1)
-	VMOVUPS Z10, (SI)(CX*2)
-	VMOVUPS Z22, 64(SI)(CX*2)
-	VMOVUPS Z11, (SI)(DX*1)
-	VMOVUPS Z23, 64(SI)(DX*1)
+	MOVQ    ldy+144(FP), AX
+	SHLQ    $0x02, AX
+	LEAQ    (AX)(AX*2), CX
+	MOVQ    y_base+120(FP), DX
+	VMOVUPS Z0, (DX)
+	VMOVUPS Z12, 64(DX)
+	VMOVUPS Z1, (DX)(AX*1)
+	VMOVUPS Z13, 64(DX)(AX*1)
+	VMOVUPS Z2, (DX)(AX*2)
+	VMOVUPS Z14, 64(DX)(AX*2)
+	VMOVUPS Z3, (DX)(CX*1)
+	VMOVUPS Z15, 64(DX)(CX*1)
+	LEAQ    (DX)(AX*4), DX
+	VMOVUPS Z4, (DX)
+	VMOVUPS Z16, 64(DX)
+	VMOVUPS Z5, (DX)(AX*1)
+	VMOVUPS Z17, 64(DX)(AX*1)
+	VMOVUPS Z6, (DX)(AX*2)
+	VMOVUPS Z18, 64(DX)(AX*2)
+	VMOVUPS Z7, (DX)(CX*1)
+	VMOVUPS Z19, 64(DX)(CX*1)
+	LEAQ    (DX)(AX*4), DX
+	VMOVUPS Z8, (DX)
+	VMOVUPS Z20, 64(DX)
+	VMOVUPS Z9, (DX)(AX*1)
+	VMOVUPS Z21, 64(DX)(AX*1)
+	VMOVUPS Z10, (DX)(AX*2)
+	VMOVUPS Z22, 64(DX)(AX*2)
+	VMOVUPS Z11, (DX)(CX*1)
+	VMOVUPS Z23, 64(DX)(CX*1)
 	JMP     two_store_end
 
 two_store_few:
 	MOVL    $0xffffffff, CX
 	BZHIL   AX, CX, CX
 	KMOVW   CX, K1
-	MOVQ    y_base+120(FP), AX
-	MOVQ    ldy+144(FP), CX
-	SHLQ    $0x02, CX
-	LEAQ    (CX)(CX*2), DX
-	LEAQ    (AX)(CX*4), BX
-	LEAQ    (BX)(CX*4), SI
-	VMOVUPS Z0, (AX)
-	VMOVUPS Z12, K1, 64(AX)
-	VMOVUPS Z1, (AX)(CX*1)
-	VMOVUPS Z13, K1, 64(AX)(CX*1)
-	VMOVUPS Z2, (AX)(CX*2)
-	VMOVUPS Z14, K1, 64(AX)(CX*2)
-	VMOVUPS Z3, (AX)(DX*1)
-	VMOVUPS Z15, K1, 64(AX)(DX*1)
-	VMOVUPS Z4, (BX)
-	VMOVUPS Z16, K1, 64(BX)
-	VMOVUPS Z5, (BX)(CX*1)
-	VMOVUPS Z17, K1, 64(BX)(CX*1)
-	VMOVUPS Z6, (BX)(CX*2)
-	VMOVUPS Z18, K1, 64(BX)(CX*2)
-	VMOVUPS Z7, (BX)(DX*1)
-	VMOVUPS Z19, K1, 64(BX)(DX*1)
-	VMOVUPS Z8, (SI)
-	VMOVUPS Z20, K1, 64(SI)
-	VMOVUPS Z9, (SI)(CX*1)
-	VMOVUPS Z21, K1, 64(SI)(CX*1)
-	VMOVUPS Z10, (SI)(CX*2)
-	VMOVUPS Z22, K1, 64(SI)(CX*2)
-	VMOVUPS Z11, (SI)(DX*1)
-	VMOVUPS Z23, K1, 64(SI)(DX*1)
+	MOVQ    ldy+144(FP), AX
+	SHLQ    $0x02, AX
+	LEAQ    (AX)(AX*2), CX
+	MOVQ    y_base+120(FP), DX
+	VMOVUPS Z0, (DX)
+	VMOVUPS Z12, K1, 64(DX)
+	VMOVUPS Z1, (DX)(AX*1)
+	VMOVUPS Z13, K1, 64(DX)(AX*1)
+	VMOVUPS Z2, (DX)(AX*2)
+	VMOVUPS Z14, K1, 64(DX)(AX*2)
+	VMOVUPS Z3, (DX)(CX*1)
+	VMOVUPS Z15, K1, 64(DX)(CX*1)
+	LEAQ    (DX)(AX*4), DX
+	VMOVUPS Z4, (DX)
+	VMOVUPS Z16, K1, 64(DX)
+	VMOVUPS Z5, (DX)(AX*1)
+	VMOVUPS Z17, K1, 64(DX)(AX*1)
+	VMOVUPS Z6, (DX)(AX*2)
+	VMOVUPS Z18, K1, 64(DX)(AX*2)
+	VMOVUPS Z7, (DX)(CX*1)
+	VMOVUPS Z19, K1, 64(DX)(CX*1)
+	LEAQ    (DX)(AX*4), DX
+	VMOVUPS Z8, (DX)
+	VMOVUPS Z20, K1, 64(DX)
+	VMOVUPS Z9, (DX)(AX*1)
+	VMOVUPS Z21, K1, 64(DX)(AX*1)
+	VMOVUPS Z10, (DX)(AX*2)
+	VMOVUPS Z22, K1, 64(DX)(AX*2)
+	VMOVUPS Z11, (DX)(CX*1)
+	VMOVUPS Z23, K1, 64(DX)(CX*1)
 
 two_store_end:
 	MOVQ   ldx+40(FP), AX
@@ -65919,36 +64577,36 @@ one_half_begin:
 one_half_tile:
 	CMPQ       old_base+96(FP), $0x00000000
 	JEQ        one_half_expected
-	MOVQ       old_base+96(FP), AX
-	MOVQ       ldy+144(FP), CX
-	SHLQ       $0x02, CX
-	LEAQ       (CX)(CX*2), DX
-	LEAQ       (AX)(CX*4), BX
-	LEAQ       (BX)(CX*4), SI
-	PREFETCHT1 (AX)
-	PREFETCHT1 64(AX)
-	PREFETCHT1 (AX)(CX*1)
-	PREFETCHT1 64(AX)(CX*1)
-	PREFETCHT1 (AX)(CX*2)
-	PREFETCHT1 64(AX)(CX*2)
-	PREFETCHT1 (AX)(DX*1)
-	PREFETCHT1 64(AX)(DX*1)
-	PREFETCHT1 (BX)
-	PREFETCHT1 64(BX)
-	PREFETCHT1 (BX)(CX*1)
-	PREFETCHT1 64(BX)(CX*1)
-	PREFETCHT1 (BX)(CX*2)
-	PREFETCHT1 64(BX)(CX*2)
-	PREFETCHT1 (BX)(DX*1)
-	PREFETCHT1 64(BX)(DX*1)
-	PREFETCHT1 (SI)
-	PREFETCHT1 64(SI)
-	PREFETCHT1 (SI)(CX*1)
-	PREFETCHT1 64(SI)(CX*1)
-	PREFETCHT1 (SI)(CX*2)
-	PREFETCHT1 64(SI)(CX*2)
-	PREFETCHT1 (SI)(DX*1)
-	PREFETCHT1 64(SI)(DX*1)
+	MOVQ       ldy+144(FP), AX
+	SHLQ       $0x02, AX
+	LEAQ       (AX)(AX*2), CX
+	MOVQ       old_base+96(FP), DX
+	PREFETCHT1 (DX)
+	PREFETCHT1 64(DX)
+	PREFETCHT1 (DX)(AX*1)
+	PREFETCHT1 64(DX)(AX*1)
+	PREFETCHT1 (DX)(AX*2)
+	PREFETCHT1 64(DX)(AX*2)
+	PREFETCHT1 (DX)(CX*1)
+	PREFETCHT1 64(DX)(CX*1)
+	LEAQ       (DX)(AX*4), DX
+	PREFETCHT1 (DX)
+	PREFETCHT1 64(DX)
+	PREFETCHT1 (DX)(AX*1)
+	PREFETCHT1 64(DX)(AX*1)
+	PREFETCHT1 (DX)(AX*2)
+	PREFETCHT1 64(DX)(AX*2)
+	PREFETCHT1 (DX)(CX*1)
+	PREFETCHT1 64(DX)(CX*1)
+	LEAQ       (DX)(AX*4), DX
+	PREFETCHT1 (DX)
+	PREFETCHT1 64(DX)
+	PREFETCHT1 (DX)(AX*1)
+	PREFETCHT1 64(DX)(AX*1)
+	PREFETCHT1 (DX)(AX*2)
+	PREFETCHT1 64(DX)(AX*2)
+	PREFETCHT1 (DX)(CX*1)
+	PREFETCHT1 64(DX)(CX*1)
 
 one_half_expected:
 	MOVQ    shift_base+72(FP), AX
@@ -65980,9 +64638,9 @@ one_half_expected:
 	MOVQ    ldx+40(FP), CX
 	SHLQ    $0x02, CX
 	LEAQ    (CX)(CX*2), DX
-	LEAQ    (AX)(CX*4), BX
-	LEAQ    (BX)(CX*4), SI
-	MOVQ    panel_base+48(FP), DI
+	MOVQ    panel_base+48(FP), BX
+	LEAQ    (AX)(CX*4), SI
+	LEAQ    (SI)(CX*4), DI
 	MOVQ    depth+8(FP), R8
 	IMUL3Q  $0x00000040, R8, R8
 	MOVQ    depth+8(FP), R9
@@ -66004,215 +64662,185 @@ one_half_depth:
 	ADDQ       $0x00000200, R10
 
 fetched21:
-	VMOVUPS      (DI), Z24
-	VMOVUPS      (DI)(R8*1), Y25
-	VBROADCASTSS (AX), Z26
-	VFMADD231PS  Z24, Z26, Z0
-	VFMADD231PS  Y25, Y26, Y12
-	VBROADCASTSS (AX)(CX*1), Z26
-	VFMADD231PS  Z24, Z26, Z1
-	VFMADD231PS  Y25, Y26, Y13
-	VBROADCASTSS (AX)(CX*2), Z26
-	VFMADD231PS  Z24, Z26, Z2
-	VFMADD231PS  Y25, Y26, Y14
-	VBROADCASTSS (AX)(DX*1), Z26
-	VFMADD231PS  Z24, Z26, Z3
-	VFMADD231PS  Y25, Y26, Y15
-	VBROADCASTSS (BX), Z26
-	VFMADD231PS  Z24, Z26, Z4
-	VFMADD231PS  Y25, Y26, Y16
-	VBROADCASTSS (BX)(CX*1), Z26
-	VFMADD231PS  Z24, Z26, Z5
-	VFMADD231PS  Y25, Y26, Y17
-	VBROADCASTSS (BX)(CX*2), Z26
-	VFMADD231PS  Z24, Z26, Z6
-	VFMADD231PS  Y25, Y26, Y18
-	VBROADCASTSS (BX)(DX*1), Z26
-	VFMADD231PS  Z24, Z26, Z7
-	VFMADD231PS  Y25, Y26, Y19
-	VBROADCASTSS (SI), Z26
-	VFMADD231PS  Z24, Z26, Z8
-	VFMADD231PS  Y25, Y26, Y20
-	VBROADCASTSS (SI)(CX*1), Z26
-	VFMADD231PS  Z24, Z26, Z9
-	VFMADD231PS  Y25, Y26, Y21
-	VBROADCASTSS (SI)(CX*2), Z26
-	VFMADD231PS  Z24, Z26, Z10
-	VFMADD231PS  Y25, Y26, Y22
-	VBROADCASTSS (SI)(DX*1), Z26
-	VFMADD231PS  Z24, Z26, Z11
-	VFMADD231PS  Y25, Y26, Y23
-	VMOVUPS      64(DI), Z24
-	VMOVUPS      64(DI)(R8*1), Y25
-	VBROADCASTSS 4(AX), Z26
-	VFMADD231PS  Z24, Z26, Z0
-	VFMADD231PS  Y25, Y26, Y12
-	VBROADCASTSS 4(AX)(CX*1), Z26
-	VFMADD231PS  Z24, Z26, Z1
-	VFMADD231PS  Y25, Y26, Y13
-	VBROADCASTSS 4(AX)(CX*2), Z26
-	VFMADD231PS  Z24, Z26, Z2
-	VFMADD231PS  Y25, Y26, Y14
-	VBROADCASTSS 4(AX)(DX*1), Z26
-	VFMADD231PS  Z24, Z26, Z3
-	VFMADD231PS  Y25, Y26, Y15
-	VBROADCASTSS 4(BX), Z26
-	VFMADD231PS  Z24, Z26, Z4
-	VFMADD231PS  Y25, Y26, Y16
-	VBROADCASTSS 4(BX)(CX*1), Z26
-	VFMADD231PS  Z24, Z26, Z5
-	VFMADD231PS  Y25, Y26, Y17
-	VBROADCASTSS 4(BX)(CX*2), Z26
-	VFMADD231PS  Z24, Z26, Z6
-	VFMADD231PS  Y25, Y26, Y18
-	VBROADCASTSS 4(BX)(DX*1), Z26
-	VFMADD231PS  Z24, Z26, Z7
-	VFMADD231PS  Y25, Y26, Y19
-	VBROADCASTSS 4(SI), Z26
-	VFMADD231PS  Z24, Z26, Z8
-	VFMADD231PS  Y25, Y26, Y20
-	VBROADCASTSS 4(SI)(CX*1), Z26
-	VFMADD231PS  Z24, Z26, Z9
-	VFMADD231PS  Y25, Y26, Y21
-	VBROADCASTSS 4(SI)(CX*2), Z26
-	VFMADD231PS  Z24, Z26, Z10
-	VFMADD231PS  Y25, Y26, Y22
-	VBROADCASTSS 4(SI)(DX*1), Z26
-	VFMADD231PS  Z24, Z26, Z11
-	VFMADD231PS  Y25, Y26, Y23
-	VMOVUPS      128(DI), Z24
-	VMOVUPS      128(DI)(R8*1), Y25
-	VBROADCASTSS 8(AX), Z26
-	VFMADD231PS  Z24, Z26, Z0
-	VFMADD231PS  Y25, Y26, Y12
-	VBROADCASTSS 8(AX)(CX*1), Z26
-	VFMADD231PS  Z24, Z26, Z1
-	VFMADD231PS  Y25, Y26, Y13
-	VBROADCASTSS 8(AX)(CX*2), Z26
-	VFMADD231PS  Z24, Z26, Z2
-	VFMADD231PS  Y25, Y26, Y14
-	VBROADCASTSS 8(AX)(DX*1), Z26
-	VFMADD231PS  Z24, Z26, Z3
-	VFMADD231PS  Y25, Y26, Y15
-	VBROADCASTSS 8(BX), Z26
-	VFMADD231PS  Z24, Z26, Z4
-	VFMADD231PS  Y25, Y26, Y16
-	VBROADCASTSS 8(BX)(CX*1), Z26
-	VFMADD231PS  Z24, Z26, Z5
-	VFMADD231PS  Y25, Y26, Y17
-	VBROADCASTSS 8(BX)(CX*2), Z26
-	VFMADD231PS  Z24, Z26, Z6
-	VFMADD231PS  Y25, Y26, Y18
-	VBROADCASTSS 8(BX)(DX*1), Z26
-	VFMADD231PS  Z24, Z26, Z7
-	VFMADD231PS  Y25, Y26, Y19
-	VBROADCASTSS 8(SI), Z26
-	VFMADD231PS  Z24, Z26, Z8
-	VFMADD231PS  Y25, Y26, Y20
-	VBROADCASTSS 8(SI)(CX*1), Z26
-	VFMADD231PS  Z24, Z26, Z9
-	VFMADD231PS  Y25, Y26, Y21
-	VBROADCASTSS 8(SI)(CX*2), Z26
-	VFMADD231PS  Z24, Z26, Z10
-	VFMADD231PS  Y25, Y26, Y22
-	VBROADCASTSS 8(SI)(DX*1), Z26
-	VFMADD231PS  Z24, Z26, Z11
-	VFMADD231PS  Y25, Y26, Y23
-	VMOVUPS      192(DI), Z24
-	VMOVUPS      192(DI)(R8*1), Y25
-	VBROADCASTSS 12(AX), Z26
-	VFMADD231PS  Z24, Z26, Z0
-	VFMADD231PS  Y25, Y26, Y12
-	VBROADCASTSS 12(AX)(CX*1), Z26
-	VFMADD231PS  Z24, Z26, Z1
-	VFMADD231PS  Y25, Y26, Y13
-	VBROADCASTSS 12(AX)(CX*2), Z26
-	VFMADD231PS  Z24, Z26, Z2
-	VFMADD231PS  Y25, Y26, Y14
-	VBROADCASTSS 12(AX)(DX*1), Z26
-	VFMADD231PS  Z24, Z26, Z3
-	VFMADD231PS  Y25, Y26, Y15
-	VBROADCASTSS 12(BX), Z26
-	VFMADD231PS  Z24, Z26, Z4
-	VFMADD231PS  Y25, Y26, Y16
-	VBROADCASTSS 12(BX)(CX*1), Z26
-	VFMADD231PS  Z24, Z26, Z5
-	VFMADD231PS  Y25, Y26, Y17
-	VBROADCASTSS 12(BX)(CX*2), Z26
-	VFMADD231PS  Z24, Z26, Z6
-	VFMADD231PS  Y25, Y26, Y18
-	VBROADCASTSS 12(BX)(DX*1), Z26
-	VFMADD231PS  Z24, Z26, Z7
-	VFMADD231PS  Y25, Y26, Y19
-	VBROADCASTSS 12(SI), Z26
-	VFMADD231PS  Z24, Z26, Z8
-	VFMADD231PS  Y25, Y26, Y20
-	VBROADCASTSS 12(SI)(CX*1), Z26
-	VFMADD231PS  Z24, Z26, Z9
-	VFMADD231PS  Y25, Y26, Y21
-	VBROADCASTSS 12(SI)(CX*2), Z26
-	VFMADD231PS  Z24, Z26, Z10
-	VFMADD231PS  Y25, Y26, Y22
-	VBROADCASTSS 12(SI)(DX*1), Z26
-	VFMADD231PS  Z24, Z26, Z11
-	VFMADD231PS  Y25, Y26, Y23
-	ADDQ         $0x00000010, AX
-	ADDQ         $0x00000010, BX
-	ADDQ         $0x00000010, SI
-	ADDQ         $0x00000100, DI
-	SUBQ         $0x00000004, R9
-	JGE          one_half_depth
-	MOVQ         R10, ahead_base+168(FP)
+	VMOVUPS          (BX), Z24
+	VMOVUPS          (BX)(R8*1), Y25
+	VFMADD231PS.BCST (AX), Z24, Z0
+	VFMADD231PS.BCST (AX), Y25, Y12
+	VBROADCASTSS     (AX)(CX*1), Z26
+	VFMADD231PS      Z24, Z26, Z1
+	VFMADD231PS      Y25, Y26, Y13
+	VFMADD231PS.BCST (AX)(CX*2), Z24, Z2
+	VFMADD231PS.BCST (AX)(CX*2), Y25, Y14
+	VBROADCASTSS     (AX)(DX*1), Z26
+	VFMADD231PS      Z24, Z26, Z3
+	VFMADD231PS      Y25, Y26, Y15
+	VFMADD231PS.BCST (SI), Z24, Z4
+	VFMADD231PS.BCST (SI), Y25, Y16
+	VBROADCASTSS     (SI)(CX*1), Z26
+	VFMADD231PS      Z24, Z26, Z5
+	VFMADD231PS      Y25, Y26, Y17
+	VFMADD231PS.BCST (SI)(CX*2), Z24, Z6
+	VFMADD231PS.BCST (SI)(CX*2), Y25, Y18
+	VBROADCASTSS     (SI)(DX*1), Z26
+	VFMADD231PS      Z24, Z26, Z7
+	VFMADD231PS      Y25, Y26, Y19
+	VFMADD231PS.BCST (DI), Z24, Z8
+	VFMADD231PS.BCST (DI), Y25, Y20
+	VBROADCASTSS     (DI)(CX*1), Z26
+	VFMADD231PS      Z24, Z26, Z9
+	VFMADD231PS      Y25, Y26, Y21
+	VFMADD231PS.BCST (DI)(CX*2), Z24, Z10
+	VFMADD231PS.BCST (DI)(CX*2), Y25, Y22
+	VBROADCASTSS     (DI)(DX*1), Z26
+	VFMADD231PS      Z24, Z26, Z11
+	VFMADD231PS      Y25, Y26, Y23
+	VMOVUPS          64(BX), Z24
+	VMOVUPS          64(BX)(R8*1), Y25
+	VFMADD231PS.BCST 4(AX), Z24, Z0
+	VFMADD231PS.BCST 4(AX), Y25, Y12
+	VBROADCASTSS     4(AX)(CX*1), Z26
+	VFMADD231PS      Z24, Z26, Z1
+	VFMADD231PS      Y25, Y26, Y13
+	VFMADD231PS.BCST 4(AX)(CX*2), Z24, Z2
+	VFMADD231PS.BCST 4(AX)(CX*2), Y25, Y14
+	VBROADCASTSS     4(AX)(DX*1), Z26
+	VFMADD231PS      Z24, Z26, Z3
+	VFMADD231PS      Y25, Y26, Y15
+	VFMADD231PS.BCST 4(SI), Z24, Z4
+	VFMADD231PS.BCST 4(SI), Y25, Y16
+	VBROADCASTSS     4(SI)(CX*1), Z26
+	VFMADD231PS      Z24, Z26, Z5
+	VFMADD231PS      Y25, Y26, Y17
+	VFMADD231PS.BCST 4(SI)(CX*2), Z24, Z6
+	VFMADD231PS.BCST 4(SI)(CX*2), Y25, Y18
+	VBROADCASTSS     4(SI)(DX*1), Z26
+	VFMADD231PS      Z24, Z26, Z7
+	VFMADD231PS      Y25, Y26, Y19
+	VFMADD231PS.BCST 4(DI), Z24, Z8
+	VFMADD231PS.BCST 4(DI), Y25, Y20
+	VBROADCASTSS     4(DI)(CX*1), Z26
+	VFMADD231PS      Z24, Z26, Z9
+	VFMADD231PS      Y25, Y26, Y21
+	VFMADD231PS.BCST 4(DI)(CX*2), Z24, Z10
+	VFMADD231PS.BCST 4(DI)(CX*2), Y25, Y22
+	VBROADCASTSS     4(DI)(DX*1), Z26
+	VFMADD231PS      Z24, Z26, Z11
+	VFMADD231PS      Y25, Y26, Y23
+	VMOVUPS          128(BX), Z24
+	VMOVUPS          128(BX)(R8*1), Y25
+	VFMADD231PS.BCST 8(AX), Z24, Z0
+	VFMADD231PS.BCST 8(AX), Y25, Y12
+	VBROADCASTSS     8(AX)(CX*1), Z26
+	VFMADD231PS      Z24, Z26, Z1
+	VFMADD231PS      Y25, Y26, Y13
+	VFMADD231PS.BCST 8(AX)(CX*2), Z24, Z2
+	VFMADD231PS.BCST 8(AX)(CX*2), Y25, Y14
+	VBROADCASTSS     8(AX)(DX*1), Z26
+	VFMADD231PS      Z24, Z26, Z3
+	VFMADD231PS      Y25, Y26, Y15
+	VFMADD231PS.BCST 8(SI), Z24, Z4
+	VFMADD231PS.BCST 8(SI), Y25, Y16
+	VBROADCASTSS     8(SI)(CX*1), Z26
+	VFMADD231PS      Z24, Z26, Z5
+	VFMADD231PS      Y25, Y26, Y17
+	VFMADD231PS.BCST 8(SI)(CX*2), Z24, Z6
+	VFMADD231PS.BCST 8(SI)(CX*2), Y25, Y18
+	VBROADCASTSS     8(SI)(DX*1), Z26
+	VFMADD231PS      Z24, Z26, Z7
+	VFMADD231PS      Y25, Y26, Y19
+	VFMADD231PS.BCST 8(DI), Z24, Z8
+	VFMADD231PS.BCST 8(DI), Y25, Y20
+	VBROADCASTSS     8(DI)(CX*1), Z26
+	VFMADD231PS      Z24, Z26, Z9
+	VFMADD231PS      Y25, Y26, Y21
+	VFMADD231PS.BCST 8(DI)(CX*2), Z24, Z10
+	VFMADD231PS.BCST 8(DI)(CX*2), Y25, Y22
+	VBROADCASTSS     8(DI)(DX*1), Z26
+	VFMADD231PS      Z24, Z26, Z11
+	VFMADD231PS      Y25, Y26, Y23
+	VMOVUPS          192(BX), Z24
+	VMOVUPS          192(BX)(R8*1), Y25
+	VFMADD231PS.BCST 12(AX), Z24, Z0
+	VFMADD231PS.BCST 12(AX), Y25, Y12
+	VBROADCASTSS     12(AX)(CX*1), Z26
+	VFMADD231PS      Z24, Z26, Z1
+	VFMADD231PS      Y25, Y26, Y13
+	VFMADD231PS.BCST 12(AX)(CX*2), Z24, Z2
+	VFMADD231PS.BCST 12(AX)(CX*2), Y25, Y14
+	VBROADCASTSS     12(AX)(DX*1), Z26
+	VFMADD231PS      Z24, Z26, Z3
+	VFMADD231PS      Y25, Y26, Y15
+	VFMADD231PS.BCST 12(SI), Z24, Z4
+	VFMADD231PS.BCST 12(SI), Y25, Y16
+	VBROADCASTSS     12(SI)(CX*1), Z26
+	VFMADD231PS      Z24, Z26, Z5
+	VFMADD231PS      Y25, Y26, Y17
+	VFMADD231PS.BCST 12(SI)(CX*2), Z24, Z6
+	VFMADD231PS.BCST 12(SI)(CX*2), Y25, Y18
+	VBROADCASTSS     12(SI)(DX*1), Z26
+	VFMADD231PS      Z24, Z26, Z7
+	VFMADD231PS      Y25, Y26, Y19
+	VFMADD231PS.BCST 12(DI), Z24, Z8
+	VFMADD231PS.BCST 12(DI), Y25, Y20
+	VBROADCASTSS     12(DI)(CX*1), Z26
+	VFMADD231PS      Z24, Z26, Z9
+	VFMADD231PS      Y25, Y26, Y21
+	VFMADD231PS.BCST 12(DI)(CX*2), Z24, Z10
+	VFMADD231PS.BCST 12(DI)(CX*2), Y25, Y22
+	VBROADCASTSS     12(DI)(DX*1), Z26
+	VFMADD231PS      Z24, Z26, Z11
+	VFMADD231PS      Y25, Y26, Y23
+	ADDQ             $0x00000010, AX
+	ADDQ             $0x00000010, SI
+	ADDQ             $0x00000010, DI
+	ADDQ             $0x00000100, BX
+	SUBQ             $0x00000004, R9
+	JGE              one_half_depth
+	MOVQ             R10, ahead_base+168(FP)
 
 one_half_rest:
 	ADDQ $0x00000004, R9
 	JZ   one_half_summed
 
 one_half_single:
-	VMOVUPS      (DI), Z24
-	VMOVUPS      (DI)(R8*1), Y25
-	VBROADCASTSS (AX), Z26
-	VFMADD231PS  Z24, Z26, Z0
-	VFMADD231PS  Y25, Y26, Y12
-	VBROADCASTSS (AX)(CX*1), Z26
-	VFMADD231PS  Z24, Z26, Z1
-	VFMADD231PS  Y25, Y26, Y13
-	VBROADCASTSS (AX)(CX*2), Z26
-	VFMADD231PS  Z24, Z26, Z2
-	VFMADD231PS  Y25, Y26, Y14
-	VBROADCASTSS (AX)(DX*1), Z26
-	VFMADD231PS  Z24, Z26, Z3
-	VFMADD231PS  Y25, Y26, Y15
-	VBROADCASTSS (BX), Z26
-	VFMADD231PS  Z24, Z26, Z4
-	VFMADD231PS  Y25, Y26, Y16
-	VBROADCASTSS (BX)(CX*1), Z26
-	VFMADD231PS  Z24, Z26, Z5
-	VFMADD231PS  Y25, Y26, Y17
-	VBROADCASTSS (BX)(CX*2), Z26
-	VFMADD231PS  Z24, Z26, Z6
-	VFMADD231PS  Y25, Y26, Y18
-	VBROADCASTSS (BX)(DX*1), Z26
-	VFMADD231PS  Z24, Z26, Z7
-	VFMADD231PS  Y25, Y26, Y19
-	VBROADCASTSS (SI), Z26
-	VFMADD231PS  Z24, Z26, Z8
-	VFMADD231PS  Y25, Y26, Y20
-	VBROADCASTSS (SI)(CX*1), Z26
-	VFMADD231PS  Z24, Z26, Z9
-	VFMADD231PS  Y25, Y26, Y21
-	VBROADCASTSS (SI)(CX*2), Z26
-	VFMADD231PS  Z24, Z26, Z10
-	VFMADD231PS  Y25, Y26, Y22
-	VBROADCASTSS (SI)(DX*1), Z26
-	VFMADD231PS  Z24, Z26, Z11
-	VFMADD231PS  Y25, Y26, Y23
-	ADDQ         $0x00000004, AX
-	ADDQ         $0x00000004, BX
-	ADDQ         $0x00000004, SI
-	ADDQ         $0x00000040, DI
-	DECQ         R9
-	JNZ          one_half_single
+	VMOVUPS          (BX), Z24
+	VMOVUPS          (BX)(R8*1), Y25
+	VFMADD231PS.BCST (AX), Z24, Z0
+	VFMADD231PS.BCST (AX), Y25, Y12
+	VBROADCASTSS     (AX)(CX*1), Z26
+	VFMADD231PS      Z24, Z26, Z1
+	VFMADD231PS      Y25, Y26, Y13
+	VFMADD231PS.BCST (AX)(CX*2), Z24, Z2
+	VFMADD231PS.BCST (AX)(CX*2), Y25, Y14
+	VBROADCASTSS     (AX)(DX*1), Z26
+	VFMADD231PS      Z24, Z26, Z3
+	VFMADD231PS      Y25, Y26, Y15
+	VFMADD231PS.BCST (SI), Z24, Z4
+	VFMADD231PS.BCST (SI), Y25, Y16
+	VBROADCASTSS     (SI)(CX*1), Z26
+	VFMADD231PS      Z24, Z26, Z5
+	VFMADD231PS      Y25, Y26, Y17
+	VFMADD231PS.BCST (SI)(CX*2), Z24, Z6
+	VFMADD231PS.BCST (SI)(CX*2), Y25, Y18
+	VBROADCASTSS     (SI)(DX*1), Z26
+	VFMADD231PS      Z24, Z26, Z7
+	VFMADD231PS      Y25, Y26, Y19
+	VFMADD231PS.BCST (DI), Z24, Z8
+	VFMADD231PS.BCST (DI), Y25, Y20
+	VBROADCASTSS     (DI)(CX*1), Z26
+	VFMADD231PS      Z24, Z26, Z9
+	VFMADD231PS      Y25, Y26, Y21
+	VFMADD231PS.BCST (DI)(CX*2), Z24, Z10
+	VFMADD231PS.BCST (DI)(CX*2), Y25, Y22
+	VBROADCASTSS     (DI)(DX*1), Z26
+	VFMADD231PS      Z24, Z26, Z11
+	VFMADD231PS      Y25, Y26, Y23
+	ADDQ             $0x00000004, AX
+	ADDQ             $0x00000004, SI
+	ADDQ             $0x00000004, DI
+	ADDQ             $0x00000040, BX
+	DECQ             R9
+	JNZ              one_half_single
 
 one_half_summed:
 	// How many columns the last part has.
@@ -66222,59 +64850,59 @@ one_half_summed:
 	JEQ     one_half_added
 	CMPQ    AX, $0x00000008
 	JNE     one_half_add_few
-	MOVQ    old_base+96(FP), CX
-	MOVQ    ldy+144(FP), DX
-	SHLQ    $0x02, DX
-	LEAQ    (DX)(DX*2), BX
-	LEAQ    (CX)(DX*4), SI
-	LEAQ    (SI)(DX*4), DI
-	VMOVUPS (CX), Z24
+	MOVQ    ldy+144(FP), CX
+	SHLQ    $0x02, CX
+	LEAQ    (CX)(CX*2), DX
+	MOVQ    old_base+96(FP), BX
+	VMOVUPS (BX), Z24
 	VADDPS  Z24, Z0, Z0
-	VMOVUPS 64(CX), Y24
+	VMOVUPS 64(BX), Y24
 	VADDPS  Y24, Y12, Y12
-	VMOVUPS (CX)(DX*1), Z24
+	VMOVUPS (BX)(CX*1), Z24
 	VADDPS  Z24, Z1, Z1
-	VMOVUPS 64(CX)(DX*1), Y24
+	VMOVUPS 64(BX)(CX*1), Y24
 	VADDPS  Y24, Y13, Y13
-	VMOVUPS (CX)(DX*2), Z24
+	VMOVUPS (BX)(CX*2), Z24
 	VADDPS  Z24, Z2, Z2
-	VMOVUPS 64(CX)(DX*2), Y24
+	VMOVUPS 64(BX)(CX*2), Y24
 	VADDPS  Y24, Y14, Y14
-	VMOVUPS (CX)(BX*1), Z24
+	VMOVUPS (BX)(DX*1), Z24
 	VADDPS  Z24, Z3, Z3
-	VMOVUPS 64(CX)(BX*1), Y24
+	VMOVUPS 64(BX)(DX*1), Y24
 	VADDPS  Y24, Y15, Y15
-	VMOVUPS (SI), Z24
+	LEAQ    (BX)(CX*4), BX
+	VMOVUPS (BX), Z24
 	VADDPS  Z24, Z4, Z4
-	VMOVUPS 64(SI), Y24
+	VMOVUPS 64(BX), Y24
 	VADDPS  Y24, Y16, Y16
-	VMOVUPS (SI)(DX*1), Z24
+	VMOVUPS (BX)(CX*1), Z24
 	VADDPS  Z24, Z5, Z5
-	VMOVUPS 64(SI)(DX*1), Y24
+	VMOVUPS 64(BX)(CX*1), Y24
 	VADDPS  Y24, Y17, Y17
-	VMOVUPS (SI)(DX*2), Z24
+	VMOVUPS (BX)(CX*2), Z24
 	VADDPS  Z24, Z6, Z6
-	VMOVUPS 64(SI)(DX*2), Y24
+	VMOVUPS 64(BX)(CX*2), Y24
 	VADDPS  Y24, Y18, Y18
-	VMOVUPS (SI)(BX*1), Z24
+	VMOVUPS (BX)(DX*1), Z24
 	VADDPS  Z24, Z7, Z7
-	VMOVUPS 64(SI)(BX*1), Y24
+	VMOVUPS 64(BX)(DX*1), Y24
 	VADDPS  Y24, Y19, Y19
-	VMOVUPS (DI), Z24
+	LEAQ    (BX)(CX*4), BX
+	VMOVUPS (BX), Z24
 	VADDPS  Z24, Z8, Z8
-	VMOVUPS 64(DI), Y24
+	VMOVUPS 64(BX), Y24
 	VADDPS  Y24, Y20, Y20
-	VMOVUPS (DI)(DX*1), Z24
+	VMOVUPS (BX)(CX*1), Z24
 	VADDPS  Z24, Z9, Z9
-	VMOVUPS 64(DI)(DX*1), Y24
+	VMOVUPS 64(BX)(CX*1), Y24
 	VADDPS  Y24, Y21, Y21
-	VMOVUPS (DI)(DX*2), Z24
+	VMOVUPS (BX)(CX*2), Z24
 	VADDPS  Z24, Z10, Z10
-	VMOVUPS 64(DI)(DX*2), Y24
+	VMOVUPS 64(BX)(CX*2), Y24
 	VADDPS  Y24, Y22, Y22
-	VMOVUPS (DI)(BX*1), Z24
+	VMOVUPS (BX)(DX*1), Z24
 	VADDPS  Z24, Z11, Z11
-	VMOVUPS 64(DI)(BX*1), Y24
+	VMOVUPS 64(BX)(DX*1), Y24
 	VADDPS  Y24, Y23, Y23
 	JMP     one_half_add_end
 
@@ -66282,59 +64910,59 @@ one_half_add_few:
 	MOVL      $0xffffffff, CX
 	BZHIL     AX, CX, CX
 	KMOVW     CX, K1
-	MOVQ      old_base+96(FP), CX
-	MOVQ      ldy+144(FP), DX
-	SHLQ      $0x02, DX
-	LEAQ      (DX)(DX*2), BX
-	LEAQ      (CX)(DX*4), SI
-	LEAQ      (SI)(DX*4), DI
-	VMOVUPS   (CX), Z24
+	MOVQ      ldy+144(FP), CX
+	SHLQ      $0x02, CX
+	LEAQ      (CX)(CX*2), DX
+	MOVQ      old_base+96(FP), BX
+	VMOVUPS   (BX), Z24
 	VADDPS    Z24, Z0, Z0
-	VMOVUPS.Z 64(CX), K1, Y24
+	VMOVUPS.Z 64(BX), K1, Y24
 	VADDPS    Y24, Y12, Y12
-	VMOVUPS   (CX)(DX*1), Z24
+	VMOVUPS   (BX)(CX*1), Z24
 	VADDPS    Z24, Z1, Z1
-	VMOVUPS.Z 64(CX)(DX*1), K1, Y24
+	VMOVUPS.Z 64(BX)(CX*1), K1, Y24
 	VADDPS    Y24, Y13, Y13
-	VMOVUPS   (CX)(DX*2), Z24
+	VMOVUPS   (BX)(CX*2), Z24
 	VADDPS    Z24, Z2, Z2
-	VMOVUPS.Z 64(CX)(DX*2), K1, Y24
+	VMOVUPS.Z 64(BX)(CX*2), K1, Y24
 	VADDPS    Y24, Y14, Y14
-	VMOVUPS   (CX)(BX*1), Z24
+	VMOVUPS   (BX)(DX*1), Z24
 	VADDPS    Z24, Z3, Z3
-	VMOVUPS.Z 64(CX)(BX*1), K1, Y24
+	VMOVUPS.Z 64(BX)(DX*1), K1, Y24
 	VADDPS    Y24, Y15, Y15
-	VMOVUPS   (SI), Z24
+	LEAQ      (BX)(CX*4), BX
+	VMOVUPS   (BX), Z24
 	VADDPS    Z24, Z4, Z4
-	VMOVUPS.Z 64(SI), K1, Y24
+	VMOVUPS.Z 64(BX), K1, Y24
 	VADDPS    Y24, Y16, Y16
-	VMOVUPS   (SI)(DX*1), Z24
+	VMOVUPS   (BX)(CX*1), Z24
 	VADDPS    Z24, Z5, Z5
-	VMOVUPS.Z 64(SI)(DX*1), K1, Y24
+	VMOVUPS.Z 64(BX)(CX*1), K1, Y24
 	VADDPS    Y24, Y17, Y17
-	VMOVUPS   (SI)(DX*2), Z24
+	VMOVUPS   (BX)(CX*2), Z24
 	VADDPS    Z24, Z6, Z6
-	VMOVUPS.Z 64(SI)(DX*2), K1, Y24
+	VMOVUPS.Z 64(BX)(CX*2), K1, Y24
 	VADDPS    Y24, Y18, Y18
-	VMOVUPS   (SI)(BX*1), Z24
+	VMOVUPS   (BX)(DX*1), Z24
 	VADDPS    Z24, Z7, Z7
-	VMOVUPS.Z 64(SI)(BX*1), K1, Y24
+	VMOVUPS.Z 64(BX)(DX*1), K1, Y24
 	VADDPS    Y24, Y19, Y19
-	VMOVUPS   (DI), Z24
+	LEAQ      (BX)(CX*4), BX
+	VMOVUPS   (BX), Z24
 	VADDPS    Z24, Z8, Z8
-	VMOVUPS.Z 64(DI), K1, Y24
+	VMOVUPS.Z 64(BX), K1, Y24
 	VADDPS    Y24, Y20, Y20
-	VMOVUPS   (DI)(DX*1), Z24
+	VMOVUPS   (BX)(CX*1), Z24
 	VADDPS    Z24, Z9, Z9
-	VMOVUPS.Z 64(DI)(DX*1), K1, Y24
+	VMOVUPS.Z 64(BX)(CX*1), K1, Y24
 	VADDPS    Y24, Y21, Y21
-	VMOVUPS   (DI)(DX*2), Z24
+	VMOVUPS   (BX)(CX*2), Z24
 	VADDPS    Z24, Z10, Z10
-	VMOVUPS.Z 64(DI)(DX*2), K1, Y24
+	VMOVUPS.Z 64(BX)(CX*2), K1, Y24
 	VADDPS    Y24, Y22, Y22
-	VMOVUPS   (DI)(BX*1), Z24
+	VMOVUPS   (BX)(DX*1), Z24
 	VADDPS    Z24, Z11, Z11
-	VMOVUPS.Z 64(DI)(BX*1), K1, Y24
+	VMOVUPS.Z 64(BX)(DX*1), K1, Y24
 	VADDPS    Y24, Y23, Y23
 
 one_half_add_end:
@@ -66845,72 +65473,72 @@ one_half_act4:
 one_half_activated:
 	CMPQ    AX, $0x00000008
 	JNE     one_half_store_few
-	MOVQ    y_base+120(FP), AX
-	MOVQ    ldy+144(FP), CX
-	SHLQ    $0x02, CX
-	LEAQ    (CX)(CX*2), DX
-	LEAQ    (AX)(CX*4), BX
-	LEAQ    (BX)(CX*4), SI
-	VMOVUPS Z0, (AX)
-	VMOVUPS Y12, 64(AX)
-	VMOVUPS Z1, (AX)(CX*1)
-	VMOVUPS Y13, 64(AX)(CX*1)
-	VMOVUPS Z2, (AX)(CX*2)
-	VMOVUPS Y14, 64(AX)(CX*2)
-	VMOVUPS Z3, (AX)(DX*1)
-	VMOVUPS Y15, 64(AX)(DX*1)
-	VMOVUPS Z4, (BX)
-	VMOVUPS Y16, 64(BX)
-	VMOVUPS Z5, (BX)(CX*1)
-	VMOVUPS Y17, 64(BX)(CX*1)
-	VMOVUPS Z6, (BX)(CX*2)
-	VMOVUPS Y18, 64(BX)(CX*2)
-	VMOVUPS Z7, (BX)(DX*1)
-	VMOVUPS Y19, 64(BX)(DX*1)
-	VMOVUPS Z8, (SI)
-	VMOVUPS Y20, 64(SI)
-	VMOVUPS Z9, (SI)(CX*1)
-	VMOVUPS Y21, 64(SI)(CX*1)
-	VMOVUPS Z10, (SI)(CX*2)
-	VMOVUPS Y22, 64(SI)(CX*2)
-	VMOVUPS Z11, (SI)(DX*1)
-	VMOVUPS Y23, 64(SI)(DX*1)
+	MOVQ    ldy+144(FP), AX
+	SHLQ    $0x02, AX
+	LEAQ    (AX)(AX*2), CX
+	MOVQ    y_base+120(FP), DX
+	VMOVUPS Z0, (DX)
+	VMOVUPS Y12, 64(DX)
+	VMOVUPS Z1, (DX)(AX*1)
+	VMOVUPS Y13, 64(DX)(AX*1)
+	VMOVUPS Z2, (DX)(AX*2)
+	VMOVUPS Y14, 64(DX)(AX*2)
+	VMOVUPS Z3, (DX)(CX*1)
+	VMOVUPS Y15, 64(DX)(CX*1)
+	LEAQ    (DX)(AX*4), DX
+	VMOVUPS Z4, (DX)
+	VMOVUPS Y16, 64(DX)
+	VMOVUPS Z5, (DX)(AX*1)
+	VMOVUPS Y17, 64(DX)(AX*1)
+	VMOVUPS Z6, (DX)(AX*2)
+	VMOVUPS Y18, 64(DX)(AX*2)
+	VMOVUPS Z7, (DX)(CX*1)
+	VMOVUPS Y19, 64(DX)(CX*1)
+	LEAQ    (DX)(AX*4), DX
+	VMOVUPS Z8, (DX)
+	VMOVUPS Y20, 64(DX)
+	VMOVUPS Z9, (DX)(AX*1)
+	VMOVUPS Y21, 64(DX)(AX*1)
+	VMOVUPS Z10, (DX)(AX*2)
+	VMOVUPS Y22, 64(DX)(AX*2)
+	VMOVUPS Z11, (DX)(CX*1)
+	VMOVUPS Y23, 64(DX)(CX*1)
 	JMP     one_half_store_end
 
 one_half_store_few:
 	MOVL    $0xffffffff, CX
 	BZHIL   AX, CX, CX
 	KMOVW   CX, K1
-	MOVQ    y_base+120(FP), AX
-	MOVQ    ldy+144(FP), CX
-	SHLQ    $0x02, CX
-	LEAQ    (CX)(CX*2), DX
-	LEAQ    (AX)(CX*4), BX
-	LEAQ    (BX)(CX*4), SI
-	VMOVUPS Z0, (AX)
-	VMOVUPS Y12, K1, 64(AX)
-	VMOVUPS Z1, (AX)(CX*1)
-	VMOVUPS Y13, K1, 64(AX)(CX*1)
-	VMOVUPS Z2, (AX)(CX*2)
-	VMOVUPS Y14, K1, 64(AX)(CX*2)
-	VMOVUPS Z3, (AX)(DX*1)
-	VMOVUPS Y15, K1, 64(AX)(DX*1)
-	VMOVUPS Z4, (BX)
-	VMOVUPS Y16, K1, 64(BX)
-	VMOVUPS Z5, (BX)(CX*1)
-	VMOVUPS Y17, K1, 64(BX)(CX*1)
-	VMOVUPS Z6, (BX)(CX*2)
-	VMOVUPS Y18, K1, 64(BX)(CX*2)
-	VMOVUPS Z7, (BX)(DX*1)
-	VMOVUPS Y19, K1, 64(BX)(DX*1)
-	VMOVUPS Z8, (SI)
-	VMOVUPS Y20, K1, 64(SI)
-	VMOVUPS Z9, (SI)(CX*1)
-	VMOVUPS Y21, K1, 64(SI)(CX*1)
-	VMOVUPS Z10, (SI)(CX*2)
-	VMOVUPS Y22, K1, 64(SI)(CX*2)
-	VMOVUPS Z11, (SI)(DX*1)
-	VMOVUPS Y23, K1, 64(SI)(DX*1)
+	MOVQ    ldy+144(FP), AX
+	SHLQ    $0x02, AX
+	LEAQ    (AX)(AX*2), CX
+	MOVQ    y_base+120(FP), DX
+	VMOVUPS Z0, (DX)
+	VMOVUPS Y12, K1, 64(DX)
+	VMOVUPS Z1, (DX)(AX*1)
+	VMOVUPS Y13, K1, 64(DX)(AX*1)
+	VMOVUPS Z2, (DX)(AX*2)
+	VMOVUPS Y14, K1, 64(DX)(AX*2)
+	VMOVUPS Z3, (DX)(CX*1)
+	VMOVUPS Y15, K1, 64(DX)(CX*1)
+	LEAQ    (DX)(AX*4), DX
+	VMOVUPS Z4, (DX)
+	VMOVUPS Y16, K1, 64(DX)
+	VMOVUPS Z5, (DX)(AX*1)
+	VMOVUPS Y17, K1, 64(DX)(AX*1)
+	VMOVUPS Z6, (DX)(AX*2)
+	VMOVUPS Y18, K1, 64(DX)(AX*2)
+	VMOVUPS Z7, (DX)(CX*1)
+	VMOVUPS Y19, K1, 64(DX)(CX*1)
+	LEAQ    (DX)(AX*4), DX
+	VMOVUPS Z8, (DX)
+	VMOVUPS Y20, K1, 64(DX)
+	VMOVUPS Z9, (DX)(AX*1)
+	VMOVUPS Y21, K1, 64(DX)(AX*1)
+	VMOVUPS Z10, (DX)(AX*2)
+	VMOVUPS Y22, K1, 64(DX)(AX*2)
+	VMOVUPS Z11, (DX)(CX*1)
+	VMOVUPS Y23, K1, 64(DX)(CX*1)
 
 one_half_store_end:
 	MOVQ   ldx+40(FP), AX
@@ -66941,24 +65569,24 @@ one_begin:
 one_tile:
 	CMPQ       old_base+96(FP), $0x00000000
 	JEQ        one_expected
-	MOVQ       old_base+96(FP), AX
-	MOVQ       ldy+144(FP), CX
-	SHLQ       $0x02, CX
-	LEAQ       (CX)(CX*2), DX
-	LEAQ       (AX)(CX*4), BX
-	LEAQ       (BX)(CX*4), SI
-	PREFETCHT1 (AX)
-	PREFETCHT1 (AX)(CX*1)
-	PREFETCHT1 (AX)(CX*2)
-	PREFETCHT1 (AX)(DX*1)
-	PREFETCHT1 (BX)
-	PREFETCHT1 (BX)(CX*1)
-	PREFETCHT1 (BX)(CX*2)
-	PREFETCHT1 (BX)(DX*1)
-	PREFETCHT1 (SI)
-	PREFETCHT1 (SI)(CX*1)
-	PREFETCHT1 (SI)(CX*2)
-	PREFETCHT1 (SI)(DX*1)
+	MOVQ       ldy+144(FP), AX
+	SHLQ       $0x02, AX
+	LEAQ       (AX)(AX*2), CX
+	MOVQ       old_base+96(FP), DX
+	PREFETCHT1 (DX)
+	PREFETCHT1 (DX)(AX*1)
+	PREFETCHT1 (DX)(AX*2)
+	PREFETCHT1 (DX)(CX*1)
+	LEAQ       (DX)(AX*4), DX
+	PREFETCHT1 (DX)
+	PREFETCHT1 (DX)(AX*1)
+	PREFETCHT1 (DX)(AX*2)
+	PREFETCHT1 (DX)(CX*1)
+	LEAQ       (DX)(AX*4), DX
+	PREFETCHT1 (DX)
+	PREFETCHT1 (DX)(AX*1)
+	PREFETCHT1 (DX)(AX*2)
+	PREFETCHT1 (DX)(CX*1)
 
 one_expected:
 	MOVQ    shift_base+72(FP), AX
@@ -66978,9 +65606,9 @@ one_expected:
 	MOVQ    ldx+40(FP), CX
 	SHLQ    $0x02, CX
 	LEAQ    (CX)(CX*2), DX
-	LEAQ    (AX)(CX*4), BX
-	LEAQ    (BX)(CX*4), SI
-	MOVQ    panel_base+48(FP), DI
+	MOVQ    panel_base+48(FP), BX
+	LEAQ    (AX)(CX*4), SI
+	LEAQ    (SI)(CX*4), DI
 	MOVQ    depth+8(FP), R8
 	MOVQ    ahead_base+168(FP), R9
 	SUBQ    $0x00000004, R8
@@ -66996,62 +65624,62 @@ one_depth:
 	ADDQ       $0x00000100, R9
 
 fetched22:
-	VMOVUPS          (DI), Z12
+	VMOVUPS          (BX), Z12
 	VFMADD231PS.BCST (AX), Z12, Z0
 	VFMADD231PS.BCST (AX)(CX*1), Z12, Z1
 	VFMADD231PS.BCST (AX)(CX*2), Z12, Z2
 	VFMADD231PS.BCST (AX)(DX*1), Z12, Z3
-	VFMADD231PS.BCST (BX), Z12, Z4
-	VFMADD231PS.BCST (BX)(CX*1), Z12, Z5
-	VFMADD231PS.BCST (BX)(CX*2), Z12, Z6
-	VFMADD231PS.BCST (BX)(DX*1), Z12, Z7
-	VFMADD231PS.BCST (SI), Z12, Z8
-	VFMADD231PS.BCST (SI)(CX*1), Z12, Z9
-	VFMADD231PS.BCST (SI)(CX*2), Z12, Z10
-	VFMADD231PS.BCST (SI)(DX*1), Z12, Z11
-	VMOVUPS          64(DI), Z12
+	VFMADD231PS.BCST (SI), Z12, Z4
+	VFMADD231PS.BCST (SI)(CX*1), Z12, Z5
+	VFMADD231PS.BCST (SI)(CX*2), Z12, Z6
+	VFMADD231PS.BCST (SI)(DX*1), Z12, Z7
+	VFMADD231PS.BCST (DI), Z12, Z8
+	VFMADD231PS.BCST (DI)(CX*1), Z12, Z9
+	VFMADD231PS.BCST (DI)(CX*2), Z12, Z10
+	VFMADD231PS.BCST (DI)(DX*1), Z12, Z11
+	VMOVUPS          64(BX), Z12
 	VFMADD231PS.BCST 4(AX), Z12, Z0
 	VFMADD231PS.BCST 4(AX)(CX*1), Z12, Z1
 	VFMADD231PS.BCST 4(AX)(CX*2), Z12, Z2
 	VFMADD231PS.BCST 4(AX)(DX*1), Z12, Z3
-	VFMADD231PS.BCST 4(BX), Z12, Z4
-	VFMADD231PS.BCST 4(BX)(CX*1), Z12, Z5
-	VFMADD231PS.BCST 4(BX)(CX*2), Z12, Z6
-	VFMADD231PS.BCST 4(BX)(DX*1), Z12, Z7
-	VFMADD231PS.BCST 4(SI), Z12, Z8
-	VFMADD231PS.BCST 4(SI)(CX*1), Z12, Z9
-	VFMADD231PS.BCST 4(SI)(CX*2), Z12, Z10
-	VFMADD231PS.BCST 4(SI)(DX*1), Z12, Z11
-	VMOVUPS          128(DI), Z12
+	VFMADD231PS.BCST 4(SI), Z12, Z4
+	VFMADD231PS.BCST 4(SI)(CX*1), Z12, Z5
+	VFMADD231PS.BCST 4(SI)(CX*2), Z12, Z6
+	VFMADD231PS.BCST 4(SI)(DX*1), Z12, Z7
+	VFMADD231PS.BCST 4(DI), Z12, Z8
+	VFMADD231PS.BCST 4(DI)(CX*1), Z12, Z9
+	VFMADD231PS.BCST 4(DI)(CX*2), Z12, Z10
+	VFMADD231PS.BCST 4(DI)(DX*1), Z12, Z11
+	VMOVUPS          128(BX), Z12
 	VFMADD231PS.BCST 8(AX), Z12, Z0
 	VFMADD231PS.BCST 8(AX)(CX*1), Z12, Z1
 	VFMADD231PS.BCST 8(AX)(CX*2), Z12, Z2
 	VFMADD231PS.BCST 8(AX)(DX*1), Z12, Z3
-	VFMADD231PS.BCST 8(BX), Z12, Z4
-	VFMADD231PS.BCST 8(BX)(CX*1), Z12, Z5
-	VFMADD231PS.BCST 8(BX)(CX*2), Z12, Z6
-	VFMADD231PS.BCST 8(BX)(DX*1), Z12, Z7
-	VFMADD231PS.BCST 8(SI), Z12, Z8
-	VFMADD231PS.BCST 8(SI)(CX*1), Z12, Z9
-	VFMADD231PS.BCST 8(SI)(CX*2), Z12, Z10
-	VFMADD231PS.BCST 8(SI)(DX*1), Z12, Z11
-	VMOVUPS          192(DI), Z12
+	VFMADD231PS.BCST 8(SI), Z12, Z4
+	VFMADD231PS.BCST 8(SI)(CX*1), Z12, Z5
+	VFMADD231PS.BCST 8(SI)(CX*2), Z12, Z6
+	VFMADD231PS.BCST 8(SI)(DX*1), Z12, Z7
+	VFMADD231PS.BCST 8(DI), Z12, Z8
+	VFMADD231PS.BCST 8(DI)(CX*1), Z12, Z9
+	VFMADD231PS.BCST 8(DI)(CX*2), Z12, Z10
+	VFMADD231PS.BCST 8(DI)(DX*1), Z12, Z11
+	VMOVUPS          192(BX), Z12
 	VFMADD231PS.BCST 12(AX), Z12, Z0
 	VFMADD231PS.BCST 12(AX)(CX*1), Z12, Z1
 	VFMADD231PS.BCST 12(AX)(CX*2), Z12, Z2
 	VFMADD231PS.BCST 12(AX)(DX*1), Z12, Z3
-	VFMADD231PS.BCST 12(BX), Z12, Z4
-	VFMADD231PS.BCST 12(BX)(CX*1), Z12, Z5
-	VFMADD231PS.BCST 12(BX)(CX*2), Z12, Z6
-	VFMADD231PS.BCST 12(BX)(DX*1), Z12, Z7
-	VFMADD231PS.BCST 12(SI), Z12, Z8
-	VFMADD231PS.BCST 12(SI)(CX*1), Z12, Z9
-	VFMADD231PS.BCST 12(SI)(CX*2), Z12, Z10
-	VFMADD231PS.BCST 12(SI)(DX*1), Z12, Z11
+	VFMADD231PS.BCST 12(SI), Z12, Z4
+	VFMADD231PS.BCST 12(SI)(CX*1), Z12, Z5
+	VFMADD231PS.BCST 12(SI)(CX*2), Z12, Z6
+	VFMADD231PS.BCST 12(SI)(DX*1), Z12, Z7
+	VFMADD231PS.BCST 12(DI), Z12, Z8
+	VFMADD231PS.BCST 12(DI)(CX*1), Z12, Z9
+	VFMADD231PS.BCST 12(DI)(CX*2), Z12, Z10
+	VFMADD231PS.BCST 12(DI)(DX*1), Z12, Z11
 	ADDQ             $0x00000010, AX
-	ADDQ             $0x00000010, BX
 	ADDQ             $0x00000010, SI
-	ADDQ             $0x00000100, DI
+	ADDQ             $0x00000010, DI
+	ADDQ             $0x00000100, BX
 	SUBQ             $0x00000004, R8
 	JGE              one_depth
 	MOVQ             R9, ahead_base+168(FP)
@@ -67061,23 +65689,23 @@ one_rest:
 	JZ   one_summed
 
 one_single:
-	VMOVUPS          (DI), Z12
+	VMOVUPS          (BX), Z12
 	VFMADD231PS.BCST (AX), Z12, Z0
 	VFMADD231PS.BCST (AX)(CX*1), Z12, Z1
 	VFMADD231PS.BCST (AX)(CX*2), Z12, Z2
 	VFMADD231PS.BCST (AX)(DX*1), Z12, Z3
-	VFMADD231PS.BCST (BX), Z12, Z4
-	VFMADD231PS.BCST (BX)(CX*1), Z12, Z5
-	VFMADD231PS.BCST (BX)(CX*2), Z12, Z6
-	VFMADD231PS.BCST (BX)(DX*1), Z12, Z7
-	VFMADD231PS.BCST (SI), Z12, Z8
-	VFMADD231PS.BCST (SI)(CX*1), Z12, Z9
-	VFMADD231PS.BCST (SI)(CX*2), Z12, Z10
-	VFMADD231PS.BCST (SI)(DX*1), Z12, Z11
+	VFMADD231PS.BCST (SI), Z12, Z4
+	VFMADD231PS.BCST (SI)(CX*1), Z12, Z5
+	VFMADD231PS.BCST (SI)(CX*2), Z12, Z6
+	VFMADD231PS.BCST (SI)(DX*1), Z12, Z7
+	VFMADD231PS.BCST (DI), Z12, Z8
+	VFMADD231PS.BCST (DI)(CX*1), Z12, Z9
+	VFMADD231PS.BCST (DI)(CX*2), Z12, Z10
+	VFMADD231PS.BCST (DI)(DX*1), Z12, Z11
 	ADDQ             $0x00000004, AX
-	ADDQ             $0x00000004, BX
 	ADDQ             $0x00000004, SI
-	ADDQ             $0x00000040, DI
+	ADDQ             $0x00000004, DI
+	ADDQ             $0x00000040, BX
 	DECQ             R8
 	JNZ              one_single
 
@@ -67088,35 +65716,35 @@ one_summed:
 	JEQ     one_added
 	CMPQ    AX, $0x00000010
 	JNE     one_add_few
-	MOVQ    old_base+96(FP), CX
-	MOVQ    ldy+144(FP), DX
-	SHLQ    $0x02, DX
-	LEAQ    (DX)(DX*2), BX
-	LEAQ    (CX)(DX*4), SI
-	LEAQ    (SI)(DX*4), DI
-	VMOVUPS (CX), Z12
+	MOVQ    ldy+144(FP), CX
+	SHLQ    $0x02, CX
+	LEAQ    (CX)(CX*2), DX
+	MOVQ    old_base+96(FP), BX
+	VMOVUPS (BX), Z12
 	VADDPS  Z12, Z0, Z0
-	VMOVUPS (CX)(DX*1), Z12
+	VMOVUPS (BX)(CX*1), Z12
 	VADDPS  Z12, Z1, Z1
-	VMOVUPS (CX)(DX*2), Z12
+	VMOVUPS (BX)(CX*2), Z12
 	VADDPS  Z12, Z2, Z2
-	VMOVUPS (CX)(BX*1), Z12
+	VMOVUPS (BX)(DX*1), Z12
 	VADDPS  Z12, Z3, Z3
-	VMOVUPS (SI), Z12
+	LEAQ    (BX)(CX*4), BX
+	VMOVUPS (BX), Z12
 	VADDPS  Z12, Z4, Z4
-	VMOVUPS (SI)(DX*1), Z12
+	VMOVUPS (BX)(CX*1), Z12
 	VADDPS  Z12, Z5, Z5
-	VMOVUPS (SI)(DX*2), Z12
+	VMOVUPS (BX)(CX*2), Z12
 	VADDPS  Z12, Z6, Z6
-	VMOVUPS (SI)(BX*1), Z12
+	VMOVUPS (BX)(DX*1), Z12
 	VADDPS  Z12, Z7, Z7
-	VMOVUPS (DI), Z12
+	LEAQ    (BX)(CX*4), BX
+	VMOVUPS (BX), Z12
 	VADDPS  Z12, Z8, Z8
-	VMOVUPS (DI)(DX*1), Z12
+	VMOVUPS (BX)(CX*1), Z12
 	VADDPS  Z12, Z9, Z9
-	VMOVUPS (DI)(DX*2), Z12
+	VMOVUPS (BX)(CX*2), Z12
 	VADDPS  Z12, Z10, Z10
-	VMOVUPS (DI)(BX*1), Z12
+	VMOVUPS (BX)(DX*1), Z12
 	VADDPS  Z12, Z11, Z11
 	JMP     one_add_end
 
@@ -67124,35 +65752,35 @@ one_add_few:
 	MOVL      $0xffffffff, CX
 	BZHIL     AX, CX, CX
 	KMOVW     CX, K1
-	MOVQ      old_base+96(FP), CX
-	MOVQ      ldy+144(FP), DX
-	SHLQ      $0x02, DX
-	LEAQ      (DX)(DX*2), BX
-	LEAQ      (CX)(DX*4), SI
-	LEAQ      (SI)(DX*4), DI
-	VMOVUPS.Z (CX), K1, Z12
+	MOVQ      ldy+144(FP), CX
+	SHLQ      $0x02, CX
+	LEAQ      (CX)(CX*2), DX
+	MOVQ      old_base+96(FP), BX
+	VMOVUPS.Z (BX), K1, Z12
 	VADDPS    Z12, Z0, Z0
-	VMOVUPS.Z (CX)(DX*1), K1, Z12
+	VMOVUPS.Z (BX)(CX*1), K1, Z12
 	VADDPS    Z12, Z1, Z1
-	VMOVUPS.Z (CX)(DX*2), K1, Z12
+	VMOVUPS.Z (BX)(CX*2), K1, Z12
 	VADDPS    Z12, Z2, Z2
-	VMOVUPS.Z (CX)(BX*1), K1, Z12
+	VMOVUPS.Z (BX)(DX*1), K1, Z12
 	VADDPS    Z12, Z3, Z3
-	VMOVUPS.Z (SI), K1, Z12
+	LEAQ      (BX)(CX*4), BX
+	VMOVUPS.Z (BX), K1, Z12
 	VADDPS    Z12, Z4, Z4
-	VMOVUPS.Z (SI)(DX*1), K1, Z12
+	VMOVUPS.Z (BX)(CX*1), K1, Z12
 	VADDPS    Z12, Z5, Z5
-	VMOVUPS.Z (SI)(DX*2), K1, Z12
+	VMOVUPS.Z (BX)(CX*2), K1, Z12
 	VADDPS    Z12, Z6, Z6
-	VMOVUPS.Z (SI)(BX*1), K1, Z12
+	VMOVUPS.Z (BX)(DX*1), K1, Z12
 	VADDPS    Z12, Z7, Z7
-	VMOVUPS.Z (DI), K1, Z12
+	LEAQ      (BX)(CX*4), BX
+	VMOVUPS.Z (BX), K1, Z12
 	VADDPS    Z12, Z8, Z8
-	VMOVUPS.Z (DI)(DX*1), K1, Z12
+	VMOVUPS.Z (BX)(CX*1), K1, Z12
 	VADDPS    Z12, Z9, Z9
-	VMOVUPS.Z (DI)(DX*2), K1, Z12
+	VMOVUPS.Z (BX)(CX*2), K1, Z12
 	VADDPS    Z12, Z10, Z10
-	VMOVUPS.Z (DI)(BX*1), K1, Z12
+	VMOVUPS.Z (BX)(DX*1), K1, Z12
 	VADDPS    Z12, Z11, Z11
 
 one_add_end:
@@ -67423,48 +66051,48 @@ one_act4:
 one_activated:
 	CMPQ    AX, $0x00000010
 	JNE     one_store_few
-	MOVQ    y_base+120(FP), AX
-	MOVQ    ldy+144(FP), CX
-	SHLQ    $0x02, CX
-	LEAQ    (CX)(CX*2), DX
-	LEAQ    (AX)(CX*4), BX
-	LEAQ    (BX)(CX*4), SI
-	VMOVUPS Z0, (AX)
-	VMOVUPS Z1, (AX)(CX*1)
-	VMOVUPS Z2, (AX)(CX*2)
-	VMOVUPS Z3, (AX)(DX*1)
-	VMOVUPS Z4, (BX)
-	VMOVUPS Z5, (BX)(CX*1)
-	VMOVUPS Z6, (BX)(CX*2)
-	VMOVUPS Z7, (BX)(DX*1)
-	VMOVUPS Z8, (SI)
-	VMOVUPS Z9, (SI)(CX*1)
-	VMOVUPS Z10, (SI)(CX*2)
-	VMOVUPS Z11, (SI)(DX*1)
+	MOVQ    ldy+144(FP), AX
+	SHLQ    $0x02, AX
+	LEAQ    (AX)(AX*2), CX
+	MOVQ    y_base+120(FP), DX
+	VMOVUPS Z0, (DX)
+	VMOVUPS Z1, (DX)(AX*1)
+	VMOVUPS Z2, (DX)(AX*2)
+	VMOVUPS Z3, (DX)(CX*1)
+	LEAQ    (DX)(AX*4), DX
+	VMOVUPS Z4, (DX)
+	VMOVUPS Z5, (DX)(AX*1)
+	VMOVUPS Z6, (DX)(AX*2)
+	VMOVUPS Z7, (DX)(CX*1)
+	LEAQ    (DX)(AX*4), DX
+	VMOVUPS Z8, (DX)
+	VMOVUPS Z9, (DX)(AX*1)
+	VMOVUPS Z10, (DX)(AX*2)
+	VMOVUPS Z11, (DX)(CX*1)
 	JMP     one_store_end
 
 one_store_few:
 	MOVL    $0xffffffff, CX
 	BZHIL   AX, CX, CX
 	KMOVW   CX, K1
-	MOVQ    y_base+120(FP), AX
-	MOVQ    ldy+144(FP), CX
-	SHLQ    $0x02, CX
-	LEAQ    (CX)(CX*2), DX
-	LEAQ    (AX)(CX*4), BX
-	LEAQ    (BX)(CX*4), SI
-	VMOVUPS Z0, K1, (AX)
-	VMOVUPS Z1, K1, (AX)(CX*1)
-	VMOVUPS Z2, K1, (AX)(CX*2)
-	VMOVUPS Z3, K1, (AX)(DX*1)
-	VMOVUPS Z4, K1, (BX)
-	VMOVUPS Z5, K1, (BX)(CX*1)
-	VMOVUPS Z6, K1, (BX)(CX*2)
-	VMOVUPS Z7, K1, (BX)(DX*1)
-	VMOVUPS Z8, K1, (SI)
-	VMOVUPS Z9, K1, (SI)(CX*1)
-	VMOVUPS Z10, K1, (SI)(CX*2)
-	VMOVUPS Z11, K1, (SI)(DX*1)
+	MOVQ    ldy+144(FP), AX
+	SHLQ    $0x02, AX
+	LEAQ    (AX)(AX*2), CX
+	MOVQ    y_base+120(FP), DX
+	VMOVUPS Z0, K1, (DX)
+	VMOVUPS Z1, K1, (DX)(AX*1)
+	VMOVUPS Z2, K1, (DX)(AX*2)
+	VMOVUPS Z3, K1, (DX)(CX*1)
+	LEAQ    (DX)(AX*4), DX
+	VMOVUPS Z4, K1, (DX)
+	VMOVUPS Z5, K1, (DX)(AX*1)
+	VMOVUPS Z6, K1, (DX)(AX*2)
+	VMOVUPS Z7, K1, (DX)(CX*1)
+	LEAQ    (DX)(AX*4), DX
+	VMOVUPS Z8, K1, (DX)
+	VMOVUPS Z9, K1, (DX)(AX*1)
+	VMOVUPS Z10, K1, (DX)(AX*2)
+	VMOVUPS Z11, K1, (DX)(CX*1)
 
 one_store_end:
 	MOVQ   ldx+40(FP), AX
@@ -67561,222 +66189,192 @@ two_depth:
 	ADDQ       $0x00000200, R9
 
 fetched23:
-	VMOVUPS      (AX), Z24
-	VMOVUPS      (AX)(DI*1), Z25
-	VBROADCASTSS (DX), Z26
-	VFMADD231PS  Z24, Z26, Z0
-	VFMADD231PS  Z25, Z26, Z12
-	VBROADCASTSS 4(DX), Z26
-	VFMADD231PS  Z24, Z26, Z1
-	VFMADD231PS  Z25, Z26, Z13
-	VBROADCASTSS 8(DX), Z26
-	VFMADD231PS  Z24, Z26, Z2
-	VFMADD231PS  Z25, Z26, Z14
-	VBROADCASTSS 12(DX), Z26
-	VFMADD231PS  Z24, Z26, Z3
-	VFMADD231PS  Z25, Z26, Z15
-	VBROADCASTSS 16(DX), Z26
-	VFMADD231PS  Z24, Z26, Z4
-	VFMADD231PS  Z25, Z26, Z16
-	VBROADCASTSS 20(DX), Z26
-	VFMADD231PS  Z24, Z26, Z5
-	VFMADD231PS  Z25, Z26, Z17
-	VBROADCASTSS (CX), Z26
-	VFMADD231PS  Z24, Z26, Z6
-	VFMADD231PS  Z25, Z26, Z18
-	VBROADCASTSS 4(CX), Z26
-	VFMADD231PS  Z24, Z26, Z7
-	VFMADD231PS  Z25, Z26, Z19
-	VBROADCASTSS 8(CX), Z26
-	VFMADD231PS  Z24, Z26, Z8
-	VFMADD231PS  Z25, Z26, Z20
-	VBROADCASTSS 12(CX), Z26
-	VFMADD231PS  Z24, Z26, Z9
-	VFMADD231PS  Z25, Z26, Z21
-	VBROADCASTSS 16(CX), Z26
-	VFMADD231PS  Z24, Z26, Z10
-	VFMADD231PS  Z25, Z26, Z22
-	VBROADCASTSS 20(CX), Z26
-	VFMADD231PS  Z24, Z26, Z11
-	VFMADD231PS  Z25, Z26, Z23
-	ADDQ         SI, DX
-	ADDQ         SI, CX
-	ADDQ         BX, AX
-	VMOVUPS      (AX), Z24
-	VMOVUPS      (AX)(DI*1), Z25
-	VBROADCASTSS (DX), Z26
-	VFMADD231PS  Z24, Z26, Z0
-	VFMADD231PS  Z25, Z26, Z12
-	VBROADCASTSS 4(DX), Z26
-	VFMADD231PS  Z24, Z26, Z1
-	VFMADD231PS  Z25, Z26, Z13
-	VBROADCASTSS 8(DX), Z26
-	VFMADD231PS  Z24, Z26, Z2
-	VFMADD231PS  Z25, Z26, Z14
-	VBROADCASTSS 12(DX), Z26
-	VFMADD231PS  Z24, Z26, Z3
-	VFMADD231PS  Z25, Z26, Z15
-	VBROADCASTSS 16(DX), Z26
-	VFMADD231PS  Z24, Z26, Z4
-	VFMADD231PS  Z25, Z26, Z16
-	VBROADCASTSS 20(DX), Z26
-	VFMADD231PS  Z24, Z26, Z5
-	VFMADD231PS  Z25, Z26, Z17
-	VBROADCASTSS (CX), Z26
-	VFMADD231PS  Z24, Z26, Z6
-	VFMADD231PS  Z25, Z26, Z18
-	VBROADCASTSS 4(CX), Z26
-	VFMADD231PS  Z24, Z26, Z7
-	VFMADD231PS  Z25, Z26, Z19
-	VBROADCASTSS 8(CX), Z26
-	VFMADD231PS  Z24, Z26, Z8
-	VFMADD231PS  Z25, Z26, Z20
-	VBROADCASTSS 12(CX), Z26
-	VFMADD231PS  Z24, Z26, Z9
-	VFMADD231PS  Z25, Z26, Z21
-	VBROADCASTSS 16(CX), Z26
-	VFMADD231PS  Z24, Z26, Z10
-	VFMADD231PS  Z25, Z26, Z22
-	VBROADCASTSS 20(CX), Z26
-	VFMADD231PS  Z24, Z26, Z11
-	VFMADD231PS  Z25, Z26, Z23
-	ADDQ         SI, DX
-	ADDQ         SI, CX
-	ADDQ         BX, AX
-	VMOVUPS      (AX), Z24
-	VMOVUPS      (AX)(DI*1), Z25
-	VBROADCASTSS (DX), Z26
-	VFMADD231PS  Z24, Z26, Z0
-	VFMADD231PS  Z25, Z26, Z12
-	VBROADCASTSS 4(DX), Z26
-	VFMADD231PS  Z24, Z26, Z1
-	VFMADD231PS  Z25, Z26, Z13
-	VBROADCASTSS 8(DX), Z26
-	VFMADD231PS  Z24, Z26, Z2
-	VFMADD231PS  Z25, Z26, Z14
-	VBROADCASTSS 12(DX), Z26
-	VFMADD231PS  Z24, Z26, Z3
-	VFMADD231PS  Z25, Z26, Z15
-	VBROADCASTSS 16(DX), Z26
-	VFMADD231PS  Z24, Z26, Z4
-	VFMADD231PS  Z25, Z26, Z16
-	VBROADCASTSS 20(DX), Z26
-	VFMADD231PS  Z24, Z26, Z5
-	VFMADD231PS  Z25, Z26, Z17
-	VBROADCASTSS (CX), Z26
-	VFMADD231PS  Z24, Z26, Z6
-	VFMADD231PS  Z25, Z26, Z18
-	VBROADCASTSS 4(CX), Z26
-	VFMADD231PS  Z24, Z26, Z7
-	VFMADD231PS  Z25, Z26, Z19
-	VBROADCASTSS 8(CX), Z26
-	VFMADD231PS  Z24, Z26, Z8
-	VFMADD231PS  Z25, Z26, Z20
-	VBROADCASTSS 12(CX), Z26
-	VFMADD231PS  Z24, Z26, Z9
-	VFMADD231PS  Z25, Z26, Z21
-	VBROADCASTSS 16(CX), Z26
-	VFMADD231PS  Z24, Z26, Z10
-	VFMADD231PS  Z25, Z26, Z22
-	VBROADCASTSS 20(CX), Z26
-	VFMADD231PS  Z24, Z26, Z11
-	VFMADD231PS  Z25, Z26, Z23
-	ADDQ         SI, DX
-	ADDQ         SI, CX
-	ADDQ         BX, AX
-	VMOVUPS      (AX), Z24
-	VMOVUPS      (AX)(DI*1), Z25
-	VBROADCASTSS (DX), Z26
-	VFMADD231PS  Z24, Z26, Z0
-	VFMADD231PS  Z25, Z26, Z12
-	VBROADCASTSS 4(DX), Z26
-	VFMADD231PS  Z24, Z26, Z1
-	VFMADD231PS  Z25, Z26, Z13
-	VBROADCASTSS 8(DX), Z26
-	VFMADD231PS  Z24, Z26, Z2
-	VFMADD231PS  Z25, Z26, Z14
-	VBROADCASTSS 12(DX), Z26
-	VFMADD231PS  Z24, Z26, Z3
-	VFMADD231PS  Z25, Z26, Z15
-	VBROADCASTSS 16(DX), Z26
-	VFMADD231PS  Z24, Z26, Z4
-	VFMADD231PS  Z25, Z26, Z16
-	VBROADCASTSS 20(DX), Z26
-	VFMADD231PS  Z24, Z26, Z5
-	VFMADD231PS  Z25, Z26, Z17
-	VBROADCASTSS (CX), Z26
-	VFMADD231PS  Z24, Z26, Z6
-	VFMADD231PS  Z25, Z26, Z18
-	VBROADCASTSS 4(CX), Z26
-	VFMADD231PS  Z24, Z26, Z7
-	VFMADD231PS  Z25, Z26, Z19
-	VBROADCASTSS 8(CX), Z26
-	VFMADD231PS  Z24, Z26, Z8
-	VFMADD231PS  Z25, Z26, Z20
-	VBROADCASTSS 12(CX), Z26
-	VFMADD231PS  Z24, Z26, Z9
-	VFMADD231PS  Z25, Z26, Z21
-	VBROADCASTSS 16(CX), Z26
-	VFMADD231PS  Z24, Z26, Z10
-	VFMADD231PS  Z25, Z26, Z22
-	VBROADCASTSS 20(CX), Z26
-	VFMADD231PS  Z24, Z26, Z11
-	VFMADD231PS  Z25, Z26, Z23
-	ADDQ         SI, DX
-	ADDQ         SI, CX
-	ADDQ         BX, AX
-	SUBQ         $0x00000004, R8
-	JGE          two_depth
-	MOVQ         R9, ahead_base+216(FP)
+	VMOVUPS          (AX), Z24
+	VMOVUPS          (AX)(DI*1), Z25
+	VFMADD231PS.BCST (DX), Z24, Z0
+	VFMADD231PS.BCST (DX), Z25, Z12
+	VBROADCASTSS     4(DX), Z26
+	VFMADD231PS      Z24, Z26, Z1
+	VFMADD231PS      Z25, Z26, Z13
+	VFMADD231PS.BCST 8(DX), Z24, Z2
+	VFMADD231PS.BCST 8(DX), Z25, Z14
+	VBROADCASTSS     12(DX), Z26
+	VFMADD231PS      Z24, Z26, Z3
+	VFMADD231PS      Z25, Z26, Z15
+	VFMADD231PS.BCST 16(DX), Z24, Z4
+	VFMADD231PS.BCST 16(DX), Z25, Z16
+	VBROADCASTSS     20(DX), Z26
+	VFMADD231PS      Z24, Z26, Z5
+	VFMADD231PS      Z25, Z26, Z17
+	VFMADD231PS.BCST (CX), Z24, Z6
+	VFMADD231PS.BCST (CX), Z25, Z18
+	VBROADCASTSS     4(CX), Z26
+	VFMADD231PS      Z24, Z26, Z7
+	VFMADD231PS      Z25, Z26, Z19
+	VFMADD231PS.BCST 8(CX), Z24, Z8
+	VFMADD231PS.BCST 8(CX), Z25, Z20
+	VBROADCASTSS     12(CX), Z26
+	VFMADD231PS      Z24, Z26, Z9
+	VFMADD231PS      Z25, Z26, Z21
+	VFMADD231PS.BCST 16(CX), Z24, Z10
+	VFMADD231PS.BCST 16(CX), Z25, Z22
+	VBROADCASTSS     20(CX), Z26
+	VFMADD231PS      Z24, Z26, Z11
+	VFMADD231PS      Z25, Z26, Z23
+	ADDQ             SI, DX
+	ADDQ             SI, CX
+	ADDQ             BX, AX
+	VMOVUPS          (AX), Z24
+	VMOVUPS          (AX)(DI*1), Z25
+	VFMADD231PS.BCST (DX), Z24, Z0
+	VFMADD231PS.BCST (DX), Z25, Z12
+	VBROADCASTSS     4(DX), Z26
+	VFMADD231PS      Z24, Z26, Z1
+	VFMADD231PS      Z25, Z26, Z13
+	VFMADD231PS.BCST 8(DX), Z24, Z2
+	VFMADD231PS.BCST 8(DX), Z25, Z14
+	VBROADCASTSS     12(DX), Z26
+	VFMADD231PS      Z24, Z26, Z3
+	VFMADD231PS      Z25, Z26, Z15
+	VFMADD231PS.BCST 16(DX), Z24, Z4
+	VFMADD231PS.BCST 16(DX), Z25, Z16
+	VBROADCASTSS     20(DX), Z26
+	VFMADD231PS      Z24, Z26, Z5
+	VFMADD231PS      Z25, Z26, Z17
+	VFMADD231PS.BCST (CX), Z24, Z6
+	VFMADD231PS.BCST (CX), Z25, Z18
+	VBROADCASTSS     4(CX), Z26
+	VFMADD231PS      Z24, Z26, Z7
+	VFMADD231PS      Z25, Z26, Z19
+	VFMADD231PS.BCST 8(CX), Z24, Z8
+	VFMADD231PS.BCST 8(CX), Z25, Z20
+	VBROADCASTSS     12(CX), Z26
+	VFMADD231PS      Z24, Z26, Z9
+	VFMADD231PS      Z25, Z26, Z21
+	VFMADD231PS.BCST 16(CX), Z24, Z10
+	VFMADD231PS.BCST 16(CX), Z25, Z22
+	VBROADCASTSS     20(CX), Z26
+	VFMADD231PS      Z24, Z26, Z11
+	VFMADD231PS      Z25, Z26, Z23
+	ADDQ             SI, DX
+	ADDQ             SI, CX
+	ADDQ             BX, AX
+	VMOVUPS          (AX), Z24
+	VMOVUPS          (AX)(DI*1), Z25
+	VFMADD231PS.BCST (DX), Z24, Z0
+	VFMADD231PS.BCST (DX), Z25, Z12
+	VBROADCASTSS     4(DX), Z26
+	VFMADD231PS      Z24, Z26, Z1
+	VFMADD231PS      Z25, Z26, Z13
+	VFMADD231PS.BCST 8(DX), Z24, Z2
+	VFMADD231PS.BCST 8(DX), Z25, Z14
+	VBROADCASTSS     12(DX), Z26
+	VFMADD231PS      Z24, Z26, Z3
+	VFMADD231PS      Z25, Z26, Z15
+	VFMADD231PS.BCST 16(DX), Z24, Z4
+	VFMADD231PS.BCST 16(DX), Z25, Z16
+	VBROADCASTSS     20(DX), Z26
+	VFMADD231PS      Z24, Z26, Z5
+	VFMADD231PS      Z25, Z26, Z17
+	VFMADD231PS.BCST (CX), Z24, Z6
+	VFMADD231PS.BCST (CX), Z25, Z18
+	VBROADCASTSS     4(CX), Z26
+	VFMADD231PS      Z24, Z26, Z7
+	VFMADD231PS      Z25, Z26, Z19
+	VFMADD231PS.BCST 8(CX), Z24, Z8
+	VFMADD231PS.BCST 8(CX), Z25, Z20
+	VBROADCASTSS     12(CX), Z26
+	VFMADD231PS      Z24, Z26, Z9
+	VFMADD231PS      Z25, Z26, Z21
+	VFMADD231PS.BCST 16(CX), Z24, Z10
+	VFMADD231PS.BCST 16(CX), Z25, Z22
+	VBROADCASTSS     20(CX), Z26
+	VFMADD231PS      Z24, Z26, Z11
+	VFMADD231PS      Z25, Z26, Z23
+	ADDQ             SI, DX
+	ADDQ             SI, CX
+	ADDQ             BX, AX
+	VMOVUPS          (AX), Z24
+	VMOVUPS          (AX)(DI*1), Z25
+	VFMADD231PS.BCST (DX), Z24, Z0
+	VFMADD231PS.BCST (DX), Z25, Z12
+	VBROADCASTSS     4(DX), Z26
+	VFMADD231PS      Z24, Z26, Z1
+	VFMADD231PS      Z25, Z26, Z13
+	VFMADD231PS.BCST 8(DX), Z24, Z2
+	VFMADD231PS.BCST 8(DX), Z25, Z14
+	VBROADCASTSS     12(DX), Z26
+	VFMADD231PS      Z24, Z26, Z3
+	VFMADD231PS      Z25, Z26, Z15
+	VFMADD231PS.BCST 16(DX), Z24, Z4
+	VFMADD231PS.BCST 16(DX), Z25, Z16
+	VBROADCASTSS     20(DX), Z26
+	VFMADD231PS      Z24, Z26, Z5
+	VFMADD231PS      Z25, Z26, Z17
+	VFMADD231PS.BCST (CX), Z24, Z6
+	VFMADD231PS.BCST (CX), Z25, Z18
+	VBROADCASTSS     4(CX), Z26
+	VFMADD231PS      Z24, Z26, Z7
+	VFMADD231PS      Z25, Z26, Z19
+	VFMADD231PS.BCST 8(CX), Z24, Z8
+	VFMADD231PS.BCST 8(CX), Z25, Z20
+	VBROADCASTSS     12(CX), Z26
+	VFMADD231PS      Z24, Z26, Z9
+	VFMADD231PS      Z25, Z26, Z21
+	VFMADD231PS.BCST 16(CX), Z24, Z10
+	VFMADD231PS.BCST 16(CX), Z25, Z22
+	VBROADCASTSS     20(CX), Z26
+	VFMADD231PS      Z24, Z26, Z11
+	VFMADD231PS      Z25, Z26, Z23
+	ADDQ             SI, DX
+	ADDQ             SI, CX
+	ADDQ             BX, AX
+	SUBQ             $0x00000004, R8
+	JGE              two_depth
+	MOVQ             R9, ahead_base+216(FP)
 
 two_rest:
 	ADDQ $0x00000004, R8
 	JZ   two_summed
 
 two_single:
-	VMOVUPS      (AX), Z24
-	VMOVUPS      (AX)(DI*1), Z25
-	VBROADCASTSS (DX), Z26
-	VFMADD231PS  Z24, Z26, Z0
-	VFMADD231PS  Z25, Z26, Z12
-	VBROADCASTSS 4(DX), Z26
-	VFMADD231PS  Z24, Z26, Z1
-	VFMADD231PS  Z25, Z26, Z13
-	VBROADCASTSS 8(DX), Z26
-	VFMADD231PS  Z24, Z26, Z2
-	VFMADD231PS  Z25, Z26, Z14
-	VBROADCASTSS 12(DX), Z26
-	VFMADD231PS  Z24, Z26, Z3
-	VFMADD231PS  Z25, Z26, Z15
-	VBROADCASTSS 16(DX), Z26
-	VFMADD231PS  Z24, Z26, Z4
-	VFMADD231PS  Z25, Z26, Z16
-	VBROADCASTSS 20(DX), Z26
-	VFMADD231PS  Z24, Z26, Z5
-	VFMADD231PS  Z25, Z26, Z17
-	VBROADCASTSS (CX), Z26
-	VFMADD231PS  Z24, Z26, Z6
-	VFMADD231PS  Z25, Z26, Z18
-	VBROADCASTSS 4(CX), Z26
-	VFMADD231PS  Z24, Z26, Z7
-	VFMADD231PS  Z25, Z26, Z19
-	VBROADCASTSS 8(CX), Z26
-	VFMADD231PS  Z24, Z26, Z8
-	VFMADD231PS  Z25, Z26, Z20
-	VBROADCASTSS 12(CX), Z26
-	VFMADD231PS  Z24, Z26, Z9
-	VFMADD231PS  Z25, Z26, Z21
-	VBROADCASTSS 16(CX), Z26
-	VFMADD231PS  Z24, Z26, Z10
-	VFMADD231PS  Z25, Z26, Z22
-	VBROADCASTSS 20(CX), Z26
-	VFMADD231PS  Z24, Z26, Z11
-	VFMADD231PS  Z25, Z26, Z23
-	ADDQ         SI, DX
-	ADDQ         SI, CX
-	ADDQ         BX, AX
-	DECQ         R8
-	JNZ          two_single
+	VMOVUPS          (AX), Z24
+	VMOVUPS          (AX)(DI*1), Z25
+	VFMADD231PS.BCST (DX), Z24, Z0
+	VFMADD231PS.BCST (DX), Z25, Z12
+	VBROADCASTSS     4(DX), Z26
+	VFMADD231PS      Z24, Z26, Z1
+	VFMADD231PS      Z25, Z26, Z13
+	VFMADD231PS.BCST 8(DX), Z24, Z2
+	VFMADD231PS.BCST 8(DX), Z25, Z14
+	VBROADCASTSS     12(DX), Z26
+	VFMADD231PS      Z24, Z26, Z3
+	VFMADD231PS      Z25, Z26, Z15
+	VFMADD231PS.BCST 16(DX), Z24, Z4
+	VFMADD231PS.BCST 16(DX), Z25, Z16
+	VBROADCASTSS     20(DX), Z26
+	VFMADD231PS      Z24, Z26, Z5
+	VFMADD231PS      Z25, Z26, Z17
+	VFMADD231PS.BCST (CX), Z24, Z6
+	VFMADD231PS.BCST (CX), Z25, Z18
+	VBROADCASTSS     4(CX), Z26
+	VFMADD231PS      Z24, Z26, Z7
+	VFMADD231PS      Z25, Z26, Z19
+	VFMADD231PS.BCST 8(CX), Z24, Z8
+	VFMADD231PS.BCST 8(CX), Z25, Z20
+	VBROADCASTSS     12(CX), Z26
+	VFMADD231PS      Z24, Z26, Z9
+	VFMADD231PS      Z25, Z26, Z21
+	VFMADD231PS.BCST 16(CX), Z24, Z10
+	VFMADD231PS.BCST 16(CX), Z25, Z22
+	VBROADCASTSS     20(CX), Z26
+	VFMADD231PS      Z24, Z26, Z11
+	VFMADD231PS      Z25, Z26, Z23
+	ADDQ             SI, DX
+	ADDQ             SI, CX
+	ADDQ             BX, AX
+	DECQ             R8
+	JNZ              two_single
 
 two_summed:
 	// How many columns the last part has.
@@ -68202,127 +66800,112 @@ two_single_depth:
 	ADDQ       $0x00000100, R8
 
 fetched24:
-	VMOVUPS      (AX), Z12
-	VMOVUPS      (AX)(SI*1), Z13
-	VBROADCASTSS (CX), Z14
-	VFMADD231PS  Z12, Z14, Z0
-	VFMADD231PS  Z13, Z14, Z6
-	VBROADCASTSS 4(CX), Z14
-	VFMADD231PS  Z12, Z14, Z1
-	VFMADD231PS  Z13, Z14, Z7
-	VBROADCASTSS 8(CX), Z14
-	VFMADD231PS  Z12, Z14, Z2
-	VFMADD231PS  Z13, Z14, Z8
-	VBROADCASTSS 12(CX), Z14
-	VFMADD231PS  Z12, Z14, Z3
-	VFMADD231PS  Z13, Z14, Z9
-	VBROADCASTSS 16(CX), Z14
-	VFMADD231PS  Z12, Z14, Z4
-	VFMADD231PS  Z13, Z14, Z10
-	VBROADCASTSS 20(CX), Z14
-	VFMADD231PS  Z12, Z14, Z5
-	VFMADD231PS  Z13, Z14, Z11
-	ADDQ         BX, CX
-	ADDQ         DX, AX
-	VMOVUPS      (AX), Z12
-	VMOVUPS      (AX)(SI*1), Z13
-	VBROADCASTSS (CX), Z14
-	VFMADD231PS  Z12, Z14, Z0
-	VFMADD231PS  Z13, Z14, Z6
-	VBROADCASTSS 4(CX), Z14
-	VFMADD231PS  Z12, Z14, Z1
-	VFMADD231PS  Z13, Z14, Z7
-	VBROADCASTSS 8(CX), Z14
-	VFMADD231PS  Z12, Z14, Z2
-	VFMADD231PS  Z13, Z14, Z8
-	VBROADCASTSS 12(CX), Z14
-	VFMADD231PS  Z12, Z14, Z3
-	VFMADD231PS  Z13, Z14, Z9
-	VBROADCASTSS 16(CX), Z14
-	VFMADD231PS  Z12, Z14, Z4
-	VFMADD231PS  Z13, Z14, Z10
-	VBROADCASTSS 20(CX), Z14
-	VFMADD231PS  Z12, Z14, Z5
-	VFMADD231PS  Z13, Z14, Z11
-	ADDQ         BX, CX
-	ADDQ         DX, AX
-	VMOVUPS      (AX), Z12
-	VMOVUPS      (AX)(SI*1), Z13
-	VBROADCASTSS (CX), Z14
-	VFMADD231PS  Z12, Z14, Z0
-	VFMADD231PS  Z13, Z14, Z6
-	VBROADCASTSS 4(CX), Z14
-	VFMADD231PS  Z12, Z14, Z1
-	VFMADD231PS  Z13, Z14, Z7
-	VBROADCASTSS 8(CX), Z14
-	VFMADD231PS  Z12, Z14, Z2
-	VFMADD231PS  Z13, Z14, Z8
-	VBROADCASTSS 12(CX), Z14
-	VFMADD231PS  Z12, Z14, Z3
-	VFMADD231PS  Z13, Z14, Z9
-	VBROADCASTSS 16(CX), Z14
-	VFMADD231PS  Z12, Z14, Z4
-	VFMADD231PS  Z13, Z14, Z10
-	VBROADCASTSS 20(CX), Z14
-	VFMADD231PS  Z12, Z14, Z5
-	VFMADD231PS  Z13, Z14, Z11
-	ADDQ         BX, CX
-	ADDQ         DX, AX
-	VMOVUPS      (AX), Z12
-	VMOVUPS      (AX)(SI*1), Z13
-	VBROADCASTSS (CX), Z14
-	VFMADD231PS  Z12, Z14, Z0
-	VFMADD231PS  Z13, Z14, Z6
-	VBROADCASTSS 4(CX), Z14
-	VFMADD231PS  Z12, Z14, Z1
-	VFMADD231PS  Z13, Z14, Z7
-	VBROADCASTSS 8(CX), Z14
-	VFMADD231PS  Z12, Z14, Z2
-	VFMADD231PS  Z13, Z14, Z8
-	VBROADCASTSS 12(CX), Z14
-	VFMADD231PS  Z12, Z14, Z3
-	VFMADD231PS  Z13, Z14, Z9
-	VBROADCASTSS 16(CX), Z14
-	VFMADD231PS  Z12, Z14, Z4
-	VFMADD231PS  Z13, Z14, Z10
-	VBROADCASTSS 20(CX), Z14
-	VFMADD231PS  Z12, Z14, Z5
-	VFMADD231PS  Z13, Z14, Z11
-	ADDQ         BX, CX
-	ADDQ         DX, AX
-	SUBQ         $0x00000004, DI
-	JGE          two_single_depth
-	MOVQ         R8, ahead_base+216(FP)
+	VMOVUPS          (AX), Z12
+	VMOVUPS          (AX)(SI*1), Z13
+	VFMADD231PS.BCST (CX), Z12, Z0
+	VFMADD231PS.BCST (CX), Z13, Z6
+	VBROADCASTSS     4(CX), Z14
+	VFMADD231PS      Z12, Z14, Z1
+	VFMADD231PS      Z13, Z14, Z7
+	VFMADD231PS.BCST 8(CX), Z12, Z2
+	VFMADD231PS.BCST 8(CX), Z13, Z8
+	VBROADCASTSS     12(CX), Z14
+	VFMADD231PS      Z12, Z14, Z3
+	VFMADD231PS      Z13, Z14, Z9
+	VFMADD231PS.BCST 16(CX), Z12, Z4
+	VFMADD231PS.BCST 16(CX), Z13, Z10
+	VBROADCASTSS     20(CX), Z14
+	VFMADD231PS      Z12, Z14, Z5
+	VFMADD231PS      Z13, Z14, Z11
+	ADDQ             BX, CX
+	ADDQ             DX, AX
+	VMOVUPS          (AX), Z12
+	VMOVUPS          (AX)(SI*1), Z13
+	VFMADD231PS.BCST (CX), Z12, Z0
+	VFMADD231PS.BCST (CX), Z13, Z6
+	VBROADCASTSS     4(CX), Z14
+	VFMADD231PS      Z12, Z14, Z1
+	VFMADD231PS      Z13, Z14, Z7
+	VFMADD231PS.BCST 8(CX), Z12, Z2
+	VFMADD231PS.BCST 8(CX), Z13, Z8
+	VBROADCASTSS     12(CX), Z14
+	VFMADD231PS      Z12, Z14, Z3
+	VFMADD231PS      Z13, Z14, Z9
+	VFMADD231PS.BCST 16(CX), Z12, Z4
+	VFMADD231PS.BCST 16(CX), Z13, Z10
+	VBROADCASTSS     20(CX), Z14
+	VFMADD231PS      Z12, Z14, Z5
+	VFMADD231PS      Z13, Z14, Z11
+	ADDQ             BX, CX
+	ADDQ             DX, AX
+	VMOVUPS          (AX), Z12
+	VMOVUPS          (AX)(SI*1), Z13
+	VFMADD231PS.BCST (CX), Z12, Z0
+	VFMADD231PS.BCST (CX), Z13, Z6
+	VBROADCASTSS     4(CX), Z14
+	VFMADD231PS      Z12, Z14, Z1
+	VFMADD231PS      Z13, Z14, Z7
+	VFMADD231PS.BCST 8(CX), Z12, Z2
+	VFMADD231PS.BCST 8(CX), Z13, Z8
+	VBROADCASTSS     12(CX), Z14
+	VFMADD231PS      Z12, Z14, Z3
+	VFMADD231PS      Z13, Z14, Z9
+	VFMADD231PS.BCST 16(CX), Z12, Z4
+	VFMADD231PS.BCST 16(CX), Z13, Z10
+	VBROADCASTSS     20(CX), Z14
+	VFMADD231PS      Z12, Z14, Z5
+	VFMADD231PS      Z13, Z14, Z11
+	ADDQ             BX, CX
+	ADDQ             DX, AX
+	VMOVUPS          (AX), Z12
+	VMOVUPS          (AX)(SI*1), Z13
+	VFMADD231PS.BCST (CX), Z12, Z0
+	VFMADD231PS.BCST (CX), Z13, Z6
+	VBROADCASTSS     4(CX), Z14
+	VFMADD231PS      Z12, Z14, Z1
+	VFMADD231PS      Z13, Z14, Z7
+	VFMADD231PS.BCST 8(CX), Z12, Z2
+	VFMADD231PS.BCST 8(CX), Z13, Z8
+	VBROADCASTSS     12(CX), Z14
+	VFMADD231PS      Z12, Z14, Z3
+	VFMADD231PS      Z13, Z14, Z9
+	VFMADD231PS.BCST 16(CX), Z12, Z4
+	VFMADD231PS.BCST 16(CX), Z13, Z10
+	VBROADCASTSS     20(CX), Z14
+	VFMADD231PS      Z12, Z14, Z5
+	VFMADD231PS      Z13, Z14, Z11
+	ADDQ             BX, CX
+	ADDQ             DX, AX
+	SUBQ             $0x00000004, DI
+	JGE              two_single_depth
+	MOVQ             R8, ahead_base+216(FP)
 
 two_single_rest:
 	ADDQ $0x00000004, DI
 	JZ   two_single_summed
 
 two_single_single:
-	VMOVUPS      (AX), Z12
-	VMOVUPS      (AX)(SI*1), Z13
-	VBROADCASTSS (CX), Z14
-	VFMADD231PS  Z12, Z14, Z0
-	VFMADD231PS  Z13, Z14, Z6
-	VBROADCASTSS 4(CX), Z14
-	VFMADD231PS  Z12, Z14, Z1
-	VFMADD231PS  Z13, Z14, Z7
-	VBROADCASTSS 8(CX), Z14
-	VFMADD231PS  Z12, Z14, Z2
-	VFMADD231PS  Z13, Z14, Z8
-	VBROADCASTSS 12(CX), Z14
-	VFMADD231PS  Z12, Z14, Z3
-	VFMADD231PS  Z13, Z14, Z9
-	VBROADCASTSS 16(CX), Z14
-	VFMADD231PS  Z12, Z14, Z4
-	VFMADD231PS  Z13, Z14, Z10
-	VBROADCASTSS 20(CX), Z14
-	VFMADD231PS  Z12, Z14, Z5
-	VFMADD231PS  Z13, Z14, Z11
-	ADDQ         BX, CX
-	ADDQ         DX, AX
-	DECQ         DI
-	JNZ          two_single_single
+	VMOVUPS          (AX), Z12
+	VMOVUPS          (AX)(SI*1), Z13
+	VFMADD231PS.BCST (CX), Z12, Z0
+	VFMADD231PS.BCST (CX), Z13, Z6
+	VBROADCASTSS     4(CX), Z14
+	VFMADD231PS      Z12, Z14, Z1
+	VFMADD231PS      Z13, Z14, Z7
+	VFMADD231PS.BCST 8(CX), Z12, Z2
+	VFMADD231PS.BCST 8(CX), Z13, Z8
+	VBROADCASTSS     12(CX), Z14
+	VFMADD231PS      Z12, Z14, Z3
+	VFMADD231PS      Z13, Z14, Z9
+	VFMADD231PS.BCST 16(CX), Z12, Z4
+	VFMADD231PS.BCST 16(CX), Z13, Z10
+	VBROADCASTSS     20(CX), Z14
+	VFMADD231PS      Z12, Z14, Z5
+	VFMADD231PS      Z13, Z14, Z11
+	ADDQ             BX, CX
+	ADDQ             DX, AX
+	DECQ             DI
+	JNZ              two_single_single
 
 two_single_summed:
 	// How many columns the last part has.
@@ -68602,222 +67185,192 @@ one_half_depth:
 	ADDQ       $0x00000200, R9
 
 fetched25:
-	VMOVUPS      (AX), Z24
-	VMOVUPS      (AX)(DI*1), Y25
-	VBROADCASTSS (DX), Z26
-	VFMADD231PS  Z24, Z26, Z0
-	VFMADD231PS  Y25, Y26, Y12
-	VBROADCASTSS 4(DX), Z26
-	VFMADD231PS  Z24, Z26, Z1
-	VFMADD231PS  Y25, Y26, Y13
-	VBROADCASTSS 8(DX), Z26
-	VFMADD231PS  Z24, Z26, Z2
-	VFMADD231PS  Y25, Y26, Y14
-	VBROADCASTSS 12(DX), Z26
-	VFMADD231PS  Z24, Z26, Z3
-	VFMADD231PS  Y25, Y26, Y15
-	VBROADCASTSS 16(DX), Z26
-	VFMADD231PS  Z24, Z26, Z4
-	VFMADD231PS  Y25, Y26, Y16
-	VBROADCASTSS 20(DX), Z26
-	VFMADD231PS  Z24, Z26, Z5
-	VFMADD231PS  Y25, Y26, Y17
-	VBROADCASTSS (CX), Z26
-	VFMADD231PS  Z24, Z26, Z6
-	VFMADD231PS  Y25, Y26, Y18
-	VBROADCASTSS 4(CX), Z26
-	VFMADD231PS  Z24, Z26, Z7
-	VFMADD231PS  Y25, Y26, Y19
-	VBROADCASTSS 8(CX), Z26
-	VFMADD231PS  Z24, Z26, Z8
-	VFMADD231PS  Y25, Y26, Y20
-	VBROADCASTSS 12(CX), Z26
-	VFMADD231PS  Z24, Z26, Z9
-	VFMADD231PS  Y25, Y26, Y21
-	VBROADCASTSS 16(CX), Z26
-	VFMADD231PS  Z24, Z26, Z10
-	VFMADD231PS  Y25, Y26, Y22
-	VBROADCASTSS 20(CX), Z26
-	VFMADD231PS  Z24, Z26, Z11
-	VFMADD231PS  Y25, Y26, Y23
-	ADDQ         SI, DX
-	ADDQ         SI, CX
-	ADDQ         BX, AX
-	VMOVUPS      (AX), Z24
-	VMOVUPS      (AX)(DI*1), Y25
-	VBROADCASTSS (DX), Z26
-	VFMADD231PS  Z24, Z26, Z0
-	VFMADD231PS  Y25, Y26, Y12
-	VBROADCASTSS 4(DX), Z26
-	VFMADD231PS  Z24, Z26, Z1
-	VFMADD231PS  Y25, Y26, Y13
-	VBROADCASTSS 8(DX), Z26
-	VFMADD231PS  Z24, Z26, Z2
-	VFMADD231PS  Y25, Y26, Y14
-	VBROADCASTSS 12(DX), Z26
-	VFMADD231PS  Z24, Z26, Z3
-	VFMADD231PS  Y25, Y26, Y15
-	VBROADCASTSS 16(DX), Z26
-	VFMADD231PS  Z24, Z26, Z4
-	VFMADD231PS  Y25, Y26, Y16
-	VBROADCASTSS 20(DX), Z26
-	VFMADD231PS  Z24, Z26, Z5
-	VFMADD231PS  Y25, Y26, Y17
-	VBROADCASTSS (CX), Z26
-	VFMADD231PS  Z24, Z26, Z6
-	VFMADD231PS  Y25, Y26, Y18
-	VBROADCASTSS 4(CX), Z26
-	VFMADD231PS  Z24, Z26, Z7
-	VFMADD231PS  Y25, Y26, Y19
-	VBROADCASTSS 8(CX), Z26
-	VFMADD231PS  Z24, Z26, Z8
-	VFMADD231PS  Y25, Y26, Y20
-	VBROADCASTSS 12(CX), Z26
-	VFMADD231PS  Z24, Z26, Z9
-	VFMADD231PS  Y25, Y26, Y21
-	VBROADCASTSS 16(CX), Z26
-	VFMADD231PS  Z24, Z26, Z10
-	VFMADD231PS  Y25, Y26, Y22
-	VBROADCASTSS 20(CX), Z26
-	VFMADD231PS  Z24, Z26, Z11
-	VFMADD231PS  Y25, Y26, Y23
-	ADDQ         SI, DX
-	ADDQ         SI, CX
-	ADDQ         BX, AX
-	VMOVUPS      (AX), Z24
-	VMOVUPS      (AX)(DI*1), Y25
-	VBROADCASTSS (DX), Z26
-	VFMADD231PS  Z24, Z26, Z0
-	VFMADD231PS  Y25, Y26, Y12
-	VBROADCASTSS 4(DX), Z26
-	VFMADD231PS  Z24, Z26, Z1
-	VFMADD231PS  Y25, Y26, Y13
-	VBROADCASTSS 8(DX), Z26
-	VFMADD231PS  Z24, Z26, Z2
-	VFMADD231PS  Y25, Y26, Y14
-	VBROADCASTSS 12(DX), Z26
-	VFMADD231PS  Z24, Z26, Z3
-	VFMADD231PS  Y25, Y26, Y15
-	VBROADCASTSS 16(DX), Z26
-	VFMADD231PS  Z24, Z26, Z4
-	VFMADD231PS  Y25, Y26, Y16
-	VBROADCASTSS 20(DX), Z26
-	VFMADD231PS  Z24, Z26, Z5
-	VFMADD231PS  Y25, Y26, Y17
-	VBROADCASTSS (CX), Z26
-	VFMADD231PS  Z24, Z26, Z6
-	VFMADD231PS  Y25, Y26, Y18
-	VBROADCASTSS 4(CX), Z26
-	VFMADD231PS  Z24, Z26, Z7
-	VFMADD231PS  Y25, Y26, Y19
-	VBROADCASTSS 8(CX), Z26
-	VFMADD231PS  Z24, Z26, Z8
-	VFMADD231PS  Y25, Y26, Y20
-	VBROADCASTSS 12(CX), Z26
-	VFMADD231PS  Z24, Z26, Z9
-	VFMADD231PS  Y25, Y26, Y21
-	VBROADCASTSS 16(CX), Z26
-	VFMADD231PS  Z24, Z26, Z10
-	VFMADD231PS  Y25, Y26, Y22
-	VBROADCASTSS 20(CX), Z26
-	VFMADD231PS  Z24, Z26, Z11
-	VFMADD231PS  Y25, Y26, Y23
-	ADDQ         SI, DX
-	ADDQ         SI, CX
-	ADDQ         BX, AX
-	VMOVUPS      (AX), Z24
-	VMOVUPS      (AX)(DI*1), Y25
-	VBROADCASTSS (DX), Z26
-	VFMADD231PS  Z24, Z26, Z0
-	VFMADD231PS  Y25, Y26, Y12
-	VBROADCASTSS 4(DX), Z26
-	VFMADD231PS  Z24, Z26, Z1
-	VFMADD231PS  Y25, Y26, Y13
-	VBROADCASTSS 8(DX), Z26
-	VFMADD231PS  Z24, Z26, Z2
-	VFMADD231PS  Y25, Y26, Y14
-	VBROADCASTSS 12(DX), Z26
-	VFMADD231PS  Z24, Z26, Z3
-	VFMADD231PS  Y25, Y26, Y15
-	VBROADCASTSS 16(DX), Z26
-	VFMADD231PS  Z24, Z26, Z4
-	VFMADD231PS  Y25, Y26, Y16
-	VBROADCASTSS 20(DX), Z26
-	VFMADD231PS  Z24, Z26, Z5
-	VFMADD231PS  Y25, Y26, Y17
-	VBROADCASTSS (CX), Z26
-	VFMADD231PS  Z24, Z26, Z6
-	VFMADD231PS  Y25, Y26, Y18
-	VBROADCASTSS 4(CX), Z26
-	VFMADD231PS  Z24, Z26, Z7
-	VFMADD231PS  Y25, Y26, Y19
-	VBROADCASTSS 8(CX), Z26
-	VFMADD231PS  Z24, Z26, Z8
-	VFMADD231PS  Y25, Y26, Y20
-	VBROADCASTSS 12(CX), Z26
-	VFMADD231PS  Z24, Z26, Z9
-	VFMADD231PS  Y25, Y26, Y21
-	VBROADCASTSS 16(CX), Z26
-	VFMADD231PS  Z24, Z26, Z10
-	VFMADD231PS  Y25, Y26, Y22
-	VBROADCASTSS 20(CX), Z26
-	VFMADD231PS  Z24, Z26, Z11
-	VFMADD231PS  Y25, Y26, Y23
-	ADDQ         SI, DX
-	ADDQ         SI, CX
-	ADDQ         BX, AX
-	SUBQ         $0x00000004, R8
-	JGE          one_half_depth
-	MOVQ         R9, ahead_base+216(FP)
+	VMOVUPS          (AX), Z24
+	VMOVUPS          (AX)(DI*1), Y25
+	VFMADD231PS.BCST (DX), Z24, Z0
+	VFMADD231PS.BCST (DX), Y25, Y12
+	VBROADCASTSS     4(DX), Z26
+	VFMADD231PS      Z24, Z26, Z1
+	VFMADD231PS      Y25, Y26, Y13
+	VFMADD231PS.BCST 8(DX), Z24, Z2
+	VFMADD231PS.BCST 8(DX), Y25, Y14
+	VBROADCASTSS     12(DX), Z26
+	VFMADD231PS      Z24, Z26, Z3
+	VFMADD231PS      Y25, Y26, Y15
+	VFMADD231PS.BCST 16(DX), Z24, Z4
+	VFMADD231PS.BCST 16(DX), Y25, Y16
+	VBROADCASTSS     20(DX), Z26
+	VFMADD231PS      Z24, Z26, Z5
+	VFMADD231PS      Y25, Y26, Y17
+	VFMADD231PS.BCST (CX), Z24, Z6
+	VFMADD231PS.BCST (CX), Y25, Y18
+	VBROADCASTSS     4(CX), Z26
+	VFMADD231PS      Z24, Z26, Z7
+	VFMADD231PS      Y25, Y26, Y19
+	VFMADD231PS.BCST 8(CX), Z24, Z8
+	VFMADD231PS.BCST 8(CX), Y25, Y20
+	VBROADCASTSS     12(CX), Z26
+	VFMADD231PS      Z24, Z26, Z9
+	VFMADD231PS      Y25, Y26, Y21
+	VFMADD231PS.BCST 16(CX), Z24, Z10
+	VFMADD231PS.BCST 16(CX), Y25, Y22
+	VBROADCASTSS     20(CX), Z26
+	VFMADD231PS      Z24, Z26, Z11
+	VFMADD231PS      Y25, Y26, Y23
+	ADDQ             SI, DX
+	ADDQ             SI, CX
+	ADDQ             BX, AX
+	VMOVUPS          (AX), Z24
+	VMOVUPS          (AX)(DI*1), Y25
+	VFMADD231PS.BCST (DX), Z24, Z0
+	VFMADD231PS.BCST (DX), Y25, Y12
+	VBROADCASTSS     4(DX), Z26
+	VFMADD231PS      Z24, Z26, Z1
+	VFMADD231PS      Y25, Y26, Y13
+	VFMADD231PS.BCST 8(DX), Z24, Z2
+	VFMADD231PS.BCST 8(DX), Y25, Y14
+	VBROADCASTSS     12(DX), Z26
+	VFMADD231PS      Z24, Z26, Z3
+	VFMADD231PS      Y25, Y26, Y15
+	VFMADD231PS.BCST 16(DX), Z24, Z4
+	VFMADD231PS.BCST 16(DX), Y25, Y16
+	VBROADCASTSS     20(DX), Z26
+	VFMADD231PS      Z24, Z26, Z5
+	VFMADD231PS      Y25, Y26, Y17
+	VFMADD231PS.BCST (CX), Z24, Z6
+	VFMADD231PS.BCST (CX), Y25, Y18
+	VBROADCASTSS     4(CX), Z26
+	VFMADD231PS      Z24, Z26, Z7
+	VFMADD231PS      Y25, Y26, Y19
+	VFMADD231PS.BCST 8(CX), Z24, Z8
+	VFMADD231PS.BCST 8(CX), Y25, Y20
+	VBROADCASTSS     12(CX), Z26
+	VFMADD231PS      Z24, Z26, Z9
+	VFMADD231PS      Y25, Y26, Y21
+	VFMADD231PS.BCST 16(CX), Z24, Z10
+	VFMADD231PS.BCST 16(CX), Y25, Y22
+	VBROADCASTSS     20(CX), Z26
+	VFMADD231PS      Z24, Z26, Z11
+	VFMADD231PS      Y25, Y26, Y23
+	ADDQ             SI, DX
+	ADDQ             SI, CX
+	ADDQ             BX, AX
+	VMOVUPS          (AX), Z24
+	VMOVUPS          (AX)(DI*1), Y25
+	VFMADD231PS.BCST (DX), Z24, Z0
+	VFMADD231PS.BCST (DX), Y25, Y12
+	VBROADCASTSS     4(DX), Z26
+	VFMADD231PS      Z24, Z26, Z1
+	VFMADD231PS      Y25, Y26, Y13
+	VFMADD231PS.BCST 8(DX), Z24, Z2
+	VFMADD231PS.BCST 8(DX), Y25, Y14
+	VBROADCASTSS     12(DX), Z26
+	VFMADD231PS      Z24, Z26, Z3
+	VFMADD231PS      Y25, Y26, Y15
+	VFMADD231PS.BCST 16(DX), Z24, Z4
+	VFMADD231PS.BCST 16(DX), Y25, Y16
+	VBROADCASTSS     20(DX), Z26
+	VFMADD231PS      Z24, Z26, Z5
+	VFMADD231PS      Y25, Y26, Y17
+	VFMADD231PS.BCST (CX), Z24, Z6
+	VFMADD231PS.BCST (CX), Y25, Y18
+	VBROADCASTSS     4(CX), Z26
+	VFMADD231PS      Z24, Z26, Z7
+	VFMADD231PS      Y25, Y26, Y19
+	VFMADD231PS.BCST 8(CX), Z24, Z8
+	VFMADD231PS.BCST 8(CX), Y25, Y20
+	VBROADCASTSS     12(CX), Z26
+	VFMADD231PS      Z24, Z26, Z9
+	VFMADD231PS      Y25, Y26, Y21
+	VFMADD231PS.BCST 16(CX), Z24, Z10
+	VFMADD231PS.BCST 16(CX), Y25, Y22
+	VBROADCASTSS     20(CX), Z26
+	VFMADD231PS      Z24, Z26, Z11
+	VFMADD231PS      Y25, Y26, Y23
+	ADDQ             SI, DX
+	ADDQ             SI, CX
+	ADDQ             BX, AX
+	VMOVUPS          (AX), Z24
+	VMOVUPS          (AX)(DI*1), Y25
+	VFMADD231PS.BCST (DX), Z24, Z0
+	VFMADD231PS.BCST (DX), Y25, Y12
+	VBROADCASTSS     4(DX), Z26
+	VFMADD231PS      Z24, Z26, Z1
+	VFMADD231PS      Y25, Y26, Y13
+	VFMADD231PS.BCST 8(DX), Z24, Z2
+	VFMADD231PS.BCST 8(DX), Y25, Y14
+	VBROADCASTSS     12(DX), Z26
+	VFMADD231PS      Z24, Z26, Z3
+	VFMADD231PS      Y25, Y26, Y15
+	VFMADD231PS.BCST 16(DX), Z24, Z4
+	VFMADD231PS.BCST 16(DX), Y25, Y16
+	VBROADCASTSS     20(DX), Z26
+	VFMADD231PS      Z24, Z26, Z5
+	VFMADD231PS      Y25, Y26, Y17
+	VFMADD231PS.BCST (CX), Z24, Z6
+	VFMADD231PS.BCST (CX), Y25, Y18
+	VBROADCASTSS     4(CX), Z26
+	VFMADD231PS      Z24, Z26, Z7
+	VFMADD231PS      Y25, Y26, Y19
+	VFMADD231PS.BCST 8(CX), Z24, Z8
+	VFMADD231PS.BCST 8(CX), Y25, Y20
+	VBROADCASTSS     12(CX), Z26
+	VFMADD231PS      Z24, Z26, Z9
+	VFMADD231PS      Y25, Y26, Y21
+	VFMADD231PS.BCST 16(CX), Z24, Z10
+	VFMADD231PS.BCST 16(CX), Y25, Y22
+	VBROADCASTSS     20(CX), Z26
+	VFMADD231PS      Z24, Z26, Z11
+	VFMADD231PS      Y25, Y26, Y23
+	ADDQ             SI, DX
+	ADDQ             SI, CX
+	ADDQ             BX, AX
+	SUBQ             $0x00000004, R8
+	JGE              one_half_depth
+	MOVQ             R9, ahead_base+216(FP)
 
 one_half_rest:
 	ADDQ $0x00000004, R8
 	JZ   one_half_summed
 
 one_half_single:
-	VMOVUPS      (AX), Z24
-	VMOVUPS      (AX)(DI*1), Y25
-	VBROADCASTSS (DX), Z26
-	VFMADD231PS  Z24, Z26, Z0
-	VFMADD231PS  Y25, Y26, Y12
-	VBROADCASTSS 4(DX), Z26
-	VFMADD231PS  Z24, Z26, Z1
-	VFMADD231PS  Y25, Y26, Y13
-	VBROADCASTSS 8(DX), Z26
-	VFMADD231PS  Z24, Z26, Z2
-	VFMADD231PS  Y25, Y26, Y14
-	VBROADCASTSS 12(DX), Z26
-	VFMADD231PS  Z24, Z26, Z3
-	VFMADD231PS  Y25, Y26, Y15
-	VBROADCASTSS 16(DX), Z26
-	VFMADD231PS  Z24, Z26, Z4
-	VFMADD231PS  Y25, Y26, Y16
-	VBROADCASTSS 20(DX), Z26
-	VFMADD231PS  Z24, Z26, Z5
-	VFMADD231PS  Y25, Y26, Y17
-	VBROADCASTSS (CX), Z26
-	VFMADD231PS  Z24, Z26, Z6
-	VFMADD231PS  Y25, Y26, Y18
-	VBROADCASTSS 4(CX), Z26
-	VFMADD231PS  Z24, Z26, Z7
-	VFMADD231PS  Y25, Y26, Y19
-	VBROADCASTSS 8(CX), Z26
-	VFMADD231PS  Z24, Z26, Z8
-	VFMADD231PS  Y25, Y26, Y20
-	VBROADCASTSS 12(CX), Z26
-	VFMADD231PS  Z24, Z26, Z9
-	VFMADD231PS  Y25, Y26, Y21
-	VBROADCASTSS 16(CX), Z26
-	VFMADD231PS  Z24, Z26, Z10
-	VFMADD231PS  Y25, Y26, Y22
-	VBROADCASTSS 20(CX), Z26
-	VFMADD231PS  Z24, Z26, Z11
-	VFMADD231PS  Y25, Y26, Y23
-	ADDQ         SI, DX
-	ADDQ         SI, CX
-	ADDQ         BX, AX
-	DECQ         R8
-	JNZ          one_half_single
+	VMOVUPS          (AX), Z24
+	VMOVUPS          (AX)(DI*1), Y25
+	VFMADD231PS.BCST (DX), Z24, Z0
+	VFMADD231PS.BCST (DX), Y25, Y12
+	VBROADCASTSS     4(DX), Z26
+	VFMADD231PS      Z24, Z26, Z1
+	VFMADD231PS      Y25, Y26, Y13
+	VFMADD231PS.BCST 8(DX), Z24, Z2
+	VFMADD231PS.BCST 8(DX), Y25, Y14
+	VBROADCASTSS     12(DX), Z26
+	VFMADD231PS      Z24, Z26, Z3
+	VFMADD231PS      Y25, Y26, Y15
+	VFMADD231PS.BCST 16(DX), Z24, Z4
+	VFMADD231PS.BCST 16(DX), Y25, Y16
+	VBROADCASTSS     20(DX), Z26
+	VFMADD231PS      Z24, Z26, Z5
+	VFMADD231PS      Y25, Y26, Y17
+	VFMADD231PS.BCST (CX), Z24, Z6
+	VFMADD231PS.BCST (CX), Y25, Y18
+	VBROADCASTSS     4(CX), Z26
+	VFMADD231PS      Z24, Z26, Z7
+	VFMADD231PS      Y25, Y26, Y19
+	VFMADD231PS.BCST 8(CX), Z24, Z8
+	VFMADD231PS.BCST 8(CX), Y25, Y20
+	VBROADCASTSS     12(CX), Z26
+	VFMADD231PS      Z24, Z26, Z9
+	VFMADD231PS      Y25, Y26, Y21
+	VFMADD231PS.BCST 16(CX), Z24, Z10
+	VFMADD231PS.BCST 16(CX), Y25, Y22
+	VBROADCASTSS     20(CX), Z26
+	VFMADD231PS      Z24, Z26, Z11
+	VFMADD231PS      Y25, Y26, Y23
+	ADDQ             SI, DX
+	ADDQ             SI, CX
+	ADDQ             BX, AX
+	DECQ             R8
+	JNZ              one_half_single
 
 one_half_summed:
 	// How many columns the last part has.
@@ -69243,127 +67796,112 @@ one_half_single_depth:
 	ADDQ       $0x00000100, R8
 
 fetched26:
-	VMOVUPS      (AX), Z12
-	VMOVUPS      (AX)(SI*1), Y13
-	VBROADCASTSS (CX), Z14
-	VFMADD231PS  Z12, Z14, Z0
-	VFMADD231PS  Y13, Y14, Y6
-	VBROADCASTSS 4(CX), Z14
-	VFMADD231PS  Z12, Z14, Z1
-	VFMADD231PS  Y13, Y14, Y7
-	VBROADCASTSS 8(CX), Z14
-	VFMADD231PS  Z12, Z14, Z2
-	VFMADD231PS  Y13, Y14, Y8
-	VBROADCASTSS 12(CX), Z14
-	VFMADD231PS  Z12, Z14, Z3
-	VFMADD231PS  Y13, Y14, Y9
-	VBROADCASTSS 16(CX), Z14
-	VFMADD231PS  Z12, Z14, Z4
-	VFMADD231PS  Y13, Y14, Y10
-	VBROADCASTSS 20(CX), Z14
-	VFMADD231PS  Z12, Z14, Z5
-	VFMADD231PS  Y13, Y14, Y11
-	ADDQ         BX, CX
-	ADDQ         DX, AX
-	VMOVUPS      (AX), Z12
-	VMOVUPS      (AX)(SI*1), Y13
-	VBROADCASTSS (CX), Z14
-	VFMADD231PS  Z12, Z14, Z0
-	VFMADD231PS  Y13, Y14, Y6
-	VBROADCASTSS 4(CX), Z14
-	VFMADD231PS  Z12, Z14, Z1
-	VFMADD231PS  Y13, Y14, Y7
-	VBROADCASTSS 8(CX), Z14
-	VFMADD231PS  Z12, Z14, Z2
-	VFMADD231PS  Y13, Y14, Y8
-	VBROADCASTSS 12(CX), Z14
-	VFMADD231PS  Z12, Z14, Z3
-	VFMADD231PS  Y13, Y14, Y9
-	VBROADCASTSS 16(CX), Z14
-	VFMADD231PS  Z12, Z14, Z4
-	VFMADD231PS  Y13, Y14, Y10
-	VBROADCASTSS 20(CX), Z14
-	VFMADD231PS  Z12, Z14, Z5
-	VFMADD231PS  Y13, Y14, Y11
-	ADDQ         BX, CX
-	ADDQ         DX, AX
-	VMOVUPS      (AX), Z12
-	VMOVUPS      (AX)(SI*1), Y13
-	VBROADCASTSS (CX), Z14
-	VFMADD231PS  Z12, Z14, Z0
-	VFMADD231PS  Y13, Y14, Y6
-	VBROADCASTSS 4(CX), Z14
-	VFMADD231PS  Z12, Z14, Z1
-	VFMADD231PS  Y13, Y14, Y7
-	VBROADCASTSS 8(CX), Z14
-	VFMADD231PS  Z12, Z14, Z2
-	VFMADD231PS  Y13, Y14, Y8
-	VBROADCASTSS 12(CX), Z14
-	VFMADD231PS  Z12, Z14, Z3
-	VFMADD231PS  Y13, Y14, Y9
-	VBROADCASTSS 16(CX), Z14
-	VFMADD231PS  Z12, Z14, Z4
-	VFMADD231PS  Y13, Y14, Y10
-	VBROADCASTSS 20(CX), Z14
-	VFMADD231PS  Z12, Z14, Z5
-	VFMADD231PS  Y13, Y14, Y11
-	ADDQ         BX, CX
-	ADDQ         DX, AX
-	VMOVUPS      (AX), Z12
-	VMOVUPS      (AX)(SI*1), Y13
-	VBROADCASTSS (CX), Z14
-	VFMADD231PS  Z12, Z14, Z0
-	VFMADD231PS  Y13, Y14, Y6
-	VBROADCASTSS 4(CX), Z14
-	VFMADD231PS  Z12, Z14, Z1
-	VFMADD231PS  Y13, Y14, Y7
-	VBROADCASTSS 8(CX), Z14
-	VFMADD231PS  Z12, Z14, Z2
-	VFMADD231PS  Y13, Y14, Y8
-	VBROADCASTSS 12(CX), Z14
-	VFMADD231PS  Z12, Z14, Z3
-	VFMADD231PS  Y13, Y14, Y9
-	VBROADCASTSS 16(CX), Z14
-	VFMADD231PS  Z12, Z14, Z4
-	VFMADD231PS  Y13, Y14, Y10
-	VBROADCASTSS 20(CX), Z14
-	VFMADD231PS  Z12, Z14, Z5
-	VFMADD231PS  Y13, Y14, Y11
-	ADDQ         BX, CX
-	ADDQ         DX, AX
-	SUBQ         $0x00000004, DI
-	JGE          one_half_single_depth
-	MOVQ         R8, ahead_base+216(FP)
+	VMOVUPS          (AX), Z12
+	VMOVUPS          (AX)(SI*1), Y13
+	VFMADD231PS.BCST (CX), Z12, Z0
+	VFMADD231PS.BCST (CX), Y13, Y6
+	VBROADCASTSS     4(CX), Z14
+	VFMADD231PS      Z12, Z14, Z1
+	VFMADD231PS      Y13, Y14, Y7
+	VFMADD231PS.BCST 8(CX), Z12, Z2
+	VFMADD231PS.BCST 8(CX), Y13, Y8
+	VBROADCASTSS     12(CX), Z14
+	VFMADD231PS      Z12, Z14, Z3
+	VFMADD231PS      Y13, Y14, Y9
+	VFMADD231PS.BCST 16(CX), Z12, Z4
+	VFMADD231PS.BCST 16(CX), Y13, Y10
+	VBROADCASTSS     20(CX), Z14
+	VFMADD231PS      Z12, Z14, Z5
+	VFMADD231PS      Y13, Y14, Y11
+	ADDQ             BX, CX
+	ADDQ             DX, AX
+	VMOVUPS          (AX), Z12
+	VMOVUPS          (AX)(SI*1), Y13
+	VFMADD231PS.BCST (CX), Z12, Z0
+	VFMADD231PS.BCST (CX), Y13, Y6
+	VBROADCASTSS     4(CX), Z14
+	VFMADD231PS      Z12, Z14, Z1
+	VFMADD231PS      Y13, Y14, Y7
+	VFMADD231PS.BCST 8(CX), Z12, Z2
+	VFMADD231PS.BCST 8(CX), Y13, Y8
+	VBROADCASTSS     12(CX), Z14
+	VFMADD231PS      Z12, Z14, Z3
+	VFMADD231PS      Y13, Y14, Y9
+	VFMADD231PS.BCST 16(CX), Z12, Z4
+	VFMADD231PS.BCST 16(CX), Y13, Y10
+	VBROADCASTSS     20(CX), Z14
+	VFMADD231PS      Z12, Z14, Z5
+	VFMADD231PS      Y13, Y14, Y11
+	ADDQ             BX, CX
+	ADDQ             DX, AX
+	VMOVUPS          (AX), Z12
+	VMOVUPS          (AX)(SI*1), Y13
+	VFMADD231PS.BCST (CX), Z12, Z0
+	VFMADD231PS.BCST (CX), Y13, Y6
+	VBROADCASTSS     4(CX), Z14
+	VFMADD231PS      Z12, Z14, Z1
+	VFMADD231PS      Y13, Y14, Y7
+	VFMADD231PS.BCST 8(CX), Z12, Z2
+	VFMADD231PS.BCST 8(CX), Y13, Y8
+	VBROADCASTSS     12(CX), Z14
+	VFMADD231PS      Z12, Z14, Z3
+	VFMADD231PS      Y13, Y14, Y9
+	VFMADD231PS.BCST 16(CX), Z12, Z4
+	VFMADD231PS.BCST 16(CX), Y13, Y10
+	VBROADCASTSS     20(CX), Z14
+	VFMADD231PS      Z12, Z14, Z5
+	VFMADD231PS      Y13, Y14, Y11
+	ADDQ             BX, CX
+	ADDQ             DX, AX
+	VMOVUPS          (AX), Z12
+	VMOVUPS          (AX)(SI*1), Y13
+	VFMADD231PS.BCST (CX), Z12, Z0
+	VFMADD231PS.BCST (CX), Y13, Y6
+	VBROADCASTSS     4(CX), Z14
+	VFMADD231PS      Z12, Z14, Z1
+	VFMADD231PS      Y13, Y14, Y7
+	VFMADD231PS.BCST 8(CX), Z12, Z2
+	VFMADD231PS.BCST 8(CX), Y13, Y8
+	VBROADCASTSS     12(CX), Z14
+	VFMADD231PS      Z12, Z14, Z3
+	VFMADD231PS      Y13, Y14, Y9
+	VFMADD231PS.BCST 16(CX), Z12, Z4
+	VFMADD231PS.BCST 16(CX), Y13, Y10
+	VBROADCASTSS     20(CX), Z14
+	VFMADD231PS      Z12, Z14, Z5
+	VFMADD231PS      Y13, Y14, Y11
+	ADDQ             BX, CX
+	ADDQ             DX, AX
+	SUBQ             $0x00000004, DI
+	JGE              one_half_single_depth
+	MOVQ             R8, ahead_base+216(FP)
 
 one_half_single_rest:
 	ADDQ $0x00000004, DI
 	JZ   one_half_single_summed
 
 one_half_single_single:
-	VMOVUPS      (AX), Z12
-	VMOVUPS      (AX)(SI*1), Y13
-	VBROADCASTSS (CX), Z14
-	VFMADD231PS  Z12, Z14, Z0
-	VFMADD231PS  Y13, Y14, Y6
-	VBROADCASTSS 4(CX), Z14
-	VFMADD231PS  Z12, Z14, Z1
-	VFMADD231PS  Y13, Y14, Y7
-	VBROADCASTSS 8(CX), Z14
-	VFMADD231PS  Z12, Z14, Z2
-	VFMADD231PS  Y13, Y14, Y8
-	VBROADCASTSS 12(CX), Z14
-	VFMADD231PS  Z12, Z14, Z3
-	VFMADD231PS  Y13, Y14, Y9
-	VBROADCASTSS 16(CX), Z14
-	VFMADD231PS  Z12, Z14, Z4
-	VFMADD231PS  Y13, Y14, Y10
-	VBROADCASTSS 20(CX), Z14
-	VFMADD231PS  Z12, Z14, Z5
-	VFMADD231PS  Y13, Y14, Y11
-	ADDQ         BX, CX
-	ADDQ         DX, AX
-	DECQ         DI
-	JNZ          one_half_single_single
+	VMOVUPS          (AX), Z12
+	VMOVUPS          (AX)(SI*1), Y13
+	VFMADD231PS.BCST (CX), Z12, Z0
+	VFMADD231PS.BCST (CX), Y13, Y6
+	VBROADCASTSS     4(CX), Z14
+	VFMADD231PS      Z12, Z14, Z1
+	VFMADD231PS      Y13, Y14, Y7
+	VFMADD231PS.BCST 8(CX), Z12, Z2
+	VFMADD231PS.BCST 8(CX), Y13, Y8
+	VBROADCASTSS     12(CX), Z14
+	VFMADD231PS      Z12, Z14, Z3
+	VFMADD231PS      Y13, Y14, Y9
+	VFMADD231PS.BCST 16(CX), Z12, Z4
+	VFMADD231PS.BCST 16(CX), Y13, Y10
+	VBROADCASTSS     20(CX), Z14
+	VFMADD231PS      Z12, Z14, Z5
+	VFMADD231PS      Y13, Y14, Y11
+	ADDQ             BX, CX
+	ADDQ             DX, AX
+	DECQ             DI
+	JNZ              one_half_single_single
 
 one_half_single_summed:
 	// How many columns the last part has.

@@ -73,6 +73,8 @@ func (l *lattice) multiply(x []float32, w right, cols int, e follow, y []float32
 	rows, wide := l.blockRows(), l.wide()
 	if e.sums != nil {
 		rows = max(min(rows, e.rows)/tileRows, 1) * tileRows
+	} else { // whole pairs of tiles; only the bits of sums depend on the blocks
+		rows -= rows % (2 * tileRows)
 	}
 	if w.panels != nil && e.sums == nil && l.pixels() <= rows { // no column is read twice
 		wide = cols

@@ -5,8 +5,9 @@ package kernel
 func (l *lattice) table(b block, ws *Workspace) {
 	l.emptyTable(b.count, ws)
 	if l.matrix() {
-		for m := range b.count {
-			ws.offsets[m], ws.outputs[m] = m*l.inImage, m*l.outImage
+		offsets, outputs, ldx, ldy := ws.offsets[:b.count], ws.outputs[:b.count], l.inImage, l.outImage
+		for m := range offsets {
+			offsets[m], outputs[m] = m*ldx, m*ldy
 		}
 		return
 	}

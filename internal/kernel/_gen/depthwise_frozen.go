@@ -59,7 +59,7 @@ func pixelTiles() (all []pixelTile) {
 
 // emit computes a tile as runs do: by pieces of 3 x 3 taps at most, which begin with the first tap of each pixel that is not padding.
 func (t pixelTile) emit() {
-	x, w, shift, y, col := from("x", "x0"), pointer("w"), pointer("shift"), pointer("y"), bytes("c")
+	x, w, shift, y, col := from("x", "x0"), pointer("w"), pointer("shift"), pointer("y"), newSpacing(bytes("c"))
 	channels(t.labels, "c", func(l labels, v lane) {
 		sums := tile{labels: l, parts: []int{lanes}}
 		for range t.pixels {
@@ -74,15 +74,14 @@ func (t pixelTile) emit() {
 		ADDQ(U32(maxTaps), first)
 		CMPQ(first, address("rows"))
 		JLT(LabelRef(l.name("pieces")))
-		bias, at := v.loaded(shift), GP64()
+		bias := v.loaded(Mem{Base: shift})
 		for _, sum := range sums.sums {
 			VADDPS(bias, sum[0], sum[0])
 		}
 		sums.activate()
-		MOVQ(y, at)
-		for _, sum := range sums.sums {
-			v.store(sum[0], Mem{Base: at})
-			ADDQ(col, at)
+		output := col.walk(y)
+		for i, sum := range sums.sums {
+			v.store(sum[0], output(i))
 		}
 		for _, p := range []Register{x, w, shift, y} {
 			ADDQ(U32(4*lanes), p)
@@ -91,13 +90,13 @@ func (t pixelTile) emit() {
 }
 
 // piece adds the products of up to three rows from the first on. Each input is loaded once for all pixels that meet it in this piece.
-func (t pixelTile) piece(l labels, v lane, piece int, first, x, w, col Register, sums [][]VecVirtual) {
+func (t pixelTile) piece(l labels, v lane, piece int, first, x, w Register, col spacing, sums [][]VecVirtual) {
 	row, line, filter := GP64(), integer("xRow"), GP64()
 	MOVQ(first, row)
 	IMULQ(row, line)
 	LEAQ(Mem{Base: x, Index: line, Scale: 4}, line)
 	IMUL3Q(U32(t.size), row, filter)
-	IMULQ(col, filter)
+	IMULQ(col.one, filter)
 	ADDQ(w, filter)
 	Label(l.name("row"))
 	meets := func(i, s int) bool {
@@ -106,12 +105,11 @@ func (t pixelTile) piece(l labels, v lane, piece int, first, x, w, col Register,
 	weights := make([]VecVirtual, t.size)
 	for s := range weights {
 		if meets(0, s) || meets(1, s) || meets(t.pixels-1, s) {
-			weights[s] = v.loaded(filter)
+			weights[s] = v.loaded(Mem{Base: filter})
 		}
-		ADDQ(col, filter)
+		ADDQ(col.one, filter)
 	}
-	at, columns := GP64(), (t.pixels-1)*t.stride+t.size
-	MOVQ(line, at)
+	input, columns := col.walk(line), (t.pixels-1)*t.stride+t.size
 	for j := range columns {
 		if j >= columns-t.size/2 {
 			CMPQ(address("columns"), U32(j))
@@ -121,12 +119,11 @@ func (t pixelTile) piece(l labels, v lane, piece int, first, x, w, col Register,
 		for i, sum := range sums {
 			if s := j - i*t.stride; meets(i, s) {
 				if value == nil {
-					value = v.loaded(at)
+					value = v.loaded(input(j))
 				}
 				VFMADD231PS(value, weights[s], sum[0])
 			}
 		}
-		ADDQ(col, at)
 	}
 	Label(l.name("next"))
 	ADDQ(bytes("xRow"), line)
@@ -138,9 +135,9 @@ func (t pixelTile) piece(l labels, v lane, piece int, first, x, w, col Register,
 	Label(l.name("end"))
 }
 
-// loaded is a new register with the values at p.
-func (l lane) loaded(p Register) VecVirtual {
+// loaded is a new register with the values at m.
+func (l lane) loaded(m Mem) VecVirtual {
 	v := vector()
-	l.load(Mem{Base: p}, v)
+	l.load(m, v)
 	return v
 }

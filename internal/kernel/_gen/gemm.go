@@ -27,7 +27,7 @@ type tile struct {
 	sums  [][]VecVirtual
 
 	place    func(matrix string) func(row int) Mem // of the tile's rows in old or y; nil: the table of outputs says
-	embedded bool                                  // a panel alone is multiplied with values straight from memory, which halves the instructions
+	plain    bool                                  // the left matrix has no table, and AVX-512 multiplies it
 	multiply func(...Op)                           // adds the product of a value's register and a column's to a sum
 }
 
@@ -137,8 +137,10 @@ func (t *tile) step(a func(row int) Mem, panel Mem, beside Register) {
 		right = append(right, v)
 	})
 	for i := range t.sums {
-		if t.embedded && len(right) == 1 {
-			VFMADD231PS_BCST(a(i), right[0], t.sums[i][0])
+		if t.embeds(i) {
+			for part, v := range right {
+				VFMADD231PS_BCST(a(i), v, t.sums[i][part])
+			}
 			continue
 		}
 		var value VecVirtual
@@ -153,6 +155,10 @@ func (t *tile) step(a func(row int) Mem, panel Mem, beside Register) {
 		}
 	}
 }
+
+// embeds reports whether a row's value is read by its multiplications themselves. That saves an instruction, which counts when two threads share a
+// core, but with two panels it costs a load, and these would run out if all rows did so.
+func (t *tile) embeds(row int) bool { return t.plain && (len(t.parts) == 1 || row%2 == 0) }
 
 // lines is how many lines of the cache are fetched in unroll steps.
 func (t *tile) lines() int { return fetchLines * t.tiles * t.panels() }

@@ -12,8 +12,8 @@ func multiplyMatrix() {
 		"multiplyMatrix"+set+" is multiplyRows for pairs of tiles of one tap, whose rows are ldx apart in x and ldy in old and y"+fetching("ahead"))
 	fetched("ahead")
 	eachForm(forms(), func(t *tile) {
-		t.place = func(matrix string) func(int) Mem { return evenRows(pointer(matrix), bytes("ldy"), t.rows()).at }
-		t.embedded = true
+		t.place = func(matrix string) func(int) Mem { return newSpacing(bytes("ldy")).walk(pointer(matrix)) }
+		t.plain = true
 		t.expect()
 		t.beginWithShift()
 		t.sumMatrix()
@@ -27,25 +27,36 @@ func multiplyMatrix() {
 	})
 }
 
-// strided addresses rows that are evenly spaced, four from each pointer.
-type strided struct {
-	pointers      []GPVirtual
-	stride, third Register
-}
+// spacing is the bytes between evenly spaced rows, with which one pointer addresses four of them.
+type spacing struct{ one, three Register }
 
-func evenRows(first, stride Register, n int) strided {
-	s := strided{[]GPVirtual{first.(GPVirtual)}, stride, GP64()}
-	LEAQ(Mem{Base: stride, Index: stride, Scale: 2}, s.third)
-	for i := range (n - 1) / 4 {
-		s.pointers = append(s.pointers, GP64())
-		LEAQ(Mem{Base: s.pointers[i], Index: stride, Scale: 4}, s.pointers[i+1])
-	}
+func newSpacing(one Register) spacing {
+	s := spacing{one, GP64()}
+	LEAQ(Mem{Base: one, Index: one, Scale: 2}, s.three)
 	return s
 }
 
-func (s strided) at(row int) Mem {
-	p := s.pointers[row/4]
-	return []Mem{{Base: p}, {Base: p, Index: s.stride, Scale: 1}, {Base: p, Index: s.stride, Scale: 2}, {Base: p, Index: s.third, Scale: 1}}[row%4]
+// at is row i of the four from p on.
+func (s spacing) at(p Register, i int) Mem {
+	return []Mem{{Base: p}, {Base: p, Index: s.one, Scale: 1}, {Base: p, Index: s.one, Scale: 2}, {Base: p, Index: s.three, Scale: 1}}[i]
+}
+
+// fourth is a pointer to the fourth row behind p.
+func (s spacing) fourth(p Register) GPVirtual {
+	next := GP64()
+	LEAQ(Mem{Base: p, Index: s.one, Scale: 4}, next)
+	return next
+}
+
+// walk addresses the rows from p on, which must be asked for in their order.
+func (s spacing) walk(p Register) func(row int) Mem {
+	first := 0
+	return func(row int) Mem {
+		for ; row >= first+4; first += 4 {
+			p = s.fourth(p)
+		}
+		return s.at(p, row-first)
+	}
 }
 
 // advance moves a matrix on by the tile's rows.
@@ -56,7 +67,10 @@ func (t *tile) advance(matrix, ld string) {
 }
 
 func (t *tile) sumMatrix() {
-	left, panel := evenRows(pointer("x"), bytes("ldx"), t.rows()), pointer("panel")
+	left, ldx, panel := []GPVirtual{pointer("x").(GPVirtual)}, newSpacing(bytes("ldx")), pointer("panel")
+	for i := range t.rows()/4 - 1 {
+		left = append(left, ldx.fourth(left[i]))
+	}
 	var beside Register
 	if t.panels() > 1 {
 		beside = integer("depth")
@@ -64,9 +78,9 @@ func (t *tile) sumMatrix() {
 	}
 	t.eachStep(func(n int) {
 		for k := range n {
-			t.step(func(i int) Mem { return left.at(i).Offset(4 * k) }, Mem{Base: panel, Disp: 4 * columns * k}, beside)
+			t.step(func(i int) Mem { return ldx.at(left[i/4], i%4).Offset(4 * k) }, Mem{Base: panel, Disp: 4 * columns * k}, beside)
 		}
-		advance(left.pointers, U32(4*n))
+		advance(left, U32(4*n))
 		ADDQ(U32(4*columns*n), panel)
 	})
 }
@@ -99,7 +113,7 @@ func multiplyTransposed() {
 		"multiplyTransposed"+set+" is multiplyColumns for columns that are ldx apart"+fetching("ahead"))
 	fetched("ahead")
 	eachForm(columnForms(), func(t *tile) {
-		t.embedded = true
+		t.plain = true
 		t.begin(func(int) VecVirtual { return zero() })
 		x, starts := pointer("x"), pointer("starts")
 		var left []GPVirtual
