@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -24,7 +25,7 @@ type peer struct{ *contest.Process }
 
 // startPeer starts Python with a number of threads for everything that looks at the environment.
 func startPeer(ctx context.Context, python string, threads int, keepMemory bool) (peer, error) {
-	environment := []string{waitPolicy + "=" + policy()}
+	var environment []string
 	if keepMemory {
 		environment = append(environment, contest.KeepMemory()...)
 	}
@@ -38,17 +39,9 @@ func startPeer(ctx context.Context, python string, threads int, keepMemory bool)
 	return peer{p}, nil
 }
 
-// waitPolicy says whether OpenMP's threads sleep or spin while they wait for each other.
-const waitPolicy = "OMP_WAIT_POLICY"
-
-// policy is the environment's, or passive: on a machine that others use too, threads that spin take time from the one
-// that they wait for, and PyTorch's steps were two to three times as long.
-func policy() string {
-	if p := os.Getenv(waitPolicy); p != "" {
-		return p
-	}
-	return "passive"
-}
+// policy is how PyTorch's threads wait for each other. By default they spin for a while, which is fastest on free cores. Where other programs
+// compute too, OMP_WAIT_POLICY=passive can be two to three times as fast.
+func policy() string { return cmp.Or(os.Getenv("OMP_WAIT_POLICY"), "default") }
 
 // ask sends a command and reads its answer.
 func (p peer) ask(command map[string]any, answer any) error {

@@ -69,7 +69,18 @@ class Peer:
         wall, cpu = time.perf_counter(), time.process_time()
         for _ in range(times):
             self.run_once.run()
-        return {"cpu": time.process_time() - cpu, "wall": time.perf_counter() - wall}
+        cost = {"cpu": time.process_time() - cpu, "wall": time.perf_counter() - wall}
+        settle()
+        return cost
+
+
+def settle():
+    """Waits, for a second at most, until OpenMP's threads have stopped spinning: they would take cores from the other side."""
+    for _ in range(100):
+        cpu = time.process_time()
+        time.sleep(0.01)
+        if time.process_time() - cpu < 0.001:
+            return
 
 
 def main():
