@@ -209,8 +209,20 @@ func (s *Server) prepare() {
 	}
 }
 
-// open opens the inbox of a link, to which nobody may publish yet.
+// open opens the inbox of a link, to which nobody may publish yet. The spare one may have timed out while the process was frozen, so there is a
+// second try. If that fails too, the job is still not at fault.
 func (s *Server) open(ctx context.Context, subject string) (*inbox, error) {
+	in, err := s.openSpare(ctx, subject)
+	if err != nil && ctx.Err() == nil {
+		in, err = s.openSpare(ctx, subject)
+	}
+	if err != nil && ctx.Err() == nil && !errors.Is(err, allreduce.ErrLinkClosed) {
+		err = fmt.Errorf("%w: %w", allreduce.ErrLinkClosed, err)
+	}
+	return in, err
+}
+
+func (s *Server) openSpare(ctx context.Context, subject string) (*inbox, error) {
 	var next spare
 	select {
 	case next = <-s.spare:
