@@ -46,12 +46,25 @@ func (n *LookProgress) Report(l *wire.LookStatus, to Display) {
 		bar.Look(l)
 		return
 	}
-	switch {
-	case l == nil || l.ImagesPerSecond == 0:
+	switch line := lookLine(l); {
+	case line == "":
 	case n.last.IsZero():
 		n.last = time.Now()
 	case time.Since(n.last) > often:
 		n.last = time.Now()
-		to.Notice(l.String())
+		to.Notice(line)
 	}
+}
+
+// lookLine is "" before the first image and after the end.
+func lookLine(l *wire.LookStatus) string {
+	switch {
+	case l == nil || l.Done:
+		return ""
+	case l.ImagesPerSecond > 0:
+		return l.String()
+	case l.Images > 0 && l.Seen == l.Images: // this takes over a minute for a million images
+		return l.String() + "  preparing the results"
+	}
+	return ""
 }
