@@ -2304,9 +2304,9 @@ whole_tile:
 	MOVQ    offsets_len+40(FP), BX
 	MOVQ    ld+104(FP), SI
 	SHLQ    $0x02, SI
+	MOVQ    ahead_base+216(FP), DI
 	SUBQ    $0x00000004, BX
 	JLT     whole_rest
-	MOVQ    ahead_base+216(FP), DI
 
 whole_depth:
 	CMPQ       DI, ahead_len+224(FP)
@@ -2318,7 +2318,7 @@ whole_depth:
 fetched4:
 	MOVQ         (DX), R8
 	TESTQ        R8, R8
-	JLT          whole_padding0
+	JLT          whole_padding0_of4
 	VMOVUPS      (AX), Y12
 	VMOVUPS      32(AX), Y13
 	LEAQ         (CX)(R8*4), R8
@@ -2341,11 +2341,11 @@ fetched4:
 	VFMADD231PS  Y12, Y14, Y5
 	VFMADD231PS  Y13, Y14, Y11
 
-whole_padding0:
+whole_padding0_of4:
 	ADDQ         SI, AX
 	MOVQ         8(DX), R8
 	TESTQ        R8, R8
-	JLT          whole_padding1
+	JLT          whole_padding1_of4
 	VMOVUPS      (AX), Y12
 	VMOVUPS      32(AX), Y13
 	LEAQ         (CX)(R8*4), R8
@@ -2368,11 +2368,11 @@ whole_padding0:
 	VFMADD231PS  Y12, Y14, Y5
 	VFMADD231PS  Y13, Y14, Y11
 
-whole_padding1:
+whole_padding1_of4:
 	ADDQ         SI, AX
 	MOVQ         16(DX), R8
 	TESTQ        R8, R8
-	JLT          whole_padding2
+	JLT          whole_padding2_of4
 	VMOVUPS      (AX), Y12
 	VMOVUPS      32(AX), Y13
 	LEAQ         (CX)(R8*4), R8
@@ -2395,11 +2395,11 @@ whole_padding1:
 	VFMADD231PS  Y12, Y14, Y5
 	VFMADD231PS  Y13, Y14, Y11
 
-whole_padding2:
+whole_padding2_of4:
 	ADDQ         SI, AX
 	MOVQ         24(DX), R8
 	TESTQ        R8, R8
-	JLT          whole_padding3
+	JLT          whole_padding3_of4
 	VMOVUPS      (AX), Y12
 	VMOVUPS      32(AX), Y13
 	LEAQ         (CX)(R8*4), R8
@@ -2422,7 +2422,7 @@ whole_padding2:
 	VFMADD231PS  Y12, Y14, Y5
 	VFMADD231PS  Y13, Y14, Y11
 
-whole_padding3:
+whole_padding3_of4:
 	ADDQ SI, AX
 	ADDQ $0x00000020, DX
 	SUBQ $0x00000004, BX
@@ -2436,7 +2436,7 @@ whole_rest:
 whole_single:
 	MOVQ         (DX), DI
 	TESTQ        DI, DI
-	JLT          whole_padding
+	JLT          whole_padding0_of1
 	VMOVUPS      (AX), Y12
 	VMOVUPS      32(AX), Y13
 	LEAQ         (CX)(DI*4), DI
@@ -2459,7 +2459,7 @@ whole_single:
 	VFMADD231PS  Y12, Y14, Y5
 	VFMADD231PS  Y13, Y14, Y11
 
-whole_padding:
+whole_padding0_of1:
 	ADDQ SI, AX
 	ADDQ $0x00000008, DX
 	DECQ BX
@@ -2712,9 +2712,9 @@ half_pair_tile:
 	MOVQ    offsets_len+40(FP), SI
 	MOVQ    ld+104(FP), DI
 	SHLQ    $0x02, DI
+	MOVQ    ahead_base+216(FP), R8
 	SUBQ    $0x00000004, SI
 	JLT     half_pair_rest
-	MOVQ    ahead_base+216(FP), R8
 
 half_pair_depth:
 	CMPQ       R8, ahead_len+224(FP)
@@ -2728,7 +2728,7 @@ half_pair_depth:
 fetched5:
 	MOVQ         (BX), R9
 	TESTQ        R9, R9
-	JLT          half_pair_padding0
+	JLT          half_pair_padding0_of4
 	VMOVUPS      (AX), Y12
 	LEAQ         (DX)(R9*4), R10
 	VBROADCASTSS (R10), Y13
@@ -2757,11 +2757,11 @@ fetched5:
 	VBROADCASTSS 20(R9), Y13
 	VFMADD231PS  Y12, Y13, Y11
 
-half_pair_padding0:
+half_pair_padding0_of4:
 	ADDQ         DI, AX
 	MOVQ         8(BX), R9
 	TESTQ        R9, R9
-	JLT          half_pair_padding1
+	JLT          half_pair_padding1_of4
 	VMOVUPS      (AX), Y12
 	LEAQ         (DX)(R9*4), R10
 	VBROADCASTSS (R10), Y13
@@ -2790,11 +2790,11 @@ half_pair_padding0:
 	VBROADCASTSS 20(R9), Y13
 	VFMADD231PS  Y12, Y13, Y11
 
-half_pair_padding1:
+half_pair_padding1_of4:
 	ADDQ         DI, AX
 	MOVQ         16(BX), R9
 	TESTQ        R9, R9
-	JLT          half_pair_padding2
+	JLT          half_pair_padding2_of4
 	VMOVUPS      (AX), Y12
 	LEAQ         (DX)(R9*4), R10
 	VBROADCASTSS (R10), Y13
@@ -2823,11 +2823,11 @@ half_pair_padding1:
 	VBROADCASTSS 20(R9), Y13
 	VFMADD231PS  Y12, Y13, Y11
 
-half_pair_padding2:
+half_pair_padding2_of4:
 	ADDQ         DI, AX
 	MOVQ         24(BX), R9
 	TESTQ        R9, R9
-	JLT          half_pair_padding3
+	JLT          half_pair_padding3_of4
 	VMOVUPS      (AX), Y12
 	LEAQ         (DX)(R9*4), R10
 	VBROADCASTSS (R10), Y13
@@ -2856,7 +2856,7 @@ half_pair_padding2:
 	VBROADCASTSS 20(R9), Y13
 	VFMADD231PS  Y12, Y13, Y11
 
-half_pair_padding3:
+half_pair_padding3_of4:
 	ADDQ DI, AX
 	ADDQ $0x00000020, BX
 	SUBQ $0x00000004, SI
@@ -2870,7 +2870,7 @@ half_pair_rest:
 half_pair_single:
 	MOVQ         (BX), R8
 	TESTQ        R8, R8
-	JLT          half_pair_padding
+	JLT          half_pair_padding0_of1
 	VMOVUPS      (AX), Y12
 	LEAQ         (DX)(R8*4), R9
 	VBROADCASTSS (R9), Y13
@@ -2899,7 +2899,7 @@ half_pair_single:
 	VBROADCASTSS 20(R8), Y13
 	VFMADD231PS  Y12, Y13, Y11
 
-half_pair_padding:
+half_pair_padding0_of1:
 	ADDQ DI, AX
 	ADDQ $0x00000008, BX
 	DECQ SI
@@ -3235,9 +3235,9 @@ half_tile:
 	MOVQ    offsets_len+40(FP), BX
 	MOVQ    ld+104(FP), SI
 	SHLQ    $0x02, SI
+	MOVQ    ahead_base+216(FP), DI
 	SUBQ    $0x00000004, BX
 	JLT     half_rest
-	MOVQ    ahead_base+216(FP), DI
 
 half_depth:
 	CMPQ       DI, ahead_len+224(FP)
@@ -3249,7 +3249,7 @@ half_depth:
 fetched6:
 	MOVQ         (DX), R8
 	TESTQ        R8, R8
-	JLT          half_padding0
+	JLT          half_padding0_of4
 	VMOVUPS      (AX), Y6
 	LEAQ         (CX)(R8*4), R8
 	VBROADCASTSS (R8), Y7
@@ -3265,11 +3265,11 @@ fetched6:
 	VBROADCASTSS 20(R8), Y7
 	VFMADD231PS  Y6, Y7, Y5
 
-half_padding0:
+half_padding0_of4:
 	ADDQ         SI, AX
 	MOVQ         8(DX), R8
 	TESTQ        R8, R8
-	JLT          half_padding1
+	JLT          half_padding1_of4
 	VMOVUPS      (AX), Y6
 	LEAQ         (CX)(R8*4), R8
 	VBROADCASTSS (R8), Y7
@@ -3285,11 +3285,11 @@ half_padding0:
 	VBROADCASTSS 20(R8), Y7
 	VFMADD231PS  Y6, Y7, Y5
 
-half_padding1:
+half_padding1_of4:
 	ADDQ         SI, AX
 	MOVQ         16(DX), R8
 	TESTQ        R8, R8
-	JLT          half_padding2
+	JLT          half_padding2_of4
 	VMOVUPS      (AX), Y6
 	LEAQ         (CX)(R8*4), R8
 	VBROADCASTSS (R8), Y7
@@ -3305,11 +3305,11 @@ half_padding1:
 	VBROADCASTSS 20(R8), Y7
 	VFMADD231PS  Y6, Y7, Y5
 
-half_padding2:
+half_padding2_of4:
 	ADDQ         SI, AX
 	MOVQ         24(DX), R8
 	TESTQ        R8, R8
-	JLT          half_padding3
+	JLT          half_padding3_of4
 	VMOVUPS      (AX), Y6
 	LEAQ         (CX)(R8*4), R8
 	VBROADCASTSS (R8), Y7
@@ -3325,7 +3325,7 @@ half_padding2:
 	VBROADCASTSS 20(R8), Y7
 	VFMADD231PS  Y6, Y7, Y5
 
-half_padding3:
+half_padding3_of4:
 	ADDQ SI, AX
 	ADDQ $0x00000020, DX
 	SUBQ $0x00000004, BX
@@ -3339,7 +3339,7 @@ half_rest:
 half_single:
 	MOVQ         (DX), DI
 	TESTQ        DI, DI
-	JLT          half_padding
+	JLT          half_padding0_of1
 	VMOVUPS      (AX), Y6
 	LEAQ         (CX)(DI*4), DI
 	VBROADCASTSS (DI), Y7
@@ -3355,7 +3355,7 @@ half_single:
 	VBROADCASTSS 20(DI), Y7
 	VFMADD231PS  Y6, Y7, Y5
 
-half_padding:
+half_padding0_of1:
 	ADDQ SI, AX
 	ADDQ $0x00000008, DX
 	DECQ BX
@@ -34931,9 +34931,9 @@ two_tile:
 	SHLQ    $0x02, DI
 	MOVQ    beside+112(FP), R8
 	SHLQ    $0x02, R8
+	MOVQ    ahead_base+224(FP), R9
 	SUBQ    $0x00000004, SI
 	JLT     two_rest
-	MOVQ    ahead_base+224(FP), R9
 
 two_depth:
 	CMPQ       R9, ahead_len+232(FP)
@@ -34951,7 +34951,7 @@ two_depth:
 fetched13:
 	MOVQ         (BX), R10
 	TESTQ        R10, R10
-	JLT          two_padding0
+	JLT          two_padding0_of4
 	VMOVUPS      (AX), Z24
 	VMOVUPS      (AX)(R8*1), Z25
 	LEAQ         (DX)(R10*4), R11
@@ -34993,11 +34993,11 @@ fetched13:
 	VFMADD231PS  Z24, Z26, Z11
 	VFMADD231PS  Z25, Z26, Z23
 
-two_padding0:
+two_padding0_of4:
 	ADDQ         DI, AX
 	MOVQ         8(BX), R10
 	TESTQ        R10, R10
-	JLT          two_padding1
+	JLT          two_padding1_of4
 	VMOVUPS      (AX), Z24
 	VMOVUPS      (AX)(R8*1), Z25
 	LEAQ         (DX)(R10*4), R11
@@ -35039,11 +35039,11 @@ two_padding0:
 	VFMADD231PS  Z24, Z26, Z11
 	VFMADD231PS  Z25, Z26, Z23
 
-two_padding1:
+two_padding1_of4:
 	ADDQ         DI, AX
 	MOVQ         16(BX), R10
 	TESTQ        R10, R10
-	JLT          two_padding2
+	JLT          two_padding2_of4
 	VMOVUPS      (AX), Z24
 	VMOVUPS      (AX)(R8*1), Z25
 	LEAQ         (DX)(R10*4), R11
@@ -35085,11 +35085,11 @@ two_padding1:
 	VFMADD231PS  Z24, Z26, Z11
 	VFMADD231PS  Z25, Z26, Z23
 
-two_padding2:
+two_padding2_of4:
 	ADDQ         DI, AX
 	MOVQ         24(BX), R10
 	TESTQ        R10, R10
-	JLT          two_padding3
+	JLT          two_padding3_of4
 	VMOVUPS      (AX), Z24
 	VMOVUPS      (AX)(R8*1), Z25
 	LEAQ         (DX)(R10*4), R11
@@ -35131,7 +35131,7 @@ two_padding2:
 	VFMADD231PS  Z24, Z26, Z11
 	VFMADD231PS  Z25, Z26, Z23
 
-two_padding3:
+two_padding3_of4:
 	ADDQ DI, AX
 	ADDQ $0x00000020, BX
 	SUBQ $0x00000004, SI
@@ -35145,7 +35145,7 @@ two_rest:
 two_single:
 	MOVQ         (BX), R9
 	TESTQ        R9, R9
-	JLT          two_padding
+	JLT          two_padding0_of1
 	VMOVUPS      (AX), Z24
 	VMOVUPS      (AX)(R8*1), Z25
 	LEAQ         (DX)(R9*4), R10
@@ -35187,7 +35187,7 @@ two_single:
 	VFMADD231PS  Z24, Z26, Z11
 	VFMADD231PS  Z25, Z26, Z23
 
-two_padding:
+two_padding0_of1:
 	ADDQ DI, AX
 	ADDQ $0x00000008, BX
 	DECQ SI
@@ -35602,9 +35602,9 @@ two_single_tile:
 	SHLQ    $0x02, SI
 	MOVQ    beside+112(FP), DI
 	SHLQ    $0x02, DI
+	MOVQ    ahead_base+224(FP), R8
 	SUBQ    $0x00000004, BX
 	JLT     two_single_rest
-	MOVQ    ahead_base+224(FP), R8
 
 two_single_depth:
 	CMPQ       R8, ahead_len+232(FP)
@@ -35618,7 +35618,7 @@ two_single_depth:
 fetched14:
 	MOVQ         (DX), R9
 	TESTQ        R9, R9
-	JLT          two_single_padding0
+	JLT          two_single_padding0_of4
 	VMOVUPS      (AX), Z12
 	VMOVUPS      (AX)(DI*1), Z13
 	LEAQ         (CX)(R9*4), R9
@@ -35641,11 +35641,11 @@ fetched14:
 	VFMADD231PS  Z12, Z14, Z5
 	VFMADD231PS  Z13, Z14, Z11
 
-two_single_padding0:
+two_single_padding0_of4:
 	ADDQ         SI, AX
 	MOVQ         8(DX), R9
 	TESTQ        R9, R9
-	JLT          two_single_padding1
+	JLT          two_single_padding1_of4
 	VMOVUPS      (AX), Z12
 	VMOVUPS      (AX)(DI*1), Z13
 	LEAQ         (CX)(R9*4), R9
@@ -35668,11 +35668,11 @@ two_single_padding0:
 	VFMADD231PS  Z12, Z14, Z5
 	VFMADD231PS  Z13, Z14, Z11
 
-two_single_padding1:
+two_single_padding1_of4:
 	ADDQ         SI, AX
 	MOVQ         16(DX), R9
 	TESTQ        R9, R9
-	JLT          two_single_padding2
+	JLT          two_single_padding2_of4
 	VMOVUPS      (AX), Z12
 	VMOVUPS      (AX)(DI*1), Z13
 	LEAQ         (CX)(R9*4), R9
@@ -35695,11 +35695,11 @@ two_single_padding1:
 	VFMADD231PS  Z12, Z14, Z5
 	VFMADD231PS  Z13, Z14, Z11
 
-two_single_padding2:
+two_single_padding2_of4:
 	ADDQ         SI, AX
 	MOVQ         24(DX), R9
 	TESTQ        R9, R9
-	JLT          two_single_padding3
+	JLT          two_single_padding3_of4
 	VMOVUPS      (AX), Z12
 	VMOVUPS      (AX)(DI*1), Z13
 	LEAQ         (CX)(R9*4), R9
@@ -35722,7 +35722,7 @@ two_single_padding2:
 	VFMADD231PS  Z12, Z14, Z5
 	VFMADD231PS  Z13, Z14, Z11
 
-two_single_padding3:
+two_single_padding3_of4:
 	ADDQ SI, AX
 	ADDQ $0x00000020, DX
 	SUBQ $0x00000004, BX
@@ -35736,7 +35736,7 @@ two_single_rest:
 two_single_single:
 	MOVQ         (DX), R8
 	TESTQ        R8, R8
-	JLT          two_single_padding
+	JLT          two_single_padding0_of1
 	VMOVUPS      (AX), Z12
 	VMOVUPS      (AX)(DI*1), Z13
 	LEAQ         (CX)(R8*4), R8
@@ -35759,7 +35759,7 @@ two_single_single:
 	VFMADD231PS  Z12, Z14, Z5
 	VFMADD231PS  Z13, Z14, Z11
 
-two_single_padding:
+two_single_padding0_of1:
 	ADDQ SI, AX
 	ADDQ $0x00000008, DX
 	DECQ BX
@@ -36024,9 +36024,9 @@ one_half_tile:
 	SHLQ    $0x02, DI
 	MOVQ    beside+112(FP), R8
 	SHLQ    $0x02, R8
+	MOVQ    ahead_base+224(FP), R9
 	SUBQ    $0x00000004, SI
 	JLT     one_half_rest
-	MOVQ    ahead_base+224(FP), R9
 
 one_half_depth:
 	CMPQ       R9, ahead_len+232(FP)
@@ -36044,7 +36044,7 @@ one_half_depth:
 fetched15:
 	MOVQ         (BX), R10
 	TESTQ        R10, R10
-	JLT          one_half_padding0
+	JLT          one_half_padding0_of4
 	VMOVUPS      (AX), Z24
 	VMOVUPS      (AX)(R8*1), Y25
 	LEAQ         (DX)(R10*4), R11
@@ -36086,11 +36086,11 @@ fetched15:
 	VFMADD231PS  Z24, Z26, Z11
 	VFMADD231PS  Y25, Y26, Y23
 
-one_half_padding0:
+one_half_padding0_of4:
 	ADDQ         DI, AX
 	MOVQ         8(BX), R10
 	TESTQ        R10, R10
-	JLT          one_half_padding1
+	JLT          one_half_padding1_of4
 	VMOVUPS      (AX), Z24
 	VMOVUPS      (AX)(R8*1), Y25
 	LEAQ         (DX)(R10*4), R11
@@ -36132,11 +36132,11 @@ one_half_padding0:
 	VFMADD231PS  Z24, Z26, Z11
 	VFMADD231PS  Y25, Y26, Y23
 
-one_half_padding1:
+one_half_padding1_of4:
 	ADDQ         DI, AX
 	MOVQ         16(BX), R10
 	TESTQ        R10, R10
-	JLT          one_half_padding2
+	JLT          one_half_padding2_of4
 	VMOVUPS      (AX), Z24
 	VMOVUPS      (AX)(R8*1), Y25
 	LEAQ         (DX)(R10*4), R11
@@ -36178,11 +36178,11 @@ one_half_padding1:
 	VFMADD231PS  Z24, Z26, Z11
 	VFMADD231PS  Y25, Y26, Y23
 
-one_half_padding2:
+one_half_padding2_of4:
 	ADDQ         DI, AX
 	MOVQ         24(BX), R10
 	TESTQ        R10, R10
-	JLT          one_half_padding3
+	JLT          one_half_padding3_of4
 	VMOVUPS      (AX), Z24
 	VMOVUPS      (AX)(R8*1), Y25
 	LEAQ         (DX)(R10*4), R11
@@ -36224,7 +36224,7 @@ one_half_padding2:
 	VFMADD231PS  Z24, Z26, Z11
 	VFMADD231PS  Y25, Y26, Y23
 
-one_half_padding3:
+one_half_padding3_of4:
 	ADDQ DI, AX
 	ADDQ $0x00000020, BX
 	SUBQ $0x00000004, SI
@@ -36238,7 +36238,7 @@ one_half_rest:
 one_half_single:
 	MOVQ         (BX), R9
 	TESTQ        R9, R9
-	JLT          one_half_padding
+	JLT          one_half_padding0_of1
 	VMOVUPS      (AX), Z24
 	VMOVUPS      (AX)(R8*1), Y25
 	LEAQ         (DX)(R9*4), R10
@@ -36280,7 +36280,7 @@ one_half_single:
 	VFMADD231PS  Z24, Z26, Z11
 	VFMADD231PS  Y25, Y26, Y23
 
-one_half_padding:
+one_half_padding0_of1:
 	ADDQ DI, AX
 	ADDQ $0x00000008, BX
 	DECQ SI
@@ -36695,9 +36695,9 @@ one_half_single_tile:
 	SHLQ    $0x02, SI
 	MOVQ    beside+112(FP), DI
 	SHLQ    $0x02, DI
+	MOVQ    ahead_base+224(FP), R8
 	SUBQ    $0x00000004, BX
 	JLT     one_half_single_rest
-	MOVQ    ahead_base+224(FP), R8
 
 one_half_single_depth:
 	CMPQ       R8, ahead_len+232(FP)
@@ -36711,7 +36711,7 @@ one_half_single_depth:
 fetched16:
 	MOVQ         (DX), R9
 	TESTQ        R9, R9
-	JLT          one_half_single_padding0
+	JLT          one_half_single_padding0_of4
 	VMOVUPS      (AX), Z12
 	VMOVUPS      (AX)(DI*1), Y13
 	LEAQ         (CX)(R9*4), R9
@@ -36734,11 +36734,11 @@ fetched16:
 	VFMADD231PS  Z12, Z14, Z5
 	VFMADD231PS  Y13, Y14, Y11
 
-one_half_single_padding0:
+one_half_single_padding0_of4:
 	ADDQ         SI, AX
 	MOVQ         8(DX), R9
 	TESTQ        R9, R9
-	JLT          one_half_single_padding1
+	JLT          one_half_single_padding1_of4
 	VMOVUPS      (AX), Z12
 	VMOVUPS      (AX)(DI*1), Y13
 	LEAQ         (CX)(R9*4), R9
@@ -36761,11 +36761,11 @@ one_half_single_padding0:
 	VFMADD231PS  Z12, Z14, Z5
 	VFMADD231PS  Y13, Y14, Y11
 
-one_half_single_padding1:
+one_half_single_padding1_of4:
 	ADDQ         SI, AX
 	MOVQ         16(DX), R9
 	TESTQ        R9, R9
-	JLT          one_half_single_padding2
+	JLT          one_half_single_padding2_of4
 	VMOVUPS      (AX), Z12
 	VMOVUPS      (AX)(DI*1), Y13
 	LEAQ         (CX)(R9*4), R9
@@ -36788,11 +36788,11 @@ one_half_single_padding1:
 	VFMADD231PS  Z12, Z14, Z5
 	VFMADD231PS  Y13, Y14, Y11
 
-one_half_single_padding2:
+one_half_single_padding2_of4:
 	ADDQ         SI, AX
 	MOVQ         24(DX), R9
 	TESTQ        R9, R9
-	JLT          one_half_single_padding3
+	JLT          one_half_single_padding3_of4
 	VMOVUPS      (AX), Z12
 	VMOVUPS      (AX)(DI*1), Y13
 	LEAQ         (CX)(R9*4), R9
@@ -36815,7 +36815,7 @@ one_half_single_padding2:
 	VFMADD231PS  Z12, Z14, Z5
 	VFMADD231PS  Y13, Y14, Y11
 
-one_half_single_padding3:
+one_half_single_padding3_of4:
 	ADDQ SI, AX
 	ADDQ $0x00000020, DX
 	SUBQ $0x00000004, BX
@@ -36829,7 +36829,7 @@ one_half_single_rest:
 one_half_single_single:
 	MOVQ         (DX), R8
 	TESTQ        R8, R8
-	JLT          one_half_single_padding
+	JLT          one_half_single_padding0_of1
 	VMOVUPS      (AX), Z12
 	VMOVUPS      (AX)(DI*1), Y13
 	LEAQ         (CX)(R8*4), R8
@@ -36852,7 +36852,7 @@ one_half_single_single:
 	VFMADD231PS  Z12, Z14, Z5
 	VFMADD231PS  Y13, Y14, Y11
 
-one_half_single_padding:
+one_half_single_padding0_of1:
 	ADDQ SI, AX
 	ADDQ $0x00000008, DX
 	DECQ BX
@@ -37119,9 +37119,9 @@ one_four_tile:
 	MOVQ    offsets_len+40(FP), R8
 	MOVQ    ld+104(FP), R9
 	SHLQ    $0x02, R9
+	MOVQ    ahead_base+224(FP), R10
 	SUBQ    $0x00000004, R8
 	JLT     one_four_rest
-	MOVQ    ahead_base+224(FP), R10
 
 one_four_depth:
 	CMPQ       R10, ahead_len+232(FP)
@@ -37139,7 +37139,7 @@ one_four_depth:
 fetched17:
 	MOVQ         (DI), R11
 	TESTQ        R11, R11
-	JLT          one_four_padding0
+	JLT          one_four_padding0_of4
 	VMOVUPS      (AX), Z24
 	LEAQ         (DX)(R11*4), R12
 	VBROADCASTSS (R12), Z25
@@ -37194,11 +37194,11 @@ fetched17:
 	VBROADCASTSS 20(R11), Z25
 	VFMADD231PS  Z24, Z25, Z23
 
-one_four_padding0:
+one_four_padding0_of4:
 	ADDQ         R9, AX
 	MOVQ         8(DI), R11
 	TESTQ        R11, R11
-	JLT          one_four_padding1
+	JLT          one_four_padding1_of4
 	VMOVUPS      (AX), Z24
 	LEAQ         (DX)(R11*4), R12
 	VBROADCASTSS (R12), Z25
@@ -37253,11 +37253,11 @@ one_four_padding0:
 	VBROADCASTSS 20(R11), Z25
 	VFMADD231PS  Z24, Z25, Z23
 
-one_four_padding1:
+one_four_padding1_of4:
 	ADDQ         R9, AX
 	MOVQ         16(DI), R11
 	TESTQ        R11, R11
-	JLT          one_four_padding2
+	JLT          one_four_padding2_of4
 	VMOVUPS      (AX), Z24
 	LEAQ         (DX)(R11*4), R12
 	VBROADCASTSS (R12), Z25
@@ -37312,11 +37312,11 @@ one_four_padding1:
 	VBROADCASTSS 20(R11), Z25
 	VFMADD231PS  Z24, Z25, Z23
 
-one_four_padding2:
+one_four_padding2_of4:
 	ADDQ         R9, AX
 	MOVQ         24(DI), R11
 	TESTQ        R11, R11
-	JLT          one_four_padding3
+	JLT          one_four_padding3_of4
 	VMOVUPS      (AX), Z24
 	LEAQ         (DX)(R11*4), R12
 	VBROADCASTSS (R12), Z25
@@ -37371,7 +37371,7 @@ one_four_padding2:
 	VBROADCASTSS 20(R11), Z25
 	VFMADD231PS  Z24, Z25, Z23
 
-one_four_padding3:
+one_four_padding3_of4:
 	ADDQ R9, AX
 	ADDQ $0x00000020, DI
 	SUBQ $0x00000004, R8
@@ -37385,7 +37385,7 @@ one_four_rest:
 one_four_single:
 	MOVQ         (DI), R10
 	TESTQ        R10, R10
-	JLT          one_four_padding
+	JLT          one_four_padding0_of1
 	VMOVUPS      (AX), Z24
 	LEAQ         (DX)(R10*4), R11
 	VBROADCASTSS (R11), Z25
@@ -37440,7 +37440,7 @@ one_four_single:
 	VBROADCASTSS 20(R10), Z25
 	VFMADD231PS  Z24, Z25, Z23
 
-one_four_padding:
+one_four_padding0_of1:
 	ADDQ R9, AX
 	ADDQ $0x00000008, DI
 	DECQ R8
@@ -38046,9 +38046,9 @@ one_tile:
 	MOVQ    offsets_len+40(FP), SI
 	MOVQ    ld+104(FP), DI
 	SHLQ    $0x02, DI
+	MOVQ    ahead_base+224(FP), R8
 	SUBQ    $0x00000004, SI
 	JLT     one_rest
-	MOVQ    ahead_base+224(FP), R8
 
 one_depth:
 	CMPQ       R8, ahead_len+232(FP)
@@ -38062,7 +38062,7 @@ one_depth:
 fetched18:
 	MOVQ         (BX), R9
 	TESTQ        R9, R9
-	JLT          one_padding0
+	JLT          one_padding0_of4
 	VMOVUPS      (AX), Z12
 	LEAQ         (DX)(R9*4), R10
 	VBROADCASTSS (R10), Z13
@@ -38091,11 +38091,11 @@ fetched18:
 	VBROADCASTSS 20(R9), Z13
 	VFMADD231PS  Z12, Z13, Z11
 
-one_padding0:
+one_padding0_of4:
 	ADDQ         DI, AX
 	MOVQ         8(BX), R9
 	TESTQ        R9, R9
-	JLT          one_padding1
+	JLT          one_padding1_of4
 	VMOVUPS      (AX), Z12
 	LEAQ         (DX)(R9*4), R10
 	VBROADCASTSS (R10), Z13
@@ -38124,11 +38124,11 @@ one_padding0:
 	VBROADCASTSS 20(R9), Z13
 	VFMADD231PS  Z12, Z13, Z11
 
-one_padding1:
+one_padding1_of4:
 	ADDQ         DI, AX
 	MOVQ         16(BX), R9
 	TESTQ        R9, R9
-	JLT          one_padding2
+	JLT          one_padding2_of4
 	VMOVUPS      (AX), Z12
 	LEAQ         (DX)(R9*4), R10
 	VBROADCASTSS (R10), Z13
@@ -38157,11 +38157,11 @@ one_padding1:
 	VBROADCASTSS 20(R9), Z13
 	VFMADD231PS  Z12, Z13, Z11
 
-one_padding2:
+one_padding2_of4:
 	ADDQ         DI, AX
 	MOVQ         24(BX), R9
 	TESTQ        R9, R9
-	JLT          one_padding3
+	JLT          one_padding3_of4
 	VMOVUPS      (AX), Z12
 	LEAQ         (DX)(R9*4), R10
 	VBROADCASTSS (R10), Z13
@@ -38190,7 +38190,7 @@ one_padding2:
 	VBROADCASTSS 20(R9), Z13
 	VFMADD231PS  Z12, Z13, Z11
 
-one_padding3:
+one_padding3_of4:
 	ADDQ DI, AX
 	ADDQ $0x00000020, BX
 	SUBQ $0x00000004, SI
@@ -38204,7 +38204,7 @@ one_rest:
 one_single:
 	MOVQ         (BX), R8
 	TESTQ        R8, R8
-	JLT          one_padding
+	JLT          one_padding0_of1
 	VMOVUPS      (AX), Z12
 	LEAQ         (DX)(R8*4), R9
 	VBROADCASTSS (R9), Z13
@@ -38233,7 +38233,7 @@ one_single:
 	VBROADCASTSS 20(R8), Z13
 	VFMADD231PS  Z12, Z13, Z11
 
-one_padding:
+one_padding0_of1:
 	ADDQ DI, AX
 	ADDQ $0x00000008, BX
 	DECQ SI
@@ -38567,9 +38567,9 @@ one_single_tile:
 	MOVQ    offsets_len+40(FP), BX
 	MOVQ    ld+104(FP), SI
 	SHLQ    $0x02, SI
+	MOVQ    ahead_base+224(FP), DI
 	SUBQ    $0x00000004, BX
 	JLT     one_single_rest
-	MOVQ    ahead_base+224(FP), DI
 
 one_single_depth:
 	CMPQ       DI, ahead_len+232(FP)
@@ -38581,7 +38581,7 @@ one_single_depth:
 fetched19:
 	MOVQ         (DX), R8
 	TESTQ        R8, R8
-	JLT          one_single_padding0
+	JLT          one_single_padding0_of4
 	VMOVUPS      (AX), Z6
 	LEAQ         (CX)(R8*4), R8
 	VBROADCASTSS (R8), Z7
@@ -38597,11 +38597,11 @@ fetched19:
 	VBROADCASTSS 20(R8), Z7
 	VFMADD231PS  Z6, Z7, Z5
 
-one_single_padding0:
+one_single_padding0_of4:
 	ADDQ         SI, AX
 	MOVQ         8(DX), R8
 	TESTQ        R8, R8
-	JLT          one_single_padding1
+	JLT          one_single_padding1_of4
 	VMOVUPS      (AX), Z6
 	LEAQ         (CX)(R8*4), R8
 	VBROADCASTSS (R8), Z7
@@ -38617,11 +38617,11 @@ one_single_padding0:
 	VBROADCASTSS 20(R8), Z7
 	VFMADD231PS  Z6, Z7, Z5
 
-one_single_padding1:
+one_single_padding1_of4:
 	ADDQ         SI, AX
 	MOVQ         16(DX), R8
 	TESTQ        R8, R8
-	JLT          one_single_padding2
+	JLT          one_single_padding2_of4
 	VMOVUPS      (AX), Z6
 	LEAQ         (CX)(R8*4), R8
 	VBROADCASTSS (R8), Z7
@@ -38637,11 +38637,11 @@ one_single_padding1:
 	VBROADCASTSS 20(R8), Z7
 	VFMADD231PS  Z6, Z7, Z5
 
-one_single_padding2:
+one_single_padding2_of4:
 	ADDQ         SI, AX
 	MOVQ         24(DX), R8
 	TESTQ        R8, R8
-	JLT          one_single_padding3
+	JLT          one_single_padding3_of4
 	VMOVUPS      (AX), Z6
 	LEAQ         (CX)(R8*4), R8
 	VBROADCASTSS (R8), Z7
@@ -38657,7 +38657,7 @@ one_single_padding2:
 	VBROADCASTSS 20(R8), Z7
 	VFMADD231PS  Z6, Z7, Z5
 
-one_single_padding3:
+one_single_padding3_of4:
 	ADDQ SI, AX
 	ADDQ $0x00000020, DX
 	SUBQ $0x00000004, BX
@@ -38671,7 +38671,7 @@ one_single_rest:
 one_single_single:
 	MOVQ         (DX), DI
 	TESTQ        DI, DI
-	JLT          one_single_padding
+	JLT          one_single_padding0_of1
 	VMOVUPS      (AX), Z6
 	LEAQ         (CX)(DI*4), DI
 	VBROADCASTSS (DI), Z7
@@ -38687,7 +38687,7 @@ one_single_single:
 	VBROADCASTSS 20(DI), Z7
 	VFMADD231PS  Z6, Z7, Z5
 
-one_single_padding:
+one_single_padding0_of1:
 	ADDQ SI, AX
 	ADDQ $0x00000008, DX
 	DECQ BX

@@ -67,25 +67,10 @@ func (t *tile) sumColumns() {
 		Label(t.name(name))
 		ADDQ(ld, panel)
 	}
-	SUBQ(U32(unroll), depth)
-	JLT(LabelRef(t.name("rest")))
-	ahead := pointer("ahead")
-	Label(t.name("depth"))
-	fetch("ahead", ahead, t.lines())
-	for n := range unroll {
-		step(n, fmt.Sprint("padding", n))
-	}
-	ADDQ(U32(8*unroll), table)
-	SUBQ(U32(unroll), depth)
-	JGE(LabelRef(t.name("depth")))
-	MOVQ(ahead, baseOf("ahead"))
-	Label(t.name("rest"))
-	ADDQ(U32(unroll), depth)
-	JZ(LabelRef(t.name("summed")))
-	Label(t.name("single"))
-	step(0, "padding")
-	ADDQ(U32(8), table)
-	DECQ(depth)
-	JNZ(LabelRef(t.name("single")))
-	Label(t.name("summed"))
+	t.eachStep(depth, func(n int) {
+		for k := range n {
+			step(k, fmt.Sprintf("padding%d_of%d", k, n))
+		}
+		ADDQ(U32(8*n), table)
+	})
 }

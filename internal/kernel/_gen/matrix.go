@@ -76,7 +76,7 @@ func (t *tile) sumMatrix() {
 		beside = integer("depth")
 		IMUL3Q(U32(4*columns), beside, beside)
 	}
-	t.eachStep(func(n int) {
+	t.eachStep(integer("depth"), func(n int) {
 		for k := range n {
 			t.step(func(i int) Mem { return ldx.at(left[i/4], i%4).Offset(4 * k) }, Mem{Base: panel, Disp: 4 * columns * k}, beside)
 		}
@@ -86,8 +86,8 @@ func (t *tile) sumMatrix() {
 }
 
 // eachStep emits the loop over the depth of a product.
-func (t *tile) eachStep(steps func(n int)) {
-	depth, ahead := integer("depth"), pointer("ahead")
+func (t *tile) eachStep(depth Register, steps func(n int)) {
+	ahead := pointer("ahead")
 	SUBQ(U32(unroll), depth)
 	JLT(LabelRef(t.name("rest")))
 	Label(t.name("depth"))
@@ -126,7 +126,7 @@ func multiplyTransposed() {
 		if t.panels() > 1 {
 			beside = bytes("beside")
 		}
-		t.eachStep(func(n int) {
+		t.eachStep(integer("depth"), func(n int) {
 			for range n {
 				t.step(func(i int) Mem { return Mem{Base: left[i/rows], Disp: 4 * (i % rows)} }, Mem{Base: panel}, beside)
 				advance(left, ldx)
