@@ -10,6 +10,7 @@ import (
 
 	"pupil/internal/picture"
 	"pupil/internal/review"
+	"pupil/internal/source"
 	"pupil/storage/dataset"
 )
 
@@ -29,9 +30,7 @@ type Collection struct {
 }
 
 // IsUnlabelled says whether a folder among the classes holds pictures without one.
-func IsUnlabelled(class string) bool {
-	return strings.EqualFold(class, "unlabelled") || strings.EqualFold(class, "unlabeled")
-}
+func IsUnlabelled(class string) bool { return source.IsUnlabelled(class) }
 
 // Add surveys a source and adds its pictures. Their paths begin with folder, and test says that they are set aside for measuring. Classes are matched
 // by their names. Progress may be nil.

@@ -37,12 +37,13 @@ func relabel(s *dataset.Source, classes []string) {
 // separate takes the pictures without a label out of a source, if the user has asked to learn from such; else unlabelled is nil.
 func (m *maker) separate(s *dataset.Source) (unlabelled []dataset.Image, err error) {
 	classes := slices.DeleteFunc(slices.Clone(s.Classes), check.IsUnlabelled)
+	partly := len(classes) > 0 && slices.ContainsFunc(s.Images, func(image dataset.Image) bool { return image.Label < 0 })
 	if m.Classes != nil {
 		if others := slices.DeleteFunc(classes, func(c string) bool { return slices.Contains(m.Classes, c) }); len(others) > 0 {
 			m.warn("images in folders that are not in --classes count as unlabelled: %s", some(others))
 		}
 		classes = m.Classes
-	} else if m.Unlabelled == "" && len(classes) == len(s.Classes) {
+	} else if m.Unlabelled == "" && len(classes) == len(s.Classes) && !partly {
 		return nil, nil
 	}
 	if len(classes) < 2 {

@@ -150,7 +150,7 @@ func (p *Project) takePart(ctx context.Context, s *dataset.Source, folder string
 		case class != "":
 		case m.Label >= 0:
 			class = s.Classes[m.Label]
-		case u.Unsorted:
+		case u.Unsorted, len(s.Classes) > 0, album.IsUnsorted(strings.Split(m.Name, "/")[0]):
 			class = album.Unsorted
 		default: // it has no folders: its own name says what the pictures show
 			class, _, _ = strings.Cut(u.Name, ".")

@@ -38,6 +38,9 @@ func listFiles(ctx context.Context, t tree) ([]leaf, []Refusal, error) {
 	group.SetLimit(requests)
 	for i := range leaves {
 		l := &leaves[i]
+		if isSheet(l.path, leaves) {
+			continue
+		}
 		if l.picture = isImage(l.path); l.picture || !filetype.Opaque(l.path) && filetype.Ending(l.path) != ".csv" || l.size == 0 {
 			l.set = !l.picture && isSet(l.path, nil)
 			continue

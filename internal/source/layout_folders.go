@@ -9,12 +9,14 @@ import (
 	"strings"
 )
 
+const layoutFolders = "a folder for each class"
+
 // fromClassFolders makes a source of the images of ROOT/CLASS/... with the class as label, or, when no image is in a folder of its own,
 // of those of ROOT without labels. Classes are sorted by name unless they are given.
 func fromClassFolders(_ context.Context, c *contents, o Options) (*Source, error) {
-	c.source.Layout = "a folder for each class"
+	c.source.Layout = layoutFolders
 	if c.flat() || o.from == None {
-		c.source.Layout = "pictures without labels"
+		c.source.Layout = "images without labels"
 	} else if c.folder != "" && c.split == "" {
 		c.source.Layout += ", in " + c.folder
 	}
@@ -78,7 +80,9 @@ func labelled(paths, raw, classes []string) (names []string, labels []int, all [
 			var class string
 			class, rest, _ = strings.Cut(p, "/")
 			n, ok := number[ClassName(class)]
-			if !ok {
+			if !ok && IsUnlabelled(class) {
+				n, rest = -1, p
+			} else if !ok {
 				return nil, nil, nil, fmt.Errorf("the folder %s is not one of the %d given classes", class, len(classes))
 			}
 			label = n

@@ -19,10 +19,12 @@ func fromTable(_ context.Context, c *contents, o Options) (*Source, error) {
 	if t == nil {
 		return nil, nil
 	}
-	named := 0
-	for _, i := range c.at {
+	named, aside := 0, 0
+	for at, i := range c.at {
 		if t.Classes[i] != "" || t.Tags[i] != nil {
 			named++
+		} else if c.setAside(at) {
+			aside++
 		}
 	}
 	tops, _ := c.tops()
@@ -30,7 +32,7 @@ func fromTable(_ context.Context, c *contents, o Options) (*Source, error) {
 	case named == 0:
 		return nil, nil
 	case o.Labels != "" || follows:
-	case 2*named < len(c.paths):
+	case 2*named < len(c.paths)-aside:
 		t.unused = fmt.Sprintf("it labels only %d of %s", named, plural.Count(len(c.paths), "image"))
 		return nil, nil
 	case len(tops) > 1 && c.agrees():
@@ -99,7 +101,7 @@ func (c *contents) classify(o Options, of func(i int) (class, without string)) e
 			label, ok = n, true // classes are named in the order of their numbers
 		}
 		switch {
-		case class == "" && labelled[c.splitOf(i)] && (!o.Loose || c.tabled && c.table.Tags[c.at[i]] != nil):
+		case class == "" && labelled[c.splitOf(i)] && !c.setAside(i) && (!o.Loose || c.tabled && c.table.Tags[c.at[i]] != nil):
 			_, without := of(i)
 			s.Refused = append(s.Refused, Refusal{c.origin(i), without})
 			continue

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"path"
 	"regexp"
 	"slices"
@@ -66,7 +67,8 @@ func fromTars(ctx context.Context, t tree, tars []string, o Options) (_ *Source,
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", t.origin(name), err)
 		}
-		if o.divide && d.files != nil && len(d.records) > 0 && !slices.ContainsFunc(d.records, func(r record) bool { return r.classed }) {
+		plain := !d.nested && len(d.records) > 0 && !slices.ContainsFunc(d.records, func(r record) bool { return r.classed })
+		if o.divide && (plain || packedFolders(slices.Collect(maps.Keys(d.files))) != nil) {
 			s.folder = newArchive(t, name, "", d.files)
 			return s, nil
 		}

@@ -50,7 +50,8 @@ type directory struct {
 	at      *counter
 	records []record
 	members members
-	files   map[string]member // all regular files; nil once it has a tar file in it
+	files   map[string]member // all regular files, but for those of tar files in it
+	nested  bool              // it has such
 	from    tree              // that these are read from
 	others  map[string]int    // entries that are no images, by ending
 }
@@ -106,7 +107,7 @@ func (d *directory) take(ctx context.Context, content io.Reader, h *tar.Header, 
 	if folder != "" && !strings.HasPrefix(entry, folder+"/") {
 		name = folder + "/" + entry
 	}
-	if from, file, size := d.from, d.tar, h.Size; d.files != nil {
+	if from, file, size := d.from, d.tar, h.Size; folder == "" {
 		d.files[name] = member{size, fmt.Sprint(offset, size, h.ModTime.UnixNano()), func(ctx context.Context) (io.ReadCloser, error) {
 			return from.open(ctx, file, offset, size)
 		}, offset}
@@ -121,7 +122,7 @@ func (d *directory) take(ctx context.Context, content io.Reader, h *tar.Header, 
 		return err
 	}
 	if folder == "" && strings.EqualFold(path.Ext(entry), ".tar") {
-		d.files = nil
+		d.nested = true
 		return d.read(ctx, content, path.Base(tarStem(entry)))
 	}
 	image := isImage(name)

@@ -82,10 +82,16 @@ func fromTree(ctx context.Context, t tree, place string, o Options) ([]*Source, 
 		return nil, err
 	}
 	c.shown = o.Shown
+	if parts, err := fromPacked(ctx, c, o); parts != nil || err != nil {
+		return parts, err
+	}
 	if s, err := fromParquetFolder(ctx, c, o); s != nil || err != nil {
 		return []*Source{s}, err
 	}
 	if len(c.paths) > 0 {
+		if o.All {
+			c.whole.files = c
+		}
 		return fromPictures(ctx, c, o)
 	}
 	if o.divide && o.from != None {
@@ -170,11 +176,20 @@ func fromFile(ctx context.Context, t tree, name string, o Options) (*Source, err
 		}
 	}
 	if filetype.Recognise(head) {
-		return nil, errors.New("it is a single image; give the folder that contains it")
+		return nil, oneFile("it is a single image; give the folder that contains it")
 	}
 	if what := filetype.Foreign(head); what != "" {
-		return nil, errors.New(what)
+		return nil, oneFile(what)
 	}
 	what := cmp.Or(filetype.Advice(filetype.Ending(name)), "give the folder of images, and pass a table of their classes to --labels")
-	return nil, errors.New("it is neither images nor an archive of them; " + what)
+	return nil, oneFile("it is neither images nor an archive of them; " + what)
 }
+
+// ErrOneFile says that a file is no collection of images. Test for it with errors.Is.
+var ErrOneFile = errors.New("not a collection of images")
+
+// oneFile is an ErrOneFile that says what the file is instead.
+type oneFile string
+
+func (e oneFile) Error() string { return string(e) }
+func (oneFile) Unwrap() error   { return ErrOneFile }

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"path"
 	"slices"
 	"strings"
 
@@ -33,9 +32,20 @@ func openPlace(ctx context.Context, place string, o Options) ([]*Source, error) 
 	if len(parts) == 1 && o.divide && o.from != None {
 		parts = parts[0].divided()
 	}
+	if o.from == None {
+		parts[0].relabel(nil)
+	}
+	dropUnlabelledClasses(parts, o)
+	if o.All {
+		s := joined(parts)
+		if s.files != nil {
+			s.files.everyImage(s)
+		}
+		parts, s.files = []*Source{s}, nil
+	}
 	for _, s := range parts {
-		if s.convert(); o.from == None {
-			s.unlabel()
+		if s.Layout != layoutPacked {
+			s.convert()
 		}
 	}
 	return parts, nil
@@ -89,16 +99,6 @@ func (s *Source) divided() []*Source {
 		}
 	}
 	return parts
-}
-
-// unlabel takes the classes away. They stay in the pictures' names, which keeps these different.
-func (s *Source) unlabel() {
-	for i, m := range s.Images {
-		if m.Label >= 0 {
-			s.Images[i].Name, s.Images[i].Label = path.Join(s.Classes[m.Label], m.Name), -1
-		}
-	}
-	s.Classes = nil
 }
 
 // Census says how many pictures each class has: the first and the last few of many.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"pupil/internal/bounded"
+	"pupil/storage"
 	"pupil/storage/labels"
 )
 
@@ -21,12 +22,14 @@ type Source struct {
 	Notes   []string       // what people may want to look into: classes whose names look the same, and such
 	Ordered bool           // the order of the images is their maker's, and is to stay
 
-	unpacked unpacked // temporary files
-	folder   tree     // of a tar file that is still to be read as a folder
+	unpacked unpacked  // temporary files
+	folder   tree      // of a tar file that is still to be read as a folder
+	files    *contents // for Options.All, where the images are files
+	joined   []*Source // the other parts, whose images it has
 }
 
 // Close removes what was unpacked to read the images. No image can be read after it.
-func (s *Source) Close() error { return s.unpacked.Close() }
+func (s *Source) Close() error { return closeAll(s.joined, s.unpacked.Close()) }
 
 // Image is one image of a Source.
 type Image struct {
@@ -88,6 +91,10 @@ type Options struct {
 	Classes []string       // names by label; nil for those of the source
 	Loose   bool           // images outside the folders of classes, or that a table leaves out, have no label; else they are an error
 	Shown   bool           // the images are for a network, and have its limit; else that of packing
+	All     bool           // OpenParts returns one part with every image, even those that the layout has no use for
+
+	// Packed reads the classes and images of a packed dataset; nil: its shards are read like any tar files.
+	Packed func(context.Context, storage.Bucket) (*Source, error)
 
 	from   string // Labels, where it is a constant
 	divide bool   // for OpenParts

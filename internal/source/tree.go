@@ -92,6 +92,12 @@ func openFile(ctx context.Context, place, what string) (t tree, name string, err
 
 var archiveFolder = regexp.MustCompile(`(?i)\.(zip|tar(\.(gz|bz2|xz|zst|zstd))?|tgz|tbz2?|txz|tzst)/`)
 
+// InArchive reports whether a place is inside an archive, as photos.zip/train is.
+func InArchive(place string) bool {
+	_, below := inArchive(place)
+	return below != ""
+}
+
 // inArchive cuts the folder in an archive off a place.
 func inArchive(place string) (file, below string) {
 	parameters := ""

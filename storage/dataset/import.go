@@ -66,6 +66,11 @@ func pack(ctx context.Context, dst storage.Bucket, s *Source, o ImportOptions) (
 	if err := fill(ctx, w, j, images, o); err != nil {
 		return Manifest{}, j.refused, err
 	}
+	if s.packed != nil && len(images) == s.packed.Count() {
+		if err := s.packed.copyRecords(ctx, dst); err != nil {
+			return Manifest{}, j.refused, err
+		}
+	}
 	if err := writeOriginals(ctx, dst, images); err != nil {
 		return Manifest{}, j.refused, err
 	}

@@ -26,8 +26,9 @@ type Parts []*Source
 
 // OpenParts finds the splits and classes at a path or URL, as `coordinator init` does. The parts must be closed, all at once.
 func OpenParts(ctx context.Context, place string, o SourceOptions) (Parts, error) {
-	found, err := source.OpenParts(ctx, place, o.inner())
-	return mapped(found, fromSource), err
+	packed := packedSources{}
+	found, err := source.OpenParts(ctx, place, o.inner(packed))
+	return mapped(found, packed.fromSource), err
 }
 
 // Close closes all parts.

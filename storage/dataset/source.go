@@ -25,6 +25,7 @@ type Source struct {
 
 	ordered   bool        // the images stay in their order; else the classes are mixed evenly
 	temporary []io.Closer // files with what was unpacked, or made smaller
+	packed    *Dataset    // that the images are from; else nil
 }
 
 // Close removes what was unpacked to read the images. No image can be read after it.
@@ -69,6 +70,7 @@ type SourceOptions struct {
 	Classes []string       // names by label; nil for those of the source
 	Loose   bool           // images outside the folders of classes have no label; else they are an error
 	Shown   bool           // the images are for a network, and have its limit on bytes; else that of packing
+	All     bool           // OpenParts returns one part with every image, even those that the layout has no use for
 }
 
 // ErrImage says that an image cannot be packed, and nothing about the others. Test for it with errors.Is.
@@ -82,25 +84,26 @@ func OpenSource(ctx context.Context, place, labels string, classes []string) (*S
 // OpenSourceWith finds out what is at a path or URL: a folder of images or a zip archive of one, tar files (one, or a folder of them), or files of
 // a set such as MNIST, of which the images are named.
 func OpenSourceWith(ctx context.Context, place string, o SourceOptions) (*Source, error) {
-	found, err := source.Open(ctx, place, o.inner())
+	packed := packedSources{}
+	found, err := source.Open(ctx, place, o.inner(packed))
 	if err != nil {
 		return nil, err
 	}
-	return fromSource(found), nil
+	return packed.fromSource(found), nil
 }
 
-func (o SourceOptions) inner() source.Options {
-	return source.Options{Labels: o.Labels, Columns: o.Columns, Classes: o.Classes, Loose: o.Loose, Shown: o.Shown}
+func (o SourceOptions) inner(packed packedSources) source.Options {
+	return source.Options{Labels: o.Labels, Columns: o.Columns, Classes: o.Classes, Loose: o.Loose, Shown: o.Shown, All: o.All, Packed: packed.open}
 }
 
-func fromSource(found *source.Source) *Source {
+func (p packedSources) fromSource(found *source.Source) *Source {
 	images := mapped(found.Images, func(m source.Image) Image {
 		return Image{Name: m.Name, Label: m.Label, Origin: m.Origin, Stamp: m.Stamp, read: m.Read}
 	})
 	found.Images = nil // found stays in memory until it is closed
 	return &Source{
 		Place: found.Place, Classes: found.Classes, Images: images, Refused: mapped(found.Refused, refusal), Others: found.Others, Notes: found.Notes,
-		Split: found.Split, Layout: found.Layout, ordered: found.Ordered, temporary: []io.Closer{found},
+		Split: found.Split, Layout: found.Layout, ordered: found.Ordered, temporary: []io.Closer{found}, packed: p[found],
 	}
 }
 

@@ -1,0 +1,66 @@
+package source
+
+import (
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+)
+
+// IsUnlabelled reports whether a folder's name says that its images have no class. FiftyOne writes _unlabeled, and init packs --unlabelled.
+func IsUnlabelled(folder string) bool {
+	folder = strings.Trim(folder, "_-")
+	return strings.EqualFold(folder, "unlabelled") || strings.EqualFold(folder, "unlabeled")
+}
+
+// setAside reports whether image i of a view is in a folder for unlabelled images.
+func (c *contents) setAside(i int) bool {
+	return slices.ContainsFunc(strings.Split(path.Dir(c.paths[i]), "/"), IsUnlabelled)
+}
+
+// noLabel is the folder in which CVAT and Datumaro put unlabelled images.
+const noLabel = "no_label"
+
+// dropUnlabelledClasses removes the classes that stand for no class, unless the user or a packed dataset declares them.
+func dropUnlabelledClasses(parts []*Source, o Options) {
+	if len(o.Classes) > 0 || parts[0].Layout == layoutPacked {
+		return
+	}
+	// Where bottles are inspected, no_label is a real class: the only alternative, or one next to torn_label.
+	others := slices.DeleteFunc(slices.Clone(parts[0].Classes), func(class string) bool { return class == noLabel || IsUnlabelled(class) })
+	exported := o.from == "" && strings.HasPrefix(parts[0].Layout, layoutFolders) && len(others) > 1 &&
+		!slices.ContainsFunc(others, func(class string) bool { return strings.Contains(strings.ToLower(class), "label") })
+	for _, s := range parts {
+		var classes []string
+		for _, class := range s.Classes {
+			switch {
+			case IsUnlabelled(class):
+				s.Notes = append(s.Notes, class+" is not a class: its images are unlabelled")
+			case class == noLabel && exported:
+				s.Notes = append(s.Notes, fmt.Sprintf("%s is not a class: its images are unlabelled; if it is one, use --labels %s", class, Folders))
+			default:
+				classes = append(classes, class)
+			}
+		}
+		if len(classes) < len(s.Classes) {
+			s.relabel(classes)
+		}
+	}
+}
+
+// relabel gives a source other classes, by name. Images of the rest lose their label, which moves into their names to keep these different.
+func (s *Source) relabel(classes []string) {
+	number := numbers(classes)
+	for i, m := range s.Images {
+		if m.Label < 0 {
+			continue
+		}
+		class := s.Classes[m.Label]
+		label, ok := number[ClassName(class)]
+		if !ok {
+			s.Images[i].Name, label = path.Join(class, m.Name), -1
+		}
+		s.Images[i].Label = label
+	}
+	s.Classes = classes
+}
