@@ -43,6 +43,7 @@ func importCommand() *cobra.Command {
 			"SOURCE is one of:\n\n" +
 			"  a folder     of images, labelled by subfolder, by a label file, or by file name\n" +
 			"  an archive   of such a folder\n" +
+			"  a dataset    that is packed already; it keeps its classes, order and unlabelled images\n" +
 			"  Parquet      files with an image column, as on Hugging Face\n" +
 			"  tar files    one file or a folder of them, compressed or not: pairs of NAME.jpg and NAME.cls (WebDataset),\n" +
 			"               class folders, or one tar file per class\n" +

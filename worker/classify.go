@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -14,6 +13,7 @@ import (
 	"pupil/internal/plural"
 	"pupil/storage"
 	"pupil/worker/student"
+	"pupil/worker/student/images"
 )
 
 // classification is what the command was asked.
@@ -56,7 +56,8 @@ func classifyCommand() *cobra.Command {
 	cmd.Flags().StringVar(&c.head, "head", "",
 		"file or URL of a head, or own for the student's own classifier (default: "+student.HeadFile+" in the student's folder)")
 	cmd.Flags().IntVar(&c.top, "top", 5, "number of classes to print per image")
-	cmd.Flags().Float64Var(&c.threshold, "threshold", 0, "mark an image as none of the classes if its top probability is below this; 0: never\n"+
+	cmd.Flags().Float64Var(&c.threshold, "threshold", 0, "mark an image as none of the classes if its top probability is below this; 0: never.\n"+
+		"It replaces the novelty score, unless --max-novelty is given too\n"+
 		"(default: use the novelty score, or else the classifier's threshold)")
 	cmd.Flags().Float64Var(&c.novelty, "max-novelty", 1, "mark an image as none of the classes if its novelty is above this; higher values accept more images")
 	cmd.Flags().StringVar(&c.explain, "explain", "", "folder or URL to save a heat map of each image to, as NAME.heat.jpg")
@@ -119,24 +120,26 @@ func (c *classification) run(cmd *cobra.Command, from string, args []string) err
 	if err != nil {
 		return err
 	}
-	set, err := openImages(cmd, args)
+	set, err := openImages(cmd, args, &c.labels, everyImage(true))
 	if err != nil {
 		return err
 	}
+	defer set.Close() // temporary files only
 	maps, err := c.openHeatMaps(cmd, m, classifier)
 	if err != nil {
 		return err
 	}
 	lines := json.NewEncoder(cmd.OutOrStdout())
-	known, right := 0, 0
+	right, left, places := 0, unmeasured{}, images.Match(set.Classes, classifier.Classes)
 	var sums []string // of the images whose class is known
 	skipped, err := c.stream(cmd, m, set, func(r student.Result) error {
 		guesses := student.Top(classifier.Classes, classifier.Probabilities(r.Pooled, r.Logits), c.top)
 		label := className(set.Classes, r.Label)
-		if slices.Contains(classifier.Classes, label) {
-			known++
+		if label == "" || places[r.Label] < 0 {
+			left[label]++
+		} else {
 			sums = append(sums, r.Sum)
-			if guesses[0].Class == label {
+			if guesses[0].Class == classifier.Classes[places[r.Label]] {
 				right++
 			}
 		}
@@ -155,21 +158,31 @@ func (c *classification) run(cmd *cobra.Command, from string, args []string) err
 	if err != nil {
 		return err
 	}
-	if known > 0 {
-		fmt.Fprintf(cmd.ErrOrStderr(), "right: %d of %s whose class is known, %.1f%%\n", right, plural.Count(known, "image"),
-			100*float64(right)/float64(known))
-		t, err := m.Training(cmd.Context())
-		if err != nil && !errors.Is(err, student.ErrNoTraining) {
-			return err
-		}
-		if err == nil && t.Images.Count(sums) > 0 {
-			fmt.Fprintf(cmd.ErrOrStderr(), "the student was trained on %d of them, so expect lower accuracy on new images\n", t.Images.Count(sums))
-		}
+	if err := printAccuracy(cmd, m, right, sums); err != nil {
+		return err
 	}
+	left.print(printLine(cmd), len(sums), unknownClass)
 	if skipped > 0 {
 		fmt.Fprintf(cmd.ErrOrStderr(), "%s left out: decoding failed\n", plural.Count(skipped, "image"))
 	}
 	return nil
+}
+
+// printAccuracy says how many of the images with these sums were classified correctly, and how many the student was trained on.
+func printAccuracy(cmd *cobra.Command, m *student.Model, right int, sums []string) error {
+	if len(sums) == 0 {
+		return nil
+	}
+	fmt.Fprintf(cmd.ErrOrStderr(), "right: %d of %s whose class is known, %.1f%%\n", right, plural.Count(len(sums), "image"),
+		100*float64(right)/float64(len(sums)))
+	t, err := m.Training(cmd.Context())
+	if errors.Is(err, student.ErrNoTraining) {
+		return nil
+	}
+	if err == nil && t.Images.Count(sums) > 0 {
+		fmt.Fprintf(cmd.ErrOrStderr(), "the student was trained on %d of them, so expect lower accuracy on new images\n", t.Images.Count(sums))
+	}
+	return err
 }
 
 func (c *classification) classifier(cmd *cobra.Command, m *student.Model) (*student.Classifier, error) {
@@ -190,6 +203,9 @@ func (c *classification) refusal(cmd *cobra.Command, m *student.Model, classifie
 		return nil, config.Usagef("--max-novelty: %s", noDetector)
 	}
 	byNovelty := classifier.Detector != nil && (given("max-novelty") || !given("threshold"))
+	if classifier.Detector != nil && !byNovelty {
+		printNotes(cmd, []string{"--threshold replaces the novelty check; add --max-novelty 1 to use both"})
+	}
 	var threshold *student.Threshold
 	var err error
 	if !byNovelty || given("threshold") {

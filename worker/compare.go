@@ -14,6 +14,7 @@ import (
 	"pupil/internal/disk"
 	"pupil/internal/plural"
 	"pupil/storage"
+	"pupil/storage/dataset"
 	"pupil/worker/setup"
 	"pupil/worker/student"
 	"pupil/worker/student/images"
@@ -68,9 +69,14 @@ func (j *evalRequest) compareRun(cmd *cobra.Command, opened *setup.Job, trained 
 			return config.Usagef("--full and --html require labelled training images, and this run has none; give the student folder instead, with --train and --test")
 		}
 		train = train.Labelled()
+	} else if train, err = onlyLabelled(cmd, train); err != nil {
+		return err
 	}
 	missing, err := student.Missing(cmd.Context(), test, opened.Data)
 	if err != nil {
+		return err
+	}
+	if judged, err = onlyLabelled(cmd, judged); err != nil {
 		return err
 	}
 	if len(missing) > 0 {
@@ -114,19 +120,34 @@ func (j *evalRequest) compare(cmd *cobra.Command, from string) error {
 		}
 		all = append(all, contender{"teacher", j.teacher, t})
 	}
-	train, err := openImages(cmd, j.train)
+	train, err := j.openSplit(cmd, j.train, false)
 	if err != nil {
 		return err
 	}
-	test, err := openImages(cmd, j.test)
+	defer train.Close() // temporary files only
+	test, err := j.openSplit(cmd, j.test, true)
 	if err != nil {
 		return err
 	}
+	defer test.Close()
 	r := report.Report{Title: from}
 	if j.html != "" {
 		r.Answers = &report.Answers{}
 	}
 	return j.measureAll(cmd, r, all, train, test)
+}
+
+// openSplit finds the labelled images to fit classifiers on, or those to test them on. The set must be closed.
+func (j *evalRequest) openSplit(cmd *cobra.Command, args []string, test bool) (*images.Set, error) {
+	set, err := openImages(cmd, args, &j.labels, images.Options{SourceOptions: dataset.SourceOptions{Loose: true}, GuessNames: true, Test: test})
+	if err != nil {
+		return nil, err
+	}
+	labelled, err := onlyLabelled(cmd, set)
+	if err != nil {
+		return nil, errors.Join(err, set.Close())
+	}
+	return labelled, nil
 }
 
 // measureAll measures networks on the same images and reports it.

@@ -39,8 +39,9 @@ func TestEvalOfStudent(t *testing.T) {
 func TestEvalPageShowsOwnAnswers(t *testing.T) {
 	pictures, page := clothes(t, 0, 10, "Shirt", "Coat"), filepath.Join(t.TempDir(), "r.html")
 	_, messages, err := perform(classifyCommand(), nil, teacher, pictures)
+	_, score, _ := strings.Cut(messages, "right: ")
 	var right int
-	if _, unread := fmt.Sscanf(messages, "right: %d", &right); err != nil || unread != nil || right == 20 {
+	if _, unread := fmt.Sscanf(score, "%d", &right); err != nil || unread != nil || right == 20 {
 		t.Fatal(messages, err)
 	}
 	if err := fails(evalCommand(), teacher, "--train", pictures, "--test", pictures, "--corruptions=false", "--html", page); err != nil {

@@ -21,7 +21,6 @@ import (
 // enrolment is what the command was asked.
 type enrolment struct {
 	use
-	labels        config.Labels
 	gallery, name string
 	strangers     []string
 	falseAccept   float64
@@ -41,7 +40,7 @@ func enrollBy(portion int) *cobra.Command {
 			"strangers' images is accepted. Calibration requires identities that the student was not trained on: either the\n" +
 			"gallery's own, or --strangers. Without them, a conservative threshold is used. The gallery stores the strangers'\n" +
 			"features and recalibrates whenever it changes.\n\n" +
-			layoutsHelp + imagesHelp,
+			imagesHelp,
 		Example: "  worker enroll runs/one/student people/ --gallery people.gallery       # people/anna/1.jpg, ...\n" +
 			"  worker enroll runs/one/student people/anna people/bert --gallery people.gallery\n" +
 			"  worker enroll runs/one/student people/ --gallery people.gallery --strangers others/\n" +
@@ -52,7 +51,6 @@ func enrollBy(portion int) *cobra.Command {
 	}
 	e.flags(cmd)
 	f := cmd.Flags()
-	e.labels.Add(f)
 	f.StringVar(&e.gallery, "gallery", "", "file or URL of the gallery")
 	f.StringVar(&e.name, "name", "", "identity of all the images (default: the name of each image's folder)")
 	f.StringArrayVar(&e.strangers, "strangers", nil, "images for calibrating the threshold, of identities in neither the gallery nor the training data;\n"+
@@ -151,9 +149,9 @@ func (e *enrolment) run(cmd *cobra.Command, from string, args []string) error {
 // identities finds the images, whose classes are their identities unless --name gives one.
 func (e *enrolment) identities(cmd *cobra.Command, args []string) (*images.Set, error) {
 	if e.name != "" {
-		return openImages(cmd, args)
+		return openImages(cmd, args, &e.labels, everyImage(false))
 	}
-	found, printed, err := openLabelled(cmd, args, &e.labels, false) // anna/ may have beach_1.jpg and party_1.jpg
+	found, printed, err := openLabelled(cmd, args, &e.labels, images.Options{}) // anna/ may have beach_1.jpg and party_1.jpg
 	if err != nil {
 		return nil, err
 	}
@@ -165,6 +163,9 @@ func (e *enrolment) identities(cmd *cobra.Command, args []string) (*images.Set, 
 			"use --labels names to make each name an identity, or --name if they really are one", set.Classes[0], len(names), names[0], names[1])
 	} else if !printed {
 		err = printClasses(cmd, set)
+	}
+	if err == nil && set.Count >= 0 {
+		set, err = onlyLabelled(cmd, set)
 	}
 	if err != nil {
 		return nil, errors.Join(err, found.Close())

@@ -43,7 +43,7 @@ func evalCommand() *cobra.Command {
 			"--full or --html, or when you give a STUDENT folder with your own --train and --test images.\n\n" +
 			"--html writes a self-contained report. It starts with the student's accuracy, weakest classes, misclassified\n" +
 			"images and confusion matrix, followed by all other results and plots.\n\n" +
-			"--train and --test take folders with one subfolder per class, packed datasets, or URLs of either." + cacheHelp,
+			"--train and --test take labelled images as paths or URLs. Of a dataset with splits, each takes its own.\n" + layoutsHelp + cacheHelp,
 		Example: "  worker eval runs/fashion-20260102-150405 --json\n" +
 			"  worker eval runs/fashion-20260102-150405 --html report.html\n" +
 			"  worker eval runs/one/student --train photos/ --test held-out/ --teacher models/resnet50 --html report.html",

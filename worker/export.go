@@ -35,6 +35,7 @@ type exporting struct {
 	precision  string
 	novelty    string
 	pictures   []string
+	labels     config.Labels
 	rename     []string
 }
 
@@ -89,6 +90,7 @@ func exportCommand() *cobra.Command {
 	f.StringArrayVar(&e.rename, "rename", nil, `rename a class in the exported file: OLD=NEW, or JSON {"OLD": "NEW", ...} (repeatable)`)
 	f.StringVar(&e.novelty, "novelty", "", "detect images of none of the classes, with an extra output or an extra class: output or class (default: off)")
 	f.BoolVar(&e.json, "json", false, "print JSON")
+	e.labels.Add(f)
 	sizeFlag(cmd)
 	return cmd
 }

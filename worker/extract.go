@@ -81,10 +81,11 @@ func (e *extraction) run(cmd *cobra.Command, from string, args []string) error {
 	if err != nil {
 		return err
 	}
-	set, err := openImages(cmd, args)
+	set, err := openImages(cmd, args, &e.labels, everyImage(true))
 	if err != nil {
 		return err
 	}
+	defer set.Close() // temporary files only
 	summary := extracted{Width: width, File: e.out, Student: m.Digest}
 	write := func(w, names io.Writer) error {
 		t, err := table.New(w, format, width)

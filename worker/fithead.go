@@ -14,12 +14,12 @@ import (
 	"pupil/internal/plural"
 	"pupil/storage/location"
 	"pupil/worker/student"
+	"pupil/worker/student/images"
 )
 
 // fitting is what the command was asked.
 type fitting struct {
 	use
-	labels  config.Labels
 	out     string
 	holdout float64
 	replace bool
@@ -39,7 +39,7 @@ func fitHeadCommand() *cobra.Command {
 			"An existing classifier is kept if it does better on the same images.\n\n" +
 			"--out FOLDER/ writes a copy of the model with the head, which all commands can open, even offline. Any other\n" +
 			"--out names a file for the head alone. For a hub model or a transformer, that name must end in .safetensors.\n\n" +
-			layoutsHelp + imagesHelp,
+			imagesHelp,
 		Example: "  worker fit-head runs/one/student photos/            # photos/cat/1.jpg, photos/dog/2.jpg, ...\n" +
 			"  worker fit-head hf://facebook/dinov2-small photos/ --out my-model/\n" +
 			"  worker fit-head runs/one/student faces/ --balance --holdout 0.2 --json\n" +
@@ -49,7 +49,6 @@ func fitHeadCommand() *cobra.Command {
 	}
 	f.flags(cmd)
 	flags := cmd.Flags()
-	f.labels.Add(flags)
 	flags.StringVar(&f.out, "out", "", "folder for the model with its head, or file for the head alone; may be a URL\n"+
 		"(default: "+student.HeadFile+" in the student's folder)")
 	flags.Float64Var(&f.holdout, "holdout", 0.1, "fraction of each class to hold out for measuring accuracy (0: none)")
@@ -78,7 +77,7 @@ func (f *fitting) run(cmd *cobra.Command, from string, args []string) error {
 	if err != nil {
 		return err
 	}
-	set, printed, err := openLabelled(cmd, args, &f.labels, len(args) == 1)
+	set, printed, err := openLabelled(cmd, args, &f.labels, images.Options{GuessNames: true})
 	if err != nil {
 		return err
 	}
@@ -91,6 +90,9 @@ func (f *fitting) run(cmd *cobra.Command, from string, args []string) error {
 	if len(set.Classes) < 2 {
 		return config.Usagef("the images have %s, but a head needs two or more; put each class in its own folder, or use --labels",
 			plural.Count(len(set.Classes), "class"))
+	}
+	if set, err = onlyLabelled(cmd, set); err != nil {
+		return err
 	}
 	features, skipped, err := f.collect(cmd, m, set)
 	if err != nil {

@@ -103,6 +103,15 @@ func (s *fitted) sentences() (out []string) {
 		}
 		add("accuracy %.1f%% of %s%s, ± %s; %s to all %d", 100**s.Accuracy, plural.Count(s.HeldOut, "image"), from,
 			plural.Count(verdict.Points(verdict.Margin(*s.Accuracy, s.HeldOut)), "point"), then, s.Images)
+		var missed []string
+		for _, c := range s.Classes {
+			if c.Images > 0 && c.HeldOut == 0 {
+				missed = append(missed, verdict.Plain(c.Name))
+			}
+		}
+		if missed != nil {
+			add("the accuracy leaves out classes without held-out images: %.200s", strings.Join(missed, ", "))
+		}
 	}
 	switch {
 	case s.Seen == nil && s.Accuracy != nil && !s.published:

@@ -64,19 +64,22 @@ func (i *identification) run(cmd *cobra.Command, from string, args []string) err
 	if err != nil {
 		return err
 	}
-	set, err := openImages(cmd, args)
+	set, err := openImages(cmd, args, &i.labels, everyImage(false))
 	if err != nil {
 		return err
 	}
+	defer set.Close() // temporary files only
 	lines := json.NewEncoder(cmd.OutOrStdout())
-	labelled, right, unknown := 0, 0, 0
+	labelled, right, unknown, left := 0, 0, 0, unmeasured{}
 	skipped, err := i.stream(cmd, m, set, func(r student.Result) error {
 		answer, err := g.Identify(r.Pooled, i.top)
 		if err != nil {
 			return err
 		}
 		label := className(set.Classes, r.Label)
-		if label != "" {
+		if label == "" {
+			left[label]++
+		} else {
 			labelled++
 			if answer.Identity == label {
 				right++
@@ -98,6 +101,7 @@ func (i *identification) run(cmd *cobra.Command, from string, args []string) err
 		fmt.Fprintf(cmd.ErrOrStderr(), "right: %d of %s whose identity is known, %d taken for unknown\n",
 			right, plural.Count(labelled, "image"), unknown)
 	}
+	left.print(printLine(cmd), labelled, "")
 	if g.Threshold.Cautious && unknown > 0 {
 		fmt.Fprintln(cmd.ErrOrStderr(), "note: the gallery's threshold is a conservative default; calibrate it with worker enroll --strangers")
 	}

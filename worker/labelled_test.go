@@ -39,3 +39,38 @@ func TestEnrollPortraits(t *testing.T) {
 		t.Errorf("one person: %q, %v", said, err)
 	}
 }
+
+func TestAccuracySaysWhatItLeavesOut(t *testing.T) {
+	photos := album(t, map[string][]byte{"Bag/1.png": square(t, 1), "Hat/2.png": square(t, 2), "Hat/3.png": square(t, 3), "4.png": square(t, 4)})
+	const want = "left out of the accuracy: 2 images labelled Hat, which the classifier does not know\nleft out of the accuracy: 1 image without a label\n"
+	if text, said, err := perform(classifyCommand(), nil, teacher, photos); err != nil || !strings.Contains(said, want) || strings.Count(text, "\n") != 4 {
+		t.Errorf("classify: %q, %q, %v", text, said, err)
+	}
+	if _, said, err := perform(exportCommand(), nil, teacher, "--pictures", photos, "--out", filepath.Join(t.TempDir(), "a.onnx")); err != nil || !strings.Contains(said, want) {
+		t.Errorf("export: %q, %v", said, err)
+	}
+}
+
+// TestClassifyTakesEveryImage: also those that a layout has no use for, and those of a folder whose layout is refused.
+func TestClassifyTakesEveryImage(t *testing.T) {
+	for _, names := range [][]string{
+		{"extra/0.png", "test/Bag/1.png", "train/Bag/2.png", "train/Coat/3.png"},
+		{"home/attic/0.png", "home/cellar/1.png", "work/2.png"},
+	} {
+		files := map[string][]byte{}
+		for i, name := range names {
+			files[name] = square(t, i)
+		}
+		root := album(t, files)
+		text, said, err := perform(classifyCommand(), nil, teacher, root)
+		lines := strings.Split(strings.TrimSpace(text), "\n")
+		if err != nil || len(lines) != len(names) || !strings.Contains(said, "note: ") {
+			t.Fatalf("%q, %q, %v", text, said, err)
+		}
+		for i, name := range names {
+			if !strings.HasPrefix(lines[i], filepath.Join(root, name)+"\t") {
+				t.Errorf("line %d is %q, want %s", i, lines[i], name)
+			}
+		}
+	}
+}

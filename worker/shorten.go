@@ -54,6 +54,8 @@ type pixels struct {
 	images  [][]byte
 	labels  []int
 	heldOut bool
+	total   int // of which the images are a sample; 0: they are all
+	left    unmeasured
 
 	calibration [][]byte // for int8 only
 }
@@ -98,6 +100,12 @@ func (e *exporting) measure(cmd *cobra.Command, m *student.Model, c *export.Conf
 		}
 	}
 	s.count(c, p, r)
+	if s.Measured > 0 && p.total > 0 {
+		meter.notice(fmt.Sprintf("note: the accuracy is measured on a sample of %d of the %d images", len(p.images), p.total))
+	}
+	if len(trained) > 0 {
+		p.left.print(meter.notice, s.Measured, unknownClass)
+	}
 	return s, nil
 }
 
@@ -243,10 +251,11 @@ func (e *exporting) pixels(cmd *cobra.Command, m *student.Model, classes, traine
 	if len(e.pictures) == 0 {
 		return e.pixelsOfRun(cmd, m, trained)
 	}
-	set, err := openImages(cmd, e.pictures)
+	set, err := openImages(cmd, e.pictures, &e.labels, everyImage(true))
 	if err != nil {
 		return pixels{}, err
 	}
+	defer set.Close() // temporary files only
 	labels := images.Match(set.Classes, classes)
 	for i, old := range images.Match(set.Classes, trained) {
 		if labels[i] < 0 {
@@ -272,7 +281,11 @@ func (e *exporting) pixelsOfRun(cmd *cobra.Command, m *student.Model, classes []
 	if t.Test != nil {
 		set := images.FromDataset(t.Test, measured)
 		p, err = readPixels(cmd, m, set, images.Match(set.Classes, classes), measured)
-		if p.heldOut = true; err != nil { // the file does not depend on them
+		p.heldOut = true
+		if t.Test.Count() > measured {
+			p.total = t.Test.Count()
+		}
+		if err != nil { // the file does not depend on them
 			fmt.Fprintf(cmd.ErrOrStderr(), "note: the held-out images cannot be read: %v\n", err)
 			p = pixels{}
 		}
@@ -283,7 +296,7 @@ func (e *exporting) pixelsOfRun(cmd *cobra.Command, m *student.Model, classes []
 	set := images.FromDataset(t.Train, export.QuantizeImages)
 	seen, err := readPixels(cmd, m, set, images.Match(set.Classes, nil), export.QuantizeImages) // without labels: they would flatter the file
 	if len(p.images) == 0 {
-		p = seen
+		p = pixels{images: seen.images, labels: seen.labels}
 	}
 	p.calibration = seen.images
 	return p, err
@@ -292,6 +305,10 @@ func (e *exporting) pixelsOfRun(cmd *cobra.Command, m *student.Model, classes []
 // readPixels reads at most some of a set's images, spread over all of it. labels are what its classes become. Broken images are reported and left out.
 func readPixels(cmd *cobra.Command, m *student.Model, set *images.Set, labels []int, most int) (p pixels, err error) {
 	stride, number := max(1, (set.Count+most-1)/most), 0
+	p.left = unmeasured{}
+	if stride > 1 {
+		p.total = set.Count
+	}
 	values := make([]float32, m.View().Len())
 	for item, err := range set.All(cmd.Context()) {
 		if err != nil {
@@ -310,8 +327,12 @@ func readPixels(cmd *cobra.Command, m *student.Model, set *images.Set, labels []
 			continue
 		}
 		m.View().Apply(values, picture, augment.Key{Sample: uint64(number)})
+		class := className(set.Classes, item.Label)
 		if item.Label >= 0 {
 			item.Label = labels[item.Label]
+		}
+		if item.Label < 0 {
+			p.left[class]++
 		}
 		p.images, p.labels = append(p.images, export.Pixels(values, m.Config)), append(p.labels, item.Label)
 		if len(p.images) == most {

@@ -37,10 +37,11 @@ func (e *enrolment) others(cmd *cobra.Command, m *student.Model, past *student.E
 
 // strangerImages are the images of --strangers, without those of identities that the student saw.
 func (e *enrolment) strangerImages(cmd *cobra.Command, m *student.Model, past *student.Exposure) (gallery.Others, error) {
-	set, err := openImages(cmd, e.strangers)
+	set, err := openImages(cmd, e.strangers, &config.Labels{}, everyImage(false))
 	if err != nil {
 		return gallery.Others{}, err
 	}
+	defer set.Close()                             // temporary files only
 	if named, err := set.ByFolder(); err == nil { // strangers need no names
 		set = named
 	}

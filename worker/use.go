@@ -32,7 +32,7 @@ import (
 const imagesHelp = "STUDENT is the folder or URL of a student or teacher, a PyTorch or safetensors weights file, a torchvision model\n" +
 	"name such as resnet18, or hf://OWNER/NAME[@REVISION] for a model on the Hugging Face hub.\n" +
 	"IMAGES are files, folders, globs, bucket URLs, packed datasets or tar files. Use - to read an image or a tar file\n" +
-	"from standard input." + cacheHelp
+	"from standard input.\n" + layoutsHelp + cacheHelp
 
 // use is how images go through a student.
 type use struct {
@@ -42,6 +42,7 @@ type use struct {
 	int8           bool
 	json           bool
 	explainer      *student.Explainer // nil: no heat maps
+	labels         config.Labels
 	caching
 }
 
@@ -53,6 +54,7 @@ func (u *use) flags(cmd *cobra.Command) {
 	f.StringVar(&u.broken, "broken", job.BrokenFail, "what to do with images that cannot be decoded: "+job.BrokenFail+", or "+job.BrokenSkip+" and report them")
 	f.BoolVar(&u.int8, "int8", false, int8Help)
 	f.BoolVar(&u.json, "json", false, "print JSON")
+	u.labels.Add(f)
 	sizeFlag(cmd)
 }
 
@@ -120,18 +122,6 @@ func (u *use) collect(cmd *cobra.Command, m *student.Model, set *images.Set) (f 
 		return nil
 	})
 	return f, skipped, err
-}
-
-// openImages finds images that a user names. Those that are not there are wrong use.
-func openImages(cmd *cobra.Command, args []string) (*images.Set, error) {
-	set, err := images.Open(cmd.Context(), args, cmd.InOrStdin())
-	if err != nil {
-		return nil, config.Usage(err)
-	}
-	for _, note := range dataset.Lookalikes(set.Classes) {
-		fmt.Fprintln(cmd.ErrOrStderr(), "note: "+note)
-	}
-	return set, nil
 }
 
 // sizeFlag lets a command that opens a model with openStudent change its size.

@@ -8,5 +8,5 @@
 //	}
 //
 // Images come in a fixed order: that of the arguments, within a folder or a prefix sorted by path. The class of an image is its label in a packed
-// dataset, or its folder below the argument, when all are in such folders.
+// dataset, or its folder below the argument, when all are in such folders. [OpenLabelled] also finds label files, splits and the other layouts.
 package images

@@ -201,7 +201,7 @@ func (s *Set) ByFolder() (*Set, error) {
 
 // Labelled is the set without the images that have no label.
 func (s *Set) Labelled() *Set {
-	other := &Set{Classes: s.Classes, Count: -1, Others: s.Others, parts: slices.Clone(s.parts)}
+	other := &Set{Classes: s.Classes, Count: -1, Others: s.Others, parts: slices.Clone(s.parts), opened: s.opened}
 	for i := range other.parts {
 		all := other.parts[i].all
 		other.parts[i].all = func(ctx context.Context) iter.Seq2[Item, error] {
