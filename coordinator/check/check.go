@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 
+	"pupil/internal/plain"
 	"pupil/internal/review"
 	"pupil/internal/task"
 	"pupil/internal/workercmd"
@@ -52,10 +53,11 @@ type Result struct {
 	Model      string   `json:"model"`     // "": pixels alone
 	Notes      []string `json:"notes"`
 
-	from   *Collection
-	groups [][]int
-	place  string
-	opened parts
+	from    *Collection
+	groups  [][]int
+	remarks []string // on what the review has left out
+	place   string
+	opened  parts
 }
 
 // Finding is a [review.Finding] by names.
@@ -131,7 +133,11 @@ func (c Config) run(ctx context.Context, opened parts) (*Result, error) {
 	if n := len(r.Of(review.Next)); n < c.Next {
 		note(fmt.Sprintf("--next is %d, but there are only %d unlabelled images; put them outside the class folders, in a folder named unlabelled, or in --unlabelled", c.Next, n))
 	}
-	if r.Notes = notes; model != nil {
+	for _, text := range r.remarks {
+		note(text)
+	}
+	r.Notes = notes
+	if model != nil {
 		r.Model = cmp.Or(c.Model, DefaultModel)
 	}
 	return r, nil
@@ -172,7 +178,7 @@ func (c *Collection) Review(ctx context.Context, features []float32, next int) (
 	}
 	r := &Result{
 		Findings: append([]Finding{}, c.unreadable...), SameClasses: []SameClasses{}, Pictures: len(c.Pictures), Classes: append([]string{}, c.Classes...),
-		Leaked: report.Leaked, InSeries: report.InSeries, from: c, groups: report.Groups,
+		Leaked: report.Leaked, InSeries: report.InSeries, from: c, groups: report.Groups, remarks: c.remarks(report),
 	}
 	for _, p := range c.Pictures {
 		if p.Label < 0 {
@@ -193,6 +199,22 @@ func (c *Collection) Review(ctx context.Context, features []float32, next int) (
 		}
 	}
 	return r, nil
+}
+
+// remarks say what the findings and the accuracy leave out.
+func (c *Collection) remarks(report *review.Report) (lines []string) {
+	for _, t := range report.Traits {
+		lines = append(lines, fmt.Sprintf("most images of %s stand out (%s); this seems to define the class, so they are not listed as faults",
+			plain.Text(c.class(t.Class)), t.Reason))
+	}
+	if a := report.Accuracy; a != nil && a.Skipped != nil {
+		var names []string
+		for _, label := range a.Skipped {
+			names = append(names, c.class(label))
+		}
+		lines = append(lines, plain.Short("the accuracy leaves out classes with too few different images to hold any out: "+plain.Text(strings.Join(names, ", "))))
+	}
+	return lines
 }
 
 // Groups lists the pictures that belong on one side of a split, by their sums.

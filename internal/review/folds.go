@@ -21,6 +21,7 @@ const (
 // Accuracy is the share of the labelled pictures that a linear head on the features gets right, by cross-validation.
 type Accuracy struct {
 	Pictures int     // that were measured
+	Skipped  []int   // classes that were not, since all their images are copies of one
 	Alike    float64 // with random folds: for pictures like these
 	Scenes   float64 // with each class cut into the two halves that differ most: for new scenes. Without InSeries it is Alike
 }

@@ -32,6 +32,11 @@ func (r *Report) checkLabels(ctx context.Context, copies, groups partition) erro
 		return err
 	}
 	r.Accuracy = &Accuracy{Pictures: measured, Alike: alike, Scenes: alike}
+	for class, images := range members[:s.classes] {
+		if len(images) > 0 && guesses[images[0]] == nil {
+			r.Accuracy.Skipped = append(r.Accuracy.Skipped, class)
+		}
+	}
 	if r.InSeries {
 		scenes, measured, err := s.crossValidate(ctx, s.sliced(groups), nil)
 		if err != nil {

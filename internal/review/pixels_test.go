@@ -105,3 +105,32 @@ func TestQuality(t *testing.T) {
 		t.Errorf("where all are dark: %+v", poor)
 	}
 }
+
+// TestFaultThatDefinesAClass: a black image is a fault among photographs, but not in a class of black images.
+func TestFaultThatDefinesAClass(t *testing.T) {
+	s := review.Set{Classes: 2}
+	black := pixels(t, testfile.PNG(t, image.NewGray(image.Rect(0, 0, 64, 64))))
+	for i := range 16 {
+		p := review.Picture{Label: i / 12, Pixels: black}
+		if i < 11 {
+			p.Pixels = pixels(t, testscene.View{Scene: i, Side: 32}.PNG(t))
+		}
+		s.Pictures = append(s.Pictures, p)
+	}
+	if r := run(t, s, review.Options{}); found(r, review.Quality) != "[[11]]" || fmt.Sprint(r.Traits) != "[{1 black}]" {
+		t.Errorf("%+v, %v", r.Findings, r.Traits)
+	}
+}
+
+// TestRareClasses: a small class far from the others is not a set of outliers, and the accuracy names a class that it cannot measure.
+func TestRareClasses(t *testing.T) {
+	s := clouds(2, 50)
+	s.Classes = 4
+	for i := range uint64(4) {
+		add(&s, review.Picture{Label: 2}, point(5, 77), point(2, 78, i))
+	}
+	add(&s, review.Picture{Label: 3}, point(5, 79))
+	if r := run(t, s, review.Options{}); found(r, review.Outlier) != "[[104]]" || len(r.Traits) != 1 || fmt.Sprint(r.Accuracy.Skipped) != "[3]" {
+		t.Errorf("%+v, %v, %+v", r.Findings, r.Traits, r.Accuracy)
+	}
+}

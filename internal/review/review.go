@@ -68,6 +68,7 @@ type Finding struct {
 type Report struct {
 	Findings []Finding // by kind, the most confident first
 	Twins    []Twins   // the most confident first
+	Traits   []Trait
 	Accuracy *Accuracy // nil without features, or with too few labels
 
 	// Groups are the pictures that belong on one side of a split: duplicates and series, but no series that is nearly all of its class.
@@ -92,13 +93,14 @@ func Run(ctx context.Context, set Set, o Options) (*Report, error) {
 	if err := s.findNeighbours(ctx); err != nil {
 		return nil, err
 	}
-	r := &Report{space: s, Findings: poorQuality(set.Pictures)}
+	r := &Report{space: s}
+	r.addFaults(poorQuality(set.Pictures))
 	copies, series, err := r.findGroups(ctx)
 	if err != nil {
 		return nil, err
 	}
 	if s.semantic {
-		r.Findings = append(r.Findings, s.outliers(r.unfit())...)
+		r.addFaults(s.outliers(r.unfit()))
 		if err := r.checkLabels(ctx, copies, series); err != nil {
 			return nil, err
 		}
