@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"reflect"
 	"strings"
 	"testing"
 
@@ -209,6 +210,57 @@ func TestExportSquashed(t *testing.T) {
 		data := string(read(t, filepath.Join(folder, v.out, v.file)))
 		if !strings.Contains(data, v.want) || strings.Contains(data, "centred") || strings.Contains(data, "center-crop") || strings.Contains(data, "short_edge") {
 			t.Errorf("%s does not say %q, or speaks of a crop", v.out, v.want)
+		}
+	}
+}
+
+func TestThresholdSaysThatItReplacesNovelty(t *testing.T) {
+	_, said, err := perform(classifyCommand(), static(t), shoeModel(t), "-", "--threshold", "0.5")
+	if err != nil || !strings.Contains(said, "add --max-novelty 1") {
+		t.Errorf("%q, %v", said, err)
+	}
+}
+
+// TestExportsComeBack: an exported file answers as its student does, or says what to open instead.
+func TestExportsComeBack(t *testing.T) {
+	shoes, own, transformer := shoeModel(t), copied(t), t.TempDir()
+	fitInto(t, reader(t, "siglip"), clothes(t, 0, 20, "Sandal", "Sneaker"), transformer)
+	m, err := student.Open(t.Context(), own)
+	if err != nil {
+		t.Fatal(err)
+	}
+	f := &safetensors.File{Metadata: map[string]string{"student": m.Digest}}
+	(&novelty.Detector{Width: m.Network.Features(), Basis: make([]float32, m.Network.Features()), Limit: 1e-3}).Put(f)
+	if err := safetensors.Put(t.Context(), m.Folder, student.NoveltyFile, f); err != nil {
+		t.Fatal(err)
+	}
+	answer := func(model string) (c classified) {
+		text, _, err := perform(classifyCommand(), static(t), model, "-", "--json")
+		if err != nil {
+			t.Fatal(err)
+		}
+		testfile.JSON(t, []byte(text), &c)
+		return c
+	}
+	for name, model := range map[string]string{"head": shoes, "own classifier": own, "transformer": transformer} {
+		for _, folder := range []string{t.TempDir(), model} {
+			want, file := answer(model), filepath.Join(folder, "export.safetensors")
+			exportOf(t, model, "--out", file, "--novelty", "output")
+			if got := answer(file); got.Novelty == nil || !reflect.DeepEqual(got, want) {
+				t.Errorf("%s with novelty: %v, want %v", name, got, want)
+			}
+			exportOf(t, model, "--out", file, "--rename", want.Classes[0].Class+"=renamed")
+			want.Classes[0].Class = "renamed"
+			if got := answer(file); !reflect.DeepEqual(got.Classes, want.Classes) {
+				t.Errorf("%s: %v, want %v", name, got, want)
+			}
+		}
+	}
+	for name, flags := range map[string][]string{"a.safetensors": {"--fold"}, "a.onnx": nil, "a.tflite": {"--for", "tflite"}} {
+		file := filepath.Join(t.TempDir(), name)
+		exportOf(t, append([]string{shoes, "--out", file}, flags...)...)
+		if _, _, err := perform(classifyCommand(), static(t), file, "-"); err == nil || !strings.Contains(err.Error(), "; give the ") {
+			t.Errorf("%s: %v", name, err)
 		}
 	}
 }

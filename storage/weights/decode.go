@@ -17,8 +17,8 @@ var ErrFormat = errors.New("not a weights file")
 // What Teachable Machine and Keras export besides what is read.
 const (
 	keras5         = "a Keras file (HDF5), which is not supported; export the network for TensorFlow.js (in Teachable Machine: Export Model, Tensorflow.js, Download)"
-	tensorFlowLite = "a TensorFlow Lite file, which is compiled and cannot be imported; export the network for TensorFlow.js (in Teachable Machine: " +
-		"Export Model, Tensorflow.js, Download)"
+	tensorFlowLite = "a TensorFlow Lite file, which is compiled and cannot be imported; give the weights that it was exported from, or " +
+		"export the network for TensorFlow.js (in Teachable Machine: Export Model, Tensorflow.js, Download)"
 	onnx = "an ONNX file, which is compiled and cannot be imported; give the weights that it was exported from"
 )
 

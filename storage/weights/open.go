@@ -53,6 +53,8 @@ type Model struct {
 	Epsilon float32              // that the batch norms were trained with, see TensorsFor
 	Licence string               // as the Hugging Face hub names it; "": not known
 
+	Attached *safetensors.File // the head and novelty detector in a file of worker export; nil: it has neither
+
 	folder   bool // a folder was named, not a file
 	imageNet bool // see ImageNetClasses
 	text     func() (*arch.Text, []safetensors.Tensor, error)
@@ -92,11 +94,15 @@ func Open(ctx context.Context, address string, o Options) (*Model, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", where, err)
 	}
+	m.Attached = detach(f)
 	transformer, err := m.describeTransformer(ctx, f, &b)
 	if transformer {
 		m.Digest = b.digest(m, c.sum)
 	} else {
 		err = m.revise(f, b, c.sum, o)
+	}
+	if !transformer && !o.Bare && isOneWay(f) {
+		err = errOneWay
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", where, err)

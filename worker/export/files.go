@@ -79,8 +79,8 @@ func web(n *nn.Network, s *nn.State, c Config) ([]File, error) {
 }
 
 // Safetensors is the network's tensors with PyTorch's names, and head.weight and head.bias of a head. Folded, the
-// batch norms are gone, and each convolution NAME has NAME.weight and NAME.bias. The metadata are those of ONNX; a file that holds
-// the whole network and nothing else also has its config.json, and so can be opened as a model.
+// batch norms are gone, and each convolution NAME has NAME.weight and NAME.bias. The metadata are those of ONNX; a file that is
+// not folded also has its config.json, and so can be opened as a model.
 func Safetensors(n *nn.Network, s *nn.State, c Config) (*safetensors.File, error) {
 	if err := c.validate(n, s); err != nil {
 		return nil, err
@@ -97,7 +97,8 @@ func Safetensors(n *nn.Network, s *nn.State, c Config) (*safetensors.File, error
 				}
 			}
 		}
-	} else if out.Tensors = n.Export(s).Tensors; c.Head == nil && c.Detector == nil {
+	} else {
+		out.Tensors = n.Export(s).Tensors
 		config, err := c.Model.Encode()
 		if err != nil {
 			return nil, err
@@ -105,6 +106,7 @@ func Safetensors(n *nn.Network, s *nn.State, c Config) (*safetensors.File, error
 		out.Metadata[wire.ConfigMetadata] = string(config)
 	}
 	if h := c.Head; h != nil {
+		out.Metadata["pupil.classifier"] = "head"
 		out.Tensors = append(out.Tensors,
 			safetensors.FromFloat32("head.weight", []int{len(h.Classes), n.Features()}, h.Weights),
 			safetensors.FromFloat32("head.bias", []int{len(h.Classes)}, h.Bias))

@@ -207,7 +207,17 @@ func (h *Head) Save(ctx context.Context, b storage.Bucket, key string) error {
 }
 
 // LoadHead reads a head and checks that it is one of the model, see Model.Match. A missing one gives storage.ErrNotFound.
+// A head inside an exported model stands in for the one next to it.
 func LoadHead(ctx context.Context, b storage.Bucket, key string, m *Model) (*Head, error) {
+	h, err := readHead(ctx, b, key, m)
+	missing := errors.Is(err, storage.ErrNotFound) || errors.Is(err, ErrHead)
+	if f, has := m.attached(); has && missing && key == HeadFile && b.URL() == m.Folder.URL() {
+		return m.attachedHead(f)
+	}
+	return h, err
+}
+
+func readHead(ctx context.Context, b storage.Bucket, key string, m *Model) (*Head, error) {
 	data, err := storage.ReadAll(ctx, b, key, maxHeadBytes)
 	if err != nil {
 		return nil, err
@@ -236,7 +246,11 @@ func DecodeHead(data []byte) (*Head, error) {
 	if f.Metadata["kind"] != headKind {
 		return nil, fmt.Errorf("%w: the file is not a head; create one with worker fit-head", ErrHead)
 	}
-	h := &Head{Student: f.Metadata["student"]}
+	return headOf(f)
+}
+
+func headOf(f *safetensors.File) (h *Head, err error) {
+	h = &Head{Student: f.Metadata["student"]}
 	if err := h.describe(f); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrHead, err)
 	}

@@ -26,6 +26,9 @@ func (c *Classifier) Novelty(pooled []float32) *float64 {
 
 // OwnDetector reads the detector of the network's own classifier; nil: there is none for this student.
 func (m *Model) OwnDetector(ctx context.Context) (*novelty.Detector, error) {
+	if f, head := m.attached(); f != nil && !head && m.Digest == m.base {
+		return novelty.Get(f, m.Network.Features())
+	}
 	if m.Folder == nil {
 		return nil, nil
 	}
