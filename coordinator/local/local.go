@@ -217,6 +217,7 @@ func (e *execution) train(ctx context.Context, broker *control.Broker, log *raft
 	defer cancel()
 	changes := e.service.Watch(watch)
 	news, look := newEventReporter(log.State()), LookProgress{}
+	var stalled stall
 	for {
 		select {
 		case <-workers.alone:
@@ -232,14 +233,18 @@ func (e *execution) train(ctx context.Context, broker *control.Broker, log *raft
 			if !open {
 				return nil, fmt.Errorf("the coordinator stopped; resume with: %s", e.hint())
 			}
+			stalled.observe(s.Events, news.reported)
 			news.report(s.Events, e.config.Display)
 			look.Report(s.Look(s.State.Run(s.Run), time.Now()), e.config.Display)
 			e.progress.keepTimings(s.Workers)
 			if s.Phase.Over() {
 				return e.conclude(s)
 			}
+		case <-stalled.expired:
+			return nil, &Failure{Reason: "it was stopped, but could not be saved: " + stalled.reason, Step: e.service.Status().Step, Hint: e.hint()}
 		case <-stop:
 			stop = nil
+			stalled.stop()
 			e.config.Display.Notice("stopping: finishing the step and saving a checkpoint; interrupt again to exit immediately")
 			if err := e.service.Stop(ctx, "interrupted by the user"); err != nil {
 				return nil, err

@@ -85,3 +85,8 @@ func FileNumber(info fs.FileInfo) uint64 {
 	}
 	return 0
 }
+
+// DiskFull reports whether a write failed for lack of space or quota.
+func DiskFull(err error) bool {
+	return errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT)
+}

@@ -127,3 +127,8 @@ func FileName(name string) string {
 
 // FileNumber distinguishes a file from others on its disk, and stays the same when the file is moved there. It is 0 where a listing does not have it.
 func FileNumber(fs.FileInfo) uint64 { return 0 }
+
+// DiskFull reports whether a write failed for lack of space or quota.
+func DiskFull(err error) bool {
+	return errors.Is(err, windows.ERROR_DISK_FULL) || errors.Is(err, windows.ERROR_HANDLE_DISK_FULL) || errors.Is(err, syscall.ENOSPC)
+}

@@ -90,7 +90,7 @@ func (t *Trainer) train(ctx context.Context, a agent.Assignment, s agent.Session
 	if err := r.keeper.Flush(ctx, a.Rank); err != nil {
 		return agent.Outcome{}, err
 	}
-	return finish(ctx, t.Logger, r.bucket, r.job, r.state, a.Rank, outcome)
+	return finish(ctx, s.Notice, r.bucket, r.job, r.state, a.Rank, outcome)
 }
 
 // Close lets go of all that was kept for another generation, after a checkpoint under way is written.
@@ -136,7 +136,7 @@ func (t *Trainer) Prepare(m wire.Prepare, done func(error)) {
 }
 
 // finish reports how training ended; rank 0 also writes the finished student.
-func finish(ctx context.Context, logger *slog.Logger, run storage.Bucket, j *setup.Job, state *train.State, rank int, o train.Outcome,
+func finish(ctx context.Context, notice func(string), run storage.Bucket, j *setup.Job, state *train.State, rank int, o train.Outcome,
 ) (agent.Outcome, error) {
 	digest, err := state.Digest()
 	if err != nil {
@@ -148,9 +148,8 @@ func finish(ctx context.Context, logger *slog.Logger, run storage.Bucket, j *set
 	}
 	out.Kind = wire.Finished
 	if rank == 0 {
-		always := func(error) bool { return true }
 		write := func() error { return writeStudent(ctx, run, j, state, digest) }
-		if err := retry(ctx, lastWait, always, logger, "the student could not be written", write); err != nil {
+		if err := persist(ctx, notice, "the student", write); err != nil {
 			if ctx.Err() == nil {
 				err = fmt.Errorf("%w: %v", train.ErrUnsaved, err) // no interruption, whatever the cause
 			}

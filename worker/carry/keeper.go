@@ -168,7 +168,7 @@ func (k *Keeper) wake() {
 }
 
 // Flush waits until everything is stored. Rank 0 gives up, with the last failure, after ten minutes in which the storage did
-// not take it; the others, whose share rank 0 can write itself, soon and without an error.
+// not take it, or sooner if its disk is full; the others, whose share rank 0 can write itself, soon and without an error.
 func (k *Keeper) Flush(ctx context.Context, rank int) error {
 	limit := lastWait
 	if rank != 0 {
@@ -176,12 +176,16 @@ func (k *Keeper) Flush(ctx context.Context, rank int) error {
 	}
 	timer := time.NewTimer(limit)
 	defer timer.Stop()
-	for {
+	for announced := false; ; {
 		k.mu.Lock()
 		busy, changed, failure := k.busy, k.changed, k.failure
 		k.mu.Unlock()
 		if !busy {
 			return saving(failure)
+		}
+		if rank == 0 && failure != nil && !final(failure) && !announced {
+			limit, announced = announceWait(k.c.Notice, "the last checkpoint", failure), true
+			timer.Reset(limit)
 		}
 		select {
 		case <-changed:
@@ -275,7 +279,7 @@ func (k *Keeper) work() {
 		case <-k.ctx.Done():
 		}
 		timer.Stop()
-		pause = min(2*pause, mostPause)
+		pause = nextPause(pause, err)
 	}
 }
 

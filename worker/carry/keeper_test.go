@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -126,9 +127,9 @@ func TestStoreFailsForAWhile(t *testing.T) {
 		if !slices.Equal(saved, []int{10, 60}) || newest(t, inside) != 60 {
 			t.Errorf("saved %v, the newest is %d", saved, newest(t, inside))
 		}
-		// Operators hear of the first failure and of the end, and not of each try.
-		if len(notices) != 2 || !strings.Contains(notices[0], "step 20 could not be saved") ||
-			!strings.Contains(notices[0], storagetest.ErrInjected.Error()) || !strings.Contains(notices[1], "saved step 60 after ") {
+		// Operators hear of the first failure, of the last wait and of the end, and not of each try.
+		if len(notices) != 3 || !strings.Contains(notices[1], "for up to 10m") || !strings.Contains(notices[0], "step 20 could not be saved") ||
+			!strings.Contains(notices[0], storagetest.ErrInjected.Error()) || !strings.Contains(notices[2], "saved step 60 after ") {
 			t.Errorf("notices %q", notices)
 		}
 	})
@@ -276,4 +277,28 @@ func TestStudentDescribesItself(t *testing.T) {
 	if got.Metadata = nil; !got.Equal(s.Parts["a"]) {
 		t.Error("the tensors have changed")
 	}
+}
+
+// full is a bucket on a full disk.
+type full struct{ storage.Bucket }
+
+func (full) Put(context.Context, string, io.Reader, int64) error { return syscall.ENOSPC }
+
+func TestFullDiskIsAnnouncedAndEndsSoon(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		notices := make(chan string, 10)
+		k := carry.NewKeeper(carry.KeeperConfig{Bucket: full{mem.New()}, Notice: func(text string) { notices <- text }, Logger: slog.New(slog.DiscardHandler)})
+		defer k.Close()
+		if err := k.For(0, 1, 0).Save(t.Context(), snapshot(10)); err != nil {
+			t.Fatal(err)
+		}
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		if err := k.Flush(ctx, 0); !errors.Is(err, train.ErrUnsaved) {
+			t.Errorf("Flush = %v", err)
+		}
+		if said := <-notices + <-notices; !strings.Contains(said, "the disk is full; free some space") {
+			t.Errorf("it said %q", said)
+		}
+	})
 }

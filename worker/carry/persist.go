@@ -1,0 +1,48 @@
+package carry
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"pupil/internal/sleep"
+	"pupil/internal/system"
+)
+
+// fullWait replaces lastWait when the disk is full. An outage passes by itself, but space appears only if someone is watching.
+const fullWait = 45 * time.Second
+
+// announceWait says that a run has nothing left to do but save something, and returns how long that is tried.
+func announceWait(notice func(string), what string, err error) time.Duration {
+	if system.DiskFull(err) {
+		notice(fmt.Sprintf("cannot save %s, because the disk is full; free some space within %s, or the run fails: %v", what, fullWait, err))
+		return fullWait
+	}
+	notice(fmt.Sprintf("cannot save %s; trying again for up to %s: %v", what, lastWait, err))
+	return lastWait
+}
+
+// persist repeats a run's last write until it succeeds, or the announced time is over.
+func persist(ctx context.Context, notice func(string), what string, write func() error) error {
+	err := write()
+	if err == nil || ctx.Err() != nil {
+		return err
+	}
+	until := time.Now().Add(announceWait(notice, what, err))
+	for pause := firstPause; err != nil && time.Now().Before(until); pause = nextPause(pause, err) {
+		if ended := sleep.For(ctx, pause); ended != nil {
+			return errors.Join(err, ended)
+		}
+		err = write()
+	}
+	return err
+}
+
+// nextPause doubles the pause after a failure. It stays short for a full disk, so that freed space is noticed in time.
+func nextPause(pause time.Duration, err error) time.Duration {
+	if system.DiskFull(err) {
+		return 2 * firstPause
+	}
+	return min(2*pause, mostPause)
+}
