@@ -39,3 +39,16 @@ func TestUnsavedSteps(t *testing.T) {
 		}
 	}
 }
+
+func TestNullRestoresTheDefault(t *testing.T) {
+	plain := load(t, "minimal.yaml")
+	for _, null := range []string{"null", "NULL", "~"} {
+		s := load(t, "minimal.yaml", "teacher.store=kept", "seed=7", "teacher.store="+null, "seed="+null, "dataset.test="+null)
+		if s.Teacher.Store != "" || s.Dataset.Test != "" || s.Seed != plain.Seed {
+			t.Errorf("%s gives the store %q, the test %q and the seed %d", null, s.Teacher.Store, s.Dataset.Test, s.Seed)
+		}
+	}
+	if s := load(t, "minimal.yaml", `name="null"`); s.Name != "null" {
+		t.Errorf("in quotes it gives the name %q", s.Name)
+	}
+}

@@ -39,10 +39,24 @@ func override(root *yaml.Node, text string) []Fault {
 	}
 	if slot != nil { // nil if the key is inside a section that has a fault
 		*slot = *node
-		dropOtherLength(root, key)
+		if isNull(node) && f.Type != TypeSection && f.Type != TypeNumbers && f.Type != TypeList { // for which null is a value
+			unset(root, keys)
+		} else {
+			dropOtherLength(root, key)
+		}
 		dropSHA256(root, key)
 	}
 	return nil
+}
+
+// unset removes a key that exists, so that it has its default.
+func unset(root *yaml.Node, keys []string) {
+	section, _ := find(root, keys[:len(keys)-1])
+	for i := 0; section.Kind == yaml.MappingNode && i+1 < len(section.Content); i += 2 {
+		if section.Content[i].Value == keys[len(keys)-1] {
+			section.Content = slices.Delete(section.Content, i, i+2)
+		}
+	}
 }
 
 // dropOtherLength removes the file's epochs when steps is overridden, and vice versa.
@@ -153,6 +167,7 @@ func overrideValue(f Field, value string) (*yaml.Node, string) {
 	err := yaml.Unmarshal([]byte(value), document)
 	scalar := err == nil && len(document.Content) == 1 && document.Content[0].Kind == yaml.ScalarNode
 	switch {
+	case scalar && document.Content[0].Value != "" && isNull(document.Content[0]):
 	case f.Type == TypeText || f.Type == TypeLocation || f.Type == TypeChoice:
 		text := value
 		if scalar {
