@@ -83,14 +83,14 @@ requeue() {
 	[[ $(checkpoints) != "$before" ]] || fail "time ran out before a new checkpoint was saved; submit the job again with a longer --time"
 	say "requeueing"
 	rm -rf "$private" # now, since Slurm kills the script while it exits
-	scontrol requeue "$SLURM_JOB_ID" || fail "this cluster does not requeue the job; submit it again to continue"
+	scontrol requeue "$self" || fail "this cluster does not requeue the job; submit it again to continue"
 }
 
 # Ends the workers, then the coordinator. Left to Slurm, workers would be killed before they delete their secrets.
 stop() {
 	for _ in {1..10}; do
 		alive "$workers" || break
-		scancel --quiet --signal TERM "$SLURM_JOB_ID" || true # the steps, not this script
+		scancel --quiet --signal TERM "$self" || true # the steps, not this script
 		sleep 1
 	done
 	kill "$server" 2>/dev/null || true
@@ -107,6 +107,8 @@ evaluate() {
 hash coordinator worker || fail "put coordinator and worker on PATH, in a folder that all nodes have"
 job=$1 run=$2 name=slurm-$SLURM_JOB_ID late=false
 shift 2
+self=$SLURM_JOB_ID # for one element of an array this is also the ID of the whole array
+[[ -z ${SLURM_ARRAY_TASK_ID:-} ]] || self=${SLURM_ARRAY_JOB_ID}_$SLURM_ARRAY_TASK_ID
 
 private=$(mktemp -d) # only this user can enter it
 trap 'trap "" TERM; rm -rf "$private"' EXIT
