@@ -2,6 +2,6 @@
 // class on each line, or the JSON or XML that a labelling tool exports.
 //
 // Every format becomes a sequence of entries: an image's name, its classes and its split. Tables have their columns found (sheet.go), and
-// the exports of known tools are a list of paths (exports.go). [Read] then matches the entries with the images (index.go), and refuses
-// labels that are not classes (task.go).
+// the exports of known tools are a list of paths (exports.go). Of several fields with classes, one is chosen (fields.go). [Read] then
+// matches the entries with the images (index.go), and refuses labels that are not classes (task.go).
 package labelfile

@@ -109,6 +109,9 @@ func decodeJSON(text string) (v any, ok bool) {
 	return v, d.Decode(&v) == nil && !d.More()
 }
 
+// xmlText is the key of the text in an element that also has attributes.
+const xmlText = "#text"
+
 // decodeXML makes an object of the root element: attributes are texts, children are lists by their name, and an element with nothing but
 // text is that text.
 func decodeXML(text []byte) (any, error) {
@@ -137,9 +140,12 @@ func decodeXML(text []byte) (any, error) {
 				return element, nil
 			}
 			var v any = element
-			if len(element) == 0 {
-				v = string(bytes.TrimSpace(content))
+			if text := string(bytes.TrimSpace(content)); len(element) == 0 {
+				v = text
+			} else if text != "" {
+				element[xmlText] = text
 			}
+			content = content[:0]
 			siblings, _ := open[len(open)-1][token.Name.Local].([]any)
 			open[len(open)-1][token.Name.Local] = append(siblings, v)
 		}

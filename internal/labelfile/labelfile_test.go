@@ -27,6 +27,8 @@ func twice(record, between string) string {
 func lines(record string) string { return twice(record, "\n") + "\n" }
 func list(record string) string  { return "[" + twice(record, ",") + "]" }
 
+const viaHeader = "filename,file_size,file_attributes,region_count,region_id,region_shape_attributes,region_attributes\n"
+
 // formats have the same two classes. Those with a * in their name have splits, too.
 var formats = map[string]string{
 	"Label Studio": list(`{"id":1,"data":{"image":"/data/upload/3/9f2c41d7-FILE"},"predictions":[{"result":[{"value":{"choices":["x"]}}]}],
@@ -50,7 +52,12 @@ var formats = map[string]string{
 		list(`{"id":"x","image":{"path":"FILE"},"annotations":[{"type":"label","label_id":NUMBER}]}`) + `}`,
 	"COCO without boxes": `{"images":` + list(`{"id":NUMBER,"file_name":"FILE"}`) + `,"annotations":` + list(`{"image_id":NUMBER,"category_id":1NUMBER}`) +
 		`,"categories":` + list(`{"id":1NUMBER,"name":"CLASS"}`) + `}`,
-	"VGG Image Annotator":      "{" + twice(`"FILE123":{"filename":"FILE","regions":[],"file_attributes":{"animal":"CLASS"}}`, ",") + "}",
+	"VGG Image Annotator":    "{" + twice(`"FILE123":{"filename":"FILE","regions":[],"file_attributes":{"animal":"CLASS"}}`, ",") + "}",
+	"VIA, CSV":               viaHeader + lines(`FILE,9,"{""animal"":""CLASS"",""note"":""""}",0,0,"{}","{}"`),
+	"VIA, checkboxes":        viaHeader + lines(`FILE,9,"{""animal"":{""CLASS"":true,""owl"":false}}",1,0,"{""name"":""rect""}","{}"`),
+	"Ground Truth, two jobs": lines(`{"source-ref":"s3://b/FILE","jobNUMBER":1,"jobNUMBER-metadata":{"class-name":"CLASS"}}`),
+	"Label Studio, reviewed": list(`{"data":{"image":"FILE"},"annotations":[{"result":[{"value":{"choices":["owl"]}}]},
+		{"ground_truth":true,"result":[{"value":{"choices":["CLASS"]}},{"value":{"x":1,"choices":["ear"]}}]}]}`),
 	"MMPreTrain":               `{"metainfo":{"classes":["cat","fox"]},"data_list":` + list(`{"img_path":"FILE","gt_label":NUMBER}`) + `}`,
 	"FiftyOne":                 `{"classes":["cat","fox"],"labels":{"my cat":0,"2":1,"3":null}}`,
 	"FiftyOne, confidences":    `{"classes":null,"labels":{` + twice(`"FILE":{"label":"CLASS","confidence":0.9}`, ",") + `}}`,
@@ -64,6 +71,7 @@ var formats = map[string]string{
 	"JSON as people write it":  "```json\n// pets\n[" + twice(`{"file":"FILE","label":"CLASS","a":NaN,"b":"#,]\"",}`, ",\n") + ",\n]\n```",
 	"Label Studio, own names":  "annotator,animal,image\n1,cat,my cat.jpg\n2,fox,2.jpg\n2,fox,2.jpg\n",
 	"padded and coloured":      "file,label\nmy cat.jpg,cat\x00\x00\n2.jpg,\x1b[32mfox\x1b[0m\n2.jpg,#DIV/0!\n",
+	"rows shorter than header": "file,animal,id,type\nmy cat.jpg,cat,a\n2.jpg,fox,b\n2.jpg,fox,c\n",
 	"a list":                   lines(`FILE CLASS`),
 	"pandas, with tabs":        "\tfile\tnote\tlabel\n" + lines("NUMBER\tFILE\t\tCLASS"),
 	"a column of splits*":      "file,animal,set\n" + lines(`FILE,CLASS,SPLIT`),
@@ -94,6 +102,49 @@ func TestFormats(t *testing.T) {
 	}
 }
 
+func TestOptionalSplit(t *testing.T) {
+	got, err := read("gs://b/1.jpg,cat\nTEST,gs://b/2.jpg,fox\n,gs://b/3.jpg,cat\nUNASSIGNED,gs://b/4.jpg,fox\ngs://b/5.jpg\n",
+		strings.Fields("1.jpg 2.jpg 3.jpg 4.jpg 5.jpg"))
+	if err != nil || fmt.Sprint(got.Classes, got.Splits) != "[cat fox cat fox ] [ test   ]" {
+		t.Errorf("%+v, %v", got, err)
+	}
+}
+
+func TestSeveralFields(t *testing.T) {
+	for name, text := range map[string]string{
+		"VIA":          viaHeader + lines(`FILE,9,"{""animal"":""CLASS"",""light"":""day""}",0,0,"{}","{}"`),
+		"Ground Truth": lines(`{"source-ref":"FILE","animal-metadata":{"class-name":"CLASS"},"light-metadata":{"class-name":"day"}}`),
+		"Labelbox": lines(`{"data_row":{"external_id":"FILE"},"projects":{"p":{"labels":[{"annotations":{"classifications":` +
+			`[{"name":"animal","radio_answer":{"name":"CLASS"}},{"name":"light","radio_answer":{"name":"day"}}]}}]}}}`),
+	} {
+		if _, err := read(text, pictures); !errors.Is(err, labelfile.ErrField) || !strings.Contains(err.Error(), `"animal" and "light"`) {
+			t.Errorf("%s: %v", name, err)
+		}
+		got, err := labelfile.Read([]byte(text), labelfile.NewIndex(pictures), labelfile.Columns{Image: "image", Label: "Animal"})
+		if err != nil || fmt.Sprint(got.Classes) != "[cat fox]" {
+			t.Errorf("%s, with a field: %+v, %v", name, got, err)
+		}
+	}
+}
+
+func TestMergeSpellings(t *testing.T) {
+	for _, tt := range []struct{ classes, known, want string }{
+		{"Bag/Bag/BAG/Bag./Ｂａｇ/Bag\u200b/Coat", "", "Bag/Coat"},
+		{"Ankle boot/Ankle boot/ankle_boot/T-shirt/T-shirt/t-shirt", "", "Ankle boot/T-shirt"},
+		{"ok/ok/ok/ok/OK", "", "ok"},
+		{"Bag/BAG", "bag", "bag"},
+		{"Bag/BAG", "Bag BAG", "BAG/Bag"},
+		{"A/AA/Aa/a/letter B/letter b", "", "A/AA/Aa/a/letter B/letter b"},
+		{",/-1/./1/B+/B-", "", ",/-1/./1/B+/B-"},
+	} {
+		table := labelfile.Table{Classes: strings.Split(tt.classes, "/")}
+		table.MergeSpellings(strings.Fields(tt.known))
+		if got := strings.Join(table.Distinct(), "/"); got != tt.want {
+			t.Errorf("%+v: %s", tt, got)
+		}
+	}
+}
+
 func TestCutOff(t *testing.T) {
 	for _, name := range []string{"Label Studio", "Hugging Face", "CVAT*", "FiftyOne", "Create ML"} {
 		text := strings.TrimSpace(formats[name])
@@ -117,6 +168,7 @@ func TestBoxes(t *testing.T) {
 		"Edge Impulse":           `{"boundingBoxes":{` + twice(`"FILE":[{"label":"CLASS","x":1}]`, ",") + `}}`,
 		"FiftyOne":               `{"labels":{` + twice(`"FILE":[{"label":"CLASS","bounding_box":[0,0,1,1]}]`, ",") + `}}`,
 		"TensorFlow's CSV":       "filename,width,height,class,xmin,ymin,xmax,ymax\n" + lines(`FILE,9,9,CLASS,1,2,3,4`),
+		"VIA's CSV":              viaHeader + lines(`FILE,9,"{}",1,0,"{""name"":""rect""}","{""animal"":""CLASS""}"`),
 		"RetinaNet's CSV":        lines(`FILE,11,12,13,14,CLASS`),
 		"Vertex AI's CSV":        lines(`SPLIT,gs://b/FILE,CLASS,0.1,0.1,,,0.3,0.3,,`),
 	} {

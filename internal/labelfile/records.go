@@ -14,6 +14,8 @@ import (
 
 // Builder makes a table of records, whose keys become its columns. It keeps them as CSV, which takes little memory.
 type Builder struct {
+	Declared []string // the columns that are known to have the classes of whole images
+
 	header  []string
 	columns map[string]int
 	row     []string
@@ -61,11 +63,34 @@ func (b *Builder) rows() rows {
 
 // Read reads the table, as the function Read does a file.
 func (b *Builder) Read(pictures *Index, c Columns) (*Table, error) {
-	r, err := readSheet(b.rows(), pictures, c)
+	r, err := b.reading(pictures, c)
 	if err != nil {
 		return nil, err
 	}
 	return r.table()
+}
+
+func (b *Builder) reading(pictures *Index, c Columns) (r *reading, err error) {
+	var notes []string
+	if c.Label == "" {
+		declared := fields{}
+		for _, column := range b.Declared {
+			if !slices.Contains(splitNames, fold(column)) {
+				declared.add(answer{field: column})
+			}
+		}
+		if len(declared) > 0 && slices.Contains(b.header, labelField) { // its name says as much as the others' type
+			declared.add(answer{field: labelField})
+		}
+		if c.Label, notes, err = declared.choose(); err != nil {
+			return nil, err
+		}
+	}
+	if r, err = readSheet(b.rows(), pictures, c); err != nil {
+		return nil, err
+	}
+	r.notes, r.declared = append(notes, r.notes...), slices.Contains(b.Declared, c.Label)
+	return r, nil
 }
 
 // add sets the cells of a value. The keys of nested objects are joined by dots, and a list stays JSON.
@@ -148,7 +173,8 @@ func (b *Builder) members(object map[string]any, pictures *Index) error {
 // readParquet reads a table in a Parquet file, such as Hugging Face's metadata.parquet.
 func readParquet(data []byte, pictures *Index, c Columns) (*reading, error) {
 	var b Builder
-	err := parquet.Read(bytes.NewReader(data), int64(len(data)), func(row parquet.Row) error {
+	err := parquet.Read(bytes.NewReader(data), int64(len(data)), "", func(row parquet.Row) error {
+		b.Declared = row.Labels
 		for i, text := range row.Cells {
 			b.Set(row.Header[i], text)
 		}
@@ -157,5 +183,5 @@ func readParquet(data []byte, pictures *Index, c Columns) (*reading, error) {
 	if err != nil {
 		return nil, err
 	}
-	return readSheet(b.rows(), pictures, c)
+	return b.reading(pictures, c)
 }

@@ -32,17 +32,23 @@ func readSheet(all rows, pictures *Index, c Columns) (*reading, error) {
 		}
 	}
 	s.survey()
-	if s.hasBoxes() {
-		return nil, ErrBoxes
+	r := &reading{index: s.index, errBoxes: ErrBoxes}
+	if s.header != nil && c.Label == "" {
+		r.errBoxes = fmt.Errorf("%w; if a column has the class of the whole image, pass --label-columns %s,COLUMN", ErrBoxes, cell(s.header, s.image))
 	}
-	r := &reading{index: s.index}
+	if s.hasBoxes() {
+		if c.Label == "" {
+			return nil, r.errBoxes
+		}
+		r.notes = []string{boxesIgnored}
+	}
 	classes, err := s.findClasses(c.Label, r)
 	if err != nil {
 		return nil, err
 	}
 	r.entries = func(yield func(entry, error) bool) {
 		for row := range s.rows {
-			e := entry{name: cell(row, s.image), split: splitWords[strings.ToLower(cell(row, s.split))]}
+			e := entry{name: cell(row, s.image), split: s.splitOf(row)}
 			if e.classes, e.boxes = classes(row); !yield(e, nil) {
 				return
 			}
@@ -191,9 +197,12 @@ func fold(header string) string {
 // What the column of classes is called, the most likely first. vagueNames are also those of other columns.
 var (
 	classNames = strings.Fields(`label class category target labelname classname labels classes categoryname breed species variety choice finelabel cls
-		idclass classid labelid categoryid labelgroup diagnosis dx groundtruth classification tags tag findinglabels
+		idclass classid labelid categoryid labelgroup diagnosis dx groundtruth groundtruthlabel classification tags tag findinglabels
 		klasse kategorie classe catégorie étiquette clase categoría categoria etiqueta etichetta klasa класс метка 标签 类别 ラベル クラス 라벨`)
 	vagueNames = strings.Fields("type name y annotation annotations")
+
+	// splitNames are columns of splits, even if only some of these are known.
+	splitNames = strings.Fields("split subset partition mluse")
 
 	// bookkeeping are columns that never have the classes, if there are others.
 	bookkeeping = strings.Fields("annotator annotationid createdat updatedat leadtime date time timestamp width height size license licence")
@@ -211,6 +220,7 @@ const fewValues = 100
 
 // survey looks at the rows that name pictures, and finds the column of splits.
 func (s *sheet) survey() {
+	s.columns = make([]column, len(s.header))
 	for row := range s.rows {
 		if s.index.find(cell(row, s.image)) == -1 {
 			continue // totals, or a remark
@@ -222,7 +232,14 @@ func (s *sheet) survey() {
 			}
 		}
 	}
-	s.split = slices.IndexFunc(s.columns, func(c column) bool { return c.filled > 0 && c.splits == c.filled })
+	s.split = -1
+	if i := s.named(splitNames); i >= 0 && s.columns[i].splits > 0 {
+		s.split = i
+		return
+	}
+	s.split = slices.IndexFunc(s.columns, func(c column) bool {
+		return c.filled > 0 && c.splits == c.filled && (len(c.values) > 1 || !c.values["default"])
+	})
 }
 
 func (c *column) add(text string, keep bool) {
@@ -233,7 +250,7 @@ func (c *column) add(text string, keep bool) {
 	if _, ok := bit(text); ok {
 		c.bits++
 	}
-	if lower := strings.ToLower(text); splitWords[lower] != "" || lower == "unassigned" {
+	if _, known := splitInCell(text); known {
 		c.splits++
 	}
 	c.again = c.again || c.values[text]
@@ -301,6 +318,7 @@ func (s *sheet) findClasses(wanted string, r *reading) (classesOf, error) {
 		if r.column != "" {
 			r.format = fmt.Sprintf("column %.40q", s.header[i])
 		}
+		r.guess = !explicit && guessName.MatchString(cell(s.header, i))
 		if i == s.split {
 			s.split = -1
 		}
@@ -323,7 +341,8 @@ func (s *sheet) findClasses(wanted string, r *reading) (classesOf, error) {
 	}
 	repeating := slices.DeleteFunc(slices.Clone(others), func(i int) bool {
 		name := fold(cell(s.header, i))
-		return slices.Contains(bookkeeping, name) || !s.columns[i].repeats() && !quantities.MatchString(name)
+		return slices.Contains(bookkeeping, name) || guessName.MatchString(cell(s.header, i)) ||
+			!s.columns[i].repeats() && !quantities.MatchString(name)
 	})
 	switch vague := s.named(vagueNames); {
 	case len(others) == 0:
@@ -335,6 +354,8 @@ func (s *sheet) findClasses(wanted string, r *reading) (classesOf, error) {
 	case s.header == nil && slices.Contains(others, s.image+1):
 		r.format = fmt.Sprintf("column %d", s.image+2)
 		return s.following, nil
+	case len(repeating) > 1 && slices.Contains(s.header, "annotation_id"): // Label Studio has a column for each question
+		return nil, fmt.Errorf("its columns are %q; %w %s,COLUMN", shown(names), ErrField, cell(s.header, s.image))
 	case len(repeating) == 1 && (s.columns[repeating[0]].numbers == 0 || quantities.MatchString(fold(cell(s.header, repeating[0])))):
 		return take(repeating[0], false)
 	}

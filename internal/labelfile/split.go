@@ -68,3 +68,32 @@ func IsSplit(name string) bool {
 	split, rest := SplitOf(name)
 	return split != "" && rest == ""
 }
+
+// Unassigned reports whether a name is what a tool calls the images that nobody has put into a split.
+func Unassigned(name string) bool {
+	return strings.EqualFold(name, "default") || strings.EqualFold(name, "unassigned")
+}
+
+// splitInCell reads the split in a table's cell. An unknown name is returned as it is.
+func splitInCell(text string) (split string, known bool) {
+	if text == "" || Unassigned(text) {
+		return "", true
+	}
+	if split := splitWords[strings.ToLower(text)]; split != "" {
+		return split, true
+	}
+	return text, false
+}
+
+// splitOf is the split of a row.
+func (s *sheet) splitOf(row []string) string {
+	split, known := splitInCell(cell(row, s.split))
+	switch {
+	case known:
+	case IsSplit(split):
+		split, _ = SplitOf(split)
+	default:
+		split = className(split)
+	}
+	return split
+}

@@ -1,6 +1,7 @@
 package labelfile
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"iter"
@@ -26,13 +27,16 @@ type Columns struct {
 // Table is what a file says about pictures. Its slices are indexed by the pictures' numbers.
 type Table struct {
 	Classes  []string         // "" for a picture that has none, or several
-	Splits   []string         // Train, Validation, Test or ""
+	Splits   []string         // Train, Validation, Test, the name of another split, or ""
 	Tags     map[int][]string // of the few pictures that have several classes
 	Named    int              // pictures that have one class
 	Missing  int              // entries that name no picture
 	Encoding string           // it is not UTF-8: what it was taken for, for people
 	Format   string           // the tool that wrote it, or the column of the classes, for people
 	Explicit bool             // the format or the header says that these are classes
+	Declared bool             // they were picked from a list, not typed
+	Guess    bool             // the header suggests that a model chose them
+	Notes    []string         // what the file has besides, for people
 }
 
 // ErrUnrelated says that a file names none of the pictures. Test for it with errors.Is.
@@ -40,6 +44,12 @@ var ErrUnrelated = errors.New("it names none of the images")
 
 // ErrNoTable says that a file is empty, binary or broken. Test for it with errors.Is.
 var ErrNoTable = errors.New("it is not a table")
+
+// ErrNoClass says that a file names images, but labels none. Test for it with errors.Is.
+var ErrNoClass = errors.New("it has no class")
+
+// ErrAmbiguous says that a name in a file fits several images. Test for it with errors.Is.
+var ErrAmbiguous = errors.New("several images have that name: include their folders")
 
 // entry is what a file says about one picture.
 type entry struct {
@@ -56,6 +66,12 @@ type reading struct {
 	format   string
 	column   string // the header of the classes, as fold has it
 	explicit bool
+	declared bool
+	guess    bool
+	notes    []string
+
+	wholeImage bool  // the classes are those of images, even where there are boxes
+	errBoxes   error // replaces ErrBoxes; may be nil
 
 	encoding string
 }
@@ -91,8 +107,16 @@ func recognise(data []byte, pictures *Index, c Columns) (r *reading, encoding st
 		encoding = text.String()
 	}
 	rows, err := parse(text.Content)
-	if err == nil {
-		r, err = readSheet(rows, pictures, c)
+	if err != nil {
+		return nil, "", err
+	}
+	if values := viaDocuments(rows); values != nil {
+		if c.Label == "file_attributes" { // the column of all fields
+			c.Label = ""
+		}
+		r, err = readDocuments(values, pictures, c)
+	} else {
+		r, err = readSheet(aligned(rows), pictures, c)
 	}
 	return r, encoding, err
 }
@@ -101,8 +125,9 @@ func recognise(data []byte, pictures *Index, c Columns) (r *reading, encoding st
 func (r *reading) table() (*Table, error) {
 	n := len(r.index.pictures)
 	t := &Table{Classes: make([]string, n), Splits: make([]string, n), Tags: map[int][]string{}, Format: r.format, Explicit: r.explicit, Encoding: r.encoding}
+	t.Declared, t.Guess, t.Notes = r.declared, r.guess, r.notes
 	matched := make([]int, n) // how much of its path the best entry so far has named
-	first, found, boxed := "", "", 0
+	first, found, boxed := "", "", map[int]bool{}
 	for e, err := range r.entries {
 		if err != nil {
 			return nil, err
@@ -113,7 +138,7 @@ func (r *reading) table() (*Table, error) {
 		i, length := r.index.match(e.name, e.split)
 		switch {
 		case i == several:
-			return nil, fmt.Errorf("it names %q, but several images have that name: include their folders", e.name)
+			return nil, fmt.Errorf("it names %q, but %w", e.name, ErrAmbiguous)
 		case i < 0 || length < matched[i]:
 			t.Missing++
 			continue
@@ -122,7 +147,7 @@ func (r *reading) table() (*Table, error) {
 			delete(t.Tags, i)
 		}
 		if e.boxes {
-			boxed++
+			boxed[i] = true
 		}
 		for _, class := range e.classes {
 			t.add(i, className(class))
@@ -132,13 +157,16 @@ func (r *reading) table() (*Table, error) {
 	switch {
 	case found == "":
 		return nil, r.index.unrelated(first)
-	case boxed > 0:
-		return nil, ErrBoxes
+	case len(boxed) > 0 && !r.wholeImage, len(boxed) > 2*(t.Named+len(t.Tags)):
+		return nil, cmp.Or(r.errBoxes, ErrBoxes)
 	case t.Named == 0 && len(t.Tags) == 0:
-		return nil, fmt.Errorf("it has no class for %q or any other image", found)
+		return nil, fmt.Errorf("%w for %q or any other image", ErrNoClass, found)
 	}
 	if err := t.checkTask(r.column, r.index.pictures); err != nil {
 		return nil, err
+	}
+	if len(boxed) > 0 {
+		t.Notes = append(t.Notes, boxesIgnored)
 	}
 	return t, nil
 }

@@ -18,6 +18,8 @@ var ErrTask = errors.New("but Pupil learns one class per image")
 // ErrBoxes is the ErrTask of object detection and segmentation.
 var ErrBoxes = fmt.Errorf("it has boxes or outlines of objects, %w, so crop the objects into a folder for each class", ErrTask)
 
+const boxesIgnored = "its boxes or outlines are ignored, and each class applies to the whole image"
+
 // inCell reads a cell that may hold a list, as JSON or Python writes one, or Label Studio's {"choices": [...]}.
 func inCell(text string) (classes []string, boxes bool) {
 	if !strings.HasPrefix(text, "[") && !strings.HasPrefix(text, "{") {
@@ -39,6 +41,9 @@ func inList(v any) (classes []string, boxes bool) {
 // checkTask refuses a table that has no classes, but tags, measurements or splits. A few pictures with several tags only lose their class.
 func (t *Table) checkTask(column string, pictures []string) error {
 	classes := t.Distinct()
+	if t.Declared {
+		classes = nil // they are classes, whatever their names look like
+	}
 	if t.measures(classes, column) {
 		return fmt.Errorf("it has numbers to predict, such as %s and %s, %w, so group them into a few named ranges",
 			classes[0], classes[len(classes)-1], ErrTask)

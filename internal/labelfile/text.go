@@ -76,6 +76,26 @@ func parse(data []byte) (rows, error) {
 	return func(yield func([]string) bool) { _ = split(data, comma, yield) }, nil // it has not failed above
 }
 
+// aligned adds an empty cell to the rows that lack the split which others begin with, as Vertex AI allows.
+func aligned(all rows) rows {
+	for row := range all {
+		if _, known := splitInCell(row[0]); !known || !isPicture(cell(row, 1)) && !strings.HasPrefix(cell(row, 1), "gs://") {
+			continue
+		}
+		return func(yield func([]string) bool) {
+			for row := range all {
+				if strings.HasPrefix(row[0], "gs://") || isPicture(row[0]) && !isPicture(cell(row, 1)) {
+					row = append([]string{""}, row...)
+				}
+				if !yield(row) {
+					return
+				}
+			}
+		}
+	}
+	return all
+}
+
 // split gives the rows of a CSV file to yield until that is false.
 func split(data []byte, comma rune, yield func([]string) bool) error {
 	in := &io.LimitedReader{R: bytes.NewReader(data)}

@@ -8,6 +8,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -23,8 +25,8 @@ func Is(head []byte) bool { return bytes.HasPrefix(head, []byte("PAR1\x15")) }
 type Row struct {
 	Header  []string // the paths of the columns that are not binary, with dots
 	Cells   []string // by column; a list is JSON, and a ClassLabel is its name
-	Label   string   // the column that is a ClassLabel, if there is just one
-	Picture []byte   // the first binary cell; nil for none
+	Labels  []string // the columns of type ClassLabel, except lists
+	Picture []byte   // nil for none
 	Name    string   // of the picture's file; may be ""
 }
 
@@ -37,8 +39,8 @@ type column struct {
 	classes  []string // of a ClassLabel
 }
 
-// Read passes each row of a file to use.
-func Read(r io.ReaderAt, size int64, use func(Row) error) (err error) {
+// Read passes each row of a file to use. If several columns have images, image may name the one to read.
+func Read(r io.ReaderAt, size int64, image string, use func(Row) error) (err error) {
 	defer func() {
 		if p := recover(); p != nil { // the library trusts parts of a file
 			err = damaged(fmt.Errorf("%v", p))
@@ -57,7 +59,7 @@ func Read(r io.ReaderAt, size int64, use func(Row) error) (err error) {
 	if err := bounded.Growth(size, unpacked); err != nil {
 		return err
 	}
-	columns, header := describe(f)
+	columns, header := describe(f, image)
 	for _, group := range f.RowGroups() {
 		if err := readGroup(group, columns, header, use); err != nil {
 			return err
@@ -70,35 +72,59 @@ func damaged(err error) error {
 	return fmt.Errorf("the Parquet file is damaged or truncated (%w); download it again", err)
 }
 
-// feature is a column in the metadata that Hugging Face writes.
-type feature struct {
-	Names   []string
-	Feature *feature // the element of a list
+// feature finds a column in the metadata that Hugging Face writes. It returns nil for none.
+func feature(v any, path []string) map[string]any {
+	if list, ok := v.([]any); ok && len(list) == 1 {
+		return feature(list[0], path)
+	}
+	object, _ := v.(map[string]any)
+	switch {
+	case object["_type"] != nil && object["feature"] != nil: // a list
+		return feature(object["feature"], path)
+	case object["_type"] != nil || len(path) == 0:
+		return object
+	}
+	if dotted, ok := object[strings.Join(path, ".")]; ok {
+		return feature(dotted, nil)
+	}
+	return feature(object[path[0]], path[1:])
 }
 
-func describe(f *parquet.File) (columns []column, header []string) {
-	var metadata struct {
-		Info struct{ Features map[string]feature }
+func isBinary(leaf parquet.LeafColumn) bool {
+	return leaf.Node.Type().Kind() == parquet.ByteArray && leaf.Node.Type().LogicalType() == nil
+}
+
+// imageColumn is the path of the binary column with the images: the wanted one, one with a usual name, one of type Image, or the first.
+func imageColumn(schema *parquet.Schema, features any, wanted string) (best []string) {
+	rank := math.MaxInt
+	for _, path := range schema.Columns() {
+		leaf, _ := schema.Lookup(path...)
+		name := strings.ToLower(path[0])
+		r := slices.Index([]bool{strings.EqualFold(name, wanted), name == "image" || name == "img", feature(features, path)["_type"] == "Image", true}, true)
+		if isBinary(leaf) && r < rank {
+			best, rank = path, r
+		}
 	}
+	return best
+}
+
+func describe(f *parquet.File, wanted string) (columns []column, header []string) {
+	var metadata struct{ Info struct{ Features any } }
 	if text, ok := f.Lookup("huggingface"); ok {
-		_ = json.Unmarshal([]byte(text), &metadata) // features of other shapes are skipped, and have no classes
+		_ = json.Unmarshal([]byte(text), &metadata) // without it, classes keep their numbers
 	}
-	picture := "" // its field
+	image := imageColumn(f.Schema(), metadata.Info.Features, wanted)
 	for _, path := range f.Schema().Columns() {
 		leaf, _ := f.Schema().Lookup(path...)
-		kind := leaf.Node.Type()
-		c, ft := column{cell: -1, repeated: leaf.MaxRepetitionLevel > 0}, metadata.Info.Features[path[0]]
-		if c.classes = ft.Names; ft.Feature != nil {
-			c.classes = ft.Feature.Names
-		}
-		switch {
-		case kind.Kind() == parquet.ByteArray && kind.LogicalType() == nil:
-			if picture == "" {
-				picture, c.picture = path[0], true
+		c := column{cell: -1, repeated: leaf.MaxRepetitionLevel > 0, picture: slices.Equal(path, image)}
+		if !isBinary(leaf) {
+			name := lists.Replace(strings.Join(path, "."))
+			classes, _ := feature(metadata.Info.Features, strings.Split(name, "."))["names"].([]any)
+			for _, class := range classes {
+				c.classes = append(c.classes, fmt.Sprint(class))
 			}
-		default:
-			c.cell, c.name = len(header), path[0] == picture && path[len(path)-1] == "path"
-			header = append(header, lists.Replace(strings.Join(path, ".")))
+			c.cell, c.name = len(header), image != nil && path[0] == image[0] && path[len(path)-1] == "path"
+			header = append(header, name)
 		}
 		columns = append(columns, c)
 	}
@@ -113,7 +139,7 @@ func readGroup(group parquet.RowGroup, columns []column, header []string, use fu
 	defer func() { err = errors.Join(err, rows.Close()) }()
 	var labels []string
 	for _, c := range columns {
-		if c.classes != nil && c.cell >= 0 {
+		if c.classes != nil && !c.repeated {
 			labels = append(labels, header[c.cell])
 		}
 	}
@@ -122,10 +148,7 @@ func readGroup(group parquet.RowGroup, columns []column, header []string, use fu
 		if n, err := rows.ReadRows(buffer); n == 0 {
 			return damaged(errors.Join(err, io.ErrUnexpectedEOF))
 		}
-		row := Row{Header: header, Cells: make([]string, len(header))}
-		if len(labels) == 1 {
-			row.Label = labels[0]
-		}
+		row := Row{Header: header, Cells: make([]string, len(header)), Labels: labels}
 		buffer[0].Range(func(i int, values []parquet.Value) bool {
 			switch c := columns[i]; {
 			case c.picture && !values[0].IsNull():

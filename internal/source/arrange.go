@@ -36,6 +36,14 @@ type top struct {
 // nested reports whether a folder has no pictures of its own, but several folders that may be classes.
 func (t top) nested() bool { return t.direct == 0 && len(t.folders) > 1 && !all(t.folders, isBatch) }
 
+// split is as labelfile.SplitOf. CVAT and Datumaro put the images without a subset into default, and these are trained on.
+func (t top) split() (split, rest string) {
+	if labelfile.Unassigned(t.name) {
+		return SplitTrain, ""
+	}
+	return labelfile.SplitOf(t.name)
+}
+
 func all[T any](list []T, test func(T) bool) bool {
 	return !slices.ContainsFunc(list, func(v T) bool { return !test(v) })
 }
@@ -177,7 +185,7 @@ func (c *contents) splitFolders() (views []*contents) {
 	folders, others := map[string][]string{}, []top(nil)
 	kind, train := trainFolder(tops)
 	for _, t := range tops {
-		if split, rest := labelfile.SplitOf(t.name); split != "" && (rest == kind || rest == "") {
+		if split, rest := t.split(); split != "" && (rest == kind || rest == "") {
 			folders[split] = append(folders[split], t.name)
 		} else {
 			others = append(others, t)
@@ -185,6 +193,9 @@ func (c *contents) splitFolders() (views []*contents) {
 	}
 	if train == nil || len(folders) < 2 && (kind != "" || !train.nested() || !all(namesOf(others), unlabelledName.MatchString)) {
 		return nil // train may be a class, like bus and car
+	}
+	if len(others) > 0 && all(folders[SplitTrain], labelfile.Unassigned) {
+		return nil // classes, such as valid, invalid and unassigned
 	}
 	var known []string
 	for _, split := range splitNames {
@@ -223,7 +234,7 @@ func trainFolder(tops []top) (kind string, train *top) {
 		}
 	}
 	for i, t := range tops {
-		if split, rest := labelfile.SplitOf(t.name); split == SplitTrain && (rest == "" || held[rest]) && (train == nil || len(rest) < len(kind)) {
+		if split, rest := t.split(); split == SplitTrain && (rest == "" || held[rest]) && (train == nil || len(rest) < len(kind)) {
 			kind, train = rest, &tops[i]
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"hash/crc32"
 	"io"
 	"path"
+	"slices"
 	"strings"
 
 	"pupil/augment/filetype"
@@ -24,7 +25,7 @@ func isParquet(name string, head []byte) bool {
 }
 
 func fromParquet(ctx context.Context, t tree, name string, o Options) (*Source, error) {
-	s, err := fromParquets(ctx, t, []string{name}, o)
+	s, err := fromParquets(ctx, t, []string{name}, nil, o)
 	if s == nil && err == nil {
 		err = errors.New("it has no image column; give the folder of images instead, and pass this file to --labels")
 	}
@@ -40,9 +41,20 @@ func fromParquetFolder(ctx context.Context, c *contents, o Options) (*Source, er
 			files = append(files, l.path)
 		}
 	}
-	s, err := fromParquets(ctx, c.tree, files, o)
+	var splits map[string]string
+	var notes []string
+	count := len(files)
+	if count > 0 && o.divide && o.from != None && !o.All {
+		var err error
+		if splits, notes, err = c.parquetSplits(ctx, files); err != nil {
+			return nil, err
+		}
+		files = slices.DeleteFunc(files, func(file string) bool { _, ok := splits[file]; return !ok })
+	}
+	s, err := fromParquets(ctx, c.tree, files, splits, o)
 	if s != nil {
-		c.used(".parquet", len(files))
+		c.used(".parquet", count)
+		s.Notes = append(s.Notes, notes...)
 		s.Others = c.whole.Others
 		c.whole = s
 		c.leaveOut(nil, len(c.paths), "next to the Parquet files")
@@ -57,15 +69,14 @@ type extraction struct {
 	size   int64
 	files  map[string]member
 	table  labelfile.Builder
-	column string   // of the table: that of the classes, where the files say so
 	splits []string // by picture
 }
 
 // pictureColumn is the column of an extraction's table that names the pictures.
 const pictureColumn = "picture"
 
-// fromParquets returns nil, nil for files without pictures.
-func fromParquets(ctx context.Context, t tree, files []string, o Options) (s *Source, err error) {
+// fromParquets returns nil, nil for files without images. splits, which may be nil, overrule those in the files' paths.
+func fromParquets(ctx context.Context, t tree, files []string, splits map[string]string, o Options) (s *Source, err error) {
 	if len(files) == 0 {
 		return nil, nil
 	}
@@ -81,7 +92,7 @@ func fromParquets(ctx context.Context, t tree, files []string, o Options) (s *So
 	}
 	whole.unpacked.files = map[string]*system.Scratch{"": x.file}
 	for _, name := range files {
-		if err := x.read(ctx, &whole.unpacked, name); err != nil {
+		if err := x.read(ctx, &whole.unpacked, name, cmp.Or(splits[name], splitInPath(name)), o.Columns.Image); err != nil {
 			return nil, fmt.Errorf("%s: %w", t.origin(name), err)
 		}
 	}
@@ -93,7 +104,7 @@ func fromParquets(ctx context.Context, t tree, files []string, o Options) (s *So
 	return whole, x.label(o)
 }
 
-func (x *extraction) read(ctx context.Context, u *unpacked, name string) error {
+func (x *extraction) read(ctx context.Context, u *unpacked, name, split, column string) error {
 	size, err := u.size(ctx, name)
 	if err == nil {
 		err = u.unpack(ctx, name)
@@ -101,8 +112,8 @@ func (x *extraction) read(ctx context.Context, u *unpacked, name string) error {
 	if err != nil {
 		return err
 	}
-	n, split := 0, splitInPath(name)
-	return parquet.Read(&window{ctx: ctx, tree: u, name: name, size: size, listed: true}, size, func(row parquet.Row) error {
+	n := 0
+	return parquet.Read(&window{ctx: ctx, tree: u, name: name, size: size, listed: true}, size, column, func(row parquet.Row) error {
 		picture := fmt.Sprintf("%s/%06d%s", name, n, pictureSuffix(row))
 		if n++; len(row.Picture) == 0 {
 			x.whole.Refused = append(x.whole.Refused, Refusal{u.origin(picture), "its row has no image"})
@@ -122,7 +133,9 @@ func (x *extraction) read(ctx context.Context, u *unpacked, name string) error {
 			}
 		}
 		x.table.Set(pictureColumn, picture)
-		x.column = row.Label
+		if len(row.Labels) > 0 { // the test split may have none
+			x.table.Declared = row.Labels
+		}
 		return cmp.Or(ctx.Err(), x.table.End())
 	})
 }
@@ -151,7 +164,7 @@ func (x *extraction) label(o Options) error {
 	if o.Labels != "" {
 		return errors.New("a Parquet file contains its own labels; choose the column with --label-columns image,COLUMN")
 	}
-	found, err := x.table.Read(labelfile.NewIndex(x.paths), labelfile.Columns{Image: pictureColumn, Label: cmp.Or(o.Columns.Label, x.column)})
+	found, err := x.table.Read(labelfile.NewIndex(x.paths), labelfile.Columns{Image: pictureColumn, Label: o.Columns.Label})
 	if err == nil {
 		err = checkLabelTable(found)
 	}
@@ -159,16 +172,17 @@ func (x *extraction) label(o Options) error {
 	case o.from == None:
 		x.addUnlabelled()
 		return nil
-	case errors.Is(err, labelfile.ErrTask), err != nil && o.Columns.Label != "":
+	case errors.Is(err, labelfile.ErrTask), errors.Is(err, labelfile.ErrField), err != nil && o.Columns.Label != "":
 		return withoutLabels(err)
 	case err != nil:
 		x.note("the images have no labels: %v", err)
 		x.addUnlabelled()
 		return nil
 	}
-	for i, split := range x.splits {
-		found.Splits[i] = cmp.Or(found.Splits[i], split)
+	if len(distinct(x.splits)) > 1 { // a column only divides a dataset that its files do not
+		found.Splits = x.splits
 	}
+	x.whole.Notes = slices.Concat(x.whole.Notes, found.Notes, mergeSpellings(found, o))
 	x.contents.table = &classTable{Table: found, files: []string{"its row"}}
 	x.source.Layout += ", with the classes in " + found.Format
 	return x.classify(o, x.tableClass)

@@ -25,6 +25,9 @@ type example[L any] struct {
 func parquetFile[R any](t testing.TB, rows ...R) []byte {
 	var b bytes.Buffer
 	features := `{"info":{"features":{"image":{"_type":"Image"},"label":{"names":["dog","cat"],"_type":"ClassLabel"}}}}`
+	if _, numbers := any(rows).([]example[float64]); numbers {
+		features = "{}"
+	}
 	if err := parquet.Write(&b, rows, parquet.KeyValueMetadata("huggingface", features), parquet.Compression(&parquet.Snappy), parquet.MaxRowsPerRowGroup(3)); err != nil {
 		t.Fatal(err)
 	}

@@ -79,7 +79,7 @@ func (c *contents) tableClass(i int) (class, without string) {
 	if tags := c.table.Tags[c.at[i]]; tags != nil {
 		return "", fmt.Sprintf("%s gives it several classes, %s, but an image can have only one", some(c.table.files), labelfile.Quoted(tags))
 	}
-	return "", some(c.table.files) + " has no class for it"
+	return "", some(c.table.files) + plural.Word(len(c.table.files), " has", " have") + " no class for it"
 }
 
 // classify adds the pictures with the classes that a function gives them. One without is refused, unless no picture of its split has a class.

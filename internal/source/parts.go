@@ -30,6 +30,7 @@ func openPlace(ctx context.Context, place string, o Options) ([]*Source, error) 
 		return nil, fmt.Errorf("import %s: %w", location.Redact(place), err)
 	}
 	if len(parts) == 1 && o.divide && o.from != None {
+		parts[0].dropOtherSplits(o)
 		parts = parts[0].divided()
 	}
 	if o.from == None {
@@ -72,7 +73,7 @@ func fromSplits(ctx context.Context, splits []Split, o Options) (parts []*Source
 	return parts, nil
 }
 
-// divided is a source in the splits that its labels give. Pictures without one are trained on.
+// divided is a source in the splits that its labels give. Images without one are trained on.
 func (s *Source) divided() []*Source {
 	of := func(m Image) string { return cmp.Or(m.split, SplitTrain) }
 	if !slices.ContainsFunc(s.Images, func(m Image) bool { return of(m) == SplitTrain && (m.Label >= 0 || len(s.Classes) == 0) }) ||
@@ -100,6 +101,42 @@ func (s *Source) divided() []*Source {
 	}
 	return parts
 }
+
+// dropOtherSplits leaves out the splits besides train, val and test. If there is no train, they take its place.
+func (s *Source) dropOtherSplits(o Options) {
+	other := func(m Image) bool { return m.split != "" && !slices.Contains(splitNames, m.split) }
+	trains := slices.ContainsFunc(s.Images, func(m Image) bool { return m.split == SplitTrain })
+	var names []string
+	for i, m := range s.Images {
+		switch {
+		case !other(m):
+		case trains && !o.All:
+			names = append(names, m.split)
+		default:
+			s.Images[i].split = ""
+		}
+	}
+	if len(names) == 0 {
+		return
+	}
+	s.Images, s.Notes = slices.DeleteFunc(s.Images, other), append(s.Notes, otherSplits(plural.Count(len(names), "image"), names))
+	if len(o.Classes) == 0 { // some classes may have had no other images
+		used := map[string]bool{}
+		for _, m := range s.Images {
+			if m.Label >= 0 {
+				used[s.Classes[m.Label]] = true
+			}
+		}
+		s.relabel(slices.DeleteFunc(slices.Clone(s.Classes), func(class string) bool { return !used[class] }))
+	}
+}
+
+// otherSplits is the note about what is in splits of other names.
+func otherSplits(what string, names []string) string {
+	return fmt.Sprintf("left out: %s of %s; only the splits train, val and test are read, so rename any other that you need", what, some(distinct(names)))
+}
+
+func distinct(names []string) []string { return slices.Compact(slices.Sorted(slices.Values(names))) }
 
 // Census says how many pictures each class has: the first and the last few of many.
 func Census(classes []string, counts []int, unlabelled int) string {

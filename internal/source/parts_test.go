@@ -125,6 +125,23 @@ var downloads = map[string]struct {
 	"splits in a column": {
 		"{1,2,3,4}", files{"a.csv": "file,label,set\n1.png,cat,train\n2.png,dog,train\n3.png,dog,val\n4.png,,test"}, "", "train cat=1 dog=1; val dog=1; test ?=1", "",
 	},
+	"other splits in a column": {
+		"{1,2,3,4}",
+		files{"a.csv": "file,label,split\n1.png,cat,train\n2.png,dog,default\n3.png,dog,test\n4.png,dog,noisy"},
+		"", "train cat=1 dog=1; test dog=1", "1 image of noisy",
+	},
+	"a project of CVAT": {
+		"images/{Train,Test,default}/1",
+		files{"annotations.xml": `<annotations><image name="1.png" subset="default"><tag label="dog"/></image>
+			<image name="1.png" subset="Train"><tag label="cat"/></image><image name="1.png" subset="Test"><tag label="cat"/></image></annotations>`},
+		"", "train cat=1 dog=1; test cat=1", "",
+	},
+	"unassigned among classes": {"{valid,invalid,unassigned}/1", nil, "folders", "invalid=1 unassigned=1 valid=1", ""},
+	"a class called default":   {"{default,train,bus}/1", nil, "", "bus=1 default=1 train=1", ""},
+	"predictions in a column":  {"{1,2,3,4}", files{"a.csv": strings.Replace(table, "label", "predicted", 1)}, "", "?=4", "suggests predictions"},
+	"spellings across splits": {
+		"{train,test}/{1,2,3,4}", files{"train.csv": table, "test.csv": strings.Replace(table, "cat", "CAT", 1)}, "", splitPets, `"CAT" into "cat" (1 image)`,
+	},
 	"Tiny ImageNet": {
 		"train/{cat,dog}/images/{a,b} val/images/{1,2,3,4}",
 		files{"val/val_annotations.txt": "1.png\tcat\n2.png\tcat\n3.png\tdog\n4.png\tdog"},

@@ -33,7 +33,7 @@ type search struct {
 	*contents
 	o      Options
 	splits []string            // of the pictures, by their folders
-	scopes map[[2]string]scope // by folder and split
+	scopes map[[3]string]scope // by folder, split and subset
 
 	merged *classTable // nil: no file is taken
 	read   []file      // the files that it is made of
@@ -52,7 +52,7 @@ type finding struct {
 
 // findLabels reads the file of labels that the options name, or those that are with the pictures: one, or one for each split or folder.
 func (c *contents) findLabels(ctx context.Context, views []*contents, o Options) (*search, error) {
-	s := &search{contents: c, o: o, splits: make([]string, len(c.paths)), scopes: map[[2]string]scope{}}
+	s := &search{contents: c, o: o, splits: make([]string, len(c.paths)), scopes: map[[3]string]scope{}}
 	if o.from != "" {
 		return s, nil
 	}
@@ -80,7 +80,19 @@ func (c *contents) findLabels(ctx context.Context, views []*contents, o Options)
 	if s.merged != nil && len(o.Classes) == 0 {
 		s.nameClasses(ctx)
 	}
+	if s.merged != nil {
+		s.merged.notes = append(s.merged.notes, mergeSpellings(s.merged.Table, o)...)
+	}
 	return s, ctx.Err()
+}
+
+// mergeSpellings makes one class of Bag, BAG and Bag., and returns a note if it did.
+func mergeSpellings(t *labelfile.Table, o Options) []string {
+	changes := t.MergeSpellings(o.Classes)
+	if len(changes) == 0 {
+		return nil
+	}
+	return []string{"labels that look the same are merged: " + some(changes) + "; if they are separate classes, give them distinct names"}
 }
 
 // try reads files, and merges the one that labels most pictures with those that label others.
@@ -126,6 +138,8 @@ func (s *search) try(ctx context.Context, files []file) {
 func checkLabelTable(t *labelfile.Table) error {
 	switch different := len(t.Distinct()); {
 	case t.Explicit:
+	case t.Guess:
+		return fmt.Errorf("the name of its %s suggests predictions", t.Format)
 	case different < 2:
 		return fmt.Errorf("its %s has the same value for all images", t.Format)
 	case 2*different > t.Named:
@@ -145,12 +159,12 @@ func (s *search) pass(ctx context.Context, f file, why error) {
 	}
 	unrelated := errors.Is(why, labelfile.ErrUnrelated) || errors.Is(why, labelfile.ErrNoTable)
 	switch {
-	case errors.Is(why, labelfile.ErrTask):
+	case errors.Is(why, labelfile.ErrTask), errors.Is(why, labelfile.ErrField):
 		s.fatal = cmp.Or(s.fatal, withoutLabels(fmt.Errorf("%s: %w", f, why)))
 		s.overrules = s.overrules || labelName.MatchString(path.Base(f.name)) && !errors.Is(why, labelfile.ErrBoxes)
 		s.passed = append(s.passed, fmt.Sprintf("%s is not used: %v", f, why))
 	case unrelated && !f.likely():
-	case unrelated, bounded.Refused(why), errors.Is(why, errSpreadsheet):
+	case unrelated, errors.Is(why, labelfile.ErrNoClass), bounded.Refused(why), errors.Is(why, errSpreadsheet):
 		s.passed = append(s.passed, fmt.Sprintf("%s is not read as a table of classes: %v; choose another file with --labels", f, why))
 	default:
 		s.passed = append(s.passed, passedOver(f.String(), why.Error()))
@@ -181,9 +195,14 @@ func (s *search) open(ctx context.Context, f file) (finding, error) {
 	if f.inside && path.Dir(f.name) != "." {
 		folder = path.Dir(f.name) + "/"
 	}
-	found, err := s.readFor(data, f, folder, split)
+	found, err := s.readFor(data, f, folder, split, "")
+	if errors.Is(err, labelfile.ErrAmbiguous) {
+		if narrower, failed := s.readFor(data, f, folder, "", withoutEnding(path.Base(f.name))); !errors.Is(failed, labelfile.ErrUnrelated) {
+			return narrower, failed
+		}
+	}
 	if split != "" && (err != nil || found.Missing > 0) {
-		if wider, failed := s.readFor(data, f, folder, ""); failed == nil && (err != nil || wider.Named > found.Named) {
+		if wider, failed := s.readFor(data, f, folder, "", ""); failed == nil && (err != nil || wider.Named > found.Named) {
 			return wider, nil
 		}
 	}
@@ -202,23 +221,28 @@ type scope struct {
 	index    *labelfile.Index
 }
 
-func (s *search) readFor(data []byte, f file, folder, split string) (finding, error) {
+// inSubset reports whether an image is in the folder that a file of labels is named after, as default.json and labels_default.json are.
+func inSubset(image, stem string) bool {
+	return slices.ContainsFunc(strings.Split(path.Dir(image), "/"), func(folder string) bool { return strings.HasSuffix("_"+stem, "_"+folder) })
+}
+
+func (s *search) readFor(data []byte, f file, folder, split, subset string) (finding, error) {
 	if !slices.ContainsFunc(s.raw, func(p string) bool { return strings.HasPrefix(p, folder) }) {
 		folder = ""
 	}
 	if !slices.Contains(s.splits, split) {
 		split = ""
 	}
-	in, known := s.scopes[[2]string{folder, split}]
+	in, known := s.scopes[[3]string{folder, split, subset}]
 	if !known {
 		var paths []string
 		for i, p := range s.full {
-			if strings.HasPrefix(s.raw[i], folder) && (split == "" || s.splits[i] == split) {
+			if strings.HasPrefix(s.raw[i], folder) && (split == "" || s.splits[i] == split) && (subset == "" || inSubset(p, subset)) {
 				in.pictures, paths = append(in.pictures, i), append(paths, strings.TrimPrefix(p, folder))
 			}
 		}
 		in.index = labelfile.NewIndex(paths)
-		s.scopes[[2]string{folder, split}] = in
+		s.scopes[[3]string{folder, split, subset}] = in
 	}
 	t, err := labelfile.Read(data, in.index, labelfile.Columns(s.o.Columns))
 	return finding{f, t, in.pictures}, err
@@ -238,7 +262,7 @@ func (s *search) merge(f finding) {
 	if s.merged == nil {
 		n := len(s.full)
 		s.merged = &classTable{Table: &labelfile.Table{
-			Classes: make([]string, n), Splits: make([]string, n), Tags: map[int][]string{}, Format: f.Format,
+			Classes: make([]string, n), Splits: make([]string, n), Tags: map[int][]string{}, Format: f.Format, Declared: f.Declared,
 			Explicit: f.Explicit || labelName.MatchString(path.Base(f.name)),
 		}}
 	}
@@ -256,6 +280,11 @@ func (s *search) merge(f finding) {
 		}
 	}
 	t.files, s.read = append(t.files, f.String()), append(s.read, f.file)
+	for _, note := range f.Notes {
+		if !slices.ContainsFunc(t.notes, func(said string) bool { return strings.HasSuffix(said, note) }) { // of another split
+			t.notes = append(t.notes, fmt.Sprintf("%s: %s", f.file, note))
+		}
+	}
 	if f.Encoding != "" {
 		t.notes = append(t.notes, fmt.Sprintf("%s is not UTF-8, and is read as %s; if that is wrong, %s", f.file, f.Encoding, saveText))
 	}

@@ -139,7 +139,7 @@ var dependencies = []struct {
 	{"github.com/minio", []string{"storage/s3", "internal/tools/teststore"}},
 	{"github.com/vbauerster/mpb", []string{"coordinator/...", "worker"}},
 	{"github.com/jedib0t/go-pretty", []string{"coordinator/...", "worker"}},
-	{"go.yaml.in/yaml", []string{"internal/config", "coordinator/job", "coordinator/recipe", "coordinator/chaos", "internal/tools/sweep"}},
+	{"go.yaml.in/yaml", []string{"internal/config", "internal/source", "coordinator/job", "coordinator/recipe", "coordinator/chaos", "internal/tools/sweep"}},
 	{"golang.org/x/image", []string{"augment/..."}},
 	{"golang.org/x/term", []string{"internal/config", "coordinator/...", "worker"}},
 	{"golang.org/x/tools", []string{"internal/tools/lint"}},
