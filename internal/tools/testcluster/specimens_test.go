@@ -53,6 +53,23 @@ var releases = map[string]struct {
 			"large.json":    {"worker", "identify", "more/student", "more/decoded", "--gallery", "more/large.gallery", "--json"},
 		},
 	},
+	"77ab16e": {
+		job: "student: { architecture: plain8, width: 0.125, size: 28, channels: 1, init: more/made/start, freeze: 1, freeze_norms: true }\n" +
+			"teacher: { model: more/made/teacher, size: 56, quantized: true, head: { fit: true, information: 1 }, store: features }\n" +
+			"views: { whole: true, background: black, levels: [1000, 4060] }\nloss: [{ name: kl, features: logits }]\n" +
+			"optimizer: { name: adamw, learning_rate: 0.0003 }\nevaluate: { quick: true }\ncheckpoint: { every: 4, keep: 2 }\n",
+		questions: map[string][]string{
+			"init.json":          {"coordinator", "validate", "more/made/job.yaml", "--json"},
+			"student.json":       {"worker", "classify", "more/student", "more/test", "--json"},
+			"odd.json":           {"worker", "classify", "more/student", "more/odd", "--json"},
+			"sized.json":         {"worker", "classify", "more/sized", "more/odd", "--json"},
+			"exported.json":      {"worker", "classify", "more/exported.safetensors", "more/odd", "--json"},
+			"sized-gallery.json": {"worker", "identify", "more/made/teacher", "more/test", "--gallery", "more/sized.gallery", "--json"},
+			"strangers.json":     {"worker", "identify", "more/student", "more/test", "--gallery", "more/strangers.gallery", "--json"},
+			"teacher.json":       {"worker", "extract", "more/made/teacher", "more/odd"},
+			"quantized.json":     {"worker", "extract", "more/made/teacher", "more/odd", "--int8"},
+		},
+	},
 }
 
 // questions are commands about the specimens, by the file of their answer.
@@ -112,7 +129,13 @@ func TestSpecimens(t *testing.T) {
 
 // TestSpecimenOfStudio: a studio's folder shows its pictures, choices and student.
 func TestSpecimenOfStudio(t *testing.T) {
-	p, err := studio.OpenProject(filepath.Join(copyOf(t, "b87f006"), "more", "studio"))
+	for release, trained := range map[string]int{"b87f006": 29, "77ab16e": 62} {
+		t.Run(release, func(t *testing.T) { opensStudio(t, release, trained) })
+	}
+}
+
+func opensStudio(t *testing.T, release string, trained int) {
+	p, err := studio.OpenProject(filepath.Join(copyOf(t, release), "more", "studio"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -124,7 +147,7 @@ func TestSpecimenOfStudio(t *testing.T) {
 		t.Errorf("the choices are %+v, error %v", c, err)
 	}
 	r, err := p.Result(1)
-	if err != nil || r.Train != 29 || len(r.Classes) != 3 || r.Accuracy == nil || r.Verdict == nil || len(r.Settings) == 0 {
+	if err != nil || r.Train != trained || max(len(r.Classes), len(r.Names)) != 3 || r.Accuracy == nil || r.Verdict == nil || len(r.Settings) == 0 {
 		t.Errorf("the result is %+v, error %v", r, err)
 	}
 }
