@@ -11,6 +11,7 @@ GOFUMPT     := $(TOOLS)/gofumpt-v0.12.0
 STATICCHECK := $(TOOLS)/staticcheck-v0.8.2
 CYCLONEDX   := $(TOOLS)/cyclonedx-gomod-v1.10.0
 BENCHSTAT   := $(TOOLS)/benchstat-v0.0.0-20260929162123-406019bb8b68
+APIDIFF     := $(TOOLS)/apidiff-v0.0.0-20261211212107-2c960c75c82f
 # The report of the soak test.
 SOAK     ?= $(BIN)/soak.json
 # The programs that make e2e-k8s runs, at the versions in its go.mod. The API server must report its version to Helm.
@@ -61,11 +62,15 @@ lint: $(GOFUMPT) $(STATICCHECK) ## check formatting, static analysis, generated 
 	$(GO) run ./internal/tools/licences --check
 	$(ROOMY) $(GO) test -count=1 -timeout 1h -tags e2e -run TestPlatforms ./internal/tools/lint
 
+.PHONY: api
+api: $(APIDIFF) ## check that the Go API is compatible with the last release (ARGS=record after a release)
+	.ci/api $(APIDIFF) $(ARGS)
+
 NOASM := -tags noasm ./internal/kernel/... ./internal/net/... ./worker/nn/...
 
 # make race runs TestShare with the plain Go kernels.
 .PHONY: check
-check: lint ## lint, then test the plain Go kernels, alert rules and Helm chart, and look for races
+check: lint api ## lint, check the Go API, test the plain Go kernels, alert rules and Helm chart, and look for races
 	$(GO) test -skip '^TestShare$$' $(NOASM)
 	GOARCH=arm64 $(GO) test -exec "$$(.ci/arm64)" -run LikeGo ./internal/kernel
 	rm -rf $(BIN)/scrapes && mkdir -p $(BIN)/scrapes
@@ -279,3 +284,6 @@ $(CYCLONEDX):
 
 $(BENCHSTAT):
 	mkdir -p $(TOOLS) && GOBIN=$(TOOLS) $(GO) install golang.org/x/perf/cmd/benchstat@v0.0.0-20260929162123-406019bb8b68 && mv $(TOOLS)/benchstat $@
+
+$(APIDIFF):
+	mkdir -p $(TOOLS) && GOBIN=$(TOOLS) $(GO) install golang.org/x/exp/cmd/apidiff@v0.0.0-20261211212107-2c960c75c82f && mv $(TOOLS)/apidiff $@
