@@ -96,7 +96,7 @@ func (c *checking) run(cmd *cobra.Command) error {
 	defer stop()
 	messages := cmd.ErrOrStderr()
 	c.Notice = func(text string) { fmt.Fprintln(messages, plain.Line(text)) }
-	c.Progress = func(what, unit string) task.Progress { return newMeter(messages, what, unit) }
+	c.Progress = func(what, unit string) task.Progress { return config.Meter(messages, what, unit) }
 	r, err := check.Run(ctx, c.Config)
 	if err == nil {
 		defer r.Close()

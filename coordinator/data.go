@@ -168,7 +168,7 @@ func importSource(cmd *cobra.Command, src *dataset.Source, dest string, f import
 		src.Smaller(f.side)
 	}
 	done.Others = src.Others
-	bar := newMeter(cmd.ErrOrStderr(), "importing", "images")
+	bar := config.Meter(cmd.ErrOrStderr(), "importing", "images")
 	done.Manifest, done.Refused, err = dataset.Import(ctx, dst, src, dataset.ImportOptions{
 		PerClass: f.perClass, ShardSize: f.shardSize, Workers: f.workers, KeepGoing: f.keepGoing, Progress: bar.Set,
 	})

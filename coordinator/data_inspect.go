@@ -88,7 +88,7 @@ func survey(cmd *cobra.Command, place string, decode bool) (*dataset.Dataset, *d
 	if err != nil {
 		return nil, nil, err
 	}
-	bar := newMeter(cmd.ErrOrStderr(), "reading", "images")
+	bar := config.Meter(cmd.ErrOrStderr(), "reading", "images")
 	defer bar.Close()
 	s, err := d.Inspect(cmd.Context(), dataset.InspectOptions{Decode: decode, Progress: bar.Set})
 	return d, s, err

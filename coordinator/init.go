@@ -121,7 +121,7 @@ func initJob(cmd *cobra.Command, c newjob.Config, machines *machineFlags, asJSON
 	messages := cmd.ErrOrStderr()
 	c.Version = version.String()
 	c.Notice = func(text string) { fmt.Fprintln(messages, text) }
-	c.Progress = func(what, unit string) newjob.Progress { return newMeter(messages, what, unit) }
+	c.Progress = func(what, unit string) newjob.Progress { return config.Meter(messages, what, unit) }
 	made, err := newjob.Make(ctx, c)
 	switch {
 	case ctx.Err() != nil:

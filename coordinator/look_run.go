@@ -185,7 +185,7 @@ func (l *lookRequest) execute(ctx context.Context, packed string, s *dataset.Sou
 
 // pack copies pictures to where the workers read them, and reports those that it leaves out.
 func (l *lookRequest) pack(ctx context.Context, s *dataset.Source, to storage.Bucket) error {
-	bar := newMeter(l.cmd.ErrOrStderr(), "packing", "images")
+	bar := config.Meter(l.cmd.ErrOrStderr(), "packing", "images")
 	_, refused, err := dataset.Import(ctx, to, s, dataset.ImportOptions{KeepGoing: true, Progress: bar.Set})
 	if bar.Close(); len(refused) > 0 {
 		l.notice(fmt.Sprintf("warning: %s left out, such as %s: %s", count(len(refused), "image"), refused[0].Origin, refused[0].Reason))

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"path/filepath"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -57,7 +56,7 @@ func evalCommand() *cobra.Command {
 	f.BoolVar(&j.corruptions, "corruptions", true, "include robustness to corruptions in the full evaluation; for a transformer, only if this flag is given")
 	f.BoolVar(&j.write, "write", false, "add the files that coordinator run writes but a cluster does not: a classifier for the student, if it\n"+
 		"has none, and "+student.MistakesFile+" with its most confident mistakes")
-	f.BoolVar(&j.progress, "progress", false, "report progress on a RUN every 5 seconds, even if standard error is not a terminal")
+	f.BoolVar(&j.progress, "progress", false, "report progress on a RUN, even if standard error is not a terminal")
 	f.StringVar(&j.html, "html", "", "write an HTML report to this file: accuracy, weakest classes, mistakes and all other results")
 	f.StringArrayVar(&j.train, "train", nil, "labelled images to fit the classifiers on (repeatable)")
 	f.StringArrayVar(&j.test, "test", nil, "labelled images to evaluate on (repeatable)")
@@ -120,7 +119,7 @@ func (j *evalRequest) run(cmd *cobra.Command, from string) error {
 	stop := func() {}
 	if _, terminal := config.Terminal(cmd.ErrOrStderr()); terminal || j.progress {
 		c.Progress = new(func(string))
-		*c.Progress, stop = reportStatus(5*time.Second, func(status string) { printLine(cmd)("note: " + status) })
+		*c.Progress, stop = reportStatus(func(status string) { printLine(cmd)("note: " + status) })
 	}
 	report, err := student.EvaluateRun(cmd.Context(), opened, trained, c)
 	stop()

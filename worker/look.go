@@ -100,14 +100,10 @@ func (l *lookRequest) run(cmd *cobra.Command, file string) error {
 	if err != nil {
 		return err
 	}
-	var bar *meter
-	show := func(done, total int) {
-		if bar == nil {
-			bar = newMeter(cmd.ErrOrStderr(), total)
-		}
-		if bar.set(done); l.progress {
-			fmt.Fprintf(cmd.ErrOrStderr(), "%d/%d\n", done, total)
-		}
+	bar := config.Meter(cmd.ErrOrStderr(), "extracting features", "images")
+	show := bar.Set
+	if l.progress {
+		show = func(done, total int) { fmt.Fprintf(cmd.ErrOrStderr(), "%d/%d\n", done, total) }
 	}
 	var first time.Time // of the look, after the teacher's text tower
 	c := student.LookConfig{Threads: runtime.NumCPU(), Cache: l.cache, Progress: func(done, total int) {
@@ -129,9 +125,7 @@ func (l *lookRequest) run(cmd *cobra.Command, file string) error {
 		c.Progress = func(done, total int) { show(sight.Seen+done, sight.Wanted+total) }
 		err = l.writeFeatures(cmd.Context(), j, sight, held, c)
 	}
-	if bar != nil {
-		bar.close()
-	}
+	bar.Close()
 	if errors.Is(err, student.ErrWords) {
 		return config.Usage(err)
 	} else if err != nil {

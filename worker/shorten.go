@@ -83,10 +83,10 @@ func (e *exporting) measure(cmd *cobra.Command, m *student.Model, c *export.Conf
 	if c.Precision != export.Float32 {
 		work += len(p.images) + export.QuantizePasses*min(len(p.calibration), export.QuantizeImages)
 	}
-	meter := newMeter(cmd.ErrOrStderr(), work)
-	defer meter.close()
+	meter := config.Meter(cmd.ErrOrStderr(), "measuring the exports", "images")
+	defer meter.Close()
 	var done atomic.Int64
-	c.Progress = func() { meter.set(int(done.Add(1))) }
+	c.Progress = func() { meter.Set(int(done.Add(1)), work) }
 	long := *c
 	long.Precision = export.Float32
 	var r computed
@@ -95,7 +95,7 @@ func (e *exporting) measure(cmd *cobra.Command, m *student.Model, c *export.Conf
 	}
 	s := quality{}
 	if c.Precision != export.Float32 {
-		if s.Shorter, r, err = shorten(m, c, p, r, meter.notice); err != nil {
+		if s.Shorter, r, err = shorten(m, c, p, r, meter.Notice); err != nil {
 			return quality{}, err
 		}
 	}

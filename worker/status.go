@@ -4,20 +4,23 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"pupil/internal/progress"
 )
 
-// reportStatus prints the newest text that was given to set, at intervals and until stop returns. Work that ends within the first one prints nothing.
-func reportStatus(every time.Duration, print func(string)) (set func(string), stop func()) {
+// reportStatus prints the newest text that was given to set, at the pace of a log and until stop returns. Short work prints nothing.
+func reportStatus(print func(string)) (set func(string), stop func()) {
 	var newest atomic.Pointer[string]
 	var reporter sync.WaitGroup
 	began, stopped := time.Now(), make(chan struct{})
 	reporter.Go(func() {
-		for tick := time.Tick(every); ; {
+		var pace progress.Pace
+		for tick := time.Tick(time.Second); ; {
 			select {
 			case <-stopped:
 				return
 			case <-tick:
-				if text := newest.Load(); text != nil {
+				if text := newest.Load(); pace.Due() && text != nil {
 					print(*text + " (" + time.Since(began).Round(time.Second).String() + ")")
 				}
 			}

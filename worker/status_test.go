@@ -10,12 +10,12 @@ import (
 func TestReportStatus(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var lines []string
-		set, stop := reportStatus(5*time.Second, func(line string) { lines = append(lines, line) })
+		set, stop := reportStatus(func(line string) { lines = append(lines, line) })
 		for _, status := range []string{"a", "b", "c"} {
 			set(status)
-			<-time.After(4 * time.Second)
+			<-time.After(8 * time.Second)
 		}
-		if stop(); !slices.Equal(lines, []string{"b (5s)", "c (10s)"}) {
+		if stop(); !slices.Equal(lines, []string{"b (11s)", "c (21s)"}) {
 			t.Errorf("%q", lines)
 		}
 	})

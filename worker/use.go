@@ -3,21 +3,15 @@ package main
 import (
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"runtime"
-	"strings"
-	"sync/atomic"
 
 	"github.com/spf13/cobra"
-	"github.com/vbauerster/mpb/v8"
-	"github.com/vbauerster/mpb/v8/decor"
 
 	"pupil/augment"
 	"pupil/coordinator/job"
 	"pupil/internal/config"
 	"pupil/internal/hubref"
-	"pupil/internal/plural"
 	"pupil/storage"
 	"pupil/storage/dataset"
 	"pupil/storage/location"
@@ -76,19 +70,20 @@ func (u *use) check() error {
 	return u.openCache()
 }
 
-// stream puts images through a model, with progress on a terminal. It returns how many were left out.
+// stream puts images through a model, and shows its progress. It returns how many were left out.
 func (u *use) stream(cmd *cobra.Command, m *student.Model, set *images.Set, take func(student.Result) error) (skipped int, err error) {
 	m.MaxPixels, m.Int8, m.Cache = u.pixels, u.int8, u.cache
 	hits := 0
-	meter := newMeter(cmd.ErrOrStderr(), set.Count)
-	defer meter.close()
+	meter := config.Meter(cmd.ErrOrStderr(), "running the model", "images")
+	defer meter.Close()
 	c := student.StreamConfig{
-		Batch: u.batchOf(cmd, m), Threads: u.threads, SkipBroken: u.broken == job.BrokenSkip, Progress: meter.set, Explain: u.explainer,
+		Batch: u.batchOf(cmd, m), Threads: u.threads, SkipBroken: u.broken == job.BrokenSkip, Explain: u.explainer,
+		Progress: func(done int) { meter.Set(done, set.Count) },
 	}
 	err = m.Stream(cmd.Context(), set, c, func(r student.Result) error {
 		if r.Broken != nil {
 			skipped++
-			meter.notice("left out: " + r.Broken.Error())
+			meter.Notice("left out: " + r.Broken.Error())
 			return nil
 		}
 		if r.Cached {
@@ -96,9 +91,9 @@ func (u *use) stream(cmd *cobra.Command, m *student.Model, set *images.Set, take
 		}
 		return take(r)
 	})
-	u.count(hits, meter.notice)
+	u.count(hits, meter.Notice)
 	for _, line := range dataset.Unread(set.Others) {
-		meter.notice(line)
+		meter.Notice(line)
 	}
 	if errors.Is(err, student.ErrBroken) {
 		err = fmt.Errorf("%w; use --broken %s to leave such images out", err, job.BrokenSkip)
@@ -268,56 +263,5 @@ func atLeast(n int, what string) cobra.PositionalArgs {
 			return config.Usagef("%s needs %s; see %s --help", cmd.CommandPath(), what, cmd.CommandPath())
 		}
 		return nil
-	}
-}
-
-// meter shows on a terminal how many images are done.
-type meter struct {
-	out  io.Writer
-	bars *mpb.Progress // nil: no terminal
-	bar  *mpb.Bar
-	done atomic.Int64
-}
-
-func newMeter(w io.Writer, total int) *meter { return newMeterOf(w, total, "image") }
-
-func newMeterOf(w io.Writer, total int, things string) *meter {
-	m := &meter{out: w}
-	f, ok := config.Terminal(w)
-	if !ok {
-		return m
-	}
-	m.bars = mpb.New(mpb.WithOutput(f))
-	count := decor.Any(func(decor.Statistics) string { return plural.Count(m.done.Load(), things) + " " })
-	if total > 0 {
-		m.bar = m.bars.AddBar(int64(total), mpb.BarRemoveOnComplete(), mpb.PrependDecorators(count),
-			mpb.AppendDecorators(decor.AverageETA(decor.ET_STYLE_GO)))
-	} else {
-		m.bar = m.bars.AddSpinner(0, mpb.BarRemoveOnComplete(), mpb.PrependDecorators(count))
-	}
-	return m
-}
-
-func (m *meter) set(done int) {
-	m.done.Store(int64(done))
-	if m.bar != nil {
-		m.bar.SetCurrent(int64(done))
-	}
-}
-
-// notice writes a line alongside the bar.
-func (m *meter) notice(text string) {
-	text = strings.TrimSuffix(text, "\n") + "\n"
-	if m.bars != nil {
-		_, _ = m.bars.Write([]byte(text))
-		return
-	}
-	fmt.Fprint(m.out, text)
-}
-
-func (m *meter) close() {
-	if m.bars != nil {
-		m.bar.Abort(true)
-		m.bars.Wait()
 	}
 }

@@ -39,12 +39,12 @@ func (w *wording) check(cmd *cobra.Command, head string) error {
 	return nil
 }
 
-// classifier embeds the classes, with progress on a terminal.
+// classifier embeds the classes, and shows its progress.
 func (w *wording) classifier(cmd *cobra.Command, m *student.Model, threads int) (*student.Classifier, error) {
-	meter := newMeterOf(cmd.ErrOrStderr(), len(w.Classes), "class")
-	w.Threads, w.Progress = threads, meter.set
+	meter := config.Meter(cmd.ErrOrStderr(), "reading the names", "classes")
+	w.Threads, w.Progress = threads, func(done int) { meter.Set(done, len(w.Classes)) }
 	c, notes, err := m.Describe(cmd.Context(), w.Words)
-	meter.close()
+	meter.Close()
 	if printNotes(cmd, notes); errors.Is(err, student.ErrWords) {
 		return nil, config.Usagef("--classes: %w", err)
 	}

@@ -120,7 +120,7 @@ func (c Config) run(ctx context.Context, opened parts) (*Result, error) {
 	}
 	var features []float32
 	if model != nil {
-		bar := c.Progress("extracting features from", "images")
+		bar := c.Progress("extracting features", "images")
 		features, err = model.features(ctx, all.Images, all.Long(), bar.Set)
 		if bar.Close(); err != nil {
 			return nil, err

@@ -21,7 +21,7 @@ func TestCommunication(t *testing.T) {
 	if c := communication([]control.WorkerStatus{worker("a", 0, 10, 0, 0), idle}); c != nil {
 		t.Errorf("one worker: %+v", c)
 	}
-	var p progress
+	var p tally
 	p.keepTimings([]control.WorkerStatus{worker("a", 1, 2, 1, 1), idle})
 	p.keepTimings([]control.WorkerStatus{worker("a", -1, 3, 1, 1)}) // the run has ended
 	if a := p.workers["a"]; len(p.workers) != 2 || a.Rank != 1 || a.Timed != 3 {

@@ -3,10 +3,10 @@ package local
 import (
 	"slices"
 	"strings"
-	"time"
 
 	"pupil/coordinator/cluster"
 	"pupil/coordinator/wire"
+	"pupil/internal/progress"
 )
 
 // eventReporter tells the user of what happens to a run's workers.
@@ -37,21 +37,15 @@ func (n *eventReporter) report(events []cluster.Event, to Display) {
 }
 
 // LookProgress shows the progress of a teacher's look: a line every 10 seconds. The zero value is ready.
-type LookProgress struct{ last time.Time }
+type LookProgress struct{ pace progress.Pace }
 
 // Report takes the newest status, which may be nil. A display with the method Look gets each one instead of lines.
 func (n *LookProgress) Report(l *wire.LookStatus, to Display) {
-	const often = 10 * time.Second
 	if bar, ok := to.(interface{ Look(*wire.LookStatus) }); ok && l != nil {
 		bar.Look(l)
 		return
 	}
-	switch line := lookLine(l); {
-	case line == "":
-	case n.last.IsZero():
-		n.last = time.Now()
-	case time.Since(n.last) > often:
-		n.last = time.Now()
+	if line := lookLine(l); line != "" && n.pace.Due() {
 		to.Notice(line)
 	}
 }

@@ -166,7 +166,7 @@ type execution struct {
 	place    *run
 	page     net.Listener // nil: none
 	service  *control.Service
-	progress progress
+	progress tally
 }
 
 func (e *execution) run(ctx context.Context, stop <-chan struct{}) (*Summary, error) {

@@ -1,20 +1,14 @@
 package local
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"io"
 	"os"
 	"path/filepath"
-	"regexp"
-	"strconv"
 	"strings"
-	"sync"
 	"testing"
 	"time"
-
-	"github.com/vbauerster/mpb/v8"
 
 	"pupil/coordinator/job"
 	"pupil/coordinator/raftlog"
@@ -133,8 +127,7 @@ func TestQuote(t *testing.T) {
 
 func TestLines(t *testing.T) {
 	var out strings.Builder
-	now := time.Unix(0, 0)
-	d := &lines{out: &out, now: func() time.Time { return now }}
+	d := NewDisplay(&out, false)
 	d.Notice("hello")
 	for step := 1; step <= 1000; step++ {
 		d.Progress(wire.Report{Step: step, Total: 1000, Images: 100, Seconds: 0.5, Loss: 1.25, MutualInformation: 0.5})
@@ -157,65 +150,8 @@ func TestLineSaysWhatThereIs(t *testing.T) {
 	}
 }
 
-// The live line must take reports while it draws and while others give notice.
-func TestBarUnderLoad(t *testing.T) {
-	ticks := make(chan any)
-	var out bytes.Buffer
-	b := newBar(&out, mpb.WithAutoRefresh(), mpb.WithManualRefresh(ticks))
-	stop := make(chan struct{})
-	var others, noticing sync.WaitGroup
-	others.Go(func() {
-		for {
-			select {
-			case ticks <- time.Now():
-			case <-stop:
-				return
-			}
-		}
-	})
-	noticing.Go(func() {
-		for i := range 200 {
-			b.Notice("notice " + strconv.Itoa(i))
-		}
-	})
-	for step := range 5000 {
-		b.Progress(wire.Report{Step: step + 1, Total: 5000, Images: 1, Seconds: 1})
-	}
-	noticing.Wait()
-	b.Notice("notice 200")
-	b.Close()
-	close(stop)
-	others.Wait()
-	b.Close()
-	b.Notice("after the end")
-	b.Progress(wire.Report{Step: 1, Total: 1})
-	notices := regexp.MustCompile(`notice (\d+)\n`).FindAllStringSubmatch(out.String(), -1)
-	for i, n := range notices {
-		if n[1] != strconv.Itoa(i) {
-			t.Fatalf("notice %s stands in place %d", n[1], i)
-		}
-	}
-	if len(notices) != 201 {
-		t.Errorf("%d of 201 notices are shown", len(notices))
-	}
-	if _, last, _ := strings.Cut(out.String(), "step 5000 of 5000"); !strings.HasSuffix(last, "after the end\n") || strings.Contains(last, "step 1 of 1 ") {
-		t.Errorf("it ends with %q", out.String()[max(out.Len()-300, 0):])
-	}
-}
-
-// A notice right before the end is shown, though no refresh is due.
-func TestLastNotice(t *testing.T) {
-	var out bytes.Buffer
-	b := newBar(&out, mpb.WithAutoRefresh(), mpb.WithRefreshRate(time.Hour))
-	b.Notice("the last word")
-	b.Close()
-	if !strings.Contains(out.String(), "the last word\n") {
-		t.Errorf("got %q", out.String())
-	}
-}
-
 func TestPace(t *testing.T) {
-	var p progress
+	var p tally
 	if p.imagesPerSecond() != 0 {
 		t.Error("a speed without a step")
 	}

@@ -8,8 +8,8 @@ import (
 	"pupil/coordinator/wire"
 )
 
-// progress is what is known of the training of this start.
-type progress struct {
+// tally is what is known of the training of this start.
+type tally struct {
 	first, latest time.Time
 	images        int // after the first report
 	skipped       int // broken images that were replaced
@@ -21,7 +21,7 @@ type progress struct {
 
 // keepTimings keeps each worker's newest report of where its time goes, with the rank that it had: when the run has
 // ended, it has none.
-func (p *progress) keepTimings(workers []control.WorkerStatus) {
+func (p *tally) keepTimings(workers []control.WorkerStatus) {
 	if p.workers == nil {
 		p.workers = map[string]control.WorkerStatus{}
 	}
@@ -33,7 +33,7 @@ func (p *progress) keepTimings(workers []control.WorkerStatus) {
 	}
 }
 
-func (p *progress) add(now time.Time, r wire.Report) {
+func (p *tally) add(now time.Time, r wire.Report) {
 	if p.last == nil {
 		p.first = now.Add(-time.Duration(r.Seconds * float64(time.Second)))
 	}
@@ -47,9 +47,9 @@ func (p *progress) add(now time.Time, r wire.Report) {
 	p.latest, p.last = now, &r
 }
 
-func (p *progress) seconds() float64 { return p.latest.Sub(p.first).Seconds() }
+func (p *tally) seconds() float64 { return p.latest.Sub(p.first).Seconds() }
 
-func (p *progress) imagesPerSecond() float64 {
+func (p *tally) imagesPerSecond() float64 {
 	if s := p.seconds(); s > 0 {
 		return float64(p.images) / s
 	}

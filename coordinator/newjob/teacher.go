@@ -75,7 +75,7 @@ func pace(look *wire.Look) float64 {
 // try measures the teacher of a wish on so many labelled pictures, or on as many as the minutes allow.
 func (m *maker) try(ctx context.Context, w recipe.Wish, pictures int, minutes float64) (*wire.Look, error) {
 	w.Labelled = pictures
-	return m.watch(ctx, w, "trying "+w.Teacher.Architecture+" on", minutes, "--trial")
+	return m.watch(ctx, w, "trying "+w.Teacher.Architecture, minutes, "--trial")
 }
 
 // challenge tries SigLIP on the pictures of DINOv2's trial if it could see all others in time, and takes it if it is clearly better. It returns the trial
@@ -122,7 +122,7 @@ func (m *maker) challenge(ctx context.Context, w *recipe.Wish, first *wire.Look)
 
 // sort has the teacher look at the pictures, which fills the feature cache for the run, and reports what it makes of them. each is its pace, if that is known.
 func (m *maker) sort(ctx context.Context, w *recipe.Wish, each float64) (minutes float64, err error) {
-	look, err := m.watch(ctx, *w, "extracting features from", m.left(), "--sheet", filepath.Join(m.work, SheetFile), "--features", filepath.Join(m.work, featuresFile))
+	look, err := m.watch(ctx, *w, "extracting features", m.left(), "--sheet", filepath.Join(m.work, SheetFile), "--features", filepath.Join(m.work, featuresFile))
 	if err != nil {
 		return 0, err
 	}

@@ -30,7 +30,7 @@ func (s *Studio) prepare(ctx context.Context, number int, w *request) error {
 		Version: s.config.Version, Logger: s.config.Logger, WorkerBinary: s.config.Worker,
 		Notice: func(text string) { s.notice(strings.ReplaceAll(text, linked+string(filepath.Separator), "")) },
 		Progress: func(what, unit string) newjob.Progress {
-			s.change(func(t *Training) { t.Doing, t.Done, t.Total = what+" "+unit, 0, 0 })
+			s.change(func(t *Training) { t.Doing, t.Done, t.Total = what+" ("+unit+")", 0, 0 })
 			return progress{s}
 		},
 	}

@@ -8,6 +8,7 @@ import (
 	"golang.org/x/term"
 
 	"pupil/internal/plain"
+	"pupil/internal/progress"
 	"pupil/internal/system"
 )
 
@@ -38,4 +39,13 @@ func Terminal(w io.Writer) (*os.File, bool) {
 	}
 	system.DrawOn(f)
 	return f, true
+}
+
+// Meter shows progress on a command's output; see progress.New.
+func Meter(w io.Writer, what, unit string) *progress.Meter {
+	f, terminal := Terminal(w)
+	if terminal {
+		w = f
+	}
+	return progress.New(w, terminal, what, unit)
 }

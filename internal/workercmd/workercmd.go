@@ -14,6 +14,7 @@ import (
 	"slices"
 	"strings"
 
+	"pupil/internal/progress"
 	"pupil/internal/system"
 )
 
@@ -96,9 +97,9 @@ func (c Command) listen(messages io.Reader) string {
 		line, err := lines.ReadString('\n')
 		if n, _ := fmt.Sscanf(line, "%d/%d\n", &done, &total); n == 2 && c.Progress != nil {
 			c.Progress(done, total)
-		} else if note, ok := strings.CutPrefix(line, "note: "); !ok {
+		} else if note, ok := strings.CutPrefix(line, "note: "); !ok && !progress.IsLine(line) {
 			said.WriteString(line)
-		} else if c.Note != nil {
+		} else if ok && c.Note != nil {
 			c.Note(strings.TrimSpace(note))
 		}
 		if err != nil {

@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"pupil/internal/progress"
 )
 
 // Address is where torchvision's weights lie, and Mirror the variable that names another place.
@@ -41,17 +43,15 @@ func Known(name string) bool { return files[name] != "" }
 // Progress is told how many of a file's bytes are there, and how many it has; 0: not known.
 type Progress func(done, total int64)
 
-// Lines is a Progress that says a line for each tenth of a file, and starts over with the next file.
+// Lines is a Progress that says a line when a large file begins, and now and then while a download lasts.
 func Lines(say func(line string)) Progress {
-	var tenths, size int64
+	var pace progress.Pace
+	var size int64
 	return func(done, total int64) {
-		if total != size {
-			tenths, size = 0, total
+		if pace.Due() || total != size && total >= 1e6 {
+			say("downloading the weights: " + progress.Amount(int(done/1000), int(total/1000), "kB"))
 		}
-		if total > 0 && done*10/total > tenths {
-			tenths = done * 10 / total
-			say(fmt.Sprintf("downloading the weights: %d of %d MB", done/1e6, total/1e6))
-		}
+		size = total
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 // entry. The first entry that fits counts. Tests may import what they like, but for what other rules say.
 var layers = [][]string{
 	{"internal/version", "internal/hubref", "internal/bounded", "internal/plural", "internal/charset", "internal/plain", "internal/system", "internal/sleep", "internal/released", "internal/task"},
+	{"internal/progress"},
 	{"internal/random/...", "internal/metrics", "internal/tracing", "internal/diagnose", "internal/config/nearest", "internal/natsserver", "internal/hostport", "internal/freeport", "internal/netns", "internal/certificate", "internal/schema", "internal/disk", "internal/tokenizer", "internal/workercmd"},
 	{"internal/net/graph", "internal/net/target", "internal/parquet"},
 	{"internal/net/arch", "internal/labelfile"},
@@ -137,7 +138,7 @@ var dependencies = []struct {
 	{"golang.org/x/text", []string{"internal/charset", "storage/archive", "internal/source", "internal/labelfile", "internal/tokenizer"}},
 	{"github.com/parquet-go", []string{"internal/parquet"}},
 	{"github.com/minio", []string{"storage/s3", "internal/tools/teststore"}},
-	{"github.com/vbauerster/mpb", []string{"coordinator/...", "worker"}},
+	{"github.com/vbauerster/mpb", []string{"internal/progress"}},
 	{"github.com/jedib0t/go-pretty", []string{"coordinator/...", "worker"}},
 	{"go.yaml.in/yaml", []string{"internal/config", "internal/source", "coordinator/job", "coordinator/recipe", "coordinator/chaos", "internal/tools/sweep"}},
 	{"golang.org/x/image", []string{"augment/..."}},
