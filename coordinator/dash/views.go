@@ -19,6 +19,7 @@ import (
 	"pupil/coordinator/control"
 	"pupil/coordinator/job"
 	"pupil/coordinator/stage"
+	"pupil/internal/disk"
 )
 
 // The times and bounds of contact sheets.
@@ -85,11 +86,11 @@ func draw(ctx context.Context, worker string, spec *job.Spec, run string) ([]byt
 	if worker == "" {
 		return nil, errors.New("no worker executable was found next to this coordinator to draw the views; use coordinator views JOB.yaml on another machine")
 	}
-	folder, err := os.MkdirTemp("", "pupil-views-")
+	folder, remove, err := disk.WorkFolder(os.TempDir())
 	if err != nil {
 		return nil, err
 	}
-	defer os.RemoveAll(folder)
+	defer remove()
 	data, err := json.Marshal(spec) // which is YAML as well
 	if err != nil {
 		return nil, err

@@ -60,6 +60,7 @@ type Result struct {
 	Classes  []string  `json:"classes"`
 	LeftOut  []LeftOut `json:"left_out"`
 	Warnings []string  `json:"warnings"`
+	Fallback string    `json:"fallback,omitempty"` // the warning that a default model is missing, if one is
 
 	Unlabelled int        `json:"unlabelled,omitempty"` // of the pictures to train on, if a teacher sorts them
 	Look       *wire.Look `json:"look,omitempty"`       // how it does
@@ -92,16 +93,16 @@ func Make(ctx context.Context, c Config) (*Result, error) {
 	if err := os.MkdirAll(parent, 0o755); err != nil {
 		return nil, fmt.Errorf("make %s: %w", c.Folder, err)
 	}
-	work, err := os.MkdirTemp(parent, "."+filepath.Base(folder)+"-") // next to the folder, so that it can be moved there
+	work, remove, err := disk.WorkFolder(parent) // next to the folder, so that it can be moved there
 	if err != nil {
 		return nil, fmt.Errorf("make %s: %w", c.Folder, err)
 	}
-	defer os.RemoveAll(work)
+	defer remove()
 	m := &maker{Config: c, work: work, result: &Result{Job: filepath.Join(c.Folder, File), LeftOut: []LeftOut{}, Warnings: []string{}}}
 	if err := m.make(ctx, jobName(filepath.Base(folder))); err != nil {
 		return nil, err
 	}
-	if err := os.Chmod(work, 0o755); err != nil { // MkdirTemp's is for its owner alone
+	if err := os.Chmod(work, 0o755); err != nil { // it was private
 		return nil, fmt.Errorf("make %s: %w", c.Folder, err)
 	}
 	if err := move(work, folder); err != nil {

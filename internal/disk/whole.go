@@ -55,7 +55,10 @@ func Temporary(prefix string, mode fs.FileMode, flush bool, content Content) (st
 }
 
 // Batch is files that belong together.
-type Batch struct{ drafts []*draft }
+type Batch struct {
+	drafts []*draft
+	claims map[string]claim // by folder
+}
 
 // draft is a file that is written, and not yet in its place.
 type draft struct {
@@ -67,7 +70,12 @@ type draft struct {
 // Together puts all files that add names in their places, or none. A crash while they are moved can leave some missing, but never old ones
 // among new ones; the old ones are then still there, as NAME.old-XXXX.
 func Together(add func(*Batch) error) error {
-	var b Batch
+	b := Batch{claims: map[string]claim{}}
+	defer func() {
+		for _, c := range b.claims {
+			c.release()
+		}
+	}()
 	err := add(&b)
 	if err == nil {
 		err = b.commit()
@@ -103,7 +111,11 @@ func (b *Batch) Create(path string, mode fs.FileMode, content Content) error {
 }
 
 func (b *Batch) add(d *draft, mode fs.FileMode, content Content) (err error) {
-	prefix := filepath.Join(filepath.Dir(d.path), TemporaryPrefix)
+	folder := filepath.Dir(d.path)
+	if _, ok := b.claims[folder]; !ok {
+		b.claims[folder] = newClaim(folder)
+	}
+	prefix := b.claims[folder].prefix
 	d.temporary, err = Temporary(prefix, mode, true, content)
 	if e, ok := errors.AsType[*fs.PathError](err); ok && strings.HasPrefix(e.Path, prefix) && e.Op == "open" {
 		e.Path = d.path // the name that the user knows

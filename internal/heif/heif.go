@@ -16,6 +16,7 @@ import (
 
 	"pupil/augment"
 	"pupil/augment/filetype"
+	"pupil/internal/disk"
 )
 
 // ErrPicture says that the program cannot read one picture. Test for it with errors.Is.
@@ -100,11 +101,11 @@ func Convert(ctx context.Context, data []byte) (_ []byte, err error) {
 		return nil, fmt.Errorf("%w: %w: %d x %d pixels; the limit is %d million: make it smaller",
 			ErrPicture, augment.ErrTooLarge, p.width, p.height, most/1_000_000)
 	}
-	folder, err := os.MkdirTemp("", "pupil-heif-")
+	folder, remove, err := disk.WorkFolder(os.TempDir())
 	if err != nil {
 		return nil, err
 	}
-	defer func() { err = errors.Join(err, os.RemoveAll(folder)) }()
+	defer remove()
 	if err := os.WriteFile(filepath.Join(folder, input), data, 0o600); err != nil {
 		return nil, err
 	}

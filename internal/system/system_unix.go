@@ -54,6 +54,15 @@ func Lock(f *os.File, wait bool) error {
 	return err
 }
 
+// Share takes a shared lock on a folder, which excludes Lock until the result is closed or collected. It is nil if the folder cannot be opened.
+func Share(folder string) *os.File {
+	f, err := os.Open(folder)
+	if err == nil {
+		_ = syscall.Flock(int(f.Fd()), syscall.LOCK_SH|syscall.LOCK_NB) // not every file system has locks
+	}
+	return f
+}
+
 // OwnGroup keeps Ctrl-C, which a terminal sends to the whole group in front, from a child.
 func OwnGroup() *syscall.SysProcAttr { return &syscall.SysProcAttr{Setpgid: true} }
 

@@ -89,6 +89,9 @@ func Lock(f *os.File, wait bool) error {
 	return err
 }
 
+// Share returns nil: Windows cannot lock folders.
+func Share(string) *os.File { return nil }
+
 // OwnGroup keeps Ctrl-C, which a terminal sends to the whole group in front, from a child.
 func OwnGroup() *syscall.SysProcAttr {
 	return &syscall.SysProcAttr{CreationFlags: syscall.CREATE_NEW_PROCESS_GROUP}

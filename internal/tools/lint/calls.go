@@ -44,6 +44,8 @@ var randomFiles = []exception{
 	{"internal/certificate/authority.go", "private keys and serial numbers"},
 	{"internal/certificate/revoke.go", "signatures"},
 	{"internal/disk/whole.go", "names of temporary files, which writers on other machines must not share"},
+	{"internal/disk/leftovers.go", "names of temporary files and folders"},
+	{"internal/hub/partial.go", "names of partial downloads"},
 	{"storage/s3/claim.go", "names of claims, which writers on other machines must not share"},
 	{"worker/agent/agent.go", "a worker's name, which no other has"},
 }
