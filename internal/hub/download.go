@@ -88,8 +88,17 @@ func (s *Snapshot) fetch(ctx context.Context, file string) (sha256 string, err e
 	}
 	v, err := verify(ctx, blob, m.etag)
 	if err != nil || !hashForm.MatchString(m.etag) {
-		if v, err = s.download(ctx, file, m); err != nil {
-			return "", err
+		v, err = s.download(ctx, file, m)
+	}
+	if errors.Is(err, os.ErrNotExist) && exists(blob) { // locks do not work here, and a quicker process has tidied up
+		v, err = verify(ctx, blob, m.etag)
+	}
+	if err != nil {
+		return "", err
+	}
+	for _, p := range s.cache.partials(m.etag) {
+		if p.ours {
+			_ = disk.Remove(p.path)
 		}
 	}
 	if err := s.cache.link(m.etag, pointer); err != nil {
@@ -107,12 +116,16 @@ func unwritable(err error) error {
 // download makes a blob. It resumes what an earlier attempt has left, and starts over once if the hash is wrong.
 func (s *Snapshot) download(ctx context.Context, file string, m metadata) (v verified, err error) {
 	blob := s.cache.blob(m.etag)
-	part := blob + ".incomplete"
 	if err := disk.MkdirAll(filepath.Dir(blob), 0o777); err != nil {
+		return v, unwritable(err)
+	}
+	part, err := s.resume(m.etag)
+	if err != nil {
 		return v, unwritable(err)
 	}
 	for range 2 {
 		if err := s.complete(ctx, file, part, m); err != nil {
+			_ = disk.Rename(part, blob+ownMark+"stopped"+incomplete) // so failed attempts leave one file between them
 			return v, err
 		}
 		if v, err = verify(ctx, part, m.etag); err == nil && m.size >= 0 && v.Size != m.size {

@@ -19,6 +19,7 @@ var (
 	ErrNoModel     = errors.New("no such model")
 	ErrNoRevision  = errors.New("no such revision")
 	ErrGated       = errors.New("gated model")
+	ErrWithheld    = errors.New("model withheld")
 	ErrToken       = errors.New("token refused")
 	ErrRateLimited = errors.New("rate limited")
 	ErrOffline     = errors.New("offline")
@@ -29,15 +30,16 @@ var (
 
 // Unknown reports whether an error leaves open that a model exists: the hub denies it, or could not be asked.
 func Unknown(err error) bool {
-	return errors.Is(err, ErrNoModel) || errors.Is(err, ErrOffline) || errors.Is(err, ErrUnreachable)
+	return errors.Is(err, ErrNoModel) || errors.Is(err, ErrToken) || errors.Is(err, ErrOffline) || errors.Is(err, ErrUnreachable)
 }
 
 // Error is a failure in a sentence for the user.
 type Error struct {
-	text  string
-	kinds []error
-	retry bool          // another attempt can help
-	wait  time.Duration // what the hub asks for before it
+	text   string
+	kinds  []error
+	retry  bool          // another attempt can help
+	silent bool          // the hub could not be connected to, or did not answer in time
+	wait   time.Duration // what the hub asks for before it
 }
 
 func (e *Error) Error() string   { return e.text }
@@ -59,23 +61,27 @@ func (c *Client) refusal(r *http.Response, ref hubref.Ref, file string) error {
 		if c.Token != "" {
 			message = strings.ReplaceAll(message, c.Token, "(token)")
 		}
-		said += fmt.Sprintf(": %.200s", plain.Text(message))
+		said += fmt.Sprintf(": %.400s", plain.Text(message))
 	}
 	switch {
+	case refusesToken(r) && code != "GatedRepo":
+		return failure(ErrToken, "%s does not accept the token (%s), and has no public model of this name; correct HF_TOKEN or run `hf auth login`", host, said)
+	case code == "EgressLimitReached", strings.Contains(said, "Access to this resource is disabled"):
+		return failure(ErrWithheld, "%s withholds the model (%s); see %s://%[1]s/%[4]s, or use a copy in a folder", host, said, c.Endpoint.Scheme, ref.Repo)
 	case code == "GatedRepo":
 		next := "then set HF_TOKEN to a token of that account"
-		if c.Token != "" {
+		if refusesToken(r) {
+			next = "then correct HF_TOKEN or run `hf auth login`, since your token was not accepted"
+		} else if c.Token != "" {
 			next = "with the account of your token, which must be allowed to read gated models"
 		}
-		return failure(ErrGated, "the model is gated: request access at %s://%s/%s, %s", c.Endpoint.Scheme, host, ref.Repo, next)
+		return failure(ErrGated, "the model is gated (%s); request access or check your request at %s://%s/%s, %s", said, c.Endpoint.Scheme, host, ref.Repo, next)
 	case code == "RevisionNotFound", code == "" && status == http.StatusNotFound && file == "" && ref.Revision != "":
 		return failure(ErrNoRevision, "%s has no branch, tag or commit %q of this model", host, branch(ref))
 	case code == "EntryNotFound", code == "" && status == http.StatusNotFound && file != "":
 		return failure(storage.ErrNotFound, "%s has no such file", host)
 	case status == http.StatusTooManyRequests:
 		return c.rateLimited(r.Header)
-	case status == http.StatusUnauthorized && c.Token != "" && strings.Contains(said, "Invalid credentials"):
-		return failure(ErrToken, "%s does not accept the token; correct HF_TOKEN or run `hf auth login`; public models need none", host)
 	case code == "RepoNotFound", file == "" && (status == http.StatusUnauthorized || status == http.StatusNotFound):
 		return failure(ErrNoModel, "%s has no model of this name; check the spelling, or set HF_TOKEN to a token that may read it if it is private", host)
 	case file == "" && status == http.StatusForbidden:
@@ -85,19 +91,28 @@ func (c *Client) refusal(r *http.Response, ref hubref.Ref, file string) error {
 	}
 	e := failure(ErrUnreachable, "%s answered %s; try again later, or set HF_ENDPOINT to a mirror", r.Request.URL.Host, said)
 	e.retry = status >= http.StatusInternalServerError || status == http.StatusRequestTimeout
+	e.wait = retryAfter(r.Header)
 	return e
 }
 
-// reset finds the seconds until the limit ends in a header such as `RateLimit: "api";r=0;t=55`.
-var reset = regexp.MustCompile(`\bt=(\d+)`)
+// reset finds the seconds until a used-up limit ends, in a header such as `RateLimit: "api";r=0;t=55`. The hub sends it with every answer.
+var reset = regexp.MustCompile(`\br\s*=\s*0\s*;\s*t\s*=\s*(\d+)`)
 
-func (c *Client) rateLimited(h http.Header) error {
+// retryAfter is how long the hub asks a client to wait; 0: it does not say.
+func retryAfter(h http.Header) time.Duration {
 	text := h.Get("Retry-After")
 	if match := reset.FindStringSubmatch(h.Get("RateLimit")); match != nil {
 		text = match[1]
 	}
-	n, _ := strconv.ParseUint(text, 10, 31) // 0: not said
-	wait, when, advice := time.Duration(n)*time.Second, "later", ""
+	if date, err := http.ParseTime(text); err == nil {
+		return max(time.Until(date).Truncate(time.Second)+time.Second, 0)
+	}
+	n, _ := strconv.ParseUint(text, 10, 31)
+	return time.Duration(n) * time.Second
+}
+
+func (c *Client) rateLimited(h http.Header) error {
+	wait, when, advice := retryAfter(h), "later", ""
 	if wait > 0 {
 		when = "in " + wait.String()
 	}

@@ -2,11 +2,14 @@ package hub_test
 
 import (
 	"context"
+	"encoding/pem"
 	"errors"
 	"fmt"
 	"maps"
 	"net/http"
 	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
 	"os"
 	"path/filepath"
 	"slices"
@@ -90,16 +93,17 @@ func TestDownloadsRecover(t *testing.T) {
 		fault  testhub.Fault
 		ranges []string
 	}{
-		"cut again and again": {nil, first(5, "/blobs/", cutAfter(10, nil)), []string{"", "bytes=10-", "bytes=20-", "bytes=30-", "bytes=40-", "bytes=50-"}},
-		"resumed":             {files[big][:7], nil, []string{"bytes=7-"}},
-		"all there":           {files[big], nil, nil},
-		"200 to a range":      {files[big][:7], ignoreRange, []string{"bytes=7-"}},
-		"wrong beginning":     {[]byte("wrong"), nil, []string{"bytes=5-", ""}},
-		"too long":            {append(slices.Clone(files[big]), 0), nil, []string{""}},
-		"garbled once":        {nil, first(1, "/blobs/", garble), []string{"", ""}},
-		"503 of the storage":  {nil, first(2, "/blobs/", answer(503)), []string{"", "", ""}},
-		"502 of the hub":      {nil, first(3, "/resolve/", answer(502)), []string{""}},
-		"429":                 {nil, first(3, "/api/", answer(429, "RateLimit", `"api";r=0;t=0`)), []string{""}},
+		"cut again and again":    {nil, first(5, "/blobs/", cutAfter(10, nil)), []string{"", "bytes=10-", "bytes=20-", "bytes=30-", "bytes=40-", "bytes=50-"}},
+		"resumed":                {files[big][:7], nil, []string{"bytes=7-"}},
+		"all there":              {files[big], nil, nil},
+		"200 to a range":         {files[big][:7], ignoreRange, []string{"bytes=7-"}},
+		"wrong beginning":        {[]byte("wrong"), nil, []string{"bytes=5-", ""}},
+		"too long":               {append(slices.Clone(files[big]), 0), nil, []string{""}},
+		"garbled once":           {nil, first(1, "/blobs/", garble), []string{"", ""}},
+		"503 of the storage":     {nil, first(2, "/blobs/", answer(503)), []string{"", "", ""}},
+		"502 of the hub":         {nil, first(3, "/resolve/", answer(502)), []string{""}},
+		"429 with requests left": {nil, first(1, "/api/", answer(429, "Retry-After", "0", "RateLimit", `"api";r=2990;t=240`)), []string{""}},
+		"429":                    {nil, first(3, "/api/", answer(429, "RateLimit", `"api";r=0;t=0`)), []string{""}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t)
@@ -153,15 +157,18 @@ func TestFailures(t *testing.T) {
 			r.Header.Del("Range")
 			cutAfter(9, nil)(w, r, next)
 		}), hub.ErrUnreachable, "unexpected EOF", 0},
-		"wrong range":    {first(always, "/blobs/", answer(206, "Content-Range", "bytes 5-9/10")), hub.ErrUnreachable, "206", 0},
-		"rate limit":     {answer(429, "RateLimit", `"api";r=0;t=240`), hub.ErrRateLimited, "try again in 4m0s, or set HF_TOKEN", 1},
-		"Retry-After":    {answer(429, "Retry-After", "90"), storage.ErrUnavailable, "in 1m30s", 1},
-		"500":            {answer(500, "X-Error-Message", "a\u009b2Jb"), hub.ErrUnreachable, "500 Internal Server Error: a\ufffd2Jb", 4},
-		"login page":     {answer(200), hub.ErrUnreachable, "HF_ENDPOINT", 1},
-		"redirect loop":  {answer(302, "Location", "/again?Signature=secret"), hub.ErrUnreachable, "too many redirects", 0},
-		"path as hash":   {first(always, "/resolve/", header("X-Linked-Etag", "../../../../escaped")), hub.ErrUnreachable, "a hash", 2},
-		"path as commit": {first(always, "/resolve/", header("X-Repo-Commit", "../../../../escaped")), hub.ErrUnreachable, "commit", 2},
-		"file is gone":   {first(always, "/resolve/", answer(404, "X-Error-Code", "EntryNotFound")), storage.ErrNotFound, big, 2},
+		"wrong range":          {first(always, "/blobs/", answer(206, "Content-Range", "bytes 5-9/10")), hub.ErrUnreachable, "206", 0},
+		"rate limit":           {answer(429, "RateLimit", `"api";r=0;t=240`), hub.ErrRateLimited, "try again in 4m0s, or set HF_TOKEN", 1},
+		"Retry-After":          {answer(429, "Retry-After", "90"), storage.ErrUnavailable, "in 1m30s", 1},
+		"500":                  {answer(500, "X-Error-Message", "a\u009b2Jb"), hub.ErrUnreachable, "500 Internal Server Error: a\ufffd2Jb", 4},
+		"Retry-After of a 503": {answer(503, "Retry-After", "Fri, 01 Jan 2100 00:00:00 GMT"), hub.ErrUnreachable, "503", 1},
+		"gated":                {answer(403, "X-Error-Code", "GatedRepo", "X-Error-Message", "Awaiting a review"), hub.ErrGated, "Awaiting a review", 1},
+		"disabled":             {answer(403, "X-Error-Message", "Access to this resource is disabled."), hub.ErrWithheld, "disabled", 1},
+		"login page":           {answer(200), hub.ErrUnreachable, "HF_ENDPOINT", 1},
+		"redirect loop":        {answer(302, "Location", "/again?Signature=secret"), hub.ErrUnreachable, "too many redirects", 0},
+		"path as hash":         {first(always, "/resolve/", header("X-Linked-Etag", "../../../../escaped")), hub.ErrUnreachable, "a hash", 2},
+		"path as commit":       {first(always, "/resolve/", header("X-Repo-Commit", "../../../../escaped")), hub.ErrUnreachable, "commit", 2},
+		"file is gone":         {first(always, "/resolve/", answer(404, "X-Error-Code", "EntryNotFound")), storage.ErrNotFound, big, 2},
 		"path in the listing": {first(always, "/api/", edit(func(http.Header, []byte) []byte {
 			return []byte(`{"sha": "../../../../escaped", "siblings": []}`)
 		}, nil)), hub.ErrUnreachable, "commit", 1},
@@ -333,4 +340,62 @@ func TestOddListings(t *testing.T) {
 			t.Errorf("%s: licence %q, files %q", body, l, got.Files())
 		}
 	}
+}
+
+func TestExpiredToken(t *testing.T) {
+	w := newWorld(t)
+	w.client.Token = "hf_old"
+	w.Inject(func(rw http.ResponseWriter, r *http.Request, next http.Handler) {
+		if r.Header.Get("Authorization") == "" {
+			next.ServeHTTP(rw, r)
+		} else {
+			answer(401, "X-Error-Message", "OAuth token has expired")(rw, r, next)
+		}
+	})
+	w.mustFetch()
+	want(t, w.fetch("acme/private"), hub.ErrToken, "has expired", "hf auth login")
+}
+
+func TestCompanyCertificate(t *testing.T) {
+	w := newWorld(t)
+	proxy := httptest.NewTLSServer(httputil.NewSingleHostReverseProxy(w.client.Endpoint))
+	defer proxy.Close()
+	w.client.Endpoint, _ = url.Parse(proxy.URL)
+	want(t, w.fetch(repo), hub.ErrUnreachable, "SSL_CERT_FILE")
+	folder := t.TempDir()
+	t.Setenv("REQUESTS_CA_BUNDLE", filepath.Join(folder, "missing.pem"))
+	want(t, w.fetch(repo), hub.ErrUnreachable, "missing.pem", "REQUESTS_CA_BUNDLE")
+	file := filepath.Join(folder, "company.pem")
+	testfile.Write(t, file, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: proxy.Certificate().Raw}))
+	for _, bundle := range []string{file, folder} {
+		t.Setenv("REQUESTS_CA_BUNDLE", bundle)
+		w.open(repo)
+	}
+}
+
+// A second download starts and ends in the middle of the first, as it can where locks do not work.
+func TestWithoutLocks(t *testing.T) {
+	w := newWorld(t)
+	var overtaken atomic.Bool
+	w.client.Progress = func(int64, int64) {
+		if overtaken.Swap(true) {
+			return
+		}
+		if err := os.RemoveAll(filepath.Join(w.Cache, ".locks")); err != nil {
+			t.Fatal(err)
+		}
+		w.mustFetch()
+	}
+	w.Inject(first(1, "/blobs/", cutAfter(10, nil)))
+	w.mustFetch()
+	if blobs := tree(w.path("blobs")); len(blobs) != 1 {
+		t.Errorf("blobs %v", blobs)
+	}
+}
+
+func TestOnceAsksABusyHubAgain(t *testing.T) {
+	w := newWorld(t)
+	w.client.Once = true
+	w.Inject(first(2, "/api/", answer(429)))
+	w.mustFetch()
 }

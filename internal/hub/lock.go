@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"strings"
 	"time"
 
 	"pupil/internal/disk"
@@ -20,7 +19,7 @@ func (s *Snapshot) lock(ctx context.Context, m metadata) (unlock func(), err err
 	if err := disk.MkdirAll(s.cache.locks, 0o777); err != nil {
 		return nil, unwritable(err)
 	}
-	path, patience := filepath.Join(s.cache.locks, m.etag+".lock"), (attempts+1)*s.client.Stall
+	path, patience := filepath.Join(s.cache.locks, m.etag+".lock"), s.client.patience()
 	for seen, since := int64(0), time.Now(); ; {
 		f, err := tryLock(path)
 		if err == nil {
@@ -29,9 +28,9 @@ func (s *Snapshot) lock(ctx context.Context, m metadata) (unlock func(), err err
 		if !errors.Is(err, system.ErrLocked) {
 			return nil, unwritable(err)
 		}
-		if size := s.cache.partial(m.etag); size != seen {
-			seen, since = size, time.Now()
-			s.report(m, size, m.size)
+		if all := s.cache.partials(m.etag); len(all) > 0 && all[0].Size() != seen {
+			seen, since = all[0].Size(), time.Now()
+			s.report(m, seen, m.size)
 		}
 		if time.Since(since) > patience {
 			return nil, fmt.Errorf("another process holds %s and has downloaded nothing for %v; stop it, and try again", path, patience)
@@ -42,7 +41,7 @@ func (s *Snapshot) lock(ctx context.Context, m metadata) (unlock func(), err err
 	}
 }
 
-// tryLock takes the lock of a file. A file system without locks goes without: the hash shows if two downloads got in each other's way.
+// tryLock takes the lock of a file. A file system without locks goes without: each process then downloads the blob for itself.
 func tryLock(path string) (*os.File, error) {
 	f, err := os.OpenFile(path, os.O_CREATE|os.O_RDWR, 0o666)
 	if err != nil {
@@ -61,13 +60,5 @@ func stillAt(f *os.File, path string) bool {
 	return err == nil && os.SameFile(mine, there)
 }
 
-// partial is the size of the longest partial download of a blob. Python's have a random part in their names.
-func (c cache) partial(etag string) (size int64) {
-	entries, _ := os.ReadDir(filepath.Dir(c.blob(etag)))
-	for _, e := range entries {
-		if info, err := e.Info(); err == nil && strings.HasPrefix(e.Name(), etag) && strings.HasSuffix(e.Name(), ".incomplete") {
-			size = max(size, info.Size())
-		}
-	}
-	return size
-}
+// patience is the longest that a live download makes no progress.
+func (c *Client) patience() time.Duration { return (attempts + 1) * c.Stall }

@@ -1,8 +1,8 @@
 package hub
 
 import (
+	"cmp"
 	"context"
-	"crypto/tls"
 	"errors"
 	"fmt"
 	"net"
@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"pupil/internal/certificate"
 	"pupil/internal/plain"
 	"pupil/internal/sleep"
 	"pupil/internal/version"
@@ -22,8 +23,29 @@ const (
 	maxRedirects = 10
 )
 
-// send makes one request to a path of the endpoint. It follows redirects, but those of a HEAD only up to the one that describes the file.
+// send makes a request to a path of the endpoint. The hub refuses an expired token even for a public model, so it is then asked without one.
 func (c *Client) send(ctx context.Context, method, path string, from int64) (*http.Response, error) {
+	first, err := c.request(ctx, method, path, from)
+	if err != nil || !refusesToken(first) {
+		return first, err
+	}
+	_ = first.Body.Close() // the headers say it all
+	anonymous := *c
+	anonymous.Token = ""
+	second, err := anonymous.request(ctx, method, path, from)
+	if err == nil && (second.StatusCode == http.StatusUnauthorized || second.StatusCode == http.StatusForbidden ||
+		second.Header.Get("X-Error-Code") == "RepoNotFound") {
+		return first, second.Body.Close()
+	}
+	return second, err
+}
+
+func refusesToken(r *http.Response) bool {
+	return r.StatusCode == http.StatusUnauthorized && strings.HasPrefix(r.Request.Header.Get("Authorization"), "Bearer ")
+}
+
+// request makes one request. It follows redirects, but those of a HEAD only up to the one that describes the file.
+func (c *Client) request(ctx context.Context, method, path string, from int64) (*http.Response, error) {
 	request, err := http.NewRequestWithContext(ctx, method, c.Endpoint.String()+path, nil)
 	if err != nil {
 		return nil, c.unreachable(ctx, err)
@@ -34,7 +56,7 @@ func (c *Client) send(ctx context.Context, method, path string, from int64) (*ht
 		request.Header.Set("Range", fmt.Sprintf("bytes=%d-", from))
 	}
 	c.authorize(request)
-	client := http.Client{CheckRedirect: func(next *http.Request, via []*http.Request) error {
+	client := http.Client{Transport: certificate.Downloads(), CheckRedirect: func(next *http.Request, via []*http.Request) error {
 		h := next.Response.Header
 		switch {
 		case method == http.MethodHead && (h.Get("X-Linked-Etag") != "" || !c.own(next.URL) && h.Get("X-Repo-Commit") != "" && h.Get("ETag") != ""):
@@ -76,11 +98,13 @@ func (c *Client) unreachable(ctx context.Context, err error) error {
 	if cause := context.Cause(ctx); cause != nil {
 		err = cause
 	}
-	e := failure(ErrUnreachable, "%s cannot be reached (%.200s); check the network and HTTPS_PROXY, or set HF_ENDPOINT to a mirror",
-		plain.Text(host), plain.Text(err.Error()))
+	untrusted := certificate.Advice(err)
+	e := failure(ErrUnreachable, "%s cannot be reached (%.200s); %s", plain.Text(host), plain.Text(err.Error()),
+		cmp.Or(untrusted, "check the network and HTTPS_PROXY, or set HF_ENDPOINT to a mirror"))
 	_, noAddress := errors.AsType[*net.DNSError](err)
-	_, untrusted := errors.AsType[*tls.CertificateVerificationError](err)
-	e.retry = !noAddress && !untrusted
+	operation, _ := errors.AsType[*net.OpError](err)
+	e.retry = !noAddress && untrusted == ""
+	e.silent = ctx.Err() != nil || operation != nil && operation.Op != "read"
 	return e
 }
 

@@ -70,11 +70,12 @@ func (c *Client) resolve(ctx context.Context, ref hubref.Ref, briefly bool) (l *
 		return nil, offline()
 	case briefly:
 		n, timeout = 1, min(timeout, c.Brief)
-	case c.Once:
-		n, timeout = 1, min(timeout, 2*c.Brief)
 	}
 	err = c.retry(ctx, n, func() (bool, error) {
 		l, err = c.list(ctx, ref, timeout)
+		if e, ok := errors.AsType[*Error](err); ok && (c.Optional && e.silent || c.Once && !errors.Is(e, ErrRateLimited)) {
+			e.retry = false
+		}
 		return false, err
 	})
 	return l, err

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"pupil/internal/certificate"
 	"pupil/internal/disk"
 	"pupil/internal/sleep"
 	"pupil/internal/system"
@@ -136,9 +137,12 @@ func (s *Store) attempt(ctx context.Context, file string, f disk.File, have int6
 	}
 	client := s.Client
 	if client == nil {
-		client = &http.Client{}
+		client = &http.Client{Transport: certificate.Downloads()}
 	}
 	response, err := client.Do(request)
+	if advice := certificate.Advice(err); advice != "" {
+		return false, fmt.Errorf("%w; %s", err, advice)
+	}
 	if err != nil {
 		return true, errors.Join(err, context.Cause(ctx))
 	}
