@@ -19,6 +19,7 @@ const ConfigMetadata = "pupil.config"
 // sidecars are texts that are next to weights and describe them; nil: there is none.
 type sidecars struct {
 	config, preprocessor []byte
+	nested               []byte // image_processor of the processorFile
 	preprocessorName     string // of its file, if that is not preprocessorFile
 	parts                string // files with the weights, where these are cut in several, as sha256sum prints them
 }
@@ -27,6 +28,14 @@ type sidecars struct {
 func (b sidecars) or(metadata map[string]string) sidecars {
 	if text, ok := metadata[ConfigMetadata]; ok && b.config == nil {
 		b.config = []byte(text)
+	}
+	return b
+}
+
+// preferNested follows the processorFile where that describes the images, as transformers does.
+func (b sidecars) preferNested() sidecars {
+	if b.nested != nil {
+		b.preprocessor, b.preprocessorName = b.nested, processorFile
 	}
 	return b
 }
@@ -132,7 +141,7 @@ func (m *Model) prepare(from *arch.Match, f *foreign, b sidecars, o Options) err
 	// All published ResNets of transformers have ImageNet's preparation, and not their processor's default.
 	bare := from.Library == arch.Transformers && from.Processor() != "ConvNext" && !o.Earlier
 	if f != nil || b.preprocessor != nil || bare {
-		if err := m.follow(from, f, b.preprocessor, o); err != nil {
+		if err := m.follow(from, f, b, o); err != nil {
 			return err
 		}
 	}
@@ -150,19 +159,23 @@ func (m *Model) prepare(from *arch.Match, f *foreign, b sidecars, o Options) err
 }
 
 // follow prepares images as timm or transformers do.
-func (m *Model) follow(from *arch.Match, f *foreign, preprocessor []byte, o Options) error {
+func (m *Model) follow(from *arch.Match, f *foreign, b sidecars, o Options) error {
+	preprocessor, how := b.preprocessor, current
+	if o.Earlier {
+		how = asB87f006
+	}
 	timm := f != nil && f.timm()
 	if preprocessor != nil && o.Earlier || !timm && !o.Earlier {
 		class := ""
 		if f != nil || from.Library == arch.Transformers {
 			class = from.Processor()
 		}
-		p, err := decodeProcessor(preprocessor, class, o.Size, o.Earlier)
+		p, err := decodeProcessor(preprocessor, class, o.Size, how)
 		if err == nil {
 			err = p.apply(&m.Config, o.Earlier)
 		}
 		if err != nil {
-			return fmt.Errorf("%s: %w", preprocessorFile, err)
+			return fmt.Errorf("%s: %w", cmp.Or(b.preprocessorName, preprocessorFile), err)
 		}
 		if c := m.Config; preprocessor == nil {
 			m.Notes = append(m.Notes, fmt.Sprintf("there is no %s next to %s; using the defaults of transformers: %d pixels, mean and std 0.5. "+
@@ -235,17 +248,26 @@ func (m *Model) revise(f *safetensors.File, b sidecars, sum string, o Options) e
 	refused := earlier.describe(*match, unknown, read, Options{Size: o.Size, Bare: o.Bare, Earlier: true})
 	earlier.Digest = read.digest(&earlier, sum)
 	m.Digest = earlier.Digest
-	if err := m.describe(*match, unknown, b.or(metadata), Options{Size: o.Size, Bare: o.Bare}); err != nil {
+	if err := m.describe(*match, unknown, b.or(metadata).preferNested(), Options{Size: o.Size, Bare: o.Bare}); err != nil {
 		return err
 	}
-	if now := m.computation(); refused == nil && now != earlier.computation() {
-		m.Revised = fmt.Sprintf("%x", sha256.Sum256([]byte(m.Digest+now)))
+	if refused == nil {
+		m.compare(earlier, o)
 	}
-	if o.Earlier && m.Revised != "" {
+	return nil
+}
+
+// compare sets Revised if an earlier build computed other features, and takes that build's model if the options ask for it.
+func (m *Model) compare(earlier Model, o Options) {
+	now := m.computation()
+	if now == earlier.computation() && m.Config.Transformer.Activation == earlier.Config.Transformer.Activation {
+		return
+	}
+	m.Revised = fmt.Sprintf("%x", sha256.Sum256([]byte(m.Digest+now)))
+	if o.Earlier {
 		earlier.Revised = m.Revised
 		*m = earlier
 	}
-	return nil
 }
 
 // computation is all that features depend on, besides the weights.

@@ -34,7 +34,7 @@ type Options struct {
 	Cache  *diskcache.Cache // through which weights of a remote store are read; nil: none
 
 	// Earlier prepares images as the builds up to b87f006 did, for the heads and galleries that they made: always bilinear, without the defaults of the
-	// weights' library, and without what is next to a file that is named.
+	// weights' library, and without what is next to a file that is named. Vision transformers came later, and are read as 77ab16e did.
 	Earlier bool
 }
 
@@ -95,10 +95,8 @@ func Open(ctx context.Context, address string, o Options) (*Model, error) {
 		return nil, fmt.Errorf("%s: %w", where, err)
 	}
 	m.Attached = detach(f)
-	transformer, err := m.describeTransformer(ctx, f, &b)
-	if transformer {
-		m.Digest = b.digest(m, c.sum)
-	} else {
+	transformer, err := m.reviseTransformer(f, b, c.sum, o)
+	if !transformer {
 		err = m.revise(f, b, c.sum, o)
 	}
 	if !transformer && !o.Bare && isOneWay(f) {
@@ -117,6 +115,11 @@ func (m *Model) read(ctx context.Context) (b sidecars, c content, err error) {
 			if *text, err = m.readFile(ctx, name, maxConfig); err != nil && !errors.Is(err, storage.ErrNotFound) {
 				return b, c, err
 			}
+		}
+	}
+	if b.config != nil {
+		if b.nested, err = m.readProcessor(ctx); err != nil {
+			return b, c, err
 		}
 	}
 	c, err = m.readWeights(ctx, m.File, maxWeights)

@@ -14,6 +14,18 @@ import (
 // preprocessorFile says how transformers prepares images.
 const preprocessorFile = "preprocessor_config.json"
 
+// processorFile comes before it, if it has an image_processor. transformers 5 writes one for a model that has a tokenizer too.
+const processorFile = "processor_config.json"
+
+// reading says whose way of reading those files is wanted; see Options.Earlier.
+type reading int
+
+const (
+	current reading = iota
+	asB87f006
+	as77ab16e
+)
+
 // timmPreparation is what timm's create_transform reads.
 type timmPreparation struct {
 	InputSize     []int    `json:"input_size"` // channels, height, width
@@ -81,6 +93,7 @@ type processor struct {
 	Resize    bool     `json:"do_resize"`
 	Filter    int      `json:"resample"` // PIL's number
 	Size      edge     `json:"size"`
+	Square    *bool    `json:"default_to_square"` // a size that is one number means both sides
 	Crop      edge     `json:"crop_size"`
 	Centre    bool     `json:"do_center_crop"`
 	Share     float64  `json:"crop_pct"`
@@ -100,16 +113,16 @@ const convNeXtWhole = 384
 
 // decodeProcessor reads a preprocessor_config.json, which may be nil, over the defaults of its class. Without a name that is the usual
 // one of the network. size stands in for the class's if it is above 0.
-func decodeProcessor(data []byte, usual string, size int, earlier bool) (p processor, err error) {
+func decodeProcessor(data []byte, usual string, size int, how reading) (p processor, err error) {
 	if data == nil {
 		data = []byte("{}")
 	}
 	if err := json.Unmarshal(data, &p); err != nil {
 		return p, err
 	}
-	class := cmp.Or(p.Type, p.OlderType, usual)
+	class, toSquare := cmp.Or(p.Type, p.OlderType, usual), p.Square
 	p = processor{Normalize: true, Rescale: true, Scale: 1. / 255, Resize: true, Centre: true, Filter: pilBilinear}
-	if earlier {
+	if how == asB87f006 {
 		return p, json.Unmarshal(data, &p)
 	}
 	p.Mean, p.Std = channels{0.5}, channels{0.5}
@@ -128,6 +141,14 @@ func decodeProcessor(data []byte, usual string, size int, earlier bool) (p proce
 		p.Size, p.Centre, p.Mean, p.Std = square, false, imageNet().Mean, imageNet().Std
 	case strings.HasPrefix(class, "CLIP"), strings.HasPrefix(class, "Bit"):
 		p.Size.length, p.Crop.length, p.Filter, p.Mean, p.Std = imageNetSize, imageNetSize, pilBicubic, arch.CLIPMean, arch.CLIPStd
+	case how == as77ab16e:
+	case strings.HasPrefix(class, "DeiT"):
+		p.Size, p.Crop, p.Filter = edge{length: square.length * 256 / imageNetSize, both: true}, square, pilBicubic
+	case strings.HasPrefix(class, "Beit"):
+		p.Size, p.Crop, p.Centre, p.Filter = square, square, false, pilBicubic
+	}
+	if toSquare != nil && how == current {
+		p.Size.both = *toSquare
 	}
 	return p, json.Unmarshal(data, &p)
 }
@@ -248,7 +269,7 @@ type edge struct {
 	both, nonSquare bool
 }
 
-// UnmarshalJSON reads a number, whose meaning is the default's, or what newer versions write: {"shortest_edge": 224} or {"height": 224, "width": 224}.
+// UnmarshalJSON reads a number, whose meaning is the default's, a pair, or what newer versions write: {"shortest_edge": 224} or {"height": 224, "width": 224}.
 func (e *edge) UnmarshalJSON(data []byte) error {
 	var sides struct {
 		Shortest int `json:"shortest_edge"`
@@ -256,6 +277,11 @@ func (e *edge) UnmarshalJSON(data []byte) error {
 		Width    int `json:"width"`
 	}
 	if json.Unmarshal(data, &e.length) == nil {
+		return nil
+	}
+	var pair []int
+	if json.Unmarshal(data, &pair) == nil && len(pair) == 2 {
+		*e = edge{pair[0], true, pair[0] != pair[1]}
 		return nil
 	}
 	err := json.Unmarshal(data, &sides)

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"slices"
 
+	"pupil/internal/hub"
 	"pupil/internal/net/arch"
 	"pupil/internal/tokenizer"
 	"pupil/storage"
@@ -18,9 +19,27 @@ import (
 // training, which take six times as long.
 const usualSize = 224
 
-// describeTransformer is describe for a vision transformer. If the tensors are none, or have Pupil's own names, it changes nothing and returns false.
-func (m *Model) describeTransformer(ctx context.Context, file *safetensors.File, b *sidecars) (bool, error) {
-	hints, f, broken := m.hints(*b)
+// reviseTransformer is revise for a vision transformer. If the tensors are none, or have Pupil's own names, it changes nothing and returns false.
+func (m *Model) reviseTransformer(file *safetensors.File, b sidecars, sum string, o Options) (bool, error) {
+	earlier := *m
+	earlier.Notes = slices.Clone(m.Notes)
+	if found, err := m.describeTransformer(file, b.preferNested(), current); !found || err != nil {
+		return found, err
+	}
+	if _, f, _ := m.hints(b); b.preprocessor == nil && f != nil && !f.timm() {
+		b = b.preferNested()
+	}
+	m.Digest = b.digest(m, sum)
+	earlier.Digest = m.Digest
+	if _, refused := earlier.describeTransformer(file, b, as77ab16e); refused == nil {
+		m.compare(earlier, o)
+	}
+	return true, nil
+}
+
+func (m *Model) describeTransformer(file *safetensors.File, b sidecars, how reading) (bool, error) {
+	hints, f, broken := m.hints(b)
+	hints.Earlier = how != current
 	e, err := arch.RecogniseTransformer(shapesOf(file.Tensors), hints)
 	switch {
 	case errors.Is(err, arch.ErrNames):
@@ -42,20 +61,14 @@ func (m *Model) describeTransformer(ctx context.Context, file *safetensors.File,
 		tensors, err := gather(file, text.Sources)
 		return text, tensors, err
 	}
-	if b.preprocessor == nil && f != nil && !f.timm() {
-		if err := m.readProcessor(ctx, b); err != nil {
-			return true, err
-		}
-	}
-	return true, m.prepareTransformer(e, f, *b)
+	return true, m.prepareTransformer(e, f, b, how)
 }
 
-// readProcessor reads the file in which transformers 5 saves the preparation of a model that has a tokenizer too.
-func (m *Model) readProcessor(ctx context.Context, b *sidecars) error {
-	const name = "processor_config.json"
-	data, err := m.readFile(ctx, name, maxConfig)
-	if errors.Is(err, storage.ErrNotFound) {
-		return nil
+// readProcessor returns the image_processor of the processorFile; nil: there is none.
+func (m *Model) readProcessor(ctx context.Context) ([]byte, error) {
+	data, err := m.readFile(ctx, processorFile, maxConfig)
+	if errors.Is(err, storage.ErrNotFound) || errors.Is(err, hub.ErrOffline) { // earlier builds did not download it
+		return nil, nil
 	}
 	var both struct {
 		Images json.RawMessage `json:"image_processor"`
@@ -64,10 +77,12 @@ func (m *Model) readProcessor(ctx context.Context, b *sidecars) error {
 		err = json.Unmarshal(unmarked(data), &both)
 	}
 	if err != nil {
-		return fmt.Errorf("%s: %w", name, err)
+		return nil, fmt.Errorf("%s: %w", processorFile, err)
 	}
-	b.preprocessor, b.preprocessorName = both.Images, name
-	return nil
+	if string(both.Images) == "null" {
+		return nil, nil
+	}
+	return both.Images, nil
 }
 
 // Text finds the text tower of CLIP or SigLIP, with its tensors by Pupil's names. Of other models the error is arch.ErrNoText.
@@ -117,7 +132,7 @@ func gather(file *safetensors.File, sources []arch.Source) ([]safetensors.Tensor
 }
 
 // prepareTransformer finds out how the pictures are prepared: as the files next to the weights say, else as is usual for the kind.
-func (m *Model) prepareTransformer(e *arch.Encoder, f *foreign, b sidecars) error {
+func (m *Model) prepareTransformer(e *arch.Encoder, f *foreign, b sidecars, how reading) error {
 	c, in := &m.Config, e.Input
 	if c.Rounded = true; f != nil {
 		m.label(f)
@@ -131,7 +146,7 @@ func (m *Model) prepareTransformer(e *arch.Encoder, f *foreign, b sidecars) erro
 			c.resized(usualSize)
 		}
 	case b.preprocessor != nil:
-		p, err := decodeProcessor(unmarked(b.preprocessor), e.Processor, 0, false)
+		p, err := decodeProcessor(unmarked(b.preprocessor), e.Processor, 0, how)
 		if err == nil {
 			err = p.apply(c, false)
 		}

@@ -228,3 +228,43 @@ func TestTransformerSizes(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+// Release 77ab16e misread some of these files. Its reading stays available for the heads and galleries that it made.
+func TestTransformersNowAndEarlier(t *testing.T) {
+	type keys = map[string]any
+	const clip, old = "vit_base_patch16_clip_224", "preprocessor_config.json"
+	timm := func(architecture, tag, note string) keys {
+		config := testmodel.All(t)[clip].Files["config.json"]
+		config["architecture"] = architecture
+		maps.Copy(config["pretrained_cfg"].(keys), keys{"tag": tag, "notes": []string{note}})
+		return config
+	}
+	for name, c := range map[string]struct {
+		model, file  string
+		content      keys
+		now, earlier string
+	}{
+		"QuickGELU by the tag": {clip, "config.json", timm("vit_large_patch14_clip_224", "dfn2b", ""), " QuickGELU", " GELU"},
+		"that tag with GELU":   {clip, "config.json", timm(clip, "dfn2b", ""), " GELU", " GELU"},
+		"QuickGELU by a note":  {clip, "config.json", timm(clip, "new", "natively QuickGELU, use quickgelu"), " QuickGELU", " GELU"},
+		"DeiT":                 {"dinov2", old, keys{"feature_extractor_type": "DeiTFeatureExtractor", "size": 256, "crop_size": 224}, "224 256 squash bicubic", "224 256 floor"},
+		"default_to_square":    {"dinov2", old, keys{"default_to_square": true, "size": 256}, "224 256 squash", "224 256 floor"},
+		"a pair":               {"dinov2", old, keys{"size": []int{256, 256}}, "224 256 squash", "224 256 squash"},
+		"both processors":      {"dinov2", "processor_config.json", keys{"image_processor": keys{"size": 240}}, " 240 ", " 36 "},
+		"no image processor":   {"dinov2", "processor_config.json", keys{"image_processor": nil}, " 36 ", " 36 "},
+	} {
+		files := testmodel.All(t)[c.model]
+		files.Files[c.file] = c.content
+		folder := files.Write(t)
+		for i, want := range []string{c.now, c.earlier} {
+			m, err := weights.Open(t.Context(), folder, weights.Options{Earlier: i == 1})
+			if err != nil {
+				t.Fatalf("%s: %v", name, err)
+			}
+			got := fmt.Sprintln(m.Config.Size, m.Config.Resize, m.Config.Crop, m.Config.Interpolation, m.Config.Transformer.Activation)
+			if !strings.Contains(got, want) || (m.Revised == "") != (c.now == c.earlier) {
+				t.Errorf("%s, earlier %t: %q, revised %q; want %q", name, i == 1, got, m.Revised, want)
+			}
+		}
+	}
+}

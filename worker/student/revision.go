@@ -7,7 +7,7 @@ import (
 	"pupil/storage/weights"
 )
 
-// revision belongs to a model whose pictures the builds up to b87f006 prepared differently. Its features have two digests, one for each way.
+// revision belongs to a model whose images an earlier release prepared differently. Its features have two digests, one for each way.
 type revision struct {
 	other   string // the digest that the model does not have
 	address string

@@ -15,6 +15,7 @@ type Hints struct {
 	Architecture string         // as a config.json names it
 	Timm         bool           // which is timm's
 	Keys         map[string]any // of a foreign config.json
+	Earlier      bool           // read them as release 77ab16e did
 }
 
 // Name is what a foreign config.json calls the network: timm's architecture without its tag, or transformers' model_type.

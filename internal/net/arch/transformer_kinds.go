@@ -160,17 +160,32 @@ var (
 
 	// quickTags are the weights of CLIP that were trained with QuickGELU, and that timm also offers for an architecture without it.
 	quickTags = []string{"openai", "metaclip_400m", "metaclip_2pt5b"}
+
+	// quickModels are more of them, whose tags other architectures use for weights with GELU.
+	quickModels = regexp.MustCompile(`^vit_(base_patch32_clip_224\.laion400m_e3[12]|large_patch14_clip_224\.dfn2b|huge_patch14_clip_(\d+\.dfn5b|224\.metaclip2_worldwide))$`)
 )
+
+// trainedQuick reports whether timm's weights of CLIP were trained with QuickGELU.
+func (h Hints) trainedQuick() bool {
+	published, _ := h.Keys["pretrained_cfg"].(map[string]any)
+	tag, _ := published["tag"].(string)
+	if h.Earlier {
+		return slices.Contains(quickTags, tag)
+	}
+	if tag == "" {
+		_, tag, _ = strings.Cut(h.Architecture, ".")
+	}
+	return slices.Contains(quickTags, tag) || quickModels.MatchString(h.Name()+"."+tag) || strings.Contains(fmt.Sprint(published["notes"]), "natively QuickGELU")
+}
 
 // followTimm does what timm's constructor of an architecture does.
 func (e *Encoder) followTimm(k *kind, h Hints) error {
 	d := &e.Transformer
 	d.Heads, d.Epsilon, d.Activation, d.Resampling = usualHeads(k, d.Width), max(k.epsilon, 1e-6), graph.GELU, graph.Antialiased
-	published, _ := h.Keys["pretrained_cfg"].(map[string]any)
-	switch tag, _ := published["tag"].(string); {
+	switch {
 	case strings.Contains(h.Name(), "quickgelu"):
 		d.Activation = graph.QuickGELU
-	case k == clip && slices.Contains(quickTags, tag):
+	case k == clip && h.trainedQuick():
 		d.Activation = graph.QuickGELU
 		e.Notes = append(e.Notes, "these weights were trained with QuickGELU, so Pupil uses that; timm does so only for architectures with quickgelu in their name")
 	case timmTanh.MatchString(h.Name()):
