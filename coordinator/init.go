@@ -131,9 +131,15 @@ func initJob(cmd *cobra.Command, c newjob.Config, machines *machineFlags, asJSON
 	case err != nil:
 		return err
 	case asJSON:
-		return printJSON(cmd.OutOrStdout(), made)
+		err = printJSON(cmd.OutOrStdout(), made)
+	default:
+		messages = cmd.OutOrStdout()
+		err = printMade(messages, made, c, machines)
 	}
-	return printMade(cmd.OutOrStdout(), made, c, machines)
+	if made.Fallback != "" { // last, where it cannot be missed
+		fmt.Fprintf(messages, "\nwarning: %s\n", made.Fallback)
+	}
+	return err
 }
 
 // checkWords trims the names of --classes, and refuses those that cannot be classes.

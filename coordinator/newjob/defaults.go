@@ -8,7 +8,6 @@ import (
 
 	"pupil/coordinator/recipe"
 	"pupil/internal/hub"
-	"pupil/internal/hubref"
 	"pupil/internal/stock"
 	"pupil/internal/task"
 )
@@ -18,14 +17,7 @@ const None = "none"
 
 // fetch opens a stock model, and says so first if that takes a download. Once the hub has not answered, only cached models are tried.
 func (m *maker) fetch(ctx context.Context, role string, s stock.Model) (*recipe.Model, error) {
-	client, err := hub.FromEnvironment()
-	if err != nil {
-		return nil, err
-	}
-	client.Offline = client.Offline || m.noHub != nil
-	brief, cancel := context.WithTimeoutCause(ctx, stock.Patience, fmt.Errorf("%w: no response for %v", hub.ErrUnreachable, stock.Patience))
-	defer cancel()
-	found, err := client.Open(brief, hubref.Ref{Repo: s.Name}, func(file string) bool { return file == stock.Weights })
+	cached, err := s.Find(ctx, m.noHub != nil)
 	if errors.Is(err, hub.ErrUnreachable) || errors.Is(err, hub.ErrOffline) {
 		if m.noHub == nil {
 			m.noHub = err
@@ -34,7 +26,7 @@ func (m *maker) fetch(ctx context.Context, role string, s stock.Model) (*recipe.
 	} else if err != nil {
 		return nil, err
 	}
-	if !found.Cached(stock.Weights) {
+	if !cached {
 		m.Notice(fmt.Sprintf("downloading %s, hf://%s: %d MB, once; licence: %s", role, s.Name, s.Megabytes, s.Licence))
 	}
 	model, err := m.open(ctx, role, s.Address(), "")
@@ -68,7 +60,7 @@ func (m *maker) chooseNetworks(ctx context.Context, w *recipe.Wish) (err error) 
 		case err != nil && unlabelled:
 			return fmt.Errorf("%w; %s", err, offlineAdvice("--teacher", first))
 		case err != nil:
-			m.warn("training on the labels only, without a teacher: %v. To use a teacher, %s", err, offlineAdvice("--teacher", first))
+			m.fallBack("training on the labels only, without a teacher: %v. To use a teacher, %s", err, offlineAdvice("--teacher", first))
 		}
 	}
 	w.Head = unlabelled || w.Teacher != nil && w.Start != nil && labelled && !w.Expert
@@ -95,9 +87,15 @@ func (m *maker) chooseStudent(ctx context.Context, w *recipe.Wish) (err error) {
 		}
 		return nil
 	}
-	m.warn("the student starts from random weights: %v. With a few thousand photographs or fewer, that costs 10 points of accuracy or more. For pretrained "+
+	m.fallBack("the student starts from random weights: %v. With a few thousand photographs or fewer, that costs 10 points of accuracy or more. For pretrained "+
 		"weights, %s", err, offlineAdvice("--start-from", all[0]))
 	return nil
+}
+
+// fallBack warns that the job has to do without a default model.
+func (m *maker) fallBack(format string, args ...any) {
+	m.result.Fallback = fmt.Sprintf(format, args...)
+	m.warn("%s", m.result.Fallback)
 }
 
 // offlineAdvice says how to get a model onto a machine without the hub.

@@ -2,10 +2,13 @@ package newjob
 
 import (
 	"fmt"
+	"net/http"
 	"strings"
 	"testing"
+	"time"
 
 	"pupil/coordinator/recipe"
+	"pupil/coordinator/wire"
 	"pupil/internal/stock"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testhub"
@@ -47,7 +50,11 @@ func TestChooseNetworks(t *testing.T) {
 			}
 			var notices []string
 			w := recipe.Wish{Head: c.unlabelled, Pictures: recipe.Pictures{Train: 20, Classes: []int{10, 10}}}
-			err := quiet(t, c.Config, &notices).chooseNetworks(t.Context(), &w)
+			m := quiet(t, c.Config, &notices)
+			err := m.chooseNetworks(t.Context(), &w)
+			if err == nil && strings.Contains(m.result.Fallback, "random weights") != (c.served == nil) {
+				t.Errorf("the fallback is %q", m.result.Fallback)
+			}
 			if said := fmt.Sprint(notices, err); (err != nil) != (c.unlabelled && c.served == nil) || !strings.Contains(said, c.said) {
 				t.Fatal(said)
 			}
@@ -67,4 +74,36 @@ func repository(m *recipe.Model) string {
 	}
 	name, _, _ := strings.Cut(strings.TrimPrefix(m.Location, "hf://"), "@")
 	return name
+}
+
+func TestNoDownloadWithoutTime(t *testing.T) {
+	for name, c := range map[string]struct {
+		first wire.Look
+		left  time.Duration
+		asked bool
+	}{
+		"cached features":  {wire.Look{Seen: 60, Cached: 60}, 6 * time.Second, false},
+		"one batch":        {wire.Look{Seen: 8, Seconds: 0.001}, 6 * time.Second, false},
+		"too long a trial": {wire.Look{Seen: 60, Seconds: 60}, 4 * time.Minute, false},
+		"time enough":      {wire.Look{Seen: 60, Seconds: 60}, time.Hour, true},
+	} {
+		hub := testhub.Use(t)
+		m := quiet(t, Config{}, new([]string))
+		m.until = time.Now().Add(c.left)
+		_, err := m.challenge(t.Context(), &recipe.Wish{Pictures: recipe.Pictures{Train: 60}}, &c.first)
+		if asked := len(hub.Requests()) > 0; err != nil || asked != c.asked {
+			t.Errorf("%s: the hub was asked: %t, error %v", name, asked, err)
+		}
+	}
+}
+
+func TestTimeoutOfDefaultModels(t *testing.T) {
+	hub := testhub.Use(t)
+	hub.Inject(func(_ http.ResponseWriter, r *http.Request, _ http.Handler) { <-r.Context().Done() })
+	t.Setenv("HF_HUB_ETAG_TIMEOUT", "1")
+	m := quiet(t, Config{}, new([]string))
+	err := m.chooseStudent(t.Context(), &recipe.Wish{})
+	if n := len(hub.Requests()); err != nil || n > 1 || !strings.Contains(m.result.Fallback, "no response for 1s") {
+		t.Errorf("%d requests, fallback %q, error %v", n, m.result.Fallback, err)
+	}
 }

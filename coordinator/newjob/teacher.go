@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"path/filepath"
+	"runtime"
 	"time"
 
 	"pupil/coordinator/recipe"
@@ -90,8 +91,8 @@ func (m *maker) challenge(ctx context.Context, w *recipe.Wish, first *wire.Look)
 	needed := m.result.Unlabelled + min(w.Pictures.Train-m.result.Unlabelled, enoughLabelled)
 	if first.Accuracy > 1-worthIt {
 		return keep("no other could do much better")
-	} else if minutes := slower * pace(first) * float64(needed); minutes > m.left() {
-		return keep("%s would need about %.0f minutes for these images (raise --minutes to try it)", stock.SigLIP.Name, minutes+0.5)
+	} else if minutes := rivalMinutes(first, needed, stock.SigLIP.Cached(ctx)); minutes > m.left() {
+		return keep("%s would need about %s for these images (raise --minutes to try it)", stock.SigLIP.Name, plural.Count(int(minutes)+1, "minute"))
 	}
 	rival, began := *w, time.Now()
 	var err error
@@ -118,6 +119,24 @@ func (m *maker) challenge(ctx context.Context, w *recipe.Wish, first *wire.Look)
 	m.Notice(fmt.Sprintf("%s; %s reaches %.0f%%, so it is the teacher", found, stock.SigLIP.Name, 100*second.Accuracy))
 	*w = rival
 	return second, nil
+}
+
+// rivalMinutes estimates from DINOv2's trial how much time must be left for SigLIP to see the needed images. Before a download it errs on the long side.
+func rivalMinutes(first *wire.Look, needed int, downloaded bool) float64 {
+	const (
+		loading   = 0.25      // minutes to read the weights and try int8
+		usualPace = 0.16 / 60 // minutes that DINOv2 takes for an image on one core; see docs/benchmarks.md
+		timed     = 32        // images that it takes to measure a pace
+		margin    = 1.3
+	)
+	each := pace(first)
+	if downloaded {
+		return slower * each * float64(needed)
+	}
+	if each == 0 || first.Seen-first.Cached < timed {
+		each = max(each, usualPace/float64(runtime.GOMAXPROCS(0)))
+	}
+	return loading + margin*slower*each*float64(max(needed, 2*first.Seen)) // its trial gets half of the time
 }
 
 // sort has the teacher look at the pictures, which fills the feature cache for the run, and reports what it makes of them. each is its pace, if that is known.

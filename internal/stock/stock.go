@@ -4,7 +4,6 @@ package stock
 import (
 	"context"
 	"errors"
-	"fmt"
 	"strings"
 	"time"
 
@@ -41,53 +40,43 @@ var (
 // Weights is the large file of each Model.
 const Weights = "model.safetensors"
 
-// Patience is how long the hub may be silent before Pupil continues without a Model.
-const Patience = 8 * time.Second
-
 // Address is the model's name as weights.Open takes it.
 func (m Model) Address() string { return "hf://" + m.Name }
 
-// Cached reports whether the model has been downloaded. It asks no hub.
-func (m Model) Cached(ctx context.Context) bool {
+// Find reports whether the model has been downloaded, or why it cannot be. A silent hub gets one attempt, of HF_HUB_ETAG_TIMEOUT.
+func (m Model) Find(ctx context.Context, offline bool) (cached bool, err error) {
 	client, err := hub.FromEnvironment()
 	if err != nil {
-		return false
+		return false, err
 	}
-	client.Offline = true
+	client.Offline, client.Optional = client.Offline || offline, true
 	found, err := client.Open(ctx, hubref.Ref{Repo: m.Name}, func(file string) bool { return file == Weights })
-	return err == nil && found.Cached(Weights)
+	return err == nil && found.Cached(Weights), err
 }
 
-// Open opens the model that the user has named, or for "" the usual one, and downloads it if need be. It gives the usual one up when the hub is silent for
-// longer than Patience.
+// Cached reports whether the model has been downloaded. It asks no hub.
+func (m Model) Cached(ctx context.Context) bool {
+	cached, _ := m.Find(ctx, true)
+	return cached
+}
+
+// Open opens the model that the user has named, or for "" the usual one, and downloads it if need be.
 func Open(ctx context.Context, named string, usual Model, progress func(done, total int64)) (*weights.Model, error) {
-	if named != "" {
-		return weights.Open(ctx, named, weights.Options{Progress: progress})
-	}
-	ctx, cancel := context.WithCancelCause(ctx)
-	defer cancel(nil)
-	silence := fmt.Errorf("%w: no response for %v", hub.ErrUnreachable, Patience)
-	watchdog := time.AfterFunc(Patience, func() { cancel(silence) })
-	defer watchdog.Stop()
-	found, err := weights.Open(ctx, usual.Address(), weights.Options{Progress: func(done, total int64) {
-		if progress(done, total); done == total { // reading a large file may take longer
-			watchdog.Stop()
-		} else {
-			watchdog.Reset(Patience)
+	if named == "" {
+		if _, err := usual.Find(ctx, false); err != nil {
+			return nil, err
 		}
-	}})
-	if err != nil && context.Cause(ctx) == silence {
-		return nil, silence
+		named = usual.Address()
 	}
-	return found, err
+	return weights.Open(ctx, named, weights.Options{Progress: progress})
 }
 
-// Check returns an error if there is certainly no model of a name, without downloading it. A hub that does not answer within Patience is not an error.
+// Check returns an error if there is certainly no model of a name, without downloading it. A hub that does not answer soon is not an error.
 func Check(ctx context.Context, named string) error {
 	if weights.Name(strings.TrimPrefix(named, weights.Scheme)) { // Locate would download it
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, Patience)
+	ctx, cancel := context.WithTimeout(ctx, 8*time.Second)
 	defer cancel()
 	_, err := weights.Locate(ctx, named, weights.Options{})
 	if !errors.Is(err, storage.ErrNotFound) && (ctx.Err() != nil || errors.Is(err, hub.ErrUnreachable) || errors.Is(err, hub.ErrOffline)) {
