@@ -23,6 +23,6 @@ func main() {
 	root.AddCommand(studioCommand(), checkCommand(), initCommand(), runCommand(), validateCommand(), viewsCommand(), dataCommand(), checkpointsCommand())
 	root.AddCommand(serveCommand(), brokerCommand(), submitCommand(), lookCommand(), listCommand(), statusCommand(), watchCommand(),
 		cancelCommand(), eventsCommand(), auditCommand(), membersCommand(), chaosCommand(), certsCommand(), tokensCommand(),
-		topCommand(), diagnoseCommand())
+		topCommand(), cacheCommand(), diagnoseCommand())
 	os.Exit(config.Execute(context.Background(), root, nil))
 }

@@ -110,6 +110,7 @@ func (v *Vectors) Get(input []byte) ([]float32, bool) {
 	if v == nil {
 		return nil, false
 	}
+	disk.Use(v.cache.folder)
 	part, name := v.place(input)
 	size := 4 * v.width
 	data, ok := part.Read(name, 0, int64(size+sha256.Size))
@@ -134,7 +135,9 @@ func (v *Vectors) Put(ctx context.Context, input []byte, values []float32) {
 		binary.LittleEndian.PutUint32(data[4*i:], math.Float32bits(x))
 	}
 	copy(data[size:], checksum(name, data[:size]))
-	stored := disk.MkdirAll(v.cache.folder, 0o700) == nil && part.Write(ctx, name, 0, data) // features reveal much about a private picture
+	err := disk.MkdirAll(v.cache.folder, 0o700) // features reveal much about a private image
+	disk.Use(v.cache.folder)
+	stored := err == nil && part.Write(ctx, name, 0, data)
 	if !stored && ctx.Err() == nil {
 		v.cache.failed.Store(true)
 	}

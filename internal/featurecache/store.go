@@ -9,11 +9,14 @@ import (
 	"fmt"
 	"io"
 	"math"
+	"net/url"
+	"os"
 	"slices"
 
 	"golang.org/x/sync/errgroup"
 
 	"pupil/internal/kernel"
+	"pupil/internal/system"
 	"pupil/internal/version"
 	"pupil/storage"
 )
@@ -29,6 +32,7 @@ import (
 type Store struct {
 	bucket storage.Bucket
 	width  int
+	inUse  *os.File // locks a local folder against `coordinator cache --free` for as long as the store lives
 
 	listed map[string]bool // packs whose keys are in places
 	places map[uint64]place
@@ -105,6 +109,11 @@ func (s *Store) readKeys(ctx context.Context, name string, count int64) ([]byte,
 }
 
 func (s *Store) index(name string, keys []byte) {
+	if s.inUse == nil {
+		if u, err := url.Parse(s.bucket.URL()); err == nil && u.Scheme == "file" {
+			s.inUse = system.Share(u.Path)
+		}
+	}
 	p := &pack{name: name, count: len(keys) / keyBytes}
 	for row := range p.count {
 		s.places[binary.LittleEndian.Uint64(keys[row*keyBytes:])] = place{p, row}

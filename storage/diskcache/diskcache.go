@@ -201,7 +201,11 @@ func (c *Cache) grow(n int64) bool {
 // Drop removes a piece that is damaged.
 func (c *Cache) Drop(name string) { _ = os.Remove(c.path(name)) }
 
-func (c *Cache) path(name string) string { return filepath.Join(c.folder, name+suffix) }
+// path is where a piece is. Every access asks for it, so it also marks the folder as in use.
+func (c *Cache) path(name string) string {
+	disk.Use(c.folder)
+	return filepath.Join(c.folder, name+suffix)
+}
 
 // warn logs what is wrong with the folder, once.
 func (c *Cache) warn(err error) {

@@ -32,7 +32,7 @@ var layers = [][]string{
 	{"internal/source"},
 	{"storage/dataset", "internal/texttower", "storage/weights"},
 	{"internal/appearance"},
-	{"internal/stock"},
+	{"internal/inventory", "internal/stock"},
 	{"internal/album", "worker/feed", "worker/inspect", "worker/model", "coordinator/audit", "coordinator/preflight", "coordinator/stage"},
 	{"worker/train", "worker/teachercache", "worker/export", "worker/agent", "coordinator/raftlog", "coordinator/api", "coordinator/history"},
 	{"worker/setup", "coordinator/control"},
