@@ -74,3 +74,11 @@ func TestClassifyTakesEveryImage(t *testing.T) {
 		}
 	}
 }
+
+func TestEnrollFoldersOneByOne(t *testing.T) {
+	root := album(t, map[string][]byte{"anna/1.png": square(t, 1), "bert/2.png": square(t, 9), "unlabelled/3.png": square(t, 5)})
+	text, said, err := perform(enrollCommand(), nil, teacher, root+"/anna", root+"/bert", root+"/unlabelled", "--gallery", root+"/gallery")
+	if err != nil || !strings.Contains(text, "2 of 2 identities") || !strings.Contains(said, "left out: 1 image without a label") {
+		t.Errorf("%q, %q, %v", text, said, err)
+	}
+}

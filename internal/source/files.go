@@ -38,7 +38,7 @@ func listFiles(ctx context.Context, t tree) ([]leaf, []Refusal, error) {
 	group.SetLimit(requests)
 	for i := range leaves {
 		l := &leaves[i]
-		if isSheet(l.path, leaves) {
+		if isDrawn(l.path, leaves) {
 			continue
 		}
 		if l.picture = isImage(l.path); l.picture || !filetype.Opaque(l.path) && filetype.Ending(l.path) != ".csv" || l.size == 0 {

@@ -24,21 +24,6 @@ func packedFolders(files []string) (folders []string) {
 	return folders
 }
 
-// sheets are the overviews that Pupil draws, each with the file that marks its folder as that of a job or a run. They are not the user's images.
-var sheets = map[string]string{"caught.png": "job.yaml", "mistakes.png": "run.json"}
-
-func isSheet(name string, leaves []leaf) bool {
-	folder, base := path.Split(name)
-	if mark, ok := sheets[base]; ok {
-		for i := range leaves { // by index, since listFiles sets other fields meanwhile
-			if leaves[i].path == folder+mark {
-				return true
-			}
-		}
-	}
-	return false
-}
-
 // fromPacked reads a packed dataset, or a folder with one for each split. It returns nil, nil for other folders.
 func fromPacked(ctx context.Context, c *contents, o Options) (parts []*Source, err error) {
 	files := make([]string, len(c.leaves))
@@ -123,7 +108,8 @@ func (b treeBucket) URL() string {
 }
 
 func (treeBucket) Put(context.Context, string, io.Reader, int64) error { return errors.ErrUnsupported }
-func (treeBucket) Delete(context.Context, string) error                { return errors.ErrUnsupported }
+
+func (treeBucket) Delete(context.Context, string) error { return errors.ErrUnsupported }
 
 func (treeBucket) List(context.Context, string) ([]storage.Object, error) {
 	return nil, errors.ErrUnsupported

@@ -140,6 +140,8 @@ func checkLabelTable(t *labelfile.Table) error {
 	case t.Explicit:
 	case t.Guess:
 		return fmt.Errorf("the name of its %s suggests predictions", t.Format)
+	case different > 0 && all(t.Distinct(), guessed.MatchString):
+		return fmt.Errorf("its %s looks like the output of worker classify", t.Format)
 	case different < 2:
 		return fmt.Errorf("its %s has the same value for all images", t.Format)
 	case 2*different > t.Named:

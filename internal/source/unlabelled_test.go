@@ -28,3 +28,19 @@ func TestFoldersThatAreNoClass(t *testing.T) {
 		}
 	}
 }
+
+// TestOwnOutputIsNotData: what Pupil has left among the images becomes neither an image nor a label.
+func TestOwnOutputIsNotData(t *testing.T) {
+	root := t.TempDir()
+	for _, name := range strings.Fields("1.png 2.png 3.png 4.png heat/1.heat.jpg run/mistakes.png job/caught.png") {
+		testfile.Write(t, filepath.Join(root, name), grey(t, 2, 0))
+	}
+	for name, text := range map[string]string{
+		"run/run.json": "{}", "job/job.yaml": "", "out.txt": "1.png\tcat 100.0%\n2.png\tcat 100.0%\n3.png\tdog 99.9%\n4.png\tdog 99.9%\n",
+	} {
+		testfile.Write(t, filepath.Join(root, name), []byte(text))
+	}
+	if s := open(t, root); len(s.Images) != 4 || len(s.Classes) != 0 {
+		t.Errorf("%q", imageNames(s, s.Images))
+	}
+}

@@ -12,6 +12,7 @@ import (
 	"pupil/internal/bounded"
 	"pupil/internal/heif"
 	"pupil/internal/picture"
+	"pupil/internal/source"
 	"pupil/storage/dataset"
 )
 
@@ -168,12 +169,17 @@ func (s *Set) As(classes []string) *Set {
 	return other
 }
 
+// decided reports whether the images of a part that have no label are meant to have none: it has classes, or is a folder named unlabelled among others.
+func (s *Set) decided(p part) bool {
+	return len(p.classes) > 0 || len(s.parts) > 1 && source.IsUnlabelled(p.folder)
+}
+
 // ByFolder is the set in which images without a class have that of their folder, where all of an argument are in one.
 // It fails for arguments whose images have no class then.
 func (s *Set) ByFolder() (*Set, error) {
 	other := &Set{Classes: slices.Clone(s.Classes), Count: s.Count, Others: s.Others, parts: slices.Clone(s.parts), opened: s.opened}
 	for i, p := range other.parts {
-		if len(p.classes) > 0 {
+		if s.decided(p) {
 			continue
 		}
 		if p.folder == "" {

@@ -177,6 +177,9 @@ func pathsBelow(arg string, s *dataset.Source) []string {
 	if s.Split != "" && path.Base(root) != base && dataset.SplitOf(path.Base(root)) == s.Split { // it has a place of its own
 		root, _ = path.Split(strings.TrimSuffix(root, "/"))
 	}
+	if filetype.Ending(base) == ".parquet" && path.Base(root) != base { // the place is the file's folder
+		root += base + "/"
+	}
 	paths, tar := make([]string, len(s.Images)), isTar(base)
 	for i, m := range s.Images {
 		origin := filepath.ToSlash(m.Origin)
@@ -222,12 +225,12 @@ func (s *Set) tally(ctx context.Context, p part, counts []int) error {
 	return err
 }
 
-// WithoutUnlabelled is the set without the unlabelled images of arguments that have classes, and their number. Other arguments stay as they are.
+// WithoutUnlabelled is the set without the images that are meant to have no label, and their number. Arguments that merely lack classes stay.
 func (s *Set) WithoutUnlabelled(ctx context.Context) (other *Set, dropped int, err error) {
 	other = s.Labelled()
 	counts := make([]int, len(s.Classes)+1)
 	for i, p := range s.parts {
-		if len(p.classes) == 0 {
+		if !s.decided(p) {
 			other.parts[i] = p
 		} else if err := s.tally(ctx, p, counts); err != nil {
 			return nil, 0, err
