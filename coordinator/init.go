@@ -37,9 +37,9 @@ func initCommand() *cobra.Command {
 			"setting. Train the job with `coordinator run`. Your images are never modified.\n\n" +
 			"IMAGES can have one folder per class, a label file such as labelling tools export, or class names in the file\n" +
 			"names. Init prints the layout that it detected, and a summary of what `coordinator check` would find.\n\n" +
-			"Some images of each class are held out from training, so that accuracy is measured on unseen images. Existing\n" +
-			"splits (train, val, test) are used as they are. A series of the same scene is never split. With few labels,\n" +
-			"accuracy is cross-validated.\n\n" +
+			"Some images of each class are held out to measure accuracy, and the run's last steps then learn them too. Your\n" +
+			"own val and test splits are never trained on. A series of the same scene is never split, and only held out if\n" +
+			"one like it stays. With few labels, accuracy is cross-validated.\n\n" +
 			"The teacher and a pretrained student are downloaded from the Hugging Face hub. The teacher gets at most\n" +
 			"--minutes to extract features; if there is time, init tries two teachers on your labels and picks the better\n" +
 			"one. Use --teacher and --start-from to choose other networks, or none. Without the hub, the student starts from\n" +
@@ -73,7 +73,7 @@ func initCommand() *cobra.Command {
 	labels.Add(flags)
 	flags.Float64Var(&c.Minutes, "minutes", 30, "time budget for the run, in minutes")
 	machines.add(cmd)
-	flags.Float64Var(&c.HoldOut, "hold-out", 0, "fraction of the images to hold out, e.g. 0.2 (default: 0.1, or 0.2 if there are few images)")
+	flags.Float64Var(&c.HoldOut, "hold-out", 0, "fraction of the images to hold out, e.g. 0.2, or 0 for none (default: 0.1, or 0.2 if there are few images)")
 	flags.StringVar(&c.Teacher, "teacher", "", "trained network to learn from: a file, a folder, a name such as resnet50, hf://OWNER/NAME, or none\n"+
 		"(default: DINOv2 or SigLIP, whichever does better on your images)")
 	flags.StringVar(&c.Start, "start-from", "", "initial weights of the student: a file, a folder, a name such as mobilenet_v2, hf://OWNER/NAME, or none\n"+
@@ -95,6 +95,9 @@ func initJob(cmd *cobra.Command, c newjob.Config, machines *machineFlags, asJSON
 	}
 	if !(c.HoldOut >= 0 && c.HoldOut <= 0.9) {
 		return config.Usagef("--hold-out is %g; it must be a fraction of at most 0.9, such as 0.1", c.HoldOut)
+	}
+	if c.HoldOut == 0 && cmd.Flags().Changed("hold-out") {
+		c.HoldOut = -1
 	}
 	if c.Small && c.Start != "" {
 		return config.Usagef("--small and --start-from both choose the initial weights; use only one of them")
@@ -186,18 +189,24 @@ func printFindings(w io.Writer, r *newjob.Result, c newjob.Config) {
 // printMeasure says what accuracies will be measured with.
 func printMeasure(w io.Writer, r *newjob.Result) {
 	switch {
+	case r.Refit:
+		fmt.Fprintf(w, "; %d held out for validation, and learned in the last steps", r.HeldOut)
 	case r.HeldOut > 0:
 		fmt.Fprintf(w, "; %d held out for validation", r.HeldOut)
 	case r.Look != nil && r.Unlabelled == r.Train:
 		fmt.Fprint(w, "\naccuracy cannot be measured without labels, and agreement with the teacher is not accuracy; to measure it, label 50 random images")
 	case r.Look != nil:
 		fmt.Fprint(w, "; no labels are held out, so accuracy is estimated by cross-validation")
+	case len(r.Classes) > 1:
+		fmt.Fprint(w, "; none are held out, so accuracy will not be measured")
 	}
 	switch {
 	case r.InSeries && r.Leaked > 0:
 		fmt.Fprintf(w, "\nthe images come in series, and the series of at least %s also appear in training: expect lower accuracy on new scenes", count(r.Leaked, "held-out image"))
 	case r.InSeries && r.HeldOut > 0:
 		fmt.Fprint(w, "\nthe images come in series, so whole series are held out: expect lower accuracy on new scenes than on images like these")
+	case r.InSeries && r.Look == nil:
+		fmt.Fprint(w, "\nthe images come in series; to measure accuracy, take some at another place or time, and put them in a test folder next to train")
 	}
 }
 

@@ -3,6 +3,7 @@ package main
 import (
 	"fmt"
 	"io"
+	"math"
 	"slices"
 	"strings"
 
@@ -10,6 +11,7 @@ import (
 
 	"pupil/coordinator/local"
 	"pupil/coordinator/wire"
+	"pupil/internal/refit"
 )
 
 // printSummary ends a run: what was trained, what to do with it, and last the teacher and the student side by side. The job is that of a file with
@@ -42,7 +44,11 @@ func printSummary(w io.Writer, s *local.Summary, file string, set []string) erro
 		if s.Student != "" && s.Verdict.State != wire.StateFailed {
 			text += "\nUse it:\n  worker classify " + local.Quote(s.Student) + " IMAGES\n"
 			if worthContinuing(s.Verdict) {
-				text += "Train it further:\n  " + jobCommand("run", file, append(slices.Clone(set), "student.init="+s.Student)) + "\n"
+				start := s.Student
+				if s.Classifier != nil && s.Classifier.MeasuredStep > 0 { // which the held-out images can still measure
+					start = strings.TrimSuffix(start, wire.StudentFolder) + refit.Folder
+				}
+				text += "Train it further:\n  " + jobCommand("run", file, append(slices.Clone(set), "student.init="+start)) + "\n"
 			}
 		}
 		if s.Classifier.Text() != "" {
@@ -74,6 +80,9 @@ func sideBySide(s *local.Summary) (text string) {
 	text += "student  " + summaryLine(c.Accuracy, pictures, costs.Student)
 	if _, margin, known := strings.Cut(c.Text(), " "); known {
 		text += fmt.Sprintf("  (%s, on %s)", margin, count(c.Images, "image"))
+	}
+	if b := c.ByClass; b != nil && b.Mean != nil {
+		text += fmt.Sprintf("  %.0f%% ± %.0f as a mean over classes", 100**b.Mean, math.Ceil(100*b.Margin))
 	}
 	if c.Range != nil {
 		text += "  " + c.Range.Text()

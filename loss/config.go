@@ -61,7 +61,7 @@ type Config struct {
 	TeacherTemperature float64     // tau_t in softmax(f_T / tau_t), above 0; of prior_mutual_information and kl
 	StudentTemperature float64     // tau_s in softmax(f_S / tau_s), above 0; likewise, and of cross_entropy
 	LabelSmoothing     float64     // of cross_entropy: share of the target spread over all classes, in [0, 1]
-	ClassWeights       []float64   // of cross_entropy: factors by label, each above 0; empty: all 1
+	ClassWeights       []float64   // factors by label (cross_entropy) or by the teacher's top class (kl), each above 0; empty: all 1
 	Joint              string      // of prior_mutual_information: JointSymmetric or JointProduct
 	Posterior          string      // of prior_mutual_information: conditional, sample or mixture
 	Prior              PriorConfig // of prior_mutual_information
@@ -123,6 +123,9 @@ func (c Config) Validate() error {
 	f := &faults{}
 	f.between("weight", c.Weight, 0, math.MaxFloat64)
 	c.Ramp.check(f)
+	for _, w := range c.ClassWeights {
+		f.positive("class_weights", w)
+	}
 	switch c.Name {
 	case PriorMutualInformation:
 		c.checkDistributions(f)
@@ -136,9 +139,6 @@ func (c Config) Validate() error {
 	case CrossEntropy:
 		f.positive("student_temperature", c.StudentTemperature)
 		f.between("label_smoothing", c.LabelSmoothing, 0, 1)
-		for _, w := range c.ClassWeights {
-			f.positive("class_weights", w)
-		}
 	default:
 		f.oneOf("name", c.Name, Names()...)
 	}

@@ -40,6 +40,9 @@ func drawWith(seed uint64, positions int) scenario {
 		for range sc.job.Heads[0].Student {
 			labels.ClassWeights = append(labels.ClassWeights, s.Uniform(0.2, 3))
 		}
+		if kl.Head == 0 && kl.FeatureGroups == 1 && !kl.Standardize && kl.FeatureOrder == labels.FeatureOrder {
+			kl.ClassWeights = labels.ClassWeights
+		}
 	}
 	distances := loss.Distances()
 	near := sc.grouped(s, loss.DefaultConfig(distances[s.IntN(len(distances))]))

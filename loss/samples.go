@@ -91,7 +91,7 @@ func (l *Lane) countValues(part int, b Batch) {
 	for n := range l.rows(x) {
 		switch p.kind {
 		case kindStart, kindKL:
-			l.loss.unit.addValue(sum, divergences[n]/float64(x.groups))
+			l.loss.unit.addValue(sum, p.teacherWeight(x, f, n)*divergences[n]/float64(x.groups))
 		case kindDistance:
 			l.loss.unit.addValue(sum, distances[p.Name].of(x.group(f.teacher, n, 0, x.teacher), x.group(f.student, n, 0, x.student)))
 		case kindCross:
@@ -217,7 +217,7 @@ func (l *Lane) addGradient(p part, weight float64, b Batch) {
 			case kindMutual:
 				addSoftmaxGradient(g, u[n*x.student:], s, weight)
 			case kindStart, kindKL:
-				addDivergenceGradient(g, s, v.t[n*x.teacher:], weight/samples)
+				addDivergenceGradient(g, s, v.t[n*x.teacher:], p.teacherWeight(x, f, n)*weight/samples)
 			case kindCross:
 				answers, count := b.answers(n)
 				for _, a := range answers[:count] {
@@ -234,6 +234,14 @@ func (c *Config) classWeight(label int) float64 {
 		return 1
 	}
 	return c.ClassWeights[label]
+}
+
+// teacherWeight is the factor of sample n in a kl term: that of the teacher's most probable class.
+func (p *part) teacherWeight(x source, f *features, n int) float64 {
+	if p.kind != kindKL || len(p.ClassWeights) == 0 {
+		return 1
+	}
+	return p.ClassWeights[largest(f.teacher[n*x.groups*x.teacher:][:x.groups*x.teacher])]
 }
 
 // addSoftmaxGradient adds weight * s_j (u_j - sum_k s_k u_k): the gradient of the features when that of s is u.

@@ -41,7 +41,10 @@ func (j *evalRequest) compareRun(cmd *cobra.Command, opened *setup.Job, trained 
 	if err != nil {
 		return err
 	}
-	all := []contender{{"student", trained.URL(), m}}
+	if m, err = m.Measured(cmd.Context()); err != nil {
+		return err
+	}
+	all := []contender{{"student", m.Folder.URL(), m}}
 	switch {
 	case j.teacher != "":
 		t, err := openModel(cmd, j.teacher)

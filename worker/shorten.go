@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -32,6 +33,8 @@ type quality struct {
 	Measured int        `json:"measured,omitempty"` // pictures whose class is known
 	HeldOut  bool       `json:"held_out,omitempty"` // they are the held-out images of the student's run
 	Shorter  *shortened `json:"shorter,omitempty"`
+
+	MeasuredStep int `json:"measured_step,omitempty"` // see wire.Classifier
 }
 
 // shortened says what shorter numbers cost. Shares are of Pictures.
@@ -62,7 +65,40 @@ type pixels struct {
 
 // measure runs the file's network on the pictures that the user gives, or on the held-out ones of the run. For int8 it first calibrates the Config.
 // trained are the names that the classes had before --rename.
+//
+// A student that has learned the held-out images cannot be measured on them. The network from before that is converted in the same way and stands in.
 func (e *exporting) measure(cmd *cobra.Command, m *student.Model, c *export.Config, trained []string) (quality, error) {
+	if len(e.pictures) > 0 || c.Head != nil {
+		return e.measureNetwork(cmd, m, c, trained)
+	}
+	before, err := m.Measured(cmd.Context())
+	if err != nil {
+		return quality{}, err
+	}
+	if before == m {
+		return e.measureNetwork(cmd, m, c, trained)
+	}
+	standIn := *c
+	if c.Detector != nil {
+		own, err := before.OwnDetector(cmd.Context())
+		if err != nil {
+			return quality{}, err
+		}
+		standIn.Detector = cmp.Or(own, c.Detector)
+	}
+	if c.Precision == export.Int8 {
+		if _, err := e.measureNetwork(cmd, m, c, trained); err != nil {
+			return quality{}, err
+		}
+	}
+	q, err := e.measureNetwork(cmd, before, &standIn, trained)
+	if q.HeldOut {
+		q.MeasuredStep = before.Config.Provenance.Step
+	}
+	return q, err
+}
+
+func (e *exporting) measureNetwork(cmd *cobra.Command, m *student.Model, c *export.Config, trained []string) (quality, error) {
 	if c.Precision == export.Float32 && len(trained) == 0 {
 		return quality{}, nil
 	}
@@ -138,6 +174,9 @@ func (s *quality) print(w io.Writer) {
 	}
 	if s.Shorter != nil {
 		fmt.Fprintln(w, s.Shorter)
+	}
+	if s.MeasuredStep > 0 {
+		fmt.Fprintf(w, "measured with the student after step %d, before it learned those images; to measure this file, give new ones with --pictures\n", s.MeasuredStep)
 	}
 }
 

@@ -16,6 +16,7 @@ import (
 
 	"pupil/coordinator/job"
 	"pupil/internal/plural"
+	"pupil/internal/refit"
 	"pupil/storage/dataset"
 	"pupil/storage/location"
 )
@@ -102,20 +103,39 @@ func Run(ctx context.Context, spec *job.Spec, l Ledger) (*Report, error) {
 // order is the order of the job's samples, as the workers have it.
 func order(ctx context.Context, spec *job.Spec) (dataset.Order, error) {
 	var none dataset.Order
-	b, err := location.Open(ctx, spec.Dataset.Train)
+	d, err := open(ctx, "dataset.train", spec.Dataset.Train)
 	if err != nil {
-		return none, fmt.Errorf("dataset.train: %w", err)
-	}
-	d, err := dataset.Open(ctx, b)
-	if err != nil {
-		return none, fmt.Errorf("dataset.train: %w", err)
+		return none, err
 	}
 	m := d.Manifest()
 	o := dataset.Order{
 		Count: m.Count, Batch: spec.Batch, Lanes: spec.Lanes, Chunk: spec.Dataset.Chunk, Seed: spec.Seed,
 		ShardCounts: m.ShardCounts(),
 	}
-	return o, o.Validate()
+	if err := o.Validate(); err != nil {
+		return none, err
+	}
+	steps, err := spec.TotalSteps(o.Count)
+	if err != nil {
+		return none, err
+	}
+	plan, err := refit.New(ctx, spec, d, o, steps, func(ctx context.Context) (*dataset.Dataset, error) {
+		return open(ctx, "dataset.test", spec.Dataset.Test)
+	})
+	o.Refit = plan.Refit
+	return o, err
+}
+
+func open(ctx context.Context, key, url string) (*dataset.Dataset, error) {
+	b, err := location.Open(ctx, url)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", key, err)
+	}
+	d, err := dataset.Open(ctx, b)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", key, err)
+	}
+	return d, nil
 }
 
 // follow looks for gaps in the ledger.
@@ -144,13 +164,17 @@ func (r *Report) count(ctx context.Context, o dataset.Order) error {
 	if r.StepsPerEpoch == 0 {
 		return errors.New("the dataset has fewer images than a batch")
 	}
-	used := make([]int, o.Count)
-	for epoch := 0; epoch*r.StepsPerEpoch < r.Committed; epoch++ {
+	used := make([]int, o.Count+o.Refit.Count)
+	for step := 0; step < r.Committed; {
 		if err := ctx.Err(); err != nil {
 			return context.Cause(ctx)
 		}
 		clear(used)
-		steps := min(r.StepsPerEpoch, r.Committed-epoch*r.StepsPerEpoch)
+		epoch, _, length := o.Epoch(step)
+		steps, refits := min(length, r.Committed-step), o.Refit.Has(step)
+		if !refits && o.Refit.Has(step+steps) {
+			steps = o.Refit.From - step
+		}
 		for lane := range o.Lanes {
 			samples := o.Lane(epoch, lane)
 			for _, s := range samples[:steps*o.Batch/o.Lanes] {
@@ -158,13 +182,14 @@ func (r *Report) count(ctx context.Context, o dataset.Order) error {
 				r.Uses++
 			}
 		}
-		r.epoch(o, epoch, used, steps == r.StepsPerEpoch)
+		r.epoch(o, epoch, used, steps == length, refits)
+		step += steps
 	}
 	return nil
 }
 
-// epoch judges the uses of an epoch.
-func (r *Report) epoch(o dataset.Order, epoch int, used []int, whole bool) {
+// epoch judges the uses of an epoch. One of the refit must use all held-out samples, and any other all training samples.
+func (r *Report) epoch(o dataset.Order, epoch int, used []int, whole, refits bool) {
 	left := o.LeftOut(epoch)
 	slices.Sort(left)
 	for s, n := range used {
@@ -172,7 +197,7 @@ func (r *Report) epoch(o dataset.Order, epoch int, used []int, whole bool) {
 		switch {
 		case n > 1 || n > 0 && isLeft:
 			r.list(&r.Repeated, Use{epoch, s})
-		case n == 0 && whole && !isLeft:
+		case n == 0 && whole && !isLeft && refits == (s >= o.Count):
 			r.list(&r.Missing, Use{epoch, s})
 		}
 	}

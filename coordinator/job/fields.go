@@ -53,6 +53,14 @@ func datasetFields() []Field {
 			Meaning: "Labelled held-out images.",
 		},
 		{
+			Path: "dataset.refit", Type: TypeBoolean, Default: "false",
+			Meaning: "Measure the student on test, then [train on those images too](accuracy.md#held-out-images) in the last steps. Skipped with plateau.",
+		},
+		{
+			Path: "dataset.refit_sha256", Type: TypeText, Default: `""`,
+			Meaning: "Checksum of the images that init held out. Any other test set is never trained on.",
+		},
+		{
 			Path: "dataset.broken", Type: TypeChoice, Values: []string{BrokenFail, BrokenSkip}, Default: BrokenFail,
 			Meaning: "Whether an undecodable image fails the job or is replaced by the next one.",
 		},
@@ -113,6 +121,10 @@ func networkFields() []Field {
 		{
 			Path: "teacher.head.labelled", Type: TypeInteger, Unit: "images", Default: "0", Bounds: closed(0, 1e9),
 			Meaning: "Limit on the labelled images the teacher sees; the rest use their labels. 0 means all.",
+		},
+		{
+			Path: "teacher.head.balance", Type: TypeNumber, Default: "0", Bounds: closed(0, 1),
+			Meaning: "Weights each image by its class's label count^-balance, in the head's fit and in kl on logits.",
 		},
 		{
 			Path: "teacher.only", Type: TypeBoolean, Default: "false",

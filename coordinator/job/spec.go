@@ -36,6 +36,9 @@ type Dataset struct {
 	Test   string `yaml:"test" json:"test"`     // held-out images; "" skips the evaluation
 	Broken string `yaml:"broken" json:"broken"` // BrokenFail or BrokenSkip: how to handle an undecodable image
 	Chunk  int    `yaml:"chunk" json:"chunk"`   // consecutive images of a shard that stay together in an epoch's order
+
+	Refit       bool   `yaml:"refit" json:"refit,omitempty"`               // the last steps also train on Test
+	RefitSHA256 string `yaml:"refit_sha256" json:"refit_sha256,omitempty"` // but only if its images have this checksum; "": any
 }
 
 // Teacher is a trained network: a folder with model.safetensors and config.json.
@@ -61,6 +64,7 @@ type Head struct {
 	Information float64 `yaml:"information" json:"information,omitempty"` // weight of the prior mutual information of unlabelled images
 	Prompt      string  `yaml:"prompt" json:"prompt,omitempty"`           // template for class names, for a teacher with a text tower; "": none
 	Labelled    int     `yaml:"labelled" json:"labelled,omitempty"`       // limit on the labelled images that the teacher sees; 0: all
+	Balance     float64 `yaml:"balance" json:"balance,omitempty"`         // as Term.Balance, for the head and for kl on its logits
 }
 
 // FitsHead reports whether the teacher's logits come from a Head.

@@ -29,7 +29,7 @@ type Config struct {
 	Workers  int     // machines that share the run; 0: one
 	Cores    int     // of each; 0: they are like this one
 	Memory   int64   // bytes of each; 0: as this one if Cores is 0, and else enough
-	HoldOut  float64 // share of the pictures that are held out; 0: by their number
+	HoldOut  float64 // share of the images that are held out; 0: by their number; negative: none
 	Teacher  string  // trained network to learn from, as weights.Open takes it, or None; "": one is chosen from the Hugging Face hub, if that answers
 	Start    string  // weights to start from, likewise
 	Small    bool    // the student is to be as small and fast as can be had
@@ -54,9 +54,10 @@ type Progress task.Progress
 
 // Result is what was made.
 type Result struct {
-	Job      string    `json:"job"`      // path of the job file
-	Train    int       `json:"train"`    // pictures to train on
-	HeldOut  int       `json:"held_out"` // pictures to measure accuracies with
+	Job      string    `json:"job"`             // path of the job file
+	Train    int       `json:"train"`           // pictures to train on
+	HeldOut  int       `json:"held_out"`        // pictures to measure accuracies with
+	Refit    bool      `json:"refit,omitempty"` // the last steps learn them too
 	Classes  []string  `json:"classes"`
 	LeftOut  []LeftOut `json:"left_out"`
 	Warnings []string  `json:"warnings"`

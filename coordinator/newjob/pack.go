@@ -76,7 +76,7 @@ func (m *maker) make(ctx context.Context, name string) error {
 	if err := m.fit(ctx, r); err != nil {
 		return err
 	}
-	m.result.Summary = r.Summary()
+	m.result.Summary, m.result.Refit = r.Summary(), w.Refit != ""
 	m.result.Minutes += m.extractionMinutes(before) + w.HeadMinutes()
 	for _, text := range r.Warnings() {
 		m.warn("%s", text)
@@ -134,10 +134,19 @@ func (m *maker) packAll(ctx context.Context, parts dataset.Parts, unlabelled []d
 		}
 		w.Pictures.Side = p.survey.Side
 		if len(parts) == 1 && len(all.Classes) > 1 {
+			if err := m.startBeforeRefit(ctx, w); err != nil {
+				return err
+			}
 			if err := m.prepareHoldOut(ctx, w.Start); err != nil {
 				return err
 			}
 		}
+	}
+	if len(parts) > 1 && m.HoldOut != 0 {
+		m.warn("--hold-out has no effect, because the images come with their own %s split", parts[len(parts)-1].Split)
+	}
+	if len(parts) > 2 {
+		m.Notice(fmt.Sprintf("%s measures the student, and %s is not used; to learn from its images, move them to %s", parts[2].Split, parts[1].Split, parts[0].Split))
 	}
 	for i := 1; i < len(parts); i++ { // test comes after val, and counts
 		s := parts[i]

@@ -51,7 +51,7 @@ func stored(t *testing.T, m *maker) dataset.Review {
 
 // TestClipsAreHeldOutWhole: also where one is far more than the share that is wanted.
 func TestClipsAreHeldOutWhole(t *testing.T) {
-	for clips, held := range map[int]int{10: 16, 4: 16} {
+	for clips, held := range map[int]int{10: 16, 6: 16} {
 		root, groups := t.TempDir(), map[string]int{}
 		for i := range 8 * clips {
 			data := testscene.View{Scene: i / 8, X: 0.05 * float64(i%8), Side: 32}.PNG(t)
@@ -107,7 +107,7 @@ func TestFewLabelsAreAllLearned(t *testing.T) {
 			t.Fatalf("without a teacher: %+v, %v", w, err)
 		}
 		w.Head = true
-		if err := m.split(t.Context(), &w); err != nil || w.Pictures.Held != held || m.result.Train != 20-held || (w.Test == "") != (held == 0) {
+		if err := m.split(t.Context(), &w); err != nil || w.Pictures.Held != held || m.result.Train != 20-held || (w.Test == "") != (held == 0) || (w.Refit == "") != (held == 0) {
 			t.Errorf("--hold-out %v: %+v, %v", share, w, err)
 		}
 	}

@@ -2,15 +2,20 @@ package newjob
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
+	"fmt"
+	"os"
 	"path/filepath"
 	"slices"
 
 	"pupil/coordinator/recipe"
 	"pupil/coordinator/wire"
+	"pupil/internal/refit"
 	"pupil/storage"
 	"pupil/storage/dataset"
 	"pupil/storage/location"
+	"pupil/storage/weights"
 )
 
 // seen finds the images that a student was trained on, and the students before it: to hold them out would give an accuracy that is too
@@ -23,21 +28,73 @@ func (m *maker) seen(ctx context.Context, student string) (map[string]bool, erro
 		if record == nil || err != nil {
 			return sums, err
 		}
-		trained, err := openDataset(ctx, record.Spec.Dataset.Train)
-		if err != nil {
-			m.warn("the training images of %s are no longer in %s, so it may have been trained on some held-out images", record.Job, location.Redact(record.Spec.Dataset.Train))
-			return sums, ctx.Err()
+		places := []string{record.Spec.Dataset.Train}
+		if refitted(ctx, student) {
+			places = append(places, record.Spec.Dataset.Test)
 		}
-		of, err := trained.Known(ctx)
-		if err != nil {
-			return sums, err
-		}
-		for _, sum := range of {
-			sums[sum] = true
+		for _, place := range places {
+			trained, err := openDataset(ctx, place)
+			if err != nil {
+				m.warn("the training images of %s are no longer in %s, so it may have been trained on some held-out images", record.Job, location.Redact(place))
+				return sums, ctx.Err()
+			}
+			of, err := trained.Known(ctx)
+			if err != nil {
+				return sums, err
+			}
+			for _, sum := range of {
+				sums[sum] = true
+			}
 		}
 		student = record.Spec.Student.Init
 	}
 	return sums, nil
+}
+
+// refitted reports whether the student in a folder has learned its job's held-out images too.
+func refitted(ctx context.Context, student string) bool {
+	url, err := location.FromPath(student)
+	if err != nil {
+		return false
+	}
+	folder, err := location.Open(ctx, url)
+	if err != nil {
+		return false
+	}
+	var config struct{ Provenance struct{ Refit string } }
+	data, err := storage.ReadAll(ctx, folder, weights.ConfigFile, 16<<20)
+	return err == nil && json.Unmarshal(data, &config) == nil && config.Provenance.Refit != ""
+}
+
+// startBeforeRefit replaces a student to start from by its state before the refit, if the new job has all the images that the refit added. They can
+// then be held out again, and the job's own refit learns them.
+func (m *maker) startBeforeRefit(ctx context.Context, w *recipe.Wish) error {
+	if m.HoldOut < 0 || w.Start == nil || w.Start.SHA256 != "" || !refitted(ctx, m.Start) {
+		return nil
+	}
+	before := filepath.Join(m.Start, "..", refit.Folder)
+	record, err := recordOf(ctx, before)
+	if _, missing := os.Stat(before); missing != nil || record == nil {
+		return err
+	}
+	test, err := openDataset(ctx, record.Spec.Dataset.Test)
+	if err != nil {
+		return ctx.Err() // seen warns of it
+	}
+	held, err := test.Sums(ctx)
+	if err != nil {
+		return err
+	}
+	has := map[string]bool{}
+	for i := range m.inputs.labelled.Images {
+		has[m.inputs.survey.Sum(i)] = true
+	}
+	if slices.ContainsFunc(held, func(sum string) bool { return !has[sum] }) {
+		return nil
+	}
+	m.Notice(fmt.Sprintf("starting from %s, the same student before it learned its held-out images, so that these can measure the new one", before))
+	w.Start, err = m.open(ctx, "--start-from", before, "start")
+	return err
 }
 
 // warnSeen warns of held-out pictures that a trained network, which may be nil, has learned.
@@ -93,7 +150,7 @@ func recordOf(ctx context.Context, student string) (*wire.Record, error) {
 		return nil, nil
 	}
 	parent, name, err := location.Split(url)
-	if err != nil || name != wire.StudentFolder {
+	if err != nil || name != wire.StudentFolder && name != refit.Folder {
 		return nil, nil
 	}
 	run, err := location.Open(ctx, parent)

@@ -8,6 +8,7 @@ import (
 
 	"pupil/coordinator/check"
 	"pupil/coordinator/recipe"
+	"pupil/internal/refit"
 	"pupil/storage/dataset"
 )
 
@@ -43,7 +44,7 @@ func (m *maker) few() bool {
 func (m *maker) split(ctx context.Context, w *recipe.Wish) error {
 	p := &m.inputs
 	train, held := new(*p.labelled), &dataset.Source{}
-	if p.autoSplit && !(w.Head && m.few()) {
+	if p.autoSplit && m.HoldOut >= 0 && !(w.Head && m.few()) {
 		share := m.HoldOut
 		if share == 0 {
 			share = usualShare(len(train.Images))
@@ -62,6 +63,13 @@ func (m *maker) split(ctx context.Context, w *recipe.Wish) error {
 		if err := m.packTest(ctx, held, dataset.SplitTest, w); err != nil {
 			return err
 		}
+		test, err := m.packed(ctx, dataset.SplitTest)
+		if err != nil {
+			return err
+		}
+		if w.Refit, err = refit.Checksum(ctx, test); err != nil {
+			return err
+		}
 	}
 	train.Images = slices.Concat(train.Images, p.unlabelled)
 	manifest, err := m.importInto(ctx, train, dataset.SplitTrain)
@@ -72,7 +80,7 @@ func (m *maker) split(ctx context.Context, w *recipe.Wish) error {
 
 // unpack undoes a split.
 func (m *maker) unpack(w *recipe.Wish) error {
-	m.result.HeldOut, m.result.LeftOut, w.Pictures.Held, w.Test = 0, m.result.LeftOut[:m.inputs.leftOut], 0, ""
+	m.result.HeldOut, m.result.LeftOut, w.Pictures.Held, w.Test, w.Refit = 0, m.result.LeftOut[:m.inputs.leftOut], 0, "", ""
 	if err := os.RemoveAll(filepath.Join(m.work, dataset.SplitTest)); err != nil {
 		return err
 	}

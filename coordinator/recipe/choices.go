@@ -73,6 +73,10 @@ func (r *Recipe) write() {
 	if w.Test != "" {
 		f.set("dataset.test", w.Test, fmt.Sprintf("%d more, held out from training to measure accuracy", w.Pictures.Held))
 	}
+	if w.Refit != "" {
+		f.set("dataset.refit", true, "once they have measured the student, its last steps learn them too")
+		f.set("dataset.refit_sha256", w.Refit, "their checksum: no other test set is trained on")
+	}
 	if w.Teacher != nil {
 		r.writeTeacher()
 	}
@@ -133,6 +137,9 @@ func (r *Recipe) writeTeacher() {
 	if w.Head {
 		f.set("teacher.head.fit", true, "extract features once, and fit a classifier on them that labels the images")
 		f.set("teacher.head.information", 1, "also fit it to the unlabelled images, by prior mutual information")
+	}
+	if w.Head && w.Pictures.rare() {
+		f.set("teacher.head.balance", 1, "images of rare classes count more")
 	}
 	if w.Labelled > 0 {
 		f.set("teacher.head.labelled", w.Labelled, "labelled images that it has time to process")
@@ -284,7 +291,7 @@ func (r *Recipe) writeLoss() {
 		path := term(job.TermCrossEntropy, "learn from the labels")
 		f.set(path+"label_smoothing", 0.1, "allows for wrong labels")
 		if w.Pictures.rare() {
-			f.set(path+"balance", 0.5, "images of rare classes count more")
+			f.set(path+"balance", 1, "images of rare classes count more")
 		}
 	}
 }

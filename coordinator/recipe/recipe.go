@@ -48,6 +48,7 @@ type Model struct {
 type Wish struct {
 	Name        string // of the job
 	Train, Test string // where the packed pictures are, as the job file names them; Test "": nowhere
+	Refit       string // checksum of Test, if the last steps are to train on it too
 	Pictures    Pictures
 	Teacher     *Model  // nil: none
 	Expert      bool    // the teacher was trained on the pictures' classes

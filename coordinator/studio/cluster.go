@@ -16,6 +16,7 @@ import (
 	"pupil/coordinator/stage"
 	"pupil/coordinator/wire"
 	"pupil/internal/disk"
+	"pupil/internal/refit"
 	"pupil/internal/system"
 	"pupil/storage"
 	"pupil/storage/checkpoint"
@@ -209,7 +210,7 @@ func fetch(ctx context.Context, run storage.Bucket, folder string) error {
 	if err != nil {
 		return err
 	}
-	for _, prefix := range []string{checkpoint.Folder + "/", wire.StudentFolder + "/", wire.AnswersName, wire.RecordName} { // the record last: without it there is no run
+	for _, prefix := range []string{checkpoint.Folder + "/", refit.Folder + "/", wire.StudentFolder + "/", wire.AnswersName, wire.RecordName} { // the record last: without it there is no run
 		if err := storage.Copy(ctx, run, to, prefix, func(int64, int64) {}); err != nil {
 			return err
 		}

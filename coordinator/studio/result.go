@@ -21,6 +21,7 @@ import (
 	"pupil/coordinator/recipe"
 	"pupil/coordinator/wire"
 	"pupil/internal/featurecache"
+	"pupil/internal/refit"
 	"pupil/internal/workercmd"
 	"pupil/storage/dataset"
 )
@@ -107,12 +108,16 @@ func (s *Studio) classify(ctx context.Context, in io.Reader, student string, arg
 // it was trained on: where it still says another class, the label may be wrong.
 func (s *Studio) evaluate(ctx context.Context, number int, w request) error {
 	p := s.project
+	student := p.training(number, runFolder, refit.Folder)
+	if !isThere(student) {
+		student = p.training(number, runFolder, wire.StudentFolder)
+	}
 	for _, of := range []struct{ split, file string }{{dataset.SplitTrain, suspectsFile}, {dataset.SplitTest, answersFile}} { // with the last one it is finished
 		packed := p.training(number, jobFolder, of.split)
 		answers := []Answer{}
 		if isThere(packed) && (of.split == dataset.SplitTest || w.Made.Teacher == "") {
 			var err error
-			if answers, err = s.classify(ctx, nil, p.training(number, runFolder, wire.StudentFolder), "--top", "3", packed); err != nil {
+			if answers, err = s.classify(ctx, nil, student, "--top", "3", packed); err != nil {
 				return err
 			}
 		}

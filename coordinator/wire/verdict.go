@@ -28,6 +28,26 @@ type Classifier struct {
 
 	Range          *Range           `json:"range,omitempty"`           // nil: nothing says
 	CrossValidated *CrossValidation `json:"cross_validated,omitempty"` // of a job with few labels, none of which is held out
+
+	// MeasuredStep says that the figures are those of the student after so many steps, before it learned the held-out images too; 0: of the finished one.
+	MeasuredStep int `json:"measured_step,omitempty"`
+
+	ByClass *ByClass `json:"by_class,omitempty"` // nil: the classes are about equally frequent, and all were measured
+}
+
+// ByClass is what a plain accuracy hides when some classes are rare.
+type ByClass struct {
+	Mean    *float64 `json:"mean"`    // of the classes' recalls (balanced accuracy); null: fewer than two have held-out images
+	Margin  float64  `json:"margin"`  // to the far end of its 95% interval
+	Classes int      `json:"classes"` // in the mean
+	Rare    []Recall `json:"rare"`    // the rare classes, and those without held-out images; the weakest first
+}
+
+// Recall counts the held-out images of a class, and those of them that are classified correctly.
+type Recall struct {
+	Class string `json:"class"`
+	Right int    `json:"right"`
+	Of    int    `json:"of"`
 }
 
 // Range is the accuracy to expect on new pictures.

@@ -27,6 +27,7 @@ type Problem struct {
 	Likeness       []float32 // by that source, of each image to its best class, 0 for unrelated ones; nil: by the features of labelled images
 
 	Information float64 // weight of the prior mutual information; 0: unlabelled images count only by their hints
+	Balance     float64 // the power of ClassWeights; 0: all labels count the same
 	Sample      int     // labelled images that the fit uses at most, and unlabelled ones; 0: as many as make a difference
 	Threads     int
 
@@ -114,7 +115,8 @@ type fit struct {
 	Problem
 	ws         kernel.Workspace
 	sample     []int
-	unlabelled int // in the sample
+	unlabelled int       // in the sample
+	balance    []float64 // weights of the classes' labels
 	mean       []float64
 	scale      float64
 	x          []float32 // their centred and scaled features
@@ -131,11 +133,14 @@ func newFit(p Problem, without []bool) (f *fit, err error) {
 		return nil, err
 	}
 	f.ws.Share(make(chan struct{}, max(0, p.Threads-1)))
-	for _, image := range f.sample {
-		if p.Labels[image] < 0 {
+	labels := make([]int, len(f.sample))
+	for i, image := range f.sample {
+		labels[i] = p.Labels[image]
+		if labels[i] < 0 {
 			f.unlabelled++
 		}
 	}
+	f.balance = ClassWeights(labels, p.Classes, p.Balance)
 	f.mean, f.scale = standardise(f.x, p.Width)
 	cells := len(f.sample) * p.Classes
 	f.logits, f.logP, f.p = make([]float32, cells), make([]float64, cells), make([]float64, cells)
@@ -144,13 +149,13 @@ func newFit(p Problem, without []bool) (f *fit, err error) {
 	return f, nil
 }
 
-// target writes the shares of the classes in what is known of an image of the sample. It returns 1 over the number of images of which the same kind is known.
+// target writes the shares of the classes in what is known of an image of the sample. It returns the image's weight in the loss.
 func (f *fit) target(i int, shares []float64) (weight float64) {
 	clear(shares)
 	switch image := f.sample[i]; {
 	case f.Labels[image] >= 0:
 		shares[f.Labels[image]] = 1
-		return 1 / float64(len(f.sample)-f.unlabelled)
+		return f.balance[f.Labels[image]] / float64(len(f.sample)-f.unlabelled)
 	case f.Hints != nil:
 		copy(shares, f.Hints[image*f.Classes:])
 		return hinted / float64(f.unlabelled)

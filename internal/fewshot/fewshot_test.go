@@ -190,3 +190,17 @@ func TestValidateManyClasses(t *testing.T) {
 		t.Errorf("%v of %d, %v", share, tried, err)
 	}
 }
+
+func TestBalanceFindsARareClass(t *testing.T) {
+	p, truth := clusters(300, 100)
+	copy(p.Labels, truth[:310])
+	for i, class := range truth { // so that the classes overlap
+		p.Features[i*p.Width+class] -= 2.5
+	}
+	p.Information = 0
+	plain, _ := right(p, fitted(t, p), truth)
+	p.Balance = 1
+	if balanced, _ := right(p, fitted(t, p), truth); balanced < plain+0.01 {
+		t.Errorf("%.3f right with balance, %.3f without", balanced, plain)
+	}
+}

@@ -22,7 +22,7 @@ func Validate(ctx context.Context, p Problem) (share float64, tried int, err err
 	}
 	right := 0
 	for held := range folds {
-		without := Problem{Width: p.Width, Classes: p.Classes, Features: p.Features, Read: p.Read, Labels: make([]int, len(p.Labels)), Threads: p.Threads}
+		without := Problem{Width: p.Width, Classes: p.Classes, Features: p.Features, Read: p.Read, Labels: make([]int, len(p.Labels)), Balance: p.Balance, Threads: p.Threads}
 		for image, label := range p.Labels {
 			if without.Labels[image] = label; fold[image] == held {
 				without.Labels[image] = -1

@@ -3,6 +3,7 @@ package plain
 import (
 	"fmt"
 	"math"
+	"slices"
 
 	"pupil/internal/random"
 	"pupil/loss"
@@ -195,7 +196,13 @@ func (e *evaluation) run(groups []channels, state *loss.State) {
 	kl := func(g int) (float64, matrix) {
 		t, logT := softmax(e.teacher.columns(groups[g].teacher), c.TeacherTemperature)
 		s, logS := softmax(e.student.columns(groups[g].student), c.StudentTemperature)
-		v, m := divergence(t, logT, s, logS)
+		weights := slices.Repeat([]float64{1}, len(t))
+		if c.Name == loss.KL && len(c.ClassWeights) > 0 {
+			for n, row := range e.teacher {
+				weights[n] = c.ClassWeights[slices.Index(row, slices.Max(row))]
+			}
+		}
+		v, m := divergence(t, logT, s, logS, weights)
 		return v, scale(m, 1/c.StudentTemperature)
 	}
 	var values []float64

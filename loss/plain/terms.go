@@ -55,13 +55,13 @@ func backSoftmax(g, s matrix) matrix {
 }
 
 // divergence returns the mean of KL(t || s) over samples and its gradient with respect to f_S / temperature.
-func divergence(t, logT, s, logS matrix) (value float64, g matrix) {
+func divergence(t, logT, s, logS matrix, weights []float64) (value float64, g matrix) {
 	samples := float64(len(s))
 	g = newMatrix(len(s), len(s[0]))
 	for n := range s {
 		for j, p := range t[n] {
-			value += p * (logT[n][j] - logS[n][j]) / samples
-			g[n][j] = (s[n][j] - p) / samples
+			value += weights[n] * p * (logT[n][j] - logS[n][j]) / samples
+			g[n][j] = weights[n] * (s[n][j] - p) / samples
 		}
 	}
 	return value, g

@@ -23,11 +23,11 @@ const (
 	sameSignature = 160
 )
 
-// signatureOf describes an image that can be decoded.
-func signatureOf(data []byte) (v signature, err error) {
+// signatureOf describes an image that can be decoded, and returns its mean brightness.
+func signatureOf(data []byte) (v signature, brightness uint8, err error) {
 	m, err := augment.DecodeAtLeast(data, 1, signatureSide)
 	if err != nil {
-		return v, err
+		return v, 0, err
 	}
 	across, down := waves(m.Width), waves(m.Height)
 	var sums [signatureWaves * signatureWaves]float64
@@ -44,18 +44,18 @@ func signatureOf(data []byte) (v signature, err error) {
 			}
 		}
 	}
-	length := 0.0
+	length, brightness := 0.0, uint8(sums[0]/float64(m.Width*m.Height))
 	for _, s := range sums[1:] {
 		length += s * s
 	}
 	const contrast = 1 // of 255: the least deviation that says something
 	if length = math.Sqrt(length); length < contrast*float64(m.Width*m.Height) {
-		return v, nil
+		return v, brightness, nil
 	}
 	for i, k := range slowest {
 		v[i] = int8(math.RoundToEven(signatureLength * sums[k] / length))
 	}
-	return v, nil
+	return v, brightness, nil
 }
 
 // slowest lists the frequencies, down * signatureWaves + across, from the slowest on.

@@ -114,3 +114,31 @@ func TestScenes(t *testing.T) {
 		t.Errorf("%d pictures are held out, want 4 of each class", len(held.Images))
 	}
 }
+
+func TestSeriesWithoutItsLikeStays(t *testing.T) {
+	const day, night = 120, 40
+	for name, c := range map[string]struct {
+		series []uint8 // their brightness
+		held   []int
+	}{
+		"day and night":       {[]uint8{night, day}, nil},
+		"two cameras":         {[]uint8{day, day}, nil},
+		"one night, two days": {[]uint8{night, day, day}, []int{2}},
+		"two nights":          {[]uint8{night, night, day, day}, []int{1}},
+	} {
+		v := &Survey{groups: [][][]int{make([][]int, len(c.series))}}
+		for i := range 10 * len(c.series) {
+			v.sums, v.brightness = append(v.sums, [32]byte{byte(i)}), append(v.brightness, c.series[i/10])
+			v.groups[0][i/10] = append(v.groups[0][i/10], i)
+		}
+		var held []int
+		for s := range c.series {
+			if v.held(0.2, 2)[v.sums[10*s]] {
+				held = append(held, s)
+			}
+		}
+		if !slices.Equal(held, c.held) {
+			t.Errorf("%s: series %v are held out, want %v", name, held, c.held)
+		}
+	}
+}

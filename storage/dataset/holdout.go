@@ -41,7 +41,8 @@ func (v *Survey) Join(groups [][]string) {
 
 // HoldOut splits the images in two: a share of each class is held out, but of a class whose images do not all look the same one at least,
 // and one at least stays. Images with the same bytes stay together, and so do copies of one class in another size or quality and the groups of Join, so none
-// that is held out is in the other part. Which ones are held out is a function of the images' bytes and of these groups, not of their names or order.
+// that is held out is in the other part. A series is only held out if one like it stays.
+// Which ones are held out is a function of the images' bytes and of these groups, not of their names or order.
 func (s *Source) HoldOut(v *Survey, share float64) (train, held *Source) {
 	out := v.held(share, 3)
 	if float64(2*len(out)) < share*float64(len(s.Images)) { // few long series: better half of a class than no accuracy
@@ -67,9 +68,10 @@ func (v *Survey) held(share float64, parts int) map[[32]byte]bool {
 		wanted := max(int(share*float64(images)+0.5), 1)
 		most := min(wanted+max(wanted/4, 1), images-1)
 		var taken, smallest []int
-		for _, group := range groups {
+		needed := v.needed(groups)
+		for g, group := range groups {
 			switch {
-			case v.knows(group):
+			case v.knows(group) || needed[g]:
 			case len(taken) < wanted && len(taken)+len(group) <= most:
 				taken = append(taken, group...)
 			case smallest == nil || len(group) < len(smallest):
@@ -84,4 +86,34 @@ func (v *Survey) held(share float64, parts int) map[[32]byte]bool {
 		}
 	}
 	return out
+}
+
+// needed marks the series among a class's groups that must stay in training. A series without its like, such as the one night of a fixed camera, is
+// a condition to learn: held out, it would measure nothing but its own absence. So a class needs three series to spare one, and of series that are about
+// equally bright, the largest stays.
+func (v *Survey) needed(groups [][]int) map[int]bool {
+	const (
+		shortest = 5    // images of a series; fewer are copies or a burst
+		alike    = 1.25 // ratio of brightness
+	)
+	var series []int
+	for g, group := range groups {
+		if len(group) >= shortest {
+			series = append(series, g)
+		}
+	}
+	slices.SortStableFunc(series, func(a, b int) int { return len(groups[b]) - len(groups[a]) })
+	needed := map[int]bool{}
+	var kept []float64
+	for _, g := range series {
+		brightness := 1.0
+		for _, image := range groups[g] {
+			brightness += float64(v.brightness[image]) / float64(len(groups[g]))
+		}
+		hasLike := slices.ContainsFunc(kept, func(other float64) bool { return max(other, brightness) <= alike*min(other, brightness) })
+		if len(series) < 3 || !hasLike {
+			needed[g], kept = true, append(kept, brightness)
+		}
+	}
+	return needed
 }

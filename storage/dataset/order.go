@@ -32,6 +32,8 @@ type Order struct {
 	Chunk       int    // consecutive samples of a shard that stay in one lane's range, up to its ends
 	ShardCounts []int  // samples of each shard, in order; their sum is Count
 	Seed        uint64 // of the job
+
+	Refit Refit // the last epochs, which also use held-out samples; zero: there are none
 }
 
 // Validate returns every fault of the Order in one error.
@@ -51,6 +53,9 @@ func (o Order) Validate() error {
 	}
 	if o.Count < max(o.Batch, 1) {
 		errs = append(errs, fmt.Errorf("%s %s fewer than a batch of %d", plural.Count(o.Count, "image"), plural.Word(o.Count, "is", "are"), o.Batch))
+	}
+	if o.Refit.Count < 0 || o.Refit.From < 0 {
+		errs = append(errs, fmt.Errorf("refit is %+v, want no negative number", o.Refit))
 	}
 	sum := 0
 	for i, n := range o.ShardCounts {
@@ -74,12 +79,16 @@ func (o Order) StepsPerEpoch() int {
 	return o.Count / o.Batch
 }
 
-// Lane returns the numbers of a lane's samples of an epoch, in the order of use: StepsPerEpoch * Batch / Lanes of them.
+// Lane returns the numbers of a lane's samples of an epoch, in the order of use: Batch / Lanes for each step.
 // It costs a pass over the chunks of the dataset and the samples of the lane, some milliseconds for a million images:
 // keep the result for the epoch, or use a Cursor.
 func (o Order) Lane(epoch, lane int) []int {
 	if epoch < 0 || lane < 0 || lane >= o.Lanes || o.Validate() != nil {
 		return nil
+	}
+	if o.refits(epoch) {
+		n := o.RefitSteps() * o.Batch / o.Lanes
+		return o.refitRow(epoch)[lane*n:][:n:n]
 	}
 	n := o.StepsPerEpoch() * o.Batch / o.Lanes
 	samples := o.row(epoch, lane*n, n)
@@ -90,9 +99,10 @@ func (o Order) Lane(epoch, lane int) []int {
 	return out
 }
 
-// LeftOut returns the numbers of the samples that an epoch does not use, fewer than Batch, in the order of the row.
+// LeftOut returns the numbers of the samples that an epoch does not use, fewer than Batch, in the order of the row. An epoch of the refit
+// has none: it uses every held-out sample, and is not meant to use all others.
 func (o Order) LeftOut(epoch int) []int {
-	if epoch < 0 || o.Validate() != nil {
+	if epoch < 0 || o.Validate() != nil || o.refits(epoch) {
 		return nil
 	}
 	used := o.StepsPerEpoch() * o.Batch
@@ -117,15 +127,15 @@ type Cursor struct {
 
 // At returns what Order.At does. The samples must not be changed.
 func (c *Cursor) At(step int) (epoch int, samples []int) {
-	steps := c.order.StepsPerEpoch()
-	if steps == 0 || step < 0 {
+	if c.order.StepsPerEpoch() == 0 || step < 0 {
 		return 0, nil
 	}
-	if epoch = step / steps; epoch != c.epoch {
+	epoch, within, steps := c.order.Epoch(step)
+	if epoch != c.epoch {
 		c.epoch, c.samples = epoch, c.order.Lane(epoch, c.lane)
 	}
 	n := len(c.samples) / steps
-	first := step % steps * n
+	first := within * n
 	return epoch, c.samples[first : first+n : first+n]
 }
 

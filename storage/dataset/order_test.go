@@ -217,3 +217,29 @@ func ExampleOrder() {
 	// 2 steps in an epoch
 	// 8 samples used, 2 left out
 }
+
+func TestRefitUsesEachHeldOutSampleOnceAnEpoch(t *testing.T) {
+	for i, plain := range orders(200) {
+		o := plain
+		o.Refit = dataset.Refit{From: 1 + i%7, Count: 1 + i*i%(2*o.Count)}
+		uses := map[int]int{}
+		for lane := range o.Lanes {
+			_, want := plain.At(o.Refit.From-1, lane)
+			if _, got := o.At(o.Refit.From-1, lane); !slices.Equal(got, want) {
+				t.Fatalf("%s: the step before the refit has %v, want %v", describe(o), got, want)
+			}
+			cursor := o.Cursor(lane)
+			for step := range o.RefitSteps() {
+				_, samples := cursor.At(o.Refit.From + step)
+				for _, s := range samples {
+					uses[s]++
+				}
+			}
+		}
+		for s := range o.Count + o.Refit.Count {
+			if uses[s] > 1 || s >= o.Count && uses[s] == 0 {
+				t.Fatalf("%s, %+v: sample %d is used %d times", describe(o), o.Refit, s, uses[s])
+			}
+		}
+	}
+}

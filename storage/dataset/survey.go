@@ -30,6 +30,7 @@ type Survey struct {
 
 	sums       [][32]byte  // SHA-256 of Source.Images, in their order; zero: it could not be read
 	signatures []signature // in the same order
+	brightness []uint8     // likewise
 	groups     [][][]int   // by label + 1: different images, those together that must not be torn apart
 }
 
@@ -48,7 +49,7 @@ func (s *Source) Survey(ctx context.Context, progress func(done, total int)) (*S
 // SurveyWith is Survey that also hands each image to visit, from several goroutines: its bytes and when it was taken (zero: not known), or why it
 // cannot be read.
 func (s *Source) SurveyWith(ctx context.Context, progress func(done, total int), visit func(image int, data []byte, taken time.Time, err error)) (*Survey, error) {
-	v := &Survey{sums: make([][32]byte, len(s.Images)), signatures: make([]signature, len(s.Images))}
+	v := &Survey{sums: make([][32]byte, len(s.Images)), signatures: make([]signature, len(s.Images)), brightness: make([]uint8, len(s.Images))}
 	sides := make([]int, len(s.Images)) // 0: not known
 	var mu sync.Mutex
 	done := 0
@@ -67,7 +68,7 @@ func (s *Source) SurveyWith(ctx context.Context, progress func(done, total int),
 				var width, height int
 				if _, width, height, err = augment.Describe(data); err == nil {
 					sides[i] = min(width, height)
-					v.signatures[i], _ = signatureOf(data) // what cannot be decoded is like no other
+					v.signatures[i], v.brightness[i], _ = signatureOf(data) // what cannot be decoded is like no other
 				}
 			case !errors.Is(err, ErrImage):
 				return fmt.Errorf("inspect %s: %w", m.Origin, err)

@@ -14,6 +14,7 @@ import (
 	"pupil/internal/featurecache"
 	"pupil/internal/metrics"
 	"pupil/internal/plural"
+	"pupil/internal/refit"
 	"pupil/internal/sleep"
 	"pupil/internal/tracing"
 	"pupil/storage"
@@ -174,18 +175,30 @@ func retry(ctx context.Context, within time.Duration, passes func(error) bool, l
 	}
 }
 
-// writeStudent writes the student, config.json last: with it the folder is whole.
+// writeStudent writes the student, config.json last: with it the folder is whole. After a refit it first writes the network to measure.
 func writeStudent(ctx context.Context, run storage.Bucket, j *setup.Job, state *train.State, digest string) error {
-	folder := storage.Prefix(run, wire.StudentFolder)
-	config := described(j, state.Step, state.Average != nil, digest)
-	m, err := metadata(config)
-	if err != nil {
-		return err
+	save := func(folder storage.Bucket, weights *nn.State, step int, digest string) error {
+		config := described(j, step, state.Average != nil, digest)
+		m, err := metadata(config)
+		if err != nil {
+			return err
+		}
+		return nn.SaveFolder(ctx, folder, j.Student, weights, config, m)
 	}
+	if state.Measured != nil {
+		digest, err := safetensors.Digest(j.Student.Export(state.Measured))
+		if err != nil {
+			return err
+		}
+		if err := save(storage.Prefix(run, refit.Folder), state.Measured, j.Refit.From, digest); err != nil {
+			return err
+		}
+	}
+	folder := storage.Prefix(run, wire.StudentFolder)
 	if prior := state.ExportPrior(); prior != nil {
 		if err := safetensors.Put(ctx, folder, nn.PriorFile, prior); err != nil {
 			return err
 		}
 	}
-	return nn.SaveFolder(ctx, folder, j.Student, state.Student(), config, m)
+	return save(folder, state.Student(), state.Step, digest)
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"pupil/coordinator/wire"
+	"pupil/internal/fewshot"
 	"pupil/storage"
 	"pupil/storage/location"
 	"pupil/worker/setup"
@@ -117,5 +118,5 @@ func (t *Trainer) answers(ctx context.Context, j *setup.Job) ([]float32, error) 
 	if err != nil {
 		return nil, fmt.Errorf("teacher.head: %w", err)
 	}
-	return a.Probabilities, nil
+	return append(a.Probabilities, fewshot.Smoothed(j.Refit.Labels, len(a.Head.Classes))...), nil
 }

@@ -22,6 +22,9 @@ func described(j *setup.Job, step int, average bool, weights string) nn.ModelCon
 		Job: j.Spec.Digest(), Dataset: j.Data.Digest(), Teacher: j.TeacherDigest, Step: step, Seed: j.Spec.Seed,
 		Average: average, Kernel: kernel.Class(), CodeVersion: version.String(), Weights: weights,
 	}
+	if j.Refit.Has(step - 1) {
+		c.Provenance.Refit = j.Refit.Checksum
+	}
 	return c
 }
 

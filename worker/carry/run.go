@@ -128,7 +128,7 @@ func (t *Trainer) openRun(ctx context.Context, a agent.Assignment) (*run, error)
 		return nil, err
 	}
 	r.identity = checkpoint.Manifest{
-		Job: a.Digest, Dataset: j.Data.Digest(), Teacher: j.TeacherDigest, Kernel: kernel.Class(), CodeVersion: t.Version,
+		Job: a.Digest, Dataset: j.Refit.Digest(j.Data.Digest()), Teacher: j.TeacherDigest, Kernel: kernel.Class(), CodeVersion: t.Version,
 		Numerics: version.Numerics(),
 	}
 	judge, err := newValidator(ctx, j)
@@ -154,8 +154,9 @@ func (t *Trainer) openRun(ctx context.Context, a agent.Assignment) (*run, error)
 		Batch: a.Spec.Batch, Lanes: a.Spec.Lanes, Threads: t.Threads, Steps: j.Steps,
 		Epoch:   func(step int) int { return step / j.Order.StepsPerEpoch() },
 		Student: j.Student, Freeze: a.Spec.Student.Freeze, FreezeNorms: a.Spec.Student.FreezeNorms,
-		Teacher: teacher, Answers: len(answers) / j.Data.Count(), Loss: j.Loss, Heads: j.Heads,
-		Schedule: j.Schedule(), ClipNorm: a.Spec.Optimizer.ClipNorm, Collapse: train.Collapse(a.Spec.Collapse), Plateau: r.plateau(judge),
+		Teacher: teacher, Answers: len(answers) / (j.Data.Count() + j.Refit.Count), Loss: j.Loss, Heads: j.Heads,
+		Schedule: j.Schedule(), Refit: j.RefitSchedule(),
+		ClipNorm: a.Spec.Optimizer.ClipNorm, Collapse: train.Collapse(a.Spec.Collapse), Plateau: r.plateau(judge),
 		RankEvery: a.Spec.Health.RankEvery, CheckpointStep: a.Spec.Checkpoint.Every, BucketBytes: a.Spec.Bucket, CompareEvery: compareEvery, Source: source, Control: r.control,
 		Trace: r.control.traces(t.Tracing, tracing.Run{Name: a.Run, Digest: a.Digest, Storage: a.Storage}),
 	}, r.state)
@@ -193,6 +194,7 @@ func (t *Trainer) openSource(r *run, a agent.Assignment, answers []float32) (tra
 	j := r.job
 	c := feed.Config{
 		Data: j.Data, Order: j.Order, Views: j.Views, Channels: j.Channels(), Mix: a.Spec.Views.Mix, Answers: answers,
+		HeldOut: j.Refit.Data, HeldOutLabels: j.Refit.Labels,
 		Seed: a.Spec.Seed, SkipBroken: a.Spec.Dataset.Broken == job.BrokenSkip, Workers: t.Threads,
 	}
 	var err error

@@ -72,6 +72,9 @@ func (r *run) checkpoints(ctx context.Context, j *validator) (func(context.Conte
 		return nil, err
 	}
 	return func(ctx context.Context, s train.Snapshot) (map[string]float64, error) {
+		if r.job.Refit.Has(s.Step - 1) { // it has seen the held-out images
+			return nil, nil
+		}
 		if err := state.Restore(s); err != nil {
 			return nil, err
 		}

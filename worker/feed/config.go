@@ -28,7 +28,11 @@ type Config struct {
 	TeacherCache TeacherCache // of the teacher's outputs, whose views are then not made; nil: none
 	ImageCache   ImageCache   // the same for views that come back, image by image; nil: none. One of the two at most, and not with Mix
 
+	HeldOut       *dataset.Dataset // the images of Order.Refit; nil: there is no refit
+	HeldOutLabels []int            // their labels, as indices of Data's classes
+
 	// Answers are the teacher's probabilities of each image's classes, [images, classes], which hold for all its views; nil: it sees views.
+	// Those of HeldOut follow those of Data.
 	Answers []float32
 
 	SkipBroken bool // an image that cannot be decoded is replaced by another one; else it is an error
@@ -55,6 +59,9 @@ func (c Config) withDefaults() Config {
 	return c
 }
 
+// images counts those of Data and HeldOut.
+func (c Config) images() int { return c.Data.Count() + len(c.HeldOutLabels) }
+
 // validate returns one error that lists every fault.
 func (c Config) validate(lanes []int, firstStep, lastStep int) error {
 	var faults []error
@@ -79,7 +86,10 @@ func (c Config) validate(lanes []int, firstStep, lastStep int) error {
 			c.Order.Count, c.Data.Count())
 	}
 	if c.Data != nil && c.Answers != nil {
-		fault(len(c.Answers)%c.Data.Count() == 0, "%d answers do not fit %d images", len(c.Answers), c.Data.Count())
+		fault(len(c.Answers)%c.images() == 0, "%d answers do not fit %d images", len(c.Answers), c.images())
+	}
+	if n := c.Order.Refit.Count; n > 0 {
+		fault(c.HeldOut != nil && c.HeldOut.Count() == n && len(c.HeldOutLabels) == n, "the order's refit needs %d held-out images and labels", n)
 	}
 	seen := map[int]bool{}
 	for _, l := range lanes {

@@ -26,6 +26,18 @@ func load(ctx context.Context, d *dataset.Dataset, number, channels int, p *augm
 	return s, img, nil
 }
 
+// load reads and decodes the image that has a number in the order.
+func (f *Feed) load(ctx context.Context, number int) (dataset.Sample, *augment.Image, error) {
+	c := &f.config
+	held := number - c.Data.Count()
+	if held < 0 {
+		return load(ctx, c.Data, number, c.Channels, c.Views.Student())
+	}
+	s, img, err := load(ctx, c.HeldOut, held, c.Channels, c.Views.Student())
+	s.Index, s.Label = number, c.HeldOutLabels[held]
+	return s, img, err
+}
+
 // task is the making of image i of a batch.
 type task struct {
 	batch    *Batch
@@ -47,7 +59,7 @@ func (f *Feed) makeImage(ctx context.Context, t task) result {
 	var first error
 	for k := range t.order {
 		number := t.order[(t.position+k)%len(t.order)]
-		s, img, err := load(ctx, f.config.Data, number, f.config.Channels, f.config.Views.Student())
+		s, img, err := f.load(ctx, number)
 		if err != nil {
 			if !f.config.SkipBroken || !errors.Is(err, ErrBroken) {
 				return result{err: err}

@@ -42,7 +42,6 @@ func (l *lane) run(ctx context.Context, f *Feed) {
 }
 
 func (l *lane) steps(ctx context.Context, f *Feed) error {
-	perEpoch := f.config.Order.StepsPerEpoch()
 	epoch, order := -1, []int(nil)
 	asked, coming := f.first, f.config.Order.Cursor(l.number) // the steps whose images are asked for, also of the next epoch
 	for step := f.first; step < f.last; step++ {
@@ -52,17 +51,18 @@ func (l *lane) steps(ctx context.Context, f *Feed) error {
 			wanted = append(wanted, numbers...)
 		}
 		f.images.want(wanted)
-		if step/perEpoch != epoch {
-			epoch, order = step/perEpoch, f.config.Order.Lane(step/perEpoch, l.number)
+		now, within, steps := f.config.Order.Epoch(step)
+		if now != epoch {
+			epoch, order = now, f.config.Order.Lane(now, l.number)
 		}
-		n := len(order) / perEpoch
+		n := len(order) / steps
 		b := l.take(f, n)
 		b.reset(step)
 		b.recall(f.config.TeacherCache)
 		if b.Teacher != nil && f.config.ImageCache != nil {
 			b.images, b.taught = f.config.ImageCache, slices.Grow(b.taught, n)[:n]
 		}
-		if err := l.fill(ctx, f, b, epoch, order, step%perEpoch*n); err != nil {
+		if err := l.fill(ctx, f, b, epoch, order, within*n); err != nil {
 			return err
 		}
 		select {
@@ -105,7 +105,7 @@ func (l *lane) fill(ctx context.Context, f *Feed, b *Batch, epoch int, order []i
 	}
 	b.mix(f.config.Mix, f.config.Seed)
 	if answers := f.config.Answers; answers != nil {
-		b.answer(answers, len(answers)/f.config.Data.Count())
+		b.answer(answers, len(answers)/f.config.images())
 	}
 	return nil
 }

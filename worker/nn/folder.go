@@ -53,6 +53,8 @@ type Provenance struct {
 	Kernel      string `json:"kernel"`       // kernels that computed them
 	CodeVersion string `json:"code_version"` // build that wrote them
 
+	Refit string `json:"refit,omitempty"` // checksum of the held-out images, if the weights have learned them too
+
 	// Weights is the SHA-256, in hex, of model.safetensors and of prior.safetensors, where there is one, without their metadata
 	// (safetensors.Digest); "" in folders of older versions.
 	Weights string `json:"weights_sha256,omitempty"`

@@ -21,6 +21,9 @@ func (j *Job) TeacherCache(disk *diskcache.Cache) (*teachercache.Cache, error) {
 	if err != nil {
 		return nil, err
 	}
+	if j.Refit.Count > 0 { // a step's images then depend on the job's length
+		id.Dataset += fmt.Sprint(" refit from ", j.Refit.From)
+	}
 	return teachercache.New(disk, id, shape)
 }
 
@@ -57,7 +60,7 @@ func (j *Job) taught() (teachercache.Identity, teachercache.Shape, error) {
 		grid = j.Student.Grid()
 	}
 	return teachercache.Identity{
-		Teacher: j.TeacherDigest, Direct: freeze.Direct, Int8: freeze.Int8, Quantized: freeze.Quantized, Grid: grid, Dataset: j.Data.Digest(), Broken: j.Spec.Dataset.Broken,
+		Teacher: j.TeacherDigest, Direct: freeze.Direct, Int8: freeze.Int8, Quantized: freeze.Quantized, Grid: grid, Dataset: j.Refit.Digest(j.Data.Digest()), Broken: j.Spec.Dataset.Broken,
 		Channels: j.Channels(), Background: j.Views.Background(), View: j.Views.Teacher().Config(),
 		Mix: j.Spec.Views.Mix, Seed: o.Seed, Batch: o.Batch, Lanes: o.Lanes, Chunk: o.Chunk, Kernel: kernel.Class(), Executable: executable,
 	}, teachercache.Shape{Images: o.Batch / o.Lanes, Pooled: max(grid*grid, 1) * j.Teacher.Features(), Logits: j.TeacherConfig.Outputs}, nil

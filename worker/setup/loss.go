@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"pupil/coordinator/job"
+	"pupil/internal/fewshot"
 	"pupil/internal/plural"
-	"pupil/internal/random/elementary"
 	"pupil/loss"
 	"pupil/storage/dataset"
 	"pupil/worker/nn"
@@ -42,12 +42,15 @@ func (j *Job) buildLoss(ctx context.Context) error {
 		}
 		head := position[t.Features]
 		c := lossConfig(t, head, t.GroupsOf(heads[head].Student))
+		if t.Name == job.TermKL && t.Features == job.FeaturesLogits && j.Spec.FitsHead() && t.FeatureOrder == job.OrderContiguous {
+			t.Balance = j.Spec.Teacher.Head.Balance
+		}
 		if t.Balance > 0 {
 			labels, err := j.Data.Labels(ctx)
 			if err != nil {
 				return fmt.Errorf("loss.%d.balance: %w", i, err)
 			}
-			c.ClassWeights = balance(labels, heads[head].Student, t.Balance)
+			c.ClassWeights = fewshot.ClassWeights(labels, heads[head].Student, t.Balance)
 		}
 		terms = append(terms, c)
 	}
@@ -67,34 +70,6 @@ func (j *Job) head(features string) train.Head {
 		return train.Head{Teacher: nn.Pooled, Student: nn.Projection}
 	}
 	return train.Head{Teacher: nn.Pooled, Student: nn.Pooled}
-}
-
-// balance gives each class the weight n^-power for its n images, times what makes the mean over all images 1. A class without images has 1.
-func balance(labels []int, classes int, power float64) []float64 {
-	counts := make([]float64, classes)
-	images := 0.0
-	for _, l := range labels {
-		if l >= 0 {
-			counts[l]++
-			images++
-		}
-	}
-	weights := make([]float64, classes)
-	sum := 0.0
-	for c, n := range counts {
-		if n > 0 {
-			weights[c] = elementary.Exp(-power * elementary.Log(n))
-			sum += float64(n * weights[c])
-		}
-	}
-	for c, n := range counts {
-		if n > 0 {
-			weights[c] *= images / sum
-		} else {
-			weights[c] = 1
-		}
-	}
-	return weights
 }
 
 // checkClasses refuses logits that one term compares with the teacher's and another with labels, if the two name their

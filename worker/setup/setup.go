@@ -16,6 +16,7 @@ import (
 	"pupil/coordinator/wire"
 	nettrain "pupil/internal/net/train"
 	"pupil/internal/plural"
+	"pupil/internal/refit"
 	"pupil/loss"
 	"pupil/storage"
 	"pupil/storage/dataset"
@@ -34,6 +35,7 @@ type Job struct {
 	Data  *dataset.Dataset
 	Order dataset.Order
 	Steps int // of the whole job
+	Refit refit.Plan
 
 	Student       *nn.Network
 	StudentConfig nn.ModelConfig // config.json of the student's folder
@@ -110,7 +112,14 @@ func (j *Job) openData(ctx context.Context) (err error) {
 		return fmt.Errorf("dataset.train: %s has %s, fewer than a batch of %d; make batch smaller",
 			s.Dataset.Train, plural.Count(m.Count, "image"), s.Batch)
 	}
-	j.Steps, err = s.TotalSteps(m.Count)
+	if j.Steps, err = s.TotalSteps(m.Count); err != nil {
+		return err
+	}
+	j.Refit, err = refit.New(ctx, s, j.Data, j.Order, j.Steps, j.OpenTest)
+	j.Order.Refit = j.Refit.Refit
+	if j.Refit.Skipped != "" {
+		j.Notes = append(j.Notes, "dataset.refit: the student is not trained on dataset.test, because "+j.Refit.Skipped)
+	}
 	return err
 }
 
@@ -456,14 +465,4 @@ func (j *Job) average(s *nn.State) (*optim.Average, error) {
 		return optim.NewAverage(optim.AverageConfig{Decay: a.Decay, Warmup: a.Warmup}, s.Params, s.Buffers)
 	}
 	return nil, nil
-}
-
-// Schedule is the learning rate of the job's steps.
-func (j *Job) Schedule() optim.Schedule {
-	s := j.Spec.Schedule
-	return optim.Schedule{
-		Name: s.Name, Peak: j.Spec.Optimizer.LearningRate, Warmup: s.Warmup, Final: s.Final, Steps: j.Steps,
-		Milestones: s.Milestones, Gamma: s.Gamma,
-		PctStart: s.PctStart, DivFactor: s.DivFactor, FinalDivFactor: s.FinalDivFactor,
-	}
 }

@@ -54,7 +54,7 @@ func (s *Extraction) answers(ctx context.Context, j *setup.Job, labels []int) (*
 		return nil, err
 	}
 	classes := j.Data.Manifest().Classes
-	a := &Answers{Extraction: s, Probabilities: smoothed(labels, len(classes))}
+	a := &Answers{Extraction: s, Probabilities: fewshot.Smoothed(labels, len(classes))}
 	a.Head = &Head{Classes: classes, Width: s.problem.Width, Weights: fit.Weights, Bias: fit.Bias, Student: j.TeacherDigest}
 	a.take(fit, labels)
 	return a, nil
@@ -72,18 +72,6 @@ func checkLabelled(labels []int, classes []string) error {
 		}
 	}
 	return nil
-}
-
-// smoothed are the answers for images that the teacher has not seen: their labels, if they have any.
-func smoothed(labels []int, classes int) []float32 {
-	const smoothing = 0.1
-	answers := slices.Repeat([]float32{smoothing / float32(classes)}, len(labels)*classes)
-	for image, label := range labels {
-		if label >= 0 {
-			answers[image*classes+label] += 1 - smoothing
-		}
-	}
-	return answers
 }
 
 // take puts the answers of a fit in their places, and sorts the unlabelled images by them.

@@ -21,18 +21,21 @@ func (e *evaluation) conclude(ctx context.Context, m *Model, present *Classifier
 	if e.job.Spec.FitsHead() && len(trained.training.Labels) < e.job.Data.Count()/2 { // so few say nothing of how well it knows what it was taught
 		training = nil
 	}
-	w := &wire.Classifier{Source: wire.HeadClassifier, Training: training}
+	w := &wire.Classifier{Source: wire.HeadClassifier, Training: training, MeasuredStep: e.measuredStep}
 	if c.Own() {
 		w.Source = wire.OwnClassifier
 	}
 	f := verdict.Figures{Spec: e.job.Spec, Taught: e.taught, Missing: e.missing, Known: e.known, Trained: e.job.Data.Count(), Classes: len(e.job.Data.Manifest().Classes)}
-	f.NoProbes = !e.plan.Probes
+	f.NoProbes, f.Unrefitted = !e.plan.Probes, e.job.Refit.Count > 0 && e.measuredStep == 0
 	test := trained.test.Pick(e.unknown(trained.test))
 	if err := e.keepDetector(ctx, m, c, trained.training, test); err != nil {
 		return err
 	}
+	guesses := c.Guesses(test)
+	if w.ByClass, err = e.byClass(ctx, test.Labels, guesses); err != nil {
+		return err
+	}
 	if w.Images = len(test.Labels); w.Images > 0 {
-		guesses := c.Guesses(test)
 		share := float64(Right(guesses, test, e.classes)) / float64(w.Images)
 		guessing := mostFrequent(test.Labels)
 		w.Accuracy, w.Margin, w.Guessing = &share, verdict.Margin(share, w.Images), &guessing
@@ -132,6 +135,30 @@ func (e *evaluation) unknown(test Features) (indices []int) {
 		}
 	}
 	return indices
+}
+
+// byClass scores the guesses for held-out images class by class.
+func (e *evaluation) byClass(ctx context.Context, labels []int, guesses []Guess) (*wire.ByClass, error) {
+	training, err := e.job.Data.Labels(ctx)
+	if err != nil {
+		return nil, err
+	}
+	recalls, counts := make([]wire.Recall, len(e.classes)), make([]int, len(e.classes))
+	for label, class := range e.classes {
+		recalls[label].Class = class
+	}
+	for _, label := range training {
+		if label >= 0 {
+			counts[label]++
+		}
+	}
+	for i, label := range labels {
+		recalls[label].Of++
+		if guesses[i].Class == e.classes[label] {
+			recalls[label].Right++
+		}
+	}
+	return verdict.ByClass(recalls, counts), nil
 }
 
 // mostFrequent is the share of the label that most images have.

@@ -70,21 +70,39 @@ func EvaluateRun(ctx context.Context, j *setup.Job, folder storage.Bucket, c Eva
 	if len(e.classes) == 0 || e.test == nil && c.Run == nil {
 		return r, nil // nothing to compare with
 	}
-	if err := e.open(ctx); err != nil {
-		return nil, err
-	}
-	if e.measurable() && j.Spec.Evaluate.Baselines {
-		if err := e.baselines(ctx, r); err != nil {
-			return nil, err
-		}
-	}
-	m, err := Load(ctx, folder)
+	final, err := Load(ctx, folder)
 	if err != nil {
 		return nil, fmt.Errorf("load the student: %w", err)
 	}
-	present, err := m.Present(ctx)
+	m, err := final.Measured(ctx)
 	if err != nil {
 		return nil, err
+	}
+	if m != final {
+		e.measuredStep = m.Config.Provenance.Step
+	}
+	if err := e.run(ctx, m, r); err != nil {
+		return nil, err
+	}
+	if m != final && c.Run != nil {
+		err = e.calibrateFinal(ctx, final, m)
+	}
+	return r, err
+}
+
+// run measures a trained student and its baselines.
+func (e *evaluation) run(ctx context.Context, m *Model, r *Report) error {
+	if err := e.open(ctx, m); err != nil {
+		return err
+	}
+	if e.measurable() && e.job.Spec.Evaluate.Baselines {
+		if err := e.baselines(ctx, r); err != nil {
+			return err
+		}
+	}
+	present, err := m.Present(ctx)
+	if err != nil {
+		return err
 	}
 	var trained measured
 	sample, headless := e.plan.Student, present == nil || !present.Knows(e.classes)
@@ -95,19 +113,19 @@ func EvaluateRun(ctx context.Context, j *setup.Job, folder storage.Bucket, c Eva
 	if e.measurable() || headless { // else there is nothing to learn from the images
 		e.network = "the student"
 		if trained, err = e.measure(ctx, m, sample); err != nil {
-			return nil, fmt.Errorf("evaluate the student: %w", err)
+			return fmt.Errorf("evaluate the student: %w", err)
 		}
 	}
 	if e.measurable() {
 		r.KNN.Student, r.Probe.Student, r.Accuracy = trained.knn, trained.probe, trained.top
 	}
 	r.Cached = e.cached
-	if c.Run != nil {
+	if e.Run != nil {
 		if r.Costs, err = e.costs(m); err != nil {
-			return nil, err
+			return err
 		}
 	}
-	return r, e.conclude(ctx, m, present, trained, r)
+	return e.conclude(ctx, m, present, trained, r)
 }
 
 // openTeacher returns the job's teacher; with a head it computes as it did for the answers.
@@ -183,13 +201,15 @@ type evaluation struct {
 	fitted  bool             // the classifier next to the student is one that this evaluation has fitted
 	cached  int              // results that came from the cache
 
+	measuredStep int // see wire.Classifier
+
 	model              *Model   // of the teacher, once it is open
 	teacher, untrained *float64 // accuracies that the student's is compared with
 	taught             bool     // the teacher's is that of its logits
 }
 
 // open finds out which held-out images can be judged.
-func (e *evaluation) open(ctx context.Context) error {
+func (e *evaluation) open(ctx context.Context, m *Model) error {
 	if e.test == nil {
 		return nil
 	}
@@ -206,7 +226,7 @@ func (e *evaluation) open(ctx context.Context) error {
 	if e.missing, err = Missing(ctx, e.test, e.job.Data); err != nil {
 		return err
 	}
-	return e.compareImages(ctx)
+	return e.compareImages(ctx, m)
 }
 
 // Missing lists the classes of the images of a dataset that those of training do not have.
@@ -226,8 +246,8 @@ func Missing(ctx context.Context, test, training *dataset.Dataset) ([]string, er
 	return missing, nil
 }
 
-// compareImages finds held-out images that are training images.
-func (e *evaluation) compareImages(ctx context.Context) error {
+// compareImages finds held-out images that a student was trained on.
+func (e *evaluation) compareImages(ctx context.Context, m *Model) error {
 	training, err := e.job.Data.Known(ctx)
 	if err != nil {
 		return err
@@ -235,6 +255,13 @@ func (e *evaluation) compareImages(ctx context.Context) error {
 	test, err := e.test.Sums(ctx)
 	if err != nil {
 		return err
+	}
+	learned, err := e.learnedTest(ctx, m)
+	if err != nil {
+		return err
+	}
+	if learned {
+		training = append(training, test...)
 	}
 	e.seen = make(map[string]bool, len(training))
 	for _, sum := range training {

@@ -75,7 +75,7 @@ type Training struct {
 	Images  Known
 	Classes []string         // of the images
 	Train   *dataset.Dataset // the images themselves
-	Test    *dataset.Dataset // the held-out images of its job; nil: there are none
+	Test    *dataset.Dataset // the held-out images of its job; nil: there are none, or it has learned them too
 }
 
 // ErrNoTraining says that it is not known which images a student was trained on. Test for it with errors.Is.
@@ -93,11 +93,7 @@ func (m *Model) Training(ctx context.Context) (*Training, error) {
 	if m.Folder == nil || m.Config.Provenance == nil {
 		return unknown("its config.json does not name them")
 	}
-	parent, _, err := location.Split(m.Folder.URL())
-	if err != nil {
-		return unknown("%w", err)
-	}
-	run, err := location.Open(ctx, parent)
+	run, err := m.run(ctx)
 	if err != nil {
 		return unknown("%w", err)
 	}
@@ -125,6 +121,16 @@ func (m *Model) Training(ctx context.Context) (*Training, error) {
 		if t.Test, err = openData(ctx, place); err != nil {
 			t.Test = nil // what is not there any more measures nothing
 		}
+	}
+	if m.refitted() {
+		if t.Test == nil {
+			return unknown("they are no longer in %s", location.Redact(record.Spec.Dataset.Test))
+		}
+		if sums, err = t.Test.Known(ctx); err != nil {
+			return unknown("%w", err)
+		}
+		maps.Copy(t.Images, NewKnown(sums))
+		t.Test = nil
 	}
 	return t, nil
 }

@@ -83,7 +83,7 @@ func lookingTeacher(j *setup.Job, cache *featurecache.Cache) (*Model, error) {
 // newExtraction has seen no image yet. Words is the classifier by the names of the classes; nil without a prompt.
 func newExtraction(ctx context.Context, j *setup.Job, teacher *Model, threads int) (s *Extraction, words *Classifier, err error) {
 	head, classes := j.Spec.Teacher.Head, j.Data.Manifest().Classes
-	s = &Extraction{problem: fewshot.Problem{Width: j.Teacher.Features(), Classes: len(classes), Information: head.Information, Threads: threads}}
+	s = &Extraction{problem: fewshot.Problem{Width: j.Teacher.Features(), Classes: len(classes), Information: head.Information, Balance: head.Balance, Threads: threads}}
 	if head.Prompt != "" {
 		words, s.Notes, err = teacher.Describe(ctx, Words{Classes: classes, Prompts: []string{head.Prompt}, Threads: threads})
 	}
@@ -168,7 +168,7 @@ func Try(ctx context.Context, j *setup.Job, c LookConfig) (t Trial, err error) {
 	slices.SortFunc(order, func(a, b int) int {
 		return cmp.Or(cmp.Compare(t.names[a], t.names[b]), cmp.Compare(t.numbers[a], t.numbers[b]))
 	})
-	named := fewshot.Problem{Width: all.Width, Classes: all.Classes, Threads: all.Threads}
+	named := fewshot.Problem{Width: all.Width, Classes: all.Classes, Balance: all.Balance, Threads: all.Threads}
 	for _, i := range order {
 		named.Features, named.Labels = append(named.Features, all.Features[i*all.Width:][:all.Width]...), append(named.Labels, all.Labels[i])
 	}

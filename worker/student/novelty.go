@@ -63,13 +63,9 @@ func (e *evaluation) keepDetector(ctx context.Context, m *Model, c *Classifier, 
 		return nil
 	}
 	if count := e.job.Data.Count(); len(training.Labels) < min(count, novelty.MostPictures) || e.job.Spec.FitsHead() && len(training.Labels) < count {
-		stream := StreamConfig{SkipBroken: e.job.Spec.Dataset.Broken == job.BrokenSkip, Threads: e.Threads}
-		set, err := e.familiar(ctx)
-		if err == nil {
-			training, err = m.Collect(ctx, set, stream)
-		}
-		if err != nil {
-			return fmt.Errorf("compute the training images' features: %w", err)
+		var err error
+		if training, err = e.familiarFeatures(ctx, m); err != nil {
+			return err
 		}
 	}
 	switch d := novelty.Fit(training.Values, test.Values, training.Width); {
@@ -81,6 +77,17 @@ func (e *evaluation) keepDetector(ctx context.Context, m *Model, c *Classifier, 
 		c.head.Detector = d
 		return c.head.Save(ctx, m.Folder, HeadFile)
 	}
+}
+
+func (e *evaluation) familiarFeatures(ctx context.Context, m *Model) (f Features, err error) {
+	set, err := e.familiar(ctx)
+	if err == nil {
+		f, err = m.Collect(ctx, set, StreamConfig{SkipBroken: e.job.Spec.Dataset.Broken == job.BrokenSkip, Threads: e.Threads})
+	}
+	if err != nil {
+		return f, fmt.Errorf("compute the training images' features: %w", err)
+	}
+	return f, nil
 }
 
 // familiar is a sample of the training images, without those that a teacher's head has found to be of no class.

@@ -9,6 +9,7 @@ import (
 
 	"pupil/internal/kernel"
 	"pupil/loss"
+	"pupil/worker/nn"
 )
 
 var errNonFinite = errors.New("a value is not finite")
@@ -278,10 +279,14 @@ func (t *Trainer) finish() error {
 	if n := p.started[0]; n != idleLane {
 		result = t.lanes[n].result
 	}
-	rate := t.config.Schedule.Rate(step)
+	rate := t.rate(step)
 	norm, saturated, err := t.update(result.Result, rate)
 	if err != nil {
 		return fmt.Errorf("step %d: %w", step+1, err)
+	}
+	if n := t.config.Refit.Steps; n > 0 && t.state.Step == t.config.Steps-n {
+		s := t.state.Student()
+		t.state.Measured = &nn.State{Params: slices.Clone(s.Params), Buffers: slices.Clone(s.Buffers), Batches: s.Batches}
 	}
 	t.span(spanUpdate, 0, reduced)
 	progress := Progress{
@@ -301,6 +306,14 @@ func (t *Trainer) finish() error {
 	t.config.Control.Committed(progress)
 	return t.config.Collapse.watch(&t.state.Collapsing, t.state.Step, result.Health, result.rank,
 		t.measuresRank(step), t.config.RankEvery)
+}
+
+// rate is the learning rate of a step.
+func (t *Trainer) rate(step int) float64 {
+	if refit := t.config.Steps - t.config.Refit.Steps; step >= refit {
+		return t.config.Refit.Rate(step - refit)
+	}
+	return t.config.Schedule.Rate(step)
 }
 
 // evaluated is what a step's loss says.

@@ -23,6 +23,7 @@ type State struct {
 	Feedback   *Feedback      // of the lanes; nil: the sums have 32 bits
 	Collapsing Collapsing
 	Learning   Learning
+	Measured   *nn.State // the student before the refit; nil until then
 }
 
 // The parts of a checkpoint. The student is the raw model; its average, if there is one, is stored with the optimiser's moments.
@@ -32,6 +33,8 @@ const (
 	PartMoments   = "moments" // of the teacher's features
 	PartOptimizer = "optimizer"
 	PartFeedback  = "feedback" // of sums of 16 bits
+
+	partMeasured = "measured"
 )
 
 // meta is the state that is no tensor.
@@ -84,6 +87,9 @@ func (s *State) Snapshot() (Snapshot, error) {
 	if moments := exportFeatureMoments(s.Loss); moments != nil {
 		parts[PartMoments] = moments
 	}
+	if s.Measured != nil {
+		parts[partMeasured] = s.Network.Export(s.Measured)
+	}
 	return Snapshot{Step: s.Step, Parts: parts, Meta: m}, nil
 }
 
@@ -97,12 +103,17 @@ func (s *State) Restore(snap Snapshot) error {
 	if m.Step != snap.Step {
 		return fmt.Errorf("the checkpoint of step %d holds the state of step %d", snap.Step, m.Step)
 	}
+	s.Measured = nil
+	if snap.Parts[partMeasured] != nil {
+		s.Measured = s.Network.NewState()
+	}
 	for _, p := range []struct {
 		name   string
 		needed bool
 		read   func(f *safetensors.File) error
 	}{
 		{PartStudent, true, func(f *safetensors.File) error { return s.Network.Import(s.Model, f) }},
+		{partMeasured, s.Measured != nil, func(f *safetensors.File) error { return s.Network.Import(s.Measured, f) }},
 		{PartOptimizer, true, func(f *safetensors.File) error { return importMoments(s.moments(), f) }},
 		{PartPrior, len(s.Loss.Priors) > 0, func(f *safetensors.File) error { return importPriors(s.Loss.Priors, f) }},
 		{PartMoments, exportFeatureMoments(s.Loss) != nil, func(f *safetensors.File) error { return importFeatureMoments(s.Loss, f) }},

@@ -146,7 +146,8 @@ type Config struct {
 	Loss           *loss.Loss
 	Heads          []Head // where the loss's heads come from, in its order
 	Schedule       optim.Schedule
-	ClipNorm       float64 // bound of the norm of all gradients; 0: none
+	Refit          optim.Schedule // of the last Refit.Steps steps, before which State.Measured is taken; zero: there are none
+	ClipNorm       float64        // bound of the norm of all gradients; 0: none
 	Collapse       Collapse
 	Plateau        Plateau
 	RankEvery      int // the effective rank is measured every so many steps; 0: never

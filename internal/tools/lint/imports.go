@@ -31,7 +31,7 @@ var layers = [][]string{
 	{"internal/heif", "internal/picture", "internal/review", "internal/sorter"},
 	{"internal/source"},
 	{"storage/dataset", "internal/texttower", "storage/weights"},
-	{"internal/appearance"},
+	{"internal/appearance", "internal/refit"},
 	{"internal/inventory", "internal/stock"},
 	{"internal/album", "worker/feed", "worker/inspect", "worker/model", "coordinator/audit", "coordinator/preflight", "coordinator/stage"},
 	{"worker/train", "worker/teachercache", "worker/export", "worker/agent", "coordinator/raftlog", "coordinator/api", "coordinator/history"},

@@ -145,9 +145,11 @@ func TestWrongUse(t *testing.T) {
 	}
 }
 
-func expect(t *testing.T, messages, pattern string) {
+func expect(t *testing.T, messages string, patterns ...string) {
 	t.Helper()
-	if !regexp.MustCompile(pattern).MatchString(messages) {
-		t.Errorf("no line matches %q in:\n%s", pattern, messages)
+	for _, pattern := range patterns {
+		if !regexp.MustCompile(pattern).MatchString(messages) {
+			t.Errorf("no line matches %q in:\n%s", pattern, messages)
+		}
 	}
 }

@@ -19,7 +19,7 @@ func atChance(f Figures, v *wire.Verdict) bool {
 	if c := f.Classifier.CrossValidated; f.Classifier.Accuracy == nil {
 		return c != nil && f.Classes > 1 && compare(max(c.Teacher, c.Untrained), c.Labels, 1/float64(f.Classes), math.MaxInt) != better
 	}
-	return v.Compared["guessing"] != better
+	return v.State == wire.StateFailed && v.Compared["guessing"] != better
 }
 
 // causes are the likely reasons for a student at chance, as far as the job leaves them possible. Each has its remedy.

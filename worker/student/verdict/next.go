@@ -14,8 +14,11 @@ const pretrained = "Start from pretrained weights: set student.init, or create t
 
 // lacking is the advice that comes before any other: too few pictures, or pictures that do not show the classes.
 func lacking(f Figures, v *wire.Verdict) (out []string) {
+	text := moreOfRare(f.Classifier.ByClass)
 	if f.scarce() {
-		text := fmt.Sprintf("Add images: %s for %s are too few. Aim for 30 or more per class.", plural.Count(f.Trained, "training image"), plural.Count(f.Classes, "class"))
+		text = fmt.Sprintf("Add images: %s for %s are too few. Aim for 30 or more per class.", plural.Count(f.Trained, "training image"), plural.Count(f.Classes, "class"))
+	}
+	if text != "" {
 		out, v.Actions = append(out, text), append(v.Actions, wire.Action{Action: wire.ActionPictures, Text: text})
 	}
 	if atChance(f, v) {

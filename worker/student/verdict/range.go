@@ -5,13 +5,18 @@ import (
 
 	"pupil/coordinator/wire"
 	"pupil/internal/plural"
+	"pupil/internal/refit"
 )
 
 // interval is where the accuracy on a few hundred new images falls in 95% of cases, if it was a share of n others. It is Wilson's interval (1927) for
 // the noise of both samples.
 func interval(share float64, n int) (low, high float64) {
 	const fresh = 400
-	n = max(1, n*fresh/(n+fresh))
+	return wilson(share, max(1, n*fresh/(n+fresh)))
+}
+
+// wilson is the 95% interval of a share of n images.
+func wilson(share float64, n int) (low, high float64) {
 	middle, margin := (share*float64(n)+z*z/2)/(float64(n)+z*z), Margin(share, n)
 	return max(0, middle-margin), min(1, middle+margin)
 }
@@ -87,9 +92,15 @@ func unmeasured(f Figures) (finding, next string) {
 				"A student that has learned its labels usually lands between the two; this one gets %s of them right.",
 				plural.Count(v.Labels, "label"), percent(v.Teacher), percent(v.Untrained), percent(v.Learned)),
 			"For a better estimate, label 50 more random images: " + measure
+	case f.Known > 0 && f.Spec.Dataset.Refit:
+		return "Accuracy on new images is unknown, because the student or its initial weights have learned the held-out images.",
+			fmt.Sprintf("To train a student further and still measure it, start from its run's folder %q.", refit.Folder)
 	case f.Unlabelled:
 		return "Accuracy on new images is unknown, because no image has a label. The student has learned to agree with its teacher, but agreement is not accuracy.",
 			"Label 50 random images: " + measure
+	}
+	if f.Review.InSeries {
+		return "Accuracy on new images is unknown, because the images come in series and none was held out.", "Take images at another place or time, " + measure
 	}
 	return "Accuracy on new images is unknown, because the job has no held-out images of its classes.",
 		"To measure accuracy, set aside a tenth of each class's images before training, and point dataset.test to them."

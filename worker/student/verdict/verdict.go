@@ -11,6 +11,7 @@ import (
 	"pupil/coordinator/wire"
 	"pupil/internal/plain"
 	"pupil/internal/plural"
+	"pupil/internal/refit"
 	"pupil/storage/dataset"
 )
 
@@ -27,6 +28,7 @@ type Figures struct {
 	Mistakes   string           // where the sheet of mistakes lies; "": there is none
 	Review     dataset.Review   // of the training images
 	Unlabelled bool             // none of these has a label
+	Unrefitted bool             // the job has a refit, but the student is from before it
 
 	Trained, Classes int // training images, and their classes; zeros: not known
 }
@@ -70,7 +72,7 @@ func Of(f Figures) *wire.Verdict {
 	}
 	if c.Accuracy == nil {
 		finding, next := unmeasured(f)
-		v.Findings, v.Next = slices.Concat([]string{finding}, caveats(f), left(f)), append(lacking(f, v), next)
+		v.Findings, v.Next = slices.Concat([]string{finding}, rareClasses(c.ByClass), caveats(f), left(f)), append(lacking(f, v), next)
 		v.Brief = v.Findings
 		return v
 	}
@@ -78,22 +80,25 @@ func Of(f Figures) *wire.Verdict {
 	if c.PeerImages > 0 {
 		judged = c.PeerImages
 	}
+	decisive := true
 	if c.Guessing != nil {
-		v.Compared["guessing"] = compare(*c.Accuracy, c.Images, *c.Guessing, math.MaxInt) // which is known exactly
+		v.Compared["guessing"], decisive = beatsGuessing(c)
 	}
 	for name, peer := range map[string]*float64{"untrained": c.Untrained, "teacher": c.Teacher} {
 		if peer != nil {
 			v.Compared[name] = compare(*c.Accuracy, c.Images, *peer, judged)
 		}
 	}
-	v.State = state(c, v.Compared)
+	if decisive {
+		v.State = state(c, v.Compared)
+	}
 	v.Findings = append(v.Findings, fmt.Sprintf("On %s that it was not trained on, the student's accuracy is %s (± %s).",
 		plural.Count(c.Images, "image"), percent(*c.Accuracy), plural.Count(Points(c.Margin), "point")))
 	v.Findings = append(v.Findings, peers(c, v.Compared)...)
 	if f.NoProbes {
 		v.Findings = append(v.Findings, withoutProbes(f))
 	}
-	v.Brief = slices.Concat(caveats(f), progress(c, v), left(f), confusions(v))
+	v.Brief = slices.Concat(rareClasses(c.ByClass), caveats(f), progress(f, v), left(f), confusions(v), refitted(f))
 	v.Findings = append(v.Findings, v.Brief...)
 	v.Next = next(f, v)
 	return v
@@ -120,7 +125,7 @@ func overfits(c wire.Classifier) bool {
 
 func state(c wire.Classifier, compared map[string]string) string {
 	switch {
-	case compared["guessing"] != better || compared["untrained"] == worse:
+	case compared["guessing"] != better || compared["untrained"] == worse && c.ByClass == nil: // balancing trades plain accuracy for the rare classes
 		return wire.StateFailed
 	case overfits(c):
 		return wire.StateOverfitting
@@ -142,7 +147,7 @@ func peers(c wire.Classifier, compared map[string]string) []string {
 	}{
 		{"guessing", "guessing", c.Guessing}, {"untrained", "the same network before training", c.Untrained}, {"teacher", "its teacher", c.Teacher},
 	} {
-		if p.value != nil {
+		if p.value != nil && (p.name != "guessing" || c.ByClass == nil) { // else rareClasses compares with guessing
 			parts = append(parts, fmt.Sprintf("%s %s (%s)", words[compared[p.name]], p.text, percent(*p.value)))
 		}
 	}
@@ -157,13 +162,18 @@ func peers(c wire.Classifier, compared map[string]string) []string {
 }
 
 // progress says whether it still learns or overfits.
-func progress(c wire.Classifier, v *wire.Verdict) []string {
-	known := ""
+func progress(f Figures, v *wire.Verdict) []string {
+	c, known := f.Classifier, ""
 	if c.Training != nil {
 		known = percent(*c.Training)
 	}
 	switch v.State {
+	case wire.StateUnknown:
+		return []string{"The held-out images are too few to show whether the student beats guessing."}
 	case wire.StateFailed:
+		if f.Review.InSeries && deref(c.Training) >= learnt {
+			return []string{"It has learned its training scenes, but fails on the held-out ones: do not use this student on new scenes."}
+		}
 		return []string{"Training made no measurable improvement: do not use this student."}
 	case wire.StateOverfitting:
 		return []string{fmt.Sprintf("It overfits: it gets %s of its training images right, but far fewer new ones.", known)}
@@ -172,6 +182,18 @@ func progress(c wire.Classifier, v *wire.Verdict) []string {
 			return []string{"It has not caught up with its teacher yet."}
 		}
 		return []string{fmt.Sprintf("It is still learning: even on its training images, its accuracy is only %s.", known)}
+	}
+	return nil
+}
+
+// refitted says which network was measured, if the job has a refit.
+func refitted(f Figures) []string {
+	switch step := f.Classifier.MeasuredStep; {
+	case step > 0:
+		return []string{fmt.Sprintf("These figures are those of the student after step %d (the run's folder %q). Its last steps then learned the held-out images too.",
+			step, refit.Folder)}
+	case f.Unrefitted:
+		return []string{"This student is from before the job's last steps, so it has not learned the held-out images."}
 	}
 	return nil
 }

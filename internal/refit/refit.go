@@ -1,0 +1,106 @@
+// Package refit plans the last steps of a job with dataset.refit, in which the student also learns the held-out images.
+//
+// Those images first measure the student as it is before these steps. A run keeps that network beside the finished one.
+package refit
+
+import (
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"pupil/coordinator/job"
+	"pupil/storage/dataset"
+)
+
+// Folder is where a run keeps the student as it was measured.
+const Folder = "measured"
+
+// Plan is a job's refit. The zero value is none.
+type Plan struct {
+	dataset.Refit
+	Data     *dataset.Dataset // the held-out images
+	Labels   []int            // theirs
+	Checksum string           // see [Checksum]
+	Skipped  string           // why a job that asks for a refit has none
+}
+
+// New plans the refit of a job with an order of its training images and a length in steps. It calls open for dataset.test if it needs that.
+func New(ctx context.Context, s *job.Spec, train *dataset.Dataset, o dataset.Order, steps int, open func(context.Context) (*dataset.Dataset, error)) (Plan, error) {
+	labelled := s.FitsHead() || slices.ContainsFunc(s.Loss, func(t job.Term) bool { return t.Name == job.TermCrossEntropy })
+	switch {
+	case !s.Dataset.Refit || s.Dataset.Test == "" || !s.Trains():
+		return Plan{}, nil
+	case s.Plateau.Patience > 0:
+		return Plan{Skipped: "plateau.patience may end the run before its last steps"}, nil
+	case !labelled || !s.Uses(job.FeaturesLogits):
+		return Plan{Skipped: "no term of the loss learns from labels"}, nil
+	case steps < 2:
+		return Plan{Skipped: "the job has only one step"}, nil
+	}
+	test, err := open(ctx)
+	if err != nil {
+		return Plan{}, err
+	}
+	p := Plan{Data: test}
+	if p.Checksum, err = Checksum(ctx, test); err != nil {
+		return Plan{}, err
+	}
+	if want := s.Dataset.RefitSHA256; want != "" && !strings.EqualFold(want, p.Checksum) {
+		return Plan{Skipped: "its images are not those of dataset.refit_sha256"}, nil
+	}
+	if p.Labels, err = labels(ctx, test, train.Manifest().Classes); err != nil {
+		return Plan{}, err
+	}
+	o.Refit.Count = test.Count()
+	p.Refit = dataset.Refit{From: steps - length(o, steps), Count: test.Count()}
+	return p, nil
+}
+
+// length gives the held-out images their share of the steps: in whole epochs, but at most half of the job.
+func length(o dataset.Order, steps int) int {
+	share := float64(o.Refit.Count) / float64(o.Count+o.Refit.Count)
+	epochs := max(1, int(math.Round(share*float64(steps)/float64(o.RefitSteps()))))
+	return min(epochs*o.RefitSteps(), steps/2)
+}
+
+// labels returns those of the held-out images as indices of the training images' classes.
+func labels(ctx context.Context, test *dataset.Dataset, classes []string) ([]int, error) {
+	labels, err := test.Labels(ctx)
+	if err != nil {
+		return nil, err
+	}
+	index, own := map[string]int{}, test.Manifest().Classes
+	for i, class := range classes {
+		index[class] = i
+	}
+	for i, label := range labels {
+		if label < 0 {
+			return nil, errors.New("dataset.refit: dataset.test has images without a label; label them, or set it to false")
+		}
+		at, known := index[own[label]]
+		if !known {
+			return nil, fmt.Errorf("dataset.refit: dataset.train lacks the class %.80q of dataset.test; add images of it, or set it to false", own[label])
+		}
+		labels[i] = at
+	}
+	return labels, nil
+}
+
+// Checksum identifies a dataset's images, however they are packed.
+func Checksum(ctx context.Context, d *dataset.Dataset) (string, error) {
+	sums, err := d.Sums(ctx)
+	slices.Sort(sums)
+	return fmt.Sprintf("%x", sha256.Sum256([]byte(strings.Join(sums, "\n")))), err
+}
+
+// Digest extends the digest of the training images to all that the job learns from.
+func (p Plan) Digest(train string) string {
+	if p.Data == nil {
+		return train
+	}
+	return fmt.Sprintf("%x", sha256.Sum256([]byte(train+p.Data.Digest())))
+}

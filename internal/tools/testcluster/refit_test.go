@@ -1,0 +1,72 @@
+//go:build e2e
+
+package testcluster_test
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"pupil/internal/tools/testcluster"
+	"pupil/internal/tools/testfile"
+)
+
+// TestRefit: the student learns the images that init held out, and no others. They measure only a network that has not seen them.
+func TestRefit(t *testing.T) {
+	t.Parallel()
+	folder, programs := clothes(t, 30), testcluster.Build(t)
+	at := func(name string) string { return filepath.Join(folder, name) }
+	do := func(program, args string) string {
+		t.Helper()
+		cmd := exec.CommandContext(t.Context(), program, strings.Fields(args)...)
+		cmd.Dir = folder
+		said, err := cmd.CombinedOutput()
+		if err != nil {
+			t.Fatalf("%s: %v\n%s", args, err, said)
+		}
+		return string(said)
+	}
+	same := func(a, b string) bool {
+		return do(programs.Worker, "classify "+a+" few/test") == do(programs.Worker, "classify "+b+" few/test")
+	}
+	const (
+		initJob = "init --minutes 0.1 --teacher none few/train "
+		run     = "run job/job.yaml --set steps=40 --set student.width=0.25 --set checkpoint.every=6 --storage "
+	)
+	expect(t, do(programs.Coordinator, initJob+"job --start-from none"), "239 images for training", "61 held out for validation, and learned in the last steps")
+	expect(t, do(programs.Coordinator, run+"one --workers 1"), "the student after step 32", "on 61 images")
+	expect(t, do(programs.Coordinator, "audit --folder one --json"), `"exactly_once": true`)
+	expect(t, do(programs.Worker, "classify one/student job/test"), "trained on 61")
+	expect(t, do(programs.Worker, "export one/student --out one.onnx"), "of 61 held-out images", "after step 32")
+	testfile.Read(t, at("one/student/novelty.safetensors"))
+
+	do(programs.Coordinator, run+"plain --set dataset.refit=false --set steps=32")
+	if !same("one/measured", "plain/student") || same("one/measured", "one/student") {
+		t.Error("the measured network is not that of the same steps without held-out images, or the refit has changed nothing")
+	}
+
+	do(programs.Coordinator, run+"two --workers 2")
+	for _, name := range []string{"checkpoints/00000040", "student", "measured", "summary.json", "trained.json", "raft"} {
+		if err := os.RemoveAll(at("two/" + name)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	do(programs.Coordinator, run+"two --workers 1 --resume")
+	for _, name := range []string{"/student/model.safetensors", "/measured/model.safetensors"} {
+		if string(testfile.Read(t, at("one"+name))) != string(testfile.Read(t, at("two"+name))) {
+			t.Errorf("%s differs with two workers and a resume within the refit", name)
+		}
+	}
+
+	do(programs.Coordinator, "data import few/test own")
+	expect(t, do(programs.Coordinator, run+"other --set steps=32 --set dataset.test="+at("own")), "not trained on dataset.test")
+	if !same("other/student", "plain/student") {
+		t.Error("the user's own test images have changed the student")
+	}
+
+	expect(t, do(programs.Coordinator, run+"again --set steps=2 --set student.init="+at("one/student")), "accuracy not known")
+	expect(t, do(programs.Coordinator, initJob+"further --start-from one/student"), "starting from one/measured", "61 held out")
+	expect(t, do(programs.Coordinator, initJob+"all --start-from one/student --hold-out 0"), "300 images for training", "none are held out")
+}

@@ -1,0 +1,96 @@
+package student
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"pupil/internal/hubref"
+	"pupil/internal/novelty"
+	"pupil/internal/refit"
+	"pupil/storage"
+	"pupil/storage/location"
+	"pupil/storage/weights"
+)
+
+// refitted reports whether the model has learned its job's held-out images.
+func (m *Model) refitted() bool { return m.Config.Provenance != nil && m.Config.Provenance.Refit != "" }
+
+// Measured returns the network that the job's held-out images measure: the student as it was before it learned them, which its run keeps. It returns m
+// itself if that never learned them, or is no longer in its run.
+func (m *Model) Measured(ctx context.Context) (*Model, error) {
+	if !m.refitted() || m.Folder == nil {
+		return m, nil
+	}
+	run, err := m.run(ctx)
+	if err != nil {
+		return m, context.Cause(ctx)
+	}
+	before, err := Load(ctx, storage.Prefix(run, refit.Folder))
+	switch {
+	case errors.Is(err, storage.ErrNotFound):
+		return m, nil
+	case err != nil:
+		return nil, fmt.Errorf("load the measured student: %w", err)
+	}
+	if p, own := before.Config.Provenance, m.Config.Provenance; p == nil || p.Job != own.Job || p.Dataset != own.Dataset {
+		return m, nil
+	}
+	return before, nil
+}
+
+// run opens the folder that contains the model's.
+func (m *Model) run(ctx context.Context) (storage.Bucket, error) {
+	parent, _, err := location.Split(m.Folder.URL())
+	if err != nil {
+		return nil, err
+	}
+	return location.Open(ctx, parent)
+}
+
+// learnedTest reports whether a refit has shown the held-out images to a student, or to the weights that it started from.
+func (e *evaluation) learnedTest(ctx context.Context, m *Model) (bool, error) {
+	if start := e.job.Spec.Student.Init; !m.refitted() && start != "" && !hubref.Explicit(start) && !weights.Name(start) {
+		if initial, err := Open(ctx, start); err == nil { // weights that have moved reveal nothing
+			m = initial
+		}
+	}
+	if !m.refitted() {
+		return false, nil
+	}
+	checksum, err := refit.Checksum(ctx, e.test)
+	return checksum == m.Config.Provenance.Refit, err
+}
+
+// calibrateFinal gives a refitted student the limits that the held-out images have set for the measured one. No image is left that could set its own.
+func (e *evaluation) calibrateFinal(ctx context.Context, final, measured *Model) error {
+	threshold, err := measured.OwnThreshold(ctx)
+	if err == nil && threshold != nil {
+		err = final.saveThreshold(ctx, threshold)
+	}
+	if err != nil {
+		return err
+	}
+	calibrated, err := measured.OwnDetector(ctx)
+	if err != nil {
+		return err
+	}
+	e.report("its novelty detector")
+	training, err := e.familiarFeatures(ctx, final)
+	if err != nil {
+		return err
+	}
+	held, err := e.features(ctx, final, e.test, max(1, len(training.Labels)*e.test.Count()/e.job.Data.Count()))
+	if err != nil {
+		return err
+	}
+	d := novelty.Fit(slices.Concat(training.Values, held.Values), nil, training.Width)
+	if d == nil {
+		return nil
+	}
+	if calibrated != nil {
+		d.Limit = max(d.Limit, calibrated.Limit)
+	}
+	return final.saveDetector(ctx, d)
+}

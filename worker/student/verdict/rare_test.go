@@ -1,0 +1,34 @@
+package verdict_test
+
+import (
+	"strings"
+	"testing"
+
+	"pupil/coordinator/wire"
+	"pupil/worker/student/verdict"
+)
+
+func TestRareClasses(t *testing.T) {
+	for _, c := range []struct {
+		good, defective [2]int // right, of
+		state, says     string
+	}{
+		{[2]int{20, 20}, [2]int{1, 1}, wire.StateUnknown, "Too rare to measure: defective (1 of 1 right)"},
+		{[2]int{20, 20}, [2]int{0, 0}, wire.StateUnknown, "defective (none held out)"},
+		{[2]int{372, 400}, [2]int{19, 20}, wire.StateSettled, "mean over classes: 94%"}, // a plain accuracy below that of guessing
+		{[2]int{400, 400}, [2]int{0, 20}, wire.StateFailed, "Rare: defective (0 of 20 right)"},
+	} {
+		n := c.good[1] + c.defective[1]
+		recalls := []wire.Recall{{Class: "good", Right: c.good[0], Of: c.good[1]}, {Class: "defective", Right: c.defective[0], Of: c.defective[1]}}
+		v := verdict.Of(verdict.Figures{Spec: spec(t), Classifier: wire.Classifier{
+			Images: n, Accuracy: share(float64(c.good[0]+c.defective[0]) / float64(n)), Guessing: share(float64(c.good[1]) / float64(n)),
+			ByClass: verdict.ByClass(recalls, []int{100, 5}),
+		}})
+		if v.State != c.state || !strings.Contains(v.Text(), c.says) || strings.Contains(v.Text(), "16-bit") != (c.state == wire.StateFailed) {
+			t.Errorf("%+v: %s\n%s", c, v.State, v.Text())
+		}
+	}
+	if b := verdict.ByClass([]wire.Recall{{Right: 9, Of: 10}, {Right: 5, Of: 20}}, []int{50, 100}); b != nil {
+		t.Errorf("even classes have %+v", b)
+	}
+}
