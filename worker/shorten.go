@@ -137,10 +137,10 @@ func (e *exporting) measureNetwork(cmd *cobra.Command, m *student.Model, c *expo
 	}
 	s.count(c, p, r)
 	if s.Measured > 0 && p.total > 0 {
-		meter.notice(fmt.Sprintf("note: the accuracy is measured on a sample of %d of the %d images", len(p.images), p.total))
+		meter.Notice(fmt.Sprintf("note: the accuracy is measured on a sample of %d of the %d images", len(p.images), p.total))
 	}
 	if len(trained) > 0 {
-		p.left.print(meter.notice, s.Measured, unknownClass)
+		p.left.print(meter.Notice, s.Measured, unknownClass)
 	}
 	return s, nil
 }
