@@ -10,6 +10,7 @@ import (
 	"pupil/internal/novelty"
 	"pupil/internal/refit"
 	"pupil/storage"
+	"pupil/storage/dataset"
 	"pupil/storage/location"
 	"pupil/storage/weights"
 )
@@ -85,7 +86,9 @@ func (e *evaluation) calibrateFinal(ctx context.Context, final, measured *Model)
 	if err != nil {
 		return err
 	}
-	d := novelty.Fit(slices.Concat(training.Values, held.Values), nil, training.Width)
+	both := Features{Width: training.Width, Values: slices.Concat(training.Values, held.Values), Labels: slices.Concat(training.Labels, held.Labels)}
+	both = both.Pick(dataset.SpreadLabels(both.Labels, len(training.Labels))) // more images would lower all scores, which the limit does not allow for
+	d := novelty.Fit(both.Values, nil, both.Width)
 	if d == nil {
 		return nil
 	}
