@@ -3,7 +3,7 @@
 GO       ?= go
 BIN      := bin
 VERSION  := $(shell git describe --tags --always --dirty 2>/dev/null || echo unknown)
-LDFLAGS  := -s -w -X pupil/internal/version.version=$(VERSION)
+LDFLAGS  := -s -w -X pupil/internal/base/version.version=$(VERSION)
 # Tools and test dependencies are kept here, outside the tree.
 CACHE    ?= $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/pupil
 TOOLS    := $(CACHE)/tools
@@ -96,7 +96,7 @@ chart: ## test the Helm chart, container images, compose file and systemd units
 SEQUENTIAL := machine|scaling|audit|authority|cluster|job|recipe|view|archive|labels|location|pickle|safetensors|tfjs|torchfile|weights|plain|table|verdict
 NUMERIC    := ^Test(Learning|OverClustering|LargeIsStored|LargeIsDamaged|Wire16|AverageAndClip|Plateau|PlanDoesNotMatterInAnyKernel)$$
 RACE        = -race -tags e2e $$($(GO) list ./allreduce/... ./storage/... ./worker/feed ./worker/train ./worker/student/... ./worker/agent \
-	./coordinator/... ./loss/... ./internal/source ./internal/album | grep -Ev '/($(SEQUENTIAL))$$')
+	./coordinator/... ./loss/... ./internal/data/source ./internal/app/album | grep -Ev '/($(SEQUENTIAL))$$')
 GCC        := command -v gcc >/dev/null || .ci/apt gcc libc6-dev
 
 # The detector does not see assembly.
@@ -112,7 +112,7 @@ e2e: build ## run the end-to-end tests: clusters, faults, S3, guides, exports an
 	$(GO) test -count=1 -timeout 40m -tags e2e -skip 'Partitions|Upgrade|Metrics$$|^Test(Job|Specimens|Surface|TooLarge|Large)$$' -v ./internal/tools/testcluster
 	@$(MAKE) upgrades
 	@if test "$$(id -u)" = 0; then $(MAKE) partitions; else echo "not root: partitions are left out"; fi
-	$(GO) test -count=1 -timeout 20m -tags e2e -run 'MinIO|Versity|Hub' ./storage/s3 ./worker ./worker/model ./internal/tokenizer
+	$(GO) test -count=1 -timeout 20m -tags e2e -run 'MinIO|Versity|Hub' ./storage/s3 ./worker ./worker/model ./internal/models/tokenizer
 
 .PHONY: stores
 stores: ## install MinIO and versitygw for the tests

@@ -15,7 +15,7 @@ import (
 	"pupil/allreduce"
 	"pupil/allreduce/linktest"
 	"pupil/allreduce/memlink"
-	"pupil/internal/random"
+	"pupil/internal/base/random"
 )
 
 func links(size int) (mem []*memlink.Link, all []allreduce.Link) {

@@ -12,7 +12,7 @@ import (
 
 	"pupil/allreduce"
 	"pupil/allreduce/linktest"
-	"pupil/internal/random"
+	"pupil/internal/base/random"
 	"pupil/internal/tools/testfile"
 )
 

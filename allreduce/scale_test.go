@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"pupil/allreduce"
-	"pupil/internal/random"
+	"pupil/internal/base/random"
 	"pupil/internal/tools/testfile"
 )
 

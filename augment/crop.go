@@ -3,8 +3,8 @@ package augment
 import (
 	"math"
 
-	"pupil/internal/random"
-	"pupil/internal/random/elementary"
+	"pupil/internal/base/random"
+	"pupil/internal/base/random/elementary"
 )
 
 // attempts is how often torchvision draws a rectangle before it gives up.

@@ -12,5 +12,5 @@
 //
 // A view is a function of the configuration, the key and the pixels alone. Each operation has its own random stream, so an operation that is switched on
 // or off does not change what another draws. Nothing depends on time, on goroutines or on the architecture: every product that is followed by a sum is
-// rounded by itself, and the elementary functions are internal/random/elementary's.
+// rounded by itself, and the elementary functions are internal/base/random/elementary's.
 package augment

@@ -3,7 +3,7 @@ package augment
 import (
 	"math"
 
-	"pupil/internal/random/elementary"
+	"pupil/internal/base/random/elementary"
 )
 
 // draw chooses the rectangle that is replaced, or says that none is: the algorithm of torchvision's

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"sync"
 
-	"pupil/internal/random"
+	"pupil/internal/base/random"
 )
 
 // Values of Key.View: a job's two augmentations of one image.

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"pupil/augment"
-	"pupil/internal/random"
+	"pupil/internal/base/random"
 	"pupil/internal/tools/testfile"
 )
 

@@ -3,7 +3,7 @@ package augment
 import (
 	"math"
 
-	"pupil/internal/random/elementary"
+	"pupil/internal/base/random/elementary"
 )
 
 // drawAngle returns the angle of a view in degrees, counterclockwise.

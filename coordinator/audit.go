@@ -14,7 +14,7 @@ import (
 	"pupil/coordinator/audit"
 	"pupil/coordinator/job"
 	"pupil/coordinator/wire"
-	"pupil/internal/config"
+	"pupil/internal/cli/config"
 	"pupil/storage"
 	"pupil/storage/checkpoint"
 	"pupil/storage/location"

@@ -8,7 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"pupil/coordinator/control"
-	"pupil/internal/config"
+	"pupil/internal/cli/config"
 )
 
 func brokerCommand() *cobra.Command {

@@ -13,9 +13,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"pupil/internal/config"
-	"pupil/internal/inventory"
-	"pupil/internal/plain"
+	"pupil/internal/app/inventory"
+	"pupil/internal/base/plain"
+	"pupil/internal/cli/config"
 	"pupil/storage/location"
 )
 

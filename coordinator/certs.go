@@ -13,9 +13,9 @@ import (
 	"github.com/jedib0t/go-pretty/v6/table"
 	"github.com/spf13/cobra"
 
-	"pupil/internal/certificate"
-	"pupil/internal/config"
-	"pupil/internal/disk"
+	"pupil/internal/base/disk"
+	"pupil/internal/cli/config"
+	"pupil/internal/ops/certificate"
 )
 
 // The authority's files in a folder.

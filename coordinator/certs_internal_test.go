@@ -3,7 +3,7 @@ package main
 import (
 	"testing"
 
-	"pupil/internal/certificate"
+	"pupil/internal/ops/certificate"
 	"pupil/internal/tools/testdisk"
 )
 

@@ -20,8 +20,8 @@ import (
 	"pupil/coordinator/chaos"
 	"pupil/coordinator/job"
 	"pupil/coordinator/local"
-	"pupil/internal/config"
-	"pupil/internal/disk"
+	"pupil/internal/base/disk"
+	"pupil/internal/cli/config"
 )
 
 type chaosFlags struct {

@@ -11,7 +11,7 @@ import (
 
 	"pupil/coordinator/chaos"
 	"pupil/coordinator/job"
-	"pupil/internal/config"
+	"pupil/internal/cli/config"
 )
 
 const example = "../deploy/examples/fashion.yaml"

@@ -5,7 +5,7 @@ package main
 import (
 	"github.com/spf13/cobra"
 
-	"pupil/internal/config"
+	"pupil/internal/cli/config"
 )
 
 // chaosCommand says where the command is: it stops and kills processes as Unix systems do.

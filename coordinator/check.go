@@ -15,11 +15,12 @@ import (
 	"github.com/spf13/cobra"
 
 	"pupil/coordinator/check"
-	"pupil/internal/config"
-	"pupil/internal/disk"
-	"pupil/internal/plain"
-	"pupil/internal/review"
-	"pupil/internal/task"
+	"pupil/internal/base/disk"
+	"pupil/internal/base/plain"
+	"pupil/internal/base/progress"
+	"pupil/internal/base/usage"
+	"pupil/internal/cli/config"
+	"pupil/internal/learn/review"
 )
 
 // checking is what the command was asked.
@@ -96,7 +97,7 @@ func (c *checking) run(cmd *cobra.Command) error {
 	defer stop()
 	messages := cmd.ErrOrStderr()
 	c.Notice = func(text string) { fmt.Fprintln(messages, plain.Line(text)) }
-	c.Progress = func(what, unit string) task.Progress { return config.Meter(messages, what, unit) }
+	c.Progress = func(what, unit string) progress.Progress { return config.Meter(messages, what, unit) }
 	r, err := check.Run(ctx, c.Config)
 	if err == nil {
 		defer r.Close()
@@ -107,7 +108,7 @@ func (c *checking) run(cmd *cobra.Command) error {
 	switch {
 	case ctx.Err() != nil:
 		return errors.New("interrupted; the features computed so far are cached")
-	case errors.Is(err, task.ErrUsage):
+	case errors.Is(err, usage.Err):
 		return config.Usage(err)
 	case err != nil:
 		return err

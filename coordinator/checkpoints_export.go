@@ -8,8 +8,8 @@ import (
 
 	"pupil/coordinator/local"
 	"pupil/coordinator/wire"
-	"pupil/internal/config"
-	"pupil/internal/fileset"
+	"pupil/internal/cli/config"
+	"pupil/internal/data/fileset"
 	"pupil/storage"
 	"pupil/storage/checkpoint"
 )

@@ -11,8 +11,8 @@ import (
 
 	"pupil/coordinator/api"
 	"pupil/coordinator/control"
-	"pupil/internal/config"
-	"pupil/internal/plural"
+	"pupil/internal/base/plural"
+	"pupil/internal/cli/config"
 )
 
 // clientFlags say how a command reaches a cluster.

@@ -10,9 +10,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"pupil/internal/config"
-	"pupil/internal/disk"
-	"pupil/internal/plain"
+	"pupil/internal/base/disk"
+	"pupil/internal/base/plain"
+	"pupil/internal/cli/config"
 	"pupil/storage"
 	"pupil/storage/dataset"
 	"pupil/storage/location"

@@ -13,8 +13,8 @@ import (
 
 	"pupil/augment"
 	"pupil/augment/sheet"
-	"pupil/internal/config"
-	"pupil/internal/disk"
+	"pupil/internal/base/disk"
+	"pupil/internal/cli/config"
 	"pupil/storage/dataset"
 )
 

@@ -17,8 +17,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"pupil/coordinator/api"
-	"pupil/internal/config"
-	"pupil/internal/diagnose"
+	"pupil/internal/cli/config"
+	"pupil/internal/ops/diagnose"
 )
 
 func diagnoseCommand() *cobra.Command {

@@ -10,8 +10,8 @@ import (
 
 	"pupil/coordinator/control"
 	"pupil/coordinator/serve"
-	"pupil/internal/config"
-	"pupil/internal/hostport"
+	"pupil/internal/cli/config"
+	"pupil/internal/ops/hostport"
 )
 
 // The ports of a broker within a coordinator, as NATS servers have them.

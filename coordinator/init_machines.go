@@ -11,7 +11,7 @@ import (
 	"pupil/coordinator/api"
 	"pupil/coordinator/local"
 	"pupil/coordinator/newjob"
-	"pupil/internal/config"
+	"pupil/internal/cli/config"
 	"pupil/storage/diskcache"
 )
 

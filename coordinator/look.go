@@ -13,8 +13,8 @@ import (
 	"pupil/coordinator/api"
 	"pupil/coordinator/check"
 	"pupil/coordinator/wire"
-	"pupil/internal/config"
-	"pupil/internal/workercmd"
+	"pupil/internal/cli/config"
+	"pupil/internal/ops/workercmd"
 
 	"pupil/storage/location"
 )

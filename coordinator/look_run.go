@@ -19,9 +19,9 @@ import (
 	"pupil/coordinator/cluster"
 	"pupil/coordinator/job"
 	"pupil/coordinator/wire"
-	"pupil/internal/config"
-	"pupil/internal/plain"
-	"pupil/internal/workercmd"
+	"pupil/internal/base/plain"
+	"pupil/internal/cli/config"
+	"pupil/internal/ops/workercmd"
 	"pupil/storage"
 	"pupil/storage/dataset"
 	"pupil/storage/location"
@@ -172,7 +172,7 @@ func (l *lookRequest) execute(ctx context.Context, packed string, s *dataset.Sou
 	}
 	display := newDisplay(l.cmd.ErrOrStderr())
 	defer display.Close()
-	if r, err = progress(ctx, l.client, in.Run, display); err != nil {
+	if r, err = followRun(ctx, l.client, in.Run, display); err != nil {
 		running = true
 		l.notice(fmt.Sprintf("no longer watching; the run continues in %s: coordinator watch %s, or coordinator cancel %[2]s", location.Redact(planned.Storage), in.Run))
 		return nil, nil, err

@@ -10,7 +10,7 @@ import (
 
 	"pupil/coordinator/api"
 	"pupil/coordinator/raftlog"
-	"pupil/internal/config"
+	"pupil/internal/cli/config"
 )
 
 func membersCommand() *cobra.Command {

@@ -16,10 +16,10 @@ import (
 	"pupil/coordinator/job"
 	"pupil/coordinator/local"
 	"pupil/coordinator/wire"
-	"pupil/internal/config"
-	"pupil/internal/system"
-	"pupil/internal/tracing"
-	"pupil/internal/version"
+	"pupil/internal/base/system"
+	"pupil/internal/base/version"
+	"pupil/internal/cli/config"
+	"pupil/internal/ops/tracing"
 	"pupil/storage/diskcache"
 )
 

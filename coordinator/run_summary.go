@@ -11,7 +11,7 @@ import (
 
 	"pupil/coordinator/local"
 	"pupil/coordinator/wire"
-	"pupil/internal/refit"
+	"pupil/internal/data/refit"
 )
 
 // printSummary ends a run: what was trained, what to do with it, and last the teacher and the student side by side. The job is that of a file with

@@ -19,10 +19,10 @@ import (
 	"pupil/coordinator/raftlog"
 	"pupil/coordinator/serve"
 	"pupil/coordinator/wire"
-	"pupil/internal/certificate"
-	"pupil/internal/config"
-	"pupil/internal/tracing"
-	"pupil/internal/version"
+	"pupil/internal/base/version"
+	"pupil/internal/cli/config"
+	"pupil/internal/ops/certificate"
+	"pupil/internal/ops/tracing"
 	"pupil/storage/location"
 )
 

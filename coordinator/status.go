@@ -13,8 +13,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"pupil/coordinator/api"
-	"pupil/internal/config"
-	"pupil/internal/plain"
+	"pupil/internal/base/plain"
+	"pupil/internal/cli/config"
 )
 
 func listCommand() *cobra.Command {

@@ -11,10 +11,10 @@ import (
 	"pupil/coordinator/local"
 	"pupil/coordinator/newjob"
 	"pupil/coordinator/studio"
-	"pupil/internal/config"
-	"pupil/internal/stock"
-	"pupil/internal/system"
-	"pupil/internal/version"
+	"pupil/internal/base/system"
+	"pupil/internal/base/version"
+	"pupil/internal/cli/config"
+	"pupil/internal/models/stock"
 	"pupil/storage/location"
 )
 

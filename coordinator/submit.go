@@ -19,7 +19,7 @@ import (
 	"pupil/coordinator/job"
 	"pupil/coordinator/local"
 	"pupil/coordinator/preflight"
-	"pupil/internal/config"
+	"pupil/internal/cli/config"
 	"pupil/storage/location"
 )
 
@@ -137,7 +137,7 @@ func follow(cmd *cobra.Command, c *api.Client, name string, asJSON bool) error {
 	messages := cmd.ErrOrStderr()
 	display := newDisplay(messages)
 	defer display.Close()
-	last, err := progress(ctx, c, name, display)
+	last, err := followRun(ctx, c, name, display)
 	display.Close()
 	switch {
 	case ctx.Err() != nil:
@@ -158,8 +158,8 @@ func follow(cmd *cobra.Command, c *api.Client, name string, asJSON bool) error {
 	return nil
 }
 
-// progress shows a run until it is over, and returns how it stands then.
-func progress(ctx context.Context, c *api.Client, name string, display local.Display) (*api.Run, error) {
+// followRun shows a run until it is over, and returns how it stands then.
+func followRun(ctx context.Context, c *api.Client, name string, display local.Display) (*api.Run, error) {
 	said, step, look := "", 0, local.LookProgress{}
 	last, err := c.Follow(ctx, name, func(r *api.Run) {
 		text := fmt.Sprintf("%s is %s", name, r.Phase)

@@ -13,7 +13,7 @@ import (
 
 	"pupil/coordinator/api"
 	"pupil/coordinator/cluster"
-	"pupil/internal/config"
+	"pupil/internal/cli/config"
 )
 
 func tokensCommand() *cobra.Command {

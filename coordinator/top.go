@@ -17,7 +17,7 @@ import (
 
 	"pupil/coordinator/api"
 	"pupil/coordinator/cluster"
-	"pupil/internal/config"
+	"pupil/internal/cli/config"
 )
 
 func topCommand() *cobra.Command {

@@ -11,7 +11,7 @@ import (
 	"pupil/coordinator/job"
 	"pupil/coordinator/local"
 	"pupil/coordinator/preflight"
-	"pupil/internal/config"
+	"pupil/internal/cli/config"
 )
 
 func validateCommand() *cobra.Command {

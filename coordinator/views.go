@@ -10,7 +10,7 @@ import (
 
 	"pupil/coordinator/job"
 	"pupil/coordinator/local"
-	"pupil/internal/config"
+	"pupil/internal/cli/config"
 )
 
 func viewsCommand() *cobra.Command {

@@ -11,8 +11,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"pupil/coordinator/api"
-	"pupil/internal/config"
-	"pupil/internal/plain"
+	"pupil/internal/base/plain"
+	"pupil/internal/cli/config"
 )
 
 func watchCommand() *cobra.Command {

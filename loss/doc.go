@@ -99,5 +99,5 @@
 // cross_entropy, mixture, moments) travel as a whole part and a fraction. Only such a value, reported, is clamped (at 2^32 nat a sample);
 // a gradient never is. Teacher's features that are standardised may be up to 2^16; a larger one is an error.
 //
-// exp and log are those of internal/random/elementary: math.Exp and math.Log give other last bits on other processors.
+// exp and log are those of internal/base/random/elementary: math.Exp and math.Log give other last bits on other processors.
 package loss

@@ -3,7 +3,7 @@ package loss
 import (
 	"slices"
 
-	"pupil/internal/random"
+	"pupil/internal/base/random"
 )
 
 // Head is a pair of features that terms compare, by its widths: logits, pooled features or feature maps, of teacher and student.

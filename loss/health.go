@@ -1,6 +1,6 @@
 package loss
 
-import "pupil/internal/random/elementary"
+import "pupil/internal/base/random/elementary"
 
 // Health says how a student is doing, from the global batch: what a user watches besides the loss. It is about the
 // softmaxes of the prior mutual information, or else of the first kl, or else of the features of the first l2 or cosine,

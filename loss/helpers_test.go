@@ -8,7 +8,7 @@ import (
 	"sync"
 	"testing"
 
-	"pupil/internal/random"
+	"pupil/internal/base/random"
 	"pupil/internal/tools/testfile"
 	"pupil/loss"
 )

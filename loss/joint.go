@@ -1,8 +1,8 @@
 package loss
 
 import (
+	"pupil/internal/base/random/elementary"
 	"pupil/internal/kernel"
-	"pupil/internal/random/elementary"
 )
 
 // joint is a joint distribution of the teacher's and the student's class, with what is derived from it.

@@ -3,8 +3,8 @@ package loss
 import (
 	"fmt"
 
+	"pupil/internal/base/random/elementary"
 	"pupil/internal/kernel"
-	"pupil/internal/random/elementary"
 )
 
 // mutual evaluates the prior mutual information of one feature group. Everything but v is global and equal in all

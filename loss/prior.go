@@ -4,7 +4,7 @@ import (
 	"errors"
 	"fmt"
 
-	"pupil/internal/random"
+	"pupil/internal/base/random"
 )
 
 // Prior is the state of the student's prior p(s) = softmax(z), z_j = sum_g w_g (m_gj + d_gj a_gj). M and D are learnt,

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"testing"
 
-	"pupil/internal/random"
-	"pupil/internal/random/elementary"
+	"pupil/internal/base/random"
+	"pupil/internal/base/random/elementary"
 	"pupil/loss"
 )
 

@@ -5,7 +5,7 @@ import (
 	"sync"
 	"testing"
 
-	"pupil/internal/random"
+	"pupil/internal/base/random"
 	"pupil/loss"
 )
 

@@ -1,8 +1,8 @@
 package loss
 
 import (
+	"pupil/internal/base/random/elementary"
 	"pupil/internal/kernel"
-	"pupil/internal/random/elementary"
 )
 
 const (

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"io"
 
-	"pupil/internal/system"
+	"pupil/internal/base/system"
 )
 
 // Mapper is what the reader of a Get can be as well: a file of this machine.

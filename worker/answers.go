@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"pupil/augment/sheet"
-	"pupil/internal/plural"
+	"pupil/internal/base/plural"
 	"pupil/worker/student"
 	"pupil/worker/student/images"
 	"pupil/worker/student/report"

@@ -10,9 +10,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"pupil/coordinator/job"
-	"pupil/internal/config"
-	"pupil/internal/disk"
-	"pupil/internal/plural"
+	"pupil/internal/base/disk"
+	"pupil/internal/base/plural"
+	"pupil/internal/cli/config"
 	"pupil/storage"
 	"pupil/storage/dataset"
 	"pupil/worker/setup"

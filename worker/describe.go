@@ -7,8 +7,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"pupil/internal/config"
-	"pupil/internal/workercmd"
+	"pupil/internal/cli/config"
+	"pupil/internal/ops/workercmd"
 )
 
 // describeCommand is how coordinator studio sorts and searches by words. It is not a promise to users, who have classify --classes.

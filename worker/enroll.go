@@ -10,8 +10,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"pupil/internal/config"
-	"pupil/internal/plural"
+	"pupil/internal/base/plural"
+	"pupil/internal/cli/config"
 	"pupil/storage"
 	"pupil/worker/student"
 	"pupil/worker/student/gallery"

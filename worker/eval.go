@@ -12,7 +12,7 @@ import (
 
 	"pupil/coordinator/job"
 	"pupil/coordinator/wire"
-	"pupil/internal/config"
+	"pupil/internal/cli/config"
 	"pupil/storage"
 	"pupil/worker/nn"
 	"pupil/worker/student"

@@ -13,7 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"pupil/internal/config"
+	"pupil/internal/cli/config"
 	"pupil/internal/tools/testfile"
 	"pupil/storage/safetensors"
 	"pupil/worker/nn"

@@ -11,9 +11,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"pupil/internal/config"
-	"pupil/internal/disk"
-	"pupil/internal/plural"
+	"pupil/internal/base/disk"
+	"pupil/internal/base/plural"
+	"pupil/internal/cli/config"
 	"pupil/storage/location"
 	"pupil/worker/nn"
 	"pupil/worker/student"

@@ -9,9 +9,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"pupil/internal/config"
-	"pupil/internal/hubref"
-	"pupil/internal/plural"
+	"pupil/internal/base/plural"
+	"pupil/internal/cli/config"
+	"pupil/internal/models/hubref"
 	"pupil/storage/location"
 	"pupil/worker/student"
 	"pupil/worker/student/images"

@@ -10,7 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"pupil/internal/disk"
+	"pupil/internal/base/disk"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testhub"
 	"pupil/internal/tools/testmodel"

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"text/tabwriter"
 
-	"pupil/internal/plural"
+	"pupil/internal/base/plural"
 	"pupil/worker/student"
 	"pupil/worker/student/verdict"
 )

@@ -8,8 +8,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"pupil/internal/config"
-	"pupil/internal/plain"
+	"pupil/internal/base/plain"
+	"pupil/internal/cli/config"
 	"pupil/worker/student/gallery"
 )
 

@@ -7,9 +7,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"pupil/internal/config"
-	"pupil/internal/plain"
-	"pupil/internal/plural"
+	"pupil/internal/base/plain"
+	"pupil/internal/base/plural"
+	"pupil/internal/cli/config"
 	"pupil/worker/student"
 	"pupil/worker/student/gallery"
 )

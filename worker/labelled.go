@@ -8,9 +8,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"pupil/internal/config"
-	"pupil/internal/plain"
-	"pupil/internal/plural"
+	"pupil/internal/base/plain"
+	"pupil/internal/base/plural"
+	"pupil/internal/cli/config"
 	"pupil/storage/dataset"
 	"pupil/worker/student/images"
 )

@@ -10,7 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"pupil/internal/config"
+	"pupil/internal/cli/config"
 	"pupil/internal/kernel"
 )
 

@@ -6,8 +6,8 @@ import (
 	"fmt"
 
 	"pupil/coordinator/job"
-	"pupil/internal/config"
-	"pupil/internal/hubref"
+	"pupil/internal/cli/config"
+	"pupil/internal/models/hubref"
 	"pupil/storage"
 	"pupil/worker/nn"
 	"pupil/worker/setup"

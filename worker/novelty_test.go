@@ -12,8 +12,8 @@ import (
 	"strings"
 	"testing"
 
-	"pupil/internal/novelty"
-	"pupil/internal/random"
+	"pupil/internal/base/random"
+	"pupil/internal/net/novelty"
 	"pupil/internal/tools/testbucket"
 	"pupil/internal/tools/testfile"
 	"pupil/storage/safetensors"

@@ -15,9 +15,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"pupil/internal/charset"
-	"pupil/internal/config"
-	"pupil/internal/version"
+	"pupil/internal/base/charset"
+	"pupil/internal/base/version"
+	"pupil/internal/cli/config"
 	"pupil/worker/student"
 	"pupil/worker/student/gallery"
 	"pupil/worker/student/serve"

@@ -13,9 +13,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"pupil/augment"
-	"pupil/internal/config"
-	"pupil/internal/plain"
-	"pupil/internal/plural"
+	"pupil/internal/base/plain"
+	"pupil/internal/base/plural"
+	"pupil/internal/cli/config"
 	"pupil/worker/export"
 	"pupil/worker/student"
 	"pupil/worker/student/images"

@@ -5,7 +5,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"pupil/internal/progress"
+	"pupil/internal/base/progress"
 )
 
 // reportStatus prints the newest text that was given to set, at the pace of a log and until stop returns. Short work prints nothing.

@@ -6,8 +6,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"pupil/internal/config"
-	"pupil/internal/plural"
+	"pupil/internal/base/plural"
+	"pupil/internal/cli/config"
 	"pupil/worker/student"
 	"pupil/worker/student/gallery"
 	"pupil/worker/student/images"

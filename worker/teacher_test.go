@@ -21,7 +21,7 @@ func reader(t *testing.T, kind string) string {
 	m := testmodel.All(t)[kind]
 	m.Shapes["text_model.embeddings.position_embedding.weight"][0] = 32
 	folder := m.Write(t)
-	if err := os.CopyFS(folder, os.DirFS("../internal/tokenizer/testdata/"+kind)); err != nil {
+	if err := os.CopyFS(folder, os.DirFS("../internal/models/tokenizer/testdata/"+kind)); err != nil {
 		t.Fatal(err)
 	}
 	return folder

@@ -10,8 +10,8 @@ import (
 
 	"pupil/augment"
 	"pupil/coordinator/job"
-	"pupil/internal/config"
-	"pupil/internal/hubref"
+	"pupil/internal/cli/config"
+	"pupil/internal/models/hubref"
 	"pupil/storage"
 	"pupil/storage/dataset"
 	"pupil/storage/location"

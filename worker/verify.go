@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"pupil/coordinator/wire"
-	"pupil/internal/config"
+	"pupil/internal/cli/config"
 	"pupil/storage"
 	"pupil/storage/pretrained"
 	"pupil/storage/weights"

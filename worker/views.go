@@ -10,9 +10,9 @@ import (
 
 	"pupil/augment/sheet"
 	"pupil/coordinator/job"
-	"pupil/internal/config"
-	"pupil/internal/disk"
-	"pupil/internal/plural"
+	"pupil/internal/base/disk"
+	"pupil/internal/base/plural"
+	"pupil/internal/cli/config"
 	"pupil/storage"
 	"pupil/worker/setup"
 )

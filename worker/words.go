@@ -6,7 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"pupil/internal/config"
+	"pupil/internal/cli/config"
 	"pupil/worker/student"
 )
 

@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"pupil/allreduce"
-	"pupil/internal/system"
+	"pupil/internal/base/system"
 )
 
 // Benchmark sums a vector of int32 over all links, with a commit after each sum. Bytes are those of the vector; cpu-ms/op is

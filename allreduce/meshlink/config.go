@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"pupil/allreduce/natslink"
-	"pupil/internal/hostport"
+	"pupil/internal/ops/hostport"
 )
 
 // DefaultTimeout is the default of Config.Timeout.

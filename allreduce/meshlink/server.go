@@ -18,8 +18,8 @@ import (
 	"github.com/nats-io/nats-server/v2/server"
 
 	"pupil/allreduce"
-	"pupil/internal/hostport"
-	"pupil/internal/natsserver"
+	"pupil/internal/ops/hostport"
+	"pupil/internal/ops/natsserver"
 )
 
 // ServerConfig says where a worker's server listens.

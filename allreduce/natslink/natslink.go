@@ -30,7 +30,7 @@ import (
 	"github.com/nats-io/nats.go"
 
 	"pupil/allreduce"
-	"pupil/internal/sleep"
+	"pupil/internal/base/sleep"
 )
 
 // DefaultPendingBytes is the default of Config.PendingBytes.

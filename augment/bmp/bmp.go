@@ -11,7 +11,7 @@ import (
 
 	xbmp "golang.org/x/image/bmp"
 
-	"pupil/internal/bounded"
+	"pupil/internal/base/bounded"
 )
 
 // Kinds of compression of the header BITMAPINFOHEADER.

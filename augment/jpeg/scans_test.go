@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"pupil/augment/jpeg"
-	"pupil/internal/random"
+	"pupil/internal/base/random"
 )
 
 // grey encodes a plane of noise, and returns its quantization and Huffman tables, its scan without the markers around it, and its samples.

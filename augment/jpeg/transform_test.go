@@ -4,8 +4,8 @@ import (
 	"math"
 	"testing"
 
+	"pupil/internal/base/random"
 	"pupil/internal/kernel"
-	"pupil/internal/random"
 )
 
 // slow is the inverse transform by its definition (A.3.3), with the level shift.

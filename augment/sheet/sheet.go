@@ -14,7 +14,7 @@ import (
 	"golang.org/x/image/math/fixed"
 
 	"pupil/augment"
-	"pupil/internal/plural"
+	"pupil/internal/base/plural"
 )
 
 // MaxRows and MaxColumns bound a sheet: it is at most 7600 x 15700 pixels.

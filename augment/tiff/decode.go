@@ -10,7 +10,7 @@ import (
 
 	xtiff "golang.org/x/image/tiff"
 
-	"pupil/internal/bounded"
+	"pupil/internal/base/bounded"
 )
 
 // DecodeConfig returns the size of an image.

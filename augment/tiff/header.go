@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"io"
 
-	"pupil/internal/plural"
+	"pupil/internal/base/plural"
 )
 
 // Values of the tags Compression and PhotometricInterpretation.

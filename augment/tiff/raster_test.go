@@ -8,7 +8,7 @@ import (
 
 	"pupil/augment"
 	"pupil/augment/tiff"
-	"pupil/internal/random"
+	"pupil/internal/base/random"
 )
 
 // row is a file of one row of grey pixels with channels of a depth and a SampleFormat.

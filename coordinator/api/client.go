@@ -18,8 +18,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"pupil/internal/certificate"
-	"pupil/internal/sleep"
+	"pupil/internal/base/sleep"
+	"pupil/internal/ops/certificate"
 )
 
 // Config says where the coordinators are.

@@ -15,8 +15,8 @@ import (
 	"slices"
 
 	"pupil/coordinator/job"
-	"pupil/internal/plural"
-	"pupil/internal/refit"
+	"pupil/internal/base/plural"
+	"pupil/internal/data/refit"
 	"pupil/storage/dataset"
 	"pupil/storage/location"
 )

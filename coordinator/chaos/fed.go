@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"pupil/internal/sleep"
+	"pupil/internal/base/sleep"
 )
 
 // fedEvery is how often the workers' records are looked at.

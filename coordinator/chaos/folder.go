@@ -14,7 +14,7 @@ import (
 	"syscall"
 	"time"
 
-	"pupil/internal/sleep"
+	"pupil/internal/base/sleep"
 )
 
 // folder is the bucket of a site on this machine. For root it is a file system of its own in memory, which can be made

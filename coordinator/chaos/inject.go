@@ -10,8 +10,8 @@ import (
 	"syscall"
 	"time"
 
-	"pupil/internal/random"
-	"pupil/internal/sleep"
+	"pupil/internal/base/random"
+	"pupil/internal/base/sleep"
 )
 
 // Injected is a fault that was made.

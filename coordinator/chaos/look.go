@@ -7,7 +7,7 @@ import (
 	"sync"
 
 	"pupil/coordinator/wire"
-	"pupil/internal/plural"
+	"pupil/internal/base/plural"
 )
 
 // Look is the work of a teacher that looks at the images before the first step, in the run with faults.

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"sync"
 
-	"pupil/internal/netns"
+	"pupil/internal/ops/netns"
 )
 
 // network gives each process of a site a host of its own. This process reaches them, and no fault is between it and them.

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"pupil/internal/netns"
+	"pupil/internal/ops/netns"
 )
 
 // TestRules: what a host loses, in nft's words. This process and the host itself stay reachable.

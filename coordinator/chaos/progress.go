@@ -6,8 +6,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"pupil/internal/plural"
-	"pupil/internal/sleep"
+	"pupil/internal/base/plural"
+	"pupil/internal/base/sleep"
 )
 
 // progress describes how far a run is, from time to time: it may take an hour.

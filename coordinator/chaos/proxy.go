@@ -11,8 +11,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"pupil/internal/random"
-	"pupil/internal/sleep"
+	"pupil/internal/base/random"
+	"pupil/internal/base/sleep"
 )
 
 // slowRate is what a slow link carries, in bytes a second.

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"pupil/coordinator/job"
-	"pupil/internal/plural"
+	"pupil/internal/base/plural"
 )
 
 // Quiet is a run without faults, as far as others are compared with it.

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"pupil/coordinator/cluster"
-	"pupil/internal/plural"
+	"pupil/internal/base/plural"
 )
 
 // ErrDiffers says that the run with faults is not what the quiet one is.

@@ -16,8 +16,8 @@ import (
 	"pupil/coordinator/cluster"
 	"pupil/coordinator/job"
 	"pupil/coordinator/wire"
-	"pupil/internal/plural"
-	"pupil/internal/random"
+	"pupil/internal/base/plural"
+	"pupil/internal/base/random"
 	"pupil/storage/location"
 )
 

@@ -14,8 +14,8 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"pupil/internal/charset"
-	"pupil/internal/random"
+	"pupil/internal/base/charset"
+	"pupil/internal/base/random"
 )
 
 // Kind is what is done.

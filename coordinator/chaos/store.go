@@ -15,8 +15,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"pupil/internal/random"
-	"pupil/internal/sleep"
+	"pupil/internal/base/random"
+	"pupil/internal/base/sleep"
 	"pupil/storage/location"
 	"pupil/storage/s3"
 )

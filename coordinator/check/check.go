@@ -12,10 +12,11 @@ import (
 	"slices"
 	"strings"
 
-	"pupil/internal/plain"
-	"pupil/internal/review"
-	"pupil/internal/task"
-	"pupil/internal/workercmd"
+	"pupil/internal/base/plain"
+	"pupil/internal/base/progress"
+	"pupil/internal/base/usage"
+	"pupil/internal/learn/review"
+	"pupil/internal/ops/workercmd"
 	"pupil/storage/dataset"
 	"pupil/storage/labels"
 )
@@ -33,7 +34,7 @@ type Config struct {
 
 	WorkerBinary string // "": next to this executable
 	Notice       func(text string)
-	Progress     func(what, unit string) task.Progress
+	Progress     func(what, unit string) progress.Progress
 
 	// Remote computes the features of images, [images, width], in place of a worker on this machine; may be nil.
 	Remote func(context.Context, workercmd.Network, []dataset.Image) ([]float32, error)
@@ -149,14 +150,14 @@ func (c Config) read(ctx context.Context, opened parts) (*Collection, error) {
 		bar := c.Progress(strings.TrimSpace("reading "+cmp.Or(p.folder, p.Split)), "images")
 		_, err := all.Add(ctx, p.Source, p.folder, p.test, bar.Set)
 		if bar.Close(); errors.Is(err, dataset.ErrImage) {
-			return nil, task.Usage(err)
+			return nil, usage.Mark(err)
 		} else if err != nil {
 			return nil, err
 		}
 	}
 	if len(all.Pictures) == 0 {
 		first := all.unreadable[0]
-		return nil, task.Usage(fmt.Errorf("no image in %s can be read; %s %s", opened[0].Place, first.Files[0], first.Reason))
+		return nil, usage.Mark(fmt.Errorf("no image in %s can be read; %s %s", opened[0].Place, first.Files[0], first.Reason))
 	}
 	return all, nil
 }

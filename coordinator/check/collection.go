@@ -8,14 +8,14 @@ import (
 	"strings"
 	"time"
 
-	"pupil/internal/picture"
-	"pupil/internal/review"
-	"pupil/internal/source"
+	"pupil/internal/data/imagefile"
+	"pupil/internal/data/source"
+	"pupil/internal/learn/review"
 	"pupil/storage/dataset"
 )
 
 // Side is the shorter side to which large pictures are reduced. Init packs them so, and the feature cache then serves both commands.
-const Side = picture.Side
+const Side = imagefile.Side
 
 // Collection is the pictures of several sources that can be decoded. The zero value has none.
 type Collection struct {
@@ -26,7 +26,7 @@ type Collection struct {
 	paths      []string
 	unreadable []Finding
 	omitted    int // by Only
-	shapes     picture.Shapes
+	shapes     imagefile.Shapes
 }
 
 // IsUnlabelled says whether a folder among the classes holds pictures without one.

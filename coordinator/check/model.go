@@ -7,10 +7,10 @@ import (
 	"fmt"
 	"strings"
 
+	"pupil/internal/base/usage"
 	"pupil/internal/kernel/transformer"
-	"pupil/internal/stock"
-	"pupil/internal/task"
-	"pupil/internal/workercmd"
+	"pupil/internal/models/stock"
+	"pupil/internal/ops/workercmd"
 	"pupil/storage/dataset"
 )
 
@@ -43,7 +43,7 @@ func (c Config) chooseModel(ctx context.Context, note func(string)) (*model, err
 		note(fmt.Sprintf("the default model is not available (%v), so %s; use --model to load another one from a folder or file", err, without))
 		return nil, nil
 	case err != nil:
-		return nil, task.Usage(fmt.Errorf("--model: %w", err))
+		return nil, usage.Mark(fmt.Errorf("--model: %w", err))
 	}
 	for _, text := range found.Notes {
 		c.Notice("note: " + text)
@@ -83,7 +83,7 @@ func (m *model) features(ctx context.Context, images []dataset.Image, whole bool
 	})
 	if refusal, ok := errors.AsType[*workercmd.Refusal](err); ok {
 		if err = fmt.Errorf("compute features: %w", err); refusal.WrongUse {
-			err = task.Usage(err)
+			err = usage.Mark(err)
 		}
 	}
 	return features, err

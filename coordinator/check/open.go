@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"pupil/internal/task"
+	"pupil/internal/base/usage"
 	"pupil/storage/dataset"
 )
 
@@ -32,7 +32,7 @@ func Folder(all dataset.Parts, i int) string {
 func (c Config) open(ctx context.Context) (all parts, err error) {
 	found, err := dataset.OpenParts(ctx, c.Pictures, dataset.SourceOptions{Labels: c.Labels, Columns: c.Columns, Loose: true})
 	if err != nil {
-		return nil, task.Usage(err)
+		return nil, usage.Mark(err)
 	}
 	for i, s := range found {
 		s.Smaller(Side)
@@ -46,7 +46,7 @@ func (c Config) open(ctx context.Context) (all parts, err error) {
 	}
 	more, err := dataset.OpenParts(ctx, c.Unlabelled, dataset.SourceOptions{Labels: dataset.LabelsNone})
 	if err != nil {
-		return all, task.Usage(err)
+		return all, usage.Mark(err)
 	}
 	more[0].Smaller(Side)
 	return append(all, part{more[0], filepath.ToSlash(more[0].Place), false}), nil

@@ -15,8 +15,8 @@ import (
 
 	"pupil/augment"
 	"pupil/augment/sheet"
-	"pupil/internal/plain"
-	"pupil/internal/review"
+	"pupil/internal/base/plain"
+	"pupil/internal/learn/review"
 	"pupil/storage/location"
 )
 

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strings"
 
-	"pupil/internal/plain"
-	"pupil/internal/plural"
-	"pupil/internal/review"
+	"pupil/internal/base/plain"
+	"pupil/internal/base/plural"
+	"pupil/internal/learn/review"
 )
 
 // Subject says what was checked.

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"pupil/internal/schema"
+	"pupil/internal/base/schema"
 )
 
 // Command is something that has happened or was decided: Submit, Resume, Join, Lost, Draining, Leave, Preparing, Prepared, Planned,

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"pupil/internal/plural"
+	"pupil/internal/base/plural"
 )
 
 // Config holds the times that decisions depend on.

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"pupil/coordinator/job"
-	"pupil/internal/plural"
+	"pupil/internal/base/plural"
 )
 
 // maxReasons is the number of runs for which a worker is told why they do not take it.

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"pupil/coordinator/wire"
-	"pupil/internal/plural"
+	"pupil/internal/base/plural"
 )
 
 // Look is how far a run's teacher is with the images that it must see before the first step. Workers store the features of one shard after the other,

@@ -8,7 +8,7 @@ import (
 	"pupil/coordinator/cluster"
 	"pupil/coordinator/job"
 	"pupil/coordinator/wire"
-	"pupil/internal/random"
+	"pupil/internal/base/random"
 )
 
 // Whoever joins, dies or answers, and through snapshots, each shard is stored once before anybody gathers, and no shard has two workers.

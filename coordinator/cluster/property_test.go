@@ -12,7 +12,7 @@ import (
 
 	"pupil/coordinator/cluster"
 	"pupil/coordinator/job"
-	"pupil/internal/random"
+	"pupil/internal/base/random"
 )
 
 // TestRandomEvents applies random events, also nonsensical ones, lets Decide answer, and holds the state to what must

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"pupil/coordinator/wire"
-	"pupil/internal/plural"
+	"pupil/internal/base/plural"
 )
 
 // Submit adds a run. It waits for its turn.

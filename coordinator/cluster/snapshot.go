@@ -5,7 +5,7 @@ import (
 	"errors"
 	"fmt"
 
-	"pupil/internal/schema"
+	"pupil/internal/base/schema"
 )
 
 type snapshot struct {

@@ -14,8 +14,8 @@ import (
 	"github.com/nats-io/nats-server/v2/server"
 	"github.com/nats-io/nats.go"
 
-	"pupil/internal/certificate"
-	"pupil/internal/natsserver"
+	"pupil/internal/ops/certificate"
+	"pupil/internal/ops/natsserver"
 )
 
 // BrokerOptions say how the embedded NATS server listens. The zero value is right for one machine.

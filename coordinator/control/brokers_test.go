@@ -20,8 +20,8 @@ import (
 	"pupil/coordinator/peer/peertest"
 	"pupil/coordinator/raftlog"
 	"pupil/coordinator/wire"
-	"pupil/internal/certificate"
-	"pupil/internal/freeport"
+	"pupil/internal/ops/certificate"
+	"pupil/internal/ops/freeport"
 	"pupil/internal/tools/testlimit"
 )
 

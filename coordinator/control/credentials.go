@@ -11,8 +11,8 @@ import (
 	"os"
 	"path/filepath"
 
-	"pupil/internal/charset"
-	"pupil/internal/disk"
+	"pupil/internal/base/charset"
+	"pupil/internal/base/disk"
 )
 
 // Credentials are the passwords of a broker's users.

@@ -14,7 +14,7 @@ import (
 	"pupil/coordinator/control"
 	"pupil/coordinator/job"
 	"pupil/coordinator/wire"
-	"pupil/internal/natsserver"
+	"pupil/internal/ops/natsserver"
 )
 
 // foreign starts a NATS server that is not ours, with an account of its own name for coordinators and workers.

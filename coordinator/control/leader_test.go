@@ -16,7 +16,7 @@ import (
 	"pupil/coordinator/control"
 	"pupil/coordinator/raftlog"
 	"pupil/coordinator/wire"
-	"pupil/internal/freeport"
+	"pupil/internal/ops/freeport"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testlimit"
 	"pupil/worker/agent"

@@ -10,8 +10,8 @@ import (
 
 	"github.com/nats-io/nats.go"
 
-	"pupil/internal/certificate"
-	"pupil/internal/hostport"
+	"pupil/internal/ops/certificate"
+	"pupil/internal/ops/hostport"
 )
 
 // Link is the way to a broker: a *Broker of this process, or a *Remote one.

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"pupil/coordinator/cluster"
-	"pupil/internal/released"
+	"pupil/internal/base/released"
 )
 
 // leaveOut keeps workers away from a run whose job has keys or values that their builds do not know: they could not work on it.

@@ -5,7 +5,7 @@ import (
 
 	"pupil/coordinator/cluster"
 	"pupil/coordinator/wire"
-	"pupil/internal/hostport"
+	"pupil/internal/ops/hostport"
 )
 
 // plane is the way of the sums of a run's newest generation: that of the configuration. With wire.AutoPlane it is a mesh if

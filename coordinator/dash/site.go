@@ -14,7 +14,7 @@ import (
 	"pupil/coordinator/control"
 	"pupil/coordinator/history"
 	"pupil/coordinator/view"
-	"pupil/internal/sleep"
+	"pupil/internal/base/sleep"
 	"pupil/storage/checkpoint"
 	"pupil/storage/location"
 )

@@ -19,7 +19,7 @@ import (
 	"pupil/coordinator/control"
 	"pupil/coordinator/job"
 	"pupil/coordinator/stage"
-	"pupil/internal/disk"
+	"pupil/internal/base/disk"
 )
 
 // The times and bounds of contact sheets.

@@ -9,8 +9,8 @@ import (
 	"slices"
 	"strings"
 
-	"pupil/internal/released"
-	"pupil/internal/version"
+	"pupil/internal/base/released"
+	"pupil/internal/base/version"
 )
 
 // Added returns the keys and values that are newer than the first release, sorted. A list element is written "*", and a value "key=value".

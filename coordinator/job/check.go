@@ -5,7 +5,7 @@ import (
 	"net/url"
 	"strings"
 
-	"pupil/internal/hubref"
+	"pupil/internal/models/hubref"
 	"pupil/internal/net/arch"
 )
 

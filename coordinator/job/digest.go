@@ -8,7 +8,7 @@ import (
 	"fmt"
 	"math"
 
-	"pupil/internal/plural"
+	"pupil/internal/base/plural"
 )
 
 // Digest identifies the job's result. It is the hexadecimal SHA-256 of the job's canonical JSON (sorted keys, all defaults filled in), without

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"pupil/coordinator/job"
-	"pupil/internal/system"
+	"pupil/internal/base/system"
 	"pupil/internal/tools/testfile"
 )
 

@@ -11,8 +11,8 @@ import (
 	"slices"
 	"strings"
 
-	"pupil/internal/hubref"
-	"pupil/internal/system"
+	"pupil/internal/base/system"
+	"pupil/internal/models/hubref"
 )
 
 // Load reads, completes and checks a job file. Paths in it are relative to its folder and become file:// URLs; URLs

@@ -3,7 +3,7 @@ package job
 import (
 	"strings"
 
-	"pupil/internal/config/nearest"
+	"pupil/internal/base/nearest"
 )
 
 // suggest returns advice for an unknown key: the nearest known key, or else the section's keys. rest is what follows the key in an override's

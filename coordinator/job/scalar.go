@@ -14,7 +14,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"pupil/internal/config/nearest"
+	"pupil/internal/base/nearest"
 )
 
 // maxText is the longest text, in bytes; a location needs the most.

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"pupil/internal/random/elementary"
+	"pupil/internal/base/random/elementary"
 )
 
 // Limits on derived operations. They keep each value within the bounds of its key.

@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 
-	"pupil/internal/workercmd"
+	"pupil/internal/ops/workercmd"
 )
 
 // Refusal asks a worker whether it would take a job whose data and weights can be reached from here, as training begins with it: "" is yes, else

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"pupil/coordinator/wire"
-	"pupil/internal/progress"
+	"pupil/internal/base/progress"
 )
 
 // NewDisplay shows a run on w: one live line on a terminal, else plain lines.

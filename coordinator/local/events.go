@@ -6,7 +6,7 @@ import (
 
 	"pupil/coordinator/cluster"
 	"pupil/coordinator/wire"
-	"pupil/internal/progress"
+	"pupil/internal/base/progress"
 )
 
 // eventReporter tells the user of what happens to a run's workers.

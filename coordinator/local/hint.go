@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"pupil/coordinator/wire"
-	"pupil/internal/system"
-	"pupil/internal/tracing"
+	"pupil/internal/base/system"
+	"pupil/internal/ops/tracing"
 )
 
 // hint is the command that resumes the run.

@@ -12,8 +12,8 @@ import (
 	"syscall"
 	"time"
 
-	"pupil/internal/system"
-	"pupil/internal/workercmd"
+	"pupil/internal/base/system"
+	"pupil/internal/ops/workercmd"
 )
 
 // process is a worker process of this machine.

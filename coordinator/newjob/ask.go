@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"pupil/coordinator/recipe"
-	"pupil/internal/workercmd"
+	"pupil/internal/ops/workercmd"
 )
 
 // ask runs a command of the worker on the job as it is, and reads its JSON. Progress may be nil.

@@ -5,17 +5,17 @@ import (
 
 	"pupil/coordinator/job"
 	"pupil/coordinator/recipe"
-	"pupil/internal/task"
+	"pupil/internal/base/usage"
 )
 
 // checkClasses refuses more classes than a job can take, before any picture is read. sorts says that a teacher has to sort unlabelled pictures.
 func checkClasses(pictures, classes int, sorts bool) error {
 	if classes > job.MaxInitClasses {
-		return task.Usage(fmt.Errorf("the images have %d classes, but init supports at most %d; merge or remove some, or write the job yourself (docs/job.md)",
+		return usage.Mark(fmt.Errorf("the images have %d classes, but init supports at most %d; merge or remove some, or write the job yourself (docs/job.md)",
 			classes, job.MaxInitClasses))
 	}
 	if err := job.CheckHeadSize(pictures, classes); err != nil && sorts {
-		return task.Usage(fmt.Errorf("%w; omit the unlabelled images, or some classes", err))
+		return usage.Mark(fmt.Errorf("%w; omit the unlabelled images, or some classes", err))
 	}
 	return nil
 }
@@ -29,7 +29,7 @@ func (m *maker) affordHead(w *recipe.Wish) error {
 	tooLarge := job.CheckHeadSize(w.Pictures.Train, len(w.Pictures.Classes))
 	switch minutes := w.HeadMinutes(); {
 	case m.Teacher != "" && tooLarge != nil:
-		return task.Usage(fmt.Errorf("--teacher: %w; use --teacher none", tooLarge))
+		return usage.Mark(fmt.Errorf("--teacher: %w; use --teacher none", tooLarge))
 	case tooLarge != nil:
 		m.Notice(fmt.Sprintf("training on the labels only: %v", tooLarge))
 	case m.Teacher == "" && minutes > share*m.Minutes:

@@ -7,9 +7,9 @@ import (
 	"strings"
 
 	"pupil/coordinator/recipe"
-	"pupil/internal/hub"
-	"pupil/internal/stock"
-	"pupil/internal/task"
+	"pupil/internal/base/usage"
+	"pupil/internal/models/hub"
+	"pupil/internal/models/stock"
 )
 
 // None is the Teacher or Start of a job that is to have none.
@@ -41,7 +41,7 @@ func (m *maker) chooseNetworks(ctx context.Context, w *recipe.Wish) (err error) 
 	unlabelled, labelled := w.Head, len(w.Pictures.Classes) > 1
 	switch {
 	case unlabelled && m.Teacher == None:
-		return task.Usage(errors.New("unlabelled images need a teacher to label them; remove either --teacher none or the unlabelled images"))
+		return usage.Mark(errors.New("unlabelled images need a teacher to label them; remove either --teacher none or the unlabelled images"))
 	case !labelled && w.Teacher == nil || w.Pictures.Train < 2: // the recipe will say what is missing
 		return nil
 	case m.Start == "":

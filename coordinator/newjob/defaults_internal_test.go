@@ -9,7 +9,7 @@ import (
 
 	"pupil/coordinator/recipe"
 	"pupil/coordinator/wire"
-	"pupil/internal/stock"
+	"pupil/internal/models/stock"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testhub"
 )

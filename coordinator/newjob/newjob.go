@@ -12,8 +12,9 @@ import (
 
 	"pupil/coordinator/recipe"
 	"pupil/coordinator/wire"
-	"pupil/internal/disk"
-	"pupil/internal/task"
+	"pupil/internal/base/disk"
+	"pupil/internal/base/progress"
+	"pupil/internal/base/usage"
 	"pupil/storage/dataset"
 	"pupil/storage/labels"
 )
@@ -50,7 +51,7 @@ type Config struct {
 }
 
 // Progress shows how far something has come. Its calls come one after the other.
-type Progress task.Progress
+type Progress progress.Progress
 
 // Result is what was made.
 type Result struct {
@@ -82,12 +83,12 @@ type LeftOut struct {
 }
 
 // ErrUsage marks errors of what the user asked for. Test for it with errors.Is.
-var ErrUsage = task.ErrUsage
+var ErrUsage = usage.Err
 
 // Make makes the folder, whole or not at all.
 func Make(ctx context.Context, c Config) (*Result, error) {
 	if err := c.free(); err != nil {
-		return nil, task.Usage(err)
+		return nil, usage.Mark(err)
 	}
 	folder := filepath.Clean(c.Folder)
 	parent := filepath.Dir(folder)

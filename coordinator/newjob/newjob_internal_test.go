@@ -14,7 +14,7 @@ import (
 	"pupil/coordinator/job"
 	"pupil/coordinator/recipe"
 	"pupil/coordinator/wire"
-	"pupil/internal/system"
+	"pupil/internal/base/system"
 	"pupil/internal/tools/testbucket"
 	"pupil/internal/tools/testfile"
 	"pupil/storage/dataset"

@@ -10,8 +10,8 @@ import (
 
 	"pupil/coordinator/check"
 	"pupil/coordinator/recipe"
-	"pupil/internal/disk"
-	"pupil/internal/task"
+	"pupil/internal/base/disk"
+	"pupil/internal/base/usage"
 	"pupil/storage/dataset"
 	"pupil/storage/diskcache"
 	"pupil/storage/location"
@@ -71,7 +71,7 @@ func (m *maker) make(ctx context.Context, name string) error {
 	}
 	r, err := recipe.Choose(w)
 	if err != nil {
-		return task.Usage(err)
+		return usage.Mark(err)
 	}
 	if err := m.fit(ctx, r); err != nil {
 		return err
@@ -198,7 +198,7 @@ func (m *maker) openLabelled(ctx context.Context) (dataset.Parts, error) {
 func (m *maker) openPictures(ctx context.Context, place string, o dataset.SourceOptions) (dataset.Parts, error) {
 	parts, err := dataset.OpenParts(ctx, place, o)
 	if err != nil {
-		return nil, task.Usage(err)
+		return nil, usage.Mark(err)
 	}
 	for _, s := range parts {
 		s.Smaller(enough)

@@ -9,11 +9,11 @@ import (
 	"pupil/augment"
 	"pupil/augment/sheet"
 	"pupil/coordinator/recipe"
-	"pupil/internal/appearance"
-	"pupil/internal/disk"
-	"pupil/internal/plain"
-	"pupil/internal/plural"
-	"pupil/internal/task"
+	"pupil/internal/base/disk"
+	"pupil/internal/base/plain"
+	"pupil/internal/base/plural"
+	"pupil/internal/base/usage"
+	"pupil/internal/data/appearance"
 	"pupil/storage/dataset"
 )
 
@@ -116,6 +116,6 @@ func (m *maker) refuseIdentical(ctx context.Context, sample appearance.Sample, f
 	if err := disk.Write(file, 0o644, func(w io.Writer) error { return sheet.WriteGrid(w, cells) }); err != nil {
 		return err
 	}
-	return task.Usage(fmt.Errorf("all images look the same to the network, so there is nothing to learn; %s shows some. If they look different in your viewer, "+
+	return usage.Mark(fmt.Errorf("all images look the same to the network, so there is nothing to learn; %s shows some. If they look different in your viewer, "+
 		"they differ at the edges, or in pages or channels that Pupil does not read: save that part as grey or RGB images", file))
 }

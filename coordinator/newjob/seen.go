@@ -11,7 +11,7 @@ import (
 
 	"pupil/coordinator/recipe"
 	"pupil/coordinator/wire"
-	"pupil/internal/refit"
+	"pupil/internal/data/refit"
 	"pupil/storage"
 	"pupil/storage/dataset"
 	"pupil/storage/location"

@@ -14,7 +14,7 @@ import (
 	"pupil/coordinator/local"
 	"pupil/coordinator/recipe"
 	"pupil/coordinator/wire"
-	"pupil/internal/system"
+	"pupil/internal/base/system"
 )
 
 // machines tells the wish which machines the job is for.

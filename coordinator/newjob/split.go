@@ -8,7 +8,7 @@ import (
 
 	"pupil/coordinator/check"
 	"pupil/coordinator/recipe"
-	"pupil/internal/refit"
+	"pupil/internal/data/refit"
 	"pupil/storage/dataset"
 )
 

@@ -9,9 +9,9 @@ import (
 
 	"pupil/coordinator/recipe"
 	"pupil/coordinator/wire"
-	"pupil/internal/plural"
-	"pupil/internal/stock"
-	"pupil/internal/task"
+	"pupil/internal/base/plural"
+	"pupil/internal/base/usage"
+	"pupil/internal/models/stock"
 )
 
 // SheetFile is in the job's folder, and shows the unlabelled pictures that each class has caught.
@@ -177,7 +177,7 @@ func (m *maker) sort(ctx context.Context, w *recipe.Wish, each float64) (minutes
 func (m *maker) watch(ctx context.Context, w recipe.Wish, doing string, minutes float64, args ...string) (*wire.Look, error) {
 	r, err := recipe.Choose(w)
 	if err != nil {
-		return nil, task.Usage(err)
+		return nil, usage.Mark(err)
 	}
 	look, bar := &wire.Look{}, m.Progress(doing, "images")
 	defer bar.Close()

@@ -10,9 +10,9 @@ import (
 
 	"pupil/coordinator/check"
 	"pupil/coordinator/recipe"
-	"pupil/internal/plural"
-	"pupil/internal/stock"
-	"pupil/internal/task"
+	"pupil/internal/base/plural"
+	"pupil/internal/base/usage"
+	"pupil/internal/models/stock"
 	"pupil/storage/dataset"
 )
 
@@ -47,7 +47,7 @@ func (m *maker) separate(s *dataset.Source) (unlabelled []dataset.Image, err err
 		return nil, nil
 	}
 	if len(classes) < 2 {
-		return nil, task.Usage(errors.New("labelling unlabelled images requires at least two classes: put a few images of each class in a folder named after " +
+		return nil, usage.Mark(errors.New("labelling unlabelled images requires at least two classes: put a few images of each class in a folder named after " +
 			"it, or name the classes with --classes"))
 	}
 	relabel(s, classes)

@@ -11,14 +11,14 @@ import (
 
 	"pupil/coordinator/recipe"
 	"pupil/coordinator/wire"
-	"pupil/internal/disk"
-	"pupil/internal/hub"
-	"pupil/internal/hubref"
+	"pupil/internal/base/disk"
+	"pupil/internal/base/usage"
 	"pupil/internal/kernel"
 	"pupil/internal/kernel/transformer"
+	"pupil/internal/models/hub"
+	"pupil/internal/models/hubref"
 	"pupil/internal/net/arch"
 	"pupil/internal/net/graph"
-	"pupil/internal/task"
 	"pupil/storage"
 	"pupil/storage/pretrained"
 	"pupil/storage/weights"
@@ -36,12 +36,12 @@ func (m *maker) open(ctx context.Context, flag, address, folder string) (*recipe
 	switch {
 	case errors.Is(err, storage.ErrNotFound) && hubref.Names(address, ""), errors.Is(err, hubref.ErrName), errors.Is(err, hub.ErrNoModel),
 		errors.Is(err, hub.ErrNoRevision):
-		return nil, task.Usage(fmt.Errorf("%s: there are no weights in %s: %w", flag, address, err))
+		return nil, usage.Mark(fmt.Errorf("%s: there are no weights in %s: %w", flag, address, err))
 	case errors.Is(err, storage.ErrNotFound):
-		return nil, task.Usage(fmt.Errorf("%s: there are no weights in %s; give a file, a folder, hf://OWNER/NAME, or one of the names %s", flag, address,
+		return nil, usage.Mark(fmt.Errorf("%s: there are no weights in %s; give a file, a folder, hf://OWNER/NAME, or one of the names %s", flag, address,
 			strings.Join(pretrained.Names(), ", ")))
 	case errors.Is(err, weights.ErrFormat), errors.Is(err, weights.ErrUnknown):
-		return nil, task.Usage(fmt.Errorf("%s: %w", flag, err))
+		return nil, usage.Mark(fmt.Errorf("%s: %w", flag, err))
 	case err != nil:
 		return nil, fmt.Errorf("%s: %w", flag, err)
 	}
@@ -59,7 +59,7 @@ func (m *maker) open(ctx context.Context, flag, address, folder string) (*recipe
 	}
 	g, err := arch.New(arch.Config{Architecture: c.Architecture, Width: c.Width, Size: c.Size, Channels: c.Channels, Transformer: c.Transformer})
 	if err != nil {
-		return nil, task.Usage(fmt.Errorf("%s: %w", flag, err))
+		return nil, usage.Mark(fmt.Errorf("%s: %w", flag, err))
 	}
 	model.Features, model.Patch = g.Shape(graph.Pooled).C, c.Transformer.Patch
 	if _, err := g.Stages(4); err == nil {
@@ -142,7 +142,7 @@ func (m *maker) quantize(ctx context.Context, w *recipe.Wish) error {
 	}
 	r, err := recipe.Choose(*w)
 	if err != nil {
-		return task.Usage(err)
+		return usage.Mark(err)
 	}
 	var networks [2]struct {
 		Change struct{ Median float64 } `json:"int8_change"`

@@ -9,8 +9,8 @@ import (
 
 	"pupil/augment"
 	"pupil/coordinator/job"
-	"pupil/internal/plural"
-	"pupil/internal/system"
+	"pupil/internal/base/plural"
+	"pupil/internal/base/system"
 	"pupil/storage"
 	"pupil/storage/dataset"
 	"pupil/storage/location"

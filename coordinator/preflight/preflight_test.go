@@ -10,7 +10,7 @@ import (
 
 	"pupil/coordinator/job"
 	"pupil/coordinator/preflight"
-	"pupil/internal/random"
+	"pupil/internal/base/random"
 	"pupil/internal/tools/testbucket"
 	"pupil/internal/tools/testfile"
 	"pupil/storage/dataset"

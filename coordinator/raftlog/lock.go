@@ -6,7 +6,7 @@ import (
 	"os"
 	"strings"
 
-	"pupil/internal/system"
+	"pupil/internal/base/system"
 )
 
 // lock takes a file's lock, or returns ErrLocked at once. The lock ends with the process, however that ends; the file

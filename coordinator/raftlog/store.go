@@ -18,7 +18,7 @@ import (
 	"github.com/hashicorp/raft-wal/segment"
 	"github.com/hashicorp/raft-wal/types"
 
-	"pupil/internal/disk"
+	"pupil/internal/base/disk"
 )
 
 // store keeps raft's entries and its few numbers in a write-ahead log (raft-wal), and repairs what that leaves behind at a full disk:

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"pupil/coordinator/job"
-	"pupil/internal/plural"
+	"pupil/internal/base/plural"
 )
 
 // networks lists the students for a wish, the best one first, and each next one faster.

@@ -6,7 +6,7 @@ import (
 	"math"
 
 	"pupil/coordinator/job"
-	"pupil/internal/plural"
+	"pupil/internal/base/plural"
 )
 
 // Pictures is what is known of somebody's pictures.

@@ -6,7 +6,7 @@ import (
 
 	"pupil/coordinator/api"
 	"pupil/coordinator/cluster"
-	"pupil/internal/hubref"
+	"pupil/internal/models/hubref"
 	"pupil/storage/location"
 )
 

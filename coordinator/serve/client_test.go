@@ -19,7 +19,7 @@ import (
 
 	"pupil/coordinator/api"
 	"pupil/coordinator/cluster"
-	"pupil/internal/freeport"
+	"pupil/internal/ops/freeport"
 	"pupil/worker/agent"
 )
 

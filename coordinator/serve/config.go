@@ -12,10 +12,10 @@ import (
 	"pupil/coordinator/control"
 	"pupil/coordinator/raftlog"
 	"pupil/coordinator/wire"
-	"pupil/internal/certificate"
-	"pupil/internal/hostport"
-	"pupil/internal/metrics"
-	"pupil/internal/tracing"
+	"pupil/internal/ops/certificate"
+	"pupil/internal/ops/hostport"
+	"pupil/internal/ops/metrics"
+	"pupil/internal/ops/tracing"
 	"pupil/storage/location"
 )
 

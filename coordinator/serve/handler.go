@@ -13,7 +13,7 @@ import (
 	"pupil/coordinator/control"
 	"pupil/coordinator/raftlog"
 	"pupil/coordinator/view"
-	"pupil/internal/version"
+	"pupil/internal/base/version"
 )
 
 // passed marks a request that another coordinator has passed on.

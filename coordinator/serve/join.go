@@ -11,7 +11,7 @@ import (
 	"pupil/coordinator/api"
 	"pupil/coordinator/peer"
 	"pupil/coordinator/raftlog"
-	"pupil/internal/sleep"
+	"pupil/internal/base/sleep"
 )
 
 const (

@@ -10,7 +10,7 @@ import (
 
 	"pupil/coordinator/api"
 	"pupil/coordinator/job"
-	"pupil/internal/released"
+	"pupil/internal/base/released"
 )
 
 // jobKeys tells another coordinator which of the keys that came after the first release this build knows.

@@ -20,9 +20,9 @@ import (
 	"pupil/coordinator/peer"
 	"pupil/coordinator/raftlog"
 	"pupil/coordinator/wire"
-	"pupil/internal/metrics"
-	"pupil/internal/sleep"
-	"pupil/internal/tracing"
+	"pupil/internal/base/sleep"
+	"pupil/internal/ops/metrics"
+	"pupil/internal/ops/tracing"
 )
 
 // Addresses are where a coordinator listens.

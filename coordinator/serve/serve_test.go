@@ -21,8 +21,8 @@ import (
 	"pupil/coordinator/raftlog"
 	"pupil/coordinator/serve"
 	"pupil/coordinator/wire"
-	"pupil/internal/certificate"
-	"pupil/internal/freeport"
+	"pupil/internal/ops/certificate"
+	"pupil/internal/ops/freeport"
 	"pupil/internal/tools/testlimit"
 	"pupil/worker/agent"
 )

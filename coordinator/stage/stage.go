@@ -9,7 +9,7 @@ import (
 
 	"pupil/coordinator/job"
 	"pupil/coordinator/wire"
-	"pupil/internal/hubref"
+	"pupil/internal/models/hubref"
 	"pupil/storage"
 	"pupil/storage/pretrained"
 	"pupil/storage/weights"

@@ -16,7 +16,7 @@ import (
 
 	"pupil/coordinator/wire"
 	"pupil/internal/net/target"
-	"pupil/internal/workercmd"
+	"pupil/internal/ops/workercmd"
 	"pupil/storage/dataset"
 	"pupil/storage/weights"
 )

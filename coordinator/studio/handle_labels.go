@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"pupil/internal/album"
+	"pupil/internal/app/album"
 )
 
 // editing wraps a route that changes the pictures' folders: the album reads them again before the page gets its answer.

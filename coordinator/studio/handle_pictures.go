@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strconv"
 
-	"pupil/internal/album"
+	"pupil/internal/app/album"
 )
 
 // pictures lists a part of a class's, in the order of their names.

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"pupil/coordinator/wire"
-	"pupil/internal/heif"
-	"pupil/internal/picture"
+	"pupil/internal/data/heif"
+	"pupil/internal/data/imagefile"
 	"pupil/storage/dataset"
 )
 
@@ -143,7 +143,7 @@ func (s *Studio) try(_ http.ResponseWriter, r *http.Request) (any, error) {
 	if n == 0 {
 		return nil, fmt.Errorf("%w: there is no student yet", ErrMissing)
 	}
-	data, err := picture.Shown.Read(r.Body, r.ContentLength)
+	data, err := imagefile.Shown.Read(r.Body, r.ContentLength)
 	if err != nil {
 		return nil, rejection{err}
 	}

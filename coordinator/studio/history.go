@@ -9,7 +9,7 @@ import (
 	"slices"
 	"time"
 
-	"pupil/internal/disk"
+	"pupil/internal/base/disk"
 )
 
 const longestHistory = 200 // edits

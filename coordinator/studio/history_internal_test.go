@@ -9,8 +9,8 @@ import (
 	"path/filepath"
 	"testing"
 
-	"pupil/internal/album"
-	"pupil/internal/random"
+	"pupil/internal/app/album"
+	"pupil/internal/base/random"
 	"pupil/internal/tools/testfile"
 )
 

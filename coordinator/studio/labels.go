@@ -11,9 +11,9 @@ import (
 	"strings"
 
 	"pupil/augment/filetype"
-	"pupil/internal/album"
-	"pupil/internal/disk"
-	"pupil/internal/plural"
+	"pupil/internal/app/album"
+	"pupil/internal/base/disk"
+	"pupil/internal/base/plural"
 )
 
 // AddClass makes a class, and returns its name as it is written.

@@ -9,9 +9,9 @@ import (
 	"unicode/utf8"
 
 	"pupil/augment/filetype"
-	"pupil/internal/album"
-	"pupil/internal/heif"
-	"pupil/internal/system"
+	"pupil/internal/app/album"
+	"pupil/internal/base/system"
+	"pupil/internal/data/heif"
 	"pupil/storage/dataset"
 )
 

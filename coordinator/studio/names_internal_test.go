@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"pupil/internal/album"
-	"pupil/internal/random"
+	"pupil/internal/app/album"
+	"pupil/internal/base/random"
 )
 
 func TestClassName(t *testing.T) {

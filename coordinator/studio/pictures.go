@@ -13,7 +13,7 @@ import (
 	"strings"
 
 	"pupil/augment/filetype"
-	"pupil/internal/album"
+	"pupil/internal/app/album"
 )
 
 // Class is a folder of pictures.

@@ -11,9 +11,9 @@ import (
 
 	"pupil/coordinator/newjob"
 	"pupil/coordinator/wire"
-	"pupil/internal/album"
-	"pupil/internal/disk"
-	"pupil/internal/plural"
+	"pupil/internal/app/album"
+	"pupil/internal/base/disk"
+	"pupil/internal/base/plural"
 	"pupil/storage/dataset"
 )
 

@@ -9,7 +9,7 @@ import (
 
 	"pupil/coordinator/job"
 	"pupil/coordinator/local"
-	"pupil/internal/sleep"
+	"pupil/internal/base/sleep"
 	"pupil/storage"
 	"pupil/storage/checkpoint"
 	"pupil/storage/dataset"

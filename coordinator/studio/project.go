@@ -9,8 +9,8 @@ import (
 	"path/filepath"
 	"sync"
 
-	"pupil/internal/disk"
-	"pupil/internal/system"
+	"pupil/internal/base/disk"
+	"pupil/internal/base/system"
 )
 
 // The names in a project's folder.

@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"pupil/internal/album"
+	"pupil/internal/app/album"
 )
 
 // Config says what a Studio needs.

@@ -11,9 +11,9 @@ import (
 
 	"pupil/augment"
 	"pupil/augment/sheet"
-	"pupil/internal/bounded"
-	"pupil/internal/heif"
-	"pupil/internal/picture"
+	"pupil/internal/base/bounded"
+	"pupil/internal/data/heif"
+	"pupil/internal/data/imagefile"
 )
 
 const (
@@ -51,7 +51,7 @@ func (t *thumbnails) of(ctx context.Context, file string) (data []byte, tag stri
 	t.once.Do(func() { t.slots = make(chan struct{}, runtime.NumCPU()) })
 	t.slots <- struct{}{}
 	defer func() { <-t.slots }()
-	encoded, err := picture.ReadFile(file, picture.Packed)
+	encoded, err := imagefile.ReadFile(file, imagefile.Packed)
 	if bounded.Refused(err) {
 		return nil, "", rejection{err}
 	}

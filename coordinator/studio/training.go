@@ -16,8 +16,8 @@ import (
 	"pupil/coordinator/local"
 	"pupil/coordinator/newjob"
 	"pupil/coordinator/wire"
-	"pupil/internal/disk"
-	"pupil/internal/system"
+	"pupil/internal/base/disk"
+	"pupil/internal/base/system"
 	"pupil/storage/location"
 )
 

@@ -9,9 +9,9 @@ import (
 	"path/filepath"
 	"strings"
 
-	"pupil/internal/album"
-	"pupil/internal/disk"
-	"pupil/internal/plain"
+	"pupil/internal/app/album"
+	"pupil/internal/base/disk"
+	"pupil/internal/base/plain"
 	"pupil/storage/dataset"
 )
 

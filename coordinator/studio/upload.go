@@ -16,9 +16,9 @@ import (
 
 	"pupil/augment"
 	"pupil/augment/filetype"
-	"pupil/internal/disk"
-	"pupil/internal/heif"
-	"pupil/internal/picture"
+	"pupil/internal/base/disk"
+	"pupil/internal/data/heif"
+	"pupil/internal/data/imagefile"
 )
 
 // Limits are those of what can be brought, in bytes.
@@ -189,7 +189,7 @@ func (p *Project) settle(u Upload, part string) (Arrival, error) {
 
 // convert refuses a file that is not a picture, makes a JPEG or PNG of a HEIC or AVIF picture in its file, and returns what is there then.
 func (u Upload) convert(file string) (Upload, error) {
-	data, err := picture.ReadFile(file, picture.Packed)
+	data, err := imagefile.ReadFile(file, imagefile.Packed)
 	if err != nil {
 		return u, err
 	}

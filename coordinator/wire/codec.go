@@ -5,7 +5,7 @@ import (
 	"errors"
 	"fmt"
 
-	"pupil/internal/schema"
+	"pupil/internal/base/schema"
 )
 
 // Version is the protocol's that this build speaks, and Oldest is the oldest that it understands. A field may be added within a

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"pupil/coordinator/job"
-	"pupil/internal/hostport"
+	"pupil/internal/ops/hostport"
 )
 
 // Register asks the coordinator to take a worker process in.

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"fmt"
 
-	"pupil/internal/hostport"
+	"pupil/internal/ops/hostport"
 )
 
 // DataPlane says which way the ring's data goes.

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"pupil/coordinator/job"
-	"pupil/internal/plural"
+	"pupil/internal/base/plural"
 )
 
 // Before a job with teacher.head is trained, its teacher looks at the images. They are cut into shards, which the coordinator hands to all free workers.

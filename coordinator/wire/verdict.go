@@ -5,7 +5,7 @@ import (
 	"math"
 	"strings"
 
-	"pupil/internal/plural"
+	"pupil/internal/base/plural"
 )
 
 // Classifier is how good the classifier is that a run leaves: what `worker classify` uses.

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"testing"
 
+	"pupil/internal/base/random"
 	"pupil/internal/kernel"
-	"pupil/internal/random"
 )
 
 // shapes are geometries that networks use, and corners: no whole tile, one pixel, more stride than filter, blocks of

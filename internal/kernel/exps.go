@@ -1,6 +1,6 @@
 package kernel
 
-import "pupil/internal/random/elementary"
+import "pupil/internal/base/random/elementary"
 
 // Exps overwrites dst by e to the power of src, for softmaxes. The bits are those of elementary.Exp; src has no NaN. dst has the
 // length of src, and may be src.

@@ -4,9 +4,9 @@ import (
 	"math"
 	"testing"
 
+	"pupil/internal/base/random"
+	"pupil/internal/base/random/elementary"
 	"pupil/internal/kernel"
-	"pupil/internal/random"
-	"pupil/internal/random/elementary"
 )
 
 // TestExps holds that powers of e have the bits of elementary.Exp: normal and subnormal ones, at the borders and beyond, and

@@ -4,8 +4,8 @@ import (
 	"math"
 	"testing"
 
+	"pupil/internal/base/random"
 	"pupil/internal/kernel"
-	"pupil/internal/random"
 )
 
 func TestToFixed16(t *testing.T) {

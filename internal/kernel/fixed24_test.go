@@ -4,8 +4,8 @@ import (
 	"slices"
 	"testing"
 
+	"pupil/internal/base/random"
 	"pupil/internal/kernel"
-	"pupil/internal/random"
 )
 
 // The borders of 24 bits, and what is beyond them.

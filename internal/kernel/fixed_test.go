@@ -5,8 +5,8 @@ import (
 	"math/big"
 	"testing"
 
+	"pupil/internal/base/random"
 	"pupil/internal/kernel"
-	"pupil/internal/random"
 )
 
 func TestToFixed32(t *testing.T) {

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"testing"
 
+	"pupil/internal/base/random"
 	"pupil/internal/kernel"
-	"pupil/internal/random"
 )
 
 type product struct {

@@ -10,8 +10,8 @@ import (
 	"testing"
 	"unsafe"
 
+	"pupil/internal/base/random"
 	"pupil/internal/kernel"
-	"pupil/internal/random"
 )
 
 // number is what kernels work on.

@@ -3,8 +3,8 @@ package kernel_test
 import (
 	"testing"
 
+	"pupil/internal/base/random"
 	"pupil/internal/kernel"
-	"pupil/internal/random"
 )
 
 // Package jpeg compares pixels with libjpeg's. Here implementations are compared with each other.

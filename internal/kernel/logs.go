@@ -1,6 +1,6 @@
 package kernel
 
-import "pupil/internal/random/elementary"
+import "pupil/internal/base/random/elementary"
 
 // Logs overwrites dst by the natural logarithms of src, and by logFloor where src is under floor. The bits are those of
 // elementary.Log. floor is at least 2^-1022; src has no NaN and is finite. dst has the length of src, and may be src.

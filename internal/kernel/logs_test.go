@@ -4,9 +4,9 @@ import (
 	"math"
 	"testing"
 
+	"pupil/internal/base/random"
+	"pupil/internal/base/random/elementary"
 	"pupil/internal/kernel"
-	"pupil/internal/random"
-	"pupil/internal/random/elementary"
 )
 
 // TestLogs holds that logarithms have the bits of elementary.Log, near 1, near the square root of 2, and everywhere else.

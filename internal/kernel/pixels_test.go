@@ -5,8 +5,8 @@ import (
 	"slices"
 	"testing"
 
+	"pupil/internal/base/random"
 	"pupil/internal/kernel"
-	"pupil/internal/random"
 )
 
 // TestPixels holds that every implementation gives the same bits; package augment tests what they mean. With few levels many pixels are grey,

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"testing"
 
+	"pupil/internal/base/random"
 	"pupil/internal/kernel"
-	"pupil/internal/random"
 )
 
 // TestCountProducts compares with products that math/big has rounded: of all magnitudes, and halves between integers.

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"testing"
 
-	"pupil/internal/random"
+	"pupil/internal/base/random"
 )
 
 // TestProductsLikeGo: NEON gives the bits of the plain Go, so that machines of all kinds can share a run of the class "generic".

@@ -5,8 +5,8 @@ import (
 	"math"
 	"testing"
 
+	"pupil/internal/base/random"
 	"pupil/internal/kernel"
-	"pupil/internal/random"
 )
 
 // TestScores compares with sums in int64, the largest that there are among them.

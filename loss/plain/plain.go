@@ -5,7 +5,7 @@ import (
 	"math"
 	"slices"
 
-	"pupil/internal/random"
+	"pupil/internal/base/random"
 	"pupil/loss"
 )
 

@@ -12,7 +12,7 @@ import (
 	"github.com/klauspost/compress/zstd"
 	"github.com/ulikunitz/xz"
 
-	"pupil/internal/bounded"
+	"pupil/internal/base/bounded"
 )
 
 // window is the largest dictionary of a compressed file: xz -9 has 64 MB. It bounds the memory that a file can claim.

@@ -16,8 +16,8 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"pupil/internal/bounded"
-	"pupil/internal/charset"
+	"pupil/internal/base/bounded"
+	"pupil/internal/base/charset"
 )
 
 // IsZip says whether a file that begins so is a zip archive.

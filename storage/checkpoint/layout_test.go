@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"pupil/internal/random"
+	"pupil/internal/base/random"
 	"pupil/internal/tools/testbucket"
 	"pupil/storage"
 	"pupil/storage/checkpoint"

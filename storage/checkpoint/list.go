@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"pupil/internal/schema"
+	"pupil/internal/base/schema"
 	"pupil/storage"
 )
 

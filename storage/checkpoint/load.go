@@ -10,7 +10,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"pupil/internal/schema"
+	"pupil/internal/base/schema"
 	"pupil/storage"
 	"pupil/storage/safetensors"
 )

@@ -11,7 +11,7 @@ import (
 	"strconv"
 	"strings"
 
-	"pupil/internal/schema"
+	"pupil/internal/base/schema"
 	"pupil/storage"
 )
 

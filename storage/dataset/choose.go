@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strconv"
 
-	"pupil/internal/plural"
+	"pupil/internal/base/plural"
 )
 
 // Choose returns up to perClass images of each class, all for 0, after skip others. It mixes the classes, so that every shard, and so every lane, has

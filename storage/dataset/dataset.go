@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 
 	"pupil/augment"
-	"pupil/internal/schema"
+	"pupil/internal/base/schema"
 	"pupil/storage"
 	"pupil/storage/diskcache"
 )

@@ -6,10 +6,10 @@ import (
 	"io"
 	"iter"
 
-	"pupil/internal/source"
+	"pupil/internal/data/source"
 )
 
-// These names pass on to internal/source. The types are no aliases, so that what is added there is not promised to other programs.
+// These names pass on to internal/data/source. The types are no aliases, so that what is added there is not promised to other programs.
 
 // Split is a part of a data set that its maker has put into a folder of its own.
 type Split struct {

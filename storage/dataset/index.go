@@ -5,8 +5,8 @@ import (
 	"encoding/json"
 	"fmt"
 
-	"pupil/internal/plural"
-	"pupil/internal/schema"
+	"pupil/internal/base/plural"
+	"pupil/internal/base/schema"
 	"pupil/storage"
 )
 

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"pupil/internal/plural"
-	"pupil/internal/schema"
+	"pupil/internal/base/plural"
+	"pupil/internal/base/schema"
 	"pupil/storage"
 )
 

@@ -4,8 +4,8 @@ import (
 	"errors"
 	"fmt"
 
-	"pupil/internal/plural"
-	"pupil/internal/random"
+	"pupil/internal/base/plural"
+	"pupil/internal/base/random"
 )
 
 // Order says which samples a lane uses in a step: a pure function of its fields, the same on every machine.

@@ -1,6 +1,6 @@
 package dataset
 
-import "pupil/internal/random"
+import "pupil/internal/base/random"
 
 // Refit ends an Order with short epochs in which the held-out samples catch up. Each has all of them once, among about as many training samples, which
 // are drawn anew each time so that the student does not forget these. Held-out sample i has the number Order.Count + i.

@@ -5,8 +5,8 @@ import (
 	"errors"
 	"slices"
 
-	"pupil/internal/plain"
-	"pupil/internal/source"
+	"pupil/internal/base/plain"
+	"pupil/internal/data/source"
 )
 
 // Values of SourceOptions.Labels that say where classes come from, in place of a file.

@@ -13,7 +13,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"pupil/internal/random"
+	"pupil/internal/base/random"
 	"pupil/storage"
 	"pupil/storage/dataset"
 	"pupil/storage/diskcache"

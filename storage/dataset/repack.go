@@ -5,7 +5,7 @@ import (
 	"errors"
 	"strings"
 
-	"pupil/internal/source"
+	"pupil/internal/data/source"
 	"pupil/storage"
 )
 

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"pupil/augment"
-	"pupil/internal/system"
+	"pupil/internal/base/system"
 )
 
 // original is what a file gave when it was read first.

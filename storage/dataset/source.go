@@ -8,7 +8,7 @@ import (
 	"io"
 	"slices"
 
-	"pupil/internal/source"
+	"pupil/internal/data/source"
 	"pupil/storage/labels"
 )
 

@@ -232,7 +232,7 @@ func heldOut(t *testing.T, root, class string) []string {
 	return out
 }
 
-// TestFront: what passes on to internal/source arrives whole.
+// TestFront: what passes on to internal/data/source arrives whole.
 func TestFront(t *testing.T) {
 	root := t.TempDir()
 	for _, name := range []string{"train/cat/1.png", "test/cat/2.png", "train/notes.txt"} {

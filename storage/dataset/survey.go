@@ -14,7 +14,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"pupil/augment"
-	"pupil/internal/source"
+	"pupil/internal/data/source"
 )
 
 // Survey is what the images of a source are like, before they are packed.

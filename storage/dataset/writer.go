@@ -10,7 +10,7 @@ import (
 	"errors"
 	"fmt"
 
-	"pupil/internal/plural"
+	"pupil/internal/base/plural"
 	"pupil/storage"
 )
 

@@ -19,8 +19,8 @@ import (
 	"strings"
 	"syscall"
 
-	"pupil/internal/disk"
-	"pupil/internal/system"
+	"pupil/internal/base/disk"
+	"pupil/internal/base/system"
 	"pupil/storage"
 )
 

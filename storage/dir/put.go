@@ -13,8 +13,8 @@ import (
 	"syscall"
 	"time"
 
-	"pupil/internal/disk"
-	"pupil/internal/system"
+	"pupil/internal/base/disk"
+	"pupil/internal/base/system"
 	"pupil/storage"
 )
 

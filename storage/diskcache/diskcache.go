@@ -25,8 +25,8 @@ import (
 	"syscall"
 	"time"
 
-	"pupil/internal/disk"
-	"pupil/internal/system"
+	"pupil/internal/base/disk"
+	"pupil/internal/base/system"
 )
 
 // DefaultSize is the limit of a cache when the environment sets none.

@@ -9,9 +9,9 @@ import (
 	"strings"
 	"time"
 
-	"pupil/internal/disk"
-	"pupil/internal/sleep"
-	"pupil/internal/system"
+	"pupil/internal/base/disk"
+	"pupil/internal/base/sleep"
+	"pupil/internal/base/system"
 )
 
 // ErrNoRoom says that a cache cannot keep a file: it is too small, or its folder cannot be written. Test for it with errors.Is.

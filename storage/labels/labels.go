@@ -1,8 +1,8 @@
 package labels
 
-import "pupil/internal/labelfile"
+import "pupil/internal/data/labelfile"
 
-// These names pass on to internal/labelfile. The types are no aliases, so that what is added there is not promised to other programs.
+// These names pass on to internal/data/labelfile. The types are no aliases, so that what is added there is not promised to other programs.
 
 // MaxBytes is the largest table that is read: a row for each of a million pictures has half of it.
 const MaxBytes = labelfile.MaxBytes

@@ -14,7 +14,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"pupil/internal/system"
+	"pupil/internal/base/system"
 	"pupil/storage"
 	"pupil/storage/dir"
 	"pupil/storage/s3"

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"pupil/internal/progress"
+	"pupil/internal/base/progress"
 )
 
 // Address is where torchvision's weights lie, and Mirror the variable that names another place.

@@ -13,10 +13,10 @@ import (
 	"strings"
 	"time"
 
-	"pupil/internal/certificate"
-	"pupil/internal/disk"
-	"pupil/internal/sleep"
-	"pupil/internal/system"
+	"pupil/internal/base/disk"
+	"pupil/internal/base/sleep"
+	"pupil/internal/base/system"
+	"pupil/internal/ops/certificate"
 )
 
 // Store keeps files that are fetched when they are first needed. Their names end with "-", the first digits of their SHA-256,

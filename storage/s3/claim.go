@@ -13,7 +13,7 @@ import (
 
 	"github.com/minio/minio-go/v7"
 
-	"pupil/internal/sleep"
+	"pupil/internal/base/sleep"
 	"pupil/storage"
 )
 

@@ -13,7 +13,7 @@ import (
 	"strconv"
 	"unicode/utf8"
 
-	"pupil/internal/plural"
+	"pupil/internal/base/plural"
 )
 
 // Decode reads a whole file. The tensors' data alias the argument, which must not change while they are used.

@@ -11,7 +11,7 @@ import (
 	"sync"
 	"time"
 
-	"pupil/internal/system"
+	"pupil/internal/base/system"
 	"pupil/storage"
 	"pupil/storage/dir"
 	"pupil/storage/diskcache"

@@ -6,8 +6,8 @@ import (
 	"math"
 	"slices"
 
+	"pupil/internal/base/schema"
 	"pupil/internal/net/arch"
-	"pupil/internal/schema"
 )
 
 // Config says what a network is and what its images must be: the fields, names and JSON of a model's config.json.

@@ -11,8 +11,8 @@ import (
 	"slices"
 	"sync"
 
+	"pupil/internal/base/system"
 	"pupil/internal/net/arch"
-	"pupil/internal/system"
 	"pupil/storage/diskcache"
 	"pupil/storage/location"
 	"pupil/storage/safetensors"

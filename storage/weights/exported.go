@@ -10,7 +10,7 @@ import (
 	"io"
 	"path"
 
-	"pupil/internal/plural"
+	"pupil/internal/base/plural"
 	"pupil/storage"
 	"pupil/storage/archive"
 	"pupil/storage/tfjs"

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"pupil/internal/hub"
-	"pupil/internal/hubref"
+	"pupil/internal/models/hub"
+	"pupil/internal/models/hubref"
 	"pupil/storage"
 )
 

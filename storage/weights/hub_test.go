@@ -12,7 +12,7 @@ import (
 	"strings"
 	"testing"
 
-	"pupil/internal/hub"
+	"pupil/internal/models/hub"
 	"pupil/internal/tools/testbucket"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testhub"

@@ -10,9 +10,9 @@ import (
 	"slices"
 	"strings"
 
-	"pupil/internal/hub"
-	"pupil/internal/hubref"
-	"pupil/internal/system"
+	"pupil/internal/base/system"
+	"pupil/internal/models/hub"
+	"pupil/internal/models/hubref"
 	"pupil/storage"
 	"pupil/storage/location"
 	"pupil/storage/pretrained"

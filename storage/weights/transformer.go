@@ -8,9 +8,9 @@ import (
 	"fmt"
 	"slices"
 
-	"pupil/internal/hub"
+	"pupil/internal/models/hub"
+	"pupil/internal/models/tokenizer"
 	"pupil/internal/net/arch"
-	"pupil/internal/tokenizer"
 	"pupil/storage"
 	"pupil/storage/safetensors"
 )

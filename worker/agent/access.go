@@ -10,7 +10,7 @@ import (
 	"github.com/nats-io/nats.go"
 
 	"pupil/coordinator/wire"
-	"pupil/internal/sleep"
+	"pupil/internal/base/sleep"
 )
 
 // access is a session's user at the broker.

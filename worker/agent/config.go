@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"pupil/coordinator/wire"
-	"pupil/internal/certificate"
+	"pupil/internal/ops/certificate"
 )
 
 // Config says who the worker is, and where its coordinator.

@@ -12,8 +12,8 @@ import (
 	"github.com/nats-io/nats.go"
 
 	"pupil/coordinator/wire"
-	"pupil/internal/certificate"
-	"pupil/internal/sleep"
+	"pupil/internal/base/sleep"
+	"pupil/internal/ops/certificate"
 )
 
 // connect opens the connection that control and ring share.

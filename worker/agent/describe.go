@@ -4,7 +4,7 @@ import (
 	"encoding/json"
 
 	"pupil/coordinator/wire"
-	"pupil/internal/diagnose"
+	"pupil/internal/ops/diagnose"
 )
 
 // describe tells the coordinator about this process.

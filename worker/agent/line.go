@@ -9,7 +9,7 @@ import (
 
 	"github.com/nats-io/nats.go"
 
-	"pupil/internal/hostport"
+	"pupil/internal/ops/hostport"
 )
 
 // line is what is under a connection to one of several brokers. It knows when something came last, and can be cut: the

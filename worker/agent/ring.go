@@ -13,7 +13,7 @@ import (
 	"pupil/allreduce/meshlink"
 	"pupil/allreduce/natslink"
 	"pupil/coordinator/wire"
-	"pupil/internal/hostport"
+	"pupil/internal/ops/hostport"
 )
 
 func (c Config) checkRing() error {

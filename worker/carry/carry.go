@@ -11,12 +11,12 @@ import (
 
 	"pupil/allreduce"
 	"pupil/coordinator/wire"
-	"pupil/internal/featurecache"
-	"pupil/internal/metrics"
-	"pupil/internal/plural"
-	"pupil/internal/refit"
-	"pupil/internal/sleep"
-	"pupil/internal/tracing"
+	"pupil/internal/base/plural"
+	"pupil/internal/base/sleep"
+	"pupil/internal/data/refit"
+	"pupil/internal/learn/feature"
+	"pupil/internal/ops/metrics"
+	"pupil/internal/ops/tracing"
 	"pupil/storage"
 	"pupil/storage/diskcache"
 	"pupil/storage/safetensors"
@@ -39,7 +39,7 @@ type Trainer struct {
 	TeacherCache *diskcache.Cache // of teachers' outputs; nil: none
 	RepeatCache  *diskcache.Cache // for jobs with views.repeat where there is no TeacherCache; nil: the default
 
-	FeatureCache *featurecache.Cache // for jobs with teacher.head; nil: none
+	FeatureCache *feature.Cache // for jobs with teacher.head; nil: none
 
 	opening *opening // of the run that was worked on last; nil: none
 	look    *look    // of the agent's goroutine for looks; nil: none

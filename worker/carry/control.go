@@ -7,7 +7,7 @@ import (
 
 	"pupil/coordinator/job"
 	"pupil/coordinator/wire"
-	"pupil/internal/metrics"
+	"pupil/internal/ops/metrics"
 	"pupil/worker/agent"
 	"pupil/worker/train"
 )

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"pupil/coordinator/wire"
-	"pupil/internal/plural"
+	"pupil/internal/base/plural"
 	"pupil/storage"
 	"pupil/storage/checkpoint"
 	"pupil/storage/safetensors"

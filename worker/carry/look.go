@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"pupil/coordinator/wire"
-	"pupil/internal/fewshot"
+	"pupil/internal/learn/fewshot"
 	"pupil/storage"
 	"pupil/storage/location"
 	"pupil/worker/setup"

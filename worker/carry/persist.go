@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"time"
 
-	"pupil/internal/sleep"
-	"pupil/internal/system"
+	"pupil/internal/base/sleep"
+	"pupil/internal/base/system"
 )
 
 // fullWait replaces lastWait when the disk is full. An outage passes by itself, but space appears only if someone is watching.

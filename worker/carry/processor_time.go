@@ -1,6 +1,6 @@
 package carry
 
-import "pupil/internal/system"
+import "pupil/internal/base/system"
 
 // processorTime reports how much of it this process takes.
 type processorTime struct{ before float64 }

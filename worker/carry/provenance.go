@@ -6,8 +6,8 @@ import (
 	"maps"
 
 	"pupil/coordinator/wire"
+	"pupil/internal/base/version"
 	"pupil/internal/kernel"
-	"pupil/internal/version"
 	"pupil/storage/safetensors"
 	"pupil/worker/nn"
 	"pupil/worker/setup"

@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"pupil/coordinator/job"
+	"pupil/internal/base/version"
 	"pupil/internal/kernel"
-	"pupil/internal/tracing"
-	"pupil/internal/version"
+	"pupil/internal/ops/tracing"
 	"pupil/storage"
 	"pupil/storage/checkpoint"
 	"pupil/storage/location"

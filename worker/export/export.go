@@ -12,7 +12,7 @@ import (
 
 	"pupil/augment"
 	"pupil/internal/net/graph"
-	"pupil/internal/novelty"
+	"pupil/internal/net/novelty"
 	"pupil/worker/nn"
 )
 

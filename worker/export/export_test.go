@@ -11,8 +11,8 @@ import (
 
 	"google.golang.org/protobuf/encoding/protowire"
 
-	"pupil/internal/novelty"
-	"pupil/internal/random"
+	"pupil/internal/base/random"
+	"pupil/internal/net/novelty"
 	"pupil/worker/export"
 	"pupil/worker/nn"
 )

@@ -5,8 +5,8 @@ import (
 	"path"
 	"strings"
 
+	"pupil/internal/base/plain"
 	"pupil/internal/net/target"
-	"pupil/internal/plain"
 	"pupil/worker/nn"
 )
 

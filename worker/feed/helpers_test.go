@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"pupil/augment"
-	"pupil/internal/random"
+	"pupil/internal/base/random"
 	"pupil/internal/tools/testbucket"
 	"pupil/internal/tools/testfile"
 	"pupil/storage"

@@ -1,6 +1,6 @@
 package feed
 
-import "pupil/internal/random"
+import "pupil/internal/base/random"
 
 // mix blends the images of a batch in pairs, the first with the last and so on: each gets a share of the other, drawn from 0 to most again for each
 // pair, in the teacher's view and in the student's. It is mixup (Zhang et al. 2018) with a uniform share.

@@ -3,7 +3,7 @@ package feed
 import (
 	"context"
 
-	"pupil/internal/random/elementary"
+	"pupil/internal/base/random/elementary"
 )
 
 // Outputs are what a teacher makes of its views of a batch of n images.

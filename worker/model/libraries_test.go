@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"pupil/internal/random"
+	"pupil/internal/base/random"
 	"pupil/internal/tools/testfile"
 	"pupil/storage/safetensors"
 	"pupil/storage/weights"

@@ -8,7 +8,7 @@ import (
 	"fmt"
 	"math"
 
-	"pupil/internal/schema"
+	"pupil/internal/base/schema"
 	"pupil/storage"
 	"pupil/storage/safetensors"
 )

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"pupil/internal/random"
+	"pupil/internal/base/random"
 	"pupil/worker/nn"
 )
 

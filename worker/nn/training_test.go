@@ -10,7 +10,7 @@ import (
 	"sync"
 	"testing"
 
-	"pupil/internal/random"
+	"pupil/internal/base/random"
 	"pupil/internal/tools/testmodel"
 	"pupil/worker/nn"
 )

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"testing"
 
-	"pupil/internal/random"
+	"pupil/internal/base/random"
 	"pupil/worker/optim"
 )
 

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"testing"
 
-	"pupil/internal/random"
+	"pupil/internal/base/random"
 )
 
 // TestOrthogonal: the result is that of the plain iteration in float64, and turns x as its polar factor would.

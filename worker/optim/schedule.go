@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"math"
 
-	"pupil/internal/random/elementary"
+	"pupil/internal/base/random/elementary"
 )
 
 // The schedules.

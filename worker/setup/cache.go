@@ -5,8 +5,8 @@ import (
 	"math"
 
 	"pupil/coordinator/job"
+	"pupil/internal/base/version"
 	"pupil/internal/kernel"
-	"pupil/internal/version"
 	"pupil/storage/diskcache"
 	"pupil/worker/teachercache"
 )

@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"pupil/coordinator/job"
-	"pupil/internal/fewshot"
-	"pupil/internal/plural"
+	"pupil/internal/base/plural"
+	"pupil/internal/learn/fewshot"
 	"pupil/loss"
 	"pupil/storage/dataset"
 	"pupil/worker/nn"

@@ -10,8 +10,8 @@ import (
 	"slices"
 
 	"pupil/coordinator/wire"
-	"pupil/internal/fewshot"
 	"pupil/internal/kernel"
+	"pupil/internal/learn/fewshot"
 	"pupil/storage"
 	"pupil/storage/safetensors"
 	"pupil/worker/setup"

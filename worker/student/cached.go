@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"pupil/augment"
-	"pupil/internal/featurecache"
+	"pupil/internal/learn/feature"
 	"pupil/worker/nn"
 	"pupil/worker/setup"
 )
@@ -32,7 +32,7 @@ func (m *Model) MultiplyAdds() (sum int64) {
 }
 
 // cached are the model's results in its cache, each its pooled features, logits and projection in a row; nil if it keeps none.
-func (m *Model) cached() *featurecache.Vectors {
+func (m *Model) cached() *feature.Vectors {
 	if m.Cache == nil || m.Digest == "" || m.MultiplyAdds() < costly {
 		return nil
 	}

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"pupil/augment"
-	"pupil/internal/featurecache"
+	"pupil/internal/learn/feature"
 	"pupil/internal/tools/testfile"
 	"pupil/worker/nn"
 	"pupil/worker/student"
@@ -15,7 +15,7 @@ import (
 )
 
 // costly is an untrained network of few weights, and just enough multiply-adds for the cache.
-func costly(t *testing.T, cache *featurecache.Cache, change func(*nn.ModelConfig)) *student.Model {
+func costly(t *testing.T, cache *feature.Cache, change func(*nn.ModelConfig)) *student.Model {
 	t.Helper()
 	c := nn.ModelConfig{Config: nn.Config{Architecture: "resnet18_cifar", Width: 0.25, Outputs: 7, Size: 176, Channels: 3, Projection: 5}}
 	if change != nil {
@@ -55,7 +55,7 @@ func streamed(t *testing.T, m *student.Model, seeds ...uint64) (results []studen
 func TestCacheComputesOnlyWhatIsNew(t *testing.T) {
 	t.Parallel()
 	for _, outputs := range []int{7, 0} {
-		cache := featurecache.New(t.TempDir(), 1e9)
+		cache := feature.New(t.TempDir(), 1e9)
 		change := func(c *nn.ModelConfig) { c.Outputs = outputs }
 		want, _ := streamed(t, costly(t, nil, change), 1, 2, 3)
 		streamed(t, costly(t, cache, change), 2)
@@ -76,7 +76,7 @@ func TestCacheAcrossDecodings(t *testing.T) {
 	t.Parallel()
 	webp := testfile.Read(t, "../../augment/testdata/lossy.webp")
 	for _, order := range [][2]augment.Decoding{{augment.Interpolated, augment.Repeated}, {augment.Repeated, augment.Interpolated}} {
-		m, hits := costly(t, featurecache.New(t.TempDir(), 1e9), nil), ""
+		m, hits := costly(t, feature.New(t.TempDir(), 1e9), nil), ""
 		for _, by := range []augment.Decoding{order[0], order[1], order[0]} {
 			items := []images.Item{images.Of("png", -1, picture(t, 1, 30, 20)), images.Of("webp", -1, webp)}
 			items[0].Decoding, items[1].Decoding = by, by
@@ -95,7 +95,7 @@ func TestCacheAcrossDecodings(t *testing.T) {
 
 func TestCacheTellsModelsApart(t *testing.T) {
 	t.Parallel()
-	cache := featurecache.New(t.TempDir(), 1e9)
+	cache := feature.New(t.TempDir(), 1e9)
 	streamed(t, costly(t, cache, nil), 1)
 	others := map[string]*student.Model{
 		"size":       costly(t, cache, func(c *nn.ModelConfig) { c.Size = 184 }),
@@ -114,7 +114,7 @@ func TestCacheTellsModelsApart(t *testing.T) {
 
 func TestCacheLeavesOut(t *testing.T) {
 	folder := t.TempDir()
-	cache := featurecache.New(folder, 1e9)
+	cache := feature.New(folder, 1e9)
 	cheap, nameless, plain := costly(t, cache, func(c *nn.ModelConfig) { c.Size = 64 }), costly(t, cache, nil), costly(t, cache, nil)
 	nameless.Digest = ""
 	viewed, err := plain.With(plain.View())

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"slices"
 
-	"pupil/internal/novelty"
+	"pupil/internal/net/novelty"
 	"pupil/storage"
 	"pupil/worker/nn"
 )

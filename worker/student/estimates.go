@@ -9,7 +9,7 @@ import (
 
 	"pupil/coordinator/job"
 	"pupil/coordinator/wire"
-	"pupil/internal/fewshot"
+	"pupil/internal/learn/fewshot"
 	"pupil/worker/setup"
 	"pupil/worker/student/images"
 	"pupil/worker/student/verdict"

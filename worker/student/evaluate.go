@@ -8,7 +8,7 @@ import (
 
 	"pupil/coordinator/job"
 	"pupil/coordinator/wire"
-	"pupil/internal/featurecache"
+	"pupil/internal/learn/feature"
 	"pupil/storage"
 	"pupil/storage/dataset"
 	"pupil/worker/setup"
@@ -40,7 +40,7 @@ type Accuracies struct {
 // EvaluateConfig says how a run is evaluated.
 type EvaluateConfig struct {
 	Threads  int
-	Cache    *featurecache.Cache  // see Model.Cache
+	Cache    *feature.Cache       // see Model.Cache
 	Progress *func(status string) // is told what the evaluation is doing, after each batch of images; may be nil. A pointer keeps configs comparable
 
 	// Run gets what a finished run leaves for its user and does not have yet: a classifier next to the student, and the sheet of the

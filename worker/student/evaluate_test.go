@@ -13,7 +13,7 @@ import (
 
 	"pupil/coordinator/job"
 	"pupil/coordinator/wire"
-	"pupil/internal/random"
+	"pupil/internal/base/random"
 	"pupil/internal/tools/testbucket"
 	"pupil/internal/tools/testfile"
 	"pupil/storage"

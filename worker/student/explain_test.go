@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"pupil/augment"
+	"pupil/internal/base/random"
 	"pupil/internal/net/graph"
-	"pupil/internal/random"
 	"pupil/worker/nn"
 	"pupil/worker/student"
 )

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"fmt"
 
-	"pupil/internal/novelty"
+	"pupil/internal/net/novelty"
 	"pupil/worker/student/images"
 )
 

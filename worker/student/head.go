@@ -11,7 +11,7 @@ import (
 	"slices"
 	"strconv"
 
-	"pupil/internal/novelty"
+	"pupil/internal/net/novelty"
 	"pupil/storage"
 	"pupil/storage/safetensors"
 )

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"sync"
 
+	"pupil/internal/base/plural"
 	"pupil/internal/kernel"
-	"pupil/internal/plural"
 )
 
 // KNN is the accuracy of weighted k-nearest-neighbour classification, as DINO measures features (Caron et al. 2021,

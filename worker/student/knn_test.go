@@ -6,7 +6,7 @@ import (
 	"sort"
 	"testing"
 
-	"pupil/internal/random"
+	"pupil/internal/base/random"
 	"pupil/worker/student"
 )
 

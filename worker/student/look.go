@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"pupil/coordinator/job"
-	"pupil/internal/featurecache"
-	"pupil/internal/fewshot"
-	"pupil/internal/random"
+	"pupil/internal/base/random"
+	"pupil/internal/learn/feature"
+	"pupil/internal/learn/fewshot"
 	"pupil/worker/setup"
 	"pupil/worker/student/images"
 )
@@ -19,7 +19,7 @@ import (
 // LookConfig says how a teacher looks at a job's images. Only Until changes the answers.
 type LookConfig struct {
 	Threads  int
-	Cache    *featurecache.Cache
+	Cache    *feature.Cache
 	Progress func(done, total int) // may be nil
 	Until    time.Time             // after which it looks at no more images; zero: it takes its time
 }
@@ -72,7 +72,7 @@ func wanted(ctx context.Context, j *setup.Job) (labels, numbers []int, err error
 // lookBatch is how many images go through a teacher at once.
 const lookBatch = 4
 
-func lookingTeacher(j *setup.Job, cache *featurecache.Cache) (*Model, error) {
+func lookingTeacher(j *setup.Job, cache *feature.Cache) (*Model, error) {
 	teacher, err := Teacher(j)
 	if err == nil {
 		teacher.Int8, teacher.Cache = j.Spec.Teacher.Quantized, cache

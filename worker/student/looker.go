@@ -11,7 +11,7 @@ import (
 
 	"pupil/coordinator/job"
 	"pupil/coordinator/wire"
-	"pupil/internal/featurecache"
+	"pupil/internal/learn/feature"
 	"pupil/storage"
 	"pupil/storage/dataset"
 	"pupil/storage/location"
@@ -30,7 +30,7 @@ type Looker struct {
 	job     *setup.Job
 	threads int
 	teacher *Model
-	store   *featurecache.Store
+	store   *feature.Store
 
 	labels   []int    // by the images' numbers
 	keys     []uint64 // likewise: their sums
@@ -39,7 +39,7 @@ type Looker struct {
 }
 
 // NewLooker reads the index of a run's images. It refuses a head that could not be fitted, before any time is spent on it.
-func NewLooker(ctx context.Context, j *setup.Job, threads int, cache *featurecache.Cache) (l *Looker, err error) {
+func NewLooker(ctx context.Context, j *setup.Job, threads int, cache *feature.Cache) (l *Looker, err error) {
 	l = &Looker{job: j, threads: threads}
 	if l.teacher, err = lookingTeacher(j, cache); err != nil {
 		return nil, err
@@ -68,7 +68,7 @@ func NewLooker(ctx context.Context, j *setup.Job, threads int, cache *featurecac
 			return nil, fmt.Errorf("teacher.store: %w", err)
 		}
 	}
-	l.store, err = featurecache.NewStore(bucket, []any{l.teacher.function(), j.Data.Decoding()}, j.Teacher.Features())
+	l.store, err = feature.NewStore(bucket, []any{l.teacher.function(), j.Data.Decoding()}, j.Teacher.Features())
 	return l, err
 }
 

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"pupil/coordinator/job"
-	"pupil/internal/novelty"
+	"pupil/internal/net/novelty"
 	"pupil/storage"
 	"pupil/storage/safetensors"
 	"pupil/worker/student/images"

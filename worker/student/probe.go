@@ -8,7 +8,7 @@ import (
 
 	"gonum.org/v1/gonum/optimize"
 
-	"pupil/internal/plural"
+	"pupil/internal/base/plural"
 )
 
 // ProbeConfig says how a linear probe is fitted.

@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"slices"
 
-	"pupil/internal/hubref"
-	"pupil/internal/novelty"
-	"pupil/internal/refit"
+	"pupil/internal/data/refit"
+	"pupil/internal/models/hubref"
+	"pupil/internal/net/novelty"
 	"pupil/storage"
 	"pupil/storage/dataset"
 	"pupil/storage/location"

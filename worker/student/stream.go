@@ -9,9 +9,9 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"pupil/augment"
-	"pupil/internal/bounded"
-	"pupil/internal/featurecache"
-	"pupil/internal/heif"
+	"pupil/internal/base/bounded"
+	"pupil/internal/data/heif"
+	"pupil/internal/learn/feature"
 	"pupil/storage/dataset"
 	"pupil/worker/student/images"
 )
@@ -136,7 +136,7 @@ func cut(ctx context.Context, set *images.Set, batch int, send func(*work) error
 type computer struct {
 	model  *Model
 	config StreamConfig
-	cache  *featurecache.Vectors
+	cache  *feature.Vectors
 
 	runner *Runner   // made at the first cache miss, since that freezes the network
 	values []float32 // likewise: the decoded images of a batch

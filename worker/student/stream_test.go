@@ -14,7 +14,7 @@ import (
 	"testing"
 
 	"pupil/augment"
-	"pupil/internal/random"
+	"pupil/internal/base/random"
 	"pupil/internal/tools/testfile"
 	"pupil/storage"
 	"pupil/storage/mem"

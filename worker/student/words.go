@@ -9,10 +9,10 @@ import (
 	"slices"
 	"strings"
 
+	"pupil/internal/models/texttower"
+	"pupil/internal/models/tokenizer"
 	"pupil/internal/net/arch"
 	"pupil/internal/net/graph"
-	"pupil/internal/texttower"
-	"pupil/internal/tokenizer"
 	"pupil/storage"
 )
 

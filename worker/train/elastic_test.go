@@ -10,7 +10,7 @@ import (
 
 	"pupil/allreduce"
 	"pupil/allreduce/memlink"
-	"pupil/internal/random"
+	"pupil/internal/base/random"
 	"pupil/worker/feed"
 	"pupil/worker/optim"
 	"pupil/worker/train"

@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	"pupil/allreduce"
+	"pupil/internal/base/random"
 	"pupil/internal/kernel"
-	"pupil/internal/random"
 	"pupil/storage/dataset"
 	"pupil/worker/feed"
 	"pupil/worker/nn"

@@ -9,7 +9,7 @@ import (
 
 	"pupil/allreduce"
 	"pupil/allreduce/memlink"
-	"pupil/internal/random"
+	"pupil/internal/base/random"
 	"pupil/loss"
 	"pupil/storage/dataset"
 	"pupil/worker/feed"

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"pupil/internal/random"
+	"pupil/internal/base/random"
 	"pupil/worker/nn"
 )
 

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"pupil/internal/random"
+	"pupil/internal/base/random"
 	"pupil/loss"
 	"pupil/storage/safetensors"
 	"pupil/worker/feed"

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"fmt"
 
-	"pupil/internal/plural"
+	"pupil/internal/base/plural"
 )
 
 // What Run returns when a replica's weights are not those of the others, as after a flipped bit in its memory. Both end

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"pupil/allreduce/internal/frame"
-	"pupil/internal/random"
+	"pupil/internal/base/random"
 )
 
 func sample() frame.Frame {

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"pupil/allreduce/internal/frame"
-	"pupil/internal/random"
+	"pupil/internal/base/random"
 )
 
 // draw gives integers of 24 bits, at the borders often.

@@ -6,7 +6,7 @@ import (
 
 	"pupil/allreduce/internal/frame"
 	"pupil/allreduce/internal/machine"
-	"pupil/internal/random"
+	"pupil/internal/base/random"
 )
 
 // vector is one rank's part of a bucket.

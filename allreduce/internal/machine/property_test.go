@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"pupil/internal/random"
+	"pupil/internal/base/random"
 )
 
 var seed = flag.Int("seed", -1, "run only the schedule of this seed")

@@ -9,7 +9,7 @@ import (
 
 	"pupil/allreduce/internal/frame"
 	"pupil/allreduce/internal/machine"
-	"pupil/internal/random"
+	"pupil/internal/base/random"
 )
 
 // sim runs the machines of all ranks under a virtual clock, with a network that has faults. A step of it costs no more

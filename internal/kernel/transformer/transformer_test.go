@@ -6,9 +6,9 @@ import (
 	"slices"
 	"testing"
 
+	"pupil/internal/base/random"
 	"pupil/internal/kernel"
 	"pupil/internal/kernel/transformer"
-	"pupil/internal/random"
 )
 
 // source makes random layers.

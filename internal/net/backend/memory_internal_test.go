@@ -3,7 +3,7 @@ package backend
 import (
 	"testing"
 
-	"pupil/internal/random"
+	"pupil/internal/base/random"
 )
 
 // scatter makes memory with random sizes and lifetimes, some of which may take the place of others.

@@ -4,7 +4,7 @@ import (
 	"math"
 	"slices"
 
-	"pupil/internal/random"
+	"pupil/internal/base/random"
 )
 
 // Kind says what a parameter is; an optimiser decays only weights.

@@ -3,7 +3,7 @@ package graph
 import (
 	"math"
 
-	"pupil/internal/random/elementary"
+	"pupil/internal/base/random/elementary"
 )
 
 // Resampling is how positions that were learned for one square of patches are made to fit another. All are PyTorch's bicubic interpolation.

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"testing"
 
+	"pupil/internal/base/random"
 	"pupil/internal/net/arch"
 	"pupil/internal/net/graph"
-	"pupil/internal/random"
 )
 
 // Stages hold every layer once, in order, each of as many images as the one before it or more, the last of the batch.

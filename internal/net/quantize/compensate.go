@@ -7,8 +7,8 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"pupil/internal/base/random"
 	"pupil/internal/net/graph"
-	"pupil/internal/random"
 )
 
 const (

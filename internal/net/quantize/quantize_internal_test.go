@@ -7,9 +7,9 @@ import (
 	"slices"
 	"testing"
 
+	"pupil/internal/base/random"
 	"pupil/internal/net/arch"
 	"pupil/internal/net/graph"
-	"pupil/internal/random"
 )
 
 const size = 32

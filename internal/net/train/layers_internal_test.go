@@ -10,9 +10,9 @@ import (
 
 	"gorgonia.org/gorgonia"
 
+	"pupil/internal/base/random"
 	"pupil/internal/net/arch"
 	"pupil/internal/net/graph"
-	"pupil/internal/random"
 )
 
 // layerTests are networks of one layer or two. Values 1 and following are leaves: inputs whose gradients are checked.

@@ -3,7 +3,7 @@ package main
 import (
 	"time"
 
-	"pupil/internal/system"
+	"pupil/internal/base/system"
 )
 
 // The clocks: the CPU's for one thread, where it is what the wall clock would show on a quiet machine, and the

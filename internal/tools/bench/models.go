@@ -7,7 +7,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"pupil/internal/random"
+	"pupil/internal/base/random"
 	"pupil/loss"
 	"pupil/worker/nn"
 )

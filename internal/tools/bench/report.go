@@ -8,9 +8,9 @@ import (
 	"strings"
 	"time"
 
+	"pupil/internal/base/version"
 	"pupil/internal/kernel"
 	"pupil/internal/tools/contest"
-	"pupil/internal/version"
 )
 
 // sample is one pair of runs.

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"pupil/internal/random"
-	"pupil/internal/review"
+	"pupil/internal/base/random"
+	"pupil/internal/learn/review"
 	"pupil/internal/tools/stored"
 )
 

@@ -17,7 +17,7 @@ import (
 	"slices"
 	"strings"
 
-	"pupil/internal/review"
+	"pupil/internal/learn/review"
 	"pupil/internal/tools/stored"
 )
 

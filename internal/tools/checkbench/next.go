@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"slices"
 
-	"pupil/internal/fewshot"
-	"pupil/internal/random"
-	"pupil/internal/review"
+	"pupil/internal/base/random"
+	"pupil/internal/learn/fewshot"
+	"pupil/internal/learn/review"
 	"pupil/internal/tools/stored"
 )
 

@@ -7,8 +7,8 @@ import (
 	"runtime"
 	"time"
 
-	"pupil/internal/random"
-	"pupil/internal/review"
+	"pupil/internal/base/random"
+	"pupil/internal/learn/review"
 	"pupil/internal/tools/stored"
 )
 

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"pupil/internal/random"
-	"pupil/internal/sorter"
+	"pupil/internal/base/random"
+	"pupil/internal/learn/sorter"
 	"pupil/internal/tools/stored"
 )
 

@@ -17,8 +17,8 @@ import (
 	"slices"
 	"strings"
 
-	"pupil/internal/fewshot"
-	"pupil/internal/random"
+	"pupil/internal/base/random"
+	"pupil/internal/learn/fewshot"
 	"pupil/internal/tools/stored"
 	"pupil/worker/student"
 )

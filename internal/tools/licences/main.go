@@ -12,7 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"pupil/internal/config"
+	"pupil/internal/cli/config"
 )
 
 func main() {

@@ -11,7 +11,7 @@ import (
 // pure are the packages whose results are functions of their arguments.
 var pure = []string{
 	"augment/...", "loss/...", "worker/optim", "coordinator/cluster", "coordinator/job", "coordinator/wire",
-	"internal/random/...", "internal/net/graph", "internal/net/arch",
+	"internal/base/random/...", "internal/net/graph", "internal/net/arch",
 	"allreduce", "allreduce/internal/...", "allreduce/memlink",
 }
 
@@ -41,17 +41,17 @@ var randomFiles = []exception{
 	{"coordinator/control/inspect.go", "names of requests that nobody can guess"},
 	{"coordinator/peer/handshake.go", "what makes each handshake another one"},
 	{"coordinator/submit.go", "names of runs, which others choose in the same second"},
-	{"internal/certificate/authority.go", "private keys and serial numbers"},
-	{"internal/certificate/revoke.go", "signatures"},
-	{"internal/disk/whole.go", "names of temporary files, which writers on other machines must not share"},
-	{"internal/disk/leftovers.go", "names of temporary files and folders"},
-	{"internal/hub/partial.go", "names of partial downloads"},
+	{"internal/ops/certificate/authority.go", "private keys and serial numbers"},
+	{"internal/ops/certificate/revoke.go", "signatures"},
+	{"internal/base/disk/whole.go", "names of temporary files, which writers on other machines must not share"},
+	{"internal/base/disk/leftovers.go", "names of temporary files and folders"},
+	{"internal/models/hub/partial.go", "names of partial downloads"},
 	{"storage/s3/claim.go", "names of claims, which writers on other machines must not share"},
 	{"worker/agent/agent.go", "a worker's name, which no other has"},
 }
 
 // panickers are the packages whose callers check first, so that what is left to go wrong is a broken invariant.
-var panickers = []string{"internal/kernel/...", "internal/random/..."}
+var panickers = []string{"internal/kernel/...", "internal/base/random/..."}
 
 var panicFiles = []exception{
 	{"augment/image.go", "an image that Decode did not make whole is a bug of the caller's, as in a kernel"},
@@ -130,7 +130,7 @@ func checkRandom(t *Tree) []Finding {
 	for _, f := range t.Files {
 		f.imports(func(spec *ast.ImportSpec, path string) {
 			if slices.Contains(randomness, path) {
-				found = append(found, f.at(spec, "%s imports %s; take internal/random, in tests with PurposeTest", f.Package, path))
+				found = append(found, f.at(spec, "%s imports %s; take internal/base/random, in tests with PurposeTest", f.Package, path))
 			}
 		})
 	}

@@ -103,5 +103,5 @@ func Example() {
 		}
 	}
 	// Output:
-	// augment/flip.go:4: augment imports math/rand/v2; take internal/random, in tests with PurposeTest
+	// augment/flip.go:4: augment imports math/rand/v2; take internal/base/random, in tests with PurposeTest
 }

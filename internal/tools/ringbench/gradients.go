@@ -5,8 +5,8 @@ import (
 	"math"
 
 	"pupil/allreduce"
+	"pupil/internal/base/random"
 	"pupil/internal/kernel"
-	"pupil/internal/random"
 )
 
 // What is summed is like gradients: a job of eight lanes, shared among the ranks, whose values are normally distributed and

@@ -14,8 +14,8 @@ import (
 
 	"pupil/allreduce/meshlink"
 	"pupil/coordinator/control"
-	"pupil/internal/config"
-	"pupil/internal/system"
+	"pupil/internal/base/system"
+	"pupil/internal/cli/config"
 )
 
 const rankName = "rank"

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"pupil/internal/base/version"
 	"pupil/internal/tools/contest"
-	"pupil/internal/version"
 )
 
 // cost is what a sum took, in seconds.

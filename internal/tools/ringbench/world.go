@@ -6,7 +6,7 @@ import (
 	"os"
 	"os/exec"
 
-	"pupil/internal/netns"
+	"pupil/internal/ops/netns"
 )
 
 // world is where the processes are: on this machine, or each on a host of its own, behind a link.

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"pupil/internal/random"
+	"pupil/internal/base/random"
 	"pupil/internal/tools/testfile"
 	"pupil/storage/dataset"
 )

@@ -13,8 +13,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"pupil/internal/config"
-	"pupil/internal/hubref"
+	"pupil/internal/cli/config"
+	"pupil/internal/models/hubref"
 	"pupil/storage/weights"
 )
 

@@ -14,7 +14,7 @@ import (
 	"strings"
 	"time"
 
-	"pupil/internal/system"
+	"pupil/internal/base/system"
 )
 
 // runner makes runs, one after the other.

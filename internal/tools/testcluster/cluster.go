@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"pupil/internal/freeport"
+	"pupil/internal/ops/freeport"
 	"pupil/internal/tools/testlimit"
 )
 

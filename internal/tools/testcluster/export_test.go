@@ -13,7 +13,7 @@ import (
 	"strings"
 	"testing"
 
-	"pupil/internal/random"
+	"pupil/internal/base/random"
 	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testmodel"

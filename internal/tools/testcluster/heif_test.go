@@ -18,7 +18,7 @@ import (
 
 	"pupil/augment"
 	"pupil/coordinator/studio"
-	"pupil/internal/heif"
+	"pupil/internal/data/heif"
 	"pupil/internal/tools/testbucket"
 	"pupil/internal/tools/testfile"
 	"pupil/storage/dataset"

@@ -10,8 +10,8 @@ import (
 	"slices"
 	"testing"
 
-	"pupil/internal/novelty"
-	"pupil/internal/random"
+	"pupil/internal/base/random"
+	"pupil/internal/net/novelty"
 	"pupil/internal/tools/testfile"
 	"pupil/storage/safetensors"
 	"pupil/worker/export"

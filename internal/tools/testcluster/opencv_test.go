@@ -12,7 +12,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"pupil/internal/random"
+	"pupil/internal/base/random"
 	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testfile"
 	"pupil/worker/student"

@@ -16,7 +16,7 @@ import (
 	"slices"
 	"testing"
 
-	"pupil/internal/stock"
+	"pupil/internal/models/stock"
 	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testfile"
 )

@@ -15,8 +15,8 @@ import (
 	"syscall"
 	"testing"
 
-	"pupil/internal/random"
-	"pupil/internal/system"
+	"pupil/internal/base/random"
+	"pupil/internal/base/system"
 	"pupil/internal/tools/testbucket"
 	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testfile"

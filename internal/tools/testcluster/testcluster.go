@@ -18,7 +18,7 @@ import (
 	"testing"
 	"time"
 
-	"pupil/internal/featurecache"
+	"pupil/internal/learn/feature"
 	"pupil/internal/tools/testlimit"
 )
 
@@ -32,7 +32,7 @@ var build = sync.OnceValues(func() (Binaries, error) {
 	if err != nil {
 		return Binaries{}, err
 	}
-	if err := os.Setenv(featurecache.FolderVariable, filepath.Join(dir, "features")); err != nil { // not the user's
+	if err := os.Setenv(feature.FolderVariable, filepath.Join(dir, "features")); err != nil { // not the user's
 		return Binaries{}, err
 	}
 	return buildFrom(Root(), dir, "")
@@ -41,7 +41,8 @@ var build = sync.OnceValues(func() (Binaries, error) {
 func buildFrom(tree, dir, version string) (Binaries, error) {
 	flags := "-s -w" // as `make build` links them
 	if version != "" {
-		flags += " -X pupil/internal/version.version=" + version
+		flags += " -X pupil/internal/base/version.version=" + version
+		flags += " -X pupil/internal/version.version=" + version // where the releases up to 77ab16e have it
 	}
 	cmd := exec.Command("go", "build", "-o", dir+string(filepath.Separator), "-ldflags", flags, "./coordinator", "./worker")
 	cmd.Dir = tree

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"pupil/internal/random"
+	"pupil/internal/base/random"
 	"pupil/internal/tools/testbucket"
 	"pupil/worker/nn"
 	"pupil/worker/student"

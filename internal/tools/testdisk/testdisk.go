@@ -13,7 +13,7 @@ import (
 	"syscall"
 	"testing"
 
-	"pupil/internal/disk"
+	"pupil/internal/base/disk"
 	"pupil/internal/tools/testfile"
 	"pupil/storage"
 	"pupil/storage/dir"

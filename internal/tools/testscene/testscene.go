@@ -6,7 +6,7 @@ import (
 	"math"
 	"testing"
 
-	"pupil/internal/random"
+	"pupil/internal/base/random"
 	"pupil/internal/tools/testfile"
 )
 

@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"pupil/internal/system"
+	"pupil/internal/base/system"
 )
 
 // program is a store that can be built by go install. conda-forge may have a build of it.

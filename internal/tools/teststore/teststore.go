@@ -18,7 +18,7 @@ import (
 	client "github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/credentials"
 
-	"pupil/internal/freeport"
+	"pupil/internal/ops/freeport"
 )
 
 // The keys of every store that this package starts. No real one has them.

@@ -16,8 +16,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"pupil/internal/random"
-	"pupil/internal/system"
+	"pupil/internal/base/random"
+	"pupil/internal/base/system"
 	"pupil/internal/tools/contest"
 	"pupil/worker/student"
 	"pupil/worker/student/gallery"

@@ -11,7 +11,7 @@ import (
 	"os"
 	"os/signal"
 
-	"pupil/internal/random"
+	"pupil/internal/base/random"
 	"pupil/internal/tools/contest"
 	"pupil/worker/export"
 	"pupil/worker/nn"

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"testing"
 
-	"pupil/internal/random"
-	"pupil/internal/system"
+	"pupil/internal/base/random"
+	"pupil/internal/base/system"
 	"pupil/storage/dir"
 	"pupil/worker/student/gallery"
 )

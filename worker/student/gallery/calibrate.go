@@ -7,7 +7,7 @@ import (
 	"math"
 	"slices"
 
-	"pupil/internal/random"
+	"pupil/internal/base/random"
 	"pupil/worker/student"
 )
 

@@ -11,7 +11,7 @@ import (
 	"sync"
 	"testing"
 
-	"pupil/internal/random"
+	"pupil/internal/base/random"
 	"pupil/internal/tools/testbucket"
 	"pupil/storage"
 	"pupil/storage/mem"

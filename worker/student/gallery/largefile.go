@@ -10,7 +10,7 @@ import (
 	"strings"
 	"unsafe"
 
-	"pupil/internal/schema"
+	"pupil/internal/base/schema"
 	"pupil/storage/safetensors"
 )
 

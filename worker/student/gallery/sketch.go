@@ -6,8 +6,8 @@ import (
 	"slices"
 	"sync"
 
+	"pupil/internal/base/random"
 	"pupil/internal/kernel"
-	"pupil/internal/random"
 )
 
 // A sketch is the projection of an entry to the axes along which entries differ most, in int8. Its products with that

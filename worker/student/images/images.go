@@ -9,15 +9,15 @@ import (
 	"slices"
 
 	"pupil/augment"
-	"pupil/internal/bounded"
-	"pupil/internal/heif"
-	"pupil/internal/picture"
-	"pupil/internal/source"
+	"pupil/internal/base/bounded"
+	"pupil/internal/data/heif"
+	"pupil/internal/data/imagefile"
+	"pupil/internal/data/source"
 	"pupil/storage/dataset"
 )
 
 // MaxBytes is the largest encoded image.
-const MaxBytes = picture.MaxBytes
+const MaxBytes = imagefile.MaxBytes
 
 // ErrNone says that there are no images where the user looks for some. Test for it with errors.Is.
 var ErrNone = errors.New("there are no images")

@@ -12,7 +12,7 @@ import (
 	"strings"
 
 	"pupil/augment/filetype"
-	"pupil/internal/source"
+	"pupil/internal/data/source"
 	"pupil/storage/dataset"
 	"pupil/storage/location"
 )

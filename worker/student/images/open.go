@@ -14,8 +14,8 @@ import (
 	"strings"
 
 	"pupil/augment/filetype"
-	"pupil/internal/heif"
-	"pupil/internal/picture"
+	"pupil/internal/data/heif"
+	"pupil/internal/data/imagefile"
 	"pupil/storage"
 	"pupil/storage/archive"
 	"pupil/storage/dataset"
@@ -58,7 +58,7 @@ func hasMeta(arg string) bool { return strings.ContainsAny(arg, "*?[") }
 
 // file is an image of the file system.
 func file(name, path string, label int) Item {
-	return Item{Name: name, Label: label, read: func(context.Context) ([]byte, error) { return picture.ReadFile(path, picture.Shown) }}
+	return Item{Name: name, Label: label, read: func(context.Context) ([]byte, error) { return imagefile.ReadFile(path, imagefile.Shown) }}
 }
 
 // openGlob takes the files that match, and of a folder that matches its images.
@@ -214,7 +214,7 @@ func object(b storage.Bucket, name, key string, size int64) Item {
 			return nil, err
 		}
 		defer r.Close()
-		return picture.Shown.Read(r, size)
+		return imagefile.Shown.Read(r, size)
 	}}
 }
 

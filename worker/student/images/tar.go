@@ -10,8 +10,8 @@ import (
 	"io"
 	"iter"
 
-	"pupil/internal/bounded"
-	"pupil/internal/picture"
+	"pupil/internal/base/bounded"
+	"pupil/internal/data/imagefile"
 	"pupil/storage/archive"
 )
 
@@ -30,7 +30,7 @@ func openStdin(stdin io.Reader) (part, error) {
 	}
 	return part{name: name, count: 1, all: func(context.Context) iter.Seq2[Item, error] {
 		return func(yield func(Item, error) bool) {
-			data, err := picture.Shown.Read(r, -1)
+			data, err := imagefile.Shown.Read(r, -1)
 			yield(Of("-", -1, data), err)
 		}
 	}}, nil
@@ -85,7 +85,7 @@ func entries(ctx context.Context, f io.Reader, take func(Item) bool) (n int, err
 		if err := bounded.Name(h.Name); err != nil {
 			return n, err
 		}
-		data, err := picture.Shown.Read(t, h.Size)
+		data, err := imagefile.Shown.Read(t, h.Size)
 		if err != nil && !errors.Is(err, bounded.ErrHead) { // the next image comes after all of one that is too large
 			return n, fmt.Errorf("%s: %w", h.Name, err)
 		}

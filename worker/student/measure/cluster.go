@@ -3,7 +3,7 @@ package measure
 import (
 	"math"
 
-	"pupil/internal/random"
+	"pupil/internal/base/random"
 )
 
 // Clusters is how well clusters that were found without labels match the classes.

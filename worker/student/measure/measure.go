@@ -10,7 +10,7 @@ import (
 	"fmt"
 	"slices"
 
-	"pupil/internal/plural"
+	"pupil/internal/base/plural"
 	"pupil/worker/student"
 )
 

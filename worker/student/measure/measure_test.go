@@ -8,7 +8,7 @@ import (
 	"slices"
 	"testing"
 
-	"pupil/internal/random"
+	"pupil/internal/base/random"
 	"pupil/worker/student"
 	"pupil/worker/student/images"
 	"pupil/worker/student/measure"

@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"pupil/coordinator/wire"
-	"pupil/internal/plural"
+	"pupil/internal/base/plural"
 	"pupil/worker/student"
 	"pupil/worker/student/verdict"
 )

@@ -13,7 +13,7 @@ import (
 	"strings"
 	"text/tabwriter"
 
-	"pupil/internal/plural"
+	"pupil/internal/base/plural"
 	"pupil/worker/nn"
 	"pupil/worker/student/measure"
 )

@@ -10,7 +10,7 @@ import (
 	"path"
 
 	"pupil/augment"
-	"pupil/internal/plural"
+	"pupil/internal/base/plural"
 	"pupil/worker/student"
 	"pupil/worker/student/gallery"
 )

@@ -13,7 +13,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
-	"pupil/internal/plain"
+	"pupil/internal/base/plain"
 )
 
 //go:embed openapi.json

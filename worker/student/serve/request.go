@@ -12,7 +12,7 @@ import (
 	"net/http"
 	"strings"
 
-	"pupil/internal/plural"
+	"pupil/internal/base/plural"
 )
 
 // picture is an encoded image of a request.

@@ -16,7 +16,7 @@ import (
 	"strconv"
 	"strings"
 
-	"pupil/internal/plural"
+	"pupil/internal/base/plural"
 )
 
 // Format is a kind of file.

@@ -7,7 +7,7 @@ import (
 
 	"pupil/coordinator/job"
 	"pupil/coordinator/wire"
-	"pupil/internal/plural"
+	"pupil/internal/base/plural"
 )
 
 const pretrained = "Start from pretrained weights: set student.init, or create the job with coordinator init, which downloads them."

@@ -4,8 +4,8 @@ import (
 	"fmt"
 
 	"pupil/coordinator/wire"
-	"pupil/internal/plural"
-	"pupil/internal/refit"
+	"pupil/internal/base/plural"
+	"pupil/internal/data/refit"
 )
 
 // interval is where the accuracy on a few hundred new images falls in 95% of cases, if it was a share of n others. It is Wilson's interval (1927) for

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"pupil/coordinator/wire"
-	"pupil/internal/plural"
+	"pupil/internal/base/plural"
 )
 
 const (

@@ -9,9 +9,9 @@ import (
 
 	"pupil/coordinator/job"
 	"pupil/coordinator/wire"
-	"pupil/internal/plain"
-	"pupil/internal/plural"
-	"pupil/internal/refit"
+	"pupil/internal/base/plain"
+	"pupil/internal/base/plural"
+	"pupil/internal/data/refit"
 	"pupil/storage/dataset"
 )
 

@@ -1,0 +1,249 @@
+package album
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"runtime"
+	"slices"
+
+	"golang.org/x/sync/errgroup"
+
+	"pupil/internal/base/plain"
+	"pupil/internal/data/imagefile"
+)
+
+// Each round starts a worker, so rounds should be long. The first are short, so that there is soon something to show.
+const (
+	firstRound   = 48
+	longestRound = 512
+)
+
+// extractor is the state of the goroutine that looks at pictures.
+type extractor struct {
+	*Album
+	ledger *ledger // of the pictures, by their stamps; nil: it cannot be written
+}
+
+func (a *Album) extractLoop(ctx context.Context) {
+	l := extractor{Album: a}
+	l.begin(ctx)
+	defer func() {
+		l.ledger.close()
+		a.teacher.ledger.close()
+		a.reader.ledger.close()
+	}()
+	for a.toExtract.wait(ctx) {
+		for ctx.Err() == nil && l.round(ctx) {
+		}
+	}
+}
+
+// begin reads what earlier runs have stored.
+func (l *extractor) begin(ctx context.Context) {
+	pictures := map[uint64]*content{}
+	var err error
+	l.ledger, err = openLedger(filepath.Join(l.config.Cache, "pictures"), func(stamp uint64, value []byte) {
+		if p := decodeContent(value); p != nil {
+			pictures[stamp] = p
+		}
+	})
+	if err != nil {
+		l.config.Logger.Warn("the images will be read again next time", "err", err)
+	}
+	teacher, reader := l.teacher.stock.Cached(ctx), l.reader.stock.Cached(ctx)
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.pictures, l.teacher.cached, l.reader.cached = pictures, teacher, reader
+	l.seen()
+}
+
+// round lets each network look at some pictures, and reports whether there was anything to do.
+func (l *extractor) round(life context.Context) (worked bool) {
+	ctx, cancel := context.WithCancel(life)
+	defer cancel()
+	l.mu.Lock()
+	l.interrupt = cancel
+	var wanted []*network
+	for _, n := range []*network{l.teacher, l.reader} {
+		if n.usable() && len(l.listing.Files) > 0 && (n == l.teacher || l.settings.Words) {
+			wanted = append(wanted, n)
+		}
+	}
+	l.mu.Unlock()
+	if len(wanted) == 0 { // pixels still show duplicates and broken files
+		batch := l.batch(func(f File) bool { return l.pictures[f.stamp] == nil })
+		return len(l.prepare(ctx, batch)) > 0
+	}
+	for _, n := range wanted {
+		some, err := l.extract(ctx, n)
+		worked = worked || some || err != nil
+		l.mu.Lock()
+		if err != nil && ctx.Err() == nil {
+			n.failure = plain.Short(err.Error())
+		}
+		l.publish()
+		l.mu.Unlock()
+	}
+	return worked
+}
+
+// extract is a network's part of a round.
+func (l *extractor) extract(ctx context.Context, n *network) (worked bool, err error) {
+	if n.Address == "" {
+		if err := l.open(ctx, n); err != nil {
+			return false, err
+		}
+	}
+	if whole, known := l.whole(n); known && (n.features == nil || whole != n.Whole) {
+		if err := l.load(n, whole); err != nil {
+			return false, err
+		}
+	}
+	batch := l.prepare(ctx, l.batch(func(f File) bool { return l.lacks(n, f) }))
+	if n.features == nil { // the next round knows the pictures' shape
+		return len(batch) > 0, nil
+	}
+	worked, sent := len(batch) > 0, map[uint64]bool{}
+	batch = slices.DeleteFunc(batch, func(p prepared) bool {
+		known := p.data == nil || n.features[p.sum] != nil || sent[p.sum]
+		sent[p.sum] = true
+		return known
+	})
+	if len(batch) == 0 {
+		return worked, nil
+	}
+	pictures := func(yield func([]byte, error) bool) {
+		for _, p := range batch {
+			if !yield(p.data, nil) {
+				return
+			}
+		}
+	}
+	var unkept error
+	next := 0
+	err = l.worker.Features(ctx, n.Network, pictures, func(features []float32) {
+		unkept = cmp.Or(unkept, l.keep(n, batch[next].sum, features))
+		next++
+	})
+	return true, cmp.Or(err, unkept)
+}
+
+// whole reports whether a network should see pictures squashed, as init decides it: if many are far from square. A change of mind costs a second look at
+// all of them, so it waits until all are known.
+func (l *extractor) whole(n *network) (whole, known bool) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	var shapes imagefile.Shapes
+	unread := 0
+	for _, f := range l.listing.Files {
+		if p := l.pictures[f.stamp]; p == nil {
+			unread++
+		} else if p.fault == "" {
+			shapes.Add(p.pixels.Aspect())
+		}
+	}
+	known = shapes != imagefile.Shapes{} && (n.features == nil || unread == 0)
+	for range min(unread, 2*firstRound) { // a small sample must show it clearly
+		shapes.Add(1)
+	}
+	return shapes.Whole(), known
+}
+
+// batch chooses among the files that need work, by a test that runs under a.mu: labelled ones first, and otherwise at random, so that what has been seen
+// stands for the whole.
+func (l *extractor) batch(needs func(File) bool) (files []File) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.paused {
+		return nil
+	}
+	for _, f := range l.listing.Files {
+		if needs(f) {
+			files = append(files, f)
+		}
+	}
+	order := func(f File) uint64 {
+		if f.label >= 0 && f.stamp%4 > 0 { // some of them wait, or a large labelled part would hide the rest
+			return f.stamp / 16
+		}
+		return f.stamp
+	}
+	slices.SortFunc(files, func(a, b File) int { return cmp.Compare(order(a), order(b)) })
+	return files[:min(len(files), max(firstRound, len(l.listing.Files)-len(files)), longestRound)]
+}
+
+// prepared is a picture as networks get it. data is nil if it cannot be read.
+type prepared struct {
+	sum  uint64
+	data []byte
+}
+
+// prepare reads files, and notes what it learns of them.
+func (l *extractor) prepare(ctx context.Context, files []File) []prepared {
+	out := make([]prepared, len(files))
+	var group errgroup.Group
+	group.SetLimit(runtime.NumCPU())
+	for i, f := range files {
+		group.Go(func() error {
+			if ctx.Err() != nil {
+				return nil
+			}
+			p, data, err := l.read(ctx, f)
+			switch {
+			case err == nil:
+				out[i] = prepared{p.sum, data}
+				l.note(f, p)
+			case ctx.Err() != nil:
+			case l.moved(f):
+				return err
+			default:
+				l.note(f, &content{fault: plain.Short(reason(err))})
+			}
+			return nil
+		})
+	}
+	if group.Wait() != nil && l.Refresh() != nil { // a listing that stays out of date would give the same batch for ever
+		return nil
+	}
+	return out
+}
+
+// moved reports whether a file has left its place since it was listed.
+func (l *extractor) moved(f File) bool {
+	_, err := os.Lstat(filepath.Join(l.config.Pictures, f.Class, filepath.FromSlash(f.Name)))
+	return errors.Is(err, fs.ErrNotExist)
+}
+
+// reason is an error without the file's path, which the user sees anyway.
+func reason(err error) string {
+	if at, ok := errors.AsType[*fs.PathError](err); ok {
+		err = at.Err
+	}
+	return err.Error()
+}
+
+// note stores what is known of a file. Faults are not written down, since some pass.
+func (l *extractor) note(f File, p *content) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if known := l.pictures[f.stamp]; known != nil && known.sum == p.sum && known.fault == p.fault {
+		return
+	}
+	l.pictures[f.stamp] = p
+	if l.seen(); p.fault != "" || l.ledger == nil {
+		return
+	}
+	value, err := p.encode()
+	if err == nil {
+		err = l.ledger.append(f.stamp, value)
+	}
+	if err != nil {
+		l.config.Logger.Warn("the images will be read again next time", "err", err)
+		l.ledger.close()
+		l.ledger = nil
+	}
+}

@@ -1,0 +1,83 @@
+package album
+
+import (
+	"context"
+	"math"
+	"slices"
+	"strings"
+
+	"pupil/internal/learn/sorter"
+	"pupil/internal/models/stock"
+)
+
+// NeedsWords reports whether some class has too few labels to be known by them alone.
+func (l *Listing) NeedsWords() bool {
+	counts, unsorted := l.Counts()
+	return len(counts) > 1 && len(counts) <= sorter.MaxClasses && unsorted > 0 && slices.Min(counts) < FewLabels
+}
+
+// wordLogits scores the classes' names for the pictures that the reader has seen. It returns nil if words are off, or not needed.
+func (a *Album) wordLogits(ctx context.Context, listing *Listing, sums []uint64) ([][]float64, error) {
+	a.mu.Lock()
+	settings, rows, some := a.settings, make([][]float32, len(sums)), false
+	for i, sum := range sums {
+		rows[i] = a.reader.features[sum]
+		some = some || rows[i] != nil
+	}
+	a.mu.Unlock()
+	if !settings.Words || !some || !listing.NeedsWords() {
+		return nil, nil
+	}
+	var texts []string
+	for _, class := range listing.Classes {
+		texts = append(texts, strings.Replace(stock.Prompt(settings.About), "{}", strings.NewReplacer("_", " ", "-", " ").Replace(class), 1))
+	}
+	vectors, err := a.embed(ctx, texts)
+	if err != nil {
+		return nil, err
+	}
+	logits := make([][]float64, len(rows))
+	for i, row := range rows {
+		if row != nil {
+			logits[i] = score(row, vectors)
+		}
+	}
+	return logits, nil
+}
+
+// embed returns the reader's vectors of some texts.
+func (a *Album) embed(ctx context.Context, texts []string) ([][]float32, error) {
+	a.describing.Lock() // which guards a.texts
+	defer a.describing.Unlock()
+	if unknown := slices.DeleteFunc(slices.Clone(texts), func(text string) bool { return a.texts[text] != nil }); len(unknown) > 0 {
+		_, reader := a.Models()
+		described, err := a.worker.Describe(ctx, reader, unknown)
+		if err != nil {
+			return nil, err
+		}
+		for i, text := range unknown {
+			a.texts[text] = described.Vectors[i]
+		}
+	}
+	vectors := make([][]float32, len(texts))
+	for i, text := range texts {
+		vectors[i] = a.texts[text]
+	}
+	return vectors, nil
+}
+
+// score returns the logit of each text for a picture.
+func score(picture []float32, texts [][]float32) []float64 {
+	dot := func(v []float32) float64 {
+		var sum float32
+		for j, x := range picture {
+			sum += x * v[j]
+		}
+		return float64(sum)
+	}
+	logits, length := make([]float64, len(texts)), math.Sqrt(dot(picture))+1e-12
+	for k, text := range texts {
+		logits[k] = dot(text) / length
+	}
+	return logits
+}

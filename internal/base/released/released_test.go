@@ -1,0 +1,26 @@
+package released_test
+
+import (
+	"slices"
+	"testing"
+
+	"pupil/internal/base/released"
+)
+
+func TestUnknown(t *testing.T) {
+	keys := []string{"student.architecture=resnet18", "student.architecture=resnet20", "views.mix", "student.architecture=later"}
+	for name, c := range map[string]struct {
+		build     string
+		announced []string
+		want      []string
+	}{
+		"the first release":          {"890fa17", nil, keys[1:]},
+		"the second":                 {"", []string{"views.mix", "loss.*.features=map"}, keys[3:]},
+		"the second, by its version": {"b87f006", nil, keys[3:]},
+		"a later build":              {"v1.0.0", keys[1:], nil},
+	} {
+		if got := released.Unknown(keys, c.build, c.announced); !slices.Equal(got, c.want) {
+			t.Errorf("%s does not know %q, want %q", name, got, c.want)
+		}
+	}
+}

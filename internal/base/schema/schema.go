@@ -1,0 +1,89 @@
+// Package schema reads JSON files and messages that another build may have written. As docs/guarantees.md specifies, it ignores unknown fields and
+// rejects unknown versions.
+package schema
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+
+	"pupil/internal/base/plain"
+	"pupil/internal/base/version"
+)
+
+// ErrNewer says that something is not damaged, but of a version that only newer builds read.
+var ErrNewer = errors.New("from a newer build")
+
+// Decode decodes a JSON object whose field "version" must be the one that this build reads; without the field it is 0.
+func Decode(data []byte, reads int, v any) error {
+	var head struct { // first: another version may have fields of other types
+		Version    int `json:"version"`
+		Build      any `json:"code_version"`
+		Provenance any `json:"provenance"`
+	}
+	if err := One(data, &head); err != nil {
+		return err
+	}
+	if err := Check(head.Version, reads, reads); errors.Is(err, ErrNewer) {
+		if p, ok := head.Provenance.(map[string]any); ok {
+			head.Build = p["code_version"]
+		}
+		if build, ok := head.Build.(string); ok {
+			return fmt.Errorf("%w; use build %s, which wrote it, or a newer one", err, plain.Text(build))
+		}
+		return fmt.Errorf("%w; use the newer one", err)
+	} else if err != nil {
+		return err
+	}
+	return One(data, v)
+}
+
+// Check refuses a version that is not between two others.
+func Check(got, oldest, newest int) error {
+	reads := fmt.Sprintf("version %d", newest)
+	if oldest < newest {
+		reads = fmt.Sprintf("versions %d to %d", oldest, newest)
+	}
+	switch {
+	case got > newest:
+		return fmt.Errorf("version %d is %w; this build, %s, reads %s", got, ErrNewer, version.String(), reads)
+	case got < oldest:
+		return fmt.Errorf("version %d is not supported by this build, %s, which reads %s", got, version.String(), reads)
+	}
+	return nil
+}
+
+// One decodes exactly one JSON value, without the fields that v lacks.
+func One(data []byte, v any) error { return one(json.NewDecoder(bytes.NewReader(data)), v) }
+
+// Typed decodes exactly one JSON value that a person may have typed: a field that v lacks is an error.
+func Typed(data []byte, v any) error {
+	d := json.NewDecoder(bytes.NewReader(data))
+	d.DisallowUnknownFields()
+	return one(d, v)
+}
+
+// Config decodes the config.json of a network. People type them, too: without the provenance that programs write, it is Typed.
+func Config(data []byte, v any) error {
+	var c struct {
+		Provenance json.RawMessage `json:"provenance"`
+	}
+	if One(data, &c) == nil && c.Provenance != nil {
+		return Decode(data, 0, v)
+	}
+	return Typed(data, v)
+}
+
+func one(d *json.Decoder, v any) error {
+	if err := d.Decode(v); errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
+		return fmt.Errorf("it is truncated: %w", err)
+	} else if err != nil {
+		return err
+	}
+	if _, err := d.Token(); !errors.Is(err, io.EOF) {
+		return errors.New("extra data after the JSON value")
+	}
+	return nil
+}

@@ -1,0 +1,15 @@
+// Package usage marks the errors that a user can mend by asking for something else. Commands end with exit code 2 after one.
+package usage
+
+import "errors"
+
+// Err is the mark. Test for it with errors.Is.
+var Err = errors.New("usage error")
+
+// Mark makes err a usage error with the same message.
+func Mark(err error) error { return marked{err} }
+
+type marked struct{ error }
+
+func (marked) Is(target error) bool { return target == Err }
+func (m marked) Unwrap() error      { return m.error }

@@ -1,0 +1,39 @@
+package config
+
+import (
+	"github.com/spf13/pflag"
+
+	"pupil/internal/base/charset"
+	"pupil/internal/base/plural"
+)
+
+// Labels are the flags that say where the classes of pictures are.
+type Labels struct {
+	From string // a file, or folders, subfolders, names or none; "": the classes are found
+
+	columns  []string
+	encoding string
+}
+
+// Add declares the flags.
+func (l *Labels) Add(flags *pflag.FlagSet) {
+	flags.StringVar(&l.From, "labels", "", "label file (CSV, JSON, XML, Parquet, a list, IDX), or where the classes come from: folders, subfolders,\n"+
+		"names (file names) or none (default: auto-detect)")
+	flags.StringSliceVar(&l.columns, "label-columns", nil, "image and class columns of --labels, by header or position, e.g. id,breed (default: auto-detect)")
+	flags.StringVar(&l.encoding, "label-encoding", "", "text encoding of --labels, e.g. windows-1250, shift_jis or gbk (default: auto-detect)")
+}
+
+// Columns checks the flags, and returns what can be assigned to a labels.Columns.
+func (l *Labels) Columns() (c struct{ Image, Label, Encoding string }, err error) {
+	if n := len(l.columns); n == 2 {
+		c.Image, c.Label = l.columns[0], l.columns[1]
+	} else if n != 0 {
+		return c, Usagef("--label-columns has %s; give two, such as image,label", plural.Count(n, "name"))
+	}
+	if c.Encoding = l.encoding; l.encoding != "" {
+		if err := charset.Check(l.encoding); err != nil {
+			return c, Usagef("--label-encoding: %w", err)
+		}
+	}
+	return c, nil
+}

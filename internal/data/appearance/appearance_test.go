@@ -1,0 +1,153 @@
+package appearance_test
+
+import (
+	"bytes"
+	"fmt"
+	"image"
+	"image/color"
+	"image/png"
+	"slices"
+	"strings"
+	"testing"
+
+	"pupil/augment"
+	"pupil/internal/base/random"
+	"pupil/internal/data/appearance"
+	"pupil/storage/dataset"
+	"pupil/storage/mem"
+)
+
+// scene gives the colour of a pixel in picture i of a class. inside says whether it belongs to the class's figure.
+type scene func(class, i int, inside bool) color.Color
+
+// The figures, around (0, 0).
+var (
+	disc  = func(x, y int) bool { return x*x+y*y < 50 }
+	ring  = func(x, y int) bool { return disc(x, y) && x*x+y*y > 20 }
+	b     = func(x, y int) bool { return ring(x, y) || x >= -7 && x < -4 && y > -15 && y < 7 }
+	d     = func(x, y int) bool { return b(-x, y) }
+	arrow = func(x, y int) bool { return x > -9 && x < 9 && (y*y < 4 || x > 0 && max(y, -y) < 9-x) }
+)
+
+func turned(figure func(x, y int) bool) func(x, y int) bool {
+	return func(x, y int) bool { return figure(y, x) }
+}
+
+// sampleOf packs 12 pictures of each figure, at random places.
+func sampleOf(t *testing.T, deep bool, paint scene, figures ...func(x, y int) bool) appearance.Sample {
+	t.Helper()
+	check := func(err error) {
+		if t.Helper(); err != nil {
+			t.Fatal(err)
+		}
+	}
+	bucket, draw := mem.New(), random.New(random.PurposeTest)
+	w, err := dataset.NewWriter(bucket, dataset.WriterOptions{Classes: []string{"p", "q", "r"}[:len(figures)]})
+	check(err)
+	for class, figure := range figures {
+		for i := range 12 {
+			var m interface {
+				image.Image
+				Set(x, y int, c color.Color)
+			} = image.NewNRGBA(image.Rect(0, 0, 40, 40))
+			if deep {
+				m = image.NewGray16(m.Bounds())
+			}
+			left, top := 10+draw.IntN(20), 15+draw.IntN(15)
+			for k := range 40 * 40 {
+				m.Set(k%40, k/40, paint(class, i, figure(k%40-left, k/40-top)))
+			}
+			var file bytes.Buffer
+			check(png.Encode(&file, m))
+			check(w.Add(t.Context(), fmt.Sprint(i, ".png"), class, file.Bytes()))
+		}
+	}
+	check(w.Close(t.Context()))
+	data, err := dataset.Open(t.Context(), bucket)
+	check(err)
+	s, err := appearance.Of(t.Context(), data)
+	check(err)
+	return s
+}
+
+// inks paints figures with each of some colours in turn.
+func inks(paper color.Color, colours ...color.Color) scene {
+	return func(_, i int, inside bool) color.Color {
+		if inside {
+			return colours[i%len(colours)]
+		}
+		return paper
+	}
+}
+
+func TestTones(t *testing.T) {
+	for name, c := range map[string]struct {
+		deep  bool
+		paint scene
+		want  augment.Tones
+		faint augment.Span
+	}{
+		"opaque":         {paint: inks(color.White, color.Black)},
+		"black drawings": {paint: inks(color.Transparent, color.Black), want: augment.Tones{Background: augment.White}},
+		"white drawings": {paint: inks(color.Transparent, color.White), want: augment.Tones{Background: augment.Black}},
+		"both":           {paint: inks(color.Transparent, color.Black, color.Black, color.White), want: augment.Tones{Background: augment.Grey}},
+		"all 16 bits":    {deep: true, paint: inks(color.White, color.Black)},
+		"12 bits":        {deep: true, paint: inks(color.Gray16{90}, color.Gray16{4095}, color.Gray16{500}), want: augment.Tones{Levels: [2]float64{0, 4100}}},
+		"thermal":        {deep: true, paint: inks(color.Gray16{29300}, color.Gray16{31000}), want: augment.Tones{Levels: [2]float64{29300, 31000}}},
+		"dim":            {paint: inks(color.Gray{2}, color.Gray{9}), faint: augment.Span{Low: 2, High: 9, White: 255}},
+	} {
+		s := sampleOf(t, c.deep, c.paint, disc, ring)
+		f, err := s.Survey(t.Context())
+		if err != nil || f.Tones != c.want || f.Faint != c.faint || f.Mirrored != nil {
+			t.Errorf("%s: %+v, %v", name, f, err)
+		}
+		view, _ := augment.New(augment.Config{Size: 32, Channels: 1, Tones: f.Tones})
+		if alike, err := s.Alike(t.Context(), view); alike || err != nil {
+			t.Errorf("%s: all alike, %v", name, err)
+		}
+	}
+}
+
+func TestAlike(t *testing.T) {
+	view, _ := augment.New(augment.Config{Size: 32, Channels: 1, Tones: augment.Tones{Background: augment.Black}})
+	if alike, err := sampleOf(t, false, inks(color.Transparent, color.Black), disc, ring).Alike(t.Context(), view); !alike || err != nil {
+		t.Errorf("black on black: alike is %v, %v", alike, err)
+	}
+}
+
+func TestMirrored(t *testing.T) {
+	draw := random.New(random.PurposeTest, 1)
+	grainy := func(_, _ int, inside bool) color.Color {
+		if inside {
+			return color.Gray{uint8(draw.IntN(60))}
+		}
+		return color.Gray{uint8(130 + draw.IntN(60))}
+	}
+	back := func(x, y int) bool { return arrow(-x, y) }
+	for name, c := range map[string]struct {
+		figures []func(x, y int) bool
+		want    []int
+	}{
+		"b and d":        {[]func(x, y int) bool{b, ring, d}, []int{0, 2}},
+		"left and right": {[]func(x, y int) bool{arrow, back}, []int{0, 1}},
+		"up and down":    {[]func(x, y int) bool{turned(arrow), turned(back)}, nil},
+		"b and an arrow": {[]func(x, y int) bool{b, arrow}, nil},
+		"the same":       {[]func(x, y int) bool{b, b}, nil},
+	} {
+		if f, err := sampleOf(t, false, grainy, c.figures...).Survey(t.Context()); err != nil || !slices.Equal(f.Mirrored, c.want) {
+			t.Errorf("%s: %v, %v; want %v", name, f.Mirrored, err, c.want)
+		}
+	}
+}
+
+func TestSided(t *testing.T) {
+	for names, want := range map[string]bool{
+		"a b 7": true, "é ü": true, "arrow-left arrow-right cat": true, "main-gauche main-droite": true, "Left RIGHT": true, "0_turnLeft 1_turnRight": true,
+		"Links Rechts": true, "hand_L hand_R": true, "Левый Правый": true, "左手 右手": true, "izquierdo derecho": true, "CW CCW": true,
+		"left cat": false, "right wrong": false, "cat dog": false, "x": false, "lamp ramp": false, "10 20": false,
+	} {
+		if got := appearance.Sided(strings.Fields(names)); got != want {
+			t.Errorf("%s: %v", names, got)
+		}
+	}
+}

@@ -1,0 +1,245 @@
+package labelfile
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"iter"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"unicode"
+
+	"golang.org/x/text/unicode/norm"
+
+	"pupil/internal/base/charset"
+	"pupil/internal/data/parquet"
+)
+
+// Columns say where a table has what, each by the name in its header or by its position from 1 on. "" is found.
+type Columns struct {
+	Image, Label string
+
+	Encoding string // of the table's text, as web pages name it: windows-1250; "" is found, too
+}
+
+// Table is what a file says about pictures. Its slices are indexed by the pictures' numbers.
+type Table struct {
+	Classes  []string         // "" for a picture that has none, or several
+	Splits   []string         // Train, Validation, Test, the name of another split, or ""
+	Tags     map[int][]string // of the few pictures that have several classes
+	Named    int              // pictures that have one class
+	Missing  int              // entries that name no picture
+	Encoding string           // it is not UTF-8: what it was taken for, for people
+	Format   string           // the tool that wrote it, or the column of the classes, for people
+	Explicit bool             // the format or the header says that these are classes
+	Declared bool             // they were picked from a list, not typed
+	Guess    bool             // the header suggests that a model chose them
+	Notes    []string         // what the file has besides, for people
+}
+
+// ErrUnrelated says that a file names none of the pictures. Test for it with errors.Is.
+var ErrUnrelated = errors.New("it names none of the images")
+
+// ErrNoTable says that a file is empty, binary or broken. Test for it with errors.Is.
+var ErrNoTable = errors.New("it is not a table")
+
+// ErrNoClass says that a file names images, but labels none. Test for it with errors.Is.
+var ErrNoClass = errors.New("it has no class")
+
+// ErrAmbiguous says that a name in a file fits several images. Test for it with errors.Is.
+var ErrAmbiguous = errors.New("several images have that name: include their folders")
+
+// entry is what a file says about one picture.
+type entry struct {
+	name    string
+	classes []string
+	split   string
+	boxes   bool
+}
+
+// reading is a file whose format is known.
+type reading struct {
+	entries  iter.Seq2[entry, error]
+	index    *Index
+	format   string
+	column   string // the header of the classes, as fold has it
+	explicit bool
+	declared bool
+	guess    bool
+	notes    []string
+
+	wholeImage bool  // the classes are those of images, even where there are boxes
+	errBoxes   error // replaces ErrBoxes; may be nil
+
+	encoding string
+}
+
+// Read reads a file of labels.
+func Read(data []byte, pictures *Index, c Columns) (*Table, error) {
+	r, encoding, err := recognise(data, pictures, c)
+	if err != nil {
+		return nil, err
+	}
+	r.encoding = encoding
+	return r.table()
+}
+
+// recognise identifies a file's format by its content.
+func recognise(data []byte, pictures *Index, c Columns) (r *reading, encoding string, err error) {
+	if parquet.Is(data) {
+		r, err = readParquet(data, pictures, c)
+		return r, "", err
+	}
+	if values := documents(data); values != nil {
+		r, err = readDocuments(values, pictures, c)
+		return r, "", err
+	}
+	if err := measure(data); err != nil {
+		return nil, "", err
+	}
+	text, err := charset.Read(data, c.Encoding)
+	if err != nil {
+		return nil, "", err
+	}
+	if c.Encoding == "" && text.Encoding != "" {
+		encoding = text.String()
+	}
+	rows, err := parse(text.Content)
+	if err != nil {
+		return nil, "", err
+	}
+	if values := viaDocuments(rows); values != nil {
+		if c.Label == "file_attributes" { // the column of all fields
+			c.Label = ""
+		}
+		r, err = readDocuments(values, pictures, c)
+	} else {
+		r, err = readSheet(aligned(rows), pictures, c)
+	}
+	return r, encoding, err
+}
+
+// table gives the pictures their classes.
+func (r *reading) table() (*Table, error) {
+	n := len(r.index.pictures)
+	t := &Table{Classes: make([]string, n), Splits: make([]string, n), Tags: map[int][]string{}, Format: r.format, Explicit: r.explicit, Encoding: r.encoding}
+	t.Declared, t.Guess, t.Notes = r.declared, r.guess, r.notes
+	matched := make([]int, n) // how much of its path the best entry so far has named
+	first, found, boxed := "", "", map[int]bool{}
+	for e, err := range r.entries {
+		if err != nil {
+			return nil, err
+		}
+		if first == "" {
+			first = e.name
+		}
+		i, length := r.index.match(e.name, e.split)
+		switch {
+		case i == several:
+			return nil, fmt.Errorf("it names %q, but %w", e.name, ErrAmbiguous)
+		case i < 0 || length < matched[i]:
+			t.Missing++
+			continue
+		case length > matched[i]:
+			matched[i], t.Classes[i], t.Splits[i], found = length, "", e.split, e.name
+			delete(t.Tags, i)
+		}
+		if e.boxes {
+			boxed[i] = true
+		}
+		for _, class := range e.classes {
+			t.add(i, className(class))
+		}
+	}
+	t.count()
+	switch {
+	case found == "":
+		return nil, r.index.unrelated(first)
+	case len(boxed) > 0 && !r.wholeImage, len(boxed) > 2*(t.Named+len(t.Tags)):
+		return nil, cmp.Or(r.errBoxes, ErrBoxes)
+	case t.Named == 0 && len(t.Tags) == 0:
+		return nil, fmt.Errorf("%w for %q or any other image", ErrNoClass, found)
+	}
+	if err := t.checkTask(r.column, r.index.pictures); err != nil {
+		return nil, err
+	}
+	if len(boxed) > 0 {
+		t.Notes = append(t.Notes, boxesIgnored)
+	}
+	return t, nil
+}
+
+// add gives picture i a class, or one more.
+func (t *Table) add(i int, class string) {
+	const most = 8 // tags that are kept for a message
+	switch tags := t.Tags[i]; {
+	case class == "" || class == t.Classes[i] || slices.Contains(tags, class) || len(tags) == most:
+	case tags != nil:
+		t.Tags[i] = append(tags, class)
+	case t.Classes[i] != "":
+		t.Tags[i], t.Classes[i] = []string{t.Classes[i], class}, ""
+	default:
+		t.Classes[i] = class
+	}
+}
+
+func (t *Table) count() {
+	t.Named = 0
+	for _, class := range t.Classes {
+		if class != "" {
+			t.Named++
+		}
+	}
+}
+
+// Distinct returns the classes, sorted.
+func (t *Table) Distinct() []string {
+	all := slices.Compact(slices.Sorted(slices.Values(t.Classes)))
+	return slices.DeleteFunc(all, func(class string) bool { return class == "" })
+}
+
+// blanks are what programs write for a missing value, in lower case.
+var blanks = []string{"nan", "n/a", "#n/a", "null", "<na>", "#div/0!", "#ref!", "#value!", "#name?", "#num!", "#null!"}
+
+// className is a cell as the name of a class, which is also that of a folder in a dataset; "" for a missing value.
+func className(cell string) string {
+	if strings.Contains(cell, "\x1b") {
+		cell = colours.ReplaceAllString(cell, "")
+	}
+	if narrow := norm.NFKC.String(cell); narrow != cell && spacedNumber.MatchString(narrow) { // in full-width digits, or with no-break spaces
+		cell = strings.ReplaceAll(narrow, " ", "")
+	}
+	cell = strings.Join(strings.FieldsFunc(cell, func(r rune) bool { return unicode.IsSpace(r) || unicode.IsControl(r) }), " ")
+	if slices.Contains(blanks, strings.ToLower(cell)) {
+		return ""
+	}
+	return strings.Clone(slashes.Replace(norm.NFC.String(whole(cell)))) // the cell would keep its row in memory
+}
+
+var (
+	slashes      = strings.NewReplacer("/", "-", `\`, "-")
+	colours      = regexp.MustCompile(`\x1b\[[\d;]*m`) // of a terminal
+	spacedNumber = regexp.MustCompile(`^\d+( \d{3})*$`)
+)
+
+// whole is an integer as 3 where a program has written it as 3.0, 3.00, 3e+00 or, in some countries, 3,0.
+func whole(cell string) string {
+	if !strings.ContainsAny(cell, ".,+") || strings.HasSuffix(cell, ",000") || strings.HasSuffix(cell, ".000") { // these may be thousands
+		return cell
+	}
+	if x, ok := number(cell); ok && x >= 0 && x < 1<<53 && x == float64(int64(x)) && cell[0] != '+' {
+		return strconv.FormatInt(int64(x), 10)
+	}
+	return cell
+}
+
+// number reads a decimal number, with a point or a comma.
+func number(cell string) (float64, bool) {
+	if cell == "" || strings.Trim(cell, "0123456789.,+-eE") != "" {
+		return 0, false
+	}
+	x, err := strconv.ParseFloat(strings.Replace(cell, ",", ".", 1), 64)
+	return x, err == nil
+}

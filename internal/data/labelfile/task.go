@@ -1,0 +1,177 @@
+package labelfile
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"pupil/internal/base/plural"
+)
+
+// ErrTask says that labels are those of another task than classification. Test for it with errors.Is.
+var ErrTask = errors.New("but Pupil learns one class per image")
+
+// ErrBoxes is the ErrTask of object detection and segmentation.
+var ErrBoxes = fmt.Errorf("it has boxes or outlines of objects, %w, so crop the objects into a folder for each class", ErrTask)
+
+const boxesIgnored = "its boxes or outlines are ignored, and each class applies to the whole image"
+
+// inCell reads a cell that may hold a list, as JSON or Python writes one, or Label Studio's {"choices": [...]}.
+func inCell(text string) (classes []string, boxes bool) {
+	if !strings.HasPrefix(text, "[") && !strings.HasPrefix(text, "{") {
+		return []string{text}, false
+	}
+	v, ok := decodeJSON(text)
+	if !ok {
+		if v, ok = decodeJSON(strings.ReplaceAll(text, "'", `"`)); !ok {
+			return []string{text}, false
+		}
+	}
+	return inList(v)
+}
+
+func inList(v any) (classes []string, boxes bool) {
+	return texts(v, ". choices taxonomy label name"), has(v, "x points rle bbox topX xmin coordinates")
+}
+
+// checkTask refuses a table that has no classes, but tags, measurements or splits. A few pictures with several tags only lose their class.
+func (t *Table) checkTask(column string, pictures []string) error {
+	classes := t.Distinct()
+	if t.Declared {
+		classes = nil // they are classes, whatever their names look like
+	}
+	if t.measures(classes, column) {
+		return fmt.Errorf("it has numbers to predict, such as %s and %s, %w, so group them into a few named ranges",
+			classes[0], classes[len(classes)-1], ErrTask)
+	}
+	if len(classes) > 0 && !slices.ContainsFunc(classes, func(c string) bool { return splitWords[strings.ToLower(c)] == "" }) {
+		return fmt.Errorf("it has splits (%s), but no classes", strings.Join(classes, ", "))
+	}
+	example, tags := "", combinations(classes, column)
+	for i, class := range t.Classes {
+		if parts := tags[class]; parts != nil {
+			if t.Tags[i], t.Classes[i] = parts, ""; example == "" {
+				example = fmt.Sprintf("%s has %.80q", pictures[i], class)
+			}
+		}
+	}
+	if t.count(); 9*len(t.Tags) <= t.Named {
+		return nil
+	}
+	if example == "" {
+		i := slices.Min(slices.Collect(maps.Keys(t.Tags)))
+		example = fmt.Sprintf("%s has %s", pictures[i], Quoted(t.Tags[i]))
+	}
+	return fmt.Errorf("it gives %s several tags (%s), %w, so keep one tag for each image or train a student for each tag",
+		plural.Count(len(t.Tags), "image"), example, ErrTask)
+}
+
+// Quoted lists the tags of a picture for people.
+func Quoted(tags []string) string {
+	quoted := make([]string, len(tags))
+	for i, tag := range tags {
+		quoted[i] = fmt.Sprintf("%.40q", tag)
+	}
+	return strings.Join(quoted, " and ")
+}
+
+// quantities are headers of columns that measure something.
+var quantities = regexp.MustCompile(`^(bone)?age|price|score|weight|height|length|count$|angle|value|year|temperature|yield|area|distance|pawpularity`)
+
+// measures reports whether classes are a quantity. Numbers that name classes or identities recur, or follow each other.
+func (t *Table) measures(classes []string, column string) bool {
+	var values []float64
+	fractions := false
+	for _, class := range classes {
+		if x, ok := number(class); ok {
+			values, fractions = append(values, x), fractions || x != float64(int64(x))
+		}
+	}
+	if len(values) < 3 || 10*len(values) < 9*len(classes) {
+		return false
+	}
+	rare := 2*len(classes) > t.Named
+	switch {
+	case fractions:
+		return rare || len(values) > 10
+	case quantities.MatchString(column):
+		return len(values) > 10 || rare
+	}
+	sparse := slices.Max(values)-slices.Min(values) > 2*float64(len(values))
+	return rare && sparse && len(values) > 8 && !strings.HasSuffix(column, "id") && (column == "target" || column != "" && !t.Explicit)
+}
+
+// combinations finds the classes that are several tags in one cell, and returns these tags. Spaces and commas are also in ordinary names,
+// so "orange juice" is one class among many, even if "orange" and "juice" are others.
+func combinations(classes []string, column string) map[string][]string {
+	const most = 32 // words of a class that is looked at
+	parts, sets := map[string][]string{}, map[string]int{}
+	for _, class := range classes {
+		words := strings.FieldsFunc(class, func(r rune) bool { return strings.ContainsRune(" ,;|+&", r) })
+		if len(words) <= most {
+			parts[class] = words
+			sets[set(words)]++
+		}
+	}
+	listed := slices.Contains([]string{"labels", "tags", "classes", "categories", "findinglabels"}, column)
+	certain, likely := map[string][]string{}, map[string][]string{}
+	for class, words := range parts {
+		all := func(test func(string) bool) bool {
+			return !slices.ContainsFunc(words, func(w string) bool { return !test(w) })
+		}
+		switch phrases := phrases(class); {
+		case len(words) < 2:
+		case strings.ContainsAny(class, "|;"):
+			certain[class] = phrases
+		case strings.Contains(class, " ") && all(func(w string) bool { _, err := strconv.Atoi(w); return err == nil }):
+			certain[class] = words
+		case len(phrases) > 1 && slices.ContainsFunc(phrases, func(p string) bool { return parts[p] != nil }):
+			likely[class] = phrases
+		case all(func(w string) bool { return sets[w] > 0 }), sets[set(words)] > 1, listed && extends(words, sets):
+			likely[class] = words
+		}
+	}
+	if len(certain) > 0 || 5*len(likely) >= len(classes) || listed && len(likely) > 1 {
+		maps.Copy(certain, likely)
+	}
+	return certain
+}
+
+// phrases cuts a cell at its punctuation.
+func phrases(class string) (all []string) {
+	for p := range strings.FieldsFuncSeq(class, func(r rune) bool { return strings.ContainsRune(",;|", r) }) {
+		all = append(all, strings.TrimSpace(p))
+	}
+	return all
+}
+
+// set is the same text for the same words in any order.
+func set(words []string) string { return strings.Join(slices.Sorted(slices.Values(words)), " ") }
+
+// extends reports whether words are another class and one word more, which is a tag elsewhere: the class is not a word that it qualifies.
+func extends(words []string, sets map[string]int) bool {
+	for i := range words {
+		if len(words) > 2 && sets[set(slices.Delete(slices.Clone(words), i, i+1))] > 0 {
+			return true
+		}
+	}
+	return false
+}
+
+// yoloLine is a class and a box or polygon, in fractions of the picture's size.
+var yoloLine = regexp.MustCompile(`^\s*\d+(\.0)?([ \t]+-?[01]?(\.\d+)?(e-\d+)?){4,}\s*$`)
+
+// HasBoxes reports whether the file that comes with one picture has boxes, as those of YOLO, Pascal VOC, LabelMe and Supervisely do.
+func HasBoxes(data []byte) bool {
+	if values := documents(data); values != nil {
+		for v, err := range values {
+			return err == nil && has(v, "object.bndbox object.polygon shapes.points objects.points annotations.bounding_box")
+		}
+	}
+	line, _, _ := strings.Cut(strings.TrimSpace(string(data)), "\n")
+	return len(strings.Fields(line)) >= 5 && yoloLine.MatchString(line)
+}

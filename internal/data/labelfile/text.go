@@ -1,0 +1,182 @@
+package labelfile
+
+import (
+	"bytes"
+	"encoding/csv"
+	"errors"
+	"fmt"
+	"io"
+	"iter"
+	"regexp"
+	"strings"
+
+	"pupil/internal/base/bounded"
+)
+
+// MaxBytes is the largest table that is read: a row for each of a million pictures has half of it.
+const MaxBytes = 1 << 27
+
+// What else a table may have at most. One with a column for each of ImageNet's 21,841 classes has rows of 220 kB.
+const (
+	maxRow   = 1 << 20 // bytes
+	maxRows  = 5_000_000
+	maxCells = 50_000_000
+)
+
+// measure refuses a text, in any encoding, of too many lines or with one that is too long.
+func measure(data []byte) error {
+	end := []byte("\n")
+	if !bytes.Contains(data, end) {
+		end = []byte("\r")
+	}
+	lines := 0
+	for line := range bytes.SplitSeq(bytes.TrimSuffix(data, end), end) {
+		if lines++; len(line) > maxRow {
+			return longRow(lines)
+		}
+		if lines > maxRows {
+			return fmt.Errorf("%w: it has more than %d million lines; keep only the rows of these images", bounded.ErrTooLarge, maxRows/1_000_000)
+		}
+	}
+	return nil
+}
+
+func longRow(line int) error {
+	return fmt.Errorf("%w: the row in line %d has more than %d MB; write a row for each image, and close all quotes", bounded.ErrTooLarge, line, maxRow>>20)
+}
+
+// rows gives the cells of a table's rows that are not empty. They are split again each time, since cells take many times the memory of their
+// text; a row is valid until the next one.
+type rows = iter.Seq[[]string]
+
+// parse finds the rows of a table in UTF-8, whatever separates their cells.
+func parse(data []byte) (rows, error) {
+	if head, _, _ := bytes.Cut(data, []byte("\n")); bytes.IndexByte(data, 0) >= 0 && bytes.ContainsAny(head, ",;\t") && bytes.IndexByte(head, 0) < 0 {
+		data = bytes.ReplaceAll(data, []byte{0}, nil) // which pads cells of a fixed width
+	}
+	if bytes.IndexByte(data, 0) >= 0 {
+		return nil, fmt.Errorf(`%w, and not text; in a spreadsheet, save it as "CSV UTF-8"`, ErrNoTable)
+	}
+	if bytes.Count(data, []byte("\r")) > bytes.Count(data, []byte("\r\n")) { // lines of old Macs
+		data = bytes.ReplaceAll(data, []byte("\r"), []byte("\n"))
+	}
+	comma := delimiter(data)
+	if comma == 0 {
+		return list(data), nil
+	}
+	if bytes.Count(data, []byte{byte(comma)}) > maxCells {
+		return nil, fmt.Errorf("%w: it has more than %d million cells; keep only the columns of images and classes", bounded.ErrTooLarge, maxCells/1_000_000)
+	}
+	if line, rest, _ := bytes.Cut(data, []byte("\n")); bytes.HasPrefix(bytes.ToLower(line), []byte("sep=")) { // for Excel
+		data = rest
+	}
+	if err := split(data, comma, func([]string) bool { return true }); err != nil {
+		return nil, err
+	}
+	return func(yield func([]string) bool) { _ = split(data, comma, yield) }, nil // it has not failed above
+}
+
+// aligned adds an empty cell to the rows that lack the split which others begin with, as Vertex AI allows.
+func aligned(all rows) rows {
+	for row := range all {
+		if _, known := splitInCell(row[0]); !known || !isPicture(cell(row, 1)) && !strings.HasPrefix(cell(row, 1), "gs://") {
+			continue
+		}
+		return func(yield func([]string) bool) {
+			for row := range all {
+				if strings.HasPrefix(row[0], "gs://") || isPicture(row[0]) && !isPicture(cell(row, 1)) {
+					row = append([]string{""}, row...)
+				}
+				if !yield(row) {
+					return
+				}
+			}
+		}
+	}
+	return all
+}
+
+// split gives the rows of a CSV file to yield until that is false.
+func split(data []byte, comma rune, yield func([]string) bool) error {
+	in := &io.LimitedReader{R: bytes.NewReader(data)}
+	r := csv.NewReader(in)
+	r.Comma, r.LazyQuotes, r.FieldsPerRecord, r.ReuseRecord = comma, true, -1, true
+	r.TrimLeadingSpace = comma != '\t' // it would take a tab after an empty cell for a space
+	for {
+		in.N = 4 * maxRow // a quote that is not closed makes one row of all lines; in UTF-8 a line may have three times its bytes
+		begin := r.InputOffset()
+		row, err := r.Read()
+		switch {
+		case in.N == 0:
+			return longRow(1 + bytes.Count(data[:begin], []byte("\n")))
+		case errors.Is(err, io.EOF):
+			return nil
+		case err != nil:
+			return fmt.Errorf("%w: %w", ErrNoTable, err)
+		}
+		full := false
+		for i := range row {
+			row[i] = strings.TrimSpace(row[i])
+			full = full || row[i] != ""
+		}
+		if full && !yield(row) {
+			return nil
+		}
+	}
+}
+
+// delimiter is the character that most of the first lines have, of those that have one as often as the others do; 0 for a list, in which
+// spaces are all that there is.
+func delimiter(data []byte) rune {
+	const most = 50
+	best, votes := rune(0), 0
+	all := min(most, bytes.Count(bytes.TrimSpace(data[:min(len(data), maxRow)]), []byte("\n"))+1)
+	for _, d := range "\t;,|" {
+		counts, rest := map[int]int{}, data
+		for i := 0; i < most && len(rest) > 0; i++ {
+			var line []byte
+			line, rest, _ = bytes.Cut(rest, []byte("\n"))
+			counts[outside(line, byte(d))]++
+		}
+		for n, lines := range counts {
+			if n > 0 && lines > votes && 5*lines > all { // in a list a few names may have a comma
+				best, votes = d, lines
+			}
+		}
+	}
+	return best
+}
+
+// outside counts a character that does not stand in quotes.
+func outside(line []byte, d byte) int {
+	n, quoted := 0, false
+	for _, c := range line {
+		if c == '"' {
+			quoted = !quoted
+		} else if c == d && !quoted {
+			n++
+		}
+	}
+	return n
+}
+
+// listLine is a line that begins with a picture's file.
+var listLine = regexp.MustCompile(`(?i)^"?(.*?)"?(\.(?:` + pictureEndings + `))"?\s+(.*)$`)
+
+// list reads lines of a name and a class. Both may have spaces: the name ends with a picture's extension, or else at the last space.
+func list(text []byte) rows {
+	return func(yield func([]string) bool) {
+		for raw := range bytes.Lines(text) {
+			line := string(bytes.TrimSpace(raw))
+			row := []string{line}
+			if m := listLine.FindStringSubmatch(line); m != nil {
+				row = []string{m[1] + m[2], m[3]}
+			} else if i := strings.LastIndexAny(line, " \t"); i > 0 {
+				row = []string{strings.TrimSpace(line[:i]), line[i+1:]}
+			}
+			if line != "" && !yield(row) {
+				return
+			}
+		}
+	}
+}

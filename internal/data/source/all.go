@@ -1,0 +1,58 @@
+package source
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"pupil/internal/base/plural"
+)
+
+// joined is the first part with the images and classes of the others.
+func joined(parts []*Source) *Source {
+	s := parts[0]
+	if len(parts) == 1 {
+		return s
+	}
+	classes, number, splits := slices.Clone(s.Classes), numbers(s.Classes), []string{s.Split}
+	for _, part := range parts[1:] {
+		for _, class := range part.Classes {
+			if _, ok := number[ClassName(class)]; !ok {
+				number[ClassName(class)], classes = len(classes), append(classes, class)
+			}
+		}
+		part.relabel(classes)
+		s.Images, s.Refused, splits = append(s.Images, part.Images...), append(s.Refused, part.Refused...), append(splits, part.Split)
+	}
+	s.Classes, s.Split, s.joined = classes, "", parts[1:]
+	s.Notes = append(s.Notes, fmt.Sprintf("the splits %s are read together", some(splits)))
+	return s
+}
+
+// everyImage gives a source all images of the tree, in its order. Those that the layout has left out have no label.
+func (c *contents) everyImage(s *Source) {
+	labels, refused := make(map[string]int, len(s.Images)), map[string]bool{}
+	for _, m := range s.Images {
+		labels[m.Origin] = m.Label
+	}
+	s.Images = make([]Image, len(c.raw))
+	for i, raw := range c.raw {
+		origin := c.tree.origin(c.full[i])
+		label, ok := labels[origin]
+		if !ok {
+			label, refused[origin] = -1, true
+		}
+		s.Images[i] = Image{Name: c.full[i], Label: label, Origin: c.tree.origin(raw), Stamp: c.stamps[i], Read: shown(c.tree, raw)}
+	}
+	for i, note := range s.Notes {
+		if rest, ok := strings.CutPrefix(note, "left out: "); ok {
+			s.Notes[i] = "read without labels: " + rest
+		}
+	}
+	taken := func(r Refusal) bool { return refused[r.Origin] }
+	if at := slices.IndexFunc(s.Refused, taken); at >= 0 {
+		first, before := s.Refused[at], len(s.Refused)
+		s.Refused = slices.DeleteFunc(s.Refused, taken)
+		s.Notes = append(s.Notes, fmt.Sprintf("read without labels: %s, such as %s: %s", plural.Count(before-len(s.Refused), "image"), first.Origin, first.Reason))
+	}
+}

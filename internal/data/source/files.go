@@ -1,0 +1,254 @@
+package source
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+
+	"golang.org/x/sync/errgroup"
+
+	"pupil/augment/filetype"
+	"pupil/internal/base/bounded"
+	"pupil/internal/base/charset"
+	"pupil/internal/data/heif"
+	"pupil/internal/data/imagefile"
+	"pupil/storage/archive"
+)
+
+// isImage reports whether a file's name is that of an image that is read here.
+func isImage(file string) bool { return filetype.Picture(file) || heif.Named(file) }
+
+// isContent reports the same for a file's first bytes.
+func isContent(head []byte) bool {
+	return filetype.Recognise(head) || filetype.Phone(head) && heif.Program() != ""
+}
+
+// listFiles lists a tree, and marks the files that are pictures or stand for sets: by their names, else by their first bytes.
+func listFiles(ctx context.Context, t tree) ([]leaf, []Refusal, error) {
+	leaves, refused, err := t.list(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
+	const requests = 16 // at a time
+	group, within := errgroup.WithContext(ctx)
+	group.SetLimit(requests)
+	for i := range leaves {
+		l := &leaves[i]
+		if isDrawn(l.path, leaves) {
+			continue
+		}
+		if l.picture = isImage(l.path); l.picture || !filetype.Opaque(l.path) && filetype.Ending(l.path) != ".csv" || l.size == 0 {
+			l.set = !l.picture && isSet(l.path, nil)
+			continue
+		}
+		group.Go(func() error {
+			head, err := readHead(within, t, l)
+			l.picture, l.set = isContent(head), isSet(l.path, head)
+			return err
+		})
+	}
+	return leaves, refused, errors.Join(group.Wait(), ctx.Err())
+}
+
+// readHead returns the first bytes of a file; none of one that cannot be opened, which is then no picture.
+func readHead(ctx context.Context, t tree, l *leaf) (_ []byte, err error) {
+	in, err := t.open(ctx, l.path, 0, min(l.size, filetype.HeadSize))
+	if err != nil {
+		return nil, ctx.Err()
+	}
+	defer func() { err = errors.Join(err, in.Close()) }()
+	head, err := io.ReadAll(in)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", t.origin(l.path), err)
+	}
+	return head, nil
+}
+
+// withContent passes a file to use, unpacked where it is compressed.
+func withContent(ctx context.Context, t tree, name string, use func(content io.Reader) error) error {
+	in, err := t.open(ctx, name, 0, -1)
+	if err != nil {
+		return err
+	}
+	content, err := archive.Unpack(in)
+	if err == nil {
+		err = use(content)
+	}
+	return errors.Join(err, in.Close())
+}
+
+// contentHead returns the first bytes of a file, unpacked where it is compressed.
+func contentHead(ctx context.Context, t tree, name string) ([]byte, error) {
+	head := make([]byte, filetype.HeadSize)
+	err := withContent(ctx, t, name, func(content io.Reader) error {
+		n, err := io.ReadFull(content, head)
+		if head = head[:n]; errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
+			return nil
+		}
+		return err
+	})
+	return head, err
+}
+
+// contents are what is in a folder, before its layout is known. A copy with other paths is a view of some of its pictures.
+type contents struct {
+	tree   tree
+	place  string
+	leaves []leaf      // all files
+	raw    []string    // the paths of all pictures, as the tree has them
+	full   []string    // the same in UTF-8
+	stamps []string    // of all pictures
+	table  *classTable // of all pictures; may be nil
+	whole  *Source     // the first part, which has the notes
+	shown  bool        // as in Options
+
+	paths   []string // of the view's pictures, from the level of the classes on
+	at      []int    // their numbers among all
+	folder  string   // that level, for people
+	wrapper string   // the folders between the split's and that level
+	split   string
+	source  *Source   // of the view, as yet without images and classes
+	train   *contents // the view to train on, if this is another
+
+	merged        bool // it is made of the class folders of several splits
+	tabled, named bool // its classes are those of the table; of the files' names
+}
+
+func readContents(ctx context.Context, t tree, place string) (*contents, error) {
+	leaves, refused, err := listFiles(ctx, t)
+	if err != nil {
+		return nil, err
+	}
+	s := &Source{Place: t.origin(""), Refused: refused, Others: map[string]int{}}
+	c := &contents{tree: t, place: place, leaves: leaves, whole: s, source: s}
+	for _, l := range leaves {
+		if l.picture {
+			c.at, c.raw, c.stamps = append(c.at, len(c.raw)), append(c.raw, l.path), append(c.stamps, l.stamp)
+		} else {
+			s.Others[filetype.Ending(l.path)]++
+		}
+	}
+	if z, ok := t.(*archiveTree); ok && !IsTar(z.name) {
+		c.note("%s is a zip archive, and is read as a folder", z.within.origin(z.name))
+		s.Notes = append(s.Notes, oldNames(z.names)...)
+	}
+	var taken charset.Text
+	c.full, taken = charset.Names(c.raw, false)
+	c.paths, s.Notes = c.full, append(s.Notes, oldNames(taken)...)
+	return c, nil
+}
+
+func (c *contents) note(format string, args ...any) {
+	if text := fmt.Sprintf(format, args...); !slices.Contains(c.whole.Notes, text) {
+		c.whole.Notes = append(c.whole.Notes, text)
+	}
+}
+
+// used takes files that were read off the count of those that are not.
+func (c *contents) used(ending string, files int) {
+	if c.whole.Others[ending] -= files; c.whole.Others[ending] <= 0 {
+		delete(c.whole.Others, ending)
+	}
+}
+
+// flat reports whether no picture of a view is in a folder.
+func (c *contents) flat() bool {
+	return !slices.ContainsFunc(c.paths, func(p string) bool { return strings.Contains(p, "/") })
+}
+
+// origin names picture i of a view for people.
+func (c *contents) origin(i int) string { return c.tree.origin(c.full[c.at[i]]) }
+
+// splitOf is the split that the table gives picture i of a view, unless the folders give one.
+func (c *contents) splitOf(i int) string {
+	if c.table == nil || c.split != "" || c.table.unused != "" {
+		return ""
+	}
+	return c.table.Splits[c.at[i]]
+}
+
+// add makes picture i of a view an image of its source.
+func (c *contents) add(i int, name string, label int) {
+	t, raw := c.tree, c.raw[c.at[i]] // so that the image does not keep all contents in memory
+	read := func(ctx context.Context) ([]byte, error) { return t.read(ctx, raw, imagefile.Packed) }
+	if c.shown {
+		read = shown(t, raw)
+	}
+	c.source.Images = append(c.source.Images, Image{Name: name, Label: label, Origin: c.origin(i), Stamp: c.stamps[c.at[i]], Read: read, split: c.splitOf(i)})
+}
+
+// oldNames is a note about names of files or classes that are not UTF-8.
+func oldNames(taken charset.Text) []string {
+	if taken.Encoding == "" {
+		return nil
+	}
+	return []string{fmt.Sprintf("file names that are not UTF-8 are read as %s; if that is wrong, rename them in UTF-8", taken)}
+}
+
+// File is a picture of a folder, a bucket or an archive.
+type File struct {
+	Path string // below the place, with slashes
+	Read func(ctx context.Context) ([]byte, error)
+}
+
+// Listing is what is below a place.
+type Listing struct {
+	Pictures []File         // sorted by the elements of their paths
+	Refused  []Refusal      // what cannot be followed or listed
+	Others   map[string]int // how many files are no pictures, by ending
+}
+
+// List finds the pictures below a path or URL, whatever they are called.
+func List(ctx context.Context, place string) (*Listing, error) {
+	t, err := openTree(ctx, place)
+	if err != nil {
+		return nil, err
+	}
+	c, err := readContents(ctx, t, place)
+	if err != nil {
+		return nil, err
+	}
+	out := &Listing{Refused: c.source.Refused, Others: c.source.Others}
+	for _, name := range c.raw {
+		out.Pictures = append(out.Pictures, File{name, converted(shown(t, name))})
+	}
+	return out, nil
+}
+
+// shown reads a picture for a student. Its refusal does not speak of packing.
+func shown(t tree, name string) func(context.Context) ([]byte, error) {
+	return func(ctx context.Context) ([]byte, error) {
+		data, err := t.read(ctx, name, imagefile.Shown)
+		if bounded.Refused(err) {
+			err = Reason(err)
+		}
+		return data, err
+	}
+}
+
+// Unread puts numbers of files that are not read, by ending, into words.
+func Unread(others map[string]int) []string {
+	if len(others) == 0 {
+		return nil
+	}
+	const most = 12 // endings that are named
+	var endings, advice []string
+	for _, ending := range slices.Sorted(maps.Keys(others)) {
+		name := ending
+		if name == "" {
+			name = "without an extension"
+		}
+		endings = append(endings, fmt.Sprintf("%d %s", others[ending], name))
+		if what := filetype.Advice(ending); what != "" && !slices.Contains(advice, what) {
+			advice = append(advice, what)
+		}
+	}
+	if len(endings) > most {
+		endings = append(endings[:most], "and others")
+	}
+	return append([]string{"files that are not read as images: " + strings.Join(endings, ", ")}, advice...)
+}

@@ -1,0 +1,139 @@
+package source
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"pupil/internal/base/plural"
+	"pupil/internal/data/labelfile"
+)
+
+// fromTable makes a source of pictures whose classes are in a file of labels. One that was only found must label most of them, and replaces
+// the folders' classes only if it says that it has classes.
+func fromTable(_ context.Context, c *contents, o Options) (*Source, error) {
+	t := c.table
+	if t == nil {
+		return nil, nil
+	}
+	named, aside := 0, 0
+	for at, i := range c.at {
+		if t.Classes[i] != "" || t.Tags[i] != nil {
+			named++
+		} else if c.setAside(at) {
+			aside++
+		}
+	}
+	tops, _ := c.tops()
+	switch follows := c.train != nil && c.train.tabled; {
+	case named == 0:
+		return nil, nil
+	case o.Labels != "" || follows:
+	case 2*named < len(c.paths)-aside:
+		t.unused = fmt.Sprintf("it labels only %d of %s", named, plural.Count(len(c.paths), "image"))
+		return nil, nil
+	case len(tops) > 1 && c.agrees():
+		t.agrees = true
+		return nil, nil
+	case len(tops) > 1 && !t.Explicit && c.wrapper == "" && c.checkClassFolders() == nil:
+		t.unused = fmt.Sprintf("the folders also look like classes, and its %s is not called label or class", t.Format)
+		return nil, nil
+	case len(tops) > 1:
+		c.note("the classes come from %s, not from the folders %s; to use the folders, pass --labels folders", some(t.files), some(namesOf(tops)))
+	}
+	c.tabled, t.taken = true, true
+	c.source.Layout = fmt.Sprintf("classes in %s (%s)", some(t.files), t.Format)
+	return c.source, c.classify(o, c.tableClass)
+}
+
+// agrees reports whether the table sorts the pictures as their folders do, whose names are then as good as its own, or better.
+func (c *contents) agrees() bool {
+	classes, folders := map[string]string{}, map[string]string{}
+	for i, p := range c.paths {
+		folder, _, _ := strings.Cut(p, "/")
+		class := c.table.Classes[c.at[i]]
+		if class == "" {
+			continue
+		}
+		if cmp.Or(classes[folder], class) != class || cmp.Or(folders[class], folder) != folder {
+			return false
+		}
+		classes[folder], folders[class] = class, folder
+	}
+	for folder, class := range classes {
+		if _, err := strconv.Atoi(class); err != nil && class != ClassName(folder) {
+			return false // the folders are numbers, codes or cameras
+		}
+	}
+	return true
+}
+
+// tableClass is the class of picture i in the table, or why it has none.
+func (c *contents) tableClass(i int) (class, without string) {
+	if class = c.table.Classes[c.at[i]]; class != "" {
+		return class, ""
+	}
+	if tags := c.table.Tags[c.at[i]]; tags != nil {
+		return "", fmt.Sprintf("%s gives it several classes, %s, but an image can have only one", some(c.table.files), labelfile.Quoted(tags))
+	}
+	return "", some(c.table.files) + plural.Word(len(c.table.files), " has", " have") + " no class for it"
+}
+
+// classify adds the pictures with the classes that a function gives them. One without is refused, unless no picture of its split has a class.
+func (c *contents) classify(o Options, of func(i int) (class, without string)) error {
+	found, labelled := make([]string, len(c.paths)), map[string]bool{"": true, SplitTrain: true}
+	for i := range c.paths {
+		if found[i], _ = of(i); found[i] != "" {
+			labelled[c.splitOf(i)] = true
+		}
+	}
+	classes := o.Classes
+	if len(classes) == 0 {
+		classes = tableClasses(found)
+	}
+	s, number, free := c.source, numbers(classes), spellings{}
+	for i, class := range found {
+		label, ok := number[ClassName(class)]
+		if n, err := strconv.Atoi(class); !ok && err == nil && n >= 0 && n < len(classes) {
+			label, ok = n, true // classes are named in the order of their numbers
+		}
+		switch {
+		case class == "" && labelled[c.splitOf(i)] && !c.setAside(i) && (!o.Loose || c.tabled && c.table.Tags[c.at[i]] != nil):
+			_, without := of(i)
+			s.Refused = append(s.Refused, Refusal{c.origin(i), without})
+			continue
+		case class == "":
+			label = -1
+		case !ok:
+			return fmt.Errorf("the class %q of %s is not one of the %d given classes", class, c.paths[i], len(classes))
+		}
+		c.add(i, free.take(label, readable(strings.TrimPrefix(c.wrapper+"/"+c.paths[i], "/")), c.raw[c.at[i]]), label)
+	}
+	s.Classes, s.Notes = classes, append(s.Notes, Lookalikes(classes)...)
+	return nil
+}
+
+// tableClasses are the classes of a table: numbers by their size, else names in their order.
+func tableClasses(of []string) []string {
+	var classes []string
+	allNumbers := true
+	for _, class := range slices.Compact(slices.Sorted(slices.Values(of))) {
+		if class != "" {
+			_, err := strconv.ParseUint(class, 10, 63)
+			allNumbers = allNumbers && err == nil
+			classes = append(classes, ClassName(class))
+		}
+	}
+	slices.SortFunc(classes, func(a, b string) int {
+		if allNumbers {
+			x, _ := strconv.ParseUint(a, 10, 63)
+			y, _ := strconv.ParseUint(b, 10, 63)
+			return cmp.Or(cmp.Compare(x, y), cmp.Compare(a, b))
+		}
+		return cmp.Compare(a, b)
+	})
+	return slices.Compact(classes)
+}

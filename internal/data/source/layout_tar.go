@@ -1,0 +1,165 @@
+package source
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"path"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"pupil/internal/base/charset"
+)
+
+// IsTar reports whether a file's name is that of a tar file, compressed or not.
+func IsTar(file string) bool {
+	base := lowerBase(file)
+	return !strings.HasPrefix(base, ".") && tarStem(base) != base
+}
+
+var tarEnding = regexp.MustCompile(`(?i)\.(tar(\.(gz|bz2|xz|zst|zstd))?|tgz|tbz2?|txz|tzst)$`)
+
+// tarStem is a tar file's name without its ending.
+func tarStem(file string) string { return tarEnding.ReplaceAllString(file, "") }
+
+func isTarFile(name string, head []byte) bool {
+	return IsTar(name) || len(head) > 262 && string(head[257:262]) == "ustar"
+}
+
+func fromTar(ctx context.Context, t tree, name string, o Options) (*Source, error) {
+	return fromTars(ctx, t, []string{name}, o)
+}
+
+// fromTarFolder makes a source of a folder that has no images but tar files.
+func fromTarFolder(ctx context.Context, c *contents, o Options) (*Source, error) {
+	var tars []string
+	for _, l := range c.leaves {
+		if IsTar(l.path) {
+			tars = append(tars, l.path)
+		}
+	}
+	if len(tars) == 0 {
+		return nil, nil
+	}
+	slices.Sort(tars)
+	o.divide = false
+	return fromTars(ctx, c.tree, tars, o)
+}
+
+// fromTars makes a source of tar files: their images with the classes that stand next to them (WebDataset), else with the folders in the
+// tar files as classes, as in a folder of images, else with the tar files themselves, as ImageNet has them. Where the options divide, a tar file is left to be
+// read as a folder, unless it is a WebDataset.
+func fromTars(ctx context.Context, t tree, tars []string, o Options) (_ *Source, err error) {
+	classes := o.Classes
+	s := &Source{Place: t.origin(""), Layout: "tar files", Others: map[string]int{}, unpacked: unpacked{tree: t}}
+	u := &s.unpacked
+	defer func() {
+		if err != nil {
+			err = errors.Join(err, u.Close())
+		}
+	}()
+	var records []record
+	for _, name := range tars {
+		d, err := readTar(ctx, u, name, s.Others)
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", t.origin(name), err)
+		}
+		plain := !d.nested && len(d.records) > 0 && !slices.ContainsFunc(d.records, func(r record) bool { return r.classed })
+		if o.divide && (plain || packedFolders(slices.Collect(maps.Keys(d.files))) != nil) {
+			s.folder = newArchive(t, name, "", d.files)
+			return s, nil
+		}
+		if o.Labels != "" {
+			return nil, errors.New("these tar files contain their own labels, as NAME.cls next to NAME.jpg; to use a table, unpack them first")
+		}
+		records = append(records, d.records...)
+	}
+	if len(records) == 0 {
+		return nil, errors.New(strings.Join(append([]string{"there are no images in the tar files"}, Unread(s.Others)...), "; "))
+	}
+	several := len(tars) > 1 // then names need only be unique in one tar file
+	names, paths, labels := make([]string, len(records)), make([]string, len(records)), make([]int, len(records))
+	if slices.ContainsFunc(records, func(r record) bool { return r.classed }) {
+		for i, r := range records {
+			names[i], paths[i] = r.name, r.class
+		}
+		texts, taken := charset.Names(paths, false)
+		for i := range records {
+			records[i].class = texts[i]
+		}
+		s.Notes = oldNames(taken)
+		s.Classes, err = classify(records, labels, classes)
+	} else {
+		paths = recordPaths(records)
+		if several && classesAreTars(tars, paths) {
+			several = false
+			for i, r := range records {
+				paths[i] = path.Base(tarStem(r.tar)) + "/" + paths[i]
+			}
+		}
+		texts, taken := charset.Names(paths, false)
+		s.Notes = oldNames(taken)
+		names, labels, s.Classes, err = labelled(texts, paths, classes)
+	}
+	if err != nil {
+		return nil, err
+	}
+	s.Notes = append(s.Notes, Lookalikes(s.Classes)...)
+	for i, r := range records {
+		name := names[i]
+		if several {
+			name = tarStem(r.tar) + "/" + name
+		}
+		s.Images = append(s.Images, Image{
+			Name: name, Label: labels[i], Origin: t.origin(r.tar) + ": " + r.name, Stamp: r.stamp,
+			Read: func(ctx context.Context) ([]byte, error) { return r.read(ctx, u) },
+		})
+	}
+	return s, nil
+}
+
+// recordPaths are the names of images, below the folder that holds all folders of classes where there is one.
+func recordPaths(records []record) []string {
+	paths := make([]string, len(records))
+	for i, r := range records {
+		paths[i] = r.name
+	}
+	root := CommonRoot(paths)
+	for i := range paths {
+		paths[i] = strings.TrimPrefix(paths[i], root)
+	}
+	return paths
+}
+
+var (
+	numbered = regexp.MustCompile(`^(.*?)(\d+)$`)
+	wordNet  = regexp.MustCompile(`^n\d{8}$`)
+)
+
+// classesAreTars reports whether tar files whose images are in no folder are classes, as cats.tar and dogs.tar, or parts of one set, as
+// shard-00000.tar and shard-00001.tar: numbers that follow each other, but not those of WordNet, which ImageNet's classes have.
+func classesAreTars(tars, paths []string) bool {
+	if slices.ContainsFunc(paths, func(p string) bool { return strings.Contains(p, "/") }) {
+		return false
+	}
+	var prefixes []string
+	var found []int
+	for _, name := range tars {
+		stem := path.Base(tarStem(name))
+		m := numbered.FindStringSubmatch(stem)
+		if m == nil || wordNet.MatchString(stem) {
+			return true
+		}
+		n, err := strconv.Atoi(m[2])
+		if err != nil {
+			return true
+		}
+		prefixes, found = append(prefixes, m[1]), append(found, n)
+	}
+	const gaps = 100 // for each that is there, of a set that was fetched in part
+	slices.Sort(prefixes)
+	return len(slices.Compact(prefixes)) > 1 || slices.Max(found)-slices.Min(found) > gaps*len(tars)
+}

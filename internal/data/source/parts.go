@@ -1,0 +1,170 @@
+package source
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"pupil/internal/base/plain"
+	"pupil/internal/base/plural"
+	"pupil/storage/location"
+)
+
+// OpenParts opens a place with all its splits, in the order train, val, test. A place without splits is one part, whose Split is "". Unlike
+// Open it looks through folders that only wrap the data, and returns ErrNotClasses for folders that are unlikely to be classes.
+// Notes, other files and refusals that concern the whole place are those of the first part. Each part must be closed.
+func OpenParts(ctx context.Context, place string, o Options) ([]*Source, error) {
+	o.divide = true
+	return openPlace(ctx, place, o)
+}
+
+func openPlace(ctx context.Context, place string, o Options) ([]*Source, error) {
+	if slices.Contains([]string{Folders, Subfolders, Names, None}, o.Labels) {
+		o.from, o.Labels = o.Labels, ""
+	}
+	parts, err := fromPlace(ctx, place, o)
+	if err != nil {
+		return nil, fmt.Errorf("import %s: %w", location.Redact(place), err)
+	}
+	if len(parts) == 1 && o.divide && o.from != None {
+		parts[0].dropOtherSplits(o)
+		parts = parts[0].divided()
+	}
+	if o.from == None {
+		parts[0].relabel(nil)
+	}
+	dropUnlabelledClasses(parts, o)
+	if o.All {
+		s := joined(parts)
+		if s.files != nil {
+			s.files.everyImage(s)
+		}
+		parts, s.files = []*Source{s}, nil
+	}
+	for _, s := range parts {
+		if s.Layout != layoutPacked {
+			s.convert()
+		}
+	}
+	return parts, nil
+}
+
+// closeAll closes the parts after an error.
+func closeAll(parts []*Source, err error) error {
+	for _, s := range parts {
+		err = errors.Join(err, s.Close())
+	}
+	return err
+}
+
+// fromSplits opens splits that are files, or folders of archives.
+func fromSplits(ctx context.Context, splits []Split, o Options) (parts []*Source, err error) {
+	o.divide = false
+	for _, split := range splits {
+		part, err := fromPlace(ctx, split.Place, o)
+		if err != nil {
+			return nil, closeAll(parts, fmt.Errorf("%s: %w", split.Name, err))
+		}
+		part[0].Split, parts = split.Name, append(parts, part[0])
+	}
+	return parts, nil
+}
+
+// divided is a source in the splits that its labels give. Images without one are trained on.
+func (s *Source) divided() []*Source {
+	of := func(m Image) string { return cmp.Or(m.split, SplitTrain) }
+	if !slices.ContainsFunc(s.Images, func(m Image) bool { return of(m) == SplitTrain && (m.Label >= 0 || len(s.Classes) == 0) }) ||
+		!slices.ContainsFunc(s.Images, func(m Image) bool { return of(m) != SplitTrain }) {
+		return []*Source{s}
+	}
+	var parts []*Source
+	all, classes := s.Images, s.Classes
+	for _, split := range splitNames {
+		part := s
+		if split != SplitTrain {
+			part = &Source{Place: s.Place, Layout: s.Layout}
+		}
+		part.Split, part.Images, part.Classes = split, nil, nil
+		for _, m := range all {
+			if of(m) == split {
+				if part.Images = append(part.Images, m); m.Label >= 0 {
+					part.Classes = classes
+				}
+			}
+		}
+		if len(part.Images) > 0 {
+			parts = append(parts, part)
+		}
+	}
+	return parts
+}
+
+// dropOtherSplits leaves out the splits besides train, val and test. If there is no train, they take its place.
+func (s *Source) dropOtherSplits(o Options) {
+	other := func(m Image) bool { return m.split != "" && !slices.Contains(splitNames, m.split) }
+	trains := slices.ContainsFunc(s.Images, func(m Image) bool { return m.split == SplitTrain })
+	var names []string
+	for i, m := range s.Images {
+		switch {
+		case !other(m):
+		case trains && !o.All:
+			names = append(names, m.split)
+		default:
+			s.Images[i].split = ""
+		}
+	}
+	if len(names) == 0 {
+		return
+	}
+	s.Images, s.Notes = slices.DeleteFunc(s.Images, other), append(s.Notes, otherSplits(plural.Count(len(names), "image"), names))
+	if len(o.Classes) == 0 { // some classes may have had no other images
+		used := map[string]bool{}
+		for _, m := range s.Images {
+			if m.Label >= 0 {
+				used[s.Classes[m.Label]] = true
+			}
+		}
+		s.relabel(slices.DeleteFunc(slices.Clone(s.Classes), func(class string) bool { return !used[class] }))
+	}
+}
+
+// otherSplits is the note about what is in splits of other names.
+func otherSplits(what string, names []string) string {
+	return fmt.Sprintf("left out: %s of %s; only the splits train, val and test are read, so rename any other that you need", what, some(distinct(names)))
+}
+
+func distinct(names []string) []string { return slices.Compact(slices.Sorted(slices.Values(names))) }
+
+// Census says how many pictures each class has: the first and the last few of many.
+func Census(classes []string, counts []int, unlabelled int) string {
+	const first, last = 6, 3
+	total := unlabelled
+	var listed []string
+	for i, n := range counts {
+		switch total += n; {
+		case i < first || i >= len(counts)-last || len(counts) == first+last+1:
+			listed = append(listed, fmt.Sprintf("%.60s (%d)", plain.Text(classes[i]), n))
+		case i == first:
+			listed = append(listed, "...")
+		}
+	}
+	if len(counts) == 0 {
+		return plural.Count(total, "image") + " without labels"
+	}
+	if unlabelled > 0 {
+		listed = append(listed, fmt.Sprintf("and %d without a label", unlabelled))
+	}
+	return fmt.Sprintf("%s in %s: %s", plural.Count(total, "image"), plural.Count(len(counts), "class"), strings.Join(listed, ", "))
+}
+
+// some lists the first of many names.
+func some(names []string) string {
+	const most = 4
+	if len(names) <= most {
+		return strings.Join(names, ", ")
+	}
+	return fmt.Sprintf("%s and %d more", strings.Join(names[:most-1], ", "), len(names)-most+1)
+}

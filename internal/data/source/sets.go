@@ -1,0 +1,105 @@
+package source
+
+import (
+	"archive/tar"
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"io"
+	"path"
+	"slices"
+	"strings"
+
+	"pupil/augment/filetype"
+	"pupil/internal/base/bounded"
+	"pupil/storage/archive"
+)
+
+// Sets of images that are in a few files of a format of their own, as MNIST's (IDX) and CIFAR's.
+
+// isSet reports whether a file stands for a set of any layout.
+func isSet(name string, head []byte) bool {
+	return slices.ContainsFunc(layouts(), func(l layout) bool { return l.isSet != nil && l.isSet(name, head) })
+}
+
+// rawSets finds the files that stand for such sets in a folder, by split: of IDX the images, of CIFAR the first batch, and tables of
+// pixels. Kaggle's MNIST has each file twice, once in a folder of its own; those count that have their labels next to them.
+func rawSets(leaves []leaf) map[string]string {
+	sets, files := map[string]string{}, map[string]bool{}
+	for _, l := range leaves {
+		files[l.path] = true
+	}
+	labelled := func(name string) bool {
+		return slices.ContainsFunc(labelFiles(name), func(file string) bool { return files[file] })
+	}
+	for _, l := range leaves {
+		if !l.set {
+			continue
+		}
+		base, split := lowerBase(l.path), SplitTrain
+		if strings.Contains(base, "t10k") || strings.Contains(base, "test") {
+			split = SplitTest
+		}
+		if other, taken := sets[split]; !taken || isIDXSet(l.path, nil) && !labelled(other) && labelled(l.path) { // the plain file comes before its .gz, and the first batch before the others
+			sets[split] = l.path
+		}
+	}
+	return sets
+}
+
+// fromSet makes a source of a folder that has no images but one such set.
+func fromSet(ctx context.Context, c *contents, o Options) (*Source, error) {
+	sets := rawSets(c.leaves)
+	if len(sets) == 0 {
+		return nil, nil
+	}
+	if len(sets) > 1 {
+		return nil, errors.New("it contains both training and test images; choose one: " + sets[SplitTrain] + " or " + sets[SplitTest])
+	}
+	return fromFile(ctx, c.tree, cmp.Or(sets[SplitTrain], sets[SplitTest]), o)
+}
+
+// setsOf reads the files of such sets from a tar file, compressed or not: all that it holds of them, 512 MB at most. There are none in one
+// with a picture, which is read up to there, and in one that cannot be read: fromTars says why.
+func setsOf(ctx context.Context, t tree, name string) map[string]member {
+	in, err := t.open(ctx, name, 0, -1)
+	if err != nil {
+		return nil
+	}
+	defer in.Close()
+	content, err := archive.Unpack(in)
+	if err != nil {
+		return nil
+	}
+	files, left, all, found := map[string]member{}, setLimit.Bytes, layouts(), false
+	for entries := tar.NewReader(whileAlive{ctx, content}); ; {
+		h, err := entries.Next()
+		if errors.Is(err, io.EOF) && found {
+			return files
+		}
+		if err != nil || isImage(h.Name) || IsTar(h.Name) || h.Size > left || bounded.Name(h.Name) != nil {
+			return nil
+		}
+		at := slices.IndexFunc(all, func(l layout) bool { return l.setFiles != nil && l.setFiles.MatchString(lowerBase(h.Name)) })
+		if h.Typeflag != tar.TypeReg || filetype.Within(path.Clean(h.Name)) || at < 0 {
+			continue
+		}
+		data, err := setLimit.Read(entries, h.Size)
+		if err != nil {
+			return nil
+		}
+		left -= h.Size
+		name := path.Clean("/" + h.Name)[1:]
+		found = found || all[at].isSet(name, data)
+		files[name] = member{
+			size: h.Size, stamp: fmt.Sprintf("%08x", crc32.ChecksumIEEE(data)),
+			open: func(context.Context) (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(data)), nil },
+		}
+	}
+}
+
+// lowerBase is the last element of a path, in lower case.
+func lowerBase(name string) string { return strings.ToLower(path.Base(name)) }

@@ -1,0 +1,90 @@
+package source
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"pupil/internal/data/labelfile"
+	"pupil/storage/location"
+)
+
+// Split is a part of a data set that its maker has put into a folder of its own.
+type Split struct {
+	Name  string // SplitTrain, SplitValidation or SplitTest
+	Place string // path or URL of its folder, or of its file
+}
+
+// Names of splits, whatever their folders are called.
+const (
+	SplitTrain      = labelfile.Train
+	SplitValidation = labelfile.Validation
+	SplitTest       = labelfile.Test
+)
+
+var splitNames = []string{SplitTrain, SplitValidation, SplitTest}
+
+// splitFolders are the usual names of the folders of splits, in lower case.
+var splitFolders = map[string]string{
+	"train": SplitTrain, "training": SplitTrain,
+	"val": SplitValidation, "valid": SplitValidation, "validation": SplitValidation, "dev": SplitValidation,
+	"test": SplitTest, "testing": SplitTest,
+}
+
+// SplitOf is the split that a folder of that name has; "" for none.
+func SplitOf(folder string) string { return splitFolders[strings.ToLower(folder)] }
+
+// Splits finds the splits of a folder, in the order train, val, test. There are none unless all images are in folders that are named as
+// splits are, one of them as that of training is, and each of them at most once: "train" and "bus" are classes.
+func Splits(ctx context.Context, place string) ([]Split, error) {
+	t, err := openTree(ctx, place)
+	if err != nil {
+		return nil, fmt.Errorf("list %s: %w", location.Redact(place), err)
+	}
+	if _, single, err := t.single(ctx); single || err != nil {
+		return nil, err
+	}
+	leaves, _, err := listFiles(ctx, t)
+	if err != nil {
+		return nil, fmt.Errorf("list %s: %w", location.Redact(place), err)
+	}
+	return splitsOf(place, leaves)
+}
+
+func splitsOf(place string, leaves []leaf) ([]Split, error) {
+	if !slices.ContainsFunc(leaves, func(l leaf) bool { return l.picture || IsTar(l.path) }) {
+		return splitsAt(place, rawSets(leaves))
+	}
+	folders := map[string]string{} // by split
+	for _, l := range leaves {
+		if !l.picture && !IsTar(l.path) {
+			continue
+		}
+		folder, _, inside := strings.Cut(l.path, "/")
+		split := SplitOf(folder)
+		if other, taken := folders[split]; !inside || split == "" || taken && other != folder {
+			return nil, nil
+		}
+		folders[split] = folder
+	}
+	return splitsAt(place, folders)
+}
+
+// splitsAt are the splits whose folders or files below a place are known.
+func splitsAt(place string, folders map[string]string) ([]Split, error) {
+	if folders[SplitTrain] == "" || len(folders) < 2 {
+		return nil, nil
+	}
+	var out []Split
+	for _, name := range splitNames {
+		if folder := folders[name]; folder != "" {
+			at, err := location.Below(place, folder)
+			if err != nil {
+				return nil, err
+			}
+			out = append(out, Split{name, at})
+		}
+	}
+	return out, nil
+}

@@ -1,0 +1,352 @@
+package source
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+
+	"pupil/augment/filetype"
+	"pupil/internal/base/bounded"
+	"pupil/internal/base/charset"
+	"pupil/internal/base/plural"
+	"pupil/internal/data/labelfile"
+)
+
+// classTable is what one or several files of labels say about all pictures of a tree.
+type classTable struct {
+	*labelfile.Table
+	files []string // for people
+	notes []string // for when it is taken
+
+	taken, agrees bool   // by a split; with its folders
+	unused        string // why a split has not taken it
+}
+
+// search is the search for the labels of a tree's pictures.
+type search struct {
+	*contents
+	o      Options
+	splits []string            // of the pictures, by their folders
+	scopes map[[3]string]scope // by folder, split and subset
+
+	merged *classTable // nil: no file is taken
+	read   []file      // the files that it is made of
+	passed []string    // why others are not
+	fatal  error       // why one is not that would have given the classes
+
+	overrules bool // that file is called labels, so that folders are unlikely to be classes
+}
+
+// finding is a file of labels that has been read.
+type finding struct {
+	file
+	*labelfile.Table
+	pictures []int // the numbers in the tree that its own stand for
+}
+
+// findLabels reads the file of labels that the options name, or those that are with the pictures: one, or one for each split or folder.
+func (c *contents) findLabels(ctx context.Context, views []*contents, o Options) (*search, error) {
+	s := &search{contents: c, o: o, splits: make([]string, len(c.paths)), scopes: map[[3]string]scope{}}
+	if o.from != "" {
+		return s, nil
+	}
+	for _, v := range views {
+		for _, i := range v.at {
+			s.splits[i] = v.split
+		}
+	}
+	if o.Labels != "" {
+		t, name, err := openFile(ctx, o.Labels, `table of labels; in a spreadsheet, save it as "CSV UTF-8"`)
+		if errors.Is(err, fs.ErrNotExist) {
+			return nil, fmt.Errorf("--labels takes a file, or folders, subfolders, names or none: %w", err)
+		}
+		if err != nil {
+			return nil, err
+		}
+		f, err := s.open(ctx, file{tree: t, name: name})
+		if err != nil {
+			return nil, fmt.Errorf("labels %s: %w", t.origin(name), err)
+		}
+		s.merge(f)
+	} else if s.try(ctx, c.labelFiles()); s.merged == nil {
+		s.try(ctx, c.siblingLabelFiles(ctx))
+	}
+	if s.merged != nil && len(o.Classes) == 0 {
+		s.nameClasses(ctx)
+	}
+	if s.merged != nil {
+		s.merged.notes = append(s.merged.notes, mergeSpellings(s.merged.Table, o)...)
+	}
+	return s, ctx.Err()
+}
+
+// mergeSpellings makes one class of Bag, BAG and Bag., and returns a note if it did.
+func mergeSpellings(t *labelfile.Table, o Options) []string {
+	changes := t.MergeSpellings(o.Classes)
+	if len(changes) == 0 {
+		return nil
+	}
+	return []string{"labels that look the same are merged: " + some(changes) + "; if they are separate classes, give them distinct names"}
+}
+
+// try reads files, and merges the one that labels most pictures with those that label others.
+func (s *search) try(ctx context.Context, files []file) {
+	var good, uncertain []finding
+	for _, candidate := range files {
+		switch f, err := s.open(ctx, candidate); {
+		case err != nil:
+			s.pass(ctx, candidate, err)
+		case predictions.MatchString(path.Base(f.name)):
+			s.pass(ctx, candidate, errors.New("its name suggests predictions"))
+		case checkLabelTable(f.Table) != nil:
+			uncertain = append(uncertain, f)
+		default:
+			good = append(good, f)
+		}
+	}
+	rank := func(f finding) int {
+		if f.Explicit {
+			return 3 * f.Named
+		}
+		return 2 * f.Named
+	}
+	slices.SortStableFunc(good, func(a, b finding) int { return cmp.Compare(rank(b), rank(a)) })
+	known := map[string]bool{}
+	for _, f := range slices.Concat(good, uncertain) {
+		classes := f.Distinct()
+		switch why := checkLabelTable(f.Table); {
+		case why != nil && !all(classes, func(class string) bool { return known[class] }): // a small split may have each class once
+			s.pass(ctx, f.file, why)
+		case s.merged != nil && 2*s.overlap(f) > f.Named:
+			s.pass(ctx, f.file, fmt.Errorf("%s labels the same images", some(s.merged.files)))
+		default:
+			s.merge(f)
+			for _, class := range classes {
+				known[class] = true
+			}
+		}
+	}
+}
+
+// checkLabelTable says why a table that nobody has named is not taken for one of classes.
+func checkLabelTable(t *labelfile.Table) error {
+	switch different := len(t.Distinct()); {
+	case t.Explicit:
+	case t.Guess:
+		return fmt.Errorf("the name of its %s suggests predictions", t.Format)
+	case different > 0 && all(t.Distinct(), guessed.MatchString):
+		return fmt.Errorf("its %s looks like the output of worker classify", t.Format)
+	case different < 2:
+		return fmt.Errorf("its %s has the same value for all images", t.Format)
+	case 2*different > t.Named:
+		return fmt.Errorf("its %s has %d different values for %s", t.Format, different, plural.Count(t.Named, "image"))
+	}
+	return nil
+}
+
+// pass remembers why a file that looks like labels is not taken.
+func (s *search) pass(ctx context.Context, f file, why error) {
+	if errors.Is(why, charset.ErrEncoding) {
+		any := *s
+		any.o.Columns.Encoding = "x-user-defined" // in which all bytes are something
+		if other, err := any.open(ctx, f); err == nil && checkLabelTable(other.Table) == nil {
+			s.fatal = cmp.Or(s.fatal, fmt.Errorf("labels %s: %w", f, why))
+		}
+	}
+	unrelated := errors.Is(why, labelfile.ErrUnrelated) || errors.Is(why, labelfile.ErrNoTable)
+	switch {
+	case errors.Is(why, labelfile.ErrTask), errors.Is(why, labelfile.ErrField):
+		s.fatal = cmp.Or(s.fatal, withoutLabels(fmt.Errorf("%s: %w", f, why)))
+		s.overrules = s.overrules || labelName.MatchString(path.Base(f.name)) && !errors.Is(why, labelfile.ErrBoxes)
+		s.passed = append(s.passed, fmt.Sprintf("%s is not used: %v", f, why))
+	case unrelated && !f.likely():
+	case unrelated, errors.Is(why, labelfile.ErrNoClass), bounded.Refused(why), errors.Is(why, errSpreadsheet):
+		s.passed = append(s.passed, fmt.Sprintf("%s is not read as a table of classes: %v; choose another file with --labels", f, why))
+	default:
+		s.passed = append(s.passed, passedOver(f.String(), why.Error()))
+	}
+}
+
+func passedOver(file, why string) string {
+	return fmt.Sprintf("%s is not used for the classes: %s; to use it, pass --labels %[1]s", file, why)
+}
+
+// withoutLabels adds the way to use the pictures all the same to an error about their labels.
+func withoutLabels(err error) error {
+	return fmt.Errorf("%w (use --labels none to read the images without labels)", err)
+}
+
+var errSpreadsheet = errors.New(`spreadsheets are not supported; save it as "CSV UTF-8"`)
+
+// open reads a file for the pictures that it is most likely about: those in its folder, and in the split that it is named after.
+func (s *search) open(ctx context.Context, f file) (finding, error) {
+	if slices.Contains(spreadsheets, filetype.Ending(f.name)) {
+		return finding{}, errSpreadsheet
+	}
+	data, err := f.tree.read(ctx, f.name, tableLimit)
+	if err != nil {
+		return finding{}, Reason(err)
+	}
+	folder, split := "", splitInPath(f.name)
+	if f.inside && path.Dir(f.name) != "." {
+		folder = path.Dir(f.name) + "/"
+	}
+	found, err := s.readFor(data, f, folder, split, "")
+	if errors.Is(err, labelfile.ErrAmbiguous) {
+		if narrower, failed := s.readFor(data, f, folder, "", withoutEnding(path.Base(f.name))); !errors.Is(failed, labelfile.ErrUnrelated) {
+			return narrower, failed
+		}
+	}
+	if split != "" && (err != nil || found.Missing > 0) {
+		if wider, failed := s.readFor(data, f, folder, "", ""); failed == nil && (err != nil || wider.Named > found.Named) {
+			return wider, nil
+		}
+	}
+	if errors.Is(err, charset.ErrEncoding) {
+		err = fmt.Errorf("%w; %s", err, saveText)
+	}
+	return found, err
+}
+
+// saveText is what to do when a table's encoding is not known.
+const saveText = `save it as "CSV UTF-8", or give its encoding, such as --label-encoding windows-1250`
+
+// scope is the pictures that a file is read for.
+type scope struct {
+	pictures []int // their numbers in the tree
+	index    *labelfile.Index
+}
+
+// inSubset reports whether an image is in the folder that a file of labels is named after, as default.json and labels_default.json are.
+func inSubset(image, stem string) bool {
+	return slices.ContainsFunc(strings.Split(path.Dir(image), "/"), func(folder string) bool { return strings.HasSuffix("_"+stem, "_"+folder) })
+}
+
+func (s *search) readFor(data []byte, f file, folder, split, subset string) (finding, error) {
+	if !slices.ContainsFunc(s.raw, func(p string) bool { return strings.HasPrefix(p, folder) }) {
+		folder = ""
+	}
+	if !slices.Contains(s.splits, split) {
+		split = ""
+	}
+	in, known := s.scopes[[3]string{folder, split, subset}]
+	if !known {
+		var paths []string
+		for i, p := range s.full {
+			if strings.HasPrefix(s.raw[i], folder) && (split == "" || s.splits[i] == split) && (subset == "" || inSubset(p, subset)) {
+				in.pictures, paths = append(in.pictures, i), append(paths, strings.TrimPrefix(p, folder))
+			}
+		}
+		in.index = labelfile.NewIndex(paths)
+		s.scopes[[3]string{folder, split, subset}] = in
+	}
+	t, err := labelfile.Read(data, in.index, labelfile.Columns(s.o.Columns))
+	return finding{f, t, in.pictures}, err
+}
+
+// overlap counts the pictures of a finding that have a class already.
+func (s *search) overlap(f finding) (n int) {
+	for i, class := range f.Classes {
+		if class != "" && s.merged.Classes[f.pictures[i]] != "" {
+			n++
+		}
+	}
+	return n
+}
+
+func (s *search) merge(f finding) {
+	if s.merged == nil {
+		n := len(s.full)
+		s.merged = &classTable{Table: &labelfile.Table{
+			Classes: make([]string, n), Splits: make([]string, n), Tags: map[int][]string{}, Format: f.Format, Declared: f.Declared,
+			Explicit: f.Explicit || labelName.MatchString(path.Base(f.name)),
+		}}
+	}
+	t, split := s.merged, splitInPath(f.name)
+	for i, class := range f.Classes {
+		at := f.pictures[i]
+		if t.Classes[at] != "" {
+			continue
+		}
+		if t.Classes[at], t.Splits[at] = class, cmp.Or(t.Splits[at], f.Splits[i]); class != "" {
+			t.Splits[at] = cmp.Or(f.Splits[i], split)
+		}
+		if tags := f.Tags[i]; tags != nil {
+			t.Tags[at] = tags
+		}
+	}
+	t.files, s.read = append(t.files, f.String()), append(s.read, f.file)
+	for _, note := range f.Notes {
+		if !slices.ContainsFunc(t.notes, func(said string) bool { return strings.HasSuffix(said, note) }) { // of another split
+			t.notes = append(t.notes, fmt.Sprintf("%s: %s", f.file, note))
+		}
+	}
+	if f.Encoding != "" {
+		t.notes = append(t.notes, fmt.Sprintf("%s is not UTF-8, and is read as %s; if that is wrong, %s", f.file, f.Encoding, saveText))
+	}
+	if f.Missing > 0 {
+		t.notes = append(t.notes, fmt.Sprintf("%s of %s %s an image that does not exist", plural.Count(f.Missing, "row"), f.file, plural.Word(f.Missing, "names", "name")))
+	}
+}
+
+// nameClasses replaces classes that are numbers by the names in a list that comes with them.
+func (s *search) nameClasses(ctx context.Context) {
+	if !all(s.merged.Distinct(), func(class string) bool { _, err := strconv.Atoi(class); return err == nil }) {
+		return
+	}
+	for _, f := range s.nameLists(ctx, s.read[0]) {
+		if slices.ContainsFunc(s.read, func(other file) bool { return other.String() == f.String() }) {
+			continue
+		}
+		if data, err := f.tree.read(ctx, f.name, namesLimit); err == nil && s.merged.Rename(data) {
+			s.merged.Format, s.read = s.merged.Format+", named by "+path.Base(f.name), append(s.read, f)
+			return
+		}
+	}
+}
+
+// refusal is the error about a file of labels that ends the command, unless the view to train on has classes that are as good.
+func (s *search) refusal(train *contents, failed bool) error {
+	tops, _ := train.tops()
+	switch {
+	case s.fatal == nil || train.tabled:
+		return nil
+	case train.named:
+		return fmt.Errorf("%w\nuse --labels names to take the classes from the file names", s.fatal)
+	case failed || len(tops) < 2:
+		return s.fatal
+	case s.overrules || all(namesOf(tops), isBatch):
+		return fmt.Errorf("%w\nuse --labels folders to take %s as the classes", s.fatal, some(namesOf(tops)))
+	}
+	return nil
+}
+
+// report notes which files were passed over, and takes those that were read off the count of unread files.
+func (s *search) report() {
+	const most = 4
+	switch t := s.merged; {
+	case t == nil:
+	case t.taken || t.agrees:
+		s.whole.Notes = append(s.whole.Notes, t.notes...)
+		read := map[string]bool{}
+		for _, f := range s.read {
+			read[f.String()] = true
+		}
+		for _, l := range s.leaves {
+			if !l.picture && read[s.tree.origin(l.path)] {
+				s.used(filetype.Ending(l.path), 1)
+			}
+		}
+	default:
+		s.passed = slices.Insert(s.passed, 0, passedOver(t.files[0], cmp.Or(t.unused, "its images are in none of the splits")))
+	}
+	if s.whole.Notes = append(s.whole.Notes, s.passed[:min(most, len(s.passed))]...); len(s.passed) > most {
+		s.note("%s also ignored", plural.Count(len(s.passed)-most, "more file")+plural.Word(len(s.passed)-most, " is", " are"))
+	}
+}

@@ -1,0 +1,142 @@
+package source
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"net/url"
+	"path"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"pupil/augment/filetype"
+	"pupil/internal/base/bounded"
+	"pupil/internal/base/system"
+	"pupil/storage/archive"
+	"pupil/storage/location"
+)
+
+// tree is a folder of files, on this machine or in a bucket, or one file alone.
+type tree interface {
+	// single returns the name of the file when the tree is one.
+	single(ctx context.Context) (name string, is bool, err error)
+	// list returns all files below the folder, sorted by the elements of their paths, and what cannot be followed.
+	list(ctx context.Context) ([]leaf, []Refusal, error)
+	// size returns the bytes of a file.
+	size(ctx context.Context, name string) (int64, error)
+	// open reads a file from offset: length bytes, or all for -1.
+	open(ctx context.Context, name string, offset, length int64) (io.ReadCloser, error)
+	// read returns a whole file that is within a limit; errUnreadable is about this one alone.
+	read(ctx context.Context, name string, l bounded.Limit) ([]byte, error)
+	// origin names a file for people.
+	origin(name string) string
+}
+
+// leaf is a file of a tree.
+type leaf struct {
+	path  string // below the root, with slashes
+	size  int64
+	stamp string // changes when the content does
+
+	picture bool // marked by listFiles
+	set     bool // so, too: it stands for a set of images
+	sidecar bool // marked by findSidecars
+}
+
+// openTree opens a path or a URL. A zip archive is a tree, and so is a folder in one: photos.zip/train. So is a tar file that holds sets
+// of images as MNIST's and CIFAR's; others are files, which fromTars reads.
+func openTree(ctx context.Context, place string) (tree, error) {
+	file, below := inArchive(place)
+	t, err := openPlain(ctx, file)
+	if err != nil {
+		return nil, err
+	}
+	name, single, err := t.single(ctx)
+	if err == nil && !single && below != "" {
+		return openPlain(ctx, place) // a folder that is called so
+	}
+	if err != nil || !single {
+		return t, err
+	}
+	head, err := readHead(ctx, t, &leaf{path: name, size: filetype.HeadSize})
+	if err != nil {
+		return t, err
+	}
+	if archive.IsZip(head) {
+		return openZip(ctx, t, name, below)
+	}
+	if IsTar(name) {
+		if sets := setsOf(ctx, t, name); len(sets) > 0 {
+			return newArchive(t, name, below, sets), nil
+		}
+	}
+	if below != "" {
+		return nil, fmt.Errorf("%s is not a folder; give it on its own, or unpack it", t.origin(name))
+	}
+	return t, nil
+}
+
+// openFile opens a place that must be one file; what says of which kind.
+func openFile(ctx context.Context, place, what string) (t tree, name string, err error) {
+	if t, err = openTree(ctx, place); err != nil {
+		return nil, "", err
+	}
+	name, single, err := t.single(ctx)
+	if err == nil && !single {
+		err = fmt.Errorf("%s is not a %s", place, what)
+	}
+	return t, name, err
+}
+
+var archiveFolder = regexp.MustCompile(`(?i)\.(zip|tar(\.(gz|bz2|xz|zst|zstd))?|tgz|tbz2?|txz|tzst)/`)
+
+// InArchive reports whether a place is inside an archive, as photos.zip/train is.
+func InArchive(place string) bool {
+	_, below := inArchive(place)
+	return below != ""
+}
+
+// inArchive cuts the folder in an archive off a place.
+func inArchive(place string) (file, below string) {
+	parameters := ""
+	if i := strings.Index(place, "?"); i > 0 && strings.Contains(place[:i], "://") {
+		place, parameters = place[:i], place[i:]
+	}
+	at := archiveFolder.FindStringIndex(filepath.ToSlash(place))
+	if at == nil {
+		return place + parameters, ""
+	}
+	i := at[1] - 1
+	return place[:i] + parameters, strings.Trim(filepath.ToSlash(place[i:]), "/")
+}
+
+// openPlain opens a folder or a prefix, or the file or object that a place is.
+func openPlain(ctx context.Context, place string) (tree, error) {
+	address, err := location.FromPath(place)
+	if err != nil {
+		return nil, err
+	}
+	u, err := url.Parse(address)
+	if err == nil && u.Scheme == "file" {
+		return newFolder(system.FilePath(u.Path))
+	}
+	if err != nil {
+		_, err = location.Open(ctx, address) // says what is wrong without showing it
+		return nil, err
+	}
+	// A URL may name an object: its bucket is opened one level higher.
+	parent, base := path.Split(strings.TrimRight(u.Path, "/"))
+	u.Path = strings.TrimRight(parent, "/")
+	b, err := location.Open(ctx, u.String())
+	if err != nil {
+		return nil, err
+	}
+	return &objects{bucket: b, base: base}, nil
+}
+
+// comparePaths orders paths by their elements.
+func comparePaths(a, b string) int {
+	return slices.Compare(strings.Split(a, "/"), strings.Split(b, "/"))
+}

@@ -1,0 +1,120 @@
+package source
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"path"
+	"slices"
+	"strings"
+
+	"pupil/augment/filetype"
+	"pupil/internal/base/bounded"
+	"pupil/storage"
+)
+
+// objects is a tree in a bucket: those below base, or the object base itself.
+type objects struct {
+	bucket storage.Bucket
+	base   string // may be empty
+	file   string // set by single when the tree is one object
+
+	sizes map[string]int64 // set by list
+}
+
+func (o *objects) single(ctx context.Context) (string, bool, error) {
+	if o.base == "" {
+		return o.file, o.file != "", nil
+	}
+	r, err := o.bucket.Get(ctx, o.base, 0, 0)
+	if errors.Is(err, storage.ErrNotFound) {
+		return "", false, nil
+	}
+	if err != nil {
+		return "", false, err
+	}
+	o.file, o.base = o.base, ""
+	return o.file, true, r.Close()
+}
+
+func (o *objects) size(ctx context.Context, name string) (int64, error) {
+	found, err := o.bucket.List(ctx, o.key(name))
+	if err != nil {
+		return 0, err
+	}
+	for _, x := range found {
+		if x.Key == o.key(name) {
+			return x.Size, nil
+		}
+	}
+	return 0, fmt.Errorf("%s: %w", o.origin(name), storage.ErrNotFound)
+}
+
+func (o *objects) key(name string) string { return path.Join(o.base, name) }
+
+func (o *objects) origin(name string) string { return o.bucket.URL() + "/" + o.key(name) }
+
+func (o *objects) open(ctx context.Context, name string, offset, length int64) (io.ReadCloser, error) {
+	return o.bucket.Get(ctx, o.key(name), offset, length)
+}
+
+func (o *objects) read(ctx context.Context, name string, l bounded.Limit) (data []byte, err error) {
+	size, listed := o.sizes[name]
+	if !listed {
+		size, err = o.size(ctx, name)
+	}
+	var in io.ReadCloser
+	if err == nil {
+		in, err = o.open(ctx, name, 0, -1)
+	}
+	if err == nil {
+		data, err = l.Read(in, size)
+		err = errors.Join(err, in.Close())
+	}
+	if bounded.Refused(err) || errors.Is(err, storage.ErrNotFound) {
+		return nil, unreadable(err)
+	}
+	return data, err
+}
+
+func (o *objects) list(ctx context.Context) ([]leaf, []Refusal, error) {
+	prefix := o.base
+	if prefix != "" {
+		prefix += "/"
+	}
+	found, refused, err := o.listAll(ctx, prefix)
+	if err != nil {
+		return nil, nil, err
+	}
+	var out []leaf
+	o.sizes = make(map[string]int64, len(found))
+	for _, x := range found {
+		name := strings.TrimPrefix(x.Key, prefix)
+		if !filetype.Within(name) {
+			o.sizes[name] = x.Size
+			out = append(out, leaf{path: name, size: x.Size, stamp: fmt.Sprint(x.Size, x.Modified.UnixNano())})
+		}
+	}
+	slices.SortFunc(out, func(a, b leaf) int { return comparePaths(a.path, b.path) })
+	return out, refused, nil
+}
+
+// listAll lists objects, and refuses those images whose keys no dataset can have: with // or a backslash, or too long.
+func (o *objects) listAll(ctx context.Context, prefix string) ([]storage.Object, []Refusal, error) {
+	b, ok := o.bucket.(interface {
+		ListAll(ctx context.Context, prefix string) (found []storage.Object, odd []string, err error)
+	})
+	if !ok {
+		found, err := o.bucket.List(ctx, prefix)
+		return found, nil, err
+	}
+	found, odd, err := b.ListAll(ctx, prefix)
+	var refused []Refusal
+	for _, key := range odd {
+		if isImage(key) {
+			refused = append(refused, Refusal{o.bucket.URL() + "/" + key, storage.ValidateKey(key).Error() + "; copy it to another key"})
+		}
+	}
+	return found, refused, err
+}

@@ -1,0 +1,136 @@
+package source
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+
+	"pupil/augment/filetype"
+	"pupil/internal/base/bounded"
+	"pupil/internal/data/imagefile"
+)
+
+// folder is a tree on this machine. Symbolic links are followed, but not into a folder that they are in.
+type folder struct{ root, file string } // file is set when the tree is one file in root
+
+func newFolder(root string) (*folder, error) {
+	info, err := os.Stat(root)
+	if err != nil {
+		return nil, err
+	}
+	if info.IsDir() {
+		return &folder{root: root}, nil
+	}
+	return &folder{filepath.Dir(root), filepath.Base(root)}, nil
+}
+
+func (f *folder) single(context.Context) (string, bool, error) { return f.file, f.file != "", nil }
+
+func (f *folder) origin(name string) string { return filepath.Join(f.root, filepath.FromSlash(name)) }
+
+func (f *folder) size(_ context.Context, name string) (int64, error) {
+	info, err := os.Stat(f.origin(name))
+	if err != nil {
+		return 0, err
+	}
+	return info.Size(), nil
+}
+
+func (f *folder) open(_ context.Context, name string, offset, length int64) (io.ReadCloser, error) {
+	file, err := os.Open(f.origin(name))
+	if err != nil {
+		return nil, err
+	}
+	if length < 0 {
+		_, err := file.Seek(offset, io.SeekStart)
+		return file, err
+	}
+	return struct {
+		io.Reader
+		io.Closer
+	}{io.NewSectionReader(file, offset, length), file}, nil
+}
+
+func (f *folder) read(_ context.Context, name string, l bounded.Limit) ([]byte, error) {
+	data, err := imagefile.ReadFile(f.origin(name), l)
+	if err != nil {
+		return nil, unreadable(bare(err))
+	}
+	return data, nil
+}
+
+// bare takes the path off an error, which is named next to it.
+func bare(err error) error {
+	var p *fs.PathError
+	if errors.As(err, &p) {
+		return p.Err
+	}
+	return err
+}
+
+func (f *folder) list(ctx context.Context) ([]leaf, []Refusal, error) {
+	info, err := os.Stat(f.root)
+	if err != nil {
+		return nil, nil, err
+	}
+	w := &walk{folder: f}
+	err = w.enter(ctx, "", []os.FileInfo{info})
+	slices.SortFunc(w.leaves, func(a, b leaf) int { return comparePaths(a.path, b.path) })
+	return w.leaves, w.refused, err
+}
+
+// walk is one list of a folder.
+type walk struct {
+	folder  *folder
+	leaves  []leaf
+	refused []Refusal
+}
+
+// enter lists a folder. above are the folders that it is in, itself the last.
+func (w *walk) enter(ctx context.Context, prefix string, above []os.FileInfo) error {
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+	entries, err := os.ReadDir(w.folder.origin(prefix))
+	if err != nil {
+		if prefix == "" {
+			return err
+		}
+		w.refuse(prefix, bare(err).Error())
+		return nil
+	}
+	for _, e := range entries {
+		if filetype.Leftover(e.Name()) {
+			continue
+		}
+		name := path.Join(prefix, e.Name())
+		info, err := os.Stat(w.folder.origin(name))
+		switch {
+		case err != nil:
+			if isImage(name) || e.Type()&fs.ModeSymlink != 0 {
+				w.refuse(name, bare(err).Error())
+			}
+		case info.IsDir():
+			if slices.ContainsFunc(above, func(a os.FileInfo) bool { return os.SameFile(a, info) }) {
+				w.refuse(name, "the link points back to one of its parent folders")
+			} else if err := w.enter(ctx, name, append(slices.Clone(above), info)); err != nil {
+				return err
+			}
+		case info.Mode().IsRegular():
+			w.leaves = append(w.leaves, leaf{path: name, size: info.Size(), stamp: fmt.Sprint(info.Size(), info.ModTime().UnixNano())})
+		case isImage(name):
+			w.refuse(name, "it is not a regular file")
+		}
+	}
+	return nil
+}
+
+func (w *walk) refuse(name, reason string) {
+	w.refused = append(w.refused, Refusal{w.folder.origin(name), reason})
+}

@@ -1,0 +1,136 @@
+package sorter_test
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"testing"
+
+	"pupil/internal/base/random"
+	"pupil/internal/learn/sorter"
+)
+
+// blobs has pictures of each class in turn, around a centre for each, without labels.
+func blobs(pictures, classes, width int, noise float64) (set sorter.Set) {
+	set.Classes, set.Labels = classes, slices.Repeat([]int{-1}, pictures)
+	for i := range pictures {
+		centre, own, row := random.New(random.PurposeTest, uint64(i%classes)), random.New(random.PurposeTest, 1, uint64(i)), make([]float32, width)
+		for j := range row {
+			row[j] = float32(1 + centre.Normal() + noise*own.Normal())
+		}
+		set.Features = append(set.Features, row)
+	}
+	return set
+}
+
+func label(set sorter.Set, n int) {
+	for i := range n {
+		set.Labels[i] = i % set.Classes
+	}
+}
+
+// accuracy is that of the guesses; -1 if there are none.
+func accuracy(t *testing.T, set sorter.Set) (share float64) {
+	t.Helper()
+	guesses, err := set.Guess(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	if guesses == nil {
+		return -1
+	}
+	for i, g := range guesses {
+		if g.Class == i%set.Classes {
+			share += 1 / float64(len(guesses))
+		}
+	}
+	return share
+}
+
+func TestGuess(t *testing.T) {
+	set := blobs(300, 3, 32, 0.7)
+	for _, c := range []struct {
+		labels    int
+		low, high float64
+	}{{0, -1, -1}, {1, -1, -1}, {2, 0.6, 0.67}, {3, 0.97, 1.01}} {
+		if label(set, c.labels); accuracy(t, set) < c.low || accuracy(t, set) > c.high {
+			t.Errorf("with %d labels the accuracy is %v", c.labels, accuracy(t, set))
+		}
+	}
+}
+
+// Words that have scored only some pictures sort the others too.
+func TestWords(t *testing.T) {
+	set := blobs(300, 3, 32, 0.7)
+	set.Words = make([][]float64, 300)
+	for i := range 30 {
+		set.Words[i] = []float64{1, 1, 1}
+		if set.Words[i][i%3] = 4; i == 5 && accuracy(t, set) >= 0 {
+			t.Error("six pictures are enough to guess by")
+		}
+	}
+	if got := accuracy(t, set); got < 0.97 {
+		t.Errorf("the accuracy is %v", got)
+	}
+}
+
+// The estimate holds for easy and hard collections, also if only the most confident guesses were accepted as labels.
+func TestEstimate(t *testing.T) {
+	for _, noise := range []float64{1, 2.5} {
+		set := blobs(1200, 4, 32, noise)
+		if e, err := set.Estimate(t.Context()); e != nil || err != nil {
+			t.Errorf("without labels: %v, %v", e, err)
+		}
+		label(set, 80)
+		guesses, _ := set.Guess(t.Context()) // accuracy reports an error
+		for i, g := range guesses[:400] {
+			if g.Probability > 0.97 {
+				set.Labels[i] = i % 4
+			}
+		}
+		e, err := set.Estimate(t.Context())
+		if want := accuracy(t, set); err != nil || math.Abs(e.Accuracy-want) > 0.08 {
+			t.Errorf("noise %v: %+v, %v; the accuracy is %v", noise, e, err, want)
+		}
+	}
+}
+
+func TestGroups(t *testing.T) {
+	set := blobs(200, 5, 32, 0.5)
+	classOf := map[int]int{}
+	for i, m := range sorter.Group(set.Features) {
+		if class, known := classOf[m.Group]; known && class != i%5 {
+			t.Fatalf("group %d has the classes %d and %d", m.Group, class, i%5)
+		}
+		classOf[m.Group] = i % 5
+	}
+	likeness := sorter.Likeness(set.Features, []int{2, 7})
+	for i, v := range likeness {
+		if (v > 0.5) != (i%5 == 2) {
+			t.Errorf("picture %d has the likeness %v", i, v)
+		}
+	}
+	for _, n := range []int{0, 1, 9} { // all the same
+		if got := sorter.Group(slices.Repeat(set.Features[:1], n)); len(got) != n {
+			t.Errorf("%d copies give %v", n, got)
+		}
+	}
+}
+
+// BenchmarkChange is what follows a label in the studio, on one thread.
+func BenchmarkChange(b *testing.B) {
+	for _, c := range [][3]int{{5000, 12, 100}, {5000, 12, 2500}, {5000, 81, 800}, {50_000, 12, 2500}} {
+		b.Run(fmt.Sprintf("pictures=%d/classes=%d/labels=%d", c[0], c[1], c[2]), func(b *testing.B) {
+			set := blobs(c[0], c[1], 384, 3)
+			label(set, c[2])
+			for b.Loop() {
+				if _, err := set.Guess(b.Context()); err != nil {
+					b.Fatal(err)
+				}
+				if _, err := set.Estimate(b.Context()); err != nil {
+					b.Fatal(err)
+				}
+			}
+		})
+	}
+}

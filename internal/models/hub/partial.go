@@ -1,0 +1,85 @@
+package hub
+
+import (
+	"cmp"
+	"crypto/rand"
+	"errors"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"pupil/internal/base/disk"
+	"pupil/internal/base/system"
+)
+
+// Each download has its own file, ETAG.pupil-RANDOM.incomplete, because locks do not exclude other machines on Lustre, GPFS and some NFS mounts.
+const ownMark, incomplete = ".pupil-", ".incomplete"
+
+// partial is an unfinished download of a blob.
+type partial struct {
+	fs.FileInfo
+	path string
+	ours bool // Pupil's, or the one file that earlier clients share
+}
+
+// partials returns those of a blob, the longest first.
+func (c cache) partials(etag string) (all []partial) {
+	entries, _ := os.ReadDir(c.blob(""))
+	for _, e := range entries {
+		rest, ok := strings.CutPrefix(e.Name(), etag)
+		if info, err := e.Info(); err == nil && ok && strings.HasSuffix(rest, incomplete) {
+			all = append(all, partial{info, c.blob(e.Name()), rest == incomplete || strings.HasPrefix(rest, ownMark)})
+		}
+	}
+	slices.SortFunc(all, func(a, b partial) int { return cmp.Compare(b.Size(), a.Size()) })
+	return all
+}
+
+// resume returns the path for a download, with the longest earlier one in it. That is copied unless its writer has certainly stopped.
+func (s *Snapshot) resume(etag string) (string, error) {
+	path := s.cache.blob(etag + ownMark + rand.Text()[:8] + incomplete)
+	for _, p := range s.cache.partials(etag) {
+		if !p.ours {
+			continue
+		}
+		if time.Since(p.ModTime()) > time.Hour && disk.Rename(p.path, path) == nil {
+			break
+		}
+		if from, err := system.Open(p.path); err == nil {
+			err = disk.Write(path, 0o666, func(w io.Writer) error {
+				_, err := io.Copy(w, from)
+				return err
+			})
+			return path, errors.Join(err, from.Close())
+		}
+	}
+	return path, nil
+}
+
+// Stored is a model in the shared cache that Pupil has used.
+type Stored struct {
+	Folder     string
+	Unfinished []string // paths of Pupil's partial downloads
+	Busy       bool     // one of them may still be running
+}
+
+// Stored lists those models. It makes no request.
+func (c *Client) Stored() (all []Stored) {
+	used, _ := os.ReadDir(c.State)
+	for _, model := range used {
+		repo := newCache(c, strings.TrimPrefix(model.Name(), "models--"))
+		s := Stored{Folder: repo.shared}
+		for _, p := range repo.partials("") {
+			if etag, _, ours := strings.Cut(p.Name(), ownMark); ours {
+				s.Unfinished = append(s.Unfinished, p.path)
+				s.Busy = s.Busy || time.Since(p.ModTime()) < c.patience() || disk.InUse(filepath.Join(repo.locks, etag+".lock"))
+			}
+		}
+		all = append(all, s)
+	}
+	return all
+}

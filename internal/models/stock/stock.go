@@ -1,0 +1,97 @@
+// Package stock names the models that Pupil downloads from the Hugging Face hub unless the user chooses others. docs/few-labels.md lists them.
+package stock
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"time"
+
+	"pupil/internal/models/hub"
+	"pupil/internal/models/hubref"
+	"pupil/storage"
+	"pupil/storage/weights"
+)
+
+// Model is a repository on the hub.
+type Model struct {
+	Name      string
+	Megabytes int
+	Licence   string
+}
+
+// The teachers.
+var (
+	DINOv2 = Model{"facebook/dinov2-small", 88, "Apache-2.0"}
+	SigLIP = Model{"google/siglip-base-patch16-224", 813, "Apache-2.0"} // which also reads
+)
+
+// The students. Of Students the first is taken that the hub has.
+var (
+	Students = []Model{
+		{"timm/mobilenetv3_large_100.ra_in1k", 22, "Apache-2.0"},
+		{"timm/efficientnet_lite0.ra_in1k", 19, "Apache-2.0"},
+		{"timm/mobilenetv2_100.ra_in1k", 14, "Apache-2.0"},
+		{"timm/resnet18.a1_in1k", 47, "Apache-2.0"},
+	}
+	SmallStudent = Model{"timm/mobilenetv3_small_100.lamb_in1k", 10, "Apache-2.0"}
+)
+
+// Weights is the large file of each Model.
+const Weights = "model.safetensors"
+
+// Address is the model's name as weights.Open takes it.
+func (m Model) Address() string { return "hf://" + m.Name }
+
+// Find reports whether the model has been downloaded, or why it cannot be. A silent hub gets one attempt, of HF_HUB_ETAG_TIMEOUT.
+func (m Model) Find(ctx context.Context, offline bool) (cached bool, err error) {
+	client, err := hub.FromEnvironment()
+	if err != nil {
+		return false, err
+	}
+	client.Offline, client.Optional = client.Offline || offline, true
+	found, err := client.Open(ctx, hubref.Ref{Repo: m.Name}, func(file string) bool { return file == Weights })
+	return err == nil && found.Cached(Weights), err
+}
+
+// Cached reports whether the model has been downloaded. It asks no hub.
+func (m Model) Cached(ctx context.Context) bool {
+	cached, _ := m.Find(ctx, true)
+	return cached
+}
+
+// Open opens the model that the user has named, or for "" the usual one, and downloads it if need be.
+func Open(ctx context.Context, named string, usual Model, progress func(done, total int64)) (*weights.Model, error) {
+	if named == "" {
+		if _, err := usual.Find(ctx, false); err != nil {
+			return nil, err
+		}
+		named = usual.Address()
+	}
+	return weights.Open(ctx, named, weights.Options{Progress: progress})
+}
+
+// Check returns an error if there is certainly no model of a name, without downloading it. A hub that does not answer soon is not an error.
+func Check(ctx context.Context, named string) error {
+	if weights.Name(strings.TrimPrefix(named, weights.Scheme)) { // Locate would download it
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, 8*time.Second)
+	defer cancel()
+	_, err := weights.Locate(ctx, named, weights.Options{})
+	if !errors.Is(err, storage.ErrNotFound) && (ctx.Err() != nil || errors.Is(err, hub.ErrUnreachable) || errors.Is(err, hub.ErrOffline)) {
+		return nil
+	}
+	return err
+}
+
+// Prompt is the text around a class's name, with {} in its place. about says what kind of things the classes are, or is a prompt itself.
+func Prompt(about string) string {
+	switch about = strings.TrimSpace(about); {
+	case strings.Contains(about, "{}"):
+		return about
+	case about != "":
+		return about + ": a photo of a {}."
+	}
+	return "a photo of a {}."
+}

@@ -1,0 +1,109 @@
+// Package workercmd runs commands of the worker program for the coordinator, which links no networks.
+package workercmd
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"pupil/internal/base/progress"
+	"pupil/internal/base/system"
+)
+
+// Find returns the path of the worker's executable: the given one, or else the one next to this program or on PATH.
+func Find(given string) (string, error) {
+	if given != "" {
+		return given, nil
+	}
+	self, err := os.Executable()
+	if err != nil {
+		return "", fmt.Errorf("find the worker binary: %w; set its path with --worker-binary", err)
+	}
+	path := filepath.Join(filepath.Dir(self), "worker"+system.ProgramEnding)
+	if _, err := os.Stat(path); err == nil {
+		return path, nil
+	}
+	if path, err = exec.LookPath("worker"); err != nil {
+		return "", fmt.Errorf("there is no worker next to %s or on PATH; install it there, or set its path with --worker-binary", self)
+	}
+	return path, nil
+}
+
+// Environment is this process's environment without the name of its configuration file, whose keys a worker does not know.
+func Environment() []string {
+	return slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "PUPIL_CONFIG=") })
+}
+
+// Command is one call of the worker.
+type Command struct {
+	Binary   string // as Find takes it
+	Args     []string
+	Env      []string  // added to Environment
+	Detached bool      // Ctrl-C in the terminal does not reach it
+	In       io.Reader // may be nil, like the fields below
+	Out      io.Writer
+	Progress func(done, total int) // gets what --progress prints
+	Note     func(text string)     // gets the worker's notes
+}
+
+// Refusal is the error of a worker that has ended by itself, with a message.
+type Refusal struct {
+	Message  string
+	WrongUse bool
+}
+
+func (r *Refusal) Error() string { return r.Message }
+
+// Run waits for the command to end.
+func (c Command) Run(ctx context.Context) error {
+	const wrongUse = 2 // the exit code
+	binary, err := Find(c.Binary)
+	if err != nil {
+		return err
+	}
+	cmd := exec.CommandContext(ctx, binary, c.Args...)
+	cmd.Env, cmd.Stdin, cmd.Stdout = append(Environment(), c.Env...), c.In, c.Out
+	if c.Detached {
+		cmd.SysProcAttr = system.OwnGroup()
+	}
+	messages, err := cmd.StderrPipe()
+	if err == nil {
+		err = cmd.Start()
+	}
+	if err != nil {
+		return cmp.Or(context.Cause(ctx), fmt.Errorf("start %s: %w; set the worker's path with --worker-binary", binary, err))
+	}
+	said := c.listen(messages)
+	err = cmd.Wait()
+	if exit, ok := errors.AsType[*exec.ExitError](err); ok && exit.Exited() && ctx.Err() == nil {
+		return &Refusal{cmp.Or(said, err.Error()), exit.ExitCode() == wrongUse}
+	}
+	return cmp.Or(context.Cause(ctx), err)
+}
+
+// listen passes progress and notes on, and returns the other messages.
+func (c Command) listen(messages io.Reader) string {
+	var said strings.Builder
+	for lines := bufio.NewReader(messages); ; {
+		var done, total int
+		line, err := lines.ReadString('\n')
+		if n, _ := fmt.Sscanf(line, "%d/%d\n", &done, &total); n == 2 && c.Progress != nil {
+			c.Progress(done, total)
+		} else if note, ok := strings.CutPrefix(line, "note: "); !ok && !progress.IsLine(line) {
+			said.WriteString(line)
+		} else if ok && c.Note != nil {
+			c.Note(strings.TrimSpace(note))
+		}
+		if err != nil {
+			return strings.TrimPrefix(strings.TrimSpace(said.String()), "worker: ")
+		}
+	}
+}
