@@ -13,7 +13,7 @@ import (
 	"pupil/internal/tools/testfile"
 )
 
-// smooth is a picture with some structure, so that encoders have something to do.
+// smooth is an image with some structure, so that encoders have something to do.
 func smooth(width, height int, grey bool) image.Image {
 	s := random.New(random.PurposeTest, 77)
 	m := image.NewRGBA(image.Rect(0, 0, width, height))

@@ -16,7 +16,7 @@ type Config struct {
 	Resize int
 
 	// Rounded has views rounded to 8 bits after the resize, which makes their pixels PIL's: networks from elsewhere learned from such pixels, and
-	// smooth pictures show them a difference.
+	// smooth images show them a difference.
 	Rounded bool
 
 	Bicubic bool // the resize is PIL's bicubic one, not its bilinear one. It implies Rounded

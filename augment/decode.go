@@ -83,7 +83,7 @@ func DecodeWithin(data []byte, channels int, background [3]uint8, most int) (*Im
 	return m, err
 }
 
-// DecodeAtLeast is Decode for small pictures of large ones: a JPEG is made smaller by 2, 4 or 8 while it is read, as long as its shorter side keeps
+// DecodeAtLeast is Decode for small images of large ones: a JPEG is made smaller by 2, 4 or 8 while it is read, as long as its shorter side keeps
 // so many pixels. Deep values that would be hard to see are stretched from black to white.
 func DecodeAtLeast(data []byte, channels, side int) (*Image, error) {
 	if f, err := sniff(data); err == nil && f.name == "JPEG" {
@@ -166,7 +166,7 @@ func (f format) size(data []byte) (image.Config, error) {
 	return c, err
 }
 
-// checkScans refuses a JPEG of so many scans that nobody meant a picture.
+// checkScans refuses a JPEG of so many scans that nobody meant an image.
 func checkScans(data []byte) error {
 	if n, _ := outline(data); n > fast.MaxScans {
 		return fmt.Errorf("it has %d scans, far more than the usual ten or so; save it again", n)

@@ -7,7 +7,7 @@ import (
 	"pupil/augment"
 )
 
-// In a picture whose red is x and whose green is y, a view's pixels say where they come from.
+// In an image whose red is x and whose green is y, a view's pixels say where they come from.
 func TestPartIsWhatTheViewShows(t *testing.T) {
 	const size = 32
 	for _, c := range []augment.Config{{}, {Resize: 40}, {Resize: 41, Cut: augment.CutFloor}, {Resize: size, Cut: augment.CutSquash}, {Resize: 48, Cut: augment.CutSquash}} {

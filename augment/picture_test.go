@@ -9,7 +9,7 @@ import (
 )
 
 // A view without random operations is the image again; what is out of range, or no number, is cut.
-func TestPicture(t *testing.T) {
+func TestImage(t *testing.T) {
 	for _, channels := range []int{1, 3} {
 		c := weak(16, channels)
 		c.Flip, c.Crop = 0, augment.Crop{}

@@ -7,7 +7,7 @@ import (
 	"pupil/augment"
 )
 
-// numbered is a grey picture whose pixels have the numbers 0, 1, 2, ...
+// numbered is a grey image whose pixels have the numbers 0, 1, 2, ...
 func numbered(size int) *augment.Image {
 	img := &augment.Image{Width: size, Height: size, Channels: 1, Pix: make([]uint8, size*size)}
 	for i := range img.Pix {
@@ -16,7 +16,7 @@ func numbered(size int) *augment.Image {
 	return img
 }
 
-// movedBy says how far a view of a numbered picture went, from its pixel in the middle, and checks that all others went as far: what comes in from
+// movedBy says how far a view of a numbered image went, from its pixel in the middle, and checks that all others went as far: what comes in from
 // beyond a border is a mirror image.
 func movedBy(t *testing.T, view []float32, size int) (right, down int) {
 	t.Helper()

@@ -12,7 +12,7 @@ import (
 	"pupil/augment"
 )
 
-// TestSmaller: a network sees next to the same of a picture that was made smaller.
+// TestSmaller: a network sees next to the same of an image that was made smaller.
 func TestSmaller(t *testing.T) {
 	const width, height, side = 1200, 800, 200
 	colour, grey := image.NewNRGBA(image.Rect(0, 0, width, height)), image.NewGray(image.Rect(0, 0, width, height))
@@ -65,7 +65,7 @@ func TestSmaller(t *testing.T) {
 	}
 }
 
-// difference is that of the views of two pictures, of values from 0 to 1.
+// difference is that of the views of two images, of values from 0 to 1.
 func difference(t *testing.T, a, b []byte) float64 {
 	t.Helper()
 	p, err := augment.New(augment.Config{Size: 96, Channels: 3})

@@ -108,7 +108,7 @@ func initJob(cmd *cobra.Command, c newjob.Config, machines *machineFlags, asJSON
 	if err := machines.fill(cmd, &c); err != nil {
 		return err
 	}
-	debug.SetGCPercent(25) // most of the heap is what is known of each picture, which stays
+	debug.SetGCPercent(25) // most of the heap is what is known of each image, which stays
 	level := cmd.Flags().Lookup("log-level")
 	if !level.Changed { // the progress tells what a user wants to know
 		if err := level.Value.Set("warn"); err != nil {
@@ -210,7 +210,7 @@ func printMeasure(w io.Writer, r *newjob.Result) {
 	}
 }
 
-// printLook says how the teacher sorts the unlabelled pictures.
+// printLook says how the teacher sorts the unlabelled images.
 func printLook(w io.Writer, r *newjob.Result) {
 	const most = 12 // classes that are named
 	if r.Look == nil || r.Unlabelled == 0 {
@@ -240,7 +240,7 @@ func printLook(w io.Writer, r *newjob.Result) {
 
 // printMade says what was made, and how to continue.
 func printMade(w io.Writer, r *newjob.Result, c newjob.Config, machines *machineFlags) error {
-	const most = 10 // pictures that are left out and named
+	const most = 10 // images that are left out and named
 	for _, l := range r.LeftOut[:min(most, len(r.LeftOut))] {
 		fmt.Fprintf(w, "left out: %s\n", plain.Short(l.Picture+": "+l.Reason))
 	}

@@ -97,27 +97,27 @@ func (l *lookRequest) validate() (err error) {
 	return nil
 }
 
-func (l *lookRequest) run(cmd *cobra.Command, pictures string) error {
+func (l *lookRequest) run(cmd *cobra.Command, images string) error {
 	l.cmd = cmd
 	if err := l.validate(); err != nil {
 		return err
 	}
 	return l.use(func(c *api.Client) error {
 		l.client = c
-		if _, err := c.Status(cmd.Context()); err != nil { // before any picture is read
+		if _, err := c.Status(cmd.Context()); err != nil { // before any image is read
 			return err
 		}
 		if !l.check {
-			return l.results(pictures)
+			return l.results(images)
 		}
 		checked := checking{page: l.page, asJSON: l.json}
-		checked.Config = check.Config{Pictures: pictures, Model: cmp.Or(l.network.Address, check.DefaultModel), Size: l.network.Size, Remote: l.features}
+		checked.Config = check.Config{Pictures: images, Model: cmp.Or(l.network.Address, check.DefaultModel), Size: l.network.Size, Remote: l.features}
 		return checked.run(cmd)
 	})
 }
 
-// results has the cluster look at the pictures, and says where the results are.
-func (l *lookRequest) results(pictures string) error {
+// results has the cluster look at the images, and says where the results are.
+func (l *lookRequest) results(images string) error {
 	ctx, stop := signal.NotifyContext(l.cmd.Context(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	model, files := check.DefaultModel, []string{wire.FeaturesName, wire.NamesName}
@@ -125,7 +125,7 @@ func (l *lookRequest) results(pictures string) error {
 		model, files = readingModel, append(files, wire.ClassesName)
 	}
 	l.network.Address = cmp.Or(l.network.Address, model)
-	r, from, err := l.lookAt(ctx, pictures)
+	r, from, err := l.lookAt(ctx, images)
 	if err != nil {
 		return err
 	}

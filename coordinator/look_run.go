@@ -29,21 +29,21 @@ import (
 	"pupil/storage/weights"
 )
 
-// packedFolder is where the copy of the pictures is, in the storage of a look's run.
+// packedFolder is where the copy of the images is, in the storage of a look's run.
 const packedFolder = "pictures"
 
 func (l *lookRequest) notice(text string) { fmt.Fprintln(l.cmd.ErrOrStderr(), plain.Line(text)) }
 
-// lookAt has the cluster look at a packed dataset where it is, or at a copy of other pictures. It returns the finished run and its storage.
-func (l *lookRequest) lookAt(ctx context.Context, pictures string) (*api.Run, storage.Bucket, error) {
-	if url, d := openPacked(ctx, pictures); d != nil {
+// lookAt has the cluster look at a packed dataset where it is, or at a copy of other images. It returns the finished run and its storage.
+func (l *lookRequest) lookAt(ctx context.Context, images string) (*api.Run, storage.Bucket, error) {
+	if url, d := openPacked(ctx, images); d != nil {
 		if have := d.Manifest().Classes; l.classes != nil && !slices.Equal(slices.Sorted(slices.Values(have)), slices.Sorted(slices.Values(l.classes))) {
 			return nil, nil, config.Usagef("%s was packed with the classes %.200q; use the same --classes, or give the unpacked images",
-				location.Redact(pictures), strings.Join(have, ","))
+				location.Redact(images), strings.Join(have, ","))
 		}
 		return l.execute(ctx, url, nil)
 	}
-	s, err := dataset.OpenSourceWith(ctx, pictures, dataset.SourceOptions{Labels: dataset.LabelsNone})
+	s, err := dataset.OpenSourceWith(ctx, images, dataset.SourceOptions{Labels: dataset.LabelsNone})
 	if err != nil {
 		return nil, nil, config.Usage(err)
 	}
@@ -183,7 +183,7 @@ func (l *lookRequest) execute(ctx context.Context, packed string, s *dataset.Sou
 	return r, run, nil
 }
 
-// pack copies pictures to where the workers read them, and reports those that it leaves out.
+// pack copies images to where the workers read them, and reports those that it leaves out.
 func (l *lookRequest) pack(ctx context.Context, s *dataset.Source, to storage.Bucket) error {
 	bar := config.Meter(l.cmd.ErrOrStderr(), "packing", "images")
 	_, refused, err := dataset.Import(ctx, to, s, dataset.ImportOptions{KeepGoing: true, Progress: bar.Set})

@@ -70,14 +70,14 @@ func sideBySide(s *local.Summary) (text string) {
 	if s.Costs != nil {
 		costs = *s.Costs
 	}
-	pictures := "new"
+	images := "new"
 	if c.Range != nil && c.Range.InSeries {
-		pictures = "held-out"
+		images = "held-out"
 	}
 	if c.Teacher != nil || costs.Teacher != nil {
-		text = "teacher  " + summaryLine(c.Teacher, pictures, costs.Teacher) + "\n"
+		text = "teacher  " + summaryLine(c.Teacher, images, costs.Teacher) + "\n"
 	}
-	text += "student  " + summaryLine(c.Accuracy, pictures, costs.Student)
+	text += "student  " + summaryLine(c.Accuracy, images, costs.Student)
 	if _, margin, known := strings.Cut(c.Text(), " "); known {
 		text += fmt.Sprintf("  (%s, on %s)", margin, count(c.Images, "image"))
 	}
@@ -90,10 +90,10 @@ func sideBySide(s *local.Summary) (text string) {
 	return text + "\n"
 }
 
-func summaryLine(accuracy *float64, pictures string, cost *wire.Cost) string {
+func summaryLine(accuracy *float64, images string, cost *wire.Cost) string {
 	text := "accuracy not known"
 	if accuracy != nil {
-		text = fmt.Sprintf("%5.1f%% right on %s images", 100**accuracy, pictures)
+		text = fmt.Sprintf("%5.1f%% right on %s images", 100**accuracy, images)
 	}
 	if cost == nil {
 		return text
@@ -105,10 +105,10 @@ func summaryLine(accuracy *float64, pictures string, cost *wire.Cost) string {
 	return text
 }
 
-// worthContinuing says whether more training could help: not where the student needs more pictures, or may not see what matters.
+// worthContinuing says whether more training could help: not where the student needs more images, or may not see what matters.
 func worthContinuing(v *wire.Verdict) bool {
-	needsPictures := slices.ContainsFunc(v.Actions, func(a wire.Action) bool { return a.Action == wire.ActionPictures })
-	return !needsPictures && !slices.ContainsFunc(v.Next, func(text string) bool { return strings.Contains(text, wire.ViewsCommand) })
+	needsImages := slices.ContainsFunc(v.Actions, func(a wire.Action) bool { return a.Action == wire.ActionPictures })
+	return !needsImages && !slices.ContainsFunc(v.Next, func(text string) bool { return strings.Contains(text, wire.ViewsCommand) })
 }
 
 // jobCommand is a command of the coordinator for a job file with overrides.

@@ -108,7 +108,7 @@ func (t *top) follow(cmd *cobra.Command) error {
 		}
 		t.drawn = time.Now()
 		var events []*api.Event
-		_ = t.client.Events(ctx, 0, false, func(e *api.Event) error { // without them the picture is still of use
+		_ = t.client.Events(ctx, 0, false, func(e *api.Event) error { // without them the image is still of use
 			if t.run == "" || e.Run == t.run {
 				events = append(events, e)
 			}
@@ -120,7 +120,7 @@ func (t *top) follow(cmd *cobra.Command) error {
 				width, height = w, h
 			}
 		}
-		last = t.picture(s, events, width)
+		last = t.image(s, events, width)
 		if t.screen == nil {
 			_, err := t.out.Write(last)
 			return orOver(err)
@@ -137,11 +137,11 @@ func orOver(err error) error {
 	return err
 }
 
-// paint puts a picture over the one before, cut to the screen.
-func (t *top) paint(picture []byte, width, height int) error {
+// paint puts an image over the one before, cut to the screen.
+func (t *top) paint(image []byte, width, height int) error {
 	var b bytes.Buffer
 	b.WriteString(home)
-	lines := strings.Split(strings.TrimSuffix(string(picture), "\n"), "\n")
+	lines := strings.Split(strings.TrimSuffix(string(image), "\n"), "\n")
 	if height > 1 && len(lines) >= height {
 		lines = lines[:height-1]
 	}
@@ -178,8 +178,8 @@ func keep(all []float64, v float64) []float64 {
 	return all[max(0, len(all)-maxTrace):]
 }
 
-// picture is the cluster as text.
-func (t *top) picture(s *api.Status, events []*api.Event, width int) []byte {
+// image is the cluster as text.
+func (t *top) image(s *api.Status, events []*api.Event, width int) []byte {
 	var b bytes.Buffer
 	fmt.Fprintf(&b, "coordinator %s leads, %s, %s\n", s.Leader, count(len(s.Workers), "worker"), s.Time.Local().Format("15:04:05"))
 	for _, id := range s.Silent {

@@ -8,8 +8,8 @@ import (
 	"pupil/coordinator/api"
 )
 
-// TestPicture draws a run: bars that fill their width, what is slow and why, and nothing that moves a terminal's cursor.
-func TestPicture(t *testing.T) {
+// TestImage draws a run: bars that fill their width, what is slow and why, and nothing that moves a terminal's cursor.
+func TestImage(t *testing.T) {
 	t0 := &top{history: map[string]*trace{}}
 	s := &api.Status{Leader: "a", Time: time.Unix(0, 0)}
 	for step := 1; step <= 100; step++ {
@@ -24,7 +24,7 @@ func TestPicture(t *testing.T) {
 		}}
 		t0.note(s)
 	}
-	text := string(t0.picture(s, []*api.Event{{Run: "one", Text: "submitted"}}, 90))
+	text := string(t0.image(s, []*api.Event{{Run: "one", Text: "submitted"}}, 90))
 	for _, want := range []string{
 		"[####################                    ] step 100 of 200, 10 images/s",
 		"w0               lanes 0-2,5    [##########----------]  500 ms computing\n",

@@ -22,7 +22,7 @@ func copied(t testing.TB) string {
 	return to
 }
 
-// corners are pictures of two classes: a square at the top left, or at the bottom right.
+// corners are images of two classes: a square at the top left, or at the bottom right.
 func corners(t testing.TB) string {
 	t.Helper()
 	files := map[string][]byte{}
@@ -34,8 +34,8 @@ func corners(t testing.TB) string {
 }
 
 func TestFitHeadAndClassify(t *testing.T) {
-	model, pictures := copied(t), corners(t)
-	text, _, err := perform(fitHeadCommand(), nil, model, pictures, "--holdout", "0.25", "--json")
+	model, images := copied(t), corners(t)
+	text, _, err := perform(fitHeadCommand(), nil, model, images, "--holdout", "0.25", "--json")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -43,7 +43,7 @@ func TestFitHeadAndClassify(t *testing.T) {
 	if err := json.Unmarshal([]byte(text), &s); err != nil || s.Images != 16 || s.HeldOut != 4 || s.Accuracy == nil || len(s.Classes) != 2 {
 		t.Errorf("summary %s, %v", text, err)
 	}
-	lines, messages, err := perform(classifyCommand(), nil, model, pictures, "--json")
+	lines, messages, err := perform(classifyCommand(), nil, model, images, "--json")
 	if err != nil || strings.Count(lines, "\n") != 16 {
 		t.Fatalf("%s, %v", lines, err)
 	}
@@ -67,7 +67,7 @@ func TestFitHeadAndClassify(t *testing.T) {
 		t.Errorf("own classes: %q, %v", own, err)
 	}
 	elsewhere := filepath.Join(t.TempDir(), "other.safetensors")
-	if text, _, err := perform(fitHeadCommand(), nil, model, pictures, "--out", elsewhere, "--balance", "--holdout", "0"); err != nil || !strings.Contains(text, elsewhere+": 2 classes") {
+	if text, _, err := perform(fitHeadCommand(), nil, model, images, "--out", elsewhere, "--balance", "--holdout", "0"); err != nil || !strings.Contains(text, elsewhere+": 2 classes") {
 		t.Errorf("%q, %v", text, err)
 	}
 	if text, _, err := perform(classifyCommand(), square(t, 3), model, "-", "--head", elsewhere); err != nil || !strings.HasPrefix(text, "-\tnear ") {
@@ -90,25 +90,25 @@ func TestFitHeadAndClassify(t *testing.T) {
 	config := filepath.Join(model, "config.json")
 	data := testfile.Read(t, config)
 	testfile.Write(t, config, append(data, '\n'))
-	if _, _, err := perform(classifyCommand(), nil, model, pictures); err == nil || !strings.Contains(err.Error(), "belongs to a different model") {
+	if _, _, err := perform(classifyCommand(), nil, model, images); err == nil || !strings.Contains(err.Error(), "belongs to a different model") {
 		t.Errorf("got %v", err)
 	}
 }
 
 func TestClassifyRefuses(t *testing.T) {
-	pictures, flat := corners(t), album(t, map[string][]byte{"1.png": square(t, 1)})
+	images, flat := corners(t), album(t, map[string][]byte{"1.png": square(t, 1)})
 	one := album(t, map[string][]byte{"a/1.png": square(t, 1)})
 	for want, run := range map[string]func() error{
 		"put each class in its own folder": func() error { return fails(fitHeadCommand(), teacher, flat) },
 		"the images have 1 class,":         func() error { return fails(fitHeadCommand(), teacher, one) },
-		"1.png has no class":               func() error { return fails(fitHeadCommand(), teacher, pictures, filepath.Join(flat, "1.png")) },
-		"--holdout is 1":                   func() error { return fails(fitHeadCommand(), teacher, pictures, "--holdout", "1") },
-		"C is 0":                           func() error { return fails(fitHeadCommand(), teacher, pictures, "--c", "0") },
-		"contains other files":             func() error { return fails(fitHeadCommand(), teacher, pictures, "--out", flat) },
-		"--threshold is 2":                 func() error { return fails(classifyCommand(), teacher, pictures, "--threshold", "2") },
-		"--top is 0":                       func() error { return fails(classifyCommand(), teacher, pictures, "--top", "0") },
-		"not found":                        func() error { return fails(classifyCommand(), teacher, pictures, "--head", "nothing.safetensors") },
-		student.ErrHead.Error():            func() error { return fails(classifyCommand(), teacher, pictures, "--head", "main.go") },
+		"1.png has no class":               func() error { return fails(fitHeadCommand(), teacher, images, filepath.Join(flat, "1.png")) },
+		"--holdout is 1":                   func() error { return fails(fitHeadCommand(), teacher, images, "--holdout", "1") },
+		"C is 0":                           func() error { return fails(fitHeadCommand(), teacher, images, "--c", "0") },
+		"contains other files":             func() error { return fails(fitHeadCommand(), teacher, images, "--out", flat) },
+		"--threshold is 2":                 func() error { return fails(classifyCommand(), teacher, images, "--threshold", "2") },
+		"--top is 0":                       func() error { return fails(classifyCommand(), teacher, images, "--top", "0") },
+		"not found":                        func() error { return fails(classifyCommand(), teacher, images, "--head", "nothing.safetensors") },
+		student.ErrHead.Error():            func() error { return fails(classifyCommand(), teacher, images, "--head", "main.go") },
 	} {
 		if err := run(); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)

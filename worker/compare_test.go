@@ -13,8 +13,8 @@ import (
 )
 
 func TestEvalOfStudent(t *testing.T) {
-	pictures, page := corners(t), filepath.Join(t.TempDir(), "r.html")
-	text, _, err := perform(evalCommand(), nil, teacher, "--train", pictures, "--test", pictures, "--teacher", copied(t), "--html", page, "--json")
+	images, page := corners(t), filepath.Join(t.TempDir(), "r.html")
+	text, _, err := perform(evalCommand(), nil, teacher, "--train", images, "--test", images, "--teacher", copied(t), "--html", page, "--json")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -29,22 +29,22 @@ func TestEvalOfStudent(t *testing.T) {
 	if text := string(read(t, page)); !strings.Contains(text, "<svg") || !strings.Contains(text, "one was fitted to the 16 training images") {
 		t.Error("the page has no plots, or does not say whose answers it shows")
 	}
-	text, _, err = perform(evalCommand(), nil, teacher, "--train", pictures, "--test", pictures, "--corruptions=false")
+	text, _, err = perform(evalCommand(), nil, teacher, "--train", images, "--test", images, "--corruptions=false")
 	if err != nil || !strings.Contains(text, "clusters that match") || strings.Contains(text, "rotation") || strings.Contains(text, "teacher") {
 		t.Errorf("%s, %v", text, err)
 	}
 }
 
-// The page shows the answers that classify gives, each mistake with its picture.
+// The page shows the answers that classify gives, each mistake with its image.
 func TestEvalPageShowsOwnAnswers(t *testing.T) {
-	pictures, page := clothes(t, 0, 10, "Shirt", "Coat"), filepath.Join(t.TempDir(), "r.html")
-	_, messages, err := perform(classifyCommand(), nil, teacher, pictures)
+	images, page := clothes(t, 0, 10, "Shirt", "Coat"), filepath.Join(t.TempDir(), "r.html")
+	_, messages, err := perform(classifyCommand(), nil, teacher, images)
 	_, score, _ := strings.Cut(messages, "right: ")
 	var right int
 	if _, unread := fmt.Sscanf(score, "%d", &right); err != nil || unread != nil || right == 20 {
 		t.Fatal(messages, err)
 	}
-	if err := fails(evalCommand(), teacher, "--train", pictures, "--test", pictures, "--corruptions=false", "--html", page); err != nil {
+	if err := fails(evalCommand(), teacher, "--train", images, "--test", images, "--corruptions=false", "--html", page); err != nil {
 		t.Fatal(err)
 	}
 	if text := string(read(t, page)); !strings.Contains(text, fmt.Sprint(right, " of 20 test images")) || strings.Count(text, "<img") != 20-right {
@@ -53,7 +53,7 @@ func TestEvalPageShowsOwnAnswers(t *testing.T) {
 }
 
 func TestEvalRefuses(t *testing.T) {
-	pictures := corners(t)
+	images := corners(t)
 	flat := album(t, map[string][]byte{"1.png": square(t, 1)})
 	more := album(t, map[string][]byte{"near/1.png": square(t, 1), "else/1.png": square(t, 2)})
 	broken := album(t, map[string][]byte{"near/1.png": square(t, 1), "far/1.png": []byte("x")})
@@ -61,13 +61,13 @@ func TestEvalRefuses(t *testing.T) {
 	for want, args := range map[string][]string{
 		"is not a run":                         {teacher},
 		"has no student yet":                   {stopped},
-		"--train and --test are both required": {teacher, "--train", pictures},
-		"have 0 classes":                       {teacher, "--train", flat, "--test", pictures},
-		`the class "else"`:                     {teacher, "--train", pictures, "--test", more},
-		"1.png has no class":                   {teacher, "--train", pictures, "--test", flat},
-		"does not exist":                       {teacher, "--train", pictures, "--test", pictures, "--html", flat + "/no/r.html"},
-		"no usable model":                      {flat, "--train", pictures, "--test", pictures},
-		"--broken skip to leave such":          {teacher, "--train", pictures, "--test", broken},
+		"--train and --test are both required": {teacher, "--train", images},
+		"have 0 classes":                       {teacher, "--train", flat, "--test", images},
+		`the class "else"`:                     {teacher, "--train", images, "--test", more},
+		"1.png has no class":                   {teacher, "--train", images, "--test", flat},
+		"does not exist":                       {teacher, "--train", images, "--test", images, "--html", flat + "/no/r.html"},
+		"no usable model":                      {flat, "--train", images, "--test", images},
+		"--broken skip to leave such":          {teacher, "--train", images, "--test", broken},
 		"--threads is 0":                       {teacher, "--threads", "0"},
 	} {
 		if err := fails(evalCommand(), args...); err == nil || !strings.Contains(err.Error(), want) {

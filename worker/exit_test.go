@@ -51,11 +51,11 @@ func TestExitCodes(t *testing.T) {
 		"good.png": square(t, 2), "empty/.keep": nil,
 	})
 	file := func(name string) string { return filepath.Join(files, name) }
-	model, pictures, people := copied(t), corners(t), filepath.Join(t.TempDir(), "people")
+	model, images, people := copied(t), corners(t), filepath.Join(t.TempDir(), "people")
 	for _, args := range [][]string{
 		{"extract", teacher, file("point.png")},
-		{"fit-head", model, pictures},
-		{"enroll", model, pictures, "--gallery", people},
+		{"fit-head", model, images},
+		{"enroll", model, images, "--gallery", people},
 		{"classify", model, file("point.png")},
 		{"identify", model, file("good.png"), "--gallery", people},
 	} {
@@ -103,7 +103,7 @@ func TestExitCodes(t *testing.T) {
 		{config.ExitUsage, []string{"extract", file("empty"), file("good.png")}},
 		{config.ExitUsage, []string{"inspect", file("empty")}},
 		{config.ExitUsage, []string{"eval", file("empty")}},
-		{config.ExitUsage, []string{"eval", file("empty"), "--train", pictures, "--test", pictures}},
+		{config.ExitUsage, []string{"eval", file("empty"), "--train", images, "--test", images}},
 		{config.ExitUsage, []string{"export", file("empty"), "--out", file("x.onnx")}},
 		{config.ExitUsage, []string{"serve", file("empty")}},
 		{config.ExitUsage, []string{"extract", nan, file("good.png")}},
@@ -113,10 +113,10 @@ func TestExitCodes(t *testing.T) {
 		{config.ExitUsage, []string{"serve", other}},
 		{config.ExitUsage, []string{"classify", model, file("good.png"), "--head", file("text.png")}},
 		{config.ExitUsage, []string{"identify", other, file("good.png"), "--gallery", people}},
-		{config.ExitUsage, []string{"enroll", other, pictures, "--gallery", people}},
+		{config.ExitUsage, []string{"enroll", other, images, "--gallery", people}},
 		{config.ExitUsage, []string{"identify", model, file("good.png"), "--gallery", file("empty.gallery")}},
 		{config.ExitUsage, []string{"identify", model, file("good.png"), "--gallery", file("text.png")}},
-		{config.ExitUsage, []string{"enroll", model, pictures, "--gallery", file("text.png")}},
+		{config.ExitUsage, []string{"enroll", model, images, "--gallery", file("text.png")}},
 		{config.ExitUsage, []string{"serve", model, "--gallery", file("empty.gallery"), "--head", "none"}},
 		{config.ExitUsage, []string{"serve", model, "--gallery", file("text.png")}},
 		{config.ExitUsage, []string{"clasify", model}},

@@ -60,16 +60,16 @@ func TestExplainUpright(t *testing.T) {
 
 func TestExplainNamesFiles(t *testing.T) {
 	folder := filepath.Join(t.TempDir(), "new")
-	pictures := album(t, map[string][]byte{"a/X.png": square(t, 1), "b/x.png": square(t, 9), "c/x.2.png": square(t, 9), "d/" + strings.Repeat("é", 125) + ".png": square(t, 4)})
-	for i, x := range explanations(t, teacher, pictures, "--explain", folder) {
+	images := album(t, map[string][]byte{"a/X.png": square(t, 1), "b/x.png": square(t, 9), "c/x.2.png": square(t, 9), "d/" + strings.Repeat("é", 125) + ".png": square(t, 4)})
+	for i, x := range explanations(t, teacher, images, "--explain", folder) {
 		if want := []string{"X", "x.2", "x_2", strings.Repeat("é", 50)}[i] + ".heat.jpg"; x.File != filepath.Join(folder, want) || len(read(t, x.File)) == 0 {
 			t.Errorf("%s, want %s", x.File, want)
 		}
 	}
-	if x := explanations(t, teacher, pictures)[0]; x != nil {
+	if x := explanations(t, teacher, images)[0]; x != nil {
 		t.Errorf("unasked: %+v", x)
 	}
-	if err := fails(classifyCommand(), testmodel.Folder(t, "vit_small_patch16_224"), pictures, "--explain", folder); err == nil || !strings.Contains(err.Error(), "heat maps are not available") {
+	if err := fails(classifyCommand(), testmodel.Folder(t, "vit_small_patch16_224"), images, "--explain", folder); err == nil || !strings.Contains(err.Error(), "heat maps are not available") {
 		t.Errorf("a transformer: %v", err)
 	}
 }

@@ -34,7 +34,7 @@ type exporting struct {
 	fold, json bool
 	precision  string
 	novelty    string
-	pictures   []string
+	images     []string
 	labels     config.Labels
 	rename     []string
 }
@@ -86,7 +86,7 @@ func exportCommand() *cobra.Command {
 	f.BoolVar(&e.fold, "fold", true, "fold batch norms into the convolutions; for safetensors, only if this flag is given")
 	f.StringVar(&e.precision, "precision", string(export.Float32),
 		"float32, or with --for also float16 (half the size) or int8 (under a third of the size, and usually faster)")
-	f.StringArrayVar(&e.pictures, "pictures", nil, "images for measuring accuracy and calibrating int8 (repeatable; default: those of the student's run)")
+	f.StringArrayVar(&e.images, "pictures", nil, "images for measuring accuracy and calibrating int8 (repeatable; default: those of the student's run)")
 	f.StringArrayVar(&e.rename, "rename", nil, `rename a class in the exported file: OLD=NEW, or JSON {"OLD": "NEW", ...} (repeatable)`)
 	f.StringVar(&e.novelty, "novelty", "", "detect images of none of the classes, with an extra output or an extra class: output or class (default: off)")
 	f.BoolVar(&e.json, "json", false, "print JSON")
@@ -114,7 +114,7 @@ type exported struct {
 	Folded     bool     `json:"folded"`
 	Labels     string   `json:"labels,omitempty"`  // file of the classes' names, one a line
 	Novelty    string   `json:"novelty,omitempty"` // output or class
-	Whole      bool     `json:"whole,omitempty"`   // pictures are squashed to a square, and nothing is cut off
+	Whole      bool     `json:"whole,omitempty"`   // images are squashed to a square, and nothing is cut off
 
 	augment.Tones
 

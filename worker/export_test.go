@@ -184,8 +184,8 @@ func TestExportEarlierHead(t *testing.T) {
 
 // Every file is as often right as classify is, under the classes' old names or their new ones.
 func TestExportReports(t *testing.T) {
-	pictures := clothes(t, 0, 10, "Shirt", "Coat")
-	_, messages, err := perform(classifyCommand(), nil, teacher, pictures)
+	images := clothes(t, 0, 10, "Shirt", "Coat")
+	_, messages, err := perform(classifyCommand(), nil, teacher, images)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -193,7 +193,7 @@ func TestExportReports(t *testing.T) {
 		"": "s.onnx", "opencv": "s.onnx", "onnxruntime": "s.onnx", "tflite": "s.tflite", "browser": "",
 	} {
 		out := filepath.Join(t.TempDir(), file)
-		s := exportOf(t, teacher, "--for", target, "--out", out, "--pictures", pictures, "--rename", "Coat=Mantel")
+		s := exportOf(t, teacher, "--for", target, "--out", out, "--pictures", images, "--rename", "Coat=Mantel")
 		if s.Accuracy == nil || !strings.Contains(messages, fmt.Sprintf("right: %.0f of %d", 20**s.Accuracy, s.Measured)) || s.Precision != "float32" {
 			t.Errorf("--for %q: %+v; classify says %s", target, s.quality, messages)
 		}
@@ -205,7 +205,7 @@ func TestExportReports(t *testing.T) {
 			t.Errorf("--for %q: %s lacks the new name, or this lacks the file:\n%s", target, names, s.Usage)
 		}
 		if target == "" {
-			if err := os.Rename(filepath.Join(pictures, "Coat"), filepath.Join(pictures, "Mantel")); err != nil {
+			if err := os.Rename(filepath.Join(images, "Coat"), filepath.Join(images, "Mantel")); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -213,12 +213,12 @@ func TestExportReports(t *testing.T) {
 }
 
 func TestExportMeasuresTransformer(t *testing.T) {
-	model, pictures := filepath.Join(t.TempDir(), "m"), corners(t)
-	if err := fails(fitHeadCommand(), testmodel.Folder(t, "dinov2"), pictures, "--out", model); err != nil {
+	model, images := filepath.Join(t.TempDir(), "m"), corners(t)
+	if err := fails(fitHeadCommand(), testmodel.Folder(t, "dinov2"), images, "--out", model); err != nil {
 		t.Fatal(err)
 	}
-	_, messages, err := perform(classifyCommand(), nil, model, pictures)
-	s := exportOf(t, model, "--out", filepath.Join(t.TempDir(), "s.onnx"), "--pictures", pictures, "--rename", "far=fern")
+	_, messages, err := perform(classifyCommand(), nil, model, images)
+	s := exportOf(t, model, "--out", filepath.Join(t.TempDir(), "s.onnx"), "--pictures", images, "--rename", "far=fern")
 	if err != nil || !strings.Contains(messages, fmt.Sprintf("right: %.0f of 16", 16**s.Accuracy)) || s.Classifier != "head of fern, near" {
 		t.Errorf("%+v, accuracy %v; classify says %s, %v", s, *s.Accuracy, messages, err)
 	}

@@ -15,8 +15,8 @@ import (
 )
 
 func TestEnrollAndIdentify(t *testing.T) {
-	pictures, file := corners(t), filepath.Join(t.TempDir(), "people.gallery")
-	near := filepath.Join(pictures, "near")
+	images, file := corners(t), filepath.Join(t.TempDir(), "people.gallery")
+	near := filepath.Join(images, "near")
 
 	// One identity is not enough for a threshold.
 	text, _, err := perform(enrollCommand(), nil, teacher, near, "--name", "near", "--gallery", file)
@@ -31,12 +31,12 @@ func TestEnrollAndIdentify(t *testing.T) {
 	}
 
 	// What is there stays, and is not added twice.
-	text, _, err = perform(enrollCommand(), nil, teacher, pictures, "--gallery", file, "--json")
+	text, _, err = perform(enrollCommand(), nil, teacher, images, "--gallery", file, "--json")
 	var s enrolled
 	if err != nil || json.Unmarshal([]byte(text), &s) != nil || s.Added != 8 || s.Present != 8 || s.Entries != 16 || s.Identities != 2 || s.Threshold == nil {
 		t.Fatalf("%q, %v", text, err)
 	}
-	lines, messages, err := perform(identifyCommand(), nil, teacher, pictures, "--gallery", file, "--json")
+	lines, messages, err := perform(identifyCommand(), nil, teacher, images, "--gallery", file, "--json")
 	if err != nil || strings.Count(lines, "\n") != 16 || !strings.Contains(messages, "right: ") {
 		t.Fatalf("%q, %q, %v", lines, messages, err)
 	}
@@ -53,7 +53,7 @@ func TestEnrollAndIdentify(t *testing.T) {
 	other := copied(t)
 	testfile.Write(t, filepath.Join(other, "config.json"), append(read(t, filepath.Join(other, "config.json")), '\n'))
 	for _, cmd := range []error{
-		fails(identifyCommand(), other, pictures, "--gallery", file), fails(enrollCommand(), other, pictures, "--gallery", file),
+		fails(identifyCommand(), other, images, "--gallery", file), fails(enrollCommand(), other, images, "--gallery", file),
 	} {
 		if cmd == nil || !strings.Contains(cmd.Error(), "created with a different model") {
 			t.Errorf("got %v", cmd)
@@ -62,10 +62,10 @@ func TestEnrollAndIdentify(t *testing.T) {
 	data := read(t, file)
 	data[len(data)-1] ^= 1
 	testfile.Write(t, file, data)
-	if err := fails(identifyCommand(), teacher, pictures, "--gallery", file); err == nil || !strings.Contains(err.Error(), "damaged") {
+	if err := fails(identifyCommand(), teacher, images, "--gallery", file); err == nil || !strings.Contains(err.Error(), "damaged") {
 		t.Errorf("got %v", err)
 	}
-	if err := fails(enrollCommand(), teacher, pictures, "--gallery", file); err == nil || !strings.Contains(err.Error(), "damaged") {
+	if err := fails(enrollCommand(), teacher, images, "--gallery", file); err == nil || !strings.Contains(err.Error(), "damaged") {
 		t.Errorf("got %v", err)
 	}
 }
@@ -111,8 +111,8 @@ func TestIdentifyRefuses(t *testing.T) {
 
 // Files that are named themselves belong to whom their folder is called by.
 func TestEnrollFiles(t *testing.T) {
-	pictures, file := corners(t), filepath.Join(t.TempDir(), "people.gallery")
-	near, far := filepath.Join(pictures, "near"), filepath.Join(pictures, "far")
+	images, file := corners(t), filepath.Join(t.TempDir(), "people.gallery")
+	near, far := filepath.Join(images, "near"), filepath.Join(images, "far")
 	text, _, err := perform(enrollCommand(), nil, teacher, filepath.Join(near, "1.png"), filepath.Join(near, "2.png"), filepath.Join(far, "*.png"), "--gallery", file)
 	if err != nil || !strings.Contains(text, "10 images added; 10 of 2 identities") {
 		t.Errorf("%q, %v", text, err)
@@ -124,11 +124,11 @@ func TestEnrollFiles(t *testing.T) {
 
 // However many images are written at a time, the gallery is the same.
 func TestEnrollByPortions(t *testing.T) {
-	pictures, folder := corners(t), t.TempDir()
+	images, folder := corners(t), t.TempDir()
 	var files []string
 	for _, portion := range []int{1, 5 * 64, 1 << 26} {
 		file := filepath.Join(folder, strconv.Itoa(portion))
-		text, _, err := perform(enrollBy(portion), nil, teacher, pictures, "--gallery", file)
+		text, _, err := perform(enrollBy(portion), nil, teacher, images, "--gallery", file)
 		if err != nil || !strings.Contains(text, "16 images added; 16 of 2 identities") {
 			t.Errorf("%d values at a time: %q, %v", portion, text, err)
 		}
@@ -141,8 +141,8 @@ func TestEnrollByPortions(t *testing.T) {
 
 // Folders are identities, also one by one; they can be listed, renamed and removed.
 func TestGallery(t *testing.T) {
-	pictures, file := corners(t), filepath.Join(t.TempDir(), "people.gallery")
-	near, far := filepath.Join(pictures, "near"), filepath.Join(pictures, "far")
+	images, file := corners(t), filepath.Join(t.TempDir(), "people.gallery")
+	near, far := filepath.Join(images, "near"), filepath.Join(images, "far")
 	if text, _, err := perform(enrollCommand(), nil, teacher, near, far, "--gallery", file); err != nil || !strings.Contains(text, "16 of 2 identities") {
 		t.Fatalf("%q, %v", text, err)
 	}
@@ -161,7 +161,7 @@ func TestGallery(t *testing.T) {
 			t.Errorf("%v: %s, %v; want %+v", step.args, text, err, step.want)
 		}
 	}
-	if text, _, err := perform(enrollCommand(), nil, teacher, pictures, "--gallery", file); err != nil || !strings.Contains(text, "16 of 2 identities") {
+	if text, _, err := perform(enrollCommand(), nil, teacher, images, "--gallery", file); err != nil || !strings.Contains(text, "16 of 2 identities") {
 		t.Errorf("after all were removed: %q, %v", text, err)
 	}
 	if text, _, err := perform(galleryCommand(), nil, file, "--images"); err != nil || !strings.Contains(text, "near      8\n") || !strings.Contains(text, "1.png") {

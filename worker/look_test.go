@@ -23,7 +23,7 @@ import (
 	"pupil/worker/student"
 )
 
-// headJob is a job on the pictures of corners, of which so many of each class keep their label.
+// headJob is a job on the images of corners, of which so many of each class keep their label.
 func headJob(t *testing.T, teacher string, labels int) string {
 	t.Helper()
 	folder := t.TempDir()

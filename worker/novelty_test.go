@@ -159,11 +159,11 @@ func TestExportNovelty(t *testing.T) {
 	}
 
 	taken := copied(t)
-	pictures := clothes(t, 0, 15, "Sandal", "Sneaker")
-	if err := os.Rename(filepath.Join(pictures, "Sandal"), filepath.Join(pictures, "none")); err != nil {
+	images := clothes(t, 0, 15, "Sandal", "Sneaker")
+	if err := os.Rename(filepath.Join(images, "Sandal"), filepath.Join(images, "none")); err != nil {
 		t.Fatal(err)
 	}
-	if err := fails(fitHeadCommand(), taken, pictures, "--c", "1"); err != nil {
+	if err := fails(fitHeadCommand(), taken, images, "--c", "1"); err != nil {
 		t.Fatal(err)
 	}
 	out := filepath.Join(folder, "refused.onnx")
@@ -173,8 +173,8 @@ func TestExportNovelty(t *testing.T) {
 		"has no novelty score":     fails(exportCommand(), model, "--out", out, "--novelty", "output", "--head", "own"),
 		"use --novelty output":     fails(exportCommand(), model, "--out", folder, "--novelty", "class", "--for", "browser"),
 		"already has a class none": fails(exportCommand(), taken, "--out", out, "--novelty", "class"),
-		"--max-novelty: this":      fails(classifyCommand(), teacher, pictures, "--max-novelty", "2"),
-		"--max-novelty is 0":       fails(classifyCommand(), model, pictures, "--max-novelty", "0"),
+		"--max-novelty: this":      fails(classifyCommand(), teacher, images, "--max-novelty", "2"),
+		"--max-novelty is 0":       fails(classifyCommand(), model, images, "--max-novelty", "0"),
 	} {
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)
@@ -182,7 +182,7 @@ func TestExportNovelty(t *testing.T) {
 	}
 }
 
-// Each export says that a student sees the whole picture, in the words of its reader.
+// Each export says that a student sees the whole image, in the words of its reader.
 func TestExportSquashed(t *testing.T) {
 	model, folder := t.TempDir(), t.TempDir()
 	c := nn.ModelConfig{Config: nn.Config{Architecture: "plain8", Width: 0.25, Outputs: 2, Size: 32, Channels: 3}, Classes: []string{"a", "b"}, Resize: 32, Crop: "squash"}

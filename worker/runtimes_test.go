@@ -38,7 +38,7 @@ func prepared(t *testing.T, keys string) string {
 	return filepath.Dir(config)
 }
 
-// inColour is an untrained network for pictures of 64 pixels in RGB.
+// inColour is an untrained network for images of 64 pixels in RGB.
 func inColour(t *testing.T) string {
 	t.Helper()
 	n, err := nn.New(nn.Config{Architecture: "plain8", Width: 1, Outputs: 3, Size: 64, Channels: 3})
@@ -55,7 +55,7 @@ func inColour(t *testing.T) string {
 		"classes": ["1 car", "größer", "zu \"klein\""], "normalize": {"mean": [0.6, 0.4, 0.2], "std": [0.01, 0.02, 0.03]}}`)})
 }
 
-// inMediaPipe classifies a picture that has the network's size.
+// inMediaPipe classifies an image that has the network's size.
 const inMediaPipe = `
 import mediapipe as mp
 with mp.tasks.vision.ImageClassifier.create_from_model_path("model.tflite") as classifier:
@@ -63,16 +63,16 @@ with mp.tasks.vision.ImageClassifier.create_from_model_path("model.tflite") as c
 print(best.category_name, best.score)
 `
 
-// agrees runs Python in a folder with picture.jpg. It must print the class and the probability that classify gives.
-func agrees(t *testing.T, folder, code string, picture []byte, tolerance float64, classify ...string) {
+// agrees runs Python in a folder with image.jpg. It must print the class and the probability that classify gives.
+func agrees(t *testing.T, folder, code string, image []byte, tolerance float64, classify ...string) {
 	t.Helper()
-	line, _, err := perform(classifyCommand(), picture, append(classify, "-", "--json")...)
+	line, _, err := perform(classifyCommand(), image, append(classify, "-", "--json")...)
 	if err != nil {
 		t.Fatal(err)
 	}
 	var want classified
 	testfile.JSON(t, []byte(line), &want)
-	testfile.Write(t, filepath.Join(folder, "picture.jpg"), picture)
+	testfile.Write(t, filepath.Join(folder, "picture.jpg"), image)
 	out, best := python(t, folder, code), want.Classes[0]
 	got, err := strconv.ParseFloat(strings.TrimPrefix(out, best.Class+" "), 64)
 	if t.Logf("%s, want %v", out, best); err != nil || math.Abs(got-best.Probability) > tolerance {
@@ -129,17 +129,17 @@ func TestRuntimesWithTones(t *testing.T) {
 	for target, file := range map[string]string{"": "s.onnx", "opencv": "s.onnx", "tflite": "model.tflite"} {
 		folder := t.TempDir()
 		usage := exportOf(t, model, "--for", target, "--out", filepath.Join(folder, file)).Usage
-		for _, picture := range []image.Image{drawing, deep} {
-			agrees(t, folder, usage, testfile.PNG(t, picture), 0.001, model)
+		for _, img := range []image.Image{drawing, deep} {
+			agrees(t, folder, usage, testfile.PNG(t, img), 0.001, model)
 		}
 	}
 }
 
 func TestRuntimesMediaPipe(t *testing.T) {
-	model, picture := inColour(t), photograph(t, 64, 64)
+	model, image := inColour(t), photograph(t, 64, 64)
 	for _, precision := range []string{"float32", "float16", "int8"} {
-		folder := album(t, map[string][]byte{"picture.jpg": picture})
+		folder := album(t, map[string][]byte{"picture.jpg": image})
 		exportOf(t, model, "--for", "tflite", "--precision", precision, "--pictures", folder, "--out", filepath.Join(folder, "model.tflite"))
-		agrees(t, folder, inMediaPipe, picture, 0.02, model)
+		agrees(t, folder, inMediaPipe, image, 0.02, model)
 	}
 }

@@ -84,14 +84,14 @@ func serving(t *testing.T, args ...string) (url string, end func() error) {
 // A server with TLS, tokens, a head and a gallery, as a user starts it and ends it.
 func TestServe(t *testing.T) {
 	const token = "a token of some length"
-	model, folder, pictures := copied(t), t.TempDir(), corners(t)
+	model, folder, images := copied(t), t.TempDir(), corners(t)
 	pool := selfSigned(t, folder, 1)
 	tokens, people := filepath.Join(folder, "tokens"), filepath.Join(folder, "people.gallery")
 	testfile.Write(t, tokens, []byte(strings.ReplaceAll(token, " ", "-")+"\n"))
-	if _, _, err := perform(fitHeadCommand(), nil, model, pictures); err != nil {
+	if _, _, err := perform(fitHeadCommand(), nil, model, images); err != nil {
 		t.Fatal(err)
 	}
-	if _, _, err := perform(enrollCommand(), nil, model, pictures, "--gallery", people); err != nil {
+	if _, _, err := perform(enrollCommand(), nil, model, images, "--gallery", people); err != nil {
 		t.Fatal(err)
 	}
 	url, end := serving(t, model, "--tls-cert", filepath.Join(folder, "cert.pem"), "--tls-key", filepath.Join(folder, "key.pem"),
@@ -128,14 +128,14 @@ func TestServeFollowsItsFiles(t *testing.T) {
 	before := followEvery
 	followEvery = 10 * time.Millisecond
 	defer func() { followEvery = before }()
-	model, folder, pictures := copied(t), t.TempDir(), corners(t)
+	model, folder, images := copied(t), t.TempDir(), corners(t)
 	pool := selfSigned(t, folder, 1)
 	tokens, people := filepath.Join(folder, "tokens"), filepath.Join(folder, "people.gallery")
 	write := func(name, text string) {
 		testfile.Write(t, name, []byte(text))
 	}
 	write(tokens, "the-first-of-the-tokens")
-	if _, _, err := perform(enrollCommand(), nil, model, pictures, "--gallery", people); err != nil {
+	if _, _, err := perform(enrollCommand(), nil, model, images, "--gallery", people); err != nil {
 		t.Fatal(err)
 	}
 	url, end := serving(t, model, "--tls-cert", filepath.Join(folder, "cert.pem"), "--tls-key", filepath.Join(folder, "key.pem"),
@@ -178,11 +178,11 @@ func TestServeFollowsItsFiles(t *testing.T) {
 		t.Fatalf("%+v", s)
 	}
 	write(tokens, "short")
-	if _, _, err := perform(fitHeadCommand(), nil, model, pictures, "--replace"); err != nil {
+	if _, _, err := perform(fitHeadCommand(), nil, model, images, "--replace"); err != nil {
 		t.Fatal(err)
 	}
 	until("the-first-of-the-tokens", func(s state) bool { return len(s.Head) == 64 && len(s.Classes) == 2 })
-	if _, _, err := perform(enrollCommand(), nil, model, filepath.Join(pictures, "near"), "--name", "third", "--gallery", people); err != nil {
+	if _, _, err := perform(enrollCommand(), nil, model, filepath.Join(images, "near"), "--name", "third", "--gallery", people); err != nil {
 		t.Fatal(err)
 	}
 	until("the-first-of-the-tokens", func(s state) bool { return s.Identities == 3 })

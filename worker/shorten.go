@@ -21,16 +21,16 @@ import (
 	"pupil/worker/student/images"
 )
 
-// measured are how many pictures a file is measured with, at most.
+// measured are how many images a file is measured with, at most.
 const measured = 500
 
-// fewPictures are too few to calibrate with.
-const fewPictures = 50
+// fewImages are too few to calibrate with.
+const fewImages = 50
 
 // quality says how good an exported file is.
 type quality struct {
-	Accuracy *float64   `json:"accuracy,omitempty"` // of the file as it is written; with --novelty class a picture that it refuses counts as wrong
-	Measured int        `json:"measured,omitempty"` // pictures whose class is known
+	Accuracy *float64   `json:"accuracy,omitempty"` // of the file as it is written; with --novelty class an image that it refuses counts as wrong
+	Measured int        `json:"measured,omitempty"` // images whose class is known
 	HeldOut  bool       `json:"held_out,omitempty"` // they are the held-out images of the student's run
 	Shorter  *shortened `json:"shorter,omitempty"`
 
@@ -52,7 +52,7 @@ type shortened struct {
 	Refused *[2]float64 `json:"refused,omitempty"` // shares whose novelty is above 1, in float32 and with shorter numbers
 }
 
-// pixels are pictures as a file takes them.
+// pixels are images as a file takes them.
 type pixels struct {
 	images  [][]byte
 	labels  []int
@@ -63,12 +63,12 @@ type pixels struct {
 	calibration [][]byte // for int8 only
 }
 
-// measure runs the file's network on the pictures that the user gives, or on the held-out ones of the run. For int8 it first calibrates the Config.
+// measure runs the file's network on the images that the user gives, or on the held-out ones of the run. For int8 it first calibrates the Config.
 // trained are the names that the classes had before --rename.
 //
 // A student that has learned the held-out images cannot be measured on them. The network from before that is converted in the same way and stands in.
 func (e *exporting) measure(cmd *cobra.Command, m *student.Model, c *export.Config, trained []string) (quality, error) {
-	if len(e.pictures) > 0 || c.Head != nil {
+	if len(e.images) > 0 || c.Head != nil {
 		return e.measureNetwork(cmd, m, c, trained)
 	}
 	before, err := m.Measured(cmd.Context())
@@ -145,7 +145,7 @@ func (e *exporting) measureNetwork(cmd *cobra.Command, m *student.Model, c *expo
 	return s, nil
 }
 
-// computed is what a file gives for some pictures; see export.ComputeFeatures.
+// computed is what a file gives for some images; see export.ComputeFeatures.
 type computed struct {
 	outputs  [][]float32
 	features []float32
@@ -170,7 +170,7 @@ func (s *quality) count(c *export.Config, p pixels, r computed) {
 
 func (s *quality) print(w io.Writer) {
 	if s.Accuracy != nil {
-		fmt.Fprintf(w, "accuracy: %.1f%% of %s\n", 100**s.Accuracy, pictureCount(s.Measured, s.HeldOut))
+		fmt.Fprintf(w, "accuracy: %.1f%% of %s\n", 100**s.Accuracy, imageCount(s.Measured, s.HeldOut))
 	}
 	if s.Shorter != nil {
 		fmt.Fprintln(w, s.Shorter)
@@ -180,7 +180,7 @@ func (s *quality) print(w io.Writer) {
 	}
 }
 
-func pictureCount(n int, heldOut bool) string {
+func imageCount(n int, heldOut bool) string {
 	if heldOut {
 		return plural.Count(n, "held-out image")
 	}
@@ -190,7 +190,7 @@ func pictureCount(n int, heldOut bool) string {
 // shorten readies the Config for its precision, and compares what it then computes with what float32 has computed.
 func shorten(m *student.Model, c *export.Config, p pixels, before computed, notice func(string)) (_ *shortened, after computed, err error) {
 	if c.Precision == export.Int8 {
-		if len(p.calibration) < fewPictures {
+		if len(p.calibration) < fewImages {
 			notice(fmt.Sprintf("note: %s should be calibrated on at least 100 images, but there are only %d", export.Int8, len(p.calibration)))
 		}
 		if c.Quantized, err = export.Quantize(m.Network, m.State, *c, p.calibration); err != nil {
@@ -263,7 +263,7 @@ func (s *shortened) String() string {
 }
 
 func (s *shortened) cost() string {
-	kind := pictureCount(s.Pictures, s.HeldOut)
+	kind := imageCount(s.Pictures, s.HeldOut)
 	switch {
 	case s.Known > 0:
 		return fmt.Sprintf("right with %s: %.1f%%, with %s: %.1f%%; the same class: %.1f%%", export.Float32, 100*s.Before, s.Precision, 100*s.After, 100*s.Same)
@@ -285,12 +285,12 @@ func cosine(a, b []float32) float64 {
 	return ab / math.Sqrt(aa*bb)
 }
 
-// pixels reads the pictures to measure and calibrate with; there may be none. The user's folders may have the classes' new names or their trained ones.
+// pixels reads the images to measure and calibrate with; there may be none. The user's folders may have the classes' new names or their trained ones.
 func (e *exporting) pixels(cmd *cobra.Command, m *student.Model, classes, trained []string) (pixels, error) {
-	if len(e.pictures) == 0 {
+	if len(e.images) == 0 {
 		return e.pixelsOfRun(cmd, m, trained)
 	}
-	set, err := openImages(cmd, e.pictures, &e.labels, everyImage(true))
+	set, err := openImages(cmd, e.images, &e.labels, everyImage(true))
 	if err != nil {
 		return pixels{}, err
 	}
@@ -360,12 +360,12 @@ func readPixels(cmd *cobra.Command, m *student.Model, set *images.Set, labels []
 		if err != nil {
 			return p, fmt.Errorf("read %s: %w", item.Name, err)
 		}
-		picture, _, err := m.View().Decode(item.Decoding, data, m.Config.Channels, augment.MaxPixels)
+		image, _, err := m.View().Decode(item.Decoding, data, m.Config.Channels, augment.MaxPixels)
 		if err != nil {
 			fmt.Fprintf(cmd.ErrOrStderr(), "left out: %v: %s: %v\n", student.ErrBroken, plain.Text(item.Name), err)
 			continue
 		}
-		m.View().Apply(values, picture, augment.Key{Sample: uint64(number)})
+		m.View().Apply(values, image, augment.Key{Sample: uint64(number)})
 		class := className(set.Classes, item.Label)
 		if item.Label >= 0 {
 			item.Label = labels[item.Label]

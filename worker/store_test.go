@@ -25,14 +25,14 @@ func TestStudentOnVersity(t *testing.T) { onStore(t, teststore.Versity(t)) }
 // those of folders.
 func onStore(t *testing.T, server *teststore.Server) {
 	teststore.SetEnvironment(t)
-	here, pictures := copied(t), corners(t)
+	here, images := copied(t), corners(t)
 	tarred := t.TempDir()
 	var packed bytes.Buffer
 	w := tar.NewWriter(&packed)
-	if err := errors.Join(w.AddFS(os.DirFS(pictures)), w.Close(), os.WriteFile(filepath.Join(tarred, "all.tar"), packed.Bytes(), 0o644)); err != nil {
+	if err := errors.Join(w.AddFS(os.DirFS(images)), w.Close(), os.WriteFile(filepath.Join(tarred, "all.tar"), packed.Bytes(), 0o644)); err != nil {
 		t.Fatal(err)
 	}
-	there, album := server.Upload(t, here, "models/student"), server.Upload(t, pictures, "photos")
+	there, album := server.Upload(t, here, "models/student"), server.Upload(t, images, "photos")
 	dataset, two := server.Upload(t, test, "test"), server.Upload(t, tarred, "tars")
 	below := func(address, name string) string {
 		path, parameters, _ := strings.Cut(address, "?")
@@ -68,9 +68,9 @@ func onStore(t *testing.T, server *teststore.Server) {
 		local, remote string
 		stdin         []byte
 	}{
-		"folder":         {local: pictures, remote: album},
-		"image":          {local: filepath.Join(pictures, "near", "3.png"), remote: below(album, "near/3.png")},
-		"glob":           {local: filepath.Join(pictures, "far", "*.png"), remote: below(album, "far/*.png")},
+		"folder":         {local: images, remote: album},
+		"image":          {local: filepath.Join(images, "near", "3.png"), remote: below(album, "near/3.png")},
+		"glob":           {local: filepath.Join(images, "far", "*.png"), remote: below(album, "far/*.png")},
 		"packed dataset": {local: test, remote: dataset},
 		"tar file":       {local: filepath.Join(tarred, "all.tar"), remote: below(two, "all.tar")},
 		"standard input": {local: "-", remote: "-", stdin: square(t, 5)},
@@ -82,7 +82,7 @@ func onStore(t *testing.T, server *teststore.Server) {
 	}
 
 	run("fit-head", nil, there, album)
-	run("fit-head", nil, here, pictures)
+	run("fit-head", nil, here, images)
 	want := run("classify", square(t, 3), here, "-")
 	if got := run("classify", square(t, 3), there, "-"); got != want || !strings.HasPrefix(got, "-\tnear ") {
 		t.Errorf("classify: %q, want %q", got, want)

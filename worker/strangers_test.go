@@ -20,7 +20,7 @@ import (
 )
 
 // trainedOn is the example's teacher as the student of a run whose training images are those of a folder.
-func trainedOn(t *testing.T, pictures string) string {
+func trainedOn(t *testing.T, imgs string) string {
 	t.Helper()
 	must := func(err error) {
 		t.Helper()
@@ -29,7 +29,7 @@ func trainedOn(t *testing.T, pictures string) string {
 		}
 	}
 	run := t.TempDir()
-	set, err := images.Open(t.Context(), []string{pictures}, nil)
+	set, err := images.Open(t.Context(), []string{imgs}, nil)
 	must(err)
 	packed := testbucket.Folder(t, t.TempDir())
 	w, err := dataset.NewWriter(packed, dataset.WriterOptions{Classes: set.Classes})
@@ -38,7 +38,7 @@ func trainedOn(t *testing.T, pictures string) string {
 		must(err)
 		data, err := item.Read(t.Context())
 		must(err)
-		must(w.Add(t.Context(), strings.TrimPrefix(filepath.ToSlash(item.Name[len(pictures):]), "/"), item.Label, data))
+		must(w.Add(t.Context(), strings.TrimPrefix(filepath.ToSlash(item.Name[len(imgs):]), "/"), item.Label, data))
 	}
 	must(w.Close(t.Context()))
 	d, err := dataset.Open(t.Context(), packed)

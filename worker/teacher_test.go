@@ -27,7 +27,7 @@ func reader(t *testing.T, kind string) string {
 	return folder
 }
 
-// probabilities are those of the classes for one picture.
+// probabilities are those of the classes for one image.
 func probabilities(t *testing.T, args ...string) map[string]float64 {
 	t.Helper()
 	line, _, err := perform(classifyCommand(), square(t, 3), append(args, "-", "--json")...)

@@ -9,13 +9,13 @@ import (
 	"pupil/internal/tools/testfile"
 )
 
-// A student with levels sees a deep picture as it sees the same one in 8 bits, and its exports say so.
+// A student with levels sees a deep image as it sees the same one in 8 bits, and its exports say so.
 func TestLevelsGoWithTheStudent(t *testing.T) {
 	model := copied(t)
 	config := filepath.Join(model, "config.json")
 	testfile.Write(t, config, bytes.Replace(read(t, config), []byte("{"), []byte(`{"background": "white", "levels": [1000, 1510],`), 1))
-	features := func(picture string) string {
-		line, _, err := perform(extractCommand(), []byte(picture), model, "-")
+	features := func(image string) string {
+		line, _, err := perform(extractCommand(), []byte(image), model, "-")
 		if err != nil {
 			t.Fatal(err)
 		}

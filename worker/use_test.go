@@ -167,7 +167,7 @@ func fails(cmd *cobra.Command, args ...string) error {
 	return err
 }
 
-// Two long pictures that differ only at an end have the same features, unless they are seen whole.
+// Two long images that differ only at an end have the same features, unless they are seen whole.
 func TestExtractWhole(t *testing.T) {
 	features := func(end uint8, flag string) string {
 		strip := image.NewGray(image.Rect(0, 0, 112, 28))

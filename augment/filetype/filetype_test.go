@@ -20,14 +20,14 @@ func Example() {
 
 func TestNames(t *testing.T) {
 	for name, want := range map[string]struct {
-		picture, opaque bool
-		ending          string
+		image, opaque bool
+		ending        string
 	}{
 		"a/b.JPG": {true, false, ".jpg"}, "b.jfif": {true, false, ".jfif"}, "b": {false, true, ""}, "3. Anna am Meer": {false, true, ""},
 		"b.jpg_large": {false, true, ".jpg_large"}, "b.txt": {false, false, ".txt"}, "b.heic": {false, false, ".heic"},
 		".b.jpg": {false, false, ".jpg"}, "._b.jpg": {false, false, ".jpg"}, "photo.jpg.1": {false, true, ".1"}, "x.tar": {false, false, ".tar"},
 	} {
-		if filetype.Picture(name) != want.picture || filetype.Opaque(name) != want.opaque || filetype.Ending(name) != want.ending {
+		if filetype.Picture(name) != want.image || filetype.Opaque(name) != want.opaque || filetype.Ending(name) != want.ending {
 			t.Errorf("%q: picture %v, opaque %v, ending %q; want %v", name, filetype.Picture(name), filetype.Opaque(name), filetype.Ending(name), want)
 		}
 	}

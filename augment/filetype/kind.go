@@ -127,7 +127,7 @@ func brand(head []byte) string {
 	return video
 }
 
-// Recognise says whether a file begins as a picture that is read. It asks for more than a decoder would, since any file may be given.
+// Recognise says whether a file begins as an image that is read. It asks for more than a decoder would, since any file may be given.
 func Recognise(head []byte) bool {
 	has := func(prefix string) bool { return bytes.HasPrefix(head, []byte(prefix)) }
 	switch {

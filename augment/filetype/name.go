@@ -6,18 +6,18 @@ import (
 	"strings"
 )
 
-// Endings are those of pictures that are read, in lower case.
+// Endings are those of images that are read, in lower case.
 var Endings = []string{
 	".png", ".jpg", ".jpeg", ".gif", ".bmp", ".tif", ".tiff", ".webp", ".ppm", ".pgm", ".pnm", ".jfif", ".jpe", ".jif", ".jfi", ".pjpeg",
 	".pjp", ".apng", ".dib",
 }
 
-// Picture says whether a name ends as that of a picture that is read, and is not hidden.
+// Picture says whether a name ends as that of an image that is read, and is not hidden.
 func Picture(name string) bool {
 	return slices.Contains(Endings, Ending(name)) && !Leftover(path.Base(name))
 }
 
-// PhoneName says whether a name ends as that of a HEIC or AVIF picture, and is not hidden.
+// PhoneName says whether a name ends as that of a HEIC or AVIF image, and is not hidden.
 func PhoneName(name string) bool {
 	kind := kinds[Ending(name)]
 	return (kind == heic || kind == avif) && !Leftover(path.Base(name))
@@ -33,7 +33,7 @@ func Ending(name string) string {
 	return strings.ToLower(ending)
 }
 
-// leftovers are files and folders that systems and their programs make next to pictures: thumbnails, indexes, bins. In lower case.
+// leftovers are files and folders that systems and their programs make next to images: thumbnails, indexes, bins. In lower case.
 var leftovers = []string{
 	"@eadir", "@recycle", "#recycle", "#snapshot", "$recycle.bin", "recycler", "system volume information", "lost+found", "__macosx",
 	"thumbs.db", "ehthumbs.db", "ehthumbs_vista.db", "desktop.ini", "picasa.ini", "icon\r",
@@ -47,13 +47,13 @@ func Leftover(name string) bool {
 // Within says whether a path has an element that is a Leftover.
 func Within(name string) bool { return slices.ContainsFunc(strings.Split(name, "/"), Leftover) }
 
-// Opaque says whether the first bytes of a file must reveal whether it is a picture, since its name does not.
+// Opaque says whether the first bytes of a file must reveal whether it is an image, since its name does not.
 func Opaque(name string) bool {
 	ending := Ending(name)
 	return !slices.Contains(Endings, ending) && !slices.Contains(others, ending) && advice[kinds[ending]] == ""
 }
 
-// others are endings of files that are no pictures. Their first bytes are not looked at.
+// others are endings of files that are no images. Their first bytes are not looked at.
 var others = strings.Fields(`.txt .csv .tsv .json .jsonl .ndjson .xml .yaml .yml .toml .ini .cfg .conf .md .rst .html .htm .css .js .ts .py .ipynb .go
 	.c .h .cpp .java .m .r .sh .bat .ps1 .log .cls .class .doc .docx .odt .rtf .xls .xlsx .ods .ppt .pptx .mp3 .wav .flac .m4a .ogg .aac .exe .dll
 	.so .o .a .npy .npz .mat .h5 .hdf5 .pkl .pickle .pt .pth .ckpt .onnx .safetensors .bin .db .sqlite .parquet .arrow .tfrecord .lmdb .mdb .ttf

@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	maxSide  = 1 << 24 // pixels; more is nobody's picture
+	maxSide  = 1 << 24 // pixels; more is nobody's image
 	maxValue = 1<<16 - 1
 	maxArea  = 1 << 30
 )

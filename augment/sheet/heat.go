@@ -10,7 +10,7 @@ import (
 	"pupil/augment"
 )
 
-// heatSide is the longer side of a picture with a heat map, in pixels.
+// heatSide is the longer side of an image with a heat map, in pixels.
 const heatSide = 480
 
 // WriteHeat writes an image with a heat map over it, as JPEG. heat is a grid of values from 0 to 1, row by row, that covers the box of the image: left, top,
@@ -31,7 +31,7 @@ func WriteHeat(w io.Writer, img *augment.Image, heat []float64, columns int, box
 			}
 			pixel := out.Pix[out.PixOffset(x, y):][:3]
 			grey := 0.3*float64(pixel[0]) + 0.59*float64(pixel[1]) + 0.11*float64(pixel[2])
-			for c, v := range pixel { // faded, so that the picture's own reds do not look like heat
+			for c, v := range pixel { // faded, so that the image's own reds do not look like heat
 				pixel[c] = uint8(mix(mix(float64(v), grey, 0.75), colour[c], opacity))
 			}
 		}

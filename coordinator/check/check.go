@@ -24,10 +24,10 @@ import (
 // Config says what to check, and how.
 type Config struct {
 	Pictures   string // path or URL
-	Unlabelled string // path or URL of more pictures, without labels; "": none
+	Unlabelled string // path or URL of more images, without labels; "": none
 	Model      string // as weights.Open takes it; "": DefaultModel, or pixels alone if the hub does not answer; None: pixels alone
-	Size       int    // at which the model sees pictures; 0: its own
-	Next       int    // pictures to choose for labelling
+	Size       int    // at which the model sees images; 0: its own
+	Next       int    // images to choose for labelling
 
 	Labels  string         // as in dataset.SourceOptions
 	Columns labels.Columns // of that file
@@ -49,8 +49,8 @@ type Result struct {
 	Pictures   int      `json:"pictures"`
 	Unlabelled int      `json:"unlabelled"`
 	Classes    []string `json:"classes"`
-	Leaked     int      `json:"leaked"`    // pictures of test and val with a duplicate, or a picture of their series, in train
-	InSeries   bool     `json:"in_series"` // so many pictures are in series that a random split flatters
+	Leaked     int      `json:"leaked"`    // images of test and val with a duplicate, or an image of their series, in train
+	InSeries   bool     `json:"in_series"` // so many images are in series that a random split flatters
 	Model      string   `json:"model"`     // "": pixels alone
 	Notes      []string `json:"notes"`
 
@@ -72,7 +72,7 @@ type Finding struct {
 	Leak      bool        `json:"leak,omitempty"`     // some files are for training, and some for measuring
 	Conflict  bool        `json:"conflict,omitempty"` // duplicates have different labels
 
-	pictures []int // of the collection; nil for a file that cannot be read
+	images []int // of the collection; nil for a file that cannot be read
 }
 
 // SameClasses are two classes that are probably one.
@@ -88,7 +88,7 @@ type Accuracy struct {
 	Scenes   float64 `json:"new_scenes,omitempty"` // with InSeries
 }
 
-// Run checks pictures. The result must be closed.
+// Run checks images. The result must be closed.
 func Run(ctx context.Context, c Config) (*Result, error) {
 	opened, err := c.open(ctx)
 	var r *Result
@@ -162,7 +162,7 @@ func (c Config) read(ctx context.Context, opened parts) (*Collection, error) {
 	return all, nil
 }
 
-// Close removes what was unpacked to read the pictures. No page can be written after it.
+// Close removes what was unpacked to read the images. No page can be written after it.
 func (r *Result) Close() error { return r.opened.close() }
 
 // Of returns the findings of a kind.
@@ -170,7 +170,7 @@ func (r *Result) Of(kind review.Kind) []Finding {
 	return slices.DeleteFunc(slices.Clone(r.Findings), func(f Finding) bool { return f.Kind != kind })
 }
 
-// Review reviews the pictures, and chooses some to label next. It overwrites their features; nil: there are none.
+// Review reviews the images, and chooses some to label next. It overwrites their features; nil: there are none.
 func (c *Collection) Review(ctx context.Context, features []float32, next int) (*Result, error) {
 	set := review.Set{Classes: len(c.Classes), Pictures: c.Pictures, Features: features, Omitted: c.omitted}
 	report, err := review.Run(ctx, set, review.Options{Next: next, Threads: runtime.NumCPU()})
@@ -218,18 +218,18 @@ func (c *Collection) remarks(report *review.Report) (lines []string) {
 	return lines
 }
 
-// Groups lists the pictures that belong on one side of a split, by their sums.
+// Groups lists the images that belong on one side of a split, by their sums.
 func (r *Result) Groups() [][]string {
 	groups := make([][]string, len(r.groups))
-	for g, pictures := range r.groups {
-		for _, i := range pictures {
+	for g, images := range r.groups {
+		for _, i := range images {
 			groups[g] = append(groups[g], r.from.Pictures[i].Sum)
 		}
 	}
 	return groups
 }
 
-// Leaks counts the held-out pictures that have a near copy, or a picture of their series, among those to train on. Both are given by their sums. The very
+// Leaks counts the held-out images that have a near copy, or an image of their series, among those to train on. Both are given by their sums. The very
 // same files do not count, since runs leave them out.
 func (r *Result) Leaks(train, held []string) int {
 	trained, leaked := map[string]bool{}, map[string]bool{}
@@ -237,8 +237,8 @@ func (r *Result) Leaks(train, held []string) int {
 		trained[sum] = true
 	}
 	for _, f := range r.Findings {
-		if slices.ContainsFunc(f.pictures, func(i int) bool { return trained[r.from.Pictures[i].Sum] }) {
-			for _, i := range f.pictures {
+		if slices.ContainsFunc(f.images, func(i int) bool { return trained[r.from.Pictures[i].Sum] }) {
+			for _, i := range f.images {
 				leaked[r.from.Pictures[i].Sum] = true
 			}
 		}
@@ -247,7 +247,7 @@ func (r *Result) Leaks(train, held []string) int {
 }
 
 func (c *Collection) finding(f review.Finding) Finding {
-	out := Finding{Kind: f.Kind, Suggested: c.class(f.Suggested), Score: rounded(f.Score), Reason: f.Reason, pictures: f.Pictures}
+	out := Finding{Kind: f.Kind, Suggested: c.class(f.Suggested), Score: rounded(f.Score), Reason: f.Reason, images: f.Pictures}
 	first, label := c.Pictures[f.Pictures[0]], -1
 	for _, i := range f.Pictures {
 		p := c.Pictures[i]

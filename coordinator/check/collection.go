@@ -14,10 +14,10 @@ import (
 	"pupil/storage/dataset"
 )
 
-// Side is the shorter side to which large pictures are reduced. Init packs them so, and the feature cache then serves both commands.
+// Side is the shorter side to which large images are reduced. Init packs them so, and the feature cache then serves both commands.
 const Side = imagefile.Side
 
-// Collection is the pictures of several sources that can be decoded. The zero value has none.
+// Collection is the images of several sources that can be decoded. The zero value has none.
 type Collection struct {
 	Classes  []string
 	Images   []dataset.Image
@@ -29,16 +29,16 @@ type Collection struct {
 	shapes     imagefile.Shapes
 }
 
-// IsUnlabelled says whether a folder among the classes holds pictures without one.
+// IsUnlabelled says whether a folder among the classes holds images without one.
 func IsUnlabelled(class string) bool { return source.IsUnlabelled(class) }
 
-// Add surveys a source and adds its pictures. Their paths begin with folder, and test says that they are set aside for measuring. Classes are matched
+// Add surveys a source and adds its images. Their paths begin with folder, and test says that they are set aside for measuring. Classes are matched
 // by their names. Progress may be nil.
 func (c *Collection) Add(ctx context.Context, s *dataset.Source, folder string, test bool, progress func(done, total int)) (*dataset.Survey, error) {
-	pictures, faults := make([]review.Picture, len(s.Images)), make([]error, len(s.Images))
+	images, faults := make([]review.Picture, len(s.Images)), make([]error, len(s.Images))
 	survey, err := s.SurveyWith(ctx, progress, func(i int, data []byte, taken time.Time, err error) {
-		if pictures[i].Taken, faults[i] = taken, err; err == nil {
-			pictures[i].Pixels, faults[i] = review.Measure(data)
+		if images[i].Taken, faults[i] = taken, err; err == nil {
+			images[i].Pixels, faults[i] = review.Measure(data)
 		}
 	})
 	if err != nil {
@@ -62,7 +62,7 @@ func (c *Collection) Add(ctx context.Context, s *dataset.Source, folder string, 
 			refuse(m.Origin, faults[i].Error())
 			continue
 		}
-		p := pictures[i]
+		p := images[i]
 		c.shapes.Add(p.Pixels.Aspect())
 		p.Name, p.Label, p.Test, p.Sum = m.Name, labels[m.Label+1], test, survey.Sum(i)
 		c.Images, c.Pictures, c.paths = append(c.Images, m), append(c.Pictures, p), append(c.paths, below(m.Origin))
@@ -70,10 +70,10 @@ func (c *Collection) Add(ctx context.Context, s *dataset.Source, folder string, 
 	return survey, nil
 }
 
-// Long says whether so many pictures are far from square that networks should see all of them whole.
+// Long says whether so many images are far from square that networks should see all of them whole.
 func (c *Collection) Long() bool { return c.shapes.Whole() }
 
-// Strips counts the pictures of which a centred square shows half or less.
+// Strips counts the images of which a centred square shows half or less.
 func (c *Collection) Strips() int { return c.shapes.Strips() }
 
 // match returns the collection's labels by a source's label + 1, and adds the classes that are new.
@@ -94,7 +94,7 @@ func (c *Collection) match(classes []string) []int {
 	return labels
 }
 
-// Only returns the part of the collection that has features, and these as a matrix. They are given by the pictures' sums.
+// Only returns the part of the collection that has features, and these as a matrix. They are given by the images' sums.
 func (c *Collection) Only(features map[string][]float32) (part *Collection, matrix []float32) {
 	part = &Collection{Classes: c.Classes, unreadable: slices.Clone(c.unreadable)}
 	for i, p := range c.Pictures {

@@ -14,13 +14,13 @@ import (
 // part is a source of the user's.
 type part struct {
 	*dataset.Source
-	folder string // with which the paths of its pictures begin
+	folder string // with which the paths of its images begin
 	test   bool
 }
 
 type parts []part
 
-// Folder is the name with which the paths of the pictures of part i begin: "" unless each part has a place of its own.
+// Folder is the name with which the paths of the images of part i begin: "" unless each part has a place of its own.
 func Folder(all dataset.Parts, i int) string {
 	if len(all) == 1 || all[0].Place == all[1].Place {
 		return ""
@@ -28,7 +28,7 @@ func Folder(all dataset.Parts, i int) string {
 	return path.Base(filepath.ToSlash(all[i].Place))
 }
 
-// open finds the pictures to check, says what it understood, and adds the unlabelled ones. The parts must be closed, also after an error.
+// open finds the images to check, says what it understood, and adds the unlabelled ones. The parts must be closed, also after an error.
 func (c Config) open(ctx context.Context) (all parts, err error) {
 	found, err := dataset.OpenParts(ctx, c.Pictures, dataset.SourceOptions{Labels: c.Labels, Columns: c.Columns, Loose: true})
 	if err != nil {
@@ -52,7 +52,7 @@ func (c Config) open(ctx context.Context) (all parts, err error) {
 	return append(all, part{more[0], filepath.ToSlash(more[0].Place), false}), nil
 }
 
-// notes report files that are not pictures, and classes whose names look the same.
+// notes report files that are not images, and classes whose names look the same.
 func (all parts) notes() (notes []string) {
 	others := map[string]int{}
 	for _, p := range all {

@@ -47,9 +47,9 @@ type group struct {
 
 type card struct {
 	File, Label, Suggested, Text string
-	Source                       template.URL // "": the picture cannot be read
+	Source                       template.URL // "": the image cannot be read
 
-	picture int // -1: none
+	image int // -1: none
 }
 
 var headings = map[review.Kind]struct{ title, advice string }{
@@ -61,7 +61,7 @@ var headings = map[review.Kind]struct{ title, advice string }{
 	review.Next:      {"Label next", "These are the most informative. Label them from the top, then run the check again."},
 }
 
-// WritePage writes a page with the pictures in it. It has no scripts, and loads nothing.
+// WritePage writes a page with the images in it. It has no scripts, and loads nothing.
 func (r *Result) WritePage(ctx context.Context, w io.Writer) error {
 	var sections []section
 	if len(r.SameClasses) > 0 {
@@ -101,9 +101,9 @@ func (r *Result) section(kind review.Kind, found []Finding) section {
 	s := section{ID: string(kind), Title: headings[kind].title, Advice: headings[kind].advice, Count: len(found)}
 	if kind != review.Duplicate && kind != review.Series {
 		for _, f := range found[:min(len(found), mostCards)] {
-			c := &card{File: plain.Text(f.Files[0]), Label: f.Label, Suggested: f.Suggested, picture: -1}
-			if f.pictures != nil {
-				c.picture = f.pictures[0]
+			c := &card{File: plain.Text(f.Files[0]), Label: f.Label, Suggested: f.Suggested, image: -1}
+			if f.images != nil {
+				c.image = f.images[0]
 			}
 			switch kind {
 			case review.Label:
@@ -124,7 +124,7 @@ func (r *Result) section(kind review.Kind, found []Finding) section {
 	}
 	slices.SortStableFunc(found, func(a, b Finding) int { return urgency(b) - urgency(a) })
 	for _, f := range found[:min(len(found), mostGroups)] {
-		g := group{Title: fmt.Sprintf("%d images: %s", len(f.Files), f.Reason), Cards: r.cards(f.pictures, mostOfGroup)}
+		g := group{Title: fmt.Sprintf("%d images: %s", len(f.Files), f.Reason), Cards: r.cards(f.images, mostOfGroup)}
 		if g.More = len(f.Files) - len(g.Cards); f.Leak {
 			g.Alerts = append(g.Alerts, "in train and test")
 		}
@@ -159,17 +159,17 @@ func (r *Result) sameClasses() section {
 	return s
 }
 
-// cards shows up to n of some pictures, from the first to the last.
-func (r *Result) cards(pictures []int, n int) (cards []*card) {
-	n = min(n, len(pictures))
+// cards shows up to n of some images, from the first to the last.
+func (r *Result) cards(images []int, n int) (cards []*card) {
+	n = min(n, len(images))
 	for k := range n {
-		i := pictures[k*(len(pictures)-1)/max(1, n-1)]
-		cards = append(cards, &card{File: plain.Text(r.from.paths[i]), picture: i})
+		i := images[k*(len(images)-1)/max(1, n-1)]
+		cards = append(cards, &card{File: plain.Text(r.from.paths[i]), image: i})
 	}
 	return cards
 }
 
-// draw gives the cards their thumbnails. A picture that is gone by now keeps an empty frame.
+// draw gives the cards their thumbnails. An image that is gone by now keeps an empty frame.
 func (r *Result) draw(ctx context.Context, sections []section) error {
 	var drawing errgroup.Group
 	drawing.SetLimit(runtime.NumCPU())
@@ -180,8 +180,8 @@ func (r *Result) draw(ctx context.Context, sections []section) error {
 		}
 		for _, c := range cards {
 			drawing.Go(func() error {
-				if c.picture >= 0 && ctx.Err() == nil {
-					c.Source = r.thumbnail(ctx, c.picture)
+				if c.image >= 0 && ctx.Err() == nil {
+					c.Source = r.thumbnail(ctx, c.image)
 				}
 				return ctx.Err()
 			})
@@ -190,8 +190,8 @@ func (r *Result) draw(ctx context.Context, sections []section) error {
 	return drawing.Wait()
 }
 
-func (r *Result) thumbnail(ctx context.Context, picture int) template.URL {
-	data, err := r.from.Images[picture].Read(ctx)
+func (r *Result) thumbnail(ctx context.Context, image int) template.URL {
+	data, err := r.from.Images[image].Read(ctx)
 	if err != nil {
 		return ""
 	}

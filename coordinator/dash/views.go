@@ -46,13 +46,13 @@ func (s *sheets) get(digest string) []byte {
 	return s.kept[digest]
 }
 
-func (s *sheets) put(digest string, picture []byte) {
+func (s *sheets) put(digest string, image []byte) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if len(s.kept) >= mostSheets {
 		clear(s.kept)
 	}
-	s.kept[digest] = picture
+	s.kept[digest] = image
 }
 
 // views sends what teacher and student of a run see, as a PNG.
@@ -67,17 +67,17 @@ func (s *Site) views(w http.ResponseWriter, r *http.Request, leader *control.Ser
 	case <-r.Context().Done():
 		return context.Cause(r.Context())
 	}
-	picture := s.sheets.get(d.Digest)
-	if picture == nil {
-		if picture, err = draw(r.Context(), s.Worker, d.Spec, d.Storage); err != nil {
+	image := s.sheets.get(d.Digest)
+	if image == nil {
+		if image, err = draw(r.Context(), s.Worker, d.Spec, d.Storage); err != nil {
 			return &api.Error{Code: api.Refused, Text: err.Error()}
 		}
-		s.sheets.put(d.Digest, picture)
+		s.sheets.put(d.Digest, image)
 	}
 	w.Header().Set("Content-Type", "image/png")
 	w.Header().Set("X-Content-Type-Options", "nosniff")
 	w.Header().Set("Cache-Control", "no-store")
-	_, _ = w.Write(picture) // else the other side has gone
+	_, _ = w.Write(image) // else the other side has gone
 	return nil
 }
 
@@ -95,13 +95,13 @@ func draw(ctx context.Context, worker string, spec *job.Spec, run string) ([]byt
 	if err != nil {
 		return nil, err
 	}
-	file, picture := filepath.Join(folder, "job.yaml"), filepath.Join(folder, "views.png")
+	file, image := filepath.Join(folder, "job.yaml"), filepath.Join(folder, "views.png")
 	if err := os.WriteFile(file, data, 0o600); err != nil {
 		return nil, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, drawTime)
 	defer cancel()
-	cmd := exec.CommandContext(ctx, worker, "views", file, "--out", picture)
+	cmd := exec.CommandContext(ctx, worker, "views", file, "--out", image)
 	if stage.Needed(spec) {
 		cmd.Args = append(cmd.Args, "--storage", run)
 	}
@@ -111,12 +111,12 @@ func draw(ctx context.Context, worker string, spec *job.Spec, run string) ([]byt
 	if err := cmd.Run(); err != nil {
 		return nil, fmt.Errorf("the views cannot be drawn here: %.2000s (%w)", bytes.TrimSpace(said.Bytes()), err)
 	}
-	info, err := os.Stat(picture)
+	info, err := os.Stat(image)
 	if err == nil && info.Size() > mostBytes {
 		err = fmt.Errorf("the contact sheet has %d bytes; draw it with coordinator views", info.Size())
 	}
 	if err != nil {
 		return nil, err
 	}
-	return os.ReadFile(picture)
+	return os.ReadFile(image)
 }

@@ -8,19 +8,19 @@ import (
 	"pupil/internal/base/usage"
 )
 
-// checkClasses refuses more classes than a job can take, before any picture is read. sorts says that a teacher has to sort unlabelled pictures.
-func checkClasses(pictures, classes int, sorts bool) error {
+// checkClasses refuses more classes than a job can take, before any image is read. sorts says that a teacher has to sort unlabelled images.
+func checkClasses(images, classes int, sorts bool) error {
 	if classes > job.MaxInitClasses {
 		return usage.Mark(fmt.Errorf("the images have %d classes, but init supports at most %d; merge or remove some, or write the job yourself (docs/job.md)",
 			classes, job.MaxInitClasses))
 	}
-	if err := job.CheckHeadSize(pictures, classes); err != nil && sorts {
+	if err := job.CheckHeadSize(images, classes); err != nil && sorts {
 		return usage.Mark(fmt.Errorf("%w; omit the unlabelled images, or some classes", err))
 	}
 	return nil
 }
 
-// affordHead drops the default teacher where all pictures have labels, and so many classes that its head would take much of the time.
+// affordHead drops the default teacher where all images have labels, and so many classes that its head would take much of the time.
 func (m *maker) affordHead(w *recipe.Wish) error {
 	const share = 0.25 // of the minutes
 	if !w.Head || len(m.inputs.unlabelled) > 0 {

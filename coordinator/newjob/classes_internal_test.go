@@ -11,10 +11,10 @@ import (
 
 func TestTooManyClasses(t *testing.T) {
 	for _, c := range []struct {
-		pictures, classes int
-		sorts, refused    bool
+		images, classes int
+		sorts, refused  bool
 	}{{1e6, 20000, false, false}, {1e5, 20001, false, true}, {5e5, 2000, true, false}, {1e4, 2001, true, true}, {6e5, 2000, true, true}} {
-		if err := checkClasses(c.pictures, c.classes, c.sorts); errors.Is(err, usage.Err) != c.refused {
+		if err := checkClasses(c.images, c.classes, c.sorts); errors.Is(err, usage.Err) != c.refused {
 			t.Errorf("%+v: %v", c, err)
 		}
 	}

@@ -49,7 +49,7 @@ func (m *maker) chooseNetworks(ctx context.Context, w *recipe.Wish) (err error) 
 			return err
 		}
 	}
-	if m.Teacher == "" && (unlabelled || w.Start != nil) { // a head's answers for labelled pictures are of no use to a student from random weights
+	if m.Teacher == "" && (unlabelled || w.Start != nil) { // a head's answers for labelled images are of no use to a student from random weights
 		first := stock.DINOv2
 		if m.Classes != nil {
 			first = stock.SigLIP

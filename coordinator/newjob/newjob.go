@@ -38,8 +38,8 @@ type Config struct {
 	Labels  string         // as in dataset.SourceOptions
 	Columns labels.Columns // of that file
 
-	// With one of the first two, or a folder named unlabelled among the classes, the teacher sorts the pictures that have no label.
-	Unlabelled string   // path or URL of more pictures
+	// With one of the first two, or a folder named unlabelled among the classes, the teacher sorts the images that have no label.
+	Unlabelled string   // path or URL of more images
 	Classes    []string // names that the teacher reads; folders with these names give labels
 	About      string   // what kind of things the Classes are, or a prompt with {}
 
@@ -56,27 +56,27 @@ type Progress progress.Progress
 // Result is what was made.
 type Result struct {
 	Job      string    `json:"job"`             // path of the job file
-	Train    int       `json:"train"`           // pictures to train on
-	HeldOut  int       `json:"held_out"`        // pictures to measure accuracies with
+	Train    int       `json:"train"`           // images to train on
+	HeldOut  int       `json:"held_out"`        // images to measure accuracies with
 	Refit    bool      `json:"refit,omitempty"` // the last steps learn them too
 	Classes  []string  `json:"classes"`
 	LeftOut  []LeftOut `json:"left_out"`
 	Warnings []string  `json:"warnings"`
 	Fallback string    `json:"fallback,omitempty"` // the warning that a default model is missing, if one is
 
-	Unlabelled int        `json:"unlabelled,omitempty"` // of the pictures to train on, if a teacher sorts them
+	Unlabelled int        `json:"unlabelled,omitempty"` // of the images to train on, if a teacher sorts them
 	Look       *wire.Look `json:"look,omitempty"`       // how it does
 	Sheet      string     `json:"sheet,omitempty"`      // path of the SheetFile
 	Trials     []Trial    `json:"trials,omitempty"`     // of the teachers that were candidates
 
-	Checked  int      `json:"checked"`             // pictures that were reviewed: all, or those that the teacher had the time to see
+	Checked  int      `json:"checked"`             // images that were reviewed: all, or those that the teacher had the time to see
 	Findings []string `json:"findings,omitempty"`  // the gist of that
 	InSeries bool     `json:"in_series,omitempty"` // so many are in series that a random split would flatter
-	Leaked   int      `json:"leaked,omitempty"`    // held-out pictures with a near copy, or a picture of their series, among those to train on
+	Leaked   int      `json:"leaked,omitempty"`    // held-out images with a near copy, or an image of their series, among those to train on
 	recipe.Summary
 }
 
-// LeftOut is a picture that is not used.
+// LeftOut is an image that is not used.
 type LeftOut struct {
 	Picture string `json:"picture"`
 	Reason  string `json:"reason"`
@@ -133,8 +133,8 @@ func (c Config) free() error {
 	if err != nil {
 		return err
 	}
-	if pictures, err := filepath.Abs(c.Pictures); err == nil && !strings.Contains(c.Pictures, "://") {
-		if inside, err := filepath.Rel(pictures, folder); err == nil && inside != ".." && !strings.HasPrefix(inside, ".."+string(filepath.Separator)) {
+	if images, err := filepath.Abs(c.Pictures); err == nil && !strings.Contains(c.Pictures, "://") {
+		if inside, err := filepath.Rel(images, folder); err == nil && inside != ".." && !strings.HasPrefix(inside, ".."+string(filepath.Separator)) {
 			return fmt.Errorf("%s is inside the image folder, which init never writes to; choose a folder outside it", c.Folder)
 		}
 	}

@@ -20,8 +20,8 @@ import (
 	"pupil/storage/dataset"
 )
 
-// picture writes a PNG of one colour.
-func picture(t *testing.T, path string, c color.Color) {
+// image writes a PNG of one colour.
+func img(t *testing.T, path string, c color.Color) {
 	t.Helper()
 	m := image.NewRGBA(image.Rect(0, 0, 40, 30))
 	for i := range 40 * 30 {
@@ -36,10 +36,10 @@ func (noProgress) Set(int, int) {}
 func (noProgress) Close()       {}
 
 // pack packs a folder, and returns what is known then.
-func pack(t *testing.T, pictures string) (*maker, recipe.Wish) {
+func pack(t *testing.T, images string) (*maker, recipe.Wish) {
 	t.Helper()
 	m := &maker{
-		Config: Config{Pictures: pictures, Notice: func(string) {}, Progress: func(string, string) Progress { return noProgress{} }},
+		Config: Config{Pictures: images, Notice: func(string) {}, Progress: func(string, string) Progress { return noProgress{} }},
 		work:   t.TempDir(), result: &Result{},
 	}
 	var w recipe.Wish
@@ -52,10 +52,10 @@ func pack(t *testing.T, pictures string) (*maker, recipe.Wish) {
 func TestPack(t *testing.T) {
 	root := t.TempDir()
 	for i := range 20 {
-		picture(t, filepath.Join(root, "rose", fmt.Sprint(i, ".png")), color.RGBA{200, uint8(i), 0, 255})
-		picture(t, filepath.Join(root, "tulip", fmt.Sprint(i, ".png")), color.RGBA{0, uint8(i), 200, 255})
+		img(t, filepath.Join(root, "rose", fmt.Sprint(i, ".png")), color.RGBA{200, uint8(i), 0, 255})
+		img(t, filepath.Join(root, "tulip", fmt.Sprint(i, ".png")), color.RGBA{0, uint8(i), 200, 255})
 	}
-	picture(t, filepath.Join(root, "tulip", "rose.png"), color.RGBA{200, 3, 0, 255})
+	img(t, filepath.Join(root, "tulip", "rose.png"), color.RGBA{200, 3, 0, 255})
 	for name, text := range map[string]string{"broken.jpg": "no picture", "notes.txt": "", "film.mov": ""} {
 		testfile.Write(t, filepath.Join(root, "rose", name), []byte(text))
 	}
@@ -75,11 +75,11 @@ func TestPack(t *testing.T) {
 	}
 }
 
-// A teacher is an expert if it has the pictures' classes, in any order.
+// A teacher is an expert if it has the images' classes, in any order.
 func TestExpert(t *testing.T) {
 	root := t.TempDir()
 	for i := range 10 {
-		picture(t, filepath.Join(root, []string{"Bag", "Coat"}[i%2], fmt.Sprint(i, ".png")), color.RGBA{200, uint8(20 * i), 0, 255})
+		img(t, filepath.Join(root, []string{"Bag", "Coat"}[i%2], fmt.Sprint(i, ".png")), color.RGBA{200, uint8(20 * i), 0, 255})
 	}
 	m, _ := pack(t, root)
 	teacher, err := m.open(t.Context(), "--teacher", "../../deploy/examples/fashion-teacher", "teacher")
@@ -95,12 +95,12 @@ func TestExpert(t *testing.T) {
 	}
 }
 
-// TestSeen: pictures that a student was trained on are not held out when a job starts from it, also when their class is another one.
+// TestSeen: images that a student was trained on are not held out when a job starts from it, also when their class is another one.
 func TestSeen(t *testing.T) {
 	root := t.TempDir()
 	for i := range 30 {
-		picture(t, filepath.Join(root, "rose", fmt.Sprint(i, ".png")), color.RGBA{200, uint8(8 * i), 0, 255})
-		picture(t, filepath.Join(root, "tulip", fmt.Sprint(i, ".png")), color.RGBA{0, uint8(8 * i), 200, 255})
+		img(t, filepath.Join(root, "rose", fmt.Sprint(i, ".png")), color.RGBA{200, uint8(8 * i), 0, 255})
+		img(t, filepath.Join(root, "tulip", fmt.Sprint(i, ".png")), color.RGBA{0, uint8(8 * i), 200, 255})
 	}
 	first, _ := pack(t, root)
 	spec, err := job.Decode([]byte("name: a\ndataset: {train: "+system.FileURL(first.work)+"/train}\nepochs: 1\n"), filepath.Join(root, "job.yaml"), nil)
@@ -158,7 +158,7 @@ func sums(t *testing.T, folder string) []string {
 func TestPackSplits(t *testing.T) {
 	root := t.TempDir()
 	for i, name := range []string{"train/cat/1", "train/cat/2", "train/dog/3", "train/dog/4", "test/cat/5", "test/fox/6"} {
-		picture(t, filepath.Join(root, name+".png"), color.Gray{uint8(40 * i)})
+		img(t, filepath.Join(root, name+".png"), color.Gray{uint8(40 * i)})
 	}
 	m, w := pack(t, root)
 	if w.Pictures.Train != 4 || w.Pictures.Held != 2 || w.Pictures.Channels != 1 || !slices.Equal(m.result.Classes, []string{"cat", "dog"}) {
@@ -171,14 +171,14 @@ func TestPackSplits(t *testing.T) {
 
 func TestFree(t *testing.T) {
 	root := t.TempDir()
-	pictures, full := filepath.Join(root, "pictures"), filepath.Join(root, "full")
-	picture(t, filepath.Join(pictures, "a", "1.png"), color.White)
-	picture(t, filepath.Join(full, "1.png"), color.White)
+	images, full := filepath.Join(root, "pictures"), filepath.Join(root, "full")
+	img(t, filepath.Join(images, "a", "1.png"), color.White)
+	img(t, filepath.Join(full, "1.png"), color.White)
 	for folder, want := range map[string]string{
-		filepath.Join(root, "new"): "", filepath.Join(root, "pictures2"): "", full: "already exists", pictures: "is inside",
-		filepath.Join(pictures, "job"): "is inside", "s3://bucket/job": "a URL",
+		filepath.Join(root, "new"): "", filepath.Join(root, "pictures2"): "", full: "already exists", images: "is inside",
+		filepath.Join(images, "job"): "is inside", "s3://bucket/job": "a URL",
 	} {
-		c := Config{Pictures: pictures, Folder: folder}
+		c := Config{Pictures: images, Folder: folder}
 		if want == "" {
 			if err := c.free(); err != nil {
 				t.Errorf("%s: %v", folder, err)
@@ -195,14 +195,14 @@ func TestFree(t *testing.T) {
 func TestMove(t *testing.T) {
 	root := t.TempDir()
 	made, place := filepath.Join(root, "made"), filepath.Join(root, "place")
-	picture(t, filepath.Join(made, "1.png"), color.White)
+	img(t, filepath.Join(made, "1.png"), color.White)
 	if err := os.Mkdir(place, 0o755); err != nil {
 		t.Fatal(err)
 	}
 	if err := move(made, place); err != nil {
 		t.Fatal(err)
 	}
-	picture(t, filepath.Join(made, "2.png"), color.White)
+	img(t, filepath.Join(made, "2.png"), color.White)
 	if err := move(made, place); err == nil {
 		t.Error("a folder with a picture was replaced")
 	}
@@ -226,9 +226,9 @@ func TestJobName(t *testing.T) {
 }
 
 func TestUsualShare(t *testing.T) {
-	for pictures, want := range map[int]int{10: 2, 150: 30, 1000: 200, 1500: 200, 5000: 500, 50000: 2000} {
-		if got := int(usualShare(pictures)*float64(pictures) + 0.5); got != want {
-			t.Errorf("of %d pictures %d are held out, want %d", pictures, got, want)
+	for images, want := range map[int]int{10: 2, 150: 30, 1000: 200, 1500: 200, 5000: 500, 50000: 2000} {
+		if got := int(usualShare(images)*float64(images) + 0.5); got != want {
+			t.Errorf("of %d pictures %d are held out, want %d", images, got, want)
 		}
 	}
 }

@@ -92,11 +92,11 @@ func (m *maker) write(r *recipe.Recipe) error {
 	return disk.Write(filepath.Join(m.work, File), 0o644, disk.Bytes(data))
 }
 
-// enough is the shorter side of a packed picture, in pixels: a quarter of it, cut out at random, nearly fills the largest network of a recipe.
+// enough is the shorter side of a packed image, in pixels: a quarter of it, cut out at random, nearly fills the largest network of a recipe.
 // Photographs of phones would take longer to decode than the student takes to learn from them.
 const enough = check.Side
 
-// pack packs the pictures, and tells the wish what they are like.
+// pack packs the images, and tells the wish what they are like.
 func (m *maker) pack(ctx context.Context, w *recipe.Wish) error {
 	parts, err := m.openLabelled(ctx)
 	if err != nil {
@@ -125,7 +125,7 @@ func (m *maker) pack(ctx context.Context, w *recipe.Wish) error {
 	return m.packAll(ctx, parts, unlabelled, w)
 }
 
-// packAll packs the pictures to measure with, from the other splits or else from all, and those to train on.
+// packAll packs the images to measure with, from the other splits or else from all, and those to train on.
 func (m *maker) packAll(ctx context.Context, parts dataset.Parts, unlabelled []dataset.Image, w *recipe.Wish) (err error) {
 	p, all, folder := &m.inputs, parts[0], check.Folder(parts, 0)
 	if p.labelled = all; len(all.Images) > 0 || len(unlabelled) == 0 {
@@ -165,13 +165,13 @@ func (m *maker) packAll(ctx context.Context, parts dataset.Parts, unlabelled []d
 	return m.split(ctx, w)
 }
 
-// openLabelled finds the user's pictures and says what it understood. Of the other splits it keeps those that can measure the first.
+// openLabelled finds the user's images and says what it understood. Of the other splits it keeps those that can measure the first.
 func (m *maker) openLabelled(ctx context.Context) (dataset.Parts, error) {
 	o := dataset.SourceOptions{Labels: m.Labels, Columns: m.Columns}
-	parts, err := m.openPictures(ctx, m.Pictures, o)
+	parts, err := m.openImages(ctx, m.Pictures, o)
 	if m.Classes != nil && errors.Is(err, dataset.ErrNotClasses) { // folders that --classes does not name give no labels anyway
 		o.Labels = dataset.LabelsFolders
-		parts, err = m.openPictures(ctx, m.Pictures, o)
+		parts, err = m.openImages(ctx, m.Pictures, o)
 	}
 	if err != nil {
 		return nil, err
@@ -194,8 +194,8 @@ func (m *maker) openLabelled(ctx context.Context) (dataset.Parts, error) {
 	return useful, nil
 }
 
-// openPictures finds the pictures of a place, which are read no larger than they are packed.
-func (m *maker) openPictures(ctx context.Context, place string, o dataset.SourceOptions) (dataset.Parts, error) {
+// openImages finds the images of a place, which are read no larger than they are packed.
+func (m *maker) openImages(ctx context.Context, place string, o dataset.SourceOptions) (dataset.Parts, error) {
 	parts, err := dataset.OpenParts(ctx, place, o)
 	if err != nil {
 		return nil, usage.Mark(err)
@@ -207,21 +207,21 @@ func (m *maker) openPictures(ctx context.Context, place string, o dataset.Source
 	return parts, nil
 }
 
-// packTest packs pictures to measure accuracies with.
+// packTest packs images to measure accuracies with.
 func (m *maker) packTest(ctx context.Context, s *dataset.Source, name string, w *recipe.Wish) error {
 	manifest, err := m.importInto(ctx, s, name)
 	m.result.HeldOut, w.Pictures.Held, w.Test = manifest.Count, manifest.Count, name
 	return err
 }
 
-// survey reads some pictures, and adds them to those that are reviewed.
+// survey reads some images, and adds them to those that are reviewed.
 func (m *maker) survey(ctx context.Context, s *dataset.Source, folder string, test bool, unit string) (*dataset.Survey, error) {
 	bar := m.Progress("reading", unit)
 	defer bar.Close()
 	return m.inputs.all.Add(ctx, s, folder, test, bar.Set)
 }
 
-// inspect surveys the pictures, and reports what their owner may want to know.
+// inspect surveys the images, and reports what their owner may want to know.
 func (m *maker) inspect(ctx context.Context, s *dataset.Source, folder string) (*dataset.Survey, error) {
 	survey, err := m.survey(ctx, s, folder, false, "images")
 	if err != nil {
@@ -235,7 +235,7 @@ func (m *maker) inspect(ctx context.Context, s *dataset.Source, folder string) (
 	return survey, nil
 }
 
-// byClass counts the pictures of each class.
+// byClass counts the images of each class.
 func byClass(s *dataset.Source) []int {
 	counts := make([]int, len(s.Classes))
 	for _, image := range s.Images {

@@ -17,7 +17,7 @@ import (
 	"pupil/storage/dataset"
 )
 
-// prepare decides how the packed pictures become views, and reports what that changes or drops. It refuses pictures that all give the same view.
+// prepare decides how the packed images become views, and reports what that changes or drops. It refuses images that all give the same view.
 func (m *maker) prepare(ctx context.Context, p *recipe.Pictures) error {
 	d, err := m.packed(ctx, dataset.SplitTrain)
 	if err != nil {
@@ -61,7 +61,7 @@ func (m *maker) warnUnread() {
 	warn(channels, "channels other than grey or RGB, which are dropped", "if they matter, save the three most informative ones as RGB")
 }
 
-// fitShape reports what becomes of the ends of long pictures, and gives strips enough pixels.
+// fitShape reports what becomes of the ends of long images, and gives strips enough pixels.
 func (m *maker) fitShape(p *recipe.Pictures, found appearance.Findings) {
 	if p.Long {
 		p.Side = max(p.Side, found.Length/4)
@@ -98,7 +98,7 @@ func (m *maker) chooseMirroring(p *recipe.Pictures, found appearance.Findings, c
 	}
 }
 
-// refuseIdentical returns an error if the pictures all give the same view, and draws some next to the job's folder.
+// refuseIdentical returns an error if the images all give the same view, and draws some next to the job's folder.
 func (m *maker) refuseIdentical(ctx context.Context, sample appearance.Sample, found appearance.Findings, whole bool) error {
 	const size = 224 // pixels of the largest student
 	view, err := augment.New(augment.Config{Size: size, Channels: 3, Tones: found.Tones, Crop: augment.Crop{Squash: whole}})

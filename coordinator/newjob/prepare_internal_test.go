@@ -13,7 +13,7 @@ import (
 	"pupil/internal/tools/testfile"
 )
 
-// prepared packs and prepares so many pictures, in the classes a1 and a2.
+// prepared packs and prepares so many images, in the classes a1 and a2.
 func prepared(t *testing.T, count int, draw func(i int) image.Image) (m *maker, p recipe.Pictures, said string, err error) {
 	root := t.TempDir()
 	for i := range count {
@@ -46,7 +46,7 @@ func TestPrepareDrawings(t *testing.T) {
 	}
 }
 
-func TestPicturesThatAreAllAlikeAreShown(t *testing.T) {
+func TestImagesThatAreAllAlikeAreShown(t *testing.T) {
 	m, _, _, err := prepared(t, 6, func(i int) image.Image { return image.NewGray(image.Rect(0, 0, 20+i, 20)) })
 	if _, missing := os.Stat(m.Folder + "-alike.png"); !errors.Is(err, ErrUsage) || !strings.Contains(err.Error(), "job-alike.png") || missing != nil {
 		t.Errorf("%v; the sheet: %v", err, missing)

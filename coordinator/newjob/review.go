@@ -18,7 +18,7 @@ import (
 // featuresFile is in the job's folder while it is made: what the teacher has seen.
 const featuresFile = "features.jsonl"
 
-// review checks the pictures as `coordinator check` does, with the features that the teacher has computed anyway. It holds the series that these
+// review checks the images as `coordinator check` does, with the features that the teacher has computed anyway. It holds the series that these
 // show out whole, and leaves for the run what bears on its accuracies.
 func (m *maker) review(ctx context.Context, w *recipe.Wish) error {
 	p := &m.inputs
@@ -27,7 +27,7 @@ func (m *maker) review(ctx context.Context, w *recipe.Wish) error {
 		return err
 	}
 	m.result.Checked, m.result.Findings = r.Pictures, r.Highlights()
-	if look := m.result.Look; p.autoSplit && look != nil && look.Seen == look.Images && w.Labelled == 0 { // else the run would have to look at other pictures
+	if look := m.result.Look; p.autoSplit && look != nil && look.Seen == look.Images && w.Labelled == 0 { // else the run would have to look at other images
 		p.survey.Join(r.Groups())
 		if err := m.split(ctx, w); err != nil {
 			return err
@@ -55,7 +55,7 @@ func (m *maker) review(ctx context.Context, w *recipe.Wish) error {
 	return known.Write(ctx, b)
 }
 
-// check reviews the pictures that the teacher has seen, or else all by their pixels.
+// check reviews the images that the teacher has seen, or else all by their pixels.
 func (m *maker) check(ctx context.Context) (*check.Result, error) {
 	p := &m.inputs
 	features, err := takeFeatures(filepath.Join(m.work, featuresFile))
@@ -71,7 +71,7 @@ func (m *maker) check(ctx context.Context) (*check.Result, error) {
 	return p.all.Review(ctx, nil, 0)
 }
 
-// takeFeatures reads features by their pictures' sums, and removes their file. There are none if no teacher has looked.
+// takeFeatures reads features by their images' sums, and removes their file. There are none if no teacher has looked.
 func takeFeatures(file string) (map[string][]float32, error) {
 	f, err := os.Open(file)
 	if errors.Is(err, os.ErrNotExist) {
@@ -95,7 +95,7 @@ func takeFeatures(file string) (map[string][]float32, error) {
 	return features, os.Remove(file)
 }
 
-// leaks returns the digest of the held-out pictures, and how many of them have their like among those to train on.
+// leaks returns the digest of the held-out images, and how many of them have their like among those to train on.
 func (m *maker) leaks(ctx context.Context, folder string, r *check.Result) (digest string, leaked int, err error) {
 	test, err := m.packed(ctx, folder)
 	if err != nil {

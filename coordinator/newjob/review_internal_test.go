@@ -16,7 +16,7 @@ import (
 	"pupil/storage/dataset"
 )
 
-// torn counts the groups of pictures that are both held out and trained on. groups has them by their sums.
+// torn counts the groups of images that are both held out and trained on. groups has them by their sums.
 func torn(t *testing.T, m *maker, groups map[string]int) int {
 	t.Helper()
 	held, both := map[int]bool{}, map[int]bool{}
@@ -68,7 +68,7 @@ func TestClipsAreHeldOutWhole(t *testing.T) {
 	}
 }
 
-// TestScenesAreHeldOutWhole: series that only the teacher's features show change the split, if it has seen all pictures. Else the run is told of the leak.
+// TestScenesAreHeldOutWhole: series that only the teacher's features show change the split, if it has seen all images. Else the run is told of the leak.
 func TestScenesAreHeldOutWhole(t *testing.T) {
 	root, groups := t.TempDir(), map[string]int{}
 	var rows bytes.Buffer

@@ -97,7 +97,7 @@ func (m *maker) startBeforeRefit(ctx context.Context, w *recipe.Wish) error {
 	return err
 }
 
-// warnSeen warns of held-out pictures that a trained network, which may be nil, has learned.
+// warnSeen warns of held-out images that a trained network, which may be nil, has learned.
 func (m *maker) warnSeen(ctx context.Context, flag string, model *recipe.Model, test string) error {
 	if model == nil || test == "" {
 		return nil
@@ -117,7 +117,7 @@ func (m *maker) warnSeen(ctx context.Context, flag string, model *recipe.Model, 
 	return nil
 }
 
-// sums are those of the pictures of a dataset in the job's folder.
+// sums are those of the images of a dataset in the job's folder.
 func (m *maker) sums(ctx context.Context, folder string) ([]string, error) {
 	d, err := m.packed(ctx, folder)
 	if err != nil {

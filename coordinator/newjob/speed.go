@@ -38,7 +38,7 @@ func (m *maker) extractionMinutes(here float64) float64 {
 	return max(here, pace(r.Look)*float64(r.Look.Images)) * float64(system.Cores()) / float64(r.Machines*r.Cores)
 }
 
-// fit shares the job among the machines and gives it its length. Where so few passes over the pictures fit into the time that a faster network would learn
+// fit shares the job among the machines and gives it its length. Where so few passes over the images fit into the time that a faster network would learn
 // more, it is taken.
 func (m *maker) fit(ctx context.Context, r *recipe.Recipe) (err error) {
 	for {

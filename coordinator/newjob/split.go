@@ -12,19 +12,19 @@ import (
 	"pupil/storage/dataset"
 )
 
-// inputs is the user's pictures, which stay open until the job is made: what the teacher sees can change which ones are held out.
+// inputs is the user's images, which stay open until the job is made: what the teacher sees can change which ones are held out.
 type inputs struct {
 	sources    []*dataset.Source
 	all        check.Collection
 	labelled   *dataset.Source
-	survey     *dataset.Survey // of labelled; nil: it has no pictures
+	survey     *dataset.Survey // of labelled; nil: it has no images
 	unlabelled []dataset.Image
-	autoSplit  bool          // the user has held out no pictures, so some are chosen here
+	autoSplit  bool          // the user has held out no images, so some are chosen here
 	pixels     *check.Result // the review of labelled by its pixels, if ours
 
 	held    []dataset.Image // as they are packed, if ours
 	splits  int             // how often that was done
-	leftOut int             // pictures that were left out before
+	leftOut int             // images that were left out before
 }
 
 func (p *inputs) close() {
@@ -40,7 +40,7 @@ func (m *maker) few() bool {
 	return m.HoldOut == 0 && labels <= min(each*len(m.inputs.labelled.Classes), most)
 }
 
-// split packs the pictures to train on, and those to hold out unless the user has chosen them. Called again, it packs them again if other ones are to be held out.
+// split packs the images to train on, and those to hold out unless the user has chosen them. Called again, it packs them again if other ones are to be held out.
 func (m *maker) split(ctx context.Context, w *recipe.Wish) error {
 	p := &m.inputs
 	train, held := new(*p.labelled), &dataset.Source{}
@@ -104,10 +104,10 @@ func (m *maker) prepareHoldOut(ctx context.Context, start *recipe.Model) (err er
 	return err
 }
 
-// usualShare is the share of the pictures that are held out: a tenth, but 200 pictures at least, since with fewer an accuracy is uncertain by
+// usualShare is the share of the images that are held out: a tenth, but 200 images at least, since with fewer an accuracy is uncertain by
 // more than three points, as long as that is not more than a fifth; and not more than 2,000, which give one point.
-func usualShare(pictures int) float64 {
+func usualShare(images int) float64 {
 	const least, most = 200, 2000
-	n := float64(pictures)
+	n := float64(images)
 	return min(max(0.1*n, min(least, 0.2*n)), most) / n
 }

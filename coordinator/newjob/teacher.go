@@ -14,10 +14,10 @@ import (
 	"pupil/internal/models/stock"
 )
 
-// SheetFile is in the job's folder, and shows the unlabelled pictures that each class has caught.
+// SheetFile is in the job's folder, and shows the unlabelled images that each class has caught.
 const SheetFile = "caught.png"
 
-// Trial is how a teacher has done on a sample of the labelled pictures.
+// Trial is how a teacher has done on a sample of the labelled images.
 type Trial struct {
 	Teacher  string  `json:"teacher"`
 	Accuracy float64 `json:"accuracy"` // of a head on its features, by cross-validation
@@ -30,11 +30,11 @@ const (
 	trialShare     = 0.15 // of the minutes that the first teacher's trial may take
 	slower         = 2.5  // how many times as long SigLIP takes as DINOv2
 	worthIt        = 0.02 // of accuracy, that it must gain
-	enoughLabelled = 2000 // labelled pictures that a teacher should have the time to see
-	compared       = 1000 // held-out pictures that it sees at the end of a run, at most
+	enoughLabelled = 2000 // labelled images that a teacher should have the time to see
+	compared       = 1000 // held-out images that it sees at the end of a run, at most
 )
 
-// teach prepares the teacher of a job with a head: it is chosen, and looks at the pictures, both within the job's minutes. It returns the minutes that the
+// teach prepares the teacher of a job with a head: it is chosen, and looks at the images, both within the job's minutes. It returns the minutes that the
 // run will need to look at the rest.
 func (m *maker) teach(ctx context.Context, w *recipe.Wish) (minutes float64, err error) {
 	m.until = time.Now().Add(time.Duration(m.Minutes * float64(time.Minute)))
@@ -65,7 +65,7 @@ func (m *maker) teach(ctx context.Context, w *recipe.Wish) (minutes float64, err
 // left are the minutes that teachers may still take.
 func (m *maker) left() float64 { return max(time.Until(m.until).Minutes(), 0.001) }
 
-// pace is the minutes that a teacher takes for a picture; 0: it has found too many in the cache to measure it.
+// pace is the minutes that a teacher takes for an image; 0: it has found too many in the cache to measure it.
 func pace(look *wire.Look) float64 {
 	if computed := look.Seen - look.Cached; computed > look.Cached/10 {
 		return look.Seconds / 60 / float64(computed)
@@ -73,13 +73,13 @@ func pace(look *wire.Look) float64 {
 	return 0
 }
 
-// try measures the teacher of a wish on so many labelled pictures, or on as many as the minutes allow.
-func (m *maker) try(ctx context.Context, w recipe.Wish, pictures int, minutes float64) (*wire.Look, error) {
-	w.Labelled = pictures
+// try measures the teacher of a wish on so many labelled images, or on as many as the minutes allow.
+func (m *maker) try(ctx context.Context, w recipe.Wish, images int, minutes float64) (*wire.Look, error) {
+	w.Labelled = images
 	return m.watch(ctx, w, "trying "+w.Teacher.Architecture, minutes, "--trial")
 }
 
-// challenge tries SigLIP on the pictures of DINOv2's trial if it could see all others in time, and takes it if it is clearly better. It returns the trial
+// challenge tries SigLIP on the images of DINOv2's trial if it could see all others in time, and takes it if it is clearly better. It returns the trial
 // of the one that teaches.
 func (m *maker) challenge(ctx context.Context, w *recipe.Wish, first *wire.Look) (*wire.Look, error) {
 	m.result.Trials = []Trial{{stock.DINOv2.Name, first.Accuracy, first.Tried, true}}
@@ -139,7 +139,7 @@ func rivalMinutes(first *wire.Look, needed int, downloaded bool) float64 {
 	return loading + margin*slower*each*float64(max(needed, 2*first.Seen)) // its trial gets half of the time
 }
 
-// sort has the teacher look at the pictures, which fills the feature cache for the run, and reports what it makes of them. each is its pace, if that is known.
+// sort has the teacher look at the images, which fills the feature cache for the run, and reports what it makes of them. each is its pace, if that is known.
 func (m *maker) sort(ctx context.Context, w *recipe.Wish, each float64) (minutes float64, err error) {
 	look, err := m.watch(ctx, *w, "extracting features", m.left(), "--sheet", filepath.Join(m.work, SheetFile), "--features", filepath.Join(m.work, featuresFile))
 	if err != nil {
@@ -163,7 +163,7 @@ func (m *maker) sort(ctx context.Context, w *recipe.Wish, each float64) (minutes
 	if pace(look) > 0 {
 		each = pace(look)
 	}
-	if time.Now().After(m.until) { // else it has seen the held-out pictures too
+	if time.Now().After(m.until) { // else it has seen the held-out images too
 		w.Reserved = each * float64(min(w.Pictures.Held, compared))
 	}
 	if minutes = each * float64(look.Images-look.Seen); minutes >= 1 {

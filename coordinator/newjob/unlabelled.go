@@ -16,7 +16,7 @@ import (
 	"pupil/storage/dataset"
 )
 
-// relabel gives a source other classes, by their names. Pictures of the rest lose their label, and keep their folder in their name.
+// relabel gives a source other classes, by their names. Images of the rest lose their label, and keep their folder in their name.
 func relabel(s *dataset.Source, classes []string) {
 	labels := make([]int, len(s.Classes))
 	for i, class := range s.Classes {
@@ -34,7 +34,7 @@ func relabel(s *dataset.Source, classes []string) {
 	s.Classes = classes
 }
 
-// separate takes the pictures without a label out of a source, if the user has asked to learn from such; else unlabelled is nil.
+// separate takes the images without a label out of a source, if the user has asked to learn from such; else unlabelled is nil.
 func (m *maker) separate(s *dataset.Source) (unlabelled []dataset.Image, err error) {
 	classes := slices.DeleteFunc(slices.Clone(s.Classes), check.IsUnlabelled)
 	partly := len(classes) > 0 && slices.ContainsFunc(s.Images, func(image dataset.Image) bool { return image.Label < 0 })
@@ -70,14 +70,14 @@ func some(names []string) string {
 	return fmt.Sprintf("%s and %d more", strings.Join(names[:most], ", "), len(names)-most)
 }
 
-// addUnlabelled adds the unlabelled pictures to those to train on, but for copies of these and of the held-out ones. It tells p their shape.
+// addUnlabelled adds the unlabelled images to those to train on, but for copies of these and of the held-out ones. It tells p their shape.
 func (m *maker) addUnlabelled(ctx context.Context, unlabelled []dataset.Image, folder string, p *recipe.Pictures) error {
 	if len(unlabelled) == 0 {
 		return nil
 	}
 	known := map[string]bool{}
-	for _, picture := range m.inputs.all.Pictures {
-		known[picture.Sum] = true
+	for _, img := range m.inputs.all.Pictures {
+		known[img.Sum] = true
 	}
 	survey, err := m.survey(ctx, &dataset.Source{Place: m.inputs.labelled.Place, Images: unlabelled}, folder, false, "unlabelled images")
 	if err != nil {
@@ -99,15 +99,15 @@ func (m *maker) addUnlabelled(ctx context.Context, unlabelled []dataset.Image, f
 	return nil
 }
 
-// openUnlabelled finds the pictures of --unlabelled, whatever folders they are in.
+// openUnlabelled finds the images of --unlabelled, whatever folders they are in.
 func (m *maker) openUnlabelled(ctx context.Context) (*dataset.Source, error) {
-	parts, err := m.openPictures(ctx, m.Unlabelled, dataset.SourceOptions{Labels: dataset.LabelsNone})
+	parts, err := m.openImages(ctx, m.Unlabelled, dataset.SourceOptions{Labels: dataset.LabelsNone})
 	if err != nil {
 		return nil, fmt.Errorf("--unlabelled: %w", err)
 	}
 	s := parts[0]
 	for i := range s.Images {
-		s.Images[i].Name = path.Join("--unlabelled", s.Images[i].Name) // so that it cannot be the name of another picture
+		s.Images[i].Name = path.Join("--unlabelled", s.Images[i].Name) // so that it cannot be the name of another image
 	}
 	m.warnOtherFiles(s)
 	for _, text := range s.Notes {

@@ -14,13 +14,13 @@ import (
 	"pupil/internal/tools/testfile"
 )
 
-// album writes pictures into a new folder. Each folder in it gets those of a range of numbers, and a number always gives the same picture.
+// album writes images into a new folder. Each folder in it gets those of a range of numbers, and a number always gives the same image.
 func album(t *testing.T, folders map[string][2]int) string {
 	t.Helper()
 	root := t.TempDir()
 	for folder, numbers := range folders {
 		for i := numbers[0]; i < numbers[1]; i++ {
-			picture(t, filepath.Join(root, folder, fmt.Sprint(i-numbers[0], ".png")), color.RGBA{uint8(40 * i), uint8(67 * i), uint8(5 * i), 255})
+			img(t, filepath.Join(root, folder, fmt.Sprint(i-numbers[0], ".png")), color.RGBA{uint8(40 * i), uint8(67 * i), uint8(5 * i), 255})
 		}
 	}
 	return root
@@ -34,11 +34,11 @@ func quiet(t *testing.T, c Config, notices *[]string) *maker {
 func TestHeaps(t *testing.T) {
 	type folders = map[string][2]int
 	for name, c := range map[string]struct {
-		pictures, unlabelled folders
-		classes              []string
-		labelled             []int
-		pool, held           int
-		said                 string
+		images, unlabelled folders
+		classes            []string
+		labelled           []int
+		pool, held         int
+		said               string
 	}{
 		"beside the labels": {folders{"a": {0, 5}, "b": {5, 10}}, folders{"x": {10, 13}, "a": {13, 17}}, nil, []int{5, 5}, 7, 0, ""},
 		"among the classes": {folders{"a": {0, 5}, "b": {5, 10}, "Unlabeled": {10, 16}}, folders{"": {16, 18}}, nil, []int{5, 5}, 8, 0, ""},
@@ -49,7 +49,7 @@ func TestHeaps(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			var notices []string
-			m, w := quiet(t, Config{Pictures: album(t, c.pictures), Classes: c.classes}, &notices), recipe.Wish{}
+			m, w := quiet(t, Config{Pictures: album(t, c.images), Classes: c.classes}, &notices), recipe.Wish{}
 			if c.unlabelled != nil {
 				m.Unlabelled = album(t, c.unlabelled)
 			}
@@ -73,7 +73,7 @@ func TestAHeapNeedsClasses(t *testing.T) {
 	}
 }
 
-func TestLongPicturesAreSeenWhole(t *testing.T) {
+func TestLongImagesAreSeenWhole(t *testing.T) {
 	for width, want := range map[int]bool{30: false, 40: true} {
 		root := t.TempDir()
 		for i := range 6 {

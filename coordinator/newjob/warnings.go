@@ -18,14 +18,14 @@ func (m *maker) warn(format string, args ...any) {
 	m.Notice("warning: " + text)
 }
 
-// warnOtherFiles warns of files that are no pictures.
+// warnOtherFiles warns of files that are no images.
 func (m *maker) warnOtherFiles(s *dataset.Source) {
 	for _, text := range s.Unread() {
 		m.warn("%s", text)
 	}
 }
 
-// reportDuplicates reports pictures that are there several times, those under different classes by name.
+// reportDuplicates reports images that are there several times, those under different classes by name.
 func (m *maker) reportDuplicates(all []dataset.Twins) {
 	const most = 5 // that are named
 	conflicts := slices.DeleteFunc(slices.Clone(all), func(t dataset.Twins) bool { return !t.Torn })
@@ -40,7 +40,7 @@ func (m *maker) reportDuplicates(all []dataset.Twins) {
 	}
 }
 
-// reportNearDuplicates reports pictures that only look like others.
+// reportNearDuplicates reports images that only look like others.
 func (m *maker) reportNearDuplicates(survey *dataset.Survey) {
 	if survey.Copies > 0 {
 		m.Notice(fmt.Sprintf("%s again in another size or quality; these copies are kept in the same split", areThere(survey.Copies)))
@@ -51,11 +51,11 @@ func (m *maker) reportNearDuplicates(survey *dataset.Survey) {
 	}
 }
 
-func areThere(pictures int) string {
-	if pictures == 1 {
+func areThere(images int) string {
+	if images == 1 {
 		return "1 image appears"
 	}
-	return fmt.Sprintf("%d images appear", pictures)
+	return fmt.Sprintf("%d images appear", images)
 }
 
 // compareClasses reports classes that only one of two splits has.

@@ -82,7 +82,7 @@ func (m *maker) open(ctx context.Context, flag, address, folder string) (*recipe
 }
 
 // keep copies a model into the job's folder, so that this can be moved, and returns its path in there. A run's student takes the run's record along, which
-// says what pictures it has seen.
+// says what images it has seen.
 func (m *maker) keep(ctx context.Context, found *weights.Model, address, folder string) (string, error) {
 	info, err := os.Stat(address)
 	if err != nil {
@@ -130,7 +130,7 @@ func (m *maker) place(model *recipe.Model) string {
 	return filepath.Join(m.work, model.Location)
 }
 
-// quantize lets the teacher compute in int8 where that is faster, unless it changes its features too much on the user's pictures.
+// quantize lets the teacher compute in int8 where that is faster, unless it changes its features too much on the user's images.
 func (m *maker) quantize(ctx context.Context, w *recipe.Wish) error {
 	most := 0.03
 	if w.Head { // which is fitted to the changed features

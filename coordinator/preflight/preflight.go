@@ -164,7 +164,7 @@ func list(names []string) string {
 func (f *Findings) size(ctx context.Context, s *job.Spec, d *dataset.Dataset) {
 	const (
 		sample   = 50 // images
-		enlarged = 2  // times, from where on there is nothing to see in the larger picture
+		enlarged = 2  // times, from where on there is nothing to see in the larger image
 		reduced  = 6  // times, from where on most is lost
 	)
 	var sides []int

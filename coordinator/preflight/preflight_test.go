@@ -16,7 +16,7 @@ import (
 	"pupil/storage/dataset"
 )
 
-// folder makes one with n grey pictures of 32 x 32 in each class; without classes they have no labels.
+// folder makes one with n grey images of 32 x 32 in each class; without classes they have no labels.
 func folder(t *testing.T, n int, classes ...string) string {
 	t.Helper()
 	root := t.TempDir()
@@ -38,7 +38,7 @@ func packed(t *testing.T, n int, classes ...string) string {
 	return pack(t, folder(t, n, classes...))
 }
 
-// heavy packs pictures of more than a megabyte.
+// heavy packs images of more than a megabyte.
 func heavy(t *testing.T) string {
 	t.Helper()
 	root := folder(t, 4, "cat", "dog")

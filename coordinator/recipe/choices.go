@@ -23,7 +23,7 @@ func networks(w Wish) []network {
 			}
 		}
 		for len(all) > 1 && 4*all[0].size > 5*w.Pictures.Side && all[1].size >= w.Pictures.Side {
-			all = all[1:] // larger ones show nothing more of small pictures
+			all = all[1:] // larger ones show nothing more of small images
 		}
 		return all
 	}
@@ -41,7 +41,7 @@ func networks(w Wish) []network {
 	}
 }
 
-// transferred are the students of the default recipe. The first stages of a network for ImageNet suit most pictures as they are, and take most of its
+// transferred are the students of the default recipe. The first stages of a network for ImageNet suit most images as they are, and take most of its
 // time, which brings more when it goes into pixels (docs/few-labels.md).
 func transferred(w Wish) (all []network) {
 	s := w.Start
@@ -58,7 +58,7 @@ func transferred(w Wish) (all []network) {
 }
 
 const (
-	small   = 48  // pixels: below, networks for ImageNet's pictures see next to nothing
+	small   = 48  // pixels: below, networks for ImageNet's images see next to nothing
 	least   = 28  // pixels: the smallest input of a network
 	largest = 512 // and the largest
 	many    = 10000
@@ -119,7 +119,7 @@ func (r *Recipe) writeModel(key, hashKey string, m *Model, why string) {
 func (r *Recipe) writeTeacher() {
 	w, f := r.request, &r.file
 	r.writeModel("teacher.model", "teacher.sha256", w.Teacher, "the trained network to learn from")
-	const reduced = 128 // pixels at which a network for ImageNet is nearly as good on small pictures (docs/loss.md)
+	const reduced = 128 // pixels at which a network for ImageNet is nearly as good on small images (docs/loss.md)
 	size, why := w.Teacher.Size, "input size in pixels; it works best at the size that it was trained with"
 	if general := w.Teacher.Outputs == 0 || w.Teacher.Outputs == 1000; general && !w.answers() && w.Pictures.Side <= reduced && size > reduced {
 		size, why = reduced-reduced%max(1, w.Teacher.Patch), fmt.Sprintf("input size in pixels; its native %d would be slower and add no detail", size)
@@ -194,14 +194,14 @@ func (r *Recipe) writeViews() {
 		f.set("views.levels", w.Pictures.Levels, "the values mapped to black and white in images with more than 8 bits")
 	}
 	least, light := 0.25, 0.4
-	if w.transfers() { // which has few epochs, and one answer for all views of a picture
+	if w.transfers() { // which has few epochs, and one answer for all views of an image
 		least, light = 0.5, 0.2
 	}
 	view := "views.student."
 	if w.live() {
 		view = "views.teacher."
 	}
-	if r.net.size <= small { // a part of a small picture, made larger, would be blurred
+	if r.net.size <= small { // a part of a small image, made larger, would be blurred
 		f.set(view+"shift", 0.0625, "small random shifts")
 	} else {
 		f.set(view+"crop.scale", [2]float64{least, 1}, "random crops")
@@ -213,7 +213,7 @@ func (r *Recipe) writeViews() {
 		f.set(view+"flip", 0.5, "probability of a horizontal flip; use 0 if left and right matter")
 	}
 	measured := w.Pictures.Levels != [2]float64{} || w.Pictures.Faint != [2]float64{} // the exact values may be what distinguishes classes
-	if !measured && (r.net.size > small || w.Pictures.Train < many) {                 // of many small pictures the colours vary enough: more only slows the learning down
+	if !measured && (r.net.size > small || w.Pictures.Train < many) {                 // of many small images the colours vary enough: more only slows the learning down
 		f.set(view+"brightness", light, "random changes of brightness")
 		f.set(view+"contrast", light, "")
 		if w.Pictures.Channels == 3 && !w.transfers() {
@@ -235,7 +235,7 @@ func (r *Recipe) writeNormalisation(view string, m *Model, why string) {
 		r.file.set("views."+view+".normalize.std", std, "")
 	}
 	known, inherits := m != nil && len(m.Mean) > 0, m == nil && p.Faint == [2]float64{} && r.request.Teacher != nil && len(r.request.Teacher.Mean) > 0
-	const usual = 0.15 // a deviation below this was made for faint pictures already
+	const usual = 0.15 // a deviation below this was made for faint images already
 	switch low, width := p.Faint[0], p.Faint[1]-p.Faint[0]; {
 	case known && width > 0 && slices.Min(m.Std) > usual:
 		var mean, std []float64
@@ -318,7 +318,7 @@ func (r *Recipe) writeOptimizer() {
 	}
 }
 
-// rare says whether the largest class has many times the pictures of the smallest.
+// rare says whether the largest class has many times the images of the smallest.
 func (p Pictures) rare() bool {
 	return len(p.Classes) > 1 && slices.Max(p.Classes) > 3*slices.Min(p.Classes)
 }

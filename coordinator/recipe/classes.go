@@ -11,8 +11,8 @@ import (
 // HeadMinutes is about how long the teacher's head takes to fit; 0 unless there are many classes.
 func (w Wish) HeadMinutes() float64 {
 	const (
-		sample = 20000  // labelled pictures that the fit uses at most, and unlabelled ones
-		pass   = 1.3e-6 // seconds for a picture and a class, with DINOv2's 384 features on a core of a Zen 5
+		sample = 20000  // labelled images that the fit uses at most, and unlabelled ones
+		pass   = 1.3e-6 // seconds for an image and a class, with DINOv2's 384 features on a core of a Zen 5
 	)
 	classes, labelled := len(w.Pictures.Classes), 0
 	if !w.Head || classes <= job.ManyClasses {
@@ -21,11 +21,11 @@ func (w Wish) HeadMinutes() float64 {
 	for _, n := range w.Pictures.Classes {
 		labelled += n
 	}
-	pictures := min(cmp.Or(w.Labelled, labelled), sample)
+	images := min(cmp.Or(w.Labelled, labelled), sample)
 	if unlabelled := w.Pictures.Train - labelled; unlabelled > 0 {
-		pictures = 3 * (pictures + min(unlabelled, sample)) // they take three passes
+		images = 3 * (images + min(unlabelled, sample)) // they take three passes
 	}
-	return pass * float64(pictures) * float64(classes) / 60
+	return pass * float64(images) * float64(classes) / 60
 }
 
 // bank is the job's evaluate.bank.
@@ -52,7 +52,7 @@ func (r *Recipe) checkpoints() int {
 func (r *Recipe) evaluationMinutes(step float64) float64 {
 	const (
 		forward = 1.0 / 3 // of a step
-		judged  = 1000    // pictures at each checkpoint
+		judged  = 1000    // images at each checkpoint
 	)
 	p, classes := r.request.Pictures, len(r.request.Pictures.Classes)
 	if classes <= job.ManyClasses {
@@ -60,9 +60,9 @@ func (r *Recipe) evaluationMinutes(step float64) float64 {
 	}
 	plan := job.Evaluate{Quick: true, Bank: r.request.bank()}.Plan(classes)
 	size := func(s job.Sample) int { return min(s.Training, p.Train) + min(s.Test, p.Held) }
-	pictures := r.checkpoints()*min(judged, p.Held) + size(plan.Student)
+	images := r.checkpoints()*min(judged, p.Held) + size(plan.Student)
 	if plan.Covers(plan.Untrained, classes) {
-		pictures += size(plan.Untrained)
+		images += size(plan.Untrained)
 	}
-	return forward * step * float64(pictures) / float64(r.request.smallest().batch()) / 60
+	return forward * step * float64(images) / float64(r.request.smallest().batch()) / 60
 }

@@ -5,7 +5,7 @@
 //
 //	mobilenet_v2_cifar of half width    8 epochs    78.6    with AdamW, rate 0.005    81.2    with Muon, rate 0.04
 //	resnet20 of width 1.5               8 epochs    85.2
-//	resnet10_cifar of half width        4 epochs    82.6    cropped from 0.6 of the picture on
+//	resnet10_cifar of half width        4 epochs    82.6    cropped from 0.6 of the image on
 //	plain8 with fewer channels          4 epochs    84.2    cropped, in as long    86.3    shifted by up to 2 pixels instead
 //	                                    8 epochs    87.7    shifted
 //	plain8                              4 epochs    87.8    shifted, in as long    18 epochs    90.6
@@ -25,7 +25,7 @@
 //
 // 2,763 photographs of flowers, starting from a MobileNetV2 of 0.35 width that knows ImageNet, with AdamW (± 1.6 points):
 //
-//	crops from 0.6 of the picture on    74.5    from 0.25 on, and other colours    76.2    (128 pixels, 30 epochs)
+//	crops from 0.6 of the image on    74.5    from 0.25 on, and other colours    76.2    (128 pixels, 30 epochs)
 //	40 epochs on 160 pixels             77.7    with mixup                         75.8    taught by the first student    77.8
 //
 // With half of them, 40 epochs and 96 pixels, ± 1.1 points:

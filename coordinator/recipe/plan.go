@@ -11,15 +11,15 @@ import (
 type plan struct {
 	machines int
 	each     int // lanes of a machine
-	pictures int // of a lane
+	images   int // of a lane
 }
 
 func (p plan) lanes() int { return p.machines * p.each }
-func (p plan) batch() int { return p.lanes() * p.pictures }
+func (p plan) batch() int { return p.lanes() * p.images }
 
 // Needs is what a job takes of a worker. With zeros, neither memory nor the network limits a plan.
 type Needs struct {
-	Shared, Lane, Picture int64 // bytes of memory: once, for each lane, and for each picture of a lane
+	Shared, Lane, Picture int64 // bytes of memory: once, for each lane, and for each image of a lane
 	Gradients             int64 // bytes that the machines sum in each step
 }
 
@@ -29,12 +29,12 @@ const (
 	leastSteps   = 400 // of a job whose batch has grown
 	leastInEpoch = 4   // steps
 
-	laneCost = 224 * 224 / 17e6 // pixels that take as long as a lane takes to sum a byte of gradients: one picture for MobileNetV3-Large
+	laneCost = 224 * 224 / 17e6 // pixels that take as long as a lane takes to sum a byte of gradients: one image for MobileNetV3-Large
 	sumRate  = 3e9 / 8          // bytes a second that a machine sends of the sums (docs/benchmarks.md)
-	usable   = 0.8              // share of a machine's memory; the rest is for pictures, kernels and the system
+	usable   = 0.8              // share of a machine's memory; the rest is for images, kernels and the system
 )
 
-// smallest is the plan for one small machine. Its batch is 64, and less where there are few pictures, so that an epoch has some steps.
+// smallest is the plan for one small machine. Its batch is 64, and less where there are few images, so that an epoch has some steps.
 func (w Wish) smallest() plan {
 	batch := 64
 	if w.transfers() && w.Pictures.Train < many { // more steps bring more than larger ones
@@ -52,7 +52,7 @@ func (w Wish) smallest() plan {
 
 // plans lists the ways to share a step, the smallest plan first.
 //
-// Only the default recipe, whose batch norms are frozen, gets small lanes and larger batches. Other students' norms see one lane alone: with 10,000 pictures of
+// Only the default recipe, whose batch norms are frozen, gets small lanes and larger batches. Other students' norms see one lane alone: with 10,000 images of
 // CIFAR-10 and 10 epochs, they reached 61.0% with 2 lanes of 32, 59.1% with 4 and 59.2% with 8 (two seeds).
 func (w Wish) plans() []plan {
 	first := w.smallest()
@@ -63,12 +63,12 @@ func (w Wish) plans() []plan {
 	if w.transfers() {
 		sizes, most = []int{8, 16, 32}, max(most, min(largestBatch, w.Pictures.Train/leastInEpoch))
 	}
-	sizes = append(sizes, first.pictures)
+	sizes = append(sizes, first.images)
 	slices.Sort(sizes)
-	for _, pictures := range slices.Compact(sizes) {
-		for machines := 1; machines <= min(w.Workers, most/pictures); machines++ {
-			for each := 1; each <= min(max(2, w.Threads), most/pictures/machines); each++ {
-				if p := (plan{machines, each, pictures}); 4*p.batch() >= 3*first.batch() && p.lanes() >= first.lanes() {
+	for _, images := range slices.Compact(sizes) {
+		for machines := 1; machines <= min(w.Workers, most/images); machines++ {
+			for each := 1; each <= min(max(2, w.Threads), most/images/machines); each++ {
+				if p := (plan{machines, each, images}); 4*p.batch() >= 3*first.batch() && p.lanes() >= first.lanes() {
 					all = append(all, p)
 				}
 			}
@@ -79,7 +79,7 @@ func (w Wish) plans() []plan {
 
 // work is how long some threads take for a machine's lanes, in the time that one takes for a pixel. Threads share about 0.9 of a lane (docs/benchmarks.md).
 func (r *Recipe) work(p plan, threads int) float64 {
-	lane := float64(p.pictures*r.net.size*r.net.size) + laneCost*float64(r.Needs.Gradients)
+	lane := float64(p.images*r.net.size*r.net.size) + laneCost*float64(r.Needs.Gradients)
 	if p.each < threads {
 		return lane * (0.1 + 0.9*float64(p.each)/float64(threads))
 	}
@@ -94,7 +94,7 @@ func (r *Recipe) step(p plan, measured float64) float64 {
 
 // memory is the bytes that a machine needs under a plan.
 func (r *Recipe) memory(p plan) int64 {
-	return r.Needs.Shared + int64(p.each)*(r.Needs.Lane+int64(p.pictures)*r.Needs.Picture)
+	return r.Needs.Shared + int64(p.each)*(r.Needs.Lane+int64(p.images)*r.Needs.Picture)
 }
 
 func (r *Recipe) fits(p plan) bool {
@@ -126,7 +126,7 @@ func (r *Recipe) choose(measured float64) {
 	all = slices.DeleteFunc(all, func(p plan) bool { return p.machines != fastest.machines || speed(p) < nearly*speed(fastest) })
 	r.plan = slices.MinFunc(all, func(a, b plan) int {
 		if !w.transfers() {
-			return cmp.Or(cmp.Compare(b.pictures, a.pictures), cmp.Compare(speed(b), speed(a)))
+			return cmp.Or(cmp.Compare(b.images, a.images), cmp.Compare(speed(b), speed(a)))
 		}
 		return cmp.Or(cmp.Compare(max(a.batch(), first.batch()), max(b.batch(), first.batch())), cmp.Compare(speed(b), speed(a)))
 	})
@@ -136,7 +136,7 @@ func (r *Recipe) choose(measured float64) {
 // measuring threads compute at once. It leaves out the teacher's look. fresh says whether it differs from the probe before.
 func (r *Recipe) Probe() (overrides []string, fresh bool) {
 	before := r.probe
-	r.probe = plan{1, min(r.plan.each, max(2, r.request.Measuring)), r.plan.pictures}
+	r.probe = plan{1, min(r.plan.each, max(2, r.request.Measuring)), r.plan.images}
 	overrides = []string{fmt.Sprint("batch=", r.probe.batch()), fmt.Sprint("lanes=", r.probe.lanes())}
 	return append(overrides, r.WithoutTeacher()...), r.probe != before
 }

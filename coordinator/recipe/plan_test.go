@@ -12,11 +12,11 @@ import (
 // mobileNet is what worker inspect reports for MobileNetV3-Large at 224 pixels.
 var mobileNet = recipe.Needs{Shared: 357e6, Lane: 17e6, Picture: 24e6, Gradients: 17e6}
 
-// planned is the default recipe for some machines, measured on two cores that take 12 ms each for a picture.
-func planned(t *testing.T, pictures, workers, cores int, memory int64, minutes float64) *recipe.Recipe {
+// planned is the default recipe for some machines, measured on two cores that take 12 ms each for an image.
+func planned(t *testing.T, images, workers, cores int, memory int64, minutes float64) *recipe.Recipe {
 	t.Helper()
 	w := wishes["default"]
-	w.Name, w.Train, w.Reserved, w.Pictures.Train, w.Minutes = "t", "train", 0, pictures, minutes
+	w.Name, w.Train, w.Reserved, w.Pictures.Train, w.Minutes = "t", "train", 0, images, minutes
 	w.Workers, w.Threads, w.Measuring, w.Memory = workers, cores, 2, memory
 	r, err := recipe.Choose(w)
 	if err != nil {
@@ -27,13 +27,13 @@ func planned(t *testing.T, pictures, workers, cores int, memory int64, minutes f
 	return r
 }
 
-// TestPlans: the batch grows with the cores and machines, as far as memory, time and the number of pictures allow.
+// TestPlans: the batch grows with the cores and machines, as far as memory, time and the number of images allow.
 func TestPlans(t *testing.T) {
 	for _, c := range []struct {
-		pictures, workers, cores int
-		memory                   int64
-		minutes                  float64
-		machines, lanes, batch   int
+		images, workers, cores int
+		memory                 int64
+		minutes                float64
+		machines, lanes, batch int
 	}{
 		{1500, 1, 2, 0, 30, 1, 2, 32},
 		{100000, 1, 2, 0, 30, 1, 2, 64},
@@ -47,7 +47,7 @@ func TestPlans(t *testing.T) {
 		{100000, 4, 2, 0, 30, 4, 8, 128},
 		{100000, 16, 16, 0, 30, 16, 96, 768},
 	} {
-		r := planned(t, c.pictures, c.workers, c.cores, c.memory, c.minutes)
+		r := planned(t, c.images, c.workers, c.cores, c.memory, c.minutes)
 		if s := r.Summary(); s.Machines != c.machines || s.Lanes != c.lanes || s.Batch != c.batch {
 			t.Errorf("%+v: got %+v", c, s)
 		}
@@ -56,19 +56,19 @@ func TestPlans(t *testing.T) {
 
 // Whatever the machines, a job is valid, keeps to its time and their memory, has a lane for each machine that it counts on, and says if that is not all.
 func TestPlansHold(t *testing.T) {
-	for _, pictures := range []int{3, 40, 1500, 1e6} {
+	for _, images := range []int{3, 40, 1500, 1e6} {
 		for _, workers := range []int{1, 3, 16, 1e6} {
 			for _, cores := range []int{1, 6, 64} {
 				for _, memory := range []int64{0, 3e9} {
-					r := planned(t, pictures, workers, cores, memory, 30)
-					s, spec, small := r.Summary(), jobOf(t, r), planned(t, pictures, 1, 2, 0, 30).Summary().Batch
+					r := planned(t, images, workers, cores, memory, 30)
+					s, spec, small := r.Summary(), jobOf(t, r), planned(t, images, 1, 2, 0, 30).Summary().Batch
 					each := int64(s.Lanes / s.Machines)
 					needs := mobileNet.Shared + each*mobileNet.Lane + int64(s.Batch/s.Machines)*mobileNet.Picture
 					said := slices.ContainsFunc(r.Warnings(), func(w string) bool { return strings.Contains(w, "machines can speed up") })
 					rate := 0.0003 * math.Sqrt(max(1, float64(s.Batch)/float64(small)))
 					if s.Lanes%s.Machines != 0 || s.Minutes > 30 || memory > 0 && needs > memory || said != (s.Machines < workers) ||
-						math.Abs(spec.Optimizer.LearningRate-rate) > 1e-5 || s.Batch > small && s.Epochs*float64(pictures/s.Batch) < 300 {
-						t.Errorf("%d pictures, %d machines with %d cores and %d bytes: %+v, rate %g, %q", pictures, workers, cores, memory, s, spec.Optimizer.LearningRate, r.Warnings())
+						math.Abs(spec.Optimizer.LearningRate-rate) > 1e-5 || s.Batch > small && s.Epochs*float64(images/s.Batch) < 300 {
+						t.Errorf("%d pictures, %d machines with %d cores and %d bytes: %+v, rate %g, %q", images, workers, cores, memory, s, spec.Optimizer.LearningRate, r.Warnings())
 					}
 				}
 			}

@@ -9,12 +9,12 @@ import (
 	"pupil/internal/base/plural"
 )
 
-// Pictures is what is known of somebody's pictures.
+// Pictures is what is known of somebody's images.
 type Pictures struct {
-	Train    int   // pictures to train on
-	Held     int   // pictures to measure accuracies with; 0: none
-	Classes  []int // pictures to train on of each class; empty: they have no labels
-	Sided    bool  // mirrored, a picture can be one of another class
+	Train    int   // images to train on
+	Held     int   // images to measure accuracies with; 0: none
+	Classes  []int // images to train on of each class; empty: they have no labels
+	Sided    bool  // mirrored, an image can be one of another class
 	Side     int   // median of their shorter sides, in pixels
 	Long     bool  // enough are far from square to squash all
 	Channels int   // 1: all are grey
@@ -30,7 +30,7 @@ type Model struct {
 	Location     string // as the job file names it
 	Architecture string
 	Width        float64
-	Size         int // of its pictures
+	Size         int // of its images
 	Channels     int
 	Features     int       // channels of its last map
 	Patch        int       // pixels of a side of a transformer's patches; 0: it is convolutional
@@ -47,15 +47,15 @@ type Model struct {
 // Wish is what somebody wants.
 type Wish struct {
 	Name        string // of the job
-	Train, Test string // where the packed pictures are, as the job file names them; Test "": nowhere
+	Train, Test string // where the packed images are, as the job file names them; Test "": nowhere
 	Refit       string // checksum of Test, if the last steps are to train on it too
 	Pictures    Pictures
 	Teacher     *Model  // nil: none
-	Expert      bool    // the teacher was trained on the pictures' classes
-	Head        bool    // the teacher sorts the pictures once, through a head, and the student learns these answers
+	Expert      bool    // the teacher was trained on the images' classes
+	Head        bool    // the teacher sorts the images once, through a head, and the student learns these answers
 	Prompt      string  // with which it reads the classes' names; "": it does not
-	Labelled    int     // pictures with a label that it has the time to see; 0: all
-	Reserved    float64 // of the minutes, for its look at the held-out pictures
+	Labelled    int     // images with a label that it has the time to see; 0: all
+	Reserved    float64 // of the minutes, for its look at the held-out images
 	Small       bool    // a faster student is worth some accuracy
 	Start       *Model  // nil: random weights
 	Minutes     float64 // that the run may take
@@ -81,13 +81,13 @@ type Recipe struct {
 	epochs, minutes float64 // that Fit has found
 }
 
-// network is the student that is trained, and on how large pictures.
+// network is the student that is trained, and on how large images.
 type network struct {
 	architecture string
 	width        float64
 	size         int
 	freeze       int     // stages
-	least        float64 // passes over the pictures that it should have: with fewer the next one is better
+	least        float64 // passes over the images that it should have: with fewer the next one is better
 }
 
 // Choose makes the recipe, but for how long the job trains: Fit says that.
@@ -185,7 +185,7 @@ func (r *Recipe) WithoutTeacher() []string {
 	return []string{"teacher=null", "loss=[{name: " + job.TermCrossEntropy + "}]"}
 }
 
-// cached reports whether the teacher's outputs for so many views of each picture fit on the disk. What does not would be computed again.
+// cached reports whether the teacher's outputs for so many views of each image fit on the disk. What does not would be computed again.
 func (w Wish) cached(views float64) bool {
 	values := w.Teacher.Features
 	if w.Expert {
@@ -197,7 +197,7 @@ func (w Wish) cached(views float64) bool {
 
 // The student sees the teacher's views, and learns them by heart if they come back often (docs/loss.md).
 const (
-	leastViews = 10   // of each picture
+	leastViews = 10   // of each image
 	uses       = 3    // of a view, at most
 	dominant   = 0.75 // share of a step from which on the teacher leaves little for a faster student to gain
 	patient    = 30   // epochs from which mixup gains more than the time that repeated views save

@@ -107,7 +107,7 @@ func TestFiles(t *testing.T) {
 	}
 }
 
-// TestMachines: a job that trains batch norms gets lanes of 16 pictures where that is much faster, and never smaller ones.
+// TestMachines: a job that trains batch norms gets lanes of 16 images where that is much faster, and never smaller ones.
 func TestMachines(t *testing.T) {
 	for _, c := range []struct{ workers, threads, lanes, epochs int }{{0, 1, 2, 18}, {1, 2, 2, 18}, {1, 8, 2, 18}, {1, 96, 4, 31}, {2, 2, 2, 32}, {3, 1, 3, 54}, {8, 8, 4, 55}} {
 		w := wishes["small"]

@@ -27,7 +27,7 @@ import (
 type Cluster struct {
 	Client  *api.Client
 	Name    string        // for people
-	Storage string        // URL below which the workers find the pictures, and leave the runs
+	Storage string        // URL below which the workers find the images, and leave the runs
 	NewRun  func() string // a name that no run has
 }
 
@@ -43,11 +43,11 @@ func (c *Cluster) workers(ctx context.Context) (workers, cores int, err error) {
 	return len(s.Workers), cores, nil
 }
 
-// sentFolder is where the pictures of a run lie, in its storage.
+// sentFolder is where the images of a run lie, in its storage.
 const sentFolder = "pictures"
 
 // trainOnCluster takes a training on the cluster from where it is to its end, and makes of it here what a run of this machine is. c is that
-// run; place is the storage of the cluster's. Unless the studio ends meanwhile, no pictures are left there.
+// run; place is the storage of the cluster's. Unless the studio ends meanwhile, no images are left there.
 func (s *Studio) trainOnCluster(ctx context.Context, name, place string, c local.Config, stop <-chan struct{}) (err error) {
 	there := s.config.Cluster
 	if there == nil {
@@ -218,7 +218,7 @@ func fetch(ctx context.Context, run storage.Bucket, folder string) error {
 	return nil
 }
 
-// forget removes the pictures from a run's storage, and their features, which reveal much of them.
+// forget removes the images from a run's storage, and their features, which reveal much of them.
 func forget(ctx context.Context, run storage.Bucket) error {
 	sent, err := run.List(ctx, sentFolder+"/")
 	features, unlisted := run.List(ctx, wire.FeaturesFolder+"/")

@@ -11,7 +11,7 @@ import (
 	"pupil/internal/tools/testfile"
 )
 
-// TestSend: a folder of pictures and a file of weights come to the cluster's storage, and what lies elsewhere stays there.
+// TestSend: a folder of images and a file of weights come to the cluster's storage, and what lies elsewhere stays there.
 func TestSend(t *testing.T) {
 	here, there := t.TempDir(), t.TempDir()
 	for _, name := range []string{"train/manifest.json", "net-1.pth", "other.pth"} {

@@ -1,17 +1,17 @@
 // Package studio is a web page for labelling images with a teacher's help, and for training, trying out and exporting a student. It uses the same code
 // as the commands, and keeps everything in one folder that the commands can use too:
 //
-//	pictures/CLASS/NAME.jpg       the user's pictures; the class "unlabelled" is the unlabelled set
+//	pictures/CLASS/NAME.jpg       the user's images; the class "unlabelled" is the unlabelled set
 //	removed/                      those that were taken out
 //	studio.json                   what the user has chosen
 //	dismissed.json                findings that the user has rejected
 //	cache/                        what package album has computed
 //	uploads/                      what has not arrived as a whole
-//	training-3/job/job.yaml       the third training: what coordinator init makes of the pictures,
+//	training-3/job/job.yaml       the third training: what coordinator init makes of the images,
 //	training-3/run/student/       and coordinator run of that
 //	training-3/names.json         what its classes are called now
-//	training-3/answers.json       what the student says to the pictures that were held out
-//	training-3/suspects.json      without a teacher: the training pictures that it takes for another class
+//	training-3/answers.json       what the student says to the images that were held out
+//	training-3/suspects.json      without a teacher: the training images that it takes for another class
 //
 // A [Project] changes the folder, and remembers how to undo it. Package album only reads it. A program that is killed at any moment leaves a folder that
 // opens again.

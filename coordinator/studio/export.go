@@ -57,10 +57,10 @@ func exports() (all []Export) {
 type facts struct {
 	Bytes    int64    `json:"bytes"`
 	Accuracy *float64 `json:"accuracy"` // null: not measured
-	HeldOut  bool     `json:"held_out"` // it was measured on pictures that the student was not trained on
+	HeldOut  bool     `json:"held_out"` // it was measured on images that the student was not trained on
 	Shorter  *struct {
 		Same float64 `json:"same"`
-	} `json:"shorter"` // of int8: the share of pictures that get the same class as in float32
+	} `json:"shorter"` // of int8: the share of images that get the same class as in float32
 	Usage string   `json:"usage"`
 	Notes []string `json:"notes"`
 }
@@ -159,7 +159,7 @@ func (s *Studio) convert(ctx context.Context, number int, e Export, folder strin
 	worker.Out, worker.Note = &out, func(text string) { f.Notes = append(f.Notes, text) }
 	err := worker.Run(ctx)
 	if _, refused := errors.AsType[*workercmd.Refusal](err); refused && e.int8 {
-		// The run no longer finds the pictures to calibrate with: the folder was moved, or a cluster has trained.
+		// The run no longer finds the images to calibrate with: the folder was moved, or a cluster has trained.
 		worker.Args, f.Notes = append(args, "--pictures", s.project.training(number, jobFolder, dataset.SplitTrain)), nil
 		err = worker.Run(ctx)
 	}

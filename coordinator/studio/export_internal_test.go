@@ -23,7 +23,7 @@ func TestStudentsFollowNames(t *testing.T) {
 	p := openTest(t)
 	testfile.Write(t, p.training(1, requestFile), []byte(`{"made": {"classes": ["a", "b", "c"]}}`))
 	for _, class := range []string{"a", "b", "c"} {
-		testfile.Write(t, p.path(picturesFolder, class, "1.png"), []byte(class))
+		testfile.Write(t, p.path(imagesFolder, class, "1.png"), []byte(class))
 	}
 	for _, step := range [][2]string{{"a", "x"}, {"x", "rose"}, {"b", "c"}} {
 		if _, err := p.RenameClass(step[0], step[1]); err != nil {

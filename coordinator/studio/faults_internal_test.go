@@ -27,10 +27,10 @@ func faulty(t *testing.T, files testdisk.State, try func(t *testing.T, x *testdi
 	})
 }
 
-// stored are the contents of all pictures, also of those that were removed, sorted.
+// stored are the contents of all images, also of those that were removed, sorted.
 func stored(t *testing.T, p *Project) (all []string) {
 	t.Helper()
-	for _, folder := range []string{p.path(picturesFolder), p.path(removedFolder)} {
+	for _, folder := range []string{p.path(imagesFolder), p.path(removedFolder)} {
 		for _, name := range testdisk.Files(folder) {
 			all = append(all, string(testfile.Read(t, filepath.Join(folder, name))))
 		}
@@ -61,20 +61,20 @@ func bring(t *testing.T, p *Project, u Upload, data []byte) error {
 	return err
 }
 
-// TestFaultsInUploads: a picture is there whole or not at all, and once after it is brought again.
+// TestFaultsInUploads: an image is there whole or not at all, and once after it is brought again.
 func TestFaultsInUploads(t *testing.T) {
-	picture := drawn(t, 1)
+	image := drawn(t, 1)
 	var archive bytes.Buffer
 	z := zip.NewWriter(&archive)
 	f, err := z.Create("rose/1.png")
 	if err == nil {
-		_, err = f.Write(picture)
+		_, err = f.Write(image)
 	}
 	if err = errors.Join(err, z.Close()); err != nil {
 		t.Fatal(err)
 	}
-	want := []string{string(picture)}
-	for name, data := range map[string][]byte{"1.png": picture, "photos.zip": archive.Bytes()} {
+	want := []string{string(image)}
+	for name, data := range map[string][]byte{"1.png": image, "photos.zip": archive.Bytes()} {
 		u := describe(t, "rose", name, data)
 		faulty(t, nil, func(t *testing.T, x *testdisk.Trial, p *Project) {
 			done := x.Do(func() error { return bring(t, p, u, data) })
@@ -88,9 +88,9 @@ func TestFaultsInUploads(t *testing.T) {
 	}
 }
 
-// TestFaultsInClasses: no picture is lost or doubled.
+// TestFaultsInClasses: no image is lost or doubled.
 func TestFaultsInClasses(t *testing.T) {
-	files := testdisk.State{picturesFolder + "/rose/1.png": "a", picturesFolder + "/rose/2.png": "b", picturesFolder + "/tulip/1.png": "c"}
+	files := testdisk.State{imagesFolder + "/rose/1.png": "a", imagesFolder + "/rose/2.png": "b", imagesFolder + "/tulip/1.png": "c"}
 	for _, to := range []string{"aster", "tulip", ""} {
 		faulty(t, files, func(t *testing.T, x *testdisk.Trial, p *Project) {
 			x.Do(func() error {

@@ -11,7 +11,7 @@ import (
 	"pupil/internal/app/album"
 )
 
-// editing wraps a route that changes the pictures' folders: the album reads them again before the page gets its answer.
+// editing wraps a route that changes the images' folders: the album reads them again before the page gets its answer.
 func (s *Studio) editing(f route) route {
 	return func(w http.ResponseWriter, r *http.Request) (any, error) {
 		v, err := f(w, r)
@@ -22,7 +22,7 @@ func (s *Studio) editing(f route) route {
 	}
 }
 
-// board answers with the sections of pictures that the page asks for. It waits a moment for the guesses to follow the last edit.
+// board answers with the sections of images that the page asks for. It waits a moment for the guesses to follow the last edit.
 func (s *Studio) board(w http.ResponseWriter, r *http.Request) (any, error) {
 	var q album.Query
 	if err := read(w, r, &q); err != nil {
@@ -41,7 +41,7 @@ func (s *Studio) board(w http.ResponseWriter, r *http.Request) (any, error) {
 	return map[string]any{"revision": revision, "sections": append([]album.Section{}, sections...)}, err
 }
 
-// label moves pictures, each to its own class, as one edit.
+// label moves images, each to its own class, as one edit.
 func (s *Studio) label(w http.ResponseWriter, r *http.Request) (any, error) {
 	var moves []move
 	if err := read(w, r, &moves); err != nil {
@@ -61,7 +61,7 @@ func (s *Studio) label(w http.ResponseWriter, r *http.Request) (any, error) {
 	return s.project.move(moves)
 }
 
-// dismiss remembers that a board of findings is wrong about some pictures.
+// dismiss remembers that a board of findings is wrong about some images.
 func (s *Studio) dismiss(w http.ResponseWriter, r *http.Request) (any, error) {
 	var body struct {
 		Board    string

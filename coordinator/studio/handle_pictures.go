@@ -10,8 +10,8 @@ import (
 	"pupil/internal/app/album"
 )
 
-// pictures lists a part of a class's, in the order of their names.
-func (s *Studio) pictures(_ http.ResponseWriter, r *http.Request) (any, error) {
+// images lists a part of a class's, in the order of their names.
+func (s *Studio) images(_ http.ResponseWriter, r *http.Request) (any, error) {
 	names, err := s.project.Pictures(r.FormValue("class"))
 	if err != nil {
 		return nil, err

@@ -92,7 +92,7 @@ func (s *Studio) removeStudent(w http.ResponseWriter, r *http.Request) (any, err
 	return nil, s.project.remove(n)
 }
 
-// Mistake is a picture that a student takes for another class than its label.
+// Mistake is an image that a student takes for another class than its label.
 type Mistake struct {
 	Answer
 	Here bool `json:"here"` // it still has that label
@@ -134,7 +134,7 @@ func (s *Studio) download(w http.ResponseWriter, r *http.Request) error {
 	return nil
 }
 
-// try asks the student in use about the picture in a request.
+// try asks the student in use about the image in a request.
 func (s *Studio) try(_ http.ResponseWriter, r *http.Request) (any, error) {
 	n, err := s.project.shown()
 	if err != nil {

@@ -40,7 +40,7 @@ func (s *Studio) routes() map[string]route {
 	return map[string]route{
 		"GET /state": s.state,
 
-		"GET /pictures":        s.pictures,
+		"GET /pictures":        s.images,
 		"POST /pictures/move":  s.editing(s.move),
 		"POST /classes/add":    s.editing(s.addClass),
 		"POST /classes/rename": s.editing(s.renameClass),
@@ -133,7 +133,7 @@ func answer(w http.ResponseWriter, v any, err error) {
 
 // read takes the JSON of a request.
 func read(w http.ResponseWriter, r *http.Request, to any) error {
-	const most = 64 << 20 // the names of some hundred thousand pictures
+	const most = 64 << 20 // the names of some hundred thousand images
 	d := json.NewDecoder(http.MaxBytesReader(w, r.Body, most))
 	if err := d.Decode(to); err != nil {
 		return &api.Error{Code: api.Invalid, Text: fmt.Sprintf("the request cannot be read: %v", err)}

@@ -42,7 +42,7 @@ func (h *history) push(e *edit) {
 	}
 }
 
-// upload is like edit, but joins the pictures that arrive one after the other. The caller holds Project.mu.
+// upload is like edit, but joins the images that arrive one after the other. The caller holds Project.mu.
 func (h *history) upload(change func(*edit) error) error {
 	const pause = 10 * time.Second
 	e := &edit{title: "added images"}

@@ -14,11 +14,11 @@ import (
 	"pupil/internal/tools/testfile"
 )
 
-// contents has the pictures and folders of a project, what is dismissed, and the names of its first student's classes.
+// contents has the images and folders of a project, what is dismissed, and the names of its first student's classes.
 func contents(t *testing.T, p *Project) map[string]string {
 	t.Helper()
 	all := map[string]string{}
-	err := filepath.WalkDir(p.path(picturesFolder), func(path string, e fs.DirEntry, err error) error {
+	err := filepath.WalkDir(p.path(imagesFolder), func(path string, e fs.DirEntry, err error) error {
 		if all[path] = ""; err == nil && !e.IsDir() {
 			all[path] = string(testfile.Read(t, path))
 		}
@@ -39,7 +39,7 @@ func TestUndo(t *testing.T) {
 	for seed := range uint64(20) {
 		p, r := openTest(t), random.New(random.PurposeTest, seed)
 		for i, class := range []string{"rose", "rose", "tulip", album.Unsorted} {
-			testfile.Write(t, p.path(picturesFolder, class, []string{"1.png", "2.png"}[i%2]), drawn(t, i))
+			testfile.Write(t, p.path(imagesFolder, class, []string{"1.png", "2.png"}[i%2]), drawn(t, i))
 		}
 		testfile.Write(t, p.training(1, namesFile), []byte(`{"rose": "rose", "tulip": "tulip"}`))
 		states := []map[string]string{contents(t, p)}
@@ -81,15 +81,15 @@ func TestUndo(t *testing.T) {
 func TestUndoAfterOutsideChange(t *testing.T) {
 	p := openTest(t)
 	for _, name := range []string{"1.png", "2.png"} {
-		testfile.Write(t, p.path(picturesFolder, "rose", name), []byte(name))
+		testfile.Write(t, p.path(imagesFolder, "rose", name), []byte(name))
 	}
 	if _, err := p.Move([]Picture{{"rose", "1.png"}, {"rose", "2.png"}}, "tulip"); err != nil {
 		t.Fatal(err)
 	}
-	testfile.Write(t, p.path(picturesFolder, "rose", "2.png"), []byte("new"))
+	testfile.Write(t, p.path(imagesFolder, "rose", "2.png"), []byte("new"))
 	err := p.undo(false)
-	got, _ := os.ReadFile(p.path(picturesFolder, "rose", "2.png"))
-	if !errors.Is(err, ErrMissing) || string(got) != "new" || !isThere(p.path(picturesFolder, "rose", "1.png")) || !isThere(p.path(picturesFolder, "tulip", "2.png")) {
+	got, _ := os.ReadFile(p.path(imagesFolder, "rose", "2.png"))
+	if !errors.Is(err, ErrMissing) || string(got) != "new" || !isThere(p.path(imagesFolder, "rose", "1.png")) || !isThere(p.path(imagesFolder, "tulip", "2.png")) {
 		t.Errorf("error %v, and there is %q", err, contents(t, p))
 	}
 }

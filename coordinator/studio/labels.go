@@ -22,7 +22,7 @@ func (p *Project) AddClass(typed string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return name, p.edit("added the class "+name, func(e *edit) error { return e.makeFolder(p.path(picturesFolder, name)) })
+	return name, p.edit("added the class "+name, func(e *edit) error { return e.makeFolder(p.path(imagesFolder, name)) })
 }
 
 // folderFor is the name of the folder for what someone has typed. That is one which is there already, if only the case of its letters differs.
@@ -32,7 +32,7 @@ func (p *Project) folderFor(typed string) (string, error) {
 			return "", err
 		}
 	}
-	entries, _ := os.ReadDir(p.path(picturesFolder)) // a failure shows in what follows
+	entries, _ := os.ReadDir(p.path(imagesFolder)) // a failure shows in what follows
 	name := typed
 	for _, e := range entries {
 		if e.Name() == typed {
@@ -58,7 +58,7 @@ func (p *Project) RenameClass(class, typed string) (string, error) {
 		return name, err
 	}
 	return name, p.edit(fmt.Sprintf("renamed %s to %s", class, name), func(e *edit) error {
-		to := p.path(picturesFolder, name)
+		to := p.path(imagesFolder, name)
 		old, err := os.Stat(from)
 		if err != nil {
 			return missing(err)
@@ -88,7 +88,7 @@ func (p *Project) merge(e *edit, class, into string) error {
 	return p.removeClass(e, class)
 }
 
-// RemoveClass takes a class out, with its pictures: they are kept among those that were removed.
+// RemoveClass takes a class out, with its images: they are kept among those that were removed.
 func (p *Project) RemoveClass(class string) error {
 	return p.edit("removed the class "+class, func(e *edit) error { return p.removeClass(e, class) })
 }
@@ -105,22 +105,22 @@ func (p *Project) removeClass(e *edit, class string) error {
 	return err
 }
 
-// move is a picture, and the class that it is to have; "": it is taken out.
+// move is an image, and the class that it is to have; "": it is taken out.
 type move struct {
 	Picture
 	To string `json:"to"`
 }
 
-// Move puts pictures into another class, or for "" takes them out: they are kept among those that were removed. It returns their new names.
-func (p *Project) Move(pictures []Picture, class string) ([]string, error) {
-	moves := make([]move, len(pictures))
-	for i, picture := range pictures {
-		moves[i] = move{picture, class}
+// Move puts images into another class, or for "" takes them out: they are kept among those that were removed. It returns their new names.
+func (p *Project) Move(images []Picture, class string) ([]string, error) {
+	moves := make([]move, len(images))
+	for i, image := range images {
+		moves[i] = move{image, class}
 	}
 	return p.move(moves)
 }
 
-// move continues after a picture that is missing, and then returns that error.
+// move continues after an image that is missing, and then returns that error.
 func (p *Project) move(moves []move) ([]string, error) {
 	names := make([]string, len(moves))
 	return names, p.edit(titleOf(moves), func(e *edit) (lost error) {
@@ -136,16 +136,16 @@ func (p *Project) move(moves []move) ([]string, error) {
 }
 
 func titleOf(moves []move) string {
-	pictures := plural.Count(len(moves), "image")
+	images := plural.Count(len(moves), "image")
 	switch {
 	case len(moves) == 0 || slices.ContainsFunc(moves, func(m move) bool { return m.To != moves[0].To }):
-		return "labelled " + pictures
+		return "labelled " + images
 	case moves[0].To == "":
-		return "removed " + pictures
+		return "removed " + images
 	case album.IsUnsorted(moves[0].To):
-		return "unlabelled " + pictures
+		return "unlabelled " + images
 	}
-	return fmt.Sprintf("labelled %s as %s", pictures, moves[0].To)
+	return fmt.Sprintf("labelled %s as %s", images, moves[0].To)
 }
 
 func (p *Project) moveOne(e *edit, m move) (name string, err error) {
@@ -157,7 +157,7 @@ func (p *Project) moveOne(e *edit, m move) (name string, err error) {
 		return "", missing(err)
 	}
 	if m.To == "" {
-		return e.setAside(from, p.path(removedFolder, m.Class), pictureName(m.Name))
+		return e.setAside(from, p.path(removedFolder, m.Class), imageName(m.Name))
 	}
 	to, err := p.folder(m.To)
 	if err == nil {
@@ -166,18 +166,18 @@ func (p *Project) moveOne(e *edit, m move) (name string, err error) {
 	if err != nil {
 		return "", err
 	}
-	name = free(to, pictureName(m.Name))
+	name = free(to, imageName(m.Name))
 	return name, e.rename(from, filepath.Join(to, name))
 }
 
-// gather moves the pictures that someone has put next to the classes' folders to the unsorted ones.
+// gather moves the images that someone has put next to the classes' folders to the unsorted ones.
 func (p *Project) gather() error {
-	entries, err := os.ReadDir(p.path(picturesFolder))
+	entries, err := os.ReadDir(p.path(imagesFolder))
 	for _, entry := range entries {
-		if name := entry.Name(); entry.Type().IsRegular() && !filetype.Leftover(name) && album.IsPicture(name) {
+		if name := entry.Name(); entry.Type().IsRegular() && !filetype.Leftover(name) && album.IsImage(name) {
 			p.mu.Lock()
-			to := p.path(picturesFolder, album.Unsorted)
-			err = cmp.Or(err, moveFile(p.path(picturesFolder, name), filepath.Join(to, free(to, name))))
+			to := p.path(imagesFolder, album.Unsorted)
+			err = cmp.Or(err, moveFile(p.path(imagesFolder, name), filepath.Join(to, free(to, name))))
 			p.mu.Unlock()
 		}
 	}
@@ -195,7 +195,7 @@ func (p *Project) dismissed() (map[string][]string, error) {
 	return dismissed, nil
 }
 
-// dismiss notes pictures, by their sums, that a board of findings is not to show again.
+// dismiss notes images, by their sums, that a board of findings is not to show again.
 func (p *Project) dismiss(board string, sums []string) error {
 	return p.edit("kept "+plural.Count(len(sums), "image"), func(e *edit) error {
 		dismissed, err := p.dismissed()

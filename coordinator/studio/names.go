@@ -15,7 +15,7 @@ import (
 	"pupil/storage/dataset"
 )
 
-const longestName = 120 // bytes of a class or a picture: with a number and an ending it is one that all systems take
+const longestName = 120 // bytes of a class or an image: with a number and an ending it is one that all systems take
 
 // className is the folder's name for what somebody calls a class. What no name of a file can have is replaced by signs that look alike.
 func className(typed string) (string, error) {
@@ -45,14 +45,14 @@ func fileName(text string) string {
 		return r
 	}, text)
 	text = strings.TrimSpace(text)
-	if strings.HasPrefix(text, ".") { // hidden ones are nobody's pictures
+	if strings.HasPrefix(text, ".") { // hidden ones are nobody's images
 		text = "\u2024" + text[1:]
 	}
 	return system.FileName(text)
 }
 
-// pictureName is the name of a picture's file in the folder of its class. below is its path there, or in what it was dropped with.
-func pictureName(below string) string {
+// imageName is the name of an image's file in the folder of its class. below is its path there, or in what it was dropped with.
+func imageName(below string) string {
 	name := fileName(strings.ReplaceAll(below, "/", "-"))
 	ending := path.Ext(name)
 	if len(ending) > longestName/2 {
@@ -72,9 +72,9 @@ func pictureName(below string) string {
 type Planned struct {
 	Class    string `json:"class"`          // "": it has none yet
 	Name     string `json:"name"`           // in the class
-	Archive  bool   `json:"archive"`        // its pictures are taken out of it
+	Archive  bool   `json:"archive"`        // its images are taken out of it
 	Refused  string `json:"refused"`        // why it is not taken; "": it is
-	Unsorted bool   `json:"heap,omitempty"` // of an archive: pictures outside its folders are unsorted, and not of a class with the archive's name
+	Unsorted bool   `json:"heap,omitempty"` // of an archive: images outside its folders are unsorted, and not of a class with the archive's name
 }
 
 // Plan says what becomes of files with these paths: class is that of all, or "" where their folders name it. Files that systems have left among them
@@ -95,9 +95,9 @@ func Plan(paths []string, class string) ([]Planned, error) {
 		case filetype.Within(strings.TrimLeft(p, "/")):
 			continue
 		case dataset.IsTar(name), isArchive(name):
-			out[i] = Planned{Class: class, Name: pictureName(name), Archive: true}
+			out[i] = Planned{Class: class, Name: imageName(name), Archive: true}
 			continue
-		case !album.IsPicture(name):
+		case !album.IsImage(name):
 			out[i].Refused = "it is not an image"
 			if advice := filetype.Advice(filetype.Ending(name)); advice != "" {
 				out[i].Refused = advice
@@ -105,28 +105,28 @@ func Plan(paths []string, class string) ([]Planned, error) {
 			continue
 		}
 		below := strings.TrimPrefix(p, root)
-		if splits { // the studio holds pictures out by itself
+		if splits { // the studio holds images out by itself
 			_, below, _ = strings.Cut(below, "/")
 		}
-		out[i] = Planned{Class: class, Name: pictureName(below)}
+		out[i] = Planned{Class: class, Name: imageName(below)}
 		if folder, rest, inside := strings.Cut(below, "/"); class == "" && inside {
 			of, err := className(folder)
 			if err != nil {
 				out[i] = Planned{Refused: err.Error()}
 				continue
 			}
-			out[i] = Planned{Class: of, Name: pictureName(rest)}
+			out[i] = Planned{Class: of, Name: imageName(rest)}
 		}
 	}
 	return out, nil
 }
 
-// dropped says whether a file was surely brought as a picture.
+// dropped says whether a file was surely brought as an image.
 func dropped(path string) bool {
 	return (filetype.Picture(path) || heif.Named(path)) && !filetype.Within(path)
 }
 
-// rootOf is the folder in which the folders of classes lie: that which somebody has dropped, also where single pictures are next to them.
+// rootOf is the folder in which the folders of classes lie: that which somebody has dropped, also where single images are next to them.
 func rootOf(paths []string) string {
 	root := dataset.CommonRoot(paths)
 	first, deeper := "", false
@@ -146,7 +146,7 @@ func rootOf(paths []string) string {
 	return root
 }
 
-// onlySplits says whether all pictures are in folders such as train and test, in which their classes are.
+// onlySplits says whether all images are in folders such as train and test, in which their classes are.
 func onlySplits(paths []string, root string) bool {
 	found := false
 	for _, p := range paths {

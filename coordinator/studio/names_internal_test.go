@@ -72,9 +72,9 @@ func TestAnyName(t *testing.T) {
 				t.Fatalf("%q: %v", typed, err)
 			}
 		}
-		name := pictureName(typed)
-		if pictureName(name) != name {
-			t.Fatalf("%q gives the name %q, and that %q", typed, name, pictureName(name))
+		name := imageName(typed)
+		if imageName(name) != name {
+			t.Fatalf("%q gives the name %q, and that %q", typed, name, imageName(name))
 		}
 		if _, err := (&Project{}).file(Picture{"a", name}); err != nil {
 			t.Fatalf("%q: %v", typed, err)

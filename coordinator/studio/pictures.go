@@ -16,7 +16,7 @@ import (
 	"pupil/internal/app/album"
 )
 
-// Class is a folder of pictures.
+// Class is a folder of images.
 type Class struct {
 	Name     string `json:"name"`
 	Pictures int    `json:"pictures"`
@@ -28,12 +28,12 @@ type Picture struct {
 	Name  string `json:"name"`
 }
 
-// ErrMissing says that there is no such class or picture. Test for it with errors.Is.
+// ErrMissing says that there is no such class or image. Test for it with errors.Is.
 var ErrMissing = errors.New("there is no such image")
 
 // Classes lists the classes by name.
 func (p *Project) Classes() ([]Class, error) {
-	listing, err := album.List(p.path(picturesFolder))
+	listing, err := album.List(p.path(imagesFolder))
 	if err != nil {
 		return nil, err
 	}
@@ -59,7 +59,7 @@ func isThere(path string) bool {
 	return err == nil
 }
 
-// Pictures lists the names of a class's pictures.
+// Pictures lists the names of a class's images.
 func (p *Project) Pictures(class string) ([]string, error) {
 	folder, err := p.folder(class)
 	if err != nil {
@@ -83,18 +83,18 @@ func (p *Project) folder(class string) (string, error) {
 	if class == "" || class == "." || strings.ContainsAny(class, `/\`) || !filepath.IsLocal(class) {
 		return "", fmt.Errorf("%w: %q is not a class", ErrMissing, class)
 	}
-	return p.path(picturesFolder, class), nil
+	return p.path(imagesFolder, class), nil
 }
 
-// file is that of a picture.
-func (p *Project) file(picture Picture) (string, error) {
-	folder, err := p.folder(picture.Class)
+// file is that of an image.
+func (p *Project) file(image Picture) (string, error) {
+	folder, err := p.folder(image.Class)
 	if err != nil {
 		return "", err
 	}
-	below := filepath.FromSlash(picture.Name)
-	if !filepath.IsLocal(below) || filetype.Within(picture.Name) {
-		return "", fmt.Errorf("%w: %q", ErrMissing, picture.Name)
+	below := filepath.FromSlash(image.Name)
+	if !filepath.IsLocal(below) || filetype.Within(image.Name) {
+		return "", fmt.Errorf("%w: %q", ErrMissing, image.Name)
 	}
 	return filepath.Join(folder, below), nil
 }
@@ -124,7 +124,7 @@ func markOf(r io.ReaderAt, size int64) (string, error) {
 	return hex.EncodeToString(h.Sum(nil)), nil
 }
 
-// place finds the name for a picture that comes into a folder: one that has its content has come before.
+// place finds the name for an image that comes into a folder: one that has its content has come before.
 func place(folder, name string, size int64, mark string) (free string, there bool, err error) {
 	ending := path.Ext(name)
 	for n, next := 2, name; ; n++ {

@@ -17,10 +17,10 @@ import (
 	"pupil/storage/dataset"
 )
 
-// prepare makes the job, as coordinator init does. It works on links to the pictures, so that the user can continue labelling.
+// prepare makes the job, as coordinator init does. It works on links to the images, so that the user can continue labelling.
 func (s *Studio) prepare(ctx context.Context, number int, w *request) error {
 	p := s.project
-	folder, linked := p.training(number, jobFolder), p.training(number, picturesFolder)
+	folder, linked := p.training(number, jobFolder), p.training(number, imagesFolder)
 	if err := errors.Join(disk.RemoveAll(folder), disk.RemoveAll(linked)); err != nil { // left by a program that was killed
 		return err
 	}
@@ -37,7 +37,7 @@ func (s *Studio) prepare(ctx context.Context, number int, w *request) error {
 	s.change(func(t *Training) { t.Doing = "waiting for the teacher" })
 	s.album.AwaitModels(ctx)
 	err := p.edit("", func(*edit) error { // no edit may come between the listing and the links
-		listing, err := album.List(p.path(picturesFolder))
+		listing, err := album.List(p.path(imagesFolder))
 		if err != nil {
 			return err
 		}
@@ -53,7 +53,7 @@ func (s *Studio) prepare(ctx context.Context, number int, w *request) error {
 		w.Run = there.NewRun()
 	}
 	if w.Made, err = newjob.Make(ctx, c); err != nil {
-		return errors.New(strings.ReplaceAll(err.Error(), linked, p.path(picturesFolder)))
+		return errors.New(strings.ReplaceAll(err.Error(), linked, p.path(imagesFolder)))
 	}
 	for i, l := range w.Made.LeftOut {
 		w.Made.LeftOut[i].Picture = strings.TrimPrefix(l.Picture, linked+string(filepath.Separator))
@@ -61,7 +61,7 @@ func (s *Studio) prepare(ctx context.Context, number int, w *request) error {
 	return writeJSON(p.training(number, requestFile), w)
 }
 
-// chooseNetworks gives a job the student that the user wants, and the teacher that the page shows. It reports whether the unsorted pictures take part.
+// chooseNetworks gives a job the student that the user wants, and the teacher that the page shows. It reports whether the unsorted images take part.
 func (s *Studio) chooseNetworks(c *newjob.Config, w *request, listing *album.Listing) (unlabelled bool) {
 	switch {
 	case w.From > 0:
@@ -91,14 +91,14 @@ func (s *Studio) chooseNetworks(c *newjob.Config, w *request, listing *album.Lis
 	return teacher != ""
 }
 
-// link gives a training its own folder of the pictures as they are now, and notes the names of the classes.
+// link gives a training its own folder of the images as they are now, and notes the names of the classes.
 func (p *Project) link(number int, listing *album.Listing, unlabelled bool) error {
 	for _, f := range listing.Files {
 		if album.IsUnsorted(f.Class) && !unlabelled {
 			continue
 		}
 		below := filepath.Join(f.Class, filepath.FromSlash(f.Name))
-		if err := linkOrCopy(p.path(picturesFolder, below), p.training(number, picturesFolder, below)); err != nil {
+		if err := linkOrCopy(p.path(imagesFolder, below), p.training(number, imagesFolder, below)); err != nil {
 			return err
 		}
 	}

@@ -16,11 +16,11 @@ import (
 	"pupil/storage/location"
 )
 
-// preview shows with each new checkpoint of a run, whose storage is at a place, what its student says to some pictures that were held out.
+// preview shows with each new checkpoint of a run, whose storage is at a place, what its student says to some images that were held out.
 func (s *Studio) preview(ctx context.Context, number int, place string) {
 	const (
-		often    = 2 * time.Second
-		pictures = 12
+		often  = 2 * time.Second
+		images = 12
 	)
 	p := s.project
 	var files []string
@@ -31,7 +31,7 @@ func (s *Studio) preview(ctx context.Context, number int, place string) {
 			return
 		}
 		if len(files) == 0 {
-			shown, files = p.examples(ctx, number, pictures)
+			shown, files = p.examples(ctx, number, images)
 		}
 		run, err := openFolder(ctx, place)
 		if err != nil || len(files) == 0 {
@@ -71,7 +71,7 @@ func (s *Studio) soFar(ctx context.Context, number int, run storage.Bucket, step
 	return s.classify(ctx, nil, folder, append([]string{"--top", "1", "--threads", "1", "--threshold", "0"}, files...)...)
 }
 
-// examples are some of the held-out pictures that are still where they were, of all classes.
+// examples are some of the held-out images that are still where they were, of all classes.
 func (p *Project) examples(ctx context.Context, number, most int) (some []Picture, files []string) {
 	b, err := openFolder(ctx, p.training(number, jobFolder, dataset.SplitTest))
 	if err != nil {
@@ -91,10 +91,10 @@ func (p *Project) examples(ctx context.Context, number, most int) (some []Pictur
 			return nil, nil
 		}
 		class, name, _ := strings.Cut(sample.Name, "/")
-		picture := Picture{class, name}
-		if file, err := p.file(picture); err == nil {
+		image := Picture{class, name}
+		if file, err := p.file(image); err == nil {
 			if _, err := os.Stat(file); err == nil {
-				some, files = append(some, picture), append(files, file)
+				some, files = append(some, image), append(files, file)
 			}
 		}
 	}

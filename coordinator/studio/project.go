@@ -15,21 +15,21 @@ import (
 
 // The names in a project's folder.
 const (
-	picturesFolder = "pictures"
-	removedFolder  = "removed"
-	uploadsFolder  = "uploads"
-	choicesFile    = "studio.json"
-	dismissedFile  = "dismissed.json"
-	cacheFolder    = "cache"
-	lockFile       = "studio.lock"
+	imagesFolder  = "pictures"
+	removedFolder = "removed"
+	uploadsFolder = "uploads"
+	choicesFile   = "studio.json"
+	dismissedFile = "dismissed.json"
+	cacheFolder   = "cache"
+	lockFile      = "studio.lock"
 )
 
-// Project is the folder of somebody's pictures and students.
+// Project is the folder of somebody's images and students.
 type Project struct {
 	Folder string
 
 	lock    *os.File
-	mu      sync.Mutex // of changes to the pictures' folders and to the choices
+	mu      sync.Mutex // of changes to the images' folders and to the choices
 	busy    map[string]bool
 	history history
 }
@@ -71,10 +71,10 @@ func OpenProject(folder string) (*Project, error) {
 		return nil, err
 	}
 	p := &Project{Folder: folder, busy: map[string]bool{}}
-	if _, err := os.Stat(p.path(picturesFolder)); err != nil && len(entries) > 0 {
+	if _, err := os.Stat(p.path(imagesFolder)); err != nil && len(entries) > 0 {
 		return nil, fmt.Errorf("%s contains other files; choose a new folder, and add the images on the page that opens", folder)
 	}
-	for _, name := range []string{picturesFolder, uploadsFolder} {
+	for _, name := range []string{imagesFolder, uploadsFolder} {
 		if err := os.MkdirAll(p.path(name), 0o755); err != nil {
 			return nil, err
 		}

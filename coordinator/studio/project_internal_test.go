@@ -15,7 +15,7 @@ import (
 	"pupil/internal/tools/testfile"
 )
 
-// drawn is a small picture, another one for each number.
+// drawn is a small image, another one for each number.
 func drawn(t *testing.T, n int) []byte {
 	t.Helper()
 	m := image.NewGray(image.Rect(0, 0, 40, 30))
@@ -74,7 +74,7 @@ func TestUploadGoesOn(t *testing.T) {
 	if a, err := p.Receive(describe(t, "rose", "1.png", other), 0, bytes.NewReader(other)); err != nil || a.Name != "1-2.png" {
 		t.Errorf("another one of that name: %+v, %v", a, err)
 	}
-	if got, err := os.ReadFile(p.path(picturesFolder, "rose", "1.png")); err != nil || !bytes.Equal(got, data) {
+	if got, err := os.ReadFile(p.path(imagesFolder, "rose", "1.png")); err != nil || !bytes.Equal(got, data) {
 		t.Errorf("the picture has changed: %v", err)
 	}
 	if left, err := os.ReadDir(p.path(uploadsFolder)); err != nil || len(left) > 0 {
@@ -101,7 +101,7 @@ func TestWhatIsNotTaken(t *testing.T) {
 	if _, err := OpenProject(p.Folder); !errors.Is(err, ErrInUse) {
 		t.Errorf("a second studio: %v", err)
 	}
-	if _, err := OpenProject(p.path(picturesFolder)); err != nil {
+	if _, err := OpenProject(p.path(imagesFolder)); err != nil {
 		t.Errorf("an empty folder: %v", err)
 	}
 	if _, err := OpenProject(filepath.Dir(p.Folder)); err == nil {
@@ -156,7 +156,7 @@ func TestClasses(t *testing.T) {
 	}
 }
 
-// TestUnpack takes the pictures out of archives: of folders, and of a project as Teachable Machine saves it.
+// TestUnpack takes the images out of archives: of folders, and of a project as Teachable Machine saves it.
 func TestUnpack(t *testing.T) {
 	for archive, names := range map[string][]string{
 		"photos.zip": {"photos/rose/1.png", "photos/tulip/1.png", "photos/tulip/broken.png", "photos/notes.txt"},

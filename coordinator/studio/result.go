@@ -32,7 +32,7 @@ type Guess struct {
 	Probability float64 `json:"probability"`
 }
 
-// Answer is what a student says to a picture.
+// Answer is what a student says to an image.
 type Answer struct {
 	Picture
 	Guesses []Guess `json:"guesses"`        // the most probable first
@@ -45,18 +45,18 @@ type Answer struct {
 type Result struct {
 	Number   int              `json:"number"`
 	Ended    time.Time        `json:"ended"`
-	Train    int              `json:"train"` // pictures
+	Train    int              `json:"train"` // images
 	Accuracy *wire.Classifier `json:"accuracy"`
 	Verdict  *wire.Verdict    `json:"verdict"`
 	Classes  []Recall         `json:"classes"` // the weakest first
 	Mistakes int              `json:"mistakes"`
-	Suspects int              `json:"suspects"` // pictures that it was trained on, and takes for another class
-	LeftOut  []LeftOut        `json:"left_out"` // pictures that could not be used
+	Suspects int              `json:"suspects"` // images that it was trained on, and takes for another class
+	LeftOut  []LeftOut        `json:"left_out"` // images that could not be used
 	Settings []recipe.Setting `json:"settings"` // what was chosen for it
 	Place    string           `json:"place"`    // of the student
 
 	Names      []string    `json:"names"`      // of its classes, as they are called now, sorted
-	Unlabelled int         `json:"unlabelled"` // of the pictures that it was trained on
+	Unlabelled int         `json:"unlabelled"` // of the images that it was trained on
 	Student    string      `json:"student"`    // its architecture
 	Teacher    string      `json:"teacher"`    // likewise; "": it had none
 	Costs      *wire.Costs `json:"costs"`      // null: an earlier build has trained it
@@ -65,14 +65,14 @@ type Result struct {
 
 func (r *Result) measured() bool { return r.Accuracy != nil && r.Accuracy.Accuracy != nil }
 
-// Recall is how often pictures of a class are recognised.
+// Recall is how often images of a class are recognised.
 type Recall struct {
 	Class string `json:"class"`
 	Right int    `json:"right"`
 	Of    int    `json:"of"`
 }
 
-// command is one of the worker's. Pictures that are tried leave nothing in the feature cache.
+// command is one of the worker's. Images that are tried leave nothing in the feature cache.
 func (s *Studio) command(args ...string) workercmd.Command {
 	return workercmd.Command{Binary: s.config.Worker, Args: args, Env: []string{feature.SizeVariable + "=0"}, Detached: true}
 }
@@ -104,7 +104,7 @@ func (s *Studio) classify(ctx context.Context, in io.Reader, student string, arg
 	return answers, lines.Err()
 }
 
-// evaluate asks a finished student about the pictures that were held out. Without a teacher, who finds wrong labels better, it also asks about those that
+// evaluate asks a finished student about the images that were held out. Without a teacher, who finds wrong labels better, it also asks about those that
 // it was trained on: where it still says another class, the label may be wrong.
 func (s *Studio) evaluate(ctx context.Context, number int, w request) error {
 	p := s.project
@@ -131,7 +131,7 @@ func (s *Studio) evaluate(ctx context.Context, number int, w request) error {
 	return nil
 }
 
-// suspectLabels are the wrong answers about pictures that a student was trained on: none where there are so many that the student is to blame.
+// suspectLabels are the wrong answers about images that a student was trained on: none where there are so many that the student is to blame.
 func suspectLabels(answers []Answer) []Answer {
 	if out := wrong(answers); len(out) <= len(answers)/5 {
 		return out
@@ -139,7 +139,7 @@ func suspectLabels(answers []Answer) []Answer {
 	return []Answer{}
 }
 
-// suspects are the pictures that a finished student was trained on and takes for another class, the most confident first.
+// suspects are the images that a finished student was trained on and takes for another class, the most confident first.
 func (p *Project) suspects(number int) ([]Answer, error) {
 	answers, err := p.readAnswers(number, suspectsFile)
 	if errors.Is(err, fs.ErrNotExist) { // of an earlier build
@@ -148,7 +148,7 @@ func (p *Project) suspects(number int) ([]Answer, error) {
 	return answers, err
 }
 
-// answers are those of a finished student to the pictures that were held out.
+// answers are those of a finished student to the images that were held out.
 func (p *Project) answers(number int) ([]Answer, error) { return p.readAnswers(number, answersFile) }
 
 func (p *Project) readAnswers(number int, file string) (answers []Answer, err error) {
@@ -159,7 +159,7 @@ func (p *Project) readAnswers(number int, file string) (answers []Answer, err er
 	return names.rename(answers), err
 }
 
-// wrong are the answers that are not the class that the picture had, the most confident first.
+// wrong are the answers that are not the class that the image had, the most confident first.
 func wrong(answers []Answer) []Answer {
 	answers = slices.DeleteFunc(slices.Clone(answers), func(a Answer) bool { return len(a.Guesses) == 0 || a.Guesses[0].Class == a.Class })
 	slices.SortStableFunc(answers, func(a, b Answer) int { return cmp.Compare(b.Guesses[0].Probability, a.Guesses[0].Probability) })
@@ -202,7 +202,7 @@ func (p *Project) Result(number int) (*Result, error) {
 		}
 		slices.Sort(r.Names)
 		for _, l := range w.Made.LeftOut {
-			r.LeftOut = append(r.LeftOut, LeftOut{strings.TrimPrefix(l.Picture, p.path(picturesFolder)+string(filepath.Separator)), l.Reason})
+			r.LeftOut = append(r.LeftOut, LeftOut{strings.TrimPrefix(l.Picture, p.path(imagesFolder)+string(filepath.Separator)), l.Reason})
 		}
 	}
 	file, err := os.ReadFile(p.training(number, jobFolder, newjob.File))

@@ -20,7 +20,7 @@ type Config struct {
 
 	// Networks, as `coordinator init` takes them, or "none"; "": the usual one from the Hugging Face hub.
 	Teacher string
-	Reader  string // which sorts and finds pictures by words
+	Reader  string // which sorts and finds images by words
 	Start   string // the student's first weights
 }
 
@@ -65,7 +65,7 @@ type Training struct {
 	Step       int       `json:"step"`
 	Steps      int       `json:"steps"`
 	Left       float64   `json:"left"`       // seconds of training
-	Accuracies []Point   `json:"accuracies"` // with held-out pictures
+	Accuracies []Point   `json:"accuracies"` // with held-out images
 	Samples    []Answer  `json:"samples"`    // some of these, with what the student says so far
 	Notices    []string  `json:"notices"`
 	Error      string    `json:"error"`
@@ -111,7 +111,7 @@ func (s *Studio) openAlbum() error {
 		return err
 	}
 	s.album, err = album.Open(album.Config{
-		Pictures: p.path(picturesFolder), Cache: p.path(cacheFolder), Teacher: c.Teacher, Reader: c.Reader, Worker: c.Worker, Logger: c.Logger,
+		Pictures: p.path(imagesFolder), Cache: p.path(cacheFolder), Teacher: c.Teacher, Reader: c.Reader, Worker: c.Worker, Logger: c.Logger,
 		Renamed: func(class, name string) {
 			if err := p.renamedOutside(class, name); err != nil {
 				c.Logger.Error("rename a class of the students", "err", err)

@@ -21,7 +21,7 @@ const (
 	thumbnailBytes = 32 << 20 // of all that are kept
 )
 
-// thumbnails keeps small forms of pictures: those that were asked for last.
+// thumbnails keeps small forms of images: those that were asked for last.
 type thumbnails struct {
 	mu    sync.Mutex
 	known map[string]*list.Element
@@ -29,7 +29,7 @@ type thumbnails struct {
 	bytes int
 
 	once  sync.Once
-	slots chan struct{} // pictures are large while they are decoded
+	slots chan struct{} // images are large while they are decoded
 }
 
 type thumbnail struct {
@@ -37,7 +37,7 @@ type thumbnail struct {
 	data []byte
 }
 
-// of returns a picture's small form, and what changes when the picture does.
+// of returns an image's small form, and what changes when the image does.
 func (t *thumbnails) of(ctx context.Context, file string) (data []byte, tag string, err error) {
 	info, err := os.Stat(file)
 	if err != nil {

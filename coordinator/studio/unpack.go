@@ -15,10 +15,10 @@ import (
 	"pupil/storage/dataset"
 )
 
-// Unpacking is an archive whose pictures are taken out.
+// Unpacking is an archive whose images are taken out.
 type Unpacking struct {
 	Name    string    `json:"name"`
-	Done    int       `json:"done"`     // pictures
+	Done    int       `json:"done"`     // images
 	Total   int       `json:"total"`    // 0: not known yet
 	Added   int       `json:"added"`    // that were not here before
 	LeftOut []LeftOut `json:"left_out"` // with at most mostListed reasons
@@ -27,13 +27,13 @@ type Unpacking struct {
 	Over    bool      `json:"over"`
 }
 
-// LeftOut is a picture that was not taken.
+// LeftOut is an image that was not taken.
 type LeftOut struct {
 	Picture string `json:"picture"`
 	Reason  string `json:"reason"`
 }
 
-const mostListed = 100 // pictures that are named, of those left out
+const mostListed = 100 // images that are named, of those left out
 
 // The folder of an archive that is here as a whole has an ending that says so, and in it the file, under its name, and what it said of itself.
 const (
@@ -86,7 +86,7 @@ func archiveName(u Upload) string {
 	return u.Name
 }
 
-// unpack takes the pictures out of an archive, by the code of coordinator data import, and removes it. One that was interrupted begins afresh: what
+// unpack takes the images out of an archive, by the code of coordinator data import, and removes it. One that was interrupted begins afresh: what
 // is here stays as it is. Progress goes to report.
 func (p *Project) unpack(ctx context.Context, folder string, report func(Unpacking)) error {
 	var u Upload
@@ -152,7 +152,7 @@ func (p *Project) takePart(ctx context.Context, s *dataset.Source, folder string
 			class = s.Classes[m.Label]
 		case u.Unsorted, len(s.Classes) > 0, album.IsUnsorted(strings.Split(m.Name, "/")[0]):
 			class = album.Unsorted
-		default: // it has no folders: its own name says what the pictures show
+		default: // it has no folders: its own name says what the images show
 			class, _, _ = strings.Cut(u.Name, ".")
 		}
 		added, err := p.add(ctx, class, m)
@@ -170,7 +170,7 @@ func (p *Project) takePart(ctx context.Context, s *dataset.Source, folder string
 	return nil
 }
 
-// add puts a picture of an archive into its class.
+// add puts an image of an archive into its class.
 func (p *Project) add(ctx context.Context, class string, m dataset.Image) (added bool, err error) {
 	if class, err = className(class); err != nil {
 		return false, rejection{err}
@@ -190,7 +190,7 @@ func (p *Project) add(ctx context.Context, class string, m dataset.Image) (added
 	if err != nil {
 		return false, err
 	}
-	_, known, err := p.keep(file, Upload{Planned: Planned{Class: class, Name: pictureName(m.Name)}, Size: int64(len(data)), Mark: mark})
+	_, known, err := p.keep(file, Upload{Planned: Planned{Class: class, Name: imageName(m.Name)}, Size: int64(len(data)), Mark: mark})
 	if err != nil {
 		return false, fmt.Errorf("%s: %w", m.Origin, err)
 	}

@@ -41,7 +41,7 @@ type Arrival struct {
 	Have  int64  `json:"have"`            // bytes; what follows is to be sent
 	Done  bool   `json:"done"`            // nothing is to be sent
 	Known bool   `json:"known,omitempty"` // it was here before
-	Name  string `json:"name,omitempty"`  // that a picture has got
+	Name  string `json:"name,omitempty"`  // that an image has got
 }
 
 // ErrNotTaken is about one file that cannot be taken, whatever is done. Test for it with errors.Is.
@@ -66,7 +66,7 @@ func (u Upload) check() error {
 		return refuse("it is empty")
 	case u.Size > most:
 		return refuse("it has %d MB; the limit per %s is %d MB", u.Size/1e6, what, most/1e6)
-	case !validMark.MatchString(u.Mark), u.Name == "", u.Name != pictureName(u.Name), filetype.Leftover(u.Name):
+	case !validMark.MatchString(u.Mark), u.Name == "", u.Name != imageName(u.Name), filetype.Leftover(u.Name):
 		return refuse("its description is damaged")
 	}
 	if u.Class == "" && u.Archive {
@@ -95,7 +95,7 @@ func (p *Project) Arrived(u Upload) (Arrival, error) {
 			return Arrival{Have: u.Size, Done: true}, nil
 		}
 	} else {
-		folder := p.path(picturesFolder, u.Class)
+		folder := p.path(imagesFolder, u.Class)
 		name, there, err := place(folder, u.Name, u.Size, u.Mark)
 		if there || err != nil {
 			return Arrival{Have: u.Size, Done: true, Known: true, Name: name}, err
@@ -175,7 +175,7 @@ func (p *Project) release(part string) {
 
 // settle puts a file that is here as a whole into its place.
 func (p *Project) settle(u Upload, part string) (Arrival, error) {
-	if u.Archive { // its pictures are taken out by unpack
+	if u.Archive { // its images are taken out by unpack
 		return Arrival{Have: u.Size, Done: true}, p.collect(u, part)
 	}
 	here := Arrival{Have: u.Size, Done: true}
@@ -187,7 +187,7 @@ func (p *Project) settle(u Upload, part string) (Arrival, error) {
 	return here, err
 }
 
-// convert refuses a file that is not a picture, makes a JPEG or PNG of a HEIC or AVIF picture in its file, and returns what is there then.
+// convert refuses a file that is not an image, makes a JPEG or PNG of a HEIC or AVIF image in its file, and returns what is there then.
 func (u Upload) convert(file string) (Upload, error) {
 	data, err := imagefile.ReadFile(file, imagefile.Packed)
 	if err != nil {
@@ -209,7 +209,7 @@ func (u Upload) convert(file string) (Upload, error) {
 	return u, disk.Write(file, 0o644, disk.Bytes(data))
 }
 
-// legible says what is wrong with a file that shall be a picture. It decodes all of it, as small as can be, so that a file that is cut off is
+// legible says what is wrong with a file that shall be an image. It decodes all of it, as small as can be, so that a file that is cut off is
 // refused at once.
 func legible(data []byte) error {
 	if _, _, _, err := augment.Describe(data); err != nil {
@@ -224,7 +224,7 @@ func legible(data []byte) error {
 
 // keep moves a file into the folder of its class.
 func (p *Project) keep(file string, u Upload) (name string, known bool, err error) {
-	folder := p.path(picturesFolder, u.Class)
+	folder := p.path(imagesFolder, u.Class)
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if name, known, err = place(folder, u.Name, u.Size, u.Mark); err != nil {

@@ -50,11 +50,11 @@ type Recall struct {
 	Of    int    `json:"of"`
 }
 
-// Range is the accuracy to expect on new pictures.
+// Range is the accuracy to expect on new images.
 type Range struct {
 	Low      float64 `json:"low"`
 	High     float64 `json:"high"`
-	InSeries bool    `json:"in_series"` // the pictures come in series: Low is for new scenes, and High for pictures like these
+	InSeries bool    `json:"in_series"` // the images come in series: Low is for new scenes, and High for images like these
 }
 
 // Text is the range for a reader.
@@ -135,7 +135,7 @@ const ViewsCommand = "coordinator views JOB.yaml"
 const (
 	ActionPictures = "pictures" // more of them
 	ActionTrain    = "train"    // on from this student
-	ActionKnown    = "known"    // start from weights that have seen millions of pictures
+	ActionKnown    = "known"    // start from weights that have seen millions of images
 )
 
 // The states of a student after its training.
@@ -164,6 +164,6 @@ type Costs struct {
 // Cost is what a network takes where it is used.
 type Cost struct {
 	Megabytes    float64 `json:"megabytes"`      // of its weights in float32
-	Milliseconds float64 `json:"milliseconds"`   // for one picture with one thread, on the machine of the evaluation, without decoding
+	Milliseconds float64 `json:"milliseconds"`   // for one image with one thread, on the machine of the evaluation, without decoding
 	Int8         bool    `json:"int8,omitempty"` // it was timed with quantized weights
 }

@@ -40,7 +40,7 @@ func Compressed(head []byte) bool {
 }
 
 // Unpack returns the content of a file that is compressed with gzip, bzip2, xz or zstd, and of any other the file as it is. Reading
-// fails once the content has grown by more than pictures do.
+// fails once the content has grown by more than images do.
 func Unpack(r io.Reader) (io.Reader, error) {
 	packed := &counter{Reader: r}
 	in := bufio.NewReader(packed)

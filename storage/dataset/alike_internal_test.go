@@ -17,7 +17,7 @@ import (
 	"pupil/internal/tools/testfile"
 )
 
-// drawn is a picture of some soft spots, which depend on the seed alone and not on the size.
+// drawn is an image of some soft spots, which depend on the seed alone and not on the size.
 func drawn(seed uint64, width, height int) image.Image {
 	r := random.New(random.PurposeTest, seed)
 	var spots [8][4]float64
@@ -65,7 +65,7 @@ func surveyed(t *testing.T, files map[string][]byte) (*Source, *Survey) {
 	return s, v
 }
 
-// TestCopiesStayTogether: a picture that is there in another size, format and quality is held out with its copies or not at all.
+// TestCopiesStayTogether: an image that is there in another size, format and quality is held out with its copies or not at all.
 func TestCopiesStayTogether(t *testing.T) {
 	files := map[string][]byte{}
 	for i := range 40 {
@@ -81,15 +81,15 @@ func TestCopiesStayTogether(t *testing.T) {
 		t.Errorf("%d copies, scenes %q, %d twins; want 20 copies alone", v.Copies, v.Scenes, len(v.Twins))
 	}
 	train, held := s.HoldOut(v, 0.3)
-	pictures := func(s *Source) (names []string) {
+	images := func(s *Source) (names []string) {
 		for _, m := range s.Images {
 			name, _, _ := strings.Cut(filepath.Base(m.Origin), "-")
 			names = append(names, s.Classes[m.Label]+strings.TrimSuffix(name, ".png"))
 		}
 		return names
 	}
-	of := pictures(held)
-	for _, name := range pictures(train) {
+	of := images(held)
+	for _, name := range images(train) {
 		if slices.Contains(of, name) {
 			t.Errorf("%s is in both parts", name)
 		}
@@ -99,7 +99,7 @@ func TestCopiesStayTogether(t *testing.T) {
 	}
 }
 
-// TestScenes: where nearly all pictures of a class look the same, they are held out one by one, and the class is named.
+// TestScenes: where nearly all images of a class look the same, they are held out one by one, and the class is named.
 func TestScenes(t *testing.T) {
 	files := map[string][]byte{}
 	for i := range 20 {

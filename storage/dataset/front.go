@@ -33,7 +33,7 @@ func Splits(ctx context.Context, place string) ([]Split, error) {
 // SplitOf is the split that a folder of that name has; "" for none.
 func SplitOf(folder string) string { return source.SplitOf(folder) }
 
-// File is a picture of a folder, a bucket or an archive.
+// File is an image of a folder, a bucket or an archive.
 type File struct {
 	Path string // below the place, with slashes
 	Read func(ctx context.Context) ([]byte, error)
@@ -43,10 +43,10 @@ type File struct {
 type Listing struct {
 	Pictures []File         // sorted by the elements of their paths
 	Refused  []Refusal      // what cannot be followed or listed
-	Others   map[string]int // how many files are no pictures, by ending
+	Others   map[string]int // how many files are no images, by ending
 }
 
-// List finds the pictures below a path or URL, whatever they are called.
+// List finds the images below a path or URL, whatever they are called.
 func List(ctx context.Context, place string) (*Listing, error) {
 	l, err := source.List(ctx, place)
 	if err != nil {

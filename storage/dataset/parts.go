@@ -12,7 +12,7 @@ import (
 // Values of SourceOptions.Labels that say where classes come from, in place of a file.
 const (
 	LabelsFolders    = source.Folders    // the top folders, whatever they are called
-	LabelsSubfolders = source.Subfolders // the folder that each picture is in
+	LabelsSubfolders = source.Subfolders // the folder that each image is in
 	LabelsNames      = source.Names      // the names of the files
 	LabelsNone       = source.None
 )

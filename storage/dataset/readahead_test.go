@@ -50,7 +50,7 @@ func (c *counting) shardGets() (n int) {
 	return n
 }
 
-// noisy packs images of 16 KB that are no pictures, in shards of 400.
+// noisy packs images of 16 KB that are no images, in shards of 400.
 func noisy(t *testing.T, b storage.Bucket, count int) dataset.Manifest {
 	t.Helper()
 	w, err := dataset.NewWriter(b, dataset.WriterOptions{ShardSize: 400})

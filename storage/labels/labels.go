@@ -4,7 +4,7 @@ import "pupil/internal/data/labelfile"
 
 // These names pass on to internal/data/labelfile. The types are no aliases, so that what is added there is not promised to other programs.
 
-// MaxBytes is the largest table that is read: a row for each of a million pictures has half of it.
+// MaxBytes is the largest table that is read: a row for each of a million images has half of it.
 const MaxBytes = labelfile.MaxBytes
 
 // Columns say where a table has what, each by the name in its header or by its position from 1 on. "" is found.
@@ -14,18 +14,18 @@ type Columns struct {
 	Encoding string // of the table's text, as web pages name it: windows-1250; "" is found, too
 }
 
-// Table is what a table says about pictures.
+// Table is what a table says about images.
 type Table struct {
-	Classes  []string // by the pictures' numbers; "" for those that it gives no class, or several
-	Named    int      // pictures that have a class
-	Missing  int      // rows that name no picture
+	Classes  []string // by the images' numbers; "" for those that it gives no class, or several
+	Named    int      // images that have a class
+	Missing  int      // rows that name no image
 	Encoding string   // it is not UTF-8: what it was taken for, for people
 }
 
-// Read reads a table about pictures, which are named by their paths: a cell may have the whole of one or its end, with or without the
+// Read reads a table about images, which are named by their paths: a cell may have the whole of one or its end, with or without the
 // extension.
-func Read(data []byte, pictures []string, c Columns) (*Table, error) {
-	t, err := labelfile.Read(data, labelfile.NewIndex(pictures), labelfile.Columns(c))
+func Read(data []byte, images []string, c Columns) (*Table, error) {
+	t, err := labelfile.Read(data, labelfile.NewIndex(images), labelfile.Columns(c))
 	if err != nil {
 		return nil, err
 	}

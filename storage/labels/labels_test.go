@@ -29,9 +29,9 @@ func utf16le(text string) string {
 	return string(b)
 }
 
-// TestTables: the same two pictures in the files that spreadsheets, competitions and data sets come with.
+// TestTables: the same two images in the files that spreadsheets, competitions and data sets come with.
 func TestTables(t *testing.T) {
-	pictures := []string{"images/my cat.jpg", "images/2.JPG"}
+	images := []string{"images/my cat.jpg", "images/2.JPG"}
 	for name, tt := range map[string]struct {
 		table string
 		c     labels.Columns
@@ -56,7 +56,7 @@ func TestTables(t *testing.T) {
 		"a row of units":      {"image,width,label\n,px,\nmy cat.jpg,5,cat\n2.jpg,5,dog\n", labels.Columns{}, "cat dog"},
 		"among others":        {"image,width,label\nmy cat.jpg,5,cat\n2.jpg,5,dog\n3.jpg,6,dog\n", labels.Columns{}, "cat dog"},
 	} {
-		got, err := labels.Read([]byte(tt.table), pictures, tt.c)
+		got, err := labels.Read([]byte(tt.table), images, tt.c)
 		if err != nil || strings.Join(got.Classes, " ") != tt.want || got.Named != 2 {
 			t.Errorf("%s: %+v, %v; want %s", name, got, err, tt.want)
 		}
@@ -83,7 +83,7 @@ func TestNumbers(t *testing.T) {
 }
 
 func TestWrongTables(t *testing.T) {
-	pictures := []string{"a/1.jpg", "b/1.jpg", "a/2.jpg"}
+	images := []string{"a/1.jpg", "b/1.jpg", "a/2.jpg"}
 	for name, tt := range map[string]struct {
 		table string
 		c     labels.Columns
@@ -100,11 +100,11 @@ func TestWrongTables(t *testing.T) {
 		"nothing":          {"", labels.Columns{}, "it is empty"},
 		"an image, not it": {"\x89PNG\r\n\x1a\n\x00\x00", labels.Columns{}, "not text"},
 	} {
-		if got, err := labels.Read([]byte(tt.table), pictures, tt.c); err == nil || !strings.Contains(err.Error(), tt.want) {
+		if got, err := labels.Read([]byte(tt.table), images, tt.c); err == nil || !strings.Contains(err.Error(), tt.want) {
 			t.Errorf("%s: %+v, %v; want an error with %q", name, got, err, tt.want)
 		}
 	}
-	got, err := labels.Read([]byte("a/1.jpg,cat\nb/1.jpg,dog\nc/1.jpg,dog\nz.jpg,dog\n"), pictures, labels.Columns{})
+	got, err := labels.Read([]byte("a/1.jpg,cat\nb/1.jpg,dog\nc/1.jpg,dog\nz.jpg,dog\n"), images, labels.Columns{})
 	if err != nil || !slices.Equal(got.Classes, []string{"cat", "dog", ""}) || got.Named != 2 || got.Missing != 2 {
 		t.Errorf("%+v, %v", got, err)
 	}

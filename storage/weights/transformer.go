@@ -15,7 +15,7 @@ import (
 	"pupil/storage/safetensors"
 )
 
-// usualSize is that of a transformer's pictures in place of a larger one that is seldom meant: timm's DINOv2 declares the 518 pixels of its last
+// usualSize is that of a transformer's images in place of a larger one that is seldom meant: timm's DINOv2 declares the 518 pixels of its last
 // training, which take six times as long.
 const usualSize = 224
 
@@ -131,7 +131,7 @@ func gather(file *safetensors.File, sources []arch.Source) ([]safetensors.Tensor
 	return tensors, nil
 }
 
-// prepareTransformer finds out how the pictures are prepared: as the files next to the weights say, else as is usual for the kind.
+// prepareTransformer finds out how the images are prepared: as the files next to the weights say, else as is usual for the kind.
 func (m *Model) prepareTransformer(e *arch.Encoder, f *foreign, b sidecars, how reading) error {
 	c, in := &m.Config, e.Input
 	if c.Rounded = true; f != nil {

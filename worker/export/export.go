@@ -26,7 +26,7 @@ type Config struct {
 	Own     bool   // with the network's own classifier
 	Head    *Head  // with this classifier
 
-	Threshold float64 // of the first class's probability: below it a page says that the picture perhaps shows none of the classes
+	Threshold float64 // of the first class's probability: below it a page says that the image perhaps shows none of the classes
 
 	// Detector adds the output Novelty, float32 [N, 1], after all others; nil: none. With NoneClass the outputs stay, and the probabilities get the class None
 	// as their last. A page uses it instead of the Threshold, and a safetensors file has its basis and limit.
@@ -149,10 +149,10 @@ func (c *Config) metadata() map[string]string {
 	return m
 }
 
-// Whole says whether the network sees the whole picture, squashed to a square, and not a part of it.
+// Whole says whether the network sees the whole image, squashed to a square, and not a part of it.
 func (c *Config) Whole() bool { return c.Model.Crop == "squash" && c.Model.Resize == c.Model.Size }
 
-// deep says whether pictures of more than 8 bits must be scaled by the model's levels.
+// deep says whether images of more than 8 bits must be scaled by the model's levels.
 func (c *Config) deep() bool { return c.Model.Levels != [2]float64{} }
 
 // background is the colour that the network has seen under transparent pixels.
@@ -168,7 +168,7 @@ func (c *Config) background() ([3]uint8, error) {
 	return p.Background(), nil
 }
 
-// fit says how a picture becomes a square.
+// fit says how an image becomes a square.
 func (c *Config) fit(filter string) string {
 	switch {
 	case c.Whole():

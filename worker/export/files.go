@@ -58,7 +58,7 @@ func TFLite(n *nn.Network, s *nn.State, c Config) ([]byte, error) {
 	})
 }
 
-// web is a page that classifies pictures in the browser, as files of a folder.
+// web is a page that classifies images in the browser, as files of a folder.
 func web(n *nn.Network, s *nn.State, c Config) ([]File, error) {
 	if c.NoneClass {
 		return nil, errNoneClass

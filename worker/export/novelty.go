@@ -8,7 +8,7 @@ import (
 	"pupil/internal/net/encode"
 )
 
-// Novelty is the name of the output that is above 1 for a picture of something else, and None that of the class for such pictures. See Config.Detector.
+// Novelty is the name of the output that is above 1 for an image of something else, and None that of the class for such images. See Config.Detector.
 const (
 	Novelty = encode.Novelty
 	None    = "none"

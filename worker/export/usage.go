@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// Usage is a few lines that run a file of ONNX or Safetensors on picture.jpg, in the file's folder. The Config is that of the file.
+// Usage is a few lines that run a file of ONNX or Safetensors on image.jpg, in the file's folder. The Config is that of the file.
 func Usage(file string, c Config) string {
 	file = path.Base(file)
 	if path.Ext(file) == ".safetensors" {
@@ -16,7 +16,7 @@ func Usage(file string, c Config) string {
 	mean, std := c.normalisation()
 	return lines(
 		"import json, numpy as np, onnxruntime",
-		c.readPicture(),
+		c.readImage(),
 		fmt.Sprintf(`images = ((pixels / 255 - %s) / %s).transpose(0, 3, 1, 2).astype("float32")`, asJSON(mean), asJSON(std)),
 		fmt.Sprintf("net = onnxruntime.InferenceSession(%q)", file),
 		c.runSession("images"),
@@ -24,21 +24,21 @@ func Usage(file string, c Config) string {
 	)
 }
 
-// Usage is a few lines that run what Files writes, in its folder: Python for picture.jpg, HTML for a page, or YAML for PhotoPrism.
+// Usage is a few lines that run what Files writes, in its folder: Python for image.jpg, HTML for a page, or YAML for PhotoPrism.
 func (t *Target) Usage(file string, c Config) string {
 	file = path.Base(file)
 	return t.usage(&c, file, fmt.Sprintf(`open(%q, encoding="utf-8").read().splitlines()`, t.LabelsOf(file)))
 }
 
 func (c *Config) onnxRuntimeUsage(file, names string) string {
-	return lines("import numpy as np, onnxruntime", c.readPicture(), fmt.Sprintf("net = onnxruntime.InferenceSession(%q)", file), c.runSession("pixels"), c.printAnswer(names))
+	return lines("import numpy as np, onnxruntime", c.readImage(), fmt.Sprintf("net = onnxruntime.InferenceSession(%q)", file), c.runSession("pixels"), c.printAnswer(names))
 }
 
 func (c *Config) liteRTUsage(file, names string) string {
 	return lines(
 		"import numpy as np",
 		"from ai_edge_litert.interpreter import Interpreter",
-		c.readPicture(),
+		c.readImage(),
 		fmt.Sprintf("net = Interpreter(%q)", file),
 		"net.allocate_tensors()",
 		`net.set_tensor(net.get_input_details()[0]["index"], pixels)`,
@@ -54,7 +54,7 @@ func (c *Config) openCVUsage(file, names string) string {
 		read = `picture = cv2.imread("picture.jpg", cv2.IMREAD_GRAYSCALE)`
 	}
 	if c.deep() || c.Model.Background != "" {
-		read = lines("import numpy as np", c.openPicture(), "picture = np.array(picture)")
+		read = lines("import numpy as np", c.openImage(), "picture = np.array(picture)")
 		if c.Model.Channels == 3 {
 			read += "[:, :, ::-1]"
 		}
@@ -72,7 +72,7 @@ func (c *Config) openCVUsage(file, names string) string {
 	)
 }
 
-// cutForOpenCV is Python that cuts picture down to the part that the network sees.
+// cutForOpenCV is Python that cuts image down to the part that the network sees.
 func (c *Config) cutForOpenCV() string {
 	height, width, share := "min(h, w)", "min(h, w)", ""
 	if c.Model.Crop == "squash" {
@@ -119,8 +119,8 @@ func (c *Config) safetensorsUsage(file string) string {
 	)
 }
 
-// readPicture is Python that prepares picture.jpg as pixels, uint8 [1, size, size, channels].
-func (c *Config) readPicture() string {
+// readImage is Python that prepares image.jpg as pixels, uint8 [1, size, size, channels].
+func (c *Config) readImage() string {
 	size, resize, filter := c.Model.Size, cmp.Or(c.Model.Resize, c.Model.Size), strings.ToUpper(cmp.Or(c.Model.Interpolation, "bilinear"))
 	square := fmt.Sprintf("ImageOps.fit(picture, (%d, %[1]d), Image.%s)", resize, filter)
 	if c.Model.Crop == "squash" {
@@ -129,11 +129,11 @@ func (c *Config) readPicture() string {
 	if margin := (resize - size) / 2; resize > size {
 		square += fmt.Sprintf(".crop((%d, %[1]d, %d, %[2]d))", margin, margin+size)
 	}
-	return lines(c.openPicture(), fmt.Sprintf("pixels = np.array(%s).reshape(1, %d, %[2]d, %d)", square, size, c.Model.Channels))
+	return lines(c.openImage(), fmt.Sprintf("pixels = np.array(%s).reshape(1, %d, %[2]d, %d)", square, size, c.Model.Channels))
 }
 
-// openPicture is Python that reads picture.jpg as picture, upright and opaque, with 8 bits and the network's channels.
-func (c *Config) openPicture() string {
+// openImage is Python that reads image.jpg as image, upright and opaque, with 8 bits and the network's channels.
+func (c *Config) openImage() string {
 	code, mode := lines("from PIL import Image, ImageOps", `picture = ImageOps.exif_transpose(Image.open("picture.jpg"))`), "RGB"
 	if c.Model.Channels == 1 {
 		mode = "L"

@@ -22,7 +22,7 @@ import (
 
 const size = 8 // of the test's images and views
 
-// picture is a grey PNG of noise; its first pixel is the sample's number.
+// image is a grey PNG of noise; its first pixel is the sample's number.
 func picture(tb testing.TB, number int) []byte {
 	tb.Helper()
 	m := image.NewGray(image.Rect(0, 0, size, size))

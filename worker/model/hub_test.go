@@ -73,10 +73,10 @@ func TestHubWords(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for picture, pooled := range slices.Collect(slices.Chunk(out.Pooled, m.Network.Features())) {
+	for image, pooled := range slices.Collect(slices.Chunk(out.Pooled, m.Network.Features())) {
 		for i, got := range c.Probabilities(pooled, nil) {
-			if want := want[c.Classes[i]][picture]; !(math.Abs(got/want-1) < 0.001) {
-				t.Errorf("picture %d, %q: %.4g, want %.4g", picture, c.Classes[i], got, want)
+			if want := want[c.Classes[i]][image]; !(math.Abs(got/want-1) < 0.001) {
+				t.Errorf("picture %d, %q: %.4g, want %.4g", image, c.Classes[i], got, want)
 			}
 		}
 	}

@@ -30,7 +30,7 @@ func folderOf(t *testing.T, f *safetensors.File, files ...string) string {
 	return folder
 }
 
-// views are the pictures of testdata as a model's network gets them.
+// views are the images of testdata as a model's network gets them.
 func views(t *testing.T, c nn.ModelConfig) (all []float32) {
 	t.Helper()
 	view, err := setup.Plain(c)
@@ -38,12 +38,12 @@ func views(t *testing.T, c nn.ModelConfig) (all []float32) {
 		t.Fatal(err)
 	}
 	for i := range 3 {
-		picture, _, err := augment.Interpolated.Decode(testfile.Read(t, fmt.Sprintf("testdata/%d.jpg", i)), 3, view.Background(), augment.MaxPixels)
+		image, _, err := augment.Interpolated.Decode(testfile.Read(t, fmt.Sprintf("testdata/%d.jpg", i)), 3, view.Background(), augment.MaxPixels)
 		if err != nil {
 			t.Fatal(err)
 		}
 		values := make([]float32, view.Len())
-		view.Apply(values, picture, augment.Key{})
+		view.Apply(values, image, augment.Key{})
 		all = append(all, values...)
 	}
 	return all

@@ -27,7 +27,7 @@ func opened(t *testing.T, address string) *model.Model {
 	return m
 }
 
-// inferred runs a model on some pictures.
+// inferred runs a model on some images.
 func inferred(t *testing.T, m *model.Model, pixels []float32, freeze nn.FreezeConfig, c nn.InferenceConfig) *nn.Inference {
 	t.Helper()
 	frozen, err := m.Network.Freeze(m.State, freeze)
@@ -80,7 +80,7 @@ func TestTransformers(t *testing.T) {
 	}
 }
 
-// A picture's features have the same bits whether or not the map is computed, for any batch and any number of threads.
+// An image's features have the same bits whether or not the map is computed, for any batch and any number of threads.
 func TestTransformerBits(t *testing.T) {
 	for _, name := range []string{"dinov2-registers", "dinov3", "clip", "siglip"} {
 		m := opened(t, testmodel.Folder(t, name))

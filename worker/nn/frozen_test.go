@@ -26,8 +26,8 @@ func trained(t testing.TB) (*nn.Network, *nn.State) {
 	return n, s
 }
 
-// pictures are smooth images: shapes of random size and place.
-func pictures(n, size, channels int) []float32 {
+// images are smooth images: shapes of random size and place.
+func imgs(n, size, channels int) []float32 {
 	grain := noise(n * 6)
 	x := make([]float32, n*size*size*channels)
 	for i := range x {
@@ -95,7 +95,7 @@ func TestWinogradOfTrainedWeights(t *testing.T) {
 	eachKernel(t, func(t *testing.T) {
 		n, s := trained(t)
 		const batch = 5
-		images := pictures(batch, n.Config().Size, n.Config().Channels)
+		images := imgs(batch, n.Config().Size, n.Config().Channels)
 		c := nn.InferenceConfig{Batch: batch, Also: []nn.Output{nn.FeatureMap}}
 		fast := infer(t, freeze(t, n, s, nn.FreezeConfig{}), c, images)
 		direct := infer(t, freeze(t, n, s, nn.FreezeConfig{Direct: true}), c, images)
@@ -157,7 +157,7 @@ func TestInferenceOfAnImageIsItsOwn(t *testing.T) {
 		n.Init(s, 3)
 		f := freeze(t, n, s, nn.FreezeConfig{})
 		const batch = 7
-		images := pictures(batch, c.Size, c.Channels)
+		images := imgs(batch, c.Size, c.Channels)
 		also := []nn.Output{nn.FeatureMap}
 		want := infer(t, f, nn.InferenceConfig{Batch: batch, Also: also}, images)
 		for _, threads := range []int{2, 3, 9} {
@@ -181,7 +181,7 @@ func TestInferenceOfAnImageIsItsOwn(t *testing.T) {
 // A frozen network does not see later changes of the state, and its size is what was said.
 func TestFrozenIsACopy(t *testing.T) {
 	n, s := trained(t)
-	images := pictures(2, n.Config().Size, n.Config().Channels)
+	images := imgs(2, n.Config().Size, n.Config().Channels)
 	for _, direct := range []bool{false, true} {
 		f := freeze(t, n, s, nn.FreezeConfig{Direct: direct})
 		want := slices.Clone(infer(t, f, nn.InferenceConfig{Batch: 2}, images).Output(nn.Logits))
@@ -230,7 +230,7 @@ func TestInt8OfTrainedWeights(t *testing.T) {
 	eachKernel(t, func(t *testing.T) {
 		n, s := trained(t)
 		const batch = 5
-		images := pictures(batch, n.Config().Size, n.Config().Channels)
+		images := imgs(batch, n.Config().Size, n.Config().Channels)
 		c := nn.InferenceConfig{Batch: batch}
 		whole := infer(t, freeze(t, n, s, nn.FreezeConfig{Quantized: true}), c, images)
 		float := infer(t, freeze(t, n, s, nn.FreezeConfig{}), c, images)

@@ -19,7 +19,7 @@ func TestPlaces(t *testing.T) {
 		n := mustNew(t, c)
 		s := n.NewState()
 		n.Init(s, 4)
-		images := pictures(batch, c.Size, c.Channels)
+		images := imgs(batch, c.Size, c.Channels)
 		frozen := freeze(t, n, s, nn.FreezeConfig{})
 		logits := slices.Clone(infer(t, frozen, nn.InferenceConfig{Batch: batch}, images).Output(nn.Logits))
 		alone := trainOnce(t, n, s, batch, images, nil)

@@ -102,7 +102,7 @@ func TestInputSizes(t *testing.T) {
 			s := n.NewState()
 			n.Init(s, 1)
 			f := freeze(t, n, s, nn.FreezeConfig{})
-			i := infer(t, f, nn.InferenceConfig{Batch: 1}, pictures(1, 512, channels))
+			i := infer(t, f, nn.InferenceConfig{Batch: 1}, imgs(1, 512, channels))
 			if l := largest(i.Output(nn.Pooled)); !(l > 0 && l < 1e3) {
 				t.Errorf("%s of %d channels: the largest feature is %v", architecture, channels, l)
 			}

@@ -46,11 +46,11 @@ func (m *Model) function() any {
 		Network   nn.Config
 		View      augment.Config
 		Int8      bool
-		MaxPixels int // a cache hit must not let a picture pass that would be refused
+		MaxPixels int // a cache hit must not let an image pass that would be refused
 	}{cmp.Or(m.base, m.Digest), m.Config.Config, m.view.Config(), m.Int8, max(m.MaxPixels, augment.MaxPixels)}
 }
 
-// cacheKeys name an encoded image in the cache. Most images have the same pixels in every decoding, and are kept under the common key: so a picture
+// cacheKeys name an encoded image in the cache. Most images have the same pixels in every decoding, and are kept under the common key: so an image
 // is found whether it comes from a folder or from a packed dataset. The others are kept under their decoding's own.
 func cacheKeys(data []byte, by augment.Decoding) (common, own []byte) {
 	sum := sha256.Sum256(data)

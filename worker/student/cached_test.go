@@ -35,7 +35,7 @@ func costly(t *testing.T, cache *feature.Cache, change func(*nn.ModelConfig)) *s
 	return m
 }
 
-// streamed are the results of the pictures with some seeds, and which of them were cache hits.
+// streamed are the results of the images with some seeds, and which of them were cache hits.
 func streamed(t *testing.T, m *student.Model, seeds ...uint64) (results []student.Result, hits []bool) {
 	t.Helper()
 	var items []images.Item
@@ -71,7 +71,7 @@ func TestCacheComputesOnlyWhatIsNew(t *testing.T) {
 	}
 }
 
-// TestCacheAcrossDecodings: a picture of a folder is found again in a packed dataset, unless its decoding gives other pixels.
+// TestCacheAcrossDecodings: an image of a folder is found again in a packed dataset, unless its decoding gives other pixels.
 func TestCacheAcrossDecodings(t *testing.T) {
 	t.Parallel()
 	webp := testfile.Read(t, "../../augment/testdata/lossy.webp")

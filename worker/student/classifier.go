@@ -15,7 +15,7 @@ import (
 type Classifier struct {
 	Classes []string
 
-	// Detector distinguishes pictures of something else; nil: there is none. That of a head comes with it, and Model.OwnDetector reads the network's own.
+	// Detector distinguishes images of something else; nil: there is none. That of a head comes with it, and Model.OwnDetector reads the network's own.
 	Detector *novelty.Detector
 
 	head  *Head

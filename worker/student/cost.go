@@ -7,7 +7,7 @@ import (
 	"pupil/coordinator/wire"
 )
 
-// Cost measures the network: the size of its weights in float32, and the shortest of a few runs on one picture with one thread.
+// Cost measures the network: the size of its weights in float32, and the shortest of a few runs on one image with one thread.
 func (m *Model) Cost() (*wire.Cost, error) {
 	const runs, patience = 10, time.Second
 	runner, err := m.NewRunner(1)
@@ -19,10 +19,10 @@ func (m *Model) Cost() (*wire.Cost, error) {
 	for _, l := range m.Network.Layers() {
 		c.Megabytes += 4 * float64(l.Parameters) / 1e6
 	}
-	picture, began := make([]float32, m.view.Len()), time.Now()
+	image, began := make([]float32, m.view.Len()), time.Now()
 	for run := 0; run < 2 || run < runs && time.Since(began) < patience; run++ { // the first one builds the graph
 		start := time.Now()
-		if _, err := runner.Run(picture); err != nil {
+		if _, err := runner.Run(image); err != nil {
 			return nil, err
 		}
 		c.Milliseconds = min(c.Milliseconds, 1000*time.Since(start).Seconds())

@@ -52,7 +52,7 @@ func LookAt(ctx context.Context, j *setup.Job, set *images.Set, c LookConfig, ta
 	return err
 }
 
-// addEstimates adds to the figures what the run knows of new pictures besides the held-out ones.
+// addEstimates adds to the figures what the run knows of new images besides the held-out ones.
 func (e *evaluation) addEstimates(ctx context.Context, m *Model, c *Classifier, f *verdict.Figures) (err error) {
 	const most = 1000 // labels that are cross-validated; with more, some should be held out
 	if f.Review, err = e.job.Data.Review(ctx, e.test); err != nil || e.test != nil || !e.job.Spec.FitsHead() {

@@ -30,7 +30,7 @@ var colours = map[string]color.RGBA{
 	"apple": {200, 20, 20, 255}, "banana": {210, 200, 30, 255}, "grape": {90, 20, 150, 255}, "lime": {30, 180, 30, 255}, "plum": {20, 30, 120, 255},
 }
 
-// fruit is a picture of about the colour of a class.
+// fruit is an image of about the colour of a class.
 func fruit(t *testing.T, class string, seed uint64) []byte {
 	t.Helper()
 	r := random.New(random.PurposeTest, seed)
@@ -47,8 +47,8 @@ func fruit(t *testing.T, class string, seed uint64) []byte {
 	return testfile.PNG(t, img)
 }
 
-// pack packs pictures, "CLASS" or "CLASS=COLOUR" with a number, into a folder.
-func pack(t *testing.T, folder string, classes []string, pictures ...string) {
+// pack packs images, "CLASS" or "CLASS=COLOUR" with a number, into a folder.
+func pack(t *testing.T, folder string, classes []string, images ...string) {
 	t.Helper()
 	url, err := location.FromPath(folder)
 	if err != nil {
@@ -59,7 +59,7 @@ func pack(t *testing.T, folder string, classes []string, pictures ...string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for i, p := range pictures {
+	for i, p := range images {
 		var seed uint64
 		var what string
 		if _, err := fmt.Sscanf(p, "%d %s", &seed, &what); err != nil {
@@ -78,14 +78,14 @@ func pack(t *testing.T, folder string, classes []string, pictures ...string) {
 	}
 }
 
-// series are pictures of classes in turn, with numbers from first on.
-func series(first, count int, classes ...string) (pictures []string) {
+// series are images of classes in turn, with numbers from first on.
+func series(first, count int, classes ...string) (images []string) {
 	for i := range count {
 		for _, c := range classes {
-			pictures = append(pictures, fmt.Sprintf("%d %s", first+i, c))
+			images = append(images, fmt.Sprintf("%d %s", first+i, c))
 		}
 	}
-	return pictures
+	return images
 }
 
 // fruitJob is a job on fruit, and a student for it without a classifier, as a loss of features alone leaves it.

@@ -66,7 +66,7 @@ func heatByDifferences(m *student.Model, h *student.Head, pooled, cells []float3
 	return heat
 }
 
-// lively is an untrained network whose features depend on the picture, and whose hidden layer is far from linear.
+// lively is an untrained network whose features depend on the image, and whose hidden layer is far from linear.
 func lively(t *testing.T, architecture string, width float64) *student.Model {
 	t.Helper()
 	c := nn.ModelConfig{Config: nn.Config{Architecture: architecture, Width: width, Outputs: 3, Size: 96, Channels: 3}, Classes: []string{"a", "b", "c"}}

@@ -43,7 +43,7 @@ func fruitRun(t *testing.T) *student.Model {
 	return m
 }
 
-// fruits are the features of pictures of four classes, numbered from first on.
+// fruits are the features of images of four classes, numbered from first on.
 func fruits(t *testing.T, m *student.Model, first int, classes ...string) (student.Features, []string) {
 	t.Helper()
 	folder := t.TempDir()

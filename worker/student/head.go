@@ -28,7 +28,7 @@ type Head struct {
 	Bias    []float32 // [len(Classes)]
 	Student string    // digest of the model that it belongs to; "" is that of the network's own classifier
 
-	Detector  *novelty.Detector // of pictures of something else; nil: there is none
+	Detector  *novelty.Detector // of images of something else; nil: there is none
 	Threshold *Threshold        // nil: there is none
 	Fitted    Known             // the images that it was fitted to; nil: not known
 	Digest    string            // SHA-256 of its file; "": it was not loaded from one

@@ -18,7 +18,7 @@ import (
 	"pupil/worker/student"
 )
 
-// packShades packs a picture of one colour for each class and brightness.
+// packShades packs an image of one colour for each class and brightness.
 func packShades(t *testing.T, folder string, classes []string, brightness ...int) {
 	t.Helper()
 	url, err := location.FromPath(folder)
@@ -32,9 +32,9 @@ func packShades(t *testing.T, folder string, classes []string, brightness ...int
 	for label := range classes {
 		for _, b := range brightness {
 			shade := color.RGBA{uint8(label%7*40 + b), uint8(label/7%7*40 + b), uint8(label/49*40 + b), 255}
-			picture := image.NewRGBA(image.Rect(0, 0, 8, 8))
-			draw.Draw(picture, picture.Rect, image.NewUniform(shade), image.Point{}, draw.Src)
-			if err := w.Add(t.Context(), fmt.Sprintf("%d-%d.png", label, b), label, testfile.PNG(t, picture)); err != nil {
+			img := image.NewRGBA(image.Rect(0, 0, 8, 8))
+			draw.Draw(img, img.Rect, image.NewUniform(shade), image.Point{}, draw.Src)
+			if err := w.Add(t.Context(), fmt.Sprintf("%d-%d.png", label, b), label, testfile.PNG(t, img)); err != nil {
 				t.Fatal(err)
 			}
 		}

@@ -23,7 +23,7 @@ type Model struct {
 	Network *nn.Network
 	State   *nn.State
 	Config  nn.ModelConfig
-	Digest  string         // of the model's bytes and how its pictures are prepared, see weights.Model
+	Digest  string         // of the model's bytes and how its images are prepared, see weights.Model
 	Folder  storage.Bucket // where it lies
 	Notes   []string       // for the user: what was assumed, and what is most likely wrong
 
@@ -42,7 +42,7 @@ type Model struct {
 	source   *weights.Model // nil: it was not opened by its name
 	base     string         // its Digest before any Resize
 	settled  *atomic.Bool   // something relies on the model as it is, so Match cannot change it
-	revision *revision      // nil: all builds prepare its pictures alike
+	revision *revision      // nil: all builds prepare its images alike
 }
 
 // ErrModel says that a folder holds no model that can be used. Test for it with errors.Is.

@@ -16,7 +16,7 @@ import (
 // NoveltyFile is in a student's folder, and lets its own classifier say "none of these". A head has the same in its own file.
 const NoveltyFile = "novelty.safetensors"
 
-// Novelty is how unlike a picture is to those that the classifier has learned from: above 1 it shows none of the classes. nil: the classifier cannot decide.
+// Novelty is how unlike an image is to those that the classifier has learned from: above 1 it shows none of the classes. nil: the classifier cannot decide.
 func (c *Classifier) Novelty(pooled []float32) *float64 {
 	if c.Detector == nil {
 		return nil
@@ -62,7 +62,7 @@ func (e *evaluation) keepDetector(ctx context.Context, m *Model, c *Classifier, 
 	if e.Run == nil || !c.Own() && !e.fitted {
 		return nil
 	}
-	if count := e.job.Data.Count(); len(training.Labels) < min(count, novelty.MostPictures) || e.job.Spec.FitsHead() && len(training.Labels) < count {
+	if count := e.job.Data.Count(); len(training.Labels) < min(count, novelty.MostImages) || e.job.Spec.FitsHead() && len(training.Labels) < count {
 		var err error
 		if training, err = e.familiarFeatures(ctx, m); err != nil {
 			return err
@@ -92,7 +92,7 @@ func (e *evaluation) familiarFeatures(ctx context.Context, m *Model) (f Features
 
 // familiar is a sample of the training images, without those that a teacher's head has found to be of no class.
 func (e *evaluation) familiar(ctx context.Context) (*images.Set, error) {
-	numbers, err := e.job.Data.Spread(ctx, min(e.job.Data.Count(), novelty.MostPictures))
+	numbers, err := e.job.Data.Spread(ctx, min(e.job.Data.Count(), novelty.MostImages))
 	if err != nil {
 		return nil, err
 	}

@@ -12,7 +12,7 @@ import (
 	"pupil/worker/setup"
 )
 
-// Resize makes the model see the same part of each picture at another size, before it is used. That changes its features, and so its Digest.
+// Resize makes the model see the same part of each image at another size, before it is used. That changes its features, and so its Digest.
 func (m *Model) Resize(size int) error {
 	if m.settled.Store(true); size == m.Config.Size {
 		return nil
@@ -29,7 +29,7 @@ func (m *Model) Resize(size int) error {
 	return nil
 }
 
-// Squash makes the model see pictures whole, before it is used. Its heads and galleries do not fit those features.
+// Squash makes the model see images whole, before it is used. Its heads and galleries do not fit those features.
 func (m *Model) Squash() (err error) {
 	m.Config.Resize, m.Config.Crop = m.Config.Size, string(augment.CutSquash)
 	m.view, err = setup.Plain(m.Config)

@@ -43,7 +43,7 @@ func small(t testing.TB, architecture string, channels int) *student.Model {
 	return m
 }
 
-// picture is a PNG of random pixels.
+// image is a PNG of random pixels.
 func picture(t testing.TB, seed uint64, width, height int) []byte {
 	t.Helper()
 	r := random.New(random.PurposeTest, seed)

@@ -28,7 +28,7 @@ type Words struct {
 // DefaultPrompts did best on the mean of three sets of photographs; see docs/teachers.md.
 var DefaultPrompts = []string{"a photo of a {}."}
 
-// Bounds of Words. A text takes about as long as a third of a picture.
+// Bounds of Words. A text takes about as long as a third of an image.
 const (
 	MaxClasses = 10000
 	maxPrompts = 100
@@ -71,28 +71,28 @@ func (w Words) texts(class string) (texts []string) {
 // described is a classifier by the embeddings of texts.
 type described struct {
 	classes    []float32 // [classes, width], each of length 1
-	projection []float32 // from the pooled features to that width, [features, width]; nil: they are the picture's embedding
+	projection []float32 // from the pooled features to that width, [features, width]; nil: they are the image's embedding
 	width      int
 	scale      float64
 }
 
-// logits are proportional to the cosines of a picture and the classes.
+// logits are proportional to the cosines of an image and the classes.
 func (d *described) logits(pooled []float32) []float64 {
-	picture := pooled
+	image := pooled
 	if d.projection != nil {
-		picture = make([]float32, d.width)
+		image = make([]float32, d.width)
 		for i, v := range pooled {
 			for k, w := range d.projection[i*d.width:][:d.width] {
-				picture[k] += float32(v * w)
+				image[k] += float32(v * w)
 			}
 		}
 	}
-	picture = Unit(picture, d.width)
+	image = Unit(image, d.width)
 	var logits []float64
 	for class := range slices.Chunk(d.classes, d.width) {
 		cosine := 0.0
 		for k, v := range class {
-			cosine += float64(float64(v) * float64(picture[k]))
+			cosine += float64(float64(v) * float64(image[k]))
 		}
 		logits = append(logits, d.scale*cosine)
 	}
@@ -120,7 +120,7 @@ func (m *Model) Describe(ctx context.Context, w Words) (c *Classifier, notes []s
 	return &Classifier{Classes: w.Classes, words: d}, notes, err
 }
 
-// Embed returns a vector for each text. Its product with a picture's features, scaled to length 1, is the text's logit. projected says that these are the
+// Embed returns a vector for each text. Its product with an image's features, scaled to length 1, is the text's logit. projected says that these are the
 // features of the network's projection, and not the pooled ones.
 func (m *Model) Embed(ctx context.Context, texts []string, threads int) (vectors [][]float32, projected bool, err error) {
 	tower, spelling, err := m.openText(ctx)

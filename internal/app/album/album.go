@@ -29,9 +29,9 @@ type Config struct {
 
 // Settings are what the user has decided.
 type Settings struct {
-	Words     bool                // the reader looks at the pictures, so that words can sort and find them
+	Words     bool                // the reader looks at the images, so that words can sort and find them
 	About     string              // what kind of things the classes are
-	Dismissed map[string][]string // the sums of pictures that are fine, by the kind of finding that is not to be shown for them
+	Dismissed map[string][]string // the sums of images that are fine, by the kind of finding that is not to be shown for them
 }
 
 // Album is safe for concurrent use.
@@ -54,7 +54,7 @@ type Album struct {
 	revision    int // counts changes of what boards show
 	changed     chan struct{}
 
-	pictures        map[uint64]*content // by stamp
+	images          map[uint64]*content // by stamp
 	teacher, reader *network
 	texts           map[string][]float32 // the reader's embeddings
 	sorted          *sorted
@@ -86,7 +86,7 @@ func Open(c Config, s Settings) (*Album, error) {
 	a := &Album{
 		config: c, settings: s, worker: workercmd.Command{Binary: c.Worker, Detached: true},
 		toExtract: make(signal, 1), toSort: make(signal, 1), toReview: make(signal, 1),
-		listing: &Listing{}, changed: make(chan struct{}), pictures: map[uint64]*content{}, texts: map[string][]float32{},
+		listing: &Listing{}, changed: make(chan struct{}), images: map[uint64]*content{}, texts: map[string][]float32{},
 		teacher: newNetwork(c.Teacher, stock.DINOv2), reader: newNetwork(c.Reader, stock.SigLIP), sorted: &sorted{}, reviewed: &reviewed{},
 		interrupt: func() {}, outdate: func() {},
 	}
@@ -227,7 +227,7 @@ func (a *Album) finished() bool {
 			return false
 		}
 	}
-	read := a.paused || !slices.ContainsFunc(a.listing.Files, func(f File) bool { return a.pictures[f.stamp] == nil })
+	read := a.paused || !slices.ContainsFunc(a.listing.Files, func(f File) bool { return a.images[f.stamp] == nil })
 	return read && !a.progress(a.teacher, true).busy() && !a.progress(a.reader, a.settings.Words).busy()
 }
 
@@ -241,12 +241,12 @@ type Status struct {
 	Teacher Progress `json:"teacher"`
 	Reader  Progress `json:"reader"`
 
-	Guesses    map[string]int   `json:"guesses"`     // unsorted pictures, by the class that they are taken for
+	Guesses    map[string]int   `json:"guesses"`     // unsorted images, by the class that they are taken for
 	ByWords    bool             `json:"by_words"`    // the names of the classes have a part in the guesses
 	WordsError string           `json:"words_error"` // why they cannot
-	OpenGroups int              `json:"open_groups"` // groups without any label, if so many pictures are in them that classes may be missing
+	OpenGroups int              `json:"open_groups"` // groups without any label, if so many images are in them that classes may be missing
 	Estimate   *sorter.Estimate `json:"estimate"`    // nil: too few labels
-	NewScenes  float64          `json:"new_scenes"`  // the accuracy to expect there, if the pictures come in series; else 0
+	NewScenes  float64          `json:"new_scenes"`  // the accuracy to expect there, if the images come in series; else 0
 
 	Findings map[string]int `json:"findings"` // by the name of their board
 	Twins    [][2]string    `json:"twins"`    // classes that may be one

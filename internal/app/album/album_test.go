@@ -89,7 +89,7 @@ func TestWithoutTeacher(t *testing.T) {
 	}
 }
 
-// The teacher looks at a picture once, wherever it is moved, and also if the studio is started again.
+// The teacher looks at an image once, wherever it is moved, and also if the studio is started again.
 func TestLooksOnce(t *testing.T) {
 	c, renamed := folder(t), map[string]string{}
 	c.Teacher, c.Worker = testmodel.Folder(t, "dinov2"), testcluster.Build(t).Worker

@@ -16,19 +16,19 @@ import (
 
 // The boards.
 const (
-	ShowAll        = "all"     // every picture, by class
+	ShowAll        = "all"     // every image, by class
 	ShowClass      = "class"   // one class
-	ShowGroups     = "groups"  // unsorted pictures, in groups of similar ones
-	ShowGuesses    = "guesses" // unsorted pictures, by their likeliest class
+	ShowGroups     = "groups"  // unsorted images, in groups of similar ones
+	ShowGuesses    = "guesses" // unsorted images, by their likeliest class
 	ShowNext       = "next"    // those most worth labelling
 	ShowWrong      = "wrong"   // labels that may be wrong
 	ShowDuplicates = "duplicates"
-	ShowOdd        = "odd"    // outliers, and poor or unreadable pictures
-	ShowLike       = "like"   // pictures like some others
-	ShowSearch     = "search" // pictures that a text describes
+	ShowOdd        = "odd"    // outliers, and poor or unreadable images
+	ShowLike       = "like"   // images like some others
+	ShowSearch     = "search" // images that a text describes
 )
 
-const mostFound = 240 // pictures of a search
+const mostFound = 240 // images of a search
 
 // Query chooses a board.
 type Query struct {
@@ -38,16 +38,16 @@ type Query struct {
 	Text  string `json:"text"`  // for ShowSearch
 }
 
-// Section is some pictures that belong together, the most telling first.
+// Section is some images that belong together, the most telling first.
 type Section struct {
-	Key      string `json:"key"` // stays the same while its pictures change
+	Key      string `json:"key"` // stays the same while its images change
 	Title    string `json:"title"`
-	Class    string `json:"class,omitempty"` // that its pictures probably have
+	Class    string `json:"class,omitempty"` // that its images probably have
 	Open     bool   `json:"open,omitempty"`  // a group without any label so far
 	Pictures []Tile `json:"pictures"`
 }
 
-// Tile is a picture on a board.
+// Tile is an image on a board.
 type Tile struct {
 	Path
 	Stamp      string  `json:"stamp"` // the same for the same content
@@ -97,7 +97,7 @@ func (a *Album) Board(ctx context.Context, q Query) ([]Section, error) {
 }
 
 func (v view) verdict(f File) verdict {
-	p := v.pictures[f.stamp]
+	p := v.images[f.stamp]
 	if p == nil || p.fault != "" {
 		return verdict{}
 	}
@@ -113,7 +113,7 @@ func (v view) tile(f File) Tile {
 	if found := v.verdict(f); f.label < 0 && found.guess != "" {
 		t.Guess, t.Confidence = found.guess, float32(int(100*found.confidence))/100
 	}
-	if p := v.pictures[f.stamp]; p != nil && p.fault != "" {
+	if p := v.images[f.stamp]; p != nil && p.fault != "" {
 		t.Note = "cannot be read: " + p.fault
 	}
 	return t
@@ -130,7 +130,7 @@ func (c collector) add(key, title, class string, t Tile) *Section {
 	return c[key]
 }
 
-// sections returns them in an order, each with its pictures by rank and then by name.
+// sections returns them in an order, each with its images by rank and then by name.
 func (c collector) sections(order func(a, b *Section) int) (all []Section) {
 	for _, s := range slices.SortedFunc(maps.Values(c), func(a, b *Section) int { return cmp.Or(order(a, b), strings.Compare(a.Key, b.Key)) }) {
 		slices.SortFunc(s.Pictures, func(a, b Tile) int {
@@ -161,13 +161,13 @@ func (v view) classes(only string) []Section {
 	return c.sections(byKey)
 }
 
-// waiting is the section of the pictures that the teacher has not seen.
+// waiting is the section of the images that the teacher has not seen.
 func (v view) waiting(c collector, f File) {
 	title := "Waiting for the teacher"
 	if !v.teacher.usable() {
 		title = "Unsorted"
 	}
-	if p := v.pictures[f.stamp]; p != nil && p.fault != "" {
+	if p := v.images[f.stamp]; p != nil && p.fault != "" {
 		c.add("~~~", "Cannot be read", "", v.tile(f))
 	} else {
 		c.add("~~", title, "", v.tile(f))
@@ -233,11 +233,11 @@ func (v view) guesses() []Section {
 	return c.sections(byKey)
 }
 
-// best returns the pictures with the highest scores, which are given by sum.
+// best returns the images with the highest scores, which are given by sum.
 func (v view) best(scores map[uint64]float32) []Section {
 	c := collector{}
 	for _, f := range v.listing.Files {
-		if p := v.pictures[f.stamp]; p != nil {
+		if p := v.images[f.stamp]; p != nil {
 			if score, scored := scores[p.sum]; scored {
 				t := v.tile(f)
 				t.rank = score
@@ -290,21 +290,21 @@ func (a *Album) search(ctx context.Context, text string) (map[uint64]float32, er
 	return scores, nil
 }
 
-// known returns what is known of some pictures. It needs a.mu.
+// known returns what is known of some images. It needs a.mu.
 func (a *Album) known(paths []Path) (known []*content) {
 	wanted := map[Path]bool{}
 	for _, path := range paths {
 		wanted[path] = true
 	}
 	for _, f := range a.listing.Files {
-		if p := a.pictures[f.stamp]; wanted[f.Path] && p != nil && p.fault == "" {
+		if p := a.images[f.stamp]; wanted[f.Path] && p != nil && p.fault == "" {
 			known = append(known, p)
 		}
 	}
 	return known
 }
 
-// Sums returns the names by which Settings.Dismissed knows some pictures.
+// Sums returns the names by which Settings.Dismissed knows some images.
 func (a *Album) Sums(paths []Path) (sums []string) {
 	a.mu.Lock()
 	defer a.mu.Unlock()

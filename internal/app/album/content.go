@@ -22,10 +22,10 @@ type content struct {
 	fault  string // why it cannot be read; the other fields are then empty
 }
 
-// Sum is how settings name a picture.
+// Sum is how settings name an image.
 func (p *content) Sum() string { return fmt.Sprintf("%016x", p.sum) }
 
-// read returns what is known of a file, and the picture as networks get it.
+// read returns what is known of a file, and the image as networks get it.
 func (a *Album) read(ctx context.Context, f File) (*content, []byte, error) {
 	data, err := imagefile.ReadFile(filepath.Join(a.config.Pictures, f.Class, filepath.FromSlash(f.Name)), imagefile.Packed)
 	if err != nil {

@@ -48,14 +48,14 @@ func (v view) findings() map[string][]Section {
 		all[board][last].Pictures = append(all[board][last].Pictures, tiles...)
 	}
 	for _, f := range v.listing.Files {
-		if p := v.pictures[f.stamp]; p != nil && p.fault != "" {
+		if p := v.images[f.stamp]; p != nil && p.fault != "" {
 			add(ShowOdd, "Unreadable, and left out of training", v.tile(f))
 		}
 	}
 	for _, found := range v.reviewed.findings {
 		board := boards[found.kind]
 		files := slices.DeleteFunc(slices.Clone(found.files), func(f File) bool { return !here[f] })
-		if board == "" || !slices.ContainsFunc(files, func(f File) bool { return !dismissed[[2]string{board, v.pictures[f.stamp].Sum()}] }) {
+		if board == "" || !slices.ContainsFunc(files, func(f File) bool { return !dismissed[[2]string{board, v.images[f.stamp].Sum()}] }) {
 			continue
 		}
 		t := v.tile(files[0])

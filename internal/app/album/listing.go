@@ -15,26 +15,26 @@ import (
 	"pupil/internal/data/heif"
 )
 
-// Unsorted is the folder of the pictures that have no label. `coordinator init` takes it for the unlabelled set.
+// Unsorted is the folder of the images that have no label. `coordinator init` takes it for the unlabelled set.
 const Unsorted = "unlabelled"
 
-// IsUnsorted reports whether a folder holds pictures without a label, in either spelling.
+// IsUnsorted reports whether a folder holds images without a label, in either spelling.
 func IsUnsorted(folder string) bool {
 	return strings.EqualFold(folder, Unsorted) || strings.EqualFold(folder, "unlabeled")
 }
 
-// IsPicture reports whether a file may be a picture, by its name.
-func IsPicture(name string) bool {
+// IsImage reports whether a file may be an image, by its name.
+func IsImage(name string) bool {
 	return filetype.Picture(name) || filetype.Opaque(name) || heif.Named(name)
 }
 
-// Path is where a picture is. Its name has slashes if the class has subfolders.
+// Path is where an image is. Its name has slashes if the class has subfolders.
 type Path struct {
 	Class string `json:"class"`
 	Name  string `json:"name"`
 }
 
-// File is a picture in the folder.
+// File is an image in the folder.
 type File struct {
 	Path
 	stamp uint64 // changes with the content, and not with the class
@@ -73,7 +73,7 @@ func List(folder string) (*Listing, error) {
 	return l, nil
 }
 
-// Walk visits the pictures of a class's folder, with their names below it.
+// Walk visits the images of a class's folder, with their names below it.
 func Walk(folder string, visit func(name string, info fs.FileInfo)) error {
 	root, err := filepath.EvalSymlinks(folder)
 	if err != nil {
@@ -88,7 +88,7 @@ func Walk(folder string, visit func(name string, info fs.FileInfo)) error {
 			return err
 		case filetype.Leftover(e.Name()) && e.IsDir():
 			return fs.SkipDir
-		case !e.IsDir() && !filetype.Leftover(e.Name()) && IsPicture(e.Name()):
+		case !e.IsDir() && !filetype.Leftover(e.Name()) && IsImage(e.Name()):
 			info, err := os.Stat(at)
 			if err != nil { // a link that leads nowhere is listed, and reported as unreadable
 				info, err = e.Info()
@@ -115,7 +115,7 @@ func stampOf(path Path, info fs.FileInfo) uint64 {
 	return h.Sum64()
 }
 
-// Counts returns the number of pictures in each class, and of unsorted ones.
+// Counts returns the number of images in each class, and of unsorted ones.
 func (l *Listing) Counts() (classes []int, unsorted int) {
 	counts := make([]int, len(l.Classes)+1)
 	for _, f := range l.Files {

@@ -13,7 +13,7 @@ import (
 	"pupil/internal/app/album"
 )
 
-// A pipe with a picture's name is not opened, and a dangling link is reported.
+// A pipe with an image's name is not opened, and a dangling link is reported.
 func TestSpecialFiles(t *testing.T) {
 	c := folder(t)
 	in := func(name string) string { return filepath.Join(c.Pictures, "a", name) }

@@ -22,10 +22,10 @@ const (
 	longestRound = 512
 )
 
-// extractor is the state of the goroutine that looks at pictures.
+// extractor is the state of the goroutine that looks at images.
 type extractor struct {
 	*Album
-	ledger *ledger // of the pictures, by their stamps; nil: it cannot be written
+	ledger *ledger // of the images, by their stamps; nil: it cannot be written
 }
 
 func (a *Album) extractLoop(ctx context.Context) {
@@ -44,11 +44,11 @@ func (a *Album) extractLoop(ctx context.Context) {
 
 // begin reads what earlier runs have stored.
 func (l *extractor) begin(ctx context.Context) {
-	pictures := map[uint64]*content{}
+	images := map[uint64]*content{}
 	var err error
 	l.ledger, err = openLedger(filepath.Join(l.config.Cache, "pictures"), func(stamp uint64, value []byte) {
 		if p := decodeContent(value); p != nil {
-			pictures[stamp] = p
+			images[stamp] = p
 		}
 	})
 	if err != nil {
@@ -57,11 +57,11 @@ func (l *extractor) begin(ctx context.Context) {
 	teacher, reader := l.teacher.stock.Cached(ctx), l.reader.stock.Cached(ctx)
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.pictures, l.teacher.cached, l.reader.cached = pictures, teacher, reader
+	l.images, l.teacher.cached, l.reader.cached = images, teacher, reader
 	l.seen()
 }
 
-// round lets each network look at some pictures, and reports whether there was anything to do.
+// round lets each network look at some images, and reports whether there was anything to do.
 func (l *extractor) round(life context.Context) (worked bool) {
 	ctx, cancel := context.WithCancel(life)
 	defer cancel()
@@ -75,7 +75,7 @@ func (l *extractor) round(life context.Context) (worked bool) {
 	}
 	l.mu.Unlock()
 	if len(wanted) == 0 { // pixels still show duplicates and broken files
-		batch := l.batch(func(f File) bool { return l.pictures[f.stamp] == nil })
+		batch := l.batch(func(f File) bool { return l.images[f.stamp] == nil })
 		return len(l.prepare(ctx, batch)) > 0
 	}
 	for _, n := range wanted {
@@ -104,7 +104,7 @@ func (l *extractor) extract(ctx context.Context, n *network) (worked bool, err e
 		}
 	}
 	batch := l.prepare(ctx, l.batch(func(f File) bool { return l.lacks(n, f) }))
-	if n.features == nil { // the next round knows the pictures' shape
+	if n.features == nil { // the next round knows the images' shape
 		return len(batch) > 0, nil
 	}
 	worked, sent := len(batch) > 0, map[uint64]bool{}
@@ -116,7 +116,7 @@ func (l *extractor) extract(ctx context.Context, n *network) (worked bool, err e
 	if len(batch) == 0 {
 		return worked, nil
 	}
-	pictures := func(yield func([]byte, error) bool) {
+	images := func(yield func([]byte, error) bool) {
 		for _, p := range batch {
 			if !yield(p.data, nil) {
 				return
@@ -125,14 +125,14 @@ func (l *extractor) extract(ctx context.Context, n *network) (worked bool, err e
 	}
 	var unkept error
 	next := 0
-	err = l.worker.Features(ctx, n.Network, pictures, func(features []float32) {
+	err = l.worker.Features(ctx, n.Network, images, func(features []float32) {
 		unkept = cmp.Or(unkept, l.keep(n, batch[next].sum, features))
 		next++
 	})
 	return true, cmp.Or(err, unkept)
 }
 
-// whole reports whether a network should see pictures squashed, as init decides it: if many are far from square. A change of mind costs a second look at
+// whole reports whether a network should see images squashed, as init decides it: if many are far from square. A change of mind costs a second look at
 // all of them, so it waits until all are known.
 func (l *extractor) whole(n *network) (whole, known bool) {
 	l.mu.Lock()
@@ -140,7 +140,7 @@ func (l *extractor) whole(n *network) (whole, known bool) {
 	var shapes imagefile.Shapes
 	unread := 0
 	for _, f := range l.listing.Files {
-		if p := l.pictures[f.stamp]; p == nil {
+		if p := l.images[f.stamp]; p == nil {
 			unread++
 		} else if p.fault == "" {
 			shapes.Add(p.pixels.Aspect())
@@ -176,7 +176,7 @@ func (l *extractor) batch(needs func(File) bool) (files []File) {
 	return files[:min(len(files), max(firstRound, len(l.listing.Files)-len(files)), longestRound)]
 }
 
-// prepared is a picture as networks get it. data is nil if it cannot be read.
+// prepared is an image as networks get it. data is nil if it cannot be read.
 type prepared struct {
 	sum  uint64
 	data []byte
@@ -230,10 +230,10 @@ func reason(err error) string {
 func (l *extractor) note(f File, p *content) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if known := l.pictures[f.stamp]; known != nil && known.sum == p.sum && known.fault == p.fault {
+	if known := l.images[f.stamp]; known != nil && known.sum == p.sum && known.fault == p.fault {
 		return
 	}
-	l.pictures[f.stamp] = p
+	l.images[f.stamp] = p
 	if l.seen(); p.fault != "" || l.ledger == nil {
 		return
 	}

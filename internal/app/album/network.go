@@ -25,7 +25,7 @@ type network struct {
 	fetched, size     int64  // bytes of a download
 	failure           string
 
-	features map[uint64][]float32 // by the pictures' sums; nil: not loaded
+	features map[uint64][]float32 // by the images' sums; nil: not loaded
 	ledger   *ledger
 }
 
@@ -33,7 +33,7 @@ func newNetwork(given string, usual stock.Model) *network {
 	return &network{override: given, stock: usual}
 }
 
-// usable reports whether the network can look at pictures, now or after a download.
+// usable reports whether the network can look at images, now or after a download.
 func (n *network) usable() bool { return n.override != None && n.failure == "" }
 
 // The stages of a network.
@@ -51,7 +51,7 @@ const (
 type Progress struct {
 	Name     string `json:"name"`
 	Stage    string `json:"stage"`
-	Done     int    `json:"done"` // pictures, or megabytes while it is Fetching
+	Done     int    `json:"done"` // images, or megabytes while it is Fetching
 	Total    int    `json:"total"`
 	Download int    `json:"download"` // megabytes that it would take to get it; 0: none
 	Error    string `json:"error"`
@@ -90,7 +90,7 @@ func (a *Album) progress(n *network, wanted bool) Progress {
 
 // lacks reports whether a network has yet to look at a file. It needs a.mu.
 func (a *Album) lacks(n *network, f File) bool {
-	p := a.pictures[f.stamp]
+	p := a.images[f.stamp]
 	return p == nil || p.fault == "" && n.features[p.sum] == nil
 }
 
@@ -119,7 +119,7 @@ func (a *Album) open(ctx context.Context, n *network) error {
 	return nil
 }
 
-// load reads the features that a network has computed with pictures that are cropped, or seen whole.
+// load reads the features that a network has computed with images that are cropped, or seen whole.
 func (a *Album) load(n *network, whole bool) error {
 	key := sha256.Sum256(fmt.Append(nil, n.digest, n.Int8, n.Projected, whole))
 	features := map[uint64][]float32{}
@@ -141,7 +141,7 @@ func (a *Album) load(n *network, whole bool) error {
 	return nil
 }
 
-// keep stores a picture's features.
+// keep stores an image's features.
 func (a *Album) keep(n *network, sum uint64, features []float32) error {
 	a.mu.Lock()
 	n.features[sum] = features

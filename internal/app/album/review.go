@@ -12,14 +12,14 @@ import (
 
 const (
 	quiet      = 300 * time.Millisecond // after a sorting, before a review takes the cores
-	nextAtOnce = 24                     // pictures that are offered for labelling
+	nextAtOnce = 24                     // images that are offered for labelling
 )
 
 // reviewed is the result of one review. It is immutable.
 type reviewed struct {
 	edits, extractions int // of the album, when it began
 	findings           []finding
-	begun              bool // the pictures to label next are the rest of an earlier list
+	begun              bool // the images to label next are the rest of an earlier list
 	twins              [][2]string
 	newScenes          float64
 }
@@ -96,7 +96,7 @@ func (a *Album) review(ctx context.Context, outdate context.CancelFunc) (*review
 func (a *Album) reviewSet() (set review.Set, files []File) {
 	semantic := len(a.teacher.features) > 0
 	for _, f := range a.listing.Files {
-		p := a.pictures[f.stamp]
+		p := a.images[f.stamp]
 		if p == nil || p.fault != "" || semantic && a.teacher.features[p.sum] == nil {
 			continue
 		}
@@ -110,7 +110,7 @@ func (a *Album) reviewSet() (set review.Set, files []File) {
 	return set, files
 }
 
-// stillNext returns the pictures that were offered for labelling, if the user has begun with them and has some way to go. A list that changed with each
+// stillNext returns the images that were offered for labelling, if the user has begun with them and has some way to go. A list that changed with each
 // label could not be worked through.
 func (v view) stillNext() (left []finding) {
 	offered, here := 0, v.present()

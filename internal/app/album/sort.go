@@ -19,7 +19,7 @@ const FewLabels = 3
 type sorted struct {
 	edits, extractions int                // of the album, when it began
 	verdicts           map[uint64]verdict // by sum
-	sums               []uint64           // of the pictures, ascending
+	sums               []uint64           // of the images, ascending
 	members            []sorter.Member    // likewise
 	openGroups         int
 	estimate           *sorter.Estimate
@@ -27,7 +27,7 @@ type sorted struct {
 	wordsError         string
 }
 
-// verdict is what the teacher makes of a picture.
+// verdict is what the teacher makes of an image.
 type verdict struct {
 	seen       bool
 	guess      string // "": none
@@ -36,7 +36,7 @@ type verdict struct {
 	sorter.Member
 }
 
-// sample is the pictures that a network has seen, each content once, in the order of their sums.
+// sample is the images that a network has seen, each content once, in the order of their sums.
 type sample struct {
 	sums     []uint64
 	features [][]float32
@@ -47,7 +47,7 @@ type sample struct {
 func (a *Album) sampleOf(n *network) (s sample) {
 	labels := make(map[uint64]int, len(a.listing.Files))
 	for _, f := range a.listing.Files {
-		if p := a.pictures[f.stamp]; p != nil && p.fault == "" && n.features[p.sum] != nil {
+		if p := a.images[f.stamp]; p != nil && p.fault == "" && n.features[p.sum] != nil {
 			if label, twice := labels[p.sum]; !twice {
 				labels[p.sum], s.sums = f.label, append(s.sums, p.sum)
 			} else if label < 0 {
@@ -125,7 +125,7 @@ func (a *Album) sort(ctx context.Context) (*sorted, error) {
 	return s, nil
 }
 
-// regroup keeps the groups if pictures have only left them, so that removing one does not shuffle the rest.
+// regroup keeps the groups if images have only left them, so that removing one does not shuffle the rest.
 func regroup(seen sample, before *sorted) []sorter.Member {
 	members := make([]sorter.Member, len(seen.sums))
 	for i, sum := range seen.sums {
@@ -138,7 +138,7 @@ func regroup(seen sample, before *sorted) []sorter.Member {
 	return members
 }
 
-// openGroups counts the groups without a label, if they hold more than a fifth of the pictures. Whole classes may then be missing, and no estimate
+// openGroups counts the groups without a label, if they hold more than a fifth of the images. Whole classes may then be missing, and no estimate
 // would know of them.
 func openGroups(members []sorter.Member, labels []int) (groups int) {
 	sizes, labelled, open := map[int]int{}, map[int]bool{}, 0

@@ -16,7 +16,7 @@ func (l *Listing) NeedsWords() bool {
 	return len(counts) > 1 && len(counts) <= sorter.MaxClasses && unsorted > 0 && slices.Min(counts) < FewLabels
 }
 
-// wordLogits scores the classes' names for the pictures that the reader has seen. It returns nil if words are off, or not needed.
+// wordLogits scores the classes' names for the images that the reader has seen. It returns nil if words are off, or not needed.
 func (a *Album) wordLogits(ctx context.Context, listing *Listing, sums []uint64) ([][]float64, error) {
 	a.mu.Lock()
 	settings, rows, some := a.settings, make([][]float32, len(sums)), false
@@ -66,16 +66,16 @@ func (a *Album) embed(ctx context.Context, texts []string) ([][]float32, error) 
 	return vectors, nil
 }
 
-// score returns the logit of each text for a picture.
-func score(picture []float32, texts [][]float32) []float64 {
+// score returns the logit of each text for an image.
+func score(image []float32, texts [][]float32) []float64 {
 	dot := func(v []float32) float64 {
 		var sum float32
-		for j, x := range picture {
+		for j, x := range image {
 			sum += x * v[j]
 		}
 		return float64(sum)
 	}
-	logits, length := make([]float64, len(texts)), math.Sqrt(dot(picture))+1e-12
+	logits, length := make([]float64, len(texts)), math.Sqrt(dot(image))+1e-12
 	for k, text := range texts {
 		logits[k] = dot(text) / length
 	}

@@ -20,7 +20,7 @@ func Refused(err error) bool { return errors.Is(err, ErrTooLarge) || errors.Is(e
 // Limit is what a kind of file may be.
 type Limit struct {
 	Bytes  int64  // at most
-	Kind   string // for people: "a picture"
+	Kind   string // for people: "an image"
 	Advice string // what to do with a larger one
 
 	// Head says what is wrong with a large file, by its first megabyte; it may be nil. whole is nil unless the file can be read at any place.
@@ -113,7 +113,7 @@ func Rest(r io.Reader) ([]byte, error) {
 	return io.ReadAll(r)
 }
 
-// Growth refuses content that has grown by more than pictures do when they are unpacked: a forged file of a few megabytes must fill neither
+// Growth refuses content that has grown by more than images do when they are unpacked: a forged file of a few megabytes must fill neither
 // the memory nor a disk. Up to 64 MB all is taken, up to 1 GB a factor of 500, and beyond that one of 50.
 func Growth(packed, unpacked int64) error {
 	if unpacked <= 64<<20 || unpacked <= 1<<30 && unpacked/500 <= packed || unpacked/50 <= packed {

@@ -24,8 +24,8 @@ const (
 	PurposeMix                        // what is blended into the images of a lane: seed, step, lane
 	PurposeGallery                    // what a large gallery chooses by chance: its axes, and the entries that calibrate it
 	PurposeLook                       // the order in which a teacher with a head sees images
-	PurposeReview                     // the trees, folds and samples of a review of pictures
-	PurposeNovelty                    // the order in which a detector of other things takes its pictures
+	PurposeReview                     // the trees, folds and samples of a review of images
+	PurposeNovelty                    // the order in which a detector of other things takes its images
 	PurposeQuantize                   // the windows that int8 is calibrated with: image, operation
 )
 

@@ -7,7 +7,7 @@ import (
 	"pupil/internal/base/plural"
 )
 
-// Labels are the flags that say where the classes of pictures are.
+// Labels are the flags that say where the classes of images are.
 type Labels struct {
 	From string // a file, or folders, subfolders, names or none; "": the classes are found
 

@@ -10,9 +10,9 @@ import (
 
 // Findings are what a sample shows.
 type Findings struct {
-	Tones augment.Tones // that keep the most of the pictures
+	Tones augment.Tones // that keep the most of the images
 
-	// Faint is the range of the values if the pictures have 8 bits and use little of them; else it is zero.
+	// Faint is the range of the values if the images have 8 bits and use little of them; else it is zero.
 	Faint augment.Span
 
 	// Mean and Std are those of all values from 0 to 1, with these Tones.
@@ -22,8 +22,8 @@ type Findings struct {
 	Mirrored []int // the labels of two classes that mirroring turns into each other; nil: there are none
 }
 
-// picture is what is kept of one.
-type picture struct {
+// image is what is kept of one.
+type image struct {
 	span    augment.Span
 	deep    bool      // it has more than 8 bits
 	length  int       // 0: it cannot be decoded
@@ -32,36 +32,36 @@ type picture struct {
 	shape   shape
 }
 
-// Survey looks at each picture. The levels come first, since they decide which background hides what.
+// Survey looks at each image. The levels come first, since they decide which background hides what.
 func (s Sample) Survey(ctx context.Context) (Findings, error) {
-	pictures := make([]picture, len(s.numbers))
-	if err := s.each(ctx, func(i int, data []byte) { pictures[i].span, pictures[i].deep = augment.DeepSpan(data) }); err != nil {
+	images := make([]image, len(s.numbers))
+	if err := s.each(ctx, func(i int, data []byte) { images[i].span, images[i].deep = augment.DeepSpan(data) }); err != nil {
 		return Findings{}, err
 	}
-	tones := augment.Tones{Levels: levels(pictures)}
-	if err := s.each(ctx, func(i int, data []byte) { pictures[i].measure(data, tones.Levels) }); err != nil {
+	tones := augment.Tones{Levels: levels(images)}
+	if err := s.each(ctx, func(i int, data []byte) { images[i].measure(data, tones.Levels) }); err != nil {
 		return Findings{}, err
 	}
-	if tones.Background = background(pictures); tones.Background != "" && tones.Background != augment.White {
+	if tones.Background = background(images); tones.Background != "" && tones.Background != augment.White {
 		err := s.each(ctx, func(i int, data []byte) {
 			if m := decode(data, tones); m != nil {
-				pictures[i].analyse(m)
+				images[i].analyse(m)
 			}
 		})
 		if err != nil {
 			return Findings{}, err
 		}
 	}
-	return s.sumUp(pictures, tones), nil
+	return s.sumUp(images, tones), nil
 }
 
-func (s Sample) sumUp(pictures []picture, tones augment.Tones) Findings {
+func (s Sample) sumUp(images []image, tones augment.Tones) Findings {
 	f := Findings{Tones: tones}
 	var lengths []int
 	var spans []augment.Span
 	shapes := map[int][]*shape{}
-	for i := range pictures {
-		if p, label := &pictures[i], s.labels[s.numbers[i]]; p.length > 0 {
+	for i := range images {
+		if p, label := &images[i], s.labels[s.numbers[i]]; p.length > 0 {
 			lengths, spans = append(lengths, p.length), append(spans, p.span)
 			shapes[label] = append(shapes[label], &p.shape)
 			f.Mean, f.Std = f.Mean+p.moments[0], f.Std+p.moments[1]
@@ -80,7 +80,7 @@ func (s Sample) sumUp(pictures []picture, tones augment.Tones) Findings {
 	return f
 }
 
-// decode returns a picture in RGB, or nil if it is broken.
+// decode returns an image in RGB, or nil if it is broken.
 func decode(data []byte, t augment.Tones) *augment.Image {
 	p, err := augment.New(augment.Config{Size: 1, Channels: 3, Tones: t})
 	if err != nil {
@@ -90,8 +90,8 @@ func decode(data []byte, t augment.Tones) *augment.Image {
 	return m
 }
 
-// measure looks at a picture on white, and finds what other backgrounds would hide.
-func (p *picture) measure(data []byte, levels [2]float64) {
+// measure looks at an image on white, and finds what other backgrounds would hide.
+func (p *image) measure(data []byte, levels [2]float64) {
 	m := decode(data, augment.Tones{Background: augment.White, Levels: levels})
 	if m == nil {
 		return
@@ -107,7 +107,7 @@ func (p *picture) measure(data []byte, levels [2]float64) {
 }
 
 // analyse records the size, the moments and the shape.
-func (p *picture) analyse(m *augment.Image) {
+func (p *image) analyse(m *augment.Image) {
 	m, p.length = m.Convert(1), max(m.Width, m.Height)
 	var sum, squares int64
 	for _, v := range m.Pix {

@@ -17,7 +17,7 @@ import (
 	"pupil/storage/mem"
 )
 
-// scene gives the colour of a pixel in picture i of a class. inside says whether it belongs to the class's figure.
+// scene gives the colour of a pixel in image i of a class. inside says whether it belongs to the class's figure.
 type scene func(class, i int, inside bool) color.Color
 
 // The figures, around (0, 0).
@@ -33,7 +33,7 @@ func turned(figure func(x, y int) bool) func(x, y int) bool {
 	return func(x, y int) bool { return figure(y, x) }
 }
 
-// sampleOf packs 12 pictures of each figure, at random places.
+// sampleOf packs 12 images of each figure, at random places.
 func sampleOf(t *testing.T, deep bool, paint scene, figures ...func(x, y int) bool) appearance.Sample {
 	t.Helper()
 	check := func(err error) {

@@ -14,16 +14,16 @@ const (
 	directions = 8
 )
 
-// histogram is a picture's gradients by place and direction, [cells, cells, directions], of length 1 (Dalal and Triggs 2005).
+// histogram is an image's gradients by place and direction, [cells, cells, directions], of length 1 (Dalal and Triggs 2005).
 type histogram [cells * cells * directions]float64
 
-// mirror is the index of a histogram that takes index i when the picture is flipped horizontally.
+// mirror is the index of a histogram that takes index i when the image is flipped horizontally.
 func mirror(i int) int {
 	row, column, direction := i/directions/cells, i/directions%cells, i%directions
 	return (row*cells+cells-1-column)*directions + (directions+directions/2-direction)%directions
 }
 
-// shape is two histograms: one over the whole picture, for where things are, and one around its strongest edges, for how they look wherever they are.
+// shape is two histograms: one over the whole image, for where things are, and one around its strongest edges, for how they look wherever they are.
 type shape [2]histogram
 
 var thumbnails, _ = augment.New(augment.Config{Size: side, Channels: 1, Crop: augment.Crop{Squash: true}})
@@ -89,7 +89,7 @@ func (h *histogram) normalise() {
 type class struct {
 	label int
 	mean  histogram
-	noise float64 // the squared distance by which a mean of so few pictures is expected to miss the true one
+	noise float64 // the squared distance by which a mean of so few images is expected to miss the true one
 }
 
 func classOf(label int, shapes []*shape, kind int) class {
@@ -111,7 +111,7 @@ func classOf(label int, shapes []*shape, kind int) class {
 // the clearest.
 func mirrored(shapes map[int][]*shape) (pair []int) {
 	const (
-		fewest = 3    // pictures of a class
+		fewest = 3    // images of a class
 		least  = 0.01 // squared distance of classes that differ at all
 		closer = 0.3  // share of the squared distance that mirroring may leave
 	)

@@ -13,44 +13,44 @@ import (
 	"pupil/storage/dataset"
 )
 
-// Sample is some pictures of a dataset. Those that cannot be decoded are ignored.
+// Sample is some images of a dataset. Those that cannot be decoded are ignored.
 type Sample struct {
 	data    *dataset.Dataset
 	labels  []int // of the whole dataset
 	numbers []int
 }
 
-// Of takes a sample of at most some 2,000 pictures.
+// Of takes a sample of at most some 2,000 images.
 func Of(ctx context.Context, d *dataset.Dataset) (Sample, error) {
 	labels, err := d.Labels(ctx)
 	return Sample{d, labels, choose(labels)}, err
 }
 
-// choose returns which pictures to take for a Sample, ascending: equally many of each class as far as it has them, and enough to compare classes.
+// choose returns which images to take for a Sample, ascending: equally many of each class as far as it has them, and enough to compare classes.
 func choose(labels []int) (chosen []int) {
-	const total, least, most = 600, 6, 100 // pictures in all, and of a class
+	const total, least, most = 600, 6, 100 // images in all, and of a class
 	byLabel := map[int][]int{}
 	for i, label := range labels {
 		byLabel[label] = append(byLabel[label], i)
 	}
 	each := min(max(total/max(1, len(byLabel)), least), most)
 	every := 1 + each*len(byLabel)/(3*total) // of very many classes, pairs of neighbours are taken
-	for label, pictures := range byLabel {
-		n := min(each, len(pictures))
+	for label, images := range byLabel {
+		n := min(each, len(images))
 		if label < 0 {
-			n = min(total/2, len(pictures))
+			n = min(total/2, len(images))
 		} else if label/2%every != 0 {
 			continue
 		}
 		for i := range n {
-			chosen = append(chosen, pictures[i*len(pictures)/n])
+			chosen = append(chosen, images[i*len(images)/n])
 		}
 	}
 	slices.Sort(chosen)
 	return chosen
 }
 
-// each reads all pictures, several at a time.
+// each reads all images, several at a time.
 func (s Sample) each(ctx context.Context, visit func(i int, data []byte)) error {
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(runtime.NumCPU())
@@ -66,7 +66,7 @@ func (s Sample) each(ctx context.Context, visit func(i int, data []byte)) error 
 	return group.Wait()
 }
 
-// view returns a picture's name and its view, which is nil if it cannot be decoded.
+// view returns an image's name and its view, which is nil if it cannot be decoded.
 func (s Sample) view(ctx context.Context, p *augment.Pipeline, number int) (name string, view []float32, err error) {
 	entry, data, err := s.data.Sample(ctx, number)
 	if err != nil {
@@ -79,7 +79,7 @@ func (s Sample) view(ctx context.Context, p *augment.Pipeline, number int) (name
 	return entry.Name, view, nil
 }
 
-// Alike says whether there are several pictures, and a pipeline without augmentation or normalisation makes the same view of all, to within half a level
+// Alike says whether there are several images, and a pipeline without augmentation or normalisation makes the same view of all, to within half a level
 // of 255.
 func (s Sample) Alike(ctx context.Context, p *augment.Pipeline) (alike bool, err error) {
 	var first []float32
@@ -99,7 +99,7 @@ func (s Sample) Alike(ctx context.Context, p *augment.Pipeline) (alike bool, err
 	return alike, nil
 }
 
-// Cells are the views of at most so many pictures from all over the sample.
+// Cells are the views of at most so many images from all over the sample.
 func (s Sample) Cells(ctx context.Context, p *augment.Pipeline, most int) (cells []sheet.Cell, err error) {
 	n := min(most, len(s.numbers))
 	for i := range n {

@@ -15,8 +15,8 @@ var backgrounds = []struct {
 	level int
 }{{augment.White, 255}, {augment.Black, 0}, {augment.Grey, 128}}
 
-// hidden returns for each background the share of what is drawn in a picture that would vanish on it, or nil if the picture is opaque. The arguments are
-// the RGB picture on white and on black: they differ by 255 - alpha, and the second is the colour times alpha.
+// hidden returns for each background the share of what is drawn in an image that would vanish on it, or nil if the image is opaque. The arguments are
+// the RGB image on white and on black: they differ by 255 - alpha, and the second is the colour times alpha.
 func hidden(light, dark *augment.Image) []float64 {
 	const near = 32 // levels
 	if bytes.Equal(light.Pix, dark.Pix) {
@@ -38,11 +38,11 @@ func hidden(light, dark *augment.Image) []float64 {
 	return shares
 }
 
-// background is the one that hides the least; "": all pictures are opaque. Squares make one drawing that vanishes count for more than highlights in many.
-func background(pictures []picture) string {
+// background is the one that hides the least; "": all images are opaque. Squares make one drawing that vanishes count for more than highlights in many.
+func background(images []image) string {
 	const negligible = 0.002
 	losses, transparent := make([]float64, len(backgrounds)), 0.0
-	for _, p := range pictures {
+	for _, p := range images {
 		for k, share := range p.hidden {
 			losses[k] += share * share
 		}
@@ -57,10 +57,10 @@ func background(pictures []picture) string {
 	return backgrounds[slices.IndexFunc(losses, func(loss float64) bool { return loss <= enough })].name
 }
 
-// levels are one range for all deep pictures, so that a bright one stays brighter than a dim one; zeros: they need none.
-func levels(pictures []picture) [2]float64 {
+// levels are one range for all deep images, so that a bright one stays brighter than a dim one; zeros: they need none.
+func levels(images []image) [2]float64 {
 	var spans []augment.Span
-	for _, p := range pictures {
+	for _, p := range images {
 		if p.deep {
 			spans = append(spans, p.span)
 		}
@@ -87,7 +87,7 @@ func levels(pictures []picture) [2]float64 {
 	return [2]float64{round(all.Low, math.Floor), round(all.High, math.Ceil)}
 }
 
-// union is the range of several pictures without the most extreme fiftieth at each end, unless nothing else differs.
+// union is the range of several images without the most extreme fiftieth at each end, unless nothing else differs.
 func union(spans []augment.Span) augment.Span {
 	var lows, highs []float64
 	white := math.Inf(1)

@@ -19,10 +19,10 @@ import (
 	"pupil/internal/base/disk"
 )
 
-// ErrPicture says that the program cannot read one picture. Test for it with errors.Is.
+// ErrPicture says that the program cannot read one image. Test for it with errors.Is.
 var ErrPicture = errors.New("the image cannot be converted")
 
-// slowest is the longest that a program may take for one picture: those of phones take a second.
+// slowest is the longest that a program may take for one image: those of phones take a second.
 const slowest = 2 * time.Minute
 
 // The names of the files, in a folder of their own.
@@ -34,7 +34,7 @@ const (
 
 const pngMagic = "\x89PNG\r\n\x1a\n"
 
-// converter is a program with its arguments, by which it writes the picture of input as JPEG or as PNG.
+// converter is a program with its arguments, by which it writes the image of input as JPEG or as PNG.
 type converter struct {
 	program   string
 	jpeg, png []string
@@ -82,8 +82,8 @@ func Ending(converted []byte) string {
 	return ".jpg"
 }
 
-// Convert returns a HEIC or AVIF picture as JPEG, and one with an alpha channel as PNG. It returns other data as they are, and all where there
-// is no program. Errors that are about this picture alone wrap ErrPicture.
+// Convert returns a HEIC or AVIF image as JPEG, and one with an alpha channel as PNG. It returns other data as they are, and all where there
+// is no program. Errors that are about this image alone wrap ErrPicture.
 func Convert(ctx context.Context, data []byte) (_ []byte, err error) {
 	if !filetype.Phone(data) {
 		return data, nil
@@ -130,7 +130,7 @@ func Convert(ctx context.Context, data []byte) (_ []byte, err error) {
 	return withoutEXIF(made), nil
 }
 
-// result reads what was written. A file with several pictures gives out-1.jpg, out-2.jpg, ..., of which the first counts.
+// result reads what was written. A file with several images gives out-1.jpg, out-2.jpg, ..., of which the first counts.
 func result(folder, output string) ([]byte, error) {
 	data, err := os.ReadFile(filepath.Join(folder, output))
 	if errors.Is(err, os.ErrNotExist) {

@@ -14,15 +14,15 @@ import (
 	"pupil/internal/base/bounded"
 )
 
-// MaxBytes is the largest picture that a student is given.
+// MaxBytes is the largest image that a student is given.
 const MaxBytes = 256 << 20
 
 const advice = "save it smaller, or as JPEG"
 
 var (
-	// Packed is a picture for a dataset. A TIFF of 16 bits with augment.MaxPixels has 384 MB.
+	// Packed is an image for a dataset. A TIFF of 16 bits with augment.MaxPixels has 384 MB.
 	Packed = bounded.Limit{Bytes: 512 << 20, Kind: "an image", Advice: advice, Head: head}
-	// Shown is a picture for a student, whose user may allow more pixels than augment.MaxPixels.
+	// Shown is an image for a student, whose user may allow more pixels than augment.MaxPixels.
 	Shown = bounded.Limit{Bytes: MaxBytes, Kind: "an image", Advice: advice, Head: func(data []byte, whole io.ReaderAt) error {
 		if err := head(data, whole); !errors.Is(err, augment.ErrTooLarge) {
 			return err
@@ -57,7 +57,7 @@ func tiffSize(whole io.ReaderAt) error {
 	return fmt.Errorf("%w: %d x %d pixels; the limit is %d million: make it smaller", augment.ErrTooLarge, width, height, augment.MaxPixels/1_000_000)
 }
 
-// ReadFile returns the picture of a file of this machine.
+// ReadFile returns the image of a file of this machine.
 func ReadFile(name string, l bounded.Limit) ([]byte, error) {
 	f, err := os.Open(name)
 	if err != nil {

@@ -1,12 +1,12 @@
 package imagefile
 
-// Side is the shorter side to which large pictures are reduced. Init, check and the studio all do so, and the feature cache then serves all three.
+// Side is the shorter side to which large images are reduced. Init, check and the studio all do so, and the feature cache then serves all three.
 const Side = 384
 
-// Shapes counts the pictures of a collection that are far from square.
+// Shapes counts the images of a collection that are far from square.
 type Shapes struct{ all, long, strips int }
 
-// Add counts a picture by its width divided by its height.
+// Add counts an image by its width divided by its height.
 func (s *Shapes) Add(aspect float32) {
 	if s.all++; max(aspect, 1/aspect) > 1.6 { // a centred square shows little more than half
 		s.long++
@@ -16,8 +16,8 @@ func (s *Shapes) Add(aspect float32) {
 	}
 }
 
-// Whole reports whether networks should see all pictures squashed, and not their centred squares.
+// Whole reports whether networks should see all images squashed, and not their centred squares.
 func (s Shapes) Whole() bool { return 20*s.long > s.all || 50*s.strips > s.all }
 
-// Strips counts the pictures that are at least twice as long as wide.
+// Strips counts the images that are at least twice as long as wide.
 func (s Shapes) Strips() int { return s.strips }

@@ -15,8 +15,8 @@ type export struct {
 
 	// Below a document:
 	mark    string // what only this format has
-	records string // one for each picture; "" is the document
-	keyed   bool   // records is an object whose keys are the pictures' names
+	records string // one for each image; "" is the document
+	keyed   bool   // records is an object whose keys are the images' names
 	names   string // the names of classes, where records have their numbers
 
 	// Below a record:
@@ -108,8 +108,8 @@ func joinCOCO(document any) {
 }
 
 // readDocuments reads JSON or XML. A column that a user names is a field of a known export, or else a key of the records.
-func readDocuments(all values, pictures *Index, c Columns) (*reading, error) {
-	const patience = 10_000 // documents without a mark: pictures that nobody has labelled yet
+func readDocuments(all values, images *Index, c Columns) (*reading, error) {
+	const patience = 10_000 // documents without a mark: images that nobody has labelled yet
 	seen := 0
 	var unknown error // the export has no such field
 	for document, err := range all {
@@ -117,7 +117,7 @@ func readDocuments(all values, pictures *Index, c Columns) (*reading, error) {
 			return nil, err
 		}
 		if i := slices.IndexFunc(exports, func(e export) bool { return has(document, e.mark) }); i >= 0 && unknown == nil {
-			r, err := exports[i].read(all, pictures, c.Label)
+			r, err := exports[i].read(all, images, c.Label)
 			if c.Label == "" || err == nil {
 				return r, err
 			}
@@ -128,9 +128,9 @@ func readDocuments(all values, pictures *Index, c Columns) (*reading, error) {
 		}
 	}
 	var r *reading
-	rows, err := tabulate(all, seen == 1, pictures)
+	rows, err := tabulate(all, seen == 1, images)
 	if err == nil {
-		r, err = readSheet(rows, pictures, c)
+		r, err = readSheet(rows, images, c)
 	}
 	if err != nil && unknown != nil {
 		return nil, unknown
@@ -167,12 +167,12 @@ func (x export) fields(all values) (fields, error) {
 }
 
 // read takes the classes from a field; "" chooses one.
-func (x export) read(all values, pictures *Index, field string) (*reading, error) {
+func (x export) read(all values, images *Index, field string) (*reading, error) {
 	found, err := x.fields(all)
 	if err != nil {
 		return nil, err
 	}
-	r := &reading{index: pictures, format: x.tool, explicit: true, wholeImage: x.answers != nil, declared: x.answers != nil && !x.typed}
+	r := &reading{index: images, format: x.tool, explicit: true, wholeImage: x.answers != nil, declared: x.answers != nil && !x.typed}
 	names := found.names()
 	switch i := slices.IndexFunc(names, func(name string) bool { return key(name) == key(field) }); {
 	case field == "":
@@ -190,11 +190,11 @@ func (x export) read(all values, pictures *Index, field string) (*reading, error
 	if len(names) > 1 {
 		r.format += fmt.Sprintf(", field %.40q", field)
 	}
-	r.entries = x.entries(all, pictures, field)
+	r.entries = x.entries(all, images, field)
 	return r, nil
 }
 
-func (x export) entries(all values, pictures *Index, field string) iter.Seq2[entry, error] {
+func (x export) entries(all values, images *Index, field string) iter.Seq2[entry, error] {
 	return func(yield func(entry, error) bool) {
 		for document, err := range all {
 			if err != nil {
@@ -209,7 +209,7 @@ func (x export) entries(all values, pictures *Index, field string) iter.Seq2[ent
 				names = texts(document, x.names)
 			}
 			for name, record := range x.each(document) {
-				if e, err := x.entry(name, field, record, names, pictures); !yield(e, err) || err != nil {
+				if e, err := x.entry(name, field, record, names, images); !yield(e, err) || err != nil {
 					return
 				}
 			}
@@ -238,7 +238,7 @@ func (x export) each(document any) func(yield func(string, any) bool) {
 	}
 }
 
-func (x export) entry(name, field string, record any, names []string, pictures *Index) (entry, error) {
+func (x export) entry(name, field string, record any, names []string, images *Index) (entry, error) {
 	e := entry{name: name, classes: texts(record, x.class), boxes: has(record, x.boxes)}
 	if x.answers != nil {
 		for _, a := range x.answers(record) {
@@ -248,7 +248,7 @@ func (x export) entry(name, field string, record any, names []string, pictures *
 		}
 	}
 	for _, candidate := range slices.Backward(texts(record, x.image)) { // the first that is found, else the first
-		if e.name == "" || pictures.find(candidate) != -1 || pictures.find(e.name) == -1 {
+		if e.name == "" || images.find(candidate) != -1 || images.find(e.name) == -1 {
 			e.name = candidate
 		}
 	}
@@ -256,7 +256,7 @@ func (x export) entry(name, field string, record any, names []string, pictures *
 		if IsSplit(word) {
 			e.split, _ = SplitOf(word)
 		}
-		if inside := word + "/" + e.name; pictures.find(e.name) == several && pictures.find(inside) >= 0 { // CVAT has a folder for each subset
+		if inside := word + "/" + e.name; images.find(e.name) == several && images.find(inside) >= 0 { // CVAT has a folder for each subset
 			e.name = inside
 		}
 	}

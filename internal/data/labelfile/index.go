@@ -12,22 +12,22 @@ import (
 	"golang.org/x/text/unicode/norm"
 )
 
-// Index finds pictures by what a file of labels calls them: a path or any end of it, with or without the extension, or a URL.
+// Index finds images by what a file of labels calls them: a path or any end of it, with or without the extension, or a URL.
 type Index struct {
-	pictures []string
-	exact    map[string]int
-	rough    map[string]int // by roughKey; filled when it is first needed
-	roughly  bool           // any name may be looked up there
+	images  []string
+	exact   map[string]int
+	rough   map[string]int // by roughKey; filled when it is first needed
+	roughly bool           // any name may be looked up there
 }
 
-// several stands for a name that more than one picture has.
+// several stands for a name that more than one image has.
 const several = -2
 
-// NewIndex indexes pictures by their paths, which have slashes.
-func NewIndex(pictures []string) *Index {
+// NewIndex indexes images by their paths, which have slashes.
+func NewIndex(images []string) *Index {
 	const deepest = 8 // folders of a path that are compared
-	x := &Index{pictures: pictures, exact: make(map[string]int, 2*len(pictures)), rough: map[string]int{}}
-	for i, name := range pictures {
+	x := &Index{images: images, exact: make(map[string]int, 2*len(images)), rough: map[string]int{}}
+	for i, name := range images {
 		name = key(name)
 		for n, at := 0, len(name); at >= 0 && n <= deepest; n++ {
 			at = strings.LastIndexByte(name[:at], '/')
@@ -35,7 +35,7 @@ func NewIndex(pictures []string) *Index {
 			enter(x.exact, stem(name[at+1:]), i)
 		}
 	}
-	for i, name := range pictures { // a whole path is never ambiguous
+	for i, name := range images { // a whole path is never ambiguous
 		if strings.Contains(name, "/") {
 			x.exact[key(name)] = i
 		}
@@ -61,7 +61,7 @@ var uploaded = regexp.MustCompile(`^[0-9a-f]{8}-`)
 // roughKey is what is left of a file's name after an upload, a conversion or a spreadsheet: neither a prefix, an extension, spaces and
 // brackets, nor the zeros of 007.
 func roughKey(base string) string {
-	if isPicture(base) {
+	if isImage(base) {
 		base = stem(base)
 	}
 	base = strings.Map(func(r rune) rune {
@@ -76,19 +76,19 @@ func roughKey(base string) string {
 	return base
 }
 
-const pictureEndings = "jpg|jpeg|jfif|png|gif|bmp|tif|tiff|webp|ppm|pgm|pnm|heic|avif|dcm"
+const imageEndings = "jpg|jpeg|jfif|png|gif|bmp|tif|tiff|webp|ppm|pgm|pnm|heic|avif|dcm"
 
-var pictureEnding = strings.Split(pictureEndings, "|")
+var imageEnding = strings.Split(imageEndings, "|")
 
-// isPicture reports whether a cell looks like the name of a picture's file.
-func isPicture(cell string) bool {
+// isImage reports whether a cell looks like the name of an image's file.
+func isImage(cell string) bool {
 	ending := path.Ext(cell)
-	return ending != "" && slices.Contains(pictureEnding, strings.ToLower(ending[1:]))
+	return ending != "" && slices.Contains(imageEnding, strings.ToLower(ending[1:]))
 }
 
 func (x *Index) findRoughly(base string) int {
 	if len(x.rough) == 0 {
-		for i, name := range x.pictures {
+		for i, name := range x.images {
 			name = key(path.Base(name))
 			enter(x.rough, roughKey(name), i)
 			enter(x.rough, roughKey(uploaded.ReplaceAllString(name, "")), i)
@@ -100,13 +100,13 @@ func (x *Index) findRoughly(base string) int {
 	return -1
 }
 
-// find returns the number of a picture, several, or -1.
+// find returns the number of an image, several, or -1.
 func (x *Index) find(name string) int {
 	i, _ := x.match(name, "")
 	return i
 }
 
-// match is find for an entry of a split. It also returns how many elements of the picture's path the name has.
+// match is find for an entry of a split. It also returns how many elements of the image's path the name has.
 func (x *Index) match(name, split string) (i, length int) {
 	const longest = 4096 // of a path on any system
 	if name == "" || len(name) > longest {
@@ -123,7 +123,7 @@ func (x *Index) match(name, split string) (i, length int) {
 		name = plain
 	}
 	base := name[strings.LastIndexByte(name, '/')+1:]
-	if len(base) > 9 && base[8] == '-' && uploaded.MatchString(base) && isPicture(base) {
+	if len(base) > 9 && base[8] == '-' && uploaded.MatchString(base) && isImage(base) {
 		if i, length = x.matchPath(base[9:], split); i != -1 {
 			return i, length
 		}
@@ -155,7 +155,7 @@ func (x *Index) matchPath(name, split string) (i, length int) {
 			if rest != name {
 				return -1, 0 // of a folder that is not there
 			}
-		case dropped != "" && otherSplit(dropped, x.pictures[i]):
+		case dropped != "" && otherSplit(dropped, x.images[i]):
 			return -1, 0
 		}
 		return i, 1 + strings.Count(rest, "/")
@@ -163,9 +163,9 @@ func (x *Index) matchPath(name, split string) (i, length int) {
 	return -1, 0
 }
 
-// otherSplit reports whether a folder is that of one split, and a picture is in that of another: test/1.jpg is not train/1.jpg.
-func otherSplit(folder, picture string) bool {
-	top, _, _ := strings.Cut(picture, "/")
+// otherSplit reports whether a folder is that of one split, and an image is in that of another: test/1.jpg is not train/1.jpg.
+func otherSplit(folder, image string) bool {
+	top, _, _ := strings.Cut(image, "/")
 	a, b := splitWords[folder], splitWords[strings.ToLower(top)]
 	return a != "" && b != "" && a != b
 }
@@ -184,8 +184,8 @@ func fromURL(name string) string {
 
 // unrelated is an ErrUnrelated that shows how the names differ.
 func (x *Index) unrelated(name string) error {
-	if name == "" || len(x.pictures) == 0 {
+	if name == "" || len(x.images) == 0 {
 		return ErrUnrelated
 	}
-	return fmt.Errorf("%w: it has names such as %.200q, but the files have names such as %q", ErrUnrelated, name, x.pictures[0])
+	return fmt.Errorf("%w: it has names such as %.200q, but the files have names such as %q", ErrUnrelated, name, x.images[0])
 }

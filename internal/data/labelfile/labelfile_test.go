@@ -9,7 +9,7 @@ import (
 	"pupil/internal/data/labelfile"
 )
 
-var pictures = []string{"images/my cat.jpg", "images/Füchse/2.jpg"}
+var images = []string{"images/my cat.jpg", "images/Füchse/2.jpg"}
 
 func Example() {
 	export := `{"file_name": "1.jpg", "label": "cat"}` + "\n" + `{"file_name": "2.jpg", "label": "dog"}`
@@ -18,7 +18,7 @@ func Example() {
 	// Output: [dog cat] column "label" <nil>
 }
 
-// twice writes a record for each of the two pictures, with their names and classes in place of FILE and CLASS.
+// twice writes a record for each of the two images, with their names and classes in place of FILE and CLASS.
 func twice(record, between string) string {
 	return strings.NewReplacer("FILE", "my cat.jpg", "CLASS", "cat", "NUMBER", "0", "SPLIT", "training").Replace(record) + between +
 		strings.NewReplacer("FILE", "2.jpg", "CLASS", "fox", "NUMBER", "1", "SPLIT", "test").Replace(record)
@@ -86,8 +86,8 @@ var formats = map[string]string{
 	"a row twice, and without": "file,label\n" + lines(`FILE,CLASS`) + lines(`FILE,CLASS`) + lines(`FILE,NaN`),
 }
 
-func read(text string, pictures []string) (*labelfile.Table, error) {
-	return labelfile.Read([]byte(text), labelfile.NewIndex(pictures), labelfile.Columns{})
+func read(text string, images []string) (*labelfile.Table, error) {
+	return labelfile.Read([]byte(text), labelfile.NewIndex(images), labelfile.Columns{})
 }
 
 func TestFormats(t *testing.T) {
@@ -96,7 +96,7 @@ func TestFormats(t *testing.T) {
 		if strings.HasSuffix(name, "*") {
 			want = "[cat fox] [train test]"
 		}
-		if got, err := read(text, pictures); err != nil || fmt.Sprint(got.Classes, got.Splits) != want {
+		if got, err := read(text, images); err != nil || fmt.Sprint(got.Classes, got.Splits) != want {
 			t.Errorf("%s: %+v, %v; want %s", name, got, err, want)
 		}
 	}
@@ -117,10 +117,10 @@ func TestSeveralFields(t *testing.T) {
 		"Labelbox": lines(`{"data_row":{"external_id":"FILE"},"projects":{"p":{"labels":[{"annotations":{"classifications":` +
 			`[{"name":"animal","radio_answer":{"name":"CLASS"}},{"name":"light","radio_answer":{"name":"day"}}]}}]}}}`),
 	} {
-		if _, err := read(text, pictures); !errors.Is(err, labelfile.ErrField) || !strings.Contains(err.Error(), `"animal" and "light"`) {
+		if _, err := read(text, images); !errors.Is(err, labelfile.ErrField) || !strings.Contains(err.Error(), `"animal" and "light"`) {
 			t.Errorf("%s: %v", name, err)
 		}
-		got, err := labelfile.Read([]byte(text), labelfile.NewIndex(pictures), labelfile.Columns{Image: "image", Label: "Animal"})
+		got, err := labelfile.Read([]byte(text), labelfile.NewIndex(images), labelfile.Columns{Image: "image", Label: "Animal"})
 		if err != nil || fmt.Sprint(got.Classes) != "[cat fox]" {
 			t.Errorf("%s, with a field: %+v, %v", name, got, err)
 		}
@@ -148,7 +148,7 @@ func TestMergeSpellings(t *testing.T) {
 func TestCutOff(t *testing.T) {
 	for _, name := range []string{"Label Studio", "Hugging Face", "CVAT*", "FiftyOne", "Create ML"} {
 		text := strings.TrimSpace(formats[name])
-		if got, err := read(text[:len(text)-1], pictures); err == nil || !strings.Contains(err.Error(), "truncated") {
+		if got, err := read(text[:len(text)-1], images); err == nil || !strings.Contains(err.Error(), "truncated") {
 			t.Errorf("%s: %+v, %v", name, got, err)
 		}
 	}
@@ -172,7 +172,7 @@ func TestBoxes(t *testing.T) {
 		"RetinaNet's CSV":        lines(`FILE,11,12,13,14,CLASS`),
 		"Vertex AI's CSV":        lines(`SPLIT,gs://b/FILE,CLASS,0.1,0.1,,,0.3,0.3,,`),
 	} {
-		if got, err := read(text, pictures); !errors.Is(err, labelfile.ErrBoxes) {
+		if got, err := read(text, images); !errors.Is(err, labelfile.ErrBoxes) {
 			t.Errorf("%s: %+v, %v", name, got, err)
 		}
 	}
@@ -185,14 +185,14 @@ func TestBoxes(t *testing.T) {
 	}
 }
 
-// column makes a table in which each cell is that of so many pictures.
-func column(header string, each int, cells ...string) (text string, pictures []string) {
+// column makes a table in which each cell is that of so many images.
+func column(header string, each int, cells ...string) (text string, images []string) {
 	text = "file," + header + "\n"
 	for i := range each * len(cells) {
-		pictures = append(pictures, fmt.Sprintf("p%d.jpg", i))
+		images = append(images, fmt.Sprintf("p%d.jpg", i))
 		text += fmt.Sprintf("p%d.jpg,\"%s\"\n", i, cells[i%len(cells)])
 	}
-	return text, pictures
+	return text, images
 }
 
 func TestOtherTasks(t *testing.T) {
@@ -246,7 +246,7 @@ func TestManyRows(t *testing.T) {
 	}
 }
 
-// TestSameNames: a row is about the picture whose path it has most of.
+// TestSameNames: a row is about the image whose path it has most of.
 func TestSameNames(t *testing.T) {
 	for text, want := range map[string]string{
 		"cam9/1.jpg,x\ncam1/1.jpg,cat\ncam8/1.jpg,y\ntest/2.jpg,z\ntrain/2.jpg,fox\n": "[cat fox]",
@@ -288,7 +288,7 @@ func FuzzRead(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) {
 		labelfile.HasBoxes([]byte(text))
 		(&labelfile.Table{Classes: []string{"0", "1"}}).Rename([]byte(text))
-		if got, err := read(text, pictures); err == nil && (got.Named == 0 || strings.Contains(strings.Join(got.Classes, ""), "/")) {
+		if got, err := read(text, images); err == nil && (got.Named == 0 || strings.Contains(strings.Join(got.Classes, ""), "/")) {
 			t.Errorf("%+v", got)
 		}
 	})

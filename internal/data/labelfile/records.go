@@ -62,15 +62,15 @@ func (b *Builder) rows() rows {
 }
 
 // Read reads the table, as the function Read does a file.
-func (b *Builder) Read(pictures *Index, c Columns) (*Table, error) {
-	r, err := b.reading(pictures, c)
+func (b *Builder) Read(images *Index, c Columns) (*Table, error) {
+	r, err := b.reading(images, c)
 	if err != nil {
 		return nil, err
 	}
 	return r.table()
 }
 
-func (b *Builder) reading(pictures *Index, c Columns) (r *reading, err error) {
+func (b *Builder) reading(images *Index, c Columns) (r *reading, err error) {
 	var notes []string
 	if c.Label == "" {
 		declared := fields{}
@@ -86,7 +86,7 @@ func (b *Builder) reading(pictures *Index, c Columns) (r *reading, err error) {
 			return nil, err
 		}
 	}
-	if r, err = readSheet(b.rows(), pictures, c); err != nil {
+	if r, err = readSheet(b.rows(), images, c); err != nil {
 		return nil, err
 	}
 	r.notes, r.declared = append(notes, r.notes...), slices.Contains(b.Declared, c.Label)
@@ -127,12 +127,12 @@ func (b *Builder) record(v any) error {
 	return b.End()
 }
 
-// tabulate makes a table of JSON that no known tool wrote. If it is one object, its keys may be pictures, classes or splits.
-func tabulate(all values, single bool, pictures *Index) (rows, error) {
+// tabulate makes a table of JSON that no known tool wrote. If it is one object, its keys may be images, classes or splits.
+func tabulate(all values, single bool, images *Index) (rows, error) {
 	var b Builder
 	for document, err := range all {
 		if object, ok := document.(map[string]any); err == nil && ok && single {
-			err = b.members(object, pictures)
+			err = b.members(object, images)
 		} else if err == nil {
 			err = b.record(document)
 		}
@@ -144,10 +144,10 @@ func tabulate(all values, single bool, pictures *Index) (rows, error) {
 }
 
 // members adds the rows of {"1.jpg": "cat"}, {"1.jpg": {"label": "cat"}}, {"cat": ["1.jpg"]} and {"train": [RECORD, ...]}.
-func (b *Builder) members(object map[string]any, pictures *Index) error {
+func (b *Builder) members(object map[string]any, images *Index) error {
 	for _, name := range slices.Sorted(maps.Keys(object)) {
 		list, isList := object[name].([]any)
-		if !isList || pictures.find(name) != -1 {
+		if !isList || images.find(name) != -1 {
 			list, isList = []any{object[name]}, false
 		}
 		for _, v := range list {
@@ -171,7 +171,7 @@ func (b *Builder) members(object map[string]any, pictures *Index) error {
 }
 
 // readParquet reads a table in a Parquet file, such as Hugging Face's metadata.parquet.
-func readParquet(data []byte, pictures *Index, c Columns) (*reading, error) {
+func readParquet(data []byte, images *Index, c Columns) (*reading, error) {
 	var b Builder
 	err := parquet.Read(bytes.NewReader(data), int64(len(data)), "", func(row parquet.Row) error {
 		b.Declared = row.Labels
@@ -183,5 +183,5 @@ func readParquet(data []byte, pictures *Index, c Columns) (*reading, error) {
 	if err != nil {
 		return nil, err
 	}
-	return b.reading(pictures, c)
+	return b.reading(images, c)
 }

@@ -15,18 +15,18 @@ type sheet struct {
 	index   *Index
 	header  []string // nil: there is none
 	columns []column
-	image   int // the column of the pictures
+	image   int // the column of the images
 	split   int // that of their splits; -1 for none
 }
 
 // readSheet finds the columns of a table.
-func readSheet(all rows, pictures *Index, c Columns) (*reading, error) {
-	s := &sheet{rows: all, index: pictures}
+func readSheet(all rows, images *Index, c Columns) (*reading, error) {
+	s := &sheet{rows: all, index: images}
 	if s.first() == nil {
 		return nil, fmt.Errorf("%w: it is empty", ErrNoTable)
 	}
 	if err := s.findImages(c.Image); err != nil {
-		s.index = new(*pictures)
+		s.index = new(*images)
 		if s.index.roughly = true; s.findImages(c.Image) != nil {
 			return nil, err
 		}
@@ -57,7 +57,7 @@ func readSheet(all rows, pictures *Index, c Columns) (*reading, error) {
 	return r, nil
 }
 
-// findImages finds the column whose cells name pictures, and the header.
+// findImages finds the column whose cells name images, and the header.
 func (s *sheet) findImages(wanted string) error {
 	if wanted != "" {
 		for row := range s.rows {
@@ -70,12 +70,12 @@ func (s *sheet) findImages(wanted string) error {
 	hits, example := map[int]int{}, ""
 	for row := range s.rows {
 		for i, cell := range row {
-			file := isPicture(cell)
+			file := isImage(cell)
 			if file && example == "" {
 				example = strings.Clone(cell)
 			}
 			if at := s.index.find(cell); at >= 0 || at == several && file {
-				if hits[i]++; strings.Contains(cell, ".") { // a number may be the name of a picture by chance, its file's hardly
+				if hits[i]++; strings.Contains(cell, ".") { // a number may be the name of an image by chance, its file's hardly
 					hits[i]++
 				}
 			}
@@ -96,14 +96,14 @@ func (s *sheet) findImages(wanted string) error {
 	return fmt.Errorf("%w; its first row is %q", ErrUnrelated, shown(s.first()))
 }
 
-// begin cuts off what stands above the pictures. Titles and units may be there too: the header is the row with the most words, and one
+// begin cuts off what stands above the images. Titles and units may be there too: the header is the row with the most words, and one
 // that names a column of classes comes first.
 func (s *sheet) begin() error {
 	n, above, best, name := 0, -1, 0, ""
 	var header []string
 	for row := range s.rows {
 		name = cell(row, s.image)
-		if above < 0 && isPicture(name) {
+		if above < 0 && isImage(name) {
 			above = n
 		}
 		if s.index.find(name) != -1 {
@@ -218,7 +218,7 @@ type column struct {
 // fewValues is how many values of a column are kept, and for how many columns.
 const fewValues = 100
 
-// survey looks at the rows that name pictures, and finds the column of splits.
+// survey looks at the rows that name images, and finds the column of splits.
 func (s *sheet) survey() {
 	s.columns = make([]column, len(s.header))
 	for row := range s.rows {
@@ -279,7 +279,7 @@ func bit(cell string) (set, ok bool) {
 	return false, false
 }
 
-// where lists the columns besides those of pictures and splits that have cells and pass a test.
+// where lists the columns besides those of images and splits that have cells and pass a test.
 func (s *sheet) where(test func(column) bool) (found []int) {
 	for i, c := range s.columns {
 		if c.filled > 0 && i != s.split && test(c) {
@@ -289,7 +289,7 @@ func (s *sheet) where(test func(column) bool) (found []int) {
 	return found
 }
 
-// hasBoxes reports whether the rows have coordinates. Tiny ImageNet's, which follow a name and a class, come with every picture of a
+// hasBoxes reports whether the rows have coordinates. Tiny ImageNet's, which follow a name and a class, come with every image of a
 // classification dataset.
 func (s *sheet) hasBoxes() bool {
 	if s.header == nil {
@@ -398,7 +398,7 @@ func (s *sheet) exclusive(bits []int) bool {
 	return 10*single >= 9*all
 }
 
-// following are the cell after a row's picture, and those after that which are classes too, as Vertex AI writes several.
+// following are the cell after a row's image, and those after that which are classes too, as Vertex AI writes several.
 func (s *sheet) following(row []string) (classes []string, boxes bool) {
 	first := s.image + 1
 	classes, boxes = inCell(cell(row, first))

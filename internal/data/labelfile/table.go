@@ -24,13 +24,13 @@ type Columns struct {
 	Encoding string // of the table's text, as web pages name it: windows-1250; "" is found, too
 }
 
-// Table is what a file says about pictures. Its slices are indexed by the pictures' numbers.
+// Table is what a file says about images. Its slices are indexed by the images' numbers.
 type Table struct {
-	Classes  []string         // "" for a picture that has none, or several
+	Classes  []string         // "" for an image that has none, or several
 	Splits   []string         // Train, Validation, Test, the name of another split, or ""
-	Tags     map[int][]string // of the few pictures that have several classes
-	Named    int              // pictures that have one class
-	Missing  int              // entries that name no picture
+	Tags     map[int][]string // of the few images that have several classes
+	Named    int              // images that have one class
+	Missing  int              // entries that name no image
 	Encoding string           // it is not UTF-8: what it was taken for, for people
 	Format   string           // the tool that wrote it, or the column of the classes, for people
 	Explicit bool             // the format or the header says that these are classes
@@ -39,7 +39,7 @@ type Table struct {
 	Notes    []string         // what the file has besides, for people
 }
 
-// ErrUnrelated says that a file names none of the pictures. Test for it with errors.Is.
+// ErrUnrelated says that a file names none of the images. Test for it with errors.Is.
 var ErrUnrelated = errors.New("it names none of the images")
 
 // ErrNoTable says that a file is empty, binary or broken. Test for it with errors.Is.
@@ -51,7 +51,7 @@ var ErrNoClass = errors.New("it has no class")
 // ErrAmbiguous says that a name in a file fits several images. Test for it with errors.Is.
 var ErrAmbiguous = errors.New("several images have that name: include their folders")
 
-// entry is what a file says about one picture.
+// entry is what a file says about one image.
 type entry struct {
 	name    string
 	classes []string
@@ -77,8 +77,8 @@ type reading struct {
 }
 
 // Read reads a file of labels.
-func Read(data []byte, pictures *Index, c Columns) (*Table, error) {
-	r, encoding, err := recognise(data, pictures, c)
+func Read(data []byte, images *Index, c Columns) (*Table, error) {
+	r, encoding, err := recognise(data, images, c)
 	if err != nil {
 		return nil, err
 	}
@@ -87,13 +87,13 @@ func Read(data []byte, pictures *Index, c Columns) (*Table, error) {
 }
 
 // recognise identifies a file's format by its content.
-func recognise(data []byte, pictures *Index, c Columns) (r *reading, encoding string, err error) {
+func recognise(data []byte, images *Index, c Columns) (r *reading, encoding string, err error) {
 	if parquet.Is(data) {
-		r, err = readParquet(data, pictures, c)
+		r, err = readParquet(data, images, c)
 		return r, "", err
 	}
 	if values := documents(data); values != nil {
-		r, err = readDocuments(values, pictures, c)
+		r, err = readDocuments(values, images, c)
 		return r, "", err
 	}
 	if err := measure(data); err != nil {
@@ -114,16 +114,16 @@ func recognise(data []byte, pictures *Index, c Columns) (r *reading, encoding st
 		if c.Label == "file_attributes" { // the column of all fields
 			c.Label = ""
 		}
-		r, err = readDocuments(values, pictures, c)
+		r, err = readDocuments(values, images, c)
 	} else {
-		r, err = readSheet(aligned(rows), pictures, c)
+		r, err = readSheet(aligned(rows), images, c)
 	}
 	return r, encoding, err
 }
 
-// table gives the pictures their classes.
+// table gives the images their classes.
 func (r *reading) table() (*Table, error) {
-	n := len(r.index.pictures)
+	n := len(r.index.images)
 	t := &Table{Classes: make([]string, n), Splits: make([]string, n), Tags: map[int][]string{}, Format: r.format, Explicit: r.explicit, Encoding: r.encoding}
 	t.Declared, t.Guess, t.Notes = r.declared, r.guess, r.notes
 	matched := make([]int, n) // how much of its path the best entry so far has named
@@ -162,7 +162,7 @@ func (r *reading) table() (*Table, error) {
 	case t.Named == 0 && len(t.Tags) == 0:
 		return nil, fmt.Errorf("%w for %q or any other image", ErrNoClass, found)
 	}
-	if err := t.checkTask(r.column, r.index.pictures); err != nil {
+	if err := t.checkTask(r.column, r.index.images); err != nil {
 		return nil, err
 	}
 	if len(boxed) > 0 {
@@ -171,7 +171,7 @@ func (r *reading) table() (*Table, error) {
 	return t, nil
 }
 
-// add gives picture i a class, or one more.
+// add gives image i a class, or one more.
 func (t *Table) add(i int, class string) {
 	const most = 8 // tags that are kept for a message
 	switch tags := t.Tags[i]; {

@@ -38,8 +38,8 @@ func inList(v any) (classes []string, boxes bool) {
 	return texts(v, ". choices taxonomy label name"), has(v, "x points rle bbox topX xmin coordinates")
 }
 
-// checkTask refuses a table that has no classes, but tags, measurements or splits. A few pictures with several tags only lose their class.
-func (t *Table) checkTask(column string, pictures []string) error {
+// checkTask refuses a table that has no classes, but tags, measurements or splits. A few images with several tags only lose their class.
+func (t *Table) checkTask(column string, images []string) error {
 	classes := t.Distinct()
 	if t.Declared {
 		classes = nil // they are classes, whatever their names look like
@@ -55,7 +55,7 @@ func (t *Table) checkTask(column string, pictures []string) error {
 	for i, class := range t.Classes {
 		if parts := tags[class]; parts != nil {
 			if t.Tags[i], t.Classes[i] = parts, ""; example == "" {
-				example = fmt.Sprintf("%s has %.80q", pictures[i], class)
+				example = fmt.Sprintf("%s has %.80q", images[i], class)
 			}
 		}
 	}
@@ -64,13 +64,13 @@ func (t *Table) checkTask(column string, pictures []string) error {
 	}
 	if example == "" {
 		i := slices.Min(slices.Collect(maps.Keys(t.Tags)))
-		example = fmt.Sprintf("%s has %s", pictures[i], Quoted(t.Tags[i]))
+		example = fmt.Sprintf("%s has %s", images[i], Quoted(t.Tags[i]))
 	}
 	return fmt.Errorf("it gives %s several tags (%s), %w, so keep one tag for each image or train a student for each tag",
 		plural.Count(len(t.Tags), "image"), example, ErrTask)
 }
 
-// Quoted lists the tags of a picture for people.
+// Quoted lists the tags of an image for people.
 func Quoted(tags []string) string {
 	quoted := make([]string, len(tags))
 	for i, tag := range tags {
@@ -162,10 +162,10 @@ func extends(words []string, sets map[string]int) bool {
 	return false
 }
 
-// yoloLine is a class and a box or polygon, in fractions of the picture's size.
+// yoloLine is a class and a box or polygon, in fractions of the image's size.
 var yoloLine = regexp.MustCompile(`^\s*\d+(\.0)?([ \t]+-?[01]?(\.\d+)?(e-\d+)?){4,}\s*$`)
 
-// HasBoxes reports whether the file that comes with one picture has boxes, as those of YOLO, Pascal VOC, LabelMe and Supervisely do.
+// HasBoxes reports whether the file that comes with one image has boxes, as those of YOLO, Pascal VOC, LabelMe and Supervisely do.
 func HasBoxes(data []byte) bool {
 	if values := documents(data); values != nil {
 		for v, err := range values {

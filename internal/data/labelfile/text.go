@@ -13,7 +13,7 @@ import (
 	"pupil/internal/base/bounded"
 )
 
-// MaxBytes is the largest table that is read: a row for each of a million pictures has half of it.
+// MaxBytes is the largest table that is read: a row for each of a million images has half of it.
 const MaxBytes = 1 << 27
 
 // What else a table may have at most. One with a column for each of ImageNet's 21,841 classes has rows of 220 kB.
@@ -79,12 +79,12 @@ func parse(data []byte) (rows, error) {
 // aligned adds an empty cell to the rows that lack the split which others begin with, as Vertex AI allows.
 func aligned(all rows) rows {
 	for row := range all {
-		if _, known := splitInCell(row[0]); !known || !isPicture(cell(row, 1)) && !strings.HasPrefix(cell(row, 1), "gs://") {
+		if _, known := splitInCell(row[0]); !known || !isImage(cell(row, 1)) && !strings.HasPrefix(cell(row, 1), "gs://") {
 			continue
 		}
 		return func(yield func([]string) bool) {
 			for row := range all {
-				if strings.HasPrefix(row[0], "gs://") || isPicture(row[0]) && !isPicture(cell(row, 1)) {
+				if strings.HasPrefix(row[0], "gs://") || isImage(row[0]) && !isImage(cell(row, 1)) {
 					row = append([]string{""}, row...)
 				}
 				if !yield(row) {
@@ -160,10 +160,10 @@ func outside(line []byte, d byte) int {
 	return n
 }
 
-// listLine is a line that begins with a picture's file.
-var listLine = regexp.MustCompile(`(?i)^"?(.*?)"?(\.(?:` + pictureEndings + `))"?\s+(.*)$`)
+// listLine is a line that begins with an image's file.
+var listLine = regexp.MustCompile(`(?i)^"?(.*?)"?(\.(?:` + imageEndings + `))"?\s+(.*)$`)
 
-// list reads lines of a name and a class. Both may have spaces: the name ends with a picture's extension, or else at the last space.
+// list reads lines of a name and a class. Both may have spaces: the name ends with an image's extension, or else at the last space.
 func list(text []byte) rows {
 	return func(yield func([]string) bool) {
 		for raw := range bytes.Lines(text) {

@@ -27,13 +27,13 @@ type Row struct {
 	Cells   []string // by column; a list is JSON, and a ClassLabel is its name
 	Labels  []string // the columns of type ClassLabel, except lists
 	Picture []byte   // nil for none
-	Name    string   // of the picture's file; may be ""
+	Name    string   // of the image's file; may be ""
 }
 
 // column says what becomes of the values of a leaf column.
 type column struct {
 	cell     int // its place in a Row; -1: it has none
-	picture  bool
+	image    bool
 	name     bool
 	repeated bool
 	classes  []string // of a ClassLabel
@@ -116,7 +116,7 @@ func describe(f *parquet.File, wanted string) (columns []column, header []string
 	image := imageColumn(f.Schema(), metadata.Info.Features, wanted)
 	for _, path := range f.Schema().Columns() {
 		leaf, _ := f.Schema().Lookup(path...)
-		c := column{cell: -1, repeated: leaf.MaxRepetitionLevel > 0, picture: slices.Equal(path, image)}
+		c := column{cell: -1, repeated: leaf.MaxRepetitionLevel > 0, image: slices.Equal(path, image)}
 		if !isBinary(leaf) {
 			name := lists.Replace(strings.Join(path, "."))
 			classes, _ := feature(metadata.Info.Features, strings.Split(name, "."))["names"].([]any)
@@ -151,7 +151,7 @@ func readGroup(group parquet.RowGroup, columns []column, header []string, use fu
 		row := Row{Header: header, Cells: make([]string, len(header)), Labels: labels}
 		buffer[0].Range(func(i int, values []parquet.Value) bool {
 			switch c := columns[i]; {
-			case c.picture && !values[0].IsNull():
+			case c.image && !values[0].IsNull():
 				row.Picture = values[0].ByteArray()
 			case c.name:
 				row.Name = c.text(values)

@@ -76,7 +76,7 @@ func compressed(t testing.TB, data []byte, open func(io.Writer) (io.WriteCloser,
 	return b.Bytes()
 }
 
-// TestArchives: pictures come in as people pack them, whatever the archive is called.
+// TestArchives: images come in as people pack them, whatever the archive is called.
 func TestArchives(t *testing.T) {
 	a, b := string(grey(t, 3, 1)), string(grey(t, 4, 2))
 	photos := entries{"photos/cat/1.png", a, "photos/cat/2", b, "photos/dog/1.png", b, "photos/notes.txt", "x", "__MACOSX/photos/cat/._1.png", "x"}

@@ -29,11 +29,11 @@ func isBatch(name string) bool { return partName.MatchString(name) || seriesName
 // top is a folder right below the root of a view.
 type top struct {
 	name          string
-	count, direct int      // pictures below it, and right in it
+	count, direct int      // images below it, and right in it
 	folders       []string // in it, sorted
 }
 
-// nested reports whether a folder has no pictures of its own, but several folders that may be classes.
+// nested reports whether a folder has no images of its own, but several folders that may be classes.
 func (t top) nested() bool { return t.direct == 0 && len(t.folders) > 1 && !all(t.folders, isBatch) }
 
 // split is as labelfile.SplitOf. CVAT and Datumaro put the images without a subset into default, and these are trained on.
@@ -48,7 +48,7 @@ func all[T any](list []T, test func(T) bool) bool {
 	return !slices.ContainsFunc(list, func(v T) bool { return !test(v) })
 }
 
-// tops lists the folders of a view by name, and counts the pictures that are in none.
+// tops lists the folders of a view by name, and counts the images that are in none.
 func (c *contents) tops() (tops []top, loose int) {
 	found := map[string]*top{}
 	for _, p := range c.paths {
@@ -82,7 +82,7 @@ func namesOf(tops []top) (names []string) {
 	return names
 }
 
-// view is some of the pictures under other paths. move gets a path's first folder and its rest, and returns "" to leave the picture out.
+// view is some of the images under other paths. move gets a path's first folder and its rest, and returns "" to leave the image out.
 func (c *contents) view(move func(folder, rest string) string) *contents {
 	v := new(*c)
 	v.paths, v.at = nil, nil
@@ -114,7 +114,7 @@ func (c *contents) below(folders ...string) *contents {
 	return v
 }
 
-// leaveOut notes the pictures that no view has.
+// leaveOut notes the images that no view has.
 func (c *contents) leaveOut(tops []top, loose int, why string) {
 	names := namesOf(tops)
 	if loose > 0 {
@@ -128,7 +128,7 @@ func (c *contents) leaveOut(tops []top, loose int, why string) {
 	}
 }
 
-// unwrapped looks through folders that hold all pictures and are no class, and past masks. known are classes.
+// unwrapped looks through folders that hold all images and are no class, and past masks. known are classes.
 func (c *contents) unwrapped(known []string) *contents {
 	for {
 		tops, loose := c.tops()

@@ -27,7 +27,7 @@ func isContent(head []byte) bool {
 	return filetype.Recognise(head) || filetype.Phone(head) && heif.Program() != ""
 }
 
-// listFiles lists a tree, and marks the files that are pictures or stand for sets: by their names, else by their first bytes.
+// listFiles lists a tree, and marks the files that are images or stand for sets: by their names, else by their first bytes.
 func listFiles(ctx context.Context, t tree) ([]leaf, []Refusal, error) {
 	leaves, refused, err := t.list(ctx)
 	if err != nil {
@@ -41,20 +41,20 @@ func listFiles(ctx context.Context, t tree) ([]leaf, []Refusal, error) {
 		if isDrawn(l.path, leaves) {
 			continue
 		}
-		if l.picture = isImage(l.path); l.picture || !filetype.Opaque(l.path) && filetype.Ending(l.path) != ".csv" || l.size == 0 {
-			l.set = !l.picture && isSet(l.path, nil)
+		if l.image = isImage(l.path); l.image || !filetype.Opaque(l.path) && filetype.Ending(l.path) != ".csv" || l.size == 0 {
+			l.set = !l.image && isSet(l.path, nil)
 			continue
 		}
 		group.Go(func() error {
 			head, err := readHead(within, t, l)
-			l.picture, l.set = isContent(head), isSet(l.path, head)
+			l.image, l.set = isContent(head), isSet(l.path, head)
 			return err
 		})
 	}
 	return leaves, refused, errors.Join(group.Wait(), ctx.Err())
 }
 
-// readHead returns the first bytes of a file; none of one that cannot be opened, which is then no picture.
+// readHead returns the first bytes of a file; none of one that cannot be opened, which is then no image.
 func readHead(ctx context.Context, t tree, l *leaf) (_ []byte, err error) {
 	in, err := t.open(ctx, l.path, 0, min(l.size, filetype.HeadSize))
 	if err != nil {
@@ -94,19 +94,19 @@ func contentHead(ctx context.Context, t tree, name string) ([]byte, error) {
 	return head, err
 }
 
-// contents are what is in a folder, before its layout is known. A copy with other paths is a view of some of its pictures.
+// contents are what is in a folder, before its layout is known. A copy with other paths is a view of some of its images.
 type contents struct {
 	tree   tree
 	place  string
 	leaves []leaf      // all files
-	raw    []string    // the paths of all pictures, as the tree has them
+	raw    []string    // the paths of all images, as the tree has them
 	full   []string    // the same in UTF-8
-	stamps []string    // of all pictures
-	table  *classTable // of all pictures; may be nil
+	stamps []string    // of all images
+	table  *classTable // of all images; may be nil
 	whole  *Source     // the first part, which has the notes
 	shown  bool        // as in Options
 
-	paths   []string // of the view's pictures, from the level of the classes on
+	paths   []string // of the view's images, from the level of the classes on
 	at      []int    // their numbers among all
 	folder  string   // that level, for people
 	wrapper string   // the folders between the split's and that level
@@ -126,7 +126,7 @@ func readContents(ctx context.Context, t tree, place string) (*contents, error) 
 	s := &Source{Place: t.origin(""), Refused: refused, Others: map[string]int{}}
 	c := &contents{tree: t, place: place, leaves: leaves, whole: s, source: s}
 	for _, l := range leaves {
-		if l.picture {
+		if l.image {
 			c.at, c.raw, c.stamps = append(c.at, len(c.raw)), append(c.raw, l.path), append(c.stamps, l.stamp)
 		} else {
 			s.Others[filetype.Ending(l.path)]++
@@ -155,15 +155,15 @@ func (c *contents) used(ending string, files int) {
 	}
 }
 
-// flat reports whether no picture of a view is in a folder.
+// flat reports whether no image of a view is in a folder.
 func (c *contents) flat() bool {
 	return !slices.ContainsFunc(c.paths, func(p string) bool { return strings.Contains(p, "/") })
 }
 
-// origin names picture i of a view for people.
+// origin names image i of a view for people.
 func (c *contents) origin(i int) string { return c.tree.origin(c.full[c.at[i]]) }
 
-// splitOf is the split that the table gives picture i of a view, unless the folders give one.
+// splitOf is the split that the table gives image i of a view, unless the folders give one.
 func (c *contents) splitOf(i int) string {
 	if c.table == nil || c.split != "" || c.table.unused != "" {
 		return ""
@@ -171,7 +171,7 @@ func (c *contents) splitOf(i int) string {
 	return c.table.Splits[c.at[i]]
 }
 
-// add makes picture i of a view an image of its source.
+// add makes image i of a view an image of its source.
 func (c *contents) add(i int, name string, label int) {
 	t, raw := c.tree, c.raw[c.at[i]] // so that the image does not keep all contents in memory
 	read := func(ctx context.Context) ([]byte, error) { return t.read(ctx, raw, imagefile.Packed) }
@@ -189,7 +189,7 @@ func oldNames(taken charset.Text) []string {
 	return []string{fmt.Sprintf("file names that are not UTF-8 are read as %s; if that is wrong, rename them in UTF-8", taken)}
 }
 
-// File is a picture of a folder, a bucket or an archive.
+// File is an image of a folder, a bucket or an archive.
 type File struct {
 	Path string // below the place, with slashes
 	Read func(ctx context.Context) ([]byte, error)
@@ -199,10 +199,10 @@ type File struct {
 type Listing struct {
 	Pictures []File         // sorted by the elements of their paths
 	Refused  []Refusal      // what cannot be followed or listed
-	Others   map[string]int // how many files are no pictures, by ending
+	Others   map[string]int // how many files are no images, by ending
 }
 
-// List finds the pictures below a path or URL, whatever they are called.
+// List finds the images below a path or URL, whatever they are called.
 func List(ctx context.Context, place string) (*Listing, error) {
 	t, err := openTree(ctx, place)
 	if err != nil {
@@ -219,7 +219,7 @@ func List(ctx context.Context, place string) (*Listing, error) {
 	return out, nil
 }
 
-// shown reads a picture for a student. Its refusal does not speak of packing.
+// shown reads an image for a student. Its refusal does not speak of packing.
 func shown(t tree, name string) func(context.Context) ([]byte, error) {
 	return func(ctx context.Context) ([]byte, error) {
 		data, err := t.read(ctx, name, imagefile.Shown)

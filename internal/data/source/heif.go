@@ -10,8 +10,8 @@ import (
 	"pupil/internal/data/heif"
 )
 
-// convert makes JPEGs of a source's HEIC and AVIF pictures when they are read, where this machine can: IMG_1.HEIC is packed as IMG_1.HEIC.jpg.
-// One with an alpha channel becomes a PNG, under the same name: that is given before any picture is read.
+// convert makes JPEGs of a source's HEIC and AVIF images when they are read, where this machine can: IMG_1.HEIC is packed as IMG_1.HEIC.jpg.
+// One with an alpha channel becomes a PNG, under the same name: that is given before any image is read.
 func (s *Source) convert() {
 	program := heif.Program()
 	if program == "" {
@@ -43,7 +43,7 @@ func (s *Source) convert() {
 	}
 }
 
-// converted reads HEIC and AVIF pictures as JPEG or PNG.
+// converted reads HEIC and AVIF images as JPEG or PNG.
 func converted(read func(context.Context) ([]byte, error)) func(context.Context) ([]byte, error) {
 	return func(ctx context.Context) ([]byte, error) {
 		data, err := read(ctx)

@@ -48,7 +48,7 @@ func fromClassFolders(_ context.Context, c *contents, o Options) (*Source, error
 	return c.source, nil
 }
 
-// fromSubfolders makes a source of pictures whose class is the folder that they are in, at any depth.
+// fromSubfolders makes a source of images whose class is the folder that they are in, at any depth.
 func fromSubfolders(_ context.Context, c *contents, o Options) (*Source, error) {
 	if o.from != Subfolders || c.train != nil && c.flat() {
 		return nil, nil

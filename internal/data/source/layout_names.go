@@ -49,7 +49,7 @@ func namedClass(file string) (class string, numbered bool) {
 	return stem, false
 }
 
-// fromNames makes a source of pictures in one folder whose names begin with their classes, as in Dogs vs. Cats. Unless that is asked for,
+// fromNames makes a source of images in one folder whose names begin with their classes, as in Dogs vs. Cats. Unless that is asked for,
 // nearly all must have such a name, and classes must recur.
 func fromNames(_ context.Context, c *contents, o Options) (*Source, error) {
 	asked := o.from == Names

@@ -32,7 +32,7 @@ func fromParquet(ctx context.Context, t tree, name string, o Options) (*Source, 
 	return s, err
 }
 
-// fromParquetFolder makes a source of a folder of Parquet files, as a dataset from Hugging Face is. Its card may have a few pictures.
+// fromParquetFolder makes a source of a folder of Parquet files, as a dataset from Hugging Face is. Its card may have a few images.
 func fromParquetFolder(ctx context.Context, c *contents, o Options) (*Source, error) {
 	const illustrations = 8
 	var files []string
@@ -62,18 +62,18 @@ func fromParquetFolder(ctx context.Context, c *contents, o Options) (*Source, er
 	return s, err
 }
 
-// extraction is the pictures of Parquet files, which are copied into one temporary file, and their other columns.
+// extraction is the images of Parquet files, which are copied into one temporary file, and their other columns.
 type extraction struct {
 	*contents
 	file   *system.Scratch
 	size   int64
 	files  map[string]member
 	table  labelfile.Builder
-	splits []string // by picture
+	splits []string // by image
 }
 
-// pictureColumn is the column of an extraction's table that names the pictures.
-const pictureColumn = "picture"
+// imageColumn is the column of an extraction's table that names the images.
+const imageColumn = "picture"
 
 // fromParquets returns nil, nil for files without images. splits, which may be nil, overrule those in the files' paths.
 func fromParquets(ctx context.Context, t tree, files []string, splits map[string]string, o Options) (s *Source, err error) {
@@ -114,9 +114,9 @@ func (x *extraction) read(ctx context.Context, u *unpacked, name, split, column 
 	}
 	n := 0
 	return parquet.Read(&window{ctx: ctx, tree: u, name: name, size: size, listed: true}, size, column, func(row parquet.Row) error {
-		picture := fmt.Sprintf("%s/%06d%s", name, n, pictureSuffix(row))
+		image := fmt.Sprintf("%s/%06d%s", name, n, imageSuffix(row))
 		if n++; len(row.Picture) == 0 {
-			x.whole.Refused = append(x.whole.Refused, Refusal{u.origin(picture), "its row has no image"})
+			x.whole.Refused = append(x.whole.Refused, Refusal{u.origin(image), "its row has no image"})
 			return ctx.Err()
 		}
 		offset, length := x.size, int64(len(row.Picture))
@@ -124,15 +124,15 @@ func (x *extraction) read(ctx context.Context, u *unpacked, name, split, column 
 			return fmt.Errorf("unpack it (set TMPDIR to use another folder): %w", err)
 		}
 		x.size += length
-		x.files[picture] = member{size: length, open: x.section(offset, length)}
-		x.at, x.paths, x.splits = append(x.at, len(x.paths)), append(x.paths, picture), append(x.splits, split)
+		x.files[image] = member{size: length, open: x.section(offset, length)}
+		x.at, x.paths, x.splits = append(x.at, len(x.paths)), append(x.paths, image), append(x.splits, split)
 		x.stamps = append(x.stamps, fmt.Sprint(length, crc32.ChecksumIEEE(row.Picture)))
 		for i, text := range row.Cells {
 			if text != row.Name || text == "" {
 				x.table.Set(row.Header[i], text)
 			}
 		}
-		x.table.Set(pictureColumn, picture)
+		x.table.Set(imageColumn, image)
 		if len(row.Labels) > 0 { // the test split may have none
 			x.table.Declared = row.Labels
 		}
@@ -141,14 +141,14 @@ func (x *extraction) read(ctx context.Context, u *unpacked, name, split, column 
 }
 
 func (x *extraction) section(offset, length int64) func(context.Context) (io.ReadCloser, error) {
-	file := x.file // so that a picture does not keep the table in memory
+	file := x.file // so that an image does not keep the table in memory
 	return func(context.Context) (io.ReadCloser, error) {
 		return io.NopCloser(io.NewSectionReader(file, offset, length)), nil
 	}
 }
 
-// pictureSuffix follows the number of a row in the name of its picture.
-func pictureSuffix(row parquet.Row) string {
+// imageSuffix follows the number of a row in the name of its image.
+func imageSuffix(row parquet.Row) string {
 	const longest = 100
 	switch name := path.Base(strings.ReplaceAll(row.Name, `\`, "/")); {
 	case isImage(name) && len(name) <= longest:
@@ -156,15 +156,15 @@ func pictureSuffix(row parquet.Row) string {
 	case bytes.HasPrefix(row.Picture, []byte("\x89PNG")):
 		return ".png"
 	}
-	return ".jpg" // pictures are recognised by their content
+	return ".jpg" // images are recognised by their content
 }
 
-// label gives the pictures the classes in their rows, if these have any.
+// label gives the images the classes in their rows, if these have any.
 func (x *extraction) label(o Options) error {
 	if o.Labels != "" {
 		return errors.New("a Parquet file contains its own labels; choose the column with --label-columns image,COLUMN")
 	}
-	found, err := x.table.Read(labelfile.NewIndex(x.paths), labelfile.Columns{Image: pictureColumn, Label: o.Columns.Label})
+	found, err := x.table.Read(labelfile.NewIndex(x.paths), labelfile.Columns{Image: imageColumn, Label: o.Columns.Label})
 	if err == nil {
 		err = checkLabelTable(found)
 	}

@@ -47,7 +47,7 @@ func TestParquet(t *testing.T) {
 		File  string `parquet:"file_name"`
 		Label int    `parquet:"label"`
 	}
-	whole, picture := rowsOf(t, 0, 1, 1, 0), grey(t, 3, 1)
+	whole, image := rowsOf(t, 0, 1, 1, 0), grey(t, 3, 1)
 	for name, tt := range map[string]struct {
 		files      map[string][]byte
 		want, says string
@@ -56,8 +56,8 @@ func TestParquet(t *testing.T) {
 			map[string][]byte{"data/train-00000-of-00002.parquet": rowsOf(t, 0, 0), "data/train-00001-of-00002.parquet": rowsOf(t, 1, 1), "data/test-0.parquet": whole},
 			splitPets, "3 Parquet files",
 		},
-		"hidden labels": {map[string][]byte{"train/0.parquet": whole, "test/0.parquet": rowsOf(t, -1), "card.png": picture}, "train " + pets + "; test ?=1", "left out"},
-		"metadata":      {map[string][]byte{"metadata.parquet": parquetFile(t, row{"1.png", 1}, row{"2.png", 0}), "1.png": picture, "2.png": picture}, "cat=1 dog=1", "metadata"},
+		"hidden labels": {map[string][]byte{"train/0.parquet": whole, "test/0.parquet": rowsOf(t, -1), "card.png": image}, "train " + pets + "; test ?=1", "left out"},
+		"metadata":      {map[string][]byte{"metadata.parquet": parquetFile(t, row{"1.png", 1}, row{"2.png", 0}), "1.png": image, "2.png": image}, "cat=1 dog=1", "metadata"},
 		"tags":          {map[string][]byte{"a.parquet": rowsOf(t, []int{0, 1}, []int{1})}, "error", `"dog" and "cat"`},
 		"numbers":       {map[string][]byte{"a.parquet": rowsOf(t, 0.5, 2.25, 7.5)}, "error", "numbers to predict"},
 		"cut off":       {map[string][]byte{"a.parquet": whole[:len(whole)-9]}, "error", "download it again"},

@@ -11,7 +11,7 @@ import (
 	"pupil/internal/data/labelfile"
 )
 
-// sidecarKey is what a picture and the file that describes it have in common: 1.jpg, and 1.txt or 1.jpg.json in any folder.
+// sidecarKey is what an image and the file that describes it have in common: 1.jpg, and 1.txt or 1.jpg.json in any folder.
 func sidecarKey(name string) string {
 	stem := withoutEnding(path.Base(name))
 	if isImage(stem) {
@@ -20,20 +20,20 @@ func sidecarKey(name string) string {
 	return stem
 }
 
-// findSidecars marks the files that describe one picture each.
+// findSidecars marks the files that describe one image each.
 func (c *contents) findSidecars() {
-	var pictures map[string]bool
+	var images map[string]bool
 	for i, l := range c.leaves {
-		if l.picture || !slices.Contains([]string{".txt", ".xml", ".json", ".cls", ".class"}, filetype.Ending(l.path)) {
+		if l.image || !slices.Contains([]string{".txt", ".xml", ".json", ".cls", ".class"}, filetype.Ending(l.path)) {
 			continue
 		}
-		if pictures == nil {
-			pictures = make(map[string]bool, len(c.raw))
+		if images == nil {
+			images = make(map[string]bool, len(c.raw))
 			for _, p := range c.raw {
-				pictures[sidecarKey(p)] = true
+				images[sidecarKey(p)] = true
 			}
 		}
-		c.leaves[i].sidecar = pictures[sidecarKey(l.path)]
+		c.leaves[i].sidecar = images[sidecarKey(l.path)]
 	}
 }
 
@@ -54,7 +54,7 @@ func (c *contents) sidecarBoxes(ctx context.Context) error {
 	return nil
 }
 
-// fromSidecars makes a source of pictures in one folder that have their class in a file of the same name, as in an unpacked WebDataset.
+// fromSidecars makes a source of images in one folder that have their class in a file of the same name, as in an unpacked WebDataset.
 func fromSidecars(ctx context.Context, c *contents, o Options) (*Source, error) {
 	if o.from != "" || !o.divide || !c.flat() {
 		return nil, nil

@@ -12,7 +12,7 @@ import (
 	"pupil/internal/data/labelfile"
 )
 
-// fromTable makes a source of pictures whose classes are in a file of labels. One that was only found must label most of them, and replaces
+// fromTable makes a source of images whose classes are in a file of labels. One that was only found must label most of them, and replaces
 // the folders' classes only if it says that it has classes.
 func fromTable(_ context.Context, c *contents, o Options) (*Source, error) {
 	t := c.table
@@ -49,7 +49,7 @@ func fromTable(_ context.Context, c *contents, o Options) (*Source, error) {
 	return c.source, c.classify(o, c.tableClass)
 }
 
-// agrees reports whether the table sorts the pictures as their folders do, whose names are then as good as its own, or better.
+// agrees reports whether the table sorts the images as their folders do, whose names are then as good as its own, or better.
 func (c *contents) agrees() bool {
 	classes, folders := map[string]string{}, map[string]string{}
 	for i, p := range c.paths {
@@ -71,7 +71,7 @@ func (c *contents) agrees() bool {
 	return true
 }
 
-// tableClass is the class of picture i in the table, or why it has none.
+// tableClass is the class of image i in the table, or why it has none.
 func (c *contents) tableClass(i int) (class, without string) {
 	if class = c.table.Classes[c.at[i]]; class != "" {
 		return class, ""
@@ -82,7 +82,7 @@ func (c *contents) tableClass(i int) (class, without string) {
 	return "", some(c.table.files) + plural.Word(len(c.table.files), " has", " have") + " no class for it"
 }
 
-// classify adds the pictures with the classes that a function gives them. One without is refused, unless no picture of its split has a class.
+// classify adds the images with the classes that a function gives them. One without is refused, unless no image of its split has a class.
 func (c *contents) classify(o Options, of func(i int) (class, without string)) error {
 	found, labelled := make([]string, len(c.paths)), map[string]bool{"": true, SplitTrain: true}
 	for i := range c.paths {

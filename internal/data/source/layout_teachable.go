@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// teachable puts the pictures of a project that Teachable Machine has saved into folders of classes. Its archive has none: they are
+// teachable puts the images of a project that Teachable Machine has saved into folders of classes. Its archive has none: they are
 // called CLASS-!-NUMBER.jpg, next to a manifest.json.
 func teachable(paths []string) {
 	const manifest, between = "manifest.json", "-!-"

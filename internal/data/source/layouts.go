@@ -13,7 +13,7 @@ import (
 	"pupil/augment/filetype"
 )
 
-// layout is one way in which people keep pictures and their classes. It has those fields that apply to it.
+// layout is one way in which people keep images and their classes. It has those fields that apply to it.
 type layout struct {
 	// name is what Source.Layout says of a file, unless fromFile has more to say.
 	name string
@@ -24,8 +24,8 @@ type layout struct {
 	isSet func(name string, head []byte) bool
 	// setFiles are the names, in lower case, of the files that such a set is made of, if it is also read from a tar file.
 	setFiles *regexp.Regexp
-	// fromPictures reads a folder with pictures, and fromFolder one without. They return nil, nil for a folder of another layout.
-	fromPictures, fromFolder func(ctx context.Context, c *contents, o Options) (*Source, error)
+	// fromImages reads a folder with images, and fromFolder one without. They return nil, nil for a folder of another layout.
+	fromImages, fromFolder func(ctx context.Context, c *contents, o Options) (*Source, error)
 	// rename changes the paths of a zip archive's files, in place.
 	rename func(paths []string)
 }
@@ -40,11 +40,11 @@ func layouts() []layout {
 		{name: "IDX files", isFile: isIDX, fromFile: fromIDX, isSet: isIDXSet, setFiles: idxFiles},
 		{isFile: isParquet, fromFile: fromParquet},
 		{fromFolder: fromSet},
-		{fromPictures: fromTable},
-		{fromPictures: fromSubfolders},
-		{fromPictures: fromSidecars},
-		{fromPictures: fromNames},
-		{fromPictures: fromClassFolders},
+		{fromImages: fromTable},
+		{fromImages: fromSubfolders},
+		{fromImages: fromSidecars},
+		{fromImages: fromNames},
+		{fromImages: fromClassFolders},
 	}
 }
 
@@ -92,7 +92,7 @@ func fromTree(ctx context.Context, t tree, place string, o Options) ([]*Source, 
 		if o.All {
 			c.whole.files = c
 		}
-		return fromPictures(ctx, c, o)
+		return fromImages(ctx, c, o)
 	}
 	if o.divide && o.from != None {
 		if splits, err := splitsOf(place, c.leaves); err != nil {
@@ -114,8 +114,8 @@ func fromTree(ctx context.Context, t tree, place string, o Options) ([]*Source, 
 // ErrEmpty says that a folder has nothing to read. Test for it with errors.Is.
 var ErrEmpty = errors.New("there are no images (PNG, JPEG, GIF, BMP, TIFF, WebP, PPM, PGM) and no archives")
 
-// fromPictures makes the parts of a folder with pictures. Each split has the first layout that fits it.
-func fromPictures(ctx context.Context, c *contents, o Options) (parts []*Source, err error) {
+// fromImages makes the parts of a folder with images. Each split has the first layout that fits it.
+func fromImages(ctx context.Context, c *contents, o Options) (parts []*Source, err error) {
 	c.findSidecars()
 	views := c.arranged(o)
 	labels, err := c.findLabels(ctx, views, o)
@@ -151,8 +151,8 @@ func fromPictures(ctx context.Context, c *contents, o Options) (parts []*Source,
 func (c *contents) read(ctx context.Context, o Options) error {
 	c.source.Split = c.split
 	for _, l := range layouts() {
-		if l.fromPictures != nil {
-			if s, err := l.fromPictures(ctx, c, o); s != nil || err != nil {
+		if l.fromImages != nil {
+			if s, err := l.fromImages(ctx, c, o); s != nil || err != nil {
 				return err
 			}
 		}

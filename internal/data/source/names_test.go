@@ -11,8 +11,8 @@ import (
 	"pupil/internal/tools/testfile"
 )
 
-// TestPicturesByContent: what a file is called does not decide whether it is a picture, but for what is known to be something else.
-func TestPicturesByContent(t *testing.T) {
+// TestImagesByContent: what a file is called does not decide whether it is an image, but for what is known to be something else.
+func TestImagesByContent(t *testing.T) {
 	t.Setenv("PATH", "") // no program reads HEIC
 	root := t.TempDir()
 	photo := photograph(t)

@@ -138,7 +138,7 @@ func otherSplits(what string, names []string) string {
 
 func distinct(names []string) []string { return slices.Compact(slices.Sorted(slices.Values(names))) }
 
-// Census says how many pictures each class has: the first and the last few of many.
+// Census says how many images each class has: the first and the last few of many.
 func Census(classes []string, counts []int, unlabelled int) string {
 	const first, last = 6, 3
 	total := unlabelled

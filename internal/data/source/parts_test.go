@@ -70,7 +70,7 @@ const (
 )
 
 var downloads = map[string]struct {
-	pictures   string
+	images     string
 	files      files
 	labels     string
 	want, says string
@@ -171,9 +171,9 @@ var downloads = map[string]struct {
 func TestDownloads(t *testing.T) {
 	for name, tt := range downloads {
 		root := filepath.Join(t.TempDir(), "download")
-		for pattern := range strings.FieldsSeq(tt.pictures) {
-			for _, picture := range expand(pattern) {
-				testfile.Write(t, filepath.Join(root, picture+".png"), grey(t, 3, 1))
+		for pattern := range strings.FieldsSeq(tt.images) {
+			for _, image := range expand(pattern) {
+				testfile.Write(t, filepath.Join(root, image+".png"), grey(t, 3, 1))
 			}
 		}
 		for file, text := range tt.files {

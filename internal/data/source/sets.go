@@ -63,7 +63,7 @@ func fromSet(ctx context.Context, c *contents, o Options) (*Source, error) {
 }
 
 // setsOf reads the files of such sets from a tar file, compressed or not: all that it holds of them, 512 MB at most. There are none in one
-// with a picture, which is read up to there, and in one that cannot be read: fromTars says why.
+// with an image, which is read up to there, and in one that cannot be read: fromTars says why.
 func setsOf(ctx context.Context, t tree, name string) map[string]member {
 	in, err := t.open(ctx, name, 0, -1)
 	if err != nil {

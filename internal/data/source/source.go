@@ -69,7 +69,7 @@ func Reason(err error) error {
 	return err
 }
 
-// The limits of files that are no pictures, and are read as a whole.
+// The limits of files that are no images, and are read as a whole.
 var (
 	tableLimit = bounded.Limit{Bytes: labels.MaxBytes, Kind: "a table of labels", Advice: "keep only the image and class columns"}
 	namesLimit = bounded.Limit{Bytes: 4 << 20, Kind: "a list of names", Advice: "remove it, and name the classes with --classes"}
@@ -79,7 +79,7 @@ var (
 // Where classes come from, as values of Options.Labels.
 const (
 	Folders    = "folders"    // the top folders, whatever they are called
-	Subfolders = "subfolders" // the folder that each picture is in
+	Subfolders = "subfolders" // the folder that each image is in
 	Names      = "names"      // the names of the files
 	None       = "none"
 )

@@ -53,12 +53,12 @@ func Splits(ctx context.Context, place string) ([]Split, error) {
 }
 
 func splitsOf(place string, leaves []leaf) ([]Split, error) {
-	if !slices.ContainsFunc(leaves, func(l leaf) bool { return l.picture || IsTar(l.path) }) {
+	if !slices.ContainsFunc(leaves, func(l leaf) bool { return l.image || IsTar(l.path) }) {
 		return splitsAt(place, rawSets(leaves))
 	}
 	folders := map[string]string{} // by split
 	for _, l := range leaves {
-		if !l.picture && !IsTar(l.path) {
+		if !l.image && !IsTar(l.path) {
 			continue
 		}
 		folder, _, inside := strings.Cut(l.path, "/")

@@ -18,7 +18,7 @@ import (
 	"pupil/internal/data/labelfile"
 )
 
-// classTable is what one or several files of labels say about all pictures of a tree.
+// classTable is what one or several files of labels say about all images of a tree.
 type classTable struct {
 	*labelfile.Table
 	files []string // for people
@@ -28,11 +28,11 @@ type classTable struct {
 	unused        string // why a split has not taken it
 }
 
-// search is the search for the labels of a tree's pictures.
+// search is the search for the labels of a tree's images.
 type search struct {
 	*contents
 	o      Options
-	splits []string            // of the pictures, by their folders
+	splits []string            // of the images, by their folders
 	scopes map[[3]string]scope // by folder, split and subset
 
 	merged *classTable // nil: no file is taken
@@ -47,10 +47,10 @@ type search struct {
 type finding struct {
 	file
 	*labelfile.Table
-	pictures []int // the numbers in the tree that its own stand for
+	images []int // the numbers in the tree that its own stand for
 }
 
-// findLabels reads the file of labels that the options name, or those that are with the pictures: one, or one for each split or folder.
+// findLabels reads the file of labels that the options name, or those that are with the images: one, or one for each split or folder.
 func (c *contents) findLabels(ctx context.Context, views []*contents, o Options) (*search, error) {
 	s := &search{contents: c, o: o, splits: make([]string, len(c.paths)), scopes: map[[3]string]scope{}}
 	if o.from != "" {
@@ -95,7 +95,7 @@ func mergeSpellings(t *labelfile.Table, o Options) []string {
 	return []string{"labels that look the same are merged: " + some(changes) + "; if they are separate classes, give them distinct names"}
 }
 
-// try reads files, and merges the one that labels most pictures with those that label others.
+// try reads files, and merges the one that labels most images with those that label others.
 func (s *search) try(ctx context.Context, files []file) {
 	var good, uncertain []finding
 	for _, candidate := range files {
@@ -177,14 +177,14 @@ func passedOver(file, why string) string {
 	return fmt.Sprintf("%s is not used for the classes: %s; to use it, pass --labels %[1]s", file, why)
 }
 
-// withoutLabels adds the way to use the pictures all the same to an error about their labels.
+// withoutLabels adds the way to use the images all the same to an error about their labels.
 func withoutLabels(err error) error {
 	return fmt.Errorf("%w (use --labels none to read the images without labels)", err)
 }
 
 var errSpreadsheet = errors.New(`spreadsheets are not supported; save it as "CSV UTF-8"`)
 
-// open reads a file for the pictures that it is most likely about: those in its folder, and in the split that it is named after.
+// open reads a file for the images that it is most likely about: those in its folder, and in the split that it is named after.
 func (s *search) open(ctx context.Context, f file) (finding, error) {
 	if slices.Contains(spreadsheets, filetype.Ending(f.name)) {
 		return finding{}, errSpreadsheet
@@ -217,10 +217,10 @@ func (s *search) open(ctx context.Context, f file) (finding, error) {
 // saveText is what to do when a table's encoding is not known.
 const saveText = `save it as "CSV UTF-8", or give its encoding, such as --label-encoding windows-1250`
 
-// scope is the pictures that a file is read for.
+// scope is the images that a file is read for.
 type scope struct {
-	pictures []int // their numbers in the tree
-	index    *labelfile.Index
+	images []int // their numbers in the tree
+	index  *labelfile.Index
 }
 
 // inSubset reports whether an image is in the folder that a file of labels is named after, as default.json and labels_default.json are.
@@ -240,20 +240,20 @@ func (s *search) readFor(data []byte, f file, folder, split, subset string) (fin
 		var paths []string
 		for i, p := range s.full {
 			if strings.HasPrefix(s.raw[i], folder) && (split == "" || s.splits[i] == split) && (subset == "" || inSubset(p, subset)) {
-				in.pictures, paths = append(in.pictures, i), append(paths, strings.TrimPrefix(p, folder))
+				in.images, paths = append(in.images, i), append(paths, strings.TrimPrefix(p, folder))
 			}
 		}
 		in.index = labelfile.NewIndex(paths)
 		s.scopes[[3]string{folder, split, subset}] = in
 	}
 	t, err := labelfile.Read(data, in.index, labelfile.Columns(s.o.Columns))
-	return finding{f, t, in.pictures}, err
+	return finding{f, t, in.images}, err
 }
 
-// overlap counts the pictures of a finding that have a class already.
+// overlap counts the images of a finding that have a class already.
 func (s *search) overlap(f finding) (n int) {
 	for i, class := range f.Classes {
-		if class != "" && s.merged.Classes[f.pictures[i]] != "" {
+		if class != "" && s.merged.Classes[f.images[i]] != "" {
 			n++
 		}
 	}
@@ -270,7 +270,7 @@ func (s *search) merge(f finding) {
 	}
 	t, split := s.merged, splitInPath(f.name)
 	for i, class := range f.Classes {
-		at := f.pictures[i]
+		at := f.images[i]
 		if t.Classes[at] != "" {
 			continue
 		}
@@ -339,7 +339,7 @@ func (s *search) report() {
 			read[f.String()] = true
 		}
 		for _, l := range s.leaves {
-			if !l.picture && read[s.tree.origin(l.path)] {
+			if !l.image && read[s.tree.origin(l.path)] {
 				s.used(filetype.Ending(l.path), 1)
 			}
 		}

@@ -18,7 +18,7 @@ import (
 type file struct {
 	tree   tree
 	name   string
-	inside bool // the tree is that of the pictures
+	inside bool // the tree is that of the images
 }
 
 func (f file) String() string { return f.tree.origin(f.name) }
@@ -32,7 +32,7 @@ var (
 	listName     = regexp.MustCompile(`(?i)^(synsets|_?classes|class_?(names|list|indices|map)|categories|names|labels|label_?(names|list|\w*map)|id2label)\.(txt|json|csv|names)$`)
 )
 
-// likely reports whether a file is worth a note even if it names none of the pictures.
+// likely reports whether a file is worth a note even if it names none of the images.
 func (f file) likely() bool {
 	base := path.Base(f.name)
 	return !listName.MatchString(base) && (labelName.MatchString(base) || slices.Index(tableEndings, filetype.Ending(base)) < slices.Index(tableEndings, ".txt")) ||

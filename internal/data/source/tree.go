@@ -40,7 +40,7 @@ type leaf struct {
 	size  int64
 	stamp string // changes when the content does
 
-	picture bool // marked by listFiles
+	image   bool // marked by listFiles
 	set     bool // so, too: it stands for a set of images
 	sidecar bool // marked by findSidecars
 }

@@ -89,7 +89,7 @@ func openZip(ctx context.Context, t tree, name, below string) (*archiveTree, err
 	return a, nil
 }
 
-// wanted is how many bytes of a zip archive may be read: those of its tar files, and of its pictures but for those that are refused by their
+// wanted is how many bytes of a zip archive may be read: those of its tar files, and of its images but for those that are refused by their
 // size.
 func wanted(files []archive.File) (size int64) {
 	for _, f := range files {
@@ -123,7 +123,7 @@ func CommonRoot(names []string) string {
 	return ""
 }
 
-// widened is the tree with a root high enough to hold the files that are no pictures too, unless a user has named its root.
+// widened is the tree with a root high enough to hold the files that are no images too, unless a user has named its root.
 func (z *archiveTree) widened() *archiveTree {
 	wide := new(*z)
 	for name := range z.files {

@@ -5,7 +5,7 @@ import "context"
 // Validate returns the share of the labelled images that a head classifies correctly when it is fitted without them, and how many it has tried. Images
 // that are alone in their class are not tried.
 //
-// Each fold takes consecutive images of each class. In the order of their names, pictures of one series then mostly stay together.
+// Each fold takes consecutive images of each class. In the order of their names, images of one series then mostly stay together.
 func Validate(ctx context.Context, p Problem) (share float64, tried int, err error) {
 	const folds = 5
 	counts, seen, fold := make([]int, p.Classes), make([]int, p.Classes), make([]int, len(p.Labels))

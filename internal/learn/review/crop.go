@@ -5,18 +5,18 @@ import (
 	"slices"
 )
 
-// Features say that two pictures are similar; only pixels can tell a copy from a second photograph. So the window of one thumbnail that is most
+// Features say that two images are similar; only pixels can tell a copy from a second photograph. So the window of one thumbnail that is most
 // like the other is searched for, on a coarse grid and then on a fine one, and the edges of the two are compared.
 const (
 	coarseGrid   = 8
 	fineGrid     = 16
-	smallest     = 0.5  // side of a crop, as a share of the picture's
+	smallest     = 0.5  // side of a crop, as a share of the image's
 	coarseMatch  = 0.85 // correlation on the coarse grid that is worth the fine search
 	sameEdges    = 0.95 // correlation of the edges of copies
 	certainMatch = 0.97 // the same where neither features nor labels support it: round things on white are all alike
 )
 
-// window is a part of a picture: left, top, right and bottom, from 0 to 1.
+// window is a part of an image: left, top, right and bottom, from 0 to 1.
 type window [4]float32
 
 var whole = window{0, 0, 1, 1}
@@ -89,7 +89,7 @@ func edges(cells []float32) []float32 {
 	return v
 }
 
-// likeness is how well the edges of two pictures agree, up to 1. With crops one may be a part of the other, or mirrored.
+// likeness is how well the edges of two images agree, up to 1. With crops one may be a part of the other, or mirrored.
 func likeness(a, b *Pixels, crops bool) float32 {
 	if a == nil || b == nil || a.blank() || b.blank() {
 		return 0
@@ -101,10 +101,10 @@ func likeness(a, b *Pixels, crops bool) float32 {
 	return best
 }
 
-// findIn is the likeness of part with the best window of a picture.
-func findIn(picture, part *Pixels) float32 {
-	t, other := newTable(picture), newTable(part)
-	w, view, correlation := t.scan(other, part.aspect/picture.aspect)
+// findIn is the likeness of part with the best window of an image.
+func findIn(image, part *Pixels) float32 {
+	t, other := newTable(image), newTable(part)
+	w, view, correlation := t.scan(other, part.aspect/image.aspect)
 	if correlation < coarseMatch {
 		return 0
 	}
@@ -120,7 +120,7 @@ func findIn(picture, part *Pixels) float32 {
 	return dot(edges(cells), edges(wanted))
 }
 
-// scan tries windows of a shape (width / height) at all sizes and places. It returns the best, and the view of the other picture that fits it:
+// scan tries windows of a shape (width / height) at all sizes and places. It returns the best, and the view of the other image that fits it:
 // whole, or mirrored.
 func (t *table) scan(other *table, shape float32) (best, view window, correlation float32) {
 	const sizes, shrinking, stride = 5, 0.09, 0.1

@@ -12,17 +12,17 @@ import (
 const (
 	randomFolds = 5
 	sceneFolds  = 2
-	never       = -1 // the fold of a picture that is never held out
+	never       = -1 // the fold of an image that is never held out
 
-	mostCells   = 1_000_000 // pictures times classes of a fit
+	mostCells   = 1_000_000 // images times classes of a fit
 	mostClasses = 300       // of a head that is fitted; with more, each class is its mean
 )
 
-// Accuracy is the share of the labelled pictures that a linear head on the features gets right, by cross-validation.
+// Accuracy is the share of the labelled images that a linear head on the features gets right, by cross-validation.
 type Accuracy struct {
 	Pictures int     // that were measured
 	Skipped  []int   // classes that were not, since all their images are copies of one
-	Alike    float64 // with random folds: for pictures like these
+	Alike    float64 // with random folds: for images like these
 	Scenes   float64 // with each class cut into the two halves that differ most: for new scenes. Without InSeries it is Alike
 }
 
@@ -32,8 +32,8 @@ type head struct {
 	bias    []float32
 }
 
-// fit fits a head to some labelled pictures.
-func (s *space) fit(ctx context.Context, use func(picture int) bool) (head, error) {
+// fit fits a head to some labelled images.
+func (s *space) fit(ctx context.Context, use func(image int) bool) (head, error) {
 	h, members := head{bias: make([]float32, s.classes)}, s.byClass()[:s.classes]
 	p := fewshot.Problem{Width: s.width, Classes: s.classes, Threads: s.threads}
 	for class := range members {
@@ -59,9 +59,9 @@ func (s *space) fit(ctx context.Context, use func(picture int) bool) (head, erro
 	return head{fitted.Weights, fitted.Bias}, nil
 }
 
-// predict hands the logits of some pictures to visit, from several goroutines.
-func (s *space) predict(ctx context.Context, h head, pictures []int, visit func(picture int, logits []float32)) error {
-	blocks := slices.Collect(slices.Chunk(pictures, 256))
+// predict hands the logits of some images to visit, from several goroutines.
+func (s *space) predict(ctx context.Context, h head, images []int, visit func(image int, logits []float32)) error {
+	blocks := slices.Collect(slices.Chunk(images, 256))
 	return s.parallel(ctx, len(blocks), func(b int, mine *scratch) {
 		mine.rows = s.rows(mine.rows[:0], blocks[b])
 		mine.products = s.products(mine.products, mine.rows, h.weights, &mine.Workspace)
@@ -76,7 +76,7 @@ func (s *space) predict(ctx context.Context, h head, pictures []int, visit func(
 }
 
 // crossValidate predicts each fold with a head that is fitted to the others. It returns the share of right answers, and their number. visit may be nil.
-func (s *space) crossValidate(ctx context.Context, folds []int, visit func(picture int, logits []float32)) (accuracy float64, measured int, err error) {
+func (s *space) crossValidate(ctx context.Context, folds []int, visit func(image int, logits []float32)) (accuracy float64, measured int, err error) {
 	right := make([]bool, len(folds))
 	for fold := range slices.Max(folds) + 1 {
 		held := slices.DeleteFunc(upTo(len(folds)), func(i int) bool { return folds[i] != fold })
@@ -86,7 +86,7 @@ func (s *space) crossValidate(ctx context.Context, folds []int, visit func(pictu
 		h, err := s.fit(ctx, func(i int) bool { return folds[i] != fold })
 		if err == nil {
 			err = s.predict(ctx, h, held, func(i int, logits []float32) {
-				if right[i] = argmax(logits) == s.pictures[i].Label; visit != nil {
+				if right[i] = argmax(logits) == s.images[i].Label; visit != nil {
 					visit(i, logits)
 				}
 			})
@@ -126,10 +126,10 @@ func (s *space) sliced(groups partition) []int {
 	})
 }
 
-// folds gives each labelled picture the fold that assign gives its group, among the groups of its class, which assign may reorder.
+// folds gives each labelled image the fold that assign gives its group, among the groups of its class, which assign may reorder.
 // A class is never held out whole.
 func (s *space) folds(groups partition, assign func(parts [][]int) []int) []int {
-	folds, decided := slices.Repeat([]int{never}, len(s.pictures)), map[int]int{}
+	folds, decided := slices.Repeat([]int{never}, len(s.images)), map[int]int{}
 	for _, members := range s.byClass()[:s.classes] {
 		parts := groups.parts(members)
 		if len(parts) == 0 {
@@ -137,7 +137,7 @@ func (s *space) folds(groups partition, assign func(parts [][]int) []int) []int 
 		}
 		for at, fold := range assign(parts) {
 			root := groups.root(parts[at][0])
-			if _, known := decided[root]; !known { // a group may have pictures of several classes
+			if _, known := decided[root]; !known { // a group may have images of several classes
 				decided[root] = fold
 			}
 			for _, i := range parts[at] {

@@ -8,20 +8,20 @@ import (
 )
 
 const (
-	sameScene   = 0.85   // cosine from which on two pictures of a class show one scene
+	sameScene   = 0.85   // cosine from which on two images of a class show one scene
 	mostCrops   = 40_000 // pairs, the most similar ones, in which crops are searched for
-	mostEdits   = 6      // different files of one picture; a longer chain of near copies is a clip
-	seriesShare = 0.25   // share of the pictures in series from which on a random split flatters
+	mostEdits   = 6      // different files of one image; a longer chain of near copies is a clip
+	seriesShare = 0.25   // share of the images in series from which on a random split flatters
 )
 
-// link joins two pictures.
+// link joins two images.
 type link struct {
 	a, b     int
 	strength float32
 	reason   string
 }
 
-// partition is a union-find forest of pictures. A part's root is its first picture.
+// partition is a union-find forest of images. A part's root is its first image.
 type partition []int
 
 func (p partition) root(i int) int {
@@ -42,10 +42,10 @@ func (p partition) with(links []link) partition {
 	return p
 }
 
-// parts lists some pictures by their parts, in the order in which these first appear.
-func (p partition) parts(pictures []int) (parts [][]int) {
+// parts lists some images by their parts, in the order in which these first appear.
+func (p partition) parts(images []int) (parts [][]int) {
 	place := map[int]int{}
-	for _, i := range pictures {
+	for _, i := range images {
 		at, known := place[p.root(i)]
 		if !known {
 			at, parts = len(parts), append(parts, nil)
@@ -58,7 +58,7 @@ func (p partition) parts(pictures []int) (parts [][]int) {
 
 // findGroups reports duplicates and series. It returns the partitions into duplicates and into [Report.Groups].
 func (r *Report) findGroups(ctx context.Context) (copies, groups partition, err error) {
-	s, all := r.space, upTo(len(r.space.pictures))
+	s, all := r.space, upTo(len(r.space.images))
 	identical, sequences := s.identical(), s.sequences()
 	files := partition(all).with(identical)
 	edits, err := s.edits(ctx, files)
@@ -87,10 +87,10 @@ func (r *Report) findGroups(ctx context.Context) (copies, groups partition, err 
 	return copies, groups, nil
 }
 
-// identical links pictures with the same bytes.
+// identical links images with the same bytes.
 func (s *space) identical() (links []link) {
 	first := map[string]int{}
-	for i, p := range s.pictures {
+	for i, p := range s.images {
 		if j, known := first[p.Sum]; known {
 			links = append(links, link{j, i, 1, "the same file"})
 		} else if p.Sum != "" {
@@ -107,7 +107,7 @@ func (s *space) edits(ctx context.Context, files partition) ([]link, error) {
 	for i, near := range s.neighbours {
 		left := tried
 		for _, n := range near {
-			if j := int(n.picture); left > 0 && n.cosine >= similar && files.root(i) != files.root(j) {
+			if j := int(n.image); left > 0 && n.cosine >= similar && files.root(i) != files.root(j) {
 				pairs, left = append(pairs, link{min(i, j), max(i, j), n.cosine, "resized, cropped or edited"}), left-1
 			}
 		}
@@ -119,10 +119,10 @@ func (s *space) edits(ctx context.Context, files partition) ([]link, error) {
 		crops /= 10
 	}
 	err := s.parallel(ctx, len(pairs), func(i int, _ *scratch) {
-		pairs[i].strength = min(likeness(s.pictures[pairs[i].a].Pixels, s.pictures[pairs[i].b].Pixels, i < crops), 0.999)
+		pairs[i].strength = min(likeness(s.images[pairs[i].a].Pixels, s.images[pairs[i].b].Pixels, i < crops), 0.999)
 	})
 	return slices.DeleteFunc(pairs, func(l link) bool {
-		return l.strength < sameEdges || l.strength < certainMatch && (!s.semantic || s.pictures[l.a].Label != s.pictures[l.b].Label)
+		return l.strength < sameEdges || l.strength < certainMatch && (!s.semantic || s.images[l.a].Label != s.images[l.b].Label)
 	}), err
 }
 
@@ -130,9 +130,9 @@ func (s *space) edits(ctx context.Context, files partition) ([]link, error) {
 func (s *space) scenes() (links []link) {
 	for i, near := range s.neighbours {
 		for _, n := range near {
-			a, b := s.pictures[i].Label, s.pictures[n.picture].Label
+			a, b := s.images[i].Label, s.images[n.image].Label
 			if s.semantic && n.cosine >= sameScene && (a == b || a < 0 || b < 0) {
-				links = append(links, link{i, int(n.picture), n.cosine, "the same scene or object"})
+				links = append(links, link{i, int(n.image), n.cosine, "the same scene or object"})
 			}
 		}
 	}
@@ -174,14 +174,14 @@ func describe(kind Kind, p partition, links []link) (found []Finding) {
 
 // count fills in InSeries and Leaked.
 func (r *Report) count(copies, series partition) {
-	pictures, serial := r.space.pictures, 0
-	for _, part := range series.parts(upTo(len(pictures))) {
+	images, serial := r.space.images, 0
+	for _, part := range series.parts(upTo(len(images))) {
 		if len(part) > 1 && len(copies.parts(part)) > 1 {
 			serial += len(part)
 		}
 		tests := 0
 		for _, i := range part {
-			if pictures[i].Test {
+			if images[i].Test {
 				tests++
 			}
 		}
@@ -189,6 +189,6 @@ func (r *Report) count(copies, series partition) {
 			r.Leaked += tests
 		}
 	}
-	sampled := float64(len(pictures)) / float64(len(pictures)+r.space.omitted) // in a sample, many pictures have lost the rest of their series
-	r.InSeries = float64(serial) >= seriesShare*max(math.Sqrt(sampled), 1.0/3)*float64(len(pictures))
+	sampled := float64(len(images)) / float64(len(images)+r.space.omitted) // in a sample, many images have lost the rest of their series
+	r.InSeries = float64(serial) >= seriesShare*max(math.Sqrt(sampled), 1.0/3)*float64(len(images))
 }

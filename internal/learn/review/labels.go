@@ -7,16 +7,16 @@ import (
 )
 
 const (
-	topClasses = 8    // likeliest classes that are kept of a picture, besides its own
-	fewest     = 4    // pictures of a class whose labels can be judged
+	topClasses = 8    // likeliest classes that are kept of an image, besides its own
+	fewest     = 4    // images of a class whose labels can be judged
 	wrongLabel = 0.4  // probability of a wrong label from which on it is reported
 	nearness   = 0.05 // a neighbour's vote falls by e with each such step of the cosine
 )
 
-// guess is the evidence that a picture is of a class.
+// guess is the evidence that an image is of a class.
 type guess struct {
 	class int
-	logit float32 // of a head that has not seen the picture
+	logit float32 // of a head that has not seen the image
 	votes float32 // share of its neighbours'
 }
 
@@ -26,8 +26,8 @@ func (r *Report) checkLabels(ctx context.Context, copies, groups partition) erro
 	if !s.sortable() {
 		return nil
 	}
-	guesses := make([][]guess, len(s.pictures)) // the first is the label
-	alike, measured, err := s.crossValidate(ctx, s.assignFolds(copies), func(i int, logits []float32) { guesses[i] = likeliest(logits, s.pictures[i].Label) })
+	guesses := make([][]guess, len(s.images)) // the first is the label
+	alike, measured, err := s.crossValidate(ctx, s.assignFolds(copies), func(i int, logits []float32) { guesses[i] = likeliest(logits, s.images[i].Label) })
 	if err != nil || measured == 0 {
 		return err
 	}
@@ -52,7 +52,7 @@ func (r *Report) checkLabels(ctx context.Context, copies, groups partition) erro
 		same = partition(same).with([]link{{a: t.Classes[0], b: t.Classes[1]}})
 	}
 	for i, unfit := range r.unfit() {
-		if label := s.pictures[i].Label; guesses[i] == nil || unfit || len(members[label]) < fewest {
+		if label := s.images[i].Label; guesses[i] == nil || unfit || len(members[label]) < fewest {
 			guesses[i] = nil
 		} else {
 			s.vote(i, guesses[i], copies)
@@ -84,25 +84,25 @@ func likeliest(logits []float32, label int) []guess {
 	return all
 }
 
-// vote counts the labels of a picture's neighbours. Its own copies have no say.
-func (s *space) vote(picture int, guesses []guess, copies partition) {
+// vote counts the labels of an image's neighbours. Its own copies have no say.
+func (s *space) vote(image int, guesses []guess, copies partition) {
 	var weights [neighbours]float32
 	var sum float32
-	for k, n := range s.neighbours[picture] {
-		if s.pictures[n.picture].Label >= 0 && copies.root(int(n.picture)) != copies.root(picture) {
+	for k, n := range s.neighbours[image] {
+		if s.images[n.image].Label >= 0 && copies.root(int(n.image)) != copies.root(image) {
 			weights[k] = float32(math.Exp(float64(n.cosine-1) / nearness))
 			sum += weights[k]
 		}
 	}
-	for k, n := range s.neighbours[picture] {
-		if at := slices.IndexFunc(guesses, func(g guess) bool { return g.class == s.pictures[n.picture].Label }); at >= 0 && sum > 0 {
+	for k, n := range s.neighbours[image] {
+		if at := slices.IndexFunc(guesses, func(g guess) bool { return g.class == s.images[n.image].Label }); at >= 0 && sum > 0 {
 			guesses[at].votes += weights[k] / sum
 		}
 	}
 }
 
 // wrongLabels reports the labels that either of two [noise] models takes for wrong, and scores them by the mean of both. The one that learns which classes
-// get mixed up finds systematic mistakes, but it also suspects the hard pictures of classes that merely look alike; the even one does neither.
+// get mixed up finds systematic mistakes, but it also suspects the hard images of classes that merely look alike; the even one does neither.
 func wrongLabels(guesses [][]guess, classes int) (found []Finding) {
 	paired, even := fitNoise(guesses, classes, true), fitNoise(guesses, classes, false)
 	for i, g := range guesses {

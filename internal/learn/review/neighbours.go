@@ -8,7 +8,7 @@ import (
 	"pupil/internal/base/random"
 )
 
-// Up to exactly pictures, all pairs are compared. More are cut into leaves by a forest of random trees, as in Annoy, and compared within each leaf.
+// Up to exactly images, all pairs are compared. More are cut into leaves by a forest of random trees, as in Annoy, and compared within each leaf.
 const (
 	neighbours = 16
 	exactly    = 4096
@@ -17,15 +17,15 @@ const (
 )
 
 type neighbour struct {
-	picture int32
-	cosine  float32
+	image  int32
+	cosine float32
 }
 
-// nearest are the neighbours of a picture, the nearest first.
+// nearest are the neighbours of an image, the nearest first.
 type nearest []neighbour
 
-func (n nearest) add(picture int, cosine float32) nearest {
-	if len(n) == neighbours && cosine <= n[neighbours-1].cosine || slices.ContainsFunc(n, func(m neighbour) bool { return int(m.picture) == picture }) {
+func (n nearest) add(image int, cosine float32) nearest {
+	if len(n) == neighbours && cosine <= n[neighbours-1].cosine || slices.ContainsFunc(n, func(m neighbour) bool { return int(m.image) == image }) {
 		return n
 	}
 	n = n[:min(len(n), neighbours-1)]
@@ -33,11 +33,11 @@ func (n nearest) add(picture int, cosine float32) nearest {
 	for at > 0 && n[at-1].cosine < cosine {
 		at--
 	}
-	return slices.Insert(n, at, neighbour{int32(picture), cosine})
+	return slices.Insert(n, at, neighbour{int32(image), cosine})
 }
 
 func (s *space) findNeighbours(ctx context.Context) error {
-	n := len(s.pictures)
+	n := len(s.images)
 	all := make([]neighbour, n*neighbours)
 	s.neighbours = make([]nearest, n)
 	for i := range s.neighbours {
@@ -52,7 +52,7 @@ func (s *space) findNeighbours(ctx context.Context) error {
 			return err
 		}
 	}
-	for _, leaves := range forest { // no picture is in two leaves of one tree
+	for _, leaves := range forest { // no image is in two leaves of one tree
 		if err := s.parallel(ctx, len(leaves), func(leaf int, mine *scratch) { s.compare(leaves[leaf], mine) }); err != nil {
 			return err
 		}
@@ -60,7 +60,7 @@ func (s *space) findNeighbours(ctx context.Context) error {
 	return nil
 }
 
-// compare offers each picture of a leaf all others as neighbours.
+// compare offers each image of a leaf all others as neighbours.
 func (s *space) compare(leaf []int, mine *scratch) {
 	const block = 256
 	mine.rows = s.rows(mine.rows[:0], leaf)
@@ -79,24 +79,24 @@ func (s *space) compare(leaf []int, mine *scratch) {
 	}
 }
 
-// leaves halves some pictures until the parts are small. It reorders them.
-func (s *space) leaves(pictures []int, r *random.Stream) [][]int {
-	if len(pictures) <= leafSize {
-		return [][]int{pictures}
+// leaves halves some images until the parts are small. It reorders them.
+func (s *space) leaves(images []int, r *random.Stream) [][]int {
+	if len(images) <= leafSize {
+		return [][]int{images}
 	}
 	sample := make([]int, 64)
 	for i := range sample {
-		sample[i] = pictures[r.IntN(len(pictures))]
+		sample[i] = images[r.IntN(len(images))]
 	}
 	axis := s.axis(sample)
-	sortBy(pictures, func(i int) float32 { return dot(s.row(i), axis) })
-	half := len(pictures) / 2
-	return append(s.leaves(pictures[:half], r), s.leaves(pictures[half:], r)...)
+	sortBy(images, func(i int) float32 { return dot(s.row(i), axis) })
+	half := len(images) / 2
+	return append(s.leaves(images[:half], r), s.leaves(images[half:], r)...)
 }
 
-// axis is about the direction in which some pictures differ most: a few steps of the power iteration.
-func (s *space) axis(pictures []int) []float32 {
-	rows, mean := s.rows(nil, pictures), s.mean(pictures)
+// axis is about the direction in which some images differ most: a few steps of the power iteration.
+func (s *space) axis(images []int) []float32 {
+	rows, mean := s.rows(nil, images), s.mean(images)
 	for j := range rows {
 		rows[j] -= mean[j%s.width]
 	}

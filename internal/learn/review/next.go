@@ -9,18 +9,18 @@ import (
 	"pupil/internal/kernel"
 )
 
-// MaxNext is the most pictures that are chosen for labelling at once.
+// MaxNext is the most images that are chosen for labelling at once.
 const MaxNext = 2000
 
-// poolSize bounds the unlabelled pictures that are chosen from, and the labelled ones that they are compared with.
+// poolSize bounds the unlabelled images that are chosen from, and the labelled ones that they are compared with.
 const poolSize = 5000
 
-// next chooses unlabelled pictures one by one, each time the one that brings the others closest to a labelled picture: greedy facility location.
-// Without labels these are the centres of clusters. With labels, pictures count by how uncertain a head is of them.
+// next chooses unlabelled images one by one, each time the one that brings the others closest to a labelled image: greedy facility location.
+// Without labels these are the centres of clusters. With labels, images count by how uncertain a head is of them.
 func (s *space) next(ctx context.Context, n int, unfit []bool, copies partition) ([]Finding, error) {
 	var pool []int
-	for _, part := range copies.parts(upTo(len(s.pictures))) {
-		if !unfit[part[0]] && !slices.ContainsFunc(part, func(i int) bool { return s.pictures[i].Label >= 0 }) {
+	for _, part := range copies.parts(upTo(len(s.images))) {
+		if !unfit[part[0]] && !slices.ContainsFunc(part, func(i int) bool { return s.images[i].Label >= 0 }) {
 			pool = append(pool, part[0])
 		}
 	}
@@ -38,7 +38,7 @@ func (s *space) next(ctx context.Context, n int, unfit []bool, copies partition)
 	}
 	rows, ws := s.rows(nil, pool), new(kernel.Workspace)
 	c := coverage{cosines: s.products(nil, rows, rows, ws), weights: uncertainty, covered: make([]float32, len(pool))}
-	labelled := slices.DeleteFunc(upTo(len(s.pictures)), func(i int) bool { return s.pictures[i].Label < 0 || s.pictures[i].Test })
+	labelled := slices.DeleteFunc(upTo(len(s.images)), func(i int) bool { return s.images[i].Label < 0 || s.images[i].Test })
 	var cosines []float32
 	for some := range slices.Chunk(spread(labelled, 4*poolSize), 256) {
 		cosines = s.products(cosines, s.rows(nil, some), rows, ws)
@@ -54,7 +54,7 @@ func (s *space) next(ctx context.Context, n int, unfit []bool, copies partition)
 	return found, ctx.Err()
 }
 
-// uncertainty returns how uncertain a head is of each picture, from 0 to 1, and its answer. Without a head all are 1 and -1.
+// uncertainty returns how uncertain a head is of each image, from 0 to 1, and its answer. Without a head all are 1 and -1.
 func (s *space) uncertainty(ctx context.Context, pool []int) (uncertainty []float32, guesses []int, err error) {
 	uncertainty, guesses = slices.Repeat([]float32{1}, len(pool)), slices.Repeat([]int{-1}, len(pool))
 	if !s.semantic || !s.sortable() {
@@ -81,7 +81,7 @@ func (s *space) uncertainty(ctx context.Context, pool []int) (uncertainty []floa
 	})
 }
 
-// coverage is how close the pictures of a pool are to chosen or labelled ones.
+// coverage is how close the images of a pool are to chosen or labelled ones.
 type coverage struct {
 	cosines []float32 // [pool, pool]
 	weights []float32
@@ -105,7 +105,7 @@ func (c *coverage) gain(i int) (sum float64) {
 	return sum
 }
 
-// choose returns n pictures and what each has gained. Gains only fall, so only the largest of the old ones needs computing again (Minoux 1978).
+// choose returns n images and what each has gained. Gains only fall, so only the largest of the old ones needs computing again (Minoux 1978).
 func (c *coverage) choose(n int) (chosen []int, gains []float64) {
 	bounds := make([]float64, len(c.covered))
 	for i := range bounds {

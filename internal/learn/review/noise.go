@@ -4,7 +4,7 @@ import "math"
 
 // noise explains labels as true classes that were sometimes mistaken, in the manner of Dawid and Skene (1979):
 //
-//	P(label | picture) = sum over k of P(k | picture) P(label | k),   P(k | picture) = softmax(a logit[k] + b log votes[k])
+//	P(label | image) = sum over k of P(k | image) P(label | k),   P(k | image) = softmax(a logit[k] + b log votes[k])
 //
 // Expectation maximisation fits a, b and the confusions P(label | k). So the head is trusted as far as it has earned it, and pairs of classes that
 // people often mix up need less evidence than others.
@@ -12,12 +12,12 @@ type noise struct {
 	classes int
 	weights [2]float64         // a and b
 	rate    float64            // of wrong labels
-	mixed   map[[2]int]float64 // expected number of pictures, by true class and label
+	mixed   map[[2]int]float64 // expected number of images, by true class and label
 	sizes   []float64          // the same by true class
 }
 
-// usualPictures is the weight of the prior that a class has the usual rate of wrong labels, evenly spread.
-const usualPictures = 50
+// usualImages is the weight of the prior that a class has the usual rate of wrong labels, evenly spread.
+const usualImages = 50
 
 // fitNoise fits a model. Unless it is paired, all mistakes are equally likely.
 func fitNoise(guesses [][]guess, classes int, paired bool) *noise {
@@ -41,10 +41,10 @@ func (n *noise) confusion(class, label int) float64 {
 	if class == label {
 		usual = 1 - n.rate
 	}
-	return (n.mixed[[2]int{class, label}] + usualPictures*usual) / (n.sizes[class] + usualPictures)
+	return (n.mixed[[2]int{class, label}] + usualImages*usual) / (n.sizes[class] + usualImages)
 }
 
-// explain returns the probabilities of a picture's guesses, before and after its label is known.
+// explain returns the probabilities of an image's guesses, before and after its label is known.
 func (n *noise) explain(guesses []guess) (before, after [topClasses + 1]float64) {
 	top, sumBefore, sumAfter := math.Inf(-1), 0.0, 0.0
 	for k, g := range guesses {
@@ -66,7 +66,7 @@ func (n *noise) explain(guesses []guess) (before, after [topClasses + 1]float64)
 // improve takes a step of expectation maximisation, for the weights one of Newton's method.
 func (n *noise) improve(all [][]guess) {
 	mixed, sizes := make(map[[2]int]float64, len(n.mixed)), make([]float64, n.classes)
-	pictures, wrong := 0.0, 0.0
+	images, wrong := 0.0, 0.0
 	var gradient [2]float64
 	hessian := [2][2]float64{{1, 0}, {0, 1}}
 	for _, guesses := range all {
@@ -74,7 +74,7 @@ func (n *noise) improve(all [][]guess) {
 			continue
 		}
 		before, after := n.explain(guesses)
-		pictures, wrong = pictures+1, wrong+1-after[0]
+		images, wrong = images+1, wrong+1-after[0]
 		var mean [2]float64
 		for k, g := range guesses {
 			mixed[[2]int{g.class, guesses[0].class}] += after[k]
@@ -94,5 +94,5 @@ func (n *noise) improve(all [][]guess) {
 		step := (hessian[1-i][1-i]*gradient[i] - hessian[i][1-i]*gradient[1-i]) / determinant
 		n.weights[i] = min(max(n.weights[i]+min(max(step, -0.3), 0.3), 0), 4)
 	}
-	n.mixed, n.sizes, n.rate = mixed, sizes, min((wrong+1)/(pictures+usualPictures), 0.25)
+	n.mixed, n.sizes, n.rate = mixed, sizes, min((wrong+1)/(images+usualImages), 0.25)
 }

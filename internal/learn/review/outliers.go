@@ -5,26 +5,26 @@ import (
 	"slices"
 )
 
-// outliers finds pictures that are much farther from their eighth neighbour than others are, so that a few strangers do not cover for each other.
+// outliers finds images that are much farther from their eighth neighbour than others are, so that a few strangers do not cover for each other.
 func (s *space) outliers(unfit []bool) (found []Finding) {
 	const (
-		fewest     = 20  // pictures among which one can stand out
+		fewest     = 20  // images among which one can stand out
 		deviations = 4.5 // robust standard deviations above the median
-		remote     = 0.8 // of the squared distance of any two pictures: where most are in series, the others are not yet outliers
+		remote     = 0.8 // of the squared distance of any two images: where most are in series, the others are not yet outliers
 	)
-	if len(s.pictures) < fewest {
+	if len(s.images) < fewest {
 		return nil
 	}
-	rank := min(8, len(s.pictures)/10)
-	distances, usual := make([]float64, len(s.pictures)), 0.0
+	rank := min(8, len(s.images)/10)
+	distances, usual := make([]float64, len(s.images)), 0.0
 	for i, near := range s.neighbours {
 		squares, a := make([]float64, len(near)), float64(s.lengths[i])
 		for k, n := range near {
-			b := float64(s.lengths[n.picture])
+			b := float64(s.lengths[n.image])
 			squares[k] = a*a + b*b - 2*a*b*float64(n.cosine)
 		}
 		slices.Sort(squares)
-		distances[i], usual = squares[rank-1], usual+2*a*a/float64(len(s.pictures))
+		distances[i], usual = squares[rank-1], usual+2*a*a/float64(len(s.images))
 	}
 	middle, offsets := median(distances), make([]float64, len(distances))
 	for i, d := range distances {

@@ -10,19 +10,19 @@ import (
 const (
 	blurredBelow = 0.12 // sharpness
 	thumbSide    = 32
-	measuredSide = 192 // sharpness is judged at about the size at which networks see a picture
+	measuredSide = 192 // sharpness is judged at about the size at which networks see an image
 )
 
-// Pixels are the little that a review needs of a picture's pixels, all in grey.
+// Pixels are the little that a review needs of an image's pixels, all in grey.
 type Pixels struct {
-	thumb       [thumbSide * thumbSide]uint8 // the whole picture, squeezed into a square
+	thumb       [thumbSide * thumbSide]uint8 // the whole image, squeezed into a square
 	aspect      float32                      // width / height
 	side        int                          // the shorter one
 	dark, light uint8                        // the levels of all but a few of the darkest and lightest pixels
 	sharpness   float64                      // see [sharpness]
 }
 
-// Measure decodes a picture.
+// Measure decodes an image.
 func Measure(data []byte) (*Pixels, error) {
 	m, err := augment.DecodeAtLeast(data, 1, measuredSide)
 	if err != nil {
@@ -100,7 +100,7 @@ func sharpness(m *augment.Image) float64 {
 	return least
 }
 
-// vector stands in for features: the picture on the fine grid, whatever its brightness and contrast.
+// vector stands in for features: the image on the fine grid, whatever its brightness and contrast.
 func (p *Pixels) vector() []float32 {
 	v := make([]float32, fineGrid*fineGrid)
 	if p != nil {
@@ -112,22 +112,22 @@ func (p *Pixels) vector() []float32 {
 
 func (p *Pixels) blank() bool { return p.light-p.dark <= 8 }
 
-// poorQuality finds pictures that show little. What is usual in the collection is not a fault: the night sky is dark, and icons are small.
-func poorQuality(pictures []Picture) (found []Finding) {
+// poorQuality finds images that show little. What is usual in the collection is not a fault: the night sky is dark, and icons are small.
+func poorQuality(images []Picture) (found []Finding) {
 	var lights, contrasts, sharpnesses, sides []float64
-	for _, picture := range pictures {
-		if p := picture.Pixels; p != nil {
+	for _, image := range images {
+		if p := image.Pixels; p != nil {
 			lights, contrasts = append(lights, float64(p.light)), append(contrasts, float64(p.light-p.dark))
 			sharpnesses, sides = append(sharpnesses, p.sharpness), append(sides, float64(p.side))
 		}
 	}
 	dark, faint := min(40, median(lights)/4), min(24, median(contrasts)/5)
 	blurred, tiny := min(blurredBelow, 0.6*median(sharpnesses)), min(48, median(sides)/3)
-	for i, picture := range pictures {
+	for i, image := range images {
 		report := func(reason string, value, limit float64) {
 			found = append(found, Finding{Kind: Quality, Pictures: []int{i}, Suggested: -1, Score: 1 - value/limit/2, Reason: reason})
 		}
-		switch p := picture.Pixels; {
+		switch p := image.Pixels; {
 		case p == nil:
 		case p.blank() && p.light <= 16:
 			report("black", 0, 1)

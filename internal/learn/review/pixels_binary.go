@@ -24,5 +24,5 @@ func (p *Pixels) UnmarshalBinary(data []byte) error {
 	return err
 }
 
-// Aspect is the picture's width divided by its height.
+// Aspect is the image's width divided by its height.
 func (p *Pixels) Aspect() float32 { return p.aspect }

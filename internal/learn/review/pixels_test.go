@@ -20,7 +20,7 @@ func pixels(t *testing.T, data []byte) *review.Pixels {
 	return p
 }
 
-// TestCopies: of pictures with similar features, pixels tell which are copies.
+// TestCopies: of images with similar features, pixels tell which are copies.
 func TestCopies(t *testing.T) {
 	for what, c := range map[string]struct {
 		view testscene.View
@@ -44,9 +44,9 @@ func TestCopies(t *testing.T) {
 // TestSequences: pixels alone find clips by their names, folders or times, but not where these mean nothing.
 func TestSequences(t *testing.T) {
 	for what, c := range map[string]struct {
-		picture func(clip, frame int) review.Picture
-		moving  bool
-		series  int
+		image  func(clip, frame int) review.Picture
+		moving bool
+		series int
 	}{
 		"names":   {func(c, f int) review.Picture { return review.Picture{Name: fmt.Sprintf("clip%d_%d.png", c, 5*f)} }, true, 4},
 		"folders": {func(c, f int) review.Picture { return review.Picture{Name: fmt.Sprintf("%d/%c.png", c, 'a'+f)} }, true, 4},
@@ -58,7 +58,7 @@ func TestSequences(t *testing.T) {
 	} {
 		s := review.Set{Classes: 1}
 		for i := range 24 {
-			p, view := c.picture(i/6, i%6), testscene.View{Scene: i / 6, X: 0.05 * float64(i%6), Side: 32}
+			p, view := c.image(i/6, i%6), testscene.View{Scene: i / 6, X: 0.05 * float64(i%6), Side: 32}
 			if !c.moving {
 				view.Scene = i
 			}

@@ -15,27 +15,27 @@ import (
 	"time"
 )
 
-// Picture is what is known of a picture besides its features.
+// Picture is what is known of an image besides its features.
 type Picture struct {
 	Name   string    // below its class, with slashes
 	Label  int       // -1: none
 	Test   bool      // its owner has set it aside for measuring
-	Sum    string    // the same for pictures with the same bytes; "": not known
+	Sum    string    // the same for images with the same bytes; "": not known
 	Taken  time.Time // zero: not known
 	Pixels *Pixels   // nil: not known
 }
 
-// Set is a collection of pictures.
+// Set is a collection of images.
 type Set struct {
 	Classes  int
 	Pictures []Picture
 	Features []float32 // [pictures, width], which Run overwrites; nil: only pixels, names and times are used
-	Omitted  int       // pictures of the collection that are not here, if these are a random sample of it
+	Omitted  int       // images of the collection that are not here, if these are a random sample of it
 }
 
 // Options say what Run does beyond the usual.
 type Options struct {
-	Next    int // unlabelled pictures to choose for labelling, up to MaxNext
+	Next    int // unlabelled images to choose for labelling, up to MaxNext
 	Threads int // 0: one
 }
 
@@ -44,18 +44,18 @@ type Kind string
 
 // The kinds of findings.
 const (
-	Label     Kind = "label"     // a picture whose label is probably wrong
-	Duplicate Kind = "duplicate" // copies of one picture, also resized, cropped or mirrored
-	Series    Kind = "series"    // different pictures of one scene or object
-	Outlier   Kind = "outlier"   // a picture far from all others
-	Quality   Kind = "quality"   // a picture that shows little
-	Next      Kind = "next"      // a picture that is worth labelling
+	Label     Kind = "label"     // an image whose label is probably wrong
+	Duplicate Kind = "duplicate" // copies of one image, also resized, cropped or mirrored
+	Series    Kind = "series"    // different images of one scene or object
+	Outlier   Kind = "outlier"   // an image far from all others
+	Quality   Kind = "quality"   // an image that shows little
+	Next      Kind = "next"      // an image that is worth labelling
 )
 
 // Kinds lists the kinds in the order of a report.
 func Kinds() []Kind { return []Kind{Label, Duplicate, Series, Outlier, Quality, Next} }
 
-// Finding is something that the owner of the pictures may want to look at.
+// Finding is something that the owner of the images may want to look at.
 type Finding struct {
 	Kind      Kind
 	Pictures  []int   // ascending
@@ -71,10 +71,10 @@ type Report struct {
 	Traits   []Trait
 	Accuracy *Accuracy // nil without features, or with too few labels
 
-	// Groups are the pictures that belong on one side of a split: duplicates and series, but no series that is nearly all of its class.
+	// Groups are the images that belong on one side of a split: duplicates and series, but no series that is nearly all of its class.
 	Groups   [][]int
-	InSeries bool // so many pictures are in series that a random split flatters
-	Leaked   int  // Test pictures with a duplicate, or a picture of their series, among the others
+	InSeries bool // so many images are in series that a random split flatters
+	Leaked   int  // Test images with a duplicate, or an image of their series, among the others
 
 	space *space
 }
@@ -117,9 +117,9 @@ func Run(ctx context.Context, set Set, o Options) (*Report, error) {
 	return r, nil
 }
 
-// unfit marks the pictures that are reported as outliers or for their quality. What else is odd about them follows from that.
+// unfit marks the images that are reported as outliers or for their quality. What else is odd about them follows from that.
 func (r *Report) unfit() []bool {
-	unfit := make([]bool, len(r.space.pictures))
+	unfit := make([]bool, len(r.space.images))
 	for _, f := range r.Findings {
 		if f.Kind == Quality || f.Kind == Outlier {
 			unfit[f.Pictures[0]] = true

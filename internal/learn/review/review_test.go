@@ -24,7 +24,7 @@ func point(length float64, key ...uint64) []float32 {
 	return v
 }
 
-// add adds a picture whose features are the sum of some points.
+// add adds an image whose features are the sum of some points.
 func add(s *review.Set, p review.Picture, points ...[]float32) {
 	sum := make([]float32, width)
 	for _, v := range points {
@@ -35,7 +35,7 @@ func add(s *review.Set, p review.Picture, points ...[]float32) {
 	s.Pictures, s.Features = append(s.Pictures, p), append(s.Features, sum...)
 }
 
-// clouds has a cloud of pictures for each class; picture i is of class i % classes.
+// clouds has a cloud of images for each class; image i is of class i % classes.
 func clouds(classes, each int) review.Set {
 	s := review.Set{Classes: classes}
 	for i := range classes * each {
@@ -54,7 +54,7 @@ func run(t *testing.T, s review.Set, o review.Options) *review.Report {
 	return r
 }
 
-// found prints the pictures of a kind's findings, sorted.
+// found prints the images of a kind's findings, sorted.
 func found(r *review.Report, kind review.Kind) string {
 	var all [][]int
 	for _, f := range r.Of(kind) {
@@ -132,7 +132,7 @@ func TestSeries(t *testing.T) {
 	}
 }
 
-// TestSeriesInASample: few pairs mean many series where most pictures are missing.
+// TestSeriesInASample: few pairs mean many series where most images are missing.
 func TestSeriesInASample(t *testing.T) {
 	s := clouds(2, 40)
 	for i := range 14 {
@@ -187,8 +187,8 @@ func TestNext(t *testing.T) {
 	}
 }
 
-// TestManyPictures: the forest finds near neighbours, whatever the threads.
-func TestManyPictures(t *testing.T) {
+// TestManyImages: the forest finds near neighbours, whatever the threads.
+func TestManyImages(t *testing.T) {
 	s := review.Set{}
 	for i := range 4400 {
 		add(&s, review.Picture{Label: -1}, point(1, 0, uint64(i%4000)), point(0.2, 1, uint64(i)))

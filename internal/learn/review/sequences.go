@@ -13,14 +13,14 @@ import (
 const (
 	numberedApart = 0.3 // neighbours by name, with no other sign of a series
 	clipApart     = 0.6 // most neighbours of a clip
-	burstApart    = 0.8 // pictures taken within a burst's time
+	burstApart    = 0.8 // images taken within a burst's time
 	sessionApart  = 0.4 // and within a session's
 
 	burst   = 2 * time.Second
 	session = time.Minute
 )
 
-// sequences links the pictures that follow each other by name or time, and look it.
+// sequences links the images that follow each other by name or time, and look it.
 func (s *space) sequences() (links []link) {
 	for _, members := range s.byClass() {
 		mean := s.mean(members)
@@ -29,10 +29,10 @@ func (s *space) sequences() (links []link) {
 		for _, run := range s.runs(members) {
 			links = append(links, s.linkRun(run, len(members), within)...)
 		}
-		timed := slices.DeleteFunc(slices.Clone(members), func(i int) bool { return s.pictures[i].Taken.IsZero() })
-		slices.SortStableFunc(timed, func(a, b int) int { return s.pictures[a].Taken.Compare(s.pictures[b].Taken) })
+		timed := slices.DeleteFunc(slices.Clone(members), func(i int) bool { return s.images[i].Taken.IsZero() })
+		slices.SortStableFunc(timed, func(a, b int) int { return s.images[a].Taken.Compare(s.images[b].Taken) })
 		for _, l := range s.chain(timed, "taken one after the other") {
-			if gap := s.pictures[l.b].Taken.Sub(s.pictures[l.a].Taken); gap <= burst && within(l, burstApart) || gap <= session && within(l, sessionApart) {
+			if gap := s.images[l.b].Taken.Sub(s.images[l.a].Taken); gap <= burst && within(l, burstApart) || gap <= session && within(l, sessionApart) {
 				links = append(links, l)
 			}
 		}
@@ -40,10 +40,10 @@ func (s *space) sequences() (links []link) {
 	return links
 }
 
-// chain links each picture with the next.
-func (s *space) chain(pictures []int, reason string) (links []link) {
-	for i := 1; i < len(pictures); i++ {
-		links = append(links, link{pictures[i-1], pictures[i], s.cosine(pictures[i-1], pictures[i]), reason})
+// chain links each image with the next.
+func (s *space) chain(images []int, reason string) (links []link) {
+	for i := 1; i < len(images); i++ {
+		links = append(links, link{images[i-1], images[i], s.cosine(images[i-1], images[i]), reason})
 	}
 	return links
 }
@@ -63,7 +63,7 @@ func (s *space) linkRun(run []int, class int, within func(link, float32) bool) [
 	return nil
 }
 
-// runs lists the pictures whose names differ only in their last number, and those of each subfolder, in the order of that number.
+// runs lists the images whose names differ only in their last number, and those of each subfolder, in the order of that number.
 func (s *space) runs(members []int) (runs [][]int) {
 	place, numbers := map[string]int{}, make(map[int]string, len(members))
 	add := func(key string, i int) {
@@ -73,7 +73,7 @@ func (s *space) runs(members []int) (runs [][]int) {
 		runs[place[key]] = append(runs[place[key]], i)
 	}
 	for _, i := range members {
-		folder, file := path.Split(s.pictures[i].Name)
+		folder, file := path.Split(s.images[i].Name)
 		stem, number := splitNumber(file)
 		if numbers[i] = number; number != "" {
 			add(folder+stem, i)

@@ -11,10 +11,10 @@ import (
 	"pupil/internal/kernel"
 )
 
-// space holds the pictures as unit vectors from their mean. Cosines of raw features are near 1 wherever all pictures share a background;
+// space holds the images as unit vectors from their mean. Cosines of raw features are near 1 wherever all images share a background;
 // centred ones mean about the same in every collection.
 type space struct {
-	pictures []Picture
+	images   []Picture
 	classes  int
 	omitted  int
 	threads  int
@@ -27,15 +27,15 @@ type space struct {
 }
 
 func newSpace(set Set, threads int) *space {
-	s := &space{pictures: set.Pictures, classes: set.Classes, omitted: max(0, set.Omitted), threads: threads, semantic: set.Features != nil, vectors: set.Features}
+	s := &space{images: set.Pictures, classes: set.Classes, omitted: max(0, set.Omitted), threads: threads, semantic: set.Features != nil, vectors: set.Features}
 	if !s.semantic {
 		s.vectors = make([]float32, 0, len(set.Pictures)*fineGrid*fineGrid)
 		for _, p := range set.Pictures {
 			s.vectors = append(s.vectors, p.Pixels.vector()...)
 		}
 	}
-	s.width = len(s.vectors) / len(s.pictures)
-	mean := s.mean(upTo(len(s.pictures)))
+	s.width = len(s.vectors) / len(s.images)
+	mean := s.mean(upTo(len(s.images)))
 	for row := range slices.Chunk(s.vectors, s.width) {
 		for j, m := range mean {
 			row[j] -= m
@@ -47,24 +47,24 @@ func newSpace(set Set, threads int) *space {
 
 func (s *space) row(i int) []float32 { return s.vectors[i*s.width:][:s.width] }
 
-// rows appends the vectors of some pictures to a matrix.
-func (s *space) rows(to []float32, pictures []int) []float32 {
-	to = slices.Grow(to, len(pictures)*s.width)
-	for _, i := range pictures {
+// rows appends the vectors of some images to a matrix.
+func (s *space) rows(to []float32, images []int) []float32 {
+	to = slices.Grow(to, len(images)*s.width)
+	for _, i := range images {
 		to = append(to, s.row(i)...)
 	}
 	return to
 }
 
-func (s *space) mean(pictures []int) []float32 {
+func (s *space) mean(images []int) []float32 {
 	sum, mean := make([]float64, s.width), make([]float32, s.width)
-	for _, i := range pictures {
+	for _, i := range images {
 		for j, v := range s.row(i) {
 			sum[j] += float64(v)
 		}
 	}
 	for j, v := range sum {
-		mean[j] = float32(v / float64(max(1, len(pictures))))
+		mean[j] = float32(v / float64(max(1, len(images))))
 	}
 	return mean
 }
@@ -79,16 +79,16 @@ func (s *space) products(room, a, b []float32, ws *kernel.Workspace) []float32 {
 	return room
 }
 
-// byClass lists the pictures of each class, and last those without a label.
+// byClass lists the images of each class, and last those without a label.
 func (s *space) byClass() [][]int {
 	members := make([][]int, s.classes+1)
-	for i, p := range s.pictures {
+	for i, p := range s.images {
 		members[s.class(p)] = append(members[s.class(p)], i)
 	}
 	return members
 }
 
-// class is a picture's index in byClass.
+// class is an image's index in byClass.
 func (s *space) class(p Picture) int {
 	if p.Label < 0 {
 		return s.classes

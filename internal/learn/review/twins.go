@@ -12,7 +12,7 @@ type Twins struct {
 	Score   float64 // 1: no better than chance
 }
 
-// findTwins tests each class against the one that its pictures most often resemble.
+// findTwins tests each class against the one that its images most often resemble.
 func findTwins(guesses [][]guess, members [][]int) (found []Twins) {
 	const (
 		chance = 0.65 // area under the ROC curve that counts as none
@@ -42,9 +42,9 @@ func findTwins(guesses [][]guess, members [][]int) (found []Twins) {
 	return found
 }
 
-// leads are how far the logit of each picture's label is above that of another class, ascending.
-func leads(guesses [][]guess, pictures []int, other int) (leads []float64) {
-	for _, i := range pictures {
+// leads are how far the logit of each image's label is above that of another class, ascending.
+func leads(guesses [][]guess, images []int, other int) (leads []float64) {
+	for _, i := range images {
 		if at := slices.IndexFunc(guesses[i], func(g guess) bool { return g.class == other }); at >= 0 {
 			leads = append(leads, float64(guesses[i][0].logit-guesses[i][at].logit))
 		} else if guesses[i] != nil {

@@ -17,10 +17,10 @@ type Estimate struct {
 const (
 	folds       = 4
 	leastLabels = 8
-	probes      = 500 // unlabelled pictures that stand for all
+	probes      = 500 // unlabelled images that stand for all
 )
 
-// held is a labelled picture with the logits of a head that has not seen it.
+// held is a labelled image with the logits of a head that has not seen it.
 type held struct {
 	label  int
 	logits []float32
@@ -28,8 +28,8 @@ type held struct {
 
 // Estimate returns nil while there are too few labels.
 //
-// People do not label at random: they take the typical pictures, or the doubtful ones. Cross-validation on those alone would be far off. So it only
-// calibrates the head's probabilities, and an unlabelled picture counts as right with the calibrated probability of the head's answer.
+// People do not label at random: they take the typical images, or the doubtful ones. Cross-validation on those alone would be far off. So it only
+// calibrates the head's probabilities, and an unlabelled image counts as right with the calibrated probability of the head's answer.
 func (s Set) Estimate(ctx context.Context) (*Estimate, error) {
 	if s, _ = s.labelled(); s.Classes < 2 || s.Classes > MaxClasses {
 		return nil, nil

@@ -7,13 +7,13 @@ import (
 	"pupil/internal/base/random"
 )
 
-// Member is a picture's place in a group of similar ones.
+// Member is an image's place in a group of similar ones.
 type Member struct {
 	Group   int
 	Typical float32 // its cosine to the group's centre
 }
 
-// Group clusters pictures by spherical k-means. Labels play no part, so groups stay as they are while someone labels.
+// Group clusters images by spherical k-means. Labels play no part, so groups stay as they are while someone labels.
 func Group(features [][]float32) []Member {
 	const sample, rounds, most = 4000, 12, 60
 	if len(features) == 0 {
@@ -42,7 +42,7 @@ func Group(features [][]float32) []Member {
 	return members
 }
 
-// seeds chooses k centres by greedy k-means++: of a few pictures that are far from all centres so far, the one that brings the others closest.
+// seeds chooses k centres by greedy k-means++: of a few images that are far from all centres so far, the one that brings the others closest.
 func seeds(units [][]float32, some []int, k int) (centres []float32) {
 	const tries = 6
 	r, nearest := random.New(random.PurposeClusters), slices.Repeat([]float32{-1}, len(some))
@@ -72,7 +72,7 @@ func seeds(units [][]float32, some []int, k int) (centres []float32) {
 	return centres
 }
 
-// Likeness returns the cosine of each picture to the mean of some of them.
+// Likeness returns the cosine of each image to the mean of some of them.
 func Likeness(features [][]float32, like []int) []float32 {
 	units := directions(features)
 	centre := mean(units, like)
@@ -80,7 +80,7 @@ func Likeness(features [][]float32, like []int) []float32 {
 	return slices.Concat(products(units, upTo(len(units)), centre)...)
 }
 
-// directions are unit vectors from the mean. Raw cosines are near 1 wherever all pictures share a background.
+// directions are unit vectors from the mean. Raw cosines are near 1 wherever all images share a background.
 func directions(features [][]float32) [][]float32 {
 	all := upTo(len(features))
 	centre := mean(features, all)

@@ -18,11 +18,11 @@ type Set struct {
 	Classes  int
 	Features [][]float32
 	Labels   []int       // -1: none
-	Words    [][]float64 // logits of the classes by their names. nil, or nil for a picture: not known
+	Words    [][]float64 // logits of the classes by their names. nil, or nil for an image: not known
 	Threads  int
 }
 
-// Guess is the likeliest class of a picture.
+// Guess is the likeliest class of an image.
 type Guess struct {
 	Class       int // -1: it looks like none of them
 	Probability float32
@@ -32,14 +32,14 @@ type Guess struct {
 const MaxClasses = 300
 
 const (
-	cells      = 16_000 // pictures times classes in a fit, of the labelled and of the unlabelled ones
-	leastWords = 16     // pictures that words must have scored before they count
+	cells      = 16_000 // images times classes in a fit, of the labelled and of the unlabelled ones
+	leastWords = 16     // images that words must have scored before they count
 )
 
-// sampleSize bounds the labelled pictures of a fit, and the unlabelled ones.
+// sampleSize bounds the labelled images of a fit, and the unlabelled ones.
 func (s Set) sampleSize() int { return max(cells/s.Classes, 4*s.Classes) }
 
-// Guess returns a guess for each picture, or nil unless labels or words describe 2 to MaxClasses classes.
+// Guess returns a guess for each image, or nil unless labels or words describe 2 to MaxClasses classes.
 func (s Set) Guess(ctx context.Context) ([]Guess, error) {
 	if s.hasWords() {
 		return s.guess(ctx, true)
@@ -58,7 +58,7 @@ func (s Set) guess(ctx context.Context, words bool) ([]Guess, error) {
 	if s.Classes < 2 || s.Classes > MaxClasses {
 		return nil, nil
 	}
-	var fitted, rest []int // words may have scored only some pictures so far
+	var fitted, rest []int // words may have scored only some images so far
 	for i, label := range s.Labels {
 		if !words || label >= 0 || s.Words[i] != nil {
 			fitted = append(fitted, i)
@@ -113,7 +113,7 @@ func (s Set) labelled() (Set, []int) {
 	return s, classes
 }
 
-// byClass lists the labelled pictures of each class.
+// byClass lists the labelled images of each class.
 func (s Set) byClass() [][]int {
 	members := make([][]int, s.Classes)
 	for i, label := range s.Labels {
@@ -124,27 +124,27 @@ func (s Set) byClass() [][]int {
 	return members
 }
 
-func (s Set) problem(pictures []int) fewshot.Problem {
-	p := fewshot.Problem{Width: len(s.Features[0]), Classes: s.Classes, Features: matrix(s.Features, pictures), Sample: s.sampleSize(), Threads: s.Threads}
-	for _, i := range pictures {
+func (s Set) problem(images []int) fewshot.Problem {
+	p := fewshot.Problem{Width: len(s.Features[0]), Classes: s.Classes, Features: matrix(s.Features, images), Sample: s.sampleSize(), Threads: s.Threads}
+	for _, i := range images {
 		p.Labels = append(p.Labels, s.Labels[i])
 	}
 	return p
 }
 
-func (s Set) addWords(p *fewshot.Problem, pictures []int) {
-	for _, i := range pictures {
+func (s Set) addWords(p *fewshot.Problem, images []int) {
+	for _, i := range images {
 		logits := s.Words[i]
-		if logits == nil { // a labelled picture, whose hints do not count
+		if logits == nil { // a labelled image, whose hints do not count
 			logits = make([]float64, s.Classes)
 		}
 		p.Hints, p.Likeness = append(p.Hints, softmax(logits, 1)...), append(p.Likeness, float32(slices.Max(logits)))
 	}
 }
 
-// logits has a row for each of some pictures.
-func (s Set) logits(head *fewshot.Head, pictures []int) [][]float32 {
-	rows := products(s.Features, pictures, head.Weights)
+// logits has a row for each of some images.
+func (s Set) logits(head *fewshot.Head, images []int) [][]float32 {
+	rows := products(s.Features, images, head.Weights)
 	for _, row := range rows {
 		for k, bias := range head.Bias {
 			row[k] += bias

@@ -10,10 +10,10 @@ import (
 	"pupil/internal/learn/sorter"
 )
 
-// blobs has pictures of each class in turn, around a centre for each, without labels.
-func blobs(pictures, classes, width int, noise float64) (set sorter.Set) {
-	set.Classes, set.Labels = classes, slices.Repeat([]int{-1}, pictures)
-	for i := range pictures {
+// blobs has images of each class in turn, around a centre for each, without labels.
+func blobs(images, classes, width int, noise float64) (set sorter.Set) {
+	set.Classes, set.Labels = classes, slices.Repeat([]int{-1}, images)
+	for i := range images {
 		centre, own, row := random.New(random.PurposeTest, uint64(i%classes)), random.New(random.PurposeTest, 1, uint64(i)), make([]float32, width)
 		for j := range row {
 			row[j] = float32(1 + centre.Normal() + noise*own.Normal())
@@ -59,7 +59,7 @@ func TestGuess(t *testing.T) {
 	}
 }
 
-// Words that have scored only some pictures sort the others too.
+// Words that have scored only some images sort the others too.
 func TestWords(t *testing.T) {
 	set := blobs(300, 3, 32, 0.7)
 	set.Words = make([][]float64, 300)

@@ -38,7 +38,7 @@ func TestAgainstTransformers(t *testing.T) {
 		want := testmodel.Outputs(t, name)
 		for _, longest := range []int{7, 12} {
 			e := encoder(t, name, longest)
-			pictures, logits := student.Unit(want[side], e.Projection), [2][]float64{}
+			images, logits := student.Unit(want[side], e.Projection), [2][]float64{}
 			for _, ids := range testmodel.Texts {
 				text, err := e.Embed(t.Context(), ids)
 				if err != nil {
@@ -47,7 +47,7 @@ func TestAgainstTransformers(t *testing.T) {
 				for i := range logits {
 					cosine := 0.0
 					for k, v := range student.Unit(text, e.Projection) {
-						cosine += float64(v * pictures[i*e.Projection+k])
+						cosine += float64(v * images[i*e.Projection+k])
 					}
 					logits[i] = append(logits[i], e.Scale*cosine)
 				}

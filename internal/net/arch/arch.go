@@ -38,7 +38,7 @@ type variant struct {
 	build func(b *builder) error
 }
 
-// imageNet is how pictures are prepared where nothing else is known.
+// imageNet is how images are prepared where nothing else is known.
 func imageNet(size int) graph.Preparation {
 	return graph.Preparation{Size: size, Resize: size * 256 / 224, Mean: []float64{0.485, 0.456, 0.406}, Std: []float64{0.229, 0.224, 0.225}}
 }

@@ -56,7 +56,7 @@ const (
 	maxGrid     = 128 // patches of a side
 )
 
-// validate lists the faults of the design, for pictures of a size.
+// validate lists the faults of the design, for images of a size.
 func (t Transformer) validate(size int) error {
 	var faults faultList
 	t.validateBlocks(&faults)
@@ -156,7 +156,7 @@ func NewTextTower(t Transformer, tokens, projection int) *graph.Graph {
 	return e.Graph
 }
 
-// embed makes tokens of the picture's patches.
+// embed makes tokens of the image's patches.
 func (e encoder) embed(side, channels int) int {
 	patches := e.Op(graph.Op{
 		Type: graph.Conv, Name: "patch_embed", In: []int{0}, Window: graph.Window{Size: e.Patch, Stride: e.Patch},

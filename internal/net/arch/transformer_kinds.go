@@ -17,7 +17,7 @@ type kind struct {
 	name, title string
 	types       []string       // its model_type in transformers
 	timm        *regexp.Regexp // the architectures of timm that are of this kind
-	processor   string         // the class that prepares its pictures in transformers
+	processor   string         // the class that prepares its images in transformers
 	input       graph.Preparation
 
 	// The defaults of transformers.
@@ -57,7 +57,7 @@ var (
 	kinds = []*kind{dinoV2, dinoV3, vit, sigLIP, clip}
 )
 
-// CLIP's normalisation of pictures.
+// CLIP's normalisation of images.
 var (
 	CLIPMean = []float64{0.48145466, 0.4578275, 0.40821073}
 	CLIPStd  = []float64{0.26862954, 0.26130258, 0.27577711}

@@ -46,12 +46,12 @@ type layer struct {
 type About struct {
 	Student   string // its digest
 	Classes   []string
-	Threshold float64           // of the first class's probability, below which a picture perhaps shows none
+	Threshold float64           // of the first class's probability, below which an image perhaps shows none
 	Detector  *novelty.Detector // decides instead of the Threshold; nil: there is none
 	Precision string            // of the filters: float16, or else float32
 
 	Background [3]uint8   // under transparent pixels
-	Levels     [2]float64 // the values of a 16-bit picture that are black and white; zeros: 0 and 65535
+	Levels     [2]float64 // the values of a 16-bit image that are black and white; zeros: 0 and 65535
 }
 
 // Model returns model.js, which goes next to the Page and the Engine. It is a script, since a page that is opened as a file may not read others.

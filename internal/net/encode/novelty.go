@@ -6,10 +6,10 @@ import (
 	"pupil/internal/net/novelty"
 )
 
-// Novelty is the name of the output that is above 1 for a picture of something else.
+// Novelty is the name of the output that is above 1 for an image of something else.
 const Novelty = "novelty"
 
-// Refusal says how a file distinguishes pictures of something else. Its zero value leaves that out.
+// Refusal says how a file distinguishes images of something else. Its zero value leaves that out.
 type Refusal struct {
 	Detector *novelty.Detector
 	Class    bool // by one more class, the last; else by one more output, the last
@@ -34,7 +34,7 @@ func Score[T any](a Arithmetic[T], d *novelty.Detector, features T) T {
 	return a.Linear(Novelty, raw, []float32{float32(1 / d.Limit)}, []float32{0})
 }
 
-// Logit writes the logit of the class for pictures of something else. It is so steep that this class has all of the probability or none, unless the
+// Logit writes the logit of the class for images of something else. It is so steep that this class has all of the probability or none, unless the
 // score is within a few hundredths of 1.
 func Logit[T any](a Arithmetic[T], score T) T {
 	const slope = 1000

@@ -14,7 +14,7 @@ type Builder struct {
 	TensorFlow bool
 }
 
-// NewBuilder begins a graph for square pictures, with PyTorch's defaults for batch norms.
+// NewBuilder begins a graph for square images, with PyTorch's defaults for batch norms.
 func NewBuilder(size, channels int) *Builder {
 	return &Builder{Graph: &Graph{Values: []Shape{{size, size, channels}}, Outputs: map[Output]int{}}, Epsilon: 1e-5, Momentum: 0.1}
 }

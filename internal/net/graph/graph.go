@@ -15,7 +15,7 @@ import (
 // Graph is a network.
 type Graph struct {
 	Name   string  // of its architecture; "": it has a design of its own
-	Values []Shape // value 0 is the picture
+	Values []Shape // value 0 is the image
 	Ops    []Op    // in the order in which they run
 	Input  Preparation
 
@@ -29,13 +29,13 @@ type Graph struct {
 	Roundings []Rounding     // of each value, after Round; else nil
 }
 
-// Shape is that of a value of one picture.
+// Shape is that of a value of one image.
 type Shape struct{ H, W, C int }
 
 // Len is the number of elements.
 func (s Shape) Len() int { return s.H * s.W * s.C }
 
-// Preparation says how a picture becomes value 0; see augment.Config.
+// Preparation says how an image becomes value 0; see augment.Config.
 type Preparation struct {
 	Size, Resize        int
 	Interpolation, Crop string
@@ -155,7 +155,7 @@ func (g *Graph) Shape(o Output) Shape {
 	return Shape{}
 }
 
-// Maker is the operation that makes a value; of the picture it is the zero Op.
+// Maker is the operation that makes a value; of the image it is the zero Op.
 func (g *Graph) Maker(value int) Op {
 	if i := slices.IndexFunc(g.Ops, func(o Op) bool { return o.Out == value }); i >= 0 {
 		return g.Ops[i]

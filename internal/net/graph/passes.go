@@ -142,7 +142,7 @@ func (g *Graph) Fuse(wanted ...int) *Graph {
 	return g.with(slices.DeleteFunc(ops, func(o Op) bool { return o.Type == "" }))
 }
 
-// Format is the numbers that inference multiplies in a convolution, if its shape allows them. Inputs are rounded with a scale for each picture.
+// Format is the numbers that inference multiplies in a convolution, if its shape allows them. Inputs are rounded with a scale for each image.
 type Format uint8
 
 // The formats; see kernel.Format.

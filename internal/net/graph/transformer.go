@@ -38,7 +38,7 @@ type Sublayer struct {
 	Causal     bool
 	Rotary     Rotary
 	Grid       int        // side of the square in Positions
-	Resampling Resampling // from there to the picture's patches
+	Resampling Resampling // from there to the image's patches
 	First      int
 }
 

@@ -8,30 +8,30 @@ import (
 	"pupil/internal/kernel"
 )
 
-// How many pictures Fit needs, and how many it uses.
+// How many images Fit needs, and how many it uses.
 const (
-	LeastPictures = 20
-	MostPictures  = 2000
+	LeastImages = 20
+	MostImages  = 2000
 )
 
 const (
 	passing     = 0.95 // share of the known kind that scores at most 1
-	manyHeldOut = 100  // pictures that choose the limit by themselves
+	manyHeldOut = 100  // images that choose the limit by themselves
 	mostRank    = 128
 	enough      = 0.99 // share of the features' energy from which on the subspace gets no more directions
 	rounding    = 1e-4 // share of that energy below which a residual may be a runtime's rounding
 	iterations  = 4
 )
 
-// Fit finds the subspace of known pictures' features [pictures, width], and the limit by held-out ones of the same kind. Where these are few or none,
-// cross-validation of the known ones sets the least limit. It returns nil if the pictures are too few, or all the same.
+// Fit finds the subspace of known images' features [pictures, width], and the limit by held-out ones of the same kind. Where these are few or none,
+// cross-validation of the known ones sets the least limit. It returns nil if the images are too few, or all the same.
 func Fit(known, heldOut []float32, width int) *Detector {
 	n := len(known) / width
-	if n < LeastPictures {
+	if n < LeastImages {
 		return nil
 	}
 	var rows [][]float32
-	for _, i := range random.New(random.PurposeNovelty).Perm(n)[:min(n, MostPictures)] { // classes may come in turn, and a fold must not be a class
+	for _, i := range random.New(random.PurposeNovelty).Perm(n)[:min(n, MostImages)] { // classes may come in turn, and a fold must not be a class
 		rows = append(rows, known[i*width:][:width])
 	}
 	d := subspace(rows, width)
@@ -39,7 +39,7 @@ func Fit(known, heldOut []float32, width int) *Detector {
 		return nil
 	}
 	scores, limit := d.Scores(heldOut), rounding*math.Sqrt(math.Sqrt(squares(known)/float64(n)))
-	if len(scores) >= LeastPictures {
+	if len(scores) >= LeastImages {
 		limit = max(limit, quantile(scores))
 	}
 	if len(scores) < manyHeldOut {
@@ -51,7 +51,7 @@ func Fit(known, heldOut []float32, width int) *Detector {
 	return d
 }
 
-// quantile is the score that the share passing of further pictures stay within, on average. It is 0 without scores.
+// quantile is the score that the share passing of further images stay within, on average. It is 0 without scores.
 func quantile(scores []float64) float64 {
 	if len(scores) == 0 {
 		return 0
@@ -138,7 +138,7 @@ func orthonormal(rows []float32, width int) (basis []float32) {
 	return basis
 }
 
-// Shifted is the detector for features with the noise of shorter numbers, which adds to the residuals. It takes the features of the same pictures without
+// Shifted is the detector for features with the noise of shorter numbers, which adds to the residuals. It takes the features of the same images without
 // and with that noise, and raises the limit as much as the quantiles of their scores rise that are nearest to it.
 func (d *Detector) Shifted(exact, noisy []float32) *Detector {
 	before, after := d.Scores(exact), d.Scores(noisy)

@@ -44,7 +44,7 @@ func transpose(m []float32, columns int) []float32 {
 	return out
 }
 
-// Score is above 1 for a picture of something else.
+// Score is above 1 for an image of something else.
 func (d *Detector) Score(features []float32) float64 {
 	projected := make([]float32, d.Rank())
 	kernel.CombineRows(projected, d.Basis, features)

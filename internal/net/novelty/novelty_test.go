@@ -46,7 +46,7 @@ func TestKnownKindPassesAndOthersDoNot(t *testing.T) {
 	for _, c := range []struct {
 		name           string
 		known, heldOut int
-		noise          float64 // of new pictures; that of the known ones is 0.2
+		noise          float64 // of new images; that of the known ones is 0.2
 	}{
 		{"cross-validated", 600, 0, 0.2},
 		{"new pictures differ", 600, 400, 0.3},
@@ -60,8 +60,8 @@ func TestKnownKindPassesAndOthersDoNot(t *testing.T) {
 	}
 }
 
-// The limit of few pictures varies, and is right on average.
-func TestFewPictures(t *testing.T) {
+// The limit of few images varies, and is right on average.
+func TestFewImages(t *testing.T) {
 	const draws = 20
 	mean, fresh := 0.0, cloud(1, 0, 300, 0.2)
 	for seed := range uint64(draws) {
@@ -105,7 +105,7 @@ func TestScore(t *testing.T) {
 
 func TestNothingToFit(t *testing.T) {
 	for name, features := range map[string][]float32{
-		"too few": cloud(1, 1, novelty.LeastPictures-1, 0.2), "copies": slices.Repeat(cloud(1, 1, 1, 0.2), 50), "zeros": make([]float32, 50*width),
+		"too few": cloud(1, 1, novelty.LeastImages-1, 0.2), "copies": slices.Repeat(cloud(1, 1, 1, 0.2), 50), "zeros": make([]float32, 50*width),
 	} {
 		if d := novelty.Fit(features, nil, width); d != nil {
 			t.Errorf("%s: a detector of rank %d with the limit %v", name, d.Rank(), d.Limit)

@@ -109,7 +109,7 @@ func chooseUnits(g *graph.Graph, ranges ranges) []unit {
 	return units
 }
 
-// shares say how much of its value's range each channel needs, from above 0 to 1. A channel that was nearly silent on the pictures may speak on
+// shares say how much of its value's range each channel needs, from above 0 to 1. A channel that was nearly silent on the images may speak on
 // others, so none gets much less than the median one.
 func shares(channels []span) []float32 {
 	out := make([]float32, len(channels))
@@ -126,9 +126,9 @@ func shares(channels []span) []float32 {
 }
 
 // families are the sets of values that must have the same unit, since no weights are between them. Left out are those that must keep the unit 1: the
-// picture, the outputs, and the gates of squeeze-and-excite.
+// image, the outputs, and the gates of squeeze-and-excite.
 func families(g *graph.Graph) [][]int {
-	family := make([]int, len(g.Values)) // by its first value; that of the picture keeps the unit 1
+	family := make([]int, len(g.Values)) // by its first value; that of the image keeps the unit 1
 	join := func(a, b int) {
 		from, to := max(family[a], family[b]), min(family[a], family[b])
 		for v := range family {

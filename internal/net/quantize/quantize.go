@@ -13,7 +13,7 @@ import (
 	"pupil/internal/net/infer"
 )
 
-// Images is how many pictures Int8 uses at most; more gain nothing. It computes each Passes times.
+// Images is how many images Int8 uses at most; more gain nothing. It computes each Passes times.
 const (
 	Images = 128
 	Passes = 2
@@ -55,7 +55,7 @@ func Int8(g *graph.Graph, c Config) (*graph.Graph, error) {
 	return c.spare(g, func(n int) *graph.Graph { return rounded.Spare(n, finest) })
 }
 
-// made are all values but the picture.
+// made are all values but the image.
 func made(g *graph.Graph) (values []int) {
 	for _, o := range g.Ops {
 		values = append(values, o.Out)

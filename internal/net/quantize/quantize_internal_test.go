@@ -14,8 +14,8 @@ import (
 
 const size = 32
 
-// pictures are smooth, so that neighbouring inputs are correlated.
-func pictures(seed uint64, n int) (c Config) {
+// images are smooth, so that neighbouring inputs are correlated.
+func images(seed uint64, n int) (c Config) {
 	r := random.New(random.PurposeTest, seed)
 	for range n {
 		image, phase, pace := make([]byte, size*size*3), r.Uniform(0, 7), r.Uniform(0, 0.5)
@@ -59,7 +59,7 @@ func rangesOf(t *testing.T, c Config, g *graph.Graph) ranges {
 }
 
 func TestBalanceKeepsTheFunction(t *testing.T) {
-	c := pictures(1, 2)
+	c := images(1, 2)
 	for _, name := range []string{"mobilenet_v3_small", "mobilenet_v2", "resnet18", "resnet20"} {
 		built, err := arch.New(arch.Config{Architecture: name, Width: 0.5, Size: size, Channels: 3})
 		if err != nil {
@@ -104,7 +104,7 @@ func quantized(t *testing.T, g *graph.Graph, c Config) *graph.Graph {
 }
 
 func TestUnevenChannels(t *testing.T) {
-	seen, fresh := pictures(1, 32), pictures(2, 8)
+	seen, fresh := images(1, 32), images(2, 8)
 	for loud, spared := range map[float32]bool{200: false, 1e6: true} {
 		g := uneven(loud)
 		r, q, want := rangesOf(t, seen, g), quantized(t, g, seen), outputsOf(t, fresh, g)
@@ -118,7 +118,7 @@ func TestUnevenChannels(t *testing.T) {
 // With few steps, errors that cancel are far smaller than those of the nearest numbers.
 func TestCompensation(t *testing.T) {
 	const most = 7
-	g, seen, fresh := uneven(1), pictures(1, 32), pictures(2, 8)
+	g, seen, fresh := uneven(1), images(1, 32), images(2, 8)
 	r, inputs := rangesOf(t, seen, g), newMoments(g)
 	if err := seen.observe(g, made(g), inputs.add); err != nil {
 		t.Fatal(err)
@@ -137,7 +137,7 @@ func TestCompensation(t *testing.T) {
 }
 
 func TestSameWithAnyThreads(t *testing.T) {
-	g, c := uneven(200), pictures(1, 4)
+	g, c := uneven(200), images(1, 4)
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
 	one := quantized(t, g, c)
 	if runtime.GOMAXPROCS(4); !reflect.DeepEqual(one, quantized(t, g, c)) {
@@ -145,8 +145,8 @@ func TestSameWithAnyThreads(t *testing.T) {
 	}
 }
 
-// A single black picture has no variance at all.
-func TestBlankPicture(t *testing.T) {
+// A single black image has no variance at all.
+func TestBlankImage(t *testing.T) {
 	g, c := uneven(1), Config{Images: [][]byte{make([]byte, size*size*3)}, Most: 64}
 	if d := distance(outputsOf(t, c, quantized(t, g, c)), outputsOf(t, c, g)); !(d < tolerated) {
 		t.Errorf("off by %v", d)

@@ -9,7 +9,7 @@ import (
 
 // Described is the answer of worker describe.
 type Described struct {
-	Vectors   [][]float32 `json:"vectors"`   // of each text. The product with a picture's features, scaled to length 1, is the text's logit
+	Vectors   [][]float32 `json:"vectors"`   // of each text. The product with an image's features, scaled to length 1, is the text's logit
 	Projected bool        `json:"projected"` // those features are the projected ones
 }
 

@@ -15,18 +15,18 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-// Network is a model, and how it looks at pictures.
+// Network is a model, and how it looks at images.
 type Network struct {
 	Address   string // as worker extract takes it
 	Size      int    // 0: its own
 	Int8      bool
-	Whole     bool // pictures are squashed, not cropped
+	Whole     bool // images are squashed, not cropped
 	Projected bool // the features are those of its projection, not the pooled ones
 }
 
-// Features streams encoded pictures through worker extract and its feature cache. It calls visit in their order, with a slice that visit may keep.
-// All pictures must be decodable.
-func (c Command) Features(ctx context.Context, n Network, pictures iter.Seq2[[]byte, error], visit func(features []float32)) error {
+// Features streams encoded images through worker extract and its feature cache. It calls visit in their order, with a slice that visit may keep.
+// All images must be decodable.
+func (c Command) Features(ctx context.Context, n Network, images iter.Seq2[[]byte, error], visit func(features []float32)) error {
 	output := "pooled"
 	if n.Projected {
 		output = "projection"
@@ -46,7 +46,7 @@ func (c Command) Features(ctx context.Context, n Network, pictures iter.Seq2[[]b
 	var unfed error
 	var sent, received int
 	group.Go(func() error {
-		sent, unfed = writeTar(feed, pictures)
+		sent, unfed = writeTar(feed, images)
 		return feed.Close()
 	})
 	group.Go(func() error {
@@ -66,11 +66,11 @@ func (c Command) Features(ctx context.Context, n Network, pictures iter.Seq2[[]b
 	return fmt.Errorf("the worker returned features for %d of %d images", received, sent)
 }
 
-// writeTar returns only errors of the pictures. A failure to write is none: the worker has then ended, and says why.
-func writeTar(to io.Writer, pictures iter.Seq2[[]byte, error]) (number int, err error) {
+// writeTar returns only errors of the images. A failure to write is none: the worker has then ended, and says why.
+func writeTar(to io.Writer, images iter.Seq2[[]byte, error]) (number int, err error) {
 	archive := tar.NewWriter(to)
 	defer archive.Close()
-	for data, err := range pictures {
+	for data, err := range images {
 		if err != nil {
 			return number, err
 		}

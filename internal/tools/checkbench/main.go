@@ -22,9 +22,9 @@ import (
 )
 
 var (
-	draws    = flag.Int("draws", 5, "draws that are averaged")
-	pictures = flag.Int("pictures", 200_000, "for scale")
-	dump     = flag.String("dump", "", "folder for the changed labels of each draw, which cleanlab_peer.py reads")
+	draws  = flag.Int("draws", 5, "draws that are averaged")
+	images = flag.Int("pictures", 200_000, "for scale")
+	dump   = flag.String("dump", "", "folder for the changed labels of each draw, which cleanlab_peer.py reads")
 )
 
 func main() {

@@ -11,7 +11,7 @@ import (
 	"pupil/internal/tools/stored"
 )
 
-// next sets a quarter of the pictures aside, labels the rest in rounds, and prints the accuracy of a head on the labels so far.
+// next sets a quarter of the images aside, labels the rest in rounds, and prints the accuracy of a head on the labels so far.
 func next(name string, f *stored.Features) error {
 	const rounds = 4
 	round := max(24, 2*f.Classes)

@@ -12,7 +12,7 @@ import (
 	"pupil/internal/tools/stored"
 )
 
-// scale reviews many blends of three pictures' features, each with the pixels of another. A tenth has no label, and a hundredth is a near copy.
+// scale reviews many blends of three images' features, each with the pixels of another. A tenth has no label, and a hundredth is a near copy.
 func scale(name string, f *stored.Features) error {
 	pixels := make([]*review.Pixels, len(f.Names))
 	for i, file := range f.Names {
@@ -25,9 +25,9 @@ func scale(name string, f *stored.Features) error {
 		}
 	}
 	r := random.New(random.PurposeTest)
-	set := review.Set{Classes: f.Classes, Features: make([]float32, 0, *pictures*f.Width)}
+	set := review.Set{Classes: f.Classes, Features: make([]float32, 0, *images*f.Width)}
 	var a, b, c int
-	for i := range *pictures {
+	for i := range *images {
 		if i%100 != 99 {
 			a, b, c = r.IntN(len(f.Labels)), r.IntN(len(f.Labels)), r.IntN(len(f.Labels))
 		}
@@ -56,6 +56,6 @@ func scale(name string, f *stored.Features) error {
 	}
 	var memory runtime.MemStats
 	runtime.ReadMemStats(&memory)
-	fmt.Printf("%d blends of %s: %.0f s, %.2f GB; %d of %d copies found\n", *pictures, name, time.Since(began).Seconds(), float64(memory.Sys)/1e9, found, *pictures/100)
+	fmt.Printf("%d blends of %s: %.0f s, %.2f GB; %d of %d copies found\n", *images, name, time.Since(began).Seconds(), float64(memory.Sys)/1e9, found, *images/100)
 	return nil
 }

@@ -12,7 +12,7 @@ import (
 	"pupil/internal/tools/stored"
 )
 
-// sorting labels pictures in three ways that people do in the studio, and compares its estimated accuracy with the true one.
+// sorting labels images in three ways that people do in the studio, and compares its estimated accuracy with the true one.
 func sorting(name string, f *stored.Features) error {
 	ctx := context.Background()
 	set := sorter.Set{Classes: f.Classes, Labels: slices.Repeat([]int{-1}, len(f.Labels)), Threads: runtime.NumCPU()}
@@ -22,9 +22,9 @@ func sorting(name string, f *stored.Features) error {
 	members, order := sorter.Group(set.Features), random.New(random.PurposeTest).Perm(len(f.Labels))
 	var guesses []sorter.Guess
 	label := func(way string, n int, group func(i int) int, rank func(i int) float32) (err error) {
-		pictures, taken := slices.DeleteFunc(slices.Clone(order), func(i int) bool { return set.Labels[i] >= 0 }), map[int]int{}
-		slices.SortStableFunc(pictures, func(a, b int) int { return int(1e6 * (rank(b) - rank(a))) })
-		for _, i := range pictures {
+		images, taken := slices.DeleteFunc(slices.Clone(order), func(i int) bool { return set.Labels[i] >= 0 }), map[int]int{}
+		slices.SortStableFunc(images, func(a, b int) int { return int(1e6 * (rank(b) - rank(a))) })
+		for _, i := range images {
 			if taken[group(i)]++; taken[group(i)] <= n {
 				set.Labels[i] = f.Labels[i]
 			}

@@ -58,7 +58,7 @@ func measure(file string, labels, draws int) error {
 	return nil
 }
 
-// trial returns the accuracy on new pictures. Among these and in the unlabelled set, the classes are thinned out by factors from 1 to skew.
+// trial returns the accuracy on new images. Among these and in the unlabelled set, the classes are thinned out by factors from 1 to skew.
 func trial(f *stored.Features, labels int, skew, information float64, seed int) (float64, error) {
 	r, classes := random.New(random.PurposeTest, uint64(seed)), f.Classes
 	order, ranks := r.Perm(len(f.Labels)), r.Perm(classes)

@@ -10,7 +10,7 @@ import (
 	"strings"
 )
 
-// Features are those of pictures in the folders of their classes.
+// Features are those of images in the folders of their classes.
 type Features struct {
 	Width, Classes int
 	Values         []float32 // [pictures, Width]
@@ -18,7 +18,7 @@ type Features struct {
 	Names          []string
 }
 
-// Row returns a picture's features.
+// Row returns an image's features.
 func (f *Features) Row(i int) []float32 { return f.Values[i*f.Width:][:f.Width] }
 
 // Read reads a file, and the names next to it.

@@ -13,13 +13,13 @@ import (
 	"pupil/storage/location"
 )
 
-// packFolds cuts a folder of pictures into the sweep's folds, and packs two datasets for each seed: test is the seed's fold, train the others.
-// Copies of a picture are in one fold. It returns their place below folder, with {seed} in it; what was packed before is kept.
-func (s *sweep) packFolds(ctx context.Context, pictures, folder string) (string, error) {
+// packFolds cuts a folder of images into the sweep's folds, and packs two datasets for each seed: test is the seed's fold, train the others.
+// Copies of an image are in one fold. It returns their place below folder, with {seed} in it; what was packed before is kept.
+func (s *sweep) packFolds(ctx context.Context, images, folder string) (string, error) {
 	if s.Folds < max(2, s.Seeds) {
 		return "", fmt.Errorf("the sweep file has folds: %d; --pictures needs one for each of its %d seeds, and 2 at least", s.Folds, s.Seeds)
 	}
-	all, err := dataset.OpenSourceWith(ctx, pictures, dataset.SourceOptions{})
+	all, err := dataset.OpenSourceWith(ctx, images, dataset.SourceOptions{})
 	if err != nil {
 		return "", err
 	}

@@ -15,8 +15,8 @@ import (
 	"pupil/storage/dataset"
 )
 
-// pictures writes two classes of six pictures of noise.
-func pictures(t *testing.T, seed uint64) string {
+// images writes two classes of six images of noise.
+func images(t *testing.T, seed uint64) string {
 	t.Helper()
 	folder, r := t.TempDir(), random.New(random.PurposeTest, seed)
 	for i := range 12 {
@@ -37,21 +37,21 @@ func pictures(t *testing.T, seed uint64) string {
 	return folder
 }
 
-// threeFolds are the runs of one setting on a folder of pictures.
-func threeFolds(t *testing.T, pictures, folder string) []task {
+// threeFolds are the runs of one setting on a folder of images.
+func threeFolds(t *testing.T, images, folder string) []task {
 	t.Helper()
 	s := &sweep{Job: "fashion.job.yaml", Seeds: 3, Folds: 3, settings: []setting{{name: "a"}}}
-	tasks, err := flags{pictures: pictures, folder: folder}.tasks(t.Context(), s)
+	tasks, err := flags{images: images, folder: folder}.tasks(t.Context(), s)
 	if err != nil {
 		t.Fatal(err)
 	}
 	return tasks
 }
 
-// TestFolds: each picture is measured in one run, and trained on in the others.
+// TestFolds: each image is measured in one run, and trained on in the others.
 func TestFolds(t *testing.T) {
 	uses := map[string]string{}
-	for _, task := range threeFolds(t, pictures(t, 1), t.TempDir()) {
+	for _, task := range threeFolds(t, images(t, 1), t.TempDir()) {
 		for use, place := range map[string]string{"t": task.spec.Dataset.Train, "m": task.spec.Dataset.Test} {
 			d, err := openDataset(t.Context(), place)
 			if err != nil {
@@ -78,13 +78,13 @@ func TestFolds(t *testing.T) {
 	}
 }
 
-func TestResultsBelongToTheirPictures(t *testing.T) {
+func TestResultsBelongToTheirImages(t *testing.T) {
 	folder := t.TempDir()
-	first := threeFolds(t, pictures(t, 1), folder)[0].key
-	if moved := threeFolds(t, pictures(t, 1), folder)[0].key; moved != first {
+	first := threeFolds(t, images(t, 1), folder)[0].key
+	if moved := threeFolds(t, images(t, 1), folder)[0].key; moved != first {
 		t.Errorf("the same pictures in another folder: %v and %v", first, moved)
 	}
-	if other := threeFolds(t, pictures(t, 2), folder)[0].key; other == first {
+	if other := threeFolds(t, images(t, 2), folder)[0].key; other == first {
 		t.Errorf("other pictures would be given the result of %v", first)
 	}
 }
@@ -95,7 +95,7 @@ func TestTeacherFromHere(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	f := flags{pictures: pictures(t, 1), folder: t.TempDir(), teacher: "fashion-teacher"}
+	f := flags{images: images(t, 1), folder: t.TempDir(), teacher: "fashion-teacher"}
 	t.Chdir("../../../deploy/examples")
 	if _, err := f.tasks(t.Context(), &sweep{Job: job, Seeds: 1, Folds: 2, settings: []setting{{name: "a"}}}); err != nil {
 		t.Error(err)
@@ -104,7 +104,7 @@ func TestTeacherFromHere(t *testing.T) {
 
 // A teacher from another setting has learnt on its student's own fold, and its job is part of the student's key.
 func TestTaughtBySetting(t *testing.T) {
-	f := flags{pictures: pictures(t, 1), folder: t.TempDir(), only: "second"}
+	f := flags{images: images(t, 1), folder: t.TempDir(), only: "second"}
 	tasks := func(epochs, teacher string) ([]task, error) {
 		return f.tasks(t.Context(), &sweep{Job: "fashion.job.yaml", Seeds: 2, Folds: 2, settings: []setting{
 			{name: "first", overrides: []string{"epochs=" + epochs}}, {name: "second", teacher: teacher},

@@ -11,7 +11,7 @@ import (
 	"pupil/worker/model"
 )
 
-// readInputs sets Inputs to a digest of the pictures and weights that the run reads. The job's own digest leaves them out.
+// readInputs sets Inputs to a digest of the images and weights that the run reads. The job's own digest leaves them out.
 func (t *task) readInputs(ctx context.Context) error {
 	spec := t.spec
 	sum := sha256.New()

@@ -19,10 +19,10 @@ import (
 )
 
 type flags struct {
-	job, pictures, data, teacher, results, folder, coordinator, only, page string
-	rows                                                                   int
-	seeds                                                                  []int
-	table                                                                  bool
+	job, images, data, teacher, results, folder, coordinator, only, page string
+	rows                                                                 int
+	seeds                                                                []int
+	table                                                                bool
 }
 
 func main() {
@@ -44,7 +44,7 @@ func command() *cobra.Command {
 	}
 	to := cmd.Flags()
 	to.StringVar(&f.job, "job", "", "another base job than the file's")
-	to.StringVar(&f.pictures, "pictures", "", "folder of pictures: each seed is measured on a fold of them, and trains on the others")
+	to.StringVar(&f.images, "pictures", "", "folder of pictures: each seed is measured on a fold of them, and trains on the others")
 	to.StringVar(&f.data, "data", "", "folder with the datasets train and test, as coordinator init packs them (default: those of the job)")
 	to.StringVar(&f.teacher, "teacher", "", "another teacher than the job's")
 	to.StringVar(&f.results, "results", "", "results file, one JSON object per line (default: next to the sweep file)")
@@ -105,7 +105,7 @@ func (f flags) run(cmd *cobra.Command, file string) error {
 	return err
 }
 
-// tasks are the runs of a sweep with the pictures and the teacher that the flags name.
+// tasks are the runs of a sweep with the images and the teacher that the flags name.
 func (f flags) tasks(ctx context.Context, s *sweep) ([]task, error) {
 	only, err := regexp.Compile(f.only)
 	if err != nil {
@@ -116,8 +116,8 @@ func (f flags) tasks(ctx context.Context, s *sweep) ([]task, error) {
 			return nil, fmt.Errorf("--seeds: there is no seed %d; the sweep file has 1 to %d", seed, s.Seeds)
 		}
 	}
-	if f.pictures != "" {
-		if f.data, err = s.packFolds(ctx, f.pictures, f.folder); err != nil {
+	if f.images != "" {
+		if f.data, err = s.packFolds(ctx, f.images, f.folder); err != nil {
 			return nil, err
 		}
 	}

@@ -9,7 +9,7 @@ import (
 	"os"
 )
 
-// key distinguishes runs: with another job, other pictures or another teacher a setting runs again.
+// key distinguishes runs: with another job, other images or another teacher a setting runs again.
 type key struct {
 	JobDigest string `json:"job_digest"`
 	Inputs    string `json:"inputs"` // see readInputs

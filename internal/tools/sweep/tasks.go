@@ -64,7 +64,7 @@ func (s *sweep) task(i, seed int, more []string) (t *task, err error) {
 	if k < 0 {
 		return nil, fmt.Errorf("%s: no setting before it is called %q", taughtBy, c.teacher)
 	}
-	if s.Folds == 0 { // all seeds have the same pictures
+	if s.Folds == 0 { // all seeds have the same images
 		seed = 1
 	}
 	t.teacher, err = s.task(k, seed, more)

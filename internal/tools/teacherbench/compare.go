@@ -44,7 +44,7 @@ func compare(ctx context.Context, w io.Writer, address string, o options) error 
 	if err != nil {
 		return err
 	}
-	images, err := pixels(m, o.pictures, o.batch)
+	images, err := pixels(m, o.images, o.batch)
 	if err != nil {
 		return err
 	}
@@ -148,7 +148,7 @@ func report(w io.Writer, all []*entrant, batch int) {
 	}
 }
 
-// distances are the relative L2 errors of the pictures of a batch.
+// distances are the relative L2 errors of the images of a batch.
 func distances(got, want []float32, batch int) (mean, largest float64) {
 	if len(got) != len(want) {
 		return math.NaN(), math.NaN()

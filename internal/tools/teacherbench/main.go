@@ -21,14 +21,14 @@ import (
 
 // options are the flags.
 type options struct {
-	models, pictures, python string
-	batch, threads, rounds   int
+	models, images, python string
+	batch, threads, rounds int
 }
 
 func main() {
 	var o options
 	flag.StringVar(&o.models, "models", "hf://facebook/dinov2-small,hf://google/siglip-base-patch16-224", "models in the format of transformers, separated by commas")
-	flag.StringVar(&o.pictures, "pictures", "augment/testdata/photo.jpg", "pattern of picture files; the batch is spread over them, and repeats them if they are few")
+	flag.StringVar(&o.images, "pictures", "augment/testdata/photo.jpg", "pattern of picture files; the batch is spread over them, and repeats them if they are few")
 	flag.StringVar(&o.python, "python", "", "a Python that has the peers (default: that of .ci/peers)")
 	flag.IntVar(&o.batch, "batch", 8, "pictures in a batch")
 	flag.IntVar(&o.threads, "threads", 2, "threads of each program")
@@ -58,7 +58,7 @@ func run(ctx context.Context, w io.Writer, o options) (err error) {
 	return nil
 }
 
-// pixels prepares a batch of pictures for a model.
+// pixels prepares a batch of images for a model.
 func pixels(m *student.Model, pattern string, batch int) ([]float32, error) {
 	files, _ := filepath.Glob(pattern) // a malformed pattern matches nothing
 	if len(files) == 0 {
@@ -72,11 +72,11 @@ func pixels(m *student.Model, pattern string, batch int) ([]float32, error) {
 		if err != nil {
 			return nil, err
 		}
-		picture, err := augment.Decode(data, 3)
+		image, err := augment.Decode(data, 3)
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", file, err)
 		}
-		view.Apply(values[i*view.Len():][:view.Len()], picture, augment.Key{})
+		view.Apply(values[i*view.Len():][:view.Len()], image, augment.Key{})
 	}
 	return values, nil
 }

@@ -25,15 +25,15 @@ import (
 // asks nobody.
 func TestStudentInBrowser(t *testing.T) {
 	t.Parallel()
-	picture, broken := filepath.Join(t.TempDir(), "picture.png"), filepath.Join(t.TempDir(), "broken.png")
+	img, broken := filepath.Join(t.TempDir(), "picture.png"), filepath.Join(t.TempDir(), "broken.png")
 	r, m := random.New(random.PurposeTest, 21), image.NewNRGBA(image.Rect(0, 0, 300, 211))
 	for i := range 300 * 211 {
 		x, y := i%300, i/300
 		m.SetNRGBA(x, y, color.NRGBA{uint8(x), uint8(x * y / 50), uint8(60*(y/40%2) + r.IntN(100)), uint8(255 * min(1, x/40))})
 	}
-	testfile.Write(t, picture, testfile.PNG(t, m))
+	testfile.Write(t, img, testfile.PNG(t, m))
 	testfile.Write(t, broken, []byte("no picture"))
-	args := []string{filepath.Join(testcluster.Root(), "internal/tools/testcluster/testdata/classifier.js"), script(t, "node"), script(t, "browser"), picture, broken}
+	args := []string{filepath.Join(testcluster.Root(), "internal/tools/testcluster/testdata/classifier.js"), script(t, "node"), script(t, "browser"), img, broken}
 	type guess struct {
 		Name, Class string
 		Probability float64
@@ -84,7 +84,7 @@ func TestStudentInBrowser(t *testing.T) {
 		worker(t, "export", trained, "--for", "browser", "--precision", c.precision, "--out", folder)
 		args = append(args, folder)
 		var answer answered
-		testfile.JSON(t, []byte(worker(t, "classify", trained, picture, "--json", "--top", "10")), &answer)
+		testfile.JSON(t, []byte(worker(t, "classify", trained, img, "--json", "--top", "10")), &answer)
 		wanted = append(wanted, answer)
 	}
 	out, err := exec.CommandContext(t.Context(), "node", args...).CombinedOutput()

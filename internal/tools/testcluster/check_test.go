@@ -19,8 +19,8 @@ import (
 	"pupil/internal/tools/testscene"
 )
 
-// messyPictures makes a folder with photos/ in it, which has a fault of each kind that pixels show.
-func messyPictures(t *testing.T) string {
+// messyImages makes a folder with photos/ in it, which has a fault of each kind that pixels show.
+func messyImages(t *testing.T) string {
 	folder := t.TempDir()
 	write := func(name string, data []byte) { testfile.Write(t, filepath.Join(folder, "photos", name), data) }
 	for i := range 24 {
@@ -49,7 +49,7 @@ func checkIn(t *testing.T, folder string, hub *testhub.Hub, args ...string) (out
 // TestCheck: with the default model, a named one or none, check finds the same faults of pixels, and says what it has used.
 func TestCheck(t *testing.T) {
 	t.Parallel()
-	folder, model, hub := messyPictures(t), testmodel.Folder(t, "dinov2"), testhub.New(t)
+	folder, model, hub := messyImages(t), testmodel.Folder(t, "dinov2"), testhub.New(t)
 	files := map[string][]byte{}
 	for _, name := range []string{"config.json", "model.safetensors"} {
 		files[name] = testfile.Read(t, filepath.Join(model, name))
@@ -77,7 +77,7 @@ func TestCheck(t *testing.T) {
 
 func TestCheckPage(t *testing.T) {
 	t.Parallel()
-	folder := messyPictures(t)
+	folder := messyImages(t)
 	out, said, code := checkIn(t, filepath.Join(folder, "photos", "train"), testhub.New(t), ".", "--model", "none", "--html", "../../report.html")
 	if code != 0 || !strings.Contains(out, "2 images of poor quality: dog/cut.png") {
 		t.Fatalf("exit code %d\n%s%s", code, out, said)
@@ -90,7 +90,7 @@ func TestCheckPage(t *testing.T) {
 
 func TestCheckRefuses(t *testing.T) {
 	t.Parallel()
-	folder, hub := messyPictures(t), testhub.New(t)
+	folder, hub := messyImages(t), testhub.New(t)
 	testfile.Write(t, filepath.Join(folder, "broken", "a.png"), testscene.View{}.PNG(t)[:200])
 	for want, args := range map[string][]string{
 		"nowhere":              {"nowhere"},

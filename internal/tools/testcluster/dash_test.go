@@ -25,12 +25,12 @@ const droppedReport = `{"seed":1,"workers":3,"coordinators":3,"faults":2,"planne
 
 // TestDash follows a run on the page in Debian's Chromium, by one address for all coordinators, as a Service or a load balancer is.
 // The coordinator that has served the page, which is the leader, is killed meanwhile.
-// With SHOTS=FOLDER it takes the docs' pictures of a longer run.
+// With SHOTS=FOLDER it takes the docs' images of a longer run.
 func TestDash(t *testing.T) {
 	modules, browser := script(t, "node"), script(t, "browser")
-	pictures := os.Getenv("SHOTS")
+	images := os.Getenv("SHOTS")
 	settings := []string{"--set", "steps=150", "--set", "batch=64", "--set", "student.width=0.25", "--set", "dataset.test=", "--set", "checkpoint.every=50"}
-	if pictures != "" {
+	if images != "" {
 		settings = []string{"--set", "steps=240", "--set", "batch=64", "--set", "dataset.test=", "--set", "checkpoint.every=50"}
 	}
 	c := testcluster.StartCluster(t, 3)
@@ -47,8 +47,8 @@ func TestDash(t *testing.T) {
 
 	cmd := exec.CommandContext(t.Context(), "node", filepath.Join(testcluster.Root(), "internal/tools/testcluster/testdata/dash.js"), modules, browser,
 		address, "a token for all the processes", droppedReport)
-	if pictures != "" {
-		cmd.Args = append(cmd.Args, pictures)
+	if images != "" {
+		cmd.Args = append(cmd.Args, images)
 	}
 	var messages bytes.Buffer
 	cmd.Stderr = &messages

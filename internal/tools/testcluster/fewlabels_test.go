@@ -23,7 +23,7 @@ import (
 	"pupil/worker/nn"
 )
 
-// clothes is a folder with so many pictures of each class in few/train, ten in few/test, and the others in many.
+// clothes is a folder with so many images of each class in few/train, ten in few/test, and the others in many.
 func clothes(t *testing.T, labels int) string {
 	t.Helper()
 	folder := t.TempDir()

@@ -25,7 +25,7 @@ import (
 	"pupil/storage/location"
 )
 
-// turned is a picture whose left half is red and whose right half is blue, and whose EXIF data say that it is turned: of a HEIC only its own
+// turned is an image whose left half is red and whose right half is blue, and whose EXIF data say that it is turned: of a HEIC only its own
 // boxes count.
 func turned(t *testing.T) []byte {
 	t.Helper()
@@ -43,8 +43,8 @@ func turned(t *testing.T) []byte {
 	return append([]byte("\xff\xd8\xff\xe1\x00"+string(rune(len(exif)+2))+exif), b.Bytes()[2:]...)
 }
 
-// TestPhonePictures: a folder of HEIC and AVIF pictures is imported and classified through Debian's heif-convert, whatever they are called.
-func TestPhonePictures(t *testing.T) {
+// TestPhoneImages: a folder of HEIC and AVIF images is imported and classified through Debian's heif-convert, whatever they are called.
+func TestPhoneImages(t *testing.T) {
 	t.Parallel()
 	encoder, root := script(t, "heif"), t.TempDir()
 	photos, original := filepath.Join(root, "photos"), filepath.Join(root, "original.jpg")
@@ -97,8 +97,8 @@ func TestPhonePictures(t *testing.T) {
 	}
 }
 
-// TestTransparentPhonePictures: the background shows through them as through a PNG. One of too many pixels is not converted.
-func TestTransparentPhonePictures(t *testing.T) {
+// TestTransparentPhoneImages: the background shows through them as through a PNG. One of too many pixels is not converted.
+func TestTransparentPhoneImages(t *testing.T) {
 	encoder, root := script(t, "heif"), t.TempDir()
 	m := image.NewNRGBA(image.Rect(0, 0, 128, 64))
 	for i := range 64 * 64 {
@@ -130,7 +130,7 @@ func TestTransparentPhonePictures(t *testing.T) {
 	}
 }
 
-// inStudio brings a picture into the studio twice: it is there once, as JPEG.
+// inStudio brings an image into the studio twice: it is there once, as JPEG.
 func inStudio(t *testing.T, file string) {
 	t.Helper()
 	p, err := studio.OpenProject(t.TempDir())

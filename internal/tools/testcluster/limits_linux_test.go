@@ -151,9 +151,9 @@ func oversized(t *testing.T) (root string) {
 // TestTooLarge: what is beyond a limit is refused in a few lines that say so, under a cap on memory.
 func TestTooLarge(t *testing.T) {
 	const (
-		picture, grown, path = "the limit for an image is", "implausible for images", "the limit is 4096"
-		importing, table     = "data import %s OUT", "data import flat OUT --labels %s"
-		classifying          = "classify MODEL %s"
+		image, grown, path = "the limit for an image is", "implausible for images", "the limit is 4096"
+		importing, table   = "data import %s OUT", "data import flat OUT --labels %s"
+		classifying        = "classify MODEL %s"
 	)
 	root := oversized(t)
 	all := []string{importing, classifying, "init %s OUT", "extract MODEL %s --out features.csv", "fit-head MODEL %s", "enroll MODEL %s --gallery OUT"}
@@ -161,9 +161,9 @@ func TestTooLarge(t *testing.T) {
 		commands []string
 		inputs   map[string]string // and what is said of them
 	}{
-		{all, map[string]string{"huge": picture, "huge.zip": picture, "many.zip": grown, "deep.zip": path, "zeros": "unknown format"}},
+		{all, map[string]string{"huge": image, "huge.zip": image, "many.zip": grown, "deep.zip": path, "zeros": "unknown format"}},
 		{all[:2], map[string]string{
-			"zeros.zip": "unknown format", "tar.zip": grown, "huge.tar": picture, "deep.tar": path, "zeros.tgz": grown, "nested.tgz": grown, "tags": "TIFF",
+			"zeros.zip": "unknown format", "tar.zip": grown, "huge.tar": image, "deep.tar": path, "zeros.tgz": grown, "nested.tgz": grown, "tags": "TIFF",
 		}},
 		{all[:1], map[string]string{
 			"wide": "12000 x 12000 pixels", "scan": "30000 x 30000 pixels", "images-idx3.gz": grown, "train.bin": grown,
@@ -185,7 +185,7 @@ func TestTooLarge(t *testing.T) {
 		}
 	}
 	for command, want := range map[string]string{
-		"classify MODEL -":                           picture,
+		"classify MODEL -":                           image,
 		"classify MODEL flat huge.zip --broken skip": "2 images left out",
 		"data import found OUT":                      "labels.csv is not read as a table of classes",
 	} {
@@ -196,7 +196,7 @@ func TestTooLarge(t *testing.T) {
 	}
 }
 
-// TestLarge: ten times the usual size is read under the same cap: a picture of 40 MB, and a table of 500,000 rows.
+// TestLarge: ten times the usual size is read under the same cap: an image of 40 MB, and a table of 500,000 rows.
 func TestLarge(t *testing.T) {
 	root := t.TempDir()
 	sparse(t, filepath.Join(root, "photos", "1.ppm"), []byte("P6 64 64 255\n"), 40<<20)

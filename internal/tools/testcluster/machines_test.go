@@ -20,7 +20,7 @@ func TestInitForCluster(t *testing.T) {
 	c.StartWorker("w1")
 	until(t, c, func(s status) bool { return len(s.Workers) == 2 })
 
-	out, messages, _ := c.Do(initJob...) // 30 pictures give one lane
+	out, messages, _ := c.Do(initJob...) // 30 images give one lane
 	expect(t, messages, "only 1 of the 2 machines can speed up training")
 	expect(t, out, `(?s)on 1 machine with 1 core .*coordinator submit \S+job.yaml --coordinator \S+\n`)
 

@@ -39,7 +39,7 @@ func TestNoveltyInRuntimes(t *testing.T) {
 	const size = 64
 	modules, python := script(t, "node"), script(t, "opencv")
 	_, m := untrained(t, "plain8", size)
-	picture, values := drawn(t, size, m.Config.Normalize.Mean, m.Config.Normalize.Std)
+	image, values := drawn(t, size, m.Config.Normalize.Mean, m.Config.Normalize.Std)
 	pixels, plain, d := export.Pixels(values, m.Config), expected(t, m, values), detecting(t, m)
 	type result struct {
 		c    export.Config
@@ -89,14 +89,14 @@ func TestNoveltyInRuntimes(t *testing.T) {
 			continue
 		}
 		names := map[bool]string{false: "probabilities,novelty", true: "probabilities"}[v.class]
-		out, err := exec.CommandContext(t.Context(), python, "-c", outputsInOpenCV, write("opencv"), picture, names).CombinedOutput()
+		out, err := exec.CommandContext(t.Context(), python, "-c", outputsInOpenCV, write("opencv"), image, names).CombinedOutput()
 		var row []float32
 		if err != nil || json.Unmarshal(out, &row) != nil {
 			t.Fatalf("OpenCV: %v\n%s", err, out)
 		}
 		check("OpenCV", row, r)
 	}
-	for i, got := range inLiteRT(t, picture, files...) {
+	for i, got := range inLiteRT(t, image, files...) {
 		check("LiteRT", got, inTFLite[i])
 	}
 }

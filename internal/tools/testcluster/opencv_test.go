@@ -18,7 +18,7 @@ import (
 	"pupil/worker/student"
 )
 
-// inOpenCV reads a picture as docs/student.md says, and prints what the network gives.
+// inOpenCV reads an image as docs/student.md says, and prints what the network gives.
 const inOpenCV = `
 import cv2, json, sys
 net = cv2.dnn.readNetFromONNX(sys.argv[1])
@@ -27,19 +27,19 @@ net.setInput(cv2.dnn.blobFromImage(cv2.imread(sys.argv[2]), 1, (size, size), swa
 print(json.dumps(net.forward().flatten().tolist()))
 `
 
-// TestStudentInOpenCV: networks of each kind give in OpenCV 4.6 what they give here, from a picture's file on, and in a current one.
+// TestStudentInOpenCV: networks of each kind give in OpenCV 4.6 what they give here, from an image's file on, and in a current one.
 func TestStudentInOpenCV(t *testing.T) {
 	t.Parallel()
 	python := script(t, "opencv")
 	const tolerance = 1e-4 // of the largest value
-	var picture string
+	var image string
 	var files, kinds []string
 	var wanted [][]float32
 	for _, architecture := range []string{"mobilenet_v2", "mobilenet_v3_small", "resnet18", "resnet20", "plain8", "efficientnet_lite0_tf"} {
 		const size = 64
 		folder, m := untrained(t, architecture, size)
 		var pixels []float32
-		picture, pixels = drawn(t, size, m.Config.Normalize.Mean, m.Config.Normalize.Std) // the same for all
+		image, pixels = drawn(t, size, m.Config.Normalize.Mean, m.Config.Normalize.Std) // the same for all
 		for head, want := range expected(t, m, pixels) {
 			file := filepath.Join(t.TempDir(), "student.onnx")
 			worker(t, "export", folder, "--for", "opencv", "--head", head, "--out", file)
@@ -48,7 +48,7 @@ func TestStudentInOpenCV(t *testing.T) {
 			if classified := head == "own"; classified != (string(names) == "a\nb\nc\nd\ne\nf\ng\nh\ni\nj\n") || classified != (err == nil) {
 				t.Errorf("%s, head %s: classes %q, error %v", architecture, head, names, err)
 			}
-			out, err := exec.CommandContext(t.Context(), python, "-c", inOpenCV, file, picture, "64").CombinedOutput()
+			out, err := exec.CommandContext(t.Context(), python, "-c", inOpenCV, file, image, "64").CombinedOutput()
 			var got []float32
 			if err == nil {
 				err = json.Unmarshal(out, &got)
@@ -62,7 +62,7 @@ func TestStudentInOpenCV(t *testing.T) {
 			}
 		}
 	}
-	args := []string{filepath.Join(testcluster.Root(), "internal/tools/testcluster/testdata/opencv.js"), script(t, "node"), bytesOf(t, picture, true), "64"}
+	args := []string{filepath.Join(testcluster.Root(), "internal/tools/testcluster/testdata/opencv.js"), script(t, "node"), bytesOf(t, image, true), "64"}
 	out, err := exec.CommandContext(t.Context(), "node", append(args, files...)...).CombinedOutput()
 	var outputs [][]float32
 	if err == nil {
@@ -101,7 +101,7 @@ func expected(t *testing.T, m *student.Model, pixels []float32) map[string][]flo
 	return map[string][]float32{"own": probabilities, "none": out.Pooled}
 }
 
-// drawn is the file of a picture of random colours, and its pixels as a network takes them, [size, size, 3].
+// drawn is the file of an image of random colours, and its pixels as a network takes them, [size, size, 3].
 func drawn(t *testing.T, size int, mean, std []float64) (path string, pixels []float32) {
 	t.Helper()
 	r := random.New(random.PurposeTest, 11)

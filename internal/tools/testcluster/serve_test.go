@@ -80,9 +80,9 @@ func TestStudentOnAPage(t *testing.T) {
 		break
 	}
 	url, stop := served(t, teacher, "--gallery", people)
-	picture := filepath.Join(folder, "page.png")
+	img := filepath.Join(folder, "page.png")
 	cmd := exec.CommandContext(t.Context(), "node", filepath.Join(root, "internal/tools/testcluster/testdata/page.js"), modules, browser, url,
-		image, broken, picture)
+		image, broken, img)
 	var messages bytes.Buffer
 	cmd.Stderr = &messages
 	out, err := cmd.Output()
@@ -110,7 +110,7 @@ func TestStudentOnAPage(t *testing.T) {
 	if !strings.Contains(said.Error, "decode PNG image") {
 		t.Errorf("of half an image it says %q", said.Error)
 	}
-	f, err := os.Open(picture)
+	f, err := os.Open(img)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -127,7 +127,7 @@ func TestSpecimens(t *testing.T) {
 	}
 }
 
-// TestSpecimenOfStudio: a studio's folder shows its pictures, choices and student.
+// TestSpecimenOfStudio: a studio's folder shows its images, choices and student.
 func TestSpecimenOfStudio(t *testing.T) {
 	for release, trained := range map[string]int{"b87f006": 29, "77ab16e": 62} {
 		t.Run(release, func(t *testing.T) { opensStudio(t, release, trained) })
@@ -273,7 +273,7 @@ func writeSpecimens(t *testing.T, release string) {
 	}
 }
 
-// draw makes pictures of three classes.
+// draw makes images of three classes.
 func draw(t *testing.T, folder string) {
 	t.Helper()
 	for class, inside := range map[string]func(x, y, n int) bool{

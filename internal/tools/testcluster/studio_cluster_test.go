@@ -22,7 +22,7 @@ import (
 )
 
 // TestStudioOnCluster trains on a cluster from the page, with a teacher and a token that may submit. The studio is killed meanwhile, and the student is that of a run
-// on one machine. Another training is stopped, and leaves its best student. Nobody's pictures are left at the cluster.
+// on one machine. Another training is stopped, and leaves its best student. Nobody's images are left at the cluster.
 func TestStudioOnCluster(t *testing.T) {
 	t.Parallel()
 	const each = 20

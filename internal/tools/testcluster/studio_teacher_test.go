@@ -79,7 +79,7 @@ func TestStudioWithTeacher(t *testing.T) {
 	page.close()
 }
 
-// makeUnlabelled writes pictures under names that reveal nothing, and returns their classes.
+// makeUnlabelled writes images under names that reveal nothing, and returns their classes.
 func makeUnlabelled(t testing.TB, heap string) map[string]string {
 	t.Helper()
 	truth := map[string]string{}
@@ -106,28 +106,28 @@ func makeUnlabelled(t testing.TB, heap string) map[string]string {
 	return truth
 }
 
-// plant labels all pictures outside of the studio, five of them wrongly, and returns the names of these.
-func plant(t *testing.T, pictures string, truth map[string]string) (planted []string) {
+// plant labels all images outside of the studio, five of them wrongly, and returns the names of these.
+func plant(t *testing.T, images string, truth map[string]string) (planted []string) {
 	t.Helper()
 	classes := slices.Compact(slices.Sorted(maps.Values(truth)))
-	files, _ := filepath.Glob(filepath.Join(pictures, "*", "*"))
+	files, _ := filepath.Glob(filepath.Join(images, "*", "*"))
 	for i, file := range files {
 		name := filepath.Base(file)
 		class := truth[name]
 		if i%(len(files)/5) == 0 && len(planted) < 5 {
 			class, planted = classes[(slices.Index(classes, class)+1)%len(classes)], append(planted, name)
 		}
-		if err := os.MkdirAll(filepath.Join(pictures, class), 0o755); err != nil {
+		if err := os.MkdirAll(filepath.Join(images, class), 0o755); err != nil {
 			t.Fatal(err)
 		}
-		if err := os.Rename(file, filepath.Join(pictures, class, name)); err != nil {
+		if err := os.Rename(file, filepath.Join(images, class, name)); err != nil {
 			t.Fatal(err)
 		}
 	}
 	return planted
 }
 
-// BenchmarkStudio opens 50,000 pictures in the browser, and scrolls through them.
+// BenchmarkStudio opens 50,000 images in the browser, and scrolls through them.
 func BenchmarkStudio(b *testing.B) {
 	heap, project := b.TempDir(), b.TempDir()
 	names := slices.Sorted(maps.Keys(makeUnlabelled(b, heap)))

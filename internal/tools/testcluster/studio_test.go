@@ -24,23 +24,23 @@ import (
 	"pupil/worker/export"
 )
 
-// TestStudio goes from a folder of pictures to an exported student on the page of coordinator studio, without a teacher. The page is closed during the
+// TestStudio goes from a folder of images to an exported student on the page of coordinator studio, without a teacher. The page is closed during the
 // upload, the program is killed during the training, and a class is renamed after it. The accuracy is that which the commands get.
 func TestStudio(t *testing.T) {
 	t.Parallel()
 	const each = 30
 	classes := []string{`across <i>"&amp;"`, "down"}
-	pictures, project := filepath.Join(t.TempDir(), "stripes"), filepath.Join(t.TempDir(), "my project")
+	images, project := filepath.Join(t.TempDir(), "stripes"), filepath.Join(t.TempDir(), "my project")
 	for down, class := range classes {
 		for n := range each {
-			stripes(t, filepath.Join(pictures, class, fmt.Sprint(n, ".png")), down == 1, uint64(n))
+			stripes(t, filepath.Join(images, class, fmt.Sprint(n, ".png")), down == 1, uint64(n))
 		}
 	}
 	fresh := filepath.Join(t.TempDir(), "new.png")
 	stripes(t, fresh, true, each)
-	testfile.Write(t, filepath.Join(pictures, "down", "notes.txt"), []byte("mine"))
+	testfile.Write(t, filepath.Join(images, "down", "notes.txt"), []byte("mine"))
 	whole := testfile.Read(t, fresh)
-	testfile.Write(t, filepath.Join(pictures, "down", "cut.png"), whole[:len(whole)/2])
+	testfile.Write(t, filepath.Join(images, "down", "cut.png"), whole[:len(whole)/2])
 	// What somebody may choose on the page: here so that the training is not over before it is killed, however fast the machine is.
 	if err := os.MkdirAll(filepath.Join(project, "pictures"), 0o755); err != nil {
 		t.Fatal(err)
@@ -52,13 +52,13 @@ func TestStudio(t *testing.T) {
 	step := page.step
 	studio, url := startStudio(t, project)
 	const before = 20
-	step(map[string]any{"step": "broken", "url": url, "pictures": pictures, "after": before}, new(any))
+	step(map[string]any{"step": "broken", "url": url, "pictures": images, "after": before}, new(any))
 	var brought struct {
 		Sent         int
 		Reports      int
 		Classes, Out []string
 	}
-	step(map[string]any{"step": "bring", "url": url, "pictures": pictures}, &brought)
+	step(map[string]any{"step": "bring", "url": url, "pictures": images}, &brought)
 	if out := strings.Join(brought.Out, "\n"); brought.Sent > 2*each+1-before || !slices.Equal(brought.Classes, classes) || len(brought.Out) != 2 ||
 		!strings.Contains(out, "notes.txt") || !strings.Contains(out, "cut.png") || brought.Reports != 1 {
 		t.Errorf("the second time it brings %+v", brought)
@@ -142,7 +142,7 @@ func TestStudio(t *testing.T) {
 	}
 }
 
-// recognised counts the pictures of a part of a training's job to which worker classify says their class.
+// recognised counts the images of a part of a training's job to which worker classify says their class.
 func recognised(t *testing.T, training, part string) (right, of int) {
 	t.Helper()
 	for line := range strings.Lines(worker(t, "classify", filepath.Join(training, "run", "student"), filepath.Join(training, "job", part), "--json")) {
@@ -175,7 +175,7 @@ func sums(t *testing.T, folder string) []string {
 	return out
 }
 
-// stripes draws a picture of stripes that go down or across, with noise of its own.
+// stripes draws an image of stripes that go down or across, with noise of its own.
 func stripes(t *testing.T, path string, down bool, n uint64) {
 	t.Helper()
 	const size = 32

@@ -18,17 +18,17 @@ import (
 	"pupil/worker/student"
 )
 
-// TestStudentInTFLite: networks of each kind give in LiteRT what they give here, from a picture's pixels on.
+// TestStudentInTFLite: networks of each kind give in LiteRT what they give here, from an image's pixels on.
 func TestStudentInTFLite(t *testing.T) {
 	t.Parallel()
 	const size, tolerance = 64, 1e-4 // of the largest value
-	var picture string
+	var image string
 	var files, names []string
 	var wanted [][]float32
 	for _, architecture := range []string{"mobilenet_v2", "mobilenet_v3_small", "mobilenet_v2_tf", "resnet18", "resnet20", "plain8", "efficientnet_lite0_tf"} {
 		folder, m := untrained(t, architecture, size)
 		var pixels []float32
-		picture, pixels = drawn(t, size, m.Config.Normalize.Mean, m.Config.Normalize.Std) // the same for all
+		image, pixels = drawn(t, size, m.Config.Normalize.Mean, m.Config.Normalize.Std) // the same for all
 		for head, want := range expected(t, m, pixels) {
 			file := filepath.Join(t.TempDir(), "model.tflite")
 			worker(t, "export", folder, "--for", "tflite", "--head", head, "--out", file)
@@ -39,7 +39,7 @@ func TestStudentInTFLite(t *testing.T) {
 			}
 		}
 	}
-	for i, got := range inLiteRT(t, picture, files...) {
+	for i, got := range inLiteRT(t, image, files...) {
 		d := difference(t, names[i], got, wanted[i])
 		t.Logf("%s: relative difference %.2g", names[i], d)
 		if !(d <= tolerance) {
@@ -52,7 +52,7 @@ func TestStudentInTFLite(t *testing.T) {
 func TestShortNumbers(t *testing.T) {
 	t.Parallel()
 	const size = 64
-	var picture string
+	var image string
 	var files, names []string
 	var wanted, got [][]float32
 	modules := script(t, "node")
@@ -63,7 +63,7 @@ func TestShortNumbers(t *testing.T) {
 			shout(m)
 		}
 		var values []float32
-		picture, values = drawn(t, size, m.Config.Normalize.Mean, m.Config.Normalize.Std)
+		image, values = drawn(t, size, m.Config.Normalize.Mean, m.Config.Normalize.Std)
 		pixels := export.Pixels(values, m.Config)
 		for _, name := range []string{"tflite", "onnxruntime"} {
 			target, _ := export.TargetOf(name)
@@ -95,7 +95,7 @@ func TestShortNumbers(t *testing.T) {
 			}
 		}
 	}
-	inTFLite := inLiteRT(t, picture, files...)
+	inTFLite := inLiteRT(t, image, files...)
 	for i, values := range got {
 		if values == nil {
 			values, inTFLite = inTFLite[0], inTFLite[1:]
@@ -119,10 +119,10 @@ func shout(m *student.Model) {
 	clear(last.Weight.Of(m.State.Params)[:last.Norm.Shift.Len]) // which read that channel
 }
 
-// bytesOf is a file with a picture's pixels, three bytes each: red, green and blue, or turned round.
-func bytesOf(t *testing.T, picture string, turned bool) string {
+// bytesOf is a file with an image's pixels, three bytes each: red, green and blue, or turned round.
+func bytesOf(t *testing.T, image string, turned bool) string {
 	t.Helper()
-	f, err := os.Open(picture)
+	f, err := os.Open(image)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -145,11 +145,11 @@ func bytesOf(t *testing.T, picture string, turned bool) string {
 	return raw
 }
 
-// inLiteRT is what TFLite files give for a picture of 64 x 64 pixels.
-func inLiteRT(t *testing.T, picture string, files ...string) (outputs [][]float32) {
+// inLiteRT is what TFLite files give for an image of 64 x 64 pixels.
+func inLiteRT(t *testing.T, image string, files ...string) (outputs [][]float32) {
 	t.Helper()
 	args := []string{
-		filepath.Join(testcluster.Root(), "internal/tools/testcluster/testdata/litert.js"), script(t, "node"), script(t, "browser"), bytesOf(t, picture, false), "1,64,64,3",
+		filepath.Join(testcluster.Root(), "internal/tools/testcluster/testdata/litert.js"), script(t, "node"), script(t, "browser"), bytesOf(t, image, false), "1,64,64,3",
 	}
 	out, err := exec.CommandContext(t.Context(), "node", append(args, files...)...).CombinedOutput()
 	var printed []struct {

@@ -41,7 +41,7 @@ func JSON(t testing.TB, data []byte, v any) {
 	}
 }
 
-// PNG encodes a picture.
+// PNG encodes an image.
 func PNG(t testing.TB, m image.Image) []byte {
 	t.Helper()
 	var b bytes.Buffer

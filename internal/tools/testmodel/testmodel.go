@@ -34,7 +34,7 @@ func read(t testing.TB, name string) []byte {
 	return data
 }
 
-// All are the models by their names. They have 24 channels, and take pictures of 32 pixels in patches of 8.
+// All are the models by their names. They have 24 channels, and take images of 32 pixels in patches of 8.
 func All(t testing.TB) (all map[string]Model) {
 	t.Helper()
 	testfile.JSON(t, read(t, "models.json"), &all)
@@ -93,10 +93,10 @@ func noise(name string, count int, centre, reach float64) []float32 {
 	return values
 }
 
-// Pixels are the two prepared pictures of a size that the Outputs are of.
+// Pixels are the two prepared images of a size that the Outputs are of.
 func Pixels(size int) []float32 { return noise("pixels", 2*size*size*3, 0, 1) }
 
-// Outputs are what the model's library computes, by SIZE/OUTPUT. Under "words" are the probabilities of the Texts for each picture of 32 pixels.
+// Outputs are what the model's library computes, by SIZE/OUTPUT. Under "words" are the probabilities of the Texts for each image of 32 pixels.
 func Outputs(t testing.TB, model string) map[string][]float32 {
 	t.Helper()
 	f, err := safetensors.Decode(read(t, "outputs.safetensors"))

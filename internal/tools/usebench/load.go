@@ -65,7 +65,7 @@ func identify(ctx context.Context, w io.Writer, m *student.Model, entries, reque
 	return attack(ctx, w, "identify", m, g, c, photo, requests, connections)
 }
 
-// picture is a photograph's size of smooth colours with some noise.
+// image is a photograph's size of smooth colours with some noise.
 func picture(width, height int) ([]byte, error) {
 	r := random.New(random.PurposeTest, 2)
 	img := image.NewRGBA(image.Rect(0, 0, width, height))

@@ -247,8 +247,8 @@ func vanished(t *testing.T) *images.Set {
 	return s
 }
 
-// TestWhatLiesBesidePictures: what is not a picture by name or content is counted, and a class in two spellings is one.
-func TestWhatLiesBesidePictures(t *testing.T) {
+// TestWhatLiesBesideImages: what is not an image by name or content is counted, and a class in two spellings is one.
+func TestWhatLiesBesideImages(t *testing.T) {
 	t.Setenv("PATH", "") // no program reads HEIC
 	folder := tree(t, "caf\u00e9/1.jfif", "cafe\u0301/2.jpg", "tea/IMG_1.HEIC", "tea/notes.txt", "tea/@eaDir/x.jpg", "tea/4.png")
 	testfile.Write(t, filepath.Join(folder, "tea", "5"), []byte("\xff\xd8\xff\xe0"))

@@ -18,8 +18,8 @@ import (
 // gone is the status of a request whose client has left, as nginx counts them: nobody reads it, and it is not an error of the server.
 const gone = 499
 
-// responder makes the result of one picture.
-type responder func(context.Context, picture, answer) (any, error)
+// responder makes the result of one image.
+type responder func(context.Context, img, answer) (any, error)
 
 // answering reads the images, bounds the requests at a time, has the images computed, and gives the result that prepare's responder makes of each.
 // What is wrong with the request itself prepare refuses before that. A request that still arrives takes nobody's place.
@@ -90,7 +90,7 @@ func (s *Server) busy() error {
 }
 
 // ask has images computed before ctx ends. What is wrong with one is the error of its answer.
-func (s *Server) ask(ctx context.Context, images []picture) ([]answer, error) {
+func (s *Server) ask(ctx context.Context, images []img) ([]answer, error) {
 	s.batcher.coming.Add(int64(len(images)))
 	tasks, answers := make([]*task, len(images)), make([]answer, len(images))
 	for i, p := range images {
@@ -138,9 +138,9 @@ func (s *Server) late(ctx context.Context) error {
 	return &failure{gone, "gone", "the client disconnected"}
 }
 
-// decode turns a picture into what the network takes. As many are decoded at a time as there are workers, which bounds the
+// decode turns an image into what the network takes. As many are decoded at a time as there are workers, which bounds the
 // memory of their pixels.
-func (s *Server) decode(ctx context.Context, to []float32, p picture) error {
+func (s *Server) decode(ctx context.Context, to []float32, p img) error {
 	select {
 	case s.decoders <- struct{}{}:
 		defer func() { <-s.decoders }()
@@ -212,7 +212,7 @@ func (s *Server) featuring(r *http.Request, _ *served) (responder, error) {
 	if err != nil {
 		return nil, err
 	}
-	return func(_ context.Context, p picture, a answer) (any, error) {
+	return func(_ context.Context, p img, a answer) (any, error) {
 		if normalize {
 			return featured{p.name, student.Unit(a.pooled, len(a.pooled))}, nil
 		}
@@ -233,7 +233,7 @@ func (s *Server) classifying(r *http.Request, served *served) (responder, error)
 		return nil, bad("explain: %v", student.ErrNoHeatMap)
 	}
 	k, err := top(r, 5)
-	return func(ctx context.Context, p picture, a answer) (_ any, err error) {
+	return func(ctx context.Context, p img, a answer) (_ any, err error) {
 		novelty := c.Novelty(a.pooled)
 		result := classified{p.name, student.Top(c.Classes, c.Probabilities(a.pooled, a.logits), k), novelty != nil && *novelty > 1, novelty, nil}
 		if explain {
@@ -243,8 +243,8 @@ func (s *Server) classifying(r *http.Request, served *served) (responder, error)
 	}, err
 }
 
-// explain computes a picture once more, outside the batches. It takes a decoder's place, which bounds its memory and threads.
-func (s *Server) explain(ctx context.Context, e *student.Explainer, p picture) (*student.Explanation, error) {
+// explain computes an image once more, outside the batches. It takes a decoder's place, which bounds its memory and threads.
+func (s *Server) explain(ctx context.Context, e *student.Explainer, p img) (*student.Explanation, error) {
 	select {
 	case s.decoders <- struct{}{}:
 		defer func() { <-s.decoders }()
@@ -259,7 +259,7 @@ func (s *Server) identifying(r *http.Request, served *served) (responder, error)
 		return nil, &failure{http.StatusNotFound, "no_gallery", "this server has no gallery; start it with --gallery"}
 	}
 	k, err := top(r, 3)
-	return func(_ context.Context, p picture, a answer) (any, error) {
+	return func(_ context.Context, p img, a answer) (any, error) {
 		found, err := served.gallery.Identify(a.pooled, k)
 		for i, c := range found.Candidates {
 			found.Candidates[i].Image = path.Base(c.Image) // where it lies concerns nobody else

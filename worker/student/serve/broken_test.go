@@ -10,7 +10,7 @@ import (
 	"pupil/worker/student/gallery"
 )
 
-// One broken picture of several costs the others nothing, and is named. Who looks at the status alone sees what a single one gives.
+// One broken image of several costs the others nothing, and is named. Who looks at the status alone sees what a single one gives.
 func TestOneOfSeveralIsBroken(t *testing.T) {
 	r := start(t, nil)
 	heic := append([]byte("\x00\x00\x00\x18ftypheic\x00\x00\x00\x00mif1heic"), make([]byte, 100)...)

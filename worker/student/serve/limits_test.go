@@ -39,12 +39,12 @@ func (r *running) held(path string) (finish func() (int, string)) {
 		text, _ := io.ReadAll(response.Body)
 		done <- result{response.StatusCode, string(text)}
 	}()
-	picture := square(r.t, 1)
-	if _, err := feed.Write(picture[:20]); err != nil { // it returns when the client has taken it
+	image := square(r.t, 1)
+	if _, err := feed.Write(image[:20]); err != nil { // it returns when the client has taken it
 		r.t.Fatal(err)
 	}
 	return func() (int, string) {
-		_, err := feed.Write(picture[20:])
+		_, err := feed.Write(image[20:])
 		if err := feed.CloseWithError(io.EOF); err != nil {
 			r.t.Error(err)
 		}
@@ -112,7 +112,7 @@ func TestSlowClientTakesNoPlace(t *testing.T) {
 	}
 }
 
-// A client that hangs up before its picture is there has made no bad request.
+// A client that hangs up before its image is there has made no bad request.
 func TestClientLeavesEarly(t *testing.T) {
 	r := start(t, nil)
 	c, err := net.Dial("tcp", strings.TrimPrefix(r.url, "http://"))
@@ -388,15 +388,15 @@ func TestRefusalsArrive(t *testing.T) {
 	}
 }
 
-// TestSlowUpload: a picture may come slowly, and without a type.
+// TestSlowUpload: an image may come slowly, and without a type.
 func TestSlowUpload(t *testing.T) {
 	r := start(t, func(c *serve.Config) { c.Timeout = time.Second })
-	picture := square(t, 1)
+	image := square(t, 1)
 	var pieces [][]byte
 	for i := range 12 { // 2.4 times the timeout in all
-		pieces = append(pieces, picture[i*len(picture)/12:(i+1)*len(picture)/12])
+		pieces = append(pieces, image[i*len(image)/12:(i+1)*len(image)/12])
 	}
-	if a := r.raw(fmt.Sprintf("POST /v1/features HTTP/1.1\r\nContent-Length: %d", len(picture)), 200*time.Millisecond, pieces...); a.StatusCode != http.StatusOK {
+	if a := r.raw(fmt.Sprintf("POST /v1/features HTTP/1.1\r\nContent-Length: %d", len(image)), 200*time.Millisecond, pieces...); a.StatusCode != http.StatusOK {
 		t.Errorf("%s", a.Status)
 	}
 }

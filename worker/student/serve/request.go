@@ -15,20 +15,20 @@ import (
 	"pupil/internal/base/plural"
 )
 
-// picture is an encoded image of a request.
-type picture struct {
+// image is an encoded image of a request.
+type img struct {
 	name string
 	data []byte
 }
 
 // read takes the images of a request: a body of one image, a form with files, or JSON with base64.
-func (s *Server) read(w http.ResponseWriter, r *http.Request) ([]picture, error) {
+func (s *Server) read(w http.ResponseWriter, r *http.Request) ([]img, error) {
 	if r.ContentLength > s.config.MaxBody {
 		return nil, s.tooLarge()
 	}
 	r.Body = http.MaxBytesReader(w, r.Body, s.config.MaxBody)
 	kind, parameters, err := mime.ParseMediaType(r.Header.Get("Content-Type"))
-	var images []picture
+	var images []img
 	switch {
 	case err != nil && r.Header.Get("Content-Type") != "":
 		return nil, bad("the Content-Type cannot be read: %v", err)
@@ -39,7 +39,7 @@ func (s *Server) read(w http.ResponseWriter, r *http.Request) ([]picture, error)
 	case kind == "" || kind == "application/octet-stream" || strings.HasPrefix(kind, "image/"):
 		var data []byte
 		data, err = io.ReadAll(r.Body)
-		images = []picture{{"image", data}}
+		images = []img{{"image", data}}
 	default:
 		return nil, &failure{http.StatusUnsupportedMediaType, "media_type", fmt.Sprintf("the Content-Type is %q; send image/*, "+
 			"application/octet-stream, multipart/form-data or application/json", r.Header.Get("Content-Type"))}
@@ -77,7 +77,7 @@ func (s *Server) readError(err error) error {
 }
 
 // add appends an image within the limit.
-func (s *Server) add(images []picture, name string, data []byte) ([]picture, error) {
+func (s *Server) add(images []img, name string, data []byte) ([]img, error) {
 	if len(images) == s.config.Images {
 		return nil, &failure{http.StatusRequestEntityTooLarge, "too_many_images", fmt.Sprintf("a request can have at most %s",
 			plural.Count(s.config.Images, "image"))}
@@ -85,11 +85,11 @@ func (s *Server) add(images []picture, name string, data []byte) ([]picture, err
 	if name == "" {
 		name = fmt.Sprintf("image %d", len(images)+1)
 	}
-	return append(images, picture{name, data}), nil
+	return append(images, img{name, data}), nil
 }
 
 // form takes the files of a form, whatever their fields are called.
-func (s *Server) form(r *multipart.Reader) (images []picture, err error) {
+func (s *Server) form(r *multipart.Reader) (images []img, err error) {
 	for {
 		part, err := r.NextPart()
 		if err == io.EOF {
@@ -112,7 +112,7 @@ func (s *Server) form(r *multipart.Reader) (images []picture, err error) {
 }
 
 // json takes {"images": [{"name": "cat.jpg", "data": BASE64}]}.
-func (s *Server) json(r io.Reader) (images []picture, err error) {
+func (s *Server) json(r io.Reader) (images []img, err error) {
 	var body struct {
 		Images json.RawMessage `json:"images"` // one by one, since an empty one takes many times the memory of its text
 	}

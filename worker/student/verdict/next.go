@@ -12,7 +12,7 @@ import (
 
 const pretrained = "Start from pretrained weights: set student.init, or create the job with coordinator init, which downloads them."
 
-// lacking is the advice that comes before any other: too few pictures, or pictures that do not show the classes.
+// lacking is the advice that comes before any other: too few images, or images that do not show the classes.
 func lacking(f Figures, v *wire.Verdict) (out []string) {
 	text := moreOfRare(f.Classifier.ByClass)
 	if f.scarce() {
@@ -121,7 +121,7 @@ func deref(v *float64) float64 {
 
 // moreViews are the flags that vary what the student sees.
 func moreViews(s *job.Spec) string {
-	const small = 48 // pixels: a part of such a picture, made larger, would be blurred
+	const small = 48 // pixels: a part of such an image, made larger, would be blurred
 	view := "student"
 	if seesTeachers(s) {
 		view = "teacher"
@@ -132,7 +132,7 @@ func moreViews(s *job.Spec) string {
 	return fmt.Sprintf("--set views.%[1]s.flip=0.5 --set 'views.%[1]s.crop.scale=[0.5, 1]'", view)
 }
 
-// varied says whether the student sees a picture in another way each time: by its own view, or by the teacher's where it sees that or a part of it.
+// varied says whether the student sees an image in another way each time: by its own view, or by the teacher's where it sees that or a part of it.
 func varied(s *job.Spec) bool {
 	drawn := func(v job.View) bool {
 		return v.Shift > 0 || v.Flip > 0 || v.Rotate > 0 || v.Brightness > 0 || v.Occlude.Probability > 0 || v.Crop.Scale[0] < v.Crop.Scale[1]

@@ -27,10 +27,10 @@ const fineTuning = 0.03
 // leaky says whether so many held-out images have their like among the training images that it shows in the accuracy.
 func (f Figures) leaky() bool { return 20*f.Review.Leaked > f.Classifier.Images }
 
-// Range is the accuracy to expect on new pictures; nil: nothing says.
+// Range is the accuracy to expect on new images; nil: nothing says.
 //
-// It is the interval of the held-out accuracy, or else spans those of the cross-validated heads. For pictures in series it is widened by what the teacher's
-// features show: the student is taken to lose as large a share of its right answers on new scenes, and of its mistakes on pictures like these.
+// It is the interval of the held-out accuracy, or else spans those of the cross-validated heads. For images in series it is widened by what the teacher's
+// features show: the student is taken to lose as large a share of its right answers on new scenes, and of its mistakes on images like these.
 func Range(f Figures) *wire.Range {
 	c, r := f.Classifier, &wire.Range{}
 	teacher := f.Review.Alike // its accuracy on the images that the interval is from
