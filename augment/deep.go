@@ -49,7 +49,8 @@ func (f format) raster(data []byte) (*raster, error) {
 	}
 	for i := range r.Values {
 		at := 2 * (i/kept*stored + i%kept)
-		if r.Values[i] = float32(uint16(pix[at])<<8 | uint16(pix[at+1])); i%kept == 3 {
+		r.Values[i] = float32(uint16(pix[at])<<8 | uint16(pix[at+1]))
+		if i%kept == 3 {
 			r.Values[i] /= math.MaxUint16
 		}
 	}

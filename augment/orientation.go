@@ -88,7 +88,8 @@ func exifOrientation(exif []byte) int {
 
 // exifHeader returns the byte order, and the offset of the first directory.
 func exifHeader(exif []byte) (order binary.ByteOrder, first uint32) {
-	if order = binary.LittleEndian; len(exif) < 8 {
+	order = binary.LittleEndian
+	if len(exif) < 8 {
 		return order, math.MaxUint32
 	}
 	if exif[0] == 'M' {

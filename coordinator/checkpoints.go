@@ -157,7 +157,8 @@ func verifyCheckpoints() *cobra.Command {
 				for _, p := range m.Parts {
 					l.Bytes += p.Size
 				}
-				if lines = append(lines, l); !asJSON {
+				lines = append(lines, l)
+				if !asJSON {
 					fmt.Fprintf(cmd.OutOrStdout(), "step %d is whole: %s, %s\n", step, count(l.Parts, "part"), size(l.Bytes))
 				}
 			}

@@ -46,7 +46,8 @@ func (f *machineFlags) fill(cmd *cobra.Command, c *newjob.Config) (err error) {
 			return config.Usagef("--memory is %q; give a size with a unit, such as 500MB or 16GB", f.memory)
 		}
 	}
-	if c.Workers, c.Cores = f.workers, f.cores; !f.cluster {
+	c.Workers, c.Cores = f.workers, f.cores
+	if !f.cluster {
 		return nil
 	}
 	return f.client.use(func(client *api.Client) error {

@@ -133,7 +133,8 @@ func (l *lookRequest) job(ctx context.Context, train string) (*job.Spec, error) 
 		return nil, config.Usage(err)
 	}
 	here, err := os.Getwd()
-	if spec.Resolve(here); train == "" { // to ask for the run's storage, any place that the cluster allows will do
+	spec.Resolve(here)
+	if train == "" { // to ask for the run's storage, any place that the cluster allows will do
 		spec.Dataset.Train = spec.Teacher.Model
 	}
 	return spec, err
@@ -153,7 +154,8 @@ func (l *lookRequest) execute(ctx context.Context, packed string, s *dataset.Sou
 		return nil, nil, err
 	}
 	running := false
-	if in.DryRun = false; s != nil {
+	in.DryRun = false
+	if s != nil {
 		copies := storage.Prefix(run, packedFolder)
 		defer func() {
 			if !running {
@@ -187,7 +189,8 @@ func (l *lookRequest) execute(ctx context.Context, packed string, s *dataset.Sou
 func (l *lookRequest) pack(ctx context.Context, s *dataset.Source, to storage.Bucket) error {
 	bar := config.Meter(l.cmd.ErrOrStderr(), "packing", "images")
 	_, refused, err := dataset.Import(ctx, to, s, dataset.ImportOptions{KeepGoing: true, Progress: bar.Set})
-	if bar.Close(); len(refused) > 0 {
+	bar.Close()
+	if len(refused) > 0 {
 		l.notice(fmt.Sprintf("warning: %s left out, such as %s: %s", count(len(refused), "image"), refused[0].Origin, refused[0].Reason))
 	}
 	return err

@@ -192,7 +192,8 @@ func (j *evalRequest) measureAll(cmd *cobra.Command, r report.Report, all []cont
 
 // examine computes a network's features, and counts the images in the report.
 func (j *evalRequest) examine(cmd *cobra.Command, c contender, train, test *images.Set, r *report.Report) (x examined, err error) {
-	if x.model = c.model; r.Answers != nil && c.role != "teacher" {
+	x.model = c.model
+	if r.Answers != nil && c.role != "teacher" {
 		if x.classifier, err = c.model.Present(cmd.Context()); err != nil { // first, since a head can change the preparation
 			return x, err
 		}

@@ -127,7 +127,8 @@ func (e *enrolment) run(cmd *cobra.Command, from string, args []string) error {
 	}
 	if s.Skipped, err = e.stream(cmd, m, set, func(r student.Result) error {
 		r.Logits = nil
-		if features.Add(r); len(features.Values) < e.portion {
+		features.Add(r)
+		if len(features.Values) < e.portion {
 			return nil
 		}
 		return write()

@@ -26,7 +26,8 @@ func (c *caching) openCache() (err error) {
 
 // count adds cache hits and tells the user of them, and once of a cache that cannot be written.
 func (c *caching) count(hits int, report func(string)) {
-	if c.cached += hits; hits > 0 {
+	c.cached += hits
+	if hits > 0 {
 		report(plural.Count(hits, "image") + " from the feature cache")
 	}
 	if warning := c.cache.Warning(); warning != "" && !c.warned {

@@ -83,7 +83,8 @@ func (u *upkeep) run(cmd *cobra.Command, place string) error {
 	}
 	for i, name := range g.Identities {
 		m := &members[places[name]]
-		if m.Count++; u.images {
+		m.Count++
+		if u.images {
 			m.Images = append(m.Images, g.Images[i])
 		}
 	}

@@ -113,7 +113,8 @@ func (i *identification) run(cmd *cobra.Command, from string, args []string) err
 
 func inWords(a gallery.Answer) string {
 	var b strings.Builder
-	if b.WriteString(plain.Text(a.Identity)); !a.Known {
+	b.WriteString(plain.Text(a.Identity))
+	if !a.Known {
 		b.WriteString("unknown")
 	}
 	for _, c := range a.Candidates {

@@ -185,7 +185,8 @@ func (l *lookRequest) sort(ctx context.Context, j *setup.Job, c student.LookConf
 	for class, images := range a.Assigned {
 		l.look.Classes = append(l.look.Classes, wire.ClassCount{Class: a.Head.Classes[class], Images: len(images)})
 	}
-	if l.look.Strays = len(a.Strays); l.sheet != "" {
+	l.look.Strays = len(a.Strays)
+	if l.sheet != "" {
 		l.look.Drawn, err = drawSheet(ctx, l.sheet, j.Data, a)
 	}
 	return a.Extraction, err
@@ -232,11 +233,13 @@ func drawSheet(ctx context.Context, file string, d *dataset.Dataset, a *student.
 			if err != nil {
 				return 0, err
 			}
-			if row[i].Name = "none of these"; !stray {
+			row[i].Name = "none of these"
+			if !stray {
 				row[i].Name = fmt.Sprintf("%.0f%% %s", math.Floor(100*float64(a.Probabilities[image*len(a.Assigned)+class])), a.Head.Classes[class])
 			}
 		}
-		if cells = append(cells, row...); !stray {
+		cells = append(cells, row...)
+		if !stray {
 			classes++
 		}
 	}

@@ -47,7 +47,8 @@ func (e *enrolment) strangerImages(cmd *cobra.Command, m *student.Model, past *s
 	}
 	all := student.Features{Width: m.Network.Features()}
 	if _, err := e.stream(cmd, m, set, func(r student.Result) error {
-		if r.Logits = nil; len(all.Labels) == mostStrangers {
+		r.Logits = nil
+		if len(all.Labels) == mostStrangers {
 			return config.Usagef("--strangers has more than %d images; give fewer", mostStrangers)
 		}
 		all.Add(r)

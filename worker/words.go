@@ -45,7 +45,8 @@ func (w *wording) classifier(cmd *cobra.Command, m *student.Model, threads int) 
 	w.Threads, w.Progress = threads, func(done int) { meter.Set(done, len(w.Classes)) }
 	c, notes, err := m.Describe(cmd.Context(), w.Words)
 	meter.Close()
-	if printNotes(cmd, notes); errors.Is(err, student.ErrWords) {
+	printNotes(cmd, notes)
+	if errors.Is(err, student.ErrWords) {
 		return nil, config.Usagef("--classes: %w", err)
 	}
 	return c, err

@@ -55,7 +55,8 @@ func LayoutOf(data []byte) Layout {
 	if d.photometric <= rgb && d.compression != jpegs {
 		l.Bits = d.bits
 	}
-	if l.Unread = max(0, d.samples-d.kept); l.GreyAlpha {
+	l.Unread = max(0, d.samples-d.kept)
+	if l.GreyAlpha {
 		l.Unread--
 	}
 	return l

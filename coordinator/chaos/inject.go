@@ -79,7 +79,8 @@ func (in *injector) try(ctx context.Context, f Fault, until time.Time) Injected 
 	for {
 		i := Injected{Fault: string(f.Do), Lasts: float64(f.For.Milliseconds()), fault: f, at: time.Now()}
 		whom, err := in.inject(ctx, f)
-		if i.Whom = whom; err == nil {
+		i.Whom = whom
+		if err == nil {
 			return i
 		}
 		i.Skipped = err.Error()

@@ -317,7 +317,8 @@ func (s *site) awaitEnd(ctx context.Context, p *progress) error {
 			if r.Run != runName {
 				continue
 			}
-			if p.total.Store(int64(r.Total)); r.Phase.Over() {
+			p.total.Store(int64(r.Total))
+			if r.Phase.Over() {
 				return errOver
 			}
 		}

@@ -123,7 +123,8 @@ func (c Config) run(ctx context.Context, opened parts) (*Result, error) {
 	if model != nil {
 		bar := c.Progress("extracting features", "images")
 		features, err = model.features(ctx, all.Images, all.Long(), bar.Set)
-		if bar.Close(); err != nil {
+		bar.Close()
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -149,7 +150,8 @@ func (c Config) read(ctx context.Context, opened parts) (*Collection, error) {
 	for _, p := range opened {
 		bar := c.Progress(strings.TrimSpace("reading "+cmp.Or(p.folder, p.Split)), "images")
 		_, err := all.Add(ctx, p.Source, p.folder, p.test, bar.Set)
-		if bar.Close(); errors.Is(err, dataset.ErrImage) {
+		bar.Close()
+		if errors.Is(err, dataset.ErrImage) {
 			return nil, usage.Mark(err)
 		} else if err != nil {
 			return nil, err
@@ -195,7 +197,8 @@ func (c *Collection) Review(ctx context.Context, features []float32, next int) (
 		r.SameClasses = append(r.SameClasses, SameClasses{[2]string{c.class(t.Classes[0]), c.class(t.Classes[1])}, rounded(t.Score)})
 	}
 	if a := report.Accuracy; a != nil {
-		if r.Accuracy = (&Accuracy{Pictures: a.Pictures, Alike: rounded(a.Alike)}); r.InSeries {
+		r.Accuracy = (&Accuracy{Pictures: a.Pictures, Alike: rounded(a.Alike)})
+		if r.InSeries {
 			r.Accuracy.Scenes = rounded(a.Scenes)
 		}
 	}

@@ -37,7 +37,8 @@ func IsUnlabelled(class string) bool { return source.IsUnlabelled(class) }
 func (c *Collection) Add(ctx context.Context, s *dataset.Source, folder string, test bool, progress func(done, total int)) (*dataset.Survey, error) {
 	images, faults := make([]review.Picture, len(s.Images)), make([]error, len(s.Images))
 	survey, err := s.SurveyWith(ctx, progress, func(i int, data []byte, taken time.Time, err error) {
-		if images[i].Taken, faults[i] = taken, err; err == nil {
+		images[i].Taken, faults[i] = taken, err
+		if err == nil {
 			images[i].Pixels, faults[i] = review.Measure(data)
 		}
 	})

@@ -82,7 +82,8 @@ func (m *model) features(ctx context.Context, images []dataset.Image, whole bool
 		progress(len(features)/len(row), len(images))
 	})
 	if refusal, ok := errors.AsType[*workercmd.Refusal](err); ok {
-		if err = fmt.Errorf("compute features: %w", err); refusal.WrongUse {
+		err = fmt.Errorf("compute features: %w", err)
+		if refusal.WrongUse {
 			err = usage.Mark(err)
 		}
 	}

@@ -125,7 +125,8 @@ func (r *Result) section(kind review.Kind, found []Finding) section {
 	slices.SortStableFunc(found, func(a, b Finding) int { return urgency(b) - urgency(a) })
 	for _, f := range found[:min(len(found), mostGroups)] {
 		g := group{Title: fmt.Sprintf("%d images: %s", len(f.Files), f.Reason), Cards: r.cards(f.images, mostOfGroup)}
-		if g.More = len(f.Files) - len(g.Cards); f.Leak {
+		g.More = len(f.Files) - len(g.Cards)
+		if f.Leak {
 			g.Alerts = append(g.Alerts, "in train and test")
 		}
 		if f.Conflict {

@@ -39,7 +39,8 @@ func (s *State) forget(now time.Time, c Config) (Decision, string) {
 	over := 0
 	for i := range s.Runs {
 		if r := &s.Runs[i]; r.Phase.Over() {
-			if over++; oldest == nil || r.Since.Before(oldest.Since) {
+			over++
+			if oldest == nil || r.Since.Before(oldest.Since) {
 				oldest = r
 			}
 		}

@@ -127,7 +127,8 @@ func (c Looked) apply(s *State, at time.Time) error {
 	}
 	r, shard := s.Run(w.Task.Run), w.Task.Shard
 	l := &r.Look
-	if w.Task, l.Failure = (Task{}), ""; c.Error != "" {
+	w.Task, l.Failure = (Task{}), ""
+	if c.Error != "" {
 		l.Failure = fmt.Sprintf("worker %s: %s", w.ID, c.Error)
 		s.exclude(w, r.Run)
 		s.event(at, r.Run, w.ID, "cannot look at the images, and is left out: %s", c.Error)

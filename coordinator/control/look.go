@@ -17,7 +17,8 @@ func (s Status) Look(r *cluster.Run, now time.Time) *wire.LookStatus {
 		if w.Task.Run != r.Run {
 			continue
 		}
-		if l.Workers = append(l.Workers, w.ID); w.Looking.Turn == w.Task.Turn {
+		l.Workers = append(l.Workers, w.ID)
+		if w.Looking.Turn == w.Task.Turn {
 			l.Images, l.Seen, l.Computed = max(l.Images, w.Looking.Images), l.Seen+w.Looking.Computed, l.Computed+w.Looking.Computed
 		}
 	}

@@ -32,7 +32,8 @@ func (s *Service) apart(r *cluster.Run) string {
 		if wire.MeshPlane.Fits(w.RingAddress, w.RingKey) != nil {
 			return fmt.Sprintf("worker %s accepts no direct connections (--ring-listen)", w.ID)
 		}
-		if hosts[w.Host] = true; hostport.Loopback(w.RingAddress) {
+		hosts[w.Host] = true
+		if hostport.Loopback(w.RingAddress) {
 			here = w
 		}
 	}

@@ -44,7 +44,8 @@ func (s *Site) stream(w http.ResponseWriter, r *http.Request, leader *control.Se
 			out.status(now)
 		}
 		out.series()
-		if changed = false; out.flush(time.Now()) != nil {
+		changed = false
+		if out.flush(time.Now()) != nil {
 			return nil // the other side has gone
 		}
 		for waiting := true; waiting; {

@@ -196,7 +196,8 @@ func (h *History) Since(run string, version uint64, step int) *Update {
 	if from > 0 {
 		u.After = t.series.Steps[from-1]
 	}
-	if u.Series = t.series.From(from); !known || t.drew > version {
+	u.Series = t.series.From(from)
+	if !known || t.drew > version {
 		u.Distributions = t.drawn
 	}
 	return u

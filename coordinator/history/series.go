@@ -208,7 +208,8 @@ func (s *Series) UnmarshalJSON(data []byte) error {
 	for name, values := range in.Columns {
 		c := Column{Mean: make([]float64, len(values)), count: make([]int32, len(values))}
 		for i, v := range values {
-			if c.Mean[i] = math.NaN(); v != nil {
+			c.Mean[i] = math.NaN()
+			if v != nil {
 				c.Mean[i], c.count[i] = *v, 1
 			}
 		}

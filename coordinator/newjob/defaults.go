@@ -75,14 +75,16 @@ func (m *maker) chooseStudent(ctx context.Context, w *recipe.Wish) (err error) {
 	}
 	var missing []string
 	for _, s := range all {
-		if w.Start, err = m.fetch(ctx, "the student's weights", s); ctx.Err() != nil {
+		w.Start, err = m.fetch(ctx, "the student's weights", s)
+		if ctx.Err() != nil {
 			return ctx.Err()
 		}
 		if err != nil {
 			missing = append(missing, s.Name)
 			continue
 		}
-		if w.Start.Stock = true; len(missing) > 0 {
+		w.Start.Stock = true
+		if len(missing) > 0 {
 			m.warn("the student starts from %s, since %s cannot be downloaded from the hub", s.Name, strings.Join(missing, " and "))
 		}
 		return nil

@@ -128,7 +128,8 @@ func (m *maker) pack(ctx context.Context, w *recipe.Wish) error {
 // packAll packs the images to measure with, from the other splits or else from all, and those to train on.
 func (m *maker) packAll(ctx context.Context, parts dataset.Parts, unlabelled []dataset.Image, w *recipe.Wish) (err error) {
 	p, all, folder := &m.inputs, parts[0], check.Folder(parts, 0)
-	if p.labelled = all; len(all.Images) > 0 || len(unlabelled) == 0 {
+	p.labelled = all
+	if len(all.Images) > 0 || len(unlabelled) == 0 {
 		if p.survey, err = m.inspect(ctx, all, folder); err != nil {
 			return err
 		}
@@ -185,7 +186,8 @@ func (m *maker) openLabelled(ctx context.Context) (dataset.Parts, error) {
 	m.warnOtherFiles(parts[0])
 	useful := dataset.Parts{parts[0]}
 	for _, s := range parts[1:] {
-		if m.warnOtherFiles(s); len(s.Classes) > 0 || len(parts[0].Classes) == 0 {
+		m.warnOtherFiles(s)
+		if len(s.Classes) > 0 || len(parts[0].Classes) == 0 {
 			useful = append(useful, s)
 		} else {
 			m.warn("%s is left out, because it has no labels to evaluate with; to train on it, pass its folder to --unlabelled", s.Split)

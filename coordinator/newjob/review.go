@@ -89,7 +89,8 @@ func takeFeatures(file string) (map[string][]float32, error) {
 			features[row.Name] = row.Features
 		}
 	}
-	if f.Close(); !errors.Is(err, io.EOF) {
+	f.Close()
+	if !errors.Is(err, io.EOF) {
 		return nil, err
 	}
 	return features, os.Remove(file)
@@ -106,7 +107,8 @@ func (m *maker) leaks(ctx context.Context, folder string, r *check.Result) (dige
 		return "", 0, err
 	}
 	train, err := m.sums(ctx, dataset.SplitTrain)
-	if leaked = r.Leaks(train, held); m.inputs.pixels != nil {
+	leaked = r.Leaks(train, held)
+	if m.inputs.pixels != nil {
 		leaked = max(leaked, m.inputs.pixels.Leaks(train, held))
 	}
 	return test.Digest(), leaked, err

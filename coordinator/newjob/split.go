@@ -95,7 +95,8 @@ func (m *maker) prepareHoldOut(ctx context.Context, start *recipe.Model) (err er
 			return err
 		}
 	}
-	if p.autoSplit = true; len(p.all.Pictures) == 0 { // packing says why
+	p.autoSplit = true
+	if len(p.all.Pictures) == 0 { // packing says why
 		return nil
 	}
 	if p.pixels, err = p.all.Review(ctx, nil, 0); err == nil {

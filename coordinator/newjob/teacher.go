@@ -145,7 +145,8 @@ func (m *maker) sort(ctx context.Context, w *recipe.Wish, each float64) (minutes
 	if err != nil {
 		return 0, err
 	}
-	if m.result.Look = look; look.Drawn > 0 {
+	m.result.Look = look
+	if look.Drawn > 0 {
 		m.result.Sheet = filepath.Join(m.Folder, SheetFile)
 	}
 	for _, note := range look.Notes {

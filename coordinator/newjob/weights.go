@@ -106,7 +106,8 @@ func (m *maker) keep(ctx context.Context, found *weights.Model, address, folder 
 	}
 	for to, source := range copies {
 		data, err := os.ReadFile(source)
-		if to = filepath.Join(m.work, to); err == nil {
+		to = filepath.Join(m.work, to)
+		if err == nil {
 			err = os.MkdirAll(filepath.Dir(to), 0o755)
 		}
 		if err == nil {

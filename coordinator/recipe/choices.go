@@ -47,7 +47,8 @@ func transferred(w Wish) (all []network) {
 	s := w.Start
 	for _, n := range []network{{size: 224, freeze: 3, least: 12}, {size: 192, freeze: 3, least: 8}, {size: 160, freeze: 3, least: 4}, {size: 128, freeze: 3, least: 3}, {size: 96, freeze: 3}} {
 		wasted := n.size > s.Size || n.size > 128 && 4*n.size > 5*w.Pictures.Side || n.size > 160 && w.Small
-		if n.architecture, n.width = s.Architecture, s.Width; !wasted {
+		n.architecture, n.width = s.Architecture, s.Width
+		if !wasted {
 			all = append(all, n)
 		}
 	}

@@ -182,7 +182,8 @@ func (s *server) events(out *stream, r *http.Request, leader *control.Service) e
 			}
 			after = e.Sequence
 		}
-		if answered = true; !follow {
+		answered = true
+		if !follow {
 			return errSent
 		}
 		return nil

@@ -103,7 +103,8 @@ func (s *Studio) hasArrived(w http.ResponseWriter, r *http.Request) (any, error)
 	out := make([]arrival, len(uploads))
 	for i, u := range uploads {
 		a, err := s.project.Arrived(u)
-		if out[i].Arrival = a; errors.Is(err, ErrNotTaken) {
+		out[i].Arrival = a
+		if errors.Is(err, ErrNotTaken) {
 			out[i].Refused = err.Error()
 		} else if err != nil {
 			return nil, err
@@ -123,7 +124,8 @@ func (s *Studio) receive(_ http.ResponseWriter, r *http.Request) (any, error) {
 		return nil, refuse("its offset is damaged: %w", err)
 	}
 	a, err := s.project.Receive(u, offset, r.Body)
-	if s.uploaded.Store(true); err == nil && a.Done && u.Archive {
+	s.uploaded.Store(true)
+	if err == nil && a.Done && u.Archive {
 		select {
 		case s.arrived <- struct{}{}:
 		default: // it is looked for already

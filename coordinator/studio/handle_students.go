@@ -104,7 +104,8 @@ func (s *Studio) mistakes(_ http.ResponseWriter, r *http.Request) (any, error) {
 		return nil, err
 	}
 	answers, err := s.project.answers(n)
-	if answers = wrong(answers); r.FormValue("trained") != "" {
+	answers = wrong(answers)
+	if r.FormValue("trained") != "" {
 		answers, err = s.project.suspects(n)
 	}
 	if err != nil {

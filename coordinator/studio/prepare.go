@@ -82,7 +82,8 @@ func (s *Studio) chooseNetworks(c *newjob.Config, w *request, listing *album.Lis
 			s.notice(fmt.Sprintf("The class %q has no images, and is left out.", class))
 		}
 	}
-	if c.Teacher = teacher; teacher == "" || c.Start == newjob.None && unsorted == 0 { // labels teach random weights better than a teacher does
+	c.Teacher = teacher
+	if teacher == "" || c.Start == newjob.None && unsorted == 0 { // labels teach random weights better than a teacher does
 		c.Teacher = newjob.None
 	}
 	if teacher == "" && unsorted > 0 {

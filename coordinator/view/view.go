@@ -54,7 +54,8 @@ func run(st control.Status, r *cluster.Run, workers []api.Worker) api.Run {
 		v.Generation = r.Plan.Generation
 	}
 	if why := st.Waiting[r.Run]; why != "" {
-		if v.Reason = why; r.Reason != "" {
+		v.Reason = why
+		if r.Reason != "" {
 			v.Reason += " (" + r.Reason + ")"
 		}
 	}

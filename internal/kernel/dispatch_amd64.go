@@ -379,7 +379,8 @@ func toFixed32(dst []int32, src []float32, scale float64, limit int32) (saturate
 		return toFixed32Generic(dst, src, scale, limit)
 	}
 	if exactScale(scale) {
-		if roundScaledAVX2(dst, src, float32(scale)); largestFixed32(dst) <= uint32(limit) {
+		roundScaledAVX2(dst, src, float32(scale))
+		if largestFixed32(dst) <= uint32(limit) {
 			return 0
 		}
 	}

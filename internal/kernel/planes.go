@@ -63,7 +63,8 @@ func (g Conv) groupFrom(n, first int, ws *Workspace) *channelGroup {
 
 // prepare makes bands and tables for so many channels.
 func (p *channelGroup) prepare(g Conv, channels int) {
-	if p.g = g; channels == 0 {
+	p.g = g
+	if channels == 0 {
 		return
 	}
 	oh, ow := g.Out()

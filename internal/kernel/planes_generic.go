@@ -19,7 +19,8 @@ func eachRow(e extent, sums, products []float32, f func(block, row int) (sum, pr
 			addGeneric(sum[:], totals[0][:], totals[0][:])
 			addGeneric(product[:], totals[1][:], totals[1][:])
 		}
-		if *eightAt(sums, b*bandLanes) = totals[0]; products != nil {
+		*eightAt(sums, b*bandLanes) = totals[0]
+		if products != nil {
 			*eightAt(products, b*bandLanes) = totals[1]
 		}
 	}

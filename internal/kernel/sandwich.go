@@ -225,7 +225,8 @@ func (b *sandwichBackward) gates(n int, ws *Workspace) (gates, spread, unused []
 	v := grow(&ws.scratch, 3*c)
 	gates, spread, unused = v[:c], v[c:2*c], v[2*c:]
 	for i := range c {
-		if gates[i], spread[i] = 1, 0; b.d.Gates != nil {
+		gates[i], spread[i] = 1, 0
+		if b.d.Gates != nil {
 			gates[i], spread[i] = b.d.Gates[n*c+i], b.d.DMeans[n*c+i]/float32(oh*ow)
 		}
 	}

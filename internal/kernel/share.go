@@ -125,7 +125,8 @@ type polling struct {
 
 // again reports whether to poll once more. Now and then it lets other goroutines run first.
 func (p *polling) again() bool {
-	if p.polls++; !p.yields() {
+	p.polls++
+	if !p.yields() {
 		return true
 	}
 	if now := time.Now(); p.since.IsZero() {
@@ -221,7 +222,8 @@ func (ws *Workspace) together(t task, parts, abreast int) {
 	if len(ws.kept) < ahead*abreast {
 		ws.kept = append(ws.kept, make([][]float32, ahead*abreast-len(ws.kept))...)
 	}
-	if ws.abreast = abreast; abreast == 1 {
+	ws.abreast = abreast
+	if abreast == 1 {
 		ws.keeping = ws.kept[:1]
 		for i := range parts {
 			ws.kept[0] = ws.kept[0][:0]

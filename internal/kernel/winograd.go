@@ -282,7 +282,8 @@ func (w *winograd) multiply(count, from, to int, in, panels, out []float32, ws *
 	tiles := (count + tileRows - 1) / tileRows
 	outputs := grow(&ws.outputs, tiles*tileRows)
 	for t := range outputs {
-		if outputs[t] = t * w.K; t >= count {
+		outputs[t] = t * w.K
+		if t >= count {
 			outputs[t] = -1
 		}
 	}
@@ -312,7 +313,8 @@ func (w *winograd) table(count, tiles int, p winogradPoint, ws *Workspace) {
 	for i := range offsets {
 		t := i/(taps*tileRows)*tileRows + i%tileRows
 		tap := i / tileRows % taps
-		if offsets[i] = (tap/p.cols*w.reads+tap%p.cols)*w.inStep + t*w.C; t >= count {
+		offsets[i] = (tap/p.cols*w.reads+tap%p.cols)*w.inStep + t*w.C
+		if t >= count {
 			offsets[i] = -1
 		}
 	}

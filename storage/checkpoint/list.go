@@ -39,7 +39,8 @@ func List(ctx context.Context, b storage.Bucket) ([]Info, error) {
 			if err != nil && !errors.Is(err, ErrDamaged) && !errors.Is(err, schema.ErrNewer) && !errors.Is(err, storage.ErrNotFound) {
 				return nil, fmt.Errorf("list checkpoints: %w", err)
 			}
-			if i.Manifest = m; err != nil {
+			i.Manifest = m
+			if err != nil {
 				i.Fault = err.Error()
 			} else {
 				i.Fault = s.lacks(m)

@@ -25,7 +25,8 @@ func (s *Source) Choose(skip, perClass int) ([]Image, error) {
 				plural.Word(len(s.Classes), "is", "are"), plural.Count(len(s.Classes), "class"))
 		}
 		place := counts[m.Label+1] - skip
-		if counts[m.Label+1]++; place >= 0 && (perClass == 0 || place < perClass) {
+		counts[m.Label+1]++
+		if place >= 0 && (perClass == 0 || place < perClass) {
 			chosen = append(chosen, placed{m, place})
 		}
 	}

@@ -100,7 +100,8 @@ func Open(ctx context.Context, b storage.Bucket, options ...Option) (*Dataset, e
 	for _, o := range options {
 		o(d)
 	}
-	if d.segment = d.blockSize; m.Bytes() > d.blocks.limit {
+	d.segment = d.blockSize
+	if m.Bytes() > d.blocks.limit {
 		d.blockSize = 1
 	}
 	return d, nil

@@ -94,7 +94,8 @@ func (d *Dataset) Inspect(ctx context.Context, o InspectOptions) (*Summary, erro
 				return nil, f.err
 			}
 			found[f.shard] = f
-			if done += d.manifest.Shards[f.shard].Count; o.Progress != nil {
+			done += d.manifest.Shards[f.shard].Count
+			if o.Progress != nil {
 				o.Progress(done, d.manifest.Count)
 			}
 		case <-ctx.Done():
@@ -115,7 +116,8 @@ func (d *Dataset) inspect(ctx context.Context, number int, decode bool) *finding
 		f.damaged = err
 		return f
 	}
-	if f.err = err; err != nil {
+	f.err = err
+	if err != nil {
 		return f
 	}
 	f.entries = c.entries

@@ -70,7 +70,8 @@ func (s *Source) Smaller(side int) {
 			}
 			from.pages, from.channels = augment.Unread(data)
 			small := augment.Smaller(data, side)
-			if from.read = true; !bytes.Equal(small, data) {
+			from.read = true
+			if !bytes.Equal(small, data) {
 				from.sum, from.taken = Sum(data), augment.Taken(data)
 				from.at, from.size = k.put(small)
 			}

@@ -79,7 +79,8 @@ func (s *Source) SurveyWith(ctx context.Context, progress func(done, total int),
 			}
 			mu.Lock()
 			defer mu.Unlock()
-			if done++; progress != nil {
+			done++
+			if progress != nil {
 				progress(done, len(s.Images))
 			}
 			return nil

@@ -40,7 +40,8 @@ func (c *Cache) AddFile(size int64, content func(io.Writer) (name string, err er
 	var failed error // content's, other than that of a write
 	file, err := disk.Temporary(filepath.Join(c.folder, temporary), 0o600, false, func(w io.Writer) (err error) {
 		to := &watched{to: w}
-		if name, err = content(to); !to.failed {
+		name, err = content(to)
+		if !to.failed {
 			failed = err
 		}
 		return err

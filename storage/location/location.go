@@ -108,7 +108,8 @@ func Split(address string) (bucket, key string, err error) {
 		return "", "", fmt.Errorf("open storage %q: %w", Redact(address), err)
 	}
 	parent, key := path.Split(u.Path)
-	if u.Path, u.RawPath = strings.TrimSuffix(parent, "/"), ""; u.Host == "" {
+	u.Path, u.RawPath = strings.TrimSuffix(parent, "/"), ""
+	if u.Host == "" {
 		u.Path = parent // the root of a file system keeps its slash
 	}
 	return u.String(), key, nil

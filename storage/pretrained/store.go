@@ -104,7 +104,8 @@ func (s *Store) fetch(ctx context.Context, file, part string, progress Progress)
 			break
 		}
 		after, _ := f.Seek(0, io.SeekEnd)
-		if failed++; after > before {
+		failed++
+		if after > before {
 			failed = 0
 		}
 		if !again || failed == attempts || ctx.Err() != nil {

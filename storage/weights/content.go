@@ -64,7 +64,8 @@ func mapTransformer(path, sum string, limit int64) (c content, ok bool) {
 	if c.data = mappings.of(f); c.data == nil {
 		return c, false
 	}
-	if c.sum = sum; sum == "" { // not through the mapping, which would make all of it resident
+	c.sum = sum
+	if sum == "" { // not through the mapping, which would make all of it resident
 		hash := sha256.New()
 		if _, err := io.Copy(hash, io.NewSectionReader(f, 0, int64(len(c.data)))); err != nil {
 			return c, false

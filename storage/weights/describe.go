@@ -77,7 +77,8 @@ func (m *Model) describe(match arch.Match, unknown error, b sidecars, o Options)
 		}
 		return nil
 	}
-	if err = m.prepare(from, f, b, o); m.Written == nil && unknown != nil {
+	err = m.prepare(from, f, b, o)
+	if m.Written == nil && unknown != nil {
 		if name := hints.Name(); name != "" {
 			return fmt.Errorf("%s names %.60q: %w", ConfigFile, name, unknown)
 		}
@@ -99,7 +100,8 @@ func (m *Model) hints(b sidecars) (h arch.Hints, f *foreign, err error) {
 		f, err = decodeForeign(unmarked(b.config))
 		_ = json.Unmarshal(unmarked(b.config), &named) // err says what is wrong with it
 	}
-	if h.File, h.Architecture = m.File, named.Architecture; f != nil {
+	h.File, h.Architecture = m.File, named.Architecture
+	if f != nil {
 		h.Keys, h.Timm = f.keys, f.timm()
 	}
 	return h, f, err
@@ -135,7 +137,8 @@ func (m *Model) prepare(from *arch.Match, f *foreign, b sidecars, o Options) err
 			return nil
 		}
 	}
-	if c.Rounded = true; f != nil {
+	c.Rounded = true
+	if f != nil {
 		m.label(f)
 	}
 	// All published ResNets of transformers have ImageNet's preparation, and not their processor's default.
@@ -239,7 +242,8 @@ func (m *Model) revise(f *safetensors.File, b sidecars, sum string, o Options) e
 	metadata := f.Metadata
 	read := b // by the earlier builds
 	if !m.folder {
-		if read = (sidecars{parts: b.parts}); metadata[ConfigMetadata] != "" {
+		read = (sidecars{parts: b.parts})
+		if metadata[ConfigMetadata] != "" {
 			b = read
 		}
 	}

@@ -194,7 +194,8 @@ func (p processor) apply(c *Config, earlier bool) error {
 	if err := p.check(whole, size, resize); err != nil {
 		return err
 	}
-	if c.Resize, c.Crop = max(resize, c.Size), floor; whole {
+	c.Resize, c.Crop = max(resize, c.Size), floor
+	if whole {
 		c.Crop = squash
 	}
 	if p.Filter == pilBicubic {

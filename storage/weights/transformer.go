@@ -134,7 +134,8 @@ func gather(file *safetensors.File, sources []arch.Source) ([]safetensors.Tensor
 // prepareTransformer finds out how the images are prepared: as the files next to the weights say, else as is usual for the kind.
 func (m *Model) prepareTransformer(e *arch.Encoder, f *foreign, b sidecars, how reading) error {
 	c, in := &m.Config, e.Input
-	if c.Rounded = true; f != nil {
+	c.Rounded = true
+	if f != nil {
 		m.label(f)
 	}
 	switch timm := f != nil && f.timm(); {

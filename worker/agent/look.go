@@ -67,7 +67,8 @@ func (a *agent) look(ctx context.Context, l Looker, m wire.LookAt) {
 	if ctx.Err() != nil {
 		return
 	}
-	if answer.Worker, answer.Session, answer.Turn = a.config.ID, a.session, m.Turn; err != nil {
+	answer.Worker, answer.Session, answer.Turn = a.config.ID, a.session, m.Turn
+	if err != nil {
 		answer.Error = wire.Clip(err.Error())
 	}
 	_, err = request[wire.Ack](ctx, a.nc, wire.WorkerSubject(a.config.ID, a.session), answer, a.interval)

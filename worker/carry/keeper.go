@@ -246,7 +246,8 @@ func (k *Keeper) work() {
 		err := k.store(e)
 		k.mu.Lock()
 		failed := k.failing
-		if k.failure, k.failing = err, 0; err != nil {
+		k.failure, k.failing = err, 0
+		if err != nil {
 			k.failed, k.failing = k.failed+1, failed+1
 			k.wake() // for Close
 		}
@@ -269,7 +270,8 @@ func (k *Keeper) work() {
 		if err == nil || k.ctx.Err() != nil {
 			continue
 		}
-		if k.c.Logger.Warn("a checkpoint could not be saved", "step", e.snapshot.Step, "err", err); newer || final(err) {
+		k.c.Logger.Warn("a checkpoint could not be saved", "step", e.snapshot.Step, "err", err)
+		if newer || final(err) {
 			continue
 		}
 		timer := time.NewTimer(pause)

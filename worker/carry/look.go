@@ -80,7 +80,8 @@ func (t *Trainer) openLook(ctx context.Context, m wire.LookAt) (*look, error) {
 	}
 	if m.Spec.Trains() {
 		stored, err := student.LoadAnswers(ctx, l.job)
-		if l.answered = stored != nil; err != nil {
+		l.answered = stored != nil
+		if err != nil {
 			return nil, err
 		}
 	}

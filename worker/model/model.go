@@ -91,7 +91,8 @@ func configOf(m *weights.Model) (nn.ModelConfig, error) {
 		},
 		Resize: c.Resize, Rounded: c.Rounded, Interpolation: c.Interpolation, Crop: c.Crop, Classes: c.Classes,
 	}
-	if out.Background, out.Levels = c.Background, c.Levels; c.Normalize != nil {
+	out.Background, out.Levels = c.Background, c.Levels
+	if c.Normalize != nil {
 		out.Normalize = &nn.Normalize{Mean: c.Normalize.Mean, Std: c.Normalize.Std}
 	}
 	return out, out.Validate()

@@ -58,7 +58,8 @@ type Config struct {
 // Validate returns every fault of the configuration in one error. What the optimiser has no use for is not looked at.
 func (c Config) Validate() error {
 	f := &faults{section: "optimizer"}
-	if f.oneOf("name", c.Name, Names()); !slices.Contains(Names(), c.Name) {
+	f.oneOf("name", c.Name, Names())
+	if !slices.Contains(Names(), c.Name) {
 		return f.err()
 	}
 	f.atLeast0("weight_decay", c.WeightDecay)

@@ -30,7 +30,8 @@ func (t Threads) Norm(x []float32) float64 {
 
 // ClipNorm divides the function ClipNorm.
 func (t Threads) ClipNorm(gradients []float32, bound float64) (norm float64) {
-	if norm = t.Norm(gradients); bound > 0 {
+	norm = t.Norm(gradients)
+	if bound > 0 {
 		t(len(gradients), elementWork, func(from, to int) { clip(gradients[from:to], norm, bound) })
 	}
 	return norm

@@ -154,7 +154,8 @@ func (j *Job) OpenTest(ctx context.Context) (*dataset.Dataset, error) {
 
 // weightsOptions say how a model of the job is read: from its copy in a folder of the run if there is one, and through the cache on disk if it is remote.
 func (j *Job) weightsOptions(sha256, folder string) (o weights.Options, err error) {
-	if o.SHA256 = sha256; j.run != nil {
+	o.SHA256 = sha256
+	if j.run != nil {
 		o.Copy = storage.Prefix(j.run, folder)
 	}
 	o.Cache, err = diskcache.FromEnvironment(os.Getenv, nil)
@@ -370,7 +371,8 @@ func (j *Job) Channels() int { return max(j.Spec.Student.Channels, j.TeacherConf
 // then cut; normalised.
 func Plain(c nn.ModelConfig) (*augment.Pipeline, error) {
 	p := augment.Config{Size: c.Size, Channels: c.Channels, Resize: c.Resize, Rounded: c.Rounded, Bicubic: c.Interpolation == "bicubic", Cut: augment.Cut(c.Crop)}
-	if p.Tones = tones(c); c.Normalize != nil {
+	p.Tones = tones(c)
+	if c.Normalize != nil {
 		p.Mean, p.Std = c.Normalize.Mean, c.Normalize.Std
 	}
 	return augment.New(p)

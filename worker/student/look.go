@@ -107,7 +107,8 @@ func look(ctx context.Context, j *setup.Job, numbers []int, c LookConfig) (*Extr
 	enough := errors.New("the time limit was reached")
 	stream := StreamConfig{Batch: lookBatch, Threads: c.Threads, SkipBroken: j.Spec.Dataset.Broken == job.BrokenSkip}
 	err = teacher.Stream(ctx, images.FromNumbers(j.Data, numbers), stream, func(r Result) error {
-		if s.add(numbers[s.Seen], r, words); c.Progress != nil {
+		s.add(numbers[s.Seen], r, words)
+		if c.Progress != nil {
 			c.Progress(s.Seen, s.Wanted)
 		}
 		if !c.Until.IsZero() && time.Now().After(c.Until) {
@@ -122,7 +123,8 @@ func look(ctx context.Context, j *setup.Job, numbers []int, c LookConfig) (*Extr
 }
 
 func (s *Extraction) add(number int, r Result, words *Classifier) {
-	if s.Seen++; r.Cached {
+	s.Seen++
+	if r.Cached {
 		s.Cached++
 	}
 	if r.Broken != nil {
@@ -130,7 +132,8 @@ func (s *Extraction) add(number int, r Result, words *Classifier) {
 	}
 	p := &s.problem
 	s.numbers, s.names, p.Features, p.Labels = append(s.numbers, number), append(s.names, r.Name), append(p.Features, r.Pooled...), append(p.Labels, r.Label)
-	if s.sums = append(s.sums, r.Sum); words != nil {
+	s.sums = append(s.sums, r.Sum)
+	if words != nil {
 		s.hint(words, r.Pooled)
 	}
 }

@@ -115,10 +115,12 @@ func (l *Looker) see(ctx context.Context, numbers []int) error {
 	next := 0
 	stream := StreamConfig{Batch: lookBatch, Threads: l.threads, SkipBroken: l.job.Spec.Dataset.Broken == job.BrokenSkip}
 	err := l.teacher.Stream(ctx, images.FromNumbers(l.job.Data, missing), stream, func(r Result) error {
-		if next++; r.Broken != nil {
+		next++
+		if r.Broken != nil {
 			return nil
 		}
-		if l.store.Add(l.keys[missing[next-1]], r.Pooled); !r.Cached && l.Computed != nil {
+		l.store.Add(l.keys[missing[next-1]], r.Pooled)
+		if !r.Cached && l.Computed != nil {
 			l.Computed()
 		}
 		return nil

@@ -46,7 +46,8 @@ func (s *slopeSearch) Iterate(value, slope float64) (optimize.Operation, float64
 	if s.trials++; s.trials > searchTrials {
 		return optimize.NoOperation, s.step, optimize.ErrLinesearcherFailure
 	}
-	if s.step = (s.lower + s.upper) / 2; math.IsInf(s.upper, 1) {
+	s.step = (s.lower + s.upper) / 2
+	if math.IsInf(s.upper, 1) {
 		s.step = 2 * s.lower
 	}
 	return searchedValues, s.step, nil

@@ -44,7 +44,8 @@ func standardOf(f Features) (standard, error) {
 			return standard{}, fmt.Errorf("feature %d has standard deviation %v", j, deviation)
 		}
 		// A mean of equal numbers may miss them by their rounding, which is not a deviation.
-		if s.scale[j] = 1 / deviation; deviation <= 1e-12*math.Abs(s.mean[j]) {
+		s.scale[j] = 1 / deviation
+		if deviation <= 1e-12*math.Abs(s.mean[j]) {
 			s.scale[j] = 0
 		}
 	}
@@ -164,7 +165,8 @@ func classWeights(targets []int, classes int, balanced bool) []float64 {
 	}
 	weights := make([]float64, classes)
 	for c, n := range counts {
-		if weights[c] = 1; balanced {
+		weights[c] = 1
+		if balanced {
 			weights[c] = float64(len(targets)) / float64(classes*n)
 		}
 	}

@@ -14,7 +14,8 @@ import (
 
 // Resize makes the model see the same part of each image at another size, before it is used. That changes its features, and so its Digest.
 func (m *Model) Resize(size int) error {
-	if m.settled.Store(true); size == m.Config.Size {
+	m.settled.Store(true)
+	if size == m.Config.Size {
 		return nil
 	}
 	resized := model.Model{Network: m.Network, Config: m.Config}

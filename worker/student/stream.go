@@ -288,7 +288,8 @@ func deliver(ctx context.Context, order <-chan *work, c StreamConfig, take func(
 				return err
 			}
 		}
-		if done += len(w.results); c.Progress != nil {
+		done += len(w.results)
+		if c.Progress != nil {
 			c.Progress(done)
 		}
 	}

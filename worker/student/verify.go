@@ -94,7 +94,8 @@ func (m *Model) VerifyHead(ctx context.Context) (*Verified, error) {
 		return nil, fmt.Errorf("%s: %w", HeadFile, err)
 	}
 	v.Weights = m.Digest
-	if v.compare(HeadFile, h.Student); len(v.Faults) > 0 {
+	v.compare(HeadFile, h.Student)
+	if len(v.Faults) > 0 {
 		return v, fmt.Errorf("%w: %s", ErrAltered, v.Faults[0])
 	}
 	return v, nil

@@ -130,7 +130,8 @@ func (m *Model) Embed(ctx context.Context, texts []string, threads int) (vectors
 	var ids [][][]int
 	for _, text := range texts {
 		tokens := spelling.Encode(text[:min(len(text), maxText)])
-		if ids = append(ids, [][]int{tokens}); len(tokens) > tower.Tokens {
+		ids = append(ids, [][]int{tokens})
+		if len(tokens) > tower.Tokens {
 			return nil, false, fmt.Errorf("%.80q is too long for the model; shorten it", text)
 		}
 	}
@@ -189,7 +190,8 @@ func (w Words) spell(t *tokenizer.Tokenizer, most int) (all [][][]int, notes []s
 		var texts [][]int
 		for _, text := range w.texts(class) {
 			ids := t.Encode(text)
-			if texts = append(texts, ids); len(ids) > most {
+			texts = append(texts, ids)
+			if len(ids) > most {
 				return nil, nil, fmt.Errorf("%.80q has %d tokens, but the model reads at most %d; shorten it", text, len(ids), most)
 			}
 		}
@@ -199,7 +201,8 @@ func (w Words) spell(t *tokenizer.Tokenizer, most int) (all [][][]int, notes []s
 		} else if twice {
 			return nil, nil, fmt.Errorf("%.80q and %.80q are the same text to the model", other, class)
 		}
-		if spelt[fmt.Sprint(texts)], all = class, append(all, texts); unknown {
+		spelt[fmt.Sprint(texts)], all = class, append(all, texts)
+		if unknown {
 			notes = append(notes, fmt.Sprintf("the model does not know some characters in %.80q; it works best in English", w.texts(class)[0]))
 		}
 	}
@@ -234,7 +237,8 @@ func (m *Model) embed(ctx context.Context, tower *texttower.Tower, pad int, clas
 		if slices.ContainsFunc(sum, func(v float32) bool { return math.IsNaN(float64(v)) }) {
 			return nil, fmt.Errorf("%w: %s/%s: the text tower produced NaN; its weights are broken", ErrWords, m.source.Folder.URL(), m.source.File)
 		}
-		if vectors = append(vectors, Unit(sum, len(sum))...); w.Progress != nil {
+		vectors = append(vectors, Unit(sum, len(sum))...)
+		if w.Progress != nil {
 			w.Progress(i + 1)
 		}
 	}

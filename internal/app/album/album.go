@@ -133,7 +133,8 @@ func (a *Album) Refresh() error {
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if a.listed, a.listTook = time.Now(), time.Since(began); !same {
+	a.listed, a.listTook = time.Now(), time.Since(began)
+	if !same {
 		a.listing = l
 		a.edited()
 	}
@@ -162,7 +163,8 @@ func (a *Album) Set(s Settings) {
 func (a *Album) Pause(paused bool) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if a.paused = paused; paused {
+	a.paused = paused
+	if paused {
 		a.interrupt()
 	}
 	a.toExtract.raise()
@@ -264,7 +266,8 @@ func (a *Album) Status() Status {
 	}
 	for _, f := range a.listing.Files {
 		if f.label < 0 {
-			if s.Unsorted++; v.verdict(f).guess != "" {
+			s.Unsorted++
+			if v.verdict(f).guess != "" {
 				s.Guesses[v.verdict(f).guess]++
 			}
 		}

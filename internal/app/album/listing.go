@@ -108,7 +108,8 @@ func stampOf(path Path, info fs.FileInfo) uint64 {
 	for _, v := range []uint64{number, uint64(info.Size()), uint64(info.ModTime().UnixNano())} {
 		text = binary.LittleEndian.AppendUint64(text, v)
 	}
-	if text = append(text, info.Name()...); number == 0 {
+	text = append(text, info.Name()...)
+	if number == 0 {
 		text = append(text, path.Class+"/"+path.Name...)
 	}
 	h.Write(text)

@@ -234,7 +234,8 @@ func (l *extractor) note(f File, p *content) {
 		return
 	}
 	l.images[f.stamp] = p
-	if l.seen(); p.fault != "" || l.ledger == nil {
+	l.seen()
+	if p.fault != "" || l.ledger == nil {
 		return
 	}
 	value, err := p.encode()

@@ -37,7 +37,8 @@ func (a *Album) reviewLoop(life context.Context) {
 		ctx, cancel := context.WithCancel(life)
 		began := time.Now()
 		r, err := a.review(ctx, cancel)
-		if cancel(); err != nil {
+		cancel()
+		if err != nil {
 			if ctx.Err() != err {
 				a.config.Logger.Error("review the images", "err", err)
 			}
@@ -116,7 +117,8 @@ func (v view) stillNext() (left []finding) {
 	offered, here := 0, v.present()
 	for _, f := range v.reviewed.findings {
 		if f.kind == review.Next {
-			if offered++; here[f.files[0]] {
+			offered++
+			if here[f.files[0]] {
 				left = append(left, f)
 			}
 		}

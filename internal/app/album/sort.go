@@ -74,7 +74,8 @@ func (a *Album) sortLoop(ctx context.Context) {
 		a.publish()
 		looking := a.progress(a.teacher, true).busy() || a.progress(a.reader, a.settings.Words).busy()
 		a.mu.Unlock()
-		if a.toReview.raise(); looking { // new features can wait, and labels cannot
+		a.toReview.raise()
+		if looking { // new features can wait, and labels cannot
 			rest, done := context.WithTimeout(ctx, max(time.Second, 10*time.Since(began)))
 			a.await(rest, func() bool { return a.edits != s.edits })
 			done()

@@ -46,7 +46,8 @@ func decodeNames(names []string, t Text) ([]string, Text) {
 	}
 	out := make([]string, len(names))
 	for i, name := range names {
-		if out[i] = name; utf8.ValidString(name) {
+		out[i] = name
+		if utf8.ValidString(name) {
 			continue
 		}
 		if text, err := e.NewDecoder().String(name); err == nil && !strings.ContainsFunc(text, undefined) {

@@ -30,7 +30,8 @@ func (l *Labels) Columns() (c struct{ Image, Label, Encoding string }, err error
 	} else if n != 0 {
 		return c, Usagef("--label-columns has %s; give two, such as image,label", plural.Count(n, "name"))
 	}
-	if c.Encoding = l.encoding; l.encoding != "" {
+	c.Encoding = l.encoding
+	if l.encoding != "" {
 		if err := charset.Check(l.encoding); err != nil {
 			return c, Usagef("--label-encoding: %w", err)
 		}

@@ -96,7 +96,8 @@ func (p *image) measure(data []byte, levels [2]float64) {
 	if m == nil {
 		return
 	}
-	if p.analyse(m); !p.deep {
+	p.analyse(m)
+	if !p.deep {
 		p.span = m.Span()
 	}
 	if format, _, _, _ := augment.Describe(data); format != "JPEG" {

@@ -8,7 +8,8 @@ type Shapes struct{ all, long, strips int }
 
 // Add counts an image by its width divided by its height.
 func (s *Shapes) Add(aspect float32) {
-	if s.all++; max(aspect, 1/aspect) > 1.6 { // a centred square shows little more than half
+	s.all++
+	if max(aspect, 1/aspect) > 1.6 { // a centred square shows little more than half
 		s.long++
 	}
 	if max(aspect, 1/aspect) >= 2 {

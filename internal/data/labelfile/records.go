@@ -44,7 +44,8 @@ func (b *Builder) End() error {
 	before := b.body.Len()
 	err := b.writer.Write(b.row)
 	b.writer.Flush()
-	if b.row = b.row[:0]; b.body.Len()-before > maxRow {
+	b.row = b.row[:0]
+	if b.body.Len()-before > maxRow {
 		return fmt.Errorf("%w: a record has more than %d MB; keep only the images and their classes", bounded.ErrTooLarge, maxRow>>20)
 	}
 	if b.body.Len() > MaxBytes {

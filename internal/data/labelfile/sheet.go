@@ -27,7 +27,8 @@ func readSheet(all rows, images *Index, c Columns) (*reading, error) {
 	}
 	if err := s.findImages(c.Image); err != nil {
 		s.index = new(*images)
-		if s.index.roughly = true; s.findImages(c.Image) != nil {
+		s.index.roughly = true
+		if s.findImages(c.Image) != nil {
 			return nil, err
 		}
 	}
@@ -49,7 +50,8 @@ func readSheet(all rows, images *Index, c Columns) (*reading, error) {
 	r.entries = func(yield func(entry, error) bool) {
 		for row := range s.rows {
 			e := entry{name: cell(row, s.image), split: s.splitOf(row)}
-			if e.classes, e.boxes = classes(row); !yield(e, nil) {
+			e.classes, e.boxes = classes(row)
+			if !yield(e, nil) {
 				return
 			}
 		}
@@ -75,7 +77,8 @@ func (s *sheet) findImages(wanted string) error {
 				example = strings.Clone(cell)
 			}
 			if at := s.index.find(cell); at >= 0 || at == several && file {
-				if hits[i]++; strings.Contains(cell, ".") { // a number may be the name of an image by chance, its file's hardly
+				hits[i]++
+				if strings.Contains(cell, ".") { // a number may be the name of an image by chance, its file's hardly
 					hits[i]++
 				}
 			}
@@ -391,7 +394,8 @@ func (s *sheet) marked(row []string, bits []int) (classes []string) {
 func (s *sheet) exclusive(bits []int) bool {
 	all, single := 0, 0
 	for row := range s.rows {
-		if all++; len(s.marked(row, bits)) == 1 {
+		all++
+		if len(s.marked(row, bits)) == 1 {
 			single++
 		}
 	}

@@ -54,12 +54,14 @@ func (t *Table) checkTask(column string, images []string) error {
 	example, tags := "", combinations(classes, column)
 	for i, class := range t.Classes {
 		if parts := tags[class]; parts != nil {
-			if t.Tags[i], t.Classes[i] = parts, ""; example == "" {
+			t.Tags[i], t.Classes[i] = parts, ""
+			if example == "" {
 				example = fmt.Sprintf("%s has %.80q", images[i], class)
 			}
 		}
 	}
-	if t.count(); 9*len(t.Tags) <= t.Named {
+	t.count()
+	if 9*len(t.Tags) <= t.Named {
 		return nil
 	}
 	if example == "" {

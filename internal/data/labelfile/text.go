@@ -31,7 +31,8 @@ func measure(data []byte) error {
 	}
 	lines := 0
 	for line := range bytes.SplitSeq(bytes.TrimSuffix(data, end), end) {
-		if lines++; len(line) > maxRow {
+		lines++
+		if len(line) > maxRow {
 			return longRow(lines)
 		}
 		if lines > maxRows {

@@ -203,7 +203,8 @@ func (c *contents) splitFolders() (views []*contents) {
 			v := c.below(folders[split]...)
 			v.wrapper = ""
 			v = v.unwrapped(known)
-			if v.split = split; split == SplitTrain {
+			v.split = split
+			if split == SplitTrain {
 				classes, _ := v.tops()
 				known = namesOf(classes)
 			}
@@ -273,7 +274,8 @@ func (c *contents) splitsInClasses() (views []*contents) {
 			}
 			return ""
 		})
-		if v.split = split; len(v.paths) > 0 {
+		v.split = split
+		if len(v.paths) > 0 {
 			views = append(views, v)
 		}
 	}

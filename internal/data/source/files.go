@@ -86,7 +86,8 @@ func contentHead(ctx context.Context, t tree, name string) ([]byte, error) {
 	head := make([]byte, filetype.HeadSize)
 	err := withContent(ctx, t, name, func(content io.Reader) error {
 		n, err := io.ReadFull(content, head)
-		if head = head[:n]; errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
+		head = head[:n]
+		if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
 			return nil
 		}
 		return err

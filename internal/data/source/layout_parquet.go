@@ -115,7 +115,8 @@ func (x *extraction) read(ctx context.Context, u *unpacked, name, split, column 
 	n := 0
 	return parquet.Read(&window{ctx: ctx, tree: u, name: name, size: size, listed: true}, size, column, func(row parquet.Row) error {
 		image := fmt.Sprintf("%s/%06d%s", name, n, imageSuffix(row))
-		if n++; len(row.Picture) == 0 {
+		n++
+		if len(row.Picture) == 0 {
 			x.whole.Refused = append(x.whole.Refused, Refusal{u.origin(image), "its row has no image"})
 			return ctx.Err()
 		}

@@ -129,7 +129,8 @@ func fromImages(ctx context.Context, c *contents, o Options) (parts []*Source, e
 		}
 	}
 	for i, v := range views {
-		if v.table = labels.merged; i > 0 {
+		v.table = labels.merged
+		if i > 0 {
 			v.train, v.source = views[0], &Source{Place: c.whole.Place}
 		}
 		if err = v.read(ctx, o); err != nil {

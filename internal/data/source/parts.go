@@ -90,7 +90,8 @@ func (s *Source) divided() []*Source {
 		part.Split, part.Images, part.Classes = split, nil, nil
 		for _, m := range all {
 			if of(m) == split {
-				if part.Images = append(part.Images, m); m.Label >= 0 {
+				part.Images = append(part.Images, m)
+				if m.Label >= 0 {
 					part.Classes = classes
 				}
 			}

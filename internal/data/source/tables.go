@@ -274,7 +274,8 @@ func (s *search) merge(f finding) {
 		if t.Classes[at] != "" {
 			continue
 		}
-		if t.Classes[at], t.Splits[at] = class, cmp.Or(t.Splits[at], f.Splits[i]); class != "" {
+		t.Classes[at], t.Splits[at] = class, cmp.Or(t.Splits[at], f.Splits[i])
+		if class != "" {
 			t.Splits[at] = cmp.Or(f.Splits[i], split)
 		}
 		if tags := f.Tags[i]; tags != nil {
@@ -346,7 +347,8 @@ func (s *search) report() {
 	default:
 		s.passed = slices.Insert(s.passed, 0, passedOver(t.files[0], cmp.Or(t.unused, "its images are in none of the splits")))
 	}
-	if s.whole.Notes = append(s.whole.Notes, s.passed[:min(most, len(s.passed))]...); len(s.passed) > most {
+	s.whole.Notes = append(s.whole.Notes, s.passed[:min(most, len(s.passed))]...)
+	if len(s.passed) > most {
 		s.note("%s also ignored", plural.Count(len(s.passed)-most, "more file")+plural.Word(len(s.passed)-most, " is", " are"))
 	}
 }

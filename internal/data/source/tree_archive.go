@@ -116,7 +116,8 @@ func CommonRoot(names []string) string {
 			}
 			folders[folder] = true
 		}
-		if root = next; len(folders) > 1 {
+		root = next
+		if len(folders) > 1 {
 			return root
 		}
 	}

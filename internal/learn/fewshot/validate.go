@@ -15,7 +15,8 @@ func Validate(ctx context.Context, p Problem) (share float64, tried int, err err
 		}
 	}
 	for image, label := range p.Labels {
-		if fold[image] = -1; label >= 0 && counts[label] > 1 {
+		fold[image] = -1
+		if label >= 0 && counts[label] > 1 {
 			fold[image] = (seen[label]*folds/counts[label] + label) % folds // small classes fill other folds in turn
 			seen[label]++
 		}
@@ -24,7 +25,8 @@ func Validate(ctx context.Context, p Problem) (share float64, tried int, err err
 	for held := range folds {
 		without := Problem{Width: p.Width, Classes: p.Classes, Features: p.Features, Read: p.Read, Labels: make([]int, len(p.Labels)), Balance: p.Balance, Threads: p.Threads}
 		for image, label := range p.Labels {
-			if without.Labels[image] = label; fold[image] == held {
+			without.Labels[image] = label
+			if fold[image] == held {
 				without.Labels[image] = -1
 			}
 		}
@@ -40,7 +42,8 @@ func Validate(ctx context.Context, p Problem) (share float64, tried int, err err
 			if fold[image] != held {
 				continue
 			}
-			if tried++; best(h.Answers[image*p.Classes:][:p.Classes]) == label {
+			tried++
+			if best(h.Answers[image*p.Classes:][:p.Classes]) == label {
 				right++
 			}
 		}

@@ -86,7 +86,8 @@ func (s *space) crossValidate(ctx context.Context, folds []int, visit func(image
 		h, err := s.fit(ctx, func(i int) bool { return folds[i] != fold })
 		if err == nil {
 			err = s.predict(ctx, h, held, func(i int, logits []float32) {
-				if right[i] = argmax(logits) == s.images[i].Label; visit != nil {
+				right[i] = argmax(logits) == s.images[i].Label
+				if visit != nil {
 					visit(i, logits)
 				}
 			})

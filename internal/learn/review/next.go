@@ -72,7 +72,8 @@ func (s *space) uncertainty(ctx context.Context, pool []int) (uncertainty []floa
 		best, second, sum := argmax(logits), 0.0, 0.0
 		for k, logit := range logits {
 			p := math.Exp(float64(logit - logits[best]))
-			if sum += p; k != best {
+			sum += p
+			if k != best {
 				second = max(second, p)
 			}
 		}

@@ -23,7 +23,8 @@ const usualImages = 50
 func fitNoise(guesses [][]guess, classes int, paired bool) *noise {
 	n := &noise{classes: classes, weights: [2]float64{1, 0.3}, rate: 0.05, sizes: make([]float64, classes)}
 	for range 25 {
-		if n.improve(guesses); !paired {
+		n.improve(guesses)
+		if !paired {
 			clear(n.mixed)
 			clear(n.sizes)
 		}

@@ -75,7 +75,8 @@ func (s *space) runs(members []int) (runs [][]int) {
 	for _, i := range members {
 		folder, file := path.Split(s.images[i].Name)
 		stem, number := splitNumber(file)
-		if numbers[i] = number; number != "" {
+		numbers[i] = number
+		if number != "" {
 			add(folder+stem, i)
 		}
 		if folder != "" {

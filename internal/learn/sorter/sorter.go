@@ -67,7 +67,8 @@ func (s Set) guess(ctx context.Context, words bool) ([]Guess, error) {
 		}
 	}
 	p := s.problem(fitted)
-	if p.Information = 1; words {
+	p.Information = 1
+	if words {
 		s.addWords(&p, fitted)
 	}
 	head, err := fewshot.Fit(ctx, p)
@@ -77,7 +78,8 @@ func (s Set) guess(ctx context.Context, words bool) ([]Guess, error) {
 	guesses := make([]Guess, len(s.Labels))
 	for at, i := range fitted {
 		answer := head.Answers[at*s.Classes:][:s.Classes]
-		if guesses[i] = (Guess{argmax(answer), slices.Max(answer)}); head.Strays[at] {
+		guesses[i] = (Guess{argmax(answer), slices.Max(answer)})
+		if head.Strays[at] {
 			guesses[i] = Guess{Class: -1}
 		}
 	}

@@ -120,7 +120,8 @@ func (c *Client) retry(ctx context.Context, n int, attempt func() (further bool,
 		if err != nil && ctx.Err() != nil {
 			return context.Cause(ctx)
 		}
-		if failed++; further {
+		failed++
+		if further {
 			failed = 0
 		}
 		e, ok := errors.AsType[*Error](err)

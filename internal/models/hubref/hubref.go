@@ -94,7 +94,8 @@ func Parse(address string) (Ref, error) {
 	match := prefix.FindStringSubmatch(address)
 	rest, read := address, parse
 	if match != nil {
-		if rest = address[len(match[0]):]; match[1] == "" {
+		rest = address[len(match[0]):]
+		if match[1] == "" {
 			read = parsePage
 		}
 	}

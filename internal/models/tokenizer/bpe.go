@@ -90,7 +90,8 @@ func (m *bpe) encode(word string) []int {
 	for first := slices.Min(ranks); first != none; first = slices.Min(ranks) {
 		i := slices.Index(ranks, first)
 		ids, ranks = slices.Replace(ids, i, i+2, m.merged[first]), slices.Delete(ranks, i, i+1)
-		if ranks[i] = rank(i); i > 0 {
+		ranks[i] = rank(i)
+		if i > 0 {
 			ranks[i-1] = rank(i - 1)
 		}
 	}

@@ -39,7 +39,8 @@ func lite(number int, width, depth float64, size int, share float64, interpolati
 			stages[i].blocks = int(math.Ceil(float64(stages[i].blocks) * depth))
 		}
 		x, p := b.stages(b.conv(0, place{part: stem}, 32, 3, 2, graph.ReLU6), stages, width*b.Width)
-		if x = b.Pool(b.conv(x, p, 1280, 1, 1, graph.ReLU6)); b.Config.Outputs > 0 {
+		x = b.Pool(b.conv(x, p, 1280, 1, 1, graph.ReLU6))
+		if b.Config.Outputs > 0 {
 			b.linear(x, place{part: logits}, b.Config.Outputs, "", small, graph.Init{})
 		}
 		return nil

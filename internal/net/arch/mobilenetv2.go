@@ -32,7 +32,8 @@ var mobileNetsV2 = family{
 			return
 		}
 		epsilon, _ := h.Keys["layer_norm_eps"].(float64)
-		if m.Epsilon = float32(cmp.Or(epsilon, 1e-3)); h.Keys["tf_padding"] != false {
+		m.Epsilon = float32(cmp.Or(epsilon, 1e-3))
+		if h.Keys["tf_padding"] != false {
 			m.Architecture += tensorFlow
 		}
 	},

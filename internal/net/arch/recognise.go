@@ -205,7 +205,8 @@ func (m *Match) compare(local Shapes, v variant, n naming) (same int, err error)
 	known := map[string]bool{}
 	for _, p := range slices.Backward(theirs.Params) {
 		name := module(p) + ".weight"
-		if known[name] = true; p.Kind != graph.Weight {
+		known[name] = true
+		if p.Kind != graph.Weight {
 			continue
 		}
 		switch shape := local[name]; {

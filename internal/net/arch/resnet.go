@@ -108,7 +108,8 @@ func (ResNet) family() *family { return &resNets }
 func (d ResNet) validate() error {
 	blocks := d.Blocks[:]
 	if d.PadShortcuts {
-		if blocks = d.Blocks[:3]; d.Blocks[3] != 0 || d.Bottleneck {
+		blocks = d.Blocks[:3]
+		if d.Blocks[3] != 0 || d.Bottleneck {
 			return errors.New("a ResNet with shortcuts without weights has three stages of blocks of two convolutions")
 		}
 	}
@@ -159,12 +160,14 @@ func (d ResNet) block(b *builder, x int, p place) int {
 	}
 	for i, l := range layers {
 		act := graph.ReLU
-		if p.index = i; i == len(layers)-1 {
+		p.index = i
+		if i == len(layers)-1 {
 			act = ""
 		}
 		y = b.conv(y, p, l[0], l[1], l[2], act)
 	}
-	if p.part = downsample; changes && !d.PadShortcuts {
+	p.part = downsample
+	if changes && !d.PadShortcuts {
 		x = b.conv(x, p, outputs, 1, stride, "")
 	}
 	return b.Add(y, x, graph.ReLU)

@@ -122,7 +122,8 @@ func newTransformer(c Config) *graph.Graph {
 	if e.PreNorm {
 		x = e.norm(x, "norm_pre")
 	}
-	if x = e.blocks(x, side); !e.LateNorm {
+	x = e.blocks(x, side)
+	if !e.LateNorm {
 		x = e.norm(x, "norm")
 	}
 	patches := e.Take(x, "patches", e.leading(), side)
@@ -200,7 +201,8 @@ func (e encoder) blocks(x, side int) int {
 func (e encoder) attend(s *graph.Sublayer, name, biases string) {
 	for i, layer := range []*graph.Affine{&s.Query, &s.Key, &s.Value} {
 		letter := "qkv"[i : i+1]
-		if layer.Weight = e.Fixed(name+"."+letter+".weight", e.Width, e.Width); strings.Contains(biases, letter) {
+		layer.Weight = e.Fixed(name+"."+letter+".weight", e.Width, e.Width)
+		if strings.Contains(biases, letter) {
 			layer.Bias = e.Fixed(name+"."+letter+".bias", e.Width)
 		}
 	}

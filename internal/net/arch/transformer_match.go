@@ -121,7 +121,8 @@ func (e *Encoder) followTransformers(s settings, h Hints) error {
 	}
 	switch e.kind {
 	case dinoV2:
-		if d.Reads = ByBoth; d.Registers > 0 || h.Name() == "dinov2_with_registers" {
+		d.Reads = ByBoth
+		if d.Registers > 0 || h.Name() == "dinov2_with_registers" {
 			d.Resampling = graph.Antialiased
 		}
 	case clip:

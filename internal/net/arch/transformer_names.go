@@ -115,7 +115,8 @@ func (t tower) spellings(ours string) (names []string) {
 	}
 	for _, other := range others {
 		name, outside := strings.CutPrefix(strings.Replace(other, "*", kind, 1), "../")
-		if names = append(names, prefix+name); outside {
+		names = append(names, prefix+name)
+		if outside {
 			names = append(names, t.parent()+name)
 		}
 	}

@@ -81,7 +81,8 @@ func Model(g *graph.Graph, about About) ([]byte, error) {
 		"input": []int{image.H, image.W, image.C}, "resize": g.Input.Resize, "crop": g.Input.Crop, "bicubic": g.Input.Interpolation == "bicubic",
 		"layers": layers, "kernels": kernels, "filters": numbers(filters), "shifts": encode.Float32(shifts),
 	}
-	if model["background"] = about.Background; about.Levels != [2]float64{} {
+	model["background"] = about.Background
+	if about.Levels != [2]float64{} {
 		model["levels"] = about.Levels
 	}
 	if d := about.Detector; d != nil {

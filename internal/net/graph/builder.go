@@ -21,7 +21,8 @@ func NewBuilder(size, channels int) *Builder {
 
 // Op adds an operation whose output has a shape.
 func (b *Builder) Op(o Op, s Shape) int {
-	if o.Out = len(b.Values); o.Name == "" {
+	o.Out = len(b.Values)
+	if o.Name == "" {
 		o.Name = b.Block
 	}
 	b.Values, b.Ops = append(b.Values, s), append(b.Ops, o)

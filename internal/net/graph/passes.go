@@ -77,7 +77,8 @@ func (g *Graph) Bind(s *State) *Graph {
 		}
 	}
 	return g.each(func(o *Op) {
-		if bind(s.Params, &o.Weight, &o.Bias); o.Norm != nil {
+		bind(s.Params, &o.Weight, &o.Bias)
+		if o.Norm != nil {
 			o.Norm = new(*o.Norm)
 			bind(s.Params, &o.Norm.Scale, &o.Norm.Shift)
 			bind(s.Buffers, &o.Norm.Mean, &o.Norm.Variance)

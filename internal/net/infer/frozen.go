@@ -67,7 +67,8 @@ func Freeze(g *graph.Graph, c FreezeConfig) (*Frozen, error) {
 		if o = one.Fold().Ops[0]; o.Weight != nil {
 			o.Weight, o.Bias = new(*o.Weight), new(*o.Bias)
 			f.weights[o.Weight] = f.pack(&o)
-			if o.Bias.Data = slices.Clone(o.Bias.Data); o.Type == graph.Depthwise {
+			o.Bias.Data = slices.Clone(o.Bias.Data)
+			if o.Type == graph.Depthwise {
 				o.Weight.Data = slices.Clone(o.Weight.Data)
 			} else {
 				o.Weight.Data = nil

@@ -65,7 +65,8 @@ func New(f *Frozen, c Config) (*Inference, error) {
 
 // take makes memory of n values, or only counts it where it is planned.
 func (i *Inference) take(n int) *backend.Memory {
-	if i.bytes += 4 * int64(n); i.frozen.weights == nil {
+	i.bytes += 4 * int64(n)
+	if i.frozen.weights == nil {
 		return backend.Given(nil).Part(0, n)
 	}
 	return backend.Given(make([]float32, n))
@@ -90,7 +91,8 @@ func (i *Inference) compile(s stage, outputs map[int]*backend.Memory, ws *kernel
 		i.scratch[ws] = &transformer.Workspace{Threads: ws}
 	}
 	p.scratch = i.scratch[ws]
-	if i.bytes += plan.Place(); i.frozen.weights != nil {
+	i.bytes += plan.Place()
+	if i.frozen.weights != nil {
 		plan.Allocate()
 	}
 	return p

@@ -48,7 +48,8 @@ var operations = graph.Table[operation]{
 		}
 	}},
 	graph.Add: {[]int{1, 0}, elementwise(func(_ *graph.Graph, o *graph.Op, x, other, y []float32) {
-		if kernel.Add(x, other, y); o.Act != "" {
+		kernel.Add(x, other, y)
+		if o.Act != "" {
 			kernel.ActForward(backend.Activations[o.Act], y, y)
 		}
 	})},
@@ -79,7 +80,8 @@ var operations = graph.Table[operation]{
 }
 
 func epilogue(o *graph.Op) (e kernel.Epilogue) {
-	if e.Act = backend.Activations[o.Act]; o.Bias != nil {
+	e.Act = backend.Activations[o.Act]
+	if o.Bias != nil {
 		e.Shift = o.Bias.Data
 	}
 	return e
@@ -143,7 +145,8 @@ func (f *Frozen) compile(s stage, into map[int]*backend.Memory, ws *kernel.Works
 				over = append(over, next.inputs[i])
 			}
 		}
-		if values[o.Out] = into[o.Out]; into[o.Out] == nil {
+		values[o.Out] = into[o.Out]
+		if into[o.Out] == nil {
 			values[o.Out] = plan.Reserve(p.batch*f.net.Values[o.Out].Len(), over...)
 		}
 		values[o.Out].Touch(len(p.steps))

@@ -36,7 +36,8 @@ func (f *Frozen) stagesAt(cuts []int, list []graph.Op, batch int) []stage {
 	stages := []stage{{images: batch}}
 	for _, begin := range slices.Backward(cuts) {
 		first := &stages[0]
-		if images = min(images, f.chunk(list[begin:end])); end == len(list) {
+		images = min(images, f.chunk(list[begin:end]))
+		if end == len(list) {
 			images = batch
 		}
 		if images < first.images {
@@ -44,7 +45,8 @@ func (f *Frozen) stagesAt(cuts []int, list []graph.Op, batch int) []stage {
 			first = &stages[0]
 		}
 		first.ops = list[begin : end+len(first.ops)]
-		if first.from = 0; begin > 0 {
+		first.from = 0
+		if begin > 0 {
 			first.from = list[begin-1].Out
 		}
 		end = begin

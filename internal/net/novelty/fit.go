@@ -45,7 +45,8 @@ func Fit(known, heldOut []float32, width int) *Detector {
 	if len(scores) < manyHeldOut {
 		limit = max(limit, quantile(outOfFold(rows, width)))
 	}
-	if d.Limit = limit; d.check() != nil {
+	d.Limit = limit
+	if d.check() != nil {
 		return nil
 	}
 	return d

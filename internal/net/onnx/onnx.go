@@ -95,7 +95,8 @@ func Write(g *graph.Graph, options Options) ([]byte, error) {
 		if !g.Integer(o) && o.Type != graph.MLP { // whose activation is in its middle
 			out = w.activation(o.Act, out)
 		}
-		if w.names[o.Out] = out; g.Rounded(o.Out) {
+		w.names[o.Out] = out
+		if g.Rounded(o.Out) {
 			w.names[o.Out] = w.quantize(out, g.Roundings[o.Out])
 		}
 	}
@@ -179,7 +180,8 @@ func (w *writer) params(list ...*graph.Param) (names []string) {
 		if p == nil {
 			continue
 		}
-		if names = append(names, p.Name); p.Steps == nil {
+		names = append(names, p.Name)
+		if p.Steps == nil {
 			w.tensor(p.Name, p.Shape, p.Outward(p.Data))
 			continue
 		}

@@ -85,7 +85,8 @@ func (c Config) observe(g *graph.Graph, wanted []int, see func(values [][]float3
 		for _, v := range wanted {
 			values[v] = inference.Value(v)
 		}
-		if see(values); c.Progress != nil {
+		see(values)
+		if c.Progress != nil {
 			c.Progress()
 		}
 	}

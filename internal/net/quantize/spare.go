@@ -52,7 +52,8 @@ func cuts(g *graph.Graph) (places []int) {
 func Share(g *graph.Graph, n int) float64 {
 	var first, all int64
 	for i, o := range g.Ops {
-		if all += g.Outline(o).MultiplyAdds; i < n {
+		all += g.Outline(o).MultiplyAdds
+		if i < n {
 			first = all
 		}
 	}

@@ -124,10 +124,12 @@ func (w *writer) operation(o graph.Op) int {
 		c.in[0], c.padding = w.pad(o, c.in[0])
 	}
 	out := w.value(name(o.Out, ""), w.shape(o.Out), o.Out)
-	if c.out = out; w.net.Rounded(o.Out) && !w.net.Integer(o) {
+	c.out = out
+	if w.net.Rounded(o.Out) && !w.net.Integer(o) {
 		c.out = w.tensor(name(o.Out, "/exact"), w.shape(o.Out), typeFloat32, nil, nil)
 	}
-	if operations[o.Type](w, c); c.out != out {
+	operations[o.Type](w, c)
+	if c.out != out {
 		w.operator(opQuantize, 1, []int{c.out}, out, options{})
 	}
 	return out

@@ -226,7 +226,8 @@ func (g *tape) norm(b *batchNorm) error {
 		b.norm.Apply(in[0][from*b.c:to*b.c], y.Data[from*b.c:to*b.c])
 	})
 	o.run = func(in [][]float32) error {
-		if g.statistics(b, in[1], in[2]); b.thin {
+		g.statistics(b, in[1], in[2])
+		if b.thin {
 			return nil
 		}
 		return apply(in)

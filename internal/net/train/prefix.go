@@ -64,7 +64,8 @@ func (g *tape) prefix(layers []graph.Op, frozen int) (int, error) {
 
 // run computes the layers. It folds their weights again if they have changed, as they do when a worker restores its state.
 func (p *prefix) run(images []float32) error {
-	if p.gather(); p.inference == nil || !slices.Equal(p.current, p.folded) {
+	p.gather()
+	if p.inference == nil || !slices.Equal(p.current, p.folded) {
 		frozen, err := infer.Freeze(p.net.Bind(p.train.state), infer.FreezeConfig{})
 		if err != nil {
 			return err
@@ -89,7 +90,8 @@ func (p *prefix) gather() {
 		}
 	}
 	for _, l := range p.net.Ops {
-		if add(state.Params, l.Weight, l.Bias); l.Norm == nil {
+		add(state.Params, l.Weight, l.Bias)
+		if l.Norm == nil {
 			continue
 		}
 		add(state.Params, l.Norm.Scale, l.Norm.Shift)

@@ -35,12 +35,14 @@ func (g *tape) sandwich(b *batchNorm, x operand) error {
 		s.means = g.memory.Reserve(g.batch * s.Depthwise.C)
 		s.means.Touch(o.id)
 	}
-	if s.kept = y; a.excited != nil || !backend.Activations[l.Act].Clamps() {
+	s.kept = y
+	if a.excited != nil || !backend.Activations[l.Act].Clamps() {
 		s.kept = g.output(l.Out)
 		s.kept.Touch(o.id)
 	}
 	g.whenReady(0, func() {
-		if s.Y = y.Data; s.kept != y {
+		s.Y = y.Data
+		if s.kept != y {
 			s.Z = s.kept.Data
 		}
 		if s.means != nil {
@@ -76,7 +78,8 @@ func (s *sandwich) gradient(inputs symbols, grad symbol) (symbols, error) {
 		children = append(children, s.gates, s.dMeans)
 	}
 	o.run = func(in [][]float32) error {
-		if d.DY = in[1]; s.gates != nil {
+		d.DY = in[1]
+		if s.gates != nil {
 			d.Gates, d.DMeans = in[2], in[3]
 		}
 		if s.x.route != nowhere {

@@ -96,7 +96,8 @@ func (g *tape) compile(build func(*tape) error) (err error) {
 	if err := build(g); err != nil {
 		return err
 	}
-	if g.bytes += g.memory.Place(); g.dry {
+	g.bytes += g.memory.Place()
+	if g.dry {
 		return nil
 	}
 	seen := map[uint32]bool{}

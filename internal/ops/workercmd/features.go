@@ -77,7 +77,8 @@ func writeTar(to io.Writer, images iter.Seq2[[]byte, error]) (number int, err er
 		if err = archive.WriteHeader(&tar.Header{Name: fmt.Sprintf("%d.jpg", number), Size: int64(len(data))}); err == nil { // the content identifies the format
 			_, err = archive.Write(data)
 		}
-		if number++; err != nil {
+		number++
+		if err != nil {
 			break
 		}
 	}

@@ -27,7 +27,8 @@ func labels(name string, f *stored.Features) error {
 		for draw := range *draws {
 			chance, given, changed := random.New(random.PurposeTest, uint64(draw)), slices.Clone(f.Labels), (len(f.Labels)+10)/20
 			for _, i := range chance.Perm(len(given))[:changed] {
-				if given[i] = similar[f.Labels[i]]; kind == "random" {
+				given[i] = similar[f.Labels[i]]
+				if kind == "random" {
 					given[i] = (f.Labels[i] + 1 + chance.IntN(f.Classes-1)) % f.Classes
 				}
 			}
@@ -43,7 +44,8 @@ func labels(name string, f *stored.Features) error {
 			found := r.Of(review.Label)
 			for place, finding := range found {
 				if i := finding.Pictures[0]; given[i] != f.Labels[i] {
-					if f1 += 2 / float64(len(found)+changed); place < changed {
+					f1 += 2 / float64(len(found)+changed)
+					if place < changed {
 						first += 1 / float64(changed)
 					}
 				}

@@ -67,7 +67,8 @@ func trial(f *stored.Features, labels int, skew, information float64, seed int) 
 	for _, image := range order[len(order)/5:] {
 		label := f.Labels[image]
 		if seen[label]++; seen[label] > labels {
-			if label = -1; r.Uniform(0, 1) > kept(image) {
+			label = -1
+			if r.Uniform(0, 1) > kept(image) {
 				continue
 			}
 		}
@@ -81,7 +82,8 @@ func trial(f *stored.Features, labels int, skew, information float64, seed int) 
 	var right, all float64
 	for _, image := range order[:len(order)/5] {
 		probabilities := head.Probabilities(f.Row(image))
-		if all += kept(image); probabilities[f.Labels[image]] == slices.Max(probabilities) {
+		all += kept(image)
+		if probabilities[f.Labels[image]] == slices.Max(probabilities) {
 			right += kept(image)
 		}
 	}

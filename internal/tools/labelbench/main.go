@@ -121,7 +121,8 @@ func train(here, name string, args []string) (job newjob.Result, a accuracies, e
 		run = append(run, "--resume")
 	}
 	var s local.Summary
-	if err = stored(base+"-run.json", &s, run...); s.Classifier != nil {
+	err = stored(base+"-run.json", &s, run...)
+	if s.Classifier != nil {
 		a = accuracies{s.Classifier.Teacher, s.Classifier.Accuracy}
 	}
 	return job, a, err

@@ -120,7 +120,8 @@ func takeTurns(all []*entrant, rounds int) error {
 			if err != nil {
 				return fmt.Errorf("%s: %w", e.name, err)
 			}
-			if e.features = a.Features; round > 0 {
+			e.features = a.Features
+			if round > 0 {
 				e.seconds = append(e.seconds, a.Seconds)
 			}
 		}

@@ -42,7 +42,8 @@ func (g *Gallery) compare(probes []probe, features []float32, names []string, fr
 	of := make([]int32, len(probes))
 	for j, name := range names {
 		n, ok := numbers[name]
-		if of[j] = n; !ok {
+		of[j] = n
+		if !ok {
 			of[j] = -1
 		}
 	}

@@ -113,7 +113,8 @@ func (c *calibration) impostors(strangers bool) (cosines []float64) {
 func (g *Gallery) encodeStrangers(f *safetensors.File) error {
 	var e extra
 	var data []byte
-	if e.Unseen = g.Unseen; g.keepsStrangers() {
+	e.Unseen = g.Unseen
+	if g.keepsStrangers() {
 		features := safetensors.FromFloat32("strangers", []int{len(g.calibration.names), g.Width}, g.calibration.features)
 		e.Names, data, f.Tensors = g.calibration.names, features.Data, append(f.Tensors, features)
 	} else if !g.Unseen {
@@ -143,7 +144,8 @@ func (g *Gallery) decodeStrangers(f *safetensors.File) (err error) {
 	if err := json.Unmarshal([]byte(text), &e); err != nil {
 		return err
 	}
-	if g.Unseen, g.calibration.names = e.Unseen, e.Names; len(e.Names) == 0 {
+	g.Unseen, g.calibration.names = e.Unseen, e.Names
+	if len(e.Names) == 0 {
 		return nil
 	}
 	if !slices.Equal(features.Shape, []int{len(e.Names), g.Width}) {

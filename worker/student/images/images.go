@@ -119,7 +119,8 @@ func (s *Set) add(p part) {
 		}
 		s.Others[ending] += n
 	}
-	if s.parts = append(s.parts, p); p.count < 0 || s.Count < 0 {
+	s.parts = append(s.parts, p)
+	if p.count < 0 || s.Count < 0 {
 		s.Count = -1
 	} else {
 		s.Count += p.count

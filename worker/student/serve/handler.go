@@ -134,7 +134,8 @@ type recorder struct {
 }
 
 func (r *recorder) WriteHeader(code int) {
-	if r.code = code; code >= http.StatusBadRequest {
+	r.code = code
+	if code >= http.StatusBadRequest {
 		r.refused()
 	}
 	r.ResponseWriter.WriteHeader(code)

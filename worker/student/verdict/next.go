@@ -36,7 +36,8 @@ func next(f Figures, v *wire.Verdict) []string {
 		}
 	}
 	offer := func(action string, when bool, text string, args ...any) {
-		if add(when, text, args...); when {
+		add(when, text, args...)
+		if when {
 			words, _, _ := strings.Cut(out[len(out)-1], ": ") // a command follows
 			v.Actions = append(v.Actions, wire.Action{Action: action, Text: strings.TrimSuffix(words, ".") + "."})
 		}

@@ -36,7 +36,8 @@ func Range(f Figures) *wire.Range {
 	teacher := f.Review.Alike // its accuracy on the images that the interval is from
 	switch v := c.CrossValidated; {
 	case c.Accuracy != nil:
-		if r.Low, r.High = interval(*c.Accuracy, c.Images); c.Teacher != nil {
+		r.Low, r.High = interval(*c.Accuracy, c.Images)
+		if c.Teacher != nil {
 			teacher = *c.Teacher
 		}
 	case v != nil:
@@ -50,7 +51,8 @@ func Range(f Figures) *wire.Range {
 	switch alike, scenes := f.Review.Alike, f.Review.Scenes; {
 	case !f.Review.InSeries:
 	case alike > 0:
-		if r.InSeries = true; scenes < teacher {
+		r.InSeries = true
+		if scenes < teacher {
 			r.Low *= scenes / teacher
 		}
 		if alike > teacher {
