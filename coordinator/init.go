@@ -32,7 +32,7 @@ func initCommand() *cobra.Command {
 	var asJSON bool
 	cmd := &cobra.Command{
 		Use:   "init IMAGES FOLDER",
-		Short: "Create a training job from your images (start here)",
+		Short: "Create a training job from your images",
 		Long: "Init analyses your images, packs them into FOLDER, and writes FOLDER/job.yaml, with a comment that explains each\n" +
 			"setting. Train the job with `coordinator run`. Your images are never modified.\n\n" +
 			"IMAGES can have one folder per class, a label file such as labelling tools export, or class names in the file\n" +

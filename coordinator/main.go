@@ -20,9 +20,11 @@ func main() {
 			"Every flag can also be set with an environment variable (PUPIL_WORKERS for --workers), or in a YAML file named\n" +
 			"by --config or PUPIL_CONFIG.",
 	}
-	root.AddCommand(studioCommand(), checkCommand(), initCommand(), runCommand(), validateCommand(), viewsCommand(), dataCommand(), checkpointsCommand())
-	root.AddCommand(serveCommand(), brokerCommand(), submitCommand(), lookCommand(), listCommand(), statusCommand(), watchCommand(),
-		cancelCommand(), eventsCommand(), auditCommand(), membersCommand(), chaosCommand(), certsCommand(), tokensCommand(),
-		topCommand(), cacheCommand(), diagnoseCommand())
+	cobra.EnableCommandSorting = false
+	config.AddGroup(root, "Start here", studioCommand(), initCommand(), runCommand(), checkCommand())
+	config.AddGroup(root, "Jobs and data", validateCommand(), viewsCommand(), dataCommand(), checkpointsCommand(), cacheCommand())
+	config.AddGroup(root, "Use a cluster", submitCommand(), lookCommand(), listCommand(), statusCommand(), watchCommand(), topCommand(), cancelCommand())
+	config.AddGroup(root, "Operate a cluster", serveCommand(), brokerCommand(), membersCommand(), certsCommand(), tokensCommand())
+	config.AddGroup(root, "Investigate", eventsCommand(), diagnoseCommand(), auditCommand(), chaosCommand())
 	os.Exit(config.Execute(context.Background(), root, nil))
 }

@@ -25,7 +25,7 @@ import (
 func exits(t testing.TB, args ...string) (code int, messages string) {
 	t.Helper()
 	root := &cobra.Command{Use: "worker"}
-	root.AddCommand(commands()...)
+	addCommands(root)
 	root.SetArgs(args)
 	root.SetOut(io.Discard)
 	var text bytes.Buffer

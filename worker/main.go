@@ -25,16 +25,18 @@ func main() {
 			"by --config or PUPIL_CONFIG.",
 	}
 	root.PersistentFlags().StringVar(&kernels, "kernel", "auto", "compute kernels: auto (detected from the CPU), generic, avx2 or avx512")
-	root.AddCommand(commands()...)
+	cobra.EnableCommandSorting = false
+	addCommands(root)
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	code := config.Execute(ctx, root, func() error { return config.Usage(kernel.Select(kernels)) })
 	stop()
 	os.Exit(code)
 }
 
-func commands() []*cobra.Command {
-	return []*cobra.Command{
-		joinCommand(), evalCommand(), viewsCommand(), lookCommand(), inspectCommand(), extractCommand(), fitHeadCommand(), classifyCommand(),
-		enrollCommand(), galleryCommand(), identifyCommand(), exportCommand(), verifyCommand(), serveCommand(), describeCommand(),
-	}
+func addCommands(root *cobra.Command) {
+	config.AddGroup(root, "Start here", exportCommand(), serveCommand(), evalCommand())
+	config.AddGroup(root, "Classes and features", classifyCommand(), extractCommand(), fitHeadCommand())
+	config.AddGroup(root, "Identities", enrollCommand(), identifyCommand(), galleryCommand())
+	config.AddGroup(root, "Examine a model or job", inspectCommand(), verifyCommand(), viewsCommand(), lookCommand(), describeCommand())
+	config.AddGroup(root, "Train in a cluster", joinCommand())
 }

@@ -13,6 +13,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/spf13/cobra"
+
 	"pupil/internal/tools/testbucket"
 	"pupil/internal/tools/teststore"
 	"pupil/storage"
@@ -40,8 +42,11 @@ func onStore(t *testing.T, server *teststore.Server) {
 	}
 	run := func(name string, stdin []byte, args ...string) string {
 		t.Helper()
-		for _, cmd := range commands() {
+		root := &cobra.Command{}
+		addCommands(root)
+		for _, cmd := range root.Commands() {
 			if cmd.Name() == name {
+				root.RemoveCommand(cmd)
 				text, messages, err := perform(cmd, stdin, args...)
 				if err != nil {
 					t.Fatalf("%s %q: %v", name, args, err)

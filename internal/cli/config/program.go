@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -88,7 +89,10 @@ func Execute(ctx context.Context, root *cobra.Command, ready func() error) int {
 	}
 	refuseUnknown(root)
 	guard(root)
+	var helpErr error
+	setHelp(root, &helpErr)
 	err := root.ExecuteContext(ctx)
+	err = cmp.Or(err, helpErr)
 	if err == nil {
 		return ExitDone
 	}
@@ -114,25 +118,4 @@ func paths(message string) string {
 		}
 		return system.FilePath(path)
 	})
-}
-
-// refuseUnknown lets commands that only group others refuse a name that is none of these.
-func refuseUnknown(cmd *cobra.Command) {
-	for _, c := range cmd.Commands() {
-		refuseUnknown(c)
-	}
-	if cmd.Runnable() || !cmd.HasSubCommands() {
-		return
-	}
-	cmd.Args, cmd.SuggestionsMinimumDistance = cobra.ArbitraryArgs, 2
-	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		if len(args) == 0 {
-			return cmd.Help()
-		}
-		hint := ""
-		if near := cmd.SuggestionsFor(args[0]); len(near) > 0 {
-			hint = fmt.Sprintf("did you mean %s? ", strings.Join(near, " or "))
-		}
-		return Usagef("%s has no command %q; %ssee %s --help", cmd.CommandPath(), args[0], hint, cmd.CommandPath())
-	}
 }

@@ -51,6 +51,7 @@ func subcommands(t *testing.T, binary string, words ...string) (all []subcommand
 			all = append(all, subcommand{name, summary})
 		}
 	}
+	slices.SortFunc(all, func(a, b subcommand) int { return strings.Compare(a.name, b.name) })
 	return all
 }
 

@@ -1,0 +1,34 @@
+package config_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/spf13/cobra"
+
+	"pupil/internal/cli/config"
+)
+
+func TestGroupedHelp(t *testing.T) {
+	help := func(args ...string) (string, int) {
+		var out strings.Builder
+		root := &cobra.Command{Use: "program"}
+		for _, name := range []string{"train", "export"} {
+			config.AddGroup(root, "To "+name, &cobra.Command{Use: name, Run: func(*cobra.Command, []string) {}})
+		}
+		root.SetOut(&out)
+		root.SetErr(&out)
+		root.SetArgs(append(args, "--help"))
+		code := config.Execute(t.Context(), root, nil)
+		return out.String(), code
+	}
+	out, _ := help()
+	_, list, _ := strings.Cut(out, "\nAvailable Commands:\n")
+	list, _, _ = strings.Cut(list, "\n\n")
+	if !strings.HasPrefix(strings.Join(strings.Fields(list), " "), "To train: train To export: export Other: completion") {
+		t.Errorf("the list of commands is cut short:\n%s", out)
+	}
+	if out, code := help("trian"); code != config.ExitUsage || !strings.Contains(out, "did you mean train?") {
+		t.Errorf("help for a misspelt command: code %d, %s", code, out)
+	}
+}
