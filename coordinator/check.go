@@ -65,8 +65,8 @@ func checkCommand() *cobra.Command {
 	flags.StringVar(&c.Model, "model", "", "network that extracts the features: a file, a folder, a name such as resnet50, hf://OWNER/NAME,\n"+
 		"or none to compare only pixels (default "+check.DefaultModel+")")
 	flags.StringVar(&c.Model, "teacher", "", "alias for --model")
-	flags.IntVar(&c.Size, "size", 0, "input size in pixels; smaller is faster (default: the model's own)")
-	flags.StringVar(&c.WorkerBinary, "worker-binary", "", "path of the worker executable (default: worker, in the same folder as this program)")
+	flags.IntVar(&c.Size, "size", 0, "input size in pixels; smaller is faster (default: the model's own, or less for small images)")
+	flags.StringVar(&c.WorkerBinary, "worker-binary", "", "deprecated: has no effect")
 	return cmd
 }
 

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"pupil/internal/cli/config"
+	"pupil/internal/cli/views"
 )
 
 func main() {
@@ -22,9 +23,10 @@ func main() {
 	}
 	cobra.EnableCommandSorting = false
 	config.AddGroup(root, "Start here", studioCommand(), initCommand(), runCommand(), checkCommand())
-	config.AddGroup(root, "Jobs and data", validateCommand(), viewsCommand(), dataCommand(), checkpointsCommand(), cacheCommand())
-	config.AddGroup(root, "Use a cluster", submitCommand(), lookCommand(), listCommand(), statusCommand(), watchCommand(), topCommand(), cancelCommand())
+	config.AddGroup(root, "Jobs and data", validateCommand(), views.Command("coordinator"), dataCommand(), checkpointsCommand(), cacheCommand())
+	config.AddGroup(root, "Use a cluster", submitCommand(), extractCommand(), listCommand(), statusCommand(), watchCommand(), topCommand(), cancelCommand())
 	config.AddGroup(root, "Operate a cluster", serveCommand(), brokerCommand(), membersCommand(), certsCommand(), tokensCommand())
 	config.AddGroup(root, "Investigate", eventsCommand(), diagnoseCommand(), auditCommand(), chaosCommand())
+	root.AddCommand(config.Formerly("look", extractCommand()))
 	os.Exit(config.Execute(context.Background(), root, nil))
 }

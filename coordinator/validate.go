@@ -32,7 +32,6 @@ func validateCommand() *cobra.Command {
 			}
 			data := preflight.Check(cmd.Context(), spec, strict)
 			if len(data.Missing) == 0 && (strict || spec.Here()) {
-				// Where there is no worker, its part of the check is left out.
 				if refusal, err := local.Refusal(cmd.Context(), "", args[0], overrides); err == nil && refusal != "" && len(data.Faults) == 0 {
 					data.Faults = append(data.Faults, refusal)
 				}

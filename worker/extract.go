@@ -7,13 +7,16 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
+	"pupil/internal/app/extract"
 	"pupil/internal/base/disk"
 	"pupil/internal/base/plural"
 	"pupil/internal/cli/config"
+	"pupil/internal/learn/feature"
 	"pupil/storage/location"
 	"pupil/worker/nn"
 	"pupil/worker/student"
@@ -48,7 +51,7 @@ func extractCommand() *cobra.Command {
 	f.StringVar(&e.out, "out", "-", "file to write, or - for standard output")
 	f.StringVar(&e.format, "format", "", "output format: "+strings.Join(table.Formats(), ", ")+" (default: from the extension of --out; jsonl on standard output)")
 	f.StringVar(&e.names, "names", "", "file for the image names of an .npy file's rows (default: --out with the extension .names.txt)")
-	f.StringVar(&e.output, "output", nn.Pooled.String(), "what to write: pooled, logits or projection")
+	f.StringVar(&e.output, "output", nn.Pooled.String(), "what to write: pooled, logits, projection, or map for a vector per patch")
 	f.BoolVar(&e.normalize, "normalize", false, "L2-normalise each feature vector")
 	f.BoolVar(&e.whole, "whole", false, "resize images to a square instead of cropping them")
 	return cmd
@@ -71,15 +74,22 @@ func (e *extraction) run(cmd *cobra.Command, from string, args []string) error {
 		return err
 	}
 	m, err := openLikeHead(cmd, from)
-	if err == nil && e.whole {
-		err = m.Squash()
-	}
 	if err != nil {
 		return err
 	}
-	pick, width, err := e.columns(m)
+	e.maps = e.output == "map"
+	x, err := extract.New(cmd.Context(), m, feature.Spec{Int8: e.int8, Whole: e.whole, Projected: e.output == "projection", Logits: e.output == "logits", Map: e.maps})
 	if err != nil {
 		return err
+	}
+	width, vector := x.Width(), x.Width()
+	if width == 0 {
+		return config.Usagef("--output is %s, but this model has none; use pooled", e.output)
+	}
+	if e.maps {
+		var rows, columns int
+		rows, columns, vector = m.Network.FeatureMap()
+		printNotes(cmd, []string{fmt.Sprintf("each row is a map of %d x %d x %d values, channels last", rows, columns, vector)})
 	}
 	set, err := openImages(cmd, args, &e.labels, everyImage(true))
 	if err != nil {
@@ -96,9 +106,9 @@ func (e *extraction) run(cmd *cobra.Command, from string, args []string) error {
 			t.Names(names)
 		}
 		summary.Skipped, err = e.stream(cmd, m, set, func(r student.Result) error {
-			values := pick(r)
+			values := x.Of(r)
 			if e.normalize {
-				values = student.Unit(values, width)
+				values = student.Unit(values, vector)
 			}
 			return t.Row(table.Row{Name: r.Name, Class: className(set.Classes, r.Label), Values: values})
 		})
@@ -154,6 +164,8 @@ func (e *extraction) check() (table.Format, error) {
 		format = f
 	}
 	switch {
+	case !slices.Contains([]string{"pooled", "logits", "projection", "map"}, e.output):
+		return "", config.Usagef("--output is %q; give pooled, logits, projection or map", e.output)
 	case e.out == "-" && format == table.NPY:
 		return "", config.Usagef("an .npy cannot be written to standard output; give --out FILE.npy, or another --format")
 	case e.out == "-" && e.json:
@@ -171,24 +183,6 @@ func (e *extraction) check() (table.Format, error) {
 		return "", config.Usagef("--format: %w", err)
 	}
 	return format, nil
-}
-
-// columns says what of a result is written.
-func (e *extraction) columns(m *student.Model) (pick func(student.Result) []float32, width int, err error) {
-	switch e.output {
-	case nn.Pooled.String():
-		pick, width = func(r student.Result) []float32 { return r.Pooled }, m.Network.Width(nn.Pooled)
-	case nn.Logits.String():
-		pick, width = func(r student.Result) []float32 { return r.Logits }, m.Network.Width(nn.Logits)
-	case nn.Projection.String():
-		pick, width = func(r student.Result) []float32 { return r.Projection }, m.Network.Width(nn.Projection)
-	default:
-		return nil, 0, config.Usagef("--output is %q; give pooled, logits or projection", e.output)
-	}
-	if width == 0 {
-		return nil, 0, config.Usagef("--output is %s, but this model has none; use pooled", e.output)
-	}
-	return pick, width, nil
 }
 
 var _ io.WriteSeeker = (*os.File)(nil) // what an .npy is written to

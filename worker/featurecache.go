@@ -5,22 +5,22 @@ import (
 
 	"pupil/internal/base/plural"
 	"pupil/internal/cli/config"
-	"pupil/internal/learn/feature"
+	"pupil/internal/featurecache"
 )
 
 // cacheHelp ends the help of the commands that use the feature cache.
 const cacheHelp = "\n\n" + "The features of large networks are cached, so each image is computed once. The cache is pupil/features in the\n" +
-	"user's cache folder, or " + feature.FolderVariable + ". " + feature.SizeVariable + " limits its size (default 2GB; 0 disables it)."
+	"user's cache folder, or " + featurecache.FolderVariable + ". " + featurecache.SizeVariable + " limits its size (default 2GB; 0 disables it)."
 
 // caching is a command's use of the feature cache.
 type caching struct {
-	cache  *feature.Cache // nil: it is off
-	cached int            // cache hits so far
+	cache  *featurecache.Cache // nil: it is off
+	cached int                 // cache hits so far
 	warned bool
 }
 
 func (c *caching) openCache() (err error) {
-	c.cache, err = feature.FromEnvironment(os.Getenv)
+	c.cache, err = featurecache.FromEnvironment(os.Getenv)
 	return config.Usage(err)
 }
 

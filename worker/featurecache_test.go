@@ -8,7 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"pupil/internal/learn/feature"
+	"pupil/internal/featurecache"
 	"pupil/internal/tools/testfile"
 	"pupil/storage/dir"
 	"pupil/worker/inspect"
@@ -47,12 +47,12 @@ func TestCommandsShareTheFeatureCache(t *testing.T) {
 		return stdout, stderr
 	}
 	want, _ := extract(photos)
-	t.Setenv(feature.SizeVariable, "100MB")
-	t.Setenv(feature.FolderVariable, filepath.Join(model, nn.ConfigFile, "below a file"))
+	t.Setenv(featurecache.SizeVariable, "100MB")
+	t.Setenv(featurecache.FolderVariable, filepath.Join(model, nn.ConfigFile, "below a file"))
 	if got, said := extract(photos); got != want || strings.Count(said, "is read-only, full") != 1 {
 		t.Errorf("with a cache that cannot be written: equal %v, %q", got == want, said)
 	}
-	t.Setenv(feature.FolderVariable, t.TempDir())
+	t.Setenv(featurecache.FolderVariable, t.TempDir())
 	extract(filepath.Join(photos, "up"))
 	if got, said := extract(photos); got != want || !strings.Contains(said, "2 images from the feature cache") {
 		t.Errorf("with half of the images in the cache: equal %v, %q", got == want, said)
@@ -82,16 +82,16 @@ func TestCommandsShareTheFeatureCache(t *testing.T) {
 			t.Errorf("%s: %d cached, %q", c.command.Name(), summary.Cached, said)
 		}
 	}
-	t.Setenv(feature.SizeVariable, "much")
-	if _, _, err := perform(extractCommand(), nil, model, os.DevNull); err == nil || !strings.Contains(err.Error(), feature.SizeVariable) {
+	t.Setenv(featurecache.SizeVariable, "much")
+	if _, _, err := perform(extractCommand(), nil, model, os.DevNull); err == nil || !strings.Contains(err.Error(), featurecache.SizeVariable) {
 		t.Errorf("a size that is none: %v", err)
 	}
 }
 
 // TestAJobsTeacherUsesTheFeatureCache runs what coordinator init runs. At this size the example's teacher is costly enough.
 func TestAJobsTeacherUsesTheFeatureCache(t *testing.T) {
-	t.Setenv(feature.SizeVariable, "100MB")
-	t.Setenv(feature.FolderVariable, t.TempDir())
+	t.Setenv(featurecache.SizeVariable, "100MB")
+	t.Setenv(featurecache.FolderVariable, t.TempDir())
 	var changes [2]inspect.Change
 	for i := range changes {
 		out, _, err := perform(inspectCommand(), nil, "../deploy/examples/fashion.yaml", "--set", "teacher.size=256", "--int8", "--json")

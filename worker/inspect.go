@@ -4,15 +4,14 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
-	"math"
 	"path/filepath"
-	"runtime"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"pupil/coordinator/job"
+	"pupil/internal/app/dryrun"
 	"pupil/internal/cli/config"
 	"pupil/internal/models/hubref"
 	"pupil/storage/pretrained"
@@ -21,9 +20,7 @@ import (
 	"pupil/worker/model"
 	"pupil/worker/nn"
 	"pupil/worker/optim"
-	"pupil/worker/setup"
 	"pupil/worker/student"
-	"pupil/worker/student/images"
 )
 
 // inspection is what the command was asked.
@@ -126,7 +123,7 @@ func (i *inspection) reports(cmd *cobra.Command, what string) ([]*inspect.Report
 // ofNetwork reports a network as a student whose loss sees the logits, or without these the projection or the pooled
 // features.
 func (i *inspection) ofNetwork(n *nn.Network) ([]*inspect.Report, error) {
-	c := inspect.Config{Batch: 16, Outputs: []nn.Output{nn.Pooled}, Optimizer: optim.AdamW}
+	c := inspect.Config{Batch: cmp.Or(i.batch, 16), Outputs: []nn.Output{nn.Pooled}, Optimizer: cmp.Or(i.optimizer, optim.AdamW)}
 	for _, o := range []nn.Output{nn.Projection, nn.Logits} {
 		if n.Width(o) > 0 {
 			c.Outputs[0] = o
@@ -135,7 +132,8 @@ func (i *inspection) ofNetwork(n *nn.Network) ([]*inspect.Report, error) {
 	if n.Config().Transformer.Depth > 0 { // which is not trained
 		c.Outputs = nil
 	}
-	return i.report(nil, n, c)
+	r, err := inspect.Of(n, c)
+	return []*inspect.Report{r}, config.Usage(err)
 }
 
 func (i *inspection) ofFolder(cmd *cobra.Command, what string) ([]*inspect.Report, error) {
@@ -164,78 +162,20 @@ func (i *inspection) ofJob(cmd *cobra.Command, what string) ([]*inspect.Report, 
 	if err != nil {
 		return nil, config.Usage(err)
 	}
-	j, err := setup.Open(cmd.Context(), spec)
+	j, err := dryrun.Open(cmd.Context(), spec)
 	if err != nil {
 		return nil, err
 	}
-	c := inspect.Config{
-		Role: "student", Batch: spec.Batch / spec.Lanes, Lanes: spec.Lanes, Optimizer: spec.Optimizer.Name, Average: spec.Average.Decay > 0, Short: spec.Wire == job.WireInt16,
+	reports, err := j.Networks(i.batch, i.optimizer)
+	if err != nil || !i.int8 {
+		return reports, config.Usage(err)
 	}
-	for _, h := range j.Heads {
-		c.Outputs = append(c.Outputs, h.Student)
-	}
-	reports, err := i.report(nil, j.Student, c)
-	if err == nil && j.Teacher == nil && i.int8 {
+	if j.Teacher == nil {
 		return nil, config.Usagef("--int8 measures a job's teacher, and %s has none", what)
 	}
-	if err != nil || j.Teacher == nil {
-		return reports, err
-	}
-	reports, err = i.report(reports, j.Teacher, inspect.Config{Role: "teacher", Batch: c.Batch, Lanes: c.Lanes, Freeze: j.TeacherFreeze()})
-	if err == nil {
-		reports[1].Licence = j.TeacherLicence
-	}
-	if err == nil && i.int8 {
-		reports[1].Change, err = i.quantizedChange(cmd, j)
-	}
-	return reports, err
-}
-
-// quantizedChange compares the teacher's features in float32 and quantized, on a sample of the training images.
-func (i *inspection) quantizedChange(cmd *cobra.Command, j *setup.Job) (*inspect.Change, error) {
-	const sample = 16
-	if err := i.openCache(); err != nil {
+	if reports[1].Change, err = j.QuantizedChange(cmd.Context()); err != nil {
 		return nil, err
 	}
-	var both [2]student.Features
-	for k := range both {
-		m, err := student.Teacher(j)
-		if err != nil {
-			return nil, err
-		}
-		m.Int8, m.Cache = k == 1, i.cache
-		c := student.StreamConfig{Batch: 4, Threads: runtime.NumCPU(), SkipBroken: true}
-		if both[k], err = m.Collect(cmd.Context(), images.FromDataset(j.Data, sample), c); err != nil {
-			return nil, err
-		}
-	}
-	i.count(min(both[0].Cached, both[1].Cached), printLine(cmd))
-	changes := make([]float64, len(both[0].Labels))
-	if len(changes) == 0 {
-		return nil, fmt.Errorf("none of %d images of dataset.train can be decoded; run coordinator data verify for details", sample)
-	}
-	for n := range changes {
-		var difference, length float64
-		for k, v := range both[0].Row(n) {
-			difference, length = math.Hypot(difference, float64(both[1].Row(n)[k]-v)), math.Hypot(length, float64(v))
-		}
-		changes[n] = difference / max(length, math.SmallestNonzeroFloat32)
-	}
-	slices.Sort(changes)
-	return &inspect.Change{Pictures: len(changes), Cached: i.cached, Median: changes[len(changes)/2], Worst: slices.Max(changes)}, nil
-}
-
-// report adds a network's report to others. Flags that were given win over c.
-func (i *inspection) report(to []*inspect.Report, n *nn.Network, c inspect.Config) ([]*inspect.Report, error) {
-	if i.batch > 0 {
-		c.Batch = i.batch
-	}
-	if i.optimizer != "" {
-		c.Optimizer = i.optimizer
-	}
-	r, err := inspect.Of(n, c)
-	if err != nil {
-		return nil, config.Usage(err)
-	}
-	return append(to, r), nil
+	i.count(reports[1].Change.Cached, printLine(cmd))
+	return reports, nil
 }

@@ -17,8 +17,8 @@ import (
 	"pupil/internal/base/system"
 	"pupil/internal/base/version"
 	"pupil/internal/cli/config"
+	"pupil/internal/featurecache"
 	"pupil/internal/kernel"
-	"pupil/internal/learn/feature"
 	"pupil/internal/ops/metrics"
 	"pupil/internal/ops/tracing"
 	"pupil/worker/agent"
@@ -125,7 +125,7 @@ func (j *joining) run(cmd *cobra.Command) error {
 		Threads: c.Threads, Version: c.Version, Worker: c.ID, Record: j.record, Logger: logger, Metrics: m, Tracing: tracer,
 		TeacherCache: cache, RepeatCache: repeated,
 	}
-	if t.FeatureCache, err = feature.FromEnvironment(os.Getenv); err != nil {
+	if t.FeatureCache, err = featurecache.FromEnvironment(os.Getenv); err != nil {
 		return config.Usage(err)
 	}
 	defer t.Close()

@@ -11,7 +11,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"pupil/internal/cli/config"
+	"pupil/internal/cli/views"
 	"pupil/internal/kernel"
+	"pupil/internal/workercmd"
 )
 
 func main() {
@@ -27,6 +29,7 @@ func main() {
 	root.PersistentFlags().StringVar(&kernels, "kernel", "auto", "compute kernels: auto (detected from the CPU), generic, avx2 or avx512")
 	cobra.EnableCommandSorting = false
 	addCommands(root)
+	root.SetErr(workercmd.Stderr())
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	code := config.Execute(ctx, root, func() error { return config.Usage(kernel.Select(kernels)) })
 	stop()
@@ -37,6 +40,7 @@ func addCommands(root *cobra.Command) {
 	config.AddGroup(root, "Start here", exportCommand(), serveCommand(), evalCommand())
 	config.AddGroup(root, "Classes and features", classifyCommand(), extractCommand(), fitHeadCommand())
 	config.AddGroup(root, "Identities", enrollCommand(), identifyCommand(), galleryCommand())
-	config.AddGroup(root, "Examine a model or job", inspectCommand(), verifyCommand(), viewsCommand(), lookCommand(), describeCommand())
+	config.AddGroup(root, "Examine a model or job", inspectCommand(), verifyCommand(), views.Command("worker"), previewCommand())
 	config.AddGroup(root, "Train in a cluster", joinCommand())
+	root.AddCommand(config.Formerly("look", previewCommand()))
 }

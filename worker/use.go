@@ -35,6 +35,7 @@ type use struct {
 	broken         string
 	int8           bool
 	json           bool
+	maps           bool               // see student.StreamConfig
 	explainer      *student.Explainer // nil: no heat maps
 	labels         config.Labels
 	caching
@@ -77,7 +78,7 @@ func (u *use) stream(cmd *cobra.Command, m *student.Model, set *images.Set, take
 	meter := config.Meter(cmd.ErrOrStderr(), "running the model", "images")
 	defer meter.Close()
 	c := student.StreamConfig{
-		Batch: u.batchOf(cmd, m), Threads: u.threads, SkipBroken: u.broken == job.BrokenSkip, Explain: u.explainer,
+		Batch: u.batchOf(cmd, m), Threads: u.threads, SkipBroken: u.broken == job.BrokenSkip, Explain: u.explainer, Maps: u.maps,
 		Progress: func(done int) { meter.Set(done, set.Count) },
 	}
 	err = m.Stream(cmd.Context(), set, c, func(r student.Result) error {
@@ -264,4 +265,9 @@ func atLeast(n int, what string) cobra.PositionalArgs {
 		}
 		return nil
 	}
+}
+
+func isFolder(path string) bool {
+	info, err := os.Stat(path)
+	return err == nil && info.IsDir()
 }

@@ -14,7 +14,7 @@ import (
 	"pupil/coordinator/api"
 	"pupil/coordinator/control"
 	"pupil/coordinator/wire"
-	"pupil/internal/learn/feature"
+	"pupil/internal/featurecache"
 	"pupil/internal/ops/freeport"
 )
 
@@ -235,7 +235,7 @@ func (s *site) addWorker(ctx context.Context) (*slot, error) {
 	}
 	as := s.credentials.WorkerAccess(id, "*", time.Time{}, "")
 	p.env = []string{"PUPIL_NATS_USER=" + as.User, "PUPIL_NATS_PASSWORD=" + as.Password}
-	p.env = append(p.env, feature.SizeVariable+"=0") // else the quiet run would leave nothing to look at
+	p.env = append(p.env, featurecache.SizeVariable+"=0") // else the quiet run would leave nothing to look at
 	p.args = []string{"join", "--nats-url", urls(brokers), "--id", id, "--threads", strconv.Itoa(s.threads), "--record", s.record}
 	if s.dataPlane.Listens() {
 		p.args = append(p.args, "--ring-listen", listen[0])

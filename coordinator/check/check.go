@@ -16,7 +16,7 @@ import (
 	"pupil/internal/base/progress"
 	"pupil/internal/base/usage"
 	"pupil/internal/learn/review"
-	"pupil/internal/ops/workercmd"
+	"pupil/internal/workercmd"
 	"pupil/storage/dataset"
 	"pupil/storage/labels"
 )
@@ -32,11 +32,11 @@ type Config struct {
 	Labels  string         // as in dataset.SourceOptions
 	Columns labels.Columns // of that file
 
-	WorkerBinary string // "": next to this executable
+	WorkerBinary string // not used
 	Notice       func(text string)
 	Progress     func(what, unit string) progress.Progress
 
-	// Remote computes the features of images, [images, width], in place of a worker on this machine; may be nil.
+	// Remote computes the features of images, [images, width], in place of this process; may be nil.
 	Remote func(context.Context, workercmd.Network, []dataset.Image) ([]float32, error)
 }
 
@@ -120,11 +120,10 @@ func (c Config) run(ctx context.Context, opened parts) (*Result, error) {
 		return nil, err
 	}
 	var features []float32
+	var name string
 	if model != nil {
-		bar := c.Progress("extracting features", "images")
-		features, err = model.features(ctx, all.Images, all.Long(), bar.Set)
-		bar.Close()
-		if err != nil {
+		name = cmp.Or(c.Model, DefaultModel)
+		if features, err = c.features(ctx, model, all); err != nil {
 			return nil, err
 		}
 	}
@@ -139,9 +138,7 @@ func (c Config) run(ctx context.Context, opened parts) (*Result, error) {
 		note(text)
 	}
 	r.Notes = notes
-	if model != nil {
-		r.Model = cmp.Or(c.Model, DefaultModel)
-	}
+	r.Model = name
 	return r, nil
 }
 

@@ -26,6 +26,7 @@ type Collection struct {
 	paths      []string
 	unreadable []Finding
 	omitted    int // by Only
+	side       int // the median shorter side, in the last source that is not for measuring
 	shapes     imagefile.Shapes
 }
 
@@ -56,6 +57,9 @@ func (c *Collection) Add(ctx context.Context, s *dataset.Source, folder string, 
 	}
 	for _, r := range s.Refused {
 		refuse(r.Origin, r.Reason)
+	}
+	if !test {
+		c.side = survey.Side
 	}
 	labels := c.match(s.Classes)
 	for i, m := range s.Images {
@@ -97,13 +101,50 @@ func (c *Collection) match(classes []string) []int {
 
 // Only returns the part of the collection that has features, and these as a matrix. They are given by the images' sums.
 func (c *Collection) Only(features map[string][]float32) (part *Collection, matrix []float32) {
-	part = &Collection{Classes: c.Classes, unreadable: slices.Clone(c.unreadable)}
+	part, matrix, _ = c.With(func(take func(string, []float32) error) error {
+		for sum, row := range features {
+			_ = take(sum, row) // which does not fail
+		}
+		return nil
+	})
+	return part, matrix
+}
+
+// With is Only for features that are streamed, so that the matrix is their only copy in memory. It reads them twice.
+func (c *Collection) With(features func(take func(sum string, row []float32) error) error) (part *Collection, matrix []float32, err error) {
+	rows, width := map[string][]int{}, 0 // of the matrix, by sum
+	err = features(func(sum string, row []float32) error {
+		rows[sum], width = nil, len(row)
+		return nil
+	})
+	if err != nil {
+		return nil, nil, err
+	}
+	var kept []int
 	for i, p := range c.Pictures {
-		if row, ok := features[p.Sum]; ok {
-			part.Images, part.Pictures, part.paths = append(part.Images, c.Images[i]), append(part.Pictures, p), append(part.paths, c.paths[i])
-			matrix = append(matrix, row...)
+		if others, ok := rows[p.Sum]; ok {
+			rows[p.Sum], kept = append(others, len(kept)), append(kept, i)
 		}
 	}
-	part.omitted = len(c.Pictures) - len(part.Pictures)
-	return part, matrix
+	part = &Collection{Classes: c.Classes, Images: pick(c.Images, kept), Pictures: pick(c.Pictures, kept), paths: pick(c.paths, kept)}
+	part.unreadable, part.omitted = slices.Clone(c.unreadable), len(c.Pictures)-len(kept)
+	matrix = slices.Grow(matrix, len(kept)*width)[:len(kept)*width]
+	return part, matrix, features(func(sum string, row []float32) error {
+		for _, at := range rows[sum] {
+			copy(matrix[at*width:], row)
+		}
+		return nil
+	})
+}
+
+// pick returns the values at some ascending indices, without a copy if that is all of them.
+func pick[T any](values []T, indices []int) []T {
+	if len(indices) == len(values) {
+		return slices.Clip(values)
+	}
+	picked := make([]T, len(indices))
+	for i, index := range indices {
+		picked[i] = values[index]
+	}
+	return picked
 }

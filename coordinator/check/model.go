@@ -3,15 +3,13 @@ package check
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
-	"strings"
 
+	"pupil/internal/app/extract"
 	"pupil/internal/base/usage"
-	"pupil/internal/kernel/transformer"
 	"pupil/internal/models/stock"
-	"pupil/internal/ops/workercmd"
-	"pupil/storage/dataset"
+	"pupil/internal/workercmd"
+	"pupil/storage/weights"
 )
 
 // What Config.Model may be, besides a model.
@@ -20,15 +18,8 @@ const (
 	None         = "none"
 )
 
-// model is a network that the worker's executable runs.
-type model struct {
-	Config
-	address string
-	int8    bool
-}
-
 // chooseModel fetches the model. Without one it returns nil, and notes what follows from that.
-func (c Config) chooseModel(ctx context.Context, note func(string)) (*model, error) {
+func (c Config) chooseModel(ctx context.Context, note func(string)) (*weights.Model, error) {
 	const without = "only pixels, file names and timestamps are compared; this finds duplicates, clips and poor quality, but not wrong labels or outliers"
 	if c.Model == None {
 		note("without a model " + without)
@@ -48,44 +39,35 @@ func (c Config) chooseModel(ctx context.Context, note func(string)) (*model, err
 	for _, text := range found.Notes {
 		c.Notice("note: " + text)
 	}
-	return &model{c, cmp.Or(found.Pinned(), c.Model), c.Model == "" && transformer.QuantizingPays()}, nil // what int8 does to other networks is not known
+	return found, nil
 }
 
-// features returns those of images that can be decoded, [images, width]. They go through the feature cache.
-func (m *model) features(ctx context.Context, images []dataset.Image, whole bool, progress func(done, total int)) ([]float32, error) {
-	network := workercmd.Network{Address: m.address, Size: m.Size, Int8: m.int8, Whole: whole}
-	if m.Remote != nil {
-		return m.Remote(ctx, network, images)
+// features returns those of a collection's images, [images, width].
+func (c Config) features(ctx context.Context, model *weights.Model, all *Collection) ([]float32, error) {
+	spec := extract.Choose(model, c.Model, all.side, all.Long())
+	spec.Size = cmp.Or(c.Size, spec.Size)
+	if c.Remote != nil {
+		return c.Remote(ctx, workercmd.Network(spec), all.Images)
 	}
-	worker := workercmd.Command{Binary: m.WorkerBinary, Note: func(text string) {
-		if strings.HasPrefix(text, "the feature cache") {
-			m.Notice("note: " + text)
-		}
-	}}
-	read := func(yield func([]byte, error) bool) {
-		for _, image := range images {
-			data, err := image.Read(ctx)
-			if err != nil {
-				err = fmt.Errorf("read %s: %w", image.Origin, err)
-			}
-			if !yield(data, err) {
-				return
-			}
-		}
+	x, err := extract.Open(ctx, spec)
+	if err != nil {
+		return nil, err
 	}
-	var features []float32
-	err := worker.Features(ctx, network, read, func(row []float32) {
-		if features == nil {
-			features = make([]float32, 0, len(images)*len(row))
+	read := func(i int) ([]byte, error) {
+		data, err := all.Images[i].Read(ctx)
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", all.Images[i].Origin, err)
 		}
+		return data, nil
+	}
+	features, bar := make([]float32, 0, len(all.Images)*x.Width()), c.Progress("extracting features", "images")
+	err = x.Each(ctx, len(all.Images), read, func(i int, row []float32) {
 		features = append(features, row...)
-		progress(len(features)/len(row), len(images))
+		bar.Set(i+1, len(all.Images))
 	})
-	if refusal, ok := errors.AsType[*workercmd.Refusal](err); ok {
-		err = fmt.Errorf("compute features: %w", err)
-		if refusal.WrongUse {
-			err = usage.Mark(err)
-		}
+	bar.Close()
+	if warning := x.Cache.Warning(); warning != "" {
+		c.Notice("note: " + warning)
 	}
 	return features, err
 }

@@ -1,17 +1,13 @@
 package dash
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
-	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -20,6 +16,7 @@ import (
 	"pupil/coordinator/job"
 	"pupil/coordinator/stage"
 	"pupil/internal/base/disk"
+	"pupil/internal/workercmd"
 )
 
 // The times and bounds of contact sheets.
@@ -81,7 +78,7 @@ func (s *Site) views(w http.ResponseWriter, r *http.Request, leader *control.Ser
 	return nil
 }
 
-// draw lets a worker process draw a job's views: it has the augmentation.
+// draw lets a worker process draw a job's views, so that a cluster's coordinator never holds a teacher in memory.
 func draw(ctx context.Context, worker string, spec *job.Spec, run string) ([]byte, error) {
 	if worker == "" {
 		return nil, errors.New("no worker executable was found next to this coordinator to draw the views; use coordinator views JOB.yaml on another machine")
@@ -101,15 +98,12 @@ func draw(ctx context.Context, worker string, spec *job.Spec, run string) ([]byt
 	}
 	ctx, cancel := context.WithTimeout(ctx, drawTime)
 	defer cancel()
-	cmd := exec.CommandContext(ctx, worker, "views", file, "--out", image)
+	cmd := workercmd.Command{Binary: worker, Args: []string{"views", file, "--out", image}}
 	if stage.Needed(spec) {
 		cmd.Args = append(cmd.Args, "--storage", run)
 	}
-	cmd.Env = slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "PUPIL_CONFIG=") }) // its keys are this program's
-	var said bytes.Buffer
-	cmd.Stdout, cmd.Stderr = &said, &said
-	if err := cmd.Run(); err != nil {
-		return nil, fmt.Errorf("the views cannot be drawn here: %.2000s (%w)", bytes.TrimSpace(said.Bytes()), err)
+	if err := cmd.Run(ctx); err != nil {
+		return nil, fmt.Errorf("the views cannot be drawn here: %.2000s", err)
 	}
 	info, err := os.Stat(image)
 	if err == nil && info.Size() > mostBytes {

@@ -16,6 +16,12 @@ func (d *decoder) defaults(s *Spec) {
 	v := reflect.ValueOf(s).Elem()
 	d.fill(v, v, "", false)
 	d.fill(v, v, "", true)
+	if !s.Trains() && s.Steps == 0 && s.Epochs == 0 { // it needs no keys of training, but released builds check them
+		s.Steps, s.Batch, s.Lanes = 1, 1, 1
+		if _, written := d.written["loss"]; !written {
+			s.Loss[0].Features = FeaturesLogits
+		}
+	}
 	if s.derives() {
 		d.derive(&s.Views)
 	}

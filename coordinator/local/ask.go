@@ -2,21 +2,29 @@ package local
 
 import (
 	"context"
-	"errors"
+	"runtime/debug"
 
-	"pupil/internal/ops/workercmd"
+	"pupil/coordinator/job"
+	"pupil/internal/app/dryrun"
 )
 
-// Refusal asks a worker whether it would take a job whose data and weights can be reached from here, as training begins with it: "" is yes, else
-// it says what does not fit. The networks and their widths are known to the worker alone.
-func Refusal(ctx context.Context, binary, jobFile string, overrides []string) (string, error) {
-	args := []string{"inspect", jobFile, "--json"}
-	for _, o := range overrides {
-		args = append(args, "--set", o)
+// Refusal says why a worker would not take a job whose data and weights can be reached from here, or returns "" if it would. The second argument is ignored.
+func Refusal(ctx context.Context, _, jobFile string, overrides []string) (string, error) {
+	spec, err := job.LoadWith(jobFile, overrides)
+	if err != nil {
+		return err.Error(), nil
 	}
-	err := workercmd.Command{Binary: binary, Args: args}.Run(ctx)
-	if refusal, ok := errors.AsType[*workercmd.Refusal](err); ok {
-		return refusal.Message, nil
+	return dryRun(ctx, spec)
+}
+
+func dryRun(ctx context.Context, spec *job.Spec) (refusal string, err error) {
+	defer debug.FreeOSMemory() // the workers need it for their own copies of the networks
+	j, err := dryrun.Open(ctx, spec)
+	if err == nil {
+		_, err = j.Networks(0, "")
 	}
-	return "", err
+	if err != nil && ctx.Err() == nil {
+		return err.Error(), nil
+	}
+	return "", context.Cause(ctx)
 }

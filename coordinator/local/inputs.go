@@ -27,7 +27,7 @@ func pin(ctx context.Context, c Config, earlier *job.Spec) (*job.Spec, error) {
 	return s, nil
 }
 
-// checkInputs looks at the data and the weights of a job before it starts, and asks a worker where it can see the same. run is the storage of a run
+// checkInputs looks at the data and the weights of a job before it starts, and opens it as a worker would. run is the storage of a run
 // that continues, or nil.
 func checkInputs(ctx context.Context, c Config, run storage.Bucket) error {
 	s, notice := c.Spec, c.notice
@@ -62,7 +62,7 @@ func checkInputs(ctx context.Context, c Config, run storage.Bucket) error {
 	if !s.Here() || c.Resume {
 		return nil // the first worker says it
 	}
-	refusal, err := Refusal(ctx, c.WorkerBinary, c.JobFile, c.Overrides)
+	refusal, err := dryRun(ctx, s)
 	if err == nil && refusal != "" {
 		err = refuse("%s: %s", c.JobFile, refusal)
 	}

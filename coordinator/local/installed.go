@@ -6,7 +6,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"pupil/internal/ops/workercmd"
+	"pupil/internal/workercmd"
 )
 
 // WorkerBinary is the path of the worker binary: next to this one or on PATH, unless told otherwise.

@@ -75,7 +75,7 @@ func (f *Failure) Error() string {
 // and only its evaluation failed or was interrupted, there are a Summary and an error.
 func Run(ctx context.Context, c Config, stop <-chan struct{}) (*Summary, error) {
 	if !c.Spec.Trains() {
-		return nil, refuse("teacher.only requires a cluster (coordinator submit); on one machine, use worker look or worker extract")
+		return nil, refuse("teacher.only requires a cluster (coordinator submit); on one machine, use worker preview or worker extract")
 	}
 	if !c.Resume {
 		var err error

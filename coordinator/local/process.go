@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"pupil/internal/base/system"
-	"pupil/internal/ops/workercmd"
+	"pupil/internal/workercmd"
 )
 
 // process is a worker process of this machine.

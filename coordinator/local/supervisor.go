@@ -14,7 +14,7 @@ import (
 
 	"pupil/coordinator/control"
 	"pupil/coordinator/wire"
-	"pupil/internal/ops/workercmd"
+	"pupil/internal/workercmd"
 )
 
 // supervisor starts the worker processes of a run, and looks after them. One that dies is replaced by a new one, a bounded number of times.

@@ -102,7 +102,7 @@ func Make(ctx context.Context, c Config) (*Result, error) {
 	defer remove()
 	m := &maker{Config: c, work: work, result: &Result{Job: filepath.Join(c.Folder, File), LeftOut: []LeftOut{}, Warnings: []string{}}}
 	if err := m.make(ctx, jobName(filepath.Base(folder))); err != nil {
-		return nil, err
+		return nil, renamed{err, filepath.Base(work), filepath.Base(folder)}
 	}
 	if err := os.Chmod(work, 0o755); err != nil { // it was private
 		return nil, fmt.Errorf("make %s: %w", c.Folder, err)
@@ -112,6 +112,15 @@ func Make(ctx context.Context, c Config) (*Result, error) {
 	}
 	return m.result, nil
 }
+
+// renamed is an error that names the job's folder in place of the hidden one that it is made in.
+type renamed struct {
+	error
+	work, folder string
+}
+
+func (r renamed) Error() string { return strings.ReplaceAll(r.error.Error(), r.work, r.folder) }
+func (r renamed) Unwrap() error { return r.error }
 
 // move gives a folder its place, where an empty one may be.
 func move(from, to string) error {

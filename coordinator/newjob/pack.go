@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"pupil/coordinator/check"
+	"pupil/coordinator/job"
 	"pupil/coordinator/recipe"
 	"pupil/internal/base/disk"
 	"pupil/internal/base/usage"
@@ -25,6 +26,8 @@ type maker struct {
 	noHub  error     // why the hub is not asked again; nil: it is
 	until  time.Time // when the teachers' time is over
 	inputs inputs
+
+	features func(take func(sum string, features []float32) error) error // streams the teacher's; nil: there are none
 }
 
 func (m *maker) make(ctx context.Context, name string) error {
@@ -82,6 +85,30 @@ func (m *maker) make(ctx context.Context, name string) error {
 		m.warn("%s", text)
 	}
 	return m.write(r)
+}
+
+// draft is the job of a wish, before it has a length.
+func (m *maker) draft(w recipe.Wish) (*job.Spec, error) {
+	r, err := recipe.Choose(w)
+	if err != nil {
+		return nil, usage.Mark(err)
+	}
+	return m.spec(r, nil)
+}
+
+// spec is the job of a recipe as it stands, with overrides.
+func (m *maker) spec(r *recipe.Recipe, overrides []string) (*job.Spec, error) {
+	data, err := r.Encode()
+	if err != nil {
+		return nil, err
+	}
+	spec, err := job.Decode(data, m.result.Job, overrides)
+	if err != nil {
+		return nil, err
+	}
+	folder, err := filepath.Abs(m.work)
+	spec.Resolve(folder)
+	return spec, err
 }
 
 func (m *maker) write(r *recipe.Recipe) error {

@@ -2,21 +2,16 @@ package newjob
 
 import (
 	"context"
-	"encoding/json"
-	"errors"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 
 	"pupil/coordinator/check"
 	"pupil/coordinator/recipe"
+	"pupil/coordinator/wire"
 	"pupil/storage/dataset"
 	"pupil/storage/location"
 )
-
-// featuresFile is in the job's folder while it is made: what the teacher has seen.
-const featuresFile = "features.jsonl"
 
 // review checks the images as `coordinator check` does, with the features that the teacher has computed anyway. It holds the series that these
 // show out whole, and leaves for the run what bears on its accuracies.
@@ -58,42 +53,23 @@ func (m *maker) review(ctx context.Context, w *recipe.Wish) error {
 // check reviews the images that the teacher has seen, or else all by their pixels.
 func (m *maker) check(ctx context.Context) (*check.Result, error) {
 	p := &m.inputs
-	features, err := takeFeatures(filepath.Join(m.work, featuresFile))
-	if err != nil {
-		return nil, fmt.Errorf("read the teacher's features: %w", err)
-	}
-	if seen, matrix := p.all.Only(features); len(seen.Pictures) > 0 {
-		return seen.Review(ctx, matrix, 0)
+	if m.features != nil {
+		seen, matrix, err := p.all.With(m.features)
+		if err != nil {
+			return nil, fmt.Errorf("read the teacher's features: %w", err)
+		}
+		m.features = nil // and with them the teacher's weights
+		if err := os.RemoveAll(filepath.Join(m.work, wire.FeaturesFolder)); err != nil {
+			return nil, err
+		}
+		if len(seen.Pictures) > 0 {
+			return seen.Review(ctx, matrix, 0)
+		}
 	}
 	if p.pixels != nil && p.pixels.Pictures == len(p.all.Pictures) {
 		return p.pixels, nil
 	}
 	return p.all.Review(ctx, nil, 0)
-}
-
-// takeFeatures reads features by their images' sums, and removes their file. There are none if no teacher has looked.
-func takeFeatures(file string) (map[string][]float32, error) {
-	f, err := os.Open(file)
-	if errors.Is(err, os.ErrNotExist) {
-		return nil, nil
-	} else if err != nil {
-		return nil, err
-	}
-	features := map[string][]float32{}
-	for rows := json.NewDecoder(f); err == nil; {
-		var row struct {
-			Name     string
-			Features []float32
-		}
-		if err = rows.Decode(&row); err == nil {
-			features[row.Name] = row.Features
-		}
-	}
-	f.Close()
-	if !errors.Is(err, io.EOF) {
-		return nil, err
-	}
-	return features, os.Remove(file)
 }
 
 // leaks returns the digest of the held-out images, and how many of them have their like among those to train on.

@@ -1,7 +1,7 @@
 package newjob
 
 import (
-	"bytes"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -71,21 +71,27 @@ func TestClipsAreHeldOutWhole(t *testing.T) {
 // TestScenesAreHeldOutWhole: series that only the teacher's features show change the split, if it has seen all images. Else the run is told of the leak.
 func TestScenesAreHeldOutWhole(t *testing.T) {
 	root, groups := t.TempDir(), map[string]int{}
-	var rows bytes.Buffer
+	rows := map[string][]float32{}
 	for i := range 80 {
 		data, scene := testscene.View{Scene: i, Side: 32}.PNG(t), i%20
 		testfile.Write(t, filepath.Join(root, fmt.Sprint(scene%2), fmt.Sprint(i, ".png")), data)
 		groups[dataset.Sum(data)] = scene
-		features, r := make([]float64, 32), random.New(random.PurposeTest, uint64(scene))
+		features, r := make([]float32, 32), random.New(random.PurposeTest, uint64(scene))
 		for j := range features {
-			features[j] = r.Normal()
+			features[j] = float32(r.Normal())
 		}
-		rows.Write(testfile.Marshal(t, map[string]any{"name": dataset.Sum(data), "features": features}))
+		rows[dataset.Sum(data)] = features
 	}
 	for seen, whole := range map[int]bool{64: true, 60: false} {
 		m, w := pack(t, root)
 		m.result.Look, m.result.Trials, w.Head = &wire.Look{Images: 64, Seen: seen}, make([]Trial, 2), true
-		testfile.Write(t, filepath.Join(m.work, featuresFile), rows.Bytes())
+		testfile.Write(t, filepath.Join(m.work, wire.FeaturesFolder, "pack"), []byte{0})
+		m.features = func(take func(string, []float32) error) (err error) {
+			for sum, row := range rows {
+				err = errors.Join(err, take(sum, row))
+			}
+			return err
+		}
 		if err := m.review(t.Context(), &w); err != nil {
 			t.Fatal(err)
 		}
@@ -93,7 +99,7 @@ func TestScenesAreHeldOutWhole(t *testing.T) {
 		if (torn(t, m, groups) == 0) != whole || (r.Leaked == 0) != whole || r.ChoseTeacher != whole || !r.InSeries || r.Alike <= r.Scenes || w.Pictures.Held != 16 || m.result.Train != 64 {
 			t.Errorf("%d seen: %d scenes on both sides, %+v, %+v", seen, torn(t, m, groups), r, m.result)
 		}
-		if _, err := os.Stat(filepath.Join(m.work, featuresFile)); err == nil {
+		if _, err := os.Stat(filepath.Join(m.work, wire.FeaturesFolder)); err == nil {
 			t.Error("the features stay in the job's folder")
 		}
 	}

@@ -10,10 +10,10 @@ import (
 	"slices"
 	"time"
 
-	"pupil/coordinator/job"
 	"pupil/coordinator/local"
 	"pupil/coordinator/recipe"
 	"pupil/coordinator/wire"
+	"pupil/internal/app/dryrun"
 	"pupil/internal/base/system"
 )
 
@@ -52,7 +52,7 @@ func (m *maker) fit(ctx context.Context, r *recipe.Recipe) (err error) {
 			if round > 0 && !fresh {
 				break
 			}
-			if step, teacher, err = m.measure(ctx, probe); err != nil {
+			if step, teacher, err = m.measure(ctx, r, probe); err != nil {
 				return fmt.Errorf("measure the training speed: %w", err)
 			}
 			enough = r.Fit(step, teacher)
@@ -70,20 +70,18 @@ func (m *maker) fit(ctx context.Context, r *recipe.Recipe) (err error) {
 	}
 }
 
-// needs writes the job, and asks the worker what its steps take.
-func (m *maker) needs(ctx context.Context, r *recipe.Recipe) (recipe.Needs, error) {
-	var networks []struct {
-		Batch     int64
-		Training  *struct{ Activations, Gradients int64 }
-		Inference struct{ Activations int64 }
-		Peak      struct{ Lane int64 }
+// needs finds out what the job's steps take of a worker.
+func (m *maker) needs(ctx context.Context, r *recipe.Recipe) (needs recipe.Needs, err error) {
+	spec, err := m.spec(r, r.WithoutTeacher())
+	if err != nil {
+		return needs, err
 	}
-	args := []string{"inspect"}
-	for _, override := range r.WithoutTeacher() {
-		args = append(args, "--set", override)
+	j, err := dryrun.Open(ctx, spec)
+	if err != nil {
+		return needs, err
 	}
-	var needs recipe.Needs
-	if err := m.ask(ctx, r, &networks, nil, args...); err != nil {
+	networks, err := j.Networks(0, "")
+	if err != nil {
 		return needs, err
 	}
 	for _, n := range networks {
@@ -93,21 +91,20 @@ func (m *maker) needs(ctx context.Context, r *recipe.Recipe) (recipe.Needs, erro
 		}
 		needs.Shared += n.Peak.Lane - activations - gradients
 		needs.Lane += gradients
-		needs.Picture += activations / max(1, n.Batch)
+		needs.Picture += activations / int64(max(1, n.Batch))
 		needs.Gradients += gradients
 	}
 	return needs, nil
 }
 
 // measure trains the job for some steps, as `coordinator run` would, and returns the seconds of a step and the teacher's share in them.
-func (m *maker) measure(ctx context.Context, more []string) (step, teacher float64, err error) {
+func (m *maker) measure(ctx context.Context, r *recipe.Recipe, more []string) (step, teacher float64, err error) {
 	const (
 		steps = 60
 		long  = 10 * time.Second
 	)
-	file := filepath.Join(m.work, File)
 	overrides := append([]string{fmt.Sprintf("steps=%d", steps), "dataset.test=", "checkpoint.every=1000000"}, more...)
-	spec, err := job.LoadWith(file, overrides)
+	spec, err := m.spec(r, overrides)
 	if err != nil {
 		return 0, 0, err
 	}
@@ -115,7 +112,7 @@ func (m *maker) measure(ctx context.Context, more []string) (step, teacher float
 	defer os.RemoveAll(storage)
 	watch := &stopwatch{bar: m.Progress("measuring", "steps"), until: time.Now().Add(long), stop: make(chan struct{})}
 	_, err = local.Run(ctx, local.Config{
-		Spec: spec, Program: os.Args[0], LogLevel: "warn", JobFile: file, Overrides: overrides, Storage: storage, Workers: 1, MinWorkers: 1, Threads: m.measuring(),
+		Spec: spec, Program: os.Args[0], LogLevel: "warn", JobFile: m.result.Job, Overrides: overrides, Storage: storage, Workers: 1, MinWorkers: 1, Threads: m.measuring(),
 		WorkerBinary: m.WorkerBinary, Version: m.Version, Display: watch, Logger: m.Logger,
 	}, watch.stop)
 	watch.bar.Close()

@@ -9,9 +9,10 @@ import (
 
 	"pupil/coordinator/recipe"
 	"pupil/coordinator/wire"
+	"pupil/internal/app/extract"
 	"pupil/internal/base/plural"
-	"pupil/internal/base/usage"
 	"pupil/internal/models/stock"
+	"pupil/storage/dir"
 )
 
 // SheetFile is in the job's folder, and shows the unlabelled images that each class has caught.
@@ -76,7 +77,7 @@ func pace(look *wire.Look) float64 {
 // try measures the teacher of a wish on so many labelled images, or on as many as the minutes allow.
 func (m *maker) try(ctx context.Context, w recipe.Wish, images int, minutes float64) (*wire.Look, error) {
 	w.Labelled = images
-	return m.watch(ctx, w, "trying "+w.Teacher.Architecture, minutes, "--trial")
+	return m.extract(ctx, w, "trying "+w.Teacher.Architecture, extract.TeachConfig{Trial: true, Minutes: minutes})
 }
 
 // challenge tries SigLIP on the images of DINOv2's trial if it could see all others in time, and takes it if it is clearly better. It returns the trial
@@ -141,7 +142,7 @@ func rivalMinutes(first *wire.Look, needed int, downloaded bool) float64 {
 
 // sort has the teacher look at the images, which fills the feature cache for the run, and reports what it makes of them. each is its pace, if that is known.
 func (m *maker) sort(ctx context.Context, w *recipe.Wish, each float64) (minutes float64, err error) {
-	look, err := m.watch(ctx, *w, "extracting features", m.left(), "--sheet", filepath.Join(m.work, SheetFile), "--features", filepath.Join(m.work, featuresFile))
+	look, err := m.extract(ctx, *w, "extracting features", extract.TeachConfig{Minutes: m.left(), Sheet: filepath.Join(m.work, SheetFile), HeldOut: true})
 	if err != nil {
 		return 0, err
 	}
@@ -174,16 +175,24 @@ func (m *maker) sort(ctx context.Context, w *recipe.Wish, each float64) (minutes
 	return minutes, nil
 }
 
-// watch runs worker look on the job of a wish, for at most so many minutes.
-func (m *maker) watch(ctx context.Context, w recipe.Wish, doing string, minutes float64, args ...string) (*wire.Look, error) {
-	r, err := recipe.Choose(w)
+// extract runs the teacher of a wish on its images.
+func (m *maker) extract(ctx context.Context, w recipe.Wish, doing string, c extract.TeachConfig) (*wire.Look, error) {
+	spec, err := m.draft(w)
 	if err != nil {
-		return nil, usage.Mark(err)
+		return nil, err
 	}
-	look, bar := &wire.Look{}, m.Progress(doing, "images")
+	if c.Store, err = dir.New(filepath.Join(m.work, wire.FeaturesFolder)); err != nil {
+		return nil, err
+	}
+	bar := m.Progress(doing, "images")
 	defer bar.Close()
-	if err := m.ask(ctx, r, look, bar.Set, append([]string{"look", "--progress", "--minutes", fmt.Sprint(minutes)}, args...)...); err != nil {
+	c.Progress = bar.Set
+	lesson, err := extract.Teach(ctx, spec, c)
+	if err != nil {
 		return nil, fmt.Errorf("extract the teacher's features: %w", err)
 	}
-	return look, nil
+	if !c.Trial {
+		m.features = lesson.Features
+	}
+	return new(lesson.Look), nil
 }

@@ -11,6 +11,7 @@ import (
 
 	"pupil/coordinator/recipe"
 	"pupil/coordinator/wire"
+	"pupil/internal/app/dryrun"
 	"pupil/internal/base/disk"
 	"pupil/internal/base/usage"
 	"pupil/internal/kernel"
@@ -141,17 +142,19 @@ func (m *maker) quantize(ctx context.Context, w *recipe.Wish) error {
 	if t := w.Teacher; t == nil || t.Patch == 0 && !kernel.QuantizingPays() || t.Patch > 0 && !transformer.QuantizingPays() {
 		return nil
 	}
-	r, err := recipe.Choose(*w)
+	spec, err := m.draft(*w)
 	if err != nil {
-		return usage.Mark(err)
+		return err
 	}
-	var networks [2]struct {
-		Change struct{ Median float64 } `json:"int8_change"`
+	j, err := dryrun.Open(ctx, spec)
+	if err != nil {
+		return err
 	}
-	if err := m.ask(ctx, r, &networks, nil, "inspect", "--int8"); err != nil {
+	change, err := j.QuantizedChange(ctx)
+	if err != nil {
 		return fmt.Errorf("measure the effect of int8 on the teacher: %w", err)
 	}
-	if w.Change = networks[1].Change.Median; w.Change > most {
+	if w.Change = change.Median; w.Change > most {
 		m.Notice(fmt.Sprintf("%s runs in float32, because int8 would change its features on your images by %.1f%%", w.Teacher.Architecture, 100*w.Change))
 	}
 	w.Int8 = w.Change <= most

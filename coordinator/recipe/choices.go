@@ -8,6 +8,7 @@ import (
 
 	"pupil/coordinator/job"
 	"pupil/internal/base/plural"
+	"pupil/internal/learn/feature"
 )
 
 // networks lists the students for a wish, the best one first, and each next one faster.
@@ -120,10 +121,10 @@ func (r *Recipe) writeModel(key, hashKey string, m *Model, why string) {
 func (r *Recipe) writeTeacher() {
 	w, f := r.request, &r.file
 	r.writeModel("teacher.model", "teacher.sha256", w.Teacher, "the trained network to learn from")
-	const reduced = 128 // pixels at which a network for ImageNet is nearly as good on small images (docs/loss.md)
+	reduced := feature.InputSize(w.Teacher.Size, w.Teacher.Patch, w.Pictures.Side)
 	size, why := w.Teacher.Size, "input size in pixels; it works best at the size that it was trained with"
-	if general := w.Teacher.Outputs == 0 || w.Teacher.Outputs == 1000; general && !w.answers() && w.Pictures.Side <= reduced && size > reduced {
-		size, why = reduced-reduced%max(1, w.Teacher.Patch), fmt.Sprintf("input size in pixels; its native %d would be slower and add no detail", size)
+	if general := w.Teacher.Outputs == 0 || w.Teacher.Outputs == 1000; general && !w.answers() && size > reduced {
+		size, why = reduced, fmt.Sprintf("input size in pixels; its native %d would be slower and add no detail", size)
 	}
 	if size >= least && size <= largest { // without the key, a bare file of weights would see the student's size
 		f.set("teacher.size", size, why)
@@ -139,14 +140,14 @@ func (r *Recipe) writeTeacher() {
 		f.set("teacher.head.fit", true, "extract features once, and fit a classifier on them that labels the images")
 		f.set("teacher.head.information", 1, "also fit it to the unlabelled images, by prior mutual information")
 	}
-	if w.Head && w.Pictures.rare() {
+	if w.Head && w.Pictures.balance() == 1 {
 		f.set("teacher.head.balance", 1, "images of rare classes count more")
 	}
 	if w.Labelled > 0 {
 		f.set("teacher.head.labelled", w.Labelled, "labelled images that it has time to process")
 	}
 	if w.Prompt != "" {
-		f.set("teacher.head.prompt", w.Prompt, "prompt for the class names; try others with worker look")
+		f.set("teacher.head.prompt", w.Prompt, "prompt for the class names; try others with worker preview")
 	}
 }
 
@@ -291,8 +292,8 @@ func (r *Recipe) writeLoss() {
 	if len(w.Pictures.Classes) > 1 {
 		path := term(job.TermCrossEntropy, "learn from the labels")
 		f.set(path+"label_smoothing", 0.1, "allows for wrong labels")
-		if w.Pictures.rare() {
-			f.set(path+"balance", 1, "images of rare classes count more")
+		if balance := w.Pictures.balance(); balance > 0 {
+			f.set(path+"balance", balance, "images of rare classes count more")
 		}
 	}
 }
@@ -319,7 +320,13 @@ func (r *Recipe) writeOptimizer() {
 	}
 }
 
-// rare says whether the largest class has many times the images of the smallest.
-func (p Pictures) rare() bool {
-	return len(p.Classes) > 1 && slices.Max(p.Classes) > 3*slices.Min(p.Classes)
+// balance is how far classes should be weighted equally, from 0 to 1, given how many times larger the largest is than the smallest.
+func (p Pictures) balance() float64 {
+	switch {
+	case len(p.Classes) < 2 || slices.Max(p.Classes) <= 3*slices.Min(p.Classes):
+		return 0
+	case slices.Max(p.Classes) < 5*slices.Min(p.Classes):
+		return 0.5
+	}
+	return 1
 }

@@ -16,7 +16,7 @@ import (
 
 	"pupil/coordinator/wire"
 	"pupil/internal/net/target"
-	"pupil/internal/ops/workercmd"
+	"pupil/internal/workercmd"
 	"pupil/storage/dataset"
 	"pupil/storage/weights"
 )

@@ -21,8 +21,8 @@ import (
 	"pupil/coordinator/recipe"
 	"pupil/coordinator/wire"
 	"pupil/internal/data/refit"
-	"pupil/internal/learn/feature"
-	"pupil/internal/ops/workercmd"
+	"pupil/internal/featurecache"
+	"pupil/internal/workercmd"
 	"pupil/storage/dataset"
 )
 
@@ -74,7 +74,7 @@ type Recall struct {
 
 // command is one of the worker's. Images that are tried leave nothing in the feature cache.
 func (s *Studio) command(args ...string) workercmd.Command {
-	return workercmd.Command{Binary: s.config.Worker, Args: args, Env: []string{feature.SizeVariable + "=0"}, Detached: true}
+	return workercmd.Command{Binary: s.config.Worker, Args: args, Env: []string{featurecache.SizeVariable + "=0"}, Detached: true}
 }
 
 // classify is worker classify: what a student says to images.

@@ -111,7 +111,7 @@ func (s *Studio) openAlbum() error {
 		return err
 	}
 	s.album, err = album.Open(album.Config{
-		Pictures: p.path(imagesFolder), Cache: p.path(cacheFolder), Teacher: c.Teacher, Reader: c.Reader, Worker: c.Worker, Logger: c.Logger,
+		Pictures: p.path(imagesFolder), Cache: p.path(cacheFolder), Teacher: c.Teacher, Reader: c.Reader, Logger: c.Logger,
 		Renamed: func(class, name string) {
 			if err := p.renamedOutside(class, name); err != nil {
 				c.Logger.Error("rename a class of the students", "err", err)

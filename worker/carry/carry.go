@@ -14,7 +14,7 @@ import (
 	"pupil/internal/base/plural"
 	"pupil/internal/base/sleep"
 	"pupil/internal/data/refit"
-	"pupil/internal/learn/feature"
+	"pupil/internal/featurecache"
 	"pupil/internal/ops/metrics"
 	"pupil/internal/ops/tracing"
 	"pupil/storage"
@@ -39,10 +39,10 @@ type Trainer struct {
 	TeacherCache *diskcache.Cache // of teachers' outputs; nil: none
 	RepeatCache  *diskcache.Cache // for jobs with views.repeat where there is no TeacherCache; nil: the default
 
-	FeatureCache *feature.Cache // for jobs with teacher.head; nil: none
+	FeatureCache *featurecache.Cache // for jobs with teacher.head; nil: none
 
-	opening *opening // of the run that was worked on last; nil: none
-	look    *look    // of the agent's goroutine for looks; nil: none
+	opening    *opening    // of the run that was worked on last; nil: none
+	extraction *extraction // of the agent's goroutine for extraction; nil: none
 }
 
 var (

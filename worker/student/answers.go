@@ -31,31 +31,39 @@ type Answers struct {
 	Strays   []int   // unlabelled images that seem to be of no class
 }
 
-// AnswersOf reads the answers from the job's run if they are there, and else computes them alone, in memory; see Looker.
-func AnswersOf(ctx context.Context, j *setup.Job, c LookConfig) (*Answers, error) {
+// AnswersOf reads the answers from the job's run if they are there, and else computes them in this process.
+func AnswersOf(ctx context.Context, j *setup.Job, c ExtractConfig) (*Answers, error) {
 	if a, err := LoadAnswers(ctx, j); a != nil || err != nil {
 		return a, err
 	}
-	labels, numbers, err := wanted(ctx, j)
+	x, err := c.extractor(ctx, j)
 	if err != nil {
 		return nil, err
 	}
-	sight, err := look(ctx, j, numbers, c)
+	numbers, err := x.byPriority()
 	if err != nil {
 		return nil, err
 	}
-	return sight.answers(ctx, j, labels)
+	s, err := x.extract(ctx, numbers, c)
+	if err != nil {
+		return nil, err
+	}
+	return s.answers(ctx)
 }
 
-// answers fits a head to what was seen. The labels are those of all images.
-func (s *Extraction) answers(ctx context.Context, j *setup.Job, labels []int) (*Answers, error) {
-	fit, err := fewshot.Fit(ctx, s.problem)
+// answers fits a head to the features.
+func (s *Extraction) answers(ctx context.Context) (*Answers, error) {
+	j, labels, problem := s.from.job, s.from.labels, s.problem(ctx)
+	if err := s.hint(ctx, &problem); err != nil {
+		return nil, err
+	}
+	fit, err := fewshot.Fit(ctx, problem)
 	if err != nil {
 		return nil, err
 	}
 	classes := j.Data.Manifest().Classes
 	a := &Answers{Extraction: s, Probabilities: fewshot.Smoothed(labels, len(classes))}
-	a.Head = &Head{Classes: classes, Width: s.problem.Width, Weights: fit.Weights, Bias: fit.Bias, Student: j.TeacherDigest}
+	a.Head = &Head{Classes: classes, Width: problem.Width, Weights: fit.Weights, Bias: fit.Bias, Student: j.TeacherDigest}
 	a.take(fit, labels)
 	return a, nil
 }

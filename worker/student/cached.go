@@ -2,16 +2,18 @@ package student
 
 import (
 	"cmp"
+	"context"
 	"crypto/sha256"
 	"slices"
 
 	"pupil/augment"
+	"pupil/internal/featurecache"
 	"pupil/internal/learn/feature"
 	"pupil/worker/nn"
 	"pupil/worker/setup"
 )
 
-// costly is the multiply-adds of an image from which on a network's results are worth a file: ResNet-18 has 1.8e9 at 224 pixels, MobileNetV2 0.3e9.
+// costly is the multiply-adds of an image from which on a network's results are worth keeping: ResNet-18 has 1.8e9 at 224 pixels, MobileNetV2 0.3e9.
 const costly = 1e9
 
 // Teacher is the teacher of a job that has one, on plain views.
@@ -31,12 +33,20 @@ func (m *Model) MultiplyAdds() (sum int64) {
 	return sum
 }
 
-// cached are the model's results in its cache, each its pooled features, logits and projection in a row; nil if it keeps none.
-func (m *Model) cached() *feature.Vectors {
-	if m.Cache == nil || m.Digest == "" || m.MultiplyAdds() < costly {
+// cached opens the model's results in its cache, or its feature maps. It returns nil if it keeps none.
+func (m *Model) cached(ctx context.Context, maps bool) *featurecache.Vectors {
+	switch {
+	case m.Cache == nil || m.Digest == "" || m.MultiplyAdds() < costly:
 		return nil
+	case maps:
+		return m.Cache.Open(ctx, m.function(), m.mapLayout())
 	}
-	return m.Cache.Of(m.function(), m.Network.Features()+m.Config.Outputs+m.Config.Projection)
+	return m.Cache.Open(ctx, m.function(), feature.Layout{Width: m.Network.Features() + m.Config.Outputs + m.Config.Projection})
+}
+
+func (m *Model) mapLayout() feature.Layout {
+	rows, columns, channels := m.Network.FeatureMap()
+	return feature.Layout{Width: rows * columns * channels, Half: true}
 }
 
 // function is all that the model's results depend on besides the image and the kernels.
@@ -59,11 +69,10 @@ func cacheKeys(data []byte, by augment.Decoding) (common, own []byte) {
 }
 
 // row is what the cache keeps of a result.
-func (r *Result) row() []float32 { return slices.Concat(r.Pooled, r.Logits, r.Projection) }
+func (r *Result) row() []float32 { return slices.Concat(r.Pooled, r.Logits, r.Projection, r.Map) }
 
 // fromRow fills a result from the cache.
 func (m *Model) fromRow(to *Result, row []float32) {
-	to.Cached = true
 	to.Pooled = next(&row, m.Network.Features())
 	if m.Config.Outputs > 0 {
 		to.Logits = next(&row, m.Config.Outputs)

@@ -2,20 +2,23 @@ package student_test
 
 import (
 	"fmt"
+	"math"
 	"os"
 	"reflect"
+	"slices"
 	"testing"
 
 	"pupil/augment"
-	"pupil/internal/learn/feature"
+	"pupil/internal/featurecache"
 	"pupil/internal/tools/testfile"
+	"pupil/internal/tools/testscene"
 	"pupil/worker/nn"
 	"pupil/worker/student"
 	"pupil/worker/student/images"
 )
 
 // costly is an untrained network of few weights, and just enough multiply-adds for the cache.
-func costly(t *testing.T, cache *feature.Cache, change func(*nn.ModelConfig)) *student.Model {
+func costly(t *testing.T, cache *featurecache.Cache, change func(*nn.ModelConfig)) *student.Model {
 	t.Helper()
 	c := nn.ModelConfig{Config: nn.Config{Architecture: "resnet18_cifar", Width: 0.25, Outputs: 7, Size: 176, Channels: 3, Projection: 5}}
 	if change != nil {
@@ -55,7 +58,7 @@ func streamed(t *testing.T, m *student.Model, seeds ...uint64) (results []studen
 func TestCacheComputesOnlyWhatIsNew(t *testing.T) {
 	t.Parallel()
 	for _, outputs := range []int{7, 0} {
-		cache := feature.New(t.TempDir(), 1e9)
+		cache := featurecache.New(t.TempDir(), 1e9)
 		change := func(c *nn.ModelConfig) { c.Outputs = outputs }
 		want, _ := streamed(t, costly(t, nil, change), 1, 2, 3)
 		streamed(t, costly(t, cache, change), 2)
@@ -76,7 +79,7 @@ func TestCacheAcrossDecodings(t *testing.T) {
 	t.Parallel()
 	webp := testfile.Read(t, "../../augment/testdata/lossy.webp")
 	for _, order := range [][2]augment.Decoding{{augment.Interpolated, augment.Repeated}, {augment.Repeated, augment.Interpolated}} {
-		m, hits := costly(t, feature.New(t.TempDir(), 1e9), nil), ""
+		m, hits := costly(t, featurecache.New(t.TempDir(), 1e9), nil), ""
 		for _, by := range []augment.Decoding{order[0], order[1], order[0]} {
 			items := []images.Item{images.Of("png", -1, picture(t, 1, 30, 20)), images.Of("webp", -1, webp)}
 			items[0].Decoding, items[1].Decoding = by, by
@@ -95,7 +98,7 @@ func TestCacheAcrossDecodings(t *testing.T) {
 
 func TestCacheTellsModelsApart(t *testing.T) {
 	t.Parallel()
-	cache := feature.New(t.TempDir(), 1e9)
+	cache := featurecache.New(t.TempDir(), 1e9)
 	streamed(t, costly(t, cache, nil), 1)
 	others := map[string]*student.Model{
 		"size":       costly(t, cache, func(c *nn.ModelConfig) { c.Size = 184 }),
@@ -114,7 +117,7 @@ func TestCacheTellsModelsApart(t *testing.T) {
 
 func TestCacheLeavesOut(t *testing.T) {
 	folder := t.TempDir()
-	cache := feature.New(folder, 1e9)
+	cache := featurecache.New(folder, 1e9)
 	cheap, nameless, plain := costly(t, cache, func(c *nn.ModelConfig) { c.Size = 64 }), costly(t, cache, nil), costly(t, cache, nil)
 	nameless.Digest = ""
 	viewed, err := plain.With(plain.View())
@@ -125,6 +128,35 @@ func TestCacheLeavesOut(t *testing.T) {
 		streamed(t, m, 1)
 		if found, err := os.ReadDir(folder); err != nil || len(found) > 0 {
 			t.Fatalf("%s: the cache has %v, %v", what, found, err)
+		}
+	}
+}
+
+func TestMapsAreTheSameFromTheCache(t *testing.T) {
+	t.Parallel()
+	m := costly(t, featurecache.New(t.TempDir(), 1e9), nil)
+	set := images.FromItems(nil, images.Of("a.png", -1, testscene.View{Side: 64}.PNG(t)))
+	var results []student.Result
+	for _, maps := range []bool{false, true, true} {
+		err := m.Stream(t.Context(), set, student.StreamConfig{Maps: maps}, func(r student.Result) error {
+			results = append(results, r)
+			return nil
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	pooled, computed, cached := results[0].Pooled, results[1], results[2]
+	if computed.Cached || !cached.Cached || !slices.Equal(computed.Map, cached.Map) {
+		t.Errorf("the maps differ, or cached is %t and then %t", computed.Cached, cached.Cached)
+	}
+	mean := make([]float64, len(pooled))
+	for i, v := range computed.Map {
+		mean[i%len(mean)] += float64(v) * float64(len(mean)) / float64(len(computed.Map))
+	}
+	for c, want := range pooled {
+		if math.Abs(mean[c]-float64(want)) > 1e-3*float64(want)+1e-6 {
+			t.Fatalf("channel %d of the map has the mean %v, but is pooled to %v", c, mean[c], want)
 		}
 	}
 }

@@ -2,55 +2,13 @@ package student
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
-	"time"
 
-	"pupil/coordinator/job"
 	"pupil/coordinator/wire"
 	"pupil/internal/learn/fewshot"
-	"pupil/worker/setup"
-	"pupil/worker/student/images"
 	"pupil/worker/student/verdict"
 )
-
-// Features hands on the features that the teacher has computed, each with the sum of its image.
-func (s *Extraction) Features(take func(sum string, features []float32) error) error {
-	for i, sum := range s.sums {
-		if err := take(sum, s.problem.Features[i*s.problem.Width:][:s.problem.Width]); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// LookAt has a job's teacher look at more images, as long as it has time, and hands their features on likewise.
-func LookAt(ctx context.Context, j *setup.Job, set *images.Set, c LookConfig, take func(sum string, features []float32) error) error {
-	over, enough := func() bool { return !c.Until.IsZero() && time.Now().After(c.Until) }, errors.New("the time limit was reached")
-	teacher, err := Teacher(j)
-	if err != nil || over() {
-		return err
-	}
-	teacher.Int8, teacher.Cache = j.Spec.Teacher.Quantized, c.Cache
-	stream := StreamConfig{Threads: c.Threads, SkipBroken: j.Spec.Dataset.Broken == job.BrokenSkip}
-	if c.Progress != nil {
-		stream.Progress = func(done int) { c.Progress(done, set.Count) }
-	}
-	err = teacher.Stream(ctx, set, stream, func(r Result) error {
-		if r.Broken != nil {
-			return nil
-		}
-		if err := take(r.Sum, r.Pooled); err != nil || !over() {
-			return err
-		}
-		return enough
-	})
-	if errors.Is(err, enough) {
-		return nil
-	}
-	return err
-}
 
 // addEstimates adds to the figures what the run knows of new images besides the held-out ones.
 func (e *evaluation) addEstimates(ctx context.Context, m *Model, c *Classifier, f *verdict.Figures) (err error) {
@@ -83,7 +41,7 @@ func (e *evaluation) addEstimates(ctx context.Context, m *Model, c *Classifier, 
 // crossValidate measures heads on the features of two networks that have not learned the labels: the teacher, and the student before its first step.
 func (e *evaluation) crossValidate(ctx context.Context) (*wire.CrossValidation, error) {
 	j := e.job
-	trial, err := Try(ctx, j, LookConfig{Threads: e.Threads, Cache: e.Cache})
+	trial, err := Try(ctx, j, ExtractConfig{Threads: e.Threads, Cache: e.Cache})
 	if err != nil || trial.Tried == 0 {
 		return nil, err
 	}

@@ -8,7 +8,7 @@ import (
 
 	"pupil/coordinator/job"
 	"pupil/coordinator/wire"
-	"pupil/internal/learn/feature"
+	"pupil/internal/featurecache"
 	"pupil/storage"
 	"pupil/storage/dataset"
 	"pupil/worker/setup"
@@ -40,7 +40,7 @@ type Accuracies struct {
 // EvaluateConfig says how a run is evaluated.
 type EvaluateConfig struct {
 	Threads  int
-	Cache    *feature.Cache       // see Model.Cache
+	Cache    *featurecache.Cache  // see Model.Cache
 	Progress *func(status string) // is told what the evaluation is doing, after each batch of images; may be nil. A pointer keeps configs comparable
 
 	// Run gets what a finished run leaves for its user and does not have yet: a classifier next to the student, and the sheet of the
@@ -347,7 +347,7 @@ func (e *evaluation) measure(ctx context.Context, model *Model, n job.Sample) (m
 
 // teacherWithHead measures the answers that the student has learned from.
 func (e *evaluation) teacherWithHead(ctx context.Context) error {
-	a, err := AnswersOf(ctx, e.job, LookConfig{Threads: e.Threads, Cache: e.Cache})
+	a, err := AnswersOf(ctx, e.job, ExtractConfig{Threads: e.Threads, Cache: e.Cache})
 	if err != nil {
 		return err
 	}

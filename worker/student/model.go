@@ -9,7 +9,7 @@ import (
 	"sync/atomic"
 
 	"pupil/augment"
-	"pupil/internal/learn/feature"
+	"pupil/internal/featurecache"
 	"pupil/internal/net/graph"
 	"pupil/storage"
 	"pupil/storage/weights"
@@ -34,7 +34,7 @@ type Model struct {
 	Int8 bool
 
 	// Cache keeps what Stream computes, if the network is costly and has a Digest; nil: nothing is kept. It is set before the model is used.
-	Cache *feature.Cache
+	Cache *featurecache.Cache
 
 	view   *augment.Pipeline
 	frozen func() (*nn.Frozen, error) // made when it is first needed

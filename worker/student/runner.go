@@ -21,6 +21,7 @@ type Runner struct {
 	frozen *nn.Frozen
 	sizes  []int // descending, to 1
 	graphs []*nn.Inference
+	also   []nn.Output // see nn.InferenceConfig
 }
 
 // Outputs are what a network computes of some images, row-major; nil: it does not have it.
@@ -28,6 +29,8 @@ type Outputs struct {
 	Pooled     []float32 // [n, Features]
 	Logits     []float32 // [n, Outputs]
 	Projection []float32 // [n, Projection]
+
+	maps []float32
 }
 
 // NewRunner makes a Runner for batches of up to batch images.
@@ -67,7 +70,7 @@ func (r *Runner) Warm() error {
 
 func (r *Runner) graph(i int) (*nn.Inference, error) {
 	if r.graphs[i] == nil {
-		g, err := r.frozen.NewInference(nn.InferenceConfig{Batch: r.sizes[i]})
+		g, err := r.frozen.NewInference(nn.InferenceConfig{Batch: r.sizes[i], Also: r.also})
 		if err != nil {
 			return nil, err
 		}
@@ -97,6 +100,9 @@ func (r *Runner) Run(images []float32) (Outputs, error) {
 		out.Pooled = append(out.Pooled, pooled...)
 		out.Logits = append(out.Logits, logits...)
 		out.Projection = append(out.Projection, g.Output(nn.Projection)...)
+		if r.also != nil {
+			out.maps = append(out.maps, g.Output(nn.FeatureMap)...)
+		}
 		images = images[n*each:]
 	}
 	return out, nil

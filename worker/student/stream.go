@@ -11,8 +11,9 @@ import (
 	"pupil/augment"
 	"pupil/internal/base/bounded"
 	"pupil/internal/data/heif"
-	"pupil/internal/learn/feature"
+	"pupil/internal/featurecache"
 	"pupil/storage/dataset"
+	"pupil/worker/nn"
 	"pupil/worker/student/images"
 )
 
@@ -26,6 +27,7 @@ type StreamConfig struct {
 	SkipBroken bool           // an image that cannot be decoded is reported and left out; else it ends the stream
 	Progress   func(done int) // called in order; nil: nobody
 	Explain    *Explainer     // gives each Result an Explanation and an Overlay, without the cache; nil: none
+	Maps       bool           // each Result has the Map in place of the other outputs
 }
 
 // DefaultBatch keeps a batch's activations in a core's cache for small images, and is enough for large ones.
@@ -52,6 +54,7 @@ type Result struct {
 	Pooled     []float32
 	Logits     []float32 // nil without a classifier
 	Projection []float32 // nil without one
+	Map        []float32 // [rows, columns, channels], rounded to float16; see StreamConfig.Maps
 
 	Explanation *Explanation // see StreamConfig.Explain
 	Overlay     []byte       // the image with its heat map, as JPEG
@@ -80,9 +83,10 @@ func (m *Model) Stream(ctx context.Context, set *images.Set, c StreamConfig, tak
 		return err
 	}
 	m.settled.Store(true)
-	cache := m.cached()
-	if c.Explain != nil {
-		cache = nil
+	var cache *featurecache.Vectors
+	if c.Explain == nil {
+		cache = m.cached(ctx, c.Maps)
+		defer cache.Flush(ctx)
 	}
 	group, ctx := errgroup.WithContext(ctx)
 	jobs, order := make(chan *work), make(chan *work, c.Threads)
@@ -136,7 +140,7 @@ func cut(ctx context.Context, set *images.Set, batch int, send func(*work) error
 type computer struct {
 	model  *Model
 	config StreamConfig
-	cache  *feature.Vectors
+	cache  *featurecache.Vectors
 
 	runner *Runner   // made at the first cache miss, since that freezes the network
 	values []float32 // likewise: the decoded images of a batch
@@ -168,7 +172,7 @@ func (c *computer) do(ctx context.Context, w *work) error {
 		data, err := item.Read(ctx)
 		if err == nil {
 			to.Sum = dataset.Sum(data)
-			common, key, hit := c.look(to, data, item.Decoding)
+			common, key, hit := c.recall(ctx, to, data, item.Decoding)
 			if hit {
 				continue
 			}
@@ -195,17 +199,20 @@ func (c *computer) do(ctx context.Context, w *work) error {
 	return c.compute(ctx, misses)
 }
 
-// look fills a result from the cache, if the image is there.
-func (c *computer) look(to *Result, data []byte, by augment.Decoding) (common, own []byte, hit bool) {
+// recall fills a result from the cache, if the image is there.
+func (c *computer) recall(ctx context.Context, to *Result, data []byte, by augment.Decoding) (common, own []byte, hit bool) {
 	if c.cache == nil {
 		return nil, nil, false
 	}
 	common, own = cacheKeys(data, by)
-	row, hit := c.cache.Get(common)
+	row, hit := c.cache.Get(ctx, common)
 	if !hit {
-		row, hit = c.cache.Get(own)
+		row, hit = c.cache.Get(ctx, own)
 	}
-	if hit {
+	to.Cached = hit
+	if c.config.Maps {
+		to.Map = row
+	} else if hit {
 		c.model.fromRow(to, row)
 	}
 	return common, own, hit
@@ -230,6 +237,9 @@ func (c *computer) compute(ctx context.Context, misses []miss) (err error) {
 		if c.runner, err = m.NewRunner(c.config.Batch); err != nil {
 			return err
 		}
+		if c.config.Maps {
+			c.runner.also = []nn.Output{nn.FeatureMap}
+		}
 	}
 	out, err := c.runner.Run(c.values[:len(misses)*m.view.Len()])
 	if err != nil {
@@ -237,14 +247,19 @@ func (c *computer) compute(ctx context.Context, misses []miss) (err error) {
 	}
 	for _, miss := range misses {
 		to := miss.to
-		to.Pooled = next(&out.Pooled, m.Network.Features())
-		to.Logits = next(&out.Logits, m.Config.Outputs)
-		to.Projection = next(&out.Projection, m.Config.Projection)
+		if c.config.Maps {
+			to.Map = next(&out.maps, m.mapLayout().Width)
+			m.mapLayout().Round(to.Map)
+		} else {
+			to.Pooled = next(&out.Pooled, m.Network.Features())
+			to.Logits = next(&out.Logits, m.Config.Outputs)
+			to.Projection = next(&out.Projection, m.Config.Projection)
+		}
 		if err := to.check(); err != nil {
 			return err
 		}
 		if c.cache != nil {
-			c.cache.Put(context.WithoutCancel(ctx), miss.key, to.row()) // an interrupted command keeps what it has computed
+			c.cache.Put(ctx, miss.key, to.row())
 		}
 	}
 	return nil
@@ -252,7 +267,7 @@ func (c *computer) compute(ctx context.Context, misses []miss) (err error) {
 
 // check refuses what no sum or comparison can use.
 func (r *Result) check() error {
-	for _, row := range [][]float32{r.Pooled, r.Logits, r.Projection} {
+	for _, row := range [][]float32{r.Pooled, r.Logits, r.Projection, r.Map} {
 		for _, v := range row {
 			if math.IsNaN(float64(v)) || math.IsInf(float64(v), 0) {
 				return fmt.Errorf("%s: the network produced the value %v; its weights are too large, or broken", r.Name, v)

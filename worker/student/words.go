@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"pupil/internal/learn/feature"
 	"pupil/internal/models/texttower"
 	"pupil/internal/models/tokenizer"
 	"pupil/internal/net/arch"
@@ -212,13 +213,14 @@ func (w Words) spell(t *tokenizer.Tokenizer, most int) (all [][][]int, notes []s
 // embed computes the classes' vectors. The text tower is touched only for texts that are not in the cache.
 func (m *Model) embed(ctx context.Context, tower *texttower.Tower, pad int, classes [][][]int, w Words) (vectors []float32, err error) {
 	longest := len(slices.MaxFunc(slices.Concat(classes...), func(a, b []int) int { return len(a) - len(b) }))
-	kept := m.Cache.Of(map[string]any{"text tower": m.base, "pad": pad}, tower.Projection)
+	kept := m.Cache.Open(ctx, map[string]any{"text tower": m.base, "pad": pad}, feature.Layout{Width: tower.Projection})
+	defer kept.Flush(ctx)
 	var encoder *texttower.Encoder
 	for i, texts := range classes {
 		sum := make([]float32, tower.Projection)
 		for _, ids := range texts {
 			key := fmt.Append(nil, ids)
-			text, ok := kept.Get(key)
+			text, ok := kept.Get(ctx, key)
 			if !ok && encoder == nil {
 				if encoder, err = tower.NewEncoder(longest, pad, w.Threads); err != nil {
 					return nil, err

@@ -9,7 +9,6 @@ import (
 
 	"pupil/internal/learn/sorter"
 	"pupil/internal/models/stock"
-	"pupil/internal/ops/workercmd"
 )
 
 // None is the address of no model.
@@ -21,7 +20,6 @@ type Config struct {
 	Cache    string // a folder for what is computed; it may be deleted at any time between runs
 	Teacher  string // as weights.Open takes it, or None; "": DINOv2
 	Reader   string // a model with a text tower, likewise; "": SigLIP
-	Worker   string // the worker's executable
 	Logger   *slog.Logger
 
 	Renamed func(class, name string) // is told of a class whose folder has got another name; may be nil
@@ -37,7 +35,6 @@ type Settings struct {
 // Album is safe for concurrent use.
 type Album struct {
 	config                      Config
-	worker                      workercmd.Command
 	toExtract, toSort, toReview signal // wake the goroutines
 	scanning                    sync.Mutex
 	describing                  sync.Mutex
@@ -84,7 +81,7 @@ func (s signal) wait(ctx context.Context) bool {
 // Open lists the folder. Everything else waits for Run.
 func Open(c Config, s Settings) (*Album, error) {
 	a := &Album{
-		config: c, settings: s, worker: workercmd.Command{Binary: c.Worker, Detached: true},
+		config: c, settings: s,
 		toExtract: make(signal, 1), toSort: make(signal, 1), toReview: make(signal, 1),
 		listing: &Listing{}, changed: make(chan struct{}), images: map[uint64]*content{}, texts: map[string][]float32{},
 		teacher: newNetwork(c.Teacher, stock.DINOv2), reader: newNetwork(c.Reader, stock.SigLIP), sorted: &sorted{}, reviewed: &reviewed{},

@@ -8,7 +8,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"sync"
 	"testing"
 
@@ -89,10 +88,10 @@ func TestWithoutTeacher(t *testing.T) {
 	}
 }
 
-// The teacher looks at an image once, wherever it is moved, and also if the studio is started again.
-func TestLooksOnce(t *testing.T) {
+// The teacher sees an image once, wherever it is moved, and also if the studio is started again.
+func TestExtractsOnce(t *testing.T) {
 	c, renamed := folder(t), map[string]string{}
-	c.Teacher, c.Worker = testmodel.Folder(t, "dinov2"), testcluster.Build(t).Worker
+	c.Teacher = testmodel.Folder(t, "dinov2")
 	c.Renamed = func(class, name string) { renamed[class] = name }
 	a, end := run(t, c)
 	if s := a.Status(); s.Teacher.Stage != album.Done || len(s.Guesses) == 0 || len(shown(t, a, album.ShowGuesses)) != 7 {
@@ -100,7 +99,11 @@ func TestLooksOnce(t *testing.T) {
 	}
 	end()
 
-	c.Worker = "nowhere"
+	packs := func() []string {
+		found, _ := filepath.Glob(filepath.Join(c.Cache, "*", "*.f32"))
+		return found
+	}
+	before, _ := os.Stat(packs()[0])
 	a, _ = run(t, c)
 	for from, to := range map[string]string{"a": "c", "unlabelled/9.png": "b/new name.png"} {
 		if err := os.Rename(filepath.Join(c.Pictures, from), filepath.Join(c.Pictures, to)); err != nil {
@@ -114,13 +117,16 @@ func TestLooksOnce(t *testing.T) {
 	if s := a.Status(); s.Teacher.Stage != album.Done || s.Unsorted != 6 || s.Guesses["a"] > 0 || !maps.Equal(renamed, map[string]string{"a": "c"}) {
 		t.Errorf("%+v; renamed: %v", s, renamed)
 	}
+	if after, _ := os.Stat(packs()[0]); len(packs()) != 1 || !os.SameFile(before, after) {
+		t.Error("the features were extracted again")
+	}
 
 	testfile.Write(t, filepath.Join(c.Pictures, "c", "1.png"), testscene.View{Scene: 99, Side: 65}.PNG(t))
 	if err := a.Refresh(); err != nil {
 		t.Fatal(err)
 	}
 	a.Finish(t.Context())
-	if teacher := a.Status().Teacher; teacher.Stage != album.Failed || !strings.Contains(teacher.Error, "nowhere") {
-		t.Errorf("a changed picture needs the worker, and the teacher is %+v", teacher)
+	if len(packs()) != 2 {
+		t.Error("a changed image keeps its features")
 	}
 }

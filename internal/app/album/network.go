@@ -1,32 +1,37 @@
 package album
 
 import (
+	"bufio"
 	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/binary"
 	"fmt"
 	"math"
+	"os"
 	"path/filepath"
 
-	"pupil/internal/kernel/transformer"
+	"pupil/internal/app/extract"
+	"pupil/internal/learn/feature"
 	"pupil/internal/models/stock"
-	"pupil/internal/ops/workercmd"
+	"pupil/storage/dir"
 )
 
-// network is the teacher or the reader, with what it has seen. Album.mu guards its fields, but for the ledger, which is the look's.
+// network is the teacher or the reader, with what it has seen. Album.mu guards its fields, except the last two, which belong to the extracting goroutine.
 type network struct {
 	override string      // by the user; "": stock
 	stock    stock.Model // the default
 
-	workercmd.Network        // Address is "" until it is open
-	digest            string // of its weights
-	cached            bool   // the stock model needs no download
-	fetched, size     int64  // bytes of a download
-	failure           string
+	feature.Spec         // Address is "" until it is open
+	digest        string // of its weights
+	cached        bool   // the stock model needs no download
+	fetched, size int64  // bytes of a download
+	failure       string
 
 	features map[uint64][]float32 // by the images' sums; nil: not loaded
-	ledger   *ledger
+
+	store *feature.Store     // of the features, in the studio's folder
+	model *extract.Extractor // nil while there is nothing to extract, to save memory
 }
 
 func newNetwork(given string, usual stock.Model) *network {
@@ -105,53 +110,62 @@ func (a *Album) open(ctx context.Context, n *network) error {
 	if err != nil {
 		return err
 	}
-	how := workercmd.Network{Address: cmp.Or(found.Pinned(), n.override), Int8: n.override == "" && transformer.QuantizingPays()} // as init has it
+	how := extract.Choose(found, n.override, math.MaxInt, false)
 	if n == a.reader {
-		described, err := a.worker.Describe(ctx, how.Address, nil)
-		if err != nil {
+		if _, how.Projected, err = embed(ctx, how.Address, nil); err != nil {
 			return err
 		}
-		how.Projected = described.Projected
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	n.Network, n.digest, n.cached = how, found.Digest, true
+	n.Spec, n.digest, n.cached = how, found.Digest, true
 	return nil
 }
 
-// load reads the features that a network has computed with images that are cropped, or seen whole.
-func (a *Album) load(n *network, whole bool) error {
-	key := sha256.Sum256(fmt.Append(nil, n.digest, n.Int8, n.Projected, whole))
-	features := map[uint64][]float32{}
-	ledger, err := openLedger(filepath.Join(a.config.Cache, fmt.Sprintf("features-%x", key[:8])), func(sum uint64, value []byte) {
-		row := make([]float32, len(value)/4)
-		for i := range row {
-			row[i] = math.Float32frombits(binary.LittleEndian.Uint32(value[4*i:]))
+// load reads the features that a network has computed, of images that are cropped or whole.
+func (a *Album) load(ctx context.Context, n *network, whole bool) (err error) {
+	spec := n.Spec
+	spec.Whole = whole
+	if n.model, err = extract.Open(ctx, spec); err != nil {
+		return err
+	}
+	folder, err := dir.New(a.config.Cache)
+	if err != nil {
+		return err
+	}
+	function := fmt.Sprint(n.digest, n.Int8, n.Projected, whole)
+	if n.store, err = feature.NewStore(folder, function, feature.Layout{Width: n.model.Width()}); err != nil {
+		return err
+	}
+	if err := cmp.Or(n.store.Refresh(ctx), n.store.Compact(ctx)); err != nil {
+		return err
+	}
+	features := a.releasedFeatures(function)
+	for _, sum := range n.store.Keys() {
+		if features[sum], _, err = n.store.Append(ctx, nil, sum); err != nil {
+			return err
 		}
-		features[sum] = row
-	})
-	if err != nil {
-		return err
 	}
-	n.ledger.close()
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	n.features, n.ledger, n.Whole = features, ledger, whole
+	n.features, n.Whole = features, whole
 	a.seen()
 	return nil
 }
 
-// keep stores an image's features.
-func (a *Album) keep(n *network, sum uint64, features []float32) error {
-	a.mu.Lock()
-	n.features[sum] = features
-	a.seen()
-	a.mu.Unlock()
-	value, err := binary.Append(nil, binary.LittleEndian, features)
+// releasedFeatures reads those that 77ab16e has kept in a ledger, if there is one.
+func (a *Album) releasedFeatures(function string) map[uint64][]float32 {
+	features := map[uint64][]float32{}
+	file, err := os.Open(filepath.Join(a.config.Cache, fmt.Sprintf("features-%.8x", sha256.Sum256([]byte(function)))))
 	if err != nil {
-		return err
+		return features
 	}
-	return n.ledger.append(sum, value)
+	defer file.Close()
+	readRecords(bufio.NewReader(file), func(sum uint64, value []byte) {
+		features[sum] = make([]float32, len(value)/4)
+		_, _ = binary.Decode(value, binary.LittleEndian, features[sum]) // the sizes match
+	})
+	return features
 }
 
 // Models returns the addresses of the teacher and the reader; "" for one that is not open.

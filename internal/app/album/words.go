@@ -3,9 +3,13 @@ package album
 import (
 	"context"
 	"math"
+	"runtime"
+	"runtime/debug"
 	"slices"
 	"strings"
 
+	"pupil/internal/app/extract"
+	"pupil/internal/learn/feature"
 	"pupil/internal/learn/sorter"
 	"pupil/internal/models/stock"
 )
@@ -51,12 +55,12 @@ func (a *Album) embed(ctx context.Context, texts []string) ([][]float32, error) 
 	defer a.describing.Unlock()
 	if unknown := slices.DeleteFunc(slices.Clone(texts), func(text string) bool { return a.texts[text] != nil }); len(unknown) > 0 {
 		_, reader := a.Models()
-		described, err := a.worker.Describe(ctx, reader, unknown)
+		vectors, _, err := embed(ctx, reader, unknown)
 		if err != nil {
 			return nil, err
 		}
 		for i, text := range unknown {
-			a.texts[text] = described.Vectors[i]
+			a.texts[text] = vectors[i]
 		}
 	}
 	vectors := make([][]float32, len(texts))
@@ -64,6 +68,16 @@ func (a *Album) embed(ctx context.Context, texts []string) ([][]float32, error) 
 		vectors[i] = a.texts[text]
 	}
 	return vectors, nil
+}
+
+// embed runs a model's text tower; see student.Model.Embed. Without texts it only checks that there is one.
+func embed(ctx context.Context, model string, texts []string) (vectors [][]float32, projected bool, err error) {
+	defer debug.FreeOSMemory()
+	x, err := extract.Open(ctx, feature.Spec{Address: model})
+	if err != nil {
+		return nil, false, err
+	}
+	return x.Embed(ctx, texts, runtime.NumCPU())
 }
 
 // score returns the logit of each text for an image.

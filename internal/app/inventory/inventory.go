@@ -9,11 +9,12 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
 	"pupil/internal/base/disk"
-	"pupil/internal/learn/feature"
+	"pupil/internal/featurecache"
 	"pupil/internal/models/hub"
 	"pupil/storage/diskcache"
 )
@@ -75,9 +76,9 @@ func (i *Item) Free(ctx context.Context, age time.Duration) (failed error) {
 var (
 	piece       = regexp.MustCompile(`[0-9a-f]{16}.*\.piece$|^\.tmp-[A-Z2-7]{26}$`)
 	outputs     = regexp.MustCompile(`^(views|teacher)-[0-9a-f]{32}-.*\.piece$`)
-	cachePart   = regexp.MustCompile(`^[0-9a-f]{2}$`)
+	cachePart   = regexp.MustCompile(`^[0-9a-f]{2}([0-9a-f]{30})?$`) // the short ones, with pieces, are of 77ab16e
 	storeFolder = regexp.MustCompile(`^[0-9a-f]{32}$`)
-	pack        = regexp.MustCompile(`^[0-9a-f]{64}\.f32$`)
+	pack        = regexp.MustCompile(`^[0-9a-f]{64}\.f(16|32)$`)
 )
 
 type finder struct {
@@ -88,10 +89,10 @@ type finder struct {
 // Find lists the user's caches, and what is in some folders down to a depth.
 func Find(ctx context.Context, folders []string, depth int) ([]*Item, error) {
 	f := finder{items: []*Item{}, seen: map[string]bool{}}
-	features := resolve(cmp.Or(os.Getenv(feature.FolderVariable), diskcache.DefaultFolder("features")))
+	features := resolve(cmp.Or(os.Getenv(featurecache.FolderVariable), diskcache.DefaultFolder("features")))
 	var entries []string
 	for _, part := range matching(features, cachePart, fs.ModeDir) {
-		entries = append(entries, matching(part, piece, 0)...)
+		entries = slices.Concat(entries, matching(part, piece, 0), matching(part, pack, 0))
 	}
 	f.add(Features, features, entries, disk.InUse(features))
 	f.addCache(Blocks, resolve(cmp.Or(os.Getenv("PUPIL_CACHE_DIR"), diskcache.DefaultFolder("blocks"))), piece)

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"pupil/internal/app/inventory"
+	"pupil/internal/featurecache"
 	"pupil/internal/learn/feature"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testhub"
@@ -24,7 +25,7 @@ func emptyHome(t *testing.T) string {
 	t.Setenv("HOME", home)
 	t.Setenv("HF_HUB_CACHE", filepath.Join(home, "hub"))
 	t.Setenv("TMPDIR", t.TempDir())
-	t.Setenv(feature.FolderVariable, "")
+	t.Setenv(featurecache.FolderVariable, "")
 	return home
 }
 
@@ -80,13 +81,15 @@ func TestOnlyPupilsFilesGo(t *testing.T) {
 
 func TestWhatIsInUseStays(t *testing.T) {
 	home := emptyHome(t)
-	feature.New(diskcache.DefaultFolder("features"), 1e9).Of("f", 1).Put(t.Context(), nil, []float32{1})
+	cached := featurecache.New(diskcache.DefaultFolder("features"), 1e9).Open(t.Context(), "f", feature.Layout{Width: 1})
+	cached.Put(t.Context(), nil, []float32{1})
+	cached.Flush(t.Context())
 	diskcache.New(diskcache.DefaultFolder("blocks"), 1e9, nil).Add(t.Context(), strings.Repeat("a", 64), []byte("data"))
 	bucket, err := dir.New(filepath.Join(home, "my store"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	store, err := feature.NewStore(bucket, "f", 1)
+	store, err := feature.NewStore(bucket, "f", feature.Layout{Width: 1})
 	if err != nil {
 		t.Fatal(err)
 	}

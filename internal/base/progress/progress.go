@@ -4,7 +4,6 @@ package progress
 import (
 	"fmt"
 	"io"
-	"regexp"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -68,11 +67,6 @@ func Amount(done, total int, unit string) string {
 	}
 	return fmt.Sprintf("%d of %d %s", done, total, unit)
 }
-
-var line = regexp.MustCompile(`^[a-z ]+: \d+( of \d+)? \w+(  ETA \w+)?\n?$`)
-
-// IsLine reports whether a line of a worker's log is one of progress.
-func IsLine(text string) bool { return line.MatchString(text) }
 
 // Set reports how much is done.
 func (m *Meter) Set(done, total int) {

@@ -23,7 +23,7 @@ func TestLog(t *testing.T) {
 				<-time.After(time.Second)
 			}
 			lines := slices.Collect(strings.Lines(out.String()))
-			if len(lines) != want || want > 0 && (lines[0] != "extracting features: 10 of 1000 images  ETA 16m30s\n" || !progress.IsLine(lines[0])) {
+			if len(lines) != want || want > 0 && lines[0] != "extracting features: 10 of 1000 images  ETA 16m30s\n" {
 				t.Errorf("in %d s: %q", seconds, lines)
 			}
 		})

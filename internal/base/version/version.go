@@ -9,7 +9,6 @@ import (
 	"io"
 	"io/fs"
 	"os"
-	"regexp"
 	"runtime"
 	"runtime/debug"
 	"strconv"
@@ -62,21 +61,6 @@ var Executable = sync.OnceValues(func() (string, error) {
 		return "", err
 	}
 	return hex.EncodeToString(h.Sum(nil)), nil
-})
-
-// Fingerprint distinguishes programs as Executable does, without reading all of one: it is the build ID that the go command writes near a program's start,
-// which ends with a hash of its content. Of a program without one it is Executable.
-var Fingerprint = sync.OnceValues(func() (string, error) {
-	f, err := openExecutable()
-	if err != nil {
-		return "", err
-	}
-	defer f.Close()
-	start, err := io.ReadAll(io.LimitReader(f, 32<<10))
-	if id := regexp.MustCompile(`[\w-]{20}(/[\w-]{20}){3}`).Find(start); id != nil && err == nil {
-		return string(id), nil
-	}
-	return Executable()
 })
 
 func openExecutable() (*os.File, error) {

@@ -16,6 +16,7 @@ import (
 
 	"pupil/internal/base/plain"
 	"pupil/internal/base/system"
+	"pupil/internal/base/usage"
 	"pupil/internal/base/version"
 )
 
@@ -26,21 +27,16 @@ const (
 	ExitUsage  = 2
 )
 
-// usageError is wrong use of a program: flags, arguments, or a job file that is not valid.
-type usageError struct{ error }
-
-func (e usageError) Unwrap() error { return e.error }
-
 // Usage marks an error as wrong use, for the exit code. nil stays nil.
 func Usage(err error) error {
 	if err == nil {
 		return nil
 	}
-	return usageError{err}
+	return usage.Mark(err)
 }
 
 // Usagef is Usage of a new error.
-func Usagef(format string, args ...any) error { return usageError{fmt.Errorf(format, args...)} }
+func Usagef(format string, args ...any) error { return usage.Mark(fmt.Errorf(format, args...)) }
 
 // exitError is the end of another program that has said itself what is wrong.
 type exitError int
@@ -101,7 +97,7 @@ func Execute(ctx context.Context, root *cobra.Command, ready func() error) int {
 		return int(exit)
 	}
 	fmt.Fprintf(root.ErrOrStderr(), "%s: %s\n", root.Name(), plain.Short(paths(err.Error())))
-	if errors.As(err, new(usageError)) {
+	if errors.Is(err, usage.Err) {
 		return ExitUsage
 	}
 	return ExitFailed

@@ -8,10 +8,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"math"
+	"maps"
 	"net/url"
 	"os"
+	"path/filepath"
 	"slices"
+	"time"
 
 	"golang.org/x/sync/errgroup"
 
@@ -21,31 +23,32 @@ import (
 	"pupil/storage"
 )
 
-// Store keeps the vectors of one function in a bucket that machines and jobs share. Unlike a Cache it has no limit, and reports what fails. It is for one
-// goroutine; any number of processes may add to the bucket, since objects never change.
-//
-// An object is a pack of the n vectors of one Flush, named by its SHA-256:
+// Store keeps the vectors of one function in a bucket. It is for one goroutine, but any number of processes may share the bucket, since objects never
+// change. An object is a pack of the n vectors of one Flush, named by its SHA-256:
 //
 //	FUNCTION/SHA256.f32    n keys as uint64, then n x width float32, all little-endian
+//	FUNCTION/SHA256.f16    the same with float16
 //
-// In memory are the keys of all packs, and the few packs that were read last.
+// Memory holds only the keys, and the last few packs of a remote bucket.
 type Store struct {
 	bucket storage.Bucket
-	width  int
-	inUse  *os.File // locks a local folder against `coordinator cache --free` for as long as the store lives
+	layout Layout
+	folder string   // of a local bucket; else ""
+	inUse  *os.File // locks that folder against `coordinator cache --free`
 
-	listed map[string]bool // packs whose keys are in places
+	packs  map[string]*pack
 	places map[uint64]place
-	recent []*pack // with their data, the newest last
+	recent []*pack // those that have their data, the newest last
 
-	keys, values []byte // added, and not flushed
-	added        map[uint64]bool
+	keys, values []byte         // added since the last Flush
+	added        map[uint64]int // their rows
 }
 
 type pack struct {
-	name  string
-	count int
-	data  []byte // nil: not in memory
+	name     string
+	count    int
+	verified bool
+	data     []byte // nil: not in memory
 }
 
 type place struct {
@@ -53,37 +56,51 @@ type place struct {
 	row  int
 }
 
+// PackBytes is a good amount to Flush.
+const PackBytes = 4 << 20
+
 const (
 	keyBytes    = 8
 	recentPacks = 32
 	largestPack = 1 << 28 // bytes; anything larger is not a pack
 )
 
-// NewStore returns the store of a function in a bucket; see Cache.Of. The class of the kernels and the version of the numerics are added to the function,
-// so the vectors have the bits that this process would compute.
-func NewStore(b storage.Bucket, function any, width int) (*Store, error) {
-	text, err := json.Marshal([]any{function, width, kernel.Class(), version.Numerics()})
+// NewStore returns the store of a function, whose JSON must hold all that the vectors depend on besides their key. The class of the kernels and the
+// version of the numerics are added to it, so stored vectors have the bits that this process would compute.
+func NewStore(b storage.Bucket, function any, l Layout) (*Store, error) {
+	text, err := json.Marshal([]any{function, l.Width, kernel.Class(), version.Numerics()})
 	if err != nil {
 		return nil, fmt.Errorf("name the stored features: %w", err)
 	}
-	folder := storage.Prefix(b, fmt.Sprintf("%.16x", sha256.Sum256(text)))
-	return &Store{bucket: folder, width: width, listed: map[string]bool{}, places: map[uint64]place{}, added: map[uint64]bool{}}, nil
+	s := &Store{layout: l, packs: map[string]*pack{}, places: map[uint64]place{}, added: map[uint64]int{}}
+	s.bucket = storage.Prefix(b, fmt.Sprintf("%.16x", sha256.Sum256(text)))
+	if u, err := url.Parse(s.bucket.URL()); err == nil && u.Scheme == "file" {
+		s.folder = u.Path
+	}
+	return s, nil
 }
 
-// Refresh learns of the packs that others have written.
+// Name is the same for all stores of the same vectors in the same bucket.
+func (s *Store) Name() string { return s.bucket.URL() + s.layout.extension() }
+
+func (s *Store) entryBytes() int { return keyBytes + s.layout.bytes() }
+
+// Refresh finds the packs that others have written.
 func (s *Store) Refresh(ctx context.Context) error {
 	objects, err := s.bucket.List(ctx, "")
 	if err != nil {
 		return err
 	}
-	entry := int64(keyBytes + 4*s.width)
-	objects = slices.DeleteFunc(objects, func(o storage.Object) bool { return s.listed[o.Key] || o.Size%entry != 0 || o.Size > largestPack })
+	entry := int64(s.entryBytes())
+	objects = slices.DeleteFunc(objects, func(o storage.Object) bool {
+		return s.packs[o.Key] != nil || filepath.Ext(o.Key) != s.layout.extension() || o.Size%entry != 0 || o.Size > largestPack
+	})
 	keys := make([][]byte, len(objects))
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(16)
 	for i, o := range objects {
 		group.Go(func() (err error) {
-			keys[i], err = s.readKeys(ctx, o.Key, o.Size/entry)
+			keys[i], err = s.readRange(ctx, o.Key, 0, int(o.Size/entry)*keyBytes)
 			return err
 		})
 	}
@@ -96,40 +113,50 @@ func (s *Store) Refresh(ctx context.Context) error {
 	return nil
 }
 
-func (s *Store) readKeys(ctx context.Context, name string, count int64) ([]byte, error) {
-	r, err := s.bucket.Get(ctx, name, 0, count*keyBytes)
-	if errors.Is(err, storage.ErrNotFound) { // deleted since it was listed
+// readRange returns nil if the pack has been deleted or cut short.
+func (s *Store) readRange(ctx context.Context, name string, offset, length int) ([]byte, error) {
+	data := make([]byte, length)
+	r, err := s.bucket.Get(ctx, name, int64(offset), int64(length))
+	if err == nil {
+		defer r.Close()
+		_, err = io.ReadFull(r, data)
+	}
+	if errors.Is(err, storage.ErrNotFound) || s.folder != "" && (err == io.EOF || err == io.ErrUnexpectedEOF) {
 		return nil, nil
 	}
-	if err != nil {
-		return nil, err
-	}
-	defer r.Close()
-	return io.ReadAll(r)
+	return data, err
 }
 
 func (s *Store) index(name string, keys []byte) {
-	if s.inUse == nil {
-		if u, err := url.Parse(s.bucket.URL()); err == nil && u.Scheme == "file" {
-			s.inUse = system.Share(u.Path)
-		}
+	if len(keys) == 0 {
+		return
+	}
+	if s.inUse == nil && s.folder != "" {
+		s.inUse = system.Share(s.folder)
 	}
 	p := &pack{name: name, count: len(keys) / keyBytes}
 	for row := range p.count {
 		s.places[binary.LittleEndian.Uint64(keys[row*keyBytes:])] = place{p, row}
 	}
-	s.listed[name] = p.count > 0
+	s.packs[name] = p
 }
 
 // Has reports whether a key was added, or was in the bucket at the last Refresh.
-func (s *Store) Has(key uint64) bool { return s.added[key] || s.places[key].pack != nil }
+func (s *Store) Has(key uint64) bool {
+	_, added := s.added[key]
+	return added || s.places[key].pack != nil
+}
 
-// Add puts a vector into the next pack.
-func (s *Store) Add(key uint64, vector []float32) {
-	s.added[key], s.keys = true, binary.LittleEndian.AppendUint64(s.keys, key)
-	for _, v := range vector {
-		s.values = binary.LittleEndian.AppendUint32(s.values, math.Float32bits(v))
+// Keys lists those of all packs, in no order.
+func (s *Store) Keys() []uint64 { return slices.Collect(maps.Keys(s.places)) }
+
+// Add puts a vector into the next pack, unless that has its key already. It returns the size of that pack in bytes.
+func (s *Store) Add(key uint64, vector []float32) (pending int) {
+	if _, again := s.added[key]; !again {
+		s.added[key] = len(s.added)
+		s.keys, s.values = binary.LittleEndian.AppendUint64(s.keys, key), s.layout.encode(s.values, vector)
 	}
+	return len(s.keys) + len(s.values)
 }
 
 // Flush writes what was added as one pack. After an error it can be called again.
@@ -138,7 +165,7 @@ func (s *Store) Flush(ctx context.Context) error {
 		return nil
 	}
 	data := slices.Concat(s.keys, s.values)
-	name := packName(data)
+	name := s.packName(data)
 	if err := storage.WriteAll(ctx, s.bucket, name, data); err != nil {
 		return err
 	}
@@ -148,43 +175,91 @@ func (s *Store) Flush(ctx context.Context) error {
 	return nil
 }
 
-func packName(data []byte) string { return fmt.Sprintf("%x.f32", sha256.Sum256(data)) }
-
-// Append appends the flushed vector of a key, and reports whether there is one. A damaged pack is deleted, and its keys are missing from then on.
-func (s *Store) Append(ctx context.Context, to []float32, key uint64) (_ []float32, found bool, err error) {
-	at := s.places[key]
-	if at.pack == nil {
-		return to, false, nil
-	}
-	if err := s.load(ctx, at.pack); err != nil || at.pack.data == nil {
-		return to, false, err
-	}
-	values := at.pack.data[at.pack.count*keyBytes+at.row*4*s.width:]
-	for i := range s.width {
-		to = append(to, math.Float32frombits(binary.LittleEndian.Uint32(values[4*i:])))
-	}
-	return to, true, nil
+func (s *Store) packName(data []byte) string {
+	return fmt.Sprintf("%x%s", sha256.Sum256(data), s.layout.extension())
 }
 
-// load brings a pack into memory, unless it is damaged or gone.
-func (s *Store) load(ctx context.Context, p *pack) error {
-	if p.data != nil {
-		return nil
+// Append appends the vector of a key, and reports whether there is one. It deletes a damaged pack, whose keys are missing from then on.
+func (s *Store) Append(ctx context.Context, to []float32, key uint64) (_ []float32, found bool, err error) {
+	if row, ok := s.added[key]; ok {
+		return s.layout.decode(to, s.values[row*s.layout.bytes():]), true, nil
 	}
-	data, err := storage.ReadSized(ctx, s.bucket, p.name, int64(p.count*(keyBytes+4*s.width)))
+	for try := 0; try < 2 && s.places[key].pack != nil; try++ {
+		at := s.places[key]
+		values, err := s.read(ctx, at)
+		if err != nil {
+			return to, false, err
+		}
+		if values != nil {
+			return s.layout.decode(to, values), true, nil
+		}
+		if err := s.remove(ctx, at.pack); err != nil {
+			return to, false, err
+		}
+	}
+	return to, false, nil
+}
+
+// read returns a vector's bytes, or nil if its pack is damaged or gone. The first read of a pack verifies all of it.
+func (s *Store) read(ctx context.Context, at place) ([]byte, error) {
+	p := at.pack
+	offset := p.count*keyBytes + at.row*s.layout.bytes()
+	switch {
+	case p.data != nil:
+		return p.data[offset:], nil
+	case p.verified && (s.folder != "" || s.layout.Half):
+		return s.readRange(ctx, p.name, offset, s.layout.bytes())
+	}
+	data, err := storage.ReadSized(ctx, s.bucket, p.name, int64(p.count*s.entryBytes()))
 	if err != nil && !errors.Is(err, storage.ErrNotFound) && !errors.Is(err, storage.ErrSize) {
-		return err
+		return nil, err
 	}
-	if err != nil || packName(data) != p.name {
-		clear(s.listed) // other packs may have some of its keys
-		clear(s.places)
+	if err != nil || s.packName(data) != p.name {
+		return nil, nil
+	}
+	keep := recentPacks
+	if s.folder != "" {
+		keep = 1
+		_ = os.Chtimes(filepath.Join(s.folder, p.name), time.Time{}, time.Now()) // so that what is in use is freed last
+	}
+	p.verified, p.data, s.recent = true, data, append(s.recent, p)
+	if len(s.recent) > keep {
+		s.recent[0].data, s.recent = nil, s.recent[1:]
+	}
+	return data[offset:], nil
+}
+
+// remove deletes packs, and indexes the others again, since they may have some of the same keys.
+func (s *Store) remove(ctx context.Context, packs ...*pack) error {
+	clear(s.packs)
+	clear(s.places)
+	for _, p := range packs {
 		if err := s.bucket.Delete(ctx, p.name); err != nil {
 			return err
 		}
-		return s.Refresh(ctx)
 	}
-	if p.data, s.recent = data, append(s.recent, p); len(s.recent) > recentPacks {
-		s.recent[0].data, s.recent = nil, s.recent[1:]
+	return s.Refresh(ctx)
+}
+
+// Compact merges small packs once there are many, as after a command was called for one image at a time.
+func (s *Store) Compact(ctx context.Context) error {
+	const many = 64
+	small := slices.DeleteFunc(slices.Collect(maps.Values(s.packs)), func(p *pack) bool { return p.count*s.entryBytes() > PackBytes/many })
+	if len(small) < many {
+		return nil
 	}
-	return nil
+	small = small[:min(len(small), 8*many)]
+	for _, p := range small {
+		data, err := storage.ReadSized(ctx, s.bucket, p.name, int64(p.count*s.entryBytes()))
+		if err != nil || s.packName(data) != p.name {
+			continue // its vectors can be computed again
+		}
+		for row := range p.count {
+			s.Add(binary.LittleEndian.Uint64(data[row*keyBytes:]), s.layout.decode(nil, data[p.count*keyBytes+row*s.layout.bytes():]))
+		}
+	}
+	if err := s.Flush(ctx); err != nil {
+		return err
+	}
+	return s.remove(ctx, small...)
 }

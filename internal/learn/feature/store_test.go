@@ -12,7 +12,7 @@ import (
 
 func openStore(t *testing.T, b storage.Bucket, function string) *feature.Store {
 	t.Helper()
-	s, err := feature.NewStore(b, function, 2)
+	s, err := feature.NewStore(b, function, feature.Layout{Width: 2})
 	if err == nil {
 		err = s.Refresh(t.Context())
 	}

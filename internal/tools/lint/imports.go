@@ -10,9 +10,15 @@ import (
 // layers are the folders of internal, from the ground up. A package imports from its own folder and from lower ones. Tests are exempt.
 var layers = []string{"base", "ops", "kernel", "net", "data", "models", "learn", "task", "app", "cli", "tools"}
 
+// pinned are the packages that cannot move into their layer's folder: released signatures have their types, and a type's path is part of the API.
+var pinned = map[string]string{
+	"internal/featurecache": "learn",
+	"internal/workercmd":    "app",
+}
+
 // layerOf returns the index of a package's folder in layers, or -1.
 func layerOf(pkg string) int {
-	return slices.IndexFunc(layers, func(folder string) bool { return within(pkg, "internal/"+folder+"/...") })
+	return slices.IndexFunc(layers, func(folder string) bool { return pinned[pkg] == folder || within(pkg, "internal/"+folder+"/...") })
 }
 
 // reach returns the highest layer that a package may import, or -1 if the package has no place in the tree.
@@ -87,7 +93,7 @@ func mayImport(from, pkg string) string {
 		return "a library imports nothing of the programs"
 	case within(pkg, "coordinator/...") && !within(from, "coordinator/...") && !shared:
 		return "of the coordinator, only wire and job are shared"
-	case within(pkg, "worker/...") && !within(from, "worker/...", "internal/app/..."):
+	case within(pkg, "worker/...") && !within(from, "worker/...", "internal/app/...", "internal/cli/..."):
 		return "others run networks through internal/app"
 	}
 	return ""
@@ -150,7 +156,7 @@ func checkDependencies(t *Tree) []Finding {
 func checkConfig(t *Tree) []Finding {
 	var found []Finding
 	for _, f := range t.Files {
-		if f.Main() || f.Package == "." || f.Package == "internal/cli/config" {
+		if f.Main() || f.Package == "." || within(f.Package, "internal/cli/...") {
 			continue
 		}
 		f.imports(func(spec *ast.ImportSpec, path string) {

@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"pupil/internal/learn/feature"
+	"pupil/internal/featurecache"
 	"pupil/internal/models/stock"
 	"pupil/internal/ops/freeport"
 	"pupil/internal/tools/testcluster"
@@ -74,7 +74,7 @@ func newReader(t *testing.T) *reader {
 		}
 	}
 	r := &reader{folder: filepath.Join(root, "quick"), address: freeport.Loopback(t), outputs: map[string]string{}}
-	r.environment = append(slices.Clone(withHub), "PATH="+bin+":"+os.Getenv("PATH"), feature.FolderVariable+"="+t.TempDir(),
+	r.environment = append(slices.Clone(withHub), "PATH="+bin+":"+os.Getenv("PATH"), featurecache.FolderVariable+"="+t.TempDir(),
 		"PUPIL_LISTEN="+r.address, "PUPIL_COORDINATOR=http://"+r.address, "PUPIL_NATS_LISTEN="+freeport.Loopback(t), "PUPIL_RAFT="+freeport.Loopback(t))
 	writeImages(t, r.folder)
 	return r

@@ -71,12 +71,12 @@ func TestSharedLook(t *testing.T) {
 	if names := testfile.Read(t, filepath.Join(out, wire.NamesName)); bytes.Count(names, []byte("\n")) != 30 || alone.Look.Computed != 0 || len(copies) > 0 {
 		t.Errorf("%+v; left: %v\n%s", alone.Look, copies, names)
 	}
-	there, messages, _ := c.Do("look", few, "--model", teacher, "--check", "--json")
+	there, messages, _ := c.Do("extract", few, "--model", teacher, "--check", "--json")
 	here, err := exec.CommandContext(t.Context(), testcluster.Build(t).Coordinator, "check", few, "--model", teacher, "--json").Output()
 	if err != nil || there != string(here) {
 		t.Errorf("%v\n%s\nthe cluster's check:\n%s\nthis machine's:\n%s", err, messages, there, here)
 	}
-	if _, messages, code := c.Do("look", few, "--model", teacher, "--classes", "a,b"); code != 1 || !strings.Contains(messages, "has no text tower") {
+	if _, messages, code := c.Do("extract", few, "--model", teacher, "--classes", "a,b"); code != 1 || !strings.Contains(messages, "has no text tower") {
 		t.Errorf("words for a teacher that does not read: exit code %d\n%s", code, messages)
 	}
 }

@@ -18,7 +18,7 @@ import (
 	"testing"
 	"time"
 
-	"pupil/internal/learn/feature"
+	"pupil/internal/featurecache"
 	"pupil/internal/tools/testlimit"
 )
 
@@ -32,7 +32,7 @@ var build = sync.OnceValues(func() (Binaries, error) {
 	if err != nil {
 		return Binaries{}, err
 	}
-	if err := os.Setenv(feature.FolderVariable, filepath.Join(dir, "features")); err != nil { // not the user's
+	if err := os.Setenv(featurecache.FolderVariable, filepath.Join(dir, "features")); err != nil { // not the user's
 		return Binaries{}, err
 	}
 	return buildFrom(Root(), dir, "")

@@ -247,6 +247,15 @@ func FromItems(classes []string, items ...Item) *Set {
 	return s
 }
 
+// FromFunc is a set of n unlabelled images, which read returns by their index, from any goroutine.
+func FromFunc(n int, read func(i int) ([]byte, error)) *Set {
+	items := make([]Item, n)
+	for i := range items {
+		items[i] = Item{Name: fmt.Sprint("image ", i+1), Label: -1, read: func(context.Context) ([]byte, error) { return read(i) }}
+	}
+	return FromItems(nil, items...)
+}
+
 // list is a part's images when all are known.
 func list(items []Item) func(context.Context) iter.Seq2[Item, error] {
 	return func(ctx context.Context) iter.Seq2[Item, error] {

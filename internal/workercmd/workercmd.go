@@ -1,8 +1,8 @@
-// Package workercmd runs commands of the worker program for the coordinator, which links no networks.
+// Package workercmd runs a whole command of the worker, such as eval or export, for the coordinator. The result is the JSON on its standard output.
+// Its notes and its error come as JSON lines on standard error.
 package workercmd
 
 import (
-	"bufio"
 	"cmp"
 	"context"
 	"errors"
@@ -14,8 +14,8 @@ import (
 	"slices"
 	"strings"
 
-	"pupil/internal/base/progress"
 	"pupil/internal/base/system"
+	"pupil/internal/learn/feature"
 )
 
 // Find returns the path of the worker's executable: the given one, or else the one next to this program or on PATH.
@@ -42,6 +42,9 @@ func Environment() []string {
 	return slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "PUPIL_CONFIG=") })
 }
 
+// Network is a feature.Spec, under the name that check.Config.Remote was released with.
+type Network feature.Spec
+
 // Command is one call of the worker.
 type Command struct {
 	Binary   string // as Find takes it
@@ -50,8 +53,7 @@ type Command struct {
 	Detached bool      // Ctrl-C in the terminal does not reach it
 	In       io.Reader // may be nil, like the fields below
 	Out      io.Writer
-	Progress func(done, total int) // gets what --progress prints
-	Note     func(text string)     // gets the worker's notes
+	Note     func(text string) // gets the worker's notes
 }
 
 // Refusal is the error of a worker that has ended by itself, with a message.
@@ -70,7 +72,7 @@ func (c Command) Run(ctx context.Context) error {
 		return err
 	}
 	cmd := exec.CommandContext(ctx, binary, c.Args...)
-	cmd.Env, cmd.Stdin, cmd.Stdout = append(Environment(), c.Env...), c.In, c.Out
+	cmd.Env, cmd.Stdin, cmd.Stdout = slices.Concat(Environment(), c.Env, []string{callerVariable + "=coordinator"}), c.In, c.Out
 	if c.Detached {
 		cmd.SysProcAttr = system.OwnGroup()
 	}
@@ -87,23 +89,4 @@ func (c Command) Run(ctx context.Context) error {
 		return &Refusal{cmp.Or(said, err.Error()), exit.ExitCode() == wrongUse}
 	}
 	return cmp.Or(context.Cause(ctx), err)
-}
-
-// listen passes progress and notes on, and returns the other messages.
-func (c Command) listen(messages io.Reader) string {
-	var said strings.Builder
-	for lines := bufio.NewReader(messages); ; {
-		var done, total int
-		line, err := lines.ReadString('\n')
-		if n, _ := fmt.Sscanf(line, "%d/%d\n", &done, &total); n == 2 && c.Progress != nil {
-			c.Progress(done, total)
-		} else if note, ok := strings.CutPrefix(line, "note: "); !ok && !progress.IsLine(line) {
-			said.WriteString(line)
-		} else if ok && c.Note != nil {
-			c.Note(strings.TrimSpace(note))
-		}
-		if err != nil {
-			return strings.TrimPrefix(strings.TrimSpace(said.String()), "worker: ")
-		}
-	}
 }

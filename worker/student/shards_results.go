@@ -16,45 +16,45 @@ import (
 )
 
 // WriteResults stores what a run with teacher.only is for: the features of the images, their names, and their classes if there are answers.
-func (l *Looker) WriteResults(ctx context.Context, a *Answers) error {
-	seen, err := l.seen(ctx)
+func (x *Extractor) WriteResults(ctx context.Context, a *Answers) error {
+	seen, err := x.all(ctx)
 	if err != nil {
 		return err
 	}
-	names, err := l.job.Data.Names(ctx)
+	names, err := x.job.Data.Names(ctx)
 	if err != nil {
 		return err
 	}
-	if err := l.writeFeatures(ctx, seen); err != nil {
+	if err := x.writeFeatures(ctx, seen); err != nil {
 		return err
 	}
 	var text bytes.Buffer
 	for _, image := range seen {
 		text.WriteString(names[image] + "\n")
 	}
-	if err := l.put(ctx, wire.NamesName, &text, text.Len()); err != nil || a == nil {
+	if err := x.put(ctx, wire.NamesName, &text, text.Len()); err != nil || a == nil {
 		return err
 	}
 	classes := classTable(a, seen, names)
-	return l.put(ctx, wire.ClassesName, classes, classes.Len())
+	return x.put(ctx, wire.ClassesName, classes, classes.Len())
 }
 
 // writeFeatures streams them from the store into an .npy file.
-func (l *Looker) writeFeatures(ctx context.Context, seen []int) error {
-	width := l.job.Teacher.Features()
+func (x *Extractor) writeFeatures(ctx context.Context, seen []int) error {
+	width := x.job.Teacher.Features()
 	header := table.NPYHeader(len(seen), width)
 	rows, w := io.Pipe()
 	var reading sync.WaitGroup
 	reading.Go(func() {
-		w.CloseWithError(l.each(ctx, seen, func(_ int, row []float32) error { return binary.Write(w, binary.LittleEndian, row) }))
+		w.CloseWithError(x.each(ctx, seen, func(_ int, row []float32) error { return binary.Write(w, binary.LittleEndian, row) }))
 	})
 	defer reading.Wait()
 	defer rows.Close()
-	return l.put(ctx, wire.FeaturesName, io.MultiReader(bytes.NewReader(header), rows), len(header)+4*len(seen)*width)
+	return x.put(ctx, wire.FeaturesName, io.MultiReader(bytes.NewReader(header), rows), len(header)+4*len(seen)*width)
 }
 
-func (l *Looker) put(ctx context.Context, name string, body io.Reader, size int) error {
-	if err := l.job.Run().Put(ctx, name, body, int64(size)); err != nil {
+func (x *Extractor) put(ctx context.Context, name string, body io.Reader, size int) error {
+	if err := x.job.Run().Put(ctx, name, body, int64(size)); err != nil {
 		return fmt.Errorf("%w: %w", ErrUnstored, err)
 	}
 	return nil

@@ -13,23 +13,23 @@ import (
 	"pupil/worker/student"
 )
 
-// look is a run whose teacher is open, from shard to shard.
-type look struct {
+// extraction is a run whose teacher is open, from shard to shard.
+type extraction struct {
 	run, storage string
 	job          *setup.Job
-	looker       *student.Looker
+	extractor    *student.Extractor
 	answered     bool // an earlier start of the run has stored the answers
 }
 
 // Look stores the features of a shard, or gathers those of all. It implements agent.Looker. What was computed is kept while a store fails.
 func (t *Trainer) Look(ctx context.Context, m wire.LookAt, progress func(wire.Looking)) (out wire.Looked, err error) {
-	err = t.tryLook(ctx, m, &out, progress)
+	err = t.tryExtract(ctx, m, &out, progress)
 	passes := func(err error) bool {
 		return errors.Is(err, storage.ErrUnavailable) || errors.Is(err, student.ErrUnstored)
 	}
 	for before := -1; passes(err) && ctx.Err() == nil && out.Computed > before; { // a shard may take longer than a store is waited for
 		before = out.Computed
-		err = retry(ctx, storeTime, passes, t.Logger.With("job", m.Run), "a store failed", func() error { return t.tryLook(ctx, m, &out, progress) })
+		err = retry(ctx, storeTime, passes, t.Logger.With("job", m.Run), "a store failed", func() error { return t.tryExtract(ctx, m, &out, progress) })
 	}
 	if err == nil {
 		t.Logger.Info("looked", "job", m.Run, "shard", m.Shard, "computed", out.Computed)
@@ -37,15 +37,15 @@ func (t *Trainer) Look(ctx context.Context, m wire.LookAt, progress func(wire.Lo
 	return out, err
 }
 
-// tryLook does what is left of an order, and adds that to out.
-func (t *Trainer) tryLook(ctx context.Context, m wire.LookAt, out *wire.Looked, progress func(wire.Looking)) error {
-	l, err := t.openLook(ctx, m)
+// tryExtract does what is left of an order, and adds that to out.
+func (t *Trainer) tryExtract(ctx context.Context, m wire.LookAt, out *wire.Looked, progress func(wire.Looking)) error {
+	l, err := t.openExtraction(ctx, m)
 	if err != nil {
 		return err
 	}
-	out.Images, out.Done = l.looker.Images(), l.answered || m.Shard == wire.Gather
+	out.Images, out.Done = l.extractor.Images(), l.answered || m.Shard == wire.Gather
 	progress(out.Looking)
-	l.looker.Computed = func() {
+	l.extractor.Computed = func() {
 		out.Computed++
 		progress(out.Looking)
 	}
@@ -54,28 +54,28 @@ func (t *Trainer) tryLook(ctx context.Context, m wire.LookAt, out *wire.Looked, 
 	case m.Shard == wire.Gather:
 		out.Notes, err = l.gather(ctx)
 	default:
-		err = l.looker.Shard(ctx, m.Shard)
+		err = l.extractor.Shard(ctx, m.Shard)
 	}
 	return err
 }
 
 // LookAway implements agent.Looker.
-func (t *Trainer) LookAway() { t.look = nil }
+func (t *Trainer) LookAway() { t.extraction = nil }
 
-func (t *Trainer) openLook(ctx context.Context, m wire.LookAt) (*look, error) {
-	if t.look != nil && t.look.run == m.Run && t.look.storage == m.Storage && t.look.job.Spec.Digest() == m.Spec.Digest() {
-		return t.look, nil
+func (t *Trainer) openExtraction(ctx context.Context, m wire.LookAt) (*extraction, error) {
+	if t.extraction != nil && t.extraction.run == m.Run && t.extraction.storage == m.Storage && t.extraction.job.Spec.Digest() == m.Spec.Digest() {
+		return t.extraction, nil
 	}
-	t.look = nil
+	t.extraction = nil
 	bucket, err := location.Open(ctx, m.Storage)
 	if err != nil {
 		return nil, fmt.Errorf("storage of the run: %w", err)
 	}
-	l := &look{run: m.Run, storage: m.Storage}
+	l := &extraction{run: m.Run, storage: m.Storage}
 	if l.job, err = setup.OpenLook(ctx, m.Spec, bucket); err != nil {
 		return nil, err
 	}
-	if l.looker, err = student.NewLooker(ctx, l.job, t.Threads, t.FeatureCache); err != nil {
+	if l.extractor, err = student.NewExtractor(ctx, l.job, t.Threads, t.FeatureCache); err != nil {
 		return nil, err
 	}
 	if m.Spec.Trains() {
@@ -85,34 +85,34 @@ func (t *Trainer) openLook(ctx context.Context, m wire.LookAt) (*look, error) {
 			return nil, err
 		}
 	}
-	t.look = l
+	t.extraction = l
 	return l, nil
 }
 
-// gather writes what the run wants of the look, and returns notes for the user.
-func (l *look) gather(ctx context.Context) (notes []string, err error) {
+// gather writes what the run wants of the extraction, and returns notes for the user.
+func (l *extraction) gather(ctx context.Context) (notes []string, err error) {
 	var a *student.Answers
 	if l.job.Spec.FitsHead() {
-		if a, err = l.looker.Answers(ctx); err != nil {
+		if a, err = l.extractor.Answers(ctx); err != nil {
 			return nil, fmt.Errorf("teacher.head: %w", err)
 		}
 		notes = a.Notes
 	}
 	if !l.job.Spec.Trains() { // else training reports the job's notes
-		notes, err = append(notes, l.job.Notes...), l.looker.WriteResults(ctx, a)
+		notes, err = append(notes, l.job.Notes...), l.extractor.WriteResults(ctx, a)
 	}
 	return notes[:min(len(notes), wire.MaxNotes)], err
 }
 
-// answers are those that the look has stored; nil: the job's teacher has no head. If they are damaged, each worker gathers them again.
+// answers are those that the extraction has stored; nil: the job's teacher has no head. If they are damaged, each worker gathers them again.
 func (t *Trainer) answers(ctx context.Context, j *setup.Job) ([]float32, error) {
 	if !j.Spec.FitsHead() {
 		return nil, nil
 	}
 	a, err := student.LoadAnswers(ctx, j)
 	if a == nil && err == nil {
-		var l *student.Looker
-		if l, err = student.NewLooker(ctx, j, t.Threads, t.FeatureCache); err == nil {
+		var l *student.Extractor
+		if l, err = student.NewExtractor(ctx, j, t.Threads, t.FeatureCache); err == nil {
 			a, err = l.Answers(ctx)
 		}
 	}

@@ -1,4 +1,5 @@
-package main
+// Package views is the command that draws a job's augmented images. Both programs have it.
+package views
 
 import (
 	"fmt"
@@ -14,10 +15,12 @@ import (
 	"pupil/internal/base/plural"
 	"pupil/internal/cli/config"
 	"pupil/storage"
+	"pupil/storage/location"
 	"pupil/worker/setup"
 )
 
-func viewsCommand() *cobra.Command {
+// Command returns it for a program of that name.
+func Command(program string) *cobra.Command {
 	var out, run string
 	var overrides []string
 	var images, views int
@@ -26,8 +29,8 @@ func viewsCommand() *cobra.Command {
 		Short: "Preview the augmented images that teacher and student see",
 		Long: "Views writes a PNG that shows the job's augmentations. Each row has one training image: the original, then the\n" +
 			"teacher's views and the student's views from the first epochs.",
-		Example: "  worker views deploy/examples/fashion.yaml --out views.png\n" +
-			"  worker views job.yaml --out views.png --images 12 --set views.student.rotate=30",
+		Example: "  " + program + " views deploy/examples/fashion.yaml --out views.png\n" +
+			"  " + program + " views job.yaml --out views.png --images 12 --set views.student.rotate=30",
 		Args: config.Args(1, "one job file"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := checkSheet(out, images, views); err != nil {
@@ -42,8 +45,12 @@ func viewsCommand() *cobra.Command {
 			}
 			var folder storage.Bucket
 			if run != "" {
-				if folder, err = openFolder(cmd, run); err != nil {
-					return err
+				url, err := location.FromPath(run)
+				if err == nil {
+					folder, err = location.Open(cmd.Context(), url)
+				}
+				if err != nil {
+					return config.Usagef("--storage: %w", err)
 				}
 			}
 			j, err := setup.OpenRun(cmd.Context(), spec, folder)
@@ -67,25 +74,24 @@ func viewsCommand() *cobra.Command {
 	cmd.Flags().IntVar(&images, "images", 8, "number of images, one per row")
 	cmd.Flags().IntVar(&views, "views", 4, "number of views each for the teacher and the student")
 	cmd.Flags().StringArrayVar(&overrides, "set", nil, "override a job key, e.g. --set views.strength=2 (repeatable)")
+	if program == "coordinator" {
+		cmd.Flags().String("worker-binary", "", "deprecated: has no effect")
+	}
 	return cmd
 }
 
 func checkSheet(out string, images, views int) error {
 	const mostViews = (sheet.MaxColumns - 1) / 2
+	folder, err := os.Stat(filepath.Dir(out))
 	switch {
 	case filepath.Ext(out) != ".png":
 		return fmt.Errorf("--out is %q; give a name that ends in .png", out)
 	case images < 1 || images > sheet.MaxRows:
 		return fmt.Errorf("--images is %d; give 1 to %d", images, sheet.MaxRows)
-	case !isFolder(filepath.Dir(out)):
+	case err != nil || !folder.IsDir():
 		return fmt.Errorf("--out is %q, but the folder %s does not exist; create it, or choose another", out, filepath.Dir(out))
 	case views < 1 || views > mostViews:
 		return fmt.Errorf("--views is %d; give 1 to %d", views, mostViews)
 	}
 	return nil
-}
-
-func isFolder(path string) bool {
-	info, err := os.Stat(path)
-	return err == nil && info.IsDir()
 }

@@ -57,9 +57,9 @@ steps: 2
 	return filepath.Join(folder, "job.yaml")
 }
 
-func TestLook(t *testing.T) {
+func TestPreview(t *testing.T) {
 	sheet, words := filepath.Join(t.TempDir(), "caught.png"), headJob(t, reader(t, "siglip"), 0)
-	text, progress, err := perform(lookCommand(), nil, words, "--set", `teacher.head.prompt="a {}"`, "--sheet", sheet, "--json", "--progress")
+	text, progress, err := perform(previewCommand(), nil, words, "--set", `teacher.head.prompt="a {}"`, "--sheet", sheet, "--json", "--progress")
 	var look wire.Look
 	if err == nil {
 		err = json.Unmarshal([]byte(text), &look)
@@ -75,14 +75,14 @@ func TestLook(t *testing.T) {
 	if _, err := png.Decode(f); err != nil {
 		t.Error(err)
 	}
-	if text, _, err := perform(lookCommand(), nil, headJob(t, copied(t), 3), "--minutes", "1e-9"); err != nil || !strings.Contains(text, "processed 1 of 16 images") {
+	if text, _, err := perform(previewCommand(), nil, headJob(t, copied(t), 3), "--minutes", "1e-9"); err != nil || !strings.Contains(text, "processed 1 of 16 images") {
 		t.Errorf("without time: %s, %v", text, err)
 	}
-	trial, _, err := perform(lookCommand(), nil, headJob(t, copied(t), 8), "--trial", "--set", "teacher.head.labelled=10")
+	trial, _, err := perform(previewCommand(), nil, headJob(t, copied(t), 8), "--trial", "--set", "teacher.head.labelled=10")
 	if err != nil || !regexp.MustCompile(`processed 10 of 10 images; cross-validated accuracy is (90|100).0% on 10`).MatchString(trial) {
 		t.Errorf("a trial: %s, %v", trial, err)
 	}
-	if err := fails(lookCommand(), words, "--trial"); err == nil || !strings.Contains(err.Error(), "no labelled image") {
+	if err := fails(previewCommand(), words, "--trial"); err == nil || !strings.Contains(err.Error(), "no labelled image") {
 		t.Errorf("a trial without labels: %v", err)
 	}
 	for set, want := range map[string]string{
@@ -92,17 +92,17 @@ func TestLook(t *testing.T) {
 		"teacher.head.prompt=a thing": "must contain {} exactly once",
 		"loss.0.features=pooled":      "use logits",
 	} {
-		if err := fails(lookCommand(), words, "--set", set); err == nil || !strings.Contains(err.Error(), want) {
+		if err := fails(previewCommand(), words, "--set", set); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v", set, err)
 		}
 	}
 }
 
-// TestLookFeatures: the file has the training images and, if there is time, the held-out ones.
-func TestLookFeatures(t *testing.T) {
+// TestPreviewFeatures: the file has the training images and, if there is time, the held-out ones.
+func TestPreviewFeatures(t *testing.T) {
 	job, file := headJob(t, copied(t), 3), filepath.Join(t.TempDir(), "features.jsonl")
 	for minutes, want := range map[string]int{"0": 32, "1e-9": 1} {
-		if _, _, err := perform(lookCommand(), nil, job, "--features", file, "--set", "dataset.test="+filepath.Join(filepath.Dir(job), "train"), "--minutes", minutes); err != nil {
+		if _, _, err := perform(previewCommand(), nil, job, "--features", file, "--set", "dataset.test="+filepath.Join(filepath.Dir(job), "train"), "--minutes", minutes); err != nil {
 			t.Fatal(err)
 		}
 		if rows := regexp.MustCompile(`(?m)^{"name":"[0-9a-f]{16}","features":\[`).FindAll(testfile.Read(t, file), -1); len(rows) != want {

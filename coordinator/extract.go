@@ -14,7 +14,7 @@ import (
 	"pupil/coordinator/check"
 	"pupil/coordinator/wire"
 	"pupil/internal/cli/config"
-	"pupil/internal/ops/workercmd"
+	"pupil/internal/learn/feature"
 
 	"pupil/storage/location"
 )
@@ -22,10 +22,10 @@ import (
 // readingModel is the default for --classes: it has a text tower.
 const readingModel = "hf://google/siglip-base-patch16-224"
 
-// lookRequest is what the command was asked.
-type lookRequest struct {
+// extractRequest is what the command was asked.
+type extractRequest struct {
 	clientFlags
-	network       workercmd.Network
+	network       feature.Spec
 	classes       []string
 	prompt, store string
 	out, page     string
@@ -36,20 +36,20 @@ type lookRequest struct {
 	client *api.Client
 }
 
-func lookCommand() *cobra.Command {
-	var l lookRequest
+func extractCommand() *cobra.Command {
+	var l extractRequest
 	cmd := &cobra.Command{
-		Use:   "look IMAGES",
+		Use:   "extract IMAGES",
 		Short: "Extract features from many images on a cluster, or classify or check them",
-		Long: "Look runs a model on images using all idle workers of a cluster, without training. It writes " + wire.FeaturesName + "\n" + "and " + wire.NamesName +
+		Long: "Extract runs a model on images using all idle workers of a cluster, without training. It writes " + wire.FeaturesName + "\n" + "and " + wire.NamesName +
 			" to the run's storage, and with --classes also " + wire.ClassesName + ". Features are cached in\n" +
 			"the cluster's storage, so the same command resumes after an interruption, and later commands and jobs process\n" +
 			"only new images.\n\n" +
 			"IMAGES is a packed dataset that the workers can read, or any folder, bucket or archive. In the second case, this\n" +
 			"machine packs a copy into the run's storage and removes it when the run ends.",
-		Example: "  coordinator look s3://bucket/photos --out results/\n" +
-			"  coordinator look s3://bucket/photos --classes cat,dog --out results/\n" +
-			"  coordinator look s3://bucket/photos --check --html report.html",
+		Example: "  coordinator extract s3://bucket/photos --out results/\n" +
+			"  coordinator extract s3://bucket/photos --classes cat,dog --out results/\n" +
+			"  coordinator extract s3://bucket/photos --check --html report.html",
 		Args: config.Args(1, "a folder of images, or a packed dataset"),
 		RunE: func(cmd *cobra.Command, args []string) error { return l.run(cmd, args[0]) },
 	}
@@ -69,7 +69,7 @@ func lookCommand() *cobra.Command {
 	return cmd
 }
 
-func (l *lookRequest) validate() (err error) {
+func (l *extractRequest) validate() (err error) {
 	given := l.cmd.Flags().Changed
 	switch {
 	case l.check && (given("classes") || given("out") || given("int8") || given("whole")):
@@ -97,7 +97,7 @@ func (l *lookRequest) validate() (err error) {
 	return nil
 }
 
-func (l *lookRequest) run(cmd *cobra.Command, images string) error {
+func (l *extractRequest) run(cmd *cobra.Command, images string) error {
 	l.cmd = cmd
 	if err := l.validate(); err != nil {
 		return err
@@ -116,8 +116,8 @@ func (l *lookRequest) run(cmd *cobra.Command, images string) error {
 	})
 }
 
-// results has the cluster look at the images, and says where the results are.
-func (l *lookRequest) results(images string) error {
+// results runs the extraction, and says where the results are.
+func (l *extractRequest) results(images string) error {
 	ctx, stop := signal.NotifyContext(l.cmd.Context(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	model, files := check.DefaultModel, []string{wire.FeaturesName, wire.NamesName}
@@ -125,7 +125,7 @@ func (l *lookRequest) results(images string) error {
 		model, files = readingModel, append(files, wire.ClassesName)
 	}
 	l.network.Address = cmp.Or(l.network.Address, model)
-	r, from, err := l.lookAt(ctx, images)
+	r, from, err := l.extractFrom(ctx, images)
 	if err != nil {
 		return err
 	}

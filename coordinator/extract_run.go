@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"context"
 	"encoding/binary"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -19,9 +18,11 @@ import (
 	"pupil/coordinator/cluster"
 	"pupil/coordinator/job"
 	"pupil/coordinator/wire"
+	"pupil/internal/app/extract"
 	"pupil/internal/base/plain"
 	"pupil/internal/cli/config"
-	"pupil/internal/ops/workercmd"
+	"pupil/internal/learn/feature"
+	"pupil/internal/workercmd"
 	"pupil/storage"
 	"pupil/storage/dataset"
 	"pupil/storage/location"
@@ -29,13 +30,13 @@ import (
 	"pupil/storage/weights"
 )
 
-// packedFolder is where the copy of the images is, in the storage of a look's run.
+// packedFolder is where the copy of the images is, in the storage of the run.
 const packedFolder = "pictures"
 
-func (l *lookRequest) notice(text string) { fmt.Fprintln(l.cmd.ErrOrStderr(), plain.Line(text)) }
+func (l *extractRequest) notice(text string) { fmt.Fprintln(l.cmd.ErrOrStderr(), plain.Line(text)) }
 
-// lookAt has the cluster look at a packed dataset where it is, or at a copy of other images. It returns the finished run and its storage.
-func (l *lookRequest) lookAt(ctx context.Context, images string) (*api.Run, storage.Bucket, error) {
+// extractFrom extracts from a packed dataset where it is, or from a copy of other images. It returns the finished run and its storage.
+func (l *extractRequest) extractFrom(ctx context.Context, images string) (*api.Run, storage.Bucket, error) {
 	if url, d := openPacked(ctx, images); d != nil {
 		if have := d.Manifest().Classes; l.classes != nil && !slices.Equal(slices.Sorted(slices.Values(have)), slices.Sorted(slices.Values(l.classes))) {
 			return nil, nil, config.Usagef("%s was packed with the classes %.200q; use the same --classes, or give the unpacked images",
@@ -68,13 +69,13 @@ func openPacked(ctx context.Context, place string) (url string, d *dataset.Datas
 	return url, d
 }
 
-// features is check.Config.Elsewhere.
-func (l *lookRequest) features(ctx context.Context, n workercmd.Network, images []dataset.Image) ([]float32, error) {
-	s := &dataset.Source{Place: "the pictures", Images: slices.Clone(images)}
+// features is check.Config.Remote.
+func (l *extractRequest) features(ctx context.Context, n workercmd.Network, images []dataset.Image) ([]float32, error) {
+	s := &dataset.Source{Place: "the images", Images: slices.Clone(images)}
 	for i := range s.Images { // of several classes, so their names may be equal
 		s.Images[i].Name, s.Images[i].Label = fmt.Sprint(i, path.Ext(images[i].Name)), -1
 	}
-	l.network = n
+	l.network = feature.Spec(n)
 	_, run, err := l.execute(ctx, "", s)
 	if err != nil {
 		return nil, err
@@ -82,7 +83,7 @@ func (l *lookRequest) features(ctx context.Context, n workercmd.Network, images 
 	return readFeatures(ctx, run, len(images))
 }
 
-// readFeatures reads the features of a finished look, which must have so many rows.
+// readFeatures reads the features of a finished run, which must have so many rows.
 func readFeatures(ctx context.Context, run storage.Bucket, rows int) ([]float32, error) {
 	file, err := run.Get(ctx, wire.FeaturesName, 0, -1)
 	if err != nil {
@@ -108,27 +109,19 @@ func readFeatures(ctx context.Context, run storage.Bucket, rows int) ([]float32,
 	return features, nil
 }
 
-// job is that of a look at a packed dataset. Its other keys only make it a valid job.
-func (l *lookRequest) job(ctx context.Context, train string) (*job.Spec, error) {
+// job is that for a packed dataset.
+func (l *extractRequest) job(ctx context.Context, train string) (*job.Spec, error) {
 	n := l.network
 	found, err := weights.Locate(ctx, n.Address, weights.Options{Progress: pretrained.Lines(l.notice)})
 	if err != nil {
 		return nil, config.Usagef("--model: %w", err)
 	}
-	model := cmp.Or(found.Pinned(), n.Address)
-	type keys = map[string]any
-	teacher := keys{"model": model, "size": n.Size, "quantized": n.Int8, "only": true, "store": l.store}
+	n.Address = cmp.Or(found.Pinned(), n.Address)
+	prompt := ""
 	if l.classes != nil {
-		teacher["head"] = keys{"fit": true, "information": 1, "prompt": l.prompt}
+		prompt = l.prompt
 	}
-	text, err := json.Marshal(keys{
-		"name": "look", "dataset": keys{"train": cmp.Or(train, ".")}, "teacher": teacher, "views": keys{"whole": n.Whole},
-		"student": keys{"size": 224}, "loss": []keys{{"name": "kl", "features": job.FeaturesLogits}}, "steps": 1, "batch": 1, "lanes": 1,
-	})
-	if err != nil {
-		return nil, err
-	}
-	spec, err := job.Decode(text, "the feature extraction job", nil)
+	spec, err := extract.Job(n, cmp.Or(train, "."), l.store, prompt)
 	if err != nil {
 		return nil, config.Usage(err)
 	}
@@ -140,8 +133,8 @@ func (l *lookRequest) job(ctx context.Context, train string) (*job.Spec, error) 
 	return spec, err
 }
 
-// execute submits the look at a packed dataset, or else at a source, and waits for its end.
-func (l *lookRequest) execute(ctx context.Context, packed string, s *dataset.Source) (r *api.Run, run storage.Bucket, err error) {
+// execute submits the job for a packed dataset, or else for a source, and waits for its end.
+func (l *extractRequest) execute(ctx context.Context, packed string, s *dataset.Source) (r *api.Run, run storage.Bucket, err error) {
 	in := api.Submission{Run: runName("look"), MaxWorkers: l.maxWorkers, DryRun: true}
 	if in.Spec, err = l.job(ctx, packed); err != nil {
 		return nil, nil, err
@@ -186,7 +179,7 @@ func (l *lookRequest) execute(ctx context.Context, packed string, s *dataset.Sou
 }
 
 // pack copies images to where the workers read them, and reports those that it leaves out.
-func (l *lookRequest) pack(ctx context.Context, s *dataset.Source, to storage.Bucket) error {
+func (l *extractRequest) pack(ctx context.Context, s *dataset.Source, to storage.Bucket) error {
 	bar := config.Meter(l.cmd.ErrOrStderr(), "packing", "images")
 	_, refused, err := dataset.Import(ctx, to, s, dataset.ImportOptions{KeepGoing: true, Progress: bar.Set})
 	bar.Close()

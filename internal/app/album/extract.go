@@ -8,21 +8,23 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"runtime/debug"
 	"slices"
 
 	"golang.org/x/sync/errgroup"
 
+	"pupil/internal/app/extract"
 	"pupil/internal/base/plain"
 	"pupil/internal/data/imagefile"
 )
 
-// Each round starts a worker, so rounds should be long. The first are short, so that there is soon something to show.
+// The images of a round. The first rounds are short, so that there is soon something to show.
 const (
 	firstRound   = 48
 	longestRound = 512
 )
 
-// extractor is the state of the goroutine that looks at images.
+// extractor is the state of the goroutine that extracts features.
 type extractor struct {
 	*Album
 	ledger *ledger // of the images, by their stamps; nil: it cannot be written
@@ -31,13 +33,13 @@ type extractor struct {
 func (a *Album) extractLoop(ctx context.Context) {
 	l := extractor{Album: a}
 	l.begin(ctx)
-	defer func() {
-		l.ledger.close()
-		a.teacher.ledger.close()
-		a.reader.ledger.close()
-	}()
+	defer func() { l.ledger.close() }()
 	for a.toExtract.wait(ctx) {
 		for ctx.Err() == nil && l.round(ctx) {
+		}
+		if a.teacher.model != nil || a.reader.model != nil {
+			a.teacher.model, a.reader.model = nil, nil
+			debug.FreeOSMemory()
 		}
 	}
 }
@@ -61,7 +63,7 @@ func (l *extractor) begin(ctx context.Context) {
 	l.seen()
 }
 
-// round lets each network look at some images, and reports whether there was anything to do.
+// round runs each network on some images, and reports whether there was anything to do.
 func (l *extractor) round(life context.Context) (worked bool) {
 	ctx, cancel := context.WithCancel(life)
 	defer cancel()
@@ -99,7 +101,7 @@ func (l *extractor) extract(ctx context.Context, n *network) (worked bool, err e
 		}
 	}
 	if whole, known := l.whole(n); known && (n.features == nil || whole != n.Whole) {
-		if err := l.load(n, whole); err != nil {
+		if err := l.load(ctx, n, whole); err != nil {
 			return false, err
 		}
 	}
@@ -116,24 +118,23 @@ func (l *extractor) extract(ctx context.Context, n *network) (worked bool, err e
 	if len(batch) == 0 {
 		return worked, nil
 	}
-	images := func(yield func([]byte, error) bool) {
-		for _, p := range batch {
-			if !yield(p.data, nil) {
-				return
-			}
+	if n.model == nil {
+		if n.model, err = extract.Open(ctx, n.Spec); err != nil {
+			return true, err
 		}
 	}
-	var unkept error
-	next := 0
-	err = l.worker.Features(ctx, n.Network, images, func(features []float32) {
-		unkept = cmp.Or(unkept, l.keep(n, batch[next].sum, features))
-		next++
+	err = n.model.Each(ctx, len(batch), func(i int) ([]byte, error) { return batch[i].data, nil }, func(i int, features []float32) {
+		n.store.Add(batch[i].sum, features)
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		n.features[batch[i].sum] = slices.Clone(features)
+		l.seen()
 	})
-	return true, cmp.Or(err, unkept)
+	return true, cmp.Or(err, n.store.Flush(context.WithoutCancel(ctx)))
 }
 
-// whole reports whether a network should see images squashed, as init decides it: if many are far from square. A change of mind costs a second look at
-// all of them, so it waits until all are known.
+// whole reports whether a network should see images squashed, as init decides it: if many are far from square. A change of mind means extracting
+// all again, so it waits until all are known.
 func (l *extractor) whole(n *network) (whole, known bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

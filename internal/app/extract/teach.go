@@ -1,0 +1,112 @@
+package extract
+
+import (
+	"context"
+	"errors"
+	"runtime"
+	"sync"
+	"time"
+
+	"pupil/coordinator/job"
+	"pupil/coordinator/wire"
+	"pupil/internal/base/usage"
+	"pupil/storage"
+	"pupil/worker/setup"
+	"pupil/worker/student"
+	"pupil/worker/student/images"
+)
+
+// TeachConfig says what Teach does.
+type TeachConfig struct {
+	Trial    bool           // use only the labelled images, and cross-validate the head on them
+	HeldOut  bool           // extract the held-out images' features too
+	Sheet    string         // a PNG to write, with some unlabelled images of each class; "": none
+	Minutes  float64        // after which it makes do with the images so far; 0: no limit
+	Store    storage.Bucket // holds the features; nil: memory does
+	Progress func(done, total int)
+}
+
+// Lesson is what a teacher makes of a job's images.
+type Lesson struct {
+	wire.Look
+
+	train *student.Extraction
+	held  student.Features
+}
+
+// Teach does what a run of a job with teacher.head does before its first step: it extracts the teacher's features, and fits a head to them. A later run
+// on this machine finds the features in the cache.
+func Teach(ctx context.Context, spec *job.Spec, t TeachConfig) (l *Lesson, err error) {
+	c := student.ExtractConfig{Threads: runtime.NumCPU(), Store: t.Store}
+	if t.Minutes > 0 {
+		c.Until = time.Now().Add(time.Duration(t.Minutes * float64(time.Minute)))
+	}
+	if c.Cache, err = userCache(); err != nil {
+		return nil, err
+	}
+	j, err := setup.Open(ctx, spec)
+	if err != nil {
+		return nil, err
+	}
+	l, held := &Lesson{}, &images.Set{}
+	if t.HeldOut && spec.Dataset.Test != "" {
+		const most = 1000 // as many as the teacher sees at the end of a run
+		test, err := j.OpenTest(ctx)
+		if err != nil {
+			return nil, err
+		}
+		held = images.FromDataset(test, most)
+	}
+	first := sync.OnceValue(time.Now) // the pace leaves out loading, and the text tower
+	c.Progress = func(done, total int) {
+		l.Seconds = time.Since(first()).Seconds()
+		t.Progress(done, total+held.Count)
+	}
+	if err := l.fit(ctx, j, c, t); errors.Is(err, student.ErrWords) {
+		return nil, usage.Mark(err)
+	} else if err != nil {
+		return nil, err
+	}
+	l.Images, l.Seen, l.Cached, l.Notes = l.train.Wanted, l.train.Seen, l.train.Cached, l.train.Notes
+	if warning := c.Cache.Warning(); warning != "" {
+		l.Notes = append(l.Notes, warning)
+	}
+	c.Progress = func(done, total int) { t.Progress(l.Seen+done, l.Images+total) }
+	l.held.Width = j.Teacher.Features()
+	return l, student.LookAt(ctx, j, held, c, func(sum string, features []float32) error {
+		l.held.Add(student.Result{Sum: sum, Pooled: features})
+		return nil
+	})
+}
+
+func (l *Lesson) fit(ctx context.Context, j *setup.Job, c student.ExtractConfig, t TeachConfig) error {
+	if t.Trial {
+		trial, err := student.Try(ctx, j, c)
+		l.train, l.Accuracy, l.Tried = trial.Extraction, trial.Accuracy, trial.Tried
+		return err
+	}
+	a, err := student.AnswersOf(ctx, j, c)
+	if err != nil {
+		return err
+	}
+	l.train, l.Strays = a.Extraction, len(a.Strays)
+	for class, assigned := range a.Assigned {
+		l.Classes = append(l.Classes, wire.ClassCount{Class: a.Head.Classes[class], Images: len(assigned)})
+	}
+	if t.Sheet != "" {
+		l.Drawn, err = drawSheet(ctx, t.Sheet, j.Data, a)
+	}
+	return err
+}
+
+// Width is the number of an image's features.
+func (l *Lesson) Width() int { return l.held.Width }
+
+// Features streams those of all images, each with its image's checksum.
+func (l *Lesson) Features(take func(sum string, features []float32) error) error {
+	err := l.train.Features(take)
+	for i := 0; err == nil && i < len(l.held.Sums); i++ {
+		err = take(l.held.Sums[i], l.held.Row(i))
+	}
+	return err
+}

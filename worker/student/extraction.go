@@ -1,0 +1,222 @@
+package student
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"pupil/coordinator/job"
+	"pupil/internal/base/random"
+	"pupil/internal/featurecache"
+	"pupil/internal/learn/fewshot"
+	"pupil/storage"
+	"pupil/storage/mem"
+	"pupil/worker/setup"
+	"pupil/worker/student/images"
+)
+
+// ExtractConfig says how one process extracts the features of a job's images. Only Until changes the answers.
+type ExtractConfig struct {
+	Threads  int
+	Cache    *featurecache.Cache
+	Store    storage.Bucket        // holds the features meanwhile; nil: memory does
+	Progress func(done, total int) // may be nil
+	Until    time.Time             // when to stop; zero: when all images are done
+}
+
+// LookConfig is the former name of ExtractConfig.
+//
+// Deprecated: use ExtractConfig.
+type LookConfig = ExtractConfig
+
+var errTimeIsUp = errors.New("the time limit was reached")
+
+// check returns errTimeIsUp once Until has passed.
+func (c ExtractConfig) check() error {
+	if !c.Until.IsZero() && time.Now().After(c.Until) {
+		return errTimeIsUp
+	}
+	return nil
+}
+
+func (c ExtractConfig) extractor(ctx context.Context, j *setup.Job) (*Extractor, error) {
+	if c.Store == nil {
+		c.Store = mem.New()
+	}
+	return newExtractor(ctx, j, c.Threads, c.Cache, c.Store)
+}
+
+// Extraction is the teacher's features of some of a job's images.
+type Extraction struct {
+	Wanted int      // images that the job lets the teacher see
+	Seen   int      // of these; fewer if time ran out
+	Cached int      // of these, from the feature cache
+	Notes  []string // for the user
+
+	from    *Extractor
+	words   *Classifier // by the names of the classes; nil without a prompt
+	numbers []int       // of the images that have features, in the dataset
+}
+
+// priority lists the images that a teacher is to see: the labelled ones, up to a limit (0: all) and of each class in turn, and then the others. Any first
+// part of either kind is a fair sample of it.
+func priority(labels []int, limit int) (labelled, others []int) {
+	turn, counts := make([]int, len(labels)), map[int]int{}
+	for _, image := range random.New(random.PurposeLook).Perm(len(labels)) {
+		if label := labels[image]; label < 0 {
+			others = append(others, image)
+		} else {
+			labelled, turn[image] = append(labelled, image), counts[label]
+			counts[label]++
+		}
+	}
+	slices.SortStableFunc(labelled, func(a, b int) int { return cmp.Compare(turn[a], turn[b]) })
+	if limit > 0 {
+		labelled = labelled[:min(len(labelled), max(limit, len(counts)))]
+	}
+	return labelled, others
+}
+
+// byPriority lists the images that the job's teacher is to see.
+func (x *Extractor) byPriority() ([]int, error) {
+	head := x.job.Spec.Teacher.Head
+	if err := checkLabelled(x.labels, x.job.Data.Manifest().Classes); err != nil && head.Fit && head.Prompt == "" {
+		return nil, err
+	}
+	labelled, others := priority(x.labels, head.Labelled)
+	return append(labelled, others...), nil
+}
+
+// extractBatch is how many images go through a teacher at once.
+const extractBatch = 4
+
+func extractingTeacher(j *setup.Job, cache *featurecache.Cache) (*Model, error) {
+	teacher, err := Teacher(j)
+	if err == nil {
+		teacher.Int8, teacher.Cache = j.Spec.Teacher.Quantized, cache
+	}
+	return teacher, err
+}
+
+// newExtraction returns one without images.
+func (x *Extractor) newExtraction(ctx context.Context, wanted int) (s *Extraction, err error) {
+	s = &Extraction{Wanted: wanted, from: x}
+	if prompt := x.job.Spec.Teacher.Head.Prompt; prompt != "" {
+		s.words, s.Notes, err = x.teacher.Describe(ctx, Words{Classes: x.job.Data.Manifest().Classes, Prompts: []string{prompt}, Threads: x.threads})
+	}
+	return s, err
+}
+
+// extract computes the features of images in their order, for as long as there is time. Broken images are left out.
+func (x *Extractor) extract(ctx context.Context, numbers []int, c ExtractConfig) (*Extraction, error) {
+	s, err := x.newExtraction(ctx, len(numbers))
+	if err != nil {
+		return nil, err
+	}
+	if c.Until.IsZero() { // the order does not matter then, and this one is the quickest to read
+		numbers = slices.Sorted(slices.Values(numbers))
+	}
+	err = x.compute(ctx, numbers, func(image int, r Result) error {
+		s.Seen++
+		if r.Cached {
+			s.Cached++
+		}
+		if r.Broken == nil {
+			s.numbers = append(s.numbers, image)
+		}
+		if c.Progress != nil {
+			c.Progress(s.Seen, s.Wanted)
+		}
+		return c.check()
+	})
+	if err != nil && !errors.Is(err, errTimeIsUp) {
+		return nil, err
+	}
+	return s, nil
+}
+
+// problem is that of fitting a head to the labels. It reads the features from the store as it needs them.
+func (s *Extraction) problem(ctx context.Context) fewshot.Problem {
+	j := s.from.job
+	return fewshot.Problem{
+		Width: j.Teacher.Features(), Classes: len(j.Data.Manifest().Classes), Labels: pick(s.from.labels, s.numbers), Threads: s.from.threads,
+		Information: j.Spec.Teacher.Head.Information, Balance: j.Spec.Teacher.Head.Balance,
+		Read: func(some []int) ([]float32, error) { return s.from.features(ctx, pick(s.numbers, some)) },
+	}
+}
+
+// hint adds to a problem what the names of the classes say of each image.
+func (s *Extraction) hint(ctx context.Context, p *fewshot.Problem) error {
+	if s.words == nil {
+		return nil
+	}
+	return s.from.each(ctx, s.numbers, func(_ int, features []float32) error {
+		logits := s.words.words.logits(features)
+		p.Likeness, p.Hints = append(p.Likeness, float32(slices.Max(logits))), append(p.Hints, Softmax(logits)...)
+		return nil
+	})
+}
+
+// Features reads the features from the store, and passes each on with its image's checksum.
+func (s *Extraction) Features(take func(sum string, features []float32) error) error {
+	if len(s.numbers) == 0 {
+		return nil
+	}
+	return s.from.each(context.Background(), s.numbers, func(image int, features []float32) error {
+		return take(fmt.Sprintf("%016x", s.from.keys[image]), features)
+	})
+}
+
+// LookAt extracts the teacher's features of other images than the job's, for as long as there is time, and passes them on as Features does.
+func LookAt(ctx context.Context, j *setup.Job, set *images.Set, c ExtractConfig, take func(sum string, features []float32) error) error {
+	teacher, err := extractingTeacher(j, c.Cache)
+	if err != nil || c.check() != nil {
+		return err
+	}
+	stream := StreamConfig{Threads: c.Threads, SkipBroken: j.Spec.Dataset.Broken == job.BrokenSkip}
+	if c.Progress != nil {
+		stream.Progress = func(done int) { c.Progress(done, set.Count) }
+	}
+	err = teacher.Stream(ctx, set, stream, func(r Result) error {
+		if r.Broken != nil {
+			return nil
+		}
+		return cmp.Or(take(r.Sum, r.Pooled), c.check())
+	})
+	if errors.Is(err, errTimeIsUp) {
+		return nil
+	}
+	return err
+}
+
+// Trial is how well a teacher's features distinguish the labelled images of a job, by cross-validation.
+type Trial struct {
+	*Extraction
+	Accuracy float64
+	Tried    int // images; 0: no class has two
+}
+
+// Try cross-validates a head on the teacher's features of a job's labelled images.
+func Try(ctx context.Context, j *setup.Job, c ExtractConfig) (t Trial, err error) {
+	x, err := c.extractor(ctx, j)
+	if err != nil {
+		return t, err
+	}
+	labelled, _ := priority(x.labels, j.Spec.Teacher.Head.Labelled)
+	if len(labelled) == 0 {
+		return t, fmt.Errorf("%s has no labelled image to try the teacher on", j.Spec.Dataset.Train)
+	}
+	if t.Extraction, err = x.extract(ctx, labelled, c); err != nil {
+		return t, err
+	}
+	names, err := j.Data.Names(ctx)
+	if err != nil {
+		return t, err
+	}
+	slices.SortFunc(t.numbers, func(a, b int) int { return cmp.Or(cmp.Compare(names[a], names[b]), cmp.Compare(a, b)) }) // keeps series in one fold
+	t.Accuracy, t.Tried, err = fewshot.Validate(ctx, t.problem(ctx))
+	return t, err
+}

@@ -1,0 +1,250 @@
+package student
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"time"
+
+	"pupil/coordinator/job"
+	"pupil/coordinator/wire"
+	"pupil/internal/featurecache"
+	"pupil/internal/learn/feature"
+	"pupil/storage"
+	"pupil/storage/dataset"
+	"pupil/storage/location"
+	"pupil/worker/setup"
+	"pupil/worker/student/images"
+)
+
+// ErrUnstored says that features could not be written to their store. They are kept for another try. Test for it with errors.Is.
+var ErrUnstored = errors.New("store the teacher's features")
+
+// Looker is the former name of Extractor.
+//
+// Deprecated: use Extractor.
+type Looker = Extractor
+
+// NewLooker is the former name of NewExtractor.
+//
+// Deprecated: use NewExtractor.
+func NewLooker(ctx context.Context, j *setup.Job, threads int, cache *featurecache.Cache) (*Extractor, error) {
+	return NewExtractor(ctx, j, threads, cache)
+}
+
+// Extractor computes the teacher's features of a job's images, alone or as one of a cluster's workers. They go into a store, by the content of their
+// images, so it does not matter who computes them, or for which job.
+type Extractor struct {
+	Computed func() // called for each image that was neither stored nor cached; may be nil
+
+	job     *setup.Job
+	threads int
+	teacher *Model
+	store   *feature.Store
+
+	labels   []int    // by the images' numbers
+	keys     []uint64 // likewise: their sums
+	wanted   []int    // images that the teacher is to see, ascending
+	distinct []int    // the same without copies; shards are consecutive ones
+}
+
+// newExtractor reads the index of a job's images, and keeps their features in a bucket.
+func newExtractor(ctx context.Context, j *setup.Job, threads int, cache *featurecache.Cache, bucket storage.Bucket) (x *Extractor, err error) {
+	x = &Extractor{job: j, threads: threads}
+	if x.teacher, err = extractingTeacher(j, cache); err != nil {
+		return nil, err
+	}
+	if x.labels, err = j.Data.Labels(ctx); err != nil {
+		return nil, err
+	}
+	if x.keys, err = keysOf(ctx, j.Data); err != nil {
+		return nil, err
+	}
+	x.store, err = feature.NewStore(bucket, []any{x.teacher.function(), j.Data.Decoding()}, feature.Layout{Width: j.Teacher.Features()})
+	return x, err
+}
+
+// NewExtractor returns a worker's extractor for a run. It refuses a head that could not be fitted, before any time is spent on it.
+func NewExtractor(ctx context.Context, j *setup.Job, threads int, cache *featurecache.Cache) (x *Extractor, err error) {
+	bucket := storage.Prefix(j.Run(), wire.FeaturesFolder)
+	if url := j.Spec.Teacher.Store; url != "" {
+		if bucket, err = location.Open(ctx, url); err != nil {
+			return nil, fmt.Errorf("teacher.store: %w", err)
+		}
+	}
+	if x, err = newExtractor(ctx, j, threads, cache, bucket); err != nil {
+		return nil, err
+	}
+	if x.wanted, err = x.byPriority(); err != nil {
+		return nil, err
+	}
+	if j.Spec.Teacher.Head.Prompt != "" && !x.teacher.readsText() {
+		if _, _, err := x.teacher.openText(ctx); err != nil {
+			return nil, err
+		}
+	}
+	slices.Sort(x.wanted)
+	met := make(map[uint64]bool, len(x.wanted))
+	for _, image := range x.wanted {
+		if key := x.keys[image]; !met[key] {
+			met[key], x.distinct = true, append(x.distinct, image)
+		}
+	}
+	return x, nil
+}
+
+func keysOf(ctx context.Context, d *dataset.Dataset) ([]uint64, error) {
+	sums, err := d.Sums(ctx)
+	if err != nil {
+		return nil, err
+	}
+	keys := make([]uint64, len(sums))
+	for image, sum := range sums {
+		if sum == "" { // the index is of an early build
+			_, data, err := d.Sample(ctx, image)
+			if err != nil {
+				return nil, err
+			}
+			sum = dataset.Sum(data)
+		}
+		if keys[image], err = strconv.ParseUint(sum, 16, 64); err != nil {
+			return nil, fmt.Errorf("%w: the checksum of image %d: %w", dataset.ErrDamaged, image, err)
+		}
+	}
+	return keys, nil
+}
+
+// Images is the number of different images in all shards.
+func (x *Extractor) Images() int { return len(x.distinct) }
+
+// Shard stores the features of a shard. One beyond the last is empty.
+func (x *Extractor) Shard(ctx context.Context, shard int) error {
+	n, size := x.Images(), wire.ShardSize(x.Images())
+	return x.ensure(ctx, x.distinct[min(n, shard*size):min(n, (shard+1)*size)])
+}
+
+// ensure stores the features of those images that the store lacks.
+func (x *Extractor) ensure(ctx context.Context, numbers []int) error {
+	stored := func(image int) bool { return x.store.Has(x.keys[image]) }
+	missing := slices.DeleteFunc(slices.Clone(numbers), stored)
+	if len(missing) > 0 {
+		if err := x.store.Refresh(ctx); err != nil {
+			return fmt.Errorf("%w: %w", ErrUnstored, err)
+		}
+		missing = slices.DeleteFunc(missing, stored)
+	}
+	if len(missing) == 0 {
+		return x.flush(ctx)
+	}
+	return x.compute(ctx, missing, func(_ int, r Result) error {
+		if r.Broken == nil && !r.Cached && x.Computed != nil {
+			x.Computed()
+		}
+		return nil
+	})
+}
+
+// compute stores the features of some images, and calls done after each. After an error, or when ctx ends, it still stores what it has.
+func (x *Extractor) compute(ctx context.Context, numbers []int, done func(image int, r Result) error) error {
+	rest := numbers
+	stream := StreamConfig{Batch: extractBatch, Threads: x.threads, SkipBroken: x.job.Spec.Dataset.Broken == job.BrokenSkip}
+	err := x.teacher.Stream(ctx, images.FromNumbers(x.job.Data, numbers), stream, func(r Result) error {
+		image := rest[0]
+		rest = rest[1:]
+		full := r.Broken == nil && x.store.Add(x.keys[image], r.Pooled) >= feature.PackBytes
+		if err := done(image, r); err != nil || !full {
+			return err
+		}
+		return x.flush(ctx)
+	})
+	if err != nil || ctx.Err() != nil {
+		const lastWrite = 5 * time.Second
+		late, cancel := context.WithTimeout(context.WithoutCancel(ctx), lastWrite)
+		defer cancel()
+		return errors.Join(cmp.Or(context.Cause(ctx), err), x.store.Flush(late))
+	}
+	return x.flush(ctx)
+}
+
+func (x *Extractor) flush(ctx context.Context) error {
+	if err := x.store.Flush(ctx); err != nil {
+		return fmt.Errorf("%w: %w", ErrUnstored, err)
+	}
+	return nil
+}
+
+// all completes the store, and returns the wanted images without the broken ones.
+func (x *Extractor) all(ctx context.Context) ([]int, error) {
+	for shard := range slices.Chunk(x.distinct, wire.ShardSize(x.Images())) {
+		if err := x.ensure(ctx, shard); err != nil {
+			return nil, err
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(x.wanted), func(image int) bool { return !x.store.Has(x.keys[image]) }), nil
+}
+
+// features reads those of images that were seen, [images, width]. Damaged ones are computed again.
+func (x *Extractor) features(ctx context.Context, numbers []int) ([]float32, error) {
+	rows := make([]float32, 0, len(numbers)*x.job.Teacher.Features())
+	for i, image := range numbers {
+		for try, found := 0, false; !found; try++ {
+			var err error
+			switch rows, found, err = x.store.Append(ctx, rows, x.keys[image]); {
+			case err == nil && !found && try == 2:
+				err = fmt.Errorf("the store returned different features for image %d than were written", image)
+			case err == nil && !found:
+				err = x.ensure(ctx, numbers[i:min(len(numbers), i+wire.ShardSize(x.Images()))])
+			}
+			if err != nil {
+				return nil, err
+			}
+		}
+	}
+	return rows, nil
+}
+
+// each visits the features of images that were seen, in their order.
+func (x *Extractor) each(ctx context.Context, numbers []int, visit func(image int, features []float32) error) error {
+	width := x.job.Teacher.Features()
+	for some := range slices.Chunk(numbers, wire.ShardSize(x.Images())) {
+		rows, err := x.features(ctx, some)
+		for i := 0; err == nil && i < len(some); i++ {
+			err = visit(some[i], rows[i*width:][:width])
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Answers fits the head to the stored features, and saves its answers in the run. They have the bits of AnswersOf.
+func (x *Extractor) Answers(ctx context.Context) (*Answers, error) {
+	s, err := x.newExtraction(ctx, len(x.wanted))
+	if err != nil {
+		return nil, err
+	}
+	if s.numbers, err = x.all(ctx); err != nil {
+		return nil, err
+	}
+	s.Seen = s.Wanted
+	a, err := s.answers(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if err := a.Save(ctx, x.job); err != nil {
+		return nil, fmt.Errorf("%w: %w", ErrUnstored, err)
+	}
+	return a, nil
+}
+
+func pick(values, indices []int) []int {
+	picked := make([]int, len(indices))
+	for i, index := range indices {
+		picked[i] = values[index]
+	}
+	return picked
+}
