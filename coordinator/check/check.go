@@ -171,7 +171,7 @@ func (r *Result) Of(kind review.Kind) []Finding {
 
 // Review reviews the images, and chooses some to label next. It overwrites their features; nil: there are none.
 func (c *Collection) Review(ctx context.Context, features []float32, next int) (*Result, error) {
-	set := review.Set{Classes: len(c.Classes), Pictures: c.Pictures, Features: features, Omitted: c.omitted}
+	set := review.Set{Classes: len(c.Classes), Images: c.Pictures, Features: features, Omitted: c.omitted}
 	report, err := review.Run(ctx, set, review.Options{Next: next, Threads: runtime.NumCPU()})
 	if err != nil {
 		return nil, err
@@ -194,7 +194,7 @@ func (c *Collection) Review(ctx context.Context, features []float32, next int) (
 		r.SameClasses = append(r.SameClasses, SameClasses{[2]string{c.class(t.Classes[0]), c.class(t.Classes[1])}, rounded(t.Score)})
 	}
 	if a := report.Accuracy; a != nil {
-		r.Accuracy = (&Accuracy{Pictures: a.Pictures, Alike: rounded(a.Alike)})
+		r.Accuracy = (&Accuracy{Pictures: a.Images, Alike: rounded(a.Alike)})
 		if r.InSeries {
 			r.Accuracy.Scenes = rounded(a.Scenes)
 		}
@@ -247,9 +247,9 @@ func (r *Result) Leaks(train, held []string) int {
 }
 
 func (c *Collection) finding(f review.Finding) Finding {
-	out := Finding{Kind: f.Kind, Suggested: c.class(f.Suggested), Score: rounded(f.Score), Reason: f.Reason, images: f.Pictures}
-	first, label := c.Pictures[f.Pictures[0]], -1
-	for _, i := range f.Pictures {
+	out := Finding{Kind: f.Kind, Suggested: c.class(f.Suggested), Score: rounded(f.Score), Reason: f.Reason, images: f.Images}
+	first, label := c.Pictures[f.Images[0]], -1
+	for _, i := range f.Images {
 		p := c.Pictures[i]
 		out.Files, out.Leak = append(out.Files, c.paths[i]), out.Leak || p.Test != first.Test
 		if p.Label >= 0 {

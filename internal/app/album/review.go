@@ -79,7 +79,7 @@ func (a *Album) review(ctx context.Context, outdate context.CancelFunc) (*review
 		if f.Suggested >= 0 {
 			found.suggested = classes[f.Suggested]
 		}
-		for _, i := range f.Pictures {
+		for _, i := range f.Images {
 			found.files = append(found.files, files[i])
 		}
 		r.findings = append(r.findings, found)
@@ -105,7 +105,7 @@ func (a *Album) reviewSet() (set review.Set, files []File) {
 			set.Features = append(slices.Grow(set.Features, (len(a.listing.Files)-len(files))*len(row)), row...)
 		}
 		files = append(files, f)
-		set.Pictures = append(set.Pictures, review.Picture{Name: f.Name, Label: f.label, Sum: p.Sum(), Taken: p.taken, Pixels: p.pixels})
+		set.Images = append(set.Images, review.Picture{Name: f.Name, Label: f.label, Sum: p.Sum(), Taken: p.taken, Pixels: p.pixels})
 	}
 	set.Classes, set.Omitted = len(a.listing.Classes), len(a.listing.Files)-len(files)
 	return set, files

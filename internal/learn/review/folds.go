@@ -20,10 +20,10 @@ const (
 
 // Accuracy is the share of the labelled images that a linear head on the features gets right, by cross-validation.
 type Accuracy struct {
-	Pictures int     // that were measured
-	Skipped  []int   // classes that were not, since all their images are copies of one
-	Alike    float64 // with random folds: for images like these
-	Scenes   float64 // with each class cut into the two halves that differ most: for new scenes. Without InSeries it is Alike
+	Images  int     // that were measured
+	Skipped []int   // classes that were not, since all their images are copies of one
+	Alike   float64 // with random folds: for images like these
+	Scenes  float64 // with each class cut into the two halves that differ most: for new scenes. Without InSeries it is Alike
 }
 
 // head gives the logits of a matrix of vectors.

@@ -160,7 +160,7 @@ func describe(kind Kind, p partition, links []link) (found []Finding) {
 	}
 	for _, part := range p.parts(upTo(len(p))) {
 		if own := byRoot[part[0]]; own != nil {
-			f := Finding{Kind: kind, Pictures: part, Suggested: -1}
+			f := Finding{Kind: kind, Images: part, Suggested: -1}
 			f.Reason = slices.MinFunc(own, func(a, b link) int { return cmp.Compare(a.strength, b.strength) }).reason
 			for _, l := range own {
 				f.Score += float64(l.strength)

@@ -31,7 +31,7 @@ func (r *Report) checkLabels(ctx context.Context, copies, groups partition) erro
 	if err != nil || measured == 0 {
 		return err
 	}
-	r.Accuracy = &Accuracy{Pictures: measured, Alike: alike, Scenes: alike}
+	r.Accuracy = &Accuracy{Images: measured, Alike: alike, Scenes: alike}
 	for class, images := range members[:s.classes] {
 		if len(images) > 0 && guesses[images[0]] == nil {
 			r.Accuracy.Skipped = append(r.Accuracy.Skipped, class)
@@ -114,7 +114,7 @@ func wrongLabels(guesses [][]guess, classes int) (found []Finding) {
 		if 1-min(a[0], b[0]) >= wrongLabel {
 			others := b[1:len(g)]
 			suggested := g[1+slices.Index(others, slices.Max(others))].class
-			found = append(found, Finding{Kind: Label, Pictures: []int{i}, Suggested: suggested, Score: 1 - (a[0]+b[0])/2, Reason: "looks like another class"})
+			found = append(found, Finding{Kind: Label, Images: []int{i}, Suggested: suggested, Score: 1 - (a[0]+b[0])/2, Reason: "looks like another class"})
 		}
 	}
 	return found

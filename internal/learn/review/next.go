@@ -49,7 +49,7 @@ func (s *space) next(ctx context.Context, n int, unfit []bool, copies partition)
 	found := make([]Finding, n)
 	chosen, gains := c.choose(n)
 	for k, at := range chosen {
-		found[k] = Finding{Kind: Next, Pictures: []int{pool[at]}, Suggested: guesses[at], Score: gains[k] / max(gains[0], 1e-9), Reason: "typical of many unlabelled pictures"}
+		found[k] = Finding{Kind: Next, Images: []int{pool[at]}, Suggested: guesses[at], Score: gains[k] / max(gains[0], 1e-9), Reason: "typical of many unlabelled images"}
 	}
 	return found, ctx.Err()
 }

@@ -33,7 +33,7 @@ func (s *space) outliers(unfit []bool) (found []Finding) {
 	limit := max(middle+deviations*1.48*median(offsets), 1.5*middle, remote*usual)
 	for i, d := range distances {
 		if d > limit && !unfit[i] {
-			found = append(found, Finding{Kind: Outlier, Pictures: []int{i}, Suggested: -1, Score: 1 - limit/d/2, Reason: "unlike the other images"})
+			found = append(found, Finding{Kind: Outlier, Images: []int{i}, Suggested: -1, Score: 1 - limit/d/2, Reason: "unlike the other images"})
 		}
 	}
 	return found

@@ -125,7 +125,7 @@ func poorQuality(images []Picture) (found []Finding) {
 	blurred, tiny := min(blurredBelow, 0.6*median(sharpnesses)), min(48, median(sides)/3)
 	for i, image := range images {
 		report := func(reason string, value, limit float64) {
-			found = append(found, Finding{Kind: Quality, Pictures: []int{i}, Suggested: -1, Score: 1 - value/limit/2, Reason: reason})
+			found = append(found, Finding{Kind: Quality, Images: []int{i}, Suggested: -1, Score: 1 - value/limit/2, Reason: reason})
 		}
 		switch p := image.Pixels; {
 		case p == nil:

@@ -63,10 +63,10 @@ func TestSequences(t *testing.T) {
 				view.Scene = i
 			}
 			p.Pixels = pixels(t, view.PNG(t))
-			s.Pictures = append(s.Pictures, p)
+			s.Images = append(s.Images, p)
 		}
 		r := run(t, s, review.Options{})
-		if len(r.Findings) != c.series || len(r.Of(review.Series)) != c.series || c.moving && len(r.Findings[0].Pictures) != 6 || r.InSeries != c.moving {
+		if len(r.Findings) != c.series || len(r.Of(review.Series)) != c.series || c.moving && len(r.Findings[0].Images) != 6 || r.InSeries != c.moving {
 			t.Errorf("%s: %+v", what, r.Findings)
 		}
 	}
@@ -86,21 +86,21 @@ func TestQuality(t *testing.T) {
 	}
 	s := review.Set{Classes: 1}
 	for scene := range 10 {
-		s.Pictures = append(s.Pictures, review.Picture{Pixels: pixels(t, testscene.View{Scene: 1 + scene}.PNG(t))})
+		s.Images = append(s.Images, review.Picture{Pixels: pixels(t, testscene.View{Scene: 1 + scene}.PNG(t))})
 	}
 	for reason, data := range want {
-		s.Pictures = append(s.Pictures, review.Picture{Name: reason, Pixels: pixels(t, data)})
+		s.Images = append(s.Images, review.Picture{Name: reason, Pixels: pixels(t, data)})
 	}
 	poor := run(t, s, review.Options{}).Of(review.Quality)
 	for _, f := range poor {
-		if name := s.Pictures[f.Pictures[0]].Name; f.Reason != name {
+		if name := s.Images[f.Images[0]].Name; f.Reason != name {
 			t.Errorf("%q is taken for %q", name, f.Reason)
 		}
 	}
 	if len(poor) != len(want) {
 		t.Errorf("%+v", poor)
 	}
-	s.Pictures = []review.Picture{{Pixels: pixels(t, want["very dark"])}, {Pixels: pixels(t, flat(5, 20, 64))}, {Pixels: pixels(t, flat(9, 20, 100))}}
+	s.Images = []review.Picture{{Pixels: pixels(t, want["very dark"])}, {Pixels: pixels(t, flat(5, 20, 64))}, {Pixels: pixels(t, flat(9, 20, 100))}}
 	if poor := run(t, s, review.Options{}).Of(review.Quality); len(poor) > 0 {
 		t.Errorf("where all are dark: %+v", poor)
 	}
@@ -115,7 +115,7 @@ func TestFaultThatDefinesAClass(t *testing.T) {
 		if i < 11 {
 			p.Pixels = pixels(t, testscene.View{Scene: i, Side: 32}.PNG(t))
 		}
-		s.Pictures = append(s.Pictures, p)
+		s.Images = append(s.Images, p)
 	}
 	if r := run(t, s, review.Options{}); found(r, review.Quality) != "[[11]]" || fmt.Sprint(r.Traits) != "[{1 black}]" {
 		t.Errorf("%+v, %v", r.Findings, r.Traits)

@@ -28,8 +28,8 @@ type Picture struct {
 // Set is a collection of images.
 type Set struct {
 	Classes  int
-	Pictures []Picture
-	Features []float32 // [pictures, width], which Run overwrites; nil: only pixels, names and times are used
+	Images   []Picture
+	Features []float32 // [images, width], which Run overwrites; nil: only pixels, names and times are used
 	Omitted  int       // images of the collection that are not here, if these are a random sample of it
 }
 
@@ -58,7 +58,7 @@ func Kinds() []Kind { return []Kind{Label, Duplicate, Series, Outlier, Quality, 
 // Finding is something that the owner of the images may want to look at.
 type Finding struct {
 	Kind      Kind
-	Pictures  []int   // ascending
+	Images    []int   // ascending
 	Suggested int     // the likeliest class, for Label and Next; -1: none
 	Score     float64 // 0 to 1, higher is surer
 	Reason    string  // a few words
@@ -94,7 +94,7 @@ func Run(ctx context.Context, set Set, o Options) (*Report, error) {
 		return nil, err
 	}
 	r := &Report{space: s}
-	r.addFaults(poorQuality(set.Pictures))
+	r.addFaults(poorQuality(set.Images))
 	copies, series, err := r.findGroups(ctx)
 	if err != nil {
 		return nil, err
@@ -122,7 +122,7 @@ func (r *Report) unfit() []bool {
 	unfit := make([]bool, len(r.space.images))
 	for _, f := range r.Findings {
 		if f.Kind == Quality || f.Kind == Outlier {
-			unfit[f.Pictures[0]] = true
+			unfit[f.Images[0]] = true
 		}
 	}
 	return unfit
@@ -130,16 +130,16 @@ func (r *Report) unfit() []bool {
 
 func (s Set) validate(o Options) error {
 	switch {
-	case len(s.Pictures) == 0:
+	case len(s.Images) == 0:
 		return errors.New("there are no images to review")
-	case s.Features != nil && (len(s.Features) == 0 || len(s.Features)%len(s.Pictures) != 0):
-		return fmt.Errorf("%d values do not match the features of %d images", len(s.Features), len(s.Pictures))
+	case s.Features != nil && (len(s.Features) == 0 || len(s.Features)%len(s.Images) != 0):
+		return fmt.Errorf("%d values do not match the features of %d images", len(s.Features), len(s.Images))
 	case slices.ContainsFunc(s.Features, func(v float32) bool { return !(math.Abs(float64(v)) < 1e15) }):
 		return errors.New("the features contain huge values or NaN")
 	case o.Next < 0 || o.Next > MaxNext:
 		return fmt.Errorf("cannot suggest %d images to label next; the number must be 0 to %d", o.Next, MaxNext)
 	}
-	for _, p := range s.Pictures {
+	for _, p := range s.Images {
 		if p.Label < -1 || p.Label >= s.Classes {
 			return fmt.Errorf("%s has the label %d, but there are only %d classes", p.Name, p.Label, s.Classes)
 		}

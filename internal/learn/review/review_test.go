@@ -32,7 +32,7 @@ func add(s *review.Set, p review.Picture, points ...[]float32) {
 			sum[j] += v[j]
 		}
 	}
-	s.Pictures, s.Features = append(s.Pictures, p), append(s.Features, sum...)
+	s.Images, s.Features = append(s.Images, p), append(s.Features, sum...)
 }
 
 // clouds has a cloud of images for each class; image i is of class i % classes.
@@ -58,7 +58,7 @@ func run(t *testing.T, s review.Set, o review.Options) *review.Report {
 func found(r *review.Report, kind review.Kind) string {
 	var all [][]int
 	for _, f := range r.Of(kind) {
-		all = append(all, f.Pictures)
+		all = append(all, f.Images)
 	}
 	slices.SortFunc(all, slices.Compare)
 	return fmt.Sprint(all)
@@ -66,7 +66,7 @@ func found(r *review.Report, kind review.Kind) string {
 
 func TestNothingWrong(t *testing.T) {
 	r := run(t, clouds(4, 40), review.Options{})
-	if a := r.Accuracy; len(r.Findings) > 0 || len(r.Twins) > 0 || r.InSeries || a.Pictures != 160 || a.Alike < 0.97 || a.Scenes != a.Alike {
+	if a := r.Accuracy; len(r.Findings) > 0 || len(r.Twins) > 0 || r.InSeries || a.Images != 160 || a.Alike < 0.97 || a.Scenes != a.Alike {
 		t.Errorf("%+v, %+v", r, a)
 	}
 }
@@ -74,13 +74,13 @@ func TestNothingWrong(t *testing.T) {
 func TestWrongLabels(t *testing.T) {
 	for classes, each := range map[int]int{4: 40, 310: 7} { // with many classes, each is its mean
 		s := clouds(classes, each)
-		s.Pictures[5].Label, s.Pictures[42].Label, s.Pictures[99].Label = 0, 1, 2
+		s.Images[5].Label, s.Images[42].Label, s.Images[99].Label = 0, 1, 2
 		first := run(t, s, review.Options{Threads: 2}).Of(review.Label)
 		if len(first) < 3 || classes == 4 && len(first) > 3 {
 			t.Fatalf("%d classes: %+v", classes, first)
 		}
 		for _, f := range first[:3] {
-			if i := f.Pictures[0]; i != 5 && i != 42 && i != 99 || classes == 4 && f.Suggested != i%classes {
+			if i := f.Images[0]; i != 5 && i != 42 && i != 99 || classes == 4 && f.Suggested != i%classes {
 				t.Errorf("%d classes: %+v", classes, f)
 			}
 		}
@@ -101,8 +101,8 @@ func TestLabelsThatSayNothing(t *testing.T) {
 func TestTwinClasses(t *testing.T) {
 	s := clouds(4, 60)
 	s.Classes++
-	for i := 1; i < len(s.Pictures); i += 8 {
-		s.Pictures[i].Label = 4
+	for i := 1; i < len(s.Images); i += 8 {
+		s.Images[i].Label = 4
 	}
 	if r := run(t, s, review.Options{}); len(r.Twins) != 1 || r.Twins[0].Classes != [2]int{1, 4} || len(r.Of(review.Label)) > 0 {
 		t.Errorf("twins %+v, labels %s", r.Twins, found(r, review.Label))
@@ -160,27 +160,27 @@ func TestClassOfOneScene(t *testing.T) {
 func TestNext(t *testing.T) {
 	chosen := func(s review.Set, n int) (classes []int) {
 		for _, f := range run(t, s, review.Options{Next: n}).Of(review.Next) {
-			classes = append(classes, f.Pictures[0]%6)
+			classes = append(classes, f.Images[0]%6)
 		}
 		return slices.Sorted(slices.Values(classes))
 	}
 	s := clouds(6, 30)
-	for i := 24; i < len(s.Pictures); i++ {
-		s.Pictures[i].Label = -1
+	for i := 24; i < len(s.Images); i++ {
+		s.Images[i].Label = -1
 	}
 	for i := range 24 {
 		if i%6 >= 4 {
-			s.Pictures[i].Label = -1
+			s.Images[i].Label = -1
 		}
 	}
 	if got := fmt.Sprint(chosen(s, 2)); got != "[4 5]" {
 		t.Errorf("with labels of the classes 0 to 3: %s", got)
 	}
 	if got := len(chosen(s, 1000)); got != 180-16 {
-		t.Errorf("%d of 164 unlabelled pictures", got)
+		t.Errorf("%d of 164 unlabelled images", got)
 	}
-	for i := range s.Pictures {
-		s.Pictures[i].Label = -1
+	for i := range s.Images {
+		s.Images[i].Label = -1
 	}
 	if got := fmt.Sprint(chosen(s, 6)); got != "[0 1 2 3 4 5]" {
 		t.Errorf("without labels: %s", got)
@@ -213,7 +213,7 @@ func TestOddSets(t *testing.T) {
 		}
 		findings := run(t, s, review.Options{Next: r.IntN(40)}).Findings
 		for i, f := range findings {
-			if !(f.Score >= 0 && f.Score <= 1) || !slices.IsSorted(f.Pictures) || i > 0 && findings[i-1].Kind == f.Kind && findings[i-1].Score < f.Score {
+			if !(f.Score >= 0 && f.Score <= 1) || !slices.IsSorted(f.Images) || i > 0 && findings[i-1].Kind == f.Kind && findings[i-1].Score < f.Score {
 				t.Fatalf("seed %d: finding %d of %+v", seed, i, findings)
 			}
 		}
@@ -222,10 +222,10 @@ func TestOddSets(t *testing.T) {
 
 func TestRefusals(t *testing.T) {
 	for what, change := range map[string]func(*review.Set, *review.Options){
-		"no pictures":     func(s *review.Set, _ *review.Options) { s.Pictures = nil },
+		"no images":       func(s *review.Set, _ *review.Options) { s.Images = nil },
 		"a value missing": func(s *review.Set, _ *review.Options) { s.Features = s.Features[1:] },
 		"NaN":             func(s *review.Set, _ *review.Options) { s.Features[3] = float32(math.NaN()) },
-		"a label":         func(s *review.Set, _ *review.Options) { s.Pictures[0].Label = 2 },
+		"a label":         func(s *review.Set, _ *review.Options) { s.Images[0].Label = 2 },
 		"too many next":   func(_ *review.Set, o *review.Options) { o.Next = review.MaxNext + 1 },
 	} {
 		s, o := clouds(2, 3), review.Options{}

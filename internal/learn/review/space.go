@@ -21,16 +21,16 @@ type space struct {
 	semantic bool // the vectors are a network's features, not pixels
 
 	width      int
-	vectors    []float32 // [pictures, width]
+	vectors    []float32 // [images, width]
 	lengths    []float32 // before they were scaled to 1
 	neighbours []nearest
 }
 
 func newSpace(set Set, threads int) *space {
-	s := &space{images: set.Pictures, classes: set.Classes, omitted: max(0, set.Omitted), threads: threads, semantic: set.Features != nil, vectors: set.Features}
+	s := &space{images: set.Images, classes: set.Classes, omitted: max(0, set.Omitted), threads: threads, semantic: set.Features != nil, vectors: set.Features}
 	if !s.semantic {
-		s.vectors = make([]float32, 0, len(set.Pictures)*fineGrid*fineGrid)
-		for _, p := range set.Pictures {
+		s.vectors = make([]float32, 0, len(set.Images)*fineGrid*fineGrid)
+		for _, p := range set.Images {
 			s.vectors = append(s.vectors, p.Pixels.vector()...)
 		}
 	}

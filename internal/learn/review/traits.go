@@ -14,7 +14,7 @@ type Trait struct {
 // addFaults reports findings about single images, except in classes where most images have one. These get a Trait instead.
 func (r *Report) addFaults(found []Finding) {
 	s := r.space
-	label := func(f Finding) int { return s.images[f.Pictures[0]].Label }
+	label := func(f Finding) int { return s.images[f.Images[0]].Label }
 	reasons, usual := map[int][]string{}, map[int]bool{}
 	for _, f := range found {
 		reasons[label(f)] = append(reasons[label(f)], f.Reason)

@@ -66,7 +66,7 @@ func TestWords(t *testing.T) {
 	for i := range 30 {
 		set.Words[i] = []float64{1, 1, 1}
 		if set.Words[i][i%3] = 4; i == 5 && accuracy(t, set) >= 0 {
-			t.Error("six pictures are enough to guess by")
+			t.Error("six images are enough to guess by")
 		}
 	}
 	if got := accuracy(t, set); got < 0.97 {
@@ -107,7 +107,7 @@ func TestGroups(t *testing.T) {
 	likeness := sorter.Likeness(set.Features, []int{2, 7})
 	for i, v := range likeness {
 		if (v > 0.5) != (i%5 == 2) {
-			t.Errorf("picture %d has the likeness %v", i, v)
+			t.Errorf("image %d has the likeness %v", i, v)
 		}
 	}
 	for _, n := range []int{0, 1, 9} { // all the same
@@ -120,7 +120,7 @@ func TestGroups(t *testing.T) {
 // BenchmarkChange is what follows a label in the studio, on one thread.
 func BenchmarkChange(b *testing.B) {
 	for _, c := range [][3]int{{5000, 12, 100}, {5000, 12, 2500}, {5000, 81, 800}, {50_000, 12, 2500}} {
-		b.Run(fmt.Sprintf("pictures=%d/classes=%d/labels=%d", c[0], c[1], c[2]), func(b *testing.B) {
+		b.Run(fmt.Sprintf("images=%d/classes=%d/labels=%d", c[0], c[1], c[2]), func(b *testing.B) {
 			set := blobs(c[0], c[1], 384, 3)
 			label(set, c[2])
 			for b.Loop() {

@@ -23,7 +23,7 @@ const (
 	iterations  = 4
 )
 
-// Fit finds the subspace of known images' features [pictures, width], and the limit by held-out ones of the same kind. Where these are few or none,
+// Fit finds the subspace of known images' features [images, width], and the limit by held-out ones of the same kind. Where these are few or none,
 // cross-validation of the known ones sets the least limit. It returns nil if the images are too few, or all the same.
 func Fit(known, heldOut []float32, width int) *Detector {
 	n := len(known) / width

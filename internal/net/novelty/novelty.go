@@ -53,7 +53,7 @@ func (d *Detector) Score(features []float32) float64 {
 	return max(0, all-squares(projected)) / (length * math.Sqrt(length)) / d.Limit
 }
 
-// Scores are those of features [pictures, Width].
+// Scores are those of features [images, Width].
 func (d *Detector) Scores(features []float32) (scores []float64) {
 	for row := range slices.Chunk(features, d.Width) {
 		scores = append(scores, d.Score(row))

@@ -49,7 +49,7 @@ func TestKnownKindPassesAndOthersDoNot(t *testing.T) {
 		noise          float64 // of new images; that of the known ones is 0.2
 	}{
 		{"cross-validated", 600, 0, 0.2},
-		{"new pictures differ", 600, 400, 0.3},
+		{"new images differ", 600, 400, 0.3},
 		{"few held-out ones show that", 600, 80, 0.3},
 		{"more than are used", 2500, 400, 0.2},
 	} {

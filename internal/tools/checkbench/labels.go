@@ -43,7 +43,7 @@ func labels(name string, f *stored.Features) error {
 			}
 			found := r.Of(review.Label)
 			for place, finding := range found {
-				if i := finding.Pictures[0]; given[i] != f.Labels[i] {
+				if i := finding.Images[0]; given[i] != f.Labels[i] {
 					f1 += 2 / float64(len(found)+changed)
 					if place < changed {
 						first += 1 / float64(changed)

@@ -50,7 +50,7 @@ func main() {
 func run(features []float32, labels []int, classes, next int) (*review.Report, error) {
 	set := review.Set{Classes: classes, Features: slices.Clone(features)}
 	for _, label := range labels {
-		set.Pictures = append(set.Pictures, review.Picture{Label: label})
+		set.Images = append(set.Images, review.Picture{Label: label})
 	}
 	return review.Run(context.Background(), set, review.Options{Next: next, Threads: runtime.NumCPU()})
 }

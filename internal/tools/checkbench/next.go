@@ -30,7 +30,7 @@ func next(name string, f *stored.Features) error {
 				return err
 			}
 			for _, finding := range r.Of(review.Next) {
-				at := finding.Pictures[0]
+				at := finding.Images[0]
 				known[at], labelled = f.Labels[unlabelled[at]], append(labelled, unlabelled[at])
 			}
 			if err := addAccuracy(&chosen[n], f, labelled, test); err != nil {

@@ -39,7 +39,7 @@ func scale(name string, f *stored.Features) error {
 		if i%10 == 0 {
 			p.Label = -1
 		}
-		set.Pictures = append(set.Pictures, p)
+		set.Images = append(set.Images, p)
 	}
 	began := time.Now()
 	report, err := review.Run(context.Background(), set, review.Options{Next: 50, Threads: runtime.NumCPU()})
@@ -48,8 +48,8 @@ func scale(name string, f *stored.Features) error {
 	}
 	found := 0
 	for _, finding := range report.Of(review.Duplicate) {
-		for k, i := range finding.Pictures[1:] {
-			if i%100 == 99 && finding.Pictures[k] == i-1 {
+		for k, i := range finding.Images[1:] {
+			if i%100 == 99 && finding.Images[k] == i-1 {
 				found++
 			}
 		}
