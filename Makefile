@@ -196,13 +196,14 @@ soak: build ## train through 200 random faults (ARGS='--random SEED'), then test
 # Which of Go's benchmarks run, as for go test -bench.
 BENCH ?= .
 BENCHMARK := $(GO) test -run '^$$' -timeout 0
+MEASURE   := $(GO) run ./internal/tools/bench
 
 .PHONY: bench
 bench: ## compare training steps with PyTorch's (installs PyTorch)
 ifneq ($(BENCH),.) # deprecated: make bench BENCH=REGEXP
 	@$(MAKE) --no-print-directory bench-kernels
 else
-	@$(MAKE) --no-print-directory bench-torch ARGS="--keep-memory --limit 20s --only 'step(32|224|224.int8|224.epochs30).t2'"
+	@$(MAKE) --no-print-directory bench-torch ARGS="--limit 20s --only 'step|160.mobilenet'"
 endif
 
 .PHONY: bench-kernels
@@ -228,27 +229,26 @@ test-runtimes: ## run exported files in LiteRT, MediaPipe, ONNX Runtime and Open
 	$(GO) test -count=1 -tags runtimes -run Runtimes -v ./worker
 
 .PHONY: bench-torch
-bench-torch: ## compare training and inference with PyTorch (installs it; ARGS='--only REGEXP')
-	$(GO) run -ldflags '$(LDFLAGS)' ./internal/tools/bench $(ARGS)
+bench-torch: ## compare all training steps with PyTorch's (installs it; ARGS='--only REGEXP')
+	$(MEASURE) step $(ARGS)
 
 .PHONY: bench-ring
 bench-ring: ## compare the all-reduce with gloo (needs root; installs PyTorch; ARGS='--only REGEXP')
 	@.ci/apt iproute2
-	$(GO) build -ldflags '$(LDFLAGS)' -o $(CACHE)/ringbench ./internal/tools/ringbench
-	$(CACHE)/ringbench $(ARGS)
+	$(MEASURE) ring $(ARGS)
 
 .PHONY: bench-student
-bench-student: ## compare inference with onnxruntime, LiteRT and PyTorch, and load-test worker serve (installs them; ARGS='--rounds 3')
-	$(GO) run -ldflags '$(LDFLAGS)' ./internal/tools/usebench $(ARGS)
+bench-student: ## compare inference with onnxruntime and PyTorch, and load-test worker serve (installs them; ARGS='--rounds 3')
+	$(MEASURE) student $(ARGS)
 
 .PHONY: bench-teacher
 bench-teacher: ## compare DINOv2 and SigLIP with PyTorch, onnxruntime and OpenVINO (downloads them; ARGS='--models FOLDER')
-	$(GO) run -ldflags '$(LDFLAGS)' ./internal/tools/teacherbench $(ARGS)
+	$(MEASURE) teacher $(ARGS)
 
 .PHONY: bench-cores
-bench-cores: ## CPU time and serial share of a job's steps, by number of workers and threads (JOB=FILE; ARGS='-runs 1x1,2x1')
+bench-cores: ## CPU time and serial share of a job's steps, by number of workers and threads (JOB=FILE; ARGS='--runs 1x1,2x1')
 	$(GO) build -tags profile -o $(BIN)/profile/ ./coordinator ./worker
-	$(GO) run ./internal/tools/corebench -coordinator $(BIN)/profile/coordinator $(ARGS) '$(JOB)'
+	$(MEASURE) cores $(ARGS) '$(JOB)'
 
 .PHONY: data
 data: build ## repack the example's subset of Fashion-MNIST
@@ -259,10 +259,12 @@ teacher: build ## retrain the example's teacher (about 7 minutes on 2 cores)
 	deploy/examples/make-teacher
 
 SWEEP := internal/tools/sweep/fashion.yaml
-DATA  := $(if $(PICTURES),,$(CACHE)/fashion-mnist)
+# PICTURES is the former name.
+IMAGES ?= $(PICTURES)
+DATA  := $(if $(IMAGES),,$(CACHE)/fashion-mnist)
 .PHONY: sweep
-sweep: build $(DATA) ## train with each setting in SWEEP=FILE, optionally on PICTURES=FOLDER with TEACHER=MODEL (takes hours; resumable)
-	$(GO) run ./internal/tools/sweep $(SWEEP) $(if $(PICTURES),--pictures '$(PICTURES)',--data $(DATA)) --teacher '$(TEACHER)' --folder $(CACHE)/sweep $(ARGS)
+sweep: build $(DATA) ## train with each setting in SWEEP=FILE, optionally on IMAGES=FOLDER with TEACHER=MODEL (takes hours; resumable)
+	$(MEASURE) sweep $(SWEEP) $(if $(IMAGES),--images '$(IMAGES)',--data $(DATA)) --teacher '$(TEACHER)' --folder $(CACHE)/sweep $(ARGS)
 
 $(CACHE)/fashion-mnist: | build
 	deploy/examples/make-data full $@.part

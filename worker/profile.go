@@ -12,7 +12,7 @@ import (
 )
 
 // A worker built with the tag profile writes a CPU profile of the time between two SIGUSR1, into PID.prof in the folder $CPU_PROFILES.
-// See internal/tools/corebench.
+// See internal/tools/bench/cores.go.
 func init() {
 	signals := make(chan os.Signal, 2)
 	signal.Notify(signals, syscall.SIGUSR1)

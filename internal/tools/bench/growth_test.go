@@ -10,7 +10,7 @@ import (
 )
 
 // micro is a pair whose step takes about a millisecond.
-var micro = pair{
+var micro = stepCase{
 	name:    "micro",
 	teacher: nn.Config{Architecture: "resnet10_cifar", Width: 0.125, Outputs: 4, Size: 8, Channels: 1},
 	student: nn.Config{Architecture: "mobilenet_v2_cifar", Width: 0.125, Outputs: 4, Size: 8, Channels: 1},
@@ -24,7 +24,7 @@ func TestStepsDoNotGrow(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	o, err := newOurStep(m, benchmark{lanes: 2, threads: 2})
+	o, err := newOurStep(m)
 	if err != nil {
 		t.Fatal(err)
 	}

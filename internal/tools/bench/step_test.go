@@ -4,18 +4,15 @@ import "testing"
 
 // BenchmarkStep is Pupil's side of each case alone, for profiles:
 //
-//	go test -run '^$' -bench Step/tune160.v3 -cpuprofile cpu.prof ./internal/tools/bench
+//	go test -run '^$' -bench Step/tune160.mobilenet -cpuprofile cpu.prof ./internal/tools/bench
 func BenchmarkStep(b *testing.B) {
-	for _, c := range cases {
-		if c.kind != step {
-			continue
-		}
+	for _, c := range stepCases {
 		b.Run(c.name, func(b *testing.B) {
-			m, err := newModels(c.pair, b.TempDir())
+			m, err := newModels(c, b.TempDir())
 			if err != nil {
 				b.Fatal(err)
 			}
-			o, err := newOurStep(m, c)
+			o, err := newOurStep(m)
 			if err != nil {
 				b.Fatal(err)
 			}

@@ -107,7 +107,7 @@ var dependencies = []struct {
 	{"github.com/spf13/viper", []string{"internal/cli/config"}},
 	{"github.com/nats-io", []string{
 		"allreduce/natslink", "allreduce/meshlink", "coordinator/control", "coordinator/chaos", "worker/agent", "internal/ops/natsserver",
-		"internal/tools/testcluster", "internal/tools/ringbench",
+		"internal/tools/testcluster", "internal/tools/bench",
 	}},
 	{"github.com/hashicorp", []string{"coordinator/raftlog"}},
 	{"github.com/klauspost/compress", []string{"storage/archive"}},

@@ -1,4 +1,4 @@
-# A small student for small pictures, trained as by a job of coordinator init.
+# A small student for small images, trained as by a job of coordinator init.
 name: cifar10
 dataset:
   train: cifar10/train

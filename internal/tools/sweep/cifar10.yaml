@@ -1,4 +1,4 @@
-# Which loss and which views teach best: 10,000 pictures of CIFAR-10, 8 epochs.
+# Which loss and which views teach best: 10,000 images of CIFAR-10, 8 epochs.
 job: cifar10.job.yaml
 seeds: 3
 folds: 10

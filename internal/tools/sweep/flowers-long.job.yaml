@@ -1,4 +1,4 @@
-# The finalist for the flowers, whose blurred pictures need no more than 32 pixels.
+# The finalist for the flowers, whose blurred images need no more than 32 pixels.
 name: flowers
 dataset:
   train: flowers/train

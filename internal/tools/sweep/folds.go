@@ -1,4 +1,4 @@
-package main
+package sweep
 
 import (
 	"context"
@@ -17,7 +17,7 @@ import (
 // Copies of an image are in one fold. It returns their place below folder, with {seed} in it; what was packed before is kept.
 func (s *sweep) packFolds(ctx context.Context, images, folder string) (string, error) {
 	if s.Folds < max(2, s.Seeds) {
-		return "", fmt.Errorf("the sweep file has folds: %d; --pictures needs one for each of its %d seeds, and 2 at least", s.Folds, s.Seeds)
+		return "", fmt.Errorf("the sweep file has folds: %d; --images needs one for each of its %d seeds, and 2 at least", s.Folds, s.Seeds)
 	}
 	all, err := dataset.OpenSourceWith(ctx, images, dataset.SourceOptions{})
 	if err != nil {
@@ -29,7 +29,7 @@ func (s *sweep) packFolds(ctx context.Context, images, folder string) (string, e
 	for _, m := range all.Images {
 		fmt.Fprintln(name, m.Origin, m.Stamp, m.Label)
 	}
-	folder = filepath.Join(folder, fmt.Sprintf("pictures-%.6x", name.Sum(nil)))
+	folder = filepath.Join(folder, fmt.Sprintf("images-%.6x", name.Sum(nil)))
 	place := filepath.Join(folder, "{seed}")
 	if exists(filepath.Join(folder, strconv.Itoa(s.Seeds), dataset.SplitTest)) {
 		return place, nil

@@ -1,4 +1,4 @@
-package main
+package sweep
 
 import (
 	"bytes"
@@ -41,7 +41,7 @@ func images(t *testing.T, seed uint64) string {
 func threeFolds(t *testing.T, images, folder string) []task {
 	t.Helper()
 	s := &sweep{Job: "fashion.job.yaml", Seeds: 3, Folds: 3, settings: []setting{{name: "a"}}}
-	tasks, err := flags{images: images, folder: folder}.tasks(t.Context(), s)
+	tasks, err := Options{Images: images, Folder: folder}.tasks(t.Context(), s)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -71,7 +71,7 @@ func TestFolds(t *testing.T) {
 		count[use]++
 	}
 	if got, want := fmt.Sprint(count), "map[m1t2t3:4 t1m2t3:4 t1t2m3:4]"; got != want {
-		t.Errorf("pictures by their uses: %s, want %s", got, want)
+		t.Errorf("images by their uses: %s, want %s", got, want)
 	}
 	if _, err := (&sweep{Seeds: 3, Folds: 2}).packFolds(t.Context(), "", ""); err == nil || !strings.Contains(err.Error(), "folds: 2") {
 		t.Errorf("more seeds than folds: error %v", err)
@@ -82,10 +82,10 @@ func TestResultsBelongToTheirImages(t *testing.T) {
 	folder := t.TempDir()
 	first := threeFolds(t, images(t, 1), folder)[0].key
 	if moved := threeFolds(t, images(t, 1), folder)[0].key; moved != first {
-		t.Errorf("the same pictures in another folder: %v and %v", first, moved)
+		t.Errorf("the same images in another folder: %v and %v", first, moved)
 	}
 	if other := threeFolds(t, images(t, 2), folder)[0].key; other == first {
-		t.Errorf("other pictures would be given the result of %v", first)
+		t.Errorf("other images would be given the result of %v", first)
 	}
 }
 
@@ -95,7 +95,7 @@ func TestTeacherFromHere(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	f := flags{images: images(t, 1), folder: t.TempDir(), teacher: "fashion-teacher"}
+	f := Options{Images: images(t, 1), Folder: t.TempDir(), Teacher: "fashion-teacher"}
 	t.Chdir("../../../deploy/examples")
 	if _, err := f.tasks(t.Context(), &sweep{Job: job, Seeds: 1, Folds: 2, settings: []setting{{name: "a"}}}); err != nil {
 		t.Error(err)
@@ -104,7 +104,7 @@ func TestTeacherFromHere(t *testing.T) {
 
 // A teacher from another setting has learnt on its student's own fold, and its job is part of the student's key.
 func TestTaughtBySetting(t *testing.T) {
-	f := flags{images: images(t, 1), folder: t.TempDir(), only: "second"}
+	f := Options{Images: images(t, 1), Folder: t.TempDir(), Only: "second"}
 	tasks := func(epochs, teacher string) ([]task, error) {
 		return f.tasks(t.Context(), &sweep{Job: "fashion.job.yaml", Seeds: 2, Folds: 2, settings: []setting{
 			{name: "first", overrides: []string{"epochs=" + epochs}}, {name: "second", teacher: teacher},

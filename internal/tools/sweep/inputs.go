@@ -1,4 +1,4 @@
-package main
+package sweep
 
 import (
 	"context"
@@ -18,7 +18,7 @@ func (t *task) readInputs(ctx context.Context) error {
 	for _, place := range []string{spec.Dataset.Train, spec.Dataset.Test} {
 		d, err := openDataset(ctx, place)
 		if err != nil {
-			return fmt.Errorf("%s: %w; name the pictures with --pictures or --data", location.Redact(place), err)
+			return fmt.Errorf("%s: %w; name the images with --images or --data", location.Redact(place), err)
 		}
 		fmt.Fprintln(sum, d.Digest())
 	}

@@ -1,4 +1,4 @@
-# Feature maps in place of pooled features, with the pictures and the training of mix in patient.yaml.
+# Feature maps in place of pooled features, with the images and the training of mix in patient.yaml.
 job: cifar10.job.yaml
 seeds: 3
 folds: 10

@@ -1,4 +1,4 @@
-# A MobileNetV2 of 0.70 million parameters for small pictures, from random weights.
+# A MobileNetV2 of 0.70 million parameters for small images, from random weights.
 name: mobilenet
 dataset:
   train: cifar10/train

@@ -1,4 +1,4 @@
-# The finalists: all of CIFAR-10, measured on its test pictures. Without a teacher there is time for more epochs.
+# The finalists: all of CIFAR-10, measured on its test images. Without a teacher there is time for more epochs.
 job: mobilenet.job.yaml
 seeds: 3
 compare: labels

@@ -1,4 +1,4 @@
-# Which views and which loss teach best in a longer training: 2,000 pictures of CIFAR-10, 32 epochs.
+# Which views and which loss teach best in a longer training: 2,000 images of CIFAR-10, 32 epochs.
 job: cifar10.job.yaml
 seeds: 3
 folds: 10
@@ -12,7 +12,7 @@ settings:
   nested_mix: { epochs: 32, views.mix: 0.5, views.policy: nested, views.student: { shift: 0.0625, flip: 0 } }
   independent_mix: { epochs: 32, views.mix: 0.5, views.policy: independent, views.student: { shift: 0.125, flip: 0.5 } }
 
-  # The teacher sees two views of a picture.
+  # The teacher sees two views of an image.
   same_repeated: { epochs: 32, views.repeat: 2 }
   nested_repeated: { epochs: 32, views.repeat: 2, views.policy: nested, views.student: { shift: 0.0625, flip: 0.5 } }
 

@@ -1,4 +1,4 @@
-package main
+package sweep
 
 import (
 	"bytes"
@@ -19,12 +19,11 @@ import (
 
 // runner makes runs, one after the other.
 type runner struct {
-	coordinator string // the executable
-	job         string // the base job
-	measure     measure
-	results     string // file
-	folder      string // of the runs, and of what the teacher has said
-	messages    io.Writer
+	job      string // the base job
+	measure  measure
+	results  string // file
+	folder   string // of the runs, and of what the teacher has said
+	messages io.Writer
 }
 
 // mostFailures in a row end a sweep: something is wrong with all of it.
@@ -146,7 +145,7 @@ func (r *runner) one(ctx context.Context, t task) (*result, error) {
 	for _, set := range slices.Concat(t.sets, teacher) {
 		args = append(args, "--set", set)
 	}
-	cmd := exec.CommandContext(ctx, r.coordinator, args...)
+	cmd := exec.CommandContext(ctx, coordinator, args...)
 	var out, messages bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &out, &messages
 	cmd.SysProcAttr = system.OwnGroup() // it hears of Ctrl-C from here, once

@@ -1,4 +1,4 @@
-package main
+package sweep
 
 import (
 	"bytes"
@@ -18,7 +18,7 @@ type sweep struct {
 	Job      string    `yaml:"job"`
 	Measure  measure   `yaml:"measure"`
 	Seeds    int       `yaml:"seeds"`
-	Folds    int       `yaml:"folds"`     // into which --pictures are cut
+	Folds    int       `yaml:"folds"`     // into which --images are cut
 	PerClass int       `yaml:"per_class"` // of them that a run trains on; 0: all
 	Compare  string    `yaml:"compare"`
 	Settings yaml.Node `yaml:"settings"`

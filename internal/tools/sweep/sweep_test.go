@@ -1,9 +1,8 @@
-package main
+package sweep
 
 import (
 	"bytes"
 	"errors"
-	"os"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -132,24 +131,7 @@ func TestTable(t *testing.T) {
 | ` + "`b`" + ` | 2 | 83.50 ± 0.50 | +2.50 ± 0.50 | 2 |
 | ` + "`a`" + ` | 2 | 81.00 ± 1.00 | – | 2 |
 `
-	if got := s.table(tasks, have, 0); got != want {
+	if got := s.table(tasks, have); got != want {
 		t.Errorf("table\n%s\nwant\n%s", got, want)
-	}
-	page := filepath.Join(t.TempDir(), "page.md")
-	testfile.Write(t, page, []byte("before\n<!-- sweep two -->\nold\n<!-- end -->\nafter\n"))
-	if err := errors.Join(write(page, "two", want), write(page, "two", want)); err != nil {
-		t.Fatal(err)
-	}
-	if got, err := os.ReadFile(page); err != nil || string(got) != "before\n<!-- sweep two -->\n\n"+want+"\n<!-- end -->\nafter\n" {
-		t.Errorf("page %q, error %v", got, err)
-	}
-	if err := write(page, "three", want); err == nil || !strings.Contains(err.Error(), "<!-- sweep three -->") {
-		t.Errorf("a page without the table: error %v", err)
-	}
-}
-
-func TestSeedBeyondTheFile(t *testing.T) {
-	if _, err := (flags{seeds: []int{1, 3}}).tasks(t.Context(), two(t)); err == nil || !strings.Contains(err.Error(), "no seed 3") {
-		t.Errorf("error %v", err)
 	}
 }

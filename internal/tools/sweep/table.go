@@ -1,11 +1,9 @@
-package main
+package sweep
 
 import (
-	"bytes"
 	"cmp"
 	"fmt"
 	"math"
-	"os"
 	"slices"
 	"strings"
 )
@@ -42,9 +40,9 @@ func (e estimate) points(format string) string {
 	return fmt.Sprintf(format+" ± %.2f", 100*e.mean, 100*e.err)
 }
 
-// table compares the settings that have results, the best first: all, or the leading ones. Gains over the setting to compare with are those of the same seeds, which
+// table compares the settings that have results, the best first. Gains over the setting to compare with are those of the same seeds, which
 // have the same first weights and views.
-func (s *sweep) table(tasks []task, have results, rows int) string {
+func (s *sweep) table(tasks []task, have results) string {
 	type row struct {
 		setting        string
 		accuracy, gain estimate
@@ -75,32 +73,10 @@ func (s *sweep) table(tasks []task, have results, rows int) string {
 		}
 	}
 	slices.SortStableFunc(all, func(a, b row) int { return cmp.Compare(b.accuracy.mean, a.accuracy.mean) })
-	if rows > 0 {
-		all = all[:min(rows, len(all))]
-	}
 	var b strings.Builder
 	fmt.Fprintf(&b, "| setting | seeds | accuracy, %% | above `%s` | minutes |\n| --- | --- | --- | --- | --- |\n", s.Compare)
 	for _, r := range all {
 		fmt.Fprintf(&b, "| `%s` | %d | %s | %s | %.0f |\n", r.setting, r.accuracy.n, r.accuracy.points("%.2f"), r.gain.points("%+.2f"), r.minutes)
 	}
 	return b.String()
-}
-
-// write puts a table into a page, between a line `<!-- sweep NAME -->` and the next `<!-- end -->`.
-func write(page, name, table string) error {
-	old, err := os.ReadFile(page)
-	if err != nil {
-		return err
-	}
-	begin, end := fmt.Appendf(nil, "<!-- sweep %s -->\n", name), []byte("<!-- end -->")
-	before, rest, ok := bytes.Cut(old, begin)
-	_, after, closed := bytes.Cut(rest, end)
-	if !ok || !closed {
-		return fmt.Errorf("%s has no lines %sand %s, between which the table belongs", page, begin, end)
-	}
-	part := page + ".part"
-	if err := os.WriteFile(part, slices.Concat(before, begin, []byte("\n"+table+"\n"), end, after), 0o644); err != nil {
-		return err
-	}
-	return os.Rename(part, page)
 }

@@ -1,0 +1,191 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"math"
+	"os"
+	"path/filepath"
+
+	"github.com/spf13/cobra"
+
+	"pupil/augment"
+	"pupil/internal/cli/config"
+	"pupil/worker/export"
+	"pupil/worker/nn"
+	"pupil/worker/student"
+)
+
+const samplePhoto = "augment/testdata/photo.jpg"
+
+// inferenceCase describes a forward pass.
+type inferenceCase struct {
+	batch, threads int
+	times          int // passes in a turn
+}
+
+func (i inferenceCase) String() string { return fmt.Sprintf("batch%d.threads%d", i.batch, i.threads) }
+
+func teacherCommand() *cobra.Command {
+	var c contest
+	var addresses []string
+	var images string
+	size := inferenceCase{times: 1}
+	cmd := c.command("teacher", "Compare vision transformers with PyTorch, ONNX Runtime and OpenVINO", func(ctx context.Context) error {
+		if min(size.batch, size.threads) < 1 {
+			return config.Usagef("--batch and --threads must be at least 1")
+		}
+		return eachCase(c.only, addresses, func(address string) error {
+			m, err := student.Open(ctx, address)
+			if err != nil {
+				return err
+			}
+			return c.infer(ctx, m, address, images, size, "transformers", "onnxruntime", "onnxruntime_int8", "openvino")
+		})
+	})
+	f := cmd.Flags()
+	f.StringSliceVar(&addresses, "models", []string{"hf://facebook/dinov2-small", "hf://google/siglip-base-patch16-224"}, "models in the format of transformers")
+	f.StringVar(&images, "images", samplePhoto, "pattern of the image files to fill the batch from")
+	f.IntVar(&size.batch, "batch", 8, "images in a batch")
+	f.IntVar(&size.threads, "threads", 2, "threads of each program")
+	return cmd
+}
+
+func studentCommand() *cobra.Command {
+	var c contest
+	var architecture string
+	var requests int
+	cmd := c.command("student", "Compare a student's inference with PyTorch and ONNX Runtime, and load-test worker serve", func(ctx context.Context) error {
+		m, err := untrained(architecture, c.folder)
+		if err != nil {
+			return err
+		}
+		err = eachCase(c.only, []inferenceCase{{1, 1, 15}, {1, 2, 15}, {16, 2, 1}}, func(size inferenceCase) error {
+			return c.infer(ctx, m, architecture, samplePhoto, size, "torchvision", "onnxruntime")
+		})
+		if err != nil || requests < 1 {
+			return err
+		}
+		return loadTest(ctx, m, requests)
+	})
+	cmd.Flags().StringVar(&architecture, "network", "mobilenet_v2", "an architecture that torchvision has")
+	cmd.Flags().IntVar(&requests, "requests", 10000, "requests to the server")
+	return cmd
+}
+
+// untrained returns a network with random weights, which costs as much as a trained one, and exports it for the peers.
+func untrained(architecture, folder string) (*student.Model, error) {
+	c := nn.ModelConfig{Config: network(architecture, 1, 1000, 224)}
+	n, err := nn.New(c.Config)
+	if err != nil {
+		return nil, err
+	}
+	s := n.NewState()
+	n.Init(s, 1)
+	m, err := student.NewModel(n, s, c)
+	if err != nil {
+		return nil, err
+	}
+	data, err := export.ONNX(n, s, export.Config{Model: m.Config, Fold: true, Own: true})
+	if err != nil {
+		return nil, err
+	}
+	return m, os.WriteFile(filepath.Join(folder, "float32.onnx"), data, 0o600)
+}
+
+// infer times a model in Pupil and in some runtimes of inference.py. Errors are relative to the features of transformers, if it takes part.
+func (c *contest) infer(ctx context.Context, m *student.Model, name, pattern string, size inferenceCase, runtimes ...string) error {
+	images, err := readBatch(m, pattern, size.batch)
+	if err != nil {
+		return err
+	}
+	if err := writeFloats(filepath.Join(c.folder, "pixels.bin"), images); err != nil {
+		return err
+	}
+	var all []*entrant
+	features := map[string][]float32{}
+	for _, e := range []*entrant{{name: "Pupil"}, {name: "Pupil, int8"}} {
+		inference, err := newInference(m, nn.FreezeConfig{Quantized: e.name != "Pupil"}, size)
+		if err != nil {
+			return err
+		}
+		defer inference.Close()
+		pass := func() (err error) {
+			features[e.name], _, err = inference.Run(images)
+			return err
+		}
+		e.run = func() (cost, error) { return timed(size.times, pass) }
+		all = append(all, e)
+	}
+	for _, runtime := range runtimes {
+		p, err := c.start(ctx, c.script("inference.py"), size.threads)
+		if err != nil {
+			return err
+		}
+		defer p.close()
+		var output []float32
+		if err := p.call("open", object{"runtime": runtime, "model": name, "folder": c.folder, "size": m.Config.Size, "threads": size.threads}, &output); err != nil {
+			return err
+		}
+		features[runtime] = output
+		all = append(all, p.entrant(runtime, size.times))
+	}
+	if err := c.takeTurns(ctx, all...); err != nil {
+		return err
+	}
+	header(fmt.Sprint(name, ", ", size), "ms", "images/s", "ratio", "error")
+	for _, e := range all {
+		fmt.Printf("| %s | %.1f | %.1f | %s | %s |\n", e.name, 1e3*median(e.wall), float64(size.batch)/median(e.wall), ratio(e.wall, all[0].wall),
+			relativeError(features[e.name], features["transformers"], size.batch))
+	}
+	return nil
+}
+
+func newInference(m *student.Model, freeze nn.FreezeConfig, size inferenceCase) (*nn.Inference, error) {
+	frozen, err := m.Network.Freeze(m.State, freeze)
+	if err != nil {
+		return nil, err
+	}
+	slots := make(chan struct{}, size.threads)
+	slots <- struct{}{} // for the caller of Run
+	return frozen.NewInference(nn.InferenceConfig{Batch: size.batch, Places: slots})
+}
+
+// relativeError formats the mean relative L2 error of a batch's rows, if they can be compared.
+func relativeError(got, want []float32, batch int) string {
+	if len(got) != len(want) {
+		return "–"
+	}
+	sum := 0.0
+	for at, n := 0, len(want)/batch; at < len(want); at += n {
+		var distance, length float64
+		for i := at; i < at+n; i++ {
+			distance, length = math.Hypot(distance, float64(got[i]-want[i])), math.Hypot(length, float64(want[i]))
+		}
+		sum += distance / length
+	}
+	return fmt.Sprintf("%.2g", sum/float64(batch))
+}
+
+// readBatch prepares a batch of images for a model.
+func readBatch(m *student.Model, pattern string, batch int) ([]float32, error) {
+	files, _ := filepath.Glob(pattern) // a malformed pattern matches nothing
+	if len(files) == 0 {
+		return nil, fmt.Errorf("no file matches --images %s", pattern)
+	}
+	view := m.View()
+	values := make([]float32, batch*view.Len())
+	for i := range batch {
+		file := files[i*len(files)/batch]
+		data, err := os.ReadFile(file)
+		if err != nil {
+			return nil, err
+		}
+		image, err := augment.Decode(data, 3)
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", file, err)
+		}
+		view.Apply(values[i*view.Len():][:view.Len()], image, augment.Key{})
+	}
+	return values, nil
+}

@@ -1,0 +1,75 @@
+"""A forward pass in one runtime. The folder holds the batch as pixels.bin, float32 [images, size, size, 3], and the exported models."""
+import os
+
+import numpy
+
+import harness
+
+os.environ.update(OPENVINO_TELEMETRY_OPTOUT="1", ORT_DISABLE_TELEMETRY="1", HF_HUB_DISABLE_TELEMETRY="1")
+
+
+class Inference(harness.Peer):
+    """Each runtime has a method that returns its forward pass."""
+
+    def open(self, runtime, model, folder, size, threads):
+        self.model, self.stem, self.threads = model, folder + "/float32", threads
+        self.images = numpy.fromfile(folder + "/pixels.bin", numpy.float32).reshape(-1, size, size, 3).transpose(0, 3, 1, 2).copy()
+        self.run = getattr(self, runtime)()
+        return self.run().ravel().tolist()
+
+    def torchvision(self):
+        import networks
+        import torch
+        import torchvision
+
+        torch.set_num_threads(self.threads)
+        model = networks.frozen(torchvision.models.get_model(self.model)).to(memory_format=torch.channels_last)
+        batch = torch.from_numpy(self.images).contiguous(memory_format=torch.channels_last)
+        return torch.inference_mode()(lambda: model(batch))
+
+    def transformers(self):
+        """Also exports the model for the other runtimes, in the ways that made them fastest."""
+        import openvino
+        import torch
+        import transformers
+
+        class Pooled(torch.nn.Module):
+            def __init__(self, whole):
+                super().__init__()
+                self.tower = getattr(whole, "vision_model", whole)
+
+            def forward(self, images):
+                return self.tower(pixel_values=images).pooler_output
+
+        torch.set_num_threads(self.threads)
+        name, _, revision = self.model.removeprefix("hf://").partition("@")
+        pooled = Pooled(transformers.AutoModel.from_pretrained(name, revision=revision or None)).eval().requires_grad_(False)
+        batch = torch.from_numpy(self.images)
+        torch.onnx.export(pooled, (batch,), self.stem + ".onnx", input_names=["images"], opset_version=20, dynamo=False)
+        converted = openvino.convert_model(torch.export.export(pooled, (batch,)), input=list(batch.shape))
+        openvino.save_model(converted, self.stem + ".xml", compress_to_fp16=False)
+        return torch.inference_mode()(lambda: pooled(batch))
+
+    def onnxruntime(self, ending=".onnx"):
+        import onnxruntime
+
+        options = onnxruntime.SessionOptions()
+        options.intra_op_num_threads, options.inter_op_num_threads = self.threads, 1
+        session = onnxruntime.InferenceSession(self.stem + ending, options, providers=["CPUExecutionProvider"])
+        return lambda: session.run(None, {"images": self.images})[0]
+
+    def onnxruntime_int8(self):
+        from onnxruntime import quantization
+
+        quantization.quantize_dynamic(self.stem + ".onnx", self.stem + ".int8.onnx", op_types_to_quantize=["MatMul"], per_channel=True)
+        return self.onnxruntime(".int8.onnx")
+
+    def openvino(self):
+        import openvino
+
+        options = {"INFERENCE_NUM_THREADS": self.threads, "INFERENCE_PRECISION_HINT": "f32", "PERFORMANCE_HINT": "LATENCY"}
+        compiled = openvino.compile_model(self.stem + ".xml", "CPU", options)
+        return lambda: compiled(self.images)[0]
+
+
+Inference().serve()
