@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"math"
 	"strings"
+
+	"pupil/internal/base/random/elementary"
 )
 
 // Policy says how a student's view depends on its teacher's.
@@ -140,7 +142,7 @@ func (v *Views) Apply(teacher, student []float32, img *Image, key Key) {
 		copy(student, teacher)
 		return
 	}
-	v.applyStudent(student, img, key, t)
+	v.student.render(student, img, v.drawStudent(img, key, t))
 }
 
 // ApplyStudent writes the student's view alone: the bits that Apply gives it.
@@ -151,7 +153,27 @@ func (v *Views) ApplyStudent(student []float32, img *Image, key Key) {
 		v.teacher.render(student, img, t)
 		return
 	}
-	v.applyStudent(student, img, key, t)
+	v.student.render(student, img, v.drawStudent(img, key, t))
+}
+
+// Locate returns where a point of img appears in the student's view, after its crop, flip, shift and rotation. Coordinates are fractions of the
+// width and height, from the top left. A result outside 0 to 1 is out of view.
+func (v *Views) Locate(img *Image, key Key, x, y float64) (float64, float64) {
+	c := &v.student.config
+	d, width, height := v.drawStudent(img, key, v.drawTeacher(img, key)), img.Width, img.Height
+	if c.Resize > 0 {
+		d = draws{degrees: d.degrees}
+		d.crop, width, height = c.Cut.square(c.Size, img, c.Resize)
+	}
+	x = (float64(x*float64(width))-float64(d.crop.x))/float64(d.crop.width) - 0.5 // from the view's centre
+	y = (float64(y*float64(height))-float64(d.crop.y))/float64(d.crop.height) - 0.5
+	if d.flip {
+		x = -x
+	}
+	x -= float64(d.shift.right) / float64(c.Size)
+	y -= float64(d.shift.down) / float64(c.Size)
+	sin, cos := elementary.SinCos(float64(d.degrees * (math.Pi / 180)))
+	return 0.5 + float64(cos*x) + float64(sin*y), 0.5 - float64(sin*x) + float64(cos*y)
 }
 
 // drawTeacher draws the teacher's view, if there is one.
@@ -166,21 +188,21 @@ func (v *Views) drawTeacher(img *Image, key Key) (t draws) {
 	return t
 }
 
-// applyStudent writes the student's view beside the teacher's t.
-func (v *Views) applyStudent(student []float32, img *Image, key Key, t draws) {
+// drawStudent draws the student's view, given the teacher's t.
+func (v *Views) drawStudent(img *Image, key Key, t draws) draws {
 	key.View = StudentView
 	c := &v.student.config
 	switch v.policy {
 	case PolicyNested:
 		t.shift = t.shift.scaled(v.teacher.config.Size, c.Size)
-		v.student.render(student, img, c.drawIn(c.Crop.drawIn(t.crop, key), key).after(t, c.Size))
+		return c.drawIn(c.Crop.drawIn(t.crop, key), key).after(t, c.Size)
 	case PolicySame:
 		t.shift = t.shift.scaled(v.teacher.config.Size, c.Size)
 		t.hidden = t.hidden.scaled(v.teacher.config.Size, c.Size)
 		t.value = v.value
-		v.student.render(student, img, t)
+		return t
 	default:
-		v.student.render(student, img, c.draw(img, key))
+		return c.draw(img, key)
 	}
 }
 

@@ -13,6 +13,7 @@ import (
 	"pupil/internal/base/disk"
 	"pupil/internal/base/plain"
 	"pupil/internal/cli/config"
+	"pupil/internal/task/tasks"
 	"pupil/storage"
 	"pupil/storage/dataset"
 	"pupil/storage/location"
@@ -88,7 +89,7 @@ func importData(cmd *cobra.Command, source, dest string, f importFlags) error {
 	if _, err := location.FromPath(dest); err != nil {
 		return config.Usage(err)
 	}
-	parts, err := dataset.OpenParts(cmd.Context(), source, dataset.SourceOptions{Labels: f.labels.From, Columns: columns, Classes: f.classes})
+	parts, err := tasks.Read(cmd.Context(), source, dataset.SourceOptions{Labels: f.labels.From, Columns: columns, Classes: f.classes})
 	if err != nil {
 		return err
 	}

@@ -51,7 +51,7 @@ func initCommand() *cobra.Command {
 			"--for-cluster, and reports how many machines the job can use. The job gives the same student on any machine.",
 		Example: "  coordinator init photos/ flowers\n" +
 			"  coordinator run flowers/job.yaml --storage run\n" +
-			"  worker classify run/student new/\n\n" +
+			"  worker predict run/student new/\n\n" +
 			"  coordinator init photos/ flowers --labels export.json\n" +
 			"  coordinator init few/ flowers --unlabelled many/\n" +
 			"  coordinator init many/ flowers --classes 'rose,tulip,daisy' --about 'kinds of flowers'\n" +

@@ -42,7 +42,7 @@ func printSummary(w io.Writer, s *local.Summary, file string, set []string) erro
 			text += "\n" + strings.ReplaceAll(strings.TrimLeft(advice, "\n"), wire.ViewsCommand, jobCommand("views", file, set))
 		}
 		if s.Student != "" && s.Verdict.State != wire.StateFailed {
-			text += "\nUse it:\n  worker classify " + local.Quote(s.Student) + " IMAGES\n"
+			text += "\nUse it:\n  worker predict " + local.Quote(s.Student) + " IMAGES\n"
 			if worthContinuing(s.Verdict) {
 				start := s.Student
 				if s.Classifier != nil && s.Classifier.MeasuredStep > 0 { // which the held-out images can still measure

@@ -15,7 +15,7 @@ func TestSummaryAdvice(t *testing.T) {
 	}{
 		{wire.Verdict{State: wire.StateLearning}, "coordinator run a.yaml --set epochs=2 --set student.init=s"},
 		{wire.Verdict{State: wire.StateUnknown, Next: []string{wire.ViewsCommand}}, "coordinator views a.yaml --set epochs=2\n"},
-		{wire.Verdict{State: wire.StateOverfitting, Actions: []wire.Action{{Action: wire.ActionPictures}}}, "worker classify s"},
+		{wire.Verdict{State: wire.StateOverfitting, Actions: []wire.Action{{Action: wire.ActionPictures}}}, "worker predict s"},
 	} {
 		var s local.Summary
 		var out strings.Builder

@@ -8,9 +8,17 @@ import (
 	"strings"
 	"testing"
 
+	"pupil/internal/task/classes"
 	"pupil/internal/tools/testfile"
 	"pupil/worker/student"
 )
+
+// classified is a line of --json.
+type classified struct {
+	Name, Label, Drawing string
+	classes.Prediction
+	Explanation *explained
+}
 
 // copied is a folder with the example's teacher, to write next to it.
 func copied(t testing.TB) string {

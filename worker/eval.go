@@ -135,6 +135,9 @@ func (j *evalRequest) run(cmd *cobra.Command, from string) error {
 }
 
 func printReport(w io.Writer, r *student.Report) {
+	if r.Score != nil {
+		fmt.Fprintln(w, r.Score.Text)
+	}
 	if text := r.Classifier.Text(); text != "" {
 		fmt.Fprintf(w, "%-34s  %s\n", "accuracy on new pictures", text)
 	}

@@ -81,7 +81,7 @@ func exportCommand() *cobra.Command {
 	}
 	f := cmd.Flags()
 	f.StringVar(&e.out, "out", "", "file or URL to write, ending in .onnx, .safetensors or the extension for --for; a folder for browser")
-	f.StringVar(&e.head, "head", "", "classifier to include: file or URL of a head, own, or none (default: the one that worker classify uses)")
+	f.StringVar(&e.head, "head", "", "classifier to include: file or URL of a head, own, or none (default: the one that worker predict uses)")
 	f.StringVar(&e.target, "for", "", "target runtime: "+targetNames()+" (default: any that supports ONNX opset 17)")
 	f.BoolVar(&e.fold, "fold", true, "fold batch norms into the convolutions; for safetensors, only if this flag is given")
 	f.StringVar(&e.precision, "precision", string(export.Float32),
@@ -346,7 +346,7 @@ func (e *exporting) files(key string, target *export.Target, m *student.Model, c
 	return []export.File{{Name: key, Data: data}}, err
 }
 
-// classifier chooses it as worker classify does, and says which it is. Classes without names are numbered. Without any classifier only
+// classifier chooses it as worker predict does, and says which it is. Classes without names are numbered. Without any classifier only
 // features are written.
 func (e *exporting) classifier(cmd *cobra.Command, m *student.Model, c *export.Config) (string, error) {
 	if e.head == noHead {

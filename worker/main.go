@@ -37,7 +37,7 @@ func main() {
 }
 
 func addCommands(root *cobra.Command) {
-	config.AddGroup(root, "Start here", exportCommand(), serveCommand(), evalCommand())
+	config.AddGroup(root, "Start here", predictCommand(), exportCommand(), serveCommand(), evalCommand())
 	config.AddGroup(root, "Classes and features", classifyCommand(), extractCommand(), fitHeadCommand())
 	config.AddGroup(root, "Identities", enrollCommand(), identifyCommand(), galleryCommand())
 	config.AddGroup(root, "Examine a model or job", inspectCommand(), verifyCommand(), views.Command("worker"), previewCommand())

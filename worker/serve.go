@@ -44,7 +44,7 @@ func serveCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "serve STUDENT",
 		Short: "Serve a student or teacher over HTTP: features, classes and identities",
-		Long: "Serve provides POST /v1/features, /v1/classify and /v1/identify. Send images as the request body, as a form or\n" +
+		Long: "Serve provides POST /v1/predict, /v1/classify, /v1/features and /v1/identify. Send images as the body, as a form or\n" +
 			"in JSON. Concurrent requests are batched. The page at / lets you try the model by dropping an image on it.\n" +
 			"/healthz, /readyz and /metrics are for monitoring, and /openapi.json describes the API.\n\n" +
 			"The classifier, gallery, certificate and tokens file are reloaded when they change. Ctrl-C finishes the requests\n" +
@@ -54,13 +54,13 @@ func serveCommand() *cobra.Command {
 		Example: "  worker serve runs/one/student\n" +
 			"  worker serve runs/one/student --gallery people.gallery --listen 0.0.0.0:8443 \\\n" +
 			"    --tls-cert cert.pem --tls-key key.pem --tokens-file tokens.txt\n" +
-			"  curl --data-binary @cat.jpg -H 'Content-Type: image/jpeg' http://127.0.0.1:8088/v1/classify",
+			"  curl --data-binary @cat.jpg -H 'Content-Type: image/jpeg' http://127.0.0.1:8088/v1/predict",
 		Args: config.Args(1, "a student's folder"),
 		RunE: func(cmd *cobra.Command, args []string) error { return s.run(cmd, args[0]) },
 	}
 	f, c := cmd.Flags(), &s.config
 	f.StringVar(&s.listen, "listen", "127.0.0.1:8088", "address to listen on, host:port")
-	f.StringVar(&s.head, "head", "", "classifier to include: file or URL of a head, own, or none (default: the one that worker classify uses)")
+	f.StringVar(&s.head, "head", "", "classifier to include: file or URL of a head, own, or none (default: the one that worker predict uses)")
 	s.words.flags(cmd)
 	sizeFlag(cmd)
 	f.StringVar(&s.gallery, "gallery", "", "file or URL of a gallery, for /v1/identify")

@@ -37,6 +37,7 @@ type use struct {
 	json           bool
 	maps           bool               // see student.StreamConfig
 	explainer      *student.Explainer // nil: no heat maps
+	encoded        bool               // results keep their encoded images
 	labels         config.Labels
 	caching
 }
@@ -78,7 +79,7 @@ func (u *use) stream(cmd *cobra.Command, m *student.Model, set *images.Set, take
 	meter := config.Meter(cmd.ErrOrStderr(), "running the model", "images")
 	defer meter.Close()
 	c := student.StreamConfig{
-		Batch: u.batchOf(cmd, m), Threads: u.threads, SkipBroken: u.broken == job.BrokenSkip, Explain: u.explainer, Maps: u.maps,
+		Batch: u.batchOf(cmd, m), Threads: u.threads, SkipBroken: u.broken == job.BrokenSkip, Explain: u.explainer, Encoded: u.encoded, Maps: u.maps,
 		Progress: func(done int) { meter.Set(done, set.Count) },
 	}
 	err = m.Stream(cmd.Context(), set, c, func(r student.Result) error {

@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"go.yaml.in/yaml/v3"
+
+	"pupil/internal/task/tasks"
 )
 
 // defaults fills in absent keys and reports missing required ones. Unconditional defaults come first, then those that depend on other keys,
@@ -22,9 +24,18 @@ func (d *decoder) defaults(s *Spec) {
 			s.Loss[0].Features = FeaturesLogits
 		}
 	}
+	s.Task = s.storedTask()
 	if s.derives() {
 		d.derive(&s.Views)
 	}
+}
+
+// storedTask leaves out the default task, so that naming it changes neither the digest nor which builds can run the job.
+func (s *Spec) storedTask() string {
+	if s.Task == tasks.Default.Name() {
+		return ""
+	}
+	return s.Task
 }
 
 // fill sets the defaults of a section's keys; root is the whole Spec.

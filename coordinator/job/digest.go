@@ -22,6 +22,7 @@ import (
 // It does include whether there is a teacher or an initial model, and their SHA-256 if the job has it.
 func (s *Spec) Digest() string {
 	c := *s
+	c.Task = s.storedTask()
 	c.Name, c.Dataset.Train, c.Dataset.Test, c.Bucket = "", "", "", 0
 	c.Checkpoint, c.Evaluate, c.Views.Strength = Checkpoint{}, Evaluate{}, 0
 	if s.Collapse.EffectiveRank == 0 {

@@ -1,10 +1,18 @@
 package job
 
+import (
+	"pupil/internal/task/tasks"
+)
+
 func jobFields() []Field {
 	return []Field{
 		{
 			Path: "name", Type: TypeText, Required: true,
 			Meaning: "Names the run and its folder. Up to 64 characters, no slashes, no leading '.' or '-'.",
+		},
+		{
+			Path: "task", Type: TypeChoice, Values: tasks.Names(), Default: `""`,
+			Meaning: "What the student learns. Empty means classes: one class per image. The datasets must be labelled for this task.",
 		},
 		{
 			Path: "seed", Type: TypeInteger, Default: "1", Bounds: atLeast(0),

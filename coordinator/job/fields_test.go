@@ -76,7 +76,7 @@ func TestFieldsAreComplete(t *testing.T) {
 		if section != (f.Default == "" && !f.Required) && !(section && f.Required) {
 			t.Errorf("%s: a key has a default or is required, a section has none; this is %+v", f.Path, f)
 		}
-		if f.Type == job.TypeChoice && !slices.Contains(f.Values, f.Default) {
+		if f.Type == job.TypeChoice && !slices.Contains(f.Values, f.Default) && f.Default != `""` {
 			t.Errorf("%s: the default %q is none of %q", f.Path, f.Default, f.Values)
 		}
 		check(f, f.Only)

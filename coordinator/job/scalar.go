@@ -182,6 +182,7 @@ func (f Field) readText(v reflect.Value, n *yaml.Node) string {
 		return "contains control characters; remove them"
 	case f.Required && text == "":
 		return "is empty; expected " + f.Expects()
+	case text == "" && f.Default == `""`:
 	case f.Type == TypeChoice && !slices.Contains(f.Values, text):
 		near := nearest.Word(text, f.Values)
 		if near == "" {

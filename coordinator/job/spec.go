@@ -8,6 +8,7 @@ import "slices"
 // A Spec that [Decode] returned has every default filled in. Its JSON is itself a job file.
 type Spec struct {
 	Name       string     `yaml:"name" json:"name"`                // names the run's folder; not part of the digest
+	Task       string     `yaml:"task" json:"task,omitempty"`      // "": classes
 	Seed       uint64     `yaml:"seed" json:"seed"`                // of all randomness
 	Dataset    Dataset    `yaml:"dataset" json:"dataset"`          //
 	Teacher    *Teacher   `yaml:"teacher" json:"teacher"`          // nil: supervised training on labels

@@ -13,6 +13,7 @@ import (
 	"pupil/coordinator/recipe"
 	"pupil/internal/base/disk"
 	"pupil/internal/base/usage"
+	"pupil/internal/task/tasks"
 	"pupil/storage/dataset"
 	"pupil/storage/diskcache"
 	"pupil/storage/location"
@@ -225,7 +226,7 @@ func (m *maker) openLabelled(ctx context.Context) (dataset.Parts, error) {
 
 // openImages finds the images of a place, which are read no larger than they are packed.
 func (m *maker) openImages(ctx context.Context, place string, o dataset.SourceOptions) (dataset.Parts, error) {
-	parts, err := dataset.OpenParts(ctx, place, o)
+	parts, err := tasks.Read(ctx, place, o)
 	if err != nil {
 		return nil, usage.Mark(err)
 	}

@@ -11,6 +11,7 @@ import (
 	"pupil/coordinator/job"
 	"pupil/internal/base/plural"
 	"pupil/internal/base/system"
+	"pupil/internal/task/tasks"
 	"pupil/storage"
 	"pupil/storage/dataset"
 	"pupil/storage/location"
@@ -38,7 +39,15 @@ func Check(ctx context.Context, s *job.Spec, stores bool) *Findings {
 		if url == "" || !stores && !location.Local(url) {
 			return nil
 		}
-		return f.open(ctx, key, url)
+		d := f.open(ctx, key, url)
+		if d == nil {
+			return nil
+		}
+		if err := tasks.CheckDataset(s.Task, d.Manifest()); err != nil {
+			f.fault("%s: %v", key, err)
+			return nil
+		}
+		return d
 	}
 	train, test := open("dataset.train", s.Dataset.Train), open("dataset.test", s.Dataset.Test)
 	if train == nil {
@@ -114,7 +123,7 @@ func (f *Findings) open(ctx context.Context, key, url string) *dataset.Dataset {
 // labels checks that there are labels for terms that learn from them.
 func (f *Findings) labels(s *job.Spec, m dataset.Manifest) {
 	i := slices.IndexFunc(s.Loss, func(t job.Term) bool { return t.Name == job.TermCrossEntropy && t.Learns() })
-	if i < 0 {
+	if i < 0 || m.Task != "" { // other tasks check their terms when the job is opened
 		return
 	}
 	switch n := len(m.Classes); {

@@ -49,7 +49,7 @@ func exports() (all []Export) {
 		Export{ID: "onnx", Name: "ONNX", What: "most other programs; also outputs the features", file: "student.onnx"},
 		Export{
 			ID: "pupil", Name: "Pupil", What: "the student itself, for Pupil on another machine",
-			Use: "unzip -d student student.zip\nworker classify student image.jpg\nworker serve student",
+			Use: "unzip -d student student.zip\nworker predict student image.jpg\nworker serve student",
 		})
 }
 

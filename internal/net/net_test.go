@@ -13,6 +13,7 @@ import (
 	"pupil/internal/net/onnx"
 	"pupil/internal/net/tflite"
 	"pupil/internal/net/train"
+	"pupil/internal/task/tasks"
 )
 
 // bound is a graph with weights, for pixels from 0 to 1.
@@ -54,7 +55,7 @@ var consumers = map[string]func(g *graph.Graph) error{
 	"be exported to ONNX": func(g *graph.Graph) error {
 		b, _ := bound(g)
 		for _, g := range []*graph.Graph{b, b.Fold(), rounded(b.Fold().Lower(graph.Logits))} {
-			if _, err := onnx.Write(g, onnx.Options{}); err != nil {
+			if _, err := onnx.Write(g, onnx.Options{Readout: tasks.Default.Readout(g.Shape(graph.Logits).C)}); err != nil {
 				return err
 			}
 		}
@@ -62,7 +63,7 @@ var consumers = map[string]func(g *graph.Graph) error{
 	},
 	"be exported to TensorFlow Lite": func(g *graph.Graph) error {
 		b, _ := bound(g)
-		_, err := tflite.Write(rounded(b.Fold().Lower(graph.Logits)), tflite.Options{})
+		_, err := tflite.Write(rounded(b.Fold().Lower(graph.Logits)), tflite.Options{Readout: tasks.Default.Readout(b.Shape(graph.Logits).C)})
 		return err
 	},
 	"be exported for a browser": func(g *graph.Graph) error {

@@ -34,6 +34,8 @@ type Sample struct {
 	Label int    // an index of Manifest.Classes; -1 for none
 	Shard int    // an index of Manifest.Shards
 	Index int    // the image's number in the dataset, 0..Count-1
+
+	Target string // the label for Manifest.Task, as JSON that this task defines; "": none
 }
 
 // Dataset reads a packed dataset. It is safe for concurrent use.
@@ -141,7 +143,7 @@ func (d *Dataset) Sample(ctx context.Context, number int) (Sample, []byte, error
 	}
 	i := number - (d.ends[shard] - len(l.entries))
 	e := l.entries[i]
-	s := Sample{Name: e.Name, Label: e.Label, Shard: shard, Index: number}
+	s := Sample{Name: e.Name, Label: e.Label, Shard: shard, Index: number, Target: string(e.Target)}
 	key := d.blockOf(l, i)
 	spent := d.blockSize == 1 // an epoch uses an image once
 	c, err := d.blocks.get(ctx, key, spent)

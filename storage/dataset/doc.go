@@ -4,7 +4,7 @@
 //
 //	manifest.json      number of images, classes, channels, mean and deviation, the SHA-256 of every shard and index
 //	shard-00000.tar    a plain tar file: CLASS/NAME.png for an image with a label, NAME.png for one without
-//	shard-00000.json   the shard's index: name, offset, size and label of each image
+//	shard-00000.json   the shard's index: name, offset, size, and label or target of each image
 //
 // so a shard can be read with tar alone. A [Writer] packs, and gives the same bytes for the same images in the same order; [Import]
 // packs a [Source]. A [Dataset] reads, and hands out nothing that does not have the hash that the manifest promises;

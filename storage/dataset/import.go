@@ -7,6 +7,7 @@ import (
 	"runtime"
 	"sync"
 
+	"pupil/internal/base/schema"
 	"pupil/storage"
 )
 
@@ -56,6 +57,7 @@ func pack(ctx context.Context, dst storage.Bucket, s *Source, o ImportOptions) (
 	if err != nil {
 		return Manifest{}, nil, err
 	}
+	w.manifest.Task, w.manifest.Version = s.Task, schema.ForTask(version, s.Task)
 	if err := w.usable(ctx); err != nil {
 		return Manifest{}, nil, err
 	}
@@ -149,7 +151,7 @@ func (j *journal) add(ctx context.Context, w *Writer, m Image, p prepared, keepG
 	j.next++
 	err := p.err
 	if err == nil {
-		err = w.add(ctx, m.Name, m.Label, p.data, p.stats, func() error { return j.write(ctx, w) })
+		err = w.add(ctx, m, p.data, p.stats, func() error { return j.write(ctx, w) })
 	}
 	if err == nil || !errors.Is(err, ErrImage) {
 		return err

@@ -33,6 +33,8 @@ type entry struct {
 	Size   int64  `json:"size"`          // of the encoded image, bytes
 	Label  int    `json:"label"`         // -1 for none
 	Sum    string `json:"sum,omitempty"` // Sum of the encoded image
+
+	Target json.RawMessage `json:"target,omitempty"` // see Sample.Target
 }
 
 // sumBytes are those of an image's hash that an index holds.

@@ -159,10 +159,10 @@ func (d *Dataset) summary(found []*finding) *Summary {
 		}
 		for _, e := range f.entries {
 			s.Images += e.Size
-			if e.Label < 0 {
-				s.Unlabelled++
-			} else {
+			if e.Label >= 0 {
 				s.Labels[e.Label]++
+			} else if e.Target == nil {
+				s.Unlabelled++
 			}
 		}
 	}

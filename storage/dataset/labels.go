@@ -13,6 +13,13 @@ func (d *Dataset) Labels(ctx context.Context) ([]int, error) {
 	return labels, err
 }
 
+// Targets returns each image's Sample.Target, by its number.
+func (d *Dataset) Targets(ctx context.Context) ([]string, error) {
+	targets := make([]string, 0, d.manifest.Count)
+	err := d.each(ctx, func(e entry) { targets = append(targets, string(e.Target)) })
+	return targets, err
+}
+
 // Sums returns by the images' numbers what Sum gives for their encoded bytes; "" where the shard's index, of layout 1, has none.
 func (d *Dataset) Sums(ctx context.Context) ([]string, error) {
 	sums := make([]string, 0, d.manifest.Count)

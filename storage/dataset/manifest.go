@@ -28,7 +28,8 @@ const (
 
 // Manifest describes a packed dataset.
 type Manifest struct {
-	Version  int         `json:"version"`            // of the layout: 1
+	Version  int         `json:"version"`            // of the layout: 1, or 2 with a Task
+	Task     string      `json:"task,omitempty"`     // what the images' targets mean; "": classes, which need none
 	Count    int         `json:"count"`              // images
 	Classes  []string    `json:"classes"`            // names by label; empty when no image has a label
 	Channels int         `json:"channels"`           // 1 when every pixel of every image is grey, else 3
@@ -77,7 +78,7 @@ func (m Manifest) clone() Manifest {
 // decodeManifest reads and checks a manifest. What it returns is consistent: counts add up, names are valid keys.
 func decodeManifest(data []byte) (Manifest, error) {
 	var m Manifest
-	if err := schema.Decode(data, version, &m); err != nil {
+	if err := schema.DecodeWithTask(data, version, &m); err != nil {
 		return m, err
 	}
 	if m.Decoding != "" && m.Decoding != interpolated {

@@ -18,7 +18,7 @@ func (p packedSources) open(ctx context.Context, b storage.Bucket) (*source.Sour
 	if err != nil {
 		return nil, err
 	}
-	s := &source.Source{Classes: d.Manifest().Classes}
+	s := &source.Source{Task: d.manifest.Task, Classes: d.Manifest().Classes}
 	p[s] = d
 	folder := strings.TrimSuffix(b.URL(), "/") + "/"
 	return s, d.each(ctx, func(e entry) {
@@ -27,7 +27,7 @@ func (p packedSources) open(ctx context.Context, b storage.Bucket) (*source.Sour
 			name = strings.TrimPrefix(name, s.Classes[e.Label]+"/")
 		}
 		s.Images = append(s.Images, source.Image{
-			Name: name, Label: e.Label, Origin: folder + e.Name, Stamp: e.Sum,
+			Name: name, Label: e.Label, Target: string(e.Target), Origin: folder + e.Name, Stamp: e.Sum,
 			Read: func(ctx context.Context) ([]byte, error) {
 				_, data, err := d.Sample(ctx, number)
 				return data, err

@@ -17,6 +17,7 @@ type Source struct {
 	Place   string         // for people
 	Split   string         // of one of the Parts: SplitTrain, SplitValidation or SplitTest; "" where there are no splits
 	Layout  string         // how the classes were found, for people
+	Task    string         // see Manifest.Task
 	Classes []string       // names by label; empty when the images have no labels
 	Images  []Image        // in an order that is a function of the source's content
 	Refused []Refusal      // what looks like an image and cannot be one: links that lead nowhere, and such
@@ -42,6 +43,7 @@ func (s *Source) Close() error {
 type Image struct {
 	Name   string // below its class
 	Label  int    // -1 for none
+	Target string // see Sample.Target
 	Origin string // where it lies, for people
 	Stamp  string // changes when the content does
 
@@ -98,12 +100,12 @@ func (o SourceOptions) inner(packed packedSources) source.Options {
 
 func (p packedSources) fromSource(found *source.Source) *Source {
 	images := mapped(found.Images, func(m source.Image) Image {
-		return Image{Name: m.Name, Label: m.Label, Origin: m.Origin, Stamp: m.Stamp, read: m.Read}
+		return Image{Name: m.Name, Label: m.Label, Target: m.Target, Origin: m.Origin, Stamp: m.Stamp, read: m.Read}
 	})
 	found.Images = nil // found stays in memory until it is closed
 	return &Source{
 		Place: found.Place, Classes: found.Classes, Images: images, Refused: mapped(found.Refused, refusal), Others: found.Others, Notes: found.Notes,
-		Split: found.Split, Layout: found.Layout, ordered: found.Ordered, temporary: []io.Closer{found}, packed: p[found],
+		Task: found.Task, Split: found.Split, Layout: found.Layout, ordered: found.Ordered, temporary: []io.Closer{found}, packed: p[found],
 	}
 }
 

@@ -139,5 +139,5 @@ func (v *Survey) knows(images []int) bool {
 
 // part is the source without its images.
 func (s *Source) part() *Source {
-	return &Source{Place: s.Place, Classes: s.Classes, ordered: s.ordered}
+	return &Source{Place: s.Place, Task: s.Task, Classes: s.Classes, ordered: s.ordered}
 }

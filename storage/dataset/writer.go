@@ -78,19 +78,22 @@ func (w *Writer) Add(ctx context.Context, name string, label int, encoded []byte
 	if err := s.addEncoded(encoded); err != nil {
 		return fmt.Errorf("%w %s: %w", ErrImage, name, err)
 	}
-	return w.add(ctx, name, label, encoded, s, func() error { return nil })
+	return w.add(ctx, Image{Name: name, Label: label}, encoded, s, func() error { return nil })
 }
 
 // add appends an image that was decoded, with its own statistics. stored is called after a shard was.
-func (w *Writer) add(ctx context.Context, name string, label int, encoded []byte, s statistics, stored func() error) error {
+func (w *Writer) add(ctx context.Context, m Image, encoded []byte, s statistics, stored func() error) error {
 	if err := w.usable(ctx); err != nil {
 		return err
 	}
-	entry, err := w.entryName(name, label)
-	if err != nil {
-		return fmt.Errorf("%w %s: %w", ErrImage, name, err)
+	entry, err := w.entryName(m.Name, m.Label)
+	if err == nil {
+		err = w.checkTarget(m.Target)
 	}
-	if w.err = w.append(entry, label, encoded); w.err != nil {
+	if err != nil {
+		return fmt.Errorf("%w %s: %w", ErrImage, m.Name, err)
+	}
+	if w.err = w.append(entry, m, encoded); w.err != nil {
 		return w.err
 	}
 	w.stats.merge(s)
@@ -154,14 +157,25 @@ func (w *Writer) entryName(name string, label int) (string, error) {
 	return name, nil
 }
 
+func (w *Writer) checkTarget(target string) error {
+	switch {
+	case target == "":
+	case w.manifest.Task == "":
+		return errors.New("it has a target, but its source names no task")
+	case !json.Valid([]byte(target)):
+		return fmt.Errorf("its target %.40q is not JSON", target)
+	}
+	return nil
+}
+
 // append writes an entry to the shard: without time and owner. A name that ustar cannot hold gets a PAX record.
-func (w *Writer) append(name string, label int, encoded []byte) error {
+func (w *Writer) append(name string, m Image, encoded []byte) error {
 	size := int64(len(encoded))
 	if err := w.writer.WriteHeader(&tar.Header{Typeflag: tar.TypeReg, Name: name, Size: size, Mode: 0o644}); err != nil {
 		return fmt.Errorf("pack dataset: %s: %w", name, err)
 	}
 	w.index.Entries = append(w.index.Entries, entry{
-		Name: name, Offset: int64(w.tar.Len()), Size: size, Label: label, Sum: Sum(encoded),
+		Name: name, Offset: int64(w.tar.Len()), Size: size, Label: m.Label, Sum: Sum(encoded), Target: json.RawMessage(m.Target),
 	})
 	w.names[name] = true
 	if _, err := w.writer.Write(encoded); err != nil {

@@ -24,6 +24,8 @@ type Config struct {
 	Rounded      bool       `json:"rounded,omitempty"`
 	Classes      []string   `json:"classes,omitempty"`
 
+	Task string `json:"task,omitempty"`
+
 	Interpolation string `json:"interpolation,omitempty"`
 	Crop          string `json:"crop,omitempty"`
 
@@ -69,6 +71,7 @@ func (c *Config) overlay(data []byte) (whole bool, err error) {
 	}
 	both := struct {
 		*Config
+		Version    int             `json:"version"`
 		Provenance json.RawMessage `json:"provenance"`
 	}{Config: c}
 	return !slices.ContainsFunc(own, func(key string) bool { return fields[key] == nil }), schema.Config(data, &both)

@@ -13,6 +13,7 @@ import (
 	"pupil/augment"
 	"pupil/internal/net/graph"
 	"pupil/internal/net/novelty"
+	"pupil/internal/task/tasks"
 	"pupil/worker/nn"
 )
 
@@ -59,6 +60,8 @@ func (c *Config) validate(n *nn.Network, s *nn.State) error {
 	switch {
 	case c.Own && c.Head != nil:
 		return errors.New("export: choose one classifier, either the network's own or a head")
+	case c.task() != "" && (c.NoneClass || c.form.photoPrism):
+		return fmt.Errorf("export: PhotoPrism and --novelty class need classes, but the student's task is %s", c.task())
 	case c.Own && n.Width(nn.Logits) == 0:
 		return errors.New("export: the network has no classifier of its own")
 	case c.Head != nil && (len(c.Head.Bias) != len(c.Head.Classes) || len(c.Head.Weights) != len(c.Head.Classes)*n.Features()):
@@ -90,6 +93,27 @@ func (c *Config) bound(n *nn.Network, s *nn.State) (*graph.Graph, error) {
 	return g, nil
 }
 
+// task names what the file's outputs mean; "": classes.
+func (c *Config) task() string {
+	if c.Own {
+		return c.Model.Task
+	}
+	return ""
+}
+
+// readout returns the task's operations on the logits of g.
+func (c *Config) readout(g *graph.Graph) (*graph.Graph, error) {
+	t, err := tasks.Find(c.task())
+	if err != nil {
+		return nil, fmt.Errorf("export: %w", err)
+	}
+	logits := g.Shape(graph.Logits).C
+	if c.NoneClass {
+		logits++
+	}
+	return t.Readout(logits), nil
+}
+
 // metadata are what a program must know to prepare images and to read the outputs.
 func (c *Config) metadata() map[string]string {
 	filter := cmp.Or(c.Model.Interpolation, "bilinear")
@@ -103,6 +127,9 @@ func (c *Config) metadata() map[string]string {
 		"image.range":     "0..1",
 		"image.fit":       c.fit(" with a " + filter + " filter that antialiases"),
 		"image.normalize": "(x - mean) / std",
+	}
+	if c.task() != "" {
+		m["pupil.task"] = c.task()
 	}
 	if c.Model.Channels == 1 {
 		m["image.colours"] = "grey"

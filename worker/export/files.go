@@ -1,6 +1,8 @@
 package export
 
 import (
+	"fmt"
+
 	"pupil/coordinator/wire"
 	"pupil/internal/net/browser"
 	"pupil/internal/net/encode"
@@ -38,9 +40,13 @@ func ONNX(n *nn.Network, s *nn.State, c Config) ([]byte, error) {
 	if c.Fold {
 		g = g.Fold()
 	}
+	readout, err := c.readout(g)
+	if err != nil {
+		return nil, err
+	}
 	return onnx.Write(g, onnx.Options{
 		Pixels: c.form.pixels, Bytes: c.form.bytes, OpenCV: c.OpenCV, Half: c.Precision == Float16,
-		Refusal: c.refusal(), Version: c.Version, Metadata: c.metadata(),
+		Readout: readout, Refusal: c.refusal(), Version: c.Version, Metadata: c.metadata(),
 	})
 }
 
@@ -51,15 +57,22 @@ func TFLite(n *nn.Network, s *nn.State, c Config) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+	readout, err := c.readout(g)
+	if err != nil {
+		return nil, err
+	}
 	c.form = form{pixels: true, bytes: true}
 	return tflite.Write(g, tflite.Options{
 		Half: c.Precision == Float16, Refusal: c.refusal(), Description: "pupil " + c.Version, Metadata: []byte(asJSON(c.metadata())),
-		Labels: names(c.Classes()),
+		Readout: readout, Labels: names(c.Classes()),
 	})
 }
 
 // web is a page that classifies images in the browser, as files of a folder.
 func web(n *nn.Network, s *nn.State, c Config) ([]File, error) {
+	if c.task() != "" {
+		return nil, fmt.Errorf("export: the web page shows classes, but the student's task is %s; export it for onnxruntime, which also runs in browsers", c.task())
+	}
 	if c.NoneClass {
 		return nil, errNoneClass
 	}

@@ -17,7 +17,7 @@ type Batch struct {
 	Labels     []int            // [n]; -1: the image has none
 	Others     []int            // [n], labels of the images that are blended into these (Config.Mix); nil: none are
 	Shares     []float64        // [n], what they make up of the images
-	Samples    []dataset.Sample // [n]; where the images come from
+	Samples    []dataset.Sample // [n]; where the images come from, with the labels of the student's views
 	Skipped    int              // images that could not be decoded and were replaced by others
 
 	cache    TeacherCache // nil: none

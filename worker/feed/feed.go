@@ -7,6 +7,9 @@ import (
 	"io"
 	"sync"
 	"sync/atomic"
+
+	"pupil/internal/task"
+	"pupil/internal/task/tasks"
 )
 
 // Feed makes the batches of some lanes, from one step to another.
@@ -15,7 +18,8 @@ type Feed struct {
 	lanes   []*lane
 	first   int // step
 	last    int // one past the last step
-	tasks   chan task
+	task    task.Task
+	slots   chan slot
 	images  *prefetcher
 	started atomic.Bool
 }
@@ -27,7 +31,11 @@ func New(c Config, lanes []int, firstStep, lastStep int) (*Feed, error) {
 	if err := c.validate(lanes, firstStep, lastStep); err != nil {
 		return nil, fmt.Errorf("feed: %w", err)
 	}
-	f := &Feed{config: c, first: firstStep, last: lastStep, tasks: make(chan task), images: newPrefetcher(c, len(lanes))}
+	t, err := tasks.Find(c.Data.Manifest().Task)
+	if err != nil {
+		return nil, fmt.Errorf("feed: %w", err)
+	}
+	f := &Feed{config: c, first: firstStep, last: lastStep, task: t, slots: make(chan slot), images: newPrefetcher(c, len(lanes))}
 	for _, l := range lanes {
 		f.lanes = append(f.lanes, newLane(l, c.Prefetch))
 	}
@@ -46,7 +54,7 @@ func (f *Feed) Run(ctx context.Context) error {
 	fetching.Go(func() { f.images.run(ctx) })
 	for range f.config.Workers {
 		workers.Go(func() {
-			for t := range f.tasks {
+			for t := range f.slots {
 				t.batch.results[t.i] = f.makeImage(ctx, t)
 				t.batch.pending.Done()
 			}
@@ -56,7 +64,7 @@ func (f *Feed) Run(ctx context.Context) error {
 		lanes.Go(func() { l.run(ctx, f) })
 	}
 	lanes.Wait()
-	close(f.tasks)
+	close(f.slots)
 	close(f.images.wanted)
 	workers.Wait()
 	fetching.Wait()

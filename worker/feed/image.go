@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"pupil/augment"
+	"pupil/internal/task"
 	"pupil/storage/dataset"
 )
 
@@ -38,8 +39,8 @@ func (f *Feed) load(ctx context.Context, number int) (dataset.Sample, *augment.I
 	return s, img, err
 }
 
-// task is the making of image i of a batch.
-type task struct {
+// slot is image i of a batch, which is yet to be made.
+type slot struct {
 	batch    *Batch
 	i        int
 	epoch    int
@@ -50,7 +51,7 @@ type task struct {
 // makeImage makes one and both views. With SkipBroken an image that cannot be decoded is replaced by the next one of the
 // lane's epoch that can, cyclically. The views of the replacement are drawn with the number of the sample whose place
 // it takes, so that they differ from its own views in the same epoch.
-func (f *Feed) makeImage(ctx context.Context, t task) result {
+func (f *Feed) makeImage(ctx context.Context, t slot) result {
 	if f.config.places != nil {
 		f.config.places <- struct{}{}
 		defer func() { <-f.config.places }()
@@ -72,24 +73,28 @@ func (f *Feed) makeImage(ctx context.Context, t task) result {
 			}
 			continue
 		}
-		b.Samples[t.i], b.Labels[t.i] = s, s.Label
+		key := augment.Key{Seed: f.config.Seed, Epoch: uint64(t.epoch), Sample: uint64(t.order[t.position])}
+		seen, err := f.task.Follow(s, task.View{Views: f.config.Views, Image: img, Key: key})
+		if err != nil {
+			return result{err: fmt.Errorf("the label of image %s: %w", s.Name, err)}
+		}
+		b.Samples[t.i], b.Labels[t.i] = seen, seen.Label
 		if b.images != nil && k == 0 {
 			known := &b.taught[t.i]
 			known.image, known.epoch = number, f.config.Views.TeacherEpoch(t.epoch)
 			known.outputs, known.known = b.images.Load(known.image, known.epoch)
 		}
-		f.views(t, img)
+		f.views(t, img, key)
 		return result{replaced: k > 0}
 	}
 	return result{err: fmt.Errorf("no image of lane %d can be decoded in epoch %d; the first of them: %w",
 		b.Lane, t.epoch, first)}
 }
 
-func (f *Feed) views(t task, img *augment.Image) {
+func (f *Feed) views(t slot, img *augment.Image, key augment.Key) {
 	v, b := f.config.Views, t.batch
 	n := v.Student().Len()
 	student := b.Student[t.i*n:][:n]
-	key := augment.Key{Seed: f.config.Seed, Epoch: uint64(t.epoch), Sample: uint64(t.order[t.position])}
 	if b.Known != nil || b.images != nil && b.taught[t.i].known {
 		v.ApplyStudent(student, img, key)
 		return

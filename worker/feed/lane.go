@@ -90,7 +90,7 @@ func (l *lane) fill(ctx context.Context, f *Feed, b *Batch, epoch int, order []i
 	for i := range b.Labels {
 		b.pending.Add(1)
 		select {
-		case f.tasks <- task{b, i, epoch, order, position + i}:
+		case f.slots <- slot{b, i, epoch, order, position + i}:
 		case <-ctx.Done():
 			b.pending.Done()
 			return context.Cause(ctx)
@@ -105,7 +105,7 @@ func (l *lane) fill(ctx context.Context, f *Feed, b *Batch, epoch int, order []i
 	}
 	b.mix(f.config.Mix, f.config.Seed)
 	if answers := f.config.Answers; answers != nil {
-		b.answer(answers, len(answers)/f.config.images())
+		b.answer(f.task, answers, len(answers)/f.config.images())
 	}
 	return nil
 }

@@ -3,7 +3,7 @@ package feed
 import (
 	"context"
 
-	"pupil/internal/base/random/elementary"
+	"pupil/internal/task"
 )
 
 // Outputs are what a teacher makes of its views of a batch of n images.
@@ -39,18 +39,15 @@ func (b *Batch) recall(c TeacherCache) {
 }
 
 // answer makes the teacher's outputs Known from its stored answers. Those of blended images are blended too.
-func (b *Batch) answer(answers []float32, classes int) {
-	const least = 1e-12
+func (b *Batch) answer(t task.Teacher, answers []float32, width int) {
 	n := len(b.Samples)
-	b.Known = &Outputs{Logits: make([]float32, 0, n*classes)}
-	for i, s := range b.Samples {
-		share, other := 0.0, answers[b.Samples[n-1-i].Index*classes:]
+	of := func(i int) []float32 { return answers[b.Samples[i].Index*width:][:width] }
+	b.Known = &Outputs{Logits: make([]float32, n*width)}
+	for i := range n {
+		share := 0.0
 		if b.Shares != nil {
 			share = b.Shares[i]
 		}
-		for k, p := range answers[s.Index*classes:][:classes] {
-			blended := float64((1-share)*float64(p)) + float64(share*float64(other[k]))
-			b.Known.Logits = append(b.Known.Logits, float32(elementary.Log(max(blended, least))))
-		}
+		t.Blend(b.Known.Logits[i*width:][:width], of(i), of(n-1-i), share)
 	}
 }

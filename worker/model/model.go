@@ -91,7 +91,7 @@ func configOf(m *weights.Model) (nn.ModelConfig, error) {
 		},
 		Resize: c.Resize, Rounded: c.Rounded, Interpolation: c.Interpolation, Crop: c.Crop, Classes: c.Classes,
 	}
-	out.Background, out.Levels = c.Background, c.Levels
+	out.Background, out.Levels, out.Task = c.Background, c.Levels, c.Task
 	if c.Normalize != nil {
 		out.Normalize = &nn.Normalize{Mean: c.Normalize.Mean, Std: c.Normalize.Std}
 	}

@@ -33,6 +33,8 @@ type ModelConfig struct {
 	Rounded   bool       `json:"rounded,omitempty"`   // see augment.Config
 	Classes   []string   `json:"classes,omitempty"`   // names of the outputs, in order; empty: not known
 
+	Task string `json:"task,omitempty"` // what the outputs mean; "": classes
+
 	Interpolation string `json:"interpolation,omitempty"` // of the resize: "bicubic", or "" for bilinear
 	Crop          string `json:"crop,omitempty"`          // how the square is cut after Resize: "", "floor" or "squash"; see augment.Cut
 
@@ -107,16 +109,22 @@ func (n *Normalize) validate(channels int) error {
 	return nil
 }
 
+// storedConfig is a ModelConfig with the version of its file.
+type storedConfig struct {
+	Version int `json:"version,omitempty"`
+	ModelConfig
+}
+
 // DecodeModelConfig reads and validates a config.json.
 func DecodeModelConfig(data []byte) (ModelConfig, error) {
-	var c ModelConfig
+	var c storedConfig
 	if err := schema.Config(data, &c); err != nil {
 		return ModelConfig{}, err
 	}
 	if err := c.Validate(); err != nil {
 		return ModelConfig{}, err
 	}
-	return c, nil
+	return c.ModelConfig, nil
 }
 
 // Encode writes a config.json, the same bytes for the same config.
@@ -124,7 +132,7 @@ func (c ModelConfig) Encode() ([]byte, error) {
 	if err := c.Validate(); err != nil {
 		return nil, err
 	}
-	data, err := json.MarshalIndent(c, "", "  ")
+	data, err := json.MarshalIndent(storedConfig{schema.ForTask(0, c.Task), c}, "", "  ")
 	return append(data, '\n'), err
 }
 

@@ -6,10 +6,8 @@ import (
 	"slices"
 
 	"pupil/coordinator/job"
-	"pupil/internal/base/plural"
-	"pupil/internal/learn/fewshot"
+	"pupil/internal/task"
 	"pupil/loss"
-	"pupil/storage/dataset"
 	"pupil/worker/nn"
 	"pupil/worker/train"
 )
@@ -37,7 +35,7 @@ func (j *Job) buildLoss(ctx context.Context) error {
 	}
 	var terms []loss.Config
 	for i, t := range j.Spec.Loss {
-		if err := j.checkTerm(t, heads[position[t.Features]], j.Data.Manifest()); err != nil {
+		if err := j.checkTerm(t, heads[position[t.Features]]); err != nil {
 			return fmt.Errorf("loss.%d: %w", i, err)
 		}
 		head := position[t.Features]
@@ -45,12 +43,9 @@ func (j *Job) buildLoss(ctx context.Context) error {
 		if t.Name == job.TermKL && t.Features == job.FeaturesLogits && j.Spec.FitsHead() && t.FeatureOrder == job.OrderContiguous {
 			t.Balance = j.Spec.Teacher.Head.Balance
 		}
-		if t.Balance > 0 {
-			labels, err := j.Data.Labels(ctx)
-			if err != nil {
-				return fmt.Errorf("loss.%d.balance: %w", i, err)
-			}
-			c.ClassWeights = fewshot.ClassWeights(labels, heads[head].Student, t.Balance)
+		c, err := j.Task.Term(ctx, j.Data, task.Term{Config: c, Width: heads[head].Student, Balance: t.Balance})
+		if err != nil {
+			return fmt.Errorf("loss.%d: %w", i, err)
 		}
 		terms = append(terms, c)
 	}
@@ -76,7 +71,7 @@ func (j *Job) head(features string) train.Head {
 // classes in different orders.
 func (j *Job) checkClasses() error {
 	_, teacher := j.answers()
-	data := j.Data.Manifest().Classes
+	data := j.logits()
 	if !j.imitates() || !j.labelled() || len(teacher) == 0 {
 		return nil
 	}
@@ -93,13 +88,9 @@ func (j *Job) checkClasses() error {
 	return nil
 }
 
-// checkTerm says what of the networks and the data does not fit a term, with the job's keys.
-func (j *Job) checkTerm(t job.Term, h loss.Head, m dataset.Manifest) error {
-	if t.Name == job.TermCrossEntropy {
-		if len(m.Classes) == 0 || len(m.Classes) > h.Student {
-			return fmt.Errorf("cross_entropy needs a label for each image and an output for each class; the dataset has %s, "+
-				"the student %s", plural.Count(len(m.Classes), "class"), plural.Count(h.Student, "output"))
-		}
+// checkTerm checks that a term can compare the two networks' outputs.
+func (j *Job) checkTerm(t job.Term, h loss.Head) error {
+	if !t.NeedsTeacher() {
 		return nil
 	}
 	if h.Teacher == 0 {
@@ -129,12 +120,7 @@ func (j *Job) checkTerm(t job.Term, h loss.Head, m dataset.Manifest) error {
 
 // labelled says whether a term looks at the dataset's labels.
 func (j *Job) labelled() bool {
-	for _, t := range j.Spec.Loss {
-		if t.Name == job.TermCrossEntropy {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(j.Spec.Loss, func(t job.Term) bool { return !t.NeedsTeacher() })
 }
 
 // imitates says whether a term compares the student's logits with the teacher's.

@@ -17,6 +17,8 @@ import (
 	"pupil/internal/base/plural"
 	"pupil/internal/data/refit"
 	nettrain "pupil/internal/net/train"
+	"pupil/internal/task"
+	"pupil/internal/task/tasks"
 	"pupil/loss"
 	"pupil/storage"
 	"pupil/storage/dataset"
@@ -32,6 +34,7 @@ import (
 // Job is a job with all that it names opened and checked against each other.
 type Job struct {
 	Spec  *job.Spec
+	Task  task.Task
 	Data  *dataset.Dataset
 	Order dataset.Order
 	Steps int // of the whole job
@@ -75,7 +78,11 @@ func OpenRun(ctx context.Context, spec *job.Spec, run storage.Bucket) (*Job, err
 
 // OpenLook is OpenRun, but also takes a job with teacher.only, of which it opens the data and the teacher alone.
 func OpenLook(ctx context.Context, spec *job.Spec, run storage.Bucket) (*Job, error) {
-	j := &Job{Spec: spec, run: run}
+	t, err := tasks.Find(spec.Task)
+	if err != nil {
+		return nil, err
+	}
+	j := &Job{Spec: spec, Task: t, run: run}
 	if err := j.openData(ctx); err != nil {
 		return nil, err
 	}
@@ -100,7 +107,7 @@ func OpenLook(ctx context.Context, spec *job.Spec, run storage.Bucket) (*Job, er
 
 func (j *Job) openData(ctx context.Context) (err error) {
 	s := j.Spec
-	if j.Data, err = openDataset(ctx, "dataset.train", s.Dataset.Train, s.Dataset.Chunk); err != nil {
+	if j.Data, err = j.openDataset(ctx, "dataset.train", s.Dataset.Train); err != nil {
 		return err
 	}
 	m := j.Data.Manifest()
@@ -124,12 +131,12 @@ func (j *Job) openData(ctx context.Context) (err error) {
 }
 
 // openDataset opens packed images, which are used in chunks of consecutive ones. Those of a store go through a cache on disk.
-func openDataset(ctx context.Context, key, url string, chunk int) (*dataset.Dataset, error) {
+func (j *Job) openDataset(ctx context.Context, key, url string) (*dataset.Dataset, error) {
 	b, err := location.Open(ctx, url)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", key, err)
 	}
-	options := []dataset.Option{dataset.Block(chunk)}
+	options := []dataset.Option{dataset.Block(j.Spec.Dataset.Chunk)}
 	if !location.Local(url) {
 		disk, err := diskcache.FromEnvironment(os.Getenv, nil)
 		if err != nil {
@@ -138,6 +145,9 @@ func openDataset(ctx context.Context, key, url string, chunk int) (*dataset.Data
 		options = append(options, dataset.Disk(disk))
 	}
 	d, err := dataset.Open(ctx, b, options...)
+	if err == nil {
+		err = tasks.CheckDataset(j.Spec.Task, d.Manifest())
+	}
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", key, err)
 	}
@@ -149,7 +159,7 @@ func (j *Job) OpenTest(ctx context.Context) (*dataset.Dataset, error) {
 	if j.Spec.Dataset.Test == "" {
 		return nil, nil
 	}
-	return openDataset(ctx, "dataset.test", j.Spec.Dataset.Test, j.Spec.Dataset.Chunk)
+	return j.openDataset(ctx, "dataset.test", j.Spec.Dataset.Test)
 }
 
 // weightsOptions say how a model of the job is read: from its copy in a folder of the run if there is one, and through the cache on disk if it is remote.
@@ -167,7 +177,7 @@ func (j *Job) openTeacher(ctx context.Context) error {
 	if t == nil {
 		return nil
 	}
-	if n := len(j.Data.Manifest().Classes); t.Head.Fit && n < 2 {
+	if n := len(j.logits()); t.Head.Fit && n < 2 {
 		return fmt.Errorf("teacher.head: dataset.train has %s, but a head needs two or more; name them with coordinator init --classes", plural.Count(n, "class"))
 	}
 	o, err := j.weightsOptions(t.SHA256, wire.TeacherFolder)
@@ -206,10 +216,14 @@ func (j *Job) Run() storage.Bucket { return j.run }
 // live says whether the teacher computes in each step. With a head it has answered before the first.
 func (j *Job) live() bool { return j.Teacher != nil && !j.Spec.FitsHead() }
 
+// logits names the outputs that the task needs for the training images.
+func (j *Job) logits() []string { return j.Task.Logits(j.Data.Manifest()) }
+
 // answers are the number of the teacher's logits, and their names if these are known.
 func (j *Job) answers() (int, []string) {
-	if classes := j.Data.Manifest().Classes; j.Spec.FitsHead() {
-		return len(classes), classes
+	if j.Spec.FitsHead() {
+		names := j.logits()
+		return len(names), names
 	}
 	return j.TeacherConfig.Outputs, j.TeacherConfig.Classes
 }
@@ -233,10 +247,9 @@ func (j *Job) TeacherFreeze() nn.FreezeConfig {
 
 func (j *Job) buildStudent() (err error) {
 	s := j.Spec.Student
-	manifest := j.Data.Manifest()
 	c := nn.Config{Architecture: s.Architecture, Width: s.Width, Size: s.Size, Channels: s.Channels}
 	if j.Spec.Uses(job.FeaturesLogits) { // else a classifier would never learn
-		c.Outputs = j.outputs(manifest)
+		c.Outputs = j.outputs()
 	}
 	if j.Spec.Uses(job.FeaturesMap) || j.Spec.Uses(job.FeaturesPooled) && s.Projection {
 		c.Projection = j.Teacher.Features()
@@ -247,27 +260,27 @@ func (j *Job) buildStudent() (err error) {
 	if err != nil {
 		return fmt.Errorf("student: %w", err)
 	}
-	j.StudentConfig = nn.ModelConfig{Config: c, Classes: classNames(j, manifest, c.Outputs)}
+	j.StudentConfig = nn.ModelConfig{Config: c, Task: j.Data.Manifest().Task, Classes: j.outputNames(c.Outputs)}
 	return nil
 }
 
 // outputs is the width of the student's logits.
-func (j *Job) outputs(m dataset.Manifest) int {
+func (j *Job) outputs() int {
 	if n := j.Spec.Student.Outputs; n > 0 {
 		return n
 	}
 	if n, _ := j.answers(); j.imitates() {
 		return n
 	}
-	return len(m.Classes)
+	return len(j.logits())
 }
 
-// classNames are the names of the student's outputs, when they are known: those of the labels that it learns, else the teacher's.
-func classNames(j *Job, m dataset.Manifest, outputs int) []string {
+// outputNames are the names of the student's outputs, when they are known: those of the labels that it learns, else the teacher's.
+func (j *Job) outputNames(outputs int) []string {
 	switch _, names := j.answers(); {
 	case outputs == 0:
-	case j.labelled() && len(m.Classes) == outputs:
-		return m.Classes
+	case j.labelled() && len(j.logits()) == outputs:
+		return j.logits()
 	case j.imitates() && len(names) == outputs:
 		return names
 	}

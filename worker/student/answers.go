@@ -1,7 +1,6 @@
 package student
 
 import (
-	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -11,7 +10,6 @@ import (
 
 	"pupil/coordinator/wire"
 	"pupil/internal/kernel"
-	"pupil/internal/learn/fewshot"
 	"pupil/storage"
 	"pupil/storage/safetensors"
 	"pupil/worker/setup"
@@ -53,18 +51,17 @@ func AnswersOf(ctx context.Context, j *setup.Job, c ExtractConfig) (*Answers, er
 
 // answers fits a head to the features.
 func (s *Extraction) answers(ctx context.Context) (*Answers, error) {
-	j, labels, problem := s.from.job, s.from.labels, s.problem(ctx)
+	j, problem := s.from.job, s.problem(ctx)
 	if err := s.hint(ctx, &problem); err != nil {
 		return nil, err
 	}
-	fit, err := fewshot.Fit(ctx, problem)
+	fit, err := j.Task.FitHead(ctx, j.Data, s.numbers, problem)
 	if err != nil {
 		return nil, err
 	}
-	classes := j.Data.Manifest().Classes
-	a := &Answers{Extraction: s, Probabilities: fewshot.Smoothed(labels, len(classes))}
+	classes := j.Task.Logits(j.Data.Manifest())
+	a := &Answers{Extraction: s, Probabilities: fit.Answers, Assigned: fit.Assigned, Strays: fit.Strays}
 	a.Head = &Head{Classes: classes, Width: problem.Width, Weights: fit.Weights, Bias: fit.Bias, Student: j.TeacherDigest}
-	a.take(fit, labels)
 	return a, nil
 }
 
@@ -80,26 +77,6 @@ func checkLabelled(labels []int, classes []string) error {
 		}
 	}
 	return nil
-}
-
-// take puts the answers of a fit in their places, and sorts the unlabelled images by them.
-func (a *Answers) take(fit *fewshot.Head, labels []int) {
-	classes := len(a.Head.Classes)
-	a.Assigned = make([][]int, classes)
-	for i, image := range a.numbers {
-		row := fit.Answers[i*classes:][:classes]
-		copy(a.Probabilities[image*classes:], row)
-		if class := slices.Index(row, slices.Max(row)); fit.Strays[i] {
-			a.Strays = append(a.Strays, image)
-		} else if labels[image] < 0 && class >= 0 {
-			a.Assigned[class] = append(a.Assigned[class], image)
-		}
-	}
-	for class, images := range a.Assigned {
-		slices.SortStableFunc(images, func(x, y int) int {
-			return cmp.Compare(a.Probabilities[y*classes+class], a.Probabilities[x*classes+class])
-		})
-	}
 }
 
 // answersIdentity is all that the answers of a job depend on.
@@ -135,7 +112,7 @@ func LoadAnswers(ctx context.Context, j *setup.Job) (*Answers, error) {
 	if j.Run() == nil {
 		return nil, nil
 	}
-	classes, width := j.Data.Manifest().Classes, j.Teacher.Features()
+	classes, width := j.Task.Logits(j.Data.Manifest()), j.Teacher.Features()
 	lengths := []int{j.Data.Count() * len(classes), len(classes) * width, len(classes)}
 	data, err := storage.ReadAll(ctx, j.Run(), AnswersFile, 4*int64(lengths[0]+lengths[1]+lengths[2])+1<<20)
 	if errors.Is(err, storage.ErrNotFound) || errors.Is(err, storage.ErrSize) {

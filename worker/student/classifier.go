@@ -1,15 +1,30 @@
 package student
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
 
 	"pupil/internal/net/novelty"
+	"pupil/internal/task"
+	"pupil/internal/task/classes"
+	"pupil/internal/task/tasks"
 	"pupil/storage"
 	"pupil/worker/nn"
 )
+
+// Guess is a class and its probability.
+type Guess = classes.Guess
+
+// Softmax turns logits into probabilities, in place.
+func Softmax(logits []float64) []float64 { return classes.Softmax(logits) }
+
+// Top lists the k most probable classes. Ties go to the earlier class.
+func Top(names []string, probabilities []float64, k int) []Guess {
+	return classes.Top(names, probabilities, k)
+}
 
 // Classifier gives classes and probabilities for an image's outputs: those of a head, of words, or of the network itself.
 type Classifier struct {
@@ -18,6 +33,7 @@ type Classifier struct {
 	// Detector distinguishes images of something else; nil: there is none. That of a head comes with it, and Model.OwnDetector reads the network's own.
 	Detector *novelty.Detector
 
+	task  task.Task // nil: classes
 	head  *Head
 	words *described // nil like head: it is the network's own
 }
@@ -31,7 +47,7 @@ func (m *Model) Classifier(h *Head) (*Classifier, error) {
 	case h != nil:
 		return &Classifier{Classes: h.Classes, Detector: h.Detector, head: h}, nil
 	case len(m.Config.Classes) > 0 && m.Network.Width(nn.Logits) > 0:
-		return &Classifier{Classes: m.Config.Classes}, nil
+		return &Classifier{Classes: m.Config.Classes, task: m.task}, nil
 	}
 	advice := "fit one with worker fit-head"
 	if m.readsText() {
@@ -72,19 +88,31 @@ func (c *Classifier) Knows(classes []string) bool {
 	return !slices.ContainsFunc(classes, func(name string) bool { return !known[name] })
 }
 
+// Task says what the classifier's outputs mean.
+func (c *Classifier) Task() task.Task { return cmp.Or(c.task, tasks.Default) }
+
+// Predict returns the task's prediction for an image, given the network's outputs.
+func (c *Classifier) Predict(pooled, logits []float32, o task.Options) task.Prediction {
+	return c.Task().Predict(task.Outputs{Names: c.Classes, Logits: c.logits(pooled, logits), Novelty: c.Novelty(pooled)}, o)
+}
+
 // Probabilities are those of the classes.
 func (c *Classifier) Probabilities(pooled, logits []float32) []float64 {
+	return Softmax(c.logits(pooled, logits))
+}
+
+func (c *Classifier) logits(pooled, logits []float32) []float64 {
 	if c.head != nil {
-		return c.head.Probabilities(pooled)
+		return c.head.logits(pooled)
 	}
 	if c.words != nil {
-		return Softmax(c.words.logits(pooled))
+		return c.words.logits(pooled)
 	}
 	z := make([]float64, len(logits))
 	for i, v := range logits {
 		z[i] = float64(v)
 	}
-	return Softmax(z)
+	return z
 }
 
 // Guesses are the most probable classes of images, in their order.

@@ -36,9 +36,11 @@ func (e *evaluation) conclude(ctx context.Context, m *Model, present *Classifier
 		return err
 	}
 	if w.Images = len(test.Labels); w.Images > 0 {
-		share := float64(Right(guesses, test, e.classes)) / float64(w.Images)
-		guessing := mostFrequent(test.Labels)
-		w.Accuracy, w.Margin, w.Guessing = &share, verdict.Margin(share, w.Images), &guessing
+		score, err := e.score(c, test, nil)
+		if err != nil {
+			return err
+		}
+		w.Accuracy, w.Margin, w.Guessing = &score.Value, score.Margin, new(mostFrequent(test.Labels))
 		if n := e.plan.Teacher.Test; n > 0 && n < e.test.Count() && (e.untrained != nil || e.teacher != nil) {
 			w.PeerImages = n
 		}

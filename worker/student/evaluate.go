@@ -9,6 +9,8 @@ import (
 	"pupil/coordinator/job"
 	"pupil/coordinator/wire"
 	"pupil/internal/featurecache"
+	"pupil/internal/task"
+	"pupil/internal/task/tasks"
 	"pupil/storage"
 	"pupil/storage/dataset"
 	"pupil/worker/setup"
@@ -22,6 +24,8 @@ type Report struct {
 	Probe    Accuracies `json:"probe"`    // of a linear classifier of pooled features, see Probe
 	Accuracy *float64   `json:"accuracy"` // top-1 of the student's logits; nil when they do not stand for the dataset's classes
 	Images   int        `json:"images"`   // held out
+
+	Score *task.Score `json:"score,omitempty"` // replaces the accuracies if the task is not classes
 
 	Cached int `json:"cached,omitempty"` // results of any of the networks that came from the feature cache
 
@@ -66,6 +70,10 @@ func EvaluateRun(ctx context.Context, j *setup.Job, folder storage.Bucket, c Eva
 	}
 	if e.test != nil {
 		r.Images = e.test.Count()
+	}
+	if j.Task != tasks.Default {
+		r.Score, err = e.scoreTargets(ctx, folder)
+		return r, err
 	}
 	if len(e.classes) == 0 || e.test == nil && c.Run == nil {
 		return r, nil // nothing to compare with

@@ -38,12 +38,6 @@ type Head struct {
 // ErrHead says that a head cannot be used. Test for it with errors.Is.
 var ErrHead = errors.New("the head cannot be used")
 
-// Guess is a class and its probability.
-type Guess struct {
-	Class       string  `json:"class"`
-	Probability float64 `json:"probability"`
-}
-
 // FitHead fits a head by FitProbe to the features of images with labels, indices of classes. A class without images is
 // left out of the head.
 func FitHead(m *Model, train Features, classes []string, c ProbeConfig, threads int) (*Head, *LinearProbe, error) {
@@ -106,7 +100,9 @@ func (h *Head) check() error {
 }
 
 // Probabilities are those of the classes for an image's pooled features. Sums are in float64, in the features' order.
-func (h *Head) Probabilities(pooled []float32) []float64 {
+func (h *Head) Probabilities(pooled []float32) []float64 { return Softmax(h.logits(pooled)) }
+
+func (h *Head) logits(pooled []float32) []float64 {
 	logits := make([]float64, len(h.Classes))
 	for c := range logits {
 		sum := float64(h.Bias[c])
@@ -115,51 +111,7 @@ func (h *Head) Probabilities(pooled []float32) []float64 {
 		}
 		logits[c] = sum
 	}
-	return Softmax(logits)
-}
-
-// Softmax turns logits into probabilities, in place.
-func Softmax(logits []float64) []float64 {
-	top, total := slices.Max(logits), 0.0
-	for i, v := range logits {
-		logits[i] = math.Exp(v - top)
-		total += logits[i]
-	}
-	for i := range logits {
-		logits[i] /= total
-	}
 	return logits
-}
-
-// Top lists the k most probable classes, the smaller index first among equals.
-func Top(classes []string, probabilities []float64, k int) []Guess {
-	if k == 1 && len(probabilities) > 0 { // sorting thousands of classes would take longer than the network
-		best := 0
-		for i, p := range probabilities {
-			if p > probabilities[best] {
-				best = i
-			}
-		}
-		return []Guess{{classes[best], probabilities[best]}}
-	}
-	order := make([]int, len(probabilities))
-	for i := range order {
-		order[i] = i
-	}
-	slices.SortStableFunc(order, func(a, b int) int {
-		switch pa, pb := probabilities[a], probabilities[b]; {
-		case pa > pb:
-			return -1
-		case pa < pb:
-			return 1
-		}
-		return 0
-	})
-	guesses := make([]Guess, 0, k)
-	for _, i := range order[:min(k, len(order))] {
-		guesses = append(guesses, Guess{classes[i], probabilities[i]})
-	}
-	return guesses
 }
 
 const (

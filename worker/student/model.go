@@ -11,6 +11,8 @@ import (
 	"pupil/augment"
 	"pupil/internal/featurecache"
 	"pupil/internal/net/graph"
+	"pupil/internal/task"
+	"pupil/internal/task/tasks"
 	"pupil/storage"
 	"pupil/storage/weights"
 	"pupil/worker/model"
@@ -36,6 +38,7 @@ type Model struct {
 	// Cache keeps what Stream computes, if the network is costly and has a Digest; nil: nothing is kept. It is set before the model is used.
 	Cache *featurecache.Cache
 
+	task   task.Task
 	view   *augment.Pipeline
 	frozen func() (*nn.Frozen, error) // made when it is first needed
 
@@ -127,7 +130,11 @@ func NewModel(n *nn.Network, s *nn.State, c nn.ModelConfig) (*Model, error) {
 	if err != nil {
 		return nil, err
 	}
-	m := &Model{Network: n, State: s, Config: c, view: view, settled: new(atomic.Bool)}
+	t, err := tasks.Find(c.Task)
+	if err != nil {
+		return nil, fmt.Errorf("%w: %s: %w", ErrModel, nn.ConfigFile, err)
+	}
+	m := &Model{Network: n, State: s, Config: c, task: t, view: view, settled: new(atomic.Bool)}
 	m.frozen = sync.OnceValues(func() (*nn.Frozen, error) {
 		m.settled.Store(true)
 		return m.Network.Freeze(m.State, nn.FreezeConfig{Quantized: m.Int8})

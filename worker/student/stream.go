@@ -27,6 +27,7 @@ type StreamConfig struct {
 	SkipBroken bool           // an image that cannot be decoded is reported and left out; else it ends the stream
 	Progress   func(done int) // called in order; nil: nobody
 	Explain    *Explainer     // gives each Result an Explanation and an Overlay, without the cache; nil: none
+	Encoded    bool           // each Result has its Encoded image
 	Maps       bool           // each Result has the Map in place of the other outputs
 }
 
@@ -58,6 +59,7 @@ type Result struct {
 
 	Explanation *Explanation // see StreamConfig.Explain
 	Overlay     []byte       // the image with its heat map, as JPEG
+	Encoded     []byte       // see StreamConfig.Encoded
 }
 
 // work is a batch on its way.
@@ -172,6 +174,9 @@ func (c *computer) do(ctx context.Context, w *work) error {
 		data, err := item.Read(ctx)
 		if err == nil {
 			to.Sum = dataset.Sum(data)
+			if c.config.Encoded {
+				to.Encoded = data
+			}
 			common, key, hit := c.recall(ctx, to, data, item.Decoding)
 			if hit {
 				continue

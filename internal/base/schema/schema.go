@@ -71,9 +71,29 @@ func Config(data []byte, v any) error {
 		Provenance json.RawMessage `json:"provenance"`
 	}
 	if One(data, &c) == nil && c.Provenance != nil {
-		return Decode(data, 0, v)
+		return DecodeWithTask(data, 0, v)
 	}
-	return Typed(data, v)
+	if err := Typed(data, v); err != nil {
+		return err
+	}
+	return DecodeWithTask(data, 0, &struct{}{}) // checks the version
+}
+
+// ForTask returns the version of a file that may name a task. Naming one raises it, so that builds which know only classes refuse the file.
+func ForTask(base int, task string) int {
+	if task == "" {
+		return base
+	}
+	return base + 1
+}
+
+// DecodeWithTask is Decode for a file whose version is ForTask of its field "task".
+func DecodeWithTask(data []byte, base int, v any) error {
+	var head struct {
+		Task string `json:"task"`
+	}
+	_ = One(data, &head) // Decode reports what is wrong
+	return Decode(data, ForTask(base, head.Task), v)
 }
 
 func one(d *json.Decoder, v any) error {

@@ -9,7 +9,7 @@ import (
 // sheets are the overviews that Pupil draws, each with the file that marks its folder as that of a job or a run. They are not the user's images.
 var sheets = map[string]string{"caught.png": "job.yaml", "mistakes.png": "run.json"}
 
-// isDrawn recognises these sheets, and the heat maps of classify --explain.
+// isDrawn recognises these sheets, and the images of predict --explain and --draw.
 func isDrawn(name string, leaves []leaf) bool {
 	folder, base := path.Split(name)
 	if mark, ok := sheets[base]; ok {
@@ -19,7 +19,7 @@ func isDrawn(name string, leaves []leaf) bool {
 			}
 		}
 	}
-	return strings.HasSuffix(base, ".heat.jpg")
+	return strings.HasSuffix(base, ".heat.jpg") || strings.HasSuffix(base, ".predicted.jpg")
 }
 
 // guessed matches a class with its probability, as worker classify prints it.

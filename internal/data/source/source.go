@@ -15,6 +15,7 @@ type Source struct {
 	Place   string         // for people
 	Split   string         // of a part: SplitTrain, SplitValidation or SplitTest; "" where there are no splits
 	Layout  string         // how the classes were found, for people
+	Task    string         // what the images' targets mean; "": classes
 	Classes []string       // names by label; empty when the images have no labels
 	Images  []Image        // in an order that is a function of the source's content
 	Refused []Refusal      // what looks like an image and cannot be one: links that lead nowhere, and such
@@ -35,6 +36,7 @@ func (s *Source) Close() error { return closeAll(s.joined, s.unpacked.Close()) }
 type Image struct {
 	Name   string // below its class
 	Label  int    // -1 for none
+	Target string // the label for another task than classes, as JSON; "": none
 	Origin string // where it lies, for people
 	Stamp  string // changes when the content does
 

@@ -105,6 +105,11 @@ func (b *Builder) Mean(x int) int {
 	return b.Op(Op{Type: Mean, In: []int{x}}, Shape{1, 1, b.Values[x].C})
 }
 
+// Softmax adds a softmax over the channels.
+func (b *Builder) Softmax(x int, name string) int {
+	return b.Op(Op{Type: Softmax, Name: name, In: []int{x}}, b.Values[x])
+}
+
 // MaxPool adds the maximum of each window.
 func (b *Builder) MaxPool(x int, name string, size, stride int) int {
 	w := Window{Size: size, Stride: stride, Pad: (size - 1) / 2}

@@ -65,6 +65,9 @@ const (
 	Snap    Type = "snap"       // v as the Rounding of its value has it
 )
 
+// Softmax is over the channels. Only a task's readout has it.
+const Softmax Type = "softmax"
+
 // Activation is a function of one number that ends an operation; "": none.
 type Activation string
 

@@ -26,3 +26,7 @@ func (a arithmetic) Subtract(name, x, y string) string { return a.node("Sub", []
 func (a arithmetic) Power(name, x string, exponent float32) string {
 	return a.node("Pow", []string{x, a.scalar(name+"/exponent", exponent)}, name)
 }
+
+func (a arithmetic) Softmax(name, x string) string {
+	return a.node("Softmax", []string{x}, name, integer("axis", 1))
+}

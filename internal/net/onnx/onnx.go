@@ -26,6 +26,7 @@ type Options struct {
 	OpenCV   bool
 	Half     bool           // weights are float16
 	Refusal  encode.Refusal // of a graph with logits
+	Readout  *graph.Graph   // required for a graph with logits; see encode.Readout
 	Version  string
 	Metadata map[string]string
 }
@@ -100,7 +101,9 @@ func Write(g *graph.Graph, options Options) ([]byte, error) {
 			w.names[o.Out] = w.quantize(out, g.Roundings[o.Out])
 		}
 	}
-	w.outputs()
+	if err := w.outputs(); err != nil {
+		return nil, err
+	}
 	if w.OpenCV {
 		return w.model(openCVOpset, w.Version, w.Metadata), nil
 	}
@@ -137,14 +140,14 @@ func (w *writer) images() string {
 	}, "normalised", real("epsilon", 1e-9))
 }
 
-func (w *writer) outputs() {
+func (w *writer) outputs() error {
 	g := w.net
 	all, logits := !w.Pixels && g.Roundings == nil, g.Value(graph.Logits)
 	if all || logits < 0 {
 		w.output(w.flatten(w.names[g.Value(graph.Pooled)], encode.Features), -1, g.Shape(graph.Pooled).C)
 	}
 	if logits < 0 {
-		return
+		return nil
 	}
 	if w.flat[logits] {
 		w.node("Identity", []string{w.names[logits]}, encode.Logits)
@@ -154,14 +157,21 @@ func (w *writer) outputs() {
 	if all {
 		w.output(encode.Logits, -1, g.Values[logits].C)
 	}
-	in, classes := encode.Logits, g.Values[logits].C
+	in := encode.Logits
 	if w.Refusal.Class {
-		in, classes = w.node("Concat", []string{in, encode.Logit(arithmetic{w}, w.score())}, "novelty/logits", integer("axis", 1)), classes+1
+		in = w.node("Concat", []string{in, encode.Logit(arithmetic{w}, w.score())}, "novelty/logits", integer("axis", 1))
 	}
-	w.output(w.node("Softmax", []string{in}, encode.Probabilities, integer("axis", 1)), -1, classes)
+	outputs, err := encode.Readout(arithmetic{w}, w.Readout, in)
+	if err != nil {
+		return err
+	}
+	for _, o := range outputs {
+		w.output(o.Tensor, -1, o.Width)
+	}
 	if w.Refusal.Detector != nil && !w.Refusal.Class {
 		w.output(w.score(), -1, 1)
 	}
+	return nil
 }
 
 func (w *writer) flatten(in, out string) string {

@@ -42,3 +42,7 @@ func (a arithmetic) Subtract(name string, x, y row) row {
 func (a arithmetic) Power(name string, x row, exponent float32) row {
 	return a.apply(name, x.width, opPow, options{56, nil}, x.tensor, a.constant(name+"/exponent", exponent))
 }
+
+func (a arithmetic) Softmax(name string, x row) row {
+	return a.apply(name, x.width, opSoftmax, options{9, []any{float32(1)}}, x.tensor)
+}

@@ -13,6 +13,7 @@ import (
 type Options struct {
 	Half        bool           // weights are float16
 	Refusal     encode.Refusal // of a graph with logits
+	Readout     *graph.Graph   // required for a graph with logits; see encode.Readout
 	Description string
 	Metadata    []byte // under the name pupil
 	Labels      []byte // the names of the classes, one a line; nil: there are none
@@ -102,7 +103,10 @@ func Write(g *graph.Graph, with Options) ([]byte, error) {
 	for _, o := range g.Ops {
 		w.tensors = append(w.tensors, w.operation(o))
 	}
-	outputs, names := w.finish()
+	outputs, names, err := w.finish()
+	if err != nil {
+		return nil, err
+	}
 	model := w.model(images, outputs, w.Description, w.Metadata, w.modelMetadata(names))
 	if w.Labels == nil {
 		return model, nil
@@ -225,20 +229,26 @@ func (w *writer) row(value int, name string) row {
 	return w.apply(name, width, opReshape, options{17, []any{w.integers(-1, width)}}, image, w.indices(name+"/shape", []int{-1, width}, 2))
 }
 
-// finish returns the file's outputs and their names: the last value, or probabilities if it is the logits, and then the novelty.
-func (w *writer) finish() (out []int, names []string) {
+// finish returns the file's outputs and their names: the last value, or the readout's if it is the logits, and then the novelty.
+func (w *writer) finish() (out []int, names []string, err error) {
 	last := len(w.tensors) - 1
 	if w.net.Value(graph.Logits) < 0 {
-		return []int{w.row(last, encode.Features).tensor}, []string{encode.Features}
+		return []int{w.row(last, encode.Features).tensor}, []string{encode.Features}, nil
 	}
 	logits := w.row(last, encode.Logits)
 	if w.Refusal.Class {
 		none := encode.Logit(arithmetic{w}, w.score())
 		logits = w.apply("novelty/logits", logits.width+1, opConcatenation, options{10, []any{int32(1)}}, logits.tensor, none.tensor)
 	}
-	out = []int{w.apply(encode.Probabilities, logits.width, opSoftmax, options{9, []any{float32(1)}}, logits.tensor).tensor}
-	if w.Refusal.Detector != nil && !w.Refusal.Class {
-		return append(out, w.score().tensor), []string{encode.Probabilities, encode.Novelty}
+	outputs, err := encode.Readout(arithmetic{w}, w.Readout, logits)
+	if err != nil {
+		return nil, nil, err
 	}
-	return out, []string{encode.Probabilities}
+	for _, o := range outputs {
+		out, names = append(out, o.Tensor.tensor), append(names, o.Name)
+	}
+	if w.Refusal.Detector != nil && !w.Refusal.Class {
+		out, names = append(out, w.score().tensor), append(names, encode.Novelty)
+	}
+	return out, names, nil
 }

@@ -11,6 +11,8 @@ import (
 
 	"pupil/augment"
 	"pupil/internal/base/plural"
+	"pupil/internal/task"
+	"pupil/internal/task/tasks"
 	"pupil/worker/student"
 	"pupil/worker/student/gallery"
 )
@@ -92,9 +94,9 @@ func (s *Server) busy() error {
 // ask has images computed before ctx ends. What is wrong with one is the error of its answer.
 func (s *Server) ask(ctx context.Context, images []img) ([]answer, error) {
 	s.batcher.coming.Add(int64(len(images)))
-	tasks, answers := make([]*task, len(images)), make([]answer, len(images))
+	tickets, answers := make([]*ticket, len(images)), make([]answer, len(images))
 	for i, p := range images {
-		t := &task{ctx: ctx, values: make([]float32, s.model.View().Len()), done: make(chan answer, 1)}
+		t := &ticket{ctx: ctx, values: make([]float32, s.model.View().Len()), done: make(chan answer, 1)}
 		answers[i].err = s.decode(ctx, t.values, p)
 		if ctx.Err() != nil {
 			s.batcher.coming.Add(int64(i - len(images))) // those that are queued already are taken by their batch
@@ -104,10 +106,10 @@ func (s *Server) ask(ctx context.Context, images []img) ([]answer, error) {
 			s.batcher.coming.Add(-1)
 			continue
 		}
-		tasks[i] = t
+		tickets[i] = t
 		s.batcher.queue <- t // there is room: the queue has as many places as all requests have images
 	}
-	for i, t := range tasks {
+	for i, t := range tickets {
 		if t == nil {
 			continue
 		}
@@ -172,14 +174,6 @@ type (
 		Name     string    `json:"name"`
 		Features []float32 `json:"features"`
 	}
-	classified struct {
-		Name    string          `json:"name"`
-		Classes []student.Guess `json:"classes"`
-		None    bool            `json:"none,omitempty"`
-		Novelty *float64        `json:"novelty,omitempty"`
-
-		Explanation *student.Explanation `json:"explanation,omitempty"`
-	}
 	identified struct {
 		Name string `json:"name"`
 		gallery.Answer
@@ -220,7 +214,15 @@ func (s *Server) featuring(r *http.Request, _ *served) (responder, error) {
 	}, nil
 }
 
+// classifying is predicting for clients that expect classes.
 func (s *Server) classifying(r *http.Request, served *served) (responder, error) {
+	if c := served.classifier; c != nil && c.Task() != tasks.Default {
+		return nil, &failure{http.StatusNotFound, "no_classifier", fmt.Sprintf("this model's task is %s; use /v1/predict", c.Task().Name())}
+	}
+	return s.predicting(r, served)
+}
+
+func (s *Server) predicting(r *http.Request, served *served) (responder, error) {
 	c := served.classifier
 	if c == nil {
 		return nil, &failure{http.StatusNotFound, "no_classifier", "this model has no classifier; fit one with worker fit-head"}
@@ -234,8 +236,7 @@ func (s *Server) classifying(r *http.Request, served *served) (responder, error)
 	}
 	k, err := top(r, 5)
 	return func(ctx context.Context, p img, a answer) (_ any, err error) {
-		novelty := c.Novelty(a.pooled)
-		result := classified{p.name, student.Top(c.Classes, c.Probabilities(a.pooled, a.logits), k), novelty != nil && *novelty > 1, novelty, nil}
+		result := task.Record{Name: p.name, Prediction: c.Predict(a.pooled, a.logits, task.Options{Top: k, MaxNovelty: 1})}
 		if explain {
 			result.Explanation, err = s.explain(ctx, served.explainer, p)
 		}

@@ -6,9 +6,9 @@ import (
 	"time"
 )
 
-// task is one image on its way through a batch.
-type task struct {
-	ctx    context.Context // of its request; a task whose request has ended is passed over
+// ticket is one image on its way through a batch.
+type ticket struct {
+	ctx    context.Context // of its request; a ticket whose request has ended is passed over
 	values []float32       // what the network takes
 	done   chan answer     // has room for one
 }
@@ -19,14 +19,14 @@ type answer struct {
 	err            error
 }
 
-// batcher collects tasks that are there at about the same time. A batch ends when it is full, when its first task has waited
+// batcher collects tickets that are there at about the same time. A batch ends when it is full, when its first ticket has waited
 // for delay, or when no other image is on its way: a client alone waits for nobody.
 type batcher struct {
-	queue   chan *task
+	queue   chan *ticket
 	size    int
 	delay   time.Duration
 	coming  atomic.Int64 // images of requests that have begun and are not in a batch yet
-	compute func(worker int, batch []*task)
+	compute func(worker int, batch []*ticket)
 	worked  func(images int) // of each batch, for metrics
 }
 
@@ -47,7 +47,7 @@ func (b *batcher) run(ctx context.Context, worker int) {
 	}
 }
 
-func (b *batcher) do(worker int, first *task) {
+func (b *batcher) do(worker int, first *ticket) {
 	batch := b.gather(first)
 	if len(batch) > 0 {
 		b.worked(len(batch))
@@ -55,9 +55,9 @@ func (b *batcher) do(worker int, first *task) {
 	}
 }
 
-// gather is the batch of its first task.
-func (b *batcher) gather(first *task) (batch []*task) {
-	take := func(t *task) {
+// gather is the batch of its first ticket.
+func (b *batcher) gather(first *ticket) (batch []*ticket) {
+	take := func(t *ticket) {
 		b.coming.Add(-1)
 		if t.ctx.Err() != nil {
 			t.done <- answer{err: context.Cause(t.ctx)}

@@ -9,15 +9,15 @@ import (
 	"time"
 )
 
-// collected runs a batcher of up to 4 images and 10 ms, lets feed give it tasks, and returns the batches' sizes.
+// collected runs a batcher of up to 4 images and 10 ms, lets feed give it tickets, and returns the batches' sizes.
 func collected(t *testing.T, feed func(b *batcher, give func(coming int))) (sizes []int) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		ctx, end := context.WithCancel(t.Context())
-		b := &batcher{queue: make(chan *task, 100), size: 4, delay: 10 * time.Millisecond, worked: func(n int) { sizes = append(sizes, n) }}
-		b.compute = func(_ int, batch []*task) {
-			for _, task := range batch {
-				task.done <- answer{}
+		b := &batcher{queue: make(chan *ticket, 100), size: 4, delay: 10 * time.Millisecond, worked: func(n int) { sizes = append(sizes, n) }}
+		b.compute = func(_ int, batch []*ticket) {
+			for _, ticket := range batch {
+				ticket.done <- answer{}
 			}
 		}
 		ended := make(chan struct{})
@@ -27,7 +27,7 @@ func collected(t *testing.T, feed func(b *batcher, give func(coming int))) (size
 		}()
 		feed(b, func(coming int) {
 			b.coming.Add(int64(coming))
-			b.queue <- &task{ctx: t.Context(), done: make(chan answer, 1)}
+			b.queue <- &ticket{ctx: t.Context(), done: make(chan answer, 1)}
 		})
 		synctest.Wait()
 		end()
@@ -82,17 +82,17 @@ func TestBatches(t *testing.T) {
 
 // A request that has ended is passed over, and what is queued when the server ends is answered.
 func TestEndedRequests(t *testing.T) {
-	b := &batcher{queue: make(chan *task, 10), size: 4, worked: func(int) {}}
+	b := &batcher{queue: make(chan *ticket, 10), size: 4, worked: func(int) {}}
 	computed := 0
-	b.compute = func(_ int, batch []*task) { computed += len(batch) }
+	b.compute = func(_ int, batch []*ticket) { computed += len(batch) }
 	gone := errors.New("gone")
 	left, leave := context.WithCancelCause(t.Context())
 	leave(gone)
-	ended := &task{ctx: left, done: make(chan answer, 1)}
+	ended := &ticket{ctx: left, done: make(chan answer, 1)}
 	b.coming.Add(3)
 	b.queue <- ended
-	b.queue <- &task{ctx: t.Context(), done: make(chan answer, 1)}
-	b.queue <- &task{ctx: t.Context(), done: make(chan answer, 1)}
+	b.queue <- &ticket{ctx: t.Context(), done: make(chan answer, 1)}
+	b.queue <- &ticket{ctx: t.Context(), done: make(chan answer, 1)}
 	over, end := context.WithCancel(t.Context())
 	end()
 	b.run(over, 0)

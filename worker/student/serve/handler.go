@@ -58,6 +58,7 @@ func (s *Server) routes() map[string]http.Handler {
 		"GET /metrics":      s.guarded(scrape.ServeHTTP),
 		"GET /v1/info":      s.guarded(s.info),
 		"POST /v1/features": s.guarded(s.answering(s.featuring)),
+		"POST /v1/predict":  s.guarded(s.answering(s.predicting)),
 		"POST /v1/classify": s.guarded(s.answering(s.classifying)),
 		"POST /v1/identify": s.guarded(s.answering(s.identifying)),
 	}

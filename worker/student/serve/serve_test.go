@@ -290,6 +290,9 @@ func TestAnswers(t *testing.T) {
 			}
 		}
 		code, got = r.post("/v1/classify?top=3", c.kind, c.body)
+		if _, same := r.post("/v1/predict?top=3", c.kind, c.body); !bytes.Equal(same, got) {
+			t.Errorf("%s: predict gives %s, and classify %s", c.kind, same, got)
+		}
 		for _, result := range decode(t, code, got).Results {
 			if len(result.Classes) != 3 || result.Classes[0].Probability < result.Classes[2].Probability {
 				t.Errorf("%s: %s", c.kind, got)

@@ -61,14 +61,14 @@ func New(m *student.Model, classifier *student.Classifier, g *gallery.Gallery, c
 		s.runners = append(s.runners, r)
 	}
 	s.batcher = batcher{
-		queue: make(chan *task, c.Requests*c.Images), size: c.Batch, delay: c.Delay, compute: s.compute,
+		queue: make(chan *ticket, c.Requests*c.Images), size: c.Batch, delay: c.Delay, compute: s.compute,
 		worked: func(images int) { s.metrics.batch.Observe(float64(images)) },
 	}
 	return s, nil
 }
 
 // compute answers a batch.
-func (s *Server) compute(worker int, batch []*task) {
+func (s *Server) compute(worker int, batch []*ticket) {
 	values := make([]float32, 0, len(batch)*s.model.View().Len())
 	for _, t := range batch {
 		values = append(values, t.values...)

@@ -6,19 +6,14 @@ import (
 	"pupil/coordinator/wire"
 	"pupil/internal/base/plural"
 	"pupil/internal/data/refit"
+	"pupil/internal/task/classes"
 )
 
 // interval is where the accuracy on a few hundred new images falls in 95% of cases, if it was a share of n others. It is Wilson's interval (1927) for
 // the noise of both samples.
 func interval(share float64, n int) (low, high float64) {
 	const fresh = 400
-	return wilson(share, max(1, n*fresh/(n+fresh)))
-}
-
-// wilson is the 95% interval of a share of n images.
-func wilson(share float64, n int) (low, high float64) {
-	middle, margin := (share*float64(n)+z*z/2)/(float64(n)+z*z), Margin(share, n)
-	return max(0, middle-margin), min(1, middle+margin)
+	return classes.Interval(share, max(1, n*fresh/(n+fresh)))
 }
 
 // fineTuning is how much a student was seen to gain on the better of the two heads.
@@ -86,7 +81,7 @@ func caveats(f Figures) (out []string) {
 
 // unmeasured judges a student without held-out images.
 func unmeasured(f Figures) (finding, next string) {
-	const measure = "put them in one folder per class, and run worker classify STUDENT FOLDER."
+	const measure = "put them in one folder per class, and run worker predict STUDENT FOLDER."
 	switch v := f.Classifier.CrossValidated; {
 	case v != nil:
 		return fmt.Sprintf("No labels were held out, so the student itself was not measured. Cross-validated on the %s, "+

@@ -8,6 +8,7 @@ import (
 
 	"pupil/coordinator/wire"
 	"pupil/internal/base/plural"
+	"pupil/internal/task/classes"
 )
 
 const (
@@ -28,7 +29,7 @@ func ByClass(recalls []wire.Recall, labels []int) *wire.ByClass {
 		if r.Of > 0 {
 			b.Classes++
 			sum += recall(r)
-			low, high := wilson(recall(r), r.Of)
+			low, high := classes.Interval(recall(r), r.Of)
 			below, above = math.Hypot(below, recall(r)-low), math.Hypot(above, high-recall(r))
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"pupil/internal/base/plain"
 	"pupil/internal/base/plural"
 	"pupil/internal/data/refit"
+	"pupil/internal/task/classes"
 	"pupil/storage/dataset"
 )
 
@@ -33,17 +34,8 @@ type Figures struct {
 	Trained, Classes int // training images, and their classes; zeros: not known
 }
 
-// z is that of a 95% interval.
-const z = 1.96
-
 // Margin is half the 95% interval (Wilson 1927) of a share that was measured on n images.
-func Margin(share float64, n int) float64 {
-	if n < 1 {
-		return 1
-	}
-	count := float64(n)
-	return z / (1 + z*z/count) * math.Sqrt(share*(1-share)/count+z*z/(4*count*count))
-}
+func Margin(share float64, n int) float64 { return classes.Margin(share, n) }
 
 // The words of Verdict.Compared.
 const (

@@ -1,0 +1,66 @@
+// Package classes is the task of giving each image exactly one class.
+package classes
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"pupil/internal/base/plural"
+	"pupil/internal/learn/fewshot"
+	"pupil/internal/net/encode"
+	"pupil/internal/net/graph"
+	"pupil/internal/task"
+	"pupil/loss"
+	"pupil/storage/dataset"
+)
+
+// Task implements task.Task.
+type Task struct{}
+
+// Name returns "classes".
+func (Task) Name() string { return "classes" }
+
+// Read takes the classes from folders, file names, tables or a packed dataset.
+func (Task) Read(ctx context.Context, place string, o dataset.SourceOptions) (dataset.Parts, error) {
+	parts, err := dataset.OpenParts(ctx, place, o)
+	if err != nil {
+		return nil, err
+	}
+	for _, s := range parts {
+		if s.Task != "" {
+			err := fmt.Errorf("%s is labelled for the task %.40q, not with classes; use a build that knows this task", s.Place, s.Task)
+			return nil, errors.Join(err, parts.Close())
+		}
+	}
+	return parts, nil
+}
+
+// Follow changes nothing, since every view of an image has the image's class.
+func (Task) Follow(s dataset.Sample, _ task.View) (dataset.Sample, error) { return s, nil }
+
+// Logits gives each class one logit.
+func (Task) Logits(m dataset.Manifest) []string { return m.Classes }
+
+// Term checks that cross-entropy has a logit for each class, and weighs the classes by how rare they are.
+func (Task) Term(ctx context.Context, d *dataset.Dataset, t task.Term) (loss.Config, error) {
+	if n := len(d.Manifest().Classes); t.Name == loss.CrossEntropy && (n == 0 || n > t.Width) {
+		return loss.Config{}, fmt.Errorf("cross_entropy needs a label for each image and an output for each class; the dataset has %s, the student %s",
+			plural.Count(n, "class"), plural.Count(t.Width, "output"))
+	}
+	if t.Balance > 0 {
+		labels, err := d.Labels(ctx)
+		if err != nil {
+			return loss.Config{}, fmt.Errorf("balance: %w", err)
+		}
+		t.ClassWeights = fewshot.ClassWeights(labels, t.Width, t.Balance)
+	}
+	return t.Config, nil
+}
+
+// Readout is a softmax.
+func (Task) Readout(logits int) *graph.Graph {
+	b := graph.NewBuilder(1, logits)
+	b.Softmax(0, encode.Probabilities)
+	return b.Graph
+}

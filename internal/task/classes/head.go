@@ -1,0 +1,49 @@
+package classes
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"pupil/internal/base/random/elementary"
+	"pupil/internal/learn/fewshot"
+	"pupil/internal/task"
+	"pupil/storage/dataset"
+)
+
+// FitHead fits a softmax classifier, whose answers are probabilities. Images without features get their smoothed labels.
+func (Task) FitHead(ctx context.Context, d *dataset.Dataset, images []int, p fewshot.Problem) (*task.Head, error) {
+	labels, err := d.Labels(ctx)
+	if err != nil {
+		return nil, err
+	}
+	fit, err := fewshot.Fit(ctx, p)
+	if err != nil {
+		return nil, err
+	}
+	n := p.Classes
+	h := &task.Head{Weights: fit.Weights, Bias: fit.Bias, Answers: fewshot.Smoothed(labels, n), Assigned: make([][]int, n)}
+	for i, image := range images {
+		row := fit.Answers[i*n:][:n]
+		copy(h.Answers[image*n:], row)
+		class := slices.Index(row, slices.Max(row))
+		if fit.Strays[i] {
+			h.Strays = append(h.Strays, image)
+		} else if labels[image] < 0 && class >= 0 {
+			h.Assigned[class] = append(h.Assigned[class], image)
+		}
+	}
+	for class, assigned := range h.Assigned {
+		slices.SortStableFunc(assigned, func(x, y int) int { return cmp.Compare(h.Answers[y*n+class], h.Answers[x*n+class]) })
+	}
+	return h, nil
+}
+
+// Blend writes the logarithms of the mixed probabilities.
+func (Task) Blend(logits, own, other []float32, share float64) {
+	const least = 1e-12
+	for k, p := range own {
+		mixed := float64((1-share)*float64(p)) + float64(share*float64(other[k]))
+		logits[k] = float32(elementary.Log(max(mixed, least)))
+	}
+}

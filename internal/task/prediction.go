@@ -1,0 +1,103 @@
+package task
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"io"
+	"slices"
+
+	"pupil/augment"
+)
+
+// Predictor turns a network's outputs into predictions, and scores them.
+type Predictor interface {
+	// Predict returns the prediction for one image. It may overwrite the logits.
+	Predict(out Outputs, o Options) Prediction
+
+	// Columns returns the header for Prediction.Cells, given the names of the logits.
+	Columns(names []string, o Options) []string
+
+	// NewScorer returns a Scorer that has seen no image.
+	NewScorer() Scorer
+}
+
+// Outputs are what a network computes for one image.
+type Outputs struct {
+	Names   []string // of the logits
+	Logits  []float64
+	Novelty *float64 // above 1, the image is unlike the training images; nil: unknown
+}
+
+// Options are the user's choices for predictions. A task ignores those that do not apply to it.
+type Options struct {
+	Top        int     // most answers per image; at least 1
+	Threshold  float64 // least probability of an accepted answer
+	MaxNovelty float64 // highest novelty of an accepted image; 0: any
+}
+
+// Prediction is the answer for one image. It must marshal to a JSON object.
+type Prediction interface {
+	// Text returns the answer's fields for a terminal, and a warning that may be empty.
+	Text() (fields []string, warning string)
+
+	// Cells returns a table row of strings, numbers and booleans. Nil is an empty cell.
+	Cells() []any
+
+	// Draw writes the image with the answer on it, as a JPEG.
+	Draw(w io.Writer, img *augment.Image) error
+}
+
+// Scorer compares its task's predictions with the truth, one image at a time.
+type Scorer interface {
+	// Add counts an image, unless it has no label for this task.
+	Add(p Prediction, t Truth) error
+	Score() Score
+}
+
+// Truth is an image's label. The class is given by name, since datasets number their classes differently.
+type Truth struct{ Class, Target string }
+
+// Score is a task's main measure of quality.
+type Score struct {
+	Name   string  `json:"name"`
+	Value  float64 `json:"value"`
+	Margin float64 `json:"margin"` // half the width of the 95% interval
+	Images int     `json:"images"` // 0: nothing was measured
+	Text   string  `json:"text"`   // one line for people
+}
+
+// Record is a prediction as the commands and the server report it.
+type Record struct {
+	Name        string // of the image
+	Label       string // its class, if known
+	Prediction  Prediction
+	Explanation any    // a heat map, if requested
+	Drawing     string // the file that shows the prediction, if requested
+}
+
+// MarshalJSON puts the prediction's fields beside the record's own.
+func (r Record) MarshalJSON() ([]byte, error) {
+	type before struct {
+		Name  string `json:"name"`
+		Label string `json:"label,omitempty"`
+	}
+	type after struct {
+		Explanation any    `json:"explanation,omitempty"`
+		Drawing     string `json:"drawing,omitempty"`
+	}
+	var fields [][]byte
+	for _, part := range []any{before{r.Name, r.Label}, r.Prediction, after{r.Explanation, r.Drawing}} {
+		object, err := json.Marshal(part)
+		if err != nil {
+			return nil, err
+		}
+		if object[0] != '{' {
+			return nil, fmt.Errorf("a %T is not a JSON object", part)
+		}
+		if inner := object[1 : len(object)-1]; len(inner) > 0 {
+			fields = append(fields, inner)
+		}
+	}
+	return slices.Concat([]byte("{"), bytes.Join(fields, []byte(",")), []byte("}")), nil
+}

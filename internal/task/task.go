@@ -1,0 +1,80 @@
+// Package task defines what differs between the kinds of answer that a student can learn, such as one class per image.
+//
+// Each task is a package below this one, and package tasks lists them. The roles of a [Task] follow an image from its label to its prediction.
+package task
+
+import (
+	"context"
+
+	"pupil/augment"
+	"pupil/internal/learn/fewshot"
+	"pupil/internal/net/graph"
+	"pupil/loss"
+	"pupil/storage/dataset"
+)
+
+// Task is a kind of answer. It has no state, and is safe for concurrent use.
+type Task interface {
+	// Name is the value of the key "task" in jobs, manifests and a student's config.json.
+	Name() string
+
+	Labels
+	Teacher
+	Student
+	Predictor
+}
+
+// Labels reads a task's labels, and keeps them true under augmentation.
+type Labels interface {
+	// Read finds the images and labels at a path or URL. It fails if the labels belong to another task.
+	Read(ctx context.Context, place string, o dataset.SourceOptions) (dataset.Parts, error)
+
+	// Follow returns the sample with the Label and Target that hold for a view of it. Training calls it for every image of every step.
+	Follow(s dataset.Sample, v View) (dataset.Sample, error)
+}
+
+// View is the student's augmented view of one image.
+type View struct {
+	Views *augment.Views
+	Image *augment.Image
+	Key   augment.Key
+}
+
+// Locate maps a point of the image to the view; see augment.Views.Locate.
+func (v View) Locate(x, y float64) (float64, float64) { return v.Views.Locate(v.Image, v.Key, x, y) }
+
+// Teacher turns a teacher's features into answers for the student to imitate. Every worker must get the same bits from it.
+type Teacher interface {
+	// FitHead fits a head to the features in p. Their row i belongs to the dataset's image images[i].
+	FitHead(ctx context.Context, d *dataset.Dataset, images []int, p fewshot.Problem) (*Head, error)
+
+	// Blend writes the teacher's logits for an image that is mixed with a share of another, given the head's answers for both.
+	Blend(logits, own, other []float32, share float64)
+}
+
+// Head is a linear layer on a teacher's features, with its answers for a whole dataset.
+type Head struct {
+	Weights, Bias []float32 // [logits, features] and [logits]
+	Answers       []float32 // [images, logits]
+	Assigned      [][]int   // for each logit, the unlabelled images that it claims, most confident first
+	Strays        []int     // unlabelled images that seem not to belong in the dataset
+}
+
+// Student defines a student's outputs and how they are trained.
+type Student interface {
+	// Logits names the outputs of the student's last layer, for a dataset.
+	Logits(m dataset.Manifest) []string
+
+	// Term fits one of the job's loss terms to a dataset, or says why it does not suit the task.
+	Term(ctx context.Context, d *dataset.Dataset, t Term) (loss.Config, error)
+
+	// Readout returns the operations that turn a number of logits into the outputs of an exported file; see encode.Readout.
+	Readout(logits int) *graph.Graph
+}
+
+// Term is a loss term as a job gives it.
+type Term struct {
+	loss.Config
+	Width   int     // of the student's output that it applies to
+	Balance float64 // how much more rare labels count, from 0 to 1
+}

@@ -1,0 +1,63 @@
+// Package tasks lists the tasks that this build knows.
+package tasks
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"pupil/internal/task"
+	"pupil/internal/task/classes"
+	"pupil/storage/dataset"
+)
+
+// Default is the task of a job, dataset or student that names none. Its name is never stored, so that older builds can read these files.
+var Default task.Task = classes.Task{}
+
+// All is the list of tasks, in the order in which they try to read labels.
+var All = []task.Task{Default}
+
+// Names returns the names of all tasks.
+func Names() []string {
+	names := make([]string, len(All))
+	for i, t := range All {
+		names[i] = t.Name()
+	}
+	return names
+}
+
+// Find returns the task with a name, or Default for "".
+func Find(name string) (task.Task, error) {
+	i := slices.Index(Names(), cmp.Or(name, Default.Name()))
+	if i < 0 {
+		return nil, fmt.Errorf("task %.40q is unknown to this build, which knows %s; use a newer build", name, strings.Join(Names(), ", "))
+	}
+	return All[i], nil
+}
+
+// CheckDataset returns an error unless a dataset is labelled for the task that a job names.
+func CheckDataset(name string, m dataset.Manifest) error {
+	t, err := Find(m.Task)
+	if err != nil {
+		return err
+	}
+	if want := cmp.Or(name, Default.Name()); t.Name() != want {
+		return fmt.Errorf("it is labelled for the task %s, but the job's task is %s; set task to %[1]s, or use another dataset", t.Name(), want)
+	}
+	return nil
+}
+
+// Read finds the images at a place, with the labels of the first task that accepts them. If none does, it returns the first task's error.
+func Read(ctx context.Context, place string, o dataset.SourceOptions) (dataset.Parts, error) {
+	var first error
+	for _, t := range All {
+		parts, err := t.Read(ctx, place, o)
+		if err == nil {
+			return parts, nil
+		}
+		first = cmp.Or(first, err)
+	}
+	return nil, first
+}

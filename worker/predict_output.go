@@ -1,0 +1,222 @@
+package main
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/csv"
+	"encoding/json"
+	"fmt"
+	"io"
+	"mime"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+	"unicode"
+
+	"github.com/spf13/cobra"
+
+	"pupil/augment"
+	"pupil/internal/base/disk"
+	"pupil/internal/base/plain"
+	"pupil/internal/cli/config"
+	"pupil/internal/task"
+	"pupil/storage"
+	"pupil/storage/location"
+	"pupil/worker/student"
+	"pupil/worker/student/table"
+)
+
+// explained is a heat map with the file that shows it.
+type explained struct {
+	File string `json:"file"`
+	*student.Explanation
+}
+
+// predictionOutput writes predictions in all the forms that the flags ask for.
+type predictionOutput struct {
+	model *student.Model
+	lines io.Writer
+	json  bool
+
+	table              *csv.Writer  // nil without --csv
+	heatMaps, drawings *imageFolder // nil without --explain and --draw
+}
+
+// openOutput also tells the stream what to keep for the heat maps and drawings.
+func (p *prediction) openOutput(cmd *cobra.Command, m *student.Model, classifier *student.Classifier) (_ *predictionOutput, err error) {
+	out := &predictionOutput{model: m, lines: cmd.OutOrStdout(), json: p.json}
+	if p.explain != "" {
+		if p.explainer, err = m.Explainer(classifier); err == nil {
+			out.heatMaps, err = openImageFolder(cmd, p.explain, ".heat.jpg")
+		}
+		if err != nil {
+			return nil, config.Usagef("--explain: %w", err)
+		}
+	}
+	if p.draw != "" {
+		p.encoded = true
+		if out.drawings, err = openImageFolder(cmd, p.draw, ".predicted.jpg"); err != nil {
+			return nil, config.Usagef("--draw: %w", err)
+		}
+	}
+	return out, nil
+}
+
+// checkTable refuses a --csv that cannot be written, or that would overwrite an input.
+func (p *prediction) checkTable() error {
+	file, err := os.Stat(p.csv)
+	labels, _ := os.Stat(p.labels.From) // nil unless it is a file
+	switch {
+	case p.csv == "-" && p.json:
+		return config.Usagef("--csv - and --json both use standard output; give --csv a file")
+	case strings.Contains(p.csv, "://") || err == nil && file.IsDir():
+		return config.Usagef("--csv is %s; give a local file, such as answers.csv", location.Redact(p.csv))
+	case os.SameFile(file, labels) || strings.HasPrefix(mime.TypeByExtension(filepath.Ext(p.csv)), "image/"):
+		return config.Usagef("--csv is %s, which is an image or the file of labels; give another name, such as answers.csv", p.csv)
+	}
+	return nil
+}
+
+// withTable collects the predictions of run in a CSV file, which appears only if run succeeds. The file "-" replaces the printed lines.
+func (o *predictionOutput) withTable(file string, columns []string, run func() error) error {
+	header := append([]string{"name"}, columns...)
+	if o.drawings != nil {
+		header = append(header, "drawing")
+	}
+	for i, name := range header {
+		header[i] = table.Cell(name)
+	}
+	var failed error // of run, which is no fault of the file
+	write := func(w io.Writer) error {
+		o.table = csv.NewWriter(w)
+		if err := o.table.Write(header); err != nil {
+			return err
+		}
+		failed = run()
+		o.table.Flush()
+		return cmp.Or(failed, o.table.Error())
+	}
+	if file == "-" {
+		stdout := o.lines
+		o.lines = io.Discard
+		return write(stdout)
+	}
+	err := disk.Write(file, 0o644, write)
+	return cmp.Or(failed, err)
+}
+
+func (o *predictionOutput) write(ctx context.Context, record task.Record, r student.Result) (err error) {
+	fields, warning := record.Prediction.Text()
+	if o.heatMaps != nil {
+		file, err := o.heatMaps.write(ctx, r.Name, r.Overlay)
+		if err != nil {
+			return fmt.Errorf("write the heat map of %s: %w", r.Name, err)
+		}
+		record.Explanation, fields = explained{file, r.Explanation}, append(fields, file)
+	}
+	if o.drawings != nil {
+		if record.Drawing, err = o.draw(ctx, record.Prediction, r); err != nil {
+			return fmt.Errorf("draw %s: %w", r.Name, err)
+		}
+		fields = append(fields, record.Drawing)
+	}
+	if o.table != nil {
+		if err := o.table.Write(tableRow(record)); err != nil {
+			return fmt.Errorf("--csv: %w", err)
+		}
+	}
+	if o.json {
+		return json.NewEncoder(o.lines).Encode(record)
+	}
+	if warning != "" {
+		fields = append(fields, warning)
+	}
+	fields = slices.Insert(fields, 0, r.Name)
+	for i, field := range fields {
+		fields[i] = plain.Text(field)
+	}
+	_, err = fmt.Fprintln(o.lines, strings.Join(fields, "\t"))
+	return err
+}
+
+// draw saves an image with its prediction, and returns the file.
+func (o *predictionOutput) draw(ctx context.Context, p task.Prediction, r student.Result) (string, error) {
+	img, _, err := o.model.View().Decode(augment.Interpolated, r.Encoded, 3, o.model.MaxPixels)
+	if err != nil {
+		return "", err
+	}
+	var drawing bytes.Buffer
+	if err := p.Draw(&drawing, img); err != nil {
+		return "", err
+	}
+	return o.drawings.write(ctx, r.Name, drawing.Bytes())
+}
+
+// tableRow escapes text that a spreadsheet would take for a formula. Negative numbers stay numbers.
+func tableRow(r task.Record) []string {
+	row := []string{table.Cell(r.Name)}
+	for _, cell := range r.Prediction.Cells() {
+		switch cell := cell.(type) {
+		case nil:
+			row = append(row, "")
+		case string:
+			row = append(row, table.Cell(cell))
+		default:
+			row = append(row, fmt.Sprint(cell))
+		}
+	}
+	if r.Drawing != "" {
+		row = append(row, table.Cell(r.Drawing))
+	}
+	return row
+}
+
+// imageFolder receives one file for each input image.
+type imageFolder struct {
+	place  string // as the user named it
+	suffix string
+	bucket storage.Bucket
+	taken  map[string]int // uses of each name, in lower case, since some file systems ignore case
+}
+
+func openImageFolder(cmd *cobra.Command, place, suffix string) (*imageFolder, error) {
+	bucket, err := openBucket(cmd, place)
+	return &imageFolder{place, suffix, bucket, map[string]int{}}, err
+}
+
+// write stores the file for an image, and returns its path or URL.
+func (f *imageFolder) write(ctx context.Context, image string, data []byte) (string, error) {
+	name := f.name(image)
+	if err := storage.WriteAll(ctx, f.bucket, name, data); err != nil {
+		return "", err
+	}
+	if strings.Contains(f.place, "://") {
+		file, err := location.Join(f.place, name)
+		return location.Redact(file), err
+	}
+	return filepath.Join(f.place, name), nil
+}
+
+// name returns NAME and the suffix, with NAME.2 for the second image of that name. NAME has no dots or slashes, so it cannot collide with a
+// numbered name or leave the folder.
+func (f *imageFolder) name(image string) string {
+	base := path.Base(filepath.ToSlash(image))
+	stem := strings.Map(func(r rune) rune {
+		if unicode.In(r, unicode.Letter, unicode.Mark, unicode.Number) || r == '-' || r == ' ' {
+			return r
+		}
+		return '_'
+	}, fmt.Sprintf("%.50s", strings.TrimSuffix(base, path.Ext(base))))
+	if stem == "" || stem == "-" {
+		stem = "image"
+	}
+	key := strings.ToLower(stem)
+	f.taken[key]++
+	if f.taken[key] > 1 {
+		return fmt.Sprintf("%s.%d%s", stem, f.taken[key], f.suffix)
+	}
+	return stem + f.suffix
+}
