@@ -3,16 +3,16 @@ package config
 import (
 	"errors"
 	"fmt"
-	"os"
-	"slices"
 	"strings"
+
+	"github.com/spf13/viper"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 )
 
 // prefix starts the names of the environment's variables.
-const prefix = "PUPIL_"
+const prefix = "PUPIL"
 
 // flagConfig names the configuration file, and so is not read from one.
 const flagConfig = "config"
@@ -20,20 +20,27 @@ const flagConfig = "config"
 // AddFlags adds --config, --log-level and --log-format to a root command, for all of its subcommands.
 func AddFlags(root *cobra.Command) {
 	f := root.PersistentFlags()
-	f.String(flagConfig, "", "YAML file with flag values (or $"+Variable(flagConfig)+")")
+	f.String(flagConfig, "", "YAML file with flag values (or $"+variable(flagConfig)+")")
 	addLogFlags(f)
 }
 
-// Variable returns the name of the environment's variable for a flag: PUPIL_LOG_LEVEL for log-level.
-func Variable(flag string) string {
-	return prefix + strings.ToUpper(strings.ReplaceAll(flag, "-", "_"))
+// variable returns the name of the environment's variable for a flag: PUPIL_LOG_LEVEL for log-level.
+func variable(flag string) string {
+	return prefix + "_" + strings.ToUpper(strings.ReplaceAll(flag, "-", "_"))
 }
 
 // Apply gives each flag of cmd that was not on the command line its value from the environment, else from the
 // configuration file. Such flags then count as changed. The error lists everything that is wrong, one line each.
 func Apply(cmd *cobra.Command) error {
-	file, err := open(cmd)
+	settings := viper.NewWithOptions(viper.EnvKeyReplacer(strings.NewReplacer("-", "_")))
+	settings.SetEnvPrefix(prefix)
+	settings.AllowEmptyEnv(true)
+	settings.AutomaticEnv()
+	file, err := open(cmd, settings)
 	if err != nil {
+		return err
+	}
+	if err := file.mergeInto(settings, cmd); err != nil {
 		return err
 	}
 	faults := file.unknown(cmd.Root())
@@ -41,7 +48,7 @@ func Apply(cmd *cobra.Command) error {
 		if f.Changed || builtin(f.Name) || f.Name == flagConfig {
 			return
 		}
-		if err := fill(cmd, f, file); err != nil {
+		if err := fill(cmd, f, settings, file); err != nil {
 			faults = append(faults, err)
 		}
 	})
@@ -52,20 +59,18 @@ func Apply(cmd *cobra.Command) error {
 func builtin(flag string) bool { return flag == "help" || flag == "version" }
 
 // fill sets one flag from the environment or the file, if it is there.
-func fill(cmd *cobra.Command, f *pflag.Flag, file *file) error {
-	name := Variable(f.Name)
-	if text, ok := os.LookupEnv(name); ok {
-		return set(cmd, f, name, []string{text}, false)
+func fill(cmd *cobra.Command, f *pflag.Flag, settings *viper.Viper, file *file) error {
+	switch v := settings.Get(f.Name).(type) {
+	case string:
+		return set(cmd, f, variable(f.Name), []string{v}, false)
+	case fileKey:
+		values, list, err := file.values(string(v), f)
+		if err != nil {
+			return err
+		}
+		return set(cmd, f, file.place(string(v)), values, list)
 	}
-	key, ok := file.find(cmd, f.Name)
-	if !ok {
-		return nil
-	}
-	values, list, err := file.values(key, takesText(f))
-	if err != nil {
-		return err
-	}
-	return set(cmd, f, file.place(key), values, list)
+	return nil
 }
 
 // set gives a flag a value from a source. A list is for flags that take several values.
@@ -105,14 +110,4 @@ func expects(f *pflag.Flag) string {
 		return "one of " + strings.Join(c.known, ", ")
 	}
 	return "a value of the type " + f.Value.Type()
-}
-
-// path returns the names of a command and its parents below the root, the root's child first.
-func path(cmd *cobra.Command) []string {
-	var names []string
-	for c := cmd; c.HasParent(); c = c.Parent() {
-		names = append(names, c.Name())
-	}
-	slices.Reverse(names)
-	return names
 }

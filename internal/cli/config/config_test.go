@@ -344,11 +344,6 @@ func TestLoggerFaults(t *testing.T) {
 	if _, err := config.Logger(&cobra.Command{Use: "bare"}); err == nil {
 		t.Error("a command without log flags: no error")
 	}
-	for _, c := range [][2]string{{"loud", "text"}, {"info", "xml"}} {
-		if _, err := config.NewLogger(io.Discard, c[0], c[1]); err == nil {
-			t.Errorf("%v: no error", c)
-		}
-	}
 }
 
 func Example() {

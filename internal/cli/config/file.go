@@ -1,10 +1,10 @@
 package config
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"slices"
 	"strings"
@@ -29,19 +29,18 @@ type file struct {
 	name string
 	tree *viper.Viper
 	keys []string // of all values, also of those that are null; sorted
-	text texts    // of all values, as they are written
 }
 
 // open reads the file that --config or its variable names, if one does.
-func open(cmd *cobra.Command) (*file, error) {
+func open(cmd *cobra.Command, settings *viper.Viper) (*file, error) {
 	source, name := "--"+flagConfig, ""
 	if f := cmd.Flag(flagConfig); f != nil {
 		name = f.Value.String()
 	}
 	if name == "" {
-		source, name = Variable(flagConfig), os.Getenv(Variable(flagConfig))
+		source, name = variable(flagConfig), settings.GetString(flagConfig)
 	}
-	f := &file{name: name, tree: viper.NewWithOptions(viper.KeyDelimiter(separator))}
+	f := &file{name: name, tree: viper.New()}
 	if name == "" {
 		return f, nil
 	}
@@ -67,11 +66,13 @@ func (f *file) read() (err error) {
 	if data = charset.YAML(data); !utf8.Valid(data) {
 		return fmt.Errorf("%s is not UTF-8 text; save it as UTF-8", f.name)
 	}
-	f.tree.SetConfigType("yaml")
-	if err := f.tree.ReadConfig(bytes.NewReader(data)); err != nil {
+	tree, err := decodeAsText(data)
+	if err == nil {
+		err = f.tree.MergeConfigMap(tree)
+	}
+	if err != nil {
 		return fmt.Errorf("%s: %w", f.name, err)
 	}
-	f.text = readTexts(data)
 	f.keys = f.tree.AllKeys()
 	slices.Sort(f.keys)
 	return nil
@@ -80,43 +81,44 @@ func (f *file) read() (err error) {
 // place names a key for messages.
 func (f *file) place(key string) string { return f.name + ": " + key }
 
-// find returns the key that sets a flag of a command: its own section's, else that of the nearest parent.
-func (f *file) find(cmd *cobra.Command, flag string) (key string, ok bool) {
-	for section := path(cmd); ; section = section[:len(section)-1] {
-		key := strings.Join(append(slices.Clone(section), flag), separator)
-		if slices.Contains(f.keys, key) || f.tree.IsSet(key) {
-			return key, true
-		}
-		if len(section) == 0 {
-			return "", false
+// fileKey stands for a value of the file, so that an error can say where it is.
+type fileKey string
+
+// mergeInto adds the file's sections for a command to settings, from the top level down, so that the most specific one wins.
+func (f *file) mergeInto(settings *viper.Viper, cmd *cobra.Command) error {
+	path := strings.Fields(cmd.CommandPath())[1:]
+	for depth := range len(path) + 1 {
+		section := map[string]any{}
+		cmd.Flags().VisitAll(func(flag *pflag.Flag) {
+			if key := strings.Join(append(path[:depth:depth], flag.Name), separator); slices.Contains(f.keys, key) || f.tree.IsSet(key) {
+				section[flag.Name] = fileKey(key)
+			}
+		})
+		if err := settings.MergeConfigMap(section); err != nil {
+			return err
 		}
 	}
+	return nil
 }
 
-// values returns what a key has, as text; list says that it was a list. For a flag that takes text it is what is written in the file.
-func (f *file) values(key string, text bool) (values []string, list bool, err error) {
-	written, known := f.text[key]
+// values returns a key's values for a flag, and whether they were written as a list.
+func (f *file) values(key string, flag *pflag.Flag) (values []string, list bool, err error) {
 	switch v := f.tree.Get(key).(type) {
+	case string:
+		return []string{forFlag(flag, v)}, false, nil
 	case nil:
 		return nil, false, fmt.Errorf("%s: has no value; give one, or remove the key", f.place(key))
 	case []any:
 		for i, item := range v {
-			switch item.(type) {
-			case nil, []any, map[string]any, map[any]any:
+			text, ok := item.(string)
+			if !ok {
 				return nil, false, fmt.Errorf("%s: value number %d is not a string; put it in quotes if it contains a colon followed by a space", f.place(key), i+1)
 			}
+			values = append(values, forFlag(flag, text))
 		}
-		if text && known {
-			return written, true, nil
-		}
-		return f.tree.GetStringSlice(key), true, nil
-	case map[string]any:
-		return nil, false, fmt.Errorf("%s: has nested keys; give a single value", f.place(key))
+		return values, true, nil
 	default:
-		if known && len(written) == 1 && (text || whole(written[0])) {
-			return []string{decimal(written[0], text)}, false, nil
-		}
-		return []string{fmt.Sprint(v)}, false, nil
+		return nil, false, fmt.Errorf("%s: has nested keys; give a single value", f.place(key))
 	}
 }
 
@@ -206,10 +208,5 @@ func flagsBelow(cmd *cobra.Command) []string {
 	}
 	walk(cmd)
 	cmd.InheritedFlags().VisitAll(add)
-	sorted := make([]string, 0, len(names))
-	for name := range names {
-		sorted = append(sorted, name)
-	}
-	slices.Sort(sorted)
-	return sorted
+	return slices.Sorted(maps.Keys(names))
 }

@@ -2,7 +2,6 @@ package config
 
 import (
 	"fmt"
-	"io"
 	"log/slog"
 	"slices"
 	"strings"
@@ -33,23 +32,15 @@ func Logger(cmd *cobra.Command) (*slog.Logger, error) {
 	if level == nil || format == nil {
 		return nil, fmt.Errorf("logger: %s has no log flags; call AddFlags on its root", cmd.CommandPath())
 	}
-	return NewLogger(cmd.ErrOrStderr(), level.Value.String(), format.Value.String())
-}
-
-// NewLogger returns a logger for messages of a level (debug, info, warn, error) and above, in the format text or json.
-func NewLogger(w io.Writer, level, format string) (*slog.Logger, error) {
 	var least slog.Level
-	if err := least.UnmarshalText([]byte(level)); err != nil {
-		return nil, fmt.Errorf("log level is %q; give debug, info, warn or error", level)
+	if err := least.UnmarshalText([]byte(level.Value.String())); err != nil {
+		return nil, err
 	}
 	options := &slog.HandlerOptions{Level: least}
-	switch format {
-	case formatText:
-		return slog.New(slog.NewTextHandler(w, options)), nil
-	case formatJSON:
-		return slog.New(slog.NewJSONHandler(w, options)), nil
+	if format.Value.String() == formatJSON {
+		return slog.New(slog.NewJSONHandler(cmd.ErrOrStderr(), options)), nil
 	}
-	return nil, fmt.Errorf("log format is %q; give %s or %s", format, formatText, formatJSON)
+	return slog.New(slog.NewTextHandler(cmd.ErrOrStderr(), options)), nil
 }
 
 // choice is a flag that takes one of a few words.

@@ -1,76 +1,47 @@
 package config
 
 import (
-	"cmp"
-	"strings"
+	"fmt"
+	"regexp"
 
 	"github.com/spf13/pflag"
 	"go.yaml.in/yaml/v3"
 )
 
-// texts are the values of a file as they are written, by key. YAML knows dates and numbers, of which the text is lost: 2026-12-18, 007, 1.10.
-type texts map[string][]string
-
-// readTexts reads a file that is known to be YAML.
-func readTexts(data []byte) texts {
-	t := texts{}
+// decodeAsText decodes YAML, and keeps every value as it is written. Viper's own decoder would turn 2026-12-18, 007 and 1.10 into dates and numbers.
+func decodeAsText(data []byte) (tree map[string]any, err error) {
 	var document yaml.Node
-	if yaml.Unmarshal(data, &document) == nil && len(document.Content) == 1 {
-		t.add("", document.Content[0])
+	if err := yaml.Unmarshal(data, &document); err != nil {
+		return nil, err
 	}
-	return t
+	tagAsText(&document)
+	err = document.Decode(&tree)
+	return tree, err
 }
 
-func (t texts) add(key string, n *yaml.Node) {
-	switch n.Kind {
-	case yaml.MappingNode:
-		for i := 0; i+1 < len(n.Content); i += 2 {
-			name := strings.ToLower(n.Content[i].Value) // as viper has keys
-			if key != "" {
-				name = key + separator + name
-			}
-			t.add(name, n.Content[i+1])
-		}
-	case yaml.SequenceNode:
-		values := make([]string, 0, len(n.Content))
-		for _, c := range n.Content {
-			if c.Kind != yaml.ScalarNode {
-				return // an alias, or what no flag takes
-			}
-			values = append(values, c.Value)
-		}
-		t[key] = values
-	case yaml.ScalarNode:
-		t[key] = []string{n.Value}
+func tagAsText(n *yaml.Node) {
+	if n.Kind == yaml.ScalarNode && n.Tag != "!!null" && n.Tag != "!!merge" {
+		n.Tag = "!!str"
+	}
+	for _, child := range n.Content {
+		tagAsText(child)
 	}
 }
 
-// takesText says whether a flag takes a text, and no number or truth value.
-func takesText(f *pflag.Flag) bool {
-	kind := f.Value.Type()
-	for _, other := range []string{"bool", "int", "uint", "float"} {
-		if strings.HasPrefix(kind, other) {
-			return false
-		}
-	}
-	return true
-}
+var (
+	typedFlag = regexp.MustCompile(`^(bool|u?int|float)`)
+	integer   = regexp.MustCompile(`^(?:\+|(-))?0*(\d+)$`)
+)
 
-// whole says whether a text is an integer in digits alone.
-func whole(text string) bool {
-	digits := strings.TrimLeft(text, "+-")
-	return digits != "" && strings.Trim(digits, "0123456789") == ""
-}
-
-// decimal takes the zeros off the beginning of a number, which would make it octal; a text keeps them.
-func decimal(text string, keep bool) string {
-	if keep || !whole(text) {
-		return text
+// forFlag spells a value of the file as a flag expects it. Numbers follow YAML (1e2), except that leading zeros do not make them octal.
+func forFlag(f *pflag.Flag, text string) string {
+	var value any
+	switch {
+	case !typedFlag.MatchString(f.Value.Type()):
+	case integer.MatchString(text):
+		return integer.ReplaceAllString(text, "$1$2")
+	case yaml.Unmarshal([]byte(text), &value) == nil && value != nil:
+		return fmt.Sprint(value)
 	}
-	digits := strings.TrimLeft(text, "+-")
-	sign := ""
-	if text[0] == '-' {
-		sign = "-"
-	}
-	return sign + cmp.Or(strings.TrimLeft(digits, "0"), "0")
+	return text
 }

@@ -19,6 +19,8 @@ func TestTextIsText(t *testing.T) {
 		"run: { workers: 010 }":                       "workers=10",
 		"run: { workers: 08 }":                        "workers=8",
 		"run: { workers: 1e2 }":                       "workers=100",
+		"{ name: &n 007, run: { <<: { name: *n } } }": "name=007",
+		"# nothing":                                   "",
 		"run: { share: 0.50 }":                        "share=0.5",
 		"run: { detach: True }":                       "detach=true",
 		"\xef\xbb\xbfrun: { name: x }":                "name=x",
