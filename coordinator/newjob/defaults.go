@@ -1,6 +1,7 @@
 package newjob
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -18,10 +19,8 @@ const None = "none"
 // fetch opens a stock model, and says so first if that takes a download. Once the hub has not answered, only cached models are tried.
 func (m *maker) fetch(ctx context.Context, role string, s stock.Model) (*recipe.Model, error) {
 	cached, err := s.Find(ctx, m.noHub != nil)
-	if errors.Is(err, hub.ErrUnreachable) || errors.Is(err, hub.ErrOffline) {
-		if m.noHub == nil {
-			m.noHub = err
-		}
+	if hub.Absent(err) {
+		m.noHub = cmp.Or(m.noHub, err)
 		return nil, m.noHub
 	} else if err != nil {
 		return nil, err

@@ -22,14 +22,17 @@ func locateOnHub(ctx context.Context, address string, o Options) (*Model, error)
 	if err != nil {
 		return nil, err
 	}
-	client.Progress, client.Once = o.Progress, !hubref.Explicit(address)
+	client.Progress = o.Progress
+	if !hubref.Explicit(address) {
+		client.Need = hub.Guessed
+	}
 	names, folder := candidates, !isFile(ref.Path)
 	if !folder {
 		parent, name := path.Split(ref.Path)
 		ref.Path, names = strings.TrimSuffix(parent, "/"), []string{name}
 	}
 	s, err := client.Open(ctx, ref, func(key string) bool { return folder && isFile(key) || key == names[0] })
-	if client.Once && hub.Unknown(err) {
+	if client.Need == hub.Guessed && hub.Unknown(err) {
 		return nil, missing{fmt.Errorf("there is no such file or folder; as %w", err)}
 	}
 	if err != nil {

@@ -41,11 +41,8 @@ type Client struct {
 	Pause   time.Duration // before the first retry; it doubles
 	Fresh   time.Duration // for which a branch is not resolved again
 
-	// Optional does not ask a silent hub again to resolve a name, for a model that Pupil can do without.
-	Optional bool
-
-	// Once asks again only after a rate limit, for a name that may be a misspelt path.
-	Once bool
+	// Need applies to resolving a name. Downloads are always Required.
+	Need Need
 
 	// Progress is told how many bytes of a large file are there, and how many it has (0: not known). It may be nil.
 	Progress func(done, total int64)

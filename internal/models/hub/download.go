@@ -33,7 +33,7 @@ func (s *Snapshot) metadata(ctx context.Context, file string) (m metadata, err e
 	if s.client.Offline {
 		return m, offline()
 	}
-	err = s.client.retry(ctx, attempts, func() (bool, error) {
+	err = s.client.retry(ctx, Required, func() (bool, error) {
 		m, err = s.describe(ctx, file, s.client.Timeout)
 		return false, err
 	})
@@ -156,7 +156,7 @@ func (s *Snapshot) complete(ctx context.Context, file, part string, m metadata) 
 	}
 	if m.size < 0 || t.have < m.size {
 		most := t.have
-		err = s.client.retry(ctx, attempts, func() (bool, error) {
+		err = s.client.retry(ctx, Required, func() (bool, error) {
 			before := most
 			err := t.attempt(ctx)
 			most = max(most, t.have)

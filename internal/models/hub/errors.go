@@ -30,8 +30,11 @@ var (
 
 // Unknown reports whether an error leaves open that a model exists: the hub denies it, or could not be asked.
 func Unknown(err error) bool {
-	return errors.Is(err, ErrNoModel) || errors.Is(err, ErrToken) || errors.Is(err, ErrOffline) || errors.Is(err, ErrUnreachable)
+	return errors.Is(err, ErrNoModel) || errors.Is(err, ErrToken) || Absent(err)
 }
+
+// Absent reports whether an error means that the hub could not be asked.
+func Absent(err error) bool { return errors.Is(err, ErrOffline) || errors.Is(err, ErrUnreachable) }
 
 // Error is a failure in a sentence for the user.
 type Error struct {

@@ -393,9 +393,9 @@ func TestWithoutLocks(t *testing.T) {
 	}
 }
 
-func TestOnceAsksABusyHubAgain(t *testing.T) {
+func TestGuessAsksABusyHubAgain(t *testing.T) {
 	w := newWorld(t)
-	w.client.Once = true
+	w.client.Need = hub.Guessed
 	w.Inject(first(2, "/api/", answer(429)))
 	w.mustFetch()
 }

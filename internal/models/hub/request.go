@@ -9,19 +9,13 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
-	"time"
 
 	"pupil/internal/base/plain"
-	"pupil/internal/base/sleep"
 	"pupil/internal/base/version"
 	"pupil/internal/ops/certificate"
 )
 
-const (
-	attempts     = 4                // in a row that bring nothing
-	longestWait  = 30 * time.Second // that a rate limit is waited for
-	maxRedirects = 10
-)
+const maxRedirects = 10
 
 // send makes a request to a path of the endpoint. The hub refuses an expired token even for a public model, so it is then asked without one.
 func (c *Client) send(ctx context.Context, method, path string, from int64) (*http.Response, error) {
@@ -106,34 +100,6 @@ func (c *Client) unreachable(ctx context.Context, err error) error {
 	e.retry = !noAddress && untrusted == ""
 	e.silent = ctx.Err() != nil || operation != nil && operation.Op != "read"
 	return e
-}
-
-// within bounds a request.
-func within(ctx context.Context, d time.Duration) (context.Context, context.CancelFunc) {
-	return context.WithTimeoutCause(ctx, d, fmt.Errorf("no response for %v", d))
-}
-
-// retry repeats an attempt while that can help, until n in a row have failed without getting further.
-func (c *Client) retry(ctx context.Context, n int, attempt func() (further bool, err error)) error {
-	for failed := 0; ; {
-		further, err := attempt()
-		if err != nil && ctx.Err() != nil {
-			return context.Cause(ctx)
-		}
-		failed++
-		if further {
-			failed = 0
-		}
-		e, ok := errors.AsType[*Error](err)
-		if !ok || !e.retry || failed >= n || e.wait > longestWait {
-			return err
-		}
-		if failed > 0 {
-			if err := sleep.For(ctx, max(e.wait, c.Pause<<(failed-1))); err != nil {
-				return err
-			}
-		}
-	}
 }
 
 // escape makes the path of a URL of a file's name.

@@ -64,18 +64,15 @@ func (c *Client) Open(ctx context.Context, ref hubref.Ref, wanted func(key strin
 
 // resolve asks the hub about a revision; briefly, if the cache can answer instead.
 func (c *Client) resolve(ctx context.Context, ref hubref.Ref, briefly bool) (l *listing, err error) {
-	n, timeout := attempts, c.Timeout
+	need := c.Need
 	switch {
 	case c.Offline:
 		return nil, offline()
 	case briefly:
-		n, timeout = 1, min(timeout, c.Brief)
+		need = cached
 	}
-	err = c.retry(ctx, n, func() (bool, error) {
-		l, err = c.list(ctx, ref, timeout)
-		if e, ok := errors.AsType[*Error](err); ok && (c.Optional && e.silent || c.Once && !errors.Is(e, ErrRateLimited)) {
-			e.retry = false
-		}
+	err = c.retry(ctx, need, func() (bool, error) {
+		l, err = c.list(ctx, ref, c.timeout(need))
 		return false, err
 	})
 	return l, err

@@ -148,7 +148,7 @@ func (s *Snapshot) check(ctx context.Context, file string) (sha256 string, err e
 		etag = filepath.Base(target)
 	}
 	if etag == "" && s.hubErr == nil && !s.client.Offline {
-		m, _ := s.describe(ctx, file, min(s.client.Timeout, s.client.Brief))
+		m, _ := s.describe(ctx, file, s.client.timeout(cached))
 		etag = m.etag
 	}
 	if etag == "" {

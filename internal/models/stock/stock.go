@@ -49,7 +49,7 @@ func (m Model) Find(ctx context.Context, offline bool) (cached bool, err error) 
 	if err != nil {
 		return false, err
 	}
-	client.Offline, client.Optional = client.Offline || offline, true
+	client.Offline, client.Need = client.Offline || offline, hub.Optional
 	found, err := client.Open(ctx, hubref.Ref{Repo: m.Name}, func(file string) bool { return file == Weights })
 	return err == nil && found.Cached(Weights), err
 }
@@ -79,7 +79,7 @@ func Check(ctx context.Context, named string) error {
 	ctx, cancel := context.WithTimeout(ctx, 8*time.Second)
 	defer cancel()
 	_, err := weights.Locate(ctx, named, weights.Options{})
-	if !errors.Is(err, storage.ErrNotFound) && (ctx.Err() != nil || errors.Is(err, hub.ErrUnreachable) || errors.Is(err, hub.ErrOffline)) {
+	if !errors.Is(err, storage.ErrNotFound) && (ctx.Err() != nil || hub.Absent(err)) {
 		return nil
 	}
 	return err
