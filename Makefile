@@ -147,8 +147,9 @@ e2e-slurm: ## test the sbatch script on two Slurm nodes (needs root; installs Sl
 	@.ci/apt slurmctld slurmd slurm-client munge iproute2 procps
 	$(GO) test -count=1 -tags slurm -run Slurm -v ./internal/tools/testcluster
 
-.PHONY: pictures
-pictures: ## retake the screenshots in docs/monitoring.md (installs Chromium)
+.PHONY: screenshots pictures
+pictures: screenshots # its former name
+screenshots: ## retake the screenshots in docs/monitoring.md (installs Chromium)
 	SHOTS=$(CURDIR)/docs $(GO) test -count=1 -timeout 20m -tags e2e -run 'Dash$$' -v ./internal/tools/testcluster
 
 .PHONY: partitions

@@ -139,7 +139,7 @@ func printReport(w io.Writer, r *student.Report) {
 		fmt.Fprintln(w, r.Score.Text)
 	}
 	if text := r.Classifier.Text(); text != "" {
-		fmt.Fprintf(w, "%-34s  %s\n", "accuracy on new pictures", text)
+		fmt.Fprintf(w, "%-34s  %s\n", "accuracy on new images", text)
 	}
 	for _, m := range []struct {
 		name  string

@@ -65,13 +65,13 @@ func exportCommand() *cobra.Command {
 			targets.String() + "\n" + "--novelty lets the model detect images that belong to none of the classes. --novelty output adds an output named\n" +
 			"novelty, which is above 1 for such images. --novelty class adds a class named none to the probabilities, for\n" +
 			"runtimes that read only one output. A web page always detects them.\n\n" +
-			"Export prints the file's size, its accuracy on the run's held-out images or on --pictures, and sample code.\n\n" +
+			"Export prints the file's size, its accuracy on the run's held-out images or on --images, and sample code.\n\n" +
 			"STUDENT is the folder or URL of a student (config.json and model.safetensors).",
 		Example: "  worker export runs/one/student --out student.onnx\n" +
 			"  worker export runs/one/student --out features.onnx --head none --fold=false\n" +
 			"  worker export runs/one/student --for opencv --out opencv.onnx\n" +
 			"  worker export runs/one/student --for tflite --out model.tflite\n" +
-			"  worker export runs/one/student --for tflite --precision int8 --out model.tflite --pictures photos/\n" +
+			"  worker export runs/one/student --for tflite --precision int8 --out model.tflite --images photos/\n" +
 			"  worker export runs/one/student --for tflite --novelty class --out model.tflite\n" +
 			"  worker export runs/one/student --rename tulip=Tulpe --rename rose=Rose --out student.onnx\n" +
 			"  worker export runs/one/student --for browser --out page/\n" +
@@ -86,7 +86,8 @@ func exportCommand() *cobra.Command {
 	f.BoolVar(&e.fold, "fold", true, "fold batch norms into the convolutions; for safetensors, only if this flag is given")
 	f.StringVar(&e.precision, "precision", string(export.Float32),
 		"float32, or with --for also float16 (half the size) or int8 (under a third of the size, and usually faster)")
-	f.StringArrayVar(&e.images, "pictures", nil, "images for measuring accuracy and calibrating int8 (repeatable; default: those of the student's run)")
+	f.StringArrayVar(&e.images, "images", nil, "images for measuring accuracy and calibrating int8 (repeatable; default: those of the student's run)")
+	config.Alias(f, "pictures", "images")
 	f.StringArrayVar(&e.rename, "rename", nil, `rename a class in the exported file: OLD=NEW, or JSON {"OLD": "NEW", ...} (repeatable)`)
 	f.StringVar(&e.novelty, "novelty", "", "detect images of none of the classes, with an extra output or an extra class: output or class (default: off)")
 	f.BoolVar(&e.json, "json", false, "print JSON")

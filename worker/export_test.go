@@ -123,11 +123,11 @@ func TestExportShorter(t *testing.T) {
 	}
 	whole := run()
 	for precision, least := range map[string]float64{"float16": 0.99, "int8": 0.9} {
-		s := run("--precision", precision, "--pictures", corners(t))
+		s := run("--precision", precision, "--images", corners(t))
 		if s.Shorter == nil || s.Shorter.Pictures == 0 || s.Shorter.Same < least || s.Bytes*10 > whole.Bytes*6 {
 			t.Errorf("%s: %d bytes of %d, %+v", precision, s.Bytes, whole.Bytes, s.Shorter)
 		}
-		if s = run("--precision", precision, "--pictures", corners(t), "--head", "none"); s.Shorter == nil || !(s.Shorter.Cosine > 0.99) {
+		if s = run("--precision", precision, "--images", corners(t), "--head", "none"); s.Shorter == nil || !(s.Shorter.Cosine > 0.99) {
 			t.Errorf("%s: features: %+v", precision, s.Shorter)
 		}
 	}
@@ -146,7 +146,7 @@ func TestExportRefuses(t *testing.T) {
 		"a student's folder": {},
 		"one of [float32]":   {teacher, "--out", folder + "/x.onnx", "--precision", "int8"},
 		"always folds":       {teacher, "--out", folder + "/x.tflite", "--for", "tflite", "--fold=false"},
-		"no images below":    {teacher, "--out", folder + "/x.onnx", "--pictures", folder},
+		"no images below":    {teacher, "--out", folder + "/x.onnx", "--images", folder},
 		"have no classes":    {teacher, "--out", folder + "/x.onnx", "--head", "none", "--rename", "Bag=Sack"},
 		"needs images":       {teacher, "--out", folder + "/x.tflite", "--for", "tflite", "--precision", "int8"},
 		"one of opencv":      {teacher, "--out", folder + "/x.onnx", "--for", "java"},
@@ -193,7 +193,7 @@ func TestExportReports(t *testing.T) {
 		"": "s.onnx", "opencv": "s.onnx", "onnxruntime": "s.onnx", "tflite": "s.tflite", "browser": "",
 	} {
 		out := filepath.Join(t.TempDir(), file)
-		s := exportOf(t, teacher, "--for", target, "--out", out, "--pictures", images, "--rename", "Coat=Mantel")
+		s := exportOf(t, teacher, "--for", target, "--out", out, "--images", images, "--rename", "Coat=Mantel")
 		if s.Accuracy == nil || !strings.Contains(messages, fmt.Sprintf("right: %.0f of %d", 20**s.Accuracy, s.Measured)) || s.Precision != "float32" {
 			t.Errorf("--for %q: %+v; classify says %s", target, s.quality, messages)
 		}
@@ -218,7 +218,7 @@ func TestExportMeasuresTransformer(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, messages, err := perform(classifyCommand(), nil, model, images)
-	s := exportOf(t, model, "--out", filepath.Join(t.TempDir(), "s.onnx"), "--pictures", images, "--rename", "far=fern")
+	s := exportOf(t, model, "--out", filepath.Join(t.TempDir(), "s.onnx"), "--images", images, "--rename", "far=fern")
 	if err != nil || !strings.Contains(messages, fmt.Sprintf("right: %.0f of 16", 16**s.Accuracy)) || s.Classifier != "head of fern, near" {
 		t.Errorf("%+v, accuracy %v; classify says %s, %v", s, *s.Accuracy, messages, err)
 	}

@@ -151,7 +151,7 @@ func TestExportNovelty(t *testing.T) {
 	if _, data := export("page", "--for", "browser"); !bytes.Contains(data, []byte(`"novelty":{`)) {
 		t.Error("the page lacks the novelty")
 	}
-	text, _ := export("model.tflite", "--for", "tflite", "--novelty", "class", "--precision", "int8", "--pictures", clothes(t, 50, 30, "Sandal", "Sneaker"), "--json")
+	text, _ := export("model.tflite", "--for", "tflite", "--novelty", "class", "--precision", "int8", "--images", clothes(t, 50, 30, "Sandal", "Sneaker"), "--json")
 	var s exported
 	testfile.JSON(t, []byte(text), &s)
 	if names := string(read(t, s.Labels)); names != "Sandal\nSneaker\nnone\n" || s.Shorter.Refused == nil || s.Shorter.Refused[1] > 0.15 {

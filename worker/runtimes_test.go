@@ -59,7 +59,7 @@ func inColour(t *testing.T) string {
 const inMediaPipe = `
 import mediapipe as mp
 with mp.tasks.vision.ImageClassifier.create_from_model_path("model.tflite") as classifier:
-    best = classifier.classify(mp.Image.create_from_file("picture.jpg")).classifications[0].categories[0]
+    best = classifier.classify(mp.Image.create_from_file("image.jpg")).classifications[0].categories[0]
 print(best.category_name, best.score)
 `
 
@@ -72,7 +72,7 @@ func agrees(t *testing.T, folder, code string, image []byte, tolerance float64, 
 	}
 	var want classified
 	testfile.JSON(t, []byte(line), &want)
-	testfile.Write(t, filepath.Join(folder, "picture.jpg"), image)
+	testfile.Write(t, filepath.Join(folder, "image.jpg"), image)
 	out, best := python(t, folder, code), want.Classes[0]
 	got, err := strconv.ParseFloat(strings.TrimPrefix(out, best.Class+" "), 64)
 	if t.Logf("%s, want %v", out, best); err != nil || math.Abs(got-best.Probability) > tolerance {
@@ -138,8 +138,8 @@ func TestRuntimesWithTones(t *testing.T) {
 func TestRuntimesMediaPipe(t *testing.T) {
 	model, image := inColour(t), photograph(t, 64, 64)
 	for _, precision := range []string{"float32", "float16", "int8"} {
-		folder := album(t, map[string][]byte{"picture.jpg": image})
-		exportOf(t, model, "--for", "tflite", "--precision", precision, "--pictures", folder, "--out", filepath.Join(folder, "model.tflite"))
+		folder := album(t, map[string][]byte{"image.jpg": image})
+		exportOf(t, model, "--for", "tflite", "--precision", precision, "--images", folder, "--out", filepath.Join(folder, "model.tflite"))
 		agrees(t, folder, inMediaPipe, image, 0.02, model)
 	}
 }

@@ -108,9 +108,9 @@ func (e *exporting) measureNetwork(cmd *cobra.Command, m *student.Model, c *expo
 		return quality{}, err
 	case len(p.images) > 0:
 	case c.Precision == export.Int8:
-		return quality{}, config.Usagef("--precision %s needs images for calibration; give a folder of them with --pictures", export.Int8)
+		return quality{}, config.Usagef("--precision %s needs images for calibration; give a folder of them with --images", export.Int8)
 	case c.Precision == export.Float16:
-		fmt.Fprintf(cmd.ErrOrStderr(), "note: use --pictures FOLDER to measure how much accuracy %s costs\n", c.Precision)
+		fmt.Fprintf(cmd.ErrOrStderr(), "note: use --images FOLDER to measure how much accuracy %s costs\n", c.Precision)
 		fallthrough
 	default:
 		return quality{}, nil
@@ -176,7 +176,7 @@ func (s *quality) print(w io.Writer) {
 		fmt.Fprintln(w, s.Shorter)
 	}
 	if s.MeasuredStep > 0 {
-		fmt.Fprintf(w, "measured with the student after step %d, before it learned those images; to measure this file, give new ones with --pictures\n", s.MeasuredStep)
+		fmt.Fprintf(w, "measured with the student after step %d, before it learned those images; to measure this file, give new ones with --images\n", s.MeasuredStep)
 	}
 }
 

@@ -160,7 +160,7 @@ func (s *Studio) convert(ctx context.Context, number int, e Export, folder strin
 	err := worker.Run(ctx)
 	if _, refused := errors.AsType[*workercmd.Refusal](err); refused && e.int8 {
 		// The run no longer finds the images to calibrate with: the folder was moved, or a cluster has trained.
-		worker.Args, f.Notes = append(args, "--pictures", s.project.training(number, jobFolder, dataset.SplitTrain)), nil
+		worker.Args, f.Notes = append(args, "--images", s.project.training(number, jobFolder, dataset.SplitTrain)), nil
 		err = worker.Run(ctx)
 	}
 	if err != nil {

@@ -186,7 +186,7 @@ func (p *Project) add(ctx context.Context, class string, m dataset.Image) (added
 	if err != nil {
 		return false, err
 	}
-	file, err := disk.Temporary(p.path(uploadsFolder, "picture-"), 0o644, false, disk.Bytes(data)) // to flush each of thousands takes minutes
+	file, err := disk.Temporary(p.path(uploadsFolder, "image-"), 0o644, false, disk.Bytes(data)) // to flush each of thousands takes minutes
 	if err != nil {
 		return false, err
 	}

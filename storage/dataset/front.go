@@ -52,7 +52,7 @@ func List(ctx context.Context, place string) (*Listing, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Listing{mapped(l.Pictures, func(f source.File) File { return File(f) }), mapped(l.Refused, refusal), l.Others}, nil
+	return &Listing{mapped(l.Images, func(f source.File) File { return File(f) }), mapped(l.Refused, refusal), l.Others}, nil
 }
 
 // Unread puts numbers of files that are not read, by ending, into words.

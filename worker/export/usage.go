@@ -49,12 +49,12 @@ func (c *Config) liteRTUsage(file, names string) string {
 }
 
 func (c *Config) openCVUsage(file, names string) string {
-	read := `picture = cv2.imread("picture.jpg")`
+	read := `image = cv2.imread("image.jpg")`
 	if c.Model.Channels == 1 {
-		read = `picture = cv2.imread("picture.jpg", cv2.IMREAD_GRAYSCALE)`
+		read = `image = cv2.imread("image.jpg", cv2.IMREAD_GRAYSCALE)`
 	}
 	if c.deep() || c.Model.Background != "" {
-		read = lines("import numpy as np", c.openImage(), "picture = np.array(picture)")
+		read = lines("import numpy as np", c.openImage(), "image = np.array(image)")
 		if c.Model.Channels == 3 {
 			read += "[:, :, ::-1]"
 		}
@@ -66,7 +66,7 @@ func (c *Config) openCVUsage(file, names string) string {
 		"import cv2",
 		read,
 		fmt.Sprintf("net = cv2.dnn.readNetFromONNX(%q)", file),
-		fmt.Sprintf("net.setInput(cv2.dnn.blobFromImage(cv2.resize(picture, (%d, %[1]d), interpolation=cv2.INTER_AREA), swapRB=True))", c.Model.Size),
+		fmt.Sprintf("net.setInput(cv2.dnn.blobFromImage(cv2.resize(image, (%d, %[1]d), interpolation=cv2.INTER_AREA), swapRB=True))", c.Model.Size),
 		fmt.Sprintf("%s = net.forward(%[1]q)[0]", c.output()),
 		c.printAnswer(names),
 	)
@@ -82,9 +82,9 @@ func (c *Config) cutForOpenCV() string {
 		share = fmt.Sprintf(" * %d // %d", c.Model.Size, c.Model.Resize)
 	}
 	return lines(
-		"h, w = picture.shape[:2]",
+		"h, w = image.shape[:2]",
 		fmt.Sprintf("top, left = (h - %s%s) // 2, (w - %s%[2]s) // 2", height, share, width),
-		"picture = picture[top : h - top, left : w - left]",
+		"image = image[top : h - top, left : w - left]",
 	)
 }
 
@@ -122,9 +122,9 @@ func (c *Config) safetensorsUsage(file string) string {
 // readImage is Python that prepares image.jpg as pixels, uint8 [1, size, size, channels].
 func (c *Config) readImage() string {
 	size, resize, filter := c.Model.Size, cmp.Or(c.Model.Resize, c.Model.Size), strings.ToUpper(cmp.Or(c.Model.Interpolation, "bilinear"))
-	square := fmt.Sprintf("ImageOps.fit(picture, (%d, %[1]d), Image.%s)", resize, filter)
+	square := fmt.Sprintf("ImageOps.fit(image, (%d, %[1]d), Image.%s)", resize, filter)
 	if c.Model.Crop == "squash" {
-		square = fmt.Sprintf("picture.resize((%d, %[1]d), Image.%s)", resize, filter)
+		square = fmt.Sprintf("image.resize((%d, %[1]d), Image.%s)", resize, filter)
 	}
 	if margin := (resize - size) / 2; resize > size {
 		square += fmt.Sprintf(".crop((%d, %[1]d, %d, %[2]d))", margin, margin+size)
@@ -134,18 +134,18 @@ func (c *Config) readImage() string {
 
 // openImage is Python that reads image.jpg as image, upright and opaque, with 8 bits and the network's channels.
 func (c *Config) openImage() string {
-	code, mode := lines("from PIL import Image, ImageOps", `picture = ImageOps.exif_transpose(Image.open("picture.jpg"))`), "RGB"
+	code, mode := lines("from PIL import Image, ImageOps", `image = ImageOps.exif_transpose(Image.open("image.jpg"))`), "RGB"
 	if c.Model.Channels == 1 {
 		mode = "L"
 	}
 	if c.deep() {
-		code = lines(code, `if picture.mode[0] in "IF":  # deep grey; Pillow cannot read deep colour, which needs the same scaling`,
-			fmt.Sprintf(`    picture = Image.fromarray(np.interp(np.array(picture), %s, [0, 255]).round().astype("uint8"))`, asJSON(c.Model.Levels)))
+		code = lines(code, `if image.mode[0] in "IF":  # deep grey; Pillow cannot read deep colour, which needs the same scaling`,
+			fmt.Sprintf(`    image = Image.fromarray(np.interp(np.array(image), %s, [0, 255]).round().astype("uint8"))`, asJSON(c.Model.Levels)))
 	}
 	if c.Model.Background != "" {
-		code = lines(code, fmt.Sprintf(`picture = Image.alpha_composite(Image.new("RGBA", picture.size, %q), picture.convert("RGBA"))`, c.Model.Background))
+		code = lines(code, fmt.Sprintf(`image = Image.alpha_composite(Image.new("RGBA", image.size, %q), image.convert("RGBA"))`, c.Model.Background))
 	} else if c.deep() {
-		code = lines(code, "picture = picture")
+		code = lines(code, "image = image")
 	}
 	return code + fmt.Sprintf(".convert(%q)", mode)
 }

@@ -193,7 +193,7 @@ func (c *computer) do(ctx context.Context, w *work) error {
 				misses = append(misses, miss{to, key})
 				continue
 			}
-		} else if !bounded.Refused(err) && !errors.Is(err, heif.ErrPicture) {
+		} else if !bounded.Refused(err) && !errors.Is(err, heif.ErrImage) {
 			return fmt.Errorf("read %s: %w", item.Name, err)
 		}
 		to.Broken = fmt.Errorf("%w: %s: %w", ErrBroken, item.Name, err)

@@ -9,7 +9,7 @@ import { get, moment, say } from "/dash/dom.js";
 import { Series } from "/dash/series.js";
 import { bearer, said, Stream } from "/dash/stream.js";
 
-let stream = null, status = null, run = null, series = new Series(), events = [], saved = "", picture = "";
+let stream = null, status = null, run = null, series = new Series(), events = [], saved = "", image = "";
 
 const token = () => sessionStorage.getItem("pupil-token");
 const chosen = () => status?.runs.find((r) => r.run === run);
@@ -90,8 +90,8 @@ function forget() {
   tables.checkpoints([]);
   get("views").hidden = true;
   get("views").removeAttribute("src");
-  if (picture) URL.revokeObjectURL(picture);
-  picture = "";
+  if (image) URL.revokeObjectURL(image);
+  image = "";
 }
 
 // take adds events; a stream that restarts may repeat some.
@@ -140,9 +140,9 @@ task("audit", "audit-note", "Proving …", async (current) => {
 task("draw", "views-note", "Drawing …", async (current) => {
   const data = await (await ask("views.png")).blob();
   if (!current()) return "";
-  if (picture) URL.revokeObjectURL(picture);
-  picture = URL.createObjectURL(data);
-  get("views").src = picture;
+  if (image) URL.revokeObjectURL(image);
+  image = URL.createObjectURL(data);
+  get("views").src = image;
   get("views").hidden = false;
   return "One image per row: the original, the teacher's views, the student's views.";
 });

@@ -1,4 +1,4 @@
-// The view Label: which pictures are shown, and what can be done with them.
+// The view Label: which images are shown, and what can be done with them.
 
 import { get, make, say, whole } from "/dash/dom.js";
 import { tell } from "/studio/api.js";
@@ -25,7 +25,7 @@ export const boards = {
 /** @type {{ show: string, class?: string, like?: object[], text?: string }} */
 export let query = { show: "groups" };
 let arranged = ""; // groups or guesses, once the user has chosen
-let loaded = { revision: -1, seen: 0, pictures: 0, pending: false, error: "" }; // the album when the board was asked for
+let loaded = { revision: -1, seen: 0, images: 0, pending: false, error: "" }; // the album when the board was asked for
 let asked = 0, touched = 0, zoom = 0, dragged = [];
 const unfolded = new Set();
 
@@ -41,7 +41,7 @@ export function setZoom(by) { zoom = Math.max(-1, Math.min(3, zoom + by)); grid.
 // automatic shows groups until the teacher knows enough to guess.
 const automatic = ({ album }) => (Object.keys(album.guesses).length && (album.by_words || !album.open_groups) ? "guesses" : "groups");
 
-/** open shows a board. Without one it shows the unsorted pictures. @param {typeof query} q */
+/** open shows a board. Without one it shows the unsorted images. @param {typeof query} q */
 export function open(q = { show: arranged || automatic(state) }) {
   query = q;
   unfolded.clear();
@@ -55,7 +55,7 @@ export function arrange(show) { arranged = show; return open(); }
 
 async function load(fresh) {
   const mine = ++asked, { teacher, reader } = state.album;
-  loaded = { revision: state.album.revision, seen: teacher.done + reader.done, pictures: state.album.pictures, pending: true, error: "" };
+  loaded = { revision: state.album.revision, seen: teacher.done + reader.done, images: state.album.pictures, pending: true, error: "" };
   get("grid").ariaBusy = true;
   const answer = await tell("/board", query).catch((error) => ({ sections: [], error: capital(error.message) + "." }));
   if (mine !== asked) return;
@@ -74,7 +74,7 @@ async function load(fresh) {
 // follow loads the board again, but never under the user's hands. While the teacher looks, groups change each time, so that is done seldom.
 function follow({ album }) {
   const looking = album.teacher.stage === "looking" || album.reader.stage === "looking", grown = (now, then) => now >= 2 * then && now > then;
-  const due = !looking || !grid.sections.length || grown(album.teacher.done + album.reader.done, loaded.seen) || grown(album.pictures, loaded.pictures);
+  const due = !looking || !grid.sections.length || grown(album.teacher.done + album.reader.done, loaded.seen) || grown(album.pictures, loaded.images);
   const idle = !grid.selected.size && (performance.now() - touched > 1500 || !grid.sections.length);
   if (album.revision === loaded.revision || loaded.pending || !due || !idle || get("label").hidden) return;
   if (query.show === "groups" && !arranged && album.by_words && automatic(state) === "guesses") open(); else load();
@@ -83,7 +83,7 @@ function follow({ album }) {
 watch((s) => {
   const gone = query.show === "class" && !s.classes.some((c) => c.name === query.class) && !loaded.pending;
   if (loaded.revision < 0 || gone) open(s.album.unsorted || !s.album.pictures ? undefined : { show: "all" });
-  else if (query.show === "groups" && !s.album.unsorted && s.album.pictures && !loaded.pictures) open({ show: "all" });
+  else if (query.show === "groups" && !s.album.unsorted && s.album.pictures && !loaded.images) open({ show: "all" });
   else follow(s);
   drawFrame(grid.sections);
   drawBar();
@@ -103,32 +103,32 @@ export async function change(path, body) {
 
 export const undo = (again) => (again ? state.redo : state.undo) && change(again ? "/redo" : "/undo");
 
-// label gives pictures the class that to() returns for each; "" removes it. They leave the grid at once, so that a second key does not reach them.
-export async function label(pictures, to) {
-  if (!pictures.length) return;
-  const gone = new Set(pictures.map(idOf));
+// label gives images the class that to() returns for each; "" removes it. They leave the grid at once, so that a second key does not reach them.
+export async function label(images, to) {
+  if (!images.length) return;
+  const gone = new Set(images.map(idOf));
   grid.clear();
   grid.show(grid.sections.map((s) => ({ ...s, pictures: s.pictures.filter((p) => !gone.has(idOf(p))) })).filter((s) => s.pictures.length));
-  await change("/label", pictures.map((p) => ({ class: p.class, name: p.name, to: to(p) })));
+  await change("/label", images.map((p) => ({ class: p.class, name: p.name, to: to(p) })));
 }
 
-const guessed = (pictures) => pictures.filter((p) => p.guess);
+const guessed = (images) => images.filter((p) => p.guess);
 const acceptable = () => guessed(grid.selected.size || query.show === "wrong" ? grid.chosen() : grid.inSight());
-const agree = ({ pictures }) => pictures.every((p) => p.class === pictures[0].class || isUnsorted(p.class));
+const agree = ({ pictures: images }) => images.every((p) => p.class === images[0].class || isUnsorted(p.class));
 const copies = () => (query.show === "duplicates" ? grid.sections.filter(agree).flatMap((s) => s.pictures.slice(1)) : []);
 const dismissible = { wrong: "My label is right", odd: "It belongs here", duplicates: "Not duplicates" };
 
 export const actions = {
-  accept: (pictures = acceptable()) => label(pictures, (p) => p.guess),
-  remove: (pictures = grid.chosen()) => label(pictures, () => ""),
+  accept: (images = acceptable()) => label(images, (p) => p.guess),
+  remove: (images = grid.chosen()) => label(images, () => ""),
   unlabel: () => label(grid.chosen().filter((p) => !isUnsorted(p.class)), () => unsorted),
   like: () => grid.chosen().length && open({ show: "like", like: grid.chosen().map((p) => ({ class: p.class, name: p.name })) }),
-  keep(pictures = query.show === "duplicates" ? grid.cells[grid.cursor]?.shown ?? [] : grid.chosen()) {
-    if (!dismissible[query.show] || !pictures.length) return;
+  keep(images = query.show === "duplicates" ? grid.cells[grid.cursor]?.shown ?? [] : grid.chosen()) {
+    if (!dismissible[query.show] || !images.length) return;
     grid.clear();
-    change("/dismiss", { board: query.show, pictures });
+    change("/dismiss", { board: query.show, pictures: images });
   },
-  name(pictures = grid.chosen()) { grid.select(pictures); if (pictures.length) get("as").focus(); },
+  name(images = grid.chosen()) { grid.select(images); if (images.length) get("as").focus(); },
   fold(section = grid.cells[grid.cursor]?.section) {
     if (section && !unfolded.delete(section.key)) unfolded.add(section.key);
     grid.layout();
@@ -218,15 +218,15 @@ get("label-as").addEventListener("submit", (event) => {
 for (const kind of ["pointermove", "pointerdown", "keydown", "scroll"]) get("grid").addEventListener(kind, () => { touched = performance.now(); }, { passive: true });
 
 get("grid").addEventListener("dragstart", (event) => {
-  const picture = grid.cellOf(event)?.picture;
-  dragged = !picture ? [] : grid.selected.has(idOf(picture)) ? grid.chosen() : [picture];
+  const image = grid.cellOf(event)?.image;
+  dragged = !image ? [] : grid.selected.has(idOf(image)) ? grid.chosen() : [image];
   event.dataTransfer.setData("application/x-pupil", "");
   event.dataTransfer.effectAllowed = "move";
 });
 get("grid").addEventListener("dragend", () => { dragged = []; });
 
-// takesPictures lets an element give its class to the pictures that are dragged onto it.
-export function takesPictures(element, name) {
+// takesImages lets an element give its class to the images that are dragged onto it.
+export function takesImages(element, name) {
   element.addEventListener("dragover", () => { if (dragged.length) element.classList.add("over"); });
   element.addEventListener("drop", () => label(dragged.splice(0), () => name));
 }

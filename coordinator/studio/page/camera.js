@@ -1,4 +1,4 @@
-// The camera: pictures for a class, as long as a button is pressed, or one after the other to try.
+// The camera: images for a class, as long as a button is pressed, or one after the other to try.
 
 import { get, say } from "/dash/dom.js";
 import { bring } from "/studio/upload.js";
@@ -26,7 +26,7 @@ export function take(video) {
   return new Promise((done) => canvas.toBlob(done, "image/jpeg", 0.92));
 }
 
-// shoot lets the user take pictures of a class.
+// shoot lets the user take images of a class.
 export async function shoot(name, changed) {
   const dialog = get("camera"), button = get("shoot");
   say(get("taken"), "Starting the camera …");

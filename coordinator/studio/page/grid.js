@@ -1,32 +1,32 @@
-// A grid of pictures in sections, with a selection and a cursor. Only the rows in sight are in the document, so any number of pictures scrolls alike.
+// A grid of images in sections, with a selection and a cursor. Only the rows in sight are in the document, so any number of images scrolls alike.
 
 import { make } from "/dash/dom.js";
 
 const gap = 8, headingHeight = 46, beyond = 300; // pixels
 
-export const idOf = (picture) => `${picture.class}/${picture.name}`;
+export const idOf = (image) => `${image.class}/${image.name}`;
 
 /**
- * @typedef {{ class: string, name: string, stamp: string, guess?: string, sure?: number, note?: string }} Picture
- * @typedef {{ key: string, title: string, class?: string, open?: boolean, pictures: Picture[] }} Section
+ * @typedef {{ class: string, name: string, stamp: string, guess?: string, sure?: number, note?: string }} Image
+ * @typedef {{ key: string, title: string, class?: string, open?: boolean, pictures: Image[] }} Section
  * @typedef {object} Draw
- * @property {(section: Section, shown: Picture[]) => Node[]} heading
- * @property {(picture: Picture) => Node[]} tile
+ * @property {(section: Section, shown: Image[]) => Node[]} heading
+ * @property {(image: Image) => Node[]} tile
  * @property {(section: Section) => number} rows how many of them are shown
  * @property {(width: number) => number} side the least width of a tile
- * @property {() => number} footer the room below its picture
+ * @property {() => number} footer the room below its image
  */
 
 export class Grid {
   /** @type {Section[]} */ sections = [];
-  /** @type {{ top: number, height: number, section?: Section, shown?: Picture[], first?: number, pictures?: Picture[] }[]} headings, and pictures */ rows = [];
-  /** @type {{ picture: Picture, section: Section, shown: Picture[], row: number }[]} the pictures that are shown, in their order */ cells = [];
+  /** @type {{ top: number, height: number, section?: Section, shown?: Image[], first?: number, images?: Image[] }[]} headings, and images */ rows = [];
+  /** @type {{ image: Image, section: Section, shown: Image[], row: number }[]} the images that are shown, in their order */ cells = [];
   /** @type {Map<number, HTMLElement>} by row */ mounted = new Map();
-  /** @type {Map<string, Picture>} */ selected = new Map();
+  /** @type {Map<string, Image>} */ selected = new Map();
   cursor = 0;
   anchor = 0; // of a range
 
-  /** @param {any} scroller @param {Draw} draw @param {() => void} changed is called when the selection or the pictures in sight may have */
+  /** @param {any} scroller @param {Draw} draw @param {() => void} changed is called when the selection or the images in sight may have */
   constructor(scroller, draw, changed) {
     this.scroller = scroller;
     this.body = scroller.firstElementChild;
@@ -50,7 +50,7 @@ export class Grid {
     this.layout();
   }
 
-  // layout divides the pictures into rows.
+  // layout divides the images into rows.
   layout() {
     this.width = this.body.clientWidth;
     this.columns = Math.max(1, Math.floor((this.width + gap) / (this.draw.side(this.width) + gap)));
@@ -64,13 +64,13 @@ export class Grid {
       this.rows.push({ top, height: headingHeight, section, shown });
       top += headingHeight;
       for (let at = 0; at < shown.length; at += this.columns, top += this.height + gap) {
-        const row = { top, height: this.height, first: this.cells.length, pictures: shown.slice(at, at + this.columns) };
-        for (const picture of row.pictures) this.cells.push({ picture, section, shown, row: this.rows.length });
+        const row = { top, height: this.height, first: this.cells.length, images: shown.slice(at, at + this.columns) };
+        for (const image of row.images) this.cells.push({ image, section, shown, row: this.rows.length });
         this.rows.push(row);
       }
     }
     const before = this.selected;
-    this.selected = new Map(before.size ? this.cells.filter((c) => before.has(idOf(c.picture))).map((c) => [idOf(c.picture), c.picture]) : []);
+    this.selected = new Map(before.size ? this.cells.filter((c) => before.has(idOf(c.image))).map((c) => [idOf(c.image), c.image]) : []);
     this.cursor = Math.max(0, Math.min(this.cursor, this.cells.length - 1));
     this.body.style.cssText = `height: ${top + gap}px; --side: ${this.side}px; --gap: ${gap}px`;
     this.scroller.setAttribute("aria-rowcount", this.rows.length);
@@ -106,15 +106,15 @@ export class Grid {
   }
 
   makeRow(number) {
-    const { top, height, section, shown, first, pictures } = this.rows[number], row = make("div", { role: "row", "aria-rowindex": number + 1 });
+    const { top, height, section, shown, first, images } = this.rows[number], row = make("div", { role: "row", "aria-rowindex": number + 1 });
     row.style.cssText = `transform: translateY(${top}px); height: ${height}px`;
     if (section) {
       row.className = "heading";
       row.append(make("div", { role: "rowheader" }, ...this.draw.heading(section, shown)));
     }
-    pictures?.forEach((picture, i) => row.append(make("div", {
-      role: "gridcell", className: "tile", id: `cell-${first + i}`, "data-cell": first + i, draggable: true, title: picture.name,
-    }, ...this.draw.tile(picture))));
+    images?.forEach((image, i) => row.append(make("div", {
+      role: "gridcell", className: "tile", id: `cell-${first + i}`, "data-cell": first + i, draggable: true, title: image.name,
+    }, ...this.draw.tile(image))));
     for (const b of row.querySelectorAll("button")) b.tabIndex = -1; // each has its key
     return row;
   }
@@ -124,33 +124,33 @@ export class Grid {
     this.scroller.removeAttribute("aria-activedescendant");
     for (const tile of this.body.querySelectorAll(".tile")) {
       const at = Number(tile.dataset.cell);
-      tile.setAttribute("aria-selected", this.selected.has(idOf(this.cells[at].picture)));
+      tile.setAttribute("aria-selected", this.selected.has(idOf(this.cells[at].image)));
       if (tile.classList.toggle("cursor", at === this.cursor)) this.scroller.setAttribute("aria-activedescendant", tile.id);
     }
     this.changed();
   }
 
-  // inSight returns the pictures of which the user sees at least three quarters.
+  // inSight returns the images of which the user sees at least three quarters.
   inSight() {
     const { scrollTop, clientHeight } = this.scroller, most = 0.75 * this.height;
-    return this.between(scrollTop + most, scrollTop + clientHeight - most).flatMap((number) => this.rows[number].pictures ?? []);
+    return this.between(scrollTop + most, scrollTop + clientHeight - most).flatMap((number) => this.rows[number].images ?? []);
   }
 
-  // chosen returns the selected pictures, or else the one under a visible cursor.
+  // chosen returns the selected images, or else the one under a visible cursor.
   chosen() {
     if (this.selected.size) return [...this.selected.values()];
-    return this.scroller.classList.contains("keyboard") && this.cells.length ? [this.cells[this.cursor].picture] : [];
+    return this.scroller.classList.contains("keyboard") && this.cells.length ? [this.cells[this.cursor].image] : [];
   }
 
-  // select adds pictures to the selection, or takes them out.
-  select(pictures, on = true) {
-    for (const picture of pictures) if (on) this.selected.set(idOf(picture), picture); else this.selected.delete(idOf(picture));
+  // select adds images to the selection, or takes them out.
+  select(images, on = true) {
+    for (const image of images) if (on) this.selected.set(idOf(image), image); else this.selected.delete(idOf(image));
     this.mark();
   }
 
   clear() { this.select([...this.selected.values()], false); }
 
-  toggle(pictures) { this.select(pictures, !pictures.every((picture) => this.selected.has(idOf(picture)))); }
+  toggle(images) { this.select(images, !images.every((image) => this.selected.has(idOf(image)))); }
 
   cellOf(event) { return this.cells[event.target.closest?.(".tile")?.dataset.cell]; }
 
@@ -163,7 +163,7 @@ export class Grid {
     if (!this.cells.length) return;
     this.cursor = Math.max(0, Math.min(at, this.cells.length - 1));
     if (!extend) this.anchor = this.cursor;
-    const range = this.cells.slice(Math.min(this.anchor, this.cursor), Math.max(this.anchor, this.cursor) + 1).map((c) => c.picture);
+    const range = this.cells.slice(Math.min(this.anchor, this.cursor), Math.max(this.anchor, this.cursor) + 1).map((c) => c.image);
     if (toggle && !extend) this.toggle(range); else this.select(extend ? range : []);
   }
 
@@ -174,12 +174,12 @@ export class Grid {
     this.render();
   }
 
-  // below returns the cell that is so many rows of pictures further down.
+  // below returns the cell that is so many rows of images further down.
   below(rows) {
     const from = this.cells[this.cursor].row;
     let to = from;
-    for (let at = from, left = Math.abs(rows); left && this.rows[at += Math.sign(rows)];) if (this.rows[at].pictures) { to = at; left--; }
-    return this.rows[to].first + Math.min(this.cursor - this.rows[from].first, this.rows[to].pictures.length - 1);
+    for (let at = from, left = Math.abs(rows); left && this.rows[at += Math.sign(rows)];) if (this.rows[at].images) { to = at; left--; }
+    return this.rows[to].first + Math.min(this.cursor - this.rows[from].first, this.rows[to].images.length - 1);
   }
 
   // press handles the keys that move and select, and says whether it was one of these.

@@ -59,7 +59,7 @@ function recall(classes) {
 
 const lists = { mistakes: { section: "wrong" }, suspects: { section: "doubtful", trained: "1" } };
 
-// more shows further pictures of a list.
+// more shows further images of a list.
 async function more(id) {
   const list = lists[id], { number, from } = list, page = from ? 24 : 12;
   const { mistakes, total } = await ask(`/mistakes/${number}`, { from, count: page, trained: list.trained ?? "" });

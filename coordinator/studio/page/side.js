@@ -2,7 +2,7 @@
 
 import { get, make, say, whole } from "/dash/dom.js";
 import { choice, question } from "/studio/ask.js";
-import { boards, change, open, query, takesPictures } from "/studio/board.js";
+import { boards, change, open, query, takesImages } from "/studio/board.js";
 import { shoot } from "/studio/camera.js";
 import { act, refresh, state, unsorted, watch } from "/studio/state.js";
 import { bring, droppable } from "/studio/upload.js";
@@ -24,7 +24,7 @@ function drawBoards({ album }) {
   const shown = query.show, found = ["next", "wrong", "duplicates", "odd"].filter((show) => album.findings[show] || show === shown);
   redraw(get("boards"), [shown, album.pictures, album.unsorted, album.findings], () => {
     const inbox = entry("unsorted", "Unsorted", album.unsorted, undefined, shown === "groups" || shown === "guesses");
-    takesPictures(inbox, unsorted);
+    takesImages(inbox, unsorted);
     droppable(inbox, (files) => add(files, unsorted));
     return [
       make("li", {}, entry("all", boards.all.title, album.pictures, { show: "all" }, shown === "all")), make("li", {}, inbox),
@@ -41,7 +41,7 @@ function drawClasses({ classes, album }) {
     const more = make("small", { text: guesses.size ? `+${whole(guesses.get(name) ?? 0)}` : "", title: "Unsorted images that look like it" });
     const b = entry(`class ${name}`, name, counts.get(name), { show: "class", class: name }, query.class === name, more);
     b.prepend(make("kbd", { text: i < 10 ? String((i + 1) % 10) : "" }));
-    takesPictures(b, name);
+    takesImages(b, name);
     droppable(b, (files) => add(files, name));
     return make("li", {}, b);
   }));
@@ -129,8 +129,8 @@ get("rename").addEventListener("click", async () => {
   open({ show: "class", class: await change("/classes/rename", { class: from, name }) ?? from });
 });
 get("remove-class").addEventListener("click", async () => {
-  const name = query.class, pictures = state.classes.find((c) => c.name === name).pictures;
-  const answer = !pictures ? "all" : await choice(`Remove ${name}?`, `It has ${count(pictures, "image")}.`, { keep: "Keep them as unsorted", all: "Remove them too" });
+  const name = query.class, images = state.classes.find((c) => c.name === name).pictures;
+  const answer = !images ? "all" : await choice(`Remove ${name}?`, `It has ${count(images, "image")}.`, { keep: "Keep them as unsorted", all: "Remove them too" });
   if (!answer) return;
   await (answer === "all" ? change("/classes/remove", { class: name }) : change("/classes/rename", { class: name, name: unsorted }));
 });

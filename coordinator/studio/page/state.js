@@ -3,7 +3,7 @@
 import { ask, tell } from "/studio/api.js";
 import { toast } from "/studio/widgets.js";
 
-export const unsorted = "unlabelled"; // the folder of pictures without a label
+export const unsorted = "unlabelled"; // the folder of images without a label
 export const isUnsorted = (folder) => /^unlabell?ed$/i.test(folder);
 
 export let state = null;

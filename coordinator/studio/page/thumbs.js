@@ -3,12 +3,12 @@
 import { make } from "/dash/dom.js";
 import { load } from "/studio/api.js";
 
-const atOnce = 4; // of a browser's six connections, so that labels never wait for pictures
+const atOnce = 4; // of a browser's six connections, so that labels never wait for images
 const mostKept = 1500;
-const kept = new Map(); // object URLs by a picture's stamp, the oldest first
+const kept = new Map(); // object URLs by an image's stamp, the oldest first
 let waiting = [], busy = 0;
 
-const keyOf = (picture) => picture.stamp ?? `${picture.class}/${picture.name}`;
+const keyOf = (image) => image.stamp ?? `${image.class}/${image.name}`;
 
 function keep(key, url) {
   kept.delete(key);
@@ -25,10 +25,10 @@ async function work() {
   busy++;
   await new Promise(requestAnimationFrame); // by then the new images are on the page
   while ((waiting = waiting.filter(({ img }) => img.isConnected)).length) {
-    const { img, picture } = waiting.shift();
+    const { img, image } = waiting.shift();
     try {
-      const answer = await load("/thumbnail", { class: picture.class, name: picture.name });
-      img.src = keep(keyOf(picture), URL.createObjectURL(await answer.blob()));
+      const answer = await load("/thumbnail", { class: image.class, name: image.name });
+      img.src = keep(keyOf(image), URL.createObjectURL(await answer.blob()));
     } catch (error) {
       img.parentElement?.setAttribute("title", error.message);
     }
@@ -36,13 +36,13 @@ async function work() {
   busy--;
 }
 
-// thumb is an image of a picture.
-export function thumb(picture, alt = "") {
-  const img = make("img", { alt }), url = picture.stamp && kept.get(picture.stamp);
+// thumb returns an img element with a thumbnail.
+export function thumb(image, alt = "") {
+  const img = make("img", { alt }), url = image.stamp && kept.get(image.stamp);
   if (url) {
-    img.src = keep(picture.stamp, url);
+    img.src = keep(image.stamp, url);
   } else {
-    waiting.push({ img, picture });
+    waiting.push({ img, image });
     if (busy < atOnce) work();
   }
   return img;

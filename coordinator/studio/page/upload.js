@@ -102,7 +102,7 @@ async function some(files, report) {
   await Promise.all(Array.from({ length: atOnce }, work));
 }
 
-// plan says what becomes of files. Folders may be classes, or just the days on which the pictures were taken, so the user is asked. null: cancelled.
+// plan says what becomes of files. Folders may be classes, or just the days on which the images were taken, so the user is asked. null: cancelled.
 async function plan(paths, to) {
   const planned = await tell("/plan", { paths, class: to });
   const classes = [...new Set(planned.map((p) => p.class))].filter((name) => name && name !== unsorted);
@@ -197,7 +197,7 @@ class Report {
   }
 }
 
-// notice is a box above the pictures, which the user can close.
+// notice is a box above the images, which the user can close.
 function notice(...children) {
   const box = make("div", { className: "report" }, ...children);
   box.append(button("×", () => box.remove(), { className: "plain icon", "aria-label": "Close" }));

@@ -1,4 +1,4 @@
-// The view Use: try the student with a picture or the camera, and export it.
+// The view Use: try the student with an image or the camera, and export it.
 
 import { bytes, fill, get, make, say } from "/dash/dom.js";
 import { ask, load, post } from "/studio/api.js";
@@ -11,7 +11,7 @@ import { percent } from "/studio/words.js";
 
 let endCamera = null, tried = null, explanation = null;
 
-// drawHeat darkens the picture where the student has not looked, and warms it where it has.
+// drawHeat darkens the image where the student has not looked, and warms it where it has.
 function drawHeat() {
   const canvas = get("heat");
   canvas.hidden = !explanation || !get("show-heat").checked;
@@ -40,7 +40,7 @@ function answer(a) {
 
 const fail = (error) => fill(get("answer"), [make("p", { className: "error", text: error.message })]);
 
-// stage shows the picture, the camera, or for "" neither.
+// stage shows the image, the camera, or for "" neither.
 function stage(shown) {
   for (const id of ["seen", "live"]) get(id).hidden = id !== shown;
   get("try-hint").hidden = get("drop-try").classList.toggle("full", Boolean(shown));

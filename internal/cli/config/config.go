@@ -3,6 +3,7 @@ package config
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/spf13/viper"
@@ -45,7 +46,7 @@ func Apply(cmd *cobra.Command) error {
 	}
 	faults := file.unknown(cmd.Root())
 	cmd.Flags().VisitAll(func(f *pflag.Flag) {
-		if f.Changed || builtin(f.Name) || f.Name == flagConfig {
+		if f.Changed || slices.ContainsFunc(f.Annotations[otherName], cmd.Flags().Changed) || builtin(f.Name) || f.Name == flagConfig {
 			return
 		}
 		if err := fill(cmd, f, settings, file); err != nil {
@@ -54,6 +55,16 @@ func Apply(cmd *cobra.Command) error {
 	})
 	return errors.Join(faults...)
 }
+
+// Alias gives a flag a second name, such as its former one. Setting either name counts as setting both.
+func Alias(flags *pflag.FlagSet, alias, name string) {
+	flags.Var(flags.Lookup(name).Value, alias, "alias of --"+name)
+	flags.Lookup(name).Annotations = map[string][]string{otherName: {alias}}
+	flags.Lookup(alias).Annotations = map[string][]string{otherName: {name}}
+}
+
+// otherName is the annotation that links a flag and its alias.
+const otherName = "other name"
 
 // builtin says whether a flag is cobra's own.
 func builtin(flag string) bool { return flag == "help" || flag == "version" }

@@ -19,8 +19,8 @@ import (
 	"pupil/internal/base/disk"
 )
 
-// ErrPicture says that the program cannot read one image. Test for it with errors.Is.
-var ErrPicture = errors.New("the image cannot be converted")
+// ErrImage says that the program cannot read one image. Test for it with errors.Is.
+var ErrImage = errors.New("the image cannot be converted")
 
 // slowest is the longest that a program may take for one image: those of phones take a second.
 const slowest = 2 * time.Minute
@@ -83,7 +83,7 @@ func Ending(converted []byte) string {
 }
 
 // Convert returns a HEIC or AVIF image as JPEG, and one with an alpha channel as PNG. It returns other data as they are, and all where there
-// is no program. Errors that are about this image alone wrap ErrPicture.
+// is no program. Errors that are about this image alone wrap ErrImage.
 func Convert(ctx context.Context, data []byte) (_ []byte, err error) {
 	if !filetype.Phone(data) {
 		return data, nil
@@ -99,7 +99,7 @@ func Convert(ctx context.Context, data []byte) (_ []byte, err error) {
 	}
 	if p.width*p.height > uint64(most) {
 		return nil, fmt.Errorf("%w: %w: %d x %d pixels; the limit is %d million: make it smaller",
-			ErrPicture, augment.ErrTooLarge, p.width, p.height, most/1_000_000)
+			ErrImage, augment.ErrTooLarge, p.width, p.height, most/1_000_000)
 	}
 	folder, remove, err := disk.WorkFolder(os.TempDir())
 	if err != nil {
@@ -119,7 +119,7 @@ func Convert(ctx context.Context, data []byte) (_ []byte, err error) {
 	}
 	made, err := result(folder, output)
 	if err != nil {
-		return nil, fmt.Errorf("%w: %s says %q (%w)", ErrPicture, c.program, lastLine(said), errors.Join(failure, err))
+		return nil, fmt.Errorf("%w: %s says %q (%w)", ErrImage, c.program, lastLine(said), errors.Join(failure, err))
 	}
 	switch {
 	case !c.upright:

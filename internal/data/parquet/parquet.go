@@ -23,11 +23,11 @@ func Is(head []byte) bool { return bytes.HasPrefix(head, []byte("PAR1\x15")) }
 
 // Row is a row of a file. It is valid until the next one.
 type Row struct {
-	Header  []string // the paths of the columns that are not binary, with dots
-	Cells   []string // by column; a list is JSON, and a ClassLabel is its name
-	Labels  []string // the columns of type ClassLabel, except lists
-	Picture []byte   // nil for none
-	Name    string   // of the image's file; may be ""
+	Header []string // the paths of the columns that are not binary, with dots
+	Cells  []string // by column; a list is JSON, and a ClassLabel is its name
+	Labels []string // the columns of type ClassLabel, except lists
+	Image  []byte   // nil for none
+	Name   string   // of the image's file; may be ""
 }
 
 // column says what becomes of the values of a leaf column.
@@ -152,7 +152,7 @@ func readGroup(group parquet.RowGroup, columns []column, header []string, use fu
 		buffer[0].Range(func(i int, values []parquet.Value) bool {
 			switch c := columns[i]; {
 			case c.image && !values[0].IsNull():
-				row.Picture = values[0].ByteArray()
+				row.Image = values[0].ByteArray()
 			case c.name:
 				row.Name = c.text(values)
 				fallthrough

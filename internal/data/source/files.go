@@ -198,9 +198,9 @@ type File struct {
 
 // Listing is what is below a place.
 type Listing struct {
-	Pictures []File         // sorted by the elements of their paths
-	Refused  []Refusal      // what cannot be followed or listed
-	Others   map[string]int // how many files are no images, by ending
+	Images  []File         // sorted by the elements of their paths
+	Refused []Refusal      // what cannot be followed or listed
+	Others  map[string]int // how many files are no images, by ending
 }
 
 // List finds the images below a path or URL, whatever they are called.
@@ -215,7 +215,7 @@ func List(ctx context.Context, place string) (*Listing, error) {
 	}
 	out := &Listing{Refused: c.source.Refused, Others: c.source.Others}
 	for _, name := range c.raw {
-		out.Pictures = append(out.Pictures, File{name, converted(shown(t, name))})
+		out.Images = append(out.Images, File{name, converted(shown(t, name))})
 	}
 	return out, nil
 }

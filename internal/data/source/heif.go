@@ -50,7 +50,7 @@ func converted(read func(context.Context) ([]byte, error)) func(context.Context)
 		if err != nil {
 			return nil, err
 		}
-		if data, err = heif.Convert(ctx, data); errors.Is(err, heif.ErrPicture) {
+		if data, err = heif.Convert(ctx, data); errors.Is(err, heif.ErrImage) {
 			err = fmt.Errorf("%w: %w", ErrImage, err)
 		}
 		return data, err

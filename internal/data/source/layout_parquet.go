@@ -116,18 +116,18 @@ func (x *extraction) read(ctx context.Context, u *unpacked, name, split, column 
 	return parquet.Read(&window{ctx: ctx, tree: u, name: name, size: size, listed: true}, size, column, func(row parquet.Row) error {
 		image := fmt.Sprintf("%s/%06d%s", name, n, imageSuffix(row))
 		n++
-		if len(row.Picture) == 0 {
+		if len(row.Image) == 0 {
 			x.whole.Refused = append(x.whole.Refused, Refusal{u.origin(image), "its row has no image"})
 			return ctx.Err()
 		}
-		offset, length := x.size, int64(len(row.Picture))
-		if _, err := x.file.Write(row.Picture); err != nil {
+		offset, length := x.size, int64(len(row.Image))
+		if _, err := x.file.Write(row.Image); err != nil {
 			return fmt.Errorf("unpack it (set TMPDIR to use another folder): %w", err)
 		}
 		x.size += length
 		x.files[image] = member{size: length, open: x.section(offset, length)}
 		x.at, x.paths, x.splits = append(x.at, len(x.paths)), append(x.paths, image), append(x.splits, split)
-		x.stamps = append(x.stamps, fmt.Sprint(length, crc32.ChecksumIEEE(row.Picture)))
+		x.stamps = append(x.stamps, fmt.Sprint(length, crc32.ChecksumIEEE(row.Image)))
 		for i, text := range row.Cells {
 			if text != row.Name || text == "" {
 				x.table.Set(row.Header[i], text)
@@ -154,7 +154,7 @@ func imageSuffix(row parquet.Row) string {
 	switch name := path.Base(strings.ReplaceAll(row.Name, `\`, "/")); {
 	case isImage(name) && len(name) <= longest:
 		return "-" + name
-	case bytes.HasPrefix(row.Picture, []byte("\x89PNG")):
+	case bytes.HasPrefix(row.Image, []byte("\x89PNG")):
 		return ".png"
 	}
 	return ".jpg" // images are recognised by their content

@@ -73,7 +73,7 @@ func fromSidecars(ctx context.Context, c *contents, o Options) (*Source, error) 
 		if 2*len(classes) < len(c.paths) || place >= certain && !repeated(classes) {
 			continue
 		}
-		c.source.Layout = "classes in a " + classEndings[place] + " file for each picture"
+		c.source.Layout = "classes in a " + classEndings[place] + " file for each image"
 		c.used(classEndings[place], len(classes))
 		return c.source, c.classify(o, func(i int) (string, string) {
 			return classes[sidecarKey(c.raw[c.at[i]])], "no " + classEndings[place] + " file has its class"

@@ -40,7 +40,7 @@ func understood(t *testing.T, place string, o source.Options) (classes, said str
 		counts, names := make([]int, len(s.Classes)+1), map[string]bool{}
 		for i, name := range imageNames(s, s.Images) {
 			if counts[s.Images[i].Label+1]++; names[name] || !bytes.HasPrefix(read(t, s.Images[i]), []byte("\x89PNG")) {
-				t.Errorf("%s is there twice, or is no picture", name)
+				t.Errorf("%s is there twice, or is no image", name)
 			}
 			names[name] = true
 		}
@@ -147,7 +147,7 @@ var downloads = map[string]struct {
 		files{"val/val_annotations.txt": "1.png\tcat\n2.png\tcat\n3.png\tdog\n4.png\tdog"},
 		"", "train " + pets + "; val " + pets, "",
 	},
-	"a file for each picture": {"{1,2,3,4}", files{"1.txt": "cat", "2.txt": "cat", "3.txt": "dog\n", "4.txt": "dog"}, "", pets, ".txt file"},
+	"a file for each image": {"{1,2,3,4}", files{"1.txt": "cat", "2.txt": "cat", "3.txt": "dog\n", "4.txt": "dog"}, "", pets, ".txt file"},
 
 	"YOLO":              {"{train,valid}/images/{cat,dog}_{1,2}", files{"train/labels/cat_1.txt": box}, "", "error", "crop the objects"},
 	"YOLO, other way":   {"images/{train,val}/1", files{"labels/train/1.txt": box}, "", "error", "crop the objects"},

@@ -27,6 +27,8 @@ var phrases = []struct {
 	{regexp.MustCompile(`(?i)\btakes? (it |them )?along\b`), "take it along", "export, or include"},
 	{regexp.MustCompile(`(?i)\bgood to \d`), "good to 2 points", "± 2 points"},
 	{regexp.MustCompile(`(?i)\bsurest\b`), "its surest mistakes", "most confident"},
+	// Only as a word of a sentence: folders, routes and JSON fields keep their names.
+	{regexp.MustCompile(`(?i) pictures?\b|\bpictures? `), "12 pictures", "image"},
 }
 
 // TestWording keeps the phrases out of the programs' string literals and out of Markdown. Tests may quote the messages of older releases.
@@ -37,6 +39,7 @@ func TestWording(t *testing.T) {
 		}
 	}
 	check := func(file, text string) {
+		text = strings.ReplaceAll(text, "the whole picture, both sides", "") // stored in exported files
 		for _, p := range phrases {
 			for _, found := range p.pattern.FindAllString(text, -1) {
 				t.Errorf("%s: replace %q with: %s", file, found, p.instead)

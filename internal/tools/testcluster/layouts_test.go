@@ -99,7 +99,7 @@ func TestEveryCommandReadsEveryLayout(t *testing.T) {
 			try(fmt.Sprint("of ", labelled, " images whose identity"), b.Worker, "identify", model, place, "--gallery", out+"gallery")
 			try(fmt.Sprint("of ", labelled, " images whose class"), b.Worker, "classify", model, place)
 			try(fmt.Sprintf(`"images":%d,`, labelled+c.unlabelled), b.Worker, "extract", model, place, "--out", out+"features.csv", "--json")
-			try(fmt.Sprintf(`"measured":%d`, labelled), b.Worker, "export", model, "--pictures", place, "--out", out+"model.onnx", "--json")
+			try(fmt.Sprintf(`"measured":%d`, labelled), b.Worker, "export", model, "--images", place, "--out", out+"model.onnx", "--json")
 			try(fmt.Sprintf(`"train":8,"test":%d`, tested), b.Worker, "eval", model, "--train", place, "--test", place, "--corruptions=false", "--json")
 			if place == "packed" || place == "table" { // init takes seconds to time its student
 				try("labelled 2 unlabelled images", b.Coordinator, "init", place, out+"job", "--teacher", model, "--start-from", "none", "--minutes", "0.1")

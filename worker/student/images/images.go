@@ -36,7 +36,7 @@ type Item struct {
 }
 
 // Read returns the encoded bytes, which the caller must not change: of a HEIC or AVIF those of a JPEG or PNG. It may be called from any
-// goroutine. ErrBytes, bounded.ErrHead and heif.ErrPicture are about this image alone.
+// goroutine. ErrBytes, bounded.ErrHead and heif.ErrImage are about this image alone.
 func (i Item) Read(ctx context.Context) ([]byte, error) {
 	data, err := i.read(ctx)
 	if err != nil {
