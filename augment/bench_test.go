@@ -1,15 +1,13 @@
 package augment_test
 
 import (
-	"bytes"
 	"image"
 	"image/color"
-	"image/jpeg"
-	"syscall"
 	"testing"
 
 	"pupil/augment"
 	"pupil/internal/base/random"
+	"pupil/internal/base/system"
 	"pupil/internal/tools/testfile"
 )
 
@@ -38,11 +36,7 @@ func smooth(width, height int, grey bool) image.Image {
 
 func encodeJPEG(tb testing.TB, m image.Image) []byte {
 	tb.Helper()
-	var b bytes.Buffer
-	if err := jpeg.Encode(&b, m, &jpeg.Options{Quality: 90}); err != nil {
-		tb.Fatal(err)
-	}
-	return b.Bytes()
+	return testfile.JPEG(tb, m, 90)
 }
 
 // weak and strong are views as a job has them.
@@ -81,16 +75,6 @@ func decode(tb testing.TB, data []byte, channels int) *augment.Image {
 	return img
 }
 
-// cpu is the processor time of this process so far, in nanoseconds.
-func cpu(tb testing.TB) float64 {
-	tb.Helper()
-	var u syscall.Rusage
-	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &u); err != nil {
-		tb.Fatal(err)
-	}
-	return float64(u.Utime.Nano() + u.Stime.Nano())
-}
-
 // Decoding and both views of testdata/photo.jpg, as testdata/bench_torchvision.py has torchvision make them. cpu-ns/op
 // is processor time, with that of the garbage collector.
 func BenchmarkTwoViews(b *testing.B) {
@@ -104,7 +88,7 @@ func BenchmarkTwoViews(b *testing.B) {
 	x, y := make([]float32, v.Teacher().Len()), make([]float32, v.Student().Len())
 	b.SetBytes(int64(len(data)))
 	b.ReportAllocs()
-	before := cpu(b)
+	before := 1e9 * system.ProcessorSeconds()
 	for i := uint64(0); b.Loop(); i++ {
 		img, err := augment.DecodeOver(data, 3, v.Background())
 		if err != nil {
@@ -112,5 +96,5 @@ func BenchmarkTwoViews(b *testing.B) {
 		}
 		v.Apply(x, y, img, augment.Key{Seed: 1, Sample: i})
 	}
-	b.ReportMetric((cpu(b)-before)/float64(b.N), "cpu-ns/op")
+	b.ReportMetric((1e9*system.ProcessorSeconds()-before)/float64(b.N), "cpu-ns/op")
 }

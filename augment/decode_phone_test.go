@@ -8,11 +8,11 @@ import (
 	"image"
 	"image/color"
 	"image/draw"
-	"image/jpeg"
 	"runtime"
 	"testing"
 
 	"pupil/augment"
+	"pupil/internal/tools/testfile"
 )
 
 // TestPhotographsOfPhones: 108 and 200 megapixels come out smaller, upright, in the right colours, and with little memory.
@@ -64,11 +64,7 @@ func plainJPEG(t *testing.T, width, height int, c color.Color) []byte {
 	t.Helper()
 	m := image.NewRGBA(image.Rect(0, 0, 16, 16))
 	draw.Draw(m, m.Rect, image.NewUniform(c), image.Point{}, draw.Src)
-	var b bytes.Buffer
-	if err := jpeg.Encode(&b, m, nil); err != nil {
-		t.Fatal(err)
-	}
-	data := b.Bytes()
+	data := testfile.JPEG(t, m, 75)
 	sof, sos := bytes.Index(data, []byte{0xff, 0xc0}), bytes.Index(data, []byte{0xff, 0xda})
 	binary.BigEndian.PutUint16(data[sof+5:], uint16(height))
 	binary.BigEndian.PutUint16(data[sof+7:], uint16(width))

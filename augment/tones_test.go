@@ -1,15 +1,14 @@
 package augment_test
 
 import (
-	"bytes"
 	"image"
 	"image/color"
-	"image/png"
 	"slices"
 	"testing"
 
 	"pupil/augment"
 	"pupil/augment/tiff"
+	"pupil/internal/tools/testfile"
 )
 
 // stripes is a PNG of 16 bits with upright stripes of these values, each so many pixels wide and high.
@@ -19,11 +18,7 @@ func stripes(t *testing.T, side int, values ...uint16) []byte {
 		x := i % m.Rect.Dx()
 		m.SetGray16(x, i/m.Rect.Dx(), color.Gray16{values[x/side]})
 	}
-	var b bytes.Buffer
-	if err := png.Encode(&b, m); err != nil {
-		t.Fatal(err)
-	}
-	return b.Bytes()
+	return testfile.PNG(t, m)
 }
 
 func toned(t *testing.T, data []byte, tones augment.Tones) []uint8 {

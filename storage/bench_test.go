@@ -1,12 +1,10 @@
 package storage_test
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"image"
-	"image/jpeg"
 	"io"
 	"net/url"
 	"path/filepath"
@@ -20,6 +18,7 @@ import (
 	"github.com/minio/minio-go/v7/pkg/credentials"
 
 	"pupil/internal/base/random"
+	"pupil/internal/tools/testbucket"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/teststore"
 	"pupil/storage"
@@ -75,12 +74,8 @@ func photographs(b *testing.B, count int) string {
 		for p := range m.Pix {
 			m.Pix[p] = byte(p/256*i>>3) + byte(p*7)
 		}
-		var buffer bytes.Buffer
-		if err := jpeg.Encode(&buffer, m, nil); err != nil {
-			b.Fatal(err)
-		}
 		path := filepath.Join(root, fmt.Sprint(i%4), fmt.Sprintf("%d.jpg", i))
-		testfile.Write(b, path, buffer.Bytes())
+		testfile.Write(b, path, testfile.JPEG(b, m, 75))
 	}
 	return root
 }
@@ -104,9 +99,7 @@ func BenchmarkImport(b *testing.B) {
 func BenchmarkGet(b *testing.B) {
 	client, bucket, ours := plain(b, teststore.MinIO)
 	const size = 64 << 20
-	if err := storage.WriteAll(b.Context(), ours, "large", noise(size, 1)); err != nil {
-		b.Fatal(err)
-	}
+	testbucket.Write(b, ours, "large", noise(size, 1))
 	b.Run("by=minio-go", func(b *testing.B) {
 		b.SetBytes(size)
 		for b.Loop() {

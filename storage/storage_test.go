@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"pupil/internal/tools/testbucket"
 	"pupil/storage"
 	"pupil/storage/mem"
 )
@@ -40,9 +41,7 @@ func TestPrefixKeepsBucketsApart(t *testing.T) {
 	b := mem.New()
 	one, two := storage.Prefix(b, "runs/one"), storage.Prefix(storage.Prefix(b, "runs"), "two")
 	for name, part := range map[string]storage.Bucket{"one": one, "two": two} {
-		if err := storage.WriteAll(t.Context(), part, "k", []byte(name)); err != nil {
-			t.Fatal(err)
-		}
+		testbucket.Write(t, part, "k", []byte(name))
 	}
 	if data, err := storage.ReadAll(t.Context(), b, "runs/two/k", 10); err != nil || string(data) != "two" {
 		t.Errorf("runs/two/k = %q, %v", data, err)
@@ -67,9 +66,7 @@ func TestPrefixKeepsBucketsApart(t *testing.T) {
 
 func TestReadAllRefusesMoreThanTheLimit(t *testing.T) {
 	b := mem.New()
-	if err := storage.WriteAll(t.Context(), b, "k", []byte("12345")); err != nil {
-		t.Fatal(err)
-	}
+	testbucket.Write(t, b, "k", []byte("12345"))
 	if data, err := storage.ReadAll(t.Context(), b, "k", 5); err != nil || len(data) != 5 {
 		t.Errorf("at the limit: %d bytes, %v", len(data), err)
 	}
@@ -110,14 +107,10 @@ func ExamplePrefix() {
 func TestCopyGoesOn(t *testing.T) {
 	from, to := mem.New(), mem.New()
 	for key, text := range map[string]string{"a/1": "one", "a/2": "three", "b": "other"} {
-		if err := storage.WriteAll(t.Context(), from, key, []byte(text)); err != nil {
-			t.Fatal(err)
-		}
+		testbucket.Write(t, from, key, []byte(text))
 	}
 	for key, text := range map[string]string{"a/1": "ONE", "a/2": "th"} { // the first is there, the second is an older one
-		if err := storage.WriteAll(t.Context(), to, key, []byte(text)); err != nil {
-			t.Fatal(err)
-		}
+		testbucket.Write(t, to, key, []byte(text))
 	}
 	var told []int64
 	if err := storage.Copy(t.Context(), from, to, "a/", func(done, total int64) { told = append(told, done, total) }); err != nil {

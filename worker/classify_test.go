@@ -3,7 +3,6 @@ package main
 import (
 	"encoding/json"
 	"fmt"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -23,11 +22,7 @@ type classified struct {
 // copied is a folder with the example's teacher, to write next to it.
 func copied(t testing.TB) string {
 	t.Helper()
-	to := t.TempDir()
-	if err := os.CopyFS(to, os.DirFS(teacher)); err != nil {
-		t.Fatal(err)
-	}
-	return to
+	return testfile.Copy(t, t.TempDir(), teacher)
 }
 
 // corners are images of two classes: a square at the top left, or at the bottom right.

@@ -5,7 +5,6 @@ import (
 	"encoding/binary"
 	"hash/crc32"
 	"image"
-	"image/png"
 	"io"
 	"math"
 	"path/filepath"
@@ -42,12 +41,8 @@ func enormous() []byte {
 
 // What is wrong use, by flags or by the files that they name, ends with 2; what fails on the way, with 1.
 func TestExitCodes(t *testing.T) {
-	var point bytes.Buffer
-	if err := png.Encode(&point, image.NewGray(image.Rect(0, 0, 1, 1))); err != nil {
-		t.Fatal(err)
-	}
 	files := album(t, map[string][]byte{
-		"text.png": []byte("no image"), "cut.png": square(t, 1)[:60], "point.png": point.Bytes(), "huge.png": enormous(),
+		"text.png": []byte("no image"), "cut.png": square(t, 1)[:60], "point.png": testfile.PNG(t, image.NewGray(image.Rect(0, 0, 1, 1))), "huge.png": enormous(),
 		"good.png": square(t, 2), "empty/.keep": nil,
 	})
 	file := func(name string) string { return filepath.Join(files, name) }

@@ -34,11 +34,7 @@ func TestExplainUpright(t *testing.T) {
 	photo := func(width, height int, bright image.Rectangle, exif string) []byte {
 		img := image.NewGray(image.Rect(0, 0, width, height))
 		draw.Draw(img, bright, image.White, image.Point{}, draw.Src)
-		var b bytes.Buffer
-		if err := jpeg.Encode(&b, img, nil); err != nil {
-			t.Fatal(err)
-		}
-		return slices.Insert(b.Bytes(), 2, []byte(exif)...)
+		return slices.Insert(testfile.JPEG(t, img, 75), 2, []byte(exif)...)
 	}
 	const turnRight = "\xff\xe1\x00\x22Exif\x00\x00MM\x00*\x00\x00\x00\x08\x00\x01\x01\x12\x00\x03\x00\x00\x00\x01\x00\x06\x00\x00\x00\x00\x00\x00"
 	all := explanations(t, teacher, "--explain", t.TempDir(), album(t, map[string][]byte{

@@ -43,11 +43,7 @@ func classifiesAll(t *testing.T, model, photos string) {
 
 func copyOfTeacher(t *testing.T) string {
 	t.Helper()
-	folder := filepath.Join(t.TempDir(), "source")
-	if err := os.CopyFS(folder, os.DirFS(teacher)); err != nil {
-		t.Fatal(err)
-	}
-	return folder
+	return testfile.Copy(t, filepath.Join(t.TempDir(), "source"), teacher)
 }
 
 func TestFitHeadLeavesAModel(t *testing.T) {

@@ -13,6 +13,7 @@ import (
 
 	"pupil/coordinator/job"
 	"pupil/coordinator/wire"
+	"pupil/internal/tools/testbucket"
 	"pupil/internal/tools/testfile"
 	"pupil/storage"
 	"pupil/storage/dataset"
@@ -177,9 +178,7 @@ func TestAnswersAreKept(t *testing.T) {
 	flipped := slices.Clone(data)
 	flipped[len(data)-1] ^= 1
 	for _, damaged := range [][]byte{flipped, data[:100]} {
-		if err := storage.WriteAll(t.Context(), run, student.AnswersFile, damaged); err != nil {
-			t.Fatal(err)
-		}
+		testbucket.Write(t, run, student.AnswersFile, damaged)
 		if again, computed := answers(); !computed || !slices.Equal(again.Probabilities, first.Probabilities) {
 			t.Errorf("damaged: computed %v, or other answers", computed)
 		}

@@ -141,9 +141,7 @@ func TestStrangers(t *testing.T) {
 func TestWhatTheStudentSaw(t *testing.T) {
 	people := clothes(t, 0, 4, "Trouser", "Sneaker")
 	model, fresh, moved := trainedOn(t, people), clothes(t, 0, 4, "Bag", "Dress"), t.TempDir()
-	if err := os.CopyFS(moved, os.DirFS(model)); err != nil {
-		t.Fatal(err)
-	}
+	testfile.Copy(t, moved, model)
 	bag, dress := []string{filepath.Join(fresh, "Bag")}, []string{filepath.Join(fresh, "Dress")}
 	for name, c := range map[string]struct {
 		model    string

@@ -3,7 +3,6 @@ package main
 import (
 	"encoding/json"
 	"math"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -20,11 +19,7 @@ func reader(t *testing.T, kind string) string {
 	t.Helper()
 	m := testmodel.All(t)[kind]
 	m.Shapes["text_model.embeddings.position_embedding.weight"][0] = 32
-	folder := m.Write(t)
-	if err := os.CopyFS(folder, os.DirFS("../internal/models/tokenizer/testdata/"+kind)); err != nil {
-		t.Fatal(err)
-	}
-	return folder
+	return testfile.Copy(t, m.Write(t), "../internal/models/tokenizer/testdata/"+kind)
 }
 
 // probabilities are those of the classes for one image.

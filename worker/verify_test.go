@@ -1,7 +1,6 @@
 package main
 
 import (
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -17,9 +16,7 @@ func TestVerifyCommand(t *testing.T) {
 		t.Errorf("a folder of an older version: %v\n%s", err, text)
 	}
 	run := t.TempDir()
-	if err := os.CopyFS(filepath.Join(run, "student"), os.DirFS(teacher)); err != nil {
-		t.Fatal(err)
-	}
+	testfile.Copy(t, filepath.Join(run, "student"), teacher)
 	for name, content := range map[string]string{"run.json": `{}`, "summary.json": `{"weights_sha256": "00"}`} {
 		testfile.Write(t, filepath.Join(run, name), []byte(content))
 	}

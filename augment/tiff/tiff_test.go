@@ -8,12 +8,12 @@ import (
 	"image"
 	"image/color"
 	"image/draw"
-	"image/jpeg"
 	"strings"
 	"testing"
 
 	"pupil/augment"
 	"pupil/augment/tiff"
+	"pupil/internal/tools/testfile"
 )
 
 // tag is an entry of a file; its values are 32 bits each, those of bytes one.
@@ -111,11 +111,7 @@ func inTIFF(t testing.TB, c color.Color) (tables, scan []byte) {
 	t.Helper()
 	m := image.NewRGBA(image.Rect(0, 0, 2, 2))
 	draw.Draw(m, m.Rect, image.NewUniform(c), image.Point{}, draw.Src)
-	var b bytes.Buffer
-	if err := jpeg.Encode(&b, m, &jpeg.Options{Quality: 100}); err != nil {
-		t.Fatal(err)
-	}
-	data := b.Bytes()
+	data := testfile.JPEG(t, m, 100)
 	sof, dht := bytes.Index(data, []byte{0xff, 0xc0}), bytes.Index(data, []byte{0xff, 0xc4})
 	sos := bytes.Index(data, []byte{0xff, 0xda})
 	tables = append(append(bytes.Clone(data[:sof]), data[dht:sos]...), 0xff, 0xd9)

@@ -4,7 +4,6 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -21,9 +20,7 @@ import (
 func TestWeightsAreCopied(t *testing.T) {
 	const teacher = "../../deploy/examples/fashion-teacher"
 	run := t.TempDir()
-	if err := os.CopyFS(filepath.Join(run, wire.StudentFolder), os.DirFS(teacher)); err != nil {
-		t.Fatal(err)
-	}
+	testfile.Copy(t, filepath.Join(run, wire.StudentFolder), teacher)
 	testfile.Write(t, filepath.Join(run, wire.RecordName), testfile.Read(t, "../../internal/tools/testcluster/testdata/released/890fa17/run/"+wire.RecordName))
 	for address, want := range map[string]string{
 		teacher: "t", teacher + "/model.safetensors": "t/model.safetensors", filepath.Join(run, wire.StudentFolder): "t/student",

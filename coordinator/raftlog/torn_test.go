@@ -46,10 +46,7 @@ func TestTornRecord(t *testing.T) {
 	}
 	// The whole way, as a coordinator starts, for some of the cuts. Each start writes to the log, so it has a copy.
 	for cut := begin; cut <= end; cut += (end - begin) / 4 {
-		again := t.TempDir()
-		if err := os.CopyFS(again, os.DirFS(dir)); err != nil {
-			t.Fatal(err)
-		}
+		again := testfile.Copy(t, t.TempDir(), dir)
 		torn := bytes.Clone(whole)
 		clear(torn[cut:])
 		rewrite(t, segmentOf(t, again), torn[begin:end+64], int64(begin))

@@ -1,12 +1,10 @@
 package dataset
 
 import (
-	"bytes"
 	"context"
 	"fmt"
 	"image"
 	"image/color"
-	"image/jpeg"
 	"math"
 	"path/filepath"
 	"slices"
@@ -40,11 +38,7 @@ func drawn(seed uint64, width, height int) image.Image {
 
 func asJPEG(t *testing.T, m image.Image, quality int) []byte {
 	t.Helper()
-	var b bytes.Buffer
-	if err := jpeg.Encode(&b, m, &jpeg.Options{Quality: quality}); err != nil {
-		t.Fatal(err)
-	}
-	return b.Bytes()
+	return testfile.JPEG(t, m, quality)
 }
 
 func surveyed(t *testing.T, files map[string][]byte) (*Source, *Survey) {

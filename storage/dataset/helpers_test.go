@@ -1,12 +1,10 @@
 package dataset_test
 
 import (
-	"bytes"
 	"context"
 	"fmt"
 	"image"
 	"image/color"
-	"image/jpeg"
 	"io"
 	"sync"
 	"testing"
@@ -32,19 +30,6 @@ func coloured(t testing.TB, c color.Color) []byte {
 	m := image.NewNRGBA(image.Rect(0, 0, 1, 1))
 	m.Set(0, 0, c)
 	return testfile.PNG(t, m)
-}
-
-func photograph(t testing.TB) []byte {
-	t.Helper()
-	m := image.NewRGBA(image.Rect(0, 0, 40, 30))
-	for i := range m.Pix {
-		m.Pix[i] = uint8(i * 7)
-	}
-	var b bytes.Buffer
-	if err := jpeg.Encode(&b, m, nil); err != nil {
-		t.Fatal(err)
-	}
-	return b.Bytes()
 }
 
 var classes = []string{"cat", "dog"}

@@ -42,7 +42,7 @@ func sized(width, height uint32) []byte {
 // reported, each with its reason, and cost nothing else.
 func TestMessyFolder(t *testing.T) {
 	root := t.TempDir()
-	photo := photograph(t)
+	photo := testfile.Photograph(t)
 	good := map[string][]byte{
 		"cats/plain.jpg": photo, "cats/UPPER.JPG": photo, "cats/deep/er/still.jpeg": photo, "cats/wrong-ending.png": photo,
 		"cats/two.dots.v1.jpg": photo, "cats/spaces & (signs) #1 100%.jpg": photo, "cats/кошка 猫 🐈.jpg": photo, "cats/Katze\u0308.jpg": photo,

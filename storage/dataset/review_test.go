@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"pupil/internal/tools/testbucket"
 	"pupil/internal/tools/testscene"
-	"pupil/storage"
 	"pupil/storage/dataset"
 	"pupil/storage/mem"
 )
@@ -38,9 +38,7 @@ func TestReview(t *testing.T) {
 		t.Errorf("with other held-out images: %+v, %v", got, err)
 	}
 	for _, text := range []string{"{", `{"alike": 7}`, `{"alike": 0.5, "scenes": 0.6}`} {
-		if err := storage.WriteAll(t.Context(), b, "review.json", []byte(text)); err != nil {
-			t.Fatal(err)
-		}
+		testbucket.Write(t, b, "review.json", []byte(text))
 		if _, err := d.Review(t.Context(), d); err == nil || !strings.Contains(err.Error(), "review.json") {
 			t.Errorf("%s: %v", text, err)
 		}

@@ -3,7 +3,6 @@ package dataset_test
 import (
 	"bytes"
 	"context"
-	"encoding/binary"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -43,30 +42,6 @@ func read(t testing.TB, m dataset.Image) []byte {
 	return data
 }
 
-// idx makes an IDX file from its numbers and bytes.
-func idx(data []byte, numbers ...uint32) []byte {
-	var out []byte
-	for _, n := range numbers {
-		out = binary.BigEndian.AppendUint32(out, n)
-	}
-	return append(out, data...)
-}
-
-// idxFiles writes a pair of IDX files of n images of 2 x 1 pixels; image i has the pixels i and 200, and the label i%3.
-func idxFiles(t testing.TB, n int) (images, labels string) {
-	t.Helper()
-	folder := t.TempDir()
-	var pixels, labelled []byte
-	for i := range n {
-		pixels = append(pixels, byte(i), 200)
-		labelled = append(labelled, byte(i%3))
-	}
-	images, labels = filepath.Join(folder, "images.gz"), filepath.Join(folder, "labels")
-	testfile.Write(t, images, testfile.Gzip(t, idx(pixels, 0x803, uint32(n), 1, 2)))
-	testfile.Write(t, labels, idx(labelled, 0x801, uint32(n)))
-	return images, labels
-}
-
 // examples reads all examples of a pair of files.
 // choice says which images of a place are wanted.
 type choice struct {
@@ -85,7 +60,7 @@ func choose(ctx context.Context, place string, c choice) ([]string, error) {
 }
 
 func TestChoose(t *testing.T) {
-	images, labels := idxFiles(t, 10) // labels 0 1 2 0 1 2 0 1 2 0
+	images, labels := testfile.IDXFiles(t, 10) // labels 0 1 2 0 1 2 0 1 2 0
 	root := t.TempDir()
 	for i := range 6 {
 		testfile.Write(t, filepath.Join(root, "dog", fmt.Sprintf("d%d.png", i)), grey(t, i+1, 9))
@@ -244,7 +219,7 @@ func TestFront(t *testing.T) {
 	if l, err := dataset.List(t.Context(), root); err != nil || len(l.Pictures) != 2 || l.Pictures[0].Path != "test/cat/2.png" || l.Others[".txt"] != 1 {
 		t.Errorf("listed %+v, %v", l, err)
 	}
-	x, err := dataset.ReadIDX(bytes.NewReader(idx([]byte{1, 2}, 0x803, 1, 1, 2)), bytes.NewReader(idx([]byte{7}, 0x801, 1)))
+	x, err := dataset.ReadIDX(bytes.NewReader(testfile.IDX([]byte{1, 2}, 0x803, 1, 1, 2)), bytes.NewReader(testfile.IDX([]byte{7}, 0x801, 1)))
 	if err != nil || x.Count != 1 || x.Height != 1 || x.Width != 2 {
 		t.Fatalf("IDX %+v, %v", x, err)
 	}

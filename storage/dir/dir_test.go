@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"pupil/internal/tools/testbucket"
 	"pupil/internal/tools/testfile"
 	"pupil/storage"
 	"pupil/storage/dir"
@@ -52,9 +53,7 @@ func files(t *testing.T, root string) []string {
 func TestLayoutIsPlain(t *testing.T) {
 	b, root := open(t)
 	for _, key := range []string{"a/b/c.json", "a/d"} {
-		if err := storage.WriteAll(t.Context(), b, key, []byte(key)); err != nil {
-			t.Fatal(err)
-		}
+		testbucket.Write(t, b, key, []byte(key))
 	}
 	if got, want := files(t, root), []string{"a", "a/b", "a/b/c.json", "a/d"}; !slices.Equal(got, want) {
 		t.Errorf("files %q, want %q", got, want)
@@ -70,9 +69,7 @@ func TestLayoutIsPlain(t *testing.T) {
 // TestWhileWriting looks at the folder in the middle of a Put, where a killed process would leave it.
 func TestWhileWriting(t *testing.T) {
 	b, root := open(t)
-	if err := storage.WriteAll(t.Context(), b, "f/k", []byte("old")); err != nil {
-		t.Fatal(err)
-	}
+	testbucket.Write(t, b, "f/k", []byte("old"))
 	var during []string
 	body := io.MultiReader(strings.NewReader("ne"), look(func() {
 		during = files(t, root)
@@ -130,9 +127,7 @@ func TestReservedNames(t *testing.T) {
 func TestKeyThatIsPathPrefixIsRefused(t *testing.T) {
 	for _, keys := range [][2]string{{"a", "a/b"}, {"a", "a/b/c"}, {"a/b/c", "a"}, {"a/b/c", "a/b"}} {
 		b, root := open(t)
-		if err := storage.WriteAll(t.Context(), b, keys[0], []byte("kept")); err != nil {
-			t.Fatal(err)
-		}
+		testbucket.Write(t, b, keys[0], []byte("kept"))
 		before := files(t, root)
 		err := storage.WriteAll(t.Context(), b, keys[1], nil)
 		if err == nil || !strings.Contains(err.Error(), "path prefix") {
@@ -172,9 +167,7 @@ func TestFolderIsMadeByTheFirstPut(t *testing.T) {
 	if _, err := os.Stat(root); !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("reading made the folder")
 	}
-	if err := storage.WriteAll(t.Context(), b, "k", nil); err != nil {
-		t.Fatal(err)
-	}
+	testbucket.Write(t, b, "k", nil)
 }
 
 func TestNewRefusesAFile(t *testing.T) {

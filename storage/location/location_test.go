@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"pupil/internal/tools/testbucket"
 	"pupil/storage"
 	"pupil/storage/location"
 )
@@ -23,9 +24,7 @@ func TestOpenFolder(t *testing.T) {
 		if err != nil {
 			t.Fatalf("Open(%q): %v", address, err)
 		}
-		if err := storage.WriteAll(t.Context(), b, "k", []byte("x")); err != nil {
-			t.Fatal(err)
-		}
+		testbucket.Write(t, b, "k", []byte("x"))
 		again, err := location.Open(t.Context(), b.URL())
 		if err != nil {
 			t.Fatal(err)

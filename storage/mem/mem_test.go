@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"pupil/internal/tools/testbucket"
 	"pupil/storage"
 	"pupil/storage/mem"
 	"pupil/storage/storagetest"
@@ -18,9 +19,7 @@ func TestContract(t *testing.T) {
 func TestKeyThatIsPathPrefixIsRefused(t *testing.T) {
 	for _, keys := range [][2]string{{"a", "a/b"}, {"a/b/c", "a"}} {
 		b := mem.New()
-		if err := storage.WriteAll(t.Context(), b, keys[0], nil); err != nil {
-			t.Fatal(err)
-		}
+		testbucket.Write(t, b, keys[0], nil)
 		err := storage.WriteAll(t.Context(), b, keys[1], nil)
 		if err == nil || !strings.Contains(err.Error(), keys[0]) {
 			t.Errorf("Put(%q) after %q = %v, want an error that names both", keys[1], keys[0], err)

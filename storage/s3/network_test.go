@@ -24,6 +24,7 @@ import (
 
 	"github.com/minio/minio-go/v7"
 
+	"pupil/internal/tools/testbucket"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/teststore"
 	"pupil/storage"
@@ -175,9 +176,7 @@ func TestReaderResumes(t *testing.T) {
 	n := between(t, server, false)
 	b := n.bucket(t, server, nil)
 	data := pattern(1_000_000)
-	if err := storage.WriteAll(t.Context(), b, "k", data); err != nil {
-		t.Fatal(err)
-	}
+	testbucket.Write(t, b, "k", data)
 	n.set(first(12, http.MethodGet, "cut"))
 	got, err := storage.ReadAll(t.Context(), b, "k", 1<<20)
 	if err != nil || !bytes.Equal(got, data) || len(n.log) < 12 {
@@ -196,9 +195,7 @@ func TestReaderResumes(t *testing.T) {
 	if r, err = b.Get(t.Context(), "k", 0, -1); err != nil {
 		t.Fatal(err)
 	}
-	if err := storage.WriteAll(t.Context(), b, "k", pattern(900_000)[1:]); err != nil {
-		t.Fatal(err)
-	}
+	testbucket.Write(t, b, "k", pattern(900_000)[1:])
 	if _, err := io.ReadAll(r); err == nil || !strings.Contains(err.Error(), "replaced while being read") {
 		t.Errorf("a reader of an object that was replaced, over a connection that broke: %v", err)
 	}
@@ -292,9 +289,7 @@ func TestStalledConnection(t *testing.T) {
 	server := teststore.Versity(t)
 	n := between(t, server, false)
 	b := n.bucket(t, server, func(c *s3.Config) { c.Stall, c.Retries = 50*time.Millisecond, 3 })
-	if err := storage.WriteAll(t.Context(), b, "k", []byte("x")); err != nil {
-		t.Fatal(err)
-	}
+	testbucket.Write(t, b, "k", []byte("x"))
 	stalled := 0
 	n.set(func(r *http.Request) string {
 		if stalled++; stalled <= 2 {
@@ -316,9 +311,7 @@ func TestTLSWithOwnCA(t *testing.T) {
 	testfile.Write(t, ca, data)
 	b := n.bucket(t, server, func(c *s3.Config) { c.CA = ca; c.PartSize = 5 << 20 })
 	for _, size := range []int{10, 6 << 20} {
-		if err := storage.WriteAll(t.Context(), b, "k", pattern(size)); err != nil {
-			t.Fatal(err)
-		}
+		testbucket.Write(t, b, "k", pattern(size))
 		if got, err := storage.ReadAll(t.Context(), b, "k", 1<<30); err != nil || !bytes.Equal(got, pattern(size)) {
 			t.Errorf("%d bytes, %v", len(got), err)
 		}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"testing"
 
+	"pupil/internal/tools/testbucket"
 	"pupil/storage"
 	"pupil/storage/mem"
 	"pupil/storage/storagetest"
@@ -24,9 +25,7 @@ func TestTroubles(t *testing.T) {
 	} {
 		inside := mem.New()
 		f := &storagetest.Flaky{Bucket: inside, Next: func(string, string) storagetest.Trouble { return trouble }}
-		if err := storage.WriteAll(t.Context(), inside, "k", []byte("old!")); err != nil {
-			t.Fatal(err)
-		}
+		testbucket.Write(t, inside, "k", []byte("old!"))
 		ctx, cancel := context.WithCancel(t.Context())
 		if trouble == storagetest.Hangs {
 			cancel()

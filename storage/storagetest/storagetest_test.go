@@ -7,6 +7,7 @@ import (
 	"slices"
 	"testing"
 
+	"pupil/internal/tools/testbucket"
 	"pupil/storage"
 	"pupil/storage/mem"
 	"pupil/storage/storagetest"
@@ -22,9 +23,7 @@ func TestFaults(t *testing.T) {
 	} {
 		b := mem.New()
 		f := &storagetest.Faulty{Bucket: b, At: 1, Fault: fault}
-		if err := storage.WriteAll(t.Context(), f, "k", []byte("old")); err != nil {
-			t.Fatal(err)
-		}
+		testbucket.Write(t, f, "k", []byte("old"))
 		if err := storage.WriteAll(t.Context(), f, "k", []byte("newer!")); !errors.Is(err, storagetest.ErrInjected) {
 			t.Errorf("%s: the failing Put = %v", fault, err)
 		}
@@ -50,9 +49,7 @@ func TestFaults(t *testing.T) {
 func TestFaultyDelete(t *testing.T) {
 	for _, fault := range storagetest.Faults() {
 		b := mem.New()
-		if err := storage.WriteAll(t.Context(), b, "k", nil); err != nil {
-			t.Fatal(err)
-		}
+		testbucket.Write(t, b, "k", nil)
 		f := &storagetest.Faulty{Bucket: b, Fault: fault}
 		if err := f.Delete(t.Context(), "k"); !errors.Is(err, storagetest.ErrInjected) {
 			t.Errorf("%s: %v", fault, err)

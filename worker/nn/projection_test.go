@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"pupil/storage"
+	"pupil/internal/tools/testbucket"
 	"pupil/storage/mem"
 	"pupil/storage/safetensors"
 	"pupil/worker/nn"
@@ -130,7 +130,7 @@ func checkProjection(t *testing.T, name string, f *safetensors.File, pooled, got
 	}
 }
 
-func tensorOf(t *testing.T, f *safetensors.File, name string) []float32 {
+func tensorOf(t testing.TB, f *safetensors.File, name string) []float32 {
 	t.Helper()
 	x, ok := f.Lookup(name)
 	if !ok {
@@ -210,9 +210,7 @@ func TestImportWithoutTheProjection(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := storage.WriteAll(ctx, b, nn.ConfigFile, text); err != nil {
-		t.Fatal(err)
-	}
+	testbucket.Write(t, b, nn.ConfigFile, text)
 	if _, _, _, _, err := nn.LoadFolder(ctx, b); !errors.Is(err, nn.ErrWeights) ||
 		!strings.Contains(err.Error(), missing) {
 		t.Errorf("a model without it: got %v", err)

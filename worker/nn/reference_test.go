@@ -107,15 +107,7 @@ func channelsLast(x []float32, n, c, pixels int) []float32 {
 
 func (r reference) tensor(t testing.TB, name string) []float32 {
 	t.Helper()
-	x, ok := r.expect.Lookup(name)
-	if !ok {
-		t.Fatalf("the reference has no %s", name)
-	}
-	v, err := x.Float32()
-	if err != nil {
-		t.Fatal(err)
-	}
-	return v
+	return tensorOf(t, r.expect, name)
 }
 
 // check compares a tensor with PyTorch's and returns the relative error.

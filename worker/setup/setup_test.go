@@ -272,10 +272,7 @@ func TestNormalisationIsNoticed(t *testing.T) {
 		"other": {`{"mean": [0.9], "std": [0.1]}`, "student.init: the weights were trained on images with mean [0.9] and std [0.1]"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			folder := t.TempDir()
-			if err := os.CopyFS(folder, os.DirFS("../../deploy/examples/fashion-teacher")); err != nil {
-				t.Fatal(err)
-			}
+			folder := testfile.Copy(t, t.TempDir(), "../../deploy/examples/fashion-teacher")
 			file := filepath.Join(folder, nn.ConfigFile)
 			data, err := os.ReadFile(file)
 			if err != nil {
@@ -337,9 +334,7 @@ func editedTeacher(t *testing.T, oldNew ...string) string {
 	t.Helper()
 	folder := t.TempDir()
 	const teacher = "../../deploy/examples/fashion-teacher"
-	if err := os.CopyFS(folder, os.DirFS(teacher)); err != nil {
-		t.Fatal(err)
-	}
+	testfile.Copy(t, folder, teacher)
 	name := filepath.Join(folder, "config.json")
 	data := testfile.Read(t, name)
 	testfile.Write(t, name, []byte(strings.NewReplacer(oldNew...).Replace(string(data))))

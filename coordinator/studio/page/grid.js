@@ -7,11 +7,11 @@ const gap = 8, headingHeight = 46, beyond = 300; // pixels
 export const idOf = (image) => `${image.class}/${image.name}`;
 
 /**
- * @typedef {{ class: string, name: string, stamp: string, guess?: string, sure?: number, note?: string }} Image
- * @typedef {{ key: string, title: string, class?: string, open?: boolean, pictures: Image[] }} Section
+ * @typedef {{ class: string, name: string, stamp: string, guess?: string, sure?: number, note?: string }} Tile
+ * @typedef {{ key: string, title: string, class?: string, open?: boolean, pictures: Tile[] }} Section
  * @typedef {object} Draw
- * @property {(section: Section, shown: Image[]) => Node[]} heading
- * @property {(image: Image) => Node[]} tile
+ * @property {(section: Section, shown: Tile[]) => Node[]} heading
+ * @property {(image: Tile) => Node[]} tile
  * @property {(section: Section) => number} rows how many of them are shown
  * @property {(width: number) => number} side the least width of a tile
  * @property {() => number} footer the room below its image
@@ -19,10 +19,10 @@ export const idOf = (image) => `${image.class}/${image.name}`;
 
 export class Grid {
   /** @type {Section[]} */ sections = [];
-  /** @type {{ top: number, height: number, section?: Section, shown?: Image[], first?: number, images?: Image[] }[]} headings, and images */ rows = [];
-  /** @type {{ image: Image, section: Section, shown: Image[], row: number }[]} the images that are shown, in their order */ cells = [];
+  /** @type {{ top: number, height: number, section?: Section, shown?: Tile[], first?: number, images?: Tile[] }[]} headings, and images */ rows = [];
+  /** @type {{ image: Tile, section: Section, shown: Tile[], row: number }[]} the images that are shown, in their order */ cells = [];
   /** @type {Map<number, HTMLElement>} by row */ mounted = new Map();
-  /** @type {Map<string, Image>} */ selected = new Map();
+  /** @type {Map<string, Tile>} */ selected = new Map();
   cursor = 0;
   anchor = 0; // of a range
 

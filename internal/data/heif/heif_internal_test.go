@@ -4,9 +4,10 @@ import (
 	"bytes"
 	"encoding/binary"
 	"image"
-	"image/jpeg"
 	"strings"
 	"testing"
+
+	"pupil/internal/tools/testfile"
 )
 
 // photo is what a phone writes first, in HEIC.
@@ -23,11 +24,7 @@ func TestWithoutProgram(t *testing.T) {
 }
 
 func TestWithoutEXIF(t *testing.T) {
-	var b bytes.Buffer
-	if err := jpeg.Encode(&b, image.NewGray(image.Rect(0, 0, 8, 8)), nil); err != nil {
-		t.Fatal(err)
-	}
-	plain := b.Bytes()
+	plain := testfile.JPEG(t, image.NewGray(image.Rect(0, 0, 8, 8)), 75)
 	exif := "\xff\xe1\x00\x0aExif\x00\x00MM"
 	other := "\xff\xe2\x00\x04ab"
 	if got := withoutEXIF([]byte("\xff\xd8" + other + exif + exif + string(plain[2:]))); string(got) != "\xff\xd8"+other+string(plain[2:]) {

@@ -1,9 +1,7 @@
 package source_test
 
 import (
-	"bytes"
 	"image"
-	"image/jpeg"
 	"slices"
 	"testing"
 
@@ -19,19 +17,6 @@ func grey(t testing.TB, width int, value uint8) []byte {
 		m.Pix[i] = value
 	}
 	return testfile.PNG(t, m)
-}
-
-func photograph(t testing.TB) []byte {
-	t.Helper()
-	m := image.NewRGBA(image.Rect(0, 0, 40, 30))
-	for i := range m.Pix {
-		m.Pix[i] = uint8(i * 7)
-	}
-	var b bytes.Buffer
-	if err := jpeg.Encode(&b, m, nil); err != nil {
-		t.Fatal(err)
-	}
-	return b.Bytes()
 }
 
 func open(t testing.TB, place string) *source.Source {

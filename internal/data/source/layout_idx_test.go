@@ -2,40 +2,14 @@ package source_test
 
 import (
 	"bytes"
-	"encoding/binary"
 	"errors"
 	"io"
-	"path/filepath"
 	"strings"
 	"testing"
 
 	"pupil/internal/data/source"
 	"pupil/internal/tools/testfile"
 )
-
-// idx makes an IDX file from its numbers and bytes.
-func idx(data []byte, numbers ...uint32) []byte {
-	var out []byte
-	for _, n := range numbers {
-		out = binary.BigEndian.AppendUint32(out, n)
-	}
-	return append(out, data...)
-}
-
-// idxFiles writes a pair of IDX files of n images of 2 x 1 pixels; image i has the pixels i and 200, and the label i%3.
-func idxFiles(t testing.TB, n int) (images, labels string) {
-	t.Helper()
-	folder := t.TempDir()
-	var pixels, labelled []byte
-	for i := range n {
-		pixels = append(pixels, byte(i), 200)
-		labelled = append(labelled, byte(i%3))
-	}
-	images, labels = filepath.Join(folder, "images.gz"), filepath.Join(folder, "labels")
-	testfile.Write(t, images, testfile.Gzip(t, idx(pixels, 0x803, uint32(n), 1, 2)))
-	testfile.Write(t, labels, idx(labelled, 0x801, uint32(n)))
-	return images, labels
-}
 
 // examples reads all examples of a pair of files.
 func examples(images, labels io.Reader) ([]source.Example, error) {
@@ -54,8 +28,8 @@ func examples(images, labels io.Reader) ([]source.Example, error) {
 }
 
 func TestReadIDX(t *testing.T) {
-	images := idx([]byte{1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12}, 0x803, 2, 2, 3)
-	labels := idx([]byte{7, 0}, 0x801, 2)
+	images := testfile.IDX([]byte{1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12}, 0x803, 2, 2, 3)
+	labels := testfile.IDX([]byte{7, 0}, 0x801, 2)
 	for name, pair := range map[string][2][]byte{
 		"plain": {images, labels}, "gzip": {testfile.Gzip(t, images), testfile.Gzip(t, labels)}, "mixed": {testfile.Gzip(t, images), labels},
 	} {
@@ -82,18 +56,18 @@ func TestReadIDX(t *testing.T) {
 }
 
 func TestReadIDXRefuses(t *testing.T) {
-	good, labels := idx([]byte{1, 2}, 0x803, 2, 1, 1), idx([]byte{0, 1}, 0x801, 2)
+	good, labels := testfile.IDX([]byte{1, 2}, 0x803, 2, 1, 1), testfile.IDX([]byte{0, 1}, 0x801, 2)
 	damaged := testfile.Gzip(t, good)
 	damaged[len(damaged)-6]++ // in the checksum
 	for want, pair := range map[string][2][]byte{
 		"images: header: unexpected EOF":   {nil, labels},
 		"labels: header: unexpected EOF":   {good, labels[:7]},
 		"another kind of file":             {good, good},
-		"0x00000d03":                       {idx(nil, 0xd03, 1, 1, 1), labels},
-		"0 x 1 pixels":                     {idx(nil, 0x803, 1, 1, 0), labels},
-		"5000 x 1":                         {idx(nil, 0x803, 1, 1, 5000), labels},
-		"out of range":                     {idx(nil, 0x803, 1<<31, 1, 1), labels},
-		"2 images, but 3 labels":           {good, idx([]byte{0, 1, 2}, 0x801, 3)},
+		"0x00000d03":                       {testfile.IDX(nil, 0xd03, 1, 1, 1), labels},
+		"0 x 1 pixels":                     {testfile.IDX(nil, 0x803, 1, 1, 0), labels},
+		"5000 x 1":                         {testfile.IDX(nil, 0x803, 1, 1, 5000), labels},
+		"out of range":                     {testfile.IDX(nil, 0x803, 1<<31, 1, 1), labels},
+		"2 images, but 3 labels":           {good, testfile.IDX([]byte{0, 1, 2}, 0x801, 3)},
 		"example 1: image: unexpected EOF": {good[:len(good)-1], labels},
 		"example 1: label: unexpected EOF": {good, labels[:len(labels)-1]},
 		"extra data":                       {append(bytes.Clone(good), 1), labels},
@@ -112,9 +86,9 @@ func TestReadIDXRefuses(t *testing.T) {
 
 // FuzzReadIDX reads any pair of files: it ends, and gives no more than the header says.
 func FuzzReadIDX(f *testing.F) {
-	f.Add(idx([]byte{1, 2}, 0x803, 2, 1, 1), idx([]byte{0, 1}, 0x801, 2))
-	f.Add(testfile.Gzip(f, idx([]byte{1, 2}, 0x803, 1, 2, 1)), idx([]byte{0}, 0x801, 1))
-	f.Add(idx(nil, 0x803, 1<<31-1, 4096, 4096), idx(nil, 0x801, 1<<31-1))
+	f.Add(testfile.IDX([]byte{1, 2}, 0x803, 2, 1, 1), testfile.IDX([]byte{0, 1}, 0x801, 2))
+	f.Add(testfile.Gzip(f, testfile.IDX([]byte{1, 2}, 0x803, 1, 2, 1)), testfile.IDX([]byte{0}, 0x801, 1))
+	f.Add(testfile.IDX(nil, 0x803, 1<<31-1, 4096, 4096), testfile.IDX(nil, 0x801, 1<<31-1))
 	f.Fuzz(func(t *testing.T, images, labels []byte) {
 		x, err := source.ReadIDX(bytes.NewReader(images), bytes.NewReader(labels))
 		if err != nil {

@@ -96,7 +96,7 @@ func TestNamedTable(t *testing.T) {
 
 // TestNamesOfIDXLabels: the files of MNIST are called in several ways.
 func TestNamesOfIDXLabels(t *testing.T) {
-	images, marks := idxFiles(t, 6)
+	images, marks := testfile.IDXFiles(t, 6)
 	for _, names := range [][2]string{
 		{"train-images-idx3-ubyte", "train-labels-idx1-ubyte"},
 		{"train-images.idx3-ubyte", "train-labels.idx1-ubyte"},
@@ -119,7 +119,7 @@ func TestNamesOfIDXLabels(t *testing.T) {
 
 // TestFoldersOfSets: the folders of MNIST and of CIFAR have a part to train on and one to test with.
 func TestFoldersOfSets(t *testing.T) {
-	images, marks := idxFiles(t, 6)
+	images, marks := testfile.IDXFiles(t, 6)
 	mnist, cifar := t.TempDir(), t.TempDir()
 	for _, part := range []string{"train", "t10k"} {
 		testfile.Write(t, filepath.Join(mnist, part+"-images-idx3-ubyte"), testfile.Read(t, images))

@@ -15,7 +15,7 @@ import (
 func TestImagesByContent(t *testing.T) {
 	t.Setenv("PATH", "") // no program reads HEIC
 	root := t.TempDir()
-	photo := photograph(t)
+	photo := testfile.Photograph(t)
 	want := []string{"a/1.jfif", "a/2.JPE", "a/3", "a/4. at the sea", "b/5.jpg_large", "b/6.jpg.1", "b/7.PNG"}
 	for _, name := range want {
 		testfile.Write(t, filepath.Join(root, name), photo)
@@ -43,7 +43,7 @@ func TestImagesByContent(t *testing.T) {
 // TestClassesByName: a class is the same class by its name, however its folder is written, and no image is lost on the way.
 func TestClassesByName(t *testing.T) {
 	root := t.TempDir()
-	photo := photograph(t)
+	photo := testfile.Photograph(t)
 	for _, name := range []string{
 		"caf\u00e9/1.jpg", "cafe\u0301/1.jpg", "cafe\u0301/2.jpg", "caf\xe9/1.jpg", "caf\xe8/1.jpg", "Dog/1.jpg", "dog/1.jpg", "c++ x/1.jpg", "100%/1.jpg",
 	} {

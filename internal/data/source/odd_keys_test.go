@@ -16,7 +16,7 @@ func TestOddKeys(t *testing.T) {
 	teststore.SetEnvironment(t)
 	server := teststore.Versity(t)
 	root := t.TempDir()
-	photo := photograph(t)
+	photo := testfile.Photograph(t)
 	testfile.Write(t, filepath.Join(root, "photos", "cats", "1.jpg"), photo)
 	testfile.Write(t, filepath.Join(root, "photos", "cats", `back\slash.jpg`), photo)
 	testfile.Write(t, filepath.Join(root, "photos", "cats", `notes\x.txt`), photo)

@@ -41,7 +41,7 @@ func TestSplits(t *testing.T) {
 
 // TestKaggleMNIST: that archive has each file twice, once in a folder of its own, where the labels are not next to the images.
 func TestKaggleMNIST(t *testing.T) {
-	images, labels := idxFiles(t, 6)
+	images, labels := testfile.IDXFiles(t, 6)
 	root := t.TempDir()
 	for _, split := range []string{"train", "t10k"} {
 		for from, name := range map[string]string{images: split + "-images-idx3-ubyte", labels: split + "-labels-idx1-ubyte"} {

@@ -6,6 +6,7 @@ import (
 
 	"pupil/internal/kernel"
 	"pupil/internal/learn/feature"
+	"pupil/internal/tools/testbucket"
 	"pupil/storage"
 	"pupil/storage/mem"
 )
@@ -89,9 +90,7 @@ func TestStoreWithDamage(t *testing.T) {
 		} else {
 			data = data[:damage-size]
 		}
-		if err := storage.WriteAll(t.Context(), b, objects[0].Key, data); err != nil {
-			t.Fatal(err)
-		}
+		testbucket.Write(t, b, objects[0].Key, data)
 		addPack(t, openStore(t, b, "f"), 3)
 		s := openStore(t, b, "f")
 		if holds(t, s, 1) || holds(t, s, 2) || s.Has(1) || !holds(t, s, 3) {

@@ -24,6 +24,7 @@ import (
 	"pupil/internal/base/random"
 	"pupil/internal/base/system"
 	"pupil/internal/models/hub"
+	"pupil/internal/tools/testdisk"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testhub"
 	"pupil/internal/tools/testlimit"
@@ -112,8 +113,8 @@ func TestDownloadsRecover(t *testing.T) {
 			}
 			w.Inject(c.fault)
 			w.mustFetch()
-			if got := w.downloads(); !slices.Equal(got, c.ranges) || len(tree(w.path("blobs"))) != 1 {
-				t.Errorf("ranges %q, want %q; blobs %v", got, c.ranges, tree(w.path("blobs")))
+			if got := w.downloads(); !slices.Equal(got, c.ranges) || len(testdisk.Files(w.path("blobs"))) != 1 {
+				t.Errorf("ranges %q, want %q; blobs %v", got, c.ranges, testdisk.Files(w.path("blobs")))
 			}
 		})
 	}
@@ -181,7 +182,7 @@ func TestFailures(t *testing.T) {
 			if n := len(w.Requests()); c.requests > 0 && n != c.requests || strings.Contains(err.Error(), "secret") {
 				t.Errorf("%d requests: %v", n, err)
 			}
-			for _, name := range tree(filepath.Dir(filepath.Dir(w.Cache))) {
+			for _, name := range testdisk.Files(filepath.Dir(filepath.Dir(w.Cache))) {
 				if strings.Contains(name, "escaped") || strings.Contains(name, "snapshots") || strings.HasSuffix(name, filepath.Base(w.blob())) {
 					t.Errorf("there is %s", name)
 				}
@@ -217,8 +218,8 @@ func TestWrongNames(t *testing.T) {
 			want(t, w.fetch("acme/nett"), hub.ErrNoModel, "hf://acme/nett", "spelling")
 			want(t, w.fetch(repo+"@refs/pr/9"), hub.ErrNoRevision, `"refs/pr/9"`)
 		}
-		if n := len(w.Requests()); n != 4 || len(tree(w.Cache)) > 0 {
-			t.Errorf("%d requests, and the cache has %v", n, tree(w.Cache))
+		if n := len(w.Requests()); n != 4 || len(testdisk.Files(w.Cache)) > 0 {
+			t.Errorf("%d requests, and the cache has %v", n, testdisk.Files(w.Cache))
 		}
 	})
 }
@@ -388,7 +389,7 @@ func TestWithoutLocks(t *testing.T) {
 	}
 	w.Inject(first(1, "/blobs/", cutAfter(10, nil)))
 	w.mustFetch()
-	if blobs := tree(w.path("blobs")); len(blobs) != 1 {
+	if blobs := testdisk.Files(w.path("blobs")); len(blobs) != 1 {
 		t.Errorf("blobs %v", blobs)
 	}
 }

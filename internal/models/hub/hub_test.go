@@ -5,7 +5,6 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
-	"io/fs"
 	"net/http"
 	"net/url"
 	"os"
@@ -19,6 +18,7 @@ import (
 	"pupil/internal/models/hub"
 	"pupil/internal/models/hubref"
 	"pupil/internal/tools/testbucket"
+	"pupil/internal/tools/testdisk"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testhub"
 	"pupil/internal/tools/testlimit"
@@ -123,16 +123,6 @@ func (w *world) asPython(content []byte) {
 	}
 }
 
-func tree(folder string) (names []string) {
-	_ = fs.WalkDir(os.DirFS(folder), ".", func(name string, e fs.DirEntry, err error) error {
-		if err == nil && !e.IsDir() {
-			names = append(names, name)
-		}
-		return nil
-	})
-	return names
-}
-
 func want(t *testing.T, err, kind error, words ...string) {
 	t.Helper()
 	if !errors.Is(err, kind) {
@@ -159,8 +149,8 @@ func TestLayout(t *testing.T) {
 		var done, total int64
 		w.client.Progress = func(d, n int64) { done, total = d, n }
 		s := w.open(repo)
-		if err := s.Has(big); err != nil || len(w.Requests()) != 1 || len(tree(w.Cache)) > 0 {
-			t.Errorf("looking for a file downloads %v: %v", tree(w.Cache), err)
+		if err := s.Has(big); err != nil || len(w.Requests()) != 1 || len(testdisk.Files(w.Cache)) > 0 {
+			t.Errorf("looking for a file downloads %v: %v", testdisk.Files(w.Cache), err)
 		}
 		if s.URL() != "hf://"+repo+"@"+w.commit || s.Licence() != "mit" {
 			t.Errorf("%s, %s", s.URL(), s.Licence())
@@ -190,12 +180,12 @@ func TestLayout(t *testing.T) {
 			t.Errorf("the folder has %v", sub.Files())
 		}
 
-		before := tree(w.Cache)
+		before := testdisk.Files(w.Cache)
 		want(t, storage.WriteAll(t.Context(), s, "new", nil), hub.ErrReadOnly)
 		want(t, s.Delete(t.Context(), big), hub.ErrReadOnly)
 		want(t, s.Has("../x"), storage.ErrKey)
-		if !slices.Equal(tree(w.Cache), before) {
-			t.Errorf("the cache has changed to %v", tree(w.Cache))
+		if !slices.Equal(testdisk.Files(w.Cache), before) {
+			t.Errorf("the cache has changed to %v", testdisk.Files(w.Cache))
 		}
 	})
 }

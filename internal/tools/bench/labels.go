@@ -15,10 +15,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"pupil/internal/base/system"
-
 	"pupil/coordinator/local"
 	"pupil/coordinator/newjob"
+	"pupil/internal/base/system"
 )
 
 // labelBench trains students as a user would, with several numbers of labels.

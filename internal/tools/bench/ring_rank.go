@@ -10,8 +10,6 @@ import (
 	"slices"
 	"time"
 
-	"pupil/coordinator/wire"
-
 	"github.com/nats-io/nats.go"
 	"github.com/spf13/cobra"
 
@@ -19,6 +17,7 @@ import (
 	"pupil/allreduce/meshlink"
 	"pupil/allreduce/natslink"
 	"pupil/coordinator/control"
+	"pupil/coordinator/wire"
 	"pupil/internal/base/random"
 	"pupil/internal/base/system"
 )

@@ -1,11 +1,8 @@
 package sweep
 
 import (
-	"bytes"
 	"fmt"
 	"image"
-	"image/png"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -24,15 +21,8 @@ func images(t *testing.T, seed uint64) string {
 		for k := range m.Pix {
 			m.Pix[k] = uint8(r.IntN(256))
 		}
-		var file bytes.Buffer
-		if err := png.Encode(&file, m); err != nil {
-			t.Fatal(err)
-		}
 		class := filepath.Join(folder, fmt.Sprint("class", i%2))
-		if err := os.MkdirAll(class, 0o755); err != nil {
-			t.Fatal(err)
-		}
-		testfile.Write(t, filepath.Join(class, fmt.Sprint(i, ".png")), file.Bytes())
+		testfile.Write(t, filepath.Join(class, fmt.Sprint(i, ".png")), testfile.PNG(t, m))
 	}
 	return folder
 }

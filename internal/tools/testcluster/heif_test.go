@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"image"
 	"image/color"
-	"image/jpeg"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -35,12 +34,8 @@ func turned(t *testing.T) []byte {
 			m.Set(x, y, color.RGBA{220 - uint8(x/96)*180, 40, 40 + uint8(x/96)*180, 255})
 		}
 	}
-	var b bytes.Buffer
-	if err := jpeg.Encode(&b, m, &jpeg.Options{Quality: 95}); err != nil {
-		t.Fatal(err)
-	}
 	exif := "Exif\x00\x00MM\x00*\x00\x00\x00\x08\x00\x01\x01\x12\x00\x03\x00\x00\x00\x01\x00\x06\x00\x00\x00\x00\x00\x00"
-	return append([]byte("\xff\xd8\xff\xe1\x00"+string(rune(len(exif)+2))+exif), b.Bytes()[2:]...)
+	return append([]byte("\xff\xd8\xff\xe1\x00"+string(rune(len(exif)+2))+exif), testfile.JPEG(t, m, 95)[2:]...)
 }
 
 // TestPhoneImages: a folder of HEIC and AVIF images is imported and classified through Debian's heif-convert, whatever they are called.

@@ -100,9 +100,7 @@ func oversized(t *testing.T) (root string) {
 	root = t.TempDir()
 	at := func(name string) string { return filepath.Join(root, name) }
 	student, _ := untrained(t, "resnet20", 32)
-	if err := os.CopyFS(at("model"), os.DirFS(student)); err != nil {
-		t.Fatal(err)
-	}
+	testfile.Copy(t, at("model"), student)
 	png := testfile.PNG(t, image.NewGray(image.Rect(0, 0, 32, 32)))
 	for _, name := range []string{"flat/1.png", "flat/2.png", "found/1.png"} {
 		testfile.Write(t, at(name), png)

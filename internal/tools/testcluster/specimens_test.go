@@ -98,11 +98,7 @@ func answersOf(t *testing.T, b testcluster.Binaries, folder, release string) map
 // copyOf returns a copy of a release's specimens.
 func copyOf(t *testing.T, release string) string {
 	t.Helper()
-	folder := filepath.Join(t.TempDir(), "released")
-	if err := os.CopyFS(folder, os.DirFS(filepath.Join(specimens, release))); err != nil {
-		t.Fatal(err)
-	}
-	return folder
+	return testfile.Copy(t, filepath.Join(t.TempDir(), "released"), filepath.Join(specimens, release))
 }
 
 // TestSpecimens: this build reads all that the releases have stored, says the same of it, and continues with it.
@@ -268,9 +264,7 @@ func writeSpecimens(t *testing.T, release string) {
 	for name, answer := range answers {
 		testfile.Write(t, filepath.Join(folder, "answers", name), answer)
 	}
-	if err := os.CopyFS(filepath.Join(specimens, release), os.DirFS(folder)); err != nil {
-		t.Fatal(err)
-	}
+	testfile.Copy(t, filepath.Join(specimens, release), folder)
 }
 
 // draw makes images of three classes.
