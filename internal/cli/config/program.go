@@ -38,14 +38,6 @@ func Usage(err error) error {
 // Usagef is Usage of a new error.
 func Usagef(format string, args ...any) error { return usage.Mark(fmt.Errorf(format, args...)) }
 
-// exitError is the end of another program that has said itself what is wrong.
-type exitError int
-
-func (e exitError) Error() string { return fmt.Sprintf("exited with code %d", int(e)) }
-
-// Exit ends a program with an exit code and without a message.
-func Exit(code int) error { return exitError(code) }
-
 // Args demands a number of arguments, which what describes.
 func Args(n int, what string) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
@@ -91,10 +83,6 @@ func Execute(ctx context.Context, root *cobra.Command, ready func() error) int {
 	err = cmp.Or(err, helpErr)
 	if err == nil {
 		return ExitDone
-	}
-	var exit exitError
-	if errors.As(err, &exit) {
-		return int(exit)
 	}
 	fmt.Fprintf(root.ErrOrStderr(), "%s: %s\n", root.Name(), plain.Short(paths(err.Error())))
 	if errors.Is(err, usage.Err) {

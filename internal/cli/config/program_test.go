@@ -24,7 +24,6 @@ func TestExecute(t *testing.T) {
 		"failed":           {[]string{"group", "work", "fail"}, config.ExitFailed, "program: the disk is full"},
 		"a folder's name":  {[]string{"group", "work", "folder"}, config.ExitFailed, "no data in /my photos/100%+; see file:///else"},
 		"usage":            {[]string{"group", "work", "wrong"}, config.ExitUsage, "program: wrong word"},
-		"another's end":    {[]string{"group", "work", "exit"}, 7, ""},
 		"no argument":      {[]string{"group", "work"}, config.ExitUsage, "program group work needs one word"},
 		"unknown flag":     {[]string{"group", "--wrok"}, config.ExitUsage, "--wrok"},
 		"unknown command":  {[]string{"gruop"}, config.ExitUsage, `program has no command "gruop"; did you mean group?`},
@@ -42,8 +41,6 @@ func TestExecute(t *testing.T) {
 					return errors.New("no data in file:///my%20photos/100%25+; see file:///else")
 				case "wrong":
 					return config.Usagef("wrong word")
-				case "exit":
-					return config.Exit(7)
 				}
 				return nil
 			}})
