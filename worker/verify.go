@@ -48,7 +48,7 @@ func verifyCommand() *cobra.Command {
 	return cmd
 }
 
-// verify distinguishes a run from a student's folder. What it has found is not nil where files disagree, either.
+// verify checks a run or a student's folder. If the files disagree, it returns its findings together with the error.
 func verify(cmd *cobra.Command, from string) (*student.Verified, error) {
 	folder, err := openFolder(cmd, from)
 	if err != nil {

@@ -21,7 +21,7 @@ type Peer struct {
 	Name    string // in its certificate: a DNS name, another one for every rank and generation
 }
 
-// Config says with whom a link speaks. But for what natslink.Config says of them, all is as the coordinator has issued it.
+// Config describes a link's peers and the credentials that the coordinator issued. Prefix, Generation and Rank are as in natslink.Config.
 type Config struct {
 	Prefix      string // of the subjects, as in natslink.Config
 	Generation  uint64

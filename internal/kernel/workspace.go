@@ -36,7 +36,7 @@ type Workspace struct {
 	pixels          []int        // where the pixels of a tile at an edge are
 	scratch         []float32    // a transform's own
 	runs            []run
-	kept            [][]float32 // what parts leave for their sequels
+	kept            [][]float32 // each part's results, until they are added up in order
 	whole           []float32   // integers: inputs, or two or four of them in each
 	sums            []int32     // of integers
 	exact           []float32   // the same of some of them

@@ -8,22 +8,22 @@ import (
 	"io"
 )
 
-// ErrTooLarge says that a file is beyond a limit. Test for it with errors.Is.
+// ErrTooLarge means that a file is beyond a limit.
 var ErrTooLarge = errors.New("the file is too large")
 
-// ErrHead says that the beginning of a file shows that it is of no use. Test for it with errors.Is.
+// ErrHead means that a file's header shows it to be unusable.
 var ErrHead = errors.New("the rest of the file is not read")
 
-// Refused says whether an error is about the content of one file, and not about reading it.
+// Refused reports whether an error concerns a file's content rather than a failure to read it.
 func Refused(err error) bool { return errors.Is(err, ErrTooLarge) || errors.Is(err, ErrHead) }
 
-// Limit is what a kind of file may be.
+// Limit restricts one kind of file.
 type Limit struct {
 	Bytes  int64  // at most
 	Kind   string // for people: "an image"
 	Advice string // what to do with a larger one
 
-	// Head says what is wrong with a large file, by its first megabyte; it may be nil. whole is nil unless the file can be read at any place.
+	// Head, if not nil, checks the first megabyte of a large file. whole is nil unless the file allows random access.
 	Head func(head []byte, whole io.ReaderAt) error
 }
 
@@ -44,8 +44,8 @@ func (l Limit) refuse(megabytes string) error {
 	return fmt.Errorf("%w: it has %s MB, but the limit for %s is %d; %s", ErrTooLarge, megabytes, l.Kind, l.Bytes>>20, l.Advice)
 }
 
-// Read returns all of a file that is said to have size bytes, -1 if that is not known. It takes the file's size in memory, and twice that
-// where it is not known; a refusal takes the limit at most.
+// Read reads a whole file of the declared size, which is -1 if unknown. It allocates the file's size, or twice that if the size is unknown. A refused file
+// costs at most the limit.
 func (l Limit) Read(r io.Reader, size int64) ([]byte, error) {
 	if err := l.Check(size); err != nil {
 		return nil, err
@@ -87,7 +87,7 @@ func (l Limit) head(data []byte, r io.Reader) error {
 	return nil
 }
 
-// badHead is ErrHead in the words of its reason.
+// badHead matches ErrHead, but prints only its cause.
 type badHead struct{ error }
 
 func (b badHead) Unwrap() []error { return []error{ErrHead, b.error} }
@@ -113,8 +113,7 @@ func Rest(r io.Reader) ([]byte, error) {
 	return io.ReadAll(r)
 }
 
-// Growth refuses content that has grown by more than images do when they are unpacked: a forged file of a few megabytes must fill neither
-// the memory nor a disk. Up to 64 MB all is taken, up to 1 GB a factor of 500, and beyond that one of 50.
+// Growth rejects decompression bombs. It allows any expansion up to 64 MB, a factor of 500 up to 1 GB, and a factor of 50 beyond that.
 func Growth(packed, unpacked int64) error {
 	if unpacked <= 64<<20 || unpacked <= 1<<30 && unpacked/500 <= packed || unpacked/50 <= packed {
 		return nil
@@ -126,7 +125,7 @@ func Growth(packed, unpacked int64) error {
 // longestName is the longest path that Linux takes, in bytes.
 const longestName = 4096
 
-// Name refuses a name in an archive that no file has.
+// Name rejects an archive entry whose name no real file could have.
 func Name(name string) error {
 	if len(name) <= longestName {
 		return nil

@@ -10,7 +10,7 @@ import (
 // Compose returns a text in Unicode's normal form C, in which equivalent spellings are equal.
 func Compose(text string) string { return norm.NFC.String(text) }
 
-// undecomposed are Latin letters that Unicode does not take for another letter with a mark.
+// undecomposed are the Latin letters that Unicode does not split into a base letter and an accent.
 var undecomposed = strings.NewReplacer("ß", "ss", "æ", "ae", "Æ", "Ae", "œ", "oe", "Œ", "Oe", "ø", "o", "Ø", "O", "ł", "l", "Ł", "L", "đ", "d", "Đ", "D", "ı", "i")
 
 // Unaccent takes the accents off a text: Blüten becomes Bluten.

@@ -13,17 +13,18 @@ const (
 	korean  = "euc-kr"
 )
 
-// enoughKorean is how many different characters are Korean when all can be: of the everyday ones of Chinese a third cannot.
+// enoughKorean is the number of distinct characters, all valid in Korean, that identifies a text as Korean. A third of the common Chinese characters are
+// not valid.
 const enoughKorean = 12
 
 // candidate is an encoding that a text may be in, and how its letters are recognised.
 type candidate struct {
 	encoding string
-	// The letters besides a to z that a language has, in lower case, for each language.
+	// Each language's lower-case letters other than a to z.
 	alphabets []string
 	foreign   bool // the languages do not use a to z in their words
-	lower     bool // a text in capitals alone is rather one of another encoding
-	// Of encodings with two bytes a character: whether these are an everyday one (1), a sign (0), or a rare one (-1).
+	lower     bool // text in all capitals suggests the wrong encoding
+	// For double-byte encodings: rates a character as common (1), a symbol (0) or rare (-1).
 	common func(a, b byte) int
 }
 
@@ -59,7 +60,7 @@ var dos = append([]candidate{
 	{encoding: "ibm866", alphabets: []string{cyrillic + "їєў"}, foreign: true},
 }, asian...)
 
-// pages are the encodings of DOS that web pages do not have.
+// pages are the DOS code pages that the WHATWG standard lacks.
 var pages = map[string]encoding.Encoding{"ibm437": charmap.CodePage437, "ibm850": charmap.CodePage850, "ibm852": charmap.CodePage852}
 
 // asian are the encodings with two bytes a character.
@@ -86,8 +87,8 @@ func thai() string {
 	return b.String()
 }
 
-// twoBytes are the everyday characters of the encodings of China and Korea: those whose first byte lies between two, and whose second is
-// last or more. Signs come before them.
+// twoBytes rates the characters of a Chinese or Korean encoding. Common ones have a first byte in the given range, and a second of at least last. Symbols
+// come before that range.
 func twoBytes(from, to, last byte) func(a, b byte) int {
 	return func(a, b byte) int {
 		switch {
@@ -100,7 +101,7 @@ func twoBytes(from, to, last byte) func(a, b byte) int {
 	}
 }
 
-// sensible says whether a text can be one of the encoding's languages. data are its bytes.
+// sensible reports whether a text is plausible in one of the encoding's languages. data holds the undecoded bytes.
 func (c candidate) sensible(data []byte, text string) bool {
 	if strings.ContainsFunc(text, undefined) {
 		return false
@@ -122,7 +123,7 @@ func (c candidate) sensible(data []byte, text string) bool {
 	return false
 }
 
-// mostlyCommon says whether most characters of two bytes are everyday ones.
+// mostlyCommon reports whether most characters of two bytes are everyday ones.
 func (c candidate) mostlyCommon(data []byte) bool {
 	common, rare := 0, 0
 	for len(data) > 0 {
@@ -155,7 +156,7 @@ func syllables(data []byte) int {
 	return len(different)
 }
 
-// glued says whether a small letter stands right beside a character of two bytes, as none does in words.
+// glued reports whether a lower-case letter touches a double-byte character, which does not happen in real words.
 func glued(text string) bool {
 	last := rune(0)
 	for _, r := range text {
@@ -169,14 +170,14 @@ func glued(text string) bool {
 
 func small(r rune) bool { return r >= 'a' && r <= 'z' }
 
-// free are signs that mean the same in most encodings, and so reveal nothing: they may stand beside letters.
+// free lists the symbols that most encodings share. They are no evidence, even next to a letter.
 const free = "«»„“”‘’‚‹›–—…•·°µ§¶©®™±†‡‰€\u00a0"
 
 // ends are letters that only end a word.
 const ends = "ךםןףץς"
 
-// shaped says whether words look like words: no sign within one, no capital after a small letter where one of both is not ASCII, no letters
-// of two scripts, and in Latin ones a letter of ASCII beside the others.
+// shaped reports whether the words look real. A word has one script and no symbols, and a Latin word has an ASCII letter. A capital may follow a
+// lower-case letter only if both are ASCII.
 func (c candidate) shaped(text string) bool {
 	last, lower := ' ', false
 	letters, plain := 0, 0 // of the word

@@ -10,12 +10,12 @@ import (
 	utf16 "golang.org/x/text/encoding/unicode"
 )
 
-// marked says whether a text begins with a byte-order mark.
+// marked reports whether a text begins with a byte-order mark.
 func marked(text []byte) bool {
 	return bytes.HasPrefix(text, []byte("\xef\xbb\xbf")) || bytes.HasPrefix(text, []byte("\xff\xfe")) || bytes.HasPrefix(text, []byte("\xfe\xff"))
 }
 
-// Unmark returns a text without its byte-order mark: one in UTF-16 as UTF-8, and one without a mark as it is.
+// Unmark removes a byte-order mark, and converts marked UTF-16 to UTF-8. Text without a mark is unchanged.
 func Unmark(text []byte) []byte {
 	if rest, ok := bytes.CutPrefix(text, []byte("\xef\xbb\xbf")); ok {
 		return rest
@@ -28,8 +28,7 @@ func Unmark(text []byte) []byte {
 	return text
 }
 
-// UTF8 is Unmark, and takes what is then no UTF-8 for Windows-1252, a superset of Latin-1: the whole text, or, where most of it is UTF-8,
-// the bytes that are not.
+// UTF8 calls Unmark, and then decodes invalid UTF-8 as Windows-1252. If the text is mostly valid, only the invalid bytes are decoded that way.
 func UTF8(text []byte) []byte {
 	text = Unmark(text)
 	if utf8.Valid(text) {
@@ -47,7 +46,7 @@ func UTF8(text []byte) []byte {
 	return out
 }
 
-// count counts letters of several bytes, and bytes that no letter in UTF-8 has.
+// count returns the numbers of multi-byte characters and of invalid bytes in UTF-8 text.
 func count(text []byte) (letters, strays int) {
 	for len(text) > 0 {
 		r, size := utf8.DecodeRune(text)

@@ -6,9 +6,8 @@ import (
 	"unicode/utf8"
 )
 
-// Names returns names of files in UTF-8. Those that are not are read in the encoding that makes sense of all of them together, else in that
-// of Western Europe. Text says what they were taken for, without a Content; its Encoding is "" when all are UTF-8. Names in a zip archive are
-// inDOS: in the encodings that Windows has from there.
+// Names converts file names to UTF-8. It picks the encoding that fits all the non-UTF-8 names, or else the Western European one. The Text describes that
+// choice: it has no Content, and its Encoding is "" if all names were UTF-8. Set inDOS for zip archives, which use DOS code pages.
 func Names(names []string, inDOS bool) ([]string, Text) {
 	var old []string
 	for _, name := range names {
@@ -38,7 +37,7 @@ func Names(names []string, inDOS bool) ([]string, Text) {
 	return decodeNames(names, t)
 }
 
-// decodeNames reads the names that are not UTF-8 as a text says.
+// decodeNames decodes the non-UTF-8 names with a text's encoding.
 func decodeNames(names []string, t Text) ([]string, Text) {
 	e, err := find(t.Encoding)
 	if err != nil {

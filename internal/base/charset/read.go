@@ -13,21 +13,21 @@ import (
 	"golang.org/x/text/encoding/htmlindex"
 )
 
-// ErrEncoding is the reason for which Read refuses a text: its bytes do not reveal their encoding, or are none of the one that is named.
+// ErrEncoding means that a text's encoding cannot be detected, or that the text is invalid in the given one.
 var ErrEncoding = errors.New("its text cannot be read")
 
-// errNothing is ErrEncoding of a text that makes sense in no encoding.
+// errNothing is the ErrEncoding for a text that fits no encoding.
 var errNothing = fmt.Errorf("%w: it is not UTF-8", ErrEncoding)
 
-// Text is a text in UTF-8, and what it was taken for.
+// Text is decoded text, with its original encoding.
 type Text struct {
 	Content  []byte
 	Encoding string // WHATWG's name of the encoding; "" for UTF-8 and UTF-16
-	Reading  string // a part that other encodings have otherwise, or that only this one can have
-	Others   string // what the part would be in others, for people; "" where no other makes sense
+	Reading  string // an excerpt that sets this encoding apart
+	Others   string // the excerpt in other plausible encodings; "": there are none
 }
 
-// String says what a text was taken for, and what it could be, for people.
+// String describes the detected encoding and its alternatives.
 func (t Text) String() string {
 	s := fmt.Sprintf("%s (%q)", t.Encoding, t.Reading)
 	if t.Others != "" {
@@ -39,9 +39,9 @@ func (t Text) String() string {
 // sampled is how much text is looked at to find its encoding, in bytes.
 const sampled = 1 << 18
 
-// Read decodes a text as a spreadsheet saves it in any country. encoding is WHATWG's name, as windows-1250; with "" it is found: UTF-8 and
-// UTF-16 always, another where the letters make words of a language in it alone. Western European, Windows-1252, comes before others
-// that make sense, too: Text then says what they would be. Else the error is ErrEncoding, with what it could be.
+// Read decodes a text that a spreadsheet has saved, in any country. encoding is a WHATWG name such as windows-1250, or "" to detect it. UTF-8 and UTF-16
+// are always detected, and another encoding if no other gives plausible words. Windows-1252 wins a tie, and Text then lists the alternatives. Otherwise
+// Read returns an ErrEncoding that lists the candidates.
 func Read(data []byte, encoding string) (Text, error) {
 	plain := Unmark(data)
 	if encoding != "" && !marked(data) {
@@ -55,7 +55,7 @@ func Read(data []byte, encoding string) (Text, error) {
 		return Text{Content: plain}, nil
 	}
 	letters, strays := count(plain)
-	const most = 4 // letters for each stray byte, in a text that was put together of several
+	const most = 4 // letters per stray byte, in a text of mixed encodings
 	if letters >= most*strays {
 		return mixed(plain), nil
 	}
@@ -69,7 +69,7 @@ func Read(data []byte, encoding string) (Text, error) {
 	return t, err
 }
 
-// guess finds the encoding of a sample, as Read describes it. The first candidate comes before others that make sense.
+// guess detects a sample's encoding, as Read describes. The first candidate wins a tie.
 func guess(data []byte, among []candidate) (Text, error) {
 	found := readings(data, among)
 	if len(found) == 0 || len(found) > 1 && found[0].encoding != among[0].encoding {
@@ -108,10 +108,10 @@ func mixed(data []byte) Text {
 	return t
 }
 
-// between says whether a character stands between the cells of a table.
+// between reports whether a character separates a table's cells.
 func between(r rune) bool { return strings.ContainsRune(",;\t\r\n\"", r) }
 
-// Check refuses a name that is none of an encoding.
+// Check returns an error for an unknown encoding.
 func Check(encoding string) error {
 	if _, err := find(encoding); err != nil {
 		return fmt.Errorf("unknown encoding %q; use a web encoding name such as windows-1250, windows-1251, shift_jis or gbk", encoding)
@@ -119,7 +119,7 @@ func Check(encoding string) error {
 	return nil
 }
 
-// find returns an encoding that web pages or DOS name.
+// find looks up an encoding by its WHATWG or DOS name.
 func find(name string) (encoding.Encoding, error) {
 	if e, ok := pages[strings.ToLower(name)]; ok {
 		return e, nil
@@ -166,7 +166,7 @@ func unmarkedUTF16(data []byte) ([]byte, bool) {
 	return nil, false
 }
 
-// sample is the lines that are more than ASCII. No encoding has the end of a line within a character.
+// sample returns the lines that have non-ASCII bytes. Splitting at newlines is safe in every candidate encoding.
 func sample(data []byte) []byte {
 	var out []byte
 	for line := range bytes.Lines(data) {
@@ -183,7 +183,7 @@ type reading struct {
 	cells    []string
 }
 
-// readings are the sample in the encodings that make sense, in their order; those that read the same count once.
+// readings decodes the sample in each plausible encoding, in order, and drops identical results.
 func readings(data []byte, among []candidate) []reading {
 	var found []reading
 	known := map[string]bool{}
@@ -205,7 +205,7 @@ func readings(data []byte, among []candidate) []reading {
 	return found
 }
 
-// differing is the first cell of a reading that another has otherwise, and its place; without others the first that is more than ASCII.
+// differing returns the first cell on which the readings disagree, and its position. With a single reading, it returns the first non-ASCII cell.
 func differing(r reading, all []reading) (string, int) {
 	plain := func(cell string) bool { return !strings.ContainsFunc(cell, func(r rune) bool { return r >= 0x80 }) }
 	first := max(0, slices.IndexFunc(r.cells, func(cell string) bool { return !plain(cell) }))

@@ -16,16 +16,16 @@ import (
 	"pupil/internal/base/system"
 )
 
-// faults are the functions of Inject, by their folders.
+// faults holds the functions passed to Inject, by folder.
 var faults sync.Map
 
-// Inject lets a test decide on each operation within a folder, until end is called. One for which fault returns an error fails with it.
+// Inject lets a test fail operations within a folder, until end is called. An operation fails with the error that fault returns for it.
 func Inject(folder string, fault func(op, path string) error) (end func()) {
 	faults.Store(folder, fault)
 	return func() { faults.Delete(folder) }
 }
 
-// injected is the error that a test has for an operation.
+// injected returns the error that a test has injected for an operation, if any.
 func injected(op, path string) error {
 	for folder, fault := range faults.Range {
 		if path == folder || strings.HasPrefix(path, folder.(string)+string(filepath.Separator)) {
@@ -60,7 +60,7 @@ func RemoveAll(path string) error {
 	return do("remove all", path, func() error { return os.RemoveAll(path) })
 }
 
-// Discard removes a folder, if there is one, so that no part of it stays under its name. What a failure leaves goes at the next call.
+// Discard removes a folder, if it exists, without ever leaving part of it under its name. The next call cleans up after a failure.
 func Discard(path string) error {
 	gone := path + ".gone"
 	if err := RemoveAll(gone); err != nil {
@@ -100,7 +100,7 @@ func OpenFile(path string, flag int, mode fs.FileMode) (f File, err error) {
 	return f, err
 }
 
-// Write leaves half of the bytes where a test fails it.
+// Write writes half of the bytes if a test injects a fault.
 func (f File) Write(p []byte) (int, error) {
 	if err := injected("write", f.Name()); err != nil {
 		n, e := f.File.Write(p[:len(p)/2])
@@ -109,7 +109,7 @@ func (f File) Write(p []byte) (int, error) {
 	return f.File.Write(p)
 }
 
-// ReadFrom leads io.Copy through Write.
+// ReadFrom makes io.Copy use Write.
 func (f File) ReadFrom(r io.Reader) (int64, error) { return io.Copy(struct{ io.Writer }{f}, r) }
 
 // Truncate changes the file's size.
@@ -120,5 +120,5 @@ func (f File) Truncate(size int64) error {
 // Sync flushes the file to the disk.
 func (f File) Sync() error { return do("sync", f.Name(), f.File.Sync) }
 
-// Close closes the file, also where a test fails it.
+// Close closes the file, even if a test injects a fault.
 func (f File) Close() error { return errors.Join(injected("close", f.Name()), f.File.Close()) }

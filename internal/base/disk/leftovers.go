@@ -71,8 +71,8 @@ func WorkFolder(parent string) (path string, remove func(), err error) {
 	}, nil
 }
 
-// Leftovers returns the paths of the temporary files and folders in a folder: those whose process has ended, and those whose process may be alive.
-// Where no lock tells, the first are those that have not changed for a day.
+// Leftovers lists a folder's temporary files and folders: first those whose process has ended, then those that may be in use. Without a usable lock,
+// anything unchanged for a day counts as abandoned.
 func Leftovers(folder string) (abandoned, live []string) {
 	entries, _ := os.ReadDir(folder)
 	for _, e := range entries {

@@ -12,13 +12,13 @@ import (
 	"strings"
 )
 
-// TemporaryPrefix begins the names of files that are not in their place yet.
+// TemporaryPrefix starts the names of unfinished files.
 const TemporaryPrefix = ".pupil-tmp-"
 
-// Content writes what a file shall have.
+// Content writes a file's content.
 type Content func(io.Writer) error
 
-// Bytes is a Content that is at hand.
+// Bytes returns a Content that writes a slice.
 func Bytes(data []byte) Content {
 	return func(w io.Writer) error {
 		_, err := w.Write(data)
@@ -32,13 +32,12 @@ func Write(path string, mode fs.FileMode, content Content) error {
 	return Together(func(b *Batch) error { return b.Write(path, mode, content) })
 }
 
-// Create is Write that replaces nothing: where there is a file, the error is fs.ErrExist.
+// Create is like Write, but returns fs.ErrExist if the file exists.
 func Create(path string, mode fs.FileMode, content Content) error {
 	return Together(func(b *Batch) error { return b.Create(path, mode, content) })
 }
 
-// Temporary writes a file whose path is prefix and a random ending, and returns that path. With flush it is on the disk then. A failure leaves
-// nothing.
+// Temporary writes a file named prefix plus a random suffix, and returns its path. flush syncs it to disk. A failure leaves no file.
 func Temporary(prefix string, mode fs.FileMode, flush bool, content Content) (string, error) {
 	path := prefix + rand.Text()
 	f, err := OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, mode)
@@ -54,21 +53,21 @@ func Temporary(prefix string, mode fs.FileMode, flush bool, content Content) (st
 	return path, nil
 }
 
-// Batch is files that belong together.
+// Batch is a set of files that are replaced together.
 type Batch struct {
 	drafts []*draft
 	claims map[string]claim // by folder
 }
 
-// draft is a file that is written, and not yet in its place.
+// draft is a file that has been written but not yet renamed.
 type draft struct {
 	path, temporary string
 	replaces        bool
 	old             string // where the file that it replaces is meanwhile
 }
 
-// Together puts all files that add names in their places, or none. A crash while they are moved can leave some missing, but never old ones
-// among new ones; the old ones are then still there, as NAME.old-XXXX.
+// Together installs all the files that add writes, or none. After a crash some may be missing, but old and new files are never mixed, and the old ones
+// remain as NAME.old-XXXX.
 func Together(add func(*Batch) error) error {
 	b := Batch{claims: map[string]claim{}}
 	defer func() {
@@ -88,7 +87,7 @@ func Together(add func(*Batch) error) error {
 	return err
 }
 
-// Write is the function of that name, as a part of the batch.
+// Write adds a file to the batch. See the function Write.
 func (b *Batch) Write(path string, mode fs.FileMode, content Content) error {
 	if info, err := os.Stat(path); err == nil && !info.Mode().IsRegular() {
 		f, err := OpenFile(path, os.O_WRONLY, 0) // which refuses a folder
@@ -105,7 +104,7 @@ func (b *Batch) Write(path string, mode fs.FileMode, content Content) error {
 	return b.add(&draft{path: path, replaces: true}, mode, content)
 }
 
-// Create is the function of that name, as a part of the batch.
+// Create adds a file that must not exist yet. See the function Create.
 func (b *Batch) Create(path string, mode fs.FileMode, content Content) error {
 	return b.add(&draft{path: path}, mode, content)
 }

@@ -6,9 +6,8 @@ import "strings"
 // longest is the length in bytes of a word that is looked at; longer ones are not misspelt keys.
 const longest = 64
 
-// Word returns the known word that is nearest to word, or "" when none is near: when more than a third of its letters
-// would have to change. The start of a word (three letters or more), its last part (decay for weight_decay) and its
-// initials (lr for learning_rate) are near. Of equally near words the first is taken. Case does not matter.
+// Word returns the known word nearest to word, ignoring case, or "" if more than a third of the letters would have to change. A prefix of three or more
+// letters also matches, as do a last part (decay for weight_decay) and initials (lr for learning_rate). The first word wins a tie.
 func Word(word string, known []string) string {
 	if len(word) > longest {
 		return ""
@@ -30,7 +29,7 @@ func Word(word string, known []string) string {
 
 func fold(word string) string { return strings.ToLower(strings.ReplaceAll(word, "-", "_")) }
 
-// Initials returns lr for learning_rate or learning-rate; of a single word there are none.
+// Initials returns lr for learning_rate or learning-rate, and "" for a single word.
 func Initials(word string) string {
 	parts := strings.FieldsFunc(word, func(r rune) bool { return r == '_' || r == '-' })
 	if len(parts) < 2 {
@@ -43,8 +42,7 @@ func Initials(word string) string {
 	return initials
 }
 
-// Distance is the number of bytes to insert, delete, replace or swap with their neighbour that makes b of a (the
-// optimal string alignment of Damerau, CACM 1964).
+// Distance counts the byte insertions, deletions, substitutions and adjacent swaps that turn a into b (optimal string alignment; Damerau, CACM 1964).
 func Distance(a, b string) int {
 	before, last, row := make([]int, len(b)+1), make([]int, len(b)+1), make([]int, len(b)+1)
 	for j := range last {

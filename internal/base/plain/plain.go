@@ -8,7 +8,7 @@ import (
 	"unicode/utf8"
 )
 
-// Text is a text in one line, with everything replaced that a terminal would obey.
+// Text replaces all control characters, so the result is one line.
 func Text(s string) string {
 	return strings.Map(func(r rune) rune {
 		if !unicode.IsPrint(r) {
@@ -23,7 +23,7 @@ func Line(s string) string {
 	return Text(strings.Join(strings.FieldsFunc(s, func(r rune) bool { return r == '\n' || r == '\r' }), "; "))
 }
 
-// Writer passes lines and tabs on, and replaces what else a terminal would obey.
+// Writer replaces control characters other than newlines and tabs.
 type Writer struct{ To io.Writer }
 
 func (w Writer) Write(p []byte) (int, error) {
@@ -57,8 +57,7 @@ func clean(p []byte) []byte {
 	return out
 }
 
-// Short takes the middle out of each line of a message that is longer than anybody reads: it quotes a name or a cell of any length, and begins
-// with where the fault is and ends with what to do.
+// Short cuts the middle out of overlong lines. A message may quote a name of any length, but its start says where the fault is and its end what to do.
 func Short(message string) string {
 	const kept = 400 // bytes at each end
 	lines := strings.Split(message, "\n")

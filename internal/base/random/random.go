@@ -22,10 +22,10 @@ const (
 	PurposeChannels                   // the order of a head's channels: seed, head
 	PurposeClusters                   // first centres of k-means: seed, start
 	PurposeMix                        // what is blended into the images of a lane: seed, step, lane
-	PurposeGallery                    // what a large gallery chooses by chance: its axes, and the entries that calibrate it
+	PurposeGallery                    // a large gallery's axes and calibration entries
 	PurposeLook                       // the order in which a teacher with a head sees images
 	PurposeReview                     // the trees, folds and samples of a review of images
-	PurposeNovelty                    // the order in which a detector of other things takes its images
+	PurposeNovelty                    // the order in which a novelty detector reads its images
 	PurposeQuantize                   // the windows that int8 is calibrated with: image, operation
 )
 
@@ -44,10 +44,10 @@ type Stream struct {
 // New returns the stream of a key. The order and the number of words matter: New(1, 2), New(2, 1) and New(1, 2, 0)
 // differ.
 //
-// It is small enough to be inlined, so that a stream that does not escape costs no allocation.
+// New is small enough to be inlined, so a stream that does not escape costs no allocation.
 func New(words ...uint64) *Stream { return &Stream{key: absorb(words)} }
 
-// absorb makes Philox's key of the words of ours.
+// absorb hashes the words of a key into Philox's key.
 func absorb(words []uint64) [2]uint32 {
 	key := [2]uint32{0x243f6a88, 0x85a308d3} // fractional digits of pi
 	for i, w := range words {

@@ -20,11 +20,11 @@ var (
 	first, second = strings.Fields(firstText), strings.Fields(secondText)
 )
 
-// secondMark is the last thing that came before b87f006. A build that announces it has all of that release.
+// secondMark is the last addition before b87f006. A build that announces it supports all of that release.
 const secondMark = "loss.*.features=map"
 
-// Unknown returns those of some keys and values that a build does not know. build is its version, or "" if that is not known: it decides where
-// the announcement is lost, as with a worker that joined a coordinator of 890fa17.
+// Unknown returns the keys and values that a build does not support. build is its version, or "" if unknown. The version decides when the announcement was
+// lost, as happens when a worker joins a coordinator of 890fa17.
 func Unknown(keys []string, build string, announced []string) []string {
 	hasSecond := build == "b87f006" || slices.Contains(announced, secondMark)
 	return slices.DeleteFunc(slices.Clone(keys), func(key string) bool {

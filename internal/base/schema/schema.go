@@ -13,7 +13,7 @@ import (
 	"pupil/internal/base/version"
 )
 
-// ErrNewer says that something is not damaged, but of a version that only newer builds read.
+// ErrNewer means that the data is intact, but needs a newer build.
 var ErrNewer = errors.New("from a newer build")
 
 // Decode decodes a JSON object whose field "version" must be the one that this build reads; without the field it is 0.
@@ -40,7 +40,7 @@ func Decode(data []byte, reads int, v any) error {
 	return One(data, v)
 }
 
-// Check refuses a version that is not between two others.
+// Check rejects a version outside the supported range.
 func Check(got, oldest, newest int) error {
 	reads := fmt.Sprintf("version %d", newest)
 	if oldest < newest {
@@ -55,7 +55,7 @@ func Check(got, oldest, newest int) error {
 	return nil
 }
 
-// One decodes exactly one JSON value, without the fields that v lacks.
+// One decodes exactly one JSON value, and ignores unknown fields.
 func One(data []byte, v any) error { return one(json.NewDecoder(bytes.NewReader(data)), v) }
 
 // Typed decodes exactly one JSON value that a person may have typed: a field that v lacks is an error.
@@ -65,7 +65,7 @@ func Typed(data []byte, v any) error {
 	return one(d, v)
 }
 
-// Config decodes the config.json of a network. People type them, too: without the provenance that programs write, it is Typed.
+// Config decodes a network's config.json. A file without provenance may be hand-written, so it is decoded strictly, as by Typed.
 func Config(data []byte, v any) error {
 	var c struct {
 		Provenance json.RawMessage `json:"provenance"`

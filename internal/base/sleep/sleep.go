@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// For returns after d, or with its cause when ctx ends.
+// For sleeps for d. If ctx ends first, it returns the cause.
 func For(ctx context.Context, d time.Duration) error {
 	select {
 	case <-time.After(d):

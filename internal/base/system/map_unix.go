@@ -9,8 +9,7 @@ import (
 	"syscall"
 )
 
-// Map gives a whole file as memory, which the system fills when it is read, and takes back when it needs room. The file may be closed
-// and removed meanwhile.
+// Map maps a whole file into memory. The mapping stays valid after the file is closed or removed.
 func Map(f *os.File) (data []byte, release func() error, err error) {
 	info, err := f.Stat()
 	if err != nil {

@@ -5,7 +5,7 @@ import (
 	"os"
 )
 
-// Map gives a whole file as memory. It reads the file, since nobody can replace or remove one that is mapped.
+// Map reads the whole file, because Windows cannot replace or remove a mapped one.
 func Map(f *os.File) (data []byte, release func() error, err error) {
 	info, err := f.Stat()
 	if err != nil {

@@ -15,7 +15,7 @@ func FileURL(path string) string {
 	return (&url.URL{Scheme: "file", Path: path}).String()
 }
 
-// FilePath is the path that a file's URL has, as this system writes it.
+// FilePath converts the path of a file URL to this system's form.
 func FilePath(urlPath string) string {
 	path := filepath.FromSlash(urlPath)
 	if drive := strings.TrimPrefix(path, string(filepath.Separator)); filepath.VolumeName(drive) != "" {

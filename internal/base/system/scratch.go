@@ -6,10 +6,10 @@ import (
 	"runtime"
 )
 
-// Scratch is a temporary file. It is gone when it is closed, and when its process ends, but on Windows.
+// Scratch is a temporary file that is removed on Close. Except on Windows, it also disappears when the process ends.
 type Scratch struct{ *os.File }
 
-// NewScratch makes an empty one. pattern is that of os.CreateTemp.
+// NewScratch creates an empty Scratch. pattern is as for os.CreateTemp.
 func NewScratch(pattern string) (*Scratch, error) {
 	f, err := os.CreateTemp("", pattern)
 	if err != nil {

@@ -3,5 +3,5 @@ package system
 
 import "errors"
 
-// ErrLocked is the reason for a lock that another process has.
+// ErrLocked means that another process holds a lock.
 var ErrLocked = errors.New("another process has locked it")

@@ -10,7 +10,7 @@ import (
 	"syscall"
 )
 
-// ProgramEnding ends the names of programs' files.
+// ProgramEnding is the extension of executables.
 const ProgramEnding = ""
 
 // Open opens a file to read it. Others can replace and remove it meanwhile.
@@ -41,7 +41,7 @@ func Quote(s string) string {
 	return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'"
 }
 
-// Lock takes the lock of a file, which ends when the file is closed or its process ends. Without wait it returns ErrLocked where another process has it.
+// Lock locks a file until it is closed or the process ends. Without wait, it returns ErrLocked if another process holds the lock.
 func Lock(f *os.File, wait bool) error {
 	how := syscall.LOCK_EX
 	if !wait {
@@ -63,10 +63,10 @@ func Share(folder string) *os.File {
 	return f
 }
 
-// OwnGroup keeps Ctrl-C, which a terminal sends to the whole group in front, from a child.
+// OwnGroup puts a child in its own process group, so that Ctrl-C does not reach it.
 func OwnGroup() *syscall.SysProcAttr { return &syscall.SysProcAttr{Setpgid: true} }
 
-// ProcessorSeconds is the processor time that this process has taken, of all its threads together; 0: not known.
+// ProcessorSeconds returns the CPU time of all this process's threads, or 0 if unknown.
 func ProcessorSeconds() float64 {
 	var u syscall.Rusage
 	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &u); err != nil {
@@ -75,7 +75,7 @@ func ProcessorSeconds() float64 {
 	return float64(u.Utime.Nano()+u.Stime.Nano()) / 1e9
 }
 
-// Taken are the bytes that a file takes on disk, without its holes.
+// Taken returns a file's size on disk, excluding holes.
 func Taken(info fs.FileInfo) int64 {
 	const block = 512 // of Stat_t.Blocks, on all systems
 	if s, ok := info.Sys().(*syscall.Stat_t); ok {
@@ -84,10 +84,10 @@ func Taken(info fs.FileInfo) int64 {
 	return info.Size()
 }
 
-// FileName makes of a name without a slash one that a file can have.
+// FileName turns a name without slashes into a valid file name.
 func FileName(name string) string { return name }
 
-// FileNumber distinguishes a file from others on its disk, and stays the same when the file is moved there. It is 0 where a listing does not have it.
+// FileNumber identifies a file on its disk, even after a rename. It is 0 if the listing does not provide it.
 func FileNumber(info fs.FileInfo) uint64 {
 	if stat, ok := info.Sys().(*syscall.Stat_t); ok {
 		return stat.Ino

@@ -12,10 +12,10 @@ import (
 	"golang.org/x/sys/windows"
 )
 
-// ProgramEnding ends the names of programs' files.
+// ProgramEnding is the extension of executables.
 const ProgramEnding = ".exe"
 
-// Open opens a file to read it. Others can replace and remove it meanwhile, which those of os.Open keep them from.
+// Open opens a file for reading. Unlike os.Open, it lets others replace or remove the file meanwhile.
 func Open(path string) (*os.File, error) {
 	name, err := windows.UTF16PtrFromString(path)
 	if err != nil {
@@ -29,8 +29,7 @@ func Open(path string) (*os.File, error) {
 	return os.NewFile(uintptr(h), path), nil
 }
 
-// Rename gives a file or folder another name, and replaces a file that has it. Scanners for viruses open new files for
-// a moment, in which nobody can rename them.
+// Rename renames a file or folder, replacing any existing file. It allows for virus scanners, which briefly lock new files.
 func Rename(from, to string) error {
 	if filepath.Dir(from) != filepath.Dir(to) {
 		return os.Rename(from, to)
@@ -56,10 +55,10 @@ func Rename(from, to string) error {
 	}
 }
 
-// SyncFolder has nothing to do: NTFS keeps a journal of folders' entries, and gives no way to flush those of one.
+// SyncFolder does nothing: NTFS journals folder entries, and has no call to flush them.
 func SyncFolder(string) error { return nil }
 
-// DrawOn prepares a terminal for escape sequences, which consoles do not follow before they are told to.
+// DrawOn enables escape sequences, which consoles ignore by default.
 func DrawOn(f *os.File) {
 	var mode uint32
 	if windows.GetConsoleMode(windows.Handle(f.Fd()), &mode) == nil {
@@ -75,13 +74,13 @@ func Quote(s string) string {
 	return `"` + strings.ReplaceAll(s, `"`, `\"`) + `"`
 }
 
-// Lock takes the lock of a file, which ends when the file is closed or its process ends. Without wait it returns ErrLocked where another process has it.
+// Lock locks a file until it is closed or the process ends. Without wait, it returns ErrLocked if another process holds the lock.
 func Lock(f *os.File, wait bool) error {
 	var how uint32 = windows.LOCKFILE_EXCLUSIVE_LOCK
 	if !wait {
 		how |= windows.LOCKFILE_FAIL_IMMEDIATELY
 	}
-	// Others can still read the file: the byte that is locked lies far behind its end.
+	// The locked byte is far beyond the end, so others can still read the file.
 	err := windows.LockFileEx(windows.Handle(f.Fd()), how, 0, 1, 0, &windows.Overlapped{OffsetHigh: 1 << 30})
 	if errors.Is(err, windows.ERROR_LOCK_VIOLATION) || errors.Is(err, windows.ERROR_IO_PENDING) {
 		return ErrLocked
@@ -92,12 +91,12 @@ func Lock(f *os.File, wait bool) error {
 // Share returns nil: Windows cannot lock folders.
 func Share(string) *os.File { return nil }
 
-// OwnGroup keeps Ctrl-C, which a terminal sends to the whole group in front, from a child.
+// OwnGroup puts a child in its own process group, so that Ctrl-C does not reach it.
 func OwnGroup() *syscall.SysProcAttr {
 	return &syscall.SysProcAttr{CreationFlags: syscall.CREATE_NEW_PROCESS_GROUP}
 }
 
-// ProcessorSeconds is the processor time that this process has taken, of all its threads together; 0: not known.
+// ProcessorSeconds returns the CPU time of all this process's threads, or 0 if unknown.
 func ProcessorSeconds() float64 {
 	var created, exited, kernel, user syscall.Filetime
 	if err := syscall.GetProcessTimes(syscall.Handle(windows.CurrentProcess()), &created, &exited, &kernel, &user); err != nil {
@@ -110,10 +109,10 @@ func ProcessorSeconds() float64 {
 	return seconds(kernel) + seconds(user)
 }
 
-// Taken are the bytes that a file takes on disk; holes are not known of.
+// Taken returns a file's size, including any holes.
 func Taken(info fs.FileInfo) int64 { return info.Size() }
 
-// FileName makes of a name without a slash one that a file can have. What Windows forbids is replaced by signs that look alike.
+// FileName turns a name without slashes into a valid file name, by replacing forbidden characters with similar ones.
 func FileName(name string) string {
 	name = strings.NewReplacer("<", "＜", ">", "＞", ":", "：", `"`, "＂", "|", "｜", "?", "？", "*", "＊").Replace(name)
 	if strings.HasSuffix(name, ".") {
@@ -128,7 +127,7 @@ func FileName(name string) string {
 	return name
 }
 
-// FileNumber distinguishes a file from others on its disk, and stays the same when the file is moved there. It is 0 where a listing does not have it.
+// FileNumber identifies a file on its disk, even after a rename. It is 0 if the listing does not provide it.
 func FileNumber(fs.FileInfo) uint64 { return 0 }
 
 // DiskFull reports whether a write failed for lack of space or quota.

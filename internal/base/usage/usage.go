@@ -3,7 +3,7 @@ package usage
 
 import "errors"
 
-// Err is the mark. Test for it with errors.Is.
+// Err is the mark.
 var Err = errors.New("usage error")
 
 // Mark makes err a usage error with the same message.

@@ -29,12 +29,11 @@ func String() string {
 	return "unknown"
 }
 
-// numerics is raised with each change after which the same job, on the same kernels, gives other bits, or after which
-// workers do not understand each other's sums or states. The linker sets it in tests.
+// numerics must be raised by any change that alters a job's bits on the same kernels, or makes workers' sums or states incompatible. Tests set it with the
+// linker.
 var numerics = "2"
 
-// Numerics says which builds can work on a run together, and give the same result: those with the same number. All other
-// differences between builds do not matter to a result.
+// Numerics is the same for builds that can share a run and give the same result.
 func Numerics() int {
 	n, err := strconv.Atoi(numerics)
 	if err != nil {
@@ -48,8 +47,7 @@ func Line() string {
 	return fmt.Sprintf("%s (numerics %d, %s, %s/%s)", String(), Numerics(), runtime.Version(), runtime.GOOS, runtime.GOARCH)
 }
 
-// Executable is the SHA-256 of the program that runs, in hexadecimal: what it computes may differ from what any other
-// program does, also from one whose version has the same name.
+// Executable returns the SHA-256 of the running program, in hex. It distinguishes builds that have the same version.
 var Executable = sync.OnceValues(func() (string, error) {
 	f, err := openExecutable()
 	if err != nil {

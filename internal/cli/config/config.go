@@ -11,7 +11,7 @@ import (
 	"github.com/spf13/viper"
 )
 
-// prefix starts the names of the environment's variables.
+// prefix starts the names of environment variables.
 const prefix = "PUPIL"
 
 // flagConfig names the configuration file, and so is not read from one.
@@ -24,7 +24,7 @@ func AddFlags(root *cobra.Command) {
 	addLogFlags(f)
 }
 
-// variable returns the name of the environment's variable for a flag: PUPIL_LOG_LEVEL for log-level.
+// variable returns a flag's environment variable: PUPIL_LOG_LEVEL for log-level.
 func variable(flag string) string {
 	return prefix + "_" + strings.ToUpper(strings.ReplaceAll(flag, "-", "_"))
 }
@@ -65,7 +65,7 @@ func Alias(flags *pflag.FlagSet, alias, name string) {
 // otherName is the annotation that links a flag and its alias.
 const otherName = "other name"
 
-// builtin says whether a flag is cobra's own.
+// builtin reports whether a flag is cobra's own.
 func builtin(flag string) bool { return flag == "help" || flag == "version" }
 
 // fill sets one flag from the environment or the file, if it is there.

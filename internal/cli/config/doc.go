@@ -5,8 +5,7 @@
 //	log-level: debug               a YAML file, named by --config or PUPIL_CONFIG
 //	                               the flag's default
 //
-// In the file a key at the top is for every subcommand that has such a flag; a section with a subcommand's name is for
-// that one, and wins:
+// A top-level key in the file applies to every subcommand that has the flag. A subcommand's own section overrides it:
 //
 //	log-level: info
 //	run:
@@ -15,8 +14,7 @@
 //	  import:
 //	    shard-size: 5000
 //
-// A key that no subcommand has, and a value that its flag does not take, is an error that names its place. Variables
-// that name no flag are left alone: they may belong to others.
+// Unknown keys and invalid values are errors. Unknown variables are ignored, because they may belong to other programs.
 //
 // A program calls [AddFlags] on its root command, [Apply] in its PersistentPreRunE, and [Logger] where it runs.
 package config

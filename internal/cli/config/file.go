@@ -176,7 +176,7 @@ func child(cmd *cobra.Command, name string) *cobra.Command {
 	return nil
 }
 
-// children are the subcommands of a command but for those that cobra adds.
+// children returns a command's subcommands, except those that cobra adds.
 func children(cmd *cobra.Command) []*cobra.Command {
 	return slices.DeleteFunc(slices.Clone(cmd.Commands()), func(c *cobra.Command) bool {
 		return c.Name() == "help" || c.Name() == "completion"
@@ -191,7 +191,7 @@ func childNames(cmd *cobra.Command) []string {
 	return names
 }
 
-// flagsBelow lists the flags of a command, of its parents for it, and of all its subcommands, sorted.
+// flagsBelow lists a command's own and inherited flags and those of its subcommands, sorted.
 func flagsBelow(cmd *cobra.Command) []string {
 	names := map[string]bool{}
 	add := func(f *pflag.Flag) {

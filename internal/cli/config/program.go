@@ -35,10 +35,10 @@ func Usage(err error) error {
 	return usage.Mark(err)
 }
 
-// Usagef is Usage of a new error.
+// Usagef formats a new usage error.
 func Usagef(format string, args ...any) error { return usage.Mark(fmt.Errorf(format, args...)) }
 
-// Args demands a number of arguments, which what describes.
+// Args requires n arguments. what describes them in the error.
 func Args(n int, what string) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
 		if len(args) != n {
@@ -48,9 +48,8 @@ func Args(n int, what string) cobra.PositionalArgs {
 	}
 }
 
-// OutlivePipes lets a command that works for long continue when the reader of its output has ended: a write then gives an
-// error, where the program would die at once. So Ctrl-C, which also ends a tee that the output goes to, leaves it the time
-// to save and to hand over.
+// OutlivePipes turns a broken pipe into a write error instead of a fatal signal. Ctrl-C also ends a tee that reads the output, and the command still needs
+// time to save its work.
 func OutlivePipes() { signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE) }
 
 // Execute runs a program's root command and returns its exit code. It adds the flags that all programs have, applies
@@ -93,7 +92,7 @@ func Execute(ctx context.Context, root *cobra.Command, ready func() error) int {
 
 var escaped = regexp.MustCompile(`file://(/\S*%[0-9A-F]{2}\S*)`)
 
-// paths shows folders whose URLs have escapes as people know them: /my photos/100% for file:///my%20photos/100%25.
+// paths rewrites escaped file URLs as paths: file:///my%20photos/100%25 becomes /my photos/100%.
 func paths(message string) string {
 	return escaped.ReplaceAllStringFunc(message, func(address string) string {
 		path, err := url.PathUnescape(strings.TrimPrefix(address, "file://"))

@@ -12,13 +12,13 @@ import (
 	"pupil/internal/base/system"
 )
 
-// shown is a terminal to which commands write what others may have written.
+// shown is a terminal whose output is sanitised.
 type shown struct {
 	plain.Writer
 	terminal *os.File
 }
 
-// guard keeps what a program prints from commanding the terminal. Where the output goes elsewhere it stays as it is.
+// guard replaces control characters in output that goes to a terminal. Other output is unchanged.
 func guard(root *cobra.Command) {
 	if f, ok := Terminal(root.OutOrStdout()); ok {
 		root.SetOut(shown{plain.Writer{To: f}, f})
@@ -28,7 +28,7 @@ func guard(root *cobra.Command) {
 	}
 }
 
-// Terminal is the terminal behind a command's output, to draw on; false: the output is none.
+// Terminal returns the terminal behind a command's output, if there is one.
 func Terminal(w io.Writer) (*os.File, bool) {
 	if s, ok := w.(shown); ok {
 		return s.terminal, true

@@ -7,11 +7,11 @@ import (
 	"time"
 )
 
-// Patience is how long a program waits for a file that another one makes when it starts.
+// Patience is how long Await waits.
 const Patience = 15 * time.Second
 
-// Await waits, at most for Patience, until a file is there that another process makes at its first start, so that both may
-// be started at the same time. It says so when it must wait. Whoever reads the file reports when it did not come.
+// Await waits up to Patience for a file that another process creates on its first start, so that both can be started together. It logs the wait, and
+// leaves it to the caller to report a missing file.
 func Await(ctx context.Context, file string, logger *slog.Logger) {
 	const often = 100 * time.Millisecond
 	ctx, cancel := context.WithTimeout(ctx, Patience)

@@ -19,7 +19,7 @@ import (
 	"pupil/worker/setup"
 )
 
-// Command returns it for a program of that name.
+// Command returns the command for the named program.
 func Command(program string) *cobra.Command {
 	var out, run string
 	var overrides []string

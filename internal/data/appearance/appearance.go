@@ -12,17 +12,17 @@ import (
 type Findings struct {
 	Tones augment.Tones // that keep the most of the images
 
-	// Faint is the range of the values if the images have 8 bits and use little of them; else it is zero.
+	// Faint is the range of values in 8-bit images of low contrast, and zero otherwise.
 	Faint augment.Span
 
-	// Mean and Std are those of all values from 0 to 1, with these Tones.
+	// Mean and Std describe the values, on a scale from 0 to 1, after Tones is applied.
 	Mean, Std float64
 
 	Length   int   // median of the longer sides, in pixels
 	Mirrored []int // the labels of two classes that mirroring turns into each other; nil: there are none
 }
 
-// image is what is kept of one.
+// image holds the measurements of one image.
 type image struct {
 	span    augment.Span
 	deep    bool      // it has more than 8 bits

@@ -17,7 +17,7 @@ const (
 // histogram is an image's gradients by place and direction, [cells, cells, directions], of length 1 (Dalal and Triggs 2005).
 type histogram [cells * cells * directions]float64
 
-// mirror is the index of a histogram that takes index i when the image is flipped horizontally.
+// mirror returns the histogram index that i moves to under a horizontal flip.
 func mirror(i int) int {
 	row, column, direction := i/directions/cells, i/directions%cells, i%directions
 	return (row*cells+cells-1-column)*directions + (directions+directions/2-direction)%directions
@@ -89,7 +89,7 @@ func (h *histogram) normalise() {
 type class struct {
 	label int
 	mean  histogram
-	noise float64 // the squared distance by which a mean of so few images is expected to miss the true one
+	noise float64 // the expected squared error of the mean
 }
 
 func classOf(label int, shapes []*shape, kind int) class {
@@ -107,8 +107,7 @@ func classOf(label int, shapes []*shape, kind int) class {
 	return c
 }
 
-// mirrored returns the labels of two classes that clearly differ, and differ much less when one is mirrored; nil: there are none. Of several pairs it is
-// the clearest.
+// mirrored returns the pair of distinct classes that most clearly are mirror images of each other, or nil.
 func mirrored(shapes map[int][]*shape) (pair []int) {
 	const (
 		fewest = 3    // images of a class
@@ -123,7 +122,7 @@ func mirrored(shapes map[int][]*shape) (pair []int) {
 				classes = append(classes, classOf(label, shapes[label], kind))
 			}
 		}
-		// Times the noise by which classes must differ: among many pairs, some do by chance.
+		// Classes must differ by this multiple of the noise, because some of many pairs differ by chance.
 		clearly := 1.9 + 0.15*math.Log(float64(max(1, len(classes)*(len(classes)-1)/2)))
 		for k := range classes {
 			for l := range k {

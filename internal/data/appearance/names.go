@@ -12,7 +12,7 @@ var sides = strings.Fields(`left/right l/r lh/rh west/east w/e clockwise/counter
 	link/recht gauche/droite gauche/droit izquierd/derech esquerd/direit sinistr/destr vänster/höger venstre/højre venstre/høyre vasen/oikea lew/praw lev/prav
 	bal/jobb sol/sağ stâng/dreapt kiri/kanan trái/phải лев/прав лів/прав αριστερ/δεξι 左/右 왼/오른 좌/우 hidari/migi ซ้าย/ขวา يسار/يمين چپ/راست שמאל/ימין बा/दा`)
 
-// Sided says whether the names of classes suggest that a mirrored image can belong to another class: all are single letters or digits, or two differ
+// Sided reports whether the names of classes suggest that a mirrored image can belong to another class: all are single letters or digits, or two differ
 // only by words for left and right.
 func Sided(classes []string) bool {
 	if len(classes) > 1 && !slices.ContainsFunc(classes, func(name string) bool { return utf8.RuneCountInString(name) != 1 }) {

@@ -26,7 +26,7 @@ func Of(ctx context.Context, d *dataset.Dataset) (Sample, error) {
 	return Sample{d, labels, choose(labels)}, err
 }
 
-// choose returns which images to take for a Sample, ascending: equally many of each class as far as it has them, and enough to compare classes.
+// choose returns the sorted indices of a sample that is as balanced as possible, and large enough to compare classes.
 func choose(labels []int) (chosen []int) {
 	const total, least, most = 600, 6, 100 // images in all, and of a class
 	byLabel := map[int][]int{}
@@ -34,7 +34,7 @@ func choose(labels []int) (chosen []int) {
 		byLabel[label] = append(byLabel[label], i)
 	}
 	each := min(max(total/max(1, len(byLabel)), least), most)
-	every := 1 + each*len(byLabel)/(3*total) // of very many classes, pairs of neighbours are taken
+	every := 1 + each*len(byLabel)/(3*total) // with very many classes, sample adjacent pairs
 	for label, images := range byLabel {
 		n := min(each, len(images))
 		if label < 0 {
@@ -79,8 +79,8 @@ func (s Sample) view(ctx context.Context, p *augment.Pipeline, number int) (name
 	return entry.Name, view, nil
 }
 
-// Alike says whether there are several images, and a pipeline without augmentation or normalisation makes the same view of all, to within half a level
-// of 255.
+// Alike reports whether the sample has several images that all give the same view, to within half a level of 255. The pipeline must not augment or
+// normalise.
 func (s Sample) Alike(ctx context.Context, p *augment.Pipeline) (alike bool, err error) {
 	var first []float32
 	for _, number := range s.numbers {
@@ -99,7 +99,7 @@ func (s Sample) Alike(ctx context.Context, p *augment.Pipeline) (alike bool, err
 	return alike, nil
 }
 
-// Cells are the views of at most so many images from all over the sample.
+// Cells returns a limited number of views, spread over the sample.
 func (s Sample) Cells(ctx context.Context, p *augment.Pipeline, most int) (cells []sheet.Cell, err error) {
 	n := min(most, len(s.numbers))
 	for i := range n {

@@ -38,7 +38,8 @@ func hidden(light, dark *augment.Image) []float64 {
 	return shares
 }
 
-// background is the one that hides the least; "": all images are opaque. Squares make one drawing that vanishes count for more than highlights in many.
+// background returns the background that hides the least, or "" if all images are opaque. The shares are squared, so one vanishing drawing outweighs
+// highlights in many.
 func background(images []image) string {
 	const negligible = 0.002
 	losses, transparent := make([]float64, len(backgrounds)), 0.0
@@ -57,7 +58,7 @@ func background(images []image) string {
 	return backgrounds[slices.IndexFunc(losses, func(loss float64) bool { return loss <= enough })].name
 }
 
-// levels are one range for all deep images, so that a bright one stays brighter than a dim one; zeros: they need none.
+// levels returns one range for all images of more than 8 bits, which preserves their relative brightness. It returns zeros if they need none.
 func levels(images []image) [2]float64 {
 	var spans []augment.Span
 	for _, p := range images {

@@ -12,8 +12,8 @@ import (
 	"pupil/storage/mem"
 )
 
-// Write stores what fill puts into the bucket that it is given. A folder gets all of it or none, as by disk.Together. Other buckets cannot
-// rename, and get one object after the other.
+// Write stores the objects that fill writes. A folder gets all of them or none, as with disk.Together. Other buckets cannot rename, so they get one at a
+// time.
 func Write(ctx context.Context, to storage.Bucket, fill func(storage.Bucket) error) error {
 	u, err := url.Parse(to.URL())
 	if err != nil || u.Scheme != "file" {

@@ -36,7 +36,7 @@ func describe(file []byte) (p properties) {
 	return p
 }
 
-// box is the content of the first box of a kind; nil when there is none.
+// box is the content of the first box of a kind, or nil if there is none.
 func box(data []byte, kind string) []byte {
 	for k, content := range boxes(data) {
 		if k == kind {

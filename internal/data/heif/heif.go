@@ -19,10 +19,10 @@ import (
 	"pupil/internal/base/disk"
 )
 
-// ErrImage says that the program cannot read one image. Test for it with errors.Is.
+// ErrImage means that the program cannot read one image.
 var ErrImage = errors.New("the image cannot be converted")
 
-// slowest is the longest that a program may take for one image: those of phones take a second.
+// slowest is the time limit for one conversion. A phone's photograph takes a second.
 const slowest = 2 * time.Minute
 
 // The names of the files, in a folder of their own.
@@ -34,12 +34,12 @@ const (
 
 const pngMagic = "\x89PNG\r\n\x1a\n"
 
-// converter is a program with its arguments, by which it writes the image of input as JPEG or as PNG.
+// converter is a command that converts the input file to JPEG or PNG.
 type converter struct {
 	program   string
 	jpeg, png []string
 
-	// The pixels stand upright, and the EXIF data that are copied may say all the same that they are turned.
+	// The output is already upright, but its copied EXIF data may still ask for a rotation.
 	upright bool
 }
 
@@ -65,16 +65,16 @@ func find() (c converter, path string) {
 	return converter{}, ""
 }
 
-// Program is the name of the program that Convert uses; "" where there is none.
+// Program is the name of the program that Convert uses, or "" if there is none.
 func Program() string {
 	c, _ := find()
 	return c.program
 }
 
-// Named says whether a file is HEIC or AVIF by its name, and can be read here.
+// Named reports whether a file is HEIC or AVIF by its name, and can be read here.
 func Named(name string) bool { return filetype.PhoneName(name) && Program() != "" }
 
-// Ending is that of a file with what Convert has made.
+// Ending returns the file extension for the output of Convert.
 func Ending(converted []byte) string {
 	if bytes.HasPrefix(converted, []byte(pngMagic)) {
 		return ".png"
@@ -82,8 +82,8 @@ func Ending(converted []byte) string {
 	return ".jpg"
 }
 
-// Convert returns a HEIC or AVIF image as JPEG, and one with an alpha channel as PNG. It returns other data as they are, and all where there
-// is no program. Errors that are about this image alone wrap ErrImage.
+// Convert turns a HEIC or AVIF image into a JPEG, or into a PNG if it has an alpha channel. It returns the data unchanged if it has another format, or if
+// no converter is installed. Errors that concern only this image wrap ErrImage.
 func Convert(ctx context.Context, data []byte) (_ []byte, err error) {
 	if !filetype.Phone(data) {
 		return data, nil

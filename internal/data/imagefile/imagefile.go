@@ -20,9 +20,9 @@ const MaxBytes = 256 << 20
 const advice = "save it smaller, or as JPEG"
 
 var (
-	// Packed is an image for a dataset. A TIFF of 16 bits with augment.MaxPixels has 384 MB.
+	// Packed is the limit for a dataset's images. A 16-bit TIFF with augment.MaxPixels takes 384 MB.
 	Packed = bounded.Limit{Bytes: 512 << 20, Kind: "an image", Advice: advice, Head: head}
-	// Shown is an image for a student, whose user may allow more pixels than augment.MaxPixels.
+	// Shown is the limit for a student's input, where the user may allow more than augment.MaxPixels.
 	Shown = bounded.Limit{Bytes: MaxBytes, Kind: "an image", Advice: advice, Head: func(data []byte, whole io.ReaderAt) error {
 		if err := head(data, whole); !errors.Is(err, augment.ErrTooLarge) {
 			return err
@@ -31,7 +31,7 @@ var (
 	}}
 )
 
-// head says why the decoder would refuse a file that begins so.
+// head returns the error that the decoder would give for this header.
 func head(data []byte, whole io.ReaderAt) error {
 	_, _, _, err := augment.Describe(data)
 	switch {
@@ -57,7 +57,7 @@ func tiffSize(whole io.ReaderAt) error {
 	return fmt.Errorf("%w: %d x %d pixels; the limit is %d million: make it smaller", augment.ErrTooLarge, width, height, augment.MaxPixels/1_000_000)
 }
 
-// ReadFile returns the image of a file of this machine.
+// ReadFile reads a local image file.
 func ReadFile(name string, l bounded.Limit) ([]byte, error) {
 	f, err := os.Open(name)
 	if err != nil {

@@ -1,4 +1,4 @@
-// Package labelfile reads which class each image has from a file of labels: a table as spreadsheets save it, a list with a name and a
+// Package labelfile reads which class each image has from a label file: a table as spreadsheets save it, a list with a name and a
 // class on each line, or the JSON or XML that a labelling tool exports.
 //
 // Every format becomes a sequence of entries: an image's name, its classes and its split. Tables have their columns found (sheet.go), and

@@ -17,8 +17,8 @@ import (
 	"pupil/internal/base/charset"
 )
 
-// values are the documents in a file, as encoding/json decodes them: the elements of a JSON array, the lines of JSON Lines, or the one
-// object of a JSON or XML file. They are decoded again each time, and an error is the last.
+// values yields a file's documents as encoding/json decodes them: the elements of an array, the lines of JSON Lines, or a single JSON or XML object. Each
+// pass decodes them again, and stops after an error.
 type values = iter.Seq2[any, error]
 
 var (
@@ -38,8 +38,8 @@ func documents(data []byte) values {
 	return nil
 }
 
-// strict makes JSON of what Python and people write: NaN and Infinity become null, and comments, code fences and commas before a closing
-// bracket go. Lines keep their numbers.
+// strict repairs the JSON that Python and people write. It replaces NaN and Infinity with null, and removes comments, code fences and trailing commas.
+// Line numbers do not change.
 func strict(text []byte) []byte {
 	out := make([]byte, 0, len(text))
 	comma := -1 // in out, while only spaces have followed it
@@ -153,8 +153,8 @@ func decodeXML(text []byte) (any, error) {
 	return nil, fmt.Errorf("its XML is nested more than %d deep", deepest)
 }
 
-// at returns what is at some paths, which have spaces between them. A path has keys with dots between them, and "." is the value itself. A
-// key that begins with * stands for all that end so. A list stands for each of its elements.
+// at returns the values at a space-separated list of paths. A path is keys joined by dots, or "." for the value itself. A key that starts with * matches
+// by suffix. Lists are flattened.
 func at(v any, paths string) (found []any) {
 	for path := range strings.FieldsSeq(paths) {
 		found = descend(found, v, strings.Trim(path, "."))

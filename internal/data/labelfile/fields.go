@@ -17,7 +17,7 @@ type answer struct {
 	guess   bool // it looks like a model's output
 }
 
-// ErrField says that the user must choose the field that has the classes. Test for it with errors.Is.
+// ErrField means that the user must choose the field that has the classes.
 var ErrField = errors.New("choose the classes with --label-columns")
 
 // guessName matches the names of fields and columns that hold a model's output.

@@ -12,7 +12,7 @@ import (
 	"golang.org/x/text/unicode/norm"
 )
 
-// Index finds images by what a file of labels calls them: a path or any end of it, with or without the extension, or a URL.
+// Index finds images by their names in a label file: a URL, a path or a path's suffix, with or without the extension.
 type Index struct {
 	images  []string
 	exact   map[string]int
@@ -50,7 +50,7 @@ func enter(names map[string]int, name string, i int) {
 	names[name] = i
 }
 
-// key is the form of a name in which spellings that Unicode or a file system takes for the same are equal.
+// key normalises a name, so that spellings which Unicode or a file system treats as the same are equal.
 func key(name string) string { return strings.ToLower(norm.NFC.String(name)) }
 
 func stem(name string) string { return strings.TrimSuffix(name, path.Ext(name)) }
@@ -58,8 +58,7 @@ func stem(name string) string { return strings.TrimSuffix(name, path.Ext(name)) 
 // uploaded is what Label Studio puts before the name of a file that is uploaded.
 var uploaded = regexp.MustCompile(`^[0-9a-f]{8}-`)
 
-// roughKey is what is left of a file's name after an upload, a conversion or a spreadsheet: neither a prefix, an extension, spaces and
-// brackets, nor the zeros of 007.
+// roughKey drops what uploads, conversions and spreadsheets change in a name: the prefix, extension, spaces, brackets and leading zeros.
 func roughKey(base string) string {
 	if isImage(base) {
 		base = stem(base)

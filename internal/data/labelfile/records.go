@@ -62,7 +62,7 @@ func (b *Builder) rows() rows {
 	}
 }
 
-// Read reads the table, as the function Read does a file.
+// Read reads the labels from the table. See the function Read.
 func (b *Builder) Read(images *Index, c Columns) (*Table, error) {
 	r, err := b.reading(images, c)
 	if err != nil {

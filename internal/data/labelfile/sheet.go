@@ -78,7 +78,7 @@ func (s *sheet) findImages(wanted string) error {
 			}
 			if at := s.index.find(cell); at >= 0 || at == several && file {
 				hits[i]++
-				if strings.Contains(cell, ".") { // a number may be the name of an image by chance, its file's hardly
+				if strings.Contains(cell, ".") { // a number may match an image by chance, but a file name hardly can
 					hits[i]++
 				}
 			}
@@ -99,8 +99,8 @@ func (s *sheet) findImages(wanted string) error {
 	return fmt.Errorf("%w; its first row is %q", ErrUnrelated, shown(s.first()))
 }
 
-// begin cuts off what stands above the images. Titles and units may be there too: the header is the row with the most words, and one
-// that names a column of classes comes first.
+// begin skips the rows above the images, which may include titles and units. The header is the row that names a class column, or else the one with the
+// most words.
 func (s *sheet) begin() error {
 	n, above, best, name := 0, -1, 0, ""
 	var header []string
@@ -156,7 +156,7 @@ func (s *sheet) first() []string {
 	return nil
 }
 
-// shown is as much of a row as a message has room for.
+// shown shortens a row for a message.
 func shown(row []string) []string {
 	const cells = 12
 	var out []string
@@ -176,7 +176,7 @@ func cell(row []string, i int) string {
 	return row[i]
 }
 
-// position is the place of a column that a user names, -1 when the row does not have it.
+// position returns the index of the column that the user has named, or -1.
 func position(row []string, wanted string) int {
 	if i := slices.IndexFunc(row, func(c string) bool { return key(c) == key(wanted) }); i >= 0 {
 		return i
@@ -197,21 +197,21 @@ func fold(header string) string {
 	}, key(header))
 }
 
-// What the column of classes is called, the most likely first. vagueNames are also those of other columns.
+// Names of the class column, the most likely first. vagueNames are also used for other columns.
 var (
 	classNames = strings.Fields(`label class category target labelname classname labels classes categoryname breed species variety choice finelabel cls
 		idclass classid labelid categoryid labelgroup diagnosis dx groundtruth groundtruthlabel classification tags tag findinglabels
 		klasse kategorie classe catégorie étiquette clase categoría categoria etiqueta etichetta klasa класс метка 标签 类别 ラベル クラス 라벨`)
 	vagueNames = strings.Fields("type name y annotation annotations")
 
-	// splitNames are columns of splits, even if only some of these are known.
+	// splitNames mark a split column, even if some of its values are unknown.
 	splitNames = strings.Fields("split subset partition mluse")
 
 	// bookkeeping are columns that never have the classes, if there are others.
 	bookkeeping = strings.Fields("annotator annotationid createdat updatedat leadtime date time timestamp width height size license licence")
 )
 
-// column is what the cells of a column are like.
+// column summarises a column's cells.
 type column struct {
 	filled, numbers, bits, splits int
 	values                        map[string]bool // the first few different ones
@@ -366,7 +366,7 @@ func (s *sheet) findClasses(wanted string, r *reading) (classesOf, error) {
 		shown(names), cmp.Or(cell(s.header, s.image), strconv.Itoa(s.image+1)))
 }
 
-// named is the column that has the first of some names; -1 for none.
+// named returns the column with the earliest of the given names, or -1.
 func (s *sheet) named(names []string) int {
 	found := -1
 	for i, h := range s.header {
@@ -402,7 +402,7 @@ func (s *sheet) exclusive(bits []int) bool {
 	return 10*single >= 9*all
 }
 
-// following are the cell after a row's image, and those after that which are classes too, as Vertex AI writes several.
+// following returns the cell after a row's image, and any further cells with classes. Vertex AI writes several.
 func (s *sheet) following(row []string) (classes []string, boxes bool) {
 	first := s.image + 1
 	classes, boxes = inCell(cell(row, first))

@@ -20,7 +20,7 @@ var spellings = map[string][]string{
 	Test:       {"test", "testing", "holdout"},
 }
 
-// splitWords are the splits by these words.
+// splitWords maps each of those words to its split.
 var splitWords = func() map[string]string {
 	words := map[string]string{}
 	for split, all := range spellings {

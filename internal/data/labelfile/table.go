@@ -17,11 +17,11 @@ import (
 	"pupil/internal/data/parquet"
 )
 
-// Columns say where a table has what, each by the name in its header or by its position from 1 on. "" is found.
+// Columns selects a table's columns, by header or by position from 1. An empty field is detected.
 type Columns struct {
 	Image, Label string
 
-	Encoding string // of the table's text, as web pages name it: windows-1250; "" is found, too
+	Encoding string // a WHATWG name such as windows-1250; "": detect it
 }
 
 // Table is what a file says about images. Its slices are indexed by the images' numbers.
@@ -31,7 +31,7 @@ type Table struct {
 	Tags     map[int][]string // of the few images that have several classes
 	Named    int              // images that have one class
 	Missing  int              // entries that name no image
-	Encoding string           // it is not UTF-8: what it was taken for, for people
+	Encoding string           // describes the detected encoding, unless it is UTF-8
 	Format   string           // the tool that wrote it, or the column of the classes, for people
 	Explicit bool             // the format or the header says that these are classes
 	Declared bool             // they were picked from a list, not typed
@@ -39,16 +39,16 @@ type Table struct {
 	Notes    []string         // what the file has besides, for people
 }
 
-// ErrUnrelated says that a file names none of the images. Test for it with errors.Is.
+// ErrUnrelated means that a file names none of the images.
 var ErrUnrelated = errors.New("it names none of the images")
 
-// ErrNoTable says that a file is empty, binary or broken. Test for it with errors.Is.
+// ErrNoTable means that a file is empty, binary or broken.
 var ErrNoTable = errors.New("it is not a table")
 
-// ErrNoClass says that a file names images, but labels none. Test for it with errors.Is.
+// ErrNoClass means that a file names images, but labels none.
 var ErrNoClass = errors.New("it has no class")
 
-// ErrAmbiguous says that a name in a file fits several images. Test for it with errors.Is.
+// ErrAmbiguous means that a name in a file fits several images.
 var ErrAmbiguous = errors.New("several images have that name: include their folders")
 
 // entry is what a file says about one image.
@@ -76,7 +76,7 @@ type reading struct {
 	encoding string
 }
 
-// Read reads a file of labels.
+// Read reads a label file.
 func Read(data []byte, images *Index, c Columns) (*Table, error) {
 	r, encoding, err := recognise(data, images, c)
 	if err != nil {
@@ -224,7 +224,7 @@ var (
 	spacedNumber = regexp.MustCompile(`^\d+( \d{3})*$`)
 )
 
-// whole is an integer as 3 where a program has written it as 3.0, 3.00, 3e+00 or, in some countries, 3,0.
+// whole rewrites 3.0, 3.00, 3e+00 and 3,0 as 3.
 func whole(cell string) string {
 	if !strings.ContainsAny(cell, ".,+") || strings.HasSuffix(cell, ",000") || strings.HasSuffix(cell, ".000") { // these may be thousands
 		return cell

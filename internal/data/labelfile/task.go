@@ -12,7 +12,7 @@ import (
 	"pupil/internal/base/plural"
 )
 
-// ErrTask says that labels are those of another task than classification. Test for it with errors.Is.
+// ErrTask means that the labels are for a task other than classification.
 var ErrTask = errors.New("but Pupil learns one class per image")
 
 // ErrBoxes is the ErrTask of object detection and segmentation.
@@ -38,7 +38,8 @@ func inList(v any) (classes []string, boxes bool) {
 	return texts(v, ". choices taxonomy label name"), has(v, "x points rle bbox topX xmin coordinates")
 }
 
-// checkTask refuses a table that has no classes, but tags, measurements or splits. A few images with several tags only lose their class.
+// checkTask rejects a table that holds tags, measurements or splits instead of classes. If only a few images have several tags, they just lose their
+// label.
 func (t *Table) checkTask(column string, images []string) error {
 	classes := t.Distinct()
 	if t.Declared {
@@ -72,7 +73,7 @@ func (t *Table) checkTask(column string, images []string) error {
 		plural.Count(len(t.Tags), "image"), example, ErrTask)
 }
 
-// Quoted lists the tags of an image for people.
+// Quoted lists the tags of an image in messages.
 func Quoted(tags []string) string {
 	quoted := make([]string, len(tags))
 	for i, tag := range tags {
@@ -151,10 +152,10 @@ func phrases(class string) (all []string) {
 	return all
 }
 
-// set is the same text for the same words in any order.
+// set returns a key for some words that ignores their order.
 func set(words []string) string { return strings.Join(slices.Sorted(slices.Values(words)), " ") }
 
-// extends reports whether words are another class and one word more, which is a tag elsewhere: the class is not a word that it qualifies.
+// extends reports whether words are another class plus one word that occurs elsewhere as a tag, rather than as a qualifier of that class.
 func extends(words []string, sets map[string]int) bool {
 	for i := range words {
 		if len(words) > 2 && sets[set(slices.Delete(slices.Clone(words), i, i+1))] > 0 {

@@ -13,17 +13,17 @@ import (
 	"pupil/internal/base/bounded"
 )
 
-// MaxBytes is the largest table that is read: a row for each of a million images has half of it.
+// MaxBytes limits a table's size. A million rows take about half of it.
 const MaxBytes = 1 << 27
 
-// What else a table may have at most. One with a column for each of ImageNet's 21,841 classes has rows of 220 kB.
+// Further limits on a table. With a column for each of ImageNet's 21,841 classes, a row takes 220 kB.
 const (
 	maxRow   = 1 << 20 // bytes
 	maxRows  = 5_000_000
 	maxCells = 50_000_000
 )
 
-// measure refuses a text, in any encoding, of too many lines or with one that is too long.
+// measure rejects a text with too many lines or an overlong one, in any encoding.
 func measure(data []byte) error {
 	end := []byte("\n")
 	if !bytes.Contains(data, end) {
@@ -46,8 +46,7 @@ func longRow(line int) error {
 	return fmt.Errorf("%w: the row in line %d has more than %d MB; write a row for each image, and close all quotes", bounded.ErrTooLarge, line, maxRow>>20)
 }
 
-// rows gives the cells of a table's rows that are not empty. They are split again each time, since cells take many times the memory of their
-// text; a row is valid until the next one.
+// rows yields a table's non-empty rows, each valid until the next. Every pass splits them again, because cells take much more memory than their text.
 type rows = iter.Seq[[]string]
 
 // parse finds the rows of a table in UTF-8, whatever separates their cells.
@@ -97,7 +96,7 @@ func aligned(all rows) rows {
 	return all
 }
 
-// split gives the rows of a CSV file to yield until that is false.
+// split yields the rows of a CSV file.
 func split(data []byte, comma rune, yield func([]string) bool) error {
 	in := &io.LimitedReader{R: bytes.NewReader(data)}
 	r := csv.NewReader(in)
@@ -126,8 +125,7 @@ func split(data []byte, comma rune, yield func([]string) bool) error {
 	}
 }
 
-// delimiter is the character that most of the first lines have, of those that have one as often as the others do; 0 for a list, in which
-// spaces are all that there is.
+// delimiter returns the separator that occurs most consistently in the first lines, or 0 for a list that has only spaces.
 func delimiter(data []byte) rune {
 	const most = 50
 	best, votes := rune(0), 0
@@ -148,7 +146,7 @@ func delimiter(data []byte) rune {
 	return best
 }
 
-// outside counts a character that does not stand in quotes.
+// outside counts a character's occurrences outside quotes.
 func outside(line []byte, d byte) int {
 	n, quoted := 0, false
 	for _, c := range line {

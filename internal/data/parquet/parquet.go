@@ -18,7 +18,7 @@ import (
 	"pupil/internal/base/bounded"
 )
 
-// Is reports whether a file that begins so is a Parquet file.
+// Is reports whether a header belongs to a Parquet file.
 func Is(head []byte) bool { return bytes.HasPrefix(head, []byte("PAR1\x15")) }
 
 // Row is a row of a file. It is valid until the next one.
@@ -131,7 +131,7 @@ func describe(f *parquet.File, wanted string) (columns []column, header []string
 	return columns, header
 }
 
-// lists takes the levels out of a path by which Parquet stores a list.
+// lists removes the levels that Parquet adds to the path of a list.
 var lists = strings.NewReplacer(".list.element", "", ".list.item", "")
 
 func readGroup(group parquet.RowGroup, columns []column, header []string, use func(Row) error) (err error) {
@@ -168,7 +168,7 @@ func readGroup(group parquet.RowGroup, columns []column, header []string, use fu
 	return nil
 }
 
-// text is the cell of some values.
+// text formats values as a cell.
 func (c column) text(values []parquet.Value) string {
 	const most = 16 // elements of a list: enough to distinguish tags from one class
 	texts := []string{}

@@ -28,7 +28,7 @@ type Plan struct {
 	Skipped  string           // why a job that asks for a refit has none
 }
 
-// New plans the refit of a job with an order of its training images and a length in steps. It calls open for dataset.test if it needs that.
+// New plans a job's refit, given the order of its training images and its number of steps. It calls open if it needs dataset.test.
 func New(ctx context.Context, s *job.Spec, train *dataset.Dataset, o dataset.Order, steps int, open func(context.Context) (*dataset.Dataset, error)) (Plan, error) {
 	labelled := s.FitsHead() || slices.ContainsFunc(s.Loss, func(t job.Term) bool { return t.Name == job.TermCrossEntropy })
 	switch {
@@ -67,7 +67,7 @@ func length(o dataset.Order, steps int) int {
 	return min(epochs*o.RefitSteps(), steps/2)
 }
 
-// labels returns those of the held-out images as indices of the training images' classes.
+// labels returns the held-out images' labels, as indices into the training classes.
 func labels(ctx context.Context, test *dataset.Dataset, classes []string) ([]int, error) {
 	labels, err := test.Labels(ctx)
 	if err != nil {

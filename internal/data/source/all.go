@@ -8,7 +8,7 @@ import (
 	"pupil/internal/base/plural"
 )
 
-// joined is the first part with the images and classes of the others.
+// joined adds the other parts' images and classes to the first.
 func joined(parts []*Source) *Source {
 	s := parts[0]
 	if len(parts) == 1 {

@@ -14,7 +14,7 @@ import (
 	"pupil/internal/data/labelfile"
 )
 
-// What the names of folders say about them. None of these is taken for a class without a second look.
+// Folder names with a special meaning. They count as classes only after further checks.
 var (
 	containerName  = regexp.MustCompile(`(?i)^(all|raw|jpe?g|png)?[ _-]?(images?|imgs?|pictures|photos|data|dataset|files|obj_\w+_data)$`)
 	maskName       = regexp.MustCompile(`(?i)^(masks?|labels?|annotations?|ann|ground[ _-]?truths?|gt|segmentation\w*|trimaps)$`)
@@ -82,7 +82,7 @@ func namesOf(tops []top) (names []string) {
 	return names
 }
 
-// view is some of the images under other paths. move gets a path's first folder and its rest, and returns "" to leave the image out.
+// view returns a subset of the images under new paths. move gets a path's first folder and the remainder, and returns "" to drop the image.
 func (c *contents) view(move func(folder, rest string) string) *contents {
 	v := new(*c)
 	v.paths, v.at = nil, nil
@@ -128,7 +128,7 @@ func (c *contents) leaveOut(tops []top, loose int, why string) {
 	}
 }
 
-// unwrapped looks through folders that hold all images and are no class, and past masks. known are classes.
+// unwrapped descends into wrapper folders, which hold all images but are not classes, and skips masks. known lists the known classes.
 func (c *contents) unwrapped(known []string) *contents {
 	for {
 		tops, loose := c.tops()
@@ -226,7 +226,7 @@ func (c *contents) splitFolders() (views []*contents) {
 	return views
 }
 
-// trainFolder finds the folder to train on, and what its name says besides: one that has a counterpart comes first.
+// trainFolder returns the training folder and the rest of its name. It prefers one that has a counterpart.
 func trainFolder(tops []top) (kind string, train *top) {
 	held := map[string]bool{}
 	for _, t := range tops {
@@ -299,7 +299,7 @@ func (c *contents) withoutBatches() *contents {
 	return v
 }
 
-// ErrNotClasses says that folders are unlikely to be meant as classes. Test for it with errors.Is.
+// ErrNotClasses means that folders are unlikely to be meant as classes.
 var ErrNotClasses = errors.New("use --labels folders to treat them as classes anyway, or --labels none for no classes")
 
 // checkClassFolders returns ErrNotClasses for folders that are named like parts of a dataset, or that hold only further folders.

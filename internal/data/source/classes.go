@@ -12,7 +12,7 @@ import (
 	"pupil/internal/base/charset"
 )
 
-// numbers are the labels of classes by their names.
+// numbers maps class names to labels.
 func numbers(classes []string) map[string]int {
 	number := make(map[string]int, len(classes))
 	for label, name := range classes {
@@ -29,11 +29,10 @@ func numberedClasses(n int) (classes []string) {
 	return classes
 }
 
-// ClassName is the form of a class's name in which equal names are equal bytes: UTF-8 in Unicode's normal form C. A Mac writes an accent
-// as a character of its own, and disks of old systems have one byte for an accented letter.
+// ClassName normalises a class name to UTF-8 in Unicode's form C. Macs store accents as separate characters, and old systems use single-byte encodings.
 func ClassName(name string) string { return norm.NFC.String(readable(name)) }
 
-// readable is a name in UTF-8: itself, or what it is in Windows' western code page, a superset of Latin-1.
+// readable returns a name as UTF-8, decoding it from Windows-1252 if necessary.
 func readable(name string) string {
 	if utf8.ValidString(name) {
 		return name
@@ -41,7 +40,7 @@ func readable(name string) string {
 	return string(charset.UTF8([]byte(name)))
 }
 
-// Lookalikes reports classes whose names people take for the same.
+// Lookalikes reports classes whose names look the same.
 func Lookalikes(classes []string) []string {
 	var notes []string
 	first := map[string]string{}

@@ -22,7 +22,7 @@ import (
 // isImage reports whether a file's name is that of an image that is read here.
 func isImage(file string) bool { return filetype.Picture(file) || heif.Named(file) }
 
-// isContent reports the same for a file's first bytes.
+// isContent reports whether a file's first bytes are those of a supported image.
 func isContent(head []byte) bool {
 	return filetype.Recognise(head) || filetype.Phone(head) && heif.Program() != ""
 }
@@ -54,7 +54,7 @@ func listFiles(ctx context.Context, t tree) ([]leaf, []Refusal, error) {
 	return leaves, refused, errors.Join(group.Wait(), ctx.Err())
 }
 
-// readHead returns the first bytes of a file; none of one that cannot be opened, which is then no image.
+// readHead returns a file's first bytes, or nothing if it cannot be opened.
 func readHead(ctx context.Context, t tree, l *leaf) (_ []byte, err error) {
 	in, err := t.open(ctx, l.path, 0, min(l.size, filetype.HeadSize))
 	if err != nil {
@@ -116,7 +116,7 @@ type contents struct {
 	train   *contents // the view to train on, if this is another
 
 	merged        bool // it is made of the class folders of several splits
-	tabled, named bool // its classes are those of the table; of the files' names
+	tabled, named bool // whether the classes come from the table, or from file names
 }
 
 func readContents(ctx context.Context, t tree, place string) (*contents, error) {
@@ -149,7 +149,7 @@ func (c *contents) note(format string, args ...any) {
 	}
 }
 
-// used takes files that were read off the count of those that are not.
+// used removes files from the count of unread ones.
 func (c *contents) used(ending string, files int) {
 	if c.whole.Others[ending] -= files; c.whole.Others[ending] <= 0 {
 		delete(c.whole.Others, ending)
@@ -161,7 +161,7 @@ func (c *contents) flat() bool {
 	return !slices.ContainsFunc(c.paths, func(p string) bool { return strings.Contains(p, "/") })
 }
 
-// origin names image i of a view for people.
+// origin names image i of a view in messages.
 func (c *contents) origin(i int) string { return c.tree.origin(c.full[c.at[i]]) }
 
 // splitOf is the split that the table gives image i of a view, unless the folders give one.
@@ -196,7 +196,7 @@ type File struct {
 	Read func(ctx context.Context) ([]byte, error)
 }
 
-// Listing is what is below a place.
+// Listing describes the files under a path or URL.
 type Listing struct {
 	Images  []File         // sorted by the elements of their paths
 	Refused []Refusal      // what cannot be followed or listed
@@ -220,7 +220,7 @@ func List(ctx context.Context, place string) (*Listing, error) {
 	return out, nil
 }
 
-// shown reads an image for a student. Its refusal does not speak of packing.
+// shown reads an image for a student, with errors that do not mention packing.
 func shown(t tree, name string) func(context.Context) ([]byte, error) {
 	return func(ctx context.Context) ([]byte, error) {
 		data, err := t.read(ctx, name, imagefile.Shown)
@@ -231,7 +231,7 @@ func shown(t tree, name string) func(context.Context) ([]byte, error) {
 	}
 }
 
-// Unread puts numbers of files that are not read, by ending, into words.
+// Unread describes the counts of unread files, by extension.
 func Unread(others map[string]int) []string {
 	if len(others) == 0 {
 		return nil

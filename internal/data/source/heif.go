@@ -10,8 +10,8 @@ import (
 	"pupil/internal/data/heif"
 )
 
-// convert makes JPEGs of a source's HEIC and AVIF images when they are read, where this machine can: IMG_1.HEIC is packed as IMG_1.HEIC.jpg.
-// One with an alpha channel becomes a PNG, under the same name: that is given before any image is read.
+// convert makes a source convert HEIC and AVIF images as they are read, if this machine can. IMG_1.HEIC is packed as IMG_1.HEIC.jpg. Names are fixed
+// before reading, so an image with alpha gets that name too, although it becomes a PNG.
 func (s *Source) convert() {
 	program := heif.Program()
 	if program == "" {

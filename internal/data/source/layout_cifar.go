@@ -16,7 +16,7 @@ import (
 	"pupil/storage/archive"
 )
 
-// The names of CIFAR's files in the binary version, in the one for Python, and of both with the names of their classes.
+// CIFAR's file names: the binary version, the Python version, and the lists of class names.
 var (
 	cifarBatch  = regexp.MustCompile(`^(data_batch_[1-9]|test_batch|train|test)\.bin$`)
 	cifarPickle = regexp.MustCompile(`^(data_batch_[1-9]|test_batch|train|test)$`)
@@ -36,7 +36,7 @@ type batch struct {
 	pixels string // of all images
 	side   int    // of an image, in pixels
 	first  int    // where the first image begins
-	// How far apart two images, planes of colour, rows and columns are.
+	// The strides of images, colour planes, rows and columns.
 	image, plane, row, column int
 
 	labels []int
@@ -46,8 +46,7 @@ type batch struct {
 // Images of CIFAR are 32 x 32 pixels, red, green and blue one after the other.
 const cifarSide = 32
 
-// binaryBatch reads a file of the binary version: each image comes after a byte with its class; in CIFAR-100 after two, of which the
-// second is the finer one.
+// binaryBatch reads the binary version, in which a class byte precedes each image. CIFAR-100 has two, and the second is the fine class.
 func binaryBatch(data []byte) (*batch, error) {
 	const pixels = 3 * cifarSide * cifarSide
 	b := &batch{side: cifarSide, first: 1, image: pixels + 1, plane: cifarSide * cifarSide, row: cifarSide, column: 1}
@@ -64,7 +63,7 @@ func binaryBatch(data []byte) (*batch, error) {
 	return b, nil
 }
 
-// draw is image i.
+// draw returns image i.
 func (b *batch) draw(i int) image.Image {
 	m := image.NewRGBA(image.Rect(0, 0, b.side, b.side))
 	for y := range b.side {
@@ -121,7 +120,7 @@ func fromCIFAR(ctx context.Context, t tree, name string, o Options) (*Source, er
 	return s, err
 }
 
-// readUnpacked reads a whole file, and unpacks it where it is compressed: first only to learn its size.
+// readUnpacked reads and decompresses a whole file. A first pass only measures its size.
 func readUnpacked(ctx context.Context, t tree, name string) (data []byte, err error) {
 	size, err := t.size(ctx, name)
 	if err != nil {
@@ -144,7 +143,7 @@ func readUnpacked(ctx context.Context, t tree, name string) (data []byte, err er
 	return data, err
 }
 
-// cifarClasses reads the names of the classes, n or more; without a file that has them, their numbers name them.
+// cifarClasses reads at least n class names. If no file lists them, it uses their numbers.
 func cifarClasses(ctx context.Context, t tree, folder string, n int, fine bool) ([]string, error) {
 	for _, file := range []string{"batches.meta.txt", "fine_label_names.txt"} {
 		if data, err := t.read(ctx, folder+file, namesLimit); bounded.Refused(err) {

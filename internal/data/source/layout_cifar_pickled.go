@@ -10,7 +10,7 @@ import (
 	"pupil/storage/pickle"
 )
 
-// pickled says whether a file begins as one of Python's pickles, of protocol 2 or later.
+// pickled reports whether a file begins as one of Python's pickles, of protocol 2 or later.
 func pickled(head []byte) bool {
 	return len(head) > 2 && head[0] == 0x80 && head[1] >= 2 && head[1] <= 5
 }
@@ -51,7 +51,7 @@ func pickledBatch(data []byte) (*batch, error) {
 	return b, nil
 }
 
-// lay finds out how an array has the pixels of as many images as there are labels: by image, then as a row, by colour or by place.
+// lay detects an array's layout, given one image per label: flat rows, channels first or channels last.
 func (b *batch) lay(v any) error {
 	a, err := arrayOf(v)
 	if err != nil {
@@ -111,7 +111,7 @@ func pickledNames(data []byte, fine bool) ([]string, error) {
 	return names, nil
 }
 
-// array is one of numpy's, whose elements are in order.
+// array is a contiguous numpy array.
 type array struct {
 	kind    string // "u1": bytes; "i8": integers of 8 bytes, and so on
 	shape   []int  // nil: the bytes come without one
@@ -168,7 +168,7 @@ func arrayOf(v any) (array, error) {
 	return a, nil
 }
 
-// steps are how many elements are between neighbours of each dimension.
+// steps returns each dimension's stride, in elements.
 func (a array) steps() []int {
 	steps := make([]int, len(a.shape))
 	step := 1
@@ -181,16 +181,16 @@ func (a array) steps() []int {
 	return steps
 }
 
-// maxClasses bounds what numbers of classes can be.
+// maxClasses limits class numbers.
 const maxClasses = 1 << 20
 
-// integers are the numbers of a list, or of an array with one dimension: classes, so they are 0 or more.
+// integers reads non-negative class numbers from a list or a one-dimensional array.
 func integers(v any) ([]int, error) {
 	var out []int
 	if l, ok := v.(*pickle.List); ok {
 		for i, v := range l.Items {
 			n, ok := v.(int64)
-			if !ok { // and is not shown: a few bytes of a pickle can be a value of any size
+			if !ok { // do not print it: a tiny pickle can expand to any size
 				return nil, fmt.Errorf("element %d is not a class index", i)
 			}
 			if n < 0 || n >= maxClasses {

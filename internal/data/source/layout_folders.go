@@ -11,8 +11,8 @@ import (
 
 const layoutFolders = "a folder for each class"
 
-// fromClassFolders makes a source of the images of ROOT/CLASS/... with the class as label, or, when no image is in a folder of its own,
-// of those of ROOT without labels. Classes are sorted by name unless they are given.
+// fromClassFolders labels the images in ROOT/CLASS/... by their folder. If all are directly in ROOT, they get no labels. Classes are sorted by name unless
+// they are given.
 func fromClassFolders(_ context.Context, c *contents, o Options) (*Source, error) {
 	c.source.Layout = layoutFolders
 	if c.flat() || o.from == None {
@@ -59,8 +59,7 @@ func fromSubfolders(_ context.Context, c *contents, o Options) (*Source, error) 
 	})
 }
 
-// labelled gives images that are in folders of classes their labels and names. paths are below the source's root, in UTF-8, and raw as they are
-// there.
+// labelled labels and names the images in class folders. paths are relative to the root and in UTF-8; raw has their original bytes.
 func labelled(paths, raw, classes []string) (names []string, labels []int, all []string, err error) {
 	inside, err := hasClasses(paths)
 	if err != nil {
@@ -114,10 +113,10 @@ func classNames(paths []string) []string {
 	return slices.Compact(names)
 }
 
-// spellings are the names that images have by now, and the paths that these come from.
+// spellings maps the image names in use to their original paths.
 type spellings map[string]string
 
-// take returns the name of an image: a number is added where one of another path has it already, since two folders are one class.
+// take returns a unique name for an image. It adds a number on a clash, which happens when two folders are one class.
 func (s spellings) take(label int, name, from string) string {
 	ending := path.Ext(name)
 	stem := strings.TrimSuffix(name, ending)

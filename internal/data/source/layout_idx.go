@@ -28,7 +28,7 @@ import (
 // maxIDXSide bounds the width and the height of images in IDX files.
 const maxIDXSide = 1 << 12
 
-// IDX reads a pair of IDX files, the format of MNIST and its kin: a file of 8-bit grey images and a file of labels.
+// IDX reads a pair of IDX files, the format of MNIST and its kin: a file of 8-bit grey images and a label file.
 //
 //	images: 0x00000803, count, height, width (32-bit, big-endian), then count * height * width bytes
 //	labels: 0x00000801, count, then count bytes
@@ -93,8 +93,8 @@ type Example struct {
 	Label int
 }
 
-// All gives the examples in the order of the files, each with an image of its own. An error is the last that it gives:
-// a file that ends early, or has extra data after the last image. It can be used once.
+// All yields the examples in file order, each with a new image. It ends with an error if a file is truncated or has trailing data. It can be used only
+// once.
 func (x *IDX) All() iter.Seq2[Example, error] {
 	return func(yield func(Example, error) bool) {
 		for i := range x.Count {
@@ -144,7 +144,7 @@ func (x *IDX) end() error {
 	return nil
 }
 
-// cut makes the end of a file in the wrong place an error that says so.
+// cut explains an unexpected end of file.
 func cut(err error) error {
 	if errors.Is(err, io.EOF) {
 		return io.ErrUnexpectedEOF
@@ -154,7 +154,7 @@ func cut(err error) error {
 
 var idxFiles = regexp.MustCompile(`idx[13]`)
 
-// isIDX takes what begins with two zeros and is nothing else that is known, so that ReadIDX says what is wrong with it.
+// isIDX accepts any otherwise unknown file that starts with two zeros, so that ReadIDX can say what is wrong with it.
 func isIDX(_ string, head []byte) bool {
 	return bytes.HasPrefix(head, []byte{0, 0}) && !filetype.Recognise(head) && filetype.Foreign(head) == ""
 }
@@ -163,8 +163,7 @@ func isIDXSet(name string, _ []byte) bool {
 	return strings.Contains(lowerBase(name), "images") && strings.Contains(lowerBase(name), "idx")
 }
 
-// fromIDX makes a source of a pair of IDX files (see IDX), plain or compressed with gzip: PNG images that are named by their
-// number in the file, in its order. Without classes the labels' numbers name them.
+// fromIDX reads a pair of IDX files, which may be gzipped. The images become PNGs named by their index. Classes are numbered unless names are given.
 func fromIDX(ctx context.Context, t tree, name string, o Options) (_ *Source, err error) {
 	in, err := t.open(ctx, name, 0, -1)
 	if err != nil {
@@ -199,7 +198,7 @@ func fromIDX(ctx context.Context, t tree, name string, o Options) (_ *Source, er
 	return s, nil
 }
 
-// readLabels reads the file of a tree, or the one at a place of its own.
+// readLabels reads the label file, from the tree or from its own path or URL.
 func readLabels(ctx context.Context, t tree, name, place string) (_ []byte, err error) {
 	if name == "" {
 		if t, name, err = openFile(ctx, place, "label file"); err != nil {
@@ -209,10 +208,10 @@ func readLabels(ctx context.Context, t tree, name, place string) (_ []byte, err 
 	return t.read(ctx, name, tableLimit)
 }
 
-// idxLabels are what the files of MNIST's kind call the labels of images: train-images-idx3-ubyte, train-images.idx3-ubyte, images.idx.
+// idxLabels derives the label file's name from one such as train-images-idx3-ubyte, train-images.idx3-ubyte or images.idx.
 var idxLabels = strings.NewReplacer("images", "labels", "Images", "Labels", "IMAGES", "LABELS", "idx3", "idx1")
 
-// labelFiles are the files that the labels of IDX images can be in: next to these, compressed or not.
+// labelFiles lists the possible label files next to IDX images, compressed or not.
 func labelFiles(name string) []string {
 	folder, base := path.Split(name)
 	labels := idxLabels.Replace(base)
@@ -227,7 +226,7 @@ func labelFiles(name string) []string {
 	return files
 }
 
-// findIDXLabels finds the file of labels next to IDX images; "" when there is none.
+// findIDXLabels finds the label file next to IDX images, or "" if there is none.
 func findIDXLabels(ctx context.Context, t tree, name string) string {
 	for _, candidate := range labelFiles(name) {
 		if size, err := t.size(ctx, candidate); err == nil && size > 0 {
@@ -243,7 +242,7 @@ const (
 	fewPixels    = 64
 )
 
-// fromExamples makes a source of so many examples. They stay in memory: a byte a pixel.
+// fromExamples makes a source that keeps the examples in memory, at one byte per pixel.
 func fromExamples(place string, count int, all iter.Seq2[Example, error], classes []string) (*Source, error) {
 	s := &Source{Place: place, Classes: classes, Ordered: true}
 	digits := max(5, len(strconv.Itoa(max(count-1, 0))))

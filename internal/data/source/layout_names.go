@@ -26,7 +26,7 @@ var (
 		`train|test|val|valid)([ _-]|$)`)
 )
 
-// NamedClass is the class in the name of a file: cat of cat.12.jpg, and of cat.jpg. It is "" where a device has made up the name.
+// NamedClass returns the class in a file name: cat for cat.12.jpg or cat.jpg. It returns "" for a name that a device generated.
 func NamedClass(file string) string {
 	class, _ := namedClass(file)
 	if len(class) < 3 && utf8.RuneCountInString(class) == len(class) || deviceName.MatchString(class) {
@@ -49,8 +49,8 @@ func namedClass(file string) (class string, numbered bool) {
 	return stem, false
 }
 
-// fromNames makes a source of images in one folder whose names begin with their classes, as in Dogs vs. Cats. Unless that is asked for,
-// nearly all must have such a name, and classes must recur.
+// fromNames takes the classes from the file names in one folder, as in Dogs vs. Cats. Unless the user asked for this, nearly all names must fit and the
+// classes must recur.
 func fromNames(_ context.Context, c *contents, o Options) (*Source, error) {
 	asked := o.from == Names
 	if !asked && (o.from != "" || !o.divide || !c.flat()) {

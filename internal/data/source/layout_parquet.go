@@ -180,7 +180,7 @@ func (x *extraction) label(o Options) error {
 		x.addUnlabelled()
 		return nil
 	}
-	if len(distinct(x.splits)) > 1 { // a column only divides a dataset that its files do not
+	if len(distinct(x.splits)) > 1 { // a split column counts only if the files give no splits
 		found.Splits = x.splits
 	}
 	x.whole.Notes = slices.Concat(x.whole.Notes, found.Notes, mergeSpellings(found, o))

@@ -17,8 +17,8 @@ import (
 	"pupil/internal/base/charset"
 )
 
-// pixelTable is how a CSV file begins that has an image in each row, as MNIST and its kin are often passed on: a label, and then the pixels, in a
-// column each, or in one with spaces between them.
+// pixelTable matches the start of a CSV file with one image per row, a common form of MNIST. A row has a label and then the pixels, in separate columns or
+// separated by spaces.
 var pixelTable = regexp.MustCompile(`(?i)^"?(label|class|emotion)"?([,;\t])"?(pixels?_?[01]?|1x1)"?\s*([,;\t\r\n]|$)`)
 
 func isPixels(_ string, head []byte) bool { return pixelTable.Match(charset.Unmark(head)) }
@@ -35,7 +35,7 @@ func fromPixels(ctx context.Context, t tree, name string, o Options) (s *Source,
 	return s, err
 }
 
-// pixelRows gives the images of a table. An error is the last that it gives.
+// pixelRows yields a table's images, and stops after an error.
 func pixelRows(table io.Reader) iter.Seq2[Example, error] {
 	return func(yield func(Example, error) bool) {
 		lines := bufio.NewScanner(table)
@@ -90,5 +90,5 @@ func pixelRow(row []string) (Example, error) {
 	return Example{m, label}, nil
 }
 
-// maxPixelLabel bounds the labels, of which each is a class.
+// maxPixelLabel limits the labels, since each number up to the largest becomes a class.
 const maxPixelLabel = 1 << 16

@@ -12,8 +12,8 @@ import (
 	"pupil/internal/data/labelfile"
 )
 
-// fromTable makes a source of images whose classes are in a file of labels. One that was only found must label most of them, and replaces
-// the folders' classes only if it says that it has classes.
+// fromTable takes the classes from a label file. A file that the user did not name must label most images, and overrides the folders only if it declares
+// that it has classes.
 func fromTable(_ context.Context, c *contents, o Options) (*Source, error) {
 	t := c.table
 	if t == nil {
@@ -49,7 +49,7 @@ func fromTable(_ context.Context, c *contents, o Options) (*Source, error) {
 	return c.source, c.classify(o, c.tableClass)
 }
 
-// agrees reports whether the table sorts the images as their folders do, whose names are then as good as its own, or better.
+// agrees reports whether the table groups the images as their folders do. The folders' names are then at least as good.
 func (c *contents) agrees() bool {
 	classes, folders := map[string]string{}, map[string]string{}
 	for i, p := range c.paths {
@@ -82,7 +82,7 @@ func (c *contents) tableClass(i int) (class, without string) {
 	return "", some(c.table.files) + plural.Word(len(c.table.files), " has", " have") + " no class for it"
 }
 
-// classify adds the images with the classes that a function gives them. One without is refused, unless no image of its split has a class.
+// classify adds the images, with classes from a function. It refuses an unlabelled image, unless its whole split is unlabelled.
 func (c *contents) classify(o Options, of func(i int) (class, without string)) error {
 	found, labelled := make([]string, len(c.paths)), map[string]bool{"": true, SplitTrain: true}
 	for i := range c.paths {
@@ -116,7 +116,7 @@ func (c *contents) classify(o Options, of func(i int) (class, without string)) e
 	return nil
 }
 
-// tableClasses are the classes of a table: numbers by their size, else names in their order.
+// tableClasses returns a table's classes, sorted numerically or else by name.
 func tableClasses(of []string) []string {
 	var classes []string
 	allNumbers := true

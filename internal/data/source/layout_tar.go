@@ -33,7 +33,7 @@ func fromTar(ctx context.Context, t tree, name string, o Options) (*Source, erro
 	return fromTars(ctx, t, []string{name}, o)
 }
 
-// fromTarFolder makes a source of a folder that has no images but tar files.
+// fromTarFolder reads a folder that holds tar files instead of images.
 func fromTarFolder(ctx context.Context, c *contents, o Options) (*Source, error) {
 	var tars []string
 	for _, l := range c.leaves {
@@ -49,9 +49,8 @@ func fromTarFolder(ctx context.Context, c *contents, o Options) (*Source, error)
 	return fromTars(ctx, c.tree, tars, o)
 }
 
-// fromTars makes a source of tar files: their images with the classes that stand next to them (WebDataset), else with the folders in the
-// tar files as classes, as in a folder of images, else with the tar files themselves, as ImageNet has them. Where the options divide, a tar file is left to be
-// read as a folder, unless it is a WebDataset.
+// fromTars reads tar files. Classes come from sidecar entries (WebDataset), or else from the folders inside, or else from the tar files' names (ImageNet).
+// If the options ask for splits, a tar file that is not a WebDataset is left to be read as a folder.
 func fromTars(ctx context.Context, t tree, tars []string, o Options) (_ *Source, err error) {
 	classes := o.Classes
 	s := &Source{Place: t.origin(""), Layout: "tar files", Others: map[string]int{}, unpacked: unpacked{tree: t}}
@@ -121,7 +120,7 @@ func fromTars(ctx context.Context, t tree, tars []string, o Options) (_ *Source,
 	return s, nil
 }
 
-// recordPaths are the names of images, below the folder that holds all folders of classes where there is one.
+// recordPaths returns the images' names, relative to the common parent of the class folders, if any.
 func recordPaths(records []record) []string {
 	paths := make([]string, len(records))
 	for i, r := range records {
@@ -139,8 +138,8 @@ var (
 	wordNet  = regexp.MustCompile(`^n\d{8}$`)
 )
 
-// classesAreTars reports whether tar files whose images are in no folder are classes, as cats.tar and dogs.tar, or parts of one set, as
-// shard-00000.tar and shard-00001.tar: numbers that follow each other, but not those of WordNet, which ImageNet's classes have.
+// classesAreTars reports whether flat tar files are classes (cats.tar, dogs.tar) rather than shards (shard-00000.tar, shard-00001.tar). Consecutive
+// numbers mean shards, except for ImageNet's WordNet IDs.
 func classesAreTars(tars, paths []string) bool {
 	if slices.ContainsFunc(paths, func(p string) bool { return strings.Contains(p, "/") }) {
 		return false

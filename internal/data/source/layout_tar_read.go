@@ -15,7 +15,7 @@ import (
 	"pupil/internal/data/imagefile"
 )
 
-// record is an image of a tar file and the class that stands next to it.
+// record is an image in a tar file, with the class from its sidecar entry.
 type record struct {
 	tar          string // of the tree
 	name         string // of the entry
@@ -50,13 +50,13 @@ type directory struct {
 	at      *counter
 	records []record
 	members members
-	files   map[string]member // all regular files, but for those of tar files in it
+	files   map[string]member // all regular files, except those in nested tar files
 	nested  bool              // it has such
 	from    tree              // that these are read from
 	others  map[string]int    // entries that are no images, by ending
 }
 
-// readTar reads one tar file from its begin to its end.
+// readTar scans a whole tar file.
 func readTar(ctx context.Context, u *unpacked, name string, others map[string]int) (_ *directory, err error) {
 	if err := u.unpack(ctx, name); err != nil {
 		return nil, err
@@ -74,7 +74,7 @@ func readTar(ctx context.Context, u *unpacked, name string, others map[string]in
 	return d, nil
 }
 
-// read goes through a tar file, or through one in it, whose images are in a folder of its name.
+// read scans a tar file. A nested one counts as a folder of the same name.
 func (d *directory) read(ctx context.Context, r io.Reader, folder string) error {
 	archive := tar.NewReader(r)
 	for {
@@ -155,7 +155,7 @@ func (c *counter) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// Seek lets tar.Reader step over the content of entries in a file of this machine. When it fails, that reads through them.
+// Seek lets tar.Reader skip the entries' content in a local file. If it fails, tar.Reader reads through them instead.
 func (c *counter) Seek(offset int64, whence int) (int64, error) {
 	file, ok := c.r.(*os.File)
 	if !ok {

@@ -14,19 +14,19 @@ import (
 	"pupil/internal/base/charset"
 )
 
-// The members of a sample of WebDataset have one name and different endings: 0.jpg, 0.cls, 0.seg.png. Names may have dots of their own,
-// where WebDataset itself cuts at the first one: 2024.05.01-a.jpg and 2024.05.01-b.jpg are two samples.
+// The members of a WebDataset sample differ only in their extensions: 0.jpg, 0.cls, 0.seg.png. Unlike WebDataset, we allow dots in names, so
+// 2024.05.01-a.jpg and 2024.05.01-b.jpg are two samples.
 
 // classEndings are those of members that hold a class, the most likely first.
 var classEndings = []string{".cls", ".cls.txt", ".class", ".json", ".txt"}
 
-// certain is how many of classEndings hold nothing else.
+// certain is the number of classEndings that always hold a class.
 const certain = 3
 
 // maxMember is how much of a member is looked at for a class.
 const maxMember = 1 << 16
 
-// classEnding returns the place in classEndings of a member's ending, and its name without that.
+// classEnding returns the index of a member's extension in classEndings, and its name without the extension.
 func classEnding(name string) (place int, stem string, ok bool) {
 	lower := strings.ToLower(name)
 	for _, i := range []int{1, 0, 2, 3, 4} { // .cls.txt before .txt
@@ -37,13 +37,13 @@ func classEnding(name string) (place int, stem string, ok bool) {
 	return 0, "", false
 }
 
-// members are the classes that stand in a tar file, by ending and by the name before it.
+// members holds the classes found in a tar file, by extension and stem.
 type members struct {
 	classes [5]map[string]string
 	seen    [5]int // files with these endings
 }
 
-// add takes a member's content; what names no class is left alone.
+// add records a member's class, if it has one.
 func (m *members) add(place int, stem string, content []byte) {
 	m.seen[place]++
 	text := strings.TrimSpace(string(charset.Unmark(content)))
@@ -80,8 +80,7 @@ func jsonClass(text string) string {
 	return ""
 }
 
-// assign gives images the classes that stand next to them, and takes off masks and thumbnails, which belong to another image: their name
-// is its name and more. others counts them by what follows.
+// assign gives each image its sidecar's class. It drops masks and thumbnails, whose names extend another image's, and others counts them by suffix.
 func (m *members) assign(records []record, others map[string]int) []record {
 	inFolders := slices.ContainsFunc(records, func(r record) bool { return strings.Contains(r.name, "/") })
 	place := slices.IndexFunc(m.classes[:], func(classes map[string]string) bool { return len(classes) > 0 })
@@ -137,7 +136,7 @@ func (m *members) assign(records []record, others map[string]int) []record {
 // withoutEnding is a name up to the last dot of its last element.
 func withoutEnding(name string) string { return strings.TrimSuffix(name, path.Ext(name)) }
 
-// cuts are what is left of a name when it is cut at a dot of its last element, the longest first.
+// cuts returns a name's prefixes that end at a dot in its last element, the longest first.
 func cuts(name string) iter.Seq[string] {
 	return func(yield func(string) bool) {
 		for {

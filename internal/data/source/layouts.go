@@ -22,7 +22,7 @@ type layout struct {
 	fromFile func(ctx context.Context, t tree, name string, o Options) (*Source, error)
 	// isSet reports whether a file of a folder stands for a set of images; head is nil where its ending says enough.
 	isSet func(name string, head []byte) bool
-	// setFiles are the names, in lower case, of the files that such a set is made of, if it is also read from a tar file.
+	// setFiles names the files of such a set, in lower case, if it can also be read from a tar file.
 	setFiles *regexp.Regexp
 	// fromImages reads a folder with images, and fromFolder one without. They return nil, nil for a folder of another layout.
 	fromImages, fromFolder func(ctx context.Context, c *contents, o Options) (*Source, error)
@@ -111,7 +111,7 @@ func fromTree(ctx context.Context, t tree, place string, o Options) ([]*Source, 
 	return nil, fmt.Errorf("%w%s", ErrEmpty, strings.Join(append([]string{""}, Unread(c.whole.Others)...), "; "))
 }
 
-// ErrEmpty says that a folder has nothing to read. Test for it with errors.Is.
+// ErrEmpty means that a folder has nothing to read.
 var ErrEmpty = errors.New("there are no images (PNG, JPEG, GIF, BMP, TIFF, WebP, PPM, PGM) and no archives")
 
 // fromImages makes the parts of a folder with images. Each split has the first layout that fits it.
@@ -161,7 +161,7 @@ func (c *contents) read(ctx context.Context, o Options) error {
 	return nil // the last layout takes all
 }
 
-// fromFile makes a source of one file: its first bytes reveal what it is, and its name where they do not.
+// fromFile reads a single file, which it identifies by its first bytes or else by its name.
 func fromFile(ctx context.Context, t tree, name string, o Options) (*Source, error) {
 	head, err := contentHead(ctx, t, name)
 	if err != nil {
@@ -186,7 +186,7 @@ func fromFile(ctx context.Context, t tree, name string, o Options) (*Source, err
 	return nil, oneFile("it is neither images nor an archive of them; " + what)
 }
 
-// ErrOneFile says that a file is no collection of images. Test for it with errors.Is.
+// ErrOneFile means that a file is not a collection of images.
 var ErrOneFile = errors.New("not a collection of images")
 
 // oneFile is an ErrOneFile that says what the file is instead.

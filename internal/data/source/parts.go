@@ -73,7 +73,7 @@ func fromSplits(ctx context.Context, splits []Split, o Options) (parts []*Source
 	return parts, nil
 }
 
-// divided is a source in the splits that its labels give. Images without one are trained on.
+// divided splits a source as its labels say. Images without a split are used for training.
 func (s *Source) divided() []*Source {
 	of := func(m Image) string { return cmp.Or(m.split, SplitTrain) }
 	if !slices.ContainsFunc(s.Images, func(m Image) bool { return of(m) == SplitTrain && (m.Label >= 0 || len(s.Classes) == 0) }) ||

@@ -18,15 +18,15 @@ import (
 	"pupil/storage/archive"
 )
 
-// Sets of images that are in a few files of a format of their own, as MNIST's (IDX) and CIFAR's.
+// A set keeps its images in a few files with a special format, as MNIST (IDX) and CIFAR do.
 
 // isSet reports whether a file stands for a set of any layout.
 func isSet(name string, head []byte) bool {
 	return slices.ContainsFunc(layouts(), func(l layout) bool { return l.isSet != nil && l.isSet(name, head) })
 }
 
-// rawSets finds the files that stand for such sets in a folder, by split: of IDX the images, of CIFAR the first batch, and tables of
-// pixels. Kaggle's MNIST has each file twice, once in a folder of its own; those count that have their labels next to them.
+// rawSets finds the main file of each split of a set: IDX images, CIFAR's first batch, or a table of pixels. Kaggle's MNIST has two copies of each file,
+// and the one next to its labels is used.
 func rawSets(leaves []leaf) map[string]string {
 	sets, files := map[string]string{}, map[string]bool{}
 	for _, l := range leaves {
@@ -50,7 +50,7 @@ func rawSets(leaves []leaf) map[string]string {
 	return sets
 }
 
-// fromSet makes a source of a folder that has no images but one such set.
+// fromSet reads a folder that holds one set and no image files.
 func fromSet(ctx context.Context, c *contents, o Options) (*Source, error) {
 	sets := rawSets(c.leaves)
 	if len(sets) == 0 {
@@ -62,8 +62,8 @@ func fromSet(ctx context.Context, c *contents, o Options) (*Source, error) {
 	return fromFile(ctx, c.tree, cmp.Or(sets[SplitTrain], sets[SplitTest]), o)
 }
 
-// setsOf reads the files of such sets from a tar file, compressed or not: all that it holds of them, 512 MB at most. There are none in one
-// with an image, which is read up to there, and in one that cannot be read: fromTars says why.
+// setsOf extracts up to 512 MB of set files from a tar file, which may be compressed. It returns nothing once it meets an image, or an error, which
+// fromTars will report.
 func setsOf(ctx context.Context, t tree, name string) map[string]member {
 	in, err := t.open(ctx, name, 0, -1)
 	if err != nil {

@@ -18,10 +18,10 @@ type Source struct {
 	Task    string         // what the images' targets mean; "": classes
 	Classes []string       // names by label; empty when the images have no labels
 	Images  []Image        // in an order that is a function of the source's content
-	Refused []Refusal      // what looks like an image and cannot be one: links that lead nowhere, and such
-	Others  map[string]int // how many files are no images, by their ending in lower case; see Unread
-	Notes   []string       // what people may want to look into: classes whose names look the same, and such
-	Ordered bool           // the order of the images is their maker's, and is to stay
+	Refused []Refusal      // unusable files that look like images, such as broken links
+	Others  map[string]int // counts of non-image files, by lower-case extension; see Unread
+	Notes   []string       // warnings, such as class names that look the same
+	Ordered bool           // the images keep their original order
 
 	unpacked unpacked  // temporary files
 	folder   tree      // of a tar file that is still to be read as a folder
@@ -40,7 +40,7 @@ type Image struct {
 	Origin string // where it lies, for people
 	Stamp  string // changes when the content does
 
-	// Read returns the encoded image. An ErrImage is about this one alone.
+	// Read returns the encoded image. An ErrImage affects only this image.
 	Read func(ctx context.Context) ([]byte, error)
 
 	split string // by its labels; "" for none
@@ -49,13 +49,13 @@ type Image struct {
 // Refusal says why an image is not packed.
 type Refusal struct{ Origin, Reason string }
 
-// ErrImage says that an image cannot be packed, and nothing about the others. Test for it with errors.Is.
+// ErrImage means that one image cannot be packed. The others may be fine.
 var ErrImage = errors.New("cannot pack image")
 
-// errUnreadable marks an error of reading one image that says nothing about the others.
+// errUnreadable marks a read error that affects only one image.
 var errUnreadable = fmt.Errorf("%w: it cannot be read", ErrImage)
 
-// unreadable makes an error of reading one image an errUnreadable.
+// unreadable wraps an error in errUnreadable.
 func unreadable(err error) error { return readError{err} }
 
 type readError struct{ reason error }
@@ -63,7 +63,7 @@ type readError struct{ reason error }
 func (e readError) Error() string   { return fmt.Sprintf("%v: %v", errUnreadable, e.reason) }
 func (e readError) Unwrap() []error { return []error{errUnreadable, e.reason} }
 
-// Reason is an error of reading a file, without the words about packing images.
+// Reason describes a read error without mentioning packing.
 func Reason(err error) error {
 	if e, ok := errors.AsType[readError](err); ok {
 		return e.reason
@@ -71,7 +71,7 @@ func Reason(err error) error {
 	return err
 }
 
-// The limits of files that are no images, and are read as a whole.
+// Limits for files other than images that are read whole.
 var (
 	tableLimit = bounded.Limit{Bytes: labels.MaxBytes, Kind: "a table of labels", Advice: "keep only the image and class columns"}
 	namesLimit = bounded.Limit{Bytes: 4 << 20, Kind: "a list of names", Advice: "remove it, and name the classes with --classes"}
@@ -86,13 +86,13 @@ const (
 	None       = "none"
 )
 
-// Options say what a place does not reveal by itself.
+// Options supply what cannot be detected from the data.
 type Options struct {
 	Labels  string         // path or URL of a file of labels, or one of the constants above; "" finds the classes
 	Columns labels.Columns // of the table
 	Classes []string       // names by label; nil for those of the source
 	Loose   bool           // images outside the folders of classes, or that a table leaves out, have no label; else they are an error
-	Shown   bool           // the images are for a network, and have its limit; else that of packing
+	Shown   bool           // use the size limit for inference instead of that for packing
 	All     bool           // OpenParts returns one part with every image, even those that the layout has no use for
 
 	// Packed reads the classes and images of a packed dataset; nil: its shards are read like any tar files.
@@ -102,8 +102,8 @@ type Options struct {
 	divide bool   // for OpenParts
 }
 
-// Open finds out what is at a path or URL: a folder of images or a zip archive of one, tar or Parquet files (one, or a folder of them), or
-// files of a set such as MNIST, of which the images are named.
+// Open reads a path or URL. It may be a folder or zip archive of images, a tar or Parquet file or a folder of them, or the image file of a set such as
+// MNIST.
 func Open(ctx context.Context, place string, o Options) (*Source, error) {
 	parts, err := openPlace(ctx, place, o)
 	if err != nil {

@@ -32,11 +32,11 @@ var splitFolders = map[string]string{
 	"test": SplitTest, "testing": SplitTest,
 }
 
-// SplitOf is the split that a folder of that name has; "" for none.
+// SplitOf is the split that a folder of that name has, or "" if there is none.
 func SplitOf(folder string) string { return splitFolders[strings.ToLower(folder)] }
 
-// Splits finds the splits of a folder, in the order train, val, test. There are none unless all images are in folders that are named as
-// splits are, one of them as that of training is, and each of them at most once: "train" and "bus" are classes.
+// Splits returns a folder's splits, in the order train, val, test. It returns none unless every image is in a split's folder, train is among them, and no
+// split occurs twice. So "train" next to "bus" is a class.
 func Splits(ctx context.Context, place string) ([]Split, error) {
 	t, err := openTree(ctx, place)
 	if err != nil {
@@ -71,7 +71,7 @@ func splitsOf(place string, leaves []leaf) ([]Split, error) {
 	return splitsAt(place, folders)
 }
 
-// splitsAt are the splits whose folders or files below a place are known.
+// splitsAt builds the splits from their folders or files under a place.
 func splitsAt(place string, folders map[string]string) ([]Split, error) {
 	if folders[SplitTrain] == "" || len(folders) < 2 {
 		return nil, nil

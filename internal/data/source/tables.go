@@ -18,7 +18,7 @@ import (
 	"pupil/internal/data/labelfile"
 )
 
-// classTable is what one or several files of labels say about all images of a tree.
+// classTable is what one or several label files say about all images of a tree.
 type classTable struct {
 	*labelfile.Table
 	files []string // for people
@@ -38,19 +38,19 @@ type search struct {
 	merged *classTable // nil: no file is taken
 	read   []file      // the files that it is made of
 	passed []string    // why others are not
-	fatal  error       // why one is not that would have given the classes
+	fatal  error       // why a file that would have given the classes was rejected
 
 	overrules bool // that file is called labels, so that folders are unlikely to be classes
 }
 
-// finding is a file of labels that has been read.
+// finding is a label file that has been read.
 type finding struct {
 	file
 	*labelfile.Table
 	images []int // the numbers in the tree that its own stand for
 }
 
-// findLabels reads the file of labels that the options name, or those that are with the images: one, or one for each split or folder.
+// findLabels reads the label file that the options name. Otherwise it searches near the images, for one file in all or one per split or folder.
 func (c *contents) findLabels(ctx context.Context, views []*contents, o Options) (*search, error) {
 	s := &search{contents: c, o: o, splits: make([]string, len(c.paths)), scopes: map[[3]string]scope{}}
 	if o.from != "" {
@@ -134,7 +134,7 @@ func (s *search) try(ctx context.Context, files []file) {
 	}
 }
 
-// checkLabelTable says why a table that nobody has named is not taken for one of classes.
+// checkLabelTable explains why a table that the user did not name is not used for labels.
 func checkLabelTable(t *labelfile.Table) error {
 	switch different := len(t.Distinct()); {
 	case t.Explicit:
@@ -177,7 +177,7 @@ func passedOver(file, why string) string {
 	return fmt.Sprintf("%s is not used for the classes: %s; to use it, pass --labels %[1]s", file, why)
 }
 
-// withoutLabels adds the way to use the images all the same to an error about their labels.
+// withoutLabels adds advice to a label error on how to use the images anyway.
 func withoutLabels(err error) error {
 	return fmt.Errorf("%w (use --labels none to read the images without labels)", err)
 }
@@ -214,7 +214,7 @@ func (s *search) open(ctx context.Context, f file) (finding, error) {
 	return found, err
 }
 
-// saveText is what to do when a table's encoding is not known.
+// saveText is the advice for a table of unknown encoding.
 const saveText = `save it as "CSV UTF-8", or give its encoding, such as --label-encoding windows-1250`
 
 // scope is the images that a file is read for.
@@ -223,7 +223,7 @@ type scope struct {
 	index  *labelfile.Index
 }
 
-// inSubset reports whether an image is in the folder that a file of labels is named after, as default.json and labels_default.json are.
+// inSubset reports whether an image is in the folder that a label file is named after, as default.json and labels_default.json are.
 func inSubset(image, stem string) bool {
 	return slices.ContainsFunc(strings.Split(path.Dir(image), "/"), func(folder string) bool { return strings.HasSuffix("_"+stem, "_"+folder) })
 }
@@ -312,7 +312,7 @@ func (s *search) nameClasses(ctx context.Context) {
 	}
 }
 
-// refusal is the error about a file of labels that ends the command, unless the view to train on has classes that are as good.
+// refusal returns a label file's fatal error, unless the training view has equally good classes without it.
 func (s *search) refusal(train *contents, failed bool) error {
 	tops, _ := train.tops()
 	switch {

@@ -23,7 +23,7 @@ type file struct {
 
 func (f file) String() string { return f.tree.origin(f.name) }
 
-// What files of labels are called, the likeliest endings first.
+// What label files are called, the likeliest endings first.
 var (
 	tableEndings = []string{".csv", ".tsv", ".jsonl", ".ndjson", ".manifest", ".labels", ".txt", ".json", ".xml", ".parquet", ".lst"}
 	spreadsheets = []string{".xlsx", ".xls", ".ods", ".numbers"}
@@ -39,7 +39,7 @@ func (f file) likely() bool {
 		strings.EqualFold(base, "labels.csv") || strings.EqualFold(base, "labels.json")
 }
 
-// splitInPath is the split that a file or the nearest of its folders is named after; "" for none.
+// splitInPath is the split that a file or the nearest of its folders is named after, or "" if there is none.
 func splitInPath(name string) string {
 	for _, element := range slices.Backward(strings.Split(withoutEnding(name), "/")) {
 		if split, _ := labelfile.SplitOf(element); split != "" {

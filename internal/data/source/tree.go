@@ -28,9 +28,9 @@ type tree interface {
 	size(ctx context.Context, name string) (int64, error)
 	// open reads a file from offset: length bytes, or all for -1.
 	open(ctx context.Context, name string, offset, length int64) (io.ReadCloser, error)
-	// read returns a whole file that is within a limit; errUnreadable is about this one alone.
+	// read returns a whole file, within a limit. errUnreadable affects only this file.
 	read(ctx context.Context, name string, l bounded.Limit) ([]byte, error)
-	// origin names a file for people.
+	// origin names a file in messages.
 	origin(name string) string
 }
 
@@ -45,8 +45,8 @@ type leaf struct {
 	sidecar bool // marked by findSidecars
 }
 
-// openTree opens a path or a URL. A zip archive is a tree, and so is a folder in one: photos.zip/train. So is a tar file that holds sets
-// of images as MNIST's and CIFAR's; others are files, which fromTars reads.
+// openTree opens a path or URL. Zip archives are trees, as are folders inside them (photos.zip/train) and tar files that hold a set such as MNIST. Other
+// tar files are left to fromTars.
 func openTree(ctx context.Context, place string) (tree, error) {
 	file, below := inArchive(place)
 	t, err := openPlain(ctx, file)
@@ -78,7 +78,7 @@ func openTree(ctx context.Context, place string) (tree, error) {
 	return t, nil
 }
 
-// openFile opens a place that must be one file; what says of which kind.
+// openFile opens a place that must be a single file. what describes it in errors.
 func openFile(ctx context.Context, place, what string) (t tree, name string, err error) {
 	if t, err = openTree(ctx, place); err != nil {
 		return nil, "", err
@@ -98,7 +98,7 @@ func InArchive(place string) bool {
 	return below != ""
 }
 
-// inArchive cuts the folder in an archive off a place.
+// inArchive splits a place into an archive and a folder inside it.
 func inArchive(place string) (file, below string) {
 	parameters := ""
 	if i := strings.Index(place, "?"); i > 0 && strings.Contains(place[:i], "://") {
@@ -112,7 +112,7 @@ func inArchive(place string) (file, below string) {
 	return place[:i] + parameters, strings.Trim(filepath.ToSlash(place[i:]), "/")
 }
 
-// openPlain opens a folder or a prefix, or the file or object that a place is.
+// openPlain opens a folder, prefix, file or object.
 func openPlain(ctx context.Context, place string) (tree, error) {
 	address, err := location.FromPath(place)
 	if err != nil {

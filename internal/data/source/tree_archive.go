@@ -22,7 +22,7 @@ import (
 type archiveTree struct {
 	within tree
 	name   string // of the archive
-	root   string // below which the tree lies; "" or with a slash at its end
+	root   string // the tree's root: empty, or ending in a slash
 	named  bool   // root is a folder that a user has named
 	file   string // set when the tree is one file in root
 	files  map[string]member
@@ -89,8 +89,7 @@ func openZip(ctx context.Context, t tree, name, below string) (*archiveTree, err
 	return a, nil
 }
 
-// wanted is how many bytes of a zip archive may be read: those of its tar files, and of its images but for those that are refused by their
-// size.
+// wanted returns how many bytes may be read from a zip archive: its tar files, and the images within the size limit.
 func wanted(files []archive.File) (size int64) {
 	for _, f := range files {
 		if IsTar(f.Name) || f.Size <= imagefile.Packed.Bytes && (isImage(f.Name) || filetype.Opaque(f.Name)) {
@@ -100,8 +99,7 @@ func wanted(files []archive.File) (size int64) {
 	return size
 }
 
-// CommonRoot is the folder in which an archive has folders of classes, since archives are made of a folder as a rule: "photos/" of
-// photos/cat/1.jpg and photos/dog/1.jpg. "" when there is none.
+// CommonRoot returns the folder that wraps an archive's class folders, or "". For photos/cat/1.jpg and photos/dog/1.jpg it is "photos/".
 func CommonRoot(names []string) string {
 	names = slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !isImage(name) && !IsTar(name) && !filetype.Opaque(name) })
 	root := ""
@@ -124,7 +122,7 @@ func CommonRoot(names []string) string {
 	return ""
 }
 
-// widened is the tree with a root high enough to hold the files that are no images too, unless a user has named its root.
+// widened moves the root up to include files other than images, unless the user chose the root.
 func (z *archiveTree) widened() *archiveTree {
 	wide := new(*z)
 	for name := range z.files {
@@ -198,8 +196,8 @@ func (z *archiveTree) read(ctx context.Context, name string, l bounded.Limit) (_
 	return data, nil
 }
 
-// window reads a file of a tree at any offset. While the archive's directory is read, from one place on, it reads ahead; then it has no
-// state, and is safe for concurrent use.
+// window gives random access to a file in a tree. It reads ahead while the archive's directory is being read. After that it is stateless, and safe for
+// concurrent use.
 type window struct {
 	ctx    context.Context // io.ReaderAt has none
 	tree   tree

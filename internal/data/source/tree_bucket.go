@@ -100,7 +100,7 @@ func (o *objects) list(ctx context.Context) ([]leaf, []Refusal, error) {
 	return out, refused, nil
 }
 
-// listAll lists objects, and refuses those images whose keys no dataset can have: with // or a backslash, or too long.
+// listAll lists objects. It refuses images whose keys are too long for a dataset, or contain // or a backslash.
 func (o *objects) listAll(ctx context.Context, prefix string) ([]storage.Object, []Refusal, error) {
 	b, ok := o.bucket.(interface {
 		ListAll(ctx context.Context, prefix string) (found []storage.Object, odd []string, err error)

@@ -16,7 +16,7 @@ import (
 	"pupil/internal/data/imagefile"
 )
 
-// folder is a tree on this machine. Symbolic links are followed, but not into a folder that they are in.
+// folder is a local tree. Symbolic links are followed unless they form a cycle.
 type folder struct{ root, file string } // file is set when the tree is one file in root
 
 func newFolder(root string) (*folder, error) {
@@ -65,7 +65,7 @@ func (f *folder) read(_ context.Context, name string, l bounded.Limit) ([]byte, 
 	return data, nil
 }
 
-// bare takes the path off an error, which is named next to it.
+// bare removes the path from an error, because the caller reports it.
 func bare(err error) error {
 	var p *fs.PathError
 	if errors.As(err, &p) {
@@ -85,14 +85,14 @@ func (f *folder) list(ctx context.Context) ([]leaf, []Refusal, error) {
 	return w.leaves, w.refused, err
 }
 
-// walk is one list of a folder.
+// walk is the state of one recursive listing.
 type walk struct {
 	folder  *folder
 	leaves  []leaf
 	refused []Refusal
 }
 
-// enter lists a folder. above are the folders that it is in, itself the last.
+// enter lists a folder. above holds its ancestors, and lastly the folder itself.
 func (w *walk) enter(ctx context.Context, prefix string, above []os.FileInfo) error {
 	if err := ctx.Err(); err != nil {
 		return err

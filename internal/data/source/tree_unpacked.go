@@ -14,13 +14,12 @@ import (
 	"pupil/storage/archive"
 )
 
-// unpacked is a tree whose compressed files are read from temporary ones: in a compressed tar file no image can be reached without
-// those before it.
+// unpacked is a tree that decompresses files into temporary ones, because a compressed tar file has no random access.
 type unpacked struct {
 	tree
 	files map[string]*system.Scratch
 
-	packed, grown int64 // bytes of all these files where they lie, and here
+	packed, grown int64 // the files' total size, compressed and unpacked
 }
 
 // unpack makes a temporary file of one that is compressed, or that is in a zip archive.
@@ -56,7 +55,7 @@ func (u *unpacked) keep(ctx context.Context, name string, content io.Reader) err
 	return cmp.Or(err, bounded.Growth(u.packed, u.grown))
 }
 
-// count adds a file to those that are packed. Of all in a zip archive, that counts once.
+// count adds a file to the compressed total. A zip archive counts only once for all its files.
 func (u *unpacked) count(ctx context.Context, name string) (err error) {
 	if z, zipped := u.tree.(*archiveTree); zipped {
 		u.packed, err = z.within.size(ctx, z.name)
@@ -67,7 +66,7 @@ func (u *unpacked) count(ctx context.Context, name string) (err error) {
 	return err
 }
 
-// whileAlive ends a long copy with its context.
+// whileAlive stops a long copy when its context ends.
 type whileAlive struct {
 	ctx context.Context
 	io.Reader

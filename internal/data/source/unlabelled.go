@@ -48,7 +48,7 @@ func dropUnlabelledClasses(parts []*Source, o Options) {
 	}
 }
 
-// relabel gives a source other classes, by name. Images of the rest lose their label, which moves into their names to keep these different.
+// relabel changes a source's list of classes. An image whose class is dropped loses its label, and gets the class in its name to keep that unique.
 func (s *Source) relabel(classes []string) {
 	number := numbers(classes)
 	for i, m := range s.Images {

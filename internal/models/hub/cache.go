@@ -18,8 +18,8 @@ import (
 	"pupil/internal/models/hubref"
 )
 
-// cache is one repository in the folder shared with Python, and in Pupil's own. Either may be read-only: what only saves a request or a
-// hash is written if it can be.
+// cache is one repository's files, in the folder shared with Python and in Pupil's own. Either may be read-only, so writes that only save time are allowed
+// to fail.
 type cache struct{ shared, locks, own string }
 
 func newCache(c *Client, repo string) cache {
@@ -82,7 +82,7 @@ func (c cache) readListing(commit string) *listing {
 
 func (c cache) writeListing(l *listing) { writeJSON(filepath.Join(c.own, l.Commit+".json"), l) }
 
-// note is a file of Pupil's about something.
+// note returns the path of a file in Pupil's own folder.
 func (c cache) note(kind, about string) string {
 	return filepath.Join(c.own, fmt.Sprintf("%s-%x.json", kind, sha256.Sum256([]byte(about))))
 }

@@ -74,7 +74,7 @@ func FromEnvironment() (*Client, error) {
 	return c, err
 }
 
-// token is that of the environment, or the one that `hf auth login` has stored in a file.
+// token returns the token from the environment, or else from the file that `hf auth login` writes.
 func token(file string) (string, error) {
 	from, text := "HF_TOKEN", strings.TrimSpace(cmp.Or(os.Getenv("HF_TOKEN"), os.Getenv("HUGGING_FACE_HUB_TOKEN")))
 	if text == "" {

@@ -14,7 +14,7 @@ import (
 	"pupil/storage"
 )
 
-// Why a model cannot be had. Test for them with errors.Is. ErrUnreachable and ErrRateLimited come with storage.ErrUnavailable.
+// Reasons why a model is unavailable. ErrUnreachable and ErrRateLimited also match storage.ErrUnavailable.
 var (
 	ErrNoModel     = errors.New("no such model")
 	ErrNoRevision  = errors.New("no such revision")
@@ -28,7 +28,7 @@ var (
 	ErrReadOnly    = errors.New("models on the Hugging Face hub are read-only")
 )
 
-// Unknown reports whether an error leaves open that a model exists: the hub denies it, or could not be asked.
+// Unknown reports whether an error leaves a model's existence unconfirmed: the hub denied it, or could not be asked.
 func Unknown(err error) bool {
 	return errors.Is(err, ErrNoModel) || errors.Is(err, ErrToken) || Absent(err)
 }
@@ -36,7 +36,7 @@ func Unknown(err error) bool {
 // Absent reports whether an error means that the hub could not be asked.
 func Absent(err error) bool { return errors.Is(err, ErrOffline) || errors.Is(err, ErrUnreachable) }
 
-// Error is a failure in a sentence for the user.
+// Error is a failure with a message for the user.
 type Error struct {
 	text   string
 	kinds  []error

@@ -13,8 +13,8 @@ import (
 	"pupil/internal/base/system"
 )
 
-// lock waits until no other process downloads a blob, be it Pupil or Python. It reports the other's progress, and gives up when there is none
-// for longer than the other would have tried.
+// lock waits until no other process, Pupil or Python, is downloading a blob. It reports that download's progress, and gives up if it stalls for longer
+// than its retries would take.
 func (s *Snapshot) lock(ctx context.Context, m metadata) (unlock func(), err error) {
 	if err := disk.MkdirAll(s.cache.locks, 0o777); err != nil {
 		return nil, unwritable(err)
@@ -41,7 +41,7 @@ func (s *Snapshot) lock(ctx context.Context, m metadata) (unlock func(), err err
 	}
 }
 
-// tryLock takes the lock of a file. A file system without locks goes without: each process then downloads the blob for itself.
+// tryLock locks a file. On a file system without locks, each process downloads its own copy.
 func tryLock(path string) (*os.File, error) {
 	f, err := os.OpenFile(path, os.O_CREATE|os.O_RDWR, 0o666)
 	if err != nil {
@@ -60,5 +60,5 @@ func stillAt(f *os.File, path string) bool {
 	return err == nil && os.SameFile(mine, there)
 }
 
-// patience is the longest that a live download makes no progress.
+// patience is the longest that a live download can stall.
 func (c *Client) patience() time.Duration { return (attempts + 1) * c.Stall }

@@ -26,7 +26,7 @@ type partial struct {
 	ours bool // Pupil's, or the one file that earlier clients share
 }
 
-// partials returns those of a blob, the longest first.
+// partials returns a blob's unfinished downloads, the longest first.
 func (c cache) partials(etag string) (all []partial) {
 	entries, _ := os.ReadDir(c.blob(""))
 	for _, e := range entries {
@@ -39,7 +39,7 @@ func (c cache) partials(etag string) (all []partial) {
 	return all
 }
 
-// resume returns the path for a download, with the longest earlier one in it. That is copied unless its writer has certainly stopped.
+// resume returns the path of a new download that continues the longest earlier one. It copies that file, unless its writer has certainly stopped.
 func (s *Snapshot) resume(etag string) (string, error) {
 	path := s.cache.blob(etag + ownMark + rand.Text()[:8] + incomplete)
 	for _, p := range s.cache.partials(etag) {
@@ -67,7 +67,7 @@ type Stored struct {
 	Busy       bool     // one of them may still be running
 }
 
-// Stored lists those models. It makes no request.
+// Stored lists the cached models that Pupil has used. It makes no request.
 func (c *Client) Stored() (all []Stored) {
 	used, _ := os.ReadDir(c.State)
 	for _, model := range used {

@@ -102,5 +102,5 @@ func (c *Client) unreachable(ctx context.Context, err error) error {
 	return e
 }
 
-// escape makes the path of a URL of a file's name.
+// escape escapes a file name for a URL's path.
 func escape(name string) string { return (&url.URL{Path: name}).EscapedPath() }

@@ -30,8 +30,8 @@ func branch(ref hubref.Ref) string { return cmp.Or(ref.Revision, "main") }
 
 // Open resolves a name to a commit, and returns the folder ref.Path of that. It downloads no file.
 //
-// The cached commit is worth using if it has a file that is wanted. Then the hub is asked about a branch only once within Client.Fresh, and not
-// waited for longer than Client.Brief; about a commit it is never asked twice.
+// If the cached commit has a wanted file, Open checks a branch at most once per Client.Fresh, and waits no longer than Client.Brief. It never asks twice
+// about a commit.
 func (c *Client) Open(ctx context.Context, ref hubref.Ref, wanted func(key string) bool) (*Snapshot, error) {
 	s := &Snapshot{client: c, ref: ref, cache: newCache(c, ref.Repo), commit: ref.Revision}
 	if !ref.Pinned() {
@@ -106,7 +106,7 @@ func (c *Client) notAHub(missing string) error {
 	return e
 }
 
-// parseListing reads the hub's description of a model; nil: it is none.
+// parseListing reads the hub's description of a model, or returns nil if it is invalid.
 func parseListing(data []byte) *listing {
 	var info struct {
 		SHA      string `json:"sha"`
@@ -143,7 +143,7 @@ func words(value any) string {
 	return strings.Join(all, ", ")
 }
 
-// licence is fit to print. A model card calls a licence that the hub does not know "other", and names it in a second key.
+// licence returns a printable licence name. For a licence that the hub does not know, a model card says "other" and gives the name in a second key.
 func licence(id, name string) string {
 	if id == "other" || id == "" {
 		id = cmp.Or(name, id)

@@ -24,7 +24,7 @@ type Snapshot struct {
 	cache   cache
 	commit  string
 	listing *listing // nil: only the cache knows which files there are
-	hubErr  error    // why the hub could not be asked; nil: it has, or was not needed
+	hubErr  error    // why the hub could not be asked, if that was tried
 }
 
 var _ storage.Bucket = (*Snapshot)(nil)
@@ -110,8 +110,8 @@ func (s *Snapshot) Files() []string {
 	return keys
 }
 
-// LocalFile returns a file of this machine that has an object's content, and its SHA-256 in hex if that is known and was checked ("" if not).
-// A file is hashed once, and again only when its size or time changes. One that is damaged is downloaded again.
+// LocalFile returns an object's local path, and its SHA-256 in hex if that was verified. A file is hashed again only when its size or time changes. A
+// damaged file is downloaded again.
 func (s *Snapshot) LocalFile(ctx context.Context, key string) (path, sha256 string, err error) {
 	if err := s.Has(key); err != nil {
 		return "", "", err
@@ -133,7 +133,7 @@ func (s *Snapshot) LocalFile(ctx context.Context, key string) (path, sha256 stri
 	return path, sha256, nil
 }
 
-// check holds a file of the cache to its hash, which is the name of its blob. A cache without links does not keep that, so the hub is asked.
+// check verifies a cached file against its blob's name, which is its hash. A cache without links has lost that name, so check asks the hub.
 func (s *Snapshot) check(ctx context.Context, file string) (sha256 string, err error) {
 	pointer := s.cache.pointer(s.commit, file)
 	v, unchanged := s.cache.recall(pointer)
@@ -141,7 +141,7 @@ func (s *Snapshot) check(ctx context.Context, file string) (sha256 string, err e
 		return v.SHA256, nil
 	}
 	etag := v.ETag
-	if !hashForm.MatchString(etag) { // then it is held to what it was when it was first hashed
+	if !hashForm.MatchString(etag) { // then compare it with its first hash
 		etag = v.SHA256
 	}
 	if target, err := os.Readlink(pointer); etag == "" && err == nil && etagForm.MatchString(filepath.Base(target)) {

@@ -15,7 +15,7 @@ import (
 )
 
 var (
-	// etagForm is what an ETag may be: it names files of the cache.
+	// etagForm matches the ETags that are safe as file names.
 	etagForm = regexp.MustCompile(`^[0-9A-Za-z][\w-]{7,127}$`)
 
 	// hashForm is a SHA-256, or git's SHA-1, as the hub's own ETags are. Some mirrors make up others.
@@ -32,7 +32,7 @@ type verified struct {
 	Modified int64  `json:"modified"` // nanoseconds
 }
 
-// verify hashes a file. If the ETag is a hash, and not that of the content, the error is ErrDamaged.
+// verify hashes a file. It returns ErrDamaged if the ETag is a hash that does not match.
 func verify(ctx context.Context, path, etag string) (verified, error) {
 	f, err := system.Open(path)
 	if err != nil {
@@ -59,10 +59,10 @@ func verify(ctx context.Context, path, etag string) (verified, error) {
 	return verified{ETag: etag, SHA256: hex.EncodeToString(sum.Sum(nil)), Size: info.Size(), Modified: info.ModTime().UnixNano()}, nil
 }
 
-// remember saves hashing a file of a snapshot again.
+// remember records a file's hash, so that it need not be computed again.
 func (c cache) remember(pointer string, v verified) { writeJSON(c.note("verified", pointer), v) }
 
-// recall returns what is known of a file of a snapshot, and whether the file is still as it was then.
+// recall returns a file's record, and whether the file is unchanged since then.
 func (c cache) recall(pointer string) (v verified, unchanged bool) {
 	if !readJSON(c.note("verified", pointer), &v) || !etagForm.MatchString(v.ETag) || !large(v.SHA256) {
 		return verified{}, false

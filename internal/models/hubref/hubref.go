@@ -24,7 +24,7 @@ import (
 // Scheme begins the canonical form of a name.
 const Scheme = "hf://"
 
-// ErrName says that an address is meant for the hub but names no model. Test for it with errors.Is.
+// ErrName means that an address is meant for the hub but names no model.
 var ErrName = errors.New("not the name of a model on the Hugging Face hub")
 
 // Ref names a model.
@@ -187,7 +187,7 @@ func (r Ref) checked() (Ref, error) {
 	return r, nil
 }
 
-// Safe reports whether a revision or the name of a file stays inside of a folder that it is joined to, on every system.
+// Safe reports whether a revision or file name cannot escape the folder that it is joined to, on any system.
 func Safe(name string) bool {
 	return len(name) <= 240 && name != "." && fs.ValidPath(name) &&
 		!strings.ContainsFunc(name, func(r rune) bool { return unicode.IsControl(r) || r == '\\' || r == ':' })

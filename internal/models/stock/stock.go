@@ -26,7 +26,7 @@ var (
 	SigLIP = Model{"google/siglip-base-patch16-224", 813, "Apache-2.0"} // which also reads
 )
 
-// The students. Of Students the first is taken that the hub has.
+// The students. Pupil uses the first of Students that is available.
 var (
 	Students = []Model{
 		{"timm/mobilenetv3_large_100.ra_in1k", 22, "Apache-2.0"},
@@ -71,7 +71,7 @@ func Open(ctx context.Context, named string, usual Model, progress func(done, to
 	return weights.Open(ctx, named, weights.Options{Progress: progress})
 }
 
-// Check returns an error if there is certainly no model of a name, without downloading it. A hub that does not answer soon is not an error.
+// Check returns an error if a model certainly does not exist. It downloads nothing, and a slow hub is not an error.
 func Check(ctx context.Context, named string) error {
 	if weights.Name(strings.TrimPrefix(named, weights.Scheme)) { // Locate would download it
 		return nil

@@ -35,7 +35,7 @@ func New(design *arch.Text, tensors []safetensors.Tensor) (*Tower, error) {
 	return t, nil
 }
 
-// rows are some of a tensor's, along its first dimension.
+// rows slices a tensor along its first dimension.
 func (t *Tower) rows(name string, first, count int) ([]float32, error) {
 	tensor, _ := t.tensors.Lookup(name) // arch has found each
 	if first < 0 || first+count > tensor.Shape[0] {

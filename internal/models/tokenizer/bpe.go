@@ -53,7 +53,8 @@ func newBPE(vocab map[string]int, merges []pair, unknown int) (*bpe, error) {
 // maxUnreachable is how many tokens of a vocabulary may be neither a byte nor a merge: the special ones. More mean that the merges are cut short.
 const maxUnreachable = 16
 
-// byteSymbols are the characters that stand for bytes in a vocabulary: the visible ones of Latin-1 for themselves, those from U+0100 on for the others.
+// byteSymbols are the characters that represent bytes in a vocabulary. Visible Latin-1 characters represent themselves, and the other bytes are numbered
+// from U+0100.
 func byteSymbols() (symbols [256]string) {
 	next := rune(0x100)
 	for b := range rune(256) {

@@ -97,7 +97,7 @@ func normalizeCLIP(text string) string {
 	return b.String()
 }
 
-// bpeFiles is what matters of tokenizer.json.
+// bpeFiles holds the relevant parts of tokenizer.json.
 type bpeFiles struct {
 	name  string
 	Added []token `json:"added_tokens"`

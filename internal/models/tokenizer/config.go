@@ -9,7 +9,7 @@ import (
 	"slices"
 )
 
-// config is what matters of tokenizer_config.json.
+// config holds the relevant parts of tokenizer_config.json.
 type config struct {
 	Class     string        `json:"tokenizer_class"`
 	LowerCase bool          `json:"do_lower_case"`
@@ -57,7 +57,7 @@ func readConfig(f folder) (*config, error) {
 	return c, nil
 }
 
-// added returns the added tokens: those that the configuration lists, else those of listed, and then the tokens with a role, which get their ids.
+// added returns the configuration's added tokens, or listed if it has none, followed by the special tokens. It also sets the special tokens' ids.
 func (c *config) added(listed []token, ids map[string]int, roles ...*token) ([]token, error) {
 	if c.Added != nil {
 		listed = nil

@@ -18,17 +18,17 @@ import (
 	"pupil/internal/base/charset"
 )
 
-// How long certificates hold.
+// The lifetimes of certificates.
 const (
 	AuthorityLife = 10 * 365 * 24 * time.Hour
-	HostLife      = 365 * 24 * time.Hour // no browser takes one that holds for more than 398 days
+	HostLife      = 365 * 24 * time.Hour // browsers reject lifetimes over 398 days
 	margin        = time.Hour            // that another machine's clock may be behind
 )
 
 // Pair is a certificate and its key, both in PEM.
 type Pair struct{ Certificate, Key []byte }
 
-// Authority signs the certificates of a cluster. Its keys are of the curve P-256: browsers take no others that are as short.
+// Authority signs a cluster's certificates. It uses P-256, the shortest keys that browsers accept.
 type Authority struct {
 	certificate *x509.Certificate
 	key         crypto.Signer

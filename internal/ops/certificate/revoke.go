@@ -11,20 +11,20 @@ import (
 	"time"
 )
 
-// listBlock is a list of revoked certificates in PEM, RFC 5280, section 5.
+// listBlock is the PEM type of a revocation list (RFC 5280, section 5).
 const listBlock = "X509 CRL"
 
-// ErrRevoked says that a certificate is not taken any more, although it has not expired.
+// ErrRevoked means that a certificate has been revoked.
 var ErrRevoked = errors.New("the certificate is revoked")
 
-// revoked are certificates that nobody takes any more, by issuer and serial.
+// revoked is a set of revoked certificates, by issuer and serial number.
 type revoked map[string]bool
 
 func revokedKey(issuer []byte, serial *big.Int) string {
 	return string(issuer) + "\x00" + serial.Text(16)
 }
 
-// Lists reads all lists of revoked certificates of a PEM file, each of which one of the authorities must have signed.
+// Lists reads the revocation lists in a PEM file. Each must be signed by one of the authorities.
 func Lists(data []byte, authorities []*x509.Certificate) (all []*x509.RevocationList, err error) {
 	for {
 		var block *pem.Block
@@ -49,7 +49,7 @@ func Lists(data []byte, authorities []*x509.Certificate) (all []*x509.Revocation
 	}
 }
 
-// readRevoked gathers what the lists of a PEM file say. A list holds for as long as it is there.
+// readRevoked merges the revocation lists in a PEM file. They never expire.
 func readRevoked(data []byte, authorities []*x509.Certificate) (revoked, error) {
 	lists, err := Lists(data, authorities)
 	if err != nil {
@@ -64,7 +64,7 @@ func readRevoked(data []byte, authorities []*x509.Certificate) (revoked, error) 
 	return all, nil
 }
 
-// verify has the form that tls.Config asks for. It looks at all certificates that the other side has shown.
+// verify is a callback for tls.Config that checks all of the peer's certificates.
 func (r revoked) verify(state tls.ConnectionState) error {
 	for _, c := range state.PeerCertificates {
 		if r[revokedKey(c.RawIssuer, c.SerialNumber)] {
@@ -74,13 +74,12 @@ func (r revoked) verify(state tls.ConnectionState) error {
 	return nil
 }
 
-// Issued says whether a certificate is of this authority, which cannot revoke those of others.
+// Issued reports whether this authority issued a certificate, and so can revoke it.
 func (a *Authority) Issued(c *x509.Certificate) bool {
 	return c.CheckSignatureFrom(a.certificate) == nil
 }
 
-// Revoke returns the authority's bundle with more certificates revoked, by their serials. What else is in the bundle stays:
-// certificates of authorities, lists of others, and what was revoked before.
+// Revoke adds serial numbers to the authority's revocation list, and returns the new bundle. Everything else in the bundle is kept.
 func (a *Authority) Revoke(bundle []byte, serials []*big.Int, now time.Time) ([]byte, error) {
 	authorities, err := Parse(bundle)
 	if err != nil {

@@ -19,7 +19,7 @@ import (
 type Files struct {
 	Certificate string // of this process
 	Key         string // its key
-	Authority   string // certificates of those who sign the certificates of all, several during a change; and lists of revoked ones
+	Authority   string // the trusted authorities (several during a rotation) and their revocation lists
 }
 
 // Source is a process's certificates. It may be used from several goroutines; a nil Source means no TLS.
@@ -33,15 +33,15 @@ type Source struct {
 	current  held
 }
 
-// held is what is in use.
+// held is the set of certificates in use.
 type held struct {
 	pair        *tls.Certificate // nil: none
 	roots       *x509.CertPool
 	revocations revoked
-	first       time.Time // when the first of the certificates in use ends, the authorities' too if all of them do
+	first       time.Time // the earliest expiry; of several authorities, the last one counts
 }
 
-// stamp distinguishes a file from what stood in its place before.
+// stamp detects that a file has been replaced.
 type stamp struct {
 	info os.FileInfo
 }
@@ -123,7 +123,7 @@ func (s *Source) read() (h held, err error) {
 	return h, nil
 }
 
-// use returns what the files hold now, or held last that could be used.
+// use returns the files' current content, or their last usable one.
 func (s *Source) use() held {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -150,7 +150,7 @@ func (s *Source) use() held {
 	return s.current
 }
 
-// Server is for a listener, for as long as the process lives. clients says what is asked of those who connect.
+// Server returns a listener's configuration, which follows renewals. clients says how to authenticate clients.
 func (s *Source) Server(clients tls.ClientAuthType) *tls.Config {
 	if s == nil {
 		return nil
@@ -160,7 +160,7 @@ func (s *Source) Server(clients tls.ClientAuthType) *tls.Config {
 		c := &tls.Config{
 			MinVersion: tls.VersionTLS13, ClientAuth: clients, ClientCAs: h.roots,
 			NextProtos: []string{"http/1.1"}, // other protocols do not ask for one
-			// A ticket of before would carry a session over an exchange of the authority.
+			// An old ticket would let a session outlive a change of authority.
 			SessionTicketsDisabled: true,
 			VerifyConnection:       h.revocations.verify,
 		}
@@ -174,7 +174,7 @@ func (s *Source) Server(clients tls.ClientAuthType) *tls.Config {
 	return c
 }
 
-// Client is for the next connection to another process: what the files hold now.
+// Client returns the current configuration, for one outgoing connection.
 func (s *Source) Client() *tls.Config {
 	if s == nil {
 		return nil
@@ -187,8 +187,8 @@ func (s *Source) Client() *tls.Config {
 	return c
 }
 
-// Routes is for a program that keeps one configuration for both sides of its connections, for as long as it lives: each
-// side shows its certificate, and that of who listens is for one of the hosts, or for the name that was dialled.
+// Routes returns one lasting configuration for both dialling and listening. Each side presents its certificate. The listener's must match one of the
+// hosts, or the dialled name.
 func (s *Source) Routes(hosts ...string) *tls.Config {
 	if s == nil {
 		return nil
@@ -198,8 +198,7 @@ func (s *Source) Routes(hosts ...string) *tls.Config {
 		pair, err := s.Certificate()
 		return &pair, err
 	}
-	// The roots of a configuration are those of its making; VerifyConnection asks for today's. A listener does not come
-	// here: GetConfigForClient gives it another configuration.
+	// A configuration's roots are fixed, so VerifyConnection checks against the current ones. Listeners use GetConfigForClient instead.
 	c.InsecureSkipVerify = true
 	c.VerifyConnection = func(state tls.ConnectionState) error {
 		if len(state.PeerCertificates) == 0 {
@@ -234,7 +233,7 @@ func (s *Source) Routes(hosts ...string) *tls.Config {
 	return c
 }
 
-// verify refuses a connection to who shows a certificate that is revoked now.
+// verify rejects a peer whose certificate is currently revoked.
 func (s *Source) verify(state tls.ConnectionState) error { return s.use().revocations.verify(state) }
 
 // DialTLS connects and makes the handshake, as http.Transport.DialTLSContext does.
@@ -243,10 +242,10 @@ func (s *Source) DialTLS(ctx context.Context, network, address string) (net.Conn
 	return d.DialContext(ctx, network, address)
 }
 
-// Roots are the authorities, now. It has the form that NATS clients ask for.
+// Roots returns the current authorities. It is a callback for NATS clients.
 func (s *Source) Roots() (*x509.CertPool, error) { return s.use().roots, nil }
 
-// Certificate is this process's own, now; an empty one where it has none. It has the form that NATS clients ask for.
+// Certificate returns this process's current certificate, or an empty one. It is a callback for NATS clients.
 func (s *Source) Certificate() (tls.Certificate, error) {
 	if h := s.use(); h.pair != nil {
 		return *h.pair, nil
@@ -254,17 +253,16 @@ func (s *Source) Certificate() (tls.Certificate, error) {
 	return tls.Certificate{}, nil
 }
 
-// HasCertificate says whether this process has one, and not the authority's alone.
+// HasCertificate reports whether this process has a certificate of its own.
 func (s *Source) HasCertificate() bool { return s != nil && s.files.Certificate != "" }
 
-// NotAfter is when the certificates in use end.
+// NotAfter returns when the certificates in use expire.
 func (s *Source) NotAfter() time.Time { return s.use().first }
 
-// warnTime is how long before the end of a certificate the log says so, and again every day.
+// warnTime is how long before a certificate expires the daily warnings start.
 const warnTime = 30 * 24 * time.Hour
 
-// Watch warns of certificates that will end soon, and takes exchanged files up also while nobody connects, until ctx ends.
-// A nil Source has nothing to watch.
+// Watch warns about expiring certificates and reloads changed files, even without connections, until ctx ends. It does nothing for a nil Source.
 func (s *Source) Watch(ctx context.Context) {
 	if s == nil {
 		return
@@ -289,7 +287,7 @@ func (s *Source) Watch(ctx context.Context) {
 	}
 }
 
-// Ending says that the certificates in use have ended or will soon; "" when there is time.
+// Ending returns a warning if the certificates have expired or soon will, and "" otherwise.
 func (s *Source) Ending(now time.Time) string {
 	end := s.NotAfter()
 	switch left := end.Sub(now); {

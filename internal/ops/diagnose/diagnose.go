@@ -86,7 +86,7 @@ func system() string {
 	return strings.Join(parts, ", ")
 }
 
-// features are those of the CPU that Go knows of.
+// features lists the CPU features that Go detects.
 func features() []string {
 	all := []string{}
 	for _, set := range []any{cpu.X86, cpu.ARM64} {

@@ -11,14 +11,13 @@ import (
 	"syscall"
 )
 
-// Systems give ports from 32768 on (Linux) or higher to whoever asks for any, and to each connection that goes out. A port
-// below is not taken by these between the look and the server's start, or while the server is away.
+// Ephemeral ports start at 32768 or higher. A lower port is safe from outgoing connections until its server starts, and while it restarts.
 const lowest, highest = 10_000, 32_767
 
 // tried counts the ports that this process has looked at. Each process begins somewhere else.
 var tried atomic.Int64
 
-// Address is one of a host, as host:port, on which nobody listened a moment ago. It is another one at each call.
+// Address returns a host:port that was free a moment ago, and a different one on each call.
 func Address(host string) (string, error) {
 	begin := int64(os.Getpid()) * 4099
 	for {
@@ -34,7 +33,7 @@ func Address(host string) (string, error) {
 	}
 }
 
-// Test is what testing.TB has.
+// Test is the part of testing.TB that Loopback needs.
 type Test interface {
 	Helper()
 	Fatal(args ...any)

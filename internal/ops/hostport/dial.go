@@ -8,13 +8,12 @@ import (
 	"time"
 )
 
-// Dialer connects to the one of a host's addresses that answers first. One that is dead then does not use up the time of those that
-// live, as with a net.Dialer, which tries one after the other.
+// Dialer connects to whichever of a host's addresses answers first. Unlike with net.Dialer, a dead address does not use up the others' time.
 type Dialer struct {
 	net.Dialer
 }
 
-// headStart is what an address has before the next one is tried as well.
+// headStart is the delay before the next address is tried too.
 const headStart = 100 * time.Millisecond
 
 // Dial is DialContext without a context, as nats.go wants it.

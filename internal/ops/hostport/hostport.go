@@ -7,10 +7,10 @@ import (
 	"strconv"
 )
 
-// maxLength is that of a DNS name and a port, in bytes.
+// maxLength is the longest DNS name with a port, in bytes.
 const maxLength = 253 + len("[]:65535")
 
-// Check says whether an address is one that others can connect to: a host, which is not "any", and a port from 1 on.
+// Check requires an address that others can dial: a specific host and a non-zero port.
 func Check(address string) error {
 	if len(address) > maxLength {
 		return fmt.Errorf("address %.40q... has %d bytes; the limit is %d", address, len(address), maxLength)
@@ -28,7 +28,7 @@ func Check(address string) error {
 	return nil
 }
 
-// CheckListen says whether an address is one to listen on: any host, and port 0 for one that is free.
+// CheckListen requires an address to listen on. It allows a wildcard host and port 0.
 func CheckListen(address string) error {
 	_, port, err := net.SplitHostPort(address)
 	if err == nil {
@@ -40,13 +40,13 @@ func CheckListen(address string) error {
 	return nil
 }
 
-// Any says whether a host stands for all addresses of a machine: "", "0.0.0.0" or "::".
+// Any reports whether a host stands for all addresses of a machine: "", "0.0.0.0" or "::".
 func Any(host string) bool {
 	ip := net.ParseIP(host)
 	return host == "" || ip != nil && ip.IsUnspecified()
 }
 
-// Loopback says whether an address's host is an IP address that only this machine reaches.
+// Loopback reports whether an address's host is an IP address that only this machine reaches.
 func Loopback(address string) bool {
 	host, _, err := net.SplitHostPort(address)
 	ip := net.ParseIP(host)

@@ -7,10 +7,10 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// Use is what a worker's time went to.
+// Use is an activity that takes a worker's time.
 type Use string
 
-// The uses. Together they are all the time since the worker's start, but for a step that is under way.
+// The uses add up to the worker's uptime, except for the current step.
 const (
 	Compute       Use = "compute"       // teacher, student, loss and update
 	Communication Use = "communication" // sums between workers that were not hidden behind computing, and slower workers
@@ -40,7 +40,7 @@ func newAccount(clock func() time.Time) *account {
 	}
 }
 
-// enter begins another use. A step that is left without its end was lost.
+// enter switches to another use. An unfinished step counts as lost.
 func (a *account) enter(u Use) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -61,7 +61,7 @@ func (a *account) settle(unknown Use) {
 	}
 }
 
-// step ends a step, of which so many seconds were spent waiting for images and for sums.
+// step ends a step, given the seconds that it waited for images and for sums.
 func (a *account) step(input, communication float64) {
 	a.mu.Lock()
 	defer a.mu.Unlock()

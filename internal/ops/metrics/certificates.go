@@ -8,8 +8,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// Certificates reports when certificates end. It reads the files, which it knows by what they are for, at each scrape, so that
-// new ones show at once.
+// Certificates reports when certificates expire, given their files by purpose. It reads them at each scrape, so renewals show at once.
 func Certificates(files map[string]string) prometheus.Collector {
 	return certificates{files, family("pupil_certificate_expiry_timestamp_seconds",
 		"When the first certificate in a file expires, in Unix time.", "file")}

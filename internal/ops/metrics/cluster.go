@@ -13,7 +13,7 @@ type Coordinator struct {
 	commands *prometheus.CounterVec
 }
 
-// Cluster is what a coordinator knows at a scrape. All but the first fields are the leader's alone.
+// Cluster is a coordinator's state at a scrape. Followers set only the first fields.
 type Cluster struct {
 	Leads, HasLeader bool
 	Term             uint64
@@ -36,7 +36,7 @@ type Run struct {
 	SlowRank                                             int
 }
 
-// Vocabulary has the words that the cluster speaks: each has a series from the beginning.
+// Vocabulary lists the label values, so that each has a series from the start.
 type Vocabulary struct {
 	Phases, Activities, Commands []string                // of runs, of workers, and what the log holds
 	Over                         func(phase string) bool // of a run

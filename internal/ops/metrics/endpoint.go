@@ -20,21 +20,20 @@ import (
 	"pupil/internal/base/charset"
 )
 
-// Endpoint is a port for /metrics, and for the probes /healthz (the process lives) and /readyz (it can work), which reveal
-// nothing that is secret and ask for no token.
+// Endpoint serves /metrics, and the probes /healthz (alive) and /readyz (able to work). The probes reveal no secrets and need no token.
 type Endpoint struct {
 	Listen    string       // host:port
 	TokenFile string       // with the bearer token that /metrics asks for, read again at each request; "": none
 	TLS       *tls.Config  // with the certificate to show; nil: plain HTTP
-	Insecure  bool         // let anybody read /metrics who reaches a port beyond this machine
+	Insecure  bool         // allow /metrics without a token on a public address
 	Ready     func() error // nil, or why not
 	Logger    *slog.Logger // nil: no logs
 }
 
-// minToken is the shortest token that is taken.
+// minToken is the minimum length of a token.
 const minToken = 16
 
-// Validate says what is wrong.
+// Validate returns an error if a setting is invalid.
 func (e Endpoint) Validate() error {
 	host, _, err := net.SplitHostPort(e.Listen)
 	if err != nil {

@@ -11,8 +11,8 @@ import (
 	"pupil/internal/base/version"
 )
 
-// NewRegistry returns a registry with what all programs report: the build, the Go runtime and the process. program is the
-// binary's name and kernel that of the kernels it computes with; "": none.
+// NewRegistry returns a registry with the metrics of the build, the Go runtime and the process. program names the binary, and kernel its compute kernels,
+// if any.
 func NewRegistry(program, kernel string) *prometheus.Registry {
 	r := prometheus.NewRegistry()
 	build := prometheus.NewGaugeVec(prometheus.GaugeOpts{
@@ -23,7 +23,7 @@ func NewRegistry(program, kernel string) *prometheus.Registry {
 	return r
 }
 
-// Handler answers with what a registry has, in Prometheus' formats.
+// Handler serves a registry in Prometheus' formats.
 func Handler(r *prometheus.Registry) http.Handler {
 	return promhttp.HandlerFor(r, promhttp.HandlerOpts{Registry: r})
 }

@@ -9,8 +9,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// Worker is what a worker reports. A nil Worker takes everything and reports nothing. Its methods may be called from several
-// goroutines.
+// Worker holds a worker's metrics. It is safe for concurrent use, and a nil Worker ignores all calls.
 type Worker struct {
 	Registry *prometheus.Registry
 
@@ -75,7 +74,7 @@ var runGauges = []struct{ name, help string }{
 	{"checkpoint_timestamp_seconds", "When the newest checkpoint was completed, in Unix time; reported by the worker that wrote it."},
 }
 
-// NewWorker returns the metrics of a worker that computes with the kernels of a name.
+// NewWorker returns the metrics of a worker that uses the named kernels.
 func NewWorker(kernel string) *Worker {
 	counter := func(name, help string) prometheus.Counter {
 		return prometheus.NewCounter(prometheus.CounterOpts{Name: "pupil_worker_" + name, Help: help})
@@ -139,7 +138,7 @@ func NewWorker(kernel string) *Worker {
 	return w
 }
 
-// Joined reports whether a coordinator has taken the worker in.
+// Joined records whether a coordinator has accepted the worker.
 func (w *Worker) Joined(yes bool) {
 	if w == nil {
 		return
@@ -151,7 +150,7 @@ func (w *Worker) Joined(yes bool) {
 	}
 }
 
-// Ready is nil while a coordinator has taken the worker in.
+// Ready returns nil while the worker is a member of a cluster.
 func (w *Worker) Ready() error {
 	if !w.joined.Load() {
 		return errors.New("this worker is not registered with a coordinator")
@@ -179,7 +178,7 @@ func (w *Worker) Part(run string, generation uint64, rank, lanes int) {
 	w.generation.Set(float64(generation))
 }
 
-// forget takes back what was reported about the run; the lock is held.
+// forget removes the run's metrics. The caller holds the lock.
 func (w *Worker) forget() {
 	for _, g := range w.run {
 		g.Reset()
@@ -188,7 +187,7 @@ func (w *Worker) forget() {
 	w.weights.Reset()
 }
 
-// Began reports that the steps of a generation begin, with a state from elsewhere unless from is "".
+// Began records the start of a generation's steps. from says where the state came from, or is "" if the worker already had it.
 func (w *Worker) Began(from string) {
 	if w == nil {
 		return
@@ -282,7 +281,7 @@ func (w *Worker) Ring(r Ring) {
 	}
 }
 
-// Checkpointed reports that this worker has made a checkpoint whole.
+// Checkpointed records that this worker has completed a checkpoint.
 func (w *Worker) Checkpointed() {
 	if w == nil {
 		return

@@ -18,9 +18,8 @@ import (
 // startTimeout bounds the wait until the server takes connections.
 const startTimeout = 10 * time.Second
 
-// Start starts a server and waits until it takes connections. Its warnings and errors go to log, which may be nil; those that have
-// one of the expected texts are for debugging only. What it cannot start without, such as a port that is in use, is an error. The
-// caller ends it with Stop.
+// Start starts a server and waits until it accepts connections; call Stop to end it. Fatal problems, such as a port in use, are returned. Other problems
+// go to log, which may be nil, at debug level if they contain an expected text.
 func Start(o *server.Options, log *slog.Logger, expected ...string) (*server.Server, error) {
 	s, err := server.NewServer(o)
 	if err != nil {
@@ -52,13 +51,13 @@ func Stop(s *server.Server) {
 	s.WaitForShutdown()
 }
 
-// serverLog passes the server's troubles on, and keeps what it cannot start without.
+// serverLog forwards the server's warnings and errors, and keeps the fatal ones.
 type serverLog struct {
 	to       *slog.Logger // nil: nobody
 	expected []string
 	fatal    atomic.Pointer[string]
 
-	started atomic.Bool // before, warnings are about the options, which are this program's own
+	started atomic.Bool // earlier warnings only concern our own options
 }
 
 var _ server.Logger = (*serverLog)(nil)

@@ -1,5 +1,4 @@
-// Package netns makes networks of hosts that are Linux network namespaces, so that programs on one machine have links of their own: a
-// namespace for each host, joined by a bridge in one more. It needs root.
+// Package netns simulates a network on one Linux machine. Each host is a network namespace, and a bridge in a further namespace joins them. It needs root.
 package netns
 
 import (
@@ -13,14 +12,14 @@ import (
 	"syscall"
 )
 
-// Device is a host's.
+// Device is the name of each host's network interface.
 const Device = "eth0"
 
-// Network is one that this process can reach. It must be closed.
+// Network is a simulated network that this process can reach. It must be closed.
 type Network struct {
 	Own string // this process's address in it
 
-	prefix string // of the names of namespaces; it has this process's number
+	prefix string // starts the namespaces' names, and includes the process ID
 	subnet string // the first three bytes
 	up     string // this process's device
 
@@ -28,8 +27,7 @@ type Network struct {
 	made []string // namespaces
 }
 
-// Open makes a network without hosts. Its namespaces are called by name, which tells them from those of other programs; what runs of
-// this one have left whose process has ended without a goodbye is removed first.
+// Open creates an empty network, whose namespaces start with name. It first removes any that dead processes have left under that name.
 func Open(name string) (*Network, error) {
 	pid := os.Getpid()
 	n := &Network{
@@ -150,12 +148,12 @@ func (n *Network) Host() (*Host, error) {
 	)
 }
 
-// Command runs a program on the host. The process is the program's own: ip becomes it.
+// Command returns the command line that runs a program on the host. ip execs the program, so the process ID is the program's.
 func (h *Host) Command(argv []string) []string {
 	return append([]string{"ip", "netns", "exec", h.Name}, argv...)
 }
 
-// Limit bounds what both ends of the host's cable carry, by the parameters of tc's token bucket; none: as much as comes.
+// Limit throttles the host's link in both directions, with the parameters of tc's token bucket. Without parameters the link is unlimited.
 func (h *Host) Limit(bucket ...string) error {
 	change, root := "del", []string{"root"}
 	if len(bucket) > 0 {

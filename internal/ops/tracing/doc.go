@@ -1,9 +1,8 @@
 // Package tracing sends steps of a training as OpenTelemetry traces, over OTLP/HTTP.
 //
-// A traced step is one trace: its ID, and that of its first span, follow from run and step, so that what all processes of a cluster send of a step is
-// joined without any coordination. The first span, "step", comes from rank 0; below it each worker has one, with its lanes and their phases below. Only
-// every Nth step is traced; the others, and programs without a collector, cost nothing. Nothing waits for the collector: what it does not take in time
-// is dropped, and reported in the log.
+// Each traced step is one trace. Its IDs derive from the run and the step, so the spans of all processes join up without coordination. Rank 0 sends the
+// root span, "step". Under it each worker has a span, with its lanes and their phases. Only every Nth step is traced, and the others cost nothing. Spans
+// that the collector does not accept in time are dropped, and the loss is logged.
 //
 // Where spans go, and what else the exporter uses (headers, certificates, timeouts, compression), can be set with OpenTelemetry's own variables,
 // OTEL_EXPORTER_OTLP_*.

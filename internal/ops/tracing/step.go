@@ -13,7 +13,7 @@ import (
 	"go.opentelemetry.io/otel/trace"
 )
 
-// Run is a run, the same on all its processes.
+// Run identifies a run across its processes.
 type Run struct{ Name, Digest, Storage string }
 
 // Step is a committed step, as one worker has seen it.
@@ -70,7 +70,7 @@ func (t *Tracer) Step(s Step) {
 	}
 }
 
-// Heard sends that a coordinator has taken note of a step.
+// Heard records that a coordinator has received a step's report.
 func (t *Tracer) Heard(r Run, number int, generation uint64, begun, ended time.Time) {
 	if t == nil {
 		return
@@ -80,7 +80,7 @@ func (t *Tracer) Heard(r Run, number int, generation uint64, begun, ended time.T
 	})
 }
 
-// span sends a span below that of ctx, and returns the context of those below it.
+// span sends a child of the span in ctx, and returns the context for its own children.
 func (t *Tracer) span(ctx context.Context, name string, begun, ended time.Time, about []attribute.KeyValue) context.Context {
 	ctx, s := t.tracer.Start(ctx, name, trace.WithTimestamp(begun), trace.WithAttributes(about...))
 	s.End(trace.WithTimestamp(ended))
@@ -121,8 +121,7 @@ func (t *Tracer) rooted(r Run, number int) context.Context {
 
 type rootKey struct{}
 
-// identities give a step's first span the IDs that its context names, and the others some that follow from process, time of its
-// start and a count.
+// identities gives a step's root span the IDs from its context. Other spans' IDs derive from the process, its start time and a counter.
 type identities struct {
 	process string
 	count   atomic.Uint64

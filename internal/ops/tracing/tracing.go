@@ -20,8 +20,8 @@ import (
 
 // Config says where traces go, and of which steps.
 type Config struct {
-	// URL of the collector, http:// or https://; without a path the standard one, /v1/traces. "": what
-	// OTEL_EXPORTER_OTLP_TRACES_ENDPOINT or OTEL_EXPORTER_OTLP_ENDPOINT says; if neither does, nothing is traced.
+	// URL is the collector's http:// or https:// address; its path defaults to /v1/traces. If empty, it comes from OTEL_EXPORTER_OTLP_TRACES_ENDPOINT or
+	// OTEL_EXPORTER_OTLP_ENDPOINT. Without any, nothing is traced.
 	URL      string
 	Every    int    // one of so many steps is traced; at least 1
 	Service  string // name of the program among others
@@ -30,7 +30,7 @@ type Config struct {
 	Logger   *slog.Logger
 }
 
-// DefaultEvery is one step of so many.
+// DefaultEvery is the default interval between traced steps.
 const DefaultEvery = 100
 
 // standardPath is where collectors take traces.
@@ -39,15 +39,15 @@ const standardPath = "/v1/traces"
 // flushTimeout bounds the time that Close waits for the collector.
 const flushTimeout = 5 * time.Second
 
-// complaints are reported once in so long.
+// complaints is the minimum time between warnings.
 const complaints = time.Minute
 
-// enabled says whether there is a collector.
+// enabled reports whether there is a collector.
 func (c Config) enabled() bool {
 	return c.URL != "" || os.Getenv("OTEL_EXPORTER_OTLP_ENDPOINT") != "" || os.Getenv("OTEL_EXPORTER_OTLP_TRACES_ENDPOINT") != ""
 }
 
-// Validate says what is wrong.
+// Validate returns an error if a setting is invalid.
 func (c Config) Validate() error {
 	var errs []error
 	if c.Every < 1 {
@@ -119,7 +119,7 @@ func Start(ctx context.Context, c Config) (*Tracer, error) {
 	return &Tracer{every: c.Every, provider: provider, tracer: provider.Tracer("pupil")}, nil
 }
 
-// Traces says whether a step, counted from 0, is traced.
+// Traces reports whether a step, counted from 0, is traced.
 func (t *Tracer) Traces(step int) bool { return t != nil && step%t.every == 0 }
 
 // Close sends what is left, if the collector takes it soon.
