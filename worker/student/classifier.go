@@ -16,14 +16,19 @@ import (
 )
 
 // Guess is a class and its probability.
-type Guess = classes.Guess
+type Guess classes.Guess
 
 // Softmax turns logits into probabilities, in place.
 func Softmax(logits []float64) []float64 { return classes.Softmax(logits) }
 
 // Top lists the k most probable classes. Ties go to the earlier class.
 func Top(names []string, probabilities []float64, k int) []Guess {
-	return classes.Top(names, probabilities, k)
+	top := classes.Top(names, probabilities, k)
+	guesses := make([]Guess, len(top))
+	for i, g := range top {
+		guesses[i] = Guess(g)
+	}
+	return guesses
 }
 
 // Classifier gives classes and probabilities for an image's outputs: those of a head, of words, or of the network itself.
