@@ -16,6 +16,7 @@ import (
 	"pupil/internal/base/plain"
 	"pupil/internal/base/plural"
 	"pupil/internal/cli/config"
+	"pupil/internal/kernel/vector"
 	"pupil/worker/export"
 	"pupil/worker/student"
 	"pupil/worker/student/images"
@@ -159,7 +160,7 @@ func (s *quality) count(c *export.Config, p pixels, r computed) {
 			continue
 		}
 		s.Measured++
-		if top(r.outputs[i]) == label && !(c.NoneClass && c.Detector.Score(r.features[i*width:][:width]) > 1) {
+		if vector.Argmax(r.outputs[i]) == label && !(c.NoneClass && c.Detector.Score(r.features[i*width:][:width]) > 1) {
 			right++
 		}
 	}
@@ -231,7 +232,7 @@ func (s *shortened) compare(before, after [][]float32, labels []int, classified 
 			s.Cosine += cosine(before[i], after[i]) / n
 			continue
 		}
-		was, is := top(before[i]), top(after[i])
+		was, is := vector.Argmax(before[i]), vector.Argmax(after[i])
 		if was == is {
 			same++
 		}
@@ -273,16 +274,8 @@ func (s *shortened) cost() string {
 	return fmt.Sprintf("the same class with %s and %s: %.1f%% (of %s)", export.Float32, s.Precision, 100*s.Same, kind)
 }
 
-func top(values []float32) int { return slices.Index(values, slices.Max(values)) }
-
 func cosine(a, b []float32) float64 {
-	var ab, aa, bb float64
-	for i := range a {
-		ab += float64(a[i]) * float64(b[i])
-		aa += float64(a[i]) * float64(a[i])
-		bb += float64(b[i]) * float64(b[i])
-	}
-	return ab / math.Sqrt(aa*bb)
+	return vector.Dot(a, b) / math.Sqrt(vector.Dot(a, a)*vector.Dot(b, b))
 }
 
 // pixels reads the images to measure and calibrate with; there may be none. The user's folders may have the classes' new names or their trained ones.

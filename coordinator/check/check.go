@@ -169,7 +169,7 @@ func (r *Result) Of(kind review.Kind) []Finding {
 	return slices.DeleteFunc(slices.Clone(r.Findings), func(f Finding) bool { return f.Kind != kind })
 }
 
-// Review reviews the images, and chooses some to label next. It overwrites their features; nil: there are none.
+// Review reviews the images, and chooses some to label next. features may be nil.
 func (c *Collection) Review(ctx context.Context, features []float32, next int) (*Result, error) {
 	set := review.Set{Classes: len(c.Classes), Images: c.Pictures, Features: features, Omitted: c.omitted}
 	report, err := review.Run(ctx, set, review.Options{Next: next, Threads: runtime.NumCPU()})

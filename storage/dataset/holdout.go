@@ -1,6 +1,10 @@
 package dataset
 
-import "slices"
+import (
+	"slices"
+
+	"pupil/internal/base/subset"
+)
 
 // Join keeps more images together in HoldOut, such as those of a series. Each group names its images by their Sum; unknown ones are ignored.
 func (v *Survey) Join(groups [][]string) {
@@ -11,29 +15,20 @@ func (v *Survey) Join(groups [][]string) {
 		}
 	}
 	for class, old := range v.groups {
-		parent, first := make([]int, len(old)), map[int]int{} // a union-find forest of the old groups, and the first of these in each new one
-		root := func(i int) int {
-			for parent[i] != i {
-				parent[i] = parent[parent[i]]
-				i = parent[i]
-			}
-			return i
-		}
+		parts, first := subset.Partition(subset.All(len(old))), map[int]int{} // first is the first old group in each new one
 		for i, group := range old {
-			parent[i] = i
 			for _, image := range group {
 				if g, ok := joined[v.Sum(image)]; ok {
 					if _, met := first[g]; !met {
 						first[g] = i
 					}
-					a, b := root(i), root(first[g])
-					parent[max(a, b)] = min(a, b)
+					parts.Join(i, first[g])
 				}
 			}
 		}
 		merged := make([][]int, len(old))
 		for i, group := range old {
-			merged[root(i)] = append(merged[root(i)], group...)
+			merged[parts.Root(i)] = append(merged[parts.Root(i)], group...)
 		}
 		v.groups[class] = slices.DeleteFunc(merged, func(group []int) bool { return group == nil })
 	}

@@ -4,6 +4,8 @@ import (
 	"context"
 	"maps"
 	"slices"
+
+	"pupil/internal/base/subset"
 )
 
 // Labels returns the images' labels by their number, -1 for none. It reads the indexes, and no image.
@@ -52,11 +54,7 @@ func (d *Dataset) each(ctx context.Context, visit func(entry)) error {
 // beyond the number of images, it returns all.
 func (d *Dataset) Spread(ctx context.Context, n int) ([]int, error) {
 	if n <= 0 || n >= d.Count() {
-		all := make([]int, d.Count())
-		for i := range all {
-			all[i] = i
-		}
-		return all, nil
+		return subset.All(d.Count()), nil
 	}
 	labels, err := d.Labels(ctx)
 	if err != nil {
@@ -92,9 +90,7 @@ func SpreadLabels(labels []int, n int) []int {
 		for passed += len(images) - 1; shared < more && shared*others/more < passed; shared++ {
 			quota++
 		}
-		for i := range quota {
-			chosen = append(chosen, images[i*len(images)/quota])
-		}
+		chosen = append(chosen, subset.Spread(images, quota)...)
 	}
 	slices.Sort(chosen)
 	return chosen

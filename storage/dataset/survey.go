@@ -1,6 +1,7 @@
 package dataset
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"crypto/sha256"
@@ -14,6 +15,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"pupil/augment"
+	"pupil/internal/data/duplicate"
 	"pupil/internal/data/source"
 )
 
@@ -28,10 +30,10 @@ type Survey struct {
 	// Seen are images that a network knows already, by what Sum gives for them: HoldOut leaves them, and what looks like them, in the training part.
 	Seen map[string]bool
 
-	sums       [][32]byte  // SHA-256 of Source.Images, in their order; zero: it could not be read
-	signatures []signature // in the same order
-	brightness []uint8     // likewise
-	groups     [][][]int   // by label + 1: different images, those together that must not be torn apart
+	sums       [][32]byte            // SHA-256 of Source.Images, in their order; zero: it could not be read
+	signatures []duplicate.Signature // in the same order
+	brightness []uint8               // likewise
+	groups     [][][]int             // by label + 1: different images, those together that must not be torn apart
 }
 
 // Twins are images with the same bytes.
@@ -49,7 +51,7 @@ func (s *Source) Survey(ctx context.Context, progress func(done, total int)) (*S
 // SurveyWith is Survey that also hands each image to visit, from several goroutines: its bytes and when it was taken (zero: not known), or why it
 // cannot be read.
 func (s *Source) SurveyWith(ctx context.Context, progress func(done, total int), visit func(image int, data []byte, taken time.Time, err error)) (*Survey, error) {
-	v := &Survey{sums: make([][32]byte, len(s.Images)), signatures: make([]signature, len(s.Images)), brightness: make([]uint8, len(s.Images))}
+	v := &Survey{sums: make([][32]byte, len(s.Images)), signatures: make([]duplicate.Signature, len(s.Images)), brightness: make([]uint8, len(s.Images))}
 	sides := make([]int, len(s.Images)) // 0: not known
 	var mu sync.Mutex
 	done := 0
@@ -68,7 +70,7 @@ func (s *Source) SurveyWith(ctx context.Context, progress func(done, total int),
 				var width, height int
 				if _, width, height, err = augment.Describe(data); err == nil {
 					sides[i] = min(width, height)
-					v.signatures[i], v.brightness[i], _ = signatureOf(data) // what cannot be decoded is like no other
+					v.signatures[i], v.brightness[i], _ = duplicate.Sign(data) // what cannot be decoded is like no other
 				}
 			case !errors.Is(err, ErrImage):
 				return fmt.Errorf("inspect %s: %w", m.Origin, err)
@@ -106,21 +108,44 @@ func (s *Source) SurveyWith(ctx context.Context, progress func(done, total int),
 
 // findTwins lists images with the same bytes, in the order of the first of each.
 func (v *Survey) findTwins(images []Image) {
-	same := make(map[[32]byte][]int, len(images))
-	for i, sum := range v.sums {
-		if sum != [32]byte{} {
-			same[sum] = append(same[sum], i)
+	for _, alike := range duplicate.Identical(v.sums) {
+		t := Twins{}
+		for _, j := range alike {
+			t.Origins = append(t.Origins, images[j].Origin)
+			t.Torn = t.Torn || images[j].Label != images[alike[0]].Label
+		}
+		v.Twins = append(v.Twins, t)
+	}
+}
+
+// different returns the readable images by label + 1, without identical files, sorted by SHA-256.
+func (v *Survey) different(s *Source) [][]int {
+	byClass := make([][]int, len(s.Classes)+1)
+	known := map[[32]byte]bool{}
+	for i, m := range s.Images {
+		if sum := v.sums[i]; sum != [32]byte{} && !known[sum] {
+			known[sum] = true
+			byClass[m.Label+1] = append(byClass[m.Label+1], i)
 		}
 	}
-	for i, sum := range v.sums {
-		if alike := same[sum]; len(alike) > 1 && alike[0] == i {
-			t := Twins{}
-			for _, j := range alike {
-				t.Origins = append(t.Origins, images[j].Origin)
-				t.Torn = t.Torn || images[j].Label != images[i].Label
-			}
-			v.Twins = append(v.Twins, t)
+	for _, images := range byClass {
+		slices.SortFunc(images, func(a, b int) int { return bytes.Compare(v.sums[a][:], v.sums[b][:]) })
+	}
+	return byClass
+}
+
+// findCopies groups the images of each class.
+func (v *Survey) findCopies(s *Source) {
+	for i, images := range v.different(s) {
+		groups := duplicate.Group(v.signatures, images)
+		copies := len(images) - len(groups)
+		if 2*copies > len(images) && i > 0 {
+			v.Scenes = append(v.Scenes, s.Classes[i-1])
+			groups = slices.Collect(slices.Chunk(images, 1))
+		} else {
+			v.Copies += copies
 		}
+		v.groups = append(v.groups, groups)
 	}
 }
 

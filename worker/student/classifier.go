@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 
+	"pupil/internal/kernel/vector"
 	"pupil/internal/net/novelty"
 	"pupil/internal/task"
 	"pupil/internal/task/classes"
@@ -19,7 +20,10 @@ import (
 type Guess classes.Guess
 
 // Softmax turns logits into probabilities, in place.
-func Softmax(logits []float64) []float64 { return classes.Softmax(logits) }
+func Softmax(logits []float64) []float64 {
+	vector.Softmax(logits)
+	return logits
+}
 
 // Top lists the k most probable classes. Ties go to the earlier class.
 func Top(names []string, probabilities []float64, k int) []Guess {

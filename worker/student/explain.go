@@ -10,6 +10,7 @@ import (
 	"pupil/augment"
 	"pupil/augment/sheet"
 	"pupil/internal/kernel"
+	"pupil/internal/kernel/vector"
 	"pupil/internal/net/backend"
 	"pupil/internal/net/graph"
 	"pupil/worker/nn"
@@ -85,14 +86,14 @@ func (e *Explainer) explain(img *augment.Image, view []float32) (*Explanation, e
 	}
 	probabilities := e.classifier.Probabilities(pooled, logits)
 	contrast := slices.Repeat([]float32{-1 / float32(len(probabilities))}, len(probabilities))
-	contrast[slices.Index(probabilities, slices.Max(probabilities))]++
+	contrast[vector.Argmax(probabilities)]++
 	score, slope := e.linearise(pooled, logits, contrast)
 
 	x := &Explanation{Box: e.model.view.Part(img, augment.Key{})}
 	x.Rows, x.Columns, _ = e.model.Network.FeatureMap()
-	rest := score - weigh(slope, pooled)
+	rest := score - vector.Dot(slope, pooled)
 	for cell := range slices.Chunk(inference.Output(nn.FeatureMap), len(pooled)) {
-		x.Heat = append(x.Heat, max(0, weigh(slope, cell)+rest))
+		x.Heat = append(x.Heat, max(0, vector.Dot(slope, cell)+rest))
 	}
 	if most := slices.Max(x.Heat); most > 0 {
 		for i, heat := range x.Heat {
@@ -119,7 +120,7 @@ func (e *Explainer) linearise(pooled, logits, weights []float32) (score float64,
 	if h == nil {
 		g := e.model.Network.Graph()
 		_, back := e.through(g.Value(graph.Logits), pooled)
-		return weigh(weights, logits), back(weights)
+		return vector.Dot(weights, logits), back(weights)
 	}
 	slope = make([]float32, h.Width)
 	for class, weight := range weights {
@@ -127,7 +128,7 @@ func (e *Explainer) linearise(pooled, logits, weights []float32) (score float64,
 			slope[j] += float32(weight * w)
 		}
 	}
-	return weigh(slope, pooled) + weigh(weights, h.Bias), slope
+	return vector.Dot(slope, pooled) + vector.Dot(weights, h.Bias), slope
 }
 
 // through computes a value of the network's own classifier, which is a chain of linear layers. back turns a gradient in that value into one in the
@@ -151,16 +152,8 @@ func (e *Explainer) through(value int, pooled []float32) (y []float32, back func
 		dsums, dx := make([]float32, len(sums)), make([]float32, len(x))
 		kernel.ActBackward(act, sums, dy, dsums)
 		for i := range dx {
-			dx[i] = float32(weigh(weights[i*len(sums):][:len(sums)], dsums))
+			dx[i] = float32(vector.Dot(weights[i*len(sums):][:len(sums)], dsums))
 		}
 		return before(dx)
 	}
-}
-
-// weigh is the dot product of two vectors, in float64.
-func weigh(weights, values []float32) (sum float64) {
-	for i, w := range weights {
-		sum += float64(w) * float64(values[i])
-	}
-	return sum
 }

@@ -4,6 +4,8 @@ import (
 	"context"
 	"slices"
 
+	"pupil/internal/base/subset"
+	"pupil/internal/kernel/vector"
 	"pupil/worker/student/images"
 )
 
@@ -52,10 +54,11 @@ func (f *Features) Add(r Result) {
 // Row is the features of image i.
 func (f Features) Row(i int) []float32 { return f.Values[i*f.Width:][:f.Width] }
 
+func (f Features) rows() vector.Rows { return vector.Flat(f.Values[:len(f.Labels)*f.Width], f.Width) }
+
 // Top is the index of the largest logit of image i, the smaller among equals.
 func (f Features) Top(i int) int {
-	row := f.Logits[i*f.Outputs:][:f.Outputs]
-	return slices.Index(row, slices.Max(row))
+	return vector.Argmax(f.Logits[i*f.Outputs:][:f.Outputs])
 }
 
 // Accuracy is the share of images whose largest logit is their label.
@@ -74,13 +77,7 @@ func (f Features) Labelled() Features {
 	if !slices.Contains(f.Labels, -1) {
 		return f
 	}
-	var with []int
-	for i, l := range f.Labels {
-		if l >= 0 {
-			with = append(with, i)
-		}
-	}
-	p := f.Pick(with)
+	p := f.Pick(subset.Where(len(f.Labels), func(i int) bool { return f.Labels[i] >= 0 }))
 	p.Broken = f.Broken
 	return p
 }

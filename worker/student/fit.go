@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"pupil/internal/base/subset"
 	"pupil/internal/net/novelty"
 	"pupil/worker/student/images"
 )
@@ -95,12 +96,7 @@ func (m *Model) Fit(ctx context.Context, f Features, classes []string, c FitConf
 // hold sets images aside that can judge a classifier, and returns those that it may learn from: a share of the given ones that the
 // student was not trained on, and if there are none the held-out images of its job.
 func (o *Fit) hold(ctx context.Context, m *Model, f Features, classes []string, c FitConfig, t *Training) (fit Features, err error) {
-	var fresh []int // images that the student was not trained on, as far as is known
-	for i, sum := range f.Sums {
-		if t == nil || !t.Images.Has(sum) {
-			fresh = append(fresh, i)
-		}
-	}
+	fresh := subset.Where(len(f.Sums), func(i int) bool { return t == nil || !t.Images.Has(f.Sums[i]) }) // not known to have been trained on
 	if t != nil {
 		seen := len(f.Labels) - len(fresh)
 		o.Seen = &seen
@@ -108,25 +104,13 @@ func (o *Fit) hold(ctx context.Context, m *Model, f Features, classes []string, 
 	if c.Holdout == 0 {
 		return f, nil
 	}
-	labels := make([]int, len(fresh))
-	for i, at := range fresh {
-		labels[i] = f.Labels[at]
-	}
-	if _, test := Holdout(labels, c.Holdout); len(test) > 0 {
+	if _, test := Holdout(subset.Pick(f.Labels, fresh), c.Holdout); len(test) > 0 {
 		held := make([]bool, len(f.Labels))
 		for _, i := range test {
 			held[fresh[i]] = true
 		}
-		var out, in []int
-		for i, h := range held {
-			if h {
-				out = append(out, i)
-			} else {
-				in = append(in, i)
-			}
-		}
-		o.From, o.Held = HeldFromImages, f.Pick(out)
-		return f.Pick(in), nil
+		o.From, o.Held = HeldFromImages, f.Pick(subset.Pick(fresh, test))
+		return f.Pick(subset.Where(len(held), func(i int) bool { return !held[i] })), nil
 	}
 	if t == nil || t.Test == nil || len(fresh) > 0 {
 		return f, nil
@@ -136,12 +120,7 @@ func (o *Fit) hold(ctx context.Context, m *Model, f Features, classes []string, 
 		return f, fmt.Errorf("the held-out images of the student's job: %w", err)
 	}
 	given := NewKnown(f.Sums)
-	var judge []int
-	for i, l := range held.Labels {
-		if l >= 0 && !given.Has(held.Sums[i]) {
-			judge = append(judge, i)
-		}
-	}
+	judge := subset.Where(len(held.Labels), func(i int) bool { return held.Labels[i] >= 0 && !given.Has(held.Sums[i]) })
 	if len(judge) > 0 {
 		o.From, o.Held = HeldFromRun, held.Pick(judge)
 	}
@@ -163,10 +142,7 @@ func (o *Fit) compare(ctx context.Context, m *Model, classes []string) error {
 	if len(judge) == 0 {
 		return nil
 	}
-	held, guesses := o.Held.Pick(judge), make([]Guess, len(judge))
-	for i, at := range judge {
-		guesses[i] = o.Guesses[at]
-	}
+	held, guesses := o.Held.Pick(judge), subset.Pick(o.Guesses, judge)
 	n := float64(len(judge))
 	o.Rival = &Rivalled{
 		Present: float64(Right(present.Guesses(held), held, classes)) / n, New: float64(Right(guesses, held, classes)) / n, Images: len(judge),

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strconv"
 
+	"pupil/internal/kernel/vector"
 	"pupil/internal/net/novelty"
 	"pupil/storage"
 	"pupil/storage/safetensors"
@@ -61,9 +62,7 @@ func (p *LinearProbe) head(m *Model, train Features, classes []string) (*Head, e
 	for i, label := range p.Classes {
 		h.Classes = append(h.Classes, classes[label])
 		w, b := p.unscaled(i)
-		for _, v := range w {
-			h.Weights = append(h.Weights, float32(v))
-		}
+		h.Weights = append(h.Weights, vector.Convert[float32](w)...)
 		h.Bias = append(h.Bias, float32(b))
 	}
 	return h, h.check()

@@ -5,6 +5,8 @@ import (
 	"math"
 	"slices"
 
+	"pupil/internal/base/subset"
+	"pupil/internal/kernel/vector"
 	"pupil/storage/dataset"
 )
 
@@ -75,44 +77,26 @@ func split(labels []int) []int {
 
 // validate judges each image by a probe of the other folds. Images whose class only their own fold has do not count.
 func validate(train Features, parts []int, c ProbeConfig, threads int) (Validated, error) {
-	losses, right := make([]float64, len(parts)), make([]bool, len(parts))
-	for i := range losses {
-		losses[i] = -1
-	}
-	for fold := range folds {
-		var fit, judge []int
-		for i, part := range parts {
-			if part == fold {
-				judge = append(judge, i)
-			} else {
-				fit = append(fit, i)
-			}
-		}
-		if len(judge) == 0 || len(fit) == 0 {
+	v := Validated{C: c.C}
+	for fit, held := range subset.Folds(parts) {
+		if len(fit) == 0 {
 			continue
 		}
 		p, err := FitProbe(train.Pick(fit), c, threads)
 		if err != nil {
 			return Validated{}, err
 		}
-		p.Visit(train.Pick(judge), threads, func(image int, scores []float64) {
-			i := judge[image]
-			if at, known := slices.BinarySearch(p.Classes, train.Labels[i]); known {
-				right[i] = Rank(scores, at) == 0
-				losses[i] = -math.Log(max(Softmax(scores)[at], math.SmallestNonzeroFloat64))
+		p.Visit(train.Pick(held), 1, func(i int, scores []float64) {
+			class, known := slices.BinarySearch(p.Classes, train.Labels[held[i]])
+			if !known {
+				return
 			}
+			v.Images++
+			if vector.Argmax(scores) == class {
+				v.Accuracy++
+			}
+			v.Loss -= math.Log(max(Softmax(scores)[class], math.SmallestNonzeroFloat64))
 		})
-	}
-	v := Validated{C: c.C}
-	for i, loss := range losses {
-		if loss < 0 {
-			continue
-		}
-		v.Images++
-		v.Loss += loss
-		if right[i] {
-			v.Accuracy++
-		}
 	}
 	if v.Images == 0 {
 		v.Loss = math.Inf(1)

@@ -5,10 +5,12 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"sync/atomic"
 
-	"gonum.org/v1/gonum/optimize"
-
-	"pupil/internal/base/plural"
+	"pupil/internal/base/subset"
+	"pupil/internal/kernel/vector"
+	"pupil/internal/learn/fewshot"
+	"pupil/internal/learn/logistic"
 )
 
 // ProbeConfig says how a linear probe is fitted.
@@ -62,47 +64,72 @@ func FitProbe(train Features, c ProbeConfig, threads int) (*LinearProbe, error) 
 	if err := c.Validate(); err != nil {
 		return nil, err
 	}
-	if err := train.check(); err != nil {
+	p, targets, err := newProbe(train)
+	if err != nil {
 		return nil, fmt.Errorf("linear probe: training images: %w", err)
 	}
-	p := &LinearProbe{Classes: slices.Compact(slices.Sorted(slices.Values(train.Labels)))}
-	var err error
-	if p.scale, err = standardOf(train); err != nil {
-		return nil, fmt.Errorf("linear probe: training images: %w", err)
+	power := 0.0
+	if c.Balanced {
+		power = 1
 	}
-	o := newObjective(train, p, c, threads)
-	result, err := optimize.Minimize(optimize.Problem{Func: o.value, Grad: o.slope}, make([]float64, o.parameters()),
-		&optimize.Settings{Converger: flat{o, c.Tolerance}, MajorIterations: c.Iterations},
-		&optimize.LBFGS{Linesearcher: &slopeSearch{}})
-	if result == nil {
+	s, err := logistic.Solve(logistic.Problem{
+		Width: train.Width, Classes: len(p.Classes), Features: train.rows().Map(p.scale.apply).Copy(nil), Labels: targets,
+		Balance: fewshot.ClassWeights(targets, len(p.Classes), power), Penalty: 1 / (c.C * float64(len(targets))),
+		Tolerance: c.Tolerance, Iterations: c.Iterations, Threads: threads,
+	})
+	if err != nil {
 		return nil, fmt.Errorf("linear probe: %w", err)
 	}
-	// A search that ends because float32 products cannot resolve a smaller step leaves the best point so far.
-	at := o.evaluate(result.X)
-	p.Loss, p.Iterations, p.Converged = at.loss, result.MajorIterations, at.steepest() <= c.Tolerance
-	if math.IsNaN(p.Loss) || math.IsInf(p.Loss, 0) {
-		return nil, fmt.Errorf("linear probe: the loss is %v after %s", p.Loss, plural.Count(p.Iterations, "iteration"))
-	}
-	weights := len(p.Classes) * train.Width
-	p.Weights, p.Intercepts = slices.Clone(at.x[:weights]), slices.Clone(at.x[weights:])
+	p.Weights, p.Intercepts, p.Loss, p.Iterations, p.Converged = s.Weights, s.Intercepts, s.Loss, s.Iterations, s.Converged
 	return p, nil
 }
 
-// flat ends a fit when the gradient is within the tolerance.
-type flat struct {
-	objective *objective
-	tolerance float64
+// fitMeans returns the nearest-class-mean classifier: for standardised features x, a class with the mean m has the logit x m - |m|² / 2. It takes one
+// pass over the images, where FitProbe takes hundreds.
+func fitMeans(train Features) (*LinearProbe, error) {
+	p, targets, err := newProbe(train)
+	if err != nil {
+		return nil, fmt.Errorf("class means: training images: %w", err)
+	}
+	for _, members := range subset.ByClass(targets, len(p.Classes)) {
+		mean := train.rows().Pick(members).Map(p.scale.apply).Mean()
+		p.Weights, p.Intercepts = append(p.Weights, vector.Convert[float64](mean)...), append(p.Intercepts, -vector.Dot(mean, mean)/2)
+	}
+	return p, nil
 }
 
-// Init begins a fit.
-func (flat) Init(int) {}
-
-// Converged judges an iteration.
-func (f flat) Converged(at *optimize.Location) optimize.Status {
-	if f.objective.evaluate(at.X).steepest() <= f.tolerance {
-		return optimize.GradientThreshold
+// newProbe returns a probe without weights, and each image's index in its Classes.
+func newProbe(train Features) (p *LinearProbe, targets []int, err error) {
+	if err := train.check(); err != nil {
+		return nil, nil, err
 	}
-	return optimize.NotTerminated
+	p, targets = &LinearProbe{Classes: slices.Compact(slices.Sorted(slices.Values(train.Labels)))}, make([]int, len(train.Labels))
+	for i, label := range train.Labels {
+		targets[i], _ = slices.BinarySearch(p.Classes, label)
+	}
+	p.scale, err = standardOf(train)
+	return p, targets, err
+}
+
+// Visit calls visit for each image with the scores of the probe's classes, from several goroutines.
+func (p *LinearProbe) Visit(test Features, threads int, visit func(image int, scores []float64)) {
+	test.rows().Map(p.scale.apply).Products(vector.Convert[float32](p.Weights), threads, func(i int, products []float32) {
+		scores := slices.Clone(p.Intercepts)
+		for c, v := range products {
+			scores[c] += float64(v)
+		}
+		visit(i, scores)
+	})
+}
+
+func (p *LinearProbe) accuracy(test Features, threads int) float64 {
+	var right atomic.Int64
+	p.Visit(test, threads, func(i int, scores []float64) {
+		if best := vector.Argmax(scores); p.Classes[best] == test.Labels[i] && !math.IsNaN(scores[best]) {
+			right.Add(1)
+		}
+	})
+	return float64(right.Load()) / float64(len(test.Labels))
 }
 
 // Accuracy is the share of images whose largest logit is their label. Equal logits go to the smaller label; a label
@@ -137,4 +164,47 @@ func (f Features) check() error {
 		}
 	}
 	return nil
+}
+
+// standard brings features to mean 0 and deviation 1. A feature that never changes becomes 0.
+type standard struct {
+	mean, scale []float64 // [width]; scale is 1 / deviation
+}
+
+func standardOf(f Features) (standard, error) {
+	n := float64(len(f.Labels))
+	s := standard{mean: make([]float64, f.Width), scale: make([]float64, f.Width)}
+	for at := 0; at < len(f.Values); at += f.Width {
+		for j, x := range f.Values[at : at+f.Width] {
+			s.mean[j] += float64(x)
+		}
+	}
+	for j := range s.mean {
+		s.mean[j] /= n
+	}
+	for at := 0; at < len(f.Values); at += f.Width {
+		for j, x := range f.Values[at : at+f.Width] {
+			d := float64(x) - s.mean[j]
+			s.scale[j] += float64(d * d)
+		}
+	}
+	for j, sum := range s.scale {
+		deviation := math.Sqrt(sum / n)
+		if math.IsNaN(deviation) || math.IsInf(deviation, 0) {
+			return standard{}, fmt.Errorf("feature %d has standard deviation %v", j, deviation)
+		}
+		// A mean of equal numbers may miss them by their rounding, which is not a deviation.
+		s.scale[j] = 1 / deviation
+		if deviation <= 1e-12*math.Abs(s.mean[j]) {
+			s.scale[j] = 0
+		}
+	}
+	return s, nil
+}
+
+// apply standardises one image's features in place.
+func (s standard) apply(row []float32) {
+	for j, x := range row {
+		row[j] = float32((float64(x) - s.mean[j]) * s.scale[j])
+	}
 }

@@ -3,7 +3,6 @@ package album
 import (
 	"context"
 	"runtime"
-	"slices"
 	"time"
 
 	"pupil/internal/base/sleep"
@@ -67,7 +66,7 @@ func (a *Album) review(ctx context.Context, outdate context.CancelFunc) (*review
 		return r, nil
 	}
 	o := review.Options{Threads: runtime.NumCPU()}
-	if len(r.findings) == 0 && set.Features != nil {
+	if len(r.findings) == 0 && set.Rows != nil {
 		o.Next = nextAtOnce
 	}
 	report, err := review.Run(ctx, set, o)
@@ -102,7 +101,7 @@ func (a *Album) reviewSet() (set review.Set, files []File) {
 			continue
 		}
 		if row := a.teacher.features[p.sum]; semantic {
-			set.Features = append(slices.Grow(set.Features, (len(a.listing.Files)-len(files))*len(row)), row...)
+			set.Rows = append(set.Rows, row)
 		}
 		files = append(files, f)
 		set.Images = append(set.Images, review.Picture{Name: f.Name, Label: f.label, Sum: p.Sum(), Taken: p.taken, Pixels: p.pixels})

@@ -10,6 +10,7 @@ import (
 
 	"pupil/augment"
 	"pupil/augment/sheet"
+	"pupil/internal/base/subset"
 	"pupil/storage/dataset"
 )
 
@@ -42,9 +43,7 @@ func choose(labels []int) (chosen []int) {
 		} else if label/2%every != 0 {
 			continue
 		}
-		for i := range n {
-			chosen = append(chosen, images[i*len(images)/n])
-		}
+		chosen = append(chosen, subset.Spread(images, n)...)
 	}
 	slices.Sort(chosen)
 	return chosen

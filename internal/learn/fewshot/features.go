@@ -3,40 +3,49 @@ package fewshot
 import (
 	"math"
 	"slices"
+
+	"pupil/internal/base/subset"
+	"pupil/internal/kernel/vector"
 )
 
-// read returns a copy of the features of some images, which are ascending.
+// From returns a problem whose features are a view.
+func From(view vector.Rows, labels []int, classes, threads int) Problem {
+	return Problem{Width: view.Width, Classes: classes, Labels: labels, Threads: threads, view: &view}
+}
+
+// rows returns the features of a problem that has no Read.
+func (p *Problem) rows() vector.Rows {
+	if p.view != nil {
+		return *p.view
+	}
+	return vector.Flat(p.Features[:len(p.Labels)*p.Width], p.Width)
+}
+
+// read returns a copy of the features of the given images, which must be in ascending order.
 func (p *Problem) read(images []int) ([]float32, error) {
 	if p.Read != nil {
 		return p.Read(images)
 	}
-	rows := make([]float32, 0, len(images)*p.Width)
-	for _, image := range images {
-		rows = append(rows, p.Features[image*p.Width:][:p.Width]...)
-	}
-	return rows, nil
+	return p.rows().Pick(images).Copy(nil), nil
 }
 
-// batch is the number of images that are read at once.
-const batch = 256
-
-// batches visits copies of the features of all images, n at a time from the first.
-func (p *Problem) batches(visit func(first, n int, rows []float32)) error {
-	for first := 0; first < len(p.Labels); first += batch {
-		images := make([]int, min(batch, len(p.Labels)-first))
-		for i := range images {
-			images[i] = first + i
-		}
-		rows, err := p.read(images)
+// batches visits the features of all images in order: at once if they are in memory, otherwise in batches.
+func (p *Problem) batches(visit func(first int, rows vector.Rows)) error {
+	if p.Read == nil {
+		visit(0, p.rows())
+		return nil
+	}
+	for images := range slices.Chunk(subset.All(len(p.Labels)), 256*max(1, p.Threads)) {
+		rows, err := p.Read(images)
 		if err != nil {
 			return err
 		}
-		visit(first, len(images), rows)
+		visit(images[0], vector.Flat(rows, p.Width))
 	}
 	return nil
 }
 
-// sample chooses evenly spread images, ascending: at most so many with a label, shared among the classes, and as many without.
+// sample returns evenly spaced images in ascending order: up to most labelled ones, divided equally among the classes, and up to most unlabelled ones.
 func sample(labels []int, classes, most int) (chosen []int) {
 	counts, seen := make([]int, classes+1), make([]int, classes+1)
 	for _, label := range labels {
@@ -54,7 +63,7 @@ func sample(labels []int, classes, most int) (chosen []int) {
 	return chosen
 }
 
-// standardise centres rows, and gives them the usual length on average. It returns what it subtracted, and then multiplied by.
+// standardise centres the rows and scales their root mean square length to the constant length. It returns the mean and the factor.
 func standardise(rows []float32, width int) (mean []float64, scale float64) {
 	mean, count, squares := make([]float64, width), float64(len(rows)/width), 0.0
 	for i, v := range rows {
@@ -71,19 +80,4 @@ func standardise(rows []float32, width int) (mean []float64, scale float64) {
 		rows[i] = float32((float64(v) - mean[i%width]) * scale)
 	}
 	return mean, scale
-}
-
-// normalise gives each row that is not zero the length 1.
-func normalise(rows []float32, width int) {
-	for row := range slices.Chunk(rows, width) {
-		squares := 0.0
-		for _, v := range row {
-			squares += float64(float64(v) * float64(v))
-		}
-		for j, v := range row {
-			if squares > 0 {
-				row[j] = float32(float64(v) / math.Sqrt(squares))
-			}
-		}
-	}
 }

@@ -16,30 +16,33 @@ import (
 
 	"pupil/internal/base/random/elementary"
 	"pupil/internal/kernel"
+	"pupil/internal/kernel/vector"
 )
 
-// Problem is some images and what is known of their classes.
+// Problem holds the features of images and what is known about their classes.
 type Problem struct {
 	Width, Classes int
 	Features       []float32 // [images, Width]
 	Labels         []int     // -1: none
 	Hints          []float64 // probabilities from another source, such as words, [images, Classes]; nil: none
-	Likeness       []float32 // by that source, of each image to its best class, 0 for unrelated ones; nil: by the features of labelled images
+	Likeness       []float32 // each image's similarity to its best class by that source, 0 if unrelated; nil: compare with the labelled images
 
 	Information float64 // weight of the prior mutual information; 0: unlabelled images count only by their hints
 	Balance     float64 // the power of ClassWeights; 0: all labels count the same
-	Sample      int     // labelled images that the fit uses at most, and unlabelled ones; 0: as many as make a difference
+	Sample      int     // limit on the labelled images in the fit, and separately on the unlabelled ones; 0: 20,000
 	Threads     int
 
-	// Read stands in for Features that do not fit into memory. It returns those of some images, ascending, in a new slice.
+	// Read replaces Features if it is set. It takes images in ascending order and returns their features in a new slice.
 	Read func(images []int) ([]float32, error)
+
+	view *vector.Rows // replaces Features; see From
 }
 
-// Head gives the logits features Weights^T + Bias.
+// Head is a linear classifier: logits = features Weights^T + Bias.
 type Head struct {
 	Weights, Bias []float32
 	Answers       []float32 // probabilities of the Problem's images, [images, Classes]; a label is the most probable class of its image
-	Strays        []bool    // the unlabelled images that seem to be of no class. They have no part in the fit, and their answers are even
+	Strays        []bool    // unlabelled images that seem to belong to no class; the fit skips them, and their answers are uniform
 }
 
 // The settings of a fit, chosen on four sets of photographs (docs/few-labels.md).
@@ -55,38 +58,45 @@ const (
 
 	certainty = 0.3 // weight of the answers' entropy
 	frequency = 0.5 // weight of their frequencies' divergence from the prior
-	counted   = 0.1 // share of that which is left for a prior that was counted, and may be wrong
+	counted   = 0.1 // factor on that weight for an estimated prior, which may be wrong
 	hinted    = 0.3 // weight of the hints
 	trust     = 0.7 // share of a label in its image's answer
 )
 
-// Fit fits a head. A class that has neither a label nor hints is never the answer without Information, and with it gets whatever cluster is left.
+var errNoImages = errors.New("there are no images to fit a head to")
+
+// Fit fits a head and classifies every image. A class with neither labels nor hints is never predicted if Information is 0; otherwise it takes a leftover
+// cluster.
 func Fit(ctx context.Context, p Problem) (*Head, error) {
 	marks, err := strays(p)
 	if err != nil {
 		return nil, err
 	}
-	f, err := descended(ctx, p, marks)
+	f, err := optimise(ctx, p, marks)
 	if err != nil {
 		return nil, err
 	}
-	h, err := f.head()
-	if err != nil {
-		return nil, err
-	}
+	h := f.head()
 	h.Strays = marks
-	for cell := range h.Answers {
-		if marks[cell/p.Classes] {
-			h.Answers[cell] = 1 / float32(p.Classes)
-		}
+	if err := h.answer(p); err != nil {
+		return nil, err
 	}
 	return h, nil
 }
 
-// descended is a fit after its last step. It leaves out the images that are marked, if any are.
-func descended(ctx context.Context, p Problem, without []bool) (*fit, error) {
+// Train is like Fit, but returns only Weights and Bias and does not search for strays. It reads no more than the sample.
+func Train(ctx context.Context, p Problem) (*Head, error) {
+	f, err := optimise(ctx, p, nil)
+	if err != nil {
+		return nil, err
+	}
+	return f.head(), nil
+}
+
+// optimise runs all steps of a fit. It skips the images that are marked in without, which may be nil.
+func optimise(ctx context.Context, p Problem, without []bool) (*fit, error) {
 	if len(p.Labels) == 0 {
-		return nil, errors.New("there are no images to fit a head to")
+		return nil, errNoImages
 	}
 	f, err := newFit(p, without)
 	if err != nil {
@@ -110,7 +120,7 @@ func descended(ctx context.Context, p Problem, without []bool) (*fit, error) {
 	return f, nil
 }
 
-// fit is the state of one. It works on a sample of the images.
+// fit is the state of the optimisation, which uses a sample of the images.
 type fit struct {
 	Problem
 	ws         kernel.Workspace
@@ -119,7 +129,7 @@ type fit struct {
 	balance    []float64 // weights of the classes' labels
 	mean       []float64
 	scale      float64
-	x          []float32 // their centred and scaled features
+	x          []float32 // the sample's centred and scaled features
 
 	weights, bias parameter
 	logits        []float32
@@ -149,7 +159,7 @@ func newFit(p Problem, without []bool) (f *fit, err error) {
 	return f, nil
 }
 
-// target writes the shares of the classes in what is known of an image of the sample. It returns the image's weight in the loss.
+// target writes the target distribution of the sample's i-th image to shares, and returns the image's weight in the loss.
 func (f *fit) target(i int, shares []float64) (weight float64) {
 	clear(shares)
 	switch image := f.sample[i]; {
@@ -173,7 +183,13 @@ func (f *fit) startAtCentroids() {
 		}
 	}
 	kernel.Gemm(true, false, f.Classes, f.Width, len(f.sample), f.logits, f.Classes, f.x, f.Width, false, f.weights.values, f.Width, &f.ws)
-	normalise(f.weights.values, f.Width)
+	for row := range slices.Chunk(f.weights.values, f.Width) {
+		if norm := math.Sqrt(vector.Dot(row, row)); norm > 0 {
+			for j, v := range row {
+				row[j] = float32(float64(v) / norm) // vector.Normalise multiplies, which may round differently and change trained weights
+			}
+		}
+	}
 }
 
 func (f *fit) predict() {
@@ -183,16 +199,12 @@ func (f *fit) predict() {
 	}
 }
 
+// softmax writes the probabilities of logits + bias and their logarithms. Unlike [vector.Softmax], it gives the same bits on every processor.
 func softmax(logits, bias []float32, logP, p []float64) {
 	for k, v := range logits {
 		logP[k] = float64(v) + float64(bias[k])
 	}
-	top, sum := logP[0], 0.0
-	for _, v := range logP { // slices.Max takes several times as long, for the sake of NaNs
-		if v > top {
-			top = v
-		}
-	}
+	top, sum := logP[vector.Argmax(logP)], 0.0
 	for k := range logP {
 		logP[k] -= top
 	}
@@ -206,7 +218,7 @@ func softmax(logits, bias []float32, logP, p []float64) {
 	}
 }
 
-// frequencies are those of the classes in the answers for unlabelled images, with one more image of each.
+// frequencies returns the predicted class frequencies of the unlabelled images, with add-one smoothing.
 func (f *fit) frequencies() []float64 {
 	counts := slices.Repeat([]float64{1}, f.Classes)
 	for i, image := range f.sample {
@@ -222,14 +234,14 @@ func (f *fit) frequencies() []float64 {
 	return counts
 }
 
-// prior is how frequent the classes are expected to be; the zero value expects nothing.
+// prior holds the expected class frequencies. The zero value means no prior.
 type prior struct {
 	logs   []float64 // up to a constant
 	weight float64
 }
 
-// learnPrior returns the logarithms m + d a, where a is how far that of each class's frequency is from their mean m. A classifier of few labels
-// miscounts by about a fifth, so a spread of that size is taken for noise (d = 0, an even prior), and a far larger one for real (d = 1).
+// learnPrior shrinks the log frequencies towards their mean m, giving m + d a for deviations a. A classifier with few labels miscounts by about a fifth, so
+// deviations of that size count as noise (d = 0, a uniform prior) and much larger ones as real (d = 1).
 func learnPrior(frequencies []float64) prior {
 	const noise = 0.2 * 0.2 // variance of a logarithm
 	a, m, variance := make([]float64, len(frequencies)), 0.0, 0.0
@@ -251,9 +263,9 @@ func learnPrior(frequencies []float64) prior {
 	return prior{a, frequency * (1 - float64(d*(1-counted)))}
 }
 
-// descend takes a step from the last prediction. Without a prior it leaves out the mutual information.
+// descend takes a gradient step from the last prediction. Without a prior it omits the mutual information.
 func (f *fit) descend(prior prior) {
-	excess := f.frequencies() // the logarithm of each over its prior
+	excess := f.frequencies() // becomes log(frequency / prior)
 	for k, log := range prior.logs {
 		excess[k] = elementary.Log(excess[k]) - log
 	}
@@ -285,10 +297,10 @@ func (f *fit) descend(prior prior) {
 	f.bias.update()
 }
 
-// head restates the classifier for features as they are, and answers for all images.
-func (f *fit) head() (*Head, error) {
+// head folds the standardisation into the weights, so that they apply to raw features.
+func (f *fit) head() *Head {
 	defer f.ws.Join()
-	h := &Head{Weights: make([]float32, len(f.weights.values)), Answers: make([]float32, len(f.Labels)*f.Classes)}
+	h := &Head{Weights: make([]float32, len(f.weights.values))}
 	for k, b := range f.bias.values {
 		bias := float64(b)
 		for j, mean := range f.mean {
@@ -297,15 +309,32 @@ func (f *fit) head() (*Head, error) {
 		}
 		h.Bias = append(h.Bias, float32(bias))
 	}
-	err := f.batches(func(first, n int, rows []float32) {
-		kernel.Gemm(false, true, n, f.Classes, f.Width, rows, f.Width, h.Weights, f.Width, false, h.Answers[first*f.Classes:], f.Classes, &f.ws)
+	return h
+}
+
+// Logits calls visit with the logits of each row, under the rules of [vector.Rows.Products].
+func (h *Head) Logits(rows vector.Rows, threads int, visit func(i int, logits []float32)) {
+	rows.Products(h.Weights, threads, func(i int, logits []float32) {
+		for k, bias := range h.Bias {
+			logits[k] += bias
+		}
+		visit(i, logits)
+	})
+}
+
+// answer fills in Answers.
+func (h *Head) answer(problem Problem) error {
+	classes := problem.Classes
+	h.Answers = make([]float32, len(problem.Labels)*classes)
+	err := problem.batches(func(first int, rows vector.Rows) {
+		rows.Products(h.Weights, problem.Threads, func(i int, products []float32) { copy(h.Answers[(first+i)*classes:], products) })
 	})
 	if err != nil {
-		return nil, err
+		return err
 	}
-	p, logP := make([]float64, f.Classes), make([]float64, f.Classes)
-	for image, label := range f.Labels {
-		answer := h.Answers[image*f.Classes:][:f.Classes]
+	p, logP := make([]float64, classes), make([]float64, classes)
+	for image, label := range problem.Labels {
+		answer := h.Answers[image*classes:][:classes]
 		softmax(answer, h.Bias, logP, p)
 		for k, v := range p {
 			if label >= 0 {
@@ -315,7 +344,10 @@ func (f *fit) head() (*Head, error) {
 				v += trust
 			}
 			answer[k] = float32(v)
+			if h.Strays[image] {
+				answer[k] = 1 / float32(classes)
+			}
 		}
 	}
-	return h, nil
+	return nil
 }

@@ -33,7 +33,7 @@ func ClassWeights(labels []int, classes int, power float64) []float64 {
 	return weights
 }
 
-// Smoothed returns the answers for images that the teacher has not seen: their labels, if they have any.
+// Smoothed returns smoothed one-hot labels [images, classes], as answers for images that the teacher has not seen.
 func Smoothed(labels []int, classes int) []float32 {
 	const smoothing = 0.1
 	answers := slices.Repeat([]float32{smoothing / float32(classes)}, len(labels)*classes)

@@ -2,7 +2,7 @@ package fewshot
 
 import "math"
 
-// parameter is a tensor that Adam updates, with one second moment for all its elements: so the steps do not depend on the features' basis.
+// parameter is a tensor that Adam updates. All elements share one second moment, so the steps do not depend on the features' basis.
 type parameter struct {
 	values, gradient []float32
 	rate             float64

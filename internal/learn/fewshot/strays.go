@@ -4,11 +4,12 @@ import (
 	"cmp"
 	"slices"
 
-	"pupil/internal/kernel"
+	"pupil/internal/kernel/vector"
+	"pupil/internal/learn/neighbour"
 )
 
-// strays marks the unlabelled images that are of no class: those that are far less like any class than most images are. Likeness is Problem.Likeness, or
-// the cosine to the nearest labelled image. If most of an unlabelled set is strays, few are found.
+// strays marks the unlabelled images that resemble every class far less than the median image resembles its own. Similarity is Problem.Likeness, or else the
+// cosine to the nearest labelled image. If most unlabelled images are strays, few are found.
 func strays(p Problem) (marks []bool, err error) {
 	likeness, share := p.Likeness, float32(0.1) // a class's name fits some of its images poorly
 	if likeness == nil {
@@ -29,9 +30,9 @@ func strays(p Problem) (marks []bool, err error) {
 	if len(unlabelled) == 0 {
 		return marks, nil
 	}
-	usual := median(unlabelled)
+	usual := vector.Median(unlabelled)
 	if len(labelled) > 0 {
-		usual = min(usual, median(labelled))
+		usual = min(usual, vector.Median(labelled))
 	}
 	for image, v := range likeness {
 		marks[image] = p.Labels[image] < 0 && usual > 0 && v < share*usual
@@ -39,12 +40,7 @@ func strays(p Problem) (marks []bool, err error) {
 	return marks, nil
 }
 
-func median(v []float32) float32 {
-	slices.Sort(v)
-	return v[len(v)/2]
-}
-
-// nearestLabelled is each image's highest cosine to another one among a sample of the labelled; nil if there is nothing to compare.
+// nearestLabelled returns each image's highest cosine to a sample of the labelled images, excluding itself. It returns nil if there is nothing to compare.
 func nearestLabelled(p Problem) ([]float32, error) {
 	const references = 2000
 	known := slices.DeleteFunc(sample(p.Labels, p.Classes, min(references, cmp.Or(p.Sample, references))), func(image int) bool { return p.Labels[image] < 0 })
@@ -55,20 +51,17 @@ func nearestLabelled(p Problem) ([]float32, error) {
 	if err != nil {
 		return nil, err
 	}
-	normalise(units, p.Width)
-	var ws kernel.Workspace
-	ws.Share(make(chan struct{}, max(0, p.Threads-1)))
-	defer ws.Join()
-	nearest, cosines := make([]float32, 0, len(p.Labels)), make([]float32, batch*len(known))
-	err = p.batches(func(_, n int, rows []float32) {
-		normalise(rows, p.Width)
-		kernel.Gemm(false, true, n, len(known), p.Width, rows, p.Width, units, p.Width, false, cosines, len(known), &ws)
-		for row := range slices.Chunk(cosines[:n*len(known)], len(known)) {
-			if self, found := slices.BinarySearch(known, len(nearest)); found {
-				row[self] = -1
+	for row := range slices.Chunk(units, p.Width) {
+		vector.Normalise(row)
+	}
+	nearest := make([]float32, len(p.Labels))
+	err = p.batches(func(first int, rows vector.Rows) {
+		neighbour.Search(rows.Map(vector.Normalise), units, 2, p.Threads, func(i int, near neighbour.List) {
+			if known[near[0].Index] == first+i {
+				near = near[1:]
 			}
-			nearest = append(nearest, slices.Max(row))
-		}
+			nearest[first+i] = near[0].Cosine
+		})
 	})
 	return nearest, err
 }

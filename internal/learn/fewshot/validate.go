@@ -1,73 +1,65 @@
 package fewshot
 
-import "context"
+import (
+	"context"
+	"slices"
 
-// Validate returns the share of the labelled images that a head classifies correctly when it is fitted without them, and how many it has tried. Images
-// that are alone in their class are not tried.
+	"pupil/internal/base/subset"
+	"pupil/internal/kernel/vector"
+)
+
+// Validate returns a head's cross-validated accuracy and the number of labelled images that it tested. It skips classes with a single image.
 //
-// Each fold takes consecutive images of each class. In the order of their names, images of one series then mostly stay together.
+// Each fold takes consecutive images of each class, so a series mostly stays together if the images are sorted by name.
 func Validate(ctx context.Context, p Problem) (share float64, tried int, err error) {
 	const folds = 5
-	counts, seen, fold := make([]int, p.Classes), make([]int, p.Classes), make([]int, len(p.Labels))
-	for _, label := range p.Labels {
-		if label >= 0 {
-			counts[label]++
-		}
+	if len(p.Labels) == 0 {
+		return 0, 0, errNoImages
 	}
-	for image, label := range p.Labels {
-		fold[image] = -1
-		if label >= 0 && counts[label] > 1 {
-			fold[image] = (seen[label]*folds/counts[label] + label) % folds // small classes fill other folds in turn
-			seen[label]++
+	assigned := slices.Repeat([]int{subset.Never}, len(p.Labels))
+	for class, members := range subset.ByClass(p.Labels, p.Classes) {
+		for at, image := range members {
+			if len(members) > 1 {
+				assigned[image] = (at*folds/len(members) + class) % folds // the offset spreads small classes over all folds
+			}
 		}
 	}
 	right := 0
-	for held := range folds {
-		without := Problem{Width: p.Width, Classes: p.Classes, Features: p.Features, Read: p.Read, Labels: make([]int, len(p.Labels)), Balance: p.Balance, Threads: p.Threads}
-		for image, label := range p.Labels {
-			without.Labels[image] = label
-			if fold[image] == held {
-				without.Labels[image] = -1
-			}
+	for _, held := range subset.Folds(assigned) {
+		without := p
+		without.Labels, without.Hints, without.Information, without.Sample = slices.Clone(p.Labels), nil, 0, 0
+		for _, image := range held {
+			without.Labels[image] = -1
 		}
 		f, err := fitFold(ctx, without)
 		if err != nil {
 			return 0, 0, err
 		}
-		h, err := f.head()
-		if err != nil {
-			return 0, 0, err
-		}
-		for image, label := range p.Labels {
-			if fold[image] != held {
-				continue
+		head := f.head()
+		for images := range slices.Chunk(held, 256) {
+			rows, err := p.read(images)
+			if err != nil {
+				return 0, 0, err
 			}
-			tried++
-			if best(h.Answers[image*p.Classes:][:p.Classes]) == label {
-				right++
-			}
+			head.Logits(vector.Flat(rows, p.Width), 1, func(i int, logits []float32) {
+				if vector.Argmax(logits) == p.Labels[images[i]] {
+					right++
+				}
+			})
 		}
+		tried += len(held)
 	}
 	return float64(right) / float64(max(1, tried)), tried, nil
 }
 
-// fitFold stops at the means of the classes if there are many: five whole fits would take minutes.
+// fitFold uses the class means if there are many classes, where five full fits would take minutes.
 func fitFold(ctx context.Context, p Problem) (*fit, error) {
 	const many = 300
-	if p.Classes <= many || len(p.Labels) == 0 {
-		return descended(ctx, p, nil)
+	if p.Classes <= many {
+		return optimise(ctx, p, nil)
 	}
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
 	return newFit(p, nil)
-}
-
-func best(answer []float32) (class int) {
-	for k, p := range answer {
-		if p > answer[class] {
-			class = k
-		}
-	}
-	return class
 }

@@ -2,108 +2,74 @@ package review
 
 import (
 	"context"
-	"math"
 	"slices"
+	"sync/atomic"
 
 	"pupil/internal/base/random"
+	"pupil/internal/base/subset"
+	"pupil/internal/kernel/vector"
 	"pupil/internal/learn/fewshot"
 )
 
 const (
 	randomFolds = 5
 	sceneFolds  = 2
-	never       = -1 // the fold of an image that is never held out
 
 	mostCells   = 1_000_000 // images times classes of a fit
-	mostClasses = 300       // of a head that is fitted; with more, each class is its mean
+	mostClasses = 300       // above this, class means replace a fitted head
 )
 
-// Accuracy is the share of the labelled images that a linear head on the features gets right, by cross-validation.
+// Accuracy is the cross-validated accuracy of a linear head on the features.
 type Accuracy struct {
-	Images  int     // that were measured
-	Skipped []int   // classes that were not, since all their images are copies of one
+	Images  int     // number of images tested
+	Skipped []int   // classes that were not tested because they hold only copies of one image
 	Alike   float64 // with random folds: for images like these
 	Scenes  float64 // with each class cut into the two halves that differ most: for new scenes. Without InSeries it is Alike
 }
 
-// head gives the logits of a matrix of vectors.
-type head struct {
-	weights []float32 // [classes, width]
-	bias    []float32
-}
-
-// fit fits a head to some labelled images.
-func (s *space) fit(ctx context.Context, use func(image int) bool) (head, error) {
-	h, members := head{bias: make([]float32, s.classes)}, s.byClass()[:s.classes]
-	p := fewshot.Problem{Width: s.width, Classes: s.classes, Threads: s.threads}
-	for class := range members {
-		members[class] = slices.DeleteFunc(members[class], func(i int) bool { return !use(i) })
-		if s.classes > mostClasses {
-			mean := s.mean(members[class])
-			normalise(mean)
-			for _, v := range mean {
-				h.weights = append(h.weights, 20*v) // a usual temperature for cosines
-			}
-			continue
-		}
-		some := spread(members[class], min(20_000, mostCells/s.classes)/s.classes)
-		p.Features, p.Labels = s.rows(p.Features, some), append(p.Labels, slices.Repeat([]int{class}, len(some))...)
-	}
+// fit fits a head to a sample of the labelled images among the given ones.
+func (s *space) fit(ctx context.Context, images []int) (*fewshot.Head, error) {
+	members := subset.ByClass(s.labels(images), s.classes)
 	if s.classes > mostClasses {
-		return h, nil
-	}
-	fitted, err := fewshot.Fit(ctx, p)
-	if err != nil {
-		return h, err
-	}
-	return head{fitted.Weights, fitted.Bias}, nil
-}
-
-// predict hands the logits of some images to visit, from several goroutines.
-func (s *space) predict(ctx context.Context, h head, images []int, visit func(image int, logits []float32)) error {
-	blocks := slices.Collect(slices.Chunk(images, 256))
-	return s.parallel(ctx, len(blocks), func(b int, mine *scratch) {
-		mine.rows = s.rows(mine.rows[:0], blocks[b])
-		mine.products = s.products(mine.products, mine.rows, h.weights, &mine.Workspace)
-		for at, i := range blocks[b] {
-			logits := mine.products[at*s.classes:][:s.classes]
-			for k, b := range h.bias {
-				logits[k] += b
+		h := new(fewshot.Head)
+		for _, own := range members {
+			mean := s.vectors.Pick(images).Pick(own).Mean()
+			vector.Normalise(mean)
+			for _, v := range mean {
+				h.Weights = append(h.Weights, 20*v) // a usual inverse temperature for cosines
 			}
-			visit(i, logits)
 		}
-	})
+		return h, ctx.Err()
+	}
+	var sample []int
+	for _, own := range members {
+		sample = append(sample, subset.Pick(images, subset.Spread(own, min(20_000, mostCells/s.classes)/s.classes))...)
+	}
+	return fewshot.Train(ctx, fewshot.From(s.vectors.Pick(sample), s.labels(sample), s.classes, s.threads))
 }
 
-// crossValidate predicts each fold with a head that is fitted to the others. It returns the share of right answers, and their number. visit may be nil.
+// crossValidate classifies each fold with a head that is fitted to the others. It returns the accuracy and the number of images tested. It calls visit
+// concurrently with the logits of each.
 func (s *space) crossValidate(ctx context.Context, folds []int, visit func(image int, logits []float32)) (accuracy float64, measured int, err error) {
-	right := make([]bool, len(folds))
-	for fold := range slices.Max(folds) + 1 {
-		held := slices.DeleteFunc(upTo(len(folds)), func(i int) bool { return folds[i] != fold })
-		if len(held) == 0 {
-			continue
-		}
-		h, err := s.fit(ctx, func(i int) bool { return folds[i] != fold })
-		if err == nil {
-			err = s.predict(ctx, h, held, func(i int, logits []float32) {
-				right[i] = argmax(logits) == s.images[i].Label
-				if visit != nil {
-					visit(i, logits)
-				}
-			})
-		}
+	var right atomic.Int64
+	for train, held := range subset.Folds(folds) {
+		h, err := s.fit(ctx, train)
 		if err != nil {
 			return 0, 0, err
 		}
+		h.Logits(s.vectors.Pick(held), s.threads, func(at int, logits []float32) {
+			if vector.Argmax(logits) == s.images[held[at]].Label {
+				right.Add(1)
+			}
+			visit(held[at], logits)
+		})
 		measured += len(held)
 	}
-	return float64(len(slices.DeleteFunc(right, func(r bool) bool { return !r }))) / math.Max(1, float64(measured)), measured, nil
+	return float64(right.Load()) / float64(max(1, measured)), measured, nil
 }
 
-func argmax(v []float32) int { return slices.Index(v, slices.Max(v)) }
-
-// assignFolds deals the groups of each class out to the folds in turn.
-func (s *space) assignFolds(groups partition) []int {
+// assignFolds assigns each class's groups to the folds in turn, in random order.
+func (s *space) assignFolds(groups subset.Partition) []int {
 	turn, r := 0, random.New(random.PurposeReview)
 	return s.folds(groups, func(parts [][]int) []int {
 		folds := make([]int, len(parts))
@@ -114,30 +80,37 @@ func (s *space) assignFolds(groups partition) []int {
 	})
 }
 
-// sliced lines the groups of each class up along the direction in which it varies most, and cuts the line into equal parts.
-func (s *space) sliced(groups partition) []int {
+// sliced sorts each class's groups along its first principal component, and cuts them into folds of equal size.
+func (s *space) sliced(groups subset.Partition) []int {
 	return s.folds(groups, func(parts [][]int) []int {
 		members := slices.Concat(parts...)
-		axis, folds, before := s.axis(spread(members, 1000)), make([]int, len(parts)), 0
-		sortBy(parts, func(part []int) float32 { return dot(s.mean(part), axis) })
-		for i, part := range parts {
-			folds[i], before = sceneFolds*(2*before+len(part))/(2*len(members)), before+len(part)
+		axis, along := s.vectors.Pick(subset.Spread(members, 1000)).Axis(), make([]float32, len(parts))
+		row := make([]float32, len(axis))
+		for at, part := range parts {
+			for _, i := range part {
+				s.vectors.Read(row, i)
+				along[at] += vector.Dot32(row, axis) / float32(len(part))
+			}
+		}
+		folds, before := make([]int, len(parts)), 0
+		for _, at := range subset.Order(along) {
+			folds[at] = sceneFolds * (2*before + len(parts[at])) / (2 * len(members))
+			before += len(parts[at])
 		}
 		return folds
 	})
 }
 
-// folds gives each labelled image the fold that assign gives its group, among the groups of its class, which assign may reorder.
-// A class is never held out whole.
-func (s *space) folds(groups partition, assign func(parts [][]int) []int) []int {
-	folds, decided := slices.Repeat([]int{never}, len(s.images)), map[int]int{}
-	for _, members := range s.byClass()[:s.classes] {
-		parts := groups.parts(members)
+// folds returns each image's fold. assign chooses the folds for the groups of one class. A class is never held out entirely.
+func (s *space) folds(groups subset.Partition, assign func(parts [][]int) []int) []int {
+	folds, decided := slices.Repeat([]int{subset.Never}, len(s.images)), map[int]int{}
+	for _, members := range s.members {
+		parts := groups.Parts(members)
 		if len(parts) == 0 {
 			continue
 		}
 		for at, fold := range assign(parts) {
-			root := groups.root(parts[at][0])
+			root := groups.Root(parts[at][0])
 			if _, known := decided[root]; !known { // a group may have images of several classes
 				decided[root] = fold
 			}
@@ -147,7 +120,7 @@ func (s *space) folds(groups partition, assign func(parts [][]int) []int) []int 
 		}
 		if !slices.ContainsFunc(members, func(i int) bool { return folds[i] != folds[members[0]] }) {
 			for _, i := range members {
-				folds[i] = never
+				folds[i] = subset.Never
 			}
 		}
 	}

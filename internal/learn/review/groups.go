@@ -3,15 +3,20 @@ package review
 import (
 	"cmp"
 	"context"
+	"iter"
 	"math"
 	"slices"
+
+	"pupil/internal/base/parallel"
+	"pupil/internal/base/subset"
+	"pupil/internal/data/duplicate"
 )
 
 const (
-	sameScene   = 0.85   // cosine from which on two images of a class show one scene
-	mostCrops   = 40_000 // pairs, the most similar ones, in which crops are searched for
+	sameScene   = 0.85   // cosine above which two images of a class show one scene
+	mostCrops   = 40_000 // only this many of the most similar pairs are searched for crops
 	mostEdits   = 6      // different files of one image; a longer chain of near copies is a clip
-	seriesShare = 0.25   // share of the images in series from which on a random split flatters
+	seriesShare = 0.25   // share of the images in series above which a random split overestimates accuracy
 )
 
 // link joins two images.
@@ -21,162 +26,158 @@ type link struct {
 	reason   string
 }
 
-// partition is a union-find forest of images. A part's root is its first image.
-type partition []int
-
-func (p partition) root(i int) int {
-	for p[i] != i {
-		p[i] = p[p[i]]
-		i = p[i]
-	}
-	return i
-}
-
-// with returns the partition in which linked parts are one.
-func (p partition) with(links []link) partition {
+// joined returns a copy of p in which linked parts are merged.
+func joined(p subset.Partition, links iter.Seq[link]) subset.Partition {
 	p = slices.Clone(p)
-	for _, l := range links {
-		a, b := p.root(l.a), p.root(l.b)
-		p[max(a, b)] = min(a, b)
+	for l := range links {
+		p.Join(l.a, l.b)
 	}
 	return p
 }
 
-// parts lists some images by their parts, in the order in which these first appear.
-func (p partition) parts(images []int) (parts [][]int) {
-	place := map[int]int{}
-	for _, i := range images {
-		at, known := place[p.root(i)]
-		if !known {
-			at, parts = len(parts), append(parts, nil)
-			place[p.root(i)] = at
+// except filters links. They are streamed because an image in a series has one for each of its neighbours.
+func except(drop func(link) bool, sources ...iter.Seq[link]) iter.Seq[link] {
+	return func(yield func(link) bool) {
+		for _, links := range sources {
+			for l := range links {
+				if !drop(l) && !yield(l) {
+					return
+				}
+			}
 		}
-		parts[at] = append(parts[at], i)
 	}
-	return parts
 }
 
 // findGroups reports duplicates and series. It returns the partitions into duplicates and into [Report.Groups].
-func (r *Report) findGroups(ctx context.Context) (copies, groups partition, err error) {
-	s, all := r.space, upTo(len(r.space.images))
+func (r reviewer) findGroups(ctx context.Context) (copies, groups subset.Partition, err error) {
+	s, all := r.space, subset.All(len(r.space.images))
 	identical, sequences := s.identical(), s.sequences()
-	files := partition(all).with(identical)
+	files := joined(all, slices.Values(identical))
 	edits, err := s.edits(ctx, files)
 	if err != nil {
 		return nil, nil, err
 	}
-	clips, chains, long := partition(all).with(sequences), files.with(edits), map[int]bool{}
-	for _, part := range chains.parts(all) {
-		long[part[0]] = len(files.parts(part)) > mostEdits
+	clips, chains, lengths := joined(all, slices.Values(sequences)), joined(files, slices.Values(edits)), make([]int, len(all))
+	for i := range all {
+		if files.Root(i) == i {
+			lengths[chains.Root(i)]++
+		}
 	}
-	ties := slices.Concat(sequences, s.scenes())
+	var frames []link
 	for _, l := range edits { // frames of a clip are near copies too
-		if long[chains.root(l.a)] || clips.root(l.a) == clips.root(l.b) && l.strength < 0.995 {
-			ties = append(ties, link{l.a, l.b, l.strength, "nearly the same pixels"})
+		if lengths[chains.Root(l.a)] > mostEdits || clips.Root(l.a) == clips.Root(l.b) && l.strength < 0.995 {
+			frames = append(frames, link{l.a, l.b, l.strength, "nearly the same pixels"})
 		} else {
 			identical = append(identical, l)
 		}
 	}
-	copies = partition(all).with(identical)
-	ties = slices.DeleteFunc(ties, func(l link) bool { return copies.root(l.a) == copies.root(l.b) })
-	series := copies.with(ties)
-	r.Findings = slices.Concat(r.Findings, describe(Duplicate, copies, identical), describe(Series, series, ties))
+	copies = joined(all, slices.Values(identical))
+	ties := except(func(l link) bool { return copies.Root(l.a) == copies.Root(l.b) }, slices.Values(sequences), s.scenes, slices.Values(frames))
+	series := joined(copies, ties)
+	r.Findings = slices.Concat(r.Findings, describe(Duplicate, copies, slices.Values(identical)), describe(Series, series, ties))
 	r.count(copies, series)
-	groups = copies.with(s.separable(series, ties))
-	r.Groups = slices.DeleteFunc(groups.parts(all), func(part []int) bool { return len(part) == 1 })
+	groups = joined(copies, s.separable(series, ties))
+	r.Groups = groups.Groups()
 	return copies, groups, nil
 }
 
 // identical links images with the same bytes.
 func (s *space) identical() (links []link) {
-	first := map[string]int{}
+	sums := make([]string, len(s.images))
 	for i, p := range s.images {
-		if j, known := first[p.Sum]; known {
-			links = append(links, link{j, i, 1, "the same file"})
-		} else if p.Sum != "" {
-			first[p.Sum] = i
+		sums[i] = p.Sum
+	}
+	for _, same := range duplicate.Identical(sums) {
+		for _, i := range same[1:] {
+			links = append(links, link{same[0], i, 1, "the same file"})
 		}
 	}
 	return links
 }
 
-// edits links the near neighbours of which one is a copy of the other: resized, saved again, cropped, mirrored or made lighter.
-func (s *space) edits(ctx context.Context, files partition) ([]link, error) {
+// edits links neighbours where one is a resized, recompressed, cropped, mirrored or brightened copy of the other. Features only show that two images are
+// similar, so their pixels decide.
+func (s *space) edits(ctx context.Context, files subset.Partition) ([]link, error) {
 	const tried, similar = 3, 0.45
-	var pairs []link
+	pairs := make([]link, 0, tried*len(s.images))
 	for i, near := range s.neighbours {
 		left := tried
 		for _, n := range near {
-			if j := int(n.image); left > 0 && n.cosine >= similar && files.root(i) != files.root(j) {
-				pairs, left = append(pairs, link{min(i, j), max(i, j), n.cosine, "resized, cropped or edited"}), left-1
+			if j := int(n.Index); left > 0 && n.Cosine >= similar && files.Root(i) != files.Root(j) {
+				pairs, left = append(pairs, link{min(i, j), max(i, j), n.Cosine, "resized, cropped or edited"}), left-1
 			}
 		}
 	}
 	slices.SortFunc(pairs, func(x, y link) int { return cmp.Or(cmp.Compare(y.strength, x.strength), x.a-y.a, x.b-y.b) })
 	pairs = slices.Compact(pairs)
 	crops := mostCrops
-	if !s.semantic { // pixels make neighbours of slight crops only, and those come early
+	if !s.semantic { // without features only slight crops are neighbours, and they sort first
 		crops /= 10
 	}
-	err := s.parallel(ctx, len(pairs), func(i int, _ *scratch) {
-		pairs[i].strength = min(likeness(s.images[pairs[i].a].Pixels, s.images[pairs[i].b].Pixels, i < crops), 0.999)
+	err := parallel.ForContext(ctx, len(pairs), s.threads, func(i int) {
+		pairs[i].strength = 0
+		if a, b := s.images[pairs[i].a].Pixels, s.images[pairs[i].b].Pixels; a != nil && b != nil && !a.blank() && !b.blank() {
+			pairs[i].strength = min(duplicate.Likeness(&a.thumb, &b.thumb, i < crops), 0.999)
+		}
 	})
 	return slices.DeleteFunc(pairs, func(l link) bool {
-		return l.strength < sameEdges || l.strength < certainMatch && (!s.semantic || s.images[l.a].Label != s.images[l.b].Label)
+		return l.strength < duplicate.Likely || l.strength < duplicate.Certain && (!s.semantic || s.images[l.a].Label != s.images[l.b].Label)
 	}), err
 }
 
 // scenes links neighbours whose features are so similar that they show the same thing, unless their labels say otherwise.
-func (s *space) scenes() (links []link) {
+func (s *space) scenes(yield func(link) bool) {
 	for i, near := range s.neighbours {
 		for _, n := range near {
-			a, b := s.images[i].Label, s.images[n.image].Label
-			if s.semantic && n.cosine >= sameScene && (a == b || a < 0 || b < 0) {
-				links = append(links, link{i, int(n.image), n.cosine, "the same scene or object"})
+			a, b := s.images[i].Label, s.images[n.Index].Label
+			same := s.semantic && n.Cosine >= sameScene && (a == b || a < 0 || b < 0)
+			if same && !yield(link{i, int(n.Index), n.Cosine, "the same scene or object"}) {
+				return
 			}
 		}
 	}
-	return links
 }
 
-// separable drops the links of series that hold nearly all of a class: with these held out whole, the class could not be both learned and measured.
-func (s *space) separable(series partition, links []link) []link {
+// separable drops the links of any series that makes up nearly all of a class. Keeping it together would leave the class either untrained or untested.
+func (s *space) separable(series subset.Partition, links iter.Seq[link]) iter.Seq[link] {
 	tooLarge := map[int]bool{}
-	for _, members := range s.byClass()[:s.classes] {
-		for _, part := range series.parts(members) {
+	for _, members := range s.members {
+		for _, part := range series.Parts(members) {
 			if len(part) > 1 && 5*len(part) > 4*len(members) {
-				tooLarge[series.root(part[0])] = true
+				tooLarge[series.Root(part[0])] = true
 			}
 		}
 	}
-	return slices.DeleteFunc(slices.Clone(links), func(l link) bool { return tooLarge[series.root(l.a)] })
+	return except(func(l link) bool { return tooLarge[series.Root(l.a)] }, links)
 }
 
-// describe makes a finding of each part that has links. Its score is their mean strength, and its reason that of the weakest.
-func describe(kind Kind, p partition, links []link) (found []Finding) {
-	byRoot := map[int][]link{}
-	for _, l := range links {
-		byRoot[p.root(l.a)] = append(byRoot[p.root(l.a)], l)
+// describe returns a finding for each part that has links, with their mean strength as its score and the weakest one's reason.
+func describe(kind Kind, p subset.Partition, links iter.Seq[link]) (found []Finding) {
+	type tally struct {
+		weakest    link
+		sum, count float64
 	}
-	for _, part := range p.parts(upTo(len(p))) {
-		if own := byRoot[part[0]]; own != nil {
-			f := Finding{Kind: kind, Images: part, Suggested: -1}
-			f.Reason = slices.MinFunc(own, func(a, b link) int { return cmp.Compare(a.strength, b.strength) }).reason
-			for _, l := range own {
-				f.Score += float64(l.strength)
-			}
-			f.Score = min(max(f.Score/float64(len(own)), 0), 1)
-			found = append(found, f)
+	byRoot := map[int]tally{}
+	for l := range links {
+		t := byRoot[p.Root(l.a)]
+		if t.count == 0 || l.strength < t.weakest.strength {
+			t.weakest = l
+		}
+		byRoot[p.Root(l.a)] = tally{t.weakest, t.sum + float64(l.strength), t.count + 1}
+	}
+	for _, part := range p.Groups() {
+		if t, ok := byRoot[part[0]]; ok {
+			found = append(found, Finding{Kind: kind, Images: part, Suggested: -1, Score: min(max(t.sum/t.count, 0), 1), Reason: t.weakest.reason})
 		}
 	}
 	return found
 }
 
 // count fills in InSeries and Leaked.
-func (r *Report) count(copies, series partition) {
+func (r reviewer) count(copies, series subset.Partition) {
 	images, serial := r.space.images, 0
-	for _, part := range series.parts(upTo(len(images))) {
-		if len(part) > 1 && len(copies.parts(part)) > 1 {
+	for _, part := range series.Groups() {
+		if slices.ContainsFunc(part, func(i int) bool { return copies.Root(i) != part[0] }) {
 			serial += len(part)
 		}
 		tests := 0

@@ -2,50 +2,45 @@ package review
 
 import (
 	"context"
-	"math"
 	"slices"
 
 	"pupil/internal/base/random"
-	"pupil/internal/kernel"
+	"pupil/internal/base/subset"
+	"pupil/internal/kernel/vector"
 )
 
-// MaxNext is the most images that are chosen for labelling at once.
+// MaxNext limits Options.Next.
 const MaxNext = 2000
 
-// poolSize bounds the unlabelled images that are chosen from, and the labelled ones that they are compared with.
+// poolSize limits the unlabelled images that next chooses from.
 const poolSize = 5000
 
-// next chooses unlabelled images one by one, each time the one that brings the others closest to a labelled image: greedy facility location.
-// Without labels these are the centres of clusters. With labels, images count by how uncertain a head is of them.
-func (s *space) next(ctx context.Context, n int, unfit []bool, copies partition) ([]Finding, error) {
+// next chooses images to label by greedy facility location: each choice brings the remaining images closest to a labelled one. Without labels this picks
+// cluster centres. With labels, images are weighted by a head's uncertainty.
+func (s *space) next(ctx context.Context, n int, unfit []bool, copies subset.Partition) ([]Finding, error) {
+	if n == 0 {
+		return nil, nil
+	}
 	var pool []int
-	for _, part := range copies.parts(upTo(len(s.images))) {
+	for _, part := range copies.Parts(subset.All(len(s.images))) {
 		if !unfit[part[0]] && !slices.ContainsFunc(part, func(i int) bool { return s.images[i].Label >= 0 }) {
 			pool = append(pool, part[0])
 		}
 	}
-	if n = min(n, len(pool)); n == 0 {
+	n = min(n, len(pool))
+	if n == 0 {
 		return nil, nil
 	}
-	order := random.New(random.PurposeReview).Perm(len(pool))[:min(len(pool), poolSize)]
-	for i, at := range order {
-		order[i] = pool[at]
-	}
-	pool = order
+	pool = subset.Pick(pool, random.New(random.PurposeReview).Perm(len(pool))[:min(len(pool), poolSize)])
 	uncertainty, guesses, err := s.uncertainty(ctx, pool)
 	if err != nil {
 		return nil, err
 	}
-	rows, ws := s.rows(nil, pool), new(kernel.Workspace)
-	c := coverage{cosines: s.products(nil, rows, rows, ws), weights: uncertainty, covered: make([]float32, len(pool))}
-	labelled := slices.DeleteFunc(upTo(len(s.images)), func(i int) bool { return s.images[i].Label < 0 || s.images[i].Test })
-	var cosines []float32
-	for some := range slices.Chunk(spread(labelled, 4*poolSize), 256) {
-		cosines = s.products(cosines, s.rows(nil, some), rows, ws)
-		for row := range slices.Chunk(cosines, len(pool)) {
-			c.cover(row)
-		}
-	}
+	rows := s.vectors.Pick(pool).Copy(nil)
+	c := coverage{cosines: make([]float32, len(pool)*len(pool)), weights: uncertainty, covered: make([]float32, len(pool))}
+	s.vectors.Pick(pool).Products(rows, s.threads, func(i int, cosines []float32) { copy(c.row(i), cosines) })
+	labelled := subset.Where(len(s.images), func(i int) bool { return s.images[i].Label >= 0 && !s.images[i].Test })
+	s.vectors.Pick(subset.Spread(labelled, 4*poolSize)).Products(rows, 1, func(_ int, cosines []float32) { c.cover(cosines) })
 	found := make([]Finding, n)
 	chosen, gains := c.choose(n)
 	for k, at := range chosen {
@@ -54,32 +49,26 @@ func (s *space) next(ctx context.Context, n int, unfit []bool, copies partition)
 	return found, ctx.Err()
 }
 
-// uncertainty returns how uncertain a head is of each image, from 0 to 1, and its answer. Without a head all are 1 and -1.
+// uncertainty returns a head's uncertainty about each image, from 0 to 1, and its predicted class. If no head can be fitted, these are 1 and -1.
 func (s *space) uncertainty(ctx context.Context, pool []int) (uncertainty []float32, guesses []int, err error) {
 	uncertainty, guesses = slices.Repeat([]float32{1}, len(pool)), slices.Repeat([]int{-1}, len(pool))
 	if !s.semantic || !s.sortable() {
 		return uncertainty, guesses, nil
 	}
-	h, err := s.fit(ctx, func(int) bool { return true })
+	h, err := s.fit(ctx, subset.All(len(s.images)))
 	if err != nil {
 		return nil, nil, err
 	}
-	place := make(map[int]int, len(pool))
-	for at, i := range pool {
-		place[i] = at
-	}
-	return uncertainty, guesses, s.predict(ctx, h, pool, func(i int, logits []float32) {
-		best, second, sum := argmax(logits), 0.0, 0.0
-		for k, logit := range logits {
-			p := math.Exp(float64(logit - logits[best]))
-			sum += p
-			if k != best {
-				second = max(second, p)
-			}
-		}
-		margin := (1 - second) / sum
-		uncertainty[place[i]], guesses[place[i]] = float32((1-margin)*(1-margin)), best
+	h.Logits(s.vectors.Pick(pool), s.threads, func(at int, logits []float32) {
+		p := vector.Convert[float64](logits)
+		vector.Softmax(p)
+		best := vector.Argmax(p)
+		first := p[best]
+		p[best] = 0
+		doubt := 1 - (first - slices.Max(p))
+		uncertainty[at], guesses[at] = float32(doubt*doubt), best
 	})
+	return uncertainty, guesses, nil
 }
 
 // coverage is how close the images of a pool are to chosen or labelled ones.
@@ -106,19 +95,14 @@ func (c *coverage) gain(i int) (sum float64) {
 	return sum
 }
 
-// choose returns n images and what each has gained. Gains only fall, so only the largest of the old ones needs computing again (Minoux 1978).
+// choose returns n images and their gains. Gains never rise, so only the largest stale one has to be recomputed (Minoux 1978).
 func (c *coverage) choose(n int) (chosen []int, gains []float64) {
 	bounds := make([]float64, len(c.covered))
 	for i := range bounds {
 		bounds[i] = c.gain(i)
 	}
 	for len(chosen) < n {
-		best := 0
-		for i, bound := range bounds {
-			if bound > bounds[best] {
-				best = i
-			}
-		}
+		best := vector.Argmax(bounds)
 		if gain := c.gain(best); gain < bounds[best] {
 			bounds[best] = gain
 			continue

@@ -1,12 +1,16 @@
 package review
 
-import "math"
+import (
+	"math"
 
-// noise explains labels as true classes that were sometimes mistaken, in the manner of Dawid and Skene (1979):
+	"pupil/internal/kernel/vector"
+)
+
+// noise models labels as noisy observations of the true classes, following Dawid and Skene (1979):
 //
 //	P(label | image) = sum over k of P(k | image) P(label | k),   P(k | image) = softmax(a logit[k] + b log votes[k])
 //
-// Expectation maximisation fits a, b and the confusions P(label | k). So the head is trusted as far as it has earned it, and pairs of classes that
+// Expectation maximisation fits a, b and the confusions P(label | k). An inaccurate head thus gets little weight, and pairs of classes that
 // people often mix up need less evidence than others.
 type noise struct {
 	classes int
@@ -47,24 +51,23 @@ func (n *noise) confusion(class, label int) float64 {
 
 // explain returns the probabilities of an image's guesses, before and after its label is known.
 func (n *noise) explain(guesses []guess) (before, after [topClasses + 1]float64) {
-	top, sumBefore, sumAfter := math.Inf(-1), 0.0, 0.0
 	for k, g := range guesses {
 		e := g.evidence()
 		before[k] = n.weights[0]*e[0] + n.weights[1]*e[1]
-		top = max(top, before[k])
 	}
+	vector.Softmax(before[:len(guesses)])
+	sum := 0.0
 	for k, g := range guesses {
-		before[k] = math.Exp(before[k] - top)
 		after[k] = before[k] * n.confusion(g.class, guesses[0].class)
-		sumBefore, sumAfter = sumBefore+before[k], sumAfter+after[k]
+		sum += after[k]
 	}
 	for k := range guesses {
-		before[k], after[k] = before[k]/sumBefore, after[k]/sumAfter
+		after[k] /= sum
 	}
 	return before, after
 }
 
-// improve takes a step of expectation maximisation, for the weights one of Newton's method.
+// improve takes one step of expectation maximisation, with a Newton step for the weights.
 func (n *noise) improve(all [][]guess) {
 	mixed, sizes := make(map[[2]int]float64, len(n.mixed)), make([]float64, n.classes)
 	images, wrong := 0.0, 0.0

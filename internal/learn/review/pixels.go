@@ -5,34 +5,34 @@ import (
 	"math"
 
 	"pupil/augment"
+	"pupil/internal/data/duplicate"
+	"pupil/internal/kernel/vector"
 )
 
 const (
 	blurredBelow = 0.12 // sharpness
-	thumbSide    = 32
-	measuredSide = 192 // sharpness is judged at about the size at which networks see an image
+	measuredSide = 192  // sharpness is judged at about the size at which networks see an image
 )
 
-// Pixels are the little that a review needs of an image's pixels, all in grey.
+// Pixels summarises an image's grey pixels for a review.
 type Pixels struct {
-	thumb       [thumbSide * thumbSide]uint8 // the whole image, squeezed into a square
-	aspect      float32                      // width / height
-	side        int                          // the shorter one
-	dark, light uint8                        // the levels of all but a few of the darkest and lightest pixels
-	sharpness   float64                      // see [sharpness]
+	thumb       duplicate.Thumbnail
+	side        int     // the shorter one
+	dark, light uint8   // see [levels]
+	sharpness   float64 // see [sharpness]
 }
 
-// Measure decodes an image.
+// Measure decodes an image and summarises it.
 func Measure(data []byte) (*Pixels, error) {
 	m, err := augment.DecodeAtLeast(data, 1, measuredSide)
 	if err != nil {
 		return nil, err
 	}
-	p := &Pixels{aspect: float32(m.Width) / float32(m.Height), side: min(m.Width, m.Height)}
+	p := &Pixels{thumb: duplicate.Thumbnail{Aspect: float32(m.Width) / float32(m.Height)}, side: min(m.Width, m.Height)}
 	if factor := p.side / measuredSide; factor > 1 {
 		m = shrink(m, m.Width/factor, m.Height/factor)
 	}
-	copy(p.thumb[:], shrink(m, thumbSide, thumbSide).Pix)
+	copy(p.thumb.Pix[:], shrink(m, duplicate.Side, duplicate.Side).Pix)
 	p.dark, p.light = levels(m.Pix)
 	p.sharpness = sharpness(m)
 	return p, nil
@@ -100,29 +100,23 @@ func sharpness(m *augment.Image) float64 {
 	return least
 }
 
-// vector stands in for features: the image on the fine grid, whatever its brightness and contrast.
-func (p *Pixels) vector() []float32 {
-	v := make([]float32, fineGrid*fineGrid)
-	if p != nil {
-		newTable(p).sample(v, whole, fineGrid)
-		standardise(v)
-	}
-	return v
-}
-
 func (p *Pixels) blank() bool { return p.light-p.dark <= 8 }
 
-// poorQuality finds images that show little. What is usual in the collection is not a fault: the night sky is dark, and icons are small.
+// poorQuality finds blank, dark, faint, tiny and blurred images. The limits adapt to the collection, since night skies are dark and icons are small.
 func poorQuality(images []Picture) (found []Finding) {
-	var lights, contrasts, sharpnesses, sides []float64
-	for _, image := range images {
-		if p := image.Pixels; p != nil {
-			lights, contrasts = append(lights, float64(p.light)), append(contrasts, float64(p.light-p.dark))
-			sharpnesses, sides = append(sharpnesses, p.sharpness), append(sides, float64(p.side))
+	usual := func(measure func(*Pixels) float64) float64 {
+		values := make([]float64, 0, len(images))
+		for _, image := range images {
+			if image.Pixels != nil {
+				values = append(values, measure(image.Pixels))
+			}
 		}
+		return vector.Median(values)
 	}
-	dark, faint := min(40, median(lights)/4), min(24, median(contrasts)/5)
-	blurred, tiny := min(blurredBelow, 0.6*median(sharpnesses)), min(48, median(sides)/3)
+	dark := min(40, usual(func(p *Pixels) float64 { return float64(p.light) })/4)
+	faint := min(24, usual(func(p *Pixels) float64 { return float64(p.light - p.dark) })/5)
+	blurred := min(blurredBelow, 0.6*usual(func(p *Pixels) float64 { return p.sharpness }))
+	tiny := min(48, usual(func(p *Pixels) float64 { return float64(p.side) })/3)
 	for i, image := range images {
 		report := func(reason string, value, limit float64) {
 			found = append(found, Finding{Kind: Quality, Images: []int{i}, Suggested: -1, Score: 1 - value/limit/2, Reason: reason})
@@ -139,7 +133,7 @@ func poorQuality(images []Picture) (found []Finding) {
 			report("hardly any contrast", float64(p.light-p.dark), faint)
 		case float64(p.side) < tiny:
 			report(fmt.Sprintf("only %d pixels a side", p.side), float64(p.side), tiny)
-		case p.sharpness < blurred && p.side > 48: // in fewer pixels there are hardly edges
+		case p.sharpness < blurred && p.side > 48: // smaller images have too few edges to judge
 			report("blurred", p.sharpness, blurred)
 		}
 	}

@@ -1,11 +1,14 @@
 package review
 
-import "encoding/binary"
+import (
+	"encoding/binary"
+
+	"pupil/internal/data/duplicate"
+)
 
 // storedPixels is Pixels in a form that encoding/binary takes.
 type storedPixels struct {
-	Thumb       [thumbSide * thumbSide]uint8
-	Aspect      float32
+	Thumb       duplicate.Thumbnail
 	Side        int32
 	Dark, Light uint8
 	Sharpness   float64
@@ -13,16 +16,16 @@ type storedPixels struct {
 
 // AppendBinary implements [encoding.BinaryAppender].
 func (p *Pixels) AppendBinary(to []byte) ([]byte, error) {
-	return binary.Append(to, binary.LittleEndian, storedPixels{p.thumb, p.aspect, int32(p.side), p.dark, p.light, p.sharpness})
+	return binary.Append(to, binary.LittleEndian, storedPixels{p.thumb, int32(p.side), p.dark, p.light, p.sharpness})
 }
 
 // UnmarshalBinary implements [encoding.BinaryUnmarshaler].
 func (p *Pixels) UnmarshalBinary(data []byte) error {
 	var s storedPixels
 	_, err := binary.Decode(data, binary.LittleEndian, &s)
-	*p = Pixels{s.Thumb, s.Aspect, int(s.Side), s.Dark, s.Light, s.Sharpness}
+	*p = Pixels{s.Thumb, int(s.Side), s.Dark, s.Light, s.Sharpness}
 	return err
 }
 
 // Aspect is the image's width divided by its height.
-func (p *Pixels) Aspect() float32 { return p.aspect }
+func (p *Pixels) Aspect() float32 { return p.thumb.Aspect }

@@ -10,30 +10,33 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math"
 	"slices"
 	"time"
 )
 
-// Picture is what is known of an image besides its features.
+// Picture describes an image apart from its features.
 type Picture struct {
-	Name   string    // below its class, with slashes
+	Name   string    // slash-separated path within its class folder
 	Label  int       // -1: none
-	Test   bool      // its owner has set it aside for measuring
-	Sum    string    // the same for images with the same bytes; "": not known
+	Test   bool      // it belongs to the user's test set
+	Sum    string    // checksum of the file; "": not known
 	Taken  time.Time // zero: not known
 	Pixels *Pixels   // nil: not known
 }
 
 // Set is a collection of images.
 type Set struct {
-	Classes  int
-	Images   []Picture
-	Features []float32 // [images, width], which Run overwrites; nil: only pixels, names and times are used
-	Omitted  int       // images of the collection that are not here, if these are a random sample of it
+	Classes int
+	Images  []Picture
+	Omitted int // if Images is a random sample, the number of images outside it
+
+	// The features are one matrix [images, width] or a row for each image. Run neither changes nor copies them. If both are nil, it uses only
+	// pixels, names and times.
+	Features []float32
+	Rows     [][]float32
 }
 
-// Options say what Run does beyond the usual.
+// Options configure Run.
 type Options struct {
 	Next    int // unlabelled images to choose for labelling, up to MaxNext
 	Threads int // 0: one
@@ -60,7 +63,7 @@ type Finding struct {
 	Kind      Kind
 	Images    []int   // ascending
 	Suggested int     // the likeliest class, for Label and Next; -1: none
-	Score     float64 // 0 to 1, higher is surer
+	Score     float64 // 0 to 1, higher is more confident
 	Reason    string  // a few words
 }
 
@@ -71,11 +74,15 @@ type Report struct {
 	Traits   []Trait
 	Accuracy *Accuracy // nil without features, or with too few labels
 
-	// Groups are the images that belong on one side of a split: duplicates and series, but no series that is nearly all of its class.
+	// Groups lists the duplicates and series that a split must keep together. It omits a series that makes up nearly all of its class.
 	Groups   [][]int
-	InSeries bool // so many images are in series that a random split flatters
-	Leaked   int  // Test images with a duplicate, or an image of their series, among the others
+	InSeries bool // so many images are in series that a random split overestimates accuracy
+	Leaked   int  // test images that share a duplicate or a series with other images
+}
 
+// reviewer is a report in progress. The finished Report does not keep the features alive.
+type reviewer struct {
+	*Report
 	space *space
 }
 
@@ -89,11 +96,11 @@ func Run(ctx context.Context, set Set, o Options) (*Report, error) {
 	if err := set.validate(o); err != nil {
 		return nil, err
 	}
-	s := newSpace(set, max(1, o.Threads))
-	if err := s.findNeighbours(ctx); err != nil {
+	s, err := newSpace(ctx, set, o.Threads)
+	if err != nil {
 		return nil, err
 	}
-	r := &Report{space: s}
+	r := reviewer{new(Report), s}
 	r.addFaults(poorQuality(set.Images))
 	copies, series, err := r.findGroups(ctx)
 	if err != nil {
@@ -114,11 +121,11 @@ func Run(ctx context.Context, set Set, o Options) (*Report, error) {
 	slices.SortStableFunc(r.Findings, func(a, b Finding) int {
 		return cmp.Or(slices.Index(kinds, a.Kind)-slices.Index(kinds, b.Kind), cmp.Compare(b.Score, a.Score))
 	})
-	return r, nil
+	return r.Report, nil
 }
 
-// unfit marks the images that are reported as outliers or for their quality. What else is odd about them follows from that.
-func (r *Report) unfit() []bool {
+// unfit marks the outliers and the images of poor quality, which are left out of further findings.
+func (r reviewer) unfit() []bool {
 	unfit := make([]bool, len(r.space.images))
 	for _, f := range r.Findings {
 		if f.Kind == Quality || f.Kind == Outlier {
@@ -134,8 +141,10 @@ func (s Set) validate(o Options) error {
 		return errors.New("there are no images to review")
 	case s.Features != nil && (len(s.Features) == 0 || len(s.Features)%len(s.Images) != 0):
 		return fmt.Errorf("%d values do not match the features of %d images", len(s.Features), len(s.Images))
-	case slices.ContainsFunc(s.Features, func(v float32) bool { return !(math.Abs(float64(v)) < 1e15) }):
-		return errors.New("the features contain huge values or NaN")
+	case s.Rows != nil && len(s.Rows) != len(s.Images):
+		return fmt.Errorf("%d rows of features do not match %d images", len(s.Rows), len(s.Images))
+	case slices.ContainsFunc(s.Rows, func(row []float32) bool { return len(row) == 0 || len(row) != len(s.Rows[0]) }):
+		return errors.New("the rows of features are empty or differ in width")
 	case o.Next < 0 || o.Next > MaxNext:
 		return fmt.Errorf("cannot suggest %d images to label next; the number must be 0 to %d", o.Next, MaxNext)
 	}

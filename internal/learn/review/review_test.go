@@ -46,7 +46,6 @@ func clouds(classes, each int) review.Set {
 
 func run(t *testing.T, s review.Set, o review.Options) *review.Report {
 	t.Helper()
-	s.Features = slices.Clone(s.Features)
 	r, err := review.Run(t.Context(), s, o)
 	if err != nil {
 		t.Fatal(err)
@@ -68,6 +67,18 @@ func TestNothingWrong(t *testing.T) {
 	r := run(t, clouds(4, 40), review.Options{})
 	if a := r.Accuracy; len(r.Findings) > 0 || len(r.Twins) > 0 || r.InSeries || a.Images != 160 || a.Alike < 0.97 || a.Scenes != a.Alike {
 		t.Errorf("%+v, %+v", r, a)
+	}
+}
+
+func TestFeaturesAreOnlyRead(t *testing.T) {
+	s := clouds(4, 40)
+	s.Images[5].Label = 0
+	byRows := review.Set{Classes: s.Classes, Images: s.Images, Rows: slices.Collect(slices.Chunk(s.Features, width))}
+	if a, b := run(t, s, review.Options{}), run(t, byRows, review.Options{}); !reflect.DeepEqual(a, b) {
+		t.Errorf("a matrix gives %+v, rows give %+v", a, b)
+	}
+	if !slices.Equal(s.Features, clouds(4, 40).Features) {
+		t.Error("the features have changed")
 	}
 }
 
@@ -225,6 +236,8 @@ func TestRefusals(t *testing.T) {
 		"no images":       func(s *review.Set, _ *review.Options) { s.Images = nil },
 		"a value missing": func(s *review.Set, _ *review.Options) { s.Features = s.Features[1:] },
 		"NaN":             func(s *review.Set, _ *review.Options) { s.Features[3] = float32(math.NaN()) },
+		"a row missing":   func(s *review.Set, _ *review.Options) { s.Rows = [][]float32{{1}} },
+		"a short row":     func(s *review.Set, _ *review.Options) { s.Rows = slices.Collect(slices.Chunk(s.Features[1:], width)) },
 		"a label":         func(s *review.Set, _ *review.Options) { s.Images[0].Label = 2 },
 		"too many next":   func(_ *review.Set, o *review.Options) { o.Next = review.MaxNext + 1 },
 	} {

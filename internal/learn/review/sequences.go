@@ -6,25 +6,29 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"pupil/internal/base/subset"
+	"pupil/internal/kernel/vector"
 )
 
-// Names and times only suggest a series: IMG_0041 follows IMG_0040 whatever they show. So they lower the similarity that is asked for. Distances
+// Names and times only suggest a series: IMG_0041 follows IMG_0040 whatever they show. So they lower the required similarity. Distances
 // (1 - cosine) are given as shares of the mean distance within the class.
 const (
 	numberedApart = 0.3 // neighbours by name, with no other sign of a series
 	clipApart     = 0.6 // most neighbours of a clip
-	burstApart    = 0.8 // images taken within a burst's time
-	sessionApart  = 0.4 // and within a session's
+	burstApart    = 0.8 // images taken within a burst
+	sessionApart  = 0.4 // images taken within a session
 
 	burst   = 2 * time.Second
 	session = time.Minute
 )
 
-// sequences links the images that follow each other by name or time, and look it.
+// sequences links similar images that are consecutive by name or time.
 func (s *space) sequences() (links []link) {
-	for _, members := range s.byClass() {
-		mean := s.mean(members)
-		usual := (1 - dot(mean, mean)) * float32(len(members)) / float32(max(1, len(members)-1))
+	unlabelled := subset.Where(len(s.images), func(i int) bool { return s.images[i].Label < 0 })
+	for _, members := range append(slices.Clip(s.members), unlabelled) {
+		mean := s.vectors.Pick(members).Mean()
+		usual := (1 - vector.Dot32(mean, mean)) * float32(len(members)) / float32(max(1, len(members)-1))
 		within := func(l link, share float32) bool { return 1-l.strength <= share*usual }
 		for _, run := range s.runs(members) {
 			links = append(links, s.linkRun(run, len(members), within)...)
@@ -42,13 +46,21 @@ func (s *space) sequences() (links []link) {
 
 // chain links each image with the next.
 func (s *space) chain(images []int, reason string) (links []link) {
-	for i := 1; i < len(images); i++ {
-		links = append(links, link{images[i-1], images[i], s.cosine(images[i-1], images[i]), reason})
+	if len(images) < 2 {
+		return nil
+	}
+	links = make([]link, 0, len(images)-1)
+	previous := make([]float32, s.vectors.Width)
+	for i, row := range s.vectors.Pick(images).All {
+		if i > 0 {
+			links = append(links, link{images[i-1], images[i], vector.Dot32(previous, row), reason})
+		}
+		copy(previous, row)
 	}
 	return links
 }
 
-// linkRun links a run whole if it is one clip among others of its class, and else its neighbours that are alike.
+// linkRun links a whole run if it is one of several clips in its class. Otherwise it links only the consecutive images that are similar.
 func (s *space) linkRun(run []int, class int, within func(link, float32) bool) []link {
 	all := s.chain(run, "alike, and named alike")
 	alike := slices.DeleteFunc(slices.Clone(all), func(l link) bool { return !within(l, clipApart) })
@@ -63,7 +75,7 @@ func (s *space) linkRun(run []int, class int, within func(link, float32) bool) [
 	return nil
 }
 
-// runs lists the images whose names differ only in their last number, and those of each subfolder, in the order of that number.
+// runs groups images by subfolder, and by names that differ only in their last number. Each run is sorted by that number.
 func (s *space) runs(members []int) (runs [][]int) {
 	place, numbers := map[string]int{}, make(map[int]string, len(members))
 	add := func(key string, i int) {

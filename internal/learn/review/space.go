@@ -2,162 +2,64 @@ package review
 
 import (
 	"context"
-	"math"
+	"errors"
 	"slices"
-	"sync/atomic"
 
-	"golang.org/x/sync/errgroup"
-
-	"pupil/internal/kernel"
+	"pupil/internal/base/subset"
+	"pupil/internal/data/duplicate"
+	"pupil/internal/kernel/vector"
+	"pupil/internal/learn/neighbour"
 )
 
-// space holds the images as unit vectors from their mean. Cosines of raw features are near 1 wherever all images share a background;
-// centred ones mean about the same in every collection.
+// neighbours is the number of nearest images that are kept for each image.
+const neighbours = 16
+
+// space views the images as unit vectors from their mean.
 type space struct {
 	images   []Picture
 	classes  int
+	members  [][]int // the images of each class
 	omitted  int
 	threads  int
-	semantic bool // the vectors are a network's features, not pixels
+	semantic bool // the vectors come from a network, not from pixels
 
-	width      int
-	vectors    []float32 // [images, width]
-	lengths    []float32 // before they were scaled to 1
-	neighbours []nearest
+	vectors    vector.Rows
+	lengths    []float32 // distances from the mean
+	neighbours []neighbour.List
 }
 
-func newSpace(set Set, threads int) *space {
-	s := &space{images: set.Images, classes: set.Classes, omitted: max(0, set.Omitted), threads: threads, semantic: set.Features != nil, vectors: set.Features}
-	if !s.semantic {
-		s.vectors = make([]float32, 0, len(set.Images)*fineGrid*fineGrid)
-		for _, p := range set.Images {
-			s.vectors = append(s.vectors, p.Pixels.vector()...)
+func newSpace(ctx context.Context, set Set, threads int) (s *space, err error) {
+	s = &space{images: set.Images, classes: set.Classes, omitted: max(0, set.Omitted), threads: threads, semantic: set.Features != nil || set.Rows != nil}
+	s.members = subset.ByClass(s.labels(subset.All(len(s.images))), s.classes)
+	s.vectors, s.lengths = set.vectors().Directions()
+	if slices.ContainsFunc(s.lengths, func(length float32) bool { return !(length < 1e15) }) {
+		return nil, errors.New("the features contain huge values or NaN")
+	}
+	s.neighbours, err = neighbour.Graph(ctx, s.vectors, neighbours, threads)
+	return s, err
+}
+
+// vectors returns the features, or coarse pixels if there are none.
+func (s Set) vectors() vector.Rows {
+	switch {
+	case s.Rows != nil:
+		return vector.List(s.Rows)
+	case s.Features != nil:
+		return vector.Flat(s.Features, len(s.Features)/len(s.Images))
+	}
+	grids := make([]duplicate.Grid, len(s.Images))
+	for i, image := range s.Images {
+		if image.Pixels != nil {
+			grids[i] = image.Pixels.thumb.Grid()
 		}
 	}
-	s.width = len(s.vectors) / len(s.images)
-	mean := s.mean(upTo(len(s.images)))
-	for row := range slices.Chunk(s.vectors, s.width) {
-		for j, m := range mean {
-			row[j] -= m
-		}
-		s.lengths = append(s.lengths, normalise(row))
-	}
-	return s
+	return vector.Rows{Len: len(grids), Width: len(grids[0]), Read: func(to []float32, i int) { copy(to, grids[i][:]) }}
 }
 
-func (s *space) row(i int) []float32 { return s.vectors[i*s.width:][:s.width] }
-
-// rows appends the vectors of some images to a matrix.
-func (s *space) rows(to []float32, images []int) []float32 {
-	to = slices.Grow(to, len(images)*s.width)
-	for _, i := range images {
-		to = append(to, s.row(i)...)
+func (s *space) labels(images []int) []int {
+	labels := make([]int, len(images))
+	for at, i := range images {
+		labels[at] = s.images[i].Label
 	}
-	return to
-}
-
-func (s *space) mean(images []int) []float32 {
-	sum, mean := make([]float64, s.width), make([]float32, s.width)
-	for _, i := range images {
-		for j, v := range s.row(i) {
-			sum[j] += float64(v)
-		}
-	}
-	for j, v := range sum {
-		mean[j] = float32(v / float64(max(1, len(images))))
-	}
-	return mean
-}
-
-func (s *space) cosine(a, b int) float32 { return dot(s.row(a), s.row(b)) }
-
-// products returns the products [a's rows, b's rows] of the rows of two matrices, in room if that is large enough.
-func (s *space) products(room, a, b []float32, ws *kernel.Workspace) []float32 {
-	m, n := len(a)/s.width, len(b)/s.width
-	room = slices.Grow(room[:0], m*n)[:m*n]
-	kernel.Gemm(false, true, m, n, s.width, a, s.width, b, s.width, false, room, n, ws)
-	return room
-}
-
-// byClass lists the images of each class, and last those without a label.
-func (s *space) byClass() [][]int {
-	members := make([][]int, s.classes+1)
-	for i, p := range s.images {
-		members[s.class(p)] = append(members[s.class(p)], i)
-	}
-	return members
-}
-
-// class is an image's index in byClass.
-func (s *space) class(p Picture) int {
-	if p.Label < 0 {
-		return s.classes
-	}
-	return p.Label
-}
-
-// scratch is the memory of one thread.
-type scratch struct {
-	kernel.Workspace
-	rows, products []float32
-}
-
-// parallel calls work for each number below n, on the space's threads.
-func (s *space) parallel(ctx context.Context, n int, work func(i int, mine *scratch)) error {
-	var group errgroup.Group
-	var taken atomic.Int64
-	for range min(s.threads, n) {
-		group.Go(func() error {
-			mine := new(scratch)
-			for i := int(taken.Add(1)) - 1; i < n && ctx.Err() == nil; i = int(taken.Add(1)) - 1 {
-				work(i, mine)
-			}
-			return ctx.Err()
-		})
-	}
-	return group.Wait()
-}
-
-func dot(a, b []float32) (sum float32) {
-	b = b[:len(a)]
-	for j, v := range a {
-		sum += v * b[j]
-	}
-	return sum
-}
-
-// normalise scales a vector to length 1, unless it is zero, and returns the length that it had.
-func normalise(v []float32) float32 {
-	length := float32(math.Sqrt(float64(dot(v, v))))
-	if length > 1e-15 {
-		for j := range v {
-			v[j] /= length
-		}
-	}
-	return length
-}
-
-// upTo lists the numbers below n.
-func upTo(n int) []int {
-	all := make([]int, n)
-	for i := range all {
-		all[i] = i
-	}
-	return all
-}
-
-// spread picks up to n elements at equal distances.
-func spread(all []int, n int) []int {
-	some := make([]int, min(len(all), n))
-	for i := range some {
-		some[i] = all[i*len(all)/len(some)]
-	}
-	return some
-}
-
-func median(values []float64) float64 {
-	if len(values) == 0 {
-		return 0
-	}
-	return slices.Sorted(slices.Values(values))[len(values)/2]
+	return labels
 }

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"math"
 	"slices"
+
+	"pupil/internal/base/subset"
 )
 
 // Twins are two classes that the features cannot distinguish: probably one class under two names.
@@ -15,8 +17,8 @@ type Twins struct {
 // findTwins tests each class against the one that its images most often resemble.
 func findTwins(guesses [][]guess, members [][]int) (found []Twins) {
 	const (
-		chance = 0.65 // area under the ROC curve that counts as none
-		apart  = 0.8  // and one that it must be below with 95% confidence
+		chance = 0.65 // twins have an area under the ROC curve below this
+		apart  = 0.8  // and below this with 95% confidence
 	)
 	tested := map[[2]int]bool{}
 	for class, own := range members {
@@ -42,7 +44,7 @@ func findTwins(guesses [][]guess, members [][]int) (found []Twins) {
 	return found
 }
 
-// leads are how far the logit of each image's label is above that of another class, ascending.
+// leads returns the margins of the images' own logits over another class's, in ascending order.
 func leads(guesses [][]guess, images []int, other int) (leads []float64) {
 	for _, i := range images {
 		if at := slices.IndexFunc(guesses[i], func(g guess) bool { return g.class == other }); at >= 0 {
@@ -55,9 +57,9 @@ func leads(guesses [][]guess, images []int, other int) (leads []float64) {
 	return leads
 }
 
-// separation is the area under the ROC curve of two classes, from their leads over each other, and its standard deviation by chance (Mann and Whitney).
+// separation returns the area under the ROC curve of two classes, given their leads over each other, and its standard deviation under chance (Mann-Whitney).
 func separation(a, b []float64) (area, deviation float64) {
-	if min(len(a), len(b)) < 10 { // a head on so few cannot distinguish similar classes either
+	if min(len(a), len(b)) < 10 { // with so few images, merely similar classes would look like twins
 		return 1, 0
 	}
 	pairs := float64(len(a)) * float64(len(b))
@@ -68,11 +70,11 @@ func separation(a, b []float64) (area, deviation float64) {
 	return area, math.Sqrt(float64(len(a)+len(b)+1) / (12 * pairs))
 }
 
-// mergeTwins makes one guess of those for classes that are the same, so that neither label counts as wrong.
-func mergeTwins(guesses []guess, same partition) []guess {
+// mergeTwins merges the guesses for twin classes, so that neither label counts as wrong.
+func mergeTwins(guesses []guess, same subset.Partition) []guess {
 	merged := guesses[:0]
 	for _, g := range guesses {
-		if at := slices.IndexFunc(merged, func(m guess) bool { return same.root(m.class) == same.root(g.class) }); at >= 0 {
+		if at := slices.IndexFunc(merged, func(m guess) bool { return same.Root(m.class) == same.Root(g.class) }); at >= 0 {
 			merged[at].logit, merged[at].votes = max(merged[at].logit, g.logit), merged[at].votes+g.votes
 		} else {
 			merged = append(merged, g)

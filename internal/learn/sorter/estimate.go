@@ -5,97 +5,86 @@ import (
 	"math"
 	"slices"
 
+	"pupil/internal/base/subset"
+	"pupil/internal/kernel/vector"
 	"pupil/internal/learn/fewshot"
 )
 
 // Estimate is the share of a collection that a head on its features classifies correctly.
 type Estimate struct {
 	Accuracy float64 `json:"accuracy"`
-	Labels   int     `json:"labels"` // that it was cross-validated on
+	Labels   int     `json:"labels"` // number of labels in the cross-validation
 }
 
 const (
 	folds       = 4
 	leastLabels = 8
-	probes      = 500 // unlabelled images that stand for all
+	probes      = 500 // size of the sample of unlabelled images
 )
-
-// held is a labelled image with the logits of a head that has not seen it.
-type held struct {
-	label  int
-	logits []float32
-}
 
 // Estimate returns nil while there are too few labels.
 //
 // People do not label at random: they take the typical images, or the doubtful ones. Cross-validation on those alone would be far off. So it only
 // calibrates the head's probabilities, and an unlabelled image counts as right with the calibrated probability of the head's answer.
 func (s Set) Estimate(ctx context.Context) (*Estimate, error) {
-	if s, _ = s.labelled(); s.Classes < 2 || s.Classes > MaxClasses {
+	s, _ = s.labelled()
+	if s.Classes < 2 || s.Classes > MaxClasses {
 		return nil, nil
 	}
-	unlabelled := slices.DeleteFunc(upTo(len(s.Labels)), func(i int) bool { return s.Labels[i] >= 0 })
-	var tried []held
-	var probed [][]float32
-	for fold := range folds {
-		in, out := s.split(fold)
-		head, err := fewshot.Fit(ctx, s.problem(in))
+	unlabelled := subset.Where(len(s.Labels), func(i int) bool { return s.Labels[i] < 0 })
+	sample, assigned := s.assignFolds()
+	var tried, probed [][]float32 // logits of held-out and of unlabelled images
+	right := 0.0
+	for train, held := range subset.Folds(assigned) {
+		head, err := fewshot.Train(ctx, s.problem(subset.Pick(sample, train)))
 		if err != nil {
 			return nil, err
 		}
-		for at, logits := range s.logits(head, out) {
-			tried = append(tried, held{s.Labels[out[at]], logits})
-		}
-		probed = append(probed, s.logits(head, spread(unlabelled, probes))...)
+		head.Logits(s.rows(sample).Pick(held), 1, func(at int, logits []float32) {
+			tried = append(tried, slices.Clone(logits))
+			if vector.Argmax(logits) == s.Labels[sample[held[at]]] {
+				right++
+			}
+		})
+		head.Logits(s.rows(subset.Spread(unlabelled, probes)), 1, func(_ int, logits []float32) { probed = append(probed, slices.Clone(logits)) })
 	}
 	if len(tried) < leastLabels {
 		return nil, nil
 	}
-	var right, expected float64
-	for _, h := range tried {
-		if argmax(h.logits) == h.label {
-			right += 1 / float64(len(tried))
-		}
-	}
-	factor := calibrate(tried)
-	for _, logits := range probed {
-		expected += slices.Max(softmax(logits, factor)) / float64(len(probed))
-	}
+	accuracy := right / float64(len(tried))
+	expected := meanConfidence(probed, calibrate(tried, accuracy))
 	open := float64(len(unlabelled)) / float64(len(s.Labels))
-	return &Estimate{open*expected + (1-open)*right, len(tried)}, nil
+	return &Estimate{open*expected + (1-open)*accuracy, len(tried)}, nil
 }
 
-// split deals a sample of each class's labels out to the folds. A class's only label is never held out.
-func (s Set) split(fold int) (in, out []int) {
-	for class, members := range s.byClass() {
-		for at, i := range spread(members, max(folds, s.sampleSize()/s.Classes/2)) {
-			if len(members) > 1 && (at+class)%folds == fold {
-				out = append(out, i)
-			} else {
-				in = append(in, i)
+// assignFolds samples the labelled images of each class and assigns them to the folds in turn. A class's only image is never held out.
+func (s Set) assignFolds() (sample, assigned []int) {
+	for class, members := range subset.ByClass(s.Labels, s.Classes) {
+		for at, i := range subset.Spread(members, max(folds, s.sampleSize()/s.Classes/2)) {
+			fold := (at + class) % folds
+			if len(members) == 1 {
+				fold = subset.Never
 			}
+			sample, assigned = append(sample, i), append(assigned, fold)
 		}
 	}
-	return in, out
+	return sample, assigned
 }
 
-// calibrate finds the inverse temperature at which the head is as sure as it is right (Guo et al. 2017). One more mistake is assumed, as by Laplace's
-// rule: a few answers that are all right prove little.
-func calibrate(tried []held) float64 {
-	right := 0.0
-	for _, h := range tried {
-		if argmax(h.logits) == h.label {
-			right++
-		}
+func meanConfidence(logits [][]float32, factor float64) (mean float64) {
+	for _, row := range logits {
+		mean += confidence(row, factor) / float64(len(logits))
 	}
-	target := right * (1 - 1/float64(len(tried)+2))
+	return mean
+}
+
+// calibrate finds the inverse temperature at which the mean confidence equals the accuracy (Guo et al. 2017). Like Laplace's rule it assumes one extra
+// mistake, because a few correct answers prove little.
+func calibrate(logits [][]float32, accuracy float64) float64 {
+	target := accuracy * (1 - 1/float64(len(logits)+2))
 	low, high := 0.05, 20.0
 	for range 12 {
-		middle, confidence := math.Sqrt(low*high), 0.0
-		for _, h := range tried {
-			confidence += slices.Max(softmax(h.logits, middle))
-		}
-		if confidence < target {
+		if middle := math.Sqrt(low * high); meanConfidence(logits, middle) < target {
 			low = middle
 		} else {
 			high = middle

@@ -6,10 +6,10 @@ package sorter
 
 import (
 	"context"
-	"math"
 	"slices"
 
-	"pupil/internal/kernel"
+	"pupil/internal/base/subset"
+	"pupil/internal/kernel/vector"
 	"pupil/internal/learn/fewshot"
 )
 
@@ -18,7 +18,7 @@ type Set struct {
 	Classes  int
 	Features [][]float32
 	Labels   []int       // -1: none
-	Words    [][]float64 // logits of the classes by their names. nil, or nil for an image: not known
+	Words    [][]float64 // zero-shot logits from the class names; nil if unknown, for one image or for all
 	Threads  int
 }
 
@@ -28,15 +28,15 @@ type Guess struct {
 	Probability float32
 }
 
-// MaxClasses is the most that get guesses: the time of a fit grows with their square.
+// MaxClasses limits the classes for guessing, since the time of a fit grows with the square of their number.
 const MaxClasses = 300
 
 const (
-	cells      = 16_000 // images times classes in a fit, of the labelled and of the unlabelled ones
+	cells      = 16_000 // limit on images times classes in a sample
 	leastWords = 16     // images that words must have scored before they count
 )
 
-// sampleSize bounds the labelled images of a fit, and the unlabelled ones.
+// sampleSize limits the labelled images of a fit, and separately the unlabelled ones.
 func (s Set) sampleSize() int { return max(cells/s.Classes, 4*s.Classes) }
 
 // Guess returns a guess for each image, or nil unless labels or words describe 2 to MaxClasses classes.
@@ -78,14 +78,14 @@ func (s Set) guess(ctx context.Context, words bool) ([]Guess, error) {
 	guesses := make([]Guess, len(s.Labels))
 	for at, i := range fitted {
 		answer := head.Answers[at*s.Classes:][:s.Classes]
-		guesses[i] = (Guess{argmax(answer), slices.Max(answer)})
+		guesses[i] = Guess{vector.Argmax(answer), slices.Max(answer)}
 		if head.Strays[at] {
 			guesses[i] = Guess{Class: -1}
 		}
 	}
-	for at, logits := range s.logits(head, rest) {
-		guesses[rest[at]] = Guess{argmax(logits), float32(slices.Max(softmax(logits, 1)))}
-	}
+	head.Logits(s.rows(rest), s.Threads, func(at int, logits []float32) {
+		guesses[rest[at]] = Guess{vector.Argmax(logits), float32(confidence(logits, 1))}
+	})
 	return guesses, nil
 }
 
@@ -99,11 +99,11 @@ func (s Set) hasWords() bool {
 	return scored > 0 && scored >= min(leastWords, len(s.Labels))
 }
 
-// labelled returns the set with only the classes that have labels, and the numbers that these had before.
+// labelled drops the classes without labels. It also returns the original indices of the remaining classes.
 func (s Set) labelled() (Set, []int) {
 	var classes []int
 	labels := slices.Repeat([]int{-1}, len(s.Labels))
-	for class, members := range s.byClass() {
+	for class, members := range subset.ByClass(s.Labels, s.Classes) {
 		for _, i := range members {
 			labels[i] = len(classes)
 		}
@@ -115,22 +115,11 @@ func (s Set) labelled() (Set, []int) {
 	return s, classes
 }
 
-// byClass lists the labelled images of each class.
-func (s Set) byClass() [][]int {
-	members := make([][]int, s.Classes)
-	for i, label := range s.Labels {
-		if label >= 0 {
-			members[label] = append(members[label], i)
-		}
-	}
-	return members
-}
+func (s Set) rows(images []int) vector.Rows { return vector.List(s.Features).Pick(images) }
 
 func (s Set) problem(images []int) fewshot.Problem {
-	p := fewshot.Problem{Width: len(s.Features[0]), Classes: s.Classes, Features: matrix(s.Features, images), Sample: s.sampleSize(), Threads: s.Threads}
-	for _, i := range images {
-		p.Labels = append(p.Labels, s.Labels[i])
-	}
+	p := fewshot.From(s.rows(images), subset.Pick(s.Labels, images), s.Classes, s.Threads)
+	p.Sample = s.sampleSize()
 	return p
 }
 
@@ -140,71 +129,17 @@ func (s Set) addWords(p *fewshot.Problem, images []int) {
 		if logits == nil { // a labelled image, whose hints do not count
 			logits = make([]float64, s.Classes)
 		}
-		p.Hints, p.Likeness = append(p.Hints, softmax(logits, 1)...), append(p.Likeness, float32(slices.Max(logits)))
+		p.Hints, p.Likeness = append(p.Hints, logits...), append(p.Likeness, float32(slices.Max(logits)))
+		vector.Softmax(p.Hints[len(p.Hints)-s.Classes:])
 	}
 }
 
-// logits has a row for each of some images.
-func (s Set) logits(head *fewshot.Head, images []int) [][]float32 {
-	rows := products(s.Features, images, head.Weights)
-	for _, row := range rows {
-		for k, bias := range head.Bias {
-			row[k] += bias
-		}
-	}
-	return rows
-}
-
-// matrix copies some rows into one slice.
-func matrix(rows [][]float32, some []int) []float32 {
-	all := make([]float32, 0, len(some)*len(rows[0]))
-	for _, i := range some {
-		all = append(all, rows[i]...)
-	}
-	return all
-}
-
-// products returns, for each of some rows, its dot products with the rows of a matrix.
-func products(rows [][]float32, some []int, with []float32) (out [][]float32) {
-	var ws kernel.Workspace
-	for block := range slices.Chunk(some, 256) {
-		width := len(rows[0])
-		n := len(with) / width
-		result := make([]float32, len(block)*n)
-		kernel.Gemm(false, true, len(block), n, width, matrix(rows, block), width, with, width, false, result, n, &ws)
-		out = slices.AppendSeq(out, slices.Chunk(result, n))
-	}
-	return out
-}
-
-func argmax(v []float32) int { return slices.Index(v, slices.Max(v)) }
-
-// softmax returns the probabilities of logits that are multiplied by a factor.
-func softmax[T float32 | float64](logits []T, factor float64) []float64 {
-	p, top, sum := make([]float64, len(logits)), slices.Max(logits), 0.0
+// confidence returns the largest probability after multiplying the logits by factor.
+func confidence(logits []float32, factor float64) float64 {
+	p := make([]float64, len(logits))
 	for k, v := range logits {
-		p[k] = math.Exp(factor * float64(v-top))
-		sum += p[k]
+		p[k] = factor * float64(v)
 	}
-	for k := range p {
-		p[k] /= sum
-	}
-	return p
-}
-
-// spread picks up to n elements at equal distances.
-func spread(all []int, n int) []int {
-	some := make([]int, min(len(all), n))
-	for i := range some {
-		some[i] = all[i*len(all)/len(some)]
-	}
-	return some
-}
-
-func upTo(n int) []int {
-	all := make([]int, n)
-	for i := range all {
-		all[i] = i
-	}
-	return all
+	vector.Softmax(p)
+	return slices.Max(p)
 }

@@ -9,19 +9,19 @@ import (
 	"pupil/storage/safetensors"
 )
 
-// A detector is a tensor and an entry of the metadata, in a file that may hold more.
+// A detector is stored as one tensor and one metadata entry, so it can share a file.
 const (
 	basisTensor = "novelty.basis"
 	limitKey    = "novelty.limit"
 )
 
-// Put adds the detector to a file that has metadata.
+// Put adds the detector to a file, whose Metadata must not be nil.
 func (d *Detector) Put(f *safetensors.File) {
 	f.Metadata[limitKey] = strconv.FormatFloat(d.Limit, 'g', -1, 64)
 	f.Tensors = append(f.Tensors, safetensors.FromFloat32(basisTensor, []int{d.Width, d.Rank()}, d.Basis))
 }
 
-// Get reads a file's detector for features of a width; nil: it has none.
+// Get reads a file's detector and checks its width. It returns nil if the file has none.
 func Get(f *safetensors.File, width int) (*Detector, error) {
 	basis, ok := f.Lookup(basisTensor)
 	if !ok {

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"pupil/internal/base/random"
+	"pupil/internal/base/subset"
 	"pupil/internal/kernel"
 )
 
@@ -15,23 +16,23 @@ const (
 )
 
 const (
-	passing     = 0.95 // share of the known kind that scores at most 1
-	manyHeldOut = 100  // images that choose the limit by themselves
+	passing     = 0.95 // share of in-distribution images that score at most 1
+	manyHeldOut = 100  // held-out images that make cross-validation unnecessary
 	mostRank    = 128
-	enough      = 0.99 // share of the features' energy from which on the subspace gets no more directions
+	enough      = 0.99 // share of the features' energy at which the subspace stops growing
 	rounding    = 1e-4 // share of that energy below which a residual may be a runtime's rounding
 	iterations  = 4
 )
 
-// Fit finds the subspace of known images' features [images, width], and the limit by held-out ones of the same kind. Where these are few or none,
-// cross-validation of the known ones sets the least limit. It returns nil if the images are too few, or all the same.
+// Fit finds the subspace of the known features [images, width], and sets the limit from held-out images of the same kind. With few held-out images,
+// cross-validation on the known ones gives a lower bound for the limit. Fit returns nil if the images are too few or all the same.
 func Fit(known, heldOut []float32, width int) *Detector {
 	n := len(known) / width
 	if n < LeastImages {
 		return nil
 	}
 	var rows [][]float32
-	for _, i := range random.New(random.PurposeNovelty).Perm(n)[:min(n, MostImages)] { // classes may come in turn, and a fold must not be a class
+	for _, i := range random.New(random.PurposeNovelty).Perm(n)[:min(n, MostImages)] { // shuffled, so that no fold coincides with a class
 		rows = append(rows, known[i*width:][:width])
 	}
 	d := subspace(rows, width)
@@ -52,7 +53,7 @@ func Fit(known, heldOut []float32, width int) *Detector {
 	return d
 }
 
-// quantile is the score that the share passing of further images stay within, on average. It is 0 without scores.
+// quantile returns the score that new images stay within with the probability passing. It returns 0 without scores.
 func quantile(scores []float64) float64 {
 	if len(scores) == 0 {
 		return 0
@@ -65,26 +66,22 @@ func quantile(scores []float64) float64 {
 func outOfFold(rows [][]float32, width int) (scores []float64) {
 	folds := 10
 	if len(rows) > 500 {
-		folds = 4 // a subspace of so many changes little with more
+		folds = 4 // with this many rows, more folds change little
 	}
-	for fold := range folds {
-		var in [][]float32
-		var out []float32
-		for i, row := range rows {
-			if i%folds == fold {
-				out = append(out, row...)
-			} else {
-				in = append(in, row)
-			}
-		}
-		if d := subspace(in, width); d != nil {
-			scores = append(scores, d.Scores(out)...)
+	assigned := make([]int, len(rows))
+	for i := range assigned {
+		assigned[i] = i % folds
+	}
+	for train, held := range subset.Folds(assigned) {
+		if d := subspace(subset.Pick(rows, train), width); d != nil {
+			scores = append(scores, d.Scores(slices.Concat(subset.Pick(rows, held)...))...)
 		}
 	}
 	return scores
 }
 
-// subspace finds the main directions of rows that are scaled to length 1, by orthogonal iteration. Its limit is 1; nil: the rows have one direction at most.
+// subspace finds the principal directions of the normalised rows by orthogonal iteration. It returns a detector with the limit 1, or nil if the rows span fewer
+// than two directions.
 func subspace(rows [][]float32, width int) *Detector {
 	n := len(rows)
 	unit := make([]float32, 0, n*width)
@@ -116,7 +113,7 @@ func subspace(rows [][]float32, width int) *Detector {
 	return &Detector{Width: width, Basis: transpose(basis[:rank*width], width), Limit: 1}
 }
 
-// orthonormal is Gram-Schmidt on rows, twice over for float32's sake. It drops those that depend on earlier ones.
+// orthonormal applies Gram-Schmidt to the rows, twice to make up for rounding. It drops rows that depend on earlier ones.
 func orthonormal(rows []float32, width int) (basis []float32) {
 	products, along := make([]float32, len(rows)/width), make([]float32, width)
 	var ws kernel.Workspace
@@ -139,8 +136,8 @@ func orthonormal(rows []float32, width int) (basis []float32) {
 	return basis
 }
 
-// Shifted is the detector for features with the noise of shorter numbers, which adds to the residuals. It takes the features of the same images without
-// and with that noise, and raises the limit as much as the quantiles of their scores rise that are nearest to it.
+// Shifted adapts the detector to a quantised network, whose noise adds to the residuals. Given the same images' features with and without that noise, it raises
+// the limit by the mean rise of the scores near it.
 func (d *Detector) Shifted(exact, noisy []float32) *Detector {
 	before, after := d.Scores(exact), d.Scores(noisy)
 	if len(before) == 0 {

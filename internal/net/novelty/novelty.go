@@ -14,6 +14,7 @@ import (
 	"slices"
 
 	"pupil/internal/kernel"
+	"pupil/internal/kernel/vector"
 )
 
 // Detector scores features. It is immutable.
@@ -23,7 +24,7 @@ type Detector struct {
 	Limit float64
 }
 
-// The parts of the score that an exported file repeats: Epsilon is added to |x|², and the residual is multiplied by that to the Power.
+// Exported models compute the score too: they multiply the residual by (|x|² + Epsilon)^Power.
 const (
 	Power   = -0.75
 	Epsilon = 1e-12
@@ -32,10 +33,10 @@ const (
 // Rank is the dimension of the subspace.
 func (d *Detector) Rank() int { return len(d.Basis) / d.Width }
 
-// Directions are the basis as [Rank, Width].
+// Directions returns the basis as [Rank, Width].
 func (d *Detector) Directions() []float32 { return transpose(d.Basis, d.Rank()) }
 
-// transpose turns a matrix with so many columns.
+// transpose transposes a row-major matrix.
 func transpose(m []float32, columns int) []float32 {
 	out, rows := make([]float32, len(m)), len(m)/columns
 	for i, v := range m {
@@ -44,7 +45,7 @@ func transpose(m []float32, columns int) []float32 {
 	return out
 }
 
-// Score is above 1 for an image of something else.
+// Score is above 1 for an out-of-distribution image.
 func (d *Detector) Score(features []float32) float64 {
 	projected := make([]float32, d.Rank())
 	kernel.CombineRows(projected, d.Basis, features)
@@ -53,7 +54,7 @@ func (d *Detector) Score(features []float32) float64 {
 	return max(0, all-squares(projected)) / (length * math.Sqrt(length)) / d.Limit
 }
 
-// Scores are those of features [images, Width].
+// Scores returns the score of each row of features [images, Width].
 func (d *Detector) Scores(features []float32) (scores []float64) {
 	for row := range slices.Chunk(features, d.Width) {
 		scores = append(scores, d.Score(row))
@@ -61,9 +62,4 @@ func (d *Detector) Scores(features []float32) (scores []float64) {
 	return scores
 }
 
-func squares(v []float32) (sum float64) {
-	for _, x := range v {
-		sum += float64(x) * float64(x) // exact, so fusing changes nothing
-	}
-	return sum
-}
+func squares(v []float32) float64 { return vector.Dot(v, v) }

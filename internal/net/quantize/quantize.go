@@ -9,6 +9,7 @@ import (
 	"errors"
 	"math"
 
+	"pupil/internal/base/subset"
 	"pupil/internal/net/graph"
 	"pupil/internal/net/infer"
 )
@@ -31,7 +32,7 @@ func Int8(g *graph.Graph, c Config) (*graph.Graph, error) {
 	if len(c.Images) == 0 {
 		return nil, errors.New("there are no images to calibrate with")
 	}
-	c.Images = spread(c.Images, Images)
+	c.Images = subset.Spread(c.Images, Images)
 	seen := newRanges(g)
 	if err := c.observe(g, made(g), seen.add); err != nil {
 		return nil, err

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"sort"
 
+	"pupil/internal/base/subset"
 	"pupil/internal/net/graph"
 )
 
@@ -20,7 +21,7 @@ const (
 //
 // The first maps of MobileNetV3 need more than 8 bits, however they are scaled or clipped.
 func (c Config) spare(exact *graph.Graph, sparing func(n int) *graph.Graph) (*graph.Graph, error) {
-	c.Progress, c.Images = nil, spread(c.Images, trialImages)
+	c.Progress, c.Images = nil, subset.Spread(c.Images, trialImages)
 	want, err := c.outputs(exact)
 	if err != nil {
 		return nil, err
@@ -85,13 +86,4 @@ func distance(got, want []float32) float64 {
 		length += float64(v) * float64(v)
 	}
 	return math.Sqrt(off / length)
-}
-
-// spread is at most n images, from all over the list.
-func spread(images [][]byte, n int) (some [][]byte) {
-	n = min(n, len(images))
-	for i := range n {
-		some = append(some, images[i*len(images)/n])
-	}
-	return some
 }

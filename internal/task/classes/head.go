@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"pupil/internal/base/random/elementary"
+	"pupil/internal/kernel/vector"
 	"pupil/internal/learn/fewshot"
 	"pupil/internal/task"
 	"pupil/storage/dataset"
@@ -26,7 +27,7 @@ func (Task) FitHead(ctx context.Context, d *dataset.Dataset, images []int, p few
 	for i, image := range images {
 		row := fit.Answers[i*n:][:n]
 		copy(h.Answers[image*n:], row)
-		class := slices.Index(row, slices.Max(row))
+		class := vector.Argmax(row)
 		if fit.Strays[i] {
 			h.Strays = append(h.Strays, image)
 		} else if labels[image] < 0 && class >= 0 {

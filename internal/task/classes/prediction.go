@@ -4,11 +4,12 @@ import (
 	"cmp"
 	"fmt"
 	"io"
-	"math"
 	"slices"
 
 	"pupil/augment"
 	"pupil/augment/sheet"
+	"pupil/internal/base/subset"
+	"pupil/internal/kernel/vector"
 	"pupil/internal/task"
 )
 
@@ -27,34 +28,19 @@ type Prediction struct {
 
 // Predict returns a Prediction.
 func (Task) Predict(out task.Outputs, o task.Options) task.Prediction {
-	guesses := Top(out.Names, Softmax(out.Logits), o.Top)
+	vector.Softmax(out.Logits)
+	guesses := Top(out.Names, out.Logits, o.Top)
 	novel := out.Novelty != nil && o.MaxNovelty > 0 && *out.Novelty > o.MaxNovelty
 	return Prediction{Classes: guesses, None: novel || guesses[0].Probability < o.Threshold, Novelty: out.Novelty}
-}
-
-// Softmax turns logits into probabilities, in place.
-func Softmax(logits []float64) []float64 {
-	top, total := slices.Max(logits), 0.0
-	for i, v := range logits {
-		logits[i] = math.Exp(v - top)
-		total += logits[i]
-	}
-	for i := range logits {
-		logits[i] /= total
-	}
-	return logits
 }
 
 // Top lists the k most probable classes. Ties go to the earlier class.
 func Top(names []string, probabilities []float64, k int) []Guess {
 	if k == 1 && len(probabilities) > 0 { // sorting thousands of classes would take longer than the network
-		best := max(0, slices.Index(probabilities, slices.Max(probabilities))) // NaN has no index
+		best := vector.Argmax(probabilities)
 		return []Guess{{names[best], probabilities[best]}}
 	}
-	order := make([]int, len(probabilities))
-	for i := range order {
-		order[i] = i
-	}
+	order := subset.All(len(probabilities))
 	slices.SortStableFunc(order, func(a, b int) int { return cmp.Compare(probabilities[b], probabilities[a]) })
 	guesses := make([]Guess, min(k, len(order)))
 	for rank := range guesses {

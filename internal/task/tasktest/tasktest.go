@@ -14,6 +14,7 @@ import (
 
 	"pupil/augment"
 	"pupil/augment/sheet"
+	"pupil/internal/kernel/vector"
 	"pupil/internal/learn/fewshot"
 	"pupil/internal/net/graph"
 	"pupil/internal/task"
@@ -105,7 +106,8 @@ func (Position) Readout(logits int) *graph.Graph {
 
 // Predict computes the same as Readout.
 func (Position) Predict(out task.Outputs, _ task.Options) task.Prediction {
-	return prediction{0.25 + 0.5*classes.Softmax(out.Logits)[1]}
+	vector.Softmax(out.Logits)
+	return prediction{0.25 + 0.5*out.Logits[1]}
 }
 
 // Columns implements task.Predictor.

@@ -126,7 +126,7 @@ var dependencies = []struct {
 	{"github.com/getkin", nil},
 	{"google.golang.org/protobuf", []string{"internal/net/onnx", "internal/models/tokenizer"}},
 	{"gonum.org/v1/plot", []string{"worker/student/report"}},
-	{"gonum.org/v1/gonum", []string{"loss", "worker/student"}},
+	{"gonum.org/v1/gonum", []string{"loss", "internal/learn/logistic"}},
 	{"gorgonia.org", []string{"internal/net/train"}},
 	{"github.com/chewxy", []string{"internal/net/train"}},
 }

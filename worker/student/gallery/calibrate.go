@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"pupil/internal/base/random"
+	"pupil/internal/base/subset"
 	"pupil/worker/student"
 )
 
@@ -193,7 +194,7 @@ func (g *Gallery) compareStrangers(features []float32, names []string) {
 // changes the sample by one at most.
 func (g *Gallery) sample() []int {
 	if g.Len() <= calibrated {
-		return spread(g.Len(), calibrated)
+		return subset.All(g.Len())
 	}
 	type draw struct {
 		number uint64

@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"pupil/internal/kernel"
+	"pupil/internal/kernel/vector"
 )
 
 // nearest is the entry that has the largest cosine with a probe among those of its identity, or of others.
@@ -90,10 +91,10 @@ func (g *Gallery) compare(probes []probe, features []float32, names []string, fr
 	for j := range probes {
 		image := features[j*g.Width:][:g.Width]
 		if own[j] != none {
-			probes[j].own = max(probes[j].own, dot(image, g.row(int(own[j].entry), room)))
+			probes[j].own = max(probes[j].own, vector.Dot(image, g.row(int(own[j].entry), room)))
 		}
 		if other[j] != none {
-			probes[j].other = max(probes[j].other, dot(image, g.row(int(other[j].entry), room)))
+			probes[j].other = max(probes[j].other, vector.Dot(image, g.row(int(other[j].entry), room)))
 		}
 	}
 	runtime.KeepAlive(g.large.file)

@@ -8,6 +8,8 @@ import (
 	"runtime"
 	"slices"
 
+	"pupil/internal/base/subset"
+	"pupil/internal/kernel/vector"
 	"pupil/worker/student"
 )
 
@@ -92,16 +94,7 @@ func (g *Gallery) Add(identity, image string, pooled []float32) (added bool, err
 	return true, nil
 }
 
-func length(v []float32) float64 { return math.Sqrt(dot(v, v)) }
-
-// dot is a product in float64, in order.
-func dot(a, b []float32) float64 {
-	sum := 0.0
-	for i, x := range a {
-		sum += float64(x) * float64(b[i])
-	}
-	return sum
-}
+func length(v []float32) float64 { return math.Sqrt(vector.Dot(v, v)) }
 
 // Candidate is an identity, and the cosine of its entry that is nearest to an image.
 type Candidate struct {
@@ -158,7 +151,7 @@ func (g *Gallery) Identify(pooled []float32, k int) (Answer, error) {
 // nearest are the identities nearest to an image, the nearest first: k of them at least, where there are so many.
 func (g *Gallery) nearest(probe []float32, k int) []Candidate {
 	if g.large.len() == 0 {
-		return g.among(probe, spread(g.Len(), g.Len()))
+		return g.among(probe, subset.All(g.Len()))
 	}
 	defer runtime.KeepAlive(g.large.file)
 	for n := shortlist; ; n *= 4 {
@@ -179,7 +172,7 @@ func (g *Gallery) among(probe []float32, entries []int) []Candidate {
 	room := make([]float32, g.Width)
 	for _, i := range entries {
 		name := g.Identities[i]
-		c := Candidate{name, dot(probe, g.row(i, room)), g.Images[i]}
+		c := Candidate{name, vector.Dot(probe, g.row(i, room)), g.Images[i]}
 		at, ok := best[name]
 		if !ok {
 			best[name] = len(all)

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"pupil/internal/base/subset"
 	"pupil/internal/kernel"
 	"pupil/storage/safetensors"
 )
@@ -95,7 +96,7 @@ func (g *Gallery) pack() {
 		return
 	}
 	if l.sketcher == nil || g.Len() >= growth*l.sketcher.entries {
-		l.sketcher = newSketcher(g.rows(make([]float32, sketchedBy*g.Width), spread(g.Len(), sketchedBy)), g.Width, g.Len())
+		l.sketcher = newSketcher(g.rows(make([]float32, sketchedBy*g.Width), subset.Spread(subset.All(g.Len()), sketchedBy)), g.Width, g.Len())
 		for i, b := range l.blocks {
 			l.blocks[i] = block{rows: b.rows, features: b.features, sums: [2]string{b.sums[0]}}
 		}
@@ -112,15 +113,6 @@ func (g *Gallery) pack() {
 	g.Values = nil
 	l.sketch(g.Width)
 	l.count()
-}
-
-// spread are up to n of so many entries, at equal distances.
-func spread(entries, n int) []int {
-	out := make([]int, min(entries, n))
-	for i := range out {
-		out[i] = i * entries / len(out)
-	}
-	return out
 }
 
 // sketch makes the sketches that blocks lack.

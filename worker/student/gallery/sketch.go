@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"pupil/internal/base/random"
+	"pupil/internal/base/subset"
 	"pupil/internal/kernel"
 )
 
@@ -171,7 +172,7 @@ func (g *Gallery) best(probe []float32, entries []int, k int) []int {
 			kernel.Gemm(false, false, len(some), 1, g.Width, room, g.Width, probe, 1, false, cosines[i*piece:], 1, ws)
 		}
 	})
-	order := spread(len(entries), len(entries))
+	order := subset.All(len(entries))
 	slices.SortFunc(order, func(a, b int) int {
 		return cmp.Or(cmp.Compare(cosines[b], cosines[a]), cmp.Compare(entries[a], entries[b]))
 	})

@@ -4,6 +4,8 @@ import (
 	"math"
 
 	"pupil/internal/base/random"
+	"pupil/internal/kernel/vector"
+	"pupil/internal/learn/kmeans"
 )
 
 // Clusters is how well clusters that were found without labels match the classes.
@@ -13,21 +15,25 @@ type Clusters struct {
 }
 
 const (
-	restarts   = 4
+	restarts   = 10
 	rounds     = 50
 	seedOfKind = 1
 )
 
-// Cluster finds as many clusters of unit features [n, width] as there are classes, by k-means with k-means++ starts (Arthur
-// and Vassilvitskii 2007), the best of four by the sum of squares, and matches them to the classes one to one so that the
-// most images agree (Kuhn 1955).
+// Cluster divides unit features [n, width] into as many clusters as there are classes, taking the tightest of several runs of spherical k-means. It matches
+// clusters to classes one to one so that the most images agree.
 func Cluster(unit []float32, width int, labels []int, classes int) Clusters {
 	n := len(labels)
-	best, cost := []int(nil), math.Inf(1)
-	for r := range restarts {
-		assigned, c := kmeans(unit, width, n, min(classes, n), uint64(r))
-		if c < cost {
-			best, cost = assigned, c
+	rows, best, highest := vector.Flat(unit[:n*width], width), []int(nil), math.Inf(-1)
+	for start := range uint64(restarts) {
+		centres := kmeans.Fit(rows, min(classes, n), rounds, random.New(random.PurposeClusters, seedOfKind, start))
+		clusters, cosines := kmeans.Assign(rows, centres)
+		sum := 0.0
+		for _, cosine := range cosines {
+			sum += float64(cosine)
+		}
+		if sum > highest {
+			best, highest = clusters, sum
 		}
 	}
 	agree := make([][]float64, classes)
@@ -42,78 +48,6 @@ func Cluster(unit []float32, width int, labels []int, classes int) Clusters {
 		right -= agree[cluster][class]
 	}
 	return Clusters{Accuracy: right / float64(max(1, n)), Count: classes}
-}
-
-// kmeans returns each image's cluster, and the sum of squared distances.
-func kmeans(x []float32, width, n, k int, start uint64) (assigned []int, cost float64) {
-	centres := plusPlus(x, width, n, k, start)
-	assigned = make([]int, n)
-	for round := range rounds {
-		changed := false
-		cost = 0
-		for i := range n {
-			at, d := nearest(x[i*width:][:width], centres, width)
-			changed = changed || at != assigned[i]
-			assigned[i] = at
-			cost += d
-		}
-		if !changed && round > 0 {
-			break
-		}
-		counts := make([]float64, k)
-		sums := make([]float64, len(centres))
-		for i, a := range assigned {
-			counts[a]++
-			for j, v := range x[i*width:][:width] {
-				sums[a*width+j] += float64(v)
-			}
-		}
-		for c, count := range counts {
-			if count == 0 { // an empty one keeps its centre
-				continue
-			}
-			for j := range width {
-				centres[c*width+j] = sums[c*width+j] / count
-			}
-		}
-	}
-	return assigned, cost
-}
-
-// plusPlus draws centres, each with a probability that grows with the squared distance from those before.
-func plusPlus(x []float32, width, n, k int, start uint64) []float64 {
-	r := random.New(random.PurposeClusters, seedOfKind, start)
-	centres := widen(x[r.IntN(n)*width:][:width])
-	distances := make([]float64, n)
-	for len(centres) < k*width {
-		total := 0.0
-		for i := range n {
-			_, distances[i] = nearest(x[i*width:][:width], centres, width)
-			total += distances[i]
-		}
-		at, left := 0, r.Uniform(0, total)
-		for at < n-1 && left >= distances[at] {
-			left -= distances[at]
-			at++
-		}
-		centres = append(centres, widen(x[at*width:][:width])...)
-	}
-	return centres
-}
-
-func nearest(x []float32, centres []float64, width int) (at int, distance float64) {
-	distance = math.Inf(1)
-	for c := 0; c*width < len(centres); c++ {
-		sum := 0.0
-		for j, v := range x {
-			d := float64(v) - centres[c*width+j]
-			sum += float64(d * d)
-		}
-		if sum < distance {
-			at, distance = c, sum
-		}
-	}
-	return at, distance
 }
 
 // Assign gives each row of a square matrix a column of its own so that the sum of the entries is the least: the Hungarian

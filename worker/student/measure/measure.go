@@ -11,6 +11,7 @@ import (
 	"slices"
 
 	"pupil/internal/base/plural"
+	"pupil/internal/kernel/vector"
 	"pupil/worker/student"
 )
 
@@ -92,7 +93,7 @@ func Of(train, test student.Features, c Config) (*Measures, error) {
 	}
 	m.Probe = byProbe(m.probe, test, len(c.Classes), c.Threads)
 	if c.Own && test.Outputs > 0 {
-		own := classify(test, len(c.Classes), func(i int) []float64 { return widen(test.Logits[i*test.Outputs:][:test.Outputs]) })
+		own := classify(test, len(c.Classes), func(i int) []float64 { return vector.Convert[float64](test.Logits[i*test.Outputs:][:test.Outputs]) })
 		m.Own = &own
 	}
 	unit := student.Unit(test.Values, test.Width)
@@ -100,14 +101,6 @@ func Of(train, test student.Features, c Config) (*Measures, error) {
 	m.Verification = Verify(unit, test.Width, test.Labels, c.FalseAccept)
 	m.Clusters = Cluster(unit, test.Width, test.Labels, len(c.Classes))
 	return m, nil
-}
-
-func widen(v []float32) []float64 {
-	out := make([]float64, len(v))
-	for i, x := range v {
-		out[i] = float64(x)
-	}
-	return out
 }
 
 // byProbe judges a linear probe, whose classes are those of the training images.
@@ -142,7 +135,7 @@ func classify(test student.Features, classes int, scores func(i int) []float64) 
 		if rank < 5 {
 			five++
 		}
-		c.Confusion[label][slices.Index(s, slices.Max(s))]++
+		c.Confusion[label][vector.Argmax(s)]++
 	}
 	n := float64(len(test.Labels))
 	c.Share = student.Share{Top1: float64(one) / n, Top5: float64(five) / n}

@@ -4,13 +4,10 @@ import (
 	"cmp"
 	"math"
 	"slices"
-	"sync"
 
-	"pupil/internal/kernel"
+	"pupil/internal/base/subset"
+	"pupil/internal/kernel/vector"
 )
-
-// rows is how many images are compared with all at once.
-const rows = 64
 
 // Retrieval is the mean average precision of finding images of the same label: each image of unit features [n, width] asks
 // for all others, ranked by cosine, the smaller index first among equals. Images that are alone with their label do not
@@ -18,26 +15,8 @@ const rows = 64
 func Retrieval(unit []float32, width int, labels []int, threads int) float64 {
 	n := len(labels)
 	precisions := make([]float64, n) // -1: did not ask
-	blocks := make(chan int)
-	var wg sync.WaitGroup
-	for range max(1, threads) {
-		wg.Go(func() {
-			var ws kernel.Workspace
-			cosines, order := make([]float32, rows*n), make([]int, n)
-			for first := range blocks {
-				last := min(first+rows, n)
-				kernel.Gemm(false, true, last-first, n, width, unit[first*width:], width, unit, width, false, cosines, n, &ws)
-				for i := first; i < last; i++ {
-					precisions[i] = averagePrecision(cosines[(i-first)*n:][:n], labels, i, order)
-				}
-			}
-		})
-	}
-	for first := 0; first < n; first += rows {
-		blocks <- first
-	}
-	close(blocks)
-	wg.Wait()
+	unit = unit[:n*width]
+	vector.Flat(unit, width).Products(unit, threads, func(i int, cosines []float32) { precisions[i] = averagePrecision(cosines, labels, i) })
 	sum, asked := 0.0, 0
 	for _, p := range precisions {
 		if p >= 0 {
@@ -49,10 +28,8 @@ func Retrieval(unit []float32, width int, labels []int, threads int) float64 {
 }
 
 // averagePrecision is the mean over the images of the same label of the precision at their rank.
-func averagePrecision(cosines []float32, labels []int, query int, order []int) float64 {
-	for i := range order {
-		order[i] = i
-	}
+func averagePrecision(cosines []float32, labels []int, query int) float64 {
+	order := subset.All(len(cosines))
 	slices.SortFunc(order, func(a, b int) int { return cmp.Or(cmp.Compare(cosines[b], cosines[a]), a-b) })
 	sum, found, rank := 0.0, 0, 0
 	for _, i := range order {
@@ -96,7 +73,7 @@ func Verify(unit []float32, width int, labels []int, falseAccept float64) Verifi
 	for i := range n {
 		a := unit[pick(i)*width:][:width]
 		for j := range i {
-			c := float32(product(a, unit[pick(j)*width:][:width]))
+			c := float32(vector.Dot(a, unit[pick(j)*width:][:width]))
 			if labels[pick(i)] == labels[pick(j)] {
 				same = append(same, c)
 			} else {
@@ -114,14 +91,6 @@ func Verify(unit []float32, width int, labels []int, falseAccept float64) Verifi
 	v.Accepted, v.Threshold = accepted(same, different, falseAccept)
 	v.Curve, v.EqualError = curve(same, different)
 	return v
-}
-
-func product(a, b []float32) float64 {
-	sum := 0.0
-	for i, x := range a {
-		sum += float64(x) * float64(b[i])
-	}
-	return sum
 }
 
 // accepted is the share of same that is above the smallest threshold that at most a rate of different reaches.

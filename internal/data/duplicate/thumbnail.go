@@ -1,20 +1,44 @@
-package review
+package duplicate
 
 import (
 	"math"
 	"slices"
+
+	"pupil/internal/kernel/vector"
 )
 
-// Features say that two images are similar; only pixels can tell a copy from a second photograph. So the window of one thumbnail that is most
-// like the other is searched for, on a coarse grid and then on a fine one, and the edges of the two are compared.
+// Side is the width and height of a Thumbnail.
+const Side = 32
+
+// Thumbnail is a whole image in grey, squeezed into a square.
+type Thumbnail struct {
+	Pix    [Side * Side]uint8
+	Aspect float32 // the image's width / height
+}
+
+// Thresholds for Likeness.
 const (
-	coarseGrid   = 8
-	fineGrid     = 16
-	smallest     = 0.5  // side of a crop, as a share of the image's
-	coarseMatch  = 0.85 // correlation on the coarse grid that is worth the fine search
-	sameEdges    = 0.95 // correlation of the edges of copies
-	certainMatch = 0.97 // the same where neither features nor labels support it: round things on white are all alike
+	Likely  = 0.95 // enough if features and labels agree
+	Certain = 0.97 // enough on its own; round objects on white all come close
 )
+
+// The search for a crop tries windows on a coarse grid, and refines the best one on a fine grid.
+const (
+	coarseGrid  = 8
+	fineGrid    = 16
+	smallest    = 0.5  // side of a crop, as a share of the image's
+	coarseMatch = 0.85 // correlation on the coarse grid that justifies the fine search
+)
+
+// Grid is an image on the fine grid, with mean 0 and length 1, so that brightness and contrast do not matter.
+type Grid [fineGrid * fineGrid]float32
+
+// Grid reduces the thumbnail.
+func (p *Thumbnail) Grid() (g Grid) {
+	t := newTable(p)
+	t.sample(g[:], whole, fineGrid)
+	return g
+}
 
 // window is a part of an image: left, top, right and bottom, from 0 to 1.
 type window [4]float32
@@ -22,13 +46,12 @@ type window [4]float32
 var whole = window{0, 0, 1, 1}
 
 // table is the summed-area table of a thumbnail.
-type table [thumbSide + 2][thumbSide + 2]float32
+type table [Side + 2][Side + 2]float32
 
-func newTable(p *Pixels) *table {
-	t := new(table)
-	for y := range thumbSide {
+func newTable(p *Thumbnail) (t table) {
+	for y := range Side {
 		sum := float32(0)
-		for x, v := range p.thumb[y*thumbSide:][:thumbSide] {
+		for x, v := range p.Pix[y*Side:][:Side] {
 			sum += float32(v) - 128
 			t[y+1][x+1] = t[y][x+1] + sum
 		}
@@ -36,12 +59,12 @@ func newTable(p *Pixels) *table {
 	return t
 }
 
-// sample cuts a window into n x n cells, and writes the sum of each.
+// sample divides a window into n x n cells and writes their sums, adjusted to mean 0 and length 1 so that a dot product is a correlation.
 func (t *table) sample(to []float32, w window, n int) {
 	var columns [fineGrid + 1]int
 	var shares, above, below [fineGrid + 1]float32
 	cut := func(from, to float32, i int) (int, float32) {
-		at := thumbSide * (from + (to-from)*float32(i)/float32(n))
+		at := Side * (from + (to-from)*float32(i)/float32(n))
 		return int(at), at - float32(int(at))
 	}
 	for i := range n + 1 {
@@ -59,75 +82,70 @@ func (t *table) sample(to []float32, w window, n int) {
 		}
 		above = below
 	}
-}
-
-// standardise gives a vector the mean 0 and the length 1, so that a product is a correlation.
-func standardise(v []float32) {
 	mean := float32(0)
-	for _, x := range v {
+	for _, x := range to {
 		mean += x
 	}
-	mean /= float32(len(v))
-	for i := range v {
-		v[i] -= mean
+	mean /= float32(len(to))
+	for i := range to {
+		to[i] -= mean
 	}
-	normalise(v)
+	vector.Normalise(to)
 }
 
-// edges are the differences of the neighbouring cells of the fine grid, with length 1.
-func edges(cells []float32) []float32 {
-	v := make([]float32, 0, 2*len(cells))
-	for i, c := range cells {
+// edges returns the differences between neighbouring cells, scaled to length 1.
+func (g *Grid) edges() (v [2 * len(Grid{})]float32) {
+	for i, c := range g {
 		if i%fineGrid > 0 {
-			v = append(v, c-cells[i-1])
+			v[2*i] = c - g[i-1]
 		}
 		if i >= fineGrid {
-			v = append(v, c-cells[i-fineGrid])
+			v[2*i+1] = c - g[i-fineGrid]
 		}
 	}
-	normalise(v)
+	vector.Normalise(v[:])
 	return v
 }
 
-// likeness is how well the edges of two images agree, up to 1. With crops one may be a part of the other, or mirrored.
-func likeness(a, b *Pixels, crops bool) float32 {
-	if a == nil || b == nil || a.blank() || b.blank() {
-		return 0
-	}
-	best := dot(edges(a.vector()), edges(b.vector()))
-	if crops && best < sameEdges {
+func compareEdges(a, b Grid) float32 {
+	x, y := a.edges(), b.edges()
+	return vector.Dot32(x[:], y[:])
+}
+
+// Likeness returns the correlation of two images' edges. With crops, either may be a part of the other, or mirrored. It does not allocate.
+func Likeness(a, b *Thumbnail, crops bool) float32 {
+	best := compareEdges(a.Grid(), b.Grid())
+	if crops && best < Likely {
 		best = max(best, findIn(a, b), findIn(b, a))
 	}
 	return best
 }
 
-// findIn is the likeness of part with the best window of an image.
-func findIn(image, part *Pixels) float32 {
+// findIn returns the likeness of part to the best matching window of image.
+func findIn(image, part *Thumbnail) float32 {
 	t, other := newTable(image), newTable(part)
-	w, view, correlation := t.scan(other, part.aspect/image.aspect)
+	w, view, correlation := t.scan(&other, part.Aspect/image.Aspect)
 	if correlation < coarseMatch {
 		return 0
 	}
-	wanted, cells := make([]float32, fineGrid*fineGrid), make([]float32, fineGrid*fineGrid)
-	other.sample(wanted, view, fineGrid)
-	standardise(wanted)
+	var wanted, cells Grid
+	other.sample(wanted[:], view, fineGrid)
 	if view != whole { // the sums of a mirrored window are negative
 		for i := range wanted {
 			wanted[i] = -wanted[i]
 		}
 	}
-	t.sample(cells, t.refine(w, wanted, cells), fineGrid)
-	return dot(edges(cells), edges(wanted))
+	t.sample(cells[:], t.refine(w, wanted[:], cells[:]), fineGrid)
+	return compareEdges(cells, wanted)
 }
 
-// scan tries windows of a shape (width / height) at all sizes and places. It returns the best, and the view of the other image that fits it:
-// whole, or mirrored.
+// scan tries windows of one shape (width / height) at all sizes and positions. It returns the best, and the matching view of the other image: whole or
+// mirrored.
 func (t *table) scan(other *table, shape float32) (best, view window, correlation float32) {
 	const sizes, shrinking, stride = 5, 0.09, 0.1
 	mirrored := window{1, 0, 0, 1}
 	var cells, straight, turned [coarseGrid * coarseGrid]float32
 	other.sample(straight[:], whole, coarseGrid)
-	standardise(straight[:])
 	turned = straight
 	for row := range slices.Chunk(turned[:], coarseGrid) {
 		slices.Reverse(row)
@@ -144,11 +162,10 @@ func (t *table) scan(other *table, shape float32) (best, view window, correlatio
 			x, y := (1-width)*float32(i%(2*across+1))/float32(max(1, 2*across)), (1-height)*float32(i/(2*across+1))/float32(max(1, 2*down))
 			w := window{x, y, min(1, x+width), min(1, y+height)}
 			t.sample(cells[:], w, coarseGrid)
-			standardise(cells[:])
-			if c := dot(cells[:], straight[:]); c > correlation {
+			if c := vector.Dot32(cells[:], straight[:]); c > correlation {
 				best, view, correlation = w, whole, c
 			}
-			if c := dot(cells[:], turned[:]); c > correlation {
+			if c := vector.Dot32(cells[:], turned[:]); c > correlation {
 				best, view, correlation = w, mirrored, c
 			}
 		}
@@ -156,12 +173,11 @@ func (t *table) scan(other *table, shape float32) (best, view window, correlatio
 	return best, view, correlation
 }
 
-// refine moves the sides of a window, in ever smaller steps, while that makes it more like what is wanted.
+// refine moves the sides of a window in shrinking steps, as long as its correlation with wanted rises.
 func (t *table) refine(w window, wanted, cells []float32) window {
 	correlation := func(w window) float32 {
 		t.sample(cells, w, fineGrid)
-		standardise(cells)
-		return dot(cells, wanted)
+		return vector.Dot32(cells, wanted)
 	}
 	best := correlation(w)
 	for _, step := range []float32{0.03, 0.03, 0.015, 0.015, 0.008, 0.008, 0.004, 0.004} {
