@@ -147,8 +147,8 @@ func (t *table) scan(other *table, shape float32) (best, view window, correlatio
 	var cells, straight, turned [coarseGrid * coarseGrid]float32
 	other.sample(straight[:], whole, coarseGrid)
 	turned = straight
-	for row := range slices.Chunk(turned[:], coarseGrid) {
-		slices.Reverse(row)
+	for row := range coarseGrid {
+		slices.Reverse(turned[row*coarseGrid:][:coarseGrid])
 	}
 	places := func(size float32) int { return int(math.Ceil(float64((1 - size) / size / stride / 2))) } // on each side of the middle
 	for size := range sizes {

@@ -8,7 +8,6 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -92,7 +91,7 @@ func readFeatures(file string) (*featureSet, error) {
 
 // runReview reviews features under some labels. It knows no names, which could give a changed label away.
 func runReview(ctx context.Context, features []float32, labels []int, classes, next int) (*review.Report, error) {
-	set := review.Set{Classes: classes, Features: slices.Clone(features)}
+	set := review.Set{Classes: classes, Features: features}
 	for _, label := range labels {
 		set.Images = append(set.Images, review.Picture{Label: label})
 	}
