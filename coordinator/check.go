@@ -17,10 +17,10 @@ import (
 	"pupil/coordinator/check"
 	"pupil/internal/base/disk"
 	"pupil/internal/base/plain"
-	"pupil/internal/base/progress"
 	"pupil/internal/base/usage"
 	"pupil/internal/cli/config"
 	"pupil/internal/learn/review"
+	"pupil/internal/task"
 )
 
 // checking is what the command was asked.
@@ -97,7 +97,7 @@ func (c *checking) run(cmd *cobra.Command) error {
 	defer stop()
 	messages := cmd.ErrOrStderr()
 	c.Notice = func(text string) { fmt.Fprintln(messages, plain.Line(text)) }
-	c.Progress = func(what, unit string) progress.Progress { return config.Meter(messages, what, unit) }
+	c.Progress = func(what, unit string) task.Progress { return config.Meter(messages, what, unit) }
 	r, err := check.Run(ctx, c.Config)
 	if err == nil {
 		defer r.Close()

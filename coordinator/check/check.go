@@ -13,9 +13,9 @@ import (
 	"strings"
 
 	"pupil/internal/base/plain"
-	"pupil/internal/base/progress"
 	"pupil/internal/base/usage"
 	"pupil/internal/learn/review"
+	"pupil/internal/task"
 	"pupil/internal/workercmd"
 	"pupil/storage/dataset"
 	"pupil/storage/labels"
@@ -34,7 +34,7 @@ type Config struct {
 
 	WorkerBinary string // not used
 	Notice       func(text string)
-	Progress     func(what, unit string) progress.Progress
+	Progress     func(what, unit string) task.Progress
 
 	// Remote computes the features of images, [images, width], in place of this process; may be nil.
 	Remote func(context.Context, workercmd.Network, []dataset.Image) ([]float32, error)

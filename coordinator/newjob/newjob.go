@@ -13,8 +13,8 @@ import (
 	"pupil/coordinator/recipe"
 	"pupil/coordinator/wire"
 	"pupil/internal/base/disk"
-	"pupil/internal/base/progress"
 	"pupil/internal/base/usage"
+	"pupil/internal/task"
 	"pupil/storage/dataset"
 	"pupil/storage/labels"
 )
@@ -51,7 +51,7 @@ type Config struct {
 }
 
 // Progress shows how far something has come. Its calls come one after the other.
-type Progress progress.Progress
+type Progress task.Progress
 
 // Result is what was made.
 type Result struct {

@@ -7,6 +7,7 @@ import (
 	"context"
 
 	"pupil/augment"
+	"pupil/internal/base/progress"
 	"pupil/internal/learn/fewshot"
 	"pupil/internal/net/graph"
 	"pupil/loss"
@@ -78,3 +79,6 @@ type Term struct {
 	Width   int     // of the student's output that it applies to
 	Balance float64 // how much more rare labels count, from 0 to 1
 }
+
+// Progress has nothing to do with tasks. It stays here because the released check.Config names it.
+type Progress progress.Progress

@@ -17,7 +17,7 @@ import (
 type extraction struct {
 	run, storage string
 	job          *setup.Job
-	extractor    *student.Extractor
+	extractor    *student.Looker
 	answered     bool // an earlier start of the run has stored the answers
 }
 
@@ -75,7 +75,7 @@ func (t *Trainer) openExtraction(ctx context.Context, m wire.LookAt) (*extractio
 	if l.job, err = setup.OpenLook(ctx, m.Spec, bucket); err != nil {
 		return nil, err
 	}
-	if l.extractor, err = student.NewExtractor(ctx, l.job, t.Threads, t.FeatureCache); err != nil {
+	if l.extractor, err = student.NewLooker(ctx, l.job, t.Threads, t.FeatureCache); err != nil {
 		return nil, err
 	}
 	if m.Spec.Trains() {
@@ -111,8 +111,8 @@ func (t *Trainer) answers(ctx context.Context, j *setup.Job) ([]float32, error) 
 	}
 	a, err := student.LoadAnswers(ctx, j)
 	if a == nil && err == nil {
-		var l *student.Extractor
-		if l, err = student.NewExtractor(ctx, j, t.Threads, t.FeatureCache); err == nil {
+		var l *student.Looker
+		if l, err = student.NewLooker(ctx, j, t.Threads, t.FeatureCache); err == nil {
 			a, err = l.Answers(ctx)
 		}
 	}

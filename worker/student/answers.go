@@ -30,7 +30,7 @@ type Answers struct {
 }
 
 // AnswersOf reads the answers from the job's run if they are there, and else computes them in this process.
-func AnswersOf(ctx context.Context, j *setup.Job, c ExtractConfig) (*Answers, error) {
+func AnswersOf(ctx context.Context, j *setup.Job, c LookConfig) (*Answers, error) {
 	if a, err := LoadAnswers(ctx, j); a != nil || err != nil {
 		return a, err
 	}

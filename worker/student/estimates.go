@@ -41,7 +41,7 @@ func (e *evaluation) addEstimates(ctx context.Context, m *Model, c *Classifier, 
 // crossValidate measures heads on the features of two networks that have not learned the labels: the teacher, and the student before its first step.
 func (e *evaluation) crossValidate(ctx context.Context) (*wire.CrossValidation, error) {
 	j := e.job
-	trial, err := Try(ctx, j, ExtractConfig{Threads: e.Threads, Cache: e.Cache})
+	trial, err := Try(ctx, j, LookConfig{Threads: e.Threads, Cache: e.Cache})
 	if err != nil || trial.Tried == 0 {
 		return nil, err
 	}

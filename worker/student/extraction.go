@@ -18,8 +18,8 @@ import (
 	"pupil/worker/student/images"
 )
 
-// ExtractConfig says how one process extracts the features of a job's images. Only Until changes the answers.
-type ExtractConfig struct {
+// LookConfig says how one process extracts the features of a job's images. Only Until changes the answers.
+type LookConfig struct {
 	Threads  int
 	Cache    *featurecache.Cache
 	Store    storage.Bucket        // holds the features meanwhile; nil: memory does
@@ -27,22 +27,17 @@ type ExtractConfig struct {
 	Until    time.Time             // when to stop; zero: when all images are done
 }
 
-// LookConfig is the former name of ExtractConfig.
-//
-// Deprecated: use ExtractConfig.
-type LookConfig = ExtractConfig
-
 var errTimeIsUp = errors.New("the time limit was reached")
 
 // check returns errTimeIsUp once Until has passed.
-func (c ExtractConfig) check() error {
+func (c LookConfig) check() error {
 	if !c.Until.IsZero() && time.Now().After(c.Until) {
 		return errTimeIsUp
 	}
 	return nil
 }
 
-func (c ExtractConfig) extractor(ctx context.Context, j *setup.Job) (*Extractor, error) {
+func (c LookConfig) extractor(ctx context.Context, j *setup.Job) (*Looker, error) {
 	if c.Store == nil {
 		c.Store = mem.New()
 	}
@@ -56,7 +51,7 @@ type Extraction struct {
 	Cached int      // of these, from the feature cache
 	Notes  []string // for the user
 
-	from    *Extractor
+	from    *Looker
 	words   *Classifier // by the names of the classes; nil without a prompt
 	numbers []int       // of the images that have features, in the dataset
 }
@@ -81,7 +76,7 @@ func priority(labels []int, limit int) (labelled, others []int) {
 }
 
 // byPriority lists the images that the job's teacher is to see.
-func (x *Extractor) byPriority() ([]int, error) {
+func (x *Looker) byPriority() ([]int, error) {
 	head := x.job.Spec.Teacher.Head
 	if err := checkLabelled(x.labels, x.job.Data.Manifest().Classes); err != nil && head.Fit && head.Prompt == "" {
 		return nil, err
@@ -102,7 +97,7 @@ func extractingTeacher(j *setup.Job, cache *featurecache.Cache) (*Model, error) 
 }
 
 // newExtraction returns one without images.
-func (x *Extractor) newExtraction(ctx context.Context, wanted int) (s *Extraction, err error) {
+func (x *Looker) newExtraction(ctx context.Context, wanted int) (s *Extraction, err error) {
 	s = &Extraction{Wanted: wanted, from: x}
 	if prompt := x.job.Spec.Teacher.Head.Prompt; prompt != "" {
 		s.words, s.Notes, err = x.teacher.Describe(ctx, Words{Classes: x.job.Data.Manifest().Classes, Prompts: []string{prompt}, Threads: x.threads})
@@ -111,7 +106,7 @@ func (x *Extractor) newExtraction(ctx context.Context, wanted int) (s *Extractio
 }
 
 // extract computes the features of images in their order, for as long as there is time. Broken images are left out.
-func (x *Extractor) extract(ctx context.Context, numbers []int, c ExtractConfig) (*Extraction, error) {
+func (x *Looker) extract(ctx context.Context, numbers []int, c LookConfig) (*Extraction, error) {
 	s, err := x.newExtraction(ctx, len(numbers))
 	if err != nil {
 		return nil, err
@@ -171,7 +166,7 @@ func (s *Extraction) Features(take func(sum string, features []float32) error) e
 }
 
 // LookAt extracts the teacher's features of other images than the job's, for as long as there is time, and passes them on as Features does.
-func LookAt(ctx context.Context, j *setup.Job, set *images.Set, c ExtractConfig, take func(sum string, features []float32) error) error {
+func LookAt(ctx context.Context, j *setup.Job, set *images.Set, c LookConfig, take func(sum string, features []float32) error) error {
 	teacher, err := extractingTeacher(j, c.Cache)
 	if err != nil || c.check() != nil {
 		return err
@@ -200,7 +195,7 @@ type Trial struct {
 }
 
 // Try cross-validates a head on the teacher's features of a job's labelled images.
-func Try(ctx context.Context, j *setup.Job, c ExtractConfig) (t Trial, err error) {
+func Try(ctx context.Context, j *setup.Job, c LookConfig) (t Trial, err error) {
 	x, err := c.extractor(ctx, j)
 	if err != nil {
 		return t, err

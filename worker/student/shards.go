@@ -23,21 +23,9 @@ import (
 // ErrUnstored says that features could not be written to their store. They are kept for another try. Test for it with errors.Is.
 var ErrUnstored = errors.New("store the teacher's features")
 
-// Looker is the former name of Extractor.
-//
-// Deprecated: use Extractor.
-type Looker = Extractor
-
-// NewLooker is the former name of NewExtractor.
-//
-// Deprecated: use NewExtractor.
-func NewLooker(ctx context.Context, j *setup.Job, threads int, cache *featurecache.Cache) (*Extractor, error) {
-	return NewExtractor(ctx, j, threads, cache)
-}
-
-// Extractor computes the teacher's features of a job's images, alone or as one of a cluster's workers. They go into a store, by the content of their
+// Looker computes the teacher's features of a job's images, alone or as one of a cluster's workers. They go into a store, by the content of their
 // images, so it does not matter who computes them, or for which job.
-type Extractor struct {
+type Looker struct {
 	Computed func() // called for each image that was neither stored nor cached; may be nil
 
 	job     *setup.Job
@@ -52,8 +40,8 @@ type Extractor struct {
 }
 
 // newExtractor reads the index of a job's images, and keeps their features in a bucket.
-func newExtractor(ctx context.Context, j *setup.Job, threads int, cache *featurecache.Cache, bucket storage.Bucket) (x *Extractor, err error) {
-	x = &Extractor{job: j, threads: threads}
+func newExtractor(ctx context.Context, j *setup.Job, threads int, cache *featurecache.Cache, bucket storage.Bucket) (x *Looker, err error) {
+	x = &Looker{job: j, threads: threads}
 	if x.teacher, err = extractingTeacher(j, cache); err != nil {
 		return nil, err
 	}
@@ -67,8 +55,8 @@ func newExtractor(ctx context.Context, j *setup.Job, threads int, cache *feature
 	return x, err
 }
 
-// NewExtractor returns a worker's extractor for a run. It refuses a head that could not be fitted, before any time is spent on it.
-func NewExtractor(ctx context.Context, j *setup.Job, threads int, cache *featurecache.Cache) (x *Extractor, err error) {
+// NewLooker returns a worker's extractor for a run. It refuses a head that could not be fitted, before any time is spent on it.
+func NewLooker(ctx context.Context, j *setup.Job, threads int, cache *featurecache.Cache) (x *Looker, err error) {
 	bucket := storage.Prefix(j.Run(), wire.FeaturesFolder)
 	if url := j.Spec.Teacher.Store; url != "" {
 		if bucket, err = location.Open(ctx, url); err != nil {
@@ -118,16 +106,16 @@ func keysOf(ctx context.Context, d *dataset.Dataset) ([]uint64, error) {
 }
 
 // Images is the number of different images in all shards.
-func (x *Extractor) Images() int { return len(x.distinct) }
+func (x *Looker) Images() int { return len(x.distinct) }
 
 // Shard stores the features of a shard. One beyond the last is empty.
-func (x *Extractor) Shard(ctx context.Context, shard int) error {
+func (x *Looker) Shard(ctx context.Context, shard int) error {
 	n, size := x.Images(), wire.ShardSize(x.Images())
 	return x.ensure(ctx, x.distinct[min(n, shard*size):min(n, (shard+1)*size)])
 }
 
 // ensure stores the features of those images that the store lacks.
-func (x *Extractor) ensure(ctx context.Context, numbers []int) error {
+func (x *Looker) ensure(ctx context.Context, numbers []int) error {
 	stored := func(image int) bool { return x.store.Has(x.keys[image]) }
 	missing := slices.DeleteFunc(slices.Clone(numbers), stored)
 	if len(missing) > 0 {
@@ -148,7 +136,7 @@ func (x *Extractor) ensure(ctx context.Context, numbers []int) error {
 }
 
 // compute stores the features of some images, and calls done after each. After an error, or when ctx ends, it still stores what it has.
-func (x *Extractor) compute(ctx context.Context, numbers []int, done func(image int, r Result) error) error {
+func (x *Looker) compute(ctx context.Context, numbers []int, done func(image int, r Result) error) error {
 	rest := numbers
 	stream := StreamConfig{Batch: extractBatch, Threads: x.threads, SkipBroken: x.job.Spec.Dataset.Broken == job.BrokenSkip}
 	err := x.teacher.Stream(ctx, images.FromNumbers(x.job.Data, numbers), stream, func(r Result) error {
@@ -169,7 +157,7 @@ func (x *Extractor) compute(ctx context.Context, numbers []int, done func(image 
 	return x.flush(ctx)
 }
 
-func (x *Extractor) flush(ctx context.Context) error {
+func (x *Looker) flush(ctx context.Context) error {
 	if err := x.store.Flush(ctx); err != nil {
 		return fmt.Errorf("%w: %w", ErrUnstored, err)
 	}
@@ -177,7 +165,7 @@ func (x *Extractor) flush(ctx context.Context) error {
 }
 
 // all completes the store, and returns the wanted images without the broken ones.
-func (x *Extractor) all(ctx context.Context) ([]int, error) {
+func (x *Looker) all(ctx context.Context) ([]int, error) {
 	for shard := range slices.Chunk(x.distinct, wire.ShardSize(x.Images())) {
 		if err := x.ensure(ctx, shard); err != nil {
 			return nil, err
@@ -187,7 +175,7 @@ func (x *Extractor) all(ctx context.Context) ([]int, error) {
 }
 
 // features reads those of images that were seen, [images, width]. Damaged ones are computed again.
-func (x *Extractor) features(ctx context.Context, numbers []int) ([]float32, error) {
+func (x *Looker) features(ctx context.Context, numbers []int) ([]float32, error) {
 	rows := make([]float32, 0, len(numbers)*x.job.Teacher.Features())
 	for i, image := range numbers {
 		for try, found := 0, false; !found; try++ {
@@ -207,7 +195,7 @@ func (x *Extractor) features(ctx context.Context, numbers []int) ([]float32, err
 }
 
 // each visits the features of images that were seen, in their order.
-func (x *Extractor) each(ctx context.Context, numbers []int, visit func(image int, features []float32) error) error {
+func (x *Looker) each(ctx context.Context, numbers []int, visit func(image int, features []float32) error) error {
 	width := x.job.Teacher.Features()
 	for some := range slices.Chunk(numbers, wire.ShardSize(x.Images())) {
 		rows, err := x.features(ctx, some)
@@ -222,7 +210,7 @@ func (x *Extractor) each(ctx context.Context, numbers []int, visit func(image in
 }
 
 // Answers fits the head to the stored features, and saves its answers in the run. They have the bits of AnswersOf.
-func (x *Extractor) Answers(ctx context.Context) (*Answers, error) {
+func (x *Looker) Answers(ctx context.Context) (*Answers, error) {
 	s, err := x.newExtraction(ctx, len(x.wanted))
 	if err != nil {
 		return nil, err

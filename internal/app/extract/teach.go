@@ -37,7 +37,7 @@ type Lesson struct {
 // Teach does what a run of a job with teacher.head does before its first step: it extracts the teacher's features, and fits a head to them. A later run
 // on this machine finds the features in the cache.
 func Teach(ctx context.Context, spec *job.Spec, t TeachConfig) (l *Lesson, err error) {
-	c := student.ExtractConfig{Threads: runtime.NumCPU(), Store: t.Store}
+	c := student.LookConfig{Threads: runtime.NumCPU(), Store: t.Store}
 	if t.Minutes > 0 {
 		c.Until = time.Now().Add(time.Duration(t.Minutes * float64(time.Minute)))
 	}
@@ -79,7 +79,7 @@ func Teach(ctx context.Context, spec *job.Spec, t TeachConfig) (l *Lesson, err e
 	})
 }
 
-func (l *Lesson) fit(ctx context.Context, j *setup.Job, c student.ExtractConfig, t TeachConfig) error {
+func (l *Lesson) fit(ctx context.Context, j *setup.Job, c student.LookConfig, t TeachConfig) error {
 	if t.Trial {
 		trial, err := student.Try(ctx, j, c)
 		l.train, l.Accuracy, l.Tried = trial.Extraction, trial.Accuracy, trial.Tried
