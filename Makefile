@@ -96,7 +96,7 @@ chart: ## test the Helm chart, container images, compose file and systemd units
 SEQUENTIAL := machine|scaling|audit|authority|cluster|job|recipe|view|archive|labels|location|pickle|safetensors|tfjs|torchfile|weights|plain|table|verdict
 NUMERIC    := ^Test(Learning|OverClustering|LargeIsStored|LargeIsDamaged|Wire16|AverageAndClip|Plateau|PlanDoesNotMatterInAnyKernel)$$
 RACE        = -race -tags e2e $$($(GO) list ./allreduce/... ./storage/... ./worker/feed ./worker/train ./worker/student/... ./worker/agent \
-	./coordinator/... ./loss/... ./internal/data/source ./internal/app/album | grep -Ev '/($(SEQUENTIAL))$$')
+	./coordinator/... ./loss/... ./internal/data/source ./internal/album | grep -Ev '/($(SEQUENTIAL))$$')
 GCC        := command -v gcc >/dev/null || .ci/apt gcc libc6-dev
 
 # The detector does not see assembly.

@@ -14,8 +14,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"pupil/internal/base/disk"
+	"pupil/internal/certificate"
 	"pupil/internal/cli/config"
-	"pupil/internal/ops/certificate"
 )
 
 // The authority's files in a folder.

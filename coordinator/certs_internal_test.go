@@ -3,7 +3,7 @@ package main
 import (
 	"testing"
 
-	"pupil/internal/ops/certificate"
+	"pupil/internal/certificate"
 	"pupil/internal/tools/testdisk"
 )
 

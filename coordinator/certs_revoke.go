@@ -13,8 +13,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"pupil/internal/certificate"
 	"pupil/internal/cli/config"
-	"pupil/internal/ops/certificate"
 )
 
 func certsRevokeCommand() *cobra.Command {

@@ -19,7 +19,7 @@ import (
 	"pupil/internal/base/plain"
 	"pupil/internal/base/usage"
 	"pupil/internal/cli/config"
-	"pupil/internal/learn/review"
+	"pupil/internal/review"
 	"pupil/internal/task"
 )
 

@@ -18,7 +18,7 @@ import (
 
 	"pupil/coordinator/api"
 	"pupil/internal/cli/config"
-	"pupil/internal/ops/diagnose"
+	"pupil/internal/diagnose"
 )
 
 func diagnoseCommand() *cobra.Command {

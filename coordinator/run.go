@@ -19,7 +19,7 @@ import (
 	"pupil/internal/base/system"
 	"pupil/internal/base/version"
 	"pupil/internal/cli/config"
-	"pupil/internal/ops/tracing"
+	"pupil/internal/tracing"
 	"pupil/storage/diskcache"
 )
 

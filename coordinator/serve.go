@@ -20,9 +20,9 @@ import (
 	"pupil/coordinator/serve"
 	"pupil/coordinator/wire"
 	"pupil/internal/base/version"
+	"pupil/internal/certificate"
 	"pupil/internal/cli/config"
-	"pupil/internal/ops/certificate"
-	"pupil/internal/ops/tracing"
+	"pupil/internal/tracing"
 	"pupil/storage/location"
 )
 

@@ -5,8 +5,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"pupil/internal/certificate"
 	"pupil/internal/cli/config"
-	"pupil/internal/ops/certificate"
 )
 
 // tlsFlags name the files of certificates.

@@ -17,9 +17,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"pupil/coordinator/wire"
-	"pupil/internal/base/charset"
+	"pupil/internal/certificate"
+	"pupil/internal/charset"
 	"pupil/internal/cli/config"
-	"pupil/internal/ops/certificate"
 )
 
 // clusterFlags say where the coordinators are that know the broker.

@@ -19,8 +19,8 @@ import (
 	"pupil/internal/cli/config"
 	"pupil/internal/featurecache"
 	"pupil/internal/kernel"
-	"pupil/internal/ops/metrics"
-	"pupil/internal/ops/tracing"
+	"pupil/internal/metrics"
+	"pupil/internal/tracing"
 	"pupil/worker/agent"
 	"pupil/worker/carry"
 )

@@ -7,7 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"pupil/internal/ops/metrics"
+	"pupil/internal/metrics"
 )
 
 // metricsFlags say where a worker's metrics can be read.

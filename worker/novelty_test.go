@@ -13,7 +13,7 @@ import (
 	"testing"
 
 	"pupil/internal/base/random"
-	"pupil/internal/net/novelty"
+	"pupil/internal/novelty"
 	"pupil/internal/tools/testbucket"
 	"pupil/internal/tools/testfile"
 	"pupil/storage/safetensors"

@@ -15,8 +15,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"pupil/internal/base/charset"
 	"pupil/internal/base/version"
+	"pupil/internal/charset"
 	"pupil/internal/cli/config"
 	"pupil/worker/student"
 	"pupil/worker/student/gallery"

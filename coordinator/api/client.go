@@ -19,7 +19,7 @@ import (
 	"time"
 
 	"pupil/internal/base/sleep"
-	"pupil/internal/ops/certificate"
+	"pupil/internal/certificate"
 )
 
 // Config says where the coordinators are.

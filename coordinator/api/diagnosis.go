@@ -5,7 +5,7 @@ import (
 	"net/http"
 	neturl "net/url"
 
-	"pupil/internal/ops/diagnose"
+	"pupil/internal/diagnose"
 )
 
 // Process describes a process: build, machine, memory and the stacks of its goroutines.

@@ -14,8 +14,8 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"pupil/internal/base/charset"
 	"pupil/internal/base/random"
+	"pupil/internal/charset"
 )
 
 // Kind is what is done.

@@ -14,7 +14,7 @@ import (
 
 	"pupil/internal/base/plain"
 	"pupil/internal/base/usage"
-	"pupil/internal/learn/review"
+	"pupil/internal/review"
 	"pupil/internal/task"
 	"pupil/internal/workercmd"
 	"pupil/storage/dataset"

@@ -10,7 +10,7 @@ import (
 
 	"pupil/internal/data/imagefile"
 	"pupil/internal/data/source"
-	"pupil/internal/learn/review"
+	"pupil/internal/review"
 	"pupil/storage/dataset"
 )
 

@@ -16,7 +16,7 @@ import (
 	"pupil/augment"
 	"pupil/augment/sheet"
 	"pupil/internal/base/plain"
-	"pupil/internal/learn/review"
+	"pupil/internal/review"
 	"pupil/storage/location"
 )
 

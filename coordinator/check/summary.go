@@ -7,7 +7,7 @@ import (
 
 	"pupil/internal/base/plain"
 	"pupil/internal/base/plural"
-	"pupil/internal/learn/review"
+	"pupil/internal/review"
 )
 
 // Subject says what was checked.

@@ -20,7 +20,7 @@ import (
 	"pupil/coordinator/peer/peertest"
 	"pupil/coordinator/raftlog"
 	"pupil/coordinator/wire"
-	"pupil/internal/ops/certificate"
+	"pupil/internal/certificate"
 	"pupil/internal/ops/freeport"
 	"pupil/internal/tools/testlimit"
 )

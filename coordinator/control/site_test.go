@@ -22,7 +22,7 @@ import (
 	"pupil/coordinator/job"
 	"pupil/coordinator/raftlog"
 	"pupil/coordinator/wire"
-	"pupil/internal/ops/certificate"
+	"pupil/internal/certificate"
 	"pupil/internal/tools/testlimit"
 	"pupil/worker/agent"
 )

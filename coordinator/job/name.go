@@ -5,7 +5,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"pupil/internal/base/charset"
+	"pupil/internal/charset"
 )
 
 // maxName is the length of the longest name of a job, in characters.

@@ -13,7 +13,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"pupil/internal/base/charset"
+	"pupil/internal/charset"
 )
 
 // maxBytes is the largest job file. Real ones have a few kilobytes.

@@ -7,7 +7,7 @@ import (
 
 	"pupil/coordinator/wire"
 	"pupil/internal/base/system"
-	"pupil/internal/ops/tracing"
+	"pupil/internal/tracing"
 )
 
 // hint is the command that resumes the run.

@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"pupil/internal/ops/certificate"
+	"pupil/internal/certificate"
 )
 
 // Config says where a port is, and who may use it.

@@ -12,10 +12,10 @@ import (
 	"pupil/coordinator/control"
 	"pupil/coordinator/raftlog"
 	"pupil/coordinator/wire"
-	"pupil/internal/ops/certificate"
+	"pupil/internal/certificate"
+	"pupil/internal/metrics"
 	"pupil/internal/ops/hostport"
-	"pupil/internal/ops/metrics"
-	"pupil/internal/ops/tracing"
+	"pupil/internal/tracing"
 	"pupil/storage/location"
 )
 

@@ -8,7 +8,7 @@ import (
 
 	"pupil/coordinator/api"
 	"pupil/coordinator/control"
-	"pupil/internal/ops/diagnose"
+	"pupil/internal/diagnose"
 )
 
 // describe answers with what this coordinator is, whether it leads or not.

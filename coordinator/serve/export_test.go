@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"pupil/coordinator/cluster"
-	"pupil/internal/ops/metrics"
+	"pupil/internal/metrics"
 )
 
 // Routes are the roles that the endpoints need; "" for those that need none.

@@ -13,7 +13,7 @@ import (
 	"pupil/coordinator/raftlog"
 	"pupil/coordinator/view"
 	"pupil/coordinator/wire"
-	"pupil/internal/ops/metrics"
+	"pupil/internal/metrics"
 )
 
 // newMetrics makes the coordinator's metrics, and serves them on a port of their own if that is asked for.

@@ -10,7 +10,7 @@ import (
 	"pupil/coordinator/cluster"
 	"pupil/coordinator/control"
 	"pupil/coordinator/dash"
-	"pupil/internal/ops/metrics"
+	"pupil/internal/metrics"
 )
 
 // anonymous is the role of those who show no token.

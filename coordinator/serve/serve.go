@@ -21,8 +21,8 @@ import (
 	"pupil/coordinator/raftlog"
 	"pupil/coordinator/wire"
 	"pupil/internal/base/sleep"
-	"pupil/internal/ops/metrics"
-	"pupil/internal/ops/tracing"
+	"pupil/internal/metrics"
+	"pupil/internal/tracing"
 )
 
 // Addresses are where a coordinator listens.

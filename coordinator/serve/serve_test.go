@@ -21,7 +21,7 @@ import (
 	"pupil/coordinator/raftlog"
 	"pupil/coordinator/serve"
 	"pupil/coordinator/wire"
-	"pupil/internal/ops/certificate"
+	"pupil/internal/certificate"
 	"pupil/internal/ops/freeport"
 	"pupil/internal/tools/testlimit"
 	"pupil/worker/agent"

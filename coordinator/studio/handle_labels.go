@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"pupil/internal/app/album"
+	"pupil/internal/album"
 )
 
 // editing wraps a route that changes the images' folders: the album reads them again before the page gets its answer.

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strconv"
 
-	"pupil/internal/app/album"
+	"pupil/internal/album"
 )
 
 // images lists a part of a class's, in the order of their names.

@@ -10,7 +10,7 @@ import (
 
 	"pupil/coordinator/api"
 	"pupil/coordinator/dash"
-	"pupil/internal/app/album"
+	"pupil/internal/album"
 )
 
 //go:embed page

@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"pupil/internal/app/album"
+	"pupil/internal/album"
 	"pupil/internal/base/random"
 	"pupil/internal/tools/testfile"
 )

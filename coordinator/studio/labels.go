@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"pupil/augment/filetype"
-	"pupil/internal/app/album"
+	"pupil/internal/album"
 	"pupil/internal/base/disk"
 	"pupil/internal/base/plural"
 )

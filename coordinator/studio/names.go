@@ -9,7 +9,7 @@ import (
 	"unicode/utf8"
 
 	"pupil/augment/filetype"
-	"pupil/internal/app/album"
+	"pupil/internal/album"
 	"pupil/internal/base/system"
 	"pupil/internal/data/heif"
 	"pupil/storage/dataset"

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"pupil/internal/app/album"
+	"pupil/internal/album"
 	"pupil/internal/base/random"
 )
 

@@ -13,7 +13,7 @@ import (
 	"strings"
 
 	"pupil/augment/filetype"
-	"pupil/internal/app/album"
+	"pupil/internal/album"
 )
 
 // Class is a folder of images.

@@ -11,7 +11,7 @@ import (
 
 	"pupil/coordinator/newjob"
 	"pupil/coordinator/wire"
-	"pupil/internal/app/album"
+	"pupil/internal/album"
 	"pupil/internal/base/disk"
 	"pupil/internal/base/plural"
 	"pupil/storage/dataset"

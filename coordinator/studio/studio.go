@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"pupil/internal/app/album"
+	"pupil/internal/album"
 )
 
 // Config says what a Studio needs.

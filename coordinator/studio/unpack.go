@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"pupil/internal/app/album"
+	"pupil/internal/album"
 	"pupil/internal/base/disk"
 	"pupil/internal/base/plain"
 	"pupil/storage/dataset"

@@ -17,7 +17,7 @@ import (
 	"unicode/utf8"
 
 	"pupil/internal/base/bounded"
-	"pupil/internal/base/charset"
+	"pupil/internal/charset"
 )
 
 // IsZip says whether a file that begins so is a zip archive.

@@ -16,7 +16,7 @@ import (
 	"pupil/internal/base/disk"
 	"pupil/internal/base/sleep"
 	"pupil/internal/base/system"
-	"pupil/internal/ops/certificate"
+	"pupil/internal/certificate"
 )
 
 // Store keeps files that are fetched when they are first needed. Their names end with "-", the first digits of their SHA-256,

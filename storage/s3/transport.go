@@ -10,7 +10,7 @@ import (
 	"os"
 	"time"
 
-	"pupil/internal/base/charset"
+	"pupil/internal/charset"
 )
 
 // transport returns the way to the store: HTTP/1.1 with a connection for each request under way.

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"pupil/coordinator/wire"
-	"pupil/internal/ops/certificate"
+	"pupil/internal/certificate"
 )
 
 // Config says who the worker is, and where its coordinator.

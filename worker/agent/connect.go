@@ -13,7 +13,7 @@ import (
 
 	"pupil/coordinator/wire"
 	"pupil/internal/base/sleep"
-	"pupil/internal/ops/certificate"
+	"pupil/internal/certificate"
 )
 
 // connect opens the connection that control and ring share.

@@ -4,7 +4,7 @@ import (
 	"encoding/json"
 
 	"pupil/coordinator/wire"
-	"pupil/internal/ops/diagnose"
+	"pupil/internal/diagnose"
 )
 
 // describe tells the coordinator about this process.

@@ -7,7 +7,7 @@ import (
 
 	"pupil/coordinator/job"
 	"pupil/coordinator/wire"
-	"pupil/internal/ops/metrics"
+	"pupil/internal/metrics"
 	"pupil/worker/agent"
 	"pupil/worker/train"
 )

@@ -3,7 +3,7 @@ package carry
 import (
 	"fmt"
 
-	"pupil/internal/ops/metrics"
+	"pupil/internal/metrics"
 	"pupil/worker/train"
 )
 

@@ -13,7 +13,7 @@ import (
 	"pupil/coordinator/job"
 	"pupil/internal/base/version"
 	"pupil/internal/kernel"
-	"pupil/internal/ops/tracing"
+	"pupil/internal/tracing"
 	"pupil/storage"
 	"pupil/storage/checkpoint"
 	"pupil/storage/location"

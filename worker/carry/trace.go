@@ -4,7 +4,7 @@ import (
 	"sync"
 	"time"
 
-	"pupil/internal/ops/tracing"
+	"pupil/internal/tracing"
 	"pupil/worker/train"
 )
 

@@ -12,7 +12,7 @@ import (
 
 	"pupil/augment"
 	"pupil/internal/net/graph"
-	"pupil/internal/net/novelty"
+	"pupil/internal/novelty"
 	"pupil/internal/task/tasks"
 	"pupil/worker/nn"
 )

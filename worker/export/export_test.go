@@ -12,7 +12,7 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 
 	"pupil/internal/base/random"
-	"pupil/internal/net/novelty"
+	"pupil/internal/novelty"
 	"pupil/worker/export"
 	"pupil/worker/nn"
 )

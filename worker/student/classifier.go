@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"pupil/internal/kernel/vector"
-	"pupil/internal/net/novelty"
+	"pupil/internal/novelty"
 	"pupil/internal/task"
 	"pupil/internal/task/classes"
 	"pupil/internal/task/tasks"

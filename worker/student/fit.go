@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"pupil/internal/base/subset"
-	"pupil/internal/net/novelty"
+	"pupil/internal/novelty"
 	"pupil/worker/student/images"
 )
 

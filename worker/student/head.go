@@ -12,7 +12,7 @@ import (
 	"strconv"
 
 	"pupil/internal/kernel/vector"
-	"pupil/internal/net/novelty"
+	"pupil/internal/novelty"
 	"pupil/storage"
 	"pupil/storage/safetensors"
 )

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"pupil/coordinator/job"
-	"pupil/internal/net/novelty"
+	"pupil/internal/novelty"
 	"pupil/storage"
 	"pupil/storage/safetensors"
 	"pupil/worker/student/images"

@@ -8,7 +8,7 @@ import (
 
 	"pupil/internal/data/refit"
 	"pupil/internal/models/hubref"
-	"pupil/internal/net/novelty"
+	"pupil/internal/novelty"
 	"pupil/storage"
 	"pupil/storage/dataset"
 	"pupil/storage/location"

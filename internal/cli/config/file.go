@@ -14,8 +14,8 @@ import (
 	"github.com/spf13/pflag"
 	"github.com/spf13/viper"
 
-	"pupil/internal/base/charset"
 	"pupil/internal/base/nearest"
+	"pupil/internal/charset"
 )
 
 // maxBytes is the largest configuration file.

@@ -3,8 +3,8 @@ package config
 import (
 	"github.com/spf13/pflag"
 
-	"pupil/internal/base/charset"
 	"pupil/internal/base/plural"
+	"pupil/internal/charset"
 )
 
 // Labels are the flags that say where the classes of images are.

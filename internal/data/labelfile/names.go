@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"pupil/internal/base/charset"
+	"pupil/internal/charset"
 )
 
 var numberedName = regexp.MustCompile(`^(\d+)\s*[\s,;:]\s*"?(.*?)"?$`)

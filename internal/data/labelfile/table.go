@@ -13,7 +13,7 @@ import (
 
 	"golang.org/x/text/unicode/norm"
 
-	"pupil/internal/base/charset"
+	"pupil/internal/charset"
 	"pupil/internal/data/parquet"
 )
 

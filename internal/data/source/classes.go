@@ -9,7 +9,7 @@ import (
 
 	"golang.org/x/text/unicode/norm"
 
-	"pupil/internal/base/charset"
+	"pupil/internal/charset"
 )
 
 // numbers maps class names to labels.

@@ -12,7 +12,7 @@ import (
 	"strings"
 
 	"pupil/internal/base/bounded"
-	"pupil/internal/base/charset"
+	"pupil/internal/charset"
 	"pupil/storage/archive"
 )
 

@@ -11,7 +11,7 @@ import (
 	"strconv"
 	"strings"
 
-	"pupil/internal/base/charset"
+	"pupil/internal/charset"
 )
 
 // IsTar reports whether a file's name is that of a tar file, compressed or not.

@@ -12,7 +12,7 @@ import (
 
 	"pupil/internal/base/plain"
 	"pupil/internal/base/version"
-	"pupil/internal/ops/certificate"
+	"pupil/internal/certificate"
 )
 
 const maxRedirects = 10

@@ -8,7 +8,7 @@ import (
 
 	"pupil/internal/net/encode"
 	"pupil/internal/net/graph"
-	"pupil/internal/net/novelty"
+	"pupil/internal/novelty"
 )
 
 // The page, and what computes a network in it. kernels.wasm is made of kernels.wat.

@@ -3,7 +3,7 @@ package encode
 import (
 	"slices"
 
-	"pupil/internal/net/novelty"
+	"pupil/internal/novelty"
 )
 
 // Novelty is the name of the output that is above 1 for an image of something else.

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"pupil/internal/base/random"
-	"pupil/internal/learn/review"
+	"pupil/internal/review"
 )
 
 // check changes 5% of the labels, and prints how many of them are among as many first findings, and the F1 of all findings.

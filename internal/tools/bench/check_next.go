@@ -7,7 +7,7 @@ import (
 
 	"pupil/internal/base/random"
 	"pupil/internal/learn/fewshot"
-	"pupil/internal/learn/review"
+	"pupil/internal/review"
 )
 
 // next sets a quarter of the images aside, labels the rest in rounds, and prints the accuracy of a head on the labels so far.

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"pupil/internal/base/random"
-	"pupil/internal/learn/review"
+	"pupil/internal/review"
 )
 
 // scale reviews many blends of three images' features, each with the pixels of another. A tenth has no label, and a hundredth is a near copy.

@@ -13,7 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"pupil/internal/cli/config"
-	"pupil/internal/learn/review"
+	"pupil/internal/review"
 )
 
 // featureBench holds the flags of the benchmarks on stored features.

@@ -12,6 +12,15 @@ var layers = []string{"base", "ops", "kernel", "net", "data", "models", "learn",
 
 // pinned are the packages that cannot move into their layer's folder: released signatures have their types, and a type's path is part of the API.
 var pinned = map[string]string{
+	"internal/charset":     "base",
+	"internal/certificate": "ops",
+	"internal/diagnose":    "ops",
+	"internal/metrics":     "ops",
+	"internal/tracing":     "ops",
+	"internal/novelty":     "net",
+	"internal/review":      "learn",
+	"internal/album":       "app",
+
 	"internal/featurecache": "learn",
 	"internal/workercmd":    "app",
 }
@@ -112,7 +121,7 @@ var dependencies = []struct {
 	{"github.com/hashicorp", []string{"coordinator/raftlog"}},
 	{"github.com/klauspost/compress", []string{"storage/archive"}},
 	{"github.com/ulikunitz/xz", []string{"storage/archive"}},
-	{"golang.org/x/text", []string{"internal/base/charset", "storage/archive", "internal/data/source", "internal/data/labelfile", "internal/models/tokenizer"}},
+	{"golang.org/x/text", []string{"internal/charset", "storage/archive", "internal/data/source", "internal/data/labelfile", "internal/models/tokenizer"}},
 	{"github.com/parquet-go", []string{"internal/data/parquet"}},
 	{"github.com/minio", []string{"storage/s3", "internal/tools/teststore"}},
 	{"github.com/vbauerster/mpb", []string{"internal/base/progress"}},
@@ -121,8 +130,8 @@ var dependencies = []struct {
 	{"golang.org/x/image", []string{"augment/..."}},
 	{"golang.org/x/term", []string{"internal/cli/config", "coordinator/...", "worker"}},
 	{"golang.org/x/tools", []string{"internal/tools/lint"}},
-	{"github.com/prometheus", []string{"internal/ops/metrics", "worker/student/serve"}},
-	{"go.opentelemetry.io", []string{"internal/ops/tracing"}},
+	{"github.com/prometheus", []string{"internal/metrics", "worker/student/serve"}},
+	{"go.opentelemetry.io", []string{"internal/tracing"}},
 	{"github.com/getkin", nil},
 	{"google.golang.org/protobuf", []string{"internal/net/onnx", "internal/models/tokenizer"}},
 	{"gonum.org/v1/plot", []string{"worker/student/report"}},

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"pupil/internal/ops/certificate"
+	"pupil/internal/certificate"
 	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testfile"
 )

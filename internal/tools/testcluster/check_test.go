@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"pupil/coordinator/check"
-	"pupil/internal/learn/review"
+	"pupil/internal/review"
 	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testhub"

@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"pupil/internal/base/random"
-	"pupil/internal/net/novelty"
+	"pupil/internal/novelty"
 	"pupil/internal/tools/testfile"
 	"pupil/storage/safetensors"
 	"pupil/worker/export"

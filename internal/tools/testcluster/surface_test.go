@@ -14,7 +14,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"pupil/coordinator/job"
-	"pupil/internal/ops/metrics"
+	"pupil/internal/metrics"
 	"pupil/internal/tools/lint"
 	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testfile"

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"pupil/internal/base/sleep"
-	"pupil/internal/learn/review"
+	"pupil/internal/review"
 )
 
 const (

@@ -17,7 +17,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"pupil/internal/base/charset"
+	"pupil/internal/charset"
 )
 
 // Endpoint serves /metrics, and the probes /healthz (alive) and /readyz (able to work). The probes reveal no secrets and need no token.

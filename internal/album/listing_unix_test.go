@@ -10,7 +10,7 @@ import (
 	"syscall"
 	"testing"
 
-	"pupil/internal/app/album"
+	"pupil/internal/album"
 )
 
 // A pipe with an image's name is not opened, and a dangling link is reported.

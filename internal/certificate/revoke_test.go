@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"pupil/internal/ops/certificate"
+	"pupil/internal/certificate"
 	"pupil/internal/tools/testfile"
 )
 

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"pupil/internal/learn/review"
+	"pupil/internal/review"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testscene"
 )

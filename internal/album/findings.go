@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strconv"
 
-	"pupil/internal/learn/review"
+	"pupil/internal/review"
 )
 
 // present marks the files of the last review's findings that are still in their place.

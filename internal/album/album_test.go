@@ -11,7 +11,7 @@ import (
 	"sync"
 	"testing"
 
-	"pupil/internal/app/album"
+	"pupil/internal/album"
 	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testmodel"

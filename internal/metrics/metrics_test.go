@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"pupil/internal/ops/metrics"
+	"pupil/internal/metrics"
 	"pupil/internal/tools/testfile"
 )
 

@@ -15,7 +15,7 @@ import (
 	"strings"
 	"time"
 
-	"pupil/internal/base/charset"
+	"pupil/internal/charset"
 )
 
 // The lifetimes of certificates.

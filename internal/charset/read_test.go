@@ -8,7 +8,7 @@ import (
 
 	"golang.org/x/text/encoding/htmlindex"
 
-	"pupil/internal/base/charset"
+	"pupil/internal/charset"
 )
 
 // animals are classes as people of many countries name them, by the encoding in which their spreadsheets save tables.

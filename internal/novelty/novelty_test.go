@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"pupil/internal/base/random"
-	"pupil/internal/net/novelty"
+	"pupil/internal/novelty"
 	"pupil/storage/safetensors"
 )
 

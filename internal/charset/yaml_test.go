@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"testing"
 
-	"pupil/internal/base/charset"
+	"pupil/internal/charset"
 )
 
 func TestYAML(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"pupil/internal/base/random"
-	"pupil/internal/learn/review"
+	"pupil/internal/review"
 )
 
 const width = 48

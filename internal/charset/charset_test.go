@@ -5,7 +5,7 @@ import (
 	"testing"
 	"unicode/utf8"
 
-	"pupil/internal/base/charset"
+	"pupil/internal/charset"
 )
 
 func Example() {

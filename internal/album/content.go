@@ -11,7 +11,7 @@ import (
 	"pupil/augment"
 	"pupil/internal/data/heif"
 	"pupil/internal/data/imagefile"
-	"pupil/internal/learn/review"
+	"pupil/internal/review"
 )
 
 // content is what is known of a file, apart from features. It is immutable.

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"pupil/internal/ops/tracing"
+	"pupil/internal/tracing"
 )
 
 func TestValidate(t *testing.T) {
