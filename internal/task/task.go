@@ -7,7 +7,6 @@ import (
 	"context"
 
 	"pupil/augment"
-	"pupil/internal/base/progress"
 	"pupil/internal/learn/fewshot"
 	"pupil/internal/net/graph"
 	"pupil/loss"
@@ -80,5 +79,8 @@ type Term struct {
 	Balance float64 // how much more rare labels count, from 0 to 1
 }
 
-// Progress has nothing to do with tasks. It stays here because the released check.Config names it.
-type Progress progress.Progress
+// Progress receives the reports of a piece of work. It stays here because the released check.Config names it.
+type Progress interface {
+	Set(done, total int)
+	Close()
+}

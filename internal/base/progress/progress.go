@@ -31,12 +31,6 @@ func (p *Pace) Due() bool {
 	return true
 }
 
-// Progress receives the reports of one piece of work, one at a time.
-type Progress interface {
-	Set(done, total int)
-	Close()
-}
-
 // Meter shows one piece of work. It is safe for concurrent use.
 type Meter struct {
 	out        io.Writer

@@ -26,11 +26,12 @@ func TestPackagesPage(t *testing.T) {
 			continue
 		}
 		switch head := strings.TrimPrefix(cells[0], "| "); head {
-		case "coordinator/", "worker/", "internal/tools/":
+		case "coordinator/", "worker/", "internal/":
 			folder = head
-		case "others":
-			folder = ""
 		default:
+			if len(cells) > 2 { // packages outside their layer's folder
+				head += cells[2]
+			}
 			for _, m := range name.FindAllStringSubmatch(head, -1) {
 				below[folder] = append(below[folder], m[1])
 				if _, err := os.Stat(filepath.Join(root, folder, m[1])); err != nil {
@@ -39,7 +40,7 @@ func TestPackagesPage(t *testing.T) {
 			}
 		}
 	}
-	for _, folder := range []string{"coordinator/", "worker/", "internal/tools/"} {
+	for _, folder := range []string{"coordinator/", "worker/", "internal/"} {
 		files, err := filepath.Glob(filepath.Join(root, folder, "*", "*.go"))
 		if err != nil || len(files) == 0 {
 			t.Fatal(files, err)
