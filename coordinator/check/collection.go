@@ -61,6 +61,8 @@ func (c *Collection) Add(ctx context.Context, s *dataset.Source, folder string, 
 	if !test {
 		c.side = survey.Side
 	}
+	n := len(s.Images)
+	c.Images, c.Pictures, c.paths = slices.Grow(c.Images, n), slices.Grow(c.Pictures, n), slices.Grow(c.paths, n)
 	labels := c.match(s.Classes)
 	for i, m := range s.Images {
 		if faults[i] != nil {

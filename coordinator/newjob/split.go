@@ -71,7 +71,7 @@ func (m *maker) split(ctx context.Context, w *recipe.Wish) error {
 			return err
 		}
 	}
-	train.Images = slices.Concat(train.Images, p.unlabelled)
+	train.Images = append(slices.Clip(train.Images), p.unlabelled...)
 	manifest, err := m.importInto(ctx, train, dataset.SplitTrain)
 	m.result.Train, m.result.Classes, m.result.Unlabelled = manifest.Count, manifest.Classes, min(len(p.unlabelled), manifest.Count)
 	w.Pictures.Train, w.Pictures.Classes, w.Pictures.Channels = manifest.Count, byClass(train), manifest.Channels

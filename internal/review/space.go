@@ -47,13 +47,13 @@ func (s Set) vectors() vector.Rows {
 	case s.Features != nil:
 		return vector.Flat(s.Features, len(s.Features)/len(s.Images))
 	}
-	grids := make([]duplicate.Grid, len(s.Images))
-	for i, image := range s.Images {
-		if image.Pixels != nil {
-			grids[i] = image.Pixels.thumb.Grid()
+	return vector.Rows{Len: len(s.Images), Width: len(duplicate.Grid{}), Read: func(to []float32, i int) {
+		if pixels := s.Images[i].Pixels; pixels != nil {
+			*(*duplicate.Grid)(to) = pixels.thumb.Grid()
+		} else {
+			clear(to)
 		}
-	}
-	return vector.Rows{Len: len(grids), Width: len(grids[0]), Read: func(to []float32, i int) { copy(to, grids[i][:]) }}
+	}}
 }
 
 func (s *space) labels(images []int) []int {

@@ -44,6 +44,7 @@ func (s *Source) HoldOut(v *Survey, share float64) (train, held *Source) {
 		out = v.held(share, 2)
 	}
 	train, held = s.part(), s.part()
+	train.Images = make([]Image, 0, len(s.Images))
 	train.Refused, train.Others, train.Notes = s.Refused, s.Others, s.Notes
 	for i, m := range s.Images {
 		if out[v.sums[i]] {

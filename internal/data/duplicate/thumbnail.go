@@ -33,10 +33,21 @@ const (
 // Grid is an image on the fine grid, with mean 0 and length 1, so that brightness and contrast do not matter.
 type Grid [fineGrid * fineGrid]float32
 
-// Grid reduces the thumbnail.
+// Grid halves the thumbnail. It is cheap enough to be computed whenever it is needed.
 func (p *Thumbnail) Grid() (g Grid) {
-	t := newTable(p)
-	t.sample(g[:], whole, fineGrid)
+	var sum, squares int64
+	for y := range fineGrid {
+		rows, cells := (*[2 * Side]uint8)(p.Pix[2*y*Side:]), (*[fineGrid]float32)(g[y*fineGrid:])
+		for x := range cells {
+			v := int64(rows[2*x]) + int64(rows[2*x+1]) + int64(rows[Side+2*x]) + int64(rows[Side+2*x+1])
+			cells[x], sum, squares = float32(v), sum+v, squares+v*v
+		}
+	}
+	mean := float32(sum) / float32(len(g))
+	scale := float32(1 / math.Sqrt(max(float64(squares)-float64(sum)*float64(mean), 0.5))) // a blank image stays at 0
+	for i := range g {
+		g[i] = (g[i] - mean) * scale
+	}
 	return g
 }
 
