@@ -29,7 +29,7 @@ func TestRefit(t *testing.T) {
 		return string(said)
 	}
 	same := func(a, b string) bool {
-		return do(programs.Worker, "classify "+a+" few/test") == do(programs.Worker, "classify "+b+" few/test")
+		return do(programs.Worker, "extract --output logits "+a+" few/test") == do(programs.Worker, "extract --output logits "+b+" few/test")
 	}
 	const (
 		initJob = "init --minutes 0.1 --teacher none few/train "
