@@ -150,7 +150,7 @@ func (d *decoder) checkTeacher(t *Teacher) {
 	if t != nil && d.ok("teacher.size") && t.Size > 0 && t.Size < minSize {
 		d.fault("teacher.size", "is %d; use %d pixels or more, or 0 for the size that the teacher was trained with", t.Size, minSize)
 	}
-	if t == nil || !d.ok("teacher.head.fit", "teacher.head.information", "teacher.head.prompt", "teacher.head.labelled", "teacher.head.balance") {
+	if t == nil || !d.ok("teacher.head.fit", "teacher.head.information", "teacher.head.prompt", "teacher.head.labelled", "teacher.head.balance", "teacher.head.features") {
 		return
 	}
 	if t.Store != "" && !t.Head.Fit && !t.Only && d.ok("teacher.store", "teacher.only") {

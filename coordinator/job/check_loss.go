@@ -68,8 +68,8 @@ func (d *decoder) checkTerm(path string, t Term, s *Spec) {
 		d.fault(path+".features", "is %s, but cross_entropy compares logits with labels; remove features, or use another "+
 			"term", t.Features)
 	}
-	if d.ok(path+".features") && s.FitsHead() && t.Features != FeaturesLogits && t.NeedsTeacher() {
-		d.fault(path+".features", "is %s, but with teacher.head the student learns only the head's predictions; use logits", t.Features)
+	if d.ok(path+".features") && s.FitsHead() && t.NeedsTeacher() && (t.Features == FeaturesMap || t.Features == FeaturesPooled && !s.Teacher.Head.Features) {
+		d.fault(path+".features", "is %s, but with teacher.head the teacher sees no views; use logits, or pooled with teacher.head.features", t.Features)
 	}
 	if d.ok(path+".features") && t.Features == FeaturesMap && t.NeedsTeacher() {
 		d.checkMap(path+".features", s)

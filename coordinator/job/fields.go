@@ -135,6 +135,10 @@ func networkFields() []Field {
 			Meaning: "Weights each image by its class's label count^-balance, in the head's fit and in kl on logits.",
 		},
 		{
+			Path: "teacher.head.features", Type: TypeBoolean, Default: "false",
+			Meaning: "Let terms with `features: pooled` use [the stored features](loss.md#stored-features). The teacher then sees all images.",
+		},
+		{
 			Path: "teacher.only", Type: TypeBoolean, Default: "false",
 			Meaning: "[Extract features](operations.md#feature-extraction) on a cluster without training a student.",
 		},

@@ -66,10 +66,14 @@ type Head struct {
 	Prompt      string  `yaml:"prompt" json:"prompt,omitempty"`           // template for class names, for a teacher with a text tower; "": none
 	Labelled    int     `yaml:"labelled" json:"labelled,omitempty"`       // limit on the labelled images that the teacher sees; 0: all
 	Balance     float64 `yaml:"balance" json:"balance,omitempty"`         // as Term.Balance, for the head and for kl on its logits
+	Features    bool    `yaml:"features" json:"features,omitempty"`       // terms may compare the stored pooled features
 }
 
 // FitsHead reports whether the teacher's logits come from a Head.
 func (s *Spec) FitsHead() bool { return s.Teacher != nil && s.Teacher.Head.Fit }
+
+// LearnsStored reports whether the student learns the teacher's stored features.
+func (s *Spec) LearnsStored() bool { return s.FitsHead() && s.Uses(FeaturesPooled) }
 
 // Trains reports whether the job has a student to train.
 func (s *Spec) Trains() bool { return s.Teacher == nil || !s.Teacher.Only }

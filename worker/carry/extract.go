@@ -121,3 +121,15 @@ func (t *Trainer) answers(ctx context.Context, j *setup.Job) ([]float32, error) 
 	}
 	return append(a.Probabilities, fewshot.Smoothed(j.Refit.Labels, len(a.Head.Classes))...), nil
 }
+
+// targets are the teacher's stored features, if the student learns them.
+func (t *Trainer) targets(ctx context.Context, j *setup.Job) ([]float32, error) {
+	if !j.Spec.LearnsStored() {
+		return nil, nil
+	}
+	x, err := student.NewLooker(ctx, j, t.Threads, t.FeatureCache)
+	if err != nil {
+		return nil, err
+	}
+	return x.Targets(ctx)
+}

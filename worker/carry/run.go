@@ -20,6 +20,7 @@ import (
 	"pupil/worker/agent"
 	"pupil/worker/feed"
 	"pupil/worker/setup"
+	"pupil/worker/student"
 	"pupil/worker/teachercache"
 	"pupil/worker/train"
 )
@@ -102,7 +103,9 @@ type run struct {
 
 // newRun opens what an assignment names. A store that does not answer is asked again: other workers may train, and wait for this one.
 func (t *Trainer) newRun(ctx context.Context, a agent.Assignment) (r *run, err error) {
-	away := func(err error) bool { return errors.Is(err, storage.ErrUnavailable) }
+	away := func(err error) bool {
+		return errors.Is(err, storage.ErrUnavailable) || errors.Is(err, student.ErrUnstored)
+	}
 	err = retry(ctx, storeTime, away, t.Logger.With("job", a.Run), "a store does not answer", func() (err error) {
 		r, err = t.openRun(ctx, a)
 		return err
@@ -146,15 +149,20 @@ func (t *Trainer) openRun(ctx context.Context, a agent.Assignment) (*run, error)
 	if err != nil {
 		return nil, err
 	}
-	source, err := t.openSource(r, a, answers)
+	features, err := t.targets(ctx, j)
+	if err != nil {
+		return nil, fmt.Errorf("teacher.head.features: %w", err)
+	}
+	source, err := t.openSource(r, a, answers, features)
 	if err != nil {
 		return nil, err
 	}
+	images := j.Data.Count() + j.Refit.Count
 	r.trainer, err = train.New(train.Config{
 		Batch: a.Spec.Batch, Lanes: a.Spec.Lanes, Threads: t.Threads, Steps: j.Steps,
 		Epoch:   func(step int) int { return step / j.Order.StepsPerEpoch() },
 		Student: j.Student, Freeze: a.Spec.Student.Freeze, FreezeNorms: a.Spec.Student.FreezeNorms,
-		Teacher: teacher, Answers: len(answers) / (j.Data.Count() + j.Refit.Count), Loss: j.Loss, Heads: j.Heads,
+		Teacher: teacher, Answers: len(answers) / images, Features: len(features) / images, Loss: j.Loss, Heads: j.Heads,
 		Schedule: j.Schedule(), Refit: j.RefitSchedule(),
 		ClipNorm: a.Spec.Optimizer.ClipNorm, Collapse: train.Collapse(a.Spec.Collapse), Plateau: r.plateau(judge),
 		RankEvery: a.Spec.Health.RankEvery, CheckpointStep: a.Spec.Checkpoint.Every, BucketBytes: a.Spec.Bucket, CompareEvery: compareEvery, Source: source, Control: r.control,
@@ -190,10 +198,10 @@ func (t *Trainer) openKeeper(ctx context.Context, r *run, judge *validator) erro
 }
 
 // openSource makes ready what feeds the lanes.
-func (t *Trainer) openSource(r *run, a agent.Assignment, answers []float32) (train.Source, error) {
+func (t *Trainer) openSource(r *run, a agent.Assignment, answers, features []float32) (train.Source, error) {
 	j := r.job
 	c := feed.Config{
-		Data: j.Data, Order: j.Order, Views: j.Views, Channels: j.Channels(), Mix: a.Spec.Views.Mix, Answers: answers,
+		Data: j.Data, Order: j.Order, Views: j.Views, Channels: j.Channels(), Mix: a.Spec.Views.Mix, Answers: answers, Features: features,
 		HeldOut: j.Refit.Data, HeldOutLabels: j.Refit.Labels,
 		Seed: a.Spec.Seed, SkipBroken: a.Spec.Dataset.Broken == job.BrokenSkip, Workers: t.Threads,
 	}

@@ -107,5 +107,8 @@ func (l *lane) fill(ctx context.Context, f *Feed, b *Batch, epoch int, order []i
 	if answers := f.config.Answers; answers != nil {
 		b.answer(f.task, answers, len(answers)/f.config.images())
 	}
+	if features := f.config.Features; features != nil {
+		b.Known.Pooled = b.rows(features, len(features)/f.config.images())
+	}
 	return nil
 }

@@ -37,3 +37,16 @@ func blend(v []float32, n, i, j int, share float32) {
 		a[k], b[k] = x+d, b[k]-d
 	}
 }
+
+// rows returns those of the batch's images from a matrix, blended as the images are.
+func (b *Batch) rows(matrix []float32, width int) []float32 {
+	n := len(b.Samples)
+	rows := make([]float32, 0, n*width)
+	for _, s := range b.Samples {
+		rows = append(rows, matrix[s.Index*width:][:width]...)
+	}
+	for i := range len(b.Shares) / 2 {
+		blend(rows, n, i, n-1-i, float32(b.Shares[i]))
+	}
+	return rows
+}

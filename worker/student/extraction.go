@@ -81,6 +81,9 @@ func (x *Looker) byPriority() ([]int, error) {
 	if err := checkLabelled(x.labels, x.job.Data.Manifest().Classes); err != nil && head.Fit && head.Prompt == "" {
 		return nil, err
 	}
+	if x.job.Spec.LearnsStored() {
+		head.Labelled = 0
+	}
 	labelled, others := priority(x.labels, head.Labelled)
 	return append(labelled, others...), nil
 }

@@ -31,6 +31,8 @@ type Looker struct {
 	job     *setup.Job
 	threads int
 	teacher *Model
+	data    *dataset.Dataset
+	bucket  storage.Bucket
 	store   *feature.Store
 
 	labels   []int    // by the images' numbers
@@ -41,22 +43,32 @@ type Looker struct {
 
 // newExtractor reads the index of a job's images, and keeps their features in a bucket.
 func newExtractor(ctx context.Context, j *setup.Job, threads int, cache *featurecache.Cache, bucket storage.Bucket) (x *Looker, err error) {
-	x = &Looker{job: j, threads: threads}
+	x = &Looker{job: j, threads: threads, bucket: bucket}
 	if x.teacher, err = extractingTeacher(j, cache); err != nil {
 		return nil, err
 	}
-	if x.labels, err = j.Data.Labels(ctx); err != nil {
-		return nil, err
+	return x, x.open(ctx, j.Data)
+}
+
+func (x *Looker) open(ctx context.Context, d *dataset.Dataset) (err error) {
+	x.data = d
+	if x.labels, err = d.Labels(ctx); err != nil {
+		return err
 	}
-	if x.keys, err = keysOf(ctx, j.Data); err != nil {
-		return nil, err
+	if x.keys, err = keysOf(ctx, d); err != nil {
+		return err
 	}
-	x.store, err = feature.NewStore(bucket, []any{x.teacher.function(), j.Data.Decoding()}, feature.Layout{Width: j.Teacher.Features()})
-	return x, err
+	x.store, err = feature.NewStore(x.bucket, []any{x.teacher.function(), d.Decoding()}, feature.Layout{Width: x.job.Teacher.Features()})
+	return err
 }
 
 // NewLooker returns a worker's extractor for a run. It refuses a head that could not be fitted, before any time is spent on it.
 func NewLooker(ctx context.Context, j *setup.Job, threads int, cache *featurecache.Cache) (x *Looker, err error) {
+	const mostTargets = 8e9 // bytes
+	if bytes := 4 * float64(j.Data.Count()) * float64(j.Teacher.Features()); j.Spec.LearnsStored() && bytes > mostTargets {
+		return nil, fmt.Errorf("teacher.head.features: each worker would hold %.1f GB of features, and the limit is %g GB; use fewer images, or only terms on logits",
+			bytes/1e9, mostTargets/1e9)
+	}
 	bucket := storage.Prefix(j.Run(), wire.FeaturesFolder)
 	if url := j.Spec.Teacher.Store; url != "" {
 		if bucket, err = location.Open(ctx, url); err != nil {
@@ -139,7 +151,7 @@ func (x *Looker) ensure(ctx context.Context, numbers []int) error {
 func (x *Looker) compute(ctx context.Context, numbers []int, done func(image int, r Result) error) error {
 	rest := numbers
 	stream := StreamConfig{Batch: extractBatch, Threads: x.threads, SkipBroken: x.job.Spec.Dataset.Broken == job.BrokenSkip}
-	err := x.teacher.Stream(ctx, images.FromNumbers(x.job.Data, numbers), stream, func(r Result) error {
+	err := x.teacher.Stream(ctx, images.FromNumbers(x.data, numbers), stream, func(r Result) error {
 		image := rest[0]
 		rest = rest[1:]
 		full := r.Broken == nil && x.store.Add(x.keys[image], r.Pooled) >= feature.PackBytes
@@ -235,4 +247,40 @@ func pick(values, indices []int) []int {
 		picked[i] = values[index]
 	}
 	return picked
+}
+
+// Targets returns the features that the student learns, [images, width]: of the training images, and then of those that a refit adds. It computes any that
+// the store lacks. Those of broken images are zeros.
+func (x *Looker) Targets(ctx context.Context) ([]float32, error) {
+	width := x.job.Teacher.Features()
+	targets := make([]float32, (x.data.Count()+x.job.Refit.Count)*width)
+	fill := func(from *Looker, first int) error {
+		numbers, err := from.all(ctx)
+		if err != nil {
+			return err
+		}
+		return from.each(ctx, numbers, func(image int, features []float32) error {
+			copy(targets[(first+image)*width:], features)
+			return nil
+		})
+	}
+	if err := fill(x, 0); err != nil || x.job.Refit.Count == 0 {
+		return targets, err
+	}
+	held, err := x.heldOut(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return targets, fill(held, x.data.Count())
+}
+
+// heldOut returns an extractor for the images of the job's refit.
+func (x *Looker) heldOut(ctx context.Context) (held *Looker, err error) {
+	held = &Looker{job: x.job, threads: x.threads, teacher: x.teacher, bucket: x.bucket}
+	if err := held.open(ctx, x.job.Refit.Data); err != nil {
+		return nil, err
+	}
+	held.wanted, err = held.data.Spread(ctx, 0)
+	held.distinct = held.wanted
+	return held, err
 }

@@ -143,6 +143,7 @@ type Config struct {
 	FreezeNorms    bool       // likewise
 	Teacher        *nn.Frozen // that all lanes share; nil: supervised training
 	Answers        int        // in place of a Teacher: the number of its logits, which each batch brings as Known
+	Features       int        // likewise, of its pooled features
 	Loss           *loss.Loss
 	Heads          []Head // where the loss's heads come from, in its order
 	Schedule       optim.Schedule

@@ -70,3 +70,23 @@ func TestRefit(t *testing.T) {
 	expect(t, do(programs.Coordinator, initJob+"further --start-from one/student"), "starting from one/measured", "61 held out")
 	expect(t, do(programs.Coordinator, initJob+"all --start-from one/student --hold-out 0"), "300 images for training", "none are held out")
 }
+
+// TestStoredFeatures: a student learns the features that the teacher's head was fitted to, also in the refit, with the same weights from one worker or two.
+func TestStoredFeatures(t *testing.T) {
+	t.Parallel()
+	folder := clothes(t, 30)
+	cmd := exec.CommandContext(t.Context(), testcluster.Build(t).Coordinator, "init", "few/train", "job", "--unlabelled", "many",
+		"--teacher", filepath.Join(testcluster.Root(), "deploy", "examples", "fashion-teacher"), "--start-from", "none")
+	cmd.Dir = folder
+	if said, err := cmd.CombinedOutput(); err != nil || !strings.Contains(string(said), "learned in the last steps") {
+		t.Fatalf("%v\n%s", err, said)
+	}
+	run := func(workers string) testcluster.Summary {
+		return testcluster.Run(t, filepath.Join(folder, "job", "job.yaml"), "--set", "epochs=5", "--set", "student.width=0.25", "--set", "teacher.head.features=true",
+			"--set", "loss=[{name: kl}, {name: prior_mutual_information}]", "--workers", workers, "--storage", filepath.Join(folder, "run"+workers))
+	}
+	one, two := run("1"), run("2")
+	if one.WeightsSHA256 != two.WeightsSHA256 || one.Classifier.Accuracy < 0.55 || one.MutualInformation < 0.01 {
+		t.Errorf("with one worker %+v\nwith two %+v", one, two)
+	}
+}
