@@ -119,7 +119,8 @@ func (t *Trainer) answers(ctx context.Context, j *setup.Job) ([]float32, error) 
 	if err != nil {
 		return nil, fmt.Errorf("teacher.head: %w", err)
 	}
-	return append(a.Probabilities, fewshot.Smoothed(j.Refit.Labels, len(a.Head.Classes))...), nil
+	const smoothing = 0.02 // about that of the head's answers for labelled images
+	return append(a.Probabilities, fewshot.Smoothed(j.Refit.Labels, len(a.Head.Classes), smoothing)...), nil
 }
 
 // targets are the teacher's stored features, if the student learns them.

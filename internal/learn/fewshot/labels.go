@@ -34,12 +34,11 @@ func ClassWeights(labels []int, classes int, power float64) []float64 {
 }
 
 // Smoothed returns smoothed one-hot labels [images, classes], as answers for images that the teacher has not seen.
-func Smoothed(labels []int, classes int) []float32 {
-	const smoothing = 0.1
-	answers := slices.Repeat([]float32{smoothing / float32(classes)}, len(labels)*classes)
+func Smoothed(labels []int, classes int, smoothing float64) []float32 {
+	answers := slices.Repeat([]float32{float32(smoothing) / float32(classes)}, len(labels)*classes)
 	for image, label := range labels {
 		if label >= 0 {
-			answers[image*classes+label] += 1 - smoothing
+			answers[image*classes+label] += float32(1 - smoothing)
 		}
 	}
 	return answers

@@ -23,7 +23,7 @@ func (Task) FitHead(ctx context.Context, d *dataset.Dataset, images []int, p few
 		return nil, err
 	}
 	n := p.Classes
-	h := &task.Head{Weights: fit.Weights, Bias: fit.Bias, Answers: fewshot.Smoothed(labels, n), Assigned: make([][]int, n)}
+	h := &task.Head{Weights: fit.Weights, Bias: fit.Bias, Answers: fewshot.Smoothed(labels, n, 0.1), Assigned: make([][]int, n)}
 	for i, image := range images {
 		row := fit.Answers[i*n:][:n]
 		copy(h.Answers[image*n:], row)
