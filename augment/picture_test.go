@@ -17,7 +17,7 @@ func TestImage(t *testing.T) {
 		view := make([]float32, p.Len())
 		p.Apply(view, img, augment.Key{})
 		if got := p.Picture(view); !slices.Equal(got.Pix, img.Pix) || got.Width != 16 || got.Height != 16 {
-			t.Errorf("%d channels: the picture is not the image", channels)
+			t.Errorf("%d channels: the image is not the image", channels)
 		}
 	}
 	p := pipeline(t, plain(2, 1))

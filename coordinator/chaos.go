@@ -283,7 +283,7 @@ func printChaos(w io.Writer, r *chaos.Report) {
 		row("each sample exactly once", "%s: %d lost, %d repeated", yes[r.ExactlyOnce], r.SamplesLost, r.SamplesRepeated)
 	}
 	if r.Look != nil {
-		row("the teacher's look", "%s", r.Look)
+		row("feature extraction", "%s", r.Look)
 	}
 	row("committed steps lost", "%d", r.StepsLost)
 	if r.Quiet.From != "" {

@@ -214,7 +214,7 @@ func seconds(v float64) string {
 	return fmt.Sprintf("%.0f ms", v*1000)
 }
 
-// extracting says whether a run's progress is that of its teacher's look.
+// extracting says whether a run's progress is that of feature extraction.
 func extracting(r *api.Run) bool { return r.Look != nil && (!r.Look.Done || r.Generation == 0) }
 
 func activeWorkers(r *api.Run) int {

@@ -36,7 +36,7 @@ func TestImage(t *testing.T) {
 		}
 	}
 	if strings.Contains(text, "\x1b") {
-		t.Errorf("the picture has a terminal's commands: %q", text)
+		t.Errorf("the image has a terminal's commands: %q", text)
 	}
 	for _, shares := range [][]part{{{'#', 2}}, {{'#', -1}, {'-', 0.5}}, {{'#', 0.999}, {'-', 0.999}}} {
 		if b := bar(20, shares...); len(b) != 20 {

@@ -48,7 +48,7 @@ func TestEvalPageShowsOwnAnswers(t *testing.T) {
 		t.Fatal(err)
 	}
 	if text := string(read(t, page)); !strings.Contains(text, fmt.Sprint(right, " of 20 test images")) || strings.Count(text, "<img") != 20-right {
-		t.Errorf("%d are right, and the page has %d pictures:\n%.4000s", right, strings.Count(text, "<img"), text)
+		t.Errorf("%d are right, and the page has %d images:\n%.4000s", right, strings.Count(text, "<img"), text)
 	}
 }
 

@@ -132,7 +132,7 @@ func TestExportShorter(t *testing.T) {
 		}
 	}
 	if s := run("--precision", "float16"); s.Shorter != nil || s.Bytes*10 > whole.Bytes*6 {
-		t.Errorf("without pictures: %+v", s)
+		t.Errorf("without images: %+v", s)
 	}
 }
 

@@ -98,6 +98,6 @@ func TestInspectInt8(t *testing.T) {
 		t.Errorf("the teacher's change is %+v", c)
 	}
 	if _, err := inspectWith("resnet18", "--int8"); err == nil {
-		t.Error("a network without pictures was measured")
+		t.Error("a network without images was measured")
 	}
 }

@@ -28,7 +28,7 @@ func TestNames(t *testing.T) {
 		".b.jpg": {false, false, ".jpg"}, "._b.jpg": {false, false, ".jpg"}, "photo.jpg.1": {false, true, ".1"}, "x.tar": {false, false, ".tar"},
 	} {
 		if filetype.Picture(name) != want.image || filetype.Opaque(name) != want.opaque || filetype.Ending(name) != want.ending {
-			t.Errorf("%q: picture %v, opaque %v, ending %q; want %v", name, filetype.Picture(name), filetype.Opaque(name), filetype.Ending(name), want)
+			t.Errorf("%q: image %v, opaque %v, ending %q; want %v", name, filetype.Picture(name), filetype.Opaque(name), filetype.Ending(name), want)
 		}
 	}
 	for name, want := range map[string]bool{
@@ -47,7 +47,7 @@ func TestHeads(t *testing.T) {
 		"BMW is a car and this is a text about it":                           false, "P3": false, "P6x": false, "": false, "RIFF....WAVE": false, "P2P network": false,
 	} {
 		if filetype.Recognise([]byte(head)) != want {
-			t.Errorf("%q is a picture: %v, want %v", head, !want, want)
+			t.Errorf("%q is an image: %v, want %v", head, !want, want)
 		}
 	}
 	for head, want := range map[string]string{

@@ -36,7 +36,7 @@ func (n *eventReporter) report(events []cluster.Event, to Display) {
 	}
 }
 
-// LookProgress shows the progress of a teacher's look: a line every 10 seconds. The zero value is ready.
+// LookProgress shows the progress of feature extraction: a line every 10 seconds. The zero value is ready.
 type LookProgress struct{ pace progress.Pace }
 
 // Report takes the newest status, which may be nil. A display with the method Look gets each one instead of lines.

@@ -124,11 +124,11 @@ func TestSeen(t *testing.T) {
 	}
 	known, err := second.seen(t.Context(), w.Start.Location)
 	if err != nil || len(known) < 40 || w.Pictures.Held < 5 {
-		t.Fatalf("%d pictures were seen, and %d are held out: %v", len(known), w.Pictures.Held, err)
+		t.Fatalf("%d images were seen, and %d are held out: %v", len(known), w.Pictures.Held, err)
 	}
 	for _, sum := range sums(t, filepath.Join(second.work, w.Test)) {
 		if known[sum] {
-			t.Error("a picture is held out that the student knows")
+			t.Error("an image is held out that the student knows")
 		}
 	}
 	for split, want := range map[string]bool{w.Test: false, dataset.SplitTrain: true} {
@@ -204,7 +204,7 @@ func TestMove(t *testing.T) {
 	}
 	img(t, filepath.Join(made, "2.png"), color.White)
 	if err := move(made, place); err == nil {
-		t.Error("a folder with a picture was replaced")
+		t.Error("a folder with an image was replaced")
 	}
 	if _, err := os.Stat(filepath.Join(place, "1.png")); err != nil {
 		t.Error(err)
@@ -228,7 +228,7 @@ func TestJobName(t *testing.T) {
 func TestUsualShare(t *testing.T) {
 	for images, want := range map[int]int{10: 2, 150: 30, 1000: 200, 1500: 200, 5000: 500, 50000: 2000} {
 		if got := int(usualShare(images)*float64(images) + 0.5); got != want {
-			t.Errorf("of %d pictures %d are held out, want %d", images, got, want)
+			t.Errorf("of %d images %d are held out, want %d", images, got, want)
 		}
 	}
 }

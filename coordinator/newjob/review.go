@@ -22,7 +22,7 @@ func (m *maker) review(ctx context.Context, w *recipe.Wish) error {
 		return err
 	}
 	m.result.Checked, m.result.Findings = r.Pictures, r.Highlights()
-	if look := m.result.Look; p.autoSplit && look != nil && look.Seen == look.Images && w.Labelled == 0 { // else the run would have to look at other images
+	if look := m.result.Look; p.autoSplit && look != nil && look.Seen == look.Images && w.Labelled == 0 { // else the run would have to extract features of other images
 		p.survey.Join(r.Groups())
 		if err := m.split(ctx, w); err != nil {
 			return err

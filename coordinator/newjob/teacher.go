@@ -35,8 +35,8 @@ const (
 	compared       = 1000 // held-out images that it sees at the end of a run, at most
 )
 
-// teach prepares the teacher of a job with a head: it is chosen, and looks at the images, both within the job's minutes. It returns the minutes that the
-// run will need to look at the rest.
+// teach prepares the teacher of a job with a head: it is chosen, and extracts features, both within the job's minutes. It returns the minutes that the
+// run will need for the rest.
 func (m *maker) teach(ctx context.Context, w *recipe.Wish) (minutes float64, err error) {
 	m.until = time.Now().Add(time.Duration(m.Minutes * float64(time.Minute)))
 	labelled := w.Pictures.Train - m.result.Unlabelled
@@ -140,7 +140,7 @@ func rivalMinutes(first *wire.Look, needed int, downloaded bool) float64 {
 	return loading + margin*slower*each*float64(max(needed, 2*first.Seen)) // its trial gets half of the time
 }
 
-// sort has the teacher look at the images, which fills the feature cache for the run, and reports what it makes of them. each is its pace, if that is known.
+// sort extracts the images' features, which fills the feature cache for the run, and reports what it makes of them. each is its pace, if that is known.
 func (m *maker) sort(ctx context.Context, w *recipe.Wish, each float64) (minutes float64, err error) {
 	look, err := m.extract(ctx, *w, "extracting features", extract.TeachConfig{Minutes: m.left(), Sheet: filepath.Join(m.work, SheetFile), HeldOut: true})
 	if err != nil {

@@ -133,7 +133,7 @@ func (r *Recipe) choose(measured float64) {
 }
 
 // Probe returns the overrides of the job whose steps are to be measured for the next Fit: one machine's share of a step, or as much of it as the
-// measuring threads compute at once. It leaves out the teacher's look. fresh says whether it differs from the probe before.
+// measuring threads compute at once. It leaves out feature extraction. fresh says whether it differs from the probe before.
 func (r *Recipe) Probe() (overrides []string, fresh bool) {
 	before := r.probe
 	r.probe = plan{1, min(r.plan.each, max(2, r.request.Measuring)), r.plan.images}

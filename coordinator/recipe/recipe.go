@@ -55,7 +55,7 @@ type Wish struct {
 	Head        bool    // the teacher sorts the images once, through a head, and the student learns these answers
 	Prompt      string  // with which it reads the classes' names; "": it does not
 	Labelled    int     // images with a label that it has the time to see; 0: all
-	Reserved    float64 // of the minutes, for its look at the held-out images
+	Reserved    float64 // of the minutes, for the features of the held-out images
 	Small       bool    // a faster student is worth some accuracy
 	Start       *Model  // nil: random weights
 	Minutes     float64 // that the run may take
@@ -177,7 +177,7 @@ func (w Wish) transfers() bool {
 // live says whether the teacher computes in the steps.
 func (w Wish) live() bool { return w.Teacher != nil && !w.Head }
 
-// WithoutTeacher are overrides of the job that spare it the teacher's look, and leave its steps as long as they are.
+// WithoutTeacher are overrides of the job that spare it feature extraction, and leave its steps as long as they are.
 func (r *Recipe) WithoutTeacher() []string {
 	if !r.request.Head {
 		return nil

@@ -101,7 +101,7 @@ func TestFaultsInClasses(t *testing.T) {
 				return err
 			})
 			if got := stored(t, p); !slices.Equal(got, slices.Sorted(maps.Values(files))) {
-				t.Errorf("after rose became %q the pictures are %q", to, got)
+				t.Errorf("after rose became %q the images are %q", to, got)
 			}
 		})
 	}

@@ -68,14 +68,14 @@ func TestUploadGoesOn(t *testing.T) {
 		t.Fatalf("the rest: %+v, %v", a, err)
 	}
 	if a, err := p.Arrived(u); err != nil || !a.Known {
-		t.Errorf("the same picture: %+v, %v", a, err)
+		t.Errorf("the same image: %+v, %v", a, err)
 	}
 	other := drawn(t, 2)
 	if a, err := p.Receive(describe(t, "rose", "1.png", other), 0, bytes.NewReader(other)); err != nil || a.Name != "1-2.png" {
 		t.Errorf("another one of that name: %+v, %v", a, err)
 	}
 	if got, err := os.ReadFile(p.path(imagesFolder, "rose", "1.png")); err != nil || !bytes.Equal(got, data) {
-		t.Errorf("the picture has changed: %v", err)
+		t.Errorf("the image has changed: %v", err)
 	}
 	if left, err := os.ReadDir(p.path(uploadsFolder)); err != nil || len(left) > 0 {
 		t.Errorf("left over: %v, %v", left, err)
@@ -148,7 +148,7 @@ func TestClasses(t *testing.T) {
 	}
 	for _, class := range []string{"", "..", "a/b", `a\b`, "gone"} {
 		if _, err := p.Pictures(class); !errors.Is(err, ErrMissing) {
-			t.Errorf("the pictures of %q: %v", class, err)
+			t.Errorf("the images of %q: %v", class, err)
 		}
 	}
 	if _, err := p.file(Picture{"tulip", "../../studio.json"}); !errors.Is(err, ErrMissing) {

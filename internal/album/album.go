@@ -27,7 +27,7 @@ type Config struct {
 
 // Settings are what the user has decided.
 type Settings struct {
-	Words     bool                // the reader looks at the images, so that words can sort and find them
+	Words     bool                // the reader sees the images, so that words can sort and find them
 	About     string              // what kind of things the classes are
 	Dismissed map[string][]string // the sums of images that are fine, by the kind of finding that is not to be shown for them
 }
@@ -56,7 +56,7 @@ type Album struct {
 	texts           map[string][]float32 // the reader's embeddings
 	sorted          *sorted
 	reviewed        *reviewed
-	interrupt       context.CancelFunc // ends the round of looking that is under way
+	interrupt       context.CancelFunc // ends the round of extraction that is under way
 	outdate         context.CancelFunc // likewise the review
 }
 

@@ -38,7 +38,7 @@ func newNetwork(given string, usual stock.Model) *network {
 	return &network{override: given, stock: usual}
 }
 
-// usable reports whether the network can look at images, now or after a download.
+// usable reports whether the network can run, now or after a download.
 func (n *network) usable() bool { return n.override != None && n.failure == "" }
 
 // The stages of a network.
@@ -93,7 +93,7 @@ func (a *Album) progress(n *network, wanted bool) Progress {
 	return p
 }
 
-// lacks reports whether a network has yet to look at a file. It needs a.mu.
+// lacks reports whether a network has yet to see a file. It needs a.mu.
 func (a *Album) lacks(n *network, f File) bool {
 	p := a.images[f.stamp]
 	return p == nil || p.fault == "" && n.features[p.sum] == nil

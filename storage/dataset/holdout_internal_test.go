@@ -89,7 +89,7 @@ func TestCopiesStayTogether(t *testing.T) {
 		}
 	}
 	if len(of) < 30 || len(of) > 34 { // 18 of a and 12 of b, and at most a quarter more of a
-		t.Errorf("%d pictures are held out of %d", len(of), len(s.Images))
+		t.Errorf("%d images are held out of %d", len(of), len(s.Images))
 	}
 }
 
@@ -105,7 +105,7 @@ func TestScenes(t *testing.T) {
 		t.Errorf("scenes %q and %d copies, want cup alone", v.Scenes, v.Copies)
 	}
 	if _, held := s.HoldOut(v, 0.2); len(held.Images) != 8 {
-		t.Errorf("%d pictures are held out, want 4 of each class", len(held.Images))
+		t.Errorf("%d images are held out, want 4 of each class", len(held.Images))
 	}
 }
 

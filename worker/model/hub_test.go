@@ -76,7 +76,7 @@ func TestHubWords(t *testing.T) {
 	for image, pooled := range slices.Collect(slices.Chunk(out.Pooled, m.Network.Features())) {
 		for i, got := range c.Probabilities(pooled, nil) {
 			if want := want[c.Classes[i]][image]; !(math.Abs(got/want-1) < 0.001) {
-				t.Errorf("picture %d, %q: %.4g, want %.4g", image, c.Classes[i], got, want)
+				t.Errorf("image %d, %q: %.4g, want %.4g", image, c.Classes[i], got, want)
 			}
 		}
 	}

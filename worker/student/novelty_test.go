@@ -52,7 +52,7 @@ func TestRunLeavesDetector(t *testing.T) {
 				}
 			}
 			if err != nil || refused < want[0] || refused > want[1] {
-				t.Errorf("own %v: %d of 20 pictures of %s are refused, %v", own, refused, class, err)
+				t.Errorf("own %v: %d of 20 images of %s are refused, %v", own, refused, class, err)
 			}
 		}
 	}

@@ -230,7 +230,7 @@ func TestOtherTasks(t *testing.T) {
 	}
 	got, err := read(column("label", 1, strings.Split(strings.Repeat("cat/dog/", 10)+"cat;dog", "/")...))
 	if err != nil || got.Named != 20 || fmt.Sprint(got.Tags) != "map[20:[cat dog]]" {
-		t.Errorf("one picture with two tags: %+v, %v", got, err)
+		t.Errorf("one image with two tags: %+v, %v", got, err)
 	}
 }
 

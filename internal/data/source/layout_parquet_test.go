@@ -78,7 +78,7 @@ func TestParquet(t *testing.T) {
 	defer s.Close()
 	for i, m := range s.Images {
 		if class := []string{"dog", "cat", "cat", "dog"}[i]; s.Classes[m.Label] != class || !bytes.Equal(read(t, m), grey(t, 3, uint8(i))) {
-			t.Errorf("row %d: %+v of %q; want its own picture, and %s", i, m, s.Classes, class)
+			t.Errorf("row %d: %+v of %q; want its own image, and %s", i, m, s.Classes, class)
 		}
 	}
 }

@@ -28,7 +28,7 @@ func TestImagesByContent(t *testing.T) {
 	}
 	s := open(t, root)
 	if got := imageNames(s, s.Images); !slices.Equal(got, want) {
-		t.Errorf("pictures %q, want %q", got, want)
+		t.Errorf("images %q, want %q", got, want)
 	}
 	if want := map[string]int{".heic": 2, ".txt": 1, "": 2}; !maps.Equal(s.Others, want) {
 		t.Errorf("others %v, want %v", s.Others, want)

@@ -54,7 +54,7 @@ func TestAgainstTransformers(t *testing.T) {
 			}
 			for i := range logits {
 				if got := student.Softmax(logits[i])[0]; !(math.Abs(got-float64(want["words"][2*i])) < 1e-6) {
-					t.Errorf("%s, picture %d: %v, want %v", name, i, got, want["words"][2*i])
+					t.Errorf("%s, image %d: %v, want %v", name, i, got, want["words"][2*i])
 				}
 			}
 		}

@@ -102,7 +102,7 @@ func TestStudentInBrowser(t *testing.T) {
 		t.Fatalf("the browser: %v\n%s", err, out)
 	}
 	for i, p := range pages {
-		t.Logf("%+v: %.0f ms a picture", cases[i], p.Milliseconds)
+		t.Logf("%+v: %.0f ms an image", cases[i], p.Milliseconds)
 		if len(p.Errors)+len(p.Elsewhere) > 0 || !p.Camera || len(p.Rows) != 5 || !strings.Contains(p.Error, "broken.png is not an image") {
 			t.Errorf("%+v: %+v", cases[i], p)
 		}

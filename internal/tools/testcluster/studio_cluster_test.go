@@ -60,7 +60,7 @@ func TestStudioOnCluster(t *testing.T) {
 	page.wait(t, func(s studioState) bool { return len(s.Students) == 1 })
 	var small struct{ Bytes int }
 	if page.see(t, "/students/1/about/tflite-int8", &small); small.Bytes == 0 {
-		t.Error("there is no export in int8 once the pictures have left the cluster")
+		t.Error("there is no export in int8 once the images have left the cluster")
 	}
 	page.ask(t, "/choices", map[string]any{"minutes": 0.1, "overrides": map[string]string{"student.width": "0.25", "epochs": "100000", "checkpoint.every": "20"}})
 	page.ask(t, "/train", map[string]bool{"further": true})

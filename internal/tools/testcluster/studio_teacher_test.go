@@ -52,7 +52,7 @@ func TestStudioWithTeacher(t *testing.T) {
 	}
 	page.step(map[string]any{"step": "play", "url": url, "pictures": heap, "truth": truth}, &played)
 	if t.Logf("%+v", played); played.Actions > 100 || played.Accuracy < 0.88 {
-		t.Errorf("after %d clicks and keys the teacher gets %.1f%% of the other pictures right", played.Actions, 100*played.Accuracy)
+		t.Errorf("after %d clicks and keys the teacher gets %.1f%% of the other images right", played.Actions, 100*played.Accuracy)
 	}
 	page.step(map[string]any{"step": "edit"}, new(any))
 
@@ -74,7 +74,7 @@ func TestStudioWithTeacher(t *testing.T) {
 	_, url = startStudioIn(t, withHub, filepath.Join(t.TempDir(), "by words"))
 	page.step(map[string]any{"step": "words", "url": url, "pictures": heap, "truth": truth, "about": os.Getenv("ABOUT")}, &worded)
 	if t.Logf("%+v", worded); worded.Accuracy < 0.75 || worded.Found < 0.75 {
-		t.Errorf("words sort %.1f%% correctly, and %.0f%% of a search's first pictures fit", 100*worded.Accuracy, 100*worded.Found)
+		t.Errorf("words sort %.1f%% correctly, and %.0f%% of a search's first images fit", 100*worded.Accuracy, 100*worded.Found)
 	}
 	page.close()
 }

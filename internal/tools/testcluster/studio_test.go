@@ -119,7 +119,7 @@ func TestStudio(t *testing.T) {
 	known := sums(t, filepath.Join(first, "job", "train"))
 	for _, sum := range sums(t, filepath.Join(second, "job", "test")) {
 		if slices.Contains(known, sum) {
-			t.Fatal("a picture is held out that the student was trained on before")
+			t.Fatal("an image is held out that the student was trained on before")
 		}
 	}
 	// The commands make the same of the job.
