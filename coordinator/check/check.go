@@ -173,7 +173,7 @@ func (r *Result) Of(kind review.Kind) []Finding {
 func (c *Collection) Review(ctx context.Context, features []float32, next int) (*Result, error) {
 	set := review.Set{Classes: len(c.Classes), Images: c.Pictures, Features: features, Omitted: c.omitted}
 	report, err := review.Run(ctx, set, review.Options{Next: next, Threads: runtime.NumCPU()})
-	if err != nil {
+	if err := cmp.Or(err, c.spill.Err()); err != nil {
 		return nil, err
 	}
 	r := &Result{

@@ -23,6 +23,7 @@ type Collection struct {
 	Images   []dataset.Image
 	Pictures []review.Picture
 
+	spill      *review.Spill
 	paths      []string
 	unreadable []Finding
 	omitted    int // by Only
@@ -36,11 +37,16 @@ func IsUnlabelled(class string) bool { return source.IsUnlabelled(class) }
 // Add surveys a source and adds its images. Their paths begin with folder, and test says that they are set aside for measuring. Classes are matched
 // by their names. Progress may be nil.
 func (c *Collection) Add(ctx context.Context, s *dataset.Source, folder string, test bool, progress func(done, total int)) (*dataset.Survey, error) {
+	const many = 20000
+	if len(s.Images) > many && c.spill == nil {
+		c.spill = review.NewSpill()
+	}
 	images, faults := make([]review.Picture, len(s.Images)), make([]error, len(s.Images))
 	survey, err := s.SurveyWith(ctx, progress, func(i int, data []byte, taken time.Time, err error) {
 		images[i].Taken, faults[i] = taken, err
 		if err == nil {
 			images[i].Pixels, faults[i] = review.Measure(data)
+			c.spill.Take(images[i].Pixels)
 		}
 	})
 	if err != nil {
@@ -129,7 +135,7 @@ func (c *Collection) With(features func(take func(sum string, row []float32) err
 		}
 	}
 	part = &Collection{Classes: c.Classes, Images: pick(c.Images, kept), Pictures: pick(c.Pictures, kept), paths: pick(c.paths, kept)}
-	part.unreadable, part.omitted = slices.Clone(c.unreadable), len(c.Pictures)-len(kept)
+	part.spill, part.unreadable, part.omitted = c.spill, slices.Clone(c.unreadable), len(c.Pictures)-len(kept)
 	matrix = slices.Grow(matrix, len(kept)*width)[:len(kept)*width]
 	return part, matrix, features(func(sum string, row []float32) error {
 		for _, at := range rows[sum] {

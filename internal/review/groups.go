@@ -117,7 +117,7 @@ func (s *space) edits(ctx context.Context, files subset.Partition) ([]link, erro
 	err := parallel.ForContext(ctx, len(pairs), s.threads, func(i int) {
 		pairs[i].strength = 0
 		if a, b := s.images[pairs[i].a].Pixels, s.images[pairs[i].b].Pixels; a != nil && b != nil && !a.blank() && !b.blank() {
-			pairs[i].strength = min(duplicate.Likeness(&a.thumb, &b.thumb, i < crops), 0.999)
+			pairs[i].strength = min(duplicate.Likeness(new(a.thumbnail()), new(b.thumbnail()), i < crops), 0.999)
 		}
 	})
 	return slices.DeleteFunc(pairs, func(l link) bool {

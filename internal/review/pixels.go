@@ -16,7 +16,11 @@ const (
 
 // Pixels summarises an image's grey pixels for a review.
 type Pixels struct {
-	thumb       duplicate.Thumbnail
+	thumb *[duplicate.Side * duplicate.Side]uint8 // nil: it is in spill, at an offset
+	spill *Spill
+	at    int64
+
+	aspect      float32 // width / height
 	side        int     // the shorter one
 	dark, light uint8   // see [levels]
 	sharpness   float64 // see [sharpness]
@@ -28,11 +32,11 @@ func Measure(data []byte) (*Pixels, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &Pixels{thumb: duplicate.Thumbnail{Aspect: float32(m.Width) / float32(m.Height)}, side: min(m.Width, m.Height)}
+	p := &Pixels{aspect: float32(m.Width) / float32(m.Height), side: min(m.Width, m.Height)}
 	if factor := p.side / measuredSide; factor > 1 {
 		m = shrink(m, m.Width/factor, m.Height/factor)
 	}
-	copy(p.thumb.Pix[:], shrink(m, duplicate.Side, duplicate.Side).Pix)
+	p.thumb = (*[duplicate.Side * duplicate.Side]uint8)(shrink(m, duplicate.Side, duplicate.Side).Pix)
 	p.dark, p.light = levels(m.Pix)
 	p.sharpness = sharpness(m)
 	return p, nil

@@ -49,7 +49,7 @@ func (s Set) vectors() vector.Rows {
 	}
 	return vector.Rows{Len: len(s.Images), Width: len(duplicate.Grid{}), Read: func(to []float32, i int) {
 		if pixels := s.Images[i].Pixels; pixels != nil {
-			*(*duplicate.Grid)(to) = pixels.thumb.Grid()
+			*(*duplicate.Grid)(to) = new(pixels.thumbnail()).Grid()
 		} else {
 			clear(to)
 		}
