@@ -2,6 +2,7 @@ package nn_test
 
 import (
 	"math"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -21,8 +22,11 @@ func formula(n, salt int) []float32 {
 	return values
 }
 
-// TestEfficientNetLiteIsTimms holds outputs in evaluation and training, and all gradients, to timm's.
-func TestEfficientNetLiteIsTimms(t *testing.T) {
+// unactivated matches the shifts of the norms that no activation follows.
+var unactivated = regexp.MustCompile(`(bn3|blocks\.0\.0\.bn2|dw_start\.bn|pw_proj\.bn)\.bias$`)
+
+// TestNetworksAreTimms holds outputs in evaluation and training, and all gradients, to timm's.
+func TestNetworksAreTimms(t *testing.T) {
 	const batch, outputs = 4, 5
 	r := reference{expect: readFile(t, "testdata/timm.safetensors")}
 	for _, tensor := range r.expect.Tensors {
@@ -41,7 +45,7 @@ func TestEfficientNetLiteIsTimms(t *testing.T) {
 					values[j] = float32(float64(v) / math.Sqrt(float64(p.Len/p.Shape[0])))
 				case strings.HasSuffix(p.Name, ".weight"):
 					values[j] = 0.5 + v/8
-				case strings.HasSuffix(p.Name, "bn3.bias") || p.Name == "blocks.0.0.bn2.bias":
+				case unactivated.MatchString(p.Name):
 					values[j] = v / 4
 				default:
 					values[j] = 3 + v/4

@@ -314,7 +314,7 @@ func TestFrozenNorms(t *testing.T) {
 // Frozen stages with frozen norms are computed by inference. The other gradients are those without frozen stages, also after the frozen weights
 // were replaced, as by a checkpoint.
 func TestFrozenStagesAndNorms(t *testing.T) {
-	for _, architecture := range []string{"mobilenet_v3_small", "efficientnet_lite0", "resnet10"} {
+	for _, architecture := range []string{"mobilenet_v3_small", "mobilenet_v4_conv_small", "mobilenet_v4_conv_medium", "efficientnet_lite0", "resnet10"} {
 		n, err := nn.New(nn.Config{Architecture: architecture, Width: 1, Size: 64, Channels: 3, Outputs: 3})
 		if err != nil {
 			t.Fatal(err)

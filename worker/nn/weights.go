@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"pupil/internal/net/arch"
 	"pupil/internal/net/graph"
 	"pupil/storage/safetensors"
 )
@@ -40,11 +41,11 @@ func (n *Network) Start(s *State, f *safetensors.File) (left []string, err error
 	theirs := map[string]bool{}
 	for _, t := range f.Tensors {
 		name := bare(t.Name)
-		given[name], theirs[headOf(name)] = t, true
+		given[name], theirs[n.headOf(name)] = t, true
 	}
 	mine, other := map[string]bool{}, map[string]bool{}
 	for _, p := range n.graph.Params {
-		mine[headOf(p.Name)] = true
+		mine[n.headOf(p.Name)] = true
 	}
 	for _, head := range heads {
 		if mine[head] && theirs[head] && n.otherLayers(head, given) {
@@ -54,7 +55,7 @@ func (n *Network) Start(s *State, f *safetensors.File) (left []string, err error
 	}
 	for _, p := range n.graph.Params {
 		layer, ok := strings.CutSuffix(p.Name, ".weight")
-		if !ok || !mine[headOf(p.Name)] || headOf(p.Name) == "" {
+		if !ok || !mine[n.headOf(p.Name)] || n.headOf(p.Name) == "" {
 			continue
 		}
 		if outputs := otherOutputs(p.Shape, given[p.Name], given[layer+".bias"]); outputs > 0 {
@@ -69,11 +70,11 @@ func (n *Network) Start(s *State, f *safetensors.File) (left []string, err error
 	}
 	tensors := slices.DeleteFunc(slices.Clone(f.Tensors), func(t safetensors.Tensor) bool {
 		name := bare(t.Name)
-		head := headOf(name)
+		head := n.headOf(name)
 		return head != "" && !mine[head] || other[name]
 	})
 	return left, n.importTensors(s, tensors, func(name string) bool {
-		head := headOf(name)
+		head := n.headOf(name)
 		return head != "" && !theirs[head] || other[name]
 	})
 }
@@ -82,13 +83,13 @@ func (n *Network) Start(s *State, f *safetensors.File) (left []string, err error
 func (n *Network) otherLayers(head string, given map[string]safetensors.Tensor) bool {
 	inputs := map[string]int{}
 	for _, p := range n.graph.Params {
-		if headOf(p.Name) == head && p.Kind == graph.Weight {
+		if n.headOf(p.Name) == head && p.Kind == graph.Weight {
 			inputs[p.Name] = p.Shape[1]
 		}
 	}
 	same, fits := true, false
 	for name, t := range given {
-		if headOf(name) == head && len(t.Shape) == 2 {
+		if n.headOf(name) == head && len(t.Shape) >= 2 {
 			same = same && inputs[name] == t.Shape[1]
 			fits = fits || t.Shape[1] == n.Features()
 			delete(inputs, name)
@@ -106,8 +107,11 @@ func otherOutputs(shape []int, weight, bias safetensors.Tensor) int {
 	return weight.Shape[0]
 }
 
-// headOf is the one of heads that a name begins with, or "".
-func headOf(name string) string {
+// headOf is the one of heads that a tensor belongs to, or "".
+func (n *Network) headOf(name string) string {
+	if arch.InClassifier(n.graph.Name, name) {
+		return "classifier."
+	}
 	for _, h := range heads {
 		if strings.HasPrefix(name, h) {
 			return h
@@ -116,7 +120,7 @@ func headOf(name string) string {
 	return ""
 }
 
-// importTensors is Import but for parameters that are skipped: those stay.
+// importTensors is Import but for tensors that are skipped: those stay.
 func (n *Network) importTensors(s *State, tensors []safetensors.Tensor, skip func(name string) bool) error {
 	faults := faultList{}
 	given := make(map[string]safetensors.Tensor, len(tensors))
@@ -129,7 +133,11 @@ func (n *Network) importTensors(s *State, tensors []safetensors.Tensor, skip fun
 	}
 	out := n.NewState()
 	copy(out.Params, s.Params)
+	copy(out.Buffers, s.Buffers)
 	for _, b := range n.graph.Buffers {
+		if skip(b.Name) {
+			continue
+		}
 		importTensor(b, given, out.Buffers, &faults)
 		counter := strings.TrimSuffix(b.Name, ".running_mean") + tracked
 		if t, ok := given[counter]; ok {

@@ -115,3 +115,21 @@ func TestExportIsDeterministic(t *testing.T) {
 		t.Error("two exports differ")
 	}
 }
+
+// MobileNetV4's hidden layer and its norm belong to the classifier: they are kept if both networks have one, and are not missed otherwise.
+func TestStartWithANormInTheClassifier(t *testing.T) {
+	for _, outputs := range []struct{ file, student int }{{7, 3}, {7, 0}, {0, 3}} {
+		c := nn.Config{Architecture: "mobilenet_v4_conv_small", Width: 0.125, Outputs: outputs.file, Size: 32, Channels: 3}
+		trained := mustNew(t, c)
+		weights := trained.NewState()
+		copy(weights.Buffers, noise(len(weights.Buffers)))
+
+		c.Outputs = outputs.student
+		student := mustNew(t, c)
+		got, want := student.NewState(), student.NewState()
+		copy(want.Buffers, weights.Buffers)
+		if _, err := student.Start(got, trained.Export(weights)); err != nil || !slices.Equal(got.Buffers, want.Buffers) {
+			t.Errorf("outputs %+v: the student lacks the file's statistics; error: %v", outputs, err)
+		}
+	}
+}

@@ -36,7 +36,8 @@ var ErrNoHeatMap = errors.New("heat maps are not available for a vision transfor
 type Explainer struct {
 	model      *Model
 	classifier *Classifier
-	inferences sync.Pool // of *nn.Inference for one image
+	folded     *graph.Graph // the network with its weights, and without batch norms
+	inferences sync.Pool    // of *nn.Inference for one image
 }
 
 // Explainer explains the answers of one of the model's classifiers.
@@ -44,7 +45,7 @@ func (m *Model) Explainer(c *Classifier) (*Explainer, error) {
 	if m.Network.Graph().Fixed != nil {
 		return nil, ErrNoHeatMap
 	}
-	return &Explainer{model: m, classifier: c}, nil
+	return &Explainer{model: m, classifier: c, folded: m.Network.Graph().Bind((*graph.State)(m.State)).Fold()}, nil
 }
 
 // Explain is the heat map of an encoded image.
@@ -118,8 +119,7 @@ func (e *Explainer) inference() (*nn.Inference, error) {
 func (e *Explainer) linearise(pooled, logits, weights []float32) (score float64, slope []float32) {
 	h := e.classifier.head
 	if h == nil {
-		g := e.model.Network.Graph()
-		_, back := e.through(g.Value(graph.Logits), pooled)
+		_, back := e.through(e.folded.Value(graph.Logits), pooled)
 		return vector.Dot(weights, logits), back(weights)
 	}
 	slope = make([]float32, h.Width)
@@ -134,13 +134,12 @@ func (e *Explainer) linearise(pooled, logits, weights []float32) (score float64,
 // through computes a value of the network's own classifier, which is a chain of linear layers. back turns a gradient in that value into one in the
 // pooled features.
 func (e *Explainer) through(value int, pooled []float32) (y []float32, back func(dy []float32) []float32) {
-	g := e.model.Network.Graph()
-	if value == g.Value(graph.Pooled) {
+	if value == e.folded.Value(graph.Pooled) {
 		return pooled, func(dy []float32) []float32 { return dy }
 	}
-	o := g.Maker(value)
+	o := e.folded.Maker(value)
 	x, before := e.through(o.In[0], pooled)
-	weights, sums := o.Weight.Of(e.model.State.Params), slices.Clone(o.Bias.Of(e.model.State.Params))
+	weights, sums := o.Weight.Data, slices.Clone(o.Bias.Data)
 	for i, v := range x {
 		for k, w := range weights[i*len(sums):][:len(sums)] {
 			sums[k] += float32(v * w)

@@ -92,7 +92,7 @@ func lively(t *testing.T, architecture string, width float64) *student.Model {
 
 func TestHeatIsTheSlopeOfTheScore(t *testing.T) {
 	data := picture(t, 1, 120, 96)
-	for architecture, width := range map[string]float64{"mobilenet_v3_small": 0.5, "mobilenet_v2": 0.25, "efficientnet_lite0": 1, "resnet18": 0.25} {
+	for architecture, width := range map[string]float64{"mobilenet_v3_small": 0.5, "mobilenet_v4_conv_small": 0.5, "mobilenet_v2": 0.25, "efficientnet_lite0": 1, "resnet18": 0.25} {
 		m := lively(t, architecture, width)
 		view := make([]float32, m.View().Len())
 		inference, err := m.Network.NewInference(m.State, 1, nn.FeatureMap)

@@ -13,7 +13,7 @@ import (
 	"pupil/internal/net/graph"
 )
 
-var families = []*family{&resNets, &plains, &mobileNetsV2, &mobileNetsV3, &efficientNetsLite}
+var families = []*family{&resNets, &plains, &mobileNetsV2, &mobileNetsV3, &mobileNetsV4, &efficientNetsLite}
 
 // family is architectures that share their names.
 type family struct {
@@ -21,6 +21,8 @@ type family struct {
 	variants []variant // of several with the same tensors, weights are taken for the first
 	namings  []naming  // the first one is Pupil's own
 	hidden   bool      // Config.Hidden can be above 0
+
+	classifier []string // modules that belong to the classifier, although their names do not say so
 
 	timm      *regexp.Regexp // the architectures of timm that compute alike; others can have the same tensors
 	processor string         // the class that prepares its images in transformers
@@ -156,6 +158,12 @@ func find(name string) (*family, variant) {
 		}
 	}
 	return nil, variant{}
+}
+
+// InClassifier reports whether a tensor belongs to an architecture's classifier, although its name does not say so.
+func InClassifier(architecture, tensor string) bool {
+	f, _ := find(architecture)
+	return f != nil && slices.Contains(f.classifier, moduleOf(tensor))
 }
 
 // New builds a network. Its errors say which field is wrong and what it may be.

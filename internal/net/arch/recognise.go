@@ -179,6 +179,7 @@ func (m *Match) findClassifier(local Shapes, v variant, n naming) bool {
 		for o := g.Maker(g.Value(graph.Logits)); o.Type == graph.Linear; o = g.Maker(o.In[0]) {
 			layers = append(layers, o.Name)
 		}
+		layers = append(layers, m.family.classifier...)
 		m.Strange = nil
 		for _, name := range slices.Sorted(maps.Keys(local)) {
 			behind := n.library == Sequential && behindResNet.MatchString(name)

@@ -69,7 +69,7 @@ func Families() string {
 	for _, k := range kinds {
 		titles = append(titles, k.title)
 	}
-	return strings.Join(titles, ", ") + ", ResNet, MobileNetV2, MobileNetV3 and EfficientNet-Lite"
+	return strings.Join(titles, ", ") + ", ResNet, MobileNetV2, MobileNetV3, MobileNetV4 and EfficientNet-Lite"
 }
 
 // kindOf is what a config.json names, and without one what the tensors look like.

@@ -55,6 +55,7 @@ func TestStudentInBrowser(t *testing.T) {
 		{"resnet18", "float32", 64, 1e-3},
 		{"resnet20", "float32", 32, 1e-3},
 		{"efficientnet_lite0_tf", "float32", 64, 1e-4},
+		{"mobilenet_v4_conv_small", "float32", 64, 1e-4},
 		{"plain8", "float32", 32, 1e-3},
 	}
 	for i, c := range cases {

@@ -54,7 +54,7 @@ func TestStudentInONNXRuntime(t *testing.T) {
 	for _, c := range []struct {
 		architecture string
 		size         int
-	}{{"mobilenet_v2", 96}, {"mobilenet_v3_small", 96}, {"mobilenet_v3_large", 64}, {"resnet18", 64}, {"resnet50", 64}, {"efficientnet_lite0_tf", 70}} {
+	}{{"mobilenet_v2", 96}, {"mobilenet_v3_small", 96}, {"mobilenet_v3_large", 64}, {"resnet18", 64}, {"resnet50", 64}, {"efficientnet_lite0_tf", 70}, {"mobilenet_v4_conv_small", 64}} {
 		folder, m := untrained(t, c.architecture, c.size)
 		for _, v := range []struct {
 			batch int

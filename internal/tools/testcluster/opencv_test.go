@@ -35,7 +35,7 @@ func TestStudentInOpenCV(t *testing.T) {
 	var image string
 	var files, kinds []string
 	var wanted [][]float32
-	for _, architecture := range []string{"mobilenet_v2", "mobilenet_v3_small", "resnet18", "resnet20", "plain8", "efficientnet_lite0_tf"} {
+	for _, architecture := range []string{"mobilenet_v2", "mobilenet_v3_small", "resnet18", "resnet20", "plain8", "efficientnet_lite0_tf", "mobilenet_v4_conv_small"} {
 		const size = 64
 		folder, m := untrained(t, architecture, size)
 		var pixels []float32

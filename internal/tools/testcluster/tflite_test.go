@@ -25,7 +25,7 @@ func TestStudentInTFLite(t *testing.T) {
 	var image string
 	var files, names []string
 	var wanted [][]float32
-	for _, architecture := range []string{"mobilenet_v2", "mobilenet_v3_small", "mobilenet_v2_tf", "resnet18", "resnet20", "plain8", "efficientnet_lite0_tf"} {
+	for _, architecture := range []string{"mobilenet_v2", "mobilenet_v3_small", "mobilenet_v2_tf", "resnet18", "resnet20", "plain8", "efficientnet_lite0_tf", "mobilenet_v4_conv_small"} {
 		folder, m := untrained(t, architecture, size)
 		var pixels []float32
 		image, pixels = drawn(t, size, m.Config.Normalize.Mean, m.Config.Normalize.Std) // the same for all
@@ -56,7 +56,7 @@ func TestShortNumbers(t *testing.T) {
 	var files, names []string
 	var wanted, got [][]float32
 	modules := script(t, "node")
-	for _, architecture := range []string{"mobilenet_v2", "mobilenet_v3_small", "mobilenet_v3_small, loud", "resnet18", "resnet20", "plain8", "efficientnet_lite0_tf"} {
+	for _, architecture := range []string{"mobilenet_v2", "mobilenet_v3_small", "mobilenet_v3_small, loud", "resnet18", "resnet20", "plain8", "efficientnet_lite0_tf", "mobilenet_v4_conv_small"} {
 		_, m := untrained(t, strings.TrimSuffix(architecture, ", loud"), size)
 		loud := strings.HasSuffix(architecture, ", loud")
 		if loud {

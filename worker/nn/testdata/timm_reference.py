@@ -1,4 +1,4 @@
-"""Writes timm.safetensors: what timm's EfficientNet-Lites compute, in float64.
+"""Writes timm.safetensors: what timm's EfficientNet-Lites and MobileNetV4s compute, in float64.
 
     $(.ci/peers) worker/nn/testdata/timm_reference.py
 
@@ -14,6 +14,7 @@ from safetensors.torch import save_file
 
 # Pupil's name, timm's, and the images' size. 70 pixels make maps of even and of odd sizes, which TensorFlow pads differently.
 NETWORKS = [(f"efficientnet_lite{i}_tf", f"tf_efficientnet_lite{i}", 70) for i in range(5)] + [("efficientnet_lite0", "efficientnet_lite0", 64)]
+NETWORKS += [(f"mobilenet_v4_conv_{name}", f"mobilenetv4_conv_{name}", 64) for name in ("small", "medium")]
 BATCH, OUTPUTS = 4, 5
 
 
@@ -31,7 +32,7 @@ def reference(name: str, size: int) -> dict[str, torch.Tensor]:
             p.data = noise(p, i) / p[0].numel() ** 0.5
         elif key.endswith(".weight"):
             p.data = 0.5 + noise(p, i) / 8
-        elif key.endswith(("bn3.bias", "blocks.0.0.bn2.bias")):
+        elif key.endswith(("bn3.bias", "blocks.0.0.bn2.bias", "dw_start.bn.bias", "pw_proj.bn.bias")):
             p.data = noise(p, i) / 4
         else:  # far from the kinks of ReLU6: one value that rounding puts on their other side would change gradients by percents
             p.data = 3 + noise(p, i) / 4
