@@ -12,9 +12,12 @@ import (
 
 	"pupil/coordinator/api"
 	"pupil/coordinator/audit"
+	"pupil/coordinator/cluster"
 	"pupil/coordinator/job"
+	"pupil/coordinator/local"
 	"pupil/coordinator/wire"
 	"pupil/internal/cli/config"
+	"pupil/internal/data/refit"
 	"pupil/storage"
 	"pupil/storage/checkpoint"
 	"pupil/storage/location"
@@ -93,6 +96,8 @@ func auditRun(cmd *cobra.Command, spec *job.Spec, l audit.Ledger, record string,
 	return err
 }
 
+func coolsDown(s *job.Spec) bool { return s.Cooldown.Patience > 0 && s.Plateau.Patience == 0 }
+
 // ledger asks the cluster for a run's ledger.
 func (f *clientFlags) ledger(ctx context.Context, run string) (spec *job.Spec, l audit.Ledger, err error) {
 	err = f.use(func(c *api.Client) error {
@@ -101,6 +106,12 @@ func (f *clientFlags) ledger(ctx context.Context, run string) (spec *job.Spec, l
 			return err
 		}
 		spec, l = d.Spec, audit.Ledger{Run: d.Run.Run, Committed: d.Committed}
+		if coolsDown(spec) {
+			l.Shortened = d.Total
+			if d.Phase == cluster.Finished { // a later leader has no report of the total
+				l.Shortened = d.Committed
+			}
+		}
 		for _, s := range d.Spans {
 			l.Spans = append(l.Spans, audit.Span{Generation: s.Generation, From: s.From, To: s.To})
 		}
@@ -134,11 +145,14 @@ func ledgerOfFolder(ctx context.Context, folder string) (*job.Spec, audit.Ledger
 	l := audit.Ledger{Run: record.Job}
 	data, err = storage.ReadAll(ctx, b, wire.SummaryName, api.MaxBody)
 	if err == nil {
-		var done struct {
-			Steps int `json:"steps"`
-		}
+		var done local.Summary
 		err = json.Unmarshal(data, &done)
 		l.Committed = done.Steps
+		if done.PlannedSteps > 0 {
+			l.Shortened = done.TotalSteps
+		} else if coolsDown(record.Spec) && done.Outcome == string(cluster.Finished) { // its last start may have made no step
+			l.Shortened = done.Steps
+		}
 		return record.Spec, l, err
 	}
 	if !errors.Is(err, storage.ErrNotFound) {
@@ -149,7 +163,7 @@ func ledgerOfFolder(ctx context.Context, folder string) (*job.Spec, audit.Ledger
 		return nil, none, err
 	}
 	if newest != nil {
-		l.Committed = newest.Step
+		l.Committed, l.Shortened = newest.Step, refit.Shortened(newest.Meta)
 	}
 	return record.Spec, l, nil
 }

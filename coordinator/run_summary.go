@@ -20,6 +20,9 @@ func printSummary(w io.Writer, s *local.Summary, file string, set []string) erro
 	t := newTable(nil)
 	row := func(name string, value any) { t.AppendRow(table.Row{name, value}) }
 	row("steps", fmt.Sprintf("%d of %d", s.Steps, s.TotalSteps))
+	if s.PlannedSteps > 0 {
+		row("ended early", fmt.Sprintf("the validation scores stopped improving; %d steps were planned", s.PlannedSteps))
+	}
 	row("images/s", fmt.Sprintf("%.0f", s.ImagesPerSecond))
 	if s.Communication != nil {
 		row("communication hidden", fmt.Sprintf("%.0f%%", 100*s.Communication.Hidden))
@@ -43,7 +46,7 @@ func printSummary(w io.Writer, s *local.Summary, file string, set []string) erro
 		}
 		if s.Student != "" && s.Verdict.State != wire.StateFailed {
 			text += "\nUse it:\n  worker predict " + local.Quote(s.Student) + " IMAGES\n"
-			if worthContinuing(s.Verdict) {
+			if s.PlannedSteps == 0 && worthContinuing(s.Verdict) {
 				start := s.Student
 				if s.Classifier != nil && s.Classifier.MeasuredStep > 0 { // which the held-out images can still measure
 					start = strings.TrimSuffix(start, wire.StudentFolder) + refit.Folder

@@ -9,6 +9,7 @@
 package audit
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -25,6 +26,7 @@ import (
 type Ledger struct {
 	Run       string
 	Committed int    // steps
+	Shortened int    // the run's length, if the job's cooldown has changed it
 	Spans     []Span // who has committed which; none: it was not kept
 }
 
@@ -69,6 +71,27 @@ type Report struct {
 	Truncated     bool      `json:"truncated"` // missing or repeated have more than maxListed
 	Spans         []Span    `json:"spans"`
 	Fed           *Fed      `json:"fed"` // nil: no record was compared
+
+	jump jump
+}
+
+// jump is the steps of the job's plan, from <= step < to, that a shortened run leaves out on its way to the refit.
+type jump struct{ from, to int }
+
+// planned returns the step of the plan whose samples a step of the run uses.
+func (j jump) planned(step int) int {
+	if step < j.from {
+		return step
+	}
+	return step + j.to - j.from
+}
+
+// made is the inverse of planned. It reports false for a step that was left out.
+func (j jump) made(planned int) (step int, ok bool) {
+	if planned < j.from {
+		return planned, true
+	}
+	return planned - (j.to - j.from), planned >= j.to
 }
 
 // maxListed bounds the lists of a report.
@@ -76,7 +99,7 @@ const maxListed = 1000
 
 // Run audits a run of a job.
 func Run(ctx context.Context, spec *job.Spec, l Ledger) (*Report, error) {
-	o, err := order(ctx, spec)
+	o, plan, err := order(ctx, spec)
 	if err != nil {
 		return nil, err
 	}
@@ -86,8 +109,11 @@ func Run(ctx context.Context, spec *job.Spec, l Ledger) (*Report, error) {
 	}
 	r := &Report{
 		Run: l.Run, Job: spec.Name, Dataset: spec.Dataset.Train, Samples: o.Count, Batch: o.Batch, Lanes: o.Lanes,
-		StepsPerEpoch: o.StepsPerEpoch(), Committed: l.Committed, Total: total, Spans: l.Spans,
+		StepsPerEpoch: o.StepsPerEpoch(), Committed: l.Committed, Total: cmp.Or(l.Shortened, total), Spans: l.Spans,
 		Gaps: []string{}, Missing: []Use{}, Repeated: []Use{}, LeftOut: []LeftOut{},
+	}
+	if plan.Count > 0 {
+		r.jump = jump{plan.Start(l.Shortened), plan.From}
 	}
 	if r.Spans == nil {
 		r.Spans = []Span{}
@@ -100,30 +126,29 @@ func Run(ctx context.Context, spec *job.Spec, l Ledger) (*Report, error) {
 	return r, nil
 }
 
-// order is the order of the job's samples, as the workers have it.
-func order(ctx context.Context, spec *job.Spec) (dataset.Order, error) {
-	var none dataset.Order
+// order is the order of the job's samples, as the workers have it, and its refit.
+func order(ctx context.Context, spec *job.Spec) (o dataset.Order, plan refit.Plan, err error) {
 	d, err := open(ctx, "dataset.train", spec.Dataset.Train)
 	if err != nil {
-		return none, err
+		return o, plan, err
 	}
 	m := d.Manifest()
-	o := dataset.Order{
+	o = dataset.Order{
 		Count: m.Count, Batch: spec.Batch, Lanes: spec.Lanes, Chunk: spec.Dataset.Chunk, Seed: spec.Seed,
 		ShardCounts: m.ShardCounts(),
 	}
 	if err := o.Validate(); err != nil {
-		return none, err
+		return o, plan, err
 	}
 	steps, err := spec.TotalSteps(o.Count)
 	if err != nil {
-		return none, err
+		return o, plan, err
 	}
-	plan, err := refit.New(ctx, spec, d, o, steps, func(ctx context.Context) (*dataset.Dataset, error) {
+	plan, err = refit.New(ctx, spec, d, o, steps, func(ctx context.Context) (*dataset.Dataset, error) {
 		return open(ctx, "dataset.test", spec.Dataset.Test)
 	})
 	o.Refit = plan.Refit
-	return o, err
+	return o, plan, err
 }
 
 func open(ctx context.Context, key, url string) (*dataset.Dataset, error) {
@@ -170,10 +195,10 @@ func (r *Report) count(ctx context.Context, o dataset.Order) error {
 			return context.Cause(ctx)
 		}
 		clear(used)
-		epoch, _, length := o.Epoch(step)
-		steps, refits := min(length, r.Committed-step), o.Refit.Has(step)
-		if !refits && o.Refit.Has(step+steps) {
-			steps = o.Refit.From - step
+		epoch, _, length := o.Epoch(r.jump.planned(step))
+		steps, refits := min(length, r.Committed-step), o.Refit.Has(r.jump.planned(step))
+		if !refits && o.Refit.Has(r.jump.planned(step+steps)) {
+			steps = r.jump.from - step
 		}
 		for lane := range o.Lanes {
 			samples := o.Lane(epoch, lane)

@@ -82,7 +82,7 @@ func readRecord(name string, each func(Record) error) error {
 
 // Compare compares the report's ledger with the records of a folder.
 func (r *Report) Compare(ctx context.Context, spec *job.Spec, folder string) error {
-	o, err := order(ctx, spec)
+	o, _, err := order(ctx, spec)
 	if err != nil {
 		return err
 	}
@@ -117,7 +117,8 @@ func (c *comparison) add(x Record) error {
 	if x.Run != c.report.Run {
 		return nil
 	}
-	if x.Step >= c.report.Committed {
+	step, made := c.report.jump.made(x.Step)
+	if !made || step >= c.report.Committed {
 		c.fed.Beyond++
 		return nil
 	}
@@ -126,7 +127,7 @@ func (c *comparison) add(x Record) error {
 		return nil
 	}
 	c.fed.Records++
-	at := x.Step*len(c.cursors) + x.Lane
+	at := step*len(c.cursors) + x.Lane
 	if c.seen[at] {
 		c.fed.Again++
 	}

@@ -303,6 +303,18 @@ func runFields() []Field {
 			Path: "plateau.every", Type: TypeInteger, Unit: "steps", Default: "0", Bounds: closed(0, 1e9),
 			Meaning: "Interval between evaluations on up to 1,000 images. 0 means 5% of the job.",
 		},
+		{
+			Path: "cooldown", Type: TypeSection,
+			Meaning: "[Decays the learning rate and ends the run](accuracy.md#ending-early) once it stops gaining on dataset.test. Skipped with plateau.",
+		},
+		{
+			Path: "cooldown.patience", Type: TypeInteger, Unit: "evaluations", Default: "0", Bounds: closed(0, 100),
+			Meaning: "Cool down when the mean of this many is no better than that of as many before. 0 disables it.",
+		},
+		{
+			Path: "cooldown.every", Type: TypeInteger, Unit: "steps", Default: "0", Bounds: closed(0, 1e9),
+			Meaning: "Interval between evaluations on up to 1,000 images. 0 means 2.5% of the job, or more if they would slow it down.",
+		},
 		{Path: "health", Type: TypeSection, Meaning: "Extra measurements."},
 		{
 			Path: "health.rank_every", Type: TypeInteger, Unit: "steps", Default: "100", Bounds: closed(0, 1e9),

@@ -321,6 +321,7 @@ func (e *execution) conclude(s control.Status) (*Summary, error) {
 	}
 	if last := e.progress.last; last != nil {
 		out.Loss, out.MutualInformation, out.TotalSteps = last.Loss, last.MutualInformation, last.Total
+		out.PlannedSteps = int(last.Health[wire.PlannedSteps])
 		out.UsedClasses, out.Health = int(last.Health["used_classes"]), e.progress.health
 	}
 	if out.TotalSteps == 0 { // no worker has reported

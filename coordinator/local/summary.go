@@ -16,6 +16,7 @@ type Summary struct {
 	Outcome           string   `json:"outcome"` // finished or stopped
 	Steps             int      `json:"steps"`   // committed
 	TotalSteps        int      `json:"total_steps"`
+	PlannedSteps      int      `json:"planned_steps,omitempty"` // if the job's cooldown has shortened the run
 	Workers           int      `json:"workers"`
 	Threads           int      `json:"threads"`           // of each worker
 	Seconds           float64  `json:"seconds"`           // of training, in this start

@@ -179,6 +179,7 @@ func (m *maker) packAll(ctx context.Context, parts dataset.Parts, unlabelled []d
 	}
 	for i := 1; i < len(parts); i++ { // test comes after val, and counts
 		s := parts[i]
+		w.Sealed = s.Split == dataset.SplitTest
 		m.compareClasses(s.Split, all.Classes, s.Classes)
 		if err := m.packTest(ctx, s, s.Split, w); err != nil {
 			return err

@@ -91,12 +91,25 @@ func (r *Recipe) write() {
 	r.writeOptimizer()
 	f.set("checkpoint.every", 100, "")
 	if w.Test != "" && len(w.Pictures.Classes) > 1 {
-		f.set("checkpoint.metric", job.MetricHeldOut, "measured on the held-out images at each checkpoint")
-		f.set("checkpoint.keep_best", 1, "keep the best checkpoint")
+		r.writeValidation()
 		f.set("evaluate.quick", true, "evaluate on a sample at the end, which takes a minute instead of many")
 		if w.bank() > 0 {
 			f.set("evaluate.bank", w.bank(), "training images in that sample")
 		}
+	}
+}
+
+// writeValidation lets the held-out images rank the checkpoints and, if there are enough to show a trend, end the run.
+func (r *Recipe) writeValidation() {
+	const enough = 100
+	w, f := r.request, &r.file
+	if w.Sealed {
+		return
+	}
+	f.set("checkpoint.metric", job.MetricHeldOut, "measured on the held-out images at each checkpoint")
+	f.set("checkpoint.keep_best", 1, "also keep the best checkpoint; the student is always that of the last step")
+	if w.Pictures.Held >= enough {
+		f.set("cooldown.patience", 6, "decay the learning rate and end early once the held-out images show no more gain; 0 runs all epochs")
 	}
 }
 

@@ -49,6 +49,7 @@ type Wish struct {
 	Name        string // of the job
 	Train, Test string // where the packed images are, as the job file names them; Test "": nowhere
 	Refit       string // checksum of Test, if the last steps are to train on it too
+	Sealed      bool   // Test is the user's own test split, which must decide nothing
 	Pictures    Pictures
 	Teacher     *Model  // nil: none
 	Expert      bool    // the teacher was trained on the images' classes

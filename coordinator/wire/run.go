@@ -371,3 +371,6 @@ func checkFinite(what string, v float64) error {
 	}
 	return nil
 }
+
+// PlannedSteps is the key in a Report's Health of the job's steps, once a cooldown has made Total smaller.
+const PlannedSteps = "planned_steps"

@@ -80,7 +80,7 @@ func (t *Trainer) train(ctx context.Context, a agent.Assignment, s agent.Session
 	if outcome == train.Yielded {
 		return agent.Outcome{Kind: wire.Yielded, Step: r.state.Step}, nil
 	}
-	if outcome == train.Finished && r.state.Step < r.job.Steps && a.Rank == 0 {
+	if outcome == train.Finished && a.Spec.Plateau.Patience > 0 && r.state.Step < r.job.Steps && a.Rank == 0 {
 		s.Notice(fmt.Sprintf("stopping early after step %d of %d: the last %s of the held-out images showed no improvement (plateau.patience)",
 			r.state.Step, r.job.Steps, plural.Count(r.state.Learning.Since, "measurement")))
 	}
@@ -178,7 +178,7 @@ func retry(ctx context.Context, within time.Duration, passes func(error) bool, l
 // writeStudent writes the student, config.json last: with it the folder is whole. After a refit it first writes the network to measure.
 func writeStudent(ctx context.Context, run storage.Bucket, j *setup.Job, state *train.State, digest string) error {
 	save := func(folder storage.Bucket, weights *nn.State, step int, digest string) error {
-		config := described(j, step, state.Average != nil, digest)
+		config := described(j, step, state.Average != nil, state.Measured != nil && step == state.Step, digest)
 		m, err := metadata(config)
 		if err != nil {
 			return err
@@ -190,7 +190,7 @@ func writeStudent(ctx context.Context, run storage.Bucket, j *setup.Job, state *
 		if err != nil {
 			return err
 		}
-		if err := save(storage.Prefix(run, refit.Folder), state.Measured, j.Refit.From, digest); err != nil {
+		if err := save(storage.Prefix(run, refit.Folder), state.Measured, j.Refit.Start(state.Step), digest); err != nil {
 			return err
 		}
 	}

@@ -19,8 +19,10 @@ type control struct {
 
 	metrics   *metrics.Worker // nil: none
 	images    int             // of a lane's step
+	planned   int             // steps of the job
 	painter   painter         // of Committed's goroutine
 	processor processorTime   // likewise
+	cooling   bool            // likewise: the user has heard that the run ends early
 
 	heldOut atomic.Pointer[float64] // accuracy of the newest checkpoint that was judged, until it is told; nil: told
 }
@@ -87,6 +89,10 @@ func (c *control) Committed(p train.Progress) {
 	if accuracy := c.heldOut.Swap(nil); accuracy != nil {
 		health[job.MetricHeldOut] = *accuracy
 	}
+	if p.Total < c.planned {
+		health[wire.PlannedSteps] = float64(c.planned)
+		c.announceCooldown(now.session, p.Total)
+	}
 	for i, t := range p.Terms {
 		name := fmt.Sprintf("term.%d.%s", i, t.Name)
 		health[name], health[name+".weight"] = t.Value, t.Weight
@@ -97,6 +103,13 @@ func (c *control) Committed(p train.Progress) {
 	})
 	if c.painter.due(p, time.Now()) {
 		now.session.Draw(distributions(p))
+	}
+}
+
+func (c *control) announceCooldown(s agent.Session, total int) {
+	if !c.cooling {
+		c.cooling = true
+		s.Notice(fmt.Sprintf("the validation scores have stopped improving, so the learning rate decays and the run ends after step %d instead of %d", total, c.planned))
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"pupil/coordinator/wire"
 	"pupil/internal/base/version"
+	"pupil/internal/data/refit"
 	"pupil/internal/kernel"
 	"pupil/storage/safetensors"
 	"pupil/worker/nn"
@@ -15,14 +16,14 @@ import (
 )
 
 // described is config.json of the student of a job after some steps, with what made it; average reports that the weights are
-// the moving average, and weights is their digest.
-func described(j *setup.Job, step int, average bool, weights string) nn.ModelConfig {
+// the moving average, refitted that they have learned the held-out images, and weights is their digest.
+func described(j *setup.Job, step int, average, refitted bool, weights string) nn.ModelConfig {
 	c := j.StudentConfig
 	c.Provenance = &nn.Provenance{
 		Job: j.Spec.Digest(), Dataset: j.Data.Digest(), Teacher: j.TeacherDigest, Step: step, Seed: j.Spec.Seed,
 		Average: average, Kernel: kernel.Class(), CodeVersion: version.String(), Weights: weights,
 	}
-	if j.Refit.Has(step - 1) {
+	if refitted {
 		c.Provenance.Refit = j.Refit.Checksum
 	}
 	return c
@@ -34,7 +35,12 @@ func ofSnapshot(j *setup.Job, s train.Snapshot) (map[string]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	return metadata(described(j, s.Step, false, digest))
+	return metadata(described(j, s.Step, false, refitted(j, s), digest))
+}
+
+// refitted reports whether a snapshot's student has learned held-out images.
+func refitted(j *setup.Job, s train.Snapshot) bool {
+	return j.Refit.Count > 0 && s.Step > j.Refit.Start(refit.Shortened(s.Meta))
 }
 
 // metadata are what a student's weights say of themselves, so that they can be used without their run.

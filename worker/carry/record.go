@@ -27,7 +27,7 @@ type recorder struct {
 type record struct {
 	Run     string `json:"run"`
 	Worker  string `json:"worker"`
-	Step    int    `json:"step"` // counted from 0
+	Step    int    `json:"step"` // of the job's plan, counted from 0
 	Lane    int    `json:"lane"`
 	Samples []int  `json:"samples"` // numbers of images, in the order of the micro-batch
 }

@@ -126,7 +126,7 @@ func (t *Trainer) openRun(ctx context.Context, a agent.Assignment) (*run, error)
 		return nil, err
 	}
 	j.Threads = t.Threads
-	r := &run{job: j, bucket: bucket, control: &control{metrics: t.Metrics, images: a.Spec.Batch / a.Spec.Lanes}, logger: t.Logger}
+	r := &run{job: j, bucket: bucket, control: &control{metrics: t.Metrics, images: a.Spec.Batch / a.Spec.Lanes, planned: j.Steps}, logger: t.Logger}
 	if r.state, err = j.State(ctx); err != nil {
 		return nil, err
 	}
@@ -164,7 +164,7 @@ func (t *Trainer) openRun(ctx context.Context, a agent.Assignment) (*run, error)
 		Student: j.Student, Freeze: a.Spec.Student.Freeze, FreezeNorms: a.Spec.Student.FreezeNorms,
 		Teacher: teacher, Answers: len(answers) / images, Features: len(features) / images, Loss: j.Loss, Heads: j.Heads,
 		Schedule: j.Schedule(), Refit: j.RefitSchedule(),
-		ClipNorm: a.Spec.Optimizer.ClipNorm, Collapse: train.Collapse(a.Spec.Collapse), Plateau: r.plateau(judge),
+		ClipNorm: a.Spec.Optimizer.ClipNorm, Collapse: train.Collapse(a.Spec.Collapse), Plateau: r.plateau(judge), Cooldown: r.cooldown(judge),
 		RankEvery: a.Spec.Health.RankEvery, CheckpointStep: a.Spec.Checkpoint.Every, BucketBytes: a.Spec.Bucket, CompareEvery: compareEvery, Source: source, Control: r.control,
 		Trace: r.control.traces(t.Tracing, tracing.Run{Name: a.Run, Digest: a.Digest, Storage: a.Storage}),
 	}, r.state)

@@ -1,11 +1,16 @@
 package carry
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"math"
+	"slices"
 
 	"pupil/coordinator/job"
+	"pupil/internal/base/random/elementary"
+	"pupil/internal/data/refit"
 	"pupil/worker/nn"
 	"pupil/worker/setup"
 	"pupil/worker/student"
@@ -13,20 +18,21 @@ import (
 	"pupil/worker/train"
 )
 
-// validator counts the held-out images that a student classifies correctly while it is in training.
+// validator scores a student on the held-out images during training.
 type validator struct {
 	job     *setup.Job
 	images  *images.Set
 	classes []string // of the images
+	foreign bool     // see refit.Foreign
 }
 
 // validationImages is the number of held-out images that are looked at: enough for 1.5 points, and soon done.
 const validationImages = 1000
 
-// newValidator returns nil for a job that does not ask for it (checkpoint.metric, plateau), or has nothing to measure.
+// newValidator returns nil for a job that does not ask for it (checkpoint.metric, plateau, cooldown), or has nothing to measure.
 func newValidator(ctx context.Context, j *setup.Job) (*validator, error) {
 	ends := j.Spec.Plateau.Patience > 0
-	if !ends && j.Spec.Checkpoint.Metric != job.MetricHeldOut {
+	if !ends && j.Spec.Cooldown.Patience == 0 && j.Spec.Checkpoint.Metric != job.MetricHeldOut {
 		return nil, nil
 	}
 	if len(j.StudentConfig.Classes) == 0 {
@@ -39,27 +45,66 @@ func newValidator(ctx context.Context, j *setup.Job) (*validator, error) {
 	if d == nil || err != nil {
 		return nil, err
 	}
-	return &validator{j, images.FromDataset(d, validationImages), d.Manifest().Classes}, nil
+	v := &validator{job: j, images: images.FromDataset(d, validationImages), classes: d.Manifest().Classes}
+	if j.Spec.Cooldown.Patience > 0 {
+		checksum, err := refit.Checksum(ctx, d)
+		if err != nil {
+			return nil, err
+		}
+		v.foreign = refit.Foreign(j.Spec, checksum)
+	}
+	return v, nil
 }
 
-// count looks at a student's weights. The same weights give the same answer on any worker.
-func (j *validator) count(ctx context.Context, weights *nn.State) (right, of int, err error) {
+// score is how a student does on the held-out images.
+type score struct {
+	right, of int
+	loss      float64 // the mean of brier
+}
+
+func (s score) accuracy() float64 { return float64(s.right) / float64(s.of) }
+
+// score measures a student. The same weights give the same bits on any worker.
+func (j *validator) score(ctx context.Context, weights *nn.State) (s score, err error) {
 	m, err := student.NewModel(j.job.Student, weights, j.job.StudentConfig)
 	if err != nil {
-		return 0, 0, err
+		return s, err
 	}
 	c, err := m.Classifier(nil)
 	if err != nil {
-		return 0, 0, err
+		return s, err
 	}
-	f, err := m.Collect(ctx, j.images, student.StreamConfig{SkipBroken: j.job.Spec.Dataset.Broken == job.BrokenSkip})
+	f, err := m.Collect(ctx, j.images, student.StreamConfig{SkipBroken: j.job.Spec.Dataset.Broken == job.BrokenSkip, Threads: j.job.Threads})
 	if err != nil {
-		return 0, 0, err
+		return s, err
 	}
 	if f = f.Labelled(); len(f.Labels) == 0 {
-		return 0, 0, errors.New("the held-out images have no labels")
+		return s, errors.New("the held-out images have no labels")
 	}
-	return student.Right(c.Guesses(f), f, j.classes), len(f.Labels), nil
+	s.right, s.of = student.Right(c.Guesses(f), f, j.classes), len(f.Labels)
+	outputs := images.Match(j.classes, c.Classes)
+	for i, label := range f.Labels {
+		s.loss += brier(f.Logits[i*f.Outputs:][:f.Outputs], outputs[label]) / float64(s.of)
+	}
+	return s, nil
+}
+
+// brier returns the squared distance between the softmax of the logits and the one-hot label, which is -1 for a class without a logit. It is at most 2,
+// whereas cross entropy lets a few wrong labels outweigh all progress as the student grows confident.
+func brier(logits []float32, label int) float64 {
+	var sum, squares, own float64
+	largest := slices.Max(logits)
+	for i, z := range logits {
+		e := elementary.Exp(float64(z - largest)) // math.Exp differs between processors
+		sum, squares = sum+e, squares+float64(e*e)
+		if i == label {
+			own = e
+		}
+	}
+	if math.IsNaN(sum) {
+		return 2
+	}
+	return 1 - 2*own/sum + squares/(sum*sum)
 }
 
 // checkpoints judges those of a run alongside its training; nil: the job does not ask for it.
@@ -72,17 +117,17 @@ func (r *run) checkpoints(ctx context.Context, j *validator) (func(context.Conte
 		return nil, err
 	}
 	return func(ctx context.Context, s train.Snapshot) (map[string]float64, error) {
-		if r.job.Refit.Has(s.Step - 1) { // it has seen the held-out images
+		if refitted(r.job, s) {
 			return nil, nil
 		}
 		if err := state.Restore(s); err != nil {
 			return nil, err
 		}
-		right, of, err := j.count(ctx, state.Student())
+		found, err := j.score(ctx, state.Student())
 		if err != nil {
 			return nil, err
 		}
-		return map[string]float64{job.MetricHeldOut: r.report(s.Step, right, of)}, nil
+		return map[string]float64{job.MetricHeldOut: r.report(s.Step, found)}, nil
 	}, nil
 }
 
@@ -97,17 +142,42 @@ func (r *run) plateau(j *validator) train.Plateau {
 		p.Every = max(1, r.job.Steps/measurements)
 	}
 	return train.Plateau{Patience: p.Patience, Every: p.Every, Right: func(ctx context.Context, step int, weights *nn.State) (int, error) {
-		right, of, err := j.count(ctx, weights)
+		found, err := j.score(ctx, weights)
 		if now := r.control.now.Load(); err == nil && now.rank == 0 {
-			r.report(step, right, of)
+			r.report(step, found)
 		}
-		return right, err
+		return found.right, err
 	}}
 }
 
+// cooldown is how the run ends once it stops gaining. Without validation images, or with a plateau, there is none.
+func (r *run) cooldown(j *validator) train.Cooldown {
+	const (
+		scores = 40 // in a run, at most
+		ratio  = 12 // images trained on for each one that is scored, at least
+	)
+	s := r.job.Spec
+	if s.Cooldown.Patience == 0 || s.Plateau.Patience > 0 || j == nil || j.foreign {
+		return train.Cooldown{}
+	}
+	return train.Cooldown{
+		Patience: s.Cooldown.Patience,
+		Every:    cmp.Or(s.Cooldown.Every, max(1, r.job.Steps/scores, ratio*j.images.Count/s.Batch)),
+		Refit:    r.job.RefitScheduleOf,
+		Score: func(ctx context.Context, step int, weights *nn.State) (accuracy, loss float64, err error) {
+			found, err := j.score(ctx, weights)
+			if err != nil {
+				return 0, 0, err
+			}
+			r.logger.Info("validated", "step", step, "accuracy", found.accuracy(), "loss", found.loss)
+			return found.accuracy(), found.loss, nil
+		},
+	}
+}
+
 // report shows what was found at a step, and returns the share.
-func (r *run) report(step, right, of int) float64 {
-	accuracy := float64(right) / float64(of)
+func (r *run) report(step int, s score) float64 {
+	accuracy := s.accuracy()
 	r.control.heldOut.Store(&accuracy)
 	r.control.now.Load().session.Notice(fmt.Sprintf("after step %d: %.1f%% of the held-out images are classified correctly", step, 100*accuracy))
 	return accuracy

@@ -14,13 +14,15 @@ func (j *Job) Schedule() optim.Schedule {
 	}
 }
 
-// RefitSchedule is the learning rate of the refit's steps, or zero if there is no refit. The shorter a refit is, the lower its peak, since it has less
-// time to settle again.
-func (j *Job) RefitSchedule() optim.Schedule {
-	if j.Refit.Count == 0 {
+// RefitSchedule is the learning rate of the refit's steps, or zero if there is no refit.
+func (j *Job) RefitSchedule() optim.Schedule { return j.RefitScheduleOf(j.Steps) }
+
+// RefitScheduleOf is RefitSchedule for a run of any length. The shorter a refit is, the lower its peak, since it has less time to settle again.
+func (j *Job) RefitScheduleOf(total int) optim.Schedule {
+	steps := j.Refit.Length(total)
+	if steps == 0 {
 		return optim.Schedule{}
 	}
-	steps := j.Steps - j.Refit.From
-	factor := min(0.5, 2*float64(steps)/float64(j.Steps))
+	factor := min(0.5, 2*float64(steps)/float64(total))
 	return optim.Schedule{Name: optim.ScheduleCosine, Peak: factor * j.Spec.Optimizer.LearningRate, Warmup: 0.2, Final: 0.01, Steps: steps}
 }

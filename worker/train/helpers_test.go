@@ -42,6 +42,8 @@ type world struct {
 	wire             allreduce.Format
 	bucket           int // bytes; 0: by the number of gradients
 	plateau          train.Plateau
+	cooldown         train.Cooldown
+	refit            optim.Schedule
 	trace            func(step int) train.Trace
 }
 
@@ -217,7 +219,7 @@ func (w *world) config(t testing.TB, threads int, c train.Control) train.Config 
 		Batch: images, Lanes: lanes, Threads: threads, Steps: w.steps,
 		Epoch: func(int) int { return 0 }, Student: w.student,
 		Teacher: teacher, Loss: w.loss(t), Heads: w.heads, Schedule: w.schedule, ClipNorm: w.clip,
-		BucketBytes: w.bucket, Plateau: w.plateau,
+		BucketBytes: w.bucket, Plateau: w.plateau, Cooldown: w.cooldown, Refit: w.refit,
 		Source: &source{world: w}, Control: c, Trace: w.trace,
 	}
 }

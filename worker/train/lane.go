@@ -132,7 +132,7 @@ func (l *lane) step(ctx context.Context) (err error) {
 	t := l.trainer
 	l.ctx, l.err, l.result, l.skipped, l.calls = ctx, nil, evaluated{}, 0, 0
 	l.begin()
-	if l.batch, err = t.config.Source.Next(ctx, l.number, t.state.Step); err != nil {
+	if l.batch, err = t.config.Source.Next(ctx, l.number, t.position); err != nil {
 		return err
 	}
 	defer l.batch.Release()

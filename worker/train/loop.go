@@ -27,6 +27,7 @@ type Trainer struct {
 	places     chan struct{}
 	saver      saver
 	pending    *pending // nil between two steps
+	position   int      // the pending step's place in the job's plan, for the lanes
 	trace      Trace    // of the step; nil: none
 
 	living context.Context // of the lanes' goroutines
@@ -93,18 +94,21 @@ func (t *Trainer) Run(ctx context.Context, part Part) (Outcome, error) {
 	}
 	t.saver = saver{to: part.Saver, saved: max(0, part.Saved)}
 	t.config.Control.Began(t.state.Step, from)
-	for t.state.Step < t.config.Steps {
+	for t.state.Step < t.steps() {
 		if over, err := t.config.Plateau.watch(ctx, t.state); err != nil {
 			return 0, err
 		} else if over {
 			break
+		}
+		if err := t.watchGains(ctx); err != nil {
+			return 0, err
 		}
 		agreed, err := t.step(ctx, part)
 		if err != nil {
 			return 0, err
 		}
 		done := t.state.Step
-		stop := agreed.stop && done < t.config.Steps
+		stop := agreed.stop && done < t.steps()
 		if t.saves(done, agreed) {
 			begun := time.Now()
 			if err := t.saver.save(t.living, t.state); err != nil {
@@ -118,7 +122,7 @@ func (t *Trainer) Run(ctx context.Context, part Part) (Outcome, error) {
 		switch {
 		case stop:
 			return Stopped, nil
-		case agreed.yield && done < t.config.Steps:
+		case agreed.yield && done < t.steps():
 			return Yielded, nil
 		}
 	}
@@ -132,7 +136,7 @@ func (t *Trainer) Run(ctx context.Context, part Part) (Outcome, error) {
 
 // saves says whether all workers agree to save a checkpoint after a step.
 func (t *Trainer) saves(done int, agreed votes) bool {
-	return agreed.stop || done == t.config.Steps || t.saver.due(done, t.config.CheckpointStep)
+	return agreed.stop || done == t.steps() || t.saver.due(done, t.config.CheckpointStep)
 }
 
 // Prepare builds the graphs of some lanes, and computes once with each, so that the first part that runs so many begins
@@ -211,6 +215,7 @@ func (t *Trainer) progress() float64 { return float64(t.state.Step) / float64(t.
 func (t *Trainer) begin(carried []int) *pending {
 	if t.pending == nil {
 		t.pending = newPending(t.living, t.state.Step)
+		t.position = t.planned(t.state.Step)
 		t.exchange.begin(t.state.Scales.exponents())
 		t.tracing(t.state.Step)
 	}
@@ -284,13 +289,13 @@ func (t *Trainer) finish() error {
 	if err != nil {
 		return fmt.Errorf("step %d: %w", step+1, err)
 	}
-	if n := t.config.Refit.Steps; n > 0 && t.state.Step == t.config.Steps-n {
+	if from, rates := t.refit(); rates.Steps > 0 && t.state.Step == from {
 		s := t.state.Student()
 		t.state.Measured = &nn.State{Params: slices.Clone(s.Params), Buffers: slices.Clone(s.Buffers), Batches: s.Batches}
 	}
 	t.span(spanUpdate, 0, reduced)
 	progress := Progress{
-		Step: t.state.Step, Total: t.config.Steps, Epoch: t.config.Epoch(step), LearningRate: rate,
+		Step: t.state.Step, Total: t.steps(), Epoch: t.config.Epoch(step), LearningRate: rate,
 		Loss: result.Loss, Terms: result.Terms, Health: result.Health, Joints: result.Joints, Priors: t.state.Loss.Priors, Rank: result.rank, RankMeasured: t.measuresRank(step),
 		Images: t.config.Batch, Skipped: p.skipped, GradientNorm: norm, Saturated: saturated,
 		Times: Times{
@@ -306,14 +311,6 @@ func (t *Trainer) finish() error {
 	t.config.Control.Committed(progress)
 	return t.config.Collapse.watch(&t.state.Collapsing, t.state.Step, result.Health, result.rank,
 		t.measuresRank(step), t.config.RankEvery)
-}
-
-// rate is the learning rate of a step.
-func (t *Trainer) rate(step int) float64 {
-	if refit := t.config.Steps - t.config.Refit.Steps; step >= refit {
-		return t.config.Refit.Rate(step - refit)
-	}
-	return t.config.Schedule.Rate(step)
 }
 
 // evaluated is what a step's loss says.

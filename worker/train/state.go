@@ -24,6 +24,8 @@ type State struct {
 	Collapsing Collapsing
 	Learning   Learning
 	Measured   *nn.State // the student before the refit; nil until then
+
+	cooling cooling
 }
 
 // The parts of a checkpoint. The student is the raw model; its average, if there is one, is stored with the optimiser's moments.
@@ -43,6 +45,7 @@ type meta struct {
 	Scales     Scales     `json:"scales"`
 	Collapsing Collapsing `json:"collapsing"`
 	Learning   Learning   `json:"learning,omitzero"`
+	Cooling    cooling    `json:"cooling,omitzero"`
 }
 
 // Student is what the job makes: the average of the model if there is one, else the model.
@@ -69,7 +72,7 @@ func (s *State) Checkpoint() (Snapshot, error) {
 
 // Snapshot copies what all workers have alike: the state without the lanes' error feedback.
 func (s *State) Snapshot() (Snapshot, error) {
-	m, err := json.Marshal(meta{s.Step, s.Scales, s.Collapsing, s.Learning})
+	m, err := json.Marshal(meta{s.Step, s.Scales, s.Collapsing, s.Learning, s.cooling})
 	if err != nil {
 		return Snapshot{}, fmt.Errorf("encode the trainer's state: %w", err)
 	}
@@ -134,7 +137,7 @@ func (s *State) Restore(snap Snapshot) error {
 			return fmt.Errorf("part %q: %w", PartFeedback, err)
 		}
 	}
-	s.Step, s.Collapsing, s.Learning = m.Step, m.Collapsing, m.Learning
+	s.Step, s.Collapsing, s.Learning, s.cooling = m.Step, m.Collapsing, m.Learning, m.Cooling
 	return nil
 }
 

@@ -97,7 +97,7 @@ type Snapshot struct {
 // Progress describes a committed step.
 type Progress struct {
 	Step         int // committed steps, this one included
-	Total        int
+	Total        int // of the run; fewer than Config.Steps once a Cooldown has begun
 	Epoch        int
 	LearningRate float64
 	Loss         float64 // of the global batch
@@ -151,6 +151,7 @@ type Config struct {
 	ClipNorm       float64        // bound of the norm of all gradients; 0: none
 	Collapse       Collapse
 	Plateau        Plateau
+	Cooldown       Cooldown
 	RankEvery      int // the effective rank is measured every so many steps; 0: never
 	BucketBytes    int // of gradients that cross the ring together, from which a bucket takes no more; 0: by their number
 	CheckpointStep int // a checkpoint every so many steps; 0: only at the end

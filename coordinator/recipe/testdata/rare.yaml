@@ -33,6 +33,8 @@ optimizer:
 checkpoint:
   every: 255 # steps between checkpoints; --resume continues from the last one
   metric: held_out_accuracy # measured on the held-out images at each checkpoint
-  keep_best: 1 # keep the best checkpoint
+  keep_best: 1 # also keep the best checkpoint; the student is always that of the last step
+cooldown:
+  patience: 6 # decay the learning rate and end early once the held-out images show no more gain; 0 runs all epochs
 evaluate:
   quick: true # evaluate on a sample at the end, which takes a minute instead of many

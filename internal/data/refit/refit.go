@@ -6,6 +6,7 @@ package refit
 import (
 	"context"
 	"crypto/sha256"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"math"
@@ -26,6 +27,8 @@ type Plan struct {
 	Labels   []int            // theirs
 	Checksum string           // see [Checksum]
 	Skipped  string           // why a job that asks for a refit has none
+
+	order dataset.Order
 }
 
 // New plans a job's refit, given the order of its training images and its number of steps. It calls open if it needs dataset.test.
@@ -49,22 +52,42 @@ func New(ctx context.Context, s *job.Spec, train *dataset.Dataset, o dataset.Ord
 	if p.Checksum, err = Checksum(ctx, test); err != nil {
 		return Plan{}, err
 	}
-	if want := s.Dataset.RefitSHA256; want != "" && !strings.EqualFold(want, p.Checksum) {
+	if Foreign(s, p.Checksum) {
 		return Plan{Skipped: "its images are not those of dataset.refit_sha256"}, nil
 	}
 	if p.Labels, err = labels(ctx, test, train.Manifest().Classes); err != nil {
 		return Plan{}, err
 	}
 	o.Refit.Count = test.Count()
-	p.Refit = dataset.Refit{From: steps - length(o, steps), Count: test.Count()}
+	p.order, p.Count = o, test.Count()
+	p.From = steps - p.Length(steps)
 	return p, nil
 }
 
-// length gives the held-out images their share of the steps: in whole epochs, but at most half of the job.
-func length(o dataset.Order, steps int) int {
+// Length returns how many of a run's steps are the refit: the held-out images' share in whole epochs, but at most half of the run.
+func (p Plan) Length(steps int) int {
+	if p.Count == 0 {
+		return 0
+	}
+	o := p.order
 	share := float64(o.Refit.Count) / float64(o.Count+o.Refit.Count)
 	epochs := max(1, int(math.Round(share*float64(steps)/float64(o.RefitSteps()))))
 	return min(epochs*o.RefitSteps(), steps/2)
+}
+
+// Shortened returns the length that the job's cooldown has given a run, from the metadata of a checkpoint. It is 0 if the run keeps its planned length.
+func Shortened(meta []byte) int {
+	var state struct{ Cooling struct{ Steps int } }
+	_ = json.Unmarshal(meta, &state) // the trainer reports damage
+	return state.Cooling.Steps
+}
+
+// Start returns the refit's first step in a run that was shortened to so many steps, or with 0 in one that was not.
+func (p Plan) Start(shortened int) int {
+	if shortened == 0 {
+		return p.From
+	}
+	return shortened - p.Length(shortened)
 }
 
 // labels returns the held-out images' labels, as indices into the training classes.
@@ -95,6 +118,12 @@ func Checksum(ctx context.Context, d *dataset.Dataset) (string, error) {
 	sums, err := d.Sums(ctx)
 	slices.Sort(sums)
 	return fmt.Sprintf("%x", sha256.Sum256([]byte(strings.Join(sums, "\n")))), err
+}
+
+// Foreign reports whether the images with this checksum have replaced those that the job held out. They are then somebody's test set, which must not
+// shape the student.
+func Foreign(s *job.Spec, checksum string) bool {
+	return s.Dataset.RefitSHA256 != "" && !strings.EqualFold(s.Dataset.RefitSHA256, checksum)
 }
 
 // Digest extends the digest of the training images to all that the job learns from.

@@ -1,0 +1,61 @@
+package train_test
+
+import (
+	"context"
+	"testing"
+
+	"pupil/worker/nn"
+	"pupil/worker/optim"
+	"pupil/worker/train"
+)
+
+// coolingWorld has a job of 15 steps, a fifth of which are the refit, with a score after each step.
+func coolingWorld(t *testing.T, score func(step int) (accuracy, loss float64)) *world {
+	w := newWorld(t, 15)
+	constant := func(steps int) optim.Schedule {
+		return optim.Schedule{Name: optim.ScheduleConstant, Peak: w.schedule.Peak, Steps: steps}
+	}
+	w.schedule, w.refit = constant(12), constant(3)
+	w.cooldown = train.Cooldown{
+		Patience: 2, Every: 1,
+		Refit: func(steps int) optim.Schedule { return constant(steps / 5) },
+		Score: func(_ context.Context, step int, _ *nn.State) (float64, float64, error) {
+			accuracy, loss := score(step)
+			return accuracy, loss, nil
+		},
+	}
+	return w
+}
+
+// TestCooldown: scores that are flat from step 2 stall the run at step 5. It cools down for two steps and refits for one, however it is carried or stopped.
+func TestCooldown(t *testing.T) {
+	w := coolingWorld(t, func(step int) (float64, float64) { return 0.4 * float64(min(step, 2)), 0.3 })
+	one, two := [][]int{{0, 1, 2}}, [][]int{{2}, {0, 1}}
+	states, _ := w.cluster(t, one, 1, 0, nil)
+	for _, stop := range []int{3, 5, 6, 7} {
+		_, saved := w.cluster(t, one, 1, stop, nil)
+		resumed, _ := w.cluster(t, two, 1, 0, saved.last)
+		states = append(states, resumed...)
+	}
+	for i, s := range states {
+		if s.Step != 8 || s.Measured == nil || s.Measured.Batches != s.Model.Batches-1 || digest(t, s) != digest(t, states[0]) {
+			t.Errorf("state %d ends after step %d with %s; want step 8, a refit of one step, and %s", i, s.Step, digest(t, s), digest(t, states[0]))
+		}
+	}
+}
+
+// TestCooldownLeavesGainsAlone: progress in either score keeps a run as it would be without a Cooldown.
+func TestCooldownLeavesGainsAlone(t *testing.T) {
+	plain, plan := coolingWorld(t, nil), [][]int{{0, 1, 2}}
+	plain.cooldown = train.Cooldown{}
+	want, _ := plain.cluster(t, plan, 1, 0, nil)
+	for name, score := range map[string]func(int) (float64, float64){
+		"only the loss improves":         func(step int) (float64, float64) { return 0.9, 0.5 - 0.01*float64(step) },
+		"accuracy rises amid much noise": func(step int) (float64, float64) { return 0.005*float64(step) + 0.1*float64(step%2), 0.5 },
+	} {
+		got, _ := coolingWorld(t, score).cluster(t, plan, 1, 0, nil)
+		if digest(t, got[0]) != digest(t, want[0]) {
+			t.Errorf("%s: the run ends after step %d with other weights", name, got[0].Step)
+		}
+	}
+}
