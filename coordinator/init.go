@@ -13,6 +13,7 @@ import (
 	"syscall"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"pupil/coordinator/local"
 	"pupil/coordinator/newjob"
@@ -26,15 +27,14 @@ import (
 )
 
 func initCommand() *cobra.Command {
-	var c newjob.Config
-	var labels config.Labels
+	var f jobFlags
 	var machines machineFlags
 	var asJSON bool
 	cmd := &cobra.Command{
 		Use:   "init IMAGES FOLDER",
 		Short: "Create a training job from your images",
 		Long: "Init analyses your images, packs them into FOLDER, and writes FOLDER/job.yaml, with a comment that explains each\n" +
-			"setting. Train the job with `coordinator run`. Your images are never modified.\n\n" +
+			"setting. Train the job with `coordinator run`, or do both with `coordinator train`. Your images are never modified.\n\n" +
 			"IMAGES can have one folder per class, a label file such as labelling tools export, or class names in the file\n" +
 			"names. Init prints the layout that it detected, and a summary of what `coordinator check` would find.\n\n" +
 			"Some images of each class are held out to measure accuracy, and the run's last steps then learn them too. Your\n" +
@@ -61,18 +61,34 @@ func initCommand() *cobra.Command {
 			"  coordinator init photos/ flowers --teacher hf://facebook/dinov2-base\n" +
 			"  coordinator init photos/ flowers --teacher none --start-from none",
 		Args: config.Args(2, "a folder of images and a new folder for the job"),
-		RunE: func(cmd *cobra.Command, args []string) (err error) {
-			c.Pictures, c.Folder, c.Labels = args[0], args[1], labels.From
-			if c.Columns, err = labels.Columns(); err != nil {
+		RunE: func(cmd *cobra.Command, args []string) error {
+			c, err := f.config(cmd, args[0], args[1])
+			if err != nil {
+				return err
+			}
+			if err := machines.fill(cmd, &c); err != nil {
 				return err
 			}
 			return initJob(cmd, c, &machines, asJSON)
 		},
 	}
-	flags := cmd.Flags()
-	labels.Add(flags)
-	flags.Float64Var(&c.Minutes, "minutes", 30, "time budget for the run, in minutes")
+	f.add(cmd.Flags(), "time budget for the run, in minutes")
 	machines.add(cmd)
+	cmd.Flags().BoolVar(&asJSON, "json", false, "print the result as JSON on standard output")
+	return cmd
+}
+
+// jobFlags say what job to make. init and train share them.
+type jobFlags struct {
+	given  newjob.Config
+	labels config.Labels
+}
+
+// add declares the flags. minutes is the help of --minutes.
+func (f *jobFlags) add(flags *pflag.FlagSet, minutes string) {
+	c := &f.given
+	f.labels.Add(flags)
+	flags.Float64Var(&c.Minutes, "minutes", 30, minutes)
 	flags.Float64Var(&c.HoldOut, "hold-out", 0, "fraction of the images to hold out, e.g. 0.2, or 0 for none (default: 0.1, or 0.2 if there are few images)")
 	flags.StringVar(&c.Teacher, "teacher", "", "trained network to learn from: a file, a folder, a name such as resnet50, hf://OWNER/NAME, or none\n"+
 		"(default: DINOv2 or SigLIP, whichever does better on your images)")
@@ -84,11 +100,20 @@ func initCommand() *cobra.Command {
 	flags.StringSliceVar(&c.Classes, "classes", nil, "comma-separated class names in English; the teacher labels IMAGES from these names alone (zero-shot)")
 	flags.StringVar(&c.About, "about", "", "what the classes are, e.g. 'breeds of cats', or a full prompt with {} for the class name")
 	flags.StringVar(&c.WorkerBinary, "worker-binary", "", "path of the worker executable (default: worker, in the same folder as this program)")
-	flags.BoolVar(&asJSON, "json", false, "print the result as JSON on standard output")
-	return cmd
 }
 
-func initJob(cmd *cobra.Command, c newjob.Config, machines *machineFlags, asJSON bool) error {
+// config checks the flags, and returns the job that they ask for.
+func (f *jobFlags) config(cmd *cobra.Command, images, folder string) (c newjob.Config, err error) {
+	c = f.given
+	c.Pictures, c.Folder, c.Labels = images, folder, f.labels.From
+	if c.Columns, err = f.labels.Columns(); err != nil {
+		return c, err
+	}
+	err = checkJobFlags(cmd, &c)
+	return c, err
+}
+
+func checkJobFlags(cmd *cobra.Command, c *newjob.Config) error {
 	const longest = 30 * 24 * 60
 	if !(c.Minutes >= 0.1 && c.Minutes <= longest) {
 		return config.Usagef("--minutes is %g; it must be 0.1 to %d", c.Minutes, longest)
@@ -102,22 +127,31 @@ func initJob(cmd *cobra.Command, c newjob.Config, machines *machineFlags, asJSON
 	if c.Small && c.Start != "" {
 		return config.Usagef("--small and --start-from both choose the initial weights; use only one of them")
 	}
-	if err := checkWords(&c, cmd.Flags().Changed("classes")); err != nil {
-		return config.Usage(err)
-	}
-	if err := machines.fill(cmd, &c); err != nil {
+	return config.Usage(checkWords(c, cmd.Flags().Changed("classes")))
+}
+
+func initJob(cmd *cobra.Command, c newjob.Config, machines *machineFlags, asJSON bool) error {
+	made, err := makeJob(cmd, c)
+	if err != nil {
 		return err
 	}
-	debug.SetGCPercent(25) // most of the heap is what is known of each image, which stays
-	level := cmd.Flags().Lookup("log-level")
-	if !level.Changed { // the progress tells what a user wants to know
-		if err := level.Value.Set("warn"); err != nil {
-			return err
-		}
+	w := cmd.OutOrStdout()
+	if asJSON {
+		defer printFallback(cmd.ErrOrStderr(), made)
+		return printJSON(w, made)
 	}
-	var err error
-	if c.Logger, err = config.Logger(cmd); err != nil {
-		return config.Usage(err)
+	where, next := machines.advice(made, c)
+	printMade(w, made, c, where)
+	_, err = fmt.Fprintf(w, "\nnext:\n  %s\n", next)
+	printFallback(w, made)
+	return err
+}
+
+// makeJob makes a job's folder, with progress on standard error.
+func makeJob(cmd *cobra.Command, c newjob.Config) (made *newjob.Result, err error) {
+	debug.SetGCPercent(25) // most of the heap is what is known of each image, which stays
+	if c.Logger, err = quietLogger(cmd); err != nil {
+		return nil, err
 	}
 	ctx, stop := signal.NotifyContext(cmd.Context(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
@@ -125,24 +159,21 @@ func initJob(cmd *cobra.Command, c newjob.Config, machines *machineFlags, asJSON
 	c.Version = version.String()
 	c.Notice = func(text string) { fmt.Fprintln(messages, text) }
 	c.Progress = func(what, unit string) newjob.Progress { return config.Meter(messages, what, unit) }
-	made, err := newjob.Make(ctx, c)
+	made, err = newjob.Make(ctx, c)
 	switch {
 	case ctx.Err() != nil:
-		return errors.New("interrupted; nothing was written")
+		return nil, errors.New("interrupted; nothing was written")
 	case errors.Is(err, newjob.ErrUsage):
-		return config.Usage(err)
-	case err != nil:
-		return err
-	case asJSON:
-		err = printJSON(cmd.OutOrStdout(), made)
-	default:
-		messages = cmd.OutOrStdout()
-		err = printMade(messages, made, c, machines)
+		return nil, config.Usage(err)
 	}
-	if made.Fallback != "" { // last, where it cannot be missed
-		fmt.Fprintf(messages, "\nwarning: %s\n", made.Fallback)
+	return made, err
+}
+
+// printFallback repeats the warning of a missing default model. It goes last, where it cannot be missed.
+func printFallback(w io.Writer, r *newjob.Result) {
+	if r.Fallback != "" {
+		fmt.Fprintf(w, "\nwarning: %s\n", r.Fallback)
 	}
-	return err
 }
 
 // checkWords trims the names of --classes, and refuses those that cannot be classes.
@@ -238,8 +269,8 @@ func printLook(w io.Writer, r *newjob.Result) {
 	}
 }
 
-// printMade says what was made, and how to continue.
-func printMade(w io.Writer, r *newjob.Result, c newjob.Config, machines *machineFlags) error {
+// printMade says what was made. where names the machines that its time is estimated for.
+func printMade(w io.Writer, r *newjob.Result, c newjob.Config, where string) {
 	const most = 10 // images that are left out and named
 	for _, l := range r.LeftOut[:min(most, len(r.LeftOut))] {
 		fmt.Fprintf(w, "left out: %s\n", plain.Short(l.Picture+": "+l.Reason))
@@ -251,13 +282,10 @@ func printMade(w io.Writer, r *newjob.Result, c newjob.Config, machines *machine
 	fmt.Fprintf(w, "%s for training, in %s", count(r.Train, "image"), count(len(r.Classes), "class"))
 	printMeasure(w, r)
 	printLook(w, r)
-	where, next := machines.advice(r, c)
 	taught := ""
 	if r.Teacher != "" {
 		taught = ", taught by " + r.Teacher
 	}
 	fmt.Fprintf(w, "\n%s at %d x %d pixels%s, %g %s: about %s %s\n", r.Architecture, r.Size, r.Size, taught, r.Epochs,
 		plural.Word(r.Epochs, "epoch", "epochs"), count(int(math.Ceil(r.Minutes)), "minute"), where)
-	_, err := fmt.Fprintf(w, "\nnext:\n  %s\n", next)
-	return err
 }

@@ -17,13 +17,13 @@ func main() {
 		Use:   "coordinator",
 		Short: "Train a small image network from a large one, on this machine or a cluster",
 		Long: "Coordinator creates and runs Pupil's training jobs, on this machine or on a cluster. To train on your own\n" +
-			"images, start with `coordinator init`, or with `coordinator studio` to work in the browser.\n\n" +
+			"images, start with `coordinator train`, or with `coordinator studio` to work in the browser.\n\n" +
 			"Every flag can also be set with an environment variable (PUPIL_WORKERS for --workers), or in a YAML file named\n" +
 			"by --config or PUPIL_CONFIG.",
 	}
 	cobra.EnableCommandSorting = false
-	config.AddGroup(root, "Start here", studioCommand(), initCommand(), runCommand(), checkCommand())
-	config.AddGroup(root, "Jobs and data", validateCommand(), views.Command("coordinator"), dataCommand(), checkpointsCommand(), cacheCommand())
+	config.AddGroup(root, "Start here", trainCommand(), studioCommand(), checkCommand())
+	config.AddGroup(root, "Jobs and data", initCommand(), runCommand(), validateCommand(), views.Command("coordinator"), dataCommand(), checkpointsCommand(), cacheCommand())
 	config.AddGroup(root, "Use a cluster", submitCommand(), extractCommand(), listCommand(), statusCommand(), watchCommand(), topCommand(), cancelCommand())
 	config.AddGroup(root, "Operate a cluster", serveCommand(), brokerCommand(), membersCommand(), certsCommand(), tokensCommand())
 	config.AddGroup(root, "Investigate", eventsCommand(), diagnoseCommand(), auditCommand(), chaosCommand())

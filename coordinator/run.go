@@ -1,20 +1,24 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
+	"log/slog"
 	"os"
 	"os/signal"
 	"path/filepath"
 	"syscall"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"pupil/coordinator/cluster"
 	"pupil/coordinator/job"
 	"pupil/coordinator/local"
+	"pupil/coordinator/newjob"
 	"pupil/coordinator/wire"
 	"pupil/internal/base/system"
 	"pupil/internal/base/version"
@@ -33,7 +37,14 @@ type runFlags struct {
 	json, resume     bool
 	example          bool
 	traces           tracing.Config
+
+	// These are set by train.
+	cores int            // that the workers share; 0: all
+	hint  string         // the command that resumes the run
+	made  *newjob.Result // for the JSON
 }
+
+const usualRespawns = 3
 
 func runCommand() *cobra.Command {
 	var f runFlags
@@ -74,17 +85,14 @@ func runCommand() *cobra.Command {
 		},
 	}
 	flags := cmd.Flags()
-	flags.IntVar(&f.workers, "workers", 1, "number of worker processes")
+	f.addShared(flags)
 	flags.IntVar(&f.threads, "threads", 0, "compute threads per worker (default: the cores, divided among the workers that have a lane)")
 	flags.IntVar(&f.least, "min-workers", 1, "pause the job while it has fewer workers than this")
-	flags.IntVar(&f.respawn, "respawn", 3, "how many times to restart each worker if it dies")
+	flags.IntVar(&f.respawn, "respawn", usualRespawns, "how many times to restart each worker if it dies")
 	flags.StringVar(&f.storage, "storage", "", "folder or URL (file://, s3://) of the run (default: a new folder runs/NAME-DATE-TIME)")
-	flags.StringArrayVar(&f.set, "set", nil, "override a job key, e.g. --set steps=40 (repeatable)")
 	flags.BoolVar(&f.example, "example", false, "run the built-in example, which trains a student on 6,000 images of clothes in a minute")
-	flags.BoolVar(&f.json, "json", false, "print the result as JSON on standard output; everything else goes to standard error")
 	flags.BoolVar(&f.resume, "resume", false, "resume the run in --storage, or this job's newest run under runs/")
 	flags.StringVar(&f.worker, "worker-binary", "", "path of the worker executable (default: worker, in the same folder as this program)")
-	flags.StringVar(&f.page, "page", "", "serve a live dashboard at this local address, host:port (127.0.0.1:0 picks a free port),\nand print its URL with a token")
 	flags.StringVar(&f.dataPlane, "data-plane", string(wire.LocalPlane), "route of all-reduce traffic: local (directly between workers), "+
 		"mesh (the same with TLS, as between\n"+
 		"machines) or broker (through the coordinator's NATS server)")
@@ -93,6 +101,14 @@ func runCommand() *cobra.Command {
 	flags.StringVar(&f.cacheSize, "teacher-cache-size", "", "size limit of --teacher-cache, e.g. 500MB or 20GB (default: 10GB)")
 	addTracing(cmd, &f.traces)
 	return cmd
+}
+
+// addShared declares the flags that train has too.
+func (f *runFlags) addShared(flags *pflag.FlagSet) {
+	flags.IntVar(&f.workers, "workers", 1, "number of worker processes")
+	flags.StringArrayVar(&f.set, "set", nil, "override a job key, e.g. --set steps=40 (repeatable)")
+	flags.BoolVar(&f.json, "json", false, "print the result as JSON on standard output; everything else goes to standard error")
+	flags.StringVar(&f.page, "page", "", "serve a live dashboard at this local address, host:port (127.0.0.1:0 picks a free port),\nand print its URL with a token")
 }
 
 func runJob(cmd *cobra.Command, file string, f runFlags) error {
@@ -104,18 +120,11 @@ func runJob(cmd *cobra.Command, file string, f runFlags) error {
 		return config.Usage(err)
 	}
 	if f.threads == 0 {
-		f.threads = max(1, system.Cores()/min(f.workers, spec.Lanes))
+		f.threads = max(1, cmp.Or(f.cores, system.Cores())/min(f.workers, spec.Lanes))
 	}
-	level := cmd.Flags().Lookup("log-level")
-	given := level.Value.String()
-	if !level.Changed { // the display tells what a user wants to know; the workers' logs are files
-		if err := level.Value.Set("warn"); err != nil {
-			return err
-		}
-	}
-	logger, err := config.Logger(cmd)
+	logger, err := quietLogger(cmd)
 	if err != nil {
-		return config.Usage(err)
+		return err
 	}
 	display := newDisplay(cmd.ErrOrStderr())
 	defer display.Close()
@@ -128,7 +137,8 @@ func runJob(cmd *cobra.Command, file string, f runFlags) error {
 	config.OutlivePipes()
 	ctx, stop := interrupts(cmd.Context())
 	summary, err := local.Run(ctx, local.Config{
-		Spec: spec, Program: os.Args[0], LogLevel: given, JobFile: file, Overrides: f.set, Storage: f.storage, Resume: f.resume, Workers: f.workers,
+		Spec: spec, Program: os.Args[0], LogLevel: cmd.Flag("log-level").Value.String(), JobFile: file, Hint: f.hint,
+		Overrides: f.set, Storage: f.storage, Resume: f.resume, Workers: f.workers,
 		MinWorkers: f.least, Respawn: f.respawn, Threads: f.threads, DataPlane: wire.DataPlane(f.dataPlane), Page: f.page,
 		WorkerBinary: f.worker, TeacherCache: f.cache, TeacherCacheSize: f.cacheSize, TraceURL: f.traces.URL, TraceEvery: f.traces.Every,
 		Version: version.String(), Display: display, Logger: logger,
@@ -142,6 +152,18 @@ func runJob(cmd *cobra.Command, file string, f runFlags) error {
 	return f.conclude(cmd.OutOrStdout(), file, summary, err)
 }
 
+// quietLogger logs only warnings unless --log-level is given, since the progress shows what a user wants to know.
+func quietLogger(cmd *cobra.Command) (*slog.Logger, error) {
+	if level := cmd.Flag("log-level"); !level.Changed {
+		if err := level.Value.Set("warn"); err != nil {
+			return nil, err
+		}
+		defer level.Value.Set(level.DefValue) // for the workers, whose logs are files
+	}
+	logger, err := config.Logger(cmd)
+	return logger, config.Usage(err)
+}
+
 // conclude prints what a run has reached. failed is its error.
 func (f *runFlags) conclude(w io.Writer, file string, s *local.Summary, failed error) error {
 	if s.Steps == 0 && s.Resume != "" {
@@ -149,12 +171,15 @@ func (f *runFlags) conclude(w io.Writer, file string, s *local.Summary, failed e
 	}
 	var err error
 	if f.json {
-		err = printJSON(w, s)
+		err = printJSON(w, struct {
+			*local.Summary
+			Init *newjob.Result `json:"init,omitempty"`
+		}{s, f.made})
 	} else {
 		err = printSummary(w, s, file, f.set)
 	}
 	if err != nil {
-		return errors.Join(failed, fmt.Errorf("write the result: %w; --resume prints it again", err))
+		return errors.Join(failed, fmt.Errorf("write the result: %w; %s prints it again", err, cmp.Or(f.hint, "--resume")))
 	}
 	if failed == nil && s.Resume != "" {
 		return fmt.Errorf("stopped and saved after step %d of %d; resume with: %s", s.Steps, s.TotalSteps, s.Resume)

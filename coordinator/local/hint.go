@@ -13,6 +13,9 @@ import (
 // hint is the command that resumes the run.
 func (e *execution) hint() string {
 	c := e.config
+	if c.Hint != "" {
+		return c.Hint
+	}
 	words := []string{
 		Quote(c.Program), "run", Quote(c.JobFile), "--workers", strconv.Itoa(c.Workers), "--threads", strconv.Itoa(c.Threads),
 		"--storage", Quote(e.place.where),

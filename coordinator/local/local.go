@@ -31,6 +31,7 @@ type Config struct {
 	LogLevel     string         // of the workers
 	JobFile      string         // as the user named it, for the hint on how to continue
 	Overrides    []string       // KEY=VALUE of --set, for the hint as well; they are in Spec already
+	Hint         string         // the command that resumes the run; "": coordinator run with these settings
 	Storage      string         // folder or URL of the run; "": a new one below runs/
 	Resume       bool           // resume the run in Storage, or with the newest one of the job
 	Workers      int            // processes; at least 1

@@ -48,6 +48,9 @@ func (m *maker) chooseNetworks(ctx context.Context, w *recipe.Wish) (err error) 
 			return err
 		}
 	}
+	if w.Start != nil && m.forgoTeacher(w, bestPace(w.Pictures)) {
+		return nil
+	}
 	if m.Teacher == "" && (unlabelled || w.Start != nil) { // a head's answers for labelled images are of no use to a student from random weights
 		first := stock.DINOv2
 		if m.Classes != nil {

@@ -1,6 +1,7 @@
 package newjob
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -8,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"time"
 	"unicode"
 
 	"pupil/coordinator/recipe"
@@ -34,6 +36,9 @@ type Config struct {
 	Teacher  string  // trained network to learn from, as weights.Open takes it, or None; "": one is chosen from the Hugging Face hub, if that answers
 	Start    string  // weights to start from, likewise
 	Small    bool    // the student is to be as small and fast as can be had
+
+	Name      string // of the job; "": that of the Folder
+	Inclusive bool   // the run follows at once on this machine, and Minutes also cover Make, downloads aside
 
 	Labels  string         // as in dataset.SourceOptions
 	Columns labels.Columns // of that file
@@ -63,6 +68,7 @@ type Result struct {
 	LeftOut  []LeftOut `json:"left_out"`
 	Warnings []string  `json:"warnings"`
 	Fallback string    `json:"fallback,omitempty"` // the warning that a default model is missing, if one is
+	Listing  string    `json:"listing"`            // see [Listing]
 
 	Unlabelled int        `json:"unlabelled,omitempty"` // of the images to train on, if a teacher sorts them
 	Look       *wire.Look `json:"look,omitempty"`       // how it does
@@ -100,8 +106,8 @@ func Make(ctx context.Context, c Config) (*Result, error) {
 		return nil, fmt.Errorf("make %s: %w", c.Folder, err)
 	}
 	defer remove()
-	m := &maker{Config: c, work: work, result: &Result{Job: filepath.Join(c.Folder, File), LeftOut: []LeftOut{}, Warnings: []string{}}}
-	if err := m.make(ctx, jobName(filepath.Base(folder))); err != nil {
+	m := &maker{Config: c, work: work, began: time.Now(), result: &Result{Job: filepath.Join(c.Folder, File), LeftOut: []LeftOut{}, Warnings: []string{}}}
+	if err := m.make(ctx, jobName(cmp.Or(c.Name, filepath.Base(folder)))); err != nil {
 		return nil, renamed{err, filepath.Base(work), filepath.Base(folder)}
 	}
 	if err := os.Chmod(work, 0o755); err != nil { // it was private
@@ -133,19 +139,47 @@ func move(from, to string) error {
 	return disk.SyncFolder(filepath.Dir(to))
 }
 
-// free says what is in the way of making the folder.
-func (c Config) free() error {
+// CheckPlace returns an error if the Folder is not on this machine, or is among the images.
+func (c Config) CheckPlace() error {
+	if c.Folder == "" {
+		return errors.New("the folder's name is empty; give one, such as flowers")
+	}
 	if strings.Contains(c.Folder, "://") {
 		return fmt.Errorf("%s is a URL, but the job needs a local folder; to pack images into a bucket, use `coordinator data import`", c.Folder)
+	}
+	for _, images := range []string{c.Pictures, c.Unlabelled} {
+		if images == "" || strings.Contains(images, "://") {
+			continue
+		}
+		if inside, err := filepath.Rel(resolve(images), resolve(c.Folder)); err == nil && filepath.IsLocal(inside) {
+			return fmt.Errorf("%s is inside the image folder, which Pupil never writes to; choose a folder outside it", c.Folder)
+		}
+	}
+	return nil
+}
+
+// resolve makes a path absolute, and follows the links in the part of it that exists.
+func resolve(path string) string {
+	if absolute, err := filepath.Abs(path); err == nil {
+		path = absolute
+	}
+	if target, err := filepath.EvalSymlinks(path); err == nil {
+		return target
+	}
+	if parent := filepath.Dir(path); parent != path {
+		return filepath.Join(resolve(parent), filepath.Base(path))
+	}
+	return path
+}
+
+// free says what is in the way of making the folder.
+func (c Config) free() error {
+	if err := c.CheckPlace(); err != nil {
+		return err
 	}
 	folder, err := filepath.Abs(c.Folder)
 	if err != nil {
 		return err
-	}
-	if images, err := filepath.Abs(c.Pictures); err == nil && !strings.Contains(c.Pictures, "://") {
-		if inside, err := filepath.Rel(images, folder); err == nil && inside != ".." && !strings.HasPrefix(inside, ".."+string(filepath.Separator)) {
-			return fmt.Errorf("%s is inside the image folder, which init never writes to; choose a folder outside it", c.Folder)
-		}
 	}
 	entries, err := os.ReadDir(folder)
 	switch {

@@ -25,6 +25,7 @@ type maker struct {
 	work   string // where it is made, before it is moved to its place
 	result *Result
 	noHub  error     // why the hub is not asked again; nil: it is
+	began  time.Time // when Make did, plus the time of downloads
 	until  time.Time // when the teachers' time is over
 	inputs inputs
 
@@ -73,6 +74,14 @@ func (m *maker) make(ctx context.Context, name string) error {
 	if err := m.review(ctx, &w); err != nil {
 		return err
 	}
+	return m.plan(ctx, w, before)
+}
+
+// plan gives the job its length and writes it. The run needs some minutes before its first step, to extract the remaining features.
+func (m *maker) plan(ctx context.Context, w recipe.Wish, before float64) error {
+	if m.Inclusive {
+		w.Left = func() float64 { return m.remaining() - before }
+	}
 	r, err := recipe.Choose(w)
 	if err != nil {
 		return usage.Mark(err)
@@ -85,6 +94,7 @@ func (m *maker) make(ctx context.Context, name string) error {
 	for _, text := range r.Warnings() {
 		m.warn("%s", text)
 	}
+	m.warnOvertime()
 	return m.write(r)
 }
 
@@ -232,6 +242,7 @@ func (m *maker) openImages(ctx context.Context, place string, o dataset.SourceOp
 		return nil, usage.Mark(err)
 	}
 	for _, s := range parts {
+		m.list(s)
 		s.Smaller(enough)
 	}
 	m.inputs.sources = append(m.inputs.sources, parts...)

@@ -32,7 +32,7 @@ func (c Config) measuring() int { return min(cmp.Or(c.Cores, system.Cores()), sy
 // cached, and share the work.
 func (m *maker) extractionMinutes(here float64) float64 {
 	r := m.result
-	if r.Look == nil || m.Workers <= 1 && m.Cores == 0 {
+	if r.Look == nil || m.Inclusive || m.Workers <= 1 && m.Cores == 0 {
 		return here
 	}
 	return max(here, pace(r.Look)*float64(r.Look.Images)) * float64(system.Cores()) / float64(r.Machines*r.Cores)
@@ -99,10 +99,7 @@ func (m *maker) needs(ctx context.Context, r *recipe.Recipe) (needs recipe.Needs
 
 // measure trains the job for some steps, as `coordinator run` would, and returns the seconds of a step and the teacher's share in them.
 func (m *maker) measure(ctx context.Context, r *recipe.Recipe, more []string) (step, teacher float64, err error) {
-	const (
-		steps = 60
-		long  = 10 * time.Second
-	)
+	const steps = 60
 	overrides := append([]string{fmt.Sprintf("steps=%d", steps), "dataset.test=", "checkpoint.every=1000000"}, more...)
 	spec, err := m.spec(r, overrides)
 	if err != nil {
@@ -110,7 +107,7 @@ func (m *maker) measure(ctx context.Context, r *recipe.Recipe, more []string) (s
 	}
 	storage := filepath.Join(m.work, "measured")
 	defer os.RemoveAll(storage)
-	watch := &stopwatch{bar: m.Progress("measuring", "steps"), until: time.Now().Add(long), stop: make(chan struct{})}
+	watch := &stopwatch{bar: m.Progress("measuring", "steps"), until: time.Now().Add(m.probeTime()), stop: make(chan struct{})}
 	_, err = local.Run(ctx, local.Config{
 		Spec: spec, Program: os.Args[0], LogLevel: "warn", JobFile: m.result.Job, Overrides: overrides, Storage: storage, Workers: 1, MinWorkers: 1, Threads: m.measuring(),
 		WorkerBinary: m.WorkerBinary, Version: m.Version, Display: watch, Logger: m.Logger,

@@ -2,7 +2,9 @@ package newjob
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
 	"runtime"
 	"time"
@@ -38,12 +40,15 @@ const (
 // teach prepares the teacher of a job with a head: it is chosen, and extracts features, both within the job's minutes. It returns the minutes that the
 // run will need for the rest.
 func (m *maker) teach(ctx context.Context, w *recipe.Wish) (minutes float64, err error) {
-	m.until = time.Now().Add(time.Duration(m.Minutes * float64(time.Minute)))
+	m.until = time.Now().Add(time.Duration(m.teacherMinutes(w) * float64(time.Minute)))
 	labelled := w.Pictures.Train - m.result.Unlabelled
 	if labelled == 0 {
 		return m.sort(ctx, w, 0)
 	}
-	trial, err := m.try(ctx, *w, max(400, 3*len(w.Pictures.Classes)), trialShare*m.Minutes)
+	trial, err := m.try(ctx, *w, max(400, 3*len(w.Pictures.Classes)), trialShare*m.teacherMinutes(w))
+	if err == nil && m.forgoTeacher(w, pace(trial)) {
+		return 0, errors.Join(os.RemoveAll(filepath.Join(m.work, wire.FeaturesFolder)), m.split(ctx, w)) // few labels need a hold-out again
+	}
 	if err == nil && m.Teacher == "" && m.Classes == nil && trial.Tried > 0 {
 		trial, err = m.challenge(ctx, w, trial)
 	}
@@ -169,8 +174,8 @@ func (m *maker) sort(ctx context.Context, w *recipe.Wish, each float64) (minutes
 		w.Reserved = each * float64(min(w.Pictures.Held, compared))
 	}
 	if minutes = each * float64(look.Images-look.Seen); minutes >= 1 {
-		m.warn("in %g minutes the teacher processed %d of the %s; the run will need about %.0f more minutes for the rest before it trains",
-			m.Minutes, look.Seen, plural.Count(look.Images, "image"), minutes)
+		m.warn("in %.3g minutes the teacher processed %d of the %s; the run will need about %.0f more minutes for the rest before it trains",
+			m.teacherMinutes(w), look.Seen, plural.Count(look.Images, "image"), minutes)
 	}
 	return minutes, nil
 }

@@ -8,6 +8,7 @@ import (
 	"path"
 	"path/filepath"
 	"strings"
+	"time"
 
 	"pupil/coordinator/recipe"
 	"pupil/coordinator/wire"
@@ -32,7 +33,9 @@ func (m *maker) open(ctx context.Context, flag, address, folder string) (*recipe
 		return nil, nil
 	}
 	bar := m.Progress("downloading the weights", "kB")
+	asked := time.Now()
 	found, err := weights.Open(ctx, address, weights.Options{Progress: func(done, total int64) { bar.Set(int(done/1000), int(total/1000)) }})
+	m.began = m.began.Add(time.Since(asked))
 	bar.Close()
 	switch {
 	case errors.Is(err, storage.ErrNotFound) && hubref.Names(address, ""), errors.Is(err, hubref.ErrName), errors.Is(err, hub.ErrNoModel),

@@ -93,6 +93,9 @@ func (r *Recipe) write() {
 	if w.Test != "" && len(w.Pictures.Classes) > 1 {
 		r.writeValidation()
 		f.set("evaluate.quick", true, "evaluate on a sample at the end, which takes a minute instead of many")
+		if !w.baselines() {
+			f.set("evaluate.baselines", false, "there is no time to evaluate the untrained student too")
+		}
 		if w.bank() > 0 {
 			f.set("evaluate.bank", w.bank(), "training images in that sample")
 		}

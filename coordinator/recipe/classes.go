@@ -39,6 +39,8 @@ func (w Wish) bank() int {
 // checkpoints is how many a job has.
 func (r *Recipe) checkpoints() int {
 	switch {
+	case r.request.hurried():
+		return 3
 	case len(r.request.Pictures.Classes) > job.ManyClasses: // they are large, and slow to measure
 		return 4
 	case r.request.transfers(): // its steps are so few that measuring each checkpoint would take a tenth of the time

@@ -67,6 +67,9 @@ type Wish struct {
 	Int8        bool    // the teacher is quantized: that is faster on them, and changes its features little
 	Change      float64 // how little, as a share of their length; 0: not known
 	Cache       int64   // bytes that the teacher's outputs may take on their disks; 0: any number
+
+	// Left returns the minutes until the run must have ended, with its evaluation. nil: Minutes are the run's own.
+	Left func() float64
 }
 
 // Recipe is a job for a wish.
@@ -121,6 +124,9 @@ func classes(n int) string {
 func (r *Recipe) seconds(measured float64) float64 {
 	const training = 0.9 // share of the time that training may take; the rest is for start, checkpoints and evaluation
 	w := r.request
+	if w.Left != nil {
+		return r.secondsToDeadline(r.step(w.smallest(), measured))
+	}
 	reserved := w.Reserved + w.HeadMinutes() + r.evaluationMinutes(r.step(w.smallest(), measured))
 	return 60 * max(training*w.Minutes-reserved, w.Minutes/2)
 }
@@ -158,7 +164,7 @@ func (r *Recipe) Fit(measured, teacher float64) (enough bool) {
 		r.file.set("views.repeat", int(views), "distinct teacher views per image; later epochs reuse its cached outputs, which is faster")
 	}
 	epochs = math.Min(most, epochs)
-	if epochs >= 3 {
+	if epochs >= 3 && !r.request.hurried() {
 		epochs = math.Floor(epochs)
 	} else {
 		epochs = math.Max(math.Floor(epochs*100)/100, 0.01)

@@ -1,0 +1,31 @@
+package newjob
+
+import (
+	"context"
+	"crypto/sha256"
+	"fmt"
+
+	"pupil/storage/dataset"
+)
+
+// Listing returns a digest of the names, labels and stamps of the images that Make would read. It decodes none of them.
+func Listing(ctx context.Context, c Config) (string, error) {
+	c.Notice = func(string) {}
+	m := &maker{Config: c, result: &Result{}}
+	defer m.inputs.close()
+	_, err := m.openLabelled(ctx)
+	if err == nil && c.Unlabelled != "" {
+		_, err = m.openUnlabelled(ctx)
+	}
+	return m.result.Listing, err
+}
+
+// list adds a source to the result's Listing.
+func (m *maker) list(s *dataset.Source) {
+	h := sha256.New()
+	fmt.Fprintf(h, "%s %q %q\n", m.result.Listing, s.Split, s.Classes)
+	for _, image := range s.Images {
+		fmt.Fprintf(h, "%q %d %q %q\n", image.Name, image.Label, image.Target, image.Stamp)
+	}
+	m.result.Listing = fmt.Sprintf("%x", h.Sum(nil))
+}

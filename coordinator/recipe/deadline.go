@@ -1,0 +1,43 @@
+package recipe
+
+import "pupil/coordinator/job"
+
+// hurried reports whether the deadline is so near that checkpoints, baselines and rounding to whole epochs would cost accuracy.
+func (w Wish) hurried() bool { return w.Left != nil && w.Minutes < 5 }
+
+// baselines is the job's evaluate.baselines. A teacher is always worth comparing with.
+func (w Wish) baselines() bool { return !w.hurried() || w.Teacher != nil }
+
+// secondsToDeadline returns the time for the steps, after all else that a run does, if a step of the smallest plan takes so many seconds. A budget that
+// is already spent still gives them a quarter, since a late student is better than an untrained one.
+func (r *Recipe) secondsToDeadline(step float64) float64 {
+	const (
+		fixed   = 4    // seconds to start, save and fit classifiers, and as many again for the baselines
+		forward = 0.5  // of a training step's time, for evaluating as many images
+		usable  = 0.95 // of the time; the rest is for validation, and for the probe's error
+	)
+	w := r.request
+	around := fixed + forward*step*float64(r.evaluated())/float64(w.smallest().batch())
+	if w.baselines() {
+		around += fixed
+	}
+	return max(usable*(60*(w.Left()-w.Reserved-w.HeadMinutes())-around), 60*w.Minutes/4)
+}
+
+// evaluated returns about how many images pass through the student outside the steps.
+func (r *Recipe) evaluated() int {
+	w, p := r.request, r.request.Pictures
+	plan := job.Evaluate{Quick: true, Bank: w.bank()}.Plan(len(p.Classes))
+	bank, sample := min(p.Train, plan.Student.Training), min(p.Held, plan.Untrained.Test)
+	images := bank + p.Held
+	if w.baselines() && p.Held > 0 {
+		images += bank + sample
+	}
+	if w.Refit != "" { // the finished student gets a novelty detector of its own
+		images += bank + sample
+	}
+	if !w.Sealed {
+		images += r.checkpoints() * sample
+	}
+	return images
+}

@@ -1,0 +1,133 @@
+package main
+
+import (
+	"os"
+	"runtime/debug"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"pupil/coordinator/local"
+	"pupil/coordinator/newjob"
+	"pupil/coordinator/wire"
+	"pupil/internal/app/project"
+	"pupil/internal/base/system"
+	"pupil/internal/cli/config"
+	"pupil/internal/tracing"
+	"pupil/storage/location"
+)
+
+func trainCommand() *cobra.Command {
+	var f jobFlags
+	machine := machineFlags{workers: 1}
+	run := runFlags{least: 1, respawn: usualRespawns, dataPlane: string(wire.LocalPlane), traces: tracing.Config{Every: tracing.DefaultEvery}}
+	cmd := &cobra.Command{
+		Use:   "train IMAGES FOLDER",
+		Short: "Train a student on your images",
+		Long: "Train makes a job from your images as `coordinator init` does, runs it on this machine, and leaves FOLDER/student\n" +
+			"and FOLDER/summary.json. FOLDER/job/job.yaml explains each choice. Your images are never modified.\n\n" +
+			"IMAGES can have one folder per class, a label file such as labelling tools export, or class names in the file\n" +
+			"names. If you have few labels or none, use --unlabelled or --classes.\n\n" +
+			"--minutes covers everything but downloads, from reading the images to the final evaluation. If all images have\n" +
+			"labels and the time is too short for a teacher, the student learns from the labels alone. A run that has stopped\n" +
+			"gaining on its validation images ends early.\n\n" +
+			"After Ctrl-C or a crash, the same command continues. Once the student is finished, it prints the result again.\n\n" +
+			"Exit codes: 0 the student is finished, 1 training failed or was stopped, 2 usage error.",
+		Example: "  coordinator train photos/ flowers --minutes 5\n" +
+			"  worker predict flowers/student new/\n\n" +
+			"  coordinator train photos/ flowers --labels export.json\n" +
+			"  coordinator train few/ flowers --unlabelled many/\n" +
+			"  coordinator train many/ flowers --classes 'rose,tulip,daisy' --about 'kinds of flowers'",
+		Args: config.Args(2, "a folder of images and a folder for the student"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			c, err := f.config(cmd, args[0], args[1])
+			if err != nil {
+				return err
+			}
+			if machine.cores > system.Cores() {
+				return config.Usagef("--cores is %d, but this machine has %d; to plan for other machines, use coordinator init", machine.cores, system.Cores())
+			}
+			if err := machine.fill(cmd, &c); err != nil {
+				return err
+			}
+			if err := run.check(); err != nil {
+				return config.Usage(err)
+			}
+			return train(cmd, c, run)
+		},
+	}
+	flags := cmd.Flags()
+	f.add(flags, "time budget for everything but downloads, in minutes")
+	run.addShared(flags)
+	flags.IntVar(&machine.cores, "cores", 0, "cores for the training steps (default: this machine's, or its container's limit)")
+	flags.StringVar(&machine.memory, "memory", "", "memory to plan for, e.g. 16GB (default: this machine's; unlimited with --cores)")
+	return cmd
+}
+
+// train does whatever the folder still lacks: the job, the run or its evaluation.
+func train(cmd *cobra.Command, c newjob.Config, run runFlags) error {
+	p, err := project.Open(c, choices(cmd))
+	if err != nil {
+		return config.Usage(err)
+	}
+	defer p.Close()
+	messages := cmd.ErrOrStderr()
+	if p.Made == nil {
+		made, err := makeJob(cmd, p.Config())
+		if err != nil {
+			return err
+		}
+		if err := p.Commit(made); err != nil {
+			return err
+		}
+		printMade(messages, made, c, "on this machine")
+		debug.FreeOSMemory() // the workers need it
+	} else if err := p.Check(cmd.Context()); err != nil {
+		return config.Usage(err)
+	}
+	defer printFallback(messages, p.Made)
+	run.storage, run.resume, run.made = c.Folder, p.Started(), p.Made
+	run.worker, run.cores, run.hint = c.WorkerBinary, c.Cores, commandLine()
+	return runJob(cmd, p.JobFile(), run)
+}
+
+// choices returns the flags that shape the job, sorted, as a shell takes them.
+func choices(cmd *cobra.Command) (words []string) {
+	others := []string{
+		"json", "page", "workers", "worker-binary",
+		"labels", "unlabelled", "unlabeled", // compared by the images that they give
+		"set", // compared by the run
+	}
+	cmd.LocalFlags().VisitAll(func(f *pflag.Flag) {
+		value := f.Value.String()
+		usual := value == f.DefValue && f.Name != "hold-out" // whose 0 is not its default
+		if !f.Changed || usual || slices.Contains(others, f.Name) {
+			return
+		}
+		if list, ok := f.Value.(pflag.SliceValue); ok {
+			value = strings.Join(list.GetSlice(), ",")
+		}
+		words = append(words, "--"+f.Name+"="+shellWord(value))
+	})
+	slices.Sort(words)
+	return words
+}
+
+// commandLine returns the command that started this process.
+func commandLine() string {
+	words := make([]string, len(os.Args))
+	for i, arg := range os.Args {
+		words[i] = shellWord(arg)
+	}
+	return strings.Join(words, " ")
+}
+
+// shellWord quotes an argument, without the credentials that a URL may have.
+func shellWord(arg string) string {
+	if strings.Contains(arg, "://") {
+		arg = location.Redact(arg)
+	}
+	return local.Quote(arg)
+}

@@ -1,0 +1,163 @@
+// Package project keeps the folder of `coordinator train`, so that the same command continues after any interruption:
+//
+//	train.lock   marks the folder as ours, and is locked by the process that works in it
+//	job/         what init makes
+//	train.json   the flags and images that the job was made from; until it exists, there is nothing to continue
+//	run.json, checkpoints/, student/, summary.json and the rest of a run
+package project
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"pupil/coordinator/newjob"
+	"pupil/coordinator/wire"
+	"pupil/internal/base/disk"
+	"pupil/internal/base/system"
+	"pupil/storage/location"
+)
+
+const (
+	lockFile   = "train.lock"
+	recordFile = "train.json"
+	jobFolder  = "job"
+)
+
+// Project is a folder that this process has to itself.
+type Project struct {
+	record
+
+	config  newjob.Config
+	flags   []string
+	lock    *os.File
+	created bool // the folder did not exist
+}
+
+type record struct {
+	Images string         `json:"images"`
+	Flags  []string       `json:"flags"`
+	Made   *newjob.Result `json:"init"` // nil: the job is still to be made
+}
+
+// Open claims c.Folder, which must be new, empty or an earlier project. flags are those that shape the job.
+func Open(c newjob.Config, flags []string) (*Project, error) {
+	if err := c.CheckPlace(); err != nil {
+		return nil, err
+	}
+	p := &Project{config: c, flags: flags}
+	if err := p.claim(); err != nil {
+		return nil, err
+	}
+	if err := p.read(); err != nil {
+		p.lock.Close()
+		return nil, err
+	}
+	return p, nil
+}
+
+func (p *Project) path(name string) string { return filepath.Join(p.config.Folder, name) }
+
+func (p *Project) has(name string) bool {
+	_, err := os.Stat(p.path(name))
+	return err == nil
+}
+
+func (p *Project) claim() error {
+	folder := p.config.Folder
+	entries, err := os.ReadDir(folder)
+	if errors.Is(err, fs.ErrNotExist) {
+		p.created, err = true, os.MkdirAll(folder, 0o755)
+	}
+	if len(entries) > 0 && !p.has(lockFile) && !p.has(recordFile) {
+		return fmt.Errorf("%s has files that coordinator train did not make, such as %q; choose a new or empty folder", folder, entries[0].Name())
+	}
+	if err == nil {
+		p.lock, err = os.OpenFile(p.path(lockFile), os.O_CREATE|os.O_RDWR, 0o644)
+	}
+	if err != nil {
+		return fmt.Errorf("%w; choose a folder that you can write to", err)
+	}
+	if errors.Is(system.Lock(p.lock, false), system.ErrLocked) { // not every file system has locks
+		p.lock.Close()
+		return fmt.Errorf("another coordinator train is working in %s; wait for it, stop it, or choose another folder", folder)
+	}
+	return nil
+}
+
+// read loads the record. Without one, it clears away a job that was made but never committed.
+func (p *Project) read() error {
+	data, err := os.ReadFile(p.path(recordFile))
+	if errors.Is(err, fs.ErrNotExist) && !p.Started() {
+		return os.RemoveAll(p.path(jobFolder))
+	}
+	if err != nil || json.Unmarshal(data, &p.record) != nil || p.Made == nil {
+		return fmt.Errorf("%s is missing or unreadable; choose another folder, or continue with: %s", p.path(recordFile), p.runCommand())
+	}
+	return nil
+}
+
+// Config says how to make the project's job.
+func (p *Project) Config() newjob.Config {
+	c := p.config
+	c.Name, c.Folder, c.Inclusive = filepath.Base(c.Folder), p.path(jobFolder), true
+	return c
+}
+
+// Commit records the job that was made. Every later start runs this job.
+func (p *Project) Commit(made *newjob.Result) error {
+	p.record = record{Images: location.Redact(p.config.Pictures), Flags: p.flags, Made: made}
+	data, err := json.MarshalIndent(p.record, "", "  ")
+	if err != nil {
+		return err
+	}
+	return disk.Write(p.path(recordFile), 0o644, disk.Bytes(append(data, '\n')))
+}
+
+// Check returns an error unless the flags and images are those that the job was made from.
+func (p *Project) Check(ctx context.Context) error {
+	folder := p.config.Folder
+	if !slices.Equal(p.Flags, p.flags) {
+		list := func(flags []string) string { return cmp.Or(strings.Join(flags, " "), "the default flags") }
+		return fmt.Errorf("%s was started with %s, not with %s; repeat the first flags to continue, or choose another folder to start afresh",
+			folder, list(p.Flags), list(p.flags))
+	}
+	listing, err := newjob.Listing(ctx, p.config)
+	if err == nil && listing != p.Made.Listing {
+		err = fmt.Errorf("these images or their labels differ from those that %s was started with (%s); to train on them, choose another folder", folder, p.Images)
+	}
+	if err != nil {
+		return fmt.Errorf("%w\nto continue with the job's own copy of the images: %s", err, p.runCommand())
+	}
+	return nil
+}
+
+// JobFile returns the path of the job.
+func (p *Project) JobFile() string { return filepath.Join(p.path(jobFolder), newjob.File) }
+
+// Started reports whether there is a run to resume.
+func (p *Project) Started() bool { return p.has(wire.RecordName) }
+
+func (p *Project) runCommand() string {
+	command := "coordinator run " + system.Quote(p.JobFile()) + " --storage " + system.Quote(p.config.Folder)
+	if p.Started() {
+		command += " --resume"
+	}
+	return command
+}
+
+// Close releases the folder. If nothing was made, it leaves no trace.
+func (p *Project) Close() {
+	entries, _ := os.ReadDir(p.config.Folder)
+	p.lock.Close()
+	if len(entries) == 1 && os.Remove(p.lock.Name()) == nil && p.created {
+		_ = os.Remove(p.config.Folder) // it is only untidy
+	}
+}
