@@ -57,10 +57,24 @@ func printSummary(w io.Writer, s *local.Summary, file string, set []string) erro
 		if s.Classifier.Text() != "" {
 			text += "See more metrics:\n  worker eval " + local.Quote(s.Folder) + "\n"
 		}
+		if s.Neighbours != nil {
+			text += "\n" + s.Neighbours.Text()
+		}
 		text += "\n" + sideBySide(s)
+	} else if s.Neighbours != nil {
+		text += extractorSummary(s)
 	}
 	_, err := io.WriteString(w, text)
 	return err
+}
+
+// extractorSummary ends the run of a student that has features but no classes.
+func extractorSummary(s *local.Summary) string {
+	text := "\nUse it:\n  worker extract " + local.Quote(s.Student) + " IMAGES --normalize --out features.npy\n\n"
+	if c := s.Costs; c != nil {
+		text += "teacher" + costText(c.Teacher) + "\nstudent" + costText(c.Student) + "\n"
+	}
+	return text + s.Neighbours.Text() + "\n"
 }
 
 // sideBySide has a line for the teacher, if that was measured, and one for the student.
@@ -98,10 +112,14 @@ func summaryLine(accuracy *float64, images string, cost *wire.Cost) string {
 	if accuracy != nil {
 		text = fmt.Sprintf("%5.1f%% right on %s images", 100**accuracy, images)
 	}
+	return text + costText(cost)
+}
+
+func costText(cost *wire.Cost) string {
 	if cost == nil {
-		return text
+		return ""
 	}
-	text += fmt.Sprintf("  %5.1f MB  %5.1f ms per image", cost.Megabytes, cost.Milliseconds)
+	text := fmt.Sprintf("  %5.1f MB  %5.1f ms per image", cost.Megabytes, cost.Milliseconds)
 	if cost.Int8 {
 		text += " in int8"
 	}

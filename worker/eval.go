@@ -157,6 +157,9 @@ func printReport(w io.Writer, r *student.Report) {
 			fmt.Fprintf(w, "%-34s %5.1f%%\n", m.name, 100**m.value)
 		}
 	}
+	if r.Neighbours != nil {
+		fmt.Fprintln(w, r.Neighbours.Text())
+	}
 	if v := r.Verdict; v != nil {
 		fmt.Fprint(w, "\n", v.Text())
 	}

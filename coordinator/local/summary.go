@@ -33,7 +33,8 @@ type Summary struct {
 
 	Classifier *wire.Classifier `json:"classifier,omitempty"` // what the run leaves to name images with; nil: the images have no classes
 	Verdict    *wire.Verdict    `json:"verdict,omitempty"`    // what the figures mean; likewise
-	Costs      *wire.Costs      `json:"costs,omitempty"`      // of student and teacher in use; likewise
+	Costs      *wire.Costs      `json:"costs,omitempty"`      // of student and teacher in use; nil: nothing was evaluated
+	Neighbours *wire.Neighbours `json:"neighbours,omitempty"` // only for a student that has a teacher and no logits
 
 	Communication *Communication `json:"communication,omitempty"` // nil: there was one worker
 

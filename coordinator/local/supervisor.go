@@ -154,6 +154,7 @@ type evaluation struct {
 	Classifier *wire.Classifier `json:"classifier"`
 	Verdict    *wire.Verdict    `json:"verdict"`
 	Costs      *wire.Costs      `json:"costs"`
+	Neighbours *wire.Neighbours `json:"neighbours"`
 }
 
 // evaluate measures the finished student in a worker process.
@@ -187,6 +188,7 @@ func (e *execution) evaluate(ctx context.Context, s *Summary) error {
 	if err := json.Unmarshal(out.Bytes(), &v); err != nil {
 		return fmt.Errorf("read the evaluation: %w", err)
 	}
-	s.KNN, s.Probe, s.Accuracy, s.Classifier, s.Verdict, s.Costs = v.KNN, v.Probe, v.Accuracy, v.Classifier, v.Verdict, v.Costs
+	s.KNN, s.Probe, s.Accuracy, s.Neighbours = v.KNN, v.Probe, v.Accuracy, v.Neighbours
+	s.Classifier, s.Verdict, s.Costs = v.Classifier, v.Verdict, v.Costs
 	return nil
 }

@@ -155,6 +155,25 @@ type Confusion struct {
 	Of       int    `json:"of"` // held-out images of the class
 }
 
+// Neighbours says how many of an image's nearest neighbours by the teacher's features are also nearest by the student's, on average.
+type Neighbours struct {
+	Of        int     `json:"of"`        // neighbours of each image
+	Untrained float64 `json:"untrained"` // of these, found by the student before its first step
+	Student   float64 `json:"student"`   // found by the trained student
+	Queries   int     `json:"queries"`   // images in the average
+	Among     int     `json:"among"`     // images that were searched, including the queries
+	HeldOut   bool    `json:"held_out"`  // the queries are from dataset.test; otherwise they are training images
+}
+
+// Text is the comparison for a reader.
+func (n *Neighbours) Text() string {
+	queries := plural.Count(n.Queries, "training image")
+	if n.HeldOut {
+		queries = fmt.Sprintf("%s among %d", plural.Count(n.Queries, "held-out image"), n.Among)
+	}
+	return fmt.Sprintf("the student finds %.1f of the teacher's %d nearest neighbours; before training, %.1f (%s)", n.Student, n.Of, n.Untrained, queries)
+}
+
 // Costs are those of a run's networks.
 type Costs struct {
 	Student *Cost `json:"student"`

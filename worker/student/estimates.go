@@ -45,11 +45,7 @@ func (e *evaluation) crossValidate(ctx context.Context) (*wire.CrossValidation, 
 	if err != nil || trial.Tried == 0 {
 		return nil, err
 	}
-	start, err := j.State(ctx)
-	if err != nil {
-		return nil, err
-	}
-	student, err := NewModel(j.Student, start.Model, j.StudentConfig)
+	student, err := e.openUntrained(ctx)
 	if err != nil {
 		return nil, err
 	}

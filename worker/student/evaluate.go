@@ -32,6 +32,7 @@ type Report struct {
 	Classifier *wire.Classifier `json:"classifier,omitempty"` // nil: the images have no classes
 	Verdict    *wire.Verdict    `json:"verdict,omitempty"`    // likewise
 	Costs      *wire.Costs      `json:"costs,omitempty"`      // only with EvaluateConfig.Run
+	Neighbours *wire.Neighbours `json:"neighbours,omitempty"` // only for a student that has a teacher and no logits
 }
 
 // Accuracies are those of a job's networks; nil: not measured.
@@ -75,7 +76,9 @@ func EvaluateRun(ctx context.Context, j *setup.Job, folder storage.Bucket, c Eva
 		r.Score, err = e.scoreTargets(ctx, folder)
 		return r, err
 	}
-	if len(e.classes) == 0 || e.test == nil && c.Run == nil {
+	byLabels := len(e.classes) > 0 && (e.test != nil || c.Run != nil)
+	byTeacher := j.Teacher != nil && j.StudentConfig.Outputs == 0 && j.Spec.Evaluate.Baselines
+	if !byLabels && !byTeacher {
 		return r, nil // nothing to compare with
 	}
 	final, err := Load(ctx, folder)
@@ -86,16 +89,35 @@ func EvaluateRun(ctx context.Context, j *setup.Job, folder storage.Bucket, c Eva
 	if err != nil {
 		return nil, err
 	}
+	if c.Run != nil {
+		if r.Costs, err = e.costs(m); err != nil {
+			return nil, err
+		}
+	}
+	if byLabels {
+		err = e.classify(ctx, final, m, r)
+	}
+	if byTeacher && err == nil {
+		r.Neighbours, err = e.compareNeighbours(ctx, m)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return r, nil
+}
+
+// classify evaluates a student by the labels. m is the final student as it was before its refit, if it had one.
+func (e *evaluation) classify(ctx context.Context, final, m *Model, r *Report) error {
 	if m != final {
 		e.measuredStep = m.Config.Provenance.Step
 	}
 	if err := e.run(ctx, m, r); err != nil {
-		return nil, err
+		return err
 	}
-	if m != final && c.Run != nil {
-		err = e.calibrateFinal(ctx, final, m)
+	if m != final && e.Run != nil {
+		return e.calibrateFinal(ctx, final, m)
 	}
-	return r, err
+	return nil
 }
 
 // run measures a trained student and its baselines.
@@ -128,11 +150,6 @@ func (e *evaluation) run(ctx context.Context, m *Model, r *Report) error {
 		r.KNN.Student, r.Probe.Student, r.Accuracy = trained.knn, trained.probe, trained.top
 	}
 	r.Cached = e.cached
-	if e.Run != nil {
-		if r.Costs, err = e.costs(m); err != nil {
-			return err
-		}
-	}
 	return e.conclude(ctx, m, present, trained, r)
 }
 
@@ -144,6 +161,15 @@ func (e *evaluation) openTeacher() (m *Model, err error) {
 		}
 	}
 	return e.model, err
+}
+
+// openUntrained returns the student before its first step.
+func (e *evaluation) openUntrained(ctx context.Context) (*Model, error) {
+	start, err := e.job.State(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return NewModel(e.job.Student, start.Model, e.job.StudentConfig)
 }
 
 // baselines measures what a trained student is compared with.
@@ -174,11 +200,7 @@ func (e *evaluation) baselines(ctx context.Context, r *Report) error {
 		return nil
 	}
 	e.network = "the untrained student"
-	start, err := j.State(ctx)
-	if err != nil {
-		return err
-	}
-	student, err := NewModel(j.Student, start.Model, j.StudentConfig)
+	student, err := e.openUntrained(ctx)
 	if err != nil {
 		return err
 	}
