@@ -233,6 +233,10 @@ test-runtimes: ## run exported files in LiteRT, MediaPipe, ONNX Runtime and Open
 bench-torch: ## compare all training steps with PyTorch's (installs it; ARGS='--only REGEXP')
 	$(MEASURE) step $(ARGS)
 
+.PHONY: bench-race
+bench-race: build ## compare the time to accuracy with a PyTorch fine-tune (installs it; ARGS='FOLDER...', each with train and test)
+	$(MEASURE) race $(ARGS)
+
 .PHONY: bench-ring
 bench-ring: ## compare the all-reduce with gloo (needs root; installs PyTorch; ARGS='--only REGEXP')
 	@.ci/apt iproute2

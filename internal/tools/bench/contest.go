@@ -40,14 +40,8 @@ func (c *contest) command(name, short string, run func(context.Context) error) *
 		if c.rounds < 1 {
 			return config.Usagef("--rounds is %d; give 1 or more", c.rounds)
 		}
-		if c.python == "" {
-			install := exec.CommandContext(cmd.Context(), ".ci/peers")
-			install.Stderr = os.Stderr
-			path, err := install.Output()
-			if err != nil {
-				return fmt.Errorf("run .ci/peers, from the repository's folder: %w", err)
-			}
-			c.python = strings.TrimSpace(string(path))
+		if err := c.findPython(cmd.Context()); err != nil {
+			return err
 		}
 		if c.folder, err = os.MkdirTemp("", "pupil-bench-"); err != nil {
 			return err
@@ -57,6 +51,21 @@ func (c *contest) command(name, short string, run func(context.Context) error) *
 		return run(cmd.Context())
 	}
 	return cmd
+}
+
+// findPython installs the peers, unless the user has named a Python that has them.
+func (c *contest) findPython(ctx context.Context) error {
+	if c.python != "" {
+		return nil
+	}
+	install := exec.CommandContext(ctx, ".ci/peers")
+	install.Stderr = os.Stderr
+	path, err := install.Output()
+	if err != nil {
+		return fmt.Errorf("run .ci/peers, from the repository's folder: %w", err)
+	}
+	c.python = strings.TrimSpace(string(path))
+	return nil
 }
 
 // eachCase measures the cases whose names match a regular expression.

@@ -1,13 +1,12 @@
 package main
 
 import (
+	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -15,62 +14,89 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"pupil/coordinator/local"
 	"pupil/coordinator/newjob"
-	"pupil/internal/base/system"
+	"pupil/coordinator/wire"
 )
 
 // labelBench trains students as a user would, with several numbers of labels.
-type labelBench struct{ minutes, work, labels string }
+type labelBench struct {
+	minutes       float64
+	work          string
+	labels, alone []string
+	cold          bool
+}
 
 func labelsCommand() *cobra.Command {
 	var b labelBench
 	cmd := forEach("labels FOLDER[=ABOUT]...", "Train with several numbers of labels, with and without a teacher (resumable)", b.measure)
 	cmd.Long = cmd.Short + ".\nEach folder holds train and test. ABOUT says what its classes are; without it, the run with 0 labels is skipped."
-	cmd.Flags().StringVar(&b.minutes, "minutes", "20", "time for each run")
-	cmd.Flags().StringVar(&b.work, "work", "runs/labels", "folder for the jobs and their runs")
-	cmd.Flags().StringVar(&b.labels, "labels", "0,10,all", "labelled images per class; with 0, only the class names are known")
+	f := cmd.Flags()
+	f.Float64Var(&b.minutes, "minutes", 20, "time for each coordinator train")
+	f.StringVar(&b.work, "work", "runs/labels", "folder for the trainings")
+	f.StringSliceVar(&b.labels, "labels", []string{"0", "10", "all"}, "labelled images per class in the default's rows; with 0, only the class names are known")
+	f.StringSliceVar(&b.alone, "alone", nil, "the same for the rows with --teacher none, or '' for none (default: --labels)")
+	f.BoolVar(&b.cold, "cold", false, "start each training with an empty feature cache")
 	return cmd
 }
 
-// measure prints a row for each number of labels.
+// measure prints a dataset's rows.
 func (b *labelBench) measure(ctx context.Context, arg string) error {
-	header("dataset", "labels per class", "teacher", "student", "fine-tuning alone", "job")
+	header("dataset", "labels per class", "teacher", "student", "job", "minutes", "CPU minutes", "peak GB")
 	folder, about, _ := strings.Cut(arg, "=")
-	name := filepath.Base(folder)
-	here := filepath.Join(b.work, name)
-	for count := range strings.SplitSeq(b.labels, ",") {
-		taught, alone := []string{folder}, []string{folder, "--teacher", newjob.None} // the images and flags of init
-		if count != "all" {
-			n, err := strconv.Atoi(count)
-			if err != nil {
-				return fmt.Errorf("--labels: %w", err)
-			}
-			if n == 0 && about == "" {
-				continue
-			}
-			few, many := filepath.Join(here, count+"-few"), filepath.Join(here, count+"-many")
-			classes, err := arrange(folder, few, many, n)
-			if err != nil {
-				return err
-			}
-			taught, alone = []string{few, "--unlabelled", filepath.Join(many, "train")}, []string{few, "--teacher", newjob.None}
-			if n == 0 {
-				taught, alone = []string{many, "--classes", strings.Join(classes, ","), "--about", about}, nil
-			}
+	alone := b.alone
+	if alone == nil {
+		alone = b.labels
+	}
+	for i, count := range slices.Concat(b.labels, alone) {
+		taught := i < len(b.labels)
+		if count == "0" && (about == "" || !taught) {
+			continue
 		}
-		job, with, err := b.train(ctx, here, count, taught)
-		if err != nil {
+		if err := b.row(ctx, folder, about, count, taught); err != nil {
 			return err
 		}
-		_, without, err := b.train(ctx, here, count+"-alone", alone)
-		if err != nil {
-			return err
-		}
-		fmt.Printf("| %s | %s | %s | %s | %s | %s, %d pixels, %g epochs |\n", name, count, percent(with.teacher), percent(with.student),
-			percent(without.student), job.Teacher, job.Size, job.Epochs)
 	}
 	return nil
+}
+
+func (b *labelBench) row(ctx context.Context, folder, about, count string, taught bool) error {
+	args, err := b.images(folder, about, count)
+	if err != nil {
+		return err
+	}
+	if !taught {
+		args, count = []string{args[0], "--teacher", newjob.None}, count+"-alone"
+	}
+	name := fmt.Sprintf("%s-%gmin", count, b.minutes)
+	if b.cold {
+		name += "-cold"
+	}
+	t, err := trainOnce(ctx, filepath.Join(b.work, filepath.Base(folder), name), b.minutes, b.cold, args...)
+	if err != nil {
+		return err
+	}
+	c := cmp.Or(t.Classifier, &wire.Classifier{})
+	fmt.Printf("| %s | %s | %s | %s | %s, %s, %d pixels, %.1f epochs | %.1f | %.1f | %.1f |\n", filepath.Base(folder), count, percent(c.Teacher), percent(c.Accuracy),
+		cmp.Or(t.Init.Teacher, "no teacher"), t.Init.Architecture, t.Init.Size, t.epochs(), t.Wall/60, t.CPU/60, float64(t.Memory)/1e9)
+	return nil
+}
+
+// images returns the arguments that give coordinator train so many labels per class: a folder, and the flags for the unlabelled images.
+func (b *labelBench) images(folder, about, count string) ([]string, error) {
+	if count == "all" {
+		return []string{folder}, nil
+	}
+	n, err := strconv.Atoi(count)
+	if err != nil || n < 0 {
+		return nil, fmt.Errorf("%q is no number of labels; give 0 or more, or all", count)
+	}
+	base := filepath.Join(b.work, filepath.Base(folder), count)
+	few, many := base+"-few", base+"-many"
+	classes, err := arrange(folder, few, many, n)
+	if n == 0 {
+		return []string{many, "--classes", strings.Join(classes, ","), "--about", about}, err
+	}
+	return []string{few, "--unlabelled", filepath.Join(many, "train")}, err
 }
 
 // arrange links the first n images of each class into few, and the others into many without their classes. Both get the test images.
@@ -95,47 +121,6 @@ func arrange(folder, few, many string, n int) (classes []string, err error) {
 		err = errors.Join(err, link(file, to))
 	}
 	return classes, errors.Join(err, link("test", filepath.Join(few, "test")), link("test", filepath.Join(many, "test")))
-}
-
-// accuracies are those of a run; nil: not measured.
-type accuracies struct{ teacher, student *float64 }
-
-// train makes a job and runs it, unless that has been done. Without arguments there is none.
-func (b *labelBench) train(ctx context.Context, here, name string, args []string) (job newjob.Result, a accuracies, err error) {
-	if args == nil {
-		return job, a, nil
-	}
-	base := filepath.Join(here, name)
-	if err := runOnce(ctx, base+".json", &job, slices.Concat([]string{"init"}, args, []string{base, "--minutes", b.minutes})...); err != nil {
-		return job, a, err
-	}
-	run := []string{"run", filepath.Join(base, newjob.File), "--storage", base + "-run"}
-	if _, err := os.Stat(base + "-run"); err == nil {
-		run = append(run, "--resume")
-	}
-	var s local.Summary
-	err = runOnce(ctx, base+"-run.json", &s, run...)
-	if s.Classifier != nil {
-		a = accuracies{s.Classifier.Teacher, s.Classifier.Accuracy}
-	}
-	return job, a, err
-}
-
-// runOnce decodes the output of a coordinator command, which it caches in a file.
-func runOnce(ctx context.Context, file string, result any, args ...string) error {
-	data, err := os.ReadFile(file)
-	if errors.Is(err, fs.ErrNotExist) {
-		cmd := exec.CommandContext(ctx, "bin/coordinator", append(args, "--json")...)
-		cmd.Stderr, cmd.SysProcAttr = os.Stderr, system.OwnGroup()
-		cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) } // a run then saves a checkpoint
-		if data, err = cmd.Output(); err == nil {
-			err = os.WriteFile(file, data, 0o644)
-		}
-	}
-	if err != nil {
-		return err
-	}
-	return json.Unmarshal(data, result)
 }
 
 func percent(share *float64) string {

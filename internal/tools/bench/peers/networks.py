@@ -78,3 +78,12 @@ def read_images(path, size):
     """Images [N, 3, size, size] of a file of float32 in the order [N, size, size, 3]."""
     values = numpy.fromfile(path, numpy.float32).reshape(-1, size, size, 3)
     return torch.from_numpy(values).permute(0, 3, 1, 2).contiguous()
+
+
+def freeze_stages(model, stages):
+    """Freezes the first stages, each of which starts with a stride, and the statistics of all norms."""
+    strides = 0
+    for module in model.eval().modules():
+        strides += isinstance(module, torch.nn.Conv2d) and module.stride[0] > 1
+        for parameter in module.parameters(recurse=False):
+            parameter.requires_grad_(strides > stages)

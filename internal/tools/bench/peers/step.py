@@ -138,11 +138,7 @@ class Tuning(Step):
         super().__init__(spec)
         self.answers = super().teach()
         self.networks = {"student": self.student}
-        strides = 0
-        for module in self.student.model.eval().modules():
-            strides += isinstance(module, torch.nn.Conv2d) and module.stride[0] > 1
-            for parameter in module.parameters(recurse=False):
-                parameter.requires_grad_(strides > spec["frozen"])
+        networks.freeze_stages(self.student.model, spec["frozen"])
 
     def objective(self):
         return Divergence(self.spec["prior"])
