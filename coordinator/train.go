@@ -9,10 +9,10 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"pupil/coordinator/internal/project"
 	"pupil/coordinator/local"
 	"pupil/coordinator/newjob"
 	"pupil/coordinator/wire"
-	"pupil/internal/app/project"
 	"pupil/internal/base/system"
 	"pupil/internal/cli/config"
 	"pupil/internal/tracing"

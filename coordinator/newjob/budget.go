@@ -43,7 +43,7 @@ func (m *maker) forgoTeacher(w *recipe.Wish, pace float64) bool {
 	if !m.teacherOptional(w) || minutes <= m.teacherMinutes(w) {
 		return false
 	}
-	m.Notice(fmt.Sprintf("training on the labels only: a teacher would take %.0f seconds or more, too much of --minutes %g; it needs at least --minutes %g",
+	m.Notice(fmt.Sprintf("training on the labels only: a teacher would take %.0f seconds or more, too much of --minutes %.3g; it needs at least --minutes %g",
 		60*minutes, m.Minutes, math.Ceil(minutes/helpfulTeacher)))
 	w.Teacher, w.Head, w.Int8 = nil, false, false
 	return true
@@ -68,6 +68,6 @@ func (m *maker) probeTime() time.Duration {
 // warnOvertime warns if the run will end well after an inclusive budget.
 func (m *maker) warnOvertime() {
 	if late := m.result.Minutes - m.remaining(); m.Inclusive && late > m.Minutes/10 {
-		m.warn("--minutes %g is too short for these images; expect to wait at least %.0f seconds longer", m.Minutes, math.Ceil(60*late))
+		m.warn("--minutes %.3g is too short for these images; expect to wait at least %.0f seconds longer", m.Minutes, math.Ceil(60*late))
 	}
 }

@@ -35,6 +35,8 @@ func TestChooseNetworks(t *testing.T) {
 		"the last student":   {served: []stock.Model{dinov2, last}, teacher: dinov2, student: last, said: "starts from timm/resnet18.a1_in1k, since"},
 		"no teacher served":  {served: students, student: students[0], said: "on the labels only"},
 		"no teacher wanted":  {Config: Config{Teacher: None}, served: all, student: students[0]},
+		"no time for it":     {Config: Config{Inclusive: true, Minutes: 0.2}, served: all, student: students[0], said: "too much of --minutes 0.2"},
+		"time for it":        {Config: Config{Inclusive: true, Minutes: 5}, served: all, teacher: dinov2, student: students[0]},
 		"random weights":     {Config: Config{Start: None}, served: all},
 		"no hub":             {said: "copy the files of https://huggingface.co/timm/mobilenetv3_large_100.ra_in1k"},
 		"a heap with no hub": {unlabelled: true, said: "pass it to --teacher"},

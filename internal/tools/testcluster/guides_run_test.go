@@ -51,7 +51,7 @@ func TestGuides(t *testing.T) {
 	if scores := regexp.MustCompile(`(?m)^right: .* (9\d|100)\.\d%$`).FindAllString(all, -1); len(scores) != 2 {
 		t.Errorf("%q; want 90%% or more, both with few labels and with none", scores)
 	}
-	for _, file := range []string{"few-job/caught.png", "named-job/caught.png", "report.html", "model.tflite", "labelmap.txt", "page/index.html", "student.onnx"} {
+	for _, file := range []string{"few-cats/job/caught.png", "named/job/caught.png", "report.html", "model.tflite", "labelmap.txt", "page/index.html", "student.onnx"} {
 		if _, err := os.Stat(filepath.Join(r.folder, file)); err != nil {
 			t.Error(err)
 		}
@@ -86,8 +86,8 @@ func (r *reader) adapt(commands string) string {
 		{`make build`, "cd .."}, // the programs are built, and the shell starts in the quick start's folder
 		{`photos && (tar .*) photos\nmv photos(.*) new`, "all && $1 all\nmv all$2 other"}, // the reader has images already
 		{`Bengal,Birman,Persian --about '.*'`, "Bag,Sneaker,Trouser --about clothes"},
-		{`--minutes [\d.]+`, "--minutes 10"},     // so that a slow machine makes the same choices
-		{`job\.yaml`, "job.yaml --set epochs=2"}, // and yet is done soon
+		{`--minutes [\d.]+`, "--minutes 10"},                 // so that a slow machine makes the same choices
+		{`job\.yaml|coordinator train`, "$0 --set epochs=2"}, // and yet is done soon
 		{`127\.0\.0\.1:7070`, r.address},
 	} {
 		commands = regexp.MustCompile(change[0]).ReplaceAllString(commands, change[1])

@@ -1,0 +1,60 @@
+package project_test
+
+import (
+	"os"
+	"strings"
+	"testing"
+
+	"pupil/coordinator/internal/project"
+	"pupil/coordinator/newjob"
+	"pupil/internal/tools/testfile"
+)
+
+func open(folder string) (*project.Project, error) {
+	return project.Open(newjob.Config{Pictures: "photos", Unlabelled: "many", Folder: folder}, nil)
+}
+
+func TestRefusals(t *testing.T) {
+	t.Chdir(t.TempDir())
+	files := []string{"photos/a/1.jpg", "foreign/job/notes.txt", "damaged/train.json", "lost/train.lock", "lost/run.json", "lost/job/job.yaml", "file"}
+	for _, file := range files {
+		testfile.Write(t, file, []byte("{"))
+	}
+	if err := os.Symlink("photos", "link"); err != nil {
+		t.Fatal(err)
+	}
+	busy, err := open("busy")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer busy.Close()
+	for folder, want := range map[string]string{
+		"photos/new": "inside the image folder", "link/new/deep": "inside the image folder", "many/new": "inside the image folder",
+		"foreign": "did not make", "busy": "another coordinator train", "damaged": "unreadable", "lost": "--resume", "file": "choose a folder",
+		"s3://bucket/new": "local folder", "": "empty",
+	} {
+		if _, err := open(folder); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%q: %v, want %q", folder, err, want)
+		}
+	}
+	for _, file := range files {
+		testfile.Read(t, file)
+	}
+}
+
+// TestUncommitted: a project without a committed job leaves nothing behind, also of a killed process.
+func TestUncommitted(t *testing.T) {
+	t.Chdir(t.TempDir())
+	testfile.Write(t, "killed/train.lock", []byte{})
+	testfile.Write(t, "killed/job/job.yaml", []byte{})
+	for folder, gone := range map[string]string{"new": "new", "killed": "killed/job"} {
+		p, err := open(folder)
+		if err != nil || p.Made != nil {
+			t.Fatal(p, err)
+		}
+		p.Close()
+		if _, err := os.Stat(gone); err == nil {
+			t.Errorf("%s is still there", gone)
+		}
+	}
+}
