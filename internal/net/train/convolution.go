@@ -85,7 +85,7 @@ func (c convolution) backward(b *kernel.Backward) {
 func (g *tape) convNorm(l *graph.Op) error {
 	v := g.net.Values[l.Out]
 	rows := g.batch * v.H * v.W
-	if rows < 2 && !g.train.config.FreezeNorms {
+	if rows < 2 {
 		return fmt.Errorf("nn: %s: batch statistics need at least 2 values a channel, there is %d: "+
 			"use a larger batch or larger images", l.Norm.Scale.Name, rows)
 	}
