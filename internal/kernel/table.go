@@ -3,7 +3,8 @@ package kernel
 // table writes where the rows of b are: offsets [tile][tap][row of tile] relative to the first image of the group, -1
 // for zeros, and outputs [tile][row of tile], -1 for rows that only fill the last pair of tiles.
 func (l *lattice) table(b block, ws *Workspace) {
-	l.emptyTable(b.count, ws)
+	l.growTable(b.count, ws)
+	defer l.padTable(b.count, ws)
 	if l.matrix() {
 		offsets, outputs, ldx, ldy := ws.offsets[:b.count], ws.outputs[:b.count], l.inImage, l.outImage
 		for m := range offsets {
@@ -24,7 +25,8 @@ func (l *lattice) borderTable(b block, ws *Workspace) {
 		l.table(b, ws)
 		return
 	}
-	l.emptyTable(b.count, ws)
+	l.growTable(b.count, ws)
+	defer l.padTable(b.count, ws)
 	rows, cols := [...]int{0, 1, l.rows - 1, l.rows}, [...]int{0, 1, l.cols - 1, l.cols}
 	m := 0
 	for _, part := range [...]struct{ row, col int }{{0, 0}, {0, 1}, {0, 2}, {1, 2}, {2, 2}, {2, 1}, {2, 0}, {1, 0}, {1, 1}} { // around, then inside
@@ -36,10 +38,18 @@ func (l *lattice) borderTable(b block, ws *Workspace) {
 	}
 }
 
-// emptyTable makes room for some rows, and writes those that follow them.
-func (l *lattice) emptyTable(count int, ws *Workspace) {
-	rows, taps := (count+2*tileRows-1)/(2*tileRows)*2*tileRows, len(l.taps)
-	offsets, outputs := grow(&ws.offsets, rows*taps), grow(&ws.outputs, rows)
+// tableRows rounds a number of rows up to whole pairs of tiles.
+func tableRows(count int) int { return (count + 2*tileRows - 1) / (2 * tileRows) * 2 * tileRows }
+
+// growTable makes room for some rows.
+func (l *lattice) growTable(count int, ws *Workspace) {
+	grow(&ws.offsets, tableRows(count)*len(l.taps))
+	grow(&ws.outputs, tableRows(count))
+}
+
+// padTable writes the rows that follow the first count, once those have been entered.
+func (l *lattice) padTable(count int, ws *Workspace) {
+	offsets, outputs, rows, taps := ws.offsets, ws.outputs, tableRows(count), len(l.taps)
 	for m := count; m < rows; m++ {
 		for t := range taps {
 			offsets[(m/tileRows*taps+t)*tileRows+m%tileRows] = -1
@@ -54,6 +64,10 @@ func (l *lattice) enter(m, n, i, from, to int, ws *Workspace) int {
 	for t, p := range l.taps {
 		line, row := l.line(n, i, p), m%tileRows
 		tile := (m/tileRows*taps + t) * tileRows
+		if at := line.at(from*l.step + p.col); to-from > 1 && at >= 0 && line.at((to-1)*l.step+p.col) >= 0 { // no pixel is padding
+			enterEvenly(offsets[tile:], row, to-from, taps*tileRows, at, l.step*line.width)
+			continue
+		}
 		for j := from; j < to; j++ {
 			offsets[tile+row] = line.at(j*l.step + p.col)
 			if row++; row == tileRows {
@@ -66,6 +80,19 @@ func (l *lattice) enter(m, n, i, from, to int, ws *Workspace) int {
 		ws.outputs[m] = first + j*l.outCol
 	}
 	return m
+}
+
+// enterEvenly writes the offsets at, at+step, ... into count rows of tiles that are `apart` entries apart, from a row of the first tile on. It may
+// also write the rest of the last tile, so rows must be entered in order.
+func enterEvenly(offsets []int, row, count, apart, at, step int) {
+	for ; row < tileRows; row++ {
+		offsets[row], at, count = at, at+step, count-1
+	}
+	for tile := apart; count > 0; tile += apart {
+		o := offsets[tile:][:tileRows]
+		o[0], o[1], o[2], o[3], o[4], o[5] = at, at+step, at+2*step, at+3*step, at+4*step, at+5*step
+		at, count = at+tileRows*step, count-tileRows
+	}
 }
 
 // pixelTable writes where the pixels of b are, for each tap: offsets [tap][pixel] relative to the first image of the
