@@ -119,11 +119,19 @@ func costText(cost *wire.Cost) string {
 	if cost == nil {
 		return ""
 	}
-	text := fmt.Sprintf("  %5.1f MB  %5.1f ms per image", cost.Megabytes, cost.Milliseconds)
+	text := fmt.Sprintf("  %s MB  %s ms per image", figure(cost.Megabytes), figure(cost.Milliseconds))
 	if cost.Int8 {
 		text += " in int8"
 	}
 	return text
+}
+
+// figure formats a cost in five columns, with enough decimals to compare tiny networks.
+func figure(cost float64) string {
+	if cost < 1 {
+		return fmt.Sprintf("%5.3f", cost)
+	}
+	return fmt.Sprintf("%5.1f", cost)
 }
 
 // worthContinuing says whether more training could help: not where the student needs more images, or may not see what matters.

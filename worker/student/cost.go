@@ -5,11 +5,12 @@ import (
 	"time"
 
 	"pupil/coordinator/wire"
+	"pupil/internal/base/system"
 )
 
 // Cost measures the network: the size of its weights in float32, and the shortest of a few runs on one image with one thread.
 func (m *Model) Cost() (*wire.Cost, error) {
-	const runs, patience = 10, time.Second
+	const runs, warmUp, patience = 10, 20 * time.Millisecond, time.Second
 	runner, err := m.NewRunner(1)
 	if err != nil {
 		return nil, err
@@ -19,13 +20,18 @@ func (m *Model) Cost() (*wire.Cost, error) {
 	for _, l := range m.Network.Layers() {
 		c.Megabytes += 4 * float64(l.Parameters) / 1e6
 	}
-	image, began := make([]float32, m.view.Len()), time.Now()
-	for run := 0; run < 2 || run < runs && time.Since(began) < patience; run++ { // the first one builds the graph
+	image, began, used := make([]float32, m.view.Len()), time.Now(), system.ProcessorSeconds()
+	run := 0
+	for ; run < 2 || time.Since(began) < warmUp || run < runs && time.Since(began) < patience; run++ { // the first one builds the graph
 		start := time.Now()
 		if _, err := runner.Run(image); err != nil {
 			return nil, err
 		}
 		c.Milliseconds = min(c.Milliseconds, 1000*time.Since(start).Seconds())
+	}
+	// On a busy machine every run may have waited for a core. Processor time does not count that, but is too coarse to use otherwise.
+	if mean := 1000 * (system.ProcessorSeconds() - used) / float64(run); mean > 0 && 2*mean < c.Milliseconds {
+		c.Milliseconds = mean
 	}
 	return c, nil
 }
