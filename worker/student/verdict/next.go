@@ -74,8 +74,10 @@ func next(f Figures, v *wire.Verdict) []string {
 		offer(wire.ActionKnown, s.Student.Init == "", pretrained)
 		add(s.Student.Width < 1, "Use a larger student: --set student.width=%g", min(1, 2*s.Student.Width))
 	case wire.StateSettled:
-		offer(wire.ActionPictures, *c.Accuracy < learnt && !f.scarce(), "Add images, especially of the classes that it confuses.")
-		add(*c.Accuracy < learnt && s.Student.Width < 1, "Use a larger student: --set student.width=%g", min(1, 2*s.Student.Width))
+		caughtUp := f.Taught && v.Compared["teacher"] == alike // which is all that distilling a classifier aims for
+		room := *c.Accuracy < learnt && !caughtUp
+		offer(wire.ActionPictures, room && !f.scarce(), "Add images, especially of the classes that it confuses.")
+		add(room && s.Student.Width < 1, "Use a larger student: --set student.width=%g", min(1, 2*s.Student.Width))
 	}
 	add(c.Margin > 0.05, "Hold out more images (dataset.test): with %d, the margin of error is ± %s.", c.Images,
 		plural.Count(Points(c.Margin), "point"))

@@ -192,6 +192,19 @@ func TestAdviceOnTeacher(t *testing.T) {
 	}
 }
 
+func TestNoAdviceOnceCaughtUp(t *testing.T) {
+	s, err := job.Decode([]byte("name: a\ndataset: {train: a}\nteacher: {model: b}\nstudent: {architecture: plain8, width: 0.125}\nepochs: 10\n"), "job.yaml", nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	c := wire.Classifier{Images: 1000, Accuracy: share(0.92), Guessing: share(0.1), Teacher: share(0.93)}
+	for _, taught := range []bool{true, false} {
+		if next := verdict.Of(verdict.Figures{Spec: s, Taught: taught, Classifier: c}).Next; (len(next) == 0) != taught {
+			t.Errorf("the teacher knows the classes: %t; advice: %q", taught, next)
+		}
+	}
+}
+
 func TestAdviceOnFirstWeights(t *testing.T) {
 	for overrides, want := range map[string]bool{"": true, "student.identity_init=true": false, "student.init=b": false, "student.architecture=plain8": false} {
 		s, err := job.Decode([]byte("name: a\ndataset: {train: a}\nepochs: 10\n"), "job.yaml", strings.Fields(overrides))
