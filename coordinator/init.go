@@ -56,6 +56,7 @@ func initCommand() *cobra.Command {
 			"  coordinator init few/ flowers --unlabelled many/\n" +
 			"  coordinator init many/ flowers --classes 'rose,tulip,daisy' --about 'kinds of flowers'\n" +
 			"  coordinator init photos/ flowers --small --minutes 10\n" +
+			"  coordinator init photos/ flowers --max-ms 2 --max-mb 15\n" +
 			"  coordinator init photos/ flowers --workers 4 --cores 16 --memory 32GB\n" +
 			"  coordinator init more-photos/ more --start-from run/student\n" +
 			"  coordinator init photos/ flowers --teacher hf://facebook/dinov2-base\n" +
@@ -95,6 +96,8 @@ func (f *jobFlags) add(flags *pflag.FlagSet, minutes string) {
 	flags.StringVar(&c.Start, "start-from", "", "initial weights of the student: a file, a folder, a name such as mobilenet_v2, hf://OWNER/NAME, or none\n"+
 		"(default: MobileNetV3-Large)")
 	flags.BoolVar(&c.Small, "small", false, "train a smaller, faster and less accurate student: MobileNetV3-Small at up to 160 pixels")
+	flags.Float64Var(&c.MaxMilliseconds, "max-ms", 0, "choose a student and input size that take at most this many milliseconds per image, on one core of this machine")
+	flags.Float64Var(&c.MaxMegabytes, "max-mb", 0, "choose a student whose weights take at most this many megabytes, in float32")
 	flags.StringVar(&c.Unlabelled, "unlabelled", "", "additional images without labels; the teacher labels them for the student")
 	flags.StringVar(&c.Unlabelled, "unlabeled", "", "alias for --unlabelled")
 	flags.StringSliceVar(&c.Classes, "classes", nil, "comma-separated class names in English; the teacher labels IMAGES from these names alone (zero-shot)")
@@ -124,10 +127,20 @@ func checkJobFlags(cmd *cobra.Command, c *newjob.Config) error {
 	if c.HoldOut == 0 && cmd.Flags().Changed("hold-out") {
 		c.HoldOut = -1
 	}
+	if err := errors.Join(checkLimit(cmd, "max-ms", c.MaxMilliseconds), checkLimit(cmd, "max-mb", c.MaxMegabytes)); err != nil {
+		return config.Usage(err)
+	}
 	if c.Small && c.Start != "" {
 		return config.Usagef("--small and --start-from both choose the initial weights; use only one of them")
 	}
 	return config.Usage(checkWords(c, cmd.Flags().Changed("classes")))
+}
+
+func checkLimit(cmd *cobra.Command, flag string, limit float64) error {
+	if limit > 0 || limit == 0 && !cmd.Flags().Changed(flag) {
+		return nil
+	}
+	return fmt.Errorf("--%s is %g; it must be above 0, or left out for no limit", flag, limit)
 }
 
 func initJob(cmd *cobra.Command, c newjob.Config, machines *machineFlags, asJSON bool) error {

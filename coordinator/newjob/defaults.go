@@ -69,14 +69,25 @@ func (m *maker) chooseNetworks(ctx context.Context, w *recipe.Wish) (err error) 
 	return nil
 }
 
-// chooseStudent takes the first of the stock students that can be had, and else leaves the student its random weights.
-func (m *maker) chooseStudent(ctx context.Context, w *recipe.Wish) (err error) {
-	all := stock.Students
-	if m.Small {
-		all = append([]stock.Model{stock.SmallStudent}, all...)
+// students lists the stock students that suit the flags, in order of preference.
+func (m *maker) students() (all []stock.Model) {
+	switch {
+	case m.limited():
+		for _, c := range m.shortlist {
+			all = append(all, c.weights)
+		}
+		return all
+	case m.Small:
+		return append([]stock.Model{stock.SmallStudent}, stock.Students...)
 	}
+	return stock.Students
+}
+
+// chooseStudent takes the first stock student that is available. If none is, a job without limits starts from random weights.
+func (m *maker) chooseStudent(ctx context.Context, w *recipe.Wish) (err error) {
+	all := m.students()
 	var missing []string
-	for _, s := range all {
+	for i, s := range all {
 		w.Start, err = m.fetch(ctx, "the student's weights", s)
 		if ctx.Err() != nil {
 			return ctx.Err()
@@ -86,10 +97,16 @@ func (m *maker) chooseStudent(ctx context.Context, w *recipe.Wish) (err error) {
 			continue
 		}
 		w.Start.Stock = true
+		if m.limited() {
+			m.adopt(w, m.shortlist[i])
+		}
 		if len(missing) > 0 {
 			m.warn("the student starts from %s, since %s cannot be downloaded from the hub", s.Name, strings.Join(missing, " and "))
 		}
 		return nil
+	}
+	if m.limited() {
+		return fmt.Errorf("no student within the limits can be downloaded: %w; %s", err, offlineAdvice("--start-from", all[0]))
 	}
 	m.fallBack("the student starts from random weights: %v. With a few thousand photographs or fewer, that costs 10 points of accuracy or more. For pretrained "+
 		"weights, %s", err, offlineAdvice("--start-from", all[0]))

@@ -37,6 +37,9 @@ type Config struct {
 	Start    string  // weights to start from, likewise
 	Small    bool    // the student is to be as small and fast as can be had
 
+	MaxMilliseconds float64 // that the student may take per image, on one thread of this machine; 0: any number
+	MaxMegabytes    float64 // of its model.safetensors; 0: any number
+
 	Name      string // of the job; "": that of the Folder
 	Inclusive bool   // the run follows at once on this machine, and Minutes also cover Make, downloads aside
 

@@ -29,6 +29,8 @@ type maker struct {
 	until  time.Time // when the teachers' time is over
 	inputs inputs
 
+	shortlist []candidate // the students within the limits, if there are limits
+
 	features func(take func(sum string, features []float32) error) error // streams the teacher's; nil: there are none
 }
 
@@ -157,6 +159,9 @@ func (m *maker) pack(ctx context.Context, w *recipe.Wish) error {
 		unlabelled, all.Refused = append(unlabelled, more.Images...), append(all.Refused, more.Refused...)
 	}
 	if err := checkClasses(len(all.Images)+len(unlabelled), len(all.Classes), unlabelled != nil); err != nil {
+		return err
+	}
+	if err := m.applyLimits(w, len(all.Classes)); err != nil {
 		return err
 	}
 	w.Head, w.Prompt = unlabelled != nil, m.prompt()

@@ -13,6 +13,19 @@ import (
 
 // networks lists the students for a wish, the best one first, and each next one faster.
 func networks(w Wish) []network {
+	all := suitable(w)
+	if w.MaxSize == 0 {
+		return all
+	}
+	for len(all) > 1 && all[0].size > w.MaxSize {
+		all = all[1:]
+	}
+	all[0].size = min(all[0].size, w.MaxSize)
+	return all
+}
+
+// suitable is networks without regard to MaxSize.
+func suitable(w Wish) []network {
 	if w.transfers() {
 		return transferred(w)
 	}

@@ -58,6 +58,7 @@ type Wish struct {
 	Labelled    int     // images with a label that it has the time to see; 0: all
 	Reserved    float64 // of the minutes, for the features of the held-out images
 	Small       bool    // a faster student is worth some accuracy
+	MaxSize     int     // pixels of the student's input; 0: any number
 	Start       *Model  // nil: random weights
 	Minutes     float64 // that the run may take
 	Workers     int     // machines that share it, alike; 0: one

@@ -279,3 +279,20 @@ func TestManyClassesAreNoCollapse(t *testing.T) {
 	}
 	t.Fatal("no wish has a head")
 }
+
+func TestMaxSize(t *testing.T) {
+	for _, stock := range []bool{true, false} {
+		for _, size := range []int{160, 96} {
+			r, err := recipe.Choose(recipe.Wish{
+				Minutes: 10, MaxSize: size, Pictures: recipe.Pictures{Train: 1000, Classes: alike(500, 2), Side: 300, Channels: 3},
+				Start: &recipe.Model{Architecture: "mobilenet_v3_large", Width: 1, Size: 224, Channels: 3, Deep: true, Stock: stock},
+			})
+			if err != nil {
+				t.Fatal(err)
+			}
+			if got := r.Summary().Size; got != size {
+				t.Errorf("stock weights: %t: the size is %d, want %d", stock, got, size)
+			}
+		}
+	}
+}

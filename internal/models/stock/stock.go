@@ -26,16 +26,27 @@ var (
 	SigLIP = Model{"google/siglip-base-patch16-224", 813, "Apache-2.0"} // which also reads
 )
 
+// TeacherFeatures is the most features that either teacher has.
+const TeacherFeatures = 768
+
 // The students. Pupil uses the first of Students that is available.
 var (
 	Students = []Model{
-		{"timm/mobilenetv3_large_100.ra_in1k", 22, "Apache-2.0"},
+		LargeStudent,
 		{"timm/efficientnet_lite0.ra_in1k", 19, "Apache-2.0"},
 		{"timm/mobilenetv2_100.ra_in1k", 14, "Apache-2.0"},
 		{"timm/resnet18.a1_in1k", 47, "Apache-2.0"},
 	}
-	SmallStudent = Model{"timm/mobilenetv3_small_100.lamb_in1k", 10, "Apache-2.0"}
+	LargeStudent  = Model{"timm/mobilenetv3_large_100.ra_in1k", 22, "Apache-2.0"}
+	MediumStudent = Model{"timm/mobilenetv4_conv_small.e2400_r224_in1k", 15, "Apache-2.0"}
+	SmallStudent  = Model{"timm/mobilenetv3_small_100.lamb_in1k", 10, "Apache-2.0"}
 )
+
+// ByCost are the students to choose from under a limit. Each is smaller and faster than the one before.
+var ByCost = []struct {
+	Model
+	Architecture string
+}{{LargeStudent, "mobilenet_v3_large"}, {MediumStudent, "mobilenet_v4_conv_small"}, {SmallStudent, "mobilenet_v3_small"}}
 
 // Weights is the large file of each Model.
 const Weights = "model.safetensors"

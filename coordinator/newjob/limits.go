@@ -1,0 +1,159 @@
+package newjob
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"pupil/coordinator/recipe"
+	"pupil/internal/app/dryrun"
+	"pupil/internal/base/usage"
+	"pupil/internal/models/stock"
+)
+
+// limits bound what the trained student may cost. Zero means no limit.
+type limits struct {
+	milliseconds, megabytes float64
+
+	time func(dryrun.Student) (milliseconds float64, err error)
+}
+
+// candidate is a possible student, at the largest input size that the limits allow, or else at its smallest.
+type candidate struct {
+	weights stock.Model // zero: the user's own
+	network dryrun.Student
+
+	milliseconds, megabytes float64
+}
+
+// Input sizes, in pixels.
+const (
+	leastInput = 96  // at which a network for ImageNet is of use
+	ampleInput = 160 // below which more pixels gain more than a better network does (docs/networks.md)
+	mostInput  = 320
+	inputStep  = 32
+)
+
+func (c Config) limited() bool { return c.MaxMilliseconds > 0 || c.MaxMegabytes > 0 }
+
+// applyLimits finds the students that are small and fast enough, before any is downloaded, and refuses limits that none can meet.
+func (m *maker) applyLimits(w *recipe.Wish, classes int) (err error) {
+	switch {
+	case !m.limited() || w.Start != nil && w.Start.Patch > 0: // the recipe will refuse a transformer
+		return nil
+	case m.Start == None:
+		return usage.Mark(errors.New("--max-ms and --max-mb choose among pretrained networks; remove either them or --start-from none"))
+	}
+	l := limits{m.MaxMilliseconds, m.MaxMegabytes, dryrun.Student.Milliseconds}
+	if m.shortlist, err = l.shortlist(m.candidates(w, classes)); err != nil {
+		return err
+	}
+	if w.Start != nil {
+		m.adopt(w, m.shortlist[0])
+	}
+	return nil
+}
+
+// candidates lists the networks that the flags leave open, the most accurate first, each at its smallest input size.
+func (m *maker) candidates(w *recipe.Wish, classes int) (all []candidate) {
+	n := dryrun.Student{Width: 1, Size: leastInput, Channels: 3}
+	switch {
+	case classes > 1:
+		n.Outputs = classes
+	case w.Teacher != nil:
+		n.Outputs = w.Teacher.Outputs
+	}
+	switch {
+	case w.Teacher != nil:
+		n.Projection = w.Teacher.Features
+	case m.Teacher != None: // it is chosen later
+		n.Projection = stock.TeacherFeatures
+	}
+	if s := w.Start; s != nil {
+		n.Architecture, n.Width, n.Size, n.Channels = s.Architecture, s.Width, min(s.Size, leastInput), s.Channels
+		return []candidate{{network: n}}
+	}
+	for _, s := range stock.ByCost {
+		if !m.Small || s.Model == stock.SmallStudent {
+			n.Architecture = s.Architecture
+			all = append(all, candidate{weights: s.Model, network: n})
+		}
+	}
+	return all
+}
+
+// adopt holds the job to a candidate's input size, and reports what that costs.
+func (m *maker) adopt(w *recipe.Wish, c candidate) {
+	var costs []string
+	if m.MaxMegabytes > 0 {
+		costs = append(costs, fmt.Sprintf("at most %g MB", roundUp(c.megabytes)))
+	}
+	if m.MaxMilliseconds > 0 {
+		w.MaxSize = c.network.Size
+		costs = append(costs, fmt.Sprintf("up to %d pixels, which take %g ms per image on this machine", w.MaxSize, roundUp(c.milliseconds)))
+	}
+	m.Notice(fmt.Sprintf("within the limits: %s, %s", c.network.Architecture, strings.Join(costs, ", ")))
+}
+
+// shortlist measures the candidates, and returns those within the limits, the most promising first. The last one given must be the cheapest.
+func (l limits) shortlist(all []candidate) (within []candidate, err error) {
+	var c candidate
+	for _, c = range all {
+		if c, err = l.measure(c); err != nil {
+			return nil, fmt.Errorf("measure %s: %w", c.network.Architecture, err)
+		}
+		if !exceeds(c.megabytes, l.megabytes) && !exceeds(c.milliseconds, l.milliseconds) {
+			within = append(within, c)
+		}
+	}
+	if len(within) == 0 {
+		return nil, usage.Mark(l.refusal(c))
+	}
+	slices.SortStableFunc(within, func(a, b candidate) int {
+		return cmp.Compare(min(b.network.Size, ampleInput), min(a.network.Size, ampleInput))
+	})
+	return within, nil
+}
+
+// measure fills in a candidate's costs. Under a time limit, it enlarges the input for as long as the limit holds.
+func (l limits) measure(c candidate) (_ candidate, err error) {
+	if c.megabytes, err = c.network.Megabytes(); err != nil || l.milliseconds == 0 {
+		return c, err
+	}
+	if c.milliseconds, err = l.time(c.network); err != nil {
+		return c, err
+	}
+	for next := c; c.network.Size < mostInput; c = next {
+		next.network.Size += inputStep
+		if next.milliseconds, err = l.time(next.network); err != nil || next.milliseconds > l.milliseconds {
+			break
+		}
+	}
+	return c, err
+}
+
+// refusal says which limits even the cheapest candidate exceeds, and what can be reached.
+func (l limits) refusal(c candidate) error {
+	const int8Gain = 3 // an export in int8 is about this many times smaller
+	var reasons []string
+	if exceeds(c.milliseconds, l.milliseconds) {
+		reasons = append(reasons, fmt.Sprintf("--max-ms %g is too low: the fastest choice, %s at %d pixels, takes %g ms per image on this machine",
+			l.milliseconds, c.network.Architecture, c.network.Size, roundUp(c.milliseconds)))
+	}
+	if exceeds(c.megabytes, l.megabytes) {
+		reasons = append(reasons, fmt.Sprintf("--max-mb %g is too low: the smallest choice, %s, needs --max-mb %g", l.megabytes, c.network.Architecture, roundUp(c.megabytes)))
+		c.network.Projection = 0 // exports leave it out
+		if exported, err := c.network.Megabytes(); err == nil && exported/int8Gain <= l.megabytes {
+			reasons = append(reasons, fmt.Sprintf("`worker export --for tflite --precision int8` then shrinks it to about %g MB", roundUp(exported/int8Gain)))
+		}
+	}
+	return errors.New(strings.Join(reasons, "; "))
+}
+
+func exceeds(cost, limit float64) bool { return limit > 0 && cost > limit }
+
+// roundUp rounds a cost up to two decimals, so that it can be given as a limit.
+func roundUp(cost float64) float64 { return math.Ceil(100*cost) / 100 }

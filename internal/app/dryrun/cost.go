@@ -1,0 +1,37 @@
+package dryrun
+
+import (
+	"pupil/worker/nn"
+	"pupil/worker/student"
+)
+
+// Student is a network that has no weights yet. What it will cost does not depend on them.
+type Student nn.Config
+
+// Megabytes returns the size of the student's model.safetensors.
+func (s Student) Megabytes() (float64, error) {
+	const provenance = 10_000 // bytes allowed for what a run adds to the header
+	n, err := nn.New(nn.Config(s))
+	if err != nil {
+		return 0, err
+	}
+	file, err := n.Export(n.NewState()).Encode()
+	return float64(len(file)+provenance) / 1e6, err
+}
+
+// Milliseconds times the student as the end of a run does: on one image, with one thread.
+func (s Student) Milliseconds() (float64, error) {
+	n, err := nn.New(nn.Config(s))
+	if err != nil {
+		return 0, err
+	}
+	m, err := student.NewModel(n, n.NewState(), nn.ModelConfig{Config: nn.Config(s)})
+	if err != nil {
+		return 0, err
+	}
+	cost, err := m.Cost()
+	if err != nil {
+		return 0, err
+	}
+	return cost.Milliseconds, nil
+}
