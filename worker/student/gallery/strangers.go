@@ -78,17 +78,28 @@ func (t *Threshold) calibrate(sampled []probe, entries, impostors []float64, ent
 	}
 }
 
-// cautious is a threshold for strangers, from one that holds for identities that the student knows. It leaves half the distance to 1. Where three quarters of the
-// entries are nearer than that to their own identity it asks as much, but leaves a quarter of the distance, since entries may be frames of a clip.
-// docs/unknown.md has what this lets pass.
+// cautious estimates a threshold for strangers from one that holds for the identities that the student knows. It is the highest of three:
+//
+//   - a fifth of the way from that threshold to 1;
+//   - half of the way from a typical entry's nearest other identity to 1;
+//   - four fifths of the way from there to its own identity, since training that pulls an identity's images together pulls strangers along.
+//
+// The last two use medians, so that one pair of lookalikes does not lock everybody out. docs/unknown.md says how many strangers pass.
 func cautious(seen float64, entries []probe) float64 {
-	var own []float64
-	for _, p := range entries {
-		if !math.IsInf(p.own, -1) {
-			own = append(own, p.own)
+	other := median(entries, func(p probe) float64 { return p.other })
+	own := median(entries, func(p probe) float64 { return p.own })
+	return max((1+4*seen)/5, (1+other)/2, (other+4*own)/5)
+}
+
+// median is that of the probes that have a cosine, or -1 if none has.
+func median(probes []probe, cosine func(probe) float64) float64 {
+	var cosines []float64
+	for _, p := range probes {
+		if !math.IsInf(cosine(p), -1) {
+			cosines = append(cosines, cosine(p))
 		}
 	}
-	return min(max((1+seen)/2, above(own, 0.75)), (3+seen)/4)
+	return above(cosines, 0.5)
 }
 
 // impostors are the largest cosines of the images besides the entries with other identities than their own. A stranger who has been enrolled since, under

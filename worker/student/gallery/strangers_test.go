@@ -3,6 +3,7 @@ package gallery_test
 import (
 	"bytes"
 	"errors"
+	"fmt"
 	"testing"
 
 	"pupil/worker/student/gallery"
@@ -23,7 +24,7 @@ func TestStrangersAreKept(t *testing.T) {
 		}
 		g.Calibrate(0.02)
 		plain := g.Threshold.Cosine
-		if got := choose(gallery.Others{}); !got.Cautious || got.Measured != 0 || got.Cosine < (1+plain)/2 || got.Cosine > (3+plain)/4 {
+		if got := choose(gallery.Others{}); !got.Cautious || got.Measured != 0 || got.Cosine < (1+4*plain)/5 || got.Cosine > (4+plain)/5 {
 			t.Errorf("%d people, no strangers: %+v; the entries ask for %v", people, got, plain)
 		}
 		before := *g.Threshold
@@ -39,6 +40,25 @@ func TestStrangersAreKept(t *testing.T) {
 		if g.Unseen = true; !again(t, g).Unseen {
 			t.Errorf("%d people: the file forgets that they are unseen", people)
 		}
+	}
+}
+
+// One pair of lookalikes raises the cautious threshold above their cosine, but not above that of everybody's own images.
+func TestLookalikesLockNobodyOut(t *testing.T) {
+	const people = 10
+	g := gallery.New("student", 3*people)
+	for image := range 2 * people {
+		person, features := image/2, make([]float32, 3*people)
+		features[person], features[people+image] = 1, 0.4 // a person's two images have a cosine of 0.86
+		if person == 1 {
+			features[0], features[1] = 0.92, 0.39 // and these have 0.79 with the first person's
+		}
+		if _, err := g.Add(fmt.Sprint(person), fmt.Sprint(image), features); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := g.Choose(0.01, gallery.Others{}); err != nil || g.Threshold.Cosine < 0.82 || g.Threshold.Accepted != 1 {
+		t.Errorf("%+v, %v", g.Threshold, err)
 	}
 }
 
