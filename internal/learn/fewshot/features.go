@@ -63,21 +63,32 @@ func sample(labels []int, classes, most int) (chosen []int) {
 	return chosen
 }
 
-// standardise centres the rows and scales their root mean square length to the constant length. It returns the mean and the factor.
-func standardise(rows []float32, width int) (mean []float64, scale float64) {
-	mean, count, squares := make([]float64, width), float64(len(rows)/width), 0.0
+// standardise centres the rows and scales their root mean square length to the constant length. If the last features are from a second network,
+// each network gets half of the squared length. It returns each feature's mean and factor.
+func standardise(rows []float32, width, second int) (mean, scale []float64) {
+	mean, count := make([]float64, width), float64(len(rows)/width)
 	for i, v := range rows {
 		mean[i%width] += float64(v) / count
 	}
-	for i, v := range rows {
-		d := float64(v) - mean[i%width]
-		squares += float64(d * d)
+	networks := []int{width}
+	if second > 0 {
+		networks = []int{width - second, second}
 	}
-	if squares > 1e-20 {
-		scale = length / math.Sqrt(squares/count)
+	for _, features := range networks {
+		first, squares, factor := len(scale), 0.0, 0.0
+		for row := range slices.Chunk(rows, width) {
+			for j := first; j < first+features; j++ {
+				d := float64(row[j]) - mean[j]
+				squares += float64(d * d)
+			}
+		}
+		if squares > 1e-20 {
+			factor = length / math.Sqrt(float64(len(networks))*squares/count)
+		}
+		scale = append(scale, slices.Repeat([]float64{factor}, features)...)
 	}
 	for i, v := range rows {
-		rows[i] = float32((float64(v) - mean[i%width]) * scale)
+		rows[i] = float32((float64(v) - mean[i%width]) * scale[i%width])
 	}
 	return mean, scale
 }

@@ -2,7 +2,7 @@
 //
 // The classifier is fitted to the labels, and then also to the prior mutual information of the unlabelled images: its predictions should be confident,
 // with class frequencies that match a prior (TIM, Boudiaf et al. 2020). A wrong prior does harm, so it is learned from the predictions; see
-// [learnPrior].
+// [learnPrior]. Zero-shot scores can take the place of labels, after a [refinement].
 //
 // The result has the same bits for any number of threads, on all machines of a kernel class.
 package fewshot
@@ -23,8 +23,10 @@ import (
 type Problem struct {
 	Width, Classes int
 	Features       []float32 // [images, Width]
+	Second         int       // how many of the features, at the end, are from a second network
 	Labels         []int     // -1: none
 	Hints          []float64 // probabilities from another source, such as words, [images, Classes]; nil: none
+	Names          *Names    // replaces Hints by scores that are refined first; nil: none
 	Likeness       []float32 // each image's similarity to its best class by that source, 0 if unrelated; nil: compare with the labelled images
 
 	Information float64 // weight of the prior mutual information; 0: unlabelled images count only by their hints
@@ -103,6 +105,12 @@ func optimise(ctx context.Context, p Problem, without []bool) (*fit, error) {
 		return nil, err
 	}
 	defer f.ws.Join()
+	if p.Names != nil && f.unlabelled > 0 {
+		if f.refined, err = f.refine(ctx); err != nil {
+			return nil, err
+		}
+	}
+	f.startAtCentroids()
 	var prior prior
 	for step := range opening + rounds*steps {
 		if err := ctx.Err(); err != nil {
@@ -123,13 +131,13 @@ func optimise(ctx context.Context, p Problem, without []bool) (*fit, error) {
 // fit is the state of the optimisation, which uses a sample of the images.
 type fit struct {
 	Problem
-	ws         kernel.Workspace
-	sample     []int
-	unlabelled int       // in the sample
-	balance    []float64 // weights of the classes' labels
-	mean       []float64
-	scale      float64
-	x          []float32 // the sample's centred and scaled features
+	ws          kernel.Workspace
+	sample      []int
+	unlabelled  int       // in the sample
+	balance     []float64 // weights of the classes' labels
+	mean, scale []float64 // of each feature
+	x           []float32 // the sample's centred and scaled features
+	refined     []float32 // the sample's class probabilities by Names
 
 	weights, bias parameter
 	logits        []float32
@@ -151,11 +159,10 @@ func newFit(p Problem, without []bool) (f *fit, err error) {
 		}
 	}
 	f.balance = ClassWeights(labels, p.Classes, p.Balance)
-	f.mean, f.scale = standardise(f.x, p.Width)
+	f.mean, f.scale = standardise(f.x, p.Width, p.Second)
 	cells := len(f.sample) * p.Classes
 	f.logits, f.logP, f.p = make([]float32, cells), make([]float64, cells), make([]float64, cells)
 	f.weights, f.bias = newParameter(p.Classes*p.Width, 3*rate/math.Sqrt(float64(p.Width))), newParameter(p.Classes, rate)
-	f.startAtCentroids()
 	return f, nil
 }
 
@@ -166,6 +173,11 @@ func (f *fit) target(i int, shares []float64) (weight float64) {
 	case f.Labels[image] >= 0:
 		shares[f.Labels[image]] = 1
 		return f.balance[f.Labels[image]] / float64(len(f.sample)-f.unlabelled)
+	case f.refined != nil:
+		for k := range shares {
+			shares[k] = float64(f.refined[i*f.Classes+k])
+		}
+		return hinted / float64(f.unlabelled)
 	case f.Hints != nil:
 		copy(shares, f.Hints[image*f.Classes:])
 		return hinted / float64(f.unlabelled)
@@ -304,7 +316,7 @@ func (f *fit) head() *Head {
 	for k, b := range f.bias.values {
 		bias := float64(b)
 		for j, mean := range f.mean {
-			w := float64(float64(f.weights.values[k*f.Width+j]) * f.scale)
+			w := float64(float64(f.weights.values[k*f.Width+j]) * f.scale[j])
 			h.Weights[k*f.Width+j], bias = float32(w), bias-float64(w*mean)
 		}
 		h.Bias = append(h.Bias, float32(bias))

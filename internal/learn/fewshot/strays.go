@@ -11,6 +11,9 @@ import (
 // strays marks the unlabelled images that resemble every class far less than the median image resembles its own. Similarity is Problem.Likeness, or else the
 // cosine to the nearest labelled image. If most unlabelled images are strays, few are found.
 func strays(p Problem) (marks []bool, err error) {
+	if p.Names != nil && p.Names.Other >= 0 { // they have a class of their own
+		return make([]bool, len(p.Labels)), nil
+	}
 	likeness, share := p.Likeness, float32(0.1) // a class's name fits some of its images poorly
 	if likeness == nil {
 		if likeness, err = nearestLabelled(p); err != nil {

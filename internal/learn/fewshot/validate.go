@@ -27,7 +27,7 @@ func Validate(ctx context.Context, p Problem) (share float64, tried int, err err
 	right := 0
 	for _, held := range subset.Folds(assigned) {
 		without := p
-		without.Labels, without.Hints, without.Information, without.Sample = slices.Clone(p.Labels), nil, 0, 0
+		without.Labels, without.Hints, without.Names, without.Information, without.Sample = slices.Clone(p.Labels), nil, nil, 0, 0
 		for _, image := range held {
 			without.Labels[image] = -1
 		}
@@ -61,5 +61,10 @@ func fitFold(ctx context.Context, p Problem) (*fit, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
-	return newFit(p, nil)
+	f, err := newFit(p, nil)
+	if err != nil {
+		return nil, err
+	}
+	f.startAtCentroids()
+	return f, nil
 }
