@@ -14,6 +14,7 @@ import (
 	"pupil/coordinator/check"
 	"pupil/coordinator/wire"
 	"pupil/internal/cli/config"
+	"pupil/internal/data/classname"
 	"pupil/internal/learn/feature"
 
 	"pupil/storage/location"
@@ -27,6 +28,7 @@ type extractRequest struct {
 	clientFlags
 	network       feature.Spec
 	classes       []string
+	descriptions  classname.Descriptions
 	prompt, store string
 	out, page     string
 	maxWorkers    int
@@ -82,6 +84,9 @@ func (l *extractRequest) validate() (err error) {
 		return config.Usagef("--model none leaves nothing for a cluster to do; use coordinator check")
 	case l.maxWorkers < 0:
 		return config.Usagef("--max-workers is %d; it must not be negative", l.maxWorkers)
+	}
+	if l.classes, l.descriptions, err = classname.Split(l.classes); err != nil {
+		return config.Usagef("--classes: %w", err)
 	}
 	for name, place := range map[string]*string{"--store": &l.store, "--out": &l.out} {
 		if *place == "" {

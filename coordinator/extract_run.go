@@ -125,6 +125,7 @@ func (l *extractRequest) job(ctx context.Context, train string) (*job.Spec, erro
 	if err != nil {
 		return nil, config.Usage(err)
 	}
+	spec.Teacher.Head.Descriptions = l.descriptions.String()
 	here, err := os.Getwd()
 	spec.Resolve(here)
 	if train == "" { // to ask for the run's storage, any place that the cluster allows will do

@@ -22,6 +22,7 @@ import (
 	"pupil/internal/base/plural"
 	"pupil/internal/base/version"
 	"pupil/internal/cli/config"
+	"pupil/internal/data/classname"
 	"pupil/storage/dataset"
 	"pupil/storage/location"
 )
@@ -100,7 +101,8 @@ func (f *jobFlags) add(flags *pflag.FlagSet, minutes string) {
 	flags.Float64Var(&c.MaxMegabytes, "max-mb", 0, "choose a student whose weights take at most this many megabytes, in float32")
 	flags.StringVar(&c.Unlabelled, "unlabelled", "", "additional images without labels; the teacher labels them for the student")
 	flags.StringVar(&c.Unlabelled, "unlabeled", "", "alias for --unlabelled")
-	flags.StringSliceVar(&c.Classes, "classes", nil, "comma-separated class names in English; the teacher labels IMAGES from these names alone (zero-shot)")
+	flags.StringSliceVar(&c.Classes, "classes", nil, "comma-separated class names in English; the teacher labels IMAGES from these names alone (zero-shot);\n"+
+		"a class may have descriptions, as in 'cat=tabby cat|kitten', and one named other gets the images that no name fits")
 	flags.StringVar(&c.About, "about", "", "what the classes are, e.g. 'breeds of cats', or a full prompt with {} for the class name")
 	flags.StringVar(&c.WorkerBinary, "worker-binary", "", "path of the worker executable (default: worker, in the same folder as this program)")
 }
@@ -190,7 +192,7 @@ func printFallback(w io.Writer, r *newjob.Result) {
 }
 
 // checkWords trims the names of --classes, and refuses those that cannot be classes.
-func checkWords(c *newjob.Config, given bool) error {
+func checkWords(c *newjob.Config, given bool) (err error) {
 	if !given && c.About != "" {
 		return errors.New("--about requires --classes")
 	}
@@ -200,8 +202,11 @@ func checkWords(c *newjob.Config, given bool) error {
 	if given && len(c.Classes) < 2 {
 		return fmt.Errorf("--classes has %s; give two or more, separated by commas", count(len(c.Classes), "name"))
 	}
+	if c.Classes, c.Descriptions, err = classname.Split(c.Classes); err != nil {
+		return fmt.Errorf("--classes: %w", err)
+	}
 	for i, class := range c.Classes {
-		if c.Classes[i] = dataset.ClassName(strings.TrimSpace(class)); c.Classes[i] == "" || strings.Contains(class, "/") || slices.Contains(c.Classes[:i], c.Classes[i]) {
+		if c.Classes[i] = dataset.ClassName(class); c.Classes[i] == "" || strings.Contains(class, "/") || slices.Contains(c.Classes[:i], c.Classes[i]) {
 			return fmt.Errorf("--classes has %.80q; names must be unique, contain letters and have no slash", class)
 		}
 	}

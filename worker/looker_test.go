@@ -76,6 +76,32 @@ func TestLookerAnswers(t *testing.T) {
 	}
 }
 
+// A shard stores the features of both teachers, and the answers from these have the bits of those from one process.
+func TestSecondTeacher(t *testing.T) {
+	file, run := headJob(t, reader(t, "siglip"), 0), mem.New()
+	set := []string{`teacher.head.prompt="a {}"`, "teacher.head.refine=true", "teacher.head.descriptions=far=dot|spot", "teacher.second.model=" + copied(t)}
+	j, extractor, _ := looker(t, file, run, set...)
+	want, err := student.AnswersOf(t.Context(), j, student.LookConfig{})
+	if err := errors.Join(err, extractor.Shard(t.Context(), 0)); err != nil {
+		t.Fatal(err)
+	}
+	if packs, err := run.List(t.Context(), wire.FeaturesFolder+"/"); err != nil || len(packs) != 2 {
+		t.Errorf("stored %v: %v", packs, err)
+	}
+	_, gatherer, _ := looker(t, file, run, set...)
+	if _, err := gatherer.Answers(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	got, err := student.LoadAnswers(t.Context(), j)
+	if got == nil || !slices.Equal(got.Probabilities, want.Probabilities) || got.Head.Width <= j.Teacher.Features() {
+		t.Errorf("the stored answers differ, or are of one teacher: %v", err)
+	}
+	j.Second.TeacherDigest = "other weights"
+	if stale, err := student.LoadAnswers(t.Context(), j); stale != nil || err != nil {
+		t.Errorf("the answers outlast a change of the second teacher: %v", err)
+	}
+}
+
 // fullOnce refuses its first write.
 type fullOnce struct {
 	storage.Bucket

@@ -26,6 +26,7 @@ func openRun(ctx context.Context, run storage.Bucket, spec *job.Spec, jobFile st
 		}
 		if spec.Teacher != nil && now.Teacher != nil {
 			spec.Teacher.Model = moved(spec.Teacher.Model, now.Teacher.Model)
+			spec.Teacher.Second.Model = moved(spec.Teacher.Second.Model, now.Teacher.Second.Model)
 		}
 	}
 	j, err := setup.OpenRun(ctx, spec, run)

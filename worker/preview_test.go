@@ -91,9 +91,23 @@ func TestPreview(t *testing.T) {
 		"teacher.head=null":           "has no teacher.head.fit",
 		"teacher.head.fit=false":      "have no effect",
 		"teacher.head.prompt=a thing": "must contain {} exactly once",
+		"teacher.head.refine=true":    "teacher.head.prompt: is missing",
+		"teacher.head.other=far":      "requires teacher.head.refine",
+		"teacher.second.size=64":      "teacher.second.model: is missing",
+		"teacher.second.model=absent": "teacher.second.model: ",
 		"loss.0.features=pooled":      "use logits",
 	} {
 		if err := fails(previewCommand(), words, "--set", set); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: %v", set, err)
+		}
+	}
+}
+
+func TestPreviewRefusesUnknownClasses(t *testing.T) {
+	file := headJob(t, reader(t, "siglip"), 0)
+	for _, set := range []string{"teacher.head.other=fra", "teacher.head.descriptions=fra=a dot"} {
+		err := fails(previewCommand(), file, "--set", `teacher.head.prompt="a {}"`, "--set", "teacher.head.refine=true", "--set", set)
+		if err == nil || !strings.Contains(err.Error(), `"fra", which is not a class`) {
 			t.Errorf("%s: %v", set, err)
 		}
 	}

@@ -51,6 +51,10 @@ func TestClassifyByWords(t *testing.T) {
 		if math.Abs(same["the red fox"]-got["red_fox"]) > 1e-6 {
 			t.Errorf("%s: the same texts give %v and %v", kind, got, same)
 		}
+		described := probabilities(t, model, "--classes", `animal=cat|red fox,"a-b, c"`, "--prompt", "the {}")
+		if best := max(got["cat"], got["red_fox"]); math.Abs(described["animal"]-best/(best+got["a-b, c"])) > 1e-6 {
+			t.Errorf("%s: with descriptions %v, without %v", kind, described, got)
+		}
 	}
 }
 

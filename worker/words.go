@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"pupil/internal/cli/config"
+	"pupil/internal/data/classname"
 	"pupil/worker/student"
 )
 
@@ -15,15 +16,16 @@ type wording struct{ student.Words }
 
 func (w *wording) flags(cmd *cobra.Command) {
 	f := cmd.Flags()
-	f.StringSliceVar(&w.Classes, "classes", nil, "comma-separated class names, for zero-shot classification with an image-text model (SigLIP, CLIP)")
+	f.StringSliceVar(&w.Classes, "classes", nil, "comma-separated class names, for zero-shot classification with an image-text model (SigLIP, CLIP);\n"+
+		"a class may have descriptions, as in 'cat=tabby cat|kitten'")
 	f.StringArrayVar(&w.Prompts, "prompt", nil, "prompt template for --classes, with {} for the class name; several are averaged\n"+
 		"(default: "+strings.Join(student.DefaultPrompts, " and ")+")")
 }
 
 // check refuses wrong flags before a model is downloaded. head is the value of --head.
-func (w *wording) check(cmd *cobra.Command, head string) error {
-	for i, class := range w.Classes {
-		w.Classes[i] = strings.TrimSpace(class)
+func (w *wording) check(cmd *cobra.Command, head string) (err error) {
+	if w.Classes, w.Descriptions, err = classname.Split(w.Classes); err != nil {
+		return config.Usagef("--classes: %w", err)
 	}
 	switch given := cmd.Flags().Changed("classes"); {
 	case !given && w.Prompts != nil:

@@ -5,6 +5,7 @@ import (
 	"net/url"
 	"strings"
 
+	"pupil/internal/data/classname"
 	"pupil/internal/models/hubref"
 	"pupil/internal/net/arch"
 )
@@ -144,13 +145,13 @@ func (d *decoder) checkWire(s *Spec) {
 const minSize, maxSize = 28, 512
 
 func (d *decoder) checkTeacher(t *Teacher) {
-	if t != nil {
-		d.checkSHA256("teacher.sha256", t.SHA256, "teacher.model", t.Model)
+	if t == nil {
+		return
 	}
-	if t != nil && d.ok("teacher.size") && t.Size > 0 && t.Size < minSize {
-		d.fault("teacher.size", "is %d; use %d pixels or more, or 0 for the size that the teacher was trained with", t.Size, minSize)
-	}
-	if t == nil || !d.ok("teacher.head.fit", "teacher.head.information", "teacher.head.prompt", "teacher.head.labelled", "teacher.head.balance", "teacher.head.features") {
+	d.checkModel("teacher", t.Model, t.SHA256, t.Size)
+	d.checkSecond(t)
+	d.checkNames(t.Head)
+	if !d.ok("teacher.head.fit", "teacher.head.information", "teacher.head.prompt", "teacher.head.labelled", "teacher.head.balance", "teacher.head.features") {
 		return
 	}
 	if t.Store != "" && !t.Head.Fit && !t.Only && d.ok("teacher.store", "teacher.only") {
@@ -160,6 +161,39 @@ func (d *decoder) checkTeacher(t *Teacher) {
 		d.fault("teacher.head.fit", "is false, so the other keys of teacher.head have no effect; set it to true, or remove them")
 	} else if h.Prompt != "" && strings.Count(h.Prompt, "{}") != 1 {
 		d.fault("teacher.head.prompt", "is %.80q; it must contain {} exactly once, in place of the class name", h.Prompt)
+	}
+}
+
+// checkModel checks the keys that both teachers have.
+func (d *decoder) checkModel(section, model, sha256 string, size int) {
+	d.checkSHA256(section+".sha256", sha256, section+".model", model)
+	if d.ok(section+".size") && size > 0 && size < minSize {
+		d.fault(section+".size", "is %d; use %d pixels or more, or 0 for the size that the teacher was trained with", size, minSize)
+	}
+}
+
+func (d *decoder) checkSecond(t *Teacher) {
+	switch s := t.Second; {
+	case s == Second{} || !d.ok("teacher.second.model", "teacher.head.fit"):
+	case s.Model == "":
+		d.fault("teacher.second.model", "is missing; name a network, or remove teacher.second")
+	case !t.Head.Fit:
+		d.fault("teacher.second", "has no effect without teacher.head.fit; remove it")
+	default:
+		d.checkModel("teacher.second", s.Model, s.SHA256, s.Size)
+	}
+}
+
+// checkNames checks the keys that say how a head uses the names of the classes.
+func (d *decoder) checkNames(h Head) {
+	if _, err := classname.Parse(h.Descriptions); err != nil {
+		d.fault("teacher.head.descriptions", "%v", err)
+	}
+	if h.Prompt == "" && (h.Refine || h.Descriptions != "") && d.ok("teacher.head.prompt") {
+		d.fault("teacher.head.prompt", "is missing, so refine and descriptions have no effect; set it, or remove them")
+	}
+	if h.Other != "" && !h.Refine && d.ok("teacher.head.refine") {
+		d.fault("teacher.head.other", "requires teacher.head.refine; set that to true")
 	}
 }
 

@@ -17,7 +17,7 @@ import (
 //   - name, bucket, checkpoint.*, evaluate.* and teacher.store
 //   - health.*, unless collapse.effective_rank depends on it
 //   - views.strength, since the values derived from it are included
-//   - dataset.train, dataset.test, teacher.model and student.init, whose contents have their own digests
+//   - dataset.train, dataset.test, teacher.model, teacher.second.model and student.init, whose contents have their own digests
 //
 // It does include whether there is a teacher or an initial model, and their SHA-256 if the job has it.
 func (s *Spec) Digest() string {
@@ -31,6 +31,9 @@ func (s *Spec) Digest() string {
 	if s.Teacher != nil {
 		t := *s.Teacher
 		t.Model, t.Store = "", ""
+		if t.Second.Model != "" {
+			t.Second.Model = "given"
+		}
 		c.Teacher = &t
 	}
 	if c.Student.Init != "" {

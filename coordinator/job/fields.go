@@ -139,6 +139,38 @@ func networkFields() []Field {
 			Meaning: "Let terms with `features: pooled` use [the stored features](loss.md#stored-features). The teacher then sees all images.",
 		},
 		{
+			Path: "teacher.head.descriptions", Type: TypeText, Default: `""`,
+			Meaning: "[Descriptions](no-labels.md#better-names) that replace class names in the prompt, written as in `--classes`.",
+		},
+		{
+			Path: "teacher.head.refine", Type: TypeBoolean, Default: "false",
+			Meaning: "[Refine the prompt's scores](no-labels.md#how-it-works), so that similar images agree.",
+		},
+		{
+			Path: "teacher.head.other", Type: TypeText, Default: `""`,
+			Meaning: "The class of the images that no name fits. Requires refine.",
+		},
+		{
+			Path: "teacher.second", Type: TypeSection,
+			Meaning: "[A second network](few-labels.md#two-teachers), whose features the head also takes.",
+		},
+		{
+			Path: "teacher.second.model", Type: TypeLocation, Default: `""`,
+			Meaning: "As teacher.model. Empty means none.",
+		},
+		{
+			Path: "teacher.second.sha256", Type: TypeText, Default: `""`,
+			Meaning: "As teacher.sha256.",
+		},
+		{
+			Path: "teacher.second.size", Type: TypeInteger, Unit: "pixels", Default: "0", Bounds: closed(0, maxSize),
+			Meaning: "As teacher.size.",
+		},
+		{
+			Path: "teacher.second.quantized", Type: TypeBoolean, Default: "false",
+			Meaning: "As teacher.quantized.",
+		},
+		{
 			Path: "teacher.only", Type: TypeBoolean, Default: "false",
 			Meaning: "[Extract features](operations.md#feature-extraction) on a cluster without training a student.",
 		},

@@ -131,6 +131,7 @@ func (s *Spec) locations() []location {
 	}
 	if s.Teacher != nil {
 		l = append(l, location{"teacher.model", &s.Teacher.Model, true}, location{"teacher.store", &s.Teacher.Store, false})
+		l = append(l, location{"teacher.second.model", &s.Teacher.Second.Model, true})
 	}
 	return l
 }

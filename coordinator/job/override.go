@@ -70,11 +70,22 @@ func dropOtherLength(root *yaml.Node, key string) {
 
 // dropSHA256 removes the file's hash of a model when that model is overridden.
 func dropSHA256(root *yaml.Node, key string) {
-	hash, ok := map[string]string{"teacher.model": "sha256", "student.init": "init_sha256"}[key]
-	section, _ := split(key)
-	for i := 0; ok && i+1 < len(root.Content); i += 2 {
-		if root.Content[i].Value == section {
-			dropWritten(root.Content[i+1], hash)
+	hash, ok := map[string]string{"teacher.model": "teacher.sha256", "teacher.second.model": "teacher.second.sha256", "student.init": "student.init_sha256"}[key]
+	if ok {
+		dropBelow(root, hash)
+	}
+}
+
+// dropBelow is dropWritten for a path of keys.
+func dropBelow(section *yaml.Node, path string) {
+	key, rest, nested := strings.Cut(path, ".")
+	if !nested {
+		dropWritten(section, key)
+		return
+	}
+	for i := 0; i+1 < len(section.Content); i += 2 {
+		if section.Content[i].Value == key {
+			dropBelow(section.Content[i+1], rest)
 		}
 	}
 }

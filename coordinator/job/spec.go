@@ -52,11 +52,20 @@ type Teacher struct {
 
 	Quantized bool `yaml:"quantized" json:"quantized,omitempty"` // it computes in int8 and int16
 
-	Head  Head   `yaml:"head" json:"head,omitzero"`
-	Only  bool   `yaml:"only" json:"only,omitempty"`   // the run ends after feature extraction
-	Store string `yaml:"store" json:"store,omitempty"` // URL of the extracted features; "": in the run's storage
+	Head   Head   `yaml:"head" json:"head,omitzero"`
+	Second Second `yaml:"second" json:"second,omitzero"`
+	Only   bool   `yaml:"only" json:"only,omitempty"`   // the run ends after feature extraction
+	Store  string `yaml:"store" json:"store,omitempty"` // URL of the extracted features; "": in the run's storage
 
 	SHA256 string `yaml:"sha256" json:"sha256,omitempty"` // expected hash of the weights file; "": any
+}
+
+// Second is another network whose features the Head takes along with the teacher's. Its fields are as in Teacher.
+type Second struct {
+	Model     string `yaml:"model" json:"model,omitempty"` // "": there is none
+	SHA256    string `yaml:"sha256" json:"sha256,omitempty"`
+	Size      int    `yaml:"size" json:"size,omitempty"`
+	Quantized bool   `yaml:"quantized" json:"quantized,omitempty"`
 }
 
 // Head gives a teacher the dataset's classes. The teacher then sees each image once, before the first step, and the student learns the head's
@@ -68,6 +77,10 @@ type Head struct {
 	Labelled    int     `yaml:"labelled" json:"labelled,omitempty"`       // limit on the labelled images that the teacher sees; 0: all
 	Balance     float64 `yaml:"balance" json:"balance,omitempty"`         // as Term.Balance, for the head and for kl on its logits
 	Features    bool    `yaml:"features" json:"features,omitempty"`       // terms may compare the stored pooled features
+
+	Descriptions string `yaml:"descriptions" json:"descriptions,omitempty"` // read in place of class names: "cat=tabby cat|kitten,dog=puppy"
+	Refine       bool   `yaml:"refine" json:"refine,omitempty"`             // make the zero-shot scores of similar images agree
+	Other        string `yaml:"other" json:"other,omitempty"`               // the class of the images that no name fits; "": none
 }
 
 // FitsHead reports whether the teacher's logits come from a Head.

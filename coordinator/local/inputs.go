@@ -31,13 +31,6 @@ func pin(ctx context.Context, c Config, earlier *job.Spec) (*job.Spec, error) {
 // that continues, or nil.
 func checkInputs(ctx context.Context, c Config, run storage.Bucket) error {
 	s, notice := c.Spec, c.notice
-	options := func(sha256, folder string) weights.Options {
-		o := weights.Options{SHA256: sha256, Progress: pretrained.Lines(notice)}
-		if run != nil {
-			o.Copy = storage.Prefix(run, folder)
-		}
-		return o
-	}
 	var errs []error
 	data := preflight.Check(ctx, s, true)
 	for _, text := range slices.Concat(data.Missing, data.Faults) {
@@ -46,16 +39,23 @@ func checkInputs(ctx context.Context, c Config, run storage.Bucket) error {
 	for _, text := range data.Warnings {
 		notice("warning: " + text)
 	}
-	if s.Teacher != nil {
-		if err := checkWeights(ctx, notice, s.Teacher.Model, options(s.Teacher.SHA256, wire.TeacherFolder)); err != nil {
-			errs = append(errs, fmt.Errorf("teacher.model: %w", err))
+	checkModel := func(key, address, sha256, folder string) {
+		if address == "" {
+			return
+		}
+		o := weights.Options{SHA256: sha256, Progress: pretrained.Lines(notice)}
+		if run != nil {
+			o.Copy = storage.Prefix(run, folder)
+		}
+		if err := checkWeights(ctx, notice, address, o); err != nil {
+			errs = append(errs, fmt.Errorf("%s: %w", key, err))
 		}
 	}
-	if s.Student.Init != "" {
-		if err := checkWeights(ctx, notice, s.Student.Init, options(s.Student.InitSHA256, wire.InitFolder)); err != nil {
-			errs = append(errs, fmt.Errorf("student.init: %w", err))
-		}
+	if t := s.Teacher; t != nil {
+		checkModel("teacher.model", t.Model, t.SHA256, wire.TeacherFolder)
+		checkModel("teacher.second.model", t.Second.Model, t.Second.SHA256, wire.SecondFolder)
 	}
+	checkModel("student.init", s.Student.Init, s.Student.InitSHA256, wire.InitFolder)
 	if err := errors.Join(errs...); err != nil {
 		return refuse("%w", err)
 	}

@@ -6,6 +6,7 @@ import (
 	"pupil/coordinator/job"
 	"pupil/coordinator/recipe"
 	"pupil/internal/base/usage"
+	"pupil/internal/data/classname"
 )
 
 // checkClasses refuses more classes than a job can take, before any image is read. sorts says that a teacher has to sort unlabelled images.
@@ -18,6 +19,22 @@ func checkClasses(images, classes int, sorts bool) error {
 		return usage.Mark(fmt.Errorf("%w; omit the unlabelled images, or some classes", err))
 	}
 	return nil
+}
+
+// readNames passes on the descriptions of the classes, and finds the one that means "none of these". Labelled images or a description make it an
+// ordinary class.
+func (m *maker) readNames(w *recipe.Wish) {
+	w.Descriptions = classname.Descriptions(m.Descriptions).String()
+	for label, class := range m.result.Classes {
+		switch {
+		case !classname.MeansOther(class) || w.Pictures.Classes[label] > 0 || m.Descriptions[class] != nil:
+		case w.Other != "":
+			m.warn("%q already gets the images that no name fits, so %q is read as an ordinary name; remove it, or describe it", w.Other, class)
+		default:
+			w.Other = class
+			m.Notice(fmt.Sprintf("the class %q gets the images that no name fits", class))
+		}
+	}
 }
 
 // affordHead drops the default teacher where all images have labels, and so many classes that its head would take much of the time.

@@ -35,3 +35,13 @@ func TestAffordHead(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyABareNameMeansOther(t *testing.T) {
+	m := &maker{result: &Result{Classes: []string{"cat", "misc", "unknown", "Other", "none"}}}
+	m.Notice, m.Descriptions = func(string) {}, map[string][]string{"unknown": {"blur", "darkness"}}
+	w := recipe.Wish{Pictures: recipe.Pictures{Classes: []int{0, 3, 0, 0, 0}}}
+	m.readNames(&w)
+	if w.Other != "Other" || w.Descriptions != "unknown=blur|darkness" || len(m.result.Warnings) != 1 {
+		t.Errorf("other is %q, with the descriptions %q and the warnings %q", w.Other, w.Descriptions, m.result.Warnings)
+	}
+}

@@ -51,6 +51,8 @@ type Config struct {
 	Classes    []string // names that the teacher reads; folders with these names give labels
 	About      string   // what kind of things the Classes are, or a prompt with {}
 
+	Descriptions map[string][]string // that the teacher reads in place of the names of some Classes
+
 	WorkerBinary string // "": next to this executable
 	Version      string // of this build
 	Notice       func(text string)

@@ -40,6 +40,12 @@ const (
 // teach prepares the teacher of a job with a head: it is chosen, and extracts features, both within the job's minutes. It returns the minutes that the
 // run will need for the rest.
 func (m *maker) teach(ctx context.Context, w *recipe.Wish) (minutes float64, err error) {
+	if m.Classes != nil {
+		m.readNames(w)
+		if err := m.addSecond(ctx, w); err != nil {
+			return 0, err
+		}
+	}
 	m.until = time.Now().Add(time.Duration(m.teacherMinutes(w) * float64(time.Minute)))
 	labelled := w.Pictures.Train - m.result.Unlabelled
 	if labelled == 0 {
@@ -85,8 +91,8 @@ func (m *maker) try(ctx context.Context, w recipe.Wish, images int, minutes floa
 	return m.extract(ctx, w, "trying "+w.Teacher.Architecture, extract.TeachConfig{Trial: true, Minutes: minutes})
 }
 
-// challenge tries SigLIP on the images of DINOv2's trial if it could see all others in time, and takes it if it is clearly better. It returns the trial
-// of the one that teaches.
+// challenge tries SigLIP on the images of DINOv2's trial if it could see all others in time, and takes it if it is clearly better. If most images are
+// unlabelled and there is time, the head takes the features of the loser too. It returns the winner's trial.
 func (m *maker) challenge(ctx context.Context, w *recipe.Wish, first *wire.Look) (*wire.Look, error) {
 	m.result.Trials = []Trial{{stock.DINOv2.Name, first.Accuracy, first.Tried, true}}
 	found := fmt.Sprintf("cross-validated on %s, %s reaches %.0f%%", plural.Count(first.Tried, "image"), stock.DINOv2.Name, 100*first.Accuracy)
@@ -119,12 +125,38 @@ func (m *maker) challenge(ctx context.Context, w *recipe.Wish, first *wire.Look)
 	wins := second.Accuracy >= first.Accuracy+worthIt
 	m.result.Trials[0].Chosen = !wins
 	m.result.Trials = append(m.result.Trials, Trial{stock.SigLIP.Name, second.Accuracy, second.Tried, wins})
-	if !wins {
+	loser, trial := rival, first
+	if wins {
+		*w, loser, trial = rival, *w, second
+	}
+	switch rest := float64(needed - second.Seen); {
+	case 2*m.result.Unlabelled >= w.Pictures.Train && (pace(first)+pace(second))*rest <= m.left():
+		w.Second, w.SecondInt8 = loser.Teacher, loser.Int8
+		m.Notice(fmt.Sprintf("%s, and %s %.0f%%; they label the images together", found, stock.SigLIP.Name, 100*second.Accuracy))
+	case wins:
+		m.Notice(fmt.Sprintf("%s; %s reaches %.0f%%, so it is the teacher", found, stock.SigLIP.Name, 100*second.Accuracy))
+	default:
 		return keep("%s is slower and not clearly better, at %.0f%%", stock.SigLIP.Name, 100*second.Accuracy)
 	}
-	m.Notice(fmt.Sprintf("%s; %s reaches %.0f%%, so it is the teacher", found, stock.SigLIP.Name, 100*second.Accuracy))
-	*w = rival
-	return second, nil
+	return trial, nil
+}
+
+// addSecond gives SigLIP's head the features of DINOv2 too, if the minutes are enough for both on cores half as fast as the best.
+func (m *maker) addSecond(ctx context.Context, w *recipe.Wish) (err error) {
+	const margin = 2
+	if m.Teacher != "" || m.result.Unlabelled == 0 || margin*(1+slower)*bestPace(w.Pictures)*float64(w.Pictures.Train) > m.teacherMinutes(w) {
+		return nil
+	}
+	second := *w
+	if second.Teacher, err = m.fetch(ctx, "a second teacher", stock.DINOv2); err != nil {
+		m.Notice(fmt.Sprintf("using one teacher only: %v", err))
+		return ctx.Err()
+	}
+	if err := m.quantize(ctx, &second); err != nil {
+		return err
+	}
+	w.Second, w.SecondInt8 = second.Teacher, second.Int8
+	return nil
 }
 
 // rivalMinutes estimates from DINOv2's trial how much time must be left for SigLIP to see the needed images. Before a download it errs on the long side.

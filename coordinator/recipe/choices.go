@@ -176,7 +176,31 @@ func (r *Recipe) writeTeacher() {
 		f.set("teacher.head.labelled", w.Labelled, "labelled images that it has time to process")
 	}
 	if w.Prompt != "" {
-		f.set("teacher.head.prompt", w.Prompt, "prompt for the class names; try others with worker preview")
+		r.writeNames()
+	}
+	if w.Second != nil {
+		r.writeSecond()
+	}
+}
+
+func (r *Recipe) writeNames() {
+	w, f := r.request, &r.file
+	f.set("teacher.head.prompt", w.Prompt, "prompt for the class names; try others with worker preview")
+	if w.Descriptions != "" {
+		f.set("teacher.head.descriptions", w.Descriptions, "read in place of these classes' names")
+	}
+	f.set("teacher.head.refine", true, "make the scores of similar images agree")
+	if w.Other != "" {
+		f.set("teacher.head.other", w.Other, "the class of the images that no name fits")
+	}
+}
+
+func (r *Recipe) writeSecond() {
+	w, f := r.request, &r.file
+	r.writeModel("teacher.second.model", "teacher.second.sha256", w.Second, "the head also takes this network's features")
+	f.set("teacher.second.size", feature.InputSize(w.Second.Size, w.Second.Patch, w.Pictures.Side), "")
+	if w.SecondInt8 {
+		f.set("teacher.second.quantized", true, "")
 	}
 }
 

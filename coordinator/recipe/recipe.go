@@ -71,6 +71,11 @@ type Wish struct {
 
 	// Left returns the minutes until the run must have ended, with its evaluation. nil: Minutes are the run's own.
 	Left func() float64
+
+	Descriptions string // as teacher.head.descriptions
+	Other        string // the class of the images that no name fits; "": none
+	Second       *Model // whose features the head also takes; nil: none
+	SecondInt8   bool   // it is quantized
 }
 
 // Recipe is a job for a wish.

@@ -27,6 +27,7 @@ func models(s *job.Spec) []model {
 	all := []model{{key: "student.init", folder: wire.InitFolder, address: &s.Student.Init, sha256: &s.Student.InitSHA256}}
 	if t := s.Teacher; t != nil {
 		all = append(all, model{key: "teacher.model", folder: wire.TeacherFolder, address: &t.Model, sha256: &t.SHA256})
+		all = append(all, model{key: "teacher.second.model", folder: wire.SecondFolder, address: &t.Second.Model, sha256: &t.Second.SHA256})
 	}
 	var found []model
 	for _, m := range all {

@@ -112,7 +112,7 @@ func (s *Studio) send(ctx context.Context, spec job.Spec, place string) (*job.Sp
 	inputs := map[string]*string{"train": &spec.Dataset.Train, "test": &spec.Dataset.Test, "start": &spec.Student.Init}
 	if spec.Teacher != nil {
 		spec.Teacher = new(*spec.Teacher)
-		inputs["teacher"] = &spec.Teacher.Model
+		inputs["teacher"], inputs["second"] = &spec.Teacher.Model, &spec.Teacher.Second.Model
 	}
 	for name, at := range inputs {
 		if !location.Local(*at) {

@@ -18,6 +18,7 @@ const (
 
 	// Copies of the job's models, if these are of the Hugging Face hub.
 	TeacherFolder = "models/teacher"
+	SecondFolder  = "models/second"
 	InitFolder    = "models/init"
 )
 

@@ -131,7 +131,7 @@ func (t *Trainer) openRun(ctx context.Context, a agent.Assignment) (*run, error)
 		return nil, err
 	}
 	r.identity = checkpoint.Manifest{
-		Job: a.Digest, Dataset: j.Refit.Digest(j.Data.Digest()), Teacher: j.TeacherDigest, Kernel: kernel.Class(), CodeVersion: t.Version,
+		Job: a.Digest, Dataset: j.Refit.Digest(j.Data.Digest()), Teacher: j.TeachersDigest(), Kernel: kernel.Class(), CodeVersion: t.Version,
 		Numerics: version.Numerics(),
 	}
 	judge, err := newValidator(ctx, j)

@@ -51,6 +51,8 @@ type Job struct {
 	TeacherLicence string         // as the Hugging Face hub names it; "": not known
 	TeacherSource  *weights.Model // as it was found, without its tensors
 
+	Second *Job // has only the data, and teacher.second as its teacher; nil: there is none
+
 	Loss  *loss.Loss
 	Heads []train.Head // where the loss's heads come from
 	Views *augment.Views
@@ -86,7 +88,10 @@ func OpenLook(ctx context.Context, spec *job.Spec, run storage.Bucket) (*Job, er
 	if err := j.openData(ctx); err != nil {
 		return nil, err
 	}
-	if err := j.openTeacher(ctx); err != nil {
+	if err := j.openTeacher(ctx, "teacher", wire.TeacherFolder); err != nil {
+		return nil, err
+	}
+	if err := j.openSecond(ctx); err != nil {
 		return nil, err
 	}
 	if !spec.Trains() {
@@ -172,7 +177,8 @@ func (j *Job) weightsOptions(sha256, folder string) (o weights.Options, err erro
 	return o, err
 }
 
-func (j *Job) openTeacher(ctx context.Context) error {
+// openTeacher opens the teacher that a section of the job file names, and whose copy may be in a folder of the run.
+func (j *Job) openTeacher(ctx context.Context, section, folder string) error {
 	t := j.Spec.Teacher
 	if t == nil {
 		return nil
@@ -180,32 +186,32 @@ func (j *Job) openTeacher(ctx context.Context) error {
 	if n := len(j.logits()); t.Head.Fit && n < 2 {
 		return fmt.Errorf("teacher.head: dataset.train has %s, but a head needs two or more; name them with coordinator init --classes", plural.Count(n, "class"))
 	}
-	o, err := j.weightsOptions(t.SHA256, wire.TeacherFolder)
+	o, err := j.weightsOptions(t.SHA256, folder)
 	if err != nil {
 		return err
 	}
 	o.Size = cmp.Or(t.Size, j.Spec.Student.Size)
 	m, err := model.Open(ctx, t.Model, o)
 	if err != nil {
-		return fmt.Errorf("teacher.model: %w", err)
+		return fmt.Errorf("%s.model: %w", section, err)
 	}
 	if t.Size > 0 {
 		if err := m.Resize(t.Size); err != nil {
-			return fmt.Errorf("teacher.size: %w", err)
+			return fmt.Errorf("%s.size: %w", section, err)
 		}
 	}
 	j.TeacherLicence, j.TeacherSource = m.Licence, m.Source
 	j.Teacher, j.TeacherState, j.TeacherConfig, j.TeacherDigest = m.Network, m.State, m.Config, m.Digest
 	for _, note := range m.Notes {
-		j.Notes = append(j.Notes, "teacher.model: "+note)
+		j.Notes = append(j.Notes, section+".model: "+note)
 	}
 	if t.Int8 && !t.Quantized {
 		j.Notes = append(j.Notes, "teacher.int8: can change the teacher's features by a quarter of their size; in new jobs use teacher.quantized")
 	}
 	const imageNetClasses, enough = 1000, 96 // pixels (docs/loss.md)
 	if c := m.Config; t.Size == 0 && c.Outputs == imageNetClasses && c.Size == j.Spec.Student.Size && c.Size < enough {
-		j.Notes = append(j.Notes, fmt.Sprintf("teacher.size: is not set, so the teacher sees %d pixels, like the student; "+
-			"that is too few for a network trained on ImageNet, so give 128 or more", c.Size))
+		j.Notes = append(j.Notes, fmt.Sprintf("%s.size: is not set, so the teacher sees %d pixels, like the student; "+
+			"that is too few for a network trained on ImageNet, so give 128 or more", section, c.Size))
 	}
 	return nil
 }

@@ -20,7 +20,7 @@ const AnswersFile = wire.AnswersName
 
 // Answers are what a job's teacher says of the training images, through a head that is fitted to them.
 type Answers struct {
-	Head          *Head
+	Head          *Head     // on the features of teacher.model, followed by those of teacher.second
 	Probabilities []float32 // [images, classes], in the dataset's order
 
 	// Of answers that were computed, not read:
@@ -81,7 +81,7 @@ func checkLabelled(labels []int, classes []string) error {
 
 // answersIdentity is all that the answers of a job depend on.
 func answersIdentity(j *setup.Job) map[string]string {
-	return map[string]string{"job": j.Spec.Digest(), "dataset": j.Data.Digest(), "teacher": j.TeacherDigest, "kernel": kernel.Class()}
+	return map[string]string{"job": j.Spec.Digest(), "dataset": j.Data.Digest(), "teacher": j.TeachersDigest(), "kernel": kernel.Class()}
 }
 
 // Save stores computed answers in the job's run, for workers that join and for a resume.
@@ -112,7 +112,7 @@ func LoadAnswers(ctx context.Context, j *setup.Job) (*Answers, error) {
 	if j.Run() == nil {
 		return nil, nil
 	}
-	classes, width := j.Task.Logits(j.Data.Manifest()), j.Teacher.Features()
+	classes, width := j.Task.Logits(j.Data.Manifest()), headWidth(j)
 	lengths := []int{j.Data.Count() * len(classes), len(classes) * width, len(classes)}
 	data, err := storage.ReadAll(ctx, j.Run(), AnswersFile, 4*int64(lengths[0]+lengths[1]+lengths[2])+1<<20)
 	if errors.Is(err, storage.ErrNotFound) || errors.Is(err, storage.ErrSize) {

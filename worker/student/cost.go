@@ -43,8 +43,11 @@ func (e *evaluation) costs(trained *Model) (c *wire.Costs, err error) {
 		return c, err
 	}
 	teacher, err := e.openTeacher()
-	if err == nil {
-		c.Teacher, err = teacher.Cost()
+	if err != nil {
+		return nil, err
 	}
-	return c, err
+	if c.Teacher, err = teacher.Cost(); err != nil || e.job.Second == nil {
+		return c, err
+	}
+	return c, e.addSecondCost(c.Teacher)
 }

@@ -381,11 +381,7 @@ func (e *evaluation) teacherWithHead(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	teacher, err := e.openTeacher()
-	if err != nil {
-		return err
-	}
-	test, err := e.features(ctx, teacher, e.test, e.plan.Teacher.Test)
+	test, err := e.headFeatures(ctx)
 	if test = test.Pick(e.unknown(test)); err != nil || len(test.Labels) == 0 {
 		return err
 	}

@@ -102,8 +102,8 @@ func extractingTeacher(j *setup.Job, cache *featurecache.Cache) (*Model, error) 
 // newExtraction returns one without images.
 func (x *Looker) newExtraction(ctx context.Context, wanted int) (s *Extraction, err error) {
 	s = &Extraction{Wanted: wanted, from: x}
-	if prompt := x.job.Spec.Teacher.Head.Prompt; prompt != "" {
-		s.words, s.Notes, err = x.teacher.Describe(ctx, Words{Classes: x.job.Data.Manifest().Classes, Prompts: []string{prompt}, Threads: x.threads})
+	if x.job.Spec.Teacher.Head.Prompt != "" {
+		s.words, s.Notes, err = x.teacher.Describe(ctx, x.words)
 	}
 	return s, err
 }
@@ -117,7 +117,7 @@ func (x *Looker) extract(ctx context.Context, numbers []int, c LookConfig) (*Ext
 	if c.Until.IsZero() { // the order does not matter then, and this one is the quickest to read
 		numbers = slices.Sorted(slices.Values(numbers))
 	}
-	err = x.compute(ctx, numbers, func(image int, r Result) error {
+	err = x.computeBoth(ctx, numbers, func(image int, r Result) error {
 		s.Seen++
 		if r.Cached {
 			s.Cached++
@@ -140,22 +140,11 @@ func (x *Looker) extract(ctx context.Context, numbers []int, c LookConfig) (*Ext
 func (s *Extraction) problem(ctx context.Context) fewshot.Problem {
 	j := s.from.job
 	return fewshot.Problem{
-		Width: j.Teacher.Features(), Classes: len(j.Data.Manifest().Classes), Labels: pick(s.from.labels, s.numbers), Threads: s.from.threads,
+		Width: headWidth(j), Second: headWidth(j) - j.Teacher.Features(),
+		Classes: len(j.Data.Manifest().Classes), Labels: pick(s.from.labels, s.numbers), Threads: s.from.threads,
 		Information: j.Spec.Teacher.Head.Information, Balance: j.Spec.Teacher.Head.Balance,
-		Read: func(some []int) ([]float32, error) { return s.from.features(ctx, pick(s.numbers, some)) },
+		Read: func(some []int) ([]float32, error) { return s.from.headFeatures(ctx, pick(s.numbers, some)) },
 	}
-}
-
-// hint adds to a problem what the names of the classes say of each image.
-func (s *Extraction) hint(ctx context.Context, p *fewshot.Problem) error {
-	if s.words == nil {
-		return nil
-	}
-	return s.from.each(ctx, s.numbers, func(_ int, features []float32) error {
-		logits := s.words.words.logits(features)
-		p.Likeness, p.Hints = append(p.Likeness, float32(slices.Max(logits))), append(p.Hints, Softmax(logits)...)
-		return nil
-	})
 }
 
 // Features reads the features from the store, and passes each on with its image's checksum.

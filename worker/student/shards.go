@@ -34,6 +34,8 @@ type Looker struct {
 	data    *dataset.Dataset
 	bucket  storage.Bucket
 	store   *feature.Store
+	words   Words   // of a job with a prompt
+	second  *Looker // of teacher.second; nil: there is none
 
 	labels   []int    // by the images' numbers
 	keys     []uint64 // likewise: their sums
@@ -46,6 +48,15 @@ func newExtractor(ctx context.Context, j *setup.Job, threads int, cache *feature
 	x = &Looker{job: j, threads: threads, bucket: bucket}
 	if x.teacher, err = extractingTeacher(j, cache); err != nil {
 		return nil, err
+	}
+	if x.words, err = wordsOf(j); err != nil {
+		return nil, err
+	}
+	x.words.Threads = threads
+	if j.Second != nil {
+		if x.second, err = newExtractor(ctx, j.Second, threads, cache, bucket); err != nil {
+			return nil, err
+		}
 	}
 	return x, x.open(ctx, j.Data)
 }
@@ -123,7 +134,11 @@ func (x *Looker) Images() int { return len(x.distinct) }
 // Shard stores the features of a shard. One beyond the last is empty.
 func (x *Looker) Shard(ctx context.Context, shard int) error {
 	n, size := x.Images(), wire.ShardSize(x.Images())
-	return x.ensure(ctx, x.distinct[min(n, shard*size):min(n, (shard+1)*size)])
+	numbers := x.distinct[min(n, shard*size):min(n, (shard+1)*size)]
+	if err := x.ensure(ctx, numbers); err != nil || x.second == nil {
+		return err
+	}
+	return x.second.ensure(ctx, numbers)
 }
 
 // ensure stores the features of those images that the store lacks.

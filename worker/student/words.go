@@ -1,6 +1,7 @@
 package student
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"pupil/internal/data/classname"
 	"pupil/internal/learn/feature"
 	"pupil/internal/models/texttower"
 	"pupil/internal/models/tokenizer"
@@ -21,6 +23,9 @@ import (
 type Words struct {
 	Classes []string
 	Prompts []string // each has {} where a class's name goes, and a class is the mean of its prompts; empty: DefaultPrompts
+
+	// Descriptions are read in place of the names of some classes. Such a class gets the score of the one that fits an image best.
+	Descriptions map[string][]string
 
 	Threads  int
 	Progress func(done int) // classes; may be nil
@@ -57,6 +62,22 @@ func (w Words) Validate() error {
 	return nil
 }
 
+// expand makes each description a class of its own, and returns how many of these belong to each of w's classes.
+func (w Words) expand() (expanded Words, counts []int) {
+	expanded = Words{Prompts: w.Prompts, Threads: w.Threads}
+	for _, class := range w.Classes {
+		texts := w.Descriptions[class]
+		if len(texts) == 0 {
+			texts = []string{class}
+		}
+		expanded.Classes, counts = append(expanded.Classes, texts...), append(counts, len(texts))
+	}
+	if w.Progress != nil {
+		expanded.Progress = func(done int) { w.Progress(done * len(w.Classes) / len(expanded.Classes)) }
+	}
+	return expanded, counts
+}
+
 // texts are those of a class. Folders' names often have _ or - for a space, and SigLIP's tokenizer would join the words.
 func (w Words) texts(class string) (texts []string) {
 	prompts := w.Prompts
@@ -64,14 +85,15 @@ func (w Words) texts(class string) (texts []string) {
 		prompts = DefaultPrompts
 	}
 	for _, prompt := range prompts {
-		texts = append(texts, strings.Replace(prompt, "{}", strings.NewReplacer("_", " ", "-", " ").Replace(class), 1))
+		texts = append(texts, strings.Replace(prompt, "{}", classname.Spaced(class), 1))
 	}
 	return texts
 }
 
 // described is a classifier by the embeddings of texts.
 type described struct {
-	classes    []float32 // [classes, width], each of length 1
+	texts      []float32 // [descriptions, width], each of length 1
+	counts     []int     // of each class's descriptions
 	projection []float32 // from the pooled features to that width, [features, width]; nil: they are the image's embedding
 	width      int
 	scale      float64
@@ -89,35 +111,39 @@ func (d *described) logits(pooled []float32) []float64 {
 		}
 	}
 	image = Unit(image, d.width)
-	var logits []float64
-	for class := range slices.Chunk(d.classes, d.width) {
+	var scores, logits []float64
+	for text := range slices.Chunk(d.texts, d.width) {
 		cosine := 0.0
-		for k, v := range class {
+		for k, v := range text {
 			cosine += float64(float64(v) * float64(image[k]))
 		}
-		logits = append(logits, d.scale*cosine)
+		scores = append(scores, d.scale*cosine)
+	}
+	for _, n := range d.counts {
+		logits, scores = append(logits, slices.Max(scores[:n])), scores[n:]
 	}
 	return logits
 }
 
 // Describe makes a classifier of words. Notes are for the user.
 func (m *Model) Describe(ctx context.Context, w Words) (c *Classifier, notes []string, err error) {
-	if err := w.Validate(); err != nil {
+	expanded, counts := w.expand()
+	if err := cmp.Or(w.Validate(), expanded.Validate()); err != nil {
 		return nil, nil, fmt.Errorf("%w: %w", ErrWords, err)
 	}
 	tower, spelling, err := m.openText(ctx)
 	if err != nil {
 		return nil, nil, err
 	}
-	ids, notes, err := w.spell(spelling, tower.Tokens)
+	ids, notes, err := expanded.spell(spelling, tower.Tokens)
 	if err != nil {
 		return nil, nil, fmt.Errorf("%w: %w", ErrWords, err)
 	}
-	d := &described{width: tower.Projection, scale: tower.Scale}
+	d := &described{counts: counts, width: tower.Projection, scale: tower.Scale}
 	if g := m.Network.Graph(); g.Value(graph.Projection) >= 0 {
 		d.projection = g.Maker(g.Value(graph.Projection)).Weight.Of(m.State.Params)
 	}
-	d.classes, err = m.embed(ctx, tower, spelling.Pad(), ids, w)
+	d.texts, err = m.embed(ctx, tower, spelling.Pad(), ids, expanded)
 	return &Classifier{Classes: w.Classes, words: d}, notes, err
 }
 

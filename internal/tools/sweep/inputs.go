@@ -30,7 +30,7 @@ func (t *task) readInputs(ctx context.Context) error {
 		}
 		fmt.Fprintln(sum, t.teacher.JobDigest, t.teacher.Inputs)
 	case spec.Teacher != nil:
-		models = append(models, spec.Teacher.Model)
+		models = append(models, spec.Teacher.Model, spec.Teacher.Second.Model)
 	}
 	for _, place := range models {
 		if place == "" {

@@ -58,6 +58,12 @@ func TestSharedLook(t *testing.T) {
 	if first.Look.Computed != 1000 || second.Look.Seen != 1000 || second.Look.Computed != 0 || first.Weights != second.Weights {
 		t.Errorf("%+v, %s, then %+v, %s", first.Look, first.Weights, second.Look, second.Weights)
 	}
+	var both api.Run
+	c.JSON(&both, "submit", job, "--wait", "--set", "teacher.second.model="+teacher, "--set", "teacher.second.size=32")
+	if both.Weights == first.Weights {
+		t.Error("a second teacher changes nothing")
+	}
+	says(t, t.TempDir(), both.Weights, testcluster.Build(t).Coordinator, "run", job, "--set", "teacher.second.model="+teacher, "--set", "teacher.second.size=32")
 
 	folder := clothes(t, 3)
 	few, out := filepath.Join(folder, "few", "train"), filepath.Join(folder, "out")

@@ -1,0 +1,78 @@
+// Package classname reads the classes that a user names for an image-text model, such as "dog", "cat=tabby cat|kitten" and "other".
+package classname
+
+import (
+	"encoding/csv"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"golang.org/x/text/unicode/norm"
+)
+
+// Descriptions maps a class to the texts that a model reads in place of its name.
+type Descriptions map[string][]string
+
+// Split separates items of the form NAME or NAME=TEXT|TEXT into names and descriptions.
+func Split(items []string) (names []string, described Descriptions, err error) {
+	described = Descriptions{}
+	for _, item := range items {
+		name, texts, found := strings.Cut(item, "=")
+		name = strings.TrimSpace(name)
+		if found {
+			name = norm.NFC.String(name) // as in a dataset
+			for text := range strings.SplitSeq(texts, "|") {
+				described[name] = append(described[name], strings.TrimSpace(text))
+			}
+			if name == "" || slices.Contains(described[name], "") {
+				return nil, nil, fmt.Errorf("%.80q has an empty name or description; write it like cat=tabby cat|kitten", item)
+			}
+		}
+		if described[name] != nil && slices.Contains(names, name) {
+			return nil, nil, fmt.Errorf("%.80q appears twice; separate its descriptions with |", name)
+		}
+		names = append(names, name)
+	}
+	return names, described, nil
+}
+
+// Parse reads a comma-separated list of items as Split does. An item with a comma needs double quotes.
+func Parse(list string) (Descriptions, error) {
+	r := csv.NewReader(strings.NewReader(list))
+	r.FieldsPerRecord, r.TrimLeadingSpace = -1, true
+	lines, err := r.ReadAll()
+	if err != nil {
+		return nil, err
+	}
+	names, described, err := Split(slices.Concat(lines...))
+	for _, name := range names {
+		if described[name] == nil {
+			return nil, fmt.Errorf("%.80q has no description; write it like cat=tabby cat|kitten", name)
+		}
+	}
+	return described, err
+}
+
+// String returns the list that Parse reads.
+func (d Descriptions) String() string {
+	var items []string
+	for _, name := range slices.Sorted(maps.Keys(d)) {
+		items = append(items, name+"="+strings.Join(d[name], "|"))
+	}
+	var list strings.Builder
+	_ = csv.NewWriter(&list).WriteAll([][]string{items}) // a Builder never fails
+	return strings.TrimSuffix(list.String(), "\n")
+}
+
+// Spaced replaces the _ and - that stand for spaces in the names of folders.
+func Spaced(name string) string { return strings.NewReplacer("_", " ", "-", " ").Replace(name) }
+
+// MeansOther reports whether a name stands for everything that the other classes are not.
+func MeansOther(name string) bool {
+	switch strings.ToLower(Spaced(name)) {
+	case "other", "others", "none", "none of these", "none of the above", "neither", "unknown", "misc", "miscellaneous", "something else", "everything else":
+		return true
+	}
+	return false
+}

@@ -1,0 +1,32 @@
+package classname_test
+
+import (
+	"fmt"
+	"reflect"
+	"strings"
+	"testing"
+
+	"pupil/internal/data/classname"
+)
+
+func ExampleSplit() {
+	names, described, _ := classname.Split([]string{"dog", " cat = tabby cat | kitten", "None_of_these"})
+	fmt.Println(names, described, classname.MeansOther(names[2]))
+	// Output: [dog cat None_of_these] cat=tabby cat|kitten true
+}
+
+func TestParseReadsString(t *testing.T) {
+	for _, want := range []classname.Descriptions{{}, {"a, b": {`a 5" nail`, "x=y"}, "c": {"d"}}} {
+		if got, err := classname.Parse(want.String()); err != nil || !reflect.DeepEqual(got, want) {
+			t.Errorf("%s becomes %s: %v", want, got, err)
+		}
+	}
+}
+
+func TestParseRefuses(t *testing.T) {
+	for list, want := range map[string]string{"cat=": "empty", "=cat": "empty", "cat=a||b": "empty", "cat=a,cat=b": "twice", "cat=small, grey": "no description"} {
+		if _, err := classname.Parse(list); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: %v", list, err)
+		}
+	}
+}

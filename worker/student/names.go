@@ -1,0 +1,56 @@
+package student
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"pupil/internal/data/classname"
+	"pupil/internal/kernel/vector"
+	"pupil/internal/learn/fewshot"
+	"pupil/worker/setup"
+)
+
+// wordsOf returns what a job with teacher.head.prompt has its teacher read. It refuses keys that name a class which the dataset lacks.
+func wordsOf(j *setup.Job) (w Words, err error) {
+	head := j.Spec.Teacher.Head
+	w = Words{Classes: j.Data.Manifest().Classes, Prompts: []string{head.Prompt}}
+	if w.Descriptions, err = classname.Parse(head.Descriptions); err != nil {
+		return w, fmt.Errorf("%w: teacher.head.descriptions: %w", ErrWords, err)
+	}
+	unknown := func(key, class string) error {
+		return fmt.Errorf("%w: %s has %.80q, which is not a class of dataset.train; use one of %.200s", ErrWords, key, class, strings.Join(w.Classes, ", "))
+	}
+	for _, class := range slices.Sorted(maps.Keys(w.Descriptions)) {
+		if !slices.Contains(w.Classes, class) {
+			return w, unknown("teacher.head.descriptions", class)
+		}
+	}
+	if head.Other != "" && !slices.Contains(w.Classes, head.Other) {
+		return w, unknown("teacher.head.other", head.Other)
+	}
+	return w, nil
+}
+
+// hint adds the images' zero-shot scores to a problem.
+func (s *Extraction) hint(ctx context.Context, p *fewshot.Problem) error {
+	if s.words == nil {
+		return nil
+	}
+	head := s.from.job.Spec.Teacher.Head
+	if head.Refine {
+		p.Names = &fewshot.Names{Other: slices.Index(s.words.Classes, head.Other)}
+	}
+	return s.from.each(ctx, s.numbers, func(_ int, features []float32) error {
+		logits := s.words.words.logits(features)
+		p.Likeness = append(p.Likeness, float32(slices.Max(logits)))
+		if head.Refine {
+			p.Names.Scores = append(p.Names.Scores, vector.Convert[float32](logits)...)
+		} else {
+			p.Hints = append(p.Hints, Softmax(logits)...)
+		}
+		return nil
+	})
+}
