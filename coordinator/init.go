@@ -283,7 +283,7 @@ func printLook(w io.Writer, r *newjob.Result) {
 	}
 	fmt.Fprintf(w, "\nthe teacher labelled %s: %s", sorted, strings.Join(parts, ", "))
 	if r.Sheet != "" {
-		fmt.Fprintf(w, "\ncheck the samples in %s before you train: the student will learn the teacher's mistakes too", r.Sheet)
+		fmt.Fprintf(w, "\ncheck the samples in %s: the student will learn the teacher's mistakes too", r.Sheet)
 	}
 }
 

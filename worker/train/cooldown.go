@@ -36,14 +36,14 @@ type score struct {
 // gaining reports whether the second half of the scores has a better mean accuracy or loss than the first. On a few hundred images the best score so far
 // is mostly luck, and would hide the slow progress that follows it.
 func gaining(scores []score) bool {
-	const negligible = 0.002
+	const leastAccuracy, leastLoss = 0.01, 0.002 // accuracy moves by whole images, and is far noisier
 	var accuracy, loss float64
 	n := len(scores) / 2
 	for i, after := range scores[n:] {
 		accuracy += after.Accuracy - scores[i].Accuracy
 		loss += scores[i].Loss - after.Loss
 	}
-	return max(accuracy, loss)/float64(n) > negligible
+	return accuracy/float64(n) > leastAccuracy || loss/float64(n) > leastLoss
 }
 
 // watchGains scores the student if that is due, and shortens the run if it has stopped gaining.

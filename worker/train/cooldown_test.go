@@ -51,7 +51,7 @@ func TestCooldownLeavesGainsAlone(t *testing.T) {
 	want, _ := plain.cluster(t, plan, 1, 0, nil)
 	for name, score := range map[string]func(int) (float64, float64){
 		"only the loss improves":         func(step int) (float64, float64) { return 0.9, 0.5 - 0.01*float64(step) },
-		"accuracy rises amid much noise": func(step int) (float64, float64) { return 0.005*float64(step) + 0.1*float64(step%2), 0.5 },
+		"accuracy rises amid much noise": func(step int) (float64, float64) { return 0.008*float64(step) + 0.1*float64(step%2), 0.5 },
 	} {
 		got, _ := coolingWorld(t, score).cluster(t, plan, 1, 0, nil)
 		if digest(t, got[0]) != digest(t, want[0]) {

@@ -9,13 +9,14 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-import harness
-import networks
 import timm
 import torch
 from safetensors.torch import load_file
 from torchvision.datasets import ImageFolder
 from torchvision.transforms import v2
+
+import harness
+import networks
 
 BATCH = 32
 WARMUP = 0.1
