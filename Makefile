@@ -37,7 +37,7 @@ build: ## build both programs into bin/
 
 .PHONY: demo
 demo: build ## train a student on the example images with two workers
-	$(BIN)/coordinator run deploy/examples/fashion.yaml --workers 2
+	$(BIN)/coordinator run deploy/examples/demo.yaml --workers 2
 
 .PHONY: test
 test: ## test all packages, including a short job with two workers

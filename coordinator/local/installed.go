@@ -20,7 +20,7 @@ func Example() (string, error) {
 	}
 	var tried []error
 	for _, folder := range []string{"share/pupil/examples", "deploy/examples"} {
-		path := filepath.Join(filepath.Dir(filepath.Dir(self)), filepath.FromSlash(folder), "fashion.yaml")
+		path := filepath.Join(filepath.Dir(filepath.Dir(self)), filepath.FromSlash(folder), "demo.yaml")
 		if _, err := os.Stat(path); err == nil {
 			return path, nil
 		} else {

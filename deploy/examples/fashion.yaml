@@ -1,4 +1,4 @@
-# Distil a MobileNetV2 from a small ResNet on 6,000 real images of Fashion-MNIST. `make demo` runs this.
+# Distil a MobileNetV2 from a small ResNet on 6,000 real images of Fashion-MNIST. The tests use this job; demo.yaml gives a better student.
 # Every key and its default: docs/job.md
 name: fashion
 seed: 1

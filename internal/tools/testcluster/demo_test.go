@@ -9,19 +9,38 @@ import (
 	"strings"
 	"testing"
 
+	"pupil/internal/kernel"
 	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testfile"
 	"pupil/worker/student"
 	"pupil/worker/student/report"
 )
 
-// TestDemo runs the whole job of `make demo` and looks at all that it promises.
-func TestDemo(t *testing.T) {
+// TestMakeDemo runs a tenth of the job of `make demo`, after which its small student is already well on its way.
+func TestMakeDemo(t *testing.T) {
+	t.Parallel()
+	s := testcluster.Run(t, "deploy/examples/demo.yaml", "--workers", "2", "--storage", filepath.Join(t.TempDir(), "run"),
+		"--set", "epochs=2", "--set", "evaluate.baselines=false", "--set", "evaluate.bank=500")
+	if s.Classifier.Accuracy < 0.8 || s.MutualInformation < 0.02 {
+		t.Errorf("the accuracy is %.3f and the mutual information %.3f nat; want at least 0.8 and 0.02", s.Classifier.Accuracy, s.MutualInformation)
+	}
+	teacher := testfile.Read(t, filepath.Join(testcluster.Root(), "deploy/examples/fashion-teacher/model.safetensors"))
+	if trained := testfile.Read(t, filepath.Join(s.Folder, "student/model.safetensors")); 5*len(trained) > len(teacher) {
+		t.Errorf("the student has %d bytes, more than a fifth of the teacher's %d", len(trained), len(teacher))
+	}
+}
+
+// TestWholeJob runs fashion.yaml to its end, and checks its weights and everything else that the run leaves.
+func TestWholeJob(t *testing.T) {
 	t.Parallel()
 	folder := filepath.Join(t.TempDir(), "run")
 	s := testcluster.Run(t, demo, "--workers", "2", "--storage", folder)
 	if s.Folder != folder || s.Outcome != "finished" || s.Steps == 0 || s.ImagesPerSecond <= 0 {
 		t.Errorf("summary %+v", s)
+	}
+	const released = "86c5ac4fca77873d8be9bb2c12af310f3b3332404d4cb18ce6be469ffb2ede74"
+	if kernel.Class() == "avx2" && s.WeightsSHA256 != released {
+		t.Errorf("the weights are %s, want %s", s.WeightsSHA256, released)
 	}
 	if w := s.Communication.Workers; len(w) != 2 || w[0].Exchange <= 0 || w[1].Exchange <= 0 {
 		t.Errorf("times of the workers: %+v", w)

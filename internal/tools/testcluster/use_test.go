@@ -27,9 +27,10 @@ func TestMain(m *testing.M) {
 	os.Exit(code)
 }
 
+// demo is the job that most tests run. `make demo` has another; see TestMakeDemo.
 const demo = "deploy/examples/fashion.yaml"
 
-// shortened is the job of `make demo` with few steps, of 64 images in 8 lanes. Its epoch has 93 steps; the tests that stop do so in
+// shortened is that job with few steps, of 64 images in 8 lanes. Its epoch has 93 steps; the tests that stop do so in
 // the middle of one. It leaves no classifier, since fitting one takes longer.
 func shortened(steps int) []string {
 	return []string{
@@ -49,7 +50,7 @@ var update = flag.Bool("update", false, "write what the tests find into testdata
 // known are the weights that TestJob trains, by the class of the kernels: these give different last bits.
 const known = "testdata/weights.json"
 
-// TestJob runs the demo's job, shortened, with two workers. Its weights are known to the last bit: they are a function of the job,
+// TestJob runs fashion.yaml, shortened, with two workers. Its weights are known to the last bit: they are a function of the job,
 // the data and the code alone. A change that gives others gives every user's job others.
 func TestJob(t *testing.T) {
 	data, err := os.ReadFile(known)
