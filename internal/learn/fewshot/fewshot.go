@@ -71,6 +71,9 @@ var errNoImages = errors.New("there are no images to fit a head to")
 // cluster.
 func Fit(ctx context.Context, p Problem) (*Head, error) {
 	marks, err := strays(p)
+	if err == nil && p.Names != nil && slices.Contains(marks, true) {
+		err = confirmStrays(ctx, p, marks)
+	}
 	if err != nil {
 		return nil, err
 	}

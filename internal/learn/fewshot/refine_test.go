@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"pupil/internal/base/random"
+	"pupil/internal/base/subset"
 	"pupil/internal/kernel"
 	"pupil/internal/kernel/vector"
 )
@@ -59,6 +60,23 @@ func TestOtherTakesWhatNoNameFits(t *testing.T) {
 		if answers, _ := right(p, fitted(t, p), truth); answers < 0.95 {
 			t.Errorf("%v: %.3f of the answers are right", counts, answers)
 		}
+	}
+}
+
+func TestALowScoreAloneMakesNoStray(t *testing.T) {
+	p, truth := named(100, 100, 30)
+	all := p.Names.Scores
+	p.Classes, p.Names.Scores = 2, nil // the third cluster has no name
+	for i, class := range truth {
+		scores := all[3*i:][:2]
+		if class == 2 || i == 0 {
+			clear(scores)
+		}
+		p.Names.Scores, p.Likeness = append(p.Names.Scores, scores...), append(p.Likeness, slices.Max(scores))
+	}
+	got := fitted(t, p).Strays
+	if found := subset.Where(len(got), func(i int) bool { return got[i] }); len(found) < 27 || found[0] < 200 {
+		t.Errorf("strays: %v", found)
 	}
 }
 

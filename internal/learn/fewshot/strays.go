@@ -2,6 +2,7 @@ package fewshot
 
 import (
 	"cmp"
+	"context"
 	"slices"
 
 	"pupil/internal/kernel/vector"
@@ -41,6 +42,23 @@ func strays(p Problem) (marks []bool, err error) {
 		marks[image] = p.Labels[image] < 0 && usual > 0 && v < share*usual
 	}
 	return marks, nil
+}
+
+// confirmStrays keeps only the marks of images that an added class "none of these" would take. The others score low but resemble a named class.
+func confirmStrays(ctx context.Context, p Problem, marks []bool) error {
+	names := &Names{Other: p.Classes, Scores: make([]float32, 0, len(marks)*(p.Classes+1))}
+	for scores := range slices.Chunk(p.Names.Scores, p.Classes) {
+		names.Scores = append(append(names.Scores, scores...), 0)
+	}
+	p.Names, p.Classes, p.Information = names, p.Classes+1, 0
+	h, err := Fit(ctx, p)
+	if err != nil {
+		return err
+	}
+	for image, marked := range marks {
+		marks[image] = marked && vector.Argmax(h.Answers[image*p.Classes:][:p.Classes]) == names.Other
+	}
+	return nil
 }
 
 // nearestLabelled returns each image's highest cosine to a sample of the labelled images, excluding itself. It returns nil if there is nothing to compare.
