@@ -191,7 +191,7 @@ func printFallback(w io.Writer, r *newjob.Result) {
 	}
 }
 
-// checkWords trims the names of --classes, and refuses those that cannot be classes.
+// checkWords splits --classes into names and descriptions, and refuses names that cannot be classes.
 func checkWords(c *newjob.Config, given bool) (err error) {
 	if !given && c.About != "" {
 		return errors.New("--about requires --classes")
@@ -202,11 +202,14 @@ func checkWords(c *newjob.Config, given bool) (err error) {
 	if given && len(c.Classes) < 2 {
 		return fmt.Errorf("--classes has %s; give two or more, separated by commas", count(len(c.Classes), "name"))
 	}
+	for i, class := range c.Classes {
+		c.Classes[i] = dataset.ClassName(class)
+	}
 	if c.Classes, c.Descriptions, err = classname.Split(c.Classes); err != nil {
 		return fmt.Errorf("--classes: %w", err)
 	}
 	for i, class := range c.Classes {
-		if c.Classes[i] = dataset.ClassName(class); c.Classes[i] == "" || strings.Contains(class, "/") || slices.Contains(c.Classes[:i], c.Classes[i]) {
+		if class == "" || strings.Contains(class, "/") || slices.Contains(c.Classes[:i], class) {
 			return fmt.Errorf("--classes has %.80q; names must be unique, contain letters and have no slash", class)
 		}
 	}

@@ -7,8 +7,6 @@ import (
 	"maps"
 	"slices"
 	"strings"
-
-	"golang.org/x/text/unicode/norm"
 )
 
 // Descriptions maps a class to the texts that a model reads in place of its name.
@@ -21,7 +19,6 @@ func Split(items []string) (names []string, described Descriptions, err error) {
 		name, texts, found := strings.Cut(item, "=")
 		name = strings.TrimSpace(name)
 		if found {
-			name = norm.NFC.String(name) // as in a dataset
 			for text := range strings.SplitSeq(texts, "|") {
 				described[name] = append(described[name], strings.TrimSpace(text))
 			}
