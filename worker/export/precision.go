@@ -107,13 +107,8 @@ const (
 	QuantizePasses = quantize.Passes
 )
 
-// Spared is the share of the multiply-adds that are done in float32: those of first layers which int8 would spoil.
-func (q *Quantized) Spared() float64 {
-	if n := slices.IndexFunc(q.net.Ops, q.net.Integer); n >= 0 {
-		return quantize.Share(q.net, n)
-	}
-	return 1
-}
+// Spared is the share of the multiply-adds that are done in float32: those of the layers that int8 would spoil.
+func (q *Quantized) Spared() float64 { return quantize.Spared(q.net) }
 
 // Quantize makes what int8 needs, from images of the kind that the student will see: [size, size, channels], 0 to 255.
 func Quantize(n *nn.Network, s *nn.State, c Config, images [][]byte) (*Quantized, error) {

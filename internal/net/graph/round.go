@@ -31,15 +31,19 @@ func (g *Graph) Rounded(value int) bool {
 }
 
 // Integer says whether an operation computes in int8. The others of a rounded graph compute in float32, from weights that are stored in int8.
-func (g *Graph) Integer(o Op) bool { return g.Rounded(o.In[0]) && g.Rounded(o.Out) }
+func (g *Graph) Integer(o Op) bool {
+	return g.Rounded(o.In[0]) && g.Rounded(o.In[len(o.In)-1]) && g.Rounded(o.Out)
+}
 
-// Spare is a rounded graph in which only the values from first on are int8, and not the logits, whose steps would decide close calls. No later
-// operation may use a value before first. Operations in float32 take the weights of another rounding of the same graph.
-func (g *Graph) Spare(first int, weights *Graph) *Graph {
+// Spare is a rounded graph in which some values stay in float32, as do the logits, whose steps would decide close calls.
+// Operations in float32 take the weights of another rounding of the same graph.
+func (g *Graph) Spare(spared func(value int) bool, weights *Graph) *Graph {
 	out := g.with(slices.Clone(g.Ops))
-	out.Roundings = slices.Concat(make([]Rounding, first), g.Roundings[first:])
-	if v := g.Value(Logits); v >= 0 {
-		out.Roundings[v] = Rounding{}
+	out.Roundings = slices.Clone(g.Roundings)
+	for v := range out.Roundings {
+		if spared(v) || v == g.Value(Logits) {
+			out.Roundings[v] = Rounding{}
+		}
 	}
 	for i, o := range out.Ops {
 		if !out.Integer(o) {

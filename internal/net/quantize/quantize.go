@@ -2,7 +2,7 @@
 //
 // Such runtimes give all channels of a value the same 256 steps. In pretrained MobileNets some channels reach 100, while others, which count as much, stay
 // within the 0.4 below zero that hard swish has. So the graph is first rewritten to an equal one whose channels have like ranges (balance.go). Then weights
-// are rounded so that their errors cancel on the images (compensate.go). Where that is not enough, the first layers compute in float32 (spare.go).
+// are rounded so that their errors cancel on the images (compensate.go). Where that is not enough, some layers compute in float32 (spare.go).
 package quantize
 
 import (
@@ -53,7 +53,7 @@ func Int8(g *graph.Graph, c Config) (*graph.Graph, error) {
 	if c.Most < math.MaxInt8 {
 		finest = round(math.MaxInt8)
 	}
-	return c.spare(g, func(n int) *graph.Graph { return rounded.Spare(n, finest) })
+	return c.spare(g, rounded, finest)
 }
 
 // made are all values but the image.

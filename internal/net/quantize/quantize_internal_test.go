@@ -115,6 +115,23 @@ func TestUnevenChannels(t *testing.T) {
 	}
 }
 
+// A fragile value behind most of the work is spared alone.
+func TestFragileValueInTheMiddle(t *testing.T) {
+	b := graph.NewBuilder(size, 3)
+	x := b.Conv(0, graph.Filter{Name: "costly", Outputs: 16, Size: 5, Stride: 1, Act: graph.ReLU})
+	fragile := b.Conv(x, graph.Filter{Name: "fragile", Outputs: 4, Size: 1, Stride: 1})
+	b.Pool(b.Conv(fragile, graph.Filter{Name: "last", Outputs: 8, Size: 1, Stride: 1}))
+	g := lowered(b.Graph, func(s *graph.State) { // a channel that nothing reads drowns the others
+		b.Ops[1].Bias.Of(s.Params)[0] = 1e6
+		clear(b.Ops[2].Weight.Of(s.Params)[:8])
+	})
+	c := images(1, 8)
+	q := quantized(t, g, c)
+	if d := distance(outputsOf(t, c, q), outputsOf(t, c, g)); !(d < tolerated) || Spared(q) == 0 || Spared(q) > 0.1 {
+		t.Errorf("off by %.3f, with %.2f of the work in float32", d, Spared(q))
+	}
+}
+
 // With few steps, errors that cancel are far smaller than those of the nearest numbers.
 func TestCompensation(t *testing.T) {
 	const most = 7

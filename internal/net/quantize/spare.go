@@ -16,32 +16,43 @@ const (
 	cheap       = 0.25 // share of the multiply-adds that can be spared while int8 is still faster
 )
 
-// spare lets the first layers compute in float32, if the outputs are otherwise far off: as few as bring the error within what is tolerated. If the cheap ones
-// are not enough, all do, and int8 only makes the file smaller.
+// spare lets some layers compute in float32, with the finest weights, if the outputs are otherwise far off. It takes the first of these that is enough:
 //
-// The first maps of MobileNetV3 need more than 8 bits, however they are scaled or clipped.
-func (c Config) spare(exact *graph.Graph, sparing func(n int) *graph.Graph) (*graph.Graph, error) {
+//  1. As few of the first layers as possible. The first maps of MobileNetV3 need more than 8 bits, however they are scaled or clipped.
+//  2. The layers around fragile values, whose rounding alone does much harm. MobileNetV4 has such a block in its middle.
+//  3. All layers, so that int8 only makes the file smaller.
+func (c Config) spare(exact, rounded, finest *graph.Graph) (*graph.Graph, error) {
 	c.Progress, c.Images = nil, subset.Spread(c.Images, trialImages)
 	want, err := c.outputs(exact)
 	if err != nil {
 		return nil, err
 	}
-	good := func(n int) bool {
-		got, failed := c.outputs(sparing(n).Simulate())
+	off := func(g *graph.Graph) float64 {
+		got, failed := c.outputs(g.Simulate())
 		err = cmp.Or(err, failed)
-		return distance(got, want) <= tolerated
+		return distance(got, want)
 	}
-	n := 0
-	if places := cuts(exact); !good(0) {
-		places = append(places, len(exact.Values))
-		n = places[sort.Search(len(places)-1, func(i int) bool { return good(places[i]) })]
+	first := func(n int) *graph.Graph { return rounded.Spare(func(v int) bool { return v < n }, finest) }
+	if off(first(0)) <= tolerated {
+		return first(0), err
 	}
-	return sparing(n), err
+	places := cuts(exact)
+	if i := sort.Search(len(places), func(i int) bool { return off(first(places[i])) <= tolerated }); i < len(places) {
+		return first(places[i]), err
+	}
+	fragile := func(value int) bool {
+		alone := rounded.Spare(func(v int) bool { return v != value }, exact)
+		return off(alone) > tolerated/3
+	}
+	if g := rounded.Spare(fragile, finest); Spared(g) <= cheap && off(g) <= tolerated {
+		return g, err
+	}
+	return first(len(exact.Values)), err
 }
 
 // cuts are the numbers of first operations that are cheap, and of whose values only the last is used later.
 func cuts(g *graph.Graph) (places []int) {
-	for n := 1; n < g.Value(graph.Pooled) && Share(g, n) <= cheap; n++ {
+	for n := 1; n < g.Value(graph.Pooled) && work(g, g.Ops[:n]) <= cheap*work(g, g.Ops); n++ {
 		if !slices.ContainsFunc(g.Ops[n:], func(later graph.Op) bool { return slices.Min(later.In) < n }) {
 			places = append(places, n)
 		}
@@ -49,16 +60,20 @@ func cuts(g *graph.Graph) (places []int) {
 	return places
 }
 
-// Share is that of a graph's first n operations in its multiply-adds.
-func Share(g *graph.Graph, n int) float64 {
-	var first, all int64
-	for i, o := range g.Ops {
-		all += g.Outline(o).MultiplyAdds
-		if i < n {
-			first = all
-		}
+// Spared is the share of a rounded graph's multiply-adds that are done in float32. The logits always are, so they count only if their input is too.
+func Spared(g *graph.Graph) float64 {
+	spared := slices.DeleteFunc(slices.Clone(g.Ops), func(o graph.Op) bool {
+		return g.Integer(o) || o.Out == g.Value(graph.Logits) && g.Rounded(o.In[0])
+	})
+	return work(g, spared) / work(g, g.Ops)
+}
+
+// work counts the multiply-adds of some of a graph's operations.
+func work(g *graph.Graph, ops []graph.Op) (sum float64) {
+	for _, o := range ops {
+		sum += float64(g.Outline(o).MultiplyAdds)
 	}
-	return float64(first) / float64(all)
+	return sum
 }
 
 // outputs are what a graph gives for all images: logits minus their mean, which alone decide, or without a classifier the pooled features.

@@ -121,7 +121,7 @@ func (w *writer) operation(o graph.Op) int {
 		if w.net.Integer(o) {
 			c.in = append(c.in, w.tensors[v])
 		} else {
-			c.in = append(c.in, w.exact(v, name(o.Out, "/input")))
+			c.in = append(c.in, w.exact(v, name(o.Out, "/"+name(v, ""))))
 		}
 	}
 	if o.Size > 0 {
@@ -207,7 +207,11 @@ func (w *writer) pad(o graph.Op, in int) (tensor int, padding int8) {
 	}
 	shape := w.shape(o.In[0])
 	shape[1], shape[2] = size+before+behind, size+before+behind
-	padded := w.value(name(o.Out, "/padded"), shape, o.In[0])
+	like := o.In[0]
+	if !w.net.Rounded(o.Out) { // then the input has been converted to float32
+		like = o.Out
+	}
+	padded := w.value(name(o.Out, "/padded"), shape, like)
 	amounts := w.indices(name(o.Out, "/padding"), []int{0, 0, before, behind, before, behind, 0, 0}, 4, 2)
 	w.operator(opPad, w.version(o, 2), []int{in, amounts}, padded, options{22, nil})
 	return padded, valid
