@@ -28,12 +28,16 @@ func plainLogits(m *student.Model, h *student.Head, x []float64) []float64 {
 		linear(h.Weights, h.Bias)
 		return x
 	}
-	g := m.Network.Graph()
+	g := m.Network.Graph().Bind((*graph.State)(m.State))
 	for _, o := range g.Prune(g.Value(graph.Logits)).Ops {
 		if o.Out > g.Value(graph.Pooled) {
-			linear(o.Weight.Outward(o.Weight.Of(m.State.Params)), o.Bias.Of(m.State.Params))
+			o = (&graph.Graph{Ops: []graph.Op{o}}).Fold().Ops[0]
+			linear(o.Weight.Outward(o.Weight.Data), o.Bias.Data)
 			for k, v := range x {
-				if o.Act == graph.HardSwish {
+				switch o.Act {
+				case graph.ReLU:
+					x[k] = max(v, 0)
+				case graph.HardSwish:
 					x[k] = v * min(max(v+3, 0), 6) / 6
 				}
 			}
