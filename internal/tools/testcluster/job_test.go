@@ -50,22 +50,32 @@ func TestSameWeightsForAnyCluster(t *testing.T) {
 }
 
 // TestDataPlanes: the weights do not depend on the way of the sums either, through three generations with credentials of their
-// own.
+// own. How many steps these take depends on the machine, so the run goes on until it is stopped. Its learning rate is constant, which
+// makes it comparable with a run that ends at that step.
 func TestDataPlanes(t *testing.T) {
-	const steps = 16
-	want := testcluster.Run(t, demo, short(t, steps, "--workers", "3", "--data-plane", "broker")...)
+	const endless = 1_000_000
+	args := func(t *testing.T, steps int, flags ...string) []string {
+		return short(t, steps, append(flags, "--workers", "3", "--set", "schedule={name: constant, warmup: 0}", "--set", "collapse.used_classes=0")...)
+	}
 	for plane, flags := range map[string][]string{"local": nil, "mesh": {"--data-plane", "mesh"}} {
 		t.Run(plane, func(t *testing.T) {
-			job := testcluster.Start(t, demo, short(t, steps, append(flags, "--workers", "3")...)...)
+			job := testcluster.Start(t, demo, args(t, endless, flags...)...)
 			pid := workerPID(t, job, "worker-1 started")
-			waitForStep(t, job, 4)
+			waitForStep(t, job, 1)
 			if err := syscall.Kill(pid, syscall.SIGKILL); err != nil {
 				t.Fatal(err)
 			}
-			got, messages, code := job.Wait(t)
-			if code != 0 || got.WeightsSHA256 != want.WeightsSHA256 || got.Steps != steps {
-				t.Fatalf("exit code %d, %d steps, weights %.16s, want %.16s\n%s", code, got.Steps, got.WeightsSHA256,
-					want.WeightsSHA256, messages)
+			waitForLine(t, job, "to take in worker-1")
+			waitForLine(t, job, "worker-1: has the state of step")
+			if err := job.Cmd.Process.Signal(os.Interrupt); err != nil {
+				t.Fatal(err)
+			}
+			got, messages, _ := job.Wait(t)
+			if got.Outcome != "stopped" {
+				t.Fatalf("summary %+v\n%s", got, messages)
+			}
+			if want := testcluster.Run(t, demo, args(t, got.Steps, "--data-plane", "broker")...); got.WeightsSHA256 != want.WeightsSHA256 {
+				t.Errorf("after %d steps: weights %.16s, want %.16s\n%s", got.Steps, got.WeightsSHA256, want.WeightsSHA256, messages)
 			}
 			log := testfile.Read(t, filepath.Join(got.Folder, "logs", "worker-0.log"))
 			for _, generation := range []string{"1", "2", "3"} {
@@ -110,7 +120,7 @@ func TestResumeGivesTheSameWeights(t *testing.T) {
 	}
 }
 
-// Proof 6: a worker that is killed does no harm. The others continue with its lanes, a new process joins the run in its
+// Proof 6: a worker that is killed does no harm. The others continue with its lanes, a new process starts in its
 // place, and the weights are those of the quiet run. When none is left and none shall follow, the job ends with a clear
 // message, and can be resumed.
 func TestKilledWorker(t *testing.T) {
@@ -130,7 +140,7 @@ func TestKilledWorker(t *testing.T) {
 	}
 	expect(t, messages, `worker-1: .*killed by signal 9`) // whoever has seen it first
 	expect(t, messages, `generation 2: 8 lanes on 2 workers`)
-	expect(t, messages, `to take in worker-1`)
+	expect(t, messages, `(?s)worker-1 started.*worker-1 started`)
 
 	args := short(t, steps, "--workers", "1", "--respawn", "0")
 	job = testcluster.Start(t, demo, args...)
@@ -153,12 +163,7 @@ func TestKilledWorker(t *testing.T) {
 // workerPID is the process of a line of the messages.
 func workerPID(t *testing.T, job *testcluster.Job, text string) int {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-	defer cancel()
-	line, err := job.WaitFor(ctx, text)
-	if err != nil {
-		t.Fatal(err)
-	}
+	line := waitForLine(t, job, text)
 	pid, err := strconv.Atoi(regexp.MustCompile(`pid[ =](\d+)`).FindStringSubmatch(line)[1])
 	if err != nil {
 		t.Fatal(err)
@@ -171,11 +176,7 @@ func TestInterruptedEvaluation(t *testing.T) {
 	t.Parallel()
 	args := append(short(t, 3, "--workers", "2"), "--set", "dataset.test=fashion-mnist/test", "--set", "evaluate.bank=1000", "--set", "evaluate.baselines=false")
 	job := testcluster.Start(t, demo, args...)
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-	defer cancel()
-	if _, err := job.WaitFor(ctx, "evaluating"); err != nil {
-		t.Fatal(err)
-	}
+	waitForLine(t, job, "evaluating")
 	if err := job.Cmd.Process.Signal(os.Interrupt); err != nil {
 		t.Fatal(err)
 	}
@@ -254,9 +255,17 @@ func TestOtherKernels(t *testing.T) {
 
 func waitForStep(t *testing.T, j *testcluster.Job, step int) {
 	t.Helper()
+	waitForLine(t, j, fmt.Sprintf("step %d of", step))
+}
+
+// waitForLine returns the first line of a job's messages that contains text.
+func waitForLine(t *testing.T, j *testcluster.Job, text string) string {
+	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	if _, err := j.WaitFor(ctx, fmt.Sprintf("step %d of", step)); err != nil {
+	line, err := j.WaitFor(ctx, text)
+	if err != nil {
 		t.Fatal(err)
 	}
+	return line
 }
