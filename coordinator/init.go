@@ -46,7 +46,7 @@ func initCommand() *cobra.Command {
 			"one. Use --teacher and --start-from to choose other networks, or none. Without the hub, the student starts from\n" +
 			"random weights.\n\n" +
 			"If you have few labels or none, use --unlabelled or --classes. FOLDER/caught.png then shows which images the\n" +
-			"teacher assigns to each class.\n\n" +
+			"teacher assigns to each class. With neither labels nor names, the student is a feature extractor.\n\n" +
 			"Init times a few steps and sets the number of steps so that the run takes about --minutes. It chooses the batch\n" +
 			"size, lanes and learning rate for this machine, or for those described by --workers, --cores, --memory or\n" +
 			"--for-cluster, and reports how many machines the job can use. The job gives the same student on any machine.",
@@ -300,8 +300,16 @@ func printMade(w io.Writer, r *newjob.Result, c newjob.Config, where string) {
 		fmt.Fprintf(w, "left out: %s; --json lists them all\n", count(n-most, "more image"))
 	}
 	printFindings(w, r, c)
-	fmt.Fprintf(w, "%s for training, in %s", count(r.Train, "image"), count(len(r.Classes), "class"))
-	printMeasure(w, r)
+	fmt.Fprintf(w, "%s for training, ", count(r.Train, "image"))
+	switch {
+	case len(r.Classes) > 0:
+		fmt.Fprintf(w, "in %s", count(len(r.Classes), "class"))
+		printMeasure(w, r)
+	case r.HeldOut > 0:
+		fmt.Fprintf(w, "without labels; %d held out for validation", r.HeldOut)
+	default:
+		fmt.Fprint(w, "without labels")
+	}
 	printLook(w, r)
 	taught := ""
 	if r.Teacher != "" {

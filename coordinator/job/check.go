@@ -151,11 +151,11 @@ func (d *decoder) checkTeacher(t *Teacher) {
 	d.checkModel("teacher", t.Model, t.SHA256, t.Size)
 	d.checkSecond(t)
 	d.checkNames(t.Head)
-	if !d.ok("teacher.head.fit", "teacher.head.information", "teacher.head.prompt", "teacher.head.labelled", "teacher.head.balance", "teacher.head.features") {
+	if !d.ok("teacher.head.fit", "teacher.head.information", "teacher.head.prompt", "teacher.head.labelled", "teacher.head.balance") {
 		return
 	}
-	if t.Store != "" && !t.Head.Fit && !t.Only && d.ok("teacher.store", "teacher.only") {
-		d.fault("teacher.store", "has no effect without teacher.head.fit or teacher.only; remove it")
+	if t.Store != "" && !t.Head.Fit && !t.Once && !t.Only && d.ok("teacher.store", "teacher.once", "teacher.only") {
+		d.fault("teacher.store", "has no effect without teacher.head.fit, teacher.once or teacher.only; remove it")
 	}
 	if h := t.Head; !h.Fit && h != (Head{}) {
 		d.fault("teacher.head.fit", "is false, so the other keys of teacher.head have no effect; set it to true, or remove them")

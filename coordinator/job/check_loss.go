@@ -68,8 +68,8 @@ func (d *decoder) checkTerm(path string, t Term, s *Spec) {
 		d.fault(path+".features", "is %s, but cross_entropy compares logits with labels; remove features, or use another "+
 			"term", t.Features)
 	}
-	if d.ok(path+".features") && s.FitsHead() && t.NeedsTeacher() && (t.Features == FeaturesMap || t.Features == FeaturesPooled && !s.Teacher.Head.Features) {
-		d.fault(path+".features", "is %s, but with teacher.head the teacher sees no views; use logits, or pooled with teacher.head.features", t.Features)
+	if d.ok(path+".features", "teacher.once") && t.NeedsTeacher() && s.Teacher != nil {
+		d.checkStored(path+".features", t.Features, s.Teacher)
 	}
 	if d.ok(path+".features") && t.Features == FeaturesMap && t.NeedsTeacher() {
 		d.checkMap(path+".features", s)
@@ -126,4 +126,14 @@ func (t Term) channels(s *Spec) int {
 		return 0
 	}
 	return s.Student.Outputs
+}
+
+// checkStored refuses features that a teacher which sees each image only once does not leave behind.
+func (d *decoder) checkStored(path, features string, t *Teacher) {
+	switch {
+	case t.Head.Fit && (features == FeaturesMap || features == FeaturesPooled && !t.Once):
+		d.fault(path, "is %s, but with teacher.head the teacher sees no views; use logits, or pooled with teacher.once", features)
+	case t.Once && !t.Head.Fit && features != FeaturesPooled:
+		d.fault(path, "is %s, but teacher.once stores only pooled features; use pooled, or logits with teacher.head.fit", features)
+	}
 }

@@ -135,8 +135,8 @@ func networkFields() []Field {
 			Meaning: "Weights each image by its class's label count^-balance, in the head's fit and in kl on logits.",
 		},
 		{
-			Path: "teacher.head.features", Type: TypeBoolean, Default: "false",
-			Meaning: "Let terms with `features: pooled` use [the stored features](loss.md#stored-features). The teacher then sees all images.",
+			Path: "teacher.once", Type: TypeBoolean, Default: "false",
+			Meaning: "The teacher sees each image once, before the first step. Terms with `features: pooled` use [the stored features](loss.md#the-default).",
 		},
 		{
 			Path: "teacher.head.descriptions", Type: TypeText, Default: `""`,

@@ -183,6 +183,10 @@ func optimizerFields() []Field {
 			Meaning: "Excludes biases and norms. Decoupled in AdamW and Muon.",
 		},
 		{
+			Path: "optimizer.layer_decay", Type: TypeNumber, Default: "0", Bounds: closed(0, 1),
+			Meaning: "Factor on the learning rate of the first trained layer. It rises geometrically to 1 at the classifier. 0 disables this.",
+		},
+		{
 			Path: "optimizer.clip_norm", Type: TypeNumber, Default: "0", Bounds: atLeast(0),
 			Meaning: "Maximum global gradient norm. 0 disables clipping.",
 		},

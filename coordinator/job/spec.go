@@ -54,6 +54,7 @@ type Teacher struct {
 
 	Head   Head   `yaml:"head" json:"head,omitzero"`
 	Second Second `yaml:"second" json:"second,omitzero"`
+	Once   bool   `yaml:"once" json:"once,omitempty"`   // it sees each image once, and terms on pooled features compare the stored ones
 	Only   bool   `yaml:"only" json:"only,omitempty"`   // the run ends after feature extraction
 	Store  string `yaml:"store" json:"store,omitempty"` // URL of the extracted features; "": in the run's storage
 
@@ -76,7 +77,6 @@ type Head struct {
 	Prompt      string  `yaml:"prompt" json:"prompt,omitempty"`           // template for class names, for a teacher with a text tower; "": none
 	Labelled    int     `yaml:"labelled" json:"labelled,omitempty"`       // limit on the labelled images that the teacher sees; 0: all
 	Balance     float64 `yaml:"balance" json:"balance,omitempty"`         // as Term.Balance, for the head and for kl on its logits
-	Features    bool    `yaml:"features" json:"features,omitempty"`       // terms may compare the stored pooled features
 
 	Descriptions string `yaml:"descriptions" json:"descriptions,omitempty"` // read in place of class names: "cat=tabby cat|kitten,dog=puppy"
 	Refine       bool   `yaml:"refine" json:"refine,omitempty"`             // make the zero-shot scores of similar images agree
@@ -87,13 +87,17 @@ type Head struct {
 func (s *Spec) FitsHead() bool { return s.Teacher != nil && s.Teacher.Head.Fit }
 
 // LearnsStored reports whether the student learns the teacher's stored features.
-func (s *Spec) LearnsStored() bool { return s.FitsHead() && s.Uses(FeaturesPooled) }
+func (s *Spec) LearnsStored() bool {
+	return s.Teacher != nil && s.Teacher.Once && s.Uses(FeaturesPooled)
+}
 
 // Trains reports whether the job has a student to train.
 func (s *Spec) Trains() bool { return s.Teacher == nil || !s.Teacher.Only }
 
 // Looks reports whether the job starts with feature extraction, in which the teacher sees each image once.
-func (s *Spec) Looks() bool { return s.FitsHead() || !s.Trains() }
+func (s *Spec) Looks() bool {
+	return s.Teacher != nil && (s.Teacher.Head.Fit || s.Teacher.Once || s.Teacher.Only)
+}
 
 // Student is the network to train.
 type Student struct {
@@ -222,6 +226,8 @@ type Optimizer struct {
 	TrustCoefficient float64    `yaml:"trust_coefficient" json:"trust_coefficient"` // lars
 	Betas            [2]float64 `yaml:"betas" json:"betas"`                         // adamw, muon
 	Epsilon          float64    `yaml:"epsilon" json:"epsilon"`                     // adamw, muon
+
+	LayerDecay float64 `yaml:"layer_decay" json:"layer_decay,omitempty"` // the first trained layer's share of the learning rate; 0: all of it
 }
 
 // Schedule is the factor on the learning rate.

@@ -85,7 +85,7 @@ func (s *Spec) derives() bool {
 // weakerView returns the operations that are milder for the student than for the teacher. Ranges are compared by their extreme end first. With
 // the nested policy only occlusion can be weaker, since the student inherits the teacher's other operations.
 func (s *Spec) weakerView() []string {
-	if s.Teacher == nil || s.FitsHead() || s.Views.Policy == PolicySame {
+	if s.Teacher == nil || s.Looks() || s.Views.Policy == PolicySame {
 		return nil
 	}
 	nested := s.Views.Policy == PolicyNested

@@ -26,8 +26,8 @@ func (s *Spec) Warnings() []string {
 	if s.Teacher != nil && !slices.ContainsFunc(s.Loss, Term.NeedsTeacher) {
 		warn("teacher: no loss term uses the teacher; remove it, or add a term such as kl")
 	}
-	if s.FitsHead() && (s.Views.Policy != PolicyIndependent || s.Views.Repeat > 0) {
-		warn("views: with teacher.head the teacher sees each image once, without augmentation, so views.policy and views.repeat have no effect; " +
+	if s.Looks() && s.Trains() && (s.Views.Policy != PolicyIndependent || s.Views.Repeat > 0) {
+		warn("views: with teacher.head or teacher.once the teacher sees each image once, without augmentation, so views.policy and views.repeat have no effect; " +
 			"only views.student applies")
 	}
 	s.warnCollapse(warn)

@@ -38,10 +38,11 @@ func (m *maker) fetch(ctx context.Context, role string, s stock.Model) (*recipe.
 // chooseNetworks gives a job the student and the first teacher that the user has left open, and decides how the teacher teaches.
 func (m *maker) chooseNetworks(ctx context.Context, w *recipe.Wish) (err error) {
 	unlabelled, labelled := w.Head, len(w.Pictures.Classes) > 1
+	needed := unlabelled || len(w.Pictures.Classes) == 0 && m.Teacher == "" // there is nothing to learn from but a teacher
 	switch {
 	case unlabelled && m.Teacher == None:
 		return usage.Mark(errors.New("unlabelled images need a teacher to label them; remove either --teacher none or the unlabelled images"))
-	case !labelled && w.Teacher == nil || w.Pictures.Train < 2: // the recipe will say what is missing
+	case !labelled && !needed && w.Teacher == nil || w.Pictures.Train < 2: // the recipe will say what is missing
 		return nil
 	case m.Start == "":
 		if err := m.chooseStudent(ctx, w); err != nil {
@@ -51,7 +52,7 @@ func (m *maker) chooseNetworks(ctx context.Context, w *recipe.Wish) (err error) 
 	if w.Start != nil && m.forgoTeacher(w, bestPace(w.Pictures)) {
 		return nil
 	}
-	if m.Teacher == "" && (unlabelled || w.Start != nil) { // a head's answers for labelled images are of no use to a student from random weights
+	if m.Teacher == "" && (needed || w.Start != nil) { // a head's answers for labelled images are of no use to a student from random weights
 		first := stock.DINOv2
 		if m.Classes != nil {
 			first = stock.SigLIP
@@ -61,11 +62,17 @@ func (m *maker) chooseNetworks(ctx context.Context, w *recipe.Wish) (err error) 
 			return ctx.Err()
 		case err != nil && unlabelled:
 			return fmt.Errorf("%w; %s", err, offlineAdvice("--teacher", first))
+		case err != nil && needed:
+			return usage.Mark(fmt.Errorf("the images have no classes, so they need a teacher: %w; put each class in a folder named after it, or %s", err, offlineAdvice("--teacher", first)))
 		case err != nil:
 			m.fallBack("training on the labels only, without a teacher: %v. To use a teacher, %s", err, offlineAdvice("--teacher", first))
 		}
 	}
 	w.Head = unlabelled || w.Teacher != nil && w.Start != nil && labelled && !w.Expert
+	if w.Extractor() {
+		m.Notice("the images have no classes, so the student will be a feature extractor for search, clustering and galleries, without a classifier; " +
+			"for a classifier, put each class in a folder named after it, or name the classes with --classes")
+	}
 	return nil
 }
 

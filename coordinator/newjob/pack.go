@@ -68,7 +68,7 @@ func (m *maker) make(ctx context.Context, name string) error {
 		return err
 	}
 	var before float64 // minutes of the run until its first step
-	if w.Head {
+	if w.Head || w.Stored() {
 		if before, err = m.teach(ctx, &w); err != nil {
 			return err
 		}
@@ -171,7 +171,7 @@ func (m *maker) pack(ctx context.Context, w *recipe.Wish) error {
 // packAll packs the images to measure with, from the other splits or else from all, and those to train on.
 func (m *maker) packAll(ctx context.Context, parts dataset.Parts, unlabelled []dataset.Image, w *recipe.Wish) (err error) {
 	p, all, folder := &m.inputs, parts[0], check.Folder(parts, 0)
-	p.labelled = all
+	p.labelled, p.ownSplit = all, len(parts) > 1
 	if len(all.Images) > 0 || len(unlabelled) == 0 {
 		if p.survey, err = m.inspect(ctx, all, folder); err != nil {
 			return err

@@ -1,6 +1,7 @@
 package newjob
 
 import (
+	"cmp"
 	"context"
 	"os"
 	"path/filepath"
@@ -19,6 +20,7 @@ type inputs struct {
 	labelled   *dataset.Source
 	survey     *dataset.Survey // of labelled; nil: it has no images
 	unlabelled []dataset.Image
+	ownSplit   bool          // the user has held out images
 	autoSplit  bool          // the user has held out no images, so some are chosen here
 	pixels     *check.Result // the review of labelled by its pixels, if ours
 
@@ -50,6 +52,8 @@ func (m *maker) split(ctx context.Context, w *recipe.Wish) error {
 			share = usualShare(len(train.Images))
 		}
 		train, held = train.HoldOut(p.survey, share)
+	} else if w.Extractor() && !p.ownSplit && m.HoldOut >= 0 {
+		train, held = holdOutQueries(train, p.survey, m.HoldOut)
 	}
 	if p.splits == 0 {
 		p.leftOut = len(m.result.LeftOut)
@@ -63,6 +67,8 @@ func (m *maker) split(ctx context.Context, w *recipe.Wish) error {
 		if err := m.packTest(ctx, held, dataset.SplitTest, w); err != nil {
 			return err
 		}
+	}
+	if len(held.Images) > 0 && !w.Extractor() {
 		test, err := m.packed(ctx, dataset.SplitTest)
 		if err != nil {
 			return err
@@ -76,6 +82,28 @@ func (m *maker) split(ctx context.Context, w *recipe.Wish) error {
 	m.result.Train, m.result.Classes, m.result.Unlabelled = manifest.Count, manifest.Classes, min(len(p.unlabelled), manifest.Count)
 	w.Pictures.Train, w.Pictures.Classes, w.Pictures.Channels = manifest.Count, byClass(train), manifest.Channels
 	return err
+}
+
+// holdOutQueries holds out a share of unlabelled images, to test a feature extractor's search on. They are never learned, so the default share of 0
+// takes few. The images' checksums choose them, which keeps copies together.
+func holdOutQueries(all *dataset.Source, survey *dataset.Survey, share float64) (train, held *dataset.Source) {
+	const usual, most = 0.05, 200
+	n := len(all.Images)
+	sums := make([]string, n)
+	for i := range sums {
+		sums[i] = survey.Sum(i)
+	}
+	limit := slices.Sorted(slices.Values(sums))[int(cmp.Or(share*float64(n), min(usual*float64(n), most)))]
+	train, held = new(*all), &dataset.Source{Place: all.Place}
+	train.Images = nil
+	for i, image := range all.Images {
+		if sums[i] != "" && sums[i] < limit {
+			held.Images = append(held.Images, image)
+		} else {
+			train.Images = append(train.Images, image)
+		}
+	}
+	return train, held
 }
 
 // unpack undoes a split.

@@ -37,7 +37,7 @@ const (
 	compared       = 1000 // held-out images that it sees at the end of a run, at most
 )
 
-// teach prepares the teacher of a job with a head: it is chosen, and extracts features, both within the job's minutes. It returns the minutes that the
+// teach prepares the teacher of a job that extracts features first: it is chosen, and extracts features, both within the job's minutes. It returns the minutes that the
 // run will need for the rest.
 func (m *maker) teach(ctx context.Context, w *recipe.Wish) (minutes float64, err error) {
 	if m.Classes != nil {
@@ -48,7 +48,7 @@ func (m *maker) teach(ctx context.Context, w *recipe.Wish) (minutes float64, err
 	}
 	m.until = time.Now().Add(time.Duration(m.teacherMinutes(w) * float64(time.Minute)))
 	labelled := w.Pictures.Train - m.result.Unlabelled
-	if labelled == 0 {
+	if labelled == 0 || !w.Head {
 		return m.sort(ctx, w, 0)
 	}
 	trial, err := m.try(ctx, *w, max(400, 3*len(w.Pictures.Classes)), trialShare*m.teacherMinutes(w))
@@ -71,7 +71,31 @@ func (m *maker) teach(ctx context.Context, w *recipe.Wish) (minutes float64, err
 			m.Notice(fmt.Sprintf("the teacher has time for %d of the %d labelled images; the student learns the rest from their labels", room, labelled))
 		}
 	}
+	if err := m.weigh(ctx, w, trial); err != nil {
+		return 0, err
+	}
 	return m.sort(ctx, w, pace(trial))
+}
+
+// weigh repeats the teacher's trial with the student's initial weights. Fine-tuning will improve on these, so a teacher that is not clearly ahead of them
+// would hold the student back.
+func (m *maker) weigh(ctx context.Context, w *recipe.Wish, teacher *wire.Look) error {
+	const clearly = 0.75 // of the student's errors
+	if !w.Stored() || teacher.Tried == 0 {
+		return nil
+	}
+	self := recipe.Wish{Name: w.Name, Train: w.Train, Pictures: w.Pictures, Teacher: w.Start, Start: w.Start, Head: true}
+	student, err := m.try(ctx, self, teacher.Seen, 0)
+	if err != nil {
+		return err
+	}
+	w.Weak = 1-teacher.Accuracy > clearly*(1-student.Accuracy)
+	weight := "full"
+	if w.Weak {
+		weight = "a low"
+	}
+	m.Notice(fmt.Sprintf("the teacher's features reach %.0f%% and the untrained student's %.0f%%, so the student learns them with %s weight", 100*teacher.Accuracy, 100*student.Accuracy, weight))
+	return nil
 }
 
 // left are the minutes that teachers may still take.

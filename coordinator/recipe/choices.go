@@ -59,6 +59,9 @@ func suitable(w Wish) []network {
 // time, which brings more when it goes into pixels (docs/few-labels.md).
 func transferred(w Wish) (all []network) {
 	s := w.Start
+	if p := w.Pictures; s.Stock && !w.Small && p.Train >= ample && (p.Side >= 320 || p.Long && p.Side >= 224) { // spare time goes into detail, if there is any
+		all = append(all, network{s.Architecture, s.Width, 320, 3, 40})
+	}
 	for _, n := range []network{{size: 224, freeze: 3, least: 12}, {size: 192, freeze: 3, least: 8}, {size: 160, freeze: 3, least: 4}, {size: 128, freeze: 3, least: 3}, {size: 96, freeze: 3}} {
 		wasted := n.size > s.Size || n.size > 128 && 4*n.size > 5*w.Pictures.Side || n.size > 160 && w.Small
 		n.architecture, n.width = s.Architecture, s.Width
@@ -76,6 +79,7 @@ const (
 	small   = 48  // pixels: below, networks for ImageNet's images see next to nothing
 	least   = 28  // pixels: the smallest input of a network
 	largest = 512 // and the largest
+	ample   = 500 // images, from which on the recipe for long runs was tried
 	many    = 10000
 )
 
@@ -165,8 +169,11 @@ func (r *Recipe) writeTeacher() {
 		}
 		f.set("teacher.quantized", true, why)
 	}
+	if w.Stored() {
+		f.set("teacher.once", true, "extract its features before training, and store them for the student to learn")
+	}
 	if w.Head {
-		f.set("teacher.head.fit", true, "extract features once, and fit a classifier on them that labels the images")
+		f.set("teacher.head.fit", true, "fit a classifier on its features that labels the images")
 		f.set("teacher.head.information", 1, "also fit it to the unlabelled images, by prior mutual information")
 	}
 	if w.Head && w.Pictures.balance() == 1 {
@@ -282,6 +289,16 @@ func (r *Recipe) writeViews() {
 	}
 }
 
+// strengthenViews keeps a long fine-tuning from learning its photographs by heart. Other kinds of images may lose what matters to a small crop or a turn.
+func (r *Recipe) strengthenViews() {
+	const long = 30 // epochs
+	p := r.request.Pictures
+	if r.request.transfers() && r.epochs >= long && p.Train >= ample && r.net.size > small && p.Channels == 3 && !p.Long && !p.Sided {
+		r.file.set("views.student.crop.scale", [2]float64{0.35, 1}, "random crops; raise the first number if small details decide the class")
+		r.file.set("views.student.rotate", 15, "random rotations, in degrees")
+	}
+}
+
 // writeNormalisation sets that of a view whose network has these weights (nil: random ones), with a reason for keeping theirs ("": that needs no key).
 func (r *Recipe) writeNormalisation(view string, m *Model, why string) {
 	p := r.request.Pictures
@@ -312,45 +329,6 @@ func (r *Recipe) writeNormalisation(view string, m *Model, why string) {
 // short rounds to five decimals.
 func short(v float64) float64 { return math.Round(v*1e5) / 1e5 }
 
-func (r *Recipe) writeLoss() {
-	w, f := r.request, &r.file
-	next := 0
-	term := func(name, why string) string {
-		path := fmt.Sprintf("loss.%d.", next)
-		next++
-		f.set(path+"name", name, why)
-		return path
-	}
-	switch {
-	case w.Teacher == nil:
-	case w.Head:
-		f.set(term(job.TermKL, "match the teacher's predictions, which include the labels")+"features", job.FeaturesLogits, "")
-		if len(w.Pictures.Classes) > job.ManyClasses {
-			f.set("collapse.used_classes", 0, "with this many classes, a student predicts only a few of them in its first few hundred steps")
-		}
-		return
-	case w.answers():
-		const temperature = 4
-		path := term(job.TermKL, "match the teacher's predictions, including the unlikely classes")
-		f.set(path+"teacher_temperature", temperature, "gives the unlikely classes more weight")
-		f.set(path+"student_temperature", temperature, "")
-		f.set(path+"weight", temperature*temperature, "compensates for the temperature")
-	case w.Expert:
-		path := term(job.TermPriorMutualInformation, "match the teacher's features")
-		f.set(path+"features", job.FeaturesMap, "at each position of the feature map, not only pooled")
-		f.set(path+"weight", 10, "the teacher knows your classes, so it counts more than the labels; use 1 if it is not good at them")
-	default:
-		term(job.TermPriorMutualInformation, "match the teacher's features")
-	}
-	if len(w.Pictures.Classes) > 1 {
-		path := term(job.TermCrossEntropy, "learn from the labels")
-		f.set(path+"label_smoothing", 0.1, "allows for wrong labels")
-		if balance := w.Pictures.balance(); balance > 0 {
-			f.set(path+"balance", balance, "images of rare classes count more")
-		}
-	}
-}
-
 func (r *Recipe) writeOptimizer() {
 	f := &r.file
 	name, why, rate := job.OptimizerMuon, "works best from random weights", 0.04
@@ -358,7 +336,7 @@ func (r *Recipe) writeOptimizer() {
 		name, why, rate = job.OptimizerAdamW, "", 0.001
 	}
 	if r.request.transfers() {
-		rate = 0.0003
+		rate = r.request.Start.fineTuningRate()
 	}
 	f.set("optimizer.name", name, why)
 	why = "the peak, between warm-up and decay"
@@ -366,20 +344,22 @@ func (r *Recipe) writeOptimizer() {
 		why += fmt.Sprintf("; %g for a batch of %d, scaled by the square root of the batch size", rate, r.request.smallest().batch())
 		rate = short(rate * factor)
 	}
+	if highest := 0.004; r.request.transfers() && rate > highest {
+		rate, why = highest, why+", up to the highest rate that was tried"
+	}
 	f.set("optimizer.learning_rate", rate, why)
 	f.set("optimizer.weight_decay", 0.05, "")
 	if r.request.transfers() {
+		f.set("optimizer.layer_decay", 0.1, "the first trained layer's share of that rate; early layers need less change")
 		f.set("schedule.warmup", 0.1, "fraction of the steps in which the learning rate rises")
 	}
 }
 
-// balance is how far classes should be weighted equally, from 0 to 1, given how many times larger the largest is than the smallest.
-func (p Pictures) balance() float64 {
-	switch {
-	case len(p.Classes) < 2 || slices.Max(p.Classes) <= 3*slices.Min(p.Classes):
-		return 0
-	case slices.Max(p.Classes) < 5*slices.Min(p.Classes):
-		return 0.5
+// fineTuningRate returns the learning rate of the last layers. How much a network tolerates depends on its weights, so only those that were tried
+// get a high one.
+func (m *Model) fineTuningRate() float64 {
+	if m.Stock && m.Architecture == "mobilenet_v3_large" {
+		return 0.002
 	}
-	return 1
+	return 0.0006
 }

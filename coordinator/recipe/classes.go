@@ -14,12 +14,9 @@ func (w Wish) HeadMinutes() float64 {
 		sample = 20000  // labelled images that the fit uses at most, and unlabelled ones
 		pass   = 1.3e-6 // seconds for an image and a class, with DINOv2's 384 features on a core of a Zen 5
 	)
-	classes, labelled := len(w.Pictures.Classes), 0
+	classes, labelled := len(w.Pictures.Classes), w.Pictures.labelled()
 	if !w.Head || classes <= job.ManyClasses {
 		return 0
-	}
-	for _, n := range w.Pictures.Classes {
-		labelled += n
 	}
 	images := min(cmp.Or(w.Labelled, labelled), sample)
 	if unlabelled := w.Pictures.Train - labelled; unlabelled > 0 {

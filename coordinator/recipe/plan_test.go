@@ -65,7 +65,7 @@ func TestPlansHold(t *testing.T) {
 					each := int64(s.Lanes / s.Machines)
 					needs := mobileNet.Shared + each*mobileNet.Lane + int64(s.Batch/s.Machines)*mobileNet.Picture
 					said := slices.ContainsFunc(r.Warnings(), func(w string) bool { return strings.Contains(w, "machines can speed up") })
-					rate := 0.0003 * math.Sqrt(max(1, float64(s.Batch)/float64(small)))
+					rate := 0.0006 * math.Sqrt(max(1, float64(s.Batch)/float64(small)))
 					if s.Lanes%s.Machines != 0 || s.Minutes > 30 || memory > 0 && needs > memory || said != (s.Machines < workers) ||
 						math.Abs(spec.Optimizer.LearningRate-rate) > 1e-5 || s.Batch > small && s.Epochs*float64(images/s.Batch) < 300 {
 						t.Errorf("%d images, %d machines with %d cores and %d bytes: %+v, rate %g, %q", images, workers, cores, memory, s, spec.Optimizer.LearningRate, r.Warnings())

@@ -54,6 +54,7 @@ type Wish struct {
 	Teacher     *Model  // nil: none
 	Expert      bool    // the teacher was trained on the images' classes
 	Head        bool    // the teacher sorts the images once, through a head, and the student learns these answers
+	Weak        bool    // its features separate the classes little better than those of Start
 	Prompt      string  // with which it reads the classes' names; "": it does not
 	Labelled    int     // images with a label that it has the time to see; 0: all
 	Reserved    float64 // of the minutes, for the features of the held-out images
@@ -107,7 +108,7 @@ func Choose(w Wish) (*Recipe, error) {
 	}
 	if len(w.Pictures.Classes) < 2 && w.Teacher == nil {
 		return nil, fmt.Errorf("the images have %s, so there is nothing to learn from the labels; put each class in a folder named after it, "+
-			"name the classes with --classes, or give a trained network with --teacher", classes(len(w.Pictures.Classes)))
+			"name the classes with --classes, or train a feature extractor with --labels none and a teacher", classes(len(w.Pictures.Classes)))
 	}
 	if w.Start != nil && w.Start.Patch > 0 {
 		return nil, fmt.Errorf("%s is a vision transformer, which can be a teacher but not a student; pass it to --teacher", w.Start.Architecture)
@@ -148,6 +149,7 @@ func (w Wish) mostEpochs() float64 {
 // Fit shares the steps among the machines, and sets how many epochs fit into the time when a step of the Probe takes so many seconds, of which the teacher
 // takes a share. enough is false where a faster network would learn more in it: Faster chooses that.
 func (r *Recipe) Fit(measured, teacher float64) (enough bool) {
+	measured, teacher = r.fromProbe(measured, teacher)
 	r.choose(measured)
 	step, most := r.step(r.plan, measured), r.request.mostEpochs()
 	perEpoch := float64(max(1, r.request.Pictures.Train/r.plan.batch()))
@@ -178,24 +180,41 @@ func (r *Recipe) Fit(measured, teacher float64) (enough bool) {
 	r.epochs, r.minutes = epochs, (epochs*step-max(0, epochs-views)*step*teacher)*perEpoch/60
 	why := fmt.Sprintf("passes over the images: about %.0f min at %.2g s per step", math.Ceil(r.minutes), step)
 	r.file.set("epochs", epochs, why)
+	r.strengthenViews()
 	r.file.set("checkpoint.every", min(max(int(epochs*perEpoch)/r.checkpoints(), 50), 1000), "steps between checkpoints; --resume continues from the last one")
 	return epochs >= r.net.least || teacher > dominant
 }
 
-// transfers says whether a network for ImageNet is fine-tuned, on labels or on a head's answers: the default recipe.
+// transfers says whether a network for ImageNet is fine-tuned, on labels or on what a teacher has stored: the default recipe.
 func (w Wish) transfers() bool {
-	return w.Start != nil && w.Start.Deep && !w.live() && (w.Head || w.Start.Stock)
+	return w.Start != nil && w.Start.Deep && !w.live() && (w.Teacher != nil || w.Start.Stock)
 }
 
 // live says whether the teacher computes in the steps.
-func (w Wish) live() bool { return w.Teacher != nil && !w.Head }
+func (w Wish) live() bool { return w.Teacher != nil && !w.Head && !w.Stored() }
 
-// WithoutTeacher are overrides of the job that spare it feature extraction, and leave its steps as long as they are.
+// WithoutTeacher are overrides of the job that spare it feature extraction, so that its steps can be timed.
 func (r *Recipe) WithoutTeacher() []string {
-	if !r.request.Head {
-		return nil
+	switch w := r.request; {
+	case w.Head:
+		return []string{"teacher=null", "loss=[{name: " + job.TermCrossEntropy + "}]"}
+	case w.Stored(): // there are no labels to learn instead, so the teacher runs in the steps, on next to no pixels
+		patch := max(1, w.Teacher.Patch)
+		return []string{"teacher.once=false", fmt.Sprint("teacher.size=", (least+patch-1)/patch*patch)}
 	}
-	return []string{"teacher=null", "loss=[{name: " + job.TermCrossEntropy + "}]"}
+	return nil
+}
+
+// fromProbe turns the seconds of a step WithoutTeacher, and a teacher's share in them, into those of the job.
+func (r *Recipe) fromProbe(seconds, teacher float64) (float64, float64) {
+	const featureLoss = 2500 // pixels of an image that take as long as its projection and mutual information
+	switch w := r.request; {
+	case !w.Stored():
+		return seconds, teacher
+	case w.Head:
+		return seconds * (1 + featureLoss/float64(r.net.size*r.net.size)), 0
+	}
+	return seconds * (1 - teacher), 0
 }
 
 // cached reports whether the teacher's outputs for so many views of each image fit on the disk. What does not would be computed again.

@@ -13,6 +13,11 @@ import (
 
 var update = flag.Bool("update", false, "write the job files of testdata anew")
 
+var (
+	stockStudent = &recipe.Model{Location: "start", Architecture: "mobilenet_v3_large", Width: 1, Outputs: 1000, Size: 224, Channels: 3, Deep: true, Stock: true}
+	stockTeacher = &recipe.Model{Location: "teacher", Architecture: "dinov2", Size: 224, Channels: 3, Patch: 14, Features: 384}
+)
+
 var wishes = map[string]recipe.Wish{
 	"photographs": {Pictures: recipe.Pictures{Train: 3111, Held: 346, Classes: []int{600, 700, 650, 561, 600}, Side: 128, Channels: 3}},
 	"small":       {Pictures: recipe.Pictures{Train: 48000, Held: 2000, Classes: alike(4800, 10), Side: 32, Channels: 3}},
@@ -36,6 +41,15 @@ var wishes = map[string]recipe.Wish{
 		Teacher:  &recipe.Model{Location: "teacher", Architecture: "dinov2", Size: 224, Channels: 3, Patch: 14},
 		Head:     true, Labelled: 100, Reserved: 2,
 	},
+	"labelled": {
+		Pictures: recipe.Pictures{Train: 1200, Held: 200, Classes: alike(100, 12), Side: 224, Channels: 3},
+		Start:    stockStudent, Teacher: stockTeacher, Head: true,
+	},
+	"weak_teacher": {
+		Pictures: recipe.Pictures{Train: 1200, Classes: alike(10, 12), Side: 400, Channels: 3, Long: true},
+		Start:    stockStudent, Teacher: stockTeacher, Head: true, Weak: true,
+	},
+	"extractor": {Pictures: recipe.Pictures{Train: 1500, Held: 75, Side: 224, Channels: 3}, Start: stockStudent, Teacher: stockTeacher},
 	"drawings": {Pictures: recipe.Pictures{
 		Train: 60, Held: 15, Classes: alike(30, 2), Side: 32, Channels: 1, Sided: true, Background: "white", Levels: [2]float64{0, 4100}, Mean: 0.857446, Std: 0.35,
 	}},
@@ -293,6 +307,20 @@ func TestMaxSize(t *testing.T) {
 			if got := r.Summary().Size; got != size {
 				t.Errorf("stock weights: %t: the size is %d, want %d", stock, got, size)
 			}
+		}
+	}
+}
+
+func TestStoredFeaturesFitInMemory(t *testing.T) {
+	for _, c := range []struct {
+		images int
+		memory int64
+		want   bool
+	}{{1e6, 0, true}, {1e7, 0, false}, {1e6, 8e9, true}, {1e6, 4e9, false}} {
+		w := wishes["labelled"]
+		w.Pictures.Train, w.Memory = c.images, c.memory
+		if w.Stored() != c.want {
+			t.Errorf("%+v: got the opposite", c)
 		}
 	}
 }

@@ -78,7 +78,7 @@ func (t *Trainer) openExtraction(ctx context.Context, m wire.LookAt) (*extractio
 	if l.extractor, err = student.NewLooker(ctx, l.job, t.Threads, t.FeatureCache); err != nil {
 		return nil, err
 	}
-	if m.Spec.Trains() {
+	if m.Spec.Trains() && m.Spec.FitsHead() {
 		stored, err := student.LoadAnswers(ctx, l.job)
 		l.answered = stored != nil
 		if err != nil {

@@ -151,7 +151,7 @@ func (t *Trainer) openRun(ctx context.Context, a agent.Assignment) (*run, error)
 	}
 	features, err := t.targets(ctx, j)
 	if err != nil {
-		return nil, fmt.Errorf("teacher.head.features: %w", err)
+		return nil, fmt.Errorf("teacher.once: %w", err)
 	}
 	source, err := t.openSource(r, a, answers, features)
 	if err != nil {

@@ -34,7 +34,7 @@ type Config struct {
 	// Answers are the teacher's probabilities of each image's classes, [images, classes], which hold for all its views; nil: it sees views.
 	// Those of HeldOut follow those of Data.
 	Answers  []float32
-	Features []float32 // likewise its pooled features, with Answers only; nil: the loss needs none
+	Features []float32 // likewise its pooled features; nil: the loss needs none
 
 	SkipBroken bool // an image that cannot be decoded is replaced by another one; else it is an error
 	Prefetch   int  // batches that a lane is ahead; 0: DefaultPrefetch

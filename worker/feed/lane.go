@@ -1,6 +1,7 @@
 package feed
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -108,6 +109,7 @@ func (l *lane) fill(ctx context.Context, f *Feed, b *Batch, epoch int, order []i
 		b.answer(f.task, answers, len(answers)/f.config.images())
 	}
 	if features := f.config.Features; features != nil {
+		b.Known = cmp.Or(b.Known, &Outputs{})
 		b.Known.Pooled = b.rows(features, len(features)/f.config.images())
 	}
 	return nil

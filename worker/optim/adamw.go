@@ -40,12 +40,13 @@ func (a *adamw) stepRange(params, gradients []float32, step int, rate float64, f
 	f := kernel.AdamW{
 		Beta1: float32(a.beta1), Rest1: float32(1 - a.beta1), Beta2: float32(a.beta2), Rest2: float32(1 - a.beta2),
 		Unbias: float32(1 / math.Sqrt(1-power(a.beta2, t))), Epsilon: a.epsilon,
-		Rise: float32(rate / (1 - power(a.beta1, t))),
 	}
+	bias := 1 - power(a.beta1, t)
 	for _, group := range a.groups {
 		group, f.Keep = group.within(from, to), 1
+		f.Rise = float32(group.rate(rate) / bias)
 		if group.Decay {
-			f.Keep = float32(1 - float64(rate*a.decay))
+			f.Keep = float32(1 - float64(group.rate(rate)*a.decay))
 		}
 		kernel.AdamWStep(params[group.Offset:][:group.Len], gradients[group.Offset:][:group.Len],
 			a.first[group.Offset:][:group.Len], a.second[group.Offset:][:group.Len], f)

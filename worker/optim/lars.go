@@ -32,7 +32,7 @@ func (l *lars) Step(params, gradients []float32, _ int, rate float64) {
 		if group.Decay {
 			ratio = l.ratio(params[group.Offset:][:group.Len], gradients[group.Offset:][:group.Len])
 		}
-		l.update(group, params, gradients, float32(rate), ratio)
+		l.update(group, params, gradients, float32(group.rate(rate)), ratio)
 	}
 }
 

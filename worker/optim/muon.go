@@ -57,7 +57,7 @@ func (m *muon) Step(params, gradients []float32, step int, rate float64) {
 func (m *muon) turnAll(o *orthogonal, params, gradients []float32, rate float64) {
 	for i := int(m.next.Add(1)) - 1; i < len(m.matrices); i = int(m.next.Add(1)) - 1 {
 		g := m.matrices[i]
-		m.turn(o, params[g.Offset:][:g.Len], gradients[g.Offset:][:g.Len], m.first[g.Offset:][:g.Len], g.Columns, rate)
+		m.turn(o, params[g.Offset:][:g.Len], gradients[g.Offset:][:g.Len], m.first[g.Offset:][:g.Len], g.Columns, g.rate(rate))
 	}
 }
 

@@ -1,6 +1,7 @@
 package optim
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 )
@@ -14,7 +15,12 @@ type Group struct {
 	Decay bool
 	// Columns are those of a matrix whose rows follow each other; 0: it is none.
 	Columns int
+	// Factor multiplies the learning rate; 0 means 1.
+	Factor float64
 }
+
+// rate returns the group's own learning rate.
+func (g Group) rate(base float64) float64 { return float64(base * cmp.Or(g.Factor, 1)) }
 
 // Moment is a named vector of the state of an optimiser (as long as the parameters) or of an average. It is a view, not
 // a copy.

@@ -33,7 +33,7 @@ func (s *sgd) Step(params, gradients []float32, _ int, rate float64) {
 
 func (s *sgd) stepRange(params, gradients []float32, rate float64, from, to int) {
 	for _, group := range s.groups {
-		s.update(group.within(from, to), params, gradients, float32(rate), 1)
+		s.update(group.within(from, to), params, gradients, float32(group.rate(rate)), 1)
 	}
 }
 

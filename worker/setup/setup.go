@@ -16,6 +16,7 @@ import (
 	"pupil/coordinator/wire"
 	"pupil/internal/base/plural"
 	"pupil/internal/data/refit"
+	"pupil/internal/net/graph"
 	nettrain "pupil/internal/net/train"
 	"pupil/internal/task"
 	"pupil/internal/task/tasks"
@@ -219,8 +220,8 @@ func (j *Job) openTeacher(ctx context.Context, section, folder string) error {
 // Run is the storage that OpenRun was given; nil: none.
 func (j *Job) Run() storage.Bucket { return j.run }
 
-// live says whether the teacher computes in each step. With a head it has answered before the first.
-func (j *Job) live() bool { return j.Teacher != nil && !j.Spec.FitsHead() }
+// live says whether the teacher computes in each step. Otherwise it has seen the images before the first.
+func (j *Job) live() bool { return j.Teacher != nil && !j.Spec.Looks() }
 
 // logits names the outputs that the task needs for the training images.
 func (j *Job) logits() []string { return j.Task.Logits(j.Data.Manifest()) }
@@ -234,7 +235,7 @@ func (j *Job) answers() (int, []string) {
 	return j.TeacherConfig.Outputs, j.TeacherConfig.Classes
 }
 
-// FreezeTeacher prepares the teacher for all lanes of a worker. Without a teacher, or with one that answers through a head, it returns nil.
+// FreezeTeacher prepares the teacher for all lanes of a worker. Without a teacher, or with one that sees each image only once, it returns nil.
 func (j *Job) FreezeTeacher() (*nn.Frozen, error) {
 	if !j.live() {
 		return nil, nil
@@ -431,6 +432,10 @@ func (j *Job) initialise(ctx context.Context, s *nn.State) error {
 	if j.Spec.Student.Init == "" {
 		return nil
 	}
+	if g := j.Student.Graph(); j.Spec.LearnsStored() && j.StudentConfig.Projection > 0 {
+		// A random projection predicts noise, and the quickest way to lower that loss is to silence the pretrained features.
+		clear(g.Maker(g.Value(graph.Projection)).Weight.Of(s.Params))
+	}
 	o, err := j.weightsOptions(j.Spec.Student.InitSHA256, wire.InitFolder)
 	if err != nil {
 		return err
@@ -450,34 +455,6 @@ func (j *Job) initialise(ctx context.Context, s *nn.State) error {
 		}
 	}
 	return nil
-}
-
-func (j *Job) optimizer() (optim.Optimizer, error) {
-	stages, err := j.Student.Graph().Stages(j.Spec.Student.Freeze)
-	if err != nil {
-		return nil, fmt.Errorf("student.freeze: %w", err)
-	}
-	frozen := map[int]bool{} // by offset; their gradients are 0, so only decay would change them
-	for _, o := range stages {
-		if o.Weight != nil {
-			frozen[o.Weight.Offset] = true
-		}
-	}
-	var groups []optim.Group
-	size := 0
-	for _, p := range j.Student.Params() {
-		g := optim.Group{Offset: p.Offset, Len: p.Len, Decay: p.Kind == nn.Weight && !frozen[p.Offset]}
-		if len(p.Shape) == 4 && p.Shape[1] > 1 {
-			g.Columns = p.Shape[0]
-		}
-		groups = append(groups, g)
-		size = max(size, p.Offset+p.Len)
-	}
-	o := j.Spec.Optimizer
-	return optim.New(optim.Config{
-		Name: o.Name, WeightDecay: o.WeightDecay, Momentum: o.Momentum, Nesterov: o.Nesterov,
-		TrustCoefficient: o.TrustCoefficient, Beta1: o.Betas[0], Beta2: o.Betas[1], Epsilon: o.Epsilon, Threads: j.Threads,
-	}, size, groups)
 }
 
 // average is that of the job, begun at the initial weights, or nil.

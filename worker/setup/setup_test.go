@@ -454,3 +454,27 @@ func TestTonesReachAllViews(t *testing.T) {
 		}
 	}
 }
+
+// A pretrained student's projection onto stored features starts at zero. That of a job with a live teacher keeps its random weights.
+func TestProjectionStartsAtZero(t *testing.T) {
+	teacher, err := open(t)
+	if err != nil {
+		t.Fatal(err)
+	}
+	c := teacher.TeacherConfig
+	for _, once := range []bool{true, false} {
+		j, err := open(t, fmt.Sprint("teacher.once=", once), "student.init=fashion-teacher", "student.architecture="+c.Architecture, fmt.Sprint("student.width=", c.Width))
+		if err != nil {
+			t.Fatal(err)
+		}
+		s, err := j.State(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+		params := j.Student.Params()
+		p := params[len(params)-2]
+		if zero := slices.Max(s.Model.Params[p.Offset:][:p.Len]) == 0; p.Name != "projection.weight" || zero != once {
+			t.Errorf("teacher.once is %v, and %s is zero: %v", once, p.Name, zero)
+		}
+	}
+}

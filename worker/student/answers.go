@@ -34,15 +34,7 @@ func AnswersOf(ctx context.Context, j *setup.Job, c LookConfig) (*Answers, error
 	if a, err := LoadAnswers(ctx, j); a != nil || err != nil {
 		return a, err
 	}
-	x, err := c.extractor(ctx, j)
-	if err != nil {
-		return nil, err
-	}
-	numbers, err := x.byPriority()
-	if err != nil {
-		return nil, err
-	}
-	s, err := x.extract(ctx, numbers, c)
+	s, err := Extract(ctx, j, c)
 	if err != nil {
 		return nil, err
 	}

@@ -153,11 +153,11 @@ func (e *evaluation) run(ctx context.Context, m *Model, r *Report) error {
 	return e.conclude(ctx, m, present, trained, r)
 }
 
-// openTeacher returns the job's teacher; with a head it computes as it did for the answers.
+// openTeacher returns the job's teacher; if its features were extracted, it computes as it did then.
 func (e *evaluation) openTeacher() (m *Model, err error) {
 	if e.model == nil {
 		if e.model, err = Teacher(e.job); err == nil {
-			e.model.Int8 = e.job.Spec.FitsHead() && e.job.Spec.Teacher.Quantized
+			e.model.Int8 = e.job.Spec.Looks() && e.job.Spec.Teacher.Quantized
 		}
 	}
 	return e.model, err

@@ -179,6 +179,19 @@ func LookAt(ctx context.Context, j *setup.Job, set *images.Set, c LookConfig, ta
 	return err
 }
 
+// Extract computes the features of a job's images in this process.
+func Extract(ctx context.Context, j *setup.Job, c LookConfig) (*Extraction, error) {
+	x, err := c.extractor(ctx, j)
+	if err != nil {
+		return nil, err
+	}
+	numbers, err := x.byPriority()
+	if err != nil {
+		return nil, err
+	}
+	return x.extract(ctx, numbers, c)
+}
+
 // Trial is how well a teacher's features distinguish the labelled images of a job, by cross-validation.
 type Trial struct {
 	*Extraction

@@ -77,7 +77,7 @@ func (x *Looker) open(ctx context.Context, d *dataset.Dataset) (err error) {
 func NewLooker(ctx context.Context, j *setup.Job, threads int, cache *featurecache.Cache) (x *Looker, err error) {
 	const mostTargets = 8e9 // bytes
 	if bytes := 4 * float64(j.Data.Count()) * float64(j.Teacher.Features()); j.Spec.LearnsStored() && bytes > mostTargets {
-		return nil, fmt.Errorf("teacher.head.features: each worker would hold %.1f GB of features, and the limit is %g GB; use fewer images, or only terms on logits",
+		return nil, fmt.Errorf("teacher.once: each worker would hold %.1f GB of features, and the limit is %g GB; use fewer images, or only terms on logits",
 			bytes/1e9, mostTargets/1e9)
 	}
 	bucket := storage.Prefix(j.Run(), wire.FeaturesFolder)

@@ -153,7 +153,7 @@ func (l *lane) step(ctx context.Context) (err error) {
 	defer l.release()
 	runtime.Gosched() // lanes that begin with this one get their places before its helpers do, which would keep them waiting
 	l.begun = time.Now()
-	if l.teacher != nil || l.trainer.config.Answers > 0 {
+	if l.teacher != nil || t.config.Answers > 0 || t.config.Features > 0 {
 		if err := l.teach(); err != nil {
 			return fmt.Errorf("lane %d: teacher: %w", l.number, err)
 		}

@@ -8,7 +8,7 @@ teacher:
   model: teacher # the trained network to learn from
   size: 224 # input size in pixels; it works best at the size that it was trained with
   head:
-    fit: true # extract features once, and fit a classifier on them that labels the images
+    fit: true # fit a classifier on its features that labels the images
     information: 1 # also fit it to the unlabelled images, by prior mutual information
     labelled: 100 # labelled images that it has time to process
 student:
@@ -36,8 +36,9 @@ loss:
     features: logits
 optimizer:
   name: adamw
-  learning_rate: 0.0003 # the peak, between warm-up and decay
+  learning_rate: 0.0006 # the peak, between warm-up and decay
   weight_decay: 0.05
+  layer_decay: 0.1 # the first trained layer's share of that rate; early layers need less change
 schedule:
   warmup: 0.1 # fraction of the steps in which the learning rate rises
 checkpoint:

@@ -7,8 +7,9 @@ dataset:
 teacher:
   model: teacher # the trained network to learn from
   size: 224 # input size in pixels; it works best at the size that it was trained with
+  once: true # extract its features before training, and store them for the student to learn
   head:
-    fit: true # extract features once, and fit a classifier on them that labels the images
+    fit: true # fit a classifier on its features that labels the images
     information: 1 # also fit it to the unlabelled images, by prior mutual information
 student:
   architecture: resnet18 # small and fast
@@ -20,7 +21,7 @@ student:
   freeze_norms: true # keep the pretrained batch norm statistics
 batch: 32 # images per step
 lanes: 2 # parts of each batch, which workers and threads compute in parallel
-epochs: 100 # passes over the images: about 5 min at 0.2 s per step
+epochs: 100 # passes over the images: about 6 min at 0.21 s per step
 views:
   student:
     crop:
@@ -35,12 +36,21 @@ views:
       mean: [0.15] # the initial weights' normalisation, scaled to the narrow range of your images
       std: [0.05]
 loss:
+  - name: prior_mutual_information # match the teacher's stored features
+    weight: 10
+    start:
+      kl: 1 # relative weight of the KL term that comes with it
   - name: kl # match the teacher's predictions, which include the labels
     features: logits
+    weight: 0.5
+  - name: cross_entropy # learn from the labels
+    label_smoothing: 0.2 # allows for wrong labels
+    weight: 0.5
 optimizer:
   name: adamw
-  learning_rate: 0.0003 # the peak, between warm-up and decay
+  learning_rate: 0.0006 # the peak, between warm-up and decay
   weight_decay: 0.05
+  layer_decay: 0.1 # the first trained layer's share of that rate; early layers need less change
 schedule:
   warmup: 0.1 # fraction of the steps in which the learning rate rises
 checkpoint:

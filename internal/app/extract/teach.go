@@ -34,8 +34,8 @@ type Lesson struct {
 	held  student.Features
 }
 
-// Teach does what a run of a job with teacher.head does before its first step: it extracts the teacher's features, and fits a head to them. A later run
-// on this machine finds the features in the cache.
+// Teach does what a run of a job with teacher.head or teacher.once does before its first step: it extracts the teacher's features, and fits any head
+// to them. A later run on this machine finds the features in the cache.
 func Teach(ctx context.Context, spec *job.Spec, t TeachConfig) (l *Lesson, err error) {
 	c := student.LookConfig{Threads: runtime.NumCPU(), Store: t.Store}
 	if t.Minutes > 0 {
@@ -79,7 +79,11 @@ func Teach(ctx context.Context, spec *job.Spec, t TeachConfig) (l *Lesson, err e
 	})
 }
 
-func (l *Lesson) fit(ctx context.Context, j *setup.Job, c student.LookConfig, t TeachConfig) error {
+func (l *Lesson) fit(ctx context.Context, j *setup.Job, c student.LookConfig, t TeachConfig) (err error) {
+	if !j.Spec.FitsHead() {
+		l.train, err = student.Extract(ctx, j, c)
+		return err
+	}
 	if t.Trial {
 		trial, err := student.Try(ctx, j, c)
 		l.train, l.Accuracy, l.Tried = trial.Extraction, trial.Accuracy, trial.Tried

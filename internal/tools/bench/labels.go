@@ -24,6 +24,7 @@ type labelBench struct {
 	work          string
 	labels, alone []string
 	cold          bool
+	steps         int
 }
 
 func labelsCommand() *cobra.Command {
@@ -36,6 +37,7 @@ func labelsCommand() *cobra.Command {
 	f.StringSliceVar(&b.labels, "labels", []string{"0", "10", "all"}, "labelled images per class in the default's rows; with 0, only the class names are known")
 	f.StringSliceVar(&b.alone, "alone", nil, "the same for the rows with --teacher none, or '' for none (default: --labels)")
 	f.BoolVar(&b.cold, "cold", false, "start each training with an empty feature cache")
+	f.IntVar(&b.steps, "steps", 0, "cut each job to this many steps at 224 pixels, so that the machine's speed does not matter")
 	return cmd
 }
 
@@ -71,9 +73,16 @@ func (b *labelBench) row(ctx context.Context, folder, about, count string, taugh
 	if b.cold {
 		name += "-cold"
 	}
+	if b.steps > 0 {
+		name += fmt.Sprintf("-%dsteps", b.steps)
+		args = append(args, "--set=student.size=224", fmt.Sprint("--set=steps=", b.steps))
+	}
 	t, err := trainOnce(ctx, filepath.Join(b.work, filepath.Base(folder), name), b.minutes, b.cold, args...)
 	if err != nil {
 		return err
+	}
+	if b.steps > 0 {
+		t.Init.Size = 224
 	}
 	c := cmp.Or(t.Classifier, &wire.Classifier{})
 	fmt.Printf("| %s | %s | %s | %s | %s, %s, %d pixels, %.1f epochs | %.1f | %.1f | %.1f |\n", filepath.Base(folder), count, percent(c.Teacher), percent(c.Accuracy),

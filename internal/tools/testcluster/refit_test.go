@@ -89,11 +89,22 @@ func TestStoredFeatures(t *testing.T) {
 		t.Fatalf("%v\n%s", err, said)
 	}
 	run := func(workers string) testcluster.Summary {
-		return testcluster.Run(t, filepath.Join(folder, "job", "job.yaml"), "--set", "epochs=5", "--set", "student.width=0.25", "--set", "teacher.head.features=true",
+		return testcluster.Run(t, filepath.Join(folder, "job", "job.yaml"), "--set", "epochs=5", "--set", "student.width=0.25", "--set", "teacher.once=true",
 			"--set", "loss=[{name: kl}, {name: prior_mutual_information}]", "--workers", workers, "--storage", filepath.Join(folder, "run"+workers))
 	}
 	one, two := run("1"), run("2")
 	if one.WeightsSHA256 != two.WeightsSHA256 || one.Classifier.Accuracy < 0.55 || one.MutualInformation < 0.01 {
+		t.Errorf("with one worker %+v\nwith two %+v", one, two)
+	}
+}
+
+// TestStoredFeaturesWithoutHead: teacher.once needs no head, and gives the same weights from one worker or two.
+func TestStoredFeaturesWithoutHead(t *testing.T) {
+	t.Parallel()
+	run := func(workers string) testcluster.Summary {
+		return testcluster.Run(t, demo, short(t, 20, "--set", "teacher.once=true", "--set", "dataset.train=fashion-mnist/test", "--workers", workers)...)
+	}
+	if one, two := run("1"), run("2"); one.WeightsSHA256 != two.WeightsSHA256 || one.MutualInformation <= 0 {
 		t.Errorf("with one worker %+v\nwith two %+v", one, two)
 	}
 }

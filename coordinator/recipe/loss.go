@@ -1,0 +1,131 @@
+package recipe
+
+import (
+	"fmt"
+	"slices"
+
+	"pupil/coordinator/job"
+)
+
+// Stored reports whether the student learns the teacher's stored features. The teacher must have the time to see every image, and each worker the
+// memory to hold the result.
+func (w Wish) Stored() bool {
+	const most = 4 << 30 // bytes
+	if w.Teacher == nil || w.Start == nil || !w.Start.Deep {
+		return false
+	}
+	bytes := 4 * int64(w.Pictures.Train) * int64(w.Teacher.Features)
+	if bytes > most || w.Memory > 0 && bytes > w.Memory/4 {
+		return false
+	}
+	return w.Head && w.Labelled == 0 || w.Extractor()
+}
+
+// Extractor reports whether the student will have no classifier, because neither the images nor the teacher have classes.
+func (w Wish) Extractor() bool {
+	return w.Teacher != nil && len(w.Pictures.Classes) == 0 && !w.answers()
+}
+
+// lossWriter appends terms to a job's loss.
+type lossWriter struct {
+	Wish
+	*file
+	terms int
+}
+
+// term starts a term, and returns the prefix of its keys.
+func (l *lossWriter) term(name, why string) string {
+	path := fmt.Sprintf("loss.%d.", l.terms)
+	l.terms++
+	l.set(path+"name", name, why)
+	return path
+}
+
+func (r *Recipe) writeLoss() {
+	l := lossWriter{Wish: r.request, file: &r.file}
+	if l.Stored() {
+		l.storedFeatures()
+	}
+	if l.Head {
+		l.headAndLabels()
+		return
+	}
+	if l.live() {
+		l.liveTeacher()
+	}
+	if len(l.Pictures.Classes) > 1 {
+		l.labels(0.1)
+	}
+}
+
+// storedFeatures is the default's main term; docs/loss.md has the trials behind its weights.
+func (l *lossWriter) storedFeatures() {
+	path := l.term(job.TermPriorMutualInformation, "match the teacher's stored features")
+	switch {
+	case l.Extractor():
+	case l.Weak:
+		l.set(path+"weight", 2, "low, because they separate your classes little better than the student's own")
+	default:
+		l.set(path+"weight", 10, "")
+	}
+	l.set(path+"start.kl", 1, "relative weight of the KL term that comes with it")
+}
+
+// headAndLabels trains the classifier on the head's predictions and, if every image has a label, equally on the labels.
+func (l *lossWriter) headAndLabels() {
+	path := l.term(job.TermKL, "match the teacher's predictions, which include the labels")
+	l.set(path+"features", job.FeaturesLogits, "")
+	if l.transfers() && l.Pictures.labelled() >= l.Pictures.Train {
+		l.set(path+"weight", 0.5, "")
+		l.set(l.labels(0.2)+"weight", 0.5, "")
+	}
+	if len(l.Pictures.Classes) > job.ManyClasses {
+		l.set("collapse.used_classes", 0, "with this many classes, a student predicts only a few of them in its first few hundred steps")
+	}
+}
+
+func (l *lossWriter) liveTeacher() {
+	switch {
+	case l.answers():
+		const temperature = 4
+		path := l.term(job.TermKL, "match the teacher's predictions, including the unlikely classes")
+		l.set(path+"teacher_temperature", temperature, "gives the unlikely classes more weight")
+		l.set(path+"student_temperature", temperature, "")
+		l.set(path+"weight", temperature*temperature, "compensates for the temperature")
+	case l.Expert:
+		path := l.term(job.TermPriorMutualInformation, "match the teacher's features")
+		l.set(path+"features", job.FeaturesMap, "at each position of the feature map, not only pooled")
+		l.set(path+"weight", 10, "the teacher knows your classes, so it counts more than the labels; use 1 if it is not good at them")
+	default:
+		l.term(job.TermPriorMutualInformation, "match the teacher's features")
+	}
+}
+
+// labels adds the cross-entropy, and returns the prefix of its keys.
+func (l *lossWriter) labels(smoothing float64) string {
+	path := l.term(job.TermCrossEntropy, "learn from the labels")
+	l.set(path+"label_smoothing", smoothing, "allows for wrong labels")
+	if balance := l.Pictures.balance(); balance > 0 {
+		l.set(path+"balance", balance, "images of rare classes count more")
+	}
+	return path
+}
+
+// labelled counts the training images that have a label.
+func (p Pictures) labelled() (n int) {
+	for _, images := range p.Classes {
+		n += images
+	}
+	return n
+}
+
+// balance is how far classes should be weighted equally, from 0 to 1, given how many times larger the largest is than the smallest.
+func (p Pictures) balance() float64 {
+	switch {
+	case len(p.Classes) < 2 || slices.Max(p.Classes) <= 3*slices.Min(p.Classes):
+		return 0
+	case slices.Max(p.Classes) < 5*slices.Min(p.Classes):
+		return 0.5
+	}
+	return 1
+}

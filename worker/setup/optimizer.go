@@ -1,0 +1,62 @@
+package setup
+
+import (
+	"fmt"
+	"slices"
+
+	"pupil/internal/base/random/elementary"
+	"pupil/internal/net/graph"
+	"pupil/worker/nn"
+	"pupil/worker/optim"
+)
+
+func (j *Job) optimizer() (optim.Optimizer, error) {
+	o, g := j.Spec.Optimizer, j.Student.Graph()
+	stages, err := g.Stages(j.Spec.Student.Freeze)
+	if err != nil {
+		return nil, fmt.Errorf("student.freeze: %w", err)
+	}
+	frozen := map[int]bool{} // by offset; their gradients are 0, so only decay would change them
+	for _, op := range stages {
+		if op.Weight != nil {
+			frozen[op.Weight.Offset] = true
+		}
+	}
+	factors := layerFactors(g, len(stages), o.LayerDecay)
+	var groups []optim.Group
+	size := 0
+	for _, p := range j.Student.Params() {
+		group := optim.Group{Offset: p.Offset, Len: p.Len, Decay: p.Kind == nn.Weight && !frozen[p.Offset], Factor: factors[p.Offset]}
+		if len(p.Shape) == 4 && p.Shape[1] > 1 {
+			group.Columns = p.Shape[0]
+		}
+		groups = append(groups, group)
+		size = max(size, p.Offset+p.Len)
+	}
+	return optim.New(optim.Config{
+		Name: o.Name, WeightDecay: o.WeightDecay, Momentum: o.Momentum, Nesterov: o.Nesterov,
+		TrustCoefficient: o.TrustCoefficient, Beta1: o.Betas[0], Beta2: o.Betas[1], Epsilon: o.Epsilon, Threads: j.Threads,
+	}, size, groups)
+}
+
+// layerFactors returns the learning rate factors of the backbone's parameters, by offset. They rise geometrically from first, for the layer that
+// follows the frozen operations, towards 1, which is the factor of all layers after the pooling. A first of 0 gives none.
+func layerFactors(g *graph.Graph, frozen int, first float64) map[int]float64 {
+	if first == 0 {
+		return nil
+	}
+	pooling := slices.IndexFunc(g.Ops, func(op graph.Op) bool { return op.Out == g.Value(graph.Pooled) })
+	layers := slices.DeleteFunc(slices.Clone(g.Ops[frozen:pooling]), func(op graph.Op) bool { return op.Weight == nil })
+	factors := map[int]float64{}
+	for i, op := range layers {
+		factor := elementary.Exp(elementary.Log(first) * float64(len(layers)-i) / float64(len(layers)))
+		factors[op.Weight.Offset] = factor
+		if op.Bias != nil {
+			factors[op.Bias.Offset] = factor
+		}
+		if op.Norm != nil {
+			factors[op.Norm.Scale.Offset], factors[op.Norm.Shift.Offset] = factor, factor
+		}
+	}
+	return factors
+}
