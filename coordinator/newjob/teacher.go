@@ -90,11 +90,9 @@ func (m *maker) weigh(ctx context.Context, w *recipe.Wish, teacher *wire.Look) e
 		return err
 	}
 	w.Weak = 1-teacher.Accuracy > clearly*(1-student.Accuracy)
-	weight := "full"
 	if w.Weak {
-		weight = "a low"
+		m.Notice(fmt.Sprintf("the teacher's features reach %.0f%% and the untrained student's %.0f%%, so they get a low weight in the loss", 100*teacher.Accuracy, 100*student.Accuracy))
 	}
-	m.Notice(fmt.Sprintf("the teacher's features reach %.0f%% and the untrained student's %.0f%%, so the student learns them with %s weight", 100*teacher.Accuracy, 100*student.Accuracy, weight))
 	return nil
 }
 

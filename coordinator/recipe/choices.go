@@ -79,7 +79,7 @@ const (
 	small   = 48  // pixels: below, networks for ImageNet's images see next to nothing
 	least   = 28  // pixels: the smallest input of a network
 	largest = 512 // and the largest
-	ample   = 500 // images, from which on the recipe for long runs was tried
+	ample   = 500 // images: the default recipe was tuned on more, and is cautious with fewer
 	many    = 10000
 )
 

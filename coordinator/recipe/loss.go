@@ -61,14 +61,18 @@ func (r *Recipe) writeLoss() {
 // storedFeatures is the default's main term; docs/loss.md has the trials behind its weights.
 func (l *lossWriter) storedFeatures() {
 	path := l.term(job.TermPriorMutualInformation, "match the teacher's stored features")
-	switch {
-	case l.Extractor():
-	case l.Weak:
-		l.set(path+"weight", 2, "low, because they separate your classes little better than the student's own")
-	default:
-		l.set(path+"weight", 10, "")
-	}
 	l.set(path+"start.kl", 1, "relative weight of the KL term that comes with it")
+	if l.Extractor() {
+		return
+	}
+	weight, why := 10.0, ""
+	if l.Weak {
+		weight, why = 2, "low, because they separate your classes little better than the student's own"
+	}
+	if n := l.Pictures.Train; n < ample {
+		weight, why = short(weight*float64(n)/ample), "lowered, because the student would learn the features of so few images by heart"
+	}
+	l.set(path+"weight", weight, why)
 }
 
 // headAndLabels trains the classifier on the head's predictions and, if every image has a label, equally on the labels.

@@ -324,3 +324,21 @@ func TestStoredFeaturesFitInMemory(t *testing.T) {
 		}
 	}
 }
+
+func TestWeightOfFeatures(t *testing.T) {
+	for _, c := range []struct {
+		images int
+		weak   bool
+		want   float64
+	}{{5000, false, 10}, {5000, true, 2}, {250, false, 5}, {75, true, 0.3}} {
+		w := wishes["labelled"]
+		w.Name, w.Train, w.Pictures.Train, w.Weak = "job", "train", c.images, c.weak
+		r, err := recipe.Choose(w)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if term := jobOf(t, r).Loss[0]; term.Name != job.TermPriorMutualInformation || term.Weight != c.want {
+			t.Errorf("%+v: the first term is %s, of weight %g", c, term.Name, term.Weight)
+		}
+	}
+}

@@ -37,9 +37,9 @@ views:
       std: [0.05]
 loss:
   - name: prior_mutual_information # match the teacher's stored features
-    weight: 10
     start:
       kl: 1 # relative weight of the KL term that comes with it
+    weight: 10
   - name: kl # match the teacher's predictions, which include the labels
     features: logits
     weight: 0.5

@@ -33,9 +33,9 @@ views:
     rotate: 15 # random rotations, in degrees
 loss:
   - name: prior_mutual_information # match the teacher's stored features
-    weight: 10
     start:
       kl: 1 # relative weight of the KL term that comes with it
+    weight: 10
   - name: kl # match the teacher's predictions, which include the labels
     features: logits
     weight: 0.5
