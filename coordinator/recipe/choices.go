@@ -289,16 +289,6 @@ func (r *Recipe) writeViews() {
 	}
 }
 
-// strengthenViews keeps a long fine-tuning from learning its photographs by heart. Other kinds of images may lose what matters to a small crop or a turn.
-func (r *Recipe) strengthenViews() {
-	const long = 30 // epochs
-	p := r.request.Pictures
-	if r.request.transfers() && r.epochs >= long && p.Train >= ample && r.net.size > small && p.Channels == 3 && !p.Long && !p.Sided {
-		r.file.set("views.student.crop.scale", [2]float64{0.35, 1}, "random crops; raise the first number if small details decide the class")
-		r.file.set("views.student.rotate", 15, "random rotations, in degrees")
-	}
-}
-
 // writeNormalisation sets that of a view whose network has these weights (nil: random ones), with a reason for keeping theirs ("": that needs no key).
 func (r *Recipe) writeNormalisation(view string, m *Model, why string) {
 	p := r.request.Pictures

@@ -180,7 +180,6 @@ func (r *Recipe) Fit(measured, teacher float64) (enough bool) {
 	r.epochs, r.minutes = epochs, (epochs*step-max(0, epochs-views)*step*teacher)*perEpoch/60
 	why := fmt.Sprintf("passes over the images: about %.0f min at %.2g s per step", math.Ceil(r.minutes), step)
 	r.file.set("epochs", epochs, why)
-	r.strengthenViews()
 	r.file.set("checkpoint.every", min(max(int(epochs*perEpoch)/r.checkpoints(), 50), 1000), "steps between checkpoints; --resume continues from the last one")
 	return epochs >= r.net.least || teacher > dominant
 }

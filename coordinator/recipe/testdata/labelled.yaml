@@ -25,12 +25,11 @@ epochs: 100 # passes over the images: about 13 min at 0.21 s per step
 views:
   student:
     crop:
-      scale: [0.35, 1] # random crops; raise the first number if small details decide the class
+      scale: [0.5, 1] # random crops
       ratio: [0.75, 1.33]
     flip: 0.5 # probability of a horizontal flip; use 0 if left and right matter
     brightness: 0.2 # random changes of brightness
     contrast: 0.2
-    rotate: 15 # random rotations, in degrees
 loss:
   - name: prior_mutual_information # match the teacher's stored features
     start:
