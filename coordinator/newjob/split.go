@@ -52,7 +52,7 @@ func (m *maker) split(ctx context.Context, w *recipe.Wish) error {
 			share = usualShare(len(train.Images))
 		}
 		train, held = train.HoldOut(p.survey, share)
-	} else if w.Extractor() && !p.ownSplit && m.HoldOut >= 0 {
+	} else if len(train.Classes) == 0 && len(train.Images) > 0 && w.Extractor() && !p.ownSplit && m.HoldOut >= 0 {
 		train, held = holdOutQueries(train, p.survey, m.HoldOut)
 	}
 	if p.splits == 0 {
@@ -68,7 +68,7 @@ func (m *maker) split(ctx context.Context, w *recipe.Wish) error {
 			return err
 		}
 	}
-	if len(held.Images) > 0 && !w.Extractor() {
+	if len(held.Images) > 0 && len(held.Classes) > 0 {
 		test, err := m.packed(ctx, dataset.SplitTest)
 		if err != nil {
 			return err

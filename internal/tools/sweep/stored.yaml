@@ -8,5 +8,5 @@ settings:
   answers: { loss: [{ name: kl, features: logits }] }
   l2: { loss.0: { name: l2, features: pooled, weight: 4 } }
   kl: { loss.0: { name: kl, features: pooled, weight: 10 } }
-  fixed_prior: { loss.0.prior.update: none }
+  fixed_prior: { loss.0.prior.update: none, collapse.used_classes: 0 }
   default: {}

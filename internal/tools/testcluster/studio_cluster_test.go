@@ -50,7 +50,7 @@ func TestStudioOnCluster(t *testing.T) {
 	studio, url := startStudio(t, project, there...)
 	page := newStudioPage(url)
 	page.ask(t, "/train", map[string]bool{"further": false})
-	until(t, c, func(s status) bool { return len(s.Runs) == 1 && s.Runs[0].Step > 0 })
+	page.wait(t, func(s studioState) bool { return len(s.Students) > 0 || s.Training != nil && s.Training.Step > 0 })
 	if err := studio.Process.Kill(); err != nil {
 		t.Fatal(err)
 	}
