@@ -22,9 +22,16 @@ type Cooldown struct {
 
 // cooling is the part of the State that a Cooldown keeps. Package refit reads Steps from checkpoints.
 type cooling struct {
-	Scores  []score `json:"scores"`            // the latest two windows, oldest first
-	Stalled int     `json:"stalled,omitempty"` // the step at which the rate starts to fall
-	Steps   int     `json:"steps,omitempty"`   // of the shortened run; 0 while it gains
+	Scores  *[]score `json:"scores"`            // the latest two windows, oldest first; a pointer keeps State comparable
+	Stalled int      `json:"stalled,omitempty"` // the step at which the rate starts to fall
+	Steps   int      `json:"steps,omitempty"`   // of the shortened run; 0 while it gains
+}
+
+func (c cooling) scores() []score {
+	if c.Scores == nil {
+		return nil
+	}
+	return *c.Scores
 }
 
 type score struct {
@@ -56,9 +63,10 @@ func (t *Trainer) watchGains(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("validate the student of step %d: %w", s.Step, err)
 	}
-	c.Scores = append(c.Scores, score{s.Step, accuracy, loss})
-	c.Scores = c.Scores[max(0, len(c.Scores)-window):]
-	if len(c.Scores) == window && !gaining(c.Scores) {
+	scores := append(c.scores(), score{s.Step, accuracy, loss})
+	scores = scores[max(0, len(scores)-window):]
+	c.Scores = &scores
+	if len(scores) == window && !gaining(scores) {
 		c.Stalled, c.Steps = s.Step, t.shortened(s.Step)
 	}
 	return nil
@@ -67,7 +75,7 @@ func (t *Trainer) watchGains(ctx context.Context) error {
 // scoreDue reports whether the current step needs a score. None is taken during the warm-up, or when a decision would come too late to save steps.
 func (t *Trainer) scoreDue() bool {
 	c, schedule := t.config.Cooldown, t.config.Schedule
-	step, scores := t.state.Step, t.state.cooling.Scores
+	step, scores := t.state.Step, t.state.cooling.scores()
 	switch {
 	case c.Patience == 0, t.state.cooling.Steps > 0, step%c.Every != 0, float64(step) <= schedule.Warmup*float64(schedule.Steps):
 		return false
