@@ -124,6 +124,9 @@ type Submission struct {
 	Resume     bool      `json:"resume"`      // resume what is in the storage, or with a run that has ended
 
 	DryRun bool `json:"dry_run,omitempty"` // only check it; the answer has the run's name and storage
+
+	Evaluate bool        `json:"evaluate,omitempty"` // end the run with its evaluation and summary.json
+	Models   wire.Models `json:"models,omitzero"`    // uploaded copies of the job's hub models
 }
 
 // Reason says why something is asked for.

@@ -16,6 +16,9 @@ const (
 	AnswersName   = "answers.safetensors" // what a teacher with a head says of the training images
 	StudentFolder = "student"             // the finished student: model.safetensors, config.json, prior.safetensors
 
+	// InputsFolder is in the coordinators' storage, and has a folder for each dataset and model that runs share. No run can have its name.
+	InputsFolder = "@inputs"
+
 	// Copies of the job's models, if these are of the Hugging Face hub.
 	TeacherFolder = "models/teacher"
 	SecondFolder  = "models/second"
@@ -35,6 +38,21 @@ type Record struct {
 	Version string    `json:"version"` // of the build that began the run
 	Created time.Time `json:"created"`
 	Spec    *job.Spec `json:"spec"` // the job as it was submitted, with all defaults
+
+	Models   Models `json:"models,omitzero"`
+	Evaluate bool   `json:"evaluate,omitempty"` // the workers evaluate the student; else whoever started the run does
+}
+
+// Models has the URLs of shared copies of a job's hub models. A model without one may have a copy in the run's own storage.
+type Models struct {
+	Teacher string `json:"teacher,omitempty"`
+	Second  string `json:"second,omitempty"`
+	Init    string `json:"init,omitempty"`
+}
+
+// ByFolder returns the fields by the folders that they replace: TeacherFolder, SecondFolder and InitFolder.
+func (m *Models) ByFolder() map[string]*string {
+	return map[string]*string{TeacherFolder: &m.Teacher, SecondFolder: &m.Second, InitFolder: &m.Init}
 }
 
 // DecodeRecord reads a Record.
