@@ -109,7 +109,7 @@ race: ## test concurrent packages under the race detector (installs gcc)
 # The skipped tests run in make test, check, upgrades or partitions.
 .PHONY: e2e
 e2e: build ## run the end-to-end tests: clusters, faults, S3, guides, exports and web pages (as root, also partitions)
-	$(GO) test -count=1 -timeout 40m -tags e2e -skip 'Partitions|Upgrade|Metrics$$|^Test(Job|Specimens|Surface|TooLarge|Large)$$' -v ./internal/tools/testcluster
+	$(GO) test -count=1 -timeout 40m -tags e2e -skip 'Partitions|ClusterGuide|Upgrade|Metrics$$|^Test(Job|Specimens|Surface|TooLarge|Large)$$' -v ./internal/tools/testcluster
 	@$(MAKE) upgrades
 	@if test "$$(id -u)" = 0; then $(MAKE) partitions; else echo "not root: partitions are left out"; fi
 	$(GO) test -count=1 -timeout 20m -tags e2e -run 'MinIO|Versity|Hub' ./storage/s3 ./worker ./worker/model ./internal/models/tokenizer
@@ -153,9 +153,9 @@ screenshots: ## retake the screenshots in docs/monitoring.md (installs Chromium)
 	SHOTS=$(CURDIR)/docs $(GO) test -count=1 -timeout 20m -tags e2e -run 'Dash$$' -v ./internal/tools/testcluster
 
 .PHONY: partitions
-partitions: build ## test network partitions (needs root; installs iproute2 and nftables)
+partitions: build ## test network partitions, and the cluster guide on separate hosts (needs root; installs iproute2 and nftables)
 	@.ci/apt iproute2 nftables
-	@if ip netns add pupil-probe; then ip netns del pupil-probe; $(GO) test -count=1 -timeout 20m -tags e2e -run Partitions -v ./internal/tools/testcluster; \
+	@if ip netns add pupil-probe; then ip netns del pupil-probe; $(GO) test -count=1 -timeout 20m -tags e2e -run 'Partitions|ClusterGuide' -v ./internal/tools/testcluster; \
 		else echo "no network namespaces can be made here (in a container?): partitions are left out"; fi
 
 PREFIX ?= /usr/local

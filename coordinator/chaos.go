@@ -72,7 +72,8 @@ func chaosCommand() *cobra.Command {
 			"    - {at: 9s, do: kill, whom: leader, for: 1s}\n" +
 			"    - {at: 12s, do: stop, whom: worker-0, for: 6s}\n" +
 			"    - {at: 20s, do: full, whom: bucket, for: 5s}\n\n" +
-			"With teacher.head, times count from the start of feature extraction, and a fault may cost each worker one shard.\n\n" +
+			"With teacher.head, times count from the start of feature extraction, and a fault may cost each worker one shard.\n" +
+			"The same holds for a job with a pack section, whose datasets are compared instead of weights.\n\n" +
 			"The report gives three times for each fault:\n\n" +
 			"  recovery  from the fault to the second step committed after it\n" +
 			"  pause     the longest gap between two committed steps around the fault\n" +
@@ -97,6 +98,7 @@ func chaosCommand() *cobra.Command {
 	flags.IntVar(&f.count, "count", 10, "number of random faults")
 	flags.DurationVar(&f.every, "every", 10*time.Second, "mean time between random faults")
 	flags.StringSliceVar(&f.faults, "faults", nil, fmt.Sprintf("kinds of random faults, from %s (default: all that this machine supports)", kindNames()))
+	flags.BoolVar(&c.Evaluate, "evaluate", false, "end both runs with their evaluation, and kill its worker and the leader during the second")
 	flags.BoolVar(&c.Netns, "netns", false, "run each process in its own network namespace, so that links really fail (requires root, ip, tc and nft)")
 	flags.StringVar(&f.broker, "broker", "embedded", "embedded (one in each coordinator, as serve does by default) or external (a standalone broker)")
 	flags.StringVar((*string)(&c.DataPlane), "data-plane", "", "route of all-reduce traffic: auto, mesh or broker (default: as for serve)")
@@ -282,8 +284,11 @@ func printChaos(w io.Writer, r *chaos.Report) {
 		row("weights as in quiet", "%s: %s", yes[r.HashEqual], r.SHA256)
 		row("each sample exactly once", "%s: %d lost, %d repeated", yes[r.ExactlyOnce], r.SamplesLost, r.SamplesRepeated)
 	}
+	if r.Evaluated != "" {
+		row("evaluation as in quiet", "%s", yes[r.Evaluated == r.Evaluation])
+	}
 	if r.Look != nil {
-		row("feature extraction", "%s", r.Look)
+		row("extraction or packing", "%s", r.Look)
 	}
 	row("committed steps lost", "%d", r.StepsLost)
 	if r.Quiet.From != "" {

@@ -15,6 +15,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"pupil/coordinator/api"
 	"pupil/coordinator/local"
 	"pupil/coordinator/newjob"
 	"pupil/coordinator/wire"
@@ -35,7 +36,8 @@ func initCommand() *cobra.Command {
 		Use:   "init IMAGES FOLDER",
 		Short: "Create a training job from your images",
 		Long: "Init analyses your images, packs them into FOLDER, and writes FOLDER/job.yaml, with a comment that explains each\n" +
-			"setting. Train the job with `coordinator run`, or do both with `coordinator train`. Your images are never modified.\n\n" +
+			"setting. Train the job with `coordinator run`, or do both with `coordinator train`. Your images are never modified.\n" +
+			"IMAGES and FOLDER may be s3:// URLs. With --for-cluster, the workers pack such images.\n\n" +
 			"IMAGES can have one folder per class, a label file such as labelling tools export, or class names in the file\n" +
 			"names. Init prints the layout that it detected, and a summary of what `coordinator check` would find.\n\n" +
 			"Some images of each class are held out to measure accuracy, and the run's last steps then learn them too. Your\n" +
@@ -146,7 +148,20 @@ func checkLimit(cmd *cobra.Command, flag string, limit float64) error {
 }
 
 func initJob(cmd *cobra.Command, c newjob.Config, machines *machineFlags, asJSON bool) error {
-	made, err := makeJob(cmd, c)
+	if c.ForCluster && workersPack(c) {
+		err := machines.client.use(func(client *api.Client) (err error) {
+			c.Packed, err = packOnCluster(cmd.Context(), client, runName("pack"), c, cmd.ErrOrStderr())
+			return err
+		})
+		if err != nil {
+			return err
+		}
+	}
+	create := makeJob
+	if inBucket(c.Folder) {
+		create = makeJobInBucket
+	}
+	made, err := create(cmd, c)
 	if err != nil {
 		return err
 	}

@@ -19,7 +19,7 @@ import (
 type machineFlags struct {
 	workers, cores int
 	memory         string
-	cluster        bool
+	cluster, named bool // named: the user has given the cluster's address
 	client         clientFlags
 }
 
@@ -50,6 +50,7 @@ func (f *machineFlags) fill(cmd *cobra.Command, c *newjob.Config) (err error) {
 	if !f.cluster {
 		return nil
 	}
+	c.ForCluster, f.named = true, cmd.Flags().Changed("coordinator")
 	return f.client.use(func(client *api.Client) error {
 		s, err := client.Status(cmd.Context())
 		if err != nil {
@@ -79,7 +80,7 @@ func (f *machineFlags) advice(r *newjob.Result, c newjob.Config) (where, command
 		return where, "coordinator run " + local.Quote(r.Job) + " --storage run"
 	}
 	command = "coordinator submit " + local.Quote(r.Job)
-	if f.cluster {
+	if f.cluster && f.named {
 		command += " --coordinator " + local.Quote(strings.Join(f.client.addresses, ","))
 	}
 	if r.Machines < min(c.Workers, r.Lanes) { // the run would take a worker for each lane

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"math"
@@ -15,7 +16,7 @@ import (
 )
 
 // printSummary ends a run: what was trained, what to do with it, and last the teacher and the student side by side. The job is that of a file with
-// overrides.
+// overrides; "": its images are not on this machine.
 func printSummary(w io.Writer, s *local.Summary, file string, set []string) error {
 	t := newTable(nil)
 	row := func(name string, value any) { t.AppendRow(table.Row{name, value}) }
@@ -42,11 +43,11 @@ func printSummary(w io.Writer, s *local.Summary, file string, set []string) erro
 	text := t.Render() + "\n"
 	if s.Verdict != nil {
 		if advice := (&wire.Verdict{Findings: s.Verdict.Brief, Next: s.Verdict.Next}).Text(); advice != "" {
-			text += "\n" + strings.ReplaceAll(strings.TrimLeft(advice, "\n"), wire.ViewsCommand, jobCommand("views", file, set))
+			text += "\n" + strings.ReplaceAll(strings.TrimLeft(advice, "\n"), wire.ViewsCommand, jobCommand("views", cmp.Or(file, "JOB.yaml"), set))
 		}
 		if s.Student != "" && s.Verdict.State != wire.StateFailed {
 			text += "\nUse it:\n  worker predict " + local.Quote(s.Student) + " IMAGES\n"
-			if s.PlannedSteps == 0 && worthContinuing(s.Verdict) {
+			if file != "" && s.PlannedSteps == 0 && worthContinuing(s.Verdict) {
 				start := s.Student
 				if s.Classifier != nil && s.Classifier.MeasuredStep > 0 { // which the held-out images can still measure
 					start = strings.TrimSuffix(start, wire.StudentFolder) + refit.Folder
@@ -54,7 +55,7 @@ func printSummary(w io.Writer, s *local.Summary, file string, set []string) erro
 				text += "Train it further:\n  " + jobCommand("run", file, append(slices.Clone(set), "student.init="+start)) + "\n"
 			}
 		}
-		if s.Classifier.Text() != "" {
+		if file != "" && s.Classifier.Text() != "" {
 			text += "See more metrics:\n  worker eval " + local.Quote(s.Folder) + "\n"
 		}
 		if s.Neighbours != nil {

@@ -23,6 +23,7 @@ import (
 	"pupil/internal/certificate"
 	"pupil/internal/cli/config"
 	"pupil/internal/tracing"
+	"pupil/storage/diskcache"
 	"pupil/storage/location"
 )
 
@@ -31,7 +32,7 @@ type serveFlags struct {
 	expect                  int
 	nats, natsFile          string
 	embedded                embeddedFlags
-	workerToken             string
+	workerToken, maxUpload  string
 	tls                     tlsFlags
 	traces                  tracing.Config
 }
@@ -76,6 +77,7 @@ func serveCommand() *cobra.Command {
 	flags.StringVar(&f.natsFile, "nats-credentials", "", "file with the broker's credentials (default: "+defaultSecret("broker.json")+" with --nats;\n"+
 		"otherwise they are derived from the cluster token)")
 	flags.StringVar(&c.Storage, "storage", "", "URL or folder under which runs are stored by default (default: runs in --data)")
+	flags.StringVar(&f.maxUpload, "max-upload", "16GB", "size limit of one file that a client or a worker uploads to --storage")
 	flags.DurationVar(&c.Timeout, "worker-timeout", c.Timeout, "consider a worker lost after it has been silent for this long")
 	flags.IntVar(&c.KeepRuns, "keep-runs", c.KeepRuns, "number of ended runs to keep in list, events and audit (0: all)")
 	flags.DurationVar(&c.KeepFor, "keep-runs-for", 0, "how long to keep ended runs there, e.g. 720h (0: forever); a run's stored files are never deleted")
@@ -131,6 +133,10 @@ func runServe(cmd *cobra.Command, c serve.Config, f serveFlags) error {
 	if c.Storage, err = location.FromPath(c.Storage); err != nil {
 		return config.Usagef("--storage: %w", err)
 	}
+	if c.MaxUpload, err = diskcache.ParseSize(f.maxUpload); err != nil || c.MaxUpload < 1 {
+		return config.Usagef("--max-upload is %q; give a size with a unit, such as 500MB or 16GB", f.maxUpload)
+	}
+	c.Private = []string{f.tokenFile, f.workerToken, f.natsFile, c.Metrics.TokenFile, f.tls.files.Key, filepath.Dir(defaultSecret("token"))}
 	if f.nats != "" {
 		if err := f.embedded.refuse(cmd); err != nil {
 			return err

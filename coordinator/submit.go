@@ -30,6 +30,7 @@ type submitFlags struct {
 	maxWorkers          int
 	set                 []string
 	resume, wait        bool
+	upload, evaluate    bool
 }
 
 func submitCommand() *cobra.Command {
@@ -40,8 +41,9 @@ func submitCommand() *cobra.Command {
 		Long: "Submit validates a job and queues it on a cluster, which starts it when workers are available. Jobs run\n" +
 			"concurrently if there are enough workers: the first job gets one worker per lane, up to --max-workers, and later\n" +
 			"jobs get the rest. Feature extraction for teacher.head uses all idle workers.\n\n" +
-			"All workers must be able to reach the job's data, its models and --storage, so use a shared folder or s3://.\n" +
-			"Models named hf:// are downloaded on this machine and copied to the run's storage.\n\n" +
+			"The job's datasets and models, and the features that this machine has of its images, are uploaded through the\n" +
+			"coordinator. Runs share them, and an interrupted upload continues. The job file may be an s3:// URL.\n\n" +
+			"The run ends with its evaluation; `coordinator download` fetches the student and its summary.\n\n" +
 			"Submitting again with the same --run has no effect, so scripts can safely retry.\n\n" +
 			"Exit codes: 0 the job was accepted (with --wait: it finished), 1 it failed or was stopped, 2 usage error.",
 		Example: "  coordinator submit job.yaml\n" +
@@ -59,6 +61,8 @@ func submitCommand() *cobra.Command {
 	flags.StringArrayVar(&f.set, "set", nil, "override a job key, e.g. --set steps=40 (repeatable)")
 	flags.BoolVar(&f.resume, "resume", false, "resume a failed or stopped run, or the run in --storage")
 	flags.BoolVar(&f.wait, "wait", false, "show progress until the run ends")
+	flags.BoolVar(&f.upload, "upload", true, "upload local datasets and models; use --upload=false if all workers see them at the same paths")
+	flags.BoolVar(&f.evaluate, "evaluate", true, "have the workers evaluate the student and write summary.json")
 	f.add(cmd)
 	return cmd
 }
@@ -104,10 +108,10 @@ func submit(cmd *cobra.Command, file string, f submitFlags) error {
 		config.Await(cmd.Context(), f.tokenFile, logger)
 	}
 	return f.use(func(c *api.Client) error {
-		r, err := submitJob(cmd.Context(), c, api.Submission{
+		r, err := deliver(cmd.Context(), c, api.Submission{
 			Run: f.run, Spec: spec, Storage: f.storage, MinWorkers: f.minWorkers, Workers: f.workers,
-			MaxWorkers: f.maxWorkers, Resume: f.resume,
-		}, func(line string) { fmt.Fprintln(cmd.ErrOrStderr(), line) })
+			MaxWorkers: f.maxWorkers, Resume: f.resume, Evaluate: f.evaluate,
+		}, f.upload, cmd.ErrOrStderr())
 		if err != nil {
 			return err
 		}

@@ -21,6 +21,7 @@ import (
 
 func trainCommand() *cobra.Command {
 	var f jobFlags
+	var name string
 	machine := machineFlags{workers: 1}
 	run := runFlags{least: 1, respawn: usualRespawns, dataPlane: string(wire.LocalPlane), traces: tracing.Config{Every: tracing.DefaultEvery}}
 	cmd := &cobra.Command{
@@ -33,11 +34,14 @@ func trainCommand() *cobra.Command {
 			"--minutes covers everything but downloads, from reading the images to the final evaluation. If all images have\n" +
 			"labels and the time is too short for a teacher, the student learns from the labels alone. A run that has stopped\n" +
 			"gaining on its validation images ends early.\n\n" +
+			"With --for-cluster, a cluster's workers extract, train and evaluate, and this machine may leave once the job is\n" +
+			"submitted. They also pack IMAGES that are in a bucket, and FOLDER may then be in one too.\n\n" +
 			"After Ctrl-C or a crash, the same command continues. Once the student is finished, it prints the result again.\n\n" +
 			"Exit codes: 0 the student is finished, 1 training failed or was stopped, 2 usage error.",
 		Example: "  coordinator train photos/ flowers --minutes 5\n" +
 			"  worker predict flowers/student new/\n\n" +
 			"  coordinator train photos/ flowers --labels export.json\n" +
+			"  coordinator train s3://bucket/photos flowers --for-cluster\n" +
 			"  coordinator train few/ flowers --unlabelled many/\n" +
 			"  coordinator train many/ flowers --classes 'rose,tulip,daisy' --about 'kinds of flowers'",
 		Args: config.Args(2, "a folder of images and a folder for the student"),
@@ -45,6 +49,12 @@ func trainCommand() *cobra.Command {
 			c, err := f.config(cmd, args[0], args[1])
 			if err != nil {
 				return err
+			}
+			if machine.cluster {
+				return trainOnCluster(cmd, c, &machine, run, name)
+			}
+			if cmd.Flags().Changed("run") {
+				return config.Usagef("--run names a cluster's run, so it needs --for-cluster")
 			}
 			if machine.cores > system.Cores() {
 				return config.Usagef("--cores is %d, but this machine has %d; to plan for other machines, use coordinator init", machine.cores, system.Cores())
@@ -63,6 +73,9 @@ func trainCommand() *cobra.Command {
 	run.addShared(flags)
 	flags.IntVar(&machine.cores, "cores", 0, "cores for the training steps (default: this machine's, or its container's limit)")
 	flags.StringVar(&machine.memory, "memory", "", "memory to plan for, e.g. 16GB (default: this machine's; unlimited with --cores)")
+	flags.BoolVar(&machine.cluster, "for-cluster", false, "train on the cluster at --coordinator, and download the student")
+	flags.StringVar(&name, "run", "", "with --for-cluster, the name of the run (default: FOLDER-DATE-TIME)")
+	machine.client.addReach(cmd)
 	return cmd
 }
 
@@ -97,6 +110,7 @@ func train(cmd *cobra.Command, c newjob.Config, run runFlags) error {
 func choices(cmd *cobra.Command) (words []string) {
 	others := []string{
 		"json", "page", "workers", "worker-binary",
+		"run", "coordinator", "token", "token-file", "tls-cert", "tls-key", "tls-ca", "patience",
 		"labels", "unlabelled", "unlabeled", // compared by the images that they give
 		"set", // compared by the run
 	}

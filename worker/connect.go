@@ -57,6 +57,19 @@ func (f *clusterFlags) tls(logger *slog.Logger) (*certificate.Source, error) {
 	return s, nil
 }
 
+// credential returns the worker's token.
+func (f *clusterFlags) credential(ctx context.Context, logger *slog.Logger) (token string, err error) {
+	if f.token != "" {
+		return f.token, nil
+	}
+	config.Await(ctx, f.tokenFile, logger)
+	data, err := os.ReadFile(f.tokenFile)
+	if err != nil {
+		return "", config.Usagef("cluster token: %w; copy it from a coordinator's host, or set PUPIL_TOKEN", err)
+	}
+	return strings.TrimSpace(string(charset.Unmark(data))), nil
+}
+
 // patience is how long coordinators are asked that do not answer.
 const patience = 30 * time.Second
 
@@ -67,14 +80,9 @@ func (f *clusterFlags) broker(ctx context.Context, files *certificate.Source, lo
 			return nil, config.Usagef("--coordinator: %q is not a valid address; use http://host:port", a)
 		}
 	}
-	token := f.token
-	if token == "" {
-		config.Await(ctx, f.tokenFile, logger)
-		data, err := os.ReadFile(f.tokenFile)
-		if err != nil {
-			return nil, config.Usagef("cluster token: %w; copy it from a coordinator's host, or set PUPIL_TOKEN", err)
-		}
-		token = strings.TrimSpace(string(charset.Unmark(data)))
+	token, err := f.credential(ctx, logger)
+	if err != nil {
+		return nil, err
 	}
 	transport := http.DefaultTransport.(*http.Transport).Clone()
 	defer transport.CloseIdleConnections()

@@ -20,6 +20,7 @@ import (
 
 	"pupil/internal/base/sleep"
 	"pupil/internal/certificate"
+	"pupil/internal/data/served"
 )
 
 // Config says where the coordinators are.
@@ -69,6 +70,12 @@ func NewClient(c Config) (*Client, error) {
 
 // Close ends idle connections.
 func (c *Client) Close() { c.http.CloseIdleConnections() }
+
+// Files returns a client for the files that the coordinators serve.
+func (c *Client) Files() *served.Client {
+	token := func(context.Context) (string, error) { return c.config.Token, nil }
+	return &served.Client{Addresses: c.config.Addresses, HTTP: c.http, Token: token, Patience: c.config.Patience}
+}
 
 // Status returns where the cluster stands.
 func (c *Client) Status(ctx context.Context) (*Status, error) {

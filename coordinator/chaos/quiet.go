@@ -18,6 +18,8 @@ type Quiet struct {
 	Steps       int     `json:"quiet_steps"`
 	SHA256      string  `json:"quiet_sha256"` // of the weights
 	StepSeconds float64 `json:"step_seconds"` // median, from commit to commit
+
+	Evaluation string `json:"quiet_evaluation,omitempty"` // hash of the student's folder after its evaluation
 }
 
 // LoadQuiet takes the quiet run of an earlier report.
@@ -76,5 +78,5 @@ func (c Config) quietRun(ctx context.Context) (Quiet, error) {
 
 // quiet is what a run without faults gives to compare with.
 func (o *outcome) quiet(digest string) Quiet {
-	return Quiet{Job: digest, Steps: o.Committed, SHA256: o.Weights, StepSeconds: gap(0.5, o.commits)}
+	return Quiet{Job: digest, Steps: o.Committed, SHA256: o.Weights, StepSeconds: gap(0.5, o.commits), Evaluation: o.evaluation}
 }

@@ -48,6 +48,8 @@ type Report struct {
 	Look            *Look      `json:"look,omitempty"`
 	Injected        []Injected `json:"injected"`
 	Folder          string     `json:"folder"`
+
+	Evaluated string `json:"evaluation,omitempty"` // as Quiet.Evaluation
 }
 
 // Quantiles are of times in milliseconds. Recovery: from the fault until the second step after it was committed; the first one
@@ -75,7 +77,7 @@ const notOver = "not over"
 func report(c Config, quiet Quiet, struck *outcome) *Report {
 	r := &Report{
 		Quiet: quiet, Seed: c.Schedule.Seed, Workers: c.Workers, Coordinators: c.Coordinators, Planned: len(c.Schedule.Faults), Folder: c.Folder,
-		Outcome: notOver, StepsLost: struck.lost, Injected: struck.made, Look: struck.look,
+		Outcome: notOver, StepsLost: struck.lost, Injected: struck.made, Look: struck.look, Evaluated: struck.evaluation,
 	}
 	if n := len(struck.commits); n > 0 {
 		r.Steps = struck.commits[n-1].step
@@ -221,6 +223,9 @@ func (r *Report) conclude() error {
 	}
 	if !r.HashEqual {
 		errs = append(errs, fmt.Errorf("the weights differ: %.12s, but %.12s in the quiet run", r.SHA256, r.Quiet.SHA256))
+	}
+	if r.Evaluated != "" && r.Evaluated != r.Evaluation {
+		errs = append(errs, errors.New("the evaluation left other files next to the student than in the quiet run"))
 	}
 	if !r.ExactlyOnce || r.SamplesLost+r.SamplesRepeated > 0 {
 		errs = append(errs, fmt.Errorf("samples: %d lost, %d repeated", r.SamplesLost, r.SamplesRepeated))

@@ -38,6 +38,8 @@ type Config struct {
 	Say           func(string)  // what happens, a line each; called from several goroutines
 	Keep          func(*Report) // the report as it is after each fault, not complete; nil: nobody wants it
 
+	Evaluate bool // both runs end with their evaluation, during which one loses that worker and the leader
+
 	Quiet *Quiet // an earlier run of the job to compare with; nil: one is made
 
 	// Refit is the job with another number of steps. When it is there, the pace is measured first, and both runs make as
@@ -74,6 +76,12 @@ func (c Config) Validate() error {
 	}
 	if s := c.Spec; s != nil && s.Teacher != nil && (s.Teacher.Only || s.Teacher.Store != "") {
 		errs = append(errs, errors.New("the job has teacher.only or teacher.store; remove them: each run must compute the features itself, and train a student to compare"))
+	}
+	if c.Spec != nil && c.Spec.Pack != nil && (c.Refit != nil || c.Evaluate) {
+		errs = append(errs, errors.New("the job only packs images, so it has no steps to fit and no student to evaluate"))
+	}
+	if c.Quiet != nil && c.Evaluate && c.Quiet.Evaluation == "" {
+		errs = append(errs, fmt.Errorf("the quiet run in %s was not evaluated; repeat it with --evaluate", c.Quiet.From))
 	}
 	if c.Quiet != nil {
 		errs = append(errs, c.Quiet.of(c.Spec))
@@ -120,6 +128,7 @@ type outcome struct {
 	made        []Injected
 	look        *Look         // nil: the job has none
 	audit       *audit.Report // nil while it runs
+	evaluation  string        // hash of the student's folder; "": it was not evaluated
 }
 
 // Run makes the quiet run, unless there is one, then the one with the faults, and compares them. A report comes also with an
@@ -252,6 +261,17 @@ func once(ctx context.Context, c Config, name string, coordinators int, schedule
 	if err != nil {
 		return out, s.died(err)
 	}
+	place, finished := s.bucket.behind(runName), out.Phase == cluster.Finished
+	if c.Spec.Pack != nil { // its datasets take the place of weights, and it has no steps to audit
+		out.audit = &audit.Report{ExactlyOnce: true}
+		out.Weights, err = digestOf(ctx, place, packedFolder)
+		return out, err
+	}
+	if c.Evaluate && finished {
+		if out.evaluation, err = evaluated(ctx, place); err != nil {
+			return out, err
+		}
+	}
 	out.audit, err = s.auditRun(ctx, c.Spec, out.Detail)
 	return out, err
 }
@@ -264,7 +284,10 @@ func (s *site) train(ctx context.Context, c Config, schedule Schedule, keep func
 	}
 	defer t.close()
 	defer t.watch(ctx, s.record)()
-	sub := api.Submission{Run: runName, Spec: c.Spec, Storage: s.bucket.url(runName), MinWorkers: 1, Workers: c.Workers}
+	sub := api.Submission{Run: runName, Storage: s.bucket.url(runName), MinWorkers: 1, Workers: c.Workers, Evaluate: c.Evaluate}
+	if sub.Spec, err = placed(c.Spec, sub.Storage); err != nil {
+		return nil, err
+	}
 	if _, err := s.client.Submit(ctx, sub); err != nil {
 		return nil, fmt.Errorf("submit the job: %w", err)
 	}
@@ -286,17 +309,21 @@ func (s *site) train(ctx context.Context, c Config, schedule Schedule, keep func
 	var background sync.WaitGroup
 	background.Go(func() {
 		begun := func(ctx context.Context) error { return t.await(ctx, 1) }
-		if c.Spec.Looks() {
+		if c.Spec.Looks() || c.Spec.Pack != nil {
 			begun = t.look.await
 		}
 		if begun(ctx) == nil { // faults are counted from then
 			in.run(ctx, schedule, t)
 		}
 	})
+	if c.Evaluate && len(schedule.Faults) > 0 {
+		background.Go(func() { in.strikeEvaluation(ctx) })
+	}
 	background.Go(func() { p.report(ctx, t, in, c.Say) })
 	err = s.awaitEnd(ctx, p)
 	cancel() // whoever is away comes back
 	background.Wait()
+	in.pending.Wait()
 	if err != nil {
 		return sofar(), err
 	}

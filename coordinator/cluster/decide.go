@@ -147,7 +147,7 @@ func decideWaiting(s *State, r *Run, p *pool, now time.Time, c Config) (Decision
 		return r.conclude(Failed, fmt.Sprintf("worker %s (build %s) computes with numerics %d and %s (build %s) with %d, "+
 			"which do not give the same bits; upgrade one of them", a.ID, a.Build, a.Numerics, b.ID, b.Build, b.Numerics))
 	}
-	if r.Spec.Looks() && !r.pinned() {
+	if (r.Spec.Looks() || r.Spec.Pack != nil) && !r.pinned() {
 		return decideLook(s, r, p)
 	}
 	return s.replan(r, ids, r.spread, plural.Count(len(ids), "worker")+" to run it")

@@ -32,6 +32,14 @@ type Task struct {
 // Looking says whether the run's look is under way. Its phase is Waiting meanwhile: it has no plan.
 func (r *Run) Looking() bool { return r.Phase == Waiting && !r.Look.Began.IsZero() && !r.Look.Done }
 
+// Looks says what the workers do with the run's shards.
+func (r *Run) Looks() string {
+	if r.Spec.Pack != nil {
+		return "the workers pack the images"
+	}
+	return "the teacher looks at the images"
+}
+
 // pinned says whether workers have computed for the run, so that all others need their kernels and numerics.
 func (r *Run) pinned() bool { return r.Begun || !r.Look.Began.IsZero() }
 
@@ -76,7 +84,7 @@ func decideLook(s *State, r *Run, p *pool) (Decision, string) {
 	if len(held) == 0 {
 		return Decision{Kind: DoNothing, Run: r.Run}, "no worker is free to extract features"
 	}
-	return Decision{Kind: DoNothing, Run: r.Run}, "the teacher looks at the images"
+	return Decision{Kind: DoNothing, Run: r.Run}, r.Looks()
 }
 
 // ShardAssigned has a worker look at a shard. Decide makes it.
@@ -103,7 +111,7 @@ func (c ShardAssigned) apply(s *State, at time.Time) error {
 	l := &r.Look
 	if l.Began.IsZero() {
 		l.Began, r.Kernel, r.Numerics, r.Losses = at, w.Kernel, w.Numerics, nil
-		s.event(at, r.Run, "", "the teacher looks at the images")
+		s.event(at, r.Run, "", "%s", r.Looks())
 	}
 	if !slices.Contains(l.Open, c.Shard) {
 		l.Open, l.Next = append(l.Open, c.Shard), max(l.Next, c.Shard+1)
@@ -143,6 +151,10 @@ func (c Looked) apply(s *State, at time.Time) error {
 	s.cancelShards(r.Run)
 	for _, note := range c.Notes {
 		s.event(at, r.Run, "", "%s", note)
+	}
+	if r.Spec.Pack != nil {
+		s.event(at, r.Run, "", "the workers have read %s", plural.Count(l.Images, "image"))
+		return nil
 	}
 	s.event(at, r.Run, "", "the teacher has seen %s, of which this run has computed %d", plural.Count(l.Images, "image"), l.Computed)
 	return nil

@@ -14,6 +14,7 @@ import (
 func (d *decoder) check(s *Spec) {
 	d.checkName(s)
 	d.checkLocations(s)
+	d.checkPack(s)
 	d.checkLength(s)
 	d.checkCheckpoint(s)
 	d.checkBatch(s)

@@ -20,7 +20,7 @@ func (d *decoder) defaults(s *Spec) {
 	d.fill(v, v, "", true)
 	if !s.Trains() && s.Steps == 0 && s.Epochs == 0 { // it needs no keys of training, but released builds check them
 		s.Steps, s.Batch, s.Lanes = 1, 1, 1
-		if _, written := d.written["loss"]; !written {
+		if _, written := d.written["loss"]; !written && s.Pack == nil {
 			s.Loss[0].Features = FeaturesLogits
 		}
 	}

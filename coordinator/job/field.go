@@ -154,7 +154,7 @@ func join(a, b string) string { return strings.TrimSuffix(a+" "+b, " ") }
 // Fields documents every key of the job file, in the order of the documentation.
 func Fields() []Field {
 	return slices.Concat(
-		jobFields(), datasetFields(), networkFields(),
+		jobFields(), datasetFields(), packFields(), networkFields(),
 		viewFields("views.teacher", "the teacher"), viewFields("views.student", "the student"),
 		viewsFields(), lossFields(), optimizerFields(), scheduleFields(), runFields(),
 	)

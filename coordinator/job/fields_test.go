@@ -93,7 +93,7 @@ func TestDefaultsCanBeWritten(t *testing.T) {
 	const first = "loss=[{features: logits, standardize: false, start: {kl: 1, hold: false}}]"
 	plain := load(t, "minimal.yaml", first)
 	for _, f := range job.Fields() {
-		if f.Default == "" || f.Path == "loss" || f.Path == "steps" || f.Path == "epochs" {
+		if f.Default == "" || f.Path == "loss" || f.Path == "steps" || f.Path == "epochs" || strings.HasPrefix(f.Path, "pack.") { // which excludes a teacher
 			continue
 		}
 		key := strings.ReplaceAll(f.Path, "*", "0")

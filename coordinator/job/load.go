@@ -15,13 +15,16 @@ import (
 	"pupil/internal/models/hubref"
 )
 
-// Load reads, completes and checks a job file. Paths in it are relative to its folder and become file:// URLs; URLs
+// Load reads, completes and checks a job file, at a path or URL. Paths in it are relative to its folder and become file:// URLs; URLs
 // stay as they are. A name of [Pretrained] becomes torchvision://NAME, unless a file or folder has that name, and any spelling of a model of the
 // Hugging Face hub becomes hf://OWNER/NAME. A file that can be read but is not a valid job gives an [*Error].
 func Load(path string) (*Spec, error) { return LoadWith(path, nil) }
 
 // LoadWith is Load with overrides, as [Decode] takes them. Paths in overrides are also relative to the file's folder.
 func LoadWith(path string, overrides []string) (*Spec, error) {
+	if isURL(path) {
+		return loadURL(path, overrides)
+	}
 	data, err := readFile(path)
 	if err != nil {
 		return nil, fmt.Errorf("load job: %w", err)
@@ -40,8 +43,17 @@ func LoadWith(path string, overrides []string) (*Spec, error) {
 
 // Resolve turns a decoded job's locations into URLs. Paths are relative to folder, which must be absolute.
 func (s *Spec) Resolve(folder string) {
+	exists := func(name string) bool {
+		_, err := os.Lstat(filepath.Join(folder, name))
+		return !errors.Is(err, os.ErrNotExist)
+	}
+	s.resolve(exists, func(path string) string { return resolve(path, folder) })
+}
+
+// resolve is Resolve for any kind of folder. A file that exists there hides published weights of the same name.
+func (s *Spec) resolve(exists func(name string) bool, toURL func(path string) string) {
 	for _, l := range s.locations() {
-		if l.weights && published(*l.at, folder) {
+		if l.weights && slices.Contains(Pretrained(), *l.at) && !exists(*l.at) {
 			*l.at = "torchvision://" + *l.at
 			continue
 		}
@@ -49,17 +61,8 @@ func (s *Spec) Resolve(folder string) {
 			*l.at = ref.String()
 			continue
 		}
-		*l.at = resolve(*l.at, folder)
+		*l.at = toURL(*l.at)
 	}
-}
-
-// published reports whether a location names torchvision weights rather than a file in the folder.
-func published(name, folder string) bool {
-	if !slices.Contains(Pretrained(), name) {
-		return false
-	}
-	_, err := os.Lstat(filepath.Join(folder, name))
-	return errors.Is(err, os.ErrNotExist)
 }
 
 // readFile reads at most one byte more than Decode takes, so that a huge file is not read.
@@ -128,6 +131,9 @@ func (s *Spec) Here() bool {
 func (s *Spec) locations() []location {
 	l := []location{
 		{"dataset.train", &s.Dataset.Train, false}, {"dataset.test", &s.Dataset.Test, false}, {"student.init", &s.Student.Init, true},
+	}
+	if s.Pack != nil {
+		l = append(l, location{"pack.images", &s.Pack.Images, false}, location{"pack.unlabelled", &s.Pack.Unlabelled, false})
 	}
 	if s.Teacher != nil {
 		l = append(l, location{"teacher.model", &s.Teacher.Model, true}, location{"teacher.store", &s.Teacher.Store, false})

@@ -11,6 +11,7 @@ type Spec struct {
 	Task       string     `yaml:"task" json:"task,omitempty"`        // "": classes
 	Seed       uint64     `yaml:"seed" json:"seed"`                  // of all randomness
 	Dataset    Dataset    `yaml:"dataset" json:"dataset"`            //
+	Pack       *Pack      `yaml:"pack" json:"pack,omitempty"`        // nil: the datasets are there
 	Teacher    *Teacher   `yaml:"teacher" json:"teacher"`            // nil: supervised training on labels
 	Student    Student    `yaml:"student" json:"student"`            //
 	Views      Views      `yaml:"views" json:"views"`                //
@@ -92,7 +93,7 @@ func (s *Spec) LearnsStored() bool {
 }
 
 // Trains reports whether the job has a student to train.
-func (s *Spec) Trains() bool { return s.Teacher == nil || !s.Teacher.Only }
+func (s *Spec) Trains() bool { return s.Pack == nil && (s.Teacher == nil || !s.Teacher.Only) }
 
 // Looks reports whether the job starts with feature extraction, in which the teacher sees each image once.
 func (s *Spec) Looks() bool {

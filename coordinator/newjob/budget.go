@@ -39,7 +39,7 @@ func (m *maker) teacherMinutes(w *recipe.Wish) float64 {
 // forgoTeacher removes an optional teacher that is too slow at a pace of so many minutes per image, and reports whether it did.
 func (m *maker) forgoTeacher(w *recipe.Wish, pace float64) bool {
 	const fixed = 0.15 // minutes to load it, try int8, fit its head and evaluate it
-	minutes := fixed + pace*float64(w.Pictures.Train+w.Pictures.Held)
+	minutes := fixed + pace*float64(w.Pictures.Train+w.Pictures.Held)/m.speedup()
 	if !m.teacherOptional(w) || minutes <= m.teacherMinutes(w) {
 		return false
 	}

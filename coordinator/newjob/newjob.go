@@ -43,6 +43,9 @@ type Config struct {
 	Name      string // of the job; "": that of the Folder
 	Inclusive bool   // the run follows at once on this machine, and Minutes also cover Make, downloads aside
 
+	ForCluster bool    // with Inclusive, the run follows on the Workers instead
+	Packed     *Packed // the images, if these have packed them; nil: they are read here
+
 	Labels  string         // as in dataset.SourceOptions
 	Columns labels.Columns // of that file
 
@@ -150,7 +153,7 @@ func (c Config) CheckPlace() error {
 		return errors.New("the folder's name is empty; give one, such as flowers")
 	}
 	if strings.Contains(c.Folder, "://") {
-		return fmt.Errorf("%s is a URL, but the job needs a local folder; to pack images into a bucket, use `coordinator data import`", c.Folder)
+		return fmt.Errorf("%s is a URL, but a run on this machine needs a local folder; use --for-cluster, or `coordinator init` and `run`", c.Folder)
 	}
 	for _, images := range []string{c.Pictures, c.Unlabelled} {
 		if images == "" || strings.Contains(images, "://") {

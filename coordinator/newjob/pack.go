@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
 	"slices"
 	"time"
@@ -13,6 +14,7 @@ import (
 	"pupil/coordinator/recipe"
 	"pupil/internal/base/disk"
 	"pupil/internal/base/usage"
+	"pupil/internal/data/partition"
 	"pupil/internal/task/tasks"
 	"pupil/storage/dataset"
 	"pupil/storage/diskcache"
@@ -28,6 +30,8 @@ type maker struct {
 	began  time.Time // when Make did, plus the time of downloads
 	until  time.Time // when the teachers' time is over
 	inputs inputs
+
+	sampled int // images on this machine, of those that are Packed
 
 	shortlist []candidate // the students within the limits, if there are limits
 
@@ -45,6 +49,13 @@ func (m *maker) make(ctx context.Context, name string) error {
 	}
 	if w.Start, err = m.open(ctx, "--start-from", m.Start, "start"); err != nil {
 		return err
+	}
+	if m.Packed != nil {
+		defer os.RemoveAll(filepath.Join(m.work, sampleFolder))
+		defer os.RemoveAll(filepath.Join(m.work, dataset.SplitTrain))
+		if err := m.fetchSample(ctx); err != nil {
+			return fmt.Errorf("fetch a sample of the images: %w", err)
+		}
 	}
 	if err := m.pack(ctx, &w); err != nil {
 		return err
@@ -97,6 +108,9 @@ func (m *maker) plan(ctx context.Context, w recipe.Wish, before float64) error {
 		m.warn("%s", text)
 	}
 	m.warnOvertime()
+	if m.Packed != nil { // it is the sample's
+		m.result.Listing = ""
+	}
 	return m.write(r)
 }
 
@@ -120,6 +134,12 @@ func (m *maker) spec(r *recipe.Recipe, overrides []string) (*job.Spec, error) {
 		return nil, err
 	}
 	folder, err := filepath.Abs(m.work)
+	if m.Packed != nil { // this machine has only the sample
+		spec.Dataset.Train, spec.Dataset.Test = dataset.SplitTrain, ""
+		if spec.Batch > m.sampled {
+			spec.Batch, spec.Lanes = spec.Batch/spec.Lanes, 1
+		}
+	}
 	spec.Resolve(folder)
 	return spec, err
 }
@@ -144,7 +164,7 @@ func (m *maker) pack(ctx context.Context, w *recipe.Wish) error {
 	}
 	all := parts[0]
 	if sameClasses(all.Classes, w.Teacher) { // in another order the labels would not be the teacher's outputs
-		relabel(all, w.Teacher.Classes)
+		partition.Relabel(all, w.Teacher.Classes)
 		w.Expert = len(all.Classes) > 1
 	}
 	unlabelled, err := m.separate(all)
@@ -221,8 +241,10 @@ func (m *maker) openLabelled(ctx context.Context) (dataset.Parts, error) {
 	if err != nil {
 		return nil, err
 	}
-	for _, line := range parts.Describe() {
-		m.Notice(line)
+	if m.Packed == nil { // else the workers have described all the images
+		for _, line := range parts.Describe() {
+			m.Notice(line)
+		}
 	}
 	if at := slices.IndexFunc(parts[0].Classes, check.IsUnlabelled); at >= 0 {
 		m.Notice(fmt.Sprintf("  %s is not a class: its images are unlabelled", parts[0].Classes[at]))

@@ -22,7 +22,7 @@ func (m *maker) review(ctx context.Context, w *recipe.Wish) error {
 		return err
 	}
 	m.result.Checked, m.result.Findings = r.Pictures, r.Highlights()
-	if look := m.result.Look; p.autoSplit && look != nil && look.Seen == look.Images && w.Labelled == 0 { // else the run would have to extract features of other images
+	if look := m.result.Look; p.autoSplit && m.Packed == nil && look != nil && look.Seen == look.Images && w.Labelled == 0 { // else the run would have to extract features of other images
 		p.survey.Join(r.Groups())
 		if err := m.split(ctx, w); err != nil {
 			return err
@@ -33,7 +33,7 @@ func (m *maker) review(ctx context.Context, w *recipe.Wish) error {
 		known.Alike, known.Scenes = r.Accuracy.Alike, r.Accuracy.Scenes
 	}
 	known.ChoseTeacher = len(m.result.Trials) > 1 && (w.Test == "" || p.splits > 1)
-	if w.Test != "" {
+	if w.Test != "" && m.Packed == nil {
 		if known.Test, known.Leaked, err = m.leaks(ctx, w.Test, r); err != nil {
 			return err
 		}

@@ -32,7 +32,7 @@ func (c Config) measuring() int { return min(cmp.Or(c.Cores, system.Cores()), sy
 // cached, and share the work.
 func (m *maker) extractionMinutes(here float64) float64 {
 	r := m.result
-	if r.Look == nil || m.Inclusive || m.Workers <= 1 && m.Cores == 0 {
+	if r.Look == nil || m.Inclusive || m.delegates() || m.Workers <= 1 && m.Cores == 0 {
 		return here
 	}
 	return max(here, pace(r.Look)*float64(r.Look.Images)) * float64(system.Cores()) / float64(r.Machines*r.Cores)

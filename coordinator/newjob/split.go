@@ -9,6 +9,7 @@ import (
 
 	"pupil/coordinator/check"
 	"pupil/coordinator/recipe"
+	"pupil/internal/data/partition"
 	"pupil/internal/data/refit"
 	"pupil/storage/dataset"
 )
@@ -35,21 +36,14 @@ func (p *inputs) close() {
 	}
 }
 
-// few says whether labels are too scarce to hold some out: cross-validation then measures with all of them, and the student learns from all.
-func (m *maker) few() bool {
-	const each, most = 20, 1000
-	labels := len(m.inputs.labelled.Images)
-	return m.HoldOut == 0 && labels <= min(each*len(m.inputs.labelled.Classes), most)
-}
-
 // split packs the images to train on, and those to hold out unless the user has chosen them. Called again, it packs them again if other ones are to be held out.
 func (m *maker) split(ctx context.Context, w *recipe.Wish) error {
 	p := &m.inputs
 	train, held := new(*p.labelled), &dataset.Source{}
-	if p.autoSplit && m.HoldOut >= 0 && !(w.Head && m.few()) {
+	if p.autoSplit && m.HoldOut >= 0 && !(w.Head && m.HoldOut == 0 && partition.FewLabels(p.labelled)) {
 		share := m.HoldOut
 		if share == 0 {
-			share = usualShare(len(train.Images))
+			share = partition.UsualShare(len(train.Images))
 		}
 		train, held = train.HoldOut(p.survey, share)
 	} else if len(train.Classes) == 0 && len(train.Images) > 0 && w.Extractor() && !p.ownSplit && m.HoldOut >= 0 {
@@ -81,19 +75,21 @@ func (m *maker) split(ctx context.Context, w *recipe.Wish) error {
 	manifest, err := m.importInto(ctx, train, dataset.SplitTrain)
 	m.result.Train, m.result.Classes, m.result.Unlabelled = manifest.Count, manifest.Classes, min(len(p.unlabelled), manifest.Count)
 	w.Pictures.Train, w.Pictures.Classes, w.Pictures.Channels = manifest.Count, byClass(train), manifest.Channels
-	return err
+	if err != nil || m.Packed == nil {
+		return err
+	}
+	return m.countPacked(ctx, w)
 }
 
-// holdOutQueries holds out a share of unlabelled images, to test a feature extractor's search on. They are never learned, so the default share of 0
-// takes few. The images' checksums choose them, which keeps copies together.
+// holdOutQueries holds out a share of unlabelled images, to test a feature extractor's search on. A share of 0 takes the usual number.
+// The images' checksums choose them, which keeps copies together.
 func holdOutQueries(all *dataset.Source, survey *dataset.Survey, share float64) (train, held *dataset.Source) {
-	const usual, most = 0.05, 200
 	n := len(all.Images)
 	sums := make([]string, n)
 	for i := range sums {
 		sums[i] = survey.Sum(i)
 	}
-	limit := slices.Sorted(slices.Values(sums))[int(cmp.Or(share*float64(n), min(usual*float64(n), most)))]
+	limit := slices.Sorted(slices.Values(sums))[int(cmp.Or(share*float64(n), float64(partition.UsualQueries(n))))]
 	train, held = new(*all), &dataset.Source{Place: all.Place}
 	train.Images = nil
 	for i, image := range all.Images {
@@ -131,12 +127,4 @@ func (m *maker) prepareHoldOut(ctx context.Context, start *recipe.Model) (err er
 		p.survey.Join(p.pixels.Groups())
 	}
 	return err
-}
-
-// usualShare is the share of the images that are held out: a tenth, but 200 images at least, since with fewer an accuracy is uncertain by
-// more than three points, as long as that is not more than a fifth; and not more than 2,000, which give one point.
-func usualShare(images int) float64 {
-	const least, most = 200, 2000
-	n := float64(images)
-	return min(max(0.1*n, min(least, 0.2*n)), most) / n
 }

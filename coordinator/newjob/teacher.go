@@ -61,8 +61,8 @@ func (m *maker) teach(ctx context.Context, w *recipe.Wish) (minutes float64, err
 	if err != nil {
 		return 0, err
 	}
-	if each := pace(trial); float64(labelled+m.result.Unlabelled)*each > m.left() {
-		room := max(trial.Seen, int(m.left()/each)-m.result.Unlabelled)
+	if each := pace(trial); float64(labelled+m.result.Unlabelled)*each > m.affordable() {
+		room := max(trial.Seen, int(m.affordable()/each)-m.result.Unlabelled)
 		if m.result.Unlabelled > 0 { // their answers are only as good as the head
 			room = max(room, enoughLabelled)
 		}
@@ -125,8 +125,8 @@ func (m *maker) challenge(ctx context.Context, w *recipe.Wish, first *wire.Look)
 	needed := m.result.Unlabelled + min(w.Pictures.Train-m.result.Unlabelled, enoughLabelled)
 	if first.Accuracy > 1-worthIt {
 		return keep("no other could do much better")
-	} else if minutes := rivalMinutes(first, needed, stock.SigLIP.Cached(ctx)); minutes > m.left() {
-		return keep("%s would need about %s for these images (raise --minutes to try it)", stock.SigLIP.Name, plural.Count(int(minutes)+1, "minute"))
+	} else if minutes := rivalMinutes(first, needed, stock.SigLIP.Cached(ctx)); minutes > m.affordable() {
+		return keep("%s would need about %s for these images (raise --minutes to try it)", stock.SigLIP.Name, plural.Count(int(minutes/m.speedup())+1, "minute"))
 	}
 	rival, began := *w, time.Now()
 	var err error
@@ -141,7 +141,7 @@ func (m *maker) challenge(ctx context.Context, w *recipe.Wish, first *wire.Look)
 	switch {
 	case err != nil:
 		return nil, err
-	case second.Seen < first.Seen || pace(second)*float64(needed-second.Seen) > m.left():
+	case second.Seen < first.Seen || pace(second)*float64(needed-second.Seen) > m.affordable():
 		return keep("%s is too slow for the time budget (raise --minutes to try it)", stock.SigLIP.Name)
 	}
 	wins := second.Accuracy >= first.Accuracy+worthIt
@@ -152,7 +152,7 @@ func (m *maker) challenge(ctx context.Context, w *recipe.Wish, first *wire.Look)
 		*w, loser, trial = rival, *w, second
 	}
 	switch rest := float64(needed - second.Seen); {
-	case 2*m.result.Unlabelled >= w.Pictures.Train && (pace(first)+pace(second))*rest <= m.left():
+	case 2*m.result.Unlabelled >= w.Pictures.Train && (pace(first)+pace(second))*rest <= m.affordable():
 		w.Second, w.SecondInt8 = loser.Teacher, loser.Int8
 		m.Notice(fmt.Sprintf("%s, and %s %.0f%%; they label the images together", found, stock.SigLIP.Name, 100*second.Accuracy))
 	case wins:
@@ -166,7 +166,7 @@ func (m *maker) challenge(ctx context.Context, w *recipe.Wish, first *wire.Look)
 // addSecond gives SigLIP's head the features of DINOv2 too, if the minutes are enough for both on cores half as fast as the best.
 func (m *maker) addSecond(ctx context.Context, w *recipe.Wish) (err error) {
 	const margin = 2
-	if m.Teacher != "" || m.result.Unlabelled == 0 || margin*(1+slower)*bestPace(w.Pictures)*float64(w.Pictures.Train) > m.teacherMinutes(w) {
+	if m.Teacher != "" || m.result.Unlabelled == 0 || margin*(1+slower)*bestPace(w.Pictures)*float64(w.Pictures.Train) > m.teacherMinutes(w)*m.speedup() {
 		return nil
 	}
 	second := *w
@@ -201,7 +201,7 @@ func rivalMinutes(first *wire.Look, needed int, downloaded bool) float64 {
 
 // sort extracts the images' features, which fills the feature cache for the run, and reports what it makes of them. each is its pace, if that is known.
 func (m *maker) sort(ctx context.Context, w *recipe.Wish, each float64) (minutes float64, err error) {
-	look, err := m.extract(ctx, *w, "extracting features", extract.TeachConfig{Minutes: m.left(), Sheet: filepath.Join(m.work, SheetFile), HeldOut: true})
+	look, err := m.extract(ctx, *w, "extracting features", extract.TeachConfig{Minutes: m.minutesHere(), Sheet: filepath.Join(m.work, SheetFile), HeldOut: true})
 	if err != nil {
 		return 0, err
 	}
@@ -218,11 +218,21 @@ func (m *maker) sort(ctx context.Context, w *recipe.Wish, each float64) (minutes
 			empty = append(empty, c.Class)
 		}
 	}
-	if len(empty) > 0 && len(empty) < len(look.Classes) && look.Seen == look.Images {
+	if len(empty) > 0 && len(empty) < len(look.Classes) && look.Seen == look.Images && m.Packed == nil {
 		m.warn("the teacher assigned no unlabelled image to %s", some(empty))
 	}
 	if pace(look) > 0 {
 		each = pace(look)
+	}
+	if m.Packed != nil {
+		look.Images = w.Pictures.Train
+		if w.Labelled > 0 {
+			look.Images = max(look.Seen, w.Labelled+m.result.Unlabelled)
+		}
+	}
+	if m.delegates() {
+		w.Reserved = each * float64(min(w.Pictures.Held, compared)*max(1, m.Workers)) / m.speedup() // one worker evaluates
+		return each * float64(look.Images-look.Seen) / m.speedup(), nil
 	}
 	if time.Now().After(m.until) { // else it has seen the held-out images too
 		w.Reserved = each * float64(min(w.Pictures.Held, compared))

@@ -2,63 +2,23 @@ package newjob
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"path"
-	"slices"
 	"strings"
 
-	"pupil/coordinator/check"
 	"pupil/coordinator/recipe"
 	"pupil/internal/base/plural"
-	"pupil/internal/base/usage"
+	"pupil/internal/data/partition"
 	"pupil/internal/models/stock"
 	"pupil/storage/dataset"
 )
 
-// relabel gives a source other classes, by their names. Images of the rest lose their label, and keep their folder in their name.
-func relabel(s *dataset.Source, classes []string) {
-	labels := make([]int, len(s.Classes))
-	for i, class := range s.Classes {
-		labels[i] = slices.Index(classes, class)
+// separate takes the images without a label out of a source; see partition.Separate.
+func (m *maker) separate(s *dataset.Source) ([]dataset.Image, error) {
+	unlabelled, dropped, err := partition.Separate(s, m.Classes, m.Unlabelled != "")
+	if len(dropped) > 0 {
+		m.warn("images in folders that are not in --classes count as unlabelled: %s", some(dropped))
 	}
-	for i, image := range s.Images {
-		if image.Label < 0 {
-			continue
-		}
-		class := s.Classes[image.Label]
-		if s.Images[i].Label = labels[image.Label]; s.Images[i].Label < 0 {
-			s.Images[i].Name = path.Join(class, image.Name)
-		}
-	}
-	s.Classes = classes
-}
-
-// separate takes the images without a label out of a source, if the user has asked to learn from such; else unlabelled is nil.
-func (m *maker) separate(s *dataset.Source) (unlabelled []dataset.Image, err error) {
-	classes := slices.DeleteFunc(slices.Clone(s.Classes), check.IsUnlabelled)
-	partly := len(classes) > 0 && slices.ContainsFunc(s.Images, func(image dataset.Image) bool { return image.Label < 0 })
-	if m.Classes != nil {
-		if others := slices.DeleteFunc(classes, func(c string) bool { return slices.Contains(m.Classes, c) }); len(others) > 0 {
-			m.warn("images in folders that are not in --classes count as unlabelled: %s", some(others))
-		}
-		classes = m.Classes
-	} else if m.Unlabelled == "" && len(classes) == len(s.Classes) && !partly {
-		return nil, nil
-	}
-	if len(classes) < 2 {
-		return nil, usage.Mark(errors.New("labelling unlabelled images requires at least two classes: put a few images of each class in a folder named after " +
-			"it, or name the classes with --classes"))
-	}
-	relabel(s, classes)
-	unlabelled = []dataset.Image{}
-	s.Images = slices.DeleteFunc(s.Images, func(image dataset.Image) bool {
-		if image.Label < 0 {
-			unlabelled = append(unlabelled, image)
-		}
-		return image.Label < 0
-	})
-	return unlabelled, nil
+	return unlabelled, err
 }
 
 // some lists the first of many names.
@@ -106,9 +66,7 @@ func (m *maker) openUnlabelled(ctx context.Context) (*dataset.Source, error) {
 		return nil, fmt.Errorf("--unlabelled: %w", err)
 	}
 	s := parts[0]
-	for i := range s.Images {
-		s.Images[i].Name = path.Join("--unlabelled", s.Images[i].Name) // so that it cannot be the name of another image
-	}
+	partition.Added(s)
 	m.warnOtherFiles(s)
 	for _, text := range s.Notes {
 		m.Notice("note: " + text)

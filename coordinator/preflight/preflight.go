@@ -35,6 +35,9 @@ func (f *Findings) warn(format string, args ...any) {
 // Check looks at the job's data. Without stores only what is on this machine is looked at, and nothing is sent anywhere.
 func Check(ctx context.Context, s *job.Spec, stores bool) *Findings {
 	f := &Findings{}
+	if s.Pack != nil { // its datasets are yet to be made
+		return f
+	}
 	open := func(key, url string) *dataset.Dataset {
 		if url == "" || !stores && !location.Local(url) {
 			return nil

@@ -27,6 +27,9 @@ func (s *server) allowed(sub cluster.Submission) error {
 		places = append(places, struct{ what, url string }{"teacher.second.model", sub.Spec.Teacher.Second.Model})
 		places = append(places, struct{ what, url string }{"teacher.store", sub.Spec.Teacher.Store})
 	}
+	if p := sub.Spec.Pack; p != nil {
+		places = append(places, []struct{ what, url string }{{"pack.images", p.Images}, {"pack.unlabelled", p.Unlabelled}, {"pack.labels", p.LabelFile()}}...)
+	}
 	for _, p := range places {
 		if p.url == "" || s.within(p.url) {
 			continue

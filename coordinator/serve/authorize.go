@@ -32,11 +32,13 @@ func (s *server) authorized(role cluster.Role, next http.HandlerFunc) http.Handl
 				fail(w, err)
 				return
 			}
-			if r.Method != http.MethodGet {
+			if r.Method != http.MethodGet && role != fileUser {
 				s.logger.Info("request", "method", r.Method, "path", r.URL.Path, "token", name, "from", r.RemoteAddr)
 			}
 		}
-		r.Body = http.MaxBytesReader(w, r.Body, api.MaxBody)
+		if role != fileUser { // uploads have their own limit
+			r.Body = http.MaxBytesReader(w, r.Body, api.MaxBody)
+		}
 		next(w, r)
 	})
 }
@@ -53,6 +55,9 @@ func (s *server) admit(r *http.Request, role cluster.Role) (name string, err err
 		return "", errNoLeader // as after a start of all coordinators: the log's newest tokens are not known yet
 	case !known:
 		return "", refuse(api.Unauthorized, "a valid, unexpired token is required: use the coordinators' token file, or a token from coordinator tokens add")
+	case role == fileUser && (has.May(cluster.Submitter) || has.May(cluster.Joiner)):
+	case role == fileUser:
+		return "", refuse(api.Forbidden, fmt.Sprintf("the token %s has the role %s; only submitters and workers may use the storage", name, has))
 	case !has.May(role):
 		return "", refuse(api.Forbidden, fmt.Sprintf("the token %s has the role %s; %s %s needs %s", name, has, r.Method, r.URL.Path, role))
 	}

@@ -49,6 +49,9 @@ type Config struct {
 	Metrics      metrics.Endpoint  // a port for metrics alone; without Listen: none. The API has them too
 	Certificates map[string]string // files of certificates whose ends the metrics report, by what they are for
 
+	MaxUpload int64    // bytes of one uploaded file; 0: 16 GB
+	Private   []string // files and folders that are never served, even if they are in Storage
+
 	started func(Addresses) // for tests and the log; may be nil
 }
 
@@ -59,6 +62,8 @@ func DefaultConfig() Config {
 		Listen: "127.0.0.1:7070", Raft: "127.0.0.1:7071", Timeout: c.Timeout, DataPlane: wire.AutoPlane, KeepRuns: c.Decide.KeepRuns,
 	}
 }
+
+func (c Config) maxUpload() int64 { return cmp.Or(c.MaxUpload, 16e9) }
 
 // Validate lists all that is wrong.
 func (c Config) Validate() error {

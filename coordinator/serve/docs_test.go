@@ -13,6 +13,7 @@ import (
 	"pupil/coordinator/api"
 	"pupil/coordinator/dash"
 	"pupil/coordinator/serve"
+	"pupil/internal/data/served"
 	"pupil/internal/tools/testfile"
 )
 
@@ -22,31 +23,38 @@ var update = flag.Bool("update", false, "regenerate the tables of docs/api.md")
 var routeDocs = map[string]string{
 	"/": "", "GET /{$}": "", "GET /dash/": "", // the dashboard's files, and the fallback
 
-	"GET /healthz":                     "200 while the process runs",
-	"GET /readyz":                      "200 if it is a member and knows a leader",
-	"GET /metrics":                     "[Prometheus metrics](monitoring.md#prometheus)",
-	"GET /v1/status":                   "Status",
-	"GET /v1/watch":                    "a stream of Status, one per change",
-	"GET /v1/events":                   "a stream of Event; takes `after=SEQUENCE` and `follow=true`",
-	"GET /v1/stream":                   "server-sent `status`, `events` and, with `run=NAME`, `series`",
-	"GET /v1/runs":                     "a list of Run",
-	"POST /v1/runs":                    "Submission → Run",
-	"GET /v1/runs/{run}":               "Detail",
-	"POST /v1/runs/{run}/cancel":       "Reason → Run",
-	"GET /v1/runs/{run}/series":        "training curves",
-	"GET /v1/runs/{run}/checkpoints":   "a list of Checkpoint",
-	"GET /v1/runs/{run}/audit":         "the output of `audit --json`",
-	"GET /v1/runs/{run}/views.png":     "sample views",
-	"GET /v1/members":                  "a list of Member",
-	"POST /v1/members":                 "Member → the new list",
-	"DELETE /v1/members/{id}":          "the new list",
-	"GET /v1/tokens":                   "a list of Token",
-	"POST /v1/tokens":                  "Token → Token with its `secret`",
-	"DELETE /v1/tokens/{name}":         "the new list",
-	"GET /v1/diagnosis":                "this coordinator's state, for `diagnose`",
-	"GET /v1/workers/{worker}/process": "a worker's state, for `diagnose`",
-	"GET /v1/broker":                   "broker credentials for `worker=ID&session=NAME`",
-	"GET /v1/job-keys":                 "supported job keys newer than the first release",
+	"GET /healthz":                        "200 while the process runs",
+	"GET /readyz":                         "200 if it is a member and knows a leader",
+	"GET /metrics":                        "[Prometheus metrics](monitoring.md#prometheus)",
+	"GET /v1/status":                      "Status",
+	"GET /v1/watch":                       "a stream of Status, one per change",
+	"GET /v1/events":                      "a stream of Event; takes `after=SEQUENCE` and `follow=true`",
+	"GET /v1/stream":                      "server-sent `status`, `events` and, with `run=NAME`, `series`",
+	"GET /v1/runs":                        "a list of Run",
+	"POST /v1/runs":                       "Submission → Run",
+	"GET /v1/runs/{run}":                  "Detail",
+	"POST /v1/runs/{run}/cancel":          "Reason → Run",
+	"GET /v1/runs/{run}/series":           "training curves",
+	"GET /v1/runs/{run}/checkpoints":      "a list of Checkpoint",
+	"GET /v1/runs/{run}/audit":            "the output of `audit --json`",
+	"GET /v1/runs/{run}/views.png":        "sample views",
+	"GET /v1/members":                     "a list of Member",
+	"POST /v1/members":                    "Member → the new list",
+	"DELETE /v1/members/{id}":             "the new list",
+	"GET /v1/tokens":                      "a list of Token",
+	"POST /v1/tokens":                     "Token → Token with its `secret`",
+	"DELETE /v1/tokens/{name}":            "the new list",
+	"GET /v1/diagnosis":                   "this coordinator's state, for `diagnose`",
+	"GET /v1/workers/{worker}/process":    "a worker's state, for `diagnose`",
+	"GET /v1/broker":                      "broker credentials for `worker=ID&session=NAME`",
+	"GET /v1/storage":                     "Storage",
+	"GET /v1/files":                       "the storage's `key`, `size` and `modified` for each file; takes `prefix`",
+	"GET /v1/files/{key...}":              "a file; takes `offset` and `length`",
+	"PUT /v1/files/{key...}":              "a file, with `Content-Digest: sha-256=:BASE64:`; `If-None-Match: *` replaces nothing",
+	"DELETE /v1/files/{key...}":           "nothing",
+	"GET /v1/runs/{run}/results":          "the same list, of the run's student and summary",
+	"GET /v1/runs/{run}/results/{key...}": "one of these files",
+	"GET /v1/job-keys":                    "supported job keys newer than the first release",
 }
 
 // TestAPIPage generates the routes and fields of docs/api.md, and fails if the page is stale.
@@ -68,6 +76,7 @@ func TestAPIPage(t *testing.T) {
 	}
 	for _, v := range []any{
 		api.Submission{}, api.Reason{}, api.Status{}, api.Run{}, api.Detail{}, api.Worker{}, api.Event{}, dash.Checkpoint{}, api.Member{}, api.Token{},
+		served.Storage{},
 	} {
 		object := reflect.TypeOf(v)
 		fmt.Fprintf(&fields, "- **%s:** %s\n", object.Name(), strings.Join(jsonFields(object), ", "))

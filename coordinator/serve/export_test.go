@@ -16,3 +16,6 @@ func Routes() map[string]cluster.Role {
 	}
 	return all
 }
+
+// FileUser is the role of the routes of the storage.
+const FileUser = fileUser

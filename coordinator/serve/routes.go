@@ -10,6 +10,7 @@ import (
 	"pupil/coordinator/cluster"
 	"pupil/coordinator/control"
 	"pupil/coordinator/dash"
+	"pupil/internal/data/served"
 	"pupil/internal/metrics"
 )
 
@@ -49,6 +50,13 @@ func (s *server) routes(streams context.Context) []route {
 		{"POST /v1/tokens", cluster.Admin, one(s.addToken)},
 		{"DELETE /v1/tokens/{name}", cluster.Admin, one(s.removeToken)},
 		{"GET /v1/broker", cluster.Joiner, one(s.broker)},
+		{"GET " + served.InfoPath, fileUser, one(s.storageInfo)},
+		{"GET " + served.FilesPath, fileUser, s.files},
+		{"GET " + served.FilesPath + "/{key...}", fileUser, s.files},
+		{"PUT " + served.FilesPath + "/{key...}", fileUser, s.files},
+		{"DELETE " + served.FilesPath + "/{key...}", fileUser, s.files},
+		{"GET /v1/runs/{run}/results", cluster.Submitter, s.results},
+		{"GET /v1/runs/{run}/results/{key...}", cluster.Submitter, s.results},
 		{"GET /v1/diagnosis", cluster.Admin, s.describe},
 		{"GET /v1/workers/{worker}/process", cluster.Admin, one(s.inspect)},
 		{"/", cluster.Viewer, func(w http.ResponseWriter, r *http.Request) {

@@ -62,7 +62,7 @@ func (s *server) submit(r *http.Request, leader *control.Service) (any, error) {
 	case !in.Resume:
 		return nil, refuse(api.Refused, fmt.Sprintf("run %s already exists, with a different job or storage; give the new run another name", sub.Run))
 	}
-	if err = s.place(r.Context(), &sub, in.Resume); err != nil {
+	if err = s.place(r.Context(), &sub, in); err != nil {
 		return nil, err
 	}
 	if known == nil {
@@ -91,6 +91,11 @@ func (s *server) submission(in api.Submission) (cluster.Submission, error) {
 	if in.MinWorkers < 0 || in.Workers < 0 || in.MaxWorkers < 0 {
 		return none, refuse(api.Invalid, "a number of workers is negative")
 	}
+	for _, copy := range in.Models.ByFolder() {
+		if ok, _ := location.Within(*copy, s.config.Storage); *copy != "" && !ok {
+			return none, refuse(api.Invalid, "models names "+location.Redact(*copy)+", which is not in the coordinators' storage")
+		}
+	}
 	if in.Storage == "" {
 		var err error
 		if in.Storage, err = location.Join(s.config.Storage, in.Run); err != nil {
@@ -110,7 +115,8 @@ func (s *server) submission(in api.Submission) (cluster.Submission, error) {
 }
 
 // place prepares the run's storage, and finds the checkpoint to begin from.
-func (s *server) place(ctx context.Context, sub *cluster.Submission, resume bool) error {
+func (s *server) place(ctx context.Context, sub *cluster.Submission, in api.Submission) error {
+	resume := in.Resume
 	b, err := location.Open(ctx, sub.Storage)
 	if err != nil {
 		return refuse(api.Invalid, err.Error())
@@ -120,7 +126,7 @@ func (s *server) place(ctx context.Context, sub *cluster.Submission, resume bool
 		return refuse(api.Refused, fmt.Sprintf("%s has no run to resume; give the run's original storage, or submit the job without --resume", sub.Storage))
 	}
 	if errors.Is(err, storage.ErrNotFound) {
-		return s.record(ctx, b, *sub)
+		return s.record(ctx, b, *sub, in)
 	}
 	if err != nil {
 		return err
@@ -132,8 +138,8 @@ func (s *server) place(ctx context.Context, sub *cluster.Submission, resume bool
 	case have.Digest != sub.Digest:
 		return refuse(api.Refused, fmt.Sprintf("%s has a run of a different job (%s, digest %.12s; this one has %.12s); choose another storage", sub.Storage, have.Job, have.Digest, sub.Digest))
 	}
-	if resume && !reflect.DeepEqual(have.Spec, sub.Spec) { // data and weights may have moved, and the evaluation looks for them there
-		have.Spec = sub.Spec
+	if resume && !reflect.DeepEqual(have.Spec, sub.Spec) || have.Models != in.Models || have.Evaluate != in.Evaluate {
+		have.Spec, have.Models, have.Evaluate = sub.Spec, in.Models, in.Evaluate // data and weights may have moved, and the evaluation looks for them there
 		if err := put(ctx, b, *have); err != nil {
 			return err
 		}
@@ -154,9 +160,9 @@ func (s *server) place(ctx context.Context, sub *cluster.Submission, resume bool
 	return nil
 }
 
-func (s *server) record(ctx context.Context, b storage.Bucket, sub cluster.Submission) error {
+func (s *server) record(ctx context.Context, b storage.Bucket, sub cluster.Submission, in api.Submission) error {
 	return put(ctx, b, wire.Record{
-		Job: sub.Spec.Name, Digest: sub.Digest, Version: s.config.Version, Created: time.Now().UTC(), Spec: sub.Spec,
+		Job: sub.Spec.Name, Digest: sub.Digest, Version: s.config.Version, Created: time.Now().UTC(), Spec: sub.Spec, Models: in.Models, Evaluate: in.Evaluate,
 	})
 }
 

@@ -52,6 +52,7 @@ func TestRoles(t *testing.T) {
 		cluster.Submitter: {"cluster", "submitter", "admin"},
 		cluster.Admin:     {"cluster", "admin"},
 		cluster.Joiner:    {"cluster", "admin", "worker", "workers"},
+		serve.FileUser:    {"cluster", "submitter", "admin", "worker", "workers"},
 	}
 	open := 0
 	for pattern, role := range serve.Routes() {
@@ -61,14 +62,16 @@ func TestRoles(t *testing.T) {
 		}
 		if role == "" {
 			open++
+		} else if role == serve.FileUser && method != http.MethodGet {
+			continue // see TestFileRules
 		} else if want := map[string][]cluster.Role{
-			http.MethodGet: {cluster.Viewer, cluster.Admin, cluster.Joiner}, http.MethodPost: {cluster.Submitter, cluster.Admin},
+			http.MethodGet: {cluster.Viewer, cluster.Submitter, cluster.Admin, cluster.Joiner, serve.FileUser}, http.MethodPost: {cluster.Submitter, cluster.Admin},
 			http.MethodDelete: {cluster.Admin},
 		}[method]; !slices.Contains(want, role) {
 			t.Errorf("%s is for the role %s", pattern, role)
 		}
 		path = strings.TrimSuffix(path, "{$}")
-		path = regexp.MustCompile(`\{\w+\}`).ReplaceAllString(path, "gone")
+		path = regexp.MustCompile(`\{[\w.]+\}`).ReplaceAllString(strings.Replace(path, "results/{key...}", "results/run.json", 1), "gone")
 		for name, secret := range secrets {
 			status, apiErr := request(t, method, "http://"+c.nodes[0].config.Listen+path, secret)
 			refused := status == http.StatusUnauthorized || status == http.StatusForbidden

@@ -86,12 +86,26 @@ func run(st control.Status, r *cluster.Run, workers []api.Worker) api.Run {
 		v.Slow = slow(v.Workers)
 	}
 	if v.Look = st.Look(r, time.Now()); r.Looking() && len(v.Look.Workers) > 0 {
-		v.Phase, v.Reason = cluster.Running, "the teacher looks at the images"
+		v.Phase, v.Reason = cluster.Running, r.Looks()
+	}
+	if r.Phase == cluster.Running && evaluating(st.State, r) {
+		v.Reason, v.ImagesPerSecond, v.ETASeconds = wire.Evaluating, 0, 0
 	}
 	if !r.Spec.Trains() {
 		v.Total = 0
 	}
 	return v
+}
+
+// evaluating reports whether a run's current generation has begun its evaluation.
+func evaluating(s *cluster.State, r *cluster.Run) bool {
+	first := r.Plan.Members[0].Worker
+	for _, e := range slices.Backward(s.Events) {
+		if e.Run == r.Run && e.Worker == first {
+			return e.Text == wire.Evaluating
+		}
+	}
+	return false
 }
 
 // unsaved is what a worker has reported about a storage that does not take a run's checkpoints; "" once it has taken one.

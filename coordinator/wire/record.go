@@ -1,12 +1,16 @@
 package wire
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
+	"strings"
 	"time"
 
 	"pupil/coordinator/job"
+	"pupil/storage"
 )
 
 // The names in a run's storage that coordinator and workers share.
@@ -70,3 +74,29 @@ func DecodeRecord(data []byte) (*Record, error) {
 	}
 	return &r, nil
 }
+
+// ReadRecord reads the record in a run's storage.
+func ReadRecord(ctx context.Context, run storage.Bucket) (*Record, error) {
+	data, err := storage.ReadAll(ctx, run, RecordName, 16<<20)
+	if err != nil {
+		return nil, err
+	}
+	r, err := DecodeRecord(data)
+	if err != nil {
+		return nil, fmt.Errorf("%s in %s: %w", RecordName, run.URL(), err)
+	}
+	return r, nil
+}
+
+// Results are the files and folders of a run that its user downloads, in that order: with the last, the download is complete.
+func Results() []string {
+	return []string{RecordName, "mistakes.png", "measured/", StudentFolder + "/", SummaryName}
+}
+
+// IsResult reports whether a key of a run belongs to its Results.
+func IsResult(key string) bool {
+	return slices.ContainsFunc(Results(), func(r string) bool { return key == r || strings.HasSuffix(r, "/") && strings.HasPrefix(key, r) })
+}
+
+// Evaluating is the text of a Noticed about a run whose last step is done.
+const Evaluating = "evaluating the student"

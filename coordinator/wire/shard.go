@@ -41,7 +41,7 @@ type LookAt struct {
 func (LookAt) kind() string { return "look_at" }
 
 func (m LookAt) validate() error {
-	if m.Spec == nil || !m.Spec.Looks() {
+	if m.Spec == nil || !m.Spec.Looks() && m.Spec.Pack == nil {
 		return errors.New("spec is missing, or its teacher extracts no features")
 	}
 	return errors.Join(CheckName("run", m.Run), checkText("storage", m.Storage, 4096), checkStep("shard + 1", m.Shard+1))
@@ -91,6 +91,7 @@ type LookStatus struct {
 	Computed int      `json:"computed"` // of those, the ones that were neither stored nor cached
 	Workers  []string `json:"workers"`  // that look now
 	Done     bool     `json:"done"`
+	Packs    bool     `json:"packs,omitempty"` // the workers pack the images instead
 
 	ImagesPerSecond float64 `json:"images_per_second"` // computed ones, since the look began; 0 when all are seen
 	ETASeconds      float64 `json:"eta_seconds"`       // until all are seen, at that rate
@@ -99,6 +100,9 @@ type LookStatus struct {
 // String is a line for people.
 func (l *LookStatus) String() string {
 	text := fmt.Sprintf("the teacher has seen %d of %s", l.Seen, plural.Count(l.Images, "image"))
+	if l.Packs {
+		text = fmt.Sprintf("the workers have packed %d of %s", l.Seen, plural.Count(l.Images, "image"))
+	}
 	if l.ImagesPerSecond > 0 {
 		left := time.Duration(l.ETASeconds * float64(time.Second)).Round(time.Second)
 		text += fmt.Sprintf("  %.1f images/s  %s  ETA %s", l.ImagesPerSecond, plural.Count(len(l.Workers), "worker"), left)

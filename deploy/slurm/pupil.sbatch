@@ -68,7 +68,7 @@ train() {
 		srun --nodes "$SLURM_JOB_NUM_NODES" --ntasks "$SLURM_JOB_NUM_NODES" --ntasks-per-node 1 --whole --mpi none \
 			--export ALL --no-kill --kill-on-bad-exit=0 --wait 0 bash -c "$(declare -f work); work" &
 	workers=$!
-	coordinator submit "$job" --run "$name" --storage "$run" --workers "$SLURM_JOB_NUM_NODES" --wait ${before:+--resume} "$@" &
+	coordinator submit "$job" --run "$name" --storage "$run" --workers "$SLURM_JOB_NUM_NODES" --upload=false --evaluate=false --wait ${before:+--resume} "$@" &
 	local submit=$!
 	$late || wait -n || true
 	if alive "$submit"; then

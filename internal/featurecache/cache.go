@@ -146,6 +146,16 @@ func key(input []byte) uint64 {
 	return binary.BigEndian.Uint64(sum[:])
 }
 
+// Empty reports whether there are no vectors.
+func (v *Vectors) Empty() bool {
+	if v == nil {
+		return true
+	}
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	return len(v.store.Keys()) == 0
+}
+
 // Get returns the vector of an input, if it is there and intact.
 func (v *Vectors) Get(ctx context.Context, input []byte) ([]float32, bool) {
 	if v == nil {

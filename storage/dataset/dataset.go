@@ -179,3 +179,20 @@ func (d *Dataset) read(ctx context.Context, key, sum string, size int64) (data [
 	return nil, fmt.Errorf("%w: %w; restore this file from an intact copy, or pack the dataset again",
 		ErrDamaged, err)
 }
+
+// Files lists the objects that make up the dataset, the manifest last.
+func (d *Dataset) Files(ctx context.Context) (names []string, err error) {
+	for _, s := range d.Manifest().Shards {
+		names = append(names, s.Name, s.Index())
+	}
+	for _, name := range []string{originalsKey, reviewKey} {
+		found, err := d.bucket.List(ctx, name)
+		if err != nil {
+			return nil, err
+		}
+		if len(found) > 0 && found[0].Key == name {
+			names = append(names, name)
+		}
+	}
+	return append(names, ManifestKey), nil
+}

@@ -15,16 +15,27 @@ const originalsKey = "originals.json"
 
 // writeOriginals stores the sums of the files whose images are packed smaller.
 func writeOriginals(ctx context.Context, dst storage.Bucket, images []Image) error {
-	var sums []string
+	sums, err := originalsOf(ctx, images)
+	if err != nil {
+		return err
+	}
+	return storeOriginals(ctx, dst, sums)
+}
+
+func originalsOf(ctx context.Context, images []Image) (sums []string, err error) {
 	for _, m := range images {
 		sum, err := m.Original(ctx) // reads an image that an import before this one has packed
 		if err != nil && !errors.Is(err, ErrImage) {
-			return err
+			return nil, err
 		}
 		if sum != "" {
 			sums = append(sums, sum)
 		}
 	}
+	return sums, nil
+}
+
+func storeOriginals(ctx context.Context, dst storage.Bucket, sums []string) error {
 	if len(sums) == 0 {
 		return nil
 	}

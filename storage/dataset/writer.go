@@ -28,6 +28,7 @@ type WriterOptions struct {
 type Writer struct {
 	bucket   storage.Bucket
 	size     int
+	first    int // number of the first shard
 	manifest Manifest
 	stats    statistics
 	names    map[string]bool // of all entries: a dataset can be extracted into one folder
@@ -194,7 +195,7 @@ func (w *Writer) flush(ctx context.Context) error {
 		return fmt.Errorf("pack dataset: encode index: %w", err)
 	}
 	s := ShardInfo{
-		Name:  fmt.Sprintf("shard-%05d%s", len(w.manifest.Shards), tarSuffix),
+		Name:  fmt.Sprintf("shard-%05d%s", w.first+len(w.manifest.Shards), tarSuffix),
 		Count: len(w.index.Entries), Size: int64(w.tar.Len()), SHA256: digest(w.tar.Bytes()), IndexSHA256: digest(data),
 	}
 	if err := storage.WriteAll(ctx, w.bucket, s.Name, w.tar.Bytes()); err != nil {

@@ -65,6 +65,9 @@ func open(ctx context.Context, address string) (storage.Bucket, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
+	if b := mounted(address); b != nil {
+		return b, nil
+	}
 	u, err := parse(address)
 	if err != nil {
 		return nil, err
@@ -138,7 +141,9 @@ func openFile(u *url.URL) (storage.Bucket, error) {
 }
 
 // Local reports whether a URL names a place on this machine.
-func Local(address string) bool { return strings.HasPrefix(address, "file:") }
+func Local(address string) bool {
+	return strings.HasPrefix(address, "file:") && mounted(address) == nil
+}
 
 // FromPath returns the URL of a folder given as a path, made absolute from the working directory. An argument that is
 // a URL already is returned as it is. It lets a user write either.

@@ -41,8 +41,16 @@ type Trainer struct {
 
 	FeatureCache *featurecache.Cache // for jobs with teacher.head; nil: none
 
+	Attach Attacher // nil: a run's storage is taken on trust
+
 	opening    *opening    // of the run that was worked on last; nil: none
 	extraction *extraction // of the agent's goroutine for extraction; nil: none
+	packing    *packing    // likewise
+}
+
+// Attacher makes a cluster's storage reachable from this process. It is called before each run, from any goroutine.
+type Attacher interface {
+	Attach(ctx context.Context) error
 }
 
 var (
@@ -91,7 +99,11 @@ func (t *Trainer) train(ctx context.Context, a agent.Assignment, s agent.Session
 	if err := r.keeper.Flush(ctx, a.Rank); err != nil {
 		return agent.Outcome{}, err
 	}
-	return finish(ctx, s.Notice, r.bucket, r.job, r.state, a.Rank, outcome)
+	out, err := finish(ctx, s.Notice, r.bucket, r.job, r.state, a.Rank, outcome)
+	if err == nil && out.Kind == wire.Finished && a.Rank == 0 && r.evaluates {
+		err = t.summarise(ctx, r, a, s, out)
+	}
+	return out, err
 }
 
 // Close lets go of all that was kept for another generation, after a checkpoint under way is written.

@@ -16,6 +16,7 @@ import (
 type control struct {
 	now    atomic.Pointer[place]
 	keeper *Keeper
+	tally  tally
 
 	metrics   *metrics.Worker // nil: none
 	images    int             // of a lane's step
@@ -97,10 +98,12 @@ func (c *control) Committed(p train.Progress) {
 		name := fmt.Sprintf("term.%d.%s", i, t.Name)
 		health[name], health[name+".weight"] = t.Value, t.Weight
 	}
-	now.session.Report(wire.Report{
+	report := wire.Report{
 		Step: p.Step, Total: p.Total, Epoch: p.Epoch, Loss: p.Loss, MutualInformation: h.MutualInformation,
 		Images: p.Images, LearningRate: p.LearningRate, Health: health, Seconds: p.Times.Step,
-	})
+	}
+	now.session.Report(report)
+	c.tally.add(report.Finite())
 	if c.painter.due(p, time.Now()) {
 		now.session.Draw(distributions(p))
 	}

@@ -8,7 +8,6 @@ import (
 	"pupil/coordinator/wire"
 	"pupil/internal/learn/fewshot"
 	"pupil/storage"
-	"pupil/storage/location"
 	"pupil/worker/setup"
 	"pupil/worker/student"
 )
@@ -39,6 +38,9 @@ func (t *Trainer) Look(ctx context.Context, m wire.LookAt, progress func(wire.Lo
 
 // tryExtract does what is left of an order, and adds that to out.
 func (t *Trainer) tryExtract(ctx context.Context, m wire.LookAt, out *wire.Looked, progress func(wire.Looking)) error {
+	if m.Spec.Pack != nil {
+		return t.tryPack(ctx, m, out, progress)
+	}
 	l, err := t.openExtraction(ctx, m)
 	if err != nil {
 		return err
@@ -60,19 +62,27 @@ func (t *Trainer) tryExtract(ctx context.Context, m wire.LookAt, out *wire.Looke
 }
 
 // LookAway implements agent.Looker.
-func (t *Trainer) LookAway() { t.extraction = nil }
+func (t *Trainer) LookAway() {
+	if t.packing != nil {
+		t.packing.Close()
+	}
+	t.extraction, t.packing = nil, nil
+}
 
 func (t *Trainer) openExtraction(ctx context.Context, m wire.LookAt) (*extraction, error) {
 	if t.extraction != nil && t.extraction.run == m.Run && t.extraction.storage == m.Storage && t.extraction.job.Spec.Digest() == m.Spec.Digest() {
 		return t.extraction, nil
 	}
-	t.extraction = nil
-	bucket, err := location.Open(ctx, m.Storage)
+	t.LookAway()
+	bucket, _, err := t.openStorage(ctx, m.Storage, m.Spec)
 	if err != nil {
-		return nil, fmt.Errorf("storage of the run: %w", err)
+		return nil, err
 	}
 	l := &extraction{run: m.Run, storage: m.Storage}
 	if l.job, err = setup.OpenLook(ctx, m.Spec, bucket); err != nil {
+		return nil, err
+	}
+	if err := checkData(ctx, l.job); err != nil {
 		return nil, err
 	}
 	if l.extractor, err = student.NewLooker(ctx, l.job, t.Threads, t.FeatureCache); err != nil {

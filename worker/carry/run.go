@@ -16,7 +16,6 @@ import (
 	"pupil/internal/tracing"
 	"pupil/storage"
 	"pupil/storage/checkpoint"
-	"pupil/storage/location"
 	"pupil/worker/agent"
 	"pupil/worker/feed"
 	"pupil/worker/setup"
@@ -99,6 +98,8 @@ type run struct {
 	control  *control
 	logger   *slog.Logger
 	noted    bool // the job's notes were reported
+
+	evaluates bool // rank 0 ends the run with its summary
 }
 
 // newRun opens what an assignment names. A store that does not answer is asked again: other workers may train, and wait for this one.
@@ -117,16 +118,20 @@ func (t *Trainer) newRun(ctx context.Context, a agent.Assignment) (r *run, err e
 const storeTime = 2 * time.Minute
 
 func (t *Trainer) openRun(ctx context.Context, a agent.Assignment) (*run, error) {
-	bucket, err := location.Open(ctx, a.Storage)
+	bucket, record, err := t.openStorage(ctx, a.Storage, a.Spec)
 	if err != nil {
-		return nil, fmt.Errorf("storage of the run: %w", err)
+		return nil, err
 	}
 	j, err := setup.OpenRun(ctx, a.Spec, bucket)
+	if err == nil {
+		err = checkData(ctx, j)
+	}
 	if err != nil {
 		return nil, err
 	}
 	j.Threads = t.Threads
 	r := &run{job: j, bucket: bucket, control: &control{metrics: t.Metrics, images: a.Spec.Batch / a.Spec.Lanes, planned: j.Steps}, logger: t.Logger}
+	r.evaluates = record.Evaluate
 	if r.state, err = j.State(ctx); err != nil {
 		return nil, err
 	}

@@ -81,6 +81,9 @@ func OpenRun(ctx context.Context, spec *job.Spec, run storage.Bucket) (*Job, err
 
 // OpenLook is OpenRun, but also takes a job with teacher.only, of which it opens the data and the teacher alone.
 func OpenLook(ctx context.Context, spec *job.Spec, run storage.Bucket) (*Job, error) {
+	if spec.Pack != nil {
+		return nil, errors.New("pack: the job has no networks")
+	}
 	t, err := tasks.Find(spec.Task)
 	if err != nil {
 		return nil, err
@@ -168,14 +171,28 @@ func (j *Job) OpenTest(ctx context.Context) (*dataset.Dataset, error) {
 	return j.openDataset(ctx, "dataset.test", j.Spec.Dataset.Test)
 }
 
-// weightsOptions say how a model of the job is read: from its copy in a folder of the run if there is one, and through the cache on disk if it is remote.
-func (j *Job) weightsOptions(sha256, folder string) (o weights.Options, err error) {
+// weightsOptions say how a model of the job is read: from the run's copy if there is one, and through the cache on disk if it is remote.
+func (j *Job) weightsOptions(ctx context.Context, sha256, folder string) (o weights.Options, err error) {
 	o.SHA256 = sha256
 	if j.run != nil {
-		o.Copy = storage.Prefix(j.run, folder)
+		if o.Copy, err = modelCopy(ctx, j.run, folder); err != nil {
+			return o, err
+		}
 	}
 	o.Cache, err = diskcache.FromEnvironment(os.Getenv, nil)
 	return o, err
+}
+
+// modelCopy opens the shared copy that a run's record names for a folder, or else that folder of the run.
+func modelCopy(ctx context.Context, run storage.Bucket, folder string) (storage.Bucket, error) {
+	record, err := wire.ReadRecord(ctx, run)
+	if errors.Is(err, storage.ErrUnavailable) {
+		return nil, err
+	}
+	if err == nil && *record.Models.ByFolder()[folder] != "" {
+		return location.Open(ctx, *record.Models.ByFolder()[folder])
+	}
+	return storage.Prefix(run, folder), nil
 }
 
 // openTeacher opens the teacher that a section of the job file names, and whose copy may be in a folder of the run.
@@ -187,7 +204,7 @@ func (j *Job) openTeacher(ctx context.Context, section, folder string) error {
 	if n := len(j.logits()); t.Head.Fit && n < 2 {
 		return fmt.Errorf("teacher.head: dataset.train has %s, but a head needs two or more; name them with coordinator init --classes", plural.Count(n, "class"))
 	}
-	o, err := j.weightsOptions(t.SHA256, folder)
+	o, err := j.weightsOptions(ctx, t.SHA256, folder)
 	if err != nil {
 		return err
 	}
@@ -436,7 +453,7 @@ func (j *Job) initialise(ctx context.Context, s *nn.State) error {
 		// A random projection predicts noise, and the quickest way to lower that loss is to silence the pretrained features.
 		clear(g.Maker(g.Value(graph.Projection)).Weight.Of(s.Params))
 	}
-	o, err := j.weightsOptions(j.Spec.Student.InitSHA256, wire.InitFolder)
+	o, err := j.weightsOptions(ctx, j.Spec.Student.InitSHA256, wire.InitFolder)
 	if err != nil {
 		return err
 	}

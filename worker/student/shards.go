@@ -37,6 +37,8 @@ type Looker struct {
 	words   Words   // of a job with a prompt
 	second  *Looker // of teacher.second; nil: there is none
 
+	cachedOnly bool // it computes nothing
+
 	labels   []int    // by the images' numbers
 	keys     []uint64 // likewise: their sums
 	wanted   []int    // images that the teacher is to see, ascending
@@ -165,7 +167,7 @@ func (x *Looker) ensure(ctx context.Context, numbers []int) error {
 // compute stores the features of some images, and calls done after each. After an error, or when ctx ends, it still stores what it has.
 func (x *Looker) compute(ctx context.Context, numbers []int, done func(image int, r Result) error) error {
 	rest := numbers
-	stream := StreamConfig{Batch: extractBatch, Threads: x.threads, SkipBroken: x.job.Spec.Dataset.Broken == job.BrokenSkip}
+	stream := StreamConfig{Batch: extractBatch, Threads: x.threads, SkipBroken: x.job.Spec.Dataset.Broken == job.BrokenSkip, cachedOnly: x.cachedOnly}
 	err := x.teacher.Stream(ctx, images.FromNumbers(x.data, numbers), stream, func(r Result) error {
 		image := rest[0]
 		rest = rest[1:]

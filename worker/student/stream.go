@@ -29,6 +29,8 @@ type StreamConfig struct {
 	Explain    *Explainer     // gives each Result an Explanation and an Overlay, without the cache; nil: none
 	Encoded    bool           // each Result has its Encoded image
 	Maps       bool           // each Result has the Map in place of the other outputs
+
+	cachedOnly bool // an image that is not in the cache counts as broken
 }
 
 // DefaultBatch keeps a batch's activations in a core's cache for small images, and is enough for large ones.
@@ -178,7 +180,10 @@ func (c *computer) do(ctx context.Context, w *work) error {
 				to.Encoded = data
 			}
 			common, key, hit := c.recall(ctx, to, data, item.Decoding)
-			if hit {
+			if !hit && c.config.cachedOnly {
+				to.Broken = errUncached
+			}
+			if hit || to.Broken != nil {
 				continue
 			}
 			var img *augment.Image

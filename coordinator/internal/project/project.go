@@ -1,6 +1,7 @@
 // Package project keeps the folder of `coordinator train`, so that the same command continues after any interruption:
 //
 //	train.lock   marks the folder as ours, and is locked by the process that works in it
+//	cluster-run  the name of the run, if it is a cluster's
 //	job/         what init makes
 //	train.json   the flags and images that the job was made from; until it exists, there is nothing to continue
 //	run.json, checkpoints/, student/, summary.json and the rest of a run
@@ -18,6 +19,7 @@ import (
 	"slices"
 	"strings"
 
+	"pupil/coordinator/job"
 	"pupil/coordinator/newjob"
 	"pupil/coordinator/wire"
 	"pupil/internal/base/disk"
@@ -29,6 +31,7 @@ const (
 	lockFile   = "train.lock"
 	recordFile = "train.json"
 	jobFolder  = "job"
+	runFile    = "cluster-run"
 )
 
 // Project is a folder that this process has to itself.
@@ -95,7 +98,7 @@ func (p *Project) claim() error {
 // read loads the record. Without one, it clears away a job that was made but never committed.
 func (p *Project) read() error {
 	data, err := os.ReadFile(p.path(recordFile))
-	if errors.Is(err, fs.ErrNotExist) && !p.Started() {
+	if errors.Is(err, fs.ErrNotExist) && (!p.Started() || p.has(runFile)) {
 		return os.RemoveAll(p.path(jobFolder))
 	}
 	if err != nil || json.Unmarshal(data, &p.record) != nil || p.Made == nil {
@@ -129,6 +132,12 @@ func (p *Project) Check(ctx context.Context) error {
 		return fmt.Errorf("%s was started with %s, not with %s; repeat the first flags to continue, or choose another folder to start afresh",
 			folder, list(p.Flags), list(p.flags))
 	}
+	if p.Made.Listing == "" && p.Images == location.Redact(p.config.Pictures) { // only a cluster's workers have read them
+		return nil
+	}
+	if p.Made.Listing == "" {
+		return fmt.Errorf("%s was started with the images in %s; to train on others, choose another folder", folder, p.Images)
+	}
 	listing, err := newjob.Listing(ctx, p.config)
 	if err == nil && listing != p.Made.Listing {
 		err = fmt.Errorf("these images or their labels differ from those that %s was started with (%s); to train on them, choose another folder", folder, p.Images)
@@ -137,6 +146,20 @@ func (p *Project) Check(ctx context.Context) error {
 		return fmt.Errorf("%w\nto continue with the job's own copy of the images: %s", err, p.runCommand())
 	}
 	return nil
+}
+
+// Run returns the name of the folder's run on a cluster. The first call settles it: the wanted name, or else one that is made from the folder's.
+func (p *Project) Run(wanted string, newName func(job string) string) (string, error) {
+	data, err := os.ReadFile(p.path(runFile))
+	if errors.Is(err, fs.ErrNotExist) {
+		name := cmp.Or(wanted, newName((&job.Spec{Name: filepath.Base(p.config.Folder)}).Slug()))
+		return name, disk.Write(p.path(runFile), 0o644, disk.Bytes([]byte(name+"\n")))
+	}
+	name := strings.TrimSpace(string(data))
+	if err == nil && wanted != "" && wanted != name {
+		err = fmt.Errorf("%s belongs to run %s; remove --run, or choose another folder", p.config.Folder, name)
+	}
+	return name, err
 }
 
 // JobFile returns the path of the job.

@@ -148,6 +148,7 @@ func (c *Cluster) Do(args ...string) (stdout, stderr string, code int) {
 	cmd := exec.CommandContext(c.t.Context(), c.b.Coordinator, append(args,
 		"--coordinator", strings.Join(c.APIs, ","), "--token-file", c.file("token"), "--patience", "60s")...)
 	cmd.Dir = Root()
+	cmd.Env = append(os.Environ(), "PUPIL_EVALUATE=false") // it takes time, so a test that wants it says --evaluate
 	var out, messages bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &out, &messages
 	if err := cmd.Run(); err != nil && cmd.ProcessState == nil {

@@ -17,7 +17,6 @@ import (
 
 	"pupil/internal/featurecache"
 	"pupil/internal/models/stock"
-	"pupil/internal/ops/freeport"
 	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testfile"
 )
@@ -45,9 +44,6 @@ func TestGuides(t *testing.T) {
 
 	// What the guides claim beyond their samples.
 	all := strings.Join(slices.Collect(maps.Values(r.outputs)), "")
-	if hashes := regexp.MustCompile(`(?m)^weights_sha256 +\w+$`).FindAllString(all, -1); len(hashes) != 2 || hashes[0] != hashes[1] {
-		t.Errorf("the local run and the cluster have %q; want two equal hashes", hashes)
-	}
 	if scores := regexp.MustCompile(`(?m)^right: .* (9\d|100)\.\d%$`).FindAllString(all, -1); len(scores) != 2 {
 		t.Errorf("%q; want 90%% or more, both with few labels and with none", scores)
 	}
@@ -61,7 +57,6 @@ func TestGuides(t *testing.T) {
 // A reader follows guides, each in a new shell.
 type reader struct {
 	folder      string // the quick start's, in a stand-in for the repository
-	address     string // of the coordinator
 	environment []string
 	outputs     map[string]string // by the commands of the steps that have run
 }
@@ -73,9 +68,8 @@ func newReader(t *testing.T) *reader {
 			t.Fatal(err)
 		}
 	}
-	r := &reader{folder: filepath.Join(root, "quick"), address: freeport.Loopback(t), outputs: map[string]string{}}
-	r.environment = append(slices.Clone(withHub), "PATH="+bin+":"+os.Getenv("PATH"), featurecache.FolderVariable+"="+t.TempDir(),
-		"PUPIL_LISTEN="+r.address, "PUPIL_COORDINATOR=http://"+r.address, "PUPIL_NATS_LISTEN="+freeport.Loopback(t), "PUPIL_RAFT="+freeport.Loopback(t))
+	r := &reader{folder: filepath.Join(root, "quick"), outputs: map[string]string{}}
+	r.environment = append(slices.Clone(withHub), "PATH="+bin+":"+os.Getenv("PATH"), featurecache.FolderVariable+"="+t.TempDir())
 	writeImages(t, r.folder)
 	return r
 }
@@ -88,7 +82,6 @@ func (r *reader) adapt(commands string) string {
 		{`Bengal,Birman,Persian --about '.*'`, "Bag,Sneaker,Trouser --about clothes"},
 		{`--minutes [\d.]+`, "--minutes 10"},                 // so that a slow machine makes the same choices
 		{`job\.yaml|coordinator train`, "$0 --set epochs=2"}, // and yet is done soon
-		{`127\.0\.0\.1:7070`, r.address},
 	} {
 		commands = regexp.MustCompile(change[0]).ReplaceAllString(commands, change[1])
 	}

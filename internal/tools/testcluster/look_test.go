@@ -4,7 +4,6 @@ package testcluster_test
 
 import (
 	"bytes"
-	"encoding/json"
 	"fmt"
 	"os"
 	"os/exec"
@@ -43,10 +42,7 @@ func TestSharedLook(t *testing.T) {
 	job, teacher := headJob(t)
 	c := testcluster.StartCoordinators(t, 1)
 	workers := []*testcluster.Process{c.StartWorker("w0"), c.StartWorker("w1")}
-	c.Watch(func(line []byte) bool {
-		var s api.Status
-		return json.Unmarshal(line, &s) == nil && len(s.Workers) == len(workers)
-	})
+	awaitWorkers(c, len(workers))
 	var first, second api.Run
 	c.JSON(&first, "submit", job, "--wait")
 	for _, w := range workers {

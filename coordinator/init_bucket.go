@@ -1,0 +1,63 @@
+package main
+
+import (
+	"fmt"
+	"os"
+	"path"
+	"path/filepath"
+
+	"github.com/spf13/cobra"
+
+	"pupil/coordinator/newjob"
+	"pupil/internal/cli/config"
+	"pupil/storage"
+	"pupil/storage/location"
+)
+
+// makeJobInBucket is makeJob for a folder in a store. The job file is copied last, so a folder that has one is complete.
+func makeJobInBucket(cmd *cobra.Command, c newjob.Config) (*newjob.Result, error) {
+	ctx, url := cmd.Context(), c.Folder
+	to, err := openPlace(ctx, url)
+	if err != nil {
+		return nil, err
+	}
+	if there, err := to.List(ctx, ""); err != nil {
+		return nil, err
+	} else if len(there) > 0 {
+		return nil, config.Usagef("%s already exists; choose another name, or remove it first", location.Redact(url))
+	}
+	work, err := os.MkdirTemp("", "pupil-init-")
+	if err != nil {
+		return nil, err
+	}
+	defer os.RemoveAll(work)
+	c.Name, c.Folder = path.Base(to.URL()), filepath.Join(work, "job")
+	made, err := makeJob(cmd, c)
+	if err != nil {
+		return nil, err
+	}
+	text, err := os.ReadFile(made.Job)
+	if err == nil {
+		err = os.Remove(made.Job)
+	}
+	if err != nil {
+		return nil, err
+	}
+	from, err := openPlace(ctx, c.Folder)
+	if err != nil {
+		return nil, err
+	}
+	bar := config.Meter(cmd.ErrOrStderr(), "uploading", "kB")
+	defer bar.Close()
+	if err = storage.Copy(ctx, from, to, "", func(done, total int64) { bar.Set(int(done/1000), int(total/1000)) }); err == nil {
+		err = storage.WriteAll(ctx, to, newjob.File, text)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%w; remove %s before you try again", err, location.Redact(url))
+	}
+	if made.Sheet != "" {
+		made.Sheet, _ = location.Join(url, newjob.SheetFile) // the URL has been opened
+	}
+	made.Job, err = location.Join(url, newjob.File)
+	return made, err
+}

@@ -1,0 +1,134 @@
+// Package upload sends a job's datasets, models and features to a cluster's storage. Each dataset and model gets a folder that is named after its
+// content, so runs share it, and an interrupted upload continues with the files that are missing.
+package upload
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"pupil/coordinator/job"
+	"pupil/coordinator/wire"
+	"pupil/internal/app/extract"
+	"pupil/internal/base/plural"
+	"pupil/internal/base/progress"
+	"pupil/internal/data/served"
+	"pupil/internal/models/hubref"
+	"pupil/storage"
+	"pupil/storage/dataset"
+	"pupil/storage/location"
+	"pupil/storage/pretrained"
+	"pupil/storage/weights"
+)
+
+// Uploader uploads to one cluster.
+type Uploader struct {
+	Client  *served.Client
+	Storage served.Storage
+	Notice  func(text string)
+	Meter   func(what, unit string) *progress.Meter
+}
+
+// Inputs uploads the datasets and models of a pinned job that are on this machine. It returns the job that finds them in the cluster's storage, and where
+// the copies of its hub models are. A path that does not exist here stays, since it may exist on the workers.
+func (u *Uploader) Inputs(ctx context.Context, s *job.Spec, hubModels bool) (_ *job.Spec, copies wire.Models, err error) {
+	moved := *s
+	type input struct {
+		key    string
+		at     *string
+		sha256 string
+		copy   *string // nil: it is a dataset
+	}
+	inputs := []input{{key: "dataset.train", at: &moved.Dataset.Train}, {key: "dataset.test", at: &moved.Dataset.Test}}
+	if s.Pack != nil { // its datasets are yet to be made
+		return s, copies, nil
+	}
+	inputs = append(inputs, input{"student.init", &moved.Student.Init, s.Student.InitSHA256, &copies.Init})
+	if s.Teacher != nil {
+		t := new(*s.Teacher)
+		moved.Teacher = t
+		inputs = append(inputs, input{"teacher.model", &t.Model, t.SHA256, &copies.Teacher}, input{"teacher.second.model", &t.Second.Model, t.Second.SHA256, &copies.Second})
+	}
+	for _, in := range inputs {
+		_, there := location.Relative(*in.at, u.Storage.URL)
+		switch {
+		case hubref.Explicit(*in.at) && hubModels:
+			*in.copy, err = u.hubModel(ctx, in.key, *in.at, in.sha256)
+		case there || !location.Local(*in.at):
+		case in.copy == nil:
+			*in.at, err = u.dataset(ctx, in.key, *in.at)
+		default:
+			*in.at, err = u.model(ctx, in.key, *in.at, in.sha256)
+		}
+		if err != nil {
+			return nil, copies, fmt.Errorf("upload %s: %w", in.key, err)
+		}
+	}
+	return &moved, copies, nil
+}
+
+func (u *Uploader) dataset(ctx context.Context, key, url string) (string, error) {
+	from, err := location.Open(ctx, url)
+	if err != nil {
+		return "", err
+	}
+	d, err := dataset.Open(ctx, from)
+	if errors.Is(err, storage.ErrNotFound) {
+		u.missing(key, url)
+		return url, nil
+	}
+	if err != nil {
+		return "", err
+	}
+	names, err := d.Files(ctx)
+	if err != nil {
+		return "", err
+	}
+	return u.files(ctx, key, from, names)
+}
+
+func (u *Uploader) model(ctx context.Context, key, url, sha256 string) (string, error) {
+	m, err := weights.Open(ctx, url, weights.Options{SHA256: sha256, Bare: true})
+	if errors.Is(err, storage.ErrNotFound) {
+		u.missing(key, url)
+		return url, nil
+	}
+	if err != nil {
+		return "", err
+	}
+	names, err := m.AllFiles(ctx)
+	if err != nil {
+		return "", err
+	}
+	folder, err := u.files(ctx, key, m.Folder, names)
+	if err != nil || !strings.HasSuffix(location.Redact(url), "/"+m.File) {
+		return folder, err
+	}
+	return location.Join(folder, m.File)
+}
+
+func (u *Uploader) missing(key, url string) {
+	u.Notice(fmt.Sprintf("warning: %s is not uploaded, because it is not on this machine; the workers must have %s", key, location.Redact(url)))
+}
+
+// hubModel uploads the files of a pinned model, which its address identifies.
+func (u *Uploader) hubModel(ctx context.Context, key, address, sha256 string) (string, error) {
+	to, err := u.open(ctx, key, address+" "+sha256)
+	if err != nil {
+		return "", err
+	}
+	defer to.close()
+	return to.url, weights.Copy(ctx, address, weights.Options{SHA256: sha256, Copy: to, Progress: pretrained.Lines(u.Notice)})
+}
+
+// Features uploads what this machine's cache has of the teacher's features of a job's images, to the store that the cluster's runs share.
+func (u *Uploader) Features(ctx context.Context, s *job.Spec) error {
+	bar := u.Meter("uploading features", "images")
+	n, err := extract.Share(ctx, s, storage.Prefix(u.Client.Bucket(served.FilesPath), wire.FeaturesFolder), bar.Set)
+	bar.Close()
+	if n > 0 {
+		u.Notice("uploaded the teacher's features of " + plural.Count(n, "image"))
+	}
+	return err
+}

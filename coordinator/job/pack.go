@@ -1,0 +1,69 @@
+package job
+
+import (
+	"slices"
+
+	"pupil/internal/data/source"
+)
+
+// Pack has a cluster's workers pack images into Dataset.Train and Dataset.Test. Such a job trains nothing.
+type Pack struct {
+	Images     string  `yaml:"images" json:"images"`
+	Unlabelled string  `yaml:"unlabelled" json:"unlabelled,omitempty"`
+	Classes    string  `yaml:"classes" json:"classes,omitempty"` // with slashes between them
+	HoldOut    float64 `yaml:"hold_out" json:"hold_out,omitempty"`
+
+	Labels      string `yaml:"labels" json:"labels,omitempty"`
+	ImageColumn string `yaml:"image_column" json:"image_column,omitempty"`
+	LabelColumn string `yaml:"label_column" json:"label_column,omitempty"`
+	Encoding    string `yaml:"encoding" json:"encoding,omitempty"`
+}
+
+// IsLabelKeyword reports whether a value of Pack.Labels says where the classes come from, instead of naming a file.
+func IsLabelKeyword(labels string) bool {
+	return slices.Contains([]string{source.Folders, source.Subfolders, source.Names, source.None}, labels)
+}
+
+// LabelFile returns the URL in Labels, or "" if that is a keyword.
+func (p *Pack) LabelFile() string {
+	if isURL(p.Labels) {
+		return p.Labels
+	}
+	return ""
+}
+
+func packFields() []Field {
+	text := func(key, meaning string) Field {
+		return Field{Path: "pack." + key, Type: TypeText, Default: `""`, Meaning: meaning}
+	}
+	return []Field{
+		{
+			Path: "pack", Type: TypeSection,
+			Meaning: "Instead of training, a cluster's workers [pack images](cluster.md#images-in-a-bucket) into dataset.train and dataset.test.",
+		},
+		{Path: "pack.images", Type: TypeLocation, Required: true, Meaning: "Images in [any layout](storage.md#datasets)."},
+		{Path: "pack.unlabelled", Type: TypeLocation, Default: `""`, Meaning: "More images, without labels."},
+		text("classes", "Class names, separated by slashes. Images in other folders are unlabelled."),
+		{
+			Path: "pack.hold_out", Type: TypeNumber, Default: "0", Bounds: closed(-1, 0.9),
+			Meaning: "Share of each class to hold out, unless the images have splits. 0 is automatic, and -1 is none.",
+		},
+		text("labels", "As `--labels`: a keyword, or the URL of a file."),
+		text("image_column", "That file's column of images."),
+		text("label_column", "Its column of classes."),
+		text("encoding", "Its text encoding."),
+	}
+}
+
+func (d *decoder) checkPack(s *Spec) {
+	p := s.Pack
+	if p == nil {
+		return
+	}
+	if s.Teacher != nil {
+		d.fault("pack", "is set, but so is teacher; a job either packs images or uses them")
+	}
+	if p.Labels != "" && !IsLabelKeyword(p.Labels) && (p.LabelFile() == "" || hasCredentials(p.Labels)) {
+		d.fault("pack.labels", "must be folders, subfolders, names, none, or a URL without keys that the workers can read")
+	}
+}

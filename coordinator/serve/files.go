@@ -1,0 +1,139 @@
+package serve
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"net/http"
+	"net/url"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"pupil/coordinator/api"
+	"pupil/coordinator/cluster"
+	"pupil/coordinator/control"
+	"pupil/coordinator/wire"
+	"pupil/internal/base/system"
+	"pupil/internal/data/served"
+	"pupil/storage/location"
+)
+
+// fileUser stands for the roles that may use the storage. What each may do there is up to mayUse.
+const fileUser cluster.Role = "submitter, worker"
+
+// currentKey is a job key that came with the workers' ability to use a served storage.
+const currentKey = "pack.images"
+
+// storageInfo describes the coordinators' storage.
+func (s *server) storageInfo(_ *http.Request, leader *control.Service) (any, error) {
+	state := leader.Status().State
+	if state == nil {
+		return nil, errNoLeader
+	}
+	older := slices.ContainsFunc(state.Workers, func(w cluster.Worker) bool { return !slices.Contains(strings.Fields(w.JobKeys), currentKey) })
+	return served.Storage{URL: s.config.Storage, MaxUpload: s.config.maxUpload(), Served: s.servesWorkers(), Older: older}, nil
+}
+
+// servesWorkers reports whether the storage is the folder of a single coordinator. With several, the files would be gone with the leader.
+func (s *server) servesWorkers() bool {
+	members, err := s.log.Members()
+	return err == nil && len(members) == 1 && location.Local(s.config.Storage)
+}
+
+// files serves the coordinators' storage.
+func (s *server) files(w http.ResponseWriter, r *http.Request) {
+	s.leading(w, r, func(*control.Service) {
+		if err := s.mayUse(r); err != nil {
+			fail(w, err)
+			return
+		}
+		s.serveFiles(w, r, s.config.Storage, func(string) bool { return true })
+	})
+}
+
+// mayUse applies the rules of docs/security.md to a request for the storage.
+func (s *server) mayUse(r *http.Request) error {
+	_, role, _ := s.owner(r.Header.Get("Authorization"))
+	folder, _, inFolder := strings.Cut(r.PathValue("key"), "/")
+	uploads := r.Method == http.MethodPut && inFolder && (folder == wire.InputsFolder || folder == wire.FeaturesFolder)
+	switch {
+	case role == cluster.Joiner && !s.servesWorkers():
+		return refuse(api.Forbidden, "only a single coordinator serves its folder to workers; they must reach "+location.Redact(s.config.Storage)+" themselves")
+	case role == cluster.Submitter && r.Method != http.MethodGet && !uploads:
+		return refuse(api.Forbidden, fmt.Sprintf("a submitter may only upload, to %s/ and %s/", wire.InputsFolder, wire.FeaturesFolder))
+	}
+	return nil
+}
+
+// results serves what a run leaves for its user, wherever it is stored. A run that is no longer listed is sought in the coordinators' storage.
+func (s *server) results(w http.ResponseWriter, r *http.Request) {
+	s.leading(w, r, func(leader *control.Service) {
+		name, state := r.PathValue("run"), leader.Status().State
+		place, err := location.Join(s.config.Storage, name)
+		switch {
+		case wire.CheckName("run", name) != nil:
+			err = refuse(api.Invalid, wire.CheckName("run", name).Error())
+		case state == nil:
+			err = errNoLeader
+		case state.Run(name) != nil:
+			place = state.Run(name).Storage
+		}
+		if err != nil {
+			fail(w, err)
+			return
+		}
+		s.serveFiles(w, r, place, wire.IsResult)
+	})
+}
+
+// serveFiles serves the wanted keys of a place, but nothing outside it, and none of the coordinator's own files.
+func (s *server) serveFiles(w http.ResponseWriter, r *http.Request, place string, wanted func(key string) bool) {
+	bucket, err := location.Open(r.Context(), place)
+	if err != nil {
+		fail(w, err)
+		return
+	}
+	inside := func(string) bool { return true }
+	if u, err := url.Parse(place); err == nil && location.Local(place) {
+		inside = s.confine(system.FilePath(u.Path))
+	}
+	served.Server{Bucket: bucket, MaxUpload: s.config.maxUpload(), Allow: func(key string) error {
+		if !wanted(key) || !inside(key) {
+			return fmt.Errorf("%w: the coordinator does not serve %s", served.ErrDenied, key)
+		}
+		return nil
+	}}.ServeHTTP(w, r)
+}
+
+// confine returns a test of whether a key stays in a folder when links are followed, and clear of any private files that the folder contains.
+func (s *server) confine(folder string) func(key string) bool {
+	root := resolved(folder)
+	var private []string
+	for _, path := range append([]string{s.config.Folder, filepath.Join(s.config.Folder, "raft")}, s.config.Private...) {
+		if path != "" && !within(root, resolved(path)) {
+			private = append(private, resolved(path))
+		}
+	}
+	return func(key string) bool {
+		path := resolved(filepath.Join(root, filepath.FromSlash(key)))
+		return within(path, root) && !slices.ContainsFunc(private, func(p string) bool { return within(path, p) })
+	}
+}
+
+func within(path, folder string) bool {
+	rest, err := filepath.Rel(folder, path)
+	return err == nil && filepath.IsLocal(rest)
+}
+
+// resolved makes a path absolute, and follows the links in the part of it that exists.
+func resolved(path string) string {
+	if absolute, err := filepath.Abs(path); err == nil {
+		path = absolute
+	}
+	target, err := filepath.EvalSymlinks(path)
+	if parent := filepath.Dir(path); err != nil && parent != path && !errors.Is(err, fs.ErrPermission) {
+		return filepath.Join(resolved(parent), filepath.Base(path))
+	}
+	return target
+}

@@ -1,0 +1,104 @@
+// Package partition has the rules by which a user's images become labelled, unlabelled and held-out ones. `init` and the workers that pack a bucket share them.
+package partition
+
+import (
+	"errors"
+	"path"
+	"slices"
+
+	"pupil/internal/base/usage"
+	"pupil/internal/data/source"
+	"pupil/storage/dataset"
+)
+
+// Relabel gives a source other classes, by their names. Images of the rest lose their label, and keep their folder in their name.
+func Relabel(s *dataset.Source, classes []string) {
+	labels := make([]int, len(s.Classes))
+	for i, class := range s.Classes {
+		labels[i] = slices.Index(classes, class)
+	}
+	for i, image := range s.Images {
+		if image.Label < 0 {
+			continue
+		}
+		class := s.Classes[image.Label]
+		if s.Images[i].Label = labels[image.Label]; s.Images[i].Label < 0 {
+			s.Images[i].Name = path.Join(class, image.Name)
+		}
+	}
+	s.Classes = classes
+}
+
+// Separate takes the images without a label out of a source, if it has any or the user has asked to learn from such; else unlabelled is nil. named are the
+// classes that the user has named, if any, and dropped the folders that are not among them. more says that further unlabelled images will be added.
+func Separate(s *dataset.Source, named []string, more bool) (unlabelled []dataset.Image, dropped []string, err error) {
+	classes := slices.DeleteFunc(slices.Clone(s.Classes), source.IsUnlabelled)
+	partly := len(classes) > 0 && slices.ContainsFunc(s.Images, func(image dataset.Image) bool { return image.Label < 0 })
+	if named != nil {
+		dropped, classes = slices.DeleteFunc(classes, func(c string) bool { return slices.Contains(named, c) }), named
+	} else if !more && len(classes) == len(s.Classes) && !partly {
+		return nil, nil, nil
+	}
+	if len(classes) < 2 {
+		return nil, nil, usage.Mark(errors.New("labelling unlabelled images requires at least two classes: put a few images of each class in a folder named after " +
+			"it, or name the classes with --classes"))
+	}
+	Relabel(s, classes)
+	unlabelled = []dataset.Image{}
+	s.Images = slices.DeleteFunc(s.Images, func(image dataset.Image) bool {
+		if image.Label < 0 {
+			unlabelled = append(unlabelled, image)
+		}
+		return image.Label < 0
+	})
+	return unlabelled, dropped, nil
+}
+
+// Added gives the images of --unlabelled names that no other image can have.
+func Added(s *dataset.Source) {
+	for i := range s.Images {
+		s.Images[i].Name = path.Join("--unlabelled", s.Images[i].Name)
+	}
+}
+
+// FewLabels reports whether labels are too scarce to hold some out: cross-validation then measures with all of them, and the student learns from all.
+func FewLabels(s *dataset.Source) bool {
+	const each, most = 20, 1000
+	return len(s.Images) <= min(each*len(s.Classes), most)
+}
+
+// UsualShare is the share of labelled images that are held out: a tenth, but 200 images at least, since with fewer an accuracy is uncertain by
+// more than three points, as long as that is not more than a fifth; and not more than 2,000, which give one point.
+func UsualShare(images int) float64 {
+	const least, most = 200, 2000
+	n := float64(images)
+	return min(max(0.1*n, min(least, 0.2*n)), most) / n
+}
+
+// UsualQueries is how many images without classes are held out, to test a feature extractor's search on. They are never learned, so they are few.
+func UsualQueries(images int) int {
+	const share, most = 0.05, 200
+	return int(min(share*float64(images), most))
+}
+
+// ByName holds out a share of each class without reading an image. It takes up to four runs of consecutive names, since a series usually has those.
+func ByName(s *dataset.Source, share float64) (train, held []dataset.Image) {
+	counts, seen := map[int]int{}, map[int]int{}
+	for _, image := range s.Images {
+		counts[image.Label]++
+	}
+	for _, image := range s.Images {
+		n, at := counts[image.Label], seen[image.Label]
+		seen[image.Label]++
+		wanted := min(max(int(share*float64(n)+0.5), 1), n-1)
+		runs := max(1, min(4, wanted))
+		run := at * runs / n
+		end := ((run+1)*n + runs - 1) / runs
+		if length := wanted*(run+1)/runs - wanted*run/runs; at >= end-length && at > 0 {
+			held = append(held, image)
+		} else {
+			train = append(train, image)
+		}
+	}
+	return train, held
+}

@@ -1,0 +1,30 @@
+package partition_test
+
+import (
+	"fmt"
+	"testing"
+
+	"pupil/internal/data/partition"
+	"pupil/storage/dataset"
+)
+
+func TestByName(t *testing.T) {
+	for n := 1; n <= 120; n++ {
+		for _, share := range []float64{0.01, 0.1, 0.2, 0.9} {
+			s := &dataset.Source{Classes: []string{"a"}}
+			for i := range n {
+				s.Images = append(s.Images, dataset.Image{Name: fmt.Sprint(i), Stamp: fmt.Sprint(i - 1)})
+			}
+			train, held := partition.ByName(s, share)
+			runs := 0
+			for i, image := range held {
+				if i == 0 || image.Stamp != held[i-1].Name {
+					runs++
+				}
+			}
+			if off := float64(len(held)) - share*float64(n); len(train)+len(held) != n || len(train) == 0 || n > 1 && len(held) == 0 || runs > 4 || off > 1 || off < -2 {
+				t.Errorf("%g of %d images: %d held out in %d runs, %d stay", share, n, len(held), runs, len(train))
+			}
+		}
+	}
+}

@@ -1,0 +1,184 @@
+package served
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"pupil/internal/base/sleep"
+	"pupil/storage"
+)
+
+// Client reaches a cluster's coordinators. It is safe for concurrent use.
+type Client struct {
+	Addresses []string // http(s)://host:port, tried in turn
+	HTTP      *http.Client
+	Token     func(context.Context) (string, error)
+	Patience  time.Duration // for which a request is repeated while no coordinator answers
+	Silence   time.Duration // after which a request that makes no progress is given up; 0: a minute
+
+	first atomic.Int32 // index of the address that answered last
+}
+
+// Storage describes the cluster's storage. It returns nil if the coordinators are too old to serve it.
+func (c *Client) Storage(ctx context.Context) (*Storage, error) {
+	var s Storage
+	err := c.do(ctx, request{method: http.MethodGet, path: InfoPath}, decodeInto(&s))
+	if errors.Is(err, storage.ErrNotFound) {
+		return nil, nil
+	}
+	return &s, err
+}
+
+// Bucket returns the bucket that is served below a path.
+func (c *Client) Bucket(path string) *Bucket { return &Bucket{client: c, path: path} }
+
+type request struct {
+	method, path string
+	header       http.Header
+	body         *io.SectionReader // nil: none
+	sent         func(bytes int64) // may be nil
+}
+
+func decodeInto(v any) func(io.ReadCloser) error {
+	return func(body io.ReadCloser) error {
+		defer body.Close()
+		return json.NewDecoder(body).Decode(v)
+	}
+}
+
+func discard(body io.ReadCloser) error { return body.Close() }
+
+// do repeats a request until take has accepted a response, whose body it must close, or the patience is over.
+func (c *Client) do(ctx context.Context, r request, take func(io.ReadCloser) error) error {
+	var until time.Time
+	for tries := 1; ; tries++ {
+		at := int(c.first.Load())
+		body, err := c.try(ctx, c.Addresses[at], r)
+		if err == nil {
+			err = take(body)
+		}
+		if err != nil && ctx.Err() != nil {
+			return context.Cause(ctx)
+		}
+		if tries == 1 { // a long transfer must not use up the patience
+			until = time.Now().Add(c.Patience)
+		}
+		if !errors.Is(err, storage.ErrUnavailable) || tries >= len(c.Addresses) && time.Now().After(until) {
+			return err
+		}
+		c.first.CompareAndSwap(int32(at), int32((at+1)%len(c.Addresses)))
+		if err := sleep.For(ctx, time.Second/5); err != nil {
+			return err
+		}
+	}
+}
+
+func (c *Client) try(ctx context.Context, address string, r request) (io.ReadCloser, error) {
+	token, err := c.Token(ctx)
+	if err != nil {
+		return nil, err
+	}
+	ctx, dog := watch(ctx, cmp.Or(c.Silence, time.Minute))
+	out, err := http.NewRequestWithContext(ctx, r.method, strings.TrimSuffix(address, "/")+r.path, nil)
+	if err != nil {
+		dog.end()
+		return nil, err
+	}
+	if r.header != nil {
+		out.Header = r.header.Clone()
+	}
+	out.Header.Set("Authorization", "Bearer "+token)
+	if r.body != nil && r.body.Size() > 0 {
+		out.ContentLength = r.body.Size()
+		out.Body = io.NopCloser(&sending{body: io.NewSectionReader(r.body, 0, r.body.Size()), dog: dog, report: r.sent})
+	}
+	answer, err := c.HTTP.Do(out)
+	if err != nil {
+		dog.end()
+		return nil, fmt.Errorf("%w: %w", storage.ErrUnavailable, err)
+	}
+	dog.Stop()
+	body := &receiving{answer.Body, dog}
+	if answer.StatusCode == http.StatusOK {
+		return body, nil
+	}
+	defer body.Close()
+	return nil, failureOf(answer, body)
+}
+
+func failureOf(answer *http.Response, body io.Reader) error {
+	f := &failure{}
+	if json.NewDecoder(io.LimitReader(body, 1<<16)).Decode(f) != nil || f.Text == "" { // as from a proxy
+		f.Text = "the coordinator responded with " + answer.Status
+	}
+	for _, known := range statuses {
+		if known.status == answer.StatusCode {
+			f.kind = known.err
+			break
+		}
+	}
+	return f
+}
+
+// watchdog cancels a request that makes no progress, as when a coordinator is frozen.
+type watchdog struct {
+	*time.Timer
+	silence time.Duration
+	cancel  context.CancelCauseFunc
+}
+
+func watch(ctx context.Context, silence time.Duration) (context.Context, *watchdog) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	timer := time.AfterFunc(silence, func() { cancel(fmt.Errorf("no data for %s", silence)) })
+	return ctx, &watchdog{timer, silence, cancel}
+}
+
+func (d *watchdog) end() {
+	d.Stop()
+	d.cancel(nil)
+}
+
+type sending struct {
+	body   io.Reader
+	dog    *watchdog
+	report func(int64)
+	bytes  int64
+}
+
+func (s *sending) Read(p []byte) (int, error) {
+	s.dog.Reset(s.dog.silence)
+	n, err := s.body.Read(p)
+	if s.bytes += int64(n); s.report != nil {
+		s.report(s.bytes)
+	}
+	return n, err
+}
+
+// receiving is watched only while it is read, since its reader may pause.
+type receiving struct {
+	body io.ReadCloser
+	dog  *watchdog
+}
+
+func (r *receiving) Read(p []byte) (int, error) {
+	r.dog.Reset(r.dog.silence)
+	defer r.dog.Stop()
+	n, err := r.body.Read(p)
+	if err != nil && err != io.EOF {
+		err = fmt.Errorf("%w: %v", storage.ErrUnavailable, err) // unwrapped, a cut connection would pass for a short object
+	}
+	return n, err
+}
+
+func (r *receiving) Close() error {
+	defer r.dog.end()
+	return r.body.Close()
+}

@@ -1,0 +1,95 @@
+package served_test
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"pupil/internal/data/served"
+	"pupil/storage"
+	"pupil/storage/mem"
+)
+
+// serve returns a bucket whose requests pass through a filter, and the bucket behind it.
+func serve(t *testing.T, filter func(w http.ResponseWriter, r *http.Request, next http.Handler)) (*served.Client, storage.Bucket) {
+	behind, mux := mem.New(), http.NewServeMux()
+	mux.Handle("/files/{key...}", served.Server{Bucket: behind, MaxUpload: 1 << 30})
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { filter(w, r, mux) }))
+	t.Cleanup(server.Close)
+	token := func(context.Context) (string, error) { return "token", nil }
+	return &served.Client{Addresses: []string{server.URL}, HTTP: server.Client(), Token: token, Patience: time.Minute}, behind
+}
+
+func TestDamagedUploadIsNotStored(t *testing.T) {
+	for name, damage := range map[string]func(*http.Request){
+		"a changed byte": func(r *http.Request) { r.Body = io.NopCloser(strings.NewReader("dama")) },
+		"no digest":      func(r *http.Request) { r.Header.Del("Content-Digest") },
+		"emptied":        func(r *http.Request) { r.Body, r.ContentLength = http.NoBody, 0 },
+	} {
+		client, behind := serve(t, func(w http.ResponseWriter, r *http.Request, next http.Handler) {
+			damage(r)
+			next.ServeHTTP(w, r)
+		})
+		b := client.Bucket("/files")
+		for _, err := range []error{storage.WriteAll(t.Context(), b, "k", []byte("data")), b.Create(t.Context(), "k", []byte("data"))} {
+			if err == nil || !strings.Contains(strings.ToLower(err.Error()), "digest") {
+				t.Errorf("%s: %v", name, err)
+			}
+		}
+		if found, _ := behind.List(t.Context(), ""); len(found) > 0 {
+			t.Errorf("%s: it has stored %v", name, found)
+		}
+	}
+}
+
+// Each kind of trouble strikes every other request.
+func TestRequestsAreRepeated(t *testing.T) {
+	for name, trouble := range map[string]func(http.ResponseWriter, *http.Request){
+		"no leader": func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusServiceUnavailable) },
+		"frozen": func(_ http.ResponseWriter, r *http.Request) {
+			_, _ = io.Copy(io.Discard, r.Body)
+			<-r.Context().Done()
+		},
+		"killed": func(w http.ResponseWriter, r *http.Request) {
+			if r.Method == http.MethodGet {
+				_, _ = io.WriteString(w, "da")
+				_ = http.NewResponseController(w).Flush()
+			}
+			panic(http.ErrAbortHandler)
+		},
+	} {
+		var requests atomic.Int32
+		client, _ := serve(t, func(w http.ResponseWriter, r *http.Request, next http.Handler) {
+			if requests.Add(1)%2 == 1 {
+				trouble(w, r)
+			} else {
+				next.ServeHTTP(w, r)
+			}
+		})
+		client.Silence = time.Second / 4
+		b := client.Bucket("/files")
+		if err := b.Put(t.Context(), "k", strings.NewReader("data"), -1); err != nil {
+			t.Fatalf("%s: %v", name, err)
+		}
+		if got, err := storage.ReadAll(t.Context(), b, "k", 10); err != nil || string(got) != "data" {
+			t.Errorf("%s: %q, %v", name, got, err)
+		}
+	}
+}
+
+func TestCutOffObjectIsNoShortOne(t *testing.T) {
+	client, _ := serve(t, func(w http.ResponseWriter, _ *http.Request, _ http.Handler) {
+		_, _ = w.Write(bytes.Repeat([]byte{1}, 9<<20))
+		panic(http.ErrAbortHandler)
+	})
+	if _, err := storage.ReadAll(t.Context(), client.Bucket("/files"), "k", 1<<30); !errors.Is(err, storage.ErrUnavailable) {
+		t.Errorf("error %v", err)
+	}
+}

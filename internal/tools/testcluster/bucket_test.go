@@ -1,0 +1,131 @@
+//go:build e2e
+
+package testcluster_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"pupil/coordinator/api"
+	"pupil/coordinator/chaos"
+	"pupil/coordinator/local"
+	"pupil/coordinator/wire"
+	"pupil/internal/tools/testcluster"
+	"pupil/internal/tools/testfile"
+	"pupil/internal/tools/teststore"
+)
+
+func awaitWorkers(c *testcluster.Cluster, n int) {
+	c.Watch(func(line []byte) bool {
+		var s api.Status
+		return json.Unmarshal(line, &s) == nil && len(s.Workers) == n
+	})
+}
+
+// TestTrainFromABucket: the cluster has the keys and the client has none. A client that lost its folder picks the run up by its name.
+func TestTrainFromABucket(t *testing.T) {
+	store, images := teststore.MinIO(t), clothes(t, 30)
+	few, many := store.Upload(t, filepath.Join(images, "few/train"), "few"), store.Upload(t, filepath.Join(images, "many"), "many")
+	teststore.SetEnvironment(t)
+	c := testcluster.StartCoordinators(t, 1, "--storage", store.URL(t, "runs"))
+	c.StartWorker("w0")
+	c.StartWorker("w1")
+	awaitWorkers(c, 2)
+	jobFolder := store.URL(t, "job")
+	var made struct{ Job string }
+	c.JSON(&made, "init", filepath.Join(images, "few"), jobFolder, "--for-cluster", "--minutes", "0.1", "--teacher", "none", "--start-from", "none")
+	c.JSON(&api.Run{}, "submit", made.Job, "--run", "from-a-url", "--wait", "--set", "steps=2", "--evaluate=false")
+
+	t.Setenv("PUPIL_S3_ACCESS_KEY", "")
+	t.Setenv("PUPIL_S3_SECRET_KEY", "")
+	teacher := filepath.Join(testcluster.Root(), "deploy/examples/fashion-teacher")
+	train := func(folder string) []string {
+		return []string{"train", few, folder, "--unlabelled", many, "--teacher", teacher, "--start-from", "none", "--for-cluster", "--run", "clothes", "--minutes", "0.1"}
+	}
+	var first, again struct {
+		local.Summary
+		Init *struct{ Train, Unlabelled int }
+	}
+	out := filepath.Join(t.TempDir(), "out")
+	c.JSON(&first, append(train(out), "--set", "steps=40", "--set", "student.width=0.25")...)
+	if first.Init.Train != 840 || first.Init.Unlabelled != 600 || first.Classifier == nil || first.Classifier.Images != 60 || first.Student != filepath.Join(out, "student") {
+		t.Errorf("%+v, %+v", first, first.Init)
+	}
+	worker(t, "predict", first.Student, filepath.Join(images, "few/test"))
+	if c.JSON(&again, train(filepath.Join(t.TempDir(), "again"))...); again.WeightsSHA256 != first.WeightsSHA256 || again.Init != nil {
+		t.Errorf("it was planned or trained again: %+v", again)
+	}
+	if _, said, code := c.Do(append(train(filepath.Join(t.TempDir(), "other")), "--hold-out", "0.5")...); code != 2 || !strings.Contains(said, "other flags") {
+		t.Errorf("exit code %d: %s", code, said)
+	}
+	var bare local.Summary
+	if c.JSON(&bare, "download", "from-a-url", filepath.Join(t.TempDir(), "bare")); bare.Steps != 2 || bare.WeightsSHA256 == "" || bare.Classifier != nil {
+		t.Errorf("%+v", bare)
+	}
+	for want, args := range map[string][]string{"not this run's": {"from-a-url", out}, "no finished run": {"unknown", t.TempDir()}, "trains no student": {"clothes-pack", t.TempDir()}} {
+		if _, said, code := c.Do(append([]string{"download"}, args...)...); code != 2 || !strings.Contains(said, want) {
+			t.Errorf("download %q: exit code %d: %s", args, code, said)
+		}
+	}
+}
+
+// TestUploads: runs share what they have in common, an upload continues, and a worker that lacks any data says so before it works.
+func TestUploads(t *testing.T) {
+	t.Parallel()
+	job, _ := headJob(t)
+	c := testcluster.StartCoordinators(t, 1)
+	submit := func(run string, more ...string) string {
+		_, said, _ := c.Do(append([]string{"submit", job, "--run", run, "--evaluate"}, more...)...)
+		return said
+	}
+	expect(t, submit("one"), "uploaded dataset.train", "uploaded teacher.model")
+	if said := submit("two"); strings.Contains(said, "uploaded") {
+		t.Errorf("the same files were sent again:\n%s", said)
+	}
+	shards, _ := filepath.Glob(filepath.Join(c.Folder, "runs", wire.InputsFolder, "*", "shard-*.tar"))
+	if len(shards) == 0 || os.Remove(shards[0]) != nil {
+		t.Fatalf("shards %q", shards)
+	}
+	c.StartWorker("w0")
+	for _, run := range []string{"one", "two"} {
+		_, said, _ := c.Do("watch", run)
+		expect(t, said, filepath.Base(shards[0])+" is missing")
+	}
+	if said := submit("one", "--resume", "--wait"); !strings.Contains(said, "uploaded dataset.train") || strings.Contains(said, "uploaded teacher") {
+		t.Errorf("only the missing shard should be sent:\n%s", said)
+	}
+	var s local.Summary
+	if testfile.JSON(t, testfile.Read(t, filepath.Join(c.Folder, "runs/one", wire.SummaryName)), &s); s.Steps != 3 || s.Outcome != "finished" || s.Loss == 0 || s.Classifier == nil {
+		t.Errorf("%+v", s)
+	}
+}
+
+// TestChaosAroundTraining: faults while the workers pack or evaluate change no bit.
+func TestChaosAroundTraining(t *testing.T) {
+	folder := t.TempDir()
+	pack, faults := filepath.Join(folder, "pack.yaml"), filepath.Join(folder, "faults.yaml")
+	testfile.Write(t, pack, fmt.Appendf(nil, "{name: pack, dataset: {train: train}, pack: {images: %q}}", filepath.Join(clothes(t, 90), "few")))
+	testfile.Write(t, faults, []byte("faults: [{at: 0s, do: kill, whom: worker-0, for: 100ms}, {at: 0s, do: kill, whom: leader, for: 100ms}]"))
+	train, _ := headJob(t)
+	for _, args := range [][]string{{pack}, {train, "--evaluate", "--set", "dataset.test=" + filepath.Join(testcluster.Root(), "deploy/examples/fashion-mnist/test")}} {
+		cmd := exec.CommandContext(t.Context(), testcluster.Build(t).Coordinator,
+			slices.Concat([]string{"chaos"}, args, []string{"--schedule", faults, "--json", "--workers", "2", "--worker-timeout", "2s", "--folder", "chaos"})...)
+		var said strings.Builder
+		cmd.Dir, cmd.Stderr = t.TempDir(), &said
+		out, err := cmd.Output()
+		if err != nil {
+			t.Fatalf("%v\n%s\n%s", err, &said, out)
+		}
+		var r chaos.Report
+		if testfile.JSON(t, out, &r); !r.HashEqual || r.Look == nil || r.Look.Faults == 0 || len(args) > 1 && r.Evaluated == "" {
+			t.Errorf("%s\n%s", &said, out)
+		}
+		t.Log(&said)
+	}
+}

@@ -1,0 +1,136 @@
+package carry
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"sync"
+	"time"
+
+	"pupil/coordinator/wire"
+	"pupil/internal/base/sleep"
+	"pupil/internal/kernel"
+	"pupil/storage"
+	"pupil/storage/location"
+	"pupil/worker/agent"
+	"pupil/worker/student"
+)
+
+// summary is the summary.json of a cluster's run, with the fields of `coordinator run`'s. Its times and counts are those of the steps that this worker led.
+type summary struct {
+	Job               string             `json:"job"`
+	Outcome           wire.Outcome       `json:"outcome"`
+	Steps             int                `json:"steps"`
+	TotalSteps        int                `json:"total_steps"`
+	PlannedSteps      int                `json:"planned_steps,omitempty"`
+	Workers           int                `json:"workers"`
+	Threads           int                `json:"threads"`
+	Seconds           float64            `json:"seconds"`
+	ImagesPerSecond   float64            `json:"images_per_second"`
+	SkippedImages     int                `json:"skipped_images"`
+	SaturatedValues   int                `json:"saturated_values"`
+	Loss              float64            `json:"loss"`
+	MutualInformation float64            `json:"mutual_information"`
+	UsedClasses       int                `json:"used_classes"`
+	WeightsSHA256     string             `json:"weights_sha256"`
+	Health            map[string]float64 `json:"health"`
+
+	student.Report
+
+	JobDigest string    `json:"job_digest"`
+	Kernel    string    `json:"kernel"`
+	Version   string    `json:"version"`
+	Folder    string    `json:"folder"`
+	Student   string    `json:"student"`
+	Ended     time.Time `json:"ended"`
+}
+
+// tally adds up the steps that this worker has reported.
+type tally struct {
+	mu     sync.Mutex
+	sum    summary
+	images int
+}
+
+func (t *tally) add(r wire.Report) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	s := &t.sum
+	if s.Health == nil {
+		s.Health = map[string]float64{}
+	}
+	maps.Copy(s.Health, r.Health)
+	s.Loss, s.MutualInformation, s.UsedClasses = r.Loss, r.MutualInformation, int(r.Health["used_classes"])
+	s.SkippedImages += int(r.Health["skipped"])
+	s.SaturatedValues += int(r.Health["saturated"])
+	s.Seconds += r.Seconds
+	if t.images += r.Images; s.Seconds > 0 {
+		s.ImagesPerSecond = float64(t.images) / s.Seconds
+	}
+}
+
+func (t *tally) summary() summary {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.sum
+}
+
+// summarise evaluates the finished student and writes the run's summary. It is rank 0's last duty, so if this worker dies, the next one repeats it.
+func (t *Trainer) summarise(ctx context.Context, r *run, a agent.Assignment, session agent.Session, out agent.Outcome) error {
+	s := r.control.tally.summary()
+	s.Job, s.JobDigest, s.Kernel, s.Version = a.Spec.Name, a.Digest, kernel.Class(), t.Version
+	s.Outcome, s.Steps, s.TotalSteps, s.WeightsSHA256 = out.Kind, out.Step, out.Step, out.WeightsSHA256
+	s.Workers, s.Threads = a.Size, t.Threads
+	if out.Step < r.job.Steps && a.Spec.Cooldown.Patience > 0 {
+		s.PlannedSteps = r.job.Steps
+	}
+	s.Folder = a.Storage
+	s.Student, _ = location.Join(a.Storage, wire.StudentFolder) // the URL has been opened
+	session.Notice(wire.Evaluating)
+	report, err := t.evaluate(ctx, r, a, session)
+	switch {
+	case err == nil:
+		s.Report = *report
+	case ctx.Err() != nil:
+		return context.Cause(ctx)
+	default: // the student is worth having without its figures
+		session.Notice(fmt.Sprintf("the evaluation failed, so %s has no accuracy: %v; to repeat it, use worker eval --write", wire.SummaryName, err))
+	}
+	s.Ended = time.Now().UTC()
+	data, err := json.MarshalIndent(s, "", "  ")
+	if err != nil {
+		return fmt.Errorf("encode %s: %w", wire.SummaryName, err)
+	}
+	return persist(ctx, session.Notice, wire.SummaryName, func() error { return storage.WriteAll(ctx, r.bucket, wire.SummaryName, append(data, '\n')) })
+}
+
+func (t *Trainer) evaluate(ctx context.Context, r *run, a agent.Assignment, session agent.Session) (report *student.Report, err error) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	var watching sync.WaitGroup
+	watching.Go(func() { cancel(awaitStop(ctx, session)) })
+	defer watching.Wait()
+	defer cancel(nil)
+	c := student.EvaluateConfig{Threads: t.Threads, Cache: t.FeatureCache, Run: r.bucket, Place: a.Storage}
+	away := func(err error) bool { return errors.Is(err, storage.ErrUnavailable) }
+	err = retry(ctx, storeTime, away, t.Logger.With("job", a.Run), "a store does not answer", func() (err error) {
+		report, err = student.EvaluateRun(ctx, r.job, storage.Prefix(r.bucket, wire.StudentFolder), c)
+		return err
+	})
+	return report, err
+}
+
+// awaitStop returns a while after the run was told to stop. Most evaluations end by then, and a worker that is only leaving has gone.
+func awaitStop(ctx context.Context, session agent.Session) error {
+	const grace = time.Minute
+	for session.Requested() != agent.Stop {
+		if err := sleep.For(ctx, time.Second); err != nil {
+			return err
+		}
+	}
+	if err := sleep.For(ctx, grace); err != nil {
+		return err
+	}
+	return errors.New("the run was cancelled")
+}

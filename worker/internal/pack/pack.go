@@ -1,0 +1,167 @@
+// Package pack runs a job with a pack section. Each worker lists the images itself and packs the shards that it is given, and one of them finishes the datasets.
+package pack
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"pupil/coordinator/job"
+	"pupil/coordinator/wire"
+	"pupil/internal/data/imagefile"
+	"pupil/internal/data/partition"
+	"pupil/internal/task/tasks"
+	"pupil/storage"
+	"pupil/storage/dataset"
+	"pupil/storage/labels"
+	"pupil/storage/location"
+)
+
+// Packer is a listing of a job's images. Shards count through the training images, and then through the held-out ones.
+type Packer struct {
+	run     storage.Bucket
+	sources dataset.Parts
+	splits  []split
+	images  int
+	report  wire.Packed
+}
+
+type split struct {
+	*dataset.Packing
+	to         storage.Bucket
+	first, end int // of its images among all
+}
+
+// Open lists a job's images, and decides which are held out.
+func Open(ctx context.Context, spec *job.Spec, run storage.Bucket) (*Packer, error) {
+	p := &Packer{run: run}
+	train, test, err := p.list(ctx, spec.Pack)
+	if err == nil {
+		err = p.add(ctx, spec.Dataset.Train, train)
+	}
+	if p.report.HeldOut = err == nil && spec.Dataset.Test != "" && len(test.Images) > 0; p.report.HeldOut {
+		err = p.add(ctx, spec.Dataset.Test, test)
+	}
+	if err != nil {
+		p.Close()
+		return nil, err
+	}
+	return p, nil
+}
+
+// Close removes what was unpacked to read the images.
+func (p *Packer) Close() { _ = p.sources.Close() } // temporary files only
+
+// Images is the number of images in all shards.
+func (p *Packer) Images() int { return p.images }
+
+func (p *Packer) add(ctx context.Context, url string, s *dataset.Source) error {
+	to, err := location.Open(ctx, url)
+	if err != nil {
+		return err
+	}
+	packing, err := dataset.NewPacking(to, s, imagefile.Side)
+	p.splits = append(p.splits, split{packing, to, p.images, p.images + len(s.Images)})
+	p.images += len(s.Images)
+	return err
+}
+
+func (p *Packer) read(ctx context.Context, place string, o dataset.SourceOptions) (dataset.Parts, error) {
+	parts, err := tasks.Read(ctx, place, o)
+	p.sources = append(p.sources, parts...)
+	for _, s := range parts {
+		p.leaveOut(s.Refused)
+		p.report.Notes = append(p.report.Notes, s.Unread()...)
+	}
+	return parts, err
+}
+
+// list finds the images as `coordinator init` does.
+func (p *Packer) list(ctx context.Context, c *job.Pack) (train, test *dataset.Source, err error) {
+	var named []string
+	if c.Classes != "" {
+		named = strings.Split(c.Classes, "/")
+	}
+	o := dataset.SourceOptions{Labels: c.Labels, Columns: labels.Columns{Image: c.ImageColumn, Label: c.LabelColumn, Encoding: c.Encoding}}
+	parts, err := p.read(ctx, c.Images, o)
+	if named != nil && errors.Is(err, dataset.ErrNotClasses) {
+		o.Labels = dataset.LabelsFolders
+		parts, err = p.read(ctx, c.Images, o)
+	}
+	if err != nil {
+		return nil, nil, fmt.Errorf("pack.images: %w", err)
+	}
+	p.report.Notes = append(parts.Describe(), p.report.Notes...)
+	train = parts[0]
+	unlabelled, dropped, err := partition.Separate(train, named, c.Unlabelled != "")
+	if err != nil {
+		return nil, nil, err
+	}
+	if len(dropped) > 0 {
+		p.note("images in folders that are not in --classes count as unlabelled: %.200s", strings.Join(dropped, ", "))
+	}
+	if c.Unlabelled != "" {
+		more, err := p.read(ctx, c.Unlabelled, dataset.SourceOptions{Labels: dataset.LabelsNone})
+		if err != nil {
+			return nil, nil, fmt.Errorf("pack.unlabelled: %w", err)
+		}
+		partition.Added(more[0])
+		unlabelled = append(unlabelled, more[0].Images...)
+	}
+	test = p.holdOut(parts, c.HoldOut, unlabelled != nil)
+	train.Images = append(train.Images, unlabelled...)
+	return train, test, nil
+}
+
+// holdOut returns the user's last split that can measure the first, or else takes images out of the first.
+func (p *Packer) holdOut(parts dataset.Parts, share float64, taught bool) (test *dataset.Source) {
+	train := parts[0]
+	for _, s := range parts[1:] {
+		if len(s.Classes) == 0 && len(train.Classes) > 0 {
+			p.note("%s is left out, because it has no labels to evaluate with; to train on it, pass its folder to --unlabelled", s.Split)
+			continue
+		}
+		if test != nil {
+			p.note("%s measures the student, and %s is not used; to learn from its images, move them to %s", s.Split, test.Split, train.Split)
+		}
+		test, p.report.Split = s, s.Split
+	}
+	if test != nil {
+		return test
+	}
+	test = &dataset.Source{Place: train.Place, Task: train.Task, Classes: train.Classes}
+	usual := partition.UsualShare(len(train.Images))
+	if len(train.Classes) == 0 {
+		usual = float64(partition.UsualQueries(len(train.Images))) / float64(len(train.Images))
+	}
+	if share = cmp.Or(share, usual); share > 0 && !(share == usual && taught && partition.FewLabels(train)) {
+		train.Images, test.Images = partition.ByName(train, share)
+		p.note("runs of consecutive names are held out; near copies and series are not looked for, so any that there are will inflate the accuracy")
+	}
+	return test
+}
+
+func (p *Packer) note(format string, args ...any) {
+	p.report.Notes = append(p.report.Notes, fmt.Sprintf(format, args...))
+}
+
+func (p *Packer) leaveOut(refused []dataset.Refusal) {
+	for _, r := range refused {
+		p.report.LeftOut = append(p.report.LeftOut, wire.LeftOut(r))
+	}
+}
+
+// Shard packs a shard, and calls packed after each image. One beyond the last is empty.
+func (p *Packer) Shard(ctx context.Context, shard int, packed func()) error {
+	size := wire.ShardSize(p.images)
+	for _, s := range p.splits {
+		if first, end := max(s.first, shard*size), min(s.end, (shard+1)*size); first < end {
+			if err := s.Shard(ctx, shard-s.first/size, first-s.first, end-s.first, packed); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}

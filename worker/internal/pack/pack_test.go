@@ -1,0 +1,157 @@
+package pack_test
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"image"
+	"image/png"
+	"path/filepath"
+	"slices"
+	"testing"
+
+	"pupil/coordinator/job"
+	"pupil/coordinator/wire"
+	"pupil/internal/tools/testfile"
+	"pupil/storage"
+	"pupil/storage/dataset"
+	"pupil/storage/dir"
+	"pupil/storage/mem"
+	"pupil/worker/internal/pack"
+)
+
+func writeImages(t *testing.T, folder string, counts map[string]int) {
+	n := 0
+	for _, class := range []string{"cat", "dog", "unlabelled", "train/cat", "train/dog", "test/cat", "test/dog"} {
+		for i := range counts[class] {
+			n++
+			var data bytes.Buffer
+			if err := png.Encode(&data, &image.Gray{Pix: []uint8{uint8(n), uint8(n >> 8)}, Stride: 2, Rect: image.Rect(0, 0, 2, 1)}); err != nil {
+				t.Fatal(err)
+			}
+			testfile.Write(t, filepath.Join(folder, class, fmt.Sprintf("%03d.png", i)), data.Bytes())
+		}
+	}
+}
+
+// packing is a job, and where it writes.
+type packing struct {
+	spec *job.Spec
+	run  storage.Bucket
+	out  string
+}
+
+func newPacking(t *testing.T, images string) packing {
+	spec, err := job.Decode(fmt.Appendf(nil, "{name: pack, dataset: {train: train, test: test}, pack: {images: %q}}", images), "job", nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	p := packing{spec, mem.New(), t.TempDir()}
+	spec.Resolve(p.out)
+	return p
+}
+
+// work does some shards, or wire.Gather, as a new worker.
+func (p packing) work(t *testing.T, shards ...int) (packed int, err error) {
+	worker, err := pack.Open(t.Context(), p.spec, p.run)
+	if err != nil {
+		return 0, err
+	}
+	defer worker.Close()
+	for _, shard := range shards {
+		if shard == wire.Gather {
+			err = errors.Join(err, worker.Finish(t.Context()))
+		} else {
+			err = errors.Join(err, worker.Shard(t.Context(), shard, func() { packed++ }))
+		}
+	}
+	return packed, err
+}
+
+// open returns nil if there is no such split. It checks every byte.
+func (p packing) open(t *testing.T, split string) *dataset.Dataset {
+	b, err := dir.New(filepath.Join(p.out, split))
+	if err != nil {
+		t.Fatal(err)
+	}
+	d, err := dataset.Open(t.Context(), b)
+	if errors.Is(err, storage.ErrNotFound) {
+		return nil
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	if s, err := d.Inspect(t.Context(), dataset.InspectOptions{Decode: true}); err != nil || len(s.Damaged)+len(s.Broken) > 0 {
+		t.Fatalf("%+v, %v", s, err)
+	}
+	return d
+}
+
+func (p packing) report(t *testing.T) (r wire.Packed) {
+	data, err := storage.ReadAll(t.Context(), p.run, wire.PackedName, 1<<20)
+	if err = errors.Join(err, json.Unmarshal(data, &r)); err != nil {
+		t.Fatal(err)
+	}
+	return r
+}
+
+func TestAnyWorkersPackTheSameBytes(t *testing.T) {
+	images := t.TempDir()
+	writeImages(t, images, map[string]int{"cat": 50, "dog": 50, "unlabelled": 10})
+	testfile.Write(t, filepath.Join(images, "cat/000-broken.png"), []byte("\x89PNG\r\n\x1a\n"))
+	one, many := newPacking(t, images), newPacking(t, images)
+	if _, err := one.work(t, 0, 1, 2, 3, wire.Gather); err != nil {
+		t.Fatal(err)
+	}
+	total := 0
+	for _, shards := range [][]int{{3, 9}, {1, 3}, {2, 0, 1}, {wire.Gather, wire.Gather}, {wire.Gather}} {
+		packed, err := many.work(t, shards...)
+		if total += packed; err != nil {
+			t.Fatal(err)
+		}
+	}
+	train, test := many.open(t, "train"), many.open(t, "test")
+	if train.Digest() != one.open(t, "train").Digest() || test.Digest() != one.open(t, "test").Digest() || total != 111 {
+		t.Errorf("other bytes, or %d images were read; want 111", total)
+	}
+	labels, _ := train.Labels(t.Context())
+	unlabelled := len(slices.DeleteFunc(labels, func(l int) bool { return l >= 0 }))
+	if r := many.report(t); train.Count() != 90 || unlabelled != 10 || test.Count() != 20 || len(r.LeftOut) != 1 || !r.HeldOut || r.Split != "" {
+		t.Errorf("%d to train on, %d unlabelled, %d held out; %+v", train.Count(), unlabelled, test.Count(), r)
+	}
+}
+
+func TestWhatIsHeldOut(t *testing.T) {
+	for name, x := range map[string]struct {
+		counts map[string]int
+		held   int
+		split  string
+	}{
+		"the user's split": {map[string]int{"train/cat": 5, "train/dog": 5, "test/cat": 3, "test/dog": 4}, 7, dataset.SplitTest},
+		"few labels":       {map[string]int{"cat": 5, "dog": 5, "unlabelled": 9}, 0, ""},
+	} {
+		images := t.TempDir()
+		writeImages(t, images, x.counts)
+		p := newPacking(t, images)
+		if _, err := p.work(t, 0, wire.Gather); err != nil {
+			t.Fatal(err)
+		}
+		if r, test := p.report(t), p.open(t, "test"); r.Split != x.split || r.HeldOut != (x.held > 0) || r.HeldOut && test.Count() != x.held {
+			t.Errorf("%s: %+v", name, r)
+		}
+	}
+}
+
+func TestImagesMustNotChange(t *testing.T) {
+	images := t.TempDir()
+	writeImages(t, images, map[string]int{"cat": 30, "dog": 30})
+	p := newPacking(t, images)
+	if _, err := p.work(t, 0); err != nil {
+		t.Fatal(err)
+	}
+	writeImages(t, images, map[string]int{"cat": 31})
+	if _, err := p.work(t, 1, wire.Gather); !errors.Is(err, dataset.ErrChanged) {
+		t.Errorf("error %v", err)
+	}
+}
