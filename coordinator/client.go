@@ -22,6 +22,7 @@ type clientFlags struct {
 	tls              tlsFlags
 	patience         time.Duration
 	json             bool
+	given            func(flag string) bool // nil once the profile is applied
 }
 
 func (f *clientFlags) add(cmd *cobra.Command) {
@@ -32,8 +33,10 @@ func (f *clientFlags) add(cmd *cobra.Command) {
 // addReach adds the flags that say where the cluster is.
 func (f *clientFlags) addReach(cmd *cobra.Command) {
 	flags := cmd.Flags()
+	f.given = flags.Changed
 	flags.StringSliceVar(&f.addresses, "coordinator", []string{"http://127.0.0.1:7070"},
-		"coordinator address, http(s)://host:port; a comma-separated list is tried in order")
+		"coordinator address, http(s)://host:port; a comma-separated list is tried in order. Unless a coordinator\n"+
+			"responds at the default, the cluster of coordinator login or serve --public-host is used, with its token and CA")
 	flags.StringVar(&f.token, "token", "", "cluster token; prefer PUPIL_TOKEN, since other users can see flags")
 	flags.StringVar(&f.tokenFile, "token-file", defaultSecret("token"), "file that contains the cluster token")
 	f.tls.add(cmd)
@@ -41,6 +44,9 @@ func (f *clientFlags) addReach(cmd *cobra.Command) {
 }
 
 func (f *clientFlags) open() (*api.Client, error) {
+	if err := f.applyProfile(); err != nil {
+		return nil, err
+	}
 	token := f.token
 	if token == "" {
 		var err error

@@ -202,8 +202,9 @@ func (d *diagnosis) add(name string, data []byte) {
 	}
 }
 
-// secret finds what logs and URLs might hold although they should not: passwords in URLs, bearer tokens, keys.
-var secret = regexp.MustCompile(`(?i)(://[^/\s:@"]*:)[^@\s/"]+(@)|(bearer\s+|(?:password|secret|token|access_?key)["']?\s*[=:]\s*["']?)[^\s"',}]+`)
+// secret finds what logs and URLs might hold although they should not: passwords in URLs, tokens, keys, invitations.
+var secret = regexp.MustCompile(`(?i)(://[^/\s:@"]*:)[^@\s/"]+(@)|(bearer\s+|(?:password|secret|token|access_?key)["']?\s*[=:]\s*["']?)[^\s"',}]+` +
+	`|pupil_invite_[\w-]+|pupil_[0-9a-f]{32,}`)
 
 // hide removes what looks like a secret.
 func hide(text []byte) []byte { return secret.ReplaceAll(text, []byte("${1}${3}(hidden)${2}")) }

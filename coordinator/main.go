@@ -24,8 +24,8 @@ func main() {
 	cobra.EnableCommandSorting = false
 	config.AddGroup(root, "Start here", trainCommand(), studioCommand(), checkCommand())
 	config.AddGroup(root, "Jobs and data", initCommand(), runCommand(), validateCommand(), views.Command("coordinator"), dataCommand(), checkpointsCommand(), cacheCommand())
-	config.AddGroup(root, "Use a cluster", submitCommand(), downloadCommand(), extractCommand(), listCommand(), statusCommand(), watchCommand(), topCommand(), cancelCommand())
-	config.AddGroup(root, "Operate a cluster", serveCommand(), brokerCommand(), membersCommand(), certsCommand(), tokensCommand())
+	config.AddGroup(root, "Use a cluster", loginCommand(), submitCommand(), downloadCommand(), extractCommand(), listCommand(), statusCommand(), watchCommand(), topCommand(), cancelCommand())
+	config.AddGroup(root, "Operate a cluster", serveCommand(), inviteCommand(), brokerCommand(), membersCommand(), certsCommand(), tokensCommand())
 	config.AddGroup(root, "Investigate", eventsCommand(), diagnoseCommand(), auditCommand(), chaosCommand())
 	root.AddCommand(config.Formerly("look", extractCommand()))
 	os.Exit(config.Execute(context.Background(), root, nil))

@@ -34,6 +34,7 @@ type serveFlags struct {
 	embedded                embeddedFlags
 	workerToken, maxUpload  string
 	tls                     tlsFlags
+	public                  publicFlags
 	traces                  tracing.Config
 }
 
@@ -50,8 +51,9 @@ func serveCommand() *cobra.Command {
 			"them. On SIGTERM, the leader hands over to another coordinator. Jobs, progress and membership are stored in\n" +
 			"--data and survive a crash.\n\n" +
 			"The cluster token grants full access. It is generated on the first start and stored in --token-file, where the\n" +
-			"same user's commands find it. Other hosts need a copy.",
+			"same user's commands find it. Other hosts need a copy, or an invitation: see --public-host.",
 		Example: "  coordinator serve\n" +
+			"  coordinator serve --data cluster --public-host a.lan\n" +
 			"  coordinator serve --id a --peers a=10.0.0.1:7071,b=10.0.0.2:7071,c=10.0.0.3:7071 --raft 10.0.0.1:7071 \\\n" +
 			"    --listen 10.0.0.1:7070 --storage s3://bucket/runs \\\n" +
 			"    --tls-cert a.pem --tls-key a.key --tls-ca ca.pem\n" +
@@ -98,6 +100,7 @@ func serveCommand() *cobra.Command {
 		"models (repeatable; default: no restriction)")
 	flags.BoolVar(&c.Public, "anonymous-viewer", false, "allow read-only access to --listen without a token")
 	f.tls.add(cmd)
+	f.public.add(cmd)
 	addTracing(cmd, &f.traces)
 	return cmd
 }
@@ -113,6 +116,9 @@ func runServe(cmd *cobra.Command, c serve.Config, f serveFlags) error {
 	c.Logger, c.Version = logger, version.String()
 	if c.Folder == "" {
 		c.Folder = "coordinator-" + c.ID
+	}
+	if err := f.goPublic(cmd, &c); err != nil {
+		return err
 	}
 	if c.TLS, err = f.tls.load(logger, true); err != nil {
 		return err
@@ -137,6 +143,7 @@ func runServe(cmd *cobra.Command, c serve.Config, f serveFlags) error {
 		return config.Usagef("--max-upload is %q; give a size with a unit, such as 500MB or 16GB", f.maxUpload)
 	}
 	c.Private = []string{f.tokenFile, f.workerToken, f.natsFile, c.Metrics.TokenFile, f.tls.files.Key, filepath.Dir(defaultSecret("token"))}
+	c.Private = append(c.Private, f.public.key, ownCerts(c.Folder).folder())
 	if f.nats != "" {
 		if err := f.embedded.refuse(cmd); err != nil {
 			return err
@@ -175,6 +182,7 @@ func runServe(cmd *cobra.Command, c serve.Config, f serveFlags) error {
 		return config.Usage(err)
 	}
 	defer c.Tracing.Close()
+	defer f.announce(ctx, cmd, c)()
 	return serve.Run(ctx, c)
 }
 

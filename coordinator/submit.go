@@ -100,7 +100,7 @@ func submit(cmd *cobra.Command, file string, f submitFlags) error {
 	if text := cluster.Surplus(spec, max(f.minWorkers, f.workers)); text != "" {
 		fmt.Fprintln(cmd.ErrOrStderr(), "warning: the run is waiting because it cannot use some workers: "+text)
 	}
-	if f.token == "" { // a coordinator that is just being started draws the token
+	if f.token == "" && !hasProfile() { // a coordinator that is just being started draws the token
 		logger, err := config.Logger(cmd)
 		if err != nil {
 			return err

@@ -31,6 +31,7 @@ type joining struct {
 	record   string
 	teacher  teacherCacheFlags
 	cluster  clusterFlags
+	invite   inviteFlags
 	endpoint metricsFlags
 	traces   tracing.Config
 	life     func(context.Context, *cobra.Command) context.Context
@@ -45,9 +46,11 @@ func joinCommand() *cobra.Command {
 		Long: "Join connects to a coordinator's broker and runs the lanes that the coordinator assigns to it, one job after\n" +
 			"another. A worker can join at any time; a running job adds it at the end of a step. The coordinator supplies the\n" +
 			"broker's credentials. Without --coordinator, set PUPIL_NATS_USER and PUPIL_NATS_PASSWORD.\n\n" +
+			"With --invite, no other flag is needed. The same command works again after the invitation has expired.\n\n" +
 			"On SIGTERM or Ctrl-C, the worker finishes its step, hands over its lanes and exits within --grace. A second\n" +
 			"signal exits immediately. Either way, the job continues and its result is unchanged.",
-		Example: "  worker join --coordinator http://10.0.0.1:7070,http://10.0.0.2:7070\n" +
+		Example: "  worker join --invite pupil_invite_...\n" +
+			"  worker join --coordinator http://10.0.0.1:7070,http://10.0.0.2:7070\n" +
 			"  worker join --nats-url nats://10.0.0.1:4222 --threads 4\n" +
 			"  worker join --nats-url nats://10.0.0.1:4222 --ring-listen 0.0.0.0:4223\n" +
 			"  worker join --coordinator http://10.0.0.1:7070 --metrics-listen 0.0.0.0:9090 --metrics-token-file scrape",
@@ -56,6 +59,7 @@ func joinCommand() *cobra.Command {
 	}
 	j.life = endWithStdin(cmd)
 	j.cluster.add(cmd)
+	j.invite.add(cmd)
 	j.endpoint.add(cmd)
 	c, f := &j.agent, cmd.Flags()
 	f.StringVar(&c.URL, "nats-url", "nats://127.0.0.1:4222", "URL of the broker")
@@ -85,6 +89,11 @@ func (j *joining) run(cmd *cobra.Command) error {
 		return config.Usage(err)
 	}
 	c.Kernel, c.Logger = kernel.Class(), logger
+	leave, err := j.acceptInvitation(cmd, logger)
+	if err != nil {
+		return err
+	}
+	defer leave()
 	if c.TLS, err = j.cluster.tls(logger); err != nil {
 		return err
 	}

@@ -51,7 +51,7 @@ func (s *server) admit(r *http.Request, role cluster.Role) (name string, err err
 	}
 	name, has, known := s.awaitOwner(r.Context(), header)
 	switch {
-	case !known && name == "" && strings.HasPrefix(header, "Bearer "+tokenPrefix) && !s.led():
+	case !known && name == "" && strings.HasPrefix(header, "Bearer "+tokenPrefix) && !s.caughtUp():
 		return "", errNoLeader // as after a start of all coordinators: the log's newest tokens are not known yet
 	case !known:
 		return "", refuse(api.Unauthorized, "a valid, unexpired token is required: use the coordinators' token file, or a token from coordinator tokens add")
@@ -68,6 +68,12 @@ func (s *server) admit(r *http.Request, role cluster.Role) (name string, err err
 func (s *server) led() bool {
 	_, known := s.log.Leader()
 	return known
+}
+
+// caughtUp says whether a coordinator leads and, if it is this one, has applied its log.
+func (s *server) caughtUp() bool {
+	leader, known := s.log.Leader()
+	return known && (leader.ID != s.config.ID || s.service.Load() != nil)
 }
 
 // newTokens is how long a coordinator that does not lead waits for the log to bring a token that it does not know: it may have

@@ -52,6 +52,9 @@ type Config struct {
 	MaxUpload int64    // bytes of one uploaded file; 0: 16 GB
 	Private   []string // files and folders that are never served, even if they are in Storage
 
+	Authority       *certificate.Authority // issued TLS's certificate, and certifies invited workers; nil: no invitations
+	PublicAddresses []string               // https://host:port, for invitations; none: those that the inviter gives
+
 	started func(Addresses) // for tests and the log; may be nil
 }
 

@@ -44,6 +44,9 @@ var routeDocs = map[string]string{
 	"GET /v1/tokens":                      "a list of Token",
 	"POST /v1/tokens":                     "Token → Token with its `secret`",
 	"DELETE /v1/tokens/{name}":            "the new list",
+	"POST /v1/invitations":                "Invitation → Invitation with its text; listed and removed as a token",
+	"POST /v1/join":                       "an invitation's `secret`, a `name`, a `nonce` and a worker's `csr` → `token`, `ca` and a worker's `certificate`",
+	"POST /v1/certificates":               "`csr` → `ca` and a client `certificate`",
 	"GET /v1/diagnosis":                   "this coordinator's state, for `diagnose`",
 	"GET /v1/workers/{worker}/process":    "a worker's state, for `diagnose`",
 	"GET /v1/broker":                      "broker credentials for `worker=ID&session=NAME`",
@@ -76,7 +79,7 @@ func TestAPIPage(t *testing.T) {
 	}
 	for _, v := range []any{
 		api.Submission{}, api.Reason{}, api.Status{}, api.Run{}, api.Detail{}, api.Worker{}, api.Event{}, dash.Checkpoint{}, api.Member{}, api.Token{},
-		served.Storage{},
+		served.Storage{}, api.Invitation{},
 	} {
 		object := reflect.TypeOf(v)
 		fmt.Fprintf(&fields, "- **%s:** %s\n", object.Name(), strings.Join(jsonFields(object), ", "))

@@ -49,6 +49,9 @@ func (s *server) routes(streams context.Context) []route {
 		{"GET /v1/tokens", cluster.Admin, one(s.tokens)},
 		{"POST /v1/tokens", cluster.Admin, one(s.addToken)},
 		{"DELETE /v1/tokens/{name}", cluster.Admin, one(s.removeToken)},
+		{"POST /v1/invitations", cluster.Admin, one(s.invite)},
+		{"POST /v1/join", anonymous, one(s.accept)}, // the invitation is in the body
+		{"POST /v1/certificates", cluster.Joiner, one(s.renew)},
 		{"GET /v1/broker", cluster.Joiner, one(s.broker)},
 		{"GET " + served.InfoPath, fileUser, one(s.storageInfo)},
 		{"GET " + served.FilesPath, fileUser, s.files},

@@ -18,7 +18,7 @@ import (
 )
 
 // tlsCluster forms a cluster with certificates on all ports.
-func tlsCluster(t *testing.T, files certificate.Files) (*cluster3, []string, control.Credentials) {
+func tlsCluster(t *testing.T, files certificate.Files, changes ...func(*coordinator)) (*cluster3, []string, control.Credentials) {
 	t.Helper()
 	both := peertest.Open(t, files)
 	c := &cluster3{t: t, tls: both}
@@ -34,6 +34,9 @@ func tlsCluster(t *testing.T, files certificate.Files) (*cluster3, []string, con
 	for i := range 3 {
 		n := &coordinator{config: c.config(fmt.Sprintf("c%d", i))}
 		n.config.TLS = both
+		for _, change := range changes {
+			change(n)
+		}
 		c.nodes = append(c.nodes, n)
 		c.peers = append(c.peers, raftlog.Peer{ID: n.config.ID, Address: n.config.Raft})
 	}

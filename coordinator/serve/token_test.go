@@ -65,7 +65,7 @@ func TestRoles(t *testing.T) {
 		} else if role == serve.FileUser && method != http.MethodGet {
 			continue // see TestFileRules
 		} else if want := map[string][]cluster.Role{
-			http.MethodGet: {cluster.Viewer, cluster.Submitter, cluster.Admin, cluster.Joiner, serve.FileUser}, http.MethodPost: {cluster.Submitter, cluster.Admin},
+			http.MethodGet: {cluster.Viewer, cluster.Submitter, cluster.Admin, cluster.Joiner, serve.FileUser}, http.MethodPost: {cluster.Submitter, cluster.Admin, cluster.Joiner},
 			http.MethodDelete: {cluster.Admin},
 		}[method]; !slices.Contains(want, role) {
 			t.Errorf("%s is for the role %s", pattern, role)
@@ -87,8 +87,8 @@ func TestRoles(t *testing.T) {
 			}
 		}
 	}
-	if open != 4 {
-		t.Errorf("%d endpoints are open to anybody; /healthz, /readyz and the files of the page should be", open)
+	if open != 5 {
+		t.Errorf("%d endpoints are open to anybody; /healthz, /readyz, /v1/join and the files of the page should be", open)
 	}
 	c.secretsInNoFile(secrets)
 	for want, in := range map[string]api.Token{

@@ -95,8 +95,21 @@ func (a *Authority) Pair() (Pair, error) { return encode(a.certificate.Raw, a.ke
 
 // Issue makes a key and a certificate for it.
 func (a *Authority) Issue(r Request, now time.Time) (Pair, error) {
+	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	if err != nil {
+		return Pair{}, fmt.Errorf("generate a key: %w", err)
+	}
+	der, err := a.sign(r, key.Public(), now)
+	if err != nil {
+		return Pair{}, err
+	}
+	return encode(der, key)
+}
+
+// sign makes a certificate for a key, in DER.
+func (a *Authority) sign(r Request, key crypto.PublicKey, now time.Time) ([]byte, error) {
 	if r.Name == "" && len(r.Hosts) == 0 {
-		return Pair{}, errors.New("a certificate needs a name or a host")
+		return nil, errors.New("a certificate needs a name or a host")
 	}
 	if r.Name == "" {
 		r.Name = r.Hosts[0]
@@ -105,7 +118,7 @@ func (a *Authority) Issue(r Request, now time.Time) (Pair, error) {
 		r.Life = HostLife
 	}
 	if now.After(a.certificate.NotAfter) {
-		return Pair{}, fmt.Errorf("the authority's certificate expired on %s", day(a.certificate.NotAfter))
+		return nil, fmt.Errorf("the authority's certificate expired on %s", day(a.certificate.NotAfter))
 	}
 	t := template(r.Name, now, r.Life)
 	if t.NotAfter.After(a.certificate.NotAfter) { // it would be refused from then on in any case
@@ -114,8 +127,8 @@ func (a *Authority) Issue(r Request, now time.Time) (Pair, error) {
 	t.KeyUsage = x509.KeyUsageDigitalSignature
 	t.ExtKeyUsage = []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}
 	for _, h := range r.Hosts {
-		if err := checkHost(h); err != nil {
-			return Pair{}, err
+		if err := CheckHost(h); err != nil {
+			return nil, err
 		}
 		if ip := net.ParseIP(h); ip != nil {
 			t.IPAddresses = append(t.IPAddresses, ip)
@@ -126,19 +139,15 @@ func (a *Authority) Issue(r Request, now time.Time) (Pair, error) {
 	if len(r.Hosts) > 0 {
 		t.ExtKeyUsage = append(t.ExtKeyUsage, x509.ExtKeyUsageServerAuth)
 	}
-	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	der, err := x509.CreateCertificate(rand.Reader, t, a.certificate, key, a.key)
 	if err != nil {
-		return Pair{}, fmt.Errorf("generate a key for %s: %w", r.Name, err)
+		return nil, fmt.Errorf("create a certificate for %s: %w", r.Name, err)
 	}
-	der, err := x509.CreateCertificate(rand.Reader, t, a.certificate, key.Public(), a.key)
-	if err != nil {
-		return Pair{}, fmt.Errorf("create a certificate for %s: %w", r.Name, err)
-	}
-	return encode(der, key)
+	return der, nil
 }
 
-// checkHost refuses what could not be a host's name in a certificate.
-func checkHost(h string) error {
+// CheckHost refuses what could not be a host's name in a certificate.
+func CheckHost(h string) error {
 	if net.ParseIP(h) != nil {
 		return nil
 	}

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"pupil/internal/base/plural"
+	"pupil/internal/charset"
 )
 
 // Files are the paths of PEM files. A process that only dials may have the authority alone.
@@ -38,6 +39,7 @@ type held struct {
 	pair        *tls.Certificate // nil: none
 	roots       *x509.CertPool
 	revocations revoked
+	bundle      []byte    // the authorities' file
 	first       time.Time // the earliest expiry; of several authorities, the last one counts
 }
 
@@ -99,7 +101,7 @@ func (s *Source) read() (h held, err error) {
 	if err != nil {
 		return h, fmt.Errorf("%s: %w", s.files.Authority, err)
 	}
-	h.roots = x509.NewCertPool()
+	h.roots, h.bundle = x509.NewCertPool(), charset.Unmark(data)
 	for _, c := range authorities {
 		h.roots.AddCert(c)
 		if c.NotAfter.After(h.first) { // an old one of a bundle may end
@@ -116,6 +118,7 @@ func (s *Source) read() (h held, err error) {
 	if err != nil {
 		return h, fmt.Errorf("certificate %s with key %s: %w", s.files.Certificate, s.files.Key, err)
 	}
+	presentIssuer(&pair, authorities)
 	h.pair = &pair
 	if pair.Leaf.NotAfter.Before(h.first) {
 		h.first = pair.Leaf.NotAfter

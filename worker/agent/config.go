@@ -26,6 +26,7 @@ type Config struct {
 	RingListen    string              // host:port for the other workers' ring data (data plane mesh); port 0: one that is free; "": see listenAsWanted
 	RingPlain     bool                // without TLS, on a loopback address (data plane local)
 	RingAdvertise string              // host:port that they reach it by; "": where it listens
+	RingByName    bool                // without RingListen, on the broker's own machine: listen on all interfaces and advertise the broker's host name
 	JoinTimeout   time.Duration       // so long the worker tries to register; default 30s
 	Patience      time.Duration       // the worker ends when for so long no coordinator has answered and no step was made; 0: never
 	Drain         <-chan struct{}     // closed when the worker shall hand over its lanes and leave; may be nil

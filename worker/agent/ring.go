@@ -1,12 +1,14 @@
 package agent
 
 import (
+	"cmp"
 	"context"
 	"encoding/hex"
 	"errors"
 	"fmt"
 	"log/slog"
 	"net"
+	"net/url"
 	"strconv"
 
 	"pupil/allreduce"
@@ -42,7 +44,10 @@ func (c Config) checkRing() error {
 const DefaultRingPort = 4223
 
 // ownServer is the worker's server for the others' sums, which outlives sessions. The zero value is none.
-type ownServer struct{ *meshlink.Server }
+type ownServer struct {
+	*meshlink.Server
+	name string // by which others reach it; "": by its address
+}
 
 // listen starts the server, if it does not run already.
 func (o *ownServer) listen(address string, plain bool, logger *slog.Logger) (err error) {
@@ -69,6 +74,9 @@ func (a *agent) listenAsWanted() {
 		return
 	}
 	host, _, err := net.SplitHostPort(a.nc.LocalAddr())
+	if name := sharedHost(a.nc.LocalAddr(), a.nc.ConnectedUrl()); a.config.RingByName && name != "" {
+		host, own.name = "0.0.0.0", name
+	}
 	if err == nil {
 		if own.listen(net.JoinHostPort(host, strconv.Itoa(DefaultRingPort)), false, a.logger) != nil { // another worker of this host has it
 			err = own.listen(net.JoinHostPort(host, "0"), false, a.logger)
@@ -79,6 +87,15 @@ func (a *agent) listenAsWanted() {
 		return
 	}
 	a.logger.Info("listening for the other workers", "address", own.Addr())
+}
+
+// sharedHost returns the broker's host name if it led to loopback, as a machine's own name often does. Other machines reach this one by that name.
+func sharedHost(local, broker string) string {
+	u, err := url.Parse(broker)
+	if err != nil || !hostport.Loopback(local) || u.Hostname() == "localhost" || net.ParseIP(u.Hostname()) != nil {
+		return ""
+	}
+	return u.Hostname()
 }
 
 // ringServer is where others reach the worker's own server, and its key in hex, "" without TLS. What listens on all of a machine's addresses
@@ -96,7 +113,7 @@ func (a *agent) ringServer() (address, key string) {
 	if hostport.Any(host) {
 		host, _, _ = net.SplitHostPort(a.nc.LocalAddr())
 	}
-	return net.JoinHostPort(host, port), key
+	return net.JoinHostPort(cmp.Or(a.config.own.name, host), port), key
 }
 
 // dataPlane is the way of a plan's ring.

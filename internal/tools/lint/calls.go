@@ -42,6 +42,8 @@ var randomFiles = []exception{
 	{"coordinator/peer/handshake.go", "what makes each handshake another one"},
 	{"coordinator/submit.go", "names of runs, which others choose in the same second"},
 	{"internal/certificate/authority.go", "private keys and serial numbers"},
+	{"internal/certificate/request.go", "private keys"},
+	{"internal/ops/invitation/exchange.go", "names of requests that nobody can guess"},
 	{"internal/certificate/revoke.go", "signatures"},
 	{"internal/base/disk/whole.go", "names of temporary files, which writers on other machines must not share"},
 	{"internal/base/disk/leftovers.go", "names of temporary files and folders"},
