@@ -39,6 +39,10 @@ build: ## build both programs into bin/
 demo: build ## train a student on the example images with two workers
 	$(BIN)/coordinator run deploy/examples/demo.yaml --workers 2
 
+.PHONY: demo-cluster
+demo-cluster: build ## train on three coordinators, three workers and MinIO, kill the leader and a worker, and compare the weights
+	@$(GO) run ./internal/tools/democluster $(BIN)/coordinator
+
 .PHONY: test
 test: ## test all packages, including a short job with two workers
 	@.ci/test $(GO) test -timeout 10m ./...

@@ -43,54 +43,70 @@ func Versity(t testing.TB) *Server {
 		t.Fatal(err)
 	}
 	address := freeport.Loopback(t)
-	return start(t, address, "/", nil, binary, "--quiet", "--port", address, "--access", AccessKey, "--secret", SecretKey,
+	s, stop, err := start(t.Context(), address, "/", nil, binary, "--quiet", "--port", address, "--access", AccessKey, "--secret", SecretKey,
 		"posix", t.TempDir())
-}
-
-// MinIO starts a MinIO server over an empty folder. It ends with the test. Its first use on a machine without micromamba builds
-// it, which takes some minutes.
-func MinIO(t testing.TB) *Server {
-	t.Helper()
-	binary, err := minio.install()
 	if err != nil {
 		t.Fatal(err)
 	}
-	address := freeport.Loopback(t)
-	env := []string{"MINIO_ROOT_USER=" + AccessKey, "MINIO_ROOT_PASSWORD=" + SecretKey, "MINIO_BROWSER=off", "MINIO_UPDATE=off"}
-	return start(t, address, "/minio/health/live", env, binary, "server", "--quiet", "--address", address, t.TempDir())
+	t.Cleanup(stop)
+	return s
 }
 
-// lead starts a program in the background, and kills it when standard input ends: also when the test's process dies.
-const lead = `"$@" </dev/null & p=$!; cat >/dev/null; kill -9 $p; wait $p 2>/dev/null`
-
-func start(t testing.TB, address, health string, env []string, command ...string) *Server {
+// MinIO starts a MinIO server over an empty folder. It ends with the test.
+func MinIO(t testing.TB) *Server {
 	t.Helper()
+	s, stop, err := StartMinIO(t.Context(), t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(stop)
+	return s
+}
+
+// StartMinIO starts a MinIO server over a folder. It ends with stop, or with this process. Its first use on a machine without micromamba builds it,
+// which takes some minutes.
+func StartMinIO(ctx context.Context, folder string) (s *Server, stop func(), err error) {
+	binary, err := minio.install()
+	if err != nil {
+		return nil, nil, err
+	}
+	address, err := freeport.Address("127.0.0.1")
+	if err != nil {
+		return nil, nil, err
+	}
+	env := []string{"MINIO_ROOT_USER=" + AccessKey, "MINIO_ROOT_PASSWORD=" + SecretKey, "MINIO_BROWSER=off", "MINIO_UPDATE=off"}
+	return start(ctx, address, "/minio/health/live", env, binary, "server", "--quiet", "--address", address, folder)
+}
+
+// lead starts a program in the background, and kills it when standard input ends: also when the test's process dies. It outlasts a Ctrl-C.
+const lead = `trap '' INT; "$@" </dev/null & p=$!; cat >/dev/null; kill -9 $p; wait $p 2>/dev/null`
+
+func start(ctx context.Context, address, health string, env []string, command ...string) (*Server, func(), error) {
+	c, err := client.New(address, &client.Options{Creds: credentials.NewStaticV4(AccessKey, SecretKey, ""), Region: "us-east-1"})
+	if err != nil {
+		return nil, nil, err
+	}
 	cmd := exec.Command("sh", append([]string{"-c", lead, "sh"}, command...)...)
 	cmd.Env = append(cmd.Environ(), env...)
 	var output bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &output, &output
 	life, err := cmd.StdinPipe()
 	if err != nil {
-		t.Fatal(err)
+		return nil, nil, err
 	}
 	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
+		return nil, nil, err
 	}
-	end := func() {
+	stop := func() {
 		life.Close()
 		_ = cmd.Wait() // it was killed
 	}
-	s := &Server{Endpoint: "http://" + address}
-	if err := s.await(t.Context(), health); err != nil {
-		end()
-		t.Fatalf("%s: %v\n%s", command[0], err, output.String())
+	s := &Server{Endpoint: "http://" + address, client: c}
+	if err := s.await(ctx, health); err != nil {
+		stop()
+		return nil, nil, fmt.Errorf("%s: %w\n%s", command[0], err, output.String())
 	}
-	t.Cleanup(end)
-	s.client, err = client.New(address, &client.Options{Creds: credentials.NewStaticV4(AccessKey, SecretKey, ""), Region: "us-east-1"})
-	if err != nil {
-		t.Fatal(err)
-	}
-	return s
+	return s, stop, nil
 }
 
 // await returns when the server answers.
@@ -121,10 +137,15 @@ func (s *Server) await(ctx context.Context, health string) error {
 func (s *Server) Bucket(t testing.TB) string {
 	t.Helper()
 	name := fmt.Sprintf("bucket-%d", s.buckets.Add(1))
-	if err := s.client.MakeBucket(t.Context(), name, client.MakeBucketOptions{}); err != nil {
+	if err := s.MakeBucket(t.Context(), name); err != nil {
 		t.Fatal(err)
 	}
 	return name
+}
+
+// MakeBucket makes an empty bucket of a name.
+func (s *Server) MakeBucket(ctx context.Context, name string) error {
+	return s.client.MakeBucket(ctx, name, client.MakeBucketOptions{})
 }
 
 // URL makes an empty bucket and returns the s3:// URL of a prefix in it, with the store's endpoint.
