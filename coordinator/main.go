@@ -24,9 +24,10 @@ func main() {
 	cobra.EnableCommandSorting = false
 	config.AddGroup(root, "Start here", trainCommand(), studioCommand(), checkCommand())
 	config.AddGroup(root, "Jobs and data", initCommand(), runCommand(), validateCommand(), views.Command("coordinator"), dataCommand(), checkpointsCommand(), cacheCommand())
-	config.AddGroup(root, "Use a cluster", loginCommand(), submitCommand(), downloadCommand(), extractCommand(), listCommand(), statusCommand(), watchCommand(), topCommand(), cancelCommand())
+	config.AddGroup(root, "Use a cluster", loginCommand(), submitCommand(), downloadCommand(), extractCommand(), listCommand(), statusCommand(), watchCommand(),
+		topCommand(), cancelCommand(), deleteCommand())
 	config.AddGroup(root, "Operate a cluster", serveCommand(), inviteCommand(), brokerCommand(), membersCommand(), certsCommand(), tokensCommand())
-	config.AddGroup(root, "Investigate", eventsCommand(), diagnoseCommand(), auditCommand(), chaosCommand())
+	config.AddGroup(root, "Investigate", eventsCommand(), logsCommand(), diagnoseCommand(), auditCommand(), chaosCommand())
 	root.AddCommand(config.Formerly("look", extractCommand()))
 	os.Exit(config.Execute(context.Background(), root, nil))
 }

@@ -174,6 +174,10 @@ func followRun(ctx context.Context, c *api.Client, name string, display local.Di
 			said = text
 			display.Notice(text)
 		}
+		if r.Stalled {
+			showStalled(display, r)
+			return
+		}
 		look.Report(r.Look, display)
 		if r.StepSeconds > 0 && r.Step > step && !r.Phase.Over() {
 			step = r.Step

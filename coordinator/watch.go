@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"pupil/coordinator/api"
+	"pupil/coordinator/local"
 	"pupil/internal/base/plain"
 	"pupil/internal/cli/config"
 )
@@ -85,7 +86,7 @@ func watchAll(cmd *cobra.Command, c *api.Client) error {
 			r := &s.Runs[i]
 			text := fmt.Sprintf("%s is %s", r.Run, r.Phase)
 			if r.Reason != "" {
-				text += ": " + r.Reason
+				text += ": " + plain.Line(r.Reason)
 			}
 			show("run "+r.Run, text)
 			if extracting(r) && r.Look.ImagesPerSecond > 0 && time.Since(shown[r.Run]) > often {
@@ -101,6 +102,13 @@ func watchAll(cmd *cobra.Command, c *api.Client) error {
 		return nil
 	})
 	return watched(ctx.Err() != nil, err, nil)
+}
+
+// showStalled takes the rate and the ETA off a run's live line.
+func showStalled(display local.Display, r *api.Run) {
+	if meter, ok := display.(interface{ Show(int, int, string, bool) }); ok {
+		meter.Show(r.Step, r.Total, "stalled at "+steps(r), false)
+	}
 }
 
 // watched is how a watch ends: an interruption by the user is not an error.

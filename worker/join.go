@@ -23,6 +23,7 @@ import (
 	"pupil/internal/tracing"
 	"pupil/worker/agent"
 	"pupil/worker/carry"
+	"pupil/worker/internal/observe"
 )
 
 // joining is what the flags of join say.
@@ -105,6 +106,12 @@ func (j *joining) run(cmd *cobra.Command) error {
 	}
 	if err := c.Validate(); err != nil {
 		return config.Usage(err)
+	}
+	if c.Access != nil { // a cluster's worker
+		observer, stop := observe.Start(c.ID, logger)
+		defer stop()
+		logger = observer.Logger()
+		c.Observer, c.Logger = observer, logger
 	}
 	cache, repeated, err := j.teacher.open(logger)
 	if err != nil {

@@ -51,6 +51,7 @@ type Run struct {
 	Slow    *Slow    `json:"slow"`    // nil: no worker holds up the others
 
 	Unsaved string `json:"unsaved,omitempty"` // why the newest checkpoint could not be saved; "": it could
+	Stalled bool   `json:"stalled,omitempty"` // its storage does not answer, or its progress is overdue; Reason says which, and there is no rate or ETA
 
 	Look *wire.LookStatus `json:"look,omitempty"` // of the teacher at the images, before the first step; nil: there is none
 }

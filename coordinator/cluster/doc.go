@@ -27,7 +27,8 @@
 //	   \----------|-> stopping -> stopped (Resume: waiting), failed, finished
 //	waiting -> stopped, failed
 //
-// A run whose teacher must first see the images has a [Look] where its first plan would be. It waits meanwhile, and all free workers take shards.
+// A run whose teacher must first see the images has a [Look] where its first plan would be. It waits meanwhile, and all free workers take shards,
+// except those that it lends to later runs: up to half.
 //
 // # Generations
 //

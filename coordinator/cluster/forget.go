@@ -11,6 +11,8 @@ import (
 type Forgotten struct {
 	Run    string `json:"run"`
 	Reason string `json:"reason"`
+
+	Deleted bool `json:"deleted,omitempty"` // a user has had its files deleted
 }
 
 func (Forgotten) kind() string { return "forgotten" }
@@ -28,6 +30,10 @@ func (c Forgotten) apply(s *State, at time.Time) error {
 		return refuse(ErrRefused, "workers are still working on run %s", c.Run)
 	}
 	s.Runs = slices.Delete(s.Runs, i, i+1)
+	if c.Deleted {
+		s.event(at, c.Run, "", "deleted, it was %s: %s", r.Phase, c.Reason)
+		return nil
+	}
 	s.event(at, c.Run, "", "forgotten, it was %s: %s; what it has stored stays in %s", r.Phase, c.Reason, r.Storage)
 	return nil
 }

@@ -28,17 +28,21 @@ func (s *State) waitsSince(r *Run) time.Time {
 
 // pool are the workers as the runs get them, one run after the other in the order of their submission.
 type pool struct {
-	own  map[string][]*Worker // by the run that they work on
-	free []*Worker            // those that are idle, and that no run before has claimed
+	runs    []Run
+	own     map[string][]*Worker // by the run that they work on
+	looking map[string][]*Worker // by the run whose shard they hold
+	free    []*Worker            // those that are idle, and that no run before has claimed
 }
 
 func (s *State) pool() *pool {
-	p := &pool{own: map[string][]*Worker{}}
+	p := &pool{runs: s.Runs, own: map[string][]*Worker{}, looking: map[string][]*Worker{}}
 	for i := range s.Workers {
 		switch w := &s.Workers[i]; {
 		case w.Run != "":
 			p.own[w.Run] = append(p.own[w.Run], w)
-		case w.Leaving == "" && w.Task.Run == "":
+		case w.Task.Run != "":
+			p.looking[w.Task.Run] = append(p.looking[w.Task.Run], w)
+		case w.Leaving == "":
 			p.free = append(p.free, w)
 		}
 	}
@@ -52,8 +56,12 @@ func (p *pool) candidates(r *Run) (own, free []string) {
 			own = append(own, w.ID)
 		}
 	}
+	var lent map[string]bool
+	if r.Looking() && len(p.free) > 0 {
+		lent = p.lent(r)
+	}
 	for _, w := range p.free {
-		if r.suits(w) {
+		if r.suits(w) && !lent[w.ID] {
 			free = append(free, w.ID)
 		}
 	}

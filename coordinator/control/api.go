@@ -73,6 +73,11 @@ func (s *Service) Cancel(ctx context.Context, run, reason string) error {
 	return s.call(ctx, func() error { return s.apply(cluster.StopRequested{Run: run, Reason: wire.Clip(reason)}) })
 }
 
+// Delete takes a run that is over out of the state, after its files were deleted.
+func (s *Service) Delete(ctx context.Context, run, reason string) error {
+	return s.call(ctx, func() error { return s.apply(cluster.Forgotten{Run: run, Reason: reason, Deleted: true}) })
+}
+
 // AddToken makes a token of the API known.
 func (s *Service) AddToken(ctx context.Context, c cluster.TokenAdded) error {
 	return s.call(ctx, func() error { return s.apply(c) })

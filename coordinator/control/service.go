@@ -49,6 +49,7 @@ type loop struct {
 	begun         time.Time         // the service
 	waiting, idle map[string]string // what runs wait for, and why workers are idle; replaced, not changed
 	conditions    map[subject]*condition
+	pulses        map[string]*pulse // of the runs that have workers
 
 	inspections map[string]chan<- string // who waits for a worker's description, by request
 }
@@ -256,6 +257,7 @@ func (s *Service) tick(now time.Time) {
 		s.dirty = true
 	}
 	s.reportConditions(now)
+	s.checkPulses(now)
 }
 
 // announceShutdown tells the workers that nobody looks after them any more, unless another coordinator will.

@@ -27,6 +27,7 @@ type Status struct {
 	State       *cluster.State          // all of it; not to be changed
 	Reports     map[string]*wire.Report // the newest of each run's newest generation, as far as there is one
 	Waiting     map[string]string       // what each run waits for that waits for workers
+	Stalled     map[string]string       // why a run that has workers makes no progress, or cannot rely on its storage
 	Silent      []string                // coordinators that do not answer this one
 }
 
@@ -41,6 +42,7 @@ type WorkerStatus struct {
 	Timed    int           // of its newest heartbeat: steps,
 	Total    wire.Times    // and where their time went
 	Looking  wire.Looking  // of its newest heartbeat
+	Outage   string        // likewise
 	Heard    time.Time     // when that came
 	Idle     string        // why it is idle; "": it is not
 }
@@ -62,6 +64,7 @@ func (s *Service) status() Status {
 			st.Reports[name] = p.report
 		}
 	}
+	st.Stalled = s.stalled()
 	r := current(s.state)
 	if r != nil {
 		st.Run, st.Phase, st.Reason, st.Step = r.Run, r.Phase, r.Reason, r.Position
@@ -85,7 +88,7 @@ func (s *Service) status() Status {
 		ws := WorkerStatus{Worker: w, Rank: -1, Idle: s.idle[w.ID]}
 		if l := s.leases[w.ID]; l != nil {
 			ws.Activity, ws.Step, ws.Times, ws.Heard = l.beat.Activity, l.beat.Step, l.beat.Times, l.beatAt
-			ws.Timed, ws.Total, ws.Looking = l.beat.Timed, l.beat.Total, l.beat.Looking
+			ws.Timed, ws.Total, ws.Looking, ws.Outage = l.beat.Timed, l.beat.Total, l.beat.Looking, l.beat.Outage
 		}
 		if r := s.state.Run(w.Run); r != nil && r.Plan != nil && w.Generation == r.Plan.Generation {
 			ws.Rank = r.Plan.Rank(w.ID)

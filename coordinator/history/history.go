@@ -47,6 +47,8 @@ type History struct {
 
 // track is a run's.
 type track struct {
+	submitted time.Time // tells the run from a deleted one of the same name
+
 	series  Series
 	drawn   *wire.Distributions
 	version uint64 // rises with each message
@@ -122,8 +124,8 @@ func (h *History) track(r *cluster.Run) *track {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	t := h.runs[r.Run]
-	if t == nil {
-		t = &track{}
+	if t == nil || !t.submitted.Equal(r.Submitted) {
+		t = &track{submitted: r.Submitted}
 		h.runs[r.Run] = t
 	}
 	t.touched = time.Now()
@@ -279,5 +281,14 @@ func (h *History) forget(now time.Time) {
 		if !t.loading && now.Sub(t.touched) > idle && (r == nil || r.Phase.Over()) {
 			delete(h.runs, name)
 		}
+	}
+}
+
+// Drop clears the curves of a run that is deleted, so that they are not written again.
+func (h *History) Drop(run string) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if h.runs[run] != nil {
+		h.runs[run] = &track{} // write expects an entry
 	}
 }

@@ -33,6 +33,8 @@ var routeDocs = map[string]string{
 	"GET /v1/runs":                        "a list of Run",
 	"POST /v1/runs":                       "Submission → Run",
 	"GET /v1/runs/{run}":                  "Detail",
+	"DELETE /v1/runs/{run}":               "Deletion; takes `dry_run=true`",
+	"GET /v1/runs/{run}/logs":             "a stream of LogRecord; takes `worker=ID` and `follow=true`",
 	"POST /v1/runs/{run}/cancel":          "Reason → Run",
 	"GET /v1/runs/{run}/series":           "training curves",
 	"GET /v1/runs/{run}/checkpoints":      "a list of Checkpoint",
@@ -79,7 +81,7 @@ func TestAPIPage(t *testing.T) {
 	}
 	for _, v := range []any{
 		api.Submission{}, api.Reason{}, api.Status{}, api.Run{}, api.Detail{}, api.Worker{}, api.Event{}, dash.Checkpoint{}, api.Member{}, api.Token{},
-		served.Storage{}, api.Invitation{},
+		served.Storage{}, api.Invitation{}, api.Deletion{}, api.Removed{}, api.LogRecord{},
 	} {
 		object := reflect.TypeOf(v)
 		fmt.Fprintf(&fields, "- **%s:** %s\n", object.Name(), strings.Join(jsonFields(object), ", "))

@@ -95,11 +95,13 @@ func (s *server) measure() metrics.Cluster {
 	for _, w := range st.Workers {
 		c.Workers[string(w.Activity)]++
 	}
+	st.Stalled = nil // the metrics keep the newest step's rate
 	for _, r := range view.Status(s.config.ID, st).Runs {
 		m := metrics.Run{
 			Run: r.Run, Phase: string(r.Phase), Committed: r.Committed, Step: r.Step, Total: r.Total, Workers: len(r.Workers),
 			MinWorkers: r.MinWorkers, Lanes: st.State.Run(r.Run).Spec.Lanes, Generation: r.Generation, Loss: r.Loss,
 			MutualInformation: r.MutualInformation, ImagesPerSecond: r.ImagesPerSecond, ETASeconds: r.ETASeconds, Checkpoint: -1,
+			Shards: st.State.Run(r.Run).Shards(),
 		}
 		if st.State.Run(r.Run).Looking() { // to the alerts, a running run makes steps
 			m.Phase, m.Workers = string(cluster.Waiting), len(r.Look.Workers)

@@ -43,6 +43,8 @@ type server struct {
 	ending  context.Context                 // of the process
 	metrics *metrics.Coordinator
 	site    *dash.Site // what the page reads
+
+	deleting sync.RWMutex // no run is submitted or resumed while one is deleted
 }
 
 // The times of an orderly end.

@@ -46,6 +46,8 @@ type cluster3 struct {
 	nodes  []*coordinator
 	client *api.Client
 	tls    *certificate.Source // of workers; nil: plain
+
+	observer agent.Observer // of workers; nil: none
 }
 
 type coordinator struct {
@@ -154,7 +156,7 @@ func (c *cluster3) work(id string, t agent.Trainer) {
 	var wg sync.WaitGroup
 	wg.Go(func() {
 		_ = agent.Run(ctx, agent.Config{
-			Access: c.client.Broker, ID: id, Threads: 1, Version: version, Kernel: "generic", TLS: c.tls,
+			Access: c.client.Broker, ID: id, Threads: 1, Version: version, Kernel: "generic", TLS: c.tls, Observer: c.observer,
 			Logger: slog.New(slog.NewTextHandler(c.t.Output(), nil)).With("on", id),
 		}, t)
 	})

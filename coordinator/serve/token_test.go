@@ -66,7 +66,7 @@ func TestRoles(t *testing.T) {
 			continue // see TestFileRules
 		} else if want := map[string][]cluster.Role{
 			http.MethodGet: {cluster.Viewer, cluster.Submitter, cluster.Admin, cluster.Joiner, serve.FileUser}, http.MethodPost: {cluster.Submitter, cluster.Admin, cluster.Joiner},
-			http.MethodDelete: {cluster.Admin},
+			http.MethodDelete: {cluster.Submitter, cluster.Admin},
 		}[method]; !slices.Contains(want, role) {
 			t.Errorf("%s is for the role %s", pattern, role)
 		}

@@ -94,6 +94,12 @@ func run(st control.Status, r *cluster.Run, workers []api.Worker) api.Run {
 	if !r.Spec.Trains() {
 		v.Total = 0
 	}
+	if why := st.Stalled[r.Run]; why != "" && !r.Phase.Over() {
+		v.Stalled, v.Reason, v.ImagesPerSecond, v.ETASeconds, v.Slow = true, why, 0, 0, nil
+		if v.Look != nil {
+			v.Look.ImagesPerSecond, v.Look.ETASeconds = 0, 0
+		}
+	}
 	return v
 }
 

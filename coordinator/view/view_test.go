@@ -34,3 +34,16 @@ func TestUnsaved(t *testing.T) {
 	does(cluster.Noticed{Run: "r", Worker: "w0", Generation: 1, Text: "after step 20: 50% are classified correctly"}, true)
 	does(cluster.Checkpointed{Run: "r", Generation: 1, Step: 20}, false)
 }
+
+// TestStalled: a run that is stalled says why, in place of its last rate.
+func TestStalled(t *testing.T) {
+	r := cluster.Run{Submission: cluster.Submission{Run: "r", Spec: &job.Spec{}}, Phase: cluster.Running, Plan: &cluster.Plan{Members: []cluster.Member{{}}}}
+	st := control.Status{State: &cluster.State{Runs: []cluster.Run{r}}, Reports: map[string]*wire.Report{"r": {Step: 1, Total: 24, Images: 8, Seconds: 1}}}
+	if v := view.Status("c0", st).Runs[0]; v.Stalled || v.ETASeconds != 23 {
+		t.Errorf("%+v", v)
+	}
+	st.Stalled = map[string]string{"r": "the storage does not answer"}
+	if v := view.Status("c0", st).Runs[0]; !v.Stalled || v.Reason != st.Stalled["r"] || v.ETASeconds != 0 || v.ImagesPerSecond != 0 {
+		t.Errorf("%+v", v)
+	}
+}

@@ -132,6 +132,8 @@ type Heartbeat struct {
 	Gone []string `json:"gone,omitempty"`
 	// Looking is of the newest LookAt, until a LookAway.
 	Looking Looking `json:"looking,omitzero"`
+	// Outage says which storage of the worker's run does not answer it; "": all do, or the worker does not say.
+	Outage string `json:"outage,omitempty"`
 }
 
 // ConnectionName names a connection to a broker, by the broker's id and the number that this has given it.
@@ -155,7 +157,7 @@ func (m Heartbeat) validate() error {
 		err = errors.Join(err, CheckName("gone", id))
 	}
 	return errors.Join(err, checkWorker(m.Worker, m.Session), checkStep("step", m.Step), m.Times.validate(), m.Total.validate(), checkStep("timed", m.Timed),
-		checkText("connection", m.Connection, 128), m.Looking.validate())
+		checkText("connection", m.Connection, 128), m.Looking.validate(), checkText("outage", m.Outage, maxReason))
 }
 
 // Times says where a worker's time in steps went, in seconds. The parts overlap: sums continue while lanes compute.
@@ -230,6 +232,8 @@ type Prepare struct {
 	Digest  string    `json:"digest"`          // of the job
 	Storage string    `json:"storage"`         // URL of the run's storage
 	Lanes   int       `json:"lanes,omitempty"` // that the worker is likely to run; 0: not known
+
+	Submitted int64 `json:"submitted,omitempty"` // as in Plan
 }
 
 func (Prepare) kind() string { return "prepare" }

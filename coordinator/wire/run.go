@@ -39,6 +39,9 @@ type Plan struct {
 	Deadline    time.Duration `json:"deadline_ns"`  // an all-reduce without progress for so long is an error
 	Mesh        *Mesh         `json:"mesh"`         // nil: the ring's data goes through the broker
 	Ring        *Access       `json:"ring"`         // for the ring's subjects of the broker; nil: the worker's own user has them
+
+	// Submitted, in Unix nanoseconds, tells the run from a deleted one of the same name; 0: the coordinator does not say.
+	Submitted int64 `json:"submitted,omitempty"`
 }
 
 func (Plan) kind() string { return "plan" }

@@ -33,7 +33,7 @@ type Run struct {
 	Checkpoint                                           int       // step of the newest; -1: none
 	Checkpointed                                         time.Time // zero: not known
 	SlowWorker, SlowCause                                string    // "": no worker holds up the others
-	SlowRank                                             int
+	SlowRank, Shards                                     int
 }
 
 // Vocabulary lists the label values, so that each has a series from the start.
@@ -91,6 +91,7 @@ func newCluster(v Vocabulary, read func() Cluster) *cluster {
 		{"run_workers", "Workers that are working on a run.", []string{"run"}},
 		{"run_min_workers", "Minimum number of workers that a run needs.", []string{"run"}},
 		{"run_lanes", "Lanes of an active run; 0 after it has ended.", []string{"run"}},
+		{"run_shards", "Shards that a run has yet to extract or pack, up to its maximum number of workers.", []string{"run"}},
 		{"run_phase", "1, with a run's phase in the label.", []string{"run", "phase"}},
 		{"run_loss", "Loss of the newest step that was reported.", []string{"run"}},
 		{"run_mutual_information_nats", "Mutual information of the newest step that was reported.", []string{"run"}},

@@ -62,6 +62,7 @@ func (c *cluster) run(emit func(name string, v float64, labels ...string), r Run
 		{"run_workers", float64(r.Workers)},
 		{"run_min_workers", float64(r.MinWorkers)},
 		{"run_lanes", float64(r.Lanes)},
+		{"run_shards", float64(r.Shards)},
 		{"run_loss", r.Loss},
 		{"run_mutual_information_nats", r.MutualInformation},
 		{"run_images_per_second", r.ImagesPerSecond},

@@ -192,6 +192,7 @@ func (a *agent) serve(ctx context.Context, t Trainer) error {
 // this worker's ring about the last step.
 func (a *agent) execute(ctx context.Context, t Trainer, p *part) {
 	defer p.close()
+	defer a.observe(p.plan.Run, p.plan.Storage, p.plan.Submitted, p.plan.Spec)()
 	if end, ok := p.execute(t); ok {
 		p.logEnd(end)
 		a.setActivity(p, wire.Done)
@@ -207,6 +208,7 @@ func (a *agent) execute(ctx context.Context, t Trainer, p *part) {
 
 // getReady prepares for a run, alongside all else, and reports how that ended.
 func (a *agent) getReady(ctx context.Context, t Trainer, m wire.Prepare) {
+	defer a.observe(m.Run, m.Storage, m.Submitted, m.Spec)()
 	report := func(err error) {
 		answer := wire.Prepared{Worker: a.config.ID, Session: a.session, Run: m.Run}
 		if err != nil {

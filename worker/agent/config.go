@@ -33,6 +33,7 @@ type Config struct {
 	Grace         time.Duration       // then it leaves after so long in any case; default 30s
 	Joined        func(bool)          // called when the coordinator has taken the worker in, and when that is over; may be nil
 	Logger        *slog.Logger        // nil: no logs
+	Observer      Observer            // may be nil
 
 	own *ownServer // while Run runs
 }

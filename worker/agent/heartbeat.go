@@ -101,6 +101,11 @@ func (a *agent) sendHeartbeat() error {
 	a.mu.Lock()
 	m := a.beat
 	a.mu.Unlock()
+	if o := a.config.Observer; o != nil {
+		if text := o.Outage(); text != "" {
+			m.Outage = wire.Clip(text)
+		}
+	}
 	if client, err := a.nc.GetClientID(); err == nil { // else there is no connection
 		m.Connection = wire.ConnectionName(a.nc.ConnectedServerId(), client)
 	}

@@ -60,6 +60,7 @@ func (a *agent) orderLook(m wire.LookAt) {
 
 // look does a shard, and reports it until the coordinator has heard that.
 func (a *agent) look(ctx context.Context, l Looker, m wire.LookAt) {
+	defer a.observe(m.Run, m.Storage, m.Submitted, m.Spec)()
 	answer, err := l.Look(ctx, m, func(p wire.Looking) {
 		p.Turn = m.Turn
 		a.setLooking(p)

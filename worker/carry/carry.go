@@ -137,7 +137,7 @@ func (t *Trainer) open(ctx context.Context, a agent.Assignment) (*run, error) {
 
 // Prepare opens a run alongside all else, so that Train begins at once. It implements agent.Preparer.
 func (t *Trainer) Prepare(m wire.Prepare, done func(error)) {
-	a := agent.Assignment{Plan: wire.Plan{Run: m.Run, Spec: m.Spec, Digest: m.Digest, Storage: m.Storage}}
+	a := agent.Assignment{Plan: wire.Plan{Run: m.Run, Spec: m.Spec, Digest: m.Digest, Storage: m.Storage, Submitted: m.Submitted}}
 	if t.opening != nil && (!t.opening.is(a) || t.opening.failed()) {
 		t.Close()
 	}

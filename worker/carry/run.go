@@ -27,6 +27,7 @@ import (
 // opening is a run that is being opened, or open.
 type opening struct {
 	name, digest, storage string
+	submitted             int64
 	cancel                context.CancelFunc
 
 	reporting sync.WaitGroup
@@ -38,7 +39,7 @@ type opening struct {
 
 func begin(a agent.Assignment, open func(ctx context.Context) (*run, error)) *opening {
 	ctx, cancel := context.WithCancel(context.Background())
-	o := &opening{name: a.Run, digest: a.Digest, storage: a.Storage, cancel: cancel, done: make(chan struct{})}
+	o := &opening{name: a.Run, digest: a.Digest, storage: a.Storage, submitted: a.Submitted, cancel: cancel, done: make(chan struct{})}
 	go func() {
 		defer close(o.done)
 		o.run, o.err = open(ctx)
@@ -72,7 +73,7 @@ func (o *opening) failed() bool {
 }
 
 func (o *opening) is(a agent.Assignment) bool {
-	return o.name == a.Run && o.digest == a.Digest && o.storage == a.Storage
+	return o.name == a.Run && o.digest == a.Digest && o.storage == a.Storage && (o.submitted == a.Submitted || o.submitted == 0 || a.Submitted == 0)
 }
 
 func (o *opening) close(logger *slog.Logger) {

@@ -32,6 +32,7 @@ var failures = map[string][]string{
 	"A separate broker is down.":                          {"coordinator/control TestBrokerRestart"},
 	"Everything loses power.":                             {"coordinator/raftlog TestTornRecord", "storage/checkpoint TestRandomCrashes"},
 	"`coordinator run` is interrupted.":                   {"internal/tools/testcluster TestResumeGivesTheSameWeights"},
+	"The storage does not answer.":                        {"worker/internal/observe TestOutage", "coordinator/control TestPulse", "coordinator/serve TestOutage"},
 	"The storage rejects writes.":                         {"worker/carry TestTooManyUnsavedSteps", "worker/carry TestStoreFailsForAWhile"},
 	"A checkpoint is damaged.":                            {"storage/checkpoint TestLatestFallsBack", "coordinator/cluster TestNotices"},
 	"An image or shard is damaged.":                       {"worker/feed TestBrokenImageIsAnError", "worker/feed TestBrokenImagesAreReplaced", "worker/feed TestDamagedShardIsAnError"},

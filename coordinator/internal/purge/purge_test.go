@@ -1,0 +1,145 @@
+package purge_test
+
+import (
+	"encoding/json"
+	"errors"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"pupil/coordinator/cluster"
+	"pupil/coordinator/internal/purge"
+	"pupil/coordinator/job"
+	"pupil/coordinator/wire"
+	"pupil/internal/base/system"
+	"pupil/storage"
+	"pupil/storage/location"
+)
+
+var feature = "features/" + strings.Repeat("a", 32) + "/" + strings.Repeat("b", 64) + ".f16"
+
+// site is a folder with the coordinators' storage in runs/.
+type site struct {
+	*testing.T
+	url    string
+	bucket storage.Bucket
+	state  *cluster.State
+}
+
+func newSite(t *testing.T) *site {
+	s := &site{T: t, url: system.FileURL(t.TempDir()), state: cluster.New()}
+	var err error
+	s.bucket, err = location.Open(t.Context(), s.url)
+	s.must(err)
+	return s
+}
+
+func (s *site) must(err error) {
+	s.Helper()
+	if err != nil {
+		s.Fatal(err)
+	}
+}
+
+func (s *site) write(keys ...string) {
+	for _, key := range keys {
+		s.must(storage.WriteAll(s.Context(), s.bucket, key, []byte("x")))
+	}
+}
+
+// run stores a record in a folder, and puts the run into the state unless its phase is "".
+func (s *site) run(name, folder string, phase cluster.Phase, r wire.Record) {
+	r.Spec.Lanes, r.Digest = 1, name
+	data, err := json.Marshal(r)
+	s.must(errors.Join(err, storage.WriteAll(s.Context(), s.bucket, folder+"/run.json", data)))
+	if phase != "" {
+		sub := cluster.Submission{Run: name, Spec: r.Spec, Digest: name, Storage: s.url + "/" + folder, MinWorkers: 1}
+		s.must(s.state.Apply(time.Unix(1, 0), cluster.Submit{Submission: sub}))
+		s.state.Run(name).Phase = phase
+	}
+}
+
+func (s *site) reading(train string) wire.Record {
+	return wire.Record{Spec: &job.Spec{Dataset: job.Dataset{Train: s.url + "/" + train}}}
+}
+
+func (s *site) plan(name, folder string) (*purge.Plan, error) {
+	return purge.NewPlan(s.Context(), s.url+"/runs", s.state, name, s.url+"/"+folder)
+}
+
+// delete deletes a run, and expects exactly these files to be left.
+func (s *site) delete(name, folder string, want ...string) {
+	s.Helper()
+	p, err := s.plan(name, folder)
+	s.must(err)
+	s.must(p.Delete(s.Context()))
+	s.state.Runs = slices.DeleteFunc(s.state.Runs, func(r cluster.Run) bool { return r.Run == name })
+	objects, err := s.bucket.List(s.Context(), "")
+	s.must(err)
+	var left []string
+	for _, o := range objects {
+		left = append(left, o.Key)
+	}
+	if slices.Sort(want); !slices.Equal(left, want) {
+		s.Errorf("after %s, there are\n%q, want\n%q", name, left, want)
+	}
+}
+
+func TestSharedFilesGoWithTheirLastUser(t *testing.T) {
+	s := newSite(t)
+	const data, model, unused, notes = "runs/@inputs/d/train/shard-00000.tar", "runs/@inputs/m/config.json", "runs/@inputs/d2/x", "runs/features/notes.txt"
+	s.write(data, model, unused, notes, "runs/"+feature, "runs/a/student/model.safetensors", "runs/a/checkpoints/00000010/manifest.json",
+		"runs/a/"+wire.LogKey("w0", 1, 0))
+	a := s.reading("runs/@inputs/d/train")
+	a.Spec.Teacher, a.Models.Teacher = &job.Teacher{Store: s.url + "/runs/features"}, s.url+"/runs/@inputs/m"
+	s.run("a", "runs/a", cluster.Finished, a)
+	s.run("forgotten", "runs/forgotten", "", a)
+	s.run("outside", "mine", cluster.Failed, s.reading("runs/@inputs/d/train"))
+
+	s.delete("a", "runs/a", data, model, unused, notes, "runs/"+feature, "runs/forgotten/run.json", "mine/run.json")
+	s.delete("forgotten", "runs/forgotten", data, unused, notes, "mine/run.json")
+	s.delete("outside", "mine", unused, notes)
+}
+
+func TestPackedImagesGoWithTheLastTraining(t *testing.T) {
+	s := newSite(t)
+	const data = "runs/@inputs/p/train/manifest.json"
+	s.write(data, "runs/pack/packed.json", "runs/pack/sample/shard-00000.tar")
+	pack := s.reading("runs/@inputs/p/train")
+	pack.Spec.Pack = &job.Pack{}
+	s.run("pack", "runs/pack", cluster.Finished, pack)
+	s.run("a", "runs/a", cluster.Finished, s.reading("runs/@inputs/p/train"))
+	s.delete("pack", "runs/pack", data, "runs/a/run.json")
+	s.run("pack", "runs/pack", cluster.Finished, pack)
+	s.delete("a", "runs/a", "runs/pack/run.json")
+}
+
+func TestOtherFilesStay(t *testing.T) {
+	s := newSite(t)
+	theirs := []string{"mine/photo.jpg", "mine/logs/app.log", "mine/models/own.pt", "mine/student/notes.txt", "mine/checkpoints/last.ckpt", "data/manifest.json"}
+	s.write(append(theirs, "mine/summary.json", "mine/"+feature)...)
+	s.run("a", "mine", cluster.Finished, s.reading("data"))
+	s.run("b", "mine", "", s.reading("data")) // a has lost its folder to another job
+	s.delete("a", "mine", append(theirs, "mine/summary.json", "mine/"+feature, "mine/run.json")...)
+	s.run("b", "mine", cluster.Stopped, s.reading("data"))
+	s.delete("b", "mine", theirs...)
+}
+
+func TestRefusals(t *testing.T) {
+	s := newSite(t)
+	s.run("a", "runs/a", cluster.Finished, s.reading("data"))
+	b := s.reading("data")
+	b.Spec.Student.Init = s.url + "/runs/a/student"
+	s.run("b", "runs/b", cluster.Waiting, b)
+	for name, want := range map[string]string{"a": "run b reads files of run a", "b": "coordinator cancel b"} {
+		if _, err := s.plan(name, "runs/"+name); !errors.Is(err, cluster.ErrRefused) || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+	s.state.Run("b").Phase = cluster.Stopped
+	s.write("runs/damaged/run.json")
+	if _, err := s.plan("a", "runs/a"); err == nil || !strings.Contains(err.Error(), "run damaged") {
+		t.Errorf("with a record that cannot be read: %v", err)
+	}
+}

@@ -1,0 +1,115 @@
+package purge
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"pupil/coordinator/api"
+	"pupil/coordinator/cluster"
+	"pupil/coordinator/job"
+	"pupil/coordinator/wire"
+	"pupil/storage"
+	"pupil/storage/location"
+)
+
+// user is a run, with the places that it names.
+type user struct {
+	name, storage string
+	places        []string
+	active        bool  // it is not over
+	packs         bool  // it only packs images
+	recorded      bool  // its storage has its record
+	unread        error // why that is not known
+}
+
+func (u user) uses(folder string) bool {
+	return slices.ContainsFunc(u.places, func(place string) bool { return within(place, folder) })
+}
+
+func within(url, folder string) bool {
+	ok, err := location.Within(url, folder)
+	return ok && err == nil
+}
+
+func same(a, b string) bool { return within(a, b) && within(b, a) }
+
+// users returns the run at url, and all others: those of the state, and those that have a record among the objects of the coordinators' storage.
+func users(ctx context.Context, root string, objects []storage.Object, state *cluster.State, name, url string) (self user, others []user, err error) {
+	if self, err = read(ctx, root, name, url, state.Run(name)); err != nil {
+		return self, nil, err
+	}
+	for i := range state.Runs {
+		if r := &state.Runs[i]; r.Run != name {
+			u, err := read(ctx, root, r.Run, r.Storage, r)
+			if err != nil {
+				return self, nil, err
+			}
+			others = append(others, u)
+		}
+	}
+	for _, o := range objects {
+		folder, file, _ := strings.Cut(o.Key, "/")
+		if file != wire.RecordName {
+			continue
+		}
+		at, err := location.Join(root, folder)
+		if err != nil {
+			return self, nil, err
+		}
+		if same(at, url) || slices.ContainsFunc(state.Runs, func(r cluster.Run) bool { return same(r.Storage, at) }) {
+			continue
+		}
+		u, err := read(ctx, root, folder, at, nil)
+		if err != nil {
+			return self, nil, err
+		}
+		others = append(others, u)
+	}
+	return self, others, nil
+}
+
+// read describes a run by its record, and by the state if that has it.
+func read(ctx context.Context, root, name, url string, r *cluster.Run) (user, error) {
+	u := user{name: name, storage: url}
+	if r != nil {
+		u.active = !r.Phase.Over()
+		u.add(r.Spec)
+	}
+	var data []byte
+	b, err := location.Open(ctx, url)
+	if err == nil {
+		data, err = storage.ReadAll(ctx, b, wire.RecordName, api.MaxBody)
+	}
+	if errors.Is(err, storage.ErrNotFound) {
+		return u, nil
+	}
+	var record *wire.Record
+	if err == nil {
+		record, err = wire.DecodeRecord(data)
+	}
+	if err != nil && !u.active && !within(url, root) && ctx.Err() == nil { // a bucket that is gone for good must not block all deletions
+		u.unread = err
+		return u, nil
+	}
+	if err != nil {
+		return u, fmt.Errorf("find out which files run %s uses: %s in %s: %w; make it readable, or remove it", name, wire.RecordName, location.Redact(url), err)
+	}
+	if u.recorded = r == nil || record.Digest == r.Digest; u.recorded {
+		u.add(record.Spec)
+		u.places = append(u.places, record.Models.Teacher, record.Models.Second, record.Models.Init)
+	}
+	return u, nil
+}
+
+func (u *user) add(s *job.Spec) {
+	if u.packs = s.Pack != nil; u.packs {
+		u.places = append(u.places, s.Pack.Images, s.Pack.Unlabelled, s.Pack.LabelFile())
+	}
+	u.places = append(u.places, s.Dataset.Train, s.Dataset.Test, s.Student.Init)
+	if t := s.Teacher; t != nil {
+		u.places = append(u.places, t.Model, t.Second.Model, t.Store)
+	}
+}

@@ -1,0 +1,57 @@
+package serve
+
+import (
+	"errors"
+	"fmt"
+	"net/http"
+	"sync"
+
+	"pupil/coordinator/api"
+	"pupil/coordinator/cluster"
+	"pupil/coordinator/control"
+	"pupil/coordinator/internal/purge"
+	"pupil/internal/base/plural"
+)
+
+// locked answers while it holds a lock.
+func locked(lock sync.Locker, f answer) answer {
+	return func(r *http.Request, leader *control.Service) (any, error) {
+		lock.Lock()
+		defer lock.Unlock()
+		return f(r, leader)
+	}
+}
+
+// delete removes a run's files, and then the run. After an interruption, the same request removes the rest.
+func (s *server) delete(r *http.Request, leader *control.Service) (any, error) {
+	ctx, name, state := r.Context(), r.PathValue("run"), leader.Status().State
+	dry := r.URL.Query().Get("dry_run")
+	if dry != "" && dry != "true" && dry != "false" {
+		return nil, refuse(api.Invalid, fmt.Sprintf("dry_run is %.20q; give true or false", dry))
+	}
+	url, err := s.storageOf(ctx, state, name)
+	if err != nil {
+		return nil, err
+	}
+	plan, err := purge.NewPlan(ctx, s.config.Storage, state, name, url)
+	if err != nil {
+		return nil, err
+	}
+	d := plan.Deletion()
+	if d.DryRun = dry == "true"; d.DryRun {
+		return d, nil
+	}
+	s.site.History.Drop(name)
+	if err := plan.Delete(ctx); err != nil {
+		return nil, fmt.Errorf("%w; run %s is partly deleted, so repeat the command", err, name)
+	}
+	files := 0
+	for _, folder := range d.Removed {
+		files += folder.Files
+	}
+	err = leader.Delete(ctx, name, fmt.Sprintf("%s, %.1f MB", plural.Count(files, "file"), float64(d.Bytes)/1e6))
+	if errors.Is(err, cluster.ErrUnknown) { // only its files were left
+		err = nil
+	}
+	return d, err
+}
