@@ -14,7 +14,7 @@ import (
 	"github.com/moby/buildkit/frontend/dockerfile/parser"
 )
 
-// TestContainerfile wants, of each program, an image of that program alone, for a user without rights.
+// TestContainerfile wants, of each program, an image for a user without rights. The coordinator's needs the worker next to it.
 func TestContainerfile(t *testing.T) {
 	parsed, err := parser.Parse(bytes.NewReader(read(t, "../Containerfile")))
 	if err != nil {
@@ -40,7 +40,7 @@ func TestContainerfile(t *testing.T) {
 		if s.BaseName != "scratch" {
 			t.Errorf("%s begins with %s", s.Name, s.BaseName)
 		}
-		user, entry, has := "", "", false
+		user, entry, has := "", "", map[string]bool{}
 		for _, c := range s.Commands {
 			switch c := c.(type) {
 			case *instructions.UserCommand:
@@ -48,10 +48,10 @@ func TestContainerfile(t *testing.T) {
 			case *instructions.EntrypointCommand:
 				entry = strings.Join(c.CmdLine, " ")
 			case *instructions.CopyCommand:
-				has = has || slices.Equal(c.SourcePaths, []string{"/out/" + s.Name}) && c.DestPath == "/"+s.Name
+				has[c.DestPath] = slices.Equal(c.SourcePaths, []string{"/out" + c.DestPath})
 			}
 		}
-		if user != "65532:65532" || entry != "/"+s.Name || !has {
+		if user != "65532:65532" || entry != "/"+s.Name || !has[entry] || !has["/worker"] {
 			t.Errorf("%s: user %q, entry point %q, program copied: %v", s.Name, user, entry, has)
 		}
 	}

@@ -82,7 +82,8 @@ func checkCommand(t *testing.T, at, name string, args []string) {
 		return
 	}
 	known := flags(t, name, args[0])
-	for _, arg := range args[1:] {
+	operands := map[string]int{"train": 2}[args[0]]
+	for _, arg := range args[1+operands:] {
 		flag, ok := strings.CutPrefix(arg, "--")
 		flag, _, _ = strings.Cut(flag, "=")
 		if !ok || !slices.Contains(known, flag) {

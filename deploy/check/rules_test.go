@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	appsv1 "k8s.io/api/apps/v1"
+	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -34,6 +35,9 @@ func pods(r release) []pod {
 			p.claims = append(p.claims, c.Name)
 		}
 		all = append(all, p)
+	}
+	for _, j := range find[*batchv1.Job](r) {
+		all = append(all, pod{"Job", j.Name, j.Spec.Template.ObjectMeta, j.Spec.Template.Spec, nil, nil})
 	}
 	for _, p := range find[*corev1.Pod](r) {
 		all = append(all, pod{"Pod", p.Name, p.ObjectMeta, p.Spec, nil, nil})
@@ -101,7 +105,7 @@ func checkPods(t *testing.T, r release) {
 			t.Errorf("%s gets variables of services, which could pass for flags", p.name)
 		}
 		for i, c := range p.containers() {
-			checkContainer(t, p, c, i < len(p.spec.Containers) && p.kind != "Pod")
+			checkContainer(t, p, c, i < len(p.spec.Containers) && p.kind != "Pod" && p.kind != "Job")
 		}
 	}
 }

@@ -23,13 +23,20 @@ const (
 // ports are those that a program may listen on.
 var ports = map[string][]string{"coordinator": {"4222", "7070", "7071", "9090"}, "worker": {"4223", "9090"}}
 
-// image is a program alone, with the certificates of public authorities, for a user without rights.
-func image(program, version, arch string, binary []byte, at time.Time) (v1.Image, error) {
+// contents are the programs in each image. The coordinator starts the worker to time a few steps.
+var contents = map[string][]string{"coordinator": {"coordinator", "worker"}, "worker": {"worker"}}
+
+// image is a program, with the certificates of public authorities, for a user without rights.
+func image(program, version, arch string, binaries map[string][]byte, at time.Time) (v1.Image, error) {
 	base, err := layer(system(), at)
 	if err != nil {
 		return nil, err
 	}
-	own, err := layer([]entry{{name: program, mode: 0o755, data: binary}}, at)
+	var files []entry
+	for _, name := range contents[program] {
+		files = append(files, entry{name: name, mode: 0o755, data: binaries[name]})
+	}
+	own, err := layer(files, at)
 	if err != nil {
 		return nil, err
 	}

@@ -215,6 +215,9 @@ func checkFiles(t *testing.T, program string, i v1.Image, binary []byte, runs bo
 	if h := found["etc/ssl/certs/ca-certificates.crt"]; h == nil || h.Size < 100_000 || h.Uid != 0 {
 		t.Errorf("%s: authorities %+v", program, h)
 	}
+	if found["worker"] == nil {
+		t.Errorf("%s: the image has no worker", program)
+	}
 	if h := found[program]; h == nil || h.Mode != 0o755 || h.Uid != 0 {
 		t.Errorf("%s: program %+v", program, h)
 	}

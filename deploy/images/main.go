@@ -56,7 +56,7 @@ func run(args []string) error {
 	for _, program := range programs {
 		var index v1.ImageIndex = mutate.IndexMediaType(empty.Index, types.OCIImageIndex)
 		for _, arch := range architectures {
-			i, err := image(program, version, arch, archives[arch][program], time.Unix(seconds, 0).UTC())
+			i, err := image(program, version, arch, archives[arch], time.Unix(seconds, 0).UTC())
 			if err != nil {
 				return fmt.Errorf("image of %s for %s: %w", program, arch, err)
 			}

@@ -102,15 +102,36 @@ workers:
   priorityClassName: ""
   podDisruptionBudget:
     maxUnavailable: null # such as 1 or 25%; null: a drain may evict all at once
-  autoscaling: # scales with the runs' lanes; needs an adapter that exposes pupil_run_lanes as an external metric
+  autoscaling: # scales with the runs' lanes and shards; needs an adapter that exposes both metrics as external ones
     enabled: false
     minReplicas: 1
     maxReplicas: 8
     lanesPerWorker: 2
     metric: pupil_run_lanes
+    shardsPerWorker: 8 # of packing and feature extraction; a large dataset has 256 or more
+    shardMetric: pupil_run_shards # "": follow only the lanes
   serviceAccount:
     annotations: {}
   extraArgs: []
+  extraEnv: []
+
+# A Job that runs coordinator train: from images in a bucket to a student.
+train:
+  images: "" # s3://bucket/photos, which the workers must be able to read; "": no Job
+  run: "" # the run's name; a Job that starts again continues it
+  minutes: 30
+  output: "" # s3://bucket/folder for a copy of student/ and summary.json; they also stay in the run's storage
+  existingSecret: "" # with the key token, of the role submitter; default: the cluster's token
+  hub: # the Job downloads the models, and uploads them for the workers
+    existingSecret: "" # with the key token, for gated and private models
+    endpoint: "" # of a mirror
+    ports: [443] # opened by the network policy
+  resources: # the Job times a few steps, so give it the kind of CPU that the workers have
+    requests: {cpu: "2", memory: 2Gi}
+    limits: {cpu: "2", memory: 4Gi}
+  nodeSelector: {}
+  tolerations: []
+  extraArgs: [] # such as --classes=cat,dog
   extraEnv: []
 
 # Where datasets, teachers and runs are.

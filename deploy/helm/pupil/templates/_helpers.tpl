@@ -160,6 +160,12 @@ capabilities: {drop: [ALL]}
 {{ mergeOverwrite (dict "ports" (list 443) "cache" (dict "sizeGB" 10)) (.Values.workers.hub | default dict) | toYaml }}
 {{- end -}}
 
+{{/* train with its defaults, likewise. */}}
+{{- define "pupil.train" -}}
+{{- $resources := dict "requests" (dict "cpu" "2" "memory" "2Gi") "limits" (dict "cpu" "2" "memory" "4Gi") -}}
+{{ mergeOverwrite (dict "minutes" 30 "hub" (dict "ports" (list 443)) "resources" $resources) (.Values.train | default dict) | toYaml }}
+{{- end -}}
+
 {{/* Where traces go. */}}
 {{- define "pupil.tracingArgs" -}}
 {{- with .Values.tracing.endpoint }}

@@ -84,6 +84,29 @@ spec:
         - podSelector:
             matchLabels: {{- include "pupil.selector" (list . "worker") | nindent 14 }}
 {{- end }}
+{{- $train := include "pupil.train" . | fromYaml }}
+{{- if $train.images }}
+---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: {{ $name }}-train
+  labels: {{- include "pupil.labels" (list . "train") | nindent 4 }}
+spec:
+  podSelector:
+    matchLabels: {{- include "pupil.selector" (list . "train") | nindent 6 }}
+  policyTypes: [Ingress, Egress]
+  egress:
+    {{- include "pupil.egress" (list . "train") | nindent 4 }}
+    - ports:
+{{- range $train.hub.ports }}
+        - port: {{ . }}
+{{- end }}
+    - ports: [{port: 7070}]
+      to:
+        - podSelector:
+            matchLabels: {{- include "pupil.selector" (list . "coordinator") | nindent 14 }}
+{{- end }}
 {{- if $bundled }}
 ---
 apiVersion: networking.k8s.io/v1
@@ -98,14 +121,14 @@ spec:
   ingress:
     - ports: [{port: s3}]
       from:
-{{- range list "coordinator" "worker" }}
+{{- range list "coordinator" "worker" (ternary "train" "" (not (empty $train.output))) | compact }}
         - podSelector:
             matchLabels: {{- include "pupil.selector" (list $ .) | nindent 14 }}
 {{- end }}
 {{- end }}
 {{- end }}
 
-{{- /* Egress for both coordinators and workers: DNS, an external broker, the trace collector and the storage. */ -}}
+{{- /* Egress for all of our programs: DNS, an external broker, the trace collector and the storage. */ -}}
 {{- define "pupil.egress" -}}
 {{- $ := index . 0 -}}
 - ports: [{port: 53, protocol: UDP}, {port: 53, protocol: TCP}]

@@ -194,7 +194,7 @@ spec:
 {{- with $w.autoscaling }}
 {{- if .enabled }}
 ---
-# Scales to one worker per lanesPerWorker lanes, over all runs.
+# Scales to one worker per lanesPerWorker lanes or per shardsPerWorker shards, over all runs, whichever is more.
 apiVersion: autoscaling/v2
 kind: HorizontalPodAutoscaler
 metadata:
@@ -212,5 +212,14 @@ spec:
           selector:
             matchLabels: {namespace: {{ $.Release.Namespace }}}
         target: {type: AverageValue, averageValue: {{ .lanesPerWorker | quote }}}
+{{- if .shardMetric }}
+    - type: External
+      external:
+        metric:
+          name: {{ .shardMetric }}
+          selector:
+            matchLabels: {namespace: {{ $.Release.Namespace }}}
+        target: {type: AverageValue, averageValue: {{ .shardsPerWorker | default 8 | quote }}}
+{{- end }}
 {{- end }}
 {{- end }}
