@@ -80,8 +80,21 @@ func TestAPIPage(t *testing.T) {
 		}
 	}
 	for _, v := range []any{
-		api.Submission{}, api.Reason{}, api.Status{}, api.Run{}, api.Detail{}, api.Worker{}, api.Event{}, dash.Checkpoint{}, api.Member{}, api.Token{},
-		served.Storage{}, api.Invitation{}, api.Deletion{}, api.Removed{}, api.LogRecord{},
+		api.Submission{},
+		api.Reason{},
+		api.Status{},
+		api.Run{},
+		api.Detail{},
+		api.Worker{},
+		api.Event{},
+		dash.Checkpoint{},
+		api.Member{},
+		api.Token{},
+		served.Storage{},
+		api.Invitation{},
+		api.Deletion{},
+		api.Removed{},
+		api.LogRecord{},
 	} {
 		object := reflect.TypeOf(v)
 		fmt.Fprintf(&fields, "- **%s:** %s\n", object.Name(), strings.Join(jsonFields(object), ", "))
