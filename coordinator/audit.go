@@ -18,6 +18,7 @@ import (
 	"pupil/coordinator/wire"
 	"pupil/internal/cli/config"
 	"pupil/internal/data/refit"
+	"pupil/internal/data/served"
 	"pupil/storage"
 	"pupil/storage/checkpoint"
 	"pupil/storage/location"
@@ -106,6 +107,7 @@ func (f *clientFlags) ledger(ctx context.Context, run string) (spec *job.Spec, l
 			return err
 		}
 		spec, l = d.Spec, audit.Ledger{Run: d.Run.Run, Committed: d.Committed}
+		mountFor(ctx, c, spec.Dataset.Train)
 		if coolsDown(spec) {
 			l.Shortened = d.Total
 			if d.Phase == cluster.Finished { // a later leader has no report of the total
@@ -118,6 +120,15 @@ func (f *clientFlags) ledger(ctx context.Context, run string) (spec *job.Spec, l
 		return nil
 	})
 	return spec, l, err
+}
+
+// mountFor lets this process read a dataset through the coordinators, if it is in their storage and the token allows that.
+func mountFor(ctx context.Context, c *api.Client, dataset string) {
+	if info, err := c.Files().Storage(ctx); err == nil && info != nil {
+		if _, ok := location.Relative(dataset, info.URL); ok {
+			location.Mount(info.URL, c.Files().Bucket(served.FilesPath))
+		}
+	}
 }
 
 // ledgerOfFolder reads what the folder of a local run has reached: its summary, or else its newest checkpoint.

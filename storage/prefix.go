@@ -54,6 +54,9 @@ func (p *prefixed) Delete(ctx context.Context, key string) error {
 	return p.bucket.Delete(ctx, p.prefix+key)
 }
 
+// Unwrap returns the bucket that this is a part of.
+func (p *prefixed) Unwrap() Bucket { return p.bucket }
+
 func (p *prefixed) URL() string {
 	return strings.TrimSuffix(p.bucket.URL(), "/") + "/" + strings.TrimSuffix(p.prefix, "/")
 }

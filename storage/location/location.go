@@ -84,11 +84,31 @@ func open(ctx context.Context, address string) (storage.Bucket, error) {
 		if err != nil {
 			return nil, err
 		}
-		return b, nil
+		return store{b, u.RawQuery}, nil
 	case "":
 		return nil, errors.New("the URL has no scheme; for a folder, use file:///absolute/path")
 	}
 	return nil, fmt.Errorf("%w %q; supported: file:///absolute/path, s3://bucket/prefix", ErrScheme, u.Scheme+"://")
+}
+
+// store remembers the parameters that an S3 bucket was opened with.
+type store struct {
+	*s3.Bucket
+	query string
+}
+
+// Of returns a URL that opens a bucket again. Unlike the bucket's own, it has the parameters, such as the endpoint.
+func Of(b storage.Bucket) string {
+	for inner := b; ; {
+		switch x := inner.(type) {
+		case interface{ Unwrap() storage.Bucket }:
+			inner = x.Unwrap()
+		case store:
+			return strings.TrimSuffix(b.URL()+"?"+x.query, "?")
+		default:
+			return b.URL()
+		}
+	}
 }
 
 // parse gives errors without the address, which the caller adds.

@@ -117,7 +117,7 @@ func (c *Copy) Write(ctx context.Context, h *Head) error {
 		}
 	}
 	// The digest of weights that were named as a file leaves out what is next to them. That of their folder does not.
-	copied, err := OpenWith(ctx, c.to.URL(), weights.Options{})
+	copied, err := OpenWith(ctx, location.Of(c.to), weights.Options{})
 	if err == nil && c.model.Digest != c.model.base {
 		err = copied.Resize(c.model.Config.Size)
 	}

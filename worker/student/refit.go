@@ -43,7 +43,7 @@ func (m *Model) Measured(ctx context.Context) (*Model, error) {
 
 // run opens the folder that contains the model's.
 func (m *Model) run(ctx context.Context) (storage.Bucket, error) {
-	parent, _, err := location.Split(m.Folder.URL())
+	parent, _, err := location.Split(location.Of(m.Folder))
 	if err != nil {
 		return nil, err
 	}

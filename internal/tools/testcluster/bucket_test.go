@@ -55,7 +55,7 @@ func TestTrainFromABucket(t *testing.T) {
 	out := filepath.Join(t.TempDir(), "out")
 	c.JSON(&first, append(train(out), "--set", "steps=40", "--set", "student.width=0.25")...)
 	if first.Init.Train != 840 || first.Init.Unlabelled != 600 || first.Classifier == nil || first.Classifier.Images != 60 || first.Student != filepath.Join(out, "student") {
-		t.Errorf("%+v, %+v", first, first.Init)
+		t.Errorf("%+v, %+v, %s", first.Init, first.Classifier, first.Student)
 	}
 	worker(t, "predict", first.Student, filepath.Join(images, "few/test"))
 	if c.JSON(&again, train(filepath.Join(t.TempDir(), "again"))...); again.WeightsSHA256 != first.WeightsSHA256 || again.Init != nil {
