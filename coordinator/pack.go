@@ -17,6 +17,7 @@ import (
 	"pupil/internal/cli/config"
 	"pupil/internal/data/served"
 	"pupil/storage"
+	"pupil/storage/dataset"
 	"pupil/storage/location"
 )
 
@@ -42,7 +43,18 @@ func packOnCluster(ctx context.Context, client *api.Client, name string, c newjo
 	if err != nil {
 		return nil, config.Usage(err)
 	}
+	files := client.Files().Bucket(served.FilesPath)
+	open := func(url string) storage.Bucket {
+		key, _ := location.Relative(url, info.URL)
+		return storage.Prefix(files, key)
+	}
 	known, err := findRun(ctx, client, name)
+	if err == nil && known != nil && known.Spec.Pack != nil && known.Phase == cluster.Finished {
+		if _, gone := dataset.Open(ctx, open(known.Spec.Dataset.Train)); errors.Is(gone, storage.ErrNotFound) { // deleted with its training run
+			known = nil
+			_, err = client.Delete(ctx, name, false)
+		}
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -60,10 +72,7 @@ func packOnCluster(ctx context.Context, client *api.Client, name string, c newjo
 	if _, err := awaitRun(ctx, client, name, messages); err != nil {
 		return nil, err
 	}
-	return packedBy(ctx, storage.Prefix(client.Files().Bucket(served.FilesPath), name), spec, func(url string) storage.Bucket {
-		key, _ := location.Relative(url, info.URL)
-		return storage.Prefix(client.Files().Bucket(served.FilesPath), key)
-	})
+	return packedBy(ctx, storage.Prefix(files, name), spec, open)
 }
 
 // packingJob packs into a new folder of the cluster's storage.

@@ -112,6 +112,11 @@ func (t *clusterTraining) run(ctx context.Context, folder string) (*local.Summar
 	if err != nil {
 		return nil, err
 	}
+	if p.Made == nil && known == nil {
+		if err := checkVacant(ctx, results, &wire.Record{}); err != nil {
+			return nil, config.Usagef("%s %w; choose another folder", location.Redact(folder), err)
+		}
+	}
 	spec, err := t.job(ctx, known)
 	if err != nil {
 		return nil, err

@@ -225,14 +225,6 @@ func TestJobName(t *testing.T) {
 	}
 }
 
-func TestUsualShare(t *testing.T) {
-	for images, want := range map[int]int{10: 2, 150: 30, 1000: 200, 1500: 200, 5000: 500, 50000: 2000} {
-		if got := int(usualShare(images)*float64(images) + 0.5); got != want {
-			t.Errorf("of %d images %d are held out, want %d", images, got, want)
-		}
-	}
-}
-
 // TestStep: on a busy machine the processor time counts, on an idle one the clock's.
 func TestStep(t *testing.T) {
 	idle := stopwatch{seconds: []float64{5, 1, 1, 0.5, 0.6, 0.5}, processor: []float64{9, 2, 2, 0.9, 0.9, 0.9}}

@@ -28,3 +28,11 @@ func TestByName(t *testing.T) {
 		}
 	}
 }
+
+func TestUsualShare(t *testing.T) {
+	for images, want := range map[int]int{10: 2, 150: 30, 1000: 200, 1500: 200, 5000: 500, 50000: 2000} {
+		if got := int(partition.UsualShare(images)*float64(images) + 0.5); got != want {
+			t.Errorf("of %d images %d are held out, want %d", images, got, want)
+		}
+	}
+}
