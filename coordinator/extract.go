@@ -47,8 +47,8 @@ func extractCommand() *cobra.Command {
 			" to the run's storage, and with --classes also " + wire.ClassesName + ". Features are cached in\n" +
 			"the cluster's storage, so the same command resumes after an interruption, and later commands and jobs process\n" +
 			"only new images.\n\n" +
-			"IMAGES is a packed dataset that the workers can read, or any folder, bucket or archive. In the second case, this\n" +
-			"machine packs a copy into the run's storage and removes it when the run ends.",
+			"IMAGES is a packed dataset, or any folder, bucket or archive. The workers pack the images of a bucket. Of other\n" +
+			"images, this machine packs a copy into the run's storage, and removes it when the run ends.",
 		Example: "  coordinator extract s3://bucket/photos --out results/\n" +
 			"  coordinator extract s3://bucket/photos --classes cat,dog --out results/\n" +
 			"  coordinator extract s3://bucket/photos --check --html report.html",

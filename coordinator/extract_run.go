@@ -17,10 +17,12 @@ import (
 	"pupil/coordinator/check"
 	"pupil/coordinator/cluster"
 	"pupil/coordinator/job"
+	"pupil/coordinator/newjob"
 	"pupil/coordinator/wire"
 	"pupil/internal/app/extract"
 	"pupil/internal/base/plain"
 	"pupil/internal/cli/config"
+	"pupil/internal/data/served"
 	"pupil/internal/learn/feature"
 	"pupil/internal/workercmd"
 	"pupil/storage"
@@ -44,6 +46,9 @@ func (l *extractRequest) extractFrom(ctx context.Context, images string) (*api.R
 		}
 		return l.execute(ctx, url, nil)
 	}
+	if info, _ := l.client.Files().Storage(ctx); inBucket(images) && info != nil && !info.Older {
+		return l.packFirst(ctx, images)
+	}
 	s, err := dataset.OpenSourceWith(ctx, images, dataset.SourceOptions{Labels: dataset.LabelsNone})
 	if err != nil {
 		return nil, nil, config.Usage(err)
@@ -55,6 +60,23 @@ func (l *extractRequest) extractFrom(ctx context.Context, images string) (*api.R
 	s.Smaller(check.Side) // as init does, so that its jobs find these features
 	s.Classes = l.classes
 	return l.execute(ctx, "", s)
+}
+
+// packFirst has the workers pack the images of a bucket, and then extract from them.
+func (l *extractRequest) packFirst(ctx context.Context, images string) (*api.Run, storage.Bucket, error) {
+	c := newjob.Config{Pictures: images, Labels: dataset.LabelsNone, Classes: l.classes, HoldOut: -1}
+	p, err := packOnCluster(ctx, l.client, runName("pack"), c, l.cmd.ErrOrStderr())
+	if err != nil {
+		return nil, nil, err
+	}
+	if left := p.Report.LeftOut; len(left) > 0 {
+		l.notice(fmt.Sprintf("warning: %s left out, such as %s: %s", count(len(left), "image"), left[0].Origin, left[0].Reason))
+	}
+	r, run, err := l.execute(ctx, p.Train, nil)
+	if err == nil {
+		l.notice("the packed images stay on the cluster until coordinator delete " + r.Run)
+	}
+	return r, run, err
 }
 
 // openPacked returns nil if a place holds no packed dataset that can be read.
@@ -142,7 +164,7 @@ func (l *extractRequest) execute(ctx context.Context, packed string, s *dataset.
 	}
 	planned, err := l.client.Submit(ctx, in)
 	if err == nil {
-		run, err = location.Open(ctx, planned.Storage)
+		run, err = l.openRun(ctx, planned, s != nil)
 	}
 	if err != nil {
 		return nil, nil, err
@@ -163,7 +185,7 @@ func (l *extractRequest) execute(ctx context.Context, packed string, s *dataset.
 			return nil, nil, err
 		}
 	}
-	if _, err := submitJob(ctx, l.client, in, l.notice); err != nil {
+	if _, err := deliver(ctx, l.client, in, true, l.cmd.ErrOrStderr()); err != nil {
 		return nil, nil, err
 	}
 	display := newDisplay(l.cmd.ErrOrStderr())
@@ -177,6 +199,14 @@ func (l *extractRequest) execute(ctx context.Context, packed string, s *dataset.
 		return nil, nil, fmt.Errorf("run %s %s: %s", r.Run, r.Phase, r.Reason)
 	}
 	return r, run, nil
+}
+
+// openRun opens a run's storage through the coordinators, unless they are too old or images are to be written there.
+func (l *extractRequest) openRun(ctx context.Context, r *api.Run, writes bool) (storage.Bucket, error) {
+	if info, _ := l.client.Files().Storage(ctx); info != nil && !writes {
+		return storage.Prefix(l.client.Files().Bucket(served.FilesPath), r.Run), nil
+	}
+	return location.Open(ctx, r.Storage)
 }
 
 // pack copies images to where the workers read them, and reports those that it leaves out.

@@ -159,6 +159,9 @@ func follow(cmd *cobra.Command, c *api.Client, name string, asJSON bool) error {
 	if last.Phase != cluster.Finished {
 		return fmt.Errorf("run %s %s after step %d: %s", name, last.Phase, last.Step, last.Reason)
 	}
+	if !asJSON && last.Weights != "" {
+		fmt.Fprintf(messages, "fetch the student with: coordinator download %s FOLDER\n", name)
+	}
 	return nil
 }
 

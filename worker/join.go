@@ -139,7 +139,10 @@ func (j *joining) run(cmd *cobra.Command) error {
 	defer tracer.Close()
 	t := &carry.Trainer{
 		Threads: c.Threads, Version: c.Version, Worker: c.ID, Record: j.record, Logger: logger, Metrics: m, Tracing: tracer,
-		TeacherCache: cache, RepeatCache: repeated, Attach: j.cluster.mounter(c.TLS, logger),
+		TeacherCache: cache, RepeatCache: repeated, Attach: &mounter{},
+	}
+	if c.Access != nil { // else an address in the environment may be another cluster's
+		t.Attach = j.cluster.mounter(c.TLS, logger)
 	}
 	if t.FeatureCache, err = featurecache.FromEnvironment(os.Getenv); err != nil {
 		return config.Usage(err)

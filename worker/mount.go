@@ -25,9 +25,6 @@ type mounter struct {
 }
 
 func (f *clusterFlags) mounter(files *certificate.Source, logger *slog.Logger) *mounter {
-	if len(f.addresses) == 0 {
-		return &mounter{}
-	}
 	transport := http.DefaultTransport.(*http.Transport).Clone()
 	transport.Proxy, transport.MaxIdleConnsPerHost = nil, 16
 	if files != nil {

@@ -64,6 +64,9 @@ func TestTrainFromABucket(t *testing.T) {
 	if _, said, code := c.Do(append(train(filepath.Join(t.TempDir(), "other")), "--hold-out", "0.5")...); code != 2 || !strings.Contains(said, "other flags") {
 		t.Errorf("exit code %d: %s", code, said)
 	}
+	if _, said, code := c.Do("extract", many, "--model", teacher, "--out", out); code != 0 || len(testfile.Read(t, filepath.Join(out, wire.FeaturesName))) < 600*4 {
+		t.Errorf("extract: exit code %d: %s", code, said)
+	}
 	var bare local.Summary
 	if c.JSON(&bare, "download", "from-a-url", filepath.Join(t.TempDir(), "bare")); bare.Steps != 2 || bare.WeightsSHA256 == "" || bare.Classifier != nil {
 		t.Errorf("%+v", bare)
