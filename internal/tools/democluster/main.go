@@ -72,7 +72,7 @@ func run(coordinator string) error {
 // train fails unless both runs have the same weights, and have used each sample once.
 func train(ctx context.Context, coordinator, endpoint, folder string) (r report, err error) {
 	cmd := exec.CommandContext(ctx, coordinator, "chaos", "deploy/examples/demo.yaml", "--set", "lanes=4", "--set", "dataset.test=", "--fit-steps",
-		"--coordinators", "3", "--workers", "3", "--schedule", "deploy/examples/demo-faults.yaml", "--storage", "s3://demo/runs", "--json")
+		"--coordinators", "3", "--workers", "3", "--schedule", "internal/tools/democluster/faults.yaml", "--storage", "s3://demo/runs", "--json")
 	cmd.Env = append(append(cmd.Environ(), teststore.Environment()...),
 		"PUPIL_S3_CREDENTIALS=env", "PUPIL_S3_ENDPOINT="+endpoint, "PUPIL_CACHE_DIR="+filepath.Join(folder, "cache"))
 	cmd.Stderr = os.Stdout
