@@ -49,11 +49,9 @@ func packOnCluster(ctx context.Context, client *api.Client, name string, c newjo
 		return storage.Prefix(files, key)
 	}
 	known, err := findRun(ctx, client, name)
-	if err == nil && known != nil && known.Spec.Pack != nil && known.Phase == cluster.Finished {
-		if _, gone := dataset.Open(ctx, open(known.Spec.Dataset.Train)); errors.Is(gone, storage.ErrNotFound) { // deleted with its training run
-			known = nil
-			_, err = client.Delete(ctx, name, false)
-		}
+	if err == nil && known != nil && useless(ctx, known, spec, open(known.Spec.Dataset.Train)) {
+		known = nil
+		_, err = client.Delete(ctx, name, false)
 	}
 	if err != nil {
 		return nil, err
@@ -73,6 +71,18 @@ func packOnCluster(ctx context.Context, client *api.Client, name string, c newjo
 		return nil, err
 	}
 	return packedBy(ctx, storage.Prefix(files, name), spec, open)
+}
+
+// useless reports whether a packing run should make way for a job: it has failed with other flags, or its images were deleted with their training run.
+func useless(ctx context.Context, run *api.Detail, spec *job.Spec, packed storage.Bucket) bool {
+	if run.Spec.Pack == nil || !run.Phase.Over() {
+		return false
+	}
+	if run.Phase != cluster.Finished {
+		return run.Digest != spec.Digest()
+	}
+	_, err := dataset.Open(ctx, packed)
+	return errors.Is(err, storage.ErrNotFound)
 }
 
 // packingJob packs into a new folder of the cluster's storage.

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -57,9 +58,15 @@ func TestHubTeacher(t *testing.T) {
 		t.Error("the run has another teacher")
 	}
 
-	out, messages, code := c.Do(append([]string{"submit", demo, "--wait", "--json", "--workers", "2", "--storage", store.URL(t, "run")}, short...)...)
-	if code != 0 || !strings.Contains(out, want) || strings.Contains(messages, "warning: each worker") || len(empty.Requests()) > 0 {
-		t.Errorf("submit: exit code %d, or another student, or the workers asked the hub\n%s%s", code, out, messages)
+	for _, more := range [][]string{{}, {}, {"--upload=false", "--storage", store.URL(t, "run")}} {
+		out, messages, code := c.Do(slices.Concat([]string{"submit", demo, "--wait", "--json", "--workers", "2"}, more, short)...)
+		if code != 0 || !strings.Contains(out, want) || strings.Contains(messages, "warning: each worker") || len(empty.Requests()) > 0 {
+			t.Errorf("submit %q: exit code %d, or another student, or the workers asked the hub\n%s%s", more, code, out, messages)
+		}
+	}
+	shared, _ := filepath.Glob(filepath.Join(c.Folder, "runs", wire.InputsFolder, "*", "source.json"))
+	if own, _ := filepath.Glob(filepath.Join(c.Folder, "runs", "*", wire.TeacherFolder)); len(shared) != 1 || len(own) > 0 {
+		t.Errorf("two runs have the copies %q and %q; want one that they share", shared, own)
 	}
 	if cached, _ := filepath.Glob(filepath.Join(filepath.Dir(empty.Cache), "pupil", "blocks", "weights-"+sum+"*")); len(cached) != 1 {
 		t.Errorf("the workers' cache has %q", cached)
