@@ -31,6 +31,12 @@ func (c Forgotten) apply(s *State, at time.Time) error {
 	}
 	s.Runs = slices.Delete(s.Runs, i, i+1)
 	if c.Deleted {
+		s.clearExclusions(c.Run) // its name may be used again
+		for i := range s.Workers {
+			if w := &s.Workers[i]; w.Preparing == c.Run {
+				w.Preparing, w.Prepared = "", false
+			}
+		}
 		s.event(at, c.Run, "", "deleted, it was %s: %s", r.Phase, c.Reason)
 		return nil
 	}
