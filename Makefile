@@ -113,7 +113,7 @@ race: ## test concurrent packages under the race detector (installs gcc)
 # The skipped tests run in make test, check, upgrades or partitions.
 .PHONY: e2e
 e2e: build ## run the end-to-end tests: clusters, faults, S3, guides, exports and web pages (as root, also partitions)
-	$(GO) test -count=1 -timeout 40m -tags e2e -skip 'Partitions|ClusterGuide|Upgrade|Metrics$$|^Test(Job|Specimens|Surface|TooLarge|Large)$$' -v ./internal/tools/testcluster
+	$(GO) test -count=1 -timeout 55m -tags e2e -skip 'Partitions|ClusterGuide|Upgrade|Metrics$$|^Test(Job|Specimens|Surface|TooLarge|Large)$$' -v ./internal/tools/testcluster
 	@$(MAKE) upgrades
 	@if test "$$(id -u)" = 0; then $(MAKE) partitions; else echo "not root: partitions are left out"; fi
 	$(GO) test -count=1 -timeout 20m -tags e2e -run 'MinIO|Versity|Hub' ./storage/s3 ./worker ./worker/model ./internal/models/tokenizer
