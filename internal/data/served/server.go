@@ -116,7 +116,7 @@ func (s Server) put(r *http.Request, key string) error {
 	case r.ContentLength > limit:
 		return fmt.Errorf("%w: %s has %d bytes, and the limit is %d (serve --max-upload)", ErrTooLarge, key, r.ContentLength, limit)
 	case r.ContentLength < 0 || !strings.Contains(body.want, "sha-256=:"):
-		return fmt.Errorf("%w: an upload needs the headers Content-Length and %s: sha-256=:BASE64:", errInvalid, digestHeader)
+		return fmt.Errorf("%w: an upload needs Content-Length, and sha-256=:BASE64: as its %s", errInvalid, digestHeader)
 	case r.ContentLength == 0 && body.check() != nil:
 		return body.check()
 	case !create:
