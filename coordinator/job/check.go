@@ -140,6 +140,9 @@ func (d *decoder) checkWire(s *Spec) {
 	if d.ok("wire", "lanes") && s.Wire == WireInt16 && s.Lanes > MaxLanesInt16 {
 		d.fault("wire", "sums of %d lanes do not fit in 16 bits; use %d lanes or fewer, or int32", s.Lanes, MaxLanesInt16)
 	}
+	if d.ok("wire", "gradient_rank") && s.Wire == WireInt16 && s.GradientRank > 0 {
+		d.fault("wire", "int16 cannot be combined with gradient_rank, which saves more traffic; use int32")
+	}
 }
 
 // The smallest and the largest input of a network, in pixels.

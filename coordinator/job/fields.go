@@ -32,6 +32,11 @@ func jobFields() []Field {
 				"rolls back to a checkpoint when a worker dies.",
 		},
 		{
+			Path: "gradient_rank", Type: TypeInteger, Default: "0", Bounds: closed(0, 256),
+			Meaning: "Workers exchange [low-rank projections](operations.md#slow-networks) of the weight gradients, a tenth of the traffic at rank 12. " +
+				"0 exchanges whole gradients.",
+		},
+		{
 			Path: "bucket", Type: TypeInteger, Unit: "bytes", Default: "0", Bounds: closed(0, 1<<30),
 			Meaning: "Size of the gradient buckets sent during the backward pass. 0 is automatic.",
 		},
