@@ -434,6 +434,11 @@ func (j *Job) State(ctx context.Context) (*train.State, error) {
 	if err := s.SetWire(formats[j.Spec.Wire], j.Spec.Lanes); err != nil {
 		return nil, err
 	}
+	if rank := j.Spec.GradientRank; rank > 0 {
+		if err := s.Compress(rank, j.Spec.Student.Freeze, j.Spec.Seed); err != nil {
+			return nil, err
+		}
+	}
 	return s, nil
 }
 

@@ -160,7 +160,12 @@ func (s *scene) generation() train.Outcome {
 		s.mu.Lock()
 		m.die = die
 		s.mu.Unlock()
-		workers.Go(func() { outcomes[rank], errs[rank] = m.trainer.Run(own, part) })
+		workers.Go(func() {
+			outcomes[rank], errs[rank] = m.trainer.Run(own, part)
+			if errs[rank] != nil && errors.Is(context.Cause(own), errKilled) { // it may first hear that the others have given up
+				errs[rank] = errKilled
+			}
+		})
 	}
 	workers.Wait()
 	stop()
@@ -363,16 +368,17 @@ func TestDeathInEachPhase(t *testing.T) {
 }
 
 // Any sequence of deaths, joins and yields: the same bits. With sums of 16 bits too, where the error feedback of a dead
-// worker's lanes is only in the newest checkpoint.
+// worker's lanes is only in the newest checkpoint, and with compressed gradients and frozen stages, which are computed ahead.
 func TestAnySequence(t *testing.T) {
-	w := elasticWorld(t)
-	wants := map[allreduce.Format]string{}
-	for _, w.wire = range []allreduce.Format{allreduce.Fixed32, allreduce.Fixed16} {
-		wants[w.wire] = w.quiet(t)
+	worlds := []*world{elasticWorld(t), elasticWorld(t), elasticWorld(t)}
+	worlds[1].wire = allreduce.Fixed16
+	worlds[2].rank, worlds[2].freeze = 2, 2
+	var wants []string
+	for _, w := range worlds {
+		wants = append(wants, w.quiet(t))
 	}
-	for seed := range uint64(8) {
-		w.wire = []allreduce.Format{allreduce.Fixed32, allreduce.Fixed16}[seed%2]
-		want := wants[w.wire]
+	for seed := range uint64(12) {
+		w, want := worlds[seed%3], wants[seed%3]
 		t.Run(fmt.Sprintf("seed %d", seed), func(t *testing.T) {
 			r := random.New(random.PurposeTest, seed)
 			s := newScene(t, w, 1+r.IntN(3), 1+r.IntN(2))

@@ -27,10 +27,10 @@ func TestGradientNotFinite(t *testing.T) {
 			if err := s.SetWire(format, 2); err != nil {
 				t.Fatal(err)
 			}
-			layout := newLayout(n, 1<<20)
+			layout := newLayout(n, 1<<20, nil, false)
 			e := newExchange(layout, s.Scales)
 			e.begin(s.Scales.exponents())
-			l := &lane{gradients: make([]float32, layout.sizes[0]), statistics: make([]float32, layout.sizes[1]), divide: new(kernel.Workspace).Divide}
+			l := &lane{sent: make([]float32, layout.sizes[0]), statistics: make([]float32, layout.sizes[1]), divide: new(kernel.Workspace).Divide}
 			if s.Feedback != nil {
 				l.before, l.after = s.Feedback.take(1)
 			}
@@ -39,7 +39,7 @@ func TestGradientNotFinite(t *testing.T) {
 			}
 			b := layout.buckets[1]
 			place := layout.tensors[b.first]
-			l.gradients[place.offset+3] = bad
+			l.sent[place.offset+3] = bad
 			err := e.give(1, l)
 			if !errors.Is(err, errNonFinite) || !strings.Contains(err.Error(), place.name+", element 3 is ") {
 				t.Errorf("format %d, %v: error %v", format, bad, err)
@@ -82,12 +82,12 @@ func TestPiecesDoNotMatter(t *testing.T) {
 		if err := s.SetWire(format, 2); err != nil {
 			t.Fatal(err)
 		}
-		layout := newLayout(n, 1<<14)
+		layout := newLayout(n, 1<<14, nil, false)
 		var want [][]int
 		for _, size := range []int{1 << 30, 1, 2} {
 			e := newExchange(layout, s.Scales)
 			e.begin(s.Scales.exponents())
-			l := &lane{gradients: make([]float32, layout.sizes[0]), statistics: make([]float32, layout.sizes[1])}
+			l := &lane{sent: make([]float32, layout.sizes[0]), statistics: make([]float32, layout.sizes[1])}
 			l.divide = func(n, _ int, f func(from, to int)) {
 				for from := 0; from < n; from += size {
 					f(from, min(from+size, n))
@@ -97,8 +97,8 @@ func TestPiecesDoNotMatter(t *testing.T) {
 				l.before, l.after = s.Feedback.take(1)
 			}
 			values := random.New(random.PurposeTest, 3)
-			for i := range l.gradients {
-				l.gradients[i] = float32(math.Ldexp(values.Normal(), i%40))
+			for i := range l.sent {
+				l.sent[i] = float32(math.Ldexp(values.Normal(), i%40))
 			}
 			var got [][]int
 			saturated := 0

@@ -37,7 +37,7 @@ type fixed[T int16 | int32] struct {
 func (e *exchange) toWide(spec bucket, l *lane) fixed[int32] {
 	limit := e.limit(spec)
 	return fixed[int32]{add: kernel.AddFixed32, most: math.MaxInt32, convert: func(dst []int32, i, first, last int) (int, int) {
-		src := e.layout.slice(i, l.gradients, l.statistics)[first:last]
+		src := e.layout.slice(i, l.sent, l.statistics)[first:last]
 		if saturated := kernel.ToFixed32(dst, src, e.exponents[i], limit); saturated > 0 { // as NaN and infinities do
 			return saturated, nonFinite(src)
 		}
@@ -50,7 +50,7 @@ func (e *exchange) toShort(spec bucket, l *lane) fixed[int16] {
 	limit := e.limit(spec)
 	add := func(dst, src []int16) { kernel.AddFixed16(dst, src) }
 	return fixed[int16]{add: add, most: limit, convert: func(dst []int16, i, first, last int) (int, int) {
-		src, before := e.layout.slice(i, l.gradients, nil)[first:last], e.layout.slice(i, l.before, nil)[first:last]
+		src, before := e.layout.slice(i, l.sent, nil)[first:last], e.layout.slice(i, l.before, nil)[first:last]
 		after := e.layout.slice(i, l.after, nil)[first:last]
 		n := kernel.ToFixed16(dst, after, src, before, e.exponents[i], int16(limit))
 		return n, nonFinite(after) // what is not finite stays so
@@ -95,7 +95,7 @@ func (f fixed[T]) accumulate(v *vector[T], layout *layout, spec bucket, l *lane)
 	var err error
 	if n := int(left.Load()); n > 0 {
 		layout.pieces(spec, spec.values-n, spec.values-n+1, func(i, _, k, _ int) {
-			err = fmt.Errorf("%w: %s, element %d is %v", errNonFinite, layout.tensors[i].name, k, layout.slice(i, l.gradients, l.statistics)[k])
+			err = fmt.Errorf("%w: %s, element %d is %v", errNonFinite, layout.tensors[i].name, k, layout.slice(i, l.sent, l.statistics)[k])
 		})
 	}
 	return err

@@ -40,6 +40,8 @@ type world struct {
 	average          optim.AverageConfig // with decay 0, none
 	clip             float64
 	wire             allreduce.Format
+	rank             int // of compressed gradients; 0: whole ones
+	freeze           int // stages, and if there are any, the norms
 	bucket           int // bytes; 0: by the number of gradients
 	plateau          train.Plateau
 	cooldown         train.Cooldown
@@ -89,6 +91,11 @@ func (w *world) state(t testing.TB) *train.State {
 	}
 	if err := s.SetWire(w.wire, lanes); err != nil {
 		t.Fatal(err)
+	}
+	if w.rank > 0 {
+		if err := s.Compress(w.rank, w.freeze, w.seed); err != nil {
+			t.Fatal(err)
+		}
 	}
 	return s
 }
@@ -217,7 +224,7 @@ func (w *world) config(t testing.TB, threads int, c train.Control) train.Config 
 	}
 	return train.Config{
 		Batch: images, Lanes: lanes, Threads: threads, Steps: w.steps,
-		Epoch: func(int) int { return 0 }, Student: w.student,
+		Epoch: func(int) int { return 0 }, Student: w.student, Freeze: w.freeze, FreezeNorms: w.freeze > 0,
 		Teacher: teacher, Loss: w.loss(t), Heads: w.heads, Schedule: w.schedule, ClipNorm: w.clip,
 		BucketBytes: w.bucket, Plateau: w.plateau, Cooldown: w.cooldown, Refit: w.refit,
 		Source: &source{world: w}, Control: c, Trace: w.trace,

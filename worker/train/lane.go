@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"pupil/internal/kernel"
 	"pupil/loss"
 	"pupil/worker/feed"
 	"pupil/worker/nn"
@@ -26,9 +27,11 @@ type lane struct {
 	divide   func(n, each int, f func(from, to int)) // the graph's
 
 	gradients, statistics []float32
-	pairs                 []loss.Pair // by head
-	before, after         []float32   // error feedback of the gradients; nil: sums of 32 bits
-	missing               []int       // by bucket: tensors that are not complete yet
+	sent                  []float32        // of the gradients: they themselves, or their sketch
+	workspace             kernel.Workspace // of the sketch
+	pairs                 []loss.Pair      // by head
+	before, after         []float32        // error feedback of the gradients; nil: sums of 32 bits
+	missing               []int            // by bucket: tensors that are not complete yet
 
 	// of the step
 	ctx       context.Context // of the call that is running; the graph's callbacks have no parameter for it
@@ -49,10 +52,11 @@ func newLane(t *Trainer) (*lane, error) {
 	size := c.Batch / c.Lanes
 	l := &lane{
 		trainer: t, size: size,
-		gradients:  make([]float32, t.layout.sizes[0]),
-		statistics: make([]float32, t.layout.sizes[1]),
+		gradients:  make([]float32, len(t.gradients)),
+		statistics: make([]float32, len(t.statistics)),
 		missing:    make([]int, len(t.layout.buckets)),
 	}
+	l.sent = t.sentOf(l.gradients)
 	outputs := make([]nn.Output, len(c.Heads))
 	for i, h := range c.Heads {
 		outputs[i] = h.Student
@@ -251,6 +255,9 @@ func (l *lane) onGradient(param int) {
 	layout := l.trainer.layout
 	if layout.buckets[0].statistics && l.missing[0] > 0 {
 		l.complete(0)
+	}
+	if c := l.trainer.state.compressor; c != nil {
+		c.Project(param, l.gradients, l.sent, &l.workspace)
 	}
 	l.complete(layout.bucketOf[param])
 }

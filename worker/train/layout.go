@@ -1,6 +1,9 @@
 package train
 
-import "pupil/worker/nn"
+import (
+	"pupil/internal/learn/lowrank"
+	"pupil/worker/nn"
+)
 
 // The size from which a bucket takes no further tensor, unless the job says one: an eighth of all, so that most leave
 // while the backward pass runs, within these bounds. Below, messages cost more than their bytes; above, the last one
@@ -38,8 +41,8 @@ type bucket struct {
 
 func (b bucket) length() int { return b.values + b.last - b.first }
 
-// layout is the order of everything that a lane contributes to a step: gradients by parameter, then the batch
-// statistics of the norms. It is a function of the network alone.
+// layout is the order of everything that a lane contributes to a step: gradients, or their sketch, by parameter, then the batch
+// statistics of the norms. It is a function of the job alone.
 type layout struct {
 	tensors  []tensor
 	params   int // tensors[:params] are gradients, the rest statistics
@@ -50,28 +53,34 @@ type layout struct {
 
 // newLayout fills buckets in backward order: from the last parameter to the first; statistics, which are complete
 // before the first gradient is, come first. A bucket takes no further tensor from so many bytes on (0: bucketBytes), and
-// from half of what is left.
-func newLayout(n *nn.Network, bytes int) *layout {
+// from half of what is left. With a compressor, frozen norms send no statistics.
+func newLayout(n *nn.Network, bytes int, c *lowrank.Compressor, frozenNorms bool) *layout {
 	l := &layout{params: len(n.Params())}
-	for _, p := range n.Params() {
-		l.tensors = append(l.tensors, tensor{"gradient of " + p.Name, p.Offset, p.Len})
-		l.sizes[0] = max(l.sizes[0], p.Offset+p.Len)
+	for i, p := range n.Params() {
+		t := tensor{"gradient of " + p.Name, p.Offset, p.Len}
+		if c != nil {
+			t = tensor{"compressed " + t.name, c.Part(i).Offset, c.Part(i).Len}
+		}
+		l.tensors, l.sizes[0] = append(l.tensors, t), max(l.sizes[0], t.offset+t.length)
 	}
 	for _, b := range n.Buffers() {
-		l.tensors = append(l.tensors, tensor{"batch statistic of " + b.Name, b.Offset, b.Len})
-		l.sizes[1] = max(l.sizes[1], b.Offset+b.Len)
+		t := tensor{name: "batch statistic of " + b.Name}
+		if c == nil || !frozenNorms {
+			t.offset, t.length = b.Offset, b.Len
+		}
+		l.tensors, l.sizes[1] = append(l.tensors, t), max(l.sizes[1], t.offset+t.length)
 	}
 	if bytes == 0 {
 		bytes = bucketBytes(l.sizes[0])
 	}
 	l.bucketOf = make([]int, len(l.tensors))
-	if len(l.tensors) > l.params {
+	if l.sizes[1] > 0 {
 		l.add(l.params, len(l.tensors), true)
 	}
 	for end := l.params; end > 0; {
 		first, elements := end, 0
 		enough := sizeWithLeft(l.tensors[end-1].offset+l.tensors[end-1].length, bytes)
-		for first > 0 && elements*4 < enough {
+		for first > 0 && (elements*4 < enough || l.tensors[first-1].length == 0) {
 			first--
 			elements += l.tensors[first].length
 		}

@@ -34,6 +34,7 @@ type Trainer struct {
 	end    context.CancelFunc
 
 	gradients, statistics []float32        // sums over all lanes
+	sent                  []float32        // of the gradients: they themselves, or their sketch
 	largest               []float64        // by tensor, of the step's sums
 	saturated             []int            // by tensor
 	workspace             kernel.Workspace // of the update
@@ -45,12 +46,13 @@ func New(c Config, state *State) (*Trainer, error) {
 		return nil, fmt.Errorf("train: threads is %d; it must be at least 1", c.Threads)
 	}
 	t := &Trainer{
-		config: c, state: state, layout: newLayout(c.Student, c.BucketBytes), lanes: map[int]*lane{},
+		config: c, state: state, layout: newLayout(c.Student, c.BucketBytes, state.compressor, c.FreezeNorms), lanes: map[int]*lane{},
 		places: make(chan struct{}, c.Threads),
 	}
 	t.living, t.end = context.WithCancel(context.Background())
-	t.gradients = make([]float32, t.layout.sizes[0])
-	t.statistics = make([]float32, t.layout.sizes[1])
+	t.gradients = make([]float32, len(state.Model.Params))
+	t.statistics = make([]float32, len(state.Model.Buffers))
+	t.sent = t.sentOf(t.gradients)
 	t.largest = make([]float64, len(t.layout.tensors))
 	t.saturated = make([]int, len(t.layout.tensors))
 	t.exchange = newExchange(t.layout, state.Scales)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"pupil/internal/learn/lowrank"
 	"pupil/loss"
 	"pupil/storage/safetensors"
 	"pupil/worker/nn"
@@ -25,7 +26,8 @@ type State struct {
 	Learning   Learning
 	Measured   *nn.State // the student before the refit; nil until then
 
-	cooling cooling
+	cooling    cooling
+	compressor *lowrank.Compressor // nil: whole gradients are summed; see Compress
 }
 
 // The parts of a checkpoint. The student is the raw model; its average, if there is one, is stored with the optimiser's moments.
@@ -37,6 +39,7 @@ const (
 	PartFeedback  = "feedback" // of sums of 16 bits
 
 	partMeasured = "measured"
+	partBases    = "bases" // of compressed gradients
 )
 
 // meta is the state that is no tensor.
@@ -93,6 +96,9 @@ func (s *State) Snapshot() (Snapshot, error) {
 	if s.Measured != nil {
 		parts[partMeasured] = s.Network.Export(s.Measured)
 	}
+	if bases := s.bases(); len(bases) > 0 {
+		parts[partBases] = &safetensors.File{Tensors: []safetensors.Tensor{safetensors.FromFloat32(partBases, []int{len(bases)}, bases)}}
+	}
 	return Snapshot{Step: s.Step, Parts: parts, Meta: m}, nil
 }
 
@@ -118,6 +124,7 @@ func (s *State) Restore(snap Snapshot) error {
 		{PartStudent, true, func(f *safetensors.File) error { return s.Network.Import(s.Model, f) }},
 		{partMeasured, s.Measured != nil, func(f *safetensors.File) error { return s.Network.Import(s.Measured, f) }},
 		{PartOptimizer, true, func(f *safetensors.File) error { return importMoments(s.moments(), f) }},
+		{partBases, len(s.bases()) > 0, func(f *safetensors.File) error { return copyTensor(s.bases(), f, partBases) }},
 		{PartPrior, len(s.Loss.Priors) > 0, func(f *safetensors.File) error { return importPriors(s.Loss.Priors, f) }},
 		{PartMoments, exportFeatureMoments(s.Loss) != nil, func(f *safetensors.File) error { return importFeatureMoments(s.Loss, f) }},
 	} {

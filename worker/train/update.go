@@ -15,7 +15,10 @@ func (t *Trainer) update(result *loss.Result, rate float64) (norm float64, satur
 	defer func() { <-t.places }()
 	defer t.workspace.Join()
 	threads := optim.Threads(t.workspace.Divide)
-	t.exchange.result(t.gradients, t.statistics, t.largest, t.saturated, threads)
+	t.exchange.result(t.sent, t.statistics, t.largest, t.saturated, threads)
+	if s.compressor != nil {
+		s.compressor.Expand(t.sent, t.gradients, &t.workspace)
+	}
 	for i := range t.statistics { // the mean over lanes
 		t.statistics[i] = float32(float64(t.statistics[i]) / float64(t.config.Lanes))
 	}

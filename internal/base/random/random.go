@@ -27,6 +27,7 @@ const (
 	PurposeReview                     // the trees, folds and samples of a review of images
 	PurposeNovelty                    // the order in which a novelty detector reads its images
 	PurposeQuantize                   // the windows that int8 is calibrated with: image, operation
+	PurposeBases                      // the first bases of a compressed gradient: seed, tensor number
 )
 
 // Stream is a sequence of pseudo-random numbers. It is not safe for concurrent use; make one where it is needed, that
