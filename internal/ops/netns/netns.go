@@ -2,6 +2,7 @@
 package netns
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
@@ -10,6 +11,7 @@ import (
 	"strings"
 	"sync"
 	"syscall"
+	"time"
 )
 
 // Device is the name of each host's network interface.
@@ -153,14 +155,34 @@ func (h *Host) Command(argv []string) []string {
 	return append([]string{"ip", "netns", "exec", h.Name}, argv...)
 }
 
-// Limit throttles the host's link in both directions, with the parameters of tc's token bucket. Without parameters the link is unlimited.
+// Limit throttles the host's link in both directions, with the parameters of tc's token bucket. They replace any earlier ones. Without
+// parameters the link is unlimited.
 func (h *Host) Limit(bucket ...string) error {
 	change, root := "del", []string{"root"}
 	if len(bucket) > 0 {
-		change, root = "add", append([]string{"root", "tbf"}, bucket...)
+		change, root = "replace", append([]string{"root", "tbf"}, bucket...)
 	}
 	return all(
 		append([]string{"tc", "-n", h.Name, "qdisc", change, "dev", Device}, root...),
 		append([]string{"tc", "-n", h.hub, "qdisc", change, "dev", h.port}, root...),
 	)
+}
+
+// Sent returns the bytes that the host has sent since its link was limited, including the headers of all frames.
+func (h *Host) Sent() (int64, error) {
+	out, err := run("tc", "-n", h.Name, "-statistics", "-json", "qdisc", "show", "dev", Device, "root")
+	if err != nil {
+		return 0, err
+	}
+	var queues []struct{ Bytes int64 }
+	if err := json.Unmarshal([]byte(out), &queues); err != nil || len(queues) == 0 {
+		return 0, fmt.Errorf("tc printed no statistics for %s: %q", h.Name, out)
+	}
+	return queues[0].Bytes, nil
+}
+
+// SetMinRTO sets the shortest retransmission timeout of the host's new TCP connections. Linux's default is 200 ms.
+func (h *Host) SetMinRTO(d time.Duration) error {
+	subnet := h.Address[:strings.LastIndex(h.Address, ".")] + ".0/24"
+	return all([]string{"ip", "-n", h.Name, "route", "replace", subnet, "dev", Device, "rto_min", fmt.Sprint(d.Milliseconds(), "ms")})
 }
