@@ -259,6 +259,11 @@ bench-cores: ## CPU time and serial share of a job's steps, by number of workers
 	$(GO) build -tags profile -o $(BIN)/profile/ ./coordinator ./worker
 	$(MEASURE) cores $(ARGS) '$(JOB)'
 
+.PHONY: bench-scale-out
+bench-scale-out: build ## compare 1 to 16 emulated machines with PyTorch's DDP (needs root; installs PyTorch; JOB=FILE; ARGS='--workers 1,2')
+	@.ci/apt iproute2
+	$(MEASURE) scale-out $(ARGS) '$(JOB)'
+
 .PHONY: data
 data: build ## repack the example's subset of Fashion-MNIST
 	deploy/examples/make-data

@@ -38,6 +38,13 @@ def mobilenet_v2(width, outputs, cifar):
 def build(config, weights):
     """The network of a config (architecture, width, outputs) with the weights of a safetensors file, each of which must
     be there and nothing else."""
+    model = create(config)
+    model.load_state_dict(read_safetensors(weights))
+    return model
+
+
+def create(config):
+    """The network of a config, with random weights."""
     name, cifar = config["architecture"], config["architecture"].endswith("_cifar")
     base = name[: -len("_cifar")] if cifar else name
     if base == "mobilenet_v2":
@@ -51,7 +58,6 @@ def build(config, weights):
         model = resnet(block, layers, config["outputs"], cifar)
     else:
         raise ValueError(f"there is no {name} of width {config['width']} on PyTorch's side; add it to networks.py")
-    model.load_state_dict(read_safetensors(weights))
     return model
 
 
