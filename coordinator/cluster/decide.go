@@ -150,7 +150,7 @@ func decideWaiting(s *State, r *Run, p *pool, now time.Time, c Config) (Decision
 	if (r.Spec.Looks() || r.Spec.Pack != nil) && !r.pinned() {
 		return decideLook(s, r, p)
 	}
-	return s.replan(r, ids, r.spread, plural.Count(len(ids), "worker")+" to run it")
+	return s.replan(r, ids, s.spread(r), plural.Count(len(ids), "worker")+" to run it")
 }
 
 // decideRunning decides about a run that has workers.
@@ -176,7 +176,7 @@ func decideRunning(s *State, r *Run, p *pool, now time.Time, c Config) (Decision
 	case interrupted != nil:
 		return s.replan(r, p.eligible(s, r, now, c), takeOver, fmt.Sprintf("worker %s was interrupted: %s", interrupted.Worker, interrupted.Error))
 	case all:
-		return s.replan(r, p.eligible(s, r, now, c), r.spread, cmp.Or(r.Yielding, "the workers have ended after a step"))
+		return s.replan(r, p.eligible(s, r, now, c), s.spread(r), cmp.Or(r.Yielding, "the workers have ended after a step"))
 	case r.Phase == Stopping:
 		until := r.Since.Add(c.StopTimeout)
 		if now.Before(until) {
@@ -238,10 +238,9 @@ func decideMembers(s *State, r *Run, p *pool, now time.Time, c Config) (Decision
 		return Decision{Kind: DoWait, Run: r.Run, Until: until}, strings.Join(fresh, ", ") + " may come with others"
 	case len(fresh) > 0 && len(r.Plan.Members) < r.Spec.Lanes:
 		return yield(false, "to take in %s", strings.Join(fresh, ", "))
-	case len(r.Paces) == 0 && uneven(r.Plan.Members):
-		return yield(false, "to spread the lanes evenly")
-	case len(r.Paces) > 0 && Uneven(r.Plan.Members, r.Paces):
-		return yield(false, "to move lanes: %s", r.slowest())
+	}
+	if why := s.imbalance(r); why != "" {
+		return yield(false, "%s", why)
 	}
 	if !slow.IsZero() {
 		return Decision{Kind: DoWait, Run: r.Run, Until: slow}, "the workers are training, and others are preparing to join"

@@ -37,7 +37,7 @@
 //   - at once, when a member is lost or goes, or when the ring breaks: the others keep their lanes, and with them what
 //     they have computed of the current step, and those of the lost member go to the ones with the fewest;
 //   - at the end of a step, which the members are asked for, when workers have come or want to leave: then lanes are
-//     spread evenly, and as few as can be move.
+//     spread by the workers' threads, or by their measured paces, and as few as can be move.
 //
 // A run with too few workers waits, and then continues from the state of the remaining workers or from the newest checkpoint. A run fails only on an
 // error in the job itself, or when several generations in a row break without committing a step.

@@ -93,7 +93,49 @@ func (r *Run) slowest() string {
 	return fmt.Sprintf("worker %s is slow, it computes a lane in %.3gs and the fastest in %.3gs", most.Worker, most.Seconds, least.Seconds)
 }
 
-// spread is planLanes by the run's paces.
-func (r *Run) spread(lanes int, workers []string, previous []Member) []Member {
-	return planLanes(lanes, workers, previous, weigh(workers, r.Paces))
+// paces are those of some workers in a run. The threads of one that was not measured count as much as those of the others.
+func (s *State) paces(r *Run, workers []string) []Pace {
+	mean, measured := 1.0, 0.0 // seconds that one thread takes for a lane, on so many workers
+	for _, p := range r.Paces {
+		if w := s.Worker(p.Worker); w != nil {
+			measured++
+			mean += (float64(p.Seconds*float64(max(1, w.Threads))) - mean) / measured
+		}
+	}
+	paces := make([]Pace, len(workers))
+	for i, id := range workers {
+		paces[i] = Pace{id, mean}
+		if k := slices.IndexFunc(r.Paces, func(p Pace) bool { return p.Worker == id }); k >= 0 {
+			paces[i] = r.Paces[k]
+		} else if w := s.Worker(id); w != nil {
+			paces[i].Seconds /= float64(max(1, w.Threads))
+		}
+	}
+	return paces
+}
+
+// spread returns planLanes by the run's paces.
+func (s *State) spread(r *Run) func(int, []string, []Member) []Member {
+	return func(lanes int, workers []string, previous []Member) []Member {
+		return planLanes(lanes, workers, previous, weigh(workers, s.paces(r, workers)))
+	}
+}
+
+// imbalance says why the lanes of a run should move; "": they should stay.
+func (s *State) imbalance(r *Run) string {
+	workers := make([]string, len(r.Plan.Members))
+	for i, m := range r.Plan.Members {
+		workers[i] = m.Worker
+	}
+	paces := s.paces(r, workers)
+	alike := len(r.Paces) == 0 && !slices.ContainsFunc(paces, func(p Pace) bool { return p.Seconds != paces[0].Seconds })
+	switch {
+	case alike && uneven(r.Plan.Members):
+		return "to spread the lanes evenly"
+	case alike || !Uneven(r.Plan.Members, paces):
+		return ""
+	case len(r.Paces) == 0:
+		return "to spread the lanes by the workers' threads"
+	}
+	return "to move lanes: " + r.slowest()
 }

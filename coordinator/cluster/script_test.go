@@ -207,7 +207,7 @@ func (s *script) command(l line) cluster.Command {
 		return cluster.Resume{Submission: submission}
 	case "join":
 		return cluster.Join{
-			Worker: first, Session: session, Host: "h", PID: 7, Threads: 1, Kernel: l.text("kernel", "avx2"),
+			Worker: first, Session: session, Host: "h", PID: 7, Threads: l.number("threads", 1), Kernel: l.text("kernel", "avx2"),
 		}
 	case "lost":
 		return cluster.Lost{Worker: first, Session: l.named["session"], Reason: l.rest()}
