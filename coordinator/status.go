@@ -51,7 +51,7 @@ func statusCommand() *cobra.Command {
 		Short: "Show the status of a cluster or of one run",
 		Long: "Status shows a cluster's jobs and workers. Given a RUN, it shows the run's phase, step, speed and estimated time\n" +
 			"left, and each worker's lanes and the timing of its last step. If one worker is slowing down the others, status\n" +
-			"names it and gives the cause.",
+			"names it and gives the cause. If the network is the limit, status says what to do.",
 		Example: "  coordinator status\n  coordinator status faces-1 --json",
 		Args:    atMostOne("the name of a run"),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -109,6 +109,11 @@ func printStatus(w io.Writer, s *api.Status) error {
 	if len(s.Runs) > 0 {
 		if err := printRuns(w, s.Runs); err != nil {
 			return err
+		}
+		for _, r := range s.Runs {
+			if r.SlowNetwork != nil {
+				fmt.Fprintf(w, "%s: the network is %s\n", r.Run, networkLimit(r.SlowNetwork))
+			}
 		}
 		fmt.Fprintln(w)
 	}
@@ -171,6 +176,9 @@ func printRun(w io.Writer, r *api.Run) error {
 	if r.Slow != nil {
 		row("slow", fmt.Sprintf("worker %s (rank %d): %s", r.Slow.Worker, r.Slow.Rank, r.Slow.Cause))
 	}
+	if r.SlowNetwork != nil {
+		row("network", networkLimit(r.SlowNetwork))
+	}
 	if r.Weights != "" {
 		row("SHA-256 of the weights", r.Weights)
 	}
@@ -181,6 +189,10 @@ func printRun(w io.Writer, r *api.Run) error {
 		printWorkers(w, r.Workers, time.Time{})
 	}
 	return nil
+}
+
+func networkLimit(n *api.SlowNetwork) string {
+	return plain.Line(fmt.Sprintf("the limit, with %.0f%% of each step; %s", 100*n.Share, n.Advice))
 }
 
 // printWorkers lists workers; with the time, also how long ago each was heard.

@@ -50,6 +50,8 @@ type Run struct {
 	Workers []Worker `json:"workers"` // of the newest plan, by rank, as far as they live
 	Slow    *Slow    `json:"slow"`    // nil: no worker holds up the others
 
+	SlowNetwork *SlowNetwork `json:"slow_network,omitempty"` // nil: the network does not hold up the run
+
 	Unsaved string `json:"unsaved,omitempty"` // why the newest checkpoint could not be saved; "": it could
 	Stalled bool   `json:"stalled,omitempty"` // its storage does not answer, or its progress is overdue; Reason says which, and there is no rate or ETA
 
@@ -61,6 +63,12 @@ type Slow struct {
 	Worker string `json:"worker"`
 	Rank   int    `json:"rank"`
 	Cause  string `json:"cause"` // compute, send or receive
+}
+
+// SlowNetwork says that all workers of a run wait for the network.
+type SlowNetwork struct {
+	Share  float64 `json:"share"`  // of the newest step
+	Advice string  `json:"advice"` // what to do
 }
 
 // Worker is a live worker process.

@@ -28,6 +28,7 @@ type Status struct {
 	Reports     map[string]*wire.Report // the newest of each run's newest generation, as far as there is one
 	Waiting     map[string]string       // what each run waits for that waits for workers
 	Stalled     map[string]string       // why a run that has workers makes no progress, or cannot rely on its storage
+	Brokered    []string                // runs whose gradients go through a broker
 	Silent      []string                // coordinators that do not answer this one
 }
 
@@ -62,6 +63,9 @@ func (s *Service) status() Status {
 	for name, p := range s.progress {
 		if r := s.state.Run(name); r != nil && r.Plan != nil && r.Plan.Generation == p.report.Generation {
 			st.Reports[name] = p.report
+			if r.Phase == cluster.Running && s.plane(r) == wire.BrokerPlane {
+				st.Brokered = append(st.Brokered, name)
+			}
 		}
 	}
 	st.Stalled = s.stalled()

@@ -86,6 +86,7 @@ func TestAPIPage(t *testing.T) {
 		api.Run{},
 		api.Detail{},
 		api.Worker{},
+		api.SlowNetwork{},
 		api.Event{},
 		dash.Checkpoint{},
 		api.Member{},

@@ -100,6 +100,7 @@ func run(st control.Status, r *cluster.Run, workers []api.Worker) api.Run {
 			v.Look.ImagesPerSecond, v.Look.ETASeconds = 0, 0
 		}
 	}
+	v.SlowNetwork = slowNetwork(&v, r.Spec, slices.Contains(st.Brokered, r.Run))
 	return v
 }
 

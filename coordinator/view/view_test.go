@@ -2,9 +2,12 @@ package view_test
 
 import (
 	"errors"
+	"fmt"
+	"strings"
 	"testing"
 	"time"
 
+	"pupil/coordinator/api"
 	"pupil/coordinator/cluster"
 	"pupil/coordinator/control"
 	"pupil/coordinator/job"
@@ -45,5 +48,29 @@ func TestStalled(t *testing.T) {
 	st.Stalled = map[string]string{"r": "the storage does not answer"}
 	if v := view.Status("c0", st).Runs[0]; !v.Stalled || v.Reason != st.Stalled["r"] || v.ETASeconds != 0 || v.ImagesPerSecond != 0 {
 		t.Errorf("%+v", v)
+	}
+}
+
+// TestSlowNetwork: the network is the limit if all workers wait for it, and the advice is only what the run does not do yet.
+func TestSlowNetwork(t *testing.T) {
+	slow := func(rank int, brokered []string, exposed ...float64) *api.SlowNetwork {
+		r := cluster.Run{Submission: cluster.Submission{Run: "r", Spec: &job.Spec{GradientRank: rank}}, Phase: cluster.Running, Plan: &cluster.Plan{}}
+		st := control.Status{Brokered: brokered, Reports: map[string]*wire.Report{"r": {Step: 1, Total: 24, Images: 8, Seconds: 2}}}
+		for i, seconds := range exposed {
+			id := fmt.Sprint("w", i)
+			r.Plan.Members = append(r.Plan.Members, cluster.Member{Worker: id})
+			st.Workers = append(st.Workers, control.WorkerStatus{Worker: cluster.Worker{ID: id, Run: "r"}, Rank: i, Times: wire.Times{Exposed: seconds}})
+		}
+		st.State = &cluster.State{Runs: []cluster.Run{r}}
+		return view.Status("c0", st).Runs[0].SlowNetwork
+	}
+	if n := slow(0, nil, 1.5, 0.1); n != nil {
+		t.Errorf("one worker waits for the other: %+v", n)
+	}
+	if n := slow(0, nil, 1.5, 1); n == nil || n.Share != 0.5 || !strings.Contains(n.Advice, "gradient_rank") || strings.Contains(n.Advice, "broker") {
+		t.Errorf("whole gradients: %+v", n)
+	}
+	if n := slow(12, []string{"r"}, 1, 1); n == nil || strings.Contains(n.Advice, "gradient_rank") || !strings.Contains(n.Advice, "broker") {
+		t.Errorf("projections through a broker: %+v", n)
 	}
 }
