@@ -50,8 +50,9 @@ func initCommand() *cobra.Command {
 			"If you have few labels or none, use --unlabelled or --classes. FOLDER/caught.png then shows which images the\n" +
 			"teacher assigns to each class. With neither labels nor names, the student is a feature extractor.\n\n" +
 			"Init times a few steps and sets the number of steps so that the run takes about --minutes. It chooses the batch\n" +
-			"size, lanes and learning rate for this machine, or for those described by --workers, --cores, --memory or\n" +
-			"--for-cluster, and reports how many machines the job can use. The job gives the same student on any machine.",
+			"size, lanes and learning rate for this machine, or for those described by --workers, --cores, --memory and\n" +
+			"--network. With --for-cluster, it measures the cluster in a short run. It reports how many machines the job can\n" +
+			"use, and how much faster they are than one. The job gives the same student on any machine.",
 		Example: "  coordinator init photos/ flowers\n" +
 			"  coordinator run flowers/job.yaml --storage run\n" +
 			"  worker predict run/student new/\n\n" +
@@ -60,7 +61,7 @@ func initCommand() *cobra.Command {
 			"  coordinator init many/ flowers --classes 'rose,tulip,daisy' --about 'kinds of flowers'\n" +
 			"  coordinator init photos/ flowers --small --minutes 10\n" +
 			"  coordinator init photos/ flowers --max-ms 2 --max-mb 15\n" +
-			"  coordinator init photos/ flowers --workers 4 --cores 16 --memory 32GB\n" +
+			"  coordinator init photos/ flowers --workers 4 --cores 16 --memory 32GB --network 10Gbit\n" +
 			"  coordinator init more-photos/ more --start-from run/student\n" +
 			"  coordinator init photos/ flowers --teacher hf://facebook/dinov2-base\n" +
 			"  coordinator init photos/ flowers --teacher none --start-from none",
@@ -332,4 +333,5 @@ func printMade(w io.Writer, r *newjob.Result, c newjob.Config, where string) {
 	}
 	fmt.Fprintf(w, "\n%s at %d x %d pixels%s, %g %s: about %s %s\n", r.Architecture, r.Size, r.Size, taught, r.Epochs,
 		plural.Word(r.Epochs, "epoch", "epochs"), count(int(math.Ceil(r.Minutes)), "minute"), where)
+	fmt.Fprint(w, expectation(r, c))
 }

@@ -1,26 +1,31 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"pupil/coordinator/api"
+	"pupil/coordinator/job"
 	"pupil/coordinator/local"
 	"pupil/coordinator/newjob"
+	"pupil/coordinator/recipe"
 	"pupil/internal/cli/config"
 	"pupil/storage/diskcache"
 )
 
 // machineFlags say which machines init plans for.
 type machineFlags struct {
-	workers, cores int
-	memory         string
-	cluster, named bool // named: the user has given the cluster's address
-	client         clientFlags
+	workers, cores  int
+	memory, network string
+	cluster, named  bool // named: the user has given the cluster's address
+	client          clientFlags
 }
 
 func (f *machineFlags) add(cmd *cobra.Command) {
@@ -28,7 +33,8 @@ func (f *machineFlags) add(cmd *cobra.Command) {
 	flags.IntVar(&f.workers, "workers", 1, "number of cluster machines that will train the job")
 	flags.IntVar(&f.cores, "cores", 0, "cores per machine (default: this machine's, or its container's limit)")
 	flags.StringVar(&f.memory, "memory", "", "memory per machine, e.g. 16GB (default: this machine's; unlimited with --cores or --for-cluster)")
-	flags.BoolVar(&f.cluster, "for-cluster", false, "read --workers and --cores from the cluster at --coordinator")
+	flags.StringVar(&f.network, "network", "", "speed of each machine's link, e.g. 100Mbit or 10Gbit (default: measured with --for-cluster, otherwise 1Gbit)")
+	flags.BoolVar(&f.cluster, "for-cluster", false, "plan for the workers of the cluster at --coordinator, and measure their speed and network")
 	f.client.addReach(cmd)
 }
 
@@ -46,11 +52,23 @@ func (f *machineFlags) fill(cmd *cobra.Command, c *newjob.Config) (err error) {
 			return config.Usagef("--memory is %q; give a size with a unit, such as 500MB or 16GB", f.memory)
 		}
 	}
+	if cmd.Flags().Changed("network") {
+		if c.Network, err = parseNetwork(f.network); err != nil {
+			return err
+		}
+	}
 	c.Workers, c.Cores = f.workers, f.cores
 	if !f.cluster {
 		return nil
 	}
 	c.ForCluster, f.named = true, cmd.Flags().Changed("coordinator")
+	c.TimeWorkers = func(ctx context.Context, spec *job.Spec, workers int, progress func(done, total int)) (all []recipe.Timing, err error) {
+		err = f.client.use(func(client *api.Client) (err error) {
+			all, err = timeWorkers(ctx, client, spec, workers, progress, cmd.ErrOrStderr())
+			return err
+		})
+		return all, err
+	}
 	return f.client.use(func(client *api.Client) error {
 		s, err := client.Status(cmd.Context())
 		if err != nil {
@@ -62,18 +80,65 @@ func (f *machineFlags) fill(cmd *cobra.Command, c *newjob.Config) (err error) {
 		if !cmd.Flags().Changed("workers") {
 			c.Workers = len(s.Workers)
 		}
-		if c.Cores == 0 { // the median: lanes move from slower workers to faster ones
-			slices.SortFunc(s.Workers, func(a, b api.Worker) int { return a.Threads - b.Threads })
-			c.Cores = s.Workers[(len(s.Workers)-1)/2].Threads
+		if c.Joined = len(s.Workers); c.Cores == 0 {
+			c.Cores, c.Threads = threadsOf(s.Workers, c.Workers)
 		}
 		return nil
 	})
 }
 
+// threadsOf returns the median of the workers' threads, and those of each if a job for so many machines has to mind that they differ.
+func threadsOf(workers []api.Worker, machines int) (median int, each []int) {
+	for _, w := range workers {
+		each = append(each, w.Threads)
+	}
+	sorted := slices.Sorted(slices.Values(each))
+	if machines == 1 || sorted[0] == sorted[len(sorted)-1] {
+		each = nil
+	}
+	return sorted[(len(sorted)-1)/2], each
+}
+
+// parseNetwork reads --network as bits a second. It refuses MB and GB, which could mean bits or bytes.
+func parseNetwork(text string) (float64, error) {
+	parts := regexp.MustCompile(`^([0-9.]+) ?([MmGg])(?:[Bb]it|[Bb]it/s|bps|b/s)$`).FindStringSubmatch(text)
+	if parts == nil {
+		return 0, config.Usagef("--network is %.40q; give a speed in Mbit or Gbit, such as 100Mbit or 2.5Gbit/s", text)
+	}
+	number, err := strconv.ParseFloat(parts[1], 64)
+	bits := number * map[string]float64{"m": 1e6, "g": 1e9}[strings.ToLower(parts[2])]
+	if err != nil || bits < 1e6 || bits > 1e12 {
+		return 0, config.Usagef("--network is %.40q; it must be 1Mbit to 1000Gbit", text)
+	}
+	return bits, nil
+}
+
+// expectation says what a job gains from its machines; "": it is for one.
+func expectation(r *newjob.Result, c newjob.Config) string {
+	if r.Speedup == 0 {
+		return ""
+	}
+	source, means := " (assumed; set it with --network)", ""
+	if c.Network > 0 {
+		source = ""
+	} else if r.Measured {
+		source = " (measured)"
+	}
+	if r.GradientRank > 0 {
+		means = fmt.Sprint(", with gradient_rank ", r.GradientRank)
+	}
+	return fmt.Sprintf("expect %.1f times the speed of one machine, on a network of %s%s%s\n", r.Speedup, recipe.Rate(r.Network), source, means)
+}
+
 // advice says which machines the estimate of a job is for, and the command that runs it there.
 func (f *machineFlags) advice(r *newjob.Result, c newjob.Config) (where, command string) {
 	where = "on this machine"
-	if c.Workers > 1 || c.Cores > 0 {
+	switch {
+	case r.Measured:
+		where = fmt.Sprintf("on %s of the cluster", count(r.Machines, "worker"))
+	case c.Threads != nil:
+		where = fmt.Sprintf("on %s of the cluster, with cores as fast as this machine's", count(r.Machines, "worker"))
+	case c.Workers > 1 || c.Cores > 0:
 		where = fmt.Sprintf("on %s with %s as fast as this machine's", count(r.Machines, "machine"), count(r.Cores, "core"))
 	}
 	if c.Workers == 1 && !f.cluster {
@@ -83,8 +148,8 @@ func (f *machineFlags) advice(r *newjob.Result, c newjob.Config) (where, command
 	if f.cluster && f.named {
 		command += " --coordinator " + local.Quote(strings.Join(f.client.addresses, ","))
 	}
-	if r.Machines < min(c.Workers, r.Lanes) { // the run would take a worker for each lane
-		command += fmt.Sprint(" --max-workers ", r.Machines)
+	if r.MaxWorkers > 0 {
+		command += fmt.Sprint(" --max-workers ", r.MaxWorkers)
 	}
 	return where, command
 }

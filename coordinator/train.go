@@ -56,6 +56,9 @@ func trainCommand() *cobra.Command {
 			if cmd.Flags().Changed("run") {
 				return config.Usagef("--run names a cluster's run, so it needs --for-cluster")
 			}
+			if cmd.Flags().Changed("network") {
+				return config.Usagef("--network describes a cluster's links, so it needs --for-cluster")
+			}
 			if machine.cores > system.Cores() {
 				return config.Usagef("--cores is %d, but this machine has %d; to plan for other machines, use coordinator init", machine.cores, system.Cores())
 			}
@@ -74,6 +77,7 @@ func trainCommand() *cobra.Command {
 	flags.IntVar(&machine.cores, "cores", 0, "cores for the training steps (default: this machine's, or its container's limit)")
 	flags.StringVar(&machine.memory, "memory", "", "memory to plan for, e.g. 16GB (default: this machine's; unlimited with --cores)")
 	flags.BoolVar(&machine.cluster, "for-cluster", false, "train on the cluster at --coordinator, and download the student")
+	flags.StringVar(&machine.network, "network", "", "with --for-cluster, the speed of each worker's link, e.g. 100Mbit or 10Gbit (default: measured, or else 1Gbit)")
 	flags.StringVar(&name, "run", "", "with --for-cluster, the name of the run (default: FOLDER-DATE-TIME)")
 	machine.client.addReach(cmd)
 	return cmd

@@ -186,6 +186,9 @@ func (t *clusterTraining) submit(ctx context.Context, spec *job.Spec, known *api
 		return nil
 	}
 	in := api.Submission{Run: t.name, Spec: spec, Evaluate: true}
+	if made := t.project.Made; made != nil {
+		in.MaxWorkers = made.MaxWorkers
+	}
 	if record, err := wire.ReadRecord(ctx, resultsOf(t.client, t.name)); err == nil {
 		in.Resume = record.Digest == spec.Digest() // also if the cluster no longer lists it
 	}

@@ -12,6 +12,7 @@ import (
 	"time"
 	"unicode"
 
+	"pupil/coordinator/job"
 	"pupil/coordinator/recipe"
 	"pupil/coordinator/wire"
 	"pupil/internal/base/disk"
@@ -42,6 +43,13 @@ type Config struct {
 
 	Name      string // of the job; "": that of the Folder
 	Inclusive bool   // the run follows at once on this machine, and Minutes also cover Make, downloads aside
+
+	Network float64 // bits a second between the Workers; 0: as measured, or a gigabit
+	Threads []int   // of each of the Workers, if they differ, in the order in which a run takes them; Cores is then typical
+	Joined  int     // workers that TimeWorkers can use
+
+	// TimeWorkers runs a job on some workers until it knows how long their steps take. nil: there is no cluster to measure.
+	TimeWorkers func(ctx context.Context, spec *job.Spec, workers int, progress func(done, total int)) ([]recipe.Timing, error)
 
 	ForCluster bool    // with Inclusive, the run follows on the Workers instead
 	Packed     *Packed // the images, if these have packed them; nil: they are read here
@@ -87,6 +95,9 @@ type Result struct {
 	Findings []string `json:"findings,omitempty"`  // the gist of that
 	InSeries bool     `json:"in_series,omitempty"` // so many are in series that a random split would flatter
 	Leaked   int      `json:"leaked,omitempty"`    // held-out images with a near copy, or an image of their series, among those to train on
+
+	Measured   bool `json:"measured,omitempty"`    // the plan goes by a run on the cluster
+	MaxWorkers int  `json:"max_workers,omitempty"` // that the run should take, if it would take more than can help
 	recipe.Summary
 }
 

@@ -99,10 +99,15 @@ func (m *maker) plan(ctx context.Context, w recipe.Wish, before float64) error {
 	if err != nil {
 		return usage.Mark(err)
 	}
-	if err := m.fit(ctx, r); err != nil {
+	step, teacher, err := m.fit(ctx, r)
+	if err != nil {
 		return err
 	}
-	m.result.Summary, m.result.Refit = r.Summary(), w.Refit != ""
+	if most := m.maxWorkers(r.Summary()); most > 0 && m.delegates() { // only so many extract features, too
+		before *= float64(m.Workers) / float64(most)
+		r.Fit(step, teacher)
+	}
+	m.result.Summary, m.result.MaxWorkers, m.result.Refit = r.Summary(), m.maxWorkers(r.Summary()), w.Refit != ""
 	m.result.Minutes += m.extractionMinutes(before) + w.HeadMinutes()
 	for _, text := range r.Warnings() {
 		m.warn("%s", text)
@@ -125,11 +130,7 @@ func (m *maker) draft(w recipe.Wish) (*job.Spec, error) {
 
 // spec is the job of a recipe as it stands, with overrides.
 func (m *maker) spec(r *recipe.Recipe, overrides []string) (*job.Spec, error) {
-	data, err := r.Encode()
-	if err != nil {
-		return nil, err
-	}
-	spec, err := job.Decode(data, m.result.Job, overrides)
+	spec, err := m.decode(r, overrides)
 	if err != nil {
 		return nil, err
 	}
@@ -142,6 +143,15 @@ func (m *maker) spec(r *recipe.Recipe, overrides []string) (*job.Spec, error) {
 	}
 	spec.Resolve(folder)
 	return spec, err
+}
+
+// decode is spec with the paths of the job file.
+func (m *maker) decode(r *recipe.Recipe, overrides []string) (*job.Spec, error) {
+	data, err := r.Encode()
+	if err != nil {
+		return nil, err
+	}
+	return job.Decode(data, m.result.Job, overrides)
 }
 
 func (m *maker) write(r *recipe.Recipe) error {

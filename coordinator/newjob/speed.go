@@ -20,6 +20,7 @@ import (
 // machines tells the wish which machines the job is for.
 func (c Config) machines(w *recipe.Wish) {
 	w.Workers, w.Threads, w.Measuring, w.Memory = c.Workers, cmp.Or(c.Cores, system.Cores()), c.measuring(), c.Memory
+	w.Cores, w.Network = c.Threads, c.Network
 	if c.Cores == 0 {
 		w.Memory = cmp.Or(c.Memory, system.Memory())
 	}
@@ -27,6 +28,14 @@ func (c Config) machines(w *recipe.Wish) {
 
 // measuring is the number of threads with which steps are measured.
 func (c Config) measuring() int { return min(cmp.Or(c.Cores, system.Cores()), system.Cores()) }
+
+// maxWorkers is the number of workers that a job's run should take; 0: one for each lane, as it does anyway.
+func (c Config) maxWorkers(s recipe.Summary) int {
+	if s.Machines < min(c.Workers, s.Lanes) {
+		return s.Machines
+	}
+	return 0
+}
 
 // extractionMinutes is the minutes that the run's teacher needs before the first step, if it needs so many more on this machine. Other machines lack what this one has
 // cached, and share the work.
@@ -39,13 +48,12 @@ func (m *maker) extractionMinutes(here float64) float64 {
 }
 
 // fit shares the job among the machines and gives it its length. Where so few passes over the images fit into the time that a faster network would learn
-// more, it is taken.
-func (m *maker) fit(ctx context.Context, r *recipe.Recipe) (err error) {
-	for {
+// more, it is taken. It returns what it has last given to Fit.
+func (m *maker) fit(ctx context.Context, r *recipe.Recipe) (step, teacher float64, err error) {
+	for first := true; ; first = false {
 		if r.Needs, err = m.needs(ctx, r); err != nil {
-			return fmt.Errorf("estimate the job's memory use: %w", err)
+			return 0, 0, fmt.Errorf("estimate the job's memory use: %w", err)
 		}
-		var step, teacher float64
 		var enough bool
 		for round := range 2 { // the first gives a plan, whose own lanes the second measures
 			probe, fresh := r.Probe()
@@ -53,13 +61,16 @@ func (m *maker) fit(ctx context.Context, r *recipe.Recipe) (err error) {
 				break
 			}
 			if step, teacher, err = m.measure(ctx, r, probe); err != nil {
-				return fmt.Errorf("measure the training speed: %w", err)
+				return 0, 0, fmt.Errorf("measure the training speed: %w", err)
 			}
 			enough = r.Fit(step, teacher)
 		}
+		if first && m.calibrate(ctx, r, step) {
+			enough = r.Fit(step, teacher)
+		}
 		measured := r.Summary()
-		if enough || !r.Faster() {
-			return nil
+		if ctx.Err() != nil || enough || !r.Faster() {
+			return step, teacher, ctx.Err()
 		}
 		hopeless := func(next recipe.Summary) bool { // even if a step's time falls with its pixels
 			pixels := float64(next.Size*next.Size) / float64(measured.Size*measured.Size)
@@ -94,13 +105,19 @@ func (m *maker) needs(ctx context.Context, r *recipe.Recipe) (needs recipe.Needs
 		needs.Picture += activations / int64(max(1, n.Batch))
 		needs.Gradients += gradients
 	}
-	return needs, nil
+	needs.Projections, err = j.Projections(recipe.GradientRank)
+	return needs, err
+}
+
+// withoutSaving are the overrides of a run of some steps that is only timed.
+func withoutSaving(steps int) []string {
+	return []string{fmt.Sprintf("steps=%d", steps), "dataset.test=", "checkpoint.every=1000000"}
 }
 
 // measure trains the job for some steps, as `coordinator run` would, and returns the seconds of a step and the teacher's share in them.
 func (m *maker) measure(ctx context.Context, r *recipe.Recipe, more []string) (step, teacher float64, err error) {
 	const steps = 60
-	overrides := append([]string{fmt.Sprintf("steps=%d", steps), "dataset.test=", "checkpoint.every=1000000"}, more...)
+	overrides := append(withoutSaving(steps), more...)
 	spec, err := m.spec(r, overrides)
 	if err != nil {
 		return 0, 0, err

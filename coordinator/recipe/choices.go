@@ -101,7 +101,10 @@ func (r *Recipe) write() {
 	}
 	r.writeStudent()
 	f.set("batch", r.plan.batch(), "images per step")
-	f.set("lanes", r.plan.lanes(), "parts of each batch, which workers and threads compute in parallel")
+	f.set("lanes", r.plan.lanes, "parts of each batch, which workers and threads compute in parallel")
+	if r.plan.projected {
+		f.set("gradient_rank", GradientRank, "workers exchange projections of the gradients, since whole ones are slow at "+Rate(r.network()))
+	}
 	f.set("epochs", 1.0, "")
 	r.writeViews()
 	r.writeLoss()

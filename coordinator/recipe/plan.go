@@ -7,20 +7,27 @@ import (
 	"slices"
 )
 
-// plan is how a step is shared: each of some machines has the same number of lanes.
+// plan is how a step is shared among some machines.
 type plan struct {
-	machines int
-	each     int // lanes of a machine
-	images   int // of a lane
+	machines  int
+	lanes     int
+	each      int  // lanes of the strongest machine
+	images    int  // of a lane
+	projected bool // the job has gradient_rank
 }
 
-func (p plan) lanes() int { return p.machines * p.each }
-func (p plan) batch() int { return p.lanes() * p.images }
+// alone is the plan for one machine.
+func alone(lanes, images int) plan {
+	return plan{machines: 1, lanes: lanes, each: lanes, images: images}
+}
+
+func (p plan) batch() int { return p.lanes * p.images }
 
 // Needs is what a job takes of a worker. With zeros, neither memory nor the network limits a plan.
 type Needs struct {
 	Shared, Lane, Picture int64 // bytes of memory: once, for each lane, and for each image of a lane
 	Gradients             int64 // bytes that the machines sum in each step
+	Projections           int64 // the same with GradientRank; 0: the job never gets it
 }
 
 // The limits of a plan. docs/operations.md has the trials behind them.
@@ -30,7 +37,6 @@ const (
 	leastInEpoch = 4   // steps
 
 	laneCost = 224 * 224 / 17e6 // pixels that take as long as a lane takes to sum a byte of gradients: one image for MobileNetV3-Large
-	sumRate  = 3e9 / 8          // bytes a second that a machine sends of the sums (docs/benchmarks.md)
 	usable   = 0.8              // share of a machine's memory; the rest is for images, kernels and the system
 )
 
@@ -47,14 +53,15 @@ func (w Wish) smallest() plan {
 		batch /= 2
 	}
 	lanes := min(2, max(1, batch/8))
-	return plan{1, lanes, batch / lanes}
+	return alone(lanes, batch/lanes)
 }
 
 // plans lists the ways to share a step, the smallest plan first.
 //
 // Only the default recipe, whose batch norms are frozen, gets small lanes and larger batches. Other students' norms see one lane alone: with 10,000 images of
 // CIFAR-10 and 10 epochs, they reached 61.0% with 2 lanes of 32, 59.1% with 4 and 59.2% with 8 (two seeds).
-func (w Wish) plans() []plan {
+func (r *Recipe) plans() []plan {
+	w := r.request
 	first := w.smallest()
 	all, sizes, most := []plan{first}, []int{16, 32}, first.batch()
 	if w.Workers == 1 && w.Threads <= 2 {
@@ -67,8 +74,12 @@ func (w Wish) plans() []plan {
 	slices.Sort(sizes)
 	for _, images := range slices.Compact(sizes) {
 		for machines := 1; machines <= min(w.Workers, most/images); machines++ {
-			for each := 1; each <= min(max(2, w.Threads), most/images/machines); each++ {
-				if p := (plan{machines, each, images}); 4*p.batch() >= 3*first.batch() && p.lanes() >= first.lanes() {
+			for each := range mostLanes(r.kinds(machines)) {
+				p := r.shared(machines, each+1, images)
+				if p.batch() > most {
+					break
+				}
+				if 4*p.batch() >= 3*first.batch() && p.lanes >= first.lanes {
 					all = append(all, p)
 				}
 			}
@@ -78,18 +89,22 @@ func (w Wish) plans() []plan {
 }
 
 // work is how long some threads take for a machine's lanes, in the time that one takes for a pixel. Threads share about 0.9 of a lane (docs/benchmarks.md).
-func (r *Recipe) work(p plan, threads int) float64 {
-	lane := float64(p.images*r.net.size*r.net.size) + laneCost*float64(r.Needs.Gradients)
-	if p.each < threads {
-		return lane * (0.1 + 0.9*float64(p.each)/float64(threads))
+func (r *Recipe) work(lanes, images, threads int) float64 {
+	lane := float64(images*r.net.size*r.net.size) + laneCost*float64(r.Needs.Gradients)
+	if lanes < threads {
+		return lane * (0.1 + 0.9*float64(lanes)/float64(threads))
 	}
-	return lane * float64((p.each+threads-1)/threads)
+	return lane * (float64(lanes) / float64(threads))
 }
 
 // step is the seconds of a step under a plan, if those of the probe were measured.
 func (r *Recipe) step(p plan, measured float64) float64 {
-	sent := 2 * float64(r.Needs.Gradients) * float64(p.machines-1) / float64(p.machines) // in a ring
-	return measured*(r.work(p, r.request.Threads)/r.work(r.probe, r.request.Measuring)) + sent/sumRate
+	kinds, slowest := r.kinds(p.machines), 0.0
+	strongest := slices.MaxFunc(kinds, byPower)
+	for _, m := range kinds {
+		slowest = max(slowest, r.computing(m, m.share(strongest, p.each), p.images, measured))
+	}
+	return slowest + r.exchange(p, slowest)
 }
 
 // memory is the bytes that a machine needs under a plan.
@@ -101,11 +116,28 @@ func (r *Recipe) fits(p plan) bool {
 	return r.request.Memory == 0 || float64(r.memory(p)) <= usable*float64(r.request.Memory)
 }
 
-// choose finds the fastest plan that fits into memory and leaves the job enough steps. Of those that are nearly as fast on the same machines, it takes the
-// one that learns best: with the smallest batch, or the largest lanes if batch norms are trained.
+// choose finds the plan. Projections cost a little accuracy, and were tried only with the default recipe, so a job gets them only where they save much.
 func (r *Recipe) choose(measured float64) {
+	all := r.plans()
+	r.plan = r.best(slices.Clone(all), measured)
+	if !r.request.transfers() || r.Needs.Projections == 0 {
+		return
+	}
+	for i := range all {
+		all[i].projected = all[i].machines > 1
+	}
+	projected := r.best(all, measured)
+	whole := projected
+	whole.projected = false
+	if r.step(whole, measured) >= worthRank*r.step(projected, measured) {
+		r.plan = projected
+	}
+}
+
+// best returns the fastest plan that fits into memory and leaves the job enough steps. Of those that are nearly as fast on the same machines, it takes the
+// one that learns best: with the smallest batch, or the largest lanes if batch norms are trained.
+func (r *Recipe) best(all []plan, measured float64) plan {
 	w := r.request
-	all := w.plans()
 	first, seconds := all[0], r.seconds(measured)
 	speed := func(p plan) float64 { return float64(p.batch()) / r.step(p, measured) }
 	all = slices.DeleteFunc(all, func(p plan) bool {
@@ -113,18 +145,19 @@ func (r *Recipe) choose(measured float64) {
 		return !r.fits(p) || p.batch() > first.batch() && steps < leastSteps
 	})
 	if len(all) == 0 {
-		r.plan = first
-		return
-	}
-	nearly := 0.8
-	if !w.transfers() { // smaller lanes cost accuracy
-		nearly = 0.7
+		return first
 	}
 	fastest := slices.MaxFunc(all, func(a, b plan) int {
 		return cmp.Or(cmp.Compare(speed(a), speed(b)), cmp.Compare(b.machines, a.machines))
 	})
+	nearly := 0.8
+	if !w.transfers() { // smaller lanes cost accuracy
+		nearly = 0.7
+	} else if fastest.machines > 1 { // a fifth could be all that some of them add
+		nearly = 0.9
+	}
 	all = slices.DeleteFunc(all, func(p plan) bool { return p.machines != fastest.machines || speed(p) < nearly*speed(fastest) })
-	r.plan = slices.MinFunc(all, func(a, b plan) int {
+	return slices.MinFunc(all, func(a, b plan) int {
 		if !w.transfers() {
 			return cmp.Or(cmp.Compare(b.images, a.images), cmp.Compare(speed(b), speed(a)))
 		}
@@ -136,9 +169,8 @@ func (r *Recipe) choose(measured float64) {
 // measuring threads compute at once. It leaves out feature extraction. fresh says whether it differs from the probe before.
 func (r *Recipe) Probe() (overrides []string, fresh bool) {
 	before := r.probe
-	r.probe = plan{1, min(r.plan.each, max(2, r.request.Measuring)), r.plan.images}
-	overrides = []string{fmt.Sprint("batch=", r.probe.batch()), fmt.Sprint("lanes=", r.probe.lanes())}
-	return append(overrides, r.WithoutTeacher()...), r.probe != before
+	r.probe = alone(min(r.plan.each, max(2, r.request.Measuring)), r.plan.images)
+	return r.overrides(r.probe), r.probe != before
 }
 
 // rateFactor is what the learning rate is multiplied by: the square root of the batch's growth, as is usual for Adam.
@@ -154,11 +186,12 @@ func (r *Recipe) Warnings() (all []string) {
 			float64(r.memory(r.plan))/usable/1e9, float64(r.request.Memory)/1e9))
 	}
 	if w := r.request; r.plan.machines < w.Workers {
-		why := "more would need a larger batch, which leaves too few steps to learn well, or would lose their gain to communication"
+		why := "more would need a larger batch, which leaves too few steps to learn well"
 		if !w.transfers() {
-			why = "more would need smaller lanes, which costs accuracy when batch norms are trained, or would lose their gain to communication"
+			why = "more would need smaller lanes, which costs accuracy when batch norms are trained"
 		}
-		all = append(all, fmt.Sprintf("only %d of the %d machines can speed up training: %s", r.plan.machines, w.Workers, why))
+		all = append(all, fmt.Sprintf("only %d of the %d machines can speed up training: %s, or would lose their gain to a network of %s",
+			r.plan.machines, w.Workers, why, Rate(r.network())))
 	}
 	return all
 }

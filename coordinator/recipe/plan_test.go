@@ -10,7 +10,7 @@ import (
 )
 
 // mobileNet is what worker inspect reports for MobileNetV3-Large at 224 pixels.
-var mobileNet = recipe.Needs{Shared: 357e6, Lane: 17e6, Picture: 24e6, Gradients: 17e6}
+var mobileNet = recipe.Needs{Shared: 357e6, Lane: 17e6, Picture: 24e6, Gradients: 17e6, Projections: 1.7e6}
 
 // planned is the default recipe for some machines, measured on two cores that take 12 ms each for an image.
 func planned(t *testing.T, images, workers, cores int, memory int64, minutes float64) *recipe.Recipe {
@@ -18,11 +18,17 @@ func planned(t *testing.T, images, workers, cores int, memory int64, minutes flo
 	w := wishes["default"]
 	w.Name, w.Train, w.Reserved, w.Pictures.Train, w.Minutes = "t", "train", 0, images, minutes
 	w.Workers, w.Threads, w.Measuring, w.Memory = workers, cores, 2, memory
+	return fitted(t, w, mobileNet)
+}
+
+// fitted is the recipe of a wish, measured likewise.
+func fitted(t *testing.T, w recipe.Wish, needs recipe.Needs) *recipe.Recipe {
+	t.Helper()
 	r, err := recipe.Choose(w)
 	if err != nil {
 		t.Fatal(err)
 	}
-	r.Needs = mobileNet
+	r.Needs = needs
 	r.Fit(0.006*float64(r.Summary().Batch), 0)
 	return r
 }
@@ -42,10 +48,10 @@ func TestPlans(t *testing.T) {
 		{1500, 1, 64, 4e9, 30, 1, 8, 64},
 		{1500, 3, 2, 0, 30, 3, 6, 96},
 		{1500, 16, 2, 0, 30, 16, 32, 256},
-		{1500, 16, 2, 0, 1, 7, 7, 56},
+		{1500, 16, 2, 0, 1, 15, 30, 240},
 		{100, 16, 2, 0, 30, 3, 3, 24},
 		{100000, 4, 2, 0, 30, 4, 8, 128},
-		{100000, 16, 16, 0, 30, 16, 96, 768},
+		{100000, 16, 16, 0, 30, 16, 112, 896},
 	} {
 		r := planned(t, c.images, c.workers, c.cores, c.memory, c.minutes)
 		if s := r.Summary(); s.Machines != c.machines || s.Lanes != c.lanes || s.Batch != c.batch {

@@ -62,8 +62,10 @@ type Wish struct {
 	MaxSize     int     // pixels of the student's input; 0: any number
 	Start       *Model  // nil: random weights
 	Minutes     float64 // that the run may take
-	Workers     int     // machines that share it, alike; 0: one
+	Workers     int     // machines that share it; 0: one
 	Threads     int     // of each; 0: one
+	Cores       []int   // of each, if they differ, in the order in which a run takes them; Threads is then typical
+	Network     float64 // bits a second between them; 0: as measured, or a gigabit
 	Memory      int64   // bytes of each; 0: enough
 	Measuring   int     // threads with which steps are measured; 0: Threads
 	Int8        bool    // the teacher is quantized: that is faster on them, and changes its features little
@@ -89,7 +91,10 @@ type Recipe struct {
 
 	plan, probe plan // of the job, and of the steps that are measured
 
-	epochs, minutes float64 // that Fit has found
+	speeds          []float64 // of the machines' threads, as Calibrate has found them; nil: they are all 1
+	measuredNetwork float64   // likewise, in bits a second
+
+	epochs, minutes, gain float64 // that Fit has found; gain is the speed-up
 }
 
 // network is the student that is trained, and on how large images.
@@ -151,6 +156,7 @@ func (w Wish) mostEpochs() float64 {
 func (r *Recipe) Fit(measured, teacher float64) (enough bool) {
 	measured, teacher = r.fromProbe(measured, teacher)
 	r.choose(measured)
+	r.gain = r.speedup(measured)
 	step, most := r.step(r.plan, measured), r.request.mostEpochs()
 	perEpoch := float64(max(1, r.request.Pictures.Train/r.plan.batch()))
 	budget := r.seconds(measured) / perEpoch // seconds of a step, times epochs
@@ -265,12 +271,23 @@ type Summary struct {
 	Cores        int     `json:"cores"`             // of each
 	Batch        int     `json:"batch"`
 	Lanes        int     `json:"lanes"`
+
+	// Of a job for several machines.
+	Speedup      float64 `json:"speedup,omitempty"`                 // of its steps, over the fastest of them alone
+	Network      float64 `json:"network_bits_per_second,omitempty"` // that it is planned for
+	GradientRank int     `json:"gradient_rank,omitempty"`
 }
 
 // Summary is the recipe in short.
 func (r *Recipe) Summary() Summary {
 	s := Summary{Architecture: r.net.architecture, Size: r.net.size, Epochs: r.epochs, Minutes: r.minutes}
-	s.Machines, s.Cores, s.Batch, s.Lanes = r.plan.machines, r.request.Threads, r.plan.batch(), r.plan.lanes()
+	s.Machines, s.Cores, s.Batch, s.Lanes = r.plan.machines, r.request.Threads, r.plan.batch(), r.plan.lanes
+	if r.plan.machines > 1 {
+		s.Speedup, s.Network = math.Round(100*r.gain)/100, math.Round(r.network())
+	}
+	if r.plan.projected {
+		s.GradientRank = GradientRank
+	}
 	if t := r.request.Teacher; t != nil {
 		s.Teacher = t.Architecture
 	}

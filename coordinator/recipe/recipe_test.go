@@ -123,7 +123,7 @@ func TestFiles(t *testing.T) {
 
 // TestMachines: a job that trains batch norms gets lanes of 16 images where that is much faster, and never smaller ones.
 func TestMachines(t *testing.T) {
-	for _, c := range []struct{ workers, threads, lanes, epochs int }{{0, 1, 2, 18}, {1, 2, 2, 18}, {1, 8, 2, 18}, {1, 96, 4, 31}, {2, 2, 2, 32}, {3, 1, 3, 54}, {8, 8, 4, 55}} {
+	for _, c := range []struct{ workers, threads, lanes, epochs int }{{0, 1, 2, 18}, {1, 2, 2, 18}, {1, 8, 2, 18}, {1, 96, 4, 31}, {2, 2, 2, 32}, {3, 1, 3, 50}, {8, 8, 4, 50}} {
 		w := wishes["small"]
 		w.Name, w.Train, w.Minutes, w.Workers, w.Threads = "t", "train", 45, c.workers, c.threads
 		r, err := recipe.Choose(w)

@@ -11,7 +11,7 @@ student:
   channels: 3 # colour
 batch: 48 # images per step
 lanes: 3 # parts of each batch, which workers and threads compute in parallel
-epochs: 29 # passes over the images: about 27 min at 0.055 s per step
+epochs: 27 # passes over the images: about 27 min at 0.058 s per step
 views:
   student:
     shift: 0.0625 # small random shifts

@@ -13,6 +13,7 @@ import (
 	"pupil/coordinator/job"
 	"pupil/internal/base/usage"
 	"pupil/internal/featurecache"
+	"pupil/internal/learn/lowrank"
 	"pupil/worker/inspect"
 	"pupil/worker/setup"
 	"pupil/worker/student"
@@ -48,6 +49,12 @@ func (j Job) Networks(batch int, optimizer string) ([]*inspect.Report, error) {
 	}
 	teacher.Licence = j.TeacherLicence
 	return []*inspect.Report{student, teacher}, nil
+}
+
+// Projections returns the bytes, in float32, that workers sum in each step with a gradient_rank.
+func (j Job) Projections(rank int) (int64, error) {
+	numbers, err := lowrank.Length(j.Student.Graph(), j.Spec.Student.Freeze, rank)
+	return 4 * int64(numbers), err
 }
 
 // QuantizedChange compares the teacher's features in float32 and quantized, on a sample of the training images.

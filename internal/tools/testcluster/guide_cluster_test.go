@@ -98,7 +98,7 @@ func TestClusterGuide(t *testing.T) {
 	writeImages(t, a.folder)
 
 	const shorter = " --set steps=12 --set lanes=2"
-	changes := map[string]string{"a.lan": a.Address, "--minutes 2": "--minutes 10 --teacher hf://" + stock.DINOv2.Name + shorter}
+	changes := map[string]string{"a.lan": a.Address, "--minutes 2": "--minutes 10 --network 10Gbit --teacher hf://" + stock.DINOv2.Name + shorter}
 	page, workers := string(testfile.Read(t, filepath.Join(testcluster.Root(), "docs/cluster.md"))), 0
 	for _, found := range regexp.MustCompile("(?m)^(\\w+)\\$ (.*)\n((?:[^`$\n]+\n)*)").FindAllStringSubmatch(page, -1) {
 		m, line := machines[found[1]], found[2]

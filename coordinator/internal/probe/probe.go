@@ -1,0 +1,80 @@
+// Package probe finds out how fast a cluster's workers and links are, from the times that the workers report for the steps of a short run.
+package probe
+
+import (
+	"maps"
+	"math"
+	"slices"
+
+	"pupil/coordinator/api"
+	"pupil/coordinator/recipe"
+)
+
+const (
+	cold   = 3 // steps that are left out: workers take memory and connect in them
+	enough = 5 // steps that are timed on each worker
+	least  = 2 // if lanes move before that
+)
+
+// Stopwatch collects the steps of a run. Its zero value is ready.
+type Stopwatch struct {
+	timed      int // steps, on all workers
+	generation uint64
+	first      int                     // step at which the generation was first seen
+	workers    map[string][]api.Worker // by id: one for each step that was seen
+	steps      []float64               // seconds
+}
+
+// Add takes the run's status, and returns how many steps have been timed of those that it needs. Steps of different generations are never mixed.
+func (s *Stopwatch) Add(r *api.Run) (timed, needed int) {
+	moved := r.Generation != s.generation
+	if s.timed >= enough || moved && s.timed >= least {
+		s.timed = enough
+		return enough, enough
+	}
+	if moved {
+		*s = Stopwatch{generation: r.Generation, first: r.Step, workers: map[string][]api.Worker{}}
+	}
+	if len(r.Workers) < r.MinWorkers || r.StepSeconds == 0 {
+		return s.timed, enough
+	}
+	s.timed = enough
+	for _, w := range r.Workers {
+		seen := s.workers[w.ID]
+		fresh := w.Step > s.first+cold && (len(seen) == 0 || w.Step > seen[len(seen)-1].Step)
+		if fresh && len(w.Lanes) > 0 && w.Compute > 0 && w.Under > 0 {
+			s.workers[w.ID], s.steps = append(seen, w), append(s.steps, r.StepSeconds)
+		}
+		s.timed = min(s.timed, len(s.workers[w.ID]))
+	}
+	return s.timed, enough
+}
+
+// Timings returns each worker's median step, in the order in which runs get workers. Add must have timed all that it needs.
+//
+// Workers report only the time of their lanes. The rest of a step, such as the update, is what the slowest one leaves unexplained, and the others are
+// taken to spend the same share on it.
+func (s *Stopwatch) Timings() (all []recipe.Timing) {
+	slowest, exposed := 0.0, math.Inf(1)
+	for _, id := range slices.Sorted(maps.Keys(s.workers)) {
+		seen := s.workers[id]
+		t := recipe.Timing{Threads: seen[0].Threads, Lanes: len(seen[0].Lanes), Exchange: median(seen, func(w api.Worker) float64 { return w.Under })}
+		t.Computing = median(seen, func(w api.Worker) float64 { return w.Compute }) / float64(min(t.Lanes, t.Threads))
+		slowest, exposed = max(slowest, t.Computing), min(exposed, median(seen, func(w api.Worker) float64 { return w.Exposed }))
+		all = append(all, t)
+	}
+	step := median(s.steps, func(seconds float64) float64 { return seconds })
+	for i := range all {
+		all[i].Computing *= max(1, (step-exposed)/slowest)
+	}
+	return all
+}
+
+func median[T any](all []T, of func(T) float64) float64 {
+	values := make([]float64, len(all))
+	for i, v := range all {
+		values[i] = of(v)
+	}
+	slices.Sort(values)
+	return values[len(values)/2]
+}

@@ -1,0 +1,55 @@
+package recipe
+
+import (
+	"cmp"
+	"fmt"
+)
+
+// GradientRank is the gradient_rank of a job whose network is too slow for whole gradients.
+const GradientRank = 12
+
+// The model of the exchange between machines. docs/benchmarks.md has the measurements behind it.
+const (
+	usualNetwork = 1e9     // bits a second, if nothing is known
+	payload      = 0.9     // share of a link's bits that are sums; the rest is headers and pauses
+	onWire       = 3.0 / 4 // of a number's bytes in memory
+	sumRate      = 3e9 / 8 // bytes a second that one core sends and adds
+	backward     = 0.4     // share of a lane's time in which its gradients are already under way
+	lastBuckets  = 0.1     // share of the exchange that no computing hides
+	roundTrips   = 4       // of the ring, one after the other in each step
+	hopSeconds   = 2e-4    // from a worker to the next, on a local network
+	projecting   = 0.05    // of the computing, on top of it, for gradient_rank
+	worthRank    = 1.1     // times as fast, from which on a job gets gradient_rank
+)
+
+// network is the bits a second that a machine can send while it receives as many.
+func (r *Recipe) network() float64 { return cmp.Or(r.request.Network, r.measuredNetwork, usualNetwork) }
+
+// sent is the bytes that each machine of a ring sends in a step.
+func (r *Recipe) sent(p plan) float64 {
+	bytes := r.Needs.Gradients
+	if p.projected {
+		bytes = r.Needs.Projections
+	}
+	return 2 * onWire * float64(bytes) * float64(p.machines-1) / float64(p.machines)
+}
+
+// exchange is the seconds that summing over the machines adds to a step, whose lanes take so many.
+func (r *Recipe) exchange(p plan, computing float64) float64 {
+	threads := float64(r.request.Threads)
+	adding := r.sent(p) / sumRate / threads
+	if p.projected {
+		adding += projecting * computing
+	}
+	underWay := r.sent(p) / min(payload*r.network()/8, sumRate)
+	hidden := backward * computing * min(1, threads/float64(p.each)) // a gradient leaves when the last lane has it
+	return adding + max(underWay-hidden-adding, lastBuckets*underWay) + roundTrips*2*float64(p.machines-1)*hopSeconds
+}
+
+// Rate writes bits a second, as in 2.5 Gbit/s.
+func Rate(bits float64) string {
+	if bits < 999.5e6 {
+		return fmt.Sprintf("%.3g Mbit/s", bits/1e6)
+	}
+	return fmt.Sprintf("%.3g Gbit/s", bits/1e9)
+}

@@ -1,0 +1,109 @@
+package recipe
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+)
+
+// machine is one of those that share a job.
+type machine struct {
+	threads int
+	speed   float64 // of a thread; 1: as that with which steps are measured
+}
+
+func (m machine) power() float64 { return float64(m.threads) * m.speed }
+
+func byPower(a, b machine) int { return cmp.Compare(a.power(), b.power()) }
+
+// kinds returns what the first n machines are like. Where that is fewer than n, the others repeat them.
+func (r *Recipe) kinds(n int) []machine {
+	w := r.request
+	all := make([]machine, min(n, max(1, len(w.Cores), len(r.speeds))))
+	for i := range all {
+		all[i] = machine{w.Threads, 1}
+		if len(w.Cores) > 0 {
+			all[i].threads = max(1, w.Cores[i%len(w.Cores)])
+		}
+		if len(r.speeds) > 0 {
+			all[i].speed = r.speeds[i%len(r.speeds)]
+		}
+	}
+	return all
+}
+
+// share is the lanes of a machine, if the strongest has so many. The coordinator spreads them likewise.
+func (m machine) share(strongest machine, each int) int {
+	return max(1, int(math.Round(float64(each)*m.power()/strongest.power())))
+}
+
+// mostLanes is the most that the strongest of some machines gains from: one for each thread, or enough to leave the weakest one its share.
+func mostLanes(kinds []machine) int {
+	strongest, weakest := slices.MaxFunc(kinds, byPower), slices.MinFunc(kinds, byPower)
+	return max(2, strongest.threads, int(math.Round(strongest.power()/weakest.power())))
+}
+
+// shared is the plan in which the strongest of some machines has so many lanes.
+func (r *Recipe) shared(machines, each, images int) plan {
+	p, kinds := plan{machines: machines, each: each, images: images}, r.kinds(machines)
+	strongest := slices.MaxFunc(kinds, byPower)
+	for i := range machines {
+		p.lanes += kinds[i%len(kinds)].share(strongest, each)
+	}
+	return p
+}
+
+// computing is the seconds that a machine takes for some lanes, if those of a step of the probe were measured.
+func (r *Recipe) computing(m machine, lanes, images int, measured float64) float64 {
+	return measured * (r.work(lanes, images, m.threads) / r.work(r.probe.lanes, r.probe.images, r.request.Measuring)) / m.speed
+}
+
+// speedup is how many times as fast the job's steps are as on the strongest of its machines alone.
+func (r *Recipe) speedup(measured float64) float64 {
+	strongest := slices.MaxFunc(r.kinds(r.plan.machines), byPower)
+	return r.computing(strongest, r.plan.lanes, r.plan.images, measured) / r.step(r.plan, measured)
+}
+
+// Timing is a step of the ClusterProbe on one worker.
+type Timing struct {
+	Threads, Lanes int
+	Computing      float64 // seconds of all but the exchange, and the wait for other workers
+	Exchange       float64 // seconds in which gradients were under way
+}
+
+// ClusterProbe returns the overrides of a job that shows how fast a cluster is, and for how many of its workers. It exchanges whole gradients, which
+// keep the links busy. With fewer than 2 workers, there is nothing to find out.
+func (r *Recipe) ClusterProbe(workers int) (overrides []string, machines int) {
+	for _, p := range r.plans() {
+		machines = max(machines, min(p.machines, workers))
+	}
+	p := r.shared(max(1, machines), r.plan.each, r.plan.images)
+	for p.each > 1 && p.batch() > largestBatch {
+		p = r.shared(p.machines, p.each-1, p.images)
+	}
+	return r.overrides(p), machines
+}
+
+// Calibrate makes the next Fit plan with what the ClusterProbe took on each worker, if a step of the Probe took so many seconds.
+func (r *Recipe) Calibrate(measured float64, workers []Timing) {
+	const alike = 0.8 // the coordinator moves no lanes for less than a fifth of a step
+	exchange, speeds := math.Inf(1), make([]float64, len(workers))
+	for i, t := range workers {
+		speeds[i] = r.computing(machine{t.Threads, 1}, t.Lanes, r.plan.images, measured) / t.Computing
+		exchange = min(exchange, t.Exchange) // the others have also waited for this worker
+	}
+	if slowest := slices.Min(speeds); slowest > alike*slices.Max(speeds) {
+		speeds = []float64{slowest}
+	}
+	r.speeds, r.measuredNetwork = speeds, 8*r.sent(plan{machines: len(workers)})/exchange/payload
+}
+
+// overrides are those of a probe with a plan.
+func (r *Recipe) overrides(p plan) []string {
+	all := []string{fmt.Sprint("batch=", p.batch()), fmt.Sprint("lanes=", p.lanes)}
+	if r.plan.projected {
+		all = append(all, "gradient_rank=0")
+	}
+	return append(all, r.WithoutTeacher()...)
+}

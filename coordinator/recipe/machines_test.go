@@ -1,0 +1,82 @@
+package recipe_test
+
+import (
+	"math"
+	"slices"
+	"testing"
+
+	"pupil/coordinator/recipe"
+)
+
+// onMachines is a wish of the table for some machines, with many images.
+func onMachines(name string, workers, threads int) recipe.Wish {
+	w := wishes[name]
+	w.Name, w.Train, w.Reserved, w.Pictures.Train, w.Minutes = "t", "train", 0, 50000, 30
+	w.Workers, w.Threads, w.Measuring = workers, threads, 2
+	return w
+}
+
+// TestNetworks: only the default recipe gets gradient_rank, where the network is slow for its machines, and other jobs then use fewer machines.
+func TestNetworks(t *testing.T) {
+	for _, c := range []struct {
+		wish             string
+		workers, threads int
+		network          float64
+		machines, rank   int
+	}{
+		{"default", 1, 8, 1e6, 1, 0},
+		{"default", 2, 8, 0, 2, recipe.GradientRank},
+		{"default", 8, 8, 1e9, 8, recipe.GradientRank},
+		{"default", 2, 1, 10e9, 2, 0},
+		{"default", 2, 8, 1e6, 1, 0},
+		{"start", 2, 2, 10e9, 2, 0},
+		{"start", 2, 2, 100e6, 1, 0},
+	} {
+		w := onMachines(c.wish, c.workers, c.threads)
+		w.Network = c.network
+		r := fitted(t, w, mobileNet)
+		s := r.Summary()
+		if s.Machines != c.machines || s.GradientRank != c.rank || jobOf(t, r).GradientRank != c.rank {
+			t.Errorf("%+v: got %+v", c, s)
+		}
+		if alone := s.Speedup == 0 && s.Network == 0; alone != (c.machines == 1) || !alone && (s.Speedup <= 1 || s.Speedup >= float64(c.machines)) {
+			t.Errorf("%+v: a speed-up of %g at %g bits a second", c, s.Speedup, s.Network)
+		}
+		if probe, _ := r.Probe(); slices.Contains(probe, "gradient_rank=0") != (c.rank > 0) {
+			t.Errorf("%+v: the probe is %q", c, probe)
+		}
+	}
+}
+
+// TestUnequalMachines: a job has lanes for each machine's share, so that a small one helps a large one.
+func TestUnequalMachines(t *testing.T) {
+	w := onMachines("default", 2, 2)
+	w.Cores = []int{8, 2}
+	if s := fitted(t, w, mobileNet).Summary(); s.Machines != 2 || s.Lanes%5 != 0 || s.Speedup < 1.1 || s.Speedup > 1.25 {
+		t.Errorf("%+v", s)
+	}
+}
+
+// TestCalibrate: a plan goes by the speeds and the link that the cluster's probe has shown, unless the link was stated.
+func TestCalibrate(t *testing.T) {
+	calibrated := func(stated, second float64) recipe.Summary {
+		w := onMachines("default", 2, 2)
+		w.Network = stated
+		r := fitted(t, w, mobileNet)
+		if _, workers := r.ClusterProbe(5); workers != 2 {
+			t.Errorf("the probe is for %d workers", workers)
+		}
+		r.Probe()
+		const step = 0.2 // of 2 lanes
+		r.Calibrate(step, []recipe.Timing{{Threads: 2, Lanes: 2, Computing: step, Exchange: 0.9}, {Threads: 2, Lanes: 2, Computing: second * step, Exchange: 0.5}})
+		r.Fit(step, 0)
+		return r.Summary()
+	}
+	const link = 8 * 17e6 * 0.75 / 0.5 / 0.9
+	if s := calibrated(0, 1.1); math.Abs(s.Network-link) > 1 || s.GradientRank == 0 || s.Lanes%2 != 0 || s.Speedup < 1.7 {
+		t.Errorf("alike: %+v", s)
+	}
+	if s := calibrated(10e9, 2); s.Network != 10e9 || s.Lanes%3 != 0 || s.Speedup < 1.2 || s.Speedup > 1.5 {
+		t.Errorf("one half as fast: %+v", s)
+	}
+}
