@@ -22,7 +22,8 @@ import (
 	"pupil/internal/net/graph"
 )
 
-// Part is a parameter's place in a sketch. It is empty for a frozen one, and holds the gradient itself where compressing would save little.
+// Part is a parameter's place in a sketch. It is empty for a frozen one, and holds the gradient itself for the classifier, and where
+// compressing would save little.
 type Part struct{ Offset, Len int }
 
 // tensor is a parameter. A compressed one has its U and V in the bases, and its B and A, of the same shapes, in a sketch.
@@ -93,6 +94,7 @@ func plan(g *graph.Graph, freeze, rank int) (*Compressor, error) {
 			}
 		}
 	}
+	classifier := g.Maker(g.Value(graph.Logits)).Weight // its gradient has a direction for each class: compressing it cost 5 points on 81 classes
 	c := &Compressor{rank: rank, small: make([]float32, rank*rank)}
 	bases := 0
 	for _, p := range g.Params {
@@ -100,7 +102,7 @@ func plan(g *graph.Graph, freeze, rank int) (*Compressor, error) {
 		columns := p.Shape[0] // the output channels come last in memory
 		if rows := p.Len / columns; frozen[p.Index] {
 			t.Len = 0
-		} else if n := rank * (rows + columns); 2*n < p.Len {
+		} else if n := rank * (rows + columns); 2*n < p.Len && (classifier == nil || p.Index != classifier.Index) {
 			t.rows, t.columns, t.Len = rows, columns, n
 			bases += n
 		}

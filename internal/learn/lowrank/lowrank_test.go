@@ -107,11 +107,18 @@ func defaultStudent(t testing.TB) *graph.Graph {
 	return n.Graph()
 }
 
-// Two workers send each value once, in 3 bytes.
-func TestDefaultStudentSendsLittle(t *testing.T) {
-	n, err := lowrank.Length(defaultStudent(t), 3, 12)
-	if err != nil || 3*n > 1.4e6 {
+// The default student sends a tenth of its 5.3 million gradients: nothing of the frozen stages, and all of the classifier.
+func TestDefaultStudent(t *testing.T) {
+	g := defaultStudent(t)
+	if n, err := lowrank.Length(g, 3, 12); err != nil || n > 530_000 {
 		t.Errorf("%d values, error %v", n, err)
+	}
+	c, err := lowrank.New(g, 3, 12, 1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if stem, classifier := c.Part(0), c.Part(g.Maker(g.Value(graph.Logits)).Weight.Index); stem.Len != 0 || classifier.Len != 81*1280 {
+		t.Errorf("%d values of the stem, and %d of the classifier", stem.Len, classifier.Len)
 	}
 }
 
