@@ -33,8 +33,8 @@ func jobFields() []Field {
 		},
 		{
 			Path: "gradient_rank", Type: TypeInteger, Default: "0", Bounds: closed(0, 256),
-			Meaning: "Workers exchange [low-rank projections](operations.md#slow-networks) of the weight gradients, a tenth of the traffic at rank 12. " +
-				"0 exchanges whole gradients.",
+			Meaning: "Workers exchange [low-rank projections](operations.md#slow-networks) of the weight gradients, " +
+				"a tenth to a quarter of the traffic at rank 12. 0 exchanges whole gradients.",
 		},
 		{
 			Path: "bucket", Type: TypeInteger, Unit: "bytes", Default: "0", Bounds: closed(0, 1<<30),

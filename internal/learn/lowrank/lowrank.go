@@ -22,8 +22,8 @@ import (
 	"pupil/internal/net/graph"
 )
 
-// Part is a parameter's place in a sketch. It is empty for a frozen one, and holds the gradient itself for the classifier, and where
-// compressing would save little.
+// Part is a parameter's place in a sketch. It is empty for a frozen one, and holds the gradient itself for the classifier, for the
+// projection to the teacher's features, and where compressing would save little.
 type Part struct{ Offset, Len int }
 
 // tensor is a parameter. A compressed one has its U and V in the bases, and its B and A, of the same shapes, in a sketch.
@@ -94,7 +94,12 @@ func plan(g *graph.Graph, freeze, rank int) (*Compressor, error) {
 			}
 		}
 	}
-	classifier := g.Maker(g.Value(graph.Logits)).Weight // its gradient has a direction for each class: compressing it cost 5 points on 81 classes
+	heads := map[int]bool{} // they start from random weights, and learn too slowly if they are compressed (docs/benchmarks.md)
+	for _, v := range g.ValuesOf(graph.Logits, graph.Projection) {
+		if w := g.Maker(v).Weight; w != nil {
+			heads[w.Index] = true
+		}
+	}
 	c := &Compressor{rank: rank, small: make([]float32, rank*rank)}
 	bases := 0
 	for _, p := range g.Params {
@@ -102,7 +107,7 @@ func plan(g *graph.Graph, freeze, rank int) (*Compressor, error) {
 		columns := p.Shape[0] // the output channels come last in memory
 		if rows := p.Len / columns; frozen[p.Index] {
 			t.Len = 0
-		} else if n := rank * (rows + columns); 2*n < p.Len && (classifier == nil || p.Index != classifier.Index) {
+		} else if n := rank * (rows + columns); 2*n < p.Len && !heads[p.Index] {
 			t.rows, t.columns, t.Len = rows, columns, n
 			bases += n
 		}

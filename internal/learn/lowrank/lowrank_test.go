@@ -107,18 +107,19 @@ func defaultStudent(t testing.TB) *graph.Graph {
 	return n.Graph()
 }
 
-// The default student sends a tenth of its 5.3 million gradients: nothing of the frozen stages, and all of the classifier.
+// The default student sends under a tenth of its backbone's 4.2 million gradients, nothing of the frozen stages, and all of its heads.
 func TestDefaultStudent(t *testing.T) {
 	g := defaultStudent(t)
-	if n, err := lowrank.Length(g, 3, 12); err != nil || n > 530_000 {
+	if n, err := lowrank.Length(g, 3, 12); err != nil || n-81*1280-768*960 > 420_000 {
 		t.Errorf("%d values, error %v", n, err)
 	}
 	c, err := lowrank.New(g, 3, 12, 1)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if stem, classifier := c.Part(0), c.Part(g.Maker(g.Value(graph.Logits)).Weight.Index); stem.Len != 0 || classifier.Len != 81*1280 {
-		t.Errorf("%d values of the stem, and %d of the classifier", stem.Len, classifier.Len)
+	head := func(o graph.Output) int { return c.Part(g.Maker(g.Value(o)).Weight.Index).Len }
+	if c.Part(0).Len != 0 || head(graph.Logits) != 81*1280 || head(graph.Projection) != 768*960 {
+		t.Errorf("%d values of the stem, %d of the classifier and %d of the projection", c.Part(0).Len, head(graph.Logits), head(graph.Projection))
 	}
 }
 
