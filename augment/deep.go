@@ -5,6 +5,7 @@ import (
 	"image"
 	"image/color"
 	"math"
+	"slices"
 
 	"pupil/augment/tiff"
 )
@@ -104,7 +105,7 @@ func (s Span) Faint() bool { return !s.Deep() && 4*(s.High-s.Low) <= s.White }
 
 // spanOf measures values [height, width, channels], of which the first channels are colours. A value counts only as far as its neighbour in the row goes
 // too, which leaves out a sensor's hot and dead pixels, unless there is nothing else to see.
-func spanOf[T uint8 | float32](values []T, channels, colours int, white float64) Span {
+func spanOf(values []float32, channels, colours int, white float64) Span {
 	all, pairs := Span{math.Inf(1), math.Inf(-1), white}, Span{math.Inf(1), math.Inf(-1), white}
 	for i := 0; i < len(values); i += channels {
 		for c := range colours {
@@ -131,7 +132,12 @@ func spanOf[T uint8 | float32](values []T, channels, colours int, white float64)
 func (r *raster) span() Span { return spanOf(r.Values, r.Channels, r.colours(), float64(r.White)) }
 
 // Span is the range of the image's values.
-func (m *Image) Span() Span { return spanOf(m.Pix, m.Channels, m.Channels, math.MaxUint8) }
+func (m *Image) Span() Span {
+	if len(m.Pix) == 0 {
+		return Span{White: math.MaxUint8}
+	}
+	return Span{float64(slices.Min(m.Pix)), float64(slices.Max(m.Pix)), math.MaxUint8}
+}
 
 // ownLevels are those that show this image best.
 func (r *raster) ownLevels() [2]float64 {

@@ -7,6 +7,7 @@ import (
 	"math"
 	"os"
 	"os/signal"
+	"runtime"
 	"runtime/debug"
 	"slices"
 	"strings"
@@ -181,6 +182,8 @@ func initJob(cmd *cobra.Command, c newjob.Config, machines *machineFlags, asJSON
 // makeJob makes a job's folder, with progress on standard error.
 func makeJob(cmd *cobra.Command, c newjob.Config) (made *newjob.Result, err error) {
 	debug.SetGCPercent(25) // most of the heap is what is known of each image, which stays
+	// With a small heap, that would be a collection for every few decoded images. This memory counts for the pace, but is never touched.
+	defer runtime.KeepAlive(make([]byte, 64<<20))
 	if c.Logger, err = quietLogger(cmd); err != nil {
 		return nil, err
 	}

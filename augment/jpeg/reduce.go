@@ -66,7 +66,16 @@ func (d *decoder) strip() {
 func (c *component) means(out []uint8, row, width, height, left int) {
 	first := row * height
 	last := min(first+height, left)
-	for x := range out {
+	x := 0
+	switch above := c.pix[min(first*c.stride, len(c.pix)):]; { // the squares of a file that is halved, which are the most numerous
+	case width == 1 && last-first == 1:
+		x = copy(out, above[:c.width])
+	case width == 2 && last-first == 2:
+		for below := above[c.stride:]; x < min(len(out), c.width/2); x++ {
+			out[x] = uint8((uint(above[2*x]) + uint(above[2*x+1]) + uint(below[2*x]) + uint(below[2*x+1]) + 2) / 4)
+		}
+	}
+	for ; x < len(out); x++ {
 		from, to := x*width, min((x+1)*width, c.width)
 		sum, n := 0, (to-from)*(last-first)
 		for y := first; y < last; y++ {

@@ -48,13 +48,16 @@ func shrink(m *augment.Image, width, height int) *augment.Image {
 	pass := func(pix []uint8, from, to int) []uint8 {
 		rows := len(pix) / from
 		out := make([]uint8, rows*to)
-		for y := range rows {
-			row := pix[y*from:][:from]
-			for x := range to {
-				sum, start, end := 0, x*from, (x+1)*from // in 1/to of a pixel
-				for i := start / to; i*to < end; i++ {
-					sum += int(row[i]) * (min(end, (i+1)*to) - max(start, i*to))
+		for x := range to {
+			start, end := x*from, (x+1)*from // in 1/to of a pixel
+			first, last := start/to, (end-1)/to
+			before, beyond := start-first*to, (last+1)*to-end // the parts of these two pixels that are not covered
+			for y := range rows {
+				covered, sum := pix[y*from+first:y*from+last+1], 0
+				for _, v := range covered {
+					sum += int(v)
 				}
+				sum = sum*to - before*int(covered[0]) - beyond*int(covered[last-first])
 				out[x*rows+y] = uint8((sum + from/2) / from)
 			}
 		}
@@ -90,18 +93,30 @@ func sharpness(m *augment.Image) float64 {
 	for _, step := range []int{1, m.Width} {
 		var fine, coarse int64
 		for y := far; y < m.Height-far; y++ {
-			for i := y*m.Width + far; i < (y+1)*m.Width-far; i++ {
-				twice := 2 * int64(m.Pix[i])
-				a, b := int64(m.Pix[i-step])+int64(m.Pix[i+step])-twice, int64(m.Pix[i-far*step])+int64(m.Pix[i+far*step])-twice
-				a = max(a-grain, -a-grain, 0)
-				fine, coarse = fine+a*a*a*a, coarse+b*b*b*b
-			}
+			at := y*m.Width + far
+			fine += bends(m.Pix, at, m.Width-2*far, step, grain)
+			coarse += bends(m.Pix, at, m.Width-2*far, far*step, 0)
 		}
 		if coarse > 0 {
 			least = min(least, math.Sqrt(math.Sqrt(float64(fine)/float64(coarse))))
 		}
 	}
 	return least
+}
+
+// bends sums the fourth powers of the second differences around n pixels, each less the grain.
+func bends(pix []uint8, first, n, distance int, grain int64) (sum int64) {
+	if n <= 0 {
+		return 0
+	}
+	before, after := pix[first-distance:][:n], pix[first+distance:][:n]
+	for i, v := range pix[first:][:n] {
+		d := int64(before[i]) + int64(after[i]) - 2*int64(v)
+		d = max(d, -d, grain) - grain
+		d *= d
+		sum += d * d
+	}
+	return sum
 }
 
 func (p *Pixels) blank() bool { return p.light-p.dark <= 8 }

@@ -27,14 +27,16 @@ func (s *statistics) addEncoded(encoded []byte) error {
 	if len(m.Pix) != 3*m.Width*m.Height {
 		return fmt.Errorf("%d x %d pixels have %d values", m.Width, m.Height, len(m.Pix))
 	}
-	for p := m.Pix; len(p) > 0; p = p[3:] {
-		s.Coloured = s.Coloured || p[0] != p[1] || p[1] != p[2]
-		for i, v := range [3]uint64{uint64(p[0]), uint64(p[1]), uint64(p[2])} {
-			s.Sum[i] += v
-			s.Squares[i] += v * v
-		}
+	var colour, red, green, blue, red2, green2, blue2 uint64 // not arrays, so that they stay in registers
+	for p := m.Pix; len(p) >= 3; p = p[3:] {
+		r, g, b := uint64(p[0]), uint64(p[1]), uint64(p[2])
+		colour |= (r ^ g) | (g ^ b)
+		red, green, blue = red+r, green+g, blue+b
+		red2, green2, blue2 = red2+r*r, green2+g*g, blue2+b*b
 	}
-	s.Pixels += uint64(m.Width) * uint64(m.Height)
+	s.merge(statistics{
+		Coloured: colour != 0, Pixels: uint64(m.Width) * uint64(m.Height), Sum: [3]uint64{red, green, blue}, Squares: [3]uint64{red2, green2, blue2},
+	})
 	return nil
 }
 
