@@ -23,6 +23,7 @@ type evalRequest struct {
 	use
 	full, corruptions bool
 	write, progress   bool
+	brief             bool
 	html, teacher     string
 	jobFile           string
 	train, test       []string
@@ -56,6 +57,7 @@ func evalCommand() *cobra.Command {
 	f.BoolVar(&j.corruptions, "corruptions", true, "include robustness to corruptions in the full evaluation; for a transformer, only if this flag is given")
 	f.BoolVar(&j.write, "write", false, "add the files that coordinator run writes but a cluster does not: a classifier for the student, if it\n"+
 		"has none, and "+student.MistakesFile+" with its most confident mistakes")
+	f.BoolVar(&j.brief, "brief", false, "measure only what the verdict on a RUN needs, as the job key evaluate.brief does")
 	f.BoolVar(&j.progress, "progress", false, "report progress on a RUN, even if standard error is not a terminal")
 	f.StringVar(&j.html, "html", "", "write an HTML report to this file: accuracy, weakest classes, mistakes and all other results")
 	f.StringArrayVar(&j.train, "train", nil, "labelled images to fit the classifiers on (repeatable)")
@@ -112,7 +114,7 @@ func (j *evalRequest) run(cmd *cobra.Command, from string) error {
 	if j.full || j.html != "" {
 		return j.compareRun(cmd, opened, trained)
 	}
-	c := student.EvaluateConfig{Threads: j.threads, Cache: j.cache, Place: from}
+	c := student.EvaluateConfig{Threads: j.threads, Cache: j.cache, Place: from, Brief: j.brief}
 	if j.write {
 		c.Run = folder
 	}

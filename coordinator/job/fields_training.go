@@ -372,5 +372,10 @@ func runFields() []Field {
 			Meaning: "Use samples: 10,000 training images (teacher: 2,000) and, for baselines, 1,000 held-out ones. Skips linear probes above 300 " +
 				"classes. Always on above 2,000 classes.",
 		},
+		{
+			Path: "evaluate.brief", Type: TypeBoolean, Default: "false",
+			Meaning: "End the run with only what its verdict needs: no k-NN, no probes of the baselines, and one fit for the untrained student. " +
+				"`worker eval` still measures everything.",
+		},
 	}
 }

@@ -294,6 +294,7 @@ type Evaluate struct {
 	Bank        int     `yaml:"bank" json:"bank"`               // training images to learn from, spread evenly; 0: all
 	Baselines   bool    `yaml:"baselines" json:"baselines"`     // the teacher and the untrained student too
 	Quick       bool    `yaml:"quick" json:"quick,omitempty"`   // evaluate on samples
+	Brief       bool    `yaml:"brief" json:"brief,omitempty"`   // a run measures only what it prints
 }
 
 // NeedsTeacher reports whether the term compares the student with a teacher.

@@ -176,6 +176,9 @@ func (e *execution) evaluate(ctx context.Context, s *Summary) error {
 		Binary: e.config.WorkerBinary, Detached: true, In: input, Out: &out, Note: e.config.Display.Notice,
 		Args: []string{"eval", e.place.where, "--json", "--write", "--progress", "--end-with-stdin", "--threads", strconv.Itoa(e.config.Workers * e.config.Threads)},
 	}
+	if e.config.Spec.Evaluate.Brief {
+		cmd.Args = append(cmd.Args, "--brief")
+	}
 	if err := cmd.Run(ctx); err != nil && ctx.Err() != nil {
 		return fmt.Errorf("training finished, but the evaluation was interrupted; run it with: %s", e.hint())
 	} else if err != nil && e.config.Spec.Dataset.Test == "" {

@@ -231,7 +231,7 @@ func (m *maker) sort(ctx context.Context, w *recipe.Wish, each float64) (minutes
 		}
 	}
 	if m.delegates() {
-		w.Reserved = each * float64(min(w.Pictures.Held, compared)*max(1, m.Workers)) / m.speedup() // one worker evaluates
+		w.Reserved = each * float64(min(w.Pictures.Held, compared)) / m.speedup()
 		return each * float64(look.Images-look.Seen) / m.speedup(), nil
 	}
 	if time.Now().After(m.until) { // else it has seen the held-out images too

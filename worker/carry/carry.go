@@ -100,10 +100,14 @@ func (t *Trainer) train(ctx context.Context, a agent.Assignment, s agent.Session
 		return agent.Outcome{}, err
 	}
 	out, err := finish(ctx, s.Notice, r.bucket, r.job, r.state, a.Rank, outcome)
-	if err == nil && out.Kind == wire.Finished && a.Rank == 0 && r.evaluates {
-		err = t.summarise(ctx, r, a, s, out)
+	if err != nil || out.Kind != wire.Finished || !r.evaluates {
+		return out, err
 	}
-	return out, err
+	if a.Rank == 0 {
+		return out, t.summarise(ctx, r, a, s, out)
+	}
+	t.assist(ctx, r, a, s)
+	return out, context.Cause(ctx)
 }
 
 // Close lets go of all that was kept for another generation, after a checkpoint under way is written.

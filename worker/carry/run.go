@@ -100,7 +100,7 @@ type run struct {
 	logger   *slog.Logger
 	noted    bool // the job's notes were reported
 
-	evaluates bool // rank 0 ends the run with its summary
+	evaluates bool // the workers end the run with its evaluation and summary
 }
 
 // newRun opens what an assignment names. A store that does not answer is asked again: other workers may train, and wait for this one.

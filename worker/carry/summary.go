@@ -103,22 +103,42 @@ func (t *Trainer) summarise(ctx context.Context, r *run, a agent.Assignment, ses
 	if err != nil {
 		return fmt.Errorf("encode %s: %w", wire.SummaryName, err)
 	}
-	return persist(ctx, session.Notice, wire.SummaryName, func() error { return storage.WriteAll(ctx, r.bucket, wire.SummaryName, append(data, '\n')) })
+	err = persist(ctx, session.Notice, wire.SummaryName, func() error { return storage.WriteAll(ctx, r.bucket, wire.SummaryName, append(data, '\n')) })
+	if err == nil {
+		t.dropShares(ctx, r, a)
+	}
+	return err
 }
 
 func (t *Trainer) evaluate(ctx context.Context, r *run, a agent.Assignment, session agent.Session) (report *student.Report, err error) {
-	ctx, cancel := context.WithCancelCause(ctx)
-	var watching sync.WaitGroup
-	watching.Go(func() { cancel(awaitStop(ctx, session)) })
-	defer watching.Wait()
-	defer cancel(nil)
-	c := student.EvaluateConfig{Threads: t.Threads, Cache: t.FeatureCache, Run: r.bucket, Place: a.Storage}
+	ctx, cancel := watched(ctx, func(ctx context.Context) error { return awaitStop(ctx, session) })
+	defer cancel()
+	c := t.evaluation(r, a)
+	if s := c.Shares; s != nil {
+		if err := t.gatherShares(ctx, r, a, c); err != nil && ctx.Err() == nil {
+			t.Logger.Warn("evaluating without waiting for the other workers", "job", a.Run, "err", err)
+		}
+		defer func() {
+			t.Logger.Info("the evaluation's outputs", "job", a.Run, "from_shares", s.Found.Load(), "computed", s.Missed.Load())
+		}()
+	}
 	away := func(err error) bool { return errors.Is(err, storage.ErrUnavailable) }
 	err = retry(ctx, storeTime, away, t.Logger.With("job", a.Run), "a store does not answer", func() (err error) {
 		report, err = student.EvaluateRun(ctx, r.job, storage.Prefix(r.bucket, wire.StudentFolder), c)
 		return err
 	})
 	return report, err
+}
+
+// watched returns a context that ends when watch returns, with its error. cancel ends it sooner, and waits for watch.
+func watched(parent context.Context, watch func(context.Context) error) (_ context.Context, cancel func()) {
+	ctx, end := context.WithCancelCause(parent)
+	var watching sync.WaitGroup
+	watching.Go(func() { end(watch(ctx)) })
+	return ctx, func() {
+		end(nil)
+		watching.Wait()
+	}
 }
 
 // awaitStop returns a while after the run was told to stop. Most evaluations end by then, and a worker that is only leaving has gone.

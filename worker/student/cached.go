@@ -41,7 +41,11 @@ func (m *Model) cached(ctx context.Context, maps bool) *featurecache.Vectors {
 	case maps:
 		return m.Cache.Open(ctx, m.function(), m.mapLayout())
 	}
-	return m.Cache.Open(ctx, m.function(), feature.Layout{Width: m.Network.Features() + m.Config.Outputs + m.Config.Projection})
+	return m.Cache.Open(ctx, m.function(), m.rowLayout())
+}
+
+func (m *Model) rowLayout() feature.Layout {
+	return feature.Layout{Width: m.Network.Features() + m.Config.Outputs + m.Config.Projection}
 }
 
 func (m *Model) mapLayout() feature.Layout {

@@ -52,6 +52,9 @@ type EvaluateConfig struct {
 	// most confident mistakes. nil: nothing is written.
 	Run   storage.Bucket
 	Place string // of the run, as its user names it
+
+	Brief  bool    // measure only what the verdict needs; see job.Evaluate
+	Shares *Shares // what other workers have computed; nil: nothing
 }
 
 // Evaluate measures the teacher, the untrained and the trained student of a job on its held-out images. folder holds the
@@ -62,13 +65,11 @@ func Evaluate(ctx context.Context, j *setup.Job, folder storage.Bucket, threads 
 
 // EvaluateRun is Evaluate, and can also leave in the run what its user needs.
 func EvaluateRun(ctx context.Context, j *setup.Job, folder storage.Bucket, c EvaluateConfig) (*Report, error) {
-	e := evaluation{EvaluateConfig: c, job: j, classes: j.Data.Manifest().Classes}
-	e.plan = j.Spec.Evaluate.Plan(len(e.classes))
-	r := &Report{}
-	var err error
-	if e.test, err = j.OpenTest(ctx); err != nil {
+	e, err := newEvaluation(ctx, j, c)
+	if err != nil {
 		return nil, err
 	}
+	r := &Report{}
 	if e.test != nil {
 		r.Images = e.test.Count()
 	}
@@ -77,8 +78,7 @@ func EvaluateRun(ctx context.Context, j *setup.Job, folder storage.Bucket, c Eva
 		return r, err
 	}
 	byLabels := len(e.classes) > 0 && (e.test != nil || c.Run != nil)
-	byTeacher := j.Teacher != nil && j.StudentConfig.Outputs == 0 && j.Spec.Evaluate.Baselines
-	if !byLabels && !byTeacher {
+	if !byLabels && !e.byTeacher() {
 		return r, nil // nothing to compare with
 	}
 	final, err := Load(ctx, folder)
@@ -97,7 +97,7 @@ func EvaluateRun(ctx context.Context, j *setup.Job, folder storage.Bucket, c Eva
 	if byLabels {
 		err = e.classify(ctx, final, m, r)
 	}
-	if byTeacher && err == nil {
+	if e.byTeacher() && err == nil {
 		r.Neighbours, err = e.compareNeighbours(ctx, m)
 	}
 	if err != nil {
@@ -145,6 +145,11 @@ func (e *evaluation) run(ctx context.Context, m *Model, r *Report) error {
 		if trained, err = e.measure(ctx, m, sample); err != nil {
 			return fmt.Errorf("evaluate the student: %w", err)
 		}
+		if e.Brief { // the verdict says whether a new classifier would do better
+			if trained.probe, err = e.probe(trained); err != nil {
+				return fmt.Errorf("evaluate the student: %w", err)
+			}
+		}
 	}
 	if e.measurable() {
 		r.KNN.Student, r.Probe.Student, r.Accuracy = trained.knn, trained.probe, trained.top
@@ -191,7 +196,7 @@ func (e *evaluation) baselines(ctx context.Context, r *Report) error {
 		}
 		r.KNN.Teacher, r.Probe.Teacher, e.teacher = m.knn, m.probe, m.top
 		if e.taught = m.top != nil; !e.taught {
-			if e.teacher, err = e.withHead(m); err != nil {
+			if e.teacher, err = e.withHead(m, true); err != nil {
 				return fmt.Errorf("evaluate the teacher: %w", err)
 			}
 		}
@@ -206,7 +211,7 @@ func (e *evaluation) baselines(ctx context.Context, r *Report) error {
 	}
 	untrained, err := e.measure(ctx, student, e.plan.Untrained)
 	if err == nil {
-		e.untrained, err = e.withHead(untrained)
+		e.untrained, err = e.withHead(untrained, !e.Brief) // which is enough to see that training did harm
 	}
 	if err != nil {
 		return fmt.Errorf("evaluate the untrained student: %w", err)
@@ -236,6 +241,23 @@ type evaluation struct {
 	model              *Model   // of the teacher, once it is open
 	teacher, untrained *float64 // accuracies that the student's is compared with
 	taught             bool     // the teacher's is that of its logits
+}
+
+func newEvaluation(ctx context.Context, j *setup.Job, c EvaluateConfig) (e *evaluation, err error) {
+	e = &evaluation{EvaluateConfig: c, job: j, classes: j.Data.Manifest().Classes}
+	e.plan = j.Spec.Evaluate.Plan(len(e.classes))
+	e.test, err = j.OpenTest(ctx)
+	return e, err
+}
+
+// byTeacher reports whether the student is judged by the teacher's neighbours.
+func (e *evaluation) byTeacher() bool {
+	return e.job.Teacher != nil && e.job.StudentConfig.Outputs == 0 && e.job.Spec.Evaluate.Baselines
+}
+
+// stream is how a network's outputs are computed.
+func (e *evaluation) stream(ctx context.Context, m *Model) StreamConfig {
+	return StreamConfig{SkipBroken: e.job.Spec.Dataset.Broken == job.BrokenSkip, Threads: e.Threads, stored: e.Shares.lookUp(ctx, m)}
 }
 
 // open finds out which held-out images can be judged.
@@ -322,7 +344,7 @@ func (e *evaluation) report(format string, args ...any) {
 
 // features are those of a dataset's images with labels that are indices of the training images' classes, up to a limit; 0: all.
 func (e *evaluation) features(ctx context.Context, m *Model, d *dataset.Dataset, limit int) (Features, error) {
-	c := StreamConfig{SkipBroken: e.job.Spec.Dataset.Broken == job.BrokenSkip, Threads: e.Threads}
+	c := e.stream(ctx, m)
 	m.Cache = e.Cache
 	set := images.FromDataset(d, limit).As(e.classes)
 	if e.job.Spec.FitsHead() { // whose images may nearly all be without a label
@@ -347,6 +369,7 @@ type measured struct {
 	top        *float64 // accuracy of the logits; nil unless they stand for the dataset's classes
 
 	training, test Features
+	covered        bool // the training images suffice to fit a classifier, and there are held-out ones to judge it
 }
 
 func (e *evaluation) measure(ctx context.Context, model *Model, n job.Sample) (m measured, err error) {
@@ -360,19 +383,27 @@ func (e *evaluation) measure(ctx context.Context, model *Model, n job.Sample) (m
 		share := float64(Right(own.Guesses(m.test), m.test, e.classes)) / float64(len(m.test.Labels))
 		m.top = &share
 	}
-	if len(m.training.Labels) == 0 || !e.plan.Covers(n, len(e.classes)) {
+	if m.covered = len(m.training.Labels) > 0 && e.plan.Covers(n, len(e.classes)); !m.covered || e.Brief {
 		return m, nil
 	}
 	v := e.job.Spec.Evaluate
 	m.knn = new(float64)
 	e.report("nearest neighbours")
-	if *m.knn, err = KNN(m.training, m.test, min(v.Neighbors, len(m.training.Labels)), v.Temperature, e.Threads); err != nil || !e.plan.Probes {
+	if *m.knn, err = KNN(m.training, m.test, min(v.Neighbors, len(m.training.Labels)), v.Temperature, e.Threads); err != nil {
 		return m, err
 	}
-	m.probe = new(float64)
-	e.report("linear probe")
-	*m.probe, err = Probe(m.training, m.test, DefaultProbeConfig(), e.Threads)
+	m.probe, err = e.probe(m)
 	return m, err
+}
+
+// probe is the accuracy of a linear probe; nil: the plan leaves it out.
+func (e *evaluation) probe(m measured) (*float64, error) {
+	if !m.covered || !e.plan.Probes {
+		return nil, nil
+	}
+	e.report("linear probe")
+	accuracy, err := Probe(m.training, m.test, DefaultProbeConfig(), e.Threads)
+	return &accuracy, err
 }
 
 // teacherWithHead measures the answers that the student has learned from.
@@ -391,10 +422,10 @@ func (e *evaluation) teacherWithHead(ctx context.Context) error {
 }
 
 // withHead is the accuracy of a classifier that is fitted as a student's is. The probe's fixed penalty overfits many features of few images:
-// compared with it, even a student that has learned nothing would look better.
-func (e *evaluation) withHead(m measured) (*float64, error) {
+// compared with it, even a student that has learned nothing would look better. Without a search, the penalty is the usual one.
+func (e *evaluation) withHead(m measured, search bool) (*float64, error) {
 	const enough = 1000 // images to choose the penalty by
-	if m.knn == nil {
+	if !m.covered {
 		return nil, nil
 	}
 	e.report("fitting a classifier")
@@ -406,17 +437,18 @@ func (e *evaluation) withHead(m measured) (*float64, error) {
 		return new(means.accuracy(m.test, e.Threads)), nil
 	}
 	config, sample := DefaultProbeConfig(), m.training
-	if len(sample.Labels) > enough {
-		sample = sample.Pick(dataset.SpreadLabels(sample.Labels, enough))
+	if !search {
+		config.C = penalties[usualPenalty]
+	} else {
+		if len(sample.Labels) > enough {
+			sample = sample.Pick(dataset.SpreadLabels(sample.Labels, enough))
+		}
+		if v, err := ChoosePenalty(sample, config, e.Threads); err == nil {
+			config.C = v.C
+		} else if !errors.Is(err, errSingles) {
+			return nil, err
+		}
 	}
-	v, err := ChoosePenalty(sample, config, e.Threads)
-	if errors.Is(err, errSingles) {
-		return m.probe, nil
-	}
-	if err != nil {
-		return nil, err
-	}
-	config.C = v.C
 	accuracy, err := Probe(m.training, m.test, config, e.Threads)
 	return &accuracy, err
 }

@@ -7,6 +7,7 @@ import (
 	"image/color"
 	"image/png"
 	"path/filepath"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -192,6 +193,10 @@ func TestBaselinesAreFair(t *testing.T) {
 	}
 	if c := r.Classifier; *c.Teacher != *c.Accuracy || *c.Untrained != *c.Accuracy || *r.Probe.Teacher >= *c.Accuracy {
 		t.Errorf("student %v, untrained %v, teacher %v, whose probe should be worse: %v", *c.Accuracy, *c.Untrained, *c.Teacher, *r.Probe.Teacher)
+	}
+	brief, err := student.EvaluateRun(t.Context(), j, folder, student.EvaluateConfig{Threads: 2, Brief: true})
+	if err != nil || !reflect.DeepEqual(brief.Verdict, r.Verdict) || brief.KNN != (student.Accuracies{}) || brief.Probe.Untrained != nil {
+		t.Errorf("brief: %+v, %v", brief, err)
 	}
 }
 

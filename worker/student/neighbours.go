@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 
-	"pupil/coordinator/job"
 	"pupil/coordinator/wire"
 	"pupil/internal/kernel/vector"
 	"pupil/internal/learn/neighbour"
@@ -86,11 +85,9 @@ func (e *evaluation) unitFeatures(ctx context.Context, m *Model, d *dataset.Data
 	if d == nil {
 		return nil, nil
 	}
-	set := images.FromDataset(d, limit)
-	f, err := m.Collect(ctx, set, StreamConfig{
-		SkipBroken: e.job.Spec.Dataset.Broken == job.BrokenSkip, Threads: e.Threads,
-		Progress: func(done int) { e.report("neighbours of %d of %d images", done, set.Count) },
-	})
+	set, c := images.FromDataset(d, limit), e.stream(ctx, m)
+	c.Progress = func(done int) { e.report("neighbours of %d of %d images", done, set.Count) }
+	f, err := m.Collect(ctx, set, c)
 	if err != nil {
 		return nil, fmt.Errorf("evaluate %s: %w", e.network, err)
 	}

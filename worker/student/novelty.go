@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 
-	"pupil/coordinator/job"
 	"pupil/internal/novelty"
 	"pupil/storage"
 	"pupil/storage/safetensors"
@@ -82,7 +81,7 @@ func (e *evaluation) keepDetector(ctx context.Context, m *Model, c *Classifier, 
 func (e *evaluation) familiarFeatures(ctx context.Context, m *Model) (f Features, err error) {
 	set, err := e.familiar(ctx)
 	if err == nil {
-		f, err = m.Collect(ctx, set, StreamConfig{SkipBroken: e.job.Spec.Dataset.Broken == job.BrokenSkip, Threads: e.Threads})
+		f, err = m.Collect(ctx, set, e.stream(ctx, m))
 	}
 	if err != nil {
 		return f, fmt.Errorf("compute the training images' features: %w", err)

@@ -82,7 +82,7 @@ func (e *evaluation) calibrateFinal(ctx context.Context, final, measured *Model)
 	if err != nil {
 		return err
 	}
-	held, err := e.features(ctx, final, e.test, max(1, len(training.Labels)*e.test.Count()/e.job.Data.Count()))
+	held, err := e.features(ctx, final, e.test, e.heldOutFor(len(training.Labels)))
 	if err != nil {
 		return err
 	}
@@ -96,4 +96,9 @@ func (e *evaluation) calibrateFinal(ctx context.Context, final, measured *Model)
 		d.Limit = max(d.Limit, calibrated.Limit)
 	}
 	return final.saveDetector(ctx, d)
+}
+
+// heldOutFor is the number of held-out images that are in proportion to so many training images.
+func (e *evaluation) heldOutFor(training int) int {
+	return max(1, training*e.test.Count()/e.job.Data.Count())
 }

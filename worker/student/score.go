@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 
-	"pupil/coordinator/job"
 	"pupil/internal/task"
 	"pupil/storage"
 	"pupil/worker/student/images"
@@ -53,8 +52,7 @@ func (e *evaluation) scoreTargets(ctx context.Context, folder storage.Bucket) (*
 	if err != nil {
 		return nil, err
 	}
-	stream := StreamConfig{SkipBroken: e.job.Spec.Dataset.Broken == job.BrokenSkip, Threads: e.Threads}
-	f, err := m.Collect(ctx, images.FromDataset(e.test, 0).As(e.classes), stream)
+	f, err := m.Collect(ctx, images.FromDataset(e.test, 0).As(e.classes), e.stream(ctx, m))
 	if err != nil {
 		return nil, err
 	}

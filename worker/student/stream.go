@@ -31,6 +31,8 @@ type StreamConfig struct {
 	Maps       bool           // each Result has the Map in place of the other outputs
 
 	cachedOnly bool // an image that is not in the cache counts as broken
+
+	stored func(sum string, by augment.Decoding) (row []float32, found bool) // is asked before the cache; may be nil
 }
 
 // DefaultBatch keeps a batch's activations in a core's cache for small images, and is enough for large ones.
@@ -211,6 +213,12 @@ func (c *computer) do(ctx context.Context, w *work) error {
 
 // recall fills a result from the cache, if the image is there.
 func (c *computer) recall(ctx context.Context, to *Result, data []byte, by augment.Decoding) (common, own []byte, hit bool) {
+	if c.config.stored != nil {
+		if row, found := c.config.stored(to.Sum, by); found {
+			c.model.fromRow(to, row)
+			return nil, nil, true
+		}
+	}
 	if c.cache == nil {
 		return nil, nil, false
 	}

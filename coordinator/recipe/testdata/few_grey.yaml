@@ -33,3 +33,4 @@ checkpoint:
   keep_best: 1 # also keep the best checkpoint; the student is always that of the last step
 evaluate:
   quick: true # evaluate on a sample at the end, which takes a minute instead of many
+  brief: true # and leave further metrics to worker eval

@@ -38,3 +38,4 @@ cooldown:
   patience: 6 # decay the learning rate and end early once the held-out images show no more gain; 0 runs all epochs
 evaluate:
   quick: true # evaluate on a sample at the end, which takes a minute instead of many
+  brief: true # and leave further metrics to worker eval

@@ -1,0 +1,44 @@
+package student_test
+
+import (
+	"reflect"
+	"testing"
+
+	"pupil/storage/mem"
+	"pupil/worker/nn"
+	"pupil/worker/student"
+)
+
+// The report is the same whichever lanes have contributed, and with all of them no network is left to run.
+func TestShares(t *testing.T) {
+	j, folder := fruitJob(t, true)
+	teacher, err := student.Load(t.Context(), folder)
+	if err != nil {
+		t.Fatal(err)
+	}
+	j.Teacher, j.TeacherState, j.TeacherConfig = teacher.Network, teacher.State, teacher.Config
+	weights, trained := j.Student.NewState(), mem.New()
+	j.Student.Init(weights, 3)
+	if err := nn.SaveFolder(t.Context(), trained, j.Student, weights, j.StudentConfig, nil); err != nil {
+		t.Fatal(err)
+	}
+	want, err := student.Evaluate(t.Context(), j, trained, 2)
+	if err != nil {
+		t.Fatal(err)
+	}
+	store := mem.New()
+	for lane := range j.Spec.Lanes {
+		c := student.EvaluateConfig{Threads: 2, Shares: &student.Shares{Bucket: store}}
+		if err := student.ComputeShare(t.Context(), j, weights, nil, []int{lane}, c); err != nil {
+			t.Fatal(err)
+		}
+		got, err := student.EvaluateRun(t.Context(), j, trained, c)
+		if err != nil || !reflect.DeepEqual(got, want) {
+			t.Fatalf("with %d lanes: %+v, %v; want %+v", lane+1, got, err, want)
+		}
+		found, missed := c.Shares.Found.Load(), c.Shares.Missed.Load()
+		if found == 0 || (missed == 0) != (lane == j.Spec.Lanes-1) {
+			t.Errorf("with %d lanes, %d outputs were found and %d missed", lane+1, found, missed)
+		}
+	}
+}
