@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"os/signal"
+	"runtime"
 	"runtime/debug"
 	"syscall"
 	"time"
@@ -120,6 +121,10 @@ func (j *joining) run(cmd *cobra.Command) error {
 	config.OutlivePipes()
 	if os.Getenv("GOGC") == "" {
 		debug.SetGCPercent(garbage)
+	}
+	if os.Getenv("GOMAXPROCS") == "" {
+		// While lanes occupy all of Go's processors, a message of the ring waits 10 ms or more at each worker. With a spare one, the kernel wakes it at once.
+		runtime.GOMAXPROCS(max(runtime.GOMAXPROCS(0), min(c.Threads, runtime.NumCPU())+1))
 	}
 	ctx, drain, stop := drainOnSignal(cmd.Context())
 	defer stop()

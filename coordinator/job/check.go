@@ -143,6 +143,9 @@ func (d *decoder) checkWire(s *Spec) {
 	if d.ok("wire", "gradient_rank") && s.Wire == WireInt16 && s.GradientRank > 0 {
 		d.fault("wire", "int16 cannot be combined with gradient_rank, which saves more traffic; use int32")
 	}
+	if d.ok("gradient_rank", "projection_rank") && s.ProjectionRank > 0 && s.GradientRank == 0 {
+		d.fault("projection_rank", "needs gradient_rank; set both, or neither")
+	}
 }
 
 // The smallest and the largest input of a network, in pixels.

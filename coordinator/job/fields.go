@@ -37,6 +37,10 @@ func jobFields() []Field {
 				"a tenth to a quarter of the traffic at rank 12. 0 exchanges whole gradients.",
 		},
 		{
+			Path: "projection_rank", Type: TypeInteger, Default: "0", Bounds: closed(0, 256),
+			Meaning: "With gradient_rank, the rank for the layer that predicts the teacher's features. 0 exchanges its whole gradient.",
+		},
+		{
 			Path: "bucket", Type: TypeInteger, Unit: "bytes", Default: "0", Bounds: closed(0, 1<<30),
 			Meaning: "Size of the gradient buckets sent during the backward pass. 0 is automatic.",
 		},

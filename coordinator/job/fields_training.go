@@ -319,6 +319,10 @@ func runFields() []Field {
 			Path: "cooldown.every", Type: TypeInteger, Unit: "steps", Default: "0", Bounds: closed(0, 1e9),
 			Meaning: "Interval between evaluations on up to 1,000 images. 0 means 2.5% of the job, or more if they would slow it down.",
 		},
+		{
+			Path: "cooldown.shared", Type: TypeBoolean, Default: "false",
+			Meaning: "The workers share each evaluation, which otherwise all of them compute whole. The weights are the same.",
+		},
 		{Path: "health", Type: TypeSection, Meaning: "Extra measurements."},
 		{
 			Path: "health.rank_every", Type: TypeInteger, Unit: "steps", Default: "100", Bounds: closed(0, 1e9),
@@ -374,7 +378,7 @@ func runFields() []Field {
 		},
 		{
 			Path: "evaluate.brief", Type: TypeBoolean, Default: "false",
-			Meaning: "End the run with only what its verdict needs: no k-NN, no probes of the baselines, and one fit for the untrained student. " +
+			Meaning: "End the run with only what its verdict needs: no linear probes of the baselines, and one fit for the untrained student. " +
 				"`worker eval` still measures everything.",
 		},
 	}

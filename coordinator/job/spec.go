@@ -7,31 +7,32 @@ import "slices"
 //
 // A Spec that [Decode] returned has every default filled in. Its JSON is itself a job file.
 type Spec struct {
-	Name         string     `yaml:"name" json:"name"`                             // names the run's folder; not part of the digest
-	Task         string     `yaml:"task" json:"task,omitempty"`                   // "": classes
-	Seed         uint64     `yaml:"seed" json:"seed"`                             // of all randomness
-	Dataset      Dataset    `yaml:"dataset" json:"dataset"`                       //
-	Pack         *Pack      `yaml:"pack" json:"pack,omitempty"`                   // nil: the datasets are there
-	Teacher      *Teacher   `yaml:"teacher" json:"teacher"`                       // nil: supervised training on labels
-	Student      Student    `yaml:"student" json:"student"`                       //
-	Views        Views      `yaml:"views" json:"views"`                           //
-	Batch        int        `yaml:"batch" json:"batch"`                           // images per step, across all lanes
-	Lanes        int        `yaml:"lanes" json:"lanes"`                           // divides Batch
-	Wire         string     `yaml:"wire" json:"wire"`                             // WireInt32 or WireInt16: of the gradients' sums
-	GradientRank int        `yaml:"gradient_rank" json:"gradient_rank,omitempty"` // of the projections that are summed in place of weight gradients; 0: none
-	Bucket       int        `yaml:"bucket" json:"bucket"`                         // bytes of gradients that are sent together; 0: automatic
-	Steps        int        `yaml:"steps" json:"steps"`                           // optimiser steps; 0: Epochs says how long
-	Epochs       float64    `yaml:"epochs" json:"epochs"`                         // passes over the dataset; 0: Steps says how long
-	Loss         []Term     `yaml:"loss" json:"loss"`                             // summed by weight; never empty
-	Optimizer    Optimizer  `yaml:"optimizer" json:"optimizer"`                   //
-	Schedule     Schedule   `yaml:"schedule" json:"schedule"`                     // of the learning rate
-	Average      Average    `yaml:"average" json:"average"`                       // of the weights over the steps
-	Collapse     Collapse   `yaml:"collapse" json:"collapse"`                     // when to stop a job whose student merges the classes
-	Plateau      Plateau    `yaml:"plateau" json:"plateau,omitzero"`              // early stopping
-	Cooldown     Cooldown   `yaml:"cooldown" json:"cooldown,omitzero"`            // an early end with a decay
-	Health       Health     `yaml:"health" json:"health"`                         // extra measurements
-	Checkpoint   Checkpoint `yaml:"checkpoint" json:"checkpoint"`                 //
-	Evaluate     Evaluate   `yaml:"evaluate" json:"evaluate"`                     // what is measured at the end
+	Name           string     `yaml:"name" json:"name"`                                 // names the run's folder; not part of the digest
+	Task           string     `yaml:"task" json:"task,omitempty"`                       // "": classes
+	Seed           uint64     `yaml:"seed" json:"seed"`                                 // of all randomness
+	Dataset        Dataset    `yaml:"dataset" json:"dataset"`                           //
+	Pack           *Pack      `yaml:"pack" json:"pack,omitempty"`                       // nil: the datasets are there
+	Teacher        *Teacher   `yaml:"teacher" json:"teacher"`                           // nil: supervised training on labels
+	Student        Student    `yaml:"student" json:"student"`                           //
+	Views          Views      `yaml:"views" json:"views"`                               //
+	Batch          int        `yaml:"batch" json:"batch"`                               // images per step, across all lanes
+	Lanes          int        `yaml:"lanes" json:"lanes"`                               // divides Batch
+	Wire           string     `yaml:"wire" json:"wire"`                                 // WireInt32 or WireInt16: of the gradients' sums
+	GradientRank   int        `yaml:"gradient_rank" json:"gradient_rank,omitempty"`     // of the projections that are summed in place of weight gradients; 0: none
+	ProjectionRank int        `yaml:"projection_rank" json:"projection_rank,omitempty"` // the same for Student.Projection, with a GradientRank
+	Bucket         int        `yaml:"bucket" json:"bucket"`                             // bytes of gradients that are sent together; 0: automatic
+	Steps          int        `yaml:"steps" json:"steps"`                               // optimiser steps; 0: Epochs says how long
+	Epochs         float64    `yaml:"epochs" json:"epochs"`                             // passes over the dataset; 0: Steps says how long
+	Loss           []Term     `yaml:"loss" json:"loss"`                                 // summed by weight; never empty
+	Optimizer      Optimizer  `yaml:"optimizer" json:"optimizer"`                       //
+	Schedule       Schedule   `yaml:"schedule" json:"schedule"`                         // of the learning rate
+	Average        Average    `yaml:"average" json:"average"`                           // of the weights over the steps
+	Collapse       Collapse   `yaml:"collapse" json:"collapse"`                         // when to stop a job whose student merges the classes
+	Plateau        Plateau    `yaml:"plateau" json:"plateau,omitzero"`                  // early stopping
+	Cooldown       Cooldown   `yaml:"cooldown" json:"cooldown,omitzero"`                // an early end with a decay
+	Health         Health     `yaml:"health" json:"health"`                             // extra measurements
+	Checkpoint     Checkpoint `yaml:"checkpoint" json:"checkpoint"`                     //
+	Evaluate       Evaluate   `yaml:"evaluate" json:"evaluate"`                         // what is measured at the end
 }
 
 // Dataset says where the packed images are. Load turns paths into URLs.
@@ -271,8 +272,9 @@ type Plateau struct {
 
 // Cooldown shortens a job whose validation scores have stopped improving: its learning rate decays, and its refit follows.
 type Cooldown struct {
-	Patience int `yaml:"patience" json:"patience,omitempty"` // scores whose mean must beat that of as many before them; 0: off
-	Every    int `yaml:"every" json:"every,omitempty"`       // steps between scores; 0: automatic
+	Patience int  `yaml:"patience" json:"patience,omitempty"` // scores whose mean must beat that of as many before them; 0: off
+	Every    int  `yaml:"every" json:"every,omitempty"`       // steps between scores; 0: automatic
+	Shared   bool `yaml:"shared" json:"shared,omitempty"`     // each worker scores its lanes' part of the images
 }
 
 // Checkpoint says how often the state is saved.

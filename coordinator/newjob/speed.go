@@ -105,7 +105,7 @@ func (m *maker) needs(ctx context.Context, r *recipe.Recipe) (needs recipe.Needs
 		needs.Picture += activations / int64(max(1, n.Batch))
 		needs.Gradients += gradients
 	}
-	needs.Projections, err = j.Projections(recipe.GradientRank)
+	needs.Projections, err = j.Projections(recipe.GradientRank, recipe.ProjectionRank)
 	return needs, err
 }
 

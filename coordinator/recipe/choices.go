@@ -104,6 +104,9 @@ func (r *Recipe) write() {
 	f.set("lanes", r.plan.lanes, "parts of each batch, which workers and threads compute in parallel")
 	if r.plan.projected {
 		f.set("gradient_rank", GradientRank, "workers exchange projections of the gradients, since whole ones are slow at "+Rate(r.network()))
+		if w.Stored() {
+			f.set("projection_rank", ProjectionRank, "the same for the layer that predicts the teacher's features")
+		}
 	}
 	f.set("epochs", 1.0, "")
 	r.writeViews()
@@ -130,10 +133,16 @@ func (r *Recipe) writeValidation() {
 	if w.Sealed {
 		return
 	}
-	f.set("checkpoint.metric", job.MetricHeldOut, "measured on the held-out images at each checkpoint")
-	f.set("checkpoint.keep_best", 1, "also keep the best checkpoint; the student is always that of the last step")
+	shared := w.Pictures.Held >= enough && r.plan.machines > 1
+	if !shared { // the others would wait for the worker that scores the checkpoints
+		f.set("checkpoint.metric", job.MetricHeldOut, "measured on the held-out images at each checkpoint")
+		f.set("checkpoint.keep_best", 1, "also keep the best checkpoint; the student is always that of the last step")
+	}
 	if w.Pictures.Held >= enough {
 		f.set("cooldown.patience", 6, "decay the learning rate and end early once the held-out images show no more gain; 0 runs all epochs")
+	}
+	if shared {
+		f.set("cooldown.shared", true, "each worker scores a part of them")
 	}
 }
 

@@ -5,8 +5,11 @@ import (
 	"fmt"
 )
 
-// GradientRank is the gradient_rank of a job whose network is too slow for whole gradients.
-const GradientRank = 12
+// The gradient_rank and projection_rank of a job whose network is too slow for whole gradients.
+const (
+	GradientRank   = 12
+	ProjectionRank = 48
+)
 
 // The model of the exchange between machines. docs/benchmarks.md has the measurements behind it.
 const (

@@ -103,7 +103,7 @@ func (r *Recipe) Calibrate(measured float64, workers []Timing) {
 func (r *Recipe) overrides(p plan) []string {
 	all := []string{fmt.Sprint("batch=", p.batch()), fmt.Sprint("lanes=", p.lanes)}
 	if r.plan.projected {
-		all = append(all, "gradient_rank=0")
+		all = append(all, "gradient_rank=0", "projection_rank=0")
 	}
 	return append(all, r.WithoutTeacher()...)
 }

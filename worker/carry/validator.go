@@ -11,6 +11,7 @@ import (
 	"pupil/coordinator/job"
 	"pupil/internal/base/random/elementary"
 	"pupil/internal/data/refit"
+	"pupil/storage/dataset"
 	"pupil/worker/nn"
 	"pupil/worker/setup"
 	"pupil/worker/student"
@@ -21,9 +22,9 @@ import (
 // validator scores a student on the held-out images during training.
 type validator struct {
 	job     *setup.Job
-	images  *images.Set
-	classes []string // of the images
-	foreign bool     // see refit.Foreign
+	data    *dataset.Dataset
+	numbers []int // of the images that are looked at
+	foreign bool  // see refit.Foreign
 }
 
 // validationImages is the number of held-out images that are looked at: enough for 1.5 points, and soon done.
@@ -45,7 +46,10 @@ func newValidator(ctx context.Context, j *setup.Job) (*validator, error) {
 	if d == nil || err != nil {
 		return nil, err
 	}
-	v := &validator{job: j, images: images.FromDataset(d, validationImages), classes: d.Manifest().Classes}
+	v := &validator{job: j, data: d}
+	if v.numbers, err = d.Spread(ctx, validationImages); err != nil {
+		return nil, err
+	}
 	if j.Spec.Cooldown.Patience > 0 {
 		checksum, err := refit.Checksum(ctx, d)
 		if err != nil {
@@ -65,26 +69,76 @@ type score struct {
 func (s score) accuracy() float64 { return float64(s.right) / float64(s.of) }
 
 // score measures a student. The same weights give the same bits on any worker.
-func (j *validator) score(ctx context.Context, weights *nn.State) (s score, err error) {
+func (j *validator) score(ctx context.Context, weights *nn.State) (score, error) {
+	marks := make([]int64, marksPerImage*len(j.numbers))
+	if err := j.mark(ctx, weights, j.numbers, marks); err != nil {
+		return score{}, err
+	}
+	return total(marks)
+}
+
+// scoreShared gives the same bits as score, but measures only the images of some lanes, and gets the other workers' marks from sum.
+func (j *validator) scoreShared(ctx context.Context, weights *nn.State, lanes []int, sum func([]int64) error) (score, error) {
+	marks := make([]int64, marksPerImage*len(j.numbers))
+	var places, numbers []int
+	for i, number := range j.numbers {
+		if slices.Contains(lanes, i%j.job.Spec.Lanes) {
+			places, numbers = append(places, i), append(numbers, number)
+		}
+	}
+	own := make([]int64, marksPerImage*len(numbers))
+	if err := j.mark(ctx, weights, numbers, own); err != nil {
+		return score{}, err
+	}
+	for k, i := range places {
+		copy(marks[marksPerImage*i:], own[marksPerImage*k:][:marksPerImage])
+	}
+	if err := sum(marks); err != nil {
+		return score{}, err
+	}
+	return total(marks)
+}
+
+// An image has three marks: 1 if it counts, 1 if the guess is right, and the bits of its loss. All are 0 on the workers that did not measure it.
+const marksPerImage = 3
+
+// mark writes the marks of some images.
+func (j *validator) mark(ctx context.Context, weights *nn.State, numbers []int, marks []int64) error {
+	if len(numbers) == 0 {
+		return nil
+	}
 	m, err := student.NewModel(j.job.Student, weights, j.job.StudentConfig)
 	if err != nil {
-		return s, err
+		return err
 	}
 	c, err := m.Classifier(nil)
 	if err != nil {
-		return s, err
+		return err
 	}
-	f, err := m.Collect(ctx, j.images, student.StreamConfig{SkipBroken: j.job.Spec.Dataset.Broken == job.BrokenSkip, Threads: j.job.Threads})
-	if err != nil {
-		return s, err
+	classes := j.data.Manifest().Classes
+	outputs := images.Match(classes, c.Classes)
+	config := student.StreamConfig{SkipBroken: j.job.Spec.Dataset.Broken == job.BrokenSkip, Threads: j.job.Threads}
+	return m.Stream(ctx, images.FromNumbers(j.data, numbers), config, func(r student.Result) error {
+		if r.Broken == nil && r.Label >= 0 {
+			f := student.Features{Width: m.Network.Features(), Outputs: m.Config.Outputs}
+			f.Add(r)
+			copy(marks, []int64{1, int64(student.Right(c.Guesses(f), f, classes)), int64(math.Float64bits(brier(r.Logits, outputs[r.Label])))})
+		}
+		marks = marks[marksPerImage:]
+		return nil
+	})
+}
+
+// total adds up the marks of all images, in their order.
+func total(marks []int64) (s score, err error) {
+	for m := range slices.Chunk(marks, marksPerImage) {
+		s.of, s.right = s.of+int(m[0]), s.right+int(m[1])
 	}
-	if f = f.Labelled(); len(f.Labels) == 0 {
+	if s.of == 0 {
 		return s, errors.New("the held-out images have no labels")
 	}
-	s.right, s.of = student.Right(c.Guesses(f), f, j.classes), len(f.Labels)
-	outputs := images.Match(j.classes, c.Classes)
-	for i, label := range f.Labels {
-		s.loss += brier(f.Logits[i*f.Outputs:][:f.Outputs], outputs[label]) / float64(s.of)
+	for m := range slices.Chunk(marks, marksPerImage) {
+		s.loss += math.Float64frombits(uint64(m[2])) / float64(s.of)
 	}
 	return s, nil
 }
@@ -160,19 +214,32 @@ func (r *run) cooldown(j *validator) train.Cooldown {
 	if s.Cooldown.Patience == 0 || s.Plateau.Patience > 0 || j == nil || j.foreign {
 		return train.Cooldown{}
 	}
-	return train.Cooldown{
+	logged := func(step int, found score, err error) (accuracy, loss float64, _ error) {
+		if err != nil {
+			return 0, 0, err
+		}
+		r.logger.Info("validated", "step", step, "accuracy", found.accuracy(), "loss", found.loss)
+		return found.accuracy(), found.loss, nil
+	}
+	c := train.Cooldown{
 		Patience: s.Cooldown.Patience,
-		Every:    cmp.Or(s.Cooldown.Every, max(1, r.job.Steps/scores, ratio*j.images.Count/s.Batch)),
+		Every:    cmp.Or(s.Cooldown.Every, max(1, r.job.Steps/scores, ratio*len(j.numbers)/s.Batch)),
 		Refit:    r.job.RefitScheduleOf,
 		Score: func(ctx context.Context, step int, weights *nn.State) (accuracy, loss float64, err error) {
 			found, err := j.score(ctx, weights)
-			if err != nil {
-				return 0, 0, err
-			}
-			r.logger.Info("validated", "step", step, "accuracy", found.accuracy(), "loss", found.loss)
-			return found.accuracy(), found.loss, nil
+			return logged(step, found, err)
 		},
 	}
+	if s.Cooldown.Shared {
+		c.Shared = func(ctx context.Context, step int, weights *nn.State, lanes []int, sum func([]int64) error) (accuracy, loss float64, err error) {
+			found, err := j.scoreShared(ctx, weights, lanes, sum)
+			if now := r.control.now.Load(); err == nil && now.rank == 0 {
+				r.report(step, found)
+			}
+			return logged(step, found, err)
+		}
+	}
+	return c
 }
 
 // report shows what was found at a step, and returns the share.

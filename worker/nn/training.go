@@ -60,6 +60,12 @@ func (n *Network) TrainingBytes(batch int, outputs []Output) (int64, error) {
 // it comes from there, gradients and statistics are partly written; another Run may follow.
 func (t *Training) Run(images []float32) error { return t.training.Run(images) }
 
+// Begin computes the part of a Run that no update changes: the frozen stages, if the norms are frozen too. The images must stay as they are until Continue.
+func (t *Training) Begin(images []float32) error { return t.training.Begin(images) }
+
+// Continue is Run for the images of the Begin just before it, with the weights as they are now.
+func (t *Training) Continue() error { return t.training.Continue() }
+
 // Divide calls f for ranges that together are 0..n: from threads that are free, where it is worth it if each of the n takes as
 // long as so many multiplications. It is for OnGradient, which is called while a Run has them.
 func (t *Training) Divide(n, each int, f func(from, to int)) { t.training.Divide(n, each, f) }

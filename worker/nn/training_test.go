@@ -356,3 +356,40 @@ func TestFrozenStagesAndNorms(t *testing.T) {
 		}
 	}
 }
+
+// Begin and Continue give the bits of Run, with the weights at the time of Continue. A Run does not use what was begun.
+func TestBeginAndContinue(t *testing.T) {
+	n, err := nn.New(nn.Config{Architecture: "resnet10_cifar", Width: 0.25, Size: 28, Channels: 3, Outputs: 3})
+	if err != nil {
+		t.Fatal(err)
+	}
+	s, both := n.NewState(), noise(2*28*28*3)
+	images, others := both[:len(both)/2], both[len(both)/2:]
+	c := nn.TrainingConfig{
+		Batch: 1, Outputs: []nn.Output{nn.Logits}, Freeze: 2, FreezeNorms: true,
+		Gradients: make([]float32, len(s.Params)), Statistics: make([]float32, len(s.Buffers)),
+		Loss: func(features, gradients [][]float32) (float64, error) { copy(gradients[0], features[0]); return 0, nil },
+	}
+	training, err := n.NewTraining(s, c)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer training.Close()
+	reset := func(seed uint64) error { n.Init(s, seed); return nil }
+	gradients := func(errs ...error) []float32 {
+		if err := errors.Join(errs...); err != nil {
+			t.Fatal(err)
+		}
+		return slices.Clone(c.Gradients)
+	}
+	want := gradients(reset(1), training.Run(images))
+	for name, got := range map[string][]float32{
+		"continued":          gradients(training.Run(others), training.Begin(images), training.Continue()),
+		"other images begun": gradients(training.Begin(others), training.Run(images)),
+		"other weights":      gradients(reset(2), training.Begin(images), reset(1), training.Continue()),
+	} {
+		if !slices.Equal(got, want) {
+			t.Errorf("%s: the gradients differ", name)
+		}
+	}
+}

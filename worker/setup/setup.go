@@ -435,7 +435,7 @@ func (j *Job) State(ctx context.Context) (*train.State, error) {
 		return nil, err
 	}
 	if rank := j.Spec.GradientRank; rank > 0 {
-		if err := s.Compress(rank, j.Spec.Student.Freeze, j.Spec.Seed); err != nil {
+		if err := s.Compress(rank, j.Spec.ProjectionRank, j.Spec.Student.Freeze, j.Spec.Seed); err != nil {
 			return nil, err
 		}
 	}

@@ -145,7 +145,7 @@ func (e *evaluation) run(ctx context.Context, m *Model, r *Report) error {
 		if trained, err = e.measure(ctx, m, sample); err != nil {
 			return fmt.Errorf("evaluate the student: %w", err)
 		}
-		if e.Brief { // the verdict says whether a new classifier would do better
+		if e.Brief { // which leaves out only the baselines' probes
 			if trained.probe, err = e.probe(trained); err != nil {
 				return fmt.Errorf("evaluate the student: %w", err)
 			}
@@ -383,13 +383,13 @@ func (e *evaluation) measure(ctx context.Context, model *Model, n job.Sample) (m
 		share := float64(Right(own.Guesses(m.test), m.test, e.classes)) / float64(len(m.test.Labels))
 		m.top = &share
 	}
-	if m.covered = len(m.training.Labels) > 0 && e.plan.Covers(n, len(e.classes)); !m.covered || e.Brief {
+	if m.covered = len(m.training.Labels) > 0 && e.plan.Covers(n, len(e.classes)); !m.covered {
 		return m, nil
 	}
 	v := e.job.Spec.Evaluate
 	m.knn = new(float64)
 	e.report("nearest neighbours")
-	if *m.knn, err = KNN(m.training, m.test, min(v.Neighbors, len(m.training.Labels)), v.Temperature, e.Threads); err != nil {
+	if *m.knn, err = KNN(m.training, m.test, min(v.Neighbors, len(m.training.Labels)), v.Temperature, e.Threads); err != nil || e.Brief {
 		return m, err
 	}
 	m.probe, err = e.probe(m)

@@ -195,7 +195,7 @@ func TestBaselinesAreFair(t *testing.T) {
 		t.Errorf("student %v, untrained %v, teacher %v, whose probe should be worse: %v", *c.Accuracy, *c.Untrained, *c.Teacher, *r.Probe.Teacher)
 	}
 	brief, err := student.EvaluateRun(t.Context(), j, folder, student.EvaluateConfig{Threads: 2, Brief: true})
-	if err != nil || !reflect.DeepEqual(brief.Verdict, r.Verdict) || brief.KNN != (student.Accuracies{}) || brief.Probe.Untrained != nil {
+	if err != nil || !reflect.DeepEqual(brief.Verdict, r.Verdict) || !reflect.DeepEqual(brief.KNN, r.KNN) || brief.Probe.Untrained != nil {
 		t.Errorf("brief: %+v, %v", brief, err)
 	}
 }

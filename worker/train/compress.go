@@ -7,15 +7,16 @@ import (
 	"pupil/internal/learn/lowrank"
 )
 
-// Compress makes a state before the first step exchange sketches of a rank in place of whole gradients. It follows SetWire, and freeze is Config.Freeze.
-func (s *State) Compress(rank, freeze int, seed uint64) (err error) {
+// Compress makes a state before the first step exchange sketches of a rank in place of whole gradients. The projection to the teacher's features has a rank
+// of its own, or 0 to stay whole. Compress follows SetWire, and freeze is Config.Freeze.
+func (s *State) Compress(rank, projectionRank, freeze int, seed uint64) (err error) {
 	switch {
 	case rank < 1:
 		return fmt.Errorf("gradient rank: it is %d, and must be at least 1", rank)
 	case s.Feedback != nil:
 		return errors.New("gradient rank: it needs sums of 32 bits")
 	}
-	s.compressor, err = lowrank.New(s.Network.Graph(), freeze, rank, seed)
+	s.compressor, err = lowrank.New(s.Network.Graph(), freeze, lowrank.Ranks{Backbone: rank, Projection: projectionRank}, seed)
 	return err
 }
 

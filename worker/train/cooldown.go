@@ -9,13 +9,15 @@ import (
 )
 
 // Cooldown shortens a run that has stopped gaining. The learning rate then falls linearly to zero, in the last fifth of the steps before the refit, and
-// the refit shrinks with the run. Each worker scores the same weights by itself, so all reach the same decision without a message.
+// the refit shrinks with the run. All workers get the same scores, and so reach the same decision.
 type Cooldown struct {
 	Patience int // scores in each of the two windows that are compared; 0: the run makes all its steps
 	Every    int // steps between scores
 
 	// Score measures a student on validation images. It must give the same bits on every worker.
 	Score func(ctx context.Context, step int, student *nn.State) (accuracy, loss float64, err error)
+	// Shared, if set, replaces Score. It measures only the images of some lanes, and calls sum once to add up a vector over all workers.
+	Shared func(ctx context.Context, step int, student *nn.State, lanes []int, sum func([]int64) error) (accuracy, loss float64, err error)
 	// Refit returns Config.Refit for a run of fewer steps.
 	Refit func(steps int) optim.Schedule
 }
@@ -32,6 +34,12 @@ func (c cooling) scores() []score {
 		return nil
 	}
 	return *c.Scores
+}
+
+// scored reports whether the latest score is that of a step.
+func (c cooling) scored(step int) bool {
+	scores := c.scores()
+	return len(scores) > 0 && scores[len(scores)-1].Step == step
 }
 
 type score struct {
@@ -54,14 +62,19 @@ func gaining(scores []score) bool {
 }
 
 // watchGains scores the student if that is due, and shortens the run if it has stopped gaining.
-func (t *Trainer) watchGains(ctx context.Context) error {
-	if !t.scoreDue() {
+func (t *Trainer) watchGains(ctx context.Context, part Part) error {
+	s, c, window := t.state, &t.state.cooling, 2*t.config.Cooldown.Patience
+	due := t.scoreDue()
+	helps := t.config.Cooldown.Shared != nil && part.Size > 1 && c.scored(s.Step) // others may have lost this score with the last generation
+	if !due && !helps {
 		return nil
 	}
-	s, c, window := t.state, &t.state.cooling, 2*t.config.Cooldown.Patience
-	accuracy, loss, err := t.config.Cooldown.Score(ctx, s.Step, s.Student())
+	accuracy, loss, err := t.score(ctx, part)
 	if err != nil {
 		return fmt.Errorf("validate the student of step %d: %w", s.Step, err)
+	}
+	if !due {
+		return nil
 	}
 	scores := append(c.scores(), score{s.Step, accuracy, loss})
 	scores = scores[max(0, len(scores)-window):]
@@ -72,6 +85,16 @@ func (t *Trainer) watchGains(ctx context.Context) error {
 	return nil
 }
 
+func (t *Trainer) score(ctx context.Context, part Part) (accuracy, loss float64, err error) {
+	c, step := t.config.Cooldown, t.state.Step
+	if c.Shared == nil {
+		return c.Score(ctx, step, t.state.Student())
+	}
+	return c.Shared(ctx, step, t.state.Student(), part.Carried, func(v []int64) error {
+		return part.Reducer.ReduceInt64(ctx, ringFirst+uint64(step), bucketScores, v)
+	})
+}
+
 // scoreDue reports whether the current step needs a score. None is taken during the warm-up, or when a decision would come too late to save steps.
 func (t *Trainer) scoreDue() bool {
 	c, schedule := t.config.Cooldown, t.config.Schedule
@@ -79,7 +102,7 @@ func (t *Trainer) scoreDue() bool {
 	switch {
 	case c.Patience == 0, t.state.cooling.Steps > 0, step%c.Every != 0, float64(step) <= schedule.Warmup*float64(schedule.Steps):
 		return false
-	case len(scores) > 0 && scores[len(scores)-1].Step == step: // an earlier generation took it
+	case t.state.cooling.scored(step): // an earlier generation took it
 		return false
 	}
 	decision := step + max(0, 2*c.Patience-len(scores)-1)*c.Every

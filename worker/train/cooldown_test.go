@@ -2,6 +2,7 @@ package train_test
 
 import (
 	"context"
+	"slices"
 	"testing"
 
 	"pupil/worker/nn"
@@ -42,6 +43,41 @@ func TestCooldown(t *testing.T) {
 			t.Errorf("state %d ends after step %d with %s; want step 8, a refit of one step, and %s", i, s.Step, digest(t, s), digest(t, states[0]))
 		}
 	}
+}
+
+// TestSharedScoreOutlivesAGeneration: a worker that has a step's score gives its part again to one that has lost it.
+func TestSharedScoreOutlivesAGeneration(t *testing.T) {
+	w := coolingWorld(t, nil)
+	var lose func(step int, own []int) error
+	w.cooldown.Shared = func(_ context.Context, step int, _ *nn.State, own []int, sum func([]int64) error) (accuracy, loss float64, err error) {
+		count := []int64{int64(len(own))}
+		if err = sum(count); err == nil && count[0] != lanes {
+			t.Errorf("step %d: the score is of %d lanes", step, count[0])
+		}
+		if err == nil && lose != nil {
+			err = lose(step, own)
+		}
+		return 0.4 * float64(min(step, 2)), 0.3, err
+	}
+	want := w.quiet(t)
+
+	s, known := newScene(t, w, 2, 1), make(chan struct{})
+	lose = func(step int, own []int) error {
+		switch {
+		case step != 3 || s.number > 1:
+		case slices.Contains(own, 0):
+			close(known)
+		default:
+			<-known
+			s.abort(errOver)
+			return errOver
+		}
+		return nil
+	}
+	if first, second := s.generation(), s.generation(); first != 0 || second != train.Finished || s.members[0].state.Step != 8 {
+		t.Errorf("the generations end with %v and %v, after step %d", first, second, s.members[0].state.Step)
+	}
+	s.ended(want)
 }
 
 // TestCooldownLeavesGainsAlone: progress in either score keeps a run as it would be without a Cooldown.

@@ -93,7 +93,7 @@ func (w *world) state(t testing.TB) *train.State {
 		t.Fatal(err)
 	}
 	if w.rank > 0 {
-		if err := s.Compress(w.rank, w.freeze, w.seed); err != nil {
+		if err := s.Compress(w.rank, w.rank, w.freeze, w.seed); err != nil {
 			t.Fatal(err)
 		}
 	}

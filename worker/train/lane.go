@@ -32,6 +32,7 @@ type lane struct {
 	pairs                 []loss.Pair      // by head
 	before, after         []float32        // error feedback of the gradients; nil: sums of 32 bits
 	missing               []int            // by bucket: tensors that are not complete yet
+	ahead                 ahead            // of the next step
 
 	// of the step
 	ctx       context.Context // of the call that is running; the graph's callbacks have no parameter for it
@@ -123,6 +124,7 @@ func (l *lane) warm() error {
 
 // close releases the lane's graphs.
 func (l *lane) close() {
+	l.ahead.release()
 	if l.training != nil {
 		l.training.Close()
 	}
@@ -136,7 +138,8 @@ func (l *lane) step(ctx context.Context) (err error) {
 	t := l.trainer
 	l.ctx, l.err, l.result, l.skipped, l.calls = ctx, nil, evaluated{}, 0, 0
 	l.begin()
-	if l.batch, err = t.config.Source.Next(ctx, l.number, t.position); err != nil {
+	begun, err := l.take(ctx)
+	if err != nil {
 		return err
 	}
 	defer l.batch.Release()
@@ -163,7 +166,12 @@ func (l *lane) step(ctx context.Context) (err error) {
 		}
 		l.end(spanTeacher, &l.phases.teacher)
 	}
-	if err := l.training.Run(l.batch.Student); err != nil {
+	if begun {
+		err = l.training.Continue()
+	} else {
+		err = l.training.Run(l.batch.Student)
+	}
+	if err != nil {
 		return fmt.Errorf("lane %d: %w", l.number, err)
 	}
 	l.end(spanBackward, &l.phases.backward)

@@ -102,7 +102,7 @@ func (t *Trainer) Run(ctx context.Context, part Part) (Outcome, error) {
 		} else if over {
 			break
 		}
-		if err := t.watchGains(ctx); err != nil {
+		if err := t.watchGains(ctx, part); err != nil {
 			return 0, err
 		}
 		agreed, err := t.step(ctx, part)
@@ -244,6 +244,8 @@ func (t *Trainer) step(ctx context.Context, part Part) (agreed votes, err error)
 	}
 	p.computed = time.Now()
 	agreed.skipped = t.skipped()
+	stop := t.workAhead(ctx, part, p)
+	defer stop()
 	group.run(func(ctx context.Context) error { return t.vote(ctx, &agreed, part, ring) })
 	if err := t.exchange.leave(); err != nil {
 		return agreed, fmt.Errorf("step %d: %w", step+1, err)
@@ -262,6 +264,7 @@ func (t *Trainer) step(ctx context.Context, part Part) (agreed votes, err error)
 		return agreed, fmt.Errorf("step %d: commit: %w", step+1, err)
 	}
 	t.span(spanCommit, 0, begun)
+	stop()
 	return agreed, t.finish()
 }
 

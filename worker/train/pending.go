@@ -15,7 +15,7 @@ import (
 type pending struct {
 	number   int
 	begun    time.Time
-	computed time.Time // when the last lane had ended
+	computed time.Time // when the last lane had ended, with what it did ahead
 	skipped  int       // broken images that were replaced, on all workers
 	complete bool      // all sums are there; what is missing is the word that all workers have them
 

@@ -23,6 +23,7 @@ const (
 	spanForward  = "forward"    // of the student
 	spanLoss     = "loss"       // with its sums over all lanes, and the waiting for them
 	spanBackward = "backward"   // of the student
+	spanAhead    = "ahead"      // the frozen stages of the next step's batch
 	spanReduce   = "all-reduce" // of a bucket
 	spanSum      = "sum"        // of the loss's vectors
 	spanCommit   = "commit"

@@ -4,7 +4,7 @@
 // the joint distribution over all lanes (and workers) in the middle of the forward pass; the backward pass follows, and
 // gradients leave in buckets while it runs, as fixed-point integers whose sum does not depend on any order; when all
 // have come back, every worker applies the same update. So a worker's state after a step is a function of the job and
-// the data, whatever lanes it ran.
+// the data, whatever lanes it ran. While the last sums are under way, the lanes begin their next batches (ahead.go).
 //
 // # Generations
 //
@@ -202,6 +202,7 @@ const (
 const (
 	bucketLoss     uint32 = 1 << 16 // and the following: the vectors of the loss, in the order of its calls
 	bucketControl  uint32 = 1 << 20 // votes and counts
+	bucketScores   uint32 = 1 << 22 // of Cooldown.Shared
 	bucketFeedback uint32 = 1 << 24 // who knows the lanes' error feedback, and the following: that of each lane
 )
 

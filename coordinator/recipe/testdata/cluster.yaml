@@ -25,10 +25,9 @@ optimizer:
   weight_decay: 0.05
 checkpoint:
   every: 1000 # steps between checkpoints; --resume continues from the last one
-  metric: held_out_accuracy # measured on the held-out images at each checkpoint
-  keep_best: 1 # also keep the best checkpoint; the student is always that of the last step
 cooldown:
   patience: 6 # decay the learning rate and end early once the held-out images show no more gain; 0 runs all epochs
+  shared: true # each worker scores a part of them
 evaluate:
   quick: true # evaluate on a sample at the end, which takes a minute instead of many
   brief: true # and leave further metrics to worker eval

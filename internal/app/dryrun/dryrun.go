@@ -51,9 +51,9 @@ func (j Job) Networks(batch int, optimizer string) ([]*inspect.Report, error) {
 	return []*inspect.Report{student, teacher}, nil
 }
 
-// Projections returns the bytes, in float32, that workers sum in each step with a gradient_rank.
-func (j Job) Projections(rank int) (int64, error) {
-	numbers, err := lowrank.Length(j.Student.Graph(), j.Spec.Student.Freeze, rank)
+// Projections returns the bytes, in float32, that workers sum in each step with a gradient_rank and a projection_rank.
+func (j Job) Projections(rank, projectionRank int) (int64, error) {
+	numbers, err := lowrank.Length(j.Student.Graph(), j.Spec.Student.Freeze, lowrank.Ranks{Backbone: rank, Projection: projectionRank})
 	return 4 * int64(numbers), err
 }
 

@@ -22,21 +22,27 @@ import (
 	"pupil/internal/net/graph"
 )
 
-// Part is a parameter's place in a sketch. It is empty for a frozen one, and holds the gradient itself for the classifier, for the
-// projection to the teacher's features, and where compressing would save little.
+// Ranks are those of the sketches. The heads start from nothing, and learn too slowly at the backbone's rank (docs/benchmarks.md).
+type Ranks struct {
+	Backbone   int
+	Projection int // of the layer that predicts the teacher's features; 0: it is not compressed, as the classifier never is
+}
+
+// Part is a parameter's place in a sketch. It is empty for a frozen one, and holds the gradient itself where there is no rank, or compressing would
+// save little.
 type Part struct{ Offset, Len int }
 
 // tensor is a parameter. A compressed one has its U and V in the bases, and its B and A, of the same shapes, in a sketch.
 type tensor struct {
 	Part
 	param         *graph.Param
+	rank          int
 	rows, columns int // 0: not compressed
 	bases         int // offset
 }
 
 // Compressor holds the bases. Project may be called concurrently; the other methods need it alone.
 type Compressor struct {
-	rank    int
 	tensors []tensor // by parameter
 	length  int      // of a sketch
 	bases   []float32
@@ -46,8 +52,8 @@ type Compressor struct {
 }
 
 // New returns the compressor before the first step, with random bases, for a network whose first stages are frozen.
-func New(g *graph.Graph, freeze, rank int, seed uint64) (*Compressor, error) {
-	c, err := plan(g, freeze, rank)
+func New(g *graph.Graph, freeze int, ranks Ranks, seed uint64) (*Compressor, error) {
+	c, err := plan(g, freeze, ranks)
 	if err != nil {
 		return nil, err
 	}
@@ -68,8 +74,8 @@ func New(g *graph.Graph, freeze, rank int, seed uint64) (*Compressor, error) {
 }
 
 // Length returns the number of values in a sketch.
-func Length(g *graph.Graph, freeze, rank int) (int, error) {
-	c, err := plan(g, freeze, rank)
+func Length(g *graph.Graph, freeze int, ranks Ranks) (int, error) {
+	c, err := plan(g, freeze, ranks)
 	if err != nil {
 		return 0, err
 	}
@@ -77,7 +83,7 @@ func Length(g *graph.Graph, freeze, rank int) (int, error) {
 }
 
 // plan lays out the sketch and the bases.
-func plan(g *graph.Graph, freeze, rank int) (*Compressor, error) {
+func plan(g *graph.Graph, freeze int, ranks Ranks) (*Compressor, error) {
 	stages, err := g.Stages(freeze)
 	if err != nil {
 		return nil, err
@@ -94,21 +100,26 @@ func plan(g *graph.Graph, freeze, rank int) (*Compressor, error) {
 			}
 		}
 	}
-	heads := map[int]bool{} // they start from random weights, and learn too slowly if they are compressed (docs/benchmarks.md)
-	for _, v := range g.ValuesOf(graph.Logits, graph.Projection) {
-		if w := g.Maker(v).Weight; w != nil {
-			heads[w.Index] = true
+	heads := map[int]int{} // their ranks, by index
+	for output, rank := range map[graph.Output]int{graph.Logits: 0, graph.Projection: ranks.Projection} {
+		if v := g.Value(output); v >= 0 && g.Maker(v).Weight != nil {
+			heads[g.Maker(v).Weight.Index] = rank
 		}
 	}
-	c := &Compressor{rank: rank, small: make([]float32, rank*rank)}
+	most := max(ranks.Backbone, ranks.Projection)
+	c := &Compressor{small: make([]float32, most*most)}
 	bases := 0
 	for _, p := range g.Params {
 		t := tensor{Part: Part{c.length, p.Len}, param: p, bases: bases}
+		rank, head := heads[p.Index]
+		if !head {
+			rank = ranks.Backbone
+		}
 		columns := p.Shape[0] // the output channels come last in memory
 		if rows := p.Len / columns; frozen[p.Index] {
 			t.Len = 0
-		} else if n := rank * (rows + columns); 2*n < p.Len && !heads[p.Index] {
-			t.rows, t.columns, t.Len = rows, columns, n
+		} else if n := rank * (rows + columns); n > 0 && 2*n < p.Len {
+			t.rank, t.rows, t.columns, t.Len = rank, rows, columns, n
 			bases += n
 		}
 		c.tensors, c.length = append(c.tensors, t), c.length+t.Len
@@ -124,7 +135,7 @@ func (c *Compressor) Bases() []float32 { return c.bases }
 
 // split returns the halves of a tensor's bases or sketch: rank x rows, and rank x columns.
 func (c *Compressor) split(t tensor, v []float32) (byRow, byColumn []float32) {
-	return v[:c.rank*t.rows], v[c.rank*t.rows : t.Len]
+	return v[:t.rank*t.rows], v[t.rank*t.rows : t.Len]
 }
 
 // Project writes a parameter's part of the sketch of some gradients.
@@ -135,7 +146,7 @@ func (c *Compressor) Project(param int, gradients, sketch []float32, ws *kernel.
 		copy(part, g)
 		return
 	}
-	r, m, n := c.rank, t.rows, t.columns
+	r, m, n := t.rank, t.rows, t.columns
 	u, v := c.split(t, c.bases[t.bases:])
 	b, a := c.split(t, part)
 	kernel.Gemm(false, false, r, n, m, u, m, g, n, false, a, n, ws)
@@ -151,12 +162,12 @@ func (c *Compressor) Expand(sketch, gradients []float32, ws *kernel.Workspace) {
 			continue
 		}
 		// The projection is U'A + (B - V A' U)' V, which is one product of rank 2r.
-		r, m, n := c.rank, t.rows, t.columns
+		r, m, n := t.rank, t.rows, t.columns
 		u, v := c.split(t, c.bases[t.bases:])
 		b, a := c.split(t, part)
 		c.left, c.right = append(append(c.left[:0], u...), b...), append(append(c.right[:0], a...), v...)
 		kernel.Gemm(false, true, r, r, n, v, n, a, n, false, c.small, r, ws)
-		for i, x := range c.small {
+		for i, x := range c.small[:r*r] {
 			c.small[i] = -x
 		}
 		kernel.Gemm(false, false, r, m, r, c.small, r, u, m, true, c.left[r*m:], m, ws)
@@ -169,12 +180,12 @@ func (c *Compressor) Expand(sketch, gradients []float32, ws *kernel.Workspace) {
 func (c *Compressor) iterate(t tensor, part []float32, ws *kernel.Workspace) {
 	u, v := c.split(t, c.bases[t.bases:])
 	b, a := c.split(t, part)
-	c.turn(u, b, ws)
-	c.turn(v, a, ws)
+	c.turn(t.rank, u, b, ws)
+	c.turn(t.rank, v, a, ws)
 }
 
-// turn replaces a basis by an orthonormal one of the rows of x. Where x spans too few directions, the old basis supplies the rest.
-func (c *Compressor) turn(basis, x []float32, ws *kernel.Workspace) {
+// turn replaces a basis by an orthonormal one of the r rows of x. Where x spans too few directions, the old basis supplies the rest.
+func (c *Compressor) turn(r int, basis, x []float32, ws *kernel.Workspace) {
 	const (
 		old  = 1.0 / 32 // weight of the old basis, against an x of norm 1
 		tiny = 1e-30    // a norm that float32 cannot scale to 1
@@ -183,7 +194,7 @@ func (c *Compressor) turn(basis, x []float32, ws *kernel.Workspace) {
 	if norm < tiny {
 		return
 	}
-	r, n, scale := c.rank, len(x)/c.rank, float32(1/norm)
+	n, scale := len(x)/r, float32(1/norm)
 	c.left = append(c.left[:0], x...)
 	for i, u := range basis {
 		c.left[i] = float32(scale*x[i]) + float32(old*u)

@@ -21,7 +21,7 @@ func layer(t *testing.T) *lowrank.Compressor {
 		{Shape: []int{columns, rows}, Len: rows * columns},
 		{Shape: []int{columns}, Offset: rows * columns, Len: columns, Index: 1},
 	}}
-	c, err := lowrank.New(g, 0, rank, 1)
+	c, err := lowrank.New(g, 0, lowrank.Ranks{Backbone: rank}, 1)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -110,10 +110,10 @@ func defaultStudent(t testing.TB) *graph.Graph {
 // The default student sends under a tenth of its backbone's 4.2 million gradients, nothing of the frozen stages, and all of its heads.
 func TestDefaultStudent(t *testing.T) {
 	g := defaultStudent(t)
-	if n, err := lowrank.Length(g, 3, 12); err != nil || n-81*1280-768*960 > 420_000 {
+	if n, err := lowrank.Length(g, 3, lowrank.Ranks{Backbone: 12}); err != nil || n-81*1280-768*960 > 420_000 {
 		t.Errorf("%d values, error %v", n, err)
 	}
-	c, err := lowrank.New(g, 3, 12, 1)
+	c, err := lowrank.New(g, 3, lowrank.Ranks{Backbone: 12}, 1)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -121,11 +121,17 @@ func TestDefaultStudent(t *testing.T) {
 	if c.Part(0).Len != 0 || head(graph.Logits) != 81*1280 || head(graph.Projection) != 768*960 {
 		t.Errorf("%d values of the stem, %d of the classifier and %d of the projection", c.Part(0).Len, head(graph.Logits), head(graph.Projection))
 	}
+	if c, err = lowrank.New(g, 3, lowrank.Ranks{Backbone: 12, Projection: 48}, 1); err != nil {
+		t.Fatal(err)
+	}
+	if head(graph.Logits) != 81*1280 || head(graph.Projection) != 48*(768+960) {
+		t.Errorf("with a rank for the projection: %d values of the classifier and %d of the projection", head(graph.Logits), head(graph.Projection))
+	}
 }
 
 func BenchmarkDefaultStudent(b *testing.B) {
 	g := defaultStudent(b)
-	c, err := lowrank.New(g, 3, 12, 1)
+	c, err := lowrank.New(g, 3, lowrank.Ranks{Backbone: 12}, 1)
 	if err != nil {
 		b.Fatal(err)
 	}

@@ -16,6 +16,7 @@ type prefix struct {
 	inference *infer.Inference
 	folded    []float32 // the tensors that inference was built from
 	current   []float32
+	begun     bool // inference holds the values for the images of this run
 }
 
 // prefix adds the operations that compute the frozen layers at the beginning of all layers, and returns how many those are.
@@ -38,12 +39,12 @@ func (g *tape) prefix(layers []graph.Op, frozen int) (int, error) {
 		return 0, err
 	}
 	g.bytes += planned.Bytes()
-	g.frozen = true
+	g.frozen, g.train.prefix = true, p
 	for i, v := range p.config.Values {
 		y := g.output(v)
 		o := g.newOp("frozen stages", y, g.shape(v)...)
 		o.run = func(in [][]float32) error {
-			if i == 0 {
+			if i == 0 && (!p.begun || p.stale()) {
 				if err := p.run(in[0]); err != nil {
 					return err
 				}
@@ -64,8 +65,7 @@ func (g *tape) prefix(layers []graph.Op, frozen int) (int, error) {
 
 // run computes the layers. It folds their weights again if they have changed, as they do when a worker restores its state.
 func (p *prefix) run(images []float32) error {
-	p.gather()
-	if p.inference == nil || !slices.Equal(p.current, p.folded) {
+	if p.stale() {
 		frozen, err := infer.Freeze(p.net.Bind(p.train.state), infer.FreezeConfig{})
 		if err != nil {
 			return err
@@ -76,6 +76,12 @@ func (p *prefix) run(images []float32) error {
 		p.folded = slices.Clone(p.current)
 	}
 	return p.inference.Run(images)
+}
+
+// stale reports whether inference lacks the weights of the state.
+func (p *prefix) stale() bool {
+	p.gather()
+	return p.inference == nil || !slices.Equal(p.current, p.folded)
 }
 
 // gather copies the layers' tensors from the state into current, and hands on their statistics as the tape's norms do.

@@ -44,6 +44,8 @@ type Training struct {
 	config Config
 	nodes  map[int]symbol // by parameter
 	wrt    []int          // parameters in the order in which the graph got them
+	prefix *prefix        // nil: every layer is on the tape
+	images []float32      // of Begin
 }
 
 // New builds a lane's graph. It reads s.Params during Run, and shares it with other lanes.
@@ -121,6 +123,24 @@ func checkOutputs(n *graph.Graph, outputs []graph.Output) error {
 func (t *Training) Run(images []float32) error {
 	defer t.tape.ws.Join()
 	return t.tape.run(images)
+}
+
+// Begin computes the part of a Run that no update changes: the frozen stages. The images must stay as they are until Continue.
+func (t *Training) Begin(images []float32) error {
+	t.images = images
+	if t.prefix == nil {
+		return nil
+	}
+	return t.prefix.run(images)
+}
+
+// Continue is Run for the images of the Begin just before it, with the weights as they are now.
+func (t *Training) Continue() error {
+	if p := t.prefix; p != nil {
+		p.begun = true
+		defer func() { p.begun = false }()
+	}
+	return t.Run(t.images)
 }
 
 // Divide shares work among the threads of a Run, for OnGradient.

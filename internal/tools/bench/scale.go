@@ -145,7 +145,7 @@ func (b *scaleOut) prepare(file string) (err error) {
 func (b *scaleOut) overrides(workers int) []string {
 	return append([]string{
 		fmt.Sprint("batch=", workers*b.batch), fmt.Sprint("lanes=", workers*b.lanes), fmt.Sprint("student.size=", b.size),
-		"gradient_rank=0", "epochs=0", "steps=10000", "checkpoint.every=10000",
+		"gradient_rank=0", "projection_rank=0", "epochs=0", "steps=10000", "checkpoint.every=10000",
 	}, b.sets...)
 }
 

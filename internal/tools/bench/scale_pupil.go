@@ -15,6 +15,7 @@ import (
 	"pupil/coordinator/api"
 	"pupil/coordinator/authority"
 	"pupil/coordinator/cluster"
+	"pupil/coordinator/recipe"
 	"pupil/internal/base/sleep"
 )
 
@@ -38,8 +39,7 @@ func (b *scaleOut) startPupil(ctx context.Context, workers, rank int) (trainingR
 	host := b.machines.coordinator
 	listen, token := host.Address+":7070", fmt.Sprintf("%x", authority.NewSecret())
 	r := &pupilRun{poll: b.machines.slowed(workers, time.Millisecond), failures: make(chan error, workers+2)}
-	// With a second thread, the network is served while the first one computes.
-	r.environment = append(os.Environ(), "GOMAXPROCS=2", "XDG_CONFIG_HOME="+folder, "PUPIL_TOKEN="+token, "PUPIL_COORDINATOR=http://"+listen)
+	r.environment = append(os.Environ(), "XDG_CONFIG_HOME="+folder, "PUPIL_TOKEN="+token, "PUPIL_COORDINATOR=http://"+listen)
 	if r.client, err = api.NewClient(api.Config{Addresses: []string{"http://" + listen}, Token: token, Patience: time.Minute}); err != nil {
 		return nil, err
 	}
@@ -61,7 +61,8 @@ func (b *scaleOut) startPupil(ctx context.Context, workers, rank int) (trainingR
 		}
 	}
 	submit := []string{"bin/coordinator", "submit", b.file, "--upload=false", "--evaluate=false", "--patience=1m", fmt.Sprint("--min-workers=", workers)}
-	for _, o := range append(b.overrides(workers), fmt.Sprint("gradient_rank=", rank)) {
+	projection := rank * recipe.ProjectionRank / recipe.GradientRank
+	for _, o := range append(b.overrides(workers), fmt.Sprint("gradient_rank=", rank), fmt.Sprint("projection_rank=", projection)) {
 		submit = append(submit, "--set", o)
 	}
 	_, err = r.launch(ctx, submit)

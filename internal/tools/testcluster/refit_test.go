@@ -63,7 +63,7 @@ func TestRefit(t *testing.T) {
 	// At this rate nothing is gained, so the run stalls with its fourth score.
 	stalling := " --set student.init=" + at("plain/student") +
 		" --set optimizer.learning_rate=1e-9 --set student.freeze_norms=true --set schedule.warmup=0 --set cooldown.patience=2 --set cooldown.every=2"
-	expect(t, do(programs.Coordinator, run+"early --workers 2"+stalling), "the run ends after step 14 instead of 40", "step 14 of 14", "40 steps were planned", "the student after step 10")
+	expect(t, do(programs.Coordinator, run+"early --workers 2 --set cooldown.shared=true"+stalling), "the run ends after step 14 instead of 40", "step 14 of 14", "40 steps were planned", "the student after step 10")
 	expect(t, do(programs.Coordinator, "audit --folder early --json"), `"exactly_once": true`, `"total_steps": 14`)
 	expect(t, do(programs.Worker, "classify early/student job/test"), "trained on 61")
 

@@ -201,9 +201,9 @@ func TestUpgradeWithNewJobKey(t *testing.T) {
 	c.StartWorker("old")
 	until(t, c, func(s status) bool { return len(s.Workers) == 1 })
 	c.Use(next)
-	submit := append([]string{"submit", demo, "--run", "one", "--set", "views.mix=0.1"}, shortened(5)...)
+	submit := append([]string{"submit", demo, "--run", "one", "--min-workers", "2", "--set", "gradient_rank=4"}, shortened(5)...)
 	for i := range c.Nodes {
-		if _, messages, code := c.Do(submit...); code == 0 || !strings.Contains(messages, "mix") {
+		if _, messages, code := c.Do(submit...); code == 0 || !strings.Contains(messages, "gradient_rank") {
 			t.Fatalf("with %d of 3 coordinators upgraded: exit code %d\n%s", i, code, messages)
 		}
 		terminate(t, c.Nodes[i])
@@ -212,9 +212,10 @@ func TestUpgradeWithNewJobKey(t *testing.T) {
 	var run struct{ Phase string }
 	c.JSON(&run, submit...)
 	c.StartWorker("new")
+	c.StartWorker("newer")
 	s := until(t, c, func(s status) bool { return s.Runs[0].Phase != "waiting" && s.Runs[0].Phase != "running" })
 	events, _, _ := c.Do("events")
-	if s.Runs[0].Phase != "finished" || !strings.Contains(events, "left out: its build, 890fa17, does not support views.mix in the job") {
+	if s.Runs[0].Phase != "finished" || !strings.Contains(events, "left out: its build, 890fa17, does not support gradient_rank in the job") {
 		t.Errorf("the run is %s: %s\n%s", s.Runs[0].Phase, s.Runs[0].Reason, events)
 	}
 }
