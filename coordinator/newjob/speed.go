@@ -15,6 +15,7 @@ import (
 	"pupil/coordinator/wire"
 	"pupil/internal/app/dryrun"
 	"pupil/internal/base/system"
+	"pupil/internal/learn/lowrank"
 )
 
 // machines tells the wish which machines the job is for.
@@ -105,7 +106,10 @@ func (m *maker) needs(ctx context.Context, r *recipe.Recipe) (needs recipe.Needs
 		needs.Picture += activations / int64(max(1, n.Batch))
 		needs.Gradients += gradients
 	}
-	needs.Projections, err = j.Projections(recipe.GradientRank, recipe.ProjectionRank)
+	if needs.Projections, err = j.Sketch(lowrank.Ranks{Backbone: recipe.GradientRank}, r.StoredFeatures()); err != nil {
+		return needs, err
+	}
+	needs.Lean, err = j.Sketch(lowrank.Ranks{Backbone: recipe.GradientRank, Projection: recipe.ProjectionRank}, r.StoredFeatures())
 	return needs, err
 }
 

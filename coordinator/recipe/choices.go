@@ -104,7 +104,7 @@ func (r *Recipe) write() {
 	f.set("lanes", r.plan.lanes, "parts of each batch, which workers and threads compute in parallel")
 	if r.plan.projected {
 		f.set("gradient_rank", GradientRank, "workers exchange projections of the gradients, since whole ones are slow at "+Rate(r.network()))
-		if w.Stored() {
+		if r.plan.lean {
 			f.set("projection_rank", ProjectionRank, "the same for the layer that predicts the teacher's features")
 		}
 	}

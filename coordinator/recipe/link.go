@@ -23,6 +23,7 @@ const (
 	hopSeconds   = 2e-4    // from a worker to the next, on a local network
 	projecting   = 0.05    // of the computing, on top of it, for gradient_rank
 	worthRank    = 1.1     // times as fast, from which on a job gets gradient_rank
+	worthLean    = 1.25    // and projection_rank, which costs more accuracy
 )
 
 // network is the bits a second that a machine can send while it receives as many.
@@ -31,7 +32,9 @@ func (r *Recipe) network() float64 { return cmp.Or(r.request.Network, r.measured
 // sent is the bytes that each machine of a ring sends in a step.
 func (r *Recipe) sent(p plan) float64 {
 	bytes := r.Needs.Gradients
-	if p.projected {
+	if p.lean {
+		bytes = r.Needs.Lean
+	} else if p.projected {
 		bytes = r.Needs.Projections
 	}
 	return 2 * onWire * float64(bytes) * float64(p.machines-1) / float64(p.machines)

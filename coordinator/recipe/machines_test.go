@@ -48,6 +48,17 @@ func TestNetworks(t *testing.T) {
 	}
 }
 
+// TestProjectionRank: only a very slow network is worth its loss of accuracy.
+func TestProjectionRank(t *testing.T) {
+	for network, want := range map[float64]int{1e9: 0, 50e6: recipe.ProjectionRank} {
+		w, needs := onMachines("default", 4, 8), mobileNet
+		w.Network, needs.Lean = network, needs.Projections/2
+		if got := jobOf(t, fitted(t, w, needs)).ProjectionRank; got != want {
+			t.Errorf("at %s: %d, want %d", recipe.Rate(network), got, want)
+		}
+	}
+}
+
 // TestUnequalMachines: a job has lanes for each machine's share, so that a small one helps a large one.
 func TestUnequalMachines(t *testing.T) {
 	w := onMachines("default", 2, 2)

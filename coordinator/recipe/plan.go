@@ -14,6 +14,7 @@ type plan struct {
 	each      int  // lanes of the strongest machine
 	images    int  // of a lane
 	projected bool // the job has gradient_rank
+	lean      bool // and projection_rank
 }
 
 // alone is the plan for one machine.
@@ -28,6 +29,7 @@ type Needs struct {
 	Shared, Lane, Picture int64 // bytes of memory: once, for each lane, and for each image of a lane
 	Gradients             int64 // bytes that the machines sum in each step
 	Projections           int64 // the same with GradientRank; 0: the job never gets it
+	Lean                  int64 // and with ProjectionRank too
 }
 
 // The limits of a plan. docs/operations.md has the trials behind them.
@@ -131,6 +133,11 @@ func (r *Recipe) choose(measured float64) {
 	whole.projected = false
 	if r.step(whole, measured) >= worthRank*r.step(projected, measured) {
 		r.plan = projected
+	}
+	lean := r.plan
+	lean.lean = lean.projected && r.Needs.Lean > 0
+	if r.step(r.plan, measured) >= worthLean*r.step(lean, measured) {
+		r.plan = lean
 	}
 }
 

@@ -210,6 +210,14 @@ func (r *Recipe) WithoutTeacher() []string {
 	return nil
 }
 
+// StoredFeatures is the number of the teacher's features that the student predicts from storage, which the job WithoutTeacher may lack.
+func (r *Recipe) StoredFeatures() int {
+	if !r.request.Stored() {
+		return 0
+	}
+	return r.request.Teacher.Features
+}
+
 // fromProbe turns the seconds of a step WithoutTeacher, and a teacher's share in them, into those of the job.
 func (r *Recipe) fromProbe(seconds, teacher float64) (float64, float64) {
 	const featureLoss = 2500 // pixels of an image that take as long as its projection and mutual information

@@ -15,6 +15,7 @@ import (
 	"pupil/internal/featurecache"
 	"pupil/internal/learn/lowrank"
 	"pupil/worker/inspect"
+	"pupil/worker/nn"
 	"pupil/worker/setup"
 	"pupil/worker/student"
 	"pupil/worker/student/images"
@@ -51,9 +52,15 @@ func (j Job) Networks(batch int, optimizer string) ([]*inspect.Report, error) {
 	return []*inspect.Report{student, teacher}, nil
 }
 
-// Projections returns the bytes, in float32, that workers sum in each step with a gradient_rank and a projection_rank.
-func (j Job) Projections(rank, projectionRank int) (int64, error) {
-	numbers, err := lowrank.Length(j.Student.Graph(), j.Spec.Student.Freeze, lowrank.Ranks{Backbone: rank, Projection: projectionRank})
+// Sketch returns the bytes, in float32, that workers sum in each step at some ranks, if the student also predicts so many features of a teacher.
+func (j Job) Sketch(ranks lowrank.Ranks, features int) (int64, error) {
+	c := j.Student.Config()
+	c.Projection = max(c.Projection, features)
+	student, err := nn.New(c)
+	if err != nil {
+		return 0, err
+	}
+	numbers, err := lowrank.Length(student.Graph(), j.Spec.Student.Freeze, ranks)
 	return 4 * int64(numbers), err
 }
 
