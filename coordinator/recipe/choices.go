@@ -116,8 +116,9 @@ func (r *Recipe) write() {
 	if w.Test != "" && len(w.Pictures.Classes) > 1 {
 		r.writeValidation()
 		f.set("evaluate.quick", true, "evaluate on a sample at the end, which takes a minute instead of many")
-		f.set("evaluate.brief", true, "and leave further metrics to worker eval")
-		if !w.baselines() {
+		if w.baselines() {
+			f.set("evaluate.brief", true, "and leave further metrics to worker eval")
+		} else {
 			f.set("evaluate.baselines", false, "there is no time to evaluate the untrained student too")
 		}
 		if w.bank() > 0 {
