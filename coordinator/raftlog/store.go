@@ -139,6 +139,15 @@ func (f *tailFiler) RecoverTail(info types.SegmentInfo) (types.SegmentWriter, er
 	return w, err
 }
 
+// Open reads a file without an index as the last file is read, by scanning it. raft-wal leaves such a file when it drops the newest entries,
+// as a follower does for a new leader, and would then refuse it.
+func (f *tailFiler) Open(info types.SegmentInfo) (types.SegmentReader, error) {
+	if info.IndexStart == 0 {
+		return f.SegmentFiler.RecoverTail(info)
+	}
+	return f.SegmentFiler.Open(info)
+}
+
 // copyTo makes a log with the same entries and numbers.
 func (s *store) copyTo(folder string) (err error) {
 	if err := disk.RemoveAll(folder); err != nil {

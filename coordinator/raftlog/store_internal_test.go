@@ -1,6 +1,7 @@
 package raftlog
 
 import (
+	"errors"
 	"fmt"
 	"path/filepath"
 	"strings"
@@ -121,6 +122,33 @@ func TestFullDisk(t *testing.T) {
 		s = start()
 		holds(t, s, next-1)
 		if err := s.Close(); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+// A follower replaces the entries that its new leader lacks. Those before them can still be read after a restart.
+func TestReopenAfterTruncation(t *testing.T) {
+	folder, want := filepath.Join(t.TempDir(), "log"), []uint64{}
+	for term := uint64(1); term <= 4; term++ {
+		s, err := openStore(folder, systemFiles(), 1<<20, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for i, term := range want {
+			var entry raft.Log
+			if err := s.GetLog(uint64(i+1), &entry); err != nil || entry.Term != term {
+				t.Fatalf("entry %d of %v has term %d: %v", i+1, want, entry.Term, err)
+			}
+		}
+		if last := uint64(len(want)); last > 0 {
+			err, want = s.DeleteRange(last-1, last), want[:last-2]
+		}
+		for range 5 {
+			want = append(want, term)
+			err = errors.Join(err, s.StoreLog(&raft.Log{Index: uint64(len(want)), Term: term}))
+		}
+		if err := errors.Join(err, s.Close()); err != nil {
 			t.Fatal(err)
 		}
 	}
