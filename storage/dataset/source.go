@@ -73,6 +73,8 @@ type SourceOptions struct {
 	Loose   bool           // images outside the folders of classes have no label; else they are an error
 	Shown   bool           // the images are for a network, and have its limit on bytes; else that of packing
 	All     bool           // OpenParts returns one part with every image, even those that the layout has no use for
+
+	Task string // what the labels are read as: "tags" or "number"; "": classes
 }
 
 // ErrImage says that an image cannot be packed, and nothing about the others. Test for it with errors.Is.

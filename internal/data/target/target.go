@@ -1,0 +1,58 @@
+// Package target is the stored form of labels that are not classes: an image's Target in a source, and in a dataset's index.
+package target
+
+import (
+	"encoding/json"
+	"fmt"
+	"math"
+	"slices"
+	"strconv"
+)
+
+// Names of the tasks, as in Source.Task.
+const (
+	Classes = "classes" // never stored: an empty name means it
+	Tags    = "tags"
+	Number  = "number"
+)
+
+// Tagging is the label of an image with tags. A tag of the dataset that is in neither list does not apply.
+// Tags go by name, since datasets number them differently.
+type Tagging struct {
+	Yes     []string `json:"yes"`
+	Unknown []string `json:"unknown,omitempty"`
+}
+
+// Encode returns the target. It does not depend on the order of the tags.
+func (t Tagging) Encode() string {
+	sorted := func(tags []string) []string {
+		tags = append([]string{}, tags...)
+		slices.Sort(tags)
+		return slices.Compact(tags)
+	}
+	data, _ := json.Marshal(Tagging{sorted(t.Yes), sorted(t.Unknown)}) // strings cannot fail
+	return string(data)
+}
+
+// DecodeTags reads what Tagging.Encode wrote.
+func DecodeTags(target string) (t Tagging, err error) {
+	if json.Unmarshal([]byte(target), &t) != nil || t.Yes == nil {
+		return Tagging{}, fmt.Errorf(`%.80q is not a list of tags such as {"yes":["sea"]}`, target)
+	}
+	return t, nil
+}
+
+// Largest bounds the magnitude of a number, so that differences of two fit into the float32 of an export.
+const Largest = 1e30
+
+// EncodeNumber returns the target for a value within Largest.
+func EncodeNumber(value float64) string { return strconv.FormatFloat(value, 'g', -1, 64) }
+
+// DecodeNumber reads what EncodeNumber wrote.
+func DecodeNumber(target string) (float64, error) {
+	value, err := strconv.ParseFloat(target, 64)
+	if err != nil || !(math.Abs(value) <= Largest) {
+		return 0, fmt.Errorf("%.80q is not a number between %g and %g", target, -Largest, Largest)
+	}
+	return value, nil
+}
