@@ -66,6 +66,10 @@ type Config struct {
 	Posterior          string      // of prior_mutual_information: conditional, sample or mixture
 	Prior              PriorConfig // of prior_mutual_information
 	Start              Start       // of prior_mutual_information
+
+	// With either of these, cross_entropy learns Batch.Targets instead of the labels, and its value leaves out their entropy.
+	Soft   bool // a sample's targets are a distribution over the classes
+	Binary bool // each logit has its own sigmoid, and a sample's value is the sum over them; also of kl, which then ignores groups
 }
 
 // Ramp is a factor on a term's weight: From until the share Begin of all steps, To after the share End, linear between.

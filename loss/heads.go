@@ -33,6 +33,8 @@ type Batch struct {
 	// Of samples that are blends of two: the label of the other one, likewise, and its share, up to 0.5. Both nil: none are.
 	Others []int
 	Shares []float64
+
+	Targets []float64 // [n, Loss.Targets], probabilities, or negative where they are unknown; those of blends are blended already
 }
 
 // answer is a label that a sample has to some share.
@@ -68,6 +70,9 @@ func (l *Loss) source(c Config) int {
 	s := source{head: c.Head, standardize: c.Standardize, groups: 1, teacher: h.Teacher, student: h.Student}
 	switch c.Name {
 	case PriorMutualInformation, KL:
+		if c.targeted() {
+			break
+		}
 		s.groups = c.FeatureGroups
 		s.teacher, s.student = h.Teacher/s.groups, h.Student/s.groups
 		if c.FeatureOrder == OrderPermuted && s.groups > 1 {

@@ -256,6 +256,9 @@ func (l *Lane) check(b Batch) error {
 	if l.loss.labels {
 		err = errors.Join(err, l.checkLabels(b.Labels), l.checkLabels(b.Others))
 	}
+	if l.loss.Targets() > 0 {
+		err = errors.Join(err, l.checkTargets(b.Targets))
+	}
 	return err
 }
 
@@ -277,6 +280,9 @@ func (l *Lane) checkShapes(b Batch) error {
 	}
 	if l.loss.labels && len(b.Labels) != l.n {
 		return fmt.Errorf("%d labels for %d samples: %w", len(b.Labels), l.n, ErrBatch)
+	}
+	if width := l.loss.Targets(); width > 0 && len(b.Targets) != l.n*width {
+		return fmt.Errorf("%d targets for %d samples of %d classes: %w", len(b.Targets), l.n, width, ErrBatch)
 	}
 	if b.Others != nil && (len(b.Others) != l.n || len(b.Shares) != l.n) {
 		return fmt.Errorf("%d labels and %d shares of blended samples for %d samples: %w", len(b.Others), len(b.Shares), l.n, ErrBatch)

@@ -71,6 +71,7 @@ const (
 	kindKL
 	kindDistance
 	kindCross
+	kindTarget // see targets.go
 )
 
 // maxHealthJoint bounds the joint that is formed for Health alone, in elements over all feature groups: a vector that
@@ -90,6 +91,10 @@ func New(terms []Config, heads []Head, samples int, seed uint64) (*Loss, error) 
 	}
 	l := &Loss{heads: heads, samples: samples, seed: seed, unit: newFixed(rows, 0), wide: newFixed(rows, 5)}
 	for _, c := range terms {
+		if c.targeted() {
+			l.add(c, kindTarget)
+			continue
+		}
 		switch c.Name {
 		case PriorMutualInformation:
 			l.mutual = &c
@@ -157,9 +162,11 @@ func (c Config) checkHead(heads []Head) error {
 			f.add("prior.mean has %d values for %d classes: give one for each class", n, h.Student)
 		}
 	case KL:
-		groups, paired = max(c.FeatureGroups, 1), true
+		if paired = true; !c.Binary {
+			groups = max(c.FeatureGroups, 1)
+		}
 	case CrossEntropy:
-		if h.Student < 2 {
+		if h.Student < 2 && !(c.Binary && h.Student == 1) {
 			f.add("features of %d classes: a distribution needs 2 or more", h.Student)
 		}
 		if h.Positions > 1 {
@@ -177,7 +184,7 @@ func (c Config) checkHead(heads []Head) error {
 			"groups accepts different widths)", h.Teacher, h.Student)
 	case h.Student%groups != 0:
 		f.add("%d channels cannot be split into %d feature groups of equal width", h.Student, groups)
-	case (c.Name == PriorMutualInformation || c.Name == KL) && min(h.Teacher, h.Student)/groups < 2:
+	case (c.Name == PriorMutualInformation || c.Name == KL && !c.Binary) && min(h.Teacher, h.Student)/groups < 2:
 		f.add("features of %d classes: a distribution needs 2 or more", min(h.Teacher, h.Student)/groups)
 	}
 	return errors.Join(*f...)
@@ -186,7 +193,7 @@ func (c Config) checkHead(heads []Head) error {
 // add appends a part.
 func (l *Loss) add(c Config, k kind) {
 	p := part{Config: c, kind: k, source: l.source(c), softmax: -1}
-	if k != kindDistance {
+	if k != kindDistance && k != kindTarget {
 		p.softmax = l.softmax(softmax{p.source, c.TeacherTemperature, c.StudentTemperature})
 	}
 	l.parts = append(l.parts, p)

@@ -79,6 +79,10 @@ func floorLogs(dst, s, logS []float64) {
 // countValues adds a part's values, if it is a mean over samples.
 func (l *Lane) countValues(part int, b Batch) {
 	p, at := l.loss.parts[part], l.loss.layout
+	if p.kind == kindTarget {
+		l.countTargets(part, b)
+		return
+	}
 	x, f := l.loss.sources[p.source], &l.features[p.source]
 	sum := l.sums[at.values+2*part:][:2]
 	divergences := l.u[:l.rows(x)]
@@ -110,7 +114,7 @@ func (l *Lane) countValues(part int, b Batch) {
 // firstCross is the number of the first cross_entropy part, whose features Health's accuracy is about, or -1.
 func (l *Loss) firstCross() int {
 	for i, p := range l.parts {
-		if p.kind == kindCross {
+		if p.Name == CrossEntropy {
 			return i
 		}
 	}
@@ -159,12 +163,8 @@ func (l *Lane) readTerms(progress float64) {
 	for i, p := range l.loss.parts {
 		t := p.term(progress)
 		sum := l.loss.unit.readValue(l.sums[l.loss.layout.values+2*i:][:2])
-		switch p.kind {
-		case kindMutual:
-		case kindCross:
-			t.Value = sum / max(float64(l.sums[l.loss.layout.labelled]), 1)
-		default:
-			t.Value = sum / l.loss.rows(l.loss.sources[p.source])
+		if p.kind != kindMutual {
+			t.Value = sum / l.samples(&p)
 		}
 		l.result.Terms[i] = t
 	}
@@ -194,9 +194,12 @@ func (l *Lane) gradient(b Batch) {
 
 // addGradient adds a part's gradient to that of its source.
 func (l *Lane) addGradient(p part, weight float64, b Batch) {
-	labelled := max(float64(l.sums[l.loss.layout.labelled]), 1)
+	if p.kind == kindTarget {
+		l.addTargetGradient(&p, weight, b)
+		return
+	}
 	x, f := l.loss.sources[p.source], &l.features[p.source]
-	samples := l.loss.rows(x)
+	samples := l.samples(&p)
 	if p.kind == kindDistance {
 		d := distances[p.Name]
 		for n := range l.rows(x) {
@@ -221,7 +224,7 @@ func (l *Lane) addGradient(p part, weight float64, b Batch) {
 			case kindCross:
 				answers, count := b.answers(n)
 				for _, a := range answers[:count] {
-					addCrossEntropyGradient(g, s, a.label, p.LabelSmoothing, a.share*p.classWeight(a.label)*weight/labelled)
+					addCrossEntropyGradient(g, s, a.label, p.LabelSmoothing, a.share*p.classWeight(a.label)*weight/samples)
 				}
 			}
 		}

@@ -55,7 +55,7 @@ var consumers = map[string]func(g *graph.Graph) error{
 	"be exported to ONNX": func(g *graph.Graph) error {
 		b, _ := bound(g)
 		for _, g := range []*graph.Graph{b, b.Fold(), rounded(b.Fold().Lower(graph.Logits))} {
-			if _, err := onnx.Write(g, onnx.Options{Readout: tasks.Default.Readout(g.Shape(graph.Logits).C)}); err != nil {
+			if _, err := onnx.Write(g, onnx.Options{Readout: tasks.Default.Readout(make([]string, g.Shape(graph.Logits).C), nil)}); err != nil {
 				return err
 			}
 		}
@@ -63,7 +63,7 @@ var consumers = map[string]func(g *graph.Graph) error{
 	},
 	"be exported to TensorFlow Lite": func(g *graph.Graph) error {
 		b, _ := bound(g)
-		_, err := tflite.Write(rounded(b.Fold().Lower(graph.Logits)), tflite.Options{Readout: tasks.Default.Readout(b.Shape(graph.Logits).C)})
+		_, err := tflite.Write(rounded(b.Fold().Lower(graph.Logits)), tflite.Options{Readout: tasks.Default.Readout(make([]string, b.Shape(graph.Logits).C), nil)})
 		return err
 	},
 	"be exported for a browser": func(g *graph.Graph) error {

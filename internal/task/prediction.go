@@ -27,6 +27,8 @@ type Outputs struct {
 	Names   []string // of the logits
 	Logits  []float64
 	Novelty *float64 // above 1, the image is unlike the training images; nil: unknown
+
+	Calibration Calibration // nil: the task's default
 }
 
 // Options are the user's choices for predictions. A task ignores those that do not apply to it.
@@ -65,6 +67,26 @@ type Score struct {
 	Margin float64 `json:"margin"` // half the width of the 95% interval
 	Images int     `json:"images"` // 0: nothing was measured
 	Text   string  `json:"text"`   // one line for people
+
+	// Of a Targeted task:
+	Guessing float64  `json:"guessing,omitempty"` // the value of the best answer that ignores the image
+	Perfect  float64  `json:"-"`                  // the best possible value
+	Figure   string   `json:"figure,omitempty"`   // the name and the value, for people
+	Notes    []string `json:"notes,omitempty"`    // further lines for people
+	Details  any      `json:"details,omitempty"`  // the figures behind them
+}
+
+// Skill puts the score of a Targeted task on a scale from 0, for guessing, to 1.
+func (s Score) Skill() float64 {
+	if s.Perfect == s.Guessing {
+		return 0
+	}
+	return (s.Value - s.Guessing) / (s.Perfect - s.Guessing)
+}
+
+// Plotter is a Scorer that can draw what it has seen, as an SVG. It needs at least one image.
+type Plotter interface {
+	Plot(w io.Writer) error
 }
 
 // Record is a prediction as the commands and the server report it.

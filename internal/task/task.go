@@ -58,6 +58,7 @@ type Head struct {
 	Answers       []float32 // [images, logits]
 	Assigned      [][]int   // for each logit, the unlabelled images that it claims, most confident first
 	Strays        []int     // unlabelled images that seem not to belong in the dataset
+	Validated     []Example // of a Targeted task: the labelled images, each as a head that was fitted without it sees it
 }
 
 // Student defines a student's outputs and how they are trained.
@@ -68,13 +69,14 @@ type Student interface {
 	// Term fits one of the job's loss terms to a dataset, or says why it does not suit the task.
 	Term(ctx context.Context, d *dataset.Dataset, t Term) (loss.Config, error)
 
-	// Readout returns the operations that turn a number of logits into the outputs of an exported file; see encode.Readout.
-	Readout(logits int) *graph.Graph
+	// Readout returns the operations that turn the logits into the outputs of an exported file; see encode.Readout. The calibration may be nil.
+	Readout(names []string, c Calibration) *graph.Graph
 }
 
 // Term is a loss term as a job gives it.
 type Term struct {
 	loss.Config
+	Logits  bool    // it applies to the logits, not to features
 	Width   int     // of the student's output that it applies to
 	Balance float64 // how much more rare labels count, from 0 to 1
 }

@@ -111,7 +111,7 @@ func (c *Config) readout(g *graph.Graph) (*graph.Graph, error) {
 	if c.NoneClass {
 		logits++
 	}
-	return t.Readout(logits), nil
+	return t.Readout(make([]string, logits), nil), nil
 }
 
 // metadata are what a program must know to prepare images and to read the outputs.

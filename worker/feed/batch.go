@@ -15,6 +15,7 @@ type Batch struct {
 	Known      *Outputs         // what the teacher makes of its views, from Config.TeacherCache; nil: not known
 	Student    []float32        // [n, size, size, channels], the student's views of the same images
 	Labels     []int            // [n]; -1: the image has none
+	Targets    []float64        // [n, logits], as loss.Batch has them; nil unless the labels are targets
 	Others     []int            // [n], labels of the images that are blended into these (Config.Mix); nil: none are
 	Shares     []float64        // [n], what they make up of the images
 	Samples    []dataset.Sample // [n]; where the images come from, with the labels of the student's views

@@ -19,6 +19,8 @@ type Feed struct {
 	first   int // step
 	last    int // one past the last step
 	task    task.Task
+	encode  func(target string, wanted []float64) error // nil unless the task is Targeted
+	logits  int                                         // that it writes
 	slots   chan slot
 	images  *prefetcher
 	started atomic.Bool
@@ -36,6 +38,10 @@ func New(c Config, lanes []int, firstStep, lastStep int) (*Feed, error) {
 		return nil, fmt.Errorf("feed: %w", err)
 	}
 	f := &Feed{config: c, first: firstStep, last: lastStep, task: t, slots: make(chan slot), images: newPrefetcher(c, len(lanes))}
+	if t, ok := t.(task.Targeted); ok {
+		names := t.Logits(c.Data.Manifest())
+		f.encode, f.logits = t.Encoder(names), len(names)
+	}
 	for _, l := range lanes {
 		f.lanes = append(f.lanes, newLane(l, c.Prefetch))
 	}

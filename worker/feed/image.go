@@ -75,6 +75,9 @@ func (f *Feed) makeImage(ctx context.Context, t slot) result {
 		}
 		key := augment.Key{Seed: f.config.Seed, Epoch: uint64(t.epoch), Sample: uint64(t.order[t.position])}
 		seen, err := f.task.Follow(s, task.View{Views: f.config.Views, Image: img, Key: key})
+		if err == nil && f.encode != nil {
+			err = f.encode(seen.Target, b.Targets[t.i*f.logits:][:f.logits])
+		}
 		if err != nil {
 			return result{err: fmt.Errorf("the label of image %s: %w", s.Name, err)}
 		}

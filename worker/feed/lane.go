@@ -81,7 +81,11 @@ func (l *lane) take(f *Feed, n int) *Batch {
 	case b := <-l.free:
 		return b
 	default:
-		return newBatch(l.number, n, f.config.Views, l.free)
+		b := newBatch(l.number, n, f.config.Views, l.free)
+		if f.encode != nil {
+			b.Targets = make([]float64, n*f.logits)
+		}
+		return b
 	}
 }
 

@@ -1,6 +1,9 @@
 package feed
 
-import "pupil/internal/base/random"
+import (
+	"pupil/internal/base/random"
+	"pupil/internal/task"
+)
 
 // mix blends the images of a batch in pairs, the first with the last and so on: each gets a share of the other, drawn from 0 to most again for each
 // pair, in the teacher's view and in the student's. It is mixup (Zhang et al. 2018) with a uniform share.
@@ -22,6 +25,7 @@ func (b *Batch) mix(most float64, seed uint64) {
 			continue
 		}
 		blend(b.Student, n, i, j, float32(share))
+		blendTargets(b.Targets, n, i, j, share)
 		if b.Known == nil {
 			blend(b.Teacher, n, i, j, float32(share))
 		}
@@ -35,6 +39,19 @@ func blend(v []float32, n, i, j int, share float32) {
 	for k, x := range a {
 		d := float32(share * (b[k] - x))
 		a[k], b[k] = x+d, b[k]-d
+	}
+}
+
+// blendTargets is blend for probabilities, of which one that is unknown for either image becomes unknown for both.
+func blendTargets(v []float64, n, i, j int, share float64) {
+	size := len(v) / n
+	a, b := v[i*size:][:size], v[j*size:][:size]
+	for k, x := range a {
+		if d := float64(share * (b[k] - x)); min(x, b[k]) >= 0 {
+			a[k], b[k] = x+d, b[k]-d
+		} else {
+			a[k], b[k] = task.Unknown, task.Unknown
+		}
 	}
 }
 

@@ -43,7 +43,7 @@ func (j *Job) buildLoss(ctx context.Context) error {
 		if t.Name == job.TermKL && t.Features == job.FeaturesLogits && j.Spec.FitsHead() && t.FeatureOrder == job.OrderContiguous {
 			t.Balance = j.Spec.Teacher.Head.Balance
 		}
-		c, err := j.Task.Term(ctx, j.Data, task.Term{Config: c, Width: heads[head].Student, Balance: t.Balance})
+		c, err := j.Task.Term(ctx, j.Data, task.Term{Config: c, Logits: t.Features == job.FeaturesLogits, Width: heads[head].Student, Balance: t.Balance})
 		if err != nil {
 			return fmt.Errorf("loss.%d: %w", i, err)
 		}

@@ -42,9 +42,10 @@ type Classifier struct {
 	// Detector distinguishes images of something else; nil: there is none. That of a head comes with it, and Model.OwnDetector reads the network's own.
 	Detector *novelty.Detector
 
-	task  task.Task // nil: classes
-	head  *Head
-	words *described // nil like head: it is the network's own
+	task        task.Task // nil: classes
+	calibration task.Calibration
+	head        *Head
+	words       *described // nil like head: it is the network's own
 }
 
 // ErrNoClassifier says that a student has neither a head nor names for its own outputs. Test for it with errors.Is.
@@ -78,8 +79,10 @@ func (m *Model) Present(ctx context.Context) (*Classifier, error) {
 	c, err := m.Classifier(h)
 	if errors.Is(err, ErrNoClassifier) {
 		return nil, nil
+	} else if err != nil {
+		return nil, err
 	}
-	return c, err
+	return c, m.Calibrate(ctx, c)
 }
 
 // Head is the head, nil when the classifier is the network's own or one of words.
@@ -102,7 +105,7 @@ func (c *Classifier) Task() task.Task { return cmp.Or(c.task, tasks.Default) }
 
 // Predict returns the task's prediction for an image, given the network's outputs.
 func (c *Classifier) Predict(pooled, logits []float32, o task.Options) task.Prediction {
-	return c.Task().Predict(task.Outputs{Names: c.Classes, Logits: c.logits(pooled, logits), Novelty: c.Novelty(pooled)}, o)
+	return c.Task().Predict(task.Outputs{Names: c.Classes, Logits: c.logits(pooled, logits), Novelty: c.Novelty(pooled), Calibration: c.calibration}, o)
 }
 
 // Probabilities are those of the classes.

@@ -11,11 +11,12 @@ import (
 
 // Features are the pooled features of images, in their order.
 type Features struct {
-	Width  int
-	Values []float32 // [len(Labels), Width], row-major
-	Labels []int     // -1: the image has none
-	Names  []string  // of the images; nil: not known
-	Sums   []string  // of the encoded images, see dataset.Sum; nil: not known
+	Width   int
+	Values  []float32 // [len(Labels), Width], row-major
+	Labels  []int     // -1: the image has none
+	Targets []string  // see dataset.Sample; nil: not known
+	Names   []string  // of the images; nil: not known
+	Sums    []string  // of the encoded images, see dataset.Sum; nil: not known
 
 	Outputs int       // of the network; 0: it has no logits
 	Logits  []float32 // [len(Labels), Outputs]
@@ -46,6 +47,7 @@ func (m *Model) Collect(ctx context.Context, set *images.Set, c StreamConfig) (F
 func (f *Features) Add(r Result) {
 	f.Values, f.Logits = append(f.Values, r.Pooled...), append(f.Logits, r.Logits...)
 	f.Labels, f.Names, f.Sums = append(f.Labels, r.Label), append(f.Names, r.Name), append(f.Sums, r.Sum)
+	f.Targets = append(f.Targets, r.Target)
 	if r.Cached {
 		f.Cached++
 	}
@@ -77,7 +79,7 @@ func (f Features) Labelled() Features {
 	if !slices.Contains(f.Labels, -1) {
 		return f
 	}
-	p := f.Pick(subset.Where(len(f.Labels), func(i int) bool { return f.Labels[i] >= 0 }))
+	p := f.Pick(subset.Where(len(f.Labels), func(i int) bool { return f.Labels[i] >= 0 || f.Targets != nil && f.Targets[i] != "" }))
 	p.Broken = f.Broken
 	return p
 }
@@ -102,6 +104,9 @@ func (f Features) Pick(indices []int) Features {
 		p.Values, p.Labels = append(p.Values, f.Row(i)...), append(p.Labels, f.Labels[i])
 		if f.Names != nil {
 			p.Names = append(p.Names, f.Names[i])
+		}
+		if f.Targets != nil {
+			p.Targets = append(p.Targets, f.Targets[i])
 		}
 		if f.Sums != nil {
 			p.Sums = append(p.Sums, f.Sums[i])

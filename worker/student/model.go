@@ -131,6 +131,9 @@ func NewModel(n *nn.Network, s *nn.State, c nn.ModelConfig) (*Model, error) {
 		return nil, err
 	}
 	t, err := tasks.Find(c.Task)
+	if targeted, ok := t.(task.Targeted); ok && len(c.Classes) > 0 {
+		err = targeted.Check(c.Classes, nil)
+	}
 	if err != nil {
 		return nil, fmt.Errorf("%w: %s: %w", ErrModel, nn.ConfigFile, err)
 	}

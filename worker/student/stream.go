@@ -53,6 +53,7 @@ func (m *Model) Batch() int {
 type Result struct {
 	Name       string
 	Label      int    // an index of the set's classes; -1: none
+	Target     string // see dataset.Sample
 	Sum        string // of the encoded image, see dataset.Sum
 	Broken     error  // not nil: there is nothing else, see StreamConfig.SkipBroken
 	Cached     bool   // it came from Model.Cache
@@ -174,7 +175,7 @@ func (c *computer) do(ctx context.Context, w *work) error {
 	var misses []miss
 	for i, item := range w.items {
 		to := &w.results[i]
-		to.Name, to.Label = item.Name, item.Label
+		to.Name, to.Label, to.Target = item.Name, item.Label, item.Target
 		data, err := item.Read(ctx)
 		if err == nil {
 			to.Sum = dataset.Sum(data)

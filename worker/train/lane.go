@@ -208,7 +208,8 @@ func (l *lane) criterion(features, gradients [][]float32) (float64, error) {
 	for i, p := range l.pairs {
 		widen(p.Student, features[i])
 	}
-	result, err := l.trainer.evaluate(l.loss, loss.Batch{Heads: l.pairs, Labels: l.batch.Labels, Others: l.batch.Others, Shares: l.batch.Shares}, l.reduce)
+	b := l.batch
+	result, err := l.trainer.evaluate(l.loss, loss.Batch{Heads: l.pairs, Labels: b.Labels, Others: b.Others, Shares: b.Shares, Targets: b.Targets}, l.reduce)
 	if err != nil {
 		return 0, l.named(err)
 	}

@@ -56,3 +56,12 @@ func DecodeNumber(target string) (float64, error) {
 	}
 	return value, nil
 }
+
+// OtherError refuses to read labels as classes, because they are plainly for another task.
+type OtherError struct {
+	Task string
+	Err  error
+}
+
+func (e *OtherError) Error() string { return e.Err.Error() }
+func (e *OtherError) Unwrap() error { return e.Err }

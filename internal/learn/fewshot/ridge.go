@@ -14,6 +14,7 @@ import (
 // ((H Z)ᵢ - Hᵢᵢ Zᵢ) / (1 - Hᵢᵢ), so n fits cost no more than one.
 type ridge struct {
 	rows, width int
+	whitening   []float32 // L⁻ᵀ
 	whitened    []float32 // W = X L⁻ᵀ, where L Lᵀ = XᵀX + λI, so that H = W Wᵀ + 1/n
 	leverage    []float64 // the diagonal of H
 	ws          *kernel.Workspace
@@ -23,7 +24,8 @@ func newRidge(x []float32, width int, lambda float64, ws *kernel.Workspace) *rid
 	r := &ridge{rows: len(x) / width, width: width, whitened: make([]float32, len(x)), ws: ws}
 	gram := make([]float32, width*width)
 	kernel.Gemm(true, false, width, width, r.rows, x, width, x, width, false, gram, width, ws)
-	kernel.Gemm(false, false, r.rows, width, width, x, width, whitening(gram, width, lambda), width, false, r.whitened, width, ws)
+	r.whitening = whitening(gram, width, lambda)
+	kernel.Gemm(false, false, r.rows, width, width, x, width, r.whitening, width, false, r.whitened, width, ws)
 	for row := range slices.Chunk(r.whitened, width) {
 		const most = 0.999 // a single row has a leverage of 1
 		r.leverage = append(r.leverage, min(most, vector.Dot(row, row)+1/float64(r.rows)))
@@ -50,12 +52,24 @@ func whitening(gram []float32, n int, lambda float64) []float32 {
 
 // leaveOneOut writes each row's prediction from the other rows' targets. Both are [rows, columns].
 func (r *ridge) leaveOneOut(predictions, targets []float32, columns int) {
-	weights := make([]float32, columns*r.width)
-	kernel.Gemm(true, false, columns, r.width, r.rows, targets, columns, r.whitened, r.width, false, weights, r.width, r.ws)
-	kernel.Gemm(false, true, r.rows, columns, r.width, r.whitened, r.width, weights, r.width, false, predictions, columns, r.ws)
+	kernel.Gemm(false, true, r.rows, columns, r.width, r.whitened, r.width, r.project(targets, columns), r.width, false, predictions, columns, r.ws)
 	mean := vector.Flat(targets, columns).Mean()
 	for at, target := range targets {
 		h := r.leverage[at/columns]
 		predictions[at] = float32((float64(predictions[at]+mean[at%columns]) - float64(h*float64(target))) / (1 - h))
 	}
+}
+
+// project returns Zᵀ W, the weights of the whitened features, [columns, width].
+func (r *ridge) project(targets []float32, columns int) []float32 {
+	weights := make([]float32, columns*r.width)
+	kernel.Gemm(true, false, columns, r.width, r.rows, targets, columns, r.whitened, r.width, false, weights, r.width, r.ws)
+	return weights
+}
+
+// weights returns those of the centred features, [columns, width].
+func (r *ridge) weights(targets []float32, columns int) []float32 {
+	weights := make([]float32, columns*r.width)
+	kernel.Gemm(false, true, columns, r.width, r.width, r.project(targets, columns), r.width, r.whitening, r.width, false, weights, r.width, r.ws)
+	return weights
 }

@@ -65,8 +65,11 @@ const (
 	Snap    Type = "snap"       // v as the Rounding of its value has it
 )
 
-// Softmax is over the channels. Only a task's readout has it.
-const Softmax Type = "softmax"
+// The types that only a task's readout has.
+const (
+	Softmax Type = "softmax" // over the channels
+	Sigmoid Type = "sigmoid"
+)
 
 // Activation is a function of one number that ends an operation; "": none.
 type Activation string

@@ -7,6 +7,7 @@ import (
 	"fmt"
 
 	"pupil/internal/base/plural"
+	"pupil/internal/data/target"
 	"pupil/internal/learn/fewshot"
 	"pupil/internal/net/encode"
 	"pupil/internal/net/graph"
@@ -29,8 +30,8 @@ func (Task) Read(ctx context.Context, place string, o dataset.SourceOptions) (da
 	}
 	for _, s := range parts {
 		if s.Task != "" {
-			err := fmt.Errorf("%s is labelled for the task %.40q, not with classes; use a build that knows this task", s.Place, s.Task)
-			return nil, errors.Join(err, parts.Close())
+			err := fmt.Errorf("%s is labelled for the task %.40q, not with classes; leave out --task, or use a build that knows it", s.Place, s.Task)
+			return nil, errors.Join(&target.OtherError{Task: s.Task, Err: err}, parts.Close())
 		}
 	}
 	return parts, nil
@@ -59,8 +60,8 @@ func (Task) Term(ctx context.Context, d *dataset.Dataset, t task.Term) (loss.Con
 }
 
 // Readout is a softmax.
-func (Task) Readout(logits int) *graph.Graph {
-	b := graph.NewBuilder(1, logits)
+func (Task) Readout(names []string, _ task.Calibration) *graph.Graph {
+	b := graph.NewBuilder(1, len(names))
 	b.Softmax(0, encode.Probabilities)
 	return b.Graph
 }

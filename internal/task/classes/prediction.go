@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"pupil/augment"
-	"pupil/augment/sheet"
 	"pupil/internal/base/subset"
 	"pupil/internal/kernel/vector"
 	"pupil/internal/task"
@@ -82,12 +81,4 @@ func (p Prediction) Text() (fields []string, warning string) {
 }
 
 // Draw lists the best classes below the image.
-func (p Prediction) Draw(w io.Writer, img *augment.Image) error {
-	const most = 10
-	lines, warning := p.Text()
-	lines = lines[:min(most, len(lines))]
-	if warning != "" {
-		lines = append(lines, warning)
-	}
-	return sheet.WriteCaptioned(w, img, lines)
-}
+func (p Prediction) Draw(w io.Writer, img *augment.Image) error { return task.Caption(w, img, p) }

@@ -4,20 +4,24 @@ package tasks
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
 
+	"pupil/internal/data/target"
 	"pupil/internal/task"
 	"pupil/internal/task/classes"
+	"pupil/internal/task/number"
+	"pupil/internal/task/tags"
 	"pupil/storage/dataset"
 )
 
 // Default is the task of a job, dataset or student that names none. Its name is never stored, so that older builds can read these files.
 var Default task.Task = classes.Task{}
 
-// All is the list of tasks, in the order in which they try to read labels.
-var All = []task.Task{Default}
+// All is the list of tasks.
+var All = []task.Task{Default, tags.Task{}, number.Task{}}
 
 // Names returns the names of all tasks.
 func Names() []string {
@@ -49,15 +53,18 @@ func CheckDataset(name string, m dataset.Manifest) error {
 	return nil
 }
 
-// Read finds the images at a place, with the labels of the first task that accepts them. If none does, it returns the first task's error.
+// Read finds the images at a place, with their labels for the task in the options. Without one it reads classes, unless the labels are plainly for
+// another task.
 func Read(ctx context.Context, place string, o dataset.SourceOptions) (dataset.Parts, error) {
-	var first error
-	for _, t := range All {
-		parts, err := t.Read(ctx, place, o)
-		if err == nil {
-			return parts, nil
-		}
-		first = cmp.Or(first, err)
+	t, err := Find(o.Task)
+	if err != nil {
+		return nil, err
 	}
-	return nil, first
+	parts, err := t.Read(ctx, place, o)
+	if other, ok := errors.AsType[*target.OtherError](err); ok && o.Task == "" {
+		if t, unknown := Find(other.Task); unknown == nil {
+			return t.Read(ctx, place, o)
+		}
+	}
+	return parts, err
 }

@@ -95,8 +95,8 @@ func (Position) Term(_ context.Context, _ *dataset.Dataset, t task.Term) (loss.C
 }
 
 // Readout is the distribution's mean.
-func (Position) Readout(logits int) *graph.Graph {
-	b := graph.NewBuilder(1, logits)
+func (Position) Readout(names []string, _ task.Calibration) *graph.Graph {
+	b := graph.NewBuilder(1, len(names))
 	b.Op(graph.Op{
 		Type: graph.Linear, Name: "across", In: []int{b.Softmax(0, "halves")},
 		Weight: graph.Constant("centres", []float32{0.25, 0.75}, 1, 2), Bias: graph.Constant("zero", []float32{0}, 1),

@@ -27,8 +27,9 @@ var ErrBytes = bounded.ErrTooLarge
 
 // Item is one encoded image.
 type Item struct {
-	Name  string // path, URL, or entry of a dataset or tar file
-	Label int    // an index of Set.Classes; -1 for none
+	Name   string // path, URL, or entry of a dataset or tar file
+	Label  int    // an index of Set.Classes; -1 for none
+	Target string // see dataset.Sample
 
 	Decoding augment.Decoding // that of the packed dataset in which it lies
 
@@ -214,7 +215,7 @@ func (s *Set) Labelled() *Set {
 		other.parts[i].all = func(ctx context.Context) iter.Seq2[Item, error] {
 			return func(yield func(Item, error) bool) {
 				for item, err := range all(ctx) {
-					if (err != nil || item.Label >= 0) && !yield(item, err) {
+					if (err != nil || item.Label >= 0 || item.Target != "") && !yield(item, err) {
 						return
 					}
 				}

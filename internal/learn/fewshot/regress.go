@@ -1,0 +1,103 @@
+package fewshot
+
+import (
+	"cmp"
+	"context"
+	"math"
+	"slices"
+
+	"pupil/internal/kernel"
+	"pupil/internal/kernel/vector"
+)
+
+// Regression is ridge regression on the features of some of a problem's images. One factorisation serves any number of targets, and gives each
+// image's prediction from all the others, so cross-validation is free. Its results do not depend on the number of threads.
+//
+// Targets are [len(Images), columns], and NaN is unknown.
+type Regression struct {
+	Images []int // in ascending order
+
+	problem     Problem
+	mean, scale []float64
+	ridge       *ridge
+}
+
+// penalty is the ridge penalty for features of the usual length. It was the best or close to it with 50 and with 1,000 labels, for tags and for numbers.
+const penalty = 10
+
+// NewRegression prepares a regression on the images with a label of 0, and also on those without a label if the heap is wanted. Of either kind it takes
+// a sample if there are very many.
+func NewRegression(ctx context.Context, p Problem, heap bool) (*Regression, error) {
+	r := &Regression{problem: p, Images: sample(p.Labels, 1, cmp.Or(p.Sample, enough))}
+	r.Images = slices.DeleteFunc(r.Images, func(image int) bool { return !heap && p.Labels[image] < 0 })
+	if len(r.Images) == 0 {
+		return nil, errNoImages
+	}
+	x, err := p.read(r.Images)
+	if err != nil {
+		return nil, err
+	}
+	r.mean, r.scale = standardise(x, p.Width, p.Second)
+	r.ridge = newRidge(x, p.Width, penalty, new(kernel.Workspace))
+	return r, ctx.Err()
+}
+
+// LeaveOneOut returns each image's prediction from the other images' targets.
+func (r *Regression) LeaveOneOut(targets []float32, columns int) []float32 {
+	predictions := make([]float32, len(targets))
+	r.ridge.leaveOneOut(predictions, r.complete(targets, columns), columns)
+	return predictions
+}
+
+// complete replaces unknown targets by their predictions from the others, at which they have no effect on the fit.
+func (r *Regression) complete(targets []float32, columns int) []float32 {
+	const rounds = 20
+	unknown := func(t float32) bool { return math.IsNaN(float64(t)) }
+	if !slices.ContainsFunc(targets, unknown) {
+		return targets
+	}
+	sums, counts := make([]float32, columns), make([]float32, columns)
+	for i, t := range targets {
+		if !unknown(t) {
+			sums[i%columns] += t
+			counts[i%columns]++
+		}
+	}
+	filled, predictions := slices.Clone(targets), make([]float32, len(targets))
+	for round := range rounds {
+		for i, t := range targets {
+			if unknown(t) && round == 0 {
+				filled[i] = sums[i%columns] / max(1, counts[i%columns])
+			} else if unknown(t) {
+				filled[i] = (filled[i] + predictions[i]) / 2 // a whole step can overshoot
+			}
+		}
+		r.ridge.leaveOneOut(predictions, filled, columns)
+	}
+	return filled
+}
+
+// Solve returns the linear function of the original features that fits the targets best.
+func (r *Regression) Solve(targets []float32, columns int) *Head {
+	targets, width := r.complete(targets, columns), r.problem.Width
+	h := &Head{Weights: r.ridge.weights(targets, columns), Bias: vector.Flat(targets, columns).Mean()}
+	for k := range columns {
+		bias := float64(h.Bias[k])
+		for j, w := range h.Weights[k*width:][:width] {
+			scaled := float32(float64(w) * r.scale[j])
+			h.Weights[k*width+j], bias = scaled, bias-float64(float64(scaled)*r.mean[j])
+		}
+		h.Bias[k] = float32(bias)
+	}
+	return h
+}
+
+// Apply returns a head's logits for all of the problem's images, [images, logits].
+func (r *Regression) Apply(h *Head) ([]float32, error) {
+	n := len(h.Bias)
+	all := make([]float32, len(r.problem.Labels)*n)
+	err := r.problem.batches(func(first int, rows vector.Rows) {
+		h.Logits(rows, r.problem.Threads, func(i int, logits []float32) { copy(all[(first+i)*n:], logits) })
+	})
+	return all, err
+}

@@ -1,0 +1,56 @@
+package student
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+
+	"pupil/internal/base/schema"
+	"pupil/internal/task"
+	"pupil/storage"
+)
+
+// calibrationFile is in the folder of a student for tags or a number, and has its thresholds or the width of its ranges.
+const calibrationFile = "calibration.json"
+
+const calibrationVersion = 1
+
+type storedCalibration struct {
+	Version int              `json:"version"`
+	Student string           `json:"student"` // digest
+	Values  task.Calibration `json:"values"`
+}
+
+func (m *Model) saveCalibration(ctx context.Context, c task.Calibration) error {
+	data, err := json.Marshal(storedCalibration{calibrationVersion, m.base, c})
+	if err != nil {
+		return err
+	}
+	return storage.WriteAll(ctx, m.Folder, calibrationFile, append(data, '\n'))
+}
+
+// Calibrate gives the network's own classifier the calibration that is stored with it, if its task has one. Other classifiers bring their own.
+func (m *Model) Calibrate(ctx context.Context, c *Classifier) error {
+	t, targeted := m.task.(task.Targeted)
+	if !targeted || !c.Own() || m.Folder == nil {
+		return nil
+	}
+	data, err := storage.ReadAll(ctx, m.Folder, calibrationFile, 1<<20)
+	if errors.Is(err, storage.ErrNotFound) {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	var stored storedCalibration
+	if err = schema.Decode(data, calibrationVersion, &stored); err == nil && stored.Student == m.base {
+		c.calibration, err = stored.Values, t.Check(c.Classes, stored.Values)
+	}
+	if err != nil {
+		return fmt.Errorf("%s/%s: %w; run worker eval RUN --write again", m.Folder.URL(), calibrationFile, err)
+	}
+	return nil
+}
+
+// Calibration is that of a classifier for tags or a number; nil: it has none, and uses the task's default.
+func (c *Classifier) Calibration() task.Calibration { return c.calibration }
