@@ -62,6 +62,7 @@ func importCommand() *cobra.Command {
 	}
 	flags := cmd.Flags()
 	f.labels.Add(flags)
+	f.labels.AddTask(flags)
 	flags.StringSliceVar(&f.classes, "classes", nil, "class names, in label order (default: those of the source, sorted)")
 	flags.IntVar(&f.perClass, "per-class", 0, "import only the first N images of each class (0: all)")
 	flags.IntVar(&f.shardSize, "shard-size", dataset.DefaultShardSize, "images per shard")
@@ -89,7 +90,7 @@ func importData(cmd *cobra.Command, source, dest string, f importFlags) error {
 	if _, err := location.FromPath(dest); err != nil {
 		return config.Usage(err)
 	}
-	parts, err := tasks.Read(cmd.Context(), source, dataset.SourceOptions{Labels: f.labels.From, Columns: columns, Classes: f.classes})
+	parts, err := tasks.Read(cmd.Context(), source, dataset.SourceOptions{Labels: f.labels.From, Columns: columns, Classes: f.classes, Task: f.labels.Task})
 	if err != nil {
 		return err
 	}

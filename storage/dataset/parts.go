@@ -47,7 +47,7 @@ func (p Parts) Describe() []string {
 		if s.Split != "" {
 			line = s.Split + ": " + line
 		}
-		if s.Layout != p[0].Layout && len(s.Classes) > 0 {
+		if s.Layout != p[0].Layout && slices.ContainsFunc(s.Images, func(m Image) bool { return m.Label >= 0 || m.Target != "" }) {
 			line += "; " + plain.Text(s.Layout)
 		}
 		lines = append(lines, "  "+line)
@@ -62,8 +62,11 @@ func (p Parts) Describe() []string {
 	return lines
 }
 
-// Census says how many images each class has: the first and the last few of many.
+// Census says how many images each class has: the first and the last few of many. For other tasks it summarises the targets.
 func (s *Source) Census() string {
+	if s.Task != "" {
+		return source.TargetCensus(s.Task, s.Classes, mapped(s.Images, func(m Image) string { return m.Target }))
+	}
 	counts := make([]int, len(s.Classes)+1)
 	for _, m := range s.Images {
 		if m.Label < len(s.Classes) { // Import reports the others

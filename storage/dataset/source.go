@@ -97,7 +97,7 @@ func OpenSourceWith(ctx context.Context, place string, o SourceOptions) (*Source
 }
 
 func (o SourceOptions) inner(packed packedSources) source.Options {
-	return source.Options{Labels: o.Labels, Columns: o.Columns, Classes: o.Classes, Loose: o.Loose, Shown: o.Shown, All: o.All, Packed: packed.open}
+	return source.Options{Labels: o.Labels, Columns: o.Columns, Classes: o.Classes, Loose: o.Loose, Shown: o.Shown, All: o.All, Task: o.Task, Packed: packed.open}
 }
 
 func (p packedSources) fromSource(found *source.Source) *Source {

@@ -25,7 +25,7 @@ type Table struct {
 // Read reads a table about images, which are named by their paths: a cell may have the whole of one or its end, with or without the
 // extension.
 func Read(data []byte, images []string, c Columns) (*Table, error) {
-	t, err := labelfile.Read(data, labelfile.NewIndex(images), labelfile.Columns(c))
+	t, err := labelfile.Read(data, labelfile.NewIndex(images), labelfile.Columns{Image: c.Image, Label: c.Label, Encoding: c.Encoding})
 	if err != nil {
 		return nil, err
 	}

@@ -1,6 +1,10 @@
 package config
 
 import (
+	"errors"
+	"slices"
+	"strings"
+
 	"github.com/spf13/pflag"
 
 	"pupil/internal/base/plural"
@@ -10,6 +14,7 @@ import (
 // Labels are the flags that say where the classes of images are.
 type Labels struct {
 	From string // a file, or folders, subfolders, names or none; "": the classes are found
+	Task string // classes, tags or number; "": it is detected
 
 	columns  []string
 	encoding string
@@ -19,14 +24,34 @@ type Labels struct {
 func (l *Labels) Add(flags *pflag.FlagSet) {
 	flags.StringVar(&l.From, "labels", "", "label file (CSV, JSON, XML, Parquet, a list, IDX), or where the classes come from: folders, subfolders,\n"+
 		"names (file names) or none (default: auto-detect)")
-	flags.StringSliceVar(&l.columns, "label-columns", nil, "image and class columns of --labels, by header or position, e.g. id,breed (default: auto-detect)")
+	flags.StringSliceVar(&l.columns, "label-columns", nil, "image and label columns of --labels, by header or position, e.g. id,breed, or file,sea,trees for a\n"+
+		"column per tag (default: auto-detect)")
 	flags.StringVar(&l.encoding, "label-encoding", "", "text encoding of --labels, e.g. windows-1250, shift_jis or gbk (default: auto-detect)")
+}
+
+// AddTask declares --task, for a command that takes labels of any task.
+func (l *Labels) AddTask(flags *pflag.FlagSet) {
+	flags.Var((*taskName)(&l.Task), "task", "what an image's label is: classes (one of them), tags (any number of them) or number (default: auto-detect)")
+}
+
+// taskName is the value of --task.
+type taskName string
+
+func (t *taskName) String() string { return string(*t) }
+func (*taskName) Type() string     { return "string" }
+
+func (t *taskName) Set(name string) error {
+	if !slices.Contains([]string{"", "auto", "classes", "tags", "number"}, name) {
+		return errors.New("it must be classes, tags or number")
+	}
+	*t = taskName(strings.TrimPrefix(name, "auto"))
+	return nil
 }
 
 // Columns checks the flags, and returns what can be assigned to a labels.Columns.
 func (l *Labels) Columns() (c struct{ Image, Label, Encoding string }, err error) {
-	if n := len(l.columns); n == 2 {
-		c.Image, c.Label = l.columns[0], l.columns[1]
+	if n := len(l.columns); n == 2 || n > 2 && (l.Task == "" || l.Task == "tags") {
+		c.Image, c.Label = l.columns[0], strings.Join(l.columns[1:], ",")
 	} else if n != 0 {
 		return c, Usagef("--label-columns has %s; give two, such as image,label", plural.Count(n, "name"))
 	}

@@ -26,6 +26,7 @@ type export struct {
 	answers func(record any) []answer // replaces class where a record has several fields, or classes apart from its boxes
 	batches bool                      // fields that never share a record are batches of the same work
 	typed   bool                      // the answers may be free text
+	skipped func(record any) bool     // whether nobody has labelled it, as opposed to finding no tag; may be nil
 	join    func(document any)        // completes the records; may be nil
 }
 
@@ -34,12 +35,14 @@ var exports = []export{
 	{
 		tool: "Label Studio", mark: "annotations.result.from_name annotations.result.value completions.result",
 		image: "data.image data.* file_upload", answers: labelStudioAnswers,
-		boxes: "annotations.result.value.x annotations.result.value.points annotations.result.value.rle",
+		skipped: func(task any) bool { return len(labelStudioAnnotations(task)) == 0 },
+		boxes:   "annotations.result.value.x annotations.result.value.points annotations.result.value.rle",
 	},
 	{
 		tool: "Labelbox", mark: "data_row",
 		image:   "data_row.external_id data_row.global_key data_row.row_data",
 		answers: labelboxAnswers,
+		skipped: func(row any) bool { return !has(row, "projects.*.labels") },
 		boxes:   "projects.*.labels.annotations.objects",
 	},
 	{
@@ -130,7 +133,7 @@ func readDocuments(all values, images *Index, c Columns) (*reading, error) {
 	var r *reading
 	rows, err := tabulate(all, seen == 1, images)
 	if err == nil {
-		r, err = readSheet(rows, images, c)
+		r, err = readSheet(rows, new(int), images, c)
 	}
 	if err != nil && unknown != nil {
 		return nil, unknown
@@ -239,7 +242,7 @@ func (x export) each(document any) func(yield func(string, any) bool) {
 }
 
 func (x export) entry(name, field string, record any, names []string, images *Index) (entry, error) {
-	e := entry{name: name, classes: texts(record, x.class), boxes: has(record, x.boxes)}
+	e := entry{name: name, classes: texts(record, x.class), boxes: has(record, x.boxes), skipped: x.skipped != nil && x.skipped(record)}
 	if x.answers != nil {
 		for _, a := range x.answers(record) {
 			if a.field == field || field == "" {

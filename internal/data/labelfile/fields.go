@@ -70,15 +70,20 @@ func members(v any, paths string) map[string]any {
 
 func textAt(v any, path string) string { return strings.Join(texts(v, path), "") }
 
-// labelStudioAnswers skips cancelled work and choices about a region. An annotation that is marked as ground truth overrules the others.
-func labelStudioAnswers(task any) (found []answer) {
+// labelStudioAnnotations skips cancelled work. An annotation that is marked as ground truth overrules the others.
+func labelStudioAnnotations(task any) []any {
 	annotations := slices.DeleteFunc(at(task, "annotations completions"), func(a any) bool {
 		return slices.Contains(texts(a, "was_cancelled skipped"), "true")
 	})
 	if i := slices.IndexFunc(annotations, func(a any) bool { return textAt(a, "ground_truth") == "true" }); i >= 0 {
 		annotations = annotations[i : i+1]
 	}
-	for _, result := range at(annotations, "result") {
+	return annotations
+}
+
+// labelStudioAnswers skips choices about a region.
+func labelStudioAnswers(task any) (found []answer) {
+	for _, result := range at(labelStudioAnnotations(task), "result") {
 		if !has(result, "value.x value.points value.rle") {
 			found = append(found, answer{field: textAt(result, "from_name"), classes: texts(result, "value.choices value.taxonomy")})
 		}

@@ -10,6 +10,7 @@ import (
 
 	"pupil/internal/base/bounded"
 	"pupil/internal/data/parquet"
+	"pupil/internal/data/target"
 )
 
 // Builder makes a table of records, whose keys become its columns. It keeps them as CSV, which takes little memory.
@@ -57,7 +58,7 @@ func (b *Builder) End() error {
 func (b *Builder) rows() rows {
 	return func(yield func([]string) bool) {
 		if len(b.header) > 0 && yield(b.header) {
-			_ = split(b.body.Bytes(), ',', yield) // it is well-formed
+			_ = split(b.body.Bytes(), ',', new(int), yield) // it is well-formed
 		}
 	}
 }
@@ -68,12 +69,12 @@ func (b *Builder) Read(images *Index, c Columns) (*Table, error) {
 	if err != nil {
 		return nil, err
 	}
-	return r.table()
+	return r.table(c.Task)
 }
 
 func (b *Builder) reading(images *Index, c Columns) (r *reading, err error) {
 	var notes []string
-	if c.Label == "" {
+	if c.Label == "" && c.Task != target.Number {
 		declared := fields{}
 		for _, column := range b.Declared {
 			if !slices.Contains(splitNames, fold(column)) {
@@ -87,7 +88,7 @@ func (b *Builder) reading(images *Index, c Columns) (r *reading, err error) {
 			return nil, err
 		}
 	}
-	if r, err = readSheet(b.rows(), images, c); err != nil {
+	if r, err = readSheet(b.rows(), new(int), images, c); err != nil {
 		return nil, err
 	}
 	r.notes, r.declared = append(notes, r.notes...), slices.Contains(b.Declared, c.Label)

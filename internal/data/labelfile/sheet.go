@@ -7,11 +7,16 @@ import (
 	"strconv"
 	"strings"
 	"unicode"
+
+	"pupil/internal/data/target"
 )
 
 // sheet is a table whose columns are being found.
 type sheet struct {
 	rows    rows
+	line    *int // of the current row; 0 in formats that have none
+	task    string
+	images  int // rows that name one
 	index   *Index
 	header  []string // nil: there is none
 	columns []column
@@ -20,8 +25,8 @@ type sheet struct {
 }
 
 // readSheet finds the columns of a table.
-func readSheet(all rows, images *Index, c Columns) (*reading, error) {
-	s := &sheet{rows: all, index: images}
+func readSheet(all rows, line *int, images *Index, c Columns) (*reading, error) {
+	s := &sheet{rows: all, line: line, task: c.Task, index: images}
 	if s.first() == nil {
 		return nil, fmt.Errorf("%w: it is empty", ErrNoTable)
 	}
@@ -43,15 +48,25 @@ func readSheet(all rows, images *Index, c Columns) (*reading, error) {
 		}
 		r.notes = []string{boxesIgnored}
 	}
-	classes, err := s.findClasses(c.Label, r)
+	find := s.findClasses
+	switch c.Task {
+	case target.Tags:
+		find = s.findTags
+	case target.Number:
+		find = s.findNumber
+	}
+	fill, err := find(c.Label, r)
 	if err != nil {
 		return nil, err
 	}
 	r.entries = func(yield func(entry, error) bool) {
 		for row := range s.rows {
-			e := entry{name: cell(row, s.image), split: s.splitOf(row)}
-			e.classes, e.boxes = classes(row)
-			if !yield(e, nil) {
+			e := entry{name: cell(row, s.image), split: s.splitOf(row), line: *s.line}
+			err := fill(row, &e)
+			if err != nil && s.index.find(e.name) == -1 {
+				err = nil // totals, or a remark
+			}
+			if !yield(e, err) {
 				return
 			}
 		}
@@ -211,87 +226,6 @@ var (
 	bookkeeping = strings.Fields("annotator annotationid createdat updatedat leadtime date time timestamp width height size license licence")
 )
 
-// column summarises a column's cells.
-type column struct {
-	filled, numbers, bits, splits int
-	values                        map[string]bool // the first few different ones
-	again                         bool            // one of these recurs
-}
-
-// fewValues is how many values of a column are kept, and for how many columns.
-const fewValues = 100
-
-// survey looks at the rows that name images, and finds the column of splits.
-func (s *sheet) survey() {
-	s.columns = make([]column, len(s.header))
-	for row := range s.rows {
-		if s.index.find(cell(row, s.image)) == -1 {
-			continue // totals, or a remark
-		}
-		s.columns = append(s.columns, make([]column, max(0, len(row)-len(s.columns)))...)
-		for i, text := range row {
-			if text != "" && i != s.image {
-				s.columns[i].add(text, i < fewValues)
-			}
-		}
-	}
-	s.split = -1
-	if i := s.named(splitNames); i >= 0 && s.columns[i].splits > 0 {
-		s.split = i
-		return
-	}
-	s.split = slices.IndexFunc(s.columns, func(c column) bool {
-		return c.filled > 0 && c.splits == c.filled && (len(c.values) > 1 || !c.values["default"])
-	})
-}
-
-func (c *column) add(text string, keep bool) {
-	c.filled++
-	if _, ok := number(text); ok {
-		c.numbers++
-	}
-	if _, ok := bit(text); ok {
-		c.bits++
-	}
-	if _, known := splitInCell(text); known {
-		c.splits++
-	}
-	c.again = c.again || c.values[text]
-	if keep && len(c.values) < fewValues && !c.values[text] {
-		if c.values == nil {
-			c.values = map[string]bool{}
-		}
-		c.values[strings.Clone(text)] = true
-	}
-}
-
-// repeats reports whether a column has several values, and some more than once.
-func (c column) repeats() bool { return len(c.values) > 1 && c.again }
-
-// bit reads a cell of a table that has a column for each class.
-func bit(cell string) (set, ok bool) {
-	if len(cell) > 1 {
-		cell = className(cell)
-	}
-	switch strings.ToLower(cell) {
-	case "1", "true", "x":
-		return true, true
-	case "0", "false", "-1", "":
-		return false, true
-	}
-	return false, false
-}
-
-// where lists the columns besides those of images and splits that have cells and pass a test.
-func (s *sheet) where(test func(column) bool) (found []int) {
-	for i, c := range s.columns {
-		if c.filled > 0 && i != s.split && test(c) {
-			found = append(found, i)
-		}
-	}
-	return found
-}
-
 // hasBoxes reports whether the rows have coordinates. Tiny ImageNet's, which follow a name and a class, come with every image of a
 // classification dataset.
 func (s *sheet) hasBoxes() bool {
@@ -307,16 +241,13 @@ func (s *sheet) hasBoxes() bool {
 		plain("x") && plain("y") && has("w", "width")
 }
 
-// classesOf reads the classes in a row, and whether it has boxes.
-type classesOf func(row []string) (classes []string, boxes bool)
-
 // findClasses finds the column of the classes, or the columns, and describes it in r.
-func (s *sheet) findClasses(wanted string, r *reading) (classesOf, error) {
+func (s *sheet) findClasses(wanted string, r *reading) (filler, error) {
 	names := s.header
 	if names == nil {
 		names = s.first()
 	}
-	take := func(i int, explicit bool) (classesOf, error) {
+	take := func(i int, explicit bool) (filler, error) {
 		r.format, r.column, r.explicit = fmt.Sprintf("column %d", i+1), fold(cell(s.header, i)), explicit
 		if r.column != "" {
 			r.format = fmt.Sprintf("column %.40q", s.header[i])
@@ -325,13 +256,17 @@ func (s *sheet) findClasses(wanted string, r *reading) (classesOf, error) {
 		if i == s.split {
 			s.split = -1
 		}
-		return func(row []string) ([]string, bool) { return inCell(cell(row, i)) }, nil
+		return func(row []string, e *entry) error { e.add(cell(row, i)); return nil }, nil
 	}
 	if wanted != "" {
 		if i := position(names, wanted); i >= 0 {
 			return take(i, true)
 		}
-		return nil, fmt.Errorf("it has no column %q; its first row is %q", wanted, shown(names))
+		columns, err := s.chosen(wanted)
+		if err != nil {
+			return nil, err
+		}
+		return nil, otherTask(target.Tags, fmt.Sprintf("it has labels in %s", s.title(columns...)))
 	}
 	if i := s.named(classNames); i >= 0 {
 		return take(i, true)
@@ -340,7 +275,7 @@ func (s *sheet) findClasses(wanted string, r *reading) (classesOf, error) {
 	if bits := s.where(func(c column) bool { return c.bits == c.filled }); s.header != nil && len(bits) > 1 &&
 		(len(bits) == len(others) || s.exclusive(bits)) {
 		r.format, r.explicit = "a column for each class", true
-		return func(row []string) ([]string, bool) { return s.marked(row, bits), false }, nil
+		return func(row []string, e *entry) error { e.classes = s.marked(row, bits); return nil }, nil
 	}
 	repeating := slices.DeleteFunc(slices.Clone(others), func(i int) bool {
 		name := fold(cell(s.header, i))
@@ -356,11 +291,17 @@ func (s *sheet) findClasses(wanted string, r *reading) (classesOf, error) {
 		return take(vague, false)
 	case s.header == nil && slices.Contains(others, s.image+1):
 		r.format = fmt.Sprintf("column %d", s.image+2)
-		return s.following, nil
+		return func(row []string, e *entry) error { e.classes, e.boxes = s.following(row); return nil }, nil
 	case len(repeating) > 1 && slices.Contains(s.header, "annotation_id"): // Label Studio has a column for each question
 		return nil, fmt.Errorf("its columns are %q; %w %s,COLUMN", shown(names), ErrField, cell(s.header, s.image))
 	case len(repeating) == 1 && (s.columns[repeating[0]].numbers == 0 || quantities.MatchString(fold(cell(s.header, repeating[0])))):
 		return take(repeating[0], false)
+	}
+	if err := s.mixed(); err != nil {
+		return nil, err
+	}
+	if binary := s.where(column.binary); s.task == "" && s.header != nil && len(binary) > 1 && len(binary) == len(others) {
+		return nil, &target.OtherError{Task: target.Tags, Err: fmt.Errorf("it has tags in %s, %w", s.title(binary...), ErrUndecided)}
 	}
 	return nil, fmt.Errorf("its columns are %q, and none is called label or class; choose the image and class columns with --label-columns %s,COLUMN",
 		shown(names), cmp.Or(cell(s.header, s.image), strconv.Itoa(s.image+1)))

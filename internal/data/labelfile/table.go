@@ -22,11 +22,15 @@ type Columns struct {
 	Image, Label string
 
 	Encoding string // a WHATWG name such as windows-1250; "": detect it
+
+	Task string // target.Tags or target.Number; "": classes. For tags, Label may list several columns with commas.
 }
 
 // Table is what a file says about images. Its slices are indexed by the images' numbers.
 type Table struct {
-	Classes  []string         // "" for an image that has none, or several
+	Task     string           // as in Columns
+	Classes  []string         // "" for an image that has none, or several; with a Task, the encoded targets
+	Columns  []string         // the tags, if each has a column
 	Splits   []string         // Train, Validation, Test, the name of another split, or ""
 	Tags     map[int][]string // of the few images that have several classes
 	Named    int              // images that have one class
@@ -57,6 +61,15 @@ type entry struct {
 	classes []string
 	split   string
 	boxes   bool
+
+	// For tags and numbers:
+	line           int      // 0 in formats that have none
+	image, matched int      // as Index.match returns them
+	listed         bool     // classes are single tags, not cells to be cut
+	verdict        verdict  // whether they apply
+	unknown        []string // tags
+	skipped        bool     // nobody has looked at the image
+	surplus        string   // a cell that has no header
 }
 
 // reading is a file whose format is known.
@@ -73,7 +86,9 @@ type reading struct {
 	wholeImage bool  // the classes are those of images, even where there are boxes
 	errBoxes   error // replaces ErrBoxes; may be nil
 
-	encoding string
+	columns    []string // the tags, if each has a column
+	semicolons bool     // they separate the cells, as is usual where the comma is decimal
+	encoding   string
 }
 
 // Read reads a label file.
@@ -83,7 +98,7 @@ func Read(data []byte, images *Index, c Columns) (*Table, error) {
 		return nil, err
 	}
 	r.encoding = encoding
-	return r.table()
+	return r.table(c.Task)
 }
 
 // recognise identifies a file's format by its content.
@@ -106,7 +121,8 @@ func recognise(data []byte, images *Index, c Columns) (r *reading, encoding stri
 	if c.Encoding == "" && text.Encoding != "" {
 		encoding = text.String()
 	}
-	rows, err := parse(text.Content)
+	line := new(int)
+	rows, err := parse(text.Content, line)
 	if err != nil {
 		return nil, "", err
 	}
@@ -115,14 +131,17 @@ func recognise(data []byte, images *Index, c Columns) (r *reading, encoding stri
 			c.Label = ""
 		}
 		r, err = readDocuments(values, images, c)
-	} else {
-		r, err = readSheet(aligned(rows), images, c)
+	} else if r, err = readSheet(aligned(rows), line, images, c); err == nil {
+		r.semicolons = delimiter(text.Content) == ';'
 	}
 	return r, encoding, err
 }
 
-// table gives the images their classes.
-func (r *reading) table() (*Table, error) {
+// table gives the images their labels.
+func (r *reading) table(task string) (*Table, error) {
+	if task != "" {
+		return r.targets(task)
+	}
 	n := len(r.index.images)
 	t := &Table{Classes: make([]string, n), Splits: make([]string, n), Tags: map[int][]string{}, Format: r.format, Explicit: r.explicit, Encoding: r.encoding}
 	t.Declared, t.Guess, t.Notes = r.declared, r.guess, r.notes

@@ -10,13 +10,25 @@ import (
 	"strings"
 
 	"pupil/internal/base/plural"
+	"pupil/internal/data/target"
 )
 
 // ErrTask means that the labels are for a task other than classification.
-var ErrTask = errors.New("but Pupil learns one class per image")
+var ErrTask = errors.New("not one class per image")
 
 // ErrBoxes is the ErrTask of object detection and segmentation.
-var ErrBoxes = fmt.Errorf("it has boxes or outlines of objects, %w, so crop the objects into a folder for each class", ErrTask)
+var ErrBoxes = fmt.Errorf("it has boxes or outlines of objects, %w, so crop the objects into a folder for each class", wholeImages{})
+
+// wholeImages is ErrTask in other words.
+type wholeImages struct{}
+
+func (wholeImages) Error() string { return "but Pupil learns labels of whole images" }
+func (wholeImages) Unwrap() error { return ErrTask }
+
+// otherTask is the ErrTask of labels that another task learns.
+func otherTask(task, has string) error {
+	return &target.OtherError{Task: task, Err: fmt.Errorf("%s, %w; `coordinator init` learns them with --task %s", has, ErrTask, task)}
+}
 
 const boxesIgnored = "its boxes or outlines are ignored, and each class applies to the whole image"
 
@@ -46,8 +58,7 @@ func (t *Table) checkTask(column string, images []string) error {
 		classes = nil // they are classes, whatever their names look like
 	}
 	if t.measures(classes, column) {
-		return fmt.Errorf("it has numbers to predict, such as %s and %s, %w, so group them into a few named ranges",
-			classes[0], classes[len(classes)-1], ErrTask)
+		return otherTask(target.Number, fmt.Sprintf("it has numbers to predict, such as %s and %s", classes[0], classes[len(classes)-1]))
 	}
 	if len(classes) > 0 && !slices.ContainsFunc(classes, func(c string) bool { return splitWords[strings.ToLower(c)] == "" }) {
 		return fmt.Errorf("it has splits (%s), but no classes", strings.Join(classes, ", "))
@@ -63,14 +74,30 @@ func (t *Table) checkTask(column string, images []string) error {
 	}
 	t.count()
 	if 9*len(t.Tags) <= t.Named {
+		t.hint(classes, column)
 		return nil
 	}
 	if example == "" {
 		i := slices.Min(slices.Collect(maps.Keys(t.Tags)))
 		example = fmt.Sprintf("%s has %s", images[i], Quoted(t.Tags[i]))
 	}
-	return fmt.Errorf("it gives %s several tags (%s), %w, so keep one tag for each image or train a student for each tag",
-		plural.Count(len(t.Tags), "image"), example, ErrTask)
+	return otherTask(target.Tags, fmt.Sprintf("it gives %s several tags (%s)", plural.Count(len(t.Tags), "image"), example))
+}
+
+// grades are headers of columns whose numbers have an order.
+var grades = regexp.MustCompile(`severity|grade|level|stage|rating|rank|degree|quality|ripeness|percent`)
+
+// hint notes another task that labels which are read as classes may be meant for.
+func (t *Table) hint(classes []string, column string) {
+	if n := len(t.Tags); n > 0 {
+		t.note("%s %s several labels; to learn all of them, use --task tags", plural.Count(n, "image"), plural.Word(n, "has", "have"))
+	}
+	if len(classes) < 3 || slices.ContainsFunc(classes, func(class string) bool { return !isQuantity(class) }) {
+		return
+	}
+	if quantities.MatchString(column) || grades.MatchString(column) || strings.ContainsAny(strings.Join(classes, ""), ".,%") {
+		t.note("its numbers are read as classes, which have no order; to learn them as a quantity, use --task number")
+	}
 }
 
 // Quoted lists the tags of an image in messages.

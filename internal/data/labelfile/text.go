@@ -49,8 +49,8 @@ func longRow(line int) error {
 // rows yields a table's non-empty rows, each valid until the next. Every pass splits them again, because cells take much more memory than their text.
 type rows = iter.Seq[[]string]
 
-// parse finds the rows of a table in UTF-8, whatever separates their cells.
-func parse(data []byte) (rows, error) {
+// parse finds the rows of a table in UTF-8, whatever separates their cells. They set line to where each begins.
+func parse(data []byte, line *int) (rows, error) {
 	if head, _, _ := bytes.Cut(data, []byte("\n")); bytes.IndexByte(data, 0) >= 0 && bytes.ContainsAny(head, ",;\t") && bytes.IndexByte(head, 0) < 0 {
 		data = bytes.ReplaceAll(data, []byte{0}, nil) // which pads cells of a fixed width
 	}
@@ -62,18 +62,18 @@ func parse(data []byte) (rows, error) {
 	}
 	comma := delimiter(data)
 	if comma == 0 {
-		return list(data), nil
+		return list(data, line), nil
 	}
 	if bytes.Count(data, []byte{byte(comma)}) > maxCells {
 		return nil, fmt.Errorf("%w: it has more than %d million cells; keep only the columns of images and classes", bounded.ErrTooLarge, maxCells/1_000_000)
 	}
-	if line, rest, _ := bytes.Cut(data, []byte("\n")); bytes.HasPrefix(bytes.ToLower(line), []byte("sep=")) { // for Excel
-		data = rest
+	if head, _, _ := bytes.Cut(data, []byte("\n")); bytes.HasPrefix(bytes.ToLower(head), []byte("sep=")) { // for Excel
+		data = data[len(head):]
 	}
-	if err := split(data, comma, func([]string) bool { return true }); err != nil {
+	if err := split(data, comma, line, func([]string) bool { return true }); err != nil {
 		return nil, err
 	}
-	return func(yield func([]string) bool) { _ = split(data, comma, yield) }, nil // it has not failed above
+	return func(yield func([]string) bool) { _ = split(data, comma, line, yield) }, nil // it has not failed above
 }
 
 // aligned adds an empty cell to the rows that lack the split which others begin with, as Vertex AI allows.
@@ -97,7 +97,7 @@ func aligned(all rows) rows {
 }
 
 // split yields the rows of a CSV file.
-func split(data []byte, comma rune, yield func([]string) bool) error {
+func split(data []byte, comma rune, line *int, yield func([]string) bool) error {
 	in := &io.LimitedReader{R: bytes.NewReader(data)}
 	r := csv.NewReader(in)
 	r.Comma, r.LazyQuotes, r.FieldsPerRecord, r.ReuseRecord = comma, true, -1, true
@@ -114,6 +114,7 @@ func split(data []byte, comma rune, yield func([]string) bool) error {
 		case err != nil:
 			return fmt.Errorf("%w: %w", ErrNoTable, err)
 		}
+		*line, _ = r.FieldPos(0)
 		full := false
 		for i := range row {
 			row[i] = strings.TrimSpace(row[i])
@@ -163,9 +164,11 @@ func outside(line []byte, d byte) int {
 var listLine = regexp.MustCompile(`(?i)^"?(.*?)"?(\.(?:` + imageEndings + `))"?\s+(.*)$`)
 
 // list reads lines of a name and a class. Both may have spaces: the name ends with an image's extension, or else at the last space.
-func list(text []byte) rows {
+func list(text []byte, number *int) rows {
 	return func(yield func([]string) bool) {
+		*number = 0
 		for raw := range bytes.Lines(text) {
+			*number++
 			line := string(bytes.TrimSpace(raw))
 			row := []string{line}
 			if m := listLine.FindStringSubmatch(line); m != nil {

@@ -31,18 +31,18 @@ func joined(parts []*Source) *Source {
 
 // everyImage gives a source all images of the tree, in its order. Those that the layout has left out have no label.
 func (c *contents) everyImage(s *Source) {
-	labels, refused := make(map[string]int, len(s.Images)), map[string]bool{}
+	labels, refused := make(map[string]Image, len(s.Images)), map[string]bool{}
 	for _, m := range s.Images {
-		labels[m.Origin] = m.Label
+		labels[m.Origin] = m
 	}
 	s.Images = make([]Image, len(c.raw))
 	for i, raw := range c.raw {
 		origin := c.tree.origin(c.full[i])
-		label, ok := labels[origin]
+		m, ok := labels[origin]
 		if !ok {
-			label, refused[origin] = -1, true
+			m.Label, refused[origin] = -1, true
 		}
-		s.Images[i] = Image{Name: c.full[i], Label: label, Origin: c.tree.origin(raw), Stamp: c.stamps[i], Read: shown(c.tree, raw)}
+		s.Images[i] = Image{Name: c.full[i], Label: m.Label, Target: m.Target, Origin: c.tree.origin(raw), Stamp: c.stamps[i], Read: shown(c.tree, raw)}
 	}
 	for i, note := range s.Notes {
 		if rest, ok := strings.CutPrefix(note, "left out: "); ok {

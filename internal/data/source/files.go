@@ -103,6 +103,7 @@ type contents struct {
 	raw    []string    // the paths of all images, as the tree has them
 	full   []string    // the same in UTF-8
 	stamps []string    // of all images
+	sizes  []int64     // of all images; may be nil
 	table  *classTable // of all images; may be nil
 	whole  *Source     // the first part, which has the notes
 	shown  bool        // as in Options
@@ -129,6 +130,7 @@ func readContents(ctx context.Context, t tree, place string) (*contents, error) 
 	for _, l := range leaves {
 		if l.image {
 			c.at, c.raw, c.stamps = append(c.at, len(c.raw)), append(c.raw, l.path), append(c.stamps, l.stamp)
+			c.sizes = append(c.sizes, l.size)
 		} else {
 			s.Others[filetype.Ending(l.path)]++
 		}
@@ -179,7 +181,11 @@ func (c *contents) add(i int, name string, label int) {
 	if c.shown {
 		read = shown(t, raw)
 	}
-	c.source.Images = append(c.source.Images, Image{Name: name, Label: label, Origin: c.origin(i), Stamp: c.stamps[c.at[i]], Read: read, split: c.splitOf(i)})
+	m := Image{Name: name, Label: label, Origin: c.origin(i), Stamp: c.stamps[c.at[i]], Read: read, split: c.splitOf(i), path: c.full[c.at[i]]}
+	if c.sizes != nil {
+		m.size = c.sizes[c.at[i]]
+	}
+	c.source.Images = append(c.source.Images, m)
 }
 
 // oldNames is a note about names of files or classes that are not UTF-8.

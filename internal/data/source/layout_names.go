@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"unicode/utf8"
+
+	"pupil/internal/data/target"
 )
 
 // LayoutNames begins the Layout of a source whose classes are in the names of its files.
@@ -18,7 +20,8 @@ var (
 	classFirst = regexp.MustCompile(`^(\pL[\pL\pM' _-]*?)(?:[ ._-]+\(?\d.*|\d+|\.[0-9a-z]*\d[0-9a-z.-]*)$`)
 	classLast  = regexp.MustCompile(`^[\d._-]*\d[ ._-]+(\pL[\pL\pM' _-]*)$`)
 
-	leadingNumber = regexp.MustCompile(`^\d+[_ -]`) // the class of 3_001.png, for a user who says that the names have one
+	leadingNumber = regexp.MustCompile(`^\d+[_ -]`)               // the class of 3_001.png, for a user who says that the names have one
+	leadingValue  = regexp.MustCompile(`^-?\d+(\.\d+)?([_ -]|$)`) // the age in UTKFace's 25_0_1_2017.jpg
 
 	// deviceName is how cameras, phones and programs begin the names of files.
 	deviceName = regexp.MustCompile(`(?i)^(img|image|images|dsc[a-z]?|dcim|pxl|mvimg|vid|dji|gopr|imag|pict?|picture|photo|foto|bild|scan|frame|file|` +
@@ -53,7 +56,7 @@ func namedClass(file string) (class string, numbered bool) {
 // classes must recur.
 func fromNames(_ context.Context, c *contents, o Options) (*Source, error) {
 	asked := o.from == Names
-	if !asked && (o.from != "" || !o.divide || !c.flat()) {
+	if !asked && (o.from != "" || !o.divide || !c.flat() || o.Task != "") {
 		return nil, nil
 	}
 	classes, named, example := make([]string, len(c.paths)), 0, ""
@@ -62,12 +65,17 @@ func fromNames(_ context.Context, c *contents, o Options) (*Source, error) {
 		if asked && class == "" {
 			class = strings.TrimRight(leadingNumber.FindString(path.Base(p)), "_- ")
 		}
+		if o.Task == target.Number {
+			class = strings.TrimRight(leadingValue.FindString(withoutEnding(path.Base(p))), "_- ")
+		}
 		if class != "" && (asked || numbered && NamedClass(p) != "") {
 			classes[i], named, example = class, named+1, path.Base(p)
 		}
 	}
 	different := tableClasses(classes)
 	switch {
+	case named == 0 && asked && c.train == nil && o.Task == target.Number:
+		return nil, errors.New("no file's name begins with a number, like 25_anna.jpg")
 	case named == 0 && asked && c.train == nil:
 		return nil, errors.New("no file has a class in its name, like cat.12.jpg or cat.jpg")
 	case named == 0, !asked && c.train != nil && !slices.Contains(c.train.source.Classes, different[0]):

@@ -165,7 +165,7 @@ func (x *extraction) label(o Options) error {
 	if o.Labels != "" {
 		return errors.New("a Parquet file contains its own labels; choose the column with --label-columns image,COLUMN")
 	}
-	found, err := x.table.Read(labelfile.NewIndex(x.paths), labelfile.Columns{Image: imageColumn, Label: o.Columns.Label})
+	found, err := x.table.Read(labelfile.NewIndex(x.paths), labelfile.Columns{Image: imageColumn, Label: o.Columns.Label, Task: o.Task})
 	if err == nil {
 		err = checkLabelTable(found)
 	}
@@ -173,7 +173,7 @@ func (x *extraction) label(o Options) error {
 	case o.from == None:
 		x.addUnlabelled()
 		return nil
-	case errors.Is(err, labelfile.ErrTask), errors.Is(err, labelfile.ErrField), err != nil && o.Columns.Label != "":
+	case errors.Is(err, labelfile.ErrTask), errors.Is(err, labelfile.ErrField), errors.Is(err, labelfile.ErrLabel) && !o.All, err != nil && o.Columns.Label != "":
 		return withoutLabels(err)
 	case err != nil:
 		x.note("the images have no labels: %v", err)
@@ -185,7 +185,11 @@ func (x *extraction) label(o Options) error {
 	}
 	x.whole.Notes = slices.Concat(x.whole.Notes, found.Notes, mergeSpellings(found, o))
 	x.contents.table = &classTable{Table: found, files: []string{"its row"}}
-	x.source.Layout += ", with the classes in " + found.Format
+	x.source.Layout += ", with the " + noun(o.Task) + " in " + found.Format
+	if o.Task != "" {
+		x.tableTargets()
+		return nil
+	}
 	return x.classify(o, x.tableClass)
 }
 

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"pupil/internal/base/plain"
 	"pupil/internal/base/plural"
+	"pupil/internal/data/target"
 	"pupil/storage/location"
 )
 
@@ -25,6 +25,15 @@ func openPlace(ctx context.Context, place string, o Options) ([]*Source, error) 
 	if slices.Contains([]string{Folders, Subfolders, Names, None}, o.Labels) {
 		o.from, o.Labels = o.Labels, ""
 	}
+	tags := o.Classes
+	switch o.Task {
+	case "", target.Classes:
+		o.Task = ""
+	case target.Tags, target.Number:
+		o.Classes = nil // the layouts find their own
+	default:
+		return nil, fmt.Errorf("the task %.40q is not classes, tags or number", o.Task)
+	}
 	parts, err := fromPlace(ctx, place, o)
 	if err != nil {
 		return nil, fmt.Errorf("import %s: %w", location.Redact(place), err)
@@ -34,9 +43,16 @@ func openPlace(ctx context.Context, place string, o Options) ([]*Source, error) 
 		parts = parts[0].divided()
 	}
 	if o.from == None {
-		parts[0].relabel(nil)
+		parts[0].dropLabels()
 	}
 	dropUnlabelledClasses(parts, o)
+	if o.Task != "" {
+		if err := retarget(ctx, parts, o, tags); err != nil {
+			return nil, closeAll(parts, fmt.Errorf("import %s: %w", location.Redact(place), err))
+		}
+	} else if s := parts[0]; strings.HasPrefix(s.Layout, layoutFolders) && !o.All {
+		s.hintAtCopies(ctx)
+	}
 	if o.All {
 		s := joined(parts)
 		if s.files != nil {
@@ -76,7 +92,8 @@ func fromSplits(ctx context.Context, splits []Split, o Options) (parts []*Source
 // divided splits a source as its labels say. Images without a split are used for training.
 func (s *Source) divided() []*Source {
 	of := func(m Image) string { return cmp.Or(m.split, SplitTrain) }
-	if !slices.ContainsFunc(s.Images, func(m Image) bool { return of(m) == SplitTrain && (m.Label >= 0 || len(s.Classes) == 0) }) ||
+	labelled := func(m Image) bool { return m.Label >= 0 || m.Target != "" || len(s.Classes) == 0 && s.Task == "" }
+	if !slices.ContainsFunc(s.Images, func(m Image) bool { return of(m) == SplitTrain && labelled(m) }) ||
 		!slices.ContainsFunc(s.Images, func(m Image) bool { return of(m) != SplitTrain }) {
 		return []*Source{s}
 	}
@@ -138,28 +155,6 @@ func otherSplits(what string, names []string) string {
 }
 
 func distinct(names []string) []string { return slices.Compact(slices.Sorted(slices.Values(names))) }
-
-// Census says how many images each class has: the first and the last few of many.
-func Census(classes []string, counts []int, unlabelled int) string {
-	const first, last = 6, 3
-	total := unlabelled
-	var listed []string
-	for i, n := range counts {
-		switch total += n; {
-		case i < first || i >= len(counts)-last || len(counts) == first+last+1:
-			listed = append(listed, fmt.Sprintf("%.60s (%d)", plain.Text(classes[i]), n))
-		case i == first:
-			listed = append(listed, "...")
-		}
-	}
-	if len(counts) == 0 {
-		return plural.Count(total, "image") + " without labels"
-	}
-	if unlabelled > 0 {
-		listed = append(listed, fmt.Sprintf("and %d without a label", unlabelled))
-	}
-	return fmt.Sprintf("%s in %s: %s", plural.Count(total, "image"), plural.Count(len(counts), "class"), strings.Join(listed, ", "))
-}
 
 // some lists the first of many names.
 func some(names []string) string {

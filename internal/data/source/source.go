@@ -23,6 +23,8 @@ type Source struct {
 	Notes   []string       // warnings, such as class names that look the same
 	Ordered bool           // the images keep their original order
 
+	columns  []string  // the tags, if each has a column
+	typed    bool      // the tags are free text, whose spelling may vary
 	unpacked unpacked  // temporary files
 	folder   tree      // of a tar file that is still to be read as a folder
 	files    *contents // for Options.All, where the images are files
@@ -44,6 +46,8 @@ type Image struct {
 	Read func(ctx context.Context) ([]byte, error)
 
 	split string // by its labels; "" for none
+	path  string // below the place, if it is a file there
+	size  int64  // of that file; 0: unknown
 }
 
 // Refusal says why an image is not packed.
@@ -94,6 +98,7 @@ type Options struct {
 	Loose   bool           // images outside the folders of classes, or that a table leaves out, have no label; else they are an error
 	Shown   bool           // use the size limit for inference instead of that for packing
 	All     bool           // OpenParts returns one part with every image, even those that the layout has no use for
+	Task    string         // target.Tags or target.Number, whose labels are targets; "": classes
 
 	// Packed reads the classes and images of a packed dataset; nil: its shards are read like any tar files.
 	Packed func(context.Context, storage.Bucket) (*Source, error)

@@ -40,6 +40,9 @@ type search struct {
 	passed []string    // why others are not
 	fatal  error       // why a file that would have given the classes was rejected
 
+	unusable error // why a file was rejected that matters only if nothing else has labels
+	invalid  error // what is wrong in the tags or numbers of a split
+
 	overrules bool // that file is called labels, so that folders are unlikely to be classes
 }
 
@@ -77,7 +80,7 @@ func (c *contents) findLabels(ctx context.Context, views []*contents, o Options)
 	} else if s.try(ctx, c.labelFiles()); s.merged == nil {
 		s.try(ctx, c.siblingLabelFiles(ctx))
 	}
-	if s.merged != nil && len(o.Classes) == 0 {
+	if s.merged != nil && len(o.Classes) == 0 && o.Task == "" {
 		s.nameClasses(ctx)
 	}
 	if s.merged != nil {
@@ -88,11 +91,14 @@ func (c *contents) findLabels(ctx context.Context, views []*contents, o Options)
 
 // mergeSpellings makes one class of Bag, BAG and Bag., and returns a note if it did.
 func mergeSpellings(t *labelfile.Table, o Options) []string {
+	if t.Task != "" {
+		return nil // see nameTags
+	}
 	changes := t.MergeSpellings(o.Classes)
 	if len(changes) == 0 {
 		return nil
 	}
-	return []string{"labels that look the same are merged: " + some(changes) + "; if they are separate classes, give them distinct names"}
+	return []string{"labels that look the same are merged: " + some(changes) + "; if they are separate " + noun(o.Task) + ", give them distinct names"}
 }
 
 // try reads files, and merges the one that labels most images with those that label others.
@@ -161,6 +167,12 @@ func (s *search) pass(ctx context.Context, f file, why error) {
 	}
 	unrelated := errors.Is(why, labelfile.ErrUnrelated) || errors.Is(why, labelfile.ErrNoTable)
 	switch {
+	case errors.Is(why, labelfile.ErrLabel), errors.Is(why, labelfile.ErrMixed), errors.Is(why, labelfile.ErrUndecided):
+		err := withoutLabels(fmt.Errorf("%s: %w", f, why))
+		if s.unusable = cmp.Or(s.unusable, err); slices.Contains(s.splits, cmp.Or(splitInPath(f.name), "?")) && errors.Is(why, labelfile.ErrLabel) {
+			s.invalid = cmp.Or(s.invalid, err)
+		}
+		s.passed = append(s.passed, fmt.Sprintf("%s is not used: %v", f, why))
 	case errors.Is(why, labelfile.ErrTask), errors.Is(why, labelfile.ErrField):
 		s.fatal = cmp.Or(s.fatal, withoutLabels(fmt.Errorf("%s: %w", f, why)))
 		s.overrules = s.overrules || labelName.MatchString(path.Base(f.name)) && !errors.Is(why, labelfile.ErrBoxes)
@@ -246,7 +258,8 @@ func (s *search) readFor(data []byte, f file, folder, split, subset string) (fin
 		in.index = labelfile.NewIndex(paths)
 		s.scopes[[3]string{folder, split, subset}] = in
 	}
-	t, err := labelfile.Read(data, in.index, labelfile.Columns(s.o.Columns))
+	c := s.o.Columns
+	t, err := labelfile.Read(data, in.index, labelfile.Columns{Image: c.Image, Label: c.Label, Encoding: c.Encoding, Task: s.o.Task})
 	return finding{f, t, in.images}, err
 }
 
@@ -265,6 +278,7 @@ func (s *search) merge(f finding) {
 		n := len(s.full)
 		s.merged = &classTable{Table: &labelfile.Table{
 			Classes: make([]string, n), Splits: make([]string, n), Tags: map[int][]string{}, Format: f.Format, Declared: f.Declared,
+			Task: f.Task, Columns: f.Columns,
 			Explicit: f.Explicit || labelName.MatchString(path.Base(f.name)),
 		}}
 	}
@@ -316,6 +330,12 @@ func (s *search) nameClasses(ctx context.Context) {
 func (s *search) refusal(train *contents, failed bool) error {
 	tops, _ := train.tops()
 	switch {
+	case s.invalid != nil:
+		return s.invalid
+	case s.fatal == nil && s.unusable != nil && !train.tabled && s.o.Task != "":
+		return s.unusable
+	case s.fatal == nil && s.unusable != nil && !s.o.All && (failed || len(train.source.Classes) == 0):
+		return s.unusable
 	case s.fatal == nil || train.tabled:
 		return nil
 	case train.named:

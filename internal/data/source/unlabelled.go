@@ -48,6 +48,15 @@ func dropUnlabelledClasses(parts []*Source, o Options) {
 	}
 }
 
+// dropLabels makes all images unlabelled.
+func (s *Source) dropLabels() {
+	s.relabel(nil)
+	s.Task = ""
+	for i := range s.Images {
+		s.Images[i].Target = ""
+	}
+}
+
 // relabel changes a source's list of classes. An image whose class is dropped loses its label, and gets the class in its name to keep that unique.
 func (s *Source) relabel(classes []string) {
 	number := numbers(classes)
