@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -20,6 +21,9 @@ import (
 	"pupil/internal/base/version"
 	"pupil/internal/cli/config"
 	"pupil/internal/data/fileset"
+	"pupil/internal/data/target"
+	"pupil/internal/task"
+	"pupil/internal/task/tasks"
 	"pupil/storage"
 	"pupil/storage/location"
 	"pupil/worker/export"
@@ -37,6 +41,8 @@ type exporting struct {
 	images     []string
 	labels     config.Labels
 	rename     []string
+
+	task task.Task // of the exported classifier
 }
 
 // noHead leaves classifiers out.
@@ -65,6 +71,8 @@ func exportCommand() *cobra.Command {
 			targets.String() + "\n" + "--novelty lets the model detect images that belong to none of the classes. --novelty output adds an output named\n" +
 			"novelty, which is above 1 for such images. --novelty class adds a class named none to the probabilities, for\n" +
 			"runtimes that read only one output. A web page always detects them.\n\n" +
+			"For tags, the output scores replaces probabilities, and the metadata has each tag's threshold. For a number, the\n" +
+			"outputs are value and range. Neither works with --for photoprism or --novelty class.\n\n" +
 			"Export prints the file's size, its accuracy on the run's held-out images or on --images, and sample code.\n\n" +
 			"STUDENT is the folder or URL of a student (config.json and model.safetensors).",
 		Example: "  worker export runs/one/student --out student.onnx\n" +
@@ -106,16 +114,19 @@ func targetNames() string {
 
 // exported is the summary that --json prints.
 type exported struct {
-	File       string   `json:"file"`
-	Bytes      int      `json:"bytes"`
-	Student    string   `json:"student"` // digest
-	Features   int      `json:"features"`
-	Classifier string   `json:"classifier"` // none, own or head
-	Classes    []string `json:"classes,omitempty"`
-	Folded     bool     `json:"folded"`
-	Labels     string   `json:"labels,omitempty"`  // file of the classes' names, one a line
-	Novelty    string   `json:"novelty,omitempty"` // output or class
-	Whole      bool     `json:"whole,omitempty"`   // images are squashed to a square, and nothing is cut off
+	File       string    `json:"file"`
+	Bytes      int       `json:"bytes"`
+	Student    string    `json:"student"` // digest
+	Features   int       `json:"features"`
+	Classifier string    `json:"classifier"`     // none, own or head
+	Task       string    `json:"task,omitempty"` // "": classes
+	Classes    []string  `json:"classes,omitempty"`
+	Tags       []string  `json:"tags,omitempty"`
+	Thresholds []float64 `json:"thresholds,omitempty"` // of the tags
+	Folded     bool      `json:"folded"`
+	Labels     string    `json:"labels,omitempty"`  // file of the classes' names, one a line
+	Novelty    string    `json:"novelty,omitempty"` // output or class
+	Whole      bool      `json:"whole,omitempty"`   // images are squashed to a square, and nothing is cut off
 
 	augment.Tones
 
@@ -203,7 +214,7 @@ func (e *exporting) run(cmd *cobra.Command, from string) error {
 		return err
 	}
 	trained := c.Classes()
-	if err := e.renameClasses(&c, &s); err != nil {
+	if err := e.renameClasses(cmd, &c, &s); err != nil {
 		return err
 	}
 	unused, err := e.refuse(&c, target)
@@ -212,6 +223,7 @@ func (e *exporting) run(cmd *cobra.Command, from string) error {
 	}
 	s.Background, s.Levels = c.Model.Background, c.Model.Levels
 	s.Student, s.Classes, s.Whole, s.Usage = c.Student, c.Classes(), c.Whole(), export.Usage(key, c)
+	s.describeTask(e.task, c)
 	if target != nil {
 		c, s.Usage = target.Adapt(c), target.Usage(key, c)
 	}
@@ -233,9 +245,11 @@ func (e *exporting) run(cmd *cobra.Command, from string) error {
 }
 
 // renameClasses applies --rename to the file's classifier.
-func (e *exporting) renameClasses(c *export.Config, s *exported) error {
+func (e *exporting) renameClasses(cmd *cobra.Command, c *export.Config, s *exported) error {
 	classes, err := rename(c.Classes(), e.rename)
 	switch {
+	case e.task.Name() == target.Number:
+		return onlyForClasses(cmd, e.task, "rename")
 	case err != nil:
 		return config.Usagef("--rename: %w", err)
 	case c.Head != nil:
@@ -286,6 +300,7 @@ func (e *exporting) refuse(c *export.Config, target *export.Target) (unused bool
 func (s *exported) print(w io.Writer, page, unusedDetector bool) {
 	fmt.Fprintf(w, "%s: %.2f MB, %s, classifier: %s\n", s.File, float64(s.Bytes)/1e6, plural.Count(s.Features, "feature"), plain.Text(s.Classifier))
 	s.quality.print(w)
+	s.printTask(w)
 	if page {
 		fmt.Fprintln(w, "open index.html from that folder in a browser")
 	} else if s.Whole {
@@ -298,9 +313,11 @@ func (s *exported) print(w io.Writer, page, unusedDetector bool) {
 		fmt.Fprintf(w, "rescale images with more than 8 bits first: %g becomes 0 and %g becomes 255\n", s.Levels[0], s.Levels[1])
 	}
 	if s.Labels != "" {
-		fmt.Fprintf(w, "%s: class names\n", s.Labels)
+		fmt.Fprintf(w, "%s: %s names\n", s.Labels, cmp.Or(strings.TrimSuffix(s.Task, "s"), "class"))
 	}
-	if unusedDetector {
+	if unusedDetector && s.Task != "" {
+		fmt.Fprintln(w, "it answers for every image; use --novelty output to detect images that are unlike the training images")
+	} else if unusedDetector {
 		fmt.Fprintln(w, "it assigns a class to every image; use --novelty to detect images of none of the classes")
 	}
 	fmt.Fprintf(w, "\nto use it:\n\n%s\n", s.Usage)
@@ -350,13 +367,13 @@ func (e *exporting) files(key string, target *export.Target, m *student.Model, c
 // classifier chooses it as worker predict does, and says which it is. Classes without names are numbered. Without any classifier only
 // features are written.
 func (e *exporting) classifier(cmd *cobra.Command, m *student.Model, c *export.Config) (string, error) {
-	if e.head == noHead {
+	if e.task = tasks.Default; e.head == noHead {
 		return noHead, nil
 	}
 	found, err := openClassifier(cmd, m, e.head)
 	c.Model, c.Student = m.Config, m.Digest // a head can change the preparation
 	if err == nil {
-		c.Detector = found.Detector
+		e.task, c.Detector, c.Calibration = found.Task(), found.Detector, found.Calibration()
 	}
 	outputs := m.Network.Width(nn.Logits)
 	switch {
@@ -384,5 +401,8 @@ func (e *exporting) classifier(cmd *cobra.Command, m *student.Model, c *export.C
 		c.Threshold = h.Threshold.Probability
 	}
 	c.Head = &export.Head{Classes: h.Classes, Weights: h.Weights, Bias: h.Bias}
+	if e.task != tasks.Default {
+		c.Head.Task = e.task.Name()
+	}
 	return "head", nil
 }

@@ -14,7 +14,6 @@ import (
 	"pupil/internal/models/hubref"
 	"pupil/storage/location"
 	"pupil/worker/student"
-	"pupil/worker/student/images"
 )
 
 // fitting is what the command was asked.
@@ -37,11 +36,14 @@ func fitHeadCommand() *cobra.Command {
 			"Some images are held out to measure accuracy, and the head is then refitted on all of them. Images that the\n" +
 			"student was trained on are not used for measuring; if there are no others, the run's held-out images are used.\n" +
 			"An existing classifier is kept if it does better on the same images.\n\n" +
+			"For tags or a number (see --task), it fits a ridge regression instead. Leave-one-out cross-validation gives its\n" +
+			"score, and sets the tags' thresholds or the width of the ranges.\n\n" +
 			"--out FOLDER/ writes a copy of the model with the head, which all commands can open, even offline. Any other\n" +
 			"--out names a file for the head alone. For a hub model or a transformer, that name must end in .safetensors.\n\n" +
 			imagesHelp,
 		Example: "  worker fit-head runs/one/student photos/            # photos/cat/1.jpg, photos/dog/2.jpg, ...\n" +
 			"  worker fit-head hf://facebook/dinov2-small photos/ --out my-model/\n" +
+			"  worker fit-head hf://facebook/dinov2-small photos/ --task tags --labels tags.csv --out tagger/\n" +
 			"  worker fit-head runs/one/student faces/ --balance --holdout 0.2 --json\n" +
 			"  worker fit-head runs/one/student deploy/examples/fashion-mnist/train --out fashion-head.safetensors",
 		Args: atLeast(2, "a student's folder and labelled images"),
@@ -49,6 +51,7 @@ func fitHeadCommand() *cobra.Command {
 	}
 	f.flags(cmd)
 	flags := cmd.Flags()
+	f.labels.AddTask(flags)
 	flags.StringVar(&f.out, "out", "", "folder for the model with its head, or file for the head alone; may be a URL\n"+
 		"(default: "+student.HeadFile+" in the student's folder)")
 	flags.Float64Var(&f.holdout, "holdout", 0.1, "fraction of each class to hold out for measuring accuracy (0: none)")
@@ -77,11 +80,14 @@ func (f *fitting) run(cmd *cobra.Command, from string, args []string) error {
 	if err != nil {
 		return err
 	}
-	set, printed, err := openLabelled(cmd, args, &f.labels, images.Options{GuessNames: true})
+	set, printed, err := f.open(cmd, args)
 	if err != nil {
 		return err
 	}
 	defer set.Close() // temporary files only
+	if set.Task != "" {
+		return f.fitTargets(cmd, m, set, place)
+	}
 	if !printed && len(set.Classes) > 0 {
 		if err := printClasses(cmd, set); err != nil {
 			return err

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -11,6 +12,7 @@ import (
 	"pupil/internal/base/plain"
 	"pupil/internal/base/plural"
 	"pupil/internal/cli/config"
+	"pupil/internal/data/target"
 	"pupil/storage/dataset"
 	"pupil/worker/student/images"
 )
@@ -25,7 +27,7 @@ func everyImage(guessNames bool) images.Options {
 // openImages finds the images that a user names, and says what it understood. The set must be closed.
 func openImages(cmd *cobra.Command, args []string, l *config.Labels, o images.Options) (*images.Set, error) {
 	set, printed, err := openLabelled(cmd, args, l, o)
-	if err == nil && !printed {
+	if err == nil && !printed && set.Task == "" {
 		printNotes(cmd, dataset.Lookalikes(set.Classes))
 	}
 	return set, err
@@ -37,6 +39,9 @@ func openLabelled(cmd *cobra.Command, args []string, l *config.Labels, o images.
 		return nil, false, err
 	}
 	o.Labels, o.GuessNames = l.From, o.GuessNames && len(args) == 1
+	if l.Task != target.Classes {
+		o.Task = cmp.Or(o.Task, l.Task)
+	}
 	o.Say = func(line string) {
 		printed = printed || !strings.HasPrefix(line, "note: ")
 		fmt.Fprintln(cmd.ErrOrStderr(), plain.Short(plain.Text(line)))

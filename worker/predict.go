@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"pupil/internal/base/plain"
 	"pupil/internal/base/plural"
 	"pupil/internal/cli/config"
 	"pupil/internal/task"
@@ -32,15 +33,17 @@ func predictCommand() *cobra.Command {
 		Use:   "predict STUDENT IMAGES...",
 		Short: "Print, save or draw a student's predictions for images",
 		Long: "Predict prints a student's answer for each image, whatever its task.\n\n" +
-			"For classes, the answer lists the most likely ones. It comes from the head that worker fit-head saved in the\n" +
-			"student's folder, or else from its own classifier. If the images are labelled, it also prints the accuracy.\n\n" +
+			"The answer is the most likely classes, the tags that reach their thresholds, or a number with a range that holds\n" +
+			"for 90% of new images. It comes from the head that worker fit-head saved in the student's folder, or else from its\n" +
+			"own classifier. If the images are labelled, it also prints the accuracy, the mAP or the mean error. For a number,\n" +
+			"--draw then adds " + plotFile + ", a plot of predicted against true values.\n\n" +
 			"An image-text model such as SigLIP needs no classifier: name the classes in English with --classes, and\n" +
 			"optionally describe them with --prompt.\n\n" +
 			"A line ends with \"none of these?\" if the image is unlike the training images, that is, if its novelty score (see\n" +
 			"--json) is above 1. This also happens to about 5% of new images of the known classes. Classifiers from older\n" +
 			"versions use a probability threshold instead.\n\n" +
-			"--explain saves each image with a heat map of the evidence for its top class. It does not support vision\n" +
-			"transformers.\n\n" +
+			"--explain saves each image with a heat map of the evidence for its top class or tag. It does not support\n" +
+			"numbers or vision transformers.\n\n" +
 			imagesHelp,
 		Example: "  worker predict runs/one/student cat.jpg\n" +
 			"  worker predict runs/one/student photos/ --top 3 --json\n" +
@@ -76,7 +79,8 @@ func (p *prediction) command(cmd *cobra.Command) *cobra.Command {
 	cmd.Flags().IntVar(&p.options.Top, "top", 5, "number of classes to print per image")
 	cmd.Flags().Float64Var(&p.options.Threshold, "threshold", 0, "mark an image as none of the classes if its top probability is below this; 0: never.\n"+
 		"It replaces the novelty score, unless --max-novelty is given too\n"+
-		"(default: use the novelty score, or else the classifier's threshold)")
+		"(default: use the novelty score, or else the classifier's threshold).\n"+
+		"For tags: the score at which a tag applies, instead of each tag's own threshold")
 	cmd.Flags().Float64Var(&p.options.MaxNovelty, "max-novelty", 1, "mark an image as none of the classes if its novelty is above this; higher values accept more images")
 	cmd.Flags().StringVar(&p.explain, "explain", "", "folder or URL to save a heat map of each image to, as NAME.heat.jpg")
 	cmd.Flags().Lookup("json").Usage = "print JSON, one object per line"
@@ -117,10 +121,13 @@ func (p *prediction) run(cmd *cobra.Command, from string, args []string) error {
 	if p.onlyClasses && classifier.Task() != tasks.Default {
 		return config.Usagef("the task of %s is %s, not classes; use worker predict", from, classifier.Task().Name())
 	}
+	if err := p.checkTask(cmd, classifier.Task()); err != nil {
+		return err
+	}
 	if err := p.chooseLimits(cmd, m, classifier); err != nil {
 		return err
 	}
-	set, err := openImages(cmd, args, &p.labels, everyImage(true))
+	set, err := openFor(cmd, classifier.Task(), args, &p.labels)
 	if err != nil {
 		return err
 	}
@@ -145,6 +152,12 @@ func (p *prediction) predict(cmd *cobra.Command, m *student.Model, classifier *s
 		if err := out.write(cmd.Context(), record, r); err != nil {
 			return err
 		}
+		if classifier.Task() != tasks.Default {
+			if r.Target != "" {
+				sums = append(sums, r.Sum)
+			}
+			return scorer.Add(record.Prediction, task.Truth{Target: r.Target})
+		}
 		if record.Label == "" || places[r.Label] < 0 {
 			left[record.Label]++
 			return nil
@@ -156,6 +169,9 @@ func (p *prediction) predict(cmd *cobra.Command, m *student.Model, classifier *s
 		return err
 	}
 	if err := printScore(cmd, m, scorer.Score(), sums); err != nil {
+		return err
+	}
+	if err := out.plot(cmd, scorer); err != nil {
 		return err
 	}
 	left.print(printLine(cmd), len(sums), unknownClass)
@@ -170,7 +186,9 @@ func printScore(cmd *cobra.Command, m *student.Model, score task.Score, sums []s
 	if score.Images == 0 {
 		return nil
 	}
-	fmt.Fprintln(cmd.ErrOrStderr(), score.Text)
+	for _, line := range append([]string{score.Text}, score.Notes...) {
+		fmt.Fprintln(cmd.ErrOrStderr(), plain.Text(line))
+	}
 	t, err := m.Training(cmd.Context())
 	if errors.Is(err, student.ErrNoTraining) {
 		return nil
@@ -198,13 +216,13 @@ func (p *prediction) chooseLimits(cmd *cobra.Command, m *student.Model, classifi
 	var stored *student.Threshold
 	switch {
 	case classifier.Detector != nil:
-		if given("threshold") && !given("max-novelty") {
+		if given("threshold") && !given("max-novelty") && classifier.Task() == tasks.Default {
 			printNotes(cmd, []string{"--threshold replaces the novelty check; add --max-novelty 1 to use both"})
 			p.options.MaxNovelty = 0
 		}
 	case given("max-novelty"):
 		return config.Usagef("--max-novelty: %s", noDetector)
-	case given("threshold"):
+	case given("threshold") || classifier.Task() != tasks.Default:
 	case classifier.Own():
 		stored, err = m.OwnThreshold(cmd.Context())
 	case classifier.Head() != nil:
@@ -244,11 +262,14 @@ func openClassifier(cmd *cobra.Command, m *student.Model, head string) (*student
 	return classifierOf(cmd, m, h)
 }
 
-// classifierOf is a head, or without one the student's own classifier, with its detector.
+// classifierOf is a head, or without one the student's own classifier, with its detector and calibration.
 func classifierOf(cmd *cobra.Command, m *student.Model, h *student.Head) (*student.Classifier, error) {
 	c, err := m.Classifier(h)
 	if err != nil {
 		return nil, config.Usage(err)
+	}
+	if err := m.Calibrate(cmd.Context(), c); err != nil {
+		return nil, err
 	}
 	if c.Own() {
 		c.Detector, err = m.OwnDetector(cmd.Context())

@@ -189,7 +189,10 @@ func openImageFolder(cmd *cobra.Command, place, suffix string) (*imageFolder, er
 
 // write stores the file for an image, and returns its path or URL.
 func (f *imageFolder) write(ctx context.Context, image string, data []byte) (string, error) {
-	name := f.name(image)
+	return f.store(ctx, f.name(image), data)
+}
+
+func (f *imageFolder) store(ctx context.Context, name string, data []byte) (string, error) {
 	if err := storage.WriteAll(ctx, f.bucket, name, data); err != nil {
 		return "", err
 	}

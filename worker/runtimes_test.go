@@ -4,6 +4,7 @@ package main
 
 import (
 	"bytes"
+	"fmt"
 	"image"
 	"image/color"
 	"image/jpeg"
@@ -141,5 +142,27 @@ func TestRuntimesMediaPipe(t *testing.T) {
 		folder := album(t, map[string][]byte{"image.jpg": image})
 		exportOf(t, model, "--for", "tflite", "--precision", precision, "--images", folder, "--out", filepath.Join(folder, "model.tflite"))
 		agrees(t, folder, inMediaPipe, image, 0.02, model)
+	}
+}
+
+func TestRuntimesTargets(t *testing.T) {
+	tagger, _ := headFor(t, "tags")
+	estimator, _ := headFor(t, "number")
+	image := square(t, 2)
+	tags, number := answerOf(t, image, tagger), answerOf(t, image, estimator)
+	for target, file := range map[string]string{"": "s.onnx", "opencv": "s.onnx", "tflite": "model.tflite"} {
+		run := func(model string) string {
+			folder := album(t, map[string][]byte{"image.jpg": image})
+			return python(t, folder, exportOf(t, model, "--for", target, "--out", filepath.Join(folder, file)).Usage)
+		}
+		var got answer
+		var score float64
+		if _, err := fmt.Sscanf(run(tagger), "{'high': %g}", &score); err != nil || math.Abs(score-tags.Scores["high"]) > 1e-3 {
+			t.Errorf("for %q: score %v, want %v: %v", target, score, tags, err)
+		}
+		_, err := fmt.Sscan(run(estimator), &got.Value, &got.Range[0], &got.Range[1])
+		if err != nil || max(math.Abs(got.Value-number.Value), math.Abs(got.Range[0]-number.Range[0]), math.Abs(got.Range[1]-number.Range[1])) > 5 {
+			t.Errorf("for %q: %v, want %v: %v", target, got, number, err)
+		}
 	}
 }

@@ -17,6 +17,8 @@ import (
 	"pupil/internal/base/plural"
 	"pupil/internal/cli/config"
 	"pupil/internal/kernel/vector"
+	"pupil/internal/task"
+	"pupil/internal/task/tasks"
 	"pupil/worker/export"
 	"pupil/worker/student"
 	"pupil/worker/student/images"
@@ -30,10 +32,11 @@ const fewImages = 50
 
 // quality says how good an exported file is.
 type quality struct {
-	Accuracy *float64   `json:"accuracy,omitempty"` // of the file as it is written; with --novelty class an image that it refuses counts as wrong
-	Measured int        `json:"measured,omitempty"` // images whose class is known
-	HeldOut  bool       `json:"held_out,omitempty"` // they are the held-out images of the student's run
-	Shorter  *shortened `json:"shorter,omitempty"`
+	Accuracy *float64    `json:"accuracy,omitempty"` // of the file as it is written; with --novelty class an image that it refuses counts as wrong
+	Measured int         `json:"measured,omitempty"` // images whose class is known
+	HeldOut  bool        `json:"held_out,omitempty"` // they are the held-out images of the student's run
+	Score    *task.Score `json:"score,omitempty"`    // in place of the accuracy, for tags or a number
+	Shorter  *shortened  `json:"shorter,omitempty"`
 
 	MeasuredStep int `json:"measured_step,omitempty"` // see wire.Classifier
 }
@@ -49,6 +52,11 @@ type shortened struct {
 	Cosine    float64          `json:"cosine,omitempty"`   // without a classifier: of the features with those of float32, on average
 	HeldOut   bool             `json:"held_out,omitempty"` // they are the held-out images of the student's run
 
+	// For tags or a number. Same is then the share that gets the same tags.
+	Float32    *task.Score `json:"float32,omitempty"`    // the score in float32
+	Difference float64     `json:"difference,omitempty"` // mean distance of the values from those of float32
+	text       string
+
 	Spared  float64     `json:"spared,omitempty"`  // share of the multiply-adds that an int8 file does in float32
 	Refused *[2]float64 `json:"refused,omitempty"` // shares whose novelty is above 1, in float32 and with shorter numbers
 }
@@ -57,6 +65,8 @@ type shortened struct {
 type pixels struct {
 	images  [][]byte
 	labels  []int
+	targets []string
+	names   []string // that the targets use for the logits
 	heldOut bool
 	total   int // of which the images are a sample; 0: they are all
 	left    unmeasured
@@ -130,17 +140,21 @@ func (e *exporting) measureNetwork(cmd *cobra.Command, m *student.Model, c *expo
 	if r.outputs, r.features, err = export.ComputeFeatures(m.Network, m.State, long, p.images); err != nil {
 		return quality{}, err
 	}
-	s := quality{}
+	s, exact := quality{}, r
 	if c.Precision != export.Float32 {
 		if s.Shorter, r, err = shorten(m, c, p, r, meter.Notice); err != nil {
 			return quality{}, err
 		}
 	}
-	s.count(c, p, r)
-	if s.Measured > 0 && p.total > 0 {
-		meter.Notice(fmt.Sprintf("note: the accuracy is measured on a sample of %d of the %d images", len(p.images), p.total))
+	if e.task == tasks.Default {
+		s.count(c, p, r)
+	} else if err := s.score(e.task, c.Calibration, p, exact, r); err != nil {
+		return quality{}, err
 	}
-	if len(trained) > 0 {
+	if s.Measured > 0 && p.total > 0 {
+		meter.Notice(fmt.Sprintf("note: the %s is measured on a sample of %d of the %d images", s.name(), len(p.images), p.total))
+	}
+	if len(trained) > 0 && e.task == tasks.Default {
 		p.left.print(meter.Notice, s.Measured, unknownClass)
 	}
 	return s, nil
@@ -172,6 +186,9 @@ func (s *quality) count(c *export.Config, p pixels, r computed) {
 func (s *quality) print(w io.Writer) {
 	if s.Accuracy != nil {
 		fmt.Fprintf(w, "accuracy: %.1f%% of %s\n", 100**s.Accuracy, imageCount(s.Measured, s.HeldOut))
+	}
+	if s.Score != nil {
+		fmt.Fprintf(w, "%s on %s\n", s.Score.Figure, imageCount(s.Measured, s.HeldOut))
 	}
 	if s.Shorter != nil {
 		fmt.Fprintln(w, s.Shorter)
@@ -266,6 +283,8 @@ func (s *shortened) String() string {
 func (s *shortened) cost() string {
 	kind := imageCount(s.Pictures, s.HeldOut)
 	switch {
+	case s.text != "":
+		return s.text
 	case s.Known > 0:
 		return fmt.Sprintf("right with %s: %.1f%%, with %s: %.1f%%; the same class: %.1f%%", export.Float32, 100*s.Before, s.Precision, 100*s.After, 100*s.Same)
 	case s.Cosine != 0:
@@ -281,9 +300,11 @@ func cosine(a, b []float32) float64 {
 // pixels reads the images to measure and calibrate with; there may be none. The user's folders may have the classes' new names or their trained ones.
 func (e *exporting) pixels(cmd *cobra.Command, m *student.Model, classes, trained []string) (pixels, error) {
 	if len(e.images) == 0 {
-		return e.pixelsOfRun(cmd, m, trained)
+		p, err := e.pixelsOfRun(cmd, m, trained)
+		p.names = trained
+		return p, err
 	}
-	set, err := openImages(cmd, e.images, &e.labels, everyImage(true))
+	set, err := openFor(cmd, e.task, e.images, &e.labels)
 	if err != nil {
 		return pixels{}, err
 	}
@@ -295,6 +316,12 @@ func (e *exporting) pixels(cmd *cobra.Command, m *student.Model, classes, traine
 		}
 	}
 	p, err := readPixels(cmd, m, set, labels, measured)
+	p.names = slices.Clone(trained)
+	for k, name := range classes {
+		if slices.Contains(set.Classes, name) {
+			p.names[k] = name
+		}
+	}
 	if e.precision == string(export.Int8) {
 		p.calibration = p.images
 	}
@@ -313,7 +340,9 @@ func (e *exporting) pixelsOfRun(cmd *cobra.Command, m *student.Model, classes []
 	if t.Test != nil {
 		set := images.FromDataset(t.Test, measured)
 		p, err = readPixels(cmd, m, set, images.Match(set.Classes, classes), measured)
-		p.heldOut = true
+		if p.heldOut = true; cmp.Or(set.Task, tasks.Default.Name()) != e.task.Name() { // a head may have another task than its student
+			clear(p.targets)
+		}
 		if t.Test.Count() > measured {
 			p.total = t.Test.Count()
 		}
@@ -363,6 +392,7 @@ func readPixels(cmd *cobra.Command, m *student.Model, set *images.Set, labels []
 		if item.Label >= 0 {
 			item.Label = labels[item.Label]
 		}
+		p.targets = append(p.targets, item.Target)
 		if item.Label < 0 {
 			p.left[class]++
 		}

@@ -32,7 +32,7 @@ func detach(f *safetensors.File) *safetensors.File {
 		}
 		return extra
 	})
-	if attached.Tensors == nil {
+	if attached.Tensors == nil && f.Metadata["pupil.calibration"] == "" {
 		return nil
 	}
 	return attached

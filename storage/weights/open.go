@@ -53,7 +53,7 @@ type Model struct {
 	Epsilon float32              // that the batch norms were trained with, see TensorsFor
 	Licence string               // as the Hugging Face hub names it; "": not known
 
-	Attached *safetensors.File // the head and novelty detector in a file of worker export; nil: it has neither
+	Attached *safetensors.File // the head, novelty detector and calibration in a file of worker export; nil: it has none
 
 	folder   bool // a folder was named, not a file
 	imageNet bool // see ImageNetClasses

@@ -13,7 +13,7 @@ import (
 	"pupil/augment"
 	"pupil/internal/net/graph"
 	"pupil/internal/novelty"
-	"pupil/internal/task/tasks"
+	"pupil/internal/task"
 	"pupil/worker/nn"
 )
 
@@ -28,6 +28,8 @@ type Config struct {
 	Head    *Head  // with this classifier
 
 	Threshold float64 // of the first class's probability: below it a page says that the image perhaps shows none of the classes
+
+	Calibration []float64 // of a classifier for tags or a number; nil: the task's default
 
 	// Detector adds the output Novelty, float32 [N, 1], after all others; nil: none. With NoneClass the outputs stay, and the probabilities get the class None
 	// as their last. A page uses it instead of the Threshold, and a safetensors file has its basis and limit.
@@ -54,6 +56,7 @@ type Head struct {
 	Classes []string
 	Weights []float32 // [len(Classes), features]
 	Bias    []float32 // [len(Classes)]
+	Task    string    // "": classes
 }
 
 func (c *Config) validate(n *nn.Network, s *nn.State) error {
@@ -67,6 +70,9 @@ func (c *Config) validate(n *nn.Network, s *nn.State) error {
 	case c.Head != nil && (len(c.Head.Bias) != len(c.Head.Classes) || len(c.Head.Weights) != len(c.Head.Classes)*n.Features()):
 		return fmt.Errorf("export: a head of %d classes with %d weights and %d biases for %d features", len(c.Head.Classes),
 			len(c.Head.Weights), len(c.Head.Bias), n.Features())
+	}
+	if err := c.describeTask(map[string]string{}); err != nil {
+		return err
 	}
 	if err := c.checkDetector(n.Features()); err != nil {
 		return err
@@ -93,27 +99,6 @@ func (c *Config) bound(n *nn.Network, s *nn.State) (*graph.Graph, error) {
 	return g, nil
 }
 
-// task names what the file's outputs mean; "": classes.
-func (c *Config) task() string {
-	if c.Own {
-		return c.Model.Task
-	}
-	return ""
-}
-
-// readout returns the task's operations on the logits of g.
-func (c *Config) readout(g *graph.Graph) (*graph.Graph, error) {
-	t, err := tasks.Find(c.task())
-	if err != nil {
-		return nil, fmt.Errorf("export: %w", err)
-	}
-	logits := g.Shape(graph.Logits).C
-	if c.NoneClass {
-		logits++
-	}
-	return t.Readout(make([]string, logits), nil), nil
-}
-
 // metadata are what a program must know to prepare images and to read the outputs.
 func (c *Config) metadata() map[string]string {
 	filter := cmp.Or(c.Model.Interpolation, "bilinear")
@@ -129,7 +114,7 @@ func (c *Config) metadata() map[string]string {
 		"image.normalize": "(x - mean) / std",
 	}
 	if c.task() != "" {
-		m["pupil.task"] = c.task()
+		m[task.NameKey] = c.task()
 	}
 	if c.Model.Channels == 1 {
 		m["image.colours"] = "grey"
@@ -159,6 +144,7 @@ func (c *Config) metadata() map[string]string {
 	if classes := c.Classes(); len(classes) > 0 {
 		m["classes"] = asJSON(classes)
 	}
+	_ = c.describeTask(m) // validate has tried it
 	if c.form.photoPrism {
 		maps.Copy(m, map[string]string{
 			"photoprism.layout": "NCHW", "photoprism.color_order": "RGB", "photoprism.mean": "[0,0,0]", "photoprism.std_dev": "[1,1,1]",
@@ -216,7 +202,7 @@ func (c *Config) normalisation() (mean, std []float64) {
 	return make([]float64, c.Model.Channels), slices.Repeat([]float64{1}, c.Model.Channels)
 }
 
-// Classes are the names of a file's probabilities.
+// Classes are the names of a file's logits: its classes, its tags, or the bins of its number.
 func (c *Config) Classes() (names []string) {
 	switch {
 	case c.Head != nil:

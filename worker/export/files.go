@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"pupil/coordinator/wire"
+	"pupil/internal/data/target"
 	"pupil/internal/net/browser"
 	"pupil/internal/net/encode"
 	"pupil/internal/net/graph"
@@ -51,7 +52,8 @@ func ONNX(n *nn.Network, s *nn.State, c Config) ([]byte, error) {
 }
 
 // TFLite is the file of a network for TensorFlow Lite (LiteRT). It takes images, uint8 [1, size, size, channels] with pixels of 0 to 255,
-// and gives probabilities [1, classes], or without a classifier features [1, width], both float32.
+// and gives probabilities [1, classes], or without a classifier features [1, width], both float32. For tags it gives scores instead, and for a number
+// value and range.
 func TFLite(n *nn.Network, s *nn.State, c Config) ([]byte, error) {
 	g, err := c.lowered(n, s)
 	if err != nil {
@@ -64,14 +66,14 @@ func TFLite(n *nn.Network, s *nn.State, c Config) ([]byte, error) {
 	c.form = form{pixels: true, bytes: true}
 	return tflite.Write(g, tflite.Options{
 		Half: c.Precision == Float16, Refusal: c.refusal(), Description: "pupil " + c.Version, Metadata: []byte(asJSON(c.metadata())),
-		Readout: readout, Labels: names(c.Classes()),
+		Readout: readout, Labels: names(c.labels()),
 	})
 }
 
 // web is a page that classifies images in the browser, as files of a folder.
 func web(n *nn.Network, s *nn.State, c Config) ([]File, error) {
-	if c.task() != "" {
-		return nil, fmt.Errorf("export: the web page shows classes, but the student's task is %s; export it for onnxruntime, which also runs in browsers", c.task())
+	if t := c.task(); t != "" && t != target.Tags && t != target.Number {
+		return nil, fmt.Errorf("export: the web page does not support the task %s; export it for onnxruntime, which also runs in browsers", t)
 	}
 	if c.NoneClass {
 		return nil, errNoneClass
@@ -84,9 +86,13 @@ func web(n *nn.Network, s *nn.State, c Config) ([]File, error) {
 	if err != nil {
 		return nil, err
 	}
+	readout, err := c.readout(g)
+	if err != nil {
+		return nil, err
+	}
 	model, err := browser.Model(g, browser.About{
 		Student: c.Student, Classes: c.Classes(), Threshold: c.Threshold, Detector: c.Detector, Precision: string(c.Precision),
-		Background: background, Levels: c.Model.Levels,
+		Background: background, Levels: c.Model.Levels, Task: c.task(), Readout: readout, Thresholds: c.thresholds(),
 	})
 	return []File{{"index.html", browser.Page}, {"student.js", browser.Engine}, {"model.js", model}}, err
 }

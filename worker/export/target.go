@@ -76,7 +76,7 @@ func (t *Target) Files(name string, n *nn.Network, s *nn.State, c Config) ([]Fil
 	}
 	data, err := t.encode(n, s, c)
 	files := []File{{name, data}}
-	if classes := c.Classes(); len(classes) > 0 { // most programs do not see a file's metadata
+	if classes := c.labels(); len(classes) > 0 { // most programs do not see a file's metadata
 		files = append(files, File{t.LabelsOf(name), t.Names(classes)})
 	}
 	return files, err

@@ -5,6 +5,9 @@ import (
 	"fmt"
 	"path"
 	"strings"
+
+	"pupil/internal/data/target"
+	"pupil/internal/net/encode"
 )
 
 // Usage is a few lines that run a file of ONNX or Safetensors on image.jpg, in the file's folder. The Config is that of the file.
@@ -20,7 +23,7 @@ func Usage(file string, c Config) string {
 		fmt.Sprintf(`images = ((pixels / 255 - %s) / %s).transpose(0, 3, 1, 2).astype("float32")`, asJSON(mean), asJSON(std)),
 		fmt.Sprintf("net = onnxruntime.InferenceSession(%q)", file),
 		c.runSession("images"),
-		c.printAnswer(`json.loads(net.get_modelmeta().custom_metadata_map["classes"])`),
+		c.printAnswer(fmt.Sprintf("json.loads(net.get_modelmeta().custom_metadata_map[%q])", cmp.Or(c.task(), target.Classes))),
 	)
 }
 
@@ -43,7 +46,9 @@ func (c *Config) liteRTUsage(file, names string) string {
 		"net.allocate_tensors()",
 		`net.set_tensor(net.get_input_details()[0]["index"], pixels)`,
 		"net.invoke()",
-		c.output()+` = net.get_tensor(net.get_output_details()[0]["index"])[0]`,
+		c.fetch(func(i int, _ string) string {
+			return fmt.Sprintf(`net.get_tensor(net.get_output_details()[%d]["index"])[0]`, i)
+		}),
 		c.printAnswer(names),
 	)
 }
@@ -67,7 +72,7 @@ func (c *Config) openCVUsage(file, names string) string {
 		read,
 		fmt.Sprintf("net = cv2.dnn.readNetFromONNX(%q)", file),
 		fmt.Sprintf("net.setInput(cv2.dnn.blobFromImage(cv2.resize(image, (%d, %[1]d), interpolation=cv2.INTER_AREA), swapRB=True))", c.Model.Size),
-		fmt.Sprintf("%s = net.forward(%[1]q)[0]", c.output()),
+		c.forward(),
 		c.printAnswer(names),
 	)
 }
@@ -98,14 +103,21 @@ func (c *Config) photoPrismUsage(file, _ string) string {
 }
 
 func (c *Config) browserUsage(_, _ string) string {
+	call, show := "[best] = (await opened).classify", `best.name + " " + best.probability`
+	switch c.task() {
+	case target.Tags:
+		call, show = "{ tags } = (await opened).predict", `tags.join(", ")`
+	case target.Number:
+		call, show = "{ value, range } = (await opened).predict", `value + " (" + range.join(" to ") + ")"`
+	}
 	return `<!-- Open index.html, or put this into a page of your own in the same folder. -->
 <input type="file" accept="image/*"> <output></output>
 <script src="model.js"></script> <script src="student.js"></script>
 <script>
   const opened = Student.open(model);
   document.querySelector("input").onchange = async ({ target }) => {
-    const [best] = (await opened).classify(await createImageBitmap(target.files[0]));
-    document.querySelector("output").textContent = best.name + " " + best.probability;
+    const ` + call + `(await createImageBitmap(target.files[0]));
+    document.querySelector("output").textContent = ` + show + `;
   };
 </script>`
 }
@@ -150,24 +162,64 @@ func (c *Config) openImage() string {
 	return code + fmt.Sprintf(".convert(%q)", mode)
 }
 
-// output is the name of the output that users want.
-func (c *Config) output() string {
-	if len(c.Classes()) == 0 {
-		return Features
+// outputs are the names of the outputs that users want.
+func (c *Config) outputs() []string {
+	switch {
+	case len(c.Classes()) == 0:
+		return []string{Features}
+	case c.task() == target.Tags:
+		return []string{encode.Scores}
+	case c.task() == target.Number:
+		return []string{"value", "range"}
 	}
-	return Probabilities
+	return []string{Probabilities}
+}
+
+// fetch is Python that assigns each output to a variable, given an expression for it.
+func (c *Config) fetch(expression func(i int, name string) string) string {
+	var code []string
+	for i, name := range c.outputs() {
+		variable := name
+		if name == "range" { // which Python has already
+			variable = "low, high"
+		}
+		code = append(code, variable+" = "+expression(i, name))
+	}
+	return lines(code...)
+}
+
+// fetchAll is fetch with one call, which takes a list of names.
+func (c *Config) fetchAll(call string) string {
+	return lines("outputs = "+fmt.Sprintf(call, asJSON(c.outputs())), c.fetch(func(i int, _ string) string { return fmt.Sprintf("outputs[%d][0]", i) }))
 }
 
 func (c *Config) runSession(input string) string {
-	return fmt.Sprintf("%s = net.run([%[1]q], {%q: %s})[0][0]", c.output(), Images, input)
+	call := fmt.Sprintf("net.run(%%s, {%q: %s})", Images, input)
+	if names := c.outputs(); len(names) == 1 {
+		return names[0] + " = " + fmt.Sprintf(call, asJSON(names)) + "[0][0]"
+	}
+	return c.fetchAll(call)
 }
 
-// printAnswer takes an expression for the list of classes.
-func (c *Config) printAnswer(names string) string {
-	if c.output() == Features {
-		return "print(features)"
+func (c *Config) forward() string {
+	if names := c.outputs(); len(names) == 1 {
+		return fmt.Sprintf("%s = net.forward(%[1]q)[0]", names[0])
 	}
-	return lines("names = "+names, "print(names[probabilities.argmax()], probabilities.max())")
+	return c.fetchAll("net.forward(%s)")
+}
+
+// printAnswer takes an expression for the list of classes or tags.
+func (c *Config) printAnswer(names string) string {
+	switch c.outputs()[0] {
+	case Features:
+		return "print(features)"
+	case Probabilities:
+		return lines("names = "+names, "print(names[probabilities.argmax()], probabilities.max())")
+	case encode.Scores:
+		return lines("names = "+names, "thresholds = "+asJSON(c.thresholds()),
+			"print({name: float(score) for name, score, threshold in zip(names, scores, thresholds) if score >= threshold})")
+	}
+	return "print(value[0], low, high)"
 }
 
 func lines(parts ...string) string { return strings.Join(parts, "\n") }

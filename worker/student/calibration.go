@@ -36,6 +36,16 @@ func (m *Model) Calibrate(ctx context.Context, c *Classifier) error {
 	if !targeted || !c.Own() || m.Folder == nil {
 		return nil
 	}
+	if f, head := m.attached(); f != nil && !head {
+		_, calibration, err := task.Described(f.Metadata, t)
+		if err == nil {
+			c.calibration, err = calibration, t.Check(c.Classes, calibration)
+		}
+		if err != nil {
+			return fmt.Errorf("%s/%s: %w; export it again", m.Folder.URL(), m.source.File, err)
+		}
+		return nil
+	}
 	data, err := storage.ReadAll(ctx, m.Folder, calibrationFile, 1<<20)
 	if errors.Is(err, storage.ErrNotFound) {
 		return nil

@@ -55,7 +55,7 @@ var ErrNoClassifier = errors.New("the model has no classifier")
 func (m *Model) Classifier(h *Head) (*Classifier, error) {
 	switch {
 	case h != nil:
-		return &Classifier{Classes: h.Classes, Detector: h.Detector, head: h}, nil
+		return &Classifier{Classes: h.Classes, Detector: h.Detector, task: h.task, calibration: h.calibration, head: h}, nil
 	case len(m.Config.Classes) > 0 && m.Network.Width(nn.Logits) > 0:
 		return &Classifier{Classes: m.Config.Classes, task: m.task}, nil
 	}

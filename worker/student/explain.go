@@ -3,20 +3,23 @@ package student
 import (
 	"bytes"
 	"errors"
+	"fmt"
 	"math"
 	"slices"
 	"sync"
 
 	"pupil/augment"
 	"pupil/augment/sheet"
+	"pupil/internal/data/target"
 	"pupil/internal/kernel"
 	"pupil/internal/kernel/vector"
 	"pupil/internal/net/backend"
 	"pupil/internal/net/graph"
+	"pupil/internal/task/tasks"
 	"pupil/worker/nn"
 )
 
-// Explanation is a heat map of where an image speaks for its most probable class.
+// Explanation is a heat map of where an image speaks for its most probable class or tag.
 type Explanation struct {
 	Rows    int        `json:"rows"`
 	Columns int        `json:"columns"`
@@ -30,7 +33,7 @@ var ErrNoHeatMap = errors.New("heat maps are not available for a vision transfor
 
 // Explainer makes heat maps for a classifier. It is safe for concurrent use.
 //
-// A class's score is its logit minus the mean of all logits. Its slope in the pooled features weighs the channels of the last feature map (Selvaraju et al.,
+// A class's score is its logit minus the mean of all logits, and a tag's is its logit. Its slope in the pooled features weighs the channels of the last feature map (Selvaraju et al.,
 // "Grad-CAM", 2017). A cell's heat is the score that the image would have by that slope if all cells were like it; what is below 0 speaks against
 // the class and has no heat. For a linear classifier this is exact: the class activation map of Zhou et al. (2016).
 type Explainer struct {
@@ -44,6 +47,9 @@ type Explainer struct {
 func (m *Model) Explainer(c *Classifier) (*Explainer, error) {
 	if m.Network.Graph().Fixed != nil {
 		return nil, ErrNoHeatMap
+	}
+	if t := c.Task(); t != tasks.Default && t.Name() != target.Tags {
+		return nil, fmt.Errorf("heat maps show the evidence for a class or a tag, but this model's task is %s", t.Name())
 	}
 	return &Explainer{model: m, classifier: c, folded: m.Network.Graph().Bind((*graph.State)(m.State)).Fold()}, nil
 }
@@ -87,6 +93,9 @@ func (e *Explainer) explain(img *augment.Image, view []float32) (*Explanation, e
 	}
 	probabilities := e.classifier.Probabilities(pooled, logits)
 	contrast := slices.Repeat([]float32{-1 / float32(len(probabilities))}, len(probabilities))
+	if e.classifier.Task() != tasks.Default { // tags do not compete
+		clear(contrast)
+	}
 	contrast[vector.Argmax(probabilities)]++
 	score, slope := e.linearise(pooled, logits, contrast)
 

@@ -7,6 +7,7 @@ import (
 
 	"pupil/internal/base/subset"
 	"pupil/internal/novelty"
+	"pupil/internal/task/tasks"
 	"pupil/worker/student/images"
 )
 
@@ -130,7 +131,7 @@ func (o *Fit) hold(ctx context.Context, m *Model, f Features, classes []string, 
 // compare judges the classifier that the student has by the held-out images that it has not learned from, if it knows their classes.
 func (o *Fit) compare(ctx context.Context, m *Model, classes []string) error {
 	present, err := m.Present(ctx)
-	if err != nil || present == nil || !present.Knows(classes) {
+	if err != nil || present == nil || present.Task() != tasks.Default || !present.Knows(classes) {
 		return err
 	}
 	var judge []int

@@ -13,6 +13,8 @@ import (
 
 	"pupil/internal/kernel/vector"
 	"pupil/internal/novelty"
+	"pupil/internal/task"
+	"pupil/internal/task/tasks"
 	"pupil/storage"
 	"pupil/storage/safetensors"
 )
@@ -34,6 +36,9 @@ type Head struct {
 	Fitted    Known             // the images that it was fitted to; nil: not known
 	Digest    string            // SHA-256 of its file; "": it was not loaded from one
 	Validated *float64          // accuracy by cross-validation of the images that it was fitted to; nil: not known
+
+	task        task.Targeted // nil: classes. Else Classes name the logits, which have no softmax
+	calibration task.Calibration
 }
 
 // ErrHead says that a head cannot be used. Test for it with errors.Is.
@@ -82,7 +87,7 @@ func (p *LinearProbe) unscaled(i int) (weights []float64, intercept float64) {
 // check lists what no head may have.
 func (h *Head) check() error {
 	k := len(h.Classes)
-	if k < 2 || len(h.Bias) != k || h.Width < 1 || len(h.Weights) != k*h.Width {
+	if k < 1 || k < 2 && h.task == nil || len(h.Bias) != k || h.Width < 1 || len(h.Weights) != k*h.Width {
 		return fmt.Errorf("%w: it has %d classes, %d weights of %d features and %d biases", ErrHead, k, len(h.Weights), h.Width,
 			len(h.Bias))
 	}
@@ -115,6 +120,7 @@ func (h *Head) logits(pooled []float32) []float64 {
 
 const (
 	headKind     = "pupil head"
+	targetedKind = "pupil targeted head" // which builds that know only classes refuse
 	fittedTensor = "fitted"
 	maxHeadBytes = 1 << 30
 )
@@ -129,6 +135,12 @@ func (h *Head) Save(ctx context.Context, b storage.Bucket, key string) error {
 		return err
 	}
 	metadata := map[string]string{"kind": headKind, "student": h.Student, "classes": string(names)}
+	if h.task != nil {
+		metadata = map[string]string{"kind": targetedKind, "student": h.Student}
+		if err := task.Describe(metadata, h.task, h.Classes, h.calibration); err != nil {
+			return err
+		}
+	}
 	if h.Validated != nil {
 		metadata["validated"] = strconv.FormatFloat(*h.Validated, 'g', -1, 64)
 	}
@@ -194,7 +206,7 @@ func DecodeHead(data []byte) (*Head, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrHead, err)
 	}
-	if f.Metadata["kind"] != headKind {
+	if kind := f.Metadata["kind"]; kind != headKind && kind != targetedKind {
 		return nil, fmt.Errorf("%w: the file is not a head; create one with worker fit-head", ErrHead)
 	}
 	return headOf(f)
@@ -205,8 +217,8 @@ func headOf(f *safetensors.File) (h *Head, err error) {
 	if err := h.describe(f); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrHead, err)
 	}
-	if err := json.Unmarshal([]byte(f.Metadata["classes"]), &h.Classes); err != nil {
-		return nil, fmt.Errorf("%w: its class names: %w", ErrHead, err)
+	if err := h.name(f.Metadata); err != nil {
+		return nil, fmt.Errorf("%w: %w", ErrHead, err)
 	}
 	for _, t := range []struct {
 		name string
@@ -227,6 +239,22 @@ func headOf(f *safetensors.File) (h *Head, err error) {
 		return nil, fmt.Errorf("%w: %w", ErrHead, err)
 	}
 	return h, h.check()
+}
+
+// name reads the head's classes, or its task with the logits' names and the calibration.
+func (h *Head) name(metadata map[string]string) error {
+	t, err := tasks.Find(metadata[task.NameKey])
+	if err != nil {
+		return err
+	}
+	if h.task, _ = t.(task.Targeted); h.task != nil {
+		h.Classes, h.calibration, err = task.Described(metadata, h.task)
+		return err
+	}
+	if err := json.Unmarshal([]byte(metadata["classes"]), &h.Classes); err != nil {
+		return fmt.Errorf("its class names: %w", err)
+	}
+	return nil
 }
 
 // describe reads what heads of older versions do not have.

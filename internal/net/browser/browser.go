@@ -50,6 +50,10 @@ type About struct {
 	Detector  *novelty.Detector // decides instead of the Threshold; nil: there is none
 	Precision string            // of the filters: float16, or else float32
 
+	Task       string       // "": classes
+	Readout    *graph.Graph // of a Task; see encode.Readout
+	Thresholds []float64    // of tags, which Classes then names
+
 	Background [3]uint8   // under transparent pixels
 	Levels     [2]float64 // the values of a 16-bit image that are black and white; zeros: 0 and 65535
 }
@@ -88,6 +92,11 @@ func Model(g *graph.Graph, about About) ([]byte, error) {
 	if d := about.Detector; d != nil {
 		model["novelty"] = map[string]any{
 			"features": g.Value(graph.Pooled), "directions": numbers(d.Directions()), "epsilon": novelty.Epsilon, "power": novelty.Power, "limit": d.Limit,
+		}
+	}
+	if about.Task != "" {
+		if err := describeTask(model, about); err != nil {
+			return nil, err
 		}
 	}
 	text, err := json.Marshal(model)

@@ -1,5 +1,6 @@
 // Classifies images with the network in model.js, on this device. `const student = await Student.open(model)`, then `student.classify(image)` of an <img>,
 // <video> or <canvas> gives [{name, probability}], the most probable class first. After that `student.novelty()` is above 1 if the image shows none of them.
+// For other tasks than classes, `student.predict(image)` gives {tags, scores} or {value, range}.
 "use strict";
 
 class Student {
@@ -21,6 +22,8 @@ class Student {
     };
     student.model = model;
     student.directions = model.novelty && numbers(model.novelty.directions);
+    const exact = (text) => new Float32Array(bytes(text ?? "").buffer);
+    student.readout = model.readout?.map((s) => ({ ...s, weights: exact(s.weights), bias: exact(s.bias) }));
     student.values = [value(model.input)];
     let rows = 0; // the most values of a row of windows
     student.layers = model.layers.map((l) => {
@@ -60,9 +63,32 @@ class Student {
   }
 
   classify(image) {
-    const logits = this.compute(pixelsOf(image, this.model));
-    const top = Math.max(...logits), weights = logits.map((v) => Math.exp(v - top)), sum = weights.reduce((a, b) => a + b);
-    return weights.map((w, i) => ({ name: this.model.classes[i], probability: w / sum })).sort((a, b) => b.probability - a.probability);
+    if (this.model.task) throw new Error(`this model's task is ${this.model.task}; use predict`);
+    const probabilities = softmax(this.compute(pixelsOf(image, this.model)));
+    return probabilities.map((probability, i) => ({ name: this.model.classes[i], probability })).sort((a, b) => b.probability - a.probability);
+  }
+
+  predict(image) {
+    if (!this.model.task) throw new Error("this model has classes; use classify");
+    return this.read(this.compute(pixelsOf(image, this.model)));
+  }
+
+  // read turns logits into the prediction that worker predict --json prints.
+  read(logits) {
+    const operations = {
+      softmax,
+      linear: (x, { weights, bias }) => Array.from(bias, (b, k) => x.reduce((sum, v, j) => sum + v * weights[k * x.length + j], b)),
+      sigmoid: (x) => x.map((v) => 1 / (1 + Math.exp(-v))),
+      "hard sigmoid": (x) => x.map((v) => Math.min(1, Math.max(0, 0.5 + v / 6))),
+    };
+    const values = [logits], out = {};
+    for (const step of this.readout) {
+      values.push(operations[step.kind](values[step.in], step));
+      if (step.output) out[step.output] = values[values.length - 1];
+    }
+    if (out.value) return { value: out.value[0], range: [Math.min(out.range[0], out.value[0]), Math.max(out.range[1], out.value[0])] };
+    const { tags, thresholds } = this.model, scores = Object.fromEntries(tags.map((tag, k) => [tag, out.scores[k]]));
+    return { tags: tags.filter((_, k) => out.scores[k] >= thresholds[k]).sort((a, b) => scores[b] - scores[a]), scores };
   }
 
   // novelty is how unlike the last image is to those that the student has learned from, by the part of its features that lies outside their subspace. It is
@@ -166,6 +192,11 @@ class Student {
       }
     }
   }
+}
+
+function softmax(logits) {
+  const top = Math.max(...logits), weights = logits.map((v) => Math.exp(v - top)), sum = weights.reduce((a, b) => a + b);
+  return weights.map((w) => w / sum);
 }
 
 // bytes are those that a text says in base64.

@@ -14,6 +14,7 @@ const (
 	Features      = "features"
 	Logits        = "logits"
 	Probabilities = "probabilities"
+	Scores        = "scores" // of tags
 )
 
 // Float32 writes values as they are.

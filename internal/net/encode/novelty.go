@@ -20,7 +20,6 @@ type Arithmetic[T any] interface {
 	Linear(name string, x T, weights, bias []float32) T // weights are [len(bias), width of x]
 	Multiply(name string, x, y T) T
 	Subtract(name string, x, y T) T
-	Softmax(name string, x T) T
 	Power(name string, x T, exponent float32) T
 }
 

@@ -13,10 +13,7 @@ func (w *writer) score() string {
 }
 
 func (a arithmetic) Linear(name, x string, weights, bias []float32) string {
-	a.half = (a.Half || a.net.Roundings != nil) && len(bias) > 1
-	matrix := a.tensor(name+"/weight", []int{len(bias), len(weights) / len(bias)}, weights)
-	a.half = a.Half
-	return a.node("Gemm", []string{x, matrix, a.vector(name+"/bias", bias)}, name, integer("transB", 1))
+	return a.gemm(name, x, weights, bias, (a.Half || a.net.Roundings != nil) && len(bias) > 1)
 }
 
 func (a arithmetic) Multiply(name, x, y string) string { return a.node("Mul", []string{x, y}, name) }
@@ -25,8 +22,4 @@ func (a arithmetic) Subtract(name, x, y string) string { return a.node("Sub", []
 
 func (a arithmetic) Power(name, x string, exponent float32) string {
 	return a.node("Pow", []string{x, a.scalar(name+"/exponent", exponent)}, name)
-}
-
-func (a arithmetic) Softmax(name, x string) string {
-	return a.node("Softmax", []string{x}, name, integer("axis", 1))
 }

@@ -161,7 +161,7 @@ func (w *writer) outputs() error {
 	if w.Refusal.Class {
 		in = w.node("Concat", []string{in, encode.Logit(arithmetic{w}, w.score())}, "novelty/logits", integer("axis", 1))
 	}
-	outputs, err := encode.Readout(arithmetic{w}, w.Readout, in)
+	outputs, err := encode.Readout(readout{w}, w.Readout, in)
 	if err != nil {
 		return err
 	}

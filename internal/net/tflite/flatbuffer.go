@@ -33,6 +33,7 @@ const (
 	opDepthwiseConv2D operator = 4
 	opDequantize      operator = 6
 	opFullyConnected  operator = 9
+	opLogistic        operator = 14
 	opMaxPool2D       operator = 17
 	opMul             operator = 18
 	opReshape         operator = 22

@@ -38,7 +38,7 @@ func (w *writer) modelMetadata(outputs []string) []byte {
 	var described []flatbuffers.UOffsetT
 	for _, name := range outputs {
 		var files any
-		if name == encode.Probabilities && w.Labels != nil {
+		if (name == encode.Probabilities || name == encode.Scores) && w.Labels != nil {
 			files = list(f.table(f.CreateString(labelsFile), nil, tensorAxisLabels))
 		}
 		described = append(described, f.table(f.CreateString(name), nil, nil, f.table(featureProperties, f.table()), nil, nil, files))

@@ -27,7 +27,12 @@ func (a arithmetic) constant(name string, values ...float32) int {
 }
 
 func (a arithmetic) Linear(name string, x row, weights, bias []float32) row {
-	matrix := a.floats(name+"/weight", []int{len(bias), x.width}, weights, (a.Half || a.net.Roundings != nil) && len(bias) > 1)
+	return a.connect(name, x, weights, bias, (a.Half || a.net.Roundings != nil) && len(bias) > 1)
+}
+
+// connect writes a linear layer with constant weights, which half stores in float16.
+func (a arithmetic) connect(name string, x row, weights, bias []float32, half bool) row {
+	matrix := a.floats(name+"/weight", []int{len(bias), x.width}, weights, half)
 	return a.apply(name, len(bias), opFullyConnected, options{8, nil}, x.tensor, matrix, a.constant(name+"/bias", bias...))
 }
 
@@ -41,8 +46,4 @@ func (a arithmetic) Subtract(name string, x, y row) row {
 
 func (a arithmetic) Power(name string, x row, exponent float32) row {
 	return a.apply(name, x.width, opPow, options{56, nil}, x.tensor, a.constant(name+"/exponent", exponent))
-}
-
-func (a arithmetic) Softmax(name string, x row) row {
-	return a.apply(name, x.width, opSoftmax, options{9, []any{float32(1)}}, x.tensor)
 }

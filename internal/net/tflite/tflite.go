@@ -244,7 +244,7 @@ func (w *writer) finish() (out []int, names []string, err error) {
 		none := encode.Logit(arithmetic{w}, w.score())
 		logits = w.apply("novelty/logits", logits.width+1, opConcatenation, options{10, []any{int32(1)}}, logits.tensor, none.tensor)
 	}
-	outputs, err := encode.Readout(arithmetic{w}, w.Readout, logits)
+	outputs, err := encode.Readout(readout{arithmetic{w}}, w.Readout, logits)
 	if err != nil {
 		return nil, nil, err
 	}

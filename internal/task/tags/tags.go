@@ -9,6 +9,7 @@ import (
 	"pupil/internal/base/plural"
 	"pupil/internal/base/random/elementary"
 	"pupil/internal/data/target"
+	"pupil/internal/net/encode"
 	"pupil/internal/net/graph"
 	"pupil/internal/task"
 	"pupil/loss"
@@ -80,7 +81,7 @@ func (Task) Term(_ context.Context, d *dataset.Dataset, t task.Term) (loss.Confi
 // Readout is a sigmoid. The thresholds are left to the caller.
 func (Task) Readout(names []string, _ task.Calibration) *graph.Graph {
 	b := graph.NewBuilder(1, len(names))
-	b.Op(graph.Op{Type: graph.Sigmoid, Name: "scores", In: []int{0}}, b.Values[0])
+	b.Op(graph.Op{Type: graph.Sigmoid, Name: encode.Scores, In: []int{0}}, b.Values[0])
 	return b.Graph
 }
 

@@ -81,3 +81,11 @@ func above(logits []float64, threshold, blur float64) (count float64) {
 	}
 	return count
 }
+
+// Thresholds returns the score from which each tag applies, given a calibration that may be nil.
+func Thresholds(names []string, c task.Calibration) []float64 {
+	if c == nil {
+		return slices.Repeat([]float64{usualThreshold}, len(names))
+	}
+	return c
+}

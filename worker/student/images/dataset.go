@@ -41,7 +41,7 @@ func datasetPart(name string, d *dataset.Dataset, limit int) part {
 }
 
 func chosenPart(name string, d *dataset.Dataset, count int, choose func(context.Context) ([]int, error)) part {
-	return part{name: name, classes: d.Manifest().Classes, count: count, all: func(ctx context.Context) iter.Seq2[Item, error] {
+	return part{name: name, classes: d.Manifest().Classes, task: d.Manifest().Task, count: count, all: func(ctx context.Context) iter.Seq2[Item, error] {
 		return func(yield func(Item, error) bool) {
 			chosen, err := choose(ctx)
 			if err != nil {

@@ -1,6 +1,7 @@
 package images
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -54,6 +55,7 @@ func Of(name string, label int, data []byte) Item {
 // Set is a list of images.
 type Set struct {
 	Classes []string // names by label
+	Task    string   // of the images' targets; "": they have classes, or no labels
 	Count   int      // images; -1: not known before all are read
 
 	// Others are how many files among the images are none, by their ending in lower case: see dataset.Unread.
@@ -68,6 +70,7 @@ type part struct {
 	name    string
 	folder  string // that the images are in, if it is one folder; "": there is none
 	classes []string
+	task    string
 	count   int            // -1: not known
 	others  map[string]int // files among the images that are none, by ending
 	all     func(ctx context.Context) iter.Seq2[Item, error]
@@ -120,7 +123,7 @@ func (s *Set) add(p part) {
 		}
 		s.Others[ending] += n
 	}
-	s.parts = append(s.parts, p)
+	s.parts, s.Task = append(s.parts, p), cmp.Or(s.Task, p.task)
 	if p.count < 0 || s.Count < 0 {
 		s.Count = -1
 	} else {
@@ -164,7 +167,7 @@ func Match(classes, among []string) []int {
 // As is the set with labels that are indices of other classes, by name; -1 for a class that is not among them.
 func (s *Set) As(classes []string) *Set {
 	labels := Match(s.Classes, classes)
-	other := &Set{Classes: classes, Count: s.Count, Others: s.Others, parts: slices.Clone(s.parts)}
+	other := &Set{Classes: classes, Task: s.Task, Count: s.Count, Others: s.Others, parts: slices.Clone(s.parts)}
 	for i := range other.parts {
 		other.parts[i].all = relabelled(other.parts[i].all, labels)
 	}
@@ -209,20 +212,7 @@ func (s *Set) ByFolder() (*Set, error) {
 
 // Labelled is the set without the images that have no label.
 func (s *Set) Labelled() *Set {
-	other := &Set{Classes: s.Classes, Count: -1, Others: s.Others, parts: slices.Clone(s.parts), opened: s.opened}
-	for i := range other.parts {
-		all := other.parts[i].all
-		other.parts[i].all = func(ctx context.Context) iter.Seq2[Item, error] {
-			return func(yield func(Item, error) bool) {
-				for item, err := range all(ctx) {
-					if (err != nil || item.Label >= 0 || item.Target != "") && !yield(item, err) {
-						return
-					}
-				}
-			}
-		}
-	}
-	return other
+	return s.where(func(i Item) bool { return i.Label >= 0 || i.Target != "" })
 }
 
 // All gives the images in order. An error is the last that it gives. A set with standard input can be read once.

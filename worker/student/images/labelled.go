@@ -1,6 +1,7 @@
 package images
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -30,14 +31,17 @@ type Options struct {
 func OpenLabelled(ctx context.Context, args []string, stdin io.Reader, o Options) (_ *Set, err error) {
 	o.Shown = true
 	r := reader{Options: o, stdin: stdin, alone: len(args) == 1}
-	s, err := openEach(args, func(arg string) (part, error) { return r.open(ctx, arg) })
+	s, err := openEach(args, func(arg string) (part, error) {
+		p, err := r.open(ctx, arg)
+		return r.forTask(p), err
+	})
 	if err != nil {
 		return nil, errors.Join(err, r.opened.Close())
 	}
 	if o.Labels != "" && r.opened == nil {
 		o.Say("note: --labels is ignored: it applies to folders and archives, but not to single files or packed datasets")
 	}
-	s.opened = r.opened
+	s.opened, s.Task = r.opened, cmp.Or(o.Task, s.Task)
 	return s, nil
 }
 
@@ -65,7 +69,8 @@ func (r *reader) open(ctx context.Context, arg string) (part, error) {
 		return open(ctx, arg, r.stdin)
 	}
 	lines := parts.Describe()
-	if len(parts[0].Classes) == 0 && (r.All || !r.alone) {
+	targeted := slices.ContainsFunc(parts[0].Images, func(m dataset.Image) bool { return m.Target != "" })
+	if len(parts[0].Classes) == 0 && !targeted && (r.All || !r.alone) {
 		lines = lines[1+len(parts):] // the notes
 	}
 	for _, line := range lines {
@@ -98,7 +103,7 @@ func (r *reader) withoutLayout(ctx context.Context, arg string, refusal error) (
 	if r.Loose && r.Labels == "" && filetype.Ending(below(arg)) != ".parquet" {
 		if p, err := open(ctx, arg, r.stdin); err == nil {
 			instead := "without labels"
-			if len(p.classes) > 0 {
+			if len(p.classes) > 0 && r.Task == "" {
 				instead = "with its top folders as classes"
 			}
 			r.Say(fmt.Sprintf("note: %s is read %s: %v", location.Redact(arg), instead, refusal))
@@ -145,11 +150,11 @@ func sourcePart(arg string, s *dataset.Source, say func(string)) (part, error) {
 	if len(s.Images) == 0 {
 		return part{}, fmt.Errorf("%w below %s", ErrNone, location.Redact(arg))
 	}
-	p := part{name: arg, classes: s.Classes, count: len(s.Images), others: s.Others}
+	p := part{name: arg, classes: s.Classes, task: s.Task, count: len(s.Images), others: s.Others}
 	paths := pathsBelow(arg, s)
 	items := make([]Item, len(s.Images))
 	for i, m := range s.Images {
-		items[i] = Item{Name: m.Origin, Label: m.Label, read: func(ctx context.Context) ([]byte, error) {
+		items[i] = Item{Name: m.Origin, Label: m.Label, Target: m.Target, read: func(ctx context.Context) ([]byte, error) {
 			data, err := m.Read(ctx)
 			return data, source.Reason(err)
 		}}

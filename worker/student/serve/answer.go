@@ -232,7 +232,7 @@ func (s *Server) predicting(r *http.Request, served *served) (responder, error) 
 		return nil, err
 	}
 	if explain && served.explainer == nil {
-		return nil, bad("explain: %v", student.ErrNoHeatMap)
+		return nil, bad("explain: %v", served.noHeatMaps)
 	}
 	k, err := top(r, 5)
 	return func(ctx context.Context, p img, a answer) (_ any, err error) {

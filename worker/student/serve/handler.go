@@ -14,6 +14,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"pupil/internal/base/plain"
+	"pupil/internal/data/target"
 )
 
 //go:embed openapi.json
@@ -181,7 +182,9 @@ type information struct {
 	Head         string   `json:"head,omitempty"` // digest of the classifier's file
 	Architecture string   `json:"architecture"`
 	Features     int      `json:"features"`
-	Classes      []string `json:"classes"`    // [] without a classifier
+	Task         string   `json:"task,omitempty"` // of the classifier
+	Classes      []string `json:"classes"`        // [] unless the task is classes
+	Tags         []string `json:"tags,omitempty"`
 	Identities   int      `json:"identities"` // 0 without a gallery
 	MaxImages    int      `json:"max_images"`
 	MaxBytes     int64    `json:"max_bytes"`
@@ -197,7 +200,12 @@ func (s *Server) info(w http.ResponseWriter, _ *http.Request) {
 	}
 	served := s.served.Load()
 	if c := served.classifier; c != nil {
-		i.Classes, i.Head = c.Classes, served.head()
+		switch i.Task, i.Head = c.Task().Name(), served.head(); i.Task {
+		case target.Classes:
+			i.Classes = c.Classes
+		case target.Tags:
+			i.Tags = c.Classes
+		}
 	}
 	i.Identities = served.identities
 	write(w, http.StatusOK, i)

@@ -13,6 +13,7 @@ import (
 type served struct {
 	classifier *student.Classifier // nil: none
 	explainer  *student.Explainer  // nil: there are no heat maps
+	noHeatMaps error               // then: why not
 	gallery    *gallery.Gallery    // nil: none
 	identities int
 }
@@ -29,7 +30,7 @@ func (s *served) head() string {
 func (s *Server) Replace(classifier *student.Classifier, g *gallery.Gallery) error {
 	next := &served{classifier: classifier, gallery: g}
 	if classifier != nil {
-		next.explainer, _ = s.model.Explainer(classifier) // a request that asks for one is told why not
+		next.explainer, next.noHeatMaps = s.model.Explainer(classifier) // a request that asks for one is told why not
 	}
 	if g != nil {
 		if err := g.Ready(); err != nil {

@@ -1,0 +1,65 @@
+package main
+
+import (
+	"bytes"
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"pupil/internal/cli/config"
+	"pupil/internal/data/target"
+	"pupil/internal/task"
+	"pupil/internal/task/tasks"
+	"pupil/worker/student/images"
+)
+
+// plotFile is the plot of predicted against true values, in the folder of --draw.
+const plotFile = "predicted.svg"
+
+// onlyForClasses refuses flags that do not apply to another task.
+func onlyForClasses(cmd *cobra.Command, t task.Task, flags ...string) error {
+	for _, name := range flags {
+		if t != tasks.Default && cmd.Flags().Changed(name) {
+			return config.Usagef("--%s does not apply to the task %s; leave it out", name, t.Name())
+		}
+	}
+	return nil
+}
+
+// checkTask refuses the flags that make no sense for the model's task.
+func (p *prediction) checkTask(cmd *cobra.Command, t task.Task) error {
+	if t.Name() != target.Tags {
+		return onlyForClasses(cmd, t, "top", "threshold")
+	}
+	if cmd.Flags().Changed("threshold") && p.options.Threshold == 0 {
+		return config.Usagef("--threshold is 0, which every tag reaches; give a higher one, or use --json for all scores")
+	}
+	return onlyForClasses(cmd, t, "top")
+}
+
+// openFor finds every image, and reads the labels for a model's task where there are any.
+func openFor(cmd *cobra.Command, t task.Task, args []string, l *config.Labels) (*images.Set, error) {
+	o := everyImage(t == tasks.Default)
+	if t != tasks.Default {
+		o.Task = t.Name()
+	}
+	return openImages(cmd, args, l, o)
+}
+
+// plot saves the scorer's plot next to the drawings, if there are both.
+func (o *predictionOutput) plot(cmd *cobra.Command, scorer task.Scorer) error {
+	plotter, ok := scorer.(task.Plotter)
+	if !ok || o.drawings == nil || scorer.Score().Images == 0 {
+		return nil
+	}
+	var svg bytes.Buffer
+	if err := plotter.Plot(&svg); err != nil {
+		return err
+	}
+	file, err := o.drawings.store(cmd.Context(), plotFile, svg.Bytes())
+	if err != nil {
+		return fmt.Errorf("--draw: %w", err)
+	}
+	fmt.Fprintf(cmd.ErrOrStderr(), "%s: predicted against true values\n", file)
+	return nil
+}
