@@ -25,6 +25,7 @@ import (
 	"pupil/internal/base/version"
 	"pupil/internal/cli/config"
 	"pupil/internal/data/classname"
+	"pupil/internal/data/target"
 	"pupil/storage/dataset"
 	"pupil/storage/location"
 )
@@ -40,7 +41,8 @@ func initCommand() *cobra.Command {
 			"setting. Train the job with `coordinator run`, or do both with `coordinator train`. Your images are never modified.\n" +
 			"IMAGES and FOLDER may be s3:// URLs. With --for-cluster, the workers pack such images.\n\n" +
 			"IMAGES can have one folder per class, a label file such as labelling tools export, or class names in the file\n" +
-			"names. Init prints the layout that it detected, and a summary of what `coordinator check` would find.\n\n" +
+			"names. Init prints the layout that it detected, and a summary of what `coordinator check` would find. If the\n" +
+			"labels give an image several tags, or a number, the student learns these instead; --task makes the choice.\n\n" +
 			"Some images of each class are held out to measure accuracy, and the run's last steps then learn them too. Your\n" +
 			"own val and test splits are never trained on. A series of the same scene is never split, and only held out if\n" +
 			"one like it stays. With few labels, accuracy is cross-validated.\n\n" +
@@ -60,6 +62,9 @@ func initCommand() *cobra.Command {
 			"  coordinator init photos/ flowers --labels export.json\n" +
 			"  coordinator init few/ flowers --unlabelled many/\n" +
 			"  coordinator init many/ flowers --classes 'rose,tulip,daisy' --about 'kinds of flowers'\n" +
+			"  coordinator init photos/ scenes --labels tags.csv\n" +
+			"  coordinator init photos/ scenes --task tags --classes 'sea,sunset,trees'\n" +
+			"  coordinator init photos/ leaves --task number --labels labels.csv --label-columns file,severity\n" +
 			"  coordinator init photos/ flowers --small --minutes 10\n" +
 			"  coordinator init photos/ flowers --max-ms 2 --max-mb 15\n" +
 			"  coordinator init photos/ flowers --workers 4 --cores 16 --memory 32GB --network 10Gbit\n" +
@@ -94,6 +99,7 @@ type jobFlags struct {
 func (f *jobFlags) add(flags *pflag.FlagSet, minutes string) {
 	c := &f.given
 	f.labels.Add(flags)
+	f.labels.AddTask(flags)
 	flags.Float64Var(&c.Minutes, "minutes", 30, minutes)
 	flags.Float64Var(&c.HoldOut, "hold-out", 0, "fraction of the images to hold out, e.g. 0.2, or 0 for none (default: 0.1, or 0.2 if there are few images)")
 	flags.StringVar(&c.Teacher, "teacher", "", "trained network to learn from: a file, a folder, a name such as resnet50, hf://OWNER/NAME, or none\n"+
@@ -114,7 +120,7 @@ func (f *jobFlags) add(flags *pflag.FlagSet, minutes string) {
 // config checks the flags, and returns the job that they ask for.
 func (f *jobFlags) config(cmd *cobra.Command, images, folder string) (c newjob.Config, err error) {
 	c = f.given
-	c.Pictures, c.Folder, c.Labels = images, folder, f.labels.From
+	c.Pictures, c.Folder, c.Labels, c.Task = images, folder, f.labels.From, f.labels.Task
 	if c.Columns, err = f.labels.Columns(); err != nil {
 		return c, err
 	}
@@ -215,10 +221,13 @@ func checkWords(c *newjob.Config, given bool) (err error) {
 	if !given && c.About != "" {
 		return errors.New("--about requires --classes")
 	}
+	if given && c.Task == target.Number {
+		return errors.New("a number has no classes; leave out --classes, and label some images")
+	}
 	if strings.Count(c.About, "{}") > 1 {
 		return fmt.Errorf("--about is %.80q; a prompt must contain {} exactly once, for the class name", c.About)
 	}
-	if given && len(c.Classes) < 2 {
+	if given && len(c.Classes) < 2 && (c.Task != target.Tags || len(c.Classes) == 0) {
 		return fmt.Errorf("--classes has %s; give two or more, separated by commas", count(len(c.Classes), "name"))
 	}
 	for i, class := range c.Classes {
@@ -242,6 +251,9 @@ func printFindings(w io.Writer, r *newjob.Result, c newjob.Config) {
 	}
 	fmt.Fprintf(w, "checked %s:\n  %s\n", count(r.Checked, "image"), strings.Join(r.Findings, "\n  "))
 	command := "coordinator check " + local.Quote(location.Redact(c.Pictures))
+	if r.Task != "" {
+		command += " --task " + r.Task
+	}
 	if c.Labels != "" {
 		command += " --labels " + local.Quote(location.Redact(c.Labels))
 	}
@@ -284,7 +296,7 @@ func printMeasure(w io.Writer, r *newjob.Result) {
 // printLook says how the teacher sorts the unlabelled images.
 func printLook(w io.Writer, r *newjob.Result) {
 	const most = 12 // classes that are named
-	if r.Look == nil || r.Unlabelled == 0 {
+	if r.Look == nil || r.Unlabelled == 0 || len(r.Look.Classes) == 0 {
 		return
 	}
 	classes := slices.Clone(r.Look.Classes)
@@ -321,6 +333,12 @@ func printMade(w io.Writer, r *newjob.Result, c newjob.Config, where string) {
 	printFindings(w, r, c)
 	fmt.Fprintf(w, "%s for training, ", count(r.Train, "image"))
 	switch {
+	case r.Task == target.Tags:
+		fmt.Fprintf(w, "with %s (--task tags)", count(len(r.Classes), "tag"))
+		printMeasure(w, r)
+	case r.Task == target.Number:
+		fmt.Fprintf(w, "with a number from %s to %s (--task number)", r.Classes[0], r.Classes[len(r.Classes)-1])
+		printMeasure(w, r)
 	case len(r.Classes) > 0:
 		fmt.Fprintf(w, "in %s", count(len(r.Classes), "class"))
 		printMeasure(w, r)

@@ -47,7 +47,7 @@ func printSummary(w io.Writer, s *local.Summary, file string, set []string) erro
 		}
 		if s.Student != "" && s.Verdict.State != wire.StateFailed {
 			text += "\nUse it:\n  worker predict " + local.Quote(s.Student) + " IMAGES\n"
-			if file != "" && s.PlannedSteps == 0 && worthContinuing(s.Verdict) {
+			if file != "" && s.PlannedSteps == 0 && s.Task == "" && worthContinuing(s.Verdict) {
 				start := s.Student
 				if s.Classifier != nil && s.Classifier.MeasuredStep > 0 { // which the held-out images can still measure
 					start = strings.TrimSuffix(start, wire.StudentFolder) + refit.Folder
@@ -80,6 +80,9 @@ func extractorSummary(s *local.Summary) string {
 
 // sideBySide has a line for the teacher, if that was measured, and one for the student.
 func sideBySide(s *local.Summary) (text string) {
+	if s.Task != "" {
+		return scoresSideBySide(s)
+	}
 	var c wire.Classifier
 	var costs wire.Costs // the summaries of older runs have none
 	if s.Classifier != nil {

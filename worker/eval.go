@@ -112,6 +112,9 @@ func (j *evalRequest) run(cmd *cobra.Command, from string) error {
 		return err
 	}
 	if j.full || j.html != "" {
+		if made.Task != "" {
+			return config.Usagef("--full and --html compare classes, and the task of %s is %s; leave them out", from, made.Task)
+		}
 		return j.compareRun(cmd, opened, trained)
 	}
 	c := student.EvaluateConfig{Threads: j.threads, Cache: j.cache, Place: from, Brief: j.brief}
@@ -137,8 +140,11 @@ func (j *evalRequest) run(cmd *cobra.Command, from string) error {
 }
 
 func printReport(w io.Writer, r *student.Report) {
-	if r.Score != nil {
+	if r.Score != nil && r.Verdict == nil {
 		fmt.Fprintln(w, r.Score.Text)
+	}
+	if r.Score != nil && r.TeacherScore != nil {
+		fmt.Fprintf(w, "student: %s; teacher: %s\n", r.Score.Figure, r.TeacherScore.Figure)
 	}
 	if text := r.Classifier.Text(); text != "" {
 		fmt.Fprintf(w, "%-34s  %s\n", "accuracy on new images", text)

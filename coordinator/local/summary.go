@@ -8,6 +8,7 @@ import (
 
 	"pupil/coordinator/control"
 	"pupil/coordinator/wire"
+	"pupil/internal/task"
 )
 
 // Summary is what a run has reached: summary.json, and what --json prints.
@@ -35,6 +36,11 @@ type Summary struct {
 	Verdict    *wire.Verdict    `json:"verdict,omitempty"`    // what the figures mean; likewise
 	Costs      *wire.Costs      `json:"costs,omitempty"`      // of student and teacher in use; nil: nothing was evaluated
 	Neighbours *wire.Neighbours `json:"neighbours,omitempty"` // only for a student that has a teacher and no logits
+
+	// These replace the accuracies if the task is not classes; see student.Report.
+	Task         string      `json:"task,omitempty"`
+	Score        *task.Score `json:"score,omitempty"`
+	TeacherScore *task.Score `json:"teacher_score,omitempty"`
 
 	Communication *Communication `json:"communication,omitempty"` // nil: there was one worker
 

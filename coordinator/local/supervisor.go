@@ -14,6 +14,7 @@ import (
 
 	"pupil/coordinator/control"
 	"pupil/coordinator/wire"
+	"pupil/internal/task"
 	"pupil/internal/workercmd"
 )
 
@@ -155,6 +156,10 @@ type evaluation struct {
 	Verdict    *wire.Verdict    `json:"verdict"`
 	Costs      *wire.Costs      `json:"costs"`
 	Neighbours *wire.Neighbours `json:"neighbours"`
+
+	Task         string      `json:"task"`
+	Score        *task.Score `json:"score"`
+	TeacherScore *task.Score `json:"teacher_score"`
 }
 
 // evaluate measures the finished student in a worker process.
@@ -192,6 +197,7 @@ func (e *execution) evaluate(ctx context.Context, s *Summary) error {
 		return fmt.Errorf("read the evaluation: %w", err)
 	}
 	s.KNN, s.Probe, s.Accuracy, s.Neighbours = v.KNN, v.Probe, v.Accuracy, v.Neighbours
+	s.Task, s.Score, s.TeacherScore = v.Task, v.Score, v.TeacherScore
 	s.Classifier, s.Verdict, s.Costs = v.Classifier, v.Verdict, v.Costs
 	return nil
 }

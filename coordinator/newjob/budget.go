@@ -22,7 +22,7 @@ func (m *maker) remaining() float64 { return m.Minutes - time.Since(m.began).Min
 
 // teacherOptional reports whether the job may go without its teacher to save time: nobody named one, and all images have labels.
 func (m *maker) teacherOptional(w *recipe.Wish) bool {
-	return m.Inclusive && m.Teacher == "" && m.Classes == nil && len(m.inputs.unlabelled) == 0 && len(w.Pictures.Classes) > 1
+	return m.Inclusive && m.Teacher == "" && m.Classes == nil && len(m.inputs.unlabelled) == 0 && w.Supervised()
 }
 
 // teacherMinutes returns the time for trying teachers and extracting features.

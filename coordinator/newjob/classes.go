@@ -27,7 +27,7 @@ func (m *maker) readNames(w *recipe.Wish) {
 	w.Descriptions = classname.Descriptions(m.Descriptions).String()
 	for label, class := range m.result.Classes {
 		switch {
-		case !classname.MeansOther(class) || w.Pictures.Classes[label] > 0 || m.Descriptions[class] != nil:
+		case w.Task != "" || !classname.MeansOther(class) || w.Pictures.Classes[label] > 0 || m.Descriptions[class] != nil:
 		case w.Other != "":
 			m.warn("%q already gets the images that no name fits, so %q is read as an ordinary name; remove it, or describe it", w.Other, class)
 		default:

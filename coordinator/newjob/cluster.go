@@ -57,15 +57,19 @@ func (m *maker) countPacked(ctx context.Context, w *recipe.Wish) error {
 		return errors.New("the teacher has the images' classes in another order than the workers packed; give them in its order with --classes")
 	}
 	labels, err := train.Labels(ctx)
-	if err != nil {
+	targets, other := train.Targets(ctx)
+	if err := errors.Join(err, other); err != nil {
 		return err
 	}
 	m.Notice(fmt.Sprintf("planning on a sample of %d of the %s", r.Train, plural.Count(manifest.Count, "image")))
 	m.sampled, r.Train, r.Unlabelled = r.Train, manifest.Count, 0
 	w.Train, w.Pictures.Train, w.Pictures.Channels, w.Pictures.Classes = p.Train, manifest.Count, manifest.Channels, make([]int, len(manifest.Classes))
-	for _, label := range labels {
+	w.Pictures.Targets = 0
+	for i, label := range labels {
 		if label >= 0 {
 			w.Pictures.Classes[label]++
+		} else if targets[i] != "" {
+			w.Pictures.Targets++
 		} else if w.Head {
 			r.Unlabelled++
 		}

@@ -37,7 +37,7 @@ func (m *maker) fetch(ctx context.Context, role string, s stock.Model) (*recipe.
 
 // chooseNetworks gives a job the student and the first teacher that the user has left open, and decides how the teacher teaches.
 func (m *maker) chooseNetworks(ctx context.Context, w *recipe.Wish) (err error) {
-	unlabelled, labelled := w.Head, len(w.Pictures.Classes) > 1
+	unlabelled, labelled := w.Head, w.Supervised()
 	needed := unlabelled || len(w.Pictures.Classes) == 0 && m.Teacher == "" // there is nothing to learn from but a teacher
 	switch {
 	case unlabelled && m.Teacher == None:

@@ -54,6 +54,7 @@ type Config struct {
 	ForCluster bool    // with Inclusive, the run follows on the Workers instead
 	Packed     *Packed // the images, if these have packed them; nil: they are read here
 
+	Task    string         // as in dataset.SourceOptions; "": the labels decide
 	Labels  string         // as in dataset.SourceOptions
 	Columns labels.Columns // of that file
 
@@ -80,7 +81,8 @@ type Result struct {
 	Train    int       `json:"train"`           // images to train on
 	HeldOut  int       `json:"held_out"`        // images to measure accuracies with
 	Refit    bool      `json:"refit,omitempty"` // the last steps learn them too
-	Classes  []string  `json:"classes"`
+	Task     string    `json:"task,omitempty"`  // "": classes
+	Classes  []string  `json:"classes"`         // or the tags, or the bins of a number
 	LeftOut  []LeftOut `json:"left_out"`
 	Warnings []string  `json:"warnings"`
 	Fallback string    `json:"fallback,omitempty"` // the warning that a default model is missing, if one is

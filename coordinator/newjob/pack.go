@@ -173,7 +173,8 @@ func (m *maker) pack(ctx context.Context, w *recipe.Wish) error {
 		return err
 	}
 	all := parts[0]
-	if sameClasses(all.Classes, w.Teacher) { // in another order the labels would not be the teacher's outputs
+	w.Task, m.result.Task = all.Task, all.Task
+	if w.Task == "" && sameClasses(all.Classes, w.Teacher) { // in another order the labels would not be the teacher's outputs
 		partition.Relabel(all, w.Teacher.Classes)
 		w.Expert = len(all.Classes) > 1
 	}
@@ -207,7 +208,7 @@ func (m *maker) packAll(ctx context.Context, parts dataset.Parts, unlabelled []d
 			return err
 		}
 		w.Pictures.Side = p.survey.Side
-		if len(parts) == 1 && len(all.Classes) > 1 {
+		if len(parts) == 1 && (len(all.Classes) > 1 || all.Task != "") {
 			if err := m.startBeforeRefit(ctx, w); err != nil {
 				return err
 			}
@@ -225,7 +226,9 @@ func (m *maker) packAll(ctx context.Context, parts dataset.Parts, unlabelled []d
 	for i := 1; i < len(parts); i++ { // test comes after val, and counts
 		s := parts[i]
 		w.Sealed = s.Split == dataset.SplitTest
-		m.compareClasses(s.Split, all.Classes, s.Classes)
+		if s.Task == "" {
+			m.compareClasses(s.Split, all.Classes, s.Classes)
+		}
 		if err := m.packTest(ctx, s, s.Split, w); err != nil {
 			return err
 		}
@@ -242,7 +245,7 @@ func (m *maker) packAll(ctx context.Context, parts dataset.Parts, unlabelled []d
 
 // openLabelled finds the user's images and says what it understood. Of the other splits it keeps those that can measure the first.
 func (m *maker) openLabelled(ctx context.Context) (dataset.Parts, error) {
-	o := dataset.SourceOptions{Labels: m.Labels, Columns: m.Columns}
+	o := dataset.SourceOptions{Task: m.Task, Labels: m.Labels, Columns: m.Columns}
 	parts, err := m.openImages(ctx, m.Pictures, o)
 	if m.Classes != nil && errors.Is(err, dataset.ErrNotClasses) { // folders that --classes does not name give no labels anyway
 		o.Labels = dataset.LabelsFolders
@@ -256,14 +259,14 @@ func (m *maker) openLabelled(ctx context.Context) (dataset.Parts, error) {
 			m.Notice(line)
 		}
 	}
-	if at := slices.IndexFunc(parts[0].Classes, check.IsUnlabelled); at >= 0 {
+	if at := slices.IndexFunc(parts[0].Classes, check.IsUnlabelled); at >= 0 && parts[0].Task == "" {
 		m.Notice(fmt.Sprintf("  %s is not a class: its images are unlabelled", parts[0].Classes[at]))
 	}
 	m.warnOtherFiles(parts[0])
 	useful := dataset.Parts{parts[0]}
 	for _, s := range parts[1:] {
 		m.warnOtherFiles(s)
-		if len(s.Classes) > 0 || len(parts[0].Classes) == 0 {
+		if partition.Measures(s, parts[0]) {
 			useful = append(useful, s)
 		} else {
 			m.warn("%s is left out, because it has no labels to evaluate with; to train on it, pass its folder to --unlabelled", s.Split)

@@ -14,6 +14,7 @@ import (
 	"pupil/internal/base/plural"
 	"pupil/internal/base/usage"
 	"pupil/internal/data/appearance"
+	"pupil/internal/data/target"
 	"pupil/storage/dataset"
 )
 
@@ -35,7 +36,7 @@ func (m *maker) prepare(ctx context.Context, p *recipe.Pictures) error {
 	m.fitShape(p, found)
 	m.chooseTones(p, found)
 	m.chooseMirroring(p, found, d.Manifest().Classes)
-	return m.refuseIdentical(ctx, sample, found, p.Long)
+	return m.refuseIdentical(ctx, sample, found, p.Long || m.result.Task != "")
 }
 
 // warnUnread warns of pages and channels that no network will see.
@@ -66,7 +67,7 @@ func (m *maker) fitShape(p *recipe.Pictures, found appearance.Findings) {
 	if p.Long {
 		p.Side = max(p.Side, found.Length/4)
 		m.Notice("some images are far from square, so all are resized to squares instead of cropped (views.whole)")
-	} else if n := m.inputs.all.Strips(); n > 0 {
+	} else if n := m.inputs.all.Strips(); n > 0 && m.result.Task == "" {
 		m.Notice(fmt.Sprintf("%s %s at least twice as long as wide, so the ends are cropped; set views.whole: true in the job to keep them",
 			plural.Count(n, "image"), plural.Word(n, "is", "are")))
 	}
@@ -90,7 +91,11 @@ func (m *maker) chooseTones(p *recipe.Pictures, found appearance.Findings) {
 }
 
 func (m *maker) chooseMirroring(p *recipe.Pictures, found appearance.Findings, classes []string) {
-	if pair := found.Mirrored; pair != nil {
+	if m.result.Task == target.Number {
+		if p.Sided = found.Mirrored != nil; p.Sided {
+			m.Notice("flipped images look like those of other values, so flip augmentation is off")
+		}
+	} else if pair := found.Mirrored; pair != nil {
 		p.Sided = true
 		m.Notice(fmt.Sprintf("flipped images of %s look like images of %s, so flip augmentation is off", plain.Text(classes[pair[0]]), plain.Text(classes[pair[1]])))
 	} else if p.Sided = appearance.Sided(classes); p.Sided {

@@ -70,14 +70,15 @@ func (m *maker) writeProbe(ctx context.Context, spec *job.Spec) error {
 	if err := errors.Join(err, other); err != nil {
 		return err
 	}
-	w, err := dataset.NewWriter(to, dataset.WriterOptions{Classes: from.Manifest().Classes})
+	w, err := dataset.NewWriter(to, dataset.WriterOptions{Task: from.Manifest().Task, Classes: from.Manifest().Classes})
 	if err != nil {
 		return err
 	}
 	for i := range spec.Batch {
 		sample, data, err := from.Sample(ctx, i*from.Count()/spec.Batch)
 		if err == nil {
-			err = w.Add(ctx, fmt.Sprint(i, filepath.Ext(sample.Name)), sample.Label, data)
+			sample.Name = fmt.Sprint(i, filepath.Ext(sample.Name))
+			err = w.AddSample(ctx, sample, data)
 		}
 		if err != nil {
 			return err

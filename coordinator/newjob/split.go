@@ -40,7 +40,8 @@ func (p *inputs) close() {
 func (m *maker) split(ctx context.Context, w *recipe.Wish) error {
 	p := &m.inputs
 	train, held := new(*p.labelled), &dataset.Source{}
-	if p.autoSplit && m.HoldOut >= 0 && !(w.Head && m.HoldOut == 0 && partition.FewLabels(p.labelled)) {
+	taught := w.Head && (w.Task == "" || len(p.unlabelled) > 0) // only a student that imitates a head can take over its calibration
+	if p.autoSplit && m.HoldOut >= 0 && !(taught && m.HoldOut == 0 && partition.FewLabels(p.labelled)) {
 		share := m.HoldOut
 		if share == 0 {
 			share = partition.UsualShare(len(train.Images))
@@ -75,6 +76,7 @@ func (m *maker) split(ctx context.Context, w *recipe.Wish) error {
 	manifest, err := m.importInto(ctx, train, dataset.SplitTrain)
 	m.result.Train, m.result.Classes, m.result.Unlabelled = manifest.Count, manifest.Classes, min(len(p.unlabelled), manifest.Count)
 	w.Pictures.Train, w.Pictures.Classes, w.Pictures.Channels = manifest.Count, byClass(train), manifest.Channels
+	w.Pictures.Targets = partition.Targets(train)
 	if err != nil || m.Packed == nil {
 		return err
 	}

@@ -1,6 +1,7 @@
 package newjob
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -84,16 +85,25 @@ func (m *maker) weigh(ctx context.Context, w *recipe.Wish, teacher *wire.Look) e
 	if !w.Stored() || teacher.Tried == 0 {
 		return nil
 	}
-	self := recipe.Wish{Name: w.Name, Train: w.Train, Pictures: w.Pictures, Teacher: w.Start, Start: w.Start, Head: true}
+	self := recipe.Wish{Name: w.Name, Task: w.Task, Train: w.Train, Pictures: w.Pictures, Teacher: w.Start, Start: w.Start, Head: true}
 	student, err := m.try(ctx, self, teacher.Seen, 0)
 	if err != nil {
 		return err
 	}
 	w.Weak = 1-teacher.Accuracy > clearly*(1-student.Accuracy)
 	if w.Weak {
-		m.Notice(fmt.Sprintf("the teacher's features reach %.0f%% and the untrained student's %.0f%%, so they get a low weight in the loss", 100*teacher.Accuracy, 100*student.Accuracy))
+		m.Notice(fmt.Sprintf("the teacher's features reach %s and the untrained student's %s, so they get a low weight in the loss", figure(teacher), figure(student)))
+	}
+	if w.Weak && w.Task != "" && w.Second == nil && m.result.Unlabelled > 0 {
+		w.Second = w.Start
+		m.Notice("the features of both label the images together")
 	}
 	return nil
+}
+
+// figure is the result of a trial, for people.
+func figure(trial *wire.Look) string {
+	return cmp.Or(trial.Figure, fmt.Sprintf("%.0f%%", 100*trial.Accuracy))
 }
 
 // left are the minutes that teachers may still take.
@@ -117,7 +127,7 @@ func (m *maker) try(ctx context.Context, w recipe.Wish, images int, minutes floa
 // unlabelled and there is time, the head takes the features of the loser too. It returns the winner's trial.
 func (m *maker) challenge(ctx context.Context, w *recipe.Wish, first *wire.Look) (*wire.Look, error) {
 	m.result.Trials = []Trial{{stock.DINOv2.Name, first.Accuracy, first.Tried, true}}
-	found := fmt.Sprintf("cross-validated on %s, %s reaches %.0f%%", plural.Count(first.Tried, "image"), stock.DINOv2.Name, 100*first.Accuracy)
+	found := fmt.Sprintf("cross-validated on %s, %s reaches %s", plural.Count(first.Tried, "image"), stock.DINOv2.Name, figure(first))
 	keep := func(why string, args ...any) (*wire.Look, error) {
 		m.Notice(found + "; using it as the teacher, since " + fmt.Sprintf(why, args...))
 		return first, ctx.Err()
@@ -154,11 +164,11 @@ func (m *maker) challenge(ctx context.Context, w *recipe.Wish, first *wire.Look)
 	switch rest := float64(needed - second.Seen); {
 	case 2*m.result.Unlabelled >= w.Pictures.Train && (pace(first)+pace(second))*rest <= m.affordable():
 		w.Second, w.SecondInt8 = loser.Teacher, loser.Int8
-		m.Notice(fmt.Sprintf("%s, and %s %.0f%%; they label the images together", found, stock.SigLIP.Name, 100*second.Accuracy))
+		m.Notice(fmt.Sprintf("%s, and %s %s; they label the images together", found, stock.SigLIP.Name, figure(second)))
 	case wins:
-		m.Notice(fmt.Sprintf("%s; %s reaches %.0f%%, so it is the teacher", found, stock.SigLIP.Name, 100*second.Accuracy))
+		m.Notice(fmt.Sprintf("%s; %s reaches %s, so it is the teacher", found, stock.SigLIP.Name, figure(second)))
 	default:
-		return keep("%s is slower and not clearly better, at %.0f%%", stock.SigLIP.Name, 100*second.Accuracy)
+		return keep("%s is slower and not clearly better, at %s", stock.SigLIP.Name, figure(second))
 	}
 	return trial, nil
 }

@@ -15,7 +15,9 @@ import (
 // separate takes the images without a label out of a source; see partition.Separate.
 func (m *maker) separate(s *dataset.Source) ([]dataset.Image, error) {
 	unlabelled, dropped, err := partition.Separate(s, m.Classes, m.Unlabelled != "")
-	if len(dropped) > 0 {
+	if len(dropped) > 0 && s.Task != "" {
+		m.warn("tags that are not in --classes are not learned: %s", some(dropped))
+	} else if len(dropped) > 0 {
 		m.warn("images in folders that are not in --classes count as unlabelled: %s", some(dropped))
 	}
 	return unlabelled, err

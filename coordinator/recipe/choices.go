@@ -88,7 +88,12 @@ func (r *Recipe) write() {
 	r.file = file{}
 	w, f := r.request, &r.file
 	f.set("name", w.Name, "")
-	f.set("dataset.train", w.Train, fmt.Sprintf("%d images%s", w.Pictures.Train, ofClasses(len(w.Pictures.Classes))))
+	labels := ofClasses(len(w.Pictures.Classes))
+	if w.Task != "" {
+		f.set("task", w.Task, "")
+		labels = fmt.Sprintf(", %d of them labelled", w.Pictures.Targets)
+	}
+	f.set("dataset.train", w.Train, fmt.Sprintf("%d images%s", w.Pictures.Train, labels))
 	if w.Test != "" {
 		f.set("dataset.test", w.Test, fmt.Sprintf("%d more, held out from training to measure accuracy", w.Pictures.Held))
 	}
@@ -113,7 +118,7 @@ func (r *Recipe) write() {
 	r.writeLoss()
 	r.writeOptimizer()
 	f.set("checkpoint.every", 100, "")
-	if w.Test != "" && len(w.Pictures.Classes) > 1 {
+	if w.Test != "" && w.Supervised() {
 		r.writeValidation()
 		f.set("evaluate.quick", true, "evaluate on a sample at the end, which takes a minute instead of many")
 		if w.baselines() {
@@ -131,7 +136,7 @@ func (r *Recipe) write() {
 func (r *Recipe) writeValidation() {
 	const enough = 100
 	w, f := r.request, &r.file
-	if w.Sealed {
+	if w.Sealed || w.Task != "" {
 		return
 	}
 	shared := w.Pictures.Held >= enough && r.plan.machines > 1
@@ -188,6 +193,8 @@ func (r *Recipe) writeTeacher() {
 	}
 	if w.Head {
 		f.set("teacher.head.fit", true, "fit a classifier on its features that labels the images")
+	}
+	if w.Head && w.Task == "" {
 		f.set("teacher.head.information", 1, "also fit it to the unlabelled images, by prior mutual information")
 	}
 	if w.Head && w.Pictures.balance() == 1 {
@@ -226,7 +233,7 @@ func (r *Recipe) writeSecond() {
 }
 
 // answers reports whether the student learns the teacher's classes, for want of labels. Otherwise it learns its features.
-func (w Wish) answers() bool { return len(w.Pictures.Classes) < 2 && w.Teacher.Outputs > 1 }
+func (w Wish) answers() bool { return !w.Supervised() && w.Teacher.Outputs > 1 }
 
 func (r *Recipe) writeStudent() {
 	w, f := r.request, &r.file
@@ -260,7 +267,9 @@ func (r *Recipe) writeViews() {
 	if w.live() {
 		f.set("views.policy", job.PolicySame, "the student sees the same view as the teacher")
 	}
-	if w.Pictures.Long {
+	if w.Task != "" {
+		f.set("views.whole", true, "resize the images instead of cropping them, since any part may count")
+	} else if w.Pictures.Long {
 		f.set("views.whole", true, "the images are far from square, so resize them instead of cropping")
 	}
 	if w.Pictures.Background != "" {
@@ -269,13 +278,29 @@ func (r *Recipe) writeViews() {
 	if w.Pictures.Levels != [2]float64{} {
 		f.set("views.levels", w.Pictures.Levels, "the values mapped to black and white in images with more than 8 bits")
 	}
-	least, light := 0.25, 0.4
-	if w.transfers() { // which has few epochs, and one answer for all views of an image
-		least, light = 0.5, 0.2
-	}
 	view := "views.student."
 	if w.live() {
 		view = "views.teacher."
+	}
+	if w.Task != "" {
+		r.writeTargetViews(view)
+	} else {
+		r.writeAugmentation(view)
+	}
+	r.writeNormalisation("student", w.Start, "the normalisation that the initial weights were trained with")
+	if w.Teacher != nil {
+		r.writeNormalisation("teacher", w.Teacher, "")
+	}
+}
+
+// measured reports whether the images' exact values may be what the labels are about.
+func (p Pictures) measured() bool { return p.Levels != [2]float64{} || p.Faint != [2]float64{} }
+
+func (r *Recipe) writeAugmentation(view string) {
+	w, f := r.request, &r.file
+	least, light := 0.25, 0.4
+	if w.transfers() { // which has few epochs, and one answer for all views of an image
+		least, light = 0.5, 0.2
 	}
 	if r.net.size <= small { // a part of a small image, made larger, would be blurred
 		f.set(view+"shift", 0.0625, "small random shifts")
@@ -288,18 +313,13 @@ func (r *Recipe) writeViews() {
 	} else {
 		f.set(view+"flip", 0.5, "probability of a horizontal flip; use 0 if left and right matter")
 	}
-	measured := w.Pictures.Levels != [2]float64{} || w.Pictures.Faint != [2]float64{} // the exact values may be what distinguishes classes
-	if !measured && (r.net.size > small || w.Pictures.Train < many) {                 // of many small images the colours vary enough: more only slows the learning down
+	if !w.Pictures.measured() && (r.net.size > small || w.Pictures.Train < many) { // of many small images the colours vary enough: more only slows the learning down
 		f.set(view+"brightness", light, "random changes of brightness")
 		f.set(view+"contrast", light, "")
 		if w.Pictures.Channels == 3 && !w.transfers() {
 			f.set(view+"saturation", 0.4, "")
 			f.set(view+"hue", 0.05, "slight colour changes; use 0 if the exact colour matters")
 		}
-	}
-	r.writeNormalisation("student", w.Start, "the normalisation that the initial weights were trained with")
-	if w.Teacher != nil {
-		r.writeNormalisation("teacher", w.Teacher, "")
 	}
 }
 

@@ -46,14 +46,15 @@ func (r *Recipe) writeLoss() {
 	if l.Stored() {
 		l.storedFeatures()
 	}
-	if l.Head {
-		l.headAndLabels()
-		return
-	}
 	if l.live() {
 		l.liveTeacher()
 	}
-	if len(l.Pictures.Classes) > 1 {
+	switch {
+	case l.Task != "":
+		l.targets()
+	case l.Head:
+		l.headAndLabels()
+	case l.Supervised():
 		l.labels(0.1)
 	}
 }
@@ -120,7 +121,7 @@ func (p Pictures) labelled() (n int) {
 	for _, images := range p.Classes {
 		n += images
 	}
-	return n
+	return n + p.Targets
 }
 
 // balance is how far classes should be weighted equally, from 0 to 1, given how many times larger the largest is than the smallest.

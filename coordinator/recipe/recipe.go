@@ -14,6 +14,7 @@ type Pictures struct {
 	Train    int   // images to train on
 	Held     int   // images to measure accuracies with; 0: none
 	Classes  []int // images to train on of each class; empty: they have no labels
+	Targets  int   // images to train on that have tags or a number; Classes then has a zero for each tag or bin
 	Sided    bool  // mirrored, an image can be one of another class
 	Side     int   // median of their shorter sides, in pixels
 	Long     bool  // enough are far from square to squash all
@@ -47,6 +48,7 @@ type Model struct {
 // Wish is what somebody wants.
 type Wish struct {
 	Name        string // of the job
+	Task        string // "": classes
 	Train, Test string // where the packed images are, as the job file names them; Test "": nowhere
 	Refit       string // checksum of Test, if the last steps are to train on it too
 	Sealed      bool   // Test is the user's own test split, which must decide nothing
@@ -111,7 +113,7 @@ func Choose(w Wish) (*Recipe, error) {
 	if w.Pictures.Train < 2 {
 		return nil, fmt.Errorf("only %s to train on: at least 2 are required, and a few hundred to learn much", plural.Count(w.Pictures.Train, "image"))
 	}
-	if len(w.Pictures.Classes) < 2 && w.Teacher == nil {
+	if !w.Supervised() && w.Teacher == nil {
 		return nil, fmt.Errorf("the images have %s, so there is nothing to learn from the labels; put each class in a folder named after it, "+
 			"name the classes with --classes, or train a feature extractor with --labels none and a teacher", classes(len(w.Pictures.Classes)))
 	}
@@ -165,7 +167,7 @@ func (r *Recipe) Fit(measured, teacher float64) (enough bool) {
 	r.write()
 	switch {
 	case !r.request.live() || epochs <= leastViews:
-	case epochs >= patient && r.request.Start == nil:
+	case epochs >= patient && r.request.Start == nil && r.request.Task == "":
 		r.file.set("views.mix", 0.5, "blends pairs of images, so that a long run keeps giving the teacher new inputs")
 	default:
 		round := step * (teacher + uses*(1-teacher)) // of a view, with all its uses

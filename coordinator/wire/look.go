@@ -12,7 +12,8 @@ type Look struct {
 	Notes   []string     `json:"notes,omitempty"`
 
 	// Of a trial, which sorts nothing:
-	Accuracy float64 `json:"accuracy,omitempty"` // on the labelled images, by cross-validation
+	Accuracy float64 `json:"accuracy,omitempty"` // on the labelled images, by cross-validation; for tags or a number, from 0 for guessing to 1
+	Figure   string  `json:"figure,omitempty"`   // the score of tags or a number, for people
 	Tried    int     `json:"tried,omitempty"`    // images that it was measured on
 }
 

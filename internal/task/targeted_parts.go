@@ -5,10 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 
 	"pupil/augment"
 	"pupil/augment/sheet"
 	"pupil/internal/base/subset"
+	"pupil/internal/kernel/vector"
 	"pupil/internal/learn/fewshot"
 	"pupil/storage/dataset"
 )
@@ -41,9 +43,8 @@ func Labelled(targets []string) []int {
 	return labels
 }
 
-// FitTargets implements Teacher.FitHead. A label makes up a share of its image's answer, or all of it if the image has no features.
+// FitTargets implements Teacher.FitHead.
 func FitTargets(ctx context.Context, t Targeted, d *dataset.Dataset, images []int, p fewshot.Problem) (*Head, error) {
-	const trust = 0.9
 	targets, err := d.Targets(ctx)
 	if err != nil {
 		return nil, err
@@ -53,18 +54,27 @@ func FitTargets(ctx context.Context, t Targeted, d *dataset.Dataset, images []in
 	if err != nil {
 		return nil, err
 	}
+	if h.Answers, err = Answers(t, names, targets, h.Answers, images); err != nil {
+		return nil, err
+	}
+	for k, rows := range h.Assigned {
+		h.Assigned[k] = subset.Pick(images, rows)
+	}
+	for i := range h.Validated {
+		h.Validated[i].Image = images[h.Validated[i].Image]
+	}
+	return h, nil
+}
+
+// Answers returns what a student is to answer for images with some targets, given a head's answers. The first of these belong to the listed images, in
+// whose answers a label has most of the say. For any other image it has all of it, and the head's mean answer fills in what is unknown.
+func Answers(t Targeted, names, targets []string, head []float32, images []int) ([]float32, error) {
+	const trust = 0.9
 	n := len(names)
-	answers, shares, usual := make([]float32, len(targets)*n), make([]float64, len(targets)), make([]float32, n)
-	for i, a := range h.Answers {
-		usual[i%n] += a / float32(len(images))
-	}
-	for image := range targets {
-		shares[image] = 1
-		copy(answers[image*n:], usual)
-	}
+	answers, shares := slices.Repeat(vector.Flat(head, n).Mean(), len(targets)), slices.Repeat([]float64{1}, len(targets))
 	for row, image := range images {
 		shares[image] = trust
-		copy(answers[image*n:], h.Answers[row*n:][:n])
+		copy(answers[image*n:], head[row*n:][:n])
 	}
 	encode, wanted := t.Encoder(names), make([]float64, n)
 	for image, target := range targets {
@@ -77,14 +87,7 @@ func FitTargets(ctx context.Context, t Targeted, d *dataset.Dataset, images []in
 			}
 		}
 	}
-	h.Answers = answers
-	for k, rows := range h.Assigned {
-		h.Assigned[k] = subset.Pick(images, rows)
-	}
-	for i := range h.Validated {
-		h.Validated[i].Image = images[h.Validated[i].Image]
-	}
-	return h, nil
+	return answers, nil
 }
 
 // Familiarity is the part of a prediction that says whether the image is like the training images.

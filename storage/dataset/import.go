@@ -7,7 +7,6 @@ import (
 	"runtime"
 	"sync"
 
-	"pupil/internal/base/schema"
 	"pupil/storage"
 )
 
@@ -53,11 +52,10 @@ func pack(ctx context.Context, dst storage.Bucket, s *Source, o ImportOptions) (
 	if err != nil {
 		return Manifest{}, nil, err
 	}
-	w, err := NewWriter(dst, WriterOptions{ShardSize: o.ShardSize, Classes: s.Classes})
+	w, err := NewWriter(dst, WriterOptions{ShardSize: o.ShardSize, Classes: s.Classes, Task: s.Task})
 	if err != nil {
 		return Manifest{}, nil, err
 	}
-	w.manifest.Task, w.manifest.Version = s.Task, schema.ForTask(version, s.Task)
 	if err := w.usable(ctx); err != nil {
 		return Manifest{}, nil, err
 	}

@@ -112,7 +112,7 @@ func (v *Survey) findTwins(images []Image) {
 		t := Twins{}
 		for _, j := range alike {
 			t.Origins = append(t.Origins, images[j].Origin)
-			t.Torn = t.Torn || images[j].Label != images[alike[0]].Label
+			t.Torn = t.Torn || images[j].Label != images[alike[0]].Label || images[j].Target != images[alike[0]].Target
 		}
 		v.Twins = append(v.Twins, t)
 	}

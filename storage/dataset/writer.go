@@ -11,6 +11,7 @@ import (
 	"fmt"
 
 	"pupil/internal/base/plural"
+	"pupil/internal/base/schema"
 	"pupil/storage"
 )
 
@@ -21,6 +22,7 @@ const DefaultShardSize = 1000
 type WriterOptions struct {
 	ShardSize int      // images in a shard; default DefaultShardSize
 	Classes   []string // names by label; without '/'; empty for images without labels
+	Task      string   // see Manifest.Task
 }
 
 // Writer packs a dataset. It is not safe for concurrent use. The same images in the same order give the same bytes:
@@ -56,7 +58,7 @@ func NewWriter(b storage.Bucket, o WriterOptions) (*Writer, error) {
 		return nil, fmt.Errorf("pack dataset: %w", err)
 	}
 	w := &Writer{bucket: b, size: o.ShardSize, names: map[string]bool{}}
-	w.manifest = Manifest{Version: version, Classes: append([]string{}, o.Classes...), Shards: []ShardInfo{}}
+	w.manifest = Manifest{Version: schema.ForTask(version, o.Task), Task: o.Task, Classes: append([]string{}, o.Classes...), Shards: []ShardInfo{}}
 	w.begin()
 	return w, nil
 }
@@ -72,14 +74,19 @@ func (w *Writer) begin() {
 // label -1. ErrImage leaves the dataset as if Add had not been called, so that a caller can leave out a broken image and go
 // on. After any other error the Writer is of no use.
 func (w *Writer) Add(ctx context.Context, name string, label int, encoded []byte) error {
+	return w.AddSample(ctx, Sample{Name: name, Label: label}, encoded)
+}
+
+// AddSample is Add for an image with the name, label and target of a sample.
+func (w *Writer) AddSample(ctx context.Context, sample Sample, encoded []byte) error {
 	if err := w.usable(ctx); err != nil {
 		return err
 	}
 	var s statistics
 	if err := s.addEncoded(encoded); err != nil {
-		return fmt.Errorf("%w %s: %w", ErrImage, name, err)
+		return fmt.Errorf("%w %s: %w", ErrImage, sample.Name, err)
 	}
-	return w.add(ctx, Image{Name: name, Label: label}, encoded, s, func() error { return nil })
+	return w.add(ctx, Image{Name: sample.Name, Label: sample.Label, Target: sample.Target}, encoded, s, func() error { return nil })
 }
 
 // add appends an image that was decoded, with its own statistics. stored is called after a shard was.

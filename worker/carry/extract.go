@@ -7,6 +7,7 @@ import (
 
 	"pupil/coordinator/wire"
 	"pupil/internal/learn/fewshot"
+	"pupil/internal/task"
 	"pupil/storage"
 	"pupil/worker/setup"
 	"pupil/worker/student"
@@ -128,6 +129,14 @@ func (t *Trainer) answers(ctx context.Context, j *setup.Job) ([]float32, error) 
 	}
 	if err != nil {
 		return nil, fmt.Errorf("teacher.head: %w", err)
+	}
+	if t, targeted := j.Task.(task.Targeted); targeted && j.Refit.Data != nil {
+		targets, err := j.Refit.Data.Targets(ctx)
+		if err != nil {
+			return nil, err
+		}
+		held, err := task.Answers(t, a.Head.Classes, targets, a.Probabilities, nil)
+		return append(a.Probabilities, held...), err
 	}
 	const smoothing = 0.02 // about that of the head's answers for labelled images
 	return append(a.Probabilities, fewshot.Smoothed(j.Refit.Labels, len(a.Head.Classes), smoothing)...), nil

@@ -36,6 +36,9 @@ func newValidator(ctx context.Context, j *setup.Job) (*validator, error) {
 	if !ends && j.Spec.Cooldown.Patience == 0 && j.Spec.Checkpoint.Metric != job.MetricHeldOut {
 		return nil, nil
 	}
+	if j.Spec.Task != "" {
+		return nil, fmt.Errorf("plateau, cooldown and checkpoint.metric %s measure classes, and the task is %s; remove them", job.MetricHeldOut, j.Spec.Task)
+	}
 	if len(j.StudentConfig.Classes) == 0 {
 		if ends {
 			return nil, errors.New("plateau.patience: the student has no classifier to measure, or the images have no classes; remove plateau")

@@ -36,7 +36,7 @@ func (e *evaluation) conclude(ctx context.Context, m *Model, present *Classifier
 		return err
 	}
 	if w.Images = len(test.Labels); w.Images > 0 {
-		score, err := e.score(c, test, nil)
+		score, err := e.score(c, test)
 		if err != nil {
 			return err
 		}

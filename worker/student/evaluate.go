@@ -25,7 +25,10 @@ type Report struct {
 	Accuracy *float64   `json:"accuracy"` // top-1 of the student's logits; nil when they do not stand for the dataset's classes
 	Images   int        `json:"images"`   // held out
 
-	Score *task.Score `json:"score,omitempty"` // replaces the accuracies if the task is not classes
+	// These replace the accuracies if the task is not classes:
+	Task         string      `json:"task,omitempty"`
+	Score        *task.Score `json:"score,omitempty"`
+	TeacherScore *task.Score `json:"teacher_score,omitempty"` // of its head; by cross-validation if there is no Score
 
 	Cached int `json:"cached,omitempty"` // results of any of the networks that came from the feature cache
 
@@ -74,8 +77,8 @@ func EvaluateRun(ctx context.Context, j *setup.Job, folder storage.Bucket, c Eva
 		r.Images = e.test.Count()
 	}
 	if j.Task != tasks.Default {
-		r.Score, err = e.scoreTargets(ctx, folder)
-		return r, err
+		r.Task = j.Task.Name()
+		return r, e.scoreTargets(ctx, folder, r)
 	}
 	byLabels := len(e.classes) > 0 && (e.test != nil || c.Run != nil)
 	if !byLabels && !e.byTeacher() {

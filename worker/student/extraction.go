@@ -10,8 +10,10 @@ import (
 
 	"pupil/coordinator/job"
 	"pupil/internal/base/random"
+	"pupil/internal/base/subset"
 	"pupil/internal/featurecache"
 	"pupil/internal/learn/fewshot"
+	"pupil/internal/task"
 	"pupil/storage"
 	"pupil/storage/mem"
 	"pupil/worker/setup"
@@ -78,7 +80,7 @@ func priority(labels []int, limit int) (labelled, others []int) {
 // byPriority lists the images that the job's teacher is to see.
 func (x *Looker) byPriority() ([]int, error) {
 	head := x.job.Spec.Teacher.Head
-	if err := checkLabelled(x.labels, x.job.Data.Manifest().Classes); err != nil && head.Fit && head.Prompt == "" {
+	if err := checkLabelled(x.labels, x.job.Data.Manifest().Classes); err != nil && x.targets == nil && head.Fit && head.Prompt == "" {
 		return nil, err
 	}
 	if x.job.Spec.LearnsStored() {
@@ -195,8 +197,9 @@ func Extract(ctx context.Context, j *setup.Job, c LookConfig) (*Extraction, erro
 // Trial is how well a teacher's features distinguish the labelled images of a job, by cross-validation.
 type Trial struct {
 	*Extraction
-	Accuracy float64
-	Tried    int // images; 0: no class has two
+	Accuracy float64 // for tags or a number, task.Score.Skill
+	Figure   string  // of these, for people
+	Tried    int     // images; 0: no class has two
 }
 
 // Try cross-validates a head on the teacher's features of a job's labelled images.
@@ -212,6 +215,10 @@ func Try(ctx context.Context, j *setup.Job, c LookConfig) (t Trial, err error) {
 	if t.Extraction, err = x.extract(ctx, labelled, c); err != nil {
 		return t, err
 	}
+	if x.targets != nil {
+		err = t.scoreTargets(ctx)
+		return t, err
+	}
 	names, err := j.Data.Names(ctx)
 	if err != nil {
 		return t, err
@@ -219,4 +226,42 @@ func Try(ctx context.Context, j *setup.Job, c LookConfig) (t Trial, err error) {
 	slices.SortFunc(t.numbers, func(a, b int) int { return cmp.Or(cmp.Compare(names[a], names[b]), cmp.Compare(a, b)) }) // keeps series in one fold
 	t.Accuracy, t.Tried, err = fewshot.Validate(ctx, t.problem(ctx))
 	return t, err
+}
+
+func (t *Trial) scoreTargets(ctx context.Context) error {
+	j := t.from.job
+	examples, err := t.leftOut(ctx)
+	if err != nil {
+		return err
+	}
+	_, score, err := crossScore(j.Task.(task.Targeted), j.Data.Manifest().Classes, examples)
+	if score != nil {
+		t.Accuracy, t.Figure, t.Tried = score.Skill(), score.Figure, score.Images
+	}
+	return err
+}
+
+// leftOut returns what a head makes of each labelled image of a Targeted task, if it is fitted to the others.
+func (s *Extraction) leftOut(ctx context.Context) ([]task.Example, error) {
+	j := s.from.job
+	h, err := j.Task.(task.Targeted).Fit(ctx, j.Data.Manifest().Classes, subset.Pick(s.from.targets, s.numbers), s.problem(ctx))
+	if err != nil {
+		return nil, err
+	}
+	return h.Validated, nil
+}
+
+// leftOut is Extraction.leftOut for a sample of a job's labelled images. There may be none.
+func leftOut(ctx context.Context, j *setup.Job, c LookConfig) ([]task.Example, error) {
+	const most = 1000
+	x, err := c.extractor(ctx, j)
+	if err != nil {
+		return nil, err
+	}
+	labelled, _ := priority(x.labels, most)
+	s, err := x.extract(ctx, labelled, c)
+	if err != nil || len(s.numbers) == 0 {
+		return nil, err
+	}
+	return s.leftOut(ctx)
 }

@@ -55,8 +55,13 @@ func (e *evaluation) drawMistakes(ctx context.Context, test Features, guesses []
 	if err := storage.WriteAll(ctx, e.Run, MistakesFile, b.Bytes()); err != nil {
 		return "", err
 	}
+	return e.place(MistakesFile)
+}
+
+// place says where a file of the run lies, for its user.
+func (e *evaluation) place(file string) (string, error) {
 	if strings.Contains(e.Place, "://") { // a URL may have parameters after its path
-		return location.Join(e.Place, MistakesFile)
+		return location.Join(e.Place, file)
 	}
-	return strings.TrimSuffix(e.Place, "/") + string(filepath.Separator) + MistakesFile, nil
+	return strings.TrimSuffix(e.Place, "/") + string(filepath.Separator) + file, nil
 }

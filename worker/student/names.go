@@ -40,7 +40,7 @@ func (s *Extraction) hint(ctx context.Context, p *fewshot.Problem) error {
 		return nil
 	}
 	head := s.from.job.Spec.Teacher.Head
-	if head.Refine {
+	if head.Refine = head.Refine || s.from.targets != nil; head.Refine { // tags need the scores themselves
 		p.Names = &fewshot.Names{Other: slices.Index(s.words.Classes, head.Other)}
 	}
 	return s.from.each(ctx, s.numbers, func(_ int, features []float32) error {

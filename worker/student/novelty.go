@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"pupil/internal/novelty"
+	"pupil/internal/task/tasks"
 	"pupil/storage"
 	"pupil/storage/safetensors"
 	"pupil/worker/student/images"
@@ -95,7 +96,7 @@ func (e *evaluation) familiar(ctx context.Context) (*images.Set, error) {
 	if err != nil {
 		return nil, err
 	}
-	if e.job.Spec.FitsHead() {
+	if e.job.Spec.FitsHead() && e.job.Task == tasks.Default {
 		a, err := LoadAnswers(ctx, e.job)
 		if a == nil { // a run that has lost them
 			return images.FromNumbers(e.job.Data, numbers), err

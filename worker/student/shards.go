@@ -13,6 +13,7 @@ import (
 	"pupil/coordinator/wire"
 	"pupil/internal/featurecache"
 	"pupil/internal/learn/feature"
+	"pupil/internal/task"
 	"pupil/storage"
 	"pupil/storage/dataset"
 	"pupil/storage/location"
@@ -40,6 +41,7 @@ type Looker struct {
 	cachedOnly bool // it computes nothing
 
 	labels   []int    // by the images' numbers
+	targets  []string // nil unless the task is Targeted; labels then say only which images have one
 	keys     []uint64 // likewise: their sums
 	wanted   []int    // images that the teacher is to see, ascending
 	distinct []int    // the same without copies; shards are consecutive ones
@@ -67,6 +69,12 @@ func (x *Looker) open(ctx context.Context, d *dataset.Dataset) (err error) {
 	x.data = d
 	if x.labels, err = d.Labels(ctx); err != nil {
 		return err
+	}
+	if _, targeted := x.job.Task.(task.Targeted); targeted {
+		if x.targets, err = d.Targets(ctx); err != nil {
+			return err
+		}
+		x.labels = task.Labelled(x.targets)
 	}
 	if x.keys, err = keysOf(ctx, d); err != nil {
 		return err

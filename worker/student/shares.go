@@ -71,15 +71,20 @@ func (e *evaluation) passes(ctx context.Context, finalState, measuredState *nn.S
 	if err == nil && measuredState != nil {
 		trained, err = NewModel(j.Student, measuredState, j.StudentConfig)
 	}
-	if err != nil || j.Task != tasks.Default {
-		add(trained, e.test, 0, false)
-		return all, err
+	if err != nil {
+		return nil, err
 	}
 	teacher, second, untrained, err := e.peers(ctx)
 	if err != nil {
 		return nil, err
 	}
-	if len(e.classes) > 0 && e.test != nil {
+	if j.Task != tasks.Default {
+		if j.Spec.FitsHead() {
+			add(teacher, e.test, e.plan.Teacher.Test, true)
+			add(second, e.test, e.plan.Teacher.Test, true)
+		}
+		add(trained, e.test, 0, true)
+	} else if len(e.classes) > 0 && e.test != nil {
 		if j.Spec.FitsHead() {
 			add(teacher, e.test, e.plan.Teacher.Test, true)
 			add(second, e.test, e.plan.Teacher.Test, true)

@@ -86,7 +86,7 @@ func (l *Lesson) fit(ctx context.Context, j *setup.Job, c student.LookConfig, t 
 	}
 	if t.Trial {
 		trial, err := student.Try(ctx, j, c)
-		l.train, l.Accuracy, l.Tried = trial.Extraction, trial.Accuracy, trial.Tried
+		l.train, l.Accuracy, l.Figure, l.Tried = trial.Extraction, trial.Accuracy, trial.Figure, trial.Tried
 		return err
 	}
 	a, err := student.AnswersOf(ctx, j, c)

@@ -11,6 +11,7 @@ import (
 	"pupil/augment"
 	"pupil/augment/sheet"
 	"pupil/internal/base/subset"
+	"pupil/internal/data/target"
 	"pupil/storage/dataset"
 )
 
@@ -24,7 +25,28 @@ type Sample struct {
 // Of takes a sample of at most some 2,000 images.
 func Of(ctx context.Context, d *dataset.Dataset) (Sample, error) {
 	labels, err := d.Labels(ctx)
+	if err == nil && d.Manifest().Task == target.Number {
+		labels, err = extremes(ctx, d)
+	}
 	return Sample{d, labels, choose(labels)}, err
+}
+
+// extremes makes two classes of the images with the lowest and the highest third of the numbers. If the quantity is a position or an angle, mirroring
+// turns one into the other.
+func extremes(ctx context.Context, d *dataset.Dataset) ([]int, error) {
+	targets, err := d.Targets(ctx)
+	var images []int
+	var values []float64
+	for image, label := range targets {
+		if value, err := target.DecodeNumber(label); err == nil {
+			images, values = append(images, image), append(values, value)
+		}
+	}
+	labels, order := slices.Repeat([]int{-1}, len(targets)), subset.Order(values)
+	for rank := range len(order) / 3 {
+		labels[images[order[rank]]], labels[images[order[len(order)-1-rank]]] = 0, 1
+	}
+	return labels, err
 }
 
 // choose returns the sorted indices of a sample that is as balanced as possible, and large enough to compare classes.

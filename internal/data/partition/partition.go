@@ -32,6 +32,9 @@ func Relabel(s *dataset.Source, classes []string) {
 // Separate takes the images without a label out of a source, if it has any or the user has asked to learn from such; else unlabelled is nil. named are the
 // classes that the user has named, if any, and dropped the folders that are not among them. more says that further unlabelled images will be added.
 func Separate(s *dataset.Source, named []string, more bool) (unlabelled []dataset.Image, dropped []string, err error) {
+	if s.Task != "" {
+		return separateTargets(s, named)
+	}
 	classes := slices.DeleteFunc(slices.Clone(s.Classes), source.IsUnlabelled)
 	partly := len(classes) > 0 && slices.ContainsFunc(s.Images, func(image dataset.Image) bool { return image.Label < 0 })
 	if named != nil {
@@ -63,7 +66,10 @@ func Added(s *dataset.Source) {
 
 // FewLabels reports whether labels are too scarce to hold some out: cross-validation then measures with all of them, and the student learns from all.
 func FewLabels(s *dataset.Source) bool {
-	const each, most = 20, 1000
+	const each, most, targets = 20, 1000, 150
+	if s.Task != "" {
+		return len(s.Images) <= targets
+	}
 	return len(s.Images) <= min(each*len(s.Classes), most)
 }
 

@@ -93,8 +93,8 @@ func (p Plan) Start(shortened int) int {
 // labels returns the held-out images' labels, as indices into the training classes.
 func labels(ctx context.Context, test *dataset.Dataset, classes []string) ([]int, error) {
 	labels, err := test.Labels(ctx)
-	if err != nil {
-		return nil, err
+	if err != nil || test.Manifest().Task != "" { // targets go by name or value
+		return labels, err
 	}
 	index, own := map[string]int{}, test.Manifest().Classes
 	for i, class := range classes {

@@ -42,7 +42,7 @@ func (t Task) Fit(ctx context.Context, names, targets []string, p fewshot.Proble
 		return nil, err
 	}
 	if p.Names != nil {
-		labels = guess(r, labels, vector.Flat(p.Names.Scores, n).Pick(r.Images).Copy(nil), n)
+		guess(labels, vector.Flat(p.Names.Scores, n).Pick(r.Images).Copy(nil), n)
 	}
 	fit, leftOut := r.Solve(labels, n), r.LeaveOneOut(labels, n)
 	for k := range n {

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"pupil/coordinator/wire"
+	"pupil/internal/task"
 	"pupil/storage"
 	"pupil/storage/dataset"
 )
@@ -47,11 +48,18 @@ func writeSample(ctx context.Context, d *dataset.Dataset, to storage.Bucket) err
 	if err != nil {
 		return err
 	}
+	if d.Manifest().Task != "" {
+		targets, err := d.Targets(ctx)
+		if err != nil {
+			return err
+		}
+		labels = task.Labelled(targets)
+	}
 	classes := d.Manifest().Classes
 	chosen := spread(labels, true, max(enough, perClass*len(classes)))
 	chosen = append(chosen, spread(labels, false, max(enough-len(chosen), enough/4))...)
 	slices.Sort(chosen)
-	w, err := dataset.NewWriter(to, dataset.WriterOptions{Classes: classes})
+	w, err := dataset.NewWriter(to, dataset.WriterOptions{Task: d.Manifest().Task, Classes: classes})
 	if err != nil {
 		return err
 	}
@@ -60,11 +68,10 @@ func writeSample(ctx context.Context, d *dataset.Dataset, to storage.Bucket) err
 		if err != nil {
 			return err
 		}
-		name := sample.Name
 		if sample.Label >= 0 {
-			name = strings.TrimPrefix(name, classes[sample.Label]+"/")
+			sample.Name = strings.TrimPrefix(sample.Name, classes[sample.Label]+"/")
 		}
-		if err := w.Add(ctx, name, sample.Label, data); err != nil {
+		if err := w.AddSample(ctx, sample, data); err != nil {
 			return err
 		}
 	}

@@ -1,0 +1,70 @@
+package partition
+
+import (
+	"errors"
+	"slices"
+
+	"pupil/internal/base/usage"
+	"pupil/internal/data/target"
+	"pupil/storage/dataset"
+)
+
+// separateTargets is Separate for a source with tags or numbers.
+func separateTargets(s *dataset.Source, named []string) (unlabelled []dataset.Image, dropped []string, err error) {
+	if named != nil && s.Task == target.Tags {
+		if dropped, err = retag(s, named); err != nil {
+			return nil, nil, err
+		}
+	}
+	s.Images = slices.DeleteFunc(s.Images, func(image dataset.Image) bool {
+		if image.Target == "" {
+			unlabelled = append(unlabelled, image)
+		}
+		return image.Target == ""
+	})
+	switch {
+	case s.Task == target.Number && len(s.Classes) < 2:
+		err = errors.New("there is no quantity to learn: give a table with at least two different numbers, with --labels and --label-columns")
+	case len(s.Classes) == 0:
+		err = errors.New("no image has a tag: give a table of tags with --labels, or name the tags with --classes")
+	}
+	return unlabelled, dropped, usage.Mark(err)
+}
+
+// retag gives a source the named tags, and returns those that it loses. The labels say nothing of a new tag, and nothing at all if none is kept.
+func retag(s *dataset.Source, named []string) (dropped []string, err error) {
+	without := func(a, b []string) []string {
+		return slices.DeleteFunc(slices.Clone(a), func(tag string) bool { return slices.Contains(b, tag) })
+	}
+	added, dropped := without(named, s.Classes), without(s.Classes, named)
+	for i, image := range s.Images {
+		if s.Images[i].Target = ""; image.Target == "" || len(added) == len(named) {
+			continue
+		}
+		t, err := target.DecodeTags(image.Target)
+		if err != nil {
+			return nil, err
+		}
+		s.Images[i].Target = target.Tagging{Yes: without(t.Yes, dropped), Unknown: append(without(t.Unknown, dropped), added...)}.Encode()
+	}
+	s.Classes = named
+	return dropped, nil
+}
+
+// Measures reports whether a split has the labels that it takes to measure a student of the training images.
+func Measures(split, train *dataset.Source) bool {
+	if split.Task != "" {
+		return Targets(split) > 0
+	}
+	return len(split.Classes) > 0 || len(train.Classes) == 0
+}
+
+// Targets counts the images that have tags or a number.
+func Targets(s *dataset.Source) (n int) {
+	for _, image := range s.Images {
+		if image.Target != "" {
+			n++
+		}
+	}
+	return n
+}
