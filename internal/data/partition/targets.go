@@ -24,11 +24,11 @@ func separateTargets(s *dataset.Source, named []string) (unlabelled []dataset.Im
 	})
 	switch {
 	case s.Task == target.Number && len(s.Classes) < 2:
-		err = errors.New("there is no quantity to learn: give a table with at least two different numbers, with --labels and --label-columns")
+		return nil, nil, usage.Mark(errors.New("there is no quantity to learn: give a table with at least two different numbers, with --labels and --label-columns"))
 	case len(s.Classes) == 0:
-		err = errors.New("no image has a tag: give a table of tags with --labels, or name the tags with --classes")
+		return nil, nil, usage.Mark(errors.New("no image has a tag: give a table of tags with --labels, or name the tags with --classes"))
 	}
-	return unlabelled, dropped, usage.Mark(err)
+	return unlabelled, dropped, nil
 }
 
 // retag gives a source the named tags, and returns those that it loses. The labels say nothing of a new tag, and nothing at all if none is kept.
