@@ -3,9 +3,11 @@ package fewshot
 import (
 	"cmp"
 	"context"
+	"iter"
 	"math"
 	"slices"
 
+	"pupil/internal/base/subset"
 	"pupil/internal/kernel"
 	"pupil/internal/kernel/vector"
 )
@@ -19,6 +21,7 @@ type Regression struct {
 
 	problem     Problem
 	mean, scale []float64
+	rows        []float32 // standardised
 	ridge       *ridge
 }
 
@@ -38,7 +41,7 @@ func NewRegression(ctx context.Context, p Problem, heap bool) (*Regression, erro
 		return nil, err
 	}
 	r.mean, r.scale = standardise(x, p.Width, p.Second)
-	r.ridge = newRidge(x, p.Width, penalty, new(kernel.Workspace))
+	r.rows, r.ridge = x, newRidge(x, p.Width, penalty, new(kernel.Workspace))
 	return r, ctx.Err()
 }
 
@@ -46,13 +49,65 @@ func NewRegression(ctx context.Context, p Problem, heap bool) (*Regression, erro
 func (r *Regression) LeaveOneOut(targets []float32, columns int) []float32 {
 	predictions := make([]float32, len(targets))
 	r.ridge.leaveOneOut(predictions, r.complete(targets, columns), columns)
+	for k, s := range r.sparse(targets, columns) {
+		for i, row := range vector.Flat(r.rows, r.problem.Width).All {
+			predictions[i*columns+k] = float32(vector.Dot(row, s.weights) + s.bias)
+		}
+		for at, i := range s.known {
+			predictions[i*columns+k] = s.leftOut[at]
+		}
+	}
 	return predictions
 }
+
+// columnFit is the fit of one column to the rows where it is known.
+type columnFit struct {
+	known   []int
+	leftOut []float32 // of the known rows
+	weights []float32 // of the standardised features
+	bias    float64
+}
+
+// sparse yields a fit of its own for each column with many unknown targets. Completing these would converge slowly, and would pass each image's
+// target on to its own prediction.
+func (r *Regression) sparse(targets []float32, columns int) iter.Seq2[int, columnFit] {
+	const few = 0.05 // share of unknown targets that is not worth a factorisation
+	return func(yield func(int, columnFit) bool) {
+		var own *ridge
+		var before []int
+		var mean []float32
+		for k := range columns {
+			s := columnFit{known: subset.Where(len(r.Images), func(i int) bool { return !unknown(targets[i*columns+k]) })}
+			if len(s.known) == 0 || float64(len(s.known)) >= (1-few)*float64(len(r.Images)) {
+				continue
+			}
+			if !slices.Equal(s.known, before) {
+				rows := vector.Flat(r.rows, r.problem.Width).Pick(s.known)
+				x := rows.Copy(nil)
+				before, mean = s.known, rows.Mean()
+				for i := range x {
+					x[i] -= mean[i%rows.Width]
+				}
+				own = newRidge(x, rows.Width, penalty, r.ridge.ws)
+			}
+			y := make([]float32, len(s.known))
+			for at, i := range s.known {
+				y[at] = targets[i*columns+k]
+			}
+			s.leftOut, s.weights = make([]float32, len(y)), own.weights(y, 1)
+			s.bias = float64(vector.Flat(y, 1).Mean()[0]) - vector.Dot(mean, s.weights)
+			if own.leaveOneOut(s.leftOut, y, 1); !yield(k, s) {
+				return
+			}
+		}
+	}
+}
+
+func unknown(target float32) bool { return math.IsNaN(float64(target)) }
 
 // complete replaces unknown targets by their predictions from the others, at which they have no effect on the fit.
 func (r *Regression) complete(targets []float32, columns int) []float32 {
 	const rounds = 20
-	unknown := func(t float32) bool { return math.IsNaN(float64(t)) }
 	if !slices.ContainsFunc(targets, unknown) {
 		return targets
 	}
@@ -79,8 +134,12 @@ func (r *Regression) complete(targets []float32, columns int) []float32 {
 
 // Solve returns the linear function of the original features that fits the targets best.
 func (r *Regression) Solve(targets []float32, columns int) *Head {
-	targets, width := r.complete(targets, columns), r.problem.Width
-	h := &Head{Weights: r.ridge.weights(targets, columns), Bias: vector.Flat(targets, columns).Mean()}
+	filled, width := r.complete(targets, columns), r.problem.Width
+	h := &Head{Weights: r.ridge.weights(filled, columns), Bias: vector.Flat(filled, columns).Mean()}
+	for k, s := range r.sparse(targets, columns) {
+		copy(h.Weights[k*width:], s.weights)
+		h.Bias[k] = float32(s.bias)
+	}
 	for k := range columns {
 		bias := float64(h.Bias[k])
 		for j, w := range h.Weights[k*width:][:width] {
