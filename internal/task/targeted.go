@@ -24,6 +24,8 @@ type Targeted interface {
 
 	// Calibrate adapts predictions to labelled images that the network has not learned from. Without any it returns the default.
 	Calibrate(names []string, examples []Example) (Calibration, error)
+
+	Reviewer
 }
 
 // Unknown stands for the probability of a logit about which a label says nothing.

@@ -62,9 +62,10 @@ func (s scale) addQuantiles(b *graph.Builder, name string, distribution int, ban
 
 // linear adds a layer with constant weights, [outputs, inputs].
 func linear(b *graph.Builder, name string, x int, weights, bias []float32, act graph.Activation) int {
+	w := graph.Constant(name+".weight", make([]float32, len(weights)), len(bias), len(weights)/len(bias))
+	w.Inward(w.Data, weights)
 	return b.Op(graph.Op{
-		Type: graph.Linear, Name: name, In: []int{x}, Act: act,
-		Weight: graph.Constant(name+".weight", weights, len(bias), len(weights)/len(bias)), Bias: graph.Constant(name+".bias", bias, len(bias)),
+		Type: graph.Linear, Name: name, In: []int{x}, Act: act, Weight: w, Bias: graph.Constant(name+".bias", bias, len(bias)),
 	}, graph.Shape{H: 1, W: 1, C: len(bias)})
 }
 

@@ -36,7 +36,7 @@ type scorer struct {
 
 // observation is a prediction of a tag whose truth is known.
 type observation struct {
-	score      float32
+	score      float64
 	image      int32
 	has, given bool
 }
@@ -56,7 +56,7 @@ func (s *scorer) Add(prediction task.Prediction, truth task.Truth) error {
 	yes, unknown, given := set(t.Yes), set(t.Unknown), set(p.Tags)
 	for k, name := range s.names {
 		if !unknown[name] {
-			s.seen[k] = append(s.seen[k], observation{float32(p.Scores[name]), int32(s.images), yes[name], given[name]})
+			s.seen[k] = append(s.seen[k], observation{p.Scores[name], int32(s.images), yes[name], given[name]})
 		}
 	}
 	for _, tag := range t.Yes {
