@@ -40,11 +40,13 @@ func checkCommand() *cobra.Command {
 			"duplicates, series of the same scene, outliers, and black, blank or blurred images. It never modifies your\n" +
 			"images.\n\n" +
 			"IMAGES can have any layout that init reads, such as one folder per class, or no labels at all. Images outside\n" +
-			"the class folders, or in a folder named unlabelled, count as unlabelled. --next suggests which of them to label.\n\n" +
+			"the class folders, or in a folder named unlabelled, count as unlabelled. --next suggests which of them to label.\n" +
+			"With tags or numbers, check reports wrong or missing tags, or numbers that are far from what the image shows.\n\n" +
 			"The default model is DINOv2-small (88 MB, Apache-2.0), downloaded once from the Hugging Face hub. Features are\n" +
 			"cached, so a second check takes seconds. If the hub is unreachable and --model is not given, only pixels, file\n" +
 			"names and timestamps are compared.",
 		Example: "  coordinator check photos/ --html report.html\n" +
+			"  coordinator check photos/ --task number --labels labels.csv --label-columns file,severity\n" +
 			"  coordinator check unsorted/ --next 50\n" +
 			"  coordinator check few/ --unlabelled many/ --next 50\n" +
 			"  coordinator check photos/ --model models/resnet50.pth\n" +
@@ -57,6 +59,7 @@ func checkCommand() *cobra.Command {
 	}
 	flags := cmd.Flags()
 	c.labels.Add(flags)
+	c.labels.AddTask(flags)
 	flags.StringVar(&c.page, "html", "", "write a self-contained HTML report with the images to this file")
 	flags.BoolVar(&c.asJSON, "json", false, "print all findings as JSON on standard output")
 	flags.IntVar(&c.Next, "next", 0, "suggest this many unlabelled images to label next")
@@ -71,7 +74,7 @@ func checkCommand() *cobra.Command {
 }
 
 func (c *checking) validate() (err error) {
-	c.Labels = c.labels.From
+	c.Labels, c.Task = c.labels.From, c.labels.Task
 	if c.Columns, err = c.labels.Columns(); err != nil {
 		return err
 	}
@@ -129,6 +132,11 @@ func (c *checking) summary(r *check.Result) string {
 	}
 	if outlook := r.AccuracyText(); outlook != "" {
 		lines = append(lines, outlook)
+	}
+	if r.Score != nil {
+		for _, note := range r.Score.Notes {
+			lines = append(lines, "  "+note)
+		}
 	}
 	if next := r.Of(review.Next); len(next) > 0 {
 		lines = append(lines, "Label these next (most useful first):")

@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"pupil/internal/base/plain"
+	"pupil/internal/base/subset"
 	"pupil/internal/base/usage"
 	"pupil/internal/review"
 	"pupil/internal/task"
@@ -31,6 +32,7 @@ type Config struct {
 
 	Labels  string         // as in dataset.SourceOptions
 	Columns labels.Columns // of that file
+	Task    string         // what the labels are: classes, tags or number; "": it is detected
 
 	WorkerBinary string // not used
 	Notice       func(text string)
@@ -45,6 +47,10 @@ type Result struct {
 	Findings    []Finding     `json:"findings"` // by kind, the most confident first
 	SameClasses []SameClasses `json:"same_classes"`
 	Accuracy    *Accuracy     `json:"accuracy,omitempty"`
+
+	// Where the labels are tags or numbers. Classes are then the tags, or the values of the bins.
+	Task  string      `json:"task,omitempty"`
+	Score *task.Score `json:"score,omitempty"` // of a linear head, cross-validated; it replaces Accuracy
 
 	Pictures   int      `json:"pictures"`
 	Unlabelled int      `json:"unlabelled"`
@@ -132,7 +138,11 @@ func (c Config) run(ctx context.Context, opened parts) (*Result, error) {
 		return nil, err
 	}
 	if n := len(r.Of(review.Next)); n < c.Next {
-		note(fmt.Sprintf("--next is %d, but there are only %d unlabelled images; put them outside the class folders, in a folder named unlabelled, or in --unlabelled", c.Next, n))
+		where := "put them outside the class folders, in a folder named unlabelled, or in --unlabelled"
+		if r.Task != "" {
+			where = "leave them out of the label file, or put them in --unlabelled"
+		}
+		note(fmt.Sprintf("--next is %d, but there are only %d unlabelled images; %s", c.Next, n, where))
 	}
 	for _, text := range r.remarks {
 		note(text)
@@ -172,6 +182,10 @@ func (r *Result) Of(kind review.Kind) []Finding {
 // Review reviews the images, and chooses some to label next. features may be nil.
 func (c *Collection) Review(ctx context.Context, features []float32, next int) (*Result, error) {
 	set := review.Set{Classes: len(c.Classes), Images: c.Pictures, Features: features, Omitted: c.omitted}
+	j := judge{Collection: c, features: features}
+	if c.task != nil {
+		set.Judge = j.run
+	}
 	report, err := review.Run(ctx, set, review.Options{Next: next, Threads: runtime.NumCPU()})
 	if err := cmp.Or(err, c.spill.Err()); err != nil {
 		return nil, err
@@ -181,12 +195,15 @@ func (c *Collection) Review(ctx context.Context, features []float32, next int) (
 		Leaked: report.Leaked, InSeries: report.InSeries, from: c, groups: report.Groups, remarks: c.remarks(report),
 	}
 	for _, p := range c.Pictures {
-		if p.Label < 0 {
+		if !p.Labelled() {
 			r.Unlabelled++
 		}
 	}
 	for _, f := range report.Findings {
 		r.Findings = append(r.Findings, c.finding(f))
+	}
+	if c.task != nil {
+		j.report(r)
 	}
 	kinds := review.Kinds()
 	slices.SortStableFunc(r.Findings, func(a, b Finding) int { return slices.Index(kinds, a.Kind) - slices.Index(kinds, b.Kind) })
@@ -256,6 +273,7 @@ func (c *Collection) finding(f review.Finding) Finding {
 			out.Conflict, label = out.Conflict || f.Kind == review.Duplicate && label >= 0 && p.Label != label, p.Label
 		}
 	}
+	out.Conflict = out.Conflict || f.Kind == review.Duplicate && c.conflict(subset.Pick(c.Pictures, f.Images))
 	if f.Kind == review.Label {
 		out.Label = c.class(label)
 	}

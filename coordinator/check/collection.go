@@ -23,6 +23,7 @@ type Collection struct {
 	Images   []dataset.Image
 	Pictures []review.Picture
 
+	targeting
 	spill      *review.Spill
 	paths      []string
 	unreadable []Finding
@@ -69,6 +70,7 @@ func (c *Collection) Add(ctx context.Context, s *dataset.Source, folder string, 
 	}
 	n := len(s.Images)
 	c.Images, c.Pictures, c.paths = slices.Grow(c.Images, n), slices.Grow(c.Pictures, n), slices.Grow(c.paths, n)
+	c.adopt(s)
 	labels := c.match(s.Classes)
 	for i, m := range s.Images {
 		if faults[i] != nil {
@@ -77,7 +79,7 @@ func (c *Collection) Add(ctx context.Context, s *dataset.Source, folder string, 
 		}
 		p := images[i]
 		c.shapes.Add(p.Pixels.Aspect())
-		p.Name, p.Label, p.Test, p.Sum = m.Name, labels[m.Label+1], test, survey.Sum(i)
+		p.Name, p.Label, p.Target, p.Test, p.Sum = m.Name, labels[m.Label+1], m.Target, test, survey.Sum(i)
 		c.Images, c.Pictures, c.paths = append(c.Images, m), append(c.Pictures, p), append(c.paths, below(m.Origin))
 	}
 	return survey, nil
@@ -135,7 +137,7 @@ func (c *Collection) With(features func(take func(sum string, row []float32) err
 		}
 	}
 	part = &Collection{Classes: c.Classes, Images: pick(c.Images, kept), Pictures: pick(c.Pictures, kept), paths: pick(c.paths, kept)}
-	part.spill, part.unreadable, part.omitted = c.spill, slices.Clone(c.unreadable), len(c.Pictures)-len(kept)
+	part.targeting, part.spill, part.unreadable, part.omitted = c.targeting, c.spill, slices.Clone(c.unreadable), len(c.Pictures)-len(kept)
 	matrix = slices.Grow(matrix, len(kept)*width)[:len(kept)*width]
 	return part, matrix, features(func(sum string, row []float32) error {
 		for _, at := range rows[sum] {

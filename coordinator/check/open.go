@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"pupil/internal/base/usage"
+	"pupil/internal/task/tasks"
 	"pupil/storage/dataset"
 )
 
@@ -30,7 +31,7 @@ func Folder(all dataset.Parts, i int) string {
 
 // open finds the images to check, says what it understood, and adds the unlabelled ones. The parts must be closed, also after an error.
 func (c Config) open(ctx context.Context) (all parts, err error) {
-	found, err := dataset.OpenParts(ctx, c.Pictures, dataset.SourceOptions{Labels: c.Labels, Columns: c.Columns, Loose: true})
+	found, err := tasks.Read(ctx, c.Pictures, dataset.SourceOptions{Labels: c.Labels, Columns: c.Columns, Task: c.Task, Loose: true})
 	if err != nil {
 		return nil, usage.Mark(err)
 	}

@@ -47,17 +47,18 @@ type group struct {
 
 type card struct {
 	File, Label, Suggested, Text string
+	Reason                       string
 	Source                       template.URL // "": the image cannot be read
 
 	image int // -1: none
 }
 
 var headings = map[review.Kind]struct{ title, advice string }{
-	review.Label:     {"Likely label errors", "The most likely errors come first. Check each one before you move it, since the model can be wrong too."},
+	review.Label:     {"Likely label errors", "The most likely errors come first. Check each one before you change it, since the model can be wrong too."},
 	review.Duplicate: {"Duplicates", "Keep one of each. Duplicates with different labels, or in both train and test, matter most."},
 	review.Series:    {"Series", "Images of the same scene or object are fine for training, but keep them in the same split. The largest series come first."},
 	review.Outlier:   {"Outliers", "Remove what does not belong. If it does belong, add more like it."},
-	review.Quality:   {"Poor quality", "Remove images in which the class cannot be recognised."},
+	review.Quality:   {"Poor quality", "Remove images in which the subject cannot be recognised."},
 	review.Next:      {"Label next", "These are the most informative. Label them from the top, then run the check again."},
 }
 
@@ -90,7 +91,7 @@ func (r *Result) WritePage(ctx context.Context, w io.Writer) error {
 func (r *Result) searched(kind review.Kind) bool {
 	switch kind {
 	case review.Label:
-		return r.Accuracy != nil
+		return r.Accuracy != nil || r.Score != nil
 	case review.Outlier:
 		return r.Model != ""
 	}
@@ -108,6 +109,9 @@ func (r *Result) section(kind review.Kind, found []Finding) section {
 			switch kind {
 			case review.Label:
 				c.Text = fmt.Sprintf("%.0f%%", 100*min(f.Score, 0.99))
+				if r.Task != "" {
+					c.Reason = plain.Short(f.Reason)
+				}
 			case review.Quality:
 				c.Text = plain.Short(f.Reason)
 			}

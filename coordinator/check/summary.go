@@ -7,6 +7,7 @@ import (
 
 	"pupil/internal/base/plain"
 	"pupil/internal/base/plural"
+	"pupil/internal/data/target"
 	"pupil/internal/review"
 )
 
@@ -16,10 +17,15 @@ func (r *Result) Subject() string {
 	switch {
 	case len(r.Classes) == 0:
 		text += " without labels"
-	case r.Unlabelled > 0:
-		text += fmt.Sprintf(" of %s, %d without a label", plural.Count(len(r.Classes), "class"), r.Unlabelled)
+	case r.Task == target.Tags:
+		text += " with " + plural.Count(len(r.Classes), "tag")
+	case r.Task == target.Number:
+		text += " with numbers"
 	default:
 		text += " of " + plural.Count(len(r.Classes), "class")
+	}
+	if len(r.Classes) > 0 && r.Unlabelled > 0 {
+		text += fmt.Sprintf(", %d without a label", r.Unlabelled)
 	}
 	if r.Model == "" {
 		return text + ", compared by pixels only"
@@ -39,7 +45,10 @@ func (r *Result) Highlights() (lines []string) {
 	if more := len(r.SameClasses) - most; more > 0 {
 		add("so do %s of classes", plural.Count(more, "more pair"))
 	}
-	if found := r.Of(review.Label); len(found) > 0 {
+	if found := r.Of(review.Label); len(found) > 0 && r.Task != "" {
+		f := found[0]
+		add("%s may be wrong: %s is labelled %q but looks like %q%s", plural.Count(len(found), "label"), f.Files[0], f.Label, f.Suggested, etc(found))
+	} else if len(found) > 0 {
 		add("%s may be wrong: %s looks like %s%s", plural.Count(len(found), "label"), found[0].Files[0], found[0].Suggested, etc(found))
 	}
 	if found := r.Of(review.Duplicate); len(found) > 0 {
@@ -64,10 +73,16 @@ func (r *Result) Highlights() (lines []string) {
 	return lines
 }
 
-// AccuracyText says how well the classes can be distinguished; "": that is not known.
+// AccuracyText says how well the labels can be predicted; "": that is not known.
 func (r *Result) AccuracyText() string {
 	a := r.Accuracy
 	switch {
+	case r.Score != nil:
+		text := "A linear probe on these features has a cross-validated " + strings.Replace(r.Score.Text, ": ", " of ", 1) + "."
+		if r.InSeries {
+			text += " The images come in series, so expect worse on new scenes."
+		}
+		return text
 	case a == nil:
 		return ""
 	case r.InSeries:

@@ -121,7 +121,8 @@ func (s *space) edits(ctx context.Context, files subset.Partition) ([]link, erro
 		}
 	})
 	return slices.DeleteFunc(pairs, func(l link) bool {
-		return l.strength < duplicate.Likely || l.strength < duplicate.Certain && (!s.semantic || s.images[l.a].Label != s.images[l.b].Label)
+		a, b := s.images[l.a], s.images[l.b]
+		return l.strength < duplicate.Likely || l.strength < duplicate.Certain && (!s.semantic || a.Label != b.Label || a.Target != b.Target)
 	}), err
 }
 
@@ -141,7 +142,8 @@ func (s *space) scenes(yield func(link) bool) {
 // separable drops the links of any series that makes up nearly all of a class. Keeping it together would leave the class either untrained or untested.
 func (s *space) separable(series subset.Partition, links iter.Seq[link]) iter.Seq[link] {
 	tooLarge := map[int]bool{}
-	for _, members := range s.members {
+	targeted := subset.Where(len(s.images), func(i int) bool { return s.images[i].Target != "" }) // count as one class
+	for _, members := range append(slices.Clip(s.members), targeted) {
 		for _, part := range series.Parts(members) {
 			if len(part) > 1 && 5*len(part) > 4*len(members) {
 				tooLarge[series.Root(part[0])] = true

@@ -23,7 +23,7 @@ func (s *space) next(ctx context.Context, n int, unfit []bool, copies subset.Par
 	}
 	var pool []int
 	for _, part := range copies.Parts(subset.All(len(s.images))) {
-		if !unfit[part[0]] && !slices.ContainsFunc(part, func(i int) bool { return s.images[i].Label >= 0 }) {
+		if !unfit[part[0]] && !slices.ContainsFunc(part, func(i int) bool { return s.images[i].Labelled() }) {
 			pool = append(pool, part[0])
 		}
 	}
@@ -39,7 +39,7 @@ func (s *space) next(ctx context.Context, n int, unfit []bool, copies subset.Par
 	rows := s.vectors.Pick(pool).Copy(nil)
 	c := coverage{cosines: make([]float32, len(pool)*len(pool)), weights: uncertainty, covered: make([]float32, len(pool))}
 	s.vectors.Pick(pool).Products(rows, s.threads, func(i int, cosines []float32) { copy(c.row(i), cosines) })
-	labelled := subset.Where(len(s.images), func(i int) bool { return s.images[i].Label >= 0 && !s.images[i].Test })
+	labelled := subset.Where(len(s.images), func(i int) bool { return s.images[i].Labelled() && !s.images[i].Test })
 	s.vectors.Pick(subset.Spread(labelled, 4*poolSize)).Products(rows, 1, func(_ int, cosines []float32) { c.cover(cosines) })
 	found := make([]Finding, n)
 	chosen, gains := c.choose(n)
@@ -52,6 +52,9 @@ func (s *space) next(ctx context.Context, n int, unfit []bool, copies subset.Par
 // uncertainty returns a head's uncertainty about each image, from 0 to 1, and its predicted class. If no head can be fitted, these are 1 and -1.
 func (s *space) uncertainty(ctx context.Context, pool []int) (uncertainty []float32, guesses []int, err error) {
 	uncertainty, guesses = slices.Repeat([]float32{1}, len(pool)), slices.Repeat([]int{-1}, len(pool))
+	if s.judged != nil {
+		return subset.Pick(s.judged, pool), guesses, nil
+	}
 	if !s.semantic || !s.sortable() {
 		return uncertainty, guesses, nil
 	}

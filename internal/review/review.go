@@ -18,6 +18,7 @@ import (
 type Picture struct {
 	Name   string    // slash-separated path within its class folder
 	Label  int       // -1: none
+	Target string    // the label for another task than classes; "": none
 	Test   bool      // it belongs to the user's test set
 	Sum    string    // checksum of the file; "": not known
 	Taken  time.Time // zero: not known
@@ -34,6 +35,8 @@ type Set struct {
 	// pixels, names and times.
 	Features []float32
 	Rows     [][]float32
+
+	Judge Judge // is called if there are features; nil: the labels are classes
 }
 
 // Options configure Run.
@@ -109,6 +112,11 @@ func Run(ctx context.Context, set Set, o Options) (*Report, error) {
 	if s.semantic {
 		r.addFaults(s.outliers(r.unfit()))
 		if err := r.checkLabels(ctx, copies, series); err != nil {
+			return nil, err
+		}
+	}
+	if s.semantic && set.Judge != nil {
+		if err := r.checkTargets(ctx, set.Judge, copies); err != nil {
 			return nil, err
 		}
 	}

@@ -26,6 +26,7 @@ type space struct {
 	vectors    vector.Rows
 	lengths    []float32 // distances from the mean
 	neighbours []neighbour.List
+	judged     []float32 // each image's uncertainty, from a Judge; nil: none
 }
 
 func newSpace(ctx context.Context, set Set, threads int) (s *space, err error) {
