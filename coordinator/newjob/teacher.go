@@ -94,9 +94,9 @@ func (m *maker) weigh(ctx context.Context, w *recipe.Wish, teacher *wire.Look) e
 	if w.Weak {
 		m.Notice(fmt.Sprintf("the teacher's features reach %s and the untrained student's %s, so they get a low weight in the loss", figure(teacher), figure(student)))
 	}
-	if w.Weak && w.Task != "" && w.Second == nil && m.result.Unlabelled > 0 {
+	if w.Task != "" && w.Second == nil && m.result.Unlabelled > 0 { // they cost little, and gain a point or two
 		w.Second = w.Start
-		m.Notice("the features of both label the images together")
+		m.Notice("the features of the teacher and of the untrained student label the images together")
 	}
 	return nil
 }

@@ -49,6 +49,14 @@ var wishes = map[string]recipe.Wish{
 		Pictures: recipe.Pictures{Train: 1200, Classes: alike(10, 12), Side: 400, Channels: 3, Long: true},
 		Start:    stockStudent, Teacher: stockTeacher, Head: true, Weak: true,
 	},
+	"tags": {
+		Task: "tags", Pictures: recipe.Pictures{Train: 1200, Targets: 50, Classes: alike(0, 1), Side: 224, Channels: 3},
+		Start: stockStudent, Teacher: stockTeacher, Head: true,
+	},
+	"number": {
+		Task: "number", Pictures: recipe.Pictures{Train: 1200, Targets: 1200, Held: 200, Classes: alike(0, 5), Side: 224, Channels: 3, Sided: true},
+		Start: stockStudent, Teacher: stockTeacher, Head: true, Weak: true,
+	},
 	"extractor": {Pictures: recipe.Pictures{Train: 1500, Held: 75, Side: 224, Channels: 3}, Start: stockStudent, Teacher: stockTeacher},
 	"drawings": {Pictures: recipe.Pictures{
 		Train: 60, Held: 15, Classes: alike(30, 2), Side: 32, Channels: 1, Sided: true, Background: "white", Levels: [2]float64{0, 4100}, Mean: 0.857446, Std: 0.35,

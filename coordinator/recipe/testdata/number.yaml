@@ -1,0 +1,52 @@
+# Written by coordinator init. Edit it as you like; docs/job.md describes every key.
+# To preview the augmentations: coordinator views job.yaml
+name: number
+task: number
+dataset:
+  train: train # 1200 images, 1200 of them labelled
+  test: test # 200 more, held out from training to measure accuracy
+teacher:
+  model: teacher # the trained network to learn from
+  size: 224 # input size in pixels; it works best at the size that it was trained with
+  once: true # extract its features before training, and store them for the student to learn
+  head:
+    fit: true # fit a classifier on its features that labels the images
+student:
+  architecture: mobilenet_v3_large # small and fast
+  width: 1 # channel multiplier; wider is more accurate but slower
+  size: 224 # input size in pixels; images are resized to it
+  channels: 3 # colour
+  init: start # initial weights
+  freeze: 3 # number of early stages to freeze, which speeds up training
+  freeze_norms: true # keep the pretrained batch norm statistics
+batch: 32 # images per step
+lanes: 2 # parts of each batch, which workers and threads compute in parallel
+epochs: 100 # passes over the images: about 13 min at 0.21 s per step
+views:
+  whole: true # resize the images instead of cropping them, since any part may count
+  student:
+    flip: 0 # off, because flipping seems to change the quantity; crops and changes of colour might, too
+loss:
+  - name: prior_mutual_information # match the teacher's stored features
+    start:
+      kl: 1 # relative weight of the KL term that comes with it
+    weight: 2 # low, because they predict your labels little better than the student's own
+  - name: cross_entropy # learn from the labels
+  - name: kl # match the teacher's predictions, which include the labels
+    features: logits
+    weight: 0.2 # low, because they are little better than the untrained student's
+collapse:
+  used_classes: 0 # off, since a few frequent labels may rightly fill a batch
+optimizer:
+  name: adamw
+  learning_rate: 0.002 # the peak, between warm-up and decay
+  weight_decay: 0.05
+  layer_decay: 0.1 # the first trained layer's share of that rate; early layers need less change
+schedule:
+  warmup: 0.1 # fraction of the steps in which the learning rate rises
+checkpoint:
+  every: 462 # steps between checkpoints; --resume continues from the last one
+evaluate:
+  quick: true # evaluate on a sample at the end, which takes a minute instead of many
+  brief: true # and leave further metrics to worker eval
+  bank: 2000 # training images in that sample
