@@ -46,7 +46,7 @@ func featureCommands() []*cobra.Command {
 	}
 	scale := command("scale", "Measure the time and memory of coordinator check on many images", b.scale)
 	scale.Flags().IntVar(&b.images, "images", 200_000, "images to simulate")
-	return []*cobra.Command{head, check, next, scale, command("sort", "Compare the studio's estimated accuracy with the true one", sorting)}
+	return []*cobra.Command{head, check, next, scale, doubtsCommand(), command("sort", "Compare the studio's estimated accuracy with the true one", sorting)}
 }
 
 // featureSet holds the features of images that are sorted into a folder for each class.
@@ -60,8 +60,8 @@ type featureSet struct {
 // Row returns an image's features.
 func (f *featureSet) Row(i int) []float32 { return f.Values[i*f.Width:][:f.Width] }
 
-// readFeatures reads the .npy file and the names that `worker extract` writes.
-func readFeatures(file string) (*featureSet, error) {
+// readRows reads the .npy file and the names that `worker extract` writes.
+func readRows(file string) (*featureSet, error) {
 	names, err := os.ReadFile(strings.TrimSuffix(file, ".npy") + ".names.txt")
 	if err != nil {
 		return nil, err
@@ -75,6 +75,19 @@ func readFeatures(file string) (*featureSet, error) {
 	if _, err := binary.Decode(data, binary.LittleEndian, f.Values); err != nil {
 		return nil, err
 	}
+	if len(f.Values) == 0 || len(f.Values)%len(f.Names) != 0 {
+		return nil, errors.New("the features do not match their names")
+	}
+	f.Width = len(f.Values) / len(f.Names)
+	return f, nil
+}
+
+// readFeatures is readRows with the images' folders as their classes.
+func readFeatures(file string) (*featureSet, error) {
+	f, err := readRows(file)
+	if err != nil {
+		return nil, err
+	}
 	folders := map[string]int{}
 	for _, name := range f.Names {
 		if _, known := folders[filepath.Dir(name)]; !known {
@@ -82,10 +95,10 @@ func readFeatures(file string) (*featureSet, error) {
 		}
 		f.Labels = append(f.Labels, folders[filepath.Dir(name)])
 	}
-	if len(folders) < 2 || len(f.Values) == 0 || len(f.Values)%len(f.Labels) != 0 {
+	if len(folders) < 2 {
 		return nil, errors.New("it has no features of images in the folders of two or more classes")
 	}
-	f.Width, f.Classes = len(f.Values)/len(f.Labels), len(folders)
+	f.Classes = len(folders)
 	return f, nil
 }
 
