@@ -156,6 +156,27 @@ func TestClasses(t *testing.T) {
 	}
 }
 
+// TestUnpackRefusesTags: the error names the command that can learn them.
+func TestUnpackRefusesTags(t *testing.T) {
+	var b bytes.Buffer
+	z := zip.NewWriter(&b)
+	for name, data := range map[string][]byte{
+		"a.png": drawn(t, 0), "b.png": drawn(t, 1), "c.png": drawn(t, 2), "labels.csv": []byte("file,sea,trees\na.png,1,1\nb.png,0,1\nc.png,1,0\n"),
+	} {
+		f, _ := z.Create(name) // a buffer does not fail
+		_, _ = f.Write(data)
+	}
+	_ = z.Close()
+	p, archive := openTest(t), filepath.Join(t.TempDir(), "photos.zip")
+	if err := os.WriteFile(archive, b.Bytes(), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	err := p.takeOut(t.Context(), archive, describe(t, "", "photos.zip", b.Bytes()), new(Unpacking), func(Unpacking) {})
+	if err == nil || !strings.Contains(err.Error(), "coordinator train IMAGES FOLDER --task tags") {
+		t.Error(err)
+	}
+}
+
 // TestUnpack takes the images out of archives: of folders, and of a project as Teachable Machine saves it.
 func TestUnpack(t *testing.T) {
 	for archive, names := range map[string][]string{

@@ -12,6 +12,7 @@ import (
 	"pupil/internal/album"
 	"pupil/internal/base/disk"
 	"pupil/internal/base/plain"
+	"pupil/internal/data/target"
 	"pupil/storage/dataset"
 )
 
@@ -121,16 +122,26 @@ func (p *Project) takeOut(ctx context.Context, archive string, u Upload, now *Un
 		now.Notes = append(now.Notes, "its folders do not look like classes, so its images are unsorted")
 		parts, err = dataset.OpenParts(ctx, archive, dataset.SourceOptions{Labels: dataset.LabelsNone})
 	}
-	if err != nil {
+	if other, ok := errors.AsType[*target.OtherError](err); ok {
+		return otherTask(other.Task)
+	} else if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, parts.Close()) }()
+	if parts[0].Task != "" && u.Class == "" {
+		return otherTask(parts[0].Task)
+	}
 	for _, part := range parts {
 		if err := p.takePart(ctx, part, filepath.Dir(archive), u, now, report); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// otherTask refuses labels that are not classes.
+func otherTask(name string) error {
+	return fmt.Errorf("its labels are not classes, which the studio needs; in a terminal, run `coordinator train IMAGES FOLDER --task %s`", name)
 }
 
 func (p *Project) takePart(ctx context.Context, s *dataset.Source, folder string, u Upload, now *Unpacking, report func(Unpacking)) error {
