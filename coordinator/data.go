@@ -13,6 +13,7 @@ import (
 	"pupil/internal/base/disk"
 	"pupil/internal/base/plain"
 	"pupil/internal/cli/config"
+	"pupil/internal/data/target"
 	"pupil/internal/task/tasks"
 	"pupil/storage"
 	"pupil/storage/dataset"
@@ -63,7 +64,7 @@ func importCommand() *cobra.Command {
 	flags := cmd.Flags()
 	f.labels.Add(flags)
 	f.labels.AddTask(flags)
-	flags.StringSliceVar(&f.classes, "classes", nil, "class names, in label order (default: those of the source, sorted)")
+	flags.StringSliceVar(&f.classes, "classes", nil, "class or tag names, in label order (default: those of the source, sorted)")
 	flags.IntVar(&f.perClass, "per-class", 0, "import only the first N images of each class (0: all)")
 	flags.IntVar(&f.shardSize, "shard-size", dataset.DefaultShardSize, "images per shard")
 	flags.IntVar(&f.side, "side", 0, "shrink much larger images to this many pixels on the shorter side and store them as JPEG, which speeds up\n"+
@@ -93,6 +94,9 @@ func importData(cmd *cobra.Command, source, dest string, f importFlags) error {
 	parts, err := tasks.Read(cmd.Context(), source, dataset.SourceOptions{Labels: f.labels.From, Columns: columns, Classes: f.classes, Task: f.labels.Task})
 	if err != nil {
 		return err
+	}
+	if f.perClass > 0 && parts[0].Task != "" {
+		return errors.Join(config.Usagef("--per-class is for classes, but the task is %s; leave it out", parts[0].Task), parts.Close())
 	}
 	for _, line := range parts.Describe() {
 		fmt.Fprintln(cmd.ErrOrStderr(), line)
@@ -147,8 +151,14 @@ func (d *imported) print(w io.Writer, asJSON bool) error {
 	if asJSON {
 		return printJSON(w, d)
 	}
-	fmt.Fprintf(w, "%s: %s of %s in %s, %s\n", location.Redact(d.dest), count(d.Count, "image"),
-		count(len(d.Classes), "class"), count(len(d.Shards), "shard"), size(d.Bytes()))
+	labels := "of " + count(len(d.Classes), "class")
+	switch d.Task {
+	case target.Tags:
+		labels = "with " + count(len(d.Classes), "tag")
+	case target.Number:
+		labels = "with numbers"
+	}
+	fmt.Fprintf(w, "%s: %s %s in %s, %s\n", location.Redact(d.dest), count(d.Count, "image"), labels, count(len(d.Shards), "shard"), size(d.Bytes()))
 	if len(d.Refused) > 0 {
 		fmt.Fprintf(w, "left out: %s\n", count(len(d.Refused), "image"))
 	}

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -15,6 +16,7 @@ import (
 	"pupil/augment/sheet"
 	"pupil/internal/base/disk"
 	"pupil/internal/cli/config"
+	"pupil/internal/data/target"
 	"pupil/storage/dataset"
 )
 
@@ -120,13 +122,14 @@ func report(cmd *cobra.Command, d *dataset.Dataset, s *dataset.Summary, asJSON b
 		}
 		return printJSON(cmd.OutOrStdout(), struct {
 			*dataset.Summary
+			Task    string    `json:"task,omitempty"`
 			Digest  string    `json:"digest"`
 			Classes []string  `json:"classes"`
 			Mean    []float64 `json:"mean"`
 			Std     []float64 `json:"std"`
 			Damaged []string  `json:"damaged"`
 			Broken  []string  `json:"broken"`
-		}{s, d.Digest(), m.Classes, m.Mean, m.Std, text(s.Damaged), text(s.Broken)})
+		}{s, m.Task, d.Digest(), m.Classes, m.Mean, m.Std, text(s.Damaged), text(s.Broken)})
 	}
 	printDataset(cmd.OutOrStdout(), d, s)
 	return nil
@@ -153,8 +156,13 @@ func printDataset(w io.Writer, d *dataset.Dataset, s *dataset.Summary) {
 		row(fmt.Sprintf("longer side up to %d", bar.Pixels), fmt.Sprintf("%-*s %d", width,
 			strings.Repeat("#", max(1, bar.Count*width/most)), bar.Count))
 	}
-	for label, name := range m.Classes {
-		row(fmt.Sprintf("class %d %s", label, name), s.Labels[label])
+	switch m.Task {
+	case "", target.Tags:
+		for label, name := range m.Classes {
+			row(fmt.Sprintf("%s %d %s", cmp.Or(strings.TrimSuffix(m.Task, "s"), "class"), label, name), s.Labels[label])
+		}
+	default:
+		row("labels", s.Targets)
 	}
 	if s.Unlabelled > 0 {
 		row("without a label", s.Unlabelled)

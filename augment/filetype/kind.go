@@ -54,7 +54,7 @@ var advice = map[string]string{
 	"7-Zip":     "7-Zip archives are not supported; unpack them, or repack them as zip",
 	"zips":      "zip archives among other files are not read; unpack them, or import each one separately",
 	"gzips":     "individually compressed files are not read here; unpack them with gunzip",
-	"workbook":  `spreadsheets are not supported; if it contains the classes, save it as "CSV UTF-8"`,
+	"workbook":  `if a spreadsheet has the labels, pass it to --labels as .xlsx or "CSV UTF-8"`,
 	"zip":       "it is a zip archive, not an image; unpack it, or import it on its own",
 	"gzip":      "it is compressed with gzip; unpack it",
 	"web page":  "it is a web page, not an image, probably from a failed download",

@@ -13,6 +13,7 @@ type Pack struct {
 	Classes    string  `yaml:"classes" json:"classes,omitempty"` // with slashes between them
 	HoldOut    float64 `yaml:"hold_out" json:"hold_out,omitempty"`
 
+	Task        string `yaml:"task" json:"task,omitempty"` // "": it is detected
 	Labels      string `yaml:"labels" json:"labels,omitempty"`
 	ImageColumn string `yaml:"image_column" json:"image_column,omitempty"`
 	LabelColumn string `yaml:"label_column" json:"label_column,omitempty"`
@@ -48,9 +49,10 @@ func packFields() []Field {
 			Path: "pack.hold_out", Type: TypeNumber, Default: "0", Bounds: closed(-1, 0.9),
 			Meaning: "Share of each class to hold out, unless the images have splits. 0 is automatic, and -1 is none.",
 		},
+		text("task", "As `--task`."),
 		text("labels", "As `--labels`: a keyword, or the URL of a file."),
 		text("image_column", "That file's column of images."),
-		text("label_column", "Its column of classes."),
+		text("label_column", "Its column of labels, or several with commas."),
 		text("encoding", "Its text encoding."),
 	}
 }

@@ -12,6 +12,8 @@ import (
 	"sync"
 
 	"pupil/augment"
+	"pupil/internal/data/source"
+	"pupil/internal/data/target"
 )
 
 // InspectOptions say how closely Inspect looks.
@@ -25,14 +27,15 @@ type InspectOptions struct {
 type Summary struct {
 	Count      int            `json:"count"`
 	Shards     int            `json:"shards"`
-	Bytes      int64          `json:"bytes"`       // of the shards
-	Images     int64          `json:"image_bytes"` // of the encoded images alone
-	Labels     []int          `json:"labels"`      // images by label, as many as there are classes
-	Unlabelled int            `json:"unlabelled"`  // images without a label
-	Formats    map[string]int `json:"formats"`     // images by format, as PNG
-	Sides      []Side         `json:"sides"`       // a histogram of the longer side, without empty bars
-	Damaged    []error        `json:"-"`           // shards that are not what was packed, by number; their images are not counted
-	Broken     []error        `json:"-"`           // images that cannot be decoded, in order
+	Bytes      int64          `json:"bytes"`             // of the shards
+	Images     int64          `json:"image_bytes"`       // of the encoded images alone
+	Labels     []int          `json:"labels"`            // images by label, as many as there are classes; for tags, images that have each
+	Unlabelled int            `json:"unlabelled"`        // images without a label
+	Formats    map[string]int `json:"formats"`           // images by format, as PNG
+	Sides      []Side         `json:"sides"`             // a histogram of the longer side, without empty bars
+	Targets    string         `json:"targets,omitempty"` // what the labels of another task than classes are, for people
+	Damaged    []error        `json:"-"`                 // shards that are not what was packed, by number; their images are not counted
+	Broken     []error        `json:"-"`                 // images that cannot be decoded, in order
 }
 
 // Side counts the images whose longer side is over the next smaller power of two, up to Pixels.
@@ -142,6 +145,7 @@ func (d *Dataset) inspect(ctx context.Context, number int, decode bool) *finding
 func (d *Dataset) summary(found []*finding) *Summary {
 	s := &Summary{Labels: make([]int, len(d.manifest.Classes)), Formats: map[string]int{}}
 	var sides [64]int
+	var targets []string
 	for i, f := range found {
 		if f.damaged != nil {
 			s.Damaged = append(s.Damaged, f.damaged)
@@ -164,6 +168,15 @@ func (d *Dataset) summary(found []*finding) *Summary {
 			} else if e.Target == nil {
 				s.Unlabelled++
 			}
+			if d.manifest.Task != "" {
+				targets = append(targets, string(e.Target))
+			}
+		}
+	}
+	if m := d.manifest; m.Task != "" {
+		s.Targets = source.TargetCensus(m.Task, m.Classes, targets)
+		if m.Task == target.Tags {
+			s.Labels, _, _ = source.CountTags(m.Classes, targets)
 		}
 	}
 	for i, n := range sides {

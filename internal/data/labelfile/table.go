@@ -107,6 +107,10 @@ func recognise(data []byte, images *Index, c Columns) (r *reading, encoding stri
 		r, err = readParquet(data, images, c)
 		return r, "", err
 	}
+	if isWorkbook(data) {
+		r, err = readWorkbook(data, images, c)
+		return r, "", err
+	}
 	if values := documents(data); values != nil {
 		r, err = readDocuments(values, images, c)
 		return r, "", err

@@ -64,12 +64,14 @@ func TargetCensus(task string, tags, targets []string) string {
 	return fmt.Sprintf("%s with %s%s", plural.Count(len(targets), "image"), text, without(len(targets)-len(labelled)))
 }
 
-func tagCensus(tags, targets []string) string {
+// CountTags counts the images that have each tag, those that have none, and those with tags that are unknown.
+func CountTags(tags, targets []string) (counts []int, none, open int) {
 	images := map[string]int{}
 	for _, t := range targets {
 		images[t]++
 	}
-	counts, number, none, open := make([]int, len(tags)), numbers(tags), 0, 0
+	delete(images, "")
+	counts, number := make([]int, len(tags)), numbers(tags)
 	for encoded, n := range images {
 		t, _ := target.DecodeTags(encoded) // training reports a damaged one
 		for _, tag := range t.Yes {
@@ -83,6 +85,11 @@ func tagCensus(tags, targets []string) string {
 			none += n
 		}
 	}
+	return counts, none, open
+}
+
+func tagCensus(tags, targets []string) string {
+	counts, none, open := CountTags(tags, targets)
 	text := plural.Count(len(tags), "tag") + ": " + listCounts(tags, counts)
 	if none > 0 {
 		text += fmt.Sprintf(", %d with no tag", none)

@@ -41,6 +41,7 @@ func layouts() []layout {
 		{isFile: isParquet, fromFile: fromParquet},
 		{fromFolder: fromSet},
 		{fromImages: fromTable},
+		{fromImages: fromKeywords},
 		{fromImages: fromSubfolders},
 		{fromImages: fromSidecars},
 		{fromImages: fromNames},

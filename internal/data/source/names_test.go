@@ -53,7 +53,7 @@ func TestClassesByName(t *testing.T) {
 	if want := []string{"100%", "Dog", "c++ x", "caf\u00e8", "caf\u00e9", "dog"}; !slices.Equal(s.Classes, want) {
 		t.Errorf("classes %q, want %q", s.Classes, want)
 	}
-	if len(s.Notes) != 2 || !strings.Contains(s.Notes[0], `windows-1252 ("cafè")`) || !strings.Contains(s.Notes[1], `"Dog" and "dog" look the same`) {
+	if len(s.Notes) != 3 || !strings.Contains(s.Notes[0], `windows-1252 ("cafè")`) || !strings.Contains(s.Notes[1], `"Dog" and "dog" look the same`) {
 		t.Errorf("notes %q", s.Notes)
 	}
 	got := imageNames(s, s.Images)

@@ -65,7 +65,7 @@ func (c *contents) findLabels(ctx context.Context, views []*contents, o Options)
 		}
 	}
 	if o.Labels != "" {
-		t, name, err := openFile(ctx, o.Labels, `table of labels; in a spreadsheet, save it as "CSV UTF-8"`)
+		t, name, err := openFile(ctx, o.Labels, `table of labels; in a spreadsheet, save it as .xlsx or "CSV UTF-8"`)
 		if errors.Is(err, fs.ErrNotExist) {
 			return nil, fmt.Errorf("--labels takes a file, or folders, subfolders, names or none: %w", err)
 		}
@@ -175,7 +175,7 @@ func (s *search) pass(ctx context.Context, f file, why error) {
 		s.passed = append(s.passed, fmt.Sprintf("%s is not used: %v", f, why))
 	case errors.Is(why, labelfile.ErrTask), errors.Is(why, labelfile.ErrField):
 		s.fatal = cmp.Or(s.fatal, withoutLabels(fmt.Errorf("%s: %w", f, why)))
-		s.overrules = s.overrules || labelName.MatchString(path.Base(f.name)) && !errors.Is(why, labelfile.ErrBoxes)
+		s.overrules = s.overrules || labelName.MatchString(path.Base(f.name)) && !errors.Is(why, labelfile.ErrBoxes) && filetype.Ending(f.name) != workbook
 		s.passed = append(s.passed, fmt.Sprintf("%s is not used: %v", f, why))
 	case unrelated && !f.likely():
 	case unrelated, errors.Is(why, labelfile.ErrNoClass), bounded.Refused(why), errors.Is(why, errSpreadsheet):
@@ -194,7 +194,7 @@ func withoutLabels(err error) error {
 	return fmt.Errorf("%w (use --labels none to read the images without labels)", err)
 }
 
-var errSpreadsheet = errors.New(`spreadsheets are not supported; save it as "CSV UTF-8"`)
+var errSpreadsheet = errors.New(`this kind of spreadsheet is not supported; save it as .xlsx or "CSV UTF-8"`)
 
 // open reads a file for the images that it is most likely about: those in its folder, and in the split that it is named after.
 func (s *search) open(ctx context.Context, f file) (finding, error) {

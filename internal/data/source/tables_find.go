@@ -23,10 +23,12 @@ type file struct {
 
 func (f file) String() string { return f.tree.origin(f.name) }
 
+const workbook = ".xlsx"
+
 // What label files are called, the likeliest endings first.
 var (
-	tableEndings = []string{".csv", ".tsv", ".jsonl", ".ndjson", ".manifest", ".labels", ".txt", ".json", ".xml", ".parquet", ".lst"}
-	spreadsheets = []string{".xlsx", ".xls", ".ods", ".numbers"}
+	tableEndings = []string{".csv", ".tsv", ".jsonl", ".ndjson", ".manifest", ".labels", ".txt", ".json", ".xml", ".parquet", ".lst", workbook}
+	spreadsheets = []string{".xls", ".ods", ".numbers"} // that are not read
 	labelName    = regexp.MustCompile(`(?i)label|class|annot|truth`)
 	predictions  = regexp.MustCompile(`(?i)submission|predict`)
 	listName     = regexp.MustCompile(`(?i)^(synsets|_?classes|class_?(names|list|indices|map)|categories|names|labels|label_?(names|list|\w*map)|id2label)\.(txt|json|csv|names)$`)
@@ -36,7 +38,7 @@ var (
 func (f file) likely() bool {
 	base := path.Base(f.name)
 	return !listName.MatchString(base) && (labelName.MatchString(base) || slices.Index(tableEndings, filetype.Ending(base)) < slices.Index(tableEndings, ".txt")) ||
-		strings.EqualFold(base, "labels.csv") || strings.EqualFold(base, "labels.json")
+		slices.Contains(spreadsheets, filetype.Ending(base)) || strings.EqualFold(base, "labels.csv") || strings.EqualFold(base, "labels.json")
 }
 
 // splitInPath is the split that a file or the nearest of its folders is named after, or "" if there is none.
@@ -54,7 +56,8 @@ func (c *contents) labelFiles() (files []file) {
 	const most = 256
 	endings := slices.Concat(tableEndings, spreadsheets)
 	for _, l := range c.leaves {
-		if !l.sidecar && !l.set && l.size > 0 && slices.Contains(endings, filetype.Ending(l.path)) {
+		lock := strings.HasPrefix(path.Base(l.path), "~$") // of a workbook that is open in Excel
+		if !lock && !l.sidecar && !l.set && l.size > 0 && slices.Contains(endings, filetype.Ending(l.path)) {
 			files = append(files, file{c.tree, l.path, true})
 		}
 	}
@@ -88,7 +91,7 @@ func (c *contents) siblingLabelFiles(ctx context.Context) []file {
 	if split, _ := labelfile.SplitOf(stem); split != "" && split != stem {
 		stems = append(stems, split)
 	}
-	return existing(ctx, t, "", stems, ".csv", ".tsv", ".txt", ".json", ".jsonl")
+	return existing(ctx, t, "", stems, ".csv", ".tsv", ".txt", ".json", ".jsonl", workbook)
 }
 
 // existing lists those files of a folder that are there.

@@ -80,7 +80,11 @@ func openTree(ctx context.Context, place string) (tree, error) {
 
 // openFile opens a place that must be a single file. what describes it in errors.
 func openFile(ctx context.Context, place, what string) (t tree, name string, err error) {
-	if t, err = openTree(ctx, place); err != nil {
+	open := openTree
+	if address, _, _ := strings.Cut(place, "?"); !InArchive(place) && slices.Contains(append(spreadsheets, workbook), filetype.Ending(address)) {
+		open = openPlain // it is a zip archive, but no folder
+	}
+	if t, err = open(ctx, place); err != nil {
 		return nil, "", err
 	}
 	name, single, err := t.single(ctx)

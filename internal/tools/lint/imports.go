@@ -123,6 +123,7 @@ var dependencies = []struct {
 	{"github.com/ulikunitz/xz", []string{"storage/archive"}},
 	{"golang.org/x/text", []string{"internal/charset", "storage/archive", "internal/data/source", "internal/data/labelfile", "internal/models/tokenizer"}},
 	{"github.com/parquet-go", []string{"internal/data/parquet"}},
+	{"github.com/xuri", []string{"internal/data/labelfile"}},
 	{"github.com/minio", []string{"storage/s3", "internal/tools/teststore"}},
 	{"github.com/vbauerster/mpb", []string{"internal/base/progress"}},
 	{"github.com/jedib0t/go-pretty", []string{"coordinator/...", "worker"}},

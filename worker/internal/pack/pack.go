@@ -84,7 +84,7 @@ func (p *Packer) list(ctx context.Context, c *job.Pack) (train, test *dataset.So
 	if c.Classes != "" {
 		named = strings.Split(c.Classes, "/")
 	}
-	o := dataset.SourceOptions{Labels: c.Labels, Columns: labels.Columns{Image: c.ImageColumn, Label: c.LabelColumn, Encoding: c.Encoding}}
+	o := dataset.SourceOptions{Task: c.Task, Labels: c.Labels, Columns: labels.Columns{Image: c.ImageColumn, Label: c.LabelColumn, Encoding: c.Encoding}}
 	parts, err := p.read(ctx, c.Images, o)
 	if named != nil && errors.Is(err, dataset.ErrNotClasses) {
 		o.Labels = dataset.LabelsFolders
@@ -99,7 +99,9 @@ func (p *Packer) list(ctx context.Context, c *job.Pack) (train, test *dataset.So
 	if err != nil {
 		return nil, nil, err
 	}
-	if len(dropped) > 0 {
+	if len(dropped) > 0 && train.Task != "" {
+		p.note("tags that are not in --classes are ignored: %.200s", strings.Join(dropped, ", "))
+	} else if len(dropped) > 0 {
 		p.note("images in folders that are not in --classes count as unlabelled: %.200s", strings.Join(dropped, ", "))
 	}
 	if c.Unlabelled != "" {
@@ -119,7 +121,7 @@ func (p *Packer) list(ctx context.Context, c *job.Pack) (train, test *dataset.So
 func (p *Packer) holdOut(parts dataset.Parts, share float64, taught bool) (test *dataset.Source) {
 	train := parts[0]
 	for _, s := range parts[1:] {
-		if len(s.Classes) == 0 && len(train.Classes) > 0 {
+		if !partition.Measures(s, train) {
 			p.note("%s is left out, because it has no labels to evaluate with; to train on it, pass its folder to --unlabelled", s.Split)
 			continue
 		}
