@@ -171,6 +171,9 @@ func (p *prediction) predict(cmd *cobra.Command, m *student.Model, classifier *s
 	if err := printScore(cmd, m, scorer.Score(), sums); err != nil {
 		return err
 	}
+	if classifier.Task() != tasks.Default {
+		qualifyScore(cmd, classifier.Head(), scorer.Score(), sums)
+	}
 	if err := out.plot(cmd, scorer); err != nil {
 		return err
 	}

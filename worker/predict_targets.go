@@ -6,10 +6,12 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"pupil/internal/base/plain"
 	"pupil/internal/cli/config"
 	"pupil/internal/data/target"
 	"pupil/internal/task"
 	"pupil/internal/task/tasks"
+	"pupil/worker/student"
 	"pupil/worker/student/images"
 )
 
@@ -44,6 +46,15 @@ func openFor(cmd *cobra.Command, t task.Task, args []string, l *config.Labels) (
 		o.Task = t.Name()
 	}
 	return openImages(cmd, args, l, o)
+}
+
+// qualifyScore says why the labelled images with these checksums have no score, or how many of them the head, which may be nil, was fitted to.
+func qualifyScore(cmd *cobra.Command, h *student.Head, score task.Score, sums []string) {
+	if score.Images == 0 && len(sums) > 0 {
+		printNotes(cmd, []string{plain.Text(score.Text)})
+	} else if h != nil && h.Fitted.Count(sums) > 0 {
+		fmt.Fprintf(cmd.ErrOrStderr(), "the head was fitted to %d of them, so expect worse results on new images\n", h.Fitted.Count(sums))
+	}
 }
 
 // plot saves the scorer's plot next to the drawings, if there are both.
