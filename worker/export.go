@@ -10,7 +10,6 @@ import (
 	"io"
 	"path"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -23,11 +22,9 @@ import (
 	"pupil/internal/data/fileset"
 	"pupil/internal/data/target"
 	"pupil/internal/task"
-	"pupil/internal/task/tasks"
 	"pupil/storage"
 	"pupil/storage/location"
 	"pupil/worker/export"
-	"pupil/worker/nn"
 	"pupil/worker/student"
 )
 
@@ -362,47 +359,4 @@ func (e *exporting) files(key string, target *export.Target, m *student.Model, c
 	}
 	data, err := f.Encode()
 	return []export.File{{Name: key, Data: data}}, err
-}
-
-// classifier chooses it as worker predict does, and says which it is. Classes without names are numbered. Without any classifier only
-// features are written.
-func (e *exporting) classifier(cmd *cobra.Command, m *student.Model, c *export.Config) (string, error) {
-	if e.task = tasks.Default; e.head == noHead {
-		return noHead, nil
-	}
-	found, err := openClassifier(cmd, m, e.head)
-	c.Model, c.Student = m.Config, m.Digest // a head can change the preparation
-	if err == nil {
-		e.task, c.Detector, c.Calibration = found.Task(), found.Detector, found.Calibration()
-	}
-	outputs := m.Network.Width(nn.Logits)
-	switch {
-	case errors.Is(err, student.ErrNoClassifier) && outputs > 0 && kindOf(e.out) != ".safetensors": // which has all tensors in any case
-		for i := range outputs {
-			c.Model.Classes = append(c.Model.Classes, strconv.Itoa(i))
-		}
-		c.Own = true
-		fmt.Fprintf(cmd.ErrOrStderr(), "note: the student's classes have no names, so they are numbered 0 to %d\n", outputs-1)
-		return "own", nil
-	case errors.Is(err, student.ErrNoClassifier) && e.head == "":
-		return noHead, nil
-	case err != nil:
-		return "", err
-	case found.Own():
-		c.Own = true
-		t, err := m.OwnThreshold(cmd.Context())
-		if t != nil {
-			c.Threshold = t.Probability
-		}
-		return "own", err
-	}
-	h := found.Head()
-	if h.Threshold != nil {
-		c.Threshold = h.Threshold.Probability
-	}
-	c.Head = &export.Head{Classes: h.Classes, Weights: h.Weights, Bias: h.Bias}
-	if e.task != tasks.Default {
-		c.Head.Task = e.task.Name()
-	}
-	return "head", nil
 }
