@@ -131,6 +131,8 @@ func (j *judge) report(r *Result) {
 	}
 	if j.score.Images > 0 {
 		r.Score = new(j.score)
+	} else {
+		r.remarks = append(r.remarks, j.score.Text) // says why
 	}
 	for i, f := range r.Findings {
 		if f.Kind == review.Next {
