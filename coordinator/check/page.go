@@ -110,7 +110,7 @@ func (r *Result) section(kind review.Kind, found []Finding) section {
 			case review.Label:
 				c.Text = fmt.Sprintf("%.0f%%", 100*min(f.Score, 0.99))
 				if r.Task != "" {
-					c.Reason = plain.Short(f.Reason)
+					c.Text, c.Reason = "", plain.Short(f.Reason) // its score ranks, but is not the chance of an error
 				}
 			case review.Quality:
 				c.Text = plain.Short(f.Reason)
