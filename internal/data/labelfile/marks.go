@@ -3,6 +3,8 @@ package labelfile
 import (
 	"fmt"
 	"strings"
+
+	"golang.org/x/text/width"
 )
 
 // verdict is what a cell says about a tag.
@@ -17,6 +19,7 @@ const (
 )
 
 func verdictOf(text string) (v verdict, ok bool) {
+	text = width.Fold.String(text)
 	switch strings.ToLower(text) {
 	case "1", "true", "yes", "y", "x", "✓", "✔":
 		return yes, true

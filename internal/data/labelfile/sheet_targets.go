@@ -103,9 +103,9 @@ var (
 // numeric reports whether most cells of a column are numbers.
 func (c column) numeric() bool { return c.quantities > 0 && 2*c.quantities >= c.filled-c.missing }
 
-// binary reports whether nearly all cells of a column say yes or no. The others are then mistakes, unless they are numbers.
+// binary reports whether most cells of a column say yes or no. The others are then mistakes, unless they are numbers.
 func (c column) binary() bool {
-	return c.verdicts > c.missing && 10*c.verdicts >= 9*c.filled && !c.graded
+	return c.verdicts > c.missing && 3*c.verdicts >= 2*c.filled && !c.graded
 }
 
 // findNumber finds the column of the numbers.
@@ -135,7 +135,7 @@ func (s *sheet) findNumber(wanted string, r *reading) (filler, error) {
 	}
 	switch {
 	case len(found) == 0:
-		return nil, invalid(0, "it has no column of numbers; its first row is %q", shown(s.first()))
+		return nil, invalid(0, "it has no column of numbers; its first row of images is %q", shown(s.first()))
 	case len(found) > 1:
 		return nil, invalid(0, "it has numbers in %s, but a student learns one; choose it, as in --label-columns %s", s.title(found...), s.flag(found[0]))
 	}

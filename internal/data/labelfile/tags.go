@@ -123,7 +123,8 @@ func (r *reading) cutter(t *Table, entries []entry) (func(text string, listed bo
 			}
 		}
 	}
-	marks := separators(slices.Sorted(maps.Keys(cells)), r.column)
+	texts := slices.DeleteFunc(slices.Sorted(maps.Keys(cells)), func(text string) bool { return text == "" })
+	marks := separators(texts, r.column)
 	alone, commas := map[string]bool{}, 0
 	for text := range cells {
 		cells[text] = cutAt(text, marks)
@@ -146,8 +147,8 @@ func (r *reading) cutter(t *Table, entries []entry) (func(text string, listed bo
 	if commas > 0 {
 		t.note("commas are read as part of a tag's name in %s, since others separate tags with ; or |", plural.Count(commas, "cell"))
 	}
-	if marks == spaces {
-		t.note("spaces are read as separating tags; if a tag has several words, separate the tags with ;")
+	if i := slices.IndexFunc(texts, func(text string) bool { return len(cells[text]) > 1 }); i >= 0 && marks == spaces {
+		t.note("spaces are read as separating tags, as in %.80q; if a tag has several words, separate the tags with ;", texts[i])
 	}
 	names := map[string][]string{}
 	return func(text string, listed bool) []string {
@@ -170,7 +171,7 @@ func separators(cells []string, column string) string {
 			return marks
 		}
 	}
-	if len(combinations(slices.DeleteFunc(cells, func(text string) bool { return text == "" }), column)) > 0 {
+	if len(combinations(cells, column)) > 0 {
 		return spaces
 	}
 	return ""

@@ -70,6 +70,8 @@ var tagCases = map[string]targetCase{
 	"gaps":            {"", "file,a,b\n1.jpg,1.0,\n2.jpg,-1,no\n3.jpg,?,NaN", "a+b? a? _", "-1 is read as unknown"},
 	"marks":           {"", "file,a,b\n1.jpg,x,\n2.jpg,,\n3.jpg,X,x", "a - a+b", "read as no"},
 	"CelebA":          {"", "image_id,a,b\n1.jpg,1,-1\n2.jpg,-1,-1\n3.jpg,1,1", "a - a+b", "-1 is read as no"},
+	"full width":      {"", "file,a,b\n1.jpg,１,0\n2.jpg,０,1", "a b _", ""},
+	"a remark":        {"", "file,a,b\n1.jpg,1,0\n2.jpg,0,1\n3.jpg,maybe,1", "error", `line 4: 3.jpg has "maybe"`},
 	"twice":           {"", "file,a,a\n1.jpg,1,0", "error", "a name of its own"},
 	"a number":        {"", "file,tags\n1.jpg,sea;sun\n\n2.jpg,3.5", "error", "line 4: 2.jpg has the number 3.5"},
 	"JSON":            {"", `{"1.jpg": ["sea", "sun"], "2.jpg": []}`, "sea+sun - _", ""},

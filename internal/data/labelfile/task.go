@@ -74,7 +74,7 @@ func (t *Table) checkTask(column string, images []string) error {
 	}
 	t.count()
 	if 9*len(t.Tags) <= t.Named {
-		t.hint(classes, column)
+		t.hint(classes, column, images)
 		return nil
 	}
 	if example == "" {
@@ -88,9 +88,10 @@ func (t *Table) checkTask(column string, images []string) error {
 var grades = regexp.MustCompile(`severity|grade|level|stage|rating|rank|degree|quality|ripeness|percent`)
 
 // hint notes another task that labels which are read as classes may be meant for.
-func (t *Table) hint(classes []string, column string) {
+func (t *Table) hint(classes []string, column string, images []string) {
 	if n := len(t.Tags); n > 0 {
-		t.note("%s %s several labels; to learn all of them, use --task tags", plural.Count(n, "image"), plural.Word(n, "has", "have"))
+		t.note("%s %s several labels, such as %s; to learn all of them, use --task tags", plural.Count(n, "image"), plural.Word(n, "has", "have"),
+			images[slices.Min(slices.Collect(maps.Keys(t.Tags)))])
 	}
 	if len(classes) < 3 || slices.ContainsFunc(classes, func(class string) bool { return !isQuantity(class) }) {
 		return

@@ -155,3 +155,20 @@ func TestImagesMustNotChange(t *testing.T) {
 		t.Errorf("error %v", err)
 	}
 }
+
+func TestPacksTheJobsTask(t *testing.T) {
+	images := t.TempDir()
+	writeImages(t, images, map[string]int{"train/cat": 3, "train/dog": 2, "test/dog": 1})
+	p := newPacking(t, images)
+	p.spec.Pack.Task = "tags"
+	if _, err := p.work(t, 0, wire.Gather); err != nil {
+		t.Fatal(err)
+	}
+	for split, want := range map[string][]int{"train": {3, 2}, "test": {0, 1}} {
+		d := p.open(t, split)
+		s, err := d.Inspect(t.Context(), dataset.InspectOptions{})
+		if err != nil || d.Manifest().Task != "tags" || !slices.Equal(s.Labels, want) {
+			t.Errorf("%s: task %q, %+v, %v; want the counts %v", split, d.Manifest().Task, s, err, want)
+		}
+	}
+}
