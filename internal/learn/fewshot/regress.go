@@ -22,7 +22,8 @@ type Regression struct {
 	problem     Problem
 	mean, scale []float64
 	rows        []float32 // standardised
-	ridge       *ridge
+	ridge       solver
+	ws          *kernel.Workspace
 }
 
 // penalty is the ridge penalty for features of the usual length. It was the best or close to it with 50 and with 1,000 labels, for tags and for numbers.
@@ -31,7 +32,7 @@ const penalty = 10
 // NewRegression prepares a regression on the images with a label of 0, and also on those without a label if the heap is wanted. Of either kind it takes
 // a sample if there are very many.
 func NewRegression(ctx context.Context, p Problem, heap bool) (*Regression, error) {
-	r := &Regression{problem: p, Images: sample(p.Labels, 1, cmp.Or(p.Sample, enough))}
+	r := &Regression{problem: p, ws: new(kernel.Workspace), Images: sample(p.Labels, 1, cmp.Or(p.Sample, enough))}
 	r.Images = slices.DeleteFunc(r.Images, func(image int) bool { return !heap && p.Labels[image] < 0 })
 	if len(r.Images) == 0 {
 		return nil, errNoImages
@@ -41,7 +42,7 @@ func NewRegression(ctx context.Context, p Problem, heap bool) (*Regression, erro
 		return nil, err
 	}
 	r.mean, r.scale = standardise(x, p.Width, p.Second)
-	r.rows, r.ridge = x, newRidge(x, p.Width, penalty, new(kernel.Workspace))
+	r.rows, r.ridge = x, newSolver(x, p.Width, penalty, r.ws)
 	return r, ctx.Err()
 }
 
@@ -73,7 +74,7 @@ type columnFit struct {
 func (r *Regression) sparse(targets []float32, columns int) iter.Seq2[int, columnFit] {
 	const few = 0.05 // share of unknown targets that is not worth a factorisation
 	return func(yield func(int, columnFit) bool) {
-		var own *ridge
+		var own solver
 		var before []int
 		var mean []float32
 		for k := range columns {
@@ -88,7 +89,7 @@ func (r *Regression) sparse(targets []float32, columns int) iter.Seq2[int, colum
 				for i := range x {
 					x[i] -= mean[i%rows.Width]
 				}
-				own = newRidge(x, rows.Width, penalty, r.ridge.ws)
+				own = newSolver(x, rows.Width, penalty, r.ws)
 			}
 			y := make([]float32, len(s.known))
 			for at, i := range s.known {

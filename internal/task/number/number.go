@@ -33,13 +33,11 @@ func (Task) Read(ctx context.Context, place string, o dataset.SourceOptions) (da
 	if err != nil || len(parts[0].Classes) > 0 {
 		return parts, err
 	}
-	var values []float64
-	for _, image := range parts[0].Images {
-		if value, err := target.DecodeNumber(image.Target); err == nil {
-			values = append(values, value)
-		}
+	targets := make([]string, len(parts[0].Images))
+	for i, image := range parts[0].Images {
+		targets[i] = image.Target
 	}
-	names := choose(values).names()
+	names := Bins(targets)
 	for _, s := range parts {
 		s.Classes = names
 	}

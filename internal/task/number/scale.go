@@ -19,6 +19,17 @@ const (
 	mostBins   = 64
 )
 
+// Bins returns the names of the logits that suit some targets. It skips those that are not numbers.
+func Bins(targets []string) []string {
+	var values []float64
+	for _, label := range targets {
+		if value, err := target.DecodeNumber(label); err == nil {
+			values = append(values, value)
+		}
+	}
+	return choose(values).names()
+}
+
 // choose returns the scale for some labels. Half of the bins follow the labels' quantiles, so that a skewed quantity is resolved where it is frequent.
 // The others are evenly spaced between the 1st and 99th percentile, so that rare values have bins too, and an outlier gets only one.
 func choose(values []float64) scale {
