@@ -8,6 +8,7 @@ import (
 	"strconv"
 
 	"pupil/internal/base/plural"
+	"pupil/internal/data/target"
 )
 
 // Choose returns up to perClass images of each class, all for 0, after skip others. It mixes the classes, so that every shard, and so every lane, has
@@ -15,11 +16,13 @@ import (
 func (s *Source) Choose(skip, perClass int) ([]Image, error) {
 	type placed struct {
 		Image
-		place int // among the chosen ones of its class
+		group int // see Source.strata
+		place int // among the chosen ones of its group
 	}
 	var chosen []placed
 	counts := make([]int, len(s.Classes)+1) // images by label + 1
-	for _, m := range s.Images {
+	groups, sizes := s.strata(), map[int]int{}
+	for i, m := range s.Images {
 		if m.Label < -1 || m.Label >= len(s.Classes) {
 			return nil, fmt.Errorf("%s has the label %d, but there %s %s", m.Origin, m.Label,
 				plural.Word(len(s.Classes), "is", "are"), plural.Count(len(s.Classes), "class"))
@@ -27,22 +30,17 @@ func (s *Source) Choose(skip, perClass int) ([]Image, error) {
 		place := counts[m.Label+1] - skip
 		counts[m.Label+1]++
 		if place >= 0 && (perClass == 0 || place < perClass) {
-			chosen = append(chosen, placed{m, place})
+			chosen = append(chosen, placed{m, groups[i], sizes[groups[i]]})
+			sizes[groups[i]]++
 		}
 	}
 	if err := s.suffices(counts, skip, perClass); err != nil {
 		return nil, err
 	}
 	if !s.ordered {
-		depth := func(m placed) float64 { // in its class, from 0 to 1
-			of := counts[m.Label+1] - skip
-			if perClass > 0 {
-				of = min(of, perClass)
-			}
-			return (float64(m.place) + 0.5) / float64(of)
-		}
+		depth := func(m placed) float64 { return (float64(m.place) + 0.5) / float64(sizes[m.group]) } // in its group, from 0 to 1
 		slices.SortStableFunc(chosen, func(a, b placed) int {
-			return cmp.Or(cmp.Compare(depth(a), depth(b)), cmp.Compare(a.Label, b.Label))
+			return cmp.Or(cmp.Compare(depth(a), depth(b)), cmp.Compare(a.group, b.group))
 		})
 	}
 	images := make([]Image, len(chosen))
@@ -50,6 +48,14 @@ func (s *Source) Choose(skip, perClass int) ([]Image, error) {
 		images[i] = m.Image
 	}
 	return images, nil
+}
+
+// strata returns the images' labels, or what stands in for them in another task.
+func (s *Source) strata() []int {
+	if s.Task == "" {
+		return mapped(s.Images, func(m Image) int { return m.Label })
+	}
+	return target.Strata(s.Task, mapped(s.Images, func(m Image) string { return m.Target }))
 }
 
 // suffices reports classes that have too few images; counts are by label + 1.

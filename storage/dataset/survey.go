@@ -120,12 +120,13 @@ func (v *Survey) findTwins(images []Image) {
 
 // different returns the readable images by label + 1, without identical files, sorted by SHA-256.
 func (v *Survey) different(s *Source) [][]int {
-	byClass := make([][]int, len(s.Classes)+1)
+	labels := s.strata()
+	byClass := make([][]int, max(len(s.Classes), slices.Max(labels)+1)+1)
 	known := map[[32]byte]bool{}
-	for i, m := range s.Images {
+	for i, label := range labels {
 		if sum := v.sums[i]; sum != [32]byte{} && !known[sum] {
 			known[sum] = true
-			byClass[m.Label+1] = append(byClass[m.Label+1], i)
+			byClass[label+1] = append(byClass[label+1], i)
 		}
 	}
 	for _, images := range byClass {
@@ -140,7 +141,9 @@ func (v *Survey) findCopies(s *Source) {
 		groups := duplicate.Group(v.signatures, images)
 		copies := len(images) - len(groups)
 		if 2*copies > len(images) && i > 0 {
-			v.Scenes = append(v.Scenes, s.Classes[i-1])
+			if s.Task == "" { // otherwise the group has no name, and init's review reports the series
+				v.Scenes = append(v.Scenes, s.Classes[i-1])
+			}
 			groups = slices.Collect(slices.Chunk(images, 1))
 		} else {
 			v.Copies += copies

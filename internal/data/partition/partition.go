@@ -8,6 +8,7 @@ import (
 
 	"pupil/internal/base/usage"
 	"pupil/internal/data/source"
+	"pupil/internal/data/target"
 	"pupil/storage/dataset"
 )
 
@@ -90,12 +91,19 @@ func UsualQueries(images int) int {
 // ByName holds out a share of each class without reading an image. It takes up to four runs of consecutive names, since a series usually has those.
 func ByName(s *dataset.Source, share float64) (train, held []dataset.Image) {
 	counts, seen := map[int]int{}, map[int]int{}
-	for _, image := range s.Images {
-		counts[image.Label]++
+	labels, targets := make([]int, len(s.Images)), make([]string, len(s.Images))
+	for i, image := range s.Images {
+		labels[i], targets[i] = image.Label, image.Target
 	}
-	for _, image := range s.Images {
-		n, at := counts[image.Label], seen[image.Label]
-		seen[image.Label]++
+	if s.Task != "" {
+		labels = target.Strata(s.Task, targets)
+	}
+	for _, label := range labels {
+		counts[label]++
+	}
+	for i, image := range s.Images {
+		n, at := counts[labels[i]], seen[labels[i]]
+		seen[labels[i]]++
 		wanted := min(max(int(share*float64(n)+0.5), 1), n-1)
 		runs := max(1, min(4, wanted))
 		run := at * runs / n

@@ -109,6 +109,7 @@ var downloads = map[string]struct {
 	"a table of other things": {"cat/{1,3} dog/{2,4}", files{"by.csv": "1.png,al\n2.png,al\n3.png,bo\n4.png,bo"}, "", pets, "pass --labels"},
 	"a table that agrees":     {"cat/{1,2} dog/{3,4}", files{"all.txt": "1.png 0\n2.png 0\n3.png 1\n4.png 1"}, "", pets, "a folder for each class [] [] []"},
 	"a table of few":          {"{1,2,3,4,5,6,7,8,9}", files{"labels.csv": table}, "", "?=9", "only 4 of 9 images; to use it, pass --labels"},
+	"a table of percentages":  {"{1,2,3}", files{"labels.csv": "file,part\n1.png,5 %\n2.png,7 %\n3.png,9 %"}, "", "?=3", "--task number"},
 	"a table of others":       {"{a,b}", files{"labels.csv": table}, "", "?=2", `such as "1.png", but the files have names such as "a.png"`},
 	"a named table":           {"{1,2,3,4}", files{"x.csv": table}, "x.csv", pets, `(column "label") [] [] []`},
 	"a spreadsheet":           {"{1,2}", files{"labels.xlsx": "PK"}, "", "?=2", "CSV UTF-8"},

@@ -151,7 +151,11 @@ func checkLabelTable(t *labelfile.Table) error {
 	case different < 2:
 		return fmt.Errorf("its %s has the same value for all images", t.Format)
 	case 2*different > t.Named:
-		return fmt.Errorf("its %s has %d different values for %s", t.Format, different, plural.Count(t.Named, "image"))
+		hint := ""
+		if all(t.Distinct(), func(text string) bool { _, _, ok := labelfile.ParseNumber(text); return ok }) {
+			hint = " (--task number learns them as a quantity)"
+		}
+		return fmt.Errorf("its %s has %d different values for %s%s", t.Format, different, plural.Count(t.Named, "image"), hint)
 	}
 	return nil
 }

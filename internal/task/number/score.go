@@ -62,7 +62,11 @@ func (s *scorer) Score() task.Score {
 	score.Figure = "mean error " + text(score.Value)
 	score.Text = fmt.Sprintf("mean error: %s (± %s) on %s; always answering the median, %s, gets %s",
 		text(score.Value), text(score.Margin), plural.Count(n, "image"), text(d.Median), text(score.Guessing))
-	score.Notes = []string{fmt.Sprintf("the ranges hold for %.0f%% of the images, and are typically %s wide", 100*d.Coverage, text(d.Width))}
+	width := text(d.Width) + " wide"
+	if d.Width == 0 {
+		width = "a single value"
+	}
+	score.Notes = []string{fmt.Sprintf("the ranges hold for %.0f%% of the images, and are typically %s", 100*d.Coverage, width)}
 	if rare := furthest(distances); len(rare) >= 3 {
 		d.RareError, d.RareImages = new(mean(subset.Pick(misses, rare))), len(rare)
 		score.Notes = append(score.Notes, fmt.Sprintf("on the %d values furthest from the median, the mean error is %s (the median gets %s)",

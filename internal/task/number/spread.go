@@ -54,8 +54,9 @@ func (Task) Check(names []string, c task.Calibration) error {
 	return err
 }
 
-// Calibrate finds the narrowest spread whose ranges hold for 90% of n + 1 examples, as split conformal prediction does (Lei et al. 2018). With fewer than
-// nine examples, they hold for all of them, and are no narrower than the default.
+// Calibrate finds the narrowest spread whose ranges hold for 90% of n + 1 examples, as split conformal prediction does (Lei et al. 2018). That would fall short
+// on new images about half of the time, so it adds a margin that makes it a quarter. With very few examples, the ranges hold for all of them, and are
+// no narrower than the default.
 func (Task) Calibrate(names []string, examples []task.Example) (task.Calibration, error) {
 	s, err := parse(names)
 	if err != nil {
@@ -67,7 +68,9 @@ func (Task) Calibrate(names []string, examples []task.Example) (task.Calibration
 			return nil, err
 		}
 	}
-	needed := int(math.Ceil(coverage*float64(len(examples)+1) - 1e-9))
+	const quartile = 0.67 // of the normal distribution
+	n := float64(len(examples))
+	needed := int(math.Ceil(coverage*(n+1) + quartile*math.Sqrt(n*coverage*(1-coverage))))
 	enough := func(by spread) bool {
 		covered := 0
 		for i, e := range examples {

@@ -1,0 +1,60 @@
+package target
+
+import "slices"
+
+// Strata groups images by their targets, so that splits and shards can get their share of each group, as they do of each class. The groups are
+// numbered from 0, and an image without a usable target gets -1.
+func Strata(task string, targets []string) []int {
+	const fewest = 10 // images that are worth a group
+	strata := slices.Repeat([]int{-1}, len(targets))
+	switch task {
+	case Tags:
+		byRarestTag(strata, targets, fewest)
+	case Number:
+		byQuantile(strata, targets, fewest)
+	}
+	return strata
+}
+
+// byRarestTag has a group for each tag, and one for the images with none. It ignores tags that have too few images.
+func byRarestTag(strata []int, targets []string, fewest int) {
+	tags, counts, groups := make([][]string, len(targets)), map[string]int{}, map[string]int{}
+	for i, label := range targets {
+		t, _ := DecodeTags(label) // leaves Yes nil unless it succeeds
+		for _, tag := range t.Yes {
+			counts[tag]++
+		}
+		tags[i] = t.Yes
+	}
+	for i, own := range tags {
+		if own == nil {
+			continue
+		}
+		rarest := ""
+		for _, tag := range own {
+			if counts[tag] >= fewest && (rarest == "" || counts[tag] < counts[rarest]) {
+				rarest = tag
+			}
+		}
+		if _, known := groups[rarest]; !known {
+			groups[rarest] = len(groups)
+		}
+		strata[i] = groups[rarest]
+	}
+}
+
+// byQuantile has up to ten groups of about equal size. Equal values stay together.
+func byQuantile(strata []int, targets []string, fewest int) {
+	var images []int
+	var values []float64
+	for i, label := range targets {
+		if value, err := DecodeNumber(label); err == nil {
+			images, values = append(images, i), append(values, value)
+		}
+	}
+	sorted, groups := slices.Sorted(slices.Values(values)), min(10, len(values)/fewest)
+	for at, i := range images {
+		rank, _ := slices.BinarySearch(sorted, values[at])
+		strata[i] = rank * groups / len(values)
+	}
+}
