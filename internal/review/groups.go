@@ -10,6 +10,7 @@ import (
 	"pupil/internal/base/parallel"
 	"pupil/internal/base/subset"
 	"pupil/internal/data/duplicate"
+	"pupil/internal/data/target"
 )
 
 const (
@@ -142,8 +143,12 @@ func (s *space) scenes(yield func(link) bool) {
 // separable drops the links of any series that makes up nearly all of a class. Keeping it together would leave the class either untrained or untested.
 func (s *space) separable(series subset.Partition, links iter.Seq[link]) iter.Seq[link] {
 	tooLarge := map[int]bool{}
-	targeted := subset.Where(len(s.images), func(i int) bool { return s.images[i].Target != "" }) // count as one class
-	for _, members := range append(slices.Clip(s.members), targeted) {
+	targets := make([]string, len(s.images))
+	for i, p := range s.images {
+		targets[i] = p.Target
+	}
+	strata := append(target.Strata(targets), -1) // they stand in for classes
+	for _, members := range slices.Concat(s.members, subset.ByClass(strata, slices.Max(strata)+1)) {
 		for _, part := range series.Parts(members) {
 			if len(part) > 1 && 5*len(part) > 4*len(members) {
 				tooLarge[series.Root(part[0])] = true

@@ -55,7 +55,7 @@ func (s *Source) strata() []int {
 	if s.Task == "" {
 		return mapped(s.Images, func(m Image) int { return m.Label })
 	}
-	return target.Strata(s.Task, mapped(s.Images, func(m Image) string { return m.Target }))
+	return target.Strata(mapped(s.Images, func(m Image) string { return m.Target }))
 }
 
 // suffices reports classes that have too few images; counts are by label + 1.

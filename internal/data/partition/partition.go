@@ -96,7 +96,7 @@ func ByName(s *dataset.Source, share float64) (train, held []dataset.Image) {
 		labels[i], targets[i] = image.Label, image.Target
 	}
 	if s.Task != "" {
-		labels = target.Strata(s.Task, targets)
+		labels = target.Strata(targets)
 	}
 	for _, label := range labels {
 		counts[label]++

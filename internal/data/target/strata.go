@@ -4,15 +4,11 @@ import "slices"
 
 // Strata groups images by their targets, so that splits and shards can get their share of each group, as they do of each class. The groups are
 // numbered from 0, and an image without a usable target gets -1.
-func Strata(task string, targets []string) []int {
+func Strata(targets []string) []int {
 	const fewest = 10 // images that are worth a group
 	strata := slices.Repeat([]int{-1}, len(targets))
-	switch task {
-	case Tags:
-		byRarestTag(strata, targets, fewest)
-	case Number:
-		byQuantile(strata, targets, fewest)
-	}
+	byRarestTag(strata, targets, fewest) // each skips the targets of other tasks
+	byQuantile(strata, targets, fewest)
 	return strata
 }
 

@@ -21,7 +21,7 @@ func TestStrata(t *testing.T) {
 		for _, r := range runs {
 			targets, want = append(targets, slices.Repeat([]string{r.target}, r.images)...), append(want, slices.Repeat([]int{r.wanted}, r.images)...)
 		}
-		if got := target.Strata(task, targets); !slices.Equal(got, want) {
+		if got := target.Strata(targets); !slices.Equal(got, want) {
 			t.Errorf("%s: %v, want %v", task, got, want)
 		}
 	}

@@ -4,6 +4,7 @@ package testcluster_test
 
 import (
 	"bytes"
+	"fmt"
 	"maps"
 	"os"
 	"os/exec"
@@ -47,7 +48,7 @@ func TestGuides(t *testing.T) {
 	if scores := regexp.MustCompile(`(?m)^right: .* (9\d|100)\.\d%$`).FindAllString(all, -1); len(scores) != 2 {
 		t.Errorf("%q; want 90%% or more, both with few labels and with none", scores)
 	}
-	for _, file := range []string{"few-cats/job/caught.png", "named/job/caught.png", "report.html", "model.tflite", "labelmap.txt", "page/index.html", "student.onnx"} {
+	for _, file := range []string{"few-cats/job/caught.png", "named/job/caught.png", "report.html", "model.tflite", "labelmap.txt", "page/index.html", "student.onnx", "grader/predicted.svg"} {
 		if _, err := os.Stat(filepath.Join(r.folder, file)); err != nil {
 			t.Error(err)
 		}
@@ -114,11 +115,12 @@ func (r *reader) run(t *testing.T, steps []step) {
 	}
 }
 
-// writeImages writes what the guides expect a reader to have: photos, few, many, sample and new.jpg.
+// writeImages writes what the guides expect a reader to have: photos, few, many, sample and new.jpg, and for the other tasks scenes, leaves and their tables.
 func writeImages(t *testing.T, folder string) {
 	all := t.TempDir()
 	classes, counts := makeUnlabelled(t, all), map[string]int{}
-	for _, name := range slices.Sorted(maps.Keys(classes)) {
+	tags, labels := []byte("file,tags\n"), []byte("file,severity\n")
+	for i, name := range slices.Sorted(maps.Keys(classes)) {
 		class, data := classes[name], testfile.Read(t, filepath.Join(all, name))
 		place := "many"
 		if counts[class]++; counts[class] <= 3 {
@@ -129,7 +131,13 @@ func writeImages(t *testing.T, folder string) {
 		testfile.Write(t, filepath.Join(folder, place, name), data)
 		testfile.Write(t, filepath.Join(folder, "photos", class, name), data)
 		testfile.Write(t, filepath.Join(folder, "new.jpg"), data)
+		testfile.Write(t, filepath.Join(folder, "scenes", name), data)
+		testfile.Write(t, filepath.Join(folder, "leaves", name), data)
+		tags = fmt.Appendf(tags, "%s,%s\n", name, map[string]string{"Bag": "sea", "Sneaker": "sea;sunset", "Trouser": "trees"}[class])
+		labels = fmt.Appendf(labels, "%s,%d\n", name, len(class)/2+i%2)
 	}
+	testfile.Write(t, filepath.Join(folder, "tags.csv"), tags)
+	testfile.Write(t, filepath.Join(folder, "labels.csv"), labels)
 }
 
 // plantFaults adds a wrong label and a duplicate to each class. The clothes are alike enough to have series already.

@@ -15,6 +15,7 @@ import (
 // guides are the pages that TestGuides runs, in order. They share a folder, so a page can use the results of an earlier one.
 var guides = []string{
 	"docs/quickstart.md", "README.md", "docs/phone.md", "docs/few-labels.md", "docs/no-labels.md", "docs/offline.md", "docs/check.md",
+	"docs/tags.md", "docs/numbers.md",
 }
 
 // A step is some commands of a guide, and the sample of their output that the guide shows.
@@ -42,7 +43,7 @@ var variable = []struct{ sample, real string }{
 	{`about \d+ minutes?`, `.+`},
 	{`[0-9a-f]{64}`, `[0-9a-f]{64}`},
 	{`\S+\.jpg`, `\S+`},
-	{`Abyssinian|Bengal|Birman|British_Shorthair|Egyptian_Mau|Maine_Coon|Persian|Siamese`, `\w+`},
+	{`Abyssinian|Bengal|Birman|British_Shorthair|Egyptian_Mau|Maine_Coon|Persian|Siamese|desert|mountains|sea\b|sunset|trees`, `\w+`},
 	{`\b\d+(?:\.\d+)?\b`, `[\d.]+`},
 	{`\s+`, `\s+`},
 }

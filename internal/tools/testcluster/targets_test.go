@@ -1,0 +1,87 @@
+//go:build e2e
+
+package testcluster_test
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"pupil/coordinator/local"
+	"pupil/internal/tools/testcluster"
+	"pupil/internal/tools/testfile"
+)
+
+// labelClothes writes tags.csv and height.csv for the images in a folder of clothes. The height is that at which they are worn.
+func labelClothes(t *testing.T, folder string) {
+	kinds := []struct{ tags, height string }{
+		{"top", "130"},
+		{"long", "55"},
+		{"top;sleeves", "130"},
+		{"top;long", "100"},
+		{"top;sleeves", "120"},
+		{"shoe", "2,5"},
+		{"top;sleeves", "130"},
+		{"shoe", "4"},
+		{"", "90"},
+		{"shoe", "8"},
+	}
+	files, _ := filepath.Glob(filepath.Join(folder, "*", "*"))
+	tags, heights := []byte("file,tags\n"), []byte("file;height\n")
+	for _, file := range files {
+		kind, name := kinds[filepath.Base(filepath.Dir(file))[0]-'0'], filepath.Base(file)
+		tags, heights = fmt.Appendf(tags, "%s,%s\n", name, kind.tags), fmt.Appendf(heights, "%s;%s\n", name, kind.height)
+	}
+	testfile.Write(t, filepath.Join(folder, "..", "tags.csv"), tags)
+	testfile.Write(t, filepath.Join(folder, "..", "height.csv"), heights)
+}
+
+// TestTagsAndNumbers: a student of either task beats guessing, and has the same weights from one worker, or from two with a resume within the refit.
+func TestTagsAndNumbers(t *testing.T) {
+	t.Parallel()
+	folder, programs := clothes(t, 30), testcluster.Build(t)
+	labelClothes(t, filepath.Join(folder, "few", "train"))
+	teacher := filepath.Join(testcluster.Root(), "deploy", "examples", "fashion-teacher")
+	do := func(program, args string) []byte {
+		t.Helper()
+		var said strings.Builder
+		cmd := exec.CommandContext(t.Context(), program, strings.Fields(args)...)
+		cmd.Dir, cmd.Stderr = folder, &said
+		out, err := cmd.Output()
+		if err != nil {
+			t.Fatalf("%s: %v\n%s", args, err, &said)
+		}
+		return out
+	}
+	for _, c := range []struct{ task, flags, field, file string }{
+		{"tags", "--labels few/tags.csv", `"scores":{"long":`, "measured/calibration.json"},
+		{"number", "--labels few/height.csv --task number", `"range":\[`, "predicted.svg"},
+	} {
+		made := do(programs.Coordinator, "init few/train "+c.task+" --minutes 0.1 --unlabelled many --start-from none --teacher "+teacher+" "+c.flags)
+		expect(t, string(made), "--task "+c.task+`\); \d+ held out`)
+		run := func(storage, flags string) (s local.Summary) {
+			args := "run " + c.task + "/job.yaml --json --set steps=80 --set student.width=0.25 --set checkpoint.every=70 --storage " + c.task + "/" + storage
+			testfile.JSON(t, do(programs.Coordinator, args+" "+flags), &s)
+			return s
+		}
+		one := run("one", "--workers 1")
+		if one.Task != c.task || one.Score == nil || one.Score.Images < 30 || one.TeacherScore == nil || one.Verdict.Compared["guessing"] != "better" {
+			t.Errorf("%s: student %+v, teacher %+v, %+v", one.Task, one.Score, one.TeacherScore, one.Verdict)
+		}
+		testfile.Read(t, filepath.Join(one.Folder, c.file))
+		expect(t, string(do(programs.Worker, "predict --json "+one.Student+" few/test/5")), c.field, `"novelty":`)
+
+		two := run("two", "--workers 2")
+		for _, name := range []string{"checkpoints/00000080", "student", "measured", "summary.json", "trained.json", "raft"} {
+			if err := os.RemoveAll(filepath.Join(two.Folder, name)); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if resumed := run("two", "--workers 1 --resume"); two.WeightsSHA256 != one.WeightsSHA256 || resumed.WeightsSHA256 != one.WeightsSHA256 {
+			t.Errorf("%s: the weights of one worker are %s, of two %s, and after a resume %s", c.task, one.WeightsSHA256, two.WeightsSHA256, resumed.WeightsSHA256)
+		}
+	}
+}
