@@ -136,8 +136,8 @@ func writeImages(t *testing.T, folder string) {
 		tags = fmt.Appendf(tags, "%s,%s\n", name, map[string]string{"Bag": "sea", "Sneaker": "sea;sunset", "Trouser": "trees"}[class])
 		labels = fmt.Appendf(labels, "%s,%d\n", name, len(class)/2+i%2)
 	}
-	testfile.Write(t, filepath.Join(folder, "tags.csv"), tags)
-	testfile.Write(t, filepath.Join(folder, "labels.csv"), labels)
+	testfile.Write(t, filepath.Join(folder, "scenes", "tags.csv"), tags)
+	testfile.Write(t, filepath.Join(folder, "leaves", "labels.csv"), labels)
 }
 
 // plantFaults adds a wrong label and a duplicate to each class. The clothes are alike enough to have series already.
