@@ -26,6 +26,7 @@ type Predictor interface {
 type Outputs struct {
 	Names   []string // of the logits
 	Logits  []float64
+	Map     *Map     // in their place, of a Dense task
 	Novelty *float64 // above 1, the image is unlike the training images; nil: unknown
 
 	Calibration Calibration // nil: the task's default

@@ -19,6 +19,8 @@ type Config struct {
 	Channels     int        `json:"channels"`
 	Projection   int        `json:"projection,omitempty"`
 	Hidden       int        `json:"hidden,omitempty"`
+	Decoder      int        `json:"decoder,omitempty"`
+	Aspect       float64    `json:"aspect,omitempty"`
 	Normalize    *Normalize `json:"normalize,omitempty"`
 	Resize       int        `json:"resize,omitempty"`
 	Rounded      bool       `json:"rounded,omitempty"`

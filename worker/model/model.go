@@ -87,11 +87,11 @@ func configOf(m *weights.Model) (nn.ModelConfig, error) {
 	out := nn.ModelConfig{
 		Config: nn.Config{
 			Architecture: c.Architecture, Width: c.Width, Outputs: c.Outputs, Size: c.Size, Channels: c.Channels, Projection: c.Projection,
-			Hidden: c.Hidden, Transformer: c.Transformer,
+			Hidden: c.Hidden, Decoder: c.Decoder, Transformer: c.Transformer,
 		},
 		Resize: c.Resize, Rounded: c.Rounded, Interpolation: c.Interpolation, Crop: c.Crop, Classes: c.Classes,
 	}
-	out.Background, out.Levels, out.Task = c.Background, c.Levels, c.Task
+	out.Background, out.Levels, out.Task, out.Aspect = c.Background, c.Levels, c.Task, c.Aspect
 	if c.Normalize != nil {
 		out.Normalize = &nn.Normalize{Mean: c.Normalize.Mean, Std: c.Normalize.Std}
 	}

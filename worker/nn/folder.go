@@ -35,6 +35,9 @@ type ModelConfig struct {
 
 	Task string `json:"task,omitempty"` // what the outputs mean; "": classes
 
+	// A network with a decoder was trained on crops of Size, and sees whole images whose shorter side is Resize.
+	Aspect float64 `json:"aspect,omitempty"` // their usual width over height, for files with a fixed input; 0: 1
+
 	Interpolation string `json:"interpolation,omitempty"` // of the resize: "bicubic", or "" for bilinear
 	Crop          string `json:"crop,omitempty"`          // how the square is cut after Resize: "", "floor" or "squash"; see augment.Cut
 
@@ -90,7 +93,10 @@ func (c ModelConfig) Validate() error {
 	if c.Levels != [2]float64{} && !(c.Levels[0] < c.Levels[1]) {
 		faults = append(faults, fmt.Errorf("levels is %v; it must be [black, white] with black < white", c.Levels))
 	}
-	if n := len(c.Classes); n > 0 && n != c.Outputs {
+	if c.Aspect != 0 && !(c.Aspect >= 1.0/64 && c.Aspect <= 64) {
+		faults = append(faults, fmt.Errorf("aspect is %v; it must be from 1/64 to 64", c.Aspect))
+	}
+	if n := len(c.Classes); n > c.Outputs || n > 0 && n < c.Outputs && c.Decoder == 0 {
 		faults = append(faults, fmt.Errorf("classes has %d names; outputs is %d", n, c.Outputs))
 	}
 	return errors.Join(faults...)

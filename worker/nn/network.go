@@ -24,6 +24,12 @@ func New(c Config) (*Network, error) {
 	return network(c, g, err)
 }
 
+// At returns a network with a decoder for an input of another shape, in multiples of 32 pixels. It takes the same State.
+func (n *Network) At(height, width int) (*Network, error) {
+	g, err := arch.NewAt(arch.Config(n.config), height, width)
+	return network(n.config, g, err)
+}
+
 func custom(d arch.Design, c Config) (*Network, error) {
 	c.Architecture, c.Width = "", 0
 	g, err := arch.Custom(d, arch.Config(c))

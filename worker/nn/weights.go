@@ -31,7 +31,7 @@ func (n *Network) Import(s *State, f *safetensors.File) error {
 }
 
 // heads are what stands between the pooled features and a loss, by the beginnings of torchvision's names and ours.
-var heads = [...]string{"classifier.", "fc.", "projection."}
+var heads = [...]string{"classifier.", "fc.", "projection.", "decoder."}
 
 // Start is Import of weights that a student starts from. A head, classifier or projection, that only one of the two has does not
 // count: the file's is left out, the network's stays as it was. So does a head of other layers, and a layer with another number of

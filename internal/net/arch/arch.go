@@ -130,6 +130,9 @@ type Config struct {
 	// torchvision. Teachable Machine has one.
 	Hidden int `json:"hidden,omitempty"`
 
+	// Decoder is the stride of a map of logits, 4 or 8, which a decoder gives in place of the classifier; 0: there is none.
+	Decoder int `json:"decoder,omitempty"`
+
 	// Transformer is the design of a vision transformer, whose Architecture is the name of its kind; zero: the network is convolutional.
 	Transformer Transformer `json:"transformer,omitzero"`
 }
@@ -179,9 +182,20 @@ func New(c Config) (*graph.Graph, error) {
 }
 
 func (v variant) graph(c Config, n naming) (*graph.Graph, error) {
-	b := &builder{graph.NewBuilder(c.Size, c.Channels), c, n}
-	b.Name, b.Input = v.name, v.input
-	if err := v.build(b); err != nil {
+	return v.graphAt(c, n, c.Size, c.Size)
+}
+
+func (v variant) graphAt(c Config, n naming, height, width int) (*graph.Graph, error) {
+	b := &builder{graph.NewBuilder(height, c.Channels), c, n}
+	b.Name, b.Input, b.Values[0].W = v.name, v.input, width
+	if c.Decoder > 0 {
+		b.Config.Outputs = 0
+	}
+	err := v.build(b)
+	if err == nil && c.Decoder > 0 {
+		err = b.decoder(c.Decoder, c.Outputs)
+	}
+	if err != nil {
 		return nil, fmt.Errorf("%s: %w", b.Title(), err)
 	}
 	if c.Projection > 0 { // last, so that all other parameters are as they are without it
@@ -245,5 +259,5 @@ func (c Config) inputFaults() (faults faultList) {
 	if c.Hidden < 0 || c.Hidden > MaxOutputs || c.Hidden > 0 && c.Outputs == 0 {
 		faults = append(faults, fmt.Errorf("hidden is %d; it must be in 0..%d, and 0 without outputs", c.Hidden, MaxOutputs))
 	}
-	return faults
+	return append(faults, c.decoderFaults()...)
 }

@@ -122,6 +122,12 @@ func (b *Builder) Shortcut(x, channels, stride int) int {
 	return b.Op(Op{Type: Shortcut, In: []int{x}, Window: w}, w.over(b.Values[x], channels))
 }
 
+// Upsample adds a map of twice the height and width.
+func (b *Builder) Upsample(x int) int {
+	v := b.Values[x]
+	return b.Op(Op{Type: Upsample, In: []int{x}}, Shape{2 * v.H, 2 * v.W, v.C})
+}
+
 // Pool makes x the feature map, and its mean the pooled features.
 func (b *Builder) Pool(x int) int {
 	b.Block = "avgpool"

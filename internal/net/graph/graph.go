@@ -55,6 +55,7 @@ const (
 	Mean      Type = "average pool" // over all pixels
 	MaxPool   Type = "max pool"
 	Shortcut  Type = "shortcut" // every stride-th pixel, with channels of 0 before and after x's
+	Upsample  Type = "upsample" // to twice the height and width: bilinear, between the centres of pixels
 )
 
 // The types that only passes make.
@@ -117,7 +118,7 @@ type Output uint8
 
 // The outputs.
 const (
-	Logits       Output = iota // [batch, outputs]: what the classifier gives
+	Logits       Output = iota // [batch, outputs]: what the classifier gives; of a decoder [batch, height, width, outputs]
 	Pooled                     // [batch, features]
 	Projection                 // [batch, projection]: what a linear layer on the pooled features gives
 	FeatureMap                 // [batch, height, width, features]: the last one; only inference gives it
@@ -202,7 +203,7 @@ func (g *Graph) Epsilon() (epsilon float32) {
 // Signed reports whether a value may be below 0.
 func (g *Graph) Signed(value int) bool {
 	o := g.Maker(value)
-	if o.Type == MaxPool || o.Type == Mean || o.Type == Shortcut {
+	if o.Type == MaxPool || o.Type == Mean || o.Type == Shortcut || o.Type == Upsample {
 		return g.Signed(o.In[0])
 	}
 	return o.Act != ReLU && o.Act != ReLU6 && o.Act != HardSigmoid

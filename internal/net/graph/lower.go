@@ -22,7 +22,7 @@ func (g *Graph) Classify(weights, bias []float32) *Graph {
 func (g *Graph) Lower(output Output) *Graph {
 	image := g.Values[0]
 	b := NewBuilder(image.H, image.C)
-	b.Name, b.Input, b.Graph.Fixed = g.Name, g.Input, g.Fixed
+	b.Name, b.Input, b.Graph.Fixed, b.Values[0] = g.Name, g.Input, g.Fixed, image
 	factors, shifts := make([]float32, image.C), make([]float32, image.C)
 	for i, std := range g.Input.Std {
 		factors[i], shifts[i] = float32(1/(255*std)), float32(-g.Input.Mean[i]/std)

@@ -74,6 +74,7 @@ var operations = graph.Table[operation]{
 	graph.Mean:     {nil, imagewise(func(g kernel.Conv, x, y []float32) { kernel.GlobalAvgPoolForward(g.N, g.H*g.W, g.C, x, y) })},
 	graph.MaxPool:  {nil, imagewise(func(g kernel.Conv, x, y []float32) { kernel.MaxPoolForward(g, x, y, nil) })},
 	graph.Shortcut: {nil, imagewise(kernel.ShortcutForward)},
+	graph.Upsample: {nil, imagewise(kernel.UpsampleForward)},
 
 	graph.Tokens: {nil, tokens}, graph.LayerNorm: {[]int{0}, layerNorm}, graph.Attention: {[]int{0}, attention}, graph.MLP: {[]int{0}, mlp},
 	graph.AttentionPool: {nil, attentionPool}, graph.Take: {nil, take}, graph.Concat: {nil, concat},

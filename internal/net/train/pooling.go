@@ -70,3 +70,12 @@ func (g *tape) shortcut(l *graph.Op) error {
 		kernel.ShortcutBackward(backend.Geometry(g.net, l, images), dy, dx)
 	})
 }
+
+// upsample adds a map of twice the height and width.
+func (g *tape) upsample(l *graph.Op) error {
+	return g.unary(l, "upsample", func(_, images int, x, y []float32) {
+		kernel.UpsampleForward(backend.Geometry(g.net, l, images), x, y)
+	}, func(_, images int, dy, dx []float32) {
+		kernel.UpsampleBackward(backend.Geometry(g.net, l, images), dy, dx)
+	})
+}

@@ -13,7 +13,7 @@ import (
 // operations add the forward pass of an operation to the tape, and say how gorgonia makes its backward pass.
 var operations = graph.Table[func(*tape, *graph.Op) error]{
 	graph.Conv: (*tape).convNorm, graph.Depthwise: (*tape).convNorm, graph.Linear: (*tape).linear, graph.Add: (*tape).join, graph.Scale: (*tape).gate,
-	graph.Mean: (*tape).averagePool, graph.MaxPool: (*tape).maxPool, graph.Shortcut: (*tape).shortcut,
+	graph.Mean: (*tape).averagePool, graph.MaxPool: (*tape).maxPool, graph.Shortcut: (*tape).shortcut, graph.Upsample: (*tape).upsample,
 }
 
 // Check returns an error if training lacks an operation of a graph.

@@ -1,0 +1,97 @@
+package arch
+
+import (
+	"fmt"
+	"slices"
+
+	"pupil/internal/net/graph"
+)
+
+// Multiple divides the height and the width of the input of a network with a decoder, so that each of its maps is exactly twice the next.
+const Multiple = 32
+
+// NewAt builds a network with a decoder for an input of another height and width. Its tensors are those of New.
+func NewAt(c Config, height, width int) (*graph.Graph, error) {
+	if err := c.Validate(); err != nil {
+		return nil, err
+	}
+	if c.Decoder == 0 {
+		return nil, fmt.Errorf("%s has no decoder, so its input is square", c.Architecture)
+	}
+	for _, side := range []int{height, width} {
+		if side < Multiple || side > MaxSize || side%Multiple != 0 {
+			return nil, fmt.Errorf("the input is %d x %d; each side must be a multiple of %d, at most %d", width, height, Multiple, MaxSize)
+		}
+	}
+	f, v := find(c.Architecture)
+	return v.graphAt(c, f.namings[0], height, width)
+}
+
+func (c Config) decoderFaults() (faults faultList) {
+	switch {
+	case c.Decoder == 0:
+	case c.Decoder != 4 && c.Decoder != 8:
+		faults = append(faults, fmt.Errorf("decoder is %d; it must be the stride 4 or 8, or 0 for none", c.Decoder))
+	case c.Size%Multiple != 0:
+		faults = append(faults, fmt.Errorf("size is %d; with a decoder it must be a multiple of %d", c.Size, Multiple))
+	case c.Outputs == 0 || c.Projection > 0 || c.Hidden > 0 || c.Transformer != Transformer{}:
+		faults = append(faults, fmt.Errorf("a decoder needs a convolutional network with outputs, and without a projection or a hidden layer"))
+	}
+	return faults
+}
+
+// decoder adds a feature pyramid (Lin et al., 2017) of depthwise separable convolutions, and makes the logits a map with some channels.
+func (b *builder) decoder(stride, outputs int) error {
+	backbone, x := len(b.Ops), b.Value(graph.FeatureMap)
+	level := b.Values[0].H / b.Values[x].H
+	if level < stride {
+		return fmt.Errorf("its last map has the stride %d, which is finer than the decoder's %d", level, stride)
+	}
+	channels := func(level int) int { return min(12*level, 96) }
+	conv := func(x int, name string, f graph.Filter, gain float64) int {
+		b.Block = fmt.Sprint("decoder.", level)
+		f.Name, f.Norm, f.Stride = b.Block+"."+name+".0", b.Block+"."+name+".1", 1
+		x = b.Conv(x, f)
+		w := b.Maker(x).Weight // by its inputs, since a frozen norm does not correct the scale
+		w.Init.Normal = gain * graph.Kaiming(w.Len/f.Outputs).Normal
+		return x
+	}
+	separable := func(x int, name string, size, outputs int) int {
+		x = conv(x, name+"filter", graph.Filter{Outputs: b.Values[x].C, Size: size, Depthwise: true, Act: graph.ReLU}, 1)
+		return conv(x, name+"mix", graph.Filter{Outputs: outputs, Size: 1, Act: graph.ReLU}, 1)
+	}
+	const quiet = 0.15 // the outputs of a pretrained block have deviations of up to 10
+	x = conv(x, "lateral", graph.Filter{Outputs: channels(level), Size: 1, Act: graph.ReLU}, 0.5)
+	for level > stride {
+		x = separable(x, "", 5, channels(level/2))
+		level /= 2
+		b.Block = fmt.Sprint("decoder.", level)
+		x = b.Upsample(x)
+		tap := b.blockEnd(backbone, b.Values[x].H)
+		if tap < 0 {
+			return fmt.Errorf("it has no map of stride %d for a decoder", level)
+		}
+		x = b.Add(conv(tap, "lateral", graph.Filter{Outputs: channels(level), Size: 1}, quiet), x, graph.ReLU)
+	}
+	if stride > 4 { // where that costs little
+		x = separable(x, "", 5, channels(level))
+	}
+	x = separable(x, "last_", 3, channels(level))
+	b.Graph.Outputs[graph.Logits] = b.Linear(x, "decoder.logits", outputs, "", small, graph.Init{}, 1, 1)
+	return nil
+}
+
+// blockEnd returns the value of the last block with some height among the first operations, or else any last value of that height, or -1.
+func (b *builder) blockEnd(operations, height int) int {
+	last := -1
+	for _, o := range slices.Backward(b.Ops[:operations]) {
+		if b.Values[o.Out].H != height || o.Type == graph.Mean || o.Type == graph.Linear {
+			continue
+		}
+		if o.Type == graph.Add || o.Type == graph.Conv && o.Act == "" {
+			return o.Out
+		}
+		last = max(last, o.Out)
+	}
+	return last
+}
