@@ -6,12 +6,17 @@ package augment
 // what the square needs is computed, however long the longer side is.
 func resizeAndCut(dst []float32, size int, img *Image, shorter int, cut Cut, last finish, s *scratch) {
 	square, width, height := cut.square(size, img, shorter)
-	s.columns.window(img.Width, width, square.x, size, false)
-	s.rows.window(img.Height, height, square.y, size, false)
+	resizeWindow(dst, img, width, height, square, last, s)
+}
+
+// resizeWindow writes part r of img, as it is after a resize to width and height, to dst [r.height, r.width, img.Channels].
+func resizeWindow(dst []float32, img *Image, width, height int, r rectangle, last finish, s *scratch) {
+	s.columns.window(img.Width, width, r.x, r.width, false)
+	s.rows.window(img.Height, height, r.y, r.height, false)
 	c := img.Channels
-	row := size * c
+	row := r.width * c
 	_, start := s.rows.of(0)
-	weights, end := s.rows.of(size - 1)
+	weights, end := s.rows.of(r.height - 1)
 	end += len(weights)
 	s.narrow = grow(s.narrow, (end-start)*row)
 	for y := start; y < end; y++ {
@@ -22,7 +27,7 @@ func resizeAndCut(dst []float32, size int, img *Image, shorter int, cut Cut, las
 			s.columns.rgb(out, src)
 		}
 	}
-	for y := range size {
+	for y := range r.height {
 		_, first := s.rows.of(y)
 		out := dst[y*row:][:row]
 		s.combine(out, s.narrow[(first-start)*row:], y, last.rounded)

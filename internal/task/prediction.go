@@ -90,6 +90,16 @@ type Plotter interface {
 	Plot(w io.Writer) error
 }
 
+// Calibrator is a Scorer that can fit a calibration to what it has seen. It returns nil if that is too little.
+type Calibrator interface {
+	Calibrate() Calibration
+}
+
+// Checker is a Task that cannot take all names or all calibrations, as any Targeted or Dense one.
+type Checker interface {
+	Check(names []string, c Calibration) error
+}
+
 // Record is a prediction as the commands and the server report it.
 type Record struct {
 	Name        string // of the image

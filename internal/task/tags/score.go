@@ -6,7 +6,6 @@ import (
 	"maps"
 	"math"
 	"slices"
-	"strings"
 
 	"pupil/internal/base/plain"
 	"pupil/internal/base/plural"
@@ -77,6 +76,7 @@ func set(tags []string) map[string]bool {
 }
 
 func (s *scorer) Score() task.Score {
+	const listed = 8
 	var scores []TagScore
 	var ranked [][]observation
 	var skipped []string
@@ -104,10 +104,10 @@ func (s *scorer) Score() task.Score {
 		100*score.Value, 100*score.Margin, plural.Count(s.images, "image"), plural.Count(len(scores), "tag"), 100*score.Guessing)
 	score.Notes = weakest(scores)
 	if skipped != nil {
-		score.Notes = append(score.Notes, "not measured, because all or none of the images have them: "+some(skipped))
+		score.Notes = append(score.Notes, "not measured, because all or none of the images have them: "+task.Some(skipped, listed))
 	}
 	if len(s.others) > 0 {
-		score.Notes = append(score.Notes, "not measured, because the model does not know them: "+some(slices.Sorted(maps.Keys(s.others))))
+		score.Notes = append(score.Notes, "not measured, because the model does not know them: "+task.Some(slices.Sorted(maps.Keys(s.others)), listed))
 	}
 	return score
 }
@@ -187,14 +187,4 @@ func weakest(scores []TagScore) (lines []string) {
 			[]string{"weakest tag", "then", "then"}[i], plain.Text(t.Tag), precision, 100*t.Recall, plural.Count(t.Images, "image")))
 	}
 	return lines
-}
-
-// some lists the first of many tags.
-func some(tags []string) string {
-	const most = 8
-	text := plain.Text(strings.Join(tags[:min(most, len(tags))], ", "))
-	if len(tags) > most {
-		text += fmt.Sprintf(" and %d more", len(tags)-most)
-	}
-	return text
 }

@@ -11,7 +11,9 @@ import (
 
 	"pupil/internal/data/target"
 	"pupil/internal/task"
+	"pupil/internal/task/boxes"
 	"pupil/internal/task/classes"
+	"pupil/internal/task/masks"
 	"pupil/internal/task/number"
 	"pupil/internal/task/tags"
 	"pupil/storage/dataset"
@@ -21,7 +23,7 @@ import (
 var Default task.Task = classes.Task{}
 
 // All is the list of tasks.
-var All = []task.Task{Default, tags.Task{}, number.Task{}}
+var All = []task.Task{Default, tags.Task{}, number.Task{}, masks.Task{}, boxes.Task{}}
 
 // Names returns the names of all tasks.
 func Names() []string {

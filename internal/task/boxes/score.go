@@ -1,0 +1,234 @@
+package boxes
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+
+	"pupil/internal/base/plural"
+	"pupil/internal/data/target"
+	"pupil/internal/task"
+	"pupil/internal/task/classes"
+)
+
+// usualDetections is how many of an image's detections of a class are ranked, as for COCO. With more objects than that, it is twice their number.
+const usualDetections = 100
+
+// NewScorer measures the average precision at an IoU of 0.5 (AP50) as pycocotools does, over the classes that the labels have. The Scorer is a
+// task.Calibrator.
+func (Task) NewScorer() task.Scorer { return &scorer{others: map[string]bool{}} }
+
+// Details is the type of Score.Details.
+type Details struct {
+	AP      float64      `json:"ap"` // the mean over the IoUs from 0.5 to 0.95
+	Classes []ClassScore `json:"classes"`
+
+	// Of the boxes that reach the threshold:
+	Precision float64 `json:"precision"`
+	Recall    float64 `json:"recall"`
+}
+
+// ClassScore is how well one class is found.
+type ClassScore struct {
+	Class      string   `json:"class"`
+	Objects    int      `json:"objects"`
+	AP50       float64  `json:"ap50"`
+	AP         float64  `json:"ap"`
+	CountError *float64 `json:"count_error"` // the mean absolute error in the images without a crowd of this class; nil: there are none
+}
+
+type scorer struct {
+	records []record // by class
+	images  int
+	others  map[string]bool // classes of the labels that have no logit
+	packed  bool            // an image has more objects than usualDetections
+}
+
+// record is what has been seen of a class.
+type record struct {
+	name              string
+	outcomes          []outcome
+	objects           []int // by image
+	counted, miscount int   // images without a crowd, and the sum of their counts' errors
+}
+
+func (s *scorer) Add(prediction task.Prediction, truth task.Truth) error {
+	if truth.Target == "" {
+		return nil
+	}
+	label, err := target.DecodeObjects(truth.Target)
+	if err != nil {
+		return err
+	}
+	p := prediction.(Prediction)
+	if s.records == nil {
+		s.records = make([]record, len(p.Classes))
+	}
+	labels, found := map[string][]target.Box{}, make([][]Found, len(p.Classes))
+	for _, b := range label.Boxes {
+		b.Box = b.Box.Scaled(float64(p.Width), float64(p.Height))
+		labels[b.Class] = append(labels[b.Class], b)
+	}
+	for _, f := range p.ranked {
+		f.Box = f.Box.Scaled(float64(p.Width), float64(p.Height))
+		found[f.Class] = append(found[f.Class], f)
+	}
+	for k, name := range p.Classes {
+		s.records[k].name = name
+		s.add(&s.records[k], found[k], p.Counts[name], labels[name])
+		delete(labels, name)
+	}
+	for name := range labels {
+		s.others[name] = true
+	}
+	s.images++
+	return nil
+}
+
+// add takes an image's detections of a class, of which the first count reach the threshold.
+func (s *scorer) add(r *record, ranked []Found, count int, labels []target.Box) {
+	objects, most := 0, usualDetections
+	for _, b := range labels {
+		if !b.Crowd {
+			objects++
+		}
+	}
+	if objects > most {
+		most, s.packed = 2*objects, true
+	}
+	for rank, o := range match(ranked[:min(most, len(ranked))], labels) {
+		o.image, o.printed = int32(s.images), rank < count
+		r.outcomes = append(r.outcomes, o)
+	}
+	if r.objects = append(r.objects, objects); objects == len(labels) {
+		r.counted, r.miscount = r.counted+1, r.miscount+max(count-objects, objects-count)
+	}
+}
+
+// total counts the objects, with each image some number of times.
+func (r *record) total(times []int) (objects int) {
+	for image, n := range r.objects {
+		objects += times[image] * n
+	}
+	return objects
+}
+
+func (s *scorer) once() []int { return slices.Repeat([]int{1}, s.images) }
+
+// ap50 needs sorted outcomes. It is NaN without objects.
+func (s *scorer) ap50(times []int) float64 {
+	var sum, classes float64
+	for _, r := range s.records {
+		if objects := r.total(times); objects > 0 {
+			sum, classes = sum+averagePrecision(r.outcomes, 0, times, objects), classes+1
+		}
+	}
+	return sum / classes
+}
+
+// details needs sorted outcomes.
+func (s *scorer) details() (d Details, objects int) {
+	once := s.once()
+	for _, r := range s.records {
+		c := ClassScore{Class: r.name, Objects: r.total(once)}
+		if c.Objects == 0 {
+			continue
+		}
+		c.AP50 = averagePrecision(r.outcomes, 0, once, c.Objects)
+		for level := range levels {
+			c.AP += averagePrecision(r.outcomes, level, once, c.Objects) / levels
+		}
+		if r.counted > 0 {
+			c.CountError = new(float64(r.miscount) / float64(r.counted))
+		}
+		d.AP, d.Classes, objects = d.AP+c.AP, append(d.Classes, c), objects+c.Objects
+	}
+	found, given := s.tally(func(o outcome) bool { return o.printed })
+	d.AP, d.Precision, d.Recall = d.AP/float64(len(d.Classes)), found/max(1, given), found/float64(objects)
+	return d, objects
+}
+
+// tally counts the detections that keep accepts, and the right ones among them.
+func (s *scorer) tally(keep func(outcome) bool) (found, given float64) {
+	for _, r := range s.records {
+		for _, o := range r.outcomes {
+			if o.ignored&1 == 0 && keep(o) {
+				found, given = found+float64(o.hit&1), given+1
+			}
+		}
+	}
+	return found, given
+}
+
+func (s *scorer) Score() task.Score {
+	for _, r := range s.records {
+		slices.SortStableFunc(r.outcomes, func(a, b outcome) int { return cmp.Compare(b.score, a.score) })
+	}
+	score, others := task.Score{Name: "AP50", Perfect: 1}, task.Some(slices.Sorted(maps.Keys(s.others)), listed)
+	d, objects := s.details()
+	if objects == 0 {
+		score.Text = "AP50: not measured, because no object is labelled with a class that the model knows"
+		if others != "" {
+			score.Text += "; the labels have " + others
+		}
+		return score
+	}
+	score.Value, score.Images, score.Details = s.ap50(s.once()), s.images, d
+	score.Margin = max(task.Bootstrap(s.images, s.ap50), classes.Margin(score.Value, objects)) // the former is 0 without mistakes
+	score.Figure = fmt.Sprintf("AP50 %.1f%%", 100*score.Value)
+	score.Text = fmt.Sprintf("AP50: %s on %s with %s; AP at IoU 0.5 to 0.95: %.1f%%",
+		task.Percent(score), plural.Count(s.images, "image"), plural.Count(objects, "object"), 100*d.AP)
+	score.Notes = d.notes(s.images)
+	if s.packed {
+		score.Notes = append(score.Notes, fmt.Sprintf("some images have more than %d objects of a class, so more boxes are ranked than COCO's %[1]d", usualDetections))
+	}
+	if others != "" {
+		score.Notes = append(score.Notes, "not measured, because the model does not know them: "+others)
+	}
+	return score
+}
+
+// listed is the most classes that a line names.
+const listed = 8
+
+func (d Details) notes(images int) (lines []string) {
+	var each, counts []string
+	for _, c := range slices.SortedStableFunc(slices.Values(d.Classes), func(a, b ClassScore) int { return cmp.Compare(a.AP50, b.AP50) }) {
+		each = append(each, fmt.Sprintf("%s %.1f%%", c.Class, 100*c.AP50))
+		if c.CountError != nil {
+			counts = append(counts, fmt.Sprintf("%s %.1f of %.1f", c.Class, *c.CountError, float64(c.Objects)/float64(images)))
+		}
+	}
+	if len(each) > 1 {
+		lines = append(lines, "AP50, weakest class first: "+task.Some(each, listed))
+	}
+	lines = append(lines, fmt.Sprintf("at the threshold: precision %.0f%%, recall %.0f%%", 100*d.Precision, 100*d.Recall))
+	if counts != nil {
+		lines = append(lines, "mean error of an image's count: "+task.Some(counts, listed))
+	}
+	return lines
+}
+
+// Calibrate returns the threshold with the best F1 score at an IoU of 0.5. A step away from the usual one must pay for itself, since on few objects the
+// best is partly chance.
+func (s *scorer) Calibrate() task.Calibration {
+	const (
+		enough = 30 // objects
+		toll   = 5  // objects' worth of F1, for a step of 1
+	)
+	_, objects := s.details()
+	if objects < enough {
+		return nil
+	}
+	best, chosen := math.Inf(-1), Threshold
+	for percent := 5; percent <= 95; percent++ {
+		threshold := float64(percent) / 100
+		found, given := s.tally(func(o outcome) bool { return o.score >= threshold })
+		if f1 := 2*found/(given+float64(objects)) - toll*math.Abs(threshold-Threshold)/float64(objects); f1 > best {
+			best, chosen = f1, threshold
+		}
+	}
+	return task.Calibration{chosen}
+}
