@@ -114,6 +114,7 @@ func (p *prediction) run(cmd *cobra.Command, from string, args []string) error {
 	if err != nil {
 		return err
 	}
+	p.dense = m.Dense()
 	classifier, err := p.classifier(cmd, m)
 	if err != nil {
 		return err
@@ -148,7 +149,12 @@ func (p *prediction) predict(cmd *cobra.Command, m *student.Model, classifier *s
 	scorer, left, places := classifier.Task().NewScorer(), unmeasured{}, images.Match(set.Classes, classifier.Classes)
 	var sums []string // of the scored images
 	skipped, err := p.stream(cmd, m, set, func(r student.Result) error {
-		record := task.Record{Name: r.Name, Label: className(set.Classes, r.Label), Prediction: classifier.Predict(r.Pooled, r.Logits, p.options)}
+		record := task.Record{Name: r.Name, Label: className(set.Classes, r.Label)}
+		if p.dense {
+			record.Prediction = classifier.PredictMap(r.Dense, p.options)
+		} else {
+			record.Prediction = classifier.Predict(r.Pooled, r.Logits, p.options)
+		}
 		if err := out.write(cmd.Context(), record, r); err != nil {
 			return err
 		}

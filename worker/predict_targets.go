@@ -30,7 +30,10 @@ func onlyForClasses(cmd *cobra.Command, t task.Task, flags ...string) error {
 
 // checkTask refuses the flags that make no sense for the model's task.
 func (p *prediction) checkTask(cmd *cobra.Command, t task.Task) error {
-	if t.Name() != target.Tags {
+	if t.Name() == target.Boxes && cmd.Flags().Changed("threshold") && p.options.Threshold == 0 {
+		return config.Usagef("--threshold is 0, which every cell of the map reaches; give a higher one, such as 0.02")
+	}
+	if t.Name() != target.Tags && t.Name() != target.Boxes {
 		return onlyForClasses(cmd, t, "top", "threshold")
 	}
 	if cmd.Flags().Changed("threshold") && p.options.Threshold == 0 {

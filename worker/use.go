@@ -35,7 +35,7 @@ type use struct {
 	broken         string
 	int8           bool
 	json           bool
-	maps           bool               // see student.StreamConfig
+	maps, dense    bool               // see student.StreamConfig
 	explainer      *student.Explainer // nil: no heat maps
 	encoded        bool               // results keep their encoded images
 	labels         config.Labels
@@ -80,7 +80,7 @@ func (u *use) stream(cmd *cobra.Command, m *student.Model, set *images.Set, take
 	defer meter.Close()
 	c := student.StreamConfig{
 		Batch: u.batchOf(cmd, m), Threads: u.threads, SkipBroken: u.broken == job.BrokenSkip, Explain: u.explainer, Encoded: u.encoded, Maps: u.maps,
-		Progress: func(done int) { meter.Set(done, set.Count) },
+		Dense: u.dense, Progress: func(done int) { meter.Set(done, set.Count) },
 	}
 	err = m.Stream(cmd.Context(), set, c, func(r student.Result) error {
 		if r.Broken != nil {
@@ -123,7 +123,7 @@ func (u *use) collect(cmd *cobra.Command, m *student.Model, set *images.Set) (f 
 
 // sizeFlag lets a command that opens a model with openStudent change its size.
 func sizeFlag(cmd *cobra.Command) {
-	cmd.Flags().Int("size", 0, "input size in pixels; for a transformer, a multiple of its patch size\n"+
+	cmd.Flags().Int("size", 0, "input size in pixels; for a transformer, a multiple of its patch size; for masks and boxes, the shorter side\n"+
 		"(default: the model's own, or the size that its head or gallery was created with)")
 }
 

@@ -17,7 +17,7 @@ func Bootstrap(images int, measure func(times []int) float64) float64 {
 	times := make([]int, images)
 	for round := range uint64(rounds) {
 		clear(times)
-		draws := random.New(uint64(images), round)
+		draws := random.New(random.PurposeReview, uint64(images), round)
 		for range images {
 			times[draws.IntN(images)]++
 		}

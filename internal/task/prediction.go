@@ -97,6 +97,7 @@ type Calibrator interface {
 
 // Checker is a Task that cannot take all names or all calibrations, as any Targeted or Dense one.
 type Checker interface {
+	Name() string
 	Check(names []string, c Calibration) error
 }
 

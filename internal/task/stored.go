@@ -5,7 +5,7 @@ import (
 	"fmt"
 )
 
-// Keys of the metadata of a head's file or an exported one, for a Targeted task.
+// Keys of the metadata of a head's file or an exported one, for a Targeted or Dense task.
 const (
 	NameKey        = "pupil.task"
 	LogitsKey      = "pupil.logits"      // their names, as JSON
@@ -13,7 +13,7 @@ const (
 )
 
 // Describe adds to a file's metadata what Predict needs besides the logits.
-func Describe(metadata map[string]string, t Targeted, names []string, c Calibration) error {
+func Describe(metadata map[string]string, t Checker, names []string, c Calibration) error {
 	if err := t.Check(names, c); err != nil {
 		return err
 	}
@@ -24,7 +24,7 @@ func Describe(metadata map[string]string, t Targeted, names []string, c Calibrat
 }
 
 // Described reads what Describe wrote.
-func Described(metadata map[string]string, t Targeted) (names []string, c Calibration, err error) {
+func Described(metadata map[string]string, t Checker) (names []string, c Calibration, err error) {
 	if err := json.Unmarshal([]byte(metadata[LogitsKey]), &names); err != nil {
 		return nil, nil, fmt.Errorf("%s: %w", LogitsKey, err)
 	}

@@ -11,7 +11,7 @@ import (
 	"pupil/storage"
 )
 
-// calibrationFile is in the folder of a student for tags or a number, and has its thresholds or the width of its ranges.
+// calibrationFile is in the folder of a student for tags, boxes or a number, and has its thresholds or the width of its ranges.
 const calibrationFile = "calibration.json"
 
 const calibrationVersion = 1
@@ -32,8 +32,8 @@ func (m *Model) saveCalibration(ctx context.Context, c task.Calibration) error {
 
 // Calibrate gives the network's own classifier the calibration that is stored with it, if its task has one. Other classifiers bring their own.
 func (m *Model) Calibrate(ctx context.Context, c *Classifier) error {
-	t, targeted := m.task.(task.Targeted)
-	if !targeted || !c.Own() || m.Folder == nil {
+	t, calibrated := m.task.(task.Checker)
+	if !calibrated || !c.Own() || m.Folder == nil {
 		return nil
 	}
 	if f, head := m.attached(); f != nil && !head {
@@ -62,5 +62,5 @@ func (m *Model) Calibrate(ctx context.Context, c *Classifier) error {
 	return nil
 }
 
-// Calibration is that of a classifier for tags or a number; nil: it has none, and uses the task's default.
+// Calibration is that of a classifier for tags, boxes or a number; nil: it has none, and uses the task's default.
 func (c *Classifier) Calibration() task.Calibration { return c.calibration }

@@ -54,6 +54,8 @@ var ErrNoClassifier = errors.New("the model has no classifier")
 // Classifier is the head, or without one the network's own classifier, when its classes have names.
 func (m *Model) Classifier(h *Head) (*Classifier, error) {
 	switch {
+	case h != nil && m.Dense():
+		return nil, m.CheckFeatures()
 	case h != nil:
 		return &Classifier{Classes: h.Classes, Detector: h.Detector, task: h.task, calibration: h.calibration, head: h}, nil
 	case len(m.Config.Classes) > 0 && m.Network.Width(nn.Logits) > 0:

@@ -41,6 +41,7 @@ type Model struct {
 	task   task.Task
 	view   *augment.Pipeline
 	frozen func() (*nn.Frozen, error) // made when it is first needed
+	shapes *shapes                    // in its place, of a Dense model
 
 	source   *weights.Model // nil: it was not opened by its name
 	base     string         // its Digest before any Resize
@@ -131,13 +132,13 @@ func NewModel(n *nn.Network, s *nn.State, c nn.ModelConfig) (*Model, error) {
 		return nil, err
 	}
 	t, err := tasks.Find(c.Task)
-	if targeted, ok := t.(task.Targeted); ok && len(c.Classes) > 0 {
-		err = targeted.Check(c.Classes, nil)
+	if err == nil {
+		err = checkTask(t, c)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%w: %s: %w", ErrModel, nn.ConfigFile, err)
 	}
-	m := &Model{Network: n, State: s, Config: c, task: t, view: view, settled: new(atomic.Bool)}
+	m := &Model{Network: n, State: s, Config: c, task: t, view: view, settled: new(atomic.Bool), shapes: new(shapes)}
 	m.frozen = sync.OnceValues(func() (*nn.Frozen, error) {
 		m.settled.Store(true)
 		return m.Network.Freeze(m.State, nn.FreezeConfig{Quantized: m.Int8})

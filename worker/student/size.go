@@ -13,8 +13,12 @@ import (
 )
 
 // Resize makes the model see the same part of each image at another size, before it is used. That changes its features, and so its Digest.
+// For a Dense model it is the shorter side of the whole image.
 func (m *Model) Resize(size int) error {
 	m.settled.Store(true)
+	if m.Dense() {
+		return m.rescale(size)
+	}
 	if size == m.Config.Size {
 		return nil
 	}

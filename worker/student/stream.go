@@ -12,6 +12,7 @@ import (
 	"pupil/internal/base/bounded"
 	"pupil/internal/data/heif"
 	"pupil/internal/featurecache"
+	"pupil/internal/task"
 	"pupil/storage/dataset"
 	"pupil/worker/nn"
 	"pupil/worker/student/images"
@@ -29,6 +30,7 @@ type StreamConfig struct {
 	Explain    *Explainer     // gives each Result an Explanation and an Overlay, without the cache; nil: none
 	Encoded    bool           // each Result has its Encoded image
 	Maps       bool           // each Result has the Map in place of the other outputs
+	Dense      bool           // each Result has only the logits of the whole image, of a Dense model; Batch and the cache do not apply
 
 	cachedOnly bool // an image that is not in the cache counts as broken
 
@@ -62,6 +64,8 @@ type Result struct {
 	Projection []float32 // nil without one
 	Map        []float32 // [rows, columns, channels], rounded to float16; see StreamConfig.Maps
 
+	Dense *task.Map // see StreamConfig.Dense
+
 	Explanation *Explanation // see StreamConfig.Explain
 	Overlay     []byte       // the image with its heat map, as JPEG
 	Encoded     []byte       // see StreamConfig.Encoded
@@ -79,7 +83,14 @@ type work struct {
 // Stream computes the images of a set and hands the results to take, in the set's order and from one goroutine. Neither
 // the order nor a bit of a result depends on batch, threads and cache. take's error ends the stream.
 func (m *Model) Stream(ctx context.Context, set *images.Set, c StreamConfig, take func(Result) error) error {
-	if c.Batch == 0 {
+	switch {
+	case c.Dense && !m.Dense():
+		return errors.New("the model has no decoder")
+	case c.Dense:
+		c.Batch = 1
+	case m.Dense() && !c.Maps:
+		return m.CheckFeatures()
+	case c.Batch == 0:
 		c.Batch = m.Batch()
 	}
 	c.Threads = max(1, c.Threads)
@@ -91,7 +102,7 @@ func (m *Model) Stream(ctx context.Context, set *images.Set, c StreamConfig, tak
 	}
 	m.settled.Store(true)
 	var cache *featurecache.Vectors
-	if c.Explain == nil {
+	if c.Explain == nil && !c.Dense {
 		cache = m.cached(ctx, c.Maps)
 		defer cache.Flush(ctx)
 	}
@@ -151,6 +162,7 @@ type computer struct {
 
 	runner *Runner   // made at the first cache miss, since that freezes the network
 	values []float32 // likewise: the decoded images of a batch
+	mapper *Mapper   // in their place, for StreamConfig.Dense
 }
 
 // run does batches until there are no more. A batch's own error is for deliver, which meets it in order.
@@ -162,6 +174,9 @@ func (c *computer) run(ctx context.Context, jobs <-chan *work) {
 	if c.runner != nil {
 		c.runner.Close()
 	}
+	if c.mapper != nil {
+		c.mapper.Close()
+	}
 }
 
 // miss is an image that the network has to compute.
@@ -171,45 +186,62 @@ type miss struct {
 }
 
 func (c *computer) do(ctx context.Context, w *work) error {
-	w.results = make([]Result, len(w.items))
+	if c.config.Dense {
+		return c.mapAll(ctx, w)
+	}
 	var misses []miss
+	err := c.each(ctx, w, func(i int, data []byte) (broken, err error) {
+		to, by := &w.results[i], w.items[i].Decoding
+		common, key, hit := c.recall(ctx, to, data, by)
+		if !hit && c.config.cachedOnly {
+			to.Broken = errUncached
+		}
+		if hit || to.Broken != nil {
+			return nil, nil
+		}
+		slot := c.slot(len(misses))
+		img, shared, broken := c.model.decode(slot, data, augment.Key{Sample: uint64(w.first + i)}, by)
+		if broken != nil {
+			return broken, nil
+		}
+		if shared {
+			key = common
+		}
+		misses = append(misses, miss{to, key})
+		return nil, c.config.Explain.illustrate(to, img, slot)
+	})
+	if err != nil {
+		return err
+	}
+	return c.compute(ctx, misses)
+}
+
+// each reads a batch's images, begins their results, and hands them to take, which tells the faults of an image from other errors.
+func (c *computer) each(ctx context.Context, w *work, take func(i int, data []byte) (broken, err error)) error {
+	w.results = make([]Result, len(w.items))
 	for i, item := range w.items {
 		to := &w.results[i]
 		to.Name, to.Label, to.Target = item.Name, item.Label, item.Target
-		data, err := item.Read(ctx)
-		if err == nil {
+		data, broken := item.Read(ctx)
+		if broken == nil {
 			to.Sum = dataset.Sum(data)
 			if c.config.Encoded {
 				to.Encoded = data
 			}
-			common, key, hit := c.recall(ctx, to, data, item.Decoding)
-			if !hit && c.config.cachedOnly {
-				to.Broken = errUncached
+			var err error
+			if broken, err = take(i, data); err != nil {
+				return fmt.Errorf("%s: %w", item.Name, err)
 			}
-			if hit || to.Broken != nil {
-				continue
-			}
-			var img *augment.Image
-			var shared bool
-			if img, shared, err = c.model.decode(c.slot(len(misses)), data, augment.Key{Sample: uint64(w.first + i)}, item.Decoding); err == nil {
-				if shared {
-					key = common
-				}
-				if err := c.config.Explain.illustrate(to, img, c.slot(len(misses))); err != nil {
-					return fmt.Errorf("%s: %w", item.Name, err)
-				}
-				misses = append(misses, miss{to, key})
-				continue
-			}
-		} else if !bounded.Refused(err) && !errors.Is(err, heif.ErrImage) {
-			return fmt.Errorf("read %s: %w", item.Name, err)
+		} else if !bounded.Refused(broken) && !errors.Is(broken, heif.ErrImage) {
+			return fmt.Errorf("read %s: %w", item.Name, broken)
 		}
-		to.Broken = fmt.Errorf("%w: %s: %w", ErrBroken, item.Name, err)
-		if !c.config.SkipBroken {
-			return to.Broken
+		if broken != nil {
+			if to.Broken = fmt.Errorf("%w: %s: %w", ErrBroken, item.Name, broken); !c.config.SkipBroken {
+				return to.Broken
+			}
 		}
 	}
-	return c.compute(ctx, misses)
+	return nil
 }
 
 // recall fills a result from the cache, if the image is there.
@@ -286,10 +318,17 @@ func (c *computer) compute(ctx context.Context, misses []miss) (err error) {
 
 // check refuses what no sum or comparison can use.
 func (r *Result) check() error {
-	for _, row := range [][]float32{r.Pooled, r.Logits, r.Projection, r.Map} {
+	if err := checkFinite(r.Pooled, r.Logits, r.Projection, r.Map); err != nil {
+		return fmt.Errorf("%s: %w", r.Name, err)
+	}
+	return nil
+}
+
+func checkFinite(rows ...[]float32) error {
+	for _, row := range rows {
 		for _, v := range row {
-			if math.IsNaN(float64(v)) || math.IsInf(float64(v), 0) {
-				return fmt.Errorf("%s: the network produced the value %v; its weights are too large, or broken", r.Name, v)
+			if math.Float32bits(v)&exponent == exponent {
+				return fmt.Errorf("the network produced the value %v; its weights are too large, or broken", v)
 			}
 		}
 	}
