@@ -227,3 +227,19 @@ func fromYCbCr(dst, luma, cb, cr []uint8) {
 	}
 	fromYCbCrGeneric(dst[3*n:], luma[n:], cb[n:], cr[n:])
 }
+
+func interpolate(dst, near, far []float32) {
+	if chosen == generic {
+		interpolateGeneric(dst, near, far)
+		return
+	}
+	interpolateAVX2(dst, near, far)
+}
+
+func collect(dst, before, first, second, after []float32) {
+	if chosen == generic {
+		collectGeneric(dst, before, first, second, after)
+		return
+	}
+	collectAVX2(dst, before, first, second, after)
+}

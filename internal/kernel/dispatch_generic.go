@@ -234,3 +234,11 @@ func multiplyMatrix(_, _ int, _ []float32, _ int, _, _, _, _ []float32, _, _ int
 func multiplyTransposed(_, _ int, _ []float32, _ int, _ []int, _ []float32, _, _, _ int, _, _, _ []float32, _ []int, _ []float32) bool {
 	return false
 }
+
+func interpolate(dst, near, far []float32) {
+	interpolateGeneric(dst, near, far)
+}
+
+func collect(dst, before, first, second, after []float32) {
+	collectGeneric(dst, before, first, second, after)
+}

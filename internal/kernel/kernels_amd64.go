@@ -618,3 +618,13 @@ func roundScaledAVX2(dst []int32, src []float32, scale float32)
 //
 //go:noescape
 func scaleIntegersAVX2(dst []float32, src []int32, scale float32)
+
+// interpolateAVX2 is interpolateGeneric.
+//
+//go:noescape
+func interpolateAVX2(dst []float32, near []float32, far []float32)
+
+// collectAVX2 is collectGeneric.
+//
+//go:noescape
+func collectAVX2(dst []float32, before []float32, first []float32, second []float32, after []float32)

@@ -119963,3 +119963,193 @@ values_by1_end:
 values_end:
 	VZEROUPPER
 	RET
+
+// func interpolateAVX2(dst []float32, near []float32, far []float32)
+// Requires: AVX
+TEXT ·interpolateAVX2(SB), NOSPLIT, $0-72
+	VBROADCASTSS constant11<>+0(SB), Y0
+	VBROADCASTSS constant12<>+0(SB), Y1
+	MOVQ         dst_base+0(FP), AX
+	MOVQ         near_base+24(FP), CX
+	MOVQ         far_base+48(FP), DX
+	MOVQ         dst_len+8(FP), BX
+
+values_by4:
+	CMPQ    BX, $0x00000020
+	JLT     values_by4_end
+	VMOVUPS (CX), Y2
+	VMOVUPS (DX), Y3
+	VMULPS  Y1, Y3, Y3
+	VMULPS  Y0, Y2, Y2
+	VADDPS  Y3, Y2, Y2
+	VMOVUPS Y2, (AX)
+	VMOVUPS 32(CX), Y2
+	VMOVUPS 32(DX), Y3
+	VMULPS  Y1, Y3, Y3
+	VMULPS  Y0, Y2, Y2
+	VADDPS  Y3, Y2, Y2
+	VMOVUPS Y2, 32(AX)
+	VMOVUPS 64(CX), Y2
+	VMOVUPS 64(DX), Y3
+	VMULPS  Y1, Y3, Y3
+	VMULPS  Y0, Y2, Y2
+	VADDPS  Y3, Y2, Y2
+	VMOVUPS Y2, 64(AX)
+	VMOVUPS 96(CX), Y2
+	VMOVUPS 96(DX), Y3
+	VMULPS  Y1, Y3, Y3
+	VMULPS  Y0, Y2, Y2
+	VADDPS  Y3, Y2, Y2
+	VMOVUPS Y2, 96(AX)
+	ADDQ    $0x00000080, AX
+	ADDQ    $0x00000080, CX
+	ADDQ    $0x00000080, DX
+	SUBQ    $0x00000020, BX
+	JMP     values_by4
+
+values_by4_end:
+values_by1:
+	CMPQ    BX, $0x00000008
+	JLT     values_by1_end
+	VMOVUPS (CX), Y2
+	VMOVUPS (DX), Y3
+	VMULPS  Y1, Y3, Y3
+	VMULPS  Y0, Y2, Y2
+	VADDPS  Y3, Y2, Y2
+	VMOVUPS Y2, (AX)
+	ADDQ    $0x00000020, AX
+	ADDQ    $0x00000020, CX
+	ADDQ    $0x00000020, DX
+	SUBQ    $0x00000008, BX
+	JMP     values_by1
+
+values_by1_end:
+	TESTQ      BX, BX
+	JZ         values_end
+	MOVQ       $0x00000008, SI
+	SUBQ       BX, SI
+	LEAQ       masks<>+0(SB), BX
+	VMOVUPS    (BX)(SI*4), Y2
+	VMASKMOVPS (CX), Y2, Y3
+	VMASKMOVPS (DX), Y2, Y4
+	VMULPS     Y1, Y4, Y1
+	VMULPS     Y0, Y3, Y0
+	VADDPS     Y1, Y0, Y0
+	VMASKMOVPS Y0, Y2, (AX)
+
+values_end:
+	VZEROUPPER
+	RET
+
+DATA constant11<>+0(SB)/4, $(0.75)
+GLOBL constant11<>(SB), RODATA|NOPTR, $4
+
+DATA constant12<>+0(SB)/4, $(0.25)
+GLOBL constant12<>(SB), RODATA|NOPTR, $4
+
+// func collectAVX2(dst []float32, before []float32, first []float32, second []float32, after []float32)
+// Requires: AVX
+TEXT ·collectAVX2(SB), NOSPLIT, $0-120
+	VBROADCASTSS constant11<>+0(SB), Y0
+	VBROADCASTSS constant12<>+0(SB), Y1
+	MOVQ         dst_base+0(FP), AX
+	MOVQ         before_base+24(FP), CX
+	MOVQ         first_base+48(FP), DX
+	MOVQ         second_base+72(FP), BX
+	MOVQ         after_base+96(FP), SI
+	MOVQ         dst_len+8(FP), DI
+
+values_by4:
+	CMPQ    DI, $0x00000020
+	JLT     values_by4_end
+	VMOVUPS (DX), Y2
+	VMOVUPS (BX), Y3
+	VADDPS  Y3, Y2, Y2
+	VMOVUPS (CX), Y3
+	VMOVUPS (SI), Y4
+	VADDPS  Y4, Y3, Y3
+	VMULPS  Y1, Y3, Y3
+	VMULPS  Y0, Y2, Y2
+	VADDPS  Y3, Y2, Y2
+	VMOVUPS Y2, (AX)
+	VMOVUPS 32(DX), Y2
+	VMOVUPS 32(BX), Y3
+	VADDPS  Y3, Y2, Y2
+	VMOVUPS 32(CX), Y3
+	VMOVUPS 32(SI), Y4
+	VADDPS  Y4, Y3, Y3
+	VMULPS  Y1, Y3, Y3
+	VMULPS  Y0, Y2, Y2
+	VADDPS  Y3, Y2, Y2
+	VMOVUPS Y2, 32(AX)
+	VMOVUPS 64(DX), Y2
+	VMOVUPS 64(BX), Y3
+	VADDPS  Y3, Y2, Y2
+	VMOVUPS 64(CX), Y3
+	VMOVUPS 64(SI), Y4
+	VADDPS  Y4, Y3, Y3
+	VMULPS  Y1, Y3, Y3
+	VMULPS  Y0, Y2, Y2
+	VADDPS  Y3, Y2, Y2
+	VMOVUPS Y2, 64(AX)
+	VMOVUPS 96(DX), Y2
+	VMOVUPS 96(BX), Y3
+	VADDPS  Y3, Y2, Y2
+	VMOVUPS 96(CX), Y3
+	VMOVUPS 96(SI), Y4
+	VADDPS  Y4, Y3, Y3
+	VMULPS  Y1, Y3, Y3
+	VMULPS  Y0, Y2, Y2
+	VADDPS  Y3, Y2, Y2
+	VMOVUPS Y2, 96(AX)
+	ADDQ    $0x00000080, AX
+	ADDQ    $0x00000080, CX
+	ADDQ    $0x00000080, DX
+	ADDQ    $0x00000080, BX
+	ADDQ    $0x00000080, SI
+	SUBQ    $0x00000020, DI
+	JMP     values_by4
+
+values_by4_end:
+values_by1:
+	CMPQ    DI, $0x00000008
+	JLT     values_by1_end
+	VMOVUPS (DX), Y2
+	VMOVUPS (BX), Y3
+	VADDPS  Y3, Y2, Y2
+	VMOVUPS (CX), Y3
+	VMOVUPS (SI), Y4
+	VADDPS  Y4, Y3, Y3
+	VMULPS  Y1, Y3, Y3
+	VMULPS  Y0, Y2, Y2
+	VADDPS  Y3, Y2, Y2
+	VMOVUPS Y2, (AX)
+	ADDQ    $0x00000020, AX
+	ADDQ    $0x00000020, CX
+	ADDQ    $0x00000020, DX
+	ADDQ    $0x00000020, BX
+	ADDQ    $0x00000020, SI
+	SUBQ    $0x00000008, DI
+	JMP     values_by1
+
+values_by1_end:
+	TESTQ      DI, DI
+	JZ         values_end
+	MOVQ       $0x00000008, R8
+	SUBQ       DI, R8
+	LEAQ       masks<>+0(SB), DI
+	VMOVUPS    (DI)(R8*4), Y2
+	VMASKMOVPS (DX), Y2, Y3
+	VMASKMOVPS (BX), Y2, Y4
+	VADDPS     Y4, Y3, Y3
+	VMASKMOVPS (CX), Y2, Y4
+	VMASKMOVPS (SI), Y2, Y5
+	VADDPS     Y5, Y4, Y4
+	VMULPS     Y1, Y4, Y1
+	VMULPS     Y0, Y3, Y0
+	VADDPS     Y1, Y0, Y0
+	VMASKMOVPS Y0, Y2, (AX)
+
+values_end:
+	VZEROUPPER
+	RET

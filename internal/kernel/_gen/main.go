@@ -74,6 +74,8 @@ func kernel() {
 	copyPanels()
 	roundScaled()
 	scaleIntegers()
+	interpolate()
+	collect()
 }
 
 // bands are those of depthwise convolutions behind a norm.

@@ -66,6 +66,11 @@ var layerTests = []struct {
 	{"max pool", 4, []graph.Shape{{H: 6, W: 5, C: 3}}, func(b *graph.Builder) int { return b.MaxPool(1, "maxpool", 3, 2) }},
 	{"max pool without padding", 4, []graph.Shape{{H: 6, W: 5, C: 3}}, func(b *graph.Builder) int { return b.MaxPool(1, "maxpool", 2, 2) }},
 	{"shortcut", 4, []graph.Shape{{H: 5, W: 4, C: 3}}, func(b *graph.Builder) int { return b.Shortcut(1, 7, 2) }},
+	{"upsample", 4, []graph.Shape{{H: 3, W: 2, C: 3}}, func(b *graph.Builder) int { return b.Upsample(1) }},
+	{"upsample of one pixel", 4, []graph.Shape{{H: 1, W: 1, C: 9}}, func(b *graph.Builder) int { return b.Upsample(1) }},
+	{"linear at each pixel", 7, []graph.Shape{{H: 2, W: 3, C: 6}}, func(b *graph.Builder) int {
+		return b.Linear(1, "l", 4, "", graph.Init{}, graph.Init{}, 1, 1)
+	}},
 	{"fork", 2, []graph.Shape{{H: 3, W: 3, C: 4}}, func(b *graph.Builder) int {
 		x := b.Conv(1, graph.Filter{Name: "c", Norm: "n", Outputs: 4, Size: 1, Stride: 1})
 		return b.Add(x, x, "")
