@@ -6,7 +6,7 @@ import (
 	"pupil/internal/task"
 )
 
-// scoresSideBySide is sideBySide for a student of tags or a number.
+// scoresSideBySide is sideBySide for a student whose task is not classes.
 func scoresSideBySide(s *local.Summary) (text string) {
 	var costs wire.Costs
 	if s.Costs != nil {

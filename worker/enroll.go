@@ -284,7 +284,7 @@ func openWithGallery(cmd *cobra.Command, from, place string) (*student.Model, st
 	if place == "" {
 		return nil, nil, "", config.Usagef("--gallery is required; give the gallery's file")
 	}
-	m, err := openStudent(cmd, from)
+	m, err := openExtractor(cmd, from)
 	if err != nil {
 		return nil, nil, "", err
 	}

@@ -38,6 +38,7 @@ func evalCommand() *cobra.Command {
 		Long: "Eval measures how well a student's pooled features separate the classes. Given the folder or URL of a finished\n" +
 			"RUN, it reports k-NN and linear probe accuracy on the held-out images for the teacher, the student before\n" +
 			"training, and the trained student.\n\n" +
+			"For tags, a number, masks or boxes it reports the student's score on the held-out images instead.\n\n" +
 			"The full evaluation adds k-NN for several k, the model's own classifier, confusions, retrieval, pair\n" +
 			"verification, clustering, and robustness to rotation, occlusion and brightness at five strengths. It runs with\n" +
 			"--full or --html, or when you give a STUDENT folder with your own --train and --test images.\n\n" +
@@ -56,7 +57,8 @@ func evalCommand() *cobra.Command {
 	f.BoolVar(&j.full, "full", false, "run the full evaluation on a RUN")
 	f.BoolVar(&j.corruptions, "corruptions", true, "include robustness to corruptions in the full evaluation; for a transformer, only if this flag is given")
 	f.BoolVar(&j.write, "write", false, "add the files that coordinator run writes but a cluster does not: a classifier for the student, if it\n"+
-		"has none, and "+student.MistakesFile+" with its most confident mistakes")
+		"has none, and "+student.MistakesFile+" with its most confident mistakes; for masks and boxes, a sheet of predictions and the\n"+
+		"boxes' threshold")
 	f.BoolVar(&j.brief, "brief", false, "measure only what the verdict on a RUN needs, as the job key evaluate.brief does")
 	f.BoolVar(&j.progress, "progress", false, "report progress on a RUN, even if standard error is not a terminal")
 	f.StringVar(&j.html, "html", "", "write an HTML report to this file: accuracy, weakest classes, mistakes and all other results")

@@ -24,6 +24,7 @@ type prediction struct {
 	options task.Options
 
 	explain, draw, csv string
+	saved              labelFlags
 	onlyClasses        bool
 }
 
@@ -37,17 +38,24 @@ func predictCommand() *cobra.Command {
 			"for 90% of new images. It comes from the head that worker fit-head saved in the student's folder, or else from its\n" +
 			"own classifier. If the images are labelled, it also prints the accuracy, the mAP or the mean error. For a number,\n" +
 			"--draw then adds " + plotFile + ", a plot of predicted against true values.\n\n" +
+			"A student for masks gives each class's share of the image, and one for boxes the count of each class; --json adds\n" +
+			"the boxes, in pixels of the upright image. With labels, the score is the mIoU or the AP50. These students see the\n" +
+			"whole image with its shorter side as in training; use --size if objects look larger or smaller than they did\n" +
+			"there. --masks, --yolo and --coco save predictions as labels, to correct in a labelling tool. They never replace\n" +
+			"an image or its labels.\n\n" +
 			"An image-text model such as SigLIP needs no classifier: name the classes in English with --classes, and\n" +
 			"optionally describe them with --prompt.\n\n" +
 			"A line ends with \"none of these?\" if the image is unlike the training images, that is, if its novelty score (see\n" +
 			"--json) is above 1. This also happens to about 5% of new images of the known classes. Classifiers from older\n" +
 			"versions use a probability threshold instead.\n\n" +
 			"--explain saves each image with a heat map of the evidence for its top class or tag. It does not support\n" +
-			"numbers or vision transformers.\n\n" +
+			"numbers, masks, boxes or vision transformers.\n\n" +
 			imagesHelp,
 		Example: "  worker predict runs/one/student cat.jpg\n" +
 			"  worker predict runs/one/student photos/ --top 3 --json\n" +
 			"  worker predict runs/one/student photos/ --csv answers.csv --draw shown/\n" +
+			"  worker predict runs/leaves/student photos/ --json --masks out/ --draw shown/\n" +
+			"  worker predict runs/cells/student photos/ --yolo labels/ --coco predicted.json\n" +
 			"  worker predict runs/one/student photos/ --explain heat/\n" +
 			"  worker predict runs/one/student photos/ --head other-head.safetensors\n" +
 			"  worker predict hf://google/siglip-base-patch16-224 photos/ --classes 'cat,dog,red fox'\n" +
@@ -55,6 +63,7 @@ func predictCommand() *cobra.Command {
 	}
 	cmd.Flags().StringVar(&p.csv, "csv", "", "file to save the predictions to, one row per image; - prints the table instead of the lines")
 	cmd.Flags().StringVar(&p.draw, "draw", "", "folder or URL to save each image with its prediction to, as NAME.predicted.jpg")
+	p.saved.flags(cmd)
 	return p.command(cmd)
 }
 
@@ -80,7 +89,8 @@ func (p *prediction) command(cmd *cobra.Command) *cobra.Command {
 	cmd.Flags().Float64Var(&p.options.Threshold, "threshold", 0, "mark an image as none of the classes if its top probability is below this; 0: never.\n"+
 		"It replaces the novelty score, unless --max-novelty is given too\n"+
 		"(default: use the novelty score, or else the classifier's threshold).\n"+
-		"For tags: the score at which a tag applies, instead of each tag's own threshold")
+		"For tags: the score at which a tag applies, instead of each tag's own threshold.\n"+
+		"For boxes: the score from which a box counts, instead of the student's own")
 	cmd.Flags().Float64Var(&p.options.MaxNovelty, "max-novelty", 1, "mark an image as none of the classes if its novelty is above this; higher values accept more images")
 	cmd.Flags().StringVar(&p.explain, "explain", "", "folder or URL to save a heat map of each image to, as NAME.heat.jpg")
 	cmd.Flags().Lookup("json").Usage = "print JSON, one object per line"
@@ -115,6 +125,9 @@ func (p *prediction) run(cmd *cobra.Command, from string, args []string) error {
 		return err
 	}
 	p.dense = m.Dense()
+	if err := onlyForFeatures(cmd, m, "head", "classes", "max-novelty"); err != nil {
+		return err
+	}
 	classifier, err := p.classifier(cmd, m)
 	if err != nil {
 		return err
@@ -125,6 +138,9 @@ func (p *prediction) run(cmd *cobra.Command, from string, args []string) error {
 	if err := p.checkTask(cmd, classifier.Task()); err != nil {
 		return err
 	}
+	if err := p.saved.check(classifier.Task(), args); err != nil {
+		return err
+	}
 	if err := p.chooseLimits(cmd, m, classifier); err != nil {
 		return err
 	}
@@ -133,11 +149,14 @@ func (p *prediction) run(cmd *cobra.Command, from string, args []string) error {
 		return err
 	}
 	defer set.Close() // temporary files only
-	out, err := p.openOutput(cmd, m, classifier)
+	out, err := p.openOutput(cmd, m, classifier, args)
 	if err != nil {
 		return err
 	}
 	predict := func() error { return p.predict(cmd, m, classifier, set, out) }
+	if inner := predict; p.saved.coco != "" {
+		predict = func() error { return out.withCOCO(p.saved.coco, classifier.Classes, inner) }
+	}
 	if p.csv == "" {
 		return predict()
 	}

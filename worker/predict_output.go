@@ -23,6 +23,7 @@ import (
 	"pupil/internal/base/plain"
 	"pupil/internal/cli/config"
 	"pupil/internal/task"
+	"pupil/internal/task/coco"
 	"pupil/storage"
 	"pupil/storage/location"
 	"pupil/worker/student"
@@ -43,10 +44,12 @@ type predictionOutput struct {
 
 	table              *csv.Writer  // nil without --csv
 	heatMaps, drawings *imageFolder // nil without --explain and --draw
+	labels             *labelFolder // nil without --masks and --yolo
+	coco               *coco.Writer // nil without --coco
 }
 
 // openOutput also tells the stream what to keep for the heat maps and drawings.
-func (p *prediction) openOutput(cmd *cobra.Command, m *student.Model, classifier *student.Classifier) (_ *predictionOutput, err error) {
+func (p *prediction) openOutput(cmd *cobra.Command, m *student.Model, classifier *student.Classifier, inputs []string) (_ *predictionOutput, err error) {
 	out := &predictionOutput{model: m, lines: cmd.OutOrStdout(), json: p.json}
 	if p.explain != "" {
 		if p.explainer, err = m.Explainer(classifier); err == nil {
@@ -62,7 +65,8 @@ func (p *prediction) openOutput(cmd *cobra.Command, m *student.Model, classifier
 			return nil, config.Usagef("--draw: %w", err)
 		}
 	}
-	return out, nil
+	out.labels, err = p.saved.openFolder(cmd, classifier.Classes, inputs)
+	return out, err
 }
 
 // checkTable refuses a --csv that cannot be written, or that would overwrite an input.
@@ -72,6 +76,8 @@ func (p *prediction) checkTable() error {
 	switch {
 	case p.csv == "-" && p.json:
 		return config.Usagef("--csv - and --json both use standard output; give --csv a file")
+	case p.csv != "" && filepath.Clean(p.csv) == filepath.Clean(p.saved.coco):
+		return config.Usagef("--csv and --coco are both %s; give two files", p.csv)
 	case strings.Contains(p.csv, "://") || err == nil && file.IsDir():
 		return config.Usagef("--csv is %s; give a local file, such as answers.csv", location.Redact(p.csv))
 	case os.SameFile(file, labels) || strings.HasPrefix(mime.TypeByExtension(filepath.Ext(p.csv)), "image/"):
@@ -109,6 +115,16 @@ func (o *predictionOutput) withTable(file string, columns []string, run func() e
 }
 
 func (o *predictionOutput) write(ctx context.Context, record task.Record, r student.Result) (err error) {
+	if o.labels != nil {
+		if record.Prediction, err = o.labels.save(ctx, r.Name, record.Prediction); err != nil {
+			return err
+		}
+	}
+	if o.coco != nil {
+		if err := o.coco.Add(r.Name, record.Prediction); err != nil {
+			return fmt.Errorf("--coco: %w", err)
+		}
+	}
 	fields, warning := record.Prediction.Text()
 	if o.heatMaps != nil {
 		file, err := o.heatMaps.write(ctx, r.Name, r.Overlay)
@@ -196,6 +212,11 @@ func (f *imageFolder) store(ctx context.Context, name string, data []byte) (stri
 	if err := storage.WriteAll(ctx, f.bucket, name, data); err != nil {
 		return "", err
 	}
+	return f.file(name)
+}
+
+// file is the path or URL of a name in the folder.
+func (f *imageFolder) file(name string) (string, error) {
 	if strings.Contains(f.place, "://") {
 		file, err := location.Join(f.place, name)
 		return location.Redact(file), err
@@ -206,6 +227,16 @@ func (f *imageFolder) store(ctx context.Context, name string, data []byte) (stri
 // name returns NAME and the suffix, with NAME.2 for the second image of that name. NAME has no dots or slashes, so it cannot collide with a
 // numbered name or leave the folder.
 func (f *imageFolder) name(image string) string {
+	stem := safeStem(image)
+	key := strings.ToLower(stem)
+	f.taken[key]++
+	if f.taken[key] > 1 {
+		return fmt.Sprintf("%s.%d%s", stem, f.taken[key], f.suffix)
+	}
+	return stem + f.suffix
+}
+
+func safeStem(image string) string {
 	base := path.Base(filepath.ToSlash(image))
 	stem := strings.Map(func(r rune) rune {
 		if unicode.In(r, unicode.Letter, unicode.Mark, unicode.Number) || r == '-' || r == ' ' {
@@ -214,12 +245,7 @@ func (f *imageFolder) name(image string) string {
 		return '_'
 	}, fmt.Sprintf("%.50s", strings.TrimSuffix(base, path.Ext(base))))
 	if stem == "" || stem == "-" {
-		stem = "image"
+		return "image"
 	}
-	key := strings.ToLower(stem)
-	f.taken[key]++
-	if f.taken[key] > 1 {
-		return fmt.Sprintf("%s.%d%s", stem, f.taken[key], f.suffix)
-	}
-	return stem + f.suffix
+	return stem
 }

@@ -28,6 +28,16 @@ func onlyForClasses(cmd *cobra.Command, t task.Task, flags ...string) error {
 	return nil
 }
 
+// onlyForFeatures refuses flags that do not apply to a student for masks or boxes. --head own is what it uses anyway.
+func onlyForFeatures(cmd *cobra.Command, m *student.Model, flags ...string) error {
+	for _, name := range flags {
+		if f := cmd.Flags().Lookup(name); m.Dense() && f.Changed && (name != "head" || f.Value.String() != "own") {
+			return config.Usagef("--%s does not apply to the task %s; leave it out", name, m.Config.Task)
+		}
+	}
+	return nil
+}
+
 // checkTask refuses the flags that make no sense for the model's task.
 func (p *prediction) checkTask(cmd *cobra.Command, t task.Task) error {
 	if t.Name() == target.Boxes && cmd.Flags().Changed("threshold") && p.options.Threshold == 0 {

@@ -49,7 +49,8 @@ func serveCommand() *cobra.Command {
 			"/healthz, /readyz and /metrics are for monitoring, and /openapi.json describes the API.\n\n" +
 			"The classifier, gallery, certificate and tokens file are reloaded when they change. Ctrl-C finishes the requests\n" +
 			"in progress and exits. With --log-level debug, each request is logged with its X-Request-ID.\n\n" +
-			"Transformers have different defaults: --batch 1, --timeout 1m, and one thread per core, up to --max-images.\n\n" +
+			"Transformers and students for masks or boxes have different defaults: --batch 1, --timeout 1m, and one thread per\n" +
+			"core, up to --max-images. Those students answer only /v1/predict, with a mask as a PNG in base64.\n\n" +
 			"Unless you set tokens, anyone who can reach the address can send requests. Prefer --tokens-file for them.",
 		Example: "  worker serve runs/one/student\n" +
 			"  worker serve runs/one/student --gallery people.gallery --listen 0.0.0.0:8443 \\\n" +
@@ -104,6 +105,9 @@ func (s *service) run(cmd *cobra.Command, from string) error {
 	if err != nil {
 		return err
 	}
+	if err := onlyForFeatures(cmd, m, "head", "classes", "gallery"); err != nil {
+		return err
+	}
 	m.Int8 = s.int8
 	s.suit(cmd, m)
 	changes, err := s.changes(cmd, m)
@@ -133,10 +137,10 @@ func (s *service) run(cmd *cobra.Command, from string) error {
 	return s.server.Run(cmd.Context(), l)
 }
 
-// suit changes the defaults for a transformer. It takes a good part of a second for an image and gains little from batches, so a request's images are
+// suit changes the defaults for a transformer, and for masks and boxes. These take long for an image and gain little from batches, so images are
 // spread over all cores.
 func (s *service) suit(cmd *cobra.Command, m *student.Model) {
-	if m.Config.Transformer.Depth == 0 {
+	if m.Config.Transformer.Depth == 0 && !m.Dense() {
 		return
 	}
 	given := cmd.Flags().Changed

@@ -140,9 +140,18 @@ func openStudent(cmd *cobra.Command, address string) (*student.Model, error) {
 	return m, nil
 }
 
-// openLikeHead is openStudent for a command that reads neither head nor gallery.
-func openLikeHead(cmd *cobra.Command, address string) (*student.Model, error) {
+// openExtractor is openStudent for a command that needs an image's features.
+func openExtractor(cmd *cobra.Command, address string) (*student.Model, error) {
 	m, err := openStudent(cmd, address)
+	if err != nil {
+		return nil, err
+	}
+	return m, config.Usage(m.CheckFeatures())
+}
+
+// openLikeHead is openExtractor for a command that reads neither head nor gallery.
+func openLikeHead(cmd *cobra.Command, address string) (*student.Model, error) {
+	m, err := openExtractor(cmd, address)
 	if err != nil {
 		return nil, err
 	}

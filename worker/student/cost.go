@@ -1,9 +1,12 @@
 package student
 
 import (
+	"cmp"
+	"context"
 	"math"
 	"time"
 
+	"pupil/augment"
 	"pupil/coordinator/wire"
 	"pupil/internal/base/system"
 )
@@ -11,20 +14,20 @@ import (
 // Cost measures the network: the size of its weights in float32, and the shortest of a few runs on one image with one thread.
 func (m *Model) Cost() (*wire.Cost, error) {
 	const runs, warmUp, patience = 10, 20 * time.Millisecond, time.Second
-	runner, err := m.NewRunner(1)
+	compute, release, err := m.trial()
 	if err != nil {
 		return nil, err
 	}
-	defer runner.Close()
+	defer release()
 	c := &wire.Cost{Milliseconds: math.Inf(1), Int8: m.Int8}
 	for _, l := range m.Network.Layers() {
 		c.Megabytes += 4 * float64(l.Parameters) / 1e6
 	}
-	image, began, used := make([]float32, m.view.Len()), time.Now(), system.ProcessorSeconds()
+	began, used := time.Now(), system.ProcessorSeconds()
 	run := 0
 	for ; run < 2 || time.Since(began) < warmUp || run < runs && time.Since(began) < patience; run++ { // the first one builds the graph
 		start := time.Now()
-		if _, err := runner.Run(image); err != nil {
+		if err := compute(); err != nil {
 			return nil, err
 		}
 		c.Milliseconds = min(c.Milliseconds, 1000*time.Since(start).Seconds())
@@ -34,6 +37,29 @@ func (m *Model) Cost() (*wire.Cost, error) {
 		c.Milliseconds = mean
 	}
 	return c, nil
+}
+
+// trial returns a function that computes a blank image. That of a Dense model has the usual proportions.
+func (m *Model) trial() (compute func() error, release func(), err error) {
+	if m.Dense() {
+		aspect, shorter := cmp.Or(m.Config.Aspect, 1), float64(m.shorterSide())
+		width, height := int(shorter*max(1, aspect)), int(shorter*max(1, 1/aspect))
+		blank := &augment.Image{Width: width, Height: height, Channels: m.Config.Channels, Pix: make([]uint8, width*height*m.Config.Channels)}
+		s, mapper := &Scene{pixels: blank, width: width, height: height}, m.NewMapper()
+		return func() error {
+			_, err := mapper.Map(context.Background(), s)
+			return err
+		}, mapper.Close, m.plan(s)
+	}
+	runner, err := m.NewRunner(1)
+	if err != nil {
+		return nil, nil, err
+	}
+	image := make([]float32, m.view.Len())
+	return func() error {
+		_, err := runner.Run(image)
+		return err
+	}, runner.Close, nil
 }
 
 // costs are those of the trained student, and of the teacher if that has been evaluated.

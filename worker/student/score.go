@@ -44,6 +44,9 @@ func (e *evaluation) scoreTargets(ctx context.Context, folder storage.Bucket, r 
 	if err != nil {
 		return err
 	}
+	if m.Dense() {
+		return e.scoreMaps(ctx, final, m, c, r)
+	}
 	var test Features
 	if e.network = "the student"; e.test != nil {
 		if err := e.compareImages(ctx, m); err != nil {

@@ -57,6 +57,9 @@ type pass struct {
 // passes lists what EvaluateRun spends most of its time on.
 func (e *evaluation) passes(ctx context.Context, finalState, measuredState *nn.State) (all []pass, err error) {
 	j := e.job
+	if j.StudentConfig.Decoder > 0 { // whose maps are larger than their images
+		return nil, nil
+	}
 	add := func(m *Model, d *dataset.Dataset, limit int, labelled bool) {
 		if m != nil && d != nil {
 			all = append(all, pass{m, d, limit, labelled})

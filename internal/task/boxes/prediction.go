@@ -121,3 +121,12 @@ func (p Prediction) Picture(img *augment.Image, side int) overlay.Picture {
 func (p Prediction) Draw(w io.Writer, img *augment.Image) error {
 	return p.Picture(img, overlay.Side(img)).Write(w)
 }
+
+// YOLO returns a line for each box: the number of its class, and its centre, width and height as fractions of the image.
+func (p Prediction) YOLO() (lines []byte) {
+	for _, f := range p.Found() {
+		r := f.Box
+		lines = fmt.Appendf(lines, "%d %.6f %.6f %.6f %.6f\n", f.Class, (r[0]+r[2])/2, (r[1]+r[3])/2, r.Width(), r.Height())
+	}
+	return lines
+}

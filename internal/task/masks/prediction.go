@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"image"
-	"image/png"
 	"io"
 	"slices"
 
@@ -86,10 +84,4 @@ func (p Prediction) Picture(img *augment.Image, side int) overlay.Picture {
 // Draw paints the classes over the image.
 func (p Prediction) Draw(w io.Writer, img *augment.Image) error {
 	return p.Picture(img, overlay.Side(img)).Write(w)
-}
-
-// WritePNG writes the mask with a class's index as each pixel, and a palette.
-func (p Prediction) WritePNG(w io.Writer) error {
-	m := p.Mask
-	return png.Encode(w, &image.Paletted{Pix: m.Pixels, Stride: m.Width, Rect: image.Rect(0, 0, m.Width, m.Height), Palette: overlay.Palette(m.Classes)})
 }

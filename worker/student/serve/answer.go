@@ -1,6 +1,7 @@
 package serve
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -93,6 +94,9 @@ func (s *Server) busy() error {
 
 // ask has images computed before ctx ends. What is wrong with one is the error of its answer.
 func (s *Server) ask(ctx context.Context, images []img) ([]answer, error) {
+	if s.model.Dense() { // see mapping
+		return make([]answer, len(images)), nil
+	}
 	s.batcher.coming.Add(int64(len(images)))
 	tickets, answers := make([]*ticket, len(images)), make([]answer, len(images))
 	for i, p := range images {
@@ -149,13 +153,18 @@ func (s *Server) decode(ctx context.Context, to []float32, p img) error {
 	case <-ctx.Done():
 		return s.late(ctx)
 	}
+	return s.admit(p, func() error { return s.model.Decode(to, p.data, augment.Key{}) })
+}
+
+// admit has an image decoded unless it is too large, and gives its faults their status.
+func (s *Server) admit(p img, decode func() error) error {
 	_, width, height, err := augment.Describe(p.data)
 	if err == nil && width > s.config.Pixels/height {
 		return &failure{http.StatusRequestEntityTooLarge, "image_too_large", fmt.Sprintf("%s has %d x %d pixels; the limit is %d",
 			p.name, width, height, s.config.Pixels)}
 	}
 	if err == nil {
-		err = s.model.Decode(to, p.data, augment.Key{})
+		err = decode()
 	}
 	switch {
 	case errors.Is(err, augment.ErrTooLarge):
@@ -203,7 +212,7 @@ func asked(r *http.Request, name string) (bool, error) {
 
 func (s *Server) featuring(r *http.Request, _ *served) (responder, error) {
 	normalize, err := asked(r, "normalize")
-	if err != nil {
+	if err = cmp.Or(s.noFeatures(), err); err != nil {
 		return nil, err
 	}
 	return func(_ context.Context, p img, a answer) (any, error) {
@@ -235,6 +244,9 @@ func (s *Server) predicting(r *http.Request, served *served) (responder, error) 
 		return nil, bad("explain: %v", served.noHeatMaps)
 	}
 	k, err := top(r, 5)
+	if s.model.Dense() {
+		return s.mapping(c), err
+	}
 	return func(ctx context.Context, p img, a answer) (_ any, err error) {
 		result := task.Record{Name: p.name, Prediction: c.Predict(a.pooled, a.logits, task.Options{Top: k, MaxNovelty: 1})}
 		if explain {
@@ -256,6 +268,9 @@ func (s *Server) explain(ctx context.Context, e *student.Explainer, p img) (*stu
 }
 
 func (s *Server) identifying(r *http.Request, served *served) (responder, error) {
+	if err := s.noFeatures(); err != nil {
+		return nil, err
+	}
 	if served.gallery == nil {
 		return nil, &failure{http.StatusNotFound, "no_gallery", "this server has no gallery; start it with --gallery"}
 	}

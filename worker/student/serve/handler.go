@@ -185,7 +185,8 @@ type information struct {
 	Task         string   `json:"task,omitempty"` // of the classifier
 	Classes      []string `json:"classes"`        // [] unless the task is classes
 	Tags         []string `json:"tags,omitempty"`
-	Identities   int      `json:"identities"` // 0 without a gallery
+	Legend       []key    `json:"legend,omitempty"` // of masks or boxes, in the order of a mask's indices
+	Identities   int      `json:"identities"`       // 0 without a gallery
 	MaxImages    int      `json:"max_images"`
 	MaxBytes     int64    `json:"max_bytes"`
 	MaxPixels    int      `json:"max_pixels"`
@@ -205,6 +206,8 @@ func (s *Server) info(w http.ResponseWriter, _ *http.Request) {
 			i.Classes = c.Classes
 		case target.Tags:
 			i.Tags = c.Classes
+		case target.Masks, target.Boxes:
+			i.Features, i.Legend = 0, legend(c.Classes)
 		}
 	}
 	i.Identities = served.identities

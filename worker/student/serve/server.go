@@ -21,7 +21,8 @@ type Server struct {
 	config   Config
 	model    *student.Model
 	served   atomic.Pointer[served]
-	runners  []*student.Runner // of the batch workers
+	runners  []*student.Runner    // of the batch workers
+	mappers  chan *student.Mapper // in their place, for masks and boxes: those that are free
 	batcher  batcher
 	slots    chan struct{} // of requests
 	held     atomic.Int64  // bytes of requests that have come
@@ -50,7 +51,12 @@ func New(m *student.Model, classifier *student.Classifier, g *gallery.Gallery, c
 	if s.logger == nil {
 		s.logger = slog.New(slog.DiscardHandler)
 	}
+	s.mappers = make(chan *student.Mapper, c.Threads)
 	for range c.Threads {
+		if m.Dense() {
+			s.mappers <- m.NewMapper()
+			continue
+		}
 		r, err := m.NewRunner(c.Batch)
 		if err == nil {
 			err = r.Warm()
@@ -136,6 +142,11 @@ func (s *Server) Run(ctx context.Context, l net.Listener) error {
 	running.Wait()
 	for _, r := range s.runners {
 		r.Close()
+	}
+	if s.model.Dense() {
+		for range cap(s.mappers) { // a request that was cut off returns its own after the tile in progress
+			(<-s.mappers).Close()
+		}
 	}
 	return err
 }

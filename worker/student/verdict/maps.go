@@ -1,0 +1,87 @@
+package verdict
+
+import (
+	"fmt"
+	"slices"
+
+	"pupil/coordinator/wire"
+	"pupil/internal/data/target"
+	"pupil/internal/task"
+	"pupil/internal/task/boxes"
+)
+
+// Maps are what the verdict on a student for masks or boxes is made of.
+type Maps struct {
+	Task         string
+	Student      *task.Score      // nil: not measured
+	Calibration  task.Calibration // nil: the default
+	Held         int              // annotated images that the student has not learned from
+	Known        int              // held-out images that are training images, too
+	MeasuredStep int              // see wire.Classifier
+	Sheet        string           // where it lies; "": there is none
+}
+
+// OfMaps judges such a student.
+func OfMaps(f Maps) *wire.Verdict {
+	const measure = "To measure it, annotate 10 or more new images, chosen at random, and run worker predict on their folder."
+	v := &wire.Verdict{State: wire.StateUnknown, Compared: map[string]string{}, Next: []string{}, KnownImages: f.Known}
+	switch {
+	case f.Student != nil:
+		v.Findings = append(sentences(append([]string{"the student's " + f.Student.Text}, f.Student.Notes...)), f.judge(v)...)
+	case f.Held > 0:
+		v.Findings, v.Next = []string{"The student was not measured: the held-out images show nothing of its classes."}, []string{measure}
+	default:
+		v.Findings, v.Next = []string{"The student was not measured: no annotated image was held out from training."}, []string{measure}
+	}
+	v.Findings = slices.Concat(v.Findings, f.threshold(), f.sheet(), left(Figures{Known: f.Known}),
+		refitted(Figures{Classifier: wire.Classifier{MeasuredStep: f.MeasuredStep}}))
+	v.Brief = v.Findings
+	return v
+}
+
+// judge sets the verdict's state, and returns what stands out.
+func (f Maps) judge(v *wire.Verdict) (findings []string) {
+	const few, weak = 10, 0.5
+	s, flag := f.Student, "--masks"
+	if f.Task == target.Boxes {
+		flag = "--yolo"
+	}
+	more := "Annotate more images. It is quickest to correct predictions, which worker predict saves with " + flag + " or --coco."
+	v.State, v.Compared["guessing"] = wire.StateSettled, better
+	switch {
+	case s.Value < s.Guessing-s.Margin:
+		v.State, v.Compared["guessing"] = wire.StateFailed, worse
+		v.Next = append(v.Next, "Check that the labels belong to these images, with coordinator check.")
+		return []string{"That is worse than guessing: do not use this student."}
+	case s.Value <= s.Guessing+s.Margin:
+		v.State, v.Compared["guessing"] = wire.StateUnknown, alike
+		v.Next = append(v.Next, "Train for more --minutes, or annotate more images.")
+		return []string{"The held-out images do not show that the student beats guessing."}
+	case s.Value < weak:
+		v.Next, findings = append(v.Next, more), []string{"It beats guessing, but still makes many mistakes."}
+	}
+	if s.Images < few {
+		findings = append(findings, "So few images give only a rough figure.")
+	}
+	return findings
+}
+
+func (f Maps) threshold() []string {
+	switch {
+	case f.Task != target.Boxes:
+		return nil
+	case f.Calibration != nil:
+		return []string{fmt.Sprintf("A box counts from a score of %.2f, which best balances missed and false boxes on the held-out images.", f.Calibration[0])}
+	}
+	return []string{fmt.Sprintf("A box counts from the default score of %.2f; worker predict --threshold changes that.", boxes.Threshold)}
+}
+
+func (f Maps) sheet() []string {
+	switch {
+	case f.Sheet == "":
+		return nil
+	case f.Held > 0:
+		return []string{f.Sheet + " shows held-out images with their labels and its predictions."}
+	}
+	return []string{f.Sheet + " shows its predictions for some of the training images."}
+}
