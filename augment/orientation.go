@@ -6,6 +6,15 @@ import (
 	"math"
 )
 
+// Orientation returns the EXIF orientation that Decode applies to an encoded image, from 1 (none) to 8. From 5 on, it swaps width and height.
+func Orientation(data []byte) int {
+	f, err := sniff(data)
+	if err != nil {
+		return 1
+	}
+	return f.orientation(data)
+}
+
 // orientation returns the EXIF orientation of a file, 1..8, and 1 when it has none that can be read. EXIF 2.32 is a
 // TIFF directory; the orientation is its tag 0x0112. A TIFF file is one itself, the other formats carry one.
 func (f format) orientation(data []byte) int { return exifOrientation(f.exif(data)) }

@@ -157,6 +157,8 @@ func (d *imported) print(w io.Writer, asJSON bool) error {
 		labels = "with " + count(len(d.Classes), "tag")
 	case target.Number:
 		labels = "with numbers"
+	case target.Masks, target.Boxes:
+		labels = "with " + d.Task + " " + labels
 	}
 	fmt.Fprintf(w, "%s: %s %s in %s, %s\n", location.Redact(d.dest), count(d.Count, "image"), labels, count(len(d.Shards), "shard"), size(d.Bytes()))
 	if len(d.Refused) > 0 {

@@ -74,7 +74,7 @@ type SourceOptions struct {
 	Shown   bool           // the images are for a network, and have its limit on bytes; else that of packing
 	All     bool           // OpenParts returns one part with every image, even those that the layout has no use for
 
-	Task string // what the labels are read as: "tags" or "number"; "": classes
+	Task string // what the labels are read as: "tags", "number", "masks" or "boxes"; "": classes
 }
 
 // ErrImage says that an image cannot be packed, and nothing about the others. Test for it with errors.Is.

@@ -10,7 +10,7 @@ import (
 func Count[N ~int | ~int64 | ~uint32 | ~uint64](n N, noun string) string {
 	switch {
 	case n == 1:
-	case strings.HasSuffix(noun, "s"):
+	case strings.HasSuffix(noun, "s"), strings.HasSuffix(noun, "x"):
 		noun += "es"
 	case strings.HasSuffix(noun, "ty"), strings.HasSuffix(noun, "ry"):
 		noun = strings.TrimSuffix(noun, "y") + "ies"

@@ -14,7 +14,7 @@ import (
 // Labels are the flags that say where the classes of images are.
 type Labels struct {
 	From string // a file, or folders, subfolders, names or none; "": the classes are found
-	Task string // classes, tags or number; "": it is detected
+	Task string // classes, tags, number, masks or boxes; "": it is detected
 
 	columns  []string
 	encoding string
@@ -22,8 +22,8 @@ type Labels struct {
 
 // Add declares the flags.
 func (l *Labels) Add(flags *pflag.FlagSet) {
-	flags.StringVar(&l.From, "labels", "", "label file (CSV, JSON, XML, Parquet, a list, IDX), or where the classes come from: folders, subfolders,\n"+
-		"names (file names) or none (default: auto-detect)")
+	flags.StringVar(&l.From, "labels", "", "label file (CSV, JSON, XML, Parquet, a list, IDX), folder of masks or boxes, or where the classes come from:\n"+
+		"folders, subfolders, names (file names) or none (default: auto-detect)")
 	flags.StringSliceVar(&l.columns, "label-columns", nil, "image and label columns of --labels, by header or position, e.g. id,breed, or file,sea,trees for a\n"+
 		"column per tag (default: auto-detect)")
 	flags.StringVar(&l.encoding, "label-encoding", "", "text encoding of --labels, e.g. windows-1250, shift_jis or gbk (default: auto-detect)")
@@ -31,7 +31,8 @@ func (l *Labels) Add(flags *pflag.FlagSet) {
 
 // AddTask declares --task, for a command that takes labels of any task.
 func (l *Labels) AddTask(flags *pflag.FlagSet) {
-	flags.Var((*taskName)(&l.Task), "task", "what an image's label is: classes (one of them), tags (any number of them) or number (default: auto-detect)")
+	flags.Var((*taskName)(&l.Task), "task", "what an image's label is: classes (one of them), tags (any number of them), number, masks (a class for\n"+
+		"each pixel) or boxes (around objects) (default: auto-detect)")
 }
 
 // taskName is the value of --task.
@@ -41,8 +42,8 @@ func (t *taskName) String() string { return string(*t) }
 func (*taskName) Type() string     { return "string" }
 
 func (t *taskName) Set(name string) error {
-	if !slices.Contains([]string{"", "auto", "classes", "tags", "number"}, name) {
-		return errors.New("it must be classes, tags or number")
+	if !slices.Contains([]string{"", "auto", "classes", "tags", "number", "masks", "boxes"}, name) {
+		return errors.New("it must be classes, tags, number, masks or boxes")
 	}
 	*t = taskName(strings.TrimPrefix(name, "auto"))
 	return nil

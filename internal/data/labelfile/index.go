@@ -188,3 +188,9 @@ func (x *Index) unrelated(name string) error {
 	}
 	return fmt.Errorf("%w: it has names such as %.200q, but the files have names such as %q", ErrUnrelated, name, x.images[0])
 }
+
+// Find returns the number of the image that a label file of some split names, -1 if there is none, or -2 if there are several.
+func (x *Index) Find(name, split string) int {
+	i, _ := x.match(name, split)
+	return i
+}

@@ -17,12 +17,15 @@ import (
 var ErrTask = errors.New("not one class per image")
 
 // ErrBoxes is the ErrTask of object detection and segmentation.
-var ErrBoxes = fmt.Errorf("it has boxes or outlines of objects, %w, so crop the objects into a folder for each class", wholeImages{})
+var ErrBoxes = fmt.Errorf("it has boxes or outlines of objects, %w; %s", wholeImages{}, BoxFormats)
+
+// BoxFormats says what to do with boxes or outlines that cannot be read.
+const BoxFormats = "--task boxes and --task masks read YOLO, COCO, Pascal VOC, LabelMe, CVAT's XML, Label Studio's JSON and masks as images"
 
 // wholeImages is ErrTask in other words.
 type wholeImages struct{}
 
-func (wholeImages) Error() string { return "but Pupil learns labels of whole images" }
+func (wholeImages) Error() string { return "not labels of whole images" }
 func (wholeImages) Unwrap() error { return ErrTask }
 
 // otherTask is the ErrTask of labels that another task learns.

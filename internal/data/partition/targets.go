@@ -2,6 +2,7 @@ package partition
 
 import (
 	"errors"
+	"fmt"
 	"slices"
 
 	"pupil/internal/base/usage"
@@ -9,12 +10,15 @@ import (
 	"pupil/storage/dataset"
 )
 
-// separateTargets is Separate for a source with tags or numbers.
+// separateTargets is Separate for a source whose labels are targets.
 func separateTargets(s *dataset.Source, named []string) (unlabelled []dataset.Image, dropped []string, err error) {
 	if named != nil && s.Task == target.Tags {
 		if dropped, err = retag(s, named); err != nil {
 			return nil, nil, err
 		}
+	}
+	if named != nil && target.Dense(s.Task) {
+		return nil, nil, usage.Mark(fmt.Errorf("the classes of %s come from their labels; leave out --classes, and name them in a classes.txt", s.Task))
 	}
 	s.Images = slices.DeleteFunc(s.Images, func(image dataset.Image) bool {
 		if image.Target == "" {
@@ -25,6 +29,10 @@ func separateTargets(s *dataset.Source, named []string) (unlabelled []dataset.Im
 	switch {
 	case s.Task == target.Number && len(s.Classes) < 2:
 		return nil, nil, usage.Mark(errors.New("there is no quantity to learn: give a table with at least two different numbers, with --labels and --label-columns"))
+	case target.Dense(s.Task) && (len(s.Images) == 0 || len(s.Classes) == 0):
+		return nil, nil, usage.Mark(fmt.Errorf("no image has %s: label a few, or give their labels with --labels; see docs/annotations.md", s.Task))
+	case s.Task == target.Masks && len(s.Classes) < 2:
+		return nil, nil, usage.Mark(fmt.Errorf("the masks have only the class %s: label what is around it too", s.Classes[0]))
 	case len(s.Classes) == 0:
 		return nil, nil, usage.Mark(errors.New("no image has a tag: give a table of tags with --labels, or name the tags with --classes"))
 	}
@@ -59,7 +67,7 @@ func Measures(split, train *dataset.Source) bool {
 	return len(split.Classes) > 0 || len(train.Classes) == 0
 }
 
-// Targets counts the images that have tags or a number.
+// Targets counts the images that have a target.
 func Targets(s *dataset.Source) (n int) {
 	for _, image := range s.Images {
 		if image.Target != "" {

@@ -152,7 +152,7 @@ func (c *contents) unwrapped(known []string) *contents {
 			}
 			return inner
 		}
-		c.leaveOut(masks, 0, "which look like masks: Pupil learns one class per image")
+		c.leaveOut(masks, 0, "which look like masks, but are not named after the images")
 		c = inner
 		c.wrapper = path.Join(c.wrapper, t.name)
 	}

@@ -2,7 +2,9 @@ package source
 
 import (
 	"fmt"
+	"math"
 	"slices"
+	"strconv"
 	"strings"
 
 	"pupil/internal/base/plain"
@@ -23,17 +25,22 @@ func Census(classes []string, counts []int, unlabelled int) string {
 }
 
 func listCounts(names []string, counts []int) string {
+	return listed(names[:len(counts)], func(i int) string { return strconv.Itoa(counts[i]) })
+}
+
+// listed gives the first and the last few names, each with its amount.
+func listed(names []string, amount func(i int) string) string {
 	const first, last = 6, 3
-	var listed []string
-	for i, n := range counts {
+	var items []string
+	for i, name := range names {
 		switch {
-		case i < first || i >= len(counts)-last || len(counts) == first+last+1:
-			listed = append(listed, fmt.Sprintf("%.60s (%d)", plain.Text(names[i]), n))
+		case i < first || i >= len(names)-last || len(names) == first+last+1:
+			items = append(items, fmt.Sprintf("%.60s (%s)", plain.Text(name), amount(i)))
 		case i == first:
-			listed = append(listed, "...")
+			items = append(items, "...")
 		}
 	}
-	return strings.Join(listed, ", ")
+	return strings.Join(items, ", ")
 }
 
 func without(unlabelled int) string {
@@ -43,7 +50,7 @@ func without(unlabelled int) string {
 	return fmt.Sprintf(", and %d without a label", unlabelled)
 }
 
-// TargetCensus summarises the images' targets: how many have each tag, or the range of the numbers.
+// TargetCensus summarises the images' targets: how many have each tag, the range of the numbers, or how much there is of each class.
 func TargetCensus(task string, tags, targets []string) string {
 	labelled := slices.DeleteFunc(slices.Clone(targets), func(t string) bool { return t == "" })
 	text := "labels for the task " + plain.Text(task)
@@ -52,6 +59,8 @@ func TargetCensus(task string, tags, targets []string) string {
 		return Census(nil, nil, len(targets))
 	case task == target.Tags:
 		text = tagCensus(tags, labelled)
+	case target.Dense(task):
+		text = denseCensus(task, tags, labelled)
 	case task == target.Number:
 		values := make([]float64, len(labelled))
 		for i, t := range labelled {
@@ -98,4 +107,49 @@ func tagCensus(tags, targets []string) string {
 		text += fmt.Sprintf(", %d with unknown tags", open)
 	}
 	return text
+}
+
+// denseCensus gives each class's objects, or its share of an average mask.
+func denseCensus(task string, classes, targets []string) string {
+	sums, empty, total := map[string]float64{}, 0, 0
+	for _, label := range targets {
+		amounts, all := target.Amounts(label), 0
+		for _, n := range amounts {
+			all += n
+		}
+		for class, n := range amounts {
+			if task == target.Masks {
+				sums[class] += 100 * float64(n) / float64(all*len(targets))
+			} else {
+				sums[class] += float64(n)
+			}
+		}
+		if total += all; all == 0 {
+			empty++
+		}
+	}
+	if task == target.Masks {
+		share := func(class string) string { return fmt.Sprintf("%.*f%%", digits(sums[class]), sums[class]) }
+		text := fmt.Sprintf("masks of %s: %s", plural.Count(len(classes), "class"), listed(classes, func(i int) string { return share(classes[i]) }))
+		if sums[""] > 0 {
+			text += ", " + share("") + " unknown"
+		}
+		return text
+	}
+	text := fmt.Sprintf("%s of %s", plural.Count(total, "box"), plural.Count(len(classes), "class"))
+	if len(classes) > 0 {
+		text += ": " + listed(classes, func(i int) string { return fmt.Sprintf("%.0f", sums[classes[i]]) })
+	}
+	if empty > 0 {
+		text += fmt.Sprintf(", %d with no object", empty)
+	}
+	return text
+}
+
+// digits is how many decimals a percentage needs in order not to look like 0.
+func digits(percent float64) int {
+	if percent == 0 || percent >= 10 {
+		return 0
+	}
+	return max(1, int(math.Ceil(-math.Log10(percent))))
 }

@@ -93,7 +93,7 @@ func fromTree(ctx context.Context, t tree, place string, o Options) ([]*Source, 
 		if o.All {
 			c.whole.files = c
 		}
-		return fromImages(ctx, c, o)
+		return fromAnnotated(ctx, c, o)
 	}
 	if o.divide && o.from != None {
 		if splits, err := splitsOf(place, c.leaves); err != nil {

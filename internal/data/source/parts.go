@@ -28,11 +28,12 @@ func openPlace(ctx context.Context, place string, o Options) ([]*Source, error) 
 	tags := o.Classes
 	switch o.Task {
 	case "", target.Classes:
-		o.Task = ""
+		o.Task, o.anyTask = "", o.Task == ""
+	case target.Masks, target.Boxes:
 	case target.Tags, target.Number:
 		o.Classes = nil // the layouts find their own
 	default:
-		return nil, fmt.Errorf("the task %.40q is not classes, tags or number", o.Task)
+		return nil, fmt.Errorf("the task %.40q is not classes, tags, number, masks or boxes", o.Task)
 	}
 	parts, err := fromPlace(ctx, place, o)
 	if err != nil {
@@ -46,7 +47,9 @@ func openPlace(ctx context.Context, place string, o Options) ([]*Source, error) 
 		parts[0].dropLabels()
 	}
 	dropUnlabelledClasses(parts, o)
-	if o.Task != "" {
+	if target.Dense(o.Task) {
+		shareTask(parts, o)
+	} else if o.Task != "" {
 		if err := retarget(ctx, parts, o, tags); err != nil {
 			return nil, closeAll(parts, fmt.Errorf("import %s: %w", location.Redact(place), err))
 		}
@@ -105,6 +108,9 @@ func (s *Source) divided() []*Source {
 			part = &Source{Place: s.Place, Layout: s.Layout}
 		}
 		part.Split, part.Images, part.Classes = split, nil, nil
+		if target.Dense(s.Task) {
+			part.Task, part.Classes = s.Task, classes
+		}
 		for _, m := range all {
 			if of(m) == split {
 				part.Images = append(part.Images, m)
@@ -138,7 +144,7 @@ func (s *Source) dropOtherSplits(o Options) {
 		return
 	}
 	s.Images, s.Notes = slices.DeleteFunc(s.Images, other), append(s.Notes, otherSplits(plural.Count(len(names), "image"), names))
-	if len(o.Classes) == 0 { // some classes may have had no other images
+	if len(o.Classes) == 0 && !target.Dense(s.Task) { // some classes may have had no other images
 		used := map[string]bool{}
 		for _, m := range s.Images {
 			if m.Label >= 0 {

@@ -77,9 +77,10 @@ func Reason(err error) error {
 
 // Limits for files other than images that are read whole.
 var (
-	tableLimit = bounded.Limit{Bytes: labels.MaxBytes, Kind: "a table of labels", Advice: "keep only the image and class columns"}
-	namesLimit = bounded.Limit{Bytes: 4 << 20, Kind: "a list of names", Advice: "remove it, and name the classes with --classes"}
-	setLimit   = bounded.Limit{Bytes: 512 << 20, Kind: "a CIFAR batch", Advice: "save its images as files"}
+	tableLimit       = bounded.Limit{Bytes: labels.MaxBytes, Kind: "a table of labels", Advice: "keep only the image and class columns"}
+	annotationsLimit = bounded.Limit{Bytes: 1 << 30, Kind: "a file of masks or boxes", Advice: "export fewer images at a time"}
+	namesLimit       = bounded.Limit{Bytes: 4 << 20, Kind: "a list of names", Advice: "remove it, and name the classes with --classes"}
+	setLimit         = bounded.Limit{Bytes: 512 << 20, Kind: "a CIFAR batch", Advice: "save its images as files"}
 )
 
 // Where classes come from, as values of Options.Labels.
@@ -98,13 +99,14 @@ type Options struct {
 	Loose   bool           // images outside the folders of classes, or that a table leaves out, have no label; else they are an error
 	Shown   bool           // use the size limit for inference instead of that for packing
 	All     bool           // OpenParts returns one part with every image, even those that the layout has no use for
-	Task    string         // target.Tags or target.Number, whose labels are targets; "": classes
+	Task    string         // a task of package target, whose labels are targets; "": classes
 
 	// Packed reads the classes and images of a packed dataset; nil: its shards are read like any tar files.
 	Packed func(context.Context, storage.Bucket) (*Source, error)
 
-	from   string // Labels, where it is a constant
-	divide bool   // for OpenParts
+	from    string // Labels, where it is a constant
+	anyTask bool   // no task was named, not even classes
+	divide  bool   // for OpenParts
 }
 
 // Open reads a path or URL. It may be a folder or zip archive of images, a tar or Parquet file or a folder of them, or the image file of a set such as

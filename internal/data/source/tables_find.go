@@ -4,14 +4,12 @@ import (
 	"cmp"
 	"context"
 	"path"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 
 	"pupil/augment/filetype"
 	"pupil/internal/data/labelfile"
-	"pupil/storage/location"
 )
 
 // file is a file that may have labels.
@@ -73,14 +71,9 @@ func (c *contents) siblingLabelFiles(ctx context.Context) []file {
 	if tops, _ := c.tops(); len(tops) > 1 {
 		return nil
 	}
-	parent, base := filepath.Split(filepath.Clean(c.place))
-	if strings.Contains(c.place, "://") {
-		var err error
-		if parent, base, err = location.Split(c.place); err != nil {
-			return nil
-		}
-	} else if abs, err := filepath.Abs(c.place); err == nil {
-		parent, base = filepath.Split(abs)
+	parent, base, ok := above(c.place)
+	if !ok {
+		return nil
 	}
 	t, err := openTree(ctx, parent)
 	if err != nil {

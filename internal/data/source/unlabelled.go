@@ -5,6 +5,8 @@ import (
 	"path"
 	"slices"
 	"strings"
+
+	"pupil/internal/data/target"
 )
 
 // IsUnlabelled reports whether a folder's name says that its images have no class. FiftyOne writes _unlabeled, and init packs --unlabelled.
@@ -23,7 +25,7 @@ const noLabel = "no_label"
 
 // dropUnlabelledClasses removes the classes that stand for no class, unless the user or a packed dataset declares them.
 func dropUnlabelledClasses(parts []*Source, o Options) {
-	if len(o.Classes) > 0 || parts[0].Layout == layoutPacked {
+	if len(o.Classes) > 0 || parts[0].Layout == layoutPacked || target.Dense(o.Task) {
 		return
 	}
 	// Where bottles are inspected, no_label is a real class: the only alternative, or one next to torn_label.

@@ -1,6 +1,9 @@
 package target
 
-import "slices"
+import (
+	"maps"
+	"slices"
+)
 
 // Strata groups images by their targets, so that splits and shards can get their share of each group, as they do of each class. The groups are
 // numbered from 0, and an image without a usable target gets -1.
@@ -12,11 +15,16 @@ func Strata(targets []string) []int {
 	return strata
 }
 
-// byRarestTag has a group for each tag, and one for the images with none. It ignores tags that have too few images.
+// byRarestTag has a group for each tag, and one for the images with none. It ignores tags that have too few images. The classes in masks and
+// boxes count as tags.
 func byRarestTag(strata []int, targets []string, fewest int) {
 	tags, counts, groups := make([][]string, len(targets)), map[string]int{}, map[string]int{}
 	for i, label := range targets {
 		t, _ := DecodeTags(label) // leaves Yes nil unless it succeeds
+		if amounts := Amounts(label); amounts != nil {
+			delete(amounts, "")
+			t.Yes = append([]string{}, slices.Sorted(maps.Keys(amounts))...)
+		}
 		for _, tag := range t.Yes {
 			counts[tag]++
 		}

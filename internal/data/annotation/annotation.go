@@ -1,0 +1,184 @@
+// Package annotation reads masks and boxes as labelling tools write them, and turns them into targets. docs/annotations.md has the rules.
+//
+// Masks tells a folder's masks from its images, Find matches the label files with the images, and Set.Read returns the targets.
+package annotation
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"runtime"
+	"slices"
+	"strings"
+
+	"pupil/internal/base/parallel"
+	"pupil/internal/base/plural"
+	"pupil/internal/data/labelfile"
+	"pupil/internal/data/target"
+	"pupil/storage"
+)
+
+// Folder reads files. Its methods are called concurrently.
+type Folder interface {
+	Read(ctx context.Context, path string) ([]byte, error)
+	// Head returns the first n bytes, which the file must have.
+	Head(ctx context.Context, path string, n int64) ([]byte, error)
+	// Origin names a file in messages.
+	Origin(path string) string
+}
+
+// File is a file of a folder.
+type File struct {
+	Folder Folder
+	Path   string // with slashes
+	Size   int64
+}
+
+func (f File) String() string { return f.Folder.Origin(f.Path) }
+
+func (f File) read(ctx context.Context) ([]byte, error) { return f.Folder.Read(ctx, f.Path) }
+
+// Files are what Find looks at.
+type Files struct {
+	Images []File
+	Masks  []File
+	Others []File // among which it finds labels and lists of classes
+	Lists  []File // further lists of classes, for labels that have none among Others
+}
+
+// Set is the labels that were found for some images.
+type Set struct {
+	images   []File
+	pairing  *pairing
+	lists    []*classList
+	masks    map[int]File     // by image
+	drawings map[int]*drawing // by image
+	declared []string         // the classes that the drawings' files list, in their order
+	formats  []string         // of the drawings
+	listed   []*classList     // whose names are among them
+	index    *labelfile.Index // of the images; nil until it is needed
+	used     []File
+	remarks  *remarks
+}
+
+// Find matches masks and label files with images. It decodes no pixels.
+func Find(ctx context.Context, files Files) (*Set, error) {
+	s := &Set{images: files.Images, pairing: newPairing(files.Images), masks: map[int]File{}, drawings: map[int]*drawing{}, remarks: &remarks{}}
+	s.lists = readLists(ctx, files.Others)
+	if len(s.lists) == 0 {
+		s.lists = readLists(ctx, files.Lists)
+	}
+	s.findMasks(files.Masks)
+	if err := s.findDrawings(ctx, files.Others); err != nil {
+		return nil, err
+	}
+	return s, ctx.Err()
+}
+
+// Task is the task that the labels are most likely meant for, or "" if there are none. Outlines suggest masks.
+func (s *Set) Task() string {
+	outlines, others := s.countShapes()
+	switch {
+	case len(s.masks)+len(s.drawings) == 0:
+		return ""
+	case len(s.masks) >= len(s.drawings), outlines > others:
+		return target.Masks
+	}
+	return target.Boxes
+}
+
+// Notes say what was odd so far, such as labels without an image.
+func (s *Set) Notes() []string { return s.remarks.notes() }
+
+// Labels are the targets of a set's images.
+type Labels struct {
+	Format  string   // for people
+	Classes []string // of all targets
+	Images  []Label  // in the order of Files.Images
+	Used    []File   // those of Files.Others that were read
+	Notes   []string
+}
+
+// Label is what is known of one image.
+type Label struct {
+	Target string // "": it is unlabelled
+	Split  string // by its label file; "": none
+	Fault  error  // why its label cannot be used
+}
+
+// ErrOtherTask means that the labels cannot serve the task that was asked for.
+var ErrOtherTask = errors.New("use --task")
+
+// Read returns the targets for target.Masks or target.Boxes. The given classes name labels that have only numbers, and otherwise select among them.
+func (s *Set) Read(ctx context.Context, task string, given []string) (*Labels, error) {
+	out := &Labels{Images: make([]Label, len(s.images)), Classes: given}
+	var err error
+	switch {
+	case s.Task() == "":
+	case task == target.Masks && len(s.masks) > 0:
+		err = s.readMasks(ctx, out, given)
+	case len(s.drawings) == 0:
+		err = fmt.Errorf("it has masks, but no boxes; %w masks", ErrOtherTask)
+	default:
+		err = s.readDrawings(ctx, out, task, given)
+	}
+	if err = cmp.Or(ctx.Err(), err); err != nil {
+		return nil, err
+	}
+	out.Used, out.Notes = s.used, s.remarks.notes()
+	return out, cmp.Or(out.mostlyFaulty(), checkClasses(task, out.Classes))
+}
+
+// mostlyFaulty returns the first fault if most labels have one, since they are then likely to be misunderstood.
+func (l *Labels) mostlyFaulty() (first error) {
+	good, bad := 0, 0
+	for _, m := range l.Images {
+		if m.Fault != nil {
+			first, bad = cmp.Or(first, m.Fault), bad+1
+		} else if m.Target != "" {
+			good++
+		}
+	}
+	switch {
+	case bad <= good:
+		return nil
+	case bad == 1:
+		return first
+	}
+	return fmt.Errorf("the labels of %d of %d images cannot be used; the first: %w", bad, bad+good, first)
+}
+
+// maxClasses bounds the classes of boxes.
+const maxClasses = 10_000
+
+func checkClasses(task string, classes []string) error {
+	most := maxClasses
+	if task == target.Masks {
+		most = target.Unknown
+	}
+	if len(classes) > most {
+		return fmt.Errorf("it has %d classes, but %s can have %d; merge some, or choose among them with --classes", len(classes), task, most)
+	}
+	for _, class := range classes {
+		if strings.Contains(class, "/") || storage.ValidateKey(class) != nil {
+			return fmt.Errorf("the class %.80q is not a valid folder name, as a class must be; rename it", class)
+		}
+	}
+	return nil
+}
+
+// each calls work for the keys of a map of images, in parallel.
+func each[V any](ctx context.Context, images map[int]V, work func(i int)) error {
+	numbers := slices.Sorted(maps.Keys(images))
+	return parallel.ForContext(ctx, len(numbers), threads(), func(k int) { work(numbers[k]) })
+}
+
+// threads is how many files are read at a time. A decoded mask may take hundreds of megabytes.
+func threads() int { return min(runtime.GOMAXPROCS(0), 8) }
+
+// count is plural.Count with the verb that follows it.
+func count(n int, noun, one, more string) string {
+	return plural.Count(n, noun) + " " + plural.Word(n, one, more)
+}

@@ -1,0 +1,290 @@
+package source
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"pupil/augment/filetype"
+	"pupil/internal/base/plural"
+	"pupil/internal/base/subset"
+	"pupil/internal/data/annotation"
+	"pupil/internal/data/heif"
+	"pupil/internal/data/imagefile"
+	"pupil/internal/data/labelfile"
+	"pupil/internal/data/target"
+	"pupil/storage/location"
+)
+
+// fromAnnotated is fromImages for a folder that may have masks or boxes. It reads them if the options ask for it. Otherwise it returns a
+// target.OtherError if they are all the labels there are.
+func fromAnnotated(ctx context.Context, c *contents, o Options) ([]*Source, error) {
+	var masks []annotation.File
+	if target.Dense(o.Task) || o.from == None || o.divide && o.from != Folders {
+		masks = c.takeMasks(ctx, target.Dense(o.Task))
+	}
+	if target.Dense(o.Task) {
+		return []*Source{c.source}, c.readAnnotations(ctx, masks, o)
+	}
+	parts, err := fromImages(ctx, c, o)
+	if o.anyTask && o.divide && !o.All && o.from == "" && o.Columns.Label == "" && lacksClasses(parts, err, masks, o) {
+		set, failed := c.findAnnotations(ctx, masks, o)
+		switch {
+		case failed != nil && errors.Is(err, labelfile.ErrBoxes):
+			return nil, withoutLabels(failed)
+		case failed == nil && set.Task() != "":
+			err := fmt.Errorf("it is labelled with %s, not with one class per image; `coordinator init` and `coordinator train` learn them with --task %[1]s", set.Task())
+			return nil, &target.OtherError{Task: set.Task(), Err: withoutLabels(err)}
+		}
+	}
+	if len(masks) > 0 && o.from == None {
+		c.note("%s not read as images", plural.Count(len(masks), "mask")+plural.Word(len(masks), " is", " are"))
+	} else if len(masks) > 0 {
+		c.note("%s not read as images; to learn masks, use --task masks", plural.Count(len(masks), "mask")+plural.Word(len(masks), " is", " are"))
+	}
+	return parts, err
+}
+
+// lacksClasses reports whether masks or boxes would be better labels than what fromImages has found. File names are weak evidence, except next to
+// trimaps, which come with sets for classification.
+func lacksClasses(parts []*Source, err error, masks []annotation.File, o Options) bool {
+	if err != nil {
+		_, other := errors.AsType[*target.OtherError](err)
+		return !other && (errors.Is(err, labelfile.ErrBoxes) || errors.Is(err, ErrNotClasses) || len(masks) > 0 || o.Labels != "" && !errors.Is(err, labelfile.ErrField))
+	}
+	if s := parts[0]; s.Task != "" || len(s.Classes) > 1 {
+		return strings.HasPrefix(s.Layout, LayoutNames) && len(masks) > 0 && !strings.Contains(masks[0].Path, "trimaps/")
+	}
+	return true
+}
+
+// annotated is a tree as an annotation.Folder.
+type annotated struct{ tree }
+
+func (a annotated) Origin(name string) string { return a.origin(name) }
+
+func (a annotated) Read(ctx context.Context, name string) ([]byte, error) {
+	limit := imagefile.Packed
+	if slices.Contains(tableEndings, filetype.Ending(name)) {
+		limit = annotationsLimit
+	} else if !isImage(name) && !filetype.Opaque(name) {
+		limit = namesLimit
+	}
+	data, err := a.read(ctx, name, limit)
+	if err == nil && heif.Named(name) {
+		return heif.Convert(ctx, data)
+	}
+	return data, Reason(err)
+}
+
+func (a annotated) Head(ctx context.Context, name string, n int64) ([]byte, error) {
+	in, err := a.open(ctx, name, 0, n)
+	if err != nil {
+		return nil, err
+	}
+	data := make([]byte, n)
+	_, err = io.ReadFull(in, data)
+	return data, errors.Join(err, in.Close())
+}
+
+func (c *contents) imageFiles() []annotation.File {
+	files, folder := make([]annotation.File, len(c.raw)), annotation.Folder(annotated{c.tree})
+	for i, name := range c.raw {
+		files[i] = annotation.File{Folder: folder, Path: name, Size: c.sizes[i]}
+	}
+	return files
+}
+
+// takeMasks removes the masks from the images of a whole tree.
+func (c *contents) takeMasks(ctx context.Context, expected bool) []annotation.File {
+	masks := annotation.Masks(ctx, c.imageFiles(), expected)
+	c.without(masks)
+	return masks
+}
+
+// without removes some files from the images of a whole tree, if they are among them.
+func (c *contents) without(files []annotation.File) {
+	if len(files) == 0 {
+		return
+	}
+	origins := map[string]bool{}
+	for _, f := range files {
+		origins[absolute(f.String())] = true
+	}
+	at := slices.DeleteFunc(slices.Clone(c.at), func(i int) bool { return origins[absolute(c.tree.origin(c.raw[i]))] })
+	c.raw, c.full, c.stamps, c.sizes = subset.Pick(c.raw, at), subset.Pick(c.full, at), subset.Pick(c.stamps, at), subset.Pick(c.sizes, at)
+	c.paths, c.at = c.full, subset.All(len(at))
+}
+
+// findAnnotations matches the images with the labels among them, or with those in the file or folder that the options name.
+func (c *contents) findAnnotations(ctx context.Context, masks []annotation.File, o Options) (*annotation.Set, error) {
+	files := annotation.Files{Images: c.imageFiles(), Masks: masks, Lists: listsAbove(ctx, c.place)}
+	for _, l := range c.leaves {
+		if !l.image {
+			files.Others = append(files.Others, annotation.File{Folder: annotated{c.tree}, Path: l.path, Size: l.size})
+		}
+	}
+	if o.Labels == "" {
+		return annotation.Find(ctx, files)
+	}
+	t, leaves, err := listLabels(ctx, o.Labels)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, fmt.Errorf("--labels takes a file or a folder of masks or boxes, or none: %w", err)
+	} else if err != nil {
+		return nil, err
+	}
+	files.Masks, files.Others, files.Lists = nil, nil, slices.Concat(listsAbove(ctx, o.Labels), files.Others, files.Lists)
+	var pictures []annotation.File
+	for _, l := range leaves {
+		if f := (annotation.File{Folder: annotated{t}, Path: l.path, Size: l.size}); l.image {
+			pictures = append(pictures, f)
+		} else {
+			files.Others = append(files.Others, f)
+		}
+	}
+	files.Masks = c.masksAmong(ctx, pictures, files.Others)
+	files.Images = c.imageFiles()
+	return annotation.Find(ctx, files)
+}
+
+// masksAmong chooses the masks among the images in a folder of labels. That may be a whole export with copies of the images, or be inside their folder.
+func (c *contents) masksAmong(ctx context.Context, pictures, others []annotation.File) []annotation.File {
+	if masks := annotation.Masks(ctx, pictures, true); len(masks) > 0 || len(pictures) == 0 {
+		return masks
+	}
+	if len(others) > 0 && !annotation.LooksLikeMask(ctx, pictures[0]) {
+		return nil
+	}
+	c.without(pictures)
+	return pictures
+}
+
+// absolute makes the origins of local files comparable.
+func absolute(origin string) string {
+	if abs, err := filepath.Abs(origin); err == nil {
+		return abs
+	}
+	return origin
+}
+
+// listLabels lists a folder, or a single file.
+func listLabels(ctx context.Context, place string) (tree, []leaf, error) {
+	t, err := openTree(ctx, place)
+	if err != nil {
+		return nil, nil, err
+	}
+	name, single, err := t.single(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
+	if single {
+		size, err := t.size(ctx, name)
+		return t, []leaf{{path: name, size: size, image: isImage(name)}}, err
+	}
+	leaves, _, err := listFiles(ctx, t)
+	return t, leaves, err
+}
+
+// listsAbove finds the lists of classes next to a folder that is only a part of a dataset, as train and labels/train are.
+func listsAbove(ctx context.Context, place string) (lists []annotation.File) {
+	for range 2 {
+		parent, base, ok := above(place)
+		if !ok || !labelfile.IsSplit(base) && !maskName.MatchString(base) && !containerName.MatchString(base) {
+			return nil
+		}
+		t, err := openTree(ctx, parent)
+		if err != nil {
+			return nil
+		}
+		for _, f := range existing(ctx, t, "", annotation.ListNames, "") {
+			lists = append(lists, annotation.File{Folder: annotated{t}, Path: f.name})
+		}
+		if place = parent; lists != nil {
+			break
+		}
+	}
+	return lists
+}
+
+// above splits a path or URL into its folder and its last element.
+func above(place string) (parent, base string, ok bool) {
+	if strings.Contains(place, "://") {
+		parent, base, err := location.Split(place)
+		return parent, base, err == nil
+	}
+	parent, base = filepath.Split(absolute(filepath.Clean(place)))
+	return parent, base, true
+}
+
+// readAnnotations fills the source of a whole tree with its images and their masks or boxes.
+func (c *contents) readAnnotations(ctx context.Context, masks []annotation.File, o Options) error {
+	labels, err := c.annotations(ctx, masks, o)
+	if errors.Is(err, annotation.ErrOtherTask) && o.All {
+		c.note("read without labels: %v", err)
+	} else if err != nil {
+		return withoutLabels(err)
+	}
+	if labels == nil {
+		labels = &annotation.Labels{Classes: o.Classes, Images: make([]annotation.Label, len(c.raw))}
+	}
+	s := c.source
+	s.Task, s.Layout, s.Classes = o.Task, cmp.Or(labels.Format, "images without labels"), labels.Classes
+	s.Notes = slices.Concat(s.Notes, labels.Notes, Lookalikes(s.Classes))
+	for _, f := range labels.Used {
+		if f.Folder == (annotated{c.tree}) {
+			c.used(filetype.Ending(f.Path), 1)
+		}
+	}
+	free := spellings{}
+	for i, l := range labels.Images {
+		if l.Fault != nil {
+			s.Refused = append(s.Refused, Refusal{c.origin(i), l.Fault.Error()})
+			continue
+		}
+		c.add(i, free.take(-1, path.Clean(c.paths[i]), c.raw[i]), -1)
+		m := &s.Images[len(s.Images)-1]
+		m.Target, m.split = l.Target, cmp.Or(annotation.SplitOf(c.paths[i]), l.Split)
+	}
+	return nil
+}
+
+// annotations returns nil, nil if no labels are wanted.
+func (c *contents) annotations(ctx context.Context, masks []annotation.File, o Options) (*annotation.Labels, error) {
+	if o.from == None {
+		return nil, nil
+	} else if o.from != "" {
+		return nil, fmt.Errorf("%s cannot come from --labels %s; leave it out, or give their file or folder", o.Task, o.from)
+	}
+	set, err := c.findAnnotations(ctx, masks, o)
+	if err != nil {
+		return nil, err
+	}
+	if set.Task() == "" && o.Labels != "" {
+		why := append(set.Notes(), labelfile.BoxFormats)[0]
+		return nil, fmt.Errorf("%s has no masks or boxes for these images; %s", location.Redact(o.Labels), why)
+	}
+	return set.Read(ctx, o.Task, o.Classes)
+}
+
+// shareTask gives all parts the task and classes of the first. Images of a layout that has no masks or boxes become unlabelled.
+func shareTask(parts []*Source, o Options) {
+	for _, s := range parts {
+		if s.Layout == layoutPacked && s.Task != "" {
+			continue
+		}
+		if s.Task != o.Task {
+			s.dropLabels()
+		}
+		s.Task, s.Classes = o.Task, parts[0].Classes
+		if len(s.Classes) == 0 {
+			s.Classes = o.Classes
+		}
+	}
+}
