@@ -280,7 +280,7 @@ func printMeasure(w io.Writer, r *newjob.Result) {
 		fmt.Fprint(w, "\naccuracy cannot be measured without labels, and agreement with the teacher is not accuracy; to measure it, label 50 random images")
 	case r.Look != nil:
 		fmt.Fprint(w, "; no labels are held out, so accuracy is estimated by cross-validation")
-	case len(r.Classes) > 1:
+	case len(r.Classes) > 1 || target.Dense(r.Task):
 		fmt.Fprint(w, "; none are held out, so accuracy will not be measured")
 	}
 	switch {
@@ -339,6 +339,10 @@ func printMade(w io.Writer, r *newjob.Result, c newjob.Config, where string) {
 	case r.Task == target.Number:
 		fmt.Fprintf(w, "with a number from %s to %s (--task number)", r.Classes[0], r.Classes[len(r.Classes)-1])
 		printMeasure(w, r)
+	case target.Dense(r.Task):
+		fmt.Fprintf(w, "%d of them with %s of %s (--task %[2]s)", r.Train-r.Unlabelled, r.Task, count(len(r.Classes), "class"))
+		printMeasure(w, r)
+		fmt.Fprintf(w, "\ncheck in %s that the annotations were read as you meant them", r.Sheet)
 	case len(r.Classes) > 0:
 		fmt.Fprintf(w, "in %s", count(len(r.Classes), "class"))
 		printMeasure(w, r)

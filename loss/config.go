@@ -70,6 +70,8 @@ type Config struct {
 	// With either of these, cross_entropy learns Batch.Targets instead of the labels, and its value leaves out their entropy.
 	Soft   bool // a sample's targets are a distribution over the classes
 	Binary bool // each logit has its own sigmoid, and a sample's value is the sum over them; also of kl, which then ignores groups
+
+	Given bool // the caller computes the term and its gradient, under any name; the loss only adds up Batch.Given and weighs it
 }
 
 // Ramp is a factor on a term's weight: From until the share Begin of all steps, To after the share End, linear between.
@@ -129,6 +131,9 @@ func (c Config) Validate() error {
 	c.Ramp.check(f)
 	for _, w := range c.ClassWeights {
 		f.positive("class_weights", w)
+	}
+	if c.Given {
+		return errors.Join(*f...)
 	}
 	switch c.Name {
 	case PriorMutualInformation:

@@ -35,6 +35,8 @@ type Batch struct {
 	Shares []float64
 
 	Targets []float64 // [n, Loss.Targets], probabilities, or negative where they are unknown; those of blends are blended already
+
+	Given map[int]float64 // this lane's share of the value of each term that is Given, by its position among New's terms
 }
 
 // answer is a label that a sample has to some share.
@@ -68,6 +70,9 @@ type source struct {
 func (l *Loss) source(c Config) int {
 	h := l.heads[c.Head]
 	s := source{head: c.Head, standardize: c.Standardize, groups: 1, teacher: h.Teacher, student: h.Student}
+	if c.Given {
+		c.Name = CrossEntropy // which needs no teacher either
+	}
 	switch c.Name {
 	case PriorMutualInformation, KL:
 		if c.targeted() {

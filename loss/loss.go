@@ -59,6 +59,7 @@ type softmax struct {
 type part struct {
 	Config
 	kind    kind
+	number  int // among the terms
 	source  int
 	softmax int // -1: none
 }
@@ -72,6 +73,7 @@ const (
 	kindDistance
 	kindCross
 	kindTarget // see targets.go
+	kindGiven
 )
 
 // maxHealthJoint bounds the joint that is formed for Health alone, in elements over all feature groups: a vector that
@@ -90,7 +92,11 @@ func New(terms []Config, heads []Head, samples int, seed uint64) (*Loss, error) 
 		rows = max(rows, h.rows(samples))
 	}
 	l := &Loss{heads: heads, samples: samples, seed: seed, unit: newFixed(rows, 0), wide: newFixed(rows, 5)}
-	for _, c := range terms {
+	for i, c := range terms {
+		if c.Given {
+			l.parts = append(l.parts, part{Config: c, kind: kindGiven, number: i, source: l.source(c), softmax: -1})
+			continue
+		}
 		if c.targeted() {
 			l.add(c, kindTarget)
 			continue
@@ -150,6 +156,9 @@ func (c Config) checkHead(heads []Head) error {
 	f := &faults{}
 	if c.Head < 0 || c.Head >= len(heads) {
 		return fmt.Errorf("head %d of %d", c.Head, len(heads))
+	}
+	if c.Given {
+		return nil
 	}
 	h := heads[c.Head]
 	groups := 1
@@ -246,6 +255,16 @@ func (l *Loss) rows(x source) float64 { return float64(l.heads[x.head].rows(l.sa
 
 // MainHead is the head that Health is about.
 func (l *Loss) MainHead() int { return l.mainSource().head }
+
+// Weight is that of a Given term at a share of all steps, by its position among New's terms. It is 0 for any other number.
+func (l *Loss) Weight(term int, progress float64) float64 {
+	for _, p := range l.parts {
+		if p.kind == kindGiven && p.number == term {
+			return p.term(progress).Weight
+		}
+	}
+	return 0
+}
 
 // term is the part's entry in Result.Terms, without its value.
 func (p part) term(progress float64) TermValue {

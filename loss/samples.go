@@ -85,6 +85,10 @@ func (l *Lane) countValues(part int, b Batch) {
 	}
 	x, f := l.loss.sources[p.source], &l.features[p.source]
 	sum := l.sums[at.values+2*part:][:2]
+	if p.kind == kindGiven {
+		l.loss.unit.addValue(sum, b.Given[p.number])
+		return
+	}
 	divergences := l.u[:l.rows(x)]
 	if p.kind == kindStart || p.kind == kindKL {
 		clear(divergences)
@@ -114,7 +118,7 @@ func (l *Lane) countValues(part int, b Batch) {
 // firstCross is the number of the first cross_entropy part, whose features Health's accuracy is about, or -1.
 func (l *Loss) firstCross() int {
 	for i, p := range l.parts {
-		if p.Name == CrossEntropy {
+		if p.Name == CrossEntropy && !p.Given {
 			return i
 		}
 	}
@@ -181,7 +185,7 @@ func (l *Lane) gradient(b Batch) {
 		}
 	}
 	for i, p := range l.loss.parts {
-		if weight := l.result.Terms[i].Weight; weight != 0 {
+		if weight := l.result.Terms[i].Weight; weight != 0 && !p.Given {
 			l.addGradient(p, weight, b)
 		}
 	}

@@ -149,6 +149,9 @@ func (l *Lane) addTargetGradient(p *part, weight float64, b Batch) {
 
 // samples is the number of the global batch's samples over which a part is a mean.
 func (l *Lane) samples(p *part) float64 {
+	if p.Given {
+		return 1
+	}
 	if p.Name == CrossEntropy {
 		return max(float64(l.sums[l.loss.layout.labelled]), 1)
 	}

@@ -25,6 +25,7 @@ func (d *decoder) check(s *Spec) {
 	d.checkTeacher(s.Teacher)
 	d.checkStudent(s.Student)
 	d.checkOutputs(s)
+	d.checkDense(s)
 	if d.ok("plateau.patience", "dataset.test") && s.Plateau.Patience > 0 && s.Dataset.Test == "" {
 		d.fault("plateau.patience", "is %d, but there is no dataset.test to measure on; add one, or remove plateau", s.Plateau.Patience)
 	}

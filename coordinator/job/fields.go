@@ -209,6 +209,18 @@ func networkFields() []Field {
 			Meaning: "Input width and height.",
 		},
 		{
+			Path: "student.decoder", Type: TypeInteger, Unit: "pixels", Default: "0", Bounds: closed(0, 8),
+			Meaning: "For masks and boxes: the stride of the output map, 4 or 8.",
+		},
+		{
+			Path: "student.resize", Type: TypeInteger, Unit: "pixels", Default: "0", Bounds: closed(0, 4096),
+			Meaning: "For masks and boxes: the shorter side that images are resized to. Training sees crops of student.size. 0 means that size.",
+		},
+		{
+			Path: "student.aspect", Type: TypeNumber, Default: "0", Bounds: closed(0, 64),
+			Meaning: "For masks and boxes: width / height of an exported file's input. 0 means square.",
+		},
+		{
 			Path: "student.channels", Type: TypeInteger, Values: []string{"1", "3"}, Default: "3",
 			Meaning: "Greyscale or colour. Images are converted.",
 		},
@@ -262,6 +274,18 @@ func viewsFields() []Field {
 		{
 			Path: "views.mix", Type: TypeNumber, Unit: "fraction", Default: "0", Bounds: closed(0, 0.5),
 			Meaning: "Mixup: the largest share of a second image. Helps long runs on few images.",
+		},
+		{
+			Path: "views.zoom", Type: TypeNumber, Unit: "factor", Default: "0", Bounds: closed(0, 8),
+			Meaning: "For masks and boxes: the most that an image is enlarged or reduced. Up to 1 means not at all.",
+		},
+		{
+			Path: "views.turn", Type: TypeBoolean, Default: "false",
+			Meaning: "For masks and boxes: rotate by right angles, for images without a top.",
+		},
+		{
+			Path: "views.paste", Type: TypeNumber, Unit: "probability", Default: "0", Bounds: closed(0, 1),
+			Meaning: "For masks and boxes: cover a part of the view with a piece of a labelled image.",
 		},
 		{
 			Path: "views.repeat", Type: TypeInteger, Unit: "epochs", Default: "0", Bounds: closed(0, 1<<20), Only: taught,

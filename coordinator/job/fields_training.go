@@ -4,6 +4,7 @@ import "slices"
 
 func lossFields() []Field {
 	mutual := &Condition{"loss.*.name", []string{TermPriorMutualInformation}}
+	guessed := &Condition{"loss.*.name", []string{TermPseudoLabels}}
 	taught := []string{TermPriorMutualInformation, TermKL, TermL2, TermCosine}
 	soft := &Condition{"loss.*.name", taught[:2]}
 	pooled := Condition{"loss.*.features", []string{FeaturesPooled, FeaturesMap}}
@@ -15,9 +16,9 @@ func lossFields() []Field {
 		{Path: "loss.*", Type: TypeSection, Meaning: "One term."},
 		{
 			Path: "loss.*.name", Type: TypeChoice, Default: TermPriorMutualInformation,
-			Values:  append(slices.Clone(taught), TermCrossEntropy),
+			Values:  append(slices.Clone(taught), TermCrossEntropy, TermPseudoLabels),
 			Else:    []Alternative{{Condition{"teacher", []string{"absent"}}, TermCrossEntropy}},
-			Meaning: "All but cross_entropy need a teacher. Only one term may be prior_mutual_information.",
+			Meaning: "All but cross_entropy and [pseudo_labels](masks.md#how-it-learns) need a teacher. Only one term may be prior_mutual_information.",
 		},
 		{
 			Path: "loss.*.features", Type: TypeChoice, Values: []string{FeaturesLogits, FeaturesPooled, FeaturesMap},
@@ -80,6 +81,14 @@ func lossFields() []Field {
 			Path: "loss.*.balance", Type: TypeNumber, Default: "0", Bounds: closed(0, 1),
 			Only:    &Condition{"loss.*.name", []string{TermCrossEntropy}},
 			Meaning: "Weights each image by class frequency^-balance, so 1 weights all classes equally.",
+		},
+		{
+			Path: "loss.*.confidence", Type: TypeNumber, Default: "0", Bounds: closed(0, 1), Only: guessed,
+			Meaning: "Guesses below this probability or score are left out.",
+		},
+		{
+			Path: "loss.*.trust", Type: TypeNumber, Default: "0", Bounds: closed(0, 1), Only: guessed,
+			Meaning: "The teacher's share in a guess. The averaged student has the rest.",
 		},
 		{
 			Path: "loss.*.joint", Type: TypeChoice, Values: []string{JointProduct, JointSymmetric}, Default: JointProduct,

@@ -117,6 +117,11 @@ type Student struct {
 	Freeze      int  `yaml:"freeze" json:"freeze,omitempty"`             // stages, from the first, that keep the weights of Init
 	FreezeNorms bool `yaml:"freeze_norms" json:"freeze_norms,omitempty"` // batch norms keep the statistics of Init
 
+	// Of masks and boxes:
+	Decoder int     `yaml:"decoder" json:"decoder,omitempty"` // stride of the map of logits
+	Resize  int     `yaml:"resize" json:"resize,omitempty"`   // pixels of an image's shorter side, of which Size is a crop; 0: Size
+	Aspect  float64 `yaml:"aspect" json:"aspect,omitempty"`   // the images' usual width / height, for exports; 0: 1
+
 	InitSHA256 string `yaml:"init_sha256" json:"init_sha256,omitempty"` // expected hash of Init's weights file; "": any
 }
 
@@ -130,6 +135,11 @@ type Views struct {
 	Mix      float64 `yaml:"mix" json:"mix,omitempty"`       // mixup: the highest share of another image in each
 	Repeat   int     `yaml:"repeat" json:"repeat,omitempty"` // epochs after which the teacher's views repeat; 0: never
 	Whole    bool    `yaml:"whole" json:"whole,omitempty"`   // images are squashed to squares, not cropped
+
+	// Of masks and boxes:
+	Zoom  float64 `yaml:"zoom" json:"zoom,omitempty"`   // the largest factor by which an image is enlarged or reduced; 0: 1
+	Turn  bool    `yaml:"turn" json:"turn,omitempty"`   // by right angles
+	Paste float64 `yaml:"paste" json:"paste,omitempty"` // probability that a piece of a labelled image covers a part of the view
 
 	Background string     `yaml:"background" json:"background,omitempty"` // under transparent pixels; "": the mean colour
 	Levels     [2]float64 `yaml:"levels" json:"levels,omitzero"`          // black and white points of 16-bit and float images; zeros: the defaults
@@ -188,6 +198,9 @@ type Term struct {
 	Posterior          string  `yaml:"posterior" json:"posterior"`                     // likewise: conditional, ...
 	Prior              Prior   `yaml:"prior" json:"prior"`                             // likewise
 	Start              Start   `yaml:"start" json:"start"`                             // likewise
+
+	Confidence float64 `yaml:"confidence" json:"confidence,omitempty"` // pseudo_labels: below it a guess is left out
+	Trust      float64 `yaml:"trust" json:"trust,omitempty"`           // likewise: the teacher's say, against the averaged student's
 }
 
 // Ramp is a factor on a term's weight as training progresses from 0 to 1: From until Begin, To after End, linear between.
@@ -300,7 +313,7 @@ type Evaluate struct {
 }
 
 // NeedsTeacher reports whether the term compares the student with a teacher.
-func (t Term) NeedsTeacher() bool { return t.Name != TermCrossEntropy }
+func (t Term) NeedsTeacher() bool { return t.Name != TermCrossEntropy && t.Name != TermPseudoLabels }
 
 // groups is the number of feature groups if the job file determines it, or 0 if it depends on the width of pooled features.
 func (t Term) groups() int {

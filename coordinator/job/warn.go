@@ -23,7 +23,7 @@ func (s *Spec) Warnings() []string {
 	for i, t := range s.Loss {
 		s.warnTerm(warn, termPath(i), t)
 	}
-	if s.Teacher != nil && !slices.ContainsFunc(s.Loss, Term.NeedsTeacher) {
+	if s.Teacher != nil && !slices.ContainsFunc(s.Loss, func(t Term) bool { return t.NeedsTeacher() || t.Name == TermPseudoLabels }) {
 		warn("teacher: no loss term uses the teacher; remove it, or add a term such as kl")
 	}
 	if s.Looks() && s.Trains() && (s.Views.Policy != PolicyIndependent || s.Views.Repeat > 0) {

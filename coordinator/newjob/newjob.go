@@ -90,7 +90,7 @@ type Result struct {
 
 	Unlabelled int        `json:"unlabelled,omitempty"` // of the images to train on, if a teacher sorts them
 	Look       *wire.Look `json:"look,omitempty"`       // how it does
-	Sheet      string     `json:"sheet,omitempty"`      // path of the SheetFile
+	Sheet      string     `json:"sheet,omitempty"`      // path of the SheetFile, or of the sheet of masks or boxes
 	Trials     []Trial    `json:"trials,omitempty"`     // of the teachers that were candidates
 
 	Checked  int      `json:"checked"`             // images that were reviewed: all, or those that the teacher had the time to see
@@ -127,7 +127,7 @@ func Make(ctx context.Context, c Config) (*Result, error) {
 		return nil, fmt.Errorf("make %s: %w", c.Folder, err)
 	}
 	defer remove()
-	m := &maker{Config: c, work: work, began: time.Now(), result: &Result{Job: filepath.Join(c.Folder, File), LeftOut: []LeftOut{}, Warnings: []string{}}}
+	m := &maker{Config: c, work: work, began: time.Now(), side: enough, result: &Result{Job: filepath.Join(c.Folder, File), LeftOut: []LeftOut{}, Warnings: []string{}}}
 	if err := m.make(ctx, jobName(cmp.Or(c.Name, filepath.Base(folder)))); err != nil {
 		return nil, renamed{err, filepath.Base(work), filepath.Base(folder)}
 	}

@@ -15,6 +15,7 @@ import (
 	"pupil/internal/base/disk"
 	"pupil/internal/base/usage"
 	"pupil/internal/data/partition"
+	"pupil/internal/data/target"
 	"pupil/internal/task/tasks"
 	"pupil/storage/dataset"
 	"pupil/storage/diskcache"
@@ -32,6 +33,9 @@ type maker struct {
 	inputs inputs
 
 	sampled int // images on this machine, of those that are Packed
+
+	side  int          // shorter side of a packed image, in pixels
+	frame recipe.Frame // of images with masks or boxes
 
 	shortlist []candidate // the students within the limits, if there are limits
 
@@ -62,6 +66,9 @@ func (m *maker) make(ctx context.Context, name string) error {
 	}
 	if err := m.prepare(ctx, &w.Pictures); err != nil {
 		return err
+	}
+	if target.Dense(w.Task) {
+		return m.makeDense(ctx, w)
 	}
 	if err := m.chooseNetworks(ctx, &w); err != nil {
 		return err
@@ -174,6 +181,11 @@ func (m *maker) pack(ctx context.Context, w *recipe.Wish) error {
 	}
 	all := parts[0]
 	w.Task, m.result.Task = all.Task, all.Task
+	if target.Dense(w.Task) {
+		if err := m.checkDense(w.Task); err != nil {
+			return err
+		}
+	}
 	if w.Task == "" && sameClasses(all.Classes, w.Teacher) { // in another order the labels would not be the teacher's outputs
 		partition.Relabel(all, w.Teacher.Classes)
 		w.Expert = len(all.Classes) > 1
@@ -281,9 +293,12 @@ func (m *maker) openImages(ctx context.Context, place string, o dataset.SourceOp
 	if err != nil {
 		return nil, usage.Mark(err)
 	}
+	if target.Dense(parts[0].Task) {
+		m.measureObjects(parts[0])
+	}
 	for _, s := range parts {
 		m.list(s)
-		s.Smaller(enough)
+		s.Smaller(m.side)
 	}
 	m.inputs.sources = append(m.inputs.sources, parts...)
 	return parts, nil
@@ -310,7 +325,7 @@ func (m *maker) inspect(ctx context.Context, s *dataset.Source, folder string) (
 		return nil, err
 	}
 	if n := s.Larger(); n > 0 {
-		m.Notice(fmt.Sprintf("large images (%d) are resized to %d pixels on the shorter side, which makes training much faster", n, enough))
+		m.Notice(fmt.Sprintf("large images (%d) are resized to %d pixels on the shorter side, which makes training much faster", n, m.side))
 	}
 	m.reportDuplicates(survey.Twins)
 	m.reportNearDuplicates(survey)

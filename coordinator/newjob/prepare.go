@@ -64,7 +64,9 @@ func (m *maker) warnUnread() {
 
 // fitShape reports what becomes of the ends of long images, and gives strips enough pixels.
 func (m *maker) fitShape(p *recipe.Pictures, found appearance.Findings) {
-	if p.Long {
+	if target.Dense(m.result.Task) { // which keep their proportions
+		m.frame.Aspect = found.Aspect
+	} else if p.Long {
 		p.Side = max(p.Side, found.Length/4)
 		m.Notice("some images are far from square, so all are resized to squares instead of cropped (views.whole)")
 	} else if n := m.inputs.all.Strips(); n > 0 && m.result.Task == "" {

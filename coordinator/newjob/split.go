@@ -11,6 +11,7 @@ import (
 	"pupil/coordinator/recipe"
 	"pupil/internal/data/partition"
 	"pupil/internal/data/refit"
+	"pupil/internal/data/target"
 	"pupil/storage/dataset"
 )
 
@@ -41,7 +42,11 @@ func (m *maker) split(ctx context.Context, w *recipe.Wish) error {
 	p := &m.inputs
 	train, held := new(*p.labelled), &dataset.Source{}
 	taught := w.Head && (w.Task == "" || len(p.unlabelled) > 0) // only a student that imitates a head can take over its calibration
-	if p.autoSplit && m.HoldOut >= 0 && !(taught && m.HoldOut == 0 && partition.FewLabels(p.labelled)) {
+	spared := taught && partition.FewLabels(p.labelled)
+	if target.Dense(w.Task) {
+		spared = len(train.Images) < fewAnnotated
+	}
+	if p.autoSplit && m.HoldOut >= 0 && !(spared && m.HoldOut == 0) {
 		share := m.HoldOut
 		if share == 0 {
 			share = partition.UsualShare(len(train.Images))

@@ -11,6 +11,7 @@ import (
 	"pupil/coordinator/job"
 	"pupil/internal/base/plural"
 	"pupil/internal/base/system"
+	"pupil/internal/data/target"
 	"pupil/internal/task/tasks"
 	"pupil/storage"
 	"pupil/storage/dataset"
@@ -57,7 +58,7 @@ func Check(ctx context.Context, s *job.Spec, stores bool) *Findings {
 		return f
 	}
 	m := train.Manifest()
-	if m.Count < s.Batch {
+	if m.Count < s.Batch && !target.Dense(s.Task) { // whose views of one image differ enough
 		f.fault("batch: is %d, but dataset.train has only %s; use %d or fewer", s.Batch, plural.Count(m.Count, "image"), m.Count)
 	}
 	f.labels(s, m)

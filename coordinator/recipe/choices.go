@@ -26,6 +26,9 @@ func networks(w Wish) []network {
 
 // suitable is networks without regard to MaxSize.
 func suitable(w Wish) []network {
+	if w.dense() {
+		return []network{w.sceneNetwork()}
+	}
 	if w.transfers() {
 		return transferred(w)
 	}
@@ -113,12 +116,16 @@ func (r *Recipe) write() {
 			f.set("projection_rank", ProjectionRank, "the same for the layer that predicts the teacher's features")
 		}
 	}
-	f.set("epochs", 1.0, "")
+	if w.dense() {
+		f.set("steps", 1, "")
+	} else {
+		f.set("epochs", 1.0, "")
+	}
 	r.writeViews()
 	r.writeLoss()
 	r.writeOptimizer()
 	f.set("checkpoint.every", 100, "")
-	if w.Test != "" && w.Supervised() {
+	if w.Test != "" && w.Supervised() && !w.dense() {
 		r.writeValidation()
 		f.set("evaluate.quick", true, "evaluate on a sample at the end, which takes a minute instead of many")
 		if w.baselines() {
@@ -177,6 +184,9 @@ func (r *Recipe) writeTeacher() {
 	size, why := w.Teacher.Size, "input size in pixels; it works best at the size that it was trained with"
 	if general := w.Teacher.Outputs == 0 || w.Teacher.Outputs == 1000; general && !w.answers() && size > reduced {
 		size, why = reduced, fmt.Sprintf("input size in pixels; its native %d would be slower and add no detail", size)
+	}
+	if w.dense() {
+		size, why = w.Pictures.Frame.TeacherSize, "input size in pixels; more give it more patches, and take longer"
 	}
 	if size >= least && size <= largest { // without the key, a bare file of weights would see the student's size
 		f.set("teacher.size", size, why)
@@ -244,6 +254,9 @@ func (r *Recipe) writeStudent() {
 	f.set("student.architecture", r.net.architecture, why)
 	f.set("student.width", r.net.width, "channel multiplier; wider is more accurate but slower")
 	f.set("student.size", r.net.size, "input size in pixels; images are resized to it")
+	if w.dense() {
+		r.writeDecoder()
+	}
 	channels, why := 3, "colour"
 	if w.Pictures.Channels == 1 && w.Start == nil {
 		channels, why = 1, "all images are grey"
@@ -267,9 +280,9 @@ func (r *Recipe) writeViews() {
 	if w.live() {
 		f.set("views.policy", job.PolicySame, "the student sees the same view as the teacher")
 	}
-	if w.Task != "" {
+	if w.Task != "" && !w.dense() {
 		f.set("views.whole", true, "resize the images instead of cropping them, since any part may count")
-	} else if w.Pictures.Long {
+	} else if w.Pictures.Long && !w.dense() {
 		f.set("views.whole", true, "the images are far from square, so resize them instead of cropping")
 	}
 	if w.Pictures.Background != "" {
@@ -282,9 +295,12 @@ func (r *Recipe) writeViews() {
 	if w.live() {
 		view = "views.teacher."
 	}
-	if w.Task != "" {
+	switch {
+	case w.dense():
+		r.writeSceneViews()
+	case w.Task != "":
 		r.writeTargetViews(view)
-	} else {
+	default:
 		r.writeAugmentation(view)
 	}
 	r.writeNormalisation("student", w.Start, "the normalisation that the initial weights were trained with")

@@ -11,7 +11,7 @@ import (
 // memory to hold the result.
 func (w Wish) Stored() bool {
 	const most = 4 << 30 // bytes
-	if w.Teacher == nil || w.Start == nil || !w.Start.Deep {
+	if w.Teacher == nil || w.Start == nil || !w.Start.Deep || w.dense() {
 		return false
 	}
 	bytes := 4 * int64(w.Pictures.Train) * int64(w.Teacher.Features)
@@ -50,6 +50,8 @@ func (r *Recipe) writeLoss() {
 		l.liveTeacher()
 	}
 	switch {
+	case l.dense():
+		l.scenes()
 	case l.Task != "":
 		l.targets()
 	case l.Head:

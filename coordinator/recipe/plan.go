@@ -44,6 +44,9 @@ const (
 
 // smallest is the plan for one small machine. Its batch is 64, and less where there are few images, so that an epoch has some steps.
 func (w Wish) smallest() plan {
+	if w.dense() { // each view has thousands of cells
+		return alone(2, 8)
+	}
 	batch := 64
 	if w.transfers() && w.Pictures.Train < many { // more steps bring more than larger ones
 		batch = 32
@@ -71,6 +74,9 @@ func (r *Recipe) plans() []plan {
 	}
 	if w.transfers() {
 		sizes, most = []int{8, 16, 32}, max(most, min(largestBatch, w.Pictures.Train/leastInEpoch))
+	}
+	if w.transfers() && w.dense() {
+		sizes, most = []int{2, 4}, 8*first.batch()
 	}
 	sizes = append(sizes, first.images)
 	slices.Sort(sizes)
@@ -122,7 +128,7 @@ func (r *Recipe) fits(p plan) bool {
 func (r *Recipe) choose(measured float64) {
 	all := r.plans()
 	r.plan = r.best(slices.Clone(all), measured)
-	if !r.request.transfers() || r.Needs.Projections == 0 {
+	if !r.request.transfers() || r.request.dense() || r.Needs.Projections == 0 {
 		return
 	}
 	for i := range all {
@@ -148,7 +154,7 @@ func (r *Recipe) best(all []plan, measured float64) plan {
 	first, seconds := all[0], r.seconds(measured)
 	speed := func(p plan) float64 { return float64(p.batch()) / r.step(p, measured) }
 	all = slices.DeleteFunc(all, func(p plan) bool {
-		steps := min(seconds/r.step(p, measured), w.mostEpochs()*float64(w.Pictures.Train/p.batch()))
+		steps := min(seconds/r.step(p, measured), w.mostEpochs()*float64(w.epoch()/p.batch()))
 		return !r.fits(p) || p.batch() > first.batch() && steps < leastSteps
 	})
 	if len(all) == 0 {

@@ -19,6 +19,7 @@ type Pictures struct {
 	Side     int   // median of their shorter sides, in pixels
 	Long     bool  // enough are far from square to squash all
 	Channels int   // 1: all are grey
+	Frame    Frame // of masks and boxes
 
 	Background string     // for views.background; "": they are opaque
 	Levels     [2]float64 // for views.levels; zeros: they need none
@@ -110,7 +111,7 @@ type network struct {
 
 // Choose makes the recipe, but for how long the job trains: Fit says that.
 func Choose(w Wish) (*Recipe, error) {
-	if w.Pictures.Train < 2 {
+	if w.Pictures.Train < 2 && !w.dense() {
 		return nil, fmt.Errorf("only %s to train on: at least 2 are required, and a few hundred to learn much", plural.Count(w.Pictures.Train, "image"))
 	}
 	if !w.Supervised() && w.Teacher == nil {
@@ -165,6 +166,10 @@ func (r *Recipe) Fit(measured, teacher float64) (enough bool) {
 	epochs := budget / step
 	views := epochs // in which the teacher computes
 	r.write()
+	if r.request.dense() {
+		r.fitScenes(r.seconds(measured), step)
+		return true
+	}
 	switch {
 	case !r.request.live() || epochs <= leastViews:
 	case epochs >= patient && r.request.Start == nil && r.request.Task == "":
@@ -194,7 +199,7 @@ func (r *Recipe) Fit(measured, teacher float64) (enough bool) {
 
 // transfers says whether a network for ImageNet is fine-tuned, on labels or on what a teacher has stored: the default recipe.
 func (w Wish) transfers() bool {
-	return w.Start != nil && w.Start.Deep && !w.live() && (w.Teacher != nil || w.Start.Stock)
+	return w.Start != nil && w.Start.Deep && !w.live() && (w.Teacher != nil || w.Start.Stock || w.dense())
 }
 
 // live says whether the teacher computes in the steps.
@@ -203,6 +208,8 @@ func (w Wish) live() bool { return w.Teacher != nil && !w.Head && !w.Stored() }
 // WithoutTeacher are overrides of the job that spare it feature extraction, so that its steps can be timed.
 func (r *Recipe) WithoutTeacher() []string {
 	switch w := r.request; {
+	case w.Head && w.dense():
+		return []string{"teacher=null"}
 	case w.Head:
 		return []string{"teacher=null", "loss=[{name: " + job.TermCrossEntropy + "}]"}
 	case w.Stored(): // there are no labels to learn instead, so the teacher runs in the steps, on next to no pixels

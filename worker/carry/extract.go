@@ -130,6 +130,9 @@ func (t *Trainer) answers(ctx context.Context, j *setup.Job) ([]float32, error) 
 	if err != nil {
 		return nil, fmt.Errorf("teacher.head: %w", err)
 	}
+	if j.Scenes != nil { // whose held-out images need none
+		return a.Probabilities, nil
+	}
 	if t, targeted := j.Task.(task.Targeted); targeted && j.Refit.Data != nil {
 		targets, err := j.Refit.Data.Targets(ctx)
 		if err != nil {

@@ -159,7 +159,14 @@ func (t *Trainer) openRun(ctx context.Context, a agent.Assignment) (*run, error)
 	if err != nil {
 		return nil, fmt.Errorf("teacher.once: %w", err)
 	}
-	source, err := t.openSource(r, a, answers, features)
+	scenes, err := j.Composer(ctx, answers)
+	if err != nil {
+		return nil, err
+	}
+	if scenes != nil { // they bring the answers along
+		answers = nil
+	}
+	source, err := t.openSource(r, a, feed.Config{Answers: answers, Features: features, Scenes: scenes})
 	if err != nil {
 		return nil, err
 	}
@@ -168,7 +175,7 @@ func (t *Trainer) openRun(ctx context.Context, a agent.Assignment) (*run, error)
 		Batch: a.Spec.Batch, Lanes: a.Spec.Lanes, Threads: t.Threads, Steps: j.Steps,
 		Epoch:   func(step int) int { return step / j.Order.StepsPerEpoch() },
 		Student: j.Student, Freeze: a.Spec.Student.Freeze, FreezeNorms: a.Spec.Student.FreezeNorms,
-		Teacher: teacher, Answers: len(answers) / images, Features: len(features) / images, Loss: j.Loss, Heads: j.Heads,
+		Teacher: teacher, Answers: len(answers) / images, Features: len(features) / images, Loss: j.Loss, Heads: j.Heads, Scenes: j.Scenes,
 		Schedule: j.Schedule(), Refit: j.RefitSchedule(),
 		ClipNorm: a.Spec.Optimizer.ClipNorm, Collapse: train.Collapse(a.Spec.Collapse), Plateau: r.plateau(judge), Cooldown: r.cooldown(judge),
 		RankEvery: a.Spec.Health.RankEvery, CheckpointStep: a.Spec.Checkpoint.Every, BucketBytes: a.Spec.Bucket, CompareEvery: compareEvery, Source: source, Control: r.control,
@@ -203,11 +210,12 @@ func (t *Trainer) openKeeper(ctx context.Context, r *run, judge *validator) erro
 	return nil
 }
 
-// openSource makes ready what feeds the lanes.
-func (t *Trainer) openSource(r *run, a agent.Assignment, answers, features []float32) (train.Source, error) {
+// openSource makes ready what feeds the lanes, with what the teacher has to say of the images.
+func (t *Trainer) openSource(r *run, a agent.Assignment, taught feed.Config) (train.Source, error) {
 	j := r.job
 	c := feed.Config{
-		Data: j.Data, Order: j.Order, Views: j.Views, Channels: j.Channels(), Mix: a.Spec.Views.Mix, Answers: answers, Features: features,
+		Data: j.Data, Order: j.Order, Views: j.Views, Channels: j.Channels(), Mix: a.Spec.Views.Mix,
+		Answers: taught.Answers, Features: taught.Features, Scenes: taught.Scenes,
 		HeldOut: j.Refit.Data, HeldOutLabels: j.Refit.Labels,
 		Seed: a.Spec.Seed, SkipBroken: a.Spec.Dataset.Broken == job.BrokenSkip, Workers: t.Threads,
 	}

@@ -5,6 +5,7 @@ import (
 	"sync/atomic"
 
 	"pupil/augment"
+	"pupil/internal/task/scene"
 	"pupil/storage/dataset"
 )
 
@@ -20,6 +21,10 @@ type Batch struct {
 	Shares     []float64        // [n], what they make up of the images
 	Samples    []dataset.Sample // [n]; where the images come from, with the labels of the student's views
 	Skipped    int              // images that could not be decoded and were replaced by others
+
+	// With Config.Scenes:
+	Scenes []scene.Scene // [n], what the student's views show
+	Plain  []float32     // like Student: the plain views of those whose first piece has no label
 
 	cache    TeacherCache // nil: none
 	images   ImageCache   // nil: none

@@ -6,6 +6,7 @@ import (
 	"runtime"
 
 	"pupil/augment"
+	"pupil/internal/task/scene"
 	"pupil/storage/dataset"
 )
 
@@ -24,6 +25,8 @@ type Config struct {
 	Channels int     // of the decoded images, 1 or 3; 0: the student's
 	Seed     uint64  // of the job
 	Mix      float64 // the highest share of another image of the lane's batch that is blended into each, up to 0.5; 0: none
+
+	Scenes *scene.Composer // draws the views for masks or boxes, of which the Order may count each image several times; nil: Views does
 
 	TeacherCache TeacherCache // of the teacher's outputs, whose views are then not made; nil: none
 	ImageCache   ImageCache   // the same for views that come back, image by image; nil: none. One of the two at most, and not with Mix
@@ -83,7 +86,7 @@ func (c Config) validate(lanes []int, firstStep, lastStep int) error {
 		faults = append(faults, err)
 	}
 	if c.Data != nil {
-		fault(c.Order.Count == c.Data.Count(), "the order is one of %d images, the dataset has %d",
+		fault(c.Order.Count == c.Data.Count() || c.Scenes != nil && c.Order.Count > c.Data.Count(), "the order is one of %d images, the dataset has %d",
 			c.Order.Count, c.Data.Count())
 	}
 	if c.Data != nil && c.Answers != nil {

@@ -56,6 +56,9 @@ func (f *Feed) makeImage(ctx context.Context, t slot) result {
 		f.config.places <- struct{}{}
 		defer func() { <-f.config.places }()
 	}
+	if f.config.Scenes != nil {
+		return f.makeScene(ctx, t)
+	}
 	b := t.batch
 	var first error
 	for k := range t.order {

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"io"
 	"slices"
+
+	"pupil/internal/task/scene"
 )
 
 // lane makes the batches of one lane, in the order of the steps.
@@ -84,6 +86,9 @@ func (l *lane) take(f *Feed, n int) *Batch {
 		b := newBatch(l.number, n, f.config.Views, l.free)
 		if f.encode != nil {
 			b.Targets = make([]float64, n*f.logits)
+		}
+		if f.config.Scenes != nil {
+			b.Scenes, b.Plain = make([]scene.Scene, n), make([]float32, len(b.Student))
 		}
 		return b
 	}

@@ -14,6 +14,9 @@ import (
 
 // buildLoss makes the loss over the heads that its terms look at: logits, and pooled features or feature maps.
 func (j *Job) buildLoss(ctx context.Context) error {
+	if j.dense() != nil {
+		return j.buildSceneLoss(ctx)
+	}
 	var heads []loss.Head
 	position := map[string]int{}
 	for _, features := range []string{job.FeaturesLogits, job.FeaturesPooled, job.FeaturesMap} {

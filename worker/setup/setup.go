@@ -58,6 +58,8 @@ type Job struct {
 	Heads []train.Head // where the loss's heads come from
 	Views *augment.Views
 
+	Scenes *train.Scenes // nil unless the task is masks or boxes
+
 	Threads int // that the optimiser may use; 0: one
 
 	// Notes are for the user: what was assumed of weights, and what of them was not taken. Those of student.init come with the first
@@ -124,11 +126,11 @@ func (j *Job) openData(ctx context.Context) (err error) {
 	for _, shard := range m.Shards {
 		j.Order.ShardCounts = append(j.Order.ShardCounts, shard.Count)
 	}
-	if m.Count < s.Batch {
+	if j.repeatImages(); j.Order.Count < s.Batch {
 		return fmt.Errorf("dataset.train: %s has %s, fewer than a batch of %d; make batch smaller",
 			s.Dataset.Train, plural.Count(m.Count, "image"), s.Batch)
 	}
-	if j.Steps, err = s.TotalSteps(m.Count); err != nil {
+	if j.Steps, err = s.TotalSteps(j.Order.Count); err != nil {
 		return err
 	}
 	j.Refit, err = refit.New(ctx, s, j.Data, j.Order, j.Steps, j.OpenTest)
@@ -201,7 +203,7 @@ func (j *Job) openTeacher(ctx context.Context, section, folder string) error {
 	if t == nil {
 		return nil
 	}
-	if n := len(j.logits()); t.Head.Fit && n < 2 {
+	if n := len(j.logits()); t.Head.Fit && n < 2 && j.dense() == nil {
 		return fmt.Errorf("teacher.head: dataset.train has %s, but a head needs two or more; name them with coordinator init --classes", plural.Count(n, "class"))
 	}
 	o, err := j.weightsOptions(ctx, t.SHA256, folder)
@@ -275,6 +277,11 @@ func (j *Job) buildStudent() (err error) {
 	if j.Spec.Uses(job.FeaturesLogits) { // else a classifier would never learn
 		c.Outputs = j.outputs()
 	}
+	names := j.outputNames(c.Outputs)
+	if t := j.dense(); t != nil {
+		names = j.logits()
+		c.Decoder, c.Outputs = s.Decoder, t.Channels(len(names))
+	}
 	if j.Spec.Uses(job.FeaturesMap) || j.Spec.Uses(job.FeaturesPooled) && s.Projection {
 		c.Projection = j.Teacher.Features()
 	}
@@ -284,7 +291,7 @@ func (j *Job) buildStudent() (err error) {
 	if err != nil {
 		return fmt.Errorf("student: %w", err)
 	}
-	j.StudentConfig = nn.ModelConfig{Config: c, Task: j.Data.Manifest().Task, Classes: j.outputNames(c.Outputs)}
+	j.StudentConfig = nn.ModelConfig{Config: c, Task: j.Data.Manifest().Task, Classes: names}
 	return nil
 }
 
@@ -321,6 +328,9 @@ func (j *Job) prepareImages() {
 		if s.Views.Whole {
 			c.Resize, c.Crop = c.Size, string(augment.CutSquash)
 		}
+	}
+	if j.dense() != nil {
+		j.prepareScenes()
 	}
 	if j.Teacher != nil {
 		if j.TeacherConfig.Normalize != nil {

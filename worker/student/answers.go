@@ -10,6 +10,7 @@ import (
 
 	"pupil/coordinator/wire"
 	"pupil/internal/kernel"
+	"pupil/internal/task/scene"
 	"pupil/storage"
 	"pupil/storage/safetensors"
 	"pupil/worker/setup"
@@ -21,7 +22,7 @@ const AnswersFile = wire.AnswersName
 // Answers are what a job's teacher says of the training images, through a head that is fitted to them.
 type Answers struct {
 	Head          *Head     // on the features of teacher.model, followed by those of teacher.second
-	Probabilities []float32 // [images, classes], in the dataset's order
+	Probabilities []float32 // [images, classes], in the dataset's order; for masks and boxes their logarithms, [images, patches, kinds]
 
 	// Of answers that were computed, not read:
 	*Extraction
@@ -43,6 +44,9 @@ func AnswersOf(ctx context.Context, j *setup.Job, c LookConfig) (*Answers, error
 
 // answers fits a head to the features.
 func (s *Extraction) answers(ctx context.Context) (*Answers, error) {
+	if t, dense := s.from.job.Task.(scene.Task); dense {
+		return s.patchAnswers(ctx, t)
+	}
 	j, problem := s.from.job, s.problem(ctx)
 	if err := s.hint(ctx, &problem); err != nil {
 		return nil, err
@@ -83,7 +87,7 @@ func (a *Answers) Save(ctx context.Context, j *setup.Job) error {
 	}
 	classes := len(a.Head.Classes)
 	f := &safetensors.File{Metadata: answersIdentity(j), Tensors: []safetensors.Tensor{
-		safetensors.FromFloat32("answers", []int{j.Data.Count(), classes}, a.Probabilities),
+		safetensors.FromFloat32("answers", []int{len(a.Probabilities) / classes, classes}, a.Probabilities),
 		safetensors.FromFloat32("head.weight", []int{classes, a.Head.Width}, a.Head.Weights),
 		safetensors.FromFloat32("head.bias", []int{classes}, a.Head.Bias),
 	}}
@@ -104,8 +108,9 @@ func LoadAnswers(ctx context.Context, j *setup.Job) (*Answers, error) {
 	if j.Run() == nil {
 		return nil, nil
 	}
-	classes, width := j.Task.Logits(j.Data.Manifest()), headWidth(j)
-	lengths := []int{j.Data.Count() * len(classes), len(classes) * width, len(classes)}
+	classes, places := answerShape(j)
+	width := headWidth(j)
+	lengths := []int{j.Data.Count() * places * len(classes), len(classes) * width, len(classes)}
 	data, err := storage.ReadAll(ctx, j.Run(), AnswersFile, 4*int64(lengths[0]+lengths[1]+lengths[2])+1<<20)
 	if errors.Is(err, storage.ErrNotFound) || errors.Is(err, storage.ErrSize) {
 		return nil, nil

@@ -14,6 +14,7 @@ import (
 	"pupil/internal/featurecache"
 	"pupil/internal/learn/fewshot"
 	"pupil/internal/task"
+	"pupil/internal/task/scene"
 	"pupil/storage"
 	"pupil/storage/mem"
 	"pupil/worker/setup"
@@ -213,6 +214,10 @@ func Try(ctx context.Context, j *setup.Job, c LookConfig) (t Trial, err error) {
 		return t, fmt.Errorf("%s has no labelled image to try the teacher on", j.Spec.Dataset.Train)
 	}
 	if t.Extraction, err = x.extract(ctx, labelled, c); err != nil {
+		return t, err
+	}
+	if dense, ok := j.Task.(scene.Task); ok {
+		err = t.scorePatches(ctx, dense)
 		return t, err
 	}
 	if x.targets != nil {

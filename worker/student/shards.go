@@ -39,9 +39,10 @@ type Looker struct {
 	second  *Looker // of teacher.second; nil: there is none
 
 	cachedOnly bool // it computes nothing
+	maps       bool // the features are those of the patches
 
 	labels   []int    // by the images' numbers
-	targets  []string // nil unless the task is Targeted; labels then say only which images have one
+	targets  []string // nil unless the task is Targeted or Dense; labels then say only which images have one
 	keys     []uint64 // likewise: their sums
 	wanted   []int    // images that the teacher is to see, ascending
 	distinct []int    // the same without copies; shards are consecutive ones
@@ -70,7 +71,8 @@ func (x *Looker) open(ctx context.Context, d *dataset.Dataset) (err error) {
 	if x.labels, err = d.Labels(ctx); err != nil {
 		return err
 	}
-	if _, targeted := x.job.Task.(task.Targeted); targeted {
+	_, x.maps = x.job.Task.(task.Dense)
+	if _, targeted := x.job.Task.(task.Targeted); targeted || x.maps {
 		if x.targets, err = d.Targets(ctx); err != nil {
 			return err
 		}
@@ -79,8 +81,16 @@ func (x *Looker) open(ctx context.Context, d *dataset.Dataset) (err error) {
 	if x.keys, err = keysOf(ctx, d); err != nil {
 		return err
 	}
-	x.store, err = feature.NewStore(x.bucket, []any{x.teacher.function(), d.Decoding()}, feature.Layout{Width: x.job.Teacher.Features()})
+	x.store, err = feature.NewStore(x.bucket, []any{x.teacher.function(), d.Decoding()}, x.layout())
 	return err
+}
+
+// layout is that of an image's features.
+func (x *Looker) layout() feature.Layout {
+	if x.maps {
+		return x.teacher.mapLayout()
+	}
+	return feature.Layout{Width: x.job.Teacher.Features()}
 }
 
 // NewLooker returns a worker's extractor for a run. It refuses a head that could not be fitted, before any time is spent on it.
@@ -89,6 +99,9 @@ func NewLooker(ctx context.Context, j *setup.Job, threads int, cache *featurecac
 	if bytes := 4 * float64(j.Data.Count()) * float64(j.Teacher.Features()); j.Spec.LearnsStored() && bytes > mostTargets {
 		return nil, fmt.Errorf("teacher.once: each worker would hold %.1f GB of features, and the limit is %g GB; use fewer images, or only terms on logits",
 			bytes/1e9, mostTargets/1e9)
+	}
+	if err := checkAnswers(j); err != nil {
+		return nil, err
 	}
 	bucket := storage.Prefix(j.Run(), wire.FeaturesFolder)
 	if url := j.Spec.Teacher.Store; url != "" {
@@ -176,10 +189,11 @@ func (x *Looker) ensure(ctx context.Context, numbers []int) error {
 func (x *Looker) compute(ctx context.Context, numbers []int, done func(image int, r Result) error) error {
 	rest := numbers
 	stream := StreamConfig{Batch: extractBatch, Threads: x.threads, SkipBroken: x.job.Spec.Dataset.Broken == job.BrokenSkip, cachedOnly: x.cachedOnly}
+	stream.Maps = x.maps
 	err := x.teacher.Stream(ctx, images.FromNumbers(x.data, numbers), stream, func(r Result) error {
 		image := rest[0]
 		rest = rest[1:]
-		full := r.Broken == nil && x.store.Add(x.keys[image], r.Pooled) >= feature.PackBytes
+		full := r.Broken == nil && x.store.Add(x.keys[image], r.stored()) >= feature.PackBytes
 		if err := done(image, r); err != nil || !full {
 			return err
 		}
@@ -213,7 +227,7 @@ func (x *Looker) all(ctx context.Context) ([]int, error) {
 
 // features reads those of images that were seen, [images, width]. Damaged ones are computed again.
 func (x *Looker) features(ctx context.Context, numbers []int) ([]float32, error) {
-	rows := make([]float32, 0, len(numbers)*x.job.Teacher.Features())
+	rows := make([]float32, 0, len(numbers)*x.layout().Width)
 	for i, image := range numbers {
 		for try, found := 0, false; !found; try++ {
 			var err error
@@ -233,8 +247,9 @@ func (x *Looker) features(ctx context.Context, numbers []int) ([]float32, error)
 
 // each visits the features of images that were seen, in their order.
 func (x *Looker) each(ctx context.Context, numbers []int, visit func(image int, features []float32) error) error {
-	width := x.job.Teacher.Features()
-	for some := range slices.Chunk(numbers, wire.ShardSize(x.Images())) {
+	const most = 16 << 20 // values at a time
+	width := x.layout().Width
+	for some := range slices.Chunk(numbers, min(wire.ShardSize(x.Images()), max(1, most/width))) {
 		rows, err := x.features(ctx, some)
 		for i := 0; err == nil && i < len(some); i++ {
 			err = visit(some[i], rows[i*width:][:width])

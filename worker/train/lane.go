@@ -22,7 +22,8 @@ type lane struct {
 	size     int // images
 	warming  bool
 	training *nn.Training
-	teacher  *teacher // nil: supervised
+	teacher  *teacher   // nil: supervised
+	scenes   *sceneLane // nil unless the job has Scenes
 	loss     *loss.Lane
 	divide   func(n, each int, f func(from, to int)) // the graph's
 
@@ -71,6 +72,11 @@ func newLane(t *Trainer) (*lane, error) {
 			p.Teacher = make([]float64, rows*c.Answers)
 		}
 		l.pairs = append(l.pairs, p)
+	}
+	if c.Scenes != nil {
+		l.scenes = newSceneLane(c, size)
+		values := size * SampledCells * c.Scenes.Classes
+		l.pairs[0] = loss.Pair{Teacher: make([]float64, values), Student: make([]float64, values)}
 	}
 	var err error
 	l.training, err = c.Student.NewTraining(t.state.Model, nn.TrainingConfig{
@@ -160,7 +166,7 @@ func (l *lane) step(ctx context.Context) (err error) {
 	defer l.release()
 	runtime.Gosched() // lanes that begin with this one get their places before its helpers do, which would keep them waiting
 	l.begun = time.Now()
-	if l.teacher != nil || t.config.Answers > 0 || t.config.Features > 0 {
+	if l.teacher != nil || t.config.Answers > 0 || t.config.Features > 0 || l.scenes != nil {
 		if err := l.teach(); err != nil {
 			return fmt.Errorf("lane %d: teacher: %w", l.number, err)
 		}
@@ -186,6 +192,9 @@ func (l *lane) step(ctx context.Context) (err error) {
 
 // teach takes the teacher's outputs for the batch, which are computed unless they are known.
 func (l *lane) teach() error {
+	if l.scenes != nil {
+		return l.guess()
+	}
 	o, err := l.batch.Teach(l.ctx, l.teacher.ask)
 	if err != nil {
 		return err
@@ -205,22 +214,35 @@ func (l *lane) criterion(features, gradients [][]float32) (float64, error) {
 		return 0, nil
 	}
 	l.end(spanForward, &l.phases.forward)
+	evaluate := l.imageLoss
+	if l.scenes != nil {
+		evaluate = l.sceneLoss
+	}
+	result, err := evaluate(features, gradients)
+	if err != nil {
+		return 0, l.named(err)
+	}
+	l.result = result
+	l.end(spanLoss, &l.phases.joint)
+	return result.Loss, nil
+}
+
+// imageLoss evaluates the loss of a batch whose labels are of whole images.
+func (l *lane) imageLoss(features, gradients [][]float32) (evaluated, error) {
 	for i, p := range l.pairs {
 		widen(p.Student, features[i])
 	}
 	b := l.batch
 	result, err := l.trainer.evaluate(l.loss, loss.Batch{Heads: l.pairs, Labels: b.Labels, Others: b.Others, Shares: b.Shares, Targets: b.Targets}, l.reduce)
 	if err != nil {
-		return 0, l.named(err)
+		return result, err
 	}
 	for i, g := range result.Gradients {
 		for k, v := range g {
 			gradients[i][k] = float32(v)
 		}
 	}
-	l.result = result
-	l.end(spanLoss, &l.phases.joint)
-	return result.Loss, nil
+	return result, nil
 }
 
 // named adds to an error of the loss the name of the sample that it is about.

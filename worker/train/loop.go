@@ -25,6 +25,7 @@ type Trainer struct {
 	idle       *loss.Lane    // takes part in the loss's sums for a worker without lanes
 	idleResult evaluated     // its result
 	places     chan struct{}
+	averaged   averaged
 	saver      saver
 	pending    *pending // nil between two steps
 	position   int      // the pending step's place in the job's plan, for the lanes

@@ -145,7 +145,8 @@ type Config struct {
 	Answers        int        // in place of a Teacher: the number of its logits, which each batch brings as Known
 	Features       int        // likewise, of its pooled features
 	Loss           *loss.Loss
-	Heads          []Head // where the loss's heads come from, in its order
+	Heads          []Head  // where the loss's heads come from, in its order
+	Scenes         *Scenes // nil unless the student learns masks or boxes
 	Schedule       optim.Schedule
 	Refit          optim.Schedule // of the last Refit.Steps steps, before which State.Measured is taken; zero: there are none
 	ClipNorm       float64        // bound of the norm of all gradients; 0: none

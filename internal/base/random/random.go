@@ -28,6 +28,7 @@ const (
 	PurposeNovelty                    // the order in which a novelty detector reads its images
 	PurposeQuantize                   // the windows that int8 is calibrated with: image, operation
 	PurposeBases                      // the first bases of a compressed gradient: seed, tensor number
+	PurposeScene                      // the pieces of a view for masks or boxes: seed, epoch, sample
 )
 
 // Stream is a sequence of pseudo-random numbers. It is not safe for concurrent use; make one where it is needed, that

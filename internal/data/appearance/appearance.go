@@ -18,15 +18,17 @@ type Findings struct {
 	// Mean and Std describe the values, on a scale from 0 to 1, after Tones is applied.
 	Mean, Std float64
 
-	Length   int   // median of the longer sides, in pixels
-	Mirrored []int // the labels of two classes that mirroring turns into each other; nil: there are none
+	Length   int     // median of the longer sides, in pixels
+	Aspect   float64 // median of width over height
+	Mirrored []int   // the labels of two classes that mirroring turns into each other; nil: there are none
 }
 
 // image holds the measurements of one image.
 type image struct {
 	span    augment.Span
-	deep    bool      // it has more than 8 bits
-	length  int       // 0: it cannot be decoded
+	deep    bool // it has more than 8 bits
+	length  int  // 0: it cannot be decoded
+	aspect  float64
 	hidden  []float64 // for each of the backgrounds, the share of what is drawn that has its colour; nil: it is opaque
 	moments [2]float64
 	shape   shape
@@ -58,11 +60,12 @@ func (s Sample) Survey(ctx context.Context) (Findings, error) {
 func (s Sample) sumUp(images []image, tones augment.Tones) Findings {
 	f := Findings{Tones: tones}
 	var lengths []int
+	var aspects []float64
 	var spans []augment.Span
 	shapes := map[int][]*shape{}
 	for i := range images {
 		if p, label := &images[i], s.labels[s.numbers[i]]; p.length > 0 {
-			lengths, spans = append(lengths, p.length), append(spans, p.span)
+			lengths, aspects, spans = append(lengths, p.length), append(aspects, p.aspect), append(spans, p.span)
 			shapes[label] = append(shapes[label], &p.shape)
 			f.Mean, f.Std = f.Mean+p.moments[0], f.Std+p.moments[1]
 		}
@@ -71,6 +74,8 @@ func (s Sample) sumUp(images []image, tones augment.Tones) Findings {
 		return Findings{}
 	}
 	slices.Sort(lengths)
+	slices.Sort(aspects)
+	f.Aspect = aspects[len(aspects)/2]
 	n := float64(len(lengths))
 	f.Mean, f.Std = f.Mean/n, math.Sqrt(max(f.Std/n-f.Mean*f.Mean/n/n, 1.0/255/255))
 	f.Length, f.Mirrored = lengths[len(lengths)/2], mirrored(shapes)
@@ -109,7 +114,7 @@ func (p *image) measure(data []byte, levels [2]float64) {
 
 // analyse records the size, the moments and the shape.
 func (p *image) analyse(m *augment.Image) {
-	m, p.length = m.Convert(1), max(m.Width, m.Height)
+	m, p.length, p.aspect = m.Convert(1), max(m.Width, m.Height), float64(m.Width)/float64(m.Height)
 	var sum, squares int64
 	for _, v := range m.Pix {
 		sum, squares = sum+int64(v), squares+int64(v)*int64(v)

@@ -41,6 +41,8 @@ func New(ctx context.Context, s *job.Spec, train *dataset.Dataset, o dataset.Ord
 		return Plan{Skipped: "plateau.patience may end the run before its last steps"}, nil
 	case !labelled || !s.Uses(job.FeaturesLogits):
 		return Plan{Skipped: "no term of the loss learns from labels"}, nil
+	case o.Count != train.Count():
+		return Plan{Skipped: "dataset.train has fewer images than a batch"}, nil
 	case steps < 2:
 		return Plan{Skipped: "the job has only one step"}, nil
 	}

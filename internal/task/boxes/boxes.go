@@ -4,6 +4,8 @@ package boxes
 
 import (
 	"context"
+	"errors"
+	"fmt"
 
 	"pupil/internal/data/target"
 	"pupil/internal/task"
@@ -25,7 +27,15 @@ func (Task) Read(ctx context.Context, place string, o dataset.SourceOptions) (da
 // Channels are the classes' logits and the box.
 func (Task) Channels(classes int) int { return classes + 4 }
 
-// Term changes nothing.
-func (Task) Term(_ context.Context, _ *dataset.Dataset, t task.Term) (loss.Config, error) {
+// Term takes cross_entropy and pseudo_labels, which are both parts of the Criterion.
+func (Task) Term(_ context.Context, d *dataset.Dataset, t task.Term) (loss.Config, error) {
+	switch {
+	case len(d.Manifest().Classes) == 0:
+		return loss.Config{}, errors.New("no image has a box; annotate a few")
+	case !t.Given:
+		return loss.Config{}, fmt.Errorf("the scores of boxes are not one distribution, so %s cannot compare them with the teacher's; use pseudo_labels", t.Name)
+	case t.Balance > 0:
+		return loss.Config{}, errors.New("boxes are not balanced, since the views seek out rare classes; leave out balance")
+	}
 	return t.Config, nil
 }

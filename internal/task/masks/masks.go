@@ -4,7 +4,11 @@ package masks
 
 import (
 	"context"
+	"fmt"
+	"slices"
 
+	"pupil/internal/base/plural"
+	"pupil/internal/base/random/elementary"
 	"pupil/internal/data/target"
 	"pupil/internal/task"
 	"pupil/loss"
@@ -25,7 +29,35 @@ func (Task) Read(ctx context.Context, place string, o dataset.SourceOptions) (da
 // Channels gives each class one logit.
 func (Task) Channels(classes int) int { return classes }
 
-// Term changes nothing.
-func (Task) Term(_ context.Context, _ *dataset.Dataset, t task.Term) (loss.Config, error) {
-	return t.Config, nil
+// Term weighs the classes of a balanced term by their areas in a sample of the masks.
+func (t Task) Term(ctx context.Context, d *dataset.Dataset, term task.Term) (loss.Config, error) {
+	const sample = 200
+	classes := d.Manifest().Classes
+	if len(classes) < 2 {
+		return loss.Config{}, fmt.Errorf("the masks have %s, but need two or more, such as an object and its background", plural.Count(len(classes), "class"))
+	}
+	if term.Balance == 0 {
+		return term.Config, nil
+	}
+	targets, err := d.Targets(ctx)
+	if err != nil {
+		return loss.Config{}, err
+	}
+	targets = slices.DeleteFunc(targets, func(text string) bool { return text == "" })
+	areas, n := make([]float64, len(classes)), min(sample, len(targets))
+	for i := range n {
+		label, err := t.Label(targets[i*len(targets)/n], classes)
+		if err != nil {
+			return loss.Config{}, err
+		}
+		const grid = 16
+		for j, share := range label.Shares(grid) {
+			areas[j%len(classes)] += float64(share) / float64(n*grid*grid)
+		}
+	}
+	for _, area := range areas {
+		const least = 0.001
+		term.ClassWeights = append(term.ClassWeights, elementary.Exp(-term.Balance*elementary.Log(max(area, least))))
+	}
+	return term.Config, nil
 }

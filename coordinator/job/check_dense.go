@@ -1,0 +1,106 @@
+package job
+
+import (
+	"slices"
+
+	"pupil/internal/data/target"
+	"pupil/internal/net/arch"
+)
+
+// This file holds the rules of jobs for masks and boxes, which learn from scenes (docs/masks.md).
+
+// setting is a key, and whether a job uses it.
+type setting struct {
+	key  string
+	used bool
+}
+
+func (d *decoder) checkDense(s *Spec) {
+	if !d.ok("task") {
+		return
+	}
+	if !target.Dense(s.Task) {
+		d.refuse(s.denseSettings(), "is only for the tasks masks and boxes; remove it")
+		return
+	}
+	d.refuse(s.otherSettings(), "does not apply to the task "+s.Task+"; remove it")
+	d.checkDecoder(s.Student)
+	if s.Teacher != nil && !s.Teacher.Head.Fit {
+		d.fault("teacher.head.fit", "is false, but a teacher of %s needs a head; set it to true", s.Task)
+	}
+	for i, t := range s.Loss {
+		switch path := termPath(i); {
+		case !d.ok(path+".name", path+".features"):
+		case t.Features != FeaturesLogits:
+			d.fault(path+".features", "is %s, but a student of %s has only logits; use those", t.Features, s.Task)
+		case t.Name == TermPseudoLabels && s.Average.Decay == 0:
+			d.fault(path+".name", "pseudo_labels come from the averaged student; set average.decay, such as 0.99")
+		case !t.NeedsTeacher() && slices.ContainsFunc(s.Loss[:i], func(u Term) bool { return u.Name == t.Name }):
+			d.fault(path+".name", "is a second %s; remove one", t.Name)
+		}
+	}
+}
+
+func (d *decoder) refuse(settings []setting, why string) {
+	for _, s := range settings {
+		if s.used && d.ok(s.key) {
+			d.fault(s.key, "%s", why)
+		}
+	}
+}
+
+// denseSettings mean something only for masks and boxes.
+func (s *Spec) denseSettings() []setting {
+	all := []setting{
+		{"student.decoder", s.Student.Decoder > 0},
+		{"student.resize", s.Student.Resize > 0},
+		{"student.aspect", s.Student.Aspect > 0},
+		{"views.zoom", s.Views.Zoom > 0},
+		{"views.turn", s.Views.Turn},
+		{"views.paste", s.Views.Paste > 0},
+	}
+	for i, t := range s.Loss {
+		all = append(all, setting{termPath(i) + ".name", t.Name == TermPseudoLabels})
+	}
+	return all
+}
+
+// otherSettings mean nothing for them.
+func (s *Spec) otherSettings() []setting {
+	v, one := s.Views.Student, [2]float64{1, 1}
+	all := []setting{
+		{"student.outputs", s.Student.Outputs > 0},
+		{"views.whole", s.Views.Whole},
+		{"views.mix", s.Views.Mix > 0},
+		{"views.student.crop.scale", v.Crop.Scale != one},
+		{"views.student.crop.ratio", v.Crop.Ratio != one},
+		{"views.student.shift", v.Shift > 0},
+		{"views.student.rotate", v.Rotate > 0},
+	}
+	if t := s.Teacher; t != nil {
+		all = append(all, setting{"teacher.once", t.Once}, setting{"teacher.only", t.Only}, setting{"teacher.second.model", t.Second.Model != ""},
+			setting{"teacher.head.prompt", t.Head.Prompt != ""}, setting{"teacher.head.information", t.Head.Information > 0},
+			setting{"teacher.head.balance", t.Head.Balance > 0})
+	}
+	for i, t := range s.Loss {
+		path := termPath(i)
+		all = append(all, setting{path + ".label_smoothing", t.LabelSmoothing > 0}, setting{path + ".feature_groups", t.FeatureGroups > 1},
+			setting{path + ".student_temperature", t.Name == TermCrossEntropy && t.StudentTemperature != 1})
+	}
+	return all
+}
+
+func (d *decoder) checkDecoder(s Student) {
+	switch {
+	case !d.ok("student.decoder", "student.size", "student.resize"):
+	case s.Decoder != 4 && s.Decoder != 8:
+		d.fault("student.decoder", "is %d; use the stride 4 for masks and small objects, or 8", s.Decoder)
+	case s.Size%arch.Multiple != 0:
+		d.fault("student.size", "is %d; with a decoder, use a multiple of %d", s.Size, arch.Multiple)
+	case s.Resize > 0 && s.Resize < s.Size:
+		d.fault("student.resize", "is %d, less than the crops of student.size; use %d or more", s.Resize, s.Size)
+	}
+	if s.Aspect > 0 && s.Aspect < 1.0/64 && d.ok("student.aspect") {
+		d.fault("student.aspect", "is %v; use 1/64 or more", s.Aspect)
+	}
+}

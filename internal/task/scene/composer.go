@@ -1,0 +1,220 @@
+package scene
+
+import (
+	"context"
+	"fmt"
+	"sync"
+
+	"pupil/augment"
+	"pupil/internal/base/random"
+	"pupil/internal/base/random/elementary"
+	"pupil/internal/data/target"
+	"pupil/internal/task"
+	"pupil/storage/dataset"
+)
+
+// Config says how a job's scenes are drawn.
+type Config struct {
+	Task    Task
+	Classes []string
+	Targets []string  // of the training images
+	Answers []float32 // the teacher's log-probabilities for these, [images, Grid, Grid, kinds]; nil: there is none
+	Grid    int
+	Guesses bool // the loss learns from unlabelled images; else labelled ones take their places
+
+	Strong, Plain *augment.Pipeline // which leave the geometry alone
+	Resize        int               // the pixels of an image's shorter side, at a zoom of 1
+	Zoom          float64           // the largest factor on that, and the inverse of the smallest; 0: 1
+	Flip          float64           // probability
+	Turn          bool              // images have no top: they are also turned by right angles
+	Paste         float64           // probability that a piece is pasted
+}
+
+// Load returns an image by its number in the job's order.
+type Load func(ctx context.Context, number int) (dataset.Sample, *augment.Image, error)
+
+// Composer draws scenes. It is safe for concurrent use.
+type Composer struct {
+	Config
+	labelled []int // of the training images
+
+	mu    sync.Mutex
+	kept  map[int]*picture
+	bytes int
+}
+
+// keptBytes bounds the images that a Composer keeps decoded. A few labelled ones are in every step.
+const keptBytes = 384 << 20
+
+// picture is a decoded image with all that is known about it.
+type picture struct {
+	dataset.Sample
+	image   *augment.Image
+	label   Label
+	answers *task.Map
+}
+
+// New returns a Composer, or an error if no image has a label.
+func New(c Config) (*Composer, error) {
+	composer := &Composer{Config: c, kept: map[int]*picture{}}
+	for number, target := range c.Targets {
+		if target != "" {
+			composer.labelled = append(composer.labelled, number)
+		}
+	}
+	if len(composer.labelled) == 0 {
+		return nil, fmt.Errorf("no image has %s; annotate a few", c.Task.Name())
+	}
+	return composer, nil
+}
+
+// Slot is a place in a batch.
+type Slot struct {
+	Key          augment.Key
+	Index        int // in the lane's batch
+	Number, Next int // the images that the job's order has there, and after it
+}
+
+// Compose writes the student's view of a slot. If the scene has no label it also writes the plain view. The sample is that of its first piece.
+func (c *Composer) Compose(ctx context.Context, load Load, slot Slot, view, plain []float32) (Scene, dataset.Sample, error) {
+	r := random.New(random.PurposeScene, slot.Key.Seed, slot.Key.Epoch, slot.Key.Sample)
+	first, second := c.choose(slot, r)
+	back, err := c.picture(ctx, load, first)
+	if err != nil {
+		return nil, dataset.Sample{}, err
+	}
+	size := c.Strong.Config().Size
+	canvas := &augment.Image{Width: size, Height: size, Channels: back.image.Channels, Pix: make([]uint8, size*size*back.image.Channels)}
+	s := Scene{c.place(back, Whole, back.label != nil && r.Float64() < 0.5, r)}
+	if back.label == nil {
+		toImage := c.plainOf(back, s[0].ToImage)
+		s[0].ToPlain = s[0].ToImage.then(toImage.Inverse())
+		paint(canvas, Whole, back.image, toImage, c.Plain.Background())
+		c.Plain.Apply(plain, canvas, slot.Key)
+	}
+	paint(canvas, Whole, back.image, s[0].ToImage, c.Plain.Background())
+	if r.Float64() < c.Paste {
+		front, err := c.picture(ctx, load, second)
+		if err != nil {
+			return nil, dataset.Sample{}, err
+		}
+		s = append(s, c.place(front, drawArea(size, r), true, r))
+		paint(canvas, s[1].Area, front.image, s[1].ToImage, c.Plain.Background())
+	}
+	slot.Key.View = augment.StudentView
+	c.Strong.Apply(view, canvas, slot.Key)
+	return s, back.Sample, nil
+}
+
+// choose returns the image of a slot, and the one to paste. At least every other slot has a labelled one. Where it can, it follows the job's order,
+// whose images are fetched ahead.
+func (c *Composer) choose(slot Slot, r *random.Stream) (first, second int) {
+	unlabelled := func(number int) bool { return number < len(c.Targets) && c.Targets[number] == "" }
+	first, second = slot.Number, slot.Next
+	if unlabelled(first) && (slot.Index%2 == 0 || !c.Guesses) {
+		first = c.labelled[r.IntN(len(c.labelled))]
+	}
+	if unlabelled(second) {
+		second = c.labelled[r.IntN(len(c.labelled))]
+	}
+	return first, second
+}
+
+func (c *Composer) picture(ctx context.Context, load Load, number int) (*picture, error) {
+	c.mu.Lock()
+	p := c.kept[number]
+	c.mu.Unlock()
+	if p != nil {
+		return p, nil
+	}
+	sample, img, err := load(ctx, number)
+	if err != nil {
+		return nil, err
+	}
+	for min(img.Width, img.Height) >= 2*c.Resize { // interpolation would skip pixels
+		img = halved(img)
+	}
+	p, bytes := &picture{Sample: sample, image: img}, len(img.Pix)
+	if sample.Target != "" {
+		if p.label, err = c.Task.Label(sample.Target, c.Classes); err != nil {
+			return nil, fmt.Errorf("the label of image %s: %w", sample.Name, err)
+		}
+		bytes += p.label.Bytes()
+	}
+	if each := len(c.Answers) / len(c.Targets); each > 0 && number < len(c.Targets) {
+		p.answers = &task.Map{Rows: c.Grid, Columns: c.Grid, Channels: each / (c.Grid * c.Grid), Values: c.Answers[number*each:][:each]}
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.kept[number] == nil && c.bytes+bytes <= keptBytes {
+		c.kept[number], c.bytes = p, c.bytes+bytes
+	}
+	return p, nil
+}
+
+// span returns the part of an image's width and height that a view shows at a zoom of 1.
+func (c *Composer) span(p *picture) Point {
+	pixels := float64(c.Strong.Config().Size*min(p.image.Width, p.image.Height)) / float64(c.Resize)
+	return Point{pixels / float64(p.image.Width), pixels / float64(p.image.Height)}
+}
+
+// place draws what of an image shows in an area of the view: anything, or the surroundings of something labelled.
+func (c *Composer) place(p *picture, area target.Rect, aimed bool, r *random.Stream) Piece {
+	const stretch = 0.3 // of the zoom, for each axis alone
+	most := elementary.Log(max(c.Zoom, 1))
+	zoom, ratio := r.Uniform(-most, most), float64(stretch*r.Uniform(-most, most))
+	t := Transform{Scale: c.span(p)}
+	t.Scale.X *= elementary.Exp(ratio - zoom)
+	t.Scale.Y *= elementary.Exp(-ratio - zoom)
+	if r.Float64() < c.Flip {
+		t.Scale.X = -t.Scale.X
+	}
+	if c.Turn && r.IntN(2) == 1 { // by half
+		t.Scale = Point{-t.Scale.X, -t.Scale.Y}
+	}
+	if t.Swap = c.Turn && r.IntN(2) == 1; t.Swap { // by a quarter
+		t.Scale.X = -t.Scale.X
+	}
+	shown, spot := t.Rect(area), Point{r.Float64(), r.Float64()}
+	if aimed {
+		spot = p.label.Spot(r)
+	}
+	t.Shift = Point{position(spot.X, shown.Width(), r) - shown[0], position(spot.Y, shown.Height(), r) - shown[1]}
+	return Piece{Area: area, ToImage: t, Label: p.label, Answers: p.answers}
+}
+
+// position draws where a window of some length begins, so that it has a spot near its middle, and shows as much of the image as it can.
+func position(spot, length float64, r *random.Stream) float64 {
+	if length >= 1 {
+		return r.Uniform(1-length, 0)
+	}
+	return min(max(spot-float64(length*r.Uniform(0.25, 0.75)), 0), 1-length)
+}
+
+// drawArea draws the rectangle of a pasted piece.
+func drawArea(size int, r *random.Stream) (area target.Rect) {
+	const cell = 8 // pixels, of the coarsest decoder
+	cells := size / cell
+	for axis := range 2 {
+		length := max(1, int(float64(cells)*r.Uniform(0.3, 0.75)))
+		from := min(max(r.IntN(cells)-length/2, 0), cells-length)
+		area[axis], area[axis+2] = float64(from)/float64(cells), float64(from+length)/float64(cells)
+	}
+	return area
+}
+
+// plainOf returns the map from a plain view to its image. That view is upright, and has what another view shows, at the usual scale if that fits.
+func (c *Composer) plainOf(p *picture, view Transform) Transform {
+	shown, span := view.Rect(Whole).Within(Whole), c.span(p)
+	factor := max(1, shown.Width()/span.X, shown.Height()/span.Y)
+	t := Transform{Scale: Point{float64(factor * span.X), float64(factor * span.Y)}}
+	around := func(from, to, length float64) float64 { return min(max((from+to-length)/2, 0), max(1-length, 0)) }
+	t.Shift = Point{around(shown[0], shown[2], t.Scale.X), around(shown[1], shown[3], t.Scale.Y)}
+	return t
+}
+
+// Limits of a teacher.
+const (
+	MaxAnswers = 1e9 // bytes of Config.Answers, which every worker holds
+	HeadImages = 100 // labelled images that its head is fitted to
+)

@@ -1,0 +1,86 @@
+// Package scene makes the views from which a student learns masks or boxes, and says what a task must provide to learn from them.
+//
+// A scene is a square crop of an image, with a piece of a labelled image pasted over it. Labels stay in their image's coordinates, and each piece has the
+// map that leads there. An image without a label gets a guess instead, from two teachers: the student's own averaged weights, which see a plain view of
+// the same place and know where edges lie, and a head on a large network's patches, which knows what things are.
+//
+// A scene is a function of its key and its images. Products are rounded before they are added, so that it has the same bits on every processor.
+package scene
+
+import (
+	"pupil/internal/base/random"
+	"pupil/internal/data/target"
+	"pupil/internal/task"
+)
+
+// Task is a kind of answer that is learned from scenes.
+type Task interface {
+	task.Dense
+
+	// Kinds is the number of things that a patch can show: the classes, and background if that is not one of them.
+	Kinds(classes int) int
+
+	// Label decodes an image's target.
+	Label(target string, classes []string) (Label, error)
+
+	// Criterion returns the loss of one lane.
+	Criterion(s Settings) Criterion
+}
+
+// Label is what a person has marked in an image. It is immutable.
+type Label interface {
+	// Spot draws a class that the image shows, and then a place where it does.
+	Spot(r *random.Stream) Point
+
+	// Shares returns how much of each patch of a square grid is of each kind, [grid, grid, kinds]. What is unknown counts for none.
+	Shares(grid int) []float32
+
+	// Bytes is its memory.
+	Bytes() int
+}
+
+// Settings are what a job says about a criterion.
+type Settings struct {
+	ClassWeights []float64 // nil: all 1
+	Confidence   float64   // below which a guess is left out of the loss
+	Trust        float64   // the teacher's say in a guess at the end of the job, against the student's, from 0 to 1
+}
+
+// Criterion compares a student's maps with the labels and guesses of some scenes. It is not safe for concurrent use.
+type Criterion interface {
+	// Evaluate returns the mean loss of each part, and writes the gradient of their sum with some weights, in the layout of the logits.
+	Evaluate(scenes []Scene, logits []task.Map, gradient []float32, weights Parts, progress float64) Parts
+}
+
+// Parts has a number for the labelled pieces of some scenes, and one for the guessed ones.
+type Parts struct{ Labelled, Guessed float64 }
+
+// Scene is one view of the student's. Each piece covers those before it, and the first fills the view. Only that one can lack a label.
+type Scene []Piece
+
+// Piece is a part of a scene that shows one image. Coordinates are fractions of a view or an image, from the top left.
+type Piece struct {
+	Area    target.Rect // in the view; its edges are those of the cells of any decoder
+	ToImage Transform
+	Label   Label     // nil: the image has none
+	Answers *task.Map // the teacher's log-probabilities of the kinds, over the whole image; nil: there is no teacher
+
+	// Without a label:
+	ToPlain Transform // from the view to the plain one
+	Guess   *task.Map // the averaged student's logits for that; the trainer sets it
+}
+
+// At returns the piece that shows at a point of the view.
+func (s Scene) At(p Point) *Piece {
+	i := len(s) - 1
+	for i > 0 && !p.In(s[i].Area) {
+		i--
+	}
+	return &s[i]
+}
+
+// Trust is the teacher's say in a guess at some share of the job. It begins at 1, since the student knows nothing yet.
+func (s Settings) TrustAt(progress float64) float64 {
+	const settled = 0.5
+	return 1 + float64((s.Trust-1)*min(1, progress/settled))
+}

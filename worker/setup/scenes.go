@@ -1,0 +1,100 @@
+package setup
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"pupil/augment"
+	"pupil/coordinator/job"
+	"pupil/internal/task"
+	"pupil/internal/task/scene"
+	"pupil/loss"
+	"pupil/worker/nn"
+	"pupil/worker/train"
+)
+
+// This file holds what a job for masks or boxes builds differently.
+
+// dense returns the job's task if that is learned from scenes, or else nil.
+func (j *Job) dense() scene.Task {
+	t, _ := j.Task.(scene.Task)
+	return t
+}
+
+// repeatImages lets an epoch pass over the images several times, if they are fewer than a batch.
+func (j *Job) repeatImages() {
+	if o := &j.Order; j.dense() != nil && o.Count > 0 && o.Count < o.Batch {
+		times := (o.Batch + o.Count - 1) / o.Count
+		o.Count, o.ShardCounts = times*o.Count, slices.Repeat(o.ShardCounts, times)
+	}
+}
+
+// prepareScenes lets the teacher see whole images, and says at which scale the student does.
+func (j *Job) prepareScenes() {
+	s, teacher := j.Spec.Student, &j.TeacherConfig
+	teacher.Resize, teacher.Crop = teacher.Size, string(augment.CutSquash)
+	j.StudentConfig.Resize, j.StudentConfig.Aspect = cmp.Or(s.Resize, s.Size), s.Aspect
+}
+
+// buildSceneLoss makes a loss whose head is a sample of the cells. The task's criterion computes the terms that look at all of them.
+func (j *Job) buildSceneLoss(ctx context.Context) (err error) {
+	t, classes := j.dense(), len(j.logits())
+	d := &train.Scenes{Labelled: -1, Guessed: -1, Classes: classes}
+	head := loss.Head{Student: classes, Positions: train.SampledCells}
+	var settings scene.Settings
+	var terms []loss.Config
+	for i, term := range j.Spec.Loss {
+		c := lossConfig(term, 0, 1)
+		c.Given = !term.NeedsTeacher()
+		c, err := t.Term(ctx, j.Data, task.Term{Config: c, Logits: true, Width: classes, Balance: term.Balance})
+		if err != nil {
+			return fmt.Errorf("loss.%d: %w", i, err)
+		}
+		switch term.Name {
+		case job.TermCrossEntropy:
+			d.Labelled, settings.ClassWeights = i, c.ClassWeights
+		case job.TermPseudoLabels:
+			d.Guessed, settings.Confidence, settings.Trust = i, term.Confidence, term.Trust
+		default:
+			head.Teacher, d.Taught = classes, true
+		}
+		terms = append(terms, c)
+	}
+	d.Criterion = func() scene.Criterion { return t.Criterion(settings) }
+	j.Scenes, j.Heads = d, []train.Head{{Teacher: nn.Logits, Student: nn.Logits}}
+	j.Loss, err = loss.New(terms, []loss.Head{head}, j.Spec.Batch, j.Spec.Seed)
+	return err
+}
+
+// Composer returns what draws the job's scenes, given the teacher's answers if it has any. It is nil unless the job is for masks or boxes.
+func (j *Job) Composer(ctx context.Context, answers []float32) (*scene.Composer, error) {
+	if j.Scenes == nil {
+		return nil, nil
+	}
+	v, strong := j.Spec.Views, j.Views.Student().Config()
+	c := scene.Config{
+		Task: j.dense(), Classes: j.logits(), Answers: answers, Guesses: j.Scenes.Guessed >= 0 || j.Scenes.Taught,
+		Resize: j.StudentConfig.Resize, Zoom: v.Zoom, Flip: strong.Flip, Turn: v.Turn, Paste: v.Paste,
+	}
+	if answers != nil {
+		c.Grid, _, _ = j.Teacher.FeatureMap()
+	}
+	var err error
+	if c.Targets, err = j.Data.Targets(ctx); err != nil {
+		return nil, err
+	}
+	strong.Flip = 0
+	if c.Strong, err = augment.New(strong); err != nil {
+		return nil, err
+	}
+	if c.Plain, err = augment.New(augment.Config{Size: strong.Size, Channels: strong.Channels, Tones: strong.Tones, Mean: strong.Mean, Std: strong.Std}); err != nil {
+		return nil, err
+	}
+	composer, err := scene.New(c)
+	if err != nil {
+		return nil, fmt.Errorf("dataset.train: %w", err)
+	}
+	return composer, nil
+}
