@@ -20,6 +20,9 @@ var mark = binary.BigEndian.AppendUint32([]byte("\x00\x00\x00\x00puPL"), crc32.C
 // PNG returns the mask with a class's index as each pixel, and a palette.
 func (p Prediction) PNG() ([]byte, error) {
 	m, palette := p.Mask, overlay.Palette(p.Mask.Classes)
+	for len(palette) <= 16 { // with fewer colours, pixels would be packed into less than a byte
+		palette = append(palette, overlay.Colour(len(palette)))
+	}
 	var file bytes.Buffer
 	if err := png.Encode(&file, &image.Paletted{Pix: m.Pixels, Stride: m.Width, Rect: image.Rect(0, 0, m.Width, m.Height), Palette: palette}); err != nil {
 		return nil, err
