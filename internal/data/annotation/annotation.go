@@ -59,6 +59,7 @@ type Set struct {
 	formats  []string         // of the drawings
 	listed   []*classList     // whose names are among them
 	index    *labelfile.Index // of the images; nil until it is needed
+	splits   []string         // of the images, by their label files
 	used     []File
 	remarks  *remarks
 }
@@ -66,7 +67,7 @@ type Set struct {
 // Find matches masks and label files with images. It decodes no pixels.
 func Find(ctx context.Context, files Files) (*Set, error) {
 	s := &Set{images: files.Images, pairing: newPairing(files.Images), masks: map[int]File{}, drawings: map[int]*drawing{}, remarks: &remarks{}}
-	s.lists = readLists(ctx, files.Others)
+	s.splits, s.lists = make([]string, len(s.images)), readLists(ctx, files.Others)
 	if len(s.lists) == 0 {
 		s.lists = readLists(ctx, files.Lists)
 	}
@@ -74,14 +75,20 @@ func Find(ctx context.Context, files Files) (*Set, error) {
 	if err := s.findDrawings(ctx, files.Others); err != nil {
 		return nil, err
 	}
+	if s.Labelled() {
+		s.findSplits(ctx, files.Others)
+	}
 	return s, ctx.Err()
 }
 
-// Task is the task that the labels are most likely meant for, or "" if there are none. Outlines suggest masks.
+// Labelled reports whether any image has a label, even one that says that nothing is there.
+func (s *Set) Labelled() bool { return len(s.masks)+len(s.drawings) > 0 }
+
+// Task is the task that the labels are most likely meant for, or "" if they show nothing. Outlines suggest masks.
 func (s *Set) Task() string {
 	outlines, others := s.countShapes()
 	switch {
-	case len(s.masks)+len(s.drawings) == 0:
+	case len(s.masks) == 0 && !slices.ContainsFunc(slices.Collect(maps.Values(s.drawings)), func(d *drawing) bool { return !d.empty() }):
 		return ""
 	case len(s.masks) >= len(s.drawings), outlines > others:
 		return target.Masks
@@ -116,7 +123,7 @@ func (s *Set) Read(ctx context.Context, task string, given []string) (*Labels, e
 	out := &Labels{Images: make([]Label, len(s.images)), Classes: given}
 	var err error
 	switch {
-	case s.Task() == "":
+	case !s.Labelled():
 	case task == target.Masks && len(s.masks) > 0:
 		err = s.readMasks(ctx, out, given)
 	case len(s.drawings) == 0:
@@ -126,6 +133,9 @@ func (s *Set) Read(ctx context.Context, task string, given []string) (*Labels, e
 	}
 	if err = cmp.Or(ctx.Err(), err); err != nil {
 		return nil, err
+	}
+	for i, split := range s.splits {
+		out.Images[i].Split = split
 	}
 	out.Used, out.Notes = s.used, s.remarks.notes()
 	return out, cmp.Or(out.mostlyFaulty(), checkClasses(task, out.Classes))

@@ -47,7 +47,7 @@ func (p *painter) objects(d *drawing, c canvas) (o target.Objects) {
 			p.remarks.add(unsupported, s.where)
 			continue
 		}
-		box := s.box.Scaled(c.unit(d))
+		box := cmp.Or(s.stated, &s.box).Scaled(c.unit(d))
 		if s.point && box.Within(wholeImage) == box {
 			p.remarks.add(guessedSize, s.where)
 			box = square(box[0], box[1], p.pointSides[s.class]*min(width, height), width, height)
@@ -151,10 +151,6 @@ func (p *painter) mask(d *drawing, c canvas) string {
 		return ""
 	}
 	return c.turn.mask(m).Encode()
-}
-
-func corners(r target.Rect) polygon {
-	return polygon{{r[0], r[1]}, {r[2], r[1]}, {r[2], r[3]}, {r[0], r[3]}}
 }
 
 // firstPixel is the first of n pixels whose centre is at or after a coordinate, or n.

@@ -105,6 +105,14 @@ func (p *pairing) beside(label File) int {
 	return missing
 }
 
+// exactly finds an image by its own path.
+func (p *pairing) exactly(image File) int {
+	if i, ok := p.byPlace[p.folder(image).place+"/"+baseName(image)]; ok {
+		return i
+	}
+	return missing
+}
+
 // find is like beside, but also takes the only image of that name, unless it is in another split.
 func (p *pairing) find(label File, images []File) int {
 	if i := p.beside(label); i != missing {

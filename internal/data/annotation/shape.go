@@ -12,6 +12,7 @@ type shape struct {
 	class    string
 	where    string // for people
 	box      target.Rect
+	stated   *target.Rect // the box that comes with an outline, and may be wider if the object is partly hidden
 	polygons []polygon
 	bitmap   *bitmap
 	layer    int // higher ones cover lower ones
@@ -67,21 +68,35 @@ func plausible(numbers ...float64) bool {
 	return !slices.ContainsFunc(numbers, func(x float64) bool { return !(math.Abs(x) < 1e9) })
 }
 
-// bitmap is a run-length encoded area.
-type bitmap struct {
-	left, top, width, height int
-	byColumn                 bool
-	ends                     []int // of the runs, of which the first is outside the area
+// dot makes a shape of a point.
+func dot(p point) shape { return shape{box: target.Rect{p.x, p.y, p.x, p.y}, point: true} }
+
+// rectangle makes a shape of a box. It is an area too, for tools in which people draw it among polygons.
+func rectangle(r target.Rect) shape { return outline(corners(r)) }
+
+func corners(r target.Rect) polygon {
+	return polygon{{r[0], r[1]}, {r[2], r[1]}, {r[2], r[3]}, {r[0], r[3]}}
 }
 
-func (b *bitmap) has(x, y int) bool {
-	if x, y = x-b.left, y-b.top; x < 0 || y < 0 || x >= b.width || y >= b.height {
-		return false
+func ellipse(centre point, rx, ry float64) polygon {
+	p := make(polygon, 64)
+	for i := range p {
+		sin, cos := math.Sincos(2 * math.Pi * float64(i) / float64(len(p)))
+		p[i] = point{centre.x + float64(rx*cos), centre.y + float64(ry*sin)}
 	}
-	at := y*b.width + x
-	if b.byColumn {
-		at = x*b.height + y
+	return p
+}
+
+// rotated turns a polygon clockwise around a point.
+func (p polygon) rotated(degrees float64, around point) polygon {
+	if degrees == 0 {
+		return p
 	}
-	run, _ := slices.BinarySearch(b.ends, at+1)
-	return run%2 == 1 && run < len(b.ends)
+	sin, cos := math.Sincos(degrees * math.Pi / 180)
+	out := make(polygon, len(p))
+	for i, q := range p {
+		x, y := q.x-around.x, q.y-around.y
+		out[i] = point{around.x + float64(x*cos) - float64(y*sin), around.y + float64(x*sin) + float64(y*cos)}
+	}
+	return out
 }

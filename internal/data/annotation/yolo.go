@@ -24,34 +24,18 @@ func parseYOLO(data []byte, where string, list *classList) *document {
 		if len(fields) == 0 || strings.HasPrefix(fields[0], "#") {
 			continue
 		}
-		numbers, err := parseNumbers(fields)
+		numbers, err := parseNumbers(fields...)
 		numeric = numeric || len(numbers) >= 5
 		var s shape
 		if err == nil {
 			s, err = yoloShape(numbers, list)
 		}
-		if s.where = fmt.Sprintf("%s, line %d", where, line); err == nil {
-			d.shapes = append(d.shapes, s)
-		} else if d.fault == nil {
-			d.fault = fmt.Errorf("%s: %w", s.where, err)
-		}
+		d.add(s, atLine(where, line), err)
 	}
 	if d.fault != nil && !numeric {
 		return nil
 	}
 	return &document{format: formatYOLO, single: true, drawings: []*drawing{d}}
-}
-
-func parseNumbers(fields []string) ([]float64, error) {
-	numbers := make([]float64, len(fields))
-	for i, field := range fields {
-		x, err := strconv.ParseFloat(strings.TrimSpace(field), 64)
-		if err != nil || !plausible(x) {
-			return nil, fmt.Errorf("%.40q is not a usable number", field)
-		}
-		numbers[i] = x
-	}
-	return numbers, nil
 }
 
 func yoloShape(numbers []float64, list *classList) (s shape, err error) {
@@ -66,7 +50,7 @@ func yoloShape(numbers []float64, list *classList) (s shape, err error) {
 	case len(n) < 4 || len(n)%2 == 1:
 		return s, fmt.Errorf("it has %s, but a box has 5: class, x and y of the centre, width and height", plural.Count(len(numbers), "number"))
 	case float64(class) != numbers[0] || class < 0:
-		return s, fmt.Errorf("the class is %v, but must be a whole number from 0", numbers[0])
+		return s, fmt.Errorf("the class is %v, but must be an integer from 0", numbers[0])
 	case slices.Max(n) >= 2:
 		return s, errors.New("its coordinates are not fractions of the image; divide pixels by the width and height")
 	case len(n) == 4:

@@ -31,7 +31,7 @@ func TestExports(t *testing.T) {
 		{"hugging_face/{mask,nested,configurations/small}", "", pets, ""},
 		{"hugging_face/box", "", pets, "boxes or outlines are ignored"},
 		{"hugging_face/box", "label", pets, "boxes or outlines are ignored"},
-		{"hugging_face/objects", "", "error", "crop the objects"},
+		{"hugging_face/objects", "", "error", "boxes or outlines of objects"},
 		{"hugging_face/predictions", "", pets, `from "animal", not from "prediction"`},
 		{"hugging_face/questions", "quality", "blurred=2 sharp=2", ""},
 		{"{hugging_face/questions,fiftyone/questions,label_studio/questions-json}", "", "error", `"animal" and "quality"; choose`},

@@ -44,10 +44,12 @@ func fromAnnotated(ctx context.Context, c *contents, o Options) ([]*Source, erro
 			return nil, &target.OtherError{Task: set.Task(), Err: withoutLabels(err)}
 		}
 	}
-	if len(masks) > 0 && o.from == None {
-		c.note("%s not read as images", plural.Count(len(masks), "mask")+plural.Word(len(masks), " is", " are"))
-	} else if len(masks) > 0 {
-		c.note("%s not read as images; to learn masks, use --task masks", plural.Count(len(masks), "mask")+plural.Word(len(masks), " is", " are"))
+	if n := len(masks); n > 0 {
+		advice := "; to learn masks, use --task masks"
+		if o.from == None || o.All {
+			advice = ""
+		}
+		c.note("%s %s%s", plural.Count(n, "mask"), plural.Word(n, "is not read as an image", "are not read as images"), advice)
 	}
 	return parts, err
 }
@@ -266,7 +268,7 @@ func (c *contents) annotations(ctx context.Context, masks []annotation.File, o O
 	if err != nil {
 		return nil, err
 	}
-	if set.Task() == "" && o.Labels != "" {
+	if !set.Labelled() && o.Labels != "" {
 		why := append(set.Notes(), labelfile.BoxFormats)[0]
 		return nil, fmt.Errorf("%s has no masks or boxes for these images; %s", location.Redact(o.Labels), why)
 	}

@@ -150,19 +150,19 @@ var downloads = map[string]struct {
 	},
 	"a file for each image": {"{1,2,3,4}", files{"1.txt": "cat", "2.txt": "cat", "3.txt": "dog\n", "4.txt": "dog"}, "", pets, ".txt file"},
 
-	"YOLO":              {"{train,valid}/images/{cat,dog}_{1,2}", files{"train/labels/cat_1.txt": box}, "", "error", "crop the objects"},
-	"YOLO, other way":   {"images/{train,val}/1", files{"labels/train/1.txt": box}, "", "error", "crop the objects"},
+	"YOLO":              {"{train,valid}/images/{cat,dog}_{1,2}", files{"train/labels/cat_1.txt": box}, "", "error", "with --task boxes"},
+	"YOLO, other way":   {"images/{train,val}/1", files{"labels/train/1.txt": box}, "", "error", "with --task boxes"},
 	"YOLO, unlabelled":  {"images/{train,val}/1", files{"labels/train/1.txt": box}, "none", "?=2", ""},
 	"classes and boxes": {"{cat,dog}/{1,2}", files{"cat/1.txt": box}, "", pets, "not used"},
 	"Pascal VOC": {
 		"{JPEGImages,SegmentationClass}/1",
 		files{"Annotations/1.xml": "<annotation><object><bndbox><xmin>1</xmin></bndbox></object></annotation>"},
-		"", "error", "crop the objects",
+		"", "error", "with --task masks",
 	},
 	"COCO": {
 		"{train,val}2017/1",
 		files{"annotations/instances_train2017.json": `{"images":[{"id":1,"file_name":"1.png"}],"annotations":[{"image_id":1,"bbox":[1]}]}`},
-		"", "error", "crop the objects",
+		"", "error", "with --task boxes",
 	},
 	"tags and cameras": {"{a,b}/1", files{"labels.csv": "a/1.png,cat|dog\nb/1.png,cat"}, "", "error", "several tags"},
 	"prices":           {"{1,2,3}", files{"a.csv": "file,price\n1.png,1.5\n2.png,2.25\n3.png,9.99"}, "", "error", "numbers to predict"},

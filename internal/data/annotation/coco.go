@@ -1,0 +1,199 @@
+package annotation
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"pupil/internal/data/target"
+)
+
+// cocoFile is described at https://cocodataset.org/#format-data.
+type cocoFile struct {
+	Images []struct {
+		ID            scalar
+		Name          string `json:"file_name"`
+		Width, Height float64
+	}
+	Categories []struct {
+		ID            scalar
+		Name          scalar
+		Supercategory scalar
+	}
+	Annotations []cocoAnnotation
+}
+
+type cocoAnnotation struct {
+	ID           scalar
+	Image        scalar    `json:"image_id"`
+	Category     scalar    `json:"category_id"`
+	Box          []float64 `json:"bbox"` // left, top, width, height
+	Crowd        scalar    `json:"iscrowd"`
+	Keypoints    []float64 // x, y and visibility of each
+	Segmentation json.RawMessage
+}
+
+// scalar is a JSON value that tools write as a number or as a string.
+type scalar string
+
+func (s *scalar) UnmarshalJSON(data []byte) error {
+	if json.Unmarshal(data, (*string)(s)) != nil {
+		*s = scalar(strings.TrimSuffix(string(data), ".0"))
+	}
+	return nil
+}
+
+func (a cocoAnnotation) hasOutline() bool { return bytes.ContainsAny(a.Segmentation, "0123456789") }
+
+func (a cocoAnnotation) hasShape() bool { return len(a.Box)+len(a.Keypoints) > 0 || a.hasOutline() }
+
+func parseCOCO(data []byte, where string) (*document, error) {
+	if !opens(data, "{") {
+		return nil, nil
+	}
+	var file cocoFile
+	if err := decodeJSON(data, &file); err != nil {
+		return nil, err
+	}
+	if len(file.Images) == 0 || len(file.Annotations) > 0 && !slices.ContainsFunc(file.Annotations, cocoAnnotation.hasShape) {
+		return nil, nil // captions, or classes of whole images
+	}
+	doc, byID := &document{format: "COCO"}, map[scalar]*drawing{}
+	for _, m := range file.Images {
+		if byID[m.ID] != nil {
+			return nil, fmt.Errorf("two images have the id %.40s; export it again", m.ID)
+		}
+		d := &drawing{image: m.Name, where: fmt.Sprintf("%s, image %.200q", where, m.Name)}
+		d.setSize(m.Width, m.Height)
+		byID[m.ID], doc.drawings = d, append(doc.drawings, d)
+	}
+	names, parents, drawn := map[scalar]string{}, map[scalar]bool{}, map[scalar]bool{}
+	for _, c := range file.Categories {
+		names[c.ID], parents[c.Supercategory] = className(string(c.Name)), parents[c.Supercategory] || c.Supercategory != c.Name
+	}
+	for _, a := range file.Annotations {
+		at := fmt.Sprintf("%s, annotation %.40s", where, a.ID)
+		d := byID[a.Image]
+		if d == nil {
+			d = &drawing{where: at}
+			byID[a.Image], doc.drawings = d, append(doc.drawings, d)
+		}
+		shapes, err := a.shapes(d)
+		if drawn[a.Category] = true; names[a.Category] == "" {
+			err = fmt.Errorf("its category %.40q is not among the file's categories", a.Category)
+		}
+		if err != nil {
+			d.add(shape{}, at, err)
+			continue
+		}
+		for _, s := range shapes {
+			s.class, s.crowd = names[a.Category], a.Crowd == "1" || a.Crowd == "true"
+			d.add(s, at, nil)
+		}
+	}
+	for _, c := range file.Categories {
+		if drawn[c.ID] || !parents[c.Name] { // Roboflow lists the dataset's name as the parent of all
+			doc.classes = append(doc.classes, names[c.ID])
+		}
+	}
+	return doc, nil
+}
+
+// shapes returns the annotation's object, or its points if that is all it has.
+func (a cocoAnnotation) shapes(d *drawing) (shapes []shape, err error) {
+	var s shape
+	if a.hasOutline() {
+		if s, err = cocoOutline(a.Segmentation, d); err != nil {
+			return nil, err
+		}
+	}
+	switch b := a.Box; {
+	case len(b) != 0 && len(b) != 4:
+		return nil, fmt.Errorf("its bbox has %d numbers, not 4", len(b))
+	case len(b) == 4 && (b[2] != 0 || b[3] != 0):
+		s.stated = &target.Rect{b[0], b[1], b[0] + b[2], b[1] + b[3]}
+		if !s.outlined() {
+			s.box = *s.stated
+		}
+	case s.outlined():
+	case len(a.Keypoints) > 0:
+		for k := range slices.Chunk(a.Keypoints, 3) {
+			if len(k) == 3 && k[2] > 0 {
+				shapes = append(shapes, dot(point{k[0], k[1]}))
+			}
+		}
+		return shapes, nil
+	case len(b) == 4:
+		s = dot(point{b[0], b[1]})
+	default:
+		s.ignored = true
+	}
+	return []shape{s}, nil
+}
+
+// cocoOutline reads a list of polygons, or a run-length encoding of the whole image.
+func cocoOutline(data []byte, d *drawing) (shape, error) {
+	if opens(data, "[") {
+		var lists [][]float64
+		if json.Unmarshal(data, &lists) != nil {
+			if lists = make([][]float64, 1); json.Unmarshal(data, &lists[0]) != nil {
+				return shape{}, errors.New("its segmentation is not a list of polygons")
+			}
+		}
+		var polygons []polygon
+		for _, list := range lists {
+			if len(list)%2 == 1 {
+				return shape{}, errors.New("its polygon has an odd number of coordinates")
+			} else if len(list) >= 6 {
+				polygons = append(polygons, polygonOf(list))
+			}
+		}
+		return outline(polygons...), nil
+	}
+	var rle struct {
+		Size   [2]int // height, width
+		Counts json.RawMessage
+	}
+	var counts []int
+	var text string
+	if json.Unmarshal(data, &rle) != nil || json.Unmarshal(rle.Counts, &counts) != nil && json.Unmarshal(rle.Counts, &text) != nil {
+		return shape{}, errors.New("its segmentation is neither polygons nor a run-length encoding")
+	}
+	if text != "" {
+		counts = cocoCounts(text)
+	}
+	if d.width == 0 {
+		d.setSize(float64(rle.Size[1]), float64(rle.Size[0]))
+	}
+	if rle.Size != [2]int{d.height, d.width} {
+		return shape{}, fmt.Errorf("its runs are for %d x %d pixels, but the image has %d x %d", rle.Size[1], rle.Size[0], d.width, d.height)
+	}
+	return (&bitmap{width: d.width, height: d.height, byColumn: true}).withRuns(counts)
+}
+
+// cocoCounts undoes rleToString of COCO's maskApi.c. A count is signed groups of five bits, the lowest first, and from the fourth on it is the
+// difference to the last but one. It returns a negative count if the text is damaged.
+func cocoCounts(text string) (counts []int) {
+	const more, sign, longest = 0x20, 0x10, 45
+	n, bits := 0, 0
+	for _, c := range []byte(text) {
+		if c -= '0'; c >= 2*more || bits == longest {
+			return []int{-1}
+		}
+		n, bits = n|int(c&(more-1))<<bits, bits+5
+		if c&more != 0 {
+			continue
+		}
+		if c&sign != 0 {
+			n -= 1 << bits
+		}
+		if len(counts) > 2 {
+			n += counts[len(counts)-2]
+		}
+		counts, n, bits = append(counts, n), 0, 0
+	}
+	return counts
+}

@@ -1,0 +1,147 @@
+package annotation
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"encoding/xml"
+	"errors"
+	"fmt"
+	"io"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+
+	"pupil/augment/filetype"
+	"pupil/internal/charset"
+)
+
+// drawing is the shapes on one image.
+type drawing struct {
+	image         string // as its file names it
+	where         string // for people
+	split         string
+	width, height int  // of the image, if the file says so
+	relative      bool // coordinates are fractions of the image; else they are pixels
+	shapes        []shape
+	fault         error
+}
+
+// document is a label file that has been parsed.
+type document struct {
+	format   string
+	single   bool // it is about the image that it is named after
+	classes  []string
+	drawings []*drawing
+}
+
+// parse reads a file of any format. It returns nil, nil for one that has no boxes or outlines.
+func parse(data []byte, f File, list *classList) (*document, error) {
+	data = charset.UTF8(data)
+	if filetype.Ending(f.Path) == ".txt" {
+		return parseYOLO(data, f.String(), list), nil
+	}
+	for _, format := range formats {
+		if filetype.Ending(f.Path) == format.ending && !slices.ContainsFunc(format.marks, func(mark string) bool { return !bytes.Contains(data, []byte(mark)) }) {
+			if d, err := format.parse(data, f.String()); d != nil || err != nil {
+				return d, err
+			}
+		}
+	}
+	return nil, nil
+}
+
+// format is a kind of JSON or XML file, which is tried if it has all the marks.
+type format struct {
+	ending string
+	marks  []string
+	parse  func(data []byte, where string) (*document, error)
+}
+
+var formats = []format{
+	{".json", []string{`"images"`, `"annotations"`}, parseCOCO},
+	{".json", []string{`"image_id"`, `"bbox"`}, parseCOCO}, // one that is cut short
+	{".json", []string{`"shapes"`, `"image`}, parseLabelMe},
+	{".json", []string{`"result"`, `"original_width"`}, parseLabelStudio},
+	{".xml", []string{"<annotations", "<version"}, parseCVAT},
+	{".xml", []string{"<annotation"}, parseVOC},
+}
+
+// add takes a shape, or the reason why it cannot be read.
+func (d *drawing) add(s shape, where string, err error) {
+	s.where = where
+	switch {
+	case err == nil && s.class == "":
+		err = errors.New("it has no class")
+	case err == nil && (!plausible(s.box[:]...) || s.stated != nil && !plausible(s.stated[:]...)):
+		err = errors.New("its coordinates are out of range")
+	}
+	if err == nil {
+		d.shapes = append(d.shapes, s)
+	} else if d.fault == nil {
+		d.fault = fmt.Errorf("%s: %w", where, err)
+	}
+}
+
+// setSize takes the image's size from a label file, in which 0 means that it is not known.
+func (d *drawing) setSize(width, height float64) {
+	if !(width >= 0 && height >= 0 && max(width, height) <= maxSide) {
+		d.fault = fmt.Errorf("%s: the image cannot have %v x %v pixels", d.where, width, height)
+		return
+	}
+	d.width, d.height = int(math.Round(width)), int(math.Round(height))
+}
+
+// maxSide bounds the sizes in label files.
+const maxSide = 1 << 20
+
+// decodeJSON says in which line an error is.
+func decodeJSON(data []byte, v any) error {
+	err := json.Unmarshal(data, v)
+	line := func(offset int64) int { return 1 + bytes.Count(data[:min(offset, int64(len(data)))], []byte("\n")) }
+	if e, ok := errors.AsType[*json.SyntaxError](err); ok {
+		return fmt.Errorf("line %d: %w; export it again", line(e.Offset), err)
+	}
+	if e, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
+		return fmt.Errorf("line %d: %s cannot be a JSON %s; export it again", line(e.Offset), cmp.Or(e.Field, "the file"), e.Value)
+	}
+	return err
+}
+
+// opens reports whether a JSON text begins with a certain bracket.
+func opens(data []byte, bracket string) bool {
+	return bytes.HasPrefix(bytes.TrimSpace(data), []byte(bracket))
+}
+
+// decodeXML reads text that is in UTF-8 by now, whatever it declares.
+func decodeXML(data []byte, v any) error {
+	d := xml.NewDecoder(bytes.NewReader(data))
+	d.CharsetReader = func(_ string, r io.Reader) (io.Reader, error) { return r, nil }
+	return d.Decode(v)
+}
+
+// located is an XML element with its line.
+type located[T any] struct {
+	value T
+	line  int
+}
+
+func (l *located[T]) UnmarshalXML(d *xml.Decoder, start xml.StartElement) error {
+	l.line, _ = d.InputPos()
+	return d.DecodeElement(&l.value, &start)
+}
+
+func atLine(file string, line int) string { return fmt.Sprintf("%s, line %d", file, line) }
+
+func parseNumbers(fields ...string) ([]float64, error) {
+	numbers := make([]float64, len(fields))
+	for i, field := range fields {
+		x, err := strconv.ParseFloat(strings.TrimSpace(field), 64)
+		if err != nil || !plausible(x) {
+			return nil, fmt.Errorf("%.40q is not a usable number", field)
+		}
+		numbers[i] = x
+	}
+	return numbers, nil
+}
