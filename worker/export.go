@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"image"
 	"io"
 	"path"
 	"slices"
@@ -35,11 +36,14 @@ type exporting struct {
 	fold, json bool
 	precision  string
 	novelty    string
+	shape      string
+	threshold  float64
 	images     []string
 	labels     config.Labels
 	rename     []string
 
-	task task.Task // of the exported classifier
+	task  task.Task   // of the exported classifier
+	input image.Point // of a file for masks or boxes
 }
 
 // noHead leaves classifiers out.
@@ -70,6 +74,8 @@ func exportCommand() *cobra.Command {
 			"runtimes that read only one output. A web page always detects them.\n\n" +
 			"For tags, the output scores replaces probabilities, and the metadata has each tag's threshold. For a number, the\n" +
 			"outputs are value and range. Neither works with --for photoprism or --novelty class.\n\n" +
+			"For masks and boxes, the model takes whole images at one shape: that of the student's usual images, or --shape.\n" +
+			"Masks are each pixel's probabilities. Boxes are decoded, with scores and classes; OpenCV cannot do that.\n\n" +
 			"Export prints the file's size, its accuracy on the run's held-out images or on --images, and sample code.\n\n" +
 			"STUDENT is the folder or URL of a student (config.json and model.safetensors).",
 		Example: "  worker export runs/one/student --out student.onnx\n" +
@@ -78,6 +84,7 @@ func exportCommand() *cobra.Command {
 			"  worker export runs/one/student --for tflite --out model.tflite\n" +
 			"  worker export runs/one/student --for tflite --precision int8 --out model.tflite --images photos/\n" +
 			"  worker export runs/one/student --for tflite --novelty class --out model.tflite\n" +
+			"  worker export runs/cells/student --for tflite --shape 640x480 --out model.tflite\n" +
 			"  worker export runs/one/student --rename tulip=Tulpe --rename rose=Rose --out student.onnx\n" +
 			"  worker export runs/one/student --for browser --out page/\n" +
 			"  worker export runs/one/student --out s3://models/student.safetensors",
@@ -95,6 +102,8 @@ func exportCommand() *cobra.Command {
 	config.Alias(f, "pictures", "images")
 	f.StringArrayVar(&e.rename, "rename", nil, `rename a class in the exported file: OLD=NEW, or JSON {"OLD": "NEW", ...} (repeatable)`)
 	f.StringVar(&e.novelty, "novelty", "", "detect images of none of the classes, with an extra output or an extra class: output or class (default: off)")
+	f.StringVar(&e.shape, "shape", "", "input of a model for masks or boxes, as WIDTHxHEIGHT in multiples of 32 (default: that of the student's usual images)")
+	f.Float64Var(&e.threshold, "threshold", 0, "lowest score of the boxes that the model gives (default: the student's)")
 	f.BoolVar(&e.json, "json", false, "print JSON")
 	e.labels.Add(f)
 	sizeFlag(cmd)
@@ -124,6 +133,10 @@ type exported struct {
 	Labels     string    `json:"labels,omitempty"`  // file of the classes' names, one a line
 	Novelty    string    `json:"novelty,omitempty"` // output or class
 	Whole      bool      `json:"whole,omitempty"`   // images are squashed to a square, and nothing is cut off
+
+	Width     int     `json:"width,omitempty"` // of the input, for masks and boxes
+	Height    int     `json:"height,omitempty"`
+	Threshold float64 `json:"threshold,omitempty"` // of the boxes' scores
 
 	augment.Tones
 
@@ -207,7 +220,13 @@ func (e *exporting) run(cmd *cobra.Command, from string) error {
 		Fold:      e.fold && (kind != ".safetensors" || cmd.Flags().Changed("fold")),
 	}
 	s := exported{File: e.out, Features: m.Network.Features(), Folded: c.Fold, Precision: c.Precision, Novelty: e.novelty}
+	if err := e.shapeInput(cmd, m, &c); err != nil {
+		return err
+	}
 	if s.Classifier, err = e.classifier(cmd, m, &c); err != nil {
+		return err
+	}
+	if err := e.setThreshold(cmd, &c); err != nil {
 		return err
 	}
 	trained := c.Classes()
@@ -295,7 +314,11 @@ func (e *exporting) refuse(c *export.Config, target *export.Target) (unused bool
 }
 
 func (s *exported) print(w io.Writer, page, unusedDetector bool) {
-	fmt.Fprintf(w, "%s: %.2f MB, %s, classifier: %s\n", s.File, float64(s.Bytes)/1e6, plural.Count(s.Features, "feature"), plain.Text(s.Classifier))
+	gives, names := plural.Count(s.Features, "feature")+", classifier: "+plain.Text(s.Classifier), cmp.Or(strings.TrimSuffix(s.Task, "s"), "class")
+	if s.Width > 0 {
+		gives, names = s.Task+" of "+plural.Count(len(s.Classes), "class"), "class"
+	}
+	fmt.Fprintf(w, "%s: %.2f MB, %s\n", s.File, float64(s.Bytes)/1e6, gives)
 	s.quality.print(w)
 	s.printTask(w)
 	if page {
@@ -310,7 +333,7 @@ func (s *exported) print(w io.Writer, page, unusedDetector bool) {
 		fmt.Fprintf(w, "rescale images with more than 8 bits first: %g becomes 0 and %g becomes 255\n", s.Levels[0], s.Levels[1])
 	}
 	if s.Labels != "" {
-		fmt.Fprintf(w, "%s: %s names\n", s.Labels, cmp.Or(strings.TrimSuffix(s.Task, "s"), "class"))
+		fmt.Fprintf(w, "%s: %s names\n", s.Labels, names)
 	}
 	if unusedDetector && s.Task != "" {
 		fmt.Fprintln(w, "it answers for every image; use --novelty output to detect images that are unlike the training images")

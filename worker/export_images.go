@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"image"
 	"slices"
 
 	"github.com/spf13/cobra"
@@ -35,7 +36,7 @@ func (e *exporting) pixels(cmd *cobra.Command, m *student.Model, classes, traine
 			labels[i] = old
 		}
 	}
-	p, err := readPixels(cmd, m, set, labels, measured)
+	p, err := e.readPixels(cmd, m, set, labels, measured)
 	p.names = slices.Clone(trained)
 	for k, name := range classes {
 		if slices.Contains(set.Classes, name) {
@@ -59,7 +60,7 @@ func (e *exporting) pixelsOfRun(cmd *cobra.Command, m *student.Model, classes []
 	}
 	if t.Test != nil {
 		set := images.FromDataset(t.Test, measured)
-		p, err = readPixels(cmd, m, set, images.Match(set.Classes, classes), measured)
+		p, err = e.readPixels(cmd, m, set, images.Match(set.Classes, classes), measured)
 		if p.heldOut = true; cmp.Or(set.Task, tasks.Default.Name()) != e.task.Name() { // a head may have another task than its student
 			clear(p.targets)
 		}
@@ -75,7 +76,7 @@ func (e *exporting) pixelsOfRun(cmd *cobra.Command, m *student.Model, classes []
 		return p, context.Cause(cmd.Context())
 	}
 	set := images.FromDataset(t.Train, export.QuantizeImages)
-	seen, err := readPixels(cmd, m, set, images.Match(set.Classes, nil), export.QuantizeImages) // without labels: they would flatter the file
+	seen, err := e.readPixels(cmd, m, set, images.Match(set.Classes, nil), export.QuantizeImages) // without labels: they would flatter the file
 	if len(p.images) == 0 {
 		p = pixels{images: seen.images, labels: seen.labels}
 	}
@@ -84,13 +85,17 @@ func (e *exporting) pixelsOfRun(cmd *cobra.Command, m *student.Model, classes []
 }
 
 // readPixels reads at most some of a set's images, spread over all of it. labels are what its classes become. Broken images are reported and left out.
-func readPixels(cmd *cobra.Command, m *student.Model, set *images.Set, labels []int, most int) (p pixels, err error) {
+func (e *exporting) readPixels(cmd *cobra.Command, m *student.Model, set *images.Set, labels []int, most int) (p pixels, err error) {
+	if m.Dense() {
+		most = min(most, e.mostScenes())
+	}
 	stride, number := max(1, (set.Count+most-1)/most), 0
 	p.left = unmeasured{}
 	if stride > 1 {
 		p.total = set.Count
 	}
-	values := make([]float32, m.View().Len())
+	mapper := m.NewMapper()
+	defer mapper.Close()
 	for item, err := range set.All(cmd.Context()) {
 		if err != nil {
 			return p, err
@@ -102,12 +107,18 @@ func readPixels(cmd *cobra.Command, m *student.Model, set *images.Set, labels []
 		if err != nil {
 			return p, fmt.Errorf("read %s: %w", item.Name, err)
 		}
-		image, _, err := m.View().Decode(item.Decoding, data, m.Config.Channels, augment.MaxPixels)
+		input, err := e.prepare(m, data, item.Decoding, number)
 		if err != nil {
 			fmt.Fprintf(cmd.ErrOrStderr(), "left out: %v: %s: %v\n", student.ErrBroken, plain.Text(item.Name), err)
 			continue
 		}
-		m.View().Apply(values, image, augment.Key{Sample: uint64(number)})
+		if m.Dense() {
+			own, err := ownMap(cmd.Context(), m, mapper, item, data)
+			if err != nil {
+				return p, fmt.Errorf("%s: %w", item.Name, err)
+			}
+			p.own = append(p.own, own)
+		}
 		class := className(set.Classes, item.Label)
 		if item.Label >= 0 {
 			item.Label = labels[item.Label]
@@ -116,10 +127,26 @@ func readPixels(cmd *cobra.Command, m *student.Model, set *images.Set, labels []
 		if item.Label < 0 {
 			p.left[class]++
 		}
-		p.images, p.labels = append(p.images, export.Pixels(values, m.Config)), append(p.labels, item.Label)
+		p.images, p.labels = append(p.images, input), append(p.labels, item.Label)
 		if len(p.images) == most {
 			break
 		}
 	}
 	return p, nil
+}
+
+// prepare returns an image as the file takes it. Its errors are the image's.
+func (e *exporting) prepare(m *student.Model, data []byte, by augment.Decoding, number int) ([]byte, error) {
+	img, _, err := m.View().Decode(by, data, m.Config.Channels, augment.MaxPixels)
+	if err != nil {
+		return nil, err
+	}
+	if m.Dense() {
+		values := make([]float32, e.input.X*e.input.Y*m.Config.Channels)
+		m.View().Stretch(values, img, e.input.X, e.input.Y, image.Rectangle{Max: e.input})
+		return export.Pixels(values, m.Config), nil
+	}
+	values := make([]float32, m.View().Len())
+	m.View().Apply(values, img, augment.Key{Sample: uint64(number)})
+	return export.Pixels(values, m.Config), nil
 }

@@ -23,6 +23,9 @@ func (s *exported) describeTask(t task.Task, c export.Config) {
 	if t != tasks.Default {
 		s.Task, s.Classes = t.Name(), nil
 	}
+	if _, dense := t.(task.Dense); dense {
+		s.describeMap(c)
+	}
 	if s.Task == target.Tags {
 		s.Tags, s.Thresholds = c.Classes(), tags.Thresholds(c.Classes(), c.Calibration)
 	}
@@ -36,6 +39,8 @@ func (s *exported) printTask(w io.Writer) {
 			pairs[k] = fmt.Sprintf("%s %g", plain.Text(tag), s.Thresholds[k])
 		}
 		fmt.Fprintln(w, "a tag applies if its score reaches its threshold:", plain.Short(strings.Join(pairs, ", ")))
+	case target.Masks, target.Boxes:
+		s.printMap(w)
 	case target.Number:
 		fmt.Fprintln(w, "it gives a value, and a range that holds for 90% of new images")
 	}
@@ -84,13 +89,18 @@ func (p pixels) predict(t task.Task, c task.Calibration, r computed) (prediction
 			}
 		}
 	}
+	return predictions, brief(scorer), nil
+}
+
+// brief is a score without its details; nil: no image was scored.
+func brief(scorer task.Scorer) *task.Score {
 	score := scorer.Score()
 	if score.Images == 0 {
-		return predictions, nil, nil
+		return nil
 	}
 	score.Figure = cmp.Or(score.Figure, score.Text)
 	score.Notes, score.Details = nil, nil // they depend on the calibration, which these images may have set
-	return predictions, &score, nil
+	return &score
 }
 
 // agree measures how far the predictions with shorter numbers are from those in float32.

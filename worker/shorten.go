@@ -30,7 +30,8 @@ type quality struct {
 	Accuracy *float64    `json:"accuracy,omitempty"` // of the file as it is written; with --novelty class an image that it refuses counts as wrong
 	Measured int         `json:"measured,omitempty"` // images whose class is known
 	HeldOut  bool        `json:"held_out,omitempty"` // they are the held-out images of the student's run
-	Score    *task.Score `json:"score,omitempty"`    // in place of the accuracy, for tags or a number
+	Score    *task.Score `json:"score,omitempty"`    // in place of the accuracy, for another task than classes
+	Predict  *task.Score `json:"predict,omitempty"`  // for masks and boxes: that of worker predict, which sees each image at its own proportions
 	Shorter  *shortened  `json:"shorter,omitempty"`
 
 	MeasuredStep int `json:"measured_step,omitempty"` // see wire.Classifier
@@ -61,7 +62,8 @@ type pixels struct {
 	images  [][]byte
 	labels  []int
 	targets []string
-	names   []string // that the targets use for the logits
+	own     []*task.Map // for masks and boxes: see ownMap
+	names   []string    // that the targets use for the logits
 	heldOut bool
 	total   int // of which the images are a sample; 0: they are all
 	left    unmeasured
@@ -141,9 +143,15 @@ func (e *exporting) measureNetwork(cmd *cobra.Command, m *student.Model, c *expo
 			return quality{}, err
 		}
 	}
-	if e.task == tasks.Default {
+	switch {
+	case e.task == tasks.Default:
 		s.count(c, p, r)
-	} else if err := s.score(e.task, c.Calibration, p, exact, r); err != nil {
+	case m.Dense():
+		err = e.scoreMaps(&s, c, p, exact, r)
+	default:
+		err = s.score(e.task, c.Calibration, p, exact, r)
+	}
+	if err != nil {
 		return quality{}, err
 	}
 	if s.Measured > 0 && p.total > 0 {
@@ -185,6 +193,9 @@ func (s *quality) print(w io.Writer) {
 	if s.Score != nil {
 		fmt.Fprintf(w, "%s on %s\n", s.Score.Figure, imageCount(s.Measured, s.HeldOut))
 	}
+	if s.Predict != nil {
+		fmt.Fprintf(w, "with worker predict, at each image's own proportions: %s\n", s.Predict.Figure)
+	}
 	if s.Shorter != nil {
 		fmt.Fprintln(w, s.Shorter)
 	}
@@ -203,7 +214,7 @@ func imageCount(n int, heldOut bool) string {
 // shorten readies the Config for its precision, and compares what it then computes with what float32 has computed.
 func shorten(m *student.Model, c *export.Config, p pixels, before computed, notice func(string)) (_ *shortened, after computed, err error) {
 	if c.Precision == export.Int8 {
-		if len(p.calibration) < fewImages {
+		if len(p.calibration) < fewImages && !m.Dense() {
 			notice(fmt.Sprintf("note: %s should be calibrated on at least 100 images, but there are only %d", export.Int8, len(p.calibration)))
 		}
 		if c.Quantized, err = export.Quantize(m.Network, m.State, *c, p.calibration); err != nil {

@@ -8,6 +8,7 @@ import (
 
 	"pupil/internal/net/arch"
 	"pupil/internal/net/browser"
+	"pupil/internal/net/encode"
 	"pupil/internal/net/graph"
 	"pupil/internal/net/infer"
 	"pupil/internal/net/onnx"
@@ -55,7 +56,7 @@ var consumers = map[string]func(g *graph.Graph) error{
 	"be exported to ONNX": func(g *graph.Graph) error {
 		b, _ := bound(g)
 		for _, g := range []*graph.Graph{b, b.Fold(), rounded(b.Fold().Lower(graph.Logits))} {
-			if _, err := onnx.Write(g, onnx.Options{Readout: tasks.Default.Readout(make([]string, g.Shape(graph.Logits).C), nil)}); err != nil {
+			if _, err := onnx.Write(g, onnx.Options{Map: masks(g), Readout: tasks.Default.Readout(make([]string, g.Shape(graph.Logits).C), nil)}); err != nil {
 				return err
 			}
 		}
@@ -63,7 +64,7 @@ var consumers = map[string]func(g *graph.Graph) error{
 	},
 	"be exported to TensorFlow Lite": func(g *graph.Graph) error {
 		b, _ := bound(g)
-		_, err := tflite.Write(rounded(b.Fold().Lower(graph.Logits)), tflite.Options{Readout: tasks.Default.Readout(make([]string, b.Shape(graph.Logits).C), nil)})
+		_, err := tflite.Write(rounded(b.Fold().Lower(graph.Logits)), tflite.Options{Map: masks(b), Readout: tasks.Default.Readout(make([]string, b.Shape(graph.Logits).C), nil)})
 		return err
 	},
 	"be exported for a browser": func(g *graph.Graph) error {
@@ -92,6 +93,24 @@ func TestEachConsumerTakesEachArchitecture(t *testing.T) {
 		}
 	}
 }
+
+// TestEachConsumerTakesADecoder does the same with a map of logits that is not square.
+func TestEachConsumerTakesADecoder(t *testing.T) {
+	for _, name := range []string{"mobilenet_v2_tf", "mobilenet_v3_small", "mobilenet_v4_conv_small", "resnet18"} {
+		g, err := arch.NewAt(arch.Config{Architecture: name, Width: 0.125, Outputs: 3, Size: 32, Channels: 3, Decoder: 4}, 32, 64)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for purpose, consume := range consumers {
+			if err := consume(g); err != nil {
+				t.Errorf("%s cannot %s: %v", name, purpose, err)
+			}
+		}
+	}
+}
+
+// masks is how the logits are read, if they are a map.
+func masks(g *graph.Graph) encode.Map { return encode.Map{Masks: g.Shape(graph.Logits).H > 1} }
 
 // tiny is a classifier with one more operation behind a convolution.
 func tiny(norm string, more graph.Type) *graph.Graph {

@@ -5,5 +5,7 @@
 //
 // An ONNX file has opset 17. Its input is images, float32 [N, channels, size, size] with any N, in 0..1 and normalised as
 // the metadata say; its outputs are features [N, width] and, with a classifier, logits and probabilities [N, classes].
+// A student for masks or boxes takes the shape of [Config.Input]. It gives probabilities [N, classes, height, width] and mask, or for the K boxes
+// of all images boxes [K, 4], scores, classes and batch [K]; and then the logits of its decoder.
 // Everything that a program needs to prepare images is in the file's metadata.
 package export

@@ -29,7 +29,9 @@ type Config struct {
 
 	Threshold float64 // of the first class's probability: below it a page says that the image perhaps shows none of the classes
 
-	Calibration []float64 // of a classifier for tags or a number; nil: the task's default
+	Calibration []float64 // of a classifier for tags, boxes or a number; nil: the task's default
+
+	Width, Height int // of the input of a file for masks or boxes, in multiples of 32 pixels; 0: see Input
 
 	// Detector adds the output Novelty, float32 [N, 1], after all others; nil: none. With NoneClass the outputs stay, and the probabilities get the class None
 	// as their last. A page uses it instead of the Threshold, and a safetensors file has its basis and limit.
@@ -71,6 +73,9 @@ func (c *Config) validate(n *nn.Network, s *nn.State) error {
 		return fmt.Errorf("export: a head of %d classes with %d weights and %d biases for %d features", len(c.Head.Classes),
 			len(c.Head.Weights), len(c.Head.Bias), n.Features())
 	}
+	if err := c.checkMap(); err != nil {
+		return err
+	}
 	if err := c.describeTask(map[string]string{}); err != nil {
 		return err
 	}
@@ -85,6 +90,10 @@ func (c *Config) bound(n *nn.Network, s *nn.State) (*graph.Graph, error) {
 	if err := c.validate(n, s); err != nil {
 		return nil, err
 	}
+	n, err := c.shaped(n)
+	if err != nil {
+		return nil, fmt.Errorf("export: %w", err)
+	}
 	g := n.Graph().Bind((*graph.State)(s))
 	if c.Head != nil {
 		g = g.Classify(c.Head.Weights, c.Head.Bias)
@@ -92,6 +101,9 @@ func (c *Config) bound(n *nn.Network, s *nn.State) (*graph.Graph, error) {
 	outputs := map[graph.Output]int{graph.Pooled: g.Value(graph.Pooled)}
 	if c.Own || c.Head != nil {
 		outputs[graph.Logits] = g.Value(graph.Logits)
+	}
+	if c.dense() {
+		delete(outputs, graph.Pooled)
 	}
 	g = g.Prune(slices.Collect(maps.Values(outputs))...)
 	mean, std := c.normalisation()
@@ -145,6 +157,9 @@ func (c *Config) metadata() map[string]string {
 		m["classes"] = asJSON(classes)
 	}
 	_ = c.describeTask(m) // validate has tried it
+	if c.dense() {
+		c.describeMap(m)
+	}
 	if c.form.photoPrism {
 		maps.Copy(m, map[string]string{
 			"photoprism.layout": "NCHW", "photoprism.color_order": "RGB", "photoprism.mean": "[0,0,0]", "photoprism.std_dev": "[1,1,1]",
@@ -181,9 +196,11 @@ func (c *Config) background() ([3]uint8, error) {
 	return p.Background(), nil
 }
 
-// fit says how an image becomes a square.
+// fit says how an image becomes the input.
 func (c *Config) fit(filter string) string {
 	switch {
+	case c.dense():
+		return "the whole image, resized to width and height" + filter
 	case c.Whole():
 		return "the whole picture, both sides resized to size" + filter
 	case c.Model.Crop == "squash":

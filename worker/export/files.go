@@ -47,13 +47,14 @@ func ONNX(n *nn.Network, s *nn.State, c Config) ([]byte, error) {
 	}
 	return onnx.Write(g, onnx.Options{
 		Pixels: c.form.pixels, Bytes: c.form.bytes, OpenCV: c.OpenCV, Half: c.Precision == Float16,
-		Readout: readout, Refusal: c.refusal(), Version: c.Version, Metadata: c.metadata(),
+		Readout: readout, Map: c.decoding(), Refusal: c.refusal(), Version: c.Version, Metadata: c.metadata(),
 	})
 }
 
 // TFLite is the file of a network for TensorFlow Lite (LiteRT). It takes images, uint8 [1, size, size, channels] with pixels of 0 to 255,
 // and gives probabilities [1, classes], or without a classifier features [1, width], both float32. For tags it gives scores instead, and for a number
-// value and range.
+// value and range. For masks it takes the shape of Config.Input and gives probabilities [1, height, width, classes], and for boxes what
+// TensorFlow's detectors give: boxes, classes, scores and count.
 func TFLite(n *nn.Network, s *nn.State, c Config) ([]byte, error) {
 	g, err := c.lowered(n, s)
 	if err != nil {
@@ -66,13 +67,13 @@ func TFLite(n *nn.Network, s *nn.State, c Config) ([]byte, error) {
 	c.form = form{pixels: true, bytes: true}
 	return tflite.Write(g, tflite.Options{
 		Half: c.Precision == Float16, Refusal: c.refusal(), Description: "pupil " + c.Version, Metadata: []byte(asJSON(c.metadata())),
-		Readout: readout, Labels: names(c.labels()),
+		Readout: readout, Map: c.decoding(), Labels: names(c.labels()),
 	})
 }
 
 // web is a page that classifies images in the browser, as files of a folder.
 func web(n *nn.Network, s *nn.State, c Config) ([]File, error) {
-	if t := c.task(); t != "" && t != target.Tags && t != target.Number {
+	if t := c.task(); t != "" && t != target.Tags && t != target.Number && !c.dense() {
 		return nil, fmt.Errorf("export: the web page does not support the task %s; export it for onnxruntime, which also runs in browsers", t)
 	}
 	if c.NoneClass {
@@ -92,7 +93,7 @@ func web(n *nn.Network, s *nn.State, c Config) ([]File, error) {
 	}
 	model, err := browser.Model(g, browser.About{
 		Student: c.Student, Classes: c.Classes(), Threshold: c.Threshold, Detector: c.Detector, Precision: string(c.Precision),
-		Background: background, Levels: c.Model.Levels, Task: c.task(), Readout: readout, Thresholds: c.thresholds(),
+		Background: background, Levels: c.Model.Levels, Task: c.task(), Readout: readout, Map: c.decoding(), Thresholds: c.thresholds(),
 	})
 	return []File{{"index.html", browser.Page}, {"student.js", browser.Engine}, {"model.js", model}}, err
 }

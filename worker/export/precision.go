@@ -154,7 +154,7 @@ func Compute(n *nn.Network, s *nn.State, c Config, images [][]byte) ([][]float32
 	return outputs, err
 }
 
-// ComputeFeatures is Compute that also gives the pooled features, [images, width].
+// ComputeFeatures is Compute that also gives the pooled features, [images, width]. Those of a network with a decoder are 0.
 func ComputeFeatures(n *nn.Network, s *nn.State, c Config, images [][]byte) (outputs [][]float32, features []float32, err error) {
 	g, err := c.lower(n, s)
 	if err != nil {
@@ -165,7 +165,7 @@ func ComputeFeatures(n *nn.Network, s *nn.State, c Config, images [][]byte) (out
 	if g.Roundings != nil {
 		g = g.Simulate()
 	}
-	return outputs, features, c.each(g, images, slices.Compact([]int{pooled, last}), func(image, value int, data []float32) {
+	return outputs, features, c.each(g, images, g.ValuesOf(graph.Pooled, graph.Logits), func(image, value int, data []float32) {
 		if value == last {
 			outputs[image] = slices.Clone(data)
 		}

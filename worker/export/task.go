@@ -27,7 +27,7 @@ func (c *Config) readout(g *graph.Graph) (*graph.Graph, error) {
 	if err != nil {
 		return nil, fmt.Errorf("export: %w", err)
 	}
-	if _, targeted := t.(task.Targeted); targeted {
+	if _, targeted := t.(task.Targeted); targeted || c.dense() {
 		return t.Readout(c.Classes(), c.Calibration), nil
 	}
 	logits := g.Shape(graph.Logits).C // classes need not have names
@@ -53,12 +53,15 @@ func (c *Config) thresholds() []float64 {
 	return tags.Thresholds(c.Classes(), c.Calibration)
 }
 
-// describeTask adds the meaning of the outputs for tags or a number to a file's metadata. It removes the classes, which nobody must take them for.
+// describeTask adds a task's names and calibration to a file's metadata. For tags or a number it explains the outputs, and removes the classes,
+// which nobody must take them for.
 func (c *Config) describeTask(m map[string]string) error {
 	t, err := tasks.Find(c.task())
-	if targeted, ok := t.(task.Targeted); ok {
+	if _, targeted := t.(task.Targeted); targeted {
 		delete(m, "classes")
-		err = task.Describe(m, targeted, c.Classes(), c.Calibration)
+	}
+	if checker, ok := t.(task.Checker); ok {
+		err = task.Describe(m, checker, c.Classes(), c.Calibration)
 	}
 	if err != nil {
 		return fmt.Errorf("export: %w", err)

@@ -23,8 +23,16 @@ func Usage(file string, c Config) string {
 		fmt.Sprintf(`images = ((pixels / 255 - %s) / %s).transpose(0, 3, 1, 2).astype("float32")`, asJSON(mean), asJSON(std)),
 		fmt.Sprintf("net = onnxruntime.InferenceSession(%q)", file),
 		c.runSession("images"),
-		c.printAnswer(fmt.Sprintf("json.loads(net.get_modelmeta().custom_metadata_map[%q])", cmp.Or(c.task(), target.Classes))),
+		c.printAnswer(fmt.Sprintf("json.loads(net.get_modelmeta().custom_metadata_map[%q])", c.namesKey())),
 	)
+}
+
+// namesKey is that of the classes or tags in the metadata.
+func (c *Config) namesKey() string {
+	if c.task() == target.Tags {
+		return target.Tags
+	}
+	return target.Classes
 }
 
 // Usage is a few lines that run what Files writes, in its folder: Python for image.jpg, HTML for a page, or YAML for PhotoPrism.
@@ -38,6 +46,12 @@ func (c *Config) onnxRuntimeUsage(file, names string) string {
 }
 
 func (c *Config) liteRTUsage(file, names string) string {
+	fetch := c.fetch(func(i int, _ string) string {
+		return fmt.Sprintf(`net.get_tensor(net.get_output_details()[%d]["index"])[0]`, i)
+	})
+	if c.dense() {
+		fetch = c.fetchFromLiteRT()
+	}
 	return lines(
 		"import numpy as np",
 		"from ai_edge_litert.interpreter import Interpreter",
@@ -46,9 +60,7 @@ func (c *Config) liteRTUsage(file, names string) string {
 		"net.allocate_tensors()",
 		`net.set_tensor(net.get_input_details()[0]["index"], pixels)`,
 		"net.invoke()",
-		c.fetch(func(i int, _ string) string {
-			return fmt.Sprintf(`net.get_tensor(net.get_output_details()[%d]["index"])[0]`, i)
-		}),
+		fetch,
 		c.printAnswer(names),
 	)
 }
@@ -64,14 +76,15 @@ func (c *Config) openCVUsage(file, names string) string {
 			read += "[:, :, ::-1]"
 		}
 	}
-	if !c.Whole() {
+	if !c.Whole() && !c.dense() {
 		read = lines(read, c.cutForOpenCV())
 	}
+	width, height := c.Input()
 	return lines(
 		"import cv2",
 		read,
 		fmt.Sprintf("net = cv2.dnn.readNetFromONNX(%q)", file),
-		fmt.Sprintf("net.setInput(cv2.dnn.blobFromImage(cv2.resize(image, (%d, %[1]d), interpolation=cv2.INTER_AREA), swapRB=True))", c.Model.Size),
+		fmt.Sprintf("net.setInput(cv2.dnn.blobFromImage(cv2.resize(image, (%d, %d), interpolation=cv2.INTER_AREA), swapRB=True))", width, height),
 		c.forward(),
 		c.printAnswer(names),
 	)
@@ -109,6 +122,10 @@ func (c *Config) browserUsage(_, _ string) string {
 		call, show = "{ tags } = (await opened).predict", `tags.join(", ")`
 	case target.Number:
 		call, show = "{ value, range } = (await opened).predict", `value + " (" + range.join(" to ") + ")"`
+	case target.Masks:
+		call, show = "{ mask, width, height, areas } = (await opened).predict", "JSON.stringify(areas)"
+	case target.Boxes:
+		call, show = "{ boxes, counts } = (await opened).predict", "JSON.stringify(counts)"
 	}
 	return `<!-- Open index.html, or put this into a page of your own in the same folder. -->
 <input type="file" accept="image/*"> <output></output>
@@ -131,9 +148,13 @@ func (c *Config) safetensorsUsage(file string) string {
 	)
 }
 
-// readImage is Python that prepares image.jpg as pixels, uint8 [1, size, size, channels].
+// readImage is Python that prepares image.jpg as pixels, uint8 [1, height, width, channels].
 func (c *Config) readImage() string {
 	size, resize, filter := c.Model.Size, cmp.Or(c.Model.Resize, c.Model.Size), strings.ToUpper(cmp.Or(c.Model.Interpolation, "bilinear"))
+	if c.dense() {
+		width, height := c.Input()
+		return lines(c.openImage(), fmt.Sprintf("pixels = np.array(image.resize((%d, %d), Image.%s)).reshape(1, %[2]d, %[1]d, %[4]d)", width, height, filter, c.Model.Channels))
+	}
 	square := fmt.Sprintf("ImageOps.fit(image, (%d, %[1]d), Image.%s)", resize, filter)
 	if c.Model.Crop == "squash" {
 		square = fmt.Sprintf("image.resize((%d, %[1]d), Image.%s)", resize, filter)
@@ -171,6 +192,10 @@ func (c *Config) outputs() []string {
 		return []string{encode.Scores}
 	case c.task() == target.Number:
 		return []string{"value", "range"}
+	case c.task() == target.Masks:
+		return []string{encode.Mask}
+	case c.task() == target.Boxes:
+		return []string{encode.Boxes, encode.Scores, encode.Classes}
 	}
 	return []string{Probabilities}
 }
@@ -195,13 +220,19 @@ func (c *Config) fetchAll(call string) string {
 
 func (c *Config) runSession(input string) string {
 	call := fmt.Sprintf("net.run(%%s, {%q: %s})", Images, input)
-	if names := c.outputs(); len(names) == 1 {
+	switch names := c.outputs(); {
+	case len(names) == 1:
 		return names[0] + " = " + fmt.Sprintf(call, asJSON(names)) + "[0][0]"
+	case c.dense():
+		return strings.Join(names, ", ") + " = " + fmt.Sprintf(call, asJSON(names))
 	}
 	return c.fetchAll(call)
 }
 
 func (c *Config) forward() string {
+	if c.dense() {
+		return fmt.Sprintf("mask = net.forward(%q)[0].argmax(0)", Probabilities)
+	}
 	if names := c.outputs(); len(names) == 1 {
 		return fmt.Sprintf("%s = net.forward(%[1]q)[0]", names[0])
 	}
@@ -213,6 +244,8 @@ func (c *Config) printAnswer(names string) string {
 	switch c.outputs()[0] {
 	case Features:
 		return "print(features)"
+	case encode.Mask, encode.Boxes:
+		return c.printMap(names)
 	case Probabilities:
 		return lines("names = "+names, "print(names[probabilities.argmax()], probabilities.max())")
 	case encode.Scores:

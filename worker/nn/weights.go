@@ -100,11 +100,16 @@ func (n *Network) otherLayers(head string, given map[string]safetensors.Tensor) 
 
 // otherOutputs is the number of outputs of a whole linear layer that differs from one of a shape in nothing else; 0: it does not.
 func otherOutputs(shape []int, weight, bias safetensors.Tensor) int {
-	if len(weight.Shape) != 2 || len(bias.Shape) != 1 || weight.Shape[0] != bias.Shape[0] || weight.Shape[1] != shape[1] ||
+	if len(weight.Shape) < 2 || len(bias.Shape) != 1 || weight.Shape[0] != bias.Shape[0] || !sameInputs(weight.Shape, shape) ||
 		weight.Shape[0] == shape[0] {
 		return 0
 	}
 	return weight.Shape[0]
+}
+
+// sameInputs reports whether a file's weight takes what a layer of some shape takes. The last layer of a decoder is a convolution of 1 x 1.
+func sameInputs(weight, shape []int) bool {
+	return len(weight) == 2 && weight[1] == shape[1] || slices.Equal(weight[1:], shape[1:]) && slices.Equal(weight[2:], []int{1, 1})
 }
 
 // headOf is the one of heads that a tensor belongs to, or "".

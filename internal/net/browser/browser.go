@@ -24,7 +24,7 @@ var (
 // operations are the cases of Student.layer in student.js.
 var operations = graph.Table[string]{
 	graph.Conv: "convolution", graph.Depthwise: "depthwise", graph.MaxPool: "max pool", graph.Add: "add", graph.Scale: "scale", graph.Mean: "mean",
-	graph.Swish: "hard swish", graph.Sixth: "sixth",
+	graph.Swish: "hard swish", graph.Sixth: "sixth", graph.Upsample: "upsample",
 }
 
 // Check returns an error if the page lacks an operation of a lowered graph.
@@ -52,6 +52,7 @@ type About struct {
 
 	Task       string       // "": classes
 	Readout    *graph.Graph // of a Task; see encode.Readout
+	Map        encode.Map   // in its place, of masks and boxes
 	Thresholds []float64    // of tags, which Classes then names
 
 	Background [3]uint8   // under transparent pixels
@@ -94,7 +95,11 @@ func Model(g *graph.Graph, about About) ([]byte, error) {
 			"features": g.Value(graph.Pooled), "directions": numbers(d.Directions()), "epsilon": novelty.Epsilon, "power": novelty.Power, "limit": d.Limit,
 		}
 	}
-	if about.Task != "" {
+	if about.Map != (encode.Map{}) {
+		if err := describeMap(model, g, about); err != nil {
+			return nil, err
+		}
+	} else if about.Task != "" {
 		if err := describeTask(model, about); err != nil {
 			return nil, err
 		}

@@ -1,6 +1,6 @@
 // Classifies images with the network in model.js, on this device. `const student = await Student.open(model)`, then `student.classify(image)` of an <img>,
 // <video> or <canvas> gives [{name, probability}], the most probable class first. After that `student.novelty()` is above 1 if the image shows none of them.
-// For other tasks than classes, `student.predict(image)` gives {tags, scores} or {value, range}.
+// For other tasks than classes, `student.predict(image)` gives {tags, scores}, {value, range}, {mask, width, height, areas} or {boxes, counts}.
 "use strict";
 
 class Student {
@@ -70,7 +70,61 @@ class Student {
 
   predict(image) {
     if (!this.model.task) throw new Error("this model has classes; use classify");
-    return this.read(this.compute(pixelsOf(image, this.model)));
+    const logits = this.compute(pixelsOf(image, this.model));
+    if (this.model.task === "masks") return this.segment();
+    return this.model.task === "boxes" ? this.detect(...sizeOf(image)) : this.read(logits);
+  }
+
+  // segment gives the class of each pixel of the network's input, row by row, and each class's share of them.
+  segment() {
+    const { classes, input: [height, width] } = this.model, map = this.values.at(-1);
+    const mask = new Uint8Array(height * width), counts = classes.map(() => 0);
+    this.enlarge(map, height, width, (pixel, logits) => {
+      for (let c = 1; c < map.channels; c++) if (logits[c] > logits[mask[pixel]]) mask[pixel] = c;
+      counts[mask[pixel]]++;
+    });
+    return { mask, width, height, areas: Object.fromEntries(classes.map((name, c) => [name, counts[c] / mask.length])) };
+  }
+
+  // detect gives the boxes in an image of some size as worker predict --json does, the highest score first.
+  detect(width, height) {
+    const { classes, detector: { unit, prior, limit, overlap, threshold } } = this.model, map = this.values.at(-1), all = [], boxes = [];
+    const clip = (v, low, high) => Math.min(Math.max(v, low), high);
+    const edges = (cell, offset, size, cells, pixels) =>
+      [-0.5, 0.5].map((side) => pixels * clip((cell + 0.5 + unit * (offset + side * Math.exp(clip(size, -limit, limit)))) / cells, 0, 1));
+    for (let cell = 0; cell < map.height * map.width; cell++) {
+      const logits = this.memory.subarray(map.at / 4 + cell * map.wide), [dy, dx, tall, wide] = logits.subarray(classes.length, classes.length + 4);
+      classes.forEach((name, c) => {
+        const score = 1 / (1 + Math.exp(-logits[c] - prior));
+        if (score < threshold) return;
+        const [x0, x1] = edges(cell % map.width, dx, wide, map.width, width), [y0, y1] = edges(Math.floor(cell / map.width), dy, tall, map.height, height);
+        if (x1 > x0 && y1 > y0) all.push({ class: name, score, box: [x0, y0, x1, y1] });
+      });
+    }
+    const counts = new Map();
+    for (const found of all.sort((a, b) => b.score - a.score)) {
+      if (boxes.some((kept) => kept.class === found.class && iou(kept.box, found.box) > overlap)) continue;
+      boxes.push(found);
+      counts.set(found.class, (counts.get(found.class) ?? 0) + 1);
+    }
+    return { boxes, counts: Object.fromEntries(counts) };
+  }
+
+  // enlarge calls f with the channels of each pixel of x at another size: bilinear, between the centres of pixels.
+  enlarge(x, height, width, f) {
+    const m = this.memory.subarray(x.at / 4), mixed = new Float32Array(x.wide);
+    const between = (to, from, step) => Array.from({ length: to }, (_, i) => {
+      const at = Math.max(((i + 0.5) * from) / to - 0.5, 0), low = Math.floor(at);
+      return [low * step, Math.min(low + 1, from - 1) * step, at - low];
+    });
+    const columns = between(width, x.width, x.wide);
+    between(height, x.height, x.width * x.wide).forEach(([top, bottom, down], i) => columns.forEach(([left, right, across], j) => {
+      for (let c = 0; c < x.wide; c++) {
+        const upper = m[top + left + c] * (1 - across) + m[top + right + c] * across, lower = m[bottom + left + c] * (1 - across) + m[bottom + right + c] * across;
+        mixed[c] = upper * (1 - down) + lower * down;
+      }
+      f(i * width + j, mixed);
+    }));
   }
 
   // read turns logits into the prediction that worker predict --json prints.
@@ -156,6 +210,8 @@ class Student {
       case "sixth":
         for (let i = 0; i < y.size; i++) m[to + i] = m[from + i] / 6;
         return;
+      case "upsample":
+        return this.enlarge(x, y.height, y.width, (pixel, channels) => m.set(channels, to + pixel * y.wide));
       default:
         throw new Error("a layer of the kind " + l.kind + " is not known");
     }
@@ -199,6 +255,18 @@ function softmax(logits) {
   return weights.map((w) => w / sum);
 }
 
+// iou is the intersection of two boxes over their union.
+function iou(a, b) {
+  const area = ([x0, y0, x1, y1]) => Math.max(x1 - x0, 0) * Math.max(y1 - y0, 0);
+  const both = area(a.map((edge, i) => (i < 2 ? Math.max : Math.min)(edge, b[i])));
+  return both / (area(a) + area(b) - both);
+}
+
+// sizeOf is the width and the height of an <img>, <video>, <canvas> or bitmap.
+function sizeOf(image) {
+  return [image.videoWidth || image.naturalWidth || image.width, image.videoHeight || image.naturalHeight || image.height];
+}
+
 // bytes are those that a text says in base64.
 function bytes(text) {
   const letters = atob(text), to = new Uint8Array(letters.length);
@@ -215,9 +283,9 @@ function floats(halves) {
 }
 
 // pixelsOf is an image as the network was trained with: the largest centred square, or with `resize` the centred square of the image whose shorter side was
-// changed to that. With the crop "squash" both sides are.
-function pixelsOf(image, { input: [size, , channels], resize, crop, bicubic, background }) {
-  const width = image.videoWidth || image.naturalWidth || image.width, height = image.videoHeight || image.naturalHeight || image.height;
+// changed to that. With the crop "squash" both sides are. With "stretch" the whole image gets the input's shape.
+function pixelsOf(image, { input: [tall, wide, channels], resize, crop, bicubic, background }) {
+  const [width, height] = sizeOf(image);
   const canvas = document.createElement("canvas");
   const part = Math.min(1, 4096 / Math.max(width, height)); // what a phone's canvas can hold
   canvas.width = Math.max(1, Math.round(width * part));
@@ -231,14 +299,15 @@ function pixelsOf(image, { input: [size, , channels], resize, crop, bicubic, bac
     data[i] = data[i + 1] = data[i + 2] = (19595 * data[i] + 38470 * data[i + 1] + 7471 * data[i + 2] + 32768) >> 16; // as in JPEG
   }
   const shorter = Math.min(canvas.width, canvas.height);
-  const [columns, rows] = [canvas.width, canvas.height].map((length) => {
+  const [columns, rows] = [[canvas.width, wide], [canvas.height, tall]].map(([length, size]) => {
+    if (crop === "stretch") return taps(length, size, 0, size, 0, bicubic);
     if (!resize) return taps(shorter, size, 0, size, Math.floor((length - shorter) / 2), bicubic);
     const changed = crop === "squash" ? resize : Math.floor((resize * length) / shorter), cut = (changed - size) / 2;
     return taps(length, changed, crop === "floor" || cut % 2 === 0.5 ? Math.floor(cut) : Math.round(cut), size, 0, bicubic); // else halves go to the even number
   });
   const whole = 2 ** 22; // columns are summed in integers and rounded to 8 bits, as PIL does it
   for (const column of columns) column.weights = column.weights.map((w) => Math.floor(w * whole + 0.5));
-  const start = rows[0].first, last = rows[size - 1], narrow = new Uint8ClampedArray((last.first + last.weights.length - start) * size * 3);
+  const start = rows[0].first, last = rows[tall - 1], narrow = new Uint8ClampedArray((last.first + last.weights.length - start) * wide * 3);
   for (let y = 0, at = 0; at < narrow.length; y++) {
     const line = (start + y) * canvas.width * 4;
     for (const { first, weights } of columns) {
@@ -254,10 +323,10 @@ function pixelsOf(image, { input: [size, , channels], resize, crop, bicubic, bac
       narrow[at++] = Math.floor(b / whole);
     }
   }
-  const pixels = new Float32Array(size * size * 3);
+  const pixels = new Float32Array(tall * wide * 3);
   rows.forEach(({ first, weights }, y) => weights.forEach((w, i) => {
-    const line = (first - start + i) * size * 3;
-    for (let x = 0; x < size * 3; x++) pixels[y * size * 3 + x] += w * narrow[line + x];
+    const line = (first - start + i) * wide * 3;
+    for (let x = 0; x < wide * 3; x++) pixels[y * wide * 3 + x] += w * narrow[line + x];
   }));
   if (bicubic) pixels.set(Uint8ClampedArray.from(pixels)); // it overshoots at edges
   return channels === 3 ? pixels : pixels.filter((_, i) => i % 3 === 0);

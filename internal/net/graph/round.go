@@ -65,7 +65,7 @@ func (g *Graph) Round(rangeOf func(value int) [2]float32, most float32) *Graph {
 		}
 		scale := max((high-low)/255, 1e-6)
 		values[o.Out] = Rounding{scale, int(math.RoundToEven(-128 - float64(low/scale)))}
-		if o.Type == MaxPool {
+		if o.Type == MaxPool || o.Type == Upsample {
 			values[o.Out] = values[o.In[0]] // as the runtimes' operators want it
 		}
 		if o.Weight != nil {

@@ -27,6 +27,7 @@ type Options struct {
 	Half     bool           // weights are float16
 	Refusal  encode.Refusal // of a graph with logits
 	Readout  *graph.Graph   // required for a graph with logits; see encode.Readout
+	Map      encode.Map     // in its place, for a graph with a decoder
 	Version  string
 	Metadata map[string]string
 }
@@ -50,7 +51,8 @@ var operations = graph.Table[func(w *writer, o graph.Op, in []string, out string
 		}
 		w.node("Mul", in, out)
 	},
-	graph.MaxPool: func(w *writer, o graph.Op, in []string, out string) { w.node("MaxPool", in, out, window(o)...) },
+	graph.MaxPool:  func(w *writer, o graph.Op, in []string, out string) { w.node("MaxPool", in, out, window(o)...) },
+	graph.Upsample: func(w *writer, _ graph.Op, in []string, out string) { w.resize(in[0], out, 2) },
 	graph.Shortcut: func(w *writer, o graph.Op, in []string, out string) {
 		w.convolution(o.AsConv(w.net.Values[o.In[0]].C, w.net.Values[o.Out].C), in, out)
 	},
@@ -114,9 +116,9 @@ func Write(g *graph.Graph, options Options) ([]byte, error) {
 func (w *writer) images() string {
 	s, in := w.net.Values[0], encode.Images
 	if !w.Bytes {
-		w.input(in, elementFloat, -1, s.C, s.H, s.W)
+		w.input(in, elementFloat, batch, s.C, s.H, s.W)
 	} else {
-		w.input(in, elementUint8, -1, s.H, s.W, s.C)
+		w.input(in, elementUint8, batch, s.H, s.W, s.C)
 		if w.net.Rounded(0) {
 			w.node("Transpose", []string{in}, "planes/quantized", integers("perm", 0, 3, 1, 2))
 			return w.dequantize("planes", w.net.Roundings[0])
@@ -143,8 +145,12 @@ func (w *writer) images() string {
 func (w *writer) outputs() error {
 	g := w.net
 	all, logits := !w.Pixels && g.Roundings == nil, g.Value(graph.Logits)
+	if w.Map != (encode.Map{}) {
+		w.mapOutputs(all)
+		return nil
+	}
 	if all || logits < 0 {
-		w.output(w.flatten(w.names[g.Value(graph.Pooled)], encode.Features), -1, g.Shape(graph.Pooled).C)
+		w.output(w.flatten(w.names[g.Value(graph.Pooled)], encode.Features), batch, g.Shape(graph.Pooled).C)
 	}
 	if logits < 0 {
 		return nil
@@ -155,7 +161,7 @@ func (w *writer) outputs() error {
 		w.flatten(w.names[logits], encode.Logits)
 	}
 	if all {
-		w.output(encode.Logits, -1, g.Values[logits].C)
+		w.output(encode.Logits, batch, g.Values[logits].C)
 	}
 	in := encode.Logits
 	if w.Refusal.Class {
@@ -166,10 +172,10 @@ func (w *writer) outputs() error {
 		return err
 	}
 	for _, o := range outputs {
-		w.output(o.Tensor, -1, o.Width)
+		w.output(o.Tensor, batch, o.Width)
 	}
 	if w.Refusal.Detector != nil && !w.Refusal.Class {
-		w.output(w.score(), -1, 1)
+		w.output(w.score(), batch, 1)
 	}
 	return nil
 }

@@ -21,6 +21,7 @@ const (
 	elementHalf   = 10
 	attributeReal = 1
 	attributeInt  = 2
+	attributeWord = 3
 	attributeInts = 7
 )
 
@@ -60,6 +61,10 @@ func real(name string, v float32) attribute {
 	return attributeOf(name, attributeReal, func(m *message) { m.real(2, v) })
 }
 
+func word(name, v string) attribute {
+	return attributeOf(name, attributeWord, func(m *message) { m.text(4, v) })
+}
+
 func integers(name string, values ...int) attribute {
 	return attributeOf(name, attributeInts, func(m *message) {
 		for _, v := range values {
@@ -77,18 +82,25 @@ type file struct {
 
 // node returns its output, whose name it has, too.
 func (g *file) node(operator string, in []string, out string, attributes ...attribute) string {
+	g.nodeOf(operator, in, []string{out}, attributes...)
+	return out
+}
+
+// nodeOf is node for several outputs.
+func (g *file) nodeOf(operator string, in, out []string, attributes ...attribute) {
 	var m message
 	for _, i := range in {
 		m.text(1, i)
 	}
-	m.text(2, out)
-	m.text(3, out)
+	for _, o := range out {
+		m.text(2, o)
+	}
+	m.text(3, out[0])
 	m.text(4, operator)
 	for _, a := range attributes {
 		m.bytes(5, a)
 	}
 	g.nodes.bytes(1, m)
-	return out
 }
 
 // tensor returns its name.
@@ -129,17 +141,25 @@ func (g *file) input(name string, element int, shape ...int) {
 	g.inputs.bytes(11, valueInfo(name, element, shape))
 }
 
-func (g *file) output(name string, shape ...int) {
-	g.outputs.bytes(12, valueInfo(name, elementFloat, shape))
+func (g *file) output(name string, shape ...int) { g.outputOf(name, elementFloat, shape...) }
+
+func (g *file) outputOf(name string, element int, shape ...int) {
+	g.outputs.bytes(12, valueInfo(name, element, shape))
 }
 
-// valueInfo is a ValueInfoProto. A dimension of -1 is the batch, which has any size.
+// The dimensions that have any size.
+const (
+	batch = -1
+	found = -2 // boxes
+)
+
+// valueInfo is a ValueInfoProto.
 func valueInfo(name string, element int, shape []int) message {
 	var dims, tensor, kind, info message
 	for _, d := range shape {
 		var dim message
 		if d < 0 {
-			dim.text(2, "N")
+			dim.text(2, map[int]string{batch: "N", found: "K"}[d])
 		} else {
 			dim.number(1, d)
 		}

@@ -16,7 +16,7 @@ import (
 func balance(g *graph.Graph, ranges ranges) (*graph.Graph, []span) {
 	units := chooseUnits(g, ranges)
 	b := graph.NewBuilder(g.Values[0].H, g.Values[0].C)
-	b.Name, b.Input, b.Outputs = g.Name, g.Input, maps.Clone(g.Outputs)
+	b.Name, b.Input, b.Outputs, b.Values[0] = g.Name, g.Input, maps.Clone(g.Outputs), g.Values[0]
 	at, spans := make([]int, len(g.Values)), []span{{0, 255}}
 	for _, o := range g.Ops {
 		from, shape := units[o.In[0]], g.Values[o.Out]
@@ -146,7 +146,7 @@ func families(g *graph.Graph) [][]int {
 		case graph.Scale:
 			join(o.Out, o.In[0])
 			join(0, o.In[1])
-		case graph.Add, graph.Mean, graph.MaxPool, graph.Swish:
+		case graph.Add, graph.Mean, graph.MaxPool, graph.Upsample, graph.Swish:
 			join(o.Out, o.In[0])
 			join(o.Out, o.In[len(o.In)-1])
 		default:

@@ -40,7 +40,7 @@ func (r ranges) adjust(g *graph.Graph) {
 	const room = 1.5 // for values of one pixel, of which few were seen
 	for _, o := range g.Ops {
 		for c, s := range r[o.Out] {
-			if g.Values[o.Out].H == 1 && o.Act != graph.ReLU6 && o.Type != graph.Sixth {
+			if g.Values[o.Out].H*g.Values[o.Out].W == 1 && o.Act != graph.ReLU6 && o.Type != graph.Sixth {
 				r[o.Out][c] = span{room * s[0], room * s[1]}
 			}
 			if o.Type == graph.Swish {

@@ -12,6 +12,7 @@ import (
 
 const (
 	trialImages = 16   // that each choice is tried on
+	trialMaps   = 4    // in their place, where each gives a map of logits
 	tolerated   = 0.07 // error of the outputs, relative to their length; it changes about 1% of the answers
 	cheap       = 0.25 // share of the multiply-adds that can be spared while int8 is still faster
 )
@@ -22,7 +23,11 @@ const (
 //  2. The layers around fragile values, whose rounding alone does much harm. MobileNetV4 has such a block in its middle.
 //  3. All layers, so that int8 only makes the file smaller.
 func (c Config) spare(exact, rounded, finest *graph.Graph) (*graph.Graph, error) {
-	c.Progress, c.Images = nil, subset.Spread(c.Images, trialImages)
+	trials := trialImages
+	if exact.Shape(graph.Logits).H > 1 {
+		trials = trialMaps
+	}
+	c.Progress, c.Images = nil, subset.Spread(c.Images, trials)
 	want, err := c.outputs(exact)
 	if err != nil {
 		return nil, err
@@ -50,10 +55,15 @@ func (c Config) spare(exact, rounded, finest *graph.Graph) (*graph.Graph, error)
 	return first(len(exact.Values)), err
 }
 
-// cuts are the numbers of first operations that are cheap, and of whose values only the last is used later.
+// cuts are the numbers of first operations that are cheap, and of whose values only the last is used later, or by a decoder.
 func cuts(g *graph.Graph) (places []int) {
-	for n := 1; n < g.Value(graph.Pooled) && work(g, g.Ops[:n]) <= cheap*work(g, g.Ops); n++ {
-		if !slices.ContainsFunc(g.Ops[n:], func(later graph.Op) bool { return slices.Min(later.In) < n }) {
+	end, ops := g.Value(graph.Pooled), g.Ops
+	if end < 0 {
+		end = slices.IndexFunc(ops, func(o graph.Op) bool { return o.Type == graph.Upsample })
+		ops = ops[:max(end, 0)]
+	}
+	for n := 1; n < end && work(g, g.Ops[:n]) <= cheap*work(g, g.Ops); n++ {
+		if !slices.ContainsFunc(ops[n:], func(later graph.Op) bool { return slices.Min(later.In) < n }) {
 			places = append(places, n)
 		}
 	}
@@ -80,14 +90,16 @@ func work(g *graph.Graph, ops []graph.Op) (sum float64) {
 func (c Config) outputs(g *graph.Graph) (all []float32, err error) {
 	last := max(g.Value(graph.Logits), g.Value(graph.Pooled))
 	err = c.observe(g, []int{last}, func(values [][]float32) {
-		var mean float32
-		if last == g.Value(graph.Logits) {
-			for _, v := range values[last] {
-				mean += v / float32(len(values[last]))
+		for cell := range slices.Chunk(values[last], g.Values[last].C) {
+			var mean float32
+			if last == g.Value(graph.Logits) {
+				for _, v := range cell {
+					mean += v / float32(len(cell))
+				}
 			}
-		}
-		for _, v := range values[last] {
-			all = append(all, v-mean)
+			for _, v := range cell {
+				all = append(all, v-mean)
+			}
 		}
 	})
 	return all, err

@@ -37,11 +37,17 @@ const (
 	opMaxPool2D       operator = 17
 	opMul             operator = 18
 	opReshape         operator = 22
+	opResizeBilinear  operator = 23
 	opSoftmax         operator = 25
+	opCustom          operator = 32
 	opPad             operator = 34
 	opMean            operator = 40
 	opSub             operator = 41
+	opExp             operator = 47
 	opCast            operator = 53
+	opMaximum         operator = 55
+	opMinimum         operator = 57
+	opSlice           operator = 65
 	opPow             operator = 78
 	opQuantize        operator = 114
 	opHardSwish       operator = 117
@@ -158,6 +164,15 @@ func (f *flatFile) operator(kind operator, version int32, in []int, out int, o o
 		fields = f.table(o.fields...)
 	}
 	f.operators = append(f.operators, f.table(code, f.integers(in...), f.integers(out), o.kind, fields))
+}
+
+// custom writes an Operator that runtimes know by its name.
+func (f *flatFile) custom(name string, in, out []int, options []byte) {
+	code := uint32(len(f.codes))
+	f.codes = append(f.codes, f.table(int8(opCustom), f.CreateString(name), int32(1), int32(opCustom)))
+	f.Prep(4, len(options))
+	bytes := f.CreateByteVector(options)
+	f.operators = append(f.operators, f.table(code, f.integers(in...), f.integers(out...), nil, nil, bytes))
 }
 
 // model ends the file with a Model of one SubGraph, with our own metadata and the standard ones.

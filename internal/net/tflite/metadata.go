@@ -17,10 +17,11 @@ const (
 	metadataName   = "M001"
 	metadataParser = "1.0.0" // the oldest that knows all fields
 
-	featureProperties, imageProperties byte = 1, 2 // of the union ContentProperties
-	normalizationOptions               byte = 1    // of the union ProcessUnitOptions
-	rgb, grayscale                     int8 = 1, 2
-	tensorAxisLabels                   int8 = 2
+	featureProperties, imageProperties, boxProperties byte = 1, 2, 3 // of the union ContentProperties
+	normalizationOptions, thresholdingOptions         byte = 1, 3    // of the union ProcessUnitOptions
+	rgb, grayscale                                    int8 = 1, 2
+	tensorAxisLabels, tensorValueLabels               int8 = 2, 3
+	boundaries                                        int8 = 1 // a BoundingBoxType
 
 	labelsFile = "labels.txt"
 )
@@ -37,6 +38,10 @@ func (w *writer) modelMetadata(outputs []string) []byte {
 		list(f.table(normalizationOptions, f.table(f.reals(0), f.reals(1)))), f.table(f.reals(255), f.reals(0)))
 	var described []flatbuffers.UOffsetT
 	for _, name := range outputs {
+		if d := w.Map.Detector; d != nil {
+			described = append(described, f.detectorOutput(name, d.Threshold))
+			continue
+		}
 		var files any
 		if (name == encode.Probabilities || name == encode.Scores) && w.Labels != nil {
 			files = list(f.table(f.CreateString(labelsFile), nil, tensorAxisLabels))
@@ -47,6 +52,24 @@ func (w *writer) modelMetadata(outputs []string) []byte {
 	root := f.table(f.CreateString("student"), f.CreateString(w.Description), nil, list(graph), nil, nil, nil, f.CreateString(metadataParser))
 	f.FinishWithFileIdentifier(root, []byte(metadataName))
 	return f.FinishedBytes()
+}
+
+// detectorOutput describes an output of a file for boxes, by the name that MediaPipe's ObjectDetector looks for.
+func (f *flatFile) detectorOutput(name string, threshold float32) flatbuffers.UOffsetT {
+	one := func(table flatbuffers.UOffsetT) any { return f.CreateVectorOfTables([]flatbuffers.UOffsetT{table}) }
+	var units, files any
+	content := f.table(featureProperties, f.table())
+	switch name {
+	case encode.Boxes:
+		name, content = "location", f.table(boxProperties, f.table(f.integers(1, 0, 3, 2), boundaries)) // where x0, y0, x1 and y1 are
+	case encode.Classes:
+		name, files = "category", one(f.table(f.CreateString(labelsFile), nil, tensorValueLabels))
+	case encode.Scores:
+		name, units = "score", one(f.table(thresholdingOptions, f.table(threshold)))
+	case encode.Count:
+		name = "number of detections"
+	}
+	return f.table(f.CreateString(name), nil, nil, content, units, nil, files)
 }
 
 // withLabels appends the zip archive in which the metadata's files are looked for. They are used in place, so they must not be compressed.

@@ -14,6 +14,7 @@ type Options struct {
 	Half        bool           // weights are float16
 	Refusal     encode.Refusal // of a graph with logits
 	Readout     *graph.Graph   // required for a graph with logits; see encode.Readout
+	Map         encode.Map     // in its place, for a graph with a decoder
 	Description string
 	Metadata    []byte // under the name pupil
 	Labels      []byte // the names of the classes, one a line; nil: there are none
@@ -54,7 +55,8 @@ var operations = graph.Table[func(w *writer, c call)]{
 	graph.Mean: func(w *writer, c call) {
 		w.emit(c, opMean, 2, []int{w.indices(name(c.Out, "/axes"), []int{1, 2}, 2)}, 27, true)
 	},
-	graph.Swish: func(w *writer, c call) { w.emit(c, opHardSwish, 1, nil, 0) },
+	graph.Swish:    func(w *writer, c call) { w.emit(c, opHardSwish, 1, nil, 0) },
+	graph.Upsample: func(w *writer, c call) { w.resize(name(c.Out, "/size"), c.in[0], c.out, w.net.Values[c.Out]) },
 }
 
 // emit writes an operator, with the version that takes int8, more inputs, and the number and fields of its options.
@@ -79,8 +81,8 @@ func Check(g *graph.Graph) error {
 	return operations.Check(g, "be exported to TensorFlow Lite")
 }
 
-// Write returns the file. It takes images, uint8 [1, size, size, channels] with pixels of 0 to 255, and gives probabilities [1, classes], or without
-// a classifier features [1, width], both float32.
+// Write returns the file. It takes images, uint8 [1, height, width, channels] with pixels of 0 to 255, and gives probabilities [1, classes], or without
+// a classifier features [1, width], both float32. For a decoder see masks and boxes.
 func Write(g *graph.Graph, with Options) ([]byte, error) {
 	size := 0
 	for _, o := range g.Ops {
@@ -195,6 +197,7 @@ func (w *writer) sixth(o graph.Op) int {
 }
 
 // pad makes room for a window as Padding says it, or with a PAD before it: with a stride, TensorFlow pads other sides than PyTorch.
+// Both sides of a map that is not square are even before a stride, so they get the same padding.
 func (w *writer) pad(o graph.Op, in int) (tensor int, padding int8) {
 	const same, valid = 0, 1
 	size, out := w.net.Values[o.In[0]].H, w.net.Values[o.Out].H
@@ -206,7 +209,7 @@ func (w *writer) pad(o graph.Op, in int) (tensor int, padding int8) {
 		return in, same
 	}
 	shape := w.shape(o.In[0])
-	shape[1], shape[2] = size+before+behind, size+before+behind
+	shape[1], shape[2] = shape[1]+before+behind, shape[2]+before+behind
 	like := o.In[0]
 	if !w.net.Rounded(o.Out) { // then the input has been converted to float32
 		like = o.Out
@@ -238,6 +241,14 @@ func (w *writer) finish() (out []int, names []string, err error) {
 	last := len(w.tensors) - 1
 	if w.net.Value(graph.Logits) < 0 {
 		return []int{w.row(last, encode.Features).tensor}, []string{encode.Features}, nil
+	}
+	if w.Map != (encode.Map{}) {
+		decode := w.boxes
+		if w.Map.Masks {
+			decode = w.masks
+		}
+		out, names = decode(w.exact(last, encode.Logits), w.net.Values[last])
+		return out, names, nil
 	}
 	logits := w.row(last, encode.Logits)
 	if w.Refusal.Class {

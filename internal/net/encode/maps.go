@@ -1,0 +1,74 @@
+package encode
+
+import "pupil/internal/net/graph"
+
+// Names of the outputs of a network with a decoder.
+const (
+	Mask    = "mask"
+	Boxes   = "boxes"
+	Classes = "classes"
+	Batch   = "batch" // the image that a box is in
+	Count   = "count" // of the boxes
+)
+
+// Map says how the logits of a decoder become a file's outputs. Its zero value stands for a network without one.
+type Map struct {
+	Masks    bool // they are interpolated to the input's size, and become probabilities
+	Detector *Detector
+}
+
+// Detector has the numbers by which package boxes decodes a map.
+type Detector struct {
+	Unit      float32 `json:"unit"`      // of offsets and sizes, in cells
+	Prior     float32 `json:"prior"`     // is added to the classes' logits
+	Limit     float32 `json:"limit"`     // of the logarithm of a size, on either side of 0
+	Overlap   float32 `json:"overlap"`   // the IoU above which the weaker of two boxes of a class is dropped
+	Threshold float32 `json:"threshold"` // the score from which a file gives a box
+}
+
+// Function is an operation on each element, by its name in ONNX.
+type Function string
+
+// The functions. Those of two tensors broadcast the second.
+const (
+	Add     Function = "Add"
+	Sub     Function = "Sub"
+	Mul     Function = "Mul"
+	Min     Function = "Min"
+	Max     Function = "Max"
+	Exp     Function = "Exp"
+	Sigmoid Function = "Sigmoid"
+)
+
+// Table writes operations on tables of float32 that have a row for each cell of a map.
+type Table[T any] interface {
+	Constant(width int, values ...float32) T // one row, or one for each cell
+	Columns(x T, from, to int) T
+	Apply(f Function, in ...T) T
+}
+
+// Candidates are the boxes of all cells, before suppression.
+type Candidates[T any] struct {
+	Low, High T // [cells, 2]: the corners as y and x, in fractions of the image and within it
+	Scores    T // [cells, classes]; 0 for a box outside the image
+}
+
+// Decode writes the operations that turn logits of some shape, as a table, into candidates.
+func Decode[T any](t Table[T], d *Detector, logits T, s graph.Shape) (c Candidates[T]) {
+	with := func(f Function, x T, row ...float32) T { return t.Apply(f, x, t.Constant(len(row), row...)) }
+	clip := func(x T, low, high float32) T { return with(Min, with(Max, x, low), high) }
+	var centres []float32
+	for cell := range s.H * s.W {
+		centres = append(centres, (float32(cell/s.W)+0.5)/float32(s.H), (float32(cell%s.W)+0.5)/float32(s.W))
+	}
+	classes, height, width := s.C-4, d.Unit/float32(s.H), d.Unit/float32(s.W)
+	centre := t.Apply(Add, with(Mul, t.Columns(logits, classes, classes+2), height, width), t.Constant(2, centres...))
+	half := with(Mul, t.Apply(Exp, clip(t.Columns(logits, classes+2, s.C), -d.Limit, d.Limit)), height/2, width/2)
+	c.Low, c.High = clip(t.Apply(Sub, centre, half), 0, 1), clip(t.Apply(Add, centre, half), 0, 1)
+
+	const steep = 1e12 // makes 1 of any side but 0
+	sides := t.Apply(Sub, c.High, c.Low)
+	inside := with(Min, with(Mul, t.Apply(Min, t.Columns(sides, 0, 1), t.Columns(sides, 1, 2)), steep), 1)
+	c.Scores = t.Apply(Mul, t.Apply(Sigmoid, with(Add, t.Columns(logits, 0, classes), d.Prior)), inside)
+	return c
+}

@@ -1,0 +1,105 @@
+package onnx
+
+import (
+	"fmt"
+
+	"pupil/internal/net/encode"
+	"pupil/internal/net/graph"
+)
+
+// resize enlarges a map by bilinear interpolation between the centres of its pixels.
+func (w *writer) resize(in, out string, factor int) string {
+	by := float32(factor)
+	scales := w.vector(fmt.Sprint("scales/", factor), []float32{1, 1, by, by})
+	inputs := []string{in, "", scales}
+	if w.OpenCV { // its opset has no region between the two, but it reads the attributes of later ones
+		inputs = []string{in, scales}
+	}
+	return w.node("Resize", inputs, out, word("mode", "linear"), word("coordinate_transformation_mode", "half_pixel"))
+}
+
+// mapOutputs ends the file of a network with a decoder.
+func (w *writer) mapOutputs(withLogits bool) {
+	logits, s := w.names[w.net.Value(graph.Logits)], w.net.Shape(graph.Logits)
+	if w.Map.Masks {
+		w.masks(logits, s)
+	} else {
+		w.boxes(logits, s)
+	}
+	if withLogits {
+		w.output(w.node("Identity", []string{logits}, encode.Logits), batch, s.C, s.H, s.W)
+	}
+}
+
+// masks gives probabilities [N, classes, height, width], and but for OpenCV the mask, uint8 [N, height, width].
+func (w *writer) masks(logits string, s graph.Shape) {
+	image := w.net.Values[0]
+	enlarged := []string{w.resize(logits, "enlarged", image.H/s.H)}
+	w.output(w.node("Softmax", enlarged, encode.Probabilities, integer("axis", 1)), batch, s.C, image.H, image.W)
+	if !w.OpenCV {
+		largest := w.node("ArgMax", enlarged, "largest", integer("axis", 1), integer("keepdims", 0))
+		w.outputOf(w.node("Cast", []string{largest}, encode.Mask, integer("to", elementUint8)), elementUint8, batch, image.H, image.W)
+	}
+}
+
+// boxes gives those of all images, the highest score first: boxes [K, 4] as x0, y0, x1, y1 in fractions of the image, and scores, classes and batch [K].
+func (w *writer) boxes(logits string, s graph.Shape) {
+	t, d := &table{writer: w}, w.Map.Detector
+	cells := t.add("Transpose", []string{t.add("Reshape", []string{logits, t.indices(0, s.C, s.H*s.W)})}, integers("perm", 0, 2, 1))
+	c := encode.Decode(t, d, cells, s)
+	corners := t.add("Concat", []string{c.Low, c.High}, integer("axis", 2))
+	scores := t.add("Transpose", []string{c.Scores}, integers("perm", 0, 2, 1))
+
+	// A row of kept is an image, a class and a cell.
+	kept := t.add("NonMaxSuppression", []string{corners, scores, t.indices(s.H * s.W), t.Constant(1, d.Overlap), t.Constant(1, d.Threshold)})
+	unsorted := t.add("GatherND", []string{scores, kept})
+	w.nodeOf("TopK", []string{unsorted, t.add("Shape", []string{unsorted})}, []string{encode.Scores, "order"})
+	kept = t.add("Gather", []string{kept, "order"})
+
+	across := integer("axis", 1)
+	chosen := t.add("GatherND", []string{corners, t.add("Gather", []string{kept, t.indices(0, 2)}, across)})
+	w.output(w.node("Gather", []string{chosen, t.indices(1, 0, 3, 2)}, encode.Boxes, across), found, 4)
+	w.output(encode.Scores, found)
+	column := func(name string, i int) {
+		w.raw(name+"/column", elementInt64, nil, encode.Int64(i))
+		w.outputOf(w.node("Gather", []string{kept, name + "/column"}, name, across), elementInt64, found)
+	}
+	column(encode.Classes, 1)
+	column(encode.Batch, 0)
+}
+
+// table is an encode.Table of tensors [N, cells, width].
+type table struct {
+	*writer
+	made int
+}
+
+func (t *table) name() string {
+	t.made++
+	return fmt.Sprint("decoding/", t.made)
+}
+
+func (t *table) add(operator string, in []string, attributes ...attribute) string {
+	return t.node(operator, in, t.name(), attributes...)
+}
+
+func (t *table) indices(values ...int) string {
+	name := t.name()
+	t.raw(name, elementInt64, []int{len(values)}, encode.Int64(values...))
+	return name
+}
+
+func (t *table) Constant(width int, values ...float32) string {
+	name, shape := t.name(), []int{len(values) / width, width}
+	if shape[0] == 1 {
+		shape = shape[1:]
+	}
+	t.raw(name, elementFloat, shape, encode.Float32(values))
+	return name
+}
+
+func (t *table) Columns(x string, from, to int) string {
+	return t.add("Slice", []string{x, t.indices(from), t.indices(to), t.indices(2)})
+}
+
+func (t *table) Apply(f encode.Function, in ...string) string { return t.add(string(f), in) }

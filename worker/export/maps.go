@@ -1,0 +1,98 @@
+package export
+
+import (
+	"cmp"
+	"errors"
+	"math"
+	"strconv"
+
+	"pupil/internal/data/target"
+	"pupil/internal/net/arch"
+	"pupil/internal/net/encode"
+	"pupil/internal/task/boxes"
+	"pupil/worker/nn"
+)
+
+// dense says whether the network has a decoder, as a student for masks or boxes does.
+func (c *Config) dense() bool { return c.Model.Decoder > 0 }
+
+// Input is the shape of the images that a file takes. For masks and boxes it is by default what worker predict makes of an image with the usual
+// proportions.
+func (c *Config) Input() (width, height int) {
+	if !c.dense() {
+		return c.Model.Size, c.Model.Size
+	}
+	shorter, aspect := float64(cmp.Or(c.Model.Resize, c.Model.Size)), cmp.Or(c.Model.Aspect, 1)
+	side := func(ratio float64) int { return arch.Multiple * int(math.Round(shorter*max(ratio, 1)/arch.Multiple)) }
+	return cmp.Or(c.Width, side(aspect)), cmp.Or(c.Height, side(1/aspect))
+}
+
+// shaped returns the network for the file's input.
+func (c *Config) shaped(n *nn.Network) (*nn.Network, error) {
+	if !c.dense() {
+		return n, nil
+	}
+	width, height := c.Input()
+	return n.At(height, width)
+}
+
+// checkMap refuses what does not go with a decoder, or needs one.
+func (c *Config) checkMap() error {
+	switch t := c.task(); {
+	case !c.dense() && (c.Width != 0 || c.Height != 0):
+		return errors.New("export: only students for masks and boxes take another shape than a square")
+	case !c.dense():
+	case !c.Own || c.Detector != nil || t != target.Masks && t != target.Boxes:
+		return errors.New("export: a network with a decoder gives its own masks or boxes, and no features or novelty")
+	case c.OpenCV && t == target.Boxes:
+		return errors.New("export: OpenCV has no operator that suppresses overlapping boxes; export them for onnxruntime or tflite")
+	}
+	return nil
+}
+
+// decoding says how the file reads the logits of a decoder.
+func (c *Config) decoding() encode.Map {
+	const limit = 8
+	if c.task() != target.Boxes {
+		return encode.Map{Masks: c.task() == target.Masks}
+	}
+	threshold := float32(boxes.ThresholdOf(c.Calibration))
+	return encode.Map{Detector: &encode.Detector{
+		Unit: boxes.Unit, Prior: boxes.Prior, Limit: limit, Overlap: boxes.Overlap, Threshold: threshold,
+	}}
+}
+
+// describeMap replaces what the metadata say of a square, and adds the meaning of the outputs.
+func (c *Config) describeMap(m map[string]string) {
+	width, height := c.Input()
+	delete(m, "image.size")
+	delete(m, "image.resize")
+	m["image.width"], m["image.height"] = strconv.Itoa(width), strconv.Itoa(height)
+	if c.task() == target.Masks {
+		m["output.probabilities"] = "of each class at each pixel of the input"
+		return
+	}
+	m["threshold"] = asJSON(boxes.ThresholdOf(c.Calibration))
+	m["output.scores"] = "of the boxes, the highest first; all reach the threshold"
+}
+
+// printMap is the end of the usage: Python that prints the areas or the boxes. It takes an expression for the list of classes.
+func (c *Config) printMap(names string) string {
+	if c.task() == target.Masks {
+		return lines("names = "+names, "print({name: float((mask == i).mean()) for i, name in enumerate(names)})")
+	}
+	return lines(
+		"names = "+names,
+		"for box, score, i in zip(boxes * (2 * image.size), scores, classes):  # x0, y0, x1, y1 in the image's pixels",
+		"    print(names[int(i)], score, *box)",
+	)
+}
+
+// fetchFromLiteRT is Python that reads the outputs of a TFLite file for masks or boxes.
+func (c *Config) fetchFromLiteRT() string {
+	const all = `[net.get_tensor(output["index"])[0] for output in net.get_output_details()]`
+	if c.task() == target.Masks {
+		return lines("[probabilities] = "+all, "mask = probabilities.argmax(2)")
+	}
+	return lines("boxes, classes, scores, count = "+all, "boxes = boxes[: int(count), [1, 0, 3, 2]]")
+}
