@@ -127,7 +127,7 @@ func Make(ctx context.Context, c Config) (*Result, error) {
 		return nil, fmt.Errorf("make %s: %w", c.Folder, err)
 	}
 	defer remove()
-	m := &maker{Config: c, work: work, began: time.Now(), side: enough, result: &Result{Job: filepath.Join(c.Folder, File), LeftOut: []LeftOut{}, Warnings: []string{}}}
+	m := &maker{Config: c, work: work, began: time.Now(), result: &Result{Job: filepath.Join(c.Folder, File), LeftOut: []LeftOut{}, Warnings: []string{}}}
 	if err := m.make(ctx, jobName(cmp.Or(c.Name, filepath.Base(folder)))); err != nil {
 		return nil, renamed{err, filepath.Base(work), filepath.Base(folder)}
 	}

@@ -34,8 +34,8 @@ type maker struct {
 
 	sampled int // images on this machine, of those that are Packed
 
-	side  int          // shorter side of a packed image, in pixels
-	frame recipe.Frame // of images with masks or boxes
+	detail int          // the shorter side that small objects need, in pixels
+	frame  recipe.Frame // of images with masks or boxes
 
 	shortlist []candidate // the students within the limits, if there are limits
 
@@ -298,7 +298,7 @@ func (m *maker) openImages(ctx context.Context, place string, o dataset.SourceOp
 	}
 	for _, s := range parts {
 		m.list(s)
-		s.Smaller(m.side)
+		s.Smaller(m.side())
 	}
 	m.inputs.sources = append(m.inputs.sources, parts...)
 	return parts, nil
@@ -325,7 +325,7 @@ func (m *maker) inspect(ctx context.Context, s *dataset.Source, folder string) (
 		return nil, err
 	}
 	if n := s.Larger(); n > 0 {
-		m.Notice(fmt.Sprintf("large images (%d) are resized to %d pixels on the shorter side, which makes training much faster", n, m.side))
+		m.Notice(fmt.Sprintf("large images (%d) are resized to %d pixels on the shorter side, which makes training much faster", n, m.side()))
 	}
 	m.reportDuplicates(survey.Twins)
 	m.reportNearDuplicates(survey)

@@ -44,8 +44,11 @@ func (m *maker) measureObjects(s *dataset.Source) {
 		few[i] = targets[i*len(targets)/len(few)]
 	}
 	m.frame.Small, m.frame.Large = target.Sizes(s.Task, few)
-	m.side = max(m.side, int(zoomed*float64(m.frame.Detail(s.Task))))
+	m.detail = max(m.detail, int(zoomed*float64(m.frame.Detail(s.Task))))
 }
+
+// side is the shorter side of a packed image, in pixels.
+func (m *maker) side() int { return max(enough, m.detail) }
 
 // checkDense refuses the flags that mean nothing for a task.
 func (m *maker) checkDense(task string) error {

@@ -2,66 +2,60 @@ package dryrun
 
 import (
 	"context"
+	"math"
 	"slices"
 
 	"pupil/augment"
 	"pupil/internal/kernel/vector"
 	"pupil/storage/dataset"
-	"pupil/storage/weights"
 	"pupil/worker/student"
 )
 
-// Topless reports whether a dataset's images might as well be upside down, as those of a microscope or a drone might. It asks whether a pretrained
-// network's features can tell which way up a sample of them is. With few images the answer is no.
+// Topless reports whether a dataset's images might as well be upside down, as those of a microscope or a drone might. It compares how far a pretrained
+// network's features move when a sample of them is flipped either way. For MobileNetV3, upside down is 2.6 to 3.9 times as far as mirrored with
+// groceries, animals and streets, and 1.6 to 2.1 times with blood cells, leaves and rubbish on a table.
 func Topless(ctx context.Context, network string, d *dataset.Dataset) (bool, error) {
-	const (
-		least, sample = 5, 64
-		telling       = 0.8 // of the images
-	)
-	m, err := student.OpenWith(ctx, network, weights.Options{})
+	const sample, telling = 32, 2.3
+	m, err := student.Open(ctx, network)
 	if err != nil || m.Config.Decoder > 0 {
 		return false, err
 	}
-	runner, err := m.NewRunner(2)
+	runner, err := m.NewRunner(3)
 	if err != nil {
 		return false, err
 	}
 	defer runner.Close()
-	each, width, n := m.View().Len(), m.Network.Features(), min(sample, d.Count())
-	both, sum := make([]float32, 2*each), make([]float32, width)
-	var changes [][]float32
+	view, n := make([]float32, m.View().Len()), min(sample, d.Count())
+	var mirrored, upsideDown float64
 	for i := range n {
 		_, data, err := d.Sample(ctx, i*d.Count()/n)
 		if err != nil {
 			return false, err
 		}
-		if m.Decode(both[:each], data, augment.Key{}) != nil {
+		if m.Decode(view, data, augment.Key{}) != nil {
 			continue
 		}
-		turned := both[:each:each]
-		for _, row := range slices.Backward(slices.Collect(slices.Chunk(both[:each], each/m.Config.Size))) {
-			turned = append(turned, row...)
-		}
-		out, err := runner.Run(turned)
+		flipped := reversed(view, m.Config.Size*m.Config.Channels)
+		out, err := runner.Run(slices.Concat(view, reversed(flipped, m.Config.Channels), flipped))
 		if err != nil {
 			return false, err
 		}
-		change := out.Pooled[:width]
-		for k := range change {
-			change[k] -= out.Pooled[width+k]
-		}
-		vector.Normalise(change)
-		for k, v := range change {
-			sum[k] += v
-		}
-		changes = append(changes, change)
+		features := slices.Collect(slices.Chunk(out.Pooled, m.Network.Features()))
+		mirrored, upsideDown = mirrored+distance(features[0], features[1]), upsideDown+distance(features[0], features[2])
 	}
-	alike := 0
-	for _, change := range changes {
-		if vector.Dot(change, sum) > vector.Dot(change, change) { // as the other images change
-			alike++
-		}
-	}
-	println("alike", alike, len(changes), vector.Dot(sum, sum))
-	return len(changes) >= least && float64(alike) < telling*float64(len(changes)), nil
+	return upsideDown < telling*mirrored, nil
+}
+
+// reversed returns values with their runs of some length in the opposite order.
+func reversed(values []float32, length int) []float32 {
+	runs := slices.Collect(slices.Chunk(values, length))
+	slices.Reverse(runs)
+	return slices.Concat(runs...)
+}
+
+// distance is that of two vectors at length 1, to which it scales them.
+func distance(a, b []float32) float64 {
+	vector.Normalise(a)
+	vector.Normalise(b)
+	return math.Sqrt(max(0, 2-2*vector.Dot(a, b)))
 }

@@ -80,11 +80,12 @@ func termOf(t job.Term) loss.Config {
 }
 
 func TestJobKnowsTheLosses(t *testing.T) {
-	got, want := slices.Sorted(slices.Values(choices(t, "loss.*.name"))), slices.Sorted(slices.Values(loss.Names()))
+	names := slices.DeleteFunc(choices(t, "loss.*.name"), func(name string) bool { return name == job.TermPseudoLabels }) // a part of a task's criterion
+	got, want := slices.Sorted(slices.Values(names)), slices.Sorted(slices.Values(loss.Names()))
 	if !slices.Equal(got, want) {
 		t.Errorf("job has %q, loss has %q", got, want)
 	}
-	for _, name := range choices(t, "loss.*.name") {
+	for _, name := range names {
 		got := termOf(minimal(t, "loss.0.name="+name, "loss.0.features=logits", "loss.0.feature_groups=1").Loss[0])
 		if want := loss.DefaultConfig(name); !reflect.DeepEqual(got, want) {
 			t.Errorf("%s: the job's default is %+v, the loss's %+v", name, got, want)

@@ -128,7 +128,7 @@ var dependencies = []struct {
 	{"github.com/vbauerster/mpb", []string{"internal/base/progress"}},
 	{"github.com/jedib0t/go-pretty", []string{"coordinator/...", "worker"}},
 	{"go.yaml.in/yaml", []string{"internal/cli/config", "internal/data/source", "internal/data/annotation", "coordinator/job", "coordinator/recipe", "coordinator/chaos", "internal/tools/sweep"}},
-	{"golang.org/x/image", []string{"augment/..."}},
+	{"golang.org/x/image", []string{"augment/...", "internal/task/overlay"}},
 	{"golang.org/x/term", []string{"internal/cli/config", "coordinator/...", "worker"}},
 	{"golang.org/x/tools", []string{"internal/tools/lint"}},
 	{"github.com/prometheus", []string{"internal/metrics", "worker/student/serve"}},
