@@ -41,7 +41,8 @@ func checkCommand() *cobra.Command {
 			"images.\n\n" +
 			"IMAGES can have any layout that init reads, such as one folder per class, or no labels at all. Images outside\n" +
 			"the class folders, or in a folder named unlabelled, count as unlabelled. --next suggests which of them to label.\n" +
-			"With tags or numbers, check reports wrong or missing tags, or numbers that are far from what the image shows.\n\n" +
+			"With tags or numbers, check reports wrong or missing tags, or numbers that are far from what the image shows.\n" +
+			"With masks or boxes, it reports objects that seem to have been missed.\n\n" +
 			"The default model is DINOv2-small (88 MB, Apache-2.0), downloaded once from the Hugging Face hub. Features are\n" +
 			"cached, so a second check takes seconds. If the hub is unreachable and --model is not given, only pixels, file\n" +
 			"names and timestamps are compared.",

@@ -162,7 +162,7 @@ func part(b loss.Batch, samples, from, to int) loss.Batch {
 	for _, h := range b.Heads {
 		p.Heads = append(p.Heads, loss.Pair{Teacher: cut(h.Teacher), Student: cut(h.Student)})
 	}
-	p.Targets = cut(b.Targets)
+	p.Targets, p.Given = cut(b.Targets), b.Given
 	if b.Labels != nil {
 		p.Labels = b.Labels[from:to]
 	}

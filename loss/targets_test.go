@@ -140,3 +140,15 @@ func TestBadTargets(t *testing.T) {
 		t.Errorf("too few targets: %v", err)
 	}
 }
+
+// TestGivenTerms: the loss weighs what its caller has computed, and adds no gradient.
+func TestGivenTerms(t *testing.T) {
+	first, second := loss.DefaultConfig(loss.CrossEntropy), loss.DefaultConfig("guesses")
+	first.Given, second.Given, second.Weight, second.Ramp = true, true, 4, loss.Ramp{From: 0, To: 1, End: 1}
+	l := must(single([]loss.Config{first, second}, 2, 1))
+	b := pair(nil, []float64{1, 2})
+	b.Given = map[int]float64{0: 0.5, 1: 0.25}
+	r := evaluate(t, l, []int{1}, b, with(nil), 0.5)
+	near(t, "weights and value", []float64{l.Weight(0, 0.5), l.Weight(1, 0.5), l.Weight(-1, 0.5), r.Loss}, []float64{1, 2, 0, 1})
+	near(t, "gradient", r.Gradients[0], []float64{0, 0})
+}

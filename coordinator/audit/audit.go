@@ -132,11 +132,7 @@ func order(ctx context.Context, spec *job.Spec) (o dataset.Order, plan refit.Pla
 	if err != nil {
 		return o, plan, err
 	}
-	m := d.Manifest()
-	o = dataset.Order{
-		Count: m.Count, Batch: spec.Batch, Lanes: spec.Lanes, Chunk: spec.Dataset.Chunk, Seed: spec.Seed,
-		ShardCounts: m.ShardCounts(),
-	}
+	o = refit.Order(spec, d.Manifest())
 	if err := o.Validate(); err != nil {
 		return o, plan, err
 	}

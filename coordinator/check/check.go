@@ -15,6 +15,7 @@ import (
 	"pupil/internal/base/plain"
 	"pupil/internal/base/subset"
 	"pupil/internal/base/usage"
+	"pupil/internal/data/target"
 	"pupil/internal/review"
 	"pupil/internal/task"
 	"pupil/internal/workercmd"
@@ -32,7 +33,7 @@ type Config struct {
 
 	Labels  string         // as in dataset.SourceOptions
 	Columns labels.Columns // of that file
-	Task    string         // what the labels are: classes, tags or number; "": it is detected
+	Task    string         // what the labels are: a task's name; "": it is detected
 
 	WorkerBinary string // not used
 	Notice       func(text string)
@@ -48,7 +49,7 @@ type Result struct {
 	SameClasses []SameClasses `json:"same_classes"`
 	Accuracy    *Accuracy     `json:"accuracy,omitempty"`
 
-	// Where the labels are tags or numbers. Classes are then the tags, or the values of the bins.
+	// Where the labels are not classes. Classes are then the tags, or the values of the bins.
 	Task  string      `json:"task,omitempty"`
 	Score *task.Score `json:"score,omitempty"` // of a linear head, cross-validated; it replaces Accuracy
 
@@ -65,6 +66,7 @@ type Result struct {
 	remarks []string // on what the review has left out
 	place   string
 	opened  parts
+	sought  bool // missed objects were looked for
 }
 
 // Finding is a [review.Finding] by names.
@@ -77,6 +79,8 @@ type Finding struct {
 	Reason    string      `json:"reason"`
 	Leak      bool        `json:"leak,omitempty"`     // some files are for training, and some for measuring
 	Conflict  bool        `json:"conflict,omitempty"` // duplicates have different labels
+
+	Missed []target.Rect `json:"missed,omitempty"` // where masks or boxes seem to lack an object, as fractions of the image
 
 	images []int // of the collection; nil for a file that cannot be read
 }
@@ -136,6 +140,11 @@ func (c Config) run(ctx context.Context, opened parts) (*Result, error) {
 	r, err := all.Review(ctx, features, c.Next)
 	if err != nil {
 		return nil, err
+	}
+	if model != nil && all.dense != nil {
+		if err := c.addMissed(ctx, model, r); err != nil {
+			return nil, err
+		}
 	}
 	if n := len(r.Of(review.Next)); n < c.Next {
 		where := "put them outside the class folders, in a folder named unlabelled, or in --unlabelled"
@@ -204,6 +213,8 @@ func (c *Collection) Review(ctx context.Context, features []float32, next int) (
 	}
 	if c.task != nil {
 		j.report(r)
+	} else if c.dense != nil {
+		r.Task = c.dense.Name()
 	}
 	kinds := review.Kinds()
 	slices.SortStableFunc(r.Findings, func(a, b Finding) int { return slices.Index(kinds, a.Kind) - slices.Index(kinds, b.Kind) })

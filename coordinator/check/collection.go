@@ -2,6 +2,7 @@ package check
 
 import (
 	"context"
+	"fmt"
 	"path"
 	"path/filepath"
 	"slices"
@@ -83,6 +84,14 @@ func (c *Collection) Add(ctx context.Context, s *dataset.Source, folder string, 
 		c.Images, c.Pictures, c.paths = append(c.Images, m), append(c.Pictures, p), append(c.paths, below(m.Origin))
 	}
 	return survey, nil
+}
+
+func (c *Collection) read(ctx context.Context, image int) ([]byte, error) {
+	data, err := c.Images[image].Read(ctx)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", c.Images[image].Origin, err)
+	}
+	return data, nil
 }
 
 // Long says whether so many images are far from square that networks should see all of them whole.

@@ -53,13 +53,7 @@ func (c Config) features(ctx context.Context, model *weights.Model, all *Collect
 	if err != nil {
 		return nil, err
 	}
-	read := func(i int) ([]byte, error) {
-		data, err := all.Images[i].Read(ctx)
-		if err != nil {
-			return nil, fmt.Errorf("%s: %w", all.Images[i].Origin, err)
-		}
-		return data, nil
-	}
+	read := func(i int) ([]byte, error) { return all.read(ctx, i) }
 	features, bar := make([]float32, 0, len(all.Images)*x.Width()), c.Progress("extracting features", "images")
 	err = x.Each(ctx, len(all.Images), read, func(i int, row []float32) {
 		features = append(features, row...)

@@ -7,6 +7,7 @@ import (
 	"encoding/base64"
 	"fmt"
 	"html/template"
+	"image/jpeg"
 	"io"
 	"runtime"
 	"slices"
@@ -16,6 +17,7 @@ import (
 	"pupil/augment"
 	"pupil/augment/sheet"
 	"pupil/internal/base/plain"
+	"pupil/internal/data/target"
 	"pupil/internal/review"
 	"pupil/storage/location"
 )
@@ -50,7 +52,8 @@ type card struct {
 	Reason                       string
 	Source                       template.URL // "": the image cannot be read
 
-	image int // -1: none
+	image  int // -1: none
+	missed []target.Rect
 }
 
 var headings = map[review.Kind]struct{ title, advice string }{
@@ -91,7 +94,7 @@ func (r *Result) WritePage(ctx context.Context, w io.Writer) error {
 func (r *Result) searched(kind review.Kind) bool {
 	switch kind {
 	case review.Label:
-		return r.Accuracy != nil || r.Score != nil
+		return r.Accuracy != nil || r.Score != nil || r.sought
 	case review.Outlier:
 		return r.Model != ""
 	}
@@ -102,7 +105,7 @@ func (r *Result) section(kind review.Kind, found []Finding) section {
 	s := section{ID: string(kind), Title: headings[kind].title, Advice: headings[kind].advice, Count: len(found)}
 	if kind != review.Duplicate && kind != review.Series {
 		for _, f := range found[:min(len(found), mostCards)] {
-			c := &card{File: plain.Text(f.Files[0]), Label: f.Label, Suggested: f.Suggested, image: -1}
+			c := &card{File: plain.Text(f.Files[0]), Label: f.Label, Suggested: f.Suggested, image: -1, missed: f.Missed}
 			if f.images != nil {
 				c.image = f.images[0]
 			}
@@ -186,7 +189,7 @@ func (r *Result) draw(ctx context.Context, sections []section) error {
 		for _, c := range cards {
 			drawing.Go(func() error {
 				if c.image >= 0 && ctx.Err() == nil {
-					c.Source = r.thumbnail(ctx, c.image)
+					c.Source = r.thumbnail(ctx, c)
 				}
 				return ctx.Err()
 			})
@@ -195,14 +198,20 @@ func (r *Result) draw(ctx context.Context, sections []section) error {
 	return drawing.Wait()
 }
 
-func (r *Result) thumbnail(ctx context.Context, image int) template.URL {
-	data, err := r.from.Images[image].Read(ctx)
+func (r *Result) thumbnail(ctx context.Context, c *card) template.URL {
+	data, err := r.from.Images[c.image].Read(ctx)
 	if err != nil {
 		return ""
 	}
-	var jpeg bytes.Buffer
-	if m, err := augment.DecodeAtLeast(data, 3, thumbnailSide); err != nil || sheet.WriteThumbnail(&jpeg, m, thumbnailSide) != nil {
+	var encoded bytes.Buffer
+	m, err := augment.DecodeAtLeast(data, 3, thumbnailSide)
+	if err == nil && c.missed != nil {
+		err = jpeg.Encode(&encoded, outlined(m, c.missed, thumbnailSide), nil)
+	} else if err == nil {
+		err = sheet.WriteThumbnail(&encoded, m, thumbnailSide)
+	}
+	if err != nil {
 		return ""
 	}
-	return template.URL("data:image/jpeg;base64," + base64.StdEncoding.EncodeToString(jpeg.Bytes()))
+	return template.URL("data:image/jpeg;base64," + base64.StdEncoding.EncodeToString(encoded.Bytes()))
 }

@@ -21,6 +21,8 @@ func (r *Result) Subject() string {
 		text += " with " + plural.Count(len(r.Classes), "tag")
 	case r.Task == target.Number:
 		text += " with numbers"
+	case target.Dense(r.Task):
+		text += " with " + r.Task + " of " + plural.Count(len(r.Classes), "class")
 	default:
 		text += " of " + plural.Count(len(r.Classes), "class")
 	}
@@ -45,7 +47,9 @@ func (r *Result) Highlights() (lines []string) {
 	if more := len(r.SameClasses) - most; more > 0 {
 		add("so do %s of classes", plural.Count(more, "more pair"))
 	}
-	if found := r.Of(review.Label); len(found) > 0 && r.Task != "" {
+	if found := r.Of(review.Label); len(found) > 0 && r.sought {
+		add("%s may lack an object: %s (%s)%s", plural.Count(len(found), "label"), found[0].Files[0], found[0].Reason, etc(found))
+	} else if len(found) > 0 && r.Task != "" {
 		f := found[0]
 		add("%s may be wrong: %s is labelled %q but looks like %q%s", plural.Count(len(found), "label"), f.Files[0], f.Label, f.Suggested, etc(found))
 	} else if len(found) > 0 {

@@ -12,6 +12,7 @@ import (
 	"pupil/internal/learn/fewshot"
 	"pupil/internal/review"
 	"pupil/internal/task"
+	"pupil/internal/task/scene"
 	"pupil/internal/task/tasks"
 	"pupil/storage/dataset"
 )
@@ -19,15 +20,19 @@ import (
 // fewestTargets is the number of labelled images below which cross-validation says too little.
 const fewestTargets = 10
 
-// targeting is the task of a collection whose labels are tags or numbers. It is zero for classes.
+// targeting is the task of a collection whose labels are not classes.
 type targeting struct {
 	task  task.Targeted
-	names []string // of its logits
+	names []string   // of its logits
+	dense scene.Task // in their place
 }
 
 // adopt takes the task from the first source that has one.
 func (t *targeting) adopt(s *dataset.Source) {
 	found, _ := tasks.Find(s.Task) // the labels of an unknown task are not reviewed
+	if dense, ok := found.(scene.Task); ok {
+		t.dense = dense
+	}
 	if targeted, ok := found.(task.Targeted); ok && t.names == nil {
 		t.task, t.names = targeted, targeted.Logits(dataset.Manifest{Task: s.Task, Classes: s.Classes})
 	}

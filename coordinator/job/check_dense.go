@@ -35,6 +35,8 @@ func (d *decoder) checkDense(s *Spec) {
 			d.fault(path+".features", "is %s, but a student of %s has only logits; use those", t.Features, s.Task)
 		case t.Name == TermPseudoLabels && s.Average.Decay == 0:
 			d.fault(path+".name", "pseudo_labels come from the averaged student; set average.decay, such as 0.99")
+		case t.Name == TermPseudoLabels && s.Batch == s.Lanes && d.ok("batch", "lanes"):
+			d.fault("lanes", "leaves each lane one image, but pseudo_labels needs room for an unlabelled one beside it; use fewer lanes or a larger batch")
 		case !t.NeedsTeacher() && slices.ContainsFunc(s.Loss[:i], func(u Term) bool { return u.Name == t.Name }):
 			d.fault(path+".name", "is a second %s; remove one", t.Name)
 		}

@@ -14,6 +14,7 @@ import (
 	"pupil/internal/app/dryrun"
 	"pupil/internal/base/disk"
 	"pupil/internal/base/plural"
+	"pupil/internal/base/subset"
 	"pupil/internal/base/usage"
 	"pupil/internal/data/target"
 	"pupil/internal/models/stock"
@@ -25,7 +26,7 @@ import (
 // This file holds what making a job for masks or boxes does differently.
 
 // labelsFile is in the job's folder, and shows some images with their masks or boxes.
-const labelsFile = "labels.jpg"
+const labelsFile = "labels.png"
 
 // fewAnnotated is the number of annotated images below which none is held out: each is worth more to the student, and so few would measure little.
 const fewAnnotated = 40
@@ -39,11 +40,7 @@ func (m *maker) measureObjects(s *dataset.Source) {
 			targets = append(targets, image.Target)
 		}
 	}
-	few := make([]string, min(sample, len(targets)))
-	for i := range few {
-		few[i] = targets[i*len(targets)/len(few)]
-	}
-	m.frame.Small, m.frame.Large = target.Sizes(s.Task, few)
+	m.frame.Small, m.frame.Large = target.Sizes(s.Task, subset.Spread(targets, sample))
 	m.detail = max(m.detail, int(zoomed*float64(m.frame.Detail(s.Task))))
 }
 

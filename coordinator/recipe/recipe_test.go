@@ -57,6 +57,18 @@ var wishes = map[string]recipe.Wish{
 		Task: "number", Pictures: recipe.Pictures{Train: 1200, Targets: 1200, Held: 200, Classes: alike(0, 5), Side: 224, Channels: 3, Sided: true},
 		Start: stockStudent, Teacher: stockTeacher, Head: true, Weak: true,
 	},
+	"masks": {
+		Task: "masks", Pictures: recipe.Pictures{
+			Train: 367, Targets: 5, Classes: alike(0, 11), Side: 360, Channels: 3, Frame: recipe.Frame{Aspect: 4.0 / 3, Small: 0.035, TeacherSize: 448},
+		},
+		Start: stockStudent, Teacher: stockTeacher, Head: true,
+	},
+	"boxes": {
+		Task: "boxes", Pictures: recipe.Pictures{
+			Train: 170, Targets: 170, Held: 35, Classes: alike(0, 3), Side: 3000, Channels: 3, Frame: recipe.Frame{Aspect: 1, Small: 0.02, Large: 0.3, Topless: true},
+		},
+		Start: stockStudent,
+	},
 	"extractor": {Pictures: recipe.Pictures{Train: 1500, Held: 75, Side: 224, Channels: 3}, Start: stockStudent, Teacher: stockTeacher},
 	"drawings": {Pictures: recipe.Pictures{
 		Train: 60, Held: 15, Classes: alike(30, 2), Side: 32, Channels: 1, Sided: true, Background: "white", Levels: [2]float64{0, 4100}, Mean: 0.857446, Std: 0.35,

@@ -118,7 +118,9 @@ func (r *Recipe) writeSceneViews() {
 
 // scenes trains on the labels, and on guesses for the other images.
 func (l *lossWriter) scenes() {
-	l.set("collapse.used_classes", 0, "off, since one class may rightly fill a batch")
+	if l.Head {
+		l.set("collapse.used_classes", 0, "off, since one class may rightly fill a batch")
+	}
 	l.set("average.decay", 0.99, "the student is a moving average of the weights")
 	l.set("average.warmup", true, "")
 	l.set("optimizer.clip_norm", 5, "")
@@ -126,7 +128,7 @@ func (l *lossWriter) scenes() {
 	confidence, trust := 0.5, 0.5
 	if l.Task == target.Masks {
 		l.set(path+"balance", 0.3, "small classes count more")
-		confidence = 0.7
+		confidence = 0.6
 	}
 	if l.Pictures.labelled() >= l.Pictures.Train {
 		return

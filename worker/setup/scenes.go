@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"slices"
 
 	"pupil/augment"
 	"pupil/coordinator/job"
@@ -21,14 +20,6 @@ import (
 func (j *Job) dense() scene.Task {
 	t, _ := j.Task.(scene.Task)
 	return t
-}
-
-// repeatImages lets an epoch pass over the images several times, if they are fewer than a batch.
-func (j *Job) repeatImages() {
-	if o := &j.Order; j.dense() != nil && o.Count > 0 && o.Count < o.Batch {
-		times := (o.Batch + o.Count - 1) / o.Count
-		o.Count, o.ShardCounts = times*o.Count, slices.Repeat(o.ShardCounts, times)
-	}
 }
 
 // prepareScenes lets the teacher see whole images, and says at which scale the student does.

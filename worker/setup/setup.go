@@ -122,11 +122,7 @@ func (j *Job) openData(ctx context.Context) (err error) {
 		return err
 	}
 	m := j.Data.Manifest()
-	j.Order = dataset.Order{Count: m.Count, Batch: s.Batch, Lanes: s.Lanes, Chunk: s.Dataset.Chunk, Seed: s.Seed}
-	for _, shard := range m.Shards {
-		j.Order.ShardCounts = append(j.Order.ShardCounts, shard.Count)
-	}
-	if j.repeatImages(); j.Order.Count < s.Batch {
+	if j.Order = refit.Order(s, m); j.Order.Count < s.Batch {
 		return fmt.Errorf("dataset.train: %s has %s, fewer than a batch of %d; make batch smaller",
 			s.Dataset.Train, plural.Count(m.Count, "image"), s.Batch)
 	}

@@ -2,11 +2,14 @@ package setup
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"pupil/augment"
 	"pupil/augment/sheet"
 	"pupil/coordinator/job"
+	"pupil/internal/task/scene"
+	"pupil/storage/dataset"
 )
 
 // Sheet draws images of the training data, from all classes, each with its views in the first epochs: those that
@@ -19,21 +22,55 @@ func (j *Job) Sheet(ctx context.Context, images, views int) ([]sheet.Row, error)
 	if err != nil {
 		return nil, err
 	}
+	composer, err := j.Composer(ctx, nil)
+	if err != nil {
+		return nil, err
+	}
 	var rows []sheet.Row
 	for _, number := range numbers {
-		sample, data, err := j.Data.Sample(ctx, number)
-		if err != nil {
+		row, err := j.row(ctx, composer, number, views)
+		if _, broken := errors.AsType[brokenImage](err); broken && j.Spec.Dataset.Broken == job.BrokenSkip {
+			continue
+		} else if err != nil {
 			return nil, err
 		}
-		img, _, err := j.Views.Student().Decode(j.Data.Decoding(), data, j.Channels(), 0)
-		if err != nil {
-			if j.Spec.Dataset.Broken == job.BrokenSkip {
-				continue
-			}
-			return nil, fmt.Errorf("%s: %w", j.Data.Describe(sample), err)
-		}
-		key := augment.Key{Seed: j.Spec.Seed, Sample: uint64(number)}
-		rows = append(rows, sheet.NewRow(sample.Name, img, j.Views, key, views))
+		rows = append(rows, row)
 	}
 	return rows, nil
+}
+
+// row draws an image's views, or with a composer its scenes.
+func (j *Job) row(ctx context.Context, composer *scene.Composer, number, views int) (sheet.Row, error) {
+	sample, img, err := j.load(ctx, number)
+	if err != nil {
+		return sheet.Row{}, err
+	}
+	key := augment.Key{Seed: j.Spec.Seed, Sample: uint64(number)}
+	if composer == nil {
+		return sheet.NewRow(sample.Name, img, j.Views, key, views), nil
+	}
+	row, view, plain := sheet.Row{Name: sample.Name, Original: img}, make([]float32, composer.Strong.Len()), make([]float32, composer.Plain.Len())
+	for composer.Guesses = true; key.Epoch < uint64(views); key.Epoch++ { // an odd slot then keeps its image
+		if _, _, err := composer.Compose(ctx, j.load, scene.Slot{Key: key, Index: 1, Number: number, Next: (number + 1) % j.Data.Count()}, view, plain); err != nil {
+			return row, err
+		}
+		row.Student = append(row.Student, composer.Strong.Picture(view))
+	}
+	return row, nil
+}
+
+type brokenImage struct{ error }
+
+func (b brokenImage) Unwrap() error { return b.error }
+
+func (j *Job) load(ctx context.Context, number int) (dataset.Sample, *augment.Image, error) {
+	sample, data, err := j.Data.Sample(ctx, number)
+	if err != nil {
+		return sample, nil, err
+	}
+	img, _, err := j.Views.Student().Decode(j.Data.Decoding(), data, j.Channels(), 0)
+	if err != nil {
+		return sample, nil, brokenImage{fmt.Errorf("%s: %w", j.Data.Describe(sample), err)}
+	}
+	return sample, img, nil
 }

@@ -35,7 +35,6 @@ func checkAnswers(j *setup.Job) error {
 
 // patchProblem reads the patches of the labelled images, or of a sample of them.
 func (s *Extraction) patchProblem(ctx context.Context, t scene.Task) (*patches.Problem, error) {
-	const rows = 20_000
 	x, classes := s.from, s.from.job.Data.Manifest().Classes
 	labelled, _ := priority(x.labels, 0)
 	labelled = slices.DeleteFunc(labelled, func(image int) bool { return !x.store.Has(x.keys[image]) })
@@ -47,7 +46,7 @@ func (s *Extraction) patchProblem(ctx context.Context, t scene.Task) (*patches.P
 		if err != nil {
 			return fmt.Errorf("the label of image %d: %w", image, err)
 		}
-		p.Add(features, label.Shares(grid), rows/len(labelled))
+		p.Add(features, label.Shares(grid), patches.Enough/len(labelled))
 		return nil
 	})
 }

@@ -84,7 +84,7 @@ func (e *evaluation) calibrateMaps(ctx context.Context, final, m *Model, c *Clas
 	if _, calibrates := c.Task().NewScorer().(task.Calibrator); !calibrates {
 		return nil
 	}
-	scorer, err := e.scan(ctx, m, c, evenly(held, enough))
+	scorer, err := e.scan(ctx, m, c, subset.Spread(held, enough))
 	if err != nil {
 		return err
 	}
@@ -95,14 +95,6 @@ func (e *evaluation) calibrateMaps(ctx context.Context, final, m *Model, c *Clas
 		return err
 	}
 	return final.saveCalibration(ctx, c.calibration)
-}
-
-func evenly(numbers []int, most int) []int {
-	picked := make([]int, min(most, len(numbers)))
-	for i := range picked {
-		picked[i] = numbers[i*len(numbers)/len(picked)]
-	}
-	return picked
 }
 
 // scan shows some held-out images to a new scorer.
@@ -148,7 +140,7 @@ func (e *evaluation) drawPredictions(ctx context.Context, m *Model, c *Classifie
 		numbers = subset.Where(len(targets), func(i int) bool { return all || targets[i] == "" })
 	}
 	var cells []overlay.Cell
-	err := e.predictMaps(ctx, m, c, d, evenly(numbers, most), StreamConfig{SkipBroken: true, Encoded: true}, func(r Result, p task.Prediction) error {
+	err := e.predictMaps(ctx, m, c, d, subset.Spread(numbers, most), StreamConfig{SkipBroken: true, Encoded: true}, func(r Result, p task.Prediction) error {
 		img, _, err := m.view.Decode(augment.Interpolated, r.Encoded, 3, m.MaxPixels)
 		if err == nil && len(held) > 0 {
 			var labels overlay.Picture

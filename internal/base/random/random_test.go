@@ -56,9 +56,9 @@ func TestDifferentKeysDiffer(t *testing.T) {
 func TestPurposesAreFixed(t *testing.T) {
 	got := []uint64{
 		random.PurposeInit, random.PurposePrior, random.PurposeOrder, random.PurposeAugment, random.PurposeTest,
-		random.PurposeChannels, random.PurposeClusters, random.PurposeMix,
+		random.PurposeChannels, random.PurposeClusters, random.PurposeMix, random.PurposeScene,
 	}
-	if !slices.Equal(got, []uint64{1, 2, 3, 4, 5, 6, 7, 8}) {
+	if !slices.Equal(got, []uint64{1, 2, 3, 4, 5, 6, 7, 8, 9}) {
 		t.Errorf("purposes are %v", got)
 	}
 }

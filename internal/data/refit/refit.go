@@ -14,6 +14,7 @@ import (
 	"strings"
 
 	"pupil/coordinator/job"
+	"pupil/internal/data/target"
 	"pupil/storage/dataset"
 )
 
@@ -134,4 +135,15 @@ func (p Plan) Digest(train string) string {
 		return train
 	}
 	return fmt.Sprintf("%x", sha256.Sum256([]byte(train+p.Data.Digest())))
+}
+
+// Order returns the order of a job's training images, without the refit. With masks or boxes, an epoch passes over fewer images than a batch several times.
+func Order(s *job.Spec, m dataset.Manifest) dataset.Order {
+	times := 1
+	if target.Dense(s.Task) && m.Count > 0 {
+		times = (s.Batch + m.Count - 1) / m.Count
+	}
+	return dataset.Order{
+		Count: times * m.Count, Batch: s.Batch, Lanes: s.Lanes, Chunk: s.Dataset.Chunk, Seed: s.Seed, ShardCounts: slices.Repeat(m.ShardCounts(), times),
+	}
 }

@@ -1,31 +1,26 @@
 package boxes
 
 import (
-	"os"
-	"strconv"
+	"slices"
 
 	"pupil/internal/base/random/elementary"
 	"pupil/internal/data/target"
 	"pupil/internal/task/scene"
 )
 
-func knob(name string, usual float64) float64 {
-	if v, err := strconv.ParseFloat(os.Getenv("K_"+name), 64); err == nil {
-		return v
-	}
-	return usual
-}
-
-// doubt is the score from which a box of the averaged student is not taught as background.
-var doubt = knob("DOUBT", 0.2)
-
-var veto = knob("VETO", 0.5)
+const (
+	doubt = 0.2 // the score from which a box of the averaged student is not taught as background
+	veto  = 0.5 // the teacher's probability of background below which a place is not either
+)
 
 // guess returns the objects of an unlabelled piece, in the view: those of the averaged student, which are doubtful unless both teachers are sure enough.
 func (c *criterion) guess(p *scene.Piece) (objects []object) {
 	toView := p.ToPlain.Inverse()
 	for _, f := range Decode(p.Guess, doubt) {
 		box, score := toView.Rect(f.Box), f.Score
+		if slices.ContainsFunc(objects, func(o object) bool { return o.class == f.Class && nested(o.box, box) }) { // it would breed more of its like
+			continue
+		}
 		if p.Answers != nil {
 			score += float64(c.Trust * (c.agreement(p, core(box), f.Class) - score))
 		}
@@ -33,6 +28,9 @@ func (c *criterion) guess(p *scene.Piece) (objects []object) {
 	}
 	return objects
 }
+
+// nested reports whether most of one box lies in the other.
+func nested(a, b target.Rect) bool { return a.Within(b).Area() > 0.6*min(a.Area(), b.Area()) }
 
 // agreement is the teacher's mean probability of a class in a part of the view.
 func (c *criterion) agreement(p *scene.Piece, r target.Rect, class int) (mean float64) {

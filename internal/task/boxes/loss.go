@@ -16,15 +16,11 @@ import (
 func (Task) Criterion(s scene.Settings) scene.Criterion { return &criterion{Settings: s} }
 
 // The shape of the loss.
-var (
-	spread    = knob("SPREAD", 1.0/8) // a bump's deviation, as a share of the box's side
-	boxWeight = knob("BOXW", 1)
-)
-
 const (
-	narrowest = 0.5  // a bump's deviation, in cells
-	foot      = 0.05 // the height at which a bump ends
-	usualMass = 6    // the sum of a bump; large objects weigh more than small ones only by the root of theirs
+	spread    = 1.0 / 8 // a bump's deviation, as a share of the box's side
+	narrowest = 0.5     // and at least, in cells
+	foot      = 0.05    // the height at which a bump ends
+	usualMass = 6       // the sum of a bump; large objects weigh more than small ones only by the root of theirs
 )
 
 type criterion struct {
@@ -87,7 +83,7 @@ func (c *criterion) Evaluate(scenes []scene.Scene, logits []task.Map, gradient [
 		}
 		z, g := at(i), gradient[i*(c.classes+4):][:c.classes+4]
 		*sum += float64(share * c.scoreLoss(i, z[:c.classes], g, weight*share))
-		if share *= boxWeight * cell.height; share > 0 {
+		if share *= cell.height; share > 0 {
 			*sum += float64(share * boxLoss(z[c.classes:], i%each/c.side, i%c.side, cell.box, g[c.classes:], weight*share))
 		}
 	}
@@ -108,15 +104,17 @@ func (c *criterion) draw(s scene.Scene, cells []cell, wanted []float64, total *s
 			sum = &total.Guessed
 		}
 		objects := c.visible(s, p)
-		for _, doubtful := range []bool{false, true} { // a doubtful box takes away what a sure one has given back
-			for _, o := range objects {
-				c.cover(cells, p, o, doubtful)
-			}
+		sure := slices.DeleteFunc(slices.Clone(objects), func(o object) bool { return o.doubtful })
+		for _, o := range sure { // it explains what the teacher sees there
+			c.cover(cells, p, o.box, 1)
 		}
 		for _, o := range objects {
-			if !o.doubtful {
-				*sum += c.bump(cells, wanted, p, o)
+			if o.doubtful {
+				c.cover(cells, p, o.box, 0)
 			}
+		}
+		for _, o := range sure {
+			*sum += c.bump(cells, wanted, p, o)
 		}
 	}
 }
@@ -145,16 +143,11 @@ func (c *criterion) visible(s scene.Scene, p *scene.Piece) []object {
 	return slices.DeleteFunc(objects, func(o object) bool { return o.box.Area() == 0 })
 }
 
-// cover makes the cells of a piece in a box known, or unknown, if the object is as doubtful as asked.
-func (c *criterion) cover(cells []cell, p *scene.Piece, o object, doubtful bool) {
-	if o.doubtful != doubtful {
-		return
-	}
-	eachCell(o.box, c.side, func(i int, _ scene.Point) {
-		if cells[i].piece == p && doubtful {
-			cells[i].weight = 0
-		} else if cells[i].piece == p {
-			cells[i].weight = 1
+// cover sets the weight of a piece's cells in a box.
+func (c *criterion) cover(cells []cell, p *scene.Piece, box target.Rect, weight float64) {
+	eachCell(box, c.side, func(i int, _ scene.Point) {
+		if cells[i].piece == p {
+			cells[i].weight = weight
 		}
 	})
 }

@@ -2,30 +2,25 @@ package masks
 
 import (
 	"math"
-	"os"
-	"strconv"
+	"slices"
 
+	"pupil/internal/base/random/elementary"
 	"pupil/internal/data/target"
 	"pupil/internal/kernel"
 	"pupil/internal/task"
 	"pupil/internal/task/scene"
 )
 
-func knob(name string, usual float64) float64 {
-	if v, err := strconv.ParseFloat(os.Getenv("K_"+name), 64); err == nil {
-		return v
-	}
-	return usual
-}
-
-var sharp = knob("SHARP", 2)
-
 // Criterion is the cross-entropy of each cell with the classes' shares in it, which places edges more finely than the cells.
 func (Task) Criterion(s scene.Settings) scene.Criterion { return &criterion{Settings: s} }
 
 type criterion struct {
 	scene.Settings
-	classes int
+	classes    int
+	correction task.Map  // of the guesses for the scene at hand
+	offsets    []float64 // of its logits, which take back a part of what the classes' weights add
+	margin     float64   // of logits, that Confidence stands for
+	scratch    []float64
 
 	// Of all cells of a batch:
 	wanted    []float64 // [cells, classes], times the classes' weights; zeros where nothing is known
@@ -33,12 +28,22 @@ type criterion struct {
 	guessed   []bool
 }
 
+func (c *criterion) prepare(classes, values int) {
+	c.classes, c.scratch, c.margin = classes, make([]float64, 2*classes), elementary.Log(max(c.Confidence, 0.5)/max(1-c.Confidence, 1e-9))
+	c.wanted, c.predicted, c.guessed = make([]float64, values), make([]float64, values), make([]bool, values/classes)
+	if c.ClassWeights == nil {
+		c.ClassWeights = slices.Repeat([]float64{1}, classes)
+	}
+	for _, weight := range c.ClassWeights {
+		c.offsets = append(c.offsets, -debias*elementary.Log(weight))
+	}
+}
+
 // Evaluate implements scene.Criterion. Labelled cells are a weighted mean. Doubtful cells count as zeros among the guessed ones, so that a few sure
 // ones weigh little.
 func (c *criterion) Evaluate(scenes []scene.Scene, logits []task.Map, gradient []float32, weights scene.Parts, progress float64) (loss scene.Parts) {
 	if c.wanted == nil {
-		c.classes = logits[0].Channels
-		c.wanted, c.predicted, c.guessed = make([]float64, len(gradient)), make([]float64, len(gradient)), make([]bool, len(gradient)/c.classes)
+		c.prepare(logits[0].Channels, len(gradient))
 	}
 	clear(c.wanted)
 	var total scene.Parts
@@ -47,6 +52,9 @@ func (c *criterion) Evaluate(scenes []scene.Scene, logits []task.Map, gradient [
 		for j, z := range m.Values {
 			c.predicted[first+j] = float64(z)
 		}
+		if s[0].Label == nil && s[0].Answers != nil {
+			c.align(&s[0], c.TrustAt(progress))
+		}
 		for cell := range m.Rows * m.Columns {
 			at := scene.Centre(cell/m.Columns, cell%m.Columns, m.Rows, m.Columns)
 			piece, wanted := s.At(at), c.wanted[first+cell*c.classes:][:c.classes]
@@ -54,7 +62,7 @@ func (c *criterion) Evaluate(scenes []scene.Scene, logits []task.Map, gradient [
 				piece.Label.(*label).addShares(wanted, piece.ToImage, at, 1/float64(m.Columns))
 				total.Labelled += c.weigh(wanted)
 			} else if piece.ToImage.Apply(at).In(scene.Whole) {
-				total.Guessed += c.guess(wanted, piece, at, progress)
+				total.Guessed += c.guess(wanted, piece, at, 1/float64(m.Columns))
 			}
 		}
 	}
@@ -87,36 +95,13 @@ func (c *criterion) Evaluate(scenes []scene.Scene, logits []task.Map, gradient [
 // weigh applies the classes' weights, and returns the sum.
 func (c *criterion) weigh(wanted []float64) (sum float64) {
 	for k := range wanted {
-		if c.ClassWeights != nil {
-			wanted[k] *= c.ClassWeights[k]
-		}
+		wanted[k] = float64(wanted[k] * c.ClassWeights[k])
 		sum += wanted[k]
 	}
 	return sum
 }
 
-// guess writes what is wanted of an unlabelled cell: the sharpened geometric mean of both teachers' probabilities, or zeros if that is doubtful. It
-// returns the cell's weight in either case.
-func (c *criterion) guess(wanted []float64, p *scene.Piece, at scene.Point, progress float64) float64 {
-	trust := 0.0
-	if p.Answers != nil {
-		trust = c.TrustAt(progress)
-		scene.Add(wanted, p.Answers, p.ToImage.Apply(at), sharp*trust)
-	}
-	scene.Add(wanted, p.Guess, p.ToPlain.Apply(at), sharp*(1-trust))
-	softmax(wanted, c.classes)
-	sure := false
-	for _, t := range wanted {
-		sure = sure || t >= c.Confidence
-	}
-	weight := c.weigh(wanted)
-	if !sure {
-		clear(wanted)
-	}
-	return weight
-}
-
-// softmax turns rows of logits into probabilities. One that is not finite gives NaN, which the trainer reports.
+// softmax turns rows of logits into probabilities. It keeps the kernel's input in range whatever they are.
 func softmax(rows []float64, width int) {
 	for at := 0; at < len(rows); at += width {
 		row, top := rows[at:][:width], math.Inf(-1)
@@ -143,13 +128,17 @@ func softmax(rows []float64, width int) {
 	}
 }
 
-// addShares adds the share of each class in a square of a view, by four of its points.
+// addShares adds the share of each class in a square of a view.
 func (l *label) addShares(shares []float64, toImage scene.Transform, centre scene.Point, side float64) {
-	for _, dy := range [...]float64{-side / 4, side / 4} {
-		for _, dx := range [...]float64{-side / 4, side / 4} {
-			if class := l.at(toImage.Apply(scene.Point{X: centre.X + dx, Y: centre.Y + dy})); class != target.Unknown {
-				shares[class] += 0.25
-			}
+	for _, at := range quarters(centre, side) {
+		if class := l.at(toImage.Apply(at)); class != target.Unknown {
+			shares[class] += 0.25
 		}
 	}
+}
+
+// quarters returns the centres of a square's quarters.
+func quarters(c scene.Point, side float64) [4]scene.Point {
+	d := side / 4
+	return [4]scene.Point{{X: c.X - d, Y: c.Y - d}, {X: c.X + d, Y: c.Y - d}, {X: c.X - d, Y: c.Y + d}, {X: c.X + d, Y: c.Y + d}}
 }

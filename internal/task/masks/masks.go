@@ -9,6 +9,7 @@ import (
 
 	"pupil/internal/base/plural"
 	"pupil/internal/base/random/elementary"
+	"pupil/internal/base/subset"
 	"pupil/internal/data/target"
 	"pupil/internal/task"
 	"pupil/loss"
@@ -43,16 +44,16 @@ func (t Task) Term(ctx context.Context, d *dataset.Dataset, term task.Term) (los
 	if err != nil {
 		return loss.Config{}, err
 	}
-	targets = slices.DeleteFunc(targets, func(text string) bool { return text == "" })
-	areas, n := make([]float64, len(classes)), min(sample, len(targets))
-	for i := range n {
-		label, err := t.Label(targets[i*len(targets)/n], classes)
+	targets = subset.Spread(slices.DeleteFunc(targets, func(text string) bool { return text == "" }), sample)
+	areas := make([]float64, len(classes))
+	for _, text := range targets {
+		label, err := t.Label(text, classes)
 		if err != nil {
 			return loss.Config{}, err
 		}
 		const grid = 16
 		for j, share := range label.Shares(grid) {
-			areas[j%len(classes)] += float64(share) / float64(n*grid*grid)
+			areas[j%len(classes)] += float64(share) / float64(len(targets)*grid*grid)
 		}
 	}
 	for _, area := range areas {

@@ -14,6 +14,9 @@ import (
 	"pupil/internal/kernel/vector"
 )
 
+// Enough is the number of patches beyond which a head gains little.
+const Enough = 20_000
+
 // Problem collects labelled patches.
 type Problem struct {
 	Width, Kinds int

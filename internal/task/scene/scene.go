@@ -79,7 +79,7 @@ func (s Scene) At(p Point) *Piece {
 	return &s[i]
 }
 
-// Trust is the teacher's say in a guess at some share of the job. It begins at 1, since the student knows nothing yet.
+// TrustAt is the teacher's say in a guess at some share of the job. It begins at 1, since the student knows nothing yet.
 func (s Settings) TrustAt(progress float64) float64 {
 	const settled = 0.5
 	return 1 + float64((s.Trust-1)*min(1, progress/settled))

@@ -11,6 +11,7 @@ import (
 
 	"pupil/augment"
 	"pupil/internal/cli/config"
+	"pupil/internal/data/target"
 	"pupil/worker/export"
 	"pupil/worker/nn"
 	"pupil/worker/student"
@@ -30,6 +31,7 @@ func teacherCommand() *cobra.Command {
 	var c contest
 	var addresses []string
 	var images string
+	var pixels int
 	size := inferenceCase{times: 1}
 	cmd := c.command("teacher", "Compare vision transformers with PyTorch, ONNX Runtime and OpenVINO", func(ctx context.Context) error {
 		if min(size.batch, size.threads) < 1 {
@@ -37,6 +39,9 @@ func teacherCommand() *cobra.Command {
 		}
 		return eachCase(c.only, addresses, func(address string) error {
 			m, err := student.Open(ctx, address)
+			if err == nil && pixels > 0 {
+				err = m.Resize(pixels)
+			}
 			if err != nil {
 				return err
 			}
@@ -46,6 +51,7 @@ func teacherCommand() *cobra.Command {
 	f := cmd.Flags()
 	f.StringSliceVar(&addresses, "models", []string{"hf://facebook/dinov2-small", "hf://google/siglip-base-patch16-224"}, "models in the format of transformers")
 	f.StringVar(&images, "images", samplePhoto, "pattern of the image files to fill the batch from")
+	f.IntVar(&pixels, "size", 0, "side of the images (default: the model's own)")
 	f.IntVar(&size.batch, "batch", 8, "images in a batch")
 	f.IntVar(&size.threads, "threads", 2, "threads of each program")
 	return cmd
@@ -53,29 +59,34 @@ func teacherCommand() *cobra.Command {
 
 func studentCommand() *cobra.Command {
 	var c contest
-	var architecture string
 	var requests int
+	net := network("mobilenet_v2", 1, 1000, 224)
 	cmd := c.command("student", "Compare a student's inference with PyTorch and ONNX Runtime, and load-test worker serve", func(ctx context.Context) error {
-		m, err := untrained(architecture, c.folder)
+		model, peers := nn.ModelConfig{Config: net}, []string{"torchvision", "onnxruntime"}
+		if net.Decoder > 0 {
+			model.Task, model.Classes, model.Outputs, peers, requests = target.Boxes, []string{"a", "b", "c"}, 7, peers[1:], 0
+		}
+		m, err := untrained(model, c.folder)
 		if err != nil {
 			return err
 		}
 		err = eachCase(c.only, []inferenceCase{{1, 1, 15}, {1, 2, 15}, {16, 2, 1}}, func(size inferenceCase) error {
-			return c.infer(ctx, m, architecture, samplePhoto, size, "torchvision", "onnxruntime")
+			return c.infer(ctx, m, net.Architecture, samplePhoto, size, peers...)
 		})
 		if err != nil || requests < 1 {
 			return err
 		}
 		return loadTest(ctx, m, requests)
 	})
-	cmd.Flags().StringVar(&architecture, "network", "mobilenet_v2", "an architecture that torchvision has")
+	cmd.Flags().StringVar(&net.Architecture, "network", net.Architecture, "an architecture that torchvision has")
+	cmd.Flags().IntVar(&net.Size, "size", net.Size, "side of the images")
+	cmd.Flags().IntVar(&net.Decoder, "decoder", 0, "stride of a decoder for boxes, 4 or 8; only ONNX Runtime then takes part")
 	cmd.Flags().IntVar(&requests, "requests", 10000, "requests to the server")
 	return cmd
 }
 
 // untrained returns a network with random weights, which costs as much as a trained one, and exports it for the peers.
-func untrained(architecture, folder string) (*student.Model, error) {
-	c := nn.ModelConfig{Config: network(architecture, 1, 1000, 224)}
+func untrained(c nn.ModelConfig, folder string) (*student.Model, error) {
 	n, err := nn.New(c.Config)
 	if err != nil {
 		return nil, err

@@ -30,7 +30,10 @@ type stepCase struct {
 func (s stepCase) String() string { return s.name }
 
 func (s stepCase) frozen() int {
-	if s.fineTunes {
+	switch {
+	case s.student.Decoder > 0:
+		return frozenStages - 1
+	case s.fineTunes:
 		return frozenStages
 	}
 	return 0
@@ -45,11 +48,19 @@ func tuning(architecture string, size int) stepCase {
 	return stepCase{fmt.Sprint("tune", size, ".", architecture), network("mobilenet_v2", 1, 12, size), network(architecture, 1, 12, size), 32, true}
 }
 
+// segmenting is the default student for masks, on labelled crops. Its teacher does nothing.
+func segmenting() stepCase {
+	s := tuning("mobilenet_v3_large", 256)
+	s.name, s.batch, s.student.Decoder = "masks256", 16, 4
+	return s
+}
+
 var stepCases = []stepCase{
 	tuning("mobilenet_v3_large", 160),
 	tuning("mobilenet_v3_large", 224),
 	tuning("efficientnet_lite0", 160),
 	tuning("efficientnet_lite0", 224),
+	segmenting(),
 	{name: "step32", teacher: network("resnet18_cifar", 1, 10, 32), student: network("mobilenet_v2_cifar", 0.5, 10, 32), batch: 64},
 	{name: "step224", teacher: network("resnet50", 1, 1000, 224), student: network("mobilenet_v2", 1, 1000, 224), batch: 16},
 }

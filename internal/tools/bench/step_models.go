@@ -8,6 +8,7 @@ import (
 	"pupil/internal/base/random"
 	"pupil/loss"
 	"pupil/worker/nn"
+	"pupil/worker/train"
 )
 
 // seed is that of weights, images and prior.
@@ -51,6 +52,10 @@ func newModels(p stepCase, folder string) (*models, error) {
 		term.TeacherTemperature = teacherTemperature
 	}
 	heads := []loss.Head{{Teacher: p.teacher.Outputs, Student: p.student.Outputs}}
+	if p.student.Decoder > 0 {
+		term, heads[0] = loss.DefaultConfig(loss.CrossEntropy), loss.Head{Student: p.student.Outputs, Positions: train.SampledCells}
+		term.Given = true
+	}
 	if m.loss, err = loss.New([]loss.Config{term}, heads, p.batch, seed); err != nil {
 		return nil, err
 	}

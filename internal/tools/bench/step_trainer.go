@@ -4,9 +4,13 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strconv"
 
 	"pupil/allreduce"
+	"pupil/internal/data/target"
 	"pupil/internal/net/graph"
+	"pupil/internal/task/masks"
+	"pupil/internal/task/scene"
 	"pupil/worker/feed"
 	"pupil/worker/nn"
 	"pupil/worker/optim"
@@ -63,7 +67,14 @@ func newOurStep(m *models) (*ourStep, error) {
 		Source:   source, Control: c,
 	}
 	if m.pair.fineTunes {
-		config.Teacher, config.Answers, config.Freeze, config.FreezeNorms = nil, m.pair.teacher.Outputs, frozenStages, true
+		config.Teacher, config.Answers, config.Freeze, config.FreezeNorms = nil, m.pair.teacher.Outputs, m.pair.frozen(), true
+	}
+	if c := m.pair.student; c.Decoder > 0 {
+		criterion := func() scene.Criterion { return masks.Task{}.Criterion(scene.Settings{}) }
+		config.Answers, config.Scenes = 0, &train.Scenes{Criterion: criterion, Guessed: -1, Classes: c.Outputs}
+		if err := source.label(c); err != nil {
+			return nil, err
+		}
 	}
 	o.trainer, err = train.New(config, s)
 	return o, err
@@ -139,6 +150,24 @@ func (s *source) remember(teacher *nn.Frozen) error {
 		b.Known = &feed.Outputs{Pooled: slices.Clone(pooled), Logits: slices.Clone(logits)}
 	}
 	return nil
+}
+
+// label gives every image the same mask: bands of the classes, one cell high.
+func (s *source) label(c nn.Config) error {
+	side := c.Size / c.Decoder
+	m := target.Mask{Width: side, Height: side}
+	for class := range c.Outputs {
+		m.Classes = append(m.Classes, strconv.Itoa(class))
+	}
+	for cell := range side * side {
+		m.Pixels = append(m.Pixels, uint8(cell/side%c.Outputs))
+	}
+	label, err := masks.Task{}.Label(m.Encode(), m.Classes)
+	whole := scene.Scene{{Area: scene.Whole, ToImage: scene.Transform{Scale: scene.Point{X: 1, Y: 1}}, Label: label}}
+	for _, b := range s.batches {
+		b.Scenes = slices.Repeat([]scene.Scene{whole}, len(b.Labels))
+	}
+	return err
 }
 
 func (s *source) Carry([]int) error { return nil }

@@ -48,7 +48,10 @@ func TestGuides(t *testing.T) {
 	if scores := regexp.MustCompile(`(?m)^right: .* (9\d|100)\.\d%$`).FindAllString(all, -1); len(scores) != 2 {
 		t.Errorf("%q; want 90%% or more, both with few labels and with none", scores)
 	}
-	for _, file := range []string{"few-cats/job/caught.png", "named/job/caught.png", "report.html", "model.tflite", "labelmap.txt", "page/index.html", "student.onnx", "grader/predicted.svg"} {
+	for _, file := range []string{
+		"few-cats/job/caught.png", "named/job/caught.png", "report.html", "model.tflite", "labelmap.txt", "page/index.html", "student.onnx", "grader/predicted.svg",
+		"spots/job/labels.png", "out/new.png", "counter/predicted.png", "guessed/new.txt",
+	} {
 		if _, err := os.Stat(filepath.Join(r.folder, file)); err != nil {
 			t.Error(err)
 		}
@@ -72,6 +75,8 @@ func newReader(t *testing.T) *reader {
 	r := &reader{folder: filepath.Join(root, "quick"), outputs: map[string]string{}}
 	r.environment = append(slices.Clone(withHub), "PATH="+bin+":"+os.Getenv("PATH"), featurecache.FolderVariable+"="+t.TempDir())
 	writeImages(t, r.folder)
+	writeShapes(t, filepath.Join(r.folder, "lesions"), "masks", 3, 3)
+	writeShapes(t, filepath.Join(r.folder, "cells"), "boxes", 3, 3)
 	return r
 }
 

@@ -45,17 +45,7 @@ func TestTagsAndNumbers(t *testing.T) {
 	folder, programs := clothes(t, 30), testcluster.Build(t)
 	labelClothes(t, filepath.Join(folder, "few", "train"))
 	teacher := filepath.Join(testcluster.Root(), "deploy", "examples", "fashion-teacher")
-	do := func(program, args string) []byte {
-		t.Helper()
-		var said strings.Builder
-		cmd := exec.CommandContext(t.Context(), program, strings.Fields(args)...)
-		cmd.Dir, cmd.Stderr = folder, &said
-		out, err := cmd.Output()
-		if err != nil {
-			t.Fatalf("%s: %v\n%s", args, err, &said)
-		}
-		return out
-	}
+	do := func(program, args string) []byte { return runIn(t, folder, program, args) }
 	for _, c := range []struct{ task, flags, field, file string }{
 		{"tags", "--labels few/tags.csv", `"scores":{"long":`, "measured/calibration.json"},
 		{"number", "--labels few/height.csv --task number", `"range":\[`, "predicted.svg"},
@@ -74,14 +64,33 @@ func TestTagsAndNumbers(t *testing.T) {
 		testfile.Read(t, filepath.Join(one.Folder, c.file))
 		expect(t, string(do(programs.Worker, "predict --json "+one.Student+" few/test/5")), c.field, `"novelty":`)
 
-		two := run("two", "--workers 2")
-		for _, name := range []string{"checkpoints/00000080", "student", "measured", "summary.json", "trained.json", "raft"} {
-			if err := os.RemoveAll(filepath.Join(two.Folder, name)); err != nil {
-				t.Fatal(err)
-			}
+		sameWithTwoWorkers(t, one, run)
+	}
+}
+
+// runIn runs a program in a folder, and returns its standard output.
+func runIn(t *testing.T, folder, program, args string) []byte {
+	t.Helper()
+	var said strings.Builder
+	cmd := exec.CommandContext(t.Context(), program, strings.Fields(args)...)
+	cmd.Dir, cmd.Stderr = folder, &said
+	out, err := cmd.Output()
+	if err != nil {
+		t.Fatalf("%s: %v\n%s", args, err, &said)
+	}
+	return out
+}
+
+// sameWithTwoWorkers runs a job of 80 steps again with two workers, and then its last steps once more, from the checkpoint before.
+func sameWithTwoWorkers(t *testing.T, one local.Summary, run func(storage, flags string) local.Summary) {
+	t.Helper()
+	two := run("two", "--workers 2")
+	for _, name := range []string{"checkpoints/00000080", "student", "measured", "summary.json", "trained.json", "raft"} {
+		if err := os.RemoveAll(filepath.Join(two.Folder, name)); err != nil {
+			t.Fatal(err)
 		}
-		if resumed := run("two", "--workers 1 --resume"); two.WeightsSHA256 != one.WeightsSHA256 || resumed.WeightsSHA256 != one.WeightsSHA256 {
-			t.Errorf("%s: the weights of one worker are %s, of two %s, and after a resume %s", c.task, one.WeightsSHA256, two.WeightsSHA256, resumed.WeightsSHA256)
-		}
+	}
+	if resumed := run("two", "--workers 1 --resume"); two.WeightsSHA256 != one.WeightsSHA256 || resumed.WeightsSHA256 != one.WeightsSHA256 {
+		t.Errorf("%s: the weights of one worker are %s, of two %s, and after a resume %s", one.Task, one.WeightsSHA256, two.WeightsSHA256, resumed.WeightsSHA256)
 	}
 }

@@ -9,6 +9,7 @@ from torch.fx.experimental.optimization import fuse
 from torchvision.models import mobilenet_v3_large
 from torchvision.models.mobilenetv2 import MobileNetV2
 from torchvision.models.resnet import BasicBlock, Bottleneck, ResNet
+from torchvision.ops import Conv2dNormActivation
 
 DTYPES = {"F32": numpy.float32, "I64": numpy.int64}
 
@@ -35,6 +36,38 @@ def mobilenet_v2(width, outputs, cifar):
     return model
 
 
+class Segmenter(torch.nn.Module):
+    """MobileNetV3-Large with Pupil's decoder of stride 4."""
+
+    TAPS = {3: 4, 6: 8, 12: 16, 16: 32}  # the strides of the blocks that the decoder reads
+
+    def __init__(self, outputs):
+        super().__init__()
+        self.features = mobilenet_v3_large().features
+        self.decoder = torch.nn.ModuleDict({"logits": torch.nn.Linear(48, outputs)})
+        for block, stride in self.TAPS.items():
+            width, prefix = min(12 * stride, 96), "last_" * (stride == 4)
+            self.decoder[str(stride)] = torch.nn.ModuleDict({
+                "lateral": Conv2dNormActivation(self.features[block].out_channels, width, 1, activation_layer=None),
+                prefix + "filter": Conv2dNormActivation(width, width, 3 if prefix else 5, groups=width),
+                prefix + "mix": Conv2dNormActivation(width, 48 if stride <= 8 else 96, 1),
+            })
+
+    def forward(self, x):
+        maps = []
+        for block, layer in enumerate(self.features):
+            x = layer(x)
+            if block in self.TAPS:
+                maps.append((self.TAPS[block], x))
+        for stride, tap in reversed(maps):
+            lateral, filter, mix = self.decoder[str(stride)].values()
+            y = lateral(tap)
+            if stride < 32:
+                y = y + torch.nn.functional.interpolate(x, scale_factor=2, mode="bilinear")
+            x = mix(filter(y.relu_()))
+        return self.decoder["logits"](x.permute(0, 2, 3, 1))
+
+
 def build(config, weights):
     """The network of a config (architecture, width, outputs) with the weights of a safetensors file, each of which must
     be there and nothing else."""
@@ -47,7 +80,9 @@ def create(config):
     """The network of a config, with random weights."""
     name, cifar = config["architecture"], config["architecture"].endswith("_cifar")
     base = name[: -len("_cifar")] if cifar else name
-    if base == "mobilenet_v2":
+    if config.get("decoder"):
+        model = Segmenter(config["outputs"])
+    elif base == "mobilenet_v2":
         model = mobilenet_v2(config["width"], config["outputs"], cifar)
     elif base == "mobilenet_v3_large":
         model = mobilenet_v3_large(num_classes=config["outputs"], dropout=0.0)

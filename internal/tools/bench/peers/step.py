@@ -131,6 +131,15 @@ class Divergence:
         return torch.nn.functional.kl_div(student.log_softmax(1), (teacher / self.temperature).softmax(1), reduction="batchmean")
 
 
+class Bands:
+    """The cross-entropy with a mask in which the rows of cells have the classes in turn."""
+
+    def loss(self, _, student):
+        images, rows, columns, classes = student.shape
+        labels = (torch.arange(rows) % classes)[:, None].expand(images, rows, columns)
+        return torch.nn.functional.cross_entropy(student.reshape(-1, classes), labels.flatten())
+
+
 class Tuning(Step):
     """A step on answers that are known. The student keeps its first stages, and the statistics of its norms."""
 
@@ -141,7 +150,7 @@ class Tuning(Step):
         networks.freeze_stages(self.student.model, spec["frozen"])
 
     def objective(self):
-        return Divergence(self.spec["prior"])
+        return Bands() if self.spec["student"].get("decoder") else Divergence(self.spec["prior"])
 
     def teach(self):
         return self.answers

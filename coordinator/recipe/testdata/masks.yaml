@@ -1,0 +1,58 @@
+# Written by coordinator init. Edit it as you like; docs/job.md describes every key.
+# To preview the augmentations: coordinator views job.yaml
+name: masks
+task: masks
+dataset:
+  train: train # 367 images, 5 of them labelled
+teacher:
+  model: teacher # the trained network to learn from
+  size: 448 # input size in pixels; more give it more patches, and take longer
+  head:
+    fit: true # fit a classifier on its features that labels the images
+student:
+  architecture: mobilenet_v3_large # small and fast
+  width: 1 # channel multiplier; wider is more accurate but slower
+  size: 256 # side of the square crops that it is trained on, in pixels
+  resize: 352 # images are resized to this shorter side; raise it if small objects are missed
+  aspect: 1.333 # their usual width / height, which exports take
+  decoder: 4 # stride of its output map
+  channels: 3 # colour
+  init: start # initial weights
+  freeze: 2 # number of early stages to freeze, which speeds up training
+  freeze_norms: true # keep the pretrained batch norm statistics
+batch: 16 # images per step
+lanes: 2 # parts of each batch, which workers and threads compute in parallel
+steps: 8100 # about 27 min at 0.2 s per step
+views:
+  zoom: 1.5 # the most that an image is enlarged or reduced
+  paste: 0.5 # probability that a piece of a labelled image is pasted in
+  student:
+    flip: 0.5 # use 0 if left and right matter
+    brightness: 0.4 # random changes of brightness
+    contrast: 0.4
+    saturation: 0.4
+    hue: 0.03 # slight colour changes; use 0 if the exact colour matters
+collapse:
+  used_classes: 0 # off, since one class may rightly fill a batch
+average:
+  decay: 0.99 # the student is a moving average of the weights
+  warmup: true
+optimizer:
+  clip_norm: 5
+  name: adamw
+  learning_rate: 0.002 # the peak, between warm-up and decay
+  weight_decay: 0.05
+  layer_decay: 0.1 # the first trained layer's share of that rate; early layers need less change
+loss:
+  - name: cross_entropy # learn from the annotations
+    balance: 0.3 # small classes count more
+  - name: pseudo_labels # and from guesses for the other images, by the averaged student
+    confidence: 0.7 # doubtful places are left out
+    trust: 0.5 # the teacher's share in a guess
+    ramp:
+      from: 0 # the first guesses are poor
+      end: 0.3
+schedule:
+  warmup: 0.1 # fraction of the steps in which the learning rate rises
+checkpoint:
+  every: 1000 # steps between checkpoints; --resume continues from the last one

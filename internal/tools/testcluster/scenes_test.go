@@ -1,0 +1,78 @@
+//go:build e2e
+
+package testcluster_test
+
+import (
+	"fmt"
+	"image"
+	"image/color"
+	"path/filepath"
+	"testing"
+
+	"pupil/coordinator/local"
+	"pupil/internal/base/random"
+	"pupil/internal/tools/testcluster"
+	"pupil/internal/tools/testfile"
+)
+
+// writeShapes draws red discs and blue squares on noise: some with their masks or boxes in few, and others without in many.
+func writeShapes(t *testing.T, folder, task string, few, many int) {
+	const width, height, radius = 96, 64, 11
+	colours := []color.RGBA{{200, 60, 60, 255}, {60, 90, 220, 255}}
+	for i := range few + many {
+		r, frame := random.New(random.PurposeTest, uint64(i)), image.Rect(0, 0, width, height)
+		photo, mask, boxes := image.NewRGBA(frame), image.NewGray(frame), []byte{}
+		for k := range width * height {
+			photo.Set(k%width, k/width, color.Gray{uint8(100 + r.IntN(60))})
+		}
+		for column := range 3 {
+			class, x, y := (i+column)%2, 32*column+12+r.IntN(8), 12+r.IntN(40)
+			boxes = fmt.Appendf(boxes, "%d %g %g %g %g\n", class, float64(x)/width, float64(y)/height, 2.0*radius/width, 2.0*radius/height)
+			for k := range 4 * radius * radius {
+				if dx, dy := k%(2*radius)-radius, k/(2*radius)-radius; class == 1 || dx*dx+dy*dy < radius*radius {
+					photo.Set(x+dx, y+dy, colours[class])
+					mask.Set(x+dx, y+dy, color.Gray{uint8(class + 1)})
+				}
+			}
+		}
+		write := func(place, ending string, data []byte) {
+			testfile.Write(t, filepath.Join(folder, place, fmt.Sprint(i, ending)), data)
+		}
+		switch {
+		case i >= few:
+			write("many", ".png", testfile.PNG(t, photo))
+			continue
+		case task == "masks":
+			write("few/masks", ".png", testfile.PNG(t, mask))
+		default:
+			write("few/labels", ".txt", boxes)
+		}
+		write("few/images", ".png", testfile.PNG(t, photo))
+	}
+	testfile.Write(t, filepath.Join(folder, "few", "classes.txt"), []byte(map[string]string{"masks": "background\n"}[task]+"disc\nsquare\n"))
+}
+
+// TestMasksAndBoxes: a student learns either from annotations and guesses, and has the same weights from one worker, or from two with a resume.
+func TestMasksAndBoxes(t *testing.T) {
+	t.Parallel()
+	programs, teacher := testcluster.Build(t), filepath.Join(testcluster.Root(), "deploy", "examples", "fashion-teacher")
+	for task, field := range map[string]string{"masks": `"areas":{.*"disc":0\.[01]`, "boxes": `"counts":{"disc":[12],"square":[12]}`} {
+		folder := t.TempDir()
+		writeShapes(t, folder, task, 16, 12)
+		made := runIn(t, folder, programs.Coordinator, "init few job --minutes 0.1 --unlabelled many --hold-out 0.25 --start-from none --teacher none")
+		expect(t, string(made), "--task "+task+`\); \d+ held out`)
+		run := func(storage, flags string) (s local.Summary) {
+			args := "run job/job.yaml --json --set steps=80 --set checkpoint.every=70 --set batch=8 --set lanes=2 --set student.width=0.25 --set student.size=64" +
+				" --set student.resize=64 --set teacher.size=32 --set teacher.head.fit=true --set loss.1.trust=0.2 --set teacher.model=" + teacher
+			testfile.JSON(t, runIn(t, folder, programs.Coordinator, args+" --storage "+storage+" "+flags), &s)
+			return s
+		}
+		one := run("one", "--workers 1")
+		if one.Task != task || one.Score == nil || one.Score.Value < 0.7 {
+			t.Errorf("%s: %+v", one.Task, one.Score)
+		}
+		expect(t, string(runIn(t, folder, programs.Worker, "predict --json "+one.Student+" many")), field)
+		runIn(t, folder, programs.Coordinator, "views job/job.yaml")
+		sameWithTwoWorkers(t, one, run)
+	}
+}
