@@ -42,7 +42,7 @@ func initCommand() *cobra.Command {
 			"IMAGES and FOLDER may be s3:// URLs. With --for-cluster, the workers pack such images.\n\n" +
 			"IMAGES can have one folder per class, a label file such as labelling tools export, or class names in the file\n" +
 			"names. Init prints the layout that it detected, and a summary of what `coordinator check` would find. If the\n" +
-			"labels give an image several tags, or a number, the student learns these instead; --task makes the choice.\n\n" +
+			"labels give an image several tags, a number, a mask or boxes, the student learns these; --task makes the choice.\n\n" +
 			"Some images of each class are held out to measure accuracy, and the run's last steps then learn them too. Your\n" +
 			"own val and test splits are never trained on. A series of the same scene is never split, and only held out if\n" +
 			"one like it stays. With few labels, accuracy is cross-validated.\n\n" +
@@ -65,6 +65,7 @@ func initCommand() *cobra.Command {
 			"  coordinator init photos/ scenes --labels tags.csv\n" +
 			"  coordinator init photos/ scenes --task tags --classes 'sea,sunset,trees'\n" +
 			"  coordinator init photos/ leaves --task number --labels labels.csv --label-columns file,severity\n" +
+			"  coordinator init few/ cells --task boxes --unlabelled many/\n" +
 			"  coordinator init photos/ flowers --small --minutes 10\n" +
 			"  coordinator init photos/ flowers --max-ms 2 --max-mb 15\n" +
 			"  coordinator init photos/ flowers --workers 4 --cores 16 --memory 32GB --network 10Gbit\n" +

@@ -12,7 +12,7 @@ func jobFields() []Field {
 		},
 		{
 			Path: "task", Type: TypeChoice, Values: tasks.Names(), Default: `""`,
-			Meaning: "What the student learns. Empty means classes: one class per image. See [tags](tags.md) and [numbers](numbers.md). The datasets must be labelled for this task.",
+			Meaning: "What the student learns. Empty means classes: one class per image. See [tags](tags.md), [numbers](numbers.md), [masks](masks.md) and [boxes](boxes.md). The datasets must be labelled for this task.",
 		},
 		{
 			Path: "seed", Type: TypeInteger, Default: "1", Bounds: atLeast(0),

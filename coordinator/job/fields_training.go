@@ -84,11 +84,11 @@ func lossFields() []Field {
 		},
 		{
 			Path: "loss.*.confidence", Type: TypeNumber, Default: "0", Bounds: closed(0, 1), Only: guessed,
-			Meaning: "Guesses below this probability or score are left out.",
+			Meaning: "Guesses are left out below this score of a box, or this probability of a pixel's best class against the second.",
 		},
 		{
 			Path: "loss.*.trust", Type: TypeNumber, Default: "0", Bounds: closed(0, 1), Only: guessed,
-			Meaning: "The teacher's share in a guess. The averaged student has the rest.",
+			Meaning: "The teacher's say in a guess from halfway through the job. It starts at 1.",
 		},
 		{
 			Path: "loss.*.joint", Type: TypeChoice, Values: []string{JointProduct, JointSymmetric}, Default: JointProduct,

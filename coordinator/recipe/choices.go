@@ -372,6 +372,9 @@ func short(v float64) float64 { return math.Round(v*1e5) / 1e5 }
 func (r *Recipe) writeOptimizer() {
 	f := &r.file
 	name, why, rate := job.OptimizerMuon, "works best from random weights", 0.04
+	if r.request.dense() {
+		rate = 0.01
+	}
 	if r.request.Start != nil {
 		name, why, rate = job.OptimizerAdamW, "", 0.001
 	}

@@ -125,7 +125,7 @@ func (l *lossWriter) scenes() {
 	l.set("average.warmup", true, "")
 	l.set("optimizer.clip_norm", 5, "")
 	path := l.term(job.TermCrossEntropy, "learn from the annotations")
-	confidence, trust := 0.5, 0.5
+	confidence := 0.5
 	if l.Task == target.Masks {
 		l.set(path+"balance", 0.3, "small classes count more")
 		confidence = 0.6
@@ -135,9 +135,12 @@ func (l *lossWriter) scenes() {
 	}
 	path = l.term(job.TermPseudoLabels, "and from guesses for the other images, by the averaged student")
 	l.set(path+"confidence", confidence, "doubtful places are left out")
-	if l.Head {
-		l.set(path+"trust", trust, "the teacher's share in a guess")
-	}
 	l.set(path+"ramp.from", 0, "the first guesses are poor")
-	l.set(path+"ramp.end", 0.3, "")
+	if l.Head {
+		l.set(path+"ramp.end", 0.3, "")
+		l.set(path+"trust", 0.5, "the teacher's say in a guess")
+	} else {
+		l.set(path+"ramp.begin", 0.2, "and without a teacher they would find nothing")
+		l.set(path+"ramp.end", 0.5, "")
+	}
 }

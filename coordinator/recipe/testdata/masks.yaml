@@ -47,11 +47,11 @@ loss:
   - name: cross_entropy # learn from the annotations
     balance: 0.3 # small classes count more
   - name: pseudo_labels # and from guesses for the other images, by the averaged student
-    confidence: 0.7 # doubtful places are left out
-    trust: 0.5 # the teacher's share in a guess
+    confidence: 0.6 # doubtful places are left out
     ramp:
       from: 0 # the first guesses are poor
       end: 0.3
+    trust: 0.5 # the teacher's say in a guess
 schedule:
   warmup: 0.1 # fraction of the steps in which the learning rate rises
 checkpoint:

@@ -15,7 +15,7 @@ import (
 // network's features move when a sample of them is flipped either way. For MobileNetV3, upside down is 2.6 to 3.9 times as far as mirrored with
 // groceries, animals and streets, and 1.6 to 2.1 times with blood cells, leaves and rubbish on a table.
 func Topless(ctx context.Context, network string, d *dataset.Dataset) (bool, error) {
-	const sample, telling = 32, 2.3
+	const sample, telling = 32, 2.5
 	m, err := student.Open(ctx, network)
 	if err != nil || m.Config.Decoder > 0 {
 		return false, err

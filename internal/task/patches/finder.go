@@ -26,7 +26,7 @@ type Finder struct {
 
 // usual is what the labelled objects of a class are like.
 type usual struct {
-	size  image.Point // in patches; zero: there are none
+	size  image.Point // of the middle of a small one, in patches; zero: there are none
 	score float64     // the head's mean probability in one
 }
 
@@ -63,7 +63,8 @@ func NewFinder(ctx context.Context, images []Image, grid, width, classes int) (f
 	}
 	for class, all := range scores {
 		if all != nil {
-			f.classes[class] = usual{image.Pt(quantile(widths[class], 0.25), quantile(heights[class], 0.25)), quantile(all, 0.25)}
+			small := image.Pt(quantile(widths[class], 0.25), quantile(heights[class], 0.25))
+			f.classes[class] = usual{small.Sub(small.Sub(image.Pt(2, 2)).Div(2)), quantile(all, 0.15)}
 		}
 	}
 	return f, nil
