@@ -30,8 +30,9 @@ with vision.ImageSegmenter.create_from_options(options) as segmenter:
 import mediapipe as mp
 with mp.tasks.vision.ObjectDetector.create_from_model_path("model.tflite") as detector:
     for found in detector.detect(mp.Image.create_from_file("image.png")).detections:
-        best, box = found.categories[0], found.bounding_box
-        print(best.category_name, best.score, box.origin_x, box.origin_y, box.origin_x + box.width, box.origin_y + box.height)
+        box = found.bounding_box
+        for kind in found.categories:  # it merges equal boxes
+            print(kind.category_name, kind.score, box.origin_x, box.origin_y, box.origin_x + box.width, box.origin_y + box.height)
 `
 )
 

@@ -88,7 +88,7 @@ func lossFields() []Field {
 		},
 		{
 			Path: "loss.*.trust", Type: TypeNumber, Default: "0", Bounds: closed(0, 1), Only: guessed,
-			Meaning: "The teacher's say in a guess from halfway through the job. It starts at 1.",
+			Meaning: "The teacher's say in a guess.",
 		},
 		{
 			Path: "loss.*.joint", Type: TypeChoice, Values: []string{JointProduct, JointSymmetric}, Default: JointProduct,

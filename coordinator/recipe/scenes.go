@@ -121,8 +121,8 @@ func (l *lossWriter) scenes() {
 	if l.Head {
 		l.set("collapse.used_classes", 0, "off, since one class may rightly fill a batch")
 	}
-	l.set("average.decay", 0.99, "the student is a moving average of the weights")
-	l.set("average.warmup", true, "")
+	l.set("average.decay", 0.9999, "the student is a moving average of the weights")
+	l.set("average.warmup", true, "over the last ninth of the steps so far, so that guesses drift no further in a long job")
 	l.set("optimizer.clip_norm", 5, "")
 	path := l.term(job.TermCrossEntropy, "learn from the annotations")
 	confidence := 0.5
@@ -135,12 +135,14 @@ func (l *lossWriter) scenes() {
 	}
 	path = l.term(job.TermPseudoLabels, "and from guesses for the other images, by the averaged student")
 	l.set(path+"confidence", confidence, "doubtful places are left out")
-	l.set(path+"ramp.from", 0, "the first guesses are poor")
 	if l.Head {
-		l.set(path+"ramp.end", 0.3, "")
 		l.set(path+"trust", 0.5, "the teacher's say in a guess")
+	}
+	l.set(path+"ramp.from", 0, "the first guesses are poor")
+	if l.Head && l.Task == target.Boxes {
+		l.set(path+"ramp.end", 0.3, "")
 	} else {
-		l.set(path+"ramp.begin", 0.2, "and without a teacher they would find nothing")
+		l.set(path+"ramp.begin", 0.4, "so the student first learns from the annotations alone")
 		l.set(path+"ramp.end", 0.5, "")
 	}
 }

@@ -22,7 +22,8 @@ func (f *Feed) makeScene(ctx context.Context, t slot) result {
 	}
 	for k := 0; ; k++ {
 		key := augment.Key{Seed: c.Seed, Epoch: uint64(t.epoch), Sample: uint64(t.order[t.position]) + uint64(k)<<32}
-		s, sample, err := c.Scenes.Compose(ctx, f.load, scene.Slot{Key: key, Index: t.i, Number: number(k), Next: number(k + 1)}, b.Student[t.i*n:][:n], b.Plain[t.i*n:][:n])
+		slot := scene.Slot{Key: key, Step: b.Step, Index: t.i, Number: number(k), Next: number(k + 1)}
+		s, sample, err := c.Scenes.Compose(ctx, f.load, slot, b.Student[t.i*n:][:n], b.Plain[t.i*n:][:n])
 		if !c.SkipBroken || !errors.Is(err, ErrBroken) || k == attempts {
 			b.Scenes[t.i], b.Samples[t.i], b.Labels[t.i] = s, sample, -1
 			return result{replaced: k > 0, err: err}

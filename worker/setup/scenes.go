@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"math"
 
 	"pupil/augment"
 	"pupil/coordinator/job"
@@ -59,6 +60,21 @@ func (j *Job) buildSceneLoss(ctx context.Context) (err error) {
 	return err
 }
 
+// alone is the number of first steps in which only labels count.
+func (j *Job) alone() int {
+	steps := math.MaxInt
+	for _, t := range j.Spec.Loss {
+		switch {
+		case t.Name == job.TermCrossEntropy:
+		case t.Ramp.From > 0:
+			return 0
+		default:
+			steps = min(steps, int(t.Ramp.Begin*float64(j.Steps)))
+		}
+	}
+	return steps
+}
+
 // Composer returns what draws the job's scenes, given the teacher's answers if it has any. It is nil unless the job is for masks or boxes.
 func (j *Job) Composer(ctx context.Context, answers []float32) (*scene.Composer, error) {
 	if j.Scenes == nil {
@@ -66,7 +82,7 @@ func (j *Job) Composer(ctx context.Context, answers []float32) (*scene.Composer,
 	}
 	v, strong := j.Spec.Views, j.Views.Student().Config()
 	c := scene.Config{
-		Task: j.dense(), Classes: j.logits(), Answers: answers, Guesses: j.Scenes.Guessed >= 0 || j.Scenes.Taught,
+		Task: j.dense(), Classes: j.logits(), Answers: answers, Alone: j.alone(),
 		Resize: j.StudentConfig.Resize, Zoom: v.Zoom, Flip: strong.Flip, Turn: v.Turn, Paste: v.Paste,
 	}
 	if answers != nil {

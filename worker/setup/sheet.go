@@ -50,7 +50,7 @@ func (j *Job) row(ctx context.Context, composer *scene.Composer, number, views i
 		return sheet.NewRow(sample.Name, img, j.Views, key, views), nil
 	}
 	row, view, plain := sheet.Row{Name: sample.Name, Original: img}, make([]float32, composer.Strong.Len()), make([]float32, composer.Plain.Len())
-	for composer.Guesses = true; key.Epoch < uint64(views); key.Epoch++ { // an odd slot then keeps its image
+	for composer.Alone = 0; key.Epoch < uint64(views); key.Epoch++ { // an odd slot then keeps its image
 		if _, _, err := composer.Compose(ctx, j.load, scene.Slot{Key: key, Index: 1, Number: number, Next: (number + 1) % j.Data.Count()}, view, plain); err != nil {
 			return row, err
 		}

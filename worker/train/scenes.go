@@ -95,7 +95,7 @@ func (l *lane) sceneLoss(features, gradients [][]float32) (evaluated, error) {
 	}
 	share := 1 / float64(t.config.Lanes)
 	weight := func(term int) float64 { return share * t.config.Loss.Weight(term, t.progress()) }
-	parts := s.criterion.Evaluate(scenes, s.logits, gradient, scene.Parts{Labelled: weight(s.Labelled), Guessed: weight(s.Guessed)}, t.progress())
+	parts := s.criterion.Evaluate(scenes, s.logits, gradient, scene.Parts{Labelled: weight(s.Labelled), Guessed: weight(s.Guessed)})
 	pair := l.pairs[0]
 	clear(pair.Teacher)
 	s.eachSampled(func(row, image, offset int, at scene.Point) {

@@ -30,8 +30,8 @@ views:
     saturation: 0.4
     hue: 0.03 # slight colour changes; use 0 if the exact colour matters
 average:
-  decay: 0.99 # the student is a moving average of the weights
-  warmup: true
+  decay: 0.9999 # the student is a moving average of the weights
+  warmup: true # over the last ninth of the steps so far, so that guesses drift no further in a long job
 optimizer:
   clip_norm: 5
   name: adamw

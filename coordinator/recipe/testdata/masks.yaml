@@ -35,8 +35,8 @@ views:
 collapse:
   used_classes: 0 # off, since one class may rightly fill a batch
 average:
-  decay: 0.99 # the student is a moving average of the weights
-  warmup: true
+  decay: 0.9999 # the student is a moving average of the weights
+  warmup: true # over the last ninth of the steps so far, so that guesses drift no further in a long job
 optimizer:
   clip_norm: 5
   name: adamw
@@ -48,10 +48,11 @@ loss:
     balance: 0.3 # small classes count more
   - name: pseudo_labels # and from guesses for the other images, by the averaged student
     confidence: 0.6 # doubtful places are left out
+    trust: 0.5 # the teacher's say in a guess
     ramp:
       from: 0 # the first guesses are poor
-      end: 0.3
-    trust: 0.5 # the teacher's say in a guess
+      begin: 0.4 # so the student first learns from the annotations alone
+      end: 0.5
 schedule:
   warmup: 0.1 # fraction of the steps in which the learning rate rises
 checkpoint:

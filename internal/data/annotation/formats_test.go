@@ -140,3 +140,18 @@ func TestDamagedFiles(t *testing.T) {
 		}
 	}
 }
+
+// FuzzLabels reads any label file: it is refused, or gives targets that can be decoded.
+func FuzzLabels(f *testing.F) {
+	f.Add(uint8(0), "0 0.5 0.5 0.6 0.5")
+	f.Add(uint8(1), voc(5, 4, "a", 2, 2, 4, 3, 0))
+	f.Add(uint8(1), cvat(`<mask label="a" rle="0, 1, 2, 3" left="1" top="1" width="3" height="2"/>`))
+	f.Add(uint8(2), coco(`"segmentation":{"size":[4,5],"counts":"523O002"}`))
+	f.Add(uint8(2), labelMe(`{"label":"a","points":[[1,1],[2,1],[2,2]]}`))
+	f.Add(uint8(2), labelStudio("brush", `"rle":[0,0,0,80,57,27,254,23,0,143,254,248,5,191,252,46,0]`))
+	f.Fuzz(func(t *testing.T, kind uint8, content string) {
+		root := files{"1.png": photo(t, 5, 4), []string{"1.txt", "1.xml", "1.json"}[kind%3]: content}.write(t)
+		read(t, root, asMasks)
+		read(t, root, asBoxes)
+	})
+}

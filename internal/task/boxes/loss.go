@@ -44,7 +44,7 @@ type cell struct {
 }
 
 // Evaluate implements scene.Criterion. Both parts are means over their objects.
-func (c *criterion) Evaluate(scenes []scene.Scene, logits []task.Map, gradient []float32, weights scene.Parts, _ float64) (loss scene.Parts) {
+func (c *criterion) Evaluate(scenes []scene.Scene, logits []task.Map, gradient []float32, weights scene.Parts) (loss scene.Parts) {
 	if c.cells == nil {
 		c.side, c.classes = logits[0].Rows, logits[0].Channels-4
 		c.kinds, c.cells = make([]float64, c.classes+1), make([]cell, len(scenes)*c.side*c.side)

@@ -12,9 +12,9 @@ import (
 
 // How a guess is corrected.
 const (
-	slack  = 0.1  // is added to both areas, so that small ones count little
-	reach  = 2    // of the surroundings, in 32nds of the view beyond a cell of the correction
-	debias = 0.25 // of the classes' weights; with none rare classes grow from guess to guess, and with all they vanish
+	slack  = 0.1 // is added to both areas, so that small ones count little
+	reach  = 2   // of the surroundings, in 32nds of the view beyond a cell of the correction
+	debias = 0.6 // of the classes' weights; with none rare classes grow from guess to guess, and with all they vanish
 )
 
 // guess writes the classes' shares in an unlabelled cell, by the same four points as a label's. A point has the averaged student's best class, after
@@ -41,7 +41,7 @@ func (c *criterion) guess(wanted []float64, p *scene.Piece, centre scene.Point, 
 
 // align finds the correction of a piece's logits: the logarithm of each class's area in the surroundings as the teacher sees it, over that which the student
 // sees. So the teacher has a say where they differ about a whole region, and none about edges and specks, for which its patches are too coarse.
-func (c *criterion) align(p *scene.Piece, trust float64) {
+func (c *criterion) align(p *scene.Piece) {
 	const side, points = 16, 32 // of the correction, and of the grid on which areas are measured
 	n := c.classes
 	taught, own := c.probabilities(p, p.Answers, p.ToImage, points), c.probabilities(p, p.Guess, p.ToPlain, points)
@@ -58,7 +58,7 @@ func (c *criterion) align(p *scene.Piece, trust float64) {
 					theirs, ours = theirs+taught[i], ours+own[i]
 				}
 			}
-			c.correction.Values = append(c.correction.Values, float32(2*trust*elementary.Log(theirs/ours)))
+			c.correction.Values = append(c.correction.Values, float32(2*c.Trust*elementary.Log(theirs/ours)))
 		}
 	}
 }

@@ -41,7 +41,7 @@ func (c *criterion) prepare(classes, values int) {
 
 // Evaluate implements scene.Criterion. Labelled cells are a weighted mean. Doubtful cells count as zeros among the guessed ones, so that a few sure
 // ones weigh little.
-func (c *criterion) Evaluate(scenes []scene.Scene, logits []task.Map, gradient []float32, weights scene.Parts, progress float64) (loss scene.Parts) {
+func (c *criterion) Evaluate(scenes []scene.Scene, logits []task.Map, gradient []float32, weights scene.Parts) (loss scene.Parts) {
 	if c.wanted == nil {
 		c.prepare(logits[0].Channels, len(gradient))
 	}
@@ -53,7 +53,7 @@ func (c *criterion) Evaluate(scenes []scene.Scene, logits []task.Map, gradient [
 			c.predicted[first+j] = float64(z)
 		}
 		if s[0].Label == nil && s[0].Answers != nil {
-			c.align(&s[0], c.TrustAt(progress))
+			c.align(&s[0])
 		}
 		for cell := range m.Rows * m.Columns {
 			at := scene.Centre(cell/m.Columns, cell%m.Columns, m.Rows, m.Columns)

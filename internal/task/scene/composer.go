@@ -20,7 +20,7 @@ type Config struct {
 	Targets []string  // of the training images
 	Answers []float32 // the teacher's log-probabilities for these, [images, Grid, Grid, kinds]; nil: there is none
 	Grid    int
-	Guesses bool // the loss learns from unlabelled images; else labelled ones take their places
+	Alone   int // the first steps, in which the loss learns nothing from unlabelled images, so that labelled ones take their places
 
 	Strong, Plain *augment.Pipeline // which leave the geometry alone
 	Resize        int               // the pixels of an image's shorter side, at a zoom of 1
@@ -71,6 +71,7 @@ func New(c Config) (*Composer, error) {
 // Slot is a place in a batch.
 type Slot struct {
 	Key          augment.Key
+	Step         int
 	Index        int // in the lane's batch
 	Number, Next int // the images that the job's order has there, and after it
 }
@@ -111,7 +112,7 @@ func (c *Composer) Compose(ctx context.Context, load Load, slot Slot, view, plai
 func (c *Composer) choose(slot Slot, r *random.Stream) (first, second int) {
 	unlabelled := func(number int) bool { return number < len(c.Targets) && c.Targets[number] == "" }
 	first, second = slot.Number, slot.Next
-	if unlabelled(first) && (slot.Index%2 == 0 || !c.Guesses) {
+	if unlabelled(first) && (slot.Index%2 == 0 || slot.Step < c.Alone) {
 		first = c.labelled[r.IntN(len(c.labelled))]
 	}
 	if unlabelled(second) {

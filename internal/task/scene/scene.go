@@ -43,13 +43,13 @@ type Label interface {
 type Settings struct {
 	ClassWeights []float64 // nil: all 1
 	Confidence   float64   // below which a guess is left out of the loss
-	Trust        float64   // the teacher's say in a guess at the end of the job, against the student's, from 0 to 1
+	Trust        float64   // the teacher's say in a guess, from 0 to 1
 }
 
 // Criterion compares a student's maps with the labels and guesses of some scenes. It is not safe for concurrent use.
 type Criterion interface {
 	// Evaluate returns the mean loss of each part, and writes the gradient of their sum with some weights, in the layout of the logits.
-	Evaluate(scenes []Scene, logits []task.Map, gradient []float32, weights Parts, progress float64) Parts
+	Evaluate(scenes []Scene, logits []task.Map, gradient []float32, weights Parts) Parts
 }
 
 // Parts has a number for the labelled pieces of some scenes, and one for the guessed ones.
@@ -77,10 +77,4 @@ func (s Scene) At(p Point) *Piece {
 		i--
 	}
 	return &s[i]
-}
-
-// TrustAt is the teacher's say in a guess at some share of the job. It begins at 1, since the student knows nothing yet.
-func (s Settings) TrustAt(progress float64) float64 {
-	const settled = 0.5
-	return 1 + float64((s.Trust-1)*min(1, progress/settled))
 }

@@ -44,7 +44,7 @@ func compose(t *testing.T, kind scene.Task, n int) (scenes []scene.Scene, views,
 	}
 	all := targets(kind)
 	composer, err := scene.New(scene.Config{
-		Task: kind, Classes: classes, Targets: all, Answers: noise(3*4*kind.Kinds(2), -1), Grid: 2, Guesses: true,
+		Task: kind, Classes: classes, Targets: all, Answers: noise(3*4*kind.Kinds(2), -1), Grid: 2,
 		Strong: pipeline, Plain: pipeline, Resize: size, Zoom: 1.5, Flip: 0.5, Turn: true, Paste: 0.5,
 	})
 	if err != nil {
@@ -138,7 +138,7 @@ func TestGradients(t *testing.T) {
 		}
 		criterion := kind.Criterion(scene.Settings{ClassWeights: []float64{1, 3}, Confidence: 0.4, Trust: 0.2})
 		gradient, scratch := make([]float32, len(values)), make([]float32, len(values))
-		if parts := criterion.Evaluate(scenes, logits, gradient, weights, 0.6); !(parts.Labelled > 0 && parts.Guessed > 0) {
+		if parts := criterion.Evaluate(scenes, logits, gradient, weights); !(parts.Labelled > 0 && parts.Guessed > 0) {
 			t.Errorf("%s: the loss is %+v", kind.Name(), parts)
 		}
 		kinks, tried := 0, 0
@@ -148,7 +148,7 @@ func TestGradients(t *testing.T) {
 			}
 			at := func(offset float32) float64 {
 				values[i] = v + offset
-				parts := criterion.Evaluate(scenes, logits, scratch, weights, 0.6)
+				parts := criterion.Evaluate(scenes, logits, scratch, weights)
 				values[i] = v
 				return weights.Labelled*parts.Labelled + weights.Guessed*parts.Guessed
 			}
