@@ -13,7 +13,7 @@ import (
 
 // Topless reports whether a dataset's images might as well be upside down, as those of a microscope or a drone might. It compares how far a pretrained
 // network's features move when a sample of them is flipped either way. For MobileNetV3, upside down is 2.6 to 3.9 times as far as mirrored with
-// groceries, animals and streets, and 1.6 to 2.1 times with blood cells, leaves and rubbish on a table.
+// groceries, animals and streets, and 1.6 to just under 2.5 times with blood cells, leaves and rubbish on a table.
 func Topless(ctx context.Context, network string, d *dataset.Dataset) (bool, error) {
 	const sample, telling = 32, 2.5
 	m, err := student.Open(ctx, network)

@@ -164,7 +164,7 @@ func newInference(m *student.Model, freeze nn.FreezeConfig, size inferenceCase) 
 
 // relativeError formats the mean relative L2 error of a batch's rows, if they can be compared.
 func relativeError(got, want []float32, batch int) string {
-	if len(got) != len(want) {
+	if len(got) != len(want) || len(want) == 0 {
 		return "–"
 	}
 	sum := 0.0

@@ -44,7 +44,7 @@ class Segmenter(torch.nn.Module):
     def __init__(self, outputs):
         super().__init__()
         self.features = mobilenet_v3_large().features
-        self.decoder = torch.nn.ModuleDict({"logits": torch.nn.Linear(48, outputs)})
+        self.decoder = torch.nn.ModuleDict({"logits": torch.nn.Conv2d(48, outputs, 1)})
         for block, stride in self.TAPS.items():
             width, prefix = min(12 * stride, 96), "last_" * (stride == 4)
             self.decoder[str(stride)] = torch.nn.ModuleDict({
@@ -65,7 +65,7 @@ class Segmenter(torch.nn.Module):
             if stride < 32:
                 y = y + torch.nn.functional.interpolate(x, scale_factor=2, mode="bilinear")
             x = mix(filter(y.relu_()))
-        return self.decoder["logits"](x.permute(0, 2, 3, 1))
+        return self.decoder["logits"](x)
 
 
 def build(config, weights):

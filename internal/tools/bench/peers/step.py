@@ -135,9 +135,9 @@ class Bands:
     """The cross-entropy with a mask in which the rows of cells have the classes in turn."""
 
     def loss(self, _, student):
-        images, rows, columns, classes = student.shape
+        images, classes, rows, columns = student.shape
         labels = (torch.arange(rows) % classes)[:, None].expand(images, rows, columns)
-        return torch.nn.functional.cross_entropy(student.reshape(-1, classes), labels.flatten())
+        return torch.nn.functional.cross_entropy(student, labels)
 
 
 class Tuning(Step):
