@@ -56,9 +56,10 @@ func TestDifferentKeysDiffer(t *testing.T) {
 func TestPurposesAreFixed(t *testing.T) {
 	got := []uint64{
 		random.PurposeInit, random.PurposePrior, random.PurposeOrder, random.PurposeAugment, random.PurposeTest,
-		random.PurposeChannels, random.PurposeClusters, random.PurposeMix, random.PurposeScene,
+		random.PurposeChannels, random.PurposeClusters, random.PurposeMix, random.PurposeGallery, random.PurposeLook, random.PurposeReview,
+		random.PurposeNovelty, random.PurposeQuantize, random.PurposeBases, random.PurposeScene,
 	}
-	if !slices.Equal(got, []uint64{1, 2, 3, 4, 5, 6, 7, 8, 9}) {
+	if !slices.Equal(got, []uint64{1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15}) {
 		t.Errorf("purposes are %v", got)
 	}
 }
