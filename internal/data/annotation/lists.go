@@ -204,7 +204,7 @@ func (l *classList) parseLines(text string) error {
 	switch {
 	case slices.ContainsFunc(filled, lineForms[0].MatchString):
 		odd := slices.IndexFunc(filled, func(line string) bool { return !lineForms[0].MatchString(line) })
-		return fmt.Errorf("%.60q is not a name and a colour, such as leaf:0,176,0::", filled[odd])
+		return fmt.Errorf("%.60q is not a name and a colour, as leaf:0,176,0:: is", filled[odd])
 	case len(filled) < len(lines) && filetype.Ending(l.file.Path) != ".csv":
 		return fmt.Errorf("line %d is empty, so the numbers of the later classes are unclear; remove it, or write a name there", slices.Index(lines, "")+1)
 	}
