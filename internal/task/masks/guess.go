@@ -14,7 +14,7 @@ import (
 const (
 	slack  = 0.1 // is added to both areas, so that small ones count little
 	reach  = 2   // of the surroundings, in 32nds of the view beyond a cell of the correction
-	debias = 0.6 // of the classes' weights; with none rare classes grow from guess to guess, and with all they vanish
+	debias = 0.6 // of the classes' weights; with none, rare classes grow from guess to guess, and with all they shrink
 )
 
 // guess writes the classes' shares in an unlabelled cell, by the same four points as a label's. A point has the averaged student's best class, after
