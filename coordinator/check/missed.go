@@ -3,6 +3,7 @@ package check
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"image"
 	"slices"
@@ -53,7 +54,10 @@ func (c Config) addMissed(ctx context.Context, model *weights.Model, r *Result) 
 		return err
 	}
 	finder, err := patches.NewFinder(ctx, sample, grid, width, len(all.Classes))
-	if err != nil {
+	if errors.Is(err, patches.ErrUnlabelled) {
+		r.remarks = append(r.remarks, "missed objects are not looked for, because "+err.Error())
+		return nil
+	} else if err != nil {
 		return err
 	}
 	var found []Finding

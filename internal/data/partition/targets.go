@@ -31,12 +31,19 @@ func separateTargets(s *dataset.Source, named []string) (unlabelled []dataset.Im
 		return nil, nil, usage.Mark(errors.New("there is no quantity to learn: give a table with at least two different numbers, with --labels and --label-columns"))
 	case target.Dense(s.Task) && (len(s.Images) == 0 || len(s.Classes) == 0):
 		return nil, nil, usage.Mark(fmt.Errorf("no image has %s: label a few, or give their labels with --labels; see docs/annotations.md", s.Task))
+	case s.Task == target.Boxes && !slices.ContainsFunc(s.Images, hasObject):
+		return nil, nil, usage.Mark(errors.New("all labels are empty, or have only crowds: draw a box around some single objects"))
 	case s.Task == target.Masks && len(s.Classes) < 2:
 		return nil, nil, usage.Mark(fmt.Errorf("the masks have only the class %s: label what is around it too", s.Classes[0]))
 	case len(s.Classes) == 0:
 		return nil, nil, usage.Mark(errors.New("no image has a tag: give a table of tags with --labels, or name the tags with --classes"))
 	}
 	return unlabelled, dropped, nil
+}
+
+func hasObject(image dataset.Image) bool {
+	o, err := target.DecodeObjects(image.Target)
+	return err != nil || slices.ContainsFunc(o.Boxes, func(b target.Box) bool { return !b.Crowd }) // whoever reads a damaged one names it
 }
 
 // retag gives a source the named tags, and returns those that it loses. The labels say nothing of a new tag, and nothing at all if none is kept.

@@ -7,7 +7,7 @@ import (
 )
 
 // sheets are the overviews that Pupil draws, each with the file that marks its folder as that of a job or a run. They are not the user's images.
-var sheets = map[string]string{"caught.png": "job.yaml", "mistakes.png": "run.json"}
+var sheets = map[string]string{"caught.png": "job.yaml", "labels.png": "job.yaml", "mistakes.png": "run.json", "predicted.png": "run.json"}
 
 // isDrawn recognises these sheets, and the images of predict --explain and --draw.
 func isDrawn(name string, leaves []leaf) bool {

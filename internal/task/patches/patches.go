@@ -63,11 +63,14 @@ const (
 	rate    = 0.02
 )
 
+// ErrUnlabelled means that the labels leave everything unknown.
+var ErrUnlabelled = errors.New("no pixel of the images is labelled")
+
 // Fit minimises the weighted cross-entropy with Adam.
 func (p *Problem) Fit(ctx context.Context) (*Head, error) {
 	n := len(p.shares) / p.Kinds
 	if n == 0 {
-		return nil, errors.New("no pixel of the images is labelled")
+		return nil, ErrUnlabelled
 	}
 	x, mean, scale := standardised(p.features, p.Width)
 	wanted, weights := p.weighted(), p.Kinds*p.Width
