@@ -41,8 +41,11 @@ type annotation struct {
 	Area         float64    `json:"area"`
 	Crowd        int        `json:"iscrowd"`
 	Score        float64    `json:"score,omitempty"`
-	Segmentation *runs      `json:"segmentation,omitempty"`
+	Segmentation any        `json:"segmentation"` // a mask's *runs, or noOutline
 }
+
+// noOutline is the segmentation of a box. CVAT's importer, Datumaro, requires the field, and reads bbox only where the field is an empty list.
+var noOutline = [][]float64{}
 
 // NewWriter begins a file. Close reports any error of w.
 func NewWriter(w io.Writer, classes []string) *Writer {
@@ -78,7 +81,7 @@ func (c *Writer) Add(name string, prediction task.Prediction) error {
 		for i, f := range p.Found() {
 			r := p.Boxes[i].Box
 			box := [4]float64{r[0], r[1], hundredths(r.Width()), hundredths(r.Height())}
-			all = append(all, annotation{Category: f.Class + 1, Box: box, Area: hundredths(r.Area()), Score: f.Score})
+			all = append(all, annotation{Category: f.Class + 1, Box: box, Area: hundredths(r.Area()), Score: f.Score, Segmentation: noOutline})
 		}
 	default:
 		return fmt.Errorf("COCO has no form for a %T", p)

@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"pupil/internal/data/target"
+	"pupil/internal/task"
+	"pupil/internal/task/boxes"
 	"pupil/internal/task/coco"
 	"pupil/internal/task/masks"
 	"pupil/internal/tools/testfile"
@@ -47,5 +49,24 @@ func TestMasksAgainstPycocotools(t *testing.T) {
 	testfile.JSON(t, file.Bytes(), &got)
 	if !reflect.DeepEqual(got.Annotations, append(want, want...)) || got.Images[0]["file_name"] != "may/a.jpg" || got.Images[1]["file_name"] != "march/b.jpg" {
 		t.Errorf("%s", &file)
+	}
+}
+
+// TestBoxesForCVAT checks the fields without which Datumaro, CVAT's importer, refuses an annotation.
+func TestBoxesForCVAT(t *testing.T) {
+	classes, cell := []string{"fox"}, &task.Map{Rows: 1, Columns: 1, Channels: 5, Values: []float32{20, 0, 0, 0, 0}, Width: 60, Height: 40}
+	var file bytes.Buffer
+	w := coco.NewWriter(&file, classes)
+	if err := errors.Join(w.Add("a.jpg", boxes.Task{}.Predict(task.Outputs{Names: classes, Map: cell}, task.Options{})), w.Close()); err != nil {
+		t.Fatal(err)
+	}
+	var got struct{ Annotations []map[string]any }
+	testfile.JSON(t, file.Bytes(), &got)
+	for field, want := range map[string]any{
+		"id": 1.0, "image_id": 1.0, "category_id": 1.0, "iscrowd": 0.0, "segmentation": []any{}, "bbox": []any{0.0, 0.0, 60.0, 40.0},
+	} {
+		if len(got.Annotations) != 1 || !reflect.DeepEqual(got.Annotations[0][field], want) {
+			t.Errorf("%s is not %v in %s", field, want, &file)
+		}
 	}
 }
