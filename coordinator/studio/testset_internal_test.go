@@ -1,14 +1,18 @@
 package studio
 
 import (
+	"bytes"
 	"fmt"
 	"os"
+	"path/filepath"
 	"reflect"
 	"slices"
+	"strings"
 	"testing"
 
 	"pupil/coordinator/newjob"
 	"pupil/internal/album"
+	"pupil/internal/ops/freeport"
 	"pupil/internal/tools/testdisk"
 	"pupil/internal/tools/testfile"
 )
@@ -142,5 +146,34 @@ func TestSnapshotOfRelease(t *testing.T) {
 		if news := s.news(1); err != nil || !used || !reflect.DeepEqual(news, &album.News{Images: 2, Classes: []string{}}) {
 			t.Errorf("%s: an old image was used: %t; the news are %+v; error %v", release, used, news, err)
 		}
+	}
+}
+
+// The studio of 5ac5353 keeps its test set, scores, order of classes, edits and address.
+func TestTestSetOfRelease(t *testing.T) {
+	folder := testfile.Copy(t, t.TempDir(), "../../internal/tools/testcluster/testdata/released/5ac5353/more/studio")
+	testfile.Write(t, filepath.Join(folder, addressFile),
+		bytes.Replace(testfile.Read(t, filepath.Join(folder, addressFile)), []byte("34735"), []byte(strings.TrimPrefix(freeport.Loopback(t), "127.0.0.1:")), 1))
+	p, err := OpenProject(folder)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { p.Close() })
+	s := start(t, p) // it has no worker, so the answers are the stored ones
+	if score, err := s.score(t.Context(), &Result{Number: 1}); err != nil || score == nil || score.Of != 12 || score.Right != 7 || score.Seen != 0 {
+		t.Errorf("the score is %+v, error %v", score, err)
+	}
+	if order := s.classOrder(); !slices.Equal(order, []string{"cross", "disc", "square"}) {
+		t.Errorf("the classes are %q", order)
+	}
+	l, secret, err := s.listen()
+	if err != nil || l.Close() != nil || secret != "ae0c6f829736260c347e784da721d28f" {
+		t.Errorf("the page's secret is %q, error %v", secret, err)
+	}
+	if err := p.undo(false); err != nil || !isThere(p.path(imagesFolder, "unlabelled", "d50.png")) {
+		t.Errorf("the labels of the test images were not undone: %v", err)
+	}
+	if undo, redo := p.undoable(); undo != "drew 12 test images" || redo != "labelled 12 images" {
+		t.Errorf("undo would take %q, and redo %q", undo, redo)
 	}
 }

@@ -58,3 +58,18 @@ func TestUncommitted(t *testing.T) {
 		}
 	}
 }
+
+// A folder of release 5ac5353 keeps its flags, its job and the name of its run on a cluster.
+func TestFolderOfRelease(t *testing.T) {
+	p, err := open(testfile.Copy(t, t.TempDir(), "../../../internal/tools/testcluster/testdata/released/5ac5353/more/remote"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer p.Close()
+	if len(p.Flags) != 6 || p.Made.Train != 18 || p.Made.HeldOut != 6 || !p.Started() {
+		t.Errorf("the flags are %q, and the job is %+v", p.Flags, p.Made)
+	}
+	if name, err := p.Run("", nil); err != nil || name != "remote" {
+		t.Errorf("the run is %q, error %v", name, err)
+	}
+}

@@ -154,9 +154,9 @@ func (c *Cluster) Begin(text string, args ...string) *Process {
 // Do runs a command of coordinator against the cluster and returns its output and exit code.
 func (c *Cluster) Do(args ...string) (stdout, stderr string, code int) {
 	c.t.Helper()
-	cmd := exec.CommandContext(c.t.Context(), c.b.Coordinator, c.reaching(args...)...)
+	cmd := c.b.Command(c.t.Context(), c.b.Coordinator, c.reaching(args...)...)
 	cmd.Dir = Root()
-	cmd.Env = append(os.Environ(), "PUPIL_EVALUATE=false") // it takes time, so a test that wants it says --evaluate
+	cmd.Env = append(cmd.Env, "PUPIL_EVALUATE=false") // it takes time, so a test that wants it says --evaluate
 	var out, messages bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &out, &messages
 	if err := cmd.Run(); err != nil && cmd.ProcessState == nil {
@@ -181,7 +181,7 @@ func (c *Cluster) JSON(v any, args ...string) {
 // testlimit.Wait.
 func (c *Cluster) Watch(show func(line []byte) bool) {
 	c.t.Helper()
-	cmd := exec.CommandContext(c.t.Context(), c.b.Coordinator, c.reaching("watch", "--json")...)
+	cmd := c.b.Command(c.t.Context(), c.b.Coordinator, c.reaching("watch", "--json")...)
 	out, err := cmd.StdoutPipe()
 	if err != nil {
 		c.t.Fatal(err)
@@ -231,7 +231,7 @@ func (c *Cluster) start(name, binary string, args ...string) *Process {
 	if err != nil {
 		c.t.Fatal(err)
 	}
-	p.Cmd = exec.CommandContext(c.t.Context(), binary, args...)
+	p.Cmd = c.b.Command(c.t.Context(), binary, args...)
 	p.Cmd.Dir, p.Cmd.Stdout, p.Cmd.Stderr = c.Folder, log, log
 	if err := p.Cmd.Start(); err != nil {
 		c.t.Fatal(err)

@@ -17,6 +17,7 @@ var Released = []string{
 	"890fa1763eea3983013130b96aa671acd848fa3c",
 	"b87f0068880a064b14627a025aa562c1683a0e32",
 	"77ab16e6892efe2b65c5d94d3f3ea90e9c49c182",
+	"5ac5353c79d5b9c8f56e1574cd12975221d671fd",
 }
 
 // EachPrevious runs a subtest with the binaries of each release, or of the commit that PUPIL_PREVIOUS names.

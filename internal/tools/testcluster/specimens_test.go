@@ -70,6 +70,40 @@ var releases = map[string]struct {
 			"quantized.json":     {"worker", "extract", "more/made/teacher", "more/odd", "--int8"},
 		},
 	},
+	"5ac5353": {
+		job: "student: { architecture: resnet20, width: 0.125, size: 32, init: more/trained/job/start }\ngradient_rank: 2\nprojection_rank: 2\n" +
+			"teacher: { model: more/trained/job/teacher, size: 56, once: true, head: { fit: true, balance: 0.5 }, second: { model: teacher } }\n" +
+			"loss: [{ name: prior_mutual_information, features: pooled }, { name: kl, features: logits }]\n" +
+			"optimizer: { name: adamw, learning_rate: 0.01, layer_decay: 0.5 }\ncooldown: { patience: 10, every: 2, shared: true }\n" +
+			"evaluate: { quick: true, brief: true, exemplars: 2 }\ncheckpoint: { every: 4, keep: 2 }\n",
+		questions: map[string][]string{
+			"trained.json": {"worker", "predict", "more/trained/student", "more/new", "--json"},
+			"updated.json": {"worker", "predict", "more/trained-2/student", "more/new", "--json"},
+			"student.json": {"worker", "predict", "more/run/student", "more/new", "--json", "--min-precision", "0.7"},
+			"measured.json": {"worker", "predict", "more/run/measured", "more/new", "--json"},
+			"exported.json": {"worker", "predict", "more/exported.safetensors", "more/new", "--json", "--min-precision", "0.7"},
+			"head.json": {"worker", "predict", "more/trained/student", "more/new", "--head", "more/calibrated-head.safetensors", "--json", "--min-precision", "0.9"},
+			"tags.json": {"worker", "predict", "more/tags/run/student", "more/new", "--json", "--min-precision", "0.7"},
+			"tags-head.json": {"worker", "predict", "more/trained/job/teacher", "more/new", "--head", "more/tags/teacher-head.safetensors", "--json"},
+			"tags-exported.json": {"worker", "predict", "more/tags/exported.safetensors", "more/new", "--json"},
+			"number.json": {"worker", "predict", "more/number/run/student", "more/new", "--json"},
+			"number-head.json": {"worker", "predict", "more/trained/job/teacher", "more/new", "--head", "more/number/teacher-head.safetensors", "--json"},
+			"number-exported.json": {"worker", "predict", "more/number/exported.safetensors", "more/new", "--json"},
+			"masks.json": {"worker", "predict", "more/masks/run/student", "more/new", "--json"},
+			"masks-exported.json": {"worker", "predict", "more/masks/exported.safetensors", "more/new", "--json"},
+			"boxes.json": {"worker", "predict", "more/boxes/run/student", "more/new", "--json"},
+			"boxes-exported.json": {"worker", "predict", "more/boxes/exported.safetensors", "more/new", "--json"},
+			"studio.json": {"worker", "predict", "more/studio/training-1/run/student", "more/new", "--json"},
+			"remote.json": {"worker", "predict", "more/remote/student", "more/new", "--json"},
+			"reduced.json": {"coordinator", "data", "inspect", "more/reduced", "--json"},
+			"tags-dataset.json": {"coordinator", "data", "inspect", "more/tags/train", "--json"},
+			"number-dataset.json": {"coordinator", "data", "inspect", "more/number/train", "--json"},
+			"masks-dataset.json": {"coordinator", "data", "inspect", "more/masks/train", "--json"},
+			"boxes-dataset.json": {"coordinator", "data", "inspect", "more/boxes/train", "--json"},
+			"exemplars.json": {"coordinator", "data", "inspect", "more/trained/exemplars/train", "--json"},
+			"checkpoints.json": {"coordinator", "checkpoints", "verify", "more/run", "--json"},
+		},
+	},
 }
 
 // questions are commands about the specimens, by the file of their answer.
@@ -101,10 +135,13 @@ func copyOf(t *testing.T, release string) string {
 	return testfile.Copy(t, filepath.Join(t.TempDir(), "released"), filepath.Join(specimens, release))
 }
 
+// genericKernels give the same bits on all machines.
+const genericKernels = "PUPIL_KERNEL=generic"
+
 // TestSpecimens: this build reads all that the releases have stored, says the same of it, and continues with it.
 func TestSpecimens(t *testing.T) {
-	t.Setenv("PUPIL_KERNEL", "generic") // they give the same bits on all machines
-	b := testcluster.Build(t)
+	t.Parallel()
+	b := testcluster.Build(t).With(genericKernels)
 	for _, commit := range testcluster.Released {
 		release := commit[:7]
 		t.Run(release, func(t *testing.T) {
@@ -124,7 +161,10 @@ func TestSpecimens(t *testing.T) {
 }
 
 // TestSpecimenOfARM: a run that arm64 has stored in the class generic, its only one up to 5e670d5, resumes to its weights.
-func TestSpecimenOfARM(t *testing.T) { resumes(t, testcluster.Build(t), runOfARM(t)) }
+func TestSpecimenOfARM(t *testing.T) {
+	t.Parallel()
+	resumes(t, testcluster.Build(t), runOfARM(t))
+}
 
 // runOfARM returns the specimens of 77ab16e with that run in place of theirs. It was made under QEMU.
 func runOfARM(t *testing.T) string {
@@ -138,12 +178,12 @@ func runOfARM(t *testing.T) string {
 
 // TestSpecimenOfStudio: a studio's folder shows its images, choices and student.
 func TestSpecimenOfStudio(t *testing.T) {
-	for release, trained := range map[string]int{"b87f006": 29, "77ab16e": 62} {
-		t.Run(release, func(t *testing.T) { opensStudio(t, release, trained) })
-	}
+	t.Run("b87f006", func(t *testing.T) { opensStudio(t, "b87f006", 29, "20") })
+	t.Run("77ab16e", func(t *testing.T) { opensStudio(t, "77ab16e", 62, "20") })
+	t.Run("5ac5353", func(t *testing.T) { opensStudio(t, "5ac5353", 51, "30") })
 }
 
-func opensStudio(t *testing.T, release string, trained int) {
+func opensStudio(t *testing.T, release string, trained int, steps string) {
 	p, err := studio.OpenProject(filepath.Join(copyOf(t, release), "more", "studio"))
 	if err != nil {
 		t.Fatal(err)
@@ -152,7 +192,7 @@ func opensStudio(t *testing.T, release string, trained int) {
 	if classes, err := p.Classes(); err != nil || len(classes) != 3 {
 		t.Errorf("the classes are %v, error %v", classes, err)
 	}
-	if c, err := p.Choices(); err != nil || c.Shown != 1 || c.Overrides["steps"] != "20" {
+	if c, err := p.Choices(); err != nil || c.Shown != 1 || c.Overrides["steps"] != steps {
 		t.Errorf("the choices are %+v, error %v", c, err)
 	}
 	r, err := p.Result(1)
@@ -161,13 +201,13 @@ func opensStudio(t *testing.T, release string, trained int) {
 	}
 }
 
-// resumes continues from the release's checkpoint, to the weights that the release has reached.
-func resumes(t *testing.T, b testcluster.Binaries, folder string) {
+// resumes continues from the release's checkpoint, to the weights that the release has reached. It first removes the later checkpoints.
+func resumes(t *testing.T, b testcluster.Binaries, folder string, later ...string) {
 	t.Helper()
-	t.Setenv("PUPIL_KERNEL", "auto") // workers adopt the class of the checkpoint
+	b = b.With("PUPIL_KERNEL=auto") // workers adopt the class of the checkpoint
 	var then, now testcluster.Summary
 	testfile.JSON(t, testfile.Read(t, filepath.Join(folder, "run", "summary.json")), &then)
-	for _, name := range []string{"student", "summary.json", "trained.json"} {
+	for _, name := range append(later, "student", "measured", "summary.json", "trained.json") {
 		if err := os.RemoveAll(filepath.Join(folder, "run", name)); err != nil {
 			t.Fatal(err)
 		}
@@ -229,7 +269,7 @@ func curves(t *testing.T, folder string) {
 
 // writeSpecimens lets the release's programs make the specimens from drawings.
 func writeSpecimens(t *testing.T, release string) {
-	b := testcluster.Previous(t, release)
+	b := testcluster.Previous(t, release).With(genericKernels)
 	if err := os.MkdirAll(filepath.Join(specimens, release), 0o755); err != nil {
 		t.Fatal(err)
 	}
@@ -304,7 +344,7 @@ func draw(t *testing.T, folder string) {
 // in runs a program in a folder, which the output does not name, and returns that.
 func in(t *testing.T, b testcluster.Binaries, folder string, args ...string) []byte {
 	t.Helper()
-	cmd := exec.CommandContext(t.Context(), map[string]string{"coordinator": b.Coordinator, "worker": b.Worker}[args[0]], args[1:]...)
+	cmd := b.Command(t.Context(), map[string]string{"coordinator": b.Coordinator, "worker": b.Worker}[args[0]], args[1:]...)
 	var messages bytes.Buffer
 	cmd.Dir, cmd.Stderr = folder, &messages
 	out, err := cmd.Output()

@@ -38,7 +38,7 @@ func jobOnStore(t *testing.T, server *teststore.Server) {
 		"--set", "dataset.train="+server.Upload(t, filepath.Join(examples, "fashion-mnist/train"), "train"),
 		"--set", "teacher.model="+server.Upload(t, filepath.Join(examples, "fashion-teacher"), "teacher"))
 	here := t.TempDir()
-	first := testcluster.StartIn(t, here, demo, args...)
+	first := testcluster.Build(t).Start(t, here, demo, args...)
 	waitForStep(t, first, 7)
 	if err := first.Cmd.Process.Signal(syscall.SIGKILL); err != nil {
 		t.Fatal(err)
@@ -48,7 +48,7 @@ func jobOnStore(t *testing.T, server *teststore.Server) {
 		t.Fatalf("it was not killed:\n%s", killed)
 	}
 	there := t.TempDir()
-	got, resumed, code := testcluster.StartIn(t, there, demo, append(args, "--resume")...).Wait(t)
+	got, resumed, code := testcluster.Build(t).Start(t, there, demo, append(args, "--resume")...).Wait(t)
 	if code != 0 {
 		t.Fatalf("exit code %d\n%s", code, resumed)
 	}

@@ -12,6 +12,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"syscall"
@@ -25,6 +26,21 @@ import (
 // Binaries are the built commands.
 type Binaries struct {
 	Coordinator, Worker string
+
+	environment []string // beyond that of the test's process
+}
+
+// With returns the same programs with more environment variables, each NAME=value. Unlike t.Setenv, it works in parallel tests.
+func (b Binaries) With(variables ...string) Binaries {
+	b.environment = slices.Concat(b.environment, variables)
+	return b
+}
+
+// Command prepares a run of b.Coordinator or b.Worker, in their environment.
+func (b Binaries) Command(ctx context.Context, program string, args ...string) *exec.Cmd {
+	cmd := exec.CommandContext(ctx, program, args...)
+	cmd.Env = append(os.Environ(), b.environment...)
+	return cmd
 }
 
 var build = sync.OnceValues(func() (Binaries, error) {
@@ -50,7 +66,7 @@ func buildFrom(tree, dir, version string) (Binaries, error) {
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return Binaries{}, fmt.Errorf("build the binaries: %w\n%s", err, out)
 	}
-	return Binaries{filepath.Join(dir, "coordinator"), filepath.Join(dir, "worker")}, nil
+	return Binaries{Coordinator: filepath.Join(dir, "coordinator"), Worker: filepath.Join(dir, "worker")}, nil
 }
 
 // Build returns the binaries of this tree, built at the first call.
@@ -119,17 +135,16 @@ type Job struct {
 // Start begins `coordinator run JOB args... --json` in the repository's folder. It is killed when the test ends.
 func Start(t testing.TB, jobFile string, args ...string) *Job {
 	t.Helper()
-	return StartIn(t, Root(), jobFile, args...)
+	return Build(t).Start(t, Root(), jobFile, args...)
 }
 
-// StartIn is Start in another folder. A relative jobFile is in the repository all the same.
-func StartIn(t testing.TB, folder, jobFile string, args ...string) *Job {
+// Start begins a job with these programs, in a folder. A relative jobFile is in the repository all the same.
+func (b Binaries) Start(t testing.TB, folder, jobFile string, args ...string) *Job {
 	t.Helper()
 	if !filepath.IsAbs(jobFile) {
 		jobFile = filepath.Join(Root(), jobFile)
 	}
-	b := Build(t)
-	j := &Job{Cmd: exec.CommandContext(t.Context(), b.Coordinator, append([]string{"run", jobFile, "--json"}, args...)...)}
+	j := &Job{Cmd: b.Command(t.Context(), b.Coordinator, append([]string{"run", jobFile, "--json"}, args...)...)}
 	j.Cmd.Dir = folder
 	j.Cmd.Stdout, j.Cmd.Stderr = &j.stdout, &j.stderr
 	j.Cmd.WaitDelay = 10 * time.Second
@@ -165,7 +180,13 @@ func (j *Job) Wait(t testing.TB) (Summary, string, int) {
 // Run runs a job to its end and fails the test unless it ends well.
 func Run(t testing.TB, jobFile string, args ...string) Summary {
 	t.Helper()
-	s, messages, code := Start(t, jobFile, args...).Wait(t)
+	return Build(t).Run(t, jobFile, args...)
+}
+
+// Run runs a job to its end with these programs, and fails the test unless it ends well.
+func (b Binaries) Run(t testing.TB, jobFile string, args ...string) Summary {
+	t.Helper()
+	s, messages, code := b.Start(t, Root(), jobFile, args...).Wait(t)
 	if code != 0 {
 		t.Fatalf("coordinator run %s %s: exit code %d\n%s", jobFile, strings.Join(args, " "), code, messages)
 	}
