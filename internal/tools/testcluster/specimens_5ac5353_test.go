@@ -44,7 +44,9 @@ func TestSpecimensResume(t *testing.T) {
 		"masks":    {"masks", []string{"checkpoints/00000040"}},
 		"boxes":    {"boxes", []string{"checkpoints/00000040"}},
 	} {
-		t.Run(name, func(t *testing.T) { resumes(t, testcluster.Build(t), filepath.Join(copyOfMore(t), c.folder), c.later...) })
+		t.Run(name, func(t *testing.T) {
+			resumes(t, testcluster.Build(t), filepath.Join(copyOfMore(t), c.folder), c.later...)
+		})
 	}
 }
 
