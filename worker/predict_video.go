@@ -42,10 +42,15 @@ func (p *prediction) predictClips(cmd *cobra.Command, classifier *student.Classi
 		meter = progress.New(cmd.ErrOrStderr(), false, "", "")
 	}
 	for i, c := range p.videos.clips {
+		if c.stream != nil && c.stream.Caveat() != "" {
+			meter.Notice("warning: " + c.stream.Caveat())
+		}
 		seen, err := predictor.summarise(cmd.Context(), c, func(time float64) {
 			meter.Show(i, len(p.videos.clips), fmt.Sprintf("running the model: video %d of %d, at %s", i+1, len(p.videos.clips), timeline.Clock(math.Floor(time))), false)
 		})
 		switch {
+		case errors.Is(err, video.ErrUntrusted):
+			return fmt.Errorf("%s: %w; give the camera's certificate or its CA's with --stream-ca, or accept any with --stream-verify=false", c.name, err)
 		case errors.Is(err, video.ErrUnreadable) && (!c.named || p.broken == job.BrokenSkip):
 			meter.Notice(plain.Text(fmt.Sprintf("left out: %s: %v", c.name, err)))
 		case err != nil:

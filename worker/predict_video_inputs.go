@@ -1,7 +1,6 @@
 package main
 
 import (
-	"bufio"
 	"context"
 	"os"
 	"path/filepath"
@@ -40,6 +39,9 @@ type videos struct {
 	mode       string
 	rate       float64
 	background []string
+	authority  string
+	verify     bool
+	trust      video.Trust // by those two
 
 	clips   []clip
 	alone   bool     // there are no images
@@ -68,6 +70,8 @@ func (v *videos) flags(cmd *cobra.Command) {
 		"(default: frames, but summary for the clips in a folder)")
 	f.Float64Var(&v.rate, "fps", video.Rate, "frames to take from each second of video")
 	f.StringSliceVar(&v.background, "background", nil, "classes that mean an empty scene in a video (default: names such as empty, blank or no_animal)")
+	f.StringVar(&v.authority, "stream-ca", "", "PEM certificate to trust for a stream over TLS: the camera's own, or its CA's (default: the system's CAs)")
+	f.BoolVar(&v.verify, "stream-verify", true, "verify the certificate of a stream over TLS")
 }
 
 func (v *videos) check(cmd *cobra.Command, c *student.Classifier) error {
@@ -76,6 +80,9 @@ func (v *videos) check(cmd *cobra.Command, c *student.Classifier) error {
 	}
 	if !(v.rate >= 0.001 && v.rate <= 1000) {
 		return config.Usagef("--fps is %v; it must be 0.001 to 1000", v.rate)
+	}
+	if err := v.chooseTrust(); err != nil {
+		return err
 	}
 	if err := onlyForClasses(cmd, c.Task(), "background"); err != nil {
 		return err
@@ -88,6 +95,19 @@ func (v *videos) check(cmd *cobra.Command, c *student.Classifier) error {
 	}
 	if !cmd.Flags().Changed("background") && c.Task() == tasks.Default {
 		v.background = timeline.Background(c.Classes)
+	}
+	return nil
+}
+
+func (v *videos) chooseTrust() (err error) {
+	switch v.trust.Everyone = !v.verify; {
+	case v.authority == "":
+	case !v.verify:
+		return config.Usagef("give either --stream-ca or --stream-verify=false")
+	default:
+		if v.trust, err = video.ReadTrust(v.authority); err != nil {
+			return config.Usagef("--stream-ca: %w", err)
+		}
 	}
 	return nil
 }
@@ -153,15 +173,14 @@ func expandClips(args []string) (expanded []string) {
 // takeStream adds an argument if it is a stream, and reports whether it is.
 func (v *videos) takeStream(cmd *cobra.Command, arg string) bool {
 	if video.IsURL(arg) && !images.IsImage(arg) {
-		v.clips = append(v.clips, clip{name: video.Redact(arg), named: true, stream: new(video.URL(arg))})
+		v.clips = append(v.clips, clip{name: video.Redact(arg), named: true, stream: new(video.URL(arg, v.trust))})
 		return true
 	}
 	if arg != "-" {
 		return false
 	}
-	stdin := bufio.NewReader(cmd.InOrStdin())
-	cmd.SetIn(stdin)
-	if head, _ := stdin.Peek(filetype.HeadSize); !video.Recognise(head) {
+	stdin, isVideo := video.Sniff(cmd.InOrStdin())
+	if cmd.SetIn(stdin); !isVideo {
 		return false
 	}
 	v.clips = append(v.clips, clip{name: arg, named: true, stream: new(video.Pipe(stdin))})

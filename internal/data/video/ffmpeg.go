@@ -2,15 +2,12 @@ package video
 
 import (
 	"bufio"
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
-	"math"
 	"os/exec"
-	"regexp"
 	"strconv"
 	"strings"
 	"sync"
@@ -20,56 +17,83 @@ import (
 	"pupil/internal/base/system"
 )
 
+// helps has what help has returned, by topic.
+var helps sync.Map
+
+// help returns ffmpeg's help on a topic, which shows what the installed version can do; "": it gives none.
+func help(topic string) string {
+	text, _ := helps.LoadOrStore(topic, sync.OnceValue(func() string {
+		ctx, cancel := context.WithTimeout(context.Background(), usualPatience)
+		defer cancel()
+		out, _ := exec.CommandContext(ctx, program, "-h", topic).Output() // decode reports an ffmpeg that does not run
+		return string(out)
+	}))
+	return text.(func() string)()
+}
+
 // syncFlag is the option that decides whether ffmpeg repeats frames to fill gaps. Version 5.1 renamed it.
-var syncFlag = sync.OnceValue(func() string {
-	ctx, cancel := context.WithTimeout(context.Background(), usualPatience)
-	defer cancel()
-	if help, err := exec.CommandContext(ctx, program, "-h", "long").Output(); err == nil && !bytes.Contains(help, []byte("-fps_mode")) {
+func syncFlag() string {
+	if text := help("long"); text != "" && !strings.Contains(text, "-fps_mode") {
 		return "-vsync"
 	}
 	return "-fps_mode"
-})
+}
 
 // arguments make ffmpeg write frames to standard output as PPM. It turns them upright by itself.
 func (in Input) arguments(o Options) []string {
 	args := []string{
-		"-nostdin", "-nostats", "-loglevel", "repeat+error", "-protocol_whitelist", in.protocols, "-format_whitelist", in.formats,
+		"-nostdin", "-nostats", "-protocol_whitelist", in.protocols,
 		"-flags", "+bitexact", "-max_pixels", strconv.Itoa(augment.MaxPixels), "-threads", strconv.Itoa(o.Threads),
+	}
+	if in.formats != "" {
+		args = append(args, "-format_whitelist", in.formats)
 	}
 	if strings.HasPrefix(in.address, "rtsp") {
 		args = append(args, "-rtsp_flags", "prefer_tcp") // UDP loses packets while the machine is busy
 	}
-	if in.untimed {
-		args = append(args, "-fpsprobesize", "0") // frames that wait for the probe would lose their time of arrival
+	if in.stream { // the level info names the demuxer, and frames that wait for the probe would lose their time of arrival
+		args = append(args, "-hide_banner", "-loglevel", "repeat+level+info", "-fpsprobesize", "0")
+	} else {
+		args = append(args, "-loglevel", "repeat+error")
 	}
-	return append(args, "-i", in.address, "-map", "0:V:0", "-vf", in.filters(o), syncFlag(), "passthrough", "-threads", "1",
+	return append(args, "-i", in.address, "-map", "0:V:0", "-vf", in.selection(o.Rate)+","+scaling(o.Side), syncFlag(), "passthrough", "-threads", "1",
 		"-pix_fmt", "rgb24", "-c:v", "ppm", "-flush_packets", "1", "-f", "image2pipe", "pipe:1")
 }
 
-// filters take the first frame of each interval, log its time, and give it square pixels.
-func (in Input) filters(o Options) string {
-	clock := ""
-	if in.untimed { // ffmpeg assumes 25 frames a second for those
-		clock = "setpts='if(eq(TB,1/25),time(0)/TB,PTS)',"
+// selection is a filter that takes the first frame of each interval, and logs its stamp. For a stream it does so both by timestamp and by arrival,
+// which leaves the choice to the clock. Variables 0 and 1 are the arrivals of this frame and the first, 2 and 3 this frame's intervals, and 4 and 5 those
+// of the last one taken.
+func (in Input) selection(rate float64) string {
+	now := "0"
+	if in.stream {
+		now = "time(0)"
 	}
-	shrink := "1"
-	if o.Side > 0 {
-		shrink = fmt.Sprintf("min(1,%d/min(iw*sar,ih))", o.Side)
-	}
-	interval := func(t string) string { return fmt.Sprintf("floor((%s-start_t)*%g+1e-6)", t, o.Rate) }
-	return clock + fmt.Sprintf("select='ifnot(eq(%s,%s),print(t,8);1)',", interval("t"), interval("prev_selected_t")) +
-		fmt.Sprintf("scale='max(1,round(iw*sar*%s))':'max(1,round(ih*%[1]s))':flags=bicubic+bitexact+accurate_rnd+full_chroma_int", shrink)
+	return fmt.Sprintf("select='st(0,%s);ifnot(n,st(1,ld(0)));st(2,floor((t-start_t)*%g+1e-6));st(3,floor((ld(0)-ld(1))*%[2]g+1e-6));"+
+		"ifnot(gt(n,0)*eq(ld(2),ld(4))*eq(ld(3),ld(5)),st(4,ld(2));st(5,ld(3));%s;%s;1)'", now, rate, logged("t"), logged("ld(0)"))
 }
 
-// decode runs ffmpeg, and hands each frame to take. The times are ffmpeg's own.
-func (in Input) decode(ctx context.Context, o Options, take func(Frame)) error {
+// scaling is a filter that gives a frame square pixels, and at most some shorter side.
+func scaling(side int) string {
+	shrink := "1"
+	if side > 0 {
+		shrink = fmt.Sprintf("min(1,%d/min(iw*sar,ih))", side)
+	}
+	return fmt.Sprintf("scale='max(1,round(iw*sar*%s))':'max(1,round(ih*%[1]s))':flags=bicubic+bitexact+accurate_rnd+full_chroma_int", shrink)
+}
+
+// decode runs ffmpeg, and hands each frame to take.
+func (in Input) decode(ctx context.Context, o Options, take func(Frame, stamp)) error {
 	if !Installed() {
 		return ErrMissing
 	}
+	secure, err := in.tlsOptions(ctx)
+	if err != nil {
+		return cmp.Or(context.Cause(ctx), err)
+	}
 	ctx, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
-	log := &logWriter{address: in.address, times: make(chan time.Duration, 1024), done: ctx.Done()}
-	cmd := exec.CommandContext(ctx, program, in.arguments(o)...)
+	log := &logWriter{address: in.address, stamps: make(chan stamp, 1024), done: ctx.Done()}
+	cmd := exec.CommandContext(ctx, program, append(secure, in.arguments(o)...)...)
 	cmd.Env = append(cmd.Environ(), "AV_LOG_FORCE_NOCOLOR=1")
 	cmd.Stderr, cmd.SysProcAttr = log, system.OwnGroup()
 	out, err := in.start(cmd)
@@ -89,9 +113,9 @@ func (in Input) decode(ctx context.Context, o Options, take func(Frame)) error {
 			break
 		}
 		select {
-		case f.Time = <-log.times:
+		case s := <-log.stamps:
 			watchdog.Stop()
-			take(f)
+			take(f, s)
 			watchdog.Reset(patience)
 		case <-ctx.Done():
 		}
@@ -137,6 +161,10 @@ func readFrame(r *bufio.Reader) (f Frame, err error) {
 func (in Input) verdict(frames int, fault string, exit error) error {
 	why := "it has no frames"
 	switch {
+	case frames == 0 && strings.Contains(fault, "certificate"):
+		return fmt.Errorf("%w: %w (%s says %.200q)", ErrUnreadable, ErrUntrusted, program, fault)
+	case frames == 0 && in.stdin != nil && strings.HasSuffix(fault, invalidData):
+		why = "it is not in a format that ffmpeg reads, nor an image or a tar file"
 	case strings.Contains(fault, "matches no streams"):
 		why = "it has no video track"
 	case strings.Contains(fault, "not on whitelist"):
@@ -156,41 +184,4 @@ func (in Input) verdict(frames int, fault string, exit error) error {
 		return fmt.Errorf("%w: %s", ErrDamaged, why)
 	}
 	return fmt.Errorf("%w: %s", ErrUnreadable, why)
-}
-
-// logWriter divides ffmpeg's log into the times of frames and its first complaint.
-type logWriter struct {
-	address string
-	times   chan time.Duration
-	done    <-chan struct{}
-
-	fault   string
-	partial []byte
-}
-
-var (
-	logPrefix = regexp.MustCompile(`^(\[[^]]* @ \w+\] *)+`)
-	// harmless are complaints about cameras' own JPEG segments, and about timestamps in our output, which has none.
-	harmless = regexp.MustCompile(`unable to decode APP fields|non monotonically increasing dts|no version information available`)
-)
-
-func (w *logWriter) Write(p []byte) (int, error) {
-	lines := bytes.Split(append(w.partial, p...), []byte("\n"))
-	w.partial = lines[len(lines)-1]
-	for _, line := range lines[:len(lines)-1] {
-		text := string(bytes.TrimSpace(logPrefix.ReplaceAll(line, nil)))
-		if seconds, err := strconv.ParseFloat(text, 64); err == nil {
-			if math.IsNaN(seconds) {
-				seconds = 0
-			}
-			select {
-			case w.times <- time.Duration(math.Round(1000*seconds)) * time.Millisecond:
-			case <-w.done:
-			}
-		} else if w.fault == "" && !harmless.MatchString(text) {
-			text = strings.NewReplacer(w.address+": ", "", w.address, "the input").Replace(text)
-			w.fault = anyURL.ReplaceAllStringFunc(text, Redact)
-		}
-	}
-	return len(p), nil
 }

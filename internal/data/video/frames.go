@@ -46,7 +46,16 @@ func (in Input) Frames(ctx context.Context, o Options) iter.Seq2[Frame, error] {
 		var err error
 		go func() {
 			defer close(q.frames)
-			err = in.decode(ctx, o, q.put)
+			live := clock{rate: o.Rate, camera: in.stdin == nil}
+			err = in.decode(ctx, o, func(f Frame, s stamp) {
+				wanted := true
+				if f.Time = milliseconds(s.seconds); in.stream {
+					f.Time, wanted = live.time(s)
+				}
+				if wanted {
+					q.put(f, time.UnixMicro(int64(1e6*s.arrival)))
+				}
+			})
 		}()
 		defer func() {
 			stop()
@@ -70,16 +79,14 @@ type queue struct {
 	drops  bool
 
 	count        int
-	began        time.Time     // when the first frame arrived
+	began        time.Time     // when a stream's first frame arrived
 	origin, last time.Duration // ffmpeg's time for our 0, and our time of the last frame
 }
 
-func (q *queue) put(f Frame) {
+func (q *queue) put(f Frame, arrival time.Time) {
 	if q.count == 0 {
-		q.began, q.origin = time.Now(), f.Time
-		if arrival := time.Unix(0, int64(f.Time)); q.began.Sub(arrival).Abs() < usualPatience { // see Input.untimed
-			q.began = arrival
-		}
+		now := time.Now()
+		q.began, q.origin = now.Add(arrival.Sub(now)), f.Time // on the monotonic clock
 	} else if f.Time-q.origin <= q.last { // the timestamps start again
 		q.origin = f.Time - q.last - time.Millisecond
 	}

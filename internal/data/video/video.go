@@ -64,11 +64,10 @@ const containers = "mov,avi,matroska,mpegts,mpeg,mpegvideo,asf,flv,live_flv,nut,
 // Input is a clip or a stream.
 type Input struct {
 	address            string // for ffmpeg
-	protocols, formats string // that it may use
+	protocols, formats string // that it may use; "": any
 	stdin              io.Reader
-
-	stream  bool // it may be live
-	untimed bool // it may be a camera's MJPEG, which has no timestamps
+	trust              Trust
+	stream             bool // it may be live
 }
 
 // File is a clip on this machine, whatever its name looks like.
@@ -76,9 +75,9 @@ func File(name string) Input {
 	return Input{address: "file:" + name, protocols: "file", formats: containers}
 }
 
-// Pipe is a stream that is read from r, once.
+// Pipe is a stream that is read from r, once. It can have any format, since a playlist in it has no protocol to follow.
 func Pipe(r io.Reader) Input {
-	return Input{address: "pipe:0", protocols: "pipe", formats: containers, stdin: r, stream: true}
+	return Input{address: "pipe:0", protocols: "pipe", stdin: r, stream: true}
 }
 
 const schemes = "http,https,rtsp,rtsps,rtmp,rtmps,srt,tcp,udp"
@@ -90,9 +89,9 @@ func IsURL(address string) bool {
 }
 
 // URL is a stream on the network. It can be a playlist only if its name says so, and never leads to a local file.
-func URL(address string) Input {
+func URL(address string, trust Trust) Input {
 	name, _, _ := strings.Cut(address, "?")
-	in := Input{address: address, protocols: schemes + ",tls,rtp,crypto,httpproxy", formats: containers + ",rtsp,mpjpeg", stream: true, untimed: !Named(name)}
+	in := Input{address: address, protocols: schemes + ",tls,rtp,crypto,httpproxy", formats: containers + ",rtsp,mpjpeg", trust: trust, stream: true}
 	if filetype.Ending(name) == ".m3u8" {
 		in.formats += ",hls,aac"
 	}

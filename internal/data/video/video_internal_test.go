@@ -161,7 +161,7 @@ func TestCamera(t *testing.T) {
 	}))
 	defer camera.Close()
 	address, taken := strings.Replace(camera.URL, "//", "//anna:secret@", 1), 0
-	for f, err := range URL(address).Frames(t.Context(), Options{Rate: 25}) {
+	for f, err := range URL(address, Trust{}).Frames(t.Context(), Options{Rate: 25}) {
 		if err != nil || taken > 20 {
 			t.Fatalf("nothing was dropped in %d frames: %v", taken, err)
 		}
@@ -173,7 +173,7 @@ func TestCamera(t *testing.T) {
 			<-sent
 		}
 	}
-	_, _, err := read(t, URL(strings.Replace(address, "secret", "secret2", 1)), Options{})
+	_, _, err := read(t, URL(strings.Replace(address, "secret", "secret2", 1), Trust{}), Options{})
 	if !errors.Is(err, ErrUnreadable) || strings.Contains(err.Error(), "secret") || !strings.Contains(err.Error(), "401") {
 		t.Errorf("with a wrong password: %v", err)
 	}
