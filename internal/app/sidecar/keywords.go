@@ -10,7 +10,9 @@ import (
 	"slices"
 	"strings"
 
+	"pupil/augment/filetype"
 	"pupil/internal/base/disk"
+	"pupil/internal/data/imagefile"
 	"pupil/internal/data/xmp"
 )
 
@@ -55,6 +57,7 @@ func (x *Index) Tag(file string, keywords []string, rival func(keyword string) b
 // draft is a sidecar to write. A new one starts from another file's metadata, which it would otherwise hide.
 type draft struct {
 	path, from string
+	photo      string // that it describes, if it is new
 	mode       fs.FileMode
 	packet     []byte
 }
@@ -80,7 +83,7 @@ func (g Group) drafts() (all []draft) {
 	}
 	shared := slices.IndexFunc(g.Shared, func(suffix string) bool { return strings.EqualFold(suffix, ".xmp") })
 	for _, suffix := range append([]string{g.Main}, raws...) {
-		d := draft{path: g.Stem + suffix + ".xmp", from: g.Stem + suffix}
+		d := draft{path: g.Stem + suffix + ".xmp", from: g.Stem + suffix, photo: g.Stem + suffix}
 		if shared >= 0 {
 			d.from = g.Stem + g.Shared[shared]
 		}
@@ -89,35 +92,50 @@ func (g Group) drafts() (all []draft) {
 		}
 	}
 	if raws != nil {
-		all = append(all, draft{path: g.Stem + ".xmp", from: g.Stem + raws[0]})
+		all = append(all, draft{path: g.Stem + ".xmp", from: g.Stem + raws[0], photo: g.Stem + raws[0]})
 	}
 	return all
 }
 
 // read returns the packet to start from, and sets the mode.
-func (d *draft) read() ([]byte, error) {
-	const (
-		largest = 16 << 20
-		header  = 1 << 20 // of an image, which is searched for metadata
-	)
+func (d *draft) read() (packet []byte, err error) {
+	const largest = 16 << 20
 	d.mode = 0o644
 	if info, err := os.Stat(d.path); err == nil { // also one that the listing spells in another case
 		if d.from, d.mode = d.path, info.Mode().Perm(); !info.Mode().IsRegular() {
 			return nil, errors.New("it is not a file")
 		}
 	}
-	f, err := os.Open(d.from)
+	if IsXMP(d.from) {
+		if packet, err = readFirst(d.from, largest+1); len(packet) > largest {
+			return nil, errors.New("it is larger than 16 MB")
+		}
+	}
+	if err != nil || d.from == d.path {
+		return packet, err
+	}
+	photo, err := readMetadata(d.photo)
+	if err != nil {
+		return nil, err
+	}
+	return xmp.Start(packet, photo)
+}
+
+// readMetadata returns the part of a file that has its metadata. In an image or a DNG they can be anywhere, but cameras put them first in other raw files.
+func readMetadata(file string) ([]byte, error) {
+	const header = 1 << 20
+	head, err := readFirst(file, header)
+	if whole := !IsRaw(file) || filetype.Ending(file) == ".dng"; whole && len(head) == header && (filetype.Recognise(head) || filetype.Phone(head)) {
+		return readFirst(file, imagefile.MaxBytes)
+	}
+	return head, err
+}
+
+func readFirst(file string, bytes int64) ([]byte, error) {
+	f, err := os.Open(file)
 	if err != nil {
 		return nil, err
 	}
 	defer f.Close()
-	if !IsXMP(d.from) {
-		data, err := io.ReadAll(io.LimitReader(f, header))
-		return xmp.Embedded(data), err
-	}
-	data, err := io.ReadAll(io.LimitReader(f, largest+1))
-	if len(data) > largest {
-		return nil, errors.New("it is larger than 16 MB")
-	}
-	return data, err
+	return io.ReadAll(io.LimitReader(f, bytes))
 }

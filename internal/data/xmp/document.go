@@ -83,10 +83,10 @@ func (d *document) extend(e *element, child string) {
 	}
 }
 
-// property is one whose value is a list of keywords.
+// property is the name of a value, with the prefix that it usually has.
 type property struct{ space, prefix, name string }
 
-// find returns a property's element and the list in it. Either may be nil.
+// find returns a property's element and the list of keywords in it. Either may be nil.
 func (d *document) find(p property) (holder, list *element) {
 	name := xml.Name{Space: p.space, Local: p.name}
 	for _, description := range d.root.children {
@@ -126,22 +126,34 @@ func (d *document) remove(p property, keyword string) {
 
 // add appends a keyword that a list lacks, and creates the elements around it as needed.
 func (d *document) add(p property, keyword string) {
-	const levels = 4 // description, property, list and item
+	const levels = 3 // property, list and item
 	for level := 0; !slices.Contains(d.keywords(p), keyword) && d.err == nil; level++ {
-		prefix := strings.TrimSuffix(d.tag(d.root), "RDF")
 		switch holder, list := d.find(p); {
 		case level == levels:
 			d.err = fmt.Errorf("its %s:%s cannot take the keyword %q", p.prefix, p.name, keyword)
 		case list != nil:
-			var text strings.Builder
-			xml.Escape(&text, []byte(keyword))
-			d.extend(list, fmt.Sprintf("<%sli>%s</%[1]sli>", prefix, &text))
+			d.extend(list, d.items("", []string{keyword}))
 		case holder != nil:
-			d.extend(holder, "<"+prefix+"Bag/>")
-		case len(d.root.children) > 0:
-			d.extend(d.root.children[0], fmt.Sprintf("<%s:%s xmlns:%[1]s=%[3]q/>", p.prefix, p.name, p.space))
+			d.extend(holder, "<"+d.prefix()+"Bag/>")
 		default:
-			d.extend(d.root, fmt.Sprintf(`<%sDescription %[1]sabout=""/>`, prefix))
+			d.describe(p, "")
 		}
+	}
+}
+
+// prefix is that of RDF's elements, with its colon.
+func (d *document) prefix() string { return strings.TrimSuffix(d.tag(d.root), "RDF") }
+
+// describe adds a property's element to the first description, which it creates if need be.
+func (d *document) describe(p property, content string) {
+	if len(d.root.children) == 0 {
+		d.extend(d.root, fmt.Sprintf(`<%sDescription %[1]sabout=""/>`, d.prefix()))
+	}
+	end := "/>"
+	if content != "" {
+		end = fmt.Sprintf(">%s</%s:%s>", content, p.prefix, p.name)
+	}
+	if d.err == nil {
+		d.extend(d.root.children[0], fmt.Sprintf("<%s:%s xmlns:%[1]s=%[3]q%s", p.prefix, p.name, p.space, end))
 	}
 }

@@ -1,4 +1,4 @@
-// Package xmp adds predicted keywords to XMP packets, and leaves the rest of their text as it is.
+// Package xmp adds predicted keywords to XMP packets, and leaves the rest of their text as it is. It starts new ones from a photo's metadata.
 package xmp
 
 import (
@@ -11,7 +11,7 @@ import (
 )
 
 var (
-	subject = property{"http://purl.org/dc/elements/1.1/", "dc", "subject"}
+	subject = property{dublinCore, "dc", "subject"}
 
 	// Where one of these exists, digiKam or darktable ignores dc:subject. So they get the keywords too, but are never created.
 	hierarchies = []property{
@@ -28,7 +28,8 @@ var (
 const (
 	opening = "<x:xmpmeta"
 	closing = "</x:xmpmeta>"
-	empty   = opening + ` xmlns:x="adobe:ns:meta/">
+	wrapper = opening + ` xmlns:x="adobe:ns:meta/">`
+	empty   = wrapper + `
  <rdf:RDF xmlns:rdf="http://www.w3.org/1999/02/22-rdf-syntax-ns#"/>
 ` + closing + "\n"
 )
@@ -38,15 +39,8 @@ var ErrCorrected = errors.New("its keywords were corrected")
 
 // Tag returns a packet, which may be empty, with some keywords. They replace earlier predictions for the same question, which rival recognises.
 func Tag(packet []byte, keywords []string, rival func(keyword string) bool) ([]byte, error) {
-	if len(bytes.TrimSpace(packet)) == 0 {
-		packet = []byte(empty)
-	}
-	d, lists := parse(packet), []property{subject, predicted}
-	for _, p := range hierarchies {
-		if holder, _ := d.find(p); holder != nil {
-			lists = append(lists, p)
-		}
-	}
+	d := open(packet)
+	lists := append([]property{subject, predicted}, d.hierarchies()...)
 	keywords = slices.Clone(keywords)
 	for i, keyword := range keywords {
 		keywords[i] = strings.TrimSpace(plain.Text(keyword))
@@ -76,16 +70,20 @@ func Tag(packet []byte, keywords []string, rival func(keyword string) bool) ([]b
 // Predicted reports whether Tag has added keywords to a packet.
 func Predicted(packet []byte) bool { return bytes.Contains(packet, []byte(predicted.space)) }
 
-// Embedded returns the first packet in an image's bytes, or nil if there is none that Tag can extend.
-func Embedded(image []byte) []byte {
-	_, rest, _ := bytes.Cut(image, []byte(opening))
-	inner, _, found := bytes.Cut(rest, []byte(closing))
-	if !found {
-		return nil
+// open parses a packet, which may be empty.
+func open(packet []byte) *document {
+	if len(bytes.TrimSpace(packet)) == 0 {
+		packet = []byte(empty)
 	}
-	packet, err := Tag([]byte(opening+string(inner)+closing+"\n"), nil, func(string) bool { return false })
-	if err != nil {
-		return nil
+	return parse(packet)
+}
+
+// hierarchies returns those that the packet has.
+func (d *document) hierarchies() (present []property) {
+	for _, p := range hierarchies {
+		if holder, _ := d.find(p); holder != nil {
+			present = append(present, p)
+		}
 	}
-	return packet
+	return present
 }

@@ -85,3 +85,44 @@ func FuzzTag(f *testing.F) {
 		}
 	})
 }
+
+// withIPTC is a JPEG's header with datasets of record 2, each a byte with its number and then its text.
+func withIPTC(datasets ...string) []byte {
+	var iptc []byte
+	for _, d := range datasets {
+		iptc = append(append(iptc, 0x1c, 2, d[0], byte((len(d)-1)>>8), byte(len(d)-1)), d[1:]...)
+	}
+	return slices.Concat([]byte{0xff, 0xd8, 0xff, 0xed, byte((len(iptc) + 16) >> 8), byte(len(iptc) + 16)}, []byte("Photoshop 3.0\x00"), iptc)
+}
+
+func TestStartFillsOnlyGaps(t *testing.T) {
+	photo := withIPTC("\x19sea", "\x19\x01sun", "\x19sea", "\x19sky", "\x78a caption")
+	for own, filled := range map[string]bool{
+		"": true, packet(`<r:Description><d:description><r:Alt><r:li xml:lang="x-default"/></r:Alt></d:description></r:Description>`): true,
+		packet(`<r:Description d:description="mine"/>`): false,
+		`<x:xapmeta><rdf:RDF xmlns:rdf="http://www.w3.org/1999/02/22-rdf-syntax-ns#" xmlns:d="http://purl.org/dc/elements/1.1/">` +
+			`<rdf:Description><d:description>mine</d:description></rdf:Description></rdf:RDF></x:xapmeta>`: false,
+	} {
+		data, err := xmp.Start(nil, append(photo, own...))
+		keywords, _ := labelfile.Keywords(data)
+		if text := string(data); err != nil || len(keywords) != 3 || strings.Contains(text, "a caption") != filled || strings.Contains(text, "mine") == filled {
+			t.Errorf("%s became %s, %v", own, data, err)
+		}
+	}
+}
+
+// FuzzStart checks that whatever a photo says, its sidecar can take keywords.
+func FuzzStart(f *testing.F) {
+	for _, shape := range shapes {
+		f.Add(append(withIPTC("\x19\x01<", "\x19\xff", "\x50Ann", "\x50Bert", "\x78a\r\nb", "\x5aOslo"), shape...))
+	}
+	f.Fuzz(func(t *testing.T, photo []byte) {
+		data, err := xmp.Start(nil, photo)
+		if err == nil {
+			_, err = xmp.Tag(data, []string{"fox"}, animal)
+		}
+		if err != nil && !bytes.Contains(photo, []byte("RDF")) {
+			t.Errorf("%q gives %s, %v", photo, data, err)
+		}
+	})
+}
